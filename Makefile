@@ -22,7 +22,7 @@ fuzz: ## run each fuzz target for FUZZTIME, 10s unless set
 	@scripts/fuzz.sh
 
 mutation: ## make each mistake of a list in the core, and want the tests to notice
-	go run ./internal/mutation
+	go run ./test/mutation
 
 model: ## search all states of the quorum's protocol for broken promises, with spin
 	@scripts/model.sh

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-go/holdfast/internal/redistest"
+	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
 
 // BenchmarkDistant is W7 with a network in between: what servers and clients

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-go/holdfast/internal/redistest"
+	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
 
 func linked(t *testing.T) (*redistest.Server, *redistest.Link) {

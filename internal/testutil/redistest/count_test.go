@@ -5,7 +5,7 @@ import (
 	"reflect"
 	"testing"
 
-	"github.com/holdfast-go/holdfast/internal/redistest"
+	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
 
 func TestCommands(t *testing.T) {

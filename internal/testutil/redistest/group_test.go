@@ -3,7 +3,7 @@ package redistest_test
 import (
 	"testing"
 
-	"github.com/holdfast-go/holdfast/internal/redistest"
+	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
 
 func TestGroup(t *testing.T) {

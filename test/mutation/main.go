@@ -3,7 +3,7 @@
 // tests, which must notice. It exits 1 if a mistake survives or no longer fits
 // the code.
 //
-//	go run ./internal/mutation [-run REGEXP] [-v]
+//	go run ./test/mutation [-run REGEXP] [-v]
 package main
 
 import (

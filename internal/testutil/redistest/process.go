@@ -23,7 +23,7 @@ func launch(cmd *exec.Cmd) (*process, error) {
 
 // Attendant is the function whose goroutine each server has while it runs, in
 // the form that goleak.IgnoreAnyFunction takes: that of Shared stays.
-const Attendant = "github.com/holdfast-go/holdfast/internal/redistest.(*process).attend"
+const Attendant = "github.com/holdfast-go/holdfast/internal/testutil/redistest.(*process).attend"
 
 func (p *process) attend(started chan<- error) {
 	runtime.LockOSThread()
