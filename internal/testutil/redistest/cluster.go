@@ -9,7 +9,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
+
+	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
 // A Cluster is a Redis Cluster on this machine: three masters, each with a
@@ -34,7 +35,7 @@ const (
 // machine, until Watch.
 func StartCluster(tb testing.TB, spec Spec) *Cluster {
 	tb.Helper()
-	need(tb, "redis-server")
+	testutil.NeedCommand(tb, "redis-server")
 	c, dir, err := startCluster(spec)
 	if err != nil {
 		tb.Fatal(err)
@@ -57,7 +58,7 @@ func SharedCluster(tb testing.TB) *Cluster {
 	if runtime.GOOS != "linux" {
 		return StartCluster(tb, Spec{})
 	}
-	need(tb, "redis-server")
+	testutil.NeedCommand(tb, "redis-server")
 	c, err := sharedCluster()
 	if err != nil {
 		tb.Fatal(err)
@@ -205,10 +206,8 @@ func (c *Cluster) settle() error {
 
 // await polls for a condition of the harness itself.
 func await(what string, holds func() bool) error {
-	for late := time.Now().Add(patience); !holds(); time.Sleep(5 * time.Millisecond) {
-		if time.Now().After(late) {
-			return fmt.Errorf("redistest: not within %v: %s", patience, what)
-		}
+	if !testutil.Poll(holds) {
+		return fmt.Errorf("redistest: timed out after %v waiting until %s", testutil.Timeout, what)
 	}
 	return nil
 }

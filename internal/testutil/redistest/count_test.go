@@ -5,6 +5,7 @@ import (
 	"reflect"
 	"testing"
 
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
 
@@ -42,7 +43,7 @@ func TestClients(t *testing.T) {
 		t.Errorf("%d clients, want 1", got)
 	}
 	c.Close()
-	eventually(t, "the client is gone", func() bool { return s.Clients() == 0 })
+	testutil.Eventually(t, "the client is gone", func() bool { return s.Clients() == 0 })
 }
 
 func TestMonitor(t *testing.T) {

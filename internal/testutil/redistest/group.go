@@ -12,6 +12,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
 // A Group is a master with two replicas on this machine, and three sentinels that
@@ -54,7 +56,7 @@ const (
 // however busy the machine, until Watch, Successor or Failover.
 func StartGroup(tb testing.TB, spec Spec) *Group {
 	tb.Helper()
-	need(tb, "redis-server")
+	testutil.NeedCommand(tb, "redis-server")
 	g, dir, err := startGroup(spec)
 	if err != nil {
 		tb.Fatal(err)
@@ -77,7 +79,7 @@ func SharedGroup(tb testing.TB) *Group {
 	if runtime.GOOS != "linux" {
 		return StartGroup(tb, Spec{})
 	}
-	need(tb, "redis-server")
+	testutil.NeedCommand(tb, "redis-server")
 	g, err := sharedGroup()
 	if err != nil {
 		tb.Fatal(err)

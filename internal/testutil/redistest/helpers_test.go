@@ -9,12 +9,12 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
-const (
-	patience = time.Minute
-	soon     = 50 * time.Millisecond // how long tests wait for what must not come
-)
+// soon is how long tests wait for something that must not happen.
+const soon = 50 * time.Millisecond
 
 func dial(t *testing.T, network, addr string) net.Conn {
 	t.Helper()
@@ -34,7 +34,7 @@ func send(t *testing.T, c net.Conn, line string) {
 	for _, word := range words {
 		request += fmt.Sprintf("$%d\r\n%s\r\n", len(word), word)
 	}
-	err := c.SetDeadline(time.Now().Add(patience))
+	err := c.SetDeadline(time.Now().Add(testutil.Timeout))
 	if err == nil {
 		_, err = c.Write([]byte(request))
 	}
@@ -46,7 +46,7 @@ func send(t *testing.T, c net.Conn, line string) {
 // hear returns the next line of answers.
 func hear(t *testing.T, c net.Conn) string {
 	t.Helper()
-	answer, err := listen(c, patience)
+	answer, err := listen(c, testutil.Timeout)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -74,13 +74,4 @@ func listen(c net.Conn, limit time.Duration) (string, error) {
 	}
 	answer, err := bufio.NewReader(c).ReadString('\n')
 	return strings.TrimSpace(answer), err
-}
-
-func eventually(t *testing.T, what string, holds func() bool) {
-	t.Helper()
-	for late := time.Now().Add(patience); !holds(); time.Sleep(time.Millisecond) {
-		if time.Now().After(late) {
-			t.Fatalf("not within %v: %s", patience, what)
-		}
-	}
 }

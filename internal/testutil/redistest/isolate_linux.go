@@ -7,6 +7,8 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+
+	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
 // inNamespace tells the test binary that it runs in a network of its own.
@@ -18,13 +20,16 @@ func Isolated(t *testing.T) bool {
 	if os.Getenv(inNamespace) != "" {
 		return true
 	}
-	need(t, "unshare")
+	// A skip in the child process would look like a pass, so check here.
+	for _, command := range []string{"unshare", "ip", "redis-server"} {
+		testutil.NeedCommand(t, command)
+	}
 	args, lacking := []string{"unshare", "--fork", "--kill-child", "--net"}, "this machine forbids network namespaces, even to root"
 	if os.Geteuid() != 0 {
 		args, lacking = append(args, "--user", "--map-root-user"), "only root can cut the network"
 	}
 	if out, err := exec.Command(args[0], append(args[1:], "true")...).CombinedOutput(); err != nil {
-		t.Skipf("%s: %q: %v: %s", lacking, args, err, bytes.TrimSpace(out))
+		t.Skipf("not applicable: %s: %q: %v: %s", lacking, args, err, bytes.TrimSpace(out))
 	}
 	self, err := os.Executable()
 	if err != nil {
@@ -45,7 +50,6 @@ func Isolated(t *testing.T) bool {
 // off from it. Isolated must have returned true.
 func Network(t *testing.T) {
 	t.Helper()
-	need(t, "ip")
 	ip(t, "link set lo up")
 	ip(t, "rule add pref 100 lookup local") // behind the rules of CutOff
 	ip(t, "rule del pref 0")

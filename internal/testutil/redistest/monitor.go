@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
 // A Monitor sees each command that a server executes.
@@ -42,7 +44,7 @@ func (m *Monitor) Seen() []Command {
 	m.tb.Helper()
 	mark := rand.Text()
 	m.server.Do("ECHO", mark)
-	if err := m.conn.SetDeadline(time.Now().Add(patience)); err != nil {
+	if err := m.conn.SetDeadline(time.Now().Add(testutil.Timeout)); err != nil {
 		m.tb.Fatal(err)
 	}
 	var seen []Command

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
 
@@ -34,9 +35,10 @@ func TestKilledParent(t *testing.T) {
 		select {}
 	}
 	if runtime.GOOS != "linux" {
-		t.Skip("this system has no signal for the death of a parent")
+		t.Skip("not applicable: this system has no signal for the death of a parent")
 	}
-	redistest.Shared(t) // or skip
+	testutil.NeedCommand(t, "redis-server")
+	testutil.NeedCommand(t, "gcc")
 	cmd := child(t, "run servers", t.TempDir())
 	out, err := cmd.StdoutPipe()
 	if err != nil {
@@ -64,7 +66,7 @@ func TestKilledParent(t *testing.T) {
 		t.Fatalf("the child started %v", pids)
 	}
 	for _, pid := range pids {
-		eventually(t, "server "+pid+" is gone", func() bool { return !runs(pid) })
+		testutil.Eventually(t, "server "+pid+" is gone", func() bool { return !runs(pid) })
 	}
 }
 
@@ -84,8 +86,9 @@ func TestStart(t *testing.T) {
 		redistest.Start(t, redistest.Spec{Args: []string{"--maxmemory", "nonsense"}})
 		return
 	}
-	redistest.Shared(t) // or skip
-	missing := "this system has no redis-server: "
+	testutil.NeedCommand(t, "redis-server")
+	testutil.NeedCommand(t, "gcc")
+	missing := "missing redis-server"
 	for _, end := range []struct {
 		name, task string
 		env        []string

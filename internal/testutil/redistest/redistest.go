@@ -6,11 +6,11 @@ import (
 	"crypto/rand"
 	"fmt"
 	"os"
-	"os/exec"
 	"runtime"
 	"sync"
 	"testing"
-	"time"
+
+	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
 // Spec says how a server differs from a plain one on a loopback port that keeps
@@ -25,19 +25,16 @@ type Spec struct {
 	Clock    bool     // Skew works
 }
 
-// patience bounds every wait of this package: far more than a busy machine needs.
-const patience = time.Minute
-
 // Start runs a server for one test. It answers when Start returns, and ends with
 // the test; on Linux also with this process, however that ends.
 func Start(tb testing.TB, spec Spec) *Server {
 	tb.Helper()
-	need(tb, "redis-server")
+	testutil.NeedCommand(tb, "redis-server")
 	if spec.Clock {
-		need(tb, "gcc")
 		if runtime.GOOS != "linux" {
-			missing(tb, "LD_PRELOAD, by which a server gets its own clock")
+			tb.Skip("not applicable: skewing a server's clock needs LD_PRELOAD on Linux")
 		}
+		testutil.NeedCommand(tb, "gcc")
 	}
 	s, err := start(spec)
 	if err != nil {
@@ -60,7 +57,7 @@ func Shared(tb testing.TB) *Server {
 	if runtime.GOOS != "linux" {
 		return Start(tb, Spec{})
 	}
-	need(tb, "redis-server")
+	testutil.NeedCommand(tb, "redis-server")
 	s, err := shared()
 	if err != nil {
 		tb.Fatal(err)
@@ -98,18 +95,3 @@ func start(spec Spec) (*Server, error) {
 }
 
 func newSecret() string { return rand.Text() }
-
-func need(tb testing.TB, command string) {
-	tb.Helper()
-	if _, err := exec.LookPath(command); err != nil {
-		missing(tb, fmt.Sprintf("%s: %v", command, err))
-	}
-}
-
-func missing(tb testing.TB, what string) {
-	tb.Helper()
-	if os.Getenv("CI") != "" {
-		tb.Fatalf("this system has no %s", what)
-	}
-	tb.Skipf("this system has no %s", what)
-}

@@ -10,6 +10,8 @@ import (
 	"net"
 	"strconv"
 	"time"
+
+	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
 // Error is an error that the server answered.
@@ -47,11 +49,11 @@ type conn struct {
 }
 
 func newConn(c net.Conn) (*conn, error) {
-	return &conn{c, bufio.NewReader(c)}, c.SetDeadline(time.Now().Add(patience))
+	return &conn{c, bufio.NewReader(c)}, c.SetDeadline(time.Now().Add(testutil.Timeout))
 }
 
 func (s *Server) dial() (*conn, error) {
-	nc, err := net.DialTimeout("tcp", s.Addr(), patience)
+	nc, err := net.DialTimeout("tcp", s.Addr(), testutil.Timeout)
 	if err != nil {
 		return nil, err
 	}

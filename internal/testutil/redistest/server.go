@@ -14,6 +14,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
 // A Server is one redis-server on this machine. Do and what counts may be called
@@ -146,7 +148,7 @@ func (s *Server) launch() error {
 	if s.running, err = launch(cmd); err != nil {
 		return err
 	}
-	late := time.After(patience)
+	late := time.After(testutil.Timeout)
 	for {
 		_, err := s.TryDo("PING")
 		if err == nil && s.watches == "" {
@@ -160,7 +162,7 @@ func (s *Server) launch() error {
 			return s.obituary()
 		case <-late:
 			s.Kill()
-			return fmt.Errorf("%s did not answer within %v: %w\n%w", cmd, patience, err, s.obituary())
+			return fmt.Errorf("%s did not answer within %v: %w\n%w", cmd, testutil.Timeout, err, s.obituary())
 		case <-time.After(2 * time.Millisecond):
 		}
 	}

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
 // A request is one that arrived at a link.
@@ -62,13 +64,13 @@ func (l *Link) saw(match string, wanted func(*request) bool) bool {
 
 func (l *Link) await(tb testing.TB, match string, done func() bool) {
 	tb.Helper()
-	late := time.Now().Add(patience)
-	defer l.wake(patience).Stop()
+	late := time.Now().Add(testutil.Timeout)
+	defer l.wake(testutil.Timeout).Stop()
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for !done() {
 		if time.Now().After(late) {
-			tb.Fatalf("redistest: within %v nothing with %q reached that point", patience, match)
+			tb.Fatalf("redistest: within %v nothing with %q reached that point", testutil.Timeout, match)
 		}
 		l.changed.Wait()
 	}
@@ -83,7 +85,7 @@ func (l *Link) Replay(match string) []any {
 	if len(requests) == 0 {
 		l.tb.Fatalf("redistest: no request %q to replay", match)
 	}
-	nc, err := net.DialTimeout("tcp", l.target, patience)
+	nc, err := net.DialTimeout("tcp", l.target, testutil.Timeout)
 	if err != nil {
 		l.tb.Fatal(err)
 	}

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
 // A wire is one connection of a link. The link's mutex protects it.
@@ -37,7 +39,7 @@ type chunk struct {
 
 // connect carries one connection until it is over.
 func (l *Link) connect(client *net.TCPConn) {
-	nc, err := net.DialTimeout("tcp", l.target, patience)
+	nc, err := net.DialTimeout("tcp", l.target, testutil.Timeout)
 	if err != nil {
 		_ = client.SetLinger(0)
 		client.Close()

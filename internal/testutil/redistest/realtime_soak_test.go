@@ -1,8 +1,12 @@
+//go:build soak
+
 package redistest_test
 
 import (
 	"testing"
+	"time"
 
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
 
@@ -47,8 +51,43 @@ func TestPart(t *testing.T) {
 		t.Errorf("the heir has %v", got)
 	}
 	g.Heal(old)
-	eventually(t, "the old master repeats the new one", func() bool {
+	testutil.Eventually(t, "the old master repeats the new one", func() bool {
 		_, err := old.TryDo("SET", "k", "refused")
 		return err != nil
 	})
+}
+
+func TestClusterFailover(t *testing.T) {
+	c := redistest.StartCluster(t, redistest.Spec{})
+	const key = "k"
+	first := c.Master(key)
+	first.Do("SET", key, "v")
+	second := c.Replica(first)
+	first.Do("WAIT", 1, 0)
+	first.Kill()
+	c.Promote(second)
+	if c.Master(key).Addr() != second.Addr() || second.Do("GET", key) != "v" {
+		t.Error("the replica has not taken its master's place")
+	}
+	first.Restart()
+	c.Settle()
+	if c.Replica(second).Addr() != first.Addr() {
+		t.Error("the old master has not become a replica")
+	}
+	c.Watch()
+	second.Kill() // and first takes its place by itself
+	if c.Master(key).Addr() != first.Addr() {
+		t.Error("nobody has taken the place of a dead master")
+	}
+}
+
+func TestDelayBothWays(t *testing.T) {
+	_, l := linked(t)
+	c := dial(t, "tcp", l.Addr())
+	l.Delay(50 * time.Millisecond)
+	began := time.Now()
+	say(t, c, "PING")
+	if took := time.Since(began); took < 100*time.Millisecond {
+		t.Errorf("twice 50 ms took %v", took)
+	}
 }
