@@ -77,9 +77,9 @@ func breakRest(e *env) {
 
 func breakTTL(e *env) {
 	name, other := e.name(), e.client()
-	g := e.first.take(name, 2*e.unit)
+	g := e.first.take(name, e.brief)
 	e.breaks(other, g, false)
-	e.onTime(other.got(name, e.long), g.at.plus(2*e.unit))
+	e.onTime(other.got(name, e.long), g.at.plus(e.brief))
 }
 
 func breakNow(e *env) {

@@ -24,7 +24,7 @@ var brokenCalls = map[string]fault{
 	}},
 	"does not wake at expiry": {"waiting/expiry waiting/rest", func(s *altered) {
 		s.wait = func(ctx context.Context, r driver.Request, b *driver.Busy) error {
-			if b.Left > time.Second {
+			if b.Left > 3*time.Second {
 				return s.full.Wait(ctx, r, b)
 			}
 			return pause(ctx, time.Hour)

@@ -19,7 +19,7 @@ func (c *client) diagnose() []driver.Finding {
 	c.e.Helper()
 	d, ok := c.Store.(driver.Doctor)
 	if !ok {
-		c.e.Skipf("not for this store: %T is no driver.Doctor", c.Store)
+		c.e.Skipf("not applicable: %T is no driver.Doctor", c.Store)
 	}
 	found, err := d.Diagnose(c.e.ctx)
 	if err != nil {

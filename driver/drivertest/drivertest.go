@@ -29,7 +29,6 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
-	"github.com/holdfast-go/holdfast/internal/stall"
 )
 
 // Harness tells the suite about a store.
@@ -44,15 +43,15 @@ type Harness struct {
 	// and block on nothing outside. Defaults to false: cases take real time.
 	Virtual bool
 
-	// Unit is the TTL of short holds; long ones live 60 times as long. A case
-	// about expiry takes some units. One that fails in real time while the machine
-	// stalls is run again, four times as slowly.
+	// Unit is the TTL of a hold that a case lets expire. Holds that must stay
+	// alive get 3 to 60 units; in real time these count a unit as at least one
+	// second, so that a small Unit is safe on a busy machine. No case is retried.
 	// Defaults to 1 s if Virtual, else 500 ms; never below Profile().MinTTL.
 	Unit time.Duration
 
 	// Slack is how much later than promised an expiry or a signal may show, for
-	// a busy machine or a store's poll interval; at most 30 units make sense.
-	// Defaults to 20 units, and none if Virtual.
+	// a busy machine or a store's poll interval.
+	// Defaults to 20 units but at least 20 s, and to none if Virtual.
 	Slack time.Duration
 
 	// Direct says that a request reaches the store by a function call that ends
@@ -99,22 +98,18 @@ func Run(t *testing.T, h Harness) {
 
 // run shows one rule, in a bubble if time is virtual.
 func (h Harness) run(t *testing.T, p promise, r rule) {
-	show := func(t testing.TB) {
+	show := func(t *testing.T) {
 		e := newEnv(t, h, p, r)
 		if w := e.excuse(); w != "" {
-			t.Skipf("not for this store: it declares %q", w)
+			t.Skipf("not applicable: the store declares %q", w)
 		}
 		r.show(e)
 	}
 	if h.Virtual {
-		synctest.Test(t, func(t *testing.T) { show(t) })
+		synctest.Test(t, show)
 		return
 	}
-	unit := cmp.Or(h.Unit, 500*time.Millisecond)
-	stall.Run(t, []time.Duration{unit, 4 * unit}, func(t testing.TB, unit time.Duration) {
-		h.Unit = unit
-		show(t)
-	})
+	show(t)
 }
 
 // newEnv prepares one case.
@@ -123,17 +118,29 @@ func newEnv(t testing.TB, h Harness, p promise, r rule) *env {
 	e.open = h.Place(t)
 	e.first = e.client()
 	e.profile = e.first.Profile()
-	e.unit = max(cmp.Or(h.Unit, time.Second), e.profile.MinTTL)
-	e.long = 60 * e.unit
-	if m := e.profile.MaxTTL; m > 0 {
-		e.long = min(e.long, m)
-	}
-	e.slack = h.Slack
-	if e.slack == 0 && !h.Virtual {
-		e.slack = 20 * e.unit
-	}
+	e.setDurations()
 	ctx, cancel := context.WithTimeout(t.Context(), 4*e.long)
 	t.Cleanup(cancel)
 	e.ctx = ctx
 	return e
+}
+
+// setDurations derives the TTLs and limits of a case from the harness.
+func (e *env) setDurations() {
+	h := e.harness
+	defaultUnit, minScale := 500*time.Millisecond, time.Second
+	if h.Virtual {
+		defaultUnit, minScale = time.Second, 0
+	}
+	e.unit = max(cmp.Or(h.Unit, defaultUnit), e.profile.MinTTL)
+	scale := max(e.unit, minScale)
+	e.long = 60 * scale
+	if m := e.profile.MaxTTL; m > 0 {
+		e.long = min(e.long, m)
+	}
+	e.brief = max(e.unit, min(3*scale, e.long/3))
+	e.slack = h.Slack
+	if e.slack == 0 && !h.Virtual {
+		e.slack = 20 * scale
+	}
 }

@@ -21,7 +21,8 @@ type env struct {
 	first   *client // a client that every case has
 	profile driver.Profile
 
-	unit  time.Duration // TTL of a short hold
+	unit  time.Duration // TTL of a hold that may expire at any point of the case
+	brief time.Duration // TTL of a hold that must outlive a few requests, and then expire
 	long  time.Duration // TTL of a hold that outlives the case
 	slack time.Duration // how late expiry and signals may show
 	names int

@@ -50,8 +50,8 @@ func expiryLeft(e *env) {
 
 func expiryValidity(e *env) {
 	name, other := e.name(), e.client()
-	g := e.first.take(name, e.unit*10)
-	e.checkValidity(g.Validity, g.at, e.unit*10, other.refused(name))
+	g := e.first.take(name, e.brief)
+	e.checkValidity(g.Validity, g.at, e.brief, other.refused(name))
 	v, at := e.first.renewed(g.Hold, e.long)
 	e.checkValidity(v, at, e.long, other.refused(name))
 	v, at = e.first.renewed(g.Hold, e.unit)
@@ -75,9 +75,9 @@ func (e *env) checkValidity(v driver.Validity, at moment, asked time.Duration, t
 
 func expiryRenewed(e *env) {
 	name, other := e.name(), e.client()
-	g := e.first.take(name, 2*e.unit)
+	g := e.first.take(name, e.brief)
 	e.first.renewed(g.Hold, e.long)
-	e.pass(3 * e.unit)
+	e.passed(g.at.plus(e.brief + e.unit))
 	other.heldBy(name, g.Hold.Owner)
 }
 

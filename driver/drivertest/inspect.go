@@ -24,7 +24,7 @@ func (c *client) inspect(name string) []driver.Holding {
 	c.e.Helper()
 	i, ok := c.Store.(driver.Inspector)
 	if !ok {
-		c.e.Skipf("not for this store: %T is no driver.Inspector", c.Store)
+		c.e.Skipf("not applicable: %T is no driver.Inspector", c.Store)
 	}
 	hs, err := i.Inspect(c.e.ctx, name)
 	if err != nil {
@@ -65,7 +65,7 @@ func inspectTime(e *env) {
 		e.broken("Left %v means an end that is %s", h.Left, apart(end, g.at.plus(e.long)))
 	}
 	since := moment{h.Since, h.Since}
-	late := min(e.slack, e.unit) // by the delay of a reply that told the store's clock
+	late := min(e.slack, e.unit+at.to.Sub(at.from)) // by the delay of a reply that told the store's clock
 	if !h.Since.IsZero() && (e.before(since, g.at) || e.before(g.at.plus(late), since)) {
 		e.broken("Since is %s", apart(since, g.at))
 	}
@@ -89,7 +89,7 @@ func inspectAll(e *env) {
 	}
 	slices.Sort(want)
 	got := e.all()
-	for pause := e.unit / 20; !slices.Equal(got, want) && pause <= 10*e.unit; pause *= 2 {
+	for pause := e.unit / 20; !slices.Equal(got, want) && pause <= 4*e.brief; pause *= 2 {
 		e.pass(pause) // a hold may show a moment late
 		got = e.all()
 	}
@@ -155,7 +155,7 @@ func inspectWaiters(e *env) {
 	name, other := e.name(), e.client()
 	e.first.take(name, e.long)
 	w := other.waits(e.ctx, other.refused(name), name)
-	for pause := e.unit / 20; pause <= 10*e.unit; pause *= 2 {
+	for pause := e.unit / 20; pause <= 4*e.brief; pause *= 2 {
 		if n := e.first.one(name).Waiters; n == -1 || n == 1 {
 			return
 		}

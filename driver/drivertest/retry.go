@@ -187,7 +187,7 @@ func (e *env) tooLate(r driver.Request) {
 // notAfter skips the case for stores that no request reaches late.
 func (e *env) notAfter() {
 	if e.harness.Direct {
-		e.Skip("not for this store: no request reaches it late (Harness.Direct)")
+		e.Skip("not applicable: no request reaches the store late (Harness.Direct)")
 	}
 }
 
@@ -202,26 +202,10 @@ func tryTooLate(e *env) {
 
 func tryTooLateAfterRelease(e *env) {
 	e.notAfter()
-	r, g := e.first.inTime(e.unit)
-	e.first.end(g.Hold)
+	r := e.first.request(e.name(), e.long)
+	r.NotAfter = time.Now().Add(e.brief)
+	e.first.end(e.first.granted(r).Hold)
 	e.passed(moment{r.NotAfter, r.NotAfter})
 	e.tooLate(r)
 	e.client().free(r.Name)
-}
-
-// inTime is granted a name by a request that has no more time than a busy machine
-// needs, and at least d.
-func (c *client) inTime(d time.Duration) (driver.Request, driver.Grant) {
-	c.e.Helper()
-	for ; ; d *= 2 {
-		r := c.request(c.e.name(), c.e.long)
-		r.NotAfter = time.Now().Add(d)
-		g, err := c.Try(c.e.ctx, r)
-		switch {
-		case err == nil:
-			return r, g
-		case time.Now().Before(r.NotAfter):
-			c.e.fatal("Try(%q) failed: %v", r.Name, err)
-		}
-	}
 }

@@ -29,11 +29,11 @@ func (c *client) voter() driver.Proposer {
 	c.e.Helper()
 	p, ok := c.Store.(driver.Proposer)
 	if !ok {
-		c.e.Skipf("not for this store: %T is no driver.Proposer", c.Store)
+		c.e.Skipf("not applicable: %T is no driver.Proposer", c.Store)
 	}
 	s := c.standing()
 	if s.Unfit != "" {
-		c.e.Skipf("not for this store: %s", s.Unfit)
+		c.e.Skipf("not applicable: %s", s.Unfit)
 	}
 	if !s.Voting {
 		c.admit(s.Run, 0)
@@ -62,7 +62,7 @@ func (c *client) admit(run string, floor int64) {
 func (e *env) restart(forget bool) (c *client, before, after driver.Standing) {
 	e.Helper()
 	if e.harness.Restart == nil {
-		e.Skip("not for this store: it cannot restart here (Harness.Restart)")
+		e.Skip("not applicable: the store cannot restart here (Harness.Restart)")
 	}
 	before = e.client().standing()
 	e.harness.Restart(forget)
@@ -293,7 +293,7 @@ func voteSurvivors(e *env) {
 	g := e.first.proposes(e.first.proposal(name, top))
 	c, _, _ := e.restart(false)
 	if b := c.sees(name); b == nil || b.Owner != g.Hold.Owner {
-		e.Skip("not for this store: a restart leaves no holds")
+		e.Skip("not applicable: a restart leaves no holds")
 	}
 	c.renewed(g.Hold, e.long)
 	c.end(g.Hold)

@@ -84,17 +84,17 @@ func waitMissed(e *env) {
 
 func waitExpiry(e *env) {
 	name, other := e.name(), e.client()
-	g := e.first.take(name, e.unit)
+	g := e.first.take(name, e.brief)
 	b := other.refused(name)
 	e.pass(e.unit / 2) // Left counts from the Try, not from the Wait
-	e.woken(other.waits(e.ctx, b, name), g.at.plus(e.unit))
+	e.woken(other.waits(e.ctx, b, name), g.at.plus(e.brief))
 	other.got(name, e.long)
 }
 
 func waitRest(e *env) {
 	name, other := e.name(), e.client()
 	g := e.first.take(name, e.long)
-	end := e.first.rest(g.Hold, e.unit)
+	end := e.first.rest(g.Hold, e.brief)
 	w := other.waits(e.ctx, other.refused(name), name)
 	e.woken(w, end)
 	other.end(other.got(name, e.long).Hold)
@@ -222,7 +222,7 @@ func waitIdle(e *env) {
 // when it has got to wait.
 func waitCounted(e *env) {
 	name, other := e.name(), e.client()
-	for pause := e.unit / 20; pause <= 10*e.unit; pause *= 2 {
+	for pause := e.unit / 20; pause <= 4*e.brief; pause *= 2 {
 		g := e.first.take(name, e.long)
 		own := e.first.waits(e.ctx, e.first.refused(name), name)
 		w := other.waits(e.ctx, other.refused(name), name)

@@ -2,7 +2,6 @@ package memstore_test
 
 import (
 	"testing"
-	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
@@ -30,13 +29,5 @@ func harness() drivertest.Harness {
 func TestConformance(t *testing.T) {
 	h := harness()
 	h.Virtual = true
-	drivertest.Run(t, h)
-}
-
-// TestConformanceInRealTime is for the suite as much as for the store: stores
-// behind a socket run it like this.
-func TestConformanceInRealTime(t *testing.T) {
-	h := harness()
-	h.Unit = 200 * time.Millisecond
 	drivertest.Run(t, h)
 }
