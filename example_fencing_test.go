@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"log"
 	"sync"
-	"time"
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/holdfasttest"
@@ -36,7 +35,7 @@ func ExampleLease_Token() {
 	lab := holdfasttest.New()
 	defer lab.Close()
 	lock := func(c *holdfasttest.Client) *holdfast.Lease {
-		lease, err := c.Mutex("table", &holdfast.MutexOptions{TTL: time.Second}).Lock(context.Background())
+		lease, err := c.Mutex("table", nil).Lock(context.Background())
 		if err != nil {
 			log.Fatal(err)
 		}
@@ -45,8 +44,10 @@ func ExampleLease_Token() {
 	var t table
 
 	paused := lock(lab.Client(nil))
+	defer paused.Unlock()
 	lab.Lose("table") // the store is restored from a backup, say
 	next := lock(lab.Client(nil))
+	defer next.Unlock()
 
 	fmt.Println(t.write(next.Token(), "from the new holder"))
 	fmt.Println(t.write(paused.Token(), "from the paused one"))

@@ -94,6 +94,7 @@ func writeReport(context.Context) error {
 }
 
 func TestCronGuide(t *testing.T) {
+	reports = 0
 	locks := open(t)
 	for range 3 {
 		if err := report(t.Context(), locks); err != nil {

@@ -71,7 +71,7 @@ func Example() {
 	defer lab.Close()
 	locks := lab.Client(nil)
 
-	m := locks.Mutex("feed", &holdfast.MutexOptions{TTL: 300 * time.Millisecond})
+	m := locks.Mutex("feed", &holdfast.MutexOptions{TTL: 3 * time.Second})
 	err := m.Do(context.Background(), func(ctx context.Context, lease *holdfast.Lease) error {
 		lab.Lose("feed")
 		<-ctx.Done() // the work must watch this

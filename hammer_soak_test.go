@@ -1,3 +1,5 @@
+//go:build soak
+
 package holdfast_test
 
 import (
@@ -19,11 +21,7 @@ import (
 // network that loses and delays. Nobody is ever inside together: the counters
 // have no other protection than the locks, which the race detector checks too.
 func TestHammer(t *testing.T) {
-	const clients, goroutines = 4, 8
-	rounds := 40
-	if testing.Short() {
-		rounds = 4
-	}
+	const clients, goroutines, rounds = 4, 8, 40
 	var counters, entered [3]int // by name
 	var mu sync.Mutex            // guards entered
 	server := memstore.NewServer()
