@@ -3,14 +3,20 @@
 
 cd "$(dirname "${BASH_SOURCE[0]}")/.." || exit
 
-# The versions of the Go tools. go run builds them once, in Go's own cache, and
-# keeps them out of go.mod.
+# The versions of the Go tools. They stay out of go.mod, so that users of the module
+# do not depend on them.
 GOFUMPT=mvdan.cc/gofumpt@v0.12.0
 STATICCHECK=honnef.co/go/tools/cmd/staticcheck@v0.8.2
+GOTESTSUM=gotest.tools/gotestsum@v1.13.0
 
-# The packages that run under the race detector. The others drive whole
-# processes, where it would see nothing.
-RACE=(. ./driver/... ./store/... ./holdfasttest/...)
+# installed TOOL reports whether a tool is usable.
+installed() {
+  case $1 in
+    gcc) echo '#include <stdlib.h>' | gcc -E -x c - ;; # cgo needs the headers too
+    python3) python3 -c 'import ensurepip' ;;          # needed to create a venv
+    *) command -v "$1" ;;
+  esac >/dev/null 2>&1
+}
 
 # die TEXT... ends the script with a reason.
 die() {

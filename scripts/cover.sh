@@ -1,9 +1,12 @@
 #!/usr/bin/env bash
-# Measures which statements the tests of the whole module run.
+# Prints the statement coverage that each package gets from its own gate tests, and
+# writes build/cover.html.
 set -euo pipefail
 source "$(dirname "$0")/common.sh"
+source scripts/gotest.sh
+
+try_install gcc redis-server
 
 mkdir -p build
-go test -count=1 -coverpkg=./... -coverprofile build/cover.out ./...
+gotest -coverprofile build/cover.out ./...
 go tool cover -html build/cover.out -o build/cover.html
-go tool cover -func build/cover.out | tail -n 1

@@ -1,54 +1,42 @@
 #!/usr/bin/env bash
-# Installs the commands that tests and checks need beside Go, where apt-get can;
-# elsewhere says what to install and fails.
+# Installs the named tools with apt-get if they are missing. Where that is not
+# possible, it names the Debian packages to install and exits with 1.
+#
+#   scripts/install.sh gcc redis-server
 set -euo pipefail
 source "$(dirname "$0")/common.sh"
 
-# command:Debian package
-needs=(make:make git:git gcc:gcc shellcheck:shellcheck spin:spin)
-needs+=(redis-server:redis-server redis-cli:redis-tools redis-sentinel:redis-sentinel)
-if [ "$(uname -s)" = Linux ]; then
-  needs+=(unshare:util-linux ip:iproute2)
-fi
-# Languages of other clients. Who lacks one skips their tests; CI runs them all.
-if [ -n "${CI:-}" ]; then
-  needs+=(python3:python3 node:nodejs npm:npm javac:default-jdk-headless mvn:maven)
-fi
-
-commands=() packages=()
-for need in "${needs[@]}"; do
-  command -v "${need%%:*}" >/dev/null && continue
-  commands+=("${need%%:*}")
-  packages+=("${need##*:}")
-done
-# A C compiler without the C library's headers cannot build for -race either.
-if [ "$(uname -s)" = Linux ] && ! echo '#include <stdlib.h>' | gcc -E -x c - >/dev/null 2>&1; then
-  packages+=(libc6-dev)
-  commands+=("the C library's headers")
-fi
-if [ -n "${CI:-}" ] && ! python3 -c 'import ensurepip' 2>/dev/null; then
-  packages+=(python3-venv)
-  commands+=("Python's venv")
-fi
-
-command -v go >/dev/null || die "go is missing: install Go $(awk '$1 == "go" { print $2 }' go.mod) or newer, then try again"
-[ ${#packages[@]} -gt 0 ] || exit 0
-
-give_up() {
-  local missing
-  missing=$(printf ', %s' "${commands[@]}")
-  die "missing: ${missing:2}" "$1 Install these packages (Debian names) and try again: ${packages[*]}"
+# packages_of TOOL prints the Debian packages that provide a tool.
+packages_of() {
+  case $1 in
+    gcc) echo gcc libc6-dev ;;
+    ip) echo iproute2 ;;
+    javac) echo default-jdk-headless ;;
+    mvn) echo maven ;;
+    node) echo nodejs ;;
+    python3) echo python3 python3-venv ;;
+    unshare) echo util-linux ;;
+    *) echo "$1" ;;
+  esac
 }
 
-root=()
+packages=()
+for tool in "$@"; do
+  installed "$tool" && continue
+  read -ra more <<<"$(packages_of "$tool")"
+  packages+=("${more[@]}")
+done
+[ ${#packages[@]} -gt 0 ] || exit 0
+
+give_up() { die "cannot install ${packages[*]} (Debian package names): $1"; }
+
+installed apt-get || give_up "apt-get not found"
+apt=(env DEBIAN_FRONTEND=noninteractive apt-get -qq -y -o Acquire::Retries=3)
 if [ "$(id -u)" != 0 ]; then
-  command -v sudo >/dev/null || give_up "This user is not root and there is no sudo."
-  root=(sudo)
-  [ -t 0 ] || root+=(-n)
+  installed sudo || give_up "not root, and sudo not found"
+  if [ -t 0 ]; then apt=(sudo "${apt[@]}"); else apt=(sudo -n "${apt[@]}"); fi
 fi
-command -v apt-get >/dev/null || give_up "There is no apt-get."
 
 echo "installing ${packages[*]}"
-export DEBIAN_FRONTEND=noninteractive
-"${root[@]}" apt-get -q -o Acquire::Retries=3 update || give_up "apt-get update failed."
-"${root[@]}" apt-get -q -y -o Acquire::Retries=3 --no-install-recommends install "${packages[@]}" || give_up "apt-get install failed."
+"${apt[@]}" update || give_up "apt-get update failed"
+"${apt[@]}" --no-install-recommends install "${packages[@]}" >/dev/null || give_up "apt-get install failed"

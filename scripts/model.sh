@@ -4,7 +4,7 @@
 set -euo pipefail
 source "$(dirname "$0")/common.sh"
 
-scripts/install.sh
+scripts/install.sh gcc spin
 
 model=$PWD/store/quorum/model
 work=$(mktemp -d "${TMPDIR:-/tmp}/holdfast-model.XXXXXX")

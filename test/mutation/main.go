@@ -1,6 +1,6 @@
 // Command mutation shows that the tests of the core can fail: it makes each of
 // a list of plausible mistakes in turn, without touching the tree, and runs the
-// tests, which must notice. It exits 1 if a mistake survives or no longer fits
+// gate tests, which must notice. It exits 1 if a mistake survives or no longer fits
 // the code.
 //
 //	go run ./test/mutation [-run REGEXP] [-v]
@@ -43,6 +43,13 @@ func run(only string, verbose bool) error {
 	}
 	defer os.RemoveAll(dir)
 
+	// Tests that fail anyway would seem to catch every mutant.
+	if v, err := (mutant{}).try(filepath.Join(dir, "unchanged")); err == nil {
+		return fmt.Errorf("the tests fail without a mutant:\n%s", v.output)
+	} else if !errors.Is(err, errSurvived) {
+		return err
+	}
+
 	var wg sync.WaitGroup
 	var mu sync.Mutex // guards failures and the output
 	failures := 0
@@ -75,6 +82,8 @@ func run(only string, verbose bool) error {
 	return nil
 }
 
+var errSurvived = errors.New("survived: no test noticed")
+
 // verdict is how the tests noticed a mutant.
 type verdict struct{ first, output string }
 
@@ -89,11 +98,11 @@ func (m mutant) try(dir string) (verdict, error) {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), 2*patience)
 	defer cancel()
-	test := exec.CommandContext(ctx, "go", "test", "-overlay", overlay, "-count=1", "-short", "-failfast", "-timeout", patience.String(), ".")
+	test := exec.CommandContext(ctx, "go", "test", "-overlay", overlay, "-count=1", "-vet=off", "-failfast", "-timeout", patience.String(), ".")
 	out, err := test.CombinedOutput()
 	switch {
 	case err == nil:
-		return verdict{}, errors.New("survived: no test noticed")
+		return verdict{}, errSurvived
 	case strings.Contains(string(out), "[build failed]"):
 		return verdict{}, fmt.Errorf("does not compile:\n%s", out)
 	}

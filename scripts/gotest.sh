@@ -1,0 +1,42 @@
+# shellcheck shell=bash
+# How the gate and the soak run go test. Source it after common.sh.
+
+installed go || die "go not found: install Go $(awk '$1 == "go" { print $2 }' go.mod) or newer"
+
+# One folder holds whatever the tests leave behind.
+TMPDIR=$(mktemp -d "${TMPDIR:-/tmp}/holdfast.XXXXXX")
+trap 'chmod -R u+w "$TMPDIR"; rm -rf "$TMPDIR"' EXIT
+chmod 755 "$TMPDIR" # for tests that run as another user
+export TMPDIR
+unset HOLDFAST_STORE HOLDFAST_NAME HOLDFAST_TOKEN HOLDFAST_HELD
+
+# go run would need the network each time, so gotestsum is installed once.
+gotestsum=$PWD/build/${GOTESTSUM##*/}/gotestsum
+[ -x "$gotestsum" ] || GOBIN=$(dirname "$gotestsum") go install "$GOTESTSUM"
+go build -o "$TMPDIR/skips" ./scripts/skips
+
+# try_install TOOL... installs tools. Outside CI a failure is not an error: the
+# tests that need the tools are skipped and listed.
+try_install() {
+  scripts/install.sh "$@" || [ -z "${CI:-}" ]
+}
+
+# gotest ARGUMENT... runs go test once, uncached. It prints a line for each package,
+# the output of failed tests, and the tests that lacked something.
+gotest() {
+  local events=$TMPDIR/events.json status=0
+  "$gotestsum" --format pkgname --format-icons text --format-hide-empty-pkg \
+    --hide-summary skipped --jsonfile "$events" -- -count=1 "$@" || status=1
+  "$TMPDIR/skips" <"$events" || status=1
+  return $status
+}
+
+# gotest_race ARGUMENT... is gotest with the race detector, which needs a C compiler.
+gotest_race() {
+  if installed gcc; then
+    CGO_ENABLED=1 gotest -race "$@"
+  else
+    echo "SKIP the race detector: missing gcc"
+    CGO_ENABLED=0 gotest "$@"
+  fi
+}
