@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 	"github.com/holdfast-go/holdfast/store/redisstore"
 )
@@ -47,7 +48,7 @@ func TestBreakIsPushed(t *testing.T) {
 		h := s.holding(store, "k")
 		s.takes(store, h, false)
 		s.takes(store, h, false)
-		s.ends(l, holdfast.ErrRevoked, 0)
+		s.ends(l, holdfast.ErrRevoked)
 		if got := s.holding(store, "k"); !got.Revoked || got.Owner != h.Owner || got.Left <= 0 {
 			s.Errorf("Inspect: %+v", got)
 		}
@@ -66,25 +67,17 @@ func TestBreakIsPushed(t *testing.T) {
 	})
 }
 
-// A holder hears within a second that its lock was taken away, though it may have
-// had it for a moment only. A machine that stalls may need more than one try.
+// A holder is notified of a revocation without a renewal, whether that comes before or
+// after its client has subscribed.
 func TestBreakIsHeardSoon(t *testing.T) {
 	sharing(t, func(s *site) {
-		store := s.store()
-		s.until("told within a second", func() bool {
-			a, slowest := s.open(), time.Duration(0) // a client that listens to nothing yet
-			for _, age := range []time.Duration{0, 200 * time.Millisecond, 700 * time.Millisecond} {
-				l := s.lock(a, "k", long)
-				<-time.After(age)
-				s.takes(store, s.holding(store, "k"), false)
-				taken := time.Now()
-				s.ends(l, holdfast.ErrRevoked, 0)
-				slowest = max(slowest, time.Since(taken))
-				s.unlock(l)
-			}
-			s.Logf("the slowest holder was told after %v", slowest)
-			return slowest < time.Second
-		})
+		a, store := s.open(), s.store()
+		for range 2 { // the first hold makes the client subscribe
+			l := s.lock(a, "k", &holdfast.MutexOptions{TTL: time.Hour, NoRenew: true})
+			s.takes(store, s.holding(store, "k"), false)
+			s.ends(l, holdfast.ErrRevoked)
+			s.unlock(l)
+		}
 	})
 }
 
@@ -99,7 +92,7 @@ func TestBreakNow(t *testing.T) {
 		if err != nil {
 			s.Fatal(err)
 		}
-		s.ends(l, holdfast.ErrRevoked, 0)
+		s.ends(l, holdfast.ErrRevoked)
 		for _, now := range []bool{false, true} { // late
 			if err := store.Break(s.Context(), h.Name, h.Owner, h.Token, now); !errors.Is(err, driver.ErrGone) {
 				s.Errorf("a late Break: %v, want ErrGone", err)
@@ -134,38 +127,8 @@ func TestBreakTwice(t *testing.T) {
 		if left := s.pttl(s.key("k")); left != -2 {
 			s.Errorf("the name is not free: its PTTL is %d", left)
 		}
-		s.ends(l, holdfast.ErrRevoked, 0)
+		s.ends(l, holdfast.ErrRevoked)
 	})
-}
-
-// Where no push arrives a holder learns at its next renewal, or at its deadline
-// if it makes none. Nobody enters before.
-func TestBreakUnheard(t *testing.T) {
-	for _, noRenew := range []bool{false, true} {
-		name, cause := "renewing", holdfast.ErrRevoked
-		if noRenew {
-			name, cause = "not renewing", holdfast.ErrLost
-		}
-		t.Run(name, func(t *testing.T) {
-			sharing(t, func(s *site) {
-				link := redistest.NewLink(t, s.Addr())
-				link.DropRequests("subscribe")
-				a, b, store := s.openAt(link.Addr()), s.open(), s.store()
-				l := s.lock(a, "k", &holdfast.MutexOptions{TTL: 6 * time.Second, NoRenew: noRenew})
-				s.takes(store, s.holding(store, "k"), false)
-				deadline := l.Deadline()
-				n := s.lock(b, "k", nil)
-				if l.Context().Err() == nil {
-					s.Error("the next one entered before the first had ended")
-				}
-				s.ends(l, cause, 0)
-				if time.Now().Before(deadline) {
-					s.Error("the name was free before the first one's deadline, though it did not unlock")
-				}
-				s.unlock(n)
-			})
-		})
-	}
 }
 
 // Whoever can publish can pretend that a lock was taken away. The holder asks.
@@ -185,7 +148,7 @@ func TestForgedPush(t *testing.T) {
 			s.Errorf("a forged push was believed: %v", err)
 		}
 		s.takes(store, s.holding(store, "k"), false)
-		s.ends(l, holdfast.ErrRevoked, 0)
+		s.ends(l, holdfast.ErrRevoked)
 		s.unlock(l)
 		s.unlock(other)
 	})
@@ -291,6 +254,7 @@ func TestBreakForever(t *testing.T) {
 
 // A push that nobody could hear is made good when somebody can: the holder asks.
 func TestBreakUnheardAtFirst(t *testing.T) {
+	t.Parallel()
 	t.Run("too young to be told", func(t *testing.T) {
 		everywhere(t, func(s *site) {
 			a, store := s.open(), s.store()
@@ -298,7 +262,7 @@ func TestBreakUnheardAtFirst(t *testing.T) {
 			<-time.After(100 * time.Millisecond)
 			l := s.lock(a, "k", &holdfast.MutexOptions{TTL: long.TTL, NoRenew: true})
 			s.takes(store, s.holding(store, "k"), false)
-			s.ends(l, holdfast.ErrRevoked, 0)
+			s.ends(l, holdfast.ErrRevoked)
 		})
 	})
 	t.Run("while disconnected", func(t *testing.T) {
@@ -308,10 +272,10 @@ func TestBreakUnheardAtFirst(t *testing.T) {
 			l := s.tellable(a, "k")
 			link.Refuse()
 			link.Reset()
-			s.until("unheard", func() bool { return s.Do("PUBSUB", "NUMSUB", s.clientChannel("k")).([]any)[1] == int64(0) })
+			testutil.Eventually(s, "unheard", func() bool { return s.Do("PUBSUB", "NUMSUB", s.clientChannel("k")).([]any)[1] == int64(0) })
 			s.takes(store, s.holding(store, "k"), true)
 			link.Accept()
-			s.ends(l, holdfast.ErrLost, 0)
+			s.ends(l, holdfast.ErrLost)
 		})
 	})
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
 
@@ -44,7 +45,7 @@ func TestReplicaClocks(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer store.Close(t.Context())
-	eventually(t, "told to who takes or renews a lock", func() bool {
+	testutil.Eventually(t, "told to who takes or renews a lock", func() bool {
 		g, err := store.Try(t.Context(), wish())
 		if err != nil {
 			t.Fatal(err)
@@ -85,18 +86,10 @@ func TestReplicaGone(t *testing.T) {
 		s.nodes.only.compared.Store(0)
 		return s.early(s.nodes.only)
 	}
-	for late := time.Now().Add(time.Minute); early() < time.Minute; time.Sleep(10 * time.Millisecond) {
-		if time.Now().After(late) {
-			t.Fatal("nobody sees that a clock is ahead")
-		}
-	}
+	testutil.Eventually(t, "the skew is noticed", func() bool { return early() >= time.Minute })
 	g.Servers[1].Kill()
 	g.Servers[2].Kill()
-	for late := time.Now().Add(time.Minute); early() > 0; time.Sleep(10 * time.Millisecond) {
-		if time.Now().After(late) {
-			t.Fatal("the clock of a replica that has gone still counts")
-		}
-	}
+	testutil.Eventually(t, "the skew is forgotten", func() bool { return early() <= 0 })
 }
 
 // TestClockSecrets: why a clock cannot be told is said without the password, which

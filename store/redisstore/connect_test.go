@@ -12,6 +12,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
 
@@ -59,19 +60,17 @@ func TestRefusedDial(t *testing.T) {
 // hangs and the connection's own timeout is far.
 func TestDeadlineWhileReading(t *testing.T) {
 	s := redistest.Start(t, redistest.Spec{})
-	rdb := dial(t, s.URL()+"?timeout=1m")
+	rdb := dial(t, s.URL()+"?timeout=1h")
 	if err := outside(t.Context(), rdb); err != nil {
 		t.Fatal(err)
 	}
 	s.Stop()
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
 	defer cancel()
-	start := time.Now()
-	if err := outside(ctx, rdb); err == nil {
+	done := make(chan error, 1)
+	go func() { done <- outside(ctx, rdb) }()
+	if testutil.Receive(t, "the end of the request", done) == nil {
 		t.Error("a stopped server has answered")
-	}
-	if took := time.Since(start); took > 30*time.Second {
-		t.Errorf("a request for 20 ms took %v", took)
 	}
 }
 
@@ -141,7 +140,7 @@ func TestNoHello(t *testing.T) {
 // TestUnfitClient: a client that no lock could be kept with is refused by New, also a
 // variable that nobody has set yet.
 func TestUnfitClient(t *testing.T) {
-	ring := redis.NewRing(&redis.RingOptions{Addrs: map[string]string{"a": "127.0.0.1:1"}})
+	ring := redis.NewRing(&redis.RingOptions{Addrs: map[string]string{"a": answering(t, func(net.Conn) {})}})
 	defer ring.Close()
 	for _, rdb := range []redis.UniversalClient{nil, (*redis.Client)(nil), (*redis.ClusterClient)(nil), ring} {
 		if _, err := New(rdb, nil); !errors.Is(err, holdfast.ErrInvalid) {

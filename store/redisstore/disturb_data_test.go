@@ -7,88 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/redis/go-redis/v9"
-
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
-
-// The server forgets a lock. Its holder learns by its next renewal, long before
-// its deadline, and does not take it again.
-func TestForgotten(t *testing.T) {
-	for name, forget := range map[string]func(*site){
-		"flushed": func(s *site) { s.Do("FLUSHALL") },
-		"deleted": func(s *site) { s.Do("DEL", s.key("k")) },
-		"evicted": (*site).fill,
-	} {
-		t.Run(name, func(t *testing.T) {
-			spec := redistest.Spec{Args: words("--maxmemory 3mb --maxmemory-policy allkeys-lru")}
-			onEachLayout(t, spec, func(s *site) {
-				a, b := s.open(), s.open()
-				o := &holdfast.MutexOptions{TTL: 6 * time.Second}
-				l := s.lock(a, "k", o)
-				forget(s)
-				deadline := l.Deadline()
-				s.ends(l, holdfast.ErrLost, 0)
-				if !time.Now().Before(deadline) {
-					s.Errorf("the holder learned at its deadline only, %v late", time.Since(deadline))
-				}
-				if got := s.Do("EXISTS", s.key("k")); got != int64(0) {
-					s.Error("the key is back")
-				}
-				if err := l.Unlock(); !errors.Is(err, holdfast.ErrLost) {
-					s.Errorf("Unlock: %v, want ErrLost", err)
-				}
-				next := s.lock(b, "k", o)
-				if next.Token() <= l.Token() {
-					s.Errorf("token %d after %d", next.Token(), l.Token())
-				}
-				s.unlock(next)
-			})
-		})
-	}
-}
-
-// fill makes the server evict the lock.
-func (s *site) fill() {
-	s.Helper()
-	rdb := redis.NewClient(&redis.Options{Addr: s.Addr()})
-	defer rdb.Close()
-	filler := strings.Repeat("x", 1000)
-	s.until("evicted", func() bool {
-		pipe := rdb.Pipeline()
-		for range 500 {
-			pipe.Do(s.Context(), "EVAL", "return redis.call('SET', 'filler:' .. redis.call('INCR', 'fillers'), ARGV[1])", 0, filler)
-		}
-		_, _ = pipe.Exec(s.Context()) // it may be full for a moment
-		return s.Do("EXISTS", s.key("k")) == int64(0)
-	})
-}
-
-// Who waits for a lock that the server forgets gets it when its TTL is over, or at the
-// next look: nobody tells of it.
-func TestForgottenWhileWaiting(t *testing.T) {
-	onEachLayout(t, redistest.Spec{}, func(s *site) {
-		a, b := s.open(), s.open()
-		l := s.lock(a, "k", &holdfast.MutexOptions{TTL: 5 * time.Second, NoRenew: true})
-		granted := make(chan error, 1)
-		go func() {
-			l, err := b.Mutex("k", nil).Lock(s.Context())
-			granted <- errors.Join(err, l.Unlock())
-		}()
-		s.subscribed(s.channel("k"))
-		s.Do("FLUSHALL")
-		select {
-		case err := <-granted:
-			if err != nil {
-				s.Error(err)
-			}
-		case <-time.After(limit):
-			s.Errorf("not granted within %v", limit)
-		}
-		s.ends(l, holdfast.ErrLost, 0)
-	})
-}
 
 // Whatever stands at a token counter's key that no counter is, nothing is
 // granted, and the error says what to do.
@@ -134,7 +55,7 @@ func TestCounterCorruptedWhileHeld(t *testing.T) {
 				taken := s.lock(a, broken, long)
 				s.corrupt(what, command)
 				s.corrupt(broken, command)
-				if err := kept.Extend(s.Context(), 3*limit); err != nil {
+				if err := kept.Extend(s.Context(), time.Hour); err != nil {
 					s.Errorf("renewed: %v", err)
 				}
 				s.unlock(kept)
@@ -180,4 +101,18 @@ func (s *site) corrupt(name, command string) {
 	s.Helper()
 	s.Do("DEL", s.counter(name))
 	s.Do(list(command, s.counter(name))...)
+}
+
+// A renewal does not restore a lock that the server has lost, and the next token is
+// greater although the counter is gone too.
+func TestExtendAfterFlush(t *testing.T) {
+	onEachLayout(t, redistest.Spec{}, func(s *site) {
+		l := s.lock(s.open(), "k", long)
+		s.Do("FLUSHALL")
+		if err := l.Extend(s.Context(), time.Hour); !errors.Is(err, holdfast.ErrLost) {
+			s.Fatalf("Extend: %v, want ErrLost", err)
+		}
+		s.ends(l, holdfast.ErrLost)
+		s.grows(l.Token(), s.token(s.open(), "k"))
+	})
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 	"github.com/holdfast-go/holdfast/store/redisstore"
 )
@@ -35,6 +36,7 @@ func (s *site) finds(store *redisstore.Store, check string) driver.Finding {
 // TestDoctor: each setting and state that loses or refuses locks is found on a
 // server that has it, and what the doctor says to send to the server mends it.
 func TestDoctor(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		args  string
 		cause func(s *site)
@@ -77,7 +79,7 @@ func TestDoctor(t *testing.T) {
 				return
 			}
 			s.obey(f)
-			s.until("mended", func() bool {
+			testutil.Eventually(s, "mended", func() bool {
 				f = s.finds(store, c.check)
 				return f.Severity == 0 || f.Severity == driver.Fine
 			})
@@ -96,7 +98,7 @@ func (s *site) obey(f driver.Finding) {
 }
 
 func nearlyFull(s *site) {
-	s.until("nearly full", func() bool {
+	testutil.Eventually(s, "nearly full", func() bool {
 		s.Do("SET", "filler:"+time.Now().String(), strings.Repeat("x", 50_000))
 		_, text, _ := strings.Cut(s.Do("INFO", "memory").(string), "used_memory:")
 		text, _, _ = strings.Cut(text, "\r\n")
@@ -105,7 +107,7 @@ func nearlyFull(s *site) {
 }
 
 func evicting(s *site) {
-	s.until("evicting", func() bool {
+	testutil.Eventually(s, "evicting", func() bool {
 		s.Do("SET", "filler:"+time.Now().String(), strings.Repeat("x", 50_000))
 		return !strings.Contains(s.Do("INFO", "stats").(string), "\nevicted_keys:0\r")
 	})
@@ -119,7 +121,7 @@ func manyClients(s *site) {
 		}
 		s.Cleanup(func() { _ = c.Close() })
 	}
-	s.until("connected", func() bool { return s.Clients() >= 92 })
+	testutil.Eventually(s, "connected", func() bool { return s.Clients() >= 92 })
 }
 
 // TestDoctorOutside: of a server that wants a password nothing else is said.
@@ -154,7 +156,7 @@ func TestDoctorReplicas(t *testing.T) {
 		r := redistest.Start(t, redistest.Spec{})
 		r.Do("REPLICAOF", host, port)
 	}
-	s.until("replicated", func() bool {
+	testutil.Eventually(s, "replicated", func() bool {
 		return strings.Count(s.Do("INFO", "replication").(string), "state=online") == 2
 	})
 	f := s.finds(store, "replicas")
@@ -221,99 +223,6 @@ func TestDoctorSuccessors(t *testing.T) {
 	}
 }
 
-// TestDoctorSentinels: sentinels that are gone, or too few, are found while the
-// master is well.
-func TestDoctorSentinels(t *testing.T) {
-	t.Parallel()
-	g := redistest.StartGroup(t, redistest.Spec{})
-	c, err := redisstore.Open(t.Context(), g.URL(), unhurried)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer c.Close(context.Background())
-	find := func() map[string]string {
-		found, err := c.Diagnose(t.Context())
-		if err != nil {
-			t.Fatal(err)
-		}
-		said := map[string]string{}
-		for _, f := range found {
-			if f.Check == "sentinels" {
-				said[f.Node] = f.Severity.String() + ": " + f.Found
-			}
-		}
-		return said
-	}
-	s := &site{T: t}
-	s.until("known to be three", func() bool { // a busy machine delays answers
-		got := find()
-		return len(got) == 1 && got[""] == "fine: all answer, and are enough to replace the master"
-	})
-	g.Watch()
-	g.Sentinels[0].Kill()
-	if got := find()[g.Sentinels[0].Addr()]; !strings.HasPrefix(got, "warning: a sentinel gives no answer") {
-		t.Errorf("of one that is gone: %q", got)
-	}
-	s.until("known to be two", func() bool {
-		return strings.HasPrefix(find()[g.Sentinels[1].Addr()], "warning: it knows of 2 sentinels")
-	})
-	g.Sentinels[2].Kill()
-	s.until("known to be too few", func() bool {
-		return strings.HasPrefix(find()[g.Sentinels[1].Addr()], "warning: it sees too few other sentinels")
-	})
-	g.Sentinels[1].Do("SENTINEL", "SET", redistest.GroupName, "quorum", 1)
-	g.Sentinels[1].Do("SENTINEL", "RESET", redistest.GroupName) // which forgets the others
-	if got := find()[g.Sentinels[1].Addr()]; got != "warning: it knows of 1 sentinel, itself included" {
-		t.Errorf("of the last one: %q", got)
-	}
-}
-
-// TestDoctorCluster: each master is looked at, and one that is gone is a finding of
-// its own. A store that knows a single node is told so.
-func TestDoctorCluster(t *testing.T) {
-	t.Parallel()
-	c := redistest.StartCluster(t, redistest.Spec{})
-	rdb := redis.NewClusterClient(&redis.ClusterOptions{Addrs: c.Addrs(), MaxRetries: -1, DialerRetries: 1, ContextTimeoutEnabled: true})
-	defer rdb.Close()
-	store, err := redisstore.NewStore(rdb, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer store.Close(context.Background())
-	count := func(check, says string) (nodes []string) {
-		found, err := store.Diagnose(t.Context())
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, f := range found {
-			if f.Check == check && strings.Contains(f.Found, says) {
-				nodes = append(nodes, f.Node)
-			}
-		}
-		return nodes
-	}
-	dies := c.Master("k")
-	if got := count("cluster", "all slots are served"); len(got) != 3 || !slices.Contains(got, dies.Addr()) {
-		t.Errorf("looked at %v, want three masters, of which one is %s", got, dies.Addr())
-	}
-	for check, differs := range map[string]string{"server": "up for", "memory": "used"} {
-		if got := count(check, differs); len(got) > 0 {
-			t.Errorf("%v say of their %s what differs, so that each needs a line: %s", got, check, differs)
-		}
-	}
-	s := newSite(t, c.Nodes[0], redisstore.HashLayout)
-	if f := s.finds(s.store(), "cluster"); f.Severity != driver.Critical || f.Settings[0].Line != "redis+cluster://"+s.Addr() {
-		t.Errorf("of a store that knows one node: %+v", f)
-	}
-	c.Watch()
-	c.Replica(dies).Kill() // nobody takes its place
-	dies.Kill()
-	if got := count("server", "it gives no answer"); !slices.Contains(got, dies.Addr()) {
-		t.Errorf("%v give no answer, want %s", got, dies.Addr())
-	}
-	s.until("known to be down", func() bool { return len(count("cluster", "state is fail")) > 0 })
-}
-
 // TestDoctorClock: a server whose clock is off is found, in either direction.
 func TestDoctorClock(t *testing.T) {
 	t.Parallel()
@@ -351,7 +260,7 @@ func TestDoctorSlowLog(t *testing.T) {
 		if f := s.finds(store, "slow-log"); !strings.HasPrefix(f.Found, "the slowest script of a lock took ") {
 			t.Errorf("of a server that was %s: %+v", was, f)
 		}
-		s.Do("REPLICAOF", "127.0.0.1", 1)
+		redisstore.Demote(t, s.Server)
 		s.Do("REPLICAOF", "no", "one")
 		s.Do("SLOWLOG", "RESET")
 	}

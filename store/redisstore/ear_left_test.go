@@ -10,6 +10,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
 // TestNobodyListens: a server that cannot be reached is left in peace when nobody waits
@@ -35,7 +36,7 @@ func TestNobodyListens(t *testing.T) {
 		t.Error(err)
 	}
 	close(left)
-	eventually(t, "left in peace", func() bool {
+	testutil.Eventually(t, "left in peace", func() bool {
 		s.hub.mu.Lock()
 		defer s.hub.mu.Unlock()
 		return len(s.hub.topics) == 0 && len(s.hub.ears) == 0

@@ -12,6 +12,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 	"github.com/holdfast-go/holdfast/store/redisstore"
 )
@@ -55,7 +56,7 @@ func TestListenerSlept(t *testing.T) {
 	before := listens.Load()
 	before.slept.Store(true)
 	_ = before.Conn.SetReadDeadline(time.Unix(1, 0))
-	s.until("listening again", func() bool { return listens.Load() != before })
+	testutil.Eventually(s, "listening again", func() bool { return listens.Load() != before })
 	s.unlock(l)
 	select {
 	case err := <-next:

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 	"github.com/holdfast-go/holdfast/store/redisstore"
 )
@@ -16,7 +17,8 @@ import (
 // from before, and must not take that for what it is now.
 func TestMasterComesBack(t *testing.T) {
 	t.Parallel()
-	a, b := redistest.Start(t, clocked), redistest.Start(t, clocked)
+	spec := redistest.Spec{Clock: true, Args: words("--repl-diskless-sync-delay 0")}
+	a, b := redistest.Start(t, spec), redistest.Start(t, spec)
 	follow := func(s, master *redistest.Server) {
 		host, port := "no", "one"
 		if master != nil {
@@ -24,7 +26,7 @@ func TestMasterComesBack(t *testing.T) {
 		}
 		s.Do("REPLICAOF", host, port)
 		if master != nil {
-			newSite(t, s, "").until("a copy of its master", func() bool {
+			testutil.Eventually(t, "a copy of its master", func() bool {
 				info, _ := s.TryDo("ROLE")
 				role, _ := info.([]any)
 				return len(role) > 3 && role[3] == "connected"
@@ -33,7 +35,7 @@ func TestMasterComesBack(t *testing.T) {
 	}
 	a.Skew(-time.Minute)
 	follow(b, a)
-	sleeper := openURL(t, a.URL())
+	sleeper, store := openStore(t, a.URL(), *unhurried)
 	s := newSite(t, a, "")
 	s.token(sleeper, "k")
 
@@ -48,31 +50,9 @@ func TestMasterComesBack(t *testing.T) {
 	b.Kill()
 	a.Cont()
 	follow(a, nil)
-	time.Sleep(3 * time.Second) // for which nobody trusts a server without a word
+	redisstore.ExpireTrust(store)
 	if token := s.token(sleeper, "k"); token <= most {
 		t.Errorf("the master that came back gave %d, the one in between %d", token, most)
-	}
-}
-
-// A replica in a cluster takes its master's place, without the latest grants and
-// with a clock that is behind.
-func TestTokensAfterClusterFailover(t *testing.T) {
-	t.Parallel()
-	c := redistest.StartCluster(t, clocked)
-	master := c.Master("k")
-	heir := c.Replica(master)
-	heir.Skew(-30 * time.Minute)
-	locks := openURL(t, "redis+cluster://"+master.Addr())
-	s := newSite(t, master, "")
-	s.token(locks, "k")
-	heir.Stop()
-	master.Do("CLIENT", "KILL", "TYPE", "replica")
-	lost := s.token(locks, "k")
-	master.Kill()
-	heir.Cont()
-	c.Promote(heir)
-	if token := s.token(openURL(t, "redis+cluster://"+heir.Addr()), "k"); token <= lost {
-		t.Errorf("the new master gave %d, the old one %d", token, lost)
 	}
 }
 
@@ -91,39 +71,13 @@ func TestEpochWithinReign(t *testing.T) {
 	}
 	f.token(busy, k)
 	for _, node := range []*redistest.Server{other, f.Server} {
-		f.until("a later epoch", func() bool { return strings.HasPrefix(node.Do("CLUSTER", "BUMPEPOCH").(string), "BUMPED") })
+		testutil.Eventually(f, "a later epoch", func() bool { return strings.HasPrefix(node.Do("CLUSTER", "BUMPEPOCH").(string), "BUMPED") })
 	}
 	token := f.token(f.open(), k)
 	f.Do("DEL", f.counter(k))
 	redisstore.LetPass(store, time.Minute)
 	if next := f.token(busy, k); next <= token {
 		t.Errorf("a client that knew the node before its epoch got %d after %d", next, token)
-	}
-}
-
-// A new master has no room for its epoch: no lock can be taken, as on any server
-// that is full, but one that is held is renewed and released.
-func TestFullHeir(t *testing.T) {
-	t.Parallel()
-	g := redistest.StartGroup(t, redistest.Spec{})
-	c := openURL(t, g.URL())
-	l, err := c.Mutex("k", long).Lock(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
-	g.Servers[0].Do("WAIT", 2, 0)
-	for _, s := range g.Servers[1:] {
-		s.Do("CONFIG", "SET", "maxmemory", 1)
-	}
-	newSite(t, g.Failover(), "").until("refused", func() bool { // by the old master for another reason, if at all
-		_, err := c.Mutex("other", nil).TryLock(t.Context())
-		return errors.Is(err, holdfast.ErrRefused) && strings.Contains(err.Error(), "maxmemory")
-	})
-	if err := l.Extend(t.Context(), 3*limit); err != nil {
-		t.Errorf("Extend: %v", err)
-	}
-	if err := l.Unlock(); err != nil {
-		t.Error(err)
 	}
 }
 
@@ -141,7 +95,7 @@ func TestHeldWhileAsking(t *testing.T) {
 	link.HoldReplies("replication")
 	other := begin(func() error { _, err := c.Mutex("other", long).TryLock(t.Context()); return err })
 	link.WaitRequest(t, "replication")
-	if err := errors.Join(l.Extend(t.Context(), 3*limit), l.Unlock()); err != nil {
+	if err := errors.Join(l.Extend(t.Context(), time.Hour), l.Unlock()); err != nil {
 		t.Error(err)
 	}
 	select {

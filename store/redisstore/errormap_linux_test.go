@@ -17,6 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
 
@@ -63,9 +64,9 @@ var provocations = map[string][]provocation{
 		nobodyThere, at("redis://" + strings.Repeat("x", 64) + ".example"), noRoute, noRoom,
 	},
 	"`no such file or directory`, `permission denied` for a socket": {
-		at("redis+unix:///nowhere").advising("start the server with this path as its unixsocket"), noRight.advising("unixsocketperm"),
+		missingSocket.advising("start the server with this path as its unixsocket"), noRight.advising("unixsocketperm"),
 	},
-	"`no sentinel has told who the master is`":    {at("redis+sentinel://127.0.0.1:1/master").advising("start the sentinels")},
+	"`no sentinel has told who the master is`":    {deadSentinel.advising("start the sentinels")},
 	"`connection refused` after a master's death": {masterDead},
 	"`connection pool timeout`":                   {crowdedPool.advising("larger PoolSize")},
 	"`EOF` or `connection reset` on a new connection": {
@@ -88,13 +89,24 @@ var provocations = map[string][]provocation{
 		presenting("error decrypting message", byNamesake).advising("does not accept tls_cert"),
 	},
 	"`handshake failure`, `protocol version not supported`": {
-		speaking("handshake failure", "TLSv1.2", "ECDHE-ECDSA-AES256-CCM").advising("TLS 1.2 or newer"),
-		speaking("protocol version not supported", "TLSv1.1", "ALL:@SECLEVEL=0").advising("TLS 1.2 or newer"),
+		speaking("TLSv1.2", "ECDHE-ECDSA-AES256-CCM").advising("TLS 1.2 or newer"),
+		speaking("TLSv1.1", "ALL:@SECLEVEL=0").advising("TLS 1.2 or newer"),
 	},
 	"`unrecognized name`": {unrecognized.advising("set tls_server_name")},
 
 	"`i/o timeout`, `context deadline exceeded`": {hungUp, tooLate},
 	"`EOF`, `connection reset`, `broken pipe`":   {closedMeanwhile, resetMeanwhile, closedWhileSending},
+}
+
+// soakOnly lists the error texts that only the soak provokes.
+var soakOnly = []string{
+	// These need a network namespace.
+	"DENIED", "no route to host",
+	// These move a slot of the shared cluster.
+	"MOVED", "ASK", "TRYAGAIN",
+	// These race with a connection reset, so not every connection sees them.
+	"first record does not look like a TLS handshake", "certificate required", "bad certificate", "expired certificate",
+	"unsupported certificate", "unknown certificate authority", "error decrypting message", "broken pipe",
 }
 
 // meanings are by what stands in the second column, or else above the table.
@@ -111,6 +123,7 @@ var meanings = map[string][]error{
 // TestErrorMap: whatever docs/redis-errors.md lists is said by something real, and
 // means what stands there.
 func TestErrorMap(t *testing.T) {
+	t.Parallel()
 	doc, err := os.ReadFile("../../docs/redis-errors.md")
 	if err != nil {
 		t.Fatal(err)
@@ -156,6 +169,9 @@ func provoke(t *testing.T, row string, meaning []error) {
 		return
 	}
 	for i, text := range texts {
+		if !testutil.Soak && slices.Contains(soakOnly, text) {
+			continue
+		}
 		name := regexp.MustCompile(`\W+`).ReplaceAllString(cmp.Or(text, row), "-") // fit for -run
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -12,6 +12,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
 
@@ -57,17 +58,29 @@ func at(url string) provocation {
 func insist(t *testing.T, text, url string) []error {
 	t.Helper()
 	var err error
-	eventually(t, "saying "+text, func() bool {
+	testutil.Eventually(t, "saying "+text, func() bool {
 		err = classify(inside(t.Context(), reach(t, url)))
 		return says(err, text)
 	})
 	return []error{err}
 }
 
-func nobodyThere(t *testing.T) []error {
+// deadAddr returns the address of a killed server.
+func deadAddr(t *testing.T) string {
+	t.Helper()
 	s := redistest.Start(t, redistest.Spec{})
 	s.Kill()
-	return at(s.URL())(t)
+	return s.Addr()
+}
+
+func nobodyThere(t *testing.T) []error { return at("redis://" + deadAddr(t))(t) }
+
+var deadSentinel provocation = func(t *testing.T) []error {
+	return at("redis+sentinel://" + deadAddr(t) + "/master")(t)
+}
+
+var missingSocket provocation = func(t *testing.T) []error {
+	return at(redistest.Start(t, redistest.Spec{Unix: true}).URL() + ".missing")(t)
 }
 
 // noRoom is a server that hangs, and for which the system accepts no more
@@ -75,7 +88,7 @@ func nobodyThere(t *testing.T) []error {
 func noRoom(t *testing.T) []error {
 	s := redistest.Start(t, redistest.Spec{Args: []string{"--tcp-backlog", "1"}})
 	s.Stop()
-	eventually(t, "full", func() bool {
+	testutil.Eventually(t, "full", func() bool {
 		c, err := net.DialTimeout("tcp", s.Addr(), 200*time.Millisecond)
 		if err == nil {
 			t.Cleanup(func() { _ = c.Close() })
@@ -116,8 +129,9 @@ var crowdedPool provocation = func(t *testing.T) []error {
 		t.Fatal(err)
 	}
 	set.redis.PoolSize = 1
-	rdb := newClient(set.redis, time.Second)
-	rdb.Options().ReadTimeout = time.Minute // for which the first keeps the connection
+	tame(set.redis, time.Minute)
+	set.redis.PoolTimeout = 50 * time.Millisecond
+	rdb := redis.NewClient(set.redis)
 	link.HoldReplies("append")
 	done := make(chan struct{})
 	go func() {
@@ -177,22 +191,25 @@ var resetAtOnce provocation = func(t *testing.T) []error {
 
 // hungUp is a server that hangs when it was in use.
 func hungUp(t *testing.T) []error {
-	s, rdb := used(t, "timeout=200ms")
+	s, rdb := used(t)
+	rdb.Options().ReadTimeout = 50 * time.Millisecond
 	s.Stop()
 	return []error{classify(outside(t.Context(), rdb))}
 }
 
 // used returns a server, and a client that has a connection to it.
-func used(t *testing.T, parameters string) (*redistest.Server, redis.UniversalClient) {
+func used(t *testing.T) (*redistest.Server, *redis.Client) {
 	t.Helper()
 	s := redistest.Start(t, redistest.Spec{})
-	rdb := reach(t, s.URL()+"?"+parameters)
-	eventually(t, "connected", func() bool { return outside(t.Context(), rdb) == nil })
+	rdb := dial(t, s.URL())
+	if err := outside(t.Context(), rdb); err != nil {
+		t.Fatal(err)
+	}
 	return s, rdb
 }
 
 func tooLate(t *testing.T) []error {
-	_, rdb := used(t, "")
+	_, rdb := used(t)
 	ctx, cancel := context.WithTimeout(t.Context(), 0)
 	defer cancel()
 	err := classify(outside(ctx, rdb))
@@ -203,10 +220,10 @@ func tooLate(t *testing.T) []error {
 }
 
 func closedMeanwhile(t *testing.T) []error {
-	s, rdb := used(t, "")
+	s, rdb := used(t)
 	said := make(chan error)
 	go func() { said <- rdb.BLPop(t.Context(), 0, "nothing").Err() }()
-	eventually(t, "waiting", func() bool {
+	testutil.Eventually(t, "waiting", func() bool {
 		return strings.Contains(s.Do("INFO", "clients").(string), "blocked_clients:1")
 	})
 	s.Do("CLIENT", "KILL", "TYPE", "normal")
@@ -230,7 +247,7 @@ func closedWhileSending(t *testing.T) []error {
 	s.Do("CONFIG", "SET", "client-query-buffer-limit", "1mb")
 	rdb, long := reach(t, s.URL()), strings.Repeat("x", 8<<20)
 	var err error
-	eventually(t, "closed before the end", func() bool { // one read may have taken it all
+	testutil.Eventually(t, "closed before the end", func() bool { // one read may have taken it all
 		err = classify(rdb.Append(t.Context(), "k", long).Err())
 		return says(err, "broken pipe")
 	})

@@ -73,3 +73,24 @@ func LetPass(s *Store, d time.Duration) {
 		}
 	}
 }
+
+// PausePresence keeps the store from starting the goroutine that lists its holds and
+// subscribes to revocations, whose requests depend on how long a lock is held. Call it
+// before the first lock.
+func PausePresence(s *Store) {
+	s.presence.mu.Lock()
+	defer s.presence.mu.Unlock()
+	s.presence.awake = true
+}
+
+// ExpireTrust ages the last reply of the store's only server, so that the store has to
+// verify the server's identity again.
+func ExpireTrust(s *Store) {
+	c := &s.nodes.only.clock
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.sure = c.sure.Add(-trust)
+}
+
+// Demote makes the server a replica of a dead master.
+var Demote = orphan

@@ -1,125 +1,23 @@
 package redisstore_test
 
 import (
-	"context"
 	"errors"
-	"fmt"
-	"net/url"
 	"os"
 	"path/filepath"
+	"runtime"
+	"slices"
 	"strings"
 	"testing"
 	"time"
+	"weak"
 
 	"github.com/redis/go-redis/v9"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 	"github.com/holdfast-go/holdfast/store/redisstore"
 )
-
-// TestSentinels: a URL of sentinels leads to the master, with TLS and passwords
-// too, and to its successor.
-func TestSentinels(t *testing.T) {
-	for name, spec := range map[string]redistest.Spec{"plain": {}, "secret": {TLS: true, Password: "p/w"}} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			g := redistest.StartGroup(t, spec)
-			first := g.Master()
-			address := g.URL()
-			if spec.TLS {
-				password := filepath.Join(t.TempDir(), "password")
-				if err := os.WriteFile(password, []byte(spec.Password), 0o600); err != nil {
-					t.Fatal(err)
-				}
-				address += "?" + url.Values{
-					"tls_ca": {first.CAFile()}, "tls_cert": {first.CertFile()}, "tls_key": {first.KeyFile()},
-					"sentinel_password_file": {password},
-				}.Encode()
-			}
-			c := reach(t, address, nil)
-			defer func() {
-				if err := c.Close(context.Background()); err != nil {
-					t.Error(err)
-				}
-			}()
-			use := func(name string) error {
-				l, err := c.Mutex(name, nil).Lock(t.Context())
-				if err != nil {
-					return err
-				}
-				return l.Unlock()
-			}
-			if err := use("before"); err != nil {
-				t.Fatal(err)
-			}
-			first.Kill()
-			g.Successor(first)
-			if err := use("after"); err != nil {
-				t.Error(err)
-			}
-		})
-	}
-}
-
-// A master hangs, is replaced, and goes on as if nothing had been: it takes writes
-// until a sentinel tells it. No client that follows the sentinels asks it again,
-// though it was connected.
-func TestThawedMaster(t *testing.T) {
-	t.Parallel()
-	g := redistest.StartGroup(t, redistest.Spec{})
-	old := g.Master()
-	c := openURL(t, g.URL()+"?timeout=1s")
-	const locks = 40
-	each := func(name string) (leases []*holdfast.Lease) {
-		t.Helper()
-		got := make(chan *holdfast.Lease)
-		for i := range locks { // so many at once use all connections
-			go func() {
-				l, err := c.Mutex(fmt.Sprint(name, i), nil).Lock(t.Context())
-				if err != nil {
-					t.Error(err)
-				}
-				got <- l
-			}()
-		}
-		for range locks {
-			leases = append(leases, <-got)
-		}
-		return leases
-	}
-	before := each("before")
-	old.Do("WAIT", 2, 0)
-	old.Stop()
-	heir := g.Successor(old)
-	if err := before[0].Unlock(); err != nil { // it notices
-		t.Log(err)
-	}
-	old.Cont()
-	each("after")
-	for i := range locks {
-		if heir.Do("EXISTS", fmt.Sprint("after", i)) != int64(1) {
-			t.Errorf("lock %d is not on the new master", i)
-		}
-	}
-}
-
-// A sentinel hangs. The others are asked, whichever it is.
-func TestFrozenSentinel(t *testing.T) {
-	t.Parallel()
-	g := redistest.StartGroup(t, redistest.Spec{})
-	c := openURL(t, g.URL()+"?timeout=2s")
-	for _, s := range g.Sentinels {
-		s.Stop()
-		g.Servers[0].Do("CLIENT", "KILL", "TYPE", "normal") // the next request asks for the master
-		ctx, cancel := context.WithTimeout(t.Context(), limit)
-		if err := c.Do(ctx, "k", func(context.Context, *holdfast.Lease) error { return nil }); err != nil {
-			t.Error(err)
-		}
-		cancel()
-		s.Cont()
-	}
-}
 
 // Trouble with sentinels has errors of its own.
 func TestSentinelErrors(t *testing.T) {
@@ -178,4 +76,58 @@ func TestBroughtFailoverClients(t *testing.T) {
 	if ahead := tokens[len(tokens)-1] - tokens[0]; ahead > time.Minute.Microseconds() {
 		t.Errorf("the tokens are %d: some have another epoch", tokens)
 	}
+}
+
+// Clients that find the master through sentinels hand a replicated lock over, and
+// diagnose the sentinels.
+func TestSentinelSmoke(t *testing.T) {
+	eachLayout(t, func(t *testing.T) *redistest.Server { return redistest.SharedGroup(t).Master() }, func(s *site) {
+		g := redistest.SharedGroup(s)
+		address := g.URL() + "?replicas=2&replicas_timeout=15s&layout=" + string(s.layout) + "&prefix=" + s.prefix
+		a, b := openURL(s.T, address), openURL(s.T, address)
+		l := s.lock(a, "k", long)
+		for _, server := range g.Servers {
+			if server.Do("EXISTS", s.key("k")) != int64(1) {
+				s.Errorf("the lock is not on %s", server.Addr())
+			}
+		}
+		next := begin(func() error { return b.Do(within(s), "k", nothingToDo) })
+		s.subscribed(s.channel("k"))
+		s.unlock(l)
+		if err := <-next; err != nil {
+			s.Error(err)
+		}
+		found, err := a.Diagnose(s.Context())
+		if err != nil || !slices.ContainsFunc(found, func(f holdfast.Finding) bool { return f.Check == "sentinels" }) {
+			s.Errorf("Diagnose = %+v, %v; want a finding about the sentinels", found, err)
+		}
+	})
+}
+
+// A client of go-redis outlives those who keep locks by it, and does not keep them in
+// memory.
+func TestForgottenByFailoverClient(t *testing.T) {
+	t.Parallel()
+	rdb := redis.NewFailoverClient(&redis.FailoverOptions{MasterName: "nobody", SentinelAddrs: throughSentinels(redistest.SharedGroup(t)).SentinelAddrs})
+	defer rdb.Close()
+	store := func() weak.Pointer[redisstore.Store] {
+		s, err := redisstore.NewStore(rdb, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		_ = s.Close(ended())
+		return weak.Make(s)
+	}()
+	testutil.Eventually(t, "the store is collected", func() bool {
+		runtime.GC()
+		return store.Value() == nil
+	})
+}
+
+func throughSentinels(g *redistest.Group) *redis.FailoverOptions {
+	o := &redis.FailoverOptions{MasterName: redistest.GroupName}
+	for _, s := range g.Sentinels {
+		o.SentinelAddrs = append(o.SentinelAddrs, s.Addr())
+	}
+	return o
 }

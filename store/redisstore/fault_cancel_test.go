@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 	"github.com/holdfast-go/holdfast/store/redisstore"
 )
@@ -65,7 +66,7 @@ func (x *rig) cancelAsks(reached func(name string)) {
 	}
 	cancel()
 	for name, call := range calls {
-		if err := x.result(name, call); !errors.Is(err, context.Canceled) {
+		if err := testutil.Receive(x, name, call); !errors.Is(err, context.Canceled) {
 			x.Errorf("%s: %v, want %v", name, err, context.Canceled)
 		}
 	}
@@ -74,7 +75,7 @@ func (x *rig) cancelAsks(reached func(name string)) {
 // TestFaultCancelAcquire: the acquire is executed before or after its caller has
 // gone, or after the client has.
 func TestFaultCancelAcquire(t *testing.T) {
-	noLeaks(t)
+	parallelOrLeakCheck(t)
 	onEachHurdle(t, func(t *testing.T, s setup, w hurdle) {
 		x := newRig(t, s)
 		x.quick()
@@ -95,7 +96,7 @@ func TestFaultCancelAcquire(t *testing.T) {
 // TestFaultCancelContact: nobody waits for the first contact either. Only a client
 // that is brought makes it with the first lock.
 func TestFaultCancelContact(t *testing.T) {
-	noLeaks(t)
+	parallelOrLeakCheck(t)
 	const contact = "replication" // what INFO is asked for
 	onEachHurdle(t, func(t *testing.T, s setup, w hurdle) {
 		x := newRig(t, s)
@@ -108,7 +109,7 @@ func TestFaultCancelContact(t *testing.T) {
 			open := begin(func() error { _, err := redisstore.Open(ctx, x.url(x.link.Addr()), &o); return err })
 			w.seen(x.link, t, contact)
 			cancel()
-			if err := x.result("Open", open); !errors.Is(err, context.Canceled) {
+			if err := testutil.Receive(x, "Open", open); !errors.Is(err, context.Canceled) {
 				t.Errorf("Open: %v", err)
 			}
 		}
@@ -132,7 +133,7 @@ func TestFaultCancelReplicas(t *testing.T) {
 	waits := func() string { // for replicas that there are not
 		return regexp.MustCompile(`id=(\d+) .* flags=b |$`).FindStringSubmatch(s.Do("CLIENT", "LIST").(string))[1]
 	}
-	s.until("waiting for replicas", func() bool { return waits() != "" })
+	testutil.Eventually(s, "waiting for replicas", func() bool { return waits() != "" })
 	cancel()
 	if err := <-lock; !errors.Is(err, context.Canceled) {
 		t.Errorf("Lock: %v, want %v", err, context.Canceled)
@@ -142,13 +143,13 @@ func TestFaultCancelReplicas(t *testing.T) {
 		t.Fatal("Lock returned when the wait for replicas was over")
 	}
 	s.Do("CLIENT", "UNBLOCK", id)
-	s.until("given back", func() bool { return s.pttl(s.key("k")) == -2 })
+	testutil.Eventually(s, "given back", func() bool { return s.pttl(s.key("k")) == -2 })
 }
 
 // TestFaultCancelWait: a caller that waits for another client's lock leaves while
 // the subscription is withheld, and while it stands. A moment later nobody listens.
 func TestFaultCancelWait(t *testing.T) {
-	noLeaks(t)
+	parallelOrLeakCheck(t)
 	onEachHurdle(t, func(t *testing.T, s setup, w hurdle) {
 		x := newRig(t, s)
 		l := x.lock(x.other, "Lock", nil)
@@ -182,7 +183,7 @@ func (x *rig) cancelWait(reached func()) {
 	call := begin(func() error { return asks["Lock"](ctx, x.c.Mutex("Lock", nil)) })
 	reached()
 	cancel()
-	err := x.result("Lock", call)
+	err := testutil.Receive(x, "Lock", call)
 	if !errors.Is(err, context.Canceled) || !errors.Is(err, holdfast.ErrHeld) {
 		x.Errorf("Lock: %v, want %v and %v", err, context.Canceled, holdfast.ErrHeld)
 	}
@@ -192,13 +193,13 @@ func (x *rig) cancelWait(reached func()) {
 func (x *rig) deserted(name string) {
 	x.Helper()
 	channel := x.channel(name)
-	x.until("deserted: "+channel, func() bool { return len(x.Do("PUBSUB", "CHANNELS", channel).([]any)) == 0 })
+	testutil.Eventually(x, "deserted: "+channel, func() bool { return len(x.Do("PUBSUB", "CHANNELS", channel).([]any)) == 0 })
 }
 
 // TestFaultCancelExtend: the lease is none the worse for an extension that its
 // caller did not wait for, and the renewal does no harm after the release.
 func TestFaultCancelExtend(t *testing.T) {
-	noLeaks(t)
+	parallelOrLeakCheck(t)
 	onEachHurdle(t, func(t *testing.T, s setup, w hurdle) {
 		x := newRig(t, s)
 		l := x.take("Extend", time.Minute)
@@ -214,7 +215,7 @@ func TestFaultCancelExtend(t *testing.T) {
 		w.seen(x.link, t, x.wire(x.renew, "Do"))
 		cancel()
 		for what, call := range map[string]<-chan error{"Extend": extend, "Do": do} {
-			if err := x.result(what, call); !errors.Is(err, context.Canceled) {
+			if err := testutil.Receive(x, what, call); !errors.Is(err, context.Canceled) {
 				t.Errorf("%s: %v, want %v", what, err, context.Canceled)
 			}
 		}
@@ -233,7 +234,7 @@ func TestFaultCancelExtend(t *testing.T) {
 // TestFaultCancelLook: who looks at a lock, or takes it away, waits for a silent server
 // no longer than he wants to.
 func TestFaultCancelLook(t *testing.T) {
-	noLeaks(t)
+	parallelOrLeakCheck(t)
 	x := newRig(t, setup{})
 	l := x.take("k", time.Hour)
 	h := x.holding(x.store(), "k")
@@ -258,7 +259,7 @@ func TestFaultCancelLook(t *testing.T) {
 		call := begin(func() error { return ask(ctx) })
 		x.link.WaitRequest(t, x.key("k"))
 		cancel()
-		if err := x.result(what, call); !errors.Is(err, context.Canceled) {
+		if err := testutil.Receive(x, what, call); !errors.Is(err, context.Canceled) {
 			t.Errorf("%s: %v, want %v", what, err, context.Canceled)
 		}
 		x.link.Let()
@@ -269,7 +270,7 @@ func TestFaultCancelLook(t *testing.T) {
 // TestFaultCancelUnlock: Unlock does not wait for a store that is silent, whatever
 // became of the caller's context; asked again it tells what came of it.
 func TestFaultCancelUnlock(t *testing.T) {
-	noLeaks(t)
+	parallelOrLeakCheck(t)
 	onEachHurdle(t, func(t *testing.T, s setup, w hurdle) {
 		if !w.soon {
 			return // it would be the same test
@@ -288,8 +289,8 @@ func TestFaultCancelUnlock(t *testing.T) {
 		w.seen(x.link, t, x.wire(x.release, "Do"))
 		unlocked := begin(l.Unlock)
 		w.seen(x.link, t, x.wire(x.release, "Unlock"))
-		x.must(x.result("Do", do)) // its function has succeeded
-		if err := x.result("Unlock", unlocked); !errors.Is(err, holdfast.ErrUnavailable) {
+		x.must(testutil.Receive(x, "Do", do)) // its function has succeeded
+		if err := testutil.Receive(x, "Unlock", unlocked); !errors.Is(err, holdfast.ErrUnavailable) {
 			t.Errorf("Unlock: %v, want %v", err, holdfast.ErrUnavailable)
 		}
 		x.link.Let()

@@ -9,16 +9,17 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
 // TestFaultClose: Close takes no longer than its context allows and one request
 // may take, though the server is silent and the user's client waits for hours.
 func TestFaultClose(t *testing.T) {
-	noLeaks(t)
+	parallelOrLeakCheck(t)
 	for silent, words := range map[string]string{"everywhere": "", "to new connections": "hello"} {
 		t.Run(silent, func(t *testing.T) {
 			t.Parallel()
-			x := newRig(t, setup{brought: &redis.Options{ReadTimeout: time.Hour}, timeout: 3 * time.Second})
+			x := newRig(t, setup{brought: &redis.Options{ReadTimeout: time.Hour}, timeout: 3 * time.Second, presence: true})
 			mine := x.take("mine", time.Hour)
 			theirs := x.lock(x.other, "theirs", nil)
 			if words == "" {
@@ -33,10 +34,10 @@ func TestFaultClose(t *testing.T) {
 				defer cancel()
 				return x.c.Close(ctx)
 			})
-			if err := x.result("Close", closed); !errors.Is(err, context.DeadlineExceeded) {
+			if err := testutil.Receive(x, "Close", closed); !errors.Is(err, context.DeadlineExceeded) {
 				t.Errorf("Close: %v, want %v", err, context.DeadlineExceeded)
 			}
-			if err := x.result("Lock", wait); !errors.Is(err, holdfast.ErrClosed) {
+			if err := testutil.Receive(x, "Lock", wait); !errors.Is(err, holdfast.ErrClosed) {
 				t.Errorf("Lock: %v, want %v", err, holdfast.ErrClosed)
 			}
 			if err := mine.Unlock(); err == nil {
@@ -45,7 +46,7 @@ func TestFaultClose(t *testing.T) {
 			x.link.Let()
 			x.unlock(theirs)
 			x.must(x.rdb.Close())
-			x.until("without connections", func() bool { return x.link.Connections() == 0 })
+			testutil.Eventually(x, "without connections", func() bool { return x.link.Connections() == 0 })
 		})
 	}
 }

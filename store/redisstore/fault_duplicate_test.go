@@ -2,12 +2,12 @@ package redisstore_test
 
 import (
 	"reflect"
-	"slices"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/store/redisstore"
 )
 
@@ -16,7 +16,7 @@ func onEachRig(t *testing.T, f func(*rig)) {
 	for _, layout := range []redisstore.Layout{redisstore.HashLayout, redisstore.StringLayout} {
 		t.Run(string(layout), func(t *testing.T) {
 			t.Parallel()
-			f(newRig(t, setup{layout: layout}))
+			f(newRig(t, setup{layout: layout, timeout: 4 * time.Second}))
 		})
 	}
 }
@@ -68,7 +68,7 @@ func TestFaultLateAcquire(t *testing.T) {
 		args := arguments(acquire)
 		end, err := strconv.ParseInt(args[argNotAfter].(string), 10, 64)
 		x.must(err)
-		x.until("late", func() bool {
+		testutil.Eventually(x, "late", func() bool {
 			now := x.Do("TIME").([]any)
 			s, _ := strconv.ParseInt(now[0].(string), 10, 64)
 			return s > end/1e6
@@ -90,17 +90,9 @@ func TestFaultLateAcquire(t *testing.T) {
 func TestFaultLateRenewal(t *testing.T) {
 	t.Parallel()
 	onEachRig(t, func(x *rig) {
-		l := x.take("k", 6*time.Second)
-		var renewal string
-		x.until("renewed", func() bool {
-			requests := x.link.Requests(x.wire(x.renew, "k"))
-			i := slices.IndexFunc(requests, func(r string) bool { return strings.HasSuffix(r, "\r\n6000\r\n") }) // else it only looked
-			if i >= 0 {
-				renewal = requests[i]
-			}
-			return i >= 0
-		})
-		x.link.WaitReply(x, renewal)
+		l := x.take("k", time.Minute)
+		x.must(l.Extend(x.Context(), 2*time.Minute))
+		renewal := x.sent(x.renew, "k")
 		x.must(l.Extend(x.Context(), 5*time.Minute))
 		const most = 5 * 60_000
 		left := x.pttl(x.key("k"))

@@ -2,7 +2,6 @@ package redisstore_test
 
 import (
 	"errors"
-	"fmt"
 	"strconv"
 	"testing"
 	"time"
@@ -10,6 +9,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
 // TestFaultReplyLost: Lock asks again as the same owner when the reply to its
@@ -25,7 +25,7 @@ func TestFaultReplyLost(t *testing.T) {
 		x.link.WaitReply(t, x.wire(x.acquire, "k"))
 		owner, token := x.owner("k"), x.Do("GET", x.counter("k"))
 		x.link.Heal()
-		x.must(x.result("Lock", lock))
+		x.must(testutil.Receive(x, "Lock", lock))
 		if x.owner("k") != owner || strconv.FormatInt(l.Token(), 10) != token {
 			t.Errorf("%s has %d, want %s and %s", x.owner("k"), l.Token(), owner, token)
 		}
@@ -39,16 +39,18 @@ func TestFaultReplyLost(t *testing.T) {
 // request or when the reply is under way, a Lock and an Unlock or
 // Extend that is repeated until it is confirmed succeed, and leave nothing.
 func TestFaultReset(t *testing.T) {
-	noLeaks(t)
+	parallelOrLeakCheck(t)
 	onEachHurdle(t, func(t *testing.T, s setup, w hurdle) {
 		if w.soon {
 			return // it would be the same test
 		}
+		steps := map[string]func(*testing.T){}
 		for _, step := range []string{"contact", "acquire", "subscribe", "renew", "release"} {
 			if step != "contact" || s.brought != nil { // else Open has made it
-				t.Run(step, func(t *testing.T) { newRig(t, s).resetAt(step, w) })
+				steps[step] = func(t *testing.T) { newRig(t, s).resetAt(step, w) }
 			}
 		}
+		concurrently(t, steps)
 	})
 }
 
@@ -57,16 +59,16 @@ func (x *rig) resetAt(step string, w hurdle) {
 		"contact": "replication", "acquire": x.acquire, "subscribe": "subscribe", "renew": x.renew, "release": x.release,
 	}[step]
 	w.pull(x.link, word)
+	unblock := func() error { return nil }
+	if step == "subscribe" { // only a waiter subscribes
+		unblock = x.lock(x.other, "k", nil).Unlock
+	}
 	broken := begin(func() error {
 		w.seen(x.link, x, word)
 		x.link.Reset()
 		x.link.Let()
-		return nil
+		return unblock()
 	})
-	if step == "subscribe" {
-		first := x.lock(x.other, "k", nil)
-		time.AfterFunc(time.Second, func() { _ = first.Unlock() })
-	}
 	l := x.take("k", time.Minute)
 	err := l.Extend(x.Context(), time.Hour)
 	if step == "renew" && errors.Is(err, holdfast.ErrUnavailable) {
@@ -80,7 +82,7 @@ func (x *rig) resetAt(step string, w hurdle) {
 	if err != nil {
 		x.Errorf("Unlock: %v", err)
 	}
-	x.must(x.result("the break", broken))
+	x.must(testutil.Receive(x, "the break", broken))
 	x.close()
 	x.nothing()
 }
@@ -96,7 +98,7 @@ func TestFaultRetryRefused(t *testing.T) {
 	x.link.WaitReply(t, x.wire(x.acquire, "k"))
 	x.link.Refuse()
 	x.link.Reset()
-	if err := x.result("TryLock", try); !errors.Is(err, holdfast.ErrUnavailable) {
+	if err := testutil.Receive(x, "TryLock", try); !errors.Is(err, holdfast.ErrUnavailable) {
 		t.Errorf("TryLock: %v, want %v", err, holdfast.ErrUnavailable)
 	}
 	x.link.Heal()
@@ -109,30 +111,20 @@ func TestFaultRetryRefused(t *testing.T) {
 // nobody. The client gives it back.
 func TestFaultRetryLate(t *testing.T) {
 	t.Parallel()
-	x := newRig(t, setup{brought: &redis.Options{ReadTimeout: 500 * time.Millisecond}, timeout: 4 * time.Second})
+	x := newRig(t, setup{brought: &redis.Options{ReadTimeout: 2500 * time.Millisecond}, timeout: 8 * time.Second})
 	x.must(x.c.Ping(t.Context()))
-	const tries = 10 // on a busy machine it may come too late to take anything
-	for i := 1; !x.takenLate(fmt.Sprint("k", i)); i++ {
-		if i == tries {
-			t.Fatalf("in %d tries, no acquire came in time to take the lock", tries)
-		}
-	}
-	x.close()
-	x.nothing()
-}
-
-// takenLate lets the first copy of an acquire arrive when the lock has been had and
-// released, and reports whether it took it.
-func (x *rig) takenLate(name string) bool {
-	x.Helper()
+	const name = "k"
 	x.link.DropRequests(x.acquire)
 	var l *holdfast.Lease
 	lock := begin(func() (err error) { l, err = x.c.Mutex(name, nil).Lock(x.Context()); return err })
 	x.link.WaitRequest(x.T, x.wire(x.acquire, name))
 	x.link.Let()
-	x.must(x.result("Lock", lock))
+	x.must(testutil.Receive(x, "Lock", lock))
 	x.unlock(l)
-	x.link.Replay(x.sent(x.acquire, name))
+	if reply := fieldsOf(x.link.Replay(x.sent(x.acquire, name))[0]); reply[0] != "ok" {
+		t.Fatalf("the late acquire got %v, want a grant", reply)
+	}
 	x.link.Heal()
-	return x.held(name)
+	x.close()
+	x.nothing()
 }

@@ -1,6 +1,7 @@
 package redisstore_test
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 	"github.com/holdfast-go/holdfast/store/redisstore"
 )
@@ -20,13 +22,17 @@ type setup struct {
 	layout  redisstore.Layout // defaults to HashLayout
 	brought *redis.Options    // of a client that the user brings; nil: Open makes its own
 	spec    redistest.Spec
-	timeout time.Duration // of a request; 0: the default
+	timeout time.Duration // of a request; defaults to limit
+
+	// presence lets the client list its holds in the background. Without it, the link
+	// sees only the requests that the test causes.
+	presence bool
 
 	observer func(context.Context, holdfast.Event)
 }
 
 func (s setup) options() holdfast.Options {
-	return holdfast.Options{Timeout: s.timeout, Observer: s.observer}
+	return holdfast.Options{Timeout: cmp.Or(s.timeout, limit), Observer: s.observer}
 }
 
 // A rig is a client under test, whose only way to its server is a link, and another
@@ -35,7 +41,7 @@ type rig struct {
 	*site
 	link  *redistest.Link
 	rdb   *redis.Client     // brought along, or nil
-	keeps *redisstore.Store // of the client under test, if it is brought
+	keeps *redisstore.Store // of the client under test
 	c     *holdfast.Client
 	other *holdfast.Client
 
@@ -58,8 +64,7 @@ func newRig(t *testing.T, s setup) *rig {
 		return l.Extend(ctx, time.Hour)
 	}))
 	if s.brought == nil {
-		o := s.options()
-		x.c = reach(t, x.url(x.link.Addr()), &o)
+		x.c, x.keeps = openStore(t, x.url(x.link.Addr()), s.options())
 	} else {
 		o := *s.brought
 		o.Addr = x.link.Addr()
@@ -73,6 +78,9 @@ func newRig(t *testing.T, s setup) *rig {
 		x.must(err)
 	}
 	t.Cleanup(func() { _ = x.c.Close(ended()) })
+	if !s.presence {
+		redisstore.PausePresence(x.keeps)
+	}
 	x.link.Record()
 	return x
 }
@@ -113,18 +121,6 @@ func begin(f func() error) <-chan error {
 	return done
 }
 
-// result waits for what was begun.
-func (x *rig) result(what string, done <-chan error) error {
-	x.Helper()
-	select {
-	case err := <-done:
-		return err
-	case <-time.After(limit):
-		x.Fatalf("%s has not returned after %v", what, limit)
-		return nil
-	}
-}
-
 // held reports whether anybody has the name, in the server's eyes.
 func (x *rig) held(name string) bool {
 	x.Helper()
@@ -148,7 +144,7 @@ func (x *rig) nothing() {
 	if x.rdb != nil {
 		x.must(x.rdb.Close())
 	}
-	x.until("without connections", func() bool { return x.Clients() == 0 })
+	testutil.Eventually(x, "without connections", func() bool { return x.Clients() == 0 })
 	if channels := x.Do("PUBSUB", "CHANNELS").([]any); len(channels) > 0 {
 		x.Errorf("channels are subscribed: %v", channels)
 	}
@@ -160,8 +156,13 @@ func (x *rig) nothing() {
 	}
 }
 
-// noLeaks wants every goroutine that the test starts to end with it.
-func noLeaks(t *testing.T) {
+// parallelOrLeakCheck runs the test in parallel in the gate. In the soak the test runs
+// alone, and every goroutine that it starts must end with it.
+func parallelOrLeakCheck(t *testing.T) {
+	if !testutil.Soak {
+		t.Parallel()
+		return
+	}
 	current := goleak.IgnoreCurrent()
 	t.Cleanup(func() { goleak.VerifyNone(t, current, goleak.IgnoreAnyFunction(redistest.Attendant)) })
 }

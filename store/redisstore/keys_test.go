@@ -2,20 +2,25 @@ package redisstore_test
 
 import (
 	"context"
+	"os"
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
 
-// TestKeys: docs/redis.md names each key and channel in use, and which of them
+// TestKeys: docs/compatibility.md names each key and channel in use, and which of them
 // have no TTL.
 func TestKeys(t *testing.T) {
 	t.Parallel()
-	_, table, _ := strings.Cut(guide(t), "`LOCK` is prefix + name.")
+	doc, err := os.ReadFile("../../docs/compatibility.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, table, _ := strings.Cut(string(doc), "# Redis keys")
 	table, _, _ = strings.Cut(table, "\n## ")
 	documented := map[string]bool{}
 	for _, m := range regexp.MustCompile("`([^` ]+)`").FindAllStringSubmatch(table, -1) {
@@ -40,7 +45,7 @@ func TestKeys(t *testing.T) {
 				for i, k := range append(keys, channels...) {
 					form := strings.NewReplacer("p:"+name, "LOCK", "p:", "PREFIX", a, "CLIENT", b, "CLIENT").Replace(k.(string))
 					if !documented[form] {
-						t.Errorf("%q, that is %s, is not in docs/redis.md", k, form)
+						t.Errorf("%q, that is %s, is not in docs/compatibility.md", k, form)
 					}
 					if i >= len(keys) {
 						continue
@@ -78,10 +83,6 @@ func usedOnce(t *testing.T, s *redistest.Server, parameters, name string) string
 		<-over
 		_ = locks.Close(context.Background())
 	})
-	for late := time.Now().Add(limit); len(s.Do("PUBSUB", "CHANNELS").([]any)) == before; time.Sleep(10 * time.Millisecond) {
-		if time.Now().After(late) {
-			t.Fatal("the client has subscribed to nothing")
-		}
-	}
+	testutil.Eventually(t, "the client has subscribed", func() bool { return len(s.Do("PUBSUB", "CHANNELS").([]any)) != before })
 	return locks.ID()
 }

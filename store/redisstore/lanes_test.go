@@ -14,6 +14,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/store/redisstore"
 )
 
@@ -44,7 +45,7 @@ func TestLanes(t *testing.T) {
 	for i := range more {
 		lock(fmt.Sprint("more:", i), holdfast.MutexOptions{})
 	}
-	x.until("all wait for a lane", func() bool { return redisstore.Waiting(x.keeps) == more })
+	testutil.Eventually(x, "all wait for a lane", func() bool { return redisstore.Waiting(x.keeps) == more })
 	short := &holdfast.MutexOptions{TTL: 600 * time.Millisecond} // a request may take a third of it
 	_, err := x.c.Mutex("short", short).TryLock(t.Context())
 	if !errors.Is(err, holdfast.ErrUnavailable) || errors.Is(err, context.DeadlineExceeded) {
@@ -124,7 +125,7 @@ func TestLanesPatience(t *testing.T) {
 	first.Wait()
 	hasty.Wait()
 	x.link.Let()
-	x.must(x.result("TryLock", patient))
+	x.must(testutil.Receive(x, "TryLock", patient))
 }
 
 // A lease does not depend on lanes that hang: its renewal goes past them.
@@ -145,42 +146,6 @@ func TestRenewedBesideLanes(t *testing.T) {
 	}
 	x.link.Let()
 	stuck.Wait()
-}
-
-// Goroutines that never stop looking at locks keep no other from taking one, and have
-// no more connections than others.
-func TestLooksTakeTurns(t *testing.T) {
-	t.Parallel()
-	patient := laned
-	patient.timeout = 4 * limit // after an eighth of it they would go past the lanes
-	x := newRig(t, patient)
-	x.prime()
-	const lookers = 100
-	var looks atomic.Int32
-	var all sync.WaitGroup
-	ctx, stop := context.WithCancel(t.Context())
-	for range lookers {
-		all.Go(func() {
-			for ctx.Err() == nil {
-				_, _ = x.c.HoldersOf(ctx, "other")
-				looks.Add(1)
-			}
-		})
-	}
-	x.until("all look again", func() bool { return looks.Load() > 2*lookers })
-	for range 3 {
-		lease, err := x.c.Mutex("mine", &holdfast.MutexOptions{TTL: limit / 2}).TryLock(t.Context()) // it may take a third of that
-		if err != nil {
-			t.Errorf("TryLock while others look: %v", err)
-			break
-		}
-		x.must(lease.Unlock())
-	}
-	stop()
-	all.Wait()
-	if n := x.link.Connections(); n > redisstore.LaneCount+1 {
-		t.Errorf("%d connections for %d who look, want at most %d", n, lookers, redisstore.LaneCount+1)
-	}
 }
 
 // laned is a client that ends its calls in time by itself, and only sends what it

@@ -3,6 +3,7 @@ package redisstore
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -10,12 +11,12 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
 
-// releaseOne takes and releases a lock with some parameters, and returns when it began
-// to release.
-func releaseOne(t *testing.T, addr, parameters, name string) (begin time.Time) {
+// releaseOne takes and releases a lock with some parameters.
+func releaseOne(t *testing.T, addr, parameters, name string) {
 	t.Helper()
 	c, err := Open(t.Context(), "redis://"+addr+"/?timeout=20s&layout=string&"+parameters, nil)
 	if err != nil {
@@ -26,29 +27,30 @@ func releaseOne(t *testing.T, addr, parameters, name string) (begin time.Time) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	begin = time.Now()
 	if err := lease.Unlock(); err != nil {
 		t.Errorf("Unlock: %v", err)
 	}
-	return begin
 }
 
 // TestPythonPeersAreWoken: a release leaves the element for which a waiter of
 // python-redis-lock blocks, and which ends by itself.
 func TestPythonPeersAreWoken(t *testing.T) {
 	s := redistest.Start(t, redistest.Spec{})
-	for _, release := range []string{"first", "second"} {
-		for seen := false; !seen; { // in time, which a busy machine may not do
-			begin := releaseOne(t, s.Addr(), "prefix=lock:&peers=python-redis-lock", "a:b")
-			n, ttl := s.Do("LLEN", "lock-signal:a:b"), s.Do("PTTL", "lock-signal:a:b").(int64)
-			if seen = time.Since(begin) < time.Second; seen && (n != int64(1) || ttl < 0 || ttl > 1000) {
-				t.Errorf("after the %s release the signal list has %v elements and %d ms to live, want 1 and at most 1000", release, n, ttl)
+	m := s.Monitor() // the list expires too soon to be read reliably
+	for parameters, want := range map[string][]string{
+		"prefix=lock:&peers=python-redis-lock": {"del lock-signal:a:b", "lpush lock-signal:a:b 1", "pexpire lock-signal:a:b 1000"},
+		"prefix=lock:":                         nil,
+	} {
+		releaseOne(t, s.Addr(), parameters, "a:b")
+		var got []string
+		for _, c := range m.Seen() {
+			if command := strings.Join(c.Args, " "); strings.Contains(command, "lock-signal:") {
+				got = append(got, command)
 			}
 		}
-	}
-	releaseOne(t, s.Addr(), "prefix=lock:", "c")
-	if n := s.Do("EXISTS", "lock-signal:c"); n != int64(0) {
-		t.Error("a release without peers=python-redis-lock left a signal")
+		if !slices.Equal(got, want) {
+			t.Errorf("%s: a release sent %q, want %q", parameters, got, want)
+		}
 	}
 }
 
@@ -153,9 +155,9 @@ func TestPeersNoneOneByOne(t *testing.T) {
 			lease, err := clients[1-i].Mutex(name, nil).Lock(ctx)
 			waited <- errors.Join(err, lease.Unlock())
 		}()
-		for s.Do("PUBSUB", "NUMSUB", "{"+name+"}:hf:free").([]any)[1] == int64(0) {
-			time.Sleep(time.Millisecond)
-		}
+		testutil.Eventually(t, "the waiter has subscribed", func() bool {
+			return s.Do("PUBSUB", "NUMSUB", "{"+name+"}:hf:free").([]any)[1] != int64(0)
+		})
 		if err := errors.Join(held.Unlock(), <-waited); err != nil {
 			t.Errorf("waiting for client %d: %v", i, err)
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
 
@@ -47,16 +48,6 @@ func inside(ctx context.Context, rdb redis.UniversalClient) error {
 // outside does the same without a script.
 func outside(ctx context.Context, rdb redis.UniversalClient) error {
 	return rdb.Append(ctx, "app:key", "x").Err()
-}
-
-// eventually waits until done.
-func eventually(t *testing.T, what string, done func() bool) {
-	t.Helper()
-	for late := time.Now().Add(30 * time.Second); !done(); time.Sleep(time.Millisecond) {
-		if time.Now().After(late) {
-			t.Fatalf("within 30 s: not %s", what)
-		}
-	}
 }
 
 // question is a request, of which only the error matters.
@@ -116,7 +107,7 @@ func forbiddenInside(words string) provocation {
 	return func(t *testing.T) []error {
 		errs := scene{args: app("~app:*", "+@all", "-append"), user: "app:pw@", ask: []question{inside}}.play(t)
 		if !says(errs[0], words) && says(errs[0], grant) {
-			t.Skipf("this system has no Redis that says so, but: %v", errs[0])
+			t.Skipf("not applicable: this Redis version words the error differently: %v", errs[0])
 		}
 		return errs
 	}
@@ -129,7 +120,7 @@ func keepLoading(t *testing.T, s *redistest.Server) {
 	}
 	s.Do("DEBUG", "POPULATE", "3000", "key", "1024")
 	go func() { _, _ = s.TryDo("DEBUG", "RELOAD") }() // ends with the server
-	eventually(t, "loading", func() bool {
+	testutil.Eventually(t, "loading", func() bool {
 		info, err := s.TryDo("INFO", "persistence")
 		return err == nil && strings.Contains(info.(string), "loading:1")
 	})
@@ -137,7 +128,8 @@ func keepLoading(t *testing.T, s *redistest.Server) {
 
 // orphan makes a server the replica of one that does not exist.
 func orphan(t *testing.T, s *redistest.Server) {
-	s.Do("REPLICAOF", "127.0.0.1", "1")
+	host, port, _ := net.SplitHostPort(deadAddr(t))
+	s.Do("REPLICAOF", host, port)
 }
 
 // failToSave takes away the folder to save to.
@@ -148,7 +140,7 @@ func failToSave(t *testing.T, s *redistest.Server) {
 	}
 	s.Do("CONFIG", "SET", "save", "3600 1000000")
 	s.Do("BGSAVE")
-	eventually(t, "failed to save", func() bool {
+	testutil.Eventually(t, "failed to save", func() bool {
 		return strings.Contains(s.Do("INFO", "persistence").(string), "rdb_last_bgsave_status:err")
 	})
 }
@@ -157,7 +149,7 @@ func failToSave(t *testing.T, s *redistest.Server) {
 func keepBusy(t *testing.T, s *redistest.Server) {
 	s.Do("CONFIG", "SET", "lua-time-limit", "10")
 	go func() { _, _ = s.TryDo("EVAL", "while true do end", "0") }() // ends with the server
-	eventually(t, "busy", func() bool {
+	testutil.Eventually(t, "busy", func() bool {
 		_, err := s.TryDo("GET", "key")
 		return err != nil && strings.HasPrefix(err.Error(), "BUSY")
 	})
@@ -186,7 +178,7 @@ func scriptKilled(t *testing.T) []error {
 	rdb := dial(t, s.URL())
 	said := make(chan error)
 	go func() { said <- rdb.Eval(t.Context(), "while true do end", nil).Err() }()
-	eventually(t, "killed", func() bool {
+	testutil.Eventually(t, "killed", func() bool {
 		_, err := s.TryDo("SCRIPT", "KILL")
 		return err == nil
 	})
@@ -202,7 +194,7 @@ func demoted(t *testing.T) []error {
 	}
 	said := make(chan error)
 	go func() { said <- try(t.Context(), store) }()
-	eventually(t, "waiting for replicas", func() bool {
+	testutil.Eventually(t, "waiting for replicas", func() bool {
 		return strings.Contains(s.Do("INFO", "clients").(string), "blocked_clients:1")
 	})
 	orphan(t, s)
@@ -240,7 +232,10 @@ func fromNode(word string) provocation {
 		if word == "MOVED" {
 			return []error{classify(eval(dial(t, to.URL()), tag))}
 		}
-		keys := map[string][]string{"CROSSSLOT": {tag, "{other}"}, "ASK": {tag + "new"}, "TRYAGAIN": {tag + "here", tag + "new"}}[word]
+		if word == "CROSSSLOT" {
+			return []error{classify(eval(rdb, "{a}", "{b}"))}
+		}
+		keys := map[string][]string{"ASK": {tag + "new"}, "TRYAGAIN": {tag + "here", tag + "new"}}[word]
 		m := c.StartMove(tag, to)
 		err := classify(eval(rdb, keys...))
 		m.Keys()
@@ -263,7 +258,7 @@ func undecided(t *testing.T) []error {
 	if err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "told so", func() bool {
+	testutil.Eventually(t, "told so", func() bool {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second) // for which it asks again
 		defer cancel()
 		err = try(ctx, store)

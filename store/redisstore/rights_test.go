@@ -9,12 +9,14 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
 
 // TestRights: the rights that the documentation lists are enough, for the server
 // notes every lack of one, even those that a script hides.
 func TestRights(t *testing.T) {
+	t.Parallel()
 	doc, err := os.ReadFile("../../docs/redis.md")
 	if err != nil {
 		t.Fatal(err)
@@ -65,7 +67,7 @@ func live(t *testing.T, s *redistest.Server, a, b *holdfast.Client) {
 		}
 		locked <- l
 	}()
-	eventually(t, "waiting for a message", func() bool {
+	testutil.Eventually(t, "waiting for a message", func() bool {
 		for _, channel := range s.Do("PUBSUB", "CHANNELS").([]any) {
 			if !strings.Contains(channel.(string), "clients") {
 				return true
@@ -84,7 +86,7 @@ func live(t *testing.T, s *redistest.Server, a, b *holdfast.Client) {
 		return
 	}
 	var holders []holdfast.Holder
-	eventually(t, "listed", func() bool {
+	testutil.Eventually(t, "listed", func() bool {
 		if holders, err = a.Holders(ctx); err != nil {
 			t.Fatal(err)
 		}

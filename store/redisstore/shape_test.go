@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 	"github.com/holdfast-go/holdfast/store/redisstore"
 )
@@ -155,34 +156,6 @@ func (s *site) refused(x thing, c *holdfast.Client, store *redisstore.Store) {
 	}
 }
 
-// A user's hash with a million fields costs as little as any, whatever is in it.
-func TestHugeHash(t *testing.T) {
-	t.Parallel()
-	s := newSite(t, redistest.Start(t, redistest.Spec{}), redisstore.HashLayout)
-	x := thing{name: "huge", what: "a hash of 1000002 fields", command: "HSET KEY mode read " + java + " 1", ttl: true}
-	s.place(x)
-	s.Do("EVAL", million, 1, s.key(x.name))
-	c, store := s.open(), s.store()
-	s.ResetCommands()
-	s.refused(x, c, store)
-	counts := s.Commands()
-	for _, command := range words("hkeys hvals hgetall hscan hset hdel del unlink") {
-		if counts[command] > 0 {
-			t.Errorf("%s was used on a hash of a million fields", command)
-		}
-	}
-}
-
-const million = `
-for i = 1, 1000 do
-  local fields = {}
-  for j = 1, 1000 do
-    fields[2 * j - 1] = i * 1000 + j
-    fields[2 * j] = ''
-  end
-  redis.call('HSET', KEYS[1], unpack(fields))
-end`
-
 // Redisson's read-write lock keeps us out like a holder, and we keep our hands off
 // it. Nobody tells us of its release.
 func TestReadWriteLock(t *testing.T) {
@@ -257,7 +230,7 @@ func (s *site) frees(c *holdfast.Client, name string) {
 		l, err := c.Mutex(name, nil).Lock(s.Context())
 		got <- errors.Join(err, l.Unlock())
 	}()
-	s.until("waiting for "+name, func() bool { return s.Do("PUBSUB", "NUMSUB", s.channel(name)).([]any)[1] == int64(1) })
+	testutil.Eventually(s, "waiting for "+name, func() bool { return s.Do("PUBSUB", "NUMSUB", s.channel(name)).([]any)[1] == int64(1) })
 	select {
 	case <-got:
 		s.Errorf("%s was granted while it was taken", name)

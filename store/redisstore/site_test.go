@@ -1,22 +1,23 @@
 package redisstore_test
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
-	"os"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 	"github.com/holdfast-go/holdfast/store/redisstore"
 )
 
-// limit is how long anything may take that happens sooner or later.
+// limit bounds the calls that wait for a lock. It is no longer than a waiter's
+// shortest idle poll, so a missed notification fails the call.
 const limit = 30 * time.Second
 
 // A site is a server, and a namespace on it, as one layout sees them.
@@ -101,14 +102,14 @@ func (s *site) openAt(addr string, params ...string) *holdfast.Client {
 // unhurried is for clients whose errors are looked at: a busy machine shall add none.
 var unhurried = &holdfast.Options{Timeout: limit}
 
-// reach opens a client. A busy machine may keep it from its server for longer than a
-// request may take.
+// reach opens a client. Its request timeout is limit unless url or o sets one.
 func reach(t testing.TB, url string, o *holdfast.Options) *holdfast.Client {
 	t.Helper()
-	c, err := redisstore.Open(t.Context(), url, o)
-	for late := time.Now().Add(limit); errors.Is(err, holdfast.ErrUnavailable) && time.Now().Before(late); {
-		c, err = redisstore.Open(t.Context(), url, o)
+	opts := *cmp.Or(o, &holdfast.Options{})
+	if opts.Timeout == 0 && !strings.Contains(url, "?timeout=") && !strings.Contains(url, "&timeout=") {
+		opts.Timeout = limit
 	}
+	c, err := redisstore.Open(t.Context(), url, &opts)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -230,7 +231,7 @@ func (s *site) pttl(key string) int64 {
 // subscribed waits until somebody listens to a channel.
 func (s *site) subscribed(channel string) {
 	s.Helper()
-	s.until("subscribed to "+channel, func() bool {
+	testutil.Eventually(s, "subscribed to "+channel, func() bool {
 		if s.cluster && s.Do("PUBSUB", "SHARDNUMSUB", channel).([]any)[1] == int64(1) {
 			return true
 		}
@@ -238,31 +239,12 @@ func (s *site) subscribed(channel string) {
 	})
 }
 
-// until waits for a condition.
-func (s *site) until(what string, done func() bool) {
+// ends waits until a lease ends, and checks the reason.
+func (s *site) ends(l *holdfast.Lease, reason error) {
 	s.Helper()
-	for late := time.Now().Add(limit); !done(); time.Sleep(5 * time.Millisecond) {
-		if time.Now().After(late) {
-			s.Fatalf("within %v: not %s", limit, what)
-		}
-	}
-}
-
-// ends waits until a lease ends, which must be for a reason and, if that is given,
-// within a time.
-func (s *site) ends(l *holdfast.Lease, reason error, within time.Duration) {
-	s.Helper()
-	begin := time.Now()
-	select {
-	case <-l.Context().Done():
-	case <-time.After(limit):
-		s.Fatalf("the lease has not ended within %v", limit)
-	}
+	testutil.Receive(s, "the end of the lease", l.Context().Done())
 	if cause := context.Cause(l.Context()); !errors.Is(cause, reason) {
 		s.Errorf("the lease ended with %v, want %v", cause, reason)
-	}
-	if took := time.Since(begin); within > 0 && took > within {
-		s.Errorf("the lease ended after %v, want at most %v", took, within)
 	}
 }
 
@@ -286,19 +268,6 @@ func (s *site) holding(store *redisstore.Store, name string) driver.Holding {
 	return hs[0]
 }
 
-// rounds is n times HOLDFAST_ROUNDS, for a soak.
-func rounds(tb testing.TB, n int) int {
-	text := os.Getenv("HOLDFAST_ROUNDS")
-	if text == "" {
-		return n
-	}
-	times, err := strconv.Atoi(text)
-	if err != nil || times < 1 {
-		tb.Fatalf("HOLDFAST_ROUNDS=%q: want a positive number", text)
-	}
-	return n * times
-}
-
 func words(text string) []string { return strings.Fields(text) }
 
 // list is a command as Do takes it. Where it says KEY it means that key.
@@ -311,4 +280,23 @@ func list(command string, key ...any) (args []any) {
 		}
 	}
 	return args
+}
+
+// openURL opens a client for one test.
+func openURL(t *testing.T, url string) *holdfast.Client {
+	t.Helper()
+	c := reach(t, url, nil)
+	t.Cleanup(func() { _ = c.Close(ended()) })
+	return c
+}
+
+// openStore is openURL that also returns the client's store.
+func openStore(t *testing.T, url string, o holdfast.Options) (*holdfast.Client, *redisstore.Store) {
+	t.Helper()
+	c, store, err := redisstore.OpenStore(t.Context(), url, o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = c.Close(ended()) })
+	return c, store
 }

@@ -13,6 +13,7 @@ import (
 
 // TestSlots: the store finds the slot of a key as the servers do.
 func TestSlots(t *testing.T) {
+	t.Parallel()
 	c := redistest.SharedCluster(t)
 	for _, key := range []string{
 		"", "a", "{", "}", "{}", "{}a", "{a}", "{a}b", "b{a}", "{a}{b}", "{a", "a}", "}{a}", "{a}}", "{{a}}", "{}{a}",
@@ -27,6 +28,7 @@ func TestSlots(t *testing.T) {
 // TestClosedCluster: a client that its user has closed is told from a node that has
 // left the cluster, whose client go-redis closes by itself.
 func TestClosedCluster(t *testing.T) {
+	t.Parallel()
 	rdb := redis.NewClusterClient(&redis.ClusterOptions{Addrs: redistest.SharedCluster(t).Addrs()})
 	s, err := NewStore(rdb, nil)
 	if err != nil {

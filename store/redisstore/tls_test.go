@@ -24,7 +24,7 @@ import (
 // listensForMore is a server without TLS: it takes what it hears for the beginning of
 // a command.
 var listensForMore provocation = func(t *testing.T) []error {
-	return at("rediss://" + redistest.Start(t, redistest.Spec{}).Addr() + "?timeout=2s")(t)
+	return at("rediss://" + redistest.Start(t, redistest.Spec{}).Addr() + "?timeout=6s")(t)
 }
 
 // speaksFirst is one that says at once that it has too many clients.
@@ -73,13 +73,12 @@ var inTenYears provocation = func(t *testing.T) []error {
 	return []error{classify(inside(t.Context(), rdb))}
 }
 
-// speaking is a server that speaks TLS in other ways only, until a text is in the
-// error.
-func speaking(text, protocols, ciphers string) provocation {
+// speaking is a server that speaks TLS in other ways only.
+func speaking(protocols, ciphers string) provocation {
 	return func(t *testing.T) []error {
 		s := redistest.Start(t, redistest.Spec{TLS: true})
 		s.Do("CONFIG", "SET", "tls-protocols", protocols, "tls-ciphers", ciphers)
-		return insist(t, text, fill(s, "tls_ca=CA&tls_cert=CERT&tls_key=KEY"))
+		return at(fill(s, "tls_ca=CA&tls_cert=CERT&tls_key=KEY"))(t)
 	}
 }
 
@@ -87,7 +86,7 @@ func speaking(text, protocols, ciphers string) provocation {
 // before many servers.
 var unrecognized provocation = func(t *testing.T) []error {
 	others := &tls.Config{GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return nil, nil }}
-	return insist(t, "unrecognized name", "rediss://"+answering(t, func(c net.Conn) { _ = tls.Server(c, others).Handshake() }))
+	return at("rediss://" + answering(t, func(c net.Conn) { _ = tls.Server(c, others).Handshake() }))(t)
 }
 
 // resetAfterHandshake is a server that wants a certificate, and whose saying so is

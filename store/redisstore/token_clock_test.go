@@ -157,3 +157,8 @@ func TestCounterExpiresWhileHeld(t *testing.T) {
 		s.grows(max(kept.Token(), revoked.Token()), s.token(b, "revoked"))
 	})
 }
+
+// redissonCounter is where Redisson's fenced lock counts.
+func (s *site) redissonCounter(name string) string {
+	return "redisson_lock_token:{" + s.key(name) + "}"
+}

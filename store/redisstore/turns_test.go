@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 	"github.com/holdfast-go/holdfast/store/redisstore"
 )
@@ -22,7 +23,7 @@ func TestTurns(t *testing.T) {
 			}
 		}()
 	}
-	s.until("subscribed", func() bool {
+	testutil.Eventually(s, "subscribed", func() bool {
 		return s.Do("PUBSUB", "NUMSUB", s.channel("k")).([]any)[1] == int64(2)
 	})
 	n := 0
@@ -46,7 +47,7 @@ func TestTurns(t *testing.T) {
 		turn(theirs)
 	}
 	heard := 0
-	s.until("told of three turns", func() bool { heard += turn(ours); return heard >= 3 })
+	testutil.Eventually(s, "told of three turns", func() bool { heard += turn(ours); return heard >= 3 })
 	for range 10 {
 		heard += turn(ours)
 	}

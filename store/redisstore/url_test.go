@@ -391,10 +391,10 @@ func FuzzParse(f *testing.F) {
 	const secret = "s3cr3t"
 	f.Fuzz(func(t *testing.T, before, password, after string) {
 		if strings.Contains(before+after, secret) || strings.Contains(after, "_file=") || strings.Contains(after, "tls_") {
-			t.Skip("the rest of the URL is no secret, and no file is to be read")
+			t.Skip("not applicable: the rest of the URL is no secret, and no file is to be read")
 		}
 		if i := strings.Index(before, "://"); i >= 0 && strings.ContainsAny(before[i+3:], "/?") {
-			t.Skip("the password is in the path or the parameters")
+			t.Skip("not applicable: the password is in the path or the parameters")
 		}
 		if !strings.Contains(after, "@") {
 			after = "@" + after

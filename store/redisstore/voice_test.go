@@ -7,6 +7,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 	"github.com/holdfast-go/holdfast/store/redisstore"
 )
@@ -64,6 +65,7 @@ func (f *field) upTo(sub *redis.PubSub, last string) (heard []string) {
 // Where servers have no channels of shards, as before Redis 7, all nodes pass releases
 // on.
 func TestPublishInOlderCluster(t *testing.T) {
+	t.Parallel()
 	c := redistest.SharedCluster(t)
 	f := &field{newSite(t, c.Nodes[0], redisstore.HashLayout), c}
 	_, address := newMember(t, c, words("~* &* +@all -pubsub|shardnumsub -spublish -ssubscribe"))
@@ -75,6 +77,7 @@ func TestPublishInOlderCluster(t *testing.T) {
 
 // Who waits is woken by a release of either Redisson.
 func TestHearsBoth(t *testing.T) {
+	t.Parallel()
 	c := redistest.SharedCluster(t)
 	s := newSite(t, c.Nodes[0], redisstore.HashLayout)
 	s.cluster = true
@@ -84,7 +87,7 @@ func TestHearsBoth(t *testing.T) {
 		name := f.named(command, c.Nodes[0])
 		f.put(name, java, 2*limit)
 		got := begin(func() error { return locks.Do(within(f), name, nothingToDo) })
-		f.until("waiting in both ways", func() bool {
+		testutil.Eventually(f, "waiting in both ways", func() bool {
 			node := c.Nodes[0]
 			return node.Do("PUBSUB", "SHARDNUMSUB", f.channel(name)).([]any)[1] == int64(1) &&
 				node.Do("PUBSUB", "NUMSUB", f.channel(name)).([]any)[1] == int64(1)

@@ -10,6 +10,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 	"github.com/holdfast-go/holdfast/store/redisstore"
 )
@@ -61,22 +62,16 @@ func TestVoteAfterRestart(t *testing.T) {
 	t.Parallel()
 	server := redistest.Start(t, redistest.Spec{AOF: true})
 	s, proposal := voter(t, server)
-	token := int64(0)
-	for steady := false; !steady; { // after a pause the server may be another one, and is asked
-		began := time.Now()
-		admit(t, s)
-		asked := server.Monitor()
-		for range 5 {
-			token++
-			if err := propose(t, s, proposal(token)); err != nil {
-				t.Fatal(err)
-			}
+	admit(t, s)
+	asked := server.Monitor()
+	for token := range int64(5) {
+		if err := propose(t, s, proposal(token+1)); err != nil {
+			t.Fatal(err)
 		}
-		steady = time.Since(began) < 3*time.Second
-		for _, c := range asked.Seen() {
-			if steady && strings.EqualFold(c.Args[0], "info") {
-				t.Error("a vote asked for INFO")
-			}
+	}
+	for _, c := range asked.Seen() {
+		if strings.EqualFold(c.Args[0], "info") {
+			t.Error("a vote asked for INFO")
 		}
 	}
 	for range 2 {
@@ -144,20 +139,17 @@ func TestUnfitNodes(t *testing.T) {
 // latest vote, and gives it back. The node has forgotten that vote, in the same run.
 func TestVoteAfterFailback(t *testing.T) {
 	t.Parallel()
-	// Between people or sentinels this takes longer than a client trusts that it did not happen.
-	slow := redistest.Spec{Args: []string{"--repl-diskless-sync", "yes", "--repl-diskless-sync-delay", "5"}}
-	server, replica := redistest.Start(t, slow), redistest.Start(t, slow)
+	spec := redistest.Spec{Args: words("--repl-diskless-sync-delay 0")}
+	server, replica := redistest.Start(t, spec), redistest.Start(t, spec)
 	follow := func(s, master *redistest.Server) {
 		host, port, err := net.SplitHostPort(master.Addr())
 		if err != nil {
 			t.Fatal(err)
 		}
 		s.Do("REPLICAOF", host, port)
-		for end := time.Now().Add(time.Minute); !strings.Contains(s.Do("INFO", "replication").(string), "master_link_status:up"); time.Sleep(10 * time.Millisecond) {
-			if time.Now().After(end) {
-				t.Fatal("the replica has not got its master's data")
-			}
-		}
+		testutil.Eventually(t, "the replica is in sync", func() bool {
+			return strings.Contains(s.Do("INFO", "replication").(string), "master_link_status:up")
+		})
 		s.Do("REPLICAOF", "NO", "ONE")
 	}
 	s, proposal := voter(t, server)
@@ -167,6 +159,7 @@ func TestVoteAfterFailback(t *testing.T) {
 		t.Fatal(err)
 	}
 	follow(server, replica)
+	redisstore.ExpireTrust(s) // a real failover and failback take that long
 	other, _ := voter(t, server)
 	for _, s := range []*redisstore.Store{s, other} {
 		if err := propose(t, s, proposal(2)); !errors.Is(err, driver.ErrQuarantine) {

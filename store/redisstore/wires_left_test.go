@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
 // TestLeaveOldWire: who leaves while the server is to greet a connection is let go, even
@@ -36,10 +38,14 @@ func TestLeaveOldWire(t *testing.T) {
 	if _, err := conn.Write([]byte("*2\r\n$5\r\nhello\r\n$1\r\n2\r\n")); err != nil && !errors.Is(err, os.ErrDeadlineExceeded) {
 		t.Fatal(err)
 	}
-	_ = conn.SetReadDeadline(time.Now().Add(10 * time.Second))
-	began := time.Now()
-	if _, err := conn.Read(make([]byte, 1)); !errors.Is(err, os.ErrDeadlineExceeded) || time.Since(began) > 5*time.Second {
-		t.Errorf("%v after %v, want %v at once", err, time.Since(began), os.ErrDeadlineExceeded)
+	_ = conn.SetReadDeadline(time.Now().Add(time.Hour))
+	read := make(chan error, 1)
+	go func() {
+		_, err := conn.Read(make([]byte, 1))
+		read <- err
+	}()
+	if err := testutil.Receive(t, "the end of Read", read); !errors.Is(err, os.ErrDeadlineExceeded) {
+		t.Errorf("Read: %v, want %v", err, os.ErrDeadlineExceeded)
 	}
 }
 

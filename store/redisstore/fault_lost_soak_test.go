@@ -1,3 +1,5 @@
+//go:build soak
+
 package redisstore_test
 
 import (
@@ -11,6 +13,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 	"github.com/holdfast-go/holdfast/store/redisstore"
 )
@@ -40,16 +43,15 @@ func TestFaultSilence(t *testing.T) {
 	for how, silence := range silences {
 		t.Run(how, func(t *testing.T) {
 			t.Parallel()
-			x := newRig(t, setup{})
+			x := newRig(t, setup{timeout: 3 * time.Second, presence: true})
 			l := x.lock(x.c, "k", wide)
 			silence(x)
-			stalls := stopwatch(t)
-			x.ends(l, holdfast.ErrLost, 0)
+			x.ends(l, holdfast.ErrLost)
 			if early := time.Until(l.Deadline()); early > 0 {
 				t.Errorf("the lease ended %v before its deadline", early)
 			}
-			if late := time.Since(l.Deadline()); late > wide.Margin+stalls() {
-				t.Errorf("the lease ended %v after its deadline, when another may have the lock, while this machine stalled for %v", late, stalls())
+			if late := time.Since(l.Deadline()); late > wide.Margin {
+				t.Errorf("the lease ended %v after its deadline, when another may have the lock", late)
 			}
 			if err := l.Unlock(); !errors.Is(err, holdfast.ErrLost) {
 				t.Errorf("Unlock: %v, want %v", err, holdfast.ErrLost)
@@ -81,7 +83,7 @@ func TestFaultOutage(t *testing.T) {
 			t.Parallel()
 			failed := make(chan error, 100)
 			x := newRig(t, setup{
-				spec: redistest.Spec{AOF: true}, timeout: 2 * time.Second,
+				spec: redistest.Spec{AOF: true}, timeout: 2 * time.Second, presence: true,
 				observer: func(_ context.Context, e holdfast.Event) {
 					if e.Kind == holdfast.RenewalFailed {
 						failed <- e.Err
@@ -92,12 +94,12 @@ func TestFaultOutage(t *testing.T) {
 			o.begin(x)
 			if o.brief {
 				x.link.WaitRequest(t, x.renew)
-			} else if err := x.result("renewal", failed); !errors.Is(err, holdfast.ErrUnavailable) {
+			} else if err := testutil.Receive(x, "renewal", failed); !errors.Is(err, holdfast.ErrUnavailable) {
 				t.Errorf("the renewal failed with %v, want %v", err, holdfast.ErrUnavailable)
 			}
 			deadline := l.Deadline()
 			o.end(x)
-			x.until("renewed", func() bool { return l.Deadline().After(deadline) || l.Context().Err() != nil })
+			testutil.Eventually(x, "renewed", func() bool { return l.Deadline().After(deadline) || l.Context().Err() != nil })
 			if err := context.Cause(l.Context()); err != nil {
 				t.Fatalf("the lease ended: %v", err)
 			}
@@ -140,13 +142,9 @@ func TestFaultConnectionsForgotten(t *testing.T) {
 	through.Store(redistest.NewLink(t, s.Addr()))
 	before.DropRequests()
 	before.DropReplies()
-	for tries := 1; ; tries++ { // a busy machine may need one more
-		if err = l.Extend(t.Context(), 3*limit); err == nil {
-			return
-		}
-		if tries == 4 {
-			t.Fatal(err)
-		}
+	_ = l.Extend(t.Context(), time.Hour) // may use a dead connection
+	if err := l.Extend(t.Context(), time.Hour); err != nil {
+		t.Errorf("second Extend: %v", err)
 	}
 }
 

@@ -1,3 +1,5 @@
+//go:build soak
+
 package redisstore_test
 
 import (
@@ -15,6 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
 
@@ -83,10 +86,10 @@ func TestFaultRetransmission(t *testing.T) {
 	_, err = raw.Write(onWire(args))
 	x.must(err)
 	x.must(raw.Close())
-	if err := x.result("TryLock", try); !errors.Is(err, holdfast.ErrUnavailable) {
+	if err := testutil.Receive(x, "TryLock", try); !errors.Is(err, holdfast.ErrUnavailable) {
 		t.Fatalf("TryLock: %v, want %v", err, holdfast.ErrUnavailable)
 	}
-	x.until("long before the next retransmission", func() bool {
+	testutil.Eventually(x, "long before the next retransmission", func() bool {
 		due := orphans(t)
 		for _, d := range due {
 			if d < 250 {
@@ -101,7 +104,7 @@ func TestFaultRetransmission(t *testing.T) {
 	x.unlock(l)
 
 	acquires := x.wire(x.acquire, "k")
-	x.until("delivered", func() bool { return len(x.link.Requests(acquires)) == 2 && x.held("ghost") })
+	testutil.Eventually(x, "delivered", func() bool { return len(x.link.Requests(acquires)) == 2 && x.held("ghost") })
 	late := x.link.Requests(acquires)[1]
 	if strings.Contains(late, mine) {
 		t.Fatal("the first acquire came before the second, in spite of the kernel's timer")

@@ -1,3 +1,5 @@
+//go:build soak
+
 package redisstore_test
 
 import (
@@ -99,12 +101,4 @@ func splitTokens(t *testing.T, behind time.Duration, parameter string) (before, 
 	close(over)
 	side.Wait()
 	return before, meanwhile, after
-}
-
-// openURL opens a client for one test.
-func openURL(t *testing.T, url string) *holdfast.Client {
-	t.Helper()
-	c := reach(t, url, nil)
-	t.Cleanup(func() { _ = c.Close(ended()) })
-	return c
 }

@@ -1,3 +1,5 @@
+//go:build soak
+
 package redisstore_test
 
 import (
@@ -8,6 +10,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
 // TestListedWithoutClient: a lock that is still taken when its client is gone is
@@ -17,7 +20,7 @@ func TestListedWithoutClient(t *testing.T) {
 		looks := s.open()
 		// listed is the one lock in the list, once there is one.
 		listed := func(name string) (h holdfast.Holder) {
-			s.until(name+" in the list", func() bool {
+			testutil.Eventually(s, name+" in the list", func() bool {
 				hs, err := looks.Holders(s.Context())
 				if err != nil {
 					s.Fatal(err)
@@ -56,7 +59,7 @@ func TestListedWithoutClient(t *testing.T) {
 		// A client that dies can leave no record but the one that it has written.
 		dies := s.open()
 		s.lock(dies, "dead", &holdfast.MutexOptions{TTL: time.Hour})
-		s.until("a record that lasts as long as the lock", func() bool {
+		testutil.Eventually(s, "a record that lasts as long as the lock", func() bool {
 			return s.Do("PTTL", s.clientChannel("dead")).(int64) >= s.Do("PTTL", s.key("dead")).(int64)
 		})
 	})

@@ -1,3 +1,5 @@
+//go:build soak
+
 package redisstore_test
 
 import (
@@ -11,6 +13,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
 
@@ -19,7 +22,7 @@ import (
 // stopped writes when another has its lock. A resource that checks tokens takes no write
 // of the first one after one of the second.
 func TestFailoverUnderLoad(t *testing.T) {
-	for name, parameters := range map[string]string{"without replicas": "", "with replicas": "?replicas=1"} {
+	for name, parameters := range map[string]string{"without replicas": "?timeout=3s", "with replicas": "?timeout=3s&replicas=1"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			g := redistest.StartGroup(t, redistest.Spec{})
@@ -31,7 +34,7 @@ func TestFailoverUnderLoad(t *testing.T) {
 				workers.Go(func() { l.work(ctx, c, &l.cycles[i]) })
 			}
 			sleeper := openURL(t, g.URL()+parameters)
-			deaths, slowest := rounds(t, 3), time.Duration(0)
+			deaths, slowest := testutil.Rounds(t, 3, 3), time.Duration(0)
 			for range deaths {
 				l.progress("with a master", func() {})
 				master := g.Master()
@@ -60,7 +63,7 @@ func TestFailoverUnderLoad(t *testing.T) {
 			if n := l.refused.Load(); n < int64(deaths) {
 				t.Errorf("the resource refused %d writes after %d deaths: the test does not try it", n, deaths)
 			}
-			if n := l.doubles.Load(); parameters == "" && n < int64(deaths) {
+			if n := l.doubles.Load(); name == "without replicas" && n < int64(deaths) {
 				t.Errorf("%d locks were held by two at once after %d deaths: the test makes nobody forget", n, deaths)
 			}
 		})
@@ -92,28 +95,17 @@ type resource struct {
 	asked   time.Time // when the latest turn began whose write was taken
 }
 
-const (
-	ttl = 6 * time.Second
-
-	// All go on within recovery. Sentinels usually need less than election of it; if they
-	// need more, on a busy machine, clients have the rest all the same.
-	recovery = 15 * time.Second
-	election = 5 * time.Second
-)
+const ttl = 6 * time.Second
 
 // progress waits until each client has locked and unlocked anew after a change, and
 // returns how long that took.
 func (l *load) progress(when string, change func()) time.Duration {
 	l.t.Helper()
-	begin, stalls := time.Now(), stopwatch(l.t)
+	begin := time.Now()
 	change()
-	enough := recovery + max(0, time.Since(begin)-election)
 	for i := range l.cycles {
-		for before := l.cycles[i].Load(); l.cycles[i].Load() < before+2; time.Sleep(time.Millisecond) {
-			if took := time.Since(begin); took > enough+stalls() {
-				l.t.Fatalf("client %d has locked nothing for %v %s, while this machine stalled for %v", i, took, when, stalls())
-			}
-		}
+		before := l.cycles[i].Load()
+		testutil.Eventually(l.t, fmt.Sprint("client ", i, " locks again ", when), func() bool { return l.cycles[i].Load() >= before+2 })
 	}
 	return time.Since(begin)
 }
@@ -150,11 +142,7 @@ func (l *load) sleep(c *holdfast.Client, i int, o holdfast.MutexOptions, reason 
 	}
 	return func() {
 		l.t.Helper()
-		for late := time.Now().Add(limit); !l.resources[i].passedOn(now); time.Sleep(time.Millisecond) {
-			if time.Now().After(late) {
-				l.t.Fatalf("nobody else has written to resource %d within %v", i, limit)
-			}
-		}
+		testutil.Eventually(l.t, "a later holder has written", func() bool { return l.resources[i].passedOn(now) })
 		l.write(&l.resources[i], now)
 		l.resources[i].forget(now)
 	}

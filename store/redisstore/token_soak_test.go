@@ -1,3 +1,5 @@
+//go:build soak
+
 package redisstore_test
 
 import (
@@ -12,6 +14,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 	"github.com/holdfast-go/holdfast/store/redisstore"
 )
@@ -33,34 +36,28 @@ func TestTokensGrow(t *testing.T) {
 		take(t, words(args))
 		return
 	}
-	onEachLayout(t, redistest.Spec{}, func(s *site) {
-		n := 100_000
-		if s.layout == redisstore.StringLayout { // it counts in the same way
-			n = 20_000
-		}
-		s.grants(n, s.counter, defaultTokenTTL, "tokens=own")
-	})
+	// Not parallel: the load would starve the tests that use short TTLs.
+	for layout, n := range map[redisstore.Layout]int{redisstore.HashLayout: 100_000, redisstore.StringLayout: 20_000} {
+		t.Run(string(layout), func(t *testing.T) {
+			s := newSite(t, redistest.Start(t, redistest.Spec{}), layout)
+			s.grants(n, s.counter, defaultTokenTTL, "tokens=own")
+		})
+	}
 }
 
 // The same with Redisson's counter, which is kept for ever.
 func TestRedissonTokensGrow(t *testing.T) {
-	t.Parallel()
 	s := newSite(t, redistest.Start(t, redistest.Spec{}), redisstore.HashLayout)
 	s.grants(20_000, s.redissonCounter, -1, "tokens=redisson")
 }
 
 const defaultTokenTTL = 24 * time.Hour
 
-// redissonCounter is where Redisson's fenced lock counts.
-func (s *site) redissonCounter(name string) string {
-	return "redisson_lock_token:{" + s.key(name) + "}"
-}
-
 // grants has processes take so many locks, and checks their tokens and the TTL of the
 // counters.
 func (s *site) grants(n int, counter func(string) string, ttl time.Duration, tokens string) {
 	s.Helper()
-	path, each := s.TempDir()+"/log", rounds(s, n)/grantees/hands
+	path, each := s.TempDir()+"/log", testutil.Rounds(s, n, n)/grantees/hands
 	log := openLog(s, path)
 	begin, over := time.Now(), make(chan struct{})
 	var processes, troubles sync.WaitGroup
@@ -68,7 +65,7 @@ func (s *site) grants(n int, counter func(string) string, ttl time.Duration, tok
 		processes.Go(func() {
 			cmd := exec.Command(os.Args[0], "-test.run=^TestTokensGrow$")
 			cmd.Env = append(os.Environ(), "GORACE=atexit_sleep_ms=0",
-				fmt.Sprintf("%s=%s %s %d %d", granteeEnv, s.url(s.Addr(), tokens), path, i, each))
+				fmt.Sprintf("%s=%s %s %d %d", granteeEnv, s.url(s.Addr(), tokens, "timeout=3s"), path, i, each))
 			if out, err := cmd.CombinedOutput(); err != nil {
 				s.Errorf("%v\n%s", err, out)
 			}

@@ -1,3 +1,5 @@
+//go:build soak
+
 package redisstore_test
 
 import (
@@ -12,14 +14,14 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 	"github.com/holdfast-go/holdfast/store/redisstore"
 )
 
 // TestConnections: whatever a client does at once, it has five connections to a
 // server at most, four more than to take one lock after the other.
-func TestConnections(t *testing.T) {
-	t.Parallel()
+func TestConnections(t *testing.T) { // not parallel: it loads the machine
 	patient := holdfast.Options{Timeout: limit} // a slow machine is no reason for more of them
 	opened := func(t *testing.T, url string) *holdfast.Client {
 		c, err := redisstore.Open(t.Context(), url, &patient)
@@ -81,7 +83,7 @@ func crowded(t *testing.T, c *holdfast.Client, most int, servers ...*redistest.S
 	if _, err := c.Mutex("held", long).Lock(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	newSite(t, servers[0], redisstore.HashLayout).until("listening for forced releases", func() bool {
+	testutil.Eventually(t, "listening for forced releases", func() bool {
 		return slices.ContainsFunc(servers, func(s *redistest.Server) bool { return strings.Contains(clients(s), " sub=1 ") })
 	})
 	var crowd sync.WaitGroup
