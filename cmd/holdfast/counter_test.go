@@ -4,64 +4,52 @@ package main
 
 import (
 	"fmt"
-	"os"
 	"os/exec"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"sync"
 	"testing"
-	"time"
+
+	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
 
-const (
-	counters = 8
-	each     = 200
-)
+// counters is the number of processes that increment the counter.
+const counters = 8
 
 // addOne reads the file, adds one, and writes it, with time in between to be
 // overtaken.
 const addOne = `n=$(cat counter); echo $((n+1)) >counter`
 
-// rounds scales counts: HOLDFAST_ROUNDS=10 makes a soak.
-func rounds(t testing.TB) int {
-	text := os.Getenv("HOLDFAST_ROUNDS")
-	if text == "" {
-		return 1
-	}
-	n, err := strconv.Atoi(text)
-	if err != nil || n < 1 {
-		t.Fatalf("HOLDFAST_ROUNDS=%q: want a positive number", text)
-	}
-	return n
-}
-
-// Eight processes run the program as people get it, each 200 times, around a
-// command that updates a file. No update is lost.
+// Eight processes increment a file under the lock, and no update is lost.
 func TestCounterUnderTheLock(t *testing.T) {
-	p := newPlace(t)
-	program := p.path("holdfast")
-	if out, err := exec.Command("go", "build", "-o", program, ".").CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
+	program := "holdfast"
+	if testutil.Soak { // use the real binary, which is slow to link
+		program = filepath.Join(t.TempDir(), "holdfast")
+		if out, err := exec.Command("go", "build", "-o", program, ".").CombinedOutput(); err != nil {
+			t.Fatalf("go build: %v\n%s", err, out)
+		}
 	}
-	n := each * rounds(t)
-	start := time.Now()
-	got := p.count(n, program+" run --quiet counter -- sh -c '"+addOne+"'")
-	t.Logf("%d runs, %v each", counters*n, time.Since(start)/time.Duration(counters*n))
-	if got != counters*n {
-		t.Errorf("the counter is %d, want %d", got, counters*n)
+	n := testutil.Rounds(t, 5, 200)
+	for name, url := range map[string]func(*place) string{
+		"sqlite": func(p *place) string { return "sqlite:" + p.state() },
+		"redis":  func(p *place) string { return redistest.Start(p.t, redistest.Spec{}).URL() },
+	} {
+		t.Run(name, func(t *testing.T) {
+			p := newPlace(t)
+			got := p.count(n, fmt.Sprintf("'%s' run --store '%s' counter -- sh -c '%s'", program, url(p), addOne))
+			t.Logf("%d processes x %d increments = %s", counters, n, got)
+			if want := strconv.Itoa(counters * n); got != want {
+				t.Errorf("counter = %s, want %s", got, want)
+			}
+		})
 	}
 }
 
-// Without the lock updates are lost, so that the test above can fail.
-func TestCounterWithoutTheLock(t *testing.T) {
-	p := newPlace(t)
-	if got := p.count(each, "sh -c '"+addOne+"'"); got >= counters*each {
-		t.Errorf("the counter is %d: no update was lost without a lock", got)
-	}
-}
-
-// count runs command n times in each of eight loops and returns the counter.
-func (p *place) count(n int, command string) int {
+// count runs command n times in each of eight loops and returns the counter. It is
+// text because overlapping writes can leave something that is not a number.
+func (p *place) count(n int, command string) string {
 	p.t.Helper()
 	p.write("counter", "0\n")
 	loop := fmt.Sprintf("i=0; while [ $i -lt %d ]; do %s || exit; i=$((i+1)); done", n, command)
@@ -75,9 +63,5 @@ func (p *place) count(n int, command string) int {
 		})
 	}
 	all.Wait()
-	got, err := strconv.Atoi(strings.TrimSpace(p.read("counter")))
-	if err != nil {
-		p.t.Fatal(err)
-	}
-	return got
+	return strings.TrimSpace(p.read("counter"))
 }

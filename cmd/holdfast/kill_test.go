@@ -5,7 +5,8 @@ package main
 import (
 	"syscall"
 	"testing"
-	"time"
+
+	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
 // A killed run takes its command along, and the next one is in as soon as the
@@ -13,21 +14,12 @@ import (
 func TestB051KilledRunFreesTheLock(t *testing.T) {
 	t.Parallel()
 	p := newPlace(t)
-	first := p.holdfast("job", "--", "beat", "first").start()
+	first := p.holdfast("--ttl", "1h", "job", "--", "beat", "first").start()
 	p.awaitFile("first")
 	second := p.holdfast("--wait", "5m", "job", "--", "stamp", "second").start()
 	first.signal(syscall.SIGKILL)
 	second.wantEnd(0)
-	beats := p.numbers("first")
-	last, next := beats[len(beats)-1], p.numbers("second")[0]
-	if next < last {
-		t.Fatalf("the second command ran %v before the first one's last beat", time.Duration(last-next))
-	}
-	if over := time.Duration(next - last); over > defaultTTL/2 {
-		t.Fatalf("the second command came %v after the death of the first: the TTL freed the lock", over)
-	} else {
-		t.Logf("the second command ran %v after the last beat of the first", over)
-	}
+	p.wantStoppedBefore("second", "first")
 }
 
 // Killing run spares what its command started: that keeps the lock until it
@@ -41,7 +33,7 @@ func TestSurvivorKeepsTheLock(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			p := newPlace(t)
-			first := p.holdfast("job", "--", "sh", "-c", script).start()
+			first := p.holdfast("--ttl", "1h", "job", "--", "sh", "-c", script).start()
 			survivor := p.awaitPid("survivor")
 			first.signal(syscall.SIGKILL)
 			first.wantEnd(exitSignal + int(syscall.SIGKILL))
@@ -62,22 +54,6 @@ func TestSurvivorKeepsTheLock(t *testing.T) {
 	}
 }
 
-// A survivor that never ends keeps the lock for one TTL, not longer.
-func TestSurvivorLosesTheLockAtTheTTL(t *testing.T) {
-	t.Parallel()
-	p := newPlace(t)
-	first := p.holdfast("--ttl", "8s", "job", "--", "sh", "-c", "hold survivor stop & wait").start()
-	survivor := p.awaitPid("survivor")
-	first.signal(syscall.SIGKILL)
-	first.wantEnd(exitSignal + int(syscall.SIGKILL))
-	p.holdfast("--no-wait", "job", "--", "true").start().wantEnd(exitHeld)
-	p.holdfast("job", "--", "stamp", "second").start().wantEnd(0)
-	if !alive(survivor) {
-		t.Fatal("the survivor ended by itself; this test shows nothing")
-	}
-	p.write("stop", "now")
-}
-
 // A background process does not keep the lock once the command itself ended.
 func TestNormalEndReleases(t *testing.T) {
 	t.Parallel()
@@ -89,4 +65,18 @@ func TestNormalEndReleases(t *testing.T) {
 		t.Fatal("what the command left running was ended")
 	}
 	p.write("stop", "now")
+}
+
+// Orphans of a run that is not process 1 come to it too, and are reaped.
+func TestOrphansAreReaped(t *testing.T) {
+	t.Parallel()
+	p := newPlace(t)
+	r := p.holdfast("job", "--", "sh", "-c", `sh -c 'setsid sh -c "echo \$\$ >orphan; exec hold up1 stop1" &'; hold up2 stop2`).start()
+	p.awaitFile("up2")
+	orphan := p.awaitPid("up1")
+	testutil.Eventually(t, "the orphan falls to the run", func() bool { return parent(orphan) == r.Process.Pid })
+	p.write("stop1", "now")
+	testutil.Eventually(t, "the orphan is reaped", func() bool { return stateOf(orphan) == 'X' })
+	p.write("stop2", "now")
+	r.wantEnd(0)
 }

@@ -3,89 +3,44 @@
 package main
 
 import (
+	"database/sql"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
-// expiring is a TTL for tests that wait for its end. A third of it is what the
-// first request has, on a machine that may stall.
-const expiring = "6s"
-
-// slowly adds flags that leave a busy machine time to kill before the store may
-// grant the lock again.
-func slowly(args ...string) []string {
-	return append([]string{"--kill-grace", "1600ms"}, args...)
-}
-
-// jam keeps every writer out of the embedded store, as if it could not be
-// reached, and returns what lets them in again.
-func (p *place) jam() (free func()) {
+// revocable prepares a run whose lock cannot expire during the test. After a
+// revocation it kills its command almost at once.
+func (p *place) revocable(args ...string) *proc {
 	p.t.Helper()
-	r := p.command("jam", p.state()+"/locks.db", "jammed", "unjam").start()
-	p.awaitFile("jammed")
-	return func() {
-		p.write("unjam", "now")
-		r.wantEnd(0)
-	}
+	return p.holdfast(append(strings.Fields(revocableFlags), args...)...)
 }
 
-// When renewals fail, the command gets TERM at the deadline; one that ignores it
-// is dead before anyone else may enter.
-func TestDeadBeforeTheNextEnters(t *testing.T) {
-	t.Parallel()
-	p := newPlace(t)
-	first := p.holdfast("--ttl", "10s", "--kill-grace", "4400ms", "job", "--", "beat", "first").start()
-	p.awaitFile("first")
-	free := p.jam()
-	p.await("the command was asked to end", func() bool { return strings.Contains(p.read("first"), "term") })
-	free()
-	second := p.holdfast("job", "--", "stamp", "second").start()
-	first.wantEnd(exitLost)
-	second.wantEnd(0)
-	beats := p.numbers("first")
-	if last, next := beats[len(beats)-1], p.numbers("second")[0]; next <= last {
-		t.Fatalf("the second command ran %d ns before the first one's last beat", last-next)
-	}
-	if !strings.Contains(first.err.String(), "was lost") {
-		t.Fatalf("the loss was not told:\n%s", first.err.String())
-	}
+const revocableFlags = "--ttl 1h --kill-grace 100ms"
+
+// revoke runs holdfast unlock.
+func (p *place) revoke(args ...string) {
+	p.t.Helper()
+	p.command("holdfast", append([]string{"unlock", "--yes"}, args...)...).start().wantEnd(0)
 }
 
-// Without the kill the command goes on beside the next one: what the test above
-// sees is the kill's doing.
-func TestOnLostWarnGoesOn(t *testing.T) {
-	t.Parallel()
-	p := newPlace(t)
-	first := p.holdfast("--ttl", expiring, "--on-lost", "warn", "job", "--", "sh", "-c", "hold up stop; exit 9").start()
-	p.awaitFile("up")
-	first.signal(syscall.SIGSTOP)
-	second := p.holdfast("job", "--", "hold", "up2", "stop2").start()
-	p.awaitFile("up2")
-	first.signal(syscall.SIGCONT)
-	p.await("a warning", func() bool { return strings.Contains(first.err.String(), "goes on without it") })
-	p.write("stop", "now")
-	first.wantEnd(9)
-	p.write("stop2", "now")
-	second.wantEnd(0)
-}
-
-// --max-hold ends the command in any case, also one that goes on without its lock, and
-// asks it first.
-func TestMaxHoldEndsWhatGoesOn(t *testing.T) {
-	t.Parallel()
-	p := newPlace(t)
-	first := p.holdfast("--max-hold", "8s", "--on-lost", "warn", "job", "--", "beat", "first").start()
-	p.awaitFile("first")
-	p.command("holdfast", "unlock", "--yes", "job").start().wantEnd(0)
-	p.await("a warning", func() bool { return strings.Contains(first.err.String(), "goes on without it") })
-	first.wantEnd(exitLost)
-	if !strings.Contains(p.read("first"), "term") {
-		t.Error("the command was killed without being asked to end")
+// wantStoppedBefore checks that every time in the beat files precedes the time
+// in the stamp file.
+func (p *place) wantStoppedBefore(stampFile string, beatFiles ...string) {
+	p.t.Helper()
+	next := p.numbers(stampFile)[0]
+	for _, f := range beatFiles {
+		if last := slices.Max(p.numbers(f)); last >= next {
+			p.t.Errorf("command %q was still running %v after %q ran", f, time.Duration(last-next), stampFile)
+		}
 	}
 }
 
@@ -98,15 +53,13 @@ func TestLossWithoutReader(t *testing.T) {
 			t.Parallel()
 			p := newPlace(t)
 			r, w := fullPipe(t)
-			first := p.holdfast(slowly(flag, "--ttl", expiring, "--max-hold", "2s", "job", "--", "beat", "first")...)
+			first := p.revocable(flag, "job", "--", "beat", "first")
 			first.Stderr = w
 			first.start()
 			p.awaitFile("first")
+			p.revoke("job")
 			p.holdfast("job", "--", "stamp", "second").start().wantEnd(0)
-			beats := p.numbers("first")
-			if last, next := beats[len(beats)-1], p.numbers("second")[0]; next <= last {
-				t.Errorf("the second command ran %d ns before the first one's last beat", last-next)
-			}
+			p.wantStoppedBefore("second", "first")
 			r.Close()
 			first.wantEnd(exitLost)
 		})
@@ -134,57 +87,18 @@ func fullPipe(t *testing.T) (r, w *os.File) {
 	return r, w
 }
 
-// A run that was stopped past the deadline kills the command at its next step
-// and leaves the lock to whoever has it now.
-func TestStoppedRunKillsWhenItGoesOn(t *testing.T) {
-	t.Parallel()
-	p := newPlace(t)
-	first := p.holdfast("--ttl", expiring, "job", "--", "beat", "first").start()
-	p.awaitFile("first")
-	first.signal(syscall.SIGSTOP)
-	second := p.holdfast("job", "--", "hold", "up2", "stop2").start()
-	p.awaitFile("up2")
-	first.signal(syscall.SIGCONT)
-	first.wantEnd(exitLost)
-	p.holdfast("--no-wait", "job", "--", "true").start().wantEnd(exitHeld)
-	p.write("stop2", "now")
-	second.wantEnd(0)
-}
-
-// A command that ended while its run was stopped and the lock lost did not run
-// under the lock to its end: its own code would hide that. The run may notice
-// either first, so it is tried several times.
-func TestLossBeforeTheEndShows(t *testing.T) {
-	for i := range 5 {
-		t.Run(fmt.Sprint("try ", i), func(t *testing.T) {
-			t.Parallel()
-			p := newPlace(t)
-			first := p.holdfast("--ttl", expiring, "job", "--", "hold", "up", "stop").start()
-			p.awaitFile("up")
-			first.signal(syscall.SIGSTOP)
-			p.write("stop", "now")
-			p.holdfast("job", "--", "true").start().wantEnd(0)
-			first.signal(syscall.SIGCONT)
-			first.wantEnd(exitLost)
-		})
-	}
-}
-
 // An operator who takes the lock away ends the command, and nobody enters before
 // that is done.
 func TestRevokedEndsTheCommand(t *testing.T) {
 	t.Parallel()
 	p := newPlace(t)
-	first := p.holdfast(slowly("job", "--", "beat", "first")...).start()
+	first := p.revocable("job", "--", "beat", "first").start()
 	p.awaitFile("first")
 	second := p.holdfast("job", "--", "stamp", "second").start()
-	p.command("holdfast", "unlock", "--yes", "job").start().wantEnd(0)
+	p.revoke("job")
 	first.wantEnd(exitLost)
 	second.wantEnd(0)
-	beats := p.numbers("first")
-	if last, next := beats[len(beats)-1], p.numbers("second")[0]; next <= last {
-		t.Errorf("the second command ran %d ns before the first one's last beat", last-next)
-	}
+	p.wantStoppedBefore("second", "first")
 	if !strings.Contains(first.err.String(), "taken away by an operator") {
 		t.Errorf("it was told as\n%s", first.err.String())
 	}
@@ -195,25 +109,15 @@ func TestRevokedEndsTheCommand(t *testing.T) {
 func TestLossSparesOlderChildren(t *testing.T) {
 	t.Parallel()
 	p := newPlace(t)
-	r := p.command("sh", "-c", "hold older stop & exec holdfast run --ttl "+expiring+" --max-hold 2s job -- beat beats").start()
+	r := p.command("sh", "-c", "hold older stop & exec holdfast run "+revocableFlags+" job -- beat beats").start()
 	older := p.awaitPid("older")
+	p.awaitFile("beats")
+	p.revoke("job")
 	r.wantEnd(exitLost)
 	if !alive(older) {
 		t.Error("a process that was there before was killed")
 	}
 	p.write("stop", "now")
-}
-
-// Whoever deletes the state folder takes every lock away, and holders learn.
-func TestDeletedStateIsLoss(t *testing.T) {
-	t.Parallel()
-	p := newPlace(t)
-	first := p.holdfast("--ttl", expiring, "job", "--", "beat", "first").start()
-	p.awaitFile("first")
-	if err := os.RemoveAll(p.state()); err != nil {
-		t.Fatal(err)
-	}
-	first.wantEnd(exitLost)
 }
 
 // On loss everything that the command started is killed: the group, and what
@@ -222,19 +126,75 @@ func TestB169WholeTreeIsKilled(t *testing.T) {
 	t.Parallel()
 	p := newPlace(t)
 	script := "beat a & (beat b & setsid beat c & wait) & beat d"
-	first := p.holdfast(slowly("--max-hold", "5s", "job", "--", "sh", "-c", script)...).start()
+	first := p.revocable("job", "--", "sh", "-c", script).start()
 	files := []string{"a", "b", "c", "d"}
 	for _, f := range files {
 		p.awaitFile(f)
 	}
 	second := p.holdfast("job", "--", "stamp", "second").start()
+	p.revoke("job")
 	first.wantEnd(exitLost)
 	second.wantEnd(0)
-	next := p.numbers("second")[0]
-	for _, f := range files {
-		beats := p.numbers(f)
-		if last := beats[len(beats)-1]; next <= last {
-			t.Errorf("%s beat %d ns after the next command had started", f, last-next)
-		}
+	p.wantStoppedBefore("second", files...)
+}
+
+// A revoked command gets SIGTERM first, and the lock stays taken during the grace
+// period. SIGINT ends the grace period early.
+func TestGracePeriodKeepsTheLock(t *testing.T) {
+	t.Parallel()
+	p := newPlace(t)
+	r := p.holdfast("--ttl", "1h", "--kill-grace", "20m", "job", "--", "catch", "up", "log").start()
+	pid := p.awaitPid("up")
+	p.revoke("job")
+	testutil.Eventually(t, "the command gets SIGTERM", func() bool { return p.read("log") == fmt.Sprintln(syscall.SIGTERM) })
+	p.holdfast("--no-wait", "job", "--", "true").start().wantEnd(exitHeld)
+	if !alive(pid) {
+		t.Error("the command was killed during the grace period")
+	}
+	r.signal(os.Interrupt)
+	r.wantEnd(exitLost)
+	if alive(pid) {
+		t.Error("the command outlived the run")
+	}
+	p.holdfast("--no-wait", "job", "--", "true").start().wantEnd(0)
+}
+
+// With --on-lost warn the command survives a revocation and keeps its exit code.
+// Its end does not release the next holder's lock.
+func TestOnLostWarnAfterRevocation(t *testing.T) {
+	t.Parallel()
+	p := newPlace(t)
+	first := p.revocable("--on-lost", "warn", "job", "--", "sh", "-c", "hold up stop; exit 9").start()
+	p.awaitFile("up")
+	p.revoke("--now", "job")
+	testutil.Eventually(t, "the run warns", func() bool { return strings.Contains(first.err.String(), "goes on without it") })
+	second := p.holdfast("job", "--", "hold", "up2", "stop2").start()
+	p.awaitFile("up2")
+	p.write("stop", "now")
+	first.wantEnd(9)
+	p.holdfast("--no-wait", "job", "--", "true").start().wantEnd(exitHeld)
+	p.write("stop2", "now")
+	second.wantEnd(0)
+}
+
+// A loss that only the release detects overrides the command's exit code.
+func TestLossDetectedAtRelease(t *testing.T) {
+	t.Parallel()
+	p := newPlace(t)
+	r := p.holdfast("--ttl", "1h", "job", "--", "hold", "up", "stop").start()
+	p.awaitFile("up")
+	db, err := sql.Open("sqlite", "file:"+p.state()+"/locks.db?_pragma=busy_timeout(60000)")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer db.Close()
+	if _, err := db.Exec("UPDATE holds SET expires = 0"); err != nil {
+		t.Fatal(err)
+	}
+	p.holdfast("--no-wait", "job", "--", "true").start().wantEnd(0)
+	p.write("stop", "now")
+	r.wantEnd(exitLost)
+	if got, want := r.err.String(), "was lost before hold ended, with code 0"; !strings.Contains(got, want) {
+		t.Errorf("stderr = %q, want it to contain %q", got, want)
 	}
 }

@@ -3,22 +3,22 @@
 package main
 
 import (
-	"crypto/rand"
 	"flag"
-	"fmt"
+	"net"
 	"os"
-	"os/exec"
 	"os/signal"
 	"syscall"
 	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
 // TestMain makes this binary stand in for the program and for small commands
-// that run under it, so that scripts and tests run real processes.
+// that run under it, so that scripts and tests run real processes. These inherit
+// GOCOVERDIR, so go test -cover counts what they execute unless they are killed
+// or replaced by exec.
 func TestMain(m *testing.M) {
 	testscript.Main(tests{m}, map[string]func(){
 		"holdfast": program,
@@ -52,44 +52,61 @@ func program() {
 	main()
 }
 
-// TestScripts runs testdata/*.txt, which specify the command.
+// TestScripts runs testdata/*.txt, which specify the command. The soak also runs
+// testdata/soak/*.txt, which depend on real time.
+//
+// In the gate's scripts --wait and --max-hold are 3s where they must expire. The
+// store has to reply first, and 3s is the timeout of any request.
 func TestScripts(t *testing.T) {
-	redis := redisURL(t)
-	testscript.Run(t, testscript.Params{
+	params := testscript.Params{
 		Dir:                 "testdata",
 		RequireExplicitExec: true,
 		RequireUniqueNames:  true,
 		Setup: func(e *testscript.Env) error {
+			tb := e.T().(testing.TB)
+			e.Values[testKey{}] = tb
 			e.Setenv("HOME", e.WorkDir+"/home")
 			e.Setenv("XDG_STATE_HOME", e.WorkDir+"/state")
 			e.Setenv("TEST_ROOT", e.WorkDir+"/root")
-			prefix := rand.Text() + ":" // of its own for each script
-			e.Setenv("REDIS", redis+"?prefix="+prefix)
-			e.Setenv("PREFIX", prefix)
+			e.Setenv("CLOSED", closedAddr(tb))
+			e.Setenv("CLOSED2", closedAddr(tb))
 			return os.MkdirAll(e.WorkDir+"/root", 0o755)
-		},
-		Condition: func(name string) (bool, error) {
-			if name != "redis" {
-				return false, fmt.Errorf("unknown condition %q", name)
-			}
-			return redis != "", nil
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
 			"waitfile": scriptWaitFile,
 			"waitgrep": scriptWaitGrep,
-			"sig":      scriptSignal,
+			"waitout":  scriptWaitOutput,
 			"exit":     scriptExit,
 			"lines":    scriptLines,
-			"redis":    func(ts *testscript.TestScript, neg bool, args []string) { scriptRedis(t, ts, neg, args) },
-			"server":   func(ts *testscript.TestScript, neg bool, args []string) { scriptServer(t, ts, neg, args) },
+			"need":     scriptNeed,
+			"server":   scriptServer,
 		},
-	})
+	}
+	testscript.Run(t, params)
+	if testutil.Soak {
+		params.Dir = "testdata/soak"
+		testscript.Run(t, params)
+	}
 }
 
-// redisURL is a Redis server for the scripts, or "" on a system that has none.
-func redisURL(t *testing.T) string {
-	if _, err := exec.LookPath("redis-server"); err != nil && os.Getenv("CI") == "" {
-		return ""
+// closedAddr returns an address that refuses connections. An established
+// connection reserves the port until the test ends.
+func closedAddr(tb testing.TB) string {
+	tb.Helper()
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		tb.Fatal(err)
 	}
-	return redistest.Shared(t).URL()
+	defer l.Close()
+	client, err := net.Dial("tcp", l.Addr().String())
+	if err != nil {
+		tb.Fatal(err)
+	}
+	tb.Cleanup(func() { client.Close() })
+	server, err := l.Accept()
+	if err != nil {
+		tb.Fatal(err)
+	}
+	tb.Cleanup(func() { server.Close() })
+	return l.Addr().String()
 }

@@ -21,15 +21,13 @@ import (
 func TestNestedEndsWithTheOuter(t *testing.T) {
 	t.Parallel()
 	p := newPlace(t)
-	first := p.holdfast(slowly("--max-hold", "5s", "outer", "--", "holdfast", "run", "inner", "--", "beat", "beats")...).start()
+	first := p.revocable("outer", "--", "holdfast", "run", "inner", "--", "beat", "beats").start()
 	p.awaitFile("beats")
 	next := p.holdfast("outer", "--", "stamp", "next").start()
+	p.revoke("outer")
 	first.wantEnd(exitLost)
 	next.wantEnd(0)
-	beats := p.numbers("beats")
-	if last, next := beats[len(beats)-1], p.numbers("next")[0]; next <= last {
-		t.Fatalf("the inner command beat %d ns after the outer lock had passed on", last-next)
-	}
+	p.wantStoppedBefore("next", "beats")
 	p.holdfast("inner", "--", "true").start().wantEnd(0)
 }
 
@@ -50,19 +48,17 @@ func TestNestedInAnotherStore(t *testing.T) {
 func TestInnerLossSparesTheOuter(t *testing.T) {
 	t.Parallel()
 	p := newPlace(t)
-	script := "holdfast run --max-hold 1s --kill-grace 1600ms inner -- sh -c 'beat a & beat b'; echo inner $?; hold up stop"
+	script := "holdfast run " + revocableFlags + " inner -- sh -c 'beat a & beat b'; echo inner $?; hold up stop"
 	outer := p.holdfast("outer", "--", "sh", "-c", script).start()
+	p.awaitFile("a")
+	p.awaitFile("b")
+	p.revoke("inner")
 	p.awaitFile("up")
 	if want := "inner 76\n"; outer.out.String() != want {
 		t.Errorf("the script printed %q, want %q", outer.out.String(), want)
 	}
 	p.holdfast("--no-wait", "inner", "--", "stamp", "next").start().wantEnd(0)
-	next := p.numbers("next")[0]
-	for _, f := range []string{"a", "b"} {
-		if beats := p.numbers(f); len(beats) > 0 && beats[len(beats)-1] >= next {
-			t.Errorf("%s beat after the inner lock was free", f)
-		}
-	}
+	p.wantStoppedBefore("next", "a", "b")
 	p.holdfast("--no-wait", "outer", "--", "true").start().wantEnd(exitHeld)
 	p.write("stop", "now")
 	outer.wantEnd(0)
@@ -115,7 +111,7 @@ func TestInheritedVariableAndAMinority(t *testing.T) {
 		t.Cleanup(func() { _ = c.Close(context.Background()) })
 		return c
 	}
-	all, one := open(addrs...), open(addrs[0], "127.0.0.1:1", "127.0.0.1:2")
+	all, one := open(addrs...), open(addrs[0], closedAddr(t), closedAddr(t))
 	l, err := all.Mutex("job", nil).Lock(t.Context())
 	if err != nil {
 		t.Fatal(err)

@@ -5,6 +5,7 @@ package main
 import (
 	"bytes"
 	"errors"
+	"io"
 	"io/fs"
 	"os"
 	"os/exec"
@@ -14,6 +15,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
 // place is a folder with the state of the locks and the files of one test.
@@ -57,18 +60,10 @@ func (p *place) exists(name string) bool {
 	return err == nil
 }
 
-// await waits until the condition is met.
-func (p *place) await(what string, met func() bool) {
-	p.t.Helper()
-	if !eventually(met) {
-		p.t.Fatalf("waited %v in vain: %s", patience, what)
-	}
-}
-
 // awaitFile waits until the file has something in it.
 func (p *place) awaitFile(name string) {
 	p.t.Helper()
-	p.await(name+" is there", func() bool { return p.read(name) != "" })
+	testutil.Eventually(p.t, name+" is there", func() bool { return p.read(name) != "" })
 }
 
 // awaitPid reads a pid that a command of ours wrote.
@@ -96,10 +91,11 @@ func (p *place) numbers(name string) (list []int64) {
 // command prepares a program in the place. Standard error is kept.
 func (p *place) command(name string, args ...string) *proc {
 	p.t.Helper()
+	testutil.NeedCommand(p.t, name)
 	c := exec.Command(name, args...)
 	c.Dir = p.dir
 	c.Env = append(os.Environ(), "HOLDFAST_STORE=sqlite:"+p.state(), "TEST_ROOT="+p.path("root"), "HOLDFAST_HELD=")
-	r := &proc{Cmd: c, t: p.t, out: newOutput(p), err: newOutput(p)}
+	r := &proc{Cmd: c, t: p.t, in: io.Discard, out: newOutput(p), err: newOutput(p)}
 	c.Stdout, c.Stderr = r.out.f, r.err.f
 	return r
 }
@@ -114,8 +110,8 @@ func (p *place) holdfast(args ...string) *proc {
 type proc struct {
 	*exec.Cmd
 	t        testing.TB
+	in       io.Writer // receives typed keys
 	out, err output
-	tty      *os.File      // of one on a terminal
 	done     chan struct{} // closed when it has ended
 }
 
@@ -152,7 +148,7 @@ func (r *proc) end() int {
 	r.t.Helper()
 	select {
 	case <-r.done:
-	case <-time.After(patience):
+	case <-time.After(testutil.Timeout):
 		r.t.Fatalf("%v did not end; its errors so far:\n%s", r.Args, r.err.String())
 	}
 	ws := r.ProcessState.Sys().(syscall.WaitStatus)

@@ -4,17 +4,16 @@ package main
 
 import (
 	"errors"
-	"fmt"
 	"os"
 	"os/exec"
 	"regexp"
 	"strconv"
 	"strings"
-	"syscall"
 	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
 
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
 
@@ -22,7 +21,7 @@ import (
 func scriptWaitFile(ts *testscript.TestScript, neg bool, args []string) {
 	for _, name := range args {
 		path := ts.MkAbs(name)
-		if !eventually(func() bool { _, err := os.Stat(path); return (err == nil) != neg }) {
+		if !testutil.Poll(func() bool { _, err := os.Stat(path); return (err == nil) != neg }) {
 			ts.Fatalf("%s: still %s", name, map[bool]string{false: "missing", true: "there"}[neg])
 		}
 	}
@@ -34,22 +33,24 @@ func scriptWaitGrep(ts *testscript.TestScript, neg bool, args []string) {
 		ts.Fatalf("usage: waitgrep PATTERN FILE")
 	}
 	pattern, path := regexp.MustCompile("(?m)"+args[0]), ts.MkAbs(args[1])
-	if !eventually(func() bool { b, _ := os.ReadFile(path); return pattern.Match(b) }) {
+	if !testutil.Poll(func() bool { b, _ := os.ReadFile(path); return pattern.Match(b) }) {
 		b, _ := os.ReadFile(path)
 		ts.Fatalf("%s does not match %q:\n%s", args[1], args[0], b)
 	}
 }
 
-// scriptSignal signals the commands in the background: sig TERM
-func scriptSignal(ts *testscript.TestScript, neg bool, args []string) {
-	sigs := map[string]os.Signal{
-		"INT": syscall.SIGINT, "TERM": syscall.SIGTERM, "HUP": syscall.SIGHUP, "USR1": syscall.SIGUSR1,
+// scriptWaitOutput polls a command until a line of its standard output matches:
+// waitout PATTERN COMMAND [ARG...]
+func scriptWaitOutput(ts *testscript.TestScript, neg bool, args []string) {
+	if neg || len(args) < 2 {
+		ts.Fatalf("usage: waitout PATTERN COMMAND [ARG...]")
 	}
-	if neg || len(args) != 1 || sigs[args[0]] == nil {
-		ts.Fatalf("usage: sig INT|TERM|HUP|USR1")
-	}
-	for _, c := range ts.BackgroundCmds() {
-		ts.Check(c.Process.Signal(sigs[args[0]]))
+	pattern := regexp.MustCompile("(?m)" + args[0])
+	if !testutil.Poll(func() bool {
+		ts.Check(ts.Exec(args[1], args[2:]...))
+		return pattern.MatchString(ts.ReadFile("stdout"))
+	}) {
+		ts.Fatalf("timed out waiting for output that matches %q", args[0])
 	}
 }
 
@@ -84,29 +85,26 @@ func scriptLines(ts *testscript.TestScript, neg bool, args []string) {
 	}
 }
 
-// scriptRedis sends a command to the server that scripts share, and prints the
-// answer. The script's keys begin with $PREFIX: redis COMMAND [ARG]...
-func scriptRedis(t *testing.T, ts *testscript.TestScript, neg bool, args []string) {
-	if neg || len(args) == 0 {
-		ts.Fatalf("usage: redis COMMAND [ARG]...")
+// testKey is the key of a script's testing.TB in its values.
+type testKey struct{}
+
+func scriptTest(ts *testscript.TestScript) testing.TB { return ts.Value(testKey{}).(testing.TB) }
+
+// scriptNeed calls testutil.NeedCommand: need COMMAND
+func scriptNeed(ts *testscript.TestScript, neg bool, args []string) {
+	if neg || len(args) != 1 {
+		ts.Fatalf("usage: need COMMAND")
 	}
-	words := make([]any, len(args))
-	for i, arg := range args {
-		words[i] = arg
-	}
-	answer, err := redistest.Shared(t).TryDo(words...)
-	ts.Check(err)
-	fmt.Fprintln(ts.Stdout(), answer)
+	testutil.NeedCommand(scriptTest(ts), args[0])
 }
 
-// scriptServer starts a Redis server for the rest of the tests, and puts its URL
-// into a variable, its address into
-// NAME_ADDR and its port into NAME_PORT: server NAME [--SETTING VALUE]...
-func scriptServer(t *testing.T, ts *testscript.TestScript, neg bool, args []string) {
+// scriptServer starts a Redis server for the script. It sets NAME to the URL,
+// NAME_ADDR to the address and NAME_PORT to the port: server NAME [--SETTING VALUE]...
+func scriptServer(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) == 0 {
 		ts.Fatalf("usage: server NAME [--SETTING VALUE]...")
 	}
-	s := redistest.Start(t, redistest.Spec{Args: args[1:]})
+	s := redistest.Start(scriptTest(ts), redistest.Spec{Args: args[1:]})
 	ts.Setenv(args[0], s.URL())
 	ts.Setenv(args[0]+"_ADDR", s.Addr())
 	_, port, _ := strings.Cut(s.Addr(), ":")

@@ -5,9 +5,12 @@ package main
 import (
 	"fmt"
 	"os"
+	"os/signal"
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
 // A wait obeys signals at once, with a code that tells, and leaves no waiter
@@ -21,7 +24,7 @@ func TestB073SignalsEndTheWait(t *testing.T) {
 			holder := p.holdfast("job", "--", "hold", "up", "stop").start()
 			p.awaitFile("up")
 			waiter := p.holdfast("--json", "job", "--", "stamp", "waiter").start()
-			p.await("it waits", func() bool { return strings.Contains(waiter.err.String(), `"event":"waiting"`) })
+			testutil.Eventually(t, "it waits", func() bool { return strings.Contains(waiter.err.String(), `"event":"waiting"`) })
 			waiter.signal(sig)
 			waiter.wantEnd(exitSignal + int(sig))
 			p.write("stop", "now")
@@ -44,7 +47,7 @@ func TestSignalsAreForwarded(t *testing.T) {
 	for _, sig := range []syscall.Signal{syscall.SIGTERM, syscall.SIGINT, syscall.SIGUSR1, syscall.SIGQUIT, syscall.SIGUSR2, syscall.SIGTERM, syscall.SIGHUP} {
 		r.signal(sig)
 		want += fmt.Sprintln(sig)
-		p.await(fmt.Sprintf("%v in the log", sig), func() bool { return len(p.read("log")) >= len(want) })
+		testutil.Eventually(t, fmt.Sprintf("%v in the log", sig), func() bool { return len(p.read("log")) >= len(want) })
 	}
 	r.wantEnd(0)
 	if got := p.read("log"); got != want {
@@ -96,37 +99,30 @@ func TestIgnoredSignalsStayIgnored(t *testing.T) {
 	}
 }
 
-// A command that is stopped by hand keeps its lock, past the TTL.
-func TestStoppedCommandKeepsTheLock(t *testing.T) {
-	t.Parallel()
-	p := newPlace(t)
-	r := p.holdfast("--ttl", "6s", "job", "--", "hold", "up", "stop").start()
-	p.stopPastTheTTL()
-	r.wantEnd(0)
-}
-
-// So it does at a terminal, where a shell could stop the run with it.
-func TestStoppedCommandKeepsTheLockAtATerminal(t *testing.T) {
-	t.Parallel()
-	p := newPlace(t)
-	r := p.shell()
-	r.typeIn("holdfast run --ttl 6s job -- hold up stop; exit $?\n")
-	p.stopPastTheTTL()
-	r.wantEnd(0)
-}
-
-// stopPastTheTTL stops the command that made "up", waits longer than a TTL of
-// six seconds in vain, and lets the command end.
-func (p *place) stopPastTheTTL() {
-	p.t.Helper()
-	pid := p.awaitPid("up")
-	if err := syscall.Kill(pid, syscall.SIGSTOP); err != nil {
-		p.t.Fatal(err)
+// The tripwire process reports SIGINT to its parent and exits when its input closes.
+func TestTripwireReportsInterrupts(t *testing.T) {
+	var w tripwire // group 0 gives the process a group of its own
+	w.set()
+	if w.pid == 0 {
+		t.Fatal("the tripwire did not start")
 	}
-	p.await("it is stopped", func() bool { return stateOf(pid) == 'T' })
-	p.holdfast("--wait", "10s", "job", "--", "true").start().wantEnd(exitTimeout)
-	if err := syscall.Kill(pid, syscall.SIGCONT); err != nil {
-		p.t.Fatal(err)
+	defer signal.Stop(w.keys)
+	defer w.pipe[0].Close()
+	defer w.drop()
+	testutil.Eventually(t, "the tripwire handles signals", func() bool { return ignores(w.pid, syscall.SIGQUIT) })
+	for range 2 {
+		if err := syscall.Kill(w.pid, syscall.SIGINT); err != nil {
+			t.Fatal(err)
+		}
+		testutil.Receive(t, "the report of SIGINT", w.keys)
 	}
-	p.write("stop", "now")
+	w.pipe[1].Close()
+	testutil.Eventually(t, "the tripwire exits", func() bool { return !alive(w.pid) })
+	var status syscall.WaitStatus
+	if _, err := syscall.Wait4(w.pid, &status, 0, nil); err != nil {
+		t.Fatal(err)
+	}
+	if w.ended(w.pid, status); w.pid != 0 {
+		t.Error("a tripwire that exited was restarted")
+	}
 }

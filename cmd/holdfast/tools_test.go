@@ -40,7 +40,7 @@ func hold(args []string) error {
 }
 
 func awaitStop(up, stop string) {
-	for range tick(time.Millisecond) {
+	for range tick(10 * time.Millisecond) {
 		if exists(stop) || !exists(up) {
 			return
 		}
@@ -115,25 +115,6 @@ func catch(args []string) error {
 		}
 	}
 	return errors.New("no more signals")
-}
-
-// patience bounds every wait for a condition. It is for a machine with a lot
-// else to do; a test that needs it has failed.
-const patience = 30 * time.Second
-
-// eventually polls until the condition is met.
-func eventually(met func() bool) bool {
-	end := time.After(patience)
-	for poll := time.NewTicker(2 * time.Millisecond); ; {
-		if met() {
-			return true
-		}
-		select {
-		case <-poll.C:
-		case <-end:
-			return false
-		}
-	}
 }
 
 // now is the time that all processes of this machine share, in nanoseconds.

@@ -108,3 +108,15 @@ func TestInContainer(t *testing.T) {
 		t.Error("the variable container is not looked at")
 	}
 }
+
+func TestUIAsk(t *testing.T) {
+	for input, want := range map[string]bool{"y\n": true, " YES\n": true, "n\n": false, "yeah\n": false, "\n": false, "": false} {
+		u, out := newTestUI()
+		if got := u.ask("revoke?", strings.NewReader(input)); got != want {
+			t.Errorf("ask with input %q = %v, want %v", input, got, want)
+		}
+		if prompt := "holdfast: revoke? [y/N] "; !strings.HasPrefix(out.String(), prompt) {
+			t.Errorf("output = %q, want prefix %q", out, prompt)
+		}
+	}
+}

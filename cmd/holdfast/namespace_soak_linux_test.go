@@ -1,4 +1,4 @@
-//go:build linux
+//go:build soak
 
 package main
 
@@ -7,6 +7,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
 // As process 1 of a container run passes signals on, though the kernel would
@@ -20,29 +22,15 @@ func TestProcessOne(t *testing.T) {
 		"holdfast", "run", "job", "--", "sh", "-c", "trap : TERM HUP; "+script)...).start()
 	p.awaitFile("up")
 	p.awaitFile("orphan")
-	one := childOf(t, p, r.Process.Pid)
-	p.await("the orphan is reaped", func() bool { return len(childrenOf(one)) == 1 })
+	one := childOf(t, r.Process.Pid)
+	testutil.Eventually(t, "the orphan is reaped", func() bool { return len(childrenOf(one)) == 1 })
 	for _, sig := range []syscall.Signal{syscall.SIGTERM, syscall.SIGHUP} {
 		if err := syscall.Kill(one, sig); err != nil {
 			t.Fatal(err)
 		}
-		p.await("the command got it", func() bool { return strings.Contains(p.read("log"), sig.String()) })
+		testutil.Eventually(t, "the command got it", func() bool { return strings.Contains(p.read("log"), sig.String()) })
 	}
 	r.wantEnd(6)
-}
-
-// Orphans of a run that is not process 1 come to it too, and are reaped.
-func TestOrphansAreReaped(t *testing.T) {
-	t.Parallel()
-	p := newPlace(t)
-	r := p.holdfast("job", "--", "sh", "-c", `sh -c 'setsid sh -c "echo \$\$ >orphan; exec hold up1 stop1" &'; hold up2 stop2`).start()
-	p.awaitFile("up2")
-	orphan := p.awaitPid("up1")
-	p.await("the orphan falls to the run", func() bool { return parent(orphan) == r.Process.Pid })
-	p.write("stop1", "now")
-	p.await("the orphan is reaped", func() bool { return stateOf(orphan) == 'X' })
-	p.write("stop2", "now")
-	r.wantEnd(0)
 }
 
 // The store that all users share is a folder of the machine.
@@ -67,9 +55,9 @@ func asRoot() []string {
 }
 
 // childOf waits for the one child of a process.
-func childOf(t *testing.T, p *place, pid int) int {
+func childOf(t *testing.T, pid int) int {
 	t.Helper()
-	p.await("a child", func() bool { return len(childrenOf(pid)) == 1 })
+	testutil.Eventually(t, "a child", func() bool { return len(childrenOf(pid)) == 1 })
 	return childrenOf(pid)[0]
 }
 

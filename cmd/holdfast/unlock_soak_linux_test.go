@@ -1,4 +1,4 @@
-//go:build linux
+//go:build soak
 
 package main
 
@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
 // On a terminal unlock shows the holder and asks. Anything but yes leaves the
@@ -122,7 +124,7 @@ func TestNarrow(t *testing.T) {
 		r.onTerminalOf(columns)
 		r.wantEnd(0)
 		p.awaitShown(r, "backup")
-		p.await("four lines", func() bool { return strings.Count(r.out.String(), "\r\n") == 4 })
+		testutil.Eventually(t, "four lines", func() bool { return strings.Count(r.out.String(), "\r\n") == 4 })
 		for line := range strings.Lines(r.out.String()) {
 			if line = strings.TrimRight(line, "\r\n"); cells(line) > int(columns) {
 				t.Errorf("a line of %d columns on a terminal of %d: %q", cells(line), columns, line)

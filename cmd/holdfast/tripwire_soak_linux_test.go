@@ -1,4 +1,4 @@
-//go:build linux
+//go:build soak
 
 package main
 
@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
 const interruptKey = "\x03"
@@ -24,7 +26,7 @@ func TestInterruptKeyReachesTheCommandOnce(t *testing.T) {
 	p.awaitFile("log")
 	r.signal(syscall.SIGUSR1) // passed on after anything that came before
 	want := fmt.Sprintf("%v\n%v\n", syscall.SIGINT, syscall.SIGUSR1)
-	p.await("both signals", func() bool { return len(p.read("log")) >= len(want) })
+	testutil.Eventually(t, "both signals", func() bool { return len(p.read("log")) >= len(want) })
 	p.hangUp(pid)
 	r.wantEnd(0)
 	if got := strings.TrimSuffix(p.read("log"), fmt.Sprintln(syscall.SIGHUP)); got != want {
@@ -78,8 +80,8 @@ func TestInterruptsCountOnce(t *testing.T) {
 	r.signal(syscall.SIGINT)
 	p.awaitFile("log")
 	r.signal(syscall.SIGUSR1)
-	p.await("the command goes on", func() bool { return strings.Contains(p.read("log"), syscall.SIGUSR1.String()) })
-	p.await("another tripwire", func() bool { return p.tripwireOf(r.Process.Pid) != first })
+	testutil.Eventually(t, "the command goes on", func() bool { return strings.Contains(p.read("log"), syscall.SIGUSR1.String()) })
+	testutil.Eventually(t, "another tripwire", func() bool { return p.tripwireOf(r.Process.Pid) != first })
 	r.typeIn(interruptKey)
 	r.wantEnd(exitSignal + int(syscall.SIGKILL))
 }
@@ -93,7 +95,7 @@ func TestInterruptKeyAfterAGroupSignal(t *testing.T) {
 	p.awaitFile("up1")
 	first := p.tripwireOf(r.Process.Pid)
 	p.write("stop1", "now")
-	p.await("another tripwire", func() bool { return p.tripwireOf(r.Process.Pid) != first })
+	testutil.Eventually(t, "another tripwire", func() bool { return p.tripwireOf(r.Process.Pid) != first })
 	p.write("stop2", "now")
 	p.awaitFile("up")
 	r.typeIn(interruptKey)
@@ -117,13 +119,13 @@ func TestInterruptKeyOfACommandThatReadsKeys(t *testing.T) {
 			r.onTerminal()
 			if name == "later" {
 				p.awaitFile("up1")
-				p.await("no tripwire", func() bool { return len(childrenOf(r.Process.Pid)) == 1 })
+				testutil.Eventually(t, "no tripwire", func() bool { return len(childrenOf(r.Process.Pid)) == 1 })
 				p.write("stop1", "now")
 			}
 			pid := p.awaitPid("up")
 			for n := 1; n <= 3; n++ {
 				r.typeIn(interruptKey)
-				p.await("the interrupt arrives", func() bool { return strings.Count(p.read("log"), "\n") >= n })
+				testutil.Eventually(t, "the interrupt arrives", func() bool { return strings.Count(p.read("log"), "\n") >= n })
 			}
 			p.hangUp(pid)
 			r.wantEnd(0)
@@ -148,7 +150,7 @@ func TestInterruptKeyOfAShell(t *testing.T) {
 			for range 3 {
 				r.typeIn(interruptKey)
 				shown := len(r.out.String())
-				p.await("a prompt", func() bool {
+				testutil.Eventually(t, "a prompt", func() bool {
 					r.typeIn("\n") // the key may have cleared the line
 					return strings.Contains(r.out.String()[shown:], "ready> ")
 				})
@@ -192,7 +194,7 @@ func TestKilledRunLeavesNoTripwire(t *testing.T) {
 // tripwireOf waits for a run to have a tripwire that does its work.
 func (p *place) tripwireOf(run int) (pid int) {
 	p.t.Helper()
-	p.await("a tripwire", func() bool {
+	testutil.Eventually(p.t, "a tripwire", func() bool {
 		for _, pid = range childrenOf(run) {
 			group, err := syscall.Getpgid(pid)
 			if err == nil && group != pid && ignores(pid, syscall.SIGQUIT) {
@@ -217,7 +219,7 @@ func runOf(t *testing.T, pid int) int {
 // awaitNobody waits until the terminal of a process that led it has no others.
 func (p *place) awaitNobody(r *proc) {
 	p.t.Helper()
-	p.await("everything on the terminal ends", func() bool {
+	testutil.Eventually(p.t, "everything on the terminal ends", func() bool {
 		for _, pid := range processes() {
 			if s, err := unix.Getsid(pid); err == nil && s == r.Process.Pid && alive(pid) {
 				return false

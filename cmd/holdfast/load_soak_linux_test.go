@@ -1,8 +1,9 @@
-//go:build linux
+//go:build soak
 
 package main
 
 import (
+	"strconv"
 	"sync"
 	"testing"
 	"time"
@@ -46,4 +47,12 @@ func (p *place) cpuOf(code int, flags ...string) time.Duration {
 		sum += r.ProcessState.UserTime() + r.ProcessState.SystemTime()
 	}
 	return sum
+}
+
+// Without the lock updates are lost, which shows that TestCounterUnderTheLock can fail.
+func TestCounterWithoutTheLock(t *testing.T) {
+	const n = 200
+	if got := newPlace(t).count(n, "sh -c '"+addOne+"'"); got == strconv.Itoa(counters*n) {
+		t.Errorf("counter = %s: no update was lost without a lock", got)
+	}
 }

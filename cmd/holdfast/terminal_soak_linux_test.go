@@ -1,4 +1,4 @@
-//go:build linux
+//go:build soak
 
 package main
 
@@ -12,6 +12,8 @@ import (
 
 	"github.com/creack/pty"
 	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
 // onTerminal starts r on a terminal of its own and collects what it shows.
@@ -38,7 +40,7 @@ func (r *proc) onTerminalOf(columns uint16) {
 		<-read
 		_ = tty.Close()
 	})
-	r.tty = tty
+	r.in = tty
 	r.follow()
 }
 
@@ -63,16 +65,16 @@ func killSession(sid int) {
 
 func (r *proc) typeIn(keys string) {
 	r.t.Helper()
-	if _, err := io.WriteString(r.tty, keys); err != nil {
+	if _, err := io.WriteString(r.in, keys); err != nil {
 		r.t.Fatal(err)
 	}
 }
 
 func (p *place) awaitShown(r *proc, text string) {
 	p.t.Helper()
-	p.await(fmt.Sprintf("the terminal shows %q; it shows %q", text, r.out.String()), func() bool {
-		return strings.Contains(r.out.String(), text)
-	})
+	if !testutil.Poll(func() bool { return strings.Contains(r.out.String(), text) }) {
+		p.t.Fatalf("the terminal shows %q, want it to contain %q", r.out.String(), text)
+	}
 }
 
 // A command may read the terminal: it is in the foreground, and afterwards the
@@ -131,7 +133,7 @@ func TestStopKeyIsJobControl(t *testing.T) {
 	r := p.shell()
 	r.typeIn("holdfast run job -- sh -c 'echo $$ >pid; read x; echo \"got $x\"'\n")
 	pid := p.awaitPid("pid")
-	p.await("it reads", func() bool { return stateOf(pid) == 'S' })
+	testutil.Eventually(t, "it reads", func() bool { return stateOf(pid) == 'S' })
 	r.typeIn("\x1a")
 	p.awaitShown(r, "Stopped")
 	if stateOf(pid) != 'T' {
@@ -140,7 +142,7 @@ func TestStopKeyIsJobControl(t *testing.T) {
 	r.typeIn("echo shell $((6*7))\n")
 	p.awaitShown(r, "shell 42")
 	r.typeIn("fg\n")
-	p.await("it goes on", func() bool { return stateOf(pid) == 'S' })
+	testutil.Eventually(t, "it goes on", func() bool { return stateOf(pid) == 'S' })
 	r.typeIn("word\n")
 	p.awaitShown(r, "got word")
 	r.typeIn("exit 3\n")
@@ -154,9 +156,9 @@ func TestStopKeyWithoutAShell(t *testing.T) {
 	r := p.holdfast("job", "--", "sh", "-c", "echo $$ >pid; read x; echo \"got $x\"")
 	r.onTerminal()
 	pid := p.awaitPid("pid")
-	p.await("it reads", func() bool { return stateOf(pid) == 'S' })
+	testutil.Eventually(t, "it reads", func() bool { return stateOf(pid) == 'S' })
 	r.typeIn("\x1a")
-	p.await("it goes on", func() bool { return stateOf(pid) == 'S' })
+	testutil.Eventually(t, "it goes on", func() bool { return stateOf(pid) == 'S' })
 	r.typeIn("word\n")
 	p.awaitShown(r, "got word")
 	r.wantEnd(0)
@@ -170,9 +172,9 @@ func TestBackgroundJobGetsTheTerminalByFg(t *testing.T) {
 	r := p.shell()
 	r.typeIn("holdfast run job -- sh -c 'echo $$ >pid; read x; echo \"got $x\"' &\n")
 	pid := p.awaitPid("pid")
-	p.await("it is stopped for wanting the terminal", func() bool { return stateOf(pid) == 'T' && stateOf(parent(pid)) == 'T' })
+	testutil.Eventually(t, "it is stopped for wanting the terminal", func() bool { return stateOf(pid) == 'T' && stateOf(parent(pid)) == 'T' })
 	r.typeIn("until [ -n \"$(jobs -s)\" ]; do :; done; fg\n") // the shell hears of it last
-	p.await("it goes on", func() bool { return stateOf(pid) == 'S' })
+	testutil.Eventually(t, "it goes on", func() bool { return stateOf(pid) == 'S' })
 	r.typeIn("word\n")
 	p.awaitShown(r, "got word")
 	r.typeIn("exit 3\n")
@@ -194,7 +196,7 @@ func TestWaitingShowsTheHolder(t *testing.T) {
 	}
 	p.awaitShown(r, fmt.Sprintf(`for "job", held by pid %d on %s since `, holder.Process.Pid, host))
 	p.awaitShown(r, p.state())
-	p.await("it is updated", func() bool { return strings.Count(r.out.String(), "waiting ") >= 2 })
+	testutil.Eventually(t, "it is updated", func() bool { return strings.Count(r.out.String(), "waiting ") >= 2 })
 	p.write("stop", "now")
 	p.awaitShown(r, "mine")
 	r.wantEnd(0)
