@@ -3,12 +3,9 @@
 package sqlitestore_test
 
 import (
-	"errors"
 	"path/filepath"
 	"testing"
 	"time"
-
-	"github.com/holdfast-go/holdfast/driver"
 )
 
 // reboot makes every hold in dir look like one of another boot.
@@ -19,6 +16,7 @@ func reboot(t *testing.T, dir string) {
 
 // TestRebootFreesAtOnce: the client's process ended with its boot.
 func TestRebootFreesAtOnce(t *testing.T) {
+	t.Parallel()
 	dir := folder(t)
 	p, s := start(t, dir), open(t, dir)
 	p.want("ok", "try n 1h")
@@ -27,46 +25,9 @@ func TestRebootFreesAtOnce(t *testing.T) {
 	take(t, s, "n", time.Minute)
 }
 
-// TestOtherBootIsWatched: a hold of another boot whose client seems to live, as
-// in a folder that virtual machines share, is respected until it has not changed
-// for its whole life.
-func TestOtherBootIsWatched(t *testing.T) {
-	dir := folder(t)
-	p, s := start(t, dir), open(t, dir)
-	const life = 3 * time.Second // and the test looks for a tenth of it
-	p.want("ok", "try n %v", life)
-	reboot(t, dir)
-	began := time.Now()
-	refused(t, s, "n")
-	// A renewal begins the watch anew.
-	if !watchFor(t, s, life/10) {
-		t.Fatalf("it was granted after %v of %v", time.Since(began), life)
-	}
-	run(t, filepath.Join(dir, "locks.db"), "UPDATE holds SET expires = expires + 1")
-	renewed := time.Now()
-	if _, err := obtain(within(t, 30*time.Second), s, request("n", time.Minute)); err != nil {
-		t.Fatal(err)
-	}
-	if d := time.Since(renewed); d < life {
-		t.Errorf("it was granted %v after a renewal, want %v at least", d, life)
-	}
-}
-
-// watchFor reports whether n stays taken for d.
-func watchFor(t *testing.T, s driver.Store, d time.Duration) bool {
-	t.Helper()
-	for end := time.Now().Add(d); time.Now().Before(end); <-time.After(5 * time.Millisecond) {
-		_, err := s.Try(t.Context(), request("n", time.Minute))
-		var b *driver.Busy
-		if !errors.As(err, &b) {
-			return false
-		}
-	}
-	return true
-}
-
 // TestRestSurvivesReboot: a rest that is longer than this boot may not have passed.
 func TestRestSurvivesReboot(t *testing.T) {
+	t.Parallel()
 	dir := folder(t)
 	p, s := start(t, dir), open(t, dir)
 	p.want("ok", "try n 1h")
@@ -81,6 +42,7 @@ func TestRestSurvivesReboot(t *testing.T) {
 // TestRebootEndsHolds: what nobody renews has ended once the machine is up for longer
 // than its life, also for who looks only once, as a cron job does.
 func TestRebootEndsHolds(t *testing.T) {
+	t.Parallel()
 	for name, leave := range map[string]func(p *process){
 		"rest": func(p *process) {
 			p.want("ok", "rest n 100ms")
@@ -101,6 +63,7 @@ func TestRebootEndsHolds(t *testing.T) {
 
 // TestRestSurvivesClient: a short job is over long before its rest is.
 func TestRestSurvivesClient(t *testing.T) {
+	t.Parallel()
 	dir := folder(t)
 	p, s := start(t, dir), open(t, dir)
 	p.want("ok", "try n 1h")

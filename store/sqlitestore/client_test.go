@@ -14,6 +14,7 @@ import (
 )
 
 func TestClients(t *testing.T) {
+	t.Parallel()
 	dir := folder(t)
 	a, err := holdfast.Open(t.Context(), "sqlite:"+dir, &holdfast.Options{Label: "nightly"})
 	if err != nil {
@@ -28,6 +29,7 @@ func TestClients(t *testing.T) {
 			t.Error(err)
 		}
 	}()
+	earliest := time.Now().Add(-time.Minute) // allows for rounding and clock steps
 	lease, err := a.Mutex("n", nil).Lock(t.Context())
 	if err != nil {
 		t.Fatal(err)
@@ -36,7 +38,7 @@ func TestClients(t *testing.T) {
 		t.Errorf("TryLock of a held name said %v", err)
 	}
 	h, err := b.Holder(t.Context(), "n")
-	if err != nil || h.Label != "nightly" || h.PID == 0 || h.Host == "" || h.Token != lease.Token() || time.Since(h.Since) > time.Minute {
+	if err != nil || h.Label != "nightly" || h.PID == 0 || h.Host == "" || h.Token != lease.Token() || h.Since.Before(earliest) {
 		t.Errorf("the holder is %+v, %v", h, err)
 	}
 	if got := a.Inherit(); len(got) != 1 {
@@ -52,6 +54,7 @@ func TestClients(t *testing.T) {
 
 // TestNewTouchesNothing: what is wrong shows with the first request.
 func TestNewTouchesNothing(t *testing.T) {
+	t.Parallel()
 	dir := folder(t)
 	c, err := sqlitestore.New(&sqlitestore.Options{Dir: dir})
 	if err != nil {

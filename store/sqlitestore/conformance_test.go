@@ -13,12 +13,14 @@ import (
 )
 
 func TestConformance(t *testing.T) {
+	t.Parallel()
 	drivertest.Run(t, drivertest.Harness{
 		Place: func(tb testing.TB) func() driver.Store {
+			tb.(*testing.T).Parallel() // each rule has its own folder, and several mostly sleep
 			dir := filepath.Join(tb.TempDir(), "locks")
 			return func() driver.Store { return newStore(tb, dir) }
 		},
-		Unit: time.Second, // a busy machine may stall for the default
+		Unit: 100 * time.Millisecond,
 	})
 }
 

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/store/sqlitestore"
 )
 
@@ -34,6 +35,7 @@ func run(t testing.TB, path, script string) {
 // TestUnusable: what is wrong with a folder is one clear error, and nothing in
 // the folder is changed by it.
 func TestUnusable(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		break_ func(t *testing.T, dir, db string)
 		want   error
@@ -116,9 +118,9 @@ func TestUnusable(t *testing.T) {
 	}
 }
 
-// used returns a store that has made its folder.
 // TestDoctorFindsDamage: a database that is damaged while it is in use is found.
 func TestDoctorFindsDamage(t *testing.T) {
+	t.Parallel()
 	dir := folder(t)
 	s, db := used(t, dir), filepath.Join(dir, "locks.db")
 	defer closeStore(t, s)
@@ -136,6 +138,7 @@ func TestDoctorFindsDamage(t *testing.T) {
 	}
 }
 
+// used returns a store that has made its folder.
 func used(t *testing.T, dir string) *sqlitestore.Store {
 	t.Helper()
 	s := newStore(t, dir)
@@ -176,6 +179,7 @@ func chmod(t *testing.T, path string, mode os.FileMode) {
 
 // TestReadOnly needs another user than root, whom no mode stops.
 func TestReadOnly(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		lock func(t *testing.T, dir string)
 		says string
@@ -224,8 +228,9 @@ func chown(t *testing.T, path string) {
 }
 
 func TestForeignFolder(t *testing.T) {
+	t.Parallel()
 	if os.Geteuid() != 0 {
-		t.Skip("only root can make a folder of another user")
+		t.Skip("not applicable: only root can make a folder of another user")
 	}
 	dir := folder(t)
 	mkdir(t, dir, 0o700)
@@ -238,6 +243,7 @@ func TestForeignFolder(t *testing.T) {
 
 // TestLookMakesNoFolder: it would belong to who looked, and refuse who locks.
 func TestLookMakesNoFolder(t *testing.T) {
+	t.Parallel()
 	dir := folder(t)
 	hs, err := open(t, dir).Inspect(t.Context(), "")
 	if len(hs) > 0 || err != nil {
@@ -251,6 +257,7 @@ func TestLookMakesNoFolder(t *testing.T) {
 // TestReplaced: whoever takes the folder or the database away takes the locks
 // away. Their holders hear of it, and the store goes on in what is there now.
 func TestReplaced(t *testing.T) {
+	t.Parallel()
 	for name, replace := range map[string]func(t *testing.T, dir string){
 		"folder deleted": func(t *testing.T, dir string) {
 			if err := os.RemoveAll(dir); err != nil {
@@ -299,6 +306,7 @@ func TestReplaced(t *testing.T) {
 // TestLogReplaced: who opens a database whose log or index somebody removed does not see
 // what is done in the old one. Never do two go on with the same lock.
 func TestLogReplaced(t *testing.T) {
+	t.Parallel()
 	for _, gone := range []string{"locks.db-", "locks.db-shm"} {
 		dir := folder(t)
 		a, b := open(t, dir), start(t, dir)
@@ -324,20 +332,32 @@ func TestLogReplaced(t *testing.T) {
 
 // TestReplacedWhileWaiting: the waiter does not wait for what is not there.
 func TestReplacedWhileWaiting(t *testing.T) {
-	dir := folder(t)
-	a, b := open(t, dir), open(t, dir)
-	take(t, a, "n", time.Hour)
-	done := make(chan error)
-	go func() {
-		_, err := obtain(within(t, 30*time.Second), b, request("n", time.Minute))
-		done <- err
-	}()
-	waiters(t, a, "n", 1)
-	if err := os.RemoveAll(dir); err != nil {
-		t.Fatal(err)
+	t.Parallel()
+	cases := map[string]func(dir string) error{
+		"moved": func(dir string) error { return os.Rename(dir, dir+".old") },
 	}
-	if err := <-done; err != nil {
-		t.Fatalf("the waiter was told: %v", err)
+	if testutil.Soak { // may go unnoticed until the waiter polls, after 10 s
+		cases["deleted"] = os.RemoveAll
+	}
+	for name, remove := range cases {
+		t.Run(name, func(t *testing.T) {
+			dir := folder(t)
+			a, b := open(t, dir), open(t, dir)
+			take(t, a, "n", time.Hour)
+			done := make(chan error, 1)
+			go func() {
+				_, err := obtain(bounded(t), b, request("n", time.Minute))
+				done <- err
+			}()
+			waiters(t, a, "n", 1)
+			// The waiter must not recreate files in a folder that is half deleted.
+			if err := b.WhileBlocked(func() error { return remove(dir) }); err != nil {
+				t.Fatal(err)
+			}
+			if err := <-done; err != nil {
+				t.Fatalf("the waiter was told: %v", err)
+			}
+		})
 	}
 }
 

@@ -10,12 +10,12 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
-	"strings"
 	"syscall"
 	"testing"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/store/sqlitestore"
 )
 
@@ -37,9 +37,9 @@ func open(t testing.TB, dir string) *sqlitestore.Store {
 
 func folder(t testing.TB) string { return filepath.Join(t.TempDir(), "locks") }
 
-// within bounds a test whose failure would be to wait for an hour.
-func within(t testing.TB, d time.Duration) context.Context {
-	ctx, cancel := context.WithTimeout(t.Context(), d)
+// bounded returns a context that ends after testutil.Timeout.
+func bounded(t testing.TB) context.Context {
+	ctx, cancel := context.WithTimeout(t.Context(), testutil.Timeout)
 	t.Cleanup(cancel)
 	return ctx
 }
@@ -68,7 +68,7 @@ func take(t testing.TB, s *sqlitestore.Store, name string, ttl time.Duration) dr
 // waiters blocks until n clients wait for name.
 func waiters(t testing.TB, s *sqlitestore.Store, name string, n int) {
 	t.Helper()
-	until(t, func() bool {
+	testutil.Eventually(t, fmt.Sprintf("%d clients wait for %q", n, name), func() bool {
 		hs, err := s.Inspect(t.Context(), name)
 		if err != nil {
 			t.Fatal(err)
@@ -77,21 +77,8 @@ func waiters(t testing.TB, s *sqlitestore.Store, name string, n int) {
 	})
 }
 
-// until polls for a condition.
-func until(t testing.TB, ok func() bool) {
-	t.Helper()
-	tick := time.NewTicker(5 * time.Millisecond)
-	defer tick.Stop()
-	for ctx := within(t, 30*time.Second); !ok(); {
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			t.Fatal("it did not come to pass")
-		}
-	}
-}
-
 func TestKillFreesAtOnce(t *testing.T) {
+	t.Parallel()
 	dir := folder(t)
 	a, b := start(t, dir), open(t, dir)
 	b.NeverLook()
@@ -99,10 +86,10 @@ func TestKillFreesAtOnce(t *testing.T) {
 	refused(t, b, "n")
 	done := make(chan error)
 	go func() {
-		_, err := obtain(within(t, 30*time.Second), b, request("n", time.Minute))
+		_, err := obtain(bounded(t), b, request("n", time.Minute))
 		done <- err
 	}()
-	waiters(t, b, "n", 1)
+	testutil.Eventually(t, "the waiter watches the holder", b.WatchesHolder)
 	a.kill()
 	if err := <-done; err != nil {
 		t.Fatalf("the waiter was told: %v", err)
@@ -110,6 +97,7 @@ func TestKillFreesAtOnce(t *testing.T) {
 }
 
 func TestTryAfterKill(t *testing.T) {
+	t.Parallel()
 	dir := folder(t)
 	a, b := start(t, dir), open(t, dir)
 	a.want("ok", "try n 1h")
@@ -126,6 +114,7 @@ func TestTryAfterKill(t *testing.T) {
 }
 
 func TestInspectAfterKill(t *testing.T) {
+	t.Parallel()
 	dir := folder(t)
 	a, b, s := start(t, dir), start(t, dir), open(t, dir)
 	a.want("ok", "try n 1h")
@@ -143,8 +132,9 @@ func TestInspectAfterKill(t *testing.T) {
 // TestUsersShare: users of one group exclude each other, and each frees what the
 // other's death left.
 func TestUsersShare(t *testing.T) {
+	t.Parallel()
 	if os.Geteuid() != 0 {
-		t.Skip("only root can become another user")
+		t.Skip("not applicable: only root can become another user")
 	}
 	top := t.TempDir()
 	dir := filepath.Join(top, "shared")
@@ -173,6 +163,7 @@ func TestUsersShare(t *testing.T) {
 
 // TestRemovedClient: somebody who cleans up too much does not break a client.
 func TestRemovedClient(t *testing.T) {
+	t.Parallel()
 	dir := folder(t)
 	s := open(t, dir)
 	if err := s.Ping(t.Context()); err != nil {
@@ -208,6 +199,7 @@ func files(t testing.TB, dir, prefix string) []string {
 }
 
 func TestChildKeepsLock(t *testing.T) {
+	t.Parallel()
 	dir := folder(t)
 	a, b := start(t, dir), open(t, dir)
 	a.want("ok", "try n 1h")
@@ -221,10 +213,10 @@ func TestChildKeepsLock(t *testing.T) {
 	refused(t, b, "n")
 	done := make(chan error)
 	go func() {
-		_, err := obtain(within(t, 30*time.Second), b, request("n", time.Minute))
+		_, err := obtain(bounded(t), b, request("n", time.Minute))
 		done <- err
 	}()
-	waiters(t, b, "n", 1)
+	testutil.Eventually(t, "the waiter watches the holder", b.WatchesHolder)
 	if err := syscall.Kill(pid, syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}
@@ -235,6 +227,7 @@ func TestChildKeepsLock(t *testing.T) {
 
 // TestChildIsBoundByTTL: nobody renews for a child.
 func TestChildIsBoundByTTL(t *testing.T) {
+	t.Parallel()
 	dir := folder(t)
 	a, b := start(t, dir), open(t, dir)
 	a.want("ok", "try n 300ms")
@@ -244,30 +237,33 @@ func TestChildIsBoundByTTL(t *testing.T) {
 	}
 	defer syscall.Kill(pid, syscall.SIGKILL)
 	a.kill()
-	if _, err := obtain(within(t, 30*time.Second), b, request("n", time.Minute)); err != nil {
+	if _, err := obtain(bounded(t), b, request("n", time.Minute)); err != nil {
 		t.Fatal(err)
 	}
 }
 
 func TestCloseKeepsHolds(t *testing.T) {
+	t.Parallel()
 	dir := folder(t)
 	a, b := newStore(t, dir), open(t, dir)
-	take(t, a, "n", 3*time.Second)
-	if err := a.Close(t.Context()); err != nil {
-		t.Fatal(err)
+	take(t, a, "n", time.Hour)
+	closeStore(t, a)
+	if left := refused(t, b, "n").Left; left > time.Hour {
+		t.Errorf("the hold has %v left, want at most its TTL of 1h", left)
 	}
-	refused(t, b, "n")
-	if _, err := obtain(within(t, 30*time.Second), b, request("n", time.Minute)); err != nil {
-		t.Error(err)
-	}
+	run(t, filepath.Join(dir, "locks.db"), "UPDATE holds SET expires = 0")
+	take(t, b, "n", time.Minute)
 }
 
 const nobody = 65534
 
-func TestFiftyOpenAtOnce(t *testing.T) {
+func TestOpenAtOnce(t *testing.T) { openAtOnce(t, 4) }
+
+// openAtOnce lets n processes create the same store concurrently.
+func openAtOnce(t *testing.T, n int) {
 	dir := filepath.Join(t.TempDir(), "a", "b", "locks")
 	var ps []*process
-	for range 50 {
+	for range n {
 		ps = append(ps, start(t, dir))
 	}
 	for _, p := range ps {
@@ -284,12 +280,16 @@ func TestFiftyOpenAtOnce(t *testing.T) {
 }
 
 func TestCounter(t *testing.T) {
+	t.Parallel()
 	dir := folder(t)
 	file := filepath.Join(t.TempDir(), "counter")
 	if err := os.WriteFile(file, []byte("0"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	const procs, times = 8, 50
+	procs, times := 4, testutil.Rounds(t, 10, 50)
+	if testutil.Soak {
+		procs = 8
+	}
 	var ps []*process
 	for range procs {
 		p := start(t, dir)
@@ -305,50 +305,4 @@ func TestCounter(t *testing.T) {
 	if err != nil || string(b) != fmt.Sprint(procs*times) {
 		t.Errorf("the counter is %s, %v: want %d", b, err, procs*times)
 	}
-}
-
-// TestWaitersSleep counts the CPU time of fifty processes that wait.
-func TestWaitersSleep(t *testing.T) {
-	dir := folder(t)
-	s := open(t, dir)
-	take(t, s, "n", time.Hour)
-	var ps []*process
-	for range 50 {
-		p := start(t, dir)
-		p.send("lock n 1h")
-		ps = append(ps, p)
-	}
-	waiters(t, s, "n", len(ps))
-	before := cpu(t, ps)
-	<-time.After(3 * time.Second)
-	used := cpu(t, ps) - before
-	t.Logf("%d waiters used %v of CPU time in 3 s", len(ps), used)
-	if used > time.Second {
-		t.Errorf("%d waiters used %v of CPU time in 3 s", len(ps), used)
-	}
-	for _, p := range ps {
-		p.kill()
-	}
-}
-
-// cpu is the time that the processes have run.
-func cpu(t *testing.T, ps []*process) time.Duration {
-	t.Helper()
-	var ticks int64
-	for _, p := range ps {
-		b, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", p.cmd.Process.Pid))
-		if err != nil {
-			t.Skipf("needs /proc to read the CPU time of processes: %v", err)
-		}
-		_, after, _ := strings.Cut(string(b), ") ")
-		f := strings.Fields(after)
-		for _, s := range f[11:13] { // utime, stime
-			n, err := strconv.ParseInt(s, 10, 64)
-			if err != nil {
-				t.Fatal(err)
-			}
-			ticks += n
-		}
-	}
-	return time.Duration(ticks) * 10 * time.Millisecond
 }

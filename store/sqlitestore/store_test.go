@@ -15,6 +15,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
 func ask(name string, ttl time.Duration) driver.Request {
@@ -81,6 +82,7 @@ func change(t testing.TB, s *Store, script string) {
 // TestIdleNamesAreForgotten: the database does not grow by a row for each name
 // ever locked, and a forgotten name's tokens go on.
 func TestIdleNamesAreForgotten(t *testing.T) {
+	t.Parallel()
 	s := testStore(t, filepath.Join(t.TempDir(), "locks"))
 	last := int64(0)
 	for i := range 100 {
@@ -145,6 +147,7 @@ func TestNothingIsLeft(t *testing.T) {
 
 // TestDatabaseLocked: another process is stopped in the middle of a write.
 func TestDatabaseLocked(t *testing.T) {
+	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "locks")
 	s, other := testStore(t, dir), testStore(t, dir)
 	mustTry(t, s, "m", time.Minute)
@@ -223,12 +226,27 @@ func TestReplacedForAll(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.replace(t.Context(), old)
-	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), testutil.Timeout)
 	defer cancel()
 	if err := old.db.write(ctx, func(*queries) error { return nil }); !errors.Is(err, errReplaced) {
 		t.Errorf("a write in a closed database said %v, want %v", err, errReplaced)
 	}
 	mustTry(t, s, "n", time.Minute)
+}
+
+// A database that cannot grow refuses new locks temporarily and still releases.
+func TestDatabaseFull(t *testing.T) {
+	s := testStore(t, filepath.Join(t.TempDir(), "locks"))
+	g := mustTry(t, s, "n", time.Hour)
+	change(t, s, "PRAGMA max_page_count = 1") // SQLite raises this to the current size
+	var err error
+	for i := 0; i < 100 && err == nil; i++ {
+		_, err = s.Try(t.Context(), ask(fmt.Sprintf("%01000d", i), time.Hour))
+	}
+	if !errors.Is(err, driver.ErrRefused) || !errors.Is(err, driver.ErrTemporary) {
+		t.Errorf("Try = %v, want ErrRefused and ErrTemporary", err)
+	}
+	mustRelease(t, s, g.Hold)
 }
 
 func TestTokenLimit(t *testing.T) {
@@ -251,6 +269,29 @@ func TestLongestTTL(t *testing.T) {
 		t.Errorf("a hold for ever has %v left", b.Left)
 	}
 	mustRelease(t, s, g.Hold)
+}
+
+// A live client's hold from another boot expires once it has been seen unchanged
+// for its TTL. A renewal restarts that period.
+func TestOtherBootExpiry(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "locks")
+	holder, s := testStore(t, dir), testStore(t, dir)
+	advance := func(d time.Duration) {
+		seen := s.foreign.seen["n"]
+		seen.since = seen.since.Add(-d)
+		s.foreign.seen["n"] = seen
+	}
+	mustTry(t, holder, "n", time.Hour)
+	change(t, holder, "UPDATE holds SET boot = 'another', expires = 1")
+	mustNotTry(t, s, "n")
+	advance(50 * time.Minute)
+	mustNotTry(t, s, "n")
+	change(t, holder, "UPDATE holds SET expires = 2")
+	mustNotTry(t, s, "n")
+	advance(50 * time.Minute)
+	mustNotTry(t, s, "n")
+	advance(10 * time.Minute)
+	mustTry(t, s, "n", time.Minute)
 }
 
 func TestSweep(t *testing.T) {
@@ -293,9 +334,12 @@ func TestSweep(t *testing.T) {
 	}
 }
 
-// TestCapacity: hundreds of clients, one of which holds ten thousand names.
+// TestCapacity: many clients, one of which holds more names than one transaction renews.
 func TestCapacity(t *testing.T) {
-	const clients, names = 200, 10_000
+	clients, names := 3, 2*batch+1
+	if testutil.Soak {
+		clients, names = 200, 10_000
+	}
 	dir := filepath.Join(t.TempDir(), "locks")
 	for i := range clients {
 		mustTry(t, testStore(t, dir), fmt.Sprint("client", i), time.Hour)

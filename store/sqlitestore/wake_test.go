@@ -7,7 +7,6 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"runtime"
 	"sync"
 	"testing"
 	"time"
@@ -15,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
 func private(t *testing.T) place {
@@ -24,20 +24,6 @@ func private(t *testing.T) place {
 		t.Fatal(err)
 	}
 	return p
-}
-
-// late is much longer than a signal takes, and far from the end of any hold.
-const late = 30 * time.Second
-
-// heard waits for a signal.
-func heard(t *testing.T, c <-chan struct{}) bool {
-	t.Helper()
-	select {
-	case <-c:
-		return true
-	case <-time.After(late):
-		return false
-	}
 }
 
 func silent(c <-chan struct{}) bool {
@@ -53,8 +39,11 @@ func newTestHub(t *testing.T, p place) *hub {
 	t.Helper()
 	h := newHub(p.dir, "client-own", func() {}, func(driver.Event) {})
 	t.Cleanup(h.close)
+	if !canWatch {
+		t.Skip("not applicable: this system has no inotify: waiters poll")
+	}
 	if !h.start() {
-		t.Skip("this system has no inotify: waiters poll")
+		t.Fatal("cannot watch the folder")
 	}
 	return h
 }
@@ -68,9 +57,7 @@ func TestTouchIsHeard(t *testing.T) {
 	}
 	for range 3 { // made, and touched again
 		p.touch(n.bucket)
-		if !heard(t, n.signal) {
-			t.Fatal("a touch was not heard")
-		}
+		testutil.Receive(t, "the notification of a touch", n.signal)
 	}
 	if !silent(m.signal) || !silent(n.death) {
 		t.Error("a touch was heard by the wrong listener")
@@ -88,9 +75,7 @@ func TestTouchWithoutDescriptors(t *testing.T) {
 	p := private(t)
 	l := newTestHub(t, p).listen(bucket("n"))
 	p.touch(l.bucket) // which makes the file
-	if !heard(t, l.signal) {
-		t.Fatal("a touch was not heard")
-	}
+	testutil.Receive(t, "the notification of a touch", l.signal)
 	var usual unix.Rlimit
 	if err := unix.Getrlimit(unix.RLIMIT_NOFILE, &usual); err != nil {
 		t.Fatal(err)
@@ -104,9 +89,7 @@ func TestTouchWithoutDescriptors(t *testing.T) {
 	if err := unix.Setrlimit(unix.RLIMIT_NOFILE, &usual); err != nil {
 		t.Fatal(err)
 	}
-	if !heard(t, l.signal) {
-		t.Error("a touch without a file descriptor was not heard")
-	}
+	testutil.Receive(t, "the notification of a touch without a file descriptor", l.signal)
 }
 
 func TestDeathIsHeard(t *testing.T) {
@@ -123,15 +106,14 @@ func TestDeathIsHeard(t *testing.T) {
 		t.Fatal("a living client is dead")
 	}
 	p.touch(bucket("n"))
-	if !heard(t, e.signal) || !silent(e.death) {
+	testutil.Receive(t, "the notification of a touch", e.signal)
+	if !silent(e.death) {
 		t.Fatal("a look at a living client was heard as its death")
 	}
 	if err := l.file.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if !heard(t, e.death) {
-		t.Fatal("a death was not heard")
-	}
+	testutil.Receive(t, "the notification of the client's death", e.death)
 	if !p.isDead(l.id) {
 		t.Error("a dead client lives")
 	}
@@ -159,9 +141,7 @@ func TestFolderGoneIsHeard(t *testing.T) {
 	if err := os.RemoveAll(p.dir); err != nil {
 		t.Fatal(err)
 	}
-	if !heard(t, e.signal) {
-		t.Fatal("the end of the folder was not heard")
-	}
+	testutil.Receive(t, "the notification of the folder's removal", e.signal)
 }
 
 // TestPolling: without a watch the same calls work, by looking.
@@ -177,16 +157,12 @@ func TestPolling(t *testing.T) {
 	busy := mustNotTry(t, b, "n")
 	done := make(chan error)
 	go func() { done <- b.Wait(t.Context(), ask("n", time.Minute), busy) }()
+	testutil.Eventually(t, "the waiter has polled once", b.WatchesHolder)
 	if _, err := a.Release(t.Context(), g.Hold); err != nil {
 		t.Fatal(err)
 	}
-	select {
-	case err := <-done:
-		if err != nil {
-			t.Fatal(err)
-		}
-	case <-time.After(late):
-		t.Fatal("the waiter did not look")
+	if err := testutil.Receive(t, "the result of Wait", done); err != nil {
+		t.Error(err)
 	}
 }
 
@@ -198,7 +174,7 @@ func TestSignals(t *testing.T) {
 			return err
 		},
 		"rest": func(t *testing.T, s *Store, h driver.Hold) error {
-			h.Rest = time.Minute
+			h.Rest = time.Hour
 			_, err := s.Release(t.Context(), h)
 			return err
 		},
@@ -218,19 +194,12 @@ func TestSignals(t *testing.T) {
 			busy := mustNotTry(t, b, "n")
 			done := make(chan error)
 			go func() { done <- b.Wait(t.Context(), ask("n", time.Minute), busy) }()
-			for number(t, a, "SELECT count(*) FROM waiters") == 0 {
-				runtime.Gosched()
-			}
+			testutil.Eventually(t, "the waiter watches the holder", b.WatchesHolder)
 			if err := free(t, a, g.Hold); err != nil {
 				t.Fatal(err)
 			}
-			select {
-			case err := <-done:
-				if err != nil {
-					t.Error(err)
-				}
-			case <-time.After(late):
-				t.Error("the waiter was not woken")
+			if err := testutil.Receive(t, "the result of Wait", done); err != nil {
+				t.Error(err)
 			}
 		})
 	}
@@ -239,6 +208,7 @@ func TestSignals(t *testing.T) {
 // TestLateUnlock: on a busy machine much may happen between the signal that a client
 // has died and the end of its lock.
 func TestLateUnlock(t *testing.T) {
+	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "locks")
 	a, b := testStore(t, dir), testStore(t, dir)
 	b.NeverLook()
@@ -246,12 +216,8 @@ func TestLateUnlock(t *testing.T) {
 	busy := mustNotTry(t, b, "n")
 	done := make(chan error)
 	go func() { done <- b.Wait(t.Context(), ask("n", time.Minute), busy) }()
-	holder, hub := a.current.Load().live, b.current.Load().hub
-	for following := false; !following; runtime.Gosched() {
-		hub.mu.Lock()
-		following = len(hub.listeners[liveFile(holder.id)]) > 0
-		hub.mu.Unlock()
-	}
+	holder := a.current.Load().live
+	testutil.Eventually(t, "the waiter watches the holder", b.WatchesHolder)
 	a.place.touch(liveFile(holder.id))
 	select {
 	case err := <-done:
@@ -261,25 +227,21 @@ func TestLateUnlock(t *testing.T) {
 	if err := unix.Flock(int(holder.file.Fd()), unix.LOCK_UN); err != nil {
 		t.Fatal(err)
 	}
-	select {
-	case err := <-done:
-		if err != nil {
-			t.Error(err)
-		}
-	case <-time.After(late):
-		t.Error("the waiter no longer looked")
+	if err := testutil.Receive(t, "the result of Wait", done); err != nil {
+		t.Error(err)
 	}
 }
 
 // TestBreakIsPushed: the holder hears of a forced release before it renews, also for
 // the first time.
 func TestBreakIsPushed(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct{ now, renewed bool }{
 		"revoke": {false, true}, "now": {true, true}, "revoke before a renewal": {false, false}, "now before a renewal": {true, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if !canWatch {
-				t.Skip("this system has no inotify: holders learn by their renewals")
+				t.Skip("not applicable: this system has no inotify: holders learn by their renewals")
 			}
 			dir := filepath.Join(t.TempDir(), "locks")
 			told := make(chan driver.Event, 10)
@@ -297,13 +259,8 @@ func TestBreakIsPushed(t *testing.T) {
 				t.Fatal(err)
 			}
 			want := driver.Event{Kind: driver.Revoked, Name: "n", Owner: g.Hold.Owner}
-			select {
-			case e := <-told:
-				if e != want {
-					t.Errorf("it was told %+v, want %+v", e, want)
-				}
-			case <-time.After(late):
-				t.Error("it was told nothing")
+			if e := testutil.Receive(t, "the revocation event", told); e != want {
+				t.Errorf("it was told %+v, want %+v", e, want)
 			}
 		})
 	}
@@ -328,7 +285,7 @@ func TestLivenessRace(t *testing.T) {
 		})
 	}
 	var alive []*liveness
-	for range 500 {
+	for range testutil.Rounds(t, 50, 500) {
 		l, err := p.live()
 		if err != nil {
 			t.Fatal(err)

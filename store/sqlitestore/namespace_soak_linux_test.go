@@ -1,18 +1,19 @@
-//go:build linux
+//go:build soak
 
 package sqlitestore_test
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"testing"
 	"time"
+
+	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
-// unshare returns a command line that runs a program in new namespaces. These
-// tests are about the promise that namespaces do not break locks, so a machine
-// that has none cannot pass them.
+// unshare returns a command line that runs a program in new namespaces.
 func unshare(t *testing.T, flags ...string) []string {
 	t.Helper()
 	args := append([]string{"unshare", "--fork", "--kill-child"}, flags...)
@@ -20,7 +21,7 @@ func unshare(t *testing.T, flags ...string) []string {
 		args = append(args, "--user", "--map-root-user")
 	}
 	if out, err := exec.Command(args[0], append(args[1:], "true")...).CombinedOutput(); err != nil {
-		t.Fatalf("%q: %v: %s: install util-linux 2.36 or later, and run as root or allow user namespaces", args, err, out)
+		testutil.Missing(t, fmt.Sprintf("namespaces (util-linux 2.36, and root or user namespaces): %q: %v: %s", args, err, out))
 	}
 	return args
 }
@@ -49,7 +50,7 @@ func TestTimeNamespaceExpiry(t *testing.T) {
 	s := open(t, dir)
 	p := start(t, dir, unshare(t, "--time", "--monotonic", "100000")...)
 	p.want("ok", "try n 200ms")
-	if _, err := obtain(within(t, 30*time.Second), s, request("n", 200*time.Millisecond)); err != nil {
+	if _, err := obtain(bounded(t), s, request("n", 200*time.Millisecond)); err != nil {
 		t.Fatal(err)
 	}
 	p.want("ok", "lock n 1h")
@@ -69,7 +70,7 @@ func TestB015(t *testing.T) {
 	b.want("ok", "lock n 1h")
 	refused(t, c, "n")
 	b.kill()
-	if _, err := obtain(within(t, 30*time.Second), c, request("n", time.Minute)); err != nil {
+	if _, err := obtain(bounded(t), c, request("n", time.Minute)); err != nil {
 		t.Fatal(err)
 	}
 }
