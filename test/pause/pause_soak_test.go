@@ -1,4 +1,4 @@
-//go:build unix
+//go:build soak && unix
 
 // Package pause shows what happens to a holder whose process is stopped past its
 // deadline, with real processes: the pause that garbage collectors, hypervisors
@@ -8,10 +8,12 @@ package pause
 import (
 	"bufio"
 	"context"
+	"database/sql"
 	"errors"
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"sync"
@@ -19,7 +21,10 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/store/sqlitestore"
 )
 
@@ -39,9 +44,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// holderTTL leaves time to stop the holder before its first renewal, on a busy
-// machine too: one that is stopped in the middle of a write to the database stops
-// everybody in its folder.
+// holderTTL leaves time to stop the holder before its first renewal.
 const holderTTL = 6 * time.Second
 
 // hold takes the lock and then asks, as fast as it can, whether it still has it,
@@ -102,10 +105,16 @@ func TestStoppedHolder(t *testing.T) {
 	for _, procs := range []int{1, 2} {
 		t.Run(fmt.Sprintf("GOMAXPROCS=%d", procs), func(t *testing.T) {
 			const rounds, batch = 50, 25
+			var wg sync.WaitGroup
+			defer wg.Wait() // also after t.Fatal
 			for first := 0; first < rounds; first += batch {
-				var wg sync.WaitGroup
 				for i := first; i < first+batch; i++ {
-					wg.Go(func() { stopOne(t, t.TempDir(), fmt.Sprintf("k:%d:%d", procs, i), procs) })
+					// A holder spins until it is stopped, so start one at a time.
+					dir, name := t.TempDir(), fmt.Sprintf("k:%d:%d", procs, i)
+					h := start(t, dir, name, procs)
+					token := h.number("held", 0)
+					h.stop(dir)
+					wg.Go(func() { takeOver(t, h, dir, name, token) })
 				}
 				wg.Wait()
 			}
@@ -113,13 +122,13 @@ func TestStoppedHolder(t *testing.T) {
 	}
 }
 
-func stopOne(t *testing.T, dir, name string, procs int) {
-	h := start(t, dir, name, procs)
+// takeOver acquires the lock of a stopped holder, resumes the holder and checks
+// what it reports.
+func takeOver(t *testing.T, h *holder, dir, name string, token int64) {
 	var disk resource
-	if !disk.write(h.number("held", 0)) {
+	if !disk.write(token) {
 		t.Error("the first write was refused")
 	}
-	h.signal(syscall.SIGSTOP)
 
 	c, err := sqlitestore.Open(context.Background(), "sqlite:"+dir, nil)
 	if err != nil {
@@ -127,7 +136,7 @@ func stopOne(t *testing.T, dir, name string, procs int) {
 		return
 	}
 	defer c.Close(context.Background())
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	ctx, cancel := context.WithTimeout(context.Background(), testutil.Timeout)
 	defer cancel()
 	second, err := c.Mutex(name, nil).Lock(ctx)
 	taken := monotonic()
@@ -211,6 +220,25 @@ func (h *holder) signal(s syscall.Signal) {
 	}
 }
 
+// stop stops the holder while the test has the database's write lock. A process
+// that is stopped inside a write transaction blocks every other client.
+func (h *holder) stop(dir string) {
+	db, err := sql.Open("sqlite", "file:"+filepath.Join(dir, "locks.db")+"?_txlock=immediate&_pragma=busy_timeout(60000)")
+	if err != nil {
+		h.t.Fatal(err)
+	}
+	defer db.Close()
+	tx, err := db.Begin()
+	if err != nil {
+		h.t.Fatal(err)
+	}
+	defer tx.Rollback()
+	h.signal(syscall.SIGSTOP)
+	if _, err := syscall.Wait4(h.cmd.Process.Pid, nil, syscall.WUNTRACED, nil); err != nil {
+		h.t.Fatal(err)
+	}
+}
+
 func (h *holder) wait() {
 	if err := h.cmd.Wait(); err != nil {
 		h.t.Errorf("the holder failed: %v", err)
@@ -223,4 +251,13 @@ func parse(t *testing.T, s string) int64 {
 		t.Errorf("%q is no number", s)
 	}
 	return n
+}
+
+// monotonic reads the clock that all processes of the machine share.
+func monotonic() int64 {
+	var ts unix.Timespec
+	if err := unix.ClockGettime(unix.CLOCK_MONOTONIC, &ts); err != nil {
+		panic(err)
+	}
+	return ts.Nano()
 }
