@@ -40,10 +40,12 @@
 //
 // # Losing one
 //
-// A lease can be lost: renewals failed until its time was over, the store forgot
-// it, an operator took it away. The holder learns of it before the store may
-// grant the lock to another, without any network, since the lease ends by the
-// clock:
+// A lease can be lost. If the store loses the lock, as in a failover, or an
+// operator frees it at once, another owner can acquire it before the holder finds
+// out, usually at its next renewal. Only fencing tokens protect a resource then.
+//
+// If renewals fail, the lease ends before the lock expires in the store. That
+// needs no network, because the lease ends by the holder's clock:
 //
 //	deadline = sent + TTL − margin
 //

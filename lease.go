@@ -15,8 +15,8 @@ import (
 //
 // A lease ends early when it is lost, when an operator revokes it, at MaxHold,
 // and when the client closes. Its contexts end then, with the reason as their
-// cause, a margin before the store may grant the lock to another. The lock itself
-// stays taken until Unlock or the end of the TTL.
+// cause. Unless the store lost the lock or an operator freed it, that is at least
+// a margin before it expires, and it stays taken until Unlock or the end of the TTL.
 type Lease struct {
 	handle  *handle
 	ctx     *leaseContext
