@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/store/quorum"
 )
 
@@ -223,18 +224,25 @@ func TestSplitVotes(t *testing.T) {
 	for _, n := range []int{3, 5} {
 		synctest.Test(t, func(t *testing.T) {
 			r := newRig(t, n)
+			var mu sync.Mutex
+			random := rand.New(rand.NewPCG(1, 1))
+			latency := func() time.Duration {
+				mu.Lock()
+				defer mu.Unlock()
+				return time.Duration(random.Int64N(int64(3 * time.Millisecond)))
+			}
 			var clients []*holdfast.Client
 			for range 5 {
 				c, links := r.client(nil)
 				for _, f := range links {
 					f.Plan(func(drivertest.Call) drivertest.Fault {
-						return drivertest.Fault{Before: rand.N(3 * time.Millisecond), After: rand.N(3 * time.Millisecond)}
+						return drivertest.Fault{Before: latency(), After: latency()}
 					})
 				}
 				clients = append(clients, c)
 			}
 			var longest time.Duration
-			for range 200 {
+			for range testutil.Rounds(t, 40, 200) {
 				start := time.Now()
 				var first sync.Once
 				var all sync.WaitGroup
@@ -366,6 +374,33 @@ func TestLateProposal(t *testing.T) {
 		links[2].Next(drivertest.Release, drivertest.Fault{After: 200 * time.Millisecond})
 		r.unlock(l)
 		time.Sleep(time.Second)
+		r.empty()
+	})
+}
+
+// TestCancelReleasesVotes checks that a canceled Try releases the votes it has won
+// and those that arrive later.
+func TestCancelReleasesVotes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, 3)
+		stores := r.stores()
+		for i := range 2 {
+			slow := drivertest.NewFaulty(stores[i])
+			slow.Next(drivertest.Propose, drivertest.Fault{Before: 2 * time.Second})
+			stores[i] = slow
+		}
+		s, err := quorum.NewStore(stores, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer s.Close(t.Context())
+		ctx, cancel := context.WithCancel(t.Context())
+		time.AfterFunc(time.Second, cancel)
+		_, err = s.Try(ctx, driver.Request{Name: "n", Kind: driver.Mutex, Owner: "client:1", TTL: time.Minute})
+		if !errors.Is(err, context.Canceled) {
+			t.Errorf("Try: %v, want %v", err, context.Canceled)
+		}
+		time.Sleep(2 * time.Second)
 		r.empty()
 	})
 }

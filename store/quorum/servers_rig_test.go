@@ -3,18 +3,25 @@ package quorum_test
 import (
 	"context"
 	"errors"
-	"sync"
+	"fmt"
 	"testing"
 	"time"
 
 	"github.com/redis/go-redis/v9"
+	"github.com/redis/go-redis/v9/logging"
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 	"github.com/holdfast-go/holdfast/store/quorum"
 	"github.com/holdfast-go/holdfast/store/redisstore"
 )
+
+func TestMain(m *testing.M) {
+	logging.Disable() // go-redis logs every failed dial to a killed server
+	m.Run()
+}
 
 // fleet is some Redis servers, and clients of a quorum of them.
 type fleet struct {
@@ -27,51 +34,40 @@ type fleet struct {
 // newFleet starts n servers, all of which vote.
 func newFleet(t *testing.T, n int, maxTTL time.Duration, spec redistest.Spec) *fleet {
 	f := &fleet{T: t, servers: make([]*redistest.Server, n), maxTTL: maxTTL}
-	var all sync.WaitGroup
 	for i := range f.servers {
-		all.Go(func() { f.servers[i] = redistest.Start(t, spec) })
-	}
-	all.Wait()
-	if t.Failed() {
-		t.FailNow()
+		f.servers[i] = redistest.Start(t, spec)
 	}
 	f.admit()
 	return f
 }
 
-// admit lets all nodes vote, as an operator does at the first start.
+// admit ends the first quarantine of all servers. They get the same token floor, so
+// that a token that a majority accepts is accepted by all.
 func (f *fleet) admit() {
 	f.Helper()
-	founder := f.client(machine{trusting: true})
-	f.until("all nodes vote", func() bool {
-		err := founder.Ping(f.Context()) // which is content with most of them
-		for i := range f.servers {
-			if err != nil || !f.votes(i) {
-				return false
-			}
-		}
-		return true
-	})
+	for i := range f.servers {
+		f.withNode(i, func(s driver.Proposer, x driver.Standing) { f.must(s.Admit(f.Context(), x.Run, 1)) })
+	}
 }
 
 // machine is where a client runs, and how it is set up.
 type machine struct {
 	links    []*redistest.Link // to each server; nil for none in between
 	clock    time.Duration     // by how much its wall clock is ahead
-	timeout  time.Duration     // defaults to 2 s
+	timeout  time.Duration     // defaults to an hour
 	trusting bool              // does without the quarantine
 }
 
 func (f *fleet) client(m machine) *holdfast.Client {
 	f.Helper()
 	if m.timeout == 0 {
-		m.timeout = 2 * time.Second
+		m.timeout = time.Hour
 	}
 	s := f.store(m)
 	c, err := holdfast.New(s, &holdfast.Options{Timeout: m.timeout})
 	f.must(err)
 	f.Cleanup(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), patience)
+		ctx, cancel := context.WithTimeout(context.Background(), testutil.Timeout)
 		defer cancel()
 		if err := c.Close(ctx); err != nil {
 			f.Errorf("Close: %v", err)
@@ -101,18 +97,6 @@ func (f *fleet) store(m machine) *quorum.Store {
 	return s
 }
 
-// links returns a link to each server.
-func (f *fleet) links() (all []*redistest.Link) {
-	for _, s := range f.servers {
-		all = append(all, redistest.NewLink(f, s.Addr()))
-	}
-	return all
-}
-
-// patience is far more than anything takes, and far less than one wait for a node
-// that does not answer, in tests that set such a timeout.
-const patience = 30 * time.Second
-
 func (f *fleet) must(err error) {
 	f.Helper()
 	if err != nil {
@@ -120,90 +104,23 @@ func (f *fleet) must(err error) {
 	}
 }
 
-func (f *fleet) until(what string, ok func() bool) {
-	f.Helper()
-	for end := time.Now().Add(patience); !ok(); time.Sleep(10 * time.Millisecond) {
-		if time.Now().After(end) {
-			f.Fatalf("after %v it is not so: %s", patience, what)
-		}
-	}
-}
-
-// lock takes a name within patience. On a busy machine a first request may find
-// too few servers in time, which ends Lock at once.
+// lock waits for a lock.
 func (f *fleet) lock(c *holdfast.Client, name string, o *holdfast.MutexOptions) *holdfast.Lease {
 	f.Helper()
-	ctx, cancel := context.WithTimeout(f.Context(), patience)
+	ctx, cancel := context.WithTimeout(f.Context(), testutil.Timeout)
 	defer cancel()
-	for {
-		l, err := c.Mutex(name, o).Lock(ctx)
-		if ctx.Err() != nil || !errors.Is(err, holdfast.ErrUnavailable) {
-			f.must(err)
-			return l
-		}
-	}
+	l, err := c.Mutex(name, o).Lock(ctx)
+	f.must(err)
+	return l
 }
 
-// asks is TryLock, and again until enough nodes answered: on a busy machine they
-// may be late.
-func (f *fleet) asks(c *holdfast.Client, name string, o *holdfast.MutexOptions) (l *holdfast.Lease, err error) {
-	f.Helper()
-	f.until("the nodes say who has "+name, func() bool {
-		l, err = c.Mutex(name, o).TryLock(f.Context())
-		return !errors.Is(err, holdfast.ErrUnavailable)
-	})
-	return l, err
-}
-
-// tries asks once, and reports whether it got the name.
-func (f *fleet) tries(c *holdfast.Client, name string, o *holdfast.MutexOptions) (*holdfast.Lease, bool) {
-	f.Helper()
-	l, err := c.Mutex(name, o).TryLock(f.Context())
-	if err != nil && !errors.Is(err, holdfast.ErrHeld) && !errors.Is(err, holdfast.ErrUnavailable) {
-		f.Fatal(err)
-	}
-	return l, err == nil
-}
-
-// extend extends a lease, and again until enough nodes answered.
-func (f *fleet) extend(l *holdfast.Lease, d time.Duration) (err error) {
-	f.Helper()
-	f.until("the nodes answer to an extension", func() bool {
-		err = l.Extend(f.Context(), d)
-		return !errors.Is(err, holdfast.ErrUnavailable)
-	})
-	return err
-}
-
-// unlock frees a name. Where too few nodes confirmed it in time it asks again, and
-// may hear that nobody knows whose release it was.
 func (f *fleet) unlock(l *holdfast.Lease) {
 	f.Helper()
-	again := false
-	f.until("the nodes confirm a release", func() bool {
-		err := l.Unlock()
-		if errors.Is(err, holdfast.ErrUnavailable) {
-			again = true
-			return false
-		}
-		if !again || !errors.Is(err, holdfast.ErrUnknown) {
-			f.must(err)
-		}
-		return true
-	})
+	f.must(l.Unlock())
 }
 
-// release ends leases that may be lost, so that their clients need not wait for
-// them.
-func (f *fleet) release(ls ...*holdfast.Lease) {
-	for _, l := range ls {
-		_ = l.Unlock()
-	}
-}
-
-// votes reports whether a node says that it votes. On a busy machine it may say
-// nothing in time.
-func (f *fleet) votes(i int) bool {
+// withNode calls use with a store for server i and that server's standing.
+func (f *fleet) withNode(i int, use func(driver.Proposer, driver.Standing)) {
 	f.Helper()
 	rdb := redis.NewClient(&redis.Options{Addr: f.servers[i].Addr()})
 	defer rdb.Close()
@@ -211,5 +128,63 @@ func (f *fleet) votes(i int) bool {
 	f.must(err)
 	defer s.Close(f.Context())
 	x, err := s.Standing(f.Context())
-	return err == nil && x.Voting
+	f.must(err)
+	use(s, x)
+}
+
+// works takes a name many times, from two clients in turn.
+func (f *fleet) works(c, other *holdfast.Client, times int, terms *holdfast.MutexOptions) {
+	f.Helper()
+	ctx, cancel := context.WithTimeout(f.Context(), testutil.Timeout)
+	defer cancel()
+	for i := range times {
+		l, err := c.Mutex("n", terms).Lock(ctx)
+		if err != nil {
+			f.Fatalf("lock %d: %v", i, err)
+		}
+		if _, err := other.Mutex("n", terms).TryLock(ctx); !errors.Is(err, holdfast.ErrHeld) {
+			f.Fatalf("TryLock of a held name: %v", err)
+		}
+		f.must(l.Extend(ctx, 20*time.Minute))
+		f.unlock(l)
+		c, other = other, c
+	}
+	f.must(ctx.Err())
+}
+
+// owner returns who has a name on a server, or "".
+func (f *fleet) owner(i int, name string) string {
+	if keys := f.servers[i].Do("HKEYS", name).([]any); len(keys) > 0 {
+		return fmt.Sprint(keys[0])
+	}
+	return ""
+}
+
+// everywhere takes a lock and waits until every server has it. Lock itself returns
+// as soon as a majority has.
+func (f *fleet) everywhere(c *holdfast.Client, name string, o *holdfast.MutexOptions) *holdfast.Lease {
+	f.Helper()
+	l := f.lock(c, name, o)
+	testutil.Eventually(f, "every server has the lock", func() bool {
+		owner := f.owner(0, name)
+		return owner != "" && f.all(name, owner)
+	})
+	return l
+}
+
+// all reports whether a name has this owner on each server.
+func (f *fleet) all(name, owner string) bool {
+	f.Helper()
+	for i := range f.servers {
+		if f.owner(i, name) != owner {
+			return false
+		}
+	}
+	return true
+}
+
+// nowhere waits until each server has heard of a release.
+func (f *fleet) nowhere(name string) {
+	f.Helper()
+	testutil.Eventually(f, "no server has the lock", func() bool { return f.all(name, "") })
 }

@@ -2,10 +2,10 @@ package quorum
 
 import (
 	"fmt"
-	"os"
-	"strconv"
 	"testing"
 	"testing/synctest"
+
+	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
 // simulate runs a world for each seed from the first on, until there were so many grants or one
@@ -28,12 +28,6 @@ func simulate(t *testing.T, l laws, grants int) (total stats, broken string) {
 	return total, broken
 }
 
-// rounds is how many times more than usual a test repeats itself.
-func rounds() int {
-	n, _ := strconv.Atoi(os.Getenv("HOLDFAST_ROUNDS"))
-	return max(n, 1)
-}
-
 // TestSimulation: with messages lost, repeated, late and out of order, clients
 // that die, clocks apart by many TTLs, and nodes that restart and forget, no two
 // clients hold the name at once and no token comes twice or in the wrong order.
@@ -41,7 +35,7 @@ func TestSimulation(t *testing.T) {
 	for _, l := range []laws{{n: 3}, {n: 5}, {n: 3, restarts: true}, {n: 5, restarts: true}} {
 		t.Run(fmt.Sprintf("%d nodes, restarts %v", l.n, l.restarts), func(t *testing.T) {
 			t.Parallel()
-			total, broken := simulate(t, l, 52_000*rounds()/slower)
+			total, broken := simulate(t, l, testutil.Rounds(t, 400, 52_000/slower))
 			if broken != "" {
 				t.Error(broken)
 			}
@@ -66,6 +60,9 @@ func TestSimulationNeedsEachRule(t *testing.T) {
 			if l.noFloor { // which takes a rare world: begin with one
 				l.first = map[int]uint64{3: 16, 5: 99}[n]
 			}
+			if l.oldVotes && n == 5 {
+				l.first = 9 // a seed that fails early
+			}
 			t.Run(fmt.Sprintf("%s, %d nodes", name, l.n), func(t *testing.T) {
 				t.Parallel()
 				total, broken := simulate(t, l, 100_000)
@@ -81,8 +78,9 @@ func TestSimulationNeedsEachRule(t *testing.T) {
 // TestSimulationRepeats: a seed tells the whole story.
 func TestSimulationRepeats(t *testing.T) {
 	l := laws{n: 3, restarts: true}
-	a, _ := simulate(t, l, 500)
-	b, _ := simulate(t, l, 500)
+	grants := testutil.Rounds(t, 100, 500)
+	a, _ := simulate(t, l, grants)
+	b, _ := simulate(t, l, grants)
 	if a != b {
 		t.Errorf("the same seeds gave %+v and %+v", a, b)
 	}

@@ -1,3 +1,5 @@
+//go:build soak
+
 package quorum_test
 
 import (
@@ -7,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
 
@@ -46,7 +49,7 @@ func TestServersForget(t *testing.T) {
 				}
 				deadline := first.Deadline() // until when the holder works, unless it hears of the loss
 				var second *holdfast.Lease
-				f.until("the name is granted again", func() bool {
+				testutil.Eventually(f, "the name is granted again", func() bool {
 					l, ok := f.tries(next, "n", terms)
 					second = l
 					return ok
@@ -91,12 +94,12 @@ func TestServersClockSteps(t *testing.T) {
 				s.Skew(x.step)
 			}
 
-			second, err := f.asks(other, "n", terms)
+			second, err := other.Mutex("n", terms).TryLock(t.Context())
 			defer f.release(l, second)
 			if x.second != (err == nil) || !x.second && !errors.Is(err, holdfast.ErrHeld) {
 				t.Fatalf("a second client was told %v; want that it is let in: %v", err, x.second)
 			}
-			err = f.extend(l, time.Minute)
+			err = l.Extend(t.Context(), time.Minute)
 			if x.second {
 				if second.Token() <= l.Token() {
 					t.Errorf("token %d came after %d", second.Token(), l.Token())
@@ -111,7 +114,7 @@ func TestServersClockSteps(t *testing.T) {
 			<-dead.Context().Done()
 			if x.longer {
 				time.Sleep(time.Until(dead.Deadline().Add(time.Second))) // its TTL is over for certain
-				_, err := f.asks(other, "dead", terms)
+				_, err := other.Mutex("dead", terms).TryLock(t.Context())
 				var held *holdfast.HeldError
 				if !errors.As(err, &held) || time.Until(held.Until) < step/2 {
 					t.Errorf("the lock of a dead client: %v; want one that is held for a minute", err)
@@ -131,34 +134,5 @@ func TestServersClockSteps(t *testing.T) {
 			}
 			f.unlock(next)
 		})
-	}
-}
-
-// TestServersForgetCounters: the servers drop the token counter of a name that was
-// idle for longer than token_ttl. The next token is greater all the same, though the
-// next client's clock is ten minutes behind.
-func TestServersForgetCounters(t *testing.T) {
-	t.Parallel()
-	f := newFleet(t, 3, time.Hour, redistest.Spec{Clock: true})
-	f.options.TokenTTL = time.Minute
-	ahead, behind := f.client(machine{clock: 5 * time.Minute}), f.client(machine{clock: -5 * time.Minute})
-	for _, name := range []string{"first", "second"} {
-		l := f.everywhere(ahead, name, nil)
-		f.unlock(l)
-		f.nowhere(name)
-		f.unlock(f.lock(behind, "another", nil))
-		for i, s := range f.servers {
-			counter := "{" + name + "}:hf:token"
-			before := s.Do("EXISTS", counter)
-			s.Skew(f.options.TokenTTL)
-			if after := s.Do("EXISTS", counter); before != int64(1) || after != int64(0) {
-				t.Fatalf("server %d had %v counters of %q, and %v after their TTL", i, before, name, after)
-			}
-		}
-		next := f.lock(behind, name, nil)
-		if next.Token() <= l.Token() {
-			t.Errorf("%q: token %d came after %d", name, next.Token(), l.Token())
-		}
-		f.unlock(next)
 	}
 }

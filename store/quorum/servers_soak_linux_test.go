@@ -1,3 +1,5 @@
+//go:build soak
+
 package quorum_test
 
 import (
@@ -17,7 +19,7 @@ func TestServersCutOff(t *testing.T) {
 	}
 	redistest.Network(t)
 	f := newFleet(t, 5, time.Hour, redistest.Spec{})
-	c, other := f.client(machine{timeout: time.Minute}), f.client(machine{timeout: time.Minute})
+	c, other := f.client(machine{}), f.client(machine{})
 	terms := &holdfast.MutexOptions{TTL: 10 * time.Minute}
 	f.unlock(f.lock(c, "first", terms))
 	f.unlock(f.lock(other, "first", terms))

@@ -1,3 +1,5 @@
+//go:build soak
+
 package quorum_test
 
 import (
@@ -8,6 +10,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
 
@@ -72,7 +75,7 @@ func TestServersLostReplies(t *testing.T) {
 		t.Parallel()
 		f = newFleet(t, 3, time.Hour, redistest.Spec{})
 		links := f.links()
-		c, other = f.client(machine{links: links, timeout: 300 * time.Millisecond}), f.client(machine{})
+		c, other = f.client(machine{links: links, timeout: 2 * time.Second}), f.client(machine{})
 		f.unlock(f.lock(c, "first", terms))
 		lose = func() { links[0].DropReplies(); links[2].DropReplies() }
 		heal = func() { links[0].Heal(); links[2].Heal() }
@@ -97,11 +100,11 @@ func TestServersLostReplies(t *testing.T) {
 		if err := l.Extend(t.Context(), 10*time.Minute); err == nil || l.Deadline().Sub(before) > time.Minute {
 			t.Errorf("Extend: %v, and the deadline moved by %v", err, l.Deadline().Sub(before))
 		}
-		if _, err := f.asks(other, "n", terms); !errors.Is(err, holdfast.ErrHeld) {
+		if _, err := other.Mutex("n", terms).TryLock(t.Context()); !errors.Is(err, holdfast.ErrHeld) {
 			t.Errorf("another client was told %v, want %v", err, holdfast.ErrHeld)
 		}
 		heal()
-		f.must(f.extend(l, 10*time.Minute))
+		f.must(l.Extend(t.Context(), 10*time.Minute))
 		if l.Deadline().Sub(before) < 8*time.Minute {
 			t.Error("a confirmed extension did not move the deadline")
 		}
@@ -117,11 +120,11 @@ func TestServersLostReplies(t *testing.T) {
 		}
 		next := f.lock(other, "n", terms)
 		heal()
-		f.until("Unlock says what became of the lock", func() bool {
+		testutil.Eventually(f, "Unlock says what became of the lock", func() bool {
 			err := l.Unlock()
 			return err == nil || errors.Is(err, holdfast.ErrUnknown) || errors.Is(err, holdfast.ErrNotHeld)
 		})
-		f.must(f.extend(next, 10*time.Minute)) // which the late releases did not touch
+		f.must(next.Extend(t.Context(), 10*time.Minute)) // which the late releases did not touch
 		f.unlock(next)
 	})
 }
