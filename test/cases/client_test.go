@@ -4,7 +4,6 @@ package cases_test
 
 import (
 	"context"
-	"errors"
 	"sync"
 	"time"
 
@@ -58,16 +57,10 @@ func (w *world) client() *client {
 	return w.stranger().greet()
 }
 
-// greet talks to the store, which may take long to answer on a busy machine.
+// greet takes and releases a lock, so that the client is connected.
 func (c *client) greet() *client {
 	c.w.Helper()
-	c.w.soon(30*time.Second, "the store answers", func() bool {
-		err := c.Do(context.Background(), "hello "+c.ID(), func(context.Context, *holdfast.Lease) error { return nil })
-		if err != nil && !errors.Is(err, holdfast.ErrUnavailable) {
-			c.w.Fatal(err)
-		}
-		return err == nil
-	})
+	c.cycle("hello "+c.ID(), 1)
 	c.net.Forget()
 	c.heard.forget()
 	return c
@@ -127,7 +120,7 @@ func (w *world) unlock(l *holdfast.Lease) {
 	}
 }
 
-// ttl is options with a TTL of n seconds of the case.
+// ttl is options with a TTL of n seconds.
 func (w *world) ttl(n float64) *holdfast.MutexOptions {
 	return &holdfast.MutexOptions{TTL: w.s(n)}
 }
@@ -137,8 +130,7 @@ func (w *world) fixed(n float64) *holdfast.MutexOptions {
 	return &holdfast.MutexOptions{TTL: w.s(n), NoRenew: true}
 }
 
-// within is options with a TTL and a wait that must be enough, in seconds of the
-// case.
+// within is options with a TTL and a wait that must be enough, in seconds.
 func (w *world) within(ttl, wait float64) *holdfast.MutexOptions {
 	return &holdfast.MutexOptions{TTL: w.s(ttl), Wait: w.s(wait) + w.slack}
 }

@@ -6,12 +6,12 @@ import (
 	"flag"
 	"os"
 	"os/signal"
-	"strconv"
 	"testing"
 
 	"github.com/redis/go-redis/v9/logging"
 	"go.uber.org/goleak"
 
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
 
@@ -25,25 +25,19 @@ func TestMain(m *testing.M) {
 	}
 	flag.Parse()
 	logging.Disable() // of go-redis, whose connections are broken all the time
-	// Cases in real time mostly wait, so more of them than processors may run.
-	_ = flag.Set("test.parallel", "32")
+	if testutil.Soak {
+		// Real-time cases mostly sleep, so two cores can serve this many.
+		_ = flag.Set("test.parallel", "16")
+		buildProgram() // now, so that the compiler does not compete with them
+	}
 	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction(redistest.Attendant), goleak.Cleanup(func(code int) {
 		removeProgram()
 		os.Exit(code)
 	}))
 }
 
-// scaled is n, times HOLDFAST_ROUNDS for a soak, and never more than the case
-// asks for.
+// scaled returns n times HOLDFAST_ROUNDS, capped at most.
 func scaled(tb testing.TB, n, most int) int {
 	tb.Helper()
-	text := os.Getenv("HOLDFAST_ROUNDS")
-	if text == "" {
-		return n
-	}
-	f, err := strconv.Atoi(text)
-	if err != nil || f < 1 {
-		tb.Fatalf("HOLDFAST_ROUNDS=%q: want a positive number", text)
-	}
-	return min(n*f, most)
+	return min(testutil.Rounds(tb, n, n), most)
 }

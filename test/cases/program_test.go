@@ -9,16 +9,12 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strconv"
-	"strings"
-	"sync"
 	"syscall"
 	"time"
 )
 
-// program is the compiled command, made when the first case needs it.
+// program is the compiled command. TestMain builds it for the soak.
 var program struct {
-	sync.Once
 	dir, path string
 	err       error
 }
@@ -52,7 +48,6 @@ type run struct {
 // run starts "holdfast run" with these arguments in the folder of the case.
 func (w *world) run(args ...string) *run {
 	w.Helper()
-	program.Do(buildProgram)
 	if program.err != nil {
 		w.Fatal(program.err)
 	}
@@ -113,29 +108,4 @@ func (w *world) text(name string) string {
 		w.Fatal(err)
 	}
 	return string(b)
-}
-
-// pids waits until a file has n lines, each with the id of a process.
-func (w *world) pids(name string, n int) []int {
-	w.Helper()
-	var ids []int
-	w.soon(w.s(20), fmt.Sprintf("%d processes run", n), func() bool {
-		ids = nil
-		for _, line := range strings.Fields(w.text(name)) {
-			id, err := strconv.Atoi(line)
-			if err != nil {
-				w.Fatal(err)
-			}
-			ids = append(ids, id)
-		}
-		return len(ids) == n
-	})
-	return ids
-}
-
-// alive reports whether there is such a process, other than a zombie.
-func alive(pid int) bool {
-	stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid)) // where there is /proc
-	_, state, _ := bytes.Cut(stat, []byte(") "))
-	return syscall.Kill(pid, 0) == nil && !bytes.HasPrefix(state, []byte("Z"))
 }

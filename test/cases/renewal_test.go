@@ -5,7 +5,6 @@ package cases_test
 import (
 	"context"
 	"fmt"
-	"math/rand/v2"
 	"sync"
 	"testing"
 	"time"
@@ -55,9 +54,9 @@ func TestB055RenewedAgainAfterALoss(t *testing.T) {
 // calls overlap, and whether the release arrived or not.
 func TestB057NoRenewalAfterUnlock(t *testing.T) {
 	eachStore(t, func(w *world) {
-		a := w.client()
+		a, random := w.client(), randomDurations()
 		a.net.Plan(func(drivertest.Call) drivertest.Fault {
-			return drivertest.Fault{After: rand.N(w.s(0.5))}
+			return drivertest.Fault{After: random(w.s(0.5))}
 		})
 		rounds := scaled(w, 5, 100)
 		if w.store == "memory" {
@@ -65,7 +64,7 @@ func TestB057NoRenewalAfterUnlock(t *testing.T) {
 		}
 		for range rounds {
 			l := a.lock("k", w.ttl(8))
-			w.pass(w.s(2) + rand.N(w.s(1.4))) // around the first renewal
+			w.pass(w.s(2) + random(w.s(1.4))) // around the first renewal
 			w.unlock(l)
 		}
 		w.pass(w.s(8)) // for the renewals of the last one
@@ -108,10 +107,10 @@ func TestB059NoLossAfterUnlock(t *testing.T) {
 		if w.store != "memory" {
 			workers, rounds = 10, scaled(w, 3, 20)
 		}
-		a := w.client()
+		a, random := w.client(), randomDurations()
 		a.net.Plan(func(c drivertest.Call) drivertest.Fault {
 			if c.Method == drivertest.Renew {
-				return drivertest.Fault{Before: rand.N(w.s(0.6)), After: rand.N(w.s(0.6))}
+				return drivertest.Fault{Before: random(w.s(0.6)), After: random(w.s(0.6))}
 			}
 			return drivertest.Fault{}
 		})
@@ -119,8 +118,8 @@ func TestB059NoLossAfterUnlock(t *testing.T) {
 		for i := range workers {
 			name := fmt.Sprint("k", i)
 			all.Go(func() {
-				for range rounds {
-					a.unlockAtRenewal(name)
+				for round := range rounds {
+					a.unlockAtRenewal(name, time.Duration((i+round)%3)*w.s(0.3))
 				}
 			})
 		}
@@ -134,14 +133,14 @@ func TestB059NoLossAfterUnlock(t *testing.T) {
 	})
 }
 
-// unlockAtRenewal unlocks at the moment of the first renewal, or close by.
-func (c *client) unlockAtRenewal(name string) {
+// unlockAtRenewal locks name and unlocks it delay after its first renewal is due.
+func (c *client) unlockAtRenewal(name string, delay time.Duration) {
 	l, err := c.Mutex(name, c.w.ttl(9)).Lock(context.Background())
 	if err != nil {
 		c.w.Error(err)
 		return
 	}
-	c.w.pass(c.w.s(3) + time.Duration(rand.N(3))*c.w.s(0.3))
+	c.w.pass(c.w.s(3) + delay)
 	c.w.is(l.Unlock(), nil)
 	c.w.is(context.Cause(l.Context()), holdfast.ErrNotHeld)
 }

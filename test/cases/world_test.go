@@ -5,11 +5,14 @@ package cases_test
 import (
 	"context"
 	"errors"
+	"math/rand/v2"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/store/memstore"
 	"github.com/holdfast-go/holdfast/store/quorum"
 	"github.com/holdfast-go/holdfast/store/sqlitestore"
@@ -21,7 +24,7 @@ import (
 type world struct {
 	testing.TB
 	store    string        // "memory", "sqlite" or "redis"
-	second   time.Duration // what a second of the case lasts here
+	virtual  bool          // time is virtual, so durations are exact
 	slack    time.Duration // how late a busy machine may be
 	standing int           // how many goroutines a client may keep until it is closed
 	dir      string        // of sqlite, and of what a case writes
@@ -34,8 +37,8 @@ type world struct {
 // poll is how often conditions are looked at.
 const poll = 10 * time.Millisecond
 
-// eachStore runs a case in memory, where time is virtual and exact, and in a
-// folder and in Redis, where it is real and runs faster than the case says.
+// eachStore runs a case in virtual time on the memory store and a quorum and, in
+// the soak, in real time on SQLite and Redis.
 func eachStore(t *testing.T, f func(w *world)) {
 	t.Helper()
 	t.Parallel()
@@ -83,13 +86,35 @@ func inQuorum(t *testing.T, f func(w *world)) {
 	})
 }
 
+// hasVirtualVariant is the set of tests that have called inVirtualTime.
+var hasVirtualVariant sync.Map
+
+// inVirtualTime runs a variant of a case in a synctest bubble.
 func inVirtualTime(t *testing.T, store string, f func(w *world)) {
 	t.Helper()
+	hasVirtualVariant.Store(t, true)
 	t.Run(store, func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			w := &world{TB: t, store: store, second: time.Second, slack: time.Millisecond}
+			w := &world{TB: t, store: store, virtual: true, slack: time.Millisecond}
 			w.apart(f)
 		})
+	})
+}
+
+// inRealTime runs a variant of a case in real time, in the soak only. In the gate
+// it fails a test that would otherwise pass without running anything.
+func inRealTime(t *testing.T, name string, f func(w *world)) {
+	t.Helper()
+	if !testutil.Soak {
+		if _, ok := hasVirtualVariant.Load(t); !ok {
+			t.Fatal("no virtual-time variant precedes this one: move the test to a _soak_test.go file")
+		}
+		return
+	}
+	t.Run(name, func(t *testing.T) {
+		t.Parallel()
+		w := &world{TB: t, slack: 8 * time.Second, dir: t.TempDir()}
+		w.apart(f)
 	})
 }
 
@@ -115,8 +140,8 @@ func newWorld(w *world) *world {
 	return w
 }
 
-// s is how long n seconds of the case last here.
-func (w *world) s(n float64) time.Duration { return time.Duration(n * float64(w.second)) }
+// s converts seconds to a duration.
+func (w *world) s(n float64) time.Duration { return time.Duration(n * float64(time.Second)) }
 
 // bare returns a store without a client, for single requests.
 func (w *world) bare() driver.Store {
@@ -265,5 +290,17 @@ func (w *world) isnt(err, target error) {
 	w.Helper()
 	if errors.Is(err, target) {
 		w.Errorf("error %v matches %q", err, target)
+	}
+}
+
+// randomDurations returns a function that draws durations in [0, limit) from a
+// fixed seed. The function is safe for concurrent use.
+func randomDurations() func(limit time.Duration) time.Duration {
+	var mu sync.Mutex
+	r := rand.New(rand.NewPCG(1, 1))
+	return func(limit time.Duration) time.Duration {
+		mu.Lock()
+		defer mu.Unlock()
+		return time.Duration(r.Int64N(int64(limit)))
 	}
 }

@@ -1,4 +1,4 @@
-//go:build unix
+//go:build soak && unix
 
 package cases_test
 

@@ -1,19 +1,15 @@
-//go:build unix
+//go:build soak && unix
 
 package cases_test
 
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
-	"io"
-	"net"
 	"net/url"
 	"os"
 	"regexp"
 	"strings"
-	"sync"
 	"testing"
 
 	"github.com/holdfast-go/holdfast"
@@ -94,71 +90,6 @@ func optional() (rights []any) {
 		rights = append(rights, "-"+command)
 	}
 	return rights
-}
-
-// front answers, as proxies of services do, for a server at addr. For each
-// connection tampering returns what becomes of the requests and of the replies.
-func (w *world) front(addr string, tampering func() (requests, replies tamper)) string {
-	w.Helper()
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		w.Fatal(err)
-	}
-	var mu sync.Mutex // guards conns
-	conns := []io.Closer{listener}
-	var all sync.WaitGroup
-	w.Cleanup(func() {
-		mu.Lock()
-		for _, c := range conns {
-			_ = c.Close()
-		}
-		mu.Unlock()
-		all.Wait()
-	})
-	all.Go(func() {
-		for {
-			client, err := listener.Accept()
-			if err != nil {
-				return
-			}
-			server, err := net.Dial("tcp", addr)
-			if err != nil {
-				_ = client.Close() // it sees that there is no server
-				continue
-			}
-			mu.Lock()
-			conns = append(conns, client, server)
-			mu.Unlock()
-			requests, replies := tampering()
-			all.Go(func() {
-				_, _ = io.Copy(tampered{server, requests}, client)
-				_ = server.Close()
-			})
-			all.Go(func() {
-				_, _ = io.Copy(tampered{client, replies}, server)
-				_ = client.Close()
-			})
-		}
-	})
-	return listener.Addr().String()
-}
-
-// tamper changes what is said, a request or a reply at a time if it is short.
-// Nothing ends the connection.
-type tamper func(said []byte) []byte
-
-type tampered struct {
-	io.Writer
-	tamper tamper
-}
-
-func (t tampered) Write(p []byte) (int, error) {
-	said := t.tamper(p)
-	if said == nil {
-		return 0, errors.New("the connection ends here")
-	}
-	_, err := t.Writer.Write(said)
-	return len(p), err
 }
 
 func as(said []byte) []byte { return said }
