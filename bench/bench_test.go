@@ -4,10 +4,11 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"os/exec"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
 func TestMain(m *testing.M) {
@@ -21,21 +22,9 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// needServer skips where there is no Redis, which CI must have.
-func needServer(t *testing.T) {
-	t.Helper()
-	if _, err := exec.LookPath("redis-server"); err == nil {
-		return
-	}
-	if os.Getenv("CI") != "" {
-		t.Fatal("redis-server is missing: install Redis")
-	}
-	t.Skip("this system has no redis-server")
-}
-
 func serverFor(t *testing.T) *server {
 	t.Helper()
-	needServer(t)
+	testutil.NeedCommand(t, "redis-server")
 	s, err := startServer(t.Context())
 	if err != nil {
 		t.Fatal(err)
@@ -47,7 +36,7 @@ func serverFor(t *testing.T) *server {
 // TestWorkloads runs Holdfast and its yardsticks through small forms of all
 // workloads, and wants what is the same on every machine.
 func TestWorkloads(t *testing.T) {
-	needServer(t)
+	testutil.NeedCommand(t, "redis-server")
 	p := plan{
 		workloads: workloads(), rounds: 1, progress: t.Output(),
 		sizes: sizes{

@@ -11,24 +11,13 @@ import (
 	"sync"
 	"syscall"
 	"testing"
+
+	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
 // A build makes a driver ready to run and returns its command and the folder to
 // run it in.
 type build func(testing.TB) (argv []string, dir string)
-
-// Need skips a test where a tool is missing, and fails it in CI.
-func Need(tb testing.TB, tools ...string) {
-	tb.Helper()
-	for _, tool := range tools {
-		if _, err := exec.LookPath(tool); err != nil {
-			if os.Getenv("CI") != "" {
-				tb.Fatalf("%s is missing", tool)
-			}
-			tb.Skipf("this system has no %s", tool)
-		}
-	}
-}
 
 // Cached makes a folder of what the commands build from a copy of the folder src,
 // or returns the one that this machine has built from the same files by the same
@@ -68,11 +57,7 @@ func cached(src string, commands [][]string) (string, error) {
 		return "", err
 	}
 	for _, argv := range commands {
-		err := execute(dir, argv)
-		if err != nil { // most of them fetch packages, which fails now and then
-			err = execute(dir, argv)
-		}
-		if err != nil {
+		if err := execute(dir, argv); err != nil {
 			return "", err
 		}
 	}
@@ -189,7 +174,7 @@ func inGo(name string) build {
 func inPython(file string) build {
 	return func(tb testing.TB) ([]string, string) {
 		tb.Helper()
-		Need(tb, "python3")
+		testutil.NeedCommand(tb, "python3")
 		dir := Cached(tb, "drivers/python",
 			[]string{"python3", "-m", "venv", ".venv"},
 			[]string{".venv/bin/pip", "install", "--quiet", "--disable-pip-version-check", "-r", "requirements.txt"})
@@ -201,7 +186,8 @@ func inPython(file string) build {
 func inNode(file string) build {
 	return func(tb testing.TB) ([]string, string) {
 		tb.Helper()
-		Need(tb, "node", "npm")
+		testutil.NeedCommand(tb, "node")
+		testutil.NeedCommand(tb, "npm")
 		dir := Cached(tb, "drivers/node", []string{"npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund"})
 		return []string{"node", file}, dir
 	}
@@ -212,7 +198,8 @@ func inNode(file string) build {
 func inJava(module, pkg string) build {
 	return func(tb testing.TB) ([]string, string) {
 		tb.Helper()
-		Need(tb, "javac", "mvn")
+		testutil.NeedCommand(tb, "javac")
+		testutil.NeedCommand(tb, "mvn")
 		target := filepath.Join(Cached(tb, "drivers/java", []string{"mvn", "-q", "-B", "-T", "3", "compile"}), module, "target")
 		path := filepath.Join(target, "classes") + string(filepath.ListSeparator) + filepath.Join(target, "dependency", "*")
 		return []string{"java", "-Xmx64m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", path, pkg + ".Driver"}, ""

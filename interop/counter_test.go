@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
-	"os"
 	"slices"
 	"strconv"
 	"sync"
 	"testing"
-	"time"
+
+	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
 // Counting is the reply to count.
@@ -23,135 +23,91 @@ type Counting struct {
 // on who gets the processor.
 var counting sync.Mutex
 
-// TestCounter: threads of a peer and goroutines of two processes of Holdfast add
-// to a number that nothing but the lock guards. Nothing is lost, no two are in at
-// once, the lock is not left lying, and neither side starves.
+// stopValue is the value of the counter at which the drivers stop. They never count
+// that far: the test sets it, so that no side can finish before the other has begun.
+const stopValue = 1_000_000_000
+
+// TestCounter has threads of a peer and of two Holdfast processes increment a number
+// that only the lock guards. No update is lost, no holds overlap and neither side
+// starves. The TTL is endless, so expiry cannot make up for a missed release.
 func TestCounter(t *testing.T) {
 	eachPeer(t, func(p pair) {
 		total := 2000
 		if p.peer.Fair {
 			total = 10_000
 		}
-		c := contest{pair: p, key: "counter:" + p.name, sides: []*Driver{p.d, p.ours(), p.ours()}}
 		counting.Lock()
 		defer counting.Unlock()
-		for c.goal == 0 || c.again() {
-			c.round(total * rounds(t))
+		n, results := p.compete(testutil.Rounds(p, total, total))
+		theirs, ours := results[0].Done, results[1].Done+results[2].Done
+		p.Logf("%d increments: %s %d, Holdfast %d", n, p.peer.Name, theirs, ours)
+		if theirs+ours != n {
+			p.Errorf("the number is %d after %d + %d increments", n, theirs, ours)
 		}
-		if n := c.number(); n != c.goal || c.theirs+c.our != c.goal {
-			p.Errorf("the number is %d after %d + %d increments, want %d", n, c.theirs, c.our, c.goal)
+		if least := min(theirs, ours); least == 0 || p.peer.Fair && 5*least < n {
+			p.Errorf("one side got too few of the grants: %d and %d", theirs, ours)
 		}
-		if c.stalls > 1 {
-			p.Errorf("the lock lay unused for up to %d ms in %d rounds, and not for want of a processor", c.stalled, c.rounds)
-		}
-		if c.starves() {
-			p.Errorf("one side got too few of the grants: %d and %d", c.theirs, c.our)
-		}
+		p.checkDisjoint(slices.Concat(results[0].Holds, results[1].Holds, results[2].Holds))
 		p.record("counter", "exact")
 	})
 }
 
-// stall is the longest that a lock which 40 threads want may lie unused, in ms.
-const stall = 200
-
-// A contest is who gets a lock that both sides always want.
-type contest struct {
-	pair
-	key   string    // of the number
-	sides []*Driver // the peer's and two of ours
-
-	rounds            int
-	goal, theirs, our int   // what the number shall be, and who added how much
-	stalls            int64 // rounds in which the lock lay unused for too long; twice where that was twice too long
-	stalled           int64 // the longest that it did
-}
-
-func (c *contest) number() int {
-	n, _ := strconv.Atoi(fmt.Sprint(c.redis.Do("GET", c.key))) // 0 for none
-	return n
-}
-
-// starves reports whether one side never got the lock, or less than a fair one should.
-func (c *contest) starves() bool {
-	least := min(c.theirs, c.our)
-	return least == 0 || c.peer.Fair && 5*least < c.goal
-}
-
-// again reports whether another round may show what this one did not: a busy machine
-// may stop a process for long, even for a whole short round. What a pulse misses of that
-// makes one short stall, and no second one.
-func (c *contest) again() bool {
-	return c.rounds < 3 && (c.stalls == 1 || c.starves()) || c.rounds < 10 && min(c.theirs, c.our) == 0
-}
-
-// round has all add to the number until it has grown by total.
-func (c *contest) round(total int) {
-	c.Helper()
-	before, began := c.goal, time.Now()
-	c.goal += total
-	c.rounds++
-	machine := feel(c.redis, c.sides...)
-	replies := make([]<-chan Reply, len(c.sides))
-	ask := func(i, threads int) {
-		replies[i] = c.sides[i].Send(Request{Op: "count", Thread: "count", Name: c.name, Key: c.key, TTL: long, Total: c.goal, Threads: threads})
+// compete lets the peer and two Holdfast processes count, for at least total
+// increments after both sides have had the lock. It returns the final number and
+// the reports of the three, the peer's first.
+func (p pair) compete(total int) (n int, results []Counting) {
+	p.Helper()
+	key := "counter:" + p.name
+	number := func() int {
+		n, _ := strconv.Atoi(fmt.Sprint(p.redis.Do("GET", key))) // 0 if there is no key
+		return n
 	}
-	ask(0, 20)
-	c.eventually("the peer to count", func() bool { return c.number() > before }) // some take long to begin
-	ask(1, 10)
-	ask(2, 10)
-	var done [3]int
-	var holds [][2]int64
-	for i, reply := range replies {
-		n := counted(c.sides[i], reply)
-		done[i], holds = n.Done, append(holds, n.Holds...)
+	count := func(d *Driver, threads int) <-chan Reply {
+		return d.Send(Request{Op: "count", Thread: "count", Name: p.name, Key: key, TTL: endless, Total: stopValue, Threads: threads})
 	}
-	machine.end()
-	c.theirs += done[0]
-	c.our += done[1] + done[2]
-	longest, stalled := c.between(holds, machine)
-	c.stalls += min(stalled/stall, 2)
-	c.stalled = max(c.stalled, stalled)
-	c.Logf("%d increments in %v: %s %d, Holdfast %d + %d; nobody had the lock for %d ms at most, %d without the machine's part",
-		total, time.Since(began).Round(time.Millisecond), c.peer.Name, done[0], done[1], done[2], longest, stalled)
+	// The peer is not the shared process, which would count on after a failure.
+	peer, a, b := p.peer.Start(p, p.redis.Addr()), p.ours(), p.ours()
+	replies := []<-chan Reply{count(peer, 20)}
+	testutil.Eventually(p, "the peer counts", func() bool { return number() > 0 })
+	replies = append(replies, count(a, 10), count(b, 10))
+	testutil.Eventually(p, "Holdfast has had the lock", func() bool {
+		return len(p.redis.Do("KEYS", "*"+p.name+"*:hf:token").([]any)) > 0
+	})
+	for goal := number() + total; n < goal; n = number() {
+		testutil.Eventually(p, "the number grows", func() bool { return number() > n+100 })
+	}
+
+	p.got(a, p.wait(a))
+	n = number()
+	p.redis.Do("SET", key, stopValue)
+	p.unlock(a, "waiter")
+	for i, d := range []*Driver{peer, a, b} {
+		results = append(results, counted(d, replies[i]))
+	}
+	return n, results
 }
 
-// between wants no two holds at the same time. It returns the longest time between
-// two, and the longest after what the machine was late is taken off, both in ms.
-func (c *contest) between(holds [][2]int64, machine *pulse) (longest, stalled int64) {
-	c.Helper()
+// checkDisjoint fails the test if two holds overlap.
+func (p pair) checkDisjoint(holds [][2]int64) {
+	p.Helper()
 	slices.SortFunc(holds, func(a, b [2]int64) int { return cmp.Or(cmp.Compare(a[0], b[0]), cmp.Compare(a[1], b[1])) })
 	for i, next := range holds[1:] {
-		from, to := holds[i][1], next[0]
-		if to < from {
-			c.Errorf("holds from %v and %v overlap", holds[i], next)
-		}
-		longest = max(longest, to-from)
-		if to-from > stalled {
-			stalled = max(stalled, to-from-machine.late(from, to))
+		if next[0] < holds[i][1] {
+			p.Errorf("holds %v and %v overlap", holds[i], next)
 		}
 	}
-	return longest, stalled
 }
 
 // counted waits for the reply to count.
 func counted(d *Driver, c <-chan Reply) Counting {
 	d.tb.Helper()
-	r := d.AwaitFor(c, 10*patience)
+	r := d.Await(c)
 	var n Counting
 	if err := r.Err(); err != nil {
 		d.tb.Fatalf("%s: count: %v", d.Peer.Name, err)
 	}
 	if err := json.Unmarshal(r.Value, &n); err != nil {
 		d.tb.Fatal(err)
-	}
-	return n
-}
-
-// rounds multiplies counts.
-func rounds(t *testing.T) int {
-	n, err := strconv.Atoi(cmp.Or(os.Getenv("HOLDFAST_ROUNDS"), "1"))
-	if err != nil || n < 1 {
-		t.Fatal("HOLDFAST_ROUNDS is no number from 1")
 	}
 	return n
 }

@@ -7,8 +7,10 @@ import (
 	"bytes"
 	"crypto/rand"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
+	"os"
 	"os/exec"
 	"runtime"
 	"slices"
@@ -195,7 +197,10 @@ func (d *Driver) Thaw() { d.signal(syscall.SIGCONT) }
 
 func (d *Driver) signal(s syscall.Signal) {
 	d.tb.Helper()
-	if err := d.cmd.Process.Signal(s); err != nil {
+	if err := d.cmd.Process.Signal(s); errors.Is(err, os.ErrProcessDone) {
+		<-d.ended
+		d.tb.Fatalf("the driver of %s has ended: %v", d.Peer.Name, d.cmd.ProcessState)
+	} else if err != nil {
 		d.tb.Fatal(err)
 	}
 }
@@ -233,12 +238,6 @@ func (d *Driver) Call(r Request) Reply {
 // Await waits for a reply.
 func (d *Driver) Await(c <-chan Reply) Reply {
 	d.tb.Helper()
-	return d.AwaitFor(c, patience)
-}
-
-// AwaitFor waits for a reply that may take long.
-func (d *Driver) AwaitFor(c <-chan Reply, limit time.Duration) Reply {
-	d.tb.Helper()
 	select {
 	case r := <-c:
 		return r
@@ -249,8 +248,8 @@ func (d *Driver) AwaitFor(c <-chan Reply, limit time.Duration) Reply {
 		default:
 			return Reply{Error: "the driver has ended"}
 		}
-	case <-time.After(limit):
-		d.tb.Fatalf("%s did not answer in %v", d.Peer.Name, limit)
+	case <-time.After(patience):
+		d.tb.Fatalf("%s did not answer in %v", d.Peer.Name, patience)
 		return Reply{}
 	}
 }

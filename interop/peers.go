@@ -3,7 +3,6 @@ package interop
 import (
 	"strconv"
 	"sync"
-	"time"
 )
 
 // A Peer is a client that can share locks with Holdfast. To add one, write its
@@ -19,9 +18,6 @@ type Peer struct {
 	Options string
 	// Hash says that it shares the hash layout, which needs no option.
 	Hash bool
-	// Poll is the longest that a waiter sleeps between two looks; 0 if it need not
-	// look.
-	Poll time.Duration
 	// Sleeps says that a waiter who is told nothing sleeps for as long as it may
 	// wait, through the end of a killed holder's TTL.
 	Sleeps bool
@@ -45,16 +41,16 @@ const watchdog = 5_000
 var peers = []*Peer{
 	{Name: "Redisson 4", Language: "Java", Build: inJava("redisson4", "redisson"), Args: []string{strconv.Itoa(watchdog)}, Hash: true, Fair: true},
 	{Name: "Redisson 3", Language: "Java", Build: inJava("redisson3", "redisson"), Args: []string{strconv.Itoa(watchdog)}, Hash: true, Fair: true},
-	{Name: "redsync", Language: "Go", Build: inGo("redsync"), Poll: 250 * time.Millisecond, Redlock: true},
-	{Name: "bsm/redislock", Language: "Go", Build: inGo("redislock"), Poll: 50 * time.Millisecond},
+	{Name: "redsync", Language: "Go", Build: inGo("redsync"), Redlock: true},
+	{Name: "bsm/redislock", Language: "Go", Build: inGo("redislock")},
 	{Name: "rueidislock, KeyMajority 1", Language: "Go", Build: inGo("rueidislock"), Prefix: "rueidislock:0:", Renews: true},
-	{Name: "redis-py Lock", Language: "Python", Build: inPython("redis_py.py"), Poll: 100 * time.Millisecond, Fair: true},
+	{Name: "redis-py Lock", Language: "Python", Build: inPython("redis_py.py"), Fair: true},
 	{Name: "python-redis-lock", Language: "Python", Build: inPython("python_redis_lock.py"), Prefix: "lock:", Options: "peers=python-redis-lock", Sleeps: true},
-	{Name: "redlock 4", Language: "Node", Build: inNode("redlock4.js"), Poll: 300 * time.Millisecond, Redlock: true, Fair: true},
-	{Name: "redlock 5", Language: "Node", Build: inNode("redlock5.js"), Poll: 300 * time.Millisecond, Redlock: true, Fair: true},
-	{Name: "@sesamecare-oss/redlock", Language: "Node", Build: inNode("sesamecare.js"), Poll: 300 * time.Millisecond},
-	{Name: "redis-semaphore Mutex", Language: "Node", Build: inNode("redis_semaphore.js"), Prefix: "mutex:", Poll: 10 * time.Millisecond, Renews: true},
-	{Name: "Spring RedisLockRegistry, spin", Language: "Java", Build: inJava("spring", "spring"), Args: []string{"SPIN_LOCK"}, Prefix: "jobs:", Poll: 100 * time.Millisecond},
+	{Name: "redlock 4", Language: "Node", Build: inNode("redlock4.js"), Redlock: true, Fair: true},
+	{Name: "redlock 5", Language: "Node", Build: inNode("redlock5.js"), Redlock: true, Fair: true},
+	{Name: "@sesamecare-oss/redlock", Language: "Node", Build: inNode("sesamecare.js")},
+	{Name: "redis-semaphore Mutex", Language: "Node", Build: inNode("redis_semaphore.js"), Prefix: "mutex:", Renews: true},
+	{Name: "Spring RedisLockRegistry, spin", Language: "Java", Build: inJava("spring", "spring"), Args: []string{"SPIN_LOCK"}, Prefix: "jobs:"},
 	{Name: "Spring RedisLockRegistry, pub-sub", Language: "Java", Build: inJava("spring", "spring"), Args: []string{"PUB_SUB_LOCK"}, Prefix: "jobs:", Options: "peers=spring", Sleeps: true},
 }
 
@@ -75,5 +71,5 @@ func (p *Peer) parameters() string {
 
 // ours is Holdfast with the scheme and the parameters of its URL.
 func ours(scheme, parameters string) *Peer {
-	return &Peer{Name: "Holdfast", Build: inGo("holdfast"), Args: []string{scheme, parameters}, Poll: 100 * time.Millisecond}
+	return &Peer{Name: "Holdfast", Build: inGo("holdfast"), Args: []string{scheme, parameters}}
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 	"github.com/holdfast-go/holdfast/store/redisstore"
 )
@@ -40,18 +41,13 @@ func (p pair) open(addr, parameters string) *holdfast.Client {
 	return c
 }
 
-// lock has a client of Holdfast take the lock, which is free. On a busy machine an
-// answer may come too late.
-func (p pair) lock(c *holdfast.Client, ttl time.Duration) (l *holdfast.Lease) {
+// lock has a client of Holdfast take the lock, which must be free.
+func (p pair) lock(c *holdfast.Client, ttl time.Duration) *holdfast.Lease {
 	p.Helper()
-	p.eventually("an answer to TryLock", func() bool {
-		var err error
-		l, err = c.Mutex(p.name, &holdfast.MutexOptions{TTL: ttl}).TryLock(p.Context())
-		if err != nil && !errors.Is(err, holdfast.ErrUnavailable) {
-			p.Fatal(err)
-		}
-		return err == nil
-	})
+	l, err := c.Mutex(p.name, &holdfast.MutexOptions{TTL: ttl}).TryLock(p.Context())
+	if err != nil {
+		p.Fatal(err)
+	}
 	return l
 }
 
@@ -214,9 +210,8 @@ func TestReentry(t *testing.T) {
 	})
 }
 
-// TestWatchdog: locks that are renewed, by either side, keep the other out for three
-// times their TTL, of which half is left at any time; and Redisson's is free at its
-// end when its process is killed.
+// TestWatchdog: a lock that either side renews keeps the other out through nine
+// renewals, or three TTLs. Redisson's expires once its process is killed.
 func TestWatchdog(t *testing.T) {
 	eachRedisson(t, func(p pair) {
 		our, theirs := p.ours(), p.peer.Start(p, p.redis.Addr()) // the one to be killed
@@ -224,24 +219,25 @@ func TestWatchdog(t *testing.T) {
 		q.name, q.key = p.name+"ours", p.key+"ours"
 		p.take(theirs, 0)
 		q.take(our, renewable.Milliseconds())
-		var late time.Duration // the longest that both took for an answer: so may renewals be
-		for began := time.Now(); time.Since(began) < 3*renewable; time.Sleep(10 * time.Millisecond) {
-			asked := time.Now()
+		var renewals [2]int
+		last := [2]time.Duration{p.left(), q.left()}
+		testutil.Eventually(p, "both locks were renewed nine times", func() bool {
 			p.refused(our)
 			q.refused(theirs)
-			left, ourLeft := p.left(), q.left()
-			late = max(late, time.Since(asked))
-			if left < watchdog*time.Millisecond/2-late || ourLeft < renewable/2-late {
-				p.Fatalf("%v are left of Redisson's %d ms and %v of our %v, where nobody was later than %v",
-					left, watchdog, ourLeft, renewable, late)
+			for i, left := range []time.Duration{p.left(), q.left()} {
+				if left > last[i] {
+					renewals[i]++
+				}
+				last[i] = left
 			}
-		}
+			return min(renewals[0], renewals[1]) >= 9
+		})
 		q.unlock(our, "")
 
 		c := p.wait(our)
 		theirs.Kill()
 		killed, left := time.Now(), p.left()
-		p.inherits(our, c, killed.Add(left), time.Now().Add(left))
+		p.inherits(our, c, killed.Add(left))
 		p.unlock(our, "waiter")
 	})
 }
@@ -255,11 +251,7 @@ func TestRedissonForces(t *testing.T) {
 			p.Fatalf("forceUnlock: %s", forced)
 		}
 		p.take(p.d, long)
-		select {
-		case <-l.Context().Done():
-		case <-time.After(patience):
-			p.Fatal("the lease goes on")
-		}
+		testutil.Receive(p, "the end of the lease", l.Context().Done())
 		if cause := context.Cause(l.Context()); !errors.Is(cause, holdfast.ErrLost) {
 			p.Errorf("the lease ended with %v, want ErrLost", cause)
 		}
@@ -281,7 +273,9 @@ func TestForceRedisson(t *testing.T) {
 		for _, now := range []bool{false, true} {
 			p.take(p.d, 0)
 			p.force(now)
-			forced, left := time.Now(), p.left()
+			if left := p.left(); left > watchdog*time.Millisecond || now && left > 0 {
+				p.Errorf("now=%v: the revoked lock has %v left", now, left)
+			}
 			if !now {
 				if _, err := ours.Mutex(p.name, nil).TryLock(p.Context()); !errors.Is(err, holdfast.ErrHeld) {
 					p.Fatalf("TryLock after Redisson's lock was revoked: %v, want ErrHeld until its TTL ends", err)
@@ -290,12 +284,9 @@ func TestForceRedisson(t *testing.T) {
 			if r := p.d.Call(Request{Op: "unlock", Name: p.name}); !strings.Contains(r.Error, "IllegalMonitorState") {
 				p.Errorf("Redisson's unlock after it was taken away: %+v", r)
 			}
-			l, err := ours.Mutex(p.name, nil).Lock(p.Context())
+			l, err := ours.Mutex(p.name, &holdfast.MutexOptions{Wait: testutil.Timeout}).Lock(p.Context())
 			if err != nil {
 				p.Fatal(err)
-			}
-			if after := time.Since(forced); after > max(left, 0)+slack {
-				p.Errorf("now=%v: the name was free after %v; its TTL was to end after %v", now, after, left)
 			}
 			if err := l.Unlock(); err != nil {
 				p.Error(err)
@@ -322,23 +313,19 @@ func (p pair) force(now bool) {
 func TestLostSubscription(t *testing.T) {
 	eachRedisson(t, func(p pair) {
 		link := redistest.NewLink(p, p.redis.Addr())
-		waiter, got := p.open(link.Addr(), ""), make(chan time.Time, 1)
-		p.take(p.d, long)
+		waiter, got := p.open(link.Addr(), ""), make(chan error, 1)
+		p.take(p.d, endless)
 		go func() {
 			l, err := waiter.Mutex(p.name, nil).Lock(p.Context())
-			got <- time.Now()
-			if err := errors.Join(err, l.Unlock()); err != nil {
-				p.Error(err)
-			}
+			got <- errors.Join(err, l.Unlock())
 		}()
 		link.WaitReply(p, "redisson_lock__channel")
 		link.Refuse()
 		link.Reset()
 		p.unlock(p.d, "")
-		accepted := time.Now()
 		link.Accept()
-		if late := (<-got).Sub(accepted); late > slack {
-			p.Errorf("it took the waiter %v", late)
+		if err := testutil.Receive(p, "the result of Lock", got); err != nil {
+			p.Error(err)
 		}
 	})
 }

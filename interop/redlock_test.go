@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
 
@@ -42,13 +43,15 @@ func TestRedlock(t *testing.T) {
 // holdOnMost has one side hold the lock, extend it, pass it on, and lose it.
 func (p pair) holdOnMost(holder, other *Driver) {
 	p.Helper()
+	p.waitFree()
 	p.take(holder, long/3)
 	p.refused(other)
-	holder.Must(Request{Op: "extend", Name: p.name, TTL: long})
+	holder.Must(Request{Op: "extend", Name: p.name, TTL: endless})
 	p.follow(holder, other, func(*redistest.Monitor) {})
 	p.refused(holder)
 	p.unlock(other, "waiter") // which fails unless most servers have it
 
+	p.waitFree()
 	p.take(holder, short)
 	c := p.wait(other)
 	holder.Freeze()
@@ -65,10 +68,19 @@ func (p pair) countTogether(our *Driver) {
 	key := "counter:" + rand.Text()
 	r := Request{Op: "count", Name: p.name, Key: key, TTL: long, Total: total, Threads: 3}
 	c := p.d.Send(r)
-	p.eventually("the peer to count", func() bool { return p.redis.Do("GET", key) != nil })
+	testutil.Eventually(p, "the peer counts", func() bool { return p.redis.Do("GET", key) != nil })
 	ours, theirs := counted(our, our.Send(r)).Done, counted(p.d, c).Done
 	p.Logf("%s counted %d times, Holdfast %d", p.peer.Name, theirs, ours)
 	if n := p.redis.Do("GET", key); n != strconv.Itoa(total) || theirs+ours != total {
 		p.Errorf("the number is %v after %d + %d increments, want %d", n, theirs, ours, total)
+	}
+}
+
+// waitFree waits until no live server has the lock. A release returns as soon as a
+// majority has confirmed it.
+func (p pair) waitFree() {
+	p.Helper()
+	for _, s := range append([]*redistest.Server{p.redis}, p.others...) {
+		testutil.Eventually(p, "the lock is free on every server", func() bool { return s.Do("EXISTS", p.key) == int64(0) })
 	}
 }

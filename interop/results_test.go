@@ -21,7 +21,7 @@ func TestMain(m *testing.M) {
 // in every column.
 func TestTables(t *testing.T) {
 	if *update {
-		t.Skip("they are about to be written")
+		t.Skip("not applicable: -update rewrites the tables")
 	}
 	rows, err := readResults()
 	if err != nil {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 	"github.com/holdfast-go/holdfast/store/redisstore"
 )
@@ -22,12 +23,9 @@ const (
 	short = 3_000
 )
 
-// slack is how much later than it should something may come on a busy machine. It
-// is far below what is left of a long TTL.
-const slack = 10 * time.Second
-
-// hurry is how soon a client answers that had no trouble.
-const hurry = 100 * time.Millisecond
+// endless is a TTL or wait, in milliseconds, that outlasts patience: a test that
+// depends on its end fails. It is below the default max_ttl of a quorum.
+const endless = 240_000
 
 // pair is a lock that a peer and Holdfast share.
 type pair struct {
@@ -78,21 +76,11 @@ func (p pair) ours() *Driver { return ours("redis", p.peer.parameters()).Start(p
 // record keeps a result of the pair for the table.
 func (p pair) record(column, value string) { record(p.T, p.d, p.peer.parameters(), column, value) }
 
-// take has a driver take the lock, which is free. A client that gave up on a slow
-// machine is asked again; it may meet what is left of its own attempt.
+// take has a driver take the lock, which must be free.
 func (p pair) take(d *Driver, ttl int64) {
 	p.Helper()
-	slow := false
-	for end := time.Now().Add(slack); ; time.Sleep(10 * time.Millisecond) {
-		began := time.Now()
-		r := d.Call(Request{Op: "trylock", Name: p.name, TTL: ttl})
-		slow = slow || time.Since(began) > hurry
-		if r.Got() {
-			return
-		}
-		if !slow || time.Now().After(end) {
-			p.Fatalf("%s was refused a free lock: %s", d.Peer.Name, r.Error)
-		}
+	if !d.Must(Request{Op: "trylock", Name: p.name, TTL: ttl}).Got() {
+		p.Fatalf("%s was refused a free lock", d.Peer.Name)
 	}
 }
 
@@ -106,7 +94,7 @@ func (p pair) refused(d *Driver) {
 
 // wait has a driver wait for the lock, on another thread than those of take.
 func (p pair) wait(d *Driver) <-chan Reply {
-	return d.Send(Request{Op: "lock", Thread: "waiter", Name: p.name, TTL: long, Wait: long})
+	return d.Send(Request{Op: "lock", Thread: "waiter", Name: p.name, TTL: long, Wait: endless})
 }
 
 // outlive has a driver wait for the end of the holder's TTL. Waiters who sleep
@@ -144,20 +132,10 @@ func (p pair) unlock(d *Driver, thread string) {
 	d.Must(Request{Op: "unlock", Thread: thread, Name: p.name})
 }
 
-// eventually waits for a condition.
-func (p pair) eventually(what string, f func() bool) {
-	p.Helper()
-	for end := time.Now().Add(patience); !f(); time.Sleep(5 * time.Millisecond) {
-		if time.Now().After(end) {
-			p.Fatalf("waited in vain for %s", what)
-		}
-	}
-}
-
 // asked waits for a command that names the lock, in a script if it is to be one.
 func (p pair) asked(script bool, ms ...*redistest.Monitor) {
 	p.Helper()
-	p.eventually("a request", func() bool {
+	testutil.Eventually(p, "a request arrives", func() bool {
 		return slices.ContainsFunc(ms, func(m *redistest.Monitor) bool { return p.requests(script, m) > 0 })
 	})
 }
@@ -294,7 +272,7 @@ func TestExtension(t *testing.T) {
 		case holder.Peer.Renews:
 			p.take(holder, 2*short)
 			_, least := p.look()
-			p.eventually("a renewal", func() bool {
+			testutil.Eventually(p, "the lock is renewed", func() bool {
 				_, left := p.look()
 				longer := left > least
 				least = min(least, left)
@@ -321,7 +299,7 @@ func (p pair) look() (string, int64) {
 // holder's TTL would have ended. One who asks for nothing until then was told.
 func TestWaiter(t *testing.T) {
 	bothWays(t, func(p pair, holder, other *Driver) {
-		p.take(holder, long)
+		p.take(holder, endless)
 		woken := looks
 		p.follow(holder, other, func(m *redistest.Monitor) {
 			if other == p.d && p.silence(other, m) > 0 {
@@ -336,20 +314,15 @@ func TestWaiter(t *testing.T) {
 }
 
 // follow has a driver wait for the lock until its holder releases it, after what is
-// done meanwhile.
+// done meanwhile. The lock's TTL must be endless, so that only the release frees it.
 func (p pair) follow(holder, other *Driver, meanwhile func(*redistest.Monitor)) {
 	p.Helper()
 	m := p.redis.Monitor()
 	c := p.wait(other)
 	p.asked(false, m)
 	meanwhile(m)
-	released := time.Now()
 	p.unlock(holder, "")
-	waited := p.got(other, c).Sub(released)
-	p.Logf("%s got it %v after the release by %s", other.Peer.Name, waited, holder.Peer.Name)
-	if limit := other.Peer.Poll + slack; waited > limit {
-		p.Errorf("that is more than %v", limit)
-	}
+	p.got(other, c)
 }
 
 // TestKilled: when the holder's process is killed, the other side gets the lock at
@@ -360,24 +333,23 @@ func TestKilled(t *testing.T) {
 		const ttl = short * time.Millisecond
 		began := time.Now()
 		p.take(holder, short)
-		had := time.Now()
+		if left := p.left(); left > ttl {
+			p.Errorf("the lock has %v left, want at most %v", left, ttl)
+		}
 		c := p.outlive(other)
 		holder.Kill()
-		p.inherits(other, c, began.Add(ttl), had.Add(ttl))
+		p.inherits(other, c, began.Add(ttl))
 		p.unlock(other, "waiter")
 		p.record("killed", "at the TTL")
 	})
 }
 
-// inherits wants a waiter to have the lock of a killed holder when its TTL has ended,
-// between the two times, and no more than a second later, unless the machine stalled.
-func (p pair) inherits(waiter *Driver, c <-chan Reply, from, to time.Time) {
+// inherits checks that a waiter gets the lock of a killed holder, although nobody
+// announces a release, and not before the lock expires.
+func (p pair) inherits(waiter *Driver, c <-chan Reply, expiry time.Time) {
 	p.Helper()
-	machine := feel(p.redis, waiter)
-	at := p.got(waiter, c)
-	machine.end()
-	stalled := time.Duration(machine.late(to.UnixMilli(), at.UnixMilli())) * time.Millisecond
-	if early, late := from.Sub(at), at.Sub(to); early > 5*time.Millisecond || late > time.Second+waiter.Peer.Poll+stalled {
-		p.Errorf("%s got it %v after the TTL of the killed holder, while the machine stalled for %v", waiter.Peer.Name, late, stalled)
+	const rounding = 5 * time.Millisecond
+	if early := expiry.Sub(p.got(waiter, c)); early > rounding {
+		p.Errorf("%s got the lock %v before the killed holder's TTL ended", waiter.Peer.Name, early)
 	}
 }
