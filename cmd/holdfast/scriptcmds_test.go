@@ -39,7 +39,7 @@ func scriptWaitGrep(ts *testscript.TestScript, neg bool, args []string) {
 	}
 }
 
-// scriptWaitOutput polls a command until a line of its standard output matches:
+// scriptWaitOutput polls a command until it succeeds and a line of its output matches:
 // waitout PATTERN COMMAND [ARG...]
 func scriptWaitOutput(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) < 2 {
@@ -47,8 +47,7 @@ func scriptWaitOutput(ts *testscript.TestScript, neg bool, args []string) {
 	}
 	pattern := regexp.MustCompile("(?m)" + args[0])
 	if !testutil.Poll(func() bool {
-		ts.Check(ts.Exec(args[1], args[2:]...))
-		return pattern.MatchString(ts.ReadFile("stdout"))
+		return ts.Exec(args[1], args[2:]...) == nil && pattern.MatchString(ts.ReadFile("stdout"))
 	}) {
 		ts.Fatalf("timed out waiting for output that matches %q", args[0])
 	}
