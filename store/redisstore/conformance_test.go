@@ -17,9 +17,14 @@ import (
 // TestConformance checks the driver contract in both layouts, on servers that the
 // suite restarts. TestConformanceConfigurations has the other configurations.
 func TestConformance(t *testing.T) {
-	onEachLayout(t, redistest.Spec{AOF: true}, func(s *site) {
-		restarts(s.Server, atURL(s.URL(), "layout="+string(s.layout)))(s.T)
-	})
+	t.Parallel()
+	tests := map[string]func(*testing.T){}
+	for _, layout := range []string{"hash", "string"} {
+		s := redistest.Start(t, redistest.Spec{AOF: true})
+		tests[layout] = restarts(s, atURL(s.URL(), "layout="+layout))
+	}
+	// This is the longest test, and parallel subtests would queue behind all others.
+	concurrently(t, tests)
 }
 
 // concurrently runs tests that mostly sleep, all at the same time: more than
