@@ -76,8 +76,22 @@ func (s *Store) followSurely(ctx context.Context, n *node, which []int, calls []
 		there[at].asking = true
 	}
 	for at, o := range s.nodes.replication.pipelined(ctx, n.rdb, there, call.whole) {
+		o.ahead = redis.HasErrorPrefix(outs[which[at]].err, "ASK ")
 		outs[which[at]] = o
 	}
+}
+
+// confirmGrant checks a grant that followed an ASK redirect. A node that imports a slot
+// accepts a redirect from an earlier move too, while the slot's owner may have the lock
+// for another holder. A renewal goes to the slot's owner first, and so detects that.
+func (s *Store) confirmGrant(ctx context.Context, r driver.Request) (err error) {
+	hold := driver.Hold{Name: r.Name, Kind: r.Kind, Owner: r.Owner, TTL: r.TTL}
+	s.Renew(ctx, []driver.Hold{hold}, func(_ int, _ driver.Validity, cause error) {
+		if cause != nil {
+			err = fmt.Errorf("%w: could not confirm a grant in a moving slot: %v", driver.ErrUnknown, cause)
+		}
+	})
+	return err
 }
 
 // toward returns the call that can be served where a redirection leads, if there

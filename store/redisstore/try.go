@@ -59,6 +59,11 @@ func (s *Store) tryAt(ctx context.Context, n *node, r driver.Request, sent time.
 		n.clock.prove(rep.int(1))
 		switch outcome {
 		case "ok":
+			if rep.ahead {
+				if err := s.confirmGrant(ctx, r); err != nil {
+					return driver.Grant{}, err
+				}
+			}
 			return s.granted(n, r, rep, sent)
 		case "busy":
 			return driver.Grant{}, s.busy(r, rep, seen)

@@ -148,16 +148,22 @@ func TestB103EveryEnterHasAnExit(t *testing.T) {
 		slot := w.redis.key(name)
 		var entered, left atomic.Int32
 		var all sync.WaitGroup
+		defer all.Wait()
+		// An ASK redirect is only valid for the move that caused it (see
+		// docs/guarantees.md), so the next move starts when running calls have ended.
+		var calls sync.RWMutex
 		for range 4 {
 			a := w.client()
 			all.Go(func() {
 				for range scaled(w, 25, 1800) {
+					calls.RLock()
 					err := a.Mutex(name, nil).TryDo(context.Background(), func(context.Context, *holdfast.Lease) error {
 						entered.Add(1)
 						w.pass(w.s(0.004))
 						left.Add(1)
 						return nil
 					})
+					calls.RUnlock()
 					if err != nil && !errors.Is(err, holdfast.ErrHeld) && !errors.Is(err, holdfast.ErrUnavailable) && !errors.Is(err, holdfast.ErrRefused) {
 						w.Errorf("TryDo: %v", err)
 					}
@@ -176,6 +182,8 @@ func TestB103EveryEnterHasAnExit(t *testing.T) {
 				over = true
 			default:
 				c.Move(slot, elsewhere(c, slot))
+				calls.Lock()
+				calls.Unlock()
 			}
 		}
 		if entered.Load() == 0 || entered.Load() != left.Load() {
