@@ -15,8 +15,8 @@ import (
 //
 // A lease ends early when it is lost, when an operator revokes it, at MaxHold,
 // and when the client closes. Its contexts end then, with the reason as their
-// cause. Unless the store lost the lock or an operator freed it, that is at least
-// a margin before it expires, and it stays taken until Unlock or the end of the TTL.
+// cause. The lock stays taken until Unlock or the end of the TTL, which gives the
+// holder time to stop, unless the store lost the lock or an operator freed it.
 type Lease struct {
 	handle  *handle
 	ctx     *leaseContext

@@ -6,8 +6,9 @@ until then. COMMAND gets the standard streams, the terminal and all signals; it
 is started directly, not by a shell. A second Ctrl-C kills it, unless it reads
 key by key, as an editor, a shell or psql does: then the key is its own.
 
-If the lock is lost, COMMAND and everything it started is asked to end (TERM) and
-killed in time (KILL), before the store may grant the lock to anyone else. What
+If the lock is lost, COMMAND and everything it started get TERM and then KILL.
+When renewals fail, that happens before the lock expires. When the store itself
+loses the lock, as in a failover, another holder may start first. What
 COMMAND left running when it ended by itself goes on, without the lock.
 
 COMMAND finds HOLDFAST_NAME and HOLDFAST_TOKEN in its environment: hand the token
