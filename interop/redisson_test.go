@@ -324,9 +324,11 @@ func TestLostSubscription(t *testing.T) {
 		link.Reset()
 		p.unlock(p.d, "")
 		link.Accept()
+		accepted := time.Now()
 		if err := testutil.Receive(p, "the result of Lock", got); err != nil {
 			p.Error(err)
 		}
+		p.wasWoken(accepted, time.Now())
 	})
 }
 

@@ -27,6 +27,10 @@ const (
 // depends on its end fails. It is below the default max_ttl of a quorum.
 const endless = 240_000
 
+// beforeIdlePoll is a third of the shortest interval at which a Holdfast waiter polls
+// while it is subscribed. A waiter that takes longer has missed its wake-up.
+const beforeIdlePoll = 10 * time.Second
+
 // pair is a lock that a peer and Holdfast share.
 type pair struct {
 	*testing.T
@@ -322,7 +326,16 @@ func (p pair) follow(holder, other *Driver, meanwhile func(*redistest.Monitor)) 
 	p.asked(false, m)
 	meanwhile(m)
 	p.unlock(holder, "")
-	p.got(other, c)
+	released := time.Now()
+	p.wasWoken(released, p.got(other, c))
+}
+
+// wasWoken fails the test if only an idle poll can have found the lock free.
+func (p pair) wasWoken(freed, acquired time.Time) {
+	p.Helper()
+	if late := acquired.Sub(freed); late > beforeIdlePoll {
+		p.Errorf("the waiter missed its wake-up: it got the lock %v after it was free", late)
+	}
 }
 
 // TestKilled: when the holder's process is killed, the other side gets the lock at
@@ -349,7 +362,9 @@ func TestKilled(t *testing.T) {
 func (p pair) inherits(waiter *Driver, c <-chan Reply, expiry time.Time) {
 	p.Helper()
 	const rounding = 5 * time.Millisecond
-	if early := expiry.Sub(p.got(waiter, c)); early > rounding {
+	acquired := p.got(waiter, c)
+	p.wasWoken(expiry, acquired)
+	if early := expiry.Sub(acquired); early > rounding {
 		p.Errorf("%s got the lock %v before the killed holder's TTL ended", waiter.Peer.Name, early)
 	}
 }

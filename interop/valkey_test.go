@@ -29,7 +29,7 @@ func TestValkey(t *testing.T) {
 	if err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	for _, name := range []string{"TestConformance/hash", "TestConformance/string", "TestErrorMap"} {
+	for _, name := range []string{"TestConformance/hash/exclusion/counter", "TestConformance/string/exclusion/counter", "TestErrorMap"} {
 		if !strings.Contains(string(out), "--- PASS: "+name+" ") {
 			t.Errorf("%s did not run", name)
 		}

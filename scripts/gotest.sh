@@ -11,8 +11,8 @@ export TMPDIR
 unset HOLDFAST_STORE HOLDFAST_NAME HOLDFAST_TOKEN HOLDFAST_HELD
 
 # go run would need the network each time, so gotestsum is installed once.
-gotestsum=$PWD/build/${GOTESTSUM##*/}/gotestsum
-[ -x "$gotestsum" ] || GOBIN=$(dirname "$gotestsum") go install "$GOTESTSUM"
+reporter=$PWD/build/${GOTESTSUM##*/}/gotestsum
+[ -x "$reporter" ] || GOBIN=$(dirname "$reporter") go install "$GOTESTSUM"
 go build -o "$TMPDIR/skips" ./scripts/skips
 
 # try_install TOOL... installs tools. Outside CI a failure is not an error: the
@@ -25,7 +25,7 @@ try_install() {
 # the output of failed tests, and the tests that lacked something.
 gotest() {
   local events=$TMPDIR/events.json status=0
-  "$gotestsum" --format pkgname --format-icons text --format-hide-empty-pkg \
+  "$reporter" --format pkgname --format-icons text --format-hide-empty-pkg \
     --hide-summary skipped --jsonfile "$events" -- -count=1 "$@" || status=1
   "$TMPDIR/skips" <"$events" || status=1
   return $status

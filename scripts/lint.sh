@@ -3,8 +3,6 @@
 set -euo pipefail
 source "$(dirname "$0")/common.sh"
 
-scripts/install.sh git shellcheck
-
 formatted() {
   local files
   files=$(go run "$GOFUMPT" -l .) || return
@@ -21,5 +19,6 @@ stage "vet and staticcheck" analyze .
 stage "vet and staticcheck: soak" analyze . -tags soak
 stage "vet and staticcheck: bench" analyze bench
 stage "vet and staticcheck: interop" analyze interop
-stage shellcheck shellcheck -x -P SCRIPTDIR .ci/run scripts/*.sh
 stage apidiff scripts/apidiff.sh
+scripts/install.sh shellcheck
+stage shellcheck shellcheck -x -P SCRIPTDIR .ci/run scripts/*.sh

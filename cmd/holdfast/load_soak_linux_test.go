@@ -52,7 +52,8 @@ func (p *place) cpuOf(code int, flags ...string) time.Duration {
 // Without the lock updates are lost, which shows that TestCounterUnderTheLock can fail.
 func TestCounterWithoutTheLock(t *testing.T) {
 	const n = 200
-	if got := newPlace(t).count(n, "sh -c '"+addOne+"'"); got == strconv.Itoa(counters*n) {
-		t.Errorf("counter = %s: no update was lost without a lock", got)
+	got := newPlace(t).count(n, "sh -c '"+addOne+"'")
+	if sum, err := strconv.Atoi(got); err != nil || sum >= counters*n {
+		t.Errorf("counter = %q, want a number below %d", got, counters*n)
 	}
 }

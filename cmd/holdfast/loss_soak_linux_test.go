@@ -188,3 +188,8 @@ func (p *place) stopPastTheTTL() {
 	}
 	p.write("stop", "now")
 }
+
+func TestMaxHoldKillsWholeTree(t *testing.T) {
+	t.Parallel()
+	newPlace(t).wantTreeKilled(func() {}, "--max-hold", "5s")
+}

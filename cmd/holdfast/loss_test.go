@@ -125,14 +125,21 @@ func TestLossSparesOlderChildren(t *testing.T) {
 func TestB169WholeTreeIsKilled(t *testing.T) {
 	t.Parallel()
 	p := newPlace(t)
+	p.wantTreeKilled(func() { p.revoke("job") })
+}
+
+// wantTreeKilled runs a tree of processes under a lock and calls lose. All of them
+// must have ended before the next holder starts.
+func (p *place) wantTreeKilled(lose func(), flags ...string) {
+	p.t.Helper()
 	script := "beat a & (beat b & setsid beat c & wait) & beat d"
-	first := p.revocable("job", "--", "sh", "-c", script).start()
+	first := p.revocable(append(flags, "job", "--", "sh", "-c", script)...).start()
 	files := []string{"a", "b", "c", "d"}
 	for _, f := range files {
 		p.awaitFile(f)
 	}
 	second := p.holdfast("job", "--", "stamp", "second").start()
-	p.revoke("job")
+	lose()
 	first.wantEnd(exitLost)
 	second.wantEnd(0)
 	p.wantStoppedBefore("second", files...)

@@ -50,7 +50,7 @@ func TestMasterComesBack(t *testing.T) {
 	b.Kill()
 	a.Cont()
 	follow(a, nil)
-	redisstore.ExpireTrust(store)
+	redisstore.AgeLastReply(store, 3*time.Second)
 	if token := s.token(sleeper, "k"); token <= most {
 		t.Errorf("the master that came back gave %d, the one in between %d", token, most)
 	}

@@ -30,6 +30,21 @@ func TestClockSetRight(t *testing.T) {
 	})
 }
 
+// A holder is notified of a revocation at any age of its hold, also around the time at
+// which its client first subscribes.
+func TestRevocationAtAnyAge(t *testing.T) {
+	sharing(t, func(s *site) {
+		store := s.store()
+		for age := 100 * time.Millisecond; age < time.Second; age += 100 * time.Millisecond {
+			l := s.lock(s.open(), "k", &holdfast.MutexOptions{TTL: time.Hour, NoRenew: true})
+			time.Sleep(age)
+			s.takes(store, s.holding(store, "k"), false)
+			s.ends(l, holdfast.ErrRevoked)
+			s.unlock(l)
+		}
+	})
+}
+
 // Where no push arrives a holder learns at its next renewal, or at its deadline
 // if it makes none. Nobody enters before.
 func TestBreakUnheard(t *testing.T) {

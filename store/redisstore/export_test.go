@@ -83,13 +83,12 @@ func PausePresence(s *Store) {
 	s.presence.awake = true
 }
 
-// ExpireTrust ages the last reply of the store's only server, so that the store has to
-// verify the server's identity again.
-func ExpireTrust(s *Store) {
+// AgeLastReply makes the last reply of the store's only server seem d older.
+func AgeLastReply(s *Store, d time.Duration) {
 	c := &s.nodes.only.clock
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.sure = c.sure.Add(-trust)
+	c.sure = c.sure.Add(-d)
 }
 
 // Demote makes the server a replica of a dead master.

@@ -159,7 +159,7 @@ func TestVoteAfterFailback(t *testing.T) {
 		t.Fatal(err)
 	}
 	follow(server, replica)
-	redisstore.ExpireTrust(s) // a real failover and failback take that long
+	redisstore.AgeLastReply(s, 5*time.Second) // a real failover and failback take that long
 	other, _ := voter(t, server)
 	for _, s := range []*redisstore.Store{s, other} {
 		if err := propose(t, s, proposal(2)); !errors.Is(err, driver.ErrQuarantine) {

@@ -6,6 +6,8 @@ import (
 	"os"
 	"syscall"
 	"testing"
+
+	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
 // ownPIDs starts a process that is number 1 of a pid namespace of its own.
@@ -19,7 +21,7 @@ func (w *world) ownPIDs() *process {
 	}
 	p, err := w.processWith(attr)
 	if err != nil {
-		w.Skipf("not applicable: no pid namespaces for this user: %v", err)
+		testutil.Missing(w, "pid namespaces: "+err.Error())
 	}
 	if pid := p.ask("pid -"); pid != "1" {
 		w.Fatalf("the process has pid %s in its namespace, want 1", pid)

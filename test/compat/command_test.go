@@ -63,7 +63,7 @@ func testExitCodes(t *testing.T, c cli) {
 		"unlock held":                 64,
 		"show free":                   66,
 		"unlock --yes free":           66,
-		"run --wait 2s held -- true":  74,
+		"run --wait 3s held -- true":  74,
 		"run --no-wait held -- true":  75,
 		"unlock --token 1 held":       75,
 		"run free -- ./RELEASE":       126,

@@ -77,6 +77,10 @@ func testFixtures(t *testing.T, dir string) {
 	options := holdfast.Options{Timeout: testutil.Timeout}
 	for _, kind := range storeKinds {
 		t.Run(kind.name, func(t *testing.T) {
+			_, err := os.Stat(filepath.Join(dir, kind.name+".json"))
+			if os.IsNotExist(err) && !strings.HasPrefix(releaseCommit(t), filepath.Base(dir)) {
+				t.Skip("not applicable: the store was added after this release")
+			}
 			s, f := load(t, dir, kind)
 			resume(t, s, f)
 			// With quarantine on, nodes vote only if their records are understood.

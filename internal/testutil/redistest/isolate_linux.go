@@ -24,12 +24,12 @@ func Isolated(t *testing.T) bool {
 	for _, command := range []string{"unshare", "ip", "redis-server"} {
 		testutil.NeedCommand(t, command)
 	}
-	args, lacking := []string{"unshare", "--fork", "--kill-child", "--net"}, "this machine forbids network namespaces, even to root"
+	args := []string{"unshare", "--fork", "--kill-child", "--net"}
 	if os.Geteuid() != 0 {
-		args, lacking = append(args, "--user", "--map-root-user"), "only root can cut the network"
+		args = append(args, "--user", "--map-root-user")
 	}
 	if out, err := exec.Command(args[0], append(args[1:], "true")...).CombinedOutput(); err != nil {
-		t.Skipf("not applicable: %s: %q: %v: %s", lacking, args, err, bytes.TrimSpace(out))
+		testutil.Missing(t, "network namespaces: "+string(bytes.TrimSpace(out)))
 	}
 	self, err := os.Executable()
 	if err != nil {
