@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -16,8 +17,10 @@ import (
 	"github.com/holdfast-go/holdfast/store/redisstore"
 )
 
-// askingGate delays the first request that follows an ASK redirect until resume is closed.
+// askingGate delays the first request for key that follows an ASK redirect, until
+// resume is closed.
 type askingGate struct {
+	key     any
 	reached atomic.Bool
 	resume  chan struct{}
 }
@@ -27,7 +30,7 @@ func (*askingGate) ProcessHook(next redis.ProcessHook) redis.ProcessHook { retur
 
 func (g *askingGate) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.ProcessPipelineHook {
 	return func(ctx context.Context, cmds []redis.Cmder) error {
-		if cmds[0].Name() == "asking" && !g.reached.Swap(true) {
+		if cmds[0].Name() == "asking" && slices.Contains(cmds[1].Args(), g.key) && !g.reached.Swap(true) {
 			<-g.resume
 		}
 		return next(ctx, cmds)
@@ -44,7 +47,7 @@ func TestStaleAskRedirect(t *testing.T) {
 			c := redistest.StartCluster(t, redistest.Spec{})
 			f := &field{newSite(t, c.Nodes[0], redisstore.HashLayout), c}
 			f.cluster, f.prefix = true, "{app}:"
-			gate := &askingGate{resume: make(chan struct{})}
+			gate := &askingGate{key: f.key("k"), resume: make(chan struct{})}
 			rdb := redis.NewClusterClient(&redis.ClusterOptions{Addrs: c.Addrs(), ReadTimeout: testutil.Timeout})
 			defer rdb.Close()
 			rdb.OnNewNode(func(node *redis.Client) { node.AddHook(gate) })
