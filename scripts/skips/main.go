@@ -64,7 +64,11 @@ func report(w io.Writer, events io.Reader, inCI bool) error {
 // logLine matches a line that a test logged, and captures its message.
 var logLine = regexp.MustCompile(`^\s+\S+\.go:\d+: (.*)`)
 
-// readSkips takes the last message that a skipped test logged as its reason.
+// knownReason matches the reasons for which a test may skip.
+var knownReason = regexp.MustCompile(`^(not applicable:|missing) `)
+
+// readSkips takes the last message that a skipped test logged as its reason. It
+// ignores messages after a known reason, because deferred calls may still log.
 func readSkips(events io.Reader) ([]skip, error) {
 	var skips []skip
 	lastMessage := map[string]string{} // by package and test
@@ -76,7 +80,7 @@ func readSkips(events io.Reader) ([]skip, error) {
 			return nil, fmt.Errorf("read test events: %w", err)
 		}
 		key := e.Package + " " + e.Test
-		if m := logLine.FindStringSubmatch(e.Output); m != nil {
+		if m := logLine.FindStringSubmatch(e.Output); m != nil && !knownReason.MatchString(lastMessage[key]) {
 			lastMessage[key] = m[1]
 		}
 		if e.Action == "skip" && e.Test != "" {

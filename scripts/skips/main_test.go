@@ -25,6 +25,7 @@ func TestReport(t *testing.T) {
 		"package without tests": {events: `{"Action":"skip","Package":"p"}`, inCI: true},
 		"missing":               {events: missing, want: listed},
 		"missing in CI":         {events: missing, want: listed, inCI: true, wantErr: true},
+		"log after the reason":  {events: strings.Replace(missing, "--- SKIP", "    b.go:1: transcript", 1), want: listed},
 		"other reason":          {events: skipped("TestA", "slow"), want: "SKIP p: slow (TestA)\n", wantErr: true},
 		"truncated input":       {events: `{"Action":`, wantErr: true},
 	} {
