@@ -118,7 +118,7 @@ func TestChecks(t *testing.T) {
 			}
 		}
 	}
-	_, guide, _ := strings.Cut(read(t, "docs/before-an-outage.md"), "## What it looks at")
+	_, guide, _ := strings.Cut(read(t, "docs/doctor.md"), "## What it looks at")
 	named := map[string]bool{}
 	for _, m := range regexp.MustCompile("(?m)^(?:\\| |Each store: )((?:`[a-z-]+`(?:, )?)+)").FindAllStringSubmatch(guide, -1) {
 		for name := range strings.SplitSeq(m[1], ", ") {
@@ -128,7 +128,7 @@ func TestChecks(t *testing.T) {
 		}
 	}
 	if len(checks) == 0 || !maps.Equal(checks, named) {
-		t.Errorf("docs/before-an-outage.md names %v, the doctors look at %v", slices.Sorted(maps.Keys(named)), slices.Sorted(maps.Keys(checks)))
+		t.Errorf("docs/doctor.md names %v, the doctors look at %v", slices.Sorted(maps.Keys(named)), slices.Sorted(maps.Keys(checks)))
 	}
 }
 

@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-go/holdfast/store/quorum"
 )
 
-// What users of other quorum locks met. The numbers are those of docs/cases.md.
+// What users of other quorum locks met. The numbers are those of test/cases/README.md.
 
 // The word of the slowest node is not waited for, and proves nothing later.
 func TestB005SlowestNodeProvesNothing(t *testing.T) {

@@ -26,7 +26,7 @@
 //
 // Nodes expire holds by their own clocks. Steps of the clocks of a majority, or a
 // holder that is stopped past its deadline, can let a second one in: let the
-// resource check the token. docs/redlock.md tells when a quorum is worth it, and
+// resource check the token. docs/stores/redlock.md tells when a quorum is worth it, and
 // when one server is the better choice.
 //
 // There are no semaphores on a quorum, and no read-write locks: majorities of

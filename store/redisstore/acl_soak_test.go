@@ -22,7 +22,7 @@ import (
 	"github.com/holdfast-go/holdfast/store/redisstore"
 )
 
-// TestRightsSuffice: with the rights that docs/redis.md lists nothing is refused.
+// TestRightsSuffice: with the rights that docs/stores/redis.md lists nothing is refused.
 // TestConformanceConfigurations runs with them too.
 func TestRightsSuffice(t *testing.T) {
 	s := redistest.Start(t, redistest.Spec{Args: []string{"--acllog-max-len", "100000"}})
@@ -40,7 +40,7 @@ func TestRightsSuffice(t *testing.T) {
 }
 
 // TestRightsNeeded: without any one of the rights just that fails which the table
-// says; the server was asked for it; and what docs/redis.md calls optional is
+// says; the server was asked for it; and what docs/stores/redis.md calls optional is
 // what locks do without.
 func TestRightsNeeded(t *testing.T) {
 	s := redistest.Start(t, redistest.Spec{Args: []string{"--acllog-max-len", "100000"}})
@@ -54,7 +54,7 @@ func TestRightsNeeded(t *testing.T) {
 			case !ok && p == withJavas: // as without it
 				continue
 			case !ok:
-				t.Errorf("%s: docs/redis.md grants %s, of which this test does not know", p.name, right)
+				t.Errorf("%s: docs/stores/redis.md grants %s, of which this test does not know", p.name, right)
 			case !slices.ContainsFunc(wrong, isNecessary):
 				optionals[right] = true
 			}
@@ -64,12 +64,12 @@ func TestRightsNeeded(t *testing.T) {
 	}
 	for _, right := range optional(t) {
 		if !optionals[right] {
-			t.Errorf("docs/redis.md lists %s as optional: this test says it is not", right)
+			t.Errorf("docs/stores/redis.md lists %s as optional: this test says it is not", right)
 		}
 		delete(optionals, right)
 	}
 	for right := range optionals {
-		t.Errorf("docs/redis.md does not say what is lost without %s", right)
+		t.Errorf("docs/stores/redis.md does not say what is lost without %s", right)
 	}
 	concurrently(t, tests)
 }

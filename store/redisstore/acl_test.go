@@ -21,7 +21,7 @@ import (
 	"github.com/holdfast-go/holdfast/store/redisstore"
 )
 
-// A part is a way to use the store that has a rule of its own in docs/redis.md.
+// A part is a way to use the store that has a rule of its own in docs/stores/redis.md.
 type part struct{ name, parameters string }
 
 var (
@@ -31,13 +31,13 @@ var (
 	aclCommands = regexp.MustCompile(`(?s)ACL SETUSER app reset on '>PASSWORD' (.*?)\n` + "```")
 )
 
-// rights returns what docs/redis.md tells people to grant.
+// rights returns what docs/stores/redis.md tells people to grant.
 func (p part) rights(t testing.TB) []string {
 	t.Helper()
 	doc := guide(t)
 	found := aclCommands.FindAllStringSubmatch(doc, -1)
 	if len(found) != 2 {
-		t.Fatalf("docs/redis.md has %d ACL rules, want one for each layout", len(found))
+		t.Fatalf("docs/stores/redis.md has %d ACL rules, want one for each layout", len(found))
 	}
 	plain := strings.NewReplacer("\\\n", " ", "'", "")
 	hash, text := strings.Fields(plain.Replace(found[0][1])), strings.Fields(plain.Replace(found[1][1]))
@@ -47,7 +47,7 @@ func (p part) rights(t testing.TB) []string {
 	case withJavas:
 		more := regexp.MustCompile("(?m)^With `tokens=redisson` add `(.*)`").FindStringSubmatch(doc)
 		if more == nil {
-			t.Fatal("docs/redis.md does not say what to add with tokens=redisson")
+			t.Fatal("docs/stores/redis.md does not say what to add with tokens=redisson")
 		}
 		return append(hash, strings.Fields(plain.Replace(more[1]))...)
 	}
@@ -56,14 +56,14 @@ func (p part) rights(t testing.TB) []string {
 
 func guide(t testing.TB) string {
 	t.Helper()
-	doc, err := os.ReadFile("../../docs/redis.md")
+	doc, err := os.ReadFile("../../docs/stores/redis.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	return string(doc)
 }
 
-// optional returns the rights that docs/redis.md says one can do without.
+// optional returns the rights that docs/stores/redis.md says one can do without.
 func optional(t testing.TB) []string {
 	t.Helper()
 	_, table, _ := strings.Cut(guide(t), "| without | what is lost |\n")
@@ -220,12 +220,12 @@ func isOptional(p part, right string) bool {
 	return !slices.ContainsFunc(missing[p][right], isNecessary)
 }
 
-// TestRightToSelect: what docs/redis.md adds for other databases is needed there.
+// TestRightToSelect: what docs/stores/redis.md adds for other databases is needed there.
 func TestRightToSelect(t *testing.T) {
 	t.Parallel()
 	more := regexp.MustCompile("(?m)^With a database other than 0 add `(.*?)`").FindStringSubmatch(guide(t))
 	if more == nil {
-		t.Fatal("docs/redis.md does not say what to add for other databases")
+		t.Fatal("docs/stores/redis.md does not say what to add for other databases")
 	}
 	s, rights := redistest.Start(t, redistest.Spec{}), inHashes.rights(t)
 	_, address := newUser(t, s, rights)

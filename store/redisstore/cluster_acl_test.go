@@ -9,12 +9,12 @@ import (
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
 
-// clusterRights are what docs/redis.md tells people to grant beside the rest.
+// clusterRights are what docs/stores/redis.md tells people to grant beside the rest.
 func clusterRights(t testing.TB) []string {
 	t.Helper()
 	more := regexp.MustCompile("(?m)^In a Redis Cluster add `(.*?)`").FindStringSubmatch(guide(t))
 	if more == nil {
-		t.Fatal("docs/redis.md does not say what to add in a Redis Cluster")
+		t.Fatal("docs/stores/redis.md does not say what to add in a Redis Cluster")
 	}
 	return strings.Fields(more[1])
 }

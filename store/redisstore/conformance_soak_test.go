@@ -16,7 +16,7 @@ import (
 )
 
 // TestConformanceConfigurations checks the driver contract over each way to reach a
-// server, and with no more permissions than docs/redis.md lists.
+// server, and with no more permissions than docs/stores/redis.md lists.
 func TestConformanceConfigurations(t *testing.T) {
 	plain, lasting := redistest.Shared(t), redistest.Start(t, redistest.Spec{AOF: true})
 	socket, steady := redistest.Start(t, redistest.Spec{Unix: true, AOF: true}), redistest.Start(t, redistest.Spec{Unix: true})
@@ -67,7 +67,7 @@ func ownCluster(tb testing.TB) func() driver.Store {
 	return stores(tb, rdb, &redisstore.Options{Prefix: rand.Text() + ":", Replicas: 1, ReplicasTimeout: 15 * time.Second})
 }
 
-// asUser opens stores with no more rights than docs/redis.md lists.
+// asUser opens stores with no more rights than docs/stores/redis.md lists.
 func asUser(s *redistest.Server, p part) func(testing.TB) func() driver.Store {
 	return func(tb testing.TB) func() driver.Store {
 		_, address := newUser(tb, s, p.rights(tb))
@@ -75,7 +75,7 @@ func asUser(s *redistest.Server, p part) func(testing.TB) func() driver.Store {
 	}
 }
 
-// asMember opens stores on a cluster with no more rights than docs/redis.md lists.
+// asMember opens stores on a cluster with no more rights than docs/stores/redis.md lists.
 func asMember(p part) func(testing.TB) func() driver.Store {
 	return func(tb testing.TB) func() driver.Store {
 		c := redistest.SharedCluster(tb)

@@ -35,7 +35,7 @@ type need struct {
 	inRow  bool // over one connection, also in a cluster
 }
 
-// needs are the rights that docs/redis.md lists, by what is lost without them.
+// needs are the rights that docs/stores/redis.md lists, by what is lost without them.
 func (s *Store) needs() []need {
 	key, index, channel := s.lock(nobody), s.clients()+":nobody", s.channel(nobody)
 	keys, channels := "~"+s.options.Prefix+"*", "&"+before(channel, nobody)+"*"

@@ -301,7 +301,7 @@ func TestDoctorSilent(t *testing.T) {
 	}
 }
 
-// TestDoctorRights: of each right that docs/redis.md lists the doctor says that it
+// TestDoctorRights: of each right that docs/stores/redis.md lists the doctor says that it
 // is lacking, if it is, and how to grant it.
 func TestDoctorRights(t *testing.T) {
 	t.Parallel()
@@ -354,17 +354,17 @@ func TestDoctorClusterRights(t *testing.T) {
 	}
 }
 
-// toLook is what docs/before-an-outage.md grants to the doctor beyond the rights of
+// toLook is what docs/doctor.md grants to the doctor beyond the rights of
 // programs.
 func toLook(t *testing.T) []string {
 	t.Helper()
-	doc, err := os.ReadFile("../../docs/before-an-outage.md")
+	doc, err := os.ReadFile("../../docs/doctor.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	more := regexp.MustCompile("has the same rights and `(.*?)`").FindSubmatch(doc)
 	if more == nil {
-		t.Fatal("docs/before-an-outage.md does not say what the doctor needs")
+		t.Fatal("docs/doctor.md does not say what the doctor needs")
 	}
 	return words(string(more[1]))
 }

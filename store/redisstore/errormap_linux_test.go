@@ -21,7 +21,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
 
-// provocations are by the first cell of a row of docs/redis-errors.md, one for each
+// provocations are by the first cell of a row of docs/stores/redis-errors.md, one for each
 // text that it quotes.
 var provocations = map[string][]provocation{
 	"`LOADING`":    {scene{prepare: keepLoading}.play},
@@ -120,11 +120,11 @@ var meanings = map[string][]error{
 	"No answer came":           {driver.ErrUnknown},
 }
 
-// TestErrorMap: whatever docs/redis-errors.md lists is said by something real, and
+// TestErrorMap: whatever docs/stores/redis-errors.md lists is said by something real, and
 // means what stands there.
 func TestErrorMap(t *testing.T) {
 	t.Parallel()
-	doc, err := os.ReadFile("../../docs/redis-errors.md")
+	doc, err := os.ReadFile("../../docs/stores/redis-errors.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -149,7 +149,7 @@ func TestErrorMap(t *testing.T) {
 	}
 	for row := range provocations {
 		if !rows[row] {
-			t.Errorf("docs/redis-errors.md has no row %s", row)
+			t.Errorf("docs/stores/redis-errors.md has no row %s", row)
 		}
 	}
 }

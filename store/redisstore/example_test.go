@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-go/holdfast/store/redisstore"
 )
 
-// The code of docs/redis.md.
+// The code of docs/stores/redis.md.
 
 func byURL(ctx context.Context) (*holdfast.Client, error) {
 	return redisstore.Open(ctx, "redis://redis.example:6379?prefix=app:", nil)

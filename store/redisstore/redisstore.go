@@ -36,7 +36,7 @@
 // timeout is the longest that one request may take; max_ttl and quarantine are for
 // redlock; password_file; sentinel_user and sentinel_password_file for the
 // sentinels; tls_ca, tls_cert, tls_key, tls_server_name and tls_insecure.
-// docs/redis.md explains each, and names the rights that a user of Redis needs.
+// docs/stores/redis.md explains each, and names the rights that a user of Redis needs.
 //
 // # What it does not promise
 //

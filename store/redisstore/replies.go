@@ -45,7 +45,7 @@ var (
 )
 
 const (
-	grant   = "let the user have the commands, keys and channels that docs/redis.md lists"
+	grant   = "let the user have the commands, keys and channels that docs/stores/redis.md lists"
 	cluster = "the server is a node of a Redis Cluster: write redis+cluster:// before its address, or give New a ClusterClient"
 )
 

@@ -294,8 +294,8 @@ func TestReplyTexts(t *testing.T) {
 		in62 + "@user_script: 41: -MISCONF Redis is configured to save RDB snapshots, but it is currently not ": {errs{driver.ErrRefused, driver.ErrTemporary}, "free some disk space"},
 		in62 + "@user_script: 41: -NOREPLICAS Not enough good replicas to write. ":                              {errs{driver.ErrRefused, driver.ErrTemporary}, "start them"},
 		in62 + "Script killed by user with SCRIPT KILL... ":                                                     {errs{driver.ErrRefused, driver.ErrTemporary}, "SCRIPT KILL"},
-		in62 + "The user executing the script can't run this command or subcommand ":                            {errs{driver.ErrRefused}, "docs/redis.md"},
-		in62 + "@user_script: 41: -NOPERM The user executing the script can't access at least one of the keys ": {errs{driver.ErrRefused}, "docs/redis.md"},
+		in62 + "The user executing the script can't run this command or subcommand ":                            {errs{driver.ErrRefused}, "docs/stores/redis.md"},
+		in62 + "@user_script: 41: -NOPERM The user executing the script can't access at least one of the keys ": {errs{driver.ErrRefused}, "docs/stores/redis.md"},
 		in62 + "WRONGTYPE Operation against a key holding the wrong kind of value ":                             {errs{driver.ErrKind}, "another name"},
 		in62 + "user_script:41: attempt to compare nil with number ":                                            {errs{driver.ErrUnknown}, "attempt to compare"},
 
@@ -324,13 +324,13 @@ func TestReplyTexts(t *testing.T) {
 
 // TestRepliesAreDocumented: each answer that we know has its row.
 func TestRepliesAreDocumented(t *testing.T) {
-	doc, err := os.ReadFile("../../docs/redis-errors.md")
+	doc, err := os.ReadFile("../../docs/stores/redis-errors.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, a := range slices.Concat(temporary, permanent, []answer{foreign}) {
 		if !strings.Contains(string(doc), "`"+strings.TrimSpace(a.begins)) {
-			t.Errorf("docs/redis-errors.md does not say what %q means", a.begins)
+			t.Errorf("docs/stores/redis-errors.md does not say what %q means", a.begins)
 		}
 	}
 }

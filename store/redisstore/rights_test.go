@@ -17,13 +17,13 @@ import (
 // notes every lack of one, even those that a script hides.
 func TestRights(t *testing.T) {
 	t.Parallel()
-	doc, err := os.ReadFile("../../docs/redis.md")
+	doc, err := os.ReadFile("../../docs/stores/redis.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	found := regexp.MustCompile("(?s)ACL SETUSER (app .*?)\n```").FindSubmatch(doc)
 	if found == nil {
-		t.Fatal("docs/redis.md has no ACL SETUSER")
+		t.Fatal("docs/stores/redis.md has no ACL SETUSER")
 	}
 	rule := strings.NewReplacer("\\\n", " ", "'", "").Replace(string(found[1]))
 	for query, more := range map[string]string{

@@ -15,9 +15,9 @@ var (
 	caseTest = regexp.MustCompile(`(?m)^func (Test(B\d{3})\w*)\(`)
 )
 
-// docs/cases.md has one row for each case, and in it every test of that number.
+// test/cases/README.md has one row for each case, and in it every test of that number.
 func TestCasesAreListed(t *testing.T) {
-	doc, err := os.ReadFile("../../docs/cases.md")
+	doc, err := os.ReadFile("README.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -84,7 +84,7 @@ func (w *world) takenByALateCopy() {
 	w.unlock(w.client().begin(context.Background(), "late", w.ttl(8)).gets(w.s(8)))
 }
 
-// optional takes away what docs/redis.md says locks can do without.
+// optional takes away what docs/stores/redis.md says locks can do without.
 func optional() (rights []any) {
 	for _, command := range words("info publish subscribe unsubscribe pubsub type hget zadd zremrangebyscore zrange zrem mget") {
 		rights = append(rights, "-"+command)
@@ -106,13 +106,13 @@ func emit() (requests, replies tamper) {
 // release.
 func TestB139RightsForThePrefix(t *testing.T) {
 	t.Parallel()
-	doc, err := os.ReadFile("../../docs/redis.md")
+	doc, err := os.ReadFile("../../docs/stores/redis.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	rules := regexp.MustCompile(`(?s)ACL SETUSER app reset on '>PASSWORD' (.*?)\n`+"```").FindAllStringSubmatch(string(doc), -1)
 	if len(rules) != 2 {
-		t.Fatalf("docs/redis.md has %d rules for access, want one for each layout", len(rules))
+		t.Fatalf("docs/stores/redis.md has %d rules for access, want one for each layout", len(rules))
 	}
 	inOwnRedis(t, "redis", redistest.Spec{}, func(w *world) {
 		rule := rules[0][1]
