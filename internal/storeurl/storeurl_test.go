@@ -1,0 +1,57 @@
+package storeurl
+
+import (
+	"slices"
+	"testing"
+)
+
+func TestRedact(t *testing.T) {
+	for _, tt := range []struct{ raw, want string }{
+		{"sqlite:/var/locks", "sqlite:/var/locks"},
+		{"redis://a:1,b:2/0", "redis://a:1,b:2/0"},
+		{"redis://user:secret@host/0", "redis://user:xxxxx@host/0"},
+		{"redis://user:secret@host?auth=a#secret", "redis://user:xxxxx@host"},
+		{"redis://host/0?password=secret", "redis://host/0"},
+		{"redis://host/0?password=a@secret", "redis:…"},
+		{"redis://:12?34secret@host", "redis:…@host"},
+		{"redis://user:a/secret@host/0", "redis:…@host/0"},
+		{"redis://user:a@secret@host/0", "redis:…@host/0"},
+		{"redis://secret@host/0", "redis:…@host/0"},
+		{"redis://user:secret/0", "redis://user:…"},
+		{"redis://user:123456", "redis://user:…"},
+		{"redis://:1234", "redis://:…"},
+		{"secret@host:6379", "…@host:6379"},
+	} {
+		if got := Redact(tt.raw); got != tt.want {
+			t.Errorf("Redact(%q) = %q, want %q", tt.raw, got, tt.want)
+		}
+	}
+}
+
+func TestDisplay(t *testing.T) {
+	for _, tt := range []struct{ raw, want string }{
+		{"redis://ann:s3cr+t%23@h:1/2?prefix=a&password=%68ush&x_token=hush", "redis://ann:xxxxx@h:1/2?prefix=a"},
+		{"redis://ann:s3cr t^%23@h", "redis://ann:xxxxx@h"},
+		{"redis://ann:s3cr%t@h", "redis:…"},
+		{"memory:jobs", "memory:jobs"},
+		{"redis+sentinel://ann:s3cr,t@a:1,b:2,c/m/1?password=x", "redis+sentinel://ann:xxxxx@a:1,b:2,c/m/1"},
+		{"redis+cluster://a:1,[::1]:2?prefix=p", "redis+cluster://a:1,[::1]:2?prefix=p"},
+		{"redis+unix:///run/redis.sock?password_file=/etc/pw", "redis+unix:///run/redis.sock?password_file=%2Fetc%2Fpw"},
+	} {
+		if got := Display(tt.raw); got != tt.want {
+			t.Errorf("Display(%q) = %q, want %q", tt.raw, got, tt.want)
+		}
+	}
+}
+
+func TestSecrets(t *testing.T) {
+	for raw, want := range map[string][]string{
+		"redis://ann:a%20b@h?API_Token=c":         {"a b", "a+b", "a%20b", "c"},
+		"redis://:@h?password=":                   nil,
+		"redis://h?password_file=/f&token_ttl=2h": nil,
+	} {
+		if got := Secrets(raw); !slices.Equal(got, want) {
+			t.Errorf("Secrets(%q) = %q, want %q", raw, got, want)
+		}
+	}
+}
