@@ -13,159 +13,159 @@ import (
 	"github.com/holdfast-go/holdfast/driver/drivertest"
 )
 
-// Unlock works although the context that locked has ended, by Do as by hand.
-func TestB071UnlockOnADeadContext(t *testing.T) {
-	eachStore(t, unlockOnDeadContext)
+// Unlock and Do release the lock even if the context that acquired it is canceled.
+func TestB071UnlockAfterContextCanceled(t *testing.T) {
+	eachStore(t, unlockAfterCancel)
 }
 
-// The same on a store with a pool of connections: none is left in a state that
-// keeps the lock.
-func TestB085DeadContextLeavesNoLock(t *testing.T) {
-	eachStore(t, func(w *world) {
+// Repeating B071 leaves no pooled connection in a state that keeps the lock held.
+func TestB085CanceledContextLeavesNoLock(t *testing.T) {
+	eachStore(t, func(e *env) {
 		for range 5 {
-			unlockOnDeadContext(w)
+			unlockAfterCancel(e)
 		}
 	})
 }
 
-func unlockOnDeadContext(w *world) {
-	a, b := w.client(), w.client()
-	c1, cancel := context.WithCancel(context.Background())
-	l, err := a.Mutex("k", w.ttl(60)).Lock(c1)
-	w.is(err, nil)
+func unlockAfterCancel(e *env) {
+	a, b := e.client(), e.client()
+	lockCtx, cancel := context.WithCancel(context.Background())
+	l, err := a.Mutex("k", e.ttl(60)).Lock(lockCtx)
+	e.noErr(err)
 	cancel()
-	w.is(l.Check(), nil) // the lease does not end with the wait for it
-	w.unlock(l)
-	w.unlock(b.begin(context.Background(), "k", w.within(60, 1)).gets(w.s(1)))
+	e.noErr(l.Check()) // the context only limits the wait, not the lease
+	e.unlock(l)
+	e.unlock(b.startLock(context.Background(), "k", e.ttlWait(60, 1)).acquired(e.sec(1)))
 
-	c2, cancel := context.WithCancel(context.Background())
-	err = a.Mutex("k", w.ttl(60)).Do(c2, func(ctx context.Context, _ *holdfast.Lease) error {
+	doCtx, cancel := context.WithCancel(context.Background())
+	err = a.Mutex("k", e.ttl(60)).Do(doCtx, func(ctx context.Context, _ *holdfast.Lease) error {
 		cancel()
 		<-ctx.Done()
 		return ctx.Err()
 	})
-	w.is(err, context.Canceled)
-	w.unlock(b.begin(context.Background(), "k", w.within(60, 1)).gets(w.s(1)))
-	w.unlock(a.begin(context.Background(), "k", w.within(60, 1)).gets(w.s(1)))
+	e.wantErr(err, context.Canceled)
+	e.unlock(b.startLock(context.Background(), "k", e.ttlWait(60, 1)).acquired(e.sec(1)))
+	e.unlock(a.startLock(context.Background(), "k", e.ttlWait(60, 1)).acquired(e.sec(1)))
 }
 
-// An unlock that is under way when its caller's context ends, or whose reply is
-// lost, can be called again and forgets nothing before it is confirmed.
+// An Unlock in flight survives the cancellation of the acquiring context. A failed
+// Unlock can be retried, because the lease keeps its state until the store confirms
+// the release.
 func TestB075CancelledUnlock(t *testing.T) {
-	eachStore(t, func(w *world) {
-		a, b := w.client(), w.client()
-		c1, cancel := context.WithCancel(context.Background())
-		l, err := a.Mutex("k", w.ttl(60)).Lock(c1)
-		w.is(err, nil)
-		a.net.Next(drivertest.Release, drivertest.Fault{Before: w.s(1), After: w.s(1)})
+	eachStore(t, func(e *env) {
+		a, b := e.client(), e.client()
+		lockCtx, cancel := context.WithCancel(context.Background())
+		l, err := a.Mutex("k", e.ttl(60)).Lock(lockCtx)
+		e.noErr(err)
+		a.net.Next(drivertest.Release, drivertest.Fault{Before: e.sec(1), After: e.sec(1)})
 		unlocked := make(chan error, 1)
 		go func() { unlocked <- l.Unlock() }()
-		w.soon(w.s(1), "the release is on its way", func() bool { return len(a.net.Calls(drivertest.Release)) > 0 })
+		e.eventually(e.sec(1), "the release is in flight", func() bool { return len(a.net.Calls(drivertest.Release)) > 0 })
 		cancel()
-		w.is(<-unlocked, nil)
-		if w.held("k") {
-			w.Error("a confirmed unlock left the lock")
+		e.noErr(<-unlocked)
+		if e.held("k") {
+			e.Error("lock is still held after a successful Unlock")
 		}
 
-		l = b.lock("k", w.ttl(8))
+		l = b.lock("k", e.ttl(8))
 		b.net.Next(drivertest.Release, drivertest.Fault{LoseRequest: true})
-		w.is(l.Unlock(), holdfast.ErrUnavailable)
-		w.is(l.Unlock(), nil)
-		if w.held("k") {
-			w.Error("the second unlock left the lock")
+		e.wantErr(l.Unlock(), holdfast.ErrUnavailable)
+		e.noErr(l.Unlock())
+		if e.held("k") {
+			e.Error("lock is still held after the second Unlock")
 		}
 	})
 }
 
-// What a cancelled acquire is granted later is given back, also when its request
-// was held up longer than the call lived.
+// A lock that is granted after the acquire was canceled is released in the
+// background, even if the request reaches the store after Lock has returned.
 func TestB077LateAcquireAfterCancel(t *testing.T) {
-	eachStore(t, func(w *world) {
-		a, b := w.client(), w.client()
-		a.net.Next(drivertest.Try, drivertest.Fault{Before: w.s(1)})
-		c1, cancel := context.WithCancel(context.Background())
-		p := a.begin(c1, "k", w.ttl(30))
-		w.soon(w.s(1), "the request is on its way", func() bool { return len(a.net.Calls(drivertest.Try)) > 0 })
+	eachStore(t, func(e *env) {
+		a, b := e.client(), e.client()
+		a.net.Next(drivertest.Try, drivertest.Fault{Before: e.sec(1)})
+		lockCtx, cancel := context.WithCancel(context.Background())
+		p := a.startLock(lockCtx, "k", e.ttl(30))
+		e.eventually(e.sec(1), "the request is in flight", func() bool { return len(a.net.Calls(drivertest.Try)) > 0 })
 		cancel()
 		start := time.Now()
-		_, err := p.end(w.s(0.5))
-		w.is(err, context.Canceled)
-		if took := time.Since(start); w.virtual && took > 50*time.Millisecond+w.slack/8 {
-			w.Errorf("the cancelled call returned after %v", took)
+		_, err := p.result(e.sec(0.5))
+		e.wantErr(err, context.Canceled)
+		if took := time.Since(start); e.virtual && took > 50*time.Millisecond+e.slack/8 {
+			e.Errorf("the canceled call returned after %v", took)
 		}
-		w.soon(w.s(2), "the request was granted and given back", func() bool {
-			return a.heard.count(holdfast.GivenBack) > 0 && !w.held("k")
+		e.eventually(e.sec(2), "the late grant is released in the background", func() bool {
+			return a.events.count(holdfast.GivenBack) > 0 && !e.held("k")
 		})
-		w.unlock(b.begin(context.Background(), "k", w.within(30, 1)).gets(w.s(1)))
+		e.unlock(b.startLock(context.Background(), "k", e.ttlWait(30, 1)).acquired(e.sec(1)))
 	})
-	t.Run("after the clean-up", func(t *testing.T) { // where requests can be that late
-		inMemory(t, func(w *world) {
-			a, b := w.client(), w.client()
-			a.net.Next(drivertest.Try, drivertest.Fault{LoseReply: true, Again: []time.Duration{w.s(20)}})
-			c1, cancel := context.WithTimeout(context.Background(), w.s(1))
+	t.Run("duplicate after cleanup", func(t *testing.T) { // needs a store whose requests can be this late
+		inMemory(t, func(e *env) {
+			a, b := e.client(), e.client()
+			a.net.Next(drivertest.Try, drivertest.Fault{LoseReply: true, Again: []time.Duration{e.sec(20)}})
+			lockCtx, cancel := context.WithTimeout(context.Background(), e.sec(1))
 			defer cancel()
-			_, err := a.Mutex("k", w.ttl(30)).Lock(c1)
-			w.is(err, context.DeadlineExceeded)
-			w.unlock(b.begin(context.Background(), "k", w.within(30, 5)).gets(w.s(5)))
-			w.throughout(w.s(30), "the late copy takes nothing", func() bool { return !w.held("k") })
+			_, err := a.Mutex("k", e.ttl(30)).Lock(lockCtx)
+			e.wantErr(err, context.DeadlineExceeded)
+			e.unlock(b.startLock(context.Background(), "k", e.ttlWait(30, 5)).acquired(e.sec(5)))
+			e.consistently(e.sec(30), "the late duplicate does not acquire the lock", func() bool { return !e.held("k") })
 		})
 	})
 }
 
-// There is no way to get neither an error nor a lock.
+// A canceled acquire returns an error and no lease.
 func TestB079CancelIsAnError(t *testing.T) {
-	eachStore(t, func(w *world) {
-		a, b := w.client(), w.client()
-		a.lock("k", w.ttl(30))
-		c1, cancel := context.WithCancel(context.Background())
-		p := b.queue(c1, "k", nil)
+	eachStore(t, func(e *env) {
+		a, b := e.client(), e.client()
+		a.lock("k", e.ttl(30))
+		lockCtx, cancel := context.WithCancel(context.Background())
+		p := b.startWaiter(lockCtx, "k", nil)
 		cancel()
-		l, err := p.end(w.s(1))
-		w.is(err, context.Canceled, holdfast.ErrHeld)
-		w.isnt(err, holdfast.ErrLost)
-		w.is(l.Unlock(), holdfast.ErrNotHeld)
+		l, err := p.result(e.sec(1))
+		e.wantErr(err, context.Canceled, holdfast.ErrHeld)
+		e.wantNotErr(err, holdfast.ErrLost)
+		e.wantErr(l.Unlock(), holdfast.ErrNotHeld)
 		ran := false
-		err = b.Mutex("k", nil).Do(c1, func(context.Context, *holdfast.Lease) error { ran = true; return nil })
-		w.is(err, context.Canceled)
+		err = b.Mutex("k", nil).Do(lockCtx, func(context.Context, *holdfast.Lease) error { ran = true; return nil })
+		e.wantErr(err, context.Canceled)
 		if l != nil || ran {
-			w.Errorf("lease %v, body ran: %v", l, ran)
+			e.Errorf("lease = %v, body ran = %v; want nil, false", l, ran)
 		}
 	})
 }
 
-// A waiter that is cancelled leaves no entry, even where the store cannot be
-// reached for the clean-up.
+// A canceled waiter leaves no queue entry, even if the store is unreachable during
+// cleanup.
 func TestB081CancelledWaiterLeavesNothing(t *testing.T) {
-	eachStore(t, func(w *world) {
-		a, b, c := w.client(), w.client(), w.client()
-		la := a.lock("k", w.ttl(30))
-		c1, cancel := context.WithCancel(context.Background())
-		p := b.queue(c1, "k", w.ttl(30))
+	eachStore(t, func(e *env) {
+		a, b, c := e.client(), e.client(), e.client()
+		la := a.lock("k", e.ttl(30))
+		lockCtx, cancel := context.WithCancel(context.Background())
+		p := b.startWaiter(lockCtx, "k", e.ttl(30))
 		b.net.Partition(driver.ErrUnavailable)
 		cancel()
-		_, err := p.end(w.s(1))
-		w.is(err, context.Canceled)
-		w.deserted("k")
-		w.unlock(la)
-		w.unlock(c.begin(context.Background(), "k", w.within(30, 5)).gets(w.s(1)))
+		_, err := p.result(e.sec(1))
+		e.wantErr(err, context.Canceled)
+		e.waitNoWaiters("k")
+		e.unlock(la)
+		e.unlock(c.startLock(context.Background(), "k", e.ttlWait(30, 5)).acquired(e.sec(1)))
 	})
 }
 
-// A wait that timed out leaves no entry either: not for others, not for the same
-// client.
+// A waiter that timed out leaves no queue entry that could block any client,
+// including its own.
 func TestB083TimedOutWaiterLeavesNothing(t *testing.T) {
-	eachStore(t, func(w *world) {
-		a, b, c := w.client(), w.client(), w.client()
-		la := a.lock("k", w.ttl(30))
-		_, err := b.Mutex("k", w.upTo(30, 1)).Lock(context.Background())
-		w.is(err, holdfast.ErrHeld, context.DeadlineExceeded)
+	eachStore(t, func(e *env) {
+		a, b, c := e.client(), e.client(), e.client()
+		la := a.lock("k", e.ttl(30))
+		_, err := b.Mutex("k", e.ttlTimeout(30, 1)).Lock(context.Background())
+		e.wantErr(err, holdfast.ErrHeld, context.DeadlineExceeded)
 		var held *holdfast.HeldError
-		if !errors.As(err, &held) || held.Owner == "" || held.Waited < w.s(1) {
-			w.Errorf("the error does not say who holds it and how long it waited: %+v", held)
+		if !errors.As(err, &held) || held.Owner == "" || held.Waited < e.sec(1) {
+			e.Errorf("HeldError = %+v, want the owner and the time waited", held)
 		}
-		w.deserted("k")
-		w.unlock(la)
-		w.unlock(c.begin(context.Background(), "k", w.within(30, 2)).gets(w.s(1)))
-		w.unlock(b.begin(context.Background(), "k", w.within(30, 2)).gets(w.s(1)))
+		e.waitNoWaiters("k")
+		e.unlock(la)
+		e.unlock(c.startLock(context.Background(), "k", e.ttlWait(30, 2)).acquired(e.sec(1)))
+		e.unlock(b.startLock(context.Background(), "k", e.ttlWait(30, 2)).acquired(e.sec(1)))
 	})
 }

@@ -13,61 +13,61 @@ import (
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
 
-// client is a Client, the network between it and the place, and what its
-// observer heard.
+// client is a Client with its own faulty network and a log of its observer events.
 type client struct {
 	*holdfast.Client
-	w     *world
-	net   *drivertest.Faulty
-	link  *redistest.Link // on the way to Redis, or nil
-	heard *heard
+	env    *env
+	net    *drivertest.Faulty
+	link   *redistest.Link // TCP proxy to Redis, or nil
+	events *eventLog
 
 	mu     sync.Mutex // guards leases
 	leases []*holdfast.Lease
 }
 
-// stranger returns a client that never talked to its store.
-func (w *world) stranger() *client {
-	w.Helper()
-	return w.over(w.place(), &holdfast.Options{})
+// coldClient returns a client that has not contacted the store yet.
+func (e *env) coldClient() *client {
+	e.Helper()
+	return e.clientFor(e.newStore(), &holdfast.Options{})
 }
 
-// labelled returns a stranger with a label.
-func (w *world) labelled(label string) *client {
-	w.Helper()
-	return w.over(w.place(), &holdfast.Options{Label: label})
+// labeledClient is coldClient with a label.
+func (e *env) labeledClient(label string) *client {
+	e.Helper()
+	return e.clientFor(e.newStore(), &holdfast.Options{Label: label})
 }
 
-// over returns a stranger of a store.
-func (w *world) over(s driver.Store, o *holdfast.Options) *client {
-	w.Helper()
-	c := &client{w: w, net: drivertest.NewFaulty(s), heard: &heard{}}
-	o.Observer = c.heard.observe
+// clientFor returns a client of s that has not contacted s yet.
+func (e *env) clientFor(s driver.Store, o *holdfast.Options) *client {
+	e.Helper()
+	c := &client{env: e, net: drivertest.NewFaulty(s), events: &eventLog{}}
+	o.Observer = c.events.observe
 	var err error
 	if c.Client, err = holdfast.New(c.net, o); err != nil {
-		w.Fatal(err)
+		e.Fatal(err)
 	}
-	w.Cleanup(c.end)
+	e.Cleanup(c.cleanup)
 	return c
 }
 
-// client returns a client that has talked to its store.
-func (w *world) client() *client {
-	w.Helper()
-	return w.stranger().greet()
+// client returns a client that has already contacted the store.
+func (e *env) client() *client {
+	e.Helper()
+	return e.coldClient().warmUp()
 }
 
-// greet takes and releases a lock, so that the client is connected.
-func (c *client) greet() *client {
-	c.w.Helper()
-	c.cycle("hello "+c.ID(), 1)
+// warmUp connects the client by acquiring and releasing a lock.
+func (c *client) warmUp() *client {
+	c.env.Helper()
+	c.cycle("warm-up "+c.ID(), 1)
 	c.net.Forget()
-	c.heard.forget()
+	c.events.reset()
 	return c
 }
 
-// end gives everything back, so that the next case finds nothing of this one.
-func (c *client) end() {
+// cleanup releases all tracked leases and closes the client, so that later tests
+// find no leftover holds.
+func (c *client) cleanup() {
 	c.net.Plan(nil)
 	c.net.Thaw()
 	c.net.Heal()
@@ -82,8 +82,8 @@ func (c *client) end() {
 	_ = c.Close(ctx)
 }
 
-// keep has l unlocked at the end of the case.
-func (c *client) keep(l *holdfast.Lease) *holdfast.Lease {
+// track arranges for l, which may be nil, to be released when the test ends.
+func (c *client) track(l *holdfast.Lease) *holdfast.Lease {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if l != nil {
@@ -92,144 +92,145 @@ func (c *client) keep(l *holdfast.Lease) *holdfast.Lease {
 	return l
 }
 
-// lock takes name within a minute or fails the case.
+// lock acquires name within a minute or fails the test.
 func (c *client) lock(name string, o *holdfast.MutexOptions) *holdfast.Lease {
-	c.w.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), c.w.s(60)+c.w.slack)
+	c.env.Helper()
+	ctx, cancel := context.WithTimeout(context.Background(), c.env.sec(60)+c.env.slack)
 	defer cancel()
 	l, err := c.Mutex(name, o).Lock(ctx)
 	if err != nil {
-		c.w.Fatalf("lock %q: %v", name, err)
+		c.env.Fatalf("lock %q: %v", name, err)
 	}
-	return c.keep(l)
+	return c.track(l)
 }
 
-// refused fails the case unless name is held by somebody else.
-func (c *client) refused(name string) {
-	c.w.Helper()
+// wantErrHeld fails the test unless TryLock on name returns ErrHeld.
+func (c *client) wantErrHeld(name string) {
+	c.env.Helper()
 	l, err := c.Mutex(name, nil).TryLock(context.Background())
-	c.w.is(err, holdfast.ErrHeld)
-	c.keep(l)
+	c.env.wantErr(err, holdfast.ErrHeld)
+	c.track(l)
 }
 
-// unlock gives l up or fails the case.
-func (w *world) unlock(l *holdfast.Lease) {
-	w.Helper()
+// unlock releases l or fails the test.
+func (e *env) unlock(l *holdfast.Lease) {
+	e.Helper()
 	if err := l.Unlock(); err != nil {
-		w.Fatalf("unlock %q: %v", l.Name(), err)
+		e.Fatalf("unlock %q: %v", l.Name(), err)
 	}
 }
 
-// ttl is options with a TTL of n seconds.
-func (w *world) ttl(n float64) *holdfast.MutexOptions {
-	return &holdfast.MutexOptions{TTL: w.s(n)}
+// ttl returns options with a TTL of n seconds.
+func (e *env) ttl(n float64) *holdfast.MutexOptions {
+	return &holdfast.MutexOptions{TTL: e.sec(n)}
 }
 
-// fixed is ttl without renewal.
-func (w *world) fixed(n float64) *holdfast.MutexOptions {
-	return &holdfast.MutexOptions{TTL: w.s(n), NoRenew: true}
+// noRenew is like ttl but disables renewal.
+func (e *env) noRenew(n float64) *holdfast.MutexOptions {
+	return &holdfast.MutexOptions{TTL: e.sec(n), NoRenew: true}
 }
 
-// within is options with a TTL and a wait that must be enough, in seconds.
-func (w *world) within(ttl, wait float64) *holdfast.MutexOptions {
-	return &holdfast.MutexOptions{TTL: w.s(ttl), Wait: w.s(wait) + w.slack}
+// ttlWait returns options with a TTL and a wait, in seconds, for an acquire that
+// should succeed. It adds slack to the wait.
+func (e *env) ttlWait(ttl, wait float64) *holdfast.MutexOptions {
+	return &holdfast.MutexOptions{TTL: e.sec(ttl), Wait: e.sec(wait) + e.slack}
 }
 
-// upTo is within for a wait that must end.
-func (w *world) upTo(ttl, wait float64) *holdfast.MutexOptions {
-	return &holdfast.MutexOptions{TTL: w.s(ttl), Wait: w.s(wait)}
+// ttlTimeout is like ttlWait for an acquire that should time out. It adds no slack.
+func (e *env) ttlTimeout(ttl, wait float64) *holdfast.MutexOptions {
+	return &holdfast.MutexOptions{TTL: e.sec(ttl), Wait: e.sec(wait)}
 }
 
-// pending is a call of Lock under way.
-type pending struct {
-	w     *world
-	done  chan struct{} // closed when the following are set
-	lease *holdfast.Lease
-	err   error
-	at    time.Time
+// pendingLock is a Lock call running in the background.
+type pendingLock struct {
+	env        *env
+	done       chan struct{} // closed once the fields below are set
+	lease      *holdfast.Lease
+	err        error
+	returnedAt time.Time
 }
 
-// begin calls Lock in the background.
-func (c *client) begin(ctx context.Context, name string, o *holdfast.MutexOptions) *pending {
-	p := &pending{w: c.w, done: make(chan struct{})}
+// startLock calls Lock in the background.
+func (c *client) startLock(ctx context.Context, name string, o *holdfast.MutexOptions) *pendingLock {
+	p := &pendingLock{env: c.env, done: make(chan struct{})}
 	go func() {
 		defer close(p.done)
 		p.lease, p.err = c.Mutex(name, o).Lock(ctx)
-		p.at = time.Now()
-		c.keep(p.lease)
+		p.returnedAt = time.Now()
+		c.track(p.lease)
 	}()
 	return p
 }
 
-// queue is begin, and returns when the call waits in the store.
-func (c *client) queue(ctx context.Context, name string, o *holdfast.MutexOptions) *pending {
-	c.w.Helper()
+// startWaiter is like startLock but blocks until the call is waiting in the store.
+func (c *client) startWaiter(ctx context.Context, name string, o *holdfast.MutexOptions) *pendingLock {
+	c.env.Helper()
 	waits := len(c.net.Calls(drivertest.Wait))
-	p := c.begin(ctx, name, o)
-	c.w.soon(c.w.s(1), "the call waits in the store", func() bool {
+	p := c.startLock(ctx, name, o)
+	c.env.eventually(c.env.sec(1), "the call waits in the store", func() bool {
 		return len(c.net.Calls(drivertest.Wait)) > waits
 	})
 	return p
 }
 
-// end waits at most d for the call to return.
-func (p *pending) end(d time.Duration) (*holdfast.Lease, error) {
-	p.w.Helper()
+// result waits at most d for the call to return.
+func (p *pendingLock) result(d time.Duration) (*holdfast.Lease, error) {
+	p.env.Helper()
 	select {
 	case <-p.done:
-	case <-time.After(d + p.w.slack):
-		p.w.Fatalf("Lock did not return within %v", d)
+	case <-time.After(d + p.env.slack):
+		p.env.Fatalf("Lock did not return within %v", d)
 	}
 	return p.lease, p.err
 }
 
-// gets waits at most d for the lock.
-func (p *pending) gets(d time.Duration) *holdfast.Lease {
-	p.w.Helper()
-	l, err := p.end(d)
+// acquired is like result but fails the test if Lock returns an error.
+func (p *pendingLock) acquired(d time.Duration) *holdfast.Lease {
+	p.env.Helper()
+	l, err := p.result(d)
 	if err != nil {
-		p.w.Fatalf("lock: %v", err)
+		p.env.Fatalf("lock: %v", err)
 	}
 	return l
 }
 
-// ended waits at most d for the end of l, and returns when that was and why.
-func (w *world) ended(l *holdfast.Lease, d time.Duration) (time.Time, error) {
-	w.Helper()
+// waitEnded waits at most d for l to end and returns the time and the cause.
+func (e *env) waitEnded(l *holdfast.Lease, d time.Duration) (time.Time, error) {
+	e.Helper()
 	select {
 	case <-l.Context().Done():
-	case <-time.After(d + w.slack):
-		w.Fatalf("the lease of %q has not ended within %v", l.Name(), d)
+	case <-time.After(d + e.slack):
+		e.Fatalf("lease on %q did not end within %v", l.Name(), d)
 	}
 	return time.Now(), context.Cause(l.Context())
 }
 
-// owner is the owner id under which the store knows l.
-func (w *world) owner(name string) string {
-	w.Helper()
-	return w.hold(name, 0).Owner
+// owner returns the owner ID of the current hold on name.
+func (e *env) owner(name string) string {
+	e.Helper()
+	return e.hold(name, 0).Owner
 }
 
-// heard is what an observer heard.
-type heard struct {
+// eventLog records observer events.
+type eventLog struct {
 	mu     sync.Mutex // guards events
 	events []holdfast.Event
 }
 
-func (h *heard) observe(_ context.Context, e holdfast.Event) {
+func (h *eventLog) observe(_ context.Context, e holdfast.Event) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.events = append(h.events, e)
 }
 
-func (h *heard) forget() {
+func (h *eventLog) reset() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.events = nil
 }
 
-// count is how often an event of that kind was heard.
-func (h *heard) count(kind holdfast.EventKind) int {
+// count returns the number of recorded events of the given kind.
+func (h *eventLog) count(kind holdfast.EventKind) int {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	n := 0

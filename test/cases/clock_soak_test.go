@@ -11,59 +11,58 @@ import (
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
 
-// A process that wakes up past its deadline says so at its first look, whatever
-// its timers have had time to do. The machine's suspend is tested with the
-// client's clock.
-func TestB129FirstLookAfterASleep(t *testing.T) {
+// A process that resumes after its deadline sees the loss on its first check,
+// whether or not its timers have fired. The engine's tests cover system suspend.
+func TestB129FirstCheckAfterPause(t *testing.T) {
 	t.Parallel()
-	eachProcess(t, "process", func(w *world) {
-		b := w.client()
-		for _, look := range []string{"alive", "check", "look", "look"} {
-			a := w.process()
-			a.must("lock k %v", w.s(10))
-			if look == "look" {
-				a.send("look k")
-				w.pass(poll) // it looks all the time
+	eachProcess(t, "process", func(e *env) {
+		b := e.client()
+		for _, request := range []string{"alive", "check", "spin", "spin"} {
+			a := e.process()
+			a.must("lock k %v", e.sec(10))
+			if request == "spin" {
+				a.send("spin k")
+				e.sleep(pollInterval) // let the process enter its loop
 			}
 			a.freeze()
-			l := b.lock("k", w.ttl(10)) // when a's hold has expired
-			if look != "look" {
-				a.send("%s k", look)
+			l := b.lock("k", e.ttl(10)) // returns once a's hold has expired
+			if request != "spin" {
+				a.send("%s k", request)
 			}
 			a.thaw()
-			if got := a.answer(); !strings.HasPrefix(got, "lost") {
-				w.Errorf("%s says %q while another holds the lock", look, got)
+			if got := a.reply(); !strings.HasPrefix(got, "lost") {
+				e.Errorf("%s = %q while b holds the lock, want lost", request, got)
 			}
-			if got := a.ask("unlock k"); got != "lost" {
-				w.Errorf("unlock says %q", got)
+			if got := a.call("unlock k"); got != "lost" {
+				e.Errorf("unlock = %q, want lost", got)
 			}
-			w.is(l.Check(), nil)
-			if got := w.holding("k").Token; got != l.Token() {
-				w.Errorf("the store has token %d, b has %d", got, l.Token())
+			e.noErr(l.Check())
+			if got := e.holding("k").Token; got != l.Token() {
+				e.Errorf("the store has token %d, b has %d", got, l.Token())
 			}
-			w.unlock(l)
+			e.unlock(l)
 			a.kill()
 		}
 	})
 }
 
-// A server whose clock runs on while a holder's stands still, or is set ahead, has
-// freed the lock: the holder learns by its next renewal, and has the smaller
+// The lock expires early if the server's clock jumps ahead or the holder's clock
+// stops. The holder finds out by its next renewal, and the new holder has a larger
 // token.
-func TestB129ServerAheadOfAHolder(t *testing.T) {
+func TestB129ServerClockJumpsAhead(t *testing.T) {
 	t.Parallel()
-	inOwnRedis(t, "redis", redistest.Spec{Clock: true}, func(w *world) {
-		a, b := w.client(), w.client()
-		la := a.lock("k", w.ttl(10))
-		w.redis.Skew(time.Minute)
-		lb := b.lock("k", w.ttl(10))
-		_, cause := w.ended(la, w.s(10)/3)
-		w.is(cause, holdfast.ErrLost)
-		w.is(la.Unlock(), holdfast.ErrLost)
-		w.throughout(w.s(9), "b holds", func() bool { return lb.Check() == nil })
+	inOwnRedis(t, "redis", redistest.Spec{Clock: true}, func(e *env) {
+		a, b := e.client(), e.client()
+		la := a.lock("k", e.ttl(10))
+		e.redis.Skew(time.Minute)
+		lb := b.lock("k", e.ttl(10))
+		_, cause := e.waitEnded(la, e.sec(10)/3)
+		e.wantErr(cause, holdfast.ErrLost)
+		e.wantErr(la.Unlock(), holdfast.ErrLost)
+		e.consistently(e.sec(9), "b holds the lock", func() bool { return lb.Check() == nil })
 		if lb.Token() <= la.Token() {
-			w.Errorf("b has token %d, a had %d", lb.Token(), la.Token())
+			e.Errorf("b has token %d, a had %d", lb.Token(), la.Token())
 		}
-		w.unlock(lb)
+		e.unlock(lb)
 	})
 }

@@ -13,87 +13,87 @@ import (
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
 
-// A waiter that gets in after a time longer than the TTL has nearly all of its
-// own TTL, and a Mutex can be used again however late.
-func TestB127WaitingCostsNoValidity(t *testing.T) {
-	waiting := func(w *world) {
-		a, b := w.client(), w.client()
-		a.lock("k", w.fixed(20)) // and never unlocks
-		p := b.begin(context.Background(), "k", &holdfast.MutexOptions{TTL: w.s(20), NoRenew: true, Wait: w.s(30) + w.slack})
-		l := p.gets(w.s(20))
-		if left := l.Deadline().Sub(p.at); left < w.s(15) {
-			w.Errorf("%v of %v are left", left, w.s(20))
+// Time spent waiting does not count against the new lease's TTL. A Mutex can be
+// reused after being idle for longer than its TTL.
+func TestB127WaitingDoesNotShortenLease(t *testing.T) {
+	waiting := func(e *env) {
+		a, b := e.client(), e.client()
+		a.lock("k", e.noRenew(20)) // never released
+		p := b.startLock(context.Background(), "k", &holdfast.MutexOptions{TTL: e.sec(20), NoRenew: true, Wait: e.sec(30) + e.slack})
+		l := p.acquired(e.sec(20))
+		if left := l.Deadline().Sub(p.returnedAt); left < e.sec(15) {
+			e.Errorf("new lease has only %v of %v left", left, e.sec(20))
 		}
-		w.unlock(l)
+		e.unlock(l)
 
-		m := b.Mutex("once more", w.ttl(8))
+		m := b.Mutex("reused", e.ttl(8))
 		for range 2 {
 			l, err := m.Lock(context.Background())
-			w.is(err, nil)
-			w.unlock(l)
-			w.pass(w.s(9))
+			e.noErr(err)
+			e.unlock(l)
+			e.sleep(e.sec(9))
 		}
-		if !w.nothing() {
-			w.Error("something is still held")
+		if !e.allFree() {
+			e.Error("a lock is still held")
 		}
 	}
 	eachStore(t, waiting)
-	inOwnRedis(t, "another clock", redistest.Spec{Clock: true}, func(w *world) {
-		w.redis.Skew(time.Hour)
-		waiting(w)
+	inOwnRedis(t, "skewed server clock", redistest.Spec{Clock: true}, func(e *env) {
+		e.redis.Skew(time.Hour)
+		waiting(e)
 	})
-	t.Run("failed", func(t *testing.T) { // by a grant whose answer takes too long
-		inMemory(t, func(w *world) {
-			a := w.client()
+	t.Run("grant arrives too late", func(t *testing.T) {
+		inMemory(t, func(e *env) {
+			a := e.client()
 			a.net.Plan(func(c drivertest.Call) drivertest.Fault {
 				if c.Method == drivertest.Try {
-					return drivertest.Fault{After: w.s(10)}
+					return drivertest.Fault{After: e.sec(10)}
 				}
 				return drivertest.Fault{}
 			})
-			_, err := a.Mutex("k", &holdfast.MutexOptions{TTL: w.s(20), Patience: w.s(15)}).Lock(context.Background())
-			w.is(err, holdfast.ErrUnavailable)
+			_, err := a.Mutex("k", &holdfast.MutexOptions{TTL: e.sec(20), Patience: e.sec(15)}).Lock(context.Background())
+			e.wantErr(err, holdfast.ErrUnavailable)
 			a.net.Plan(nil)
-			w.soon(w.s(4), "the grant is given back", func() bool { return !w.held("k") })
-			w.throughout(w.s(30), "and stays so", func() bool { return !w.held("k") })
+			e.eventually(e.sec(4), "the grant is released in the background", func() bool { return !e.held("k") })
+			e.consistently(e.sec(30), "the lock stays free", func() bool { return !e.held("k") })
 		})
 	})
 }
 
-// No clock of a client decides who holds a lock: only durations travel.
-func TestB125OnlyDurationsTravel(t *testing.T) {
-	eachStore(t, func(w *world) {
-		a := w.client()
-		a.lock("k", w.ttl(10))
-		r := driver.Request{ // of a client whose clock is an hour ahead
-			Name: "k", Kind: driver.Mutex, Owner: "skewed:1", TTL: w.s(10), NotAfter: time.Now().Add(time.Hour),
+// Client clocks do not affect who holds a lock, because TTLs are sent as durations.
+func TestB125ClientClockSkewIsHarmless(t *testing.T) {
+	eachStore(t, func(e *env) {
+		a := e.client()
+		a.lock("k", e.ttl(10))
+		r := driver.Request{ // from a client whose clock is an hour ahead
+			Name: "k", Kind: driver.Mutex, Owner: "skewed:1", TTL: e.sec(10), NotAfter: time.Now().Add(time.Hour),
 		}
-		before := w.state("k")
-		if g, err := w.eye.Try(context.Background(), r); err == nil {
-			w.Errorf("a skewed client was granted %+v", g)
+		before := e.snapshot("k")
+		if g, err := e.direct.Try(context.Background(), r); err == nil {
+			e.Errorf("a skewed client was granted %+v", g)
 		}
-		w.untouched("k", before)
+		e.wantUnchanged("k", before)
 	})
 	for name, step := range map[string]time.Duration{"behind": -time.Hour, "ahead": time.Hour} {
-		inOwnRedis(t, "clients an hour "+name, redistest.Spec{Clock: true}, func(w *world) {
-			w.redis.Skew(-step)
-			a, b := w.client(), w.client()
+		inOwnRedis(t, "clients an hour "+name, redistest.Spec{Clock: true}, func(e *env) {
+			e.redis.Skew(-step)
+			a, b := e.client(), e.client()
 			begin := time.Now()
-			a.lock("fixed", w.fixed(8))
-			l := a.lock("k", w.ttl(8))
-			p := b.queue(context.Background(), "k", w.within(8, 60))
-			b.lock("fixed", w.ttl(8))
-			if took := time.Since(begin); took < w.s(8) {
-				w.Errorf("a hold of %v ended after %v", w.s(8), took)
+			a.lock("fixed", e.noRenew(8))
+			l := a.lock("k", e.ttl(8))
+			p := b.startWaiter(context.Background(), "k", e.ttlWait(8, 60))
+			b.lock("fixed", e.ttl(8))
+			if took := time.Since(begin); took < e.sec(8) {
+				e.Errorf("a hold of %v ended after %v", e.sec(8), took)
 			}
-			w.throughout(w.s(8), "a holds and renews", func() bool { return l.Check() == nil && w.held("k") })
+			e.consistently(e.sec(8), "a holds and renews", func() bool { return l.Check() == nil && e.held("k") })
 			h, err := b.Holder(context.Background(), "k")
-			w.is(err, nil)
-			if left := time.Until(h.Until); left <= 0 || left > w.s(8) {
-				w.Errorf("Holder says that %v are left of %v", left, w.s(8))
+			e.noErr(err)
+			if left := time.Until(h.Until); left <= 0 || left > e.sec(8) {
+				e.Errorf("Holder reports %v left of a %v TTL", left, e.sec(8))
 			}
-			w.unlock(l)
-			w.unlock(p.gets(w.s(1)))
+			e.unlock(l)
+			e.unlock(p.acquired(e.sec(1)))
 		})
 	}
 }

@@ -17,54 +17,54 @@ import (
 	"github.com/holdfast-go/holdfast/store/redisstore"
 )
 
-// inCluster runs a case on the cluster that all cases share, in each layout, in
-// names all over it.
-func inCluster(t *testing.T, f func(w *world, c *redistest.Cluster)) {
+// inCluster runs f on the shared Redis Cluster, once per layout. The key prefix has
+// no hash tag, so lock names spread over all slots.
+func inCluster(t *testing.T, f func(e *env, c *redistest.Cluster)) {
 	t.Helper()
 	t.Parallel()
 	for _, layout := range []redisstore.Layout{redisstore.HashLayout, redisstore.StringLayout} {
-		inRealTime(t, "cluster "+string(layout), func(w *world) {
-			c := redistest.SharedCluster(w)
-			w.member(c.Nodes[0], layout, rand.Text()+":")
-			f(w, c)
+		inRealTime(t, "cluster "+string(layout), func(e *env) {
+			c := redistest.SharedCluster(e)
+			e.useCluster(c.Nodes[0], layout, rand.Text()+":")
+			f(e, c)
 		})
 	}
 }
 
-// member makes the cluster of s the place of the case.
-func (w *world) member(s *redistest.Server, layout redisstore.Layout, prefix string) {
-	w.Helper()
-	w.serve(&server{Server: s, layout: layout, prefix: prefix, addr: s.Addr(), cluster: true})
+// useCluster points the environment at the cluster that s belongs to.
+func (e *env) useCluster(s *redistest.Server, layout redisstore.Layout, prefix string) {
+	e.Helper()
+	e.useRedis(&server{Server: s, layout: layout, prefix: prefix, addr: s.Addr(), cluster: true})
 }
 
-// elsewhere is a master that has not got a key.
-func elsewhere(c *redistest.Cluster, key string) *redistest.Server {
-	has := c.Master(key)
+// otherMaster returns a master that does not own key's slot.
+func otherMaster(c *redistest.Cluster, key string) *redistest.Server {
+	current := c.Master(key)
 	for _, s := range c.Nodes[:3] {
-		if s.Addr() != has.Addr() {
+		if s.Addr() != current.Addr() {
 			return s
 		}
 	}
 	return nil
 }
 
-// Names in different slots are taken one by one, renewed in one call, and each
-// node is asked for its own; names that no slot could have are refused with the
-// rule.
+// Names in different slots are acquired separately and renewed in one call, which is
+// split by node. A name with an invalid hash tag is rejected with an error that
+// states the rule.
 func TestB099NamesInDifferentSlots(t *testing.T) {
-	inCluster(t, func(w *world, c *redistest.Cluster) {
-		a, b := w.client(), w.client()
+	inCluster(t, func(e *env, c *redistest.Cluster) {
+		a, b := e.client(), e.client()
 		masters := map[string]bool{}
 		var leases []*holdfast.Lease
 		for i := range 20 {
 			name := fmt.Sprint("lk", i)
-			masters[c.Master(w.redis.key(name)).Addr()] = true
-			leases = append(leases, a.lock(name, w.ttl(10)))
+			masters[c.Master(e.redis.key(name)).Addr()] = true
+			leases = append(leases, a.lock(name, e.ttl(10)))
 		}
 		if len(masters) != 3 {
-			w.Fatalf("the names are on %d masters, want 3", len(masters))
+			e.Fatalf("the names are on %d masters, want 3", len(masters))
 		}
-		w.throughout(w.s(12), "all are renewed", func() bool {
+		e.consistently(e.sec(12), "all leases are renewed", func() bool {
 			for _, l := range leases {
 				if l.Check() != nil {
 					return false
@@ -73,139 +73,139 @@ func TestB099NamesInDifferentSlots(t *testing.T) {
 			return true
 		})
 		for _, l := range leases {
-			b.refused(l.Name())
-			w.unlock(l)
-			w.unlock(b.lock(l.Name(), w.ttl(10)))
+			b.wantErrHeld(l.Name())
+			e.unlock(l)
+			e.unlock(b.lock(l.Name(), e.ttl(10)))
 		}
 		for _, name := range []string{"a{b", "a}b", "{}a"} {
 			_, err := a.Mutex(name, nil).TryLock(context.Background())
-			w.is(err, holdfast.ErrInvalid)
+			e.wantErr(err, holdfast.ErrInvalid)
 			if err == nil || !strings.Contains(err.Error(), "{") {
-				w.Errorf("%q: %v, want the rule", name, err)
+				e.Errorf("TryLock(%q) = %v, want an error that explains the hash tag rule", name, err)
 			}
 		}
 	})
 }
 
-// While a slot moves, and while nobody has it, a lock in it is extended and freed
-// as ever, and nobody hears of a loss.
+// A lock can be extended and released while its slot is migrating, and released
+// while the slot is briefly unassigned. No loss is reported.
 func TestB101Resharding(t *testing.T) {
-	inCluster(t, func(w *world, c *redistest.Cluster) {
-		a, b := w.client(), w.client()
-		tag := "{" + rand.Text() + "}" // of a slot that no other case moves
+	inCluster(t, func(e *env, c *redistest.Cluster) {
+		a, b := e.client(), e.client()
+		tag := "{" + rand.Text() + "}" // selects a slot that no other test migrates
 		held := map[string]*holdfast.Lease{}
 		steps := []string{"TRYAGAIN", "ASK", "MOVED"}
 		for _, step := range steps {
-			held[step] = a.lock(tag+step, w.ttl(60))
+			held[step] = a.lock(tag+step, e.ttl(60))
 		}
-		slot := w.redis.key(tag)
-		m := c.StartMove(slot, elsewhere(c, slot))
+		slot := e.redis.key(tag)
+		m := c.StartMove(slot, otherMaster(c, slot))
 		for _, step := range steps {
 			switch step {
 			case "TRYAGAIN":
-				m.Keys(w.redis.key(tag + step)) // without its counter
+				m.Keys(e.redis.key(tag + step)) // migrate the lock but not its token counter
 			case "ASK":
 				m.Keys()
 			case "MOVED":
 				m.Finish()
 			}
-			w.is(held[step].Extend(context.Background(), w.s(90)), nil)
-			w.is(held[step].Check(), nil)
-			w.unlock(held[step])
+			e.noErr(held[step].Extend(context.Background(), e.sec(90)))
+			e.noErr(held[step].Check())
+			e.unlock(held[step])
 		}
 		for _, step := range steps {
-			w.unlock(b.lock(tag+step, w.ttl(10)))
+			e.unlock(b.lock(tag+step, e.ttl(10)))
 		}
 	})
 	for _, layout := range []redisstore.Layout{redisstore.HashLayout, redisstore.StringLayout} {
-		inRealTime(t, "CLUSTERDOWN "+string(layout), func(w *world) {
-			s := redistest.Start(w, redistest.Spec{Args: words("--cluster-enabled yes --cluster-require-full-coverage no")})
+		inRealTime(t, "CLUSTERDOWN "+string(layout), func(e *env) {
+			s := redistest.Start(e, redistest.Spec{Args: words("--cluster-enabled yes --cluster-require-full-coverage no")})
 			s.Do("CLUSTER", "ADDSLOTSRANGE", 0, 16383)
-			w.soon(w.s(60), "the cluster takes writes", func() bool { _, err := s.TryDo("SET", "x", 1); return err == nil })
-			w.member(s, layout, "")
-			a := w.client()
-			l := a.lock("k", w.ttl(60))
+			e.eventually(e.sec(60), "the cluster accepts writes", func() bool { _, err := s.TryDo("SET", "x", 1); return err == nil })
+			e.useCluster(s, layout, "")
+			a := e.client()
+			l := a.lock("k", e.ttl(60))
 			slot := s.Do("CLUSTER", "KEYSLOT", "k")
 			s.Do("CLUSTER", "DELSLOTS", slot)
 			freed := make(chan error, 1)
 			go func() { freed <- l.Unlock() }()
-			w.soon(w.s(60), "the release was refused", func() bool {
+			e.eventually(e.sec(60), "the release was refused", func() bool {
 				return strings.Contains(s.Do("INFO", "errorstats").(string), "CLUSTERDOWN")
 			})
 			s.Do("CLUSTER", "ADDSLOTS", slot)
-			w.is(<-freed, nil)
-			if w.held("k") {
-				w.Error("the release left the lock")
+			e.noErr(<-freed)
+			if e.held("k") {
+				e.Error("lock is still held after Unlock")
 			}
 		})
 	}
 }
 
-// Who enters leaves, whatever happens to connections and slots meanwhile.
-func TestB103EveryEnterHasAnExit(t *testing.T) {
-	inCluster(t, func(w *world, c *redistest.Cluster) {
-		name := "{" + rand.Text() + "}" // in a slot that no other case moves
-		slot := w.redis.key(name)
-		var entered, left atomic.Int32
-		var all sync.WaitGroup
-		defer all.Wait()
+// Every TryDo call returns, even while the lock's slot keeps migrating.
+func TestB103TryDoReturnsDuringResharding(t *testing.T) {
+	inCluster(t, func(e *env, c *redistest.Cluster) {
+		name := "{" + rand.Text() + "}" // selects a slot that no other test migrates
+		slot := e.redis.key(name)
+		var entered, exited atomic.Int32
+		var wg sync.WaitGroup
+		defer wg.Wait()
 		// An ASK redirect is only valid for the move that caused it (see
 		// docs/guarantees.md), so the next move starts when running calls have ended.
 		var calls sync.RWMutex
 		for range 4 {
-			a := w.client()
-			all.Go(func() {
-				for range scaled(w, 25, 1800) {
+			a := e.client()
+			wg.Go(func() {
+				for range scaled(e, 25, 1800) {
 					calls.RLock()
 					err := a.Mutex(name, nil).TryDo(context.Background(), func(context.Context, *holdfast.Lease) error {
 						entered.Add(1)
-						w.pass(w.s(0.004))
-						left.Add(1)
+						e.sleep(e.sec(0.004))
+						exited.Add(1)
 						return nil
 					})
 					calls.RUnlock()
 					if err != nil && !errors.Is(err, holdfast.ErrHeld) && !errors.Is(err, holdfast.ErrUnavailable) && !errors.Is(err, holdfast.ErrRefused) {
-						w.Errorf("TryDo: %v", err)
+						e.Errorf("TryDo: %v", err)
 					}
-					w.pass(w.s(0.01))
+					e.sleep(e.sec(0.01))
 				}
 			})
 		}
 		done := make(chan struct{})
 		go func() {
-			all.Wait()
+			wg.Wait()
 			close(done)
 		}()
-		for over := false; !over; {
+		for finished := false; !finished; {
 			select {
 			case <-done:
-				over = true
+				finished = true
 			default:
-				c.Move(slot, elsewhere(c, slot))
+				c.Move(slot, otherMaster(c, slot))
 				calls.Lock()
 				calls.Unlock()
 			}
 		}
-		if entered.Load() == 0 || entered.Load() != left.Load() {
-			w.Errorf("%d have entered and %d left", entered.Load(), left.Load())
+		if entered.Load() == 0 || entered.Load() != exited.Load() {
+			e.Errorf("body was entered %d times and exited %d times, want equal and nonzero", entered.Load(), exited.Load())
 		}
-		w.soon(w.s(60), "the lock is free", func() bool { return !w.held(name) })
+		e.eventually(e.sec(60), "the lock is free", func() bool { return !e.held(name) })
 	})
 }
 
-// A lock, its counter and its channel are in one slot, whatever the name, so that
-// a release can tell on any server; and it frees the lock where it may not.
-func TestB109SlotOfTheChannel(t *testing.T) {
-	inCluster(t, func(w *world, c *redistest.Cluster) {
-		a, b := w.client(), w.client()
+// A lock, its token counter and its channel share a slot for every form of name, so
+// the release script can publish on any cluster.
+func TestB109ChannelSharesLockSlot(t *testing.T) {
+	inCluster(t, func(e *env, c *redistest.Cluster) {
+		a, b := e.client(), e.client()
 		for _, name := range []string{"plain", "{tag}", "a{tag}b", "{tag}{other}", "{a}}"} {
-			l := a.lock(name, w.ttl(60))
-			slot := c.Slot(w.redis.key(name))
-			p := b.queue(context.Background(), name, w.ttl(60))
-			node := c.Master(w.redis.key(name))
-			w.soon(w.s(30), "somebody listens in the slot of "+name, func() bool {
+			l := a.lock(name, e.ttl(60))
+			slot := c.Slot(e.redis.key(name))
+			p := b.startWaiter(context.Background(), name, e.ttl(60))
+			node := c.Master(e.redis.key(name))
+			e.eventually(e.sec(30), "a subscriber appears in the slot of "+name, func() bool {
 				for _, channel := range node.Do("PUBSUB", "SHARDCHANNELS", "*"+name+"*").([]any) {
-					if c.Slot(channel) == slot && strings.Contains(channel.(string), w.redis.prefix) {
+					if c.Slot(channel) == slot && strings.Contains(channel.(string), e.redis.prefix) {
 						return true
 					}
 				}
@@ -217,10 +217,10 @@ func TestB109SlotOfTheChannel(t *testing.T) {
 				}
 			}
 			if slot >= 0 {
-				w.Errorf("the counter of %q is in another slot", name)
+				e.Errorf("the counter of %q is in another slot", name)
 			}
-			w.unlock(l)
-			w.unlock(p.gets(w.s(30)))
+			e.unlock(l)
+			e.unlock(p.acquired(e.sec(30)))
 		}
 	})
 }

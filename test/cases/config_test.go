@@ -19,21 +19,21 @@ import (
 	"github.com/holdfast-go/holdfast/store/redisstore"
 )
 
-// A TTL that is no TTL is refused before anything is sent; none means the
-// default; the longest one works.
-func TestB133OddTTLs(t *testing.T) {
-	eachStore(t, func(w *world) {
-		a := w.client()
+// An invalid TTL is rejected before any request is sent. Zero selects the default,
+// and the maximum is accepted.
+func TestB133TTLValidation(t *testing.T) {
+	eachStore(t, func(e *env) {
+		a := e.client()
 		for _, ttl := range []time.Duration{-time.Second, -1, 1, 999 * time.Microsecond, 1<<63 - 1} {
 			l, err := a.Mutex("k", &holdfast.MutexOptions{TTL: ttl}).Lock(context.Background())
-			w.is(err, holdfast.ErrInvalid)
-			a.keep(l)
+			e.wantErr(err, holdfast.ErrInvalid)
+			a.track(l)
 			if err != nil && !strings.Contains(err.Error(), ttl.String()) {
-				w.Errorf("the error does not name the value %v: %v", ttl, err)
+				e.Errorf("error does not mention the value %v: %v", ttl, err)
 			}
 		}
 		if cs := a.net.Calls(); len(cs) != 0 {
-			w.Errorf("invalid TTLs were sent: %+v", cs)
+			e.Errorf("invalid TTLs were sent: %+v", cs)
 		}
 		const longest = 10 * 365 * 24 * time.Hour
 		for _, ttl := range []time.Duration{0, longest} {
@@ -42,63 +42,63 @@ func TestB133OddTTLs(t *testing.T) {
 				want = 30 * time.Second
 			}
 			l := a.lock("k", &holdfast.MutexOptions{TTL: ttl})
-			if left := w.holding("k").Left; left > want || left < want-w.slack {
-				w.Errorf("TTL %v leaves the hold for %v", ttl, left)
+			if left := e.holding("k").Left; left > want || left < want-e.slack {
+				e.Errorf("with TTL %v, the hold has %v left", ttl, left)
 			}
-			w.unlock(l)
+			e.unlock(l)
 		}
 	})
 }
 
-// An extension by nothing or less is an error, and never ends the hold.
-func TestB135ExtendByNothing(t *testing.T) {
-	eachStore(t, func(w *world) {
-		a, b := w.client(), w.client()
-		l := a.lock("k", w.fixed(10))
-		before := w.state("k")
+// Extending by a zero or negative duration is an error and leaves the hold intact.
+func TestB135ExtendByZero(t *testing.T) {
+	eachStore(t, func(e *env) {
+		a, b := e.client(), e.client()
+		l := a.lock("k", e.noRenew(10))
+		before := e.snapshot("k")
 		for _, d := range []time.Duration{0, -1, -time.Hour} {
-			w.is(l.Extend(context.Background(), d), holdfast.ErrInvalid)
+			e.wantErr(l.Extend(context.Background(), d), holdfast.ErrInvalid)
 		}
-		w.is(l.Extend(context.Background(), w.s(1)), nil) // less than is left
-		w.untouched("k", before)
-		b.refused("k")
-		w.is(l.Check(), nil)
+		e.noErr(l.Extend(context.Background(), e.sec(1))) // shorter than the remaining time
+		e.wantUnchanged("k", before)
+		b.wantErrHeld("k")
+		e.noErr(l.Check())
 	})
 }
 
-// A number of the wrong unit is refused, with numbers and units; a store that is
-// too slow for the TTL is told of, not locked in.
+// A TTL in the wrong unit is rejected with an error that shows the value and the
+// minimum. If the store is too slow for the TTL, Lock fails and reports the timeout.
 func TestB137WrongUnits(t *testing.T) {
-	eachStore(t, func(w *world) {
-		a := w.client()
-		_, err := a.Mutex("k", &holdfast.MutexOptions{TTL: 30}).Lock(context.Background()) // meant as seconds
-		w.is(err, holdfast.ErrInvalid)
+	eachStore(t, func(e *env) {
+		a := e.client()
+		_, err := a.Mutex("k", &holdfast.MutexOptions{TTL: 30}).Lock(context.Background()) // the caller meant seconds
+		e.wantErr(err, holdfast.ErrInvalid)
 		for _, part := range []string{`"k"`, "30ns", "at least", "1"} {
 			if !strings.Contains(fmt.Sprint(err), part) {
-				w.Errorf("the error does not say %s: %v", part, err)
+				e.Errorf("error does not contain %s: %v", part, err)
 			}
 		}
-		_, err = a.Mutex("k", &holdfast.MutexOptions{TTL: w.s(10), Margin: w.s(6)}).Lock(context.Background())
-		w.is(err, holdfast.ErrInvalid)
+		_, err = a.Mutex("k", &holdfast.MutexOptions{TTL: e.sec(10), Margin: e.sec(6)}).Lock(context.Background())
+		e.wantErr(err, holdfast.ErrInvalid)
 
-		a.net.Plan(func(drivertest.Call) drivertest.Fault { return drivertest.Fault{After: w.s(2)} })
-		l, err := a.Mutex("k", w.ttl(2.5)).Lock(context.Background()) // less than three round trips
-		a.keep(l)
-		w.is(err, holdfast.ErrUnavailable)
-		w.isnt(err, holdfast.ErrHeld)
-		if limit := (w.s(2.5) / 3).Round(time.Millisecond).String(); !strings.Contains(fmt.Sprint(err), limit+", a third of the TTL") {
-			w.Errorf("the error does not say that %v was not enough: %v", limit, err)
+		a.net.Plan(func(drivertest.Call) drivertest.Fault { return drivertest.Fault{After: e.sec(2)} })
+		l, err := a.Mutex("k", e.ttl(2.5)).Lock(context.Background()) // less than three round trips
+		a.track(l)
+		e.wantErr(err, holdfast.ErrUnavailable)
+		e.wantNotErr(err, holdfast.ErrHeld)
+		if limit := (e.sec(2.5) / 3).Round(time.Millisecond).String(); !strings.Contains(fmt.Sprint(err), limit+", a third of the TTL") {
+			e.Errorf("error does not mention the %v timeout: %v", limit, err)
 		}
 	})
 }
 
-// How long to wait is independent of the TTL.
-func TestB143WaitIsNotTheTTL(t *testing.T) {
-	eachStore(t, func(w *world) {
-		a, b := w.client(), w.client()
-		la := a.lock("k", w.ttl(10))
-		p := b.begin(context.Background(), "k", w.within(8, 60))
-		w.throughout(w.s(20), "b waits", func() bool {
+// The wait limit is independent of the TTL.
+func TestB143WaitIsIndependentOfTTL(t *testing.T) {
+	eachStore(t, func(e *env) {
+		a, b := e.client(), e.client()
+		la := a.lock("k", e.ttl(10))
+		p := b.startLock(context.Background(), "k", e.ttlWait(8, 60))
+		e.consistently(e.sec(20), "b waits", func() bool {
 			select {
 			case <-p.done:
 				return false
@@ -106,75 +106,75 @@ func TestB143WaitIsNotTheTTL(t *testing.T) {
 				return true
 			}
 		})
-		w.unlock(la)
-		w.unlock(p.gets(w.s(1)))
+		e.unlock(la)
+		e.unlock(p.acquired(e.sec(1)))
 	})
 }
 
-// What is stored under a lock's name and is no lock is told apart from a lock
-// that is taken, and a hold that was overwritten is not released by its old
-// holder.
+// Other data stored under a lock name is not reported as a held lock. If a hold is
+// overwritten, its former holder does not delete the new value.
 func TestB145NotALock(t *testing.T) {
-	eachStore(t, func(w *world) {
-		a := w.client()
-		l := a.lock("k", w.ttl(30))
-		w.remove("k")
-		_, err := w.eye.Try(context.Background(), driver.Request{
-			Name: "k", Kind: driver.Mutex, Owner: stranger, TTL: w.s(60), NotAfter: time.Now().Add(time.Hour),
+	eachStore(t, func(e *env) {
+		a := e.client()
+		l := a.lock("k", e.ttl(30))
+		e.remove("k")
+		_, err := e.direct.Try(context.Background(), driver.Request{
+			Name: "k", Kind: driver.Mutex, Owner: foreignOwner, TTL: e.sec(60), NotAfter: time.Now().Add(time.Hour),
 		})
-		w.is(err, nil)
-		before := w.state("k")
-		w.is(l.Unlock(), holdfast.ErrLost)
-		w.untouched("k", before)
+		e.noErr(err)
+		before := e.snapshot("k")
+		e.wantErr(l.Unlock(), holdfast.ErrLost)
+		e.wantUnchanged("k", before)
 	})
-	inFolder(t, "foreign file", func(w *world) {
-		dir := w.TempDir()
+	inSQLite(t, "foreign file", func(e *env) {
+		dir := e.TempDir()
 		data := []byte(strings.Repeat("some data ", 1000))
 		if err := os.WriteFile(filepath.Join(dir, "locks.db"), data, 0o600); err != nil {
-			w.Fatal(err)
+			e.Fatal(err)
 		}
-		w.dir = dir
-		c := w.stranger()
+		e.dir = dir
+		c := e.coldClient()
 		_, err := c.Mutex("k", nil).TryLock(context.Background())
-		w.is(err, holdfast.ErrCorrupt)
-		w.isnt(err, holdfast.ErrHeld)
+		e.wantErr(err, holdfast.ErrCorrupt)
+		e.wantNotErr(err, holdfast.ErrHeld)
 		if got, _ := os.ReadFile(filepath.Join(dir, "locks.db")); string(got) != string(data) {
-			w.Error("the foreign file was changed")
+			e.Error("the foreign file was changed")
 		}
 	})
-	inRedis(t, "data", func(w *world) {
-		a := w.client()
-		for _, command := range w.redis.data() {
-			key, name := w.redis.key(command[0]), command[0]
+	inRedis(t, "data", func(e *env) {
+		a := e.client()
+		for _, command := range e.redis.nonLockWrites() {
+			key, name := e.redis.key(command[0]), command[0]
 			args := []any{command[0], key}
 			for _, arg := range command[1:] {
 				args = append(args, arg)
 			}
-			w.redis.Do(args...)
-			w.stays(key, func() {
+			e.redis.Do(args...)
+			e.wantKeyUnchanged(key, func() {
 				_, err := a.Mutex(name, nil).TryLock(context.Background())
-				w.is(err, holdfast.ErrKind)
-				w.isnt(err, holdfast.ErrHeld)
-				_, err = a.Mutex(name, w.upTo(30, 2)).Lock(context.Background())
-				w.is(err, holdfast.ErrKind)
+				e.wantErr(err, holdfast.ErrKind)
+				e.wantNotErr(err, holdfast.ErrHeld)
+				_, err = a.Mutex(name, e.ttlTimeout(30, 2)).Lock(context.Background())
+				e.wantErr(err, holdfast.ErrKind)
 				if !strings.Contains(fmt.Sprint(err), key) {
-					w.Errorf("the error does not name the key: %v", err)
+					e.Errorf("error does not mention the key: %v", err)
 				}
 			})
-			w.redis.Do("DEL", key)
-			l := a.lock(name, w.ttl(30))
-			w.redis.Do("DEL", key)
-			w.redis.Do(args...)
-			w.stays(key, func() { w.is(l.Unlock(), holdfast.ErrLost) })
+			e.redis.Do("DEL", key)
+			l := a.lock(name, e.ttl(30))
+			e.redis.Do("DEL", key)
+			e.redis.Do(args...)
+			e.wantKeyUnchanged(key, func() { e.wantErr(l.Unlock(), holdfast.ErrLost) })
 		}
 	})
 }
 
-// stranger is an owner id as other libraries have them too.
-const stranger = "285475da-9152-4c83-822a-67ee2f116a79:52"
+// foreignOwner is an owner ID in the format that Redisson uses.
+const foreignOwner = "285475da-9152-4c83-822a-67ee2f116a79:52"
 
-// data are commands that put something at a key which is no lock of the layout.
-func (s *server) data() [][]string {
+// nonLockWrites returns commands, without their key argument, that store a value
+// that is not a lock in the server's layout.
+func (s *server) nonLockWrites() [][]string {
 	other := words("SET somedata")
 	if s.layout == redisstore.StringLayout {
 		other = words("HSET f v")
@@ -182,13 +182,13 @@ func (s *server) data() [][]string {
 	return [][]string{other, words("RPUSH a b"), words("SADD a b"), words("ZADD 1 a"), words("XADD * a b")}
 }
 
-// Names are used as they are: no two of them meet, not even a name and its hash.
-func TestB147NamesNeverMeet(t *testing.T) {
-	eachStore(t, func(w *world) {
-		a, b := w.client(), w.client()
-		n := scaled(w, 2500, 10_000)
-		if w.store == "memory" {
-			n = scaled(w, 5000, 1_000_000)
+// Lock names are used verbatim, so no two collide, not even a name and its hash.
+func TestB147NamesNeverCollide(t *testing.T) {
+	eachStore(t, func(e *env) {
+		a, b := e.client(), e.client()
+		n := scaled(e, 2500, 10_000)
+		if e.store == "memory" {
+			n = scaled(e, 5000, 1_000_000)
 		}
 		long := strings.Repeat("n", driver.MaxNameBytes)
 		sum := sha256.Sum256([]byte(long))
@@ -200,20 +200,20 @@ func TestB147NamesNeverMeet(t *testing.T) {
 			names = append(names, fmt.Sprint("order:", i))
 		}
 		for _, name := range names {
-			l, err := a.Mutex(name, w.ttl(10_000)).TryLock(context.Background())
+			l, err := a.Mutex(name, e.ttl(10_000)).TryLock(context.Background())
 			if err != nil {
-				w.Fatalf("lock %.40q: %v", name, err)
+				e.Fatalf("lock %.40q: %v", name, err)
 			}
 			defer l.Unlock()
 		}
-		b.refused(long)
+		b.wantErrHeld(long)
 		before := len(a.net.Calls())
 		for _, size := range []int{0, driver.MaxNameBytes + 1, 64 << 10} {
 			_, err := a.Mutex(strings.Repeat("x", size), nil).TryLock(context.Background())
-			w.is(err, holdfast.ErrInvalid)
+			e.wantErr(err, holdfast.ErrInvalid)
 		}
 		if len(a.net.Calls()) != before {
-			w.Error("a name that is too long was sent")
+			e.Error("an invalid name was sent to the store")
 		}
 	})
 }

@@ -1,5 +1,4 @@
-// Package cases has no code of its own. Its tests, for Unix systems, replay what
-// went wrong with other lock libraries in production; test/cases/README.md lists them
-// by number. Variants in virtual time always run; those in real time need the build
-// tag soak.
+// Package cases contains only tests. They run on Unix and replay production failures
+// of other lock libraries, which README.md lists by number. Virtual-time variants
+// always run; real-time variants need the soak build tag.
 package cases

@@ -11,37 +11,37 @@ import (
 	"strconv"
 )
 
-// apart runs a case so that its goroutines, and all that these start, can be told
-// from those of the cases beside it.
-func (w *world) apart(f func(w *world)) {
-	pprof.Do(context.Background(), pprof.Labels("case", w.Name()), func(context.Context) { f(w) })
+// runLabeled runs f with a pprof label. Goroutines inherit the label, so they can be
+// counted separately from those of parallel tests.
+func (e *env) runLabeled(f func(e *env)) {
+	pprof.Do(context.Background(), pprof.Labels("case", e.Name()), func(context.Context) { f(e) })
 }
 
-// settles waits until no more goroutines run than before.
-func (w *world) settles(base int) {
-	w.Helper()
-	w.soon(w.s(5), "the goroutines end", func() bool { return w.goroutines() <= base })
+// waitGoroutines waits until the test has at most limit goroutines.
+func (e *env) waitGoroutines(limit int) {
+	e.Helper()
+	e.eventually(e.sec(5), "the extra goroutines exit", func() bool { return e.goroutines() <= limit })
 }
 
-// stacks is how a profile begins to tell of goroutines that do the same.
-var stacks = regexp.MustCompile(`(?m)^(\d+) @.*\n# labels: (.*)$`)
+// profileRecord matches the count and the labels of a goroutine profile record.
+var profileRecord = regexp.MustCompile(`(?m)^(\d+) @.*\n# labels: (.*)$`)
 
-// goroutines counts those of the case.
-func (w *world) goroutines() (n int) {
-	w.Helper()
+// goroutines returns the number of goroutines that carry the test's label.
+func (e *env) goroutines() (n int) {
+	e.Helper()
 	var b bytes.Buffer
 	if err := pprof.Lookup("goroutine").WriteTo(&b, 1); err != nil {
-		w.Fatal(err)
+		e.Fatal(err)
 	}
-	label := fmt.Sprintf("{%q:%q}", "case", w.Name())
-	for _, m := range stacks.FindAllStringSubmatch(b.String(), -1) {
+	label := fmt.Sprintf("{%q:%q}", "case", e.Name())
+	for _, m := range profileRecord.FindAllStringSubmatch(b.String(), -1) {
 		if m[2] == label {
 			count, _ := strconv.Atoi(m[1])
 			n += count
 		}
 	}
 	if n == 0 {
-		w.Fatal("this goroutine was not found in the profile")
+		e.Fatal("this goroutine was not found in the profile")
 	}
 	return n
 }

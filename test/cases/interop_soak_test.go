@@ -17,10 +17,9 @@ import (
 	"github.com/holdfast-go/holdfast/store/redisstore"
 )
 
-// frozen are the keys and the channel of a lock, by the parameters of its store.
-// CLIENT is the id of a client. Programs of two versions share locks because none
-// of these ever changes.
-var frozen = []struct {
+// frozenKeys lists a lock's keys and channel for each set of URL parameters. They
+// must never change, or different Holdfast versions would not exclude each other.
+var frozenKeys = []struct {
 	parameters, name, lock, counter, channel, clients string
 }{
 	{"", "job", "job", "{job}:hf:token", "redisson_lock__channel:{job}", "{hf:clients}"},
@@ -42,20 +41,19 @@ var frozen = []struct {
 	{"layout=string&prefix=app:", "{job}", "app:{job}", "app:{job}:hf:token", "app:{job}:hf:free", "app:{hf:clients}"},
 }
 
-// The default prefix is none, and every key and channel is where it was in each
-// version before.
+// The default prefix is empty, and key and channel names match all earlier versions.
 func TestB183KeysAreFrozen(t *testing.T) {
 	t.Parallel()
-	inRealTime(t, "redis", func(w *world) {
-		s := &server{Server: redistest.Start(w, redistest.Spec{})}
-		for _, x := range frozen {
-			a, b := w.opened(s.URL()+"?"+x.parameters), w.opened(s.URL()+"?"+x.parameters)
+	inRealTime(t, "redis", func(e *env) {
+		s := &server{Server: redistest.Start(e, redistest.Spec{})}
+		for _, x := range frozenKeys {
+			a, b := e.openURL(s.URL()+"?"+x.parameters), e.openURL(s.URL()+"?"+x.parameters)
 			l, err := a.Mutex(x.name, nil).Lock(context.Background())
-			w.is(err, nil)
+			e.noErr(err)
 			want := []string{x.lock, x.counter, x.clients, x.clients + ":" + a.ID()}
 			slices.Sort(want)
 			if got := s.keys(); !slices.Equal(got, want) {
-				w.Errorf("%q: the keys of %q are %q, want %q", x.parameters, x.name, got, want)
+				e.Errorf("%q: the keys of %q are %q, want %q", x.parameters, x.name, got, want)
 			}
 			ctx, cancel := context.WithCancel(context.Background())
 			waited := make(chan error, 1)
@@ -63,160 +61,160 @@ func TestB183KeysAreFrozen(t *testing.T) {
 				_, err := b.Mutex(x.name, nil).Lock(ctx)
 				waited <- err
 			}()
-			w.soon(w.s(8), fmt.Sprintf("%q: a waiter for %q listens to %q", x.parameters, x.name, x.channel), func() bool {
+			e.eventually(e.sec(8), fmt.Sprintf("%q: a waiter for %q subscribes to %q", x.parameters, x.name, x.channel), func() bool {
 				return s.Do("PUBSUB", "NUMSUB", x.channel).([]any)[1] == int64(1)
 			})
 			cancel()
-			w.is(<-waited, context.Canceled)
-			w.is(l.Unlock(), nil)
-			w.is(a.Close(context.Background()), nil)
-			w.is(b.Close(context.Background()), nil)
+			e.wantErr(<-waited, context.Canceled)
+			e.noErr(l.Unlock())
+			e.noErr(a.Close(context.Background()))
+			e.noErr(b.Close(context.Background()))
 			s.Do("FLUSHALL")
 		}
 	})
 }
 
-// A program refuses a folder whose format it does not know, so that it never
-// locks beside the other.
+// The SQLite store rejects a database with an unknown format version, because it
+// might not see the locks of the program that wrote it.
 func TestB181UnknownFormat(t *testing.T) {
-	inFolder(t, "sqlite", func(w *world) {
-		w.unlock(w.client().lock("k", nil))
-		w.exec("future.sql")
-		_, err := w.stranger().Mutex("k", nil).Lock(context.Background())
-		w.is(err, holdfast.ErrRefused)
-		w.isnt(err, holdfast.ErrHeld)
+	inSQLite(t, "sqlite", func(e *env) {
+		e.unlock(e.client().lock("k", nil))
+		e.exec("future.sql")
+		_, err := e.coldClient().Mutex("k", nil).Lock(context.Background())
+		e.wantErr(err, holdfast.ErrRefused)
+		e.wantNotErr(err, holdfast.ErrHeld)
 	})
 }
 
-// Clients of other libraries keep us out and are kept out, wait for us and are
-// waited for, until a release or the TTL, and nobody releases for another. These
-// speak as the libraries do; folder interop has the libraries themselves.
+// Holdfast and clients of other libraries exclude each other until a release or an
+// expiry, and neither releases the other's hold. The peers here imitate those
+// libraries; the interop directory tests the real ones.
 func TestB185PeersShareLocks(t *testing.T) {
 	t.Parallel()
-	inRedis(t, "redis", func(w *world) {
-		a, p := w.client(), w.peer(52)
-		w.must("the peer locks", p.try("k", w.s(60)))
-		a.refused("k")
+	inRedis(t, "redis", func(e *env) {
+		a, p := e.client(), e.peer(52)
+		e.must("the peer locks", p.try("k", e.sec(60)))
+		a.wantErrHeld("k")
 		if h, err := a.Holder(context.Background(), "k"); err != nil || h.Owner != p.owner[:8] {
-			w.Errorf("Holder: %+v, %v", h, err)
+			e.Errorf("Holder: %+v, %v", h, err)
 		}
-		waiting := a.queue(context.Background(), "k", w.ttl(60))
-		w.must("the peer unlocks", p.unlock("k"))
-		l := waiting.gets(w.s(2))
-		w.must("the peer is kept out", !p.try("k", w.s(60)) && !p.unlock("k"))
-		w.is(l.Check(), nil)
-		w.unlock(l)
-		w.must("the peer locks again", p.try("k", w.s(8)))
-		w.unlock(a.begin(context.Background(), "k", w.ttl(60)).gets(w.s(8))) // the peer died
+		waiting := a.startWaiter(context.Background(), "k", e.ttl(60))
+		e.must("the peer unlocks", p.unlock("k"))
+		l := waiting.acquired(e.sec(2))
+		e.must("the peer is excluded", !p.try("k", e.sec(60)) && !p.unlock("k"))
+		e.noErr(l.Check())
+		e.unlock(l)
+		e.must("the peer locks again", p.try("k", e.sec(8)))
+		e.unlock(a.startLock(context.Background(), "k", e.ttl(60)).acquired(e.sec(8))) // the peer never releases
 
-		dead := a.lock("dead", w.fixed(8))
-		w.soon(w.s(8), "the TTL lets the peer in", func() bool { return p.try("dead", w.s(60)) })
-		w.stays(w.redis.key("dead"), func() { w.is(dead.Unlock(), holdfast.ErrLost) })
+		dead := a.lock("dead", e.noRenew(8))
+		e.eventually(e.sec(8), "the peer acquires the expired lock", func() bool { return p.try("dead", e.sec(60)) })
+		e.wantKeyUnchanged(e.redis.key("dead"), func() { e.wantErr(dead.Unlock(), holdfast.ErrLost) })
 
-		if w.redis.layout == redisstore.HashLayout {
+		if e.redis.layout == redisstore.HashLayout {
 			for range 3 {
-				w.must("the peer enters", p.try("thrice", w.s(60)))
+				e.must("the peer locks reentrantly", p.try("thrice", e.sec(60)))
 			}
 			for range 2 {
-				w.must("the peer is still inside", !p.unlock("thrice"))
-				a.refused("thrice")
+				e.must("the peer still holds the lock", !p.unlock("thrice"))
+				a.wantErrHeld("thrice")
 			}
-			w.must("the peer has left", p.unlock("thrice"))
+			e.must("the peer's last unlock frees the lock", p.unlock("thrice"))
 			l := a.lock("thrice", nil)
-			told := p.listen("thrice")
-			w.unlock(l)
-			if got := told(); got != "0" {
-				w.Errorf("the peer was told %q of our release, want 0", got)
+			receive := p.subscribe("thrice")
+			e.unlock(l)
+			if got := receive(); got != "0" {
+				e.Errorf("the peer received release message %q, want 0", got)
 			}
 		}
 	})
 	inRedis(t, "counter", countWithPeers)
 }
 
-// countWithPeers has our clients and peers add to one number, which each reads
-// and writes in two commands.
-func countWithPeers(w *world) {
+// countWithPeers has Holdfast clients and peers increment a counter non-atomically
+// under one lock.
+func countWithPeers(e *env) {
 	const workers = 4
-	rounds := scaled(w, 20, 1250)
-	ctx, rdb, number := context.Background(), w.peer(0).rdb, w.redis.prefix+"number"
+	rounds := scaled(e, 20, 1250)
+	ctx, rdb, number := context.Background(), e.peer(0).rdb, e.redis.prefix+"number"
 	add := func() {
 		n, err := rdb.Get(ctx, number).Int()
 		if err != nil && err != redis.Nil {
-			w.Error(err)
+			e.Error(err)
 		}
 		if err := rdb.Set(ctx, number, n+1, time.Hour).Err(); err != nil {
-			w.Error(err)
+			e.Error(err)
 		}
 	}
-	var all sync.WaitGroup
-	clients := []*client{w.client(), w.client()}
+	var wg sync.WaitGroup
+	clients := []*client{e.client(), e.client()}
 	for i := range workers {
-		all.Go(func() {
+		wg.Go(func() {
 			for range rounds {
-				w.is(clients[i%2].Do(ctx, "k", func(context.Context, *holdfast.Lease) error { add(); return nil }), nil)
+				e.noErr(clients[i%2].Do(ctx, "k", func(context.Context, *holdfast.Lease) error { add(); return nil }))
 			}
 		})
-		p := w.peer(i)
-		all.Go(func() {
+		p := e.peer(i)
+		wg.Go(func() {
 			for range rounds {
 				for !p.try("k", time.Minute) {
-					w.pass(poll)
+					e.sleep(pollInterval)
 				}
 				add()
 				if !p.unlock("k") {
-					w.Error("the peer lost its lock")
+					e.Error("the peer lost its lock")
 				}
 			}
 		})
 	}
-	all.Wait()
-	if n, want := w.redis.Do("GET", number), fmt.Sprint(2*workers*rounds); n != want {
-		w.Errorf("counted %v, want %s: updates were lost", n, want)
+	wg.Wait()
+	if n, want := e.redis.Do("GET", number), fmt.Sprint(2*workers*rounds); n != want {
+		e.Errorf("counted %v, want %s: updates were lost", n, want)
 	}
 }
 
-// A prefix that a peer's connection adds is part of the key like any other text:
-// who writes the same key excludes it, by prefix or by name.
-func TestB179WholeKeysExclude(t *testing.T) {
+// A prefix is an ordinary part of the key. Clients that use the same full key
+// exclude each other, however it is split into prefix and name.
+func TestB179SameFullKeyExcludes(t *testing.T) {
 	t.Parallel()
-	inRedis(t, "redis", func(w *world) {
-		with, without := *w.redis, *w.redis
+	inRedis(t, "redis", func(e *env) {
+		with, without := *e.redis, *e.redis
 		without.prefix = ""
-		open := func(s *server) *client { return w.over(w.dial(s, s.addr), &holdfast.Options{}) }
-		a, b, p := open(&with), open(&without), w.peer(52)
+		open := func(s *server) *client { return e.clientFor(e.dial(s, s.addr), &holdfast.Options{}) }
+		a, b, p := open(&with), open(&without), e.peer(52)
 		short, whole := "k"+with.prefix, with.key("k"+with.prefix)
-		w.must("the peer locks", p.try(short, w.s(60)))
-		w.unlock(b.lock(short, nil)) // another key
-		a.refused(short)
-		b.refused(whole)
-		h, err := a.Holder(w.Context(), short)
-		w.must("an operator is shown the whole key", err == nil && h.Name == short && h.Key == whole)
-		w.must("the peer unlocks", p.unlock(short))
+		e.must("the peer locks", p.try(short, e.sec(60)))
+		e.unlock(b.lock(short, nil)) // a different key
+		a.wantErrHeld(short)
+		b.wantErrHeld(whole)
+		h, err := a.Holder(e.Context(), short)
+		e.must("Holder reports the full key", err == nil && h.Name == short && h.Key == whole)
+		e.must("the peer unlocks", p.unlock(short))
 		l := a.lock(short, nil)
-		b.refused(whole)
-		w.must("the peer is kept out", !p.try(short, w.s(60)))
-		w.unlock(l)
+		b.wantErrHeld(whole)
+		e.must("the peer is excluded", !p.try(short, e.sec(60)))
+		e.unlock(l)
 		l = b.lock(whole, nil)
-		a.refused(short)
-		w.must("the peer is kept out", !p.try(short, w.s(60)))
-		w.unlock(l)
+		a.wantErrHeld(short)
+		e.must("the peer is excluded", !p.try(short, e.sec(60)))
+		e.unlock(l)
 	})
 }
 
-// listen waits for the release of a lock, as Redisson does, from when it returns
-// on; told returns what was said.
-func (p *peer) listen(name string) (told func() string) {
-	ctx, cancel := context.WithTimeout(context.Background(), p.w.s(8)+p.w.slack)
-	p.w.Cleanup(cancel)
-	sub := p.rdb.Subscribe(ctx, p.w.redis.channel(name))
-	p.w.Cleanup(func() { _ = sub.Close() })
-	if _, err := sub.Receive(ctx); err != nil { // that it listens
-		p.w.Fatal(err)
+// subscribe subscribes to a lock's release channel, as Redisson does. The returned
+// function waits for the next message.
+func (p *peer) subscribe(name string) (receive func() string) {
+	ctx, cancel := context.WithTimeout(context.Background(), p.env.sec(8)+p.env.slack)
+	p.env.Cleanup(cancel)
+	sub := p.rdb.Subscribe(ctx, p.env.redis.channel(name))
+	p.env.Cleanup(func() { _ = sub.Close() })
+	if _, err := sub.Receive(ctx); err != nil { // wait for the confirmation
+		p.env.Fatal(err)
 	}
 	return func() string {
 		m, err := sub.ReceiveMessage(ctx)
 		if err != nil {
-			p.w.Fatal(err)
+			p.env.Fatal(err)
 		}
 		return m.Payload
 	}

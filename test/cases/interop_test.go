@@ -12,74 +12,74 @@ import (
 	"github.com/holdfast-go/holdfast/store/redisstore"
 )
 
-// packed is an owner as a connection with a serializer leaves it.
-const packed = "s:36:\"packed\x00\xff\x1b[31m\";"
+// serializedOwner is an owner ID as stored by a client that serializes its values.
+const serializedOwner = "s:36:\"packed\x00\xff\x1b[31m\";"
 
-// The owner of another program's hold is opaque: it is reported as taken, in a
-// form that is safe to print, and never released by us.
+// Another program's owner ID is opaque. Holdfast reports the lock as held, shows the
+// owner in a printable form, and never releases the hold.
 func TestB177ForeignOwner(t *testing.T) {
 	t.Parallel()
-	inStore := func(w *world) {
+	inStore := func(e *env) {
 		r := driver.Request{
-			Name: "k", Kind: driver.Mutex, Owner: packed, TTL: w.s(30), NotAfter: time.Now().Add(time.Hour),
+			Name: "k", Kind: driver.Mutex, Owner: serializedOwner, TTL: e.sec(30), NotAfter: time.Now().Add(time.Hour),
 		}
-		g, err := w.eye.Try(context.Background(), r)
-		w.is(err, nil)
-		w.foreign(func() bool {
-			rel, err := w.eye.Release(context.Background(), g.Hold)
+		g, err := e.direct.Try(context.Background(), r)
+		e.noErr(err)
+		e.checkForeignHold(func() bool {
+			rel, err := e.direct.Release(context.Background(), g.Hold)
 			return err == nil && rel.Freed
 		})
 	}
 	inMemory(t, inStore)
 	inQuorum(t, inStore)
-	inFolder(t, "sqlite", inStore)
-	inRedis(t, "redis", func(w *world) {
-		p := w.peer(0)
-		p.owner = packed
-		key := w.redis.key("k")
-		if w.redis.layout == redisstore.StringLayout {
-			w.must("the peer locks", p.try("k", w.s(30)))
-			w.foreign(func() bool { return p.unlock("k") })
+	inSQLite(t, "sqlite", inStore)
+	inRedis(t, "redis", func(e *env) {
+		p := e.peer(0)
+		p.owner = serializedOwner
+		key := e.redis.key("k")
+		if e.redis.layout == redisstore.StringLayout {
+			e.must("the peer locks", p.try("k", e.sec(30)))
+			e.checkForeignHold(func() bool { return p.unlock("k") })
 			return
 		}
-		w.redis.Do("SET", key, packed, "NX", "PX", w.s(30).Milliseconds())
-		a := w.client()
-		w.stays(key, func() { // no owner of a hash, nor a hash at all
+		e.redis.Do("SET", key, serializedOwner, "NX", "PX", e.sec(30).Milliseconds())
+		a := e.client()
+		e.wantKeyUnchanged(key, func() { // a string key is not a lock in the hash layout
 			_, err := a.Mutex("k", nil).TryLock(context.Background())
-			w.is(err, holdfast.ErrKind)
-			w.isnt(err, holdfast.ErrHeld)
+			e.wantErr(err, holdfast.ErrKind)
+			e.wantNotErr(err, holdfast.ErrHeld)
 		})
-		w.must("the peer unlocks", p.eval("plain_unlock.lua", []string{key}, packed) == int64(1))
-		w.unlock(a.lock("k", w.ttl(10)))
+		e.must("the peer unlocks", p.eval("plain_unlock.lua", []string{key}, serializedOwner) == int64(1))
+		e.unlock(a.lock("k", e.ttl(10)))
 	})
 }
 
-// foreign checks how "k" looks while a peer with a packed owner holds it.
-func (w *world) foreign(unlock func() bool) {
-	w.Helper()
-	a := w.client()
-	before := w.state("k")
+// checkForeignHold checks the behavior of lock "k" while serializedOwner holds it.
+func (e *env) checkForeignHold(unlock func() bool) {
+	e.Helper()
+	a := e.client()
+	before := e.snapshot("k")
 	_, err := a.Mutex("k", nil).TryLock(context.Background())
-	w.is(err, holdfast.ErrHeld)
+	e.wantErr(err, holdfast.ErrHeld)
 	h, err := a.Holder(context.Background(), "k")
-	w.is(err, nil)
-	if len(h.Owner) != 8 || h.Owner == packed[:8] {
-		w.Errorf("the foreign owner is shown as %q", h.Owner)
+	e.noErr(err)
+	if len(h.Owner) != 8 || h.Owner == serializedOwner[:8] {
+		e.Errorf("the foreign owner is shown as %q", h.Owner)
 	}
-	_, err = a.Mutex("k", w.upTo(10, 1)).Lock(context.Background())
-	w.is(err, holdfast.ErrHeld)
-	w.untouched("k", before)
-	w.must("the peer's own release", unlock())
-	w.unlock(a.lock("k", w.ttl(10)))
+	_, err = a.Mutex("k", e.ttlTimeout(10, 1)).Lock(context.Background())
+	e.wantErr(err, holdfast.ErrHeld)
+	e.wantUnchanged("k", before)
+	e.must("the peer unlocks", unlock())
+	e.unlock(a.lock("k", e.ttl(10)))
 }
 
-// opened returns a client of a store's URL.
-func (w *world) opened(url string) *holdfast.Client {
-	w.Helper()
+// openURL opens a client that is closed when the test ends.
+func (e *env) openURL(url string) *holdfast.Client {
+	e.Helper()
 	c, err := holdfast.Open(context.Background(), url, nil)
 	if err != nil {
-		w.Fatal(err)
+		e.Fatal(err)
 	}
-	w.Cleanup(func() { _ = c.Close(context.Background()) }) // it may be closed
+	e.Cleanup(func() { _ = c.Close(context.Background()) }) // the test may have closed it already
 	return c
 }

@@ -18,249 +18,249 @@ import (
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
 
-// cycle locks and unlocks n names.
+// cycle acquires and releases n distinct locks.
 func (c *client) cycle(prefix string, n int) {
-	c.w.Helper()
+	c.env.Helper()
 	for i := range n {
 		err := c.Do(context.Background(), fmt.Sprint(prefix, i), func(context.Context, *holdfast.Lease) error { return nil })
 		if err != nil {
-			c.w.Fatal(err)
+			c.env.Fatal(err)
 		}
 	}
 }
 
-// A name that was used once is forgotten after a documented time: a minute in
-// memory, a day in a folder and in Redis.
-func TestB087NamesAreForgotten(t *testing.T) {
-	inHeap := func(w *world) {
-		n := scaled(w, 3000, 100_000)
-		a := w.client()
+// The state of an unused name is deleted after the documented time: a minute in the
+// memory store, a day in SQLite and Redis.
+func TestB087UnusedNamesExpire(t *testing.T) {
+	checkHeap := func(e *env) {
+		n := scaled(e, 3000, 100_000)
+		a := e.client()
 		use := func(round int) uint64 {
 			a.cycle(fmt.Sprint("round ", round, " name "), n)
 			a.net.Forget()
-			a.heard.forget()
-			w.pass(2 * time.Minute)
-			return heap()
+			a.events.reset()
+			e.sleep(2 * time.Minute)
+			return heapInUse()
 		}
 		use(0)
 		early := use(1)
 		for round := range 4 {
 			use(2 + round)
 		}
-		if grown := int64(heap()) - int64(early); grown > 4*50*int64(n) { // a name takes more
-			w.Errorf("%d names left %d bytes", 4*n, grown)
+		if grown := int64(heapInUse()) - int64(early); grown > 4*50*int64(n) { // a leaked name would cost more than 50 bytes
+			e.Errorf("%d names leaked %d bytes", 4*n, grown)
 		}
-		if !w.nothing() {
-			w.Error("holds are left")
+		if !e.allFree() {
+			e.Error("a lock is still held")
 		}
 	}
-	inMemory(t, inHeap)
-	inQuorum(t, inHeap)
-	inFolder(t, "sqlite", func(w *world) {
-		n := scaled(w, 500, 100_000)
-		a := w.client()
+	inMemory(t, checkHeap)
+	inQuorum(t, checkHeap)
+	inSQLite(t, "sqlite", func(e *env) {
+		n := scaled(e, 500, 100_000)
+		a := e.client()
 		a.cycle("old ", n)
-		if r := w.rows("left.sql"); r != 0 {
-			w.Errorf("%d rows of holds, waiters and breaks are left", r)
+		if r := e.countRows("leftovers.sql"); r != 0 {
+			e.Errorf("%d rows of holds, waiters and breaks are left", r)
 		}
-		w.exec("age.sql") // by two days
+		e.exec("age.sql") // ages every name by two days
 		a.cycle("new ", n/2)
-		if r := w.rows("names.sql"); r > n/2+2 {
-			w.Errorf("%d names are remembered, of which %d are recent", r, n/2)
+		if r := e.countRows("names.sql"); r > n/2+2 {
+			e.Errorf("%d names are stored, want only the %d recent ones", r, n/2)
 		}
-		if n := w.files(); n > 3+64+4 { // the database, wake-ups, clients
-			w.Errorf("%d files are in the folder", n)
+		if n := e.countFiles(); n > 3+64+4 { // database, notification and client files
+			e.Errorf("too many files in the store directory: %d", n)
 		}
 	})
-	inOwnRedis(t, "redis", redistest.Spec{Clock: true}, func(w *world) {
-		n := scaled(w, 500, 100_000)
-		w.client().cycle("old ", n)
+	inOwnRedis(t, "redis", redistest.Spec{Clock: true}, func(e *env) {
+		n := scaled(e, 500, 100_000)
+		e.client().cycle("old ", n)
 		const day = 24 * time.Hour
-		keys := w.redis.keys()
+		keys := e.redis.keys()
 		for _, key := range keys {
-			if left := w.redis.pttl(key); left <= 0 || left > day.Milliseconds() {
-				w.Errorf("the TTL of %q is %d ms", key, left)
+			if left := e.redis.pttl(key); left <= 0 || left > day.Milliseconds() {
+				e.Errorf("the TTL of %q is %d ms", key, left)
 			}
 		}
 		if len(keys) < n {
-			w.Errorf("%d keys are left of %d names: this case shows nothing", len(keys), n)
+			e.Errorf("test is ineffective: only %d keys exist for %d names", len(keys), n)
 		}
-		w.redis.Skew(day)
-		if keys := w.redis.keys(); len(keys) > 0 {
-			w.Errorf("a day later %d keys are left, such as %q", len(keys), keys[0])
+		e.redis.Skew(day)
+		if keys := e.redis.keys(); len(keys) > 0 {
+			e.Errorf("a day later %d keys are left, such as %q", len(keys), keys[0])
 		}
 	})
 }
 
-// heap is how many bytes are in use.
-func heap() uint64 {
+// heapInUse returns the size of the live heap in bytes.
+func heapInUse() uint64 {
 	runtime.GC()
-	runtime.GC() // after what finalizers and cleanups let go
+	runtime.GC() // collect objects freed by finalizers and cleanups
 	var m runtime.MemStats
 	runtime.ReadMemStats(&m)
 	return m.HeapAlloc
 }
 
-// statement reads one of testdata.
-func (w *world) statement(file string) string {
-	w.Helper()
+// testdata returns the contents of a file in the testdata directory.
+func (e *env) testdata(file string) string {
+	e.Helper()
 	b, err := os.ReadFile(filepath.Join("testdata", file))
 	if err != nil {
-		w.Fatal(err)
+		e.Fatal(err)
 	}
 	return string(b)
 }
 
-// database opens the folder's database as another program would.
-func (w *world) database() *sql.DB {
-	w.Helper()
-	db, err := sql.Open("sqlite", "file:"+filepath.Join(w.dir, "locks.db")+"?_pragma=busy_timeout(10000)")
+// database opens the SQLite database directly, bypassing the store.
+func (e *env) database() *sql.DB {
+	e.Helper()
+	db, err := sql.Open("sqlite", "file:"+filepath.Join(e.dir, "locks.db")+"?_pragma=busy_timeout(10000)")
 	if err != nil {
-		w.Fatal(err)
+		e.Fatal(err)
 	}
 	db.SetMaxOpenConns(1)
-	w.Cleanup(func() { _ = db.Close() })
+	e.Cleanup(func() { _ = db.Close() })
 	return db
 }
 
-func (w *world) exec(file string) {
-	w.Helper()
-	if _, err := w.database().Exec(w.statement(file)); err != nil {
-		w.Fatal(err)
+func (e *env) exec(file string) {
+	e.Helper()
+	if _, err := e.database().Exec(e.testdata(file)); err != nil {
+		e.Fatal(err)
 	}
 }
 
-func (w *world) rows(file string) (n int) {
-	w.Helper()
-	if err := w.database().QueryRow(w.statement(file)).Scan(&n); err != nil {
-		w.Fatal(err)
+func (e *env) countRows(file string) (n int) {
+	e.Helper()
+	if err := e.database().QueryRow(e.testdata(file)).Scan(&n); err != nil {
+		e.Fatal(err)
 	}
 	return n
 }
 
-func (w *world) files() int {
-	w.Helper()
-	es, err := os.ReadDir(w.dir)
+func (e *env) countFiles() int {
+	e.Helper()
+	entries, err := os.ReadDir(e.dir)
 	if err != nil {
-		w.Fatal(err)
+		e.Fatal(err)
 	}
-	return len(es)
+	return len(entries)
 }
 
-// Locks that are taken, renewed and given back cost no goroutine afterwards.
+// Acquiring, renewing and releasing locks leaks no goroutines.
 func TestB089NoGoroutinePerLock(t *testing.T) {
-	eachStore(t, func(w *world) {
-		n := scaled(w, 300, 10_000)
-		if w.store == "memory" {
+	eachStore(t, func(e *env) {
+		n := scaled(e, 300, 10_000)
+		if e.store == "memory" {
 			n = 10_000
 		}
-		a := w.client()
-		base := w.goroutines()
+		a := e.client()
+		base := e.goroutines()
 		a.cycle("k", n)
 		var renewed []*holdfast.Lease
 		for i := range 20 {
-			renewed = append(renewed, a.lock(fmt.Sprint("renewed ", i), w.ttl(9)))
+			renewed = append(renewed, a.lock(fmt.Sprint("renewed ", i), e.ttl(9)))
 		}
-		w.pass(w.s(4))
+		e.sleep(e.sec(4))
 		for _, l := range renewed {
-			w.unlock(l)
+			e.unlock(l)
 		}
 		if len(a.net.Calls(drivertest.Renew)) == 0 {
-			w.Error("nothing was renewed: this case shows less")
+			e.Error("test is ineffective: no renewal was sent")
 		}
-		w.settles(base + w.standing)
+		e.waitGoroutines(base + e.idleGoroutines)
 	})
 }
 
-// The client's own goroutines end with Close, with leases left open too.
+// Close stops all of the client's goroutines, even if leases are still held.
 func TestB091CloseEndsAllGoroutines(t *testing.T) {
-	eachStore(t, func(w *world) {
-		n := scaled(w, 100, 1000)
-		if w.store == "memory" {
+	eachStore(t, func(e *env) {
+		n := scaled(e, 100, 1000)
+		if e.store == "memory" {
 			n = 1000
 		}
-		base := w.goroutines()
+		base := e.goroutines()
 		for _, open := range []int{0, 10, 10, 10} {
-			c := w.stranger()
+			c := e.coldClient()
 			c.cycle("k", n)
 			for i := range open {
-				c.lock(fmt.Sprint("open ", i), w.ttl(10))
+				c.lock(fmt.Sprint("open ", i), e.ttl(10))
 			}
-			ctx, cancel := context.WithTimeout(context.Background(), w.s(1))
+			ctx, cancel := context.WithTimeout(context.Background(), e.sec(1))
 			err := c.Close(ctx)
 			cancel()
 			if (err != nil) != (open > 0) {
-				w.Errorf("close with %d leases open: %v", open, err)
+				e.Errorf("close with %d leases open: %v", open, err)
 			}
-			w.settles(base)
+			e.waitGoroutines(base)
 		}
 	})
 }
 
-// Waiting on several names at once leaves no subscription, and no name that can
-// no longer be waited for.
+// Waiting for several locks at once leaks no subscription, and each lock can be
+// waited for again.
 func TestB093WaitersLeaveNoSubscription(t *testing.T) {
-	eachStore(t, func(w *world) {
-		rounds := scaled(w, 5, 1000)
-		clients := []*client{w.client(), w.client()}
-		base := w.goroutines()
+	eachStore(t, func(e *env) {
+		rounds := scaled(e, 5, 1000)
+		clients := []*client{e.client(), e.client()}
+		base := e.goroutines()
 		workers := 200
-		if w.store != "memory" {
-			workers, rounds = 40, scaled(w, 3, 100)
+		if e.store != "memory" {
+			workers, rounds = 40, scaled(e, 3, 100)
 		}
 		var counts [2]int // guarded by the locks
-		var all sync.WaitGroup
+		var wg sync.WaitGroup
 		for i := range workers {
 			c, name := clients[i/2%2], i%2
-			all.Go(func() {
+			wg.Go(func() {
 				for range rounds {
-					w.is(c.Do(context.Background(), fmt.Sprint("k", name), func(context.Context, *holdfast.Lease) error {
+					e.noErr(c.Do(context.Background(), fmt.Sprint("k", name), func(context.Context, *holdfast.Lease) error {
 						was := counts[name]
 						runtime.Gosched()
 						counts[name] = was + 1
 						return nil
-					}), nil)
+					}))
 				}
 			})
 		}
-		all.Wait()
+		wg.Wait()
 		if want := workers / 2 * rounds; counts != [2]int{want, want} {
-			w.Errorf("counted %v, want %d each: updates were lost", counts, want)
+			e.Errorf("counted %v, want %d each: updates were lost", counts, want)
 		}
-		w.settles(base + 2*w.standing)
+		e.waitGoroutines(base + 2*e.idleGoroutines)
 		for _, name := range []string{"k0", "k1"} {
-			l := clients[0].lock(name, w.ttl(30))
-			w.deserted(name)
-			p := clients[1].queue(context.Background(), name, w.ttl(30))
-			w.unlock(l)
-			w.unlock(p.gets(w.s(1)))
+			l := clients[0].lock(name, e.ttl(30))
+			e.waitNoWaiters(name)
+			p := clients[1].startWaiter(context.Background(), name, e.ttl(30))
+			e.unlock(l)
+			e.unlock(p.acquired(e.sec(1)))
 		}
 	})
 }
 
-// Entering again adds nothing to the renewals, and the last unlock ends them.
+// Reentrant acquires add no renewals, and the last Unlock stops renewal.
 func TestB095ReentryLeavesNoRenewal(t *testing.T) {
-	eachStore(t, func(w *world) {
-		a := w.client()
-		l := a.lock("k", w.ttl(8))
+	eachStore(t, func(e *env) {
+		a := e.client()
+		l := a.lock("k", e.ttl(8))
 		leases := []*holdfast.Lease{l}
 		for range 2 {
-			inner, err := a.enter(l, "k", reentrant)
-			w.is(err, nil)
+			inner, err := a.lockNested(l, "k", reentrant)
+			e.noErr(err)
 			leases = append(leases, inner)
 		}
 		a.net.Forget()
-		w.throughout(w.s(8.5), "a holds", func() bool { return l.Check() == nil })
+		e.consistently(e.sec(8.5), "a holds the lock", func() bool { return l.Check() == nil })
 		if n := len(a.net.Calls(drivertest.Renew)); n > 4 {
-			w.Errorf("%d renewals in three intervals: each level renews", n)
+			e.Errorf("%d renewals in three intervals, want at most 4", n)
 		}
 		for _, l := range leases {
-			w.unlock(l)
+			e.unlock(l)
 		}
 		a.net.Forget()
-		w.pass(w.s(8.5))
+		e.sleep(e.sec(8.5))
 		if cs := a.net.Calls(); len(cs) != 0 {
-			w.Errorf("%d requests after the last unlock: %+v", len(cs), cs)
+			e.Errorf("%d requests after the last unlock: %+v", len(cs), cs)
 		}
 	})
 }

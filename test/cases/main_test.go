@@ -16,19 +16,21 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	if url := os.Getenv(puppetStore); url != "" {
-		runPuppet(url)
+	if url := os.Getenv(helperStoreEnv); url != "" {
+		runHelper(url)
 		return
 	}
-	if signal.Ignored(os.Interrupt) { // as in the background of a script: the command would inherit it
+	// A shell starts background jobs with SIGINT ignored. Install a handler so that
+	// the command under test does not inherit that.
+	if signal.Ignored(os.Interrupt) {
 		signal.Notify(make(chan os.Signal, 1), os.Interrupt)
 	}
 	flag.Parse()
-	logging.Disable() // of go-redis, whose connections are broken all the time
+	logging.Disable() // go-redis would log every connection that the tests break
 	if testutil.Soak {
 		// Real-time cases mostly sleep, so two cores can serve this many.
 		_ = flag.Set("test.parallel", "16")
-		buildProgram() // now, so that the compiler does not compete with them
+		buildProgram() // build first, so that the compiler does not slow the timed tests
 	}
 	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction(redistest.Attendant), goleak.Cleanup(func(code int) {
 		removeProgram()
@@ -36,8 +38,8 @@ func TestMain(m *testing.M) {
 	}))
 }
 
-// scaled returns n times HOLDFAST_ROUNDS, capped at most.
-func scaled(tb testing.TB, n, most int) int {
+// scaled returns n times HOLDFAST_ROUNDS, capped at limit.
+func scaled(tb testing.TB, n, limit int) int {
 	tb.Helper()
-	return min(testutil.Rounds(tb, n, n), most)
+	return min(testutil.Rounds(tb, n, n), limit)
 }

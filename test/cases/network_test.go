@@ -16,26 +16,27 @@ import (
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
 
-// eachNetwork is eachStore for a case about the network of a client, a: that of
-// every client loses whole calls of its store, and in Redis also a wire is cut.
-func eachNetwork(t *testing.T, f func(w *world, a *client)) {
+// eachNetwork is like eachStore for tests that break the network of client a. It
+// adds a Redis variant in which faults affect TCP connections instead of store
+// calls.
+func eachNetwork(t *testing.T, f func(e *env, a *client)) {
 	t.Helper()
-	eachStore(t, func(w *world) { f(w, w.client()) })
-	inRedis(t, "wire", func(w *world) { f(w, w.linked()) })
+	eachStore(t, func(e *env) { f(e, e.client()) })
+	inRedis(t, "tcp", func(e *env) { f(e, e.linkedClient()) })
 }
 
-// linked returns a client whose only way to Redis is a link.
-func (w *world) linked() *client {
-	w.Helper()
-	link := redistest.NewLink(w, w.redis.addr)
-	c := w.over(w.dial(w.redis, link.Addr()), &holdfast.Options{Timeout: 10 * time.Second}) // to greet on a busy machine
+// linkedClient returns a client that reaches Redis through a redistest.Link.
+func (e *env) linkedClient() *client {
+	e.Helper()
+	link := redistest.NewLink(e, e.redis.addr)
+	c := e.clientFor(e.dial(e.redis, link.Addr()), &holdfast.Options{Timeout: 10 * time.Second}) // lets warmUp succeed on a busy machine
 	c.link = link
-	w.Cleanup(link.Heal)
-	return c.greet()
+	e.Cleanup(link.Heal)
+	return c.warmUp()
 }
 
-// cut refuses what the client sends.
-func (c *client) cut() {
+// disconnect makes the client's requests fail immediately.
+func (c *client) disconnect() {
 	if c.link == nil {
 		c.net.Partition(driver.ErrUnavailable)
 		return
@@ -44,8 +45,8 @@ func (c *client) cut() {
 	c.link.Reset()
 }
 
-// silence loses all that the client sends and is sent, of which it is not told.
-func (c *client) silence() {
+// blackhole silently drops the client's requests and replies.
+func (c *client) blackhole() {
 	if c.link == nil {
 		c.net.Partition(nil)
 		return
@@ -54,7 +55,7 @@ func (c *client) silence() {
 	c.link.DropReplies()
 }
 
-// heal ends both.
+// heal undoes disconnect and blackhole.
 func (c *client) heal() {
 	c.net.Heal()
 	if c.link != nil {
@@ -62,16 +63,16 @@ func (c *client) heal() {
 	}
 }
 
-// losesReply calls f, whose first request about name, which is of this method,
-// is executed; its answer is lost with the connection.
-func (c *client) losesReply(m drivertest.Method, name string, f func()) {
-	c.w.Helper()
+// withLostReply calls f, whose first request for name must use method m. The store
+// executes that request, but the connection breaks before the reply arrives.
+func (c *client) withLostReply(m drivertest.Method, name string, f func()) {
+	c.env.Helper()
 	if c.link == nil {
 		c.net.Next(m, drivertest.Fault{LoseReply: true, Err: driver.ErrUnknown})
 		f()
 		return
 	}
-	key := c.w.redis.key(name)
+	key := c.env.redis.key(name)
 	c.link.Record()
 	c.link.DropReplies(key)
 	done := make(chan struct{})
@@ -79,31 +80,31 @@ func (c *client) losesReply(m drivertest.Method, name string, f func()) {
 		defer close(done)
 		f()
 	}()
-	c.link.WaitReply(c.w, key)
+	c.link.WaitReply(c.env, key)
 	c.link.Heal()
 	<-done
 }
 
-// front answers, as proxies of services do, for a server at addr. For each
-// connection tampering returns what becomes of the requests and of the replies.
-func (w *world) front(addr string, tampering func() (requests, replies tamper)) string {
-	w.Helper()
+// startProxy starts a TCP proxy to addr and returns the proxy's address. It calls
+// newRewriters once per connection.
+func (e *env) startProxy(addr string, newRewriters func() (requests, replies rewriter)) string {
+	e.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
-		w.Fatal(err)
+		e.Fatal(err)
 	}
 	var mu sync.Mutex // guards conns
 	conns := []io.Closer{listener}
-	var all sync.WaitGroup
-	w.Cleanup(func() {
+	var wg sync.WaitGroup
+	e.Cleanup(func() {
 		mu.Lock()
 		for _, c := range conns {
 			_ = c.Close()
 		}
 		mu.Unlock()
-		all.Wait()
+		wg.Wait()
 	})
-	all.Go(func() {
+	wg.Go(func() {
 		for {
 			client, err := listener.Accept()
 			if err != nil {
@@ -111,19 +112,19 @@ func (w *world) front(addr string, tampering func() (requests, replies tamper)) 
 			}
 			server, err := net.Dial("tcp", addr)
 			if err != nil {
-				_ = client.Close() // it sees that there is no server
+				_ = client.Close() // the client sees the server as down
 				continue
 			}
 			mu.Lock()
 			conns = append(conns, client, server)
 			mu.Unlock()
-			requests, replies := tampering()
-			all.Go(func() {
-				_, _ = io.Copy(tampered{server, requests}, client)
+			requests, replies := newRewriters()
+			wg.Go(func() {
+				_, _ = io.Copy(rewritingWriter{server, requests}, client)
 				_ = server.Close()
 			})
-			all.Go(func() {
-				_, _ = io.Copy(tampered{client, replies}, server)
+			wg.Go(func() {
+				_, _ = io.Copy(rewritingWriter{client, replies}, server)
 				_ = client.Close()
 			})
 		}
@@ -131,20 +132,20 @@ func (w *world) front(addr string, tampering func() (requests, replies tamper)) 
 	return listener.Addr().String()
 }
 
-// tamper changes what is said, a request or a reply at a time if it is short.
-// Nothing ends the connection.
-type tamper func(said []byte) []byte
+// A rewriter transforms one chunk of proxied data. A short request or reply arrives
+// as a single chunk. Returning nil closes the connection.
+type rewriter func(data []byte) []byte
 
-type tampered struct {
+type rewritingWriter struct {
 	io.Writer
-	tamper tamper
+	rewrite rewriter
 }
 
-func (t tampered) Write(p []byte) (int, error) {
-	said := t.tamper(p)
-	if said == nil {
-		return 0, errors.New("the connection ends here")
+func (t rewritingWriter) Write(p []byte) (int, error) {
+	data := t.rewrite(p)
+	if data == nil {
+		return 0, errors.New("connection closed by the rewriter")
 	}
-	_, err := t.Writer.Write(said)
+	_, err := t.Writer.Write(data)
 	return len(p), err
 }

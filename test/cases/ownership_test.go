@@ -13,173 +13,173 @@ import (
 	"github.com/holdfast-go/holdfast/driver/drivertest"
 )
 
-// Extend and Unlock of a lease whose name another holds by now touch nothing,
-// neither in the client nor in the store.
-func TestB017OnlyTheOwnerTouchesAHold(t *testing.T) {
-	eachStore(t, func(w *world) {
-		extend := func(l *holdfast.Lease) error { return l.Extend(context.Background(), w.s(60)) }
+// Extend and Unlock on an expired lease do not affect the new holder. Both the
+// client and the store enforce this.
+func TestB017OnlyOwnerCanChangeHold(t *testing.T) {
+	eachStore(t, func(e *env) {
+		extend := func(l *holdfast.Lease) error { return l.Extend(context.Background(), e.sec(60)) }
 		for _, calls := range [][]func(*holdfast.Lease) error{
 			{extend, (*holdfast.Lease).Unlock},
 			{(*holdfast.Lease).Unlock, extend},
 		} {
-			a, b := w.client(), w.client()
-			la := a.lock("k", w.fixed(4))
-			old := w.hold("k", w.s(60))
-			lb := b.lock("k", w.fixed(20))
-			before := w.state("k")
+			a, b := e.client(), e.client()
+			la := a.lock("k", e.noRenew(4))
+			old := e.hold("k", e.sec(60))
+			lb := b.lock("k", e.noRenew(20))
+			before := e.snapshot("k")
 			for _, call := range calls {
 				if err := call(la); !errors.Is(err, holdfast.ErrLost) && !errors.Is(err, holdfast.ErrNotHeld) {
-					w.Errorf("a call of the late holder says %v", err)
+					e.Errorf("call on the expired lease = %v, want ErrLost or ErrNotHeld", err)
 				}
 			}
-			if _, err := w.renew(old); !errors.Is(err, driver.ErrGone) {
-				w.Errorf("the store renewed for the late holder: %v", err)
+			if _, err := e.renew(old); !errors.Is(err, driver.ErrGone) {
+				e.Errorf("Renew of the expired hold = %v, want ErrGone", err)
 			}
-			if r, err := w.eye.Release(context.Background(), old); err != nil || r.Freed {
-				w.Errorf("the store released for the late holder: %+v, %v", r, err)
+			if r, err := e.direct.Release(context.Background(), old); err != nil || r.Freed {
+				e.Errorf("Release of the expired hold = %+v, %v; want nothing freed", r, err)
 			}
-			w.untouched("k", before)
-			w.unlock(lb)
+			e.wantUnchanged("k", before)
+			e.unlock(lb)
 		}
 	})
 }
 
-// An unlock that is sent again, since its reply was lost, does not touch the
-// next hold of the same client.
+// An Unlock that is retried after a lost reply does not affect the same client's
+// next hold.
 func TestB019RepeatedUnlock(t *testing.T) {
-	eachNetwork(t, func(w *world, a *client) {
-		first := a.lock("k", w.ttl(30))
-		a.losesReply(drivertest.Release, "k", func() { w.is(first.Unlock(), holdfast.ErrUnavailable) })
-		second := a.lock("k", w.ttl(30))
-		before := w.state("k")
+	eachNetwork(t, func(e *env, a *client) {
+		first := a.lock("k", e.ttl(30))
+		a.withLostReply(drivertest.Release, "k", func() { e.wantErr(first.Unlock(), holdfast.ErrUnavailable) })
+		second := a.lock("k", e.ttl(30))
+		before := e.snapshot("k")
 		if err := first.Unlock(); err != nil && !errors.Is(err, holdfast.ErrUnknown) {
-			w.Errorf("the repeated unlock says %v", err)
+			e.Errorf("repeated Unlock = %v, want nil or ErrUnknown", err)
 		}
-		w.is(first.Unlock(), holdfast.ErrNotHeld)
-		w.throughout(w.s(2), "the second hold stays", func() bool {
-			return second.Check() == nil && w.owner("k") == before.owner
+		e.wantErr(first.Unlock(), holdfast.ErrNotHeld)
+		e.consistently(e.sec(2), "the second lease stays valid", func() bool {
+			return second.Check() == nil && e.owner("k") == before.owner
 		})
-		w.untouched("k", before)
-		w.unlock(second)
+		e.wantUnchanged("k", before)
+		e.unlock(second)
 	})
 }
 
-// A Mutex that goroutines share keeps no owner: each lease has its own.
+// Goroutines can share a Mutex, because the owner ID belongs to the lease.
 func TestB021SharedMutex(t *testing.T) {
-	eachStore(t, func(w *world) {
-		c := w.client()
-		shared := w.client().Mutex("k", w.fixed(4))
+	eachStore(t, func(e *env) {
+		c := e.client()
+		shared := e.client().Mutex("k", e.noRenew(4))
 		g1, err := shared.Lock(context.Background())
-		w.is(err, nil)
-		g2, err := shared.Lock(context.Background()) // when the first has expired
-		w.is(err, nil)
-		w.is(g1.Unlock(), holdfast.ErrLost)
-		c.refused("k")
+		e.noErr(err)
+		g2, err := shared.Lock(context.Background()) // returns once the first lease has expired
+		e.noErr(err)
+		e.wantErr(g1.Unlock(), holdfast.ErrLost)
+		c.wantErrHeld("k")
 		if g1.Token() == g2.Token() || g1.Fingerprint() == g2.Fingerprint() {
-			w.Error("two acquisitions have the same identity")
+			e.Error("two acquisitions have the same identity")
 		}
-		w.unlock(g2)
+		e.unlock(g2)
 	})
 }
 
-// reentrant is options to enter again.
 var reentrant = &holdfast.MutexOptions{Reentrant: true}
 
-// enter locks name again inside l.
-func (c *client) enter(l *holdfast.Lease, name string, o *holdfast.MutexOptions) (*holdfast.Lease, error) {
+// lockNested acquires name using l's context.
+func (c *client) lockNested(l *holdfast.Lease, name string, o *holdfast.MutexOptions) (*holdfast.Lease, error) {
 	inner, err := c.Mutex(name, o).Lock(l.Context())
-	return c.keep(inner), err
+	return c.track(inner), err
 }
 
-// A nested acquire never shortens the lease around it, nor does its unlock end
-// it. An inner TTL of another length is refused.
-func TestB023NestedAcquireShortensNothing(t *testing.T) {
-	eachStore(t, func(w *world) {
-		a, b := w.client(), w.client()
-		outer := a.lock("k", w.fixed(10))
-		before := w.state("k")
-		_, err := a.enter(outer, "k", &holdfast.MutexOptions{TTL: w.s(1), Reentrant: true})
-		w.is(err, holdfast.ErrInvalid)
-		inner, err := a.enter(outer, "k", reentrant)
-		w.is(err, nil)
-		w.is(inner.Extend(context.Background(), w.s(1)), nil)
-		w.untouched("k", before)
-		w.unlock(inner)
-		w.pass(w.s(2))
-		b.refused("k")
-		w.untouched("k", before)
-		w.unlock(outer)
+// A nested acquire does not shorten the outer lease, and its Unlock does not end it.
+// A nested acquire with a different TTL is rejected.
+func TestB023NestedAcquireKeepsOuterTTL(t *testing.T) {
+	eachStore(t, func(e *env) {
+		a, b := e.client(), e.client()
+		outer := a.lock("k", e.noRenew(10))
+		before := e.snapshot("k")
+		_, err := a.lockNested(outer, "k", &holdfast.MutexOptions{TTL: e.sec(1), Reentrant: true})
+		e.wantErr(err, holdfast.ErrInvalid)
+		inner, err := a.lockNested(outer, "k", reentrant)
+		e.noErr(err)
+		e.noErr(inner.Extend(context.Background(), e.sec(1)))
+		e.wantUnchanged("k", before)
+		e.unlock(inner)
+		e.sleep(e.sec(2))
+		b.wantErrHeld("k")
+		e.wantUnchanged("k", before)
+		e.unlock(outer)
 	})
 }
 
-// Holds are counted: others are refused until the last unlock, whichever it is.
+// Reentrant leases are counted. The lock stays held until all are released, in any
+// order.
 func TestB025ReentryCounts(t *testing.T) {
-	eachStore(t, func(w *world) {
-		a, b := w.client(), w.client()
-		outer := a.lock("k", w.ttl(10))
-		_, err := a.enter(outer, "k", nil)
-		w.is(err, holdfast.ErrDeadlock, holdfast.ErrHeld) // unless re-entry is asked for
+	eachStore(t, func(e *env) {
+		a, b := e.client(), e.client()
+		outer := a.lock("k", e.ttl(10))
+		_, err := a.lockNested(outer, "k", nil)
+		e.wantErr(err, holdfast.ErrDeadlock, holdfast.ErrHeld) // reentrancy is opt-in
 		for _, outerFirst := range []bool{false, true} {
-			inner, err := a.enter(outer, "k", reentrant)
-			w.is(err, nil)
+			inner, err := a.lockNested(outer, "k", reentrant)
+			e.noErr(err)
 			first, last := inner, outer
 			if outerFirst {
 				first, last = outer, inner
 			}
-			w.unlock(first)
-			w.is(first.Unlock(), holdfast.ErrNotHeld)
-			w.is(last.Check(), nil)
-			b.refused("k")
-			w.unlock(last)
-			w.unlock(b.lock("k", w.ttl(10)))
-			outer = a.lock("k", w.ttl(10))
+			e.unlock(first)
+			e.wantErr(first.Unlock(), holdfast.ErrNotHeld)
+			e.noErr(last.Check())
+			b.wantErrHeld("k")
+			e.unlock(last)
+			e.unlock(b.lock("k", e.ttl(10)))
+			outer = a.lock("k", e.ttl(10))
 		}
 	})
 }
 
-// A name that a client is given is for display: clients of the same label, and
-// goroutines of one client, exclude each other.
-func TestB027LabelsAreNoOwners(t *testing.T) {
-	eachStore(t, func(w *world) {
-		a, b := w.labelled("worker"), w.labelled("worker")
-		l := a.lock("k", &holdfast.MutexOptions{TTL: w.s(30), Reentrant: true})
+// Labels are only for display. Clients with the same label exclude each other, as do
+// goroutines of one client.
+func TestB027LabelIsNotOwnerID(t *testing.T) {
+	eachStore(t, func(e *env) {
+		a, b := e.labeledClient("worker"), e.labeledClient("worker")
+		l := a.lock("k", &holdfast.MutexOptions{TTL: e.sec(30), Reentrant: true})
 		for _, c := range []*client{a, b} {
 			_, err := c.Mutex("k", reentrant).TryLock(context.Background())
-			w.is(err, holdfast.ErrHeld)
-			w.isnt(err, holdfast.ErrDeadlock)
+			e.wantErr(err, holdfast.ErrHeld)
+			e.wantNotErr(err, holdfast.ErrDeadlock)
 		}
-		w.unlock(l)
+		e.unlock(l)
 	})
-	eachProcess(t, "process", func(w *world) {
-		a, b := w.process(), w.process()
-		a.must("lock k %v", w.s(10))
-		if got := b.ask("try k %v", w.s(10)); got != "held" {
-			w.Errorf("a process of the same label was told %q", got)
+	eachProcess(t, "process", func(e *env) {
+		a, b := e.process(), e.process()
+		a.must("lock k %v", e.sec(10))
+		if got := b.call("try k %v", e.sec(10)); got != "held" {
+			e.Errorf("try from a process with the same label = %q, want held", got)
 		}
-		if got := a.ask("try k %v", w.s(10)); got != "held" {
-			w.Errorf("the holder's own process was told %q", got)
+		if got := a.call("try k %v", e.sec(10)); got != "held" {
+			e.Errorf("try from the holder's process = %q, want held", got)
 		}
 	})
 }
 
-// A renewal asks whose the hold is, not whether there is one.
+// A renewal checks the hold's owner, not only its existence.
 func TestB029RenewalAgainstAForeignHold(t *testing.T) {
-	eachStore(t, func(w *world) {
-		a, b := w.client(), w.client()
-		la := a.lock("k", w.ttl(10))
-		old := w.hold("k", w.s(30))
-		w.remove("k")
-		b.lock("k", w.fixed(20))
-		before := w.state("k")
+	eachStore(t, func(e *env) {
+		a, b := e.client(), e.client()
+		la := a.lock("k", e.ttl(10))
+		old := e.hold("k", e.sec(30))
+		e.remove("k")
+		b.lock("k", e.noRenew(20))
+		before := e.snapshot("k")
 		began := time.Now()
-		at, cause := w.ended(la, w.s(10)/3)
-		w.is(cause, holdfast.ErrLost)
-		if at.Sub(began) > w.s(10)/3+w.slack {
-			w.Errorf("the loss showed after %v", at.Sub(began))
+		at, cause := e.waitEnded(la, e.sec(10)/3)
+		e.wantErr(cause, holdfast.ErrLost)
+		if at.Sub(began) > e.sec(10)/3+e.slack {
+			e.Errorf("loss was reported only after %v", at.Sub(began))
 		}
-		if _, err := w.renew(old); !errors.Is(err, driver.ErrGone) {
-			w.Errorf("the store renewed a foreign hold: %v", err)
+		if _, err := e.renew(old); !errors.Is(err, driver.ErrGone) {
+			e.Errorf("Renew while another owner holds the lock = %v, want ErrGone", err)
 		}
-		w.untouched("k", before)
+		e.wantUnchanged("k", before)
 	})
 }

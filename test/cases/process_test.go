@@ -18,44 +18,45 @@ import (
 	"github.com/holdfast-go/holdfast"
 )
 
-// puppetStore is the URL of a puppet's store, in its environment.
-const puppetStore = "HOLDFAST_CASES_PUPPET"
+// helperStoreEnv names the environment variable that makes the test binary run as a
+// helper process. Its value is the store URL.
+const helperStoreEnv = "HOLDFAST_CASES_HELPER"
 
-// puppet is what this test binary does as the child of a case: it obeys one
-// request a line and answers with a line, with one client of its own.
-type puppet struct {
+// helper is the state of a helper process. The process reads one request per line
+// from stdin and writes one reply per line to stdout.
+type helper struct {
 	locks  *holdfast.Client
 	leases map[string]*holdfast.Lease
 }
 
-func runPuppet(url string) {
+func runHelper(url string) {
 	locks, err := holdfast.Open(context.Background(), url, &holdfast.Options{Label: "same label"})
 	if err != nil {
 		fmt.Println("error", err)
 		return
 	}
-	p := &puppet{locks: locks, leases: map[string]*holdfast.Lease{}}
-	p.churn("hello "+locks.ID(), "1") // with time to find the store
+	p := &helper{locks: locks, leases: map[string]*holdfast.Lease{}}
+	p.churn("warm-up "+locks.ID(), "1") // connect before any request with a short TTL
 	in := bufio.NewScanner(os.Stdin)
 	for in.Scan() {
-		fmt.Println(p.obey(strings.Fields(in.Text())))
+		fmt.Println(p.handle(strings.Fields(in.Text())))
 	}
 }
 
-func (p *puppet) obey(words []string) string {
+func (p *helper) handle(words []string) string {
 	switch name := words[1]; words[0] {
 	case "lock":
 		return p.lock(name, words[2], (*holdfast.Mutex).Lock)
 	case "try":
 		return p.lock(name, words[2], (*holdfast.Mutex).TryLock)
 	case "unlock":
-		return say(p.leases[name].Unlock())
+		return formatReply(p.leases[name].Unlock())
 	case "check":
-		return say(p.leases[name].Check())
+		return formatReply(p.leases[name].Check())
 	case "alive":
-		return say(p.leases[name].Context().Err())
-	case "look":
-		return look(p.leases[name])
+		return formatReply(p.leases[name].Context().Err())
+	case "spin":
+		return spinUntilEnded(p.leases[name])
 	case "churn":
 		return p.churn(name, words[2])
 	case "pid":
@@ -64,54 +65,55 @@ func (p *puppet) obey(words []string) string {
 	return "error unknown request"
 }
 
-func (p *puppet) lock(name, ttl string, get func(*holdfast.Mutex, context.Context) (*holdfast.Lease, error)) string {
+func (p *helper) lock(name, ttl string, acquire func(*holdfast.Mutex, context.Context) (*holdfast.Lease, error)) string {
 	d, err := time.ParseDuration(ttl)
 	if err != nil {
-		return say(err)
+		return formatReply(err)
 	}
-	l, err := get(p.locks.Mutex(name, &holdfast.MutexOptions{TTL: d}), context.Background())
+	l, err := acquire(p.locks.Mutex(name, &holdfast.MutexOptions{TTL: d}), context.Background())
 	if err == nil {
 		p.leases[name] = l
 	}
-	return say(err)
+	return formatReply(err)
 }
 
-// look asks the lease's context again and again until it ends, and tells whether
-// it ever said "held" after the deadline.
-func look(l *holdfast.Lease) string {
+// spinUntilEnded polls the lease's context until it ends. It returns "stale" if the
+// context is ever still live after the deadline.
+func spinUntilEnded(l *holdfast.Lease) string {
 	for {
 		deadline, now := l.Deadline(), time.Now()
 		err := l.Context().Err()
 		switch {
 		case err != nil:
-			return say(err)
+			return formatReply(err)
 		case now.After(deadline):
 			return "stale"
 		}
 	}
 }
 
-// churn locks and unlocks n times and tells the fingerprints of the owners.
-func (p *puppet) churn(name, times string) string {
+// churn acquires and releases name repeatedly and returns each lease's fingerprint
+// and token.
+func (p *helper) churn(name, times string) string {
 	n, err := strconv.Atoi(times)
 	if err != nil {
-		return say(err)
+		return formatReply(err)
 	}
-	prints := []string{"ok"}
+	fields := []string{"ok"}
 	for range n {
 		err := p.locks.Do(context.Background(), name, func(_ context.Context, l *holdfast.Lease) error {
-			prints = append(prints, l.Fingerprint()+"/"+strconv.FormatInt(l.Token(), 10))
+			fields = append(fields, l.Fingerprint()+"/"+strconv.FormatInt(l.Token(), 10))
 			return nil
 		})
 		if err != nil {
-			return say(err)
+			return formatReply(err)
 		}
 	}
-	return strings.Join(prints, " ")
+	return strings.Join(fields, " ")
 }
 
-// say puts an error into one word, with the rest behind it.
-func say(err error) string {
+// formatReply returns a status word, followed by the error's text if there is one.
+func formatReply(err error) string {
 	word := "error"
 	switch {
 	case err == nil:
@@ -124,31 +126,31 @@ func say(err error) string {
 	return word + " " + strings.ReplaceAll(err.Error(), "\n", " ")
 }
 
-// process is a puppet seen from the case.
+// process is the test's handle on a helper process.
 type process struct {
-	w   *world
+	env *env
 	cmd *exec.Cmd
 	in  io.WriteCloser
 	out *bufio.Reader
 }
 
-// process starts a client in a process of its own, which dies with the case.
-func (w *world) process() *process {
-	w.Helper()
-	p, err := w.processWith(nil)
+// process starts a helper process that is killed when the test ends.
+func (e *env) process() *process {
+	e.Helper()
+	p, err := e.processWith(nil)
 	if err != nil {
-		w.Fatal(err)
+		e.Fatal(err)
 	}
 	return p
 }
 
-func (w *world) processWith(attr *syscall.SysProcAttr) (*process, error) {
+func (e *env) processWith(attr *syscall.SysProcAttr) (*process, error) {
 	exe, err := os.Executable()
 	if err != nil {
 		return nil, err
 	}
-	p := &process{w: w, cmd: exec.Command(exe)}
-	p.cmd.Env = append(os.Environ(), puppetStore+"="+w.url)
+	p := &process{env: e, cmd: exec.Command(exe)}
+	p.cmd.Env = append(os.Environ(), helperStoreEnv+"="+e.url)
 	p.cmd.Stderr = os.Stderr
 	p.cmd.SysProcAttr = attr
 	if p.in, err = p.cmd.StdinPipe(); err != nil {
@@ -162,60 +164,60 @@ func (w *world) processWith(attr *syscall.SysProcAttr) (*process, error) {
 	if err := p.cmd.Start(); err != nil {
 		return nil, err
 	}
-	w.Cleanup(p.kill)
+	e.Cleanup(p.kill)
 	return p, nil
 }
 
-// send gives a request without waiting for the answer.
+// send writes a request without waiting for the reply.
 func (p *process) send(format string, args ...any) {
-	p.w.Helper()
+	p.env.Helper()
 	if _, err := fmt.Fprintf(p.in, format+"\n", args...); err != nil {
-		p.w.Fatal(err)
+		p.env.Fatal(err)
 	}
 }
 
-// answer is what the process said to the oldest request without one.
-func (p *process) answer() string {
-	p.w.Helper()
+// reply reads the next reply.
+func (p *process) reply() string {
+	p.env.Helper()
 	line, err := p.out.ReadString('\n')
 	if err != nil {
-		p.w.Fatalf("the process gave no answer: %v", err)
+		p.env.Fatalf("reading the helper's reply: %v", err)
 	}
 	return strings.TrimSpace(line)
 }
 
-// ask gives a request and returns the first word of the answer.
-func (p *process) ask(format string, args ...any) string {
-	p.w.Helper()
+// call sends a request and returns the first word of the reply.
+func (p *process) call(format string, args ...any) string {
+	p.env.Helper()
 	p.send(format, args...)
-	word, _, _ := strings.Cut(p.answer(), " ")
+	word, _, _ := strings.Cut(p.reply(), " ")
 	return word
 }
 
-// must gives a request that has to succeed.
+// must sends a request and stops the test unless it succeeds.
 func (p *process) must(format string, args ...any) {
-	p.w.Helper()
+	p.env.Helper()
 	p.send(format, args...)
-	if a := p.answer(); a != "ok" {
-		p.w.Fatalf("%s: %s", fmt.Sprintf(format, args...), a)
+	if a := p.reply(); a != "ok" {
+		p.env.Fatalf("%s: %s", fmt.Sprintf(format, args...), a)
 	}
 }
 
 func (p *process) signal(s syscall.Signal) {
-	p.w.Helper()
+	p.env.Helper()
 	if err := p.cmd.Process.Signal(s); err != nil && !errors.Is(err, os.ErrProcessDone) {
-		p.w.Error(err)
+		p.env.Error(err)
 	}
 }
 
 func (p *process) freeze() { p.signal(syscall.SIGSTOP) }
 func (p *process) thaw()   { p.signal(syscall.SIGCONT) }
 
-// kill ends the process at once and waits for it. Again it does nothing.
+// kill kills the process and waits for it to exit. It is idempotent.
 func (p *process) kill() {
-	p.w.Helper()
+	p.env.Helper()
 	if p.cmd.ProcessState == nil {
 		p.signal(syscall.SIGKILL)
-		_ = p.cmd.Wait() // reports the signal
+		_ = p.cmd.Wait() // the error only reports the signal
 	}
 }

@@ -36,76 +36,76 @@ func removeProgram() {
 	}
 }
 
-// run is one run of the command, which dies with the case.
-type run struct {
-	w     *world
-	cmd   *exec.Cmd
-	out   bytes.Buffer
-	err   bytes.Buffer
-	ended chan struct{} // closed when cmd has been waited for
+// invocation is a holdfast process. It is killed when the test ends.
+type invocation struct {
+	env    *env
+	cmd    *exec.Cmd
+	stdout bytes.Buffer
+	stderr bytes.Buffer
+	ended  chan struct{} // closed once cmd.Wait has returned
 }
 
-// run starts "holdfast run" with these arguments in the folder of the case.
-func (w *world) run(args ...string) *run {
-	w.Helper()
+// run starts "holdfast run" with args on the test's store.
+func (e *env) run(args ...string) *invocation {
+	e.Helper()
 	if program.err != nil {
-		w.Fatal(program.err)
+		e.Fatal(program.err)
 	}
-	r := &run{w: w, ended: make(chan struct{})}
+	r := &invocation{env: e, ended: make(chan struct{})}
 	r.cmd = exec.Command(program.path, append([]string{"run"}, args...)...)
-	r.cmd.Dir = w.TempDir()
-	r.cmd.Env = append(os.Environ(), "HOLDFAST_STORE="+w.url)
-	r.cmd.Stdout, r.cmd.Stderr = &r.out, &r.err
-	r.cmd.WaitDelay = time.Second // for what a grandchild keeps open
+	r.cmd.Dir = e.TempDir()
+	r.cmd.Env = append(os.Environ(), "HOLDFAST_STORE="+e.url)
+	r.cmd.Stdout, r.cmd.Stderr = &r.stdout, &r.stderr
+	r.cmd.WaitDelay = time.Second // a grandchild may keep the output pipes open
 	if err := r.cmd.Start(); err != nil {
-		w.Fatal(err)
+		e.Fatal(err)
 	}
 	go func() {
 		defer close(r.ended)
-		_ = r.cmd.Wait() // code tells
+		_ = r.cmd.Wait() // exitCode reports the result
 	}()
-	w.Cleanup(func() {
+	e.Cleanup(func() {
 		r.signal(syscall.SIGKILL)
 		<-r.ended
 	})
 	return r
 }
 
-func (r *run) signal(s syscall.Signal) {
-	r.w.Helper()
+func (r *invocation) signal(s syscall.Signal) {
+	r.env.Helper()
 	if err := r.cmd.Process.Signal(s); err != nil && !errors.Is(err, os.ErrProcessDone) {
-		r.w.Error(err)
+		r.env.Error(err)
 	}
 }
 
-// code waits at most d for the end, and returns the exit code.
-func (r *run) code(d time.Duration) int {
-	r.w.Helper()
+// exitCode waits at most d for the command to exit and returns its exit code.
+func (r *invocation) exitCode(d time.Duration) int {
+	r.env.Helper()
 	select {
 	case <-r.ended:
-	case <-time.After(d + r.w.slack):
-		r.w.Fatalf("%v did not end within %v\n%s", r.cmd.Args, d, r.err.String())
+	case <-time.After(d + r.env.slack):
+		r.env.Fatalf("%v did not exit within %v\n%s", r.cmd.Args, d, r.stderr.String())
 	}
 	return r.cmd.ProcessState.ExitCode()
 }
 
-// exits fails the case unless the command ends within d with this code.
-func (r *run) exits(d time.Duration, want int) {
-	r.w.Helper()
-	if got := r.code(d); got != want {
-		r.w.Errorf("%v: exit code %d, want %d\n%s", r.cmd.Args, got, want, r.err.String())
+// wantExit fails the test unless the command exits within d with the given code.
+func (r *invocation) wantExit(d time.Duration, want int) {
+	r.env.Helper()
+	if got := r.exitCode(d); got != want {
+		r.env.Errorf("%v: exit code %d, want %d\n%s", r.cmd.Args, got, want, r.stderr.String())
 	}
 }
 
-// file is a path in the folder of the case, for what its commands write.
-func (w *world) file(name string) string { return filepath.Join(w.dir, "case-"+name) }
+// file returns the path of a scratch file for jobs to write.
+func (e *env) file(name string) string { return filepath.Join(e.dir, "case-"+name) }
 
-// text is what a file contains; nothing if there is none.
-func (w *world) text(name string) string {
-	w.Helper()
-	b, err := os.ReadFile(w.file(name))
+// readFile returns the contents of a scratch file, or "" if it does not exist.
+func (e *env) readFile(name string) string {
+	e.Helper()
+	b, err := os.ReadFile(e.file(name))
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
-		w.Fatal(err)
+		e.Fatal(err)
 	}
 	return string(b)
 }

@@ -17,53 +17,53 @@ import (
 	"github.com/holdfast-go/holdfast/store/redisstore"
 )
 
-// server is a Redis server, and a namespace on it, as one layout sees them.
+// server is a Redis server and the settings with which a test's clients use it.
 type server struct {
 	*redistest.Server
 	layout redisstore.Layout
 	prefix string
-	user   *url.Userinfo // as whom clients come; nil: the default user
-	addr   string        // where they find it
+	user   *url.Userinfo // nil for the default user
+	addr   string        // the address that clients dial, which may be a proxy
 
-	cluster bool // it is a node that has the namespace
+	cluster bool // the server is a Redis Cluster node
 }
 
 // linger is how long a client stays subscribed after its last waiter has left.
 const linger = 6 * time.Second
 
-// inRedis runs a case on the server that all cases share, in each layout.
-func inRedis(t *testing.T, name string, f func(w *world)) {
+// inRedis runs f on the shared server, once per layout.
+func inRedis(t *testing.T, name string, f func(e *env)) {
 	t.Helper()
-	eachLayout(t, name, func(w *world) *redistest.Server { return redistest.Shared(w) }, f)
+	eachLayout(t, name, func(e *env) *redistest.Server { return redistest.Shared(e) }, f)
 }
 
-// inOwnRedis runs a case on a server of its own, in each layout.
-func inOwnRedis(t *testing.T, name string, spec redistest.Spec, f func(w *world)) {
+// inOwnRedis runs f on a dedicated server, once per layout.
+func inOwnRedis(t *testing.T, name string, spec redistest.Spec, f func(e *env)) {
 	t.Helper()
-	eachLayout(t, name, func(w *world) *redistest.Server { return redistest.Start(w, spec) }, f)
+	eachLayout(t, name, func(e *env) *redistest.Server { return redistest.Start(e, spec) }, f)
 }
 
-func eachLayout(t *testing.T, name string, start func(w *world) *redistest.Server, f func(w *world)) {
+func eachLayout(t *testing.T, name string, start func(e *env) *redistest.Server, f func(e *env)) {
 	t.Helper()
 	for _, layout := range []redisstore.Layout{redisstore.HashLayout, redisstore.StringLayout} {
-		inRealTime(t, name+" "+string(layout), func(w *world) {
-			s := start(w)
-			w.serve(&server{Server: s, layout: layout, prefix: rand.Text() + ":", addr: s.Addr()})
-			f(w)
+		inRealTime(t, name+" "+string(layout), func(e *env) {
+			s := start(e)
+			e.useRedis(&server{Server: s, layout: layout, prefix: rand.Text() + ":", addr: s.Addr()})
+			f(e)
 		})
 	}
 }
 
-// serve makes s the place of the case.
-func (w *world) serve(s *server) {
-	w.Helper()
-	w.store, w.redis, w.url = "redis", s, s.url(s.addr)
-	w.standing = 5 // renewals, what it gives back, its record, its subscriptions
-	w.place = func() driver.Store { return w.dial(s, s.addr) }
-	newWorld(w)
+// useRedis points the environment at s.
+func (e *env) useRedis(s *server) {
+	e.Helper()
+	e.store, e.redis, e.url = "redis", s, s.url(s.addr)
+	e.idleGoroutines = 5 // renewer, reaper, client registry and subscriber
+	e.newStore = func() driver.Store { return e.dial(s, s.addr) }
+	initEnv(e)
 }
 
-// url is how clients reach the server at addr.
+// url returns the store URL for reaching the server at addr.
 func (s *server) url(addr string) string {
 	u := url.URL{Scheme: "redis", User: s.user, Host: addr}
 	if s.cluster {
@@ -78,8 +78,8 @@ func (s *server) url(addr string) string {
 }
 
 // dial returns a store whose client reaches s at addr.
-func (w *world) dial(s *server, addr string) driver.Store {
-	w.Helper()
+func (e *env) dial(s *server, addr string) driver.Store {
+	e.Helper()
 	o := &redis.Options{Addr: addr, MaxRetries: -1, DialerRetries: 1, ContextTimeoutEnabled: true}
 	if u := s.user; u != nil {
 		o.Username = u.Username()
@@ -91,24 +91,24 @@ func (w *world) dial(s *server, addr string) driver.Store {
 	} else {
 		rdb = redis.NewClient(o)
 	}
-	w.Cleanup(func() { _ = rdb.Close() })
-	return s.keptBy(w, rdb)
+	e.Cleanup(func() { _ = rdb.Close() })
+	return s.newStore(e, rdb)
 }
 
-// keptBy returns a store over a client of s.
-func (s *server) keptBy(w *world, rdb redis.UniversalClient) driver.Store {
-	w.Helper()
+// newStore returns a store that uses rdb with the server's layout and prefix.
+func (s *server) newStore(e *env, rdb redis.UniversalClient) driver.Store {
+	e.Helper()
 	store, err := redisstore.NewStore(rdb, &redisstore.Options{Layout: s.layout, Prefix: s.prefix})
 	if err != nil {
-		w.Fatal(err)
+		e.Fatal(err)
 	}
 	return store
 }
 
-// key is where a lock is kept.
+// key returns a lock's Redis key.
 func (s *server) key(name string) string { return s.prefix + name }
 
-// channel is where its release is told.
+// channel returns the channel on which a lock's release is published.
 func (s *server) channel(name string) string {
 	if s.layout == redisstore.HashLayout {
 		return "redisson_lock__channel:{" + s.key(name) + "}"
@@ -116,14 +116,14 @@ func (s *server) channel(name string) string {
 	return s.prefix + "{" + s.key(name) + "}:hf:free"
 }
 
-// listeners is how many connections listen to a lock's channel.
-func (s *server) listeners(name string) int {
+// subscribers returns the number of connections subscribed to a lock's channel.
+func (s *server) subscribers(name string) int {
 	n, _ := s.Do("PUBSUB", "NUMSUB", s.channel(name)).([]any)[1].(int64)
 	return int(n)
 }
 
-// locks are the keys of the namespace that are neither token counters nor records
-// of clients.
+// locks returns the keys under the prefix, except token counters and the client
+// registry.
 func (s *server) locks() (keys []string) {
 	for _, key := range s.Do("KEYS", s.prefix+"*").([]any) {
 		if key := key.(string); !strings.HasSuffix(key, ":hf:token") && !strings.Contains(key, "{hf:clients}") {
@@ -133,7 +133,7 @@ func (s *server) locks() (keys []string) {
 	return keys
 }
 
-// keys are all keys of the server.
+// keys returns all keys on the server, sorted.
 func (s *server) keys() (keys []string) {
 	for _, key := range s.Do("KEYS", "*").([]any) {
 		keys = append(keys, key.(string))
@@ -142,19 +142,21 @@ func (s *server) keys() (keys []string) {
 	return keys
 }
 
-// pttl is what is left of a key's life in ms; -1: for ever, -2: nothing is there.
+// pttl returns a key's TTL in milliseconds: -1 if it has none, -2 if the key does
+// not exist.
 func (s *server) pttl(key string) int64 { return s.Do("PTTL", key).(int64) }
 
-// stays fails the case if f changes what is at a key, or its end.
-func (w *world) stays(key string, f func()) {
-	w.Helper()
-	before, left := w.redis.Do("DUMP", key), w.redis.pttl(key)
+// wantKeyUnchanged fails the test if f changes the key's value, extends its TTL, or
+// adds or removes a TTL.
+func (e *env) wantKeyUnchanged(key string, f func()) {
+	e.Helper()
+	before, left := e.redis.Do("DUMP", key), e.redis.pttl(key)
 	f()
-	if after := w.redis.Do("DUMP", key); after != before {
-		w.Errorf("%q has changed", key)
+	if after := e.redis.Do("DUMP", key); after != before {
+		e.Errorf("%q has changed", key)
 	}
-	if now := w.redis.pttl(key); now > left || (now < 0) != (left < 0) {
-		w.Errorf("the TTL of %q was %d ms and is %d", key, left, now)
+	if now := e.redis.pttl(key); now > left || (now < 0) != (left < 0) {
+		e.Errorf("TTL of %q changed from %d ms to %d ms", key, left, now)
 	}
 }
 

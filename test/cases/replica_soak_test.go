@@ -16,98 +16,98 @@ import (
 	"github.com/holdfast-go/holdfast/store/redisstore"
 )
 
-// inGroup runs a case, in each layout, on a master with replicas, to which its
-// sentinels lead the clients.
-func inGroup(t *testing.T, o redisstore.Options, f func(w *world, g *redistest.Group)) {
+// inSentinel runs f on a master with replicas and sentinels, once per layout.
+func inSentinel(t *testing.T, o redisstore.Options, f func(e *env, g *redistest.Group)) {
 	t.Helper()
 	t.Parallel()
 	for _, layout := range []redisstore.Layout{redisstore.HashLayout, redisstore.StringLayout} {
-		inRealTime(t, string(layout), func(w *world) {
-			g := redistest.StartGroup(w, redistest.Spec{})
+		inRealTime(t, string(layout), func(e *env) {
+			g := redistest.StartGroup(e, redistest.Spec{})
 			o := o
 			o.Layout, o.Prefix = layout, rand.Text()+":"
-			w.store, w.redis, w.standing = "redis", &server{Server: g.Master(), layout: layout, prefix: o.Prefix}, 20
-			w.place = func() driver.Store { return w.follow(g, &o) }
-			f(newWorld(w), g)
+			e.store, e.redis, e.idleGoroutines = "redis", &server{Server: g.Master(), layout: layout, prefix: o.Prefix}, 20
+			e.newStore = func() driver.Store { return e.sentinelStore(g, &o) }
+			f(initEnv(e), g)
 		})
 	}
 }
 
-// follow returns a store whose client asks the sentinels for the master.
-func (w *world) follow(g *redistest.Group, o *redisstore.Options) driver.Store {
-	w.Helper()
+// sentinelStore returns a store that discovers the master through g's sentinels.
+func (e *env) sentinelStore(g *redistest.Group, o *redisstore.Options) driver.Store {
+	e.Helper()
 	f := &redis.FailoverOptions{MasterName: redistest.GroupName, MaxRetries: -1, DialerRetries: 1, ContextTimeoutEnabled: true}
 	for _, s := range g.Sentinels {
 		f.SentinelAddrs = append(f.SentinelAddrs, s.Addr())
 	}
 	rdb := redis.NewFailoverClient(f)
-	w.Cleanup(func() { _ = rdb.Close() })
+	e.Cleanup(func() { _ = rdb.Close() })
 	store, err := redisstore.NewStore(rdb, o)
 	if err != nil {
-		w.Fatal(err)
+		e.Fatal(err)
 	}
 	return store
 }
 
-// The master died before the lock reached a replica. Its holder learns by its next
-// renewal, and the next one has a greater token.
+// If the master fails before a hold is replicated, the holder detects the loss by
+// its next renewal and the new holder has a larger token.
 func TestB111FailoverLosesTheLock(t *testing.T) {
-	inGroup(t, redisstore.Options{}, func(w *world, g *redistest.Group) {
-		a, b := w.client(), w.client()
+	inSentinel(t, redisstore.Options{}, func(e *env, g *redistest.Group) {
+		a, b := e.client(), e.client()
 		master := g.Master()
 		g.Cut(master)
-		la := a.lock("k", w.ttl(60))
+		la := a.lock("k", e.ttl(60))
 		master.Kill()
-		w.redis.Server = g.Successor(master)
-		lb := b.lock("k", w.ttl(60))
+		e.redis.Server = g.Successor(master)
+		lb := b.lock("k", e.ttl(60))
 		if lb.Token() <= la.Token() {
-			w.Errorf("the second holder has token %d, the first %d", lb.Token(), la.Token())
+			e.Errorf("the second holder has token %d, the first %d", lb.Token(), la.Token())
 		}
-		_, cause := w.ended(la, w.s(60)/3)
-		w.is(cause, holdfast.ErrLost)
-		w.is(la.Unlock(), holdfast.ErrLost)
-		w.is(lb.Check(), nil)
-		w.unlock(lb)
+		_, cause := e.waitEnded(la, e.sec(60)/3)
+		e.wantErr(cause, holdfast.ErrLost)
+		e.wantErr(la.Unlock(), holdfast.ErrLost)
+		e.noErr(lb.Check())
+		e.unlock(lb)
 	})
 }
 
-// A lock that no replica confirms is nobody's, and is given back.
-func TestB113NobodyConfirms(t *testing.T) {
+// An acquire that no replica acknowledges fails, and its hold is released in the
+// background.
+func TestB113NoReplicaAcknowledges(t *testing.T) {
 	o := redisstore.Options{Replicas: 1, ReplicasTimeout: 20 * time.Millisecond}
-	inGroup(t, o, func(w *world, g *redistest.Group) {
-		a := w.client()
+	inSentinel(t, o, func(e *env, g *redistest.Group) {
+		a := e.client()
 		g.Cut(g.Master())
-		_, err := a.Mutex("k", w.ttl(60)).TryLock(context.Background())
-		w.is(err, holdfast.ErrNotReplicated)
-		w.soon(w.s(5), "it is given back", func() bool { return !w.held("k") })
+		_, err := a.Mutex("k", e.ttl(60)).TryLock(context.Background())
+		e.wantErr(err, holdfast.ErrNotReplicated)
+		e.eventually(e.sec(5), "the hold is released in the background", func() bool { return !e.held("k") })
 	})
 }
 
-// A waiter is subscribed again after a failover, and hears of the release.
+// A waiter resubscribes after a failover and is notified of the release.
 func TestB119WokenAfterAFailover(t *testing.T) {
-	inGroup(t, redisstore.Options{}, func(w *world, g *redistest.Group) {
-		a, b := w.client(), w.client()
-		la := a.lock("k", w.ttl(120))
-		w.redis.Do("WAIT", 2, 0)
+	inSentinel(t, redisstore.Options{}, func(e *env, g *redistest.Group) {
+		a, b := e.client(), e.client()
+		la := a.lock("k", e.ttl(120))
+		e.redis.Do("WAIT", 2, 0)
 		entered := make(chan *holdfast.Lease, 1)
 		go func() {
-			lb, _ := b.Mutex("k", w.ttl(120)).Lock(context.Background())
+			lb, _ := b.Mutex("k", e.ttl(120)).Lock(context.Background())
 			entered <- lb
 		}()
-		w.soon(w.s(8), "b listens", func() bool { return w.waiters("k") == 1 })
-		w.redis.Server = g.Failover()
-		w.soon(w.s(8), "b listens to the new master", func() bool { return w.waiters("k") == 1 })
-		w.soon(w.s(8), "a's requests reach the new master", func() bool { // the old one takes them, too
-			other := a.lock("other", w.ttl(20))
-			defer other.Unlock() // which may be asked of the next master
-			return w.redis.Do("EXISTS", w.redis.prefix+"other") == int64(1)
+		e.eventually(e.sec(8), "b subscribes", func() bool { return e.waiters("k") == 1 })
+		e.redis.Server = g.Failover()
+		e.eventually(e.sec(8), "b subscribes on the new master", func() bool { return e.waiters("k") == 1 })
+		e.eventually(e.sec(8), "a's requests reach the new master", func() bool { // the old master still accepts writes
+			other := a.lock("other", e.ttl(20))
+			defer other.Unlock() // may fail if it goes to the new master
+			return e.redis.Do("EXISTS", e.redis.prefix+"other") == int64(1)
 		})
-		w.unlock(la)
+		e.unlock(la)
 		select {
 		case lb := <-entered:
-			w.unlock(b.keep(lb))
-		case <-time.After(w.s(4) + w.slack):
-			w.Fatal("b sleeps on")
+			e.unlock(b.track(lb))
+		case <-time.After(e.sec(4) + e.slack):
+			e.Fatal("b was not woken by the release")
 		}
 	})
 }

@@ -13,8 +13,8 @@ import (
 	"github.com/holdfast-go/holdfast/driver/drivertest"
 )
 
-// late delays the requests of one method.
-func late(m drivertest.Method, d time.Duration) func(drivertest.Call) drivertest.Fault {
+// delayRequests returns a fault plan that delays every request of method m by d.
+func delayRequests(m drivertest.Method, d time.Duration) func(drivertest.Call) drivertest.Fault {
 	return func(c drivertest.Call) drivertest.Fault {
 		if c.Method == m {
 			return drivertest.Fault{Before: d}
@@ -23,86 +23,87 @@ func late(m drivertest.Method, d time.Duration) func(drivertest.Call) drivertest
 	}
 }
 
-// A renewal that arrives after another has had and freed the name writes nothing.
+// A renewal that arrives after another client has acquired and released the lock
+// does not recreate the hold.
 func TestB001RenewalNeverRecreates(t *testing.T) {
-	eachStore(t, func(w *world) {
-		a, b := w.client(), w.client()
-		l := a.lock("k", w.ttl(8))
-		a.net.Plan(late(drivertest.Renew, w.s(12)))
-		w.unlock(b.lock("k", w.ttl(8)))
-		w.is(l.Check(), holdfast.ErrLost)
-		w.throughout(w.s(16), "the name stays free", func() bool { return !w.held("k") })
-		w.is(context.Cause(l.Context()), holdfast.ErrLost)
-		w.is(l.Unlock(), holdfast.ErrLost)
+	eachStore(t, func(e *env) {
+		a, b := e.client(), e.client()
+		l := a.lock("k", e.ttl(8))
+		a.net.Plan(delayRequests(drivertest.Renew, e.sec(12)))
+		e.unlock(b.lock("k", e.ttl(8)))
+		e.wantErr(l.Check(), holdfast.ErrLost)
+		e.consistently(e.sec(16), "the lock stays free", func() bool { return !e.held("k") })
+		e.wantErr(context.Cause(l.Context()), holdfast.ErrLost)
+		e.wantErr(l.Unlock(), holdfast.ErrLost)
 	})
-	eachProcess(t, "process", func(w *world) {
-		a, b := w.process(), w.client()
-		a.must("lock k %v", w.s(8))
+	eachProcess(t, "process", func(e *env) {
+		a, b := e.process(), e.client()
+		a.must("lock k %v", e.sec(8))
 		a.freeze()
-		w.unlock(b.lock("k", w.ttl(8)))
+		e.unlock(b.lock("k", e.ttl(8)))
 		a.send("alive k")
 		a.thaw()
-		if got := a.answer(); got != "lost context canceled" {
-			w.Errorf("the first look after the thaw says %q", got)
+		if got := a.reply(); got != "lost context canceled" {
+			e.Errorf("first check after resuming = %q, want a canceled context", got)
 		}
-		w.throughout(w.s(6), "the name stays free", func() bool { return !w.held("k") })
-		if got := a.ask("check k"); got != "lost" {
-			w.Errorf("check says %q", got)
+		e.consistently(e.sec(6), "the lock stays free", func() bool { return !e.held("k") })
+		if got := a.call("check k"); got != "lost" {
+			e.Errorf("check = %q, want lost", got)
 		}
 	})
 }
 
-// A waiter's validity begins with the attempt that got the lock.
+// A waiter's lease is measured from the attempt that acquired the lock.
 func TestB003ValidityFromTheWinningAttempt(t *testing.T) {
-	eachStore(t, func(w *world) {
-		a, b := w.client(), w.client()
-		la := a.lock("k", w.ttl(20))
-		p := b.queue(context.Background(), "k", w.within(8, 60))
-		w.pass(w.s(20))
-		w.unlock(la)
-		lb := p.gets(w.s(1))
-		if left, want := lb.Deadline().Sub(p.at), w.s(8)-w.s(8)/4; left < want {
-			w.Errorf("%v of %v are left at the start", left, w.s(8))
+	eachStore(t, func(e *env) {
+		a, b := e.client(), e.client()
+		la := a.lock("k", e.ttl(20))
+		p := b.startWaiter(context.Background(), "k", e.ttlWait(8, 60))
+		e.sleep(e.sec(20))
+		e.unlock(la)
+		lb := p.acquired(e.sec(1))
+		if left, want := lb.Deadline().Sub(p.returnedAt), e.sec(8)-e.sec(8)/4; left < want {
+			e.Errorf("new lease has only %v of %v left", left, e.sec(8))
 		}
-		w.throughout(w.s(9), "b holds and renews", func() bool { return lb.Check() == nil && w.held("k") })
-		w.unlock(lb)
+		e.consistently(e.sec(9), "b holds and renews", func() bool { return lb.Check() == nil && e.held("k") })
+		e.unlock(lb)
 	})
 }
 
-// With all packets dropped the holder's own clock ends the lease, before anybody
-// else gets in.
+// If all packets are dropped, the holder's clock ends the lease before another
+// client acquires the lock.
 func TestB011LossWithoutNetwork(t *testing.T) {
-	eachNetwork(t, func(w *world, a *client) {
-		b := w.client()
-		l := a.lock("k", w.ttl(15))
-		p := b.queue(context.Background(), "k", w.within(15, 60))
-		w.pass(w.s(12)) // some renewals
-		a.silence()
+	eachNetwork(t, func(e *env, a *client) {
+		b := e.client()
+		l := a.lock("k", e.ttl(15))
+		p := b.startWaiter(context.Background(), "k", e.ttlWait(15, 60))
+		e.sleep(e.sec(12)) // let a few renewals succeed
+		a.blackhole()
 		deadline := l.Deadline()
-		at, cause := w.ended(l, w.s(15))
-		w.is(cause, holdfast.ErrLost)
-		if at.Sub(deadline) > w.slack/8 {
-			w.Errorf("the loss showed %v after the deadline", at.Sub(deadline))
+		at, cause := e.waitEnded(l, e.sec(15))
+		e.wantErr(cause, holdfast.ErrLost)
+		if at.Sub(deadline) > e.slack/8 {
+			e.Errorf("loss was reported %v after the deadline", at.Sub(deadline))
 		}
-		p.gets(w.s(3))
-		if !at.Before(p.at) {
-			w.Errorf("the loss showed %v after another got in", at.Sub(p.at))
+		p.acquired(e.sec(3))
+		if !at.Before(p.returnedAt) {
+			e.Errorf("loss was reported %v after b acquired the lock", at.Sub(p.returnedAt))
 		}
-		if n := a.heard.count(holdfast.Lost); n != 1 {
-			w.Errorf("%d loss events, want 1", n)
+		if n := a.events.count(holdfast.Lost); n != 1 {
+			e.Errorf("got %d Lost events, want 1", n)
 		}
 	})
 }
 
-// No two acquisitions ever have the same owner id, nor the same token.
+// Every acquisition has a unique owner ID and token.
 func TestB013OwnersNeverRepeat(t *testing.T) {
 	t.Parallel()
-	inMemory(t, func(w *world) {
-		seen := newUnique(w)
-		rounds := scaled(w, 5, 10_000)
+	inMemory(t, func(e *env) {
+		seen := newUniqueSet(e)
+		rounds := scaled(e, 5, 10_000)
 		done := make(chan struct{})
 		for range 64 {
-			c := w.stranger()
+			c := e.coldClient()
 			go func() {
 				defer func() { done <- struct{}{} }()
 				for range rounds {
@@ -111,7 +112,7 @@ func TestB013OwnersNeverRepeat(t *testing.T) {
 						return nil
 					})
 					if err != nil {
-						w.Error(err)
+						e.Error(err)
 					}
 				}
 			}()
@@ -120,51 +121,50 @@ func TestB013OwnersNeverRepeat(t *testing.T) {
 			<-done
 		}
 	})
-	eachProcess(t, "process", func(w *world) {
-		seen := newUnique(w)
-		rounds := scaled(w, 10, 10_000)
+	eachProcess(t, "process", func(e *env) {
+		seen := newUniqueSet(e)
+		rounds := scaled(e, 10, 10_000)
 		var all []*process
-		for range scaled(w, 8, 64) {
-			all = append(all, w.process())
+		for range scaled(e, 8, 64) {
+			all = append(all, e.process())
 		}
 		for _, p := range all {
 			p.send("churn k %d", rounds)
 		}
 		for _, p := range all {
-			seen.addAll(p.answer(), rounds)
+			seen.addAll(p.reply(), rounds)
 		}
 	})
 }
 
-// Staleness is never judged by a clock or a liveness that the waiter guesses:
-// what an operator removed is gone for its holder, and a renewal of it neither
-// inserts nor takes the name from somebody whose own renewals are late.
-func TestB009RenewIsNoUpsert(t *testing.T) {
-	eachStore(t, func(w *world) {
-		a, b := w.client(), w.client()
-		la := a.lock("k", w.ttl(10))
-		old := w.hold("k", w.s(10))
-		w.remove("k")
-		if _, err := w.renew(old); !errors.Is(err, driver.ErrGone) {
-			w.Errorf("renewal of a removed hold: %v", err)
+// Renewing a hold that an operator removed neither recreates it nor takes the lock
+// from a new holder, even one that is not renewing.
+func TestB009RenewDoesNotUpsert(t *testing.T) {
+	eachStore(t, func(e *env) {
+		a, b := e.client(), e.client()
+		la := a.lock("k", e.ttl(10))
+		old := e.hold("k", e.sec(10))
+		e.remove("k")
+		if _, err := e.renew(old); !errors.Is(err, driver.ErrGone) {
+			e.Errorf("Renew of a removed hold = %v, want ErrGone", err)
 		}
-		if w.held("k") {
-			w.Error("a renewal created the lock again")
+		if e.held("k") {
+			e.Error("a renewal recreated the lock")
 		}
-		b.lock("k", w.fixed(5)) // and never renews
-		before := w.state("k")
-		if _, err := w.renew(old); !errors.Is(err, driver.ErrGone) {
-			w.Errorf("renewal against another holder: %v", err)
+		b.lock("k", e.noRenew(5))
+		before := e.snapshot("k")
+		if _, err := e.renew(old); !errors.Is(err, driver.ErrGone) {
+			e.Errorf("Renew while another owner holds the lock = %v, want ErrGone", err)
 		}
-		w.untouched("k", before)
-		_, cause := w.ended(la, w.s(10)/3)
-		w.is(cause, holdfast.ErrLost)
-		w.untouched("k", before)
+		e.wantUnchanged("k", before)
+		_, cause := e.waitEnded(la, e.sec(10)/3)
+		e.wantErr(cause, holdfast.ErrLost)
+		e.wantUnchanged("k", before)
 	})
 }
 
-// renew sends one renewal past every client.
-func (w *world) renew(h driver.Hold) (v driver.Validity, err error) {
-	w.eye.Renew(context.Background(), []driver.Hold{h}, func(_ int, got driver.Validity, e error) { v, err = got, e })
+// renew sends one renewal directly to the store.
+func (e *env) renew(h driver.Hold) (v driver.Validity, err error) {
+	e.direct.Renew(context.Background(), []driver.Hold{h}, func(_ int, got driver.Validity, renewErr error) { v, err = got, renewErr })
 	return v, err
 }

@@ -8,37 +8,37 @@ import (
 	"sync"
 )
 
-// unique collects what must never repeat.
-type unique struct {
-	w    *world
+// uniqueSet fails the test if an owner or a token is added twice.
+type uniqueSet struct {
+	env  *env
 	mu   sync.Mutex // guards seen
 	seen map[string]bool
 }
 
-func newUnique(w *world) *unique { return &unique{w: w, seen: map[string]bool{}} }
+func newUniqueSet(e *env) *uniqueSet { return &uniqueSet{env: e, seen: map[string]bool{}} }
 
-// add notes the owner and the token of one acquisition.
-func (u *unique) add(owner string, token any) {
-	u.note("owner", owner)
-	u.note("token", token)
+// add records the owner and the token of one acquisition.
+func (u *uniqueSet) add(owner string, token any) {
+	u.record("owner", owner)
+	u.record("token", token)
 }
 
-func (u *unique) note(what string, v any) {
+func (u *uniqueSet) record(what string, v any) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	key := fmt.Sprintf("%s %v", what, v)
 	if u.seen[key] {
-		u.w.Errorf("%s was seen twice", key)
+		u.env.Errorf("%s was seen twice", key)
 	}
 	u.seen[key] = true
 }
 
-// addAll notes what a puppet's churn of n rounds answered.
-func (u *unique) addAll(answer string, n int) {
-	u.w.Helper()
-	words := strings.Fields(answer)
+// addAll records the n acquisitions in a helper's reply to a churn request.
+func (u *uniqueSet) addAll(reply string, n int) {
+	u.env.Helper()
+	words := strings.Fields(reply)
 	if len(words) != n+1 || words[0] != "ok" {
-		u.w.Fatalf("churn says %.100q", answer)
+		u.env.Fatalf("unexpected churn reply %.100q", reply)
 	}
 	for _, word := range words[1:] {
 		owner, token, _ := strings.Cut(word, "/")

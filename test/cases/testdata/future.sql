@@ -1,2 +1,2 @@
--- What a later format would say of itself.
+-- Marks the database as written by a future format version.
 PRAGMA user_version = 1000;

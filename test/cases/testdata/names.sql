@@ -1,2 +1,2 @@
--- How many names are remembered for their tokens.
+-- Counts the lock names whose token counters are still stored.
 SELECT count(*) FROM names;

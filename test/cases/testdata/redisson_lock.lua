@@ -1,6 +1,6 @@
--- Enters a lock as Redisson does, once more if it is ours.
--- KEYS 1 lock  ARGV 1 TTL in ms  2 owner
--- Reply nothing, or what is left of another's hold in ms
+-- Acquires a lock reentrantly, as Redisson does.
+-- KEYS: lock. ARGV: TTL in ms, owner ID.
+-- Returns nil on success, otherwise the current hold's remaining TTL in ms.
 if redis.call('EXISTS', KEYS[1]) == 1 and redis.call('HEXISTS', KEYS[1], ARGV[2]) == 0 then
   return redis.call('PTTL', KEYS[1])
 end

@@ -1,7 +1,7 @@
--- Leaves a lock as Redisson does, and tells the waiters when that was the last
--- time.
--- KEYS 1 lock  2 channel  ARGV 1 owner  2 TTL in ms
--- Reply 1 if it is free now, 0 if it is still entered, nothing if it is not ours
+-- Releases a lock once, as Redisson does. The last release notifies waiters.
+-- KEYS: lock, channel. ARGV: owner ID, TTL in ms.
+-- Returns 1 if the lock is now free, 0 if the owner still holds it, and nil if
+-- the owner did not hold it.
 if redis.call('HEXISTS', KEYS[1], ARGV[1]) == 0 then
   return nil
 end

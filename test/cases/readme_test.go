@@ -15,7 +15,7 @@ var (
 	caseTest = regexp.MustCompile(`(?m)^func (Test(B\d{3})\w*)\(`)
 )
 
-// test/cases/README.md has one row for each case, and in it every test of that number.
+// README.md has one row per case, and the row lists every test with that number.
 func TestCasesAreListed(t *testing.T) {
 	doc, err := os.ReadFile("README.md")
 	if err != nil {
@@ -28,7 +28,7 @@ func TestCasesAreListed(t *testing.T) {
 		}
 		rows[m[1]] = m[0]
 	}
-	for n := 1; n <= 185; n += 2 { // as the cases are numbered
+	for n := 1; n <= 185; n += 2 { // case numbers are odd
 		if rows[fmt.Sprintf("B%03d", n)] == "" {
 			t.Errorf("B%03d has no row", n)
 		}
@@ -37,19 +37,18 @@ func TestCasesAreListed(t *testing.T) {
 	for _, m := range caseTests(t) {
 		tested[m[2]] = true
 		if !strings.Contains(rows[m[2]], "`"+m[1]+"`") {
-			t.Errorf("the row of %s does not name %s", m[2], m[1])
+			t.Errorf("the row of %s does not list %s", m[2], m[1])
 		}
 	}
-	replayed, _, _ := strings.Cut(string(doc), "## Not yet")
+	replayed, _, _ := strings.Cut(string(doc), "## Not yet covered")
 	for number, row := range rows {
 		if strings.Contains(replayed, row) != tested[number] {
-			t.Errorf("%s has a test: %v, which is not what its table says", number, tested[number])
+			t.Errorf("%s is in the wrong table (has a test: %v)", number, tested[number])
 		}
 	}
 }
 
-// caseTests returns the name and the number of each test of a case in the
-// module.
+// caseTests returns the matches of caseTest in all test files of the module.
 func caseTests(t *testing.T) (found [][]string) {
 	t.Helper()
 	err := filepath.WalkDir("../..", func(path string, d fs.DirEntry, err error) error {
