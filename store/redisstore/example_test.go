@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"log"
-	"time"
 
 	"github.com/redis/go-redis/v9"
 
@@ -13,32 +12,7 @@ import (
 	"github.com/holdfast-go/holdfast/store/redisstore"
 )
 
-// The code of docs/stores/redis.md.
-
-func byURL(ctx context.Context) (*holdfast.Client, error) {
-	return redisstore.Open(ctx, "redis://redis.example:6379?prefix=app:", nil)
-}
-
-func overYours(rdb *redis.Client) (*holdfast.Client, error) {
-	return redisstore.New(rdb, &redisstore.Options{Prefix: "app:"})
-}
-
-func overYourCluster(addrs []string) (*holdfast.Client, error) {
-	rdb := redis.NewClusterClient(&redis.ClusterOptions{
-		Addrs:                      addrs,
-		ContextTimeoutEnabled:      true,        // each request saves a goroutine
-		ClusterStateReloadInterval: time.Second, // by itself a minute
-		DialTimeout:                time.Second, // a node that is gone is given up sooner
-		ReadTimeout:                time.Second, // and so is one that hangs
-		DialerRetries:              1,
-	})
-	return redisstore.New(rdb, &redisstore.Options{Prefix: "app:"})
-}
-
-// They are compiled only: they name servers of the reader's.
-var _, _, _ = byURL, overYours, overYourCluster
-
-// Over the go-redis client of the program, which stays the program's.
+// This example uses an existing go-redis client, which the caller must close.
 func ExampleNew() {
 	ctx := context.Background()
 	rdb := redis.NewClient(&redis.Options{Addr: "redis.example:6379", ContextTimeoutEnabled: true})
@@ -57,7 +31,7 @@ func ExampleNew() {
 	}
 }
 
-// By URL, with what the URL does not say.
+// This example opens a client from a URL, with additional client options.
 func ExampleOpen() {
 	ctx := context.Background()
 	locks, err := redisstore.Open(ctx, "redis://redis.example:6379?layout=string", &holdfast.Options{Label: "importer"})
@@ -67,7 +41,7 @@ func ExampleOpen() {
 	defer locks.Close(ctx)
 	lease, err := locks.Mutex("import", nil).TryLock(ctx)
 	if errors.Is(err, holdfast.ErrHeld) {
-		return // somebody else imports
+		return // another process is importing
 	}
 	if err != nil {
 		log.Fatal(err)

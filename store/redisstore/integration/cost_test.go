@@ -1,0 +1,64 @@
+package integration
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
+	"github.com/holdfast-go/holdfast/store/redisstore"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/testhook"
+)
+
+// newMonitoredEnv returns an environment on a new server, and a monitor of that server.
+func newMonitoredEnv(t *testing.T, layout redisstore.Layout) (*testEnv, *redistest.Monitor) {
+	e := newEnv(t, redistest.Start(t, redistest.Spec{}), layout)
+	return e, e.Monitor()
+}
+
+// sentCommands returns the names of the commands that clients have sent since the
+// previous call. A registry write is reported as "record".
+func sentCommands(m *redistest.Monitor) (commands []string) {
+	for _, c := range m.Seen() {
+		name := strings.ToLower(c.Args[0])
+		switch {
+		case c.From == "lua":
+			continue
+		case strings.HasPrefix(name, "eval") && strings.Contains(strings.Join(c.Args, " "), "{hf:clients}"):
+			name = "record"
+		}
+		commands = append(commands, name)
+	}
+	return commands
+}
+
+// TestCommandsPerLock checks that Lock and Unlock send one command each. A client's
+// first cycle also connects, performs the handshake, writes to the registry and loads
+// the scripts.
+func TestCommandsPerLock(t *testing.T) {
+	t.Parallel()
+	for _, layout := range []redisstore.Layout{redisstore.HashLayout, redisstore.StringLayout} {
+		t.Run(string(layout), func(t *testing.T) {
+			handshake := []string{"time", "info", "info", "eval", "eval"}
+			first := slices.Concat([]string{"hello"}, handshake, handshake, []string{"record", "evalsha", "evalsha", "eval"})
+			e, m := newMonitoredEnv(t, layout)
+			locks, store := openStore(t, e.url(e.Addr()), *longTimeout)
+			testhook.PauseRegistry(store) // see TestShortHoldsAreNotListed
+			e.checkCycle(m, locks, first)
+			for range 100 {
+				e.checkCycle(m, locks, []string{"evalsha", "evalsha"})
+			}
+		})
+	}
+}
+
+// checkCycle locks and unlocks once, and checks the commands sent.
+func (e *testEnv) checkCycle(m *redistest.Monitor, locks *holdfast.Client, want []string) {
+	e.Helper()
+	e.unlock(e.lock(locks, "name", nil))
+	got := sentCommands(m)
+	if !slices.Equal(got, want) {
+		e.Fatalf("a cycle sent %q, want %q", got, want)
+	}
+}

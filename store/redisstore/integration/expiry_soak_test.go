@@ -1,0 +1,198 @@
+//go:build soak
+
+package integration
+
+import (
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
+)
+
+// TestServerClockCorrected sets the server's clock back, which inflates the remaining
+// TTL, and then forward, which expires the lock. The holder must detect the loss by its
+// next renewal.
+func TestServerClockCorrected(t *testing.T) {
+	onNewServer(t, adjustableClock, func(e *testEnv) {
+		l := e.lock(e.open(), "k", &holdfast.MutexOptions{TTL: 6 * time.Second})
+		e.waitSubscribed(e.clientChannel("k")) // the client verifies its holds once after subscribing
+		e.Skew(-time.Hour)
+		if err := l.Extend(e.Context(), 6*time.Second); err != nil {
+			e.Fatal(err)
+		}
+		e.Skew(time.Hour + 10*time.Second)
+		e.waitLeaseEnd(l, holdfast.ErrLost)
+	})
+}
+
+// TestKilledHolder checks that a waiter acquires the lock of a killed process after the
+// TTL expires, and before the waiter's next idle poll.
+func TestKilledHolder(t *testing.T) {
+	const ttl = 3 * time.Second
+	onNewServer(t, redistest.Spec{}, func(e *testEnv) {
+		next := e.open()
+		p := e.startHolder(ttl)
+		type result struct {
+			at  time.Time
+			err error
+		}
+		acquired := make(chan result)
+		go func() {
+			_, err := next.Mutex("held", &holdfast.MutexOptions{TTL: ttl}).Lock(waitContext(e))
+			acquired <- result{wallNow(), err}
+		}()
+		e.waitSubscribed(e.channel("held"))
+		// Kill just after a renewal, so that none is in flight.
+		testutil.Eventually(e, "a renewal is almost due", func() bool { return e.remainingTTL("held") < ttl-ttl/4 })
+		testutil.Eventually(e, "the lock is renewed", func() bool { return e.remainingTTL("held") > ttl-ttl/8 })
+		p.kill()
+		before := wallNow()
+		left := e.remainingTTL("held")
+		after := wallNow()
+		got := <-acquired
+		if got.err != nil {
+			e.Fatal(got.err)
+		}
+		if early := before.Add(left - time.Millisecond).Sub(got.at); early > 0 {
+			e.Errorf("the waiter acquired the lock %v before it expired", early)
+		}
+		e.Logf("acquired %v after expiry", got.at.Sub(after.Add(left)))
+	})
+}
+
+// wallNow returns the time without its monotonic reading. Redis measures TTLs on the
+// wall clock, which is sometimes adjusted by a few milliseconds.
+func wallNow() time.Time { return time.Now().Round(0) }
+
+func (e *testEnv) remainingTTL(name string) time.Duration {
+	e.Helper()
+	return time.Duration(e.pttl(e.key(name))) * time.Millisecond
+}
+
+// TestLockKeyLost checks that a holder detects a lost key at its next renewal, before
+// its deadline, and does not recreate it.
+func TestLockKeyLost(t *testing.T) {
+	for name, loseKey := range map[string]func(*testEnv){
+		"flushed": func(e *testEnv) { e.Do("FLUSHALL") },
+		"deleted": func(e *testEnv) { e.Do("DEL", e.key("k")) },
+		"evicted": (*testEnv).evictLock,
+	} {
+		t.Run(name, func(t *testing.T) {
+			spec := redistest.Spec{Args: strings.Fields("--maxmemory 3mb --maxmemory-policy allkeys-lru")}
+			onNewServer(t, spec, func(e *testEnv) {
+				a, b := e.open(), e.open()
+				o := &holdfast.MutexOptions{TTL: 6 * time.Second}
+				l := e.lock(a, "k", o)
+				loseKey(e)
+				deadline := l.Deadline()
+				e.waitLeaseEnd(l, holdfast.ErrLost)
+				if !time.Now().Before(deadline) {
+					e.Errorf("the holder detected the loss %v after its deadline, want before", time.Since(deadline))
+				}
+				if got := e.Do("EXISTS", e.key("k")); got != int64(0) {
+					e.Error("the key was recreated")
+				}
+				if err := l.Unlock(); !errors.Is(err, holdfast.ErrLost) {
+					e.Errorf("Unlock: %v, want ErrLost", err)
+				}
+				next := e.lock(b, "k", o)
+				if next.Token() <= l.Token() {
+					e.Errorf("token %d after %d", next.Token(), l.Token())
+				}
+				e.unlock(next)
+			})
+		})
+	}
+}
+
+// evictLock fills the server's memory until the lock "k" is evicted.
+func (e *testEnv) evictLock() {
+	e.Helper()
+	rdb := redis.NewClient(&redis.Options{Addr: e.Addr()})
+	defer rdb.Close()
+	filler := strings.Repeat("x", 1000)
+	testutil.Eventually(e, "the lock is evicted", func() bool {
+		pipe := rdb.Pipeline()
+		for range 500 {
+			pipe.Do(e.Context(), "EVAL", "return redis.call('SET', 'filler:' .. redis.call('INCR', 'fillers'), ARGV[1])", 0, filler)
+		}
+		_, _ = pipe.Exec(e.Context()) // the server may briefly be out of memory
+		return e.Do("EXISTS", e.key("k")) == int64(0)
+	})
+}
+
+// TestLockKeyLostWhileWaiting checks that a waiter acquires a lock whose key was lost.
+// There is no notification, so it retries at the expected expiry or at its next poll.
+func TestLockKeyLostWhileWaiting(t *testing.T) {
+	onNewServer(t, redistest.Spec{}, func(e *testEnv) {
+		a, b := e.open(), e.open()
+		l := e.lock(a, "k", &holdfast.MutexOptions{TTL: 5 * time.Second, NoRenew: true})
+		granted := make(chan error, 1)
+		go func() {
+			l, err := b.Mutex("k", nil).Lock(e.Context())
+			granted <- errors.Join(err, l.Unlock())
+		}()
+		e.waitSubscribed(e.channel("k"))
+		e.Do("FLUSHALL")
+		select {
+		case err := <-granted:
+			if err != nil {
+				e.Error(err)
+			}
+		case <-time.After(waitTimeout):
+			e.Errorf("not granted within %v", waitTimeout)
+		}
+		e.waitLeaseEnd(l, holdfast.ErrLost)
+	})
+}
+
+// TestFaultTolerant checks that a holder keeps renewing its lock across a server restart
+// and a reset of all connections.
+func TestFaultTolerant(t *testing.T) {
+	onNewServer(t, redistest.Spec{AOF: true}, func(e *testEnv) {
+		link := redistest.NewLink(e, e.Addr())
+		holder, other := e.openAt(link.Addr()), e.open()
+		lease := e.lock(holder, "name", &holdfast.MutexOptions{TTL: 6 * time.Second})
+		for kind, fault := range map[string]func(){"restart": e.Restart, "reset": link.Reset} {
+			fault()
+			for range 2 {
+				due := lease.Deadline()
+				testutil.Eventually(e, "the lease is renewed after a "+kind, func() bool { return lease.Deadline().After(due) })
+			}
+			if err := lease.Check(); err != nil {
+				e.Fatalf("after a %s: %v", kind, err)
+			}
+			if _, err := other.Mutex("name", nil).TryLock(e.Context()); !errors.Is(err, holdfast.ErrHeld) {
+				e.Fatalf("TryLock by another client after a %s: %v, want %v", kind, err, holdfast.ErrHeld)
+			}
+		}
+		e.unlock(lease)
+		e.unlock(e.lock(other, "name", nil))
+	})
+}
+
+// TestRenewalOutlastsTTL checks that renewal keeps a lock for several TTLs while another
+// client keeps trying to acquire it.
+func TestRenewalOutlastsTTL(t *testing.T) {
+	onServerAndCluster(t, func(e *testEnv) {
+		const ttl = 4 * time.Second
+		holder, other := e.open(), e.open()
+		lease := e.lock(holder, "name", &holdfast.MutexOptions{TTL: ttl})
+		for end := time.Now().Add(5 * ttl / 2); time.Now().Before(end); time.Sleep(time.Millisecond) {
+			if _, err := other.Mutex("name", nil).TryLock(e.Context()); !errors.Is(err, holdfast.ErrHeld) {
+				e.Fatalf("TryLock by another client: %v, want %v", err, holdfast.ErrHeld)
+			}
+		}
+		if err := lease.Check(); err != nil {
+			e.Error(err)
+		}
+		e.unlock(lease)
+		e.unlock(e.lock(other, "name", nil))
+	})
+}

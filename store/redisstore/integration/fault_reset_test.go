@@ -1,0 +1,151 @@
+package integration
+
+import (
+	"errors"
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
+	"github.com/holdfast-go/holdfast/store/redisstore"
+)
+
+// TestFaultReplyLost checks that Lock retries with the same owner ID after a lost reply,
+// and receives the existing hold and its token.
+func TestFaultReplyLost(t *testing.T) {
+	t.Parallel()
+	forEachClient(t, func(t *testing.T, cfg faultConfig) {
+		e := newFaultEnv(t, cfg)
+		e.must(e.client.Ping(t.Context()))
+		e.link.DropReplies(e.acquireSHA)
+		var l *holdfast.Lease
+		lock := async(func() (err error) { l, err = e.client.Mutex("k", nil).Lock(t.Context()); return err })
+		e.link.WaitReply(t, e.requestPattern(e.acquireSHA, "k"))
+		owner, token := e.owner("k"), e.Do("GET", e.counterKey("k"))
+		e.link.Heal()
+		e.must(testutil.Receive(e, "Lock", lock))
+		if e.owner("k") != owner || strconv.FormatInt(l.Token(), 10) != token {
+			t.Errorf("owner and token = %s, %d; want %s, %s", e.owner("k"), l.Token(), owner, token)
+		}
+		e.unlock(l)
+		e.closeClient() // sends another release, because duplicates may be in flight
+		e.checkNoLeftovers()
+	})
+}
+
+// TestFaultReset resets the connection during each operation, before the request arrives
+// or before the reply does. Lock must succeed, Extend and Unlock must succeed after at
+// most one retry, and nothing may be left on the server.
+func TestFaultReset(t *testing.T) {
+	parallelOrLeakCheck(t)
+	forEachDelay(t, func(t *testing.T, cfg faultConfig, delay delayMode) {
+		if delay.brief {
+			return // both durations would run the same test
+		}
+		steps := map[string]func(*testing.T){}
+		for _, step := range []string{"handshake", "acquire", "subscribe", "renew", "release"} {
+			if step != "handshake" || cfg.userClient != nil { // Open has already completed the handshake
+				steps[step] = func(t *testing.T) { newFaultEnv(t, cfg).resetAt(step, delay) }
+			}
+		}
+		concurrently(t, steps)
+	})
+}
+
+func (e *faultEnv) resetAt(step string, delay delayMode) {
+	word := map[string]string{
+		"handshake": "replication", "acquire": e.acquireSHA, "subscribe": "subscribe", "renew": e.renewSHA, "release": e.releaseSHA,
+	}[step]
+	delay.start(e.link, word)
+	unblock := func() error { return nil }
+	if step == "subscribe" { // only a waiter subscribes
+		unblock = e.lock(e.other, "k", nil).Unlock
+	}
+	broken := async(func() error {
+		delay.wait(e.link, e, word)
+		e.link.Reset()
+		e.link.Let()
+		return unblock()
+	})
+	l := e.acquire("k", time.Minute)
+	err := l.Extend(e.Context(), time.Hour)
+	if step == "renew" && errors.Is(err, holdfast.ErrUnavailable) {
+		err = l.Extend(e.Context(), time.Hour)
+	}
+	e.must(err)
+	err = l.Unlock()
+	if step == "release" && errors.Is(err, holdfast.ErrUnavailable) {
+		err = l.Unlock()
+	}
+	if err != nil {
+		e.Errorf("Unlock: %v", err)
+	}
+	e.must(testutil.Receive(e, "the connection reset", broken))
+	e.closeClient()
+	e.checkNoLeftovers()
+}
+
+// TestFaultRetryRefused loses the reply to an acquire and refuses the connections on
+// which a user-supplied client retries it. The hold must be released in the background.
+func TestFaultRetryRefused(t *testing.T) {
+	t.Parallel()
+	e := newFaultEnv(t, faultConfig{userClient: &redis.Options{}, timeout: 8 * time.Second})
+	e.unlock(e.acquire("first", time.Minute)) // also writes the registry record
+	e.link.HoldReplies(e.acquireSHA)
+	try := async(func() error { return acquireCalls["TryLock"](t.Context(), e.client.Mutex("k", nil)) })
+	e.link.WaitReply(t, e.requestPattern(e.acquireSHA, "k"))
+	e.link.Refuse()
+	e.link.Reset()
+	if err := testutil.Receive(e, "TryLock", try); !errors.Is(err, holdfast.ErrUnavailable) {
+		t.Errorf("TryLock: %v, want %v", err, holdfast.ErrUnavailable)
+	}
+	e.link.Heal()
+	e.closeClient()
+	e.checkNoLeftovers()
+}
+
+// TestFaultRetryLate delays an acquire until a user-supplied client has retried it and
+// the lock has been released. The request is still within its deadline and creates an
+// orphaned hold, which the client must release.
+func TestFaultRetryLate(t *testing.T) {
+	t.Parallel()
+	e := newFaultEnv(t, faultConfig{userClient: &redis.Options{ReadTimeout: 2500 * time.Millisecond}, timeout: 8 * time.Second})
+	e.must(e.client.Ping(t.Context()))
+	const name = "k"
+	e.link.DropRequests(e.acquireSHA)
+	var l *holdfast.Lease
+	lock := async(func() (err error) { l, err = e.client.Mutex(name, nil).Lock(e.Context()); return err })
+	e.link.WaitRequest(e.T, e.requestPattern(e.acquireSHA, name))
+	e.link.Let()
+	e.must(testutil.Receive(e, "Lock", lock))
+	e.unlock(l)
+	if reply := replyFields(e.link.Replay(e.firstRequest(e.acquireSHA, name))[0]); reply[0] != "ok" {
+		t.Fatalf("the late acquire got %v, want a grant", reply)
+	}
+	e.link.Heal()
+	e.closeClient()
+	e.checkNoLeftovers()
+}
+
+// TestOpenConnectionReset checks that a reset during Open returns ErrUnavailable. It
+// must not return ErrUnknown, because Open acquires nothing.
+func TestOpenConnectionReset(t *testing.T) {
+	onSharedServer(t, func(e *testEnv) {
+		link := redistest.NewLink(t, e.Addr())
+		link.HoldReplies("replication")
+		opened := make(chan error, 1)
+		go func() {
+			_, err := redisstore.Open(e.Context(), e.url(link.Addr(), "timeout=4s"), nil)
+			opened <- err
+		}()
+		link.WaitRequest(t, "replication")
+		link.Reset()
+		if err := <-opened; !errors.Is(err, holdfast.ErrUnavailable) || errors.Is(err, holdfast.ErrUnknown) {
+			e.Errorf("Open: %v, want ErrUnavailable", err)
+		}
+	})
+}
