@@ -11,7 +11,8 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 )
 
-// client is one client of the place.
+// A client is one client of the backend under test. Its must methods stop the
+// case if the store does not reply as expected.
 type client struct {
 	driver.Store
 	e      *env
@@ -19,26 +20,26 @@ type client struct {
 	closed bool
 }
 
-// grant is a Grant and when it was made.
+// A grant is a driver.Grant with the time of the call that returned it.
 type grant struct {
 	driver.Grant
-	at moment
+	at interval
 }
 
-// busy is a Busy and when it was told.
+// A busy is a driver.Busy with the time of the call that returned it.
 type busy struct {
 	*driver.Busy
-	at moment
+	at interval
 }
 
-// end is when the store says that the name will be free.
-func (b busy) end() moment { return b.at.plus(b.Left) }
+// expiry returns the time at which the store says the lock will be free.
+func (b busy) expiry() interval { return b.at.add(b.Left) }
 
-// client opens a further client.
-func (e *env) client() *client {
+// newClient opens another client, which is closed when the case ends.
+func (e *env) newClient() *client {
 	e.Helper()
 	c := &client{Store: e.open(), e: e}
-	c.info = driver.ClientInfo{ID: uuid(), Host: "host", PID: 1, Program: "drivertest", Started: time.Now()}
+	c.info = driver.ClientInfo{ID: randomUUID(), Host: "host", PID: 1, Program: "drivertest", Started: time.Now()}
 	if h, ok := c.Store.(driver.Host); ok {
 		h.Attach(c.info, func(driver.Event) {})
 	}
@@ -46,7 +47,7 @@ func (e *env) client() *client {
 	return c
 }
 
-// close closes the client unless the case did.
+// close closes the client unless it is already closed.
 func (c *client) close() {
 	if c.closed {
 		return
@@ -59,105 +60,104 @@ func (c *client) close() {
 	}
 }
 
-// uuid returns a random UUID.
-func uuid() string {
+func randomUUID() string {
 	var b [16]byte
 	_, _ = rand.Read(b[:]) // never fails
 	b[6], b[8] = b[6]&0x0f|0x40, b[8]&0x3f|0x80
 	return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:])
 }
 
-// owner returns an owner id that no request has used.
-func (c *client) owner() string {
+// newOwner returns an unused owner ID.
+func (c *client) newOwner() string {
 	var b [8]byte
 	_, _ = rand.Read(b[:]) // never fails
 	return fmt.Sprintf("%s:%d", c.info.ID, binary.BigEndian.Uint64(b[:])>>1)
 }
 
-// request asks for name with a new owner.
-func (c *client) request(name string, ttl time.Duration) driver.Request {
+// newRequest returns a request for name with a new owner ID.
+func (c *client) newRequest(name string, ttl time.Duration) driver.Request {
 	return driver.Request{
-		Name: name, Kind: driver.Mutex, Owner: c.owner(), TTL: ttl,
-		NotAfter: time.Now().Add(c.e.long),
+		Name: name, Kind: driver.Mutex, Owner: c.newOwner(), TTL: ttl,
+		NotAfter: time.Now().Add(c.e.longTTL),
 	}
 }
 
-// try sends r and fails the case on any answer but a grant or Busy. One of the
-// results is nil.
+// try sends r and returns either the grant or the Busy reply. Any other reply
+// stops the case.
 func (c *client) try(r driver.Request) (*grant, *busy) {
 	c.e.Helper()
 	var g driver.Grant
 	var err error
-	at := during(func() { g, err = c.Try(c.e.ctx, r) })
+	at := timed(func() { g, err = c.Try(c.e.ctx, r) })
 	if err == nil {
 		return &grant{g, at}, nil
 	}
 	var b *driver.Busy
 	if !errors.As(err, &b) {
-		c.e.fatal("Try(%q) failed: %v", r.Name, err)
+		c.e.fatalf("Try(%q) failed: %v", r.Name, err)
 	}
 	return nil, &busy{b, at}
 }
 
-// granted sends r and fails the case unless it is granted.
-func (c *client) granted(r driver.Request) *grant {
+// mustGrant sends r and expects a grant.
+func (c *client) mustGrant(r driver.Request) *grant {
 	c.e.Helper()
 	g, b := c.try(r)
 	if b != nil {
-		c.e.fatal("Try of a name that should be free said it is held by %q for %v more (resting: %v)", b.Owner, b.Left, b.Resting)
+		c.e.fatalf("Try on a free lock returned Busy: owner %q, Left %v, Resting %v", b.Owner, b.Left, b.Resting)
 	}
 	return g
 }
 
-// take takes name for a new owner.
-func (c *client) take(name string, ttl time.Duration) *grant {
+// mustAcquire acquires name for a new owner without waiting.
+func (c *client) mustAcquire(name string, ttl time.Duration) *grant {
 	c.e.Helper()
-	return c.granted(c.request(name, ttl))
+	return c.mustGrant(c.newRequest(name, ttl))
 }
 
-// refused tries name for a new owner and fails the case if that is granted.
-func (c *client) refused(name string) *busy {
+// mustBeBusy tries name for a new owner and expects Busy.
+func (c *client) mustBeBusy(name string) *busy {
 	c.e.Helper()
-	g, b := c.try(c.request(name, c.e.long))
+	g, b := c.try(c.newRequest(name, c.e.longTTL))
 	if g != nil {
-		c.e.fatal("Try of a name that should be held was granted, with token %d", g.Hold.Token)
+		c.e.fatalf("Try on a held lock was granted with token %d, want Busy", g.Hold.Token)
 	}
 	return b
 }
 
-// heldBy fails the case unless owner holds name.
-func (c *client) heldBy(name, owner string) *busy {
+// mustBeHeldBy is like mustBeBusy but also checks the holder.
+func (c *client) mustBeHeldBy(name, owner string) *busy {
 	c.e.Helper()
-	b := c.refused(name)
+	b := c.mustBeBusy(name)
 	if b.Owner != owner {
-		c.e.fatal("Busy.Owner is %q, want the holder %q", b.Owner, owner)
+		c.e.fatalf("Busy.Owner is %q, want the holder %q", b.Owner, owner)
 	}
 	return b
 }
 
-// free fails the case unless name can be taken. It leaves it free.
-func (c *client) free(name string) *grant {
+// mustBeFree acquires name and releases it again.
+func (c *client) mustBeFree(name string) *grant {
 	c.e.Helper()
-	g := c.take(name, c.e.long)
-	c.end(g.Hold)
+	g := c.mustAcquire(name, c.e.longTTL)
+	c.mustRelease(g.Hold)
 	return g
 }
 
-// manyWaits is more often than any case has to wait.
-const manyWaits = 10_000
+// maxWaits is more calls of Wait than any case needs.
+const maxWaits = 10_000
 
-// errSpins ends a loop that would never end in a bubble, where no time passes
-// while something runs.
-var errSpins = fmt.Errorf("wait returned %d times although nothing changed", manyWaits)
+// errBusyLoop stops a loop around a Wait that never blocks. A timeout cannot do
+// that, because virtual time does not advance while a goroutine is running.
+var errBusyLoop = fmt.Errorf("wait returned %d times although nothing changed", maxWaits)
 
-// obtain waits for name as the core does: try, wait, try again.
-func (c *client) obtain(ctx context.Context, name string, ttl time.Duration) (*grant, error) {
-	r := c.request(name, ttl)
-	for range manyWaits {
+// await acquires name as the engine does, by alternating Try and Wait.
+func (c *client) await(ctx context.Context, name string, ttl time.Duration) (*grant, error) {
+	r := c.newRequest(name, ttl)
+	for range maxWaits {
 		var g driver.Grant
 		var err error
-		r.NotAfter = time.Now().Add(c.e.long)
-		at := during(func() { g, err = c.Try(ctx, r) })
+		r.NotAfter = time.Now().Add(c.e.longTTL)
+		at := timed(func() { g, err = c.Try(ctx, r) })
 		var b *driver.Busy
 		if !errors.As(err, &b) {
 			return &grant{g, at}, err
@@ -166,70 +166,72 @@ func (c *client) obtain(ctx context.Context, name string, ttl time.Duration) (*g
 			return nil, err
 		}
 	}
-	return nil, errSpins
+	return nil, errBusyLoop
 }
 
-// got is obtain for cases that cannot go on without.
-func (c *client) got(name string, ttl time.Duration) *grant {
+// mustAwait is like await but stops the case on an error.
+func (c *client) mustAwait(name string, ttl time.Duration) *grant {
 	c.e.Helper()
-	g, err := c.obtain(c.e.ctx, name, ttl)
+	g, err := c.await(c.e.ctx, name, ttl)
 	if err != nil {
-		c.e.fatal("waiting for %q failed: %v", name, err)
+		c.e.fatalf("waiting for %q failed: %v", name, err)
 	}
 	return g
 }
 
-// release sends h and fails the case if that fails.
+// release sends a Release for h, which need not be live. An error stops the
+// case.
 func (c *client) release(h driver.Hold) driver.Released {
 	c.e.Helper()
 	rel, err := c.Release(c.e.ctx, h)
 	if err != nil {
-		c.e.fatal("Release(%q) failed: %v", h.Name, err)
+		c.e.fatalf("Release(%q) failed: %v", h.Name, err)
 	}
 	return rel
 }
 
-// end releases h, which must be held.
-func (c *client) end(h driver.Hold) driver.Released {
+// mustRelease releases h and expects the store to report it as freed.
+func (c *client) mustRelease(h driver.Hold) driver.Released {
 	c.e.Helper()
 	rel := c.release(h)
 	if !rel.Freed {
-		c.e.fatal("Release of a live hold says that it freed nothing")
+		c.e.fatalf("Release of a live hold returned Freed false, want true")
 	}
 	return rel
 }
 
-// rest ends h and lets the name rest for d.
-func (c *client) rest(h driver.Hold, d time.Duration) moment {
+// releaseWithRest releases h with a minimum hold of d, which leaves a tombstone.
+// It returns the tombstone's expiry.
+func (c *client) releaseWithRest(h driver.Hold, d time.Duration) interval {
 	c.e.Helper()
 	h.Rest = d
-	return during(func() { c.end(h) }).plus(d)
+	return timed(func() { c.mustRelease(h) }).add(d)
 }
 
-// renew raises h to ttl.
-func (c *client) renew(h driver.Hold, ttl time.Duration) (v driver.Validity, at moment, err error) {
+// renew renews h with the given TTL.
+func (c *client) renew(h driver.Hold, ttl time.Duration) (v driver.Validity, at interval, err error) {
 	h.TTL = ttl
-	at = during(func() {
-		a := renewAll(c.e.ctx, c.Store, []driver.Hold{h})[0]
-		v, err = a.v, a.err
+	at = timed(func() {
+		res := renewAll(c.e.ctx, c.Store, []driver.Hold{h})[0]
+		v, err = res.v, res.err
 	})
 	return v, at, err
 }
 
-// renewed raises h to ttl and fails the case if that fails.
-func (c *client) renewed(h driver.Hold, ttl time.Duration) (driver.Validity, moment) {
+// mustRenew is like renew but stops the case on an error.
+func (c *client) mustRenew(h driver.Hold, ttl time.Duration) (driver.Validity, interval) {
 	c.e.Helper()
 	v, at, err := c.renew(h, ttl)
 	if err != nil {
-		c.e.fatal("Renew of a live hold failed: %v", err)
+		c.e.fatalf("Renew of a live hold failed: %v", err)
 	}
 	return v, at
 }
 
-// gone fails the case unless a renewal of h is answered ErrGone.
-func (c *client) gone(h driver.Hold) {
+// checkGone checks that renewing h returns ErrGone.
+func (c *client) checkGone(h driver.Hold) {
 	c.e.Helper()
-	if _, _, err := c.renew(h, c.e.long); !errors.Is(err, driver.ErrGone) {
-		c.e.broken("Renew of a hold that has ended said %v, want %v", err, driver.ErrGone)
+	if _, _, err := c.renew(h, c.e.longTTL); !errors.Is(err, driver.ErrGone) {
+		c.e.errorf("Renew by an owner that does not hold the lock returned %v, want %v", err, driver.ErrGone)
 	}
 }

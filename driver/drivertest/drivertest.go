@@ -1,6 +1,6 @@
-// Package drivertest checks that a store keeps the contract of package driver.
+// Package drivertest is the conformance suite for implementations of [driver.Store].
 //
-// A store joins with one test:
+// A store runs the suite from one test:
 //
 //	func TestConformance(t *testing.T) {
 //		drivertest.Run(t, drivertest.Harness{
@@ -11,13 +11,16 @@
 //		})
 //	}
 //
-// There is one file for each promise, and one rule of the promise for each
-// case. A failure states the rule and what broke it. A case is left out only
-// if the store's Profile declares the weakness that excuses it, or if the store
-// lacks the optional interface that the case is about; either way the reason is
-// printed.
+// Each case checks one rule of the contract in package driver. Rules are grouped
+// by the promise that they support, such as exclusion or fencing. A failure
+// states the rule and then the behavior that violated it.
 //
-// [Faulty] is for the tests of what uses a store: a store behind a bad network.
+// A case is skipped, with the reason, if the store's [driver.Profile] declares a
+// weakness that exempts it, if the store lacks the optional interface under
+// test, or if the case does not apply to the store's setup (see [Harness]).
+//
+// The package also provides [Faulty], which injects network faults for tests of
+// code that uses a store.
 package drivertest
 
 import (
@@ -31,52 +34,56 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 )
 
-// Harness tells the suite about a store.
+// A Harness describes the store under test.
 type Harness struct {
-	// Place prepares an empty place where locks live, for one case, and returns
-	// what opens a further client of it. The suite closes the clients; Place
-	// leaves all else to tb.Cleanup. Required.
+	// Place creates an empty backend for one case, such as a new database or key
+	// prefix. It returns a function that opens a new client of that backend on each
+	// call. The suite closes the clients; Place must register any other cleanup with
+	// tb.Cleanup. Place is required.
 	Place func(tb testing.TB) (client func() driver.Store)
 
-	// Virtual runs each case in a testing/synctest bubble, where time passes at
-	// once and must be kept exactly. It is for stores that live in this process
-	// and block on nothing outside. Defaults to false: cases take real time.
+	// Virtual runs each case in a [testing/synctest] bubble instead of in real time.
+	// Cases then take no real time and check timing exactly. It suits in-process
+	// stores that never block on I/O.
 	Virtual bool
 
-	// Unit is the TTL of a hold that a case lets expire. Holds that must stay
-	// alive get 3 to 60 units; in real time these count a unit as at least one
-	// second, so that a small Unit is safe on a busy machine. No case is retried.
-	// Defaults to 1 s if Virtual, else 500 ms; never below Profile().MinTTL.
+	// Unit is the TTL of a hold that a case lets expire. It defaults to 1s if
+	// Virtual is set and to 500ms otherwise, and is raised to the store's MinTTL.
+	//
+	// Holds that must stay alive get 3 to 60 units. In real time, each of those
+	// units is at least one second, so a small Unit is safe on a busy machine even
+	// though no case is retried.
 	Unit time.Duration
 
-	// Slack is how much later than promised an expiry or a signal may show, for
-	// a busy machine or a store's poll interval.
-	// Defaults to 20 units but at least 20 s, and to none if Virtual.
+	// Slack is how late an expiry or a notification may be observed. It allows for a
+	// busy machine and for the store's poll interval. It defaults to zero if Virtual
+	// is set, and otherwise to 20 units or 20s, whichever is longer.
 	Slack time.Duration
 
-	// Direct says that a request reaches the store by a function call that ends
-	// with its ctx, so that none can arrive late. Such a store may ignore
-	// Request.NotAfter. Defaults to false.
+	// Direct declares that requests reach the store by a function call that returns
+	// when its context is done, so no request can arrive late. Such a store may
+	// ignore Request.NotAfter, and the cases that check it are skipped.
 	Direct bool
 
-	// Restart begins a new run of the place that was prepared last, as the death
-	// of its server does, without its data if forget is set. It returns when the
-	// place answers. Nil leaves out the cases about nodes of a quorum that need
-	// it.
+	// Restart simulates a crash and restart of the backend that Place created last,
+	// and returns when the backend accepts requests again. If forget is true, the
+	// backend loses its data. If Restart is nil, the [driver.Proposer] cases that
+	// need it are skipped.
 	Restart func(forget bool)
 }
 
-// promise is what users are promised, in rules.
+// A promise is a group of rules that together support one guarantee to users.
+// Each is declared in a file named rules_NAME.go.
 type promise struct {
 	name  string
 	rules []rule
 }
 
-// rule is one case of the suite.
+// A rule is one case of the suite.
 type rule struct {
-	name string
-	says string // the rule, as a sentence without its end
-	show func(e *env)
+	name  string
+	text  string // the rule as a sentence, printed on failure
+	check func(e *env)
 }
 
 // promises is the whole suite.
@@ -85,7 +92,8 @@ var promises = []promise{
 	closing, renewal, retries, resting, breaking, inspection, diagnosis, voting,
 }
 
-// Run checks a store. Each case is a subtest named promise/rule.
+// Run runs the suite against a store. Each case is a subtest named promise/rule,
+// such as "expiry/renewed".
 func Run(t *testing.T, h Harness) {
 	for _, p := range promises {
 		t.Run(p.name, func(t *testing.T) {
@@ -96,30 +104,30 @@ func Run(t *testing.T, h Harness) {
 	}
 }
 
-// run shows one rule, in a bubble if time is virtual.
+// run checks one rule, in a synctest bubble if h.Virtual is set.
 func (h Harness) run(t *testing.T, p promise, r rule) {
-	show := func(t *testing.T) {
+	check := func(t *testing.T) {
 		e := newEnv(t, h, p, r)
-		if w := e.excuse(); w != "" {
+		if w := e.exemption(); w != "" {
 			t.Skipf("not applicable: the store declares %q", w)
 		}
-		r.show(e)
+		r.check(e)
 	}
 	if h.Virtual {
-		synctest.Test(t, show)
+		synctest.Test(t, check)
 		return
 	}
-	show(t)
+	check(t)
 }
 
-// newEnv prepares one case.
+// newEnv creates the backend and the first client of a case.
 func newEnv(t testing.TB, h Harness, p promise, r rule) *env {
-	e := &env{TB: t, id: path.Join(p.name, r.name), says: r.says, harness: h}
+	e := &env{TB: t, id: path.Join(p.name, r.name), text: r.text, harness: h}
 	e.open = h.Place(t)
-	e.first = e.client()
+	e.first = e.newClient()
 	e.profile = e.first.Profile()
 	e.setDurations()
-	ctx, cancel := context.WithTimeout(t.Context(), 4*e.long)
+	ctx, cancel := context.WithTimeout(t.Context(), 4*e.longTTL)
 	t.Cleanup(cancel)
 	e.ctx = ctx
 	return e
@@ -134,11 +142,11 @@ func (e *env) setDurations() {
 	}
 	e.unit = max(cmp.Or(h.Unit, defaultUnit), e.profile.MinTTL)
 	scale := max(e.unit, minScale)
-	e.long = 60 * scale
+	e.longTTL = 60 * scale
 	if m := e.profile.MaxTTL; m > 0 {
-		e.long = min(e.long, m)
+		e.longTTL = min(e.longTTL, m)
 	}
-	e.brief = max(e.unit, min(3*scale, e.long/3))
+	e.shortTTL = max(e.unit, min(3*scale, e.longTTL/3))
 	e.slack = h.Slack
 	if e.slack == 0 && !h.Virtual {
 		e.slack = 20 * scale

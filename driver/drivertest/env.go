@@ -9,46 +9,47 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 )
 
-// env is what one case works with.
+// An env holds the state of one running case.
 type env struct {
 	testing.TB
 	id      string // promise/rule
-	says    string // the rule
+	text    string // the rule as a sentence
 	harness Harness
 
-	ctx     context.Context // bounds all calls of the case, so that none hangs
+	ctx     context.Context // bounds every call so that the case cannot hang
 	open    func() driver.Store
-	first   *client // a client that every case has
+	first   *client // opened for every case
 	profile driver.Profile
 
-	unit  time.Duration // TTL of a hold that may expire at any point of the case
-	brief time.Duration // TTL of a hold that must outlive a few requests, and then expire
-	long  time.Duration // TTL of a hold that outlives the case
-	slack time.Duration // how late expiry and signals may show
-	names int
+	unit      time.Duration // TTL of a hold that may expire at any point of the case
+	shortTTL  time.Duration // TTL of a hold that must outlive a few requests, and then expire
+	longTTL   time.Duration // TTL of a hold that outlives the case
+	slack     time.Duration // how late an expiry or a notification may be observed
+	nameCount int
 }
 
-// broken reports that the store breaks the rule of this case.
-func (e *env) broken(format string, args ...any) {
+// errorf reports a violation of the case's rule.
+func (e *env) errorf(format string, args ...any) {
 	e.Helper()
-	e.Errorf("%s: %s; %s", e.id, e.says, fmt.Sprintf(format, args...))
+	e.Errorf("%s: %s; %s", e.id, e.text, fmt.Sprintf(format, args...))
 }
 
-// fatal is broken for where the case cannot go on. It must be called by the
-// goroutine of the case.
-func (e *env) fatal(format string, args ...any) {
+// fatalf is like errorf but stops the case. It must be called from the case's
+// own goroutine.
+func (e *env) fatalf(format string, args ...any) {
 	e.Helper()
-	e.Fatalf("%s: %s; %s", e.id, e.says, fmt.Sprintf(format, args...))
+	e.Fatalf("%s: %s; %s", e.id, e.text, fmt.Sprintf(format, args...))
 }
 
-// name returns a name that nobody has used in this place.
-func (e *env) name() string {
-	e.names++
-	return fmt.Sprintf("drivertest/%s/%d", e.id, e.names)
+// newName returns a lock name that has not been used in this backend.
+func (e *env) newName() string {
+	e.nameCount++
+	return fmt.Sprintf("drivertest/%s/%d", e.id, e.nameCount)
 }
 
-// tolerance is how far two looks at one moment may lie apart: the store's unit
-// of time, and in real time what clocks of two machines differ in rate.
+// tolerance returns how far two measurements of the same instant may differ. It
+// is the store's time resolution plus, in real time, an allowance for clock
+// drift between machines.
 func (e *env) tolerance() time.Duration {
 	if e.harness.Virtual {
 		return e.profile.Unit
@@ -56,25 +57,26 @@ func (e *env) tolerance() time.Duration {
 	return e.profile.Unit + 20*time.Millisecond
 }
 
-// pass lets time pass.
-func (e *env) pass(d time.Duration) {
+// sleep waits for d and stops the case if it times out meanwhile.
+func (e *env) sleep(d time.Duration) {
 	e.Helper()
 	if !sleep(e.ctx, d) {
-		e.fatal("the case took too long")
+		e.fatalf("the case timed out")
 	}
 }
 
-// passed lets time pass until m has surely passed.
-func (e *env) passed(m moment) {
+// sleepPast waits until m has certainly passed.
+func (e *env) sleepPast(m interval) {
 	e.Helper()
-	e.pass(time.Until(m.to) + e.tolerance())
+	e.sleep(time.Until(m.to) + e.tolerance())
 }
 
-// soon is when something promised for m must have shown.
-func (e *env) soon(m moment) time.Time { return m.to.Add(e.slack + e.tolerance()) }
+// deadlineFor returns the latest time at which an event due at m may be
+// observed.
+func (e *env) deadlineFor(m interval) time.Time { return m.to.Add(e.slack + e.tolerance()) }
 
-// ends runs fn, which must return in time and without an error.
-func (e *env) ends(what string, limit time.Duration, fn func() error) {
+// checkReturns checks that fn returns nil within limit.
+func (e *env) checkReturns(what string, limit time.Duration, fn func() error) {
 	e.Helper()
 	var err error
 	done := make(chan struct{})
@@ -82,16 +84,16 @@ func (e *env) ends(what string, limit time.Duration, fn func() error) {
 		defer close(done)
 		err = fn()
 	}()
-	if !receive(done, limit) {
-		e.fatal("%s did not return within %v", what, limit)
+	if !closedWithin(done, limit) {
+		e.fatalf("%s did not return within %v", what, limit)
 	}
 	if err != nil {
-		e.broken("%s %v", what, err)
+		e.errorf("%s %v", what, err)
 	}
 }
 
-// receive waits for c to be closed, at most for limit.
-func receive(c <-chan struct{}, limit time.Duration) bool {
+// closedWithin reports whether c is closed within limit.
+func closedWithin(c <-chan struct{}, limit time.Duration) bool {
 	timer := time.NewTimer(limit)
 	defer timer.Stop()
 	select {
@@ -100,34 +102,34 @@ func receive(c <-chan struct{}, limit time.Duration) bool {
 	case <-timer.C:
 	}
 	select {
-	case <-c: // at the same time
+	case <-c: // c was closed just as the timer fired
 		return true
 	default:
 		return false
 	}
 }
 
-// moment is the stretch of time in which something happened in the store: while
-// a call was under way. In a bubble it has no length.
-type moment struct{ from, to time.Time }
+// An interval bounds the time of an event in the store, typically by the start
+// and end of the call that caused it. In virtual time its length is zero.
+type interval struct{ from, to time.Time }
 
-// during returns the moment of fn.
-func during(fn func()) moment {
+// timed calls fn and returns the interval in which it ran.
+func timed(fn func()) interval {
 	from := time.Now()
 	fn()
-	return moment{from, time.Now()}
+	return interval{from, time.Now()}
 }
 
-func (m moment) plus(d time.Duration) moment { return moment{m.from.Add(d), m.to.Add(d)} }
+func (m interval) add(d time.Duration) interval { return interval{m.from.Add(d), m.to.Add(d)} }
 
-// before reports that m certainly lies before x.
-func (e *env) before(m, x moment) bool { return m.to.Add(e.tolerance()).Before(x.from) }
+// before reports whether m is certainly earlier than x.
+func (e *env) before(m, x interval) bool { return m.to.Add(e.tolerance()).Before(x.from) }
 
-// same reports that m and x may be one moment.
-func (e *env) same(m, x moment) bool { return !e.before(m, x) && !e.before(x, m) }
+// overlaps reports whether m and x may contain the same instant.
+func (e *env) overlaps(m, x interval) bool { return !e.before(m, x) && !e.before(x, m) }
 
-// apart says how much later m is than x, for messages.
-func apart(m, x moment) string {
+// formatOffset describes how far m is from the expected interval x.
+func formatOffset(m, x interval) string {
 	d := m.to.Sub(x.to)
 	if d < 0 {
 		return fmt.Sprintf("%v too early", -d)

@@ -7,10 +7,10 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 )
 
-// Method names a method of a store.
+// A Method identifies a store method.
 type Method string
 
-// The methods that a Faulty can disturb.
+// The methods into which a [Faulty] can inject faults.
 const (
 	Try     Method = "Try"
 	Wait    Method = "Wait"
@@ -19,68 +19,69 @@ const (
 	Break   Method = "Break"
 	Inspect Method = "Inspect"
 
-	// Of a driver.Proposer.
+	// Methods of [driver.Proposer].
 	Propose    Method = "Propose"
 	Standing   Method = "Standing"
 	Quarantine Method = "Quarantine"
 	Admit      Method = "Admit"
 )
 
-// Call is one call of a store's method, as it was made. Renew makes one Call
-// for each of its holds, all with the same N.
+// A Call records one call of a store method. Renew records one Call per hold,
+// all with the same N.
 type Call struct {
-	N       int // counts the calls of a Faulty from 1
+	N       int // sequence number within the Faulty, starting at 1
 	Method  Method
 	Name    string
 	Owner   string
 	At      time.Time
-	Request driver.Request // of Try, Wait and Propose
-	Hold    driver.Hold    // of Renew and Release
+	Request driver.Request // set for Try, Wait and Propose
+	Hold    driver.Hold    // set for Renew and Release
 }
 
-// Fault is what happens to one call on its way to the store and back. The zero
-// Fault is none. Like a network, it goes on when the caller has given up: a
-// request that is late still arrives.
+// A Fault describes how the network treats one request and its reply. The zero
+// value injects no fault. As on a real network, a delayed request still arrives
+// after the caller has given up.
 type Fault struct {
-	// Before is how long the request travels.
+	// Before delays the request.
 	Before time.Duration
-	// After is how long the reply travels.
+	// After delays the reply.
 	After time.Duration
-	// LoseRequest: the store never sees the request.
+	// LoseRequest drops the request before it reaches the store.
 	LoseRequest bool
-	// LoseReply: the store does what was asked; the caller never hears of it.
+	// LoseReply drops the reply after the store has executed the request.
 	LoseReply bool
-	// Err is what the caller of a lost request or reply is told, at once: as
-	// when a connection breaks. Without it, the caller hears nothing until its
-	// ctx ends, and then driver.ErrUnknown.
+	// Err is returned as soon as the request or reply is dropped, as when a
+	// connection breaks. If Err is nil, the call blocks until its context is done
+	// and then returns [driver.ErrUnknown].
 	Err error
-	// Again delivers a copy of the request so long after it arrived, or would
-	// have. Nobody hears the answer.
+	// Again delivers one duplicate of the request per element. Each delay counts
+	// from when the original arrived, or would have. Replies to duplicates are
+	// discarded.
 	Again []time.Duration
 }
 
-func (f Fault) none() bool {
+func (f Fault) isNoop() bool {
 	return f.Before == 0 && f.After == 0 && !f.LoseRequest && !f.LoseReply && len(f.Again) == 0
 }
 
-// log is what a Faulty knows of calls: those made, and the plan for those to
-// come. The Faulty's mutex guards it.
-type log struct {
+// A callLog holds the past calls of a Faulty and the faults for future ones. It
+// is guarded by Faulty.mu.
+type callLog struct {
 	n     int
 	calls []Call
 	next  map[Method][]Fault
 	plan  func(Call) Fault
 }
 
-// number begins a call.
-func (f *Faulty) number() int {
+// nextSeq returns the sequence number for a new call.
+func (f *Faulty) nextSeq() int {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.log.n++
 	return f.log.n
 }
 
-// record keeps c and decides its fault.
+// record logs c and returns the fault to inject into it.
 func (f *Faulty) record(c Call) Fault {
 	f.mu.Lock()
 	c.At = time.Now()
@@ -98,23 +99,24 @@ func (f *Faulty) record(c Call) Fault {
 	return plan(c)
 }
 
-// Plan asks plan for the fault of each call to come, unless Next has one. It
-// may be called from many goroutines at once, and may use f. nil: no faults.
+// Plan sets a function that chooses the fault for each future call. Faults
+// queued by [Faulty.Next] take precedence. The function may be called
+// concurrently and may call methods of f. A nil plan injects no faults.
 func (f *Faulty) Plan(plan func(Call) Fault) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.log.plan = plan
 }
 
-// Next disturbs the next calls of m, one for each fault.
+// Next queues faults for the next calls of m, one fault per call.
 func (f *Faulty) Next(m Method, faults ...Fault) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.log.next[m] = append(f.log.next[m], faults...)
 }
 
-// Calls returns the calls of the given methods so far, in order; without
-// methods, all calls.
+// Calls returns the recorded calls of the given methods in order. With no
+// arguments it returns all recorded calls.
 func (f *Faulty) Calls(ms ...Method) []Call {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -127,7 +129,7 @@ func (f *Faulty) Calls(ms ...Method) []Call {
 	return cs
 }
 
-// Forget empties the record of calls.
+// Forget clears the recorded calls.
 func (f *Faulty) Forget() {
 	f.mu.Lock()
 	defer f.mu.Unlock()

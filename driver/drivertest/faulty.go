@@ -9,64 +9,65 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 )
 
-// Faulty is a store behind a bad network: it passes each call to another store
-// and disturbs it as told by Next, Plan, Partition and Freeze. It records every
-// call. Its time is package time's, so that it can be used in a testing/synctest
-// bubble. Close ends everything that is still on its way.
+// Faulty wraps a store in a simulated unreliable network. It records calls,
+// forwards them to the wrapped store, and injects the faults set with
+// [Faulty.Next], [Faulty.Plan], [Faulty.Partition] and [Faulty.Freeze]. It uses
+// only package time for delays, so it works in a [testing/synctest] bubble.
 //
-// The calls of a Faulty obey the contract as far as the network allows: they end
-// with their ctx, and then say driver.ErrUnknown. Grants and renewals are valid
-// from the moment at which the call was made.
+// Faulty follows the driver contract as far as the faults allow. A request whose
+// context is done before the reply arrives returns [driver.ErrUnknown]. The
+// validity of a grant or renewal counts from the start of the call.
 type Faulty struct {
 	inner driver.Store
 
-	life   context.Context // ends with Close; governs what travels
-	end    context.CancelFunc
-	travel sync.WaitGroup // what travels; grows under mu while not closed
+	lifetime context.Context // canceled by Close, which aborts messages in transit
+	cancel   context.CancelFunc
+	inFlight sync.WaitGroup // messages in transit; added to only under mu, before Close
 
-	mu     sync.Mutex // guards the following
+	mu     sync.Mutex // guards the fields below
 	closed bool
-	now    *weather // never changed, only replaced
+	state  *netState
 	notify func(driver.Event)
-	log    log
+	log    callLog
 }
 
-// NewFaulty returns a Faulty without faults around inner.
+// NewFaulty returns a Faulty that wraps inner and initially injects no faults.
 func NewFaulty(inner driver.Store) *Faulty {
-	life, end := context.WithCancel(context.Background())
-	fair := &weather{}
-	fair.epoch, fair.end = context.WithCancel(life)
+	lifetime, cancel := context.WithCancel(context.Background())
+	healthy := &netState{}
+	healthy.ctx, healthy.cancel = context.WithCancel(lifetime)
 	return &Faulty{
-		inner: inner, life: life, end: end, now: fair,
-		log: log{next: map[Method][]Fault{}},
+		inner: inner, lifetime: lifetime, cancel: cancel, state: healthy,
+		log: callLog{next: map[Method][]Fault{}},
 	}
 }
 
-// Partition cuts f off: no request, reply, signal or event passes until Heal.
-// Calls fail at once with err; if err is nil they hear nothing until their ctx
-// ends.
+// Partition drops all requests, replies, notifications and events until
+// [Faulty.Heal] is called. Requests fail immediately with err. If err is nil,
+// they block until their context is done.
 func (f *Faulty) Partition(err error) {
-	f.change(func(w *weather) { w.cut, w.cutErr = true, err })
+	f.updateState(func(s *netState) { s.partitioned, s.partitionErr = true, err })
 }
 
-// Heal ends a partition. What was lost stays lost, and every Wait returns, as
-// after a new connection.
+// Heal ends a partition. Dropped messages are not delivered. Every pending Wait
+// returns, as it would after a reconnect.
 func (f *Faulty) Heal() {
-	f.change(func(w *weather) { w.cut, w.cutErr = false, nil })
+	f.updateState(func(s *netState) { s.partitioned, s.partitionErr = false, nil })
 }
 
-// Freeze stops the store: requests reach it and wait, also when their callers
-// give up, until Thaw.
-func (f *Faulty) Freeze() { f.change(func(w *weather) { w.frozen = true }) }
+// Freeze simulates a paused server. Requests are queued and run after
+// [Faulty.Thaw], even if their callers have given up.
+func (f *Faulty) Freeze() { f.updateState(func(s *netState) { s.frozen = true }) }
 
-// Thaw lets a frozen store go on.
-func (f *Faulty) Thaw() { f.change(func(w *weather) { w.frozen = false }) }
+// Thaw resumes a frozen store.
+func (f *Faulty) Thaw() { f.updateState(func(s *netState) { s.frozen = false }) }
 
-// Tell makes the store tell e to its client.
+// Tell delivers e to the attached client as if the store had sent it. The event
+// is dropped during a partition and after Close.
 func (f *Faulty) Tell(e driver.Event) {
 	f.mu.Lock()
 	notify := f.notify
-	if f.now.cut || f.closed {
+	if f.state.partitioned || f.closed {
 		notify = nil
 	}
 	f.mu.Unlock()
@@ -75,7 +76,7 @@ func (f *Faulty) Tell(e driver.Event) {
 	}
 }
 
-// Attach implements driver.Host, whether the store behind does or not.
+// Attach implements [driver.Host], even if the wrapped store does not.
 func (f *Faulty) Attach(info driver.ClientInfo, notify func(driver.Event)) {
 	f.mu.Lock()
 	f.notify = notify
@@ -85,17 +86,18 @@ func (f *Faulty) Attach(info driver.ClientInfo, notify func(driver.Event)) {
 	}
 }
 
-// Leave implements driver.Leaver: calls end with their ctx.
+// Leave implements [driver.Leaver]. It does nothing, because calls already
+// return when their context is done.
 func (f *Faulty) Leave(string) {}
 
-// Profile returns the profile of the store behind.
+// Profile returns the profile of the wrapped store.
 func (f *Faulty) Profile() driver.Profile { return f.inner.Profile() }
 
-// Try implements driver.Store.
+// Try implements [driver.Store].
 func (f *Faulty) Try(ctx context.Context, r driver.Request) (driver.Grant, error) {
 	sent := time.Now()
-	c := Call{N: f.number(), Method: Try, Name: r.Name, Owner: r.Owner, Request: r}
-	g, err := carry(ctx, f, f.record(c), func(ctx context.Context) (driver.Grant, error) {
+	c := Call{N: f.nextSeq(), Method: Try, Name: r.Name, Owner: r.Owner, Request: r}
+	g, err := roundTrip(ctx, f, f.record(c), func(ctx context.Context) (driver.Grant, error) {
 		return f.inner.Try(ctx, r)
 	})
 	if err == nil {
@@ -104,46 +106,46 @@ func (f *Faulty) Try(ctx context.Context, r driver.Request) (driver.Grant, error
 	return g, err
 }
 
-// Release implements driver.Store.
+// Release implements [driver.Store].
 func (f *Faulty) Release(ctx context.Context, h driver.Hold) (driver.Released, error) {
-	c := Call{N: f.number(), Method: Release, Name: h.Name, Owner: h.Owner, Hold: h}
-	return carry(ctx, f, f.record(c), func(ctx context.Context) (driver.Released, error) {
+	c := Call{N: f.nextSeq(), Method: Release, Name: h.Name, Owner: h.Owner, Hold: h}
+	return roundTrip(ctx, f, f.record(c), func(ctx context.Context) (driver.Released, error) {
 		return f.inner.Release(ctx, h)
 	})
 }
 
-// Break implements driver.Breaker.
+// Break implements [driver.Breaker].
 func (f *Faulty) Break(ctx context.Context, name, owner string, token int64, now bool) error {
-	c := Call{N: f.number(), Method: Break, Name: name, Owner: owner}
-	_, err := carry(ctx, f, f.record(c), func(ctx context.Context) (struct{}, error) {
+	c := Call{N: f.nextSeq(), Method: Break, Name: name, Owner: owner}
+	_, err := roundTrip(ctx, f, f.record(c), func(ctx context.Context) (struct{}, error) {
 		b, ok := f.inner.(driver.Breaker)
 		if !ok {
-			return struct{}{}, fmt.Errorf("%w: %T is no driver.Breaker", driver.ErrRefused, f.inner)
+			return struct{}{}, fmt.Errorf("%w: %T does not implement driver.Breaker", driver.ErrRefused, f.inner)
 		}
 		return struct{}{}, b.Break(ctx, name, owner, token, now)
 	})
 	return err
 }
 
-// Inspect implements driver.Inspector.
+// Inspect implements [driver.Inspector].
 func (f *Faulty) Inspect(ctx context.Context, name string) ([]driver.Holding, error) {
-	c := Call{N: f.number(), Method: Inspect, Name: name}
-	return carry(ctx, f, f.record(c), func(ctx context.Context) ([]driver.Holding, error) {
+	c := Call{N: f.nextSeq(), Method: Inspect, Name: name}
+	return roundTrip(ctx, f, f.record(c), func(ctx context.Context) ([]driver.Holding, error) {
 		i, ok := f.inner.(driver.Inspector)
 		if !ok {
-			return nil, fmt.Errorf("%w: %T is no driver.Inspector", driver.ErrRefused, f.inner)
+			return nil, fmt.Errorf("%w: %T does not implement driver.Inspector", driver.ErrRefused, f.inner)
 		}
 		return i.Inspect(ctx, name)
 	})
 }
 
-// Close ends all calls with driver.ErrClosed, waits for what still travels, and
-// closes the store behind.
+// Close makes pending calls return [driver.ErrClosed], aborts the messages in
+// transit, waits for their goroutines, and closes the wrapped store.
 func (f *Faulty) Close(ctx context.Context) error {
 	f.mu.Lock()
 	f.closed = true
 	f.mu.Unlock()
-	f.end()
-	f.travel.Wait()
+	f.cancel()
+	f.inFlight.Wait()
 	return f.inner.Close(ctx)
 }

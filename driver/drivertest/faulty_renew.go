@@ -10,77 +10,77 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 )
 
-// reply is the answer for one hold.
-type reply struct {
+// A renewResult is the result of renewing the hold at index i.
+type renewResult struct {
 	i   int
 	v   driver.Validity
 	err error
 }
 
-// Renew implements driver.Store. Each hold has its own fault, so that one may
-// be late or lost while the others of its call are answered. The holds without
-// a fault travel together.
+// Renew implements [driver.Store]. Each hold gets its own fault, so one renewal
+// can be delayed or lost while the others succeed. Holds without a fault are
+// sent in one batch.
 func (f *Faulty) Renew(ctx context.Context, hs []driver.Hold, done func(int, driver.Validity, error)) {
 	sent := time.Now()
-	n := f.number()
-	answers := make(chan reply, len(hs))
-	var plain []int
+	n := f.nextSeq()
+	replies := make(chan renewResult, len(hs))
+	var faultless []int
 	for i, h := range hs {
 		fault := f.record(Call{N: n, Method: Renew, Name: h.Name, Owner: h.Owner, Hold: h})
-		if fault.none() {
-			plain = append(plain, i)
+		if fault.isNoop() {
+			faultless = append(faultless, i)
 			continue
 		}
-		f.renew(ctx, hs, []int{i}, fault, answers)
+		f.renewBatch(ctx, hs, []int{i}, fault, replies)
 	}
-	if len(plain) > 0 {
-		f.renew(ctx, hs, plain, Fault{}, answers)
+	if len(faultless) > 0 {
+		f.renewBatch(ctx, hs, faultless, Fault{}, replies)
 	}
 	for range hs {
-		a := <-answers
-		if a.err == nil {
-			a.v.Sent = sent
+		res := <-replies
+		if res.err == nil {
+			res.v.Sent = sent
 		}
-		done(a.i, a.v, a.err)
+		done(res.i, res.v, res.err)
 	}
 }
 
-// renew sends the holds at the given places in one request.
-func (f *Faulty) renew(ctx context.Context, hs []driver.Hold, at []int, fault Fault, answers chan<- reply) {
-	batch := make([]driver.Hold, len(at))
-	for j, i := range at {
+// renewBatch sends the holds at the given indices in one request.
+func (f *Faulty) renewBatch(ctx context.Context, hs []driver.Hold, indices []int, fault Fault, replies chan<- renewResult) {
+	batch := make([]driver.Hold, len(indices))
+	for j, i := range indices {
 		batch[j] = hs[i]
 	}
 	go func() {
-		as, err := carry(ctx, f, fault, func(ctx context.Context) ([]reply, error) {
+		results, err := roundTrip(ctx, f, fault, func(ctx context.Context) ([]renewResult, error) {
 			return renewAll(ctx, f.inner, batch), nil
 		})
-		for j, i := range at {
-			a := reply{i: i, err: err}
+		for j, i := range indices {
+			res := renewResult{i: i, err: err}
 			if err == nil {
-				a.v, a.err = as[j].v, as[j].err
+				res.v, res.err = results[j].v, results[j].err
 			}
-			answers <- a
+			replies <- res
 		}
 	}()
 }
 
-// errUnreported stands for the answer that a store did not give.
+// errUnreported is the result for a hold that the store did not report on.
 var errUnreported = errors.New("Renew returned without calling done")
 
-// renewAll collects the answers to one Renew, in the order of hs.
-func renewAll(ctx context.Context, s driver.Store, hs []driver.Hold) []reply {
-	var mu sync.Mutex // guards as
-	as := make([]reply, len(hs))
-	for i := range as {
-		as[i] = reply{i: i, err: errUnreported}
+// renewAll calls Renew once and returns the results in the order of hs.
+func renewAll(ctx context.Context, s driver.Store, hs []driver.Hold) []renewResult {
+	var mu sync.Mutex // guards results
+	results := make([]renewResult, len(hs))
+	for i := range results {
+		results[i] = renewResult{i: i, err: errUnreported}
 	}
 	s.Renew(ctx, hs, func(i int, v driver.Validity, err error) {
 		mu.Lock()
 		defer mu.Unlock()
-		as[i] = reply{i, v, err}
+		results[i] = renewResult{i, v, err}
 	})
 	mu.Lock()
 	defer mu.Unlock()
-	return slices.Clone(as)
+	return slices.Clone(results)
 }

@@ -6,10 +6,10 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 )
 
-// excused lists, for each weakness that a store may declare, the rules that it
-// need not keep, as patterns of package path. The weaknesses without rules show
-// under faults that this suite does not cause: each store's own tests do.
-var excused = map[driver.Weakness][]string{
+// exemptions maps each weakness to the rules that a store declaring it need not
+// satisfy, as path.Match patterns. A weakness without rules appears only under
+// faults that this suite does not inject; the store's own tests cover it.
+var exemptions = map[driver.Weakness][]string{
 	driver.LateDuplicates: {"retries/too-late", "retries/too-late-after-release"},
 	driver.NoBreak:        {"breaking/*", "fencing/break", "waiting/break", "retries/break", "retries/break-now", "inspection/break"},
 	driver.SessionTTL: {
@@ -24,11 +24,11 @@ var excused = map[driver.Weakness][]string{
 	driver.ForeignHasNoToken: nil,
 }
 
-// excuse returns the declared weakness that excuses the store from this case,
-// or "".
-func (e *env) excuse() driver.Weakness {
+// exemption returns the declared weakness that exempts the store from this case,
+// or "" if there is none.
+func (e *env) exemption() driver.Weakness {
 	for _, w := range e.profile.Weak {
-		for _, pattern := range excused[w] {
+		for _, pattern := range exemptions[w] {
 			if ok, _ := path.Match(pattern, e.id); ok {
 				return w
 			}

@@ -7,8 +7,8 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 )
 
-// ids are the names of all rules.
-func ids() []string {
+// ruleIDs returns all rules as promise/rule.
+func ruleIDs() []string {
 	var all []string
 	for _, p := range promises {
 		for _, r := range p.rules {
@@ -18,11 +18,11 @@ func ids() []string {
 	return all
 }
 
-func TestExcusesNameRules(t *testing.T) {
-	for w, patterns := range excused {
+func TestExemptionsMatchRules(t *testing.T) {
+	for w, patterns := range exemptions {
 		for _, pattern := range patterns {
 			found := false
-			for _, id := range ids() {
+			for _, id := range ruleIDs() {
 				ok, err := path.Match(pattern, id)
 				found = found || ok
 				if err != nil {
@@ -30,15 +30,15 @@ func TestExcusesNameRules(t *testing.T) {
 				}
 			}
 			if !found {
-				t.Errorf("weakness %q excuses %q, which is no rule", w, pattern)
+				t.Errorf("weakness %q has the pattern %q, which matches no rule", w, pattern)
 			}
 		}
 	}
 }
 
-func TestRulesHaveOneName(t *testing.T) {
+func TestRuleNamesAreUnique(t *testing.T) {
 	seen := map[string]bool{}
-	for _, id := range ids() {
+	for _, id := range ruleIDs() {
 		if seen[id] {
 			t.Errorf("two rules are named %s", id)
 		}
@@ -46,7 +46,7 @@ func TestRulesHaveOneName(t *testing.T) {
 	}
 }
 
-func TestExcuse(t *testing.T) {
+func TestExemption(t *testing.T) {
 	for _, c := range []struct {
 		id   string
 		weak []driver.Weakness
@@ -58,8 +58,8 @@ func TestExcuse(t *testing.T) {
 		{"retries/plain", []driver.Weakness{driver.LateDuplicates, driver.NoBreak}, ""},
 	} {
 		e := &env{id: c.id, profile: driver.Profile{Weak: c.weak}}
-		if got := e.excuse(); got != c.want {
-			t.Errorf("%s with %q is excused by %q, want %q", c.id, c.weak, got, c.want)
+		if got := e.exemption(); got != c.want {
+			t.Errorf("exemption for %s with weaknesses %q = %q, want %q", c.id, c.weak, got, c.want)
 		}
 	}
 }

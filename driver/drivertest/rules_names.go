@@ -8,12 +8,12 @@ import (
 
 var names = promise{"names", []rule{
 	{"distinct", "names that differ in any byte are different locks", namesDistinct},
-	{"whole", "names are compared to their last byte, whatever their length", namesWhole},
+	{"whole", "names are not truncated, whatever their length", namesWhole},
 }}
 
-// odd are legal names that a store might confuse with another, or with
-// something of its own.
-var odd = []string{
+// confusableNames are valid lock names that a store might confuse with each
+// other or with its own syntax.
+var confusableNames = []string{
 	"a", "A", "a ", " a", "a/", "/a", "a//b", "a/b", "a.b", "a/./b", "a/../b", "..", ".", "~",
 	"a:b", "a::b", "a;b", "a,b", "a=b", "a&b", "a?b", "a#b", "a%b", "a%25b", "a%2Fb", "a+b",
 	"a*", "a?", "a[b]", "a_b", "a-b", "a\\b", "a'b", "a\"b", "a`b", "a--b", "a';--", "$a", "${a}", "a|b", "<a>", "(a)",
@@ -22,41 +22,41 @@ var odd = []string{
 }
 
 func namesDistinct(e *env) {
-	other := e.client()
+	other := e.newClient()
 	var gs []*grant
-	for _, name := range odd {
+	for _, name := range confusableNames {
 		if err := driver.CheckName(name); err != nil {
-			e.Fatalf("the suite uses an illegal name: %v", err)
+			e.Fatalf("bug in drivertest: invalid lock name: %v", err)
 		}
-		g, b := e.first.try(e.first.request(name, e.long))
+		g, b := e.first.try(e.first.newRequest(name, e.longTTL))
 		if b != nil {
-			e.fatal("%q is said to be held by %q, which holds only %q", name, b.Owner, odd[:len(gs)])
+			e.fatalf("Try(%q) returned Busy with owner %q, but the only held locks are %q", name, b.Owner, confusableNames[:len(gs)])
 		}
 		gs = append(gs, g)
 	}
-	for i, name := range odd {
-		other.heldBy(name, gs[i].Hold.Owner)
+	for i, name := range confusableNames {
+		other.mustBeHeldBy(name, gs[i].Hold.Owner)
 	}
 	for _, g := range gs {
-		e.first.end(g.Hold)
-		other.free(g.Hold.Name)
+		e.first.mustRelease(g.Hold)
+		other.mustBeFree(g.Hold.Name)
 	}
 }
 
 func namesWhole(e *env) {
-	other := e.client()
+	other := e.newClient()
 	limit := driver.MaxNameBytes
 	if e.profile.MaxName > 0 {
 		limit = e.profile.MaxName
 	}
 	for n := 1; n <= limit; n = max(n+1, min(2*n, limit)) {
-		stem := strings.Repeat("x", n-1)
-		x := e.first.take(stem+"0", e.long)
-		y := other.take(stem+"1", e.long)
-		other.heldBy(x.Hold.Name, x.Hold.Owner)
-		e.first.heldBy(y.Hold.Name, y.Hold.Owner)
-		e.first.end(x.Hold)
-		other.heldBy(y.Hold.Name, y.Hold.Owner)
-		other.end(y.Hold)
+		prefix := strings.Repeat("x", n-1)
+		x := e.first.mustAcquire(prefix+"0", e.longTTL)
+		y := other.mustAcquire(prefix+"1", e.longTTL)
+		other.mustBeHeldBy(x.Hold.Name, x.Hold.Owner)
+		e.first.mustBeHeldBy(y.Hold.Name, y.Hold.Owner)
+		e.first.mustRelease(x.Hold)
+		other.mustBeHeldBy(y.Hold.Name, y.Hold.Owner)
+		other.mustRelease(y.Hold)
 	}
 }
