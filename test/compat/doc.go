@@ -1,4 +1,4 @@
 // Package compat tests the promises in docs/compatibility.md. The file RELEASE
-// names the commit of the latest release, and testdata has a folder of fixtures
+// names the commit of the latest release, and testdata has a directory of fixtures
 // for each release.
 package compat

@@ -20,7 +20,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
 
-// A fixture describes a store as a release left it. A SQLite folder lies beside
+// A fixture describes a store as a release left it. A SQLite directory lies beside
 // its fixture.
 type fixture struct {
 	Written time.Time
@@ -90,7 +90,7 @@ func testFixtures(t *testing.T, dir string) {
 	t.Run("sqlite-rebooted", func(t *testing.T) {
 		s, f := load(t, dir, sqliteKind)
 		s.execSQL(t, "UPDATE holds SET boot = 'earlier'")
-		// Only a resting lock outlives its holder.
+		// Only a lock in its minimum hold outlives its holder.
 		f.Locks = slices.DeleteFunc(f.Locks, func(l listedLock) bool { return l.State != "resting" })
 		checkStore(t, open(t, s.url, options), f)
 	})

@@ -51,7 +51,7 @@ var (
 
 const noQuarantine = "&quarantine=off"
 
-// A store is a SQLite folder or a set of Redis servers for one test.
+// A store is a SQLite directory or a set of Redis servers for one test.
 type store struct {
 	url     string
 	dir     string

@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
 
-// The same URL must lead to the same folder, or old and new clients would not
+// The same URL must lead to the same directory, or old and new clients would not
 // exclude each other.
 func TestSQLiteURLs(t *testing.T) {
 	dir := t.TempDir()

@@ -1,8 +1,9 @@
 //go:build soak && unix
 
-// Package pause shows what happens to a holder whose process is stopped past its
-// deadline, with real processes: the pause that garbage collectors, hypervisors
-// and operators make, and that no timer in the process can notice.
+// Package pause tests holders whose process is stopped past the lease's
+// deadline. It uses real processes and SIGSTOP to model pauses caused by garbage
+// collectors, hypervisors and operators, during which no timer in the process
+// can fire.
 package pause
 
 import (
@@ -28,14 +29,14 @@ import (
 	"github.com/holdfast-go/holdfast/store/sqlitestore"
 )
 
-// The test binary runs itself as the holders that are stopped. The variable says
-// so, and gives the folder and the name.
+// holderEnv makes the test binary run as a holder. Its value is "DIR|NAME", the
+// store directory and the lock name.
 const holderEnv = "HOLDFAST_PAUSE_HOLDER"
 
 func TestMain(m *testing.M) {
 	if arg := os.Getenv(holderEnv); arg != "" {
 		dir, name, _ := strings.Cut(arg, "|")
-		if err := hold(dir, name); err != nil {
+		if err := runHolder(dir, name); err != nil {
 			fmt.Println("error", err)
 			os.Exit(1)
 		}
@@ -47,11 +48,11 @@ func TestMain(m *testing.M) {
 // holderTTL leaves time to stop the holder before its first renewal.
 const holderTTL = 6 * time.Second
 
-// hold takes the lock and then asks, as fast as it can, whether it still has it,
-// until it is told no. It reports the last instant at which a question began
-// that was answered by yes, and then does what a careless program would: it
-// writes with its old token, and unlocks.
-func hold(dir, name string) error {
+// runHolder acquires the lock and polls the lease in a tight loop until it is
+// lost. For each way of polling, it prints the start time of the last poll that
+// reported the lock as held. It then acts like a careless program: it writes
+// with its stale token and unlocks.
+func runHolder(dir, name string) error {
 	c, err := sqlitestore.Open(context.Background(), "sqlite:"+dir, nil)
 	if err != nil {
 		return err
@@ -64,18 +65,18 @@ func hold(dir, name string) error {
 	fmt.Println("held", l.Token())
 	ctx := l.Context()
 	last := map[string]int64{}
-	ask := func(how string, held func() bool) bool {
+	poll := func(method string, held func() bool) bool {
 		began := monotonic()
 		if !held() {
 			return false
 		}
-		last[how] = began
+		last[method] = began
 		return true
 	}
-	for all := true; all; {
-		all = ask("Err", func() bool { return ctx.Err() == nil })
-		all = ask("Check", func() bool { return l.Check() == nil }) && all
-		all = ask("Cause", func() bool { return context.Cause(ctx) == nil }) && all
+	for allHeld := true; allHeld; {
+		allHeld = poll("Err", func() bool { return ctx.Err() == nil })
+		allHeld = poll("Check", func() bool { return l.Check() == nil }) && allHeld
+		allHeld = poll("Cause", func() bool { return context.Cause(ctx) == nil }) && allHeld
 	}
 	fmt.Println("ended", last["Err"], last["Check"], last["Cause"], errors.Is(context.Cause(ctx), holdfast.ErrLost))
 	fmt.Println("write", l.Token())
@@ -83,13 +84,13 @@ func hold(dir, name string) error {
 	return nil
 }
 
-// resource accepts a write unless it has seen a greater token.
-type resource struct {
+// A fencedResource accepts a write unless it has seen a greater token.
+type fencedResource struct {
 	highest  int64
 	accepted int
 }
 
-func (r *resource) write(token int64) bool {
+func (r *fencedResource) write(token int64) bool {
 	if token < r.highest {
 		return false
 	}
@@ -98,9 +99,10 @@ func (r *resource) write(token int64) bool {
 	return true
 }
 
-// Stopped past its deadline while another takes the lock, and continued, a
-// holder never again says that it holds it, whatever GOMAXPROCS is. The second
-// holder keeps the lock, and a resource that checks tokens accepts nothing stale.
+// A holder is stopped past its deadline while a second holder acquires the lock.
+// After it resumes, it must never report the lock as held, whatever GOMAXPROCS
+// is. The second holder must keep the lock, and a fenced resource must reject
+// the stale write.
 func TestStoppedHolder(t *testing.T) {
 	for _, procs := range []int{1, 2} {
 		t.Run(fmt.Sprintf("GOMAXPROCS=%d", procs), func(t *testing.T) {
@@ -111,8 +113,8 @@ func TestStoppedHolder(t *testing.T) {
 				for i := first; i < first+batch; i++ {
 					// A holder spins until it is stopped, so start one at a time.
 					dir, name := t.TempDir(), fmt.Sprintf("k:%d:%d", procs, i)
-					h := start(t, dir, name, procs)
-					token := h.number("held", 0)
+					h := startHolder(t, dir, name, procs)
+					token := h.readInt("held", 0)
 					h.stop(dir)
 					wg.Go(func() { takeOver(t, h, dir, name, token) })
 				}
@@ -125,7 +127,7 @@ func TestStoppedHolder(t *testing.T) {
 // takeOver acquires the lock of a stopped holder, resumes the holder and checks
 // what it reports.
 func takeOver(t *testing.T, h *holder, dir, name string, token int64) {
-	var disk resource
+	var disk fencedResource
 	if !disk.write(token) {
 		t.Error("the first write was refused")
 	}
@@ -139,7 +141,7 @@ func takeOver(t *testing.T, h *holder, dir, name string, token int64) {
 	ctx, cancel := context.WithTimeout(context.Background(), testutil.Timeout)
 	defer cancel()
 	second, err := c.Mutex(name, nil).Lock(ctx)
-	taken := monotonic()
+	acquired := monotonic()
 	if err != nil {
 		t.Errorf("the lock of a stopped holder did not become free: %v", err)
 		return
@@ -147,24 +149,24 @@ func takeOver(t *testing.T, h *holder, dir, name string, token int64) {
 	disk.write(second.Token())
 
 	h.signal(syscall.SIGCONT)
-	ended := h.line("ended")
-	for i, how := range []string{"Context().Err", "Check", "context.Cause"} {
-		if said := parse(t, ended[i]); said > taken {
-			t.Errorf("%s: %s said held %v after another had the lock", name, how, time.Duration(said-taken))
+	ended := h.readFields("ended")
+	for i, method := range []string{"Context().Err", "Check", "context.Cause"} {
+		if lastHeld := parseInt(t, ended[i]); lastHeld > acquired {
+			t.Errorf("%s: %s reported the lock as held %v after the second holder acquired it", name, method, time.Duration(lastHeld-acquired))
 		}
 	}
 	if ended[3] != "true" {
 		t.Errorf("%s: the context's cause is not ErrLost", name)
 	}
-	if disk.write(h.number("write", 0)) {
+	if disk.write(h.readInt("write", 0)) {
 		t.Errorf("%s: the resource accepted a stale write", name)
 	}
-	if h.line("unlocked")[0] != "true" {
-		t.Errorf("%s: Unlock of the stopped holder did not say ErrLost", name)
+	if h.readFields("unlocked")[0] != "true" {
+		t.Errorf("%s: Unlock of the stopped holder did not return ErrLost", name)
 	}
 	h.wait()
 	if err := second.Check(); err != nil {
-		t.Errorf("%s: the second holder: %v", name, err)
+		t.Errorf("%s: Check of the second holder: %v", name, err)
 	}
 	if now, err := c.Holder(ctx, name); err != nil || now.Fingerprint != second.Fingerprint() {
 		t.Errorf("%s: the second holder no longer has the lock in the store: %v", name, err)
@@ -174,14 +176,14 @@ func takeOver(t *testing.T, h *holder, dir, name string, token int64) {
 	}
 }
 
-// holder is a process that holds a lock.
+// A holder is a child process that runs runHolder.
 type holder struct {
 	t   *testing.T
 	cmd *exec.Cmd
 	out *bufio.Scanner
 }
 
-func start(t *testing.T, dir, name string, procs int) *holder {
+func startHolder(t *testing.T, dir, name string, procs int) *holder {
 	t.Helper()
 	cmd := exec.Command(os.Args[0])
 	cmd.Env = append(os.Environ(), holderEnv+"="+dir+"|"+name, "GOMAXPROCS="+strconv.Itoa(procs))
@@ -197,22 +199,23 @@ func start(t *testing.T, dir, name string, procs int) *holder {
 	return &holder{t: t, cmd: cmd, out: bufio.NewScanner(out)}
 }
 
-// line reads the holder's next line, which must begin with word, and returns the
-// rest. It runs in the goroutine of one round, so a failure cannot be fatal.
-func (h *holder) line(word string) []string {
+// readFields reads the holder's next line, which must begin with word, and
+// returns the remaining fields. It may run outside the test's goroutine, so it
+// cannot call t.Fatal.
+func (h *holder) readFields(word string) []string {
 	if !h.out.Scan() {
-		h.t.Errorf("the holder ended before it said %q", word)
+		h.t.Errorf("the holder exited before it printed %q", word)
 		return make([]string, 4)
 	}
 	fields := strings.Fields(h.out.Text())
 	if fields[0] != word {
-		h.t.Errorf("the holder said %q, want %q", h.out.Text(), word)
+		h.t.Errorf("the holder printed %q, want %q", h.out.Text(), word)
 		return make([]string, 4)
 	}
 	return fields[1:]
 }
 
-func (h *holder) number(word string, i int) int64 { return parse(h.t, h.line(word)[i]) }
+func (h *holder) readInt(word string, i int) int64 { return parseInt(h.t, h.readFields(word)[i]) }
 
 func (h *holder) signal(s syscall.Signal) {
 	if err := h.cmd.Process.Signal(s); err != nil {
@@ -245,10 +248,10 @@ func (h *holder) wait() {
 	}
 }
 
-func parse(t *testing.T, s string) int64 {
+func parseInt(t *testing.T, s string) int64 {
 	n, err := strconv.ParseInt(s, 10, 64)
 	if err != nil {
-		t.Errorf("%q is no number", s)
+		t.Errorf("%q is not a number", s)
 	}
 	return n
 }

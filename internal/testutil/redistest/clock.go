@@ -11,12 +11,12 @@ import (
 	"time"
 )
 
-// Skew steps the server's wall clock forwards or back; steps add up, and last
-// through Restart. The clock by which it measures intervals stays true.
+// Skew steps the server's wall clock forward or backward. Steps accumulate and
+// survive Restart. The monotonic clock is not affected. It requires Spec.Clock.
 func (s *Server) Skew(step time.Duration) {
 	s.tb.Helper()
 	if !s.spec.Clock {
-		s.tb.Fatal("redistest: Skew moves the clock of a server whose Spec has Clock")
+		s.tb.Fatal("redistest: Skew requires Spec.Clock")
 	}
 	if err := s.setClock(s.skew + step); err != nil {
 		s.tb.Fatal(err)
@@ -25,7 +25,7 @@ func (s *Server) Skew(step time.Duration) {
 
 func (s *Server) clockFile() string { return filepath.Join(s.dir, "clock") }
 
-// setClock writes into the file that the server has mapped.
+// setClock writes the offset to the file that the shim has memory-mapped.
 func (s *Server) setClock(offset time.Duration) error {
 	f, err := os.OpenFile(s.clockFile(), os.O_WRONLY|os.O_CREATE, 0o600)
 	if err != nil {
@@ -37,8 +37,8 @@ func (s *Server) setClock(offset time.Duration) error {
 	return err
 }
 
-// preload gives the server a clock that Skew can move.
-func (s *Server) preload() error {
+// installClockShim makes the server load the clock shim through LD_PRELOAD.
+func (s *Server) installClockShim() error {
 	library, err := shim()
 	if err != nil {
 		return err
@@ -54,7 +54,7 @@ func (s *Server) preload() error {
 //go:embed shim/clock.c
 var shimSource []byte
 
-// shim compiles the library once, and keeps no file of it.
+// shim compiles the shared library once and keeps it in memory.
 var shim = sync.OnceValues(func() ([]byte, error) {
 	dir, err := os.MkdirTemp("", "redistest")
 	if err != nil {
@@ -66,7 +66,7 @@ var shim = sync.OnceValues(func() ([]byte, error) {
 		return nil, err
 	}
 	if out, err := exec.Command("gcc", "-O2", "-shared", "-fPIC", "-o", library, source).CombinedOutput(); err != nil {
-		return nil, fmt.Errorf("compiling the clock: %w\n%s", err, out)
+		return nil, fmt.Errorf("compiling the clock shim: %w\n%s", err, out)
 	}
 	return os.ReadFile(library)
 })

@@ -13,12 +13,12 @@ import (
 	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
-// A Cluster is a Redis Cluster on this machine: three masters, each with a
-// replica. Nodes answer to the levers of Server, too. Do may be called from any
-// goroutine, the rest from one at a time.
+// A Cluster is a local Redis Cluster of three masters with one replica each.
+// Each node is a [Server]. Do is safe for concurrent use; the other methods are
+// not.
 type Cluster struct {
-	// Nodes are three that begin as masters, and after them their replicas, in the
-	// same order.
+	// Nodes holds the three initial masters, followed by their replicas in the same
+	// order.
 	Nodes []*Server
 
 	tb testing.TB
@@ -29,10 +29,9 @@ const (
 	slots   = 16384
 )
 
-// StartCluster runs a cluster for one test, with servers that a Spec describes.
-// It takes writes when StartCluster returns, some two seconds later: no cluster
-// does before. No node of it takes another's place by itself, however busy the
-// machine, until Watch.
+// StartCluster starts a cluster for one test and waits until it accepts writes,
+// which Redis delays by about two seconds. Even on a busy machine, no automatic
+// failover happens before a call of Watch.
 func StartCluster(tb testing.TB, spec Spec) *Cluster {
 	tb.Helper()
 	testutil.NeedCommand(tb, "redis-server")
@@ -51,8 +50,7 @@ func StartCluster(tb testing.TB, spec Spec) *Cluster {
 	return c
 }
 
-// SharedCluster returns the one plain cluster of the test binary, as Shared does a
-// server.
+// SharedCluster is like [Shared] but returns a cluster.
 func SharedCluster(tb testing.TB) *Cluster {
 	tb.Helper()
 	if runtime.GOOS != "linux" {
@@ -63,13 +61,13 @@ func SharedCluster(tb testing.TB) *Cluster {
 	if err != nil {
 		tb.Fatal(err)
 	}
-	mine := &Cluster{tb: tb}
+	clone := &Cluster{tb: tb}
 	for _, s := range c.Nodes {
 		node := *s
 		node.tb = tb
-		mine.Nodes = append(mine.Nodes, &node)
+		clone.Nodes = append(clone.Nodes, &node)
 	}
-	return mine
+	return clone
 }
 
 var sharedCluster = sync.OnceValues(func() (*Cluster, error) {
@@ -77,11 +75,11 @@ var sharedCluster = sync.OnceValues(func() (*Cluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	return c, removeLater(dir)
+	return c, removeAtExit(dir)
 })
 
-// startCluster starts all nodes at once. Each finds the whole cluster written in
-// its configuration, so that nobody has to introduce them.
+// startCluster starts all nodes concurrently. Each node's nodes.conf already
+// describes the whole cluster, so CLUSTER MEET is not needed.
 func startCluster(spec Spec) (*Cluster, string, error) {
 	dir, err := os.MkdirTemp("", "redistest")
 	if err != nil {
@@ -93,7 +91,7 @@ func startCluster(spec Spec) (*Cluster, string, error) {
 			return c, dir, nil
 		}
 		c.kill()
-		if !errors.Is(err, errTaken) || tries == 20 {
+		if !errors.Is(err, errAddrInUse) || tries == 20 {
 			os.RemoveAll(dir)
 			return nil, "", fmt.Errorf("redistest: %w", err)
 		}
@@ -102,35 +100,35 @@ func startCluster(spec Spec) (*Cluster, string, error) {
 
 func (c *Cluster) launch(spec Spec, dir string) error {
 	secret := newSecret()
-	var all []string // lines of a configuration
+	var all []string // lines of nodes.conf
 	for i := range 2 * masters {
 		s := &Server{spec: spec, dir: filepath.Join(dir, fmt.Sprint(i)), secret: secret}
-		addr, err := freeAddr()
+		addr, err := reserveAddr()
 		if err == nil {
-			s.bus, err = freeAddr()
+			s.busAddr, err = reserveAddr()
 		}
 		if err != nil {
 			return err
 		}
 		s.addr = addr
 		c.Nodes = append(c.Nodes, s)
-		all = append(all, c.line(i))
+		all = append(all, c.configLine(i))
 	}
 	for i, s := range c.Nodes {
 		if err := errors.Join(os.MkdirAll(s.dir, 0o700), s.prepare()); err != nil {
 			return err
 		}
-		mine := strings.Replace(strings.Join(all, ""), nodeID(i)+" "+s.endpoint()+" ", nodeID(i)+" "+s.endpoint()+" myself,", 1)
-		mine += fmt.Sprintf("vars currentEpoch %d lastVoteEpoch 0\n", masters)
-		if err := os.WriteFile(filepath.Join(s.data(), "nodes.conf"), []byte(mine), 0o600); err != nil {
+		config := strings.Replace(strings.Join(all, ""), nodeID(i)+" "+s.endpoint()+" ", nodeID(i)+" "+s.endpoint()+" myself,", 1)
+		config += fmt.Sprintf("vars currentEpoch %d lastVoteEpoch 0\n", masters)
+		if err := os.WriteFile(filepath.Join(s.dataDir(), "nodes.conf"), []byte(config), 0o600); err != nil {
 			return err
 		}
 	}
-	return errors.Join(shareCertificate(c.Nodes), c.each((*Server).launch), c.settle())
+	return errors.Join(shareCertificate(c.Nodes), c.each((*Server).launch), c.waitReady())
 }
 
-// line is what a configuration says of node i.
-func (c *Cluster) line(i int) string {
+// configLine returns the nodes.conf line for node i.
+func (c *Cluster) configLine(i int) string {
 	s := c.Nodes[i]
 	if i >= masters {
 		return fmt.Sprintf("%s %s slave %s 0 0 %d connected\n", nodeID(i), s.endpoint(), nodeID(i-masters), i-masters+1)
@@ -140,62 +138,61 @@ func (c *Cluster) line(i int) string {
 
 func nodeID(i int) string { return fmt.Sprintf("%040x", i+1) }
 
-// endpoint is the node's address as the others know it, with the port of their own
-// talk.
+// endpoint returns the node's address as host:port@busport.
 func (s *Server) endpoint() string {
-	_, bus, _ := strings.Cut(s.bus, ":")
+	_, bus, _ := strings.Cut(s.busAddr, ":")
 	return s.addr + "@" + bus
 }
 
-// each calls f for all nodes at once.
+// each calls f for all nodes concurrently.
 func (c *Cluster) each(f func(*Server) error) error { return each(c.Nodes, f) }
 
 func each(servers []*Server, f func(*Server) error) error {
 	errs := make([]error, len(servers))
-	var all sync.WaitGroup
+	var wg sync.WaitGroup
 	for i, s := range servers {
-		all.Go(func() { errs[i] = f(s) })
+		wg.Go(func() { errs[i] = f(s) })
 	}
-	all.Wait()
+	wg.Wait()
 	return errors.Join(errs...)
 }
 
 func (c *Cluster) kill() {
 	for _, s := range c.Nodes {
-		if s.running != nil {
+		if s.proc != nil {
 			s.Kill()
 		}
-		leaveAddr(s.addr)
-		leaveAddr(s.bus)
+		releaseAddr(s.addr)
+		releaseAddr(s.busAddr)
 	}
 }
 
-// Watch lets the nodes miss each other from now on: who is silent for a second is down,
-// and replaced a second or two later.
+// Watch makes the cluster mark a node as down after one second without a reply.
+// A master that is down is replaced one or two seconds later.
 func (c *Cluster) Watch() {
 	c.tb.Helper()
 	for _, s := range c.Nodes {
-		if s.running.runs() {
+		if s.proc.isRunning() {
 			s.Do("CONFIG", "SET", "cluster-node-timeout", 1000)
 		}
 	}
 }
 
-// Settle waits until all nodes that run agree that the cluster takes writes, and
-// each replica has its master's data.
+// Settle waits until every running node reports that the cluster accepts writes,
+// and every replica is in sync.
 func (c *Cluster) Settle() {
 	c.tb.Helper()
-	if err := c.settle(); err != nil {
+	if err := c.waitReady(); err != nil {
 		c.tb.Fatal(err)
 	}
 }
 
-func (c *Cluster) settle() error {
+func (c *Cluster) waitReady() error {
 	return c.each(func(s *Server) error {
 		return await(s.addr+" is part of the cluster", func() bool {
 			info, err := s.TryDo("CLUSTER", "INFO")
 			if err != nil {
-				return !s.running.runs()
+				return !s.proc.isRunning()
 			}
 			role, err := s.TryDo("INFO", "replication")
 			return err == nil && strings.Contains(info.(string), "cluster_state:ok") &&
@@ -204,15 +201,16 @@ func (c *Cluster) settle() error {
 	})
 }
 
-// await polls for a condition of the harness itself.
-func await(what string, holds func() bool) error {
-	if !testutil.Poll(holds) {
+// await is like testutil.Eventually but returns an error, for use without a
+// test.
+func await(what string, cond func() bool) error {
+	if !testutil.Poll(cond) {
 		return fmt.Errorf("redistest: timed out after %v waiting until %s", testutil.Timeout, what)
 	}
 	return nil
 }
 
-// Addrs are the addresses of all nodes.
+// Addrs returns the addresses of all nodes.
 func (c *Cluster) Addrs() (addrs []string) {
 	for _, s := range c.Nodes {
 		addrs = append(addrs, s.Addr())
@@ -220,39 +218,37 @@ func (c *Cluster) Addrs() (addrs []string) {
 	return addrs
 }
 
-// Do runs a command on the master that has its first key, which is its second
-// word.
+// Do runs a command on the master that owns the key args[1].
 func (c *Cluster) Do(args ...any) any {
 	c.tb.Helper()
 	return c.Master(args[1]).Do(args...)
 }
 
-// Slot is where a key belongs.
+// Slot returns the hash slot of key.
 func (c *Cluster) Slot(key any) int64 {
 	c.tb.Helper()
-	return c.living().Do("CLUSTER", "KEYSLOT", key).(int64)
+	return c.anyRunningNode().Do("CLUSTER", "KEYSLOT", key).(int64)
 }
 
-// living is any node that runs.
-func (c *Cluster) living() *Server {
+func (c *Cluster) anyRunningNode() *Server {
 	c.tb.Helper()
 	for _, s := range c.Nodes {
-		if s.running.runs() {
+		if s.proc.isRunning() {
 			return s
 		}
 	}
-	c.tb.Fatal("redistest: no node runs")
+	c.tb.Fatal("redistest: no cluster node is running")
 	return nil
 }
 
-// Master is the node that has the slot of a key, by its own word.
+// Master waits until a running node claims the slot of key, and returns it.
 func (c *Cluster) Master(key any) *Server {
 	c.tb.Helper()
 	slot := c.Slot(key)
 	var found *Server
 	if err := await(fmt.Sprintf("slot %d has a master", slot), func() bool {
 		for _, s := range c.Nodes {
-			if s.running.runs() && s.owns(slot) {
+			if s.proc.isRunning() && s.owns(slot) {
 				found = s
 			}
 		}
@@ -263,14 +259,14 @@ func (c *Cluster) Master(key any) *Server {
 	return found
 }
 
-// owns reports whether a node takes itself for the master of a slot.
+// owns reports whether s considers itself the master of slot.
 func (s *Server) owns(slot int64) bool {
 	id, err := s.TryDo("CLUSTER", "MYID")
-	return err == nil && s.owner(slot) == id
+	return err == nil && s.slotOwner(slot) == id
 }
 
-// owner returns the id of the node that has a slot, as this one sees it.
-func (s *Server) owner(slot int64) any {
+// slotOwner returns the ID of the node that owns slot, according to s.
+func (s *Server) slotOwner(slot int64) any {
 	reply, err := s.TryDo("CLUSTER", "SLOTS")
 	if err != nil {
 		return nil
@@ -284,12 +280,12 @@ func (s *Server) owner(slot int64) any {
 	return nil
 }
 
-// Replica is a node that repeats what a master does.
+// Replica returns a running replica of master.
 func (c *Cluster) Replica(master *Server) *Server {
 	c.tb.Helper()
 	_, port, _ := strings.Cut(master.Addr(), ":")
 	for _, s := range c.Nodes {
-		if !s.running.runs() {
+		if !s.proc.isRunning() {
 			continue
 		}
 		if info := s.Do("INFO", "replication").(string); strings.Contains(info, "\nmaster_port:"+port+"\r") {
@@ -300,8 +296,8 @@ func (c *Cluster) Replica(master *Server) *Server {
 	return nil
 }
 
-// Promote makes a replica the master, whether the old one lives or not, and
-// returns when all nodes that run know. What the old one has not passed on is
+// Promote forces a replica to take over, whether or not its master is running,
+// and waits until all running nodes see the change. Unreplicated writes are
 // lost.
 func (c *Cluster) Promote(replica *Server) {
 	c.tb.Helper()
@@ -310,7 +306,7 @@ func (c *Cluster) Promote(replica *Server) {
 	if err := c.each(func(s *Server) error {
 		return await(s.addr+" knows the new master", func() bool {
 			nodes, err := s.TryDo("CLUSTER", "NODES")
-			return err != nil && !s.running.runs() || err == nil && isMaster(nodes.(string), id)
+			return err != nil && !s.proc.isRunning() || err == nil && isMaster(nodes.(string), id)
 		})
 	}); err != nil {
 		c.tb.Fatal(err)
@@ -318,7 +314,7 @@ func (c *Cluster) Promote(replica *Server) {
 	c.Settle()
 }
 
-// isMaster reads the answer of CLUSTER NODES.
+// isMaster reports whether CLUSTER NODES output lists id as a master with slots.
 func isMaster(nodes, id string) bool {
 	for line := range strings.Lines(nodes) {
 		if f := strings.Fields(line); f[0] == id {

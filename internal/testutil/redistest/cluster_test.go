@@ -10,10 +10,10 @@ import (
 func TestCluster(t *testing.T) {
 	t.Parallel()
 	c := redistest.StartCluster(t, redistest.Spec{})
-	const key, beside = "k", "{k}:2"
+	const key, sameSlotKey = "k", "{k}:2"
 	old := c.Master(key)
 	c.Do("SET", key, "v")
-	c.Do("SET", beside, "v")
+	c.Do("SET", sameSlotKey, "v")
 
 	to := c.Nodes[0]
 	if to.Addr() == old.Addr() {
@@ -22,16 +22,16 @@ func TestCluster(t *testing.T) {
 	m := c.StartMove(key, to)
 	m.Keys(key)
 	if _, err := old.TryDo("GET", key); err == nil {
-		t.Error("a key that has moved is still there")
+		t.Error("the old master still serves a migrated key")
 	}
-	if got := old.Do("GET", beside); got != "v" {
-		t.Errorf("a key that has not moved is %v", got)
+	if got := old.Do("GET", sameSlotKey); got != "v" {
+		t.Errorf("GET of a key that was not migrated = %v, want v", got)
 	}
 	m.Keys()
 	m.Finish()
-	for _, k := range []string{key, beside} {
+	for _, k := range []string{key, sameSlotKey} {
 		if got := to.Do("GET", k); got != "v" {
-			t.Errorf("after the move %s is %v", k, got)
+			t.Errorf("GET %s after the migration = %v, want v", k, got)
 		}
 	}
 }
@@ -40,6 +40,6 @@ func TestSharedCluster(t *testing.T) {
 	t.Parallel()
 	a, b := redistest.SharedCluster(t), redistest.SharedCluster(t)
 	if runtime.GOOS == "linux" && a.Nodes[0].Pid() != b.Nodes[0].Pid() {
-		t.Error("there are two clusters")
+		t.Error("SharedCluster returned two different clusters")
 	}
 }

@@ -13,8 +13,8 @@ import (
 	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
-// soon is how long tests wait for something that must not happen.
-const soon = 50 * time.Millisecond
+// quietPeriod is how long tests wait to check that an event does not happen.
+const quietPeriod = 50 * time.Millisecond
 
 func dial(t *testing.T, network, addr string) net.Conn {
 	t.Helper()
@@ -26,7 +26,7 @@ func dial(t *testing.T, network, addr string) net.Conn {
 	return c
 }
 
-// send sends a command of words.
+// send sends the space-separated words of line as one command.
 func send(t *testing.T, c net.Conn, line string) {
 	t.Helper()
 	words := strings.Fields(line)
@@ -43,35 +43,35 @@ func send(t *testing.T, c net.Conn, line string) {
 	}
 }
 
-// hear returns the next line of answers.
-func hear(t *testing.T, c net.Conn) string {
+// mustReadLine returns the next reply line.
+func mustReadLine(t *testing.T, c net.Conn) string {
 	t.Helper()
-	answer, err := listen(c, testutil.Timeout)
+	reply, err := readLine(c, testutil.Timeout)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return answer
+	return reply
 }
 
-// say sends a command and hears the first line of its answer.
-func say(t *testing.T, c net.Conn, line string) string {
+// roundTrip sends a command and returns the first line of its reply.
+func roundTrip(t *testing.T, c net.Conn, line string) string {
 	t.Helper()
 	send(t, c, line)
-	return hear(t, c)
+	return mustReadLine(t, c)
 }
 
-// silence fails the test if an answer comes.
-func silence(t *testing.T, c net.Conn) {
+// expectNoReply fails the test if a reply arrives within quietPeriod.
+func expectNoReply(t *testing.T, c net.Conn) {
 	t.Helper()
-	if answer, err := listen(c, soon); !errors.Is(err, os.ErrDeadlineExceeded) {
-		t.Fatalf("got %q, %v; want nothing", answer, err)
+	if reply, err := readLine(c, quietPeriod); !errors.Is(err, os.ErrDeadlineExceeded) {
+		t.Fatalf("got %q, %v; want nothing", reply, err)
 	}
 }
 
-func listen(c net.Conn, limit time.Duration) (string, error) {
+func readLine(c net.Conn, limit time.Duration) (string, error) {
 	if err := c.SetDeadline(time.Now().Add(limit)); err != nil {
 		return "", err
 	}
-	answer, err := bufio.NewReader(c).ReadString('\n')
-	return strings.TrimSpace(answer), err
+	reply, err := bufio.NewReader(c).ReadString('\n')
+	return strings.TrimSpace(reply), err
 }

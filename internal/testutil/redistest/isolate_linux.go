@@ -11,13 +11,15 @@ import (
 	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
-// inNamespace tells the test binary that it runs in a network of its own.
-const inNamespace = "REDISTEST_NETWORK"
+// namespaceEnv is set in a test process that has its own network namespace.
+const namespaceEnv = "REDISTEST_NETWORK"
 
-// Isolated runs the test in a network namespace of its own, whose loopback link is
-// down at first, and reports whether this is there.
+// Isolated reruns the test in a child process with a new network namespace,
+// whose loopback interface is initially down. It returns true in the child. In
+// the parent it returns false after the child has passed, and the test should
+// return.
 func Isolated(t *testing.T) bool {
-	if os.Getenv(inNamespace) != "" {
+	if os.Getenv(namespaceEnv) != "" {
 		return true
 	}
 	// A skip in the child process would look like a pass, so check here.
@@ -37,39 +39,39 @@ func Isolated(t *testing.T) bool {
 	}
 	args = append(args, self, "-test.run=^"+t.Name()+"$", "-test.v", "-test.timeout=2m")
 	cmd := exec.Command(args[0], args[1:]...)
-	cmd.Env = append(os.Environ(), inNamespace+"=1")
+	cmd.Env = append(os.Environ(), namespaceEnv+"=1")
 	out, err := cmd.CombinedOutput()
-	t.Logf("in a network of its own:\n%s", out)
+	t.Logf("output from the network namespace:\n%s", out)
 	if err != nil {
 		t.Fatal(err)
 	}
 	return false
 }
 
-// Network sets up the loopback link of an isolated test so that servers can be cut
-// off from it. Isolated must have returned true.
+// Network brings up the loopback interface and prepares the routing rules for
+// CutOff. Isolated must have returned true.
 func Network(t *testing.T) {
 	t.Helper()
-	ip(t, "link set lo up")
-	ip(t, "rule add pref 100 lookup local") // behind the rules of CutOff
-	ip(t, "rule del pref 0")
+	runIP(t, "link set lo up")
+	runIP(t, "rule add pref 100 lookup local") // evaluated after the rules that CutOff adds
+	runIP(t, "rule del pref 0")
 }
 
-// CutOff drops all packets to and from the server, those of connections that are
-// there too. Network must have been called.
+// CutOff drops all packets to and from the server, including those of
+// established connections. Network must have been called.
 func (s *Server) CutOff(t *testing.T) {
 	t.Helper()
 	_, port := s.hostPort()
-	ip(t, "rule add pref 10 ipproto tcp sport "+port+" blackhole")
-	ip(t, "rule add pref 11 ipproto tcp dport "+port+" blackhole")
+	runIP(t, "rule add pref 10 ipproto tcp sport "+port+" blackhole")
+	runIP(t, "rule add pref 11 ipproto tcp dport "+port+" blackhole")
 	if _, err := s.TryDo("PING"); err == nil {
-		t.Fatal("the server answers though it is cut off")
+		t.Fatal("the server still replies although its packets should be dropped")
 	}
 }
 
-func ip(t *testing.T, words string) {
+func runIP(t *testing.T, args string) {
 	t.Helper()
-	if out, err := exec.Command("ip", strings.Fields(words)...).CombinedOutput(); err != nil {
-		t.Fatal(fmt.Errorf("ip %s: %w: %s", words, err, out))
+	if out, err := exec.Command("ip", strings.Fields(args)...).CombinedOutput(); err != nil {
+		t.Fatal(fmt.Errorf("ip %s: %w: %s", args, err, out))
 	}
 }

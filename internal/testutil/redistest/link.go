@@ -9,63 +9,65 @@ import (
 	"time"
 )
 
-// A Link is a network of one wire: clients dial Addr, and what they say goes to
-// the target and back, until a lever is pulled. Where a lever takes words, it works
-// on connections over which, from now on, a request goes that contains one of
-// them; without words it works on all, new ones too. One lever holds for
-// each direction; the last one counts. All methods may be called at any time.
+// A Link is a TCP proxy that injects network faults. Clients dial Addr, and the
+// link forwards their traffic to the target. Its methods are safe for concurrent
+// use.
 //
-// Requests are seen whole, however they are cut into packets, and as they are on
-// the wire; those of a client that speaks TLS are seen as the bytes that come.
+// The Drop and Hold methods set a fault for one direction, replacing that
+// direction's previous fault. Without patterns, the fault applies to all current
+// and future connections. With patterns, it applies to a connection from the
+// next request that contains one of them as a substring.
 //
-// Unlike a dead network, a link whose bytes are dropped still accepts
-// connections; Refuse ends that. If the target refuses, a client sees a
-// connection that is reset at once.
+// Requests are matched and recorded as complete RESP commands in wire format,
+// however they were split into packets. TLS traffic is handled as raw chunks.
+//
+// A link that drops traffic still accepts connections unless Refuse is called.
+// If the target refuses a connection, the link resets the client's connection.
 type Link struct {
 	tb     testing.TB
 	target string
 	addr   string
 
-	mu       sync.Mutex // protects all below
-	changed  *sync.Cond // whatever may end somebody's waiting
-	listener net.Listener
-	closed   bool // the test is over
-	delay    time.Duration
-	requests lever
-	replies  lever
-	wires    map[*wire]bool
-	seen     []*request // since Record
-	lost     []string   // likewise, of what servers said
-	goes     sync.WaitGroup
+	mu           sync.Mutex // guards the fields below
+	changed      *sync.Cond // broadcast on every state change
+	listener     net.Listener
+	closed       bool // the test has ended
+	delay        time.Duration
+	requestFault fault
+	replyFault   fault
+	conns        map[*linkConn]bool
+	history      []*request // requests received since Record
+	dropped      []string   // replies dropped since Record
+	wg           sync.WaitGroup
 }
 
-type lever struct {
-	mode  mode
-	words []string
+type fault struct {
+	mode     faultMode
+	patterns []string
 }
 
-type mode int
+type faultMode int
 
 const (
-	pass mode = iota
-	hold
-	drop
+	modeForward faultMode = iota
+	modeHold
+	modeDrop
 )
 
-// catches reports whether the lever works on the connection of a request.
-func (v *lever) catches(text []byte) bool {
-	return len(v.words) == 0 || slices.ContainsFunc(v.words, func(word string) bool {
-		return bytes.Contains(text, []byte(word))
+// matches reports whether a request activates the fault on its connection.
+func (f *fault) matches(text []byte) bool {
+	return len(f.patterns) == 0 || slices.ContainsFunc(f.patterns, func(pattern string) bool {
+		return bytes.Contains(text, []byte(pattern))
 	})
 }
 
-// NewLink starts a link to a TCP address. It ends with the test.
+// NewLink starts a proxy for a TCP address. It is closed when the test ends.
 func NewLink(tb testing.TB, target string) *Link {
 	tb.Helper()
-	l := &Link{tb: tb, target: target, addr: "127.0.0.1:0", wires: map[*wire]bool{}}
+	l := &Link{tb: tb, target: target, addr: "127.0.0.1:0", conns: map[*linkConn]bool{}}
 	l.changed = sync.NewCond(&l.mu)
 	for range 20 {
-		if addr, err := freeAddr(); err == nil {
+		if addr, err := reserveAddr(); err == nil {
 			l.addr = addr
 		}
 		if l.listen() == nil {
@@ -73,79 +75,89 @@ func NewLink(tb testing.TB, target string) *Link {
 		}
 	}
 	if l.listener == nil {
-		tb.Fatalf("redistest: no port for a link")
+		tb.Fatalf("redistest: no free port for a link")
 	}
 	tb.Cleanup(func() {
 		l.Refuse()
-		l.pull(func() { l.closed = true })
+		l.update(func() { l.closed = true })
 		l.Reset()
-		l.goes.Wait()
-		leaveAddr(l.addr)
+		l.wg.Wait()
+		releaseAddr(l.addr)
 	})
 	return l
 }
 
-// Addr is what clients dial.
+// Addr returns the address that clients dial.
 func (l *Link) Addr() string { return l.addr }
 
-// Connections returns how many connections there are.
+// Connections returns the number of open connections.
 func (l *Link) Connections() int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return len(l.wires)
+	return len(l.conns)
 }
 
-// Delay makes everything that arrives take as long, in each direction.
-func (l *Link) Delay(d time.Duration) { l.pull(func() { l.delay = d }) }
+// Delay sets the latency that the link adds in each direction.
+func (l *Link) Delay(d time.Duration) { l.update(func() { l.delay = d }) }
 
-// DropRequests swallows what clients say, their closing too.
-func (l *Link) DropRequests(words ...string) { l.pull(func() { l.setRequests(drop, words) }) }
+// DropRequests discards data from clients. It also hides from the server that a
+// client has closed its connection.
+func (l *Link) DropRequests(patterns ...string) {
+	l.update(func() { l.setRequestFault(modeDrop, patterns) })
+}
 
-// DropReplies swallows what the server says. It has executed the requests.
-func (l *Link) DropReplies(words ...string) { l.pull(func() { l.setReplies(drop, words) }) }
+// DropReplies discards data from the server, which still executes the requests.
+func (l *Link) DropReplies(patterns ...string) {
+	l.update(func() { l.setReplyFault(modeDrop, patterns) })
+}
 
-// HoldRequests withholds what clients say until Let.
-func (l *Link) HoldRequests(words ...string) { l.pull(func() { l.setRequests(hold, words) }) }
+// HoldRequests buffers data from clients until Let is called.
+func (l *Link) HoldRequests(patterns ...string) {
+	l.update(func() { l.setRequestFault(modeHold, patterns) })
+}
 
-// HoldReplies withholds what the server says until Let.
-func (l *Link) HoldReplies(words ...string) { l.pull(func() { l.setReplies(hold, words) }) }
+// HoldReplies buffers data from the server until Let is called.
+func (l *Link) HoldReplies(patterns ...string) {
+	l.update(func() { l.setReplyFault(modeHold, patterns) })
+}
 
-// Let delivers what was withheld, in each connection's order, even if its client
-// has gone, and withholds and drops no more.
+// Let clears the Drop and Hold faults and delivers each connection's buffered
+// data in order, even if the client has disconnected. A stream that has already
+// lost data stays blocked; see Heal.
 func (l *Link) Let() {
-	l.pull(func() {
-		l.setRequests(pass, nil)
-		l.setReplies(pass, nil)
+	l.update(func() {
+		l.setRequestFault(modeForward, nil)
+		l.setReplyFault(modeForward, nil)
 	})
 }
 
-// Heal makes the link a plain one. Connections that have lost bytes are reset,
-// for TCP never goes on behind a gap.
+// Heal clears all faults. It resets connections that have lost data, because a
+// TCP stream cannot continue after a gap.
 func (l *Link) Heal() {
 	l.Accept()
 	l.Let()
-	l.pull(func() {
+	l.update(func() {
 		l.delay = 0
-		for w := range l.wires {
-			if w.requests.lost || w.replies.lost {
-				w.reset()
+		for lc := range l.conns {
+			if lc.requests.lost || lc.replies.lost {
+				lc.reset()
 			}
 		}
 	})
 }
 
-// Reset breaks all connections, so that both ends see it.
+// Reset resets all connections at both ends.
 func (l *Link) Reset() {
-	l.pull(func() {
-		for w := range l.wires {
-			w.reset()
+	l.update(func() {
+		for lc := range l.conns {
+			lc.reset()
 		}
 	})
 }
 
-// Refuse refuses new connections.
+// Refuse closes the listener. Existing connections stay open.
 func (l *Link) Refuse() {
-	l.pull(func() {
+	l.update(func() {
 		if l.listener != nil {
 			l.listener.Close()
 			l.listener = nil
@@ -153,7 +165,7 @@ func (l *Link) Refuse() {
 	})
 }
 
-// Accept takes new connections again.
+// Accept undoes Refuse.
 func (l *Link) Accept() {
 	l.tb.Helper()
 	if err := l.listen(); err != nil {
@@ -161,29 +173,29 @@ func (l *Link) Accept() {
 	}
 }
 
-func (l *Link) pull(change func()) {
+func (l *Link) update(change func()) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	change()
 	l.changed.Broadcast()
 }
 
-// wake looks again, when d has passed, whether anybody's waiting is over.
-func (l *Link) wake(d time.Duration) *time.Timer {
-	return time.AfterFunc(d, func() { l.pull(func() {}) })
+// wakeAfter wakes the goroutines that wait on l.changed after d.
+func (l *Link) wakeAfter(d time.Duration) *time.Timer {
+	return time.AfterFunc(d, func() { l.update(func() {}) })
 }
 
-func (l *Link) setRequests(m mode, words []string) {
-	l.requests = lever{m, words}
-	for w := range l.wires {
-		w.requests.caught = len(words) == 0
+func (l *Link) setRequestFault(m faultMode, patterns []string) {
+	l.requestFault = fault{m, patterns}
+	for lc := range l.conns {
+		lc.requests.affected = len(patterns) == 0
 	}
 }
 
-func (l *Link) setReplies(m mode, words []string) {
-	l.replies = lever{m, words}
-	for w := range l.wires {
-		w.replies.caught = len(words) == 0
+func (l *Link) setReplyFault(m faultMode, patterns []string) {
+	l.replyFault = fault{m, patterns}
+	for lc := range l.conns {
+		lc.replies.affected = len(patterns) == 0
 	}
 }
 
@@ -198,13 +210,13 @@ func (l *Link) listen() (err error) {
 		return err
 	}
 	l.listener = listener
-	l.goes.Go(func() {
+	l.wg.Go(func() {
 		for {
 			client, err := listener.Accept()
 			if err != nil {
 				return
 			}
-			l.goes.Go(func() { l.connect(client.(*net.TCPConn)) })
+			l.wg.Go(func() { l.serve(client.(*net.TCPConn)) })
 		}
 	})
 	return nil

@@ -14,25 +14,25 @@ import (
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
 
-func linked(t *testing.T) (*redistest.Server, *redistest.Link) {
+func startWithLink(t *testing.T) (*redistest.Server, *redistest.Link) {
 	s := redistest.Start(t, redistest.Spec{})
 	return s, redistest.NewLink(t, s.Addr())
 }
 
-func TestPlainLink(t *testing.T) {
-	s, l := linked(t)
+func TestLinkForwards(t *testing.T) {
+	s, l := startWithLink(t)
 	c := dial(t, "tcp", l.Addr())
 	big := strings.Repeat("x", 1<<20)
-	if got := say(t, c, "SET k "+big); got != "+OK" {
+	if got := roundTrip(t, c, "SET k "+big); got != "+OK" {
 		t.Errorf("SET: %q", got)
 	}
 	if got := s.Do("GET", "k"); got != big {
-		t.Errorf("of %d bytes, other %d arrived", len(big), len(got.(string)))
+		t.Errorf("the value was corrupted: sent %d bytes, stored %d", len(big), len(got.(string)))
 	}
 	if got := len(l.Requests("SET")[0]); got < len(big) {
-		t.Errorf("a request of %d bytes is seen as %d", len(big), got)
+		t.Errorf("a request with a %d-byte value was recorded as %d bytes", len(big), got)
 	}
-	if got := say(t, c, "PING"); got != "+PONG" {
+	if got := roundTrip(t, c, "PING"); got != "+PONG" {
 		t.Errorf("PING: %q", got)
 	}
 	if got := l.Connections(); got != 1 {
@@ -43,9 +43,10 @@ func TestPlainLink(t *testing.T) {
 	testutil.Eventually(t, "the server has no client", func() bool { return s.Clients() == 0 })
 }
 
-// A pipeline, cut anywhere, is seen as its requests; what is not RESP passes too.
+// A pipeline is recorded as whole requests, however it is split into packets.
+// Data that is not RESP is forwarded too.
 func TestFraming(t *testing.T) {
-	_, l := linked(t)
+	_, l := startWithLink(t)
 	c := dial(t, "tcp", l.Addr())
 	for _, b := range []byte("*1\r\n$4\r\nPING\r\n*2\r\n$4\r\nECHO\r\n$2\r\n*1\r\n") {
 		if _, err := c.Write([]byte{b}); err != nil {
@@ -54,13 +55,13 @@ func TestFraming(t *testing.T) {
 	}
 	l.WaitRequest(t, "ECHO")
 	if got := l.Requests(""); len(got) != 2 || got[0] != "*1\r\n$4\r\nPING\r\n" {
-		t.Errorf("seen %q", got)
+		t.Errorf("Requests = %q, want PING and ECHO", got)
 	}
 	inline := dial(t, "tcp", l.Addr())
 	if _, err := inline.Write([]byte("ECHO inline\r\n")); err != nil {
 		t.Fatal(err)
 	}
-	if got := hear(t, inline); got != "$6" {
+	if got := mustReadLine(t, inline); got != "$6" {
 		t.Errorf("got %q", got)
 	}
 }
@@ -72,51 +73,51 @@ func TestLinkWithTLS(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := say(t, tls.Client(dial(t, "tcp", l.Addr()), config), "PING"); got != "+PONG" {
+	if got := roundTrip(t, tls.Client(dial(t, "tcp", l.Addr()), config), "PING"); got != "+PONG" {
 		t.Errorf("PING: %q", got)
 	}
 }
 
 func TestDelay(t *testing.T) {
-	_, l := linked(t)
+	_, l := startWithLink(t)
 	c := dial(t, "tcp", l.Addr())
 	l.Delay(time.Hour)
 	send(t, c, "PING")
-	silence(t, c)
+	expectNoReply(t, c)
 	l.Heal()
-	if got := hear(t, c); got != "+PONG" {
+	if got := mustReadLine(t, c); got != "+PONG" {
 		t.Errorf("after Heal: %q", got)
 	}
 }
 
 func TestDropRequests(t *testing.T) {
-	s, l := linked(t)
+	s, l := startWithLink(t)
 	c := dial(t, "tcp", l.Addr())
-	say(t, c, "PING")
+	roundTrip(t, c, "PING")
 	l.DropRequests()
 	send(t, c, "SET k v")
-	silence(t, c)
+	expectNoReply(t, c)
 	l.WaitRequest(t, "SET")
 	if got := s.Clients(); got != 1 {
-		t.Errorf("the server has %d clients: a dropping link must not close", got)
+		t.Errorf("the server has %d clients, want 1 while requests are dropped", got)
 	}
 	l.Heal()
-	broken(t, c)
+	expectReset(t, c)
 	testutil.Eventually(t, "the server has no client", func() bool { return s.Clients() == 0 })
 	if got := s.Do("GET", "k"); got != nil {
 		t.Errorf("a dropped SET was executed: %v", got)
 	}
 }
 
-// The server does not learn that a client has gone whose every byte is dropped.
-func TestDropClosing(t *testing.T) {
-	s, l := linked(t)
+// A link that drops all traffic hides a client's disconnect from the server.
+func TestDropHidesDisconnect(t *testing.T) {
+	s, l := startWithLink(t)
 	c := dial(t, "tcp", l.Addr())
-	say(t, c, "PING")
+	roundTrip(t, c, "PING")
 	l.DropRequests()
 	l.DropReplies()
 	c.Close()
-	for began := time.Now(); time.Since(began) < soon; time.Sleep(time.Millisecond) {
+	for began := time.Now(); time.Since(began) < quietPeriod; time.Sleep(time.Millisecond) {
 		if s.Clients() != 1 {
 			t.Fatal("the server saw the client close")
 		}
@@ -126,32 +127,32 @@ func TestDropClosing(t *testing.T) {
 }
 
 func TestDropReplies(t *testing.T) {
-	s, l := linked(t)
+	s, l := startWithLink(t)
 	c := dial(t, "tcp", l.Addr())
-	say(t, c, "PING")
+	roundTrip(t, c, "PING")
 	l.DropReplies()
 	send(t, c, "SET k v")
 	l.WaitReply(t, "SET")
 	if got := s.Do("GET", "k"); got != "v" {
 		t.Errorf("a SET whose reply is dropped was not executed: %v", got)
 	}
-	silence(t, c)
+	expectNoReply(t, c)
 	l.Let()
 	send(t, c, "PING")
-	silence(t, c) // nothing may follow what is lost
+	expectNoReply(t, c) // a stream stays blocked once it has lost data
 	l.Heal()
-	broken(t, c)
-	if got := say(t, dial(t, "tcp", l.Addr()), "PING"); got != "+PONG" {
+	expectReset(t, c)
+	if got := roundTrip(t, dial(t, "tcp", l.Addr()), "PING"); got != "+PONG" {
 		t.Errorf("after Heal: %q", got)
 	}
 }
 
-func TestDropRepliesTo(t *testing.T) {
-	s, l := linked(t)
+func TestDropMatchingReplies(t *testing.T) {
+	s, l := startWithLink(t)
 	lost, kept := dial(t, "tcp", l.Addr()), dial(t, "tcp", l.Addr())
-	say(t, lost, "SET k 0")
+	roundTrip(t, lost, "SET k 0")
 	l.DropReplies("SET")
-	if got := say(t, lost, "PING"); got != "+PONG" {
+	if got := roundTrip(t, lost, "PING"); got != "+PONG" {
 		t.Errorf("before a SET: %q", got)
 	}
 	send(t, lost, "SET k 1")
@@ -159,8 +160,8 @@ func TestDropRepliesTo(t *testing.T) {
 	if got := s.Do("GET", "k"); got != "1" {
 		t.Errorf("k is %v", got)
 	}
-	silence(t, lost)
-	if got := say(t, kept, "GET k"); got != "$1" {
+	expectNoReply(t, lost)
+	if got := roundTrip(t, kept, "GET k"); got != "$1" {
 		t.Errorf("on another connection: %q", got)
 	}
 	lost.Close()
@@ -168,42 +169,42 @@ func TestDropRepliesTo(t *testing.T) {
 }
 
 func TestHoldRequests(t *testing.T) {
-	s, l := linked(t)
-	gone, stays := dial(t, "tcp", l.Addr()), dial(t, "tcp", l.Addr())
-	say(t, gone, "PING")
-	say(t, stays, "PING")
+	s, l := startWithLink(t)
+	closing, open := dial(t, "tcp", l.Addr()), dial(t, "tcp", l.Addr())
+	roundTrip(t, closing, "PING")
+	roundTrip(t, open, "PING")
 	l.HoldRequests("SET", "APPEND")
-	send(t, gone, "SET k a")
-	send(t, stays, "PING")
-	if got := hear(t, stays); got != "+PONG" {
-		t.Errorf("what is not held: %q", got)
+	send(t, closing, "SET k a")
+	send(t, open, "PING")
+	if got := mustReadLine(t, open); got != "+PONG" {
+		t.Errorf("PING on an unaffected connection = %q, want +PONG", got)
 	}
 	l.WaitRequest(t, "SET")
-	send(t, stays, "APPEND j 1")
-	send(t, stays, "APPEND j 2")
-	silence(t, stays)
-	gone.Close()
+	send(t, open, "APPEND j 1")
+	send(t, open, "APPEND j 2")
+	expectNoReply(t, open)
+	closing.Close()
 	if got := s.Do("DBSIZE"); got != int64(0) {
-		t.Errorf("what is held was executed: %v", got)
+		t.Errorf("DBSIZE = %v while the writes are held, want 0", got)
 	}
-	answered := make(chan struct{})
+	replied := make(chan struct{})
 	go func() {
 		l.WaitReply(t, "SET")
-		close(answered)
+		close(replied)
 	}()
 	select {
-	case <-answered:
-		t.Error("what is held was answered")
-	case <-time.After(soon):
+	case <-replied:
+		t.Error("a held request got a reply")
+	case <-time.After(quietPeriod):
 	}
 	l.Let()
-	<-answered
-	testutil.Eventually(t, "the SET of the client that has gone", func() bool { return s.Do("GET", "k") == "a" })
-	testutil.Eventually(t, "both APPENDs, in order", func() bool { return s.Do("GET", "j") == "12" })
+	<-replied
+	testutil.Eventually(t, "the disconnected client's SET has run", func() bool { return s.Do("GET", "k") == "a" })
+	testutil.Eventually(t, "both APPENDs have run in order", func() bool { return s.Do("GET", "j") == "12" })
 }
 
 func TestHoldReplies(t *testing.T) {
-	s, l := linked(t)
+	s, l := startWithLink(t)
 	c := dial(t, "tcp", l.Addr())
 	l.HoldReplies()
 	send(t, c, "SET k v")
@@ -211,78 +212,78 @@ func TestHoldReplies(t *testing.T) {
 	if got := s.Do("GET", "k"); got != "v" {
 		t.Errorf("a SET whose reply is held was not executed: %v", got)
 	}
-	silence(t, c)
+	expectNoReply(t, c)
 	l.Let()
-	if got := hear(t, c); got != "+OK" {
+	if got := mustReadLine(t, c); got != "+OK" {
 		t.Errorf("after Let: %q", got)
 	}
 }
 
 func TestReplay(t *testing.T) {
-	s, l := linked(t)
+	s, l := startWithLink(t)
 	c := dial(t, "tcp", l.Addr())
-	say(t, c, "INCR early")
+	roundTrip(t, c, "INCR early")
 	l.Record()
-	say(t, c, "INCR n")
-	say(t, c, "GET n")
-	say(t, c, "INCR n")
+	roundTrip(t, c, "INCR n")
+	roundTrip(t, c, "GET n")
+	roundTrip(t, c, "INCR n")
 	c.Close()
 	if got := l.Replay("INCR"); !slices.Equal(got, []any{int64(3), int64(4)}) {
-		t.Errorf("the answers are %v", got)
+		t.Errorf("Replay = %v, want [3 4]", got)
 	}
 	if n, early := s.Do("GET", "n"), s.Do("GET", "early"); n != "4" || early != "1" {
-		t.Errorf("n is %v, early %v", n, early)
+		t.Errorf("n = %v and early = %v, want 4 and 1", n, early)
 	}
 }
 
 func TestReset(t *testing.T) {
-	s, l := linked(t)
+	s, l := startWithLink(t)
 	c := dial(t, "tcp", l.Addr())
-	say(t, c, "PING")
+	roundTrip(t, c, "PING")
 	l.Reset()
-	broken(t, c)
+	expectReset(t, c)
 	testutil.Eventually(t, "the server has no client", func() bool { return s.Clients() == 0 })
-	if got := say(t, dial(t, "tcp", l.Addr()), "PING"); got != "+PONG" {
+	if got := roundTrip(t, dial(t, "tcp", l.Addr()), "PING"); got != "+PONG" {
 		t.Errorf("a new connection: %q", got)
 	}
 }
 
 func TestRefuse(t *testing.T) {
-	_, l := linked(t)
+	_, l := startWithLink(t)
 	c := dial(t, "tcp", l.Addr())
-	say(t, c, "PING")
+	roundTrip(t, c, "PING")
 	l.Refuse()
 	if _, err := net.Dial("tcp", l.Addr()); !errors.Is(err, syscall.ECONNREFUSED) {
-		t.Errorf("dialling says %v", err)
+		t.Errorf("Dial = %v, want ECONNREFUSED", err)
 	}
-	if got := say(t, c, "PING"); got != "+PONG" {
-		t.Errorf("the connection from before: %q", got)
+	if got := roundTrip(t, c, "PING"); got != "+PONG" {
+		t.Errorf("PING on an existing connection = %q, want +PONG", got)
 	}
 	l.Accept()
-	if got := say(t, dial(t, "tcp", l.Addr()), "PING"); got != "+PONG" {
+	if got := roundTrip(t, dial(t, "tcp", l.Addr()), "PING"); got != "+PONG" {
 		t.Errorf("after Accept: %q", got)
 	}
 }
 
-func TestLinkToNothing(t *testing.T) {
-	s, l := linked(t)
+func TestLinkTargetDown(t *testing.T) {
+	s, l := startWithLink(t)
 	s.Kill()
 	c, err := net.Dial("tcp", l.Addr())
 	if err == nil {
 		defer c.Close()
-		broken(t, c)
+		expectReset(t, c)
 	} else if !errors.Is(err, syscall.ECONNRESET) {
-		t.Errorf("dialling says %v, want a reset", err)
+		t.Errorf("Dial = %v, want ECONNRESET", err)
 	}
 }
 
-// broken fails the test unless the connection is reset.
-func broken(t *testing.T, c net.Conn) {
+// expectReset fails the test unless the connection is reset.
+func expectReset(t *testing.T, c net.Conn) {
 	t.Helper()
 	if err := c.SetDeadline(time.Now().Add(testutil.Timeout)); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := c.Read(make([]byte, 1)); !errors.Is(err, syscall.ECONNRESET) {
-		t.Errorf("reading says %v, want a reset", err)
+		t.Errorf("Read = %v, want ECONNRESET", err)
 	}
 }

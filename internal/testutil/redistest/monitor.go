@@ -11,20 +11,20 @@ import (
 	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
-// A Monitor sees each command that a server executes.
+// A Monitor records the commands that a server executes.
 type Monitor struct {
 	tb     testing.TB
 	server *Server
 	conn   *conn
 }
 
-// A Command is one that a Monitor saw.
+// A Command is one entry of MONITOR output.
 type Command struct {
 	From string   // the client's address, or "lua"
-	Args []string // the command's name first, as it was sent
+	Args []string // the command name and arguments, as sent
 }
 
-// Monitor watches the server until the test ends or the server does.
+// Monitor records commands until the test ends or the server exits.
 func (s *Server) Monitor() *Monitor {
 	s.tb.Helper()
 	c, err := s.dial()
@@ -38,8 +38,8 @@ func (s *Server) Monitor() *Monitor {
 	return &Monitor{s.tb, s, c}
 }
 
-// Seen returns what the server has executed since Monitor or the last Seen, and
-// nothing that it executes after this call. Do counts, AUTH does not.
+// Seen returns the commands executed since the previous call, or since the
+// monitor started. It includes commands sent with Do and omits AUTH.
 func (m *Monitor) Seen() []Command {
 	m.tb.Helper()
 	mark := rand.Text()
@@ -53,7 +53,7 @@ func (m *Monitor) Seen() []Command {
 		if err != nil {
 			m.tb.Fatalf("redistest: monitor: %v", err)
 		}
-		c := parse(reply.(string))
+		c := parseMonitorLine(reply.(string))
 		if slices.Equal(c.Args, []string{"ECHO", mark}) {
 			return seen
 		}
@@ -63,8 +63,9 @@ func (m *Monitor) Seen() []Command {
 	}
 }
 
-// parse reads a line like: 1700000000.123456 [0 127.0.0.1:5000] "get" "k"
-func parse(line string) (c Command) {
+// parseMonitorLine parses a line such as 1700000000.123456 [0 127.0.0.1:5000]
+// "get" "k".
+func parseMonitorLine(line string) (c Command) {
 	_, line, _ = strings.Cut(line, " [")
 	_, line, _ = strings.Cut(line, " ")
 	c.From, line, _ = strings.Cut(line, "] ")

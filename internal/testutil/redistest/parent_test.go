@@ -14,18 +14,18 @@ import (
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
 
-// The test binary runs a test of its own as a child, to see how that ends. The
-// variable says what the test is to do there.
+// childEnv names the task of a child process. The tests in this file rerun
+// themselves in a child to observe what happens when a test process exits.
 const childEnv = "REDISTEST_CHILD"
 
-func child(t *testing.T, task, tmp string, env ...string) *exec.Cmd {
+func childCommand(t *testing.T, task, tmp string, env ...string) *exec.Cmd {
 	cmd := exec.Command(os.Args[0], "-test.v", "-test.count=1", "-test.run=^"+t.Name()+"$")
 	cmd.Env = append(os.Environ(), "CI=", "GORACE=atexit_sleep_ms=0", "TMPDIR="+tmp, childEnv+"="+task)
 	cmd.Env = append(cmd.Env, env...)
 	return cmd
 }
 
-// However the test process ends, no server outlives it.
+// No server outlives a test process that is killed.
 func TestKilledParent(t *testing.T) {
 	if os.Getenv(childEnv) != "" {
 		shared, own := redistest.Shared(t), redistest.Start(t, redistest.Spec{Clock: true})
@@ -35,11 +35,11 @@ func TestKilledParent(t *testing.T) {
 		select {}
 	}
 	if runtime.GOOS != "linux" {
-		t.Skip("not applicable: this system has no signal for the death of a parent")
+		t.Skip("not applicable: this system has no parent-death signal")
 	}
 	testutil.NeedCommand(t, "redis-server")
 	testutil.NeedCommand(t, "gcc")
-	cmd := child(t, "run servers", t.TempDir())
+	cmd := childCommand(t, "run servers", t.TempDir())
 	out, err := cmd.StdoutPipe()
 	if err != nil {
 		t.Fatal(err)
@@ -54,8 +54,8 @@ func TestKilledParent(t *testing.T) {
 		}
 	}
 	for _, pid := range pids {
-		if !runs(pid) {
-			t.Errorf("server %s does not run", pid)
+		if !isRunning(pid) {
+			t.Errorf("server %s is not running", pid)
 		}
 	}
 	if err := cmd.Process.Kill(); err != nil {
@@ -63,15 +63,15 @@ func TestKilledParent(t *testing.T) {
 	}
 	_ = cmd.Wait()
 	if len(pids) != 3 {
-		t.Fatalf("the child started %v", pids)
+		t.Fatalf("the child started the servers %v, want 3", pids)
 	}
 	for _, pid := range pids {
-		testutil.Eventually(t, "server "+pid+" is gone", func() bool { return !runs(pid) })
+		testutil.Eventually(t, "server "+pid+" is gone", func() bool { return !isRunning(pid) })
 	}
 }
 
-// runs reports whether a process is a Redis server that has not ended.
-func runs(pid string) bool {
+// isRunning reports whether pid is a live Redis server.
+func isRunning(pid string) bool {
 	stat, err := os.ReadFile(filepath.Join("/proc", pid, "stat"))
 	return err == nil && strings.Contains(string(stat), "(redis-server) ") && !strings.Contains(string(stat), ") Z ")
 }
@@ -82,31 +82,31 @@ func TestStart(t *testing.T) {
 		redistest.Shared(t)
 		redistest.Start(t, redistest.Spec{TLS: true, Unix: true, Clock: runtime.GOOS == "linux"})
 		return
-	case "run a mistake":
+	case "invalid argument":
 		redistest.Start(t, redistest.Spec{Args: []string{"--maxmemory", "nonsense"}})
 		return
 	}
 	testutil.NeedCommand(t, "redis-server")
 	testutil.NeedCommand(t, "gcc")
 	missing := "missing redis-server"
-	for _, end := range []struct {
+	for _, test := range []struct {
 		name, task string
 		env        []string
 		fails      bool
-		says       string
+		output     string
 	}{
-		{"well", "run", nil, false, "--- PASS"},
-		{"refused", "run a mistake", nil, true, "argument must be a memory value"},
+		{"success", "run", nil, false, "--- PASS"},
+		{"startup failure", "invalid argument", nil, true, "argument must be a memory value"},
 		{"missing", "run", []string{"PATH="}, false, missing},
 		{"missing in CI", "run", []string{"PATH=", "CI=1"}, true, missing},
 	} {
 		tmp := t.TempDir()
-		out, err := child(t, end.task, tmp, end.env...).CombinedOutput()
-		if (err != nil) != end.fails || !strings.Contains(string(out), end.says) {
-			t.Errorf("%s: %v, want a failure: %v, want %q in:\n%s", end.name, err, end.fails, end.says, out)
+		out, err := childCommand(t, test.task, tmp, test.env...).CombinedOutput()
+		if (err != nil) != test.fails || !strings.Contains(string(out), test.output) {
+			t.Errorf("%s: %v, want a failure: %v, want %q in:\n%s", test.name, err, test.fails, test.output, out)
 		}
 		if left, err := os.ReadDir(tmp); err != nil || len(left) != 0 {
-			t.Errorf("%s left behind: %v, %v", end.name, left, err)
+			t.Errorf("%s left behind: %v, %v", test.name, left, err)
 		}
 	}
 }

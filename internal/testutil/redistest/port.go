@@ -5,11 +5,11 @@ import (
 	"math/rand/v2"
 )
 
-// freeAddr returns a TCP address of the loopback that nobody has, and nobody gets who
-// asks here, in another process either, until leaveAddr: while its server is down, too.
-// Its port is below those that systems give to clients, so that no client that dials
-// it then gets connected to itself.
-func freeAddr() (string, error) {
+// reserveAddr returns a free loopback address and reserves it until releaseAddr.
+// On Linux the reservation holds against other test processes, even while the
+// server is down. The port is below the ephemeral range, so a client that dials
+// a server that is down cannot connect to itself.
+func reserveAddr() (string, error) {
 	var err error
 	for range 100 {
 		addr := fmt.Sprintf("127.0.0.1:%d", 16384+rand.IntN(16384))

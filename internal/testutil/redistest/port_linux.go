@@ -6,11 +6,12 @@ import (
 	"syscall"
 )
 
-// reserved has a socket for each address that freeAddr gave.
+// reserved maps each reserved address to the socket that is bound to it.
 var reserved sync.Map
 
-// reserve binds a socket that never listens. Who sets SO_REUSEADDR, as servers do, may
-// listen there in spite of it; who does not, as here, is turned away.
+// reserve binds a socket that never listens. Servers set SO_REUSEADDR before
+// they bind, so they can still use the address. Another call of reserve binds
+// without that option and fails.
 func reserve(addr string) error {
 	at, err := netip.ParseAddrPort(addr)
 	if err != nil {
@@ -32,8 +33,8 @@ func reserve(addr string) error {
 	return nil
 }
 
-// leaveAddr gives an address back.
-func leaveAddr(addr string) {
+// releaseAddr cancels a reservation.
+func releaseAddr(addr string) {
 	if s, ok := reserved.LoadAndDelete(addr); ok {
 		syscall.Close(s.(int))
 	}

@@ -4,8 +4,8 @@ package redistest
 
 import "net"
 
-// reserve only sees whether the address is free: what keeps it on Linux does not
-// elsewhere.
+// reserve only checks that the address is free. Reserving it depends on how
+// Linux treats SO_REUSEADDR.
 func reserve(addr string) error {
 	l, err := net.Listen("tcp", addr)
 	if err != nil {
@@ -14,4 +14,4 @@ func reserve(addr string) error {
 	return l.Close()
 }
 
-func leaveAddr(string) {}
+func releaseAddr(string) {}

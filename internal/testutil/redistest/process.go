@@ -6,39 +6,39 @@ import (
 )
 
 type process struct {
-	cmd   *exec.Cmd
-	ended chan struct{} // closed when it is gone
+	cmd    *exec.Cmd
+	exited chan struct{} // closed when the process has exited
 }
 
-// launch starts a command that does not outlive this process. Linux ties a
-// child's life to the thread that made it, not to the process: so each child has
-// a thread that does nothing but wait for it.
-func launch(cmd *exec.Cmd) (*process, error) {
-	bind(cmd)
-	p := &process{cmd: cmd, ended: make(chan struct{})}
+// startProcess starts a command that, on Linux, does not outlive this process.
+// Linux sends the parent-death signal when the creating thread exits, so each
+// child gets a locked thread that only waits for it.
+func startProcess(cmd *exec.Cmd) (*process, error) {
+	killWithParent(cmd)
+	p := &process{cmd: cmd, exited: make(chan struct{})}
 	started := make(chan error)
-	go p.attend(started)
+	go p.run(started)
 	return p, <-started
 }
 
-// Attendant is the function whose goroutine each server has while it runs, in
-// the form that goleak.IgnoreAnyFunction takes: that of Shared stays.
-const Attendant = "github.com/holdfast-go/holdfast/internal/testutil/redistest.(*process).attend"
+// Attendant names the goroutine that waits for a server process, for use with
+// goleak.IgnoreAnyFunction. The goroutine of a shared server outlives every
+// test.
+const Attendant = "github.com/holdfast-go/holdfast/internal/testutil/redistest.(*process).run"
 
-func (p *process) attend(started chan<- error) {
+func (p *process) run(started chan<- error) {
 	runtime.LockOSThread()
 	err := p.cmd.Start()
 	started <- err
 	if err == nil {
 		_ = p.cmd.Wait()
 	}
-	close(p.ended)
+	close(p.exited)
 }
 
-// runs reports whether the process has not ended.
-func (p *process) runs() bool {
+func (p *process) isRunning() bool {
 	select {
-	case <-p.ended:
+	case <-p.exited:
 		return false
 	default:
 		return true
@@ -46,6 +46,6 @@ func (p *process) runs() bool {
 }
 
 func (p *process) kill() {
-	_ = p.cmd.Process.Kill() // fails when it is gone already
-	<-p.ended
+	_ = p.cmd.Process.Kill() // fails if the process has already exited
+	<-p.exited
 }

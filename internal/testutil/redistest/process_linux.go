@@ -5,7 +5,8 @@ import (
 	"syscall"
 )
 
-// bind lets a child die with us, and keeps Ctrl-C in the terminal from it.
-func bind(cmd *exec.Cmd) {
+// killWithParent makes the kernel kill the child when this process dies. The
+// separate process group shields the child from Ctrl-C in the terminal.
+func killWithParent(cmd *exec.Cmd) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL, Setpgid: true}
 }

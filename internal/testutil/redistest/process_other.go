@@ -4,4 +4,4 @@ package redistest
 
 import "os/exec"
 
-func bind(*exec.Cmd) {}
+func killWithParent(*exec.Cmd) {}

@@ -12,8 +12,8 @@ import (
 
 func TestGroup(t *testing.T) {
 	for name, spec := range map[string]redistest.Spec{
-		"plain":  {},
-		"secret": {TLS: true, Password: "p/w"},
+		"plain":            {},
+		"TLS and password": {TLS: true, Password: "p/w"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -27,31 +27,31 @@ func TestGroup(t *testing.T) {
 			first.Kill()
 			second := g.Successor(first)
 			if got := second.Do("GET", "k"); got != "1" {
-				t.Errorf("after the death of its master k is %v", got)
+				t.Errorf("GET k after the master was killed = %v, want 1", got)
 			}
 			g.Rejoin(first)
 			third := g.Failover()
 			if got := third.Do("GET", "k"); got != "1" {
-				t.Errorf("after a failover k is %v", got)
+				t.Errorf("GET k after a forced failover = %v, want 1", got)
 			}
 		})
 	}
 }
 
-// A server that is parted from the others goes on alone, and its writes are lost.
-func TestPart(t *testing.T) {
+// A partitioned master keeps accepting writes, which are lost in the failover.
+func TestGroupPartition(t *testing.T) {
 	g := redistest.StartGroup(t, redistest.Spec{})
 	old := g.Master()
 	g.Cut(old)
 	old.Do("SET", "k", "lost")
 	g.Part(old)
-	heir := g.Successor(old)
+	promoted := g.Successor(old)
 	old.Do("SET", "k", "lost too")
-	if got := heir.Do("GET", "k"); got != nil {
-		t.Errorf("the heir has %v", got)
+	if got := promoted.Do("GET", "k"); got != nil {
+		t.Errorf("GET k on the new master = %v, want nil", got)
 	}
 	g.Heal(old)
-	testutil.Eventually(t, "the old master repeats the new one", func() bool {
+	testutil.Eventually(t, "the old master is a replica", func() bool {
 		_, err := old.TryDo("SET", "k", "refused")
 		return err != nil
 	})
@@ -67,7 +67,7 @@ func TestClusterFailover(t *testing.T) {
 	first.Kill()
 	c.Promote(second)
 	if c.Master(key).Addr() != second.Addr() || second.Do("GET", key) != "v" {
-		t.Error("the replica has not taken its master's place")
+		t.Error("the replica was not promoted with its data")
 	}
 	first.Restart()
 	c.Settle()
@@ -75,19 +75,19 @@ func TestClusterFailover(t *testing.T) {
 		t.Error("the old master has not become a replica")
 	}
 	c.Watch()
-	second.Kill() // and first takes its place by itself
+	second.Kill() // first takes over automatically
 	if c.Master(key).Addr() != first.Addr() {
-		t.Error("nobody has taken the place of a dead master")
+		t.Error("the killed master was not replaced")
 	}
 }
 
 func TestDelayBothWays(t *testing.T) {
-	_, l := linked(t)
+	_, l := startWithLink(t)
 	c := dial(t, "tcp", l.Addr())
 	l.Delay(50 * time.Millisecond)
 	began := time.Now()
-	say(t, c, "PING")
+	roundTrip(t, c, "PING")
 	if took := time.Since(began); took < 100*time.Millisecond {
-		t.Errorf("twice 50 ms took %v", took)
+		t.Errorf("a round trip took %v, want at least 100ms", took)
 	}
 }

@@ -1,5 +1,10 @@
-// Package redistest runs real Redis servers for tests: it starts, kills, stops and
-// skews them, counts what they are asked, and breaks the network before them.
+// Package redistest runs real Redis servers for tests and injects faults into
+// them.
+//
+// A [Server] is one process, which a test can kill, freeze, restart and monitor,
+// and whose clock it can change. A [Group] is a Sentinel deployment, and a
+// [Cluster] is a Redis Cluster. A [Link] is a TCP proxy that delays, drops and
+// replays traffic.
 package redistest
 
 import (
@@ -13,20 +18,20 @@ import (
 	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
-// Spec says how a server differs from a plain one on a loopback port that keeps
-// nothing on disk.
+// A Spec configures a server. The zero value is a server on a loopback port
+// without persistence.
 type Spec struct {
-	Args     []string // further arguments of redis-server: "--maxmemory", "3mb"
-	AOF      bool     // writes are on disk before they are answered, and survive Kill
-	Unix     bool     // also listens on a Unix socket
-	TLS      bool     // speaks only TLS on its port, and wants a client certificate
-	Password string   // of the default user
-	ACL      []string // users, as ACL SETUSER takes them: "app on >pw ~app:* +evalsha"
-	Clock    bool     // Skew works
+	Args     []string // extra redis-server arguments, such as "--maxmemory", "3mb"
+	AOF      bool     // sync each write to disk before replying, so that it survives Kill
+	Unix     bool     // also listen on a Unix socket
+	TLS      bool     // require TLS and a client certificate on the TCP port
+	Password string   // password of the default user
+	ACL      []string // users in ACL SETUSER syntax, such as "app on >pw ~app:* +evalsha"
+	Clock    bool     // enable Skew
 }
 
-// Start runs a server for one test. It answers when Start returns, and ends with
-// the test; on Linux also with this process, however that ends.
+// Start starts a server and waits until it is ready. The server is killed when
+// the test ends and, on Linux, when the test process dies.
 func Start(tb testing.TB, spec Spec) *Server {
 	tb.Helper()
 	testutil.NeedCommand(tb, "redis-server")
@@ -43,15 +48,16 @@ func Start(tb testing.TB, spec Spec) *Server {
 	s.tb = tb
 	tb.Cleanup(func() {
 		s.Kill()
-		leaveAddr(s.addr)
+		releaseAddr(s.addr)
 		os.RemoveAll(s.dir)
 	})
 	return s
 }
 
-// Shared returns the one plain server of the test binary, which ends with it.
-// Tests keep apart by random names, and must not kill, stop or empty it. Where
-// nothing would end it, each test gets its own.
+// Shared returns a default server that all tests in the process share. Tests
+// must use random key names and must not kill, freeze or flush it. Only Linux
+// can kill the server when the process exits, so on other systems each call
+// starts a new one.
 func Shared(tb testing.TB) *Server {
 	tb.Helper()
 	if runtime.GOOS != "linux" {
@@ -62,13 +68,14 @@ func Shared(tb testing.TB) *Server {
 	if err != nil {
 		tb.Fatal(err)
 	}
-	mine := *s
-	mine.tb = tb
-	return &mine
+	clone := *s
+	clone.tb = tb
+	return &clone
 }
 
-// Nothing runs when a test binary ends, so the folder goes at once: a server
-// that keeps nothing only stands in it.
+// shared starts the shared server. No cleanup runs when a test binary exits, so
+// the directory is removed immediately. A server without persistence does not
+// need it.
 var shared = sync.OnceValues(func() (*Server, error) {
 	s, err := start(Spec{})
 	if err != nil {
@@ -78,14 +85,14 @@ var shared = sync.OnceValues(func() (*Server, error) {
 })
 
 func start(spec Spec) (*Server, error) {
-	// Not TB.TempDir: the path of a Unix socket must be short.
+	// TB.TempDir can be too long for the path of a Unix socket.
 	dir, err := os.MkdirTemp("", "redistest")
 	if err != nil {
 		return nil, err
 	}
 	s := &Server{spec: spec, dir: dir, secret: newSecret()}
 	if err = s.prepare(); err == nil {
-		err = s.settle(freeAddr)
+		err = s.launchOnFreeAddr(reserveAddr)
 	}
 	if err != nil {
 		os.RemoveAll(dir)

@@ -14,14 +14,14 @@ import (
 	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
-// Error is an error that the server answered.
+// An Error is an error reply from the server.
 type Error string
 
 func (e Error) Error() string { return string(e) }
 
-// Do runs one command as a user with all rights, on a connection of its own that
-// goes straight to the server. Replies are string, int64, nil, Error or []any.
-// An error fails the test.
+// Do runs one command with all permissions, on a new direct connection. A reply
+// is a string, int64, nil, [Error] or []any. Do fails the test if the command
+// fails.
 func (s *Server) Do(args ...any) any {
 	s.tb.Helper()
 	reply, err := s.TryDo(args...)
@@ -31,7 +31,7 @@ func (s *Server) Do(args ...any) any {
 	return reply
 }
 
-// TryDo is Do for commands that may fail.
+// TryDo is like Do but returns the error.
 func (s *Server) TryDo(args ...any) (any, error) {
 	c, err := s.dial()
 	if err != nil {
@@ -41,8 +41,8 @@ func (s *Server) TryDo(args ...any) (any, error) {
 	return c.do(args...)
 }
 
-// conn speaks RESP2: enough to give a command and read its reply, and nothing in
-// common with the clients under test.
+// A conn is a minimal RESP2 client. It deliberately shares no code with the
+// clients under test.
 type conn struct {
 	net.Conn
 	r *bufio.Reader
@@ -66,7 +66,7 @@ func (s *Server) dial() (*conn, error) {
 	}
 	c, err := newConn(nc)
 	if err == nil {
-		_, err = c.do("AUTH", admin, s.secret)
+		_, err = c.do("AUTH", adminUser, s.secret)
 	}
 	if err != nil {
 		nc.Close()
@@ -125,7 +125,7 @@ func readReply(r *bufio.Reader) (any, error) {
 	case kind == ':':
 		return n, nil
 	case kind != '$' && kind != '*':
-		return nil, fmt.Errorf("reply of the unknown kind %q", kind)
+		return nil, fmt.Errorf("unknown reply type %q", kind)
 	case n < 0:
 		return nil, nil
 	case kind == '$':
@@ -135,8 +135,8 @@ func readReply(r *bufio.Reader) (any, error) {
 	}
 	list := make([]any, n)
 	for i := range list {
-		item, failed := readReply(r)
-		list[i], err = item, errors.Join(err, failed)
+		item, readErr := readReply(r)
+		list[i], err = item, errors.Join(err, readErr)
 	}
 	return list, err
 }

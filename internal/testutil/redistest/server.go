@@ -18,39 +18,39 @@ import (
 	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
-// A Server is one redis-server on this machine. Do and what counts may be called
-// from any goroutine, the rest from one at a time.
+// A Server is a local redis-server process. Do, TryDo, Commands, ResetCommands
+// and Clients are safe for concurrent use; the other methods are not.
 type Server struct {
-	tb      testing.TB
-	spec    Spec
-	dir     string // all that this server needs; its data is in dir/data
-	addr    string
-	bus     string // where a node of a cluster hears the others; "" for a single server
-	follows string // of a Group: the master's address as it starts, or nobody; else ""
-	watches string // the configuration of a sentinel; else ""
-	secret  string // of the harness's own user, so that no other server passes for this one
-	env     []string
-	skew    time.Duration
-	running *process
+	tb           testing.TB
+	spec         Spec
+	dir          string // holds all of the server's files; Redis data is in dir/data
+	addr         string
+	busAddr      string // cluster bus address; empty outside a Cluster
+	replicaOf    string // master's address at startup, or noMaster; empty outside a Group
+	sentinelConf string // path of sentinel.conf; empty unless this is a sentinel
+	secret       string // adminUser's password; random, so another server on the port is detected
+	env          []string
+	skew         time.Duration
+	proc         *process
 }
 
-// admin is the harness's own user. It keeps all rights whatever a test does to
-// the others, and its connections are not counted.
-const admin = "redistest"
+// adminUser is the ACL user of this package. It keeps all permissions when a
+// test restricts other users, and Clients does not count its connections.
+const adminUser = "redistest"
 
-// prepare fills the folder.
+// prepare creates the files that the server needs.
 func (s *Server) prepare() error {
-	err := os.Mkdir(s.data(), 0o700)
+	err := os.Mkdir(s.dataDir(), 0o700)
 	if s.spec.TLS {
-		err = errors.Join(err, s.certify())
+		err = errors.Join(err, s.writeCertificates())
 	}
 	if s.spec.Clock {
-		err = errors.Join(err, s.preload())
+		err = errors.Join(err, s.installClockShim())
 	}
 	return err
 }
 
-// Addr is the host and port that the server listens on.
+// Addr returns the host and port that the server listens on.
 func (s *Server) Addr() string { return s.addr }
 
 func (s *Server) hostPort() (host, port string) {
@@ -58,10 +58,10 @@ func (s *Server) hostPort() (host, port string) {
 	return host, port
 }
 
-// Socket is the path of its Unix socket, if the Spec asked for one.
+// Socket returns the path of the server's Unix socket. It requires Spec.Unix.
 func (s *Server) Socket() string { return filepath.Join(s.dir, "socket") }
 
-// URL is how the default user reaches the server: redis, rediss or redis+unix.
+// URL returns a redis, rediss or redis+unix URL for the default user.
 func (s *Server) URL() string {
 	u := url.URL{Scheme: "redis", Host: s.Addr()}
 	if s.spec.Password != "" {
@@ -76,14 +76,14 @@ func (s *Server) URL() string {
 	return u.String()
 }
 
-// Pid is the server's process.
-func (s *Server) Pid() int { return s.running.cmd.Process.Pid }
+// Pid returns the server's process ID.
+func (s *Server) Pid() int { return s.proc.cmd.Process.Pid }
 
-// Kill ends the server as a crash would, and returns when it is gone.
-func (s *Server) Kill() { s.running.kill() }
+// Kill simulates a crash and waits for the process to exit.
+func (s *Server) Kill() { s.proc.kill() }
 
-// Restart starts the server again on the same port with what its data folder
-// has, killing it first if it still runs.
+// Restart kills the server if it is running, and starts it again with the same
+// port and data directory.
 func (s *Server) Restart() {
 	s.tb.Helper()
 	s.Kill()
@@ -92,50 +92,52 @@ func (s *Server) Restart() {
 	}
 }
 
-// Wipe kills the server and forgets its data, so that Restart comes up empty.
+// Wipe kills the server and deletes its data, so it is empty after Restart.
 func (s *Server) Wipe() {
 	s.tb.Helper()
 	s.Kill()
-	if err := errors.Join(os.RemoveAll(s.data()), os.Mkdir(s.data(), 0o700)); err != nil {
+	if err := errors.Join(os.RemoveAll(s.dataDir()), os.Mkdir(s.dataDir(), 0o700)); err != nil {
 		s.tb.Fatal(err)
 	}
 }
 
-// Stop freezes the server. The system still accepts connections for it.
+// Stop suspends the server with SIGSTOP. The kernel still accepts connections on
+// its port.
 func (s *Server) Stop() {
 	s.tb.Helper()
-	if err := s.running.freeze(); err != nil {
+	if err := s.proc.freeze(); err != nil {
 		s.tb.Fatal(err)
 	}
 }
 
-// Cont lets a stopped server go on.
+// Cont resumes a server after Stop.
 func (s *Server) Cont() {
 	s.tb.Helper()
-	if err := s.running.thaw(); err != nil {
+	if err := s.proc.thaw(); err != nil {
 		s.tb.Fatal(err)
 	}
 }
 
-func (s *Server) data() string { return filepath.Join(s.dir, "data") }
+func (s *Server) dataDir() string { return filepath.Join(s.dir, "data") }
 
-var errTaken = errors.New("another process listens on")
+var errAddrInUse = errors.New("another process listens on")
 
-// settle tries addresses until the server has one to itself.
-func (s *Server) settle(next func() (string, error)) error {
+// launchOnFreeAddr launches the server on an address from next, and retries with
+// another if that address is in use.
+func (s *Server) launchOnFreeAddr(next func() (string, error)) error {
 	for tries := 1; ; tries++ {
 		addr, err := next()
 		if err != nil {
 			return err
 		}
 		s.addr = addr
-		if err = s.launch(); !errors.Is(err, errTaken) || tries == 20 {
+		if err = s.launch(); !errors.Is(err, errAddrInUse) || tries == 20 {
 			return err
 		}
 	}
 }
 
-// launch runs the server until it answers its own user.
+// launch starts the process and waits until it replies to adminUser.
 func (s *Server) launch() error {
 	log, err := os.Create(filepath.Join(s.dir, "log"))
 	if err != nil {
@@ -145,57 +147,57 @@ func (s *Server) launch() error {
 	cmd := exec.Command("redis-server", s.args()...)
 	cmd.Env = append(os.Environ(), s.env...)
 	cmd.Stdout, cmd.Stderr = log, log
-	if s.running, err = launch(cmd); err != nil {
+	if s.proc, err = startProcess(cmd); err != nil {
 		return err
 	}
-	late := time.After(testutil.Timeout)
+	deadline := time.After(testutil.Timeout)
 	for {
 		_, err := s.TryDo("PING")
-		if err == nil && s.watches == "" {
+		if err == nil && s.sentinelConf == "" {
 			_, err = s.TryDo("CONFIG", "RESETSTAT")
 		}
 		if err == nil {
 			return nil
 		}
 		select {
-		case <-s.running.ended:
-			return s.obituary()
-		case <-late:
+		case <-s.proc.exited:
+			return s.startupError()
+		case <-deadline:
 			s.Kill()
-			return fmt.Errorf("%s did not answer within %v: %w\n%w", cmd, testutil.Timeout, err, s.obituary())
+			return fmt.Errorf("%s did not reply within %v: %w\n%w", cmd, testutil.Timeout, err, s.startupError())
 		case <-time.After(2 * time.Millisecond):
 		}
 	}
 }
 
-// obituary says why a server ended before it answered.
-func (s *Server) obituary() error {
+// startupError builds an error from the log of a server that failed to start.
+func (s *Server) startupError() error {
 	log, err := os.ReadFile(filepath.Join(s.dir, "log"))
 	if err != nil {
 		return err
 	}
 	if bytes.Contains(log, []byte("Address already in use")) {
-		return fmt.Errorf("%w %s", errTaken, s.addr)
+		return fmt.Errorf("%w %s", errAddrInUse, s.addr)
 	}
-	return fmt.Errorf("%s ended while it started; its log:\n%s", s.running.cmd, log)
+	return fmt.Errorf("%s exited during startup; log:\n%s", s.proc.cmd, log)
 }
 
 func (s *Server) args() []string {
 	_, port := s.hostPort()
-	args := append(s.role(),
-		"--bind", "127.0.0.1", "--daemonize", "no", "--loglevel", "warning", "--dir", s.data(), "--save", "",
-		"--user", admin, "on", ">"+s.secret, "~*", "&*", "+@all",
+	args := append(s.roleArgs(),
+		"--bind", "127.0.0.1", "--daemonize", "no", "--loglevel", "warning", "--dir", s.dataDir(), "--save", "",
+		"--user", adminUser, "on", ">"+s.secret, "~*", "&*", "+@all",
 	)
 	add := func(more ...string) { args = append(args, more...) }
-	if version() >= 7 {
+	if majorVersion() >= 7 {
 		add("--enable-debug-command", "local")
 	}
-	if s.bus != "" {
-		_, bus, _ := strings.Cut(s.bus, ":")
+	if s.busAddr != "" {
+		_, bus, _ := strings.Cut(s.busAddr, ":")
 		add("--cluster-enabled", "yes", "--cluster-config-file", "nodes.conf", "--cluster-port", bus,
 			"--cluster-node-timeout", "600000",
 			"--cluster-replica-validity-factor", "0", "--repl-diskless-sync", "yes", "--repl-diskless-sync-delay", "0",
-			"--masteruser", admin, "--masterauth", s.secret)
+			"--masteruser", adminUser, "--masterauth", s.secret)
 	}
 	if s.spec.AOF {
 		add("--appendonly", "yes", "--appendfsync", "always")
@@ -219,8 +221,8 @@ func (s *Server) args() []string {
 	return append(args, s.spec.Args...)
 }
 
-// version is the first number of the version of redis-server, or 0.
-var version = sync.OnceValue(func() int {
+// majorVersion returns the major version of redis-server, or 0 if it is unknown.
+var majorVersion = sync.OnceValue(func() int {
 	out, _ := exec.Command("redis-server", "--version").Output()
 	if m := regexp.MustCompile(` v=(\d+)`).FindSubmatch(out); m != nil {
 		n, _ := strconv.Atoi(string(m[1]))

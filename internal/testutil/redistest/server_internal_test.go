@@ -5,26 +5,26 @@ import (
 	"testing"
 )
 
-// A server that loses a race for a port finds another, and does not take the one
-// who won for itself.
-func TestTakenPort(t *testing.T) {
+// A server whose port is in use retries on another port. It does not mistake the
+// server on the first port for its own process.
+func TestPortInUse(t *testing.T) {
 	first := Start(t, Spec{})
 	s := &Server{tb: t, dir: t.TempDir(), secret: rand.Text()}
 	if err := s.prepare(); err != nil {
 		t.Fatal(err)
 	}
 	tries := 0
-	err := s.settle(func() (string, error) {
+	err := s.launchOnFreeAddr(func() (string, error) {
 		if tries++; tries == 1 {
 			return first.Addr(), nil
 		}
-		return freeAddr()
+		return reserveAddr()
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer s.Kill()
 	if tries == 1 || s.Addr() == first.Addr() {
-		t.Errorf("after %d tries the server is at %s, another at %s", tries, s.Addr(), first.Addr())
+		t.Errorf("after %d attempts the server is at %s, want a retry and an address other than %s", tries, s.Addr(), first.Addr())
 	}
 }

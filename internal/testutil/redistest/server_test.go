@@ -23,7 +23,7 @@ func TestKill(t *testing.T) {
 			s.Do("SET", "k", "v")
 			s.Kill()
 			if _, err := s.TryDo("PING"); err == nil {
-				t.Error("a killed server answers")
+				t.Error("a killed server replied")
 			}
 			s.Restart()
 			var kept any
@@ -51,10 +51,10 @@ func TestSkew(t *testing.T) {
 		}
 		return n
 	}
-	off := func() time.Duration {
+	offset := func() time.Duration {
 		now := s.Do("TIME").([]any)
 		if us := number(now[1]); us < 0 || us >= 1e6 {
-			t.Errorf("the clock shows %d µs", us)
+			t.Errorf("TIME returned %d microseconds, want 0 to 999999", us)
 		}
 		return time.Until(time.Unix(number(now[0]), 0)).Round(time.Minute)
 	}
@@ -66,42 +66,42 @@ func TestSkew(t *testing.T) {
 		{5*time.Hour + time.Nanosecond, 3 * time.Hour},
 	} {
 		s.Skew(step.by)
-		if got := off(); got != step.want {
+		if got := offset(); got != step.want {
 			t.Errorf("after a step of %v the clock is off by %v, want %v", step.by, got, step.want)
 		}
 	}
 	if got := s.Do("GET", "k"); got != nil {
-		t.Errorf("a key with a TTL of 2 h is there after 3 h: %v", got)
+		t.Errorf("a key with a TTL of 2h still exists after 3h: %v", got)
 	}
 	s.Restart()
-	if got := off(); got != 3*time.Hour {
+	if got := offset(); got != 3*time.Hour {
 		t.Errorf("after Restart the clock is off by %v", got)
 	}
 }
 
-func TestStop(t *testing.T) {
+func TestFrozenServer(t *testing.T) {
 	s := redistest.Start(t, redistest.Spec{})
 	s.Stop()
 	c, err := net.Dial("tcp", s.Addr())
 	if err != nil {
-		t.Fatalf("the system accepts no connection for a stopped server: %v", err)
+		t.Fatalf("Dial to a frozen server: %v", err)
 	}
 	defer c.Close()
-	answered := make(chan error, 1)
+	replied := make(chan error, 1)
 	go func() {
 		_, err := s.TryDo("PING")
-		answered <- err
+		replied <- err
 	}()
 	select {
-	case err := <-answered:
-		t.Fatalf("a stopped server answered: %v", err)
+	case err := <-replied:
+		t.Fatalf("a frozen server replied: %v", err)
 	case <-time.After(100 * time.Millisecond):
 	}
 	s.Cont()
-	if err := <-answered; err != nil {
-		t.Errorf("after Cont: %v", err)
+	if err := <-replied; err != nil {
+		t.Errorf("PING after resuming the server: %v", err)
 	}
-	s.Stop() // a stopped server ends with the test too
+	s.Stop() // cleanup must also kill a frozen server
 }
 
 func TestSpec(t *testing.T) {
@@ -113,7 +113,7 @@ func TestSpec(t *testing.T) {
 	})
 	t.Run("Unix", func(t *testing.T) {
 		s := redistest.Start(t, redistest.Spec{Unix: true})
-		if got := say(t, dial(t, "unix", s.Socket()), "PING"); got != "+PONG" {
+		if got := roundTrip(t, dial(t, "unix", s.Socket()), "PING"); got != "+PONG" {
 			t.Errorf("over the socket: %q", got)
 		}
 		if want := "redis+unix://" + s.Socket(); s.URL() != want {
@@ -126,13 +126,13 @@ func TestSpec(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := say(t, tls.Client(dial(t, "tcp", s.Addr()), config), "PING"); got != "+PONG" {
+		if got := roundTrip(t, tls.Client(dial(t, "tcp", s.Addr()), config), "PING"); got != "+PONG" {
 			t.Errorf("over TLS: %q", got)
 		}
 		config.Certificates = nil
-		stranger := tls.Client(dial(t, "tcp", s.Addr()), config)
-		fmt.Fprint(stranger, "PING\r\n")
-		if n, err := stranger.Read(make([]byte, 99)); err == nil {
+		noCert := tls.Client(dial(t, "tcp", s.Addr()), config)
+		fmt.Fprint(noCert, "PING\r\n")
+		if n, err := noCert.Read(make([]byte, 99)); err == nil {
 			t.Errorf("a client without a certificate got %d bytes", n)
 		}
 		if want := "rediss://" + s.Addr(); s.URL() != want {
@@ -147,7 +147,7 @@ func TestSpec(t *testing.T) {
 			{"AUTH p/w", "+OK"},
 			{"PING", "+PONG"},
 		} {
-			if got := say(t, c, step[0]); got != step[1] {
+			if got := roundTrip(t, c, step[0]); got != step[1] {
 				t.Errorf("%s: %q, want %q", step[0], got, step[1])
 			}
 		}
@@ -166,7 +166,7 @@ func TestSpec(t *testing.T) {
 			{"SET k v", "-NOPERM"},
 			{"GET app:k", "-NOPERM"},
 		} {
-			if got := say(t, c, step[0]); !strings.HasPrefix(got, step[1]) {
+			if got := roundTrip(t, c, step[0]); !strings.HasPrefix(got, step[1]) {
 				t.Errorf("%s: %q, want %q", step[0], got, step[1])
 			}
 		}
@@ -179,7 +179,7 @@ func TestSpec(t *testing.T) {
 func TestShared(t *testing.T) {
 	a, b := redistest.Shared(t), redistest.Shared(t)
 	if runtime.GOOS == "linux" && a.Pid() != b.Pid() {
-		t.Errorf("two servers: %d and %d", a.Pid(), b.Pid())
+		t.Errorf("Shared returned two different servers: %d and %d", a.Pid(), b.Pid())
 	}
 }
 
@@ -195,6 +195,6 @@ func TestReplies(t *testing.T) {
 	}
 	var refused redistest.Error
 	if _, err := s.TryDo("NONSENSE"); !errors.As(err, &refused) {
-		t.Errorf("an unknown command: %v", err)
+		t.Errorf("an unknown command returned %v, want a redistest.Error", err)
 	}
 }

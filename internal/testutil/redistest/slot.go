@@ -2,14 +2,14 @@ package redistest
 
 import "sync"
 
-// A Move is a slot on its way from one master to another.
+// A Move is a slot migration in progress.
 type Move struct {
 	c        *Cluster
 	slot     int64
 	from, to *Server
 }
 
-// Move moves the slot of a key, with all that is in it, to another master.
+// Move migrates the slot of key, with all its keys, to another master.
 func (c *Cluster) Move(key any, to *Server) {
 	c.tb.Helper()
 	m := c.StartMove(key, to)
@@ -17,8 +17,7 @@ func (c *Cluster) Move(key any, to *Server) {
 	m.Finish()
 }
 
-// StartMove lets the slot of a key begin to move. All its keys are where they
-// were.
+// StartMove marks the slot of key as migrating. It does not move any keys.
 func (c *Cluster) StartMove(key any, to *Server) *Move {
 	c.tb.Helper()
 	m := &Move{c: c, slot: c.Slot(key), from: c.Master(key), to: to}
@@ -27,7 +26,7 @@ func (c *Cluster) StartMove(key any, to *Server) *Move {
 	return m
 }
 
-// Keys moves some keys of the slot, or all that it has.
+// Keys migrates the given keys, or all keys of the slot if none are given.
 func (m *Move) Keys(keys ...any) {
 	m.c.tb.Helper()
 	all := len(keys) == 0
@@ -37,40 +36,40 @@ func (m *Move) Keys(keys ...any) {
 	if len(keys) == 0 {
 		return
 	}
-	m.send(keys)
-	if all { // some may have come meanwhile
+	m.migrate(keys)
+	if all { // clients may have added keys meanwhile
 		m.Keys()
 	}
 }
 
-// sending is locked while a node sends keys: it does nothing else meanwhile, so that
-// two that send to each other wait until both give up.
-var sending sync.Mutex
+// migrateMu serializes MIGRATE commands. MIGRATE blocks the source node, so two
+// nodes that migrate to each other would deadlock until they time out.
+var migrateMu sync.Mutex
 
-func (m *Move) send(keys []any) {
+func (m *Move) migrate(keys []any) {
 	m.c.tb.Helper()
-	sending.Lock()
-	defer sending.Unlock()
+	migrateMu.Lock()
+	defer migrateMu.Unlock()
 	host, port := m.to.hostPort()
-	m.from.Do(append([]any{"MIGRATE", host, port, "", 0, 10000, "AUTH2", admin, m.to.secret, "KEYS"}, keys...)...)
+	m.from.Do(append([]any{"MIGRATE", host, port, "", 0, 10000, "AUTH2", adminUser, m.to.secret, "KEYS"}, keys...)...)
 }
 
-// finishing is locked while a slot gets its new master. Nodes believe the one whose
-// claim is the latest, and two that claim at once may both think that they are:
-// then some never hear who has what.
-var finishing sync.Mutex
+// finishMu serializes changes of slot ownership. Nodes accept the claim with the
+// highest configuration epoch. Concurrent claims can get the same epoch, and
+// some nodes then never learn the new owner.
+var finishMu sync.Mutex
 
-// Finish gives the slot to its new master, and returns when all nodes that run
-// know. No key may be left behind.
+// Finish assigns the slot to its new master and waits until all running nodes
+// see the change. All keys must have been migrated.
 func (m *Move) Finish() {
 	m.c.tb.Helper()
-	finishing.Lock()
-	defer finishing.Unlock()
+	finishMu.Lock()
+	defer finishMu.Unlock()
 	id := m.to.Do("CLUSTER", "MYID")
 	m.to.Do("CLUSTER", "SETSLOT", m.slot, "NODE", id)
 	m.from.Do("CLUSTER", "SETSLOT", m.slot, "NODE", id)
 	if err := m.c.each(func(s *Server) error {
-		return await(s.addr+" knows who has the slot", func() bool { return !s.running.runs() || s.owner(m.slot) == id })
+		return await(s.addr+" knows the slot's new owner", func() bool { return !s.proc.isRunning() || s.slotOwner(m.slot) == id })
 	}); err != nil {
 		m.c.tb.Fatal(err)
 	}

@@ -15,16 +15,17 @@ import (
 	"time"
 )
 
-// CAFile is the certificate that signed the server's.
+// CAFile returns the path of the CA certificate that signed the server's
+// certificate.
 func (s *Server) CAFile() string { return filepath.Join(s.dir, "ca.pem") }
 
-// CertFile is a certificate that the server accepts from clients.
+// CertFile returns the path of a client certificate that the server accepts.
 func (s *Server) CertFile() string { return filepath.Join(s.dir, "cert.pem") }
 
-// KeyFile is the key of CertFile.
+// KeyFile returns the path of the private key for CertFile.
 func (s *Server) KeyFile() string { return filepath.Join(s.dir, "key.pem") }
 
-// TLSConfig is what a client needs to be accepted.
+// TLSConfig returns a client configuration that the server accepts.
 func (s *Server) TLSConfig() (*tls.Config, error) {
 	cert, err := tls.LoadX509KeyPair(s.CertFile(), s.KeyFile())
 	if err != nil {
@@ -39,7 +40,8 @@ func (s *Server) TLSConfig() (*tls.Config, error) {
 	return &tls.Config{Certificates: []tls.Certificate{cert}, RootCAs: roots, ServerName: "localhost"}, nil
 }
 
-// shareCertificate makes servers that speak TLS accept each other.
+// shareCertificate copies the first server's TLS files to the others, so that
+// they trust each other.
 func shareCertificate(servers []*Server) error {
 	first := servers[0]
 	if !first.spec.TLS {
@@ -59,8 +61,9 @@ func shareCertificate(servers []*Server) error {
 	return nil
 }
 
-// certify makes an authority, and one certificate by it for server and clients.
-func (s *Server) certify() error {
+// writeCertificates creates a CA and one certificate for both server and
+// clients.
+func (s *Server) writeCertificates() error {
 	now := time.Now()
 	ca := &x509.Certificate{
 		SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "redistest authority"},

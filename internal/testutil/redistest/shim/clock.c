@@ -1,6 +1,6 @@
-// A wall clock that tests can move: real time plus the nanoseconds in the file
-// that REDISTEST_CLOCK names. It asks the kernel itself: looking up the functions
-// that it replaces allocates, and the allocator of Redis reads the clock first.
+// This LD_PRELOAD shim offsets the wall clock by the nanoseconds stored in the
+// file named by REDISTEST_CLOCK. It makes system calls directly, because dlsym
+// allocates and the allocator of Redis reads the clock while it initializes.
 #define _GNU_SOURCE
 #include <fcntl.h>
 #include <stdint.h>

@@ -16,16 +16,16 @@ func TestCommands(t *testing.T) {
 	}
 	c := dial(t, "tcp", s.Addr())
 	for range 3 {
-		say(t, c, "GET k")
+		roundTrip(t, c, "GET k")
 	}
-	say(t, c, "CLIENT SETNAME me")
+	roundTrip(t, c, "CLIENT SETNAME me")
 	s.Do("EVAL", `return redis.call('HSET', 'h', 'f', 1)`, 0)
 	want := map[string]int{"get": 3, "eval": 1, "hset": 1, "client|setname": 1}
 	if got := s.Commands(); !maps.Equal(got, want) {
 		t.Errorf("executed %v, want %v", got, want)
 	}
 	s.ResetCommands()
-	say(t, c, "PING")
+	roundTrip(t, c, "PING")
 	if got, want := s.Commands(), map[string]int{"ping": 1}; !maps.Equal(got, want) {
 		t.Errorf("after ResetCommands executed %v, want %v", got, want)
 	}
@@ -38,7 +38,7 @@ func TestClients(t *testing.T) {
 	}
 	s.Monitor()
 	c := dial(t, "tcp", s.Addr())
-	say(t, c, "PING")
+	roundTrip(t, c, "PING")
 	if got := s.Clients(); got != 1 {
 		t.Errorf("%d clients, want 1", got)
 	}
@@ -49,9 +49,9 @@ func TestClients(t *testing.T) {
 func TestMonitor(t *testing.T) {
 	s := redistest.Start(t, redistest.Spec{})
 	c := dial(t, "tcp", s.Addr())
-	say(t, c, "SET before v")
+	roundTrip(t, c, "SET before v")
 	m := s.Monitor()
-	say(t, c, `SET k "]\[`)
+	roundTrip(t, c, `SET k "]\[`)
 	s.Do("EVAL", "return redis.call('GET', KEYS[1])", 1, "\x00\r\né")
 	var seen [][]string
 	from := map[string]string{}
@@ -65,12 +65,12 @@ func TestMonitor(t *testing.T) {
 		{"GET", "\x00\r\né"},
 	}
 	if !reflect.DeepEqual(seen, want) {
-		t.Errorf("seen %q, want %q", seen, want)
+		t.Errorf("monitored commands = %q, want %q", seen, want)
 	}
 	if from["SET"] != c.LocalAddr().String() || from["GET"] != "lua" {
-		t.Errorf("they come from %v", from)
+		t.Errorf("command sources = %v, want the client for SET and lua for GET", from)
 	}
 	if again := m.Seen(); len(again) != 0 {
-		t.Errorf("seen again: %v", again)
+		t.Errorf("the second call returned %v, want no commands", again)
 	}
 }

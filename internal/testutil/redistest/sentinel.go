@@ -16,44 +16,43 @@ import (
 	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
-// A Group is a master with two replicas on this machine, and three sentinels that
-// replace it when it dies. Servers and sentinels answer to the levers of Server,
-// too; so each has a clock of its own. Call its methods from one goroutine at a
-// time.
+// A Group is a local Sentinel deployment: one master, two replicas and three
+// sentinels. Each is a [Server], so faults such as clock skew can be injected
+// into one process. A Group is not safe for concurrent use.
 type Group struct {
-	Servers   []*Server // the first begins as the master
+	Servers   []*Server // the first is the initial master
 	Sentinels []*Server
 
 	tb testing.TB
 }
 
-// GroupName is what the sentinels of a Group call its master.
+// GroupName is the master name in the sentinels' configuration.
 const GroupName = "mymaster"
 
-// members is how many servers a group has, and how many sentinels.
-const members = 3
+// groupSize is both the number of servers and the number of sentinels.
+const groupSize = 3
 
-// How long a master may be silent before its sentinels replace it: as a rule, and when
-// a test wants that.
+// Values of Sentinel's down-after-milliseconds. The long one is the default and
+// prevents failovers that a test did not request.
 const (
-	patient = 10 * time.Minute
-	strict  = 2 * time.Second
+	downAfterLong  = 10 * time.Minute
+	downAfterShort = 2 * time.Second
 )
 
-// nobody is whom a master follows.
-const nobody = "nobody"
+// noMaster is the value of Server.replicaOf for the initial master.
+const noMaster = "nobody"
 
-// Each server lets its replicas and its sentinels in as users of their own, which
-// Cut and Part turn away.
+// Replicas and sentinels authenticate as separate ACL users, so that Cut and
+// Part can lock them out.
 const (
 	replicaUser  = "redistest-replica"
 	sentinelUser = "redistest-sentinel"
 )
 
-// StartGroup runs a group for one test, with servers that a Spec describes; Password
-// is also what the sentinels want from clients. Replicas have the master's data, and
-// the sentinels know each other, when StartGroup returns. The master stays the master,
-// however busy the machine, until Watch, Successor or Failover.
+// StartGroup starts a group for one test. Spec.Password applies to the sentinels
+// too. On return, the replicas are in sync and the sentinels know each other.
+// Even on a busy machine, no failover happens before a call of Watch, Successor
+// or Failover.
 func StartGroup(tb testing.TB, spec Spec) *Group {
 	tb.Helper()
 	testutil.NeedCommand(tb, "redis-server")
@@ -72,8 +71,7 @@ func StartGroup(tb testing.TB, spec Spec) *Group {
 	return g
 }
 
-// SharedGroup returns the one plain group of the test binary, as Shared does a
-// server.
+// SharedGroup is like [Shared] but returns a group.
 func SharedGroup(tb testing.TB) *Group {
 	tb.Helper()
 	if runtime.GOOS != "linux" {
@@ -84,13 +82,13 @@ func SharedGroup(tb testing.TB) *Group {
 	if err != nil {
 		tb.Fatal(err)
 	}
-	mine := &Group{tb: tb}
-	for i := range members {
+	clone := &Group{tb: tb}
+	for i := range groupSize {
 		server, sentinel := *g.Servers[i], *g.Sentinels[i]
 		server.tb, sentinel.tb = tb, tb
-		mine.Servers, mine.Sentinels = append(mine.Servers, &server), append(mine.Sentinels, &sentinel)
+		clone.Servers, clone.Sentinels = append(clone.Servers, &server), append(clone.Sentinels, &sentinel)
 	}
-	return mine
+	return clone
 }
 
 var sharedGroup = sync.OnceValues(func() (*Group, error) {
@@ -98,7 +96,7 @@ var sharedGroup = sync.OnceValues(func() (*Group, error) {
 	if err != nil {
 		return nil, err
 	}
-	return g, removeLater(dir)
+	return g, removeAtExit(dir)
 })
 
 func startGroup(spec Spec) (*Group, string, error) {
@@ -112,7 +110,7 @@ func startGroup(spec Spec) (*Group, string, error) {
 			return g, dir, nil
 		}
 		g.kill()
-		if !errors.Is(err, errTaken) || tries == 20 {
+		if !errors.Is(err, errAddrInUse) || tries == 20 {
 			os.RemoveAll(dir)
 			return nil, "", fmt.Errorf("redistest: %w", err)
 		}
@@ -121,24 +119,24 @@ func startGroup(spec Spec) (*Group, string, error) {
 
 func (g *Group) launch(spec Spec, dir string) error {
 	secret := newSecret()
-	for i := range 2 * members {
+	for i := range 2 * groupSize {
 		s := &Server{spec: spec, dir: filepath.Join(dir, fmt.Sprint(i)), secret: secret}
 		var err error
-		if s.addr, err = freeAddr(); err != nil {
+		if s.addr, err = reserveAddr(); err != nil {
 			return err
 		}
 		if err := errors.Join(os.MkdirAll(s.dir, 0o700), s.prepare()); err != nil {
 			return err
 		}
 		switch {
-		case i >= members:
-			s.watches = filepath.Join(s.dir, "sentinel.conf")
+		case i >= groupSize:
+			s.sentinelConf = filepath.Join(s.dir, "sentinel.conf")
 			g.Sentinels = append(g.Sentinels, s)
 			continue
 		case i == 0:
-			s.follows = nobody
+			s.replicaOf = noMaster
 		default:
-			s.follows = g.Servers[0].addr
+			s.replicaOf = g.Servers[0].addr
 		}
 		g.Servers = append(g.Servers, s)
 	}
@@ -146,27 +144,27 @@ func (g *Group) launch(spec Spec, dir string) error {
 		return err
 	}
 	for i, s := range g.Sentinels {
-		if err := os.WriteFile(s.watches, []byte(g.configuration(i)), 0o600); err != nil {
+		if err := os.WriteFile(s.sentinelConf, []byte(g.sentinelConfig(i)), 0o600); err != nil {
 			return err
 		}
 	}
-	if err := errors.Join(each(g.Servers, (*Server).launch), g.settle()); err != nil {
+	if err := errors.Join(each(g.Servers, (*Server).launch), g.waitReady()); err != nil {
 		return err
 	}
 	return each(g.Sentinels, (*Server).launch)
 }
 
-// configuration is what sentinel i has to know, the others among it: they would
-// take two seconds to find each other.
-func (g *Group) configuration(i int) string {
+// sentinelConfig returns the configuration of sentinel i. It lists the other
+// sentinels because discovery would take two seconds.
+func (g *Group) sentinelConfig(i int) string {
 	id := func(i int) string { return fmt.Sprintf("%040x", i+1) }
 	var b strings.Builder
 	line := func(what string, values ...any) { fmt.Fprintln(&b, append([]any{"sentinel", what}, values...)...) }
 	at := func(s *Server) string { return strings.Replace(s.addr, ":", " ", 1) }
 	line("myid", id(i))
 	line("monitor", GroupName, at(g.Servers[0]), 2)
-	line("down-after-milliseconds", GroupName, patient.Milliseconds())
-	line("failover-timeout", GroupName, 3000) // also bounds an election, which a busy machine must not end
+	line("down-after-milliseconds", GroupName, downAfterLong.Milliseconds())
+	line("failover-timeout", GroupName, 3000) // also limits an election, so it must allow for a busy machine
 	line("auth-user", GroupName, sentinelUser)
 	line("auth-pass", GroupName, g.Servers[0].secret)
 	for _, s := range g.Servers[1:] {
@@ -180,26 +178,26 @@ func (g *Group) configuration(i int) string {
 	return b.String()
 }
 
-// role is how a server of a group starts, or one of its sentinels.
-func (s *Server) role() []string {
+// roleArgs returns the redis-server arguments for the server's role in a Group.
+func (s *Server) roleArgs() []string {
 	switch {
-	case s.watches != "":
-		return []string{s.watches, "--sentinel"}
-	case s.follows != "":
-		return s.replication()
+	case s.sentinelConf != "":
+		return []string{s.sentinelConf, "--sentinel"}
+	case s.replicaOf != "":
+		return s.replicationArgs()
 	}
 	return nil
 }
 
-func (s *Server) replication() []string {
+func (s *Server) replicationArgs() []string {
 	args := []string{
 		"--user", replicaUser, "on", ">" + s.secret, "+@all",
 		"--user", sentinelUser, "on", ">" + s.secret, "&*", "+@all",
 		"--masteruser", replicaUser, "--masterauth", s.secret,
 		"--repl-diskless-sync", "yes", "--repl-diskless-sync-delay", "0", "--repl-ping-replica-period", "1",
-		"--repl-timeout", "1000000", // a replica takes its master for silent when its own clock steps
+		"--repl-timeout", "1000000", // a clock step on a replica must not time out its replication link
 	}
-	if host, port, ok := strings.Cut(s.follows, ":"); ok {
+	if host, port, ok := strings.Cut(s.replicaOf, ":"); ok {
 		args = append(args, "--replicaof", host, port)
 	}
 	return args
@@ -207,14 +205,14 @@ func (s *Server) replication() []string {
 
 func (g *Group) kill() {
 	for _, s := range slices.Concat(g.Servers, g.Sentinels) {
-		if s.running != nil {
+		if s.proc != nil {
 			s.Kill()
 		}
-		leaveAddr(s.addr)
+		releaseAddr(s.addr)
 	}
 }
 
-// URL is how clients find the master: redis+sentinel or rediss+sentinel.
+// URL returns the group's redis+sentinel or rediss+sentinel URL.
 func (g *Group) URL() string {
 	var addrs []string
 	for _, s := range g.Sentinels {
@@ -230,14 +228,14 @@ func (g *Group) URL() string {
 	return u.String()
 }
 
-// Master is the server that all sentinels that run take for the master.
+// Master waits until all running sentinels agree on the master, and returns it.
 func (g *Group) Master() *Server {
 	g.tb.Helper()
 	var found *Server
-	g.until("agreed upon a master", func() bool {
+	g.awaitSentinels("agreed on a master", func() bool {
 		addrs := map[string]bool{}
 		for _, s := range g.Sentinels {
-			if s.running.runs() {
+			if s.proc.isRunning() {
 				addr, err := s.TryDo("SENTINEL", "GET-MASTER-ADDR-BY-NAME", GroupName)
 				if err != nil {
 					return false
@@ -255,109 +253,111 @@ func (g *Group) Master() *Server {
 	return found
 }
 
-// Successor lets the sentinels replace a master that has been silent for two seconds,
-// and returns who took its place when that takes writes.
-func (g *Group) Successor(before *Server) *Server {
+// Successor enables automatic failover until the sentinels have replaced the
+// given master. It returns the new master once that accepts writes.
+func (g *Group) Successor(old *Server) *Server {
 	g.tb.Helper()
 	g.Watch()
-	defer g.allowSilence(patient)
-	return g.successor(before, func() {})
+	defer g.setDownAfter(downAfterLong)
+	return g.waitNewMaster(old, func() {})
 }
 
-// Watch lets the sentinels miss servers and each other from now on: whoever has been
-// silent for two seconds is down, and a master replaced.
+// Watch makes the sentinels mark a server or sentinel as down after two seconds
+// without a reply, and replace a master that is down.
 func (g *Group) Watch() {
 	g.tb.Helper()
-	g.allowSilence(strict)
+	g.setDownAfter(downAfterShort)
 }
 
-func (g *Group) allowSilence(d time.Duration) {
+func (g *Group) setDownAfter(d time.Duration) {
 	g.tb.Helper()
 	for _, s := range g.Sentinels {
-		if s.running.runs() {
+		if s.proc.isRunning() {
 			s.Do("SENTINEL", "SET", GroupName, "down-after-milliseconds", d.Milliseconds())
 		}
 	}
 }
 
-// successor waits until another server is the master than the one before, which each
-// look may help along.
-func (g *Group) successor(before *Server, help func()) *Server {
+// waitNewMaster waits until a server other than old is the master. It calls
+// trigger after each poll that still finds old.
+func (g *Group) waitNewMaster(old *Server, trigger func()) *Server {
 	g.tb.Helper()
 	var next *Server
-	g.until("replaced "+before.addr, func() bool {
-		if next = g.Master(); next == before {
-			help()
+	g.awaitSentinels("replaced "+old.addr, func() bool {
+		if next = g.Master(); next == old {
+			trigger()
 		}
-		return next != before && next.isMaster()
+		return next != old && next.isMaster()
 	})
 	return next
 }
 
-// Failover replaces the master, which lives on as a replica.
+// Failover forces a failover and returns the new master. The old master keeps
+// running and becomes a replica.
 func (g *Group) Failover() *Server {
 	g.tb.Helper()
-	return g.successor(g.Master(), func() { // refused while one is under way, which may be given up
+	return g.waitNewMaster(g.Master(), func() { // repeated because Sentinel refuses it during a failover, which may then abort
 		_, _ = g.Sentinels[0].TryDo("SENTINEL", "FAILOVER", GroupName)
 	})
 }
 
-// Rejoin restarts a server as a replica of the master, whose data it gets.
-// Sentinels do that too, ten seconds after it is back as a master of its own.
+// Rejoin restarts s as a replica of the current master and waits until it is in
+// sync. The sentinels would take ten seconds to demote a restarted master.
 func (g *Group) Rejoin(s *Server) {
 	g.tb.Helper()
-	s.follows = g.Master().addr
+	s.replicaOf = g.Master().addr
 	s.Restart()
 	g.Settle()
 }
 
-// Cut parts a server from its replicas, which cannot come back until Heal. What it
-// is told from now on is lost when another takes its place.
+// Cut disconnects the replicas of s until Heal is called. Later writes to s are
+// lost in a failover.
 func (g *Group) Cut(s *Server) {
 	g.tb.Helper()
-	s.turnAway(replicaUser)
+	s.lockOut(replicaUser)
 }
 
-// Part is Cut, and parts the server from its sentinels as well: they replace it,
-// while it goes on for those clients that still find it.
+// Part disconnects both the replicas and the sentinels from s. The sentinels can
+// then replace s while it continues to serve clients.
 func (g *Group) Part(s *Server) {
 	g.tb.Helper()
-	s.turnAway(replicaUser)
-	s.turnAway(sentinelUser)
+	s.lockOut(replicaUser)
+	s.lockOut(sentinelUser)
 }
 
-// Heal undoes Cut and Part. Sentinels need some ten seconds to make a replica of
-// a server that has been replaced.
+// Heal undoes Cut and Part. The sentinels take about ten seconds to demote a
+// master that was replaced.
 func (g *Group) Heal(s *Server) {
 	g.tb.Helper()
 	s.Do("ACL", "SETUSER", replicaUser, "+@all")
 	s.Do("ACL", "SETUSER", sentinelUser, "+@all")
-	// A replica that was just refused PSYNC goes on with SYNC, and never confirms anything.
+	// A replica whose PSYNC was just refused falls back to SYNC and then never
+	// acknowledges writes, so force it to reconnect.
 	s.Do("CLIENT", "KILL", "USER", replicaUser)
 }
 
-func (s *Server) turnAway(user string) {
+func (s *Server) lockOut(user string) {
 	s.tb.Helper()
 	s.Do("ACL", "SETUSER", user, "-@all")
 	s.Do("CLIENT", "KILL", "USER", user)
 }
 
-// Settle waits until each server that runs has the data of its master, and each
-// master hears from all its replicas.
+// Settle waits until every running replica is in sync and acknowledges its
+// master's writes.
 func (g *Group) Settle() {
 	g.tb.Helper()
-	if err := g.settle(); err != nil {
+	if err := g.waitReady(); err != nil {
 		g.tb.Fatal(err)
 	}
 }
 
-func (g *Group) settle() error {
-	for _, done := range []func(*Server, string) bool{(*Server).hasData, (*Server).isHeard} {
+func (g *Group) waitReady() error {
+	for _, done := range []func(*Server, string) bool{(*Server).isSynced, (*Server).replicasAcknowledge} {
 		err := each(g.Servers, func(s *Server) error {
 			return await(s.addr+" and its replicas have the same data", func() bool {
 				info, err := s.TryDo("INFO", "replication")
 				if err != nil {
-					return !s.running.runs()
+					return !s.proc.isRunning()
 				}
 				return done(s, info.(string))
 			})
@@ -369,15 +369,15 @@ func (g *Group) settle() error {
 	return nil
 }
 
-// hasData reports whether a server is no replica, or has its master's data.
-func (s *Server) hasData(info string) bool {
+// isSynced reports whether the server is a master or has its master's data.
+func (s *Server) isSynced(info string) bool {
 	return strings.Contains(info, "role:master") || strings.Contains(info, "master_link_status:up")
 }
 
-// isHeard reports whether the replicas of a server confirm what it writes. A master
-// that overhears a replica's first word tells it nothing until the next, a second
-// later.
-func (s *Server) isHeard(info string) bool {
+// replicasAcknowledge reports whether all replicas of s acknowledge a write. A
+// master that misses a replica's first ACK sends it no writes until the next
+// ACK, a second later.
+func (s *Server) replicasAcknowledge(info string) bool {
 	c, err := s.dial()
 	if err != nil {
 		return false
@@ -387,7 +387,7 @@ func (s *Server) isHeard(info string) bool {
 	if replicas == 0 {
 		return true
 	}
-	if _, err := c.do("PUBLISH", "redistest", "heard"); err != nil {
+	if _, err := c.do("PUBLISH", "redistest", "probe"); err != nil {
 		return false
 	}
 	n, err := c.do("WAIT", replicas, 100)
@@ -399,7 +399,7 @@ func (s *Server) isMaster() bool {
 	return err == nil && strings.Contains(info.(string), "role:master")
 }
 
-func (g *Group) until(what string, done func() bool) {
+func (g *Group) awaitSentinels(what string, done func() bool) {
 	g.tb.Helper()
 	if err := await("the sentinels have "+what, done); err != nil {
 		g.tb.Fatal(err)

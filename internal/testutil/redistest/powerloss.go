@@ -8,19 +8,19 @@ import (
 	"strings"
 )
 
-// Synced notes what the server has on disk. PowerLoss then kills it and undoes all
-// writes since, as a loss of power does to those that were not synced. The Spec
-// needs AOF.
+// Synced records the current size of the append-only files. The returned
+// function simulates a power loss: it kills the server and discards all later
+// writes, as if they had not been synced. It requires Spec.AOF.
 func (s *Server) Synced() (powerLoss func()) {
 	s.tb.Helper()
-	sizes, err := s.logs()
+	sizes, err := s.aofSizes()
 	if err != nil {
 		s.tb.Fatal(err)
 	}
 	return func() {
 		s.tb.Helper()
 		s.Kill()
-		now, err := s.logs()
+		now, err := s.aofSizes()
 		for name := range now {
 			err = errors.Join(err, os.Truncate(name, sizes[name]))
 		}
@@ -30,10 +30,10 @@ func (s *Server) Synced() (powerLoss func()) {
 	}
 }
 
-// logs returns the sizes of the files to which the server appends.
-func (s *Server) logs() (map[string]int64, error) {
+// aofSizes returns the sizes of the server's append-only files by path.
+func (s *Server) aofSizes() (map[string]int64, error) {
 	sizes := map[string]int64{}
-	err := filepath.WalkDir(s.data(), func(name string, d fs.DirEntry, err error) error {
+	err := filepath.WalkDir(s.dataDir(), func(name string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() || !strings.Contains(d.Name(), ".aof") || strings.HasSuffix(d.Name(), ".manifest") {
 			return err
 		}
@@ -44,7 +44,7 @@ func (s *Server) logs() (map[string]int64, error) {
 		return err
 	})
 	if err == nil && len(sizes) == 0 {
-		err = errors.New("redistest: the server keeps no log: its Spec needs AOF")
+		err = errors.New("redistest: the server has no append-only file; set Spec.AOF")
 	}
 	return sizes, err
 }
