@@ -1,8 +1,8 @@
 package redistest
 
 import (
-	"io"
 	"os/exec"
+	"sync"
 )
 
 // removeAtExit removes dir after this process exits, even if it is killed. A
@@ -14,9 +14,9 @@ func removeAtExit(dir string) error {
 	if err != nil {
 		return err
 	}
-	exitPipes = append(exitPipes, in)
+	exitPipes.Store(dir, in)
 	return cmd.Start()
 }
 
 // exitPipes keeps the garbage collector from closing the pipes of removeAtExit.
-var exitPipes []io.Closer
+var exitPipes sync.Map
