@@ -76,6 +76,9 @@ func optionalPermissions(t testing.TB) []string {
 			found = append(found, strings.ReplaceAll(perm[1], "¦", "|"))
 		}
 	}
+	if len(found) == 0 {
+		t.Fatal("docs/stores/redis.md has no table of optional permissions")
+	}
 	return found
 }
 

@@ -93,6 +93,7 @@ func TestBatchResults(t *testing.T) {
 			}
 		})
 	}
+	testutil.Eventually(e, "all calls are queued", func() bool { return testhook.QueuedCalls(e.store) == len(want) })
 	e.Do("SCRIPT", "FLUSH")
 	e.link.Heal()
 	calls.Wait()

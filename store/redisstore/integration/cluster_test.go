@@ -42,8 +42,8 @@ func TestOpenWithDeadNode(t *testing.T) {
 func TestClusterRedirects(t *testing.T) {
 	t.Parallel()
 	c := redistest.StartCluster(t, redistest.Spec{})
-	ce := &clusterEnv{newEnv(t, c.Nodes[0], redisstore.HashLayout), c}
-	ce.clustered, ce.prefix = true, "{app}:"
+	ce := newClusterEnv(t, c)
+	ce.prefix = "{app}:"
 	a, b := ce.open(), ce.open("replicas=1", "replicas_timeout=15s")
 	ask, moved := ce.lock(a, "ask", longTTL), ce.lock(a, "moved", longTTL)
 	handOver := func(name string, l *holdfast.Lease) {
@@ -95,8 +95,8 @@ func TestStaleAskRedirect(t *testing.T) {
 		t.Run(fmt.Sprint("replicas=", replicas), func(t *testing.T) {
 			t.Parallel()
 			c := redistest.StartCluster(t, redistest.Spec{})
-			ce := &clusterEnv{newEnv(t, c.Nodes[0], redisstore.HashLayout), c}
-			ce.clustered, ce.prefix = true, "{app}:"
+			ce := newClusterEnv(t, c)
+			ce.prefix = "{app}:"
 			gate := &askingGate{key: ce.key("k"), resume: make(chan struct{})}
 			rdb := redis.NewClusterClient(&redis.ClusterOptions{Addrs: c.Addrs(), ReadTimeout: testutil.Timeout})
 			defer rdb.Close()

@@ -7,12 +7,21 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
+	"github.com/holdfast-go/holdfast/store/redisstore"
 )
 
 // A clusterEnv is a testEnv with access to all nodes of a cluster.
 type clusterEnv struct {
 	*testEnv
 	cluster *redistest.Cluster
+}
+
+// newClusterEnv returns an environment with the hash layout whose clients connect
+// through the first node of c.
+func newClusterEnv(t *testing.T, c *redistest.Cluster) *clusterEnv {
+	e := newEnv(t, c.Nodes[0], redisstore.HashLayout)
+	e.clustered = true
+	return &clusterEnv{e, c}
 }
 
 // onCluster runs f on a cluster for each layout.

@@ -16,7 +16,6 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
-	"github.com/holdfast-go/holdfast/store/redisstore"
 )
 
 // TestSlotMigration checks that locks can be acquired, renewed, inspected, revoked and
@@ -84,8 +83,8 @@ func testSlotMigration(t *testing.T, parameters ...string) {
 func TestSlotMigrationWithRedissonTokens(t *testing.T) {
 	t.Parallel()
 	c := redistest.SharedCluster(t)
-	ce := &clusterEnv{newEnv(t, c.Nodes[0], redisstore.HashLayout), c}
-	ce.clustered, ce.prefix = true, "{"+ce.prefix+"}:"
+	ce := newClusterEnv(t, c)
+	ce.prefix = "{"+ce.prefix+"}:"
 	locks := ce.open("tokens=redisson")
 	m := ce.cluster.StartMove(ce.prefix, ce.otherMaster(ce.prefix))
 	ce.unlock(ce.lock(locks, "new", nil))
@@ -186,9 +185,7 @@ func TestReleaseOnMigrationTarget(t *testing.T) {
 func TestCancelRedirectedAcquire(t *testing.T) {
 	t.Parallel()
 	c := redistest.StartCluster(t, redistest.Spec{})
-	e := newEnv(t, c.Nodes[0], redisstore.HashLayout)
-	e.clustered = true
-	ce := &clusterEnv{e, c}
+	ce := newClusterEnv(t, c)
 	ce.prefix = "{" + ce.prefix + "}:"
 	locks := ce.open("timeout=1h")
 	for range 20 {

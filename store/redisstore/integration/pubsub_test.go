@@ -72,7 +72,7 @@ func (ce *clusterEnv) receiveUntil(sub *redis.PubSub, last string) (messages []s
 func TestClusterWithoutShardedPubSub(t *testing.T) {
 	t.Parallel()
 	c := redistest.SharedCluster(t)
-	ce := &clusterEnv{newEnv(t, c.Nodes[0], redisstore.HashLayout), c}
+	ce := newClusterEnv(t, c)
 	_, address := newClusterUser(t, c, strings.Fields("~* &* +@all -pubsub|shardnumsub -spublish -ssubscribe"))
 	address += "?prefix=" + ce.prefix
 	ce.checkHandoff(openURL(t, address), openURL(t, address), func(node *redistest.Server, name string) bool {
@@ -85,9 +85,7 @@ func TestClusterWithoutShardedPubSub(t *testing.T) {
 func TestWakeOnEitherChannel(t *testing.T) {
 	t.Parallel()
 	c := redistest.SharedCluster(t)
-	e := newEnv(t, c.Nodes[0], redisstore.HashLayout)
-	e.clustered = true
-	ce := &clusterEnv{e, c}
+	ce := newClusterEnv(t, c)
 	locks := ce.open("publish=both")
 	for _, command := range []string{"PUBLISH", "SPUBLISH"} {
 		name := ce.nameOnNode(command, c.Nodes[0])

@@ -12,7 +12,6 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
-	"github.com/holdfast-go/holdfast/store/redisstore"
 )
 
 // TestReplicaConfirmation checks replicas=1. An unconfirmed grant is released, a lease
@@ -59,7 +58,7 @@ func TestTooManyReplicas(t *testing.T) {
 	g, c := redistest.SharedGroup(t), redistest.SharedCluster(t)
 	checkNotReplicated(t, openURL(t, g.URL()+"?replicas=3&replicas_timeout=2s&prefix="+rand.Text()), "2 of 3 replicas")
 
-	ce := &clusterEnv{newEnv(t, c.Nodes[0], redisstore.HashLayout), c}
+	ce := newClusterEnv(t, c)
 	open := func(prefix string) *holdfast.Client {
 		return openURL(t, "redis+cluster://"+ce.Addr()+"?replicas=2&replicas_timeout=1s&prefix="+prefix)
 	}
