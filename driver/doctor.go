@@ -5,67 +5,67 @@ import (
 	"fmt"
 )
 
-// Doctor is a Store that can look for what would lose or refuse its locks,
-// before that happens. The core adds a finding of its own: whether a lock can be
-// taken, renewed and released now.
+// Doctor is a Store that can detect conditions under which it would lose or refuse
+// locks. The engine adds one finding of its own: whether a lock can currently be
+// acquired, renewed and released.
 type Doctor interface {
-	// Diagnose looks at the store as it is and changes nothing. It finds
-	// something for each thing that it looked at, also where all is well, and for
-	// what it could not look at. A store that is composed of others hands on their
-	// findings with Node set; that one of them is silent is a finding. An error,
-	// as for Try, means that the whole store gave no answer.
+	// Diagnose checks the store without modifying it. It returns a finding for every
+	// check, including checks that passed or could not run. A composite store returns
+	// the findings of its nodes with Node set, and reports an unresponsive node as a
+	// finding. An error means that the store as a whole did not reply; the errors are
+	// those of Try.
 	Diagnose(ctx context.Context) ([]Finding, error)
 }
 
-// Finding is the result of looking at one thing. Found, Risk and Remedy are for
-// people; what others can write into a store must not be in them.
+// Finding is the result of one check. Found, Risk and Remedy are shown to users, so
+// they must not contain data that other clients can write to the store.
 type Finding struct {
-	Check    string    `json:"check"` // what was looked at, a word for programs: "eviction"
+	Check    string    `json:"check"` // machine-readable name, such as "eviction"
 	Severity Severity  `json:"severity"`
-	Node     string    `json:"node,omitempty"`     // the server that it is about, if there are several
-	Found    string    `json:"found"`              // what is so: "maxmemory-policy is allkeys-lru"
-	Risk     string    `json:"risk,omitempty"`     // what can happen, in sentences
-	Remedy   string    `json:"remedy,omitempty"`   // what to do, in sentences
-	Settings []Setting `json:"settings,omitempty"` // what to write, to the letter
+	Node     string    `json:"node,omitempty"`     // the affected server, if there are several
+	Found    string    `json:"found"`              // the observation, such as "maxmemory-policy is allkeys-lru"
+	Risk     string    `json:"risk,omitempty"`     // possible consequences, in full sentences
+	Remedy   string    `json:"remedy,omitempty"`   // how to fix it, in full sentences
+	Settings []Setting `json:"settings,omitempty"` // exact lines that apply the remedy
 }
 
-// Setting is a line that somebody can copy to where it belongs.
+// Setting is a configuration line or command that the user can copy.
 type Setting struct {
-	Where string `json:"where"` // a file or program: "redis.conf", "redis-cli"
+	Where string `json:"where"` // a file or program, such as "redis.conf" or "redis-cli"
 	Line  string `json:"line"`
 }
 
-// Severity is how bad a finding is. A greater one is worse.
+// Severity ranks a finding. Higher values are more severe.
 type Severity uint8
 
-// The severities.
+// Severity levels.
 const (
-	Fine      Severity = iota + 1 // as it should be
-	Unchecked                     // could not be looked at
-	Warning                       // a fault, such as a restart, will lose or refuse locks
+	Fine      Severity = iota + 1 // the check passed
+	Unchecked                     // the check could not run
+	Warning                       // a fault, such as a restart, will cause lost or refused locks
 	Critical                      // locks are lost or refused without any further fault
 )
 
-var severities = [...]string{Fine: "fine", Unchecked: "unchecked", Warning: "warning", Critical: "critical"}
+var severityNames = [...]string{Fine: "fine", Unchecked: "unchecked", Warning: "warning", Critical: "critical"}
 
 // String returns the severity in lower case.
 func (s Severity) String() string {
 	if s < Fine || s > Critical {
 		return fmt.Sprintf("severity %d", uint8(s))
 	}
-	return severities[s]
+	return severityNames[s]
 }
 
-// MarshalText makes a severity a word in JSON.
+// MarshalText encodes the severity as its name.
 func (s Severity) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
 
-// UnmarshalText reads what MarshalText writes.
+// UnmarshalText decodes the name of a severity.
 func (s *Severity) UnmarshalText(text []byte) error {
-	for i, word := range severities {
-		if word != "" && word == string(text) {
+	for i, name := range severityNames {
+		if name != "" && name == string(text) {
 			*s = Severity(i)
 			return nil
 		}
 	}
-	return fmt.Errorf("severity %q is unknown: write one of %q", text, severities[Fine:])
+	return fmt.Errorf("unknown severity %q; use one of %q", text, severityNames[Fine:])
 }

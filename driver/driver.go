@@ -1,50 +1,63 @@
-// Package driver is the contract between Holdfast and the places where locks
-// live. Application code wants package holdfast; this page is for the author of
-// a store.
+// Package driver defines the interfaces that a lock store implements. It is for store
+// authors; applications use package holdfast.
 //
-// # Division of labour
+// # Responsibilities
 //
-// A store performs single atomic steps and signals change. It never loops for a
-// lock, never renews on its own, never retries a request that may have run, and
-// knows nothing of leases, contexts of callers, or margins. The core (package
-// holdfast) waits, loops, counts validity, renews, gives back what nobody wants
-// any more, and turns errors into sentences. Cancellation, back-off and
-// give-back therefore exist once, and one store can be composed of others.
+// A store performs single atomic operations and notifies waiters of changes. It never
+// loops to acquire a lock, never renews on its own, and never retries a request that
+// may have run. It does not deal with leases, the application's contexts or safety
+// margins.
 //
-// All methods may be called from many goroutines at once. A store keeps no
-// argument after the call that brought it, except the functions given to
-// Attach.
+// The engine, which implements package holdfast, does the rest. It waits, retries,
+// tracks validity, renews, releases abandoned holds in the background, and adds
+// context to errors. Cancellation, backoff and background release are therefore
+// implemented once, and a store can be composed of other stores.
+//
+// All methods must be safe for concurrent use. A store must not retain an argument
+// after the call returns, except for the functions passed to Attach.
 //
 // # Ownership
 //
-// A hold belongs to the owner id in its request: "<client uuid>:<63 random bits
-// in decimal>". The core draws a fresh id for every acquisition and never
-// acquires with it again once any release was sent for it. A store may
-// therefore treat "same owner, same name" as the same acquisition, re-sent.
+// A hold is the store's record of one grant. It belongs to the owner ID in the
+// request, which has the form "<client uuid>:<63 random bits in decimal>". The engine
+// generates a new owner ID for every acquisition, and never acquires with an ID again
+// after sending a release for it. A store may therefore treat a request with the same
+// owner ID and lock name as a resend of the same acquisition.
 //
-// # Every request may arrive twice, late, or out of order
+// # Duplicate, late and reordered requests
 //
-// A network may repeat a request or deliver it after its caller gave up. Each
-// step is defined so that this has the effect of once:
+// The network may duplicate any request, or deliver it after its caller has given up.
+// Each operation is defined so that it still takes effect only once.
 //
-//	request   sent again                     delivered after a later step
-//	Try       same hold, first token, the    after Release: refused past NotAfter, and the
-//	          TTL raised to the request's    core releases once more after NotAfter whatever
-//	                                         it got no answer for; after another's grant:
-//	                                         Busy
-//	Renew     TTL raised again or unchanged  after Release or another's grant: no hold of
-//	                                         this owner, nothing written; after a longer
-//	                                         Renew: unchanged, since nothing shortens
-//	Release   finds no hold of this owner,   after another's grant: owner differs, nothing
-//	          writes nothing                 written; a resting name stays resting
-//	Break     owner and token differ or are  after another's grant: nothing written
-//	          already revoked: nothing
+// Try:
+//   - A duplicate returns the same hold with its original token, and raises the
+//     remaining TTL to the request's.
+//   - After Release, it is refused if NotAfter has passed. To cover the time
+//     before that, the engine releases again after NotAfter whenever a Try got
+//     no reply.
+//   - After a grant to another owner, it returns Busy.
+//
+// Renew:
+//   - A duplicate raises the TTL again or leaves it unchanged.
+//   - After Release or a grant to another owner, it finds no hold for its owner
+//     and writes nothing.
+//   - After a Renew with a longer TTL, it changes nothing.
+//
+// Release:
+//   - A duplicate finds no hold for its owner and writes nothing.
+//   - After a grant to another owner, it writes nothing.
+//   - It never changes a tombstone (see Store.Release).
+//
+// Break:
+//   - A duplicate changes nothing: either the owner and token no longer match,
+//     or the hold is already revoked.
+//   - After a grant to another owner, it writes nothing.
 //
 // # Time
 //
-// Only the store's clock decides when a hold ends, and only durations travel: a
-// store must never compare its clock with one of a client. No request shortens
-// the life of a hold; only Release and Break may.
+// Only the store's clock decides when a hold expires. Only durations are sent: a store
+// must never compare its clock with a client's. No request other than Release and
+// Break may shorten a hold.
 package driver
 
 import (
@@ -52,72 +65,84 @@ import (
 	"time"
 )
 
-// Store is a place where locks live.
+// Store is one client's connection to a lock store.
 type Store interface {
-	// Try makes one attempt for r and never blocks beyond one request: at the
-	// latest when ctx ends, which the core sets at r.NotAfter, or lets happen before
-	// if the store is a Leaver. It may send once more after a reply that proves that
-	// nothing ran.
+	// Try makes one attempt to acquire the lock. It blocks for at most one request, and
+	// returns at the latest when ctx is done. The engine sets the deadline of ctx to
+	// r.NotAfter, and may cancel it earlier if the store is a Leaver. Try may resend
+	// once after a reply that proves that the request did not run.
 	//
-	// It returns a Grant, or
-	//   - *Busy: somebody else has it, or a ticket was taken (r.Queue);
-	//   - ErrKind: what is stored under this name is no lock of this kind;
-	//   - ErrCorrupt: a value of ours is unreadable; nothing was taken;
-	//   - ErrRefused: the store said no and nothing ran;
-	//   - ErrUnavailable: the request was never sent;
-	//   - ErrNotReplicated: it was granted, but that does not count;
-	//   - ErrUnknown: it may have run, or may still run until r.NotAfter.
+	// It returns a Grant or one of these errors:
+	//   - *Busy: another owner holds the lock, or the request was queued (r.Queue).
+	//   - ErrKind: the value stored under the name is not a lock of this kind.
+	//   - ErrCorrupt: Holdfast's own data is unreadable. Nothing was acquired.
+	//   - ErrRefused: the store rejected the request without running it.
+	//   - ErrUnavailable: the request was never sent.
+	//   - ErrNotReplicated: the lock was granted, but the grant must not be used.
+	//   - ErrUnknown: the request may have run, or may still run until r.NotAfter.
 	//
-	// The same owner asking again gets its hold again, with its first token and
-	// a TTL of at least r.TTL. A store that gives back by itself what a failed
-	// attempt took, as a quorum does, chooses another owner id of the same client
-	// for each: Grant.Hold has it.
+	// If r.Owner already holds the lock, Try returns that hold with its original token
+	// and a TTL of at least r.TTL. A store that releases failed attempts itself, as a
+	// quorum does, uses a new owner ID of the same client for each attempt and returns
+	// it in Grant.Hold.
 	Try(ctx context.Context, r Request) (Grant, error)
 
-	// Wait returns nil when another Try for r may succeed, possibly without
-	// reason. b is what the latest Try answered. Wait returns at once if
-	// something was signalled after b.Seen was taken, else on a signal, when
-	// b.Left has passed (later if the store knows that the hold was renewed), or
-	// after the store's own poll interval where the change could go unsignalled.
-	// It ends with ctx.Err() when ctx ends and ErrClosed when the store is
-	// closed; any trouble below counts as a poll. It leaves nothing behind in
-	// the store. The core asks again as often as Wait returns: one that returned
-	// at once for ever would be a hot loop.
+	// Wait blocks until another Try for r may succeed. b is the result of the latest
+	// Try. Wait returns nil:
+	//   - immediately, if a notification was sent after b.Seen was recorded;
+	//   - when a notification arrives;
+	//   - when b.Left has elapsed, or later if the store knows of a renewal;
+	//   - after the store's poll interval, if a change may come without a
+	//     notification.
+	//
+	// Spurious wake-ups are allowed. However, the engine calls Try each time Wait
+	// returns, so a Wait that always returns immediately causes a busy loop.
+	//
+	// Wait returns ctx.Err() when ctx is done and ErrClosed when the store is closed. On
+	// any other failure it falls back to polling. It leaves no state in the store after
+	// it returns.
 	Wait(ctx context.Context, r Request, b *Busy) error
 
-	// Renew raises the remaining life of each hold to its TTL where less is
-	// left. It calls done exactly once for each index, as entries complete and
-	// before it returns, holding no lock of its own. On success v says what the
-	// store now has, which may be more than was asked. The error is ErrGone
-	// when this owner holds nothing there, ErrRevoked when an operator took it
-	// away, else as for Try. Calls may run at once; the core keeps one entry in
-	// one call at a time.
+	// Renew raises the remaining time of each hold to its TTL, unless more time remains.
+	// Before it returns, it calls done exactly once for each index, as each entry
+	// completes and without holding any of the store's mutexes.
+	//
+	// On success, v is the validity that the store now has, which may be longer than
+	// requested. The error is ErrGone if the owner does not hold the lock, ErrRevoked if
+	// an operator revoked the hold, and otherwise as for Try.
+	//
+	// Calls may run concurrently, but the engine passes a hold to only one call at a
+	// time.
 	Renew(ctx context.Context, hs []Hold, done func(i int, v Validity, err error))
 
-	// Release ends h if its owner still has it, or leaves the queue. With
-	// h.Rest > 0 the name stays taken that long by a tombstone that no Renew
-	// matches and no further Release changes. h may be built from a Request
-	// whose outcome is unknown (Token 0). A hold that Break revoked is ended as
-	// well and counts as freed. Errors as for Try; nil with Freed false means
-	// that this owner had nothing there.
+	// Release ends h if its owner still holds the lock, or removes the owner from the
+	// queue. A revoked hold is also ended and is reported as Freed. h may be built from
+	// a Request whose outcome is unknown; its Token is then 0.
+	//
+	// If h.Rest > 0, the hold becomes a tombstone, which keeps the lock unavailable for
+	// that long to enforce a minimum hold (AtLeast). Renew does not match a tombstone,
+	// and a later Release does not change it.
+	//
+	// The errors are those of Try. A nil error with Freed false means that the owner had
+	// nothing to release.
 	Release(ctx context.Context, h Hold) (Released, error)
 
-	// Profile tells what the store can do and where it is weak. It is constant.
+	// Profile returns the store's capabilities and weaknesses. The result never changes.
 	Profile() Profile
 
-	// Close frees what the store itself uses, never a client that the user
-	// brought. It releases no holds. Calls in flight end with ErrClosed.
+	// Close frees the store's own resources. It does not close a client that the user
+	// supplied, and it does not release holds. Calls in flight return ErrClosed.
 	Close(ctx context.Context) error
 }
 
-// Kind is the way in which a name is held.
+// Kind is the mode in which a lock is held.
 type Kind uint8
 
-// The kinds of hold.
+// Lock kinds.
 const (
 	Mutex  Kind = iota + 1 // one owner
-	Read                   // many owners, no Write
-	Write                  // one owner, no Read
+	Read                   // many owners; excludes Write
+	Write                  // one owner; excludes Read
 	Permit                 // up to Capacity permits
 )
 
@@ -136,69 +161,71 @@ func (k Kind) String() string {
 	return "unknown"
 }
 
-// Request asks for a hold. The core asks for kind Mutex alone so far, without
-// Queue and with Block 1; a store answers what it does not have with ErrRefused.
+// Request is a request to acquire a lock. The engine currently sends only Kind Mutex,
+// with Queue false and Block 1. A store returns ErrRefused for features that it does
+// not support.
 type Request struct {
 	Name     string
 	Kind     Kind
 	Owner    string
 	TTL      time.Duration
-	Queue    bool      // take a ticket and be granted in order of arrival
-	NotAfter time.Time // on the caller's clock; a network store must refuse to run later
-	Floor    int64     // the grant's token must be greater
-	Block    int       // how many tokens the core could use; 0 and 1 ask for one
+	Queue    bool      // join a queue that is served in order of arrival
+	NotAfter time.Time // deadline on the caller's clock; a network store must refuse the request after it
+	Floor    int64     // the granted token must be greater than Floor
+	Block    int       // number of tokens that the engine could use; 0 means 1
 
-	Permits, Capacity int // Kind Permit only
+	Permits, Capacity int // for Kind Permit only
 }
 
-// Hold names what a grant gave.
+// Hold identifies a hold in calls to Renew and Release.
 type Hold struct {
 	Name     string
 	Kind     Kind
 	Owner    string
 	Token    int64
-	TTL      time.Duration // what Renew shall raise to
-	NotAfter time.Time     // of the latest Try, on the caller's clock
-	Rest     time.Duration // Release only: how long the name stays taken
-	Proof    any           // the store's own, given back unread
+	TTL      time.Duration // the remaining time that Renew raises the hold to
+	NotAfter time.Time     // deadline of the latest Try, on the caller's clock
+	Rest     time.Duration // for Release only: the remaining minimum hold
+	Proof    any           // private to the store; the engine passes it back unread
 }
 
-// Grant is a successful Try. Last > First reserves a block of tokens for this
-// hold; First == Last is always right.
+// Grant is the result of a successful Try. The tokens from First to Last are reserved
+// for the hold. A store may always grant a single token, with First == Last.
 type Grant struct {
 	Hold        Hold
 	First, Last int64
 	Validity    Validity
-	Copies      bool // of the request were sent, and may arrive until its NotAfter
+	Copies      bool // duplicates of the request were sent and may arrive until its NotAfter
 }
 
-// Validity is what the store confirmed: a life of TTL counted from Sent, which
-// the store reads on entry, before any pool, queue or batch. A session store
-// reports the sending of its last confirmed heartbeat.
+// Validity is the period that the store confirmed: the hold lasts for TTL, counted
+// from Sent. The store records Sent on entry to the call, before the request waits in
+// any pool, queue or batch. A session-based store reports the time at which it sent
+// its last confirmed heartbeat.
 type Validity struct {
 	Sent  time.Time
 	TTL   time.Duration
-	Early time.Duration // how much sooner it may end where another server takes over, whose clock is ahead
+	Early time.Duration // how much earlier the hold may expire after a failover to a server whose clock is ahead
 }
 
-// Busy says that a name is taken. It is the error of a Try that was answered.
+// Busy is the error that Try returns when the store replies that the lock is held.
 type Busy struct {
-	Owner    string        // who holds it; may be a foreign client's string
-	Kind     Kind          // how it is held
-	Left     time.Duration // until the store frees it unless renewed; -1: never
-	Resting  bool          // nobody works under it: a tombstone of AtLeast
-	Position int           // place in the queue, 1 is next; 0: none
-	Token    int64         // the latest of the name; told by Propose alone
-	Seen     any           // the store's mark from before the attempt, for Wait
+	Owner    string        // the holder; another library's value may have any format
+	Kind     Kind          // the mode in which the lock is held
+	Left     time.Duration // time until the hold expires unless renewed; -1 if it never expires
+	Resting  bool          // the lock was released, but its minimum hold (AtLeast) has not elapsed
+	Position int           // position in the queue, where 1 is next; 0 if not queued
+	Token    int64         // the lock's latest token; set only by Propose
+	Seen     any           // the store's notification state from before the attempt, for Wait
 }
 
-// Error names no lock: the core does.
+// Error omits the lock name, which the engine adds.
 func (b *Busy) Error() string { return "held by " + b.Owner }
 
-// Released is the answer to a Release.
+// Released is the result of Release.
 type Released struct {
 	Freed   bool  // this call ended the hold
-	Token   int64 // the name's latest token now; 0: unknown or forgotten
-	Waiters int   // waiting clients other than this one; -1: cannot be seen
-	Turns   int   // holds of others that ended since this client's latest release; 0: none, or unknown
+	Token   int64 // the lock's latest token; 0 if unknown or no longer stored
+	Waiters int   // number of other clients that are waiting; -1 if unknown
+	Turns   int   // number of other clients' holds that ended since this client's latest release; 0 if none or unknown
 }

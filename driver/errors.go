@@ -2,27 +2,28 @@ package driver
 
 import "errors"
 
-// The errors that a store returns, bare or wrapped with what the store said.
-// The core adds the operation, the name and the remedy.
+// Errors that a store returns, either directly or wrapped with details. See Store.Try
+// for when each applies. The engine adds the operation and the lock name. Any remedy
+// must come from the store, in the form "cause; remedy".
 var (
 	ErrKind        = errors.New("the name is in use for something else")
-	ErrCorrupt     = errors.New("stored lock data is unreadable") // say where, and how to be rid of it
+	ErrCorrupt     = errors.New("stored lock data is unreadable") // wrap it with the data's location and how to remove it
 	ErrRefused     = errors.New("store refused")
 	ErrUnavailable = errors.New("store unreachable")
 	ErrUnknown     = errors.New("outcome unknown")
 	ErrClosed      = errors.New("client closed")
 
-	// ErrGone: this owner holds nothing under this name. From Renew and Break.
-	ErrGone = errors.New("no hold of this owner")
-	// ErrRevoked: an operator took the hold away.
+	// ErrGone is returned by Renew and Break if the owner does not hold the lock.
+	ErrGone = errors.New("not held by this owner")
+	// ErrRevoked means that an operator revoked the hold.
 	ErrRevoked = errors.New("revoked by an operator")
 
-	// ErrNotReplicated: the store has done it, but too few replicas confirmed that
-	// in time, so that it does not count. What Try took is then still taken; the
-	// same owner asks again, or gives it back.
+	// ErrNotReplicated means that the store ran the request, but too few replicas
+	// confirmed it in time, so the result must not be relied on. A hold that Try created
+	// still exists; the same owner retries or releases it.
 	ErrNotReplicated = errors.New("not replicated")
 
-	// ErrTemporary joins an ErrRefused that may pass by itself, such as a
-	// server that is still loading: the core tries again.
+	// ErrTemporary is wrapped together with ErrRefused if the condition may clear by
+	// itself, as when a server is still loading. The engine retries such requests.
 	ErrTemporary = errors.New("for now")
 )

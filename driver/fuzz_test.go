@@ -9,16 +9,16 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 )
 
-// FuzzCheckName: a legal name is text without control characters that a Redis
-// Cluster puts where we think it does, and a refusal is one printable line.
+// FuzzCheckName checks that a valid name is UTF-8 without control characters, and has
+// a Redis Cluster hash tag if it has braces. Each error must be one printable line.
 func FuzzCheckName(f *testing.F) {
 	for _, name := range []string{"", "a", "a{b}c", "{}", "}{", "a{b", "ä\xff", "a\n", "\u0085", strings.Repeat("x", 1025)} {
 		f.Add(name)
 	}
 	f.Fuzz(func(t *testing.T, name string) {
 		if err := driver.CheckName(name); err != nil {
-			if says := err.Error(); strings.ContainsFunc(says, unicode.IsControl) || len(says) > 512 {
-				t.Errorf("%q is refused by %q", name, says)
+			if msg := err.Error(); strings.ContainsFunc(msg, unicode.IsControl) || len(msg) > 512 {
+				t.Errorf("CheckName(%q) = %q, want one short printable line", name, msg)
 			}
 			return
 		}
@@ -27,15 +27,15 @@ func FuzzCheckName(f *testing.F) {
 			t.Errorf("a name of %d bytes is accepted", len(name))
 		case !utf8.ValidString(name) || strings.ContainsFunc(name, unicode.IsControl):
 			t.Errorf("%q is accepted", name)
-		case strings.ContainsAny(name, "{}") && tag(name) == "":
-			t.Errorf("%q is accepted, and has no hash tag", name)
+		case strings.ContainsAny(name, "{}") && hashTag(name) == "":
+			t.Errorf("%q is accepted but has no hash tag", name)
 		}
 	})
 }
 
-// tag is what a Redis Cluster hashes of a name with braces: what stands between
-// the first opening one and the first closing one after it. Empty: the whole.
-func tag(name string) string {
+// hashTag returns the text between the first "{" and the next "}". If it is empty,
+// Redis Cluster hashes the whole name.
+func hashTag(name string) string {
 	_, rest, _ := strings.Cut(name, "{")
 	tag, _, ok := strings.Cut(rest, "}")
 	if !ok {

@@ -7,25 +7,25 @@ import (
 	"unicode/utf8"
 )
 
-// MaxNameBytes is the length of the longest legal name.
+// MaxNameBytes is the maximum length of a lock name.
 const MaxNameBytes = 1024
 
-// CheckName reports why name cannot name a lock in every store, or nil. Names
-// are UTF-8 of 1 to 1,024 bytes without control characters. Braces are the hash
-// tags of Redis Cluster, where they decide which keys live together: a "{"
-// needs a later "}" with something between, and a "}" needs a "{" in the name.
+// CheckName returns an error unless name is a valid lock name for every store. A name
+// is 1 to 1,024 bytes of UTF-8 without control characters. Redis Cluster uses braces
+// as hash tags to assign keys to slots, so the first "{" must be followed by a
+// non-empty tag and a "}". A name with a "}" must contain a "{".
 func CheckName(name string) error {
 	switch {
 	case name == "":
-		return fmt.Errorf("name is empty: give 1 to %d bytes", MaxNameBytes)
+		return fmt.Errorf("name is empty; use 1 to %d bytes", MaxNameBytes)
 	case len(name) > MaxNameBytes:
-		return fmt.Errorf("name %q… has %d bytes: at most %d are allowed; hash the long part yourself", clip(name, 32), len(name), MaxNameBytes)
+		return fmt.Errorf("name %q… has %d bytes: at most %d are allowed; shorten or hash it", truncate(name, 32), len(name), MaxNameBytes)
 	case !utf8.ValidString(name):
-		return fmt.Errorf("name %q is not UTF-8: encode it first, in hex for instance", clip(name, 64))
+		return fmt.Errorf("name %q is not UTF-8; encode it first, for example in hex", truncate(name, 64))
 	}
 	for i, r := range name {
 		if unicode.IsControl(r) {
-			return fmt.Errorf("name %q has the control character %U at byte %d: remove it", clip(name, 64), r, i)
+			return fmt.Errorf("name %q has the control character %U at byte %d; remove it", truncate(name, 64), r, i)
 		}
 	}
 	return checkBraces(name)
@@ -35,22 +35,22 @@ func checkBraces(name string) error {
 	open := strings.IndexByte(name, '{')
 	if open < 0 {
 		if strings.IndexByte(name, '}') >= 0 {
-			return fmt.Errorf("name %q has a \"}\" without a \"{\": remove it or write {tag}", clip(name, 64))
+			return fmt.Errorf("name %q has a \"}\" without a \"{\"; remove it or write {tag}", truncate(name, 64))
 		}
 		return nil
 	}
-	shut := strings.IndexByte(name[open:], '}')
+	end := strings.IndexByte(name[open:], '}')
 	switch {
-	case shut < 0:
-		return fmt.Errorf("name %q has a \"{\" without a later \"}\": remove it or write {tag}", clip(name, 64))
-	case shut == 1:
-		return fmt.Errorf("name %q has empty braces: put a tag between them or remove them", clip(name, 64))
+	case end < 0:
+		return fmt.Errorf("name %q has a \"{\" without a later \"}\"; remove it or write {tag}", truncate(name, 64))
+	case end == 1:
+		return fmt.Errorf("name %q has empty braces; put a tag between them or remove them", truncate(name, 64))
 	}
 	return nil
 }
 
-// clip shortens s to about n bytes for a message.
-func clip(s string, n int) string {
+// truncate shortens s to at most n bytes without splitting a rune.
+func truncate(s string, n int) string {
 	if len(s) <= n {
 		return s
 	}

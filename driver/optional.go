@@ -6,45 +6,47 @@ import (
 	"time"
 )
 
-// Holding is one hold as an operator sees it.
+// Holding describes one hold, as reported by Inspect.
 type Holding struct {
 	Name    string
-	Key     string // what programs without Holdfast find the lock by, whole; empty: nothing
+	Key     string // the full key under which other programs find the lock; empty if there is none
 	Kind    Kind
 	Owner   string
-	Client  ClientInfo // zero if the owner left no record
+	Client  ClientInfo // zero if the owner is not in the client registry
 	Token   int64
-	Since   time.Time     // on the inspecting machine's clock; zero: unknown
-	Left    time.Duration // -1: no TTL
+	Since   time.Time     // time of the grant, on the inspecting machine's clock; zero if unknown
+	Left    time.Duration // remaining time; -1 if the hold has no TTL
 	Resting bool
 	Revoked bool
-	Foreign bool   // another library's: it has no token, and is told of nothing
-	Waiters int    // -1: cannot be seen
-	Votes   string // of a quorum: the nodes that keep it, with commas between
-	Unsure  bool   // of a quorum: too few nodes answered to tell whether it is still held
+	Foreign bool   // held through another library, which has no token and is never notified
+	Waiters int    // -1 if unknown
+	Votes   string // quorum only: comma-separated nodes that have the hold
+	Unsure  bool   // quorum only: too few nodes replied to determine whether the lock is still held
 }
 
-// Inspector is a Store that can show what it holds.
+// Inspector is a Store that can list its holds.
 type Inspector interface {
-	// Inspect returns the live holds of name, or of all names if it is empty,
-	// ordered by name. Of all names it may leave out holds that are younger than
-	// a moment, and those of clients that keep no record.
+	// Inspect returns the unexpired holds of the named lock. If name is empty, it
+	// returns those of all locks, sorted by name. That list may omit very recent holds,
+	// and holds of clients that are not in the client registry.
 	Inspect(ctx context.Context, name string) ([]Holding, error)
 }
 
-// Breaker is a Store whose holds an operator can take away.
+// Breaker is a Store whose holds an operator can revoke.
 type Breaker interface {
-	// Break acts only if (owner, token) still holds name. It revokes: renewals
-	// fail with ErrRevoked and the name stays taken until its Release or TTL.
-	// With now it frees the name at once, and renewals fail with ErrGone or
-	// ErrRevoked. ErrGone: no such hold; of one that is revoked already the store
-	// may say either nothing or that.
+	// Break revokes the hold on name, but only if it still has the given owner and
+	// token. Renewals then fail with ErrRevoked, and the lock stays unavailable until
+	// the hold is released or expires. If now is true, Break frees the lock immediately,
+	// and renewals fail with ErrGone or ErrRevoked.
+	//
+	// Break returns ErrGone if there is no such hold. For a hold that is already
+	// revoked, it may return nil or ErrGone.
 	Break(ctx context.Context, name, owner string, token int64, now bool) error
 }
 
-// ClientInfo says who a client is, for people who look.
+// ClientInfo identifies a client to operators.
 type ClientInfo struct {
-	ID      string // the uuid that starts the client's owner ids
+	ID      string // the UUID that prefixes the client's owner IDs
 	Host    string
 	PID     int
 	Program string
@@ -52,7 +54,7 @@ type ClientInfo struct {
 	Started time.Time
 }
 
-// Event is what a store tells the core unasked.
+// Event is an asynchronous notification from a store to the engine.
 type Event struct {
 	Kind  EventKind
 	Name  string // Lost and Revoked only
@@ -60,44 +62,45 @@ type Event struct {
 	Err   error
 }
 
-// EventKind tells events apart.
+// EventKind is the type of an Event.
 type EventKind uint8
 
-// The events of stores.
+// Event kinds.
 const (
-	Lost             EventKind = iota + 1 // a hold is gone
-	Revoked                               // an operator took a hold away
-	SubscriptionUp                        // signals arrive again
-	SubscriptionDown                      // waiting falls back to polling
+	Lost             EventKind = iota + 1 // a hold no longer exists
+	Revoked                               // an operator revoked a hold
+	SubscriptionUp                        // notifications work again
+	SubscriptionDown                      // notifications failed; waiters fall back to polling
 )
 
-// Host is a Store that keeps a record of its clients or tells events.
+// Host is a Store that keeps a client registry or sends events.
 type Host interface {
-	// Attach is called once, before any other method. notify may be called from
-	// any goroutine until Close returns, holding no lock of the store.
+	// Attach is called once, before any other method. The store may call notify from any
+	// goroutine until Close returns, but not while it holds one of its mutexes.
 	Attach(info ClientInfo, notify func(Event))
 }
 
-// Pinger is a Store that can be asked for an answer without touching a lock.
+// Pinger is a Store that can check its availability without using a lock.
 type Pinger interface {
-	// Ping returns nil if the store answers and could grant locks. Errors as for
-	// Try.
+	// Ping returns nil if the store replies and is able to grant locks. The errors are
+	// those of Try.
 	Ping(ctx context.Context) error
 }
 
-// Inheritor is a Store that frees a client's holds when its process dies, and
-// that can let a child process stand in for a dead parent.
+// Inheritor is a Store that frees a client's holds when its process dies, and that
+// lets a child process keep them after the parent has died.
 type Inheritor interface {
-	// Inherit returns open files. A process that inherits them keeps the
-	// client's holds alive until it ends, at the latest until their TTL. The
-	// files stay the store's.
+	// Inherit returns open files. A process that inherits them keeps the client's holds
+	// alive until it exits or the holds expire. The store retains ownership of the
+	// files.
 	Inherit() []*os.File
 }
 
-// Leaver is a Store that lets go of callers at once. The core then calls Try in their
-// own goroutines while the store answers quickly.
+// Leaver is a Store whose Try can be interrupted immediately. As long as such a store
+// replies quickly, the engine calls Try in the caller's own goroutine.
 type Leaver interface {
-	// Leave ends the Try that is under way for owner, if there is one: its caller has
-	// left, and its ctx has ended. What it may have taken is given back later.
+	// Leave interrupts the Try in flight for owner, if any. The caller of that Try has
+	// canceled, and its ctx is already done. The engine later releases anything that it
+	// may have acquired.
 	Leave(owner string)
 }

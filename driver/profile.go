@@ -2,23 +2,22 @@ package driver
 
 import "time"
 
-// Clock names what a store's expiry is counted on.
+// Clock identifies the clock that a store uses for expiry.
 type Clock uint8
 
-// The clocks of stores.
+// Expiry clocks.
 const (
-	WallClock    Clock = iota // another machine's; goes on while this one sleeps
-	SharedClock               // this machine's monotonic clock: it sleeps with us
+	WallClock    Clock = iota // another machine's clock, which keeps running while this one is suspended
+	SharedClock               // this machine's monotonic clock, which stops during suspend
 	SessionClock              // a session that the store itself keeps alive
 )
 
-// Weakness is a fault that a store does not survive. The list is closed: each
-// names the conformance cases that do not apply and a line of
-// docs/guarantees.md, so that a documented weakness and a skipped case are the
-// same fact.
+// Weakness is a fault that a store does not tolerate. Stores must not define their
+// own. Each value selects the conformance cases to skip and has a row in
+// docs/guarantees.md, so every skipped case is a documented weakness.
 type Weakness string
 
-// The weaknesses.
+// Known weaknesses.
 const (
 	LosesOnRestart    Weakness = "loses holds when the store restarts"
 	LosesOnFailover   Weakness = "may lose holds in a failover"
@@ -34,13 +33,13 @@ const (
 
 // Profile describes a store.
 type Profile struct {
-	Name           string        // "memory", "sqlite": for messages
-	MinTTL, MaxTTL time.Duration // MaxTTL 0: none
-	Unit           time.Duration // the shortest time the store can tell apart
-	MaxName        int           // bytes; 0: the general limit of CheckName
+	Name           string        // used in messages, such as "memory" or "sqlite"
+	MinTTL, MaxTTL time.Duration // a MaxTTL of 0 means no limit
+	Unit           time.Duration // the store's time resolution
+	MaxName        int           // maximum name length in bytes; 0 means MaxNameBytes
 	Clock          Clock
-	Signals        bool // Wait is woken by a release, not only by polling
-	Queue          bool // honours Request.Queue
+	Signals        bool // a release wakes Wait without polling
+	Queue          bool // supports Request.Queue
 	Blocks         bool // may reserve token blocks
 	Weak           []Weakness
 }

@@ -7,104 +7,118 @@ import (
 	"time"
 )
 
-// Proposer is a Store that can be one node of a quorum (package quorum), which
-// asks many independent nodes for the same name and holds it while a majority
-// says so. To a node, the client of a quorum is a client like any other, with
-// one difference: it names the token, since the nodes must agree on it.
+// Proposer is a Store that can be a node of a quorum (package quorum). A quorum
+// requests the same lock from several independent nodes, and holds it while a majority
+// grants it. A node treats a quorum client like any other, except that the client
+// chooses the token, because the nodes must agree on it.
 //
-// # What a node remembers
+// # Node state
 //
-// For each name the latest token, as for Try. For all names together its mark,
-// which no token that it ever granted to a Propose exceeds, and its floor, with
-// which it was admitted: where the latest token of a name is less than the floor, or
-// forgotten, the floor stands for it. A node that forgets names which were idle for
-// long raises its floor to what it forgets, or to its mark. Mark, floor, and the run
-// in which it votes are the node's record. The record never expires and is as durable
-// as the holds.
+// A node stores the latest token of each lock name, as for Try. It also stores a node
+// record, which never expires and is as durable as the holds:
+//   - The mark is an upper bound on every token that the node has granted
+//     through Propose.
+//   - The floor is set by Admit. It replaces the latest token of any name whose
+//     token is lower or no longer stored. A node that deletes idle names raises
+//     its floor to the deleted tokens, or to its mark.
+//   - The run is the one in which the node may vote. A run lasts from one
+//     restart of the node to the next.
 //
 // # Quarantine
 //
-// A node that forgot a vote would give it twice. So a node votes only in the run
-// in which it was admitted: after any restart, and whenever its record is
-// missing (as after a flush), it is in quarantine, whether it kept its data or
-// not, since it cannot know what it lost. There Propose answers ErrQuarantine.
-// Renew and Release work as ever: holds that survived are good, for the node has
-// let nobody else in since. The clients of the quorum end a quarantine: they
-// agree on when that is due by the clocks of the other nodes (Quarantine), wait
-// until then, and tell the node the greatest token that any other may have given
-// meanwhile (Admit).
+// A node that lost a vote could grant the same lock twice, so it votes only in the run
+// in which it was admitted. It is in quarantine whenever its record is missing, as
+// after a flush, and after every restart. This applies even if it kept its data,
+// because it cannot know what it lost.
 //
-// Sent again or late:
+// In quarantine, Propose returns ErrQuarantine. Renew and Release work as usual:
+// surviving holds are valid, because the node has granted nothing since.
 //
-//	request     sent again                  delivered after a later step
-//	Propose     same hold, TTL raised       after a Propose of the same owner with a greater
-//	                                        token, after its Release, and after another's
-//	                                        grant: Outdated or Busy, nothing written
-//	… Repair    same hold, TTL raised       after Release: as Try, refused past NotAfter alone
-//	Quarantine  the first one stands        after Admit or a restart: nothing
-//	Admit       nothing                     after a restart: nothing, the run is another
+// The quorum's clients end a quarantine. They agree on an end time by the other nodes'
+// clocks (Quarantine), wait until then, and send the node the highest token that any
+// other node may have granted in the meantime (Admit).
+//
+// # Duplicate and late requests
+//
+// Propose:
+//   - A duplicate returns the same hold and raises its TTL, with or without
+//     Repair.
+//   - After a Propose by the same owner with a higher token, after its Release,
+//     or after a grant to another owner, it returns Outdated or Busy and writes
+//     nothing.
+//   - With Repair, it behaves like Try after Release: it is refused only if
+//     NotAfter has passed.
+//
+// Quarantine:
+//   - A duplicate has no effect; the first call wins.
+//   - After Admit or a restart, it has no effect.
+//
+// Admit:
+//   - A duplicate has no effect.
+//   - After a restart, it has no effect because the run has changed.
 type Proposer interface {
-	// Propose is Try with the token p.Token, which the owner then has; the
-	// request's Floor and Block do not count. In this order, in one atomic step,
-	// and with everything read before the first write, it answers
-	//   - as Try does past NotAfter, and for what is no lock of this kind;
-	//   - ErrQuarantine, if the node does not vote;
-	//   - *Busy with its Token, if anybody else has the name, a foreign client,
-	//     a tombstone or an operator's revocation included;
-	//   - *Outdated, if p.Token is less than the latest token of the name, or
-	//     equal to it while this owner does not hold the name;
-	//   - else a Grant: the name's latest token is p.Token now, the mark at least
-	//     that, and the hold lives for at least the request's TTL from now. An
-	//     owner that has the name already keeps it: it raises its token.
+	// Propose is like Try, but grants the token p.Token and ignores the request's Floor
+	// and Block. It is atomic and does all its reads before its first write. It returns
+	// the first of these results that applies:
+	//   - The error of Try, if NotAfter has passed or the stored value is not a
+	//     lock of this kind.
+	//   - ErrQuarantine, if the node is not voting.
+	//   - *Busy with Token set, if another owner holds the lock. This includes
+	//     another library's hold, a tombstone and a revoked hold.
+	//   - *Outdated, if p.Token is less than the lock's latest token, or is equal
+	//     to it and this owner does not hold the lock.
+	//   - A Grant. The lock's latest token becomes p.Token, the mark is at least
+	//     p.Token, and the hold lasts for at least the request's TTL from now. An
+	//     owner that already holds the lock keeps it with the new token.
 	//
-	// With p.Repair the latest token of the name keeps nobody out and is never
-	// lowered: an owner that a majority holds to be the holder comes back to a
-	// node that lost it.
+	// With p.Repair, the lock's latest token never causes a refusal and is never
+	// lowered. This lets an owner that holds a majority restore its hold on a node that
+	// lost it.
 	//
-	// Where clients of other libraries lock the same names, which know no
-	// tokens, their holds keep ours out and leave the latest token as it is.
+	// Other libraries may lock the same names without tokens. Their holds exclude
+	// Holdfast's and leave the latest token unchanged.
 	Propose(ctx context.Context, p Proposal) (Grant, error)
 
-	// Standing tells how the node stands. It writes nothing.
+	// Standing returns the node's status. It writes nothing.
 	Standing(ctx context.Context) (Standing, error)
 
-	// Quarantine notes that the quarantine of run is over when the clocks of the
-	// other nodes say due. The first such note of a run stands; with another run
-	// than the node's, or if the node votes, it changes nothing.
+	// Quarantine records that the quarantine of run ends when the other nodes' clocks
+	// reach due. The first call for a run wins. It has no effect if run is not the
+	// node's current run or the node is voting.
 	Quarantine(ctx context.Context, run string, due time.Time) error
 
-	// Admit lets the node vote while it is in run, with floor or its old one if
-	// that is greater. It asks not whether anything is due. With another run than
-	// the node's, or if it votes already, it changes nothing.
+	// Admit allows the node to vote for the rest of run, and raises its floor to at
+	// least floor. It does not check that the end time has passed. It has no effect if
+	// run is not the node's current run or the node is already voting.
 	Admit(ctx context.Context, run string, floor int64) error
 }
 
-// Proposal asks one node of a quorum for its vote.
+// Proposal is a request for one node's vote.
 type Proposal struct {
 	Request
-	Token  int64 // from 1 to below 2^53
-	Repair bool  // the owner holds the name already, by the votes of others
+	Token  int64 // 1 <= Token < 2^53
+	Repair bool  // the owner already holds the lock through other nodes' votes
 }
 
-// Standing is how a node stands in a quorum.
+// Standing is the status of a quorum node.
 type Standing struct {
-	Run    string    // this life of the node: another after each restart, and on each node
-	Kin    string    // equal on nodes that copy each other's data; "" if there are none
-	Voting bool      // false: in quarantine
-	New    bool      // it never voted, or forgot all
-	Due    time.Time // when this quarantine may end, by the clocks of the other nodes; zero: not noted yet
-	Mark   int64     // the greatest token that it remembers to have accepted, or its floor, or up to 1,000,000 above
-	Clock  time.Time // the node's
-	Unfit  string    // why it must never vote, with the remedy, such as that it evicts keys; "" if it may
+	Run    string    // ID of the current run; differs between nodes and after each restart
+	Kin    string    // equal on nodes that replicate each other's data; "" if there are none
+	Voting bool      // false in quarantine
+	New    bool      // the node has never voted, or has lost all its data
+	Due    time.Time // earliest end of this quarantine, by the other nodes' clocks; zero if not yet recorded
+	Mark   int64     // the highest accepted token on record, or the floor; may be up to 1,000,000 higher
+	Clock  time.Time // the node's current time
+	Unfit  string    // why the node must never vote (such as key eviction), and the remedy; "" if it may vote
 }
 
-// ErrQuarantine is the answer of a node that does not vote, since it may have
-// forgotten votes that it gave. It joins ErrRefused and ErrTemporary.
+// ErrQuarantine is returned by a node that is not voting because it may have lost
+// earlier votes. It is wrapped together with ErrRefused and ErrTemporary.
 var ErrQuarantine = errors.New("node is in quarantine")
 
-// Outdated is the error of a Propose whose token was not great enough.
+// Outdated is the error that Propose returns when the token is too low.
 type Outdated struct {
-	Last int64 // the latest token of the name, or the node's floor
+	Last int64 // the lock's latest token, or the node's floor
 }
 
-func (o *Outdated) Error() string { return fmt.Sprintf("the latest token is %d already", o.Last) }
+func (o *Outdated) Error() string { return fmt.Sprintf("the latest token is already %d", o.Last) }
