@@ -8,72 +8,72 @@ import (
 	"time"
 )
 
-// reboot makes every hold in dir look like one of another boot.
+// reboot makes every hold in dir appear to be from another boot.
 func reboot(t *testing.T, dir string) {
 	t.Helper()
-	run(t, filepath.Join(dir, "locks.db"), "UPDATE holds SET boot = 'another', expires = 1 + length(name)")
+	execSQL(t, filepath.Join(dir, "locks.db"), "UPDATE holds SET boot = 'another', expires = 1 + length(name)")
 }
 
-// TestRebootFreesAtOnce: the client's process ended with its boot.
+// A reboot kills the holder, so its lock is free immediately.
 func TestRebootFreesAtOnce(t *testing.T) {
 	t.Parallel()
-	dir := folder(t)
+	dir := tempDir(t)
 	p, s := start(t, dir), open(t, dir)
 	p.want("ok", "try n 1h")
 	reboot(t, dir)
 	p.kill()
-	take(t, s, "n", time.Minute)
+	mustTry(t, s, "n", time.Minute)
 }
 
-// TestRestSurvivesReboot: a rest that is longer than this boot may not have passed.
-func TestRestSurvivesReboot(t *testing.T) {
+// A minimum hold that is longer than the uptime may not have elapsed yet.
+func TestMinimumHoldSurvivesReboot(t *testing.T) {
 	t.Parallel()
-	dir := folder(t)
+	dir := tempDir(t)
 	p, s := start(t, dir), open(t, dir)
 	p.want("ok", "try n 1h")
-	p.want("ok", "rest n 80000h")
+	p.want("ok", "minhold n 80000h")
 	p.kill()
 	reboot(t, dir)
-	if b := refused(t, s, "n"); !b.Resting {
-		t.Errorf("Try said %+v, want a rest", b)
+	if b := mustBeBusy(t, s, "n"); !b.Resting {
+		t.Errorf("Try = %+v, want a tombstone", b)
 	}
 }
 
-// TestRebootEndsHolds: what nobody renews has ended once the machine is up for longer
-// than its life, also for who looks only once, as a cron job does.
+// A hold that is no longer renewed expires once the uptime exceeds its TTL. This must
+// work for a client that tries only once, such as a cron job.
 func TestRebootEndsHolds(t *testing.T) {
 	t.Parallel()
-	for name, leave := range map[string]func(p *process){
-		"rest": func(p *process) {
-			p.want("ok", "rest n 100ms")
+	for name, exit := range map[string]func(p *process){
+		"minimum hold": func(p *process) {
+			p.want("ok", "minhold n 100ms")
 			p.kill()
 		},
-		"client closed": (*process).end,
+		"client closed": (*process).stop,
 	} {
 		t.Run(name, func(t *testing.T) {
-			dir := folder(t)
+			dir := tempDir(t)
 			p := start(t, dir)
 			p.want("ok", "try n 100ms")
-			leave(p)
+			exit(p)
 			reboot(t, dir)
-			take(t, open(t, dir), "n", time.Minute)
+			mustTry(t, open(t, dir), "n", time.Minute)
 		})
 	}
 }
 
-// TestRestSurvivesClient: a short job is over long before its rest is.
-func TestRestSurvivesClient(t *testing.T) {
+// A short job exits long before its minimum hold elapses.
+func TestMinimumHoldSurvivesClient(t *testing.T) {
 	t.Parallel()
-	dir := folder(t)
+	dir := tempDir(t)
 	p, s := start(t, dir), open(t, dir)
 	p.want("ok", "try n 1h")
-	p.want("ok", "rest n 1h")
+	p.want("ok", "minhold n 1h")
 	p.kill()
-	if b := refused(t, s, "n"); !b.Resting {
-		t.Errorf("Try said %+v, want a rest", b)
+	if b := mustBeBusy(t, s, "n"); !b.Resting {
+		t.Errorf("Try = %+v, want a tombstone", b)
 	}
 	hs, err := s.Inspect(t.Context(), "n")
 	if err != nil || len(hs) != 1 || !hs[0].Resting {
-		t.Errorf("Inspect shows %+v, %v: want the rest", hs, err)
+		t.Errorf("Inspect = %+v, %v; want one tombstone", hs, err)
 	}
 }

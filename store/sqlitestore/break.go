@@ -9,68 +9,69 @@ import (
 
 // Break implements driver.Breaker.
 func (s *Store) Break(ctx context.Context, name, owner string, token int64, now bool) error {
-	return s.do(ctx, func(st *session) error {
-		return st.breakHold(ctx, name, owner, token, now)
+	return s.withSession(ctx, func(sess *session) error {
+		return sess.breakHold(ctx, name, owner, token, now)
 	})
 }
 
-func (st *session) breakHold(ctx context.Context, name, owner string, token int64, now bool) error {
+func (sess *session) breakHold(ctx context.Context, name, owner string, token int64, now bool) error {
 	var h hold
 	var waiting []string
-	err := st.db.write(ctx, func(q *queries) error {
+	err := sess.db.write(ctx, func(q *queries) error {
 		n, err := q.lookup(name)
 		if err != nil {
 			return err
 		}
 		h = n.hold
-		if h.owner != owner || h.token != token || st.left(name, h) <= 0 {
+		if h.owner != owner || h.token != token || sess.remaining(name, h) <= 0 {
 			return driver.ErrGone
 		}
-		waiting, err = st.revoke(q, name, h, now)
+		waiting, err = sess.revoke(q, name, h, now)
 		return err
 	})
 	if err != nil {
 		return err
 	}
 	if len(waiting) > 0 {
-		st.store.place.touch(bucket(name))
+		sess.store.dir.touch(wakeFile(name))
 	}
 	if h.client != "" {
-		st.store.place.touch(liveFile(h.client))
+		sess.store.dir.touch(livenessFile(h.client))
 	}
 	return nil
 }
 
-// revoke leaves word for the holder. A tombstone has none, and stays unless it
-// shall go now.
-func (st *session) revoke(q *queries, name string, h hold, now bool) ([]string, error) {
+// revoke marks h as revoked and records a notification for its holder. A tombstone has
+// no holder and is left unchanged. If now is set, revoke deletes the hold or tombstone
+// and returns the waiting clients.
+func (sess *session) revoke(q *queries, name string, h hold, now bool) ([]string, error) {
 	if h.state == held {
-		if err := q.exec("revoke", name, h.owner); err != nil {
+		if err := q.exec("revoke_hold", name, h.owner); err != nil {
 			return nil, err
 		}
 	}
 	if h.client != "" {
-		if err := q.exec("break", h.client, name, h.owner); err != nil {
+		if err := q.exec("insert_revocation", h.client, name, h.owner); err != nil {
 			return nil, err
 		}
 	}
 	if !now {
 		return nil, nil
 	}
-	if err := q.exec("clear", name); err != nil {
+	if err := q.exec("delete_hold", name); err != nil {
 		return nil, err
 	}
-	return st.waiters(q, name, true)
+	return sess.waiters(q, name, true)
 }
 
-// tellBroken runs when somebody touched this client's liveness file: an operator
-// has taken something away.
-func (st *session) tellBroken() {
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+// notifyRevoked reports this client's revoked holds to the engine. Break triggers it
+// by touching the client's liveness file.
+func (sess *session) notifyRevoked() {
+	ctx, cancel := context.WithTimeout(context.Background(), busyTimeout)
 	defer cancel()
 	var events []driver.Event
-	err := st.db.write(ctx, func(q *queries) error {
-		return q.each("broken", []any{st.live.id}, func(row *sql.Rows) error {
+	err := sess.db.write(ctx, func(q *queries) error {
+		return q.each("pop_revocations", []any{sess.liveness.id}, func(row *sql.Rows) error {
 			e := driver.Event{Kind: driver.Revoked}
 			err := row.Scan(&e.Name, &e.Owner)
 			events = append(events, e)
@@ -81,6 +82,6 @@ func (st *session) tellBroken() {
 		return
 	}
 	for _, e := range events {
-		st.store.notify(e)
+		sess.store.notify(e)
 	}
 }

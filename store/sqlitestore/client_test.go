@@ -15,7 +15,7 @@ import (
 
 func TestClients(t *testing.T) {
 	t.Parallel()
-	dir := folder(t)
+	dir := tempDir(t)
 	a, err := holdfast.Open(t.Context(), "sqlite:"+dir, &holdfast.Options{Label: "nightly"})
 	if err != nil {
 		t.Fatal(err)
@@ -35,11 +35,11 @@ func TestClients(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := b.Mutex("n", nil).TryLock(t.Context()); !errors.Is(err, holdfast.ErrHeld) {
-		t.Errorf("TryLock of a held name said %v", err)
+		t.Errorf("TryLock of a held name = %v", err)
 	}
 	h, err := b.Holder(t.Context(), "n")
 	if err != nil || h.Label != "nightly" || h.PID == 0 || h.Host == "" || h.Token != lease.Token() || h.Since.Before(earliest) {
-		t.Errorf("the holder is %+v, %v", h, err)
+		t.Errorf("Holder = %+v, %v", h, err)
 	}
 	if got := a.Inherit(); len(got) != 1 {
 		t.Errorf("a child can inherit %d files, want 1", len(got))
@@ -52,10 +52,10 @@ func TestClients(t *testing.T) {
 	}
 }
 
-// TestNewTouchesNothing: what is wrong shows with the first request.
-func TestNewTouchesNothing(t *testing.T) {
+// New does not access the directory; the first request does.
+func TestNewCreatesNoFiles(t *testing.T) {
 	t.Parallel()
-	dir := folder(t)
+	dir := tempDir(t)
 	c, err := sqlitestore.New(&sqlitestore.Options{Dir: dir})
 	if err != nil {
 		t.Fatal(err)
@@ -63,10 +63,10 @@ func TestNewTouchesNothing(t *testing.T) {
 	if err := c.Close(t.Context()); err != nil {
 		t.Error(err)
 	}
-	if left := files(t, filepath.Dir(dir), ""); len(left) > 0 {
-		t.Errorf("New made %q", left)
+	if left := globPrefix(t, filepath.Dir(dir), ""); len(left) > 0 {
+		t.Errorf("New created %q", left)
 	}
 	if _, err := sqlitestore.New(&sqlitestore.Options{Dir: dir, Client: holdfast.Options{Timeout: -1}}); !errors.Is(err, holdfast.ErrInvalid) {
-		t.Errorf("New with bad options said %v", err)
+		t.Errorf("New with bad options = %v", err)
 	}
 }

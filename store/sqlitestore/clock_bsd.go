@@ -8,22 +8,22 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// clock reads time that all processes of the machine share.
+// clock is a monotonic clock shared by all processes on the machine.
 type clock struct{ boot string }
 
 func newClock() (clock, error) {
 	boot, err := unix.Sysctl(bootID)
 	if err != nil || boot == "" {
-		return clock{}, fmt.Errorf("cannot tell this boot from others: sysctl %s: %w", bootID, err)
+		return clock{}, fmt.Errorf("cannot read the boot ID: sysctl %s: %w", bootID, err)
 	}
 	return clock{boot: boot}, nil
 }
 
-// now is an instant in nanoseconds.
+// now returns the current time in nanoseconds.
 func (c clock) now() int64 {
 	var ts unix.Timespec
 	if err := unix.ClockGettime(monotonic, &ts); err != nil {
-		panic(err) // every system of this build has this clock
+		panic(err) // macOS and FreeBSD always have this clock
 	}
 	return ts.Nano()
 }

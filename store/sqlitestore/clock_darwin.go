@@ -2,5 +2,5 @@ package sqlitestore
 
 const (
 	bootID    = "kern.bootsessionuuid"
-	monotonic = 8 // CLOCK_UPTIME_RAW: stops in sleep, as Go's own clock does
+	monotonic = 8 // CLOCK_UPTIME_RAW stops during suspend, like Go's monotonic clock
 )

@@ -14,17 +14,17 @@ func TestParseOffset(t *testing.T) {
 		"":                                                                   0,
 	} {
 		if got, err := parseOffset(text); err != nil || got != want {
-			t.Errorf("%q is %d, %v: want %d", text, got, err, want)
+			t.Errorf("parseOffset(%q) = %d, %v; want %d", text, got, err, want)
 		}
 	}
 	for _, text := range []string{"monotonic", "monotonic x 0", "monotonic 1"} {
 		if got, err := parseOffset(text); err == nil {
-			t.Errorf("%q is %d, want an error", text, got)
+			t.Errorf("parseOffset(%q) = %d, want an error", text, got)
 		}
 	}
 }
 
-// TestClock: the clock runs as Go's does.
+// The clock advances at the same rate as Go's monotonic clock.
 func TestClock(t *testing.T) {
 	c, err := newClock()
 	if err != nil {
@@ -38,6 +38,6 @@ func TestClock(t *testing.T) {
 	to := c.now()
 	after := time.Now()
 	if ran := time.Duration(to - from); ran < ended.Sub(began) || ran > after.Sub(before) {
-		t.Errorf("it ran %v, in more than %v and less than %v", ran, ended.Sub(began), after.Sub(before))
+		t.Errorf("the clock advanced by %v, want between %v and %v", ran, ended.Sub(began), after.Sub(before))
 	}
 }

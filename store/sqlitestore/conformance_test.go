@@ -16,7 +16,7 @@ func TestConformance(t *testing.T) {
 	t.Parallel()
 	drivertest.Run(t, drivertest.Harness{
 		Place: func(tb testing.TB) func() driver.Store {
-			tb.(*testing.T).Parallel() // each rule has its own folder, and several mostly sleep
+			tb.(*testing.T).Parallel() // each case has its own directory, and several mostly sleep
 			dir := filepath.Join(tb.TempDir(), "locks")
 			return func() driver.Store { return newStore(tb, dir) }
 		},

@@ -11,63 +11,65 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
-	_ "modernc.org/sqlite" // the database/sql driver "sqlite"
+	_ "modernc.org/sqlite" // registers the database/sql driver "sqlite"
 )
 
 const (
-	// patience bounds the wait for the write lock where ctx has no deadline.
-	patience = 10 * time.Second
-	// tidy bounds it where nobody asks for the outcome.
-	tidy = time.Second
-	// shortPause and longPause bound the pauses of that wait. SQLite offers
-	// nothing to wait on, and its own pauses end with no context.
-	shortPause = 50 * time.Microsecond
-	longPause  = 5 * time.Millisecond
+	// busyTimeout is the longest wait for SQLite's write lock.
+	busyTimeout = 10 * time.Second
+	// cleanupTimeout limits that wait for best-effort cleanup.
+	cleanupTimeout = time.Second
+	// minBackoff and maxBackoff limit the delay between attempts. SQLite has no way to
+	// block on the lock, and its own busy handler cannot be canceled.
+	minBackoff = 50 * time.Microsecond
+	maxBackoff = 5 * time.Millisecond
 )
 
-// errReplaced says that the database at our path is not the one we opened.
+// errReplaced means that the path no longer refers to the open database.
 var errReplaced = errors.New("the database was deleted or replaced")
 
-// database is the SQLite file. It has one connection: SQLite has one writer at
-// a time anyway, and goroutines of one process queue better here than there.
+// database is an open SQLite file. It uses a single connection, because SQLite allows
+// only one writer and goroutines queue more efficiently on a channel than on SQLite's
+// lock.
 type database struct {
-	path string
-	pool *sql.DB
-	conn *sql.Conn
-	file [3]os.FileInfo  // what was opened, by part
-	turn chan struct{}   // held by whoever uses conn
-	shut chan struct{}   // closed by close
-	done <-chan struct{} // closed when the store is
-	q    queries
+	path   string
+	pool   *sql.DB
+	conn   *sql.Conn
+	files  [3]os.FileInfo  // the files that were opened, in the order of fileSuffixes
+	sem    chan struct{}   // semaphore that guards conn
+	closed chan struct{}   // closed by close
+	done   <-chan struct{} // closed when the Store is closed
+	q      queries
 }
 
-// parts are what a database consists of while it is open: the file, its log, and the
-// index of that. Without one of them programs would not see each other's locks.
-var parts = [3]string{"", "-wal", "-shm"}
+// fileSuffixes identifies the files of an open database: the main file, the
+// write-ahead log and its index. Processes see each other's locks only if they share
+// all three.
+var fileSuffixes = [3]string{"", "-wal", "-shm"}
 
-// openDatabase opens the database of p, and makes it if it is missing.
-func openDatabase(ctx context.Context, p place, done <-chan struct{}) (*database, error) {
-	path := p.database()
-	before, err := p.createDatabase()
+// openDatabase opens the database in dir, creating it if necessary.
+func openDatabase(ctx context.Context, dir stateDir, done <-chan struct{}) (*database, error) {
+	path := dir.databasePath()
+	before, err := dir.createDatabase()
 	if err != nil {
-		return nil, explainFile(err)
+		return nil, wrapFileError(err)
 	}
-	d := &database{path: path, turn: make(chan struct{}, 1), shut: make(chan struct{}), done: done}
+	d := &database{path: path, sem: make(chan struct{}, 1), closed: make(chan struct{}), done: done}
 	if err := d.connect(ctx); err != nil {
 		return nil, err
 	}
-	if err := d.retry(ctx, done, func() error { return d.setUp(p) }); err != nil {
+	if err := d.retry(ctx, done, func() error { return d.setUp() }); err != nil {
 		_ = d.close(ctx)
 		return nil, err
 	}
-	// The same file before and after is the one that SQLite has opened.
-	d.file[0] = before
-	for i := 1; i < len(parts) && err == nil; i++ {
-		d.file[i], err = os.Lstat(path + parts[i])
+	// If the path refers to the same file before and after, SQLite opened that file.
+	d.files[0] = before
+	for i := 1; i < len(fileSuffixes) && err == nil; i++ {
+		d.files[i], err = os.Lstat(path + fileSuffixes[i])
 	}
 	if err != nil || d.replaced() {
 		_ = d.close(ctx)
-		return nil, fmt.Errorf("%w: %s: %w while it was opened: try again", driver.ErrUnavailable, path, errReplaced)
+		return nil, fmt.Errorf("%w: %s: %w while being opened; try again", driver.ErrUnavailable, path, errReplaced)
 	}
 	return d, nil
 }
@@ -76,37 +78,37 @@ func (d *database) connect(ctx context.Context) error {
 	dsn := url.URL{Scheme: "file", Path: d.path}
 	pool, err := sql.Open("sqlite", dsn.String())
 	if err != nil {
-		return explain(d.path, err)
+		return wrapSQLiteError(d.path, err)
 	}
 	conn, err := pool.Conn(ctx)
 	if err != nil {
 		_ = pool.Close()
 		if ctx.Err() != nil {
-			return fmt.Errorf("%w: %s: %w", driver.ErrUnavailable, d.path, err)
+			return interrupted(d.path, "opening the database", err)
 		}
-		return explain(d.path, err)
+		return wrapSQLiteError(d.path, err)
 	}
 	d.pool, d.conn = pool, conn
 	d.q = queries{conn: conn, stmts: map[string]*sql.Stmt{}}
 	return nil
 }
 
-// write runs fn in a transaction that has the write lock from the start. It
-// ends with driver.ErrClosed when the store is closed.
+// write runs fn in a transaction that holds the write lock from the start. It returns
+// driver.ErrClosed if the store is closed while it waits.
 func (d *database) write(ctx context.Context, fn func(*queries) error) error {
 	return d.transact(ctx, d.done, fn)
 }
 
-// finish is write for a store that is already closed.
-func (d *database) finish(ctx context.Context, fn func(*queries) error) error {
+// writeCleanup is like write, but also works after the store is closed.
+func (d *database) writeCleanup(ctx context.Context, fn func(*queries) error) error {
 	return d.transact(ctx, nil, fn)
 }
 
 func (d *database) transact(ctx context.Context, done <-chan struct{}, fn func(*queries) error) error {
-	if err := d.enter(ctx, done); err != nil {
+	if err := d.lockConn(ctx, done); err != nil {
 		return err
 	}
-	defer d.leave()
+	defer d.unlockConn()
 	if d.replaced() {
 		return errReplaced
 	}
@@ -114,45 +116,44 @@ func (d *database) transact(ctx context.Context, done <-chan struct{}, fn func(*
 		return err
 	}
 	if err := fn(&d.q); err != nil {
-		_ = d.q.exec("rollback") // SQLite may have done so already
-		return explain(d.path, err)
+		_ = d.q.exec("rollback") // SQLite may have rolled back already
+		return wrapSQLiteError(d.path, err)
 	}
 	return d.commit()
 }
 
-// commit runs to its end whatever becomes of the caller, so that its outcome is
-// known unless the disk fails.
+// commit cannot be canceled, so its outcome is known unless the disk fails.
 func (d *database) commit() error {
 	err := d.q.exec("commit")
 	if err == nil {
 		return nil
 	}
 	_ = d.q.exec("rollback")
-	return explainCommit(d.path, err)
+	return wrapCommitError(d.path, err)
 }
 
-// read runs fn, which must write nothing.
+// read runs fn, which must not write.
 func (d *database) read(ctx context.Context, fn func(*queries) error) error {
-	if err := d.enter(ctx, d.done); err != nil {
+	if err := d.lockConn(ctx, d.done); err != nil {
 		return err
 	}
-	defer d.leave()
+	defer d.unlockConn()
 	if d.replaced() {
 		return errReplaced
 	}
 	return d.retry(ctx, d.done, func() error { return fn(&d.q) })
 }
 
-// retry repeats fn while SQLite says that another process is in the way.
+// retry calls fn until the database is no longer locked by another process.
 func (d *database) retry(ctx context.Context, done <-chan struct{}, fn func() error) error {
 	err := fn()
 	if !isBusy(err) {
-		return explain(d.path, err)
+		return wrapSQLiteError(d.path, err)
 	}
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, busyTimeout)
 	defer cancel()
-	for pause := shortPause; isBusy(err); pause = min(2*pause, longPause) {
-		t := time.NewTimer(pause/2 + rand.N(pause))
+	for delay := minBackoff; isBusy(err); delay = min(2*delay, maxBackoff) {
+		t := time.NewTimer(delay/2 + rand.N(delay))
 		select {
 		case <-t.C:
 			err = fn()
@@ -161,53 +162,53 @@ func (d *database) retry(ctx context.Context, done <-chan struct{}, fn func() er
 			return driver.ErrClosed
 		case <-ctx.Done():
 			t.Stop()
-			return fmt.Errorf("%w: %s: another process keeps it locked, perhaps one that is stopped: %w", driver.ErrUnavailable, d.path, ctx.Err())
+			return &contextError{d.path + " is locked by another process; check whether that process is stopped", ctx.Err()}
 		}
 	}
-	return explain(d.path, err)
+	return wrapSQLiteError(d.path, err)
 }
 
-func (d *database) enter(ctx context.Context, done <-chan struct{}) error {
+func (d *database) lockConn(ctx context.Context, done <-chan struct{}) error {
 	if err := ctx.Err(); err != nil {
-		return fmt.Errorf("%w: %w", driver.ErrUnavailable, err)
+		return interrupted(d.path, "waiting for the database", err)
 	}
 	select {
-	case d.turn <- struct{}{}:
+	case d.sem <- struct{}{}:
 		return nil
 	case <-done:
 		return driver.ErrClosed
-	case <-d.shut:
+	case <-d.closed:
 		return errReplaced
 	case <-ctx.Done():
-		return fmt.Errorf("%w: %w", driver.ErrUnavailable, ctx.Err())
+		return interrupted(d.path, "waiting for the database", ctx.Err())
 	}
 }
 
-func (d *database) leave() { <-d.turn }
+func (d *database) unlockConn() { <-d.sem }
 
-// replaced looks at the path only: to open and close the file ourselves would
-// drop SQLite's locks on it.
+// replaced reports whether any database file was deleted or replaced. It must not open
+// the files, because closing them would drop SQLite's POSIX locks.
 func (d *database) replaced() bool {
-	for i, part := range parts {
-		now, err := os.Lstat(d.path + part)
-		if err != nil || !os.SameFile(d.file[i], now) {
+	for i, suffix := range fileSuffixes {
+		now, err := os.Lstat(d.path + suffix)
+		if err != nil || !os.SameFile(d.files[i], now) {
 			return true
 		}
 	}
 	return false
 }
 
-// close waits for the call in progress, if there is one. Those that come later find
-// the database replaced by another, or their store closed.
+// close waits for any call in progress and closes the database. Later calls return
+// errReplaced or driver.ErrClosed.
 func (d *database) close(ctx context.Context) error {
-	close(d.shut)
+	close(d.closed)
 	select {
-	case d.turn <- struct{}{}: // never given back
+	case d.sem <- struct{}{}: // never released
 	default:
 		select {
-		case d.turn <- struct{}{}:
+		case d.sem <- struct{}{}:
 		case <-ctx.Done():
-			return fmt.Errorf("%w: %w", driver.ErrUnavailable, ctx.Err())
+			return interrupted(d.path, "closing the database", ctx.Err())
 		}
 	}
 	d.q.close()

@@ -10,83 +10,84 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 )
 
-// Diagnose implements driver.Doctor. It looks at the folder, at the room on its
-// disk, at the database, and at whether waiters can be woken.
+// Diagnose implements driver.Doctor. It checks the directory's location, free disk
+// space, database integrity and waiter notifications.
 func (s *Store) Diagnose(ctx context.Context) ([]driver.Finding, error) {
 	var damage []string
-	err := s.do(ctx, func(st *session) error {
-		return st.db.read(ctx, func(q *queries) (err error) {
-			damage, err = q.strings("check")
+	err := s.withSession(ctx, func(sess *session) error {
+		return sess.db.read(ctx, func(q *queries) (err error) {
+			damage, err = q.strings("quick_check")
 			return err
 		})
 	})
 	if err != nil {
 		return nil, err
 	}
-	return []driver.Finding{s.place.diagnose(), s.place.diagnoseRoom(), diagnoseDatabase(damage), s.place.diagnoseWatch()}, nil
+	return []driver.Finding{s.dir.diagnoseLocation(), s.dir.diagnoseDisk(), diagnoseDatabase(damage), s.dir.diagnoseWatch()}, nil
 }
 
-// diagnose looks at where the folder is. Who deletes it ends all locks in it.
-func (p place) diagnose() driver.Finding {
+// diagnoseLocation warns about temporary directories, which may be deleted along with
+// their locks.
+func (d stateDir) diagnoseLocation() driver.Finding {
 	for _, dir := range []string{os.TempDir(), "/tmp", "/var/tmp"} {
-		if rest, err := filepath.Rel(dir, p.dir); err == nil && rest != ".." && !strings.HasPrefix(rest, "../") {
+		if rel, err := filepath.Rel(dir, d.path); err == nil && rel != ".." && !strings.HasPrefix(rel, "../") {
 			return driver.Finding{
 				Check: "folder", Severity: driver.Warning,
-				Found:    "the folder is among temporary files, which many systems clean up",
-				Risk:     "Whoever deletes it ends all its locks, while their holders work on until their next renewal.",
-				Remedy:   "Use a folder that stays, from all that lock there:",
+				Found:    "the state directory is in a temporary location that the system may clean up",
+				Risk:     "If it is deleted, all its locks are lost, and holders do not notice until their next renewal.",
+				Remedy:   "Switch all clients to a permanent directory:",
 				Settings: []driver.Setting{{Where: "--store", Line: "sqlite:/srv/app/locks"}},
 			}
 		}
 	}
-	return driver.Finding{Check: "folder", Severity: driver.Fine, Found: "on a disk of this machine, where nothing cleans up"}
+	return driver.Finding{Check: "folder", Severity: driver.Fine, Found: "on a local disk, not in a temporary location"}
 }
 
-// least is how much room there should be: far more than the database takes.
-const least = 16 << 20
+// minFreeSpace is the warning threshold. The database needs far less.
+const minFreeSpace = 16 << 20
 
-func (p place) diagnoseRoom() driver.Finding {
-	f := driver.Finding{Check: "disk", Severity: driver.Fine, Found: "there is room"}
-	room, err := roomIn(p.dir)
+func (d stateDir) diagnoseDisk() driver.Finding {
+	f := driver.Finding{Check: "disk", Severity: driver.Fine, Found: "enough free space"}
+	free, err := freeSpace(d.path)
 	switch {
 	case err != nil:
-		f.Severity, f.Found = driver.Unchecked, "cannot see how much room there is: "+err.Error()
-	case room < least:
-		f.Severity, f.Found = driver.Warning, fmt.Sprintf("%d kB are left on the disk", room>>10)
-		f.Risk = "When it is full, locks cannot be taken or renewed: leases end at their deadlines."
-		f.Remedy = "Free some space. To see where it went:"
-		f.Settings = []driver.Setting{{Where: "shell", Line: "df -h " + p.dir}}
+		f.Severity, f.Found = driver.Unchecked, "cannot determine free disk space: "+err.Error()
+	case free < minFreeSpace:
+		f.Severity, f.Found = driver.Warning, fmt.Sprintf("%d kB of disk space left", free>>10)
+		f.Risk = "If the disk fills up, locks cannot be acquired or renewed, and leases end at their deadlines."
+		f.Remedy = "Free some space. To see disk usage:"
+		f.Settings = []driver.Setting{{Where: "shell", Line: "df -h " + d.path}}
 	}
 	return f
 }
 
-// diagnoseDatabase reads what SQLite found: "ok", or what is wrong.
+// diagnoseDatabase converts the result of SQLite's quick_check to a finding.
 func diagnoseDatabase(damage []string) driver.Finding {
 	if len(damage) == 1 && damage[0] == "ok" {
-		return driver.Finding{Check: "database", Severity: driver.Fine, Found: "sound"}
+		return driver.Finding{Check: "database", Severity: driver.Fine, Found: "integrity check passed"}
 	}
 	return driver.Finding{
 		Check: "database", Severity: driver.Critical, Found: "damaged: " + strings.Join(damage, "; "),
-		Risk:   "Any lock may be refused, or seem free.",
-		Remedy: "Stop what uses the folder, then move it away: all locks in it end.",
+		Risk:   "Any lock may be refused or wrongly appear free.",
+		Remedy: "Stop all clients, then move the state directory away. This discards all its locks.",
 	}
 }
 
-func (p place) diagnoseWatch() driver.Finding {
-	f := driver.Finding{Check: "wake-ups", Severity: driver.Fine, Found: "waiters look four times a second: this system does not wake them"}
+func (d stateDir) diagnoseWatch() driver.Finding {
+	f := driver.Finding{Check: "wake-ups", Severity: driver.Fine, Found: "waiters poll four times a second; notifications require Linux"}
 	if !canWatch {
 		return f
 	}
-	w, err := newWatch(p.dir)
+	w, err := newWatcher(d.path)
 	if err == nil {
 		w.close()
-		f.Found = "waiters are woken at once"
+		f.Found = "waiters are notified immediately"
 		return f
 	}
 	const setting = "fs.inotify.max_user_instances"
-	f.Severity, f.Found = driver.Warning, "waiters cannot be woken: "+err.Error()
-	f.Risk = "They look four times a second instead, which costs them time, and the machine some work."
-	f.Remedy = "Allow this user more instances of inotify:"
+	f.Severity, f.Found = driver.Warning, "waiters cannot be notified: "+err.Error()
+	f.Risk = "Waiters poll four times a second instead, which adds latency and CPU load."
+	f.Remedy = "Raise the per-user limit on inotify instances:"
 	f.Settings = []driver.Setting{
 		{Where: "sysctl.conf", Line: setting + " = 1024"},
 		{Where: "shell", Line: "sysctl -w " + setting + "=1024"},

@@ -1,6 +1,7 @@
 package sqlitestore
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -11,8 +12,8 @@ import (
 	codes "modernc.org/sqlite/lib"
 )
 
-// code returns SQLite's primary result code of err, or 0.
-func code(err error) int {
+// resultCode returns the primary SQLite result code of err, or 0.
+func resultCode(err error) int {
 	var e *sqlite.Error
 	if !errors.As(err, &e) {
 		return 0
@@ -20,61 +21,80 @@ func code(err error) int {
 	return e.Code() & 0xff
 }
 
-// isFull reports whether the disk has no room left, for the database or for the
-// index of its log. SQLite counts the latter among the errors of the disk.
+// isFull reports whether the disk has no space for the database or its WAL index.
+// SQLite reports the latter as an I/O error.
 func isFull(err error) bool {
 	var e *sqlite.Error
 	return errors.As(err, &e) && (e.Code() == codes.SQLITE_FULL || e.Code() == codes.SQLITE_IOERR_SHMSIZE)
 }
 
 func isBusy(err error) bool {
-	c := code(err)
+	c := resultCode(err)
 	return c == codes.SQLITE_BUSY || c == codes.SQLITE_LOCKED
 }
 
-// explain puts what SQLite said about the file at path, before a commit, into
-// the words of the contract. Other errors pass.
-func explain(path string, err error) error {
+// wrapSQLiteError maps a SQLite error from before a commit to an error of package
+// driver. Other errors are returned unchanged.
+func wrapSQLiteError(path string, err error) error {
 	if isFull(err) {
-		return fmt.Errorf("%w %w: %s: the disk is full: free some space: %w", driver.ErrRefused, driver.ErrTemporary, path, err)
+		return fmt.Errorf("%w %w: %s: the disk is full: %w; free some space", driver.ErrRefused, driver.ErrTemporary, path, err)
 	}
-	switch code(err) {
+	switch resultCode(err) {
 	case 0:
 		return err
 	case codes.SQLITE_CORRUPT, codes.SQLITE_NOTADB:
-		return fmt.Errorf("%w: %s: %w: stop what uses it, then move the folder away; all locks in it end", driver.ErrCorrupt, path, err)
+		return fmt.Errorf("%w: %s: %w; stop all clients and move the directory away, which discards its locks", driver.ErrCorrupt, path, err)
 	case codes.SQLITE_READONLY, codes.SQLITE_PERM, codes.SQLITE_AUTH:
-		return fmt.Errorf("%w: %s cannot be written: give this user the right to, or choose another folder: %w", driver.ErrRefused, path, err)
+		return fmt.Errorf("%w: %s is not writable: %w; give this user write permission", driver.ErrRefused, path, err)
 	case codes.SQLITE_CANTOPEN:
-		return fmt.Errorf("%w: %s cannot be opened: check its rights and those of its folder: %w", driver.ErrRefused, path, err)
-	case codes.SQLITE_CONSTRAINT: // our own row is gone
-		return fmt.Errorf("%w: %s: this client was removed from it: %w", errReplaced, path, err)
+		return fmt.Errorf("%w: cannot open %s: %w; check the permissions of the file and its directory", driver.ErrRefused, path, err)
+	case codes.SQLITE_CONSTRAINT: // this client's row was deleted
+		return fmt.Errorf("%w: %s: this client's record was deleted: %w", errReplaced, path, err)
 	case codes.SQLITE_IOERR, codes.SQLITE_NOMEM, codes.SQLITE_BUSY, codes.SQLITE_LOCKED, codes.SQLITE_INTERRUPT:
 		return fmt.Errorf("%w: %s: %w", driver.ErrUnavailable, path, err)
 	}
 	return fmt.Errorf("%w: %s: %w", driver.ErrRefused, path, err)
 }
 
-// explainCommit does so for a commit: where the disk failed, nobody knows
-// whether it is done.
-func explainCommit(path string, err error) error {
-	if code(err) == codes.SQLITE_IOERR {
+// wrapCommitError is like wrapSQLiteError, but for a commit, whose outcome is unknown
+// after an I/O error.
+func wrapCommitError(path string, err error) error {
+	if resultCode(err) == codes.SQLITE_IOERR {
 		return fmt.Errorf("%w: %s: %w", driver.ErrUnknown, path, err)
 	}
-	return explain(path, err)
+	return wrapSQLiteError(path, err)
 }
 
-// explainFile does so for an error of the file system, which names its path.
-func explainFile(err error) error {
+// wrapFileError maps a file system error, which already includes the path, to an error
+// of package driver.
+func wrapFileError(err error) error {
 	switch {
 	case errors.Is(err, driver.ErrRefused), errors.Is(err, driver.ErrUnavailable):
 		return err
 	case errors.Is(err, fs.ErrPermission), errors.Is(err, syscall.EROFS):
-		return fmt.Errorf("%w: %w: give this user the right to write there, or choose another folder", driver.ErrRefused, err)
+		return fmt.Errorf("%w: %w; choose a directory that this user can write to", driver.ErrRefused, err)
 	case errors.Is(err, syscall.ENOSPC):
-		return fmt.Errorf("%w %w: %w: free some space", driver.ErrRefused, driver.ErrTemporary, err)
+		return fmt.Errorf("%w %w: %w; free some space", driver.ErrRefused, driver.ErrTemporary, err)
 	case errors.Is(err, syscall.EMFILE), errors.Is(err, syscall.ENFILE):
-		return fmt.Errorf("%w: %w: raise the limit of open files", driver.ErrUnavailable, err)
+		return fmt.Errorf("%w: %w; raise the open file limit", driver.ErrUnavailable, err)
 	}
-	return fmt.Errorf("%w: %w: choose another folder", driver.ErrRefused, err)
+	return fmt.Errorf("%w: %w; choose another directory", driver.ErrRefused, err)
+}
+
+// contextError is an ErrUnavailable caused by a context that is done. It wraps the
+// context's error but omits its text, because the engine reports that itself.
+type contextError struct {
+	msg string
+	err error
+}
+
+func (e *contextError) Error() string   { return driver.ErrUnavailable.Error() + ": " + e.msg }
+func (e *contextError) Unwrap() []error { return []error{driver.ErrUnavailable, e.err} }
+
+// interrupted returns the error for an action on path whose context ended with err.
+func interrupted(path, action string, err error) error {
+	if errors.Is(err, context.Canceled) {
+		return &contextError{path + ": canceled while " + action, err}
+	}
+	return &contextError{path + ": timed out while " + action, err}
 }

@@ -4,18 +4,18 @@ package sqlitestore
 
 import "time"
 
-// NeverLook leaves s to what wakes it, so that a test shows that something does.
-func (s *Store) NeverLook() { s.looks = looks{first: time.Hour, later: time.Hour} }
+// DisableRecheck stops periodic checks, so that only a notification wakes a waiter.
+func (s *Store) DisableRecheck() { s.recheck = recheckIntervals{first: time.Hour, later: time.Hour} }
 
 // WatchesHolder reports whether a waiter of s watches a holder's liveness file.
-// A death before that is found only by polling, which NeverLook disables.
+// A death before that is found only by polling, which DisableRecheck disables.
 func (s *Store) WatchesHolder() bool {
-	h := s.current.Load().hub
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	for _, listeners := range h.listeners {
+	n := s.current.Load().notifier
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for _, listeners := range n.listeners {
 		for l := range listeners {
-			if l.client != "" {
+			if l.holderFile != "" {
 				return true
 			}
 		}
@@ -26,7 +26,7 @@ func (s *Store) WatchesHolder() bool {
 // WhileBlocked calls f while s cannot use its database.
 func (s *Store) WhileBlocked(f func() error) error {
 	db := s.current.Load().db
-	db.turn <- struct{}{}
-	defer db.leave()
+	db.sem <- struct{}{}
+	defer db.unlockConn()
 	return f()
 }

@@ -19,8 +19,9 @@ import (
 	"github.com/holdfast-go/holdfast/store/sqlitestore"
 )
 
-// run changes a database behind the store's back, when its writers let it.
-func run(t testing.TB, path, script string) {
+// execSQL modifies a database through a separate connection, waiting for other writers
+// if necessary.
+func execSQL(t testing.TB, path, script string) {
 	t.Helper()
 	db, err := sql.Open("sqlite", "file:"+path+"?_pragma=busy_timeout(10000)")
 	if err != nil {
@@ -32,48 +33,47 @@ func run(t testing.TB, path, script string) {
 	}
 }
 
-// TestUnusable: what is wrong with a folder is one clear error, and nothing in
-// the folder is changed by it.
-func TestUnusable(t *testing.T) {
+// An unusable directory produces one clear error and is left unchanged.
+func TestUnusableDirectory(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
-		break_ func(t *testing.T, dir, db string)
-		want   error
-		says   string
+		setup    func(t *testing.T, dir, db string)
+		want     error
+		wantText string
 	}{
 		"garbage": {
-			func(t *testing.T, _, db string) { write(t, db, strings.Repeat("garbage ", 1000)) },
-			driver.ErrCorrupt, "move the folder away",
+			func(t *testing.T, _, db string) { writeFile(t, db, strings.Repeat("garbage ", 1000)) },
+			driver.ErrCorrupt, "move the directory away",
 		},
 		"torn": {
 			func(t *testing.T, dir, db string) {
-				closeStore(t, used(t, dir))
+				closeStore(t, initStore(t, dir))
 				b, err := os.ReadFile(db)
 				if err != nil {
 					t.Fatal(err)
 				}
-				write(t, db, string(b[:1000])+strings.Repeat("?", len(b)-1000))
+				writeFile(t, db, string(b[:1000])+strings.Repeat("?", len(b)-1000))
 			},
-			driver.ErrCorrupt, "move the folder away",
+			driver.ErrCorrupt, "move the directory away",
 		},
 		"foreign": {
-			func(t *testing.T, _, db string) { run(t, db, "CREATE TABLE customers (id)") },
+			func(t *testing.T, _, db string) { execSQL(t, db, "CREATE TABLE customers (id)") },
 			driver.ErrRefused, "belongs to another program",
 		},
-		"marked": {
-			func(t *testing.T, _, db string) { run(t, db, "PRAGMA application_id = 7") },
+		"other application ID": {
+			func(t *testing.T, _, db string) { execSQL(t, db, "PRAGMA application_id = 7") },
 			driver.ErrRefused, "belongs to another program",
 		},
 		"newer": {
 			func(t *testing.T, dir, db string) {
-				closeStore(t, used(t, dir))
-				run(t, db, "PRAGMA user_version = 99")
+				closeStore(t, initStore(t, dir))
+				execSQL(t, db, "PRAGMA user_version = 99")
 			},
-			driver.ErrRefused, "has format 99, this program knows 1: update it",
+			driver.ErrRefused, "has format 99, but this version supports only format 1; upgrade Holdfast",
 		},
-		"folder for a file": {
+		"database is a directory": {
 			func(t *testing.T, _, db string) { mkdir(t, db, 0o700) },
-			driver.ErrRefused, "is not a regular file: remove it",
+			driver.ErrRefused, "is not a regular file; remove it",
 		},
 		"link": {
 			func(t *testing.T, dir, db string) {
@@ -81,53 +81,53 @@ func TestUnusable(t *testing.T) {
 					t.Fatal(err)
 				}
 			},
-			driver.ErrRefused, "is not a regular file: remove it",
+			driver.ErrRefused, "is not a regular file; remove it",
 		},
-		"file for a folder": {
+		"directory is a file": {
 			func(t *testing.T, dir, _ string) {
 				if err := os.Remove(dir); err != nil {
 					t.Fatal(err)
 				}
-				write(t, dir, "")
+				writeFile(t, dir, "")
 			},
-			driver.ErrRefused, "not a directory: choose another folder",
+			driver.ErrRefused, "not a directory; choose another directory",
 		},
 		"writable by all": {
 			func(t *testing.T, dir, _ string) { chmod(t, dir, 0o777) },
-			driver.ErrRefused, "chmod go-w it",
+			driver.ErrRefused, "run chmod go-w on it",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			dir := folder(t)
+			dir := tempDir(t)
 			mkdir(t, dir, 0o700)
 			db := filepath.Join(dir, "locks.db")
-			c.break_(t, dir, db)
+			c.setup(t, dir, db)
 			before, _ := os.ReadFile(db)
 			s := open(t, dir)
 			_, err := s.Try(t.Context(), request("n", time.Minute))
-			if !errors.Is(err, c.want) || !strings.Contains(err.Error(), c.says) || !strings.Contains(err.Error(), dir) {
-				t.Errorf("Try said %v: want %v, the path, and %q", err, c.want, c.says)
+			if !errors.Is(err, c.want) || !strings.Contains(err.Error(), c.wantText) || !strings.Contains(err.Error(), dir) {
+				t.Errorf("Try = %v; want %v, the path, and %q", err, c.want, c.wantText)
 			}
 			if after, _ := os.ReadFile(db); string(after) != string(before) {
 				t.Error("the file was changed")
 			}
-			if left := append(files(t, dir, "client-"), files(t, dir, "new-")...); len(left) > 0 {
+			if left := append(globPrefix(t, dir, "client-"), globPrefix(t, dir, "new-")...); len(left) > 0 {
 				t.Errorf("left behind: %q", left)
 			}
 		})
 	}
 }
 
-// TestDoctorFindsDamage: a database that is damaged while it is in use is found.
+// Diagnose detects damage to a database that is in use.
 func TestDoctorFindsDamage(t *testing.T) {
 	t.Parallel()
-	dir := folder(t)
-	s, db := used(t, dir), filepath.Join(dir, "locks.db")
+	dir := tempDir(t)
+	s, db := initStore(t, dir), filepath.Join(dir, "locks.db")
 	defer closeStore(t, s)
 	const schema = "PRAGMA writable_schema = ON; UPDATE sqlite_schema SET sql = replace(sql, '%s', '%s') WHERE name = 'names'"
-	run(t, db, fmt.Sprintf(schema, "used  INTEGER NOT NULL", "used  INTEGER"))
-	run(t, db, "INSERT INTO names (name, token) VALUES ('n', 1)")
-	run(t, db, fmt.Sprintf(schema, "used  INTEGER", "used  INTEGER NOT NULL"))
+	execSQL(t, db, fmt.Sprintf(schema, "used  INTEGER NOT NULL", "used  INTEGER"))
+	execSQL(t, db, "INSERT INTO names (name, token) VALUES ('n', 1)")
+	execSQL(t, db, fmt.Sprintf(schema, "used  INTEGER", "used  INTEGER NOT NULL"))
 	found, err := s.Diagnose(t.Context())
 	if err != nil {
 		t.Fatal(err)
@@ -138,8 +138,8 @@ func TestDoctorFindsDamage(t *testing.T) {
 	}
 }
 
-// used returns a store that has made its folder.
-func used(t *testing.T, dir string) *sqlitestore.Store {
+// initStore returns a store that has created its directory.
+func initStore(t *testing.T, dir string) *sqlitestore.Store {
 	t.Helper()
 	s := newStore(t, dir)
 	if err := s.Ping(t.Context()); err != nil {
@@ -155,7 +155,7 @@ func closeStore(t *testing.T, s *sqlitestore.Store) {
 	}
 }
 
-func write(t *testing.T, path, text string) {
+func writeFile(t *testing.T, path, text string) {
 	t.Helper()
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
@@ -177,21 +177,21 @@ func chmod(t *testing.T, path string, mode os.FileMode) {
 	}
 }
 
-// TestReadOnly needs another user than root, whom no mode stops.
+// The helper process drops root privileges, because root ignores file modes.
 func TestReadOnly(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
-		lock func(t *testing.T, dir string)
-		says string
+		restrict func(t *testing.T, dir string)
+		wantText string
 	}{
-		"folder": {func(t *testing.T, dir string) { chmod(t, dir, 0o500) }, "permission denied: give this user the right to write there"},
-		"file":   {func(t *testing.T, dir string) { chmod(t, filepath.Join(dir, "locks.db"), 0o400) }, "cannot be written: give this user the right to"},
+		"directory": {func(t *testing.T, dir string) { chmod(t, dir, 0o500) }, "permission denied; choose a directory that this user can write to"},
+		"file":      {func(t *testing.T, dir string) { chmod(t, filepath.Join(dir, "locks.db"), 0o400) }, "is not writable: attempt to write a readonly database (8); give this user write permission"},
 		"parent": {func(t *testing.T, dir string) {
 			chmod(t, filepath.Dir(dir), 0o500)
 			if err := os.RemoveAll(dir); err != nil && os.Geteuid() == 0 {
 				t.Fatal(err)
 			}
-		}, "permission denied: give this user the right to write there"},
+		}, "permission denied; choose a directory that this user can write to"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			top := t.TempDir()
@@ -210,11 +210,11 @@ func TestReadOnly(t *testing.T) {
 				p.want("ok", "release n")
 				p.want("ok", "reopen")
 			}
-			c.lock(t, dir)
+			c.restrict(t, dir)
 			t.Cleanup(func() { _ = os.Chmod(parent, 0o700); _ = os.Chmod(dir, 0o700) })
-			got := p.ask("try n 1m")
-			if !strings.HasPrefix(got, "error store refused: ") || !strings.Contains(got, c.says) {
-				t.Errorf("Try said %q: want %q", got, c.says)
+			got := p.call("try n 1m")
+			if !strings.HasPrefix(got, "error store refused: ") || !strings.Contains(got, c.wantText) {
+				t.Errorf("Try = %q: want %q", got, c.wantText)
 			}
 		})
 	}
@@ -227,110 +227,131 @@ func chown(t *testing.T, path string) {
 	}
 }
 
-func TestForeignFolder(t *testing.T) {
+func TestOtherUsersDirectory(t *testing.T) {
 	t.Parallel()
 	if os.Geteuid() != 0 {
-		t.Skip("not applicable: only root can make a folder of another user")
+		t.Skip("not applicable: only root can create a directory for another user")
 	}
-	dir := folder(t)
+	dir := tempDir(t)
 	mkdir(t, dir, 0o700)
 	chown(t, dir)
 	_, err := open(t, dir).Try(t.Context(), request("n", time.Minute))
-	if !errors.Is(err, driver.ErrRefused) || !strings.Contains(err.Error(), "belongs to user 65534, this is user 0") {
-		t.Errorf("Try said %v", err)
+	if !errors.Is(err, driver.ErrRefused) || !strings.Contains(err.Error(), "belongs to user 65534, but this process runs as user 0; run as the directory's owner") {
+		t.Errorf("Try = %v", err)
 	}
 }
 
-// TestLookMakesNoFolder: it would belong to who looked, and refuse who locks.
-func TestLookMakesNoFolder(t *testing.T) {
+// The remedy refers to the URL or to Options, depending on which the caller used.
+func TestSharedDirectoryRemedy(t *testing.T) {
 	t.Parallel()
-	dir := folder(t)
+	if os.Geteuid() != 0 {
+		t.Skip("not applicable: only root can create a directory for another user")
+	}
+	dir := tempDir(t)
+	mkdir(t, dir, 0o770)
+	chown(t, dir)
+	_, urlErr := sqlitestore.Open(t.Context(), "sqlite:"+dir, nil)
+	for want, err := range map[string]error{
+		"to share it, add ?system=true to the URL": urlErr,
+		"to share it, set Options.System":          open(t, dir).Ping(t.Context()),
+	} {
+		if _, remedy, _ := strings.Cut(fmt.Sprint(err), "; "); !errors.Is(err, driver.ErrRefused) || remedy != want {
+			t.Errorf("error = %v, want ErrRefused with remedy %q", err, want)
+		}
+	}
+}
+
+// A directory created by Inspect would belong to the inspecting user and lock out its
+// intended user.
+func TestInspectCreatesNoDirectory(t *testing.T) {
+	t.Parallel()
+	dir := tempDir(t)
 	hs, err := open(t, dir).Inspect(t.Context(), "")
 	if len(hs) > 0 || err != nil {
-		t.Errorf("Inspect shows %+v, %v: want nothing", hs, err)
+		t.Errorf("Inspect = %+v, %v; want nothing", hs, err)
 	}
 	if _, err := os.Stat(dir); !errors.Is(err, fs.ErrNotExist) {
-		t.Errorf("there is a folder after a look: %v", err)
+		t.Errorf("Stat after Inspect = %v, want ErrNotExist", err)
 	}
 }
 
-// TestReplaced: whoever takes the folder or the database away takes the locks
-// away. Their holders hear of it, and the store goes on in what is there now.
+// Removing the directory or database loses its locks. Renew reports the loss, and the
+// store continues with a new database.
 func TestReplaced(t *testing.T) {
 	t.Parallel()
 	for name, replace := range map[string]func(t *testing.T, dir string){
-		"folder deleted": func(t *testing.T, dir string) {
+		"directory deleted": func(t *testing.T, dir string) {
 			if err := os.RemoveAll(dir); err != nil {
 				t.Fatal(err)
 			}
 		},
-		"folder moved": func(t *testing.T, dir string) {
+		"directory moved": func(t *testing.T, dir string) {
 			if err := os.Rename(dir, dir+".old"); err != nil {
 				t.Fatal(err)
 			}
 		},
 		"database deleted": func(t *testing.T, dir string) {
-			for _, f := range files(t, dir, "locks.db") {
+			for _, f := range globPrefix(t, dir, "locks.db") {
 				if err := os.Remove(f); err != nil {
 					t.Fatal(err)
 				}
 			}
 		},
-		"folder replaced": func(t *testing.T, dir string) {
+		"directory replaced": func(t *testing.T, dir string) {
 			if err := os.Rename(dir, dir+".old"); err != nil {
 				t.Fatal(err)
 			}
-			closeStore(t, used(t, dir))
+			closeStore(t, initStore(t, dir))
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			dir := folder(t)
+			dir := tempDir(t)
 			s := open(t, dir)
-			g := take(t, s, "n", time.Hour)
+			g := mustTry(t, s, "n", time.Hour)
 			replace(t, dir)
 			if err := renew(t, s, g.Hold); !errors.Is(err, driver.ErrGone) {
-				t.Errorf("Renew said %v, want %v", err, driver.ErrGone)
+				t.Errorf("Renew = %v, want %v", err, driver.ErrGone)
 			}
-			next := take(t, s, "n", time.Hour)
+			next := mustTry(t, s, "n", time.Hour)
 			if next.Hold.Token <= g.Hold.Token {
 				t.Errorf("token %d came after %d", next.Hold.Token, g.Hold.Token)
 			}
 			if err := renew(t, s, next.Hold); err != nil {
-				t.Errorf("Renew in the new folder said %v", err)
+				t.Errorf("Renew in the new directory = %v", err)
 			}
-			refused(t, open(t, dir), "n")
+			mustBeBusy(t, open(t, dir), "n")
 		})
 	}
 }
 
-// TestLogReplaced: who opens a database whose log or index somebody removed does not see
-// what is done in the old one. Never do two go on with the same lock.
+// If the write-ahead log or its index is deleted, a new client does not see the writes
+// of existing clients. Two clients must still not both keep the same lock.
 func TestLogReplaced(t *testing.T) {
 	t.Parallel()
-	for _, gone := range []string{"locks.db-", "locks.db-shm"} {
-		dir := folder(t)
+	for _, prefix := range []string{"locks.db-", "locks.db-shm"} {
+		dir := tempDir(t)
 		a, b := open(t, dir), start(t, dir)
-		g := take(t, a, "n", time.Hour)
-		for _, f := range files(t, dir, gone) {
+		g := mustTry(t, a, "n", time.Hour)
+		for _, f := range globPrefix(t, dir, prefix) {
 			if err := os.Remove(f); err != nil {
 				t.Fatal(err)
 			}
 		}
-		granted := b.ask("try n 1h") == "ok"
+		granted := b.call("try n 1h") == "ok"
 		if renew(t, a, g.Hold) == nil && granted {
-			t.Errorf("without %s two hold the lock", gone)
+			t.Errorf("after deleting %s, two clients hold the lock", prefix)
 		}
 		if _, err := a.Release(t.Context(), g.Hold); err != nil {
-			t.Errorf("without %s: Release said %v", gone, err)
+			t.Errorf("without %s: Release = %v", prefix, err)
 		}
 		if !granted {
 			b.want("ok", "try n 1h")
 		}
-		refused(t, a, "n")
+		mustBeBusy(t, a, "n")
 	}
 }
 
-// TestReplacedWhileWaiting: the waiter does not wait for what is not there.
+// A waiter acquires the lock after the directory is removed.
 func TestReplacedWhileWaiting(t *testing.T) {
 	t.Parallel()
 	cases := map[string]func(dir string) error{
@@ -341,21 +362,21 @@ func TestReplacedWhileWaiting(t *testing.T) {
 	}
 	for name, remove := range cases {
 		t.Run(name, func(t *testing.T) {
-			dir := folder(t)
+			dir := tempDir(t)
 			a, b := open(t, dir), open(t, dir)
-			take(t, a, "n", time.Hour)
+			mustTry(t, a, "n", time.Hour)
 			done := make(chan error, 1)
 			go func() {
-				_, err := obtain(bounded(t), b, request("n", time.Minute))
+				_, err := acquire(timeoutContext(t), b, request("n", time.Minute))
 				done <- err
 			}()
-			waiters(t, a, "n", 1)
-			// The waiter must not recreate files in a folder that is half deleted.
+			awaitWaiters(t, a, "n", 1)
+			// The waiter must not recreate files in a directory that is half deleted.
 			if err := b.WhileBlocked(func() error { return remove(dir) }); err != nil {
 				t.Fatal(err)
 			}
 			if err := <-done; err != nil {
-				t.Fatalf("the waiter was told: %v", err)
+				t.Fatalf("the waiter failed: %v", err)
 			}
 		})
 	}

@@ -4,9 +4,9 @@ package sqlitestore
 
 import "golang.org/x/sys/unix"
 
-// distantType names the type of dir's file system if it may span machines, else
-// it is empty.
-func distantType(dir string) (string, error) {
+// remoteFSType returns the type of dir's file system if other machines may share it,
+// and "" otherwise.
+func remoteFSType(dir string) (string, error) {
 	var st unix.Statfs_t
 	if err := unix.Statfs(dir, &st); err != nil {
 		return "", err

@@ -2,9 +2,9 @@ package sqlitestore
 
 import "golang.org/x/sys/unix"
 
-// distant names the file systems whose files another machine may share, where
-// flock and the clock of this machine say nothing about the others.
-var distant = map[uint32]string{
+// remoteFSTypes lists the file systems that other machines may share. Those machines
+// share neither this machine's file locks nor its clock.
+var remoteFSTypes = map[uint32]string{
 	unix.NFS_SUPER_MAGIC:   "NFS",
 	unix.SMB_SUPER_MAGIC:   "SMB",
 	unix.SMB2_SUPER_MAGIC:  "SMB",
@@ -27,12 +27,12 @@ var distant = map[uint32]string{
 	0x7c7c6673:             "Parallels shared folders",
 }
 
-// distantType names the type of dir's file system if it may span machines, else
-// it is empty.
-func distantType(dir string) (string, error) {
+// remoteFSType returns the type of dir's file system if other machines may share it,
+// and "" otherwise.
+func remoteFSType(dir string) (string, error) {
 	var st unix.Statfs_t
 	if err := unix.Statfs(dir, &st); err != nil {
 		return "", err
 	}
-	return distant[uint32(st.Type)], nil
+	return remoteFSTypes[uint32(st.Type)], nil
 }

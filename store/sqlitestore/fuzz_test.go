@@ -11,8 +11,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 )
 
-// FuzzURL: whatever a URL says, it names an absolute folder or is refused as
-// invalid.
+// FuzzURL checks that every URL yields an absolute path or ErrInvalid.
 func FuzzURL(f *testing.F) {
 	for _, url := range []string{
 		"sqlite:", "sqlite:/a%20b", "sqlite:a/../..", "sqlite:///a", "sqlite://host/a", "sqlite:?system=true",
@@ -23,16 +22,16 @@ func FuzzURL(f *testing.F) {
 	f.Setenv("HOME", "/home/ann")
 	f.Setenv("XDG_STATE_HOME", "")
 	f.Fuzz(func(t *testing.T, url string) {
-		o, err := parse(url)
+		o, err := parseURL(url)
 		if err != nil {
 			if !errors.Is(err, holdfast.ErrInvalid) {
 				t.Errorf("%q: %v is not ErrInvalid", url, err)
 			}
 			return
 		}
-		p, err := o.place()
-		if err != nil || !filepath.IsAbs(p.dir) || strings.ContainsRune(p.dir, 0) {
-			t.Errorf("%q is %+v, %v", url, p, err)
+		d, err := o.stateDir()
+		if err != nil || !filepath.IsAbs(d.path) || strings.ContainsRune(d.path, 0) {
+			t.Errorf("%q: stateDir = %+v, %v", url, d, err)
 		}
 	})
 }

@@ -22,8 +22,8 @@ import (
 	"github.com/holdfast-go/holdfast/store/sqlitestore"
 )
 
-// The test binary runs itself as other processes. helperEnv says that it is one,
-// and in which folder.
+// helperEnv makes the test binary run as a helper process. Its value is the state
+// directory.
 const helperEnv = "SQLITESTORE_TEST_HELPER"
 
 func TestMain(m *testing.M) {
@@ -35,17 +35,16 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
 }
 
-// serve obeys the lines it reads, one after the other, and answers each with a
-// line.
+// serve runs one command per input line and replies to each with one line.
 func serve(dir string, in io.Reader, out io.Writer) int {
 	s, err := sqlitestore.NewStore(options(dir))
 	if err != nil {
 		fmt.Fprintln(out, "error", err)
 		return 1
 	}
-	h := &servant{dir: dir, s: s, holds: map[string]driver.Hold{}}
+	h := &helper{dir: dir, s: s, holds: map[string]driver.Hold{}}
 	for lines := bufio.NewScanner(in); lines.Scan(); {
-		fmt.Fprintln(out, h.obey(strings.Fields(lines.Text())))
+		fmt.Fprintln(out, h.handle(strings.Fields(lines.Text())))
 	}
 	if err := h.s.Close(context.Background()); err != nil {
 		return 1
@@ -53,52 +52,52 @@ func serve(dir string, in io.Reader, out io.Writer) int {
 	return 0
 }
 
-// options shares the folder if its name says so.
+// options sets System if the directory name ends in "shared".
 func options(dir string) *sqlitestore.Options {
 	return &sqlitestore.Options{Dir: dir, System: strings.HasSuffix(dir, "shared")}
 }
 
-// servant is the other process's side.
-type servant struct {
+// helper is the state of a helper process.
+type helper struct {
 	dir   string
 	s     *sqlitestore.Store
 	holds map[string]driver.Hold
 }
 
-func (h *servant) obey(words []string) string {
+func (h *helper) handle(args []string) string {
 	ctx := context.Background()
-	switch words[0] {
+	switch args[0] {
 	case "ping":
 		return result(h.s.Ping(ctx))
 	case "doctor":
-		return h.doctor(ctx, words[1])
+		return h.doctor(ctx, args[1])
 	case "reopen":
 		return result(h.reopen(ctx))
 	case "setuid":
 		return result(errors.Join(syscall.Setgroups(nil), syscall.Setgid(nobody), syscall.Setuid(nobody)))
 	case "try":
-		g, err := h.s.Try(ctx, h.request(words))
-		h.holds[words[1]] = g.Hold
+		g, err := h.s.Try(ctx, h.request(args))
+		h.holds[args[1]] = g.Hold
 		return result(err)
 	case "lock":
-		g, err := obtain(ctx, h.s, h.request(words))
-		h.holds[words[1]] = g.Hold
+		g, err := acquire(ctx, h.s, h.request(args))
+		h.holds[args[1]] = g.Hold
 		return result(err)
 	case "release":
-		r, err := h.s.Release(ctx, h.holds[words[1]])
+		r, err := h.s.Release(ctx, h.holds[args[1]])
 		if err == nil && !r.Freed {
-			return "nothing"
+			return "not held"
 		}
 		return result(err)
-	case "rest":
-		x := h.holds[words[1]]
-		x.Rest = h.request(words).TTL
+	case "minhold":
+		x := h.holds[args[1]]
+		x.Rest = h.request(args).TTL
 		_, err := h.s.Release(ctx, x)
 		return result(err)
 	case "count":
-		return result(h.count(ctx, words[1], words[2]))
+		return result(h.count(ctx, args[1], args[2]))
 	case "fill":
-		return result(h.fill(ctx, words[1]))
+		return result(h.fill(ctx, args[1]))
 	case "spawn":
 		pid, err := spawn(h.s)
 		if err != nil {
@@ -106,11 +105,11 @@ func (h *servant) obey(words []string) string {
 		}
 		return fmt.Sprint(pid)
 	}
-	return "what?"
+	return "unknown command"
 }
 
-// doctor answers with how bad it is, and what is so.
-func (h *servant) doctor(ctx context.Context, check string) string {
+// doctor returns the severity and text of the named check.
+func (h *helper) doctor(ctx context.Context, check string) string {
 	found, err := h.s.Diagnose(ctx)
 	for _, f := range found {
 		if f.Check == check {
@@ -120,7 +119,7 @@ func (h *servant) doctor(ctx context.Context, check string) string {
 	return result(err)
 }
 
-func (h *servant) reopen(ctx context.Context) error {
+func (h *helper) reopen(ctx context.Context) error {
 	if err := h.s.Close(ctx); err != nil {
 		return err
 	}
@@ -131,17 +130,17 @@ func (h *servant) reopen(ctx context.Context) error {
 	return err
 }
 
-// request reads "VERB NAME TTL".
-func (h *servant) request(words []string) driver.Request {
-	ttl, err := time.ParseDuration(words[2])
+// request parses "VERB NAME TTL".
+func (h *helper) request(args []string) driver.Request {
+	ttl, err := time.ParseDuration(args[2])
 	if err != nil {
 		panic(err)
 	}
-	return request(words[1], ttl)
+	return request(args[1], ttl)
 }
 
-// fill takes many long names.
-func (h *servant) fill(ctx context.Context, names string) error {
+// fill acquires the given number of locks with long names.
+func (h *helper) fill(ctx context.Context, names string) error {
 	var n int
 	if _, err := fmt.Sscan(names, &n); err != nil {
 		return err
@@ -157,14 +156,14 @@ func (h *servant) fill(ctx context.Context, names string) error {
 	return nil
 }
 
-// count adds one to the number in a file, many times.
-func (h *servant) count(ctx context.Context, file, times string) error {
+// count repeatedly increments the number in a file under a lock.
+func (h *helper) count(ctx context.Context, file, times string) error {
 	var n int
 	if _, err := fmt.Sscan(times, &n); err != nil {
 		return err
 	}
 	for range n {
-		g, err := obtain(ctx, h.s, request("counter", time.Minute))
+		g, err := acquire(ctx, h.s, request("counter", time.Minute))
 		if err != nil {
 			return err
 		}
@@ -216,8 +215,8 @@ func request(name string, ttl time.Duration) driver.Request {
 	return driver.Request{Name: name, Kind: driver.Mutex, Owner: newOwner(), TTL: ttl}
 }
 
-// obtain waits for a name.
-func obtain(ctx context.Context, s *sqlitestore.Store, r driver.Request) (driver.Grant, error) {
+// acquire blocks until it acquires the lock.
+func acquire(ctx context.Context, s *sqlitestore.Store, r driver.Request) (driver.Grant, error) {
 	for {
 		g, err := s.Try(ctx, r)
 		var b *driver.Busy
@@ -230,7 +229,7 @@ func obtain(ctx context.Context, s *sqlitestore.Store, r driver.Request) (driver
 	}
 }
 
-// process is this side of a servant.
+// process is the test's handle on a helper process.
 type process struct {
 	t   *testing.T
 	cmd *exec.Cmd
@@ -238,14 +237,14 @@ type process struct {
 	out *bufio.Reader
 }
 
-// start runs a servant, perhaps through another command, such as unshare.
-func start(t *testing.T, dir string, through ...string) *process {
+// start starts a helper process, optionally under a wrapper command such as unshare.
+func start(t *testing.T, dir string, wrapper ...string) *process {
 	t.Helper()
 	self, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
 	}
-	args := append(through, self)
+	args := append(wrapper, self)
 	p := &process{t: t, cmd: exec.Command(args[0], args[1:]...)}
 	// The race detector would sleep for a second at each exit.
 	p.cmd.Env = append(os.Environ(), helperEnv+"="+dir, "GORACE=atexit_sleep_ms=0")
@@ -261,11 +260,11 @@ func start(t *testing.T, dir string, through ...string) *process {
 	if err := p.cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(p.end)
+	t.Cleanup(p.stop)
 	return p
 }
 
-// send gives an order; answer waits for what came of it.
+// send sends a command without waiting for the reply.
 func (p *process) send(format string, args ...any) {
 	p.t.Helper()
 	if _, err := fmt.Fprintf(p.in, format+"\n", args...); err != nil {
@@ -273,38 +272,38 @@ func (p *process) send(format string, args ...any) {
 	}
 }
 
-func (p *process) answer() string {
+func (p *process) reply() string {
 	p.t.Helper()
 	line, err := p.out.ReadString('\n')
 	if err != nil {
-		p.t.Fatalf("the other process ended: %v", err)
+		p.t.Fatalf("the helper process exited: %v", err)
 	}
 	return strings.TrimSuffix(line, "\n")
 }
 
-func (p *process) ask(format string, args ...any) string {
+func (p *process) call(format string, args ...any) string {
 	p.t.Helper()
 	p.send(format, args...)
-	return p.answer()
+	return p.reply()
 }
 
-// want fails the test unless the answer begins so.
+// want sends a command and fails the test unless the reply starts with prefix.
 func (p *process) want(prefix, format string, args ...any) {
 	p.t.Helper()
-	if got := p.ask(format, args...); !strings.HasPrefix(got, prefix) {
-		p.t.Fatalf("%q was answered %q, want %q", fmt.Sprintf(format, args...), got, prefix)
+	if got := p.call(format, args...); !strings.HasPrefix(got, prefix) {
+		p.t.Fatalf("reply to %q = %q, want prefix %q", fmt.Sprintf(format, args...), got, prefix)
 	}
 }
 
-// kill ends the process as a crash does.
+// kill simulates a crash.
 func (p *process) kill() {
 	_ = p.cmd.Process.Kill()
 	_ = p.cmd.Wait()
 }
 
-// end lets the process close its store. When the test has failed it may be waiting for
-// what will never be.
-func (p *process) end() {
+// stop lets the process close its store and exit. After a test failure the process may
+// be blocked forever, so it is killed.
+func (p *process) stop() {
 	_ = p.in.Close()
 	if p.t.Failed() {
 		_ = p.cmd.Process.Kill()

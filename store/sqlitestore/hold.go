@@ -8,93 +8,93 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 )
 
-// state is what became of a hold.
+// state is the value of the holds.state column.
 type state int
 
 const (
-	held    state = iota + 1
-	revoked       // an operator took it away; its owner has not let go yet
-	resting       // nobody works under it
+	held      state = iota + 1
+	revoked         // revoked by an operator, but not yet released
+	tombstone       // released before its minimum hold elapsed
 )
 
-// hold is a row of holds. The zero hold is none.
+// hold is a row of the holds table. The zero value means no hold.
 type hold struct {
 	owner   string
 	kind    driver.Kind
 	state   state
 	token   int64
-	client  string // empty when resting
+	client  string // empty for a tombstone
 	boot    string
 	expires int64
-	life    int64
+	ttl     int64 // the life column
 }
 
-// columns are where a row is read into.
+// columns returns the destinations for scanning a row.
 func (h *hold) columns() []any {
-	return []any{&h.owner, &h.kind, &h.state, &h.token, &h.client, &h.boot, &h.expires, &h.life}
+	return []any{&h.owner, &h.kind, &h.state, &h.token, &h.client, &h.boot, &h.expires, &h.ttl}
 }
 
-// mark is Busy.Seen: what a waiter saw when it was refused. Owners are never
-// used twice, so every change of hands and every end shows.
-type mark struct {
+// holdVersion is the value of Busy.Seen. Owner IDs are never reused, so it changes
+// with every release and every new holder.
+type holdVersion struct {
 	owner string
 	state state
 }
 
-func (h hold) mark() mark { return mark{h.owner, h.state} }
+func (h hold) version() holdVersion { return holdVersion{h.owner, h.state} }
 
-// left is how long h keeps its name; 0 or less if it does not.
-func (st *session) left(name string, h hold) time.Duration {
-	now := st.clock.now()
+// remaining returns the time until h expires. It is zero or negative if the lock is
+// free.
+func (sess *session) remaining(name string, h hold) time.Duration {
+	now := sess.clock.now()
 	switch {
 	case h.owner == "":
 		return 0
-	case h.boot == st.clock.boot:
+	case h.boot == sess.clock.boot:
 		return time.Duration(h.expires - now)
-	case h.client == "" || len(st.store.place.closed([]string{h.client})) > 0:
-		return time.Duration(h.life - now) // nobody renews it, and it began before this boot
+	case h.client == "" || len(sess.store.dir.closedClients([]string{h.client})) > 0:
+		return time.Duration(h.ttl - now) // no client renews it, and it predates this boot
 	}
-	return st.store.foreign.left(name, h)
+	return sess.store.otherBoot.remaining(name, h)
 }
 
-// sightings remembers rows of another boot whose clients seem to live. Their instants
-// may mean nothing here: one that has not changed for its whole life, on our own
-// clock, has ended.
-type sightings struct {
-	mu   sync.Mutex          // guards seen
-	seen map[string]sighting // by name
+// otherBootHolds tracks holds with a different boot ID whose clients appear to be
+// alive. Their timestamps may not be comparable with the local clock, so such a hold
+// expires once it has been observed unchanged for its whole TTL.
+type otherBootHolds struct {
+	mu   sync.Mutex             // guards seen
+	seen map[string]observation // by lock name
 }
 
-type sighting struct {
+type observation struct {
 	hold  hold
 	since time.Time
 }
 
-// left is how much of its life h has ahead, counted from when it was first seen
-// as it is.
-func (v *sightings) left(name string, h hold) time.Duration {
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	s, ok := v.seen[name]
+// remaining returns h's TTL minus the time for which h has been observed unchanged.
+func (o *otherBootHolds) remaining(name string, h hold) time.Duration {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	s, ok := o.seen[name]
 	if !ok || s.hold != h {
-		if v.seen == nil {
-			v.seen = map[string]sighting{}
+		if o.seen == nil {
+			o.seen = map[string]observation{}
 		}
-		s = sighting{hold: h, since: time.Now()}
-		v.seen[name] = s
+		s = observation{hold: h, since: time.Now()}
+		o.seen[name] = s
 	}
-	return time.Duration(h.life) - time.Since(s.since)
+	return time.Duration(h.ttl) - time.Since(s.since)
 }
 
-// forget ends the watch over name.
-func (v *sightings) forget(name string) {
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	delete(v.seen, name)
+// forget stops tracking name.
+func (o *otherBootHolds) forget(name string) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	delete(o.seen, name)
 }
 
-// after is the instant d after now, or the last one there is.
-func after(now int64, d time.Duration) int64 {
+// addSaturating returns now+d, limited to math.MaxInt64.
+func addSaturating(now int64, d time.Duration) int64 {
 	if int64(d) > math.MaxInt64-now {
 		return math.MaxInt64
 	}

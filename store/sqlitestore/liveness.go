@@ -10,27 +10,28 @@ import (
 	"strings"
 )
 
-// liveness is the file that tells whether a client lives. It is locked from
-// before the client's first row to the end of the last process that has it open,
-// be it a child that inherited it. An id is never used again.
+// liveness is a file whose flock shows that a client is alive. It is locked before the
+// client writes its first row, and stays locked while any process has it open,
+// including a child that inherited it. IDs are never reused.
 type liveness struct {
 	id   string
 	file *os.File
 }
 
-func liveFile(id string) string { return "client-" + id }
+func livenessFile(id string) string { return "client-" + id }
 
-// live makes this client's liveness file. Between its creation and its lock
-// somebody may take it for a dead client's and remove it: then another is made.
-func (p place) live() (*liveness, error) {
+// createLiveness creates and locks this client's liveness file. Until the file is
+// locked, another client may mistake it for a dead client's and remove it. In that
+// case createLiveness retries with a new ID.
+func (d stateDir) createLiveness() (*liveness, error) {
 	for {
 		id := strings.ToLower(rand.Text())
-		f, err := p.create(liveFile(id))
+		f, err := d.create(livenessFile(id))
 		if err != nil {
 			return nil, err
 		}
 		ok, err := lockExclusive(f)
-		if err == nil && ok && inPlace(f) {
+		if err == nil && ok && isLinked(f) {
 			return &liveness{id: id, file: f}, nil
 		}
 		_ = f.Close()
@@ -40,14 +41,14 @@ func (p place) live() (*liveness, error) {
 	}
 }
 
-// discard removes the file and ends the lock.
+// discard removes the file and releases its flock.
 func (l *liveness) discard() {
 	_ = os.Remove(l.file.Name())
 	_ = l.file.Close()
 }
 
-// inPlace reports whether f is still what its path names.
-func inPlace(f *os.File) bool {
+// isLinked reports whether f's path still refers to f.
+func isLinked(f *os.File) bool {
 	a, err := f.Stat()
 	if err != nil {
 		return false
@@ -56,24 +57,24 @@ func inPlace(f *os.File) bool {
 	return err == nil && os.SameFile(a, b)
 }
 
-// deadClient is the liveness file of a client that is dead, locked so that nobody
-// starts to live by it while the client's rows are removed. The lock is a shared
-// one: several may see at once that a client is dead.
+// deadClient is a dead client's liveness file. It is locked while the client's rows
+// are deleted, so that a client that has just created the file cannot start using it.
+// The lock is shared, so several clients can detect the death at once.
 type deadClient struct {
 	id   string
 	file *os.File
 }
 
-// dead locks the client's file if the client is dead. It returns nil if it lives,
-// or if that cannot be told. A file that is missing proves nothing, since whoever
-// removes one in good order has removed the client's rows before.
-func (p place) dead(id string) *deadClient {
-	f, err := os.OpenFile(filepath.Join(p.dir, liveFile(id)), os.O_RDONLY|noFollow, 0)
+// lockIfDead locks the client's liveness file if the client is dead. It returns nil if
+// the client is alive or its state is unknown. A missing file does not prove death,
+// because a dead client's rows are always deleted before its file.
+func (d stateDir) lockIfDead(id string) *deadClient {
+	f, err := os.OpenFile(filepath.Join(d.path, livenessFile(id)), os.O_RDONLY|noFollow, 0)
 	if err != nil {
 		return nil
 	}
 	ok, err := lockShared(f)
-	if err != nil || !ok || !inPlace(f) {
+	if err != nil || !ok || !isLinked(f) {
 		_ = f.Close()
 		return nil
 	}
@@ -81,8 +82,8 @@ func (p place) dead(id string) *deadClient {
 }
 
 // isDead reports whether the client is known to be dead.
-func (p place) isDead(id string) bool {
-	c := p.dead(id)
+func (d stateDir) isDead(id string) bool {
+	c := d.lockIfDead(id)
 	if c == nil {
 		return false
 	}
@@ -90,24 +91,24 @@ func (p place) isDead(id string) bool {
 	return true
 }
 
-// remove removes the file, after the client's rows.
+// remove removes the file. The client's rows must be deleted first.
 func (c *deadClient) remove() {
 	_ = os.Remove(c.file.Name())
 	_ = c.file.Close()
 }
 
-// closed returns those of the clients that have no liveness file: a client has
-// one before its row.
-func (p place) closed(ids []string) []string {
+// closedClients returns those ids that have no liveness file. These clients are not
+// just starting, because a client creates its file before its row.
+func (d stateDir) closedClients(ids []string) []string {
 	return slices.DeleteFunc(ids, func(id string) bool {
-		_, err := os.Lstat(filepath.Join(p.dir, liveFile(id)))
+		_, err := os.Lstat(filepath.Join(d.path, livenessFile(id)))
 		return !errors.Is(err, fs.ErrNotExist)
 	})
 }
 
-// ids lists the clients that have a liveness file.
-func (p place) ids() ([]string, error) {
-	entries, err := os.ReadDir(p.dir)
+// clientIDs lists the clients that have a liveness file.
+func (d stateDir) clientIDs() ([]string, error) {
+	entries, err := os.ReadDir(d.path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}

@@ -26,106 +26,104 @@ func unshare(t *testing.T, flags ...string) []string {
 	return args
 }
 
-// TestTimeNamespace: a clock that runs a day ahead or behind sees live locks as
-// live, from both sides.
+// Processes whose monotonic clocks have different offsets agree on a hold's remaining
+// time.
 func TestTimeNamespace(t *testing.T) {
 	for _, shift := range []string{"100000", "-30"} {
 		t.Run(shift, func(t *testing.T) {
-			dir := folder(t)
+			dir := tempDir(t)
 			s := open(t, dir)
 			p := start(t, dir, unshare(t, "--time", "--monotonic", shift)...)
-			take(t, s, "ours", time.Hour)
+			mustTry(t, s, "ours", time.Hour)
 			p.want("busy 1h0m0s", "try ours 1m")
 			p.want("ok", "try theirs 1h")
-			if b := refused(t, s, "theirs"); b.Left.Round(time.Minute) != time.Hour {
+			if b := mustBeBusy(t, s, "theirs"); b.Left.Round(time.Minute) != time.Hour {
 				t.Errorf("a fresh hold of 1h has %v left", b.Left)
 			}
 		})
 	}
 }
 
-// TestTimeNamespaceExpiry: and expired ones as expired.
+// Processes in different time namespaces agree that a hold has expired.
 func TestTimeNamespaceExpiry(t *testing.T) {
-	dir := folder(t)
+	dir := tempDir(t)
 	s := open(t, dir)
 	p := start(t, dir, unshare(t, "--time", "--monotonic", "100000")...)
 	p.want("ok", "try n 200ms")
-	if _, err := obtain(bounded(t), s, request("n", 200*time.Millisecond)); err != nil {
+	if _, err := acquire(timeoutContext(t), s, request("n", 200*time.Millisecond)); err != nil {
 		t.Fatal(err)
 	}
 	p.want("ok", "lock n 1h")
-	refused(t, s, "n")
+	mustBeBusy(t, s, "n")
 }
 
-// TestB015: two processes that cannot see each other's pid, or have the same.
+// Locks work between processes that cannot see each other's PIDs or have the same PID.
 func TestB015(t *testing.T) {
-	dir := folder(t)
+	dir := tempDir(t)
 	a := start(t, dir, unshare(t, "--pid")...)
 	b := start(t, dir, unshare(t, "--pid")...) // both are process 1
 	c := open(t, dir)
 	a.want("ok", "try n 1h")
 	b.want("busy 1h0m0s", "try n 1m")
-	refused(t, c, "n")
+	mustBeBusy(t, c, "n")
 	a.kill()
 	b.want("ok", "lock n 1h")
-	refused(t, c, "n")
+	mustBeBusy(t, c, "n")
 	b.kill()
-	if _, err := obtain(bounded(t), c, request("n", time.Minute)); err != nil {
+	if _, err := acquire(timeoutContext(t), c, request("n", time.Minute)); err != nil {
 		t.Fatal(err)
 	}
 }
 
 func TestFullDisk(t *testing.T) {
-	// The folder is on a file system of 400 kB that only the other process sees.
+	// The directory is on a 400 kB file system that only the helper process sees.
 	dir := t.TempDir()
-	through := append(unshare(t, "--mount"), "sh", "-ec",
+	wrapper := append(unshare(t, "--mount"), "sh", "-ec",
 		`mount -t tmpfs -o size=400k,mode=0700 none "$1"; shift; exec "$@"`, "sh", dir)
-	p := start(t, dir, through...)
-	// Some names fit. The error is clear, and what is held can still be released.
-	full := "error store refused for now: " + filepath.Join(dir, "locks.db") + ": the disk is full: free some space"
+	p := start(t, dir, wrapper...)
+	// Once the disk is full, the error says so and locks can still be released.
+	full := "error store refused for now: " + filepath.Join(dir, "locks.db") + ": the disk is full: database or disk is full (13); free some space"
 	p.want(full, "fill 1000")
 	p.want("ok", "release %01000d", 0)
 	p.want(full, "fill 1000")
 
-	// Likewise where a database was there before, and the index of its log finds
-	// no room.
-	before, now := folder(t), t.TempDir()
-	s := newStore(t, before)
-	take(t, s, "any", time.Minute)
+	// An existing database with no space for its WAL index is reported the same way.
+	src, dst := tempDir(t), t.TempDir()
+	s := newStore(t, src)
+	mustTry(t, s, "any", time.Minute)
 	if err := s.Close(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	crowded := append(unshare(t, "--mount"), "sh", "-ec", `
+	fullDisk := append(unshare(t, "--mount"), "sh", "-ec", `
 		mount -t tmpfs -o size=400k,mode=0700 none "$2"
 		cp -R "$1/." "$2"
 		head -c 1M /dev/zero >"$2/rest" 2>/dev/null || true # until it is full
 		shift 2
-		exec "$@"`, "sh", before, now)
-	full = "error store refused for now: " + filepath.Join(now, "locks.db") + ": the disk is full: free some space"
-	start(t, now, crowded...).want(full, "ping")
+		exec "$@"`, "sh", src, dst)
+	full = "error store refused for now: " + filepath.Join(dst, "locks.db") + ": the disk is full: disk I/O error (4874); free some space"
+	start(t, dst, fullDisk...).want(full, "ping")
 }
 
-// TestDoctor: what will stop waiters from being woken, or locks from being taken,
-// is found before it does.
+// Diagnose warns about conditions that would break notifications or locking.
 func TestDoctor(t *testing.T) {
 	dir := t.TempDir()
 	small := append(unshare(t, "--mount"), "sh", "-ec",
 		`mount -t tmpfs -o size=9m,mode=0700 none "$1"; shift; exec "$@"`, "sh", dir)
 	p := start(t, dir, small...)
-	p.want("warning: 9", "doctor disk") // thousand kB, less the database
-	p.want("fine: sound", "doctor database")
-	p.want("fine: waiters are woken at once", "doctor wake-ups")
-	p.want("warning: the folder is among temporary files", "doctor folder")
+	p.want("warning: 9", "doctor disk") // a little over 9,000 kB
+	p.want("fine: sound", "fine: integrity check passed")
+	p.want("fine: waiters are notified immediately", "doctor wake-ups")
+	p.want("warning: the state directory is in a temporary location", "doctor folder")
 
-	deaf := []string{"unshare", "--user", "--map-root-user", "sh", "-ec", `echo 0 >/proc/sys/user/max_inotify_instances; exec "$@"`, "sh"}
-	p = start(t, folder(t), deaf...)
-	p.want("warning: waiters cannot be woken: inotify", "doctor wake-ups")
+	noInotify := []string{"unshare", "--user", "--map-root-user", "sh", "-ec", `echo 0 >/proc/sys/user/max_inotify_instances; exec "$@"`, "sh"}
+	p = start(t, tempDir(t), noInotify...)
+	p.want("warning: waiters cannot be notified: inotify", "doctor wake-ups")
 }
 
-func TestDistantFileSystem(t *testing.T) {
+func TestRemoteFileSystem(t *testing.T) {
 	dir := t.TempDir()
-	through := append(unshare(t, "--mount"), "sh", "-ec",
+	wrapper := append(unshare(t, "--mount"), "sh", "-ec",
 		`exec 3<>/dev/fuse; mount -i -t fuse -o fd=3,rootmode=040000,user_id=1,group_id=1 none "$1"; shift; exec "$@"`, "sh", dir)
-	p := start(t, filepath.Join(dir, "a", "b"), through...)
+	p := start(t, filepath.Join(dir, "a", "b"), wrapper...)
 	p.want("error store refused: "+filepath.Join(dir, "a", "b")+" is on FUSE", "ping")
 }

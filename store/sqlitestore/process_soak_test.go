@@ -18,14 +18,14 @@ import (
 
 func TestFiftyOpenAtOnce(t *testing.T) { openAtOnce(t, 50) }
 
-// TestWaitersSleep counts the CPU time of fifty processes that wait.
+// Fifty waiting processes use almost no CPU time.
 func TestWaitersSleep(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("not applicable: reads CPU time from /proc")
 	}
-	dir := folder(t)
+	dir := tempDir(t)
 	s := open(t, dir)
-	take(t, s, "n", time.Hour)
+	mustTry(t, s, "n", time.Hour)
 	var ps []*process
 	for range 50 {
 		p := start(t, dir)
@@ -33,10 +33,10 @@ func TestWaitersSleep(t *testing.T) {
 		p.send("lock n 1h")
 		ps = append(ps, p)
 	}
-	waiters(t, s, "n", len(ps))
-	before := cpu(t, ps)
+	awaitWaiters(t, s, "n", len(ps))
+	before := cpuTime(t, ps)
 	<-time.After(3 * time.Second)
-	used := cpu(t, ps) - before
+	used := cpuTime(t, ps) - before
 	t.Logf("%d waiters used %v of CPU time in 3 s", len(ps), used)
 	if used > time.Second {
 		t.Errorf("%d waiters used %v of CPU time in 3 s", len(ps), used)
@@ -46,8 +46,8 @@ func TestWaitersSleep(t *testing.T) {
 	}
 }
 
-// cpu is the time that the processes have run.
-func cpu(t *testing.T, ps []*process) time.Duration {
+// cpuTime returns the total CPU time of the processes.
+func cpuTime(t *testing.T, ps []*process) time.Duration {
 	t.Helper()
 	var ticks int64
 	for _, p := range ps {
@@ -68,33 +68,32 @@ func cpu(t *testing.T, ps []*process) time.Duration {
 	return time.Duration(ticks) * 10 * time.Millisecond
 }
 
-// TestOtherBootIsWatched: a hold of another boot whose client seems to live, as
-// in a folder that virtual machines share, is respected until it has not changed
-// for its whole life.
-func TestOtherBootIsWatched(t *testing.T) {
-	dir := folder(t)
+// A hold from another boot may have a live client, as in a directory shared by virtual
+// machines. It expires only after it has been unchanged for its whole TTL.
+func TestOtherBootExpiryInRealTime(t *testing.T) {
+	dir := tempDir(t)
 	p, s := start(t, dir), open(t, dir)
-	const life = 3 * time.Second // and the test looks for a tenth of it
-	p.want("ok", "try n %v", life)
+	const ttl = 3 * time.Second
+	p.want("ok", "try n %v", ttl)
 	reboot(t, dir)
 	began := time.Now()
-	refused(t, s, "n")
-	// A renewal begins the watch anew.
-	if !watchFor(t, s, life/10) {
-		t.Fatalf("it was granted after %v of %v", time.Since(began), life)
+	mustBeBusy(t, s, "n")
+	// A renewal restarts the period.
+	if !staysHeld(t, s, ttl/10) {
+		t.Fatalf("the lock was granted after %v of %v", time.Since(began), ttl)
 	}
-	run(t, filepath.Join(dir, "locks.db"), "UPDATE holds SET expires = expires + 1")
+	execSQL(t, filepath.Join(dir, "locks.db"), "UPDATE holds SET expires = expires + 1")
 	renewed := time.Now()
-	if _, err := obtain(bounded(t), s, request("n", time.Minute)); err != nil {
+	if _, err := acquire(timeoutContext(t), s, request("n", time.Minute)); err != nil {
 		t.Fatal(err)
 	}
-	if d := time.Since(renewed); d < life {
-		t.Errorf("it was granted %v after a renewal, want %v at least", d, life)
+	if d := time.Since(renewed); d < ttl {
+		t.Errorf("the lock was granted %v after a renewal, want %v at least", d, ttl)
 	}
 }
 
-// watchFor reports whether n stays taken for d.
-func watchFor(t *testing.T, s driver.Store, d time.Duration) bool {
+// staysHeld reports whether lock "n" stays held for d.
+func staysHeld(t *testing.T, s driver.Store, d time.Duration) bool {
 	t.Helper()
 	for end := time.Now().Add(d); time.Now().Before(end); <-time.After(5 * time.Millisecond) {
 		_, err := s.Try(t.Context(), request("n", time.Minute))

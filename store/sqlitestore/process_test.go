@@ -23,7 +23,7 @@ func newOwner() string {
 	return fmt.Sprintf("00000000-0000-4000-8000-%012d:%d", os.Getpid(), rand.Int64())
 }
 
-// open returns a Store in dir that ends with the test.
+// open returns a Store in dir that is closed when the test ends.
 func open(t testing.TB, dir string) *sqlitestore.Store {
 	t.Helper()
 	s := newStore(t, dir)
@@ -35,17 +35,17 @@ func open(t testing.TB, dir string) *sqlitestore.Store {
 	return s
 }
 
-func folder(t testing.TB) string { return filepath.Join(t.TempDir(), "locks") }
+func tempDir(t testing.TB) string { return filepath.Join(t.TempDir(), "locks") }
 
-// bounded returns a context that ends after testutil.Timeout.
-func bounded(t testing.TB) context.Context {
+// timeoutContext returns a context that expires after testutil.Timeout.
+func timeoutContext(t testing.TB) context.Context {
 	ctx, cancel := context.WithTimeout(t.Context(), testutil.Timeout)
 	t.Cleanup(cancel)
 	return ctx
 }
 
-// refused returns the answer to a Try that must not succeed.
-func refused(t testing.TB, s *sqlitestore.Store, name string) *driver.Busy {
+// mustBeBusy checks that Try returns Busy, and returns it.
+func mustBeBusy(t testing.TB, s *sqlitestore.Store, name string) *driver.Busy {
 	t.Helper()
 	_, err := s.Try(t.Context(), request(name, time.Minute))
 	var b *driver.Busy
@@ -55,8 +55,8 @@ func refused(t testing.TB, s *sqlitestore.Store, name string) *driver.Busy {
 	return b
 }
 
-// take must succeed at once.
-func take(t testing.TB, s *sqlitestore.Store, name string, ttl time.Duration) driver.Grant {
+// mustTry acquires the lock with a single Try.
+func mustTry(t testing.TB, s *sqlitestore.Store, name string, ttl time.Duration) driver.Grant {
 	t.Helper()
 	g, err := s.Try(t.Context(), request(name, ttl))
 	if err != nil {
@@ -65,8 +65,8 @@ func take(t testing.TB, s *sqlitestore.Store, name string, ttl time.Duration) dr
 	return g
 }
 
-// waiters blocks until n clients wait for name.
-func waiters(t testing.TB, s *sqlitestore.Store, name string, n int) {
+// awaitWaiters blocks until n clients are waiting for name.
+func awaitWaiters(t testing.TB, s *sqlitestore.Store, name string, n int) {
 	t.Helper()
 	testutil.Eventually(t, fmt.Sprintf("%d clients wait for %q", n, name), func() bool {
 		hs, err := s.Inspect(t.Context(), name)
@@ -79,59 +79,59 @@ func waiters(t testing.TB, s *sqlitestore.Store, name string, n int) {
 
 func TestKillFreesAtOnce(t *testing.T) {
 	t.Parallel()
-	dir := folder(t)
+	dir := tempDir(t)
 	a, b := start(t, dir), open(t, dir)
-	b.NeverLook()
+	b.DisableRecheck()
 	a.want("ok", "try n 1h")
-	refused(t, b, "n")
+	mustBeBusy(t, b, "n")
 	done := make(chan error)
 	go func() {
-		_, err := obtain(bounded(t), b, request("n", time.Minute))
+		_, err := acquire(timeoutContext(t), b, request("n", time.Minute))
 		done <- err
 	}()
 	testutil.Eventually(t, "the waiter watches the holder", b.WatchesHolder)
 	a.kill()
 	if err := <-done; err != nil {
-		t.Fatalf("the waiter was told: %v", err)
+		t.Fatalf("the waiter failed: %v", err)
 	}
 }
 
 func TestTryAfterKill(t *testing.T) {
 	t.Parallel()
-	dir := folder(t)
+	dir := tempDir(t)
 	a, b := start(t, dir), open(t, dir)
 	a.want("ok", "try n 1h")
 	a.want("ok", "try m 1h")
 	a.kill()
-	take(t, b, "n", time.Minute)
+	mustTry(t, b, "n", time.Minute)
 	hs, err := b.Inspect(t.Context(), "")
 	if err != nil || len(hs) != 1 {
-		t.Errorf("Inspect shows %+v, %v: want nothing of the dead", hs, err)
+		t.Errorf("Inspect = %+v, %v; want no holds of the dead client", hs, err)
 	}
-	if left := files(t, dir, "client-"); len(left) != 1 {
-		t.Errorf("liveness files %q are left, want the living client's only", left)
+	if left := globPrefix(t, dir, "client-"); len(left) != 1 {
+		t.Errorf("liveness files = %q, want only the live client's", left)
 	}
 }
 
 func TestInspectAfterKill(t *testing.T) {
 	t.Parallel()
-	dir := folder(t)
+	dir := tempDir(t)
 	a, b, s := start(t, dir), start(t, dir), open(t, dir)
 	a.want("ok", "try n 1h")
-	take(t, s, "m", time.Hour)
+	mustTry(t, s, "m", time.Hour)
 	b.send("lock m 1h")
-	waiters(t, s, "m", 1)
+	awaitWaiters(t, s, "m", 1)
 	a.kill()
 	b.kill()
 	hs, err := s.Inspect(t.Context(), "")
 	if err != nil || len(hs) != 1 || hs[0].Name != "m" || hs[0].Waiters != 0 {
-		t.Errorf("Inspect shows %+v, %v: want the living client's hold, and nobody waiting", hs, err)
+		t.Errorf("Inspect = %+v, %v; want only the live client's hold, without waiters", hs, err)
 	}
 }
 
-// TestUsersShare: users of one group exclude each other, and each frees what the
-// other's death left.
-func TestUsersShare(t *testing.T) {
+// Users in one group exclude each other, and each can clean up after the other's
+// process dies.
+func TestUsersShareDirectory(t *testing.T) {
 	t.Parallel()
 	if os.Geteuid() != 0 {
 		t.Skip("not applicable: only root can become another user")
@@ -153,43 +153,43 @@ func TestUsersShare(t *testing.T) {
 		b.want("busy", "try n 1m")
 		b.send("lock n 1h")
 		a.kill()
-		if got := b.answer(); got != "ok" {
-			t.Errorf("with root first (%v), the other was told %q", rootFirst, got)
+		if got := b.reply(); got != "ok" {
+			t.Errorf("rootFirst=%v: the waiter's reply = %q, want ok", rootFirst, got)
 		}
 		b.want("ok", "release n")
-		b.end()
+		b.stop()
 	}
 }
 
-// TestRemovedClient: somebody who cleans up too much does not break a client.
+// A client recovers after its row is deleted.
 func TestRemovedClient(t *testing.T) {
 	t.Parallel()
-	dir := folder(t)
+	dir := tempDir(t)
 	s := open(t, dir)
 	if err := s.Ping(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	run(t, filepath.Join(dir, "locks.db"), "DELETE FROM clients")
-	g := take(t, s, "n", time.Hour)
+	execSQL(t, filepath.Join(dir, "locks.db"), "DELETE FROM clients")
+	g := mustTry(t, s, "n", time.Hour)
 	other := open(t, dir)
-	b := refused(t, other, "n")
+	b := mustBeBusy(t, other, "n")
 	if err := renew(t, s, g.Hold); err != nil {
 		t.Error(err)
 	}
-	// The next one removed waits.
-	run(t, filepath.Join(dir, "locks.db"), "DELETE FROM clients WHERE id NOT IN (SELECT client FROM holds)")
+	// The same applies to a client that is about to wait.
+	execSQL(t, filepath.Join(dir, "locks.db"), "DELETE FROM clients WHERE id NOT IN (SELECT client FROM holds)")
 	if err := other.Wait(t.Context(), request("n", time.Minute), b); err != nil {
 		t.Error(err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error)
 	go func() { done <- other.Wait(ctx, request("n", time.Minute), b) }()
-	waiters(t, s, "n", 1)
+	awaitWaiters(t, s, "n", 1)
 	cancel()
 	<-done
 }
 
-func files(t testing.TB, dir, prefix string) []string {
+func globPrefix(t testing.TB, dir, prefix string) []string {
 	t.Helper()
 	m, err := filepath.Glob(filepath.Join(dir, prefix+"*"))
 	if err != nil {
@@ -200,20 +200,20 @@ func files(t testing.TB, dir, prefix string) []string {
 
 func TestChildKeepsLock(t *testing.T) {
 	t.Parallel()
-	dir := folder(t)
+	dir := tempDir(t)
 	a, b := start(t, dir), open(t, dir)
 	a.want("ok", "try n 1h")
-	pid, err := strconv.Atoi(a.ask("spawn"))
+	pid, err := strconv.Atoi(a.call("spawn"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer syscall.Kill(pid, syscall.SIGKILL)
 	a.kill()
-	b.NeverLook()
-	refused(t, b, "n")
+	b.DisableRecheck()
+	mustBeBusy(t, b, "n")
 	done := make(chan error)
 	go func() {
-		_, err := obtain(bounded(t), b, request("n", time.Minute))
+		_, err := acquire(timeoutContext(t), b, request("n", time.Minute))
 		done <- err
 	}()
 	testutil.Eventually(t, "the waiter watches the holder", b.WatchesHolder)
@@ -221,38 +221,38 @@ func TestChildKeepsLock(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := <-done; err != nil {
-		t.Fatalf("the waiter was told: %v", err)
+		t.Fatalf("the waiter failed: %v", err)
 	}
 }
 
-// TestChildIsBoundByTTL: nobody renews for a child.
+// An inherited hold is not renewed, so it expires.
 func TestChildIsBoundByTTL(t *testing.T) {
 	t.Parallel()
-	dir := folder(t)
+	dir := tempDir(t)
 	a, b := start(t, dir), open(t, dir)
 	a.want("ok", "try n 300ms")
-	pid, err := strconv.Atoi(a.ask("spawn"))
+	pid, err := strconv.Atoi(a.call("spawn"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer syscall.Kill(pid, syscall.SIGKILL)
 	a.kill()
-	if _, err := obtain(bounded(t), b, request("n", time.Minute)); err != nil {
+	if _, err := acquire(timeoutContext(t), b, request("n", time.Minute)); err != nil {
 		t.Fatal(err)
 	}
 }
 
 func TestCloseKeepsHolds(t *testing.T) {
 	t.Parallel()
-	dir := folder(t)
+	dir := tempDir(t)
 	a, b := newStore(t, dir), open(t, dir)
-	take(t, a, "n", time.Hour)
+	mustTry(t, a, "n", time.Hour)
 	closeStore(t, a)
-	if left := refused(t, b, "n").Left; left > time.Hour {
+	if left := mustBeBusy(t, b, "n").Left; left > time.Hour {
 		t.Errorf("the hold has %v left, want at most its TTL of 1h", left)
 	}
-	run(t, filepath.Join(dir, "locks.db"), "UPDATE holds SET expires = 0")
-	take(t, b, "n", time.Minute)
+	execSQL(t, filepath.Join(dir, "locks.db"), "UPDATE holds SET expires = 0")
+	mustTry(t, b, "n", time.Minute)
 }
 
 const nobody = 65534
@@ -270,18 +270,18 @@ func openAtOnce(t *testing.T, n int) {
 		p.send("ping")
 	}
 	for _, p := range ps {
-		if got := p.answer(); got != "ok" {
-			t.Errorf("opening was answered %q", got)
+		if got := p.reply(); got != "ok" {
+			t.Errorf("reply to ping = %q, want ok", got)
 		}
 	}
-	if left := files(t, dir, "new-"); len(left) > 0 {
+	if left := globPrefix(t, dir, "new-"); len(left) > 0 {
 		t.Errorf("left behind: %q", left)
 	}
 }
 
 func TestCounter(t *testing.T) {
 	t.Parallel()
-	dir := folder(t)
+	dir := tempDir(t)
 	file := filepath.Join(t.TempDir(), "counter")
 	if err := os.WriteFile(file, []byte("0"), 0o600); err != nil {
 		t.Fatal(err)
@@ -297,12 +297,12 @@ func TestCounter(t *testing.T) {
 		ps = append(ps, p)
 	}
 	for _, p := range ps {
-		if got := p.answer(); got != "ok" {
+		if got := p.reply(); got != "ok" {
 			t.Fatal(got)
 		}
 	}
 	b, err := os.ReadFile(file)
 	if err != nil || string(b) != fmt.Sprint(procs*times) {
-		t.Errorf("the counter is %s, %v: want %d", b, err, procs*times)
+		t.Errorf("the counter is %s, %v; want %d", b, err, procs*times)
 	}
 }

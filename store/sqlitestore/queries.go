@@ -9,23 +9,23 @@ import (
 )
 
 //go:embed sql
-var files embed.FS
+var sqlFiles embed.FS
 
-// queries runs the statements in sql, by the names of their files. Each is
-// prepared when first used. A queries belongs to one goroutine at a time.
+// queries runs the statements in the sql directory by file name, and prepares each on
+// first use. It is not safe for concurrent use.
 type queries struct {
 	conn  *sql.Conn
 	stmts map[string]*sql.Stmt
 }
 
-// Statements run on a context that cannot end: each takes microseconds, and the
-// driver would start a goroutine to watch another kind.
-var toTheEnd = context.Background()
+// noCancel is the context for all statements. Each takes microseconds, and the driver
+// would start a goroutine for a cancelable context.
+var noCancel = context.Background()
 
-func text(name string) string {
-	b, err := files.ReadFile("sql/" + name + ".sql")
+func sqlText(name string) string {
+	b, err := sqlFiles.ReadFile("sql/" + name + ".sql")
 	if err != nil {
-		panic(err) // a name that is not in this package
+		panic(err) // names are constants, so this is a bug
 	}
 	// The driver keeps a statement prepared only if nothing follows it.
 	return strings.TrimRight(string(b), ";\n")
@@ -35,7 +35,7 @@ func (q *queries) prepare(name string) (*sql.Stmt, error) {
 	if s := q.stmts[name]; s != nil {
 		return s, nil
 	}
-	s, err := q.conn.PrepareContext(toTheEnd, text(name))
+	s, err := q.conn.PrepareContext(noCancel, sqlText(name))
 	if err != nil {
 		return nil, err
 	}
@@ -45,35 +45,35 @@ func (q *queries) prepare(name string) (*sql.Stmt, error) {
 
 // script runs a file of several statements.
 func (q *queries) script(name string) error {
-	_, err := q.conn.ExecContext(toTheEnd, text(name))
+	_, err := q.conn.ExecContext(noCancel, sqlText(name))
 	return err
 }
 
 func (q *queries) exec(name string, args ...any) error {
-	_, err := q.count(name, args...)
+	_, err := q.execCount(name, args...)
 	return err
 }
 
-// count returns how many rows changed.
-func (q *queries) count(name string, args ...any) (int64, error) {
+// execCount runs a statement and returns the number of rows affected.
+func (q *queries) execCount(name string, args ...any) (int64, error) {
 	s, err := q.prepare(name)
 	if err != nil {
 		return 0, err
 	}
-	r, err := s.ExecContext(toTheEnd, args...)
+	r, err := s.ExecContext(noCancel, args...)
 	if err != nil {
 		return 0, err
 	}
 	return r.RowsAffected()
 }
 
-// row reads one row into dest; false means that there is none.
+// row scans one row into dest and reports whether there was one.
 func (q *queries) row(name string, args []any, dest ...any) (bool, error) {
 	s, err := q.prepare(name)
 	if err != nil {
 		return false, err
 	}
-	err = s.QueryRowContext(toTheEnd, args...).Scan(dest...)
+	err = s.QueryRowContext(noCancel, args...).Scan(dest...)
 	if errors.Is(err, sql.ErrNoRows) {
 		return false, nil
 	}
@@ -86,7 +86,7 @@ func (q *queries) each(name string, args []any, scan func(row *sql.Rows) error) 
 	if err != nil {
 		return err
 	}
-	rows, err := s.QueryContext(toTheEnd, args...)
+	rows, err := s.QueryContext(noCancel, args...)
 	if err != nil {
 		return err
 	}
@@ -99,7 +99,7 @@ func (q *queries) each(name string, args []any, scan func(row *sql.Rows) error) 
 	return rows.Err()
 }
 
-// strings reads a column of text.
+// strings returns the values of a single text column.
 func (q *queries) strings(name string, args ...any) ([]string, error) {
 	var all []string
 	err := q.each(name, args, func(row *sql.Rows) error {

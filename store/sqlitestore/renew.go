@@ -9,51 +9,51 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 )
 
-// batch is how many holds are renewed in one transaction: enough to make its
-// cost small, few enough to let others in between.
-const batch = 128
+// renewBatchSize is the number of holds renewed in one transaction. It amortizes the
+// transaction's cost without blocking other writers for long.
+const renewBatchSize = 128
 
 // Renew implements driver.Store.
 func (s *Store) Renew(ctx context.Context, hs []driver.Hold, done func(int, driver.Validity, error)) {
 	sent := time.Now()
-	for from := 0; from < len(hs); from += batch {
-		part := hs[from:min(from+batch, len(hs))]
-		for i, a := range s.renew(ctx, part) {
-			done(from+i, driver.Validity{Sent: sent, TTL: a.life}, a.err)
+	for from := 0; from < len(hs); from += renewBatchSize {
+		chunk := hs[from:min(from+renewBatchSize, len(hs))]
+		for i, r := range s.renew(ctx, chunk) {
+			done(from+i, driver.Validity{Sent: sent, TTL: r.ttl}, r.err)
 		}
 	}
 }
 
-// answer is what becomes of one renewal.
-type answer struct {
-	life time.Duration
-	err  error
+// renewResult is the outcome of renewing one hold.
+type renewResult struct {
+	ttl time.Duration
+	err error
 }
 
-func (s *Store) renew(ctx context.Context, hs []driver.Hold) []answer {
-	as := make([]answer, len(hs))
-	st, err := s.session(ctx)
+func (s *Store) renew(ctx context.Context, hs []driver.Hold) []renewResult {
+	results := make([]renewResult, len(hs))
+	sess, err := s.session(ctx)
 	if err == nil {
-		st.hub.start() // from now on an operator can reach us
-		err = st.renew(ctx, hs, as)
+		sess.notifier.start() // watch for revocations from now on
+		err = sess.renew(ctx, hs, results)
 	}
 	if errors.Is(err, errReplaced) {
-		s.replace(ctx, st)
-		err = fmt.Errorf("%w: %s: %w", driver.ErrGone, st.db.path, err)
+		s.discardSession(ctx, sess)
+		err = fmt.Errorf("%w: %s: %w", driver.ErrGone, sess.db.path, err)
 	}
 	if err != nil {
-		for i := range as {
-			as[i] = answer{err: err}
+		for i := range results {
+			results[i] = renewResult{err: err}
 		}
 	}
-	return as
+	return results
 }
 
-func (st *session) renew(ctx context.Context, hs []driver.Hold, as []answer) error {
-	return st.db.write(ctx, func(q *queries) error {
+func (sess *session) renew(ctx context.Context, hs []driver.Hold, results []renewResult) error {
+	return sess.db.write(ctx, func(q *queries) error {
 		for i, h := range hs {
 			var err error
-			if as[i], err = st.raise(q, h); err != nil {
+			if results[i], err = sess.renewOne(q, h); err != nil {
 				return err
 			}
 		}
@@ -61,24 +61,24 @@ func (st *session) renew(ctx context.Context, hs []driver.Hold, as []answer) err
 	})
 }
 
-// raise renews one hold. Its error is the database's; that of the answer is what
-// the owner is told.
-func (st *session) raise(q *queries, h driver.Hold) (answer, error) {
-	now := st.clock.now()
+// renewOne renews h. It returns database failures as its error, and ErrGone or
+// ErrRevoked in the result.
+func (sess *session) renewOne(q *queries, h driver.Hold) (renewResult, error) {
+	now := sess.clock.now()
 	var expires int64
-	ok, err := q.row("raise", []any{h.Name, h.Owner, st.clock.boot, now, after(now, h.TTL), int64(h.TTL)}, &expires)
+	ok, err := q.row("renew_hold", []any{h.Name, h.Owner, sess.clock.boot, now, addSaturating(now, h.TTL), int64(h.TTL)}, &expires)
 	if err != nil {
-		return answer{}, err
+		return renewResult{}, err
 	}
 	if ok {
-		return answer{life: time.Duration(expires - now)}, nil
+		return renewResult{ttl: time.Duration(expires - now)}, nil
 	}
 	n, err := q.lookup(h.Name)
 	if err != nil {
-		return answer{}, err
+		return renewResult{}, err
 	}
-	if n.hold.owner == h.Owner && n.hold.state == revoked && st.left(h.Name, n.hold) > 0 {
-		return answer{err: driver.ErrRevoked}, nil
+	if n.hold.owner == h.Owner && n.hold.state == revoked && sess.remaining(h.Name, n.hold) > 0 {
+		return renewResult{err: driver.ErrRevoked}, nil
 	}
-	return answer{err: driver.ErrGone}, nil
+	return renewResult{err: driver.ErrGone}, nil
 }

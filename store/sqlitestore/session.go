@@ -8,144 +8,144 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 )
 
-// session is one opened folder. It ends with its Store, or when the folder or
-// the database in it turns out to have been replaced.
+// session is an open state directory. It ends when the Store is closed, or when the
+// directory or database is found to have been replaced.
 type session struct {
-	clock clock
-	db    *database
-	live  *liveness
-	hub   *hub
-	store *Store
+	clock    clock
+	db       *database
+	liveness *liveness
+	notifier *notifier
+	store    *Store
 }
 
-// enter waits for the right to open or close sessions.
-func (s *Store) enter(ctx context.Context) error {
+// lockSession serializes opening and closing sessions.
+func (s *Store) lockSession(ctx context.Context) error {
 	select {
-	case s.opening <- struct{}{}:
+	case s.sessionSem <- struct{}{}:
 		return nil
 	case <-ctx.Done():
-		return fmt.Errorf("%w: %w", driver.ErrUnavailable, ctx.Err())
+		return interrupted(s.dir.path, "opening the store", ctx.Err())
 	}
 }
 
-func (s *Store) leave() { <-s.opening }
+func (s *Store) unlockSession() { <-s.sessionSem }
 
-// session returns the open session, and opens one if there is none.
+// session returns the current session, opening one if necessary.
 func (s *Store) session(ctx context.Context) (*session, error) {
 	if s.isClosed() {
 		return nil, driver.ErrClosed
 	}
-	if st := s.current.Load(); st != nil {
-		return st, nil
+	if sess := s.current.Load(); sess != nil {
+		return sess, nil
 	}
-	if err := s.enter(ctx); err != nil {
+	if err := s.lockSession(ctx); err != nil {
 		return nil, err
 	}
-	defer s.leave()
-	if st := s.current.Load(); st != nil || s.isClosed() {
+	defer s.unlockSession()
+	if sess := s.current.Load(); sess != nil || s.isClosed() {
 		return s.session(ctx)
 	}
-	st, err := s.open(ctx)
+	sess, err := s.open(ctx)
 	if err != nil {
 		return nil, err
 	}
-	s.current.Store(st)
-	return st, nil
+	s.current.Store(sess)
+	return sess, nil
 }
 
-// replace ends a session whose database has gone.
-func (s *Store) replace(ctx context.Context, old *session) {
-	if s.enter(ctx) != nil {
+// discardSession closes a session whose database was deleted or replaced.
+func (s *Store) discardSession(ctx context.Context, old *session) {
+	if s.lockSession(ctx) != nil {
 		return
 	}
-	defer s.leave()
+	defer s.unlockSession()
 	if s.current.CompareAndSwap(old, nil) {
 		_ = old.close(ctx)
 	}
 }
 
-// do runs fn in the open session, and once more in a new one if the database
-// has been replaced.
-func (s *Store) do(ctx context.Context, fn func(*session) error) error {
-	for again := true; ; again = false {
-		st, err := s.session(ctx)
+// withSession runs fn in the current session. If the database has been replaced, it
+// retries once in a new session.
+func (s *Store) withSession(ctx context.Context, fn func(*session) error) error {
+	for retry := true; ; retry = false {
+		sess, err := s.session(ctx)
 		if err != nil {
 			return err
 		}
-		err = fn(st)
+		err = fn(sess)
 		if !errors.Is(err, errReplaced) {
 			return err
 		}
-		s.replace(ctx, st)
-		if !again {
+		s.discardSession(ctx, sess)
+		if !retry {
 			return fmt.Errorf("%w: %w", driver.ErrUnavailable, err)
 		}
 	}
 }
 
-// open makes the folder ready and registers this client in it: first the
-// liveness file, then the row.
-func (s *Store) open(ctx context.Context) (st *session, err error) {
-	st = &session{store: s}
-	if st.clock, err = newClock(); err != nil {
+// open prepares the directory and registers this client. The liveness file must exist
+// before the client's row.
+func (s *Store) open(ctx context.Context) (sess *session, err error) {
+	sess = &session{store: s}
+	if sess.clock, err = newClock(); err != nil {
 		return nil, fmt.Errorf("%w: %w", driver.ErrRefused, err)
 	}
-	if err := s.place.prepare(); err != nil {
-		return nil, explainFile(err)
+	if err := s.dir.prepare(); err != nil {
+		return nil, wrapFileError(err)
 	}
-	if st.live, err = s.place.live(); err != nil {
-		return nil, explainFile(err)
+	if sess.liveness, err = s.dir.createLiveness(); err != nil {
+		return nil, wrapFileError(err)
 	}
-	st.hub = newHub(s.place.dir, liveFile(st.live.id), st.tellBroken, s.notify)
-	st.db, err = openDatabase(ctx, s.place, s.done)
+	sess.notifier = newNotifier(s.dir.path, livenessFile(sess.liveness.id), sess.notifyRevoked, s.notify)
+	sess.db, err = openDatabase(ctx, s.dir, s.done)
 	if err == nil {
-		err = st.register(ctx)
+		err = sess.register(ctx)
 	}
 	if err != nil {
-		st.abandon()
+		sess.abandon()
 		return nil, err
 	}
-	return st, nil
+	return sess, nil
 }
 
-func (st *session) register(ctx context.Context) error {
-	i := st.store.info
+func (sess *session) register(ctx context.Context) error {
+	i := sess.store.info
 	var started int64
 	if !i.Started.IsZero() {
 		started = i.Started.UnixMilli()
 	}
-	err := st.db.write(ctx, func(q *queries) error {
-		return q.exec("register", st.live.id, i.ID, i.Host, i.PID, i.Program, i.Label, started)
+	err := sess.db.write(ctx, func(q *queries) error {
+		return q.exec("insert_client", sess.liveness.id, i.ID, i.Host, i.PID, i.Program, i.Label, started)
 	})
 	if err != nil {
 		return err
 	}
-	st.sweep(ctx)
+	sess.sweep(ctx)
 	return nil
 }
 
 // abandon undoes a failed open.
-func (st *session) abandon() {
-	st.live.discard()
-	st.hub.close()
-	if st.db != nil {
-		_ = st.db.close(context.Background())
+func (sess *session) abandon() {
+	sess.liveness.discard()
+	sess.notifier.close()
+	if sess.db != nil {
+		_ = sess.db.close(context.Background())
 	}
 }
 
-// close ends the session. Holds that are left keep their rows, and the liveness
-// file goes: without it nobody can say that their owner is dead, so that they
-// stay until they expire. Their owner may still be at work.
-func (st *session) close(ctx context.Context) error {
-	st.hub.close()
-	brief, cancel := context.WithTimeout(ctx, tidy)
+// close ends the session. Unreleased holds must last until they expire, because their
+// owner may still be working. close therefore keeps their rows and removes the
+// liveness file, without which other clients cannot declare this one dead.
+func (sess *session) close(ctx context.Context) error {
+	sess.notifier.close()
+	cleanupCtx, cancel := context.WithTimeout(ctx, cleanupTimeout)
 	defer cancel()
-	_ = st.db.finish(brief, func(q *queries) error {
-		if err := q.exec("withdraw", st.live.id); err != nil {
+	_ = sess.db.writeCleanup(cleanupCtx, func(q *queries) error {
+		if err := q.exec("delete_client_waiters", sess.liveness.id); err != nil {
 			return err
 		}
-		return q.exec("retire", st.live.id, st.clock.boot, st.clock.now())
+		return q.exec("delete_client_if_idle", sess.liveness.id, sess.clock.boot, sess.clock.now())
 	})
-	st.live.discard()
-	return st.db.close(ctx)
+	sess.liveness.discard()
+	return sess.db.close(ctx)
 }

@@ -7,24 +7,24 @@ import (
 )
 
 const (
-	appID  = 0x486f6c64 // "Hold", as sql/stamp.sql writes it
-	format = 1          // likewise
+	appID         = 0x486f6c64 // "Hold"; must match sql/set_version.sql
+	formatVersion = 1          // must match sql/set_version.sql
 )
 
-// setUp makes a new database ours and readies the connection. It may run in
-// many processes at once, and again after each SQLITE_BUSY. A file of somebody
-// else is left as it is.
-func (d *database) setUp(p place) error {
+// setUp configures the connection and initializes an empty database. It is safe to run
+// in many processes at once and to retry after SQLITE_BUSY. It does not modify another
+// program's database.
+func (d *database) setUp() error {
 	empty, err := d.identify()
 	if err != nil {
 		return err
 	}
 	var mode string
-	if _, err := d.q.row("journal", nil, &mode); err != nil {
+	if _, err := d.q.row("enable_wal", nil, &mode); err != nil {
 		return err
 	}
 	if mode != "wal" {
-		return fmt.Errorf("%w: %s: SQLite cannot use its write-ahead log there: choose a folder on a local disk", driver.ErrRefused, d.path)
+		return fmt.Errorf("%w: %s: cannot enable SQLite's write-ahead log; choose a directory on a local disk", driver.ErrRefused, d.path)
 	}
 	if err := d.q.script("connect"); err != nil {
 		return err
@@ -35,7 +35,8 @@ func (d *database) setUp(p place) error {
 	return d.create()
 }
 
-// identify reports whether the file is empty, and refuses one that is not ours.
+// identify reports whether the database is empty. It returns an error for another
+// program's database or an unsupported format.
 func (d *database) identify() (empty bool, err error) {
 	var app, version, tables int64
 	if _, err := d.q.row("identify", nil, &app, &version, &tables); err != nil {
@@ -45,16 +46,16 @@ func (d *database) identify() (empty bool, err error) {
 	case app == 0 && version == 0 && tables == 0:
 		return true, nil
 	case app != appID:
-		return false, fmt.Errorf("%w: %s belongs to another program: choose another folder", driver.ErrRefused, d.path)
-	case version > format:
-		return false, fmt.Errorf("%w: %s has format %d, this program knows %d: update it", driver.ErrRefused, d.path, version, format)
-	case version < format:
-		return false, fmt.Errorf("%w: %s has the unknown format %d: move the folder away", driver.ErrRefused, d.path, version)
+		return false, fmt.Errorf("%w: %s belongs to another program; choose another directory", driver.ErrRefused, d.path)
+	case version > formatVersion:
+		return false, fmt.Errorf("%w: %s has format %d, but this version supports only format %d; upgrade Holdfast", driver.ErrRefused, d.path, version, formatVersion)
+	case version < formatVersion:
+		return false, fmt.Errorf("%w: %s has unknown format %d; move the directory away", driver.ErrRefused, d.path, version)
 	}
 	return false, nil
 }
 
-// create writes the tables, unless another process was first.
+// create creates the tables unless another process already has.
 func (d *database) create() (err error) {
 	if err := d.q.exec("begin"); err != nil {
 		return err
@@ -72,7 +73,7 @@ func (d *database) create() (err error) {
 		if err := d.q.script("schema"); err != nil {
 			return err
 		}
-		if err := d.q.script("stamp"); err != nil {
+		if err := d.q.script("set_version"); err != nil {
 			return err
 		}
 	}

@@ -1,33 +1,35 @@
-// Package sqlitestore keeps locks in a folder of this machine, for all of its
-// processes. Nothing needs to be installed or running.
+// Package sqlitestore stores locks in a local directory, for the processes of one
+// machine. It needs no server or installation.
 //
-// The folder holds a SQLite database and a few empty files. Locks exclude the
-// processes that use the same folder: by default those of one user, with
-// Options.System those of everybody whom the folder's group lets in.
+// The directory contains a SQLite database and a few empty files. Locks exclude all
+// processes that use the same directory. By default these are the processes of one
+// user; with Options.System, those of the directory's group.
 //
-// # What it promises
+// # Guarantees
 //
-// Time is the machine's monotonic clock, which steps of the wall clock do not
-// move and which sleeps when the machine sleeps. Each client keeps a file locked
-// with flock(2) as long as it lives: when its process dies, whoever asks next
-// gets its locks at once, by kill -9 as by a reboot. No process id is ever
-// consulted, so pid namespaces do not matter, and neither do time namespaces.
-// Waiting costs no polling on Linux; elsewhere, and where inotify fails, a
-// waiter looks four times a second. Each client that waits, or holds a lock for
-// more than a moment, uses one inotify instance, of which Linux gives a user 128
-// unless told otherwise.
+// Expiry uses the machine's monotonic clock, which is unaffected by wall clock changes
+// and stops during suspend. Each client holds a flock(2) on a file for its lifetime.
+// When its process dies, including by kill -9 or a reboot, its locks are available
+// immediately. The store does not rely on process IDs, and works across PID and time
+// namespaces.
 //
-// # What it does not
+// On Linux, waiters are notified through inotify. On other systems, or if inotify
+// fails, they poll four times a second. A client that waits, renews or holds a lock
+// for more than 400 ms uses one inotify instance. The default limit is 128 instances
+// per user.
 //
-// A process that is stopped (SIGSTOP) within the fraction of a millisecond in
-// which it writes to the database stops everybody until it goes on or dies.
-// Whoever deletes or replaces the folder or its database ends all locks in it:
-// holders learn by their next renewal. Tokens then go on from the wall clock.
-// Power loss may undo the last grants; no holder survives it.
+// # Limitations
 //
-// Containers with folders of their own do not exclude each other. Folders on
-// network file systems, and those shared into a virtual machine, are refused:
-// neither file locks nor the clock are shared there.
+// A write to the database takes a fraction of a millisecond. A process that is stopped
+// (SIGSTOP) during a write blocks all others until it resumes or dies.
+//
+// Deleting or replacing the directory or database loses all its locks. Holders detect
+// this by their next renewal, and tokens restart from the wall clock. A power loss may
+// undo the most recent grants, but it also kills their holders.
+//
+// Containers with separate directories do not exclude each other. Directories on
+// network file systems or shared with a virtual machine are rejected, because file
+// locks and the clock are not shared there.
 package sqlitestore
 
 import (
@@ -40,20 +42,20 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 )
 
-// Store is one client's view of a state folder. It implements driver.Store,
-// Host, Pinger, Inspector, Breaker, Inheritor and Doctor. Use New for a client; a
-// Store alone is for those who compose stores.
+// Store is one client's connection to a state directory. It implements driver.Store,
+// Host, Pinger, Inspector, Breaker, Inheritor and Doctor. Most programs should call
+// New instead; Store is for composing stores.
 type Store struct {
-	place  place
-	looks  looks
-	info   driver.ClientInfo  // set by Attach, before any other method
-	notify func(driver.Event) // likewise
+	dir     stateDir
+	recheck recheckIntervals
+	info    driver.ClientInfo  // set by Attach, before any other method
+	notify  func(driver.Event) // set by Attach
 
-	done    chan struct{} // closed by Close
-	close   sync.Once
-	opening chan struct{}           // held by whoever opens or replaces current
-	current atomic.Pointer[session] // nil until first used
-	foreign sightings               // what was seen of rows of another boot
+	done       chan struct{} // closed by Close
+	closeOnce  sync.Once
+	sessionSem chan struct{}           // semaphore that serializes changes to current
+	current    atomic.Pointer[session] // nil until first used
+	otherBoot  otherBootHolds
 }
 
 var (
@@ -66,19 +68,19 @@ var (
 	_ driver.Doctor    = (*Store)(nil)
 )
 
-// NewStore returns a Store. It touches nothing: the folder is opened, and made
-// if it is missing, by the first request.
+// NewStore returns a Store. The first request opens the directory and creates it if
+// necessary.
 func NewStore(o *Options) (*Store, error) {
-	p, err := o.place()
+	d, err := o.stateDir()
 	if err != nil {
 		return nil, err
 	}
 	return &Store{
-		place:   p,
-		looks:   usualLooks,
-		notify:  func(driver.Event) {},
-		done:    make(chan struct{}),
-		opening: make(chan struct{}, 1),
+		dir:        d,
+		recheck:    defaultRecheck,
+		notify:     func(driver.Event) {},
+		done:       make(chan struct{}),
+		sessionSem: make(chan struct{}, 1),
 	}, nil
 }
 
@@ -99,32 +101,31 @@ func (s *Store) Profile() driver.Profile {
 	}
 }
 
-// Ping implements driver.Pinger. It opens the folder, so that its faults show
+// Ping implements driver.Pinger. It opens the directory, so that problems are reported
 // before the first lock.
 func (s *Store) Ping(ctx context.Context) error {
 	_, err := s.session(ctx)
 	return err
 }
 
-// Inherit implements driver.Inheritor with the client's liveness file.
+// Inherit implements driver.Inheritor. It returns the client's liveness file.
 func (s *Store) Inherit() []*os.File {
 	if st := s.current.Load(); st != nil {
-		return []*os.File{st.live.file}
+		return []*os.File{st.liveness.file}
 	}
 	return nil
 }
 
-// Close implements driver.Store. Holds that were not released stay until they
-// expire. What it has to do takes moments, so that it is done even if ctx has
-// ended.
+// Close implements driver.Store. Unreleased holds remain until they expire. Cleanup is
+// brief and runs even if ctx is done.
 func (s *Store) Close(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), patience)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), busyTimeout)
 	defer cancel()
-	s.close.Do(func() { close(s.done) })
-	if err := s.enter(ctx); err != nil {
+	s.closeOnce.Do(func() { close(s.done) })
+	if err := s.lockSession(ctx); err != nil {
 		return err
 	}
-	defer s.leave()
+	defer s.unlockSession()
 	st := s.current.Swap(nil)
 	if st == nil {
 		return nil

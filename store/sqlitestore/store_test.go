@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -18,22 +19,22 @@ import (
 	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
-func ask(name string, ttl time.Duration) driver.Request {
+func newRequest(name string, ttl time.Duration) driver.Request {
 	return driver.Request{Name: name, Kind: driver.Mutex, Owner: fmt.Sprint("test:", rand.Int64()), TTL: ttl}
 }
 
 func mustTry(t testing.TB, s *Store, name string, ttl time.Duration) driver.Grant {
 	t.Helper()
-	g, err := s.Try(t.Context(), ask(name, ttl))
+	g, err := s.Try(t.Context(), newRequest(name, ttl))
 	if err != nil {
 		t.Fatalf("Try: %v", err)
 	}
 	return g
 }
 
-func mustNotTry(t testing.TB, s *Store, name string) *driver.Busy {
+func mustBeBusy(t testing.TB, s *Store, name string) *driver.Busy {
 	t.Helper()
-	_, err := s.Try(t.Context(), ask(name, time.Minute))
+	_, err := s.Try(t.Context(), newRequest(name, time.Minute))
 	var b *driver.Busy
 	if !errors.As(err, &b) {
 		t.Fatalf("Try of a held name: %v", err)
@@ -48,14 +49,14 @@ func mustRelease(t testing.TB, s *Store, h driver.Hold) {
 	}
 }
 
-// number reads one number from the store's own connection.
-func number(t testing.TB, s *Store, query string) (n int64) {
+// queryInt runs a single-value query on the store's own connection.
+func queryInt(t testing.TB, s *Store, query string) (n int64) {
 	t.Helper()
-	st, err := s.session(t.Context())
+	sess, err := s.session(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
-	err = st.db.read(t.Context(), func(q *queries) error {
+	err = sess.db.read(t.Context(), func(q *queries) error {
 		return q.conn.QueryRowContext(t.Context(), query).Scan(&n)
 	})
 	if err != nil {
@@ -64,13 +65,13 @@ func number(t testing.TB, s *Store, query string) (n int64) {
 	return n
 }
 
-func change(t testing.TB, s *Store, script string) {
+func execSQL(t testing.TB, s *Store, script string) {
 	t.Helper()
-	st, err := s.session(t.Context())
+	sess, err := s.session(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
-	err = st.db.write(t.Context(), func(q *queries) error {
+	err = sess.db.write(t.Context(), func(q *queries) error {
 		_, err := q.conn.ExecContext(t.Context(), script)
 		return err
 	})
@@ -79,9 +80,9 @@ func change(t testing.TB, s *Store, script string) {
 	}
 }
 
-// TestIdleNamesAreForgotten: the database does not grow by a row for each name
-// ever locked, and a forgotten name's tokens go on.
-func TestIdleNamesAreForgotten(t *testing.T) {
+// The database does not keep a row for every name ever locked, and a purged name's
+// tokens keep increasing.
+func TestIdleNamesArePurged(t *testing.T) {
 	t.Parallel()
 	s := testStore(t, filepath.Join(t.TempDir(), "locks"))
 	last := int64(0)
@@ -91,31 +92,31 @@ func TestIdleNamesAreForgotten(t *testing.T) {
 		last = max(last, g.Last)
 	}
 	held := mustTry(t, s, "held", time.Hour)
-	change(t, s, "UPDATE names SET used = used - 25, token = token + 1000000000000")
+	execSQL(t, s, "UPDATE names SET used = used - 25, token = token + 1000000000000")
 	last += 1_000_000_000_000
 	for i := range 50 {
 		g := mustTry(t, s, fmt.Sprint("new", i), time.Minute)
 		mustRelease(t, s, g.Hold)
 	}
-	if n := number(t, s, "SELECT count(*) FROM names"); n != 51 {
-		t.Errorf("%d names are remembered, want 50 new ones and the held one", n)
+	if n := queryInt(t, s, "SELECT count(*) FROM names"); n != 51 {
+		t.Errorf("%d names are stored, want 50 new ones and the held one", n)
 	}
 	if g := mustTry(t, s, "old7", time.Minute); g.First <= last {
-		t.Errorf("token %d of a forgotten name came after %d", g.First, last)
+		t.Errorf("purged name got token %d, want more than %d", g.First, last)
 	}
 	mustRelease(t, s, held.Hold)
 }
 
-// TestNothingIsLeft: after everybody has left there are no rows but counters.
-func TestNothingIsLeft(t *testing.T) {
+// Closed clients, released holds and finished waits leave only token counters.
+func TestNoRowsLeak(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "locks")
 	s := testStore(t, dir)
 	for range 5 {
 		other := testStore(t, dir)
 		g := mustTry(t, other, "n", time.Hour)
-		b := mustNotTry(t, s, "n")
+		b := mustBeBusy(t, s, "n")
 		done := make(chan error)
-		go func() { done <- s.Wait(t.Context(), ask("n", time.Hour), b) }()
+		go func() { done <- s.Wait(t.Context(), newRequest("n", time.Hour), b) }()
 		mustRelease(t, other, g.Hold)
 		if err := <-done; err != nil {
 			t.Fatal(err)
@@ -127,15 +128,15 @@ func TestNothingIsLeft(t *testing.T) {
 	g := mustTry(t, s, "n", time.Hour)
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
 	defer cancel()
-	if err := s.Wait(ctx, ask("n", time.Hour), mustNotTry(t, s, "n")); !errors.Is(err, context.DeadlineExceeded) {
-		t.Errorf("Wait said %v", err)
+	if err := s.Wait(ctx, newRequest("n", time.Hour), mustBeBusy(t, s, "n")); !errors.Is(err, context.DeadlineExceeded) {
+		t.Errorf("Wait = %v", err)
 	}
-	if n := number(t, s, "SELECT count(*) FROM waiters"); n != 0 {
-		t.Errorf("%d rows of a wait that is over are left", n)
+	if n := queryInt(t, s, "SELECT count(*) FROM waiters"); n != 0 {
+		t.Errorf("%d waiter rows remain after Wait returned", n)
 	}
 	mustRelease(t, s, g.Hold)
 	for table, want := range map[string]int64{"clients": 1, "holds": 0, "waiters": 0, "breaks": 0, "names": 1} {
-		if n := number(t, s, "SELECT count(*) FROM "+table); n != want {
+		if n := queryInt(t, s, "SELECT count(*) FROM "+table); n != want {
 			t.Errorf("%d rows are left in %s, want %d", n, table, want)
 		}
 	}
@@ -145,56 +146,57 @@ func TestNothingIsLeft(t *testing.T) {
 	}
 }
 
-// TestDatabaseLocked: another process is stopped in the middle of a write.
+// Simulates another process that is stopped in the middle of a write.
 func TestDatabaseLocked(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "locks")
 	s, other := testStore(t, dir), testStore(t, dir)
 	mustTry(t, s, "m", time.Minute)
-	st, err := other.session(t.Context())
+	sess, err := other.session(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
-	inside, goOn, done := make(chan struct{}), make(chan struct{}), make(chan error)
+	inside, resume, done := make(chan struct{}), make(chan struct{}), make(chan error)
 	go func() {
-		done <- st.db.write(t.Context(), func(*queries) error {
+		done <- sess.db.write(t.Context(), func(*queries) error {
 			close(inside)
-			<-goOn
+			<-resume
 			return nil
 		})
 	}()
 	<-inside
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
-	if _, err := s.Try(ctx, ask("n", time.Minute)); !errors.Is(err, driver.ErrUnavailable) || !errors.Is(err, context.DeadlineExceeded) {
-		t.Errorf("Try said %v, want %v by its ctx", err, driver.ErrUnavailable)
+	if _, err := s.Try(ctx, newRequest("n", time.Minute)); !errors.Is(err, driver.ErrUnavailable) || !errors.Is(err, context.DeadlineExceeded) {
+		t.Errorf("Try = %v, want %v and DeadlineExceeded", err, driver.ErrUnavailable)
+	} else if strings.Contains(err.Error(), context.DeadlineExceeded.Error()) {
+		t.Errorf("Try = %v, want a message without the context's error", err)
 	}
 	tried := make(chan error)
 	go func() {
-		_, err := s.Try(t.Context(), ask("n", time.Minute))
+		_, err := s.Try(t.Context(), newRequest("n", time.Minute))
 		tried <- err
 	}()
 	if err := s.Close(t.Context()); err != nil {
-		t.Errorf("Close said %v", err)
+		t.Errorf("Close = %v", err)
 	}
 	if err := <-tried; !errors.Is(err, driver.ErrClosed) {
-		t.Errorf("Try said %v, want %v", err, driver.ErrClosed)
+		t.Errorf("Try = %v, want %v", err, driver.ErrClosed)
 	}
-	close(goOn)
+	close(resume)
 	if err := <-done; err != nil {
 		t.Error(err)
 	}
 	mustTry(t, other, "n", time.Minute)
 }
 
-// TestFailedOpenLeavesNothing: a database that could not be set up in time, since
-// another process was in the way, is closed.
-func TestFailedOpenLeavesNothing(t *testing.T) {
-	p := private(t)
+// openDatabase closes the database if setup times out on another process's lock.
+func TestFailedOpenClosesDatabase(t *testing.T) {
+	p := privateDir(t)
 	if _, err := p.createDatabase(); err != nil {
 		t.Fatal(err)
 	}
-	db, err := sql.Open("sqlite", "file:"+p.database()+"?_txlock=immediate")
+	db, err := sql.Open("sqlite", "file:"+p.databasePath()+"?_txlock=immediate")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -208,7 +210,7 @@ func TestFailedOpenLeavesNothing(t *testing.T) {
 	for range 20 {
 		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Millisecond)
 		if _, err := openDatabase(ctx, p, nil); !errors.Is(err, driver.ErrUnavailable) {
-			t.Errorf("openDatabase said %v, want %v", err, driver.ErrUnavailable)
+			t.Errorf("openDatabase = %v, want %v", err, driver.ErrUnavailable)
 		}
 		cancel()
 	}
@@ -217,19 +219,18 @@ func TestFailedOpenLeavesNothing(t *testing.T) {
 	}
 }
 
-// TestReplacedForAll: who comes late to a session that has ended does not wait
-// for its end to end.
-func TestReplacedForAll(t *testing.T) {
+// A call on a discarded session fails instead of blocking.
+func TestDiscardedSessionDoesNotBlock(t *testing.T) {
 	s := testStore(t, filepath.Join(t.TempDir(), "locks"))
 	old, err := s.session(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.replace(t.Context(), old)
+	s.discardSession(t.Context(), old)
 	ctx, cancel := context.WithTimeout(t.Context(), testutil.Timeout)
 	defer cancel()
 	if err := old.db.write(ctx, func(*queries) error { return nil }); !errors.Is(err, errReplaced) {
-		t.Errorf("a write in a closed database said %v, want %v", err, errReplaced)
+		t.Errorf("a write in a closed database = %v, want %v", err, errReplaced)
 	}
 	mustTry(t, s, "n", time.Minute)
 }
@@ -238,10 +239,10 @@ func TestReplacedForAll(t *testing.T) {
 func TestDatabaseFull(t *testing.T) {
 	s := testStore(t, filepath.Join(t.TempDir(), "locks"))
 	g := mustTry(t, s, "n", time.Hour)
-	change(t, s, "PRAGMA max_page_count = 1") // SQLite raises this to the current size
+	execSQL(t, s, "PRAGMA max_page_count = 1") // SQLite raises this to the current size
 	var err error
 	for i := 0; i < 100 && err == nil; i++ {
-		_, err = s.Try(t.Context(), ask(fmt.Sprintf("%01000d", i), time.Hour))
+		_, err = s.Try(t.Context(), newRequest(fmt.Sprintf("%01000d", i), time.Hour))
 	}
 	if !errors.Is(err, driver.ErrRefused) || !errors.Is(err, driver.ErrTemporary) {
 		t.Errorf("Try = %v, want ErrRefused and ErrTemporary", err)
@@ -252,21 +253,21 @@ func TestDatabaseFull(t *testing.T) {
 func TestTokenLimit(t *testing.T) {
 	s := testStore(t, filepath.Join(t.TempDir(), "locks"))
 	mustRelease(t, s, mustTry(t, s, "n", time.Minute).Hold)
-	change(t, s, fmt.Sprint("UPDATE names SET token = ", int64(maxToken)))
-	if _, err := s.Try(t.Context(), ask("n", time.Minute)); !errors.Is(err, driver.ErrCorrupt) {
-		t.Errorf("Try beyond the last token said %v, want %v", err, driver.ErrCorrupt)
+	execSQL(t, s, fmt.Sprint("UPDATE names SET token = ", int64(maxToken)))
+	if _, err := s.Try(t.Context(), newRequest("n", time.Minute)); !errors.Is(err, driver.ErrCorrupt) {
+		t.Errorf("Try beyond the last token = %v, want %v", err, driver.ErrCorrupt)
 	}
-	if n := number(t, s, "SELECT count(*) FROM holds"); n != 0 {
-		t.Error("something was taken")
+	if n := queryInt(t, s, "SELECT count(*) FROM holds"); n != 0 {
+		t.Error("the failed Try created a hold")
 	}
 }
 
-// TestLongestTTL must not wrap around.
+// The largest TTL must not overflow.
 func TestLongestTTL(t *testing.T) {
 	s := testStore(t, filepath.Join(t.TempDir(), "locks"))
 	g := mustTry(t, s, "n", 1<<63-1)
-	if b := mustNotTry(t, s, "n"); b.Left < time.Hour || g.Validity.TTL < time.Hour {
-		t.Errorf("a hold for ever has %v left", b.Left)
+	if b := mustBeBusy(t, s, "n"); b.Left < time.Hour || g.Validity.TTL < time.Hour {
+		t.Errorf("a hold with the largest TTL has %v left", b.Left)
 	}
 	mustRelease(t, s, g.Hold)
 }
@@ -277,19 +278,19 @@ func TestOtherBootExpiry(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "locks")
 	holder, s := testStore(t, dir), testStore(t, dir)
 	advance := func(d time.Duration) {
-		seen := s.foreign.seen["n"]
+		seen := s.otherBoot.seen["n"]
 		seen.since = seen.since.Add(-d)
-		s.foreign.seen["n"] = seen
+		s.otherBoot.seen["n"] = seen
 	}
 	mustTry(t, holder, "n", time.Hour)
-	change(t, holder, "UPDATE holds SET boot = 'another', expires = 1")
-	mustNotTry(t, s, "n")
+	execSQL(t, holder, "UPDATE holds SET boot = 'another', expires = 1")
+	mustBeBusy(t, s, "n")
 	advance(50 * time.Minute)
-	mustNotTry(t, s, "n")
-	change(t, holder, "UPDATE holds SET expires = 2")
-	mustNotTry(t, s, "n")
+	mustBeBusy(t, s, "n")
+	execSQL(t, holder, "UPDATE holds SET expires = 2")
+	mustBeBusy(t, s, "n")
 	advance(50 * time.Minute)
-	mustNotTry(t, s, "n")
+	mustBeBusy(t, s, "n")
 	advance(10 * time.Minute)
 	mustTry(t, s, "n", time.Minute)
 }
@@ -298,45 +299,45 @@ func TestSweep(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "locks")
 	s := testStore(t, dir)
 	// The rows and the file of a client that died long ago.
-	change(t, s, `INSERT INTO clients VALUES ('dead', '', '', 0, '', '', 0);
+	execSQL(t, s, `INSERT INTO clients VALUES ('dead', '', '', 0, '', '', 0);
 		INSERT INTO holds VALUES ('n', 'dead:1', 1, 1, 1, 'dead', 'another', 0, 0, 0);
 		INSERT INTO waiters VALUES ('m', 'dead:2', 'dead');
-		-- A rest from before a reboot.
+		-- A tombstone from before a reboot.
 		INSERT INTO holds VALUES ('r', 'gone:1', 1, 3, 1, NULL, 'another', 0, 0, 1)`)
-	f, err := place{dir: dir}.create("client-dead")
+	f, err := stateDir{path: dir}.create("client-dead")
 	if err != nil {
 		t.Fatal(err)
 	}
 	if err := f.Close(); err != nil {
 		t.Fatal(err)
 	}
-	// And those of one that closed with a hold.
+	// The rows of a client that closed without releasing.
 	closed := testStore(t, dir)
 	mustTry(t, closed, "c", time.Hour)
 	if err := closed.Close(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	change(t, s, "UPDATE holds SET expires = 0 WHERE name = 'c'")
+	execSQL(t, s, "UPDATE holds SET expires = 0 WHERE name = 'c'")
 	count := "SELECT (SELECT count(*) FROM holds) + (SELECT count(*) FROM waiters) + (SELECT count(*) FROM clients) - 1"
 	again := testStore(t, dir)
 	if err := again.Ping(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if n := number(t, s, count); n != 7 {
-		t.Fatalf("%d rows are left within the hour of the last sweep, want 7", n)
+	if n := queryInt(t, s, count); n != 7 {
+		t.Fatalf("%d rows remain before the next sweep is due, want 7", n)
 	}
-	change(t, s, "UPDATE meta SET value = value - 3601 WHERE key = 'swept'")
+	execSQL(t, s, "UPDATE meta SET value = value - 3601 WHERE key = 'swept'")
 	if err := errors.Join(again.Close(t.Context()), testStore(t, dir).Ping(t.Context())); err != nil {
 		t.Fatal(err)
 	}
-	if n := number(t, s, count); n != 1 {
+	if n := queryInt(t, s, count); n != 1 {
 		t.Errorf("%d rows are left, want the new client's only", n)
 	}
 }
 
-// TestCapacity: many clients, one of which holds more names than one transaction renews.
+// The store handles many clients, and more holds than fit in one renewal batch.
 func TestCapacity(t *testing.T) {
-	clients, names := 3, 2*batch+1
+	clients, names := 3, 2*renewBatchSize+1
 	if testutil.Soak {
 		clients, names = 200, 10_000
 	}
@@ -346,13 +347,13 @@ func TestCapacity(t *testing.T) {
 	}
 	s := testStore(t, dir)
 	first := mustTry(t, s, "first", time.Hour)
-	change(t, s, fmt.Sprintf(`
+	execSQL(t, s, fmt.Sprintf(`
 		WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < %d)
 		INSERT INTO holds SELECT 'name' || i, owner, kind, state, token, client, boot, since, expires, life
 		FROM n, (SELECT * FROM holds WHERE name = 'first')`, names))
 	all, err := s.Inspect(t.Context(), "")
 	if err != nil || len(all) != clients+1+names {
-		t.Fatalf("Inspect shows %d holds, %v: want %d", len(all), err, clients+1+names)
+		t.Fatalf("Inspect shows %d holds, %v; want %d", len(all), err, clients+1+names)
 	}
 	hs := make([]driver.Hold, names)
 	for i := range hs {
@@ -370,7 +371,7 @@ func TestCapacity(t *testing.T) {
 		t.Errorf("%d of %d holds were renewed", len(renewed), names)
 	}
 	mustRelease(t, s, hs[names-1])
-	mustNotTry(t, s, hs[0].Name)
+	mustBeBusy(t, s, hs[0].Name)
 }
 
 func BenchmarkTryRelease(b *testing.B) {

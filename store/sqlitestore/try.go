@@ -10,24 +10,25 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 )
 
-// maxToken is the largest number that every language's JSON reader keeps exact.
+// maxToken is the largest integer that JSON parsers in all languages represent
+// exactly.
 const maxToken = 1<<53 - 1
 
-// keepIdle is how long a free name is remembered. A forgotten name starts again
-// above every forgotten token.
-const keepIdle = 24 * time.Hour
+// idleRetention is how long a free name's token is kept. A purged name restarts above
+// every purged token.
+const idleRetention = 24 * time.Hour
 
 // Try implements driver.Store.
 func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error) {
 	sent := time.Now()
 	if r.Kind != driver.Mutex {
-		return driver.Grant{}, fmt.Errorf("%w: sqlite has no locks of kind %v", driver.ErrRefused, r.Kind)
+		return driver.Grant{}, fmt.Errorf("%w: the sqlite store does not support %v locks", driver.ErrRefused, r.Kind)
 	}
 	var h hold
-	var life time.Duration
-	err := s.do(ctx, func(st *session) (err error) {
-		if h, life, err = st.tryAlive(ctx, r); err == nil {
-			st.hub.hold(r.Owner)
+	var ttl time.Duration
+	err := s.withSession(ctx, func(sess *session) (err error) {
+		if h, ttl, err = sess.acquire(ctx, r); err == nil {
+			sess.notifier.scheduleStart(r.Owner)
 		}
 		return err
 	})
@@ -40,129 +41,128 @@ func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 			TTL: r.TTL, NotAfter: r.NotAfter,
 		},
 		First: h.token, Last: h.token,
-		Validity: driver.Validity{Sent: sent, TTL: life},
+		Validity: driver.Validity{Sent: sent, TTL: ttl},
 	}, nil
 }
 
-// taken is a refusal, with the hold that is in the way.
-type taken struct {
+// busyError is a driver.Busy with the hold that caused it.
+type busyError struct {
 	driver.Busy
 	hold hold
 }
 
-func (t *taken) Unwrap() error { return &t.Busy }
+func (t *busyError) Unwrap() error { return &t.Busy }
 
-// tryAlive is try that takes no for an answer from the living only.
-func (st *session) tryAlive(ctx context.Context, r driver.Request) (hold, time.Duration, error) {
+// acquire calls try, and retries after removing a holder that has died.
+func (sess *session) acquire(ctx context.Context, r driver.Request) (hold, time.Duration, error) {
 	for {
-		h, life, err := st.try(ctx, r)
-		var t *taken
+		h, ttl, err := sess.try(ctx, r)
+		var t *busyError
 		if !errors.As(err, &t) {
-			return h, life, err
+			return h, ttl, err
 		}
-		if !st.reap(ctx, t.hold.client) {
+		if !sess.removeIfDead(ctx, t.hold.client) {
 			return hold{}, 0, &t.Busy
 		}
 	}
 }
 
-// try makes the attempt and returns the hold and what is left of its life.
-func (st *session) try(ctx context.Context, r driver.Request) (h hold, life time.Duration, err error) {
-	err = st.db.write(ctx, func(q *queries) error {
+// try makes one attempt and returns the hold and its remaining time.
+func (sess *session) try(ctx context.Context, r driver.Request) (h hold, ttl time.Duration, err error) {
+	err = sess.db.write(ctx, func(q *queries) error {
 		if !r.NotAfter.IsZero() && time.Now().After(r.NotAfter) {
-			return fmt.Errorf("%w %w: the request came too late", driver.ErrRefused, driver.ErrTemporary)
+			return fmt.Errorf("%w %w: the request's deadline has passed", driver.ErrRefused, driver.ErrTemporary)
 		}
 		n, err := q.lookup(r.Name)
 		if err != nil {
 			return err
 		}
-		left := st.left(r.Name, n.hold)
-		now := st.clock.now()
+		left := sess.remaining(r.Name, n.hold)
+		now := sess.clock.now()
 		switch {
 		case left <= 0:
-			h, err = st.take(q, r, n, now)
+			h, err = sess.grant(q, r, n, now)
 		case n.hold.kind != r.Kind:
 			return driver.ErrKind
 		case n.hold.owner == r.Owner && n.hold.state == held:
-			h, err = st.again(q, r, n.hold, now)
+			h, err = sess.reacquire(q, r, n.hold, now)
 		default:
-			return st.refuse(n.hold, left)
+			return newBusyError(n.hold, left)
 		}
-		life = time.Duration(h.expires - now)
+		ttl = time.Duration(h.expires - now)
 		return err
 	})
-	return h, life, err
+	return h, ttl, err
 }
 
-func (st *session) refuse(h hold, left time.Duration) error {
-	return &taken{hold: h, Busy: driver.Busy{
-		Owner: h.owner, Kind: h.kind, Left: left, Resting: h.state == resting, Seen: h.mark(),
+func newBusyError(h hold, left time.Duration) error {
+	return &busyError{hold: h, Busy: driver.Busy{
+		Owner: h.owner, Kind: h.kind, Left: left, Resting: h.state == tombstone, Seen: h.version(),
 	}}
 }
 
-// again answers an owner that holds the name already.
-func (st *session) again(q *queries, r driver.Request, h hold, now int64) (hold, error) {
-	_, err := q.row("raise", []any{r.Name, r.Owner, st.clock.boot, now, after(now, r.TTL), int64(r.TTL)}, &h.expires)
+// reacquire extends the hold of an owner that already holds the lock.
+func (sess *session) reacquire(q *queries, r driver.Request, h hold, now int64) (hold, error) {
+	_, err := q.row("renew_hold", []any{r.Name, r.Owner, sess.clock.boot, now, addSaturating(now, r.TTL), int64(r.TTL)}, &h.expires)
 	return h, err
 }
 
-// take gives the name to r. What is left of a hold before has ended.
-func (st *session) take(q *queries, r driver.Request, n name, now int64) (hold, error) {
-	token, err := n.next(r.Floor)
+// grant creates a hold for r, replacing any expired hold.
+func (sess *session) grant(q *queries, r driver.Request, n lockRecord, now int64) (hold, error) {
+	token, err := n.nextToken(r.Floor)
 	if err != nil {
 		return hold{}, err
 	}
 	if n.hold.owner != "" {
-		if err := q.exec("clear", r.Name); err != nil {
+		if err := q.exec("delete_hold", r.Name); err != nil {
 			return hold{}, err
 		}
-		st.store.foreign.forget(r.Name)
+		sess.store.otherBoot.forget(r.Name)
 	}
 	h := hold{
-		owner: r.Owner, kind: r.Kind, state: held, token: token, client: st.live.id,
-		boot: st.clock.boot, expires: after(now, r.TTL), life: int64(r.TTL),
+		owner: r.Owner, kind: r.Kind, state: held, token: token, client: sess.liveness.id,
+		boot: sess.clock.boot, expires: addSaturating(now, r.TTL), ttl: int64(r.TTL),
 	}
-	if err := q.exec("hold", r.Name, h.owner, h.kind, h.token, h.client, h.boot, now, h.expires, h.life); err != nil {
+	if err := q.exec("insert_hold", r.Name, h.owner, h.kind, h.token, h.client, h.boot, now, h.expires, h.ttl); err != nil {
 		return hold{}, err
 	}
-	return h, q.advance(r.Name, n, token)
+	return h, q.saveToken(r.Name, n, token)
 }
 
-// name is what the database knows of a name.
-type name struct {
-	last  int64 // its latest token; 0: it is new
-	floor int64 // new names start above
+// lockRecord is the stored state of one lock name.
+type lockRecord struct {
+	last  int64 // the latest token; 0 for a new name
+	floor int64 // a new name's tokens start above this
 	hold  hold
 }
 
-func (q *queries) lookup(s string) (name, error) {
-	var n name
-	_, err := q.row("lookup", []any{s}, append([]any{&n.last, &n.floor}, n.hold.columns()...)...)
+func (q *queries) lookup(name string) (lockRecord, error) {
+	var n lockRecord
+	_, err := q.row("lookup", []any{name}, append([]any{&n.last, &n.floor}, n.hold.columns()...)...)
 	return n, err
 }
 
-// next is the token of the next grant. A new name starts at the wall clock's
-// microseconds, so that tokens go on after the database was deleted.
-func (n name) next(floor int64) (int64, error) {
+// nextToken returns the token for the next grant. A new name starts at the Unix time
+// in microseconds, so that tokens keep increasing after the database is deleted.
+func (n lockRecord) nextToken(floor int64) (int64, error) {
 	last := max(n.last, floor)
 	if n.last == 0 {
 		last = max(last, n.floor, time.Now().UnixMicro()-1)
 	}
 	if last >= maxToken {
-		return 0, fmt.Errorf("%w: the latest token is %d, and none is greater than %d: rename the lock", driver.ErrCorrupt, last, int64(maxToken))
+		return 0, fmt.Errorf("%w: token %d has reached the limit of %d; use another lock name", driver.ErrCorrupt, last, int64(maxToken))
 	}
 	return last + 1, nil
 }
 
-// advance stores the token of a grant, and forgets some idle names for each new
-// one.
-func (q *queries) advance(s string, n name, token int64) error {
+// saveToken stores a granted token. For a new name, it also purges a few idle names.
+func (q *queries) saveToken(name string, n lockRecord, token int64) error {
 	hour := time.Now().Unix() / 3600
-	if err := q.exec("count", s, token, hour); err != nil || n.last != 0 {
+	if err := q.exec("save_token", name, token, hour); err != nil || n.last != 0 {
 		return err
 	}
 	floor := int64(0)
-	err := q.each("forget", []any{hour - int64(keepIdle/time.Hour)}, func(row *sql.Rows) error {
+	err := q.each("purge_names", []any{hour - int64(idleRetention/time.Hour)}, func(row *sql.Rows) error {
 		var t int64
 		err := row.Scan(&t)
 		floor = max(floor, t)
@@ -171,5 +171,5 @@ func (q *queries) advance(s string, n name, token int64) error {
 	if err != nil || floor == 0 {
 		return err
 	}
-	return q.exec("floor", floor)
+	return q.exec("raise_floor", floor)
 }

@@ -15,6 +15,6 @@ func TestUnsupported(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := s.Ping(t.Context()); !errors.Is(err, driver.ErrRefused) {
-		t.Errorf("Ping said %v, want %v", err, driver.ErrRefused)
+		t.Errorf("Ping = %v, want %v", err, driver.ErrRefused)
 	}
 }

@@ -9,14 +9,15 @@ import (
 	"github.com/holdfast-go/holdfast"
 )
 
-// parse reads a URL. It does not use url.Parse, which has no relative paths.
-func parse(s string) (*Options, error) {
+// parseURL parses a sqlite: URL. It avoids url.Parse, which does not support relative
+// paths after a scheme.
+func parseURL(s string) (*Options, error) {
 	rest, ok := strings.CutPrefix(s, "sqlite:")
 	if !ok {
-		return nil, badURL(s, "it must start with sqlite:")
+		return nil, badURL(s, "the URL must start with sqlite:")
 	}
 	if strings.Contains(rest, "#") {
-		return nil, badURL(s, "it has a fragment: write %23 for a # in the path")
+		return nil, badURL(s, "fragments are not supported; write %23 for a # in the path")
 	}
 	path, query, _ := strings.Cut(rest, "?")
 	dir, err := parsePath(path)
@@ -30,27 +31,27 @@ func parse(s string) (*Options, error) {
 	return o, nil
 }
 
-func badURL(s, why string) error {
-	return fmt.Errorf("%w: store %q: %s", holdfast.ErrInvalid, s, why)
+func badURL(s, reason string) error {
+	return fmt.Errorf("%w: store %q: %s", holdfast.ErrInvalid, s, reason)
 }
 
 // parsePath decodes a path. sqlite:///path is sqlite:/path; a host is an error.
 func parsePath(s string) (string, error) {
 	if after, ok := strings.CutPrefix(s, "//"); ok {
 		if !strings.HasPrefix(after, "/") {
-			return "", fmt.Errorf("it names a host: the folder is on this machine, write sqlite:/%s", after)
+			return "", fmt.Errorf("hosts are not supported; for a local directory, write sqlite:/%s", after)
 		}
 		s = after
 	}
 	dir, err := url.PathUnescape(s)
 	if err != nil {
-		return "", fmt.Errorf("%w: write %%25 for a %% in the path", err)
+		return "", fmt.Errorf("%w; write %%25 for a %% in the path", err)
 	}
 	if dir == "~" || strings.HasPrefix(dir, "~/") {
-		return "", fmt.Errorf("nothing expands ~ here: write the path of the home folder")
+		return "", fmt.Errorf("~ is not expanded; write the full path")
 	}
 	if strings.ContainsRune(dir, 0) {
-		return "", fmt.Errorf("the path has a zero byte: remove it")
+		return "", fmt.Errorf("the path contains a zero byte; remove it")
 	}
 	return dir, nil
 }
@@ -58,14 +59,14 @@ func parsePath(s string) (string, error) {
 func (o *Options) parseQuery(query string) error {
 	values, err := url.ParseQuery(query)
 	if err != nil {
-		return fmt.Errorf("its parameters cannot be read: %w: the only one is system=true", err)
+		return fmt.Errorf("invalid query: %w; the only parameter is system", err)
 	}
 	for key, vs := range values {
 		if key != "system" {
-			return fmt.Errorf("unknown parameter %q: the only one is system", key)
+			return fmt.Errorf("unknown parameter %q; the only parameter is system", key)
 		}
 		if o.System, err = strconv.ParseBool(vs[0]); err != nil || len(vs) > 1 {
-			return fmt.Errorf("system=%s: give it once, as true or false", strings.Join(vs, ","))
+			return fmt.Errorf("invalid system=%s; set it once, to true or false", strings.Join(vs, ","))
 		}
 	}
 	return nil

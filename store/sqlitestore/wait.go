@@ -10,51 +10,52 @@ import (
 )
 
 const (
-	// poll is how often a waiter looks where nothing wakes it.
-	poll = 250 * time.Millisecond
-	// unlockLag is when to look whether a client's lock has gone, after the signal of
-	// its end: the kernel sends the signal first. On a busy machine the lock may stay
-	// for much longer, so that each look is twice as late as the one before.
-	unlockLag = 100 * time.Microsecond
-	// jitter keeps the waiters of one name from coming back together.
+	// pollInterval applies when notifications are unavailable.
+	pollInterval = 250 * time.Millisecond
+	// flockReleaseDelay is the first recheck delay after a holder's liveness file is
+	// closed. The kernel sends the event before it releases the flock. The gap can be
+	// much longer on a busy machine, so the delay doubles with each check.
+	flockReleaseDelay = 100 * time.Microsecond
+	// jitter keeps a lock's waiters from retrying at the same time.
 	jitter = 5 * time.Millisecond
 )
 
-// looks say when a waiter looks although nothing woke it.
-type looks struct {
-	first time.Duration // catches a holder that died while the watch was set up
-	later time.Duration // catches what else might be missed
+// recheckIntervals sets when a waiter checks the lock if notifications work but none
+// arrives.
+type recheckIntervals struct {
+	first time.Duration // detects a holder that died while the watcher was being set up
+	later time.Duration // covers any other missed event
 }
 
-var usualLooks = looks{first: 25 * time.Millisecond, later: 10 * time.Second}
+var defaultRecheck = recheckIntervals{first: 25 * time.Millisecond, later: 10 * time.Second}
 
-// errSignalled says that the name has changed since the waiter was refused.
-var errSignalled = errors.New("signalled")
+// errChanged means that the lock has changed since the waiter's last Try.
+var errChanged = errors.New("lock state changed")
 
-// Wait implements driver.Store. It is a row in the database while it lasts;
-// whoever frees the name deletes the row and touches a file. Since the row is
-// made in a transaction that also compares the name with what the attempt saw,
-// no signal is lost between the two.
+// Wait implements driver.Store. A waiter has a row in the database; freeing the lock
+// deletes the row and touches a wake file. The transaction that inserts the row also
+// compares the hold with the one that Try saw, so no notification is lost between Try
+// and Wait.
 func (s *Store) Wait(ctx context.Context, r driver.Request, b *driver.Busy) error {
-	st, err := s.session(ctx)
+	sess, err := s.session(ctx)
 	if err == nil {
-		err = st.wait(ctx, r, b)
+		err = sess.wait(ctx, r, b)
 	}
 	if errors.Is(err, errReplaced) {
-		s.replace(ctx, st)
+		s.discardSession(ctx, sess)
 	}
 	switch {
 	case s.isClosed():
 		return driver.ErrClosed
 	case ctx.Err() != nil:
 		return ctx.Err()
-	case err == nil || errors.Is(err, errSignalled) || errors.Is(err, errReplaced):
+	case err == nil || errors.Is(err, errChanged) || errors.Is(err, errReplaced):
 		return nil
 	}
-	return s.pause(ctx, poll) // trouble below counts as a poll
+	return s.sleep(ctx, pollInterval) // fall back to polling on errors
 }
 
-func (s *Store) pause(ctx context.Context, d time.Duration) error {
+func (s *Store) sleep(ctx context.Context, d time.Duration) error {
 	t := time.NewTimer(d)
 	defer t.Stop()
 	select {
@@ -67,95 +68,95 @@ func (s *Store) pause(ctx context.Context, d time.Duration) error {
 	}
 }
 
-func (st *session) wait(ctx context.Context, r driver.Request, b *driver.Busy) error {
-	w := &waiter{st: st, r: r, every: st.store.looks.first, listener: st.hub.listen(bucket(r.Name))}
-	defer st.hub.mute(w.listener)
-	if err := w.enlist(ctx, b); err != nil {
+func (sess *session) wait(ctx context.Context, r driver.Request, b *driver.Busy) error {
+	w := &waiter{sess: sess, r: r, delay: sess.store.recheck.first, listener: sess.notifier.subscribe(wakeFile(r.Name))}
+	defer sess.notifier.unsubscribe(w.listener)
+	if err := w.register(ctx, b); err != nil {
 		return err
 	}
-	defer w.delist()
+	defer w.unregister()
 	for {
-		every := w.interval()
-		left, err := w.look(ctx)
+		delay := w.interval()
+		left, err := w.check(ctx)
 		if err != nil {
 			return err
 		}
-		if err := w.sleep(ctx, min(every, left+rand.N(jitter))); err != nil {
+		if err := w.sleep(ctx, min(delay, left+rand.N(jitter))); err != nil {
 			return err
 		}
 	}
 }
 
-// waiter is one call of Wait.
+// waiter is the state of one call to Wait.
 type waiter struct {
-	st       *session
-	r        driver.Request
-	listener *listener
-	every    time.Duration // with a watch, when to look next at the latest
-	dying    bool          // there was a signal that the holder has died
-	gone     bool          // our row is known to be gone
+	sess          *session
+	r             driver.Request
+	listener      *listener
+	delay         time.Duration // maximum time until the next check while the watcher runs
+	holderExiting bool          // an event suggested that the holder has died
+	rowDeleted    bool          // the waiter's row is known to be deleted
 }
 
-// interval makes sure of the watch, before a look, and returns when to look
-// again at the latest.
+// interval starts the watcher if necessary and returns the maximum time until the next
+// check. It must be called before check, so that no event is missed.
 func (w *waiter) interval() time.Duration {
-	if !w.st.hub.start() {
-		return poll
+	if !w.sess.notifier.start() {
+		return pollInterval
 	}
-	d := w.every
-	w.every = w.st.store.looks.later
-	if w.dying {
-		w.every = min(2*d, w.every)
+	d := w.delay
+	w.delay = w.sess.store.recheck.later
+	if w.holderExiting {
+		w.delay = min(2*d, w.delay)
 	}
 	return d
 }
 
-// enlist makes the row, or says that there was a signal since the attempt.
-func (w *waiter) enlist(ctx context.Context, b *driver.Busy) error {
-	return w.st.db.write(ctx, func(q *queries) error {
+// register inserts the waiter's row, or returns errChanged.
+func (w *waiter) register(ctx context.Context, b *driver.Busy) error {
+	return w.sess.db.write(ctx, func(q *queries) error {
 		n, err := q.lookup(w.r.Name)
 		if err != nil {
 			return err
 		}
-		if n.hold.mark() != b.Seen {
-			return errSignalled
+		if n.hold.version() != b.Seen {
+			return errChanged
 		}
-		return q.exec("enlist", w.r.Name, w.r.Owner, w.st.live.id)
+		return q.exec("insert_waiter", w.r.Name, w.r.Owner, w.sess.liveness.id)
 	})
 }
 
-// delist removes the row although ctx may have ended.
-func (w *waiter) delist() {
-	if w.gone {
+// unregister deletes the waiter's row, even if the wait was canceled.
+func (w *waiter) unregister() {
+	if w.rowDeleted {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), tidy)
+	ctx, cancel := context.WithTimeout(context.Background(), cleanupTimeout)
 	defer cancel()
-	_ = w.st.db.finish(ctx, func(q *queries) error {
-		return q.exec("delist", w.r.Name, w.r.Owner)
+	_ = w.sess.db.writeCleanup(ctx, func(q *queries) error {
+		return q.exec("delete_waiter", w.r.Name, w.r.Owner)
 	})
 }
 
-// look returns what is left of the hold, or errSignalled if the name may be free.
-func (w *waiter) look(ctx context.Context) (left time.Duration, err error) {
+// check returns the hold's remaining time, or errChanged if the lock may be free.
+func (w *waiter) check(ctx context.Context) (left time.Duration, err error) {
 	var h hold
-	err = w.st.db.read(ctx, func(q *queries) error {
-		ok, err := q.row("waiting", []any{w.r.Name, w.r.Owner}, h.columns()...)
-		w.gone = err == nil && !ok
+	err = w.sess.db.read(ctx, func(q *queries) error {
+		ok, err := q.row("check_waiter", []any{w.r.Name, w.r.Owner}, h.columns()...)
+		w.rowDeleted = err == nil && !ok
 		return err
 	})
-	left = w.st.left(w.r.Name, h)
+	left = w.sess.remaining(w.r.Name, h)
 	switch {
 	case err != nil:
 		return 0, err
-	case w.gone, left <= 0, h.client != "" && w.st.store.place.isDead(h.client):
-		return 0, errSignalled
+	case w.rowDeleted, left <= 0, h.client != "" && w.sess.store.dir.isDead(h.client):
+		return 0, errChanged
 	}
-	w.st.hub.follow(w.listener, liveFile(h.client))
+	w.sess.notifier.watchHolder(w.listener, livenessFile(h.client))
 	return left, nil
 }
 
-// sleep returns nil when it is time to look.
+// sleep blocks for d or until a notification arrives.
 func (w *waiter) sleep(ctx context.Context, d time.Duration) error {
 	t := time.NewTimer(d)
 	defer t.Stop()
@@ -165,9 +166,9 @@ func (w *waiter) sleep(ctx context.Context, d time.Duration) error {
 	case <-w.listener.signal:
 		return nil
 	case <-w.listener.death:
-		w.every, w.dying = unlockLag, true
+		w.delay, w.holderExiting = flockReleaseDelay, true
 		return nil
-	case <-w.st.store.done:
+	case <-w.sess.store.done:
 		return driver.ErrClosed
 	case <-ctx.Done():
 		return ctx.Err()

@@ -6,9 +6,9 @@ import "errors"
 
 const canWatch = false
 
-// watch does not exist here: waiters look from time to time.
-type watch struct{}
+// watcher is a stub. Waiters poll on this system.
+type watcher struct{}
 
-func newWatch(string) (*watch, error)  { return nil, errors.ErrUnsupported }
-func (*watch) read(func(string)) error { return errors.ErrUnsupported }
-func (*watch) close()                  {}
+func newWatcher(string) (*watcher, error) { return nil, errors.ErrUnsupported }
+func (*watcher) read(func(string)) error  { return errors.ErrUnsupported }
+func (*watcher) close()                   {}

@@ -1,4 +1,4 @@
--- Run on each connection. A power loss ends every holder, so nothing is gained
--- by waiting for the disk at each commit.
+-- Runs on each connection. A power loss kills every holder, so commits do not need to
+-- wait for the disk.
 PRAGMA synchronous = NORMAL;
 PRAGMA foreign_keys = ON;

@@ -6,5 +6,5 @@ SELECT h.name, h.since,
        (SELECT count(DISTINCT w.client) FROM waiters w WHERE w.name = h.name)
 FROM holds h
 LEFT JOIN clients c ON c.id = h.client
-WHERE h.name BETWEEN ?1 AND iif(?1 = '', x'ff', ?1) -- a blob is above every text
+WHERE h.name BETWEEN ?1 AND iif(?1 = '', x'ff', ?1) -- a blob sorts after all text
 ORDER BY h.name;

@@ -1,5 +1,5 @@
--- ?1 name. One row: the counter of the name, the floor for new names, and the
--- hold, whose owner is '' if there is none.
+-- ?1 name. Returns one row: the name's latest token, the floor for new names, and the
+-- hold. The owner is '' if there is no hold.
 SELECT coalesce(n.token, 0), m.value,
        coalesce(h.owner, ''), coalesce(h.kind, 0), coalesce(h.state, 0), coalesce(h.token, 0),
        coalesce(h.client, ''), coalesce(h.boot, ''), coalesce(h.expires, 0), coalesce(h.life, 0)

@@ -1,23 +1,23 @@
--- One state folder, format 1.
+-- The database of a state directory, format 1.
 --
--- An instant is in nanoseconds of the machine's monotonic clock, with the
--- offsets of time namespaces taken out. It means something only within the boot
--- that is stored beside it. No wall clock decides who holds a lock.
+-- An instant is a reading of the machine's monotonic clock in nanoseconds, without any
+-- time namespace offset. It is valid only for the boot ID stored with it. The wall
+-- clock never decides who holds a lock.
 
 CREATE TABLE clients (
     id      TEXT PRIMARY KEY, -- names the client's liveness file
-    uuid    TEXT NOT NULL,    -- starts the client's owner ids; '' if it told none
+    uuid    TEXT NOT NULL,    -- prefix of the client's owner IDs; '' if unknown
     host    TEXT NOT NULL,
-    pid     INTEGER NOT NULL, -- in the client's own pid namespace: only for people
+    pid     INTEGER NOT NULL, -- in the client's own PID namespace; for display only
     program TEXT NOT NULL,
     label   TEXT NOT NULL,
-    started INTEGER NOT NULL  -- wall clock, Unix milliseconds; 0 if it told none
+    started INTEGER NOT NULL  -- wall clock, Unix milliseconds; 0 if unknown
 ) STRICT, WITHOUT ROWID;
 
 CREATE TABLE names (
     name  TEXT PRIMARY KEY,
-    token INTEGER NOT NULL,   -- the latest token given for the name
-    used  INTEGER NOT NULL    -- wall clock of that grant, Unix hours: only for purging
+    token INTEGER NOT NULL,   -- the latest token granted for the name
+    used  INTEGER NOT NULL    -- wall clock of that grant, Unix hours; for purging only
 ) STRICT, WITHOUT ROWID;
 
 CREATE INDEX names_used ON names (used);
@@ -26,18 +26,18 @@ CREATE TABLE holds (
     name    TEXT NOT NULL,
     owner   TEXT NOT NULL,
     kind    INTEGER NOT NULL, -- 1 mutex
-    state   INTEGER NOT NULL, -- 1 held, 2 revoked by an operator, 3 resting: nobody works under it
+    state   INTEGER NOT NULL, -- 1 held, 2 revoked, 3 tombstone (released during its minimum hold)
     token   INTEGER NOT NULL, -- the first token of this hold
-    client  TEXT REFERENCES clients ON DELETE CASCADE, -- NULL when resting: a rest outlives its client
-    boot    TEXT NOT NULL,    -- the boot that the instants belong to
+    client  TEXT REFERENCES clients ON DELETE CASCADE, -- NULL for a tombstone, which outlives its client
+    boot    TEXT NOT NULL,    -- the boot ID that the instants belong to
     since   INTEGER NOT NULL, -- instant of the grant
-    expires INTEGER NOT NULL, -- instant from which on the row counts for nothing
-    life    INTEGER NOT NULL, -- nanoseconds that expires was ahead when last set
+    expires INTEGER NOT NULL, -- instant at which the hold expires
+    life    INTEGER NOT NULL, -- TTL in nanoseconds when expires was last set
     PRIMARY KEY (name, owner)
 ) STRICT, WITHOUT ROWID;
 
--- One row for each acquisition that waits. Whoever frees a name deletes its
--- waiters: to find the row gone is the signal.
+-- One row for each waiting acquisition. Freeing a lock deletes its waiters' rows, and
+-- a waiter retries when it finds its row missing.
 CREATE TABLE waiters (
     name   TEXT NOT NULL,
     owner  TEXT NOT NULL,
@@ -45,7 +45,7 @@ CREATE TABLE waiters (
     PRIMARY KEY (name, owner)
 ) STRICT, WITHOUT ROWID;
 
--- What operators took from clients that have not heard of it yet.
+-- Revocations that the holder has not read yet.
 CREATE TABLE breaks (
     client TEXT NOT NULL REFERENCES clients ON DELETE CASCADE,
     name   TEXT NOT NULL,

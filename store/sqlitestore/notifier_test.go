@@ -17,16 +17,16 @@ import (
 	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
-func private(t *testing.T) place {
+func privateDir(t *testing.T) stateDir {
 	t.Helper()
-	p := place{dir: filepath.Join(t.TempDir(), "locks")}
-	if err := p.prepare(); err != nil {
+	d := stateDir{path: filepath.Join(t.TempDir(), "locks")}
+	if err := d.prepare(); err != nil {
 		t.Fatal(err)
 	}
-	return p
+	return d
 }
 
-func silent(c <-chan struct{}) bool {
+func isEmpty(c <-chan struct{}) bool {
 	select {
 	case <-c:
 		return false
@@ -35,128 +35,128 @@ func silent(c <-chan struct{}) bool {
 	}
 }
 
-func newTestHub(t *testing.T, p place) *hub {
+func newTestNotifier(t *testing.T, d stateDir) *notifier {
 	t.Helper()
-	h := newHub(p.dir, "client-own", func() {}, func(driver.Event) {})
+	h := newNotifier(d.path, "client-own", func() {}, func(driver.Event) {})
 	t.Cleanup(h.close)
 	if !canWatch {
 		t.Skip("not applicable: this system has no inotify: waiters poll")
 	}
 	if !h.start() {
-		t.Fatal("cannot watch the folder")
+		t.Fatal("cannot watch the directory")
 	}
 	return h
 }
 
-func TestTouchIsHeard(t *testing.T) {
-	p := private(t)
-	h := newTestHub(t, p)
-	n, m := h.listen(bucket("n")), h.listen(bucket("m"))
-	if n.bucket == m.bucket {
-		t.Fatal("the names of this test share a bucket")
+func TestTouchNotifiesListener(t *testing.T) {
+	d := privateDir(t)
+	h := newTestNotifier(t, d)
+	n, m := h.subscribe(wakeFile("n")), h.subscribe(wakeFile("m"))
+	if n.wakeFile == m.wakeFile {
+		t.Fatal("the test's lock names share a wake file")
 	}
-	for range 3 { // made, and touched again
-		p.touch(n.bucket)
+	for range 3 { // the first touch creates the file
+		d.touch(n.wakeFile)
 		testutil.Receive(t, "the notification of a touch", n.signal)
 	}
-	if !silent(m.signal) || !silent(n.death) {
-		t.Error("a touch was heard by the wrong listener")
+	if !isEmpty(m.signal) || !isEmpty(n.death) {
+		t.Error("the wrong listener was notified")
 	}
-	h.mute(n)
-	h.mute(m)
+	h.unsubscribe(n)
+	h.unsubscribe(m)
 	if len(h.listeners) > 0 {
 		t.Errorf("listeners are left: %v", h.listeners)
 	}
 }
 
-// TestTouchWithoutDescriptors: a program that has run out of files releases its locks
-// all the same, and others wait for them.
+// A process that has run out of file descriptors can still release locks, so it must
+// still be able to wake waiters.
 func TestTouchWithoutDescriptors(t *testing.T) {
-	p := private(t)
-	l := newTestHub(t, p).listen(bucket("n"))
-	p.touch(l.bucket) // which makes the file
+	d := privateDir(t)
+	l := newTestNotifier(t, d).subscribe(wakeFile("n"))
+	d.touch(l.wakeFile) // creates the file
 	testutil.Receive(t, "the notification of a touch", l.signal)
-	var usual unix.Rlimit
-	if err := unix.Getrlimit(unix.RLIMIT_NOFILE, &usual); err != nil {
+	var original unix.Rlimit
+	if err := unix.Getrlimit(unix.RLIMIT_NOFILE, &original); err != nil {
 		t.Fatal(err)
 	}
-	none := usual
+	none := original
 	none.Cur = 0
 	if err := unix.Setrlimit(unix.RLIMIT_NOFILE, &none); err != nil {
 		t.Fatal(err)
 	}
-	p.touch(l.bucket)
-	if err := unix.Setrlimit(unix.RLIMIT_NOFILE, &usual); err != nil {
+	d.touch(l.wakeFile)
+	if err := unix.Setrlimit(unix.RLIMIT_NOFILE, &original); err != nil {
 		t.Fatal(err)
 	}
 	testutil.Receive(t, "the notification of a touch without a file descriptor", l.signal)
 }
 
-func TestDeathIsHeard(t *testing.T) {
-	p := private(t)
-	h := newTestHub(t, p)
-	l, err := p.live()
+func TestDeathNotifiesListener(t *testing.T) {
+	d := privateDir(t)
+	h := newTestNotifier(t, d)
+	l, err := d.createLiveness()
 	if err != nil {
 		t.Fatal(err)
 	}
-	e := h.listen(bucket("n"))
-	h.follow(e, liveFile(l.id))
-	// Looking at it is not heard.
-	if p.isDead(l.id) {
-		t.Fatal("a living client is dead")
+	e := h.subscribe(wakeFile("n"))
+	h.watchHolder(e, livenessFile(l.id))
+	// A liveness check must not generate an event.
+	if d.isDead(l.id) {
+		t.Fatal("isDead = true for a live client")
 	}
-	p.touch(bucket("n"))
+	d.touch(wakeFile("n"))
 	testutil.Receive(t, "the notification of a touch", e.signal)
-	if !silent(e.death) {
-		t.Fatal("a look at a living client was heard as its death")
+	if !isEmpty(e.death) {
+		t.Fatal("a liveness check caused a death notification")
 	}
 	if err := l.file.Close(); err != nil {
 		t.Fatal(err)
 	}
 	testutil.Receive(t, "the notification of the client's death", e.death)
-	if !p.isDead(l.id) {
-		t.Error("a dead client lives")
+	if !d.isDead(l.id) {
+		t.Error("isDead = false for a dead client")
 	}
 }
 
-// TestFolderGoneWhileOpened: to try again helps, since the folder is made anew.
-func TestFolderGoneWhileOpened(t *testing.T) {
-	p := private(t)
-	if err := os.RemoveAll(p.dir); err != nil {
+// The error is ErrUnavailable, because a retry recreates the directory.
+func TestDirectoryRemovedDuringOpen(t *testing.T) {
+	d := privateDir(t)
+	if err := os.RemoveAll(d.path); err != nil {
 		t.Fatal(err)
 	}
-	_, live := p.live()
-	_, database := p.createDatabase()
-	for _, err := range []error{explainFile(live), explainFile(database)} {
+	_, live := d.createLiveness()
+	_, database := d.createDatabase()
+	for _, err := range []error{wrapFileError(live), wrapFileError(database)} {
 		if !errors.Is(err, driver.ErrUnavailable) || errors.Is(err, driver.ErrRefused) {
-			t.Errorf("it was told as %v, want %v", err, driver.ErrUnavailable)
+			t.Errorf("error = %v, want %v", err, driver.ErrUnavailable)
 		}
 	}
 }
 
-func TestFolderGoneIsHeard(t *testing.T) {
-	p := private(t)
-	h := newTestHub(t, p)
-	e := h.listen(bucket("n"))
-	if err := os.RemoveAll(p.dir); err != nil {
+func TestDirectoryRemovalNotifiesListener(t *testing.T) {
+	d := privateDir(t)
+	h := newTestNotifier(t, d)
+	e := h.subscribe(wakeFile("n"))
+	if err := os.RemoveAll(d.path); err != nil {
 		t.Fatal(err)
 	}
-	testutil.Receive(t, "the notification of the folder's removal", e.signal)
+	testutil.Receive(t, "the notification of the directory's removal", e.signal)
 }
 
-// TestPolling: without a watch the same calls work, by looking.
+// Without a watcher, Wait falls back to polling.
 func TestPolling(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "locks")
 	a, b := testStore(t, dir), testStore(t, dir)
 	g := mustTry(t, a, "n", time.Hour)
-	st, err := b.session(t.Context())
+	sess, err := b.session(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
-	st.hub.close() // never to start again
-	busy := mustNotTry(t, b, "n")
+	sess.notifier.close() // prevents the watcher from starting
+	busy := mustBeBusy(t, b, "n")
 	done := make(chan error)
-	go func() { done <- b.Wait(t.Context(), ask("n", time.Minute), busy) }()
+	go func() { done <- b.Wait(t.Context(), newRequest("n", time.Minute), busy) }()
 	testutil.Eventually(t, "the waiter has polled once", b.WatchesHolder)
 	if _, err := a.Release(t.Context(), g.Hold); err != nil {
 		t.Fatal(err)
@@ -166,14 +166,14 @@ func TestPolling(t *testing.T) {
 	}
 }
 
-// TestSignals: whatever frees a name wakes who waits for it in another client.
-func TestSignals(t *testing.T) {
+// Every way of ending a hold wakes a waiter in another client.
+func TestEndingHoldWakesWaiter(t *testing.T) {
 	for name, free := range map[string]func(t *testing.T, s *Store, h driver.Hold) error{
 		"release": func(t *testing.T, s *Store, h driver.Hold) error {
 			_, err := s.Release(t.Context(), h)
 			return err
 		},
-		"rest": func(t *testing.T, s *Store, h driver.Hold) error {
+		"minimum hold": func(t *testing.T, s *Store, h driver.Hold) error {
 			h.Rest = time.Hour
 			_, err := s.Release(t.Context(), h)
 			return err
@@ -181,19 +181,19 @@ func TestSignals(t *testing.T) {
 		"break": func(t *testing.T, s *Store, h driver.Hold) error {
 			return s.Break(t.Context(), h.Name, h.Owner, h.Token, true)
 		},
-		"break of a rest": func(t *testing.T, s *Store, h driver.Hold) error {
-			change(t, s, "UPDATE holds SET state = 3, client = NULL")
+		"break of a tombstone": func(t *testing.T, s *Store, h driver.Hold) error {
+			execSQL(t, s, "UPDATE holds SET state = 3, client = NULL")
 			return s.Break(t.Context(), h.Name, h.Owner, h.Token, true)
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := filepath.Join(t.TempDir(), "locks")
 			a, b := testStore(t, dir), testStore(t, dir)
-			b.NeverLook()
+			b.DisableRecheck()
 			g := mustTry(t, a, "n", time.Hour)
-			busy := mustNotTry(t, b, "n")
+			busy := mustBeBusy(t, b, "n")
 			done := make(chan error)
-			go func() { done <- b.Wait(t.Context(), ask("n", time.Minute), busy) }()
+			go func() { done <- b.Wait(t.Context(), newRequest("n", time.Minute), busy) }()
 			testutil.Eventually(t, "the waiter watches the holder", b.WatchesHolder)
 			if err := free(t, a, g.Hold); err != nil {
 				t.Fatal(err)
@@ -205,24 +205,23 @@ func TestSignals(t *testing.T) {
 	}
 }
 
-// TestLateUnlock: on a busy machine much may happen between the signal that a client
-// has died and the end of its lock.
-func TestLateUnlock(t *testing.T) {
+// On a busy machine, a dead client's flock may be released long after the close event.
+func TestDelayedFlockRelease(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "locks")
 	a, b := testStore(t, dir), testStore(t, dir)
-	b.NeverLook()
+	b.DisableRecheck()
 	mustTry(t, a, "n", time.Hour)
-	busy := mustNotTry(t, b, "n")
+	busy := mustBeBusy(t, b, "n")
 	done := make(chan error)
-	go func() { done <- b.Wait(t.Context(), ask("n", time.Minute), busy) }()
-	holder := a.current.Load().live
+	go func() { done <- b.Wait(t.Context(), newRequest("n", time.Minute), busy) }()
+	holder := a.current.Load().liveness
 	testutil.Eventually(t, "the waiter watches the holder", b.WatchesHolder)
-	a.place.touch(liveFile(holder.id))
+	a.dir.touch(livenessFile(holder.id))
 	select {
 	case err := <-done:
-		t.Fatalf("the waiter took a locked file for that of a dead client: %v", err)
-	case <-time.After(300 * time.Millisecond): // the kernel is late
+		t.Fatalf("Wait returned %v while the holder's liveness file was locked", err)
+	case <-time.After(300 * time.Millisecond): // simulates the kernel's delay
 	}
 	if err := unix.Flock(int(holder.file.Fd()), unix.LOCK_UN); err != nil {
 		t.Fatal(err)
@@ -232,21 +231,21 @@ func TestLateUnlock(t *testing.T) {
 	}
 }
 
-// TestBreakIsPushed: the holder hears of a forced release before it renews, also for
-// the first time.
-func TestBreakIsPushed(t *testing.T) {
+// The holder is notified of a revocation without waiting for a renewal, even if it has
+// never renewed.
+func TestBreakNotifiesHolder(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct{ now, renewed bool }{
 		"revoke": {false, true}, "now": {true, true}, "revoke before a renewal": {false, false}, "now before a renewal": {true, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if !canWatch {
-				t.Skip("not applicable: this system has no inotify: holders learn by their renewals")
+				t.Skip("not applicable: without inotify, holders detect revocations only when they renew")
 			}
 			dir := filepath.Join(t.TempDir(), "locks")
-			told := make(chan driver.Event, 10)
+			events := make(chan driver.Event, 10)
 			a, b := testStore(t, dir), testStore(t, dir)
-			a.Attach(driver.ClientInfo{ID: "a"}, func(e driver.Event) { told <- e })
+			a.Attach(driver.ClientInfo{ID: "a"}, func(e driver.Event) { events <- e })
 			g := mustTry(t, a, "n", time.Hour)
 			if c.renewed {
 				a.Renew(t.Context(), []driver.Hold{g.Hold}, func(_ int, _ driver.Validity, err error) {
@@ -259,25 +258,24 @@ func TestBreakIsPushed(t *testing.T) {
 				t.Fatal(err)
 			}
 			want := driver.Event{Kind: driver.Revoked, Name: "n", Owner: g.Hold.Owner}
-			if e := testutil.Receive(t, "the revocation event", told); e != want {
-				t.Errorf("it was told %+v, want %+v", e, want)
+			if e := testutil.Receive(t, "the revocation event", events); e != want {
+				t.Errorf("event = %+v, want %+v", e, want)
 			}
 		})
 	}
 }
 
-// TestLivenessRace makes clients while others take any unlocked file for that of
-// a dead one.
+// Creating a liveness file is safe while other clients remove every unlocked one.
 func TestLivenessRace(t *testing.T) {
-	p := private(t)
+	d := privateDir(t)
 	ctx, cancel := context.WithCancel(t.Context())
-	var reapers sync.WaitGroup
+	var sweepers sync.WaitGroup
 	for range 4 {
-		reapers.Go(func() {
+		sweepers.Go(func() {
 			for ctx.Err() == nil {
-				ids, _ := p.ids()
+				ids, _ := d.clientIDs()
 				for _, id := range ids {
-					if c := p.dead(id); c != nil {
+					if c := d.lockIfDead(id); c != nil {
 						c.remove()
 					}
 				}
@@ -286,7 +284,7 @@ func TestLivenessRace(t *testing.T) {
 	}
 	var alive []*liveness
 	for range testutil.Rounds(t, 50, 500) {
-		l, err := p.live()
+		l, err := d.createLiveness()
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -295,13 +293,13 @@ func TestLivenessRace(t *testing.T) {
 			alive = alive[1:]
 		}
 		for _, l := range alive {
-			if !inPlace(l.file) || p.isDead(l.id) {
-				t.Fatal("a living client was buried")
+			if !isLinked(l.file) || d.isDead(l.id) {
+				t.Fatal("a live client was treated as dead")
 			}
 		}
 	}
 	cancel()
-	reapers.Wait()
+	sweepers.Wait()
 	for _, l := range alive {
 		l.discard()
 	}

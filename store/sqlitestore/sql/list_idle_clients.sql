@@ -1,3 +1,3 @@
--- The clients that hold nothing.
+-- Returns the clients that have no holds.
 SELECT id FROM clients c
 WHERE NOT EXISTS (SELECT 1 FROM holds h WHERE h.client = c.id);

@@ -1,5 +1,6 @@
--- ?1 Unix hours. Forgets a few names that were last granted before then and are
--- free: more than one for each new name, so that idle names cannot pile up.
+-- ?1 cutoff in Unix hours. Deletes a few free names that were last granted before the
+-- cutoff. It runs for each new name and deletes more than one, so idle names cannot
+-- accumulate.
 DELETE FROM names WHERE name IN (
     SELECT n.name FROM names n
     WHERE n.used < ?1 AND NOT EXISTS (SELECT 1 FROM holds h WHERE h.name = n.name)

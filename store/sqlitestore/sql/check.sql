@@ -1,2 +1,0 @@
--- "ok", or what is damaged.
-PRAGMA quick_check(3);

@@ -1,0 +1,2 @@
+-- ?1 client
+DELETE FROM waiters WHERE client = ?1;

@@ -1,0 +1,204 @@
+//go:build linux || darwin || freebsd
+
+package sqlitestore
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"os/user"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/driver"
+)
+
+func TestURL(t *testing.T) {
+	t.Setenv("XDG_STATE_HOME", "/state")
+	t.Setenv("HOME", "/home/ann")
+	wd, err := os.Getwd()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for url, want := range map[string]stateDir{
+		"sqlite:":                       {path: "/state/holdfast"},
+		"sqlite:/a/b":                   {path: "/a/b"},
+		"sqlite:///a/b":                 {path: "/a/b"},
+		"sqlite:/a//b/../c/":            {path: "/a/c"},
+		"sqlite:a/b":                    {path: filepath.Join(wd, "a/b")},
+		"sqlite:.":                      {path: wd},
+		"sqlite:/a%20b/%3F%23%25":       {path: "/a b/?#%"},
+		"sqlite:system":                 {path: filepath.Join(wd, "system")},
+		"sqlite:?system=true":           {path: "/var/lib/holdfast", shared: true},
+		"sqlite:?system=false":          {path: "/state/holdfast"},
+		"sqlite:/srv/locks?system=true": {path: "/srv/locks", shared: true},
+	} {
+		o, err := parseURL(url)
+		if err != nil {
+			t.Errorf("%s: %v", url, err)
+			continue
+		}
+		if got, err := o.stateDir(); err != nil || got != want {
+			t.Errorf("%s: stateDir = %+v, %v; want %+v", url, got, err, want)
+		}
+	}
+}
+
+func TestBadURL(t *testing.T) {
+	for url, wantText := range map[string]string{
+		"redis:":                        "must start with sqlite:",
+		"sqlite":                        "must start with sqlite:",
+		"sqlite:/a#b":                   "write %23 for a #",
+		"sqlite:~/locks":                `~ is not expanded`,
+		"sqlite:/a?b=c":                 `unknown parameter "b"; the only parameter is system`,
+		"sqlite:?system":                "set it once, to true or false",
+		"sqlite:?system=yes":            "set it once, to true or false",
+		"sqlite:?system=true&system=no": "set it once, to true or false",
+		"sqlite:?system=true;a=b":       "semicolon",
+		"sqlite://host/a":               "write sqlite:/host/a",
+		"sqlite:/a%zz":                  "write %25 for a %",
+		"sqlite:/a%00":                  "zero byte",
+	} {
+		_, err := Open(t.Context(), url, nil)
+		if !errors.Is(err, holdfast.ErrInvalid) || !strings.Contains(err.Error(), wantText) || !strings.Contains(err.Error(), url) {
+			t.Errorf("Open(%q) = %v; want ErrInvalid, the URL, and %q", url, err, wantText)
+		}
+		if _, err := Describe(url); err == nil {
+			t.Errorf("Describe(%q) succeeded, want an error", url)
+		}
+	}
+}
+
+func TestUserDirectory(t *testing.T) {
+	for _, c := range []struct{ state, home, want string }{
+		{"/state", "/home/ann", "/state/holdfast"},
+		{"", "/home/ann", "/home/ann/.local/state/holdfast"},
+		{"relative", "/home/ann", "/home/ann/.local/state/holdfast"},
+		{"/state", "", "/state/holdfast"},
+		{"", "", ""},
+		{"", "relative", ""},
+	} {
+		t.Setenv("XDG_STATE_HOME", c.state)
+		t.Setenv("HOME", c.home)
+		d, err := (*Options)(nil).stateDir()
+		if d.path != c.want {
+			t.Errorf("%+v: path = %q, want %q", c, d.path, c.want)
+		}
+		if c.want == "" && (!errors.Is(err, holdfast.ErrInvalid) || !strings.HasSuffix(err.Error(), "neither $XDG_STATE_HOME nor $HOME is an absolute path; set one of them")) {
+			t.Errorf("%+v: error = %v, want ErrInvalid with a remedy", c, err)
+		}
+	}
+}
+
+func TestDescribe(t *testing.T) {
+	u, err := user.Current()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for url, want := range map[string]string{
+		"sqlite:/a":           "user " + u.Username + ", folder /a",
+		"sqlite:?system=true": "this machine, folder /var/lib/holdfast",
+	} {
+		if got, err := Describe(url); err != nil || got != want {
+			t.Errorf("Describe(%q) = %q, %v; want %q", url, got, err, want)
+		}
+	}
+}
+
+func TestPrivateModes(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "a", "locks")
+	s := testStore(t, dir)
+	mustTry(t, s, "n", time.Minute)
+	sess, err := s.session(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	sess.store.dir.touch(wakeFile("n"))
+	checkMode(t, filepath.Dir(dir), fs.ModeDir|0o700)
+	checkMode(t, dir, fs.ModeDir|0o700)
+	checkFileModes(t, dir, 0o600)
+}
+
+func checkMode(t *testing.T, path string, want fs.FileMode) {
+	t.Helper()
+	i, err := os.Lstat(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if i.Mode() != want {
+		t.Errorf("%s has mode %v, want %v", path, i.Mode(), want)
+	}
+}
+
+// checkFileModes checks the mode of every file in dir.
+func checkFileModes(t *testing.T, dir string, want fs.FileMode) {
+	t.Helper()
+	es, err := os.ReadDir(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(es) < 5 { // database, WAL, WAL index, liveness file, wake file
+		t.Errorf("%s has only %v", dir, es)
+	}
+	for _, e := range es {
+		checkMode(t, filepath.Join(dir, e.Name()), want)
+	}
+}
+
+// Every member of the directory's group can use every file, regardless of the umask.
+func TestSharedModes(t *testing.T) {
+	for dirMode, fileMode := range map[fs.FileMode]fs.FileMode{0: 0o660, 0o770 | fs.ModeSetgid: 0o660, 0o777: 0o666, 0o700: 0o600} {
+		dir := filepath.Join(t.TempDir(), "locks")
+		if dirMode != 0 {
+			if err := errors.Join(os.Mkdir(dir, 0o700), os.Chmod(dir, dirMode)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		s, err := NewStore(&Options{Dir: dir, System: true})
+		if err != nil {
+			t.Fatal(err)
+		}
+		mustTry(t, s, "n", time.Minute)
+		s.dir.touch(wakeFile("n"))
+		if dirMode == 0 {
+			checkMode(t, dir, fs.ModeDir|sharedMode)
+		}
+		checkFileModes(t, dir, fileMode)
+		if err := s.Close(t.Context()); err != nil {
+			t.Error(err)
+		}
+	}
+}
+
+func TestSharedRefused(t *testing.T) {
+	for m, wantText := range map[fs.FileMode]string{
+		0o777 | fs.ModeSticky:                 "chmod -t on it",
+		0o770 | fs.ModeSticky | fs.ModeSetgid: "chmod -t on it",
+		0o770:                                 "chmod g+s on it",
+	} {
+		dir := t.TempDir()
+		if err := os.Chmod(dir, m); err != nil {
+			t.Fatal(err)
+		}
+		s, err := NewStore(&Options{Dir: dir, System: true})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := s.Ping(t.Context()); !errors.Is(err, driver.ErrRefused) || !strings.Contains(err.Error(), wantText) {
+			t.Errorf("directory mode %v: Ping = %v, want %q", m, err, wantText)
+		}
+		if err := s.Close(t.Context()); err != nil {
+			t.Error(err)
+		}
+	}
+	s, err := NewStore(&Options{Dir: filepath.Join(t.TempDir(), "a", "locks"), System: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := s.Ping(t.Context()); !errors.Is(err, driver.ErrRefused) || !strings.Contains(err.Error(), "install -d -m 2770 -g GROUP") {
+		t.Errorf("Ping with a directory that cannot be created = %v", err)
+	}
+}
