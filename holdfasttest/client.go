@@ -7,23 +7,23 @@ import (
 	"github.com/holdfast-go/holdfast/driver/drivertest"
 )
 
-// Client is a client and its network. Give the *holdfast.Client in it to the code
-// under test.
+// Client is a holdfast.Client with a simulated network. Pass the embedded client to
+// the code under test.
 type Client struct {
 	*holdfast.Client
 	net *drivertest.Faulty
 }
 
-// Partition cuts the client off from the store until Heal. Nothing passes, in
-// either direction, and nobody is told: requests get no answer.
+// Partition silently drops all traffic between the client and the store until Heal is
+// called. Requests get no reply.
 func (c *Client) Partition() { c.net.Partition(nil) }
 
-// Heal ends a partition. What was lost on the way stays lost.
+// Heal ends a partition. Dropped messages are not delivered.
 func (c *Client) Heal() { c.net.Heal() }
 
-// Delay lets each request travel that much longer to the store from now on; 0
-// ends that. The client gives up a request after its Timeout, but the store
-// carries it out when it arrives, unless that is too late for it.
+// Delay delays each later request by d on its way to the store; 0 removes the delay.
+// The client gives up on a request after its Timeout. The store still runs it on
+// arrival, unless it is an acquisition whose deadline has passed.
 func (c *Client) Delay(d time.Duration) {
 	if d <= 0 {
 		c.net.Plan(nil)

@@ -29,8 +29,8 @@ func importFeed(ctx context.Context, locks *holdfast.Client, write func(row int)
 	})
 }
 
-// A partition must stop the import before anybody else can have the lock. In a
-// bubble this takes no time, though the TTL is half a minute.
+// After a partition, the import must stop before another client acquires the lock. The
+// 30-second TTL elapses instantly in a synctest bubble.
 func TestImportStopsWhenPartitioned(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		lab := holdfasttest.New()
@@ -56,7 +56,7 @@ func TestImportStopsWhenPartitioned(t *testing.T) {
 				t.Errorf("import: %v, want a lost lock", err)
 			}
 		default:
-			t.Error("the import still runs although another has the lock")
+			t.Error("the import is still running while another client holds the lock")
 		}
 		if !lastWrite.Before(time.Now()) {
 			t.Error("the import wrote after it had lost the lock")
@@ -64,8 +64,8 @@ func TestImportStopsWhenPartitioned(t *testing.T) {
 	})
 }
 
-// Outside of a bubble a short TTL does. Code under test often fixes the TTL; here
-// the lock is lost at once instead of at the end of it.
+// Outside a synctest bubble, use a short TTL. Lose frees the lock without waiting for
+// expiry, which helps if the code under test sets its own TTL.
 func Example() {
 	lab := holdfasttest.New()
 	defer lab.Close()
@@ -74,7 +74,7 @@ func Example() {
 	m := locks.Mutex("feed", &holdfast.MutexOptions{TTL: 3 * time.Second})
 	err := m.Do(context.Background(), func(ctx context.Context, lease *holdfast.Lease) error {
 		lab.Lose("feed")
-		<-ctx.Done() // the work must watch this
+		<-ctx.Done() // the work must stop when ctx is done
 		return ctx.Err()
 	})
 	fmt.Println(errors.Is(err, holdfast.ErrLost))

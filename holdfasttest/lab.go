@@ -1,8 +1,8 @@
-// Package holdfasttest lets programs test how their own code copes with lost
-// locks, dead stores and slow networks.
+// Package holdfasttest helps test how application code handles lost locks, unavailable
+// stores and slow networks.
 //
-// A [Lab] is a store in memory and the networks between it and its clients, with
-// levers. Code under test gets an ordinary *holdfast.Client:
+// A [Lab] is an in-memory store with a simulated network for each client, and methods
+// that inject faults. The code under test uses an ordinary *holdfast.Client:
 //
 //	lab := holdfasttest.New()
 //	defer lab.Close()
@@ -10,14 +10,13 @@
 //
 //	go importFeed(ctx, worker.Client) // the code under test
 //	…
-//	worker.Partition()                // it cannot renew any more
+//	worker.Partition()                // renewals now fail
 //	lease, err := rival.Mutex("feed", nil).Lock(ctx)
-//	// by now importFeed must have stopped
+//	// importFeed must have stopped by now.
 //
-// In a testing/synctest bubble the 30 seconds of a TTL pass in no time and every
-// instant is exact. Create the Lab inside the bubble then, and close it there.
-// Outside of a bubble everything works in real time; give locks a TTL of a second
-// or less.
+// In a testing/synctest bubble, timing is exact and a 30-second TTL elapses instantly.
+// Create and close the Lab inside the bubble. Outside a bubble the Lab runs in real
+// time, so use TTLs of a second or less.
 package holdfasttest
 
 import (
@@ -30,25 +29,25 @@ import (
 	"github.com/holdfast-go/holdfast/store/memstore"
 )
 
-// Lab is a place where locks live. It is safe for concurrent use.
+// Lab is an in-memory lock store with fault injection. It is safe for concurrent use.
 type Lab struct {
 	server   *memstore.Server
-	operator driver.Store // inspects and takes away
+	operator driver.Store // direct connection for Lose and Revoke
 
 	mu      sync.Mutex // guards the following
 	clients []*Client
 	frozen  bool
 }
 
-// New returns a Lab without clients, in which everything works.
+// New returns a Lab with no clients and no faults.
 func New() *Lab {
 	server := memstore.NewServer()
 	return &Lab{server: server, operator: server.Store()}
 }
 
-// Client returns a new client of the lab's store, as if in a process of its own.
-// Nil options mean all defaults; it panics if they are invalid. Its levers act on
-// its own network alone.
+// Client returns a new client that behaves like a separate process. Its network faults
+// do not affect other clients. A nil o selects the defaults. Client panics if o is
+// invalid.
 func (l *Lab) Client(o *holdfast.Options) *Client {
 	net := drivertest.NewFaulty(l.server.Store())
 	c, err := holdfast.New(net, o)
@@ -65,27 +64,27 @@ func (l *Lab) Client(o *holdfast.Options) *Client {
 	return x
 }
 
-// Close closes all clients without waiting for what they hold.
+// Close closes all clients without waiting for their locks to be released.
 func (l *Lab) Close() {
 	l.mu.Lock()
 	clients := l.clients
 	l.clients = nil
 	l.mu.Unlock()
-	now, cancel := context.WithCancel(context.Background())
+	canceled, cancel := context.WithCancel(context.Background())
 	cancel()
 	for _, c := range clients {
-		_ = c.Client.Close(now) // what is still held is no failure here
+		_ = c.Client.Close(canceled) // unreleased locks are not an error here
 	}
-	_ = l.operator.Close(now)
+	_ = l.operator.Close(canceled)
 }
 
-// Freeze stops the store: no request is answered until Thaw. Those that came
-// meanwhile are carried out then, unless that is too late for them.
+// Freeze pauses the store until Thaw. Requests that arrive in the meantime run after
+// Thaw, except for acquisitions whose deadline has passed.
 func (l *Lab) Freeze() {
 	l.setFrozen(true, (*drivertest.Faulty).Freeze)
 }
 
-// Thaw lets a frozen store go on.
+// Thaw resumes a frozen store.
 func (l *Lab) Thaw() {
 	l.setFrozen(false, (*drivertest.Faulty).Thaw)
 }
@@ -99,9 +98,9 @@ func (l *Lab) setFrozen(frozen bool, set func(*drivertest.Faulty)) {
 	}
 }
 
-// Lose makes the store forget who holds name, as a store does that restarts
-// empty: anybody may take it from now on, and the holder learns of it by its next
-// renewal, when its lease ends with ErrLost. It reports whether name was held.
+// Lose deletes the hold on name, as if the store had restarted without its data. Other
+// clients can acquire the lock immediately. The holder's lease ends with ErrLost at
+// its next renewal. Lose reports whether the lock was held.
 func (l *Lab) Lose(name string) bool {
 	lost := false
 	for _, h := range l.holdings(name) {
@@ -111,9 +110,9 @@ func (l *Lab) Lose(name string) bool {
 	return lost
 }
 
-// Revoke takes name away from its holder, as an operator may: the lease ends at
-// once with ErrRevoked, unless its client is partitioned, and the name stays taken
-// until Unlock or the end of the TTL. It reports whether name was held.
+// Revoke revokes the hold on name, as an operator would. The lease ends immediately
+// with ErrRevoked, unless its client is partitioned. The lock stays unavailable until
+// it is released or expires. Revoke reports whether the lock was held.
 func (l *Lab) Revoke(name string) bool {
 	revoked := false
 	for _, h := range l.holdings(name) {
@@ -123,11 +122,11 @@ func (l *Lab) Revoke(name string) bool {
 	return revoked
 }
 
-// holdings are the holds of name under which somebody works.
+// holdings returns the unreleased holds of name.
 func (l *Lab) holdings(name string) []driver.Holding {
 	all, err := l.operator.(driver.Inspector).Inspect(context.Background(), name)
 	if err != nil {
-		return nil // closed
+		return nil // the Lab is closed
 	}
 	var hs []driver.Holding
 	for _, h := range all {

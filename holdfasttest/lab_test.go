@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-go/holdfast/holdfasttest"
 )
 
-// inLab runs f in a bubble, with a lab of its own and two clients.
+// inLab runs f in a synctest bubble with a new Lab and two clients.
 func inLab(t *testing.T, f func(t *testing.T, lab *holdfasttest.Lab, a, b *holdfasttest.Client)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -30,8 +30,8 @@ func lock(t *testing.T, c *holdfasttest.Client, o *holdfast.MutexOptions) *holdf
 	return l
 }
 
-// ends waits for the end of l and checks when and why it came.
-func ends(t *testing.T, l *holdfast.Lease, want error, atMost time.Duration) {
+// checkEnds checks that l ends with the cause want within atMost.
+func checkEnds(t *testing.T, l *holdfast.Lease, want error, atMost time.Duration) {
 	t.Helper()
 	start := time.Now()
 	<-l.Context().Done()
@@ -59,17 +59,17 @@ func TestClientsExcludeEachOther(t *testing.T) {
 func TestLose(t *testing.T) {
 	inLab(t, func(t *testing.T, lab *holdfasttest.Lab, a, b *holdfasttest.Client) {
 		if lab.Lose("k") {
-			t.Error("lost what nobody held")
+			t.Error("Lose = true for a free lock")
 		}
 		l := lock(t, a, nil)
 		if !lab.Lose("k") {
-			t.Error("not lost")
+			t.Error("Lose = false for a held lock")
 		}
 		if err := l.Check(); err != nil {
-			t.Errorf("told at once: %v", err)
+			t.Errorf("Check before the next renewal = %v, want nil", err)
 		}
 		rival := lock(t, b, nil)
-		ends(t, l, holdfast.ErrLost, 10*time.Second)
+		checkEnds(t, l, holdfast.ErrLost, 10*time.Second)
 		if err := l.Unlock(); !errors.Is(err, holdfast.ErrLost) {
 			t.Errorf("Unlock: %v", err)
 		}
@@ -82,13 +82,13 @@ func TestLose(t *testing.T) {
 func TestRevoke(t *testing.T) {
 	inLab(t, func(t *testing.T, lab *holdfasttest.Lab, a, b *holdfasttest.Client) {
 		if lab.Revoke("k") {
-			t.Error("revoked what nobody held")
+			t.Error("Revoke = true for a free lock")
 		}
 		l := lock(t, a, nil)
 		if !lab.Revoke("k") {
-			t.Error("not revoked")
+			t.Error("Revoke = false for a held lock")
 		}
-		ends(t, l, holdfast.ErrRevoked, 0)
+		checkEnds(t, l, holdfast.ErrRevoked, 0)
 		if _, err := b.Mutex("k", nil).TryLock(t.Context()); !errors.Is(err, holdfast.ErrHeld) {
 			t.Errorf("TryLock before the holder's Unlock: %v", err)
 		}
@@ -99,14 +99,14 @@ func TestRevoke(t *testing.T) {
 	})
 }
 
-// A name that only rests has no holder to lose it.
-func TestLoseResting(t *testing.T) {
+// A lock that was released during its minimum hold has no holder.
+func TestLoseDuringMinimumHold(t *testing.T) {
 	inLab(t, func(t *testing.T, lab *holdfasttest.Lab, a, _ *holdfasttest.Client) {
 		if err := lock(t, a, &holdfast.MutexOptions{AtLeast: time.Minute}).Unlock(); err != nil {
 			t.Fatal(err)
 		}
 		if lab.Lose("k") || lab.Revoke("k") {
-			t.Error("took a resting name away")
+			t.Error("Lose or Revoke = true for a released lock")
 		}
 	})
 }
@@ -115,21 +115,21 @@ func TestPartition(t *testing.T) {
 	inLab(t, func(t *testing.T, lab *holdfasttest.Lab, a, b *holdfasttest.Client) {
 		l := lock(t, a, nil)
 		a.Partition()
-		lab.Revoke("k") // which it does not hear of
+		lab.Revoke("k") // the notification is dropped
 		if err := l.Check(); err != nil {
 			t.Error(err)
 		}
 		time.Sleep(20 * time.Second)
 		a.Heal()
-		ends(t, l, holdfast.ErrRevoked, 4*time.Second) // a request under way, and a pause
+		checkEnds(t, l, holdfast.ErrRevoked, 4*time.Second) // one request timeout plus the retry delay
 		if err := l.Unlock(); err != nil {
 			t.Error(err)
 		}
 
 		l = lock(t, a, nil)
 		a.Partition()
-		lock(t, b, nil) // the other client is not cut off
-		ends(t, l, holdfast.ErrLost, 0)
+		lock(t, b, nil) // b is not partitioned
+		checkEnds(t, l, holdfast.ErrLost, 0)
 	})
 }
 
@@ -148,10 +148,10 @@ func TestDelay(t *testing.T) {
 		start = time.Now()
 		l = lock(t, a, nil)
 		if took := time.Since(start); took != 0 {
-			t.Errorf("Lock took %v, want nothing", took)
+			t.Errorf("Lock took %v, want 0", took)
 		}
 		a.Delay(time.Minute) // no renewal arrives in time
-		ends(t, l, holdfast.ErrLost, 30*time.Second)
+		checkEnds(t, l, holdfast.ErrLost, 30*time.Second)
 		lock(t, b, nil)
 	})
 }
@@ -176,14 +176,14 @@ func TestFreeze(t *testing.T) {
 			t.Errorf("TryLock after the freeze: %v", err)
 		}
 		lab.Freeze()
-		ends(t, l, holdfast.ErrLost, 30*time.Second)
+		checkEnds(t, l, holdfast.ErrLost, 30*time.Second)
 	})
 }
 
-// Close ends whatever state the lab is in, and everything that its clients do.
+// Close returns immediately under any fault, and ends all leases and pending calls.
 func TestClose(t *testing.T) {
-	for name, spoil := range map[string]func(*holdfasttest.Lab, *holdfasttest.Client){
-		"sound":       func(*holdfasttest.Lab, *holdfasttest.Client) {},
+	for name, inject := range map[string]func(*holdfasttest.Lab, *holdfasttest.Client){
+		"healthy":     func(*holdfasttest.Lab, *holdfasttest.Client) {},
 		"frozen":      func(lab *holdfasttest.Lab, _ *holdfasttest.Client) { lab.Freeze() },
 		"partitioned": func(_ *holdfasttest.Lab, c *holdfasttest.Client) { c.Partition() },
 		"slow":        func(_ *holdfasttest.Lab, c *holdfasttest.Client) { c.Delay(time.Hour) },
@@ -191,13 +191,13 @@ func TestClose(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			inLab(t, func(t *testing.T, lab *holdfasttest.Lab, a, _ *holdfasttest.Client) {
 				l := lock(t, a, nil)
-				spoil(lab, a)
+				inject(lab, a)
 				waited := make(chan error)
 				go func() {
 					_, err := a.Mutex("k", nil).Lock(context.Background())
 					waited <- err
 				}()
-				time.Sleep(11 * time.Second) // a renewal is under way
+				time.Sleep(11 * time.Second) // a renewal is in flight
 				start := time.Now()
 				lab.Close()
 				if took := time.Since(start); took > 0 {
@@ -209,7 +209,7 @@ func TestClose(t *testing.T) {
 				if err := l.Check(); !errors.Is(err, holdfast.ErrClosed) {
 					t.Errorf("Check: %v", err)
 				}
-				lab.Close() // again does no harm
+				lab.Close() // Close is idempotent
 			})
 		})
 	}

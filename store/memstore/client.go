@@ -10,14 +10,14 @@ import (
 	"github.com/holdfast-go/holdfast"
 )
 
-// Options configure a client. Nil means all defaults.
+// Options configures a client. A nil *Options selects the defaults.
 type Options struct {
-	// Client configures the client. Defaults to the defaults there.
+	// Client holds the options that are common to all stores.
 	Client holdfast.Options
 }
 
-// New returns a client for locks on server. With a nil server, the client has
-// a place of its own.
+// New returns a client for the locks on server. If server is nil, the client uses a
+// private Server.
 func New(server *Server, o *Options) (*holdfast.Client, error) {
 	if server == nil {
 		server = NewServer()
@@ -28,49 +28,49 @@ func New(server *Server, o *Options) (*holdfast.Client, error) {
 	return holdfast.New(server.Store(), &o.Client)
 }
 
-// Open returns a client for the place that rawURL names: "memory:" for one of
-// its own, or "memory:NAME" for the one that all clients of this process share
-// by that name. The process keeps named places until it ends.
+// Open returns a client for a URL. "memory:" creates a private Server. "memory:NAME"
+// selects a Server that is shared by name within the process and lives until the
+// process exits.
 func Open(ctx context.Context, rawURL string, o *holdfast.Options) (*holdfast.Client, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	name, err := parse(rawURL)
+	name, err := parseURL(rawURL)
 	if err != nil {
 		return nil, err
 	}
 	if name == "" {
 		return holdfast.New(NewServer().Store(), o)
 	}
-	return holdfast.New(named(name).Store(), o)
+	return holdfast.New(namedServer(name).Store(), o)
 }
 
 func init() { holdfast.Register("memory", Open) }
 
-// parse returns the name in a memory: URL.
-func parse(rawURL string) (string, error) {
+// parseURL returns the server name in a memory: URL.
+func parseURL(rawURL string) (string, error) {
 	u, err := url.Parse(rawURL)
 	if err != nil || u.Scheme != "memory" {
-		return "", fmt.Errorf("%w: %q is no URL of a memory store: write memory: or memory:NAME", holdfast.ErrInvalid, rawURL)
+		return "", fmt.Errorf("%w: %q is not a memory store URL; use memory: or memory:NAME", holdfast.ErrInvalid, rawURL)
 	}
 	name, err := url.PathUnescape(u.Opaque)
 	if rest := strings.TrimPrefix(rawURL, u.Scheme+":"+u.Opaque); err != nil || rest != "" {
-		return "", fmt.Errorf("%w: %q has more than a memory store's name, which takes no path, host or parameter: write memory: or memory:NAME", holdfast.ErrInvalid, rawURL)
+		return "", fmt.Errorf("%w: %q: a memory store URL takes only a name, with no path, host or parameters; use memory: or memory:NAME", holdfast.ErrInvalid, rawURL)
 	}
 	return name, nil
 }
 
-var places = struct {
+var namedServers = struct {
 	sync.Mutex // guards m
 	m          map[string]*Server
 }{m: map[string]*Server{}}
 
-// named returns the server that the process shares by name.
-func named(name string) *Server {
-	places.Lock()
-	defer places.Unlock()
-	if places.m[name] == nil {
-		places.m[name] = NewServer()
+// namedServer returns the shared Server for name, creating it if necessary.
+func namedServer(name string) *Server {
+	namedServers.Lock()
+	defer namedServers.Unlock()
+	if namedServers.m[name] == nil {
+		namedServers.m[name] = NewServer()
 	}
-	return places.m[name]
+	return namedServers.m[name]
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-go/holdfast/store/memstore"
 )
 
-// excludes reports whether a lock of a keeps b out.
+// excludes reports whether a lock held by a is unavailable to b.
 func excludes(t *testing.T, a, b *holdfast.Client) bool {
 	t.Helper()
 	lease, err := a.Mutex("n", nil).Lock(t.Context())
@@ -33,7 +33,7 @@ func unlock(l *holdfast.Lease) error {
 	return l.Unlock()
 }
 
-func closeLater(t *testing.T, c *holdfast.Client) *holdfast.Client {
+func closeOnCleanup(t *testing.T, c *holdfast.Client) *holdfast.Client {
 	t.Cleanup(func() {
 		if err := c.Close(context.Background()); err != nil {
 			t.Errorf("Close: %v", err)
@@ -48,7 +48,7 @@ func TestNew(t *testing.T) {
 		if err != nil {
 			t.Fatalf("New: %v", err)
 		}
-		return closeLater(t, c)
+		return closeOnCleanup(t, c)
 	}
 	server := memstore.NewServer()
 	if !excludes(t, open(server), open(server)) {
@@ -69,7 +69,7 @@ func TestOpen(t *testing.T) {
 		if err != nil {
 			t.Fatalf("Open(%q): %v", url, err)
 		}
-		return closeLater(t, c)
+		return closeOnCleanup(t, c)
 	}
 	for _, c := range []struct {
 		a, b   string
@@ -87,7 +87,7 @@ func TestOpen(t *testing.T) {
 	}
 }
 
-func TestOpenRefuses(t *testing.T) {
+func TestOpenRejectsInvalidInput(t *testing.T) {
 	for _, url := range []string{
 		"memory:/", "memory:/x", "memory://", "memory://host", "memory://host/x",
 		"memory:x?ttl=3s", "memory:?ttl=3s", "memory:?", "memory:x#y", "memory:x#", "memory:x%zz", "memory:\x7f", "memo:x", "x",
@@ -99,6 +99,6 @@ func TestOpenRefuses(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if _, err := memstore.Open(ctx, "memory:", nil); !errors.Is(err, context.Canceled) {
-		t.Errorf("Open with an ended ctx: %v, want %v", err, context.Canceled)
+		t.Errorf("Open with a canceled context: %v, want %v", err, context.Canceled)
 	}
 }

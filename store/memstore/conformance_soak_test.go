@@ -9,8 +9,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver/drivertest"
 )
 
-// TestConformanceInRealTime is for the suite as much as for the store: stores
-// behind a socket run it like this.
+// This also tests the suite's real-time mode, which network stores use.
 func TestConformanceInRealTime(t *testing.T) {
 	h := harness()
 	h.Unit = 200 * time.Millisecond

@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-go/holdfast/store/memstore"
 )
 
-// harness is of places in memory that can restart.
+// harness returns a Harness whose servers can be restarted.
 func harness() drivertest.Harness {
 	var server *memstore.Server
 	return drivertest.Harness{

@@ -7,59 +7,59 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 )
 
-// lock is what a Server knows of one name.
+// lock is the state of one lock name.
 type lock struct {
-	holds   []*hold        // in order of grant; a Mutex has at most one
-	token   int64          // of the latest grant
-	touched time.Time      // when somebody last had it
-	mark    uint64         // differs after every signal, and from every lock forgotten before
-	signal  chan struct{}  // closed by the next signal; nil while nobody waits
-	waiting map[*store]int // calls of Wait under way, by client
+	holds    []*hold        // in order of grant; a Mutex has at most one
+	token    int64          // the latest token granted
+	lastUsed time.Time      // when the lock was last held
+	version  uint64         // Busy.Seen; changes with every notification and is never reused
+	signal   chan struct{}  // closed by the next notification; nil if there are no waiters
+	waiting  map[*store]int // number of Wait calls in progress, by client
 }
 
-// hold is an owner's grip on a name, or the tombstone that it left.
+// hold records one grant, or the tombstone that enforces its minimum hold.
 type hold struct {
-	kind    driver.Kind
-	owner   string
-	token   int64
-	since   time.Time
-	until   time.Time // the first moment at which it has ended
-	resting bool      // a tombstone: no request of its owner matches it
-	revoked bool
-	by      *store // the client that took it
+	kind      driver.Kind
+	owner     string
+	token     int64
+	since     time.Time
+	expires   time.Time // the hold has expired at or after this time
+	tombstone bool      // already released; its owner's requests no longer match it
+	revoked   bool
+	client    *store // the client that acquired it
 }
 
-// raise lets h live for ttl from now, or longer if it does already.
-func (h *hold) raise(now time.Time, ttl time.Duration) {
-	if t := now.Add(ttl); t.After(h.until) {
-		h.until = t
+// extend makes h last for at least ttl from now.
+func (h *hold) extend(now time.Time, ttl time.Duration) {
+	if t := now.Add(ttl); t.After(h.expires) {
+		h.expires = t
 	}
 }
 
-// expire drops the holds whose time is over.
+// expire removes expired holds.
 func (l *lock) expire(now time.Time) {
 	l.holds = slices.DeleteFunc(l.holds, func(h *hold) bool {
-		if now.Before(h.until) {
+		if now.Before(h.expires) {
 			return false
 		}
-		if h.until.After(l.touched) {
-			l.touched = h.until
+		if h.expires.After(l.lastUsed) {
+			l.lastUsed = h.expires
 		}
 		return true
 	})
 }
 
-// of returns the hold that owner still has, revoked or not, or nil.
-func (l *lock) of(owner string) *hold {
+// holdOf returns owner's unreleased hold, which may be revoked, or nil.
+func (l *lock) holdOf(owner string) *hold {
 	for _, h := range l.holds {
-		if h.owner == owner && !h.resting {
+		if h.owner == owner && !h.tombstone {
 			return h
 		}
 	}
 	return nil
 }
 
-// blocker returns the hold that keeps other owners out, or nil.
+// blocker returns the hold that excludes other owners, or nil.
 func (l *lock) blocker() *hold {
 	if len(l.holds) == 0 {
 		return nil
@@ -67,20 +67,20 @@ func (l *lock) blocker() *hold {
 	return l.holds[0]
 }
 
-// drop ends h at once.
-func (l *lock) drop(h *hold, now time.Time) {
+// remove deletes h.
+func (l *lock) remove(h *hold, now time.Time) {
 	l.holds = slices.DeleteFunc(l.holds, func(x *hold) bool { return x == h })
-	l.touched = now
+	l.lastUsed = now
 }
 
-// rest turns h into a tombstone that keeps the name taken for d.
-func (l *lock) rest(h *hold, now time.Time, d time.Duration) {
-	h.resting = true
-	h.until = now.Add(d)
+// setTombstone turns h into a tombstone that keeps the lock unavailable for d.
+func (l *lock) setTombstone(h *hold, now time.Time, d time.Duration) {
+	h.tombstone = true
+	h.expires = now.Add(d)
 }
 
-// others counts the waiting clients other than c.
-func (l *lock) others(c *store) int {
+// otherWaiters counts the waiting clients other than c.
+func (l *lock) otherWaiters(c *store) int {
 	n := len(l.waiting)
 	if l.waiting[c] > 0 {
 		n--

@@ -1,20 +1,19 @@
-// Package memstore keeps locks in the memory of one process.
+// Package memstore stores locks in the memory of one process.
 //
-// It excludes the goroutines and clients of that process from each other and
-// nobody else; its holds end with the process. It is meant for tests, for
-// programs that run once, and as the executable reading of the contract in
-// package driver: where the contract could be read in two ways, this store
-// shows which is meant. It runs inside a testing/synctest bubble, where every
-// time is exact.
+// Its locks exclude only the goroutines and clients of that process, and end when it
+// exits. It is intended for tests and single-instance programs. It is also the
+// reference implementation of package driver: where the contract is ambiguous, this
+// store's behavior is the intended one. It works with exact timing inside a
+// testing/synctest bubble.
 //
-// A [Server] is the place where locks live. Its clients share it:
+// Clients of the same [Server] exclude each other:
 //
 //	server := memstore.NewServer()
 //	a, err := memstore.New(server, nil)
-//	b, err := memstore.New(server, nil) // excluded by a, and a by b
+//	b, err := memstore.New(server, nil)
 //
-// By URL, "memory:" is a place of its own and "memory:NAME" one that all
-// clients of the process share by that name.
+// The URL "memory:" creates a private Server, and "memory:NAME" selects one that is
+// shared by name within the process.
 package memstore
 
 import (
@@ -25,15 +24,14 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 )
 
-// Server is a place where locks live. It may be used by many goroutines at
-// once.
+// Server is a set of locks that clients can share. It is safe for concurrent use.
 type Server struct {
-	mu      sync.Mutex // guards the following and all locks
-	locks   map[string]*lock
-	marks   uint64 // the latest mark given to any lock
-	base    int64  // the highest token among forgotten names
-	sweepAt int    // how many locks make a sweep worth its cost
-	node    node   // s as a node of a quorum
+	mu          sync.Mutex // guards the following and all locks
+	locks       map[string]*lock
+	lastVersion uint64 // the latest version assigned to any lock
+	purgedToken int64  // the highest token of any purged name
+	sweepAt     int    // the number of locks that triggers the next sweep
+	node        node   // quorum state
 }
 
 // NewServer returns an empty Server.
@@ -41,21 +39,21 @@ func NewServer() *Server {
 	return &Server{locks: map[string]*lock{}, sweepAt: minSweep, node: newNode()}
 }
 
-// Store returns a new client's view of s. It implements driver.Inspector,
-// driver.Breaker, driver.Host, driver.Leaver and driver.Proposer as well.
+// Store returns a new connection to s for one client. The result also implements
+// driver.Inspector, Breaker, Doctor, Host, Leaver and Proposer.
 func (s *Server) Store() driver.Store {
 	return &store{server: s, closed: make(chan struct{})}
 }
 
-// store is one client's view of a Server.
+// store is one client's connection to a Server.
 type store struct {
 	server *Server
 	info   driver.ClientInfo  // set by Attach, before any other method
-	notify func(driver.Event) // likewise; may be nil
+	notify func(driver.Event) // set by Attach; may be nil
 
-	mu      sync.Mutex     // orders telling.Add before the Wait of Close
-	telling sync.WaitGroup // calls of notify under way
-	closed  chan struct{}  // closed by Close
+	mu        sync.Mutex     // orders notifying.Add before the Wait in Close
+	notifying sync.WaitGroup // calls to notify in progress
+	closed    chan struct{}  // closed by Close
 }
 
 var (
@@ -82,7 +80,7 @@ func (c *store) Profile() driver.Profile {
 	}
 }
 
-// Leave has nothing to end: no Try waits.
+// Leave does nothing, because Try never blocks.
 func (c *store) Leave(string) {}
 
 func (c *store) Close(context.Context) error {
@@ -91,7 +89,7 @@ func (c *store) Close(context.Context) error {
 		close(c.closed)
 	}
 	c.mu.Unlock()
-	c.telling.Wait()
+	c.notifying.Wait()
 	return nil
 }
 
@@ -104,15 +102,15 @@ func (c *store) isClosed() bool {
 	}
 }
 
-// tell passes e to the client, unless it has closed.
-func (c *store) tell(e driver.Event) {
+// sendEvent delivers e unless the client is closed.
+func (c *store) sendEvent(e driver.Event) {
 	c.mu.Lock()
 	if c.notify == nil || c.isClosed() {
 		c.mu.Unlock()
 		return
 	}
-	c.telling.Add(1)
+	c.notifying.Add(1)
 	c.mu.Unlock()
-	defer c.telling.Done()
+	defer c.notifying.Done()
 	c.notify(e)
 }

@@ -32,7 +32,7 @@ func TestRefusals(t *testing.T) {
 		c.alter(&r)
 		_, err := s.Try(t.Context(), r)
 		if !errors.Is(err, driver.ErrRefused) || errors.Is(err, driver.ErrTemporary) != c.temporary {
-			t.Errorf("%s: %v; want %v, for now: %v", name, err, driver.ErrRefused, c.temporary)
+			t.Errorf("%s: Try = %v, want %v with temporary=%v", name, err, driver.ErrRefused, c.temporary)
 		}
 		if g, err := s.Try(t.Context(), request("b")); err != nil || g.Hold.Token != 1 {
 			t.Errorf("%s: the next request got %+v, %v", name, g, err)
@@ -56,12 +56,12 @@ func TestNotAfterIsExact(t *testing.T) {
 	})
 }
 
-func TestBreakTellsTheHolder(t *testing.T) {
+func TestBreakNotifiesHolder(t *testing.T) {
 	server := memstore.NewServer()
 	s, operator := server.Store(), server.Store()
-	var told []driver.Event
+	var events []driver.Event
 	s.(driver.Host).Attach(driver.ClientInfo{ID: "s"}, func(e driver.Event) {
-		told = append(told, e)
+		events = append(events, e)
 		if _, err := s.Release(context.Background(), driver.Hold{Name: "n", Owner: "a"}); err != nil {
 			t.Errorf("Release within an event: %v", err)
 		}
@@ -76,8 +76,8 @@ func TestBreakTellsTheHolder(t *testing.T) {
 		}
 	}
 	revoke("a")
-	if want := (driver.Event{Kind: driver.Revoked, Name: "n", Owner: "a"}); len(told) != 1 || told[0] != want {
-		t.Errorf("told %v, want %v", told, want)
+	if want := (driver.Event{Kind: driver.Revoked, Name: "n", Owner: "a"}); len(events) != 1 || events[0] != want {
+		t.Errorf("events = %v, want %v", events, want)
 	}
 	g, err := s.Try(t.Context(), request("b"))
 	if err != nil {
@@ -89,18 +89,18 @@ func TestBreakTellsTheHolder(t *testing.T) {
 	if err := operator.(driver.Breaker).Break(t.Context(), "n", "b", g.Hold.Token, false); err != nil {
 		t.Errorf("Break of a closed client's hold: %v", err)
 	}
-	if len(told) != 1 {
-		t.Errorf("told %v after Close", told[1:])
+	if len(events) != 1 {
+		t.Errorf("received events %v after Close", events[1:])
 	}
 }
 
 func TestCloseWaitsForEvents(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := memstore.NewServer().Store()
-		over := false
+		handled := false
 		s.(driver.Host).Attach(driver.ClientInfo{}, func(driver.Event) {
 			<-time.After(time.Second)
-			over = true
+			handled = true
 		})
 		g, err := s.Try(t.Context(), request("a"))
 		if err != nil {
@@ -108,8 +108,8 @@ func TestCloseWaitsForEvents(t *testing.T) {
 		}
 		go func() { _ = s.(driver.Breaker).Break(t.Context(), "n", "a", g.Hold.Token, true) }()
 		synctest.Wait()
-		if err := s.Close(t.Context()); err != nil || !over {
-			t.Errorf("Close returned %v during an event: %v", err, !over)
+		if err := s.Close(t.Context()); err != nil || !handled {
+			t.Errorf("Close = %v; event handler still running: %v", err, !handled)
 		}
 		if err := s.Close(t.Context()); err != nil {
 			t.Errorf("a second Close: %v", err)

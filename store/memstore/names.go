@@ -3,14 +3,15 @@ package memstore
 import "time"
 
 const (
-	// keep is how long a name is remembered after its last hold.
-	keep = time.Minute
-	// minSweep is the number of names below which nothing is swept.
+	// idleRetention is how long a name is kept after its last hold ends.
+	idleRetention = time.Minute
+	// minSweep is the minimum number of names that triggers a sweep.
 	minSweep = 64
 )
 
-// peek returns what is known of name, without making it known.
-func (s *Server) peek(name string, now time.Time) *lock {
+// lookup returns the state of name. For an unknown name it returns an empty lock
+// without storing it.
+func (s *Server) lookup(name string, now time.Time) *lock {
 	l := s.locks[name]
 	if l == nil {
 		return &lock{}
@@ -19,39 +20,38 @@ func (s *Server) peek(name string, now time.Time) *lock {
 	return l
 }
 
-// obtain returns what is known of name and remembers it from now on.
-func (s *Server) obtain(name string, now time.Time) *lock {
+// lookupOrCreate is like lookup, but stores a new lock for an unknown name.
+func (s *Server) lookupOrCreate(name string, now time.Time) *lock {
 	if s.locks[name] == nil {
 		s.sweep(now)
-		s.marks++
-		s.locks[name] = &lock{token: s.base, touched: now, mark: s.marks}
+		s.lastVersion++
+		s.locks[name] = &lock{token: s.purgedToken, lastUsed: now, version: s.lastVersion}
 	}
-	return s.peek(name, now)
+	return s.lookup(name, now)
 }
 
-// sweep forgets names that nobody has had for a while; nobody waits for them
-// either, since the end of the last hold has woken all. Their tokens go on: a
-// name that comes back starts above every forgotten one. It runs when the
-// number of names has doubled since the last time, so that its cost for each
-// new name is constant.
+// sweep purges names that have been free for idleRetention. They have no waiters,
+// because the end of the last hold woke them all. A purged name restarts above every
+// purged token. Sweeping only when the number of names has doubled keeps the amortized
+// cost constant.
 func (s *Server) sweep(now time.Time) {
 	if len(s.locks) < s.sweepAt {
 		return
 	}
 	for name, l := range s.locks {
 		l.expire(now)
-		if len(l.holds) == 0 && now.Sub(l.touched) >= keep {
-			s.base = max(s.base, l.token)
+		if len(l.holds) == 0 && now.Sub(l.lastUsed) >= idleRetention {
+			s.purgedToken = max(s.purgedToken, l.token)
 			delete(s.locks, name)
 		}
 	}
 	s.sweepAt = max(minSweep, 2*len(s.locks))
 }
 
-// wake tells everybody who waits for l, or is about to, to try again.
+// wake notifies l's waiters, including those that are between Try and Wait.
 func (s *Server) wake(l *lock) {
-	s.marks++
-	l.mark = s.marks
+	s.lastVersion++
+	l.version = s.lastVersion
 	if l.signal != nil {
 		close(l.signal)
 		l.signal = nil

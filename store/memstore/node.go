@@ -10,22 +10,22 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 )
 
-// node is a Server as a node of a quorum: its standing, and the latest token of
-// the names that it forgot. A new one votes, for it has nothing to forget.
+// node is a Server's state as a quorum node; see driver.Proposer. A new node votes
+// immediately, because it has no earlier votes that it could have lost.
 type node struct {
 	driver.Standing
 	floor int64
 }
 
-// runs counts the runs of all servers in this process.
+// runs generates run IDs for all servers in this process.
 var runs atomic.Int64
 
 func newNode() node {
 	return node{Standing: driver.Standing{Run: strconv.FormatInt(runs.Add(1), 10), Voting: true, New: true}}
 }
 
-// Restart is for tests of quorums: it begins a new run of s, in quarantine, as
-// after the restart of a server that kept its data.
+// Restart simulates a restart that keeps the data, for tests of quorums. The server
+// starts a new run in quarantine.
 func (s *Server) Restart() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -33,8 +33,7 @@ func (s *Server) Restart() {
 	s.node.Voting, s.node.Due = false, time.Time{}
 }
 
-// Forget is for tests: s loses all holds and tokens, as a server that restarts
-// without its data.
+// Forget simulates a restart that loses all holds and tokens, for tests.
 func (s *Server) Forget() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -42,7 +41,7 @@ func (s *Server) Forget() {
 		s.wake(l)
 	}
 	clear(s.locks)
-	s.base = 0
+	s.purgedToken = 0
 	s.node = newNode()
 	s.node.Voting = false
 }
@@ -56,12 +55,12 @@ func (c *store) Propose(ctx context.Context, p driver.Proposal) (driver.Grant, e
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := time.Now()
-	if err := s.node.hears(p, now); err != nil {
+	if err := s.node.checkProposal(p, now); err != nil {
 		return driver.Grant{}, err
 	}
-	l := s.obtain(p.Name, now)
+	l := s.lookupOrCreate(p.Name, now)
 	last := max(l.token, s.node.floor)
-	h := l.of(p.Owner)
+	h := l.holdOf(p.Owner)
 	if b := l.blocker(); b != nil && (h == nil || h.revoked) {
 		b := busy(l, b, now)
 		b.Token = last
@@ -71,24 +70,24 @@ func (c *store) Propose(ctx context.Context, p driver.Proposal) (driver.Grant, e
 		return driver.Grant{}, &driver.Outdated{Last: last}
 	}
 	if h == nil {
-		h = &hold{kind: p.Kind, owner: p.Owner, since: now, by: c}
+		h = &hold{kind: p.Kind, owner: p.Owner, since: now, client: c}
 		l.holds = append(l.holds, h)
 	}
 	h.token = p.Token
-	h.raise(now, p.TTL)
+	h.extend(now, p.TTL)
 	l.token = max(last, p.Token)
 	s.node.Mark, s.node.New = max(s.node.Mark, p.Token), false
 	return grant(p.Request, h, sent, now), nil
 }
 
-// hears reports why p is not considered, whoever holds the name, or nil.
-func (n *node) hears(p driver.Proposal, now time.Time) error {
-	if err := acceptable(p.Request, now); err != nil {
+// checkProposal returns an error if p must be refused regardless of the lock's state.
+func (n *node) checkProposal(p driver.Proposal, now time.Time) error {
+	if err := checkRequest(p.Request, now); err != nil {
 		return err
 	}
 	switch {
 	case p.Token < 1 || p.Token >= 1<<53:
-		return fmt.Errorf("%w: token %d: from 1 to below 2^53 is needed", driver.ErrRefused, p.Token)
+		return fmt.Errorf("%w: token %d is out of range [1, 2^53)", driver.ErrRefused, p.Token)
 	case !n.Voting:
 		return fmt.Errorf("%w %w: %w", driver.ErrRefused, driver.ErrTemporary, driver.ErrQuarantine)
 	}
@@ -108,7 +107,7 @@ func (c *store) Standing(ctx context.Context) (driver.Standing, error) {
 }
 
 func (c *store) Quarantine(ctx context.Context, run string, due time.Time) error {
-	return c.settle(ctx, run, func(n *node) {
+	return c.updateQuarantined(ctx, run, func(n *node) {
 		if n.Due.IsZero() {
 			n.Due = due
 		}
@@ -116,15 +115,16 @@ func (c *store) Quarantine(ctx context.Context, run string, due time.Time) error
 }
 
 func (c *store) Admit(ctx context.Context, run string, floor int64) error {
-	return c.settle(ctx, run, func(n *node) {
+	return c.updateQuarantined(ctx, run, func(n *node) {
 		n.floor = max(n.floor, floor)
 		n.Mark = max(n.Mark, floor)
 		n.Voting, n.New = true, false
 	})
 }
 
-// settle changes the node if it is in quarantine, in run.
-func (c *store) settle(ctx context.Context, run string, change func(n *node)) error {
+// updateQuarantined calls update if the node is in quarantine and run is its current
+// run.
+func (c *store) updateQuarantined(ctx context.Context, run string, update func(n *node)) error {
 	if err := c.ready(ctx); err != nil {
 		return err
 	}
@@ -132,7 +132,7 @@ func (c *store) settle(ctx context.Context, run string, change func(n *node)) er
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.node.Run == run && !s.node.Voting {
-		change(&s.node)
+		update(&s.node)
 	}
 	return nil
 }

@@ -7,9 +7,9 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 )
 
-// Wait costs a timer and a count, no goroutine. Whoever frees a name closes one
-// channel for all of its waiters; expiry needs nobody to announce it, since
-// each waiter's timer ends with the hold, which it knows better than b.Left.
+// Wait implements driver.Store without starting a goroutine. A release wakes all
+// waiters by closing one channel. Expiry needs no notification: each waiter sets a
+// timer from the hold itself, which is more current than b.Left.
 func (c *store) Wait(ctx context.Context, r driver.Request, b *driver.Busy) error {
 	if c.isClosed() {
 		return driver.ErrClosed
@@ -17,11 +17,11 @@ func (c *store) Wait(ctx context.Context, r driver.Request, b *driver.Busy) erro
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	l, signal, left := c.join(r, b)
+	l, signal, left := c.addWaiter(r, b)
 	if l == nil {
 		return nil
 	}
-	defer c.leave(l)
+	defer c.removeWaiter(l)
 	timer := time.NewTimer(left)
 	defer timer.Stop()
 	select {
@@ -36,17 +36,17 @@ func (c *store) Wait(ctx context.Context, r driver.Request, b *driver.Busy) erro
 	}
 }
 
-// join counts c among the waiters of r.Name. It returns nil if there is no
-// reason to wait. Checking the mark and taking the channel under one lock is
-// what makes a lost wake-up impossible.
-func (c *store) join(r driver.Request, b *driver.Busy) (*lock, <-chan struct{}, time.Duration) {
+// addWaiter registers c as a waiter for r.Name. It returns a nil lock if the caller
+// should retry immediately. Comparing the version and getting the channel under one
+// mutex prevents lost wake-ups.
+func (c *store) addWaiter(r driver.Request, b *driver.Busy) (*lock, <-chan struct{}, time.Duration) {
 	s := c.server
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := time.Now()
-	l := s.peek(r.Name, now)
+	l := s.lookup(r.Name, now)
 	h := l.blocker()
-	if h == nil || b == nil || b.Seen != any(l.mark) {
+	if h == nil || b == nil || b.Seen != any(l.version) {
 		return nil, nil, 0
 	}
 	if l.signal == nil {
@@ -56,10 +56,10 @@ func (c *store) join(r driver.Request, b *driver.Busy) (*lock, <-chan struct{}, 
 		l.waiting = map[*store]int{}
 	}
 	l.waiting[c]++
-	return l, l.signal, h.until.Sub(now)
+	return l, l.signal, h.expires.Sub(now)
 }
 
-func (c *store) leave(l *lock) {
+func (c *store) removeWaiter(l *lock) {
 	s := c.server
 	s.mu.Lock()
 	defer s.mu.Unlock()

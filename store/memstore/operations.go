@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 )
 
-// ready reports why a request cannot be sent, or nil.
+// ready returns an error if the client is closed or ctx is done.
 func (c *store) ready(ctx context.Context) error {
 	if c.isClosed() {
 		return driver.ErrClosed
@@ -29,46 +29,46 @@ func (c *store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := time.Now()
-	if err := acceptable(r, now); err != nil {
+	if err := checkRequest(r, now); err != nil {
 		return driver.Grant{}, err
 	}
-	l := s.obtain(r.Name, now)
-	h := l.of(r.Owner)
+	l := s.lookupOrCreate(r.Name, now)
+	h := l.holdOf(r.Owner)
 	if h != nil && !h.revoked {
-		h.raise(now, r.TTL)
+		h.extend(now, r.TTL)
 		return grant(r, h, sent, now), nil
 	}
 	if b := l.blocker(); b != nil {
 		return driver.Grant{}, busy(l, b, now)
 	}
-	h, err := c.take(l, r, now)
+	h, err := c.acquire(l, r, now)
 	if err != nil {
 		return driver.Grant{}, err
 	}
 	return grant(r, h, sent, now), nil
 }
 
-// acceptable reports why r is refused whoever holds the name, or nil.
-func acceptable(r driver.Request, now time.Time) error {
+// checkRequest returns an error if r must be refused regardless of the lock's state.
+func checkRequest(r driver.Request, now time.Time) error {
 	switch {
 	case r.Kind != driver.Mutex:
-		return fmt.Errorf("%w: memory has no locks of kind %v", driver.ErrRefused, r.Kind)
+		return fmt.Errorf("%w: the memory store does not support %v locks", driver.ErrRefused, r.Kind)
 	case r.TTL < time.Millisecond:
-		return fmt.Errorf("%w: ttl %v: at least 1ms is needed", driver.ErrRefused, r.TTL)
+		return fmt.Errorf("%w: TTL %v is below the minimum of 1ms", driver.ErrRefused, r.TTL)
 	case !r.NotAfter.IsZero() && now.After(r.NotAfter):
-		return fmt.Errorf("%w %w: request arrived %v too late", driver.ErrRefused, driver.ErrTemporary, now.Sub(r.NotAfter))
+		return fmt.Errorf("%w %w: the request arrived %v after its deadline", driver.ErrRefused, driver.ErrTemporary, now.Sub(r.NotAfter))
 	}
 	return nil
 }
 
-// take gives l to r.
-func (c *store) take(l *lock, r driver.Request, now time.Time) (*hold, error) {
+// acquire creates a hold on l for r.
+func (c *store) acquire(l *lock, r driver.Request, now time.Time) (*hold, error) {
 	last := max(l.token, r.Floor)
 	if last == math.MaxInt64 {
-		return nil, fmt.Errorf("%w: no token is greater than %d", driver.ErrRefused, last)
+		return nil, fmt.Errorf("%w: the token has reached the limit of %d", driver.ErrRefused, last)
 	}
 	l.token = last + 1
-	h := &hold{kind: r.Kind, owner: r.Owner, token: l.token, since: now, until: now.Add(r.TTL), by: c}
+	h := &hold{kind: r.Kind, owner: r.Owner, token: l.token, since: now, expires: now.Add(r.TTL), client: c}
 	l.holds = append(l.holds, h)
 	return h, nil
 }
@@ -80,14 +80,14 @@ func grant(r driver.Request, h *hold, sent, now time.Time) driver.Grant {
 			TTL: r.TTL, NotAfter: r.NotAfter,
 		},
 		First: h.token, Last: h.token,
-		Validity: driver.Validity{Sent: sent, TTL: h.until.Sub(now)},
+		Validity: driver.Validity{Sent: sent, TTL: h.expires.Sub(now)},
 	}
 }
 
 func busy(l *lock, h *hold, now time.Time) *driver.Busy {
 	return &driver.Busy{
-		Owner: h.owner, Kind: h.kind, Left: h.until.Sub(now),
-		Resting: h.resting, Seen: l.mark,
+		Owner: h.owner, Kind: h.kind, Left: h.expires.Sub(now),
+		Resting: h.tombstone, Seen: l.version,
 	}
 }
 
@@ -107,15 +107,15 @@ func (c *store) renew(ctx context.Context, x driver.Hold, sent time.Time) (drive
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := time.Now()
-	h := s.peek(x.Name, now).of(x.Owner)
+	h := s.lookup(x.Name, now).holdOf(x.Owner)
 	switch {
 	case h == nil:
 		return driver.Validity{}, driver.ErrGone
 	case h.revoked:
 		return driver.Validity{}, driver.ErrRevoked
 	}
-	h.raise(now, x.TTL)
-	return driver.Validity{Sent: sent, TTL: h.until.Sub(now)}, nil
+	h.extend(now, x.TTL)
+	return driver.Validity{Sent: sent, TTL: h.expires.Sub(now)}, nil
 }
 
 func (c *store) Release(ctx context.Context, x driver.Hold) (driver.Released, error) {
@@ -126,21 +126,21 @@ func (c *store) Release(ctx context.Context, x driver.Hold) (driver.Released, er
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := time.Now()
-	l := s.peek(x.Name, now)
-	h := l.of(x.Owner)
+	l := s.lookup(x.Name, now)
+	h := l.holdOf(x.Owner)
 	if h != nil {
-		s.end(l, h, now, x.Rest)
+		s.endHold(l, h, now, x.Rest)
 	}
-	return driver.Released{Freed: h != nil, Token: l.token, Waiters: l.others(c)}, nil
+	return driver.Released{Freed: h != nil, Token: l.token, Waiters: l.otherWaiters(c)}, nil
 }
 
-// end ends h, or lets it rest. It wakes the waiters in both cases, since the
-// name may now be free sooner than they were told.
-func (s *Server) end(l *lock, h *hold, now time.Time, rest time.Duration) {
-	if rest > 0 {
-		l.rest(h, now, rest)
+// endHold removes h, or turns it into a tombstone that lasts for minHold. It wakes the
+// waiters in both cases, because the lock may now be free earlier than they expect.
+func (s *Server) endHold(l *lock, h *hold, now time.Time, minHold time.Duration) {
+	if minHold > 0 {
+		l.setTombstone(h, now, minHold)
 	} else {
-		l.drop(h, now)
+		l.remove(h, now)
 	}
 	s.wake(l)
 }
