@@ -8,8 +8,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 )
 
-// Diagnose is for the start of a program, or for a health check: it tells of a
-// store that will lose locks while nothing has happened yet.
+// Call Diagnose at startup or in a health check to find settings that can lose locks.
 func ExampleClient_Diagnose() {
 	ctx := context.Background()
 	locks, err := holdfast.Open(ctx, "memory:", nil)

@@ -10,8 +10,9 @@ import (
 	"github.com/holdfast-go/holdfast/holdfasttest"
 )
 
-// table is a resource that lets nobody write with a token smaller than one that
-// it has seen: in SQL, UPDATE … SET token = $1 … WHERE token <= $1.
+// table is an append-only resource that rejects tokens smaller than the largest it
+// has seen. If a write depends on a read, the read must record the token too; see
+// docs/library.md.
 type table struct {
 	mu     sync.Mutex // guards the following
 	newest int64
@@ -22,15 +23,15 @@ func (t *table) write(token int64, row string) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if token < t.newest {
-		return fmt.Errorf("stale token: %q is not written", row)
+		return fmt.Errorf("stale token: %q rejected", row)
 	}
 	t.newest = token
 	t.rows = append(t.rows, row)
 	return nil
 }
 
-// No lock can stop a process that was paused right between its last check and
-// its write. A resource that compares fencing tokens can.
+// A lock cannot stop a process that pauses between its last check and its write.
+// A resource that compares fencing tokens rejects the late write.
 func ExampleLease_Token() {
 	lab := holdfasttest.New()
 	defer lab.Close()
@@ -45,15 +46,15 @@ func ExampleLease_Token() {
 
 	paused := lock(lab.Client(nil))
 	defer paused.Unlock()
-	lab.Lose("table") // the store is restored from a backup, say
+	lab.Lose("table") // as if the store were restored from a backup
 	next := lock(lab.Client(nil))
 	defer next.Unlock()
 
 	fmt.Println(t.write(next.Token(), "from the new holder"))
-	fmt.Println(t.write(paused.Token(), "from the paused one"))
+	fmt.Println(t.write(paused.Token(), "from the paused holder"))
 	fmt.Println(t.rows)
 	// Output:
 	// <nil>
-	// stale token: "from the paused one" is not written
+	// stale token: "from the paused holder" rejected
 	// [from the new holder]
 }

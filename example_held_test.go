@@ -11,7 +11,8 @@ import (
 	"github.com/holdfast-go/holdfast/store/memstore"
 )
 
-// TryLock does not wait. Its error says who has the lock; Holder knows more.
+// TryLock returns a HeldError instead of waiting. Client.Holder returns more details
+// about the holder.
 func ExampleMutex_TryLock() {
 	server := memstore.NewServer()
 	first, err := memstore.New(server, &memstore.Options{Client: holdfast.Options{Label: "worker 1"}})
@@ -46,7 +47,7 @@ func ExampleMutex_TryLock() {
 	// held by worker 1
 }
 
-// A timed-out wait is told from a held lock that was not waited for.
+// A wait that times out matches both ErrHeld and context.DeadlineExceeded.
 func ExampleHeldError() {
 	locks, err := memstore.New(memstore.NewServer(), nil)
 	if err != nil {
@@ -59,11 +60,11 @@ func ExampleHeldError() {
 	}
 	defer lease.Unlock()
 
-	patient := locks.Mutex("import", &holdfast.MutexOptions{Wait: 10 * time.Millisecond})
-	_, err = patient.Lock(context.Background())
+	m := locks.Mutex("import", &holdfast.MutexOptions{Wait: 10 * time.Millisecond})
+	_, err = m.Lock(context.Background())
 	fmt.Println("held:", errors.Is(err, holdfast.ErrHeld))
-	fmt.Println("waited in vain:", errors.Is(err, context.DeadlineExceeded))
+	fmt.Println("timed out:", errors.Is(err, context.DeadlineExceeded))
 	// Output:
 	// held: true
-	// waited in vain: true
+	// timed out: true
 }

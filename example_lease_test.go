@@ -12,8 +12,8 @@ import (
 	"github.com/holdfast-go/holdfast/store/memstore"
 )
 
-// Lock and a lease are for work that does not fit into one function. The context
-// given to Lock bounds the wait only.
+// Use Lock for work that does not fit in one function. Its context limits only the
+// wait, not the lease.
 func ExampleMutex_Lock() {
 	locks, err := memstore.New(memstore.NewServer(), nil)
 	if err != nil {
@@ -30,13 +30,13 @@ func ExampleMutex_Lock() {
 	}
 	fmt.Println("holding", lease.Name())
 	if err := lease.Unlock(); err != nil {
-		log.Fatal(err) // ErrLost: the work may have run while another held the lock
+		log.Fatal(err) // ErrLost: the work may have run without the lock
 	}
 	// Output: holding invoice:42
 }
 
-// A context bound to the lease ends when the lock is lost. Check is for use right
-// before an effect that cannot be undone.
+// A bound context is canceled when the lock is lost. Call Check just before an
+// irreversible action.
 func ExampleLease_Bind() {
 	lab := holdfasttest.New()
 	defer lab.Close()
@@ -46,25 +46,25 @@ func ExampleLease_Bind() {
 	}
 	defer lease.Unlock()
 
-	ctx := lease.Bind(context.Background()) // for the calls of a database, for instance
-	lab.Lose("report")                      // the store forgets who holds it
+	ctx := lease.Bind(context.Background()) // pass it to calls made under the lock
+	lab.Lose("report")                      // the store loses the lock
 	<-ctx.Done()
 
 	fmt.Println("lost:", errors.Is(context.Cause(ctx), holdfast.ErrLost))
 	if err := lease.Check(); err != nil {
-		fmt.Println("nothing is sent any more")
+		fmt.Println("report not sent")
 	}
 	// Output:
 	// lost: true
-	// nothing is sent any more
+	// report not sent
 }
 
-// A cron job that all machines start at the same second runs on one of them: the
-// name stays taken for a minute after the grant, however short the job.
+// AtLeast keeps the lock after a short job ends, so a cron job that starts on several
+// machines at the same time runs on only one.
 func ExampleMutexOptions_atLeast() {
-	machines := memstore.NewServer()
+	server := memstore.NewServer()
 	for range 3 {
-		locks, err := memstore.New(machines, nil)
+		locks, err := memstore.New(server, nil)
 		if err != nil {
 			log.Fatal(err)
 		}
@@ -75,17 +75,17 @@ func ExampleMutexOptions_atLeast() {
 			return nil
 		})
 		if errors.Is(err, holdfast.ErrHeld) {
-			fmt.Println("another machine does it")
+			fmt.Println("skipped")
 		}
 	}
 	// Output:
 	// report sent
-	// another machine does it
-	// another machine does it
+	// skipped
+	// skipped
 }
 
-// Functions that lock may call each other under Reentrant, which has to be asked
-// for: by default two goroutines under one context exclude each other.
+// Reentrant lets a function that holds a lock call another that acquires it. It is
+// off by default because goroutines that share a context would share the lock.
 func ExampleMutexOptions_reentrant() {
 	locks, err := memstore.New(memstore.NewServer(), nil)
 	if err != nil {
@@ -101,7 +101,7 @@ func ExampleMutexOptions_reentrant() {
 		})
 	}
 	err = account.Do(context.Background(), func(ctx context.Context, _ *holdfast.Lease) error {
-		if err := withdraw(ctx, 20); err != nil { // enters again by ctx
+		if err := withdraw(ctx, 20); err != nil { // ctx carries the lease
 			return err
 		}
 		return withdraw(ctx, 30)

@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-go/holdfast/store/memstore"
 )
 
-// tenants are places for locks that one program keeps apart.
+// tenants maps each URL to a separate in-memory store.
 var tenants = map[string]*memstore.Server{
 	"tenant:red": memstore.NewServer(), "tenant:blue": memstore.NewServer(),
 }
@@ -27,7 +27,7 @@ func openTenant(_ context.Context, url string, o *holdfast.Options) (*holdfast.C
 	return memstore.New(server, &memstore.Options{Client: *o})
 }
 
-// A store becomes known to Open by registering its scheme, from init as a rule.
+// Register adds a URL scheme to Open. It is usually called from init.
 func ExampleRegister() {
 	for _, url := range []string{"tenant:red", "tenant:blue", "tenant:grey"} {
 		locks, err := holdfast.Open(context.Background(), url, nil)

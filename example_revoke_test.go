@@ -11,8 +11,8 @@ import (
 	"github.com/holdfast-go/holdfast/store/memstore"
 )
 
-// endStale tells the holders of locks that have been held for too long to stop.
-func endStale(ctx context.Context, locks *holdfast.Client, limit time.Duration) error {
+// revokeOld revokes every lock that has been held for at least limit.
+func revokeOld(ctx context.Context, locks *holdfast.Client, limit time.Duration) error {
 	holders, err := locks.Holders(ctx)
 	if err != nil {
 		return err
@@ -21,7 +21,7 @@ func endStale(ctx context.Context, locks *holdfast.Client, limit time.Duration) 
 		if h.Resting || h.Since.IsZero() || time.Since(h.Since) < limit {
 			continue
 		}
-		err := locks.Revoke(ctx, h, nil) // this hold, not the next one of the name
+		err := locks.Revoke(ctx, h, nil) // never affects a later holder
 		if err != nil && !errors.Is(err, holdfast.ErrNotHeld) {
 			return err
 		}
@@ -29,8 +29,8 @@ func endStale(ctx context.Context, locks *holdfast.Client, limit time.Duration) 
 	return nil
 }
 
-// Revoke takes a lock away as an operator. The holder is told, and the name is
-// free when it has unlocked.
+// Revoke ends the holder's lease. The lock is free once the holder releases it or
+// its TTL ends.
 func ExampleClient_Revoke() {
 	server := memstore.NewServer()
 	worker, err := memstore.New(server, nil)
@@ -48,7 +48,7 @@ func ExampleClient_Revoke() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	if err := endStale(context.Background(), operator, 0); err != nil {
+	if err := revokeOld(context.Background(), operator, 0); err != nil {
 		log.Fatal(err)
 	}
 	<-lease.Context().Done()

@@ -5,17 +5,17 @@ import (
 	"fmt"
 
 	"github.com/holdfast-go/holdfast"
-	_ "github.com/holdfast-go/holdfast/store/memstore" // for memory:
+	_ "github.com/holdfast-go/holdfast/store/memstore" // registers memory:
 )
 
 func charge(ctx context.Context, token int64) error {
-	fmt.Println("charged under a token:", token > 0)
+	fmt.Println("charged with a token:", token > 0)
 	return ctx.Err()
 }
 
 func Example() {
 	ctx := context.Background()
-	locks, err := holdfast.Open(ctx, "memory:jobs", nil) // once, for as long as the program runs
+	locks, err := holdfast.Open(ctx, "memory:jobs", nil) // open one client per program
 	if err != nil {
 		fmt.Println(err)
 		return
@@ -23,10 +23,10 @@ func Example() {
 	defer locks.Close(ctx)
 
 	err = locks.Do(ctx, "invoice:42", func(ctx context.Context, lease *holdfast.Lease) error {
-		return charge(ctx, lease.Token()) // ctx ends if the lock is lost
+		return charge(ctx, lease.Token()) // ctx is canceled if the lock is lost
 	})
 	if err != nil {
 		fmt.Println(err)
 	}
-	// Output: charged under a token: true
+	// Output: charged with a token: true
 }

@@ -1,5 +1,5 @@
-// Package docs checks that the documents of this module say what is true of its
-// files: code that compiles, tests that exist, links that lead somewhere.
+// Package docs tests the module's Markdown pages against the code: their Go blocks
+// must compile, and the tests, flags and links that they mention must exist.
 package docs
 
 import (
@@ -12,10 +12,10 @@ import (
 	"testing"
 )
 
-// module is the module's files.
+// module is the repository root.
 var module = os.DirFS("..")
 
-// read returns a file of the module.
+// read returns the content of a file, given its path from the repository root.
 func read(t *testing.T, name string) string {
 	t.Helper()
 	b, err := fs.ReadFile(module, name)
@@ -49,7 +49,7 @@ func files(t *testing.T, patterns ...string) []string {
 	return found
 }
 
-// blocks returns the fenced blocks of a language in a document.
+// blocks returns the fenced blocks in doc that are marked with language.
 func blocks(doc, language string) []string {
 	var found []string
 	fence := regexp.MustCompile("(?ms)^```" + language + "\n(.*?)^```$")
@@ -59,19 +59,19 @@ func blocks(doc, language string) []string {
 	return found
 }
 
-// TestGoBlocks: each Go block of a document is code of a file that is compiled,
-// but for its indentation and comments.
+// TestGoBlocks checks that each Go block appears in a compiled file, ignoring
+// indentation and comments.
 func TestGoBlocks(t *testing.T) {
 	var code strings.Builder
 	for _, name := range files(t, "*_test.go") {
-		code.WriteString(bare(read(t, name)))
+		code.WriteString(normalize(read(t, name)))
 	}
 	n := 0
 	for _, name := range files(t, "*.md") {
 		for _, block := range blocks(read(t, name), "go") {
 			n++
-			if !strings.Contains(code.String(), bare(block)) {
-				t.Errorf("%s: this block is in no *_test.go file, so that nothing shows that it compiles:\n%s", name, block)
+			if !strings.Contains(code.String(), normalize(block)) {
+				t.Errorf("%s: this block is not compiled; copy it into a *_test.go file:\n%s", name, block)
 			}
 		}
 	}
@@ -80,8 +80,8 @@ func TestGoBlocks(t *testing.T) {
 	}
 }
 
-// bare is code without indentation, comments and empty lines.
-func bare(code string) string {
+// normalize removes indentation, comments and empty lines.
+func normalize(code string) string {
 	comment := regexp.MustCompile(`(^|\s)// .*$`)
 	var b strings.Builder
 	for line := range strings.Lines(code) {
@@ -92,14 +92,14 @@ func bare(code string) string {
 	return b.String()
 }
 
-// TestOperatorFlags: documents call the other commands with flags that they have.
+// TestOperatorFlags checks the flags in examples of ls, show, unlock and doctor.
 func TestOperatorFlags(t *testing.T) {
 	call := regexp.MustCompile(`holdfast (ls|show|unlock|doctor) ([^\n|` + "`" + `#]*)`)
 	flag := regexp.MustCompile(`(?:^| )--([a-z-]+)`)
 	seen := map[string]int{}
-	for _, name := range append(files(t, "*.md"), "cmd/holdfast/help.go") {
+	for _, name := range append(files(t, "*.md"), "internal/cli/help.go") {
 		for _, m := range call.FindAllStringSubmatch(read(t, name), -1) {
-			source := read(t, "cmd/holdfast/look.go") + read(t, "cmd/holdfast/flags.go") + read(t, "cmd/holdfast/"+m[1]+".go")
+			source := read(t, "internal/cli/inspect.go") + read(t, "internal/cli/flags.go") + read(t, "internal/cli/"+m[1]+".go")
 			for _, f := range flag.FindAllStringSubmatch(m[2], -1) {
 				seen[m[1]]++
 				if !strings.Contains(source, fmt.Sprintf("%q", f[1])) {
@@ -115,13 +115,13 @@ func TestOperatorFlags(t *testing.T) {
 	}
 }
 
-// TestFlags: documents call holdfast run with flags that it has.
-func TestFlags(t *testing.T) {
-	source := read(t, "cmd/holdfast/flags.go")
+// TestRunFlags checks the flags in examples of holdfast run.
+func TestRunFlags(t *testing.T) {
+	source := read(t, "internal/cli/flags.go")
 	call := regexp.MustCompile(`holdfast run ([^\n]*?) -- `)
 	flag := regexp.MustCompile(`(?:^| )--([a-z-]+)`)
 	n := 0
-	for _, name := range append(files(t, "*.md"), "cmd/holdfast/help.go") {
+	for _, name := range append(files(t, "*.md"), "internal/cli/help.go") {
 		for _, m := range call.FindAllStringSubmatch(read(t, name), -1) {
 			for _, f := range flag.FindAllStringSubmatch(m[1], -1) {
 				n++
@@ -136,28 +136,34 @@ func TestFlags(t *testing.T) {
 	}
 }
 
-// TestTargets: documents call make targets and scripts that exist.
-func TestTargets(t *testing.T) {
+// TestMakeTargets checks that the make targets in the pages exist.
+func TestMakeTargets(t *testing.T) {
 	makefile := read(t, "Makefile")
 	call := regexp.MustCompile("(?m)[`\n]make ([a-z-]+)")
 	for _, name := range files(t, "*.md", "run") {
 		for _, m := range call.FindAllStringSubmatch(read(t, name), -1) {
 			if !strings.Contains(makefile, "\n"+m[1]+": ") {
-				t.Errorf("%s: there is no make %s", name, m[1])
+				t.Errorf("%s: unknown make target %s", name, m[1])
 			}
 		}
 	}
 }
 
-// TestLinks: links to files of the module lead to files.
+// TestLinks checks that relative links point to existing files and headings.
 func TestLinks(t *testing.T) {
-	link := regexp.MustCompile(`\]\(([^)#:]+)(?:#[^)]*)?\)`)
+	link := regexp.MustCompile(`\]\(([^)#:]*)(?:#([^)]*))?\)`)
 	n := 0
 	for _, name := range files(t, "*.md") {
 		for _, m := range link.FindAllStringSubmatch(read(t, name), -1) {
 			n++
-			if _, err := fs.Stat(module, path.Join(path.Dir(name), m[1])); err != nil {
+			target, anchor := name, m[2]
+			if m[1] != "" {
+				target = path.Join(path.Dir(name), m[1])
+			}
+			if _, err := fs.Stat(module, target); err != nil {
 				t.Errorf("%s: link to %s: %v", name, m[1], err)
+			} else if anchor != "" && path.Ext(target) == ".md" && !anchors(read(t, target))[anchor] {
+				t.Errorf("%s: %s has no heading #%s", name, target, anchor)
 			}
 		}
 	}
@@ -166,11 +172,22 @@ func TestLinks(t *testing.T) {
 	}
 }
 
-// TestMachine: no document has a path of the machine that it was written on.
-func TestMachine(t *testing.T) {
-	strange := regexp.MustCompile(`/(work|root|tmp|home/[a-z]+)/`)
+// anchors returns the anchors that GitHub generates for the headings in doc.
+func anchors(doc string) map[string]bool {
+	punctuation := regexp.MustCompile(`[^\pL\pN _-]`)
+	found := map[string]bool{}
+	for _, m := range regexp.MustCompile(`(?m)^#+ (.*)`).FindAllStringSubmatch(doc, -1) {
+		text := punctuation.ReplaceAllString(strings.ToLower(m[1]), "")
+		found[strings.ReplaceAll(text, " ", "-")] = true
+	}
+	return found
+}
+
+// TestNoLocalPaths checks that no page contains a path from its author's machine.
+func TestNoLocalPaths(t *testing.T) {
+	localPath := regexp.MustCompile(`/(work|root|tmp|home/[a-z]+)/`)
 	for _, name := range files(t, "*.md") {
-		if p := strange.FindString(read(t, name)); p != "" {
+		if p := localPath.FindString(read(t, name)); p != "" {
 			t.Errorf("%s mentions %s", name, p)
 		}
 	}

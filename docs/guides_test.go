@@ -9,43 +9,45 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/redis/go-redis/v9"
+	_ "modernc.org/sqlite"
+
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/holdfasttest"
 	"github.com/holdfast-go/holdfast/store/memstore"
 	"github.com/holdfast-go/holdfast/store/redisstore"
-	"github.com/holdfast-go/holdfast/store/sqlitestore"
 )
 
-// The code of the guides, and tests that run it.
+// This file holds the manual's Go blocks and the tests that run them.
 
-func inProcess() (*holdfast.Client, error) {
-	return memstore.New(nil, nil) // a place of its own
+// These need the reader's servers, so they are only compiled.
+var _, _ = withOwnClient, withOwnCluster
+
+func withOwnClient(addr string) (*holdfast.Client, error) {
+	rdb := redis.NewClient(&redis.Options{
+		Addr:                  addr,
+		ContextTimeoutEnabled: true, // saves a goroutine per request
+		PipelinePoolSize:      -1,   // saves up to three extra connections
+	})
+	return redisstore.New(rdb, &redisstore.Options{Prefix: "app:"})
 }
 
-// It is compiled only: it names a server of the reader's.
-var _ = onAllMachines
-
-func onAllMachines(ctx context.Context) (*holdfast.Client, error) {
-	return redisstore.Open(ctx, "redis://redis.example:6379", nil)
+func withOwnCluster(addrs []string) (*holdfast.Client, error) {
+	rdb := redis.NewClusterClient(&redis.ClusterOptions{
+		Addrs:                      addrs,
+		ContextTimeoutEnabled:      true,
+		ClusterStateReloadInterval: time.Second, // the default is a minute
+		DialTimeout:                time.Second,
+		ReadTimeout:                time.Second,
+		DialerRetries:              1,
+	})
+	return redisstore.New(rdb, nil)
 }
 
-var _ = onAMajority // likewise
-
-func onAMajority(ctx context.Context) (*holdfast.Client, error) {
-	return redisstore.Open(ctx, "redlock://r1.example,r2.example,r3.example", nil)
-}
-
-func onThisMachine(ctx context.Context) (*holdfast.Client, error) {
-	return sqlitestore.Open(ctx, "sqlite:/srv/app/locks", nil)
-}
-
-// onThisMachine is compiled only: it names a folder of the reader's.
-var _ = onThisMachine
-
-// open returns a client that the test closes.
+// open returns an in-memory client that is closed when the test ends.
 func open(t *testing.T) *holdfast.Client {
 	t.Helper()
-	locks, err := inProcess()
+	locks, err := memstore.New(nil, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -63,12 +65,12 @@ func report(ctx context.Context, locks *holdfast.Client) error {
 		return writeReport(ctx)
 	})
 	if errors.Is(err, holdfast.ErrHeld) {
-		return nil // another process runs it, or ran it within the minute
+		return nil // already running, or started less than a minute ago
 	}
 	return err
 }
 
-func refuseBadStore(ctx context.Context, locks *holdfast.Client) error {
+func checkStore(ctx context.Context, locks *holdfast.Client) error {
 	found, err := locks.Diagnose(ctx)
 	if err != nil {
 		return err
@@ -80,7 +82,7 @@ func refuseBadStore(ctx context.Context, locks *holdfast.Client) error {
 }
 
 func TestDoctorGuide(t *testing.T) {
-	if err := refuseBadStore(t.Context(), open(t)); err != nil {
+	if err := checkStore(t.Context(), open(t)); err != nil {
 		t.Error(err)
 	}
 }
@@ -106,22 +108,9 @@ func TestCronGuide(t *testing.T) {
 	}
 }
 
-func setBalance(ctx context.Context, db *sql.DB, id string, balance, token int64) error {
-	r, err := db.ExecContext(ctx,
-		`UPDATE account SET balance = ?, token = ? WHERE id = ? AND token <= ?`,
-		balance, token, id, token)
-	if err != nil {
-		return err
-	}
-	if n, err := r.RowsAffected(); err != nil || n == 1 {
-		return err
-	}
-	return fmt.Errorf("account %s was written under a later lock than %d: stop", id, token)
-}
-
 func addInterest(ctx context.Context, locks *holdfast.Client, db *sql.DB, id string) error {
 	return locks.Do(ctx, "account:"+id, func(ctx context.Context, lease *holdfast.Lease) error {
-		balance, err := readBalance(ctx, db, id)
+		balance, err := readBalance(ctx, db, id, lease.Token())
 		if err != nil {
 			return err
 		}
@@ -129,24 +118,44 @@ func addInterest(ctx context.Context, locks *holdfast.Client, db *sql.DB, id str
 	})
 }
 
-func readBalance(ctx context.Context, db *sql.DB, id string) (balance int64, err error) {
-	err = db.QueryRowContext(ctx, `SELECT balance FROM account WHERE id = ?`, id).Scan(&balance)
-	return balance, err
+func readBalance(ctx context.Context, db *sql.DB, id string, token int64) (balance int64, err error) {
+	err = db.QueryRowContext(ctx,
+		`UPDATE account SET token = ? WHERE id = ? AND token <= ? RETURNING balance`,
+		token, id, token).Scan(&balance)
+	return balance, err // sql.ErrNoRows: stale token, or no such account
 }
 
-func TestTokenGuide(t *testing.T) {
+func setBalance(ctx context.Context, db *sql.DB, id string, balance, token int64) error {
+	r, err := db.ExecContext(ctx,
+		`UPDATE account SET balance = ? WHERE id = ? AND token = ?`, balance, id, token)
+	if err != nil {
+		return err
+	}
+	if n, err := r.RowsAffected(); err != nil || n == 1 {
+		return err
+	}
+	return fmt.Errorf("account %s: stale token %d", id, token)
+}
+
+// openAccounts returns a database in which account "a" has a balance of 1000.
+func openAccounts(t *testing.T) *sql.DB {
+	t.Helper()
 	db, err := sql.Open("sqlite", ":memory:")
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer db.Close()
-	db.SetMaxOpenConns(1) // each connection would have a database of its own
+	t.Cleanup(func() { db.Close() })
+	db.SetMaxOpenConns(1) // each connection would have its own database
 	_, err = db.Exec(`CREATE TABLE account (id TEXT PRIMARY KEY, balance INTEGER, token INTEGER);
 		INSERT INTO account VALUES ('a', 1000, 0)`)
 	if err != nil {
 		t.Fatal(err)
 	}
-	locks := open(t)
+	return db
+}
+
+func TestTokenGuide(t *testing.T) {
+	db, locks := openAccounts(t), open(t)
 	for range 2 {
 		if err := addInterest(t.Context(), locks, db, "a"); err != nil {
 			t.Fatal(err)
@@ -155,8 +164,29 @@ func TestTokenGuide(t *testing.T) {
 	if err := setBalance(t.Context(), db, "a", 0, 1); err == nil {
 		t.Error("a write with the first token was accepted after one with the second")
 	}
-	if got, err := readBalance(t.Context(), db, "a"); got != 1020 || err != nil {
+	var got int64
+	if err := db.QueryRow(`SELECT balance FROM account`).Scan(&got); got != 1020 || err != nil {
 		t.Errorf("balance %d, error %v, want 1020", got, err)
+	}
+}
+
+// The old holder must not write between the new holder's read and write.
+func TestTokenGuideFencesRead(t *testing.T) {
+	const oldToken, newToken = 1, 2
+	ctx, db := t.Context(), openAccounts(t)
+	for _, token := range []int64{oldToken, newToken} {
+		if _, err := readBalance(ctx, db, "a", token); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := setBalance(ctx, db, "a", 0, oldToken); err == nil {
+		t.Error("the old holder's write succeeded after the new holder's read")
+	}
+	if _, err := readBalance(ctx, db, "a", oldToken); !errors.Is(err, sql.ErrNoRows) {
+		t.Errorf("the old holder's read returned %v, want sql.ErrNoRows", err)
+	}
+	if err := setBalance(ctx, db, "a", 1010, newToken); err != nil {
+		t.Errorf("the new holder's write failed: %v", err)
 	}
 }
 
@@ -164,7 +194,7 @@ func work(ctx context.Context, locks *holdfast.Client, steps []func(context.Cont
 	err := locks.Do(ctx, "steps", func(ctx context.Context, lease *holdfast.Lease) error {
 		for _, step := range steps {
 			if err := lease.Check(); err != nil {
-				return err // do not begin what cannot be finished
+				return err
 			}
 			if err := step(ctx); err != nil {
 				return err
@@ -173,22 +203,22 @@ func work(ctx context.Context, locks *holdfast.Client, steps []func(context.Cont
 		return nil
 	})
 	if errors.Is(err, holdfast.ErrLost) {
-		return fmt.Errorf("the last step may be half done: %w", err)
+		return fmt.Errorf("the last step may be incomplete: %w", err)
 	}
 	return err
 }
 
 func TestWorkStopsWhenTheNetworkFails(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) { // time in here is virtual
+	synctest.Test(t, func(t *testing.T) { // runs in virtual time
 		lab := holdfasttest.New()
 		defer lab.Close()
 		worker, rival := lab.Client(nil), lab.Client(nil)
 
-		begun := 0
+		started := 0
 		step := func(ctx context.Context) error {
-			if begun++; begun == 2 {
+			if started++; started == 2 {
 				worker.Partition()
-				<-ctx.Done() // the lease ends, half a minute later
+				<-ctx.Done() // blocks until the lease's deadline
 			}
 			return nil
 		}
@@ -196,11 +226,11 @@ func TestWorkStopsWhenTheNetworkFails(t *testing.T) {
 		if !errors.Is(err, holdfast.ErrLost) {
 			t.Errorf("work returned %v, want ErrLost", err)
 		}
-		if begun != 2 {
-			t.Errorf("%d steps were begun, want 2", begun)
+		if started != 2 {
+			t.Errorf("%d steps started, want 2", started)
 		}
 		if _, err := rival.Mutex("steps", nil).TryLock(t.Context()); !errors.Is(err, holdfast.ErrHeld) {
-			t.Errorf("the margin has not passed, and the rival got %v", err)
+			t.Errorf("TryLock within the margin returned %v, want ErrHeld", err)
 		}
 	})
 }

@@ -9,10 +9,10 @@ import (
 	"testing"
 )
 
-// TestTestNames: each test that a document names, in backquotes, exists. Tests
-// are named as go test prints them, with the conformance suite's rules as
-// TestConformance/PROMISE/RULE, and the command's scripts as FILE.txt.
-func TestTestNames(t *testing.T) {
+// TestCitedTestsExist checks each test name that a page gives in backquotes. A
+// conformance rule is cited as TestConformance/PROMISE/RULE, and a command script
+// as FILE.txt.
+func TestCitedTestsExist(t *testing.T) {
 	tests, rules, scripts := testNames(t), suiteRules(t), files(t, "*.txt")
 	for i, s := range scripts {
 		scripts[i] = path.Base(s)
@@ -24,10 +24,10 @@ func TestTestNames(t *testing.T) {
 			switch {
 			case strings.HasSuffix(top, ".txt"):
 				if !slices.Contains(scripts, top) {
-					t.Errorf("%s: there is no script %s", doc, top)
+					t.Errorf("%s: unknown script %s", doc, top)
 				}
 			case !slices.Contains(tests, top):
-				t.Errorf("%s: there is no test %s", doc, top)
+				t.Errorf("%s: unknown test %s", doc, top)
 			case top == "TestConformance" && !slices.Contains(rules, rest):
 				t.Errorf("%s: the suite has no rule %s", doc, rest)
 			}
@@ -48,8 +48,8 @@ func testNames(t *testing.T) []string {
 	return names
 }
 
-// suiteRules returns the rules of the conformance suite as promise/rule, and the
-// promises themselves with nothing or * behind.
+// suiteRules returns the valid ways to cite the conformance suite: PROMISE,
+// PROMISE/* and PROMISE/RULE.
 func suiteRules(t *testing.T) []string {
 	t.Helper()
 	promise := regexp.MustCompile(`promise\{"([a-z]+)", \[\]rule\{`)
@@ -68,19 +68,19 @@ func suiteRules(t *testing.T) []string {
 		}
 	}
 	if len(rules) < 20 {
-		t.Fatalf("only %d rules were found: has the suite changed its form?", len(rules))
+		t.Fatalf("only %d rules were found; update the patterns to match driver/drivertest", len(rules))
 	}
 	return rules
 }
 
-// TestWeaknesses: each weakness that a store may declare has its row in the
-// guarantees, with the rules of the suite that it excuses from.
+// TestWeaknesses checks that guarantees.md lists each driver.Weakness with the
+// conformance rules that it skips.
 func TestWeaknesses(t *testing.T) {
 	doc, suite := read(t, "docs/guarantees.md"), read(t, "driver/drivertest/weak.go")
 	constant := regexp.MustCompile(`(?m)^\t([A-Z]\w+) +Weakness = "(.*)"`)
 	found := constant.FindAllStringSubmatch(read(t, "driver/profile.go"), -1)
 	if len(found) == 0 {
-		t.Fatal("no weaknesses were found: has package driver changed its form?")
+		t.Fatal("no weaknesses were found; update the pattern to match driver/profile.go")
 	}
 	for _, m := range found {
 		start := "| `" + m[1] + "` | " + m[2] + " |"
@@ -90,15 +90,15 @@ func TestWeaknesses(t *testing.T) {
 			continue
 		}
 		row, _, _ := strings.Cut(rest, "\n")
-		excused := regexp.MustCompile(`driver\.` + m[1] + `:\s+(nil|\{[^}]*\})`).FindString(suite)
-		want, got := quoted(excused, `"`), quoted(row, "`")
+		skipped := regexp.MustCompile(`driver\.` + m[1] + `:\s+(nil|\{[^}]*\})`).FindString(suite)
+		want, got := quoted(skipped, `"`), quoted(row, "`")
 		if !slices.Equal(want, got) {
-			t.Errorf("docs/guarantees.md: %s excuses from %v, the suite says %v", m[1], got, want)
+			t.Errorf("docs/guarantees.md: %s skips %v, want %v", m[1], got, want)
 		}
 	}
 }
 
-// quoted returns the rules between quotes in s.
+// quoted returns the quoted rule names in s.
 func quoted(s, quote string) []string {
 	var found []string
 	for _, m := range regexp.MustCompile(quote+`([a-z]+/[a-z*-]+)`+quote).FindAllStringSubmatch(s, -1) {
@@ -107,20 +107,20 @@ func quoted(s, quote string) []string {
 	return found
 }
 
-// TestChecks: the guide names each thing that a doctor looks at, and nothing else.
-func TestChecks(t *testing.T) {
+// TestDoctorChecks checks that doctor.md lists exactly the checks in the code.
+func TestDoctorChecks(t *testing.T) {
 	check := regexp.MustCompile(`Check: +"([a-z-]+)"`)
 	checks := map[string]bool{}
-	for _, name := range files(t, "doctor*.go", "diagnose.go") {
-		if !strings.HasSuffix(name, "_test.go") && !strings.HasPrefix(name, "cmd/") {
+	for _, name := range files(t, "*.go") {
+		if !strings.HasSuffix(name, "_test.go") && !strings.HasPrefix(name, "internal/cli/") {
 			for _, m := range check.FindAllStringSubmatch(read(t, name), -1) {
 				checks[m[1]] = true
 			}
 		}
 	}
-	_, guide, _ := strings.Cut(read(t, "docs/doctor.md"), "## What it looks at")
+	_, guide, _ := strings.Cut(read(t, "docs/doctor.md"), "## Checks")
 	named := map[string]bool{}
-	for _, m := range regexp.MustCompile("(?m)^(?:\\| |Each store: )((?:`[a-z-]+`(?:, )?)+)").FindAllStringSubmatch(guide, -1) {
+	for _, m := range regexp.MustCompile("(?m)^\\| ((?:`[a-z-]+`(?:, )?)+)").FindAllStringSubmatch(guide, -1) {
 		for name := range strings.SplitSeq(m[1], ", ") {
 			if name = strings.Trim(name, "`"); name != "" {
 				named[name] = true
@@ -128,12 +128,12 @@ func TestChecks(t *testing.T) {
 		}
 	}
 	if len(checks) == 0 || !maps.Equal(checks, named) {
-		t.Errorf("docs/doctor.md names %v, the doctors look at %v", slices.Sorted(maps.Keys(named)), slices.Sorted(maps.Keys(checks)))
+		t.Errorf("docs/doctor.md lists %v, want %v", slices.Sorted(maps.Keys(named)), slices.Sorted(maps.Keys(checks)))
 	}
 }
 
-// TestDependencies: docs/dependencies.md lists what go.mod requires directly, in
-// the same versions, and nothing else.
+// TestDependencies checks that dependencies.md lists exactly the direct
+// requirements of go.mod, with their versions.
 func TestDependencies(t *testing.T) {
 	required := map[string]bool{}
 	line := regexp.MustCompile(`(?m)^(?:require|\t) *([\w./-]+) (v\S+)$`)

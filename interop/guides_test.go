@@ -16,25 +16,10 @@ import (
 	"github.com/holdfast-go/holdfast/store/redisstore"
 )
 
-// The code of the guides in docs/migrate, and a test that runs it.
+// This file holds the Go blocks of docs/migrate and the test that runs them.
 
-func besideRedsync(rdb *redis.Client) (*holdfast.Client, error) {
+func newLocks(rdb *redis.Client) (*holdfast.Client, error) {
 	return redisstore.New(rdb, &redisstore.Options{Layout: redisstore.StringLayout})
-}
-
-func besideRedislock(rdb *redis.Client) (*holdfast.Client, error) {
-	return redisstore.New(rdb, &redisstore.Options{Layout: redisstore.StringLayout})
-}
-
-// These are compiled only: they name a server of the reader's.
-var _, _ = besidePython, besideRedisson
-
-func besidePython(ctx context.Context) (*holdfast.Client, error) {
-	return redisstore.Open(ctx, "redis://redis.example/0?layout=string", nil)
-}
-
-func besideRedisson(ctx context.Context) (*holdfast.Client, error) {
-	return redisstore.Open(ctx, "redis://redis.example/0", nil)
 }
 
 func chargeBefore(ctx context.Context, rs *redsync.Redsync) error {
@@ -55,7 +40,7 @@ func chargeAfter(ctx context.Context, locks *holdfast.Client) error {
 func importBefore(ctx context.Context, locker *redislock.Client) error {
 	lock, err := locker.Obtain(ctx, "import", time.Minute, nil)
 	if errors.Is(err, redislock.ErrNotObtained) {
-		return nil // another process is at it
+		return nil // another process is importing
 	} else if err != nil {
 		return err
 	}
@@ -68,56 +53,55 @@ func importAfter(ctx context.Context, locks *holdfast.Client) error {
 		return runImport(ctx)
 	})
 	if errors.Is(err, holdfast.ErrHeld) {
-		return nil // another process is at it
+		return nil // another process is importing
 	}
 	return err
 }
 
-// work is what the guides do under their locks.
+// work is the critical section of every example.
 var work func() error
 
 func charge(context.Context) error { return work() }
 
 func runImport(context.Context) error { return work() }
 
-// TestGuides: while the old code of a guide works the new one does not, and the
-// reverse.
+// TestGuides checks that each guide's old and new code exclude each other.
 func TestGuides(t *testing.T) {
 	rdb := redis.NewClient(&redis.Options{Addr: redistest.Start(t, redistest.Spec{}).Addr()})
 	defer rdb.Close()
-	type code func(context.Context) error
-	try := func(guide string, first, second code) {
-		worked := 0
+	type example func(context.Context) error
+	checkExcludes := func(guide string, first, second example) {
+		runs := 0
 		work = func() error {
-			if worked++; worked == 1 {
+			if runs++; runs == 1 {
 				ctx, cancel := context.WithTimeout(context.Background(), 3*time.Second)
 				defer cancel()
-				_ = second(ctx) // that it is held is an error to some
+				_ = second(ctx) // only some examples report a held lock as an error
 			}
 			return nil
 		}
-		if err := first(context.Background()); err != nil || worked != 1 {
-			t.Errorf("%s: %d were at work at once; %v", guide, worked, err)
+		if err := first(context.Background()); err != nil || runs != 1 {
+			t.Errorf("%s: %d critical sections ran, want 1; error: %v", guide, runs, err)
 		}
-		if err := second(context.Background()); err != nil || worked != 2 {
-			t.Errorf("%s: afterwards the other did not work: %v", guide, err)
+		if err := second(context.Background()); err != nil || runs != 2 {
+			t.Errorf("%s: the second example did not run after the release: %v", guide, err)
 		}
 	}
-	both := func(guide string, locks *holdfast.Client, err error, before, after code) {
+	checkGuide := func(guide string, locks *holdfast.Client, err error, before, after example) {
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer locks.Close(context.Background())
-		try(guide, before, after)
-		try(guide, after, before)
+		checkExcludes(guide, before, after)
+		checkExcludes(guide, after, before)
 	}
 	rs, locker := redsync.New(goredis.NewPool(rdb)), redislock.New(rdb)
-	locks, err := besideRedsync(rdb)
-	both("from-redsync.md", locks, err,
+	locks, err := newLocks(rdb)
+	checkGuide("from-redsync.md", locks, err,
 		func(ctx context.Context) error { return chargeBefore(ctx, rs) },
 		func(ctx context.Context) error { return chargeAfter(ctx, locks) })
-	locks, err = besideRedislock(rdb)
-	both("from-redislock.md", locks, err,
+	locks, err = newLocks(rdb)
+	checkGuide("from-redislock.md", locks, err,
 		func(ctx context.Context) error { return importBefore(ctx, locker) },
 		func(ctx context.Context) error { return importAfter(ctx, locks) })
 }

@@ -2,7 +2,6 @@ package interop
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/json"
 	"flag"
 	"fmt"
@@ -14,28 +13,32 @@ import (
 	"testing"
 )
 
-// resultsFile has what the tests showed, and the tables come from it.
-const resultsFile = "results.json"
+const (
+	// resultsFile stores the recorded test results.
+	resultsFile = "results.json"
+	// tableFile contains the table that is generated from resultsFile.
+	tableFile = "../docs/migrate/README.md"
+)
 
-// A Result is what was shown of one peer.
+// A Result holds the test results for one peer.
 type Result struct {
 	Name     string            `json:"name"`
 	Language string            `json:"language"`
 	Version  string            `json:"version"`
-	URL      string            `json:"url"`   // what Holdfast's ends with
+	URL      string            `json:"url"`   // the query of Holdfast's URL
 	Cells    map[string]string `json:"shown"` // by column
 }
 
-var update = flag.Bool("update", false, "write results.json and the tables in the READMEs")
+var update = flag.Bool("update", false, "write results.json and the table in docs/migrate/README.md")
 
-// results are those of this run.
+// results collects the results of this run.
 var results struct {
 	sync.Mutex
 	rows []Result
 }
 
-// record keeps what a test showed of a peer. It fails the test if that is not
-// what the file says, unless the file is to be updated.
+// record stores one result for a peer. Without -update, it fails the test if the
+// result differs from resultsFile.
 func record(t *testing.T, d *Driver, url, column, value string) {
 	t.Helper()
 	results.Lock()
@@ -52,12 +55,12 @@ func record(t *testing.T, d *Driver, url, column, value string) {
 	}
 	known := row(&rows, d.Peer.Name)
 	if known.Version != r.Version || known.URL != url || known.Cells[column] != value {
-		t.Errorf("%s %s, %s: %s; %s has version %q with %q: update it with go test -update .",
+		t.Errorf("%s %s, %s: %s; %s has version %q with %q; run go test -update .",
 			d.Peer.Name, r.Version, column, value, resultsFile, known.Version, known.Cells[column])
 	}
 }
 
-// row returns a peer's row, which it adds if there is none.
+// row returns a peer's row, adding it if needed.
 func row(rows *[]Result, name string) *Result {
 	i := slices.IndexFunc(*rows, func(r Result) bool { return r.Name == name })
 	if i < 0 {
@@ -76,14 +79,14 @@ func readResults() ([]Result, error) {
 	return rows, json.Unmarshal(b, &rows)
 }
 
-// writeResults enters this run's results in the file and writes the tables.
+// writeResults merges this run's results into resultsFile and rewrites the table.
 func writeResults() error {
 	old, err := readResults()
 	if err != nil && !os.IsNotExist(err) {
 		return err
 	}
 	var rows []Result
-	for _, p := range peers { // in their order, and none that is gone
+	for _, p := range peers { // keeps the order of peers and drops removed ones
 		r := *row(&old, p.Name)
 		now := row(&results.rows, p.Name)
 		if now.Version != "" {
@@ -104,38 +107,17 @@ func writeResults() error {
 	if err := os.WriteFile(resultsFile, b.Bytes(), 0o644); err != nil {
 		return err
 	}
-	for _, d := range documents {
-		text, err := d.with(rows)
-		if err != nil {
-			return err
-		}
-		if err := os.WriteFile(d.file, []byte(text), 0o644); err != nil {
-			return err
-		}
+	page, err := renderPage(rows)
+	if err != nil {
+		return err
 	}
-	return nil
+	return os.WriteFile(tableFile, []byte(page), 0o644)
 }
 
-// A document has a table between two markers.
-type document struct {
-	file  string
-	heads []string
-	words map[string]string // for what is shared, if not in English
-	comma string
-}
-
-var documents = []document{
-	{file: "../README.md", heads: []string{"client", "version", "Holdfast's URL", "shared"}, comma: ", "},
-	{
-		file: "../README.zh-CN.md", heads: []string{"客户端", "版本", "Holdfast 的 URL", "共用"},
-		words: map[string]string{"lock": "锁", "wake-ups": "唤醒", "tokens": "token"}, comma: "、",
-	},
-}
-
-// columns are what the tests show of every peer. A peer may have more.
+// columns lists the results that every peer must have.
 var columns = []string{"excludes", "late calls", "killed", "counter", "woken"}
 
-// shared names what a peer and Holdfast were seen to have in common.
+// shared lists the features that work tableBlock the peer and Holdfast.
 func (r Result) shared() []string {
 	s := []string{"lock"}
 	if r.Cells["woken"] == told {
@@ -147,38 +129,34 @@ func (r Result) shared() []string {
 	return s
 }
 
-var between = regexp.MustCompile(`(?s)(<!-- interop -->\n).*?(<!-- /interop -->)`)
+var tableBlock = regexp.MustCompile(`(?s)(<!-- interop -->\n).*?(<!-- /interop -->)`)
 
-// with returns the document with its table.
-func (d document) with(rows []Result) (string, error) {
-	b, err := os.ReadFile(d.file)
+// renderPage returns the content of tableFile with a regenerated table.
+func renderPage(rows []Result) (string, error) {
+	b, err := os.ReadFile(tableFile)
 	if err != nil {
 		return "", err
 	}
-	if !between.Match(b) {
-		return "", fmt.Errorf("%s has no place for the table: <!-- interop --> and <!-- /interop -->", d.file)
+	if !tableBlock.Match(b) {
+		return "", fmt.Errorf("%s lacks the markers <!-- interop --> and <!-- /interop -->", tableFile)
 	}
-	return between.ReplaceAllStringFunc(string(b), func(string) string {
-		return "<!-- interop -->\n" + d.table(rows) + "<!-- /interop -->"
+	return tableBlock.ReplaceAllStringFunc(string(b), func(string) string {
+		return "<!-- interop -->\n" + renderTable(rows) + "<!-- /interop -->"
 	}), nil
 }
 
-func (d document) table(rows []Result) string {
+func renderTable(rows []Result) string {
 	var b strings.Builder
 	line := func(cells ...string) { fmt.Fprintf(&b, "| %s |\n", strings.Join(cells, " | ")) }
-	line(d.heads...)
-	line(slices.Repeat([]string{"---"}, len(d.heads))...)
+	line("Client", "Version", "Holdfast URL", "Shared")
+	line("---", "---", "---", "---")
 	for _, r := range rows {
-		shared := r.shared()
-		for i, word := range shared {
-			shared[i] = cmp.Or(d.words[word], word)
-		}
-		line(r.Name+" ("+r.Language+")", r.Version, "`redis://HOST"+r.URL+"`", strings.Join(shared, d.comma))
+		line(r.Name+" ("+r.Language+")", r.Version, "`redis://HOST"+r.URL+"`", strings.Join(r.shared(), ", "))
 	}
 	return b.String()
 }
 
-// How a peer's waiters learn of our release.
+// Values of the "woken" column: how a peer's waiters learn of a release by Holdfast.
 const (
 	told  = "told"
 	looks = "looks"

@@ -17,8 +17,8 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// TestTables: the tables in the READMEs are what the tests showed, of every peer
-// in every column.
+// TestTables checks that every peer has all results and that the generated table
+// is up to date.
 func TestTables(t *testing.T) {
 	if *update {
 		t.Skip("not applicable: -update rewrites the tables")
@@ -30,21 +30,19 @@ func TestTables(t *testing.T) {
 	for _, p := range peers {
 		for _, c := range columns {
 			if row(&rows, p.Name).Cells[c] == "" {
-				t.Errorf("%s does not say of %s: %s", resultsFile, p.Name, c)
+				t.Errorf("%s: %s has no result for %q", resultsFile, p.Name, c)
 			}
 		}
 	}
-	for _, d := range documents {
-		have, err := os.ReadFile(d.file)
-		if err != nil {
-			t.Fatal(err)
-		}
-		want, err := d.with(rows)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if string(have) != want {
-			t.Errorf("the table in %s is not that of %s: go test -update .", d.file, resultsFile)
-		}
+	got, err := os.ReadFile(tableFile)
+	if err != nil {
+		t.Fatal(err)
+	}
+	want, err := renderPage(rows)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if string(got) != want {
+		t.Errorf("the table in %s does not match %s; run go test -update .", tableFile, resultsFile)
 	}
 }

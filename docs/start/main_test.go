@@ -1,3 +1,4 @@
+// This is the example program in the READMEs. It is only compiled.
 package main
 
 import (
@@ -5,27 +6,23 @@ import (
 	"log"
 
 	"github.com/holdfast-go/holdfast"
-	_ "github.com/holdfast-go/holdfast/store/redisstore" // for redis://
+	_ "github.com/holdfast-go/holdfast/store/redisstore" // registers redis://
 )
 
 func main() {
 	ctx := context.Background()
-	locks, err := holdfast.Open(ctx, "redis://localhost:6379", nil) // once, for as long as the program runs
+	locks, err := holdfast.Open(ctx, "redis://localhost:6379", nil)
 	if err != nil {
 		log.Fatal(err)
 	}
 	defer locks.Close(ctx)
 
 	err = locks.Do(ctx, "invoice:42", func(ctx context.Context, lease *holdfast.Lease) error {
-		return charge(ctx, lease.Token()) // ctx ends if the lock is lost
+		// Do the work here. ctx is canceled if the lock is lost.
+		log.Print("fencing token: ", lease.Token())
+		return ctx.Err()
 	})
 	if err != nil {
 		log.Print(err)
 	}
-}
-
-// charge is your work. It passes ctx on, and hands the token to what it writes to.
-func charge(ctx context.Context, token int64) error {
-	log.Print("charging under token ", token)
-	return ctx.Err()
 }
