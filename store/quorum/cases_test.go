@@ -13,128 +13,129 @@ import (
 	"github.com/holdfast-go/holdfast/store/quorum"
 )
 
-// What users of other quorum locks met. The numbers are those of test/cases/README.md.
+// These tests cover problems reported for other quorum locks. The numbers refer to
+// test/cases/README.md.
 
-// The word of the slowest node is not waited for, and proves nothing later.
-func TestB005SlowestNodeProvesNothing(t *testing.T) {
+// Extend does not wait for the slowest node, and that node's late reply does not
+// extend the lease.
+func TestB005LateReplyDoesNotExtendLease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, 5)
-		a, links := r.client(nil)
-		l := r.lock(a, "k", &holdfast.MutexOptions{TTL: 3 * time.Second, NoRenew: true})
-		synctest.Wait() // for the votes that were not needed
-		for i, f := range links {
+		q := newMemQuorum(t, 5)
+		a, links := q.client(nil)
+		l := q.lock(a, "k", &holdfast.MutexOptions{TTL: 3 * time.Second, NoRenew: true})
+		synctest.Wait() // for the remaining votes
+		for i, link := range links {
 			late := 100 * time.Millisecond
 			if i == 4 {
 				late = 10 * time.Second
 			}
-			f.Next(drivertest.Renew, drivertest.Fault{After: late})
+			link.Next(drivertest.Renew, drivertest.Fault{After: late})
 		}
 		start := time.Now()
 		if err := l.Extend(t.Context(), 3*time.Second); err != nil || time.Since(start) > 200*time.Millisecond {
 			t.Errorf("Extend took %v: %v", time.Since(start), err)
 		}
 		if latest := start.Add(4 * time.Second); l.Deadline().After(latest) {
-			t.Errorf("the deadline is %v after the sending", l.Deadline().Sub(start))
+			t.Errorf("deadline is %v after the request, want at most 4s", l.Deadline().Sub(start))
 		}
 		time.Sleep(time.Until(l.Deadline()))
 		if err := l.Check(); !errors.Is(err, holdfast.ErrLost) {
-			t.Errorf("at the deadline Check said %v", err)
+			t.Errorf("Check at the deadline = %v, want ErrLost", err)
 		}
 		time.Sleep(10 * time.Second)
 		if err := l.Unlock(); !errors.Is(err, holdfast.ErrLost) {
-			t.Errorf("when the last node had answered, Unlock said %v", err)
+			t.Errorf("Unlock after the last reply = %v, want ErrLost", err)
 		}
 	})
 }
 
-// Neither locking nor unlocking waits for a node that cannot be found or hangs, and
-// what it did in the end is undone.
+// Lock and Unlock do not wait for a node that is unreachable or hangs, and no hold is
+// left on it.
 func TestB107OneNodeHangs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, 3)
-		a, links := r.client(nil)
-		r.unlock(r.lock(a, "first", nil))
+		q := newMemQuorum(t, 3)
+		a, links := q.client(nil)
+		q.unlock(q.lock(a, "first", nil))
 		start := time.Now()
 		links[2].Partition(driver.ErrUnavailable)
-		r.unlock(r.lock(a, "k", nil))
+		q.unlock(q.lock(a, "k", nil))
 		links[2].Heal()
 		for _, m := range []drivertest.Method{drivertest.Propose, drivertest.Release} {
 			links[2].Next(m, drivertest.Fault{Before: 10 * time.Second})
 		}
-		r.unlock(r.lock(a, "k", nil))
+		q.unlock(q.lock(a, "k", nil))
 		if d := time.Since(start); d > 0 {
 			t.Errorf("lock and unlock took %v", d)
 		}
 		time.Sleep(time.Minute)
-		r.empty()
+		q.wantEmpty()
 	})
 }
 
-// A node that restarted empty is given the hold again by renewals, so that the
-// next one may restart.
+// Renewals restore the hold on a node that restarted empty, so the next node can restart too.
 func TestB115NodeRestartsEmpty(t *testing.T) {
-	for _, off := range []bool{false, true} {
+	for _, noQuarantine := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
-			r := newRig(t, 3)
-			a, _ := r.client(&quorum.Options{NoQuarantine: off})
-			l := r.lock(a, "k", nil)
-			away := 30 * time.Second // three renewals
-			if !off {
-				away += 6 * time.Minute
+			q := newMemQuorum(t, 3)
+			a, _ := q.client(&quorum.Options{NoQuarantine: noQuarantine})
+			l := q.lock(a, "k", nil)
+			recovery := 30 * time.Second // three renewals
+			if !noQuarantine {
+				recovery += 6 * time.Minute
 			}
-			for _, s := range r.servers {
+			for _, s := range q.servers {
 				s.Forget()
-				time.Sleep(away)
+				time.Sleep(recovery)
 			}
 			if err := l.Check(); err != nil {
-				t.Errorf("without quarantine: %v; after all nodes restarted: %v", off, err)
+				t.Errorf("NoQuarantine=%v: Check after all nodes restarted: %v", noQuarantine, err)
 			}
-			r.unlock(l)
+			q.unlock(l)
 		})
 	}
 }
 
-// One node's clock jumps, and the holder had no vote to spare: the limit of a
-// quorum. The holder is told by its next renewal, and tokens tell the two apart.
-func TestB123OneClockJumpsAndTwoAreAway(t *testing.T) {
+// A known limit: if the holder has a bare majority, one clock step admits a second
+// holder. The second has a greater token, and the first detects the loss at its next
+// renewal.
+func TestB123ClockStepDuringPartition(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, 5)
-		a, as := r.client(nil)
-		b, bs := r.client(nil)
-		for _, f := range []*drivertest.Faulty{as[3], as[4], bs[0], bs[1]} {
-			f.Partition(driver.ErrUnavailable)
+		q := newMemQuorum(t, 5)
+		a, linksA := q.client(nil)
+		b, linksB := q.client(nil)
+		for _, link := range []*drivertest.Faulty{linksA[3], linksA[4], linksB[0], linksB[1]} {
+			link.Partition(driver.ErrUnavailable)
 		}
-		first := r.lock(a, "k", nil)
-		r.expire(2, "k")
-		second := r.lock(b, "k", nil)
+		first := q.lock(a, "k", nil)
+		q.expire(2, "k")
+		second := q.lock(b, "k", nil)
 		if second.Token() <= first.Token() {
 			t.Errorf("token %d came after %d", second.Token(), first.Token())
 		}
 		start := time.Now()
 		<-first.Context().Done()
 		if d := time.Since(start); d > 11*time.Second {
-			t.Errorf("the first holder was told after %v, its renewals are 10 s apart", d)
+			t.Errorf("first lease ended after %v, want within the 10s renewal interval", d)
 		}
 		_ = first.Unlock()
-		r.unlock(second)
+		q.unlock(second)
 	})
 }
 
-// Round trips that take as long as the lease: the error says so, and nothing is
-// left.
+// If a round trip takes about as long as the TTL, the error names the TTL and no hold is left.
 func TestB131RoundTripsAsLongAsTheLease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, 3)
-		a, links := r.client(nil)
-		r.unlock(r.lock(a, "first", nil))
-		for _, f := range links {
-			f.Plan(func(drivertest.Call) drivertest.Fault { return drivertest.Fault{After: 900 * time.Millisecond} })
+		q := newMemQuorum(t, 3)
+		a, links := q.client(nil)
+		q.unlock(q.lock(a, "first", nil))
+		for _, link := range links {
+			link.Plan(func(drivertest.Call) drivertest.Fault { return drivertest.Fault{After: 900 * time.Millisecond} })
 		}
 		_, err := a.Mutex("k", &holdfast.MutexOptions{TTL: time.Second}).TryLock(t.Context())
-		if !errors.Is(err, holdfast.ErrUnavailable) || !strings.Contains(err.Error(), "with a TTL of 1s it must not take longer") {
+		if !errors.Is(err, holdfast.ErrUnavailable) || !strings.Contains(err.Error(), "(the limit for a TTL of 1s)") {
 			t.Errorf("TryLock: %v", err)
 		}
 		time.Sleep(5 * time.Second)
-		r.empty()
+		q.wantEmpty()
 	})
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/holdfast-go/holdfast/store/quorum"
 )
 
-// place returns what prepares n servers and opens clients of a quorum of them.
-func place(n int) func(testing.TB) func() driver.Store {
+// onMemory returns a Harness.Place function for a quorum of n memory servers.
+func onMemory(n int) func(testing.TB) func() driver.Store {
 	return func(tb testing.TB) func() driver.Store {
 		servers := make([]*memstore.Server, n)
 		for i := range servers {
@@ -33,10 +33,10 @@ func place(n int) func(testing.TB) func() driver.Store {
 }
 
 func TestConformance(t *testing.T) {
-	oneThread(t)
+	singleThreaded(t)
 	for _, n := range []int{3, 5} {
 		t.Run(fmt.Sprint(n), func(t *testing.T) {
-			drivertest.Run(t, drivertest.Harness{Place: place(n), Virtual: true, Slack: 50 * time.Millisecond})
+			drivertest.Run(t, drivertest.Harness{Place: onMemory(n), Virtual: true, Slack: 50 * time.Millisecond})
 		})
 	}
 }

@@ -2,173 +2,176 @@ package quorum
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"strings"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/quorum/internal/protocol"
 )
 
-// Diagnose implements driver.Doctor: what each node finds, and what only shows
-// when they are seen together.
+// Diagnose implements driver.Doctor. It returns the findings for the quorum as a
+// whole, followed by those for each node.
 func (s *Store) Diagnose(ctx context.Context) ([]driver.Finding, error) {
-	if err := s.enter(); err != nil {
+	if err := s.beginCall(); err != nil {
 		return nil, err
 	}
-	defer s.leave()
-	bounded, cancel := context.WithTimeout(ctx, lookWithin)
+	defer s.endCall()
+	bounded, cancel := context.WithTimeout(ctx, diagnoseTimeout)
 	defer cancel()
-	_ = s.keeper.examine(bounded) // so that each node knows when its quarantine ends; else see below
-	looks, errs := poll(bounded, s, look)
-	seats := make([]seat, len(s.nodes))
+	_ = s.monitor.check(bounded) // sets the end of each quarantine; failures show in the findings
+	reports, errs := queryAll(bounded, s, diagnoseNode)
+	statuses := make([]protocol.NodeStatus, len(s.nodes))
 	var found []driver.Finding
 	for i, n := range s.nodes {
-		seats[i] = seat{looks[i].standing, errs[i]}
-		for _, f := range s.nodeFindings(n, seats[i], looks[i].findings) {
+		statuses[i] = protocol.NodeStatus{Standing: reports[i].standing, Err: errs[i]}
+		for _, f := range s.nodeFindings(n, statuses[i], reports[i].findings) {
 			f.Node = n.name
 			found = append(found, f)
 		}
 	}
-	return append([]driver.Finding{s.votesFound(seats), s.clocksFound(looks, errs), s.fateFound(seats)}, found...), nil
+	return append([]driver.Finding{s.votesFinding(statuses), s.clocksFinding(reports, errs), s.sharedFateFinding(statuses)}, found...), nil
 }
 
-// nodeLook is what a node says of itself, and how far its clock is from ours.
-type nodeLook struct {
-	standing driver.Standing
-	findings []driver.Finding
-	ahead    time.Duration // of its clock
-	give     time.Duration // by which that may be wrong
+// nodeReport is the result of diagnosing one node.
+type nodeReport struct {
+	standing    driver.Standing
+	findings    []driver.Finding
+	offset      time.Duration // the node's clock minus the local clock
+	uncertainty time.Duration // maximum error of offset
 }
 
-func look(ctx context.Context, n *node) (l nodeLook, err error) {
-	if _, err := n.Standing(ctx); err != nil { // which may have to connect first
-		return l, err
+func diagnoseNode(ctx context.Context, n *node) (r nodeReport, err error) {
+	if _, err := n.Standing(ctx); err != nil { // connect first, to keep the dial out of the timing
+		return r, err
 	}
 	sent := time.Now()
-	if l.standing, err = n.Standing(ctx); err != nil {
-		return l, err
+	if r.standing, err = n.Standing(ctx); err != nil {
+		return r, err
 	}
-	l.give = time.Since(sent) / 2
-	l.ahead = l.standing.Clock.Sub(sent.Add(l.give).Round(0)) // by the wall clock
+	r.uncertainty = time.Since(sent) / 2
+	r.offset = r.standing.Clock.Sub(sent.Add(r.uncertainty).Round(0)) // Round(0) selects the wall clock
 	if d, ok := n.voter.(driver.Doctor); ok {
-		if l.findings, err = d.Diagnose(ctx); err != nil {
-			l.findings = []driver.Finding{{Check: "settings", Severity: driver.Unchecked, Found: "cannot check its settings: " + oneLine(err)}}
+		if r.findings, err = d.Diagnose(ctx); err != nil {
+			r.findings = []driver.Finding{{Check: "settings", Severity: driver.Unchecked, Found: "cannot check the node's settings: " + oneLine(err)}}
 		}
 	}
-	return l, nil
+	return r, nil
 }
 
-// lookWithin is how long nodes have to answer a doctor, who has to try a lock yet.
-const lookWithin = 5 * time.Second
+// diagnoseTimeout bounds the node queries, to leave time for the probe lock that follows.
+const diagnoseTimeout = 5 * time.Second
 
-// nodeFindings are those about one node. What restarts do to a server alone is
-// another matter for one of several, thanks to the quarantine.
-func (s *Store) nodeFindings(n *node, x seat, found []driver.Finding) []driver.Finding {
+// nodeFindings adds the vote check to a node's own findings. It also rewrites the
+// persistence warning, because the quarantine makes a restart safe.
+func (s *Store) nodeFindings(n *node, x protocol.NodeStatus, found []driver.Finding) []driver.Finding {
 	for i := range found {
 		if !s.options.NoQuarantine && found[i].Check == "persistence" && found[i].Severity == driver.Warning {
-			found[i].Risk = fmt.Sprintf("A restart empties it. No second holder gets in: it has no vote for %v, and is then given the locks that are still held.", s.options.MaxTTL)
-			found[i].Remedy = "Let Redis log each change, so that locks outlive a restart."
+			found[i].Risk = fmt.Sprintf("A restart erases the node's locks. No second holder can start: the node does not vote for %v, and renewals then restore the locks that are still held.", s.options.MaxTTL)
+			found[i].Remedy = "Configure Redis to persist its writes, so that locks survive a restart."
 		}
 	}
-	f := driver.Finding{Check: "vote", Severity: driver.Fine, Found: "it votes"}
+	f := driver.Finding{Check: "vote", Severity: driver.Fine, Found: "the node votes"}
 	switch {
-	case x.err != nil:
-		f.Severity, f.Found = driver.Warning, "it gives no answer: "+oneLine(x.err)
-		f.Risk = "It has no vote."
-		f.Remedy = "Start it, or replace it."
+	case x.Err != nil:
+		f.Severity, f.Found = driver.Warning, "the node is unreachable: "+oneLine(x.Err)
+		f.Risk = "The node does not count toward a majority."
+		f.Remedy = "Start or replace the node."
 	case x.Unfit != "":
-		f.Severity, f.Found = driver.Warning, "it may not vote: "+x.Unfit
-		f.Risk, f.Remedy = "It has no vote, as if it were away.", "Change that. Clients ask again every few seconds."
+		f.Severity, f.Found = driver.Warning, "the node cannot vote: "+x.Unfit
+		f.Risk, f.Remedy = "The node does not count toward a majority.", "Fix the node's configuration. Clients recheck it every few seconds."
 	case !x.Voting:
-		f.Severity, f.Found = driver.Warning, "it is in quarantine"+until(x.Due)+", since it may have forgotten locks"
-		f.Risk = "It has no vote until then."
-		f.Remedy = "Wait, and restart no other node before that. Programs that lock end the quarantine; if none runs, run this again."
+		f.Severity, f.Found = driver.Warning, "the node is in quarantine"+untilSuffix(x.Due)+" because it may have lost locks"
+		f.Risk = "The node does not vote until its quarantine ends."
+		f.Remedy = "Wait for the quarantine to end before restarting another node. Active clients end it when it is due; if there are none, run this check again."
 	}
 	return append(found, f)
 }
 
-func until(due time.Time) string {
+func untilSuffix(due time.Time) string {
 	if due.IsZero() {
 		return ""
 	}
 	return " until " + due.UTC().Format("15:04:05 MST")
 }
 
-// oneLine makes an error fit for a finding.
+// oneLine returns the text of err on a single line.
 func oneLine(err error) string { return strings.Join(strings.Fields(err.Error()), " ") }
 
-// votesFound says how many more nodes may fail.
-func (s *Store) votesFound(seats []seat) driver.Finding {
+// votesFinding reports how many nodes vote, and warns if no further node may fail.
+func (s *Store) votesFinding(statuses []protocol.NodeStatus) driver.Finding {
 	votes := 0
-	for _, x := range seats {
-		if x.votes() {
+	for _, x := range statuses {
+		if x.CanVote() {
 			votes++
 		}
 	}
-	spare := votes - len(seats)/2 - 1
-	f := driver.Finding{Check: "votes", Severity: driver.Fine, Found: fmt.Sprintf("%d of %d nodes vote", votes, len(seats))}
+	spare := votes - len(statuses)/2 - 1
+	f := driver.Finding{Check: "votes", Severity: driver.Fine, Found: fmt.Sprintf("%d of %d nodes vote", votes, len(statuses))}
 	switch {
 	case spare < 0:
-		f.Severity, f.Risk = driver.Critical, "No lock can be taken, and those that are held end at their deadlines."
-		f.Remedy = "See what keeps the others from voting."
+		f.Severity, f.Risk = driver.Critical, "No lock can be acquired, and held locks expire at their deadlines."
+		f.Remedy = "Restore the nodes that do not vote."
 	case spare == 0:
-		f.Severity, f.Risk = driver.Warning, "The loss of one more node stops all locks."
-		f.Remedy = "See what keeps the others from voting."
+		f.Severity, f.Risk = driver.Warning, "If one more node fails, no lock can be acquired or renewed."
+		f.Remedy = "Restore the nodes that do not vote."
 	}
 	return f
 }
 
-// apart is by how much the clocks of nodes may differ. Holds last for durations
-// and mind no difference, but a clock that is wrong will be set one day.
-const apart = time.Second
+// maxClockSkew is the largest difference between node clocks that causes no warning. A
+// constant difference is harmless because TTLs are durations, but a wrong clock is
+// likely to be stepped eventually.
+const maxClockSkew = time.Second
 
-// clocksFound compares the clocks of the nodes, each with each, and says how far
-// each is from that of the first.
-func (s *Store) clocksFound(looks []nodeLook, errs []error) driver.Finding {
+// clocksFinding compares the nodes' clocks pairwise and lists their offsets from the
+// first reachable node.
+func (s *Store) clocksFinding(reports []nodeReport, errs []error) driver.Finding {
 	var widest time.Duration
 	var pair string
 	var offsets []string
 	first := -1
-	for i, x := range looks {
+	for i, x := range reports {
 		switch {
 		case errs[i] != nil:
 			continue
 		case first < 0:
 			first = i
 		default:
-			d, give := x.ahead-looks[first].ahead, x.give+looks[first].give
-			offsets = append(offsets, fmt.Sprintf("%s %+.3fs (±%.3f)", s.nodes[i].name, d.Seconds(), give.Seconds()))
+			d, uncertainty := x.offset-reports[first].offset, x.uncertainty+reports[first].uncertainty
+			offsets = append(offsets, fmt.Sprintf("%s %+.3fs (±%.3f)", s.nodes[i].name, d.Seconds(), uncertainty.Seconds()))
 		}
-		for j, y := range looks[:i] {
+		for j, y := range reports[:i] {
 			if errs[j] != nil {
 				continue
 			}
-			if d := (x.ahead - y.ahead).Abs() - x.give - y.give; d > widest {
+			if d := (x.offset - y.offset).Abs() - x.uncertainty - y.uncertainty; d > widest {
 				widest, pair = d, s.nodes[j].name+" and "+s.nodes[i].name
 			}
 		}
 	}
 	if len(offsets) == 0 {
-		return driver.Finding{Check: "clocks", Severity: driver.Unchecked, Found: "cannot compare the nodes' clocks: fewer than two answer"}
+		return driver.Finding{Check: "clocks", Severity: driver.Unchecked, Found: "cannot compare clocks: fewer than two nodes replied"}
 	}
-	beside := fmt.Sprintf("; beside %s: %s", s.nodes[first].name, strings.Join(offsets, ", "))
-	if widest <= apart {
-		return driver.Finding{Check: "clocks", Severity: driver.Fine, Found: "the nodes' clocks agree" + beside}
+	details := fmt.Sprintf("; relative to %s: %s", s.nodes[first].name, strings.Join(offsets, ", "))
+	if widest <= maxClockSkew {
+		return driver.Finding{Check: "clocks", Severity: driver.Fine, Found: "the nodes' clocks agree" + details}
 	}
 	return driver.Finding{
-		Check: "clocks", Severity: driver.Warning, Found: fmt.Sprintf("the clocks of %s are %v apart", pair, widest.Round(time.Millisecond)) + beside,
-		Risk:   "When a clock is set, the holds of its node end early or late by as much. With a majority of such nodes a second holder can get in.",
-		Remedy: "Let NTP keep the clocks of all nodes, by small steps.",
+		Check: "clocks", Severity: driver.Warning, Found: fmt.Sprintf("the clocks of %s are %v apart", pair, widest.Round(time.Millisecond)) + details,
+		Risk:   "When a node's clock is stepped, its holds expire early or late by the same amount. If that leaves a holder without a majority, a second holder can start.",
+		Remedy: "Synchronize all nodes with NTP, configured to slew the clock instead of stepping it.",
 	}
 }
 
-// fateFound looks for faults that would take several nodes at once.
-func (s *Store) fateFound(seats []seat) driver.Finding {
+// sharedFateFinding looks for nodes that would fail together.
+func (s *Store) sharedFateFinding(statuses []protocol.NodeStatus) driver.Finding {
 	f := driver.Finding{Check: "shared-fate", Severity: driver.Fine, Found: "no two nodes are known to share a machine or data"}
-	if err := s.sound(seats); err != nil {
-		f.Severity, f.Found = driver.Critical, strings.TrimPrefix(err.Error(), driver.ErrRefused.Error()+": ")
-		f.Risk, f.Remedy = "No lock is granted at all.", "Name independent masters, each once."
+	if err, ok := errors.AsType[*dependentNodesError](s.checkIndependent(statuses)); ok {
+		f.Severity, f.Found = driver.Critical, err.cause
+		f.Risk, f.Remedy = "No lock can be acquired.", "Use independent masters, and list each one once."
 		return f
 	}
 	machines := map[string][]string{}
@@ -181,18 +184,18 @@ func (s *Store) fateFound(seats []seat) driver.Finding {
 	for _, n := range s.nodes {
 		host, _, _ := net.SplitHostPort(n.name)
 		if on := machines[host]; len(on) > 1 && on[0] == n.name {
-			shared = append(shared, list(on)+" run on one machine")
+			shared = append(shared, joinWithAnd(on)+" run on one machine")
 		}
 	}
 	if len(shared) > 0 {
 		f.Severity, f.Found = driver.Warning, strings.Join(shared, "; ")
-		f.Risk, f.Remedy = "One fault takes all their votes.", "Give each node a machine, a disk and a power supply of its own."
+		f.Risk, f.Remedy = "A single fault stops all of these nodes.", "Give each node its own machine, disk and power supply."
 	}
 	return f
 }
 
-// list is "a, b and c".
-func list(names []string) string {
+// joinWithAnd formats two or more names as "a, b and c".
+func joinWithAnd(names []string) string {
 	last := len(names) - 1
 	return strings.Join(names[:last], ", ") + " and " + names[last]
 }

@@ -6,9 +6,10 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 )
 
-// told hears what a node tells unasked. Of a subscription people are told. That a
-// hold ended is told when a majority says so, since one node does not hold it.
-func (s *Store) told(n *node, e driver.Event) {
+// handleEvent forwards a node's event to the engine. Subscription events always pass.
+// The end of a hold passes only once a majority has reported it, because a hold
+// survives its loss on one node.
+func (s *Store) handleEvent(n *node, e driver.Event) {
 	if e.Kind == driver.SubscriptionUp || e.Kind == driver.SubscriptionDown {
 		if e.Err != nil {
 			e.Err = fmt.Errorf("%s: %w", n.name, e.Err)
@@ -16,22 +17,22 @@ func (s *Store) told(n *node, e driver.Event) {
 		s.notify(e)
 		return
 	}
-	if x := s.granted.find(e.Name, e.Owner); x != nil && x.ended(n) {
+	if d := s.holds.find(e.Name, e.Owner); d != nil && d.recordEnded(n) {
 		s.notify(e)
 	}
 }
 
-// ended notes that a node told of the end of the hold, and reports whether it was
-// the one that made a majority.
-func (e *errand) ended(n *node) bool {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	if e.gone == nil {
-		e.gone = map[*node]bool{}
+// recordEnded records that the hold has ended on n, and reports whether n completes a
+// majority.
+func (d *dispatcher) recordEnded(n *node) bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.gone == nil {
+		d.gone = map[*node]bool{}
 	}
-	if e.gone[n] {
+	if d.gone[n] {
 		return false
 	}
-	e.gone[n] = true
-	return len(e.gone) == e.claim.need
+	d.gone[n] = true
+	return len(d.gone) == d.claim.Majority()
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/holdfast-go/holdfast/store/quorum"
 )
 
-// A quorum of any stores that can vote. For Redis servers, redisstore.Open with a
-// redlock:// URL is shorter.
+// New accepts any stores that support voting. For Redis, redisstore.Open with a
+// redlock:// URL is simpler.
 func ExampleNew() {
 	ctx := context.Background()
 	locks, err := quorum.New([]driver.Store{
@@ -24,11 +24,11 @@ func ExampleNew() {
 	defer locks.Close(ctx)
 
 	err = locks.Do(ctx, "invoice:42", func(ctx context.Context, lease *holdfast.Lease) error {
-		fmt.Println("a majority has it, with one token:", lease.Token() > 0)
+		fmt.Println("locked with a fencing token:", lease.Token() > 0)
 		return nil
 	})
 	fmt.Println(err)
 	// Output:
-	// a majority has it, with one token: true
+	// locked with a fencing token: true
 	// <nil>
 }

@@ -2,7 +2,8 @@ package quorum
 
 import "time"
 
-// SetClock sets the wall clock of a client's machine by d. No call may be under way.
+// SetClock offsets the wall clock from which s derives tokens by d. No call may be in
+// progress.
 func SetClock(s *Store, d time.Duration) {
 	s.tokens.clock = func() time.Time { return time.Now().Add(d) }
 }

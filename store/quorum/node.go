@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/quorum/internal/protocol"
 )
 
 // voter is a store that can be a node.
@@ -19,51 +20,52 @@ type voter interface {
 	driver.Breaker
 }
 
-// node is one of the stores, and what this client knows of it.
+// node is one store of the quorum, with this client's view of its health.
 type node struct {
 	voter
 	s    *Store
 	name string
 
-	heard   atomic.Int64 // when the latest request that it answered was sent, in ns
-	silent  atomic.Int64 // when it left a request without an answer; 0: it has answered since
-	probing atomic.Bool  // the one request that a mute node is sent at a time
+	lastReplied atomic.Int64 // send time of the last request that got a reply, in Unix ns
+	failedAt    atomic.Int64 // when a request last got no reply, in Unix ns; 0 after a reply
+	probing     atomic.Bool  // a request to the unresponsive node is in flight
 
-	unfit atomic.Pointer[string] // why it must not vote; "" if it may, nil before it was asked
+	unfit atomic.Pointer[string] // why the node may not vote; "" if it may, nil if unknown
 
-	mu      sync.Mutex // guards the following
-	debts   []debt     // in no order
-	settles bool       // a goroutine pays them
+	mu       sync.Mutex       // guards the following
+	releases []pendingRelease // unordered
+	retrying bool             // retryReleases is running
 }
 
-// errMute is the answer of a node that is not even asked.
-var errMute = fmt.Errorf("%w: no answer to earlier requests", driver.ErrUnavailable)
+// errUnresponsive is returned instead of sending a request to an unresponsive node.
+var errUnresponsive = fmt.Errorf("%w: no reply to earlier requests", driver.ErrUnavailable)
 
-// mutePause is how long a silence counts if the node is not asked again: then it may be
-// long over.
-const mutePause = 10 * time.Second
+// unresponsiveFor is how long an idle node counts as unresponsive after a failure. An
+// older failure says little about the node's current state.
+const unresponsiveFor = 10 * time.Second
 
-func (n *node) mute() bool {
-	silent := n.silent.Load()
-	return silent != 0 && (n.probing.Load() || time.Now().UnixNano()-silent < int64(mutePause))
+func (n *node) unresponsive() bool {
+	since := n.failedAt.Load()
+	return since != 0 && (n.probing.Load() || time.Now().UnixNano()-since < int64(unresponsiveFor))
 }
 
-// reach sends a request. A node that stopped answering is sent one at a time while a
-// majority answers, so that a dead one costs neither time nor connections. Without a
-// majority each request counts: any of them may find the nodes back.
-func (n *node) reach(send func() error) error {
-	probe := n.mute() && n.s.majorityAnswers()
+// call runs send and tracks whether the node replies. While a majority is responsive,
+// an unresponsive node gets one request at a time, so that it costs neither time nor
+// connections. Otherwise every request is sent, because any of them may find that the
+// nodes have recovered.
+func (n *node) call(send func() error) error {
+	probe := n.unresponsive() && n.s.majorityResponsive()
 	if probe && !n.probing.CompareAndSwap(false, true) {
-		return errMute
+		return errUnresponsive
 	}
 	sent := time.Now().UnixNano()
 	err := send()
-	switch answered := !unknown(err) && !errors.Is(err, driver.ErrUnavailable); {
-	case answered:
-		n.heard.Store(sent)
-		n.silent.Store(0)
-	case n.heard.Load() < sent:
-		n.silent.Store(time.Now().UnixNano())
+	switch replied := !protocol.OutcomeUnknown(err) && !errors.Is(err, driver.ErrUnavailable); {
+	case replied:
+		n.lastReplied.Store(sent)
+		n.failedAt.Store(0)
+	case n.lastReplied.Load() < sent:
+		n.failedAt.Store(time.Now().UnixNano())
 	}
 	if probe {
 		n.probing.Store(false)
@@ -71,86 +73,62 @@ func (n *node) reach(send func() error) error {
 	return err
 }
 
-func (s *Store) majorityAnswers() bool {
-	answer := 0
+func (s *Store) majorityResponsive() bool {
+	responsive := 0
 	for _, n := range s.nodes {
-		if !n.mute() {
-			answer++
+		if !n.unresponsive() {
+			responsive++
 		}
 	}
-	return answer > len(s.nodes)/2
+	return responsive > len(s.nodes)/2
 }
 
-// debt is a release that a node has not confirmed, or must be sent again because
-// a proposal without an answer may arrive until then.
-type debt struct {
-	hold  driver.Hold
-	due   time.Time
-	until time.Time // then the TTL has paid it
-	pause time.Duration
-}
+// queryGrace is how long queryAll waits for the other nodes once a majority has replied.
+const queryGrace = 250 * time.Millisecond
 
-const (
-	// mostDebts bounds what is remembered for a node that is away; the TTL ends
-	// the others.
-	mostDebts   = 1000
-	shortPause  = 50 * time.Millisecond
-	longPause   = 5 * time.Second
-	debtTimeout = time.Second
-)
-
-// owe remembers a debt and sees to it that it is paid.
-func (s *Store) owe(n *node, d debt) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if len(n.debts) >= mostDebts {
-		return
+// queryAll runs query on all nodes concurrently and returns the results by node. A
+// node that did not reply in time has the error protocol.ErrPending.
+func queryAll[T any](ctx context.Context, s *Store, query func(ctx context.Context, n *node) (T, error)) ([]T, []error) {
+	type reply struct {
+		i     int
+		value T
+		err   error
 	}
-	n.debts = append(n.debts, d)
-	if !n.settles {
-		n.settles = s.look(func() { s.settle(n) })
+	values, errs := make([]T, len(s.nodes)), make([]error, len(s.nodes))
+	replies, limit := make(chan reply, len(s.nodes)), deadline(ctx)
+	for i, n := range s.nodes {
+		errs[i] = protocol.ErrPending
+		s.requests.Go(func() {
+			ctx, cancel := s.requestContext(ctx, limit)
+			defer cancel()
+			r := reply{i: i}
+			r.err = n.call(func() (err error) {
+				r.value, err = query(ctx, n)
+				return err
+			})
+			replies <- r
+		})
 	}
-}
-
-// settle pays the debts of a node one by one, until none is left.
-func (s *Store) settle(n *node) {
-	for {
-		d, ok := n.next()
-		if !ok || !s.pause(s.life, time.Until(d.due)) {
-			return
+	var late <-chan time.Time
+	for good, n := 0, 0; n < len(s.nodes); n++ {
+		select {
+		case r := <-replies:
+			values[r.i], errs[r.i] = r.value, r.err
+			if r.err == nil {
+				good++
+			}
+		case <-late:
+			return values, errs
+		case <-ctx.Done():
+			return values, errs
+		case <-s.closed:
+			return values, errs
 		}
-		if !time.Now().Before(d.until) {
-			continue
-		}
-		ctx, cancel := context.WithTimeout(s.life, debtTimeout)
-		_, err := n.Release(ctx, d.hold)
-		cancel()
-		if err != nil {
-			d.pause = min(max(2*d.pause, shortPause), longPause)
-			d.due = time.Now().Add(d.pause)
-			n.mu.Lock()
-			n.debts = append(n.debts, d)
-			n.mu.Unlock()
+		if good > len(s.nodes)/2 && late == nil {
+			timer := time.NewTimer(queryGrace)
+			defer timer.Stop()
+			late = timer.C
 		}
 	}
-}
-
-// next takes the debt that is due first.
-func (n *node) next() (debt, bool) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if len(n.debts) == 0 {
-		n.settles = false
-		return debt{}, false
-	}
-	first := 0
-	for i, d := range n.debts {
-		if d.due.Before(n.debts[first].due) {
-			first = i
-		}
-	}
-	d, last := n.debts[first], len(n.debts)-1
-	n.debts[first] = n.debts[last]
-	n.debts = n.debts[:last]
-	return d, true
+	return values, errs
 }

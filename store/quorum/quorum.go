@@ -1,36 +1,35 @@
-// Package quorum keeps locks on a majority of independent stores, so that the
-// loss of a minority of them loses no lock and stops nobody. It is Redlock, as
-// the Redis documentation describes it, with fencing tokens that only grow and
-// with nodes that do not vote while they may have forgotten a vote.
+// Package quorum keeps locks on a majority of independent stores, called nodes. It
+// implements Redlock, as the Redis documentation describes it, and adds increasing
+// fencing tokens and a quarantine for nodes that restart.
 //
 //	locks, err := quorum.New([]driver.Store{a, b, c}, nil)
 //
-// The stores must be independent: no one's data may be a copy of another's, and
-// no single fault should stop a majority. An odd number of them is needed, three
-// or more.
+// A quorum needs an odd number of nodes, at least three. No node may replicate
+// another, and no single fault should stop a majority.
 //
-// # What it promises
+// # Guarantees
 //
-// While a minority of the nodes is dead, stopped, cut off or restarting, locks are
-// granted, kept and freed, and no two holders hold a name at once. Each grant has
-// a greater token than those that had returned before it was asked for. Nobody
-// waits for a slow node while a majority is fast.
+// While a minority of the nodes is down, paused, partitioned or restarting, locks can
+// be acquired, renewed and released, and each has at most one holder. A grant's token
+// is greater than those of all grants that returned before it was requested. A slow
+// node does not delay a call that a majority can decide without it.
 //
-// # What it costs
+// # Quarantine
 //
-// A node that restarts does not vote for a while: for [Options].MaxTTL, which also
-// bounds how long a lock can be held without a renewal. That holds for the first
-// start of a deployment too.
+// A node that restarts may have lost its votes, so it does not vote for
+// [Options].MaxTTL. This also applies to the first start of a deployment. MaxTTL in
+// turn limits how long a lock can be held without a renewal.
 //
-// # What it does not promise
+// # Limits
 //
-// Nodes expire holds by their own clocks. Steps of the clocks of a majority, or a
-// holder that is stopped past its deadline, can let a second one in: let the
-// resource check the token. docs/stores/redlock.md tells when a quorum is worth it, and
-// when one server is the better choice.
+// Nodes expire holds by their own clocks. A second holder can start if forward clock
+// steps leave the first with less than a majority. One step is enough if the hold is
+// on a bare majority, as during a partition. A holder that is paused past its deadline
+// can also overlap with the next, so the protected resource should check the token.
+// docs/stores/redlock.md compares a quorum with a single server.
 //
-// There are no semaphores on a quorum, and no read-write locks: majorities of
-// different groups of holders overlap in nodes, but do not add up to one count.
+// Semaphores and read-write locks are not supported. Different holders can have
+// different majorities, so the counts on the nodes do not bound the total.
 package quorum
 
 import (
@@ -44,47 +43,45 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 )
 
-// defaultMaxTTL is as long as a node stays away after a restart.
 const defaultMaxTTL = 5 * time.Minute
 
 // Options configure a client. Nil means all defaults.
 type Options struct {
-	// MaxTTL is the longest TTL, extension or AtLeast of any lock, and the time
-	// for which a node that restarted does not vote. All clients must use the same.
-	// Defaults to 5 min.
+	// MaxTTL is the longest TTL, extension or AtLeast of any lock, and the length of the
+	// quarantine after a node restarts. All clients must use the same value. Defaults to 5
+	// min.
 	MaxTTL time.Duration
-	// NoQuarantine lets a node vote as soon as it is back. It is for nodes that
-	// never lose a write, and for the first start of a deployment, when no lock can
-	// be held yet. Elsewhere two holders can hold a lock after a restart. Defaults
-	// to the quarantine.
+	// NoQuarantine lets a node vote immediately after a restart. Use it only with nodes
+	// that never lose a write, or on the first start of a deployment, when no lock is
+	// held. Otherwise a lock can have two holders after a restart. Defaults to false.
 	NoQuarantine bool
-	// Names are what errors and findings call the nodes, in the order of the
-	// stores. Defaults to "node 1" and so on.
+	// Names identify the nodes in errors and findings, in the order of the stores.
+	// Defaults to "node 1", "node 2" and so on.
 	Names []string
-	// Client configures the client. Defaults to the defaults there.
+	// Client configures the client. Defaults to the zero holdfast.Options.
 	Client holdfast.Options
 }
 
-// Store is one client's view of a quorum. It implements driver.Store, Host,
-// Pinger, Inspector and Breaker. Use New or Open for a client.
+// Store is one client's connection to a quorum. It implements driver.Store, Host,
+// Leaver, Pinger, Inspector, Breaker and Doctor. Most programs use [New] instead.
 type Store struct {
 	nodes   []*node
 	options Options
 	profile driver.Profile
-	tokens  tokens
-	keeper  keeper
+	tokens  tokenSource
+	monitor nodeMonitor
 
 	notify func(driver.Event) // set by Attach, before any other method
 
-	life   context.Context // governs all requests; ends with Close
-	end    context.CancelFunc
+	ctx    context.Context // parent of all requests; canceled by Close
+	cancel context.CancelFunc
 	closed chan struct{} // closed when Close begins
 
-	mu       sync.Mutex     // orders Add before the Wait of Close
-	requests sync.WaitGroup // calls, messages and their answers
-	chores   sync.WaitGroup // goroutines that look after nodes
+	mu         sync.Mutex     // orders Add on the wait groups before Wait in Close
+	requests   sync.WaitGroup // method calls and requests to nodes
+	background sync.WaitGroup // the node monitor and release retries
 
-	granted register
+	holds holdTable
 }
 
 var (
@@ -97,10 +94,10 @@ var (
 	_ driver.Doctor    = (*Store)(nil)
 )
 
-// New returns a client for locks on a majority of stores, each of which must be a
-// driver.Proposer, Inspector and Breaker. The stores belong to it from now on and
-// are closed with it; what they were made from stays the caller's. It sends
-// nothing.
+// New returns a client that keeps locks on a majority of stores. Each store must
+// implement driver.Proposer, Inspector and Breaker. Closing the client closes the
+// stores, but not resources that the caller passed to them, such as Redis clients. New
+// sends no requests.
 func New(stores []driver.Store, o *Options) (*holdfast.Client, error) {
 	s, err := NewStore(stores, o)
 	if err != nil {
@@ -109,7 +106,7 @@ func New(stores []driver.Store, o *Options) (*holdfast.Client, error) {
 	return holdfast.New(s, &s.options.Client)
 }
 
-// NewStore is New for those who compose stores.
+// NewStore is like [New] but returns the store, for callers that wrap it.
 func NewStore(stores []driver.Store, o *Options) (*Store, error) {
 	opts, err := o.withDefaults(len(stores))
 	if err != nil {
@@ -117,19 +114,19 @@ func NewStore(stores []driver.Store, o *Options) (*Store, error) {
 	}
 	s := &Store{
 		options: opts, notify: func(driver.Event) {}, closed: make(chan struct{}),
-		granted: register{errands: map[string]*errand{}, sweepAt: minSweep},
+		holds: holdTable{byOwner: map[string]*dispatcher{}, sweepAt: minSweep},
 	}
 	s.tokens.clock = time.Now
 	for i, x := range stores {
 		v, ok := x.(voter)
 		if !ok {
-			return nil, invalid("%s cannot be a node of a quorum: a %s store does not vote for a given token", opts.Names[i], x.Profile().Name)
+			return nil, invalid("%s cannot be a quorum node: the %s store does not support voting", opts.Names[i], x.Profile().Name)
 		}
 		s.nodes = append(s.nodes, &node{voter: v, s: s, name: opts.Names[i]})
 	}
-	s.profile = s.describe()
-	s.life, s.end = context.WithCancel(context.Background())
-	s.keeper.init(s)
+	s.profile = s.combineProfiles()
+	s.ctx, s.cancel = context.WithCancel(context.Background())
+	s.monitor.init(s)
 	return s, nil
 }
 
@@ -143,15 +140,15 @@ func (o *Options) withDefaults(nodes int) (Options, error) {
 	}
 	switch {
 	case nodes == 1:
-		return r, invalid("one node is no quorum: give 3 or more, or use the one store by itself")
+		return r, invalid("a quorum needs at least 3 nodes, got 1; use the single store directly")
 	case nodes < 3:
-		return r, invalid("a quorum of %d nodes survives the loss of none: give 3 or more", nodes)
+		return r, invalid("a quorum needs at least 3 nodes, got %d", nodes)
 	case nodes%2 == 0:
-		return r, invalid("%d nodes survive the loss of no more than %d do: leave one out or add one", nodes, nodes-1)
+		return r, invalid("%d nodes tolerate no more failures than %d; use an odd number of nodes", nodes, nodes-1)
 	case r.MaxTTL < time.Second:
-		return r, invalid("max ttl %v is too short: give at least 1s", r.MaxTTL)
+		return r, invalid("Options.MaxTTL %v is too short; use at least 1s", r.MaxTTL)
 	case r.Names != nil && len(r.Names) != nodes:
-		return r, invalid("%d names for %d nodes: name each or none", len(r.Names), nodes)
+		return r, invalid("Options.Names has %d names for %d nodes; give one name per node", len(r.Names), nodes)
 	}
 	if r.Names == nil {
 		for i := range nodes {
@@ -170,7 +167,7 @@ func (s *Store) Attach(info driver.ClientInfo, notify func(driver.Event)) {
 	s.notify = notify
 	for _, n := range s.nodes {
 		if h, ok := n.voter.(driver.Host); ok {
-			h.Attach(info, func(e driver.Event) { s.told(n, e) })
+			h.Attach(info, func(e driver.Event) { s.handleEvent(n, e) })
 		}
 	}
 }
@@ -178,10 +175,9 @@ func (s *Store) Attach(info driver.ClientInfo, notify func(driver.Event)) {
 // Profile implements driver.Store.
 func (s *Store) Profile() driver.Profile { return s.profile }
 
-// describe makes the profile of the whole from those of the nodes: the strictest
-// of their limits, and the weaknesses that a majority of sound nodes does not
-// make up for.
-func (s *Store) describe() driver.Profile {
+// combineProfiles derives the quorum's profile from those of the nodes. It keeps the
+// strictest limits and the weaknesses that a healthy majority does not mask.
+func (s *Store) combineProfiles() driver.Profile {
 	p := driver.Profile{Name: "quorum", MaxTTL: s.options.MaxTTL, Unit: time.Microsecond, Clock: driver.SharedClock}
 	weak := map[driver.Weakness]bool{driver.TokenNeedsClock: true, driver.LosesOnRestart: s.options.NoQuarantine}
 	for _, n := range s.nodes {
@@ -194,22 +190,22 @@ func (s *Store) describe() driver.Profile {
 			p.Clock = x.Clock
 		}
 		p.Signals = p.Signals || x.Signals
-		for _, w := range []driver.Weakness{driver.ClockStep, driver.LateDuplicates, driver.ForeignHasNoToken} {
-			weak[w] = weak[w] || x.Has(w)
+		for _, sim := range []driver.Weakness{driver.ClockStep, driver.LateDuplicates, driver.ForeignHasNoToken} {
+			weak[sim] = weak[sim] || x.Has(sim)
 		}
 	}
-	for _, w := range []driver.Weakness{
+	for _, sim := range []driver.Weakness{
 		driver.LosesOnRestart, driver.ClockStep, driver.LateDuplicates, driver.TokenNeedsClock, driver.ForeignHasNoToken,
 	} {
-		if weak[w] {
-			p.Weak = append(p.Weak, w)
+		if weak[sim] {
+			p.Weak = append(p.Weak, sim)
 		}
 	}
 	return p
 }
 
-// partingTime is how long Close lets requests that are on their way arrive.
-const partingTime = 200 * time.Millisecond
+// closeGrace bounds each of the waits in Close.
+const closeGrace = 200 * time.Millisecond
 
 // Close implements driver.Store.
 func (s *Store) Close(ctx context.Context) error {
@@ -220,39 +216,39 @@ func (s *Store) Close(ctx context.Context) error {
 	}
 	close(s.closed)
 	s.mu.Unlock()
-	over := make(chan struct{})
+	done := make(chan struct{})
 	go func() {
 		s.requests.Wait()
-		s.chores.Wait()
-		close(over)
+		s.background.Wait()
+		close(done)
 	}()
-	await(ctx, over)
-	s.end()
+	waitBriefly(ctx, done)
+	s.cancel()
 	err := s.closeNodes(ctx)
-	await(ctx, over) // a client that the user brought may hang on to requests until their deadline
+	waitBriefly(ctx, done) // a caller-supplied client may block requests until their deadline
 	return err
 }
 
-// await gives what is under way a moment to end.
-func await(ctx context.Context, over <-chan struct{}) {
-	ctx, cancel := context.WithTimeout(ctx, partingTime)
+// waitBriefly waits for done, for at most closeGrace.
+func waitBriefly(ctx context.Context, done <-chan struct{}) {
+	ctx, cancel := context.WithTimeout(ctx, closeGrace)
 	defer cancel()
 	select {
-	case <-over:
+	case <-done:
 	case <-ctx.Done():
 	}
 }
 
-// closeNodes closes all nodes at once. One that does not answer has a moment: what
-// it keeps of this client ends by itself.
+// closeNodes closes the nodes concurrently. A node that exceeds closeGrace does not
+// cause an error, because its records of this client expire.
 func (s *Store) closeNodes(ctx context.Context) error {
-	brief, cancel := context.WithTimeout(ctx, partingTime)
+	graceCtx, cancel := context.WithTimeout(ctx, closeGrace)
 	defer cancel()
 	errs := make([]error, len(s.nodes))
 	var all sync.WaitGroup
 	for i, n := range s.nodes {
 		all.Go(func() {
-			if err := n.Close(brief); err != nil && (brief.Err() == nil || ctx.Err() != nil) {
+			if err := n.Close(graceCtx); err != nil && (graceCtx.Err() == nil || ctx.Err() != nil) {
 				errs[i] = fmt.Errorf("%s: %w", n.name, err)
 			}
 		})
@@ -270,9 +266,9 @@ func (s *Store) isClosed() bool {
 	}
 }
 
-// enter counts a call among those that Close waits for, until leave. Whatever
-// it starts in turn is counted by itself.
-func (s *Store) enter() error {
+// beginCall registers a call that Close waits for until endCall. Goroutines that the
+// call starts must register separately.
+func (s *Store) beginCall() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.isClosed() {
@@ -282,16 +278,16 @@ func (s *Store) enter() error {
 	return nil
 }
 
-func (s *Store) leave() { s.requests.Done() }
+func (s *Store) endCall() { s.requests.Done() }
 
-// look starts a goroutine that looks after nodes until s.closed, unless that has
-// happened.
-func (s *Store) look(f func()) bool {
+// goBackground runs f in a goroutine, or reports false if the store is closed. f must
+// return when the store closes.
+func (s *Store) goBackground(f func()) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.isClosed() {
 		return false
 	}
-	s.chores.Go(f)
+	s.background.Go(f)
 	return true
 }

@@ -1,129 +1,123 @@
 package quorum
 
 import (
-	"errors"
+	"context"
+	"fmt"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/quorum/internal/protocol"
 )
 
-// release gives the name back at all nodes. A call that does so already is told
-// the same.
-func (c *claim) release(rest time.Duration, done func(verdict)) []message {
-	if first := c.done; first != nil && c.phase == leaving && !c.lost {
-		c.done = nil
-		c.begin(func(v verdict) {
-			first(v)
-			done(v)
-		})
-	} else {
-		c.begin(done)
+// Release implements driver.Store.
+func (s *Store) Release(ctx context.Context, h driver.Hold) (driver.Released, error) {
+	if err := s.beginCall(); err != nil {
+		return driver.Released{}, err
 	}
-	c.rest = rest
-	return c.leave()
-}
-
-// abandon gives the name back for a caller who does not wait for that.
-func (c *claim) abandon() []message {
-	c.done = nil
-	return c.leave()
-}
-
-// leave ends the claim.
-func (c *claim) leave() []message {
-	c.phase = leaving
-	ms := make([]message, 0, len(c.grips))
-	for i := range c.grips {
-		c.grips[i].bye = errNone
-		ms = c.giveBack(i, ms)
+	defer s.endCall()
+	if err := ctx.Err(); err != nil {
+		return driver.Released{}, fmt.Errorf("%w: %w", driver.ErrUnavailable, err)
 	}
-	c.released()
-	return ms
-}
-
-// giveBack releases what a node may have granted. While a proposal is under way
-// there it waits for the answer, or until the node would refuse it: so that no
-// proposal arrives after its release. Nor is a release sent beside another, of which one
-// would find nothing. The message is added to ms.
-func (c *claim) giveBack(node int, ms []message) []message {
-	g := &c.grips[node]
-	if g.open > 0 || g.bye == errOpen || g.freed || !g.holds && g.stray.IsZero() {
-		return ms
+	d, results := s.dispatcherFor(h), make(chan protocol.Result, 1)
+	d.send(d.start(ctx, deadline(ctx), func(c *protocol.Claim) []protocol.Request {
+		return c.Release(h.Rest, func(v protocol.Result) { results <- v })
+	}))
+	select {
+	case v := <-results:
+		if v.Err == nil {
+			s.holds.remove(d)
+		}
+		return v.Released, s.driverError(v.Err)
+	case <-ctx.Done():
+		return driver.Released{}, fmt.Errorf("%w: %w", driver.ErrUnknown, ctx.Err())
+	case <-s.closed:
+		return driver.Released{}, driver.ErrClosed
 	}
-	return append(ms, c.ask(node, release))
 }
 
-// gaveBack notes the answer to a release.
-func (g *grip) gaveBack(a answer, token int64) {
-	if a.err != nil {
-		g.hazy = g.hazy || unknown(a.err)
-	} else {
-		g.freed, g.ours = g.freed || a.released.Freed, a.released.Token == token
-		g.holds, g.since, g.stray = false, 0, time.Time{}
-		g.waiters = a.released.Waiters
-	}
-	// If another release had no answer, the token tells that nobody was granted the name
-	// since. Which of them is heard of first does not matter.
-	g.freed = g.freed || g.hazy && g.ours
-}
-
-// unknown tells that a request may have been carried out, or may yet be.
-func unknown(err error) bool {
-	_, taken := errors.AsType[*driver.Busy](err)
-	return err != nil && !taken && !isOutdated(err) && !lost(err) &&
-		!errors.Is(err, driver.ErrRefused) && !errors.Is(err, driver.ErrUnavailable)
-}
-
-// released decides as soon as the answers to releases allow it.
-func (c *claim) released() {
-	if c.lost {
-		c.refused()
+// maybeRetryRelease queues a background release if a release failed, or if a delayed
+// proposal may still reach the node after it.
+func (s *Store) maybeRetryRelease(n *node, reply protocol.Reply, h driver.Hold) {
+	if reply.MinHold > 0 || reply.Err == nil && !reply.RepeatAt.After(reply.Sent) {
 		return
 	}
-	var freed, open, stuck int
-	waiters := -1
-	for i := range c.grips {
-		switch g := &c.grips[i]; {
-		case g.open > 0:
-			open++
-		case g.freed:
-			freed++
-			waiters = max(waiters, g.waiters)
-		case g.bye == errOpen:
-			open++
-		case g.holds:
-			stuck++
-		}
+	due := time.Now()
+	if reply.RepeatAt.After(due) {
+		due = reply.RepeatAt
 	}
-	switch {
-	case freed >= c.need:
-		c.decide(verdict{released: driver.Released{Freed: true, Waiters: waiters}})
-	case freed+open >= c.need:
-	case freed+open+stuck >= c.need:
-		c.decide(verdict{err: &noQuorum{c.byes()}})
-	default:
-		c.decide(verdict{released: driver.Released{Waiters: waiters}})
+	s.queueRelease(n, pendingRelease{hold: h, due: due, expiry: due.Add(reply.TTL)})
+}
+
+// pendingRelease is a release to repeat in the background. Either the node did not
+// confirm it, or a delayed proposal may arrive until it is due.
+type pendingRelease struct {
+	hold    driver.Hold
+	due     time.Time
+	expiry  time.Time // the hold has expired by then
+	backoff time.Duration
+}
+
+const (
+	// maxPendingReleases bounds the queue of an unreachable node. Further holds are left
+	// to expire.
+	maxPendingReleases = 1000
+	minReleaseBackoff  = 50 * time.Millisecond
+	maxReleaseBackoff  = 5 * time.Second
+	releaseTimeout     = time.Second
+)
+
+// queueRelease queues r and starts the node's retry goroutine if needed.
+func (s *Store) queueRelease(n *node, r pendingRelease) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if len(n.releases) >= maxPendingReleases {
+		return
+	}
+	n.releases = append(n.releases, r)
+	if !n.retrying {
+		n.retrying = s.goBackground(func() { s.retryReleases(n) })
 	}
 }
 
-func (c *claim) byes() (all []error) {
-	for _, g := range c.grips {
-		all = append(all, g.bye)
-	}
-	return all
-}
-
-// refused tells why the proposals failed, when all that they won is given back:
-// who asks again at once shall not meet it. Nodes that have not voted get a
-// moment, since what they know makes the reason more exact.
-func (c *claim) refused() {
-	t := c.tally()
-	for _, g := range c.grips {
-		if g.bye == errOpen {
+// retryReleases sends a node's pending releases one by one until none is left.
+func (s *Store) retryReleases(n *node) {
+	for {
+		r, ok := n.nextRelease()
+		if !ok || !s.sleep(s.ctx, time.Until(r.due)) {
 			return
 		}
+		if !time.Now().Before(r.expiry) {
+			continue
+		}
+		ctx, cancel := context.WithTimeout(s.ctx, releaseTimeout)
+		_, err := n.Release(ctx, r.hold)
+		cancel()
+		if err != nil {
+			r.backoff = min(max(2*r.backoff, minReleaseBackoff), maxReleaseBackoff)
+			r.due = time.Now().Add(r.backoff)
+			n.mu.Lock()
+			n.releases = append(n.releases, r)
+			n.mu.Unlock()
+		}
 	}
-	if t.open == 0 || c.late {
-		c.decide(verdict{err: c.refusal(t)})
+}
+
+// nextRelease removes and returns the release that is due first.
+func (n *node) nextRelease() (pendingRelease, bool) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if len(n.releases) == 0 {
+		n.retrying = false
+		return pendingRelease{}, false
 	}
+	first := 0
+	for i, r := range n.releases {
+		if r.due.Before(n.releases[first].due) {
+			first = i
+		}
+	}
+	r, last := n.releases[first], len(n.releases)-1
+	n.releases[first] = n.releases[last]
+	n.releases = n.releases[:last]
+	return r, true
 }

@@ -13,104 +13,104 @@ import (
 	"github.com/holdfast-go/holdfast/store/quorum"
 )
 
-// restarts are what a restart can leave.
+// restarts are the ways in which a node can restart.
 var restarts = map[string]func(s *memstore.Server){
 	"with its data":    (*memstore.Server).Restart,
 	"without its data": (*memstore.Server).Forget,
 }
 
-// TestRollingRestart: a lock outlives all of its nodes, if the next one restarts
-// when the last one votes again.
+// A lock survives a restart of every node, if each restart waits for the previous
+// quarantine to end.
 func TestRollingRestart(t *testing.T) {
 	for name, restart := range restarts {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				r := newRig(t, 5)
-				a, _ := r.client(nil)
-				b, _ := r.client(nil)
-				l := r.lock(a, "n", nil)
-				for i, s := range r.servers {
+				q := newMemQuorum(t, 5)
+				a, _ := q.client(nil)
+				b, _ := q.client(nil)
+				l := q.lock(a, "n", nil)
+				for i, s := range q.servers {
 					restart(s)
 					for range 7 {
 						time.Sleep(time.Minute)
-						r.held(b, "n")
+						q.wantHeld(b, "n")
 					}
-					if standing, err := r.node(i).Standing(t.Context()); err != nil || !standing.Voting {
-						t.Errorf("7 minutes after its restart node %d is %+v, %v", i+1, standing, err)
+					if standing, err := q.node(i).Standing(t.Context()); err != nil || !standing.Voting {
+						t.Errorf("node %d, 7 minutes after its restart: Standing = %+v, %v; want Voting", i+1, standing, err)
 					}
 				}
 				token := l.Token()
-				r.unlock(l)
-				next := r.lock(b, "n", nil)
+				q.unlock(l)
+				next := q.lock(b, "n", nil)
 				if next.Token() <= token {
 					t.Errorf("token %d came after %d", next.Token(), token)
 				}
-				r.unlock(next)
+				q.unlock(next)
 			})
 		})
 	}
 }
 
-// TestRestartDuringQuarantine: the quarantine of a node begins at its restart, also while
-// clients wait for the end of another one's.
+// A node's quarantine starts soon after its restart, even while clients are waiting
+// for another node's quarantine to end.
 func TestRestartDuringQuarantine(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, 5)
-		c, _ := r.client(nil)
-		for _, s := range r.servers[:2] {
+		q := newMemQuorum(t, 5)
+		c, _ := q.client(nil)
+		for _, s := range q.servers[:2] {
 			s.Restart()
-			r.unlock(r.lock(c, "n", nil))
+			q.unlock(q.lock(c, "n", nil))
 			time.Sleep(time.Minute)
 		}
 		time.Sleep(6 * time.Minute)
-		if standing, err := r.node(1).Standing(t.Context()); err != nil || !standing.Voting {
-			t.Errorf("7 minutes after its restart the second node is %+v, %v", standing, err)
+		if standing, err := q.node(1).Standing(t.Context()); err != nil || !standing.Voting {
+			t.Errorf("node 2, 7 minutes after its restart: Standing = %+v, %v; want Voting", standing, err)
 		}
 	})
 }
 
-// TestMajorityForgets: while the first holder may still work nobody else is let
-// in; without the quarantine somebody is.
-func TestMajorityForgets(t *testing.T) {
-	for _, off := range []bool{false, true} {
+// If a majority loses its data, the quarantine keeps other clients out until the first
+// lease has ended. With NoQuarantine, the leases overlap.
+func TestMajorityLosesData(t *testing.T) {
+	for _, noQuarantine := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
-			r := newRig(t, 3)
-			o := &quorum.Options{NoQuarantine: off}
-			a, _ := r.client(o)
-			b, _ := r.client(o)
-			l := r.lock(a, "n", &holdfast.MutexOptions{TTL: 5 * time.Minute, NoRenew: true})
-			r.held(b, "n")
-			r.servers[0].Forget()
-			r.servers[1].Forget()
+			q := newMemQuorum(t, 3)
+			o := &quorum.Options{NoQuarantine: noQuarantine}
+			a, _ := q.client(o)
+			b, _ := q.client(o)
+			l := q.lock(a, "n", &holdfast.MutexOptions{TTL: 5 * time.Minute, NoRenew: true})
+			q.wantHeld(b, "n")
+			q.servers[0].Forget()
+			q.servers[1].Forget()
 			start := time.Now()
 			next, err := b.Mutex("n", &holdfast.MutexOptions{Patience: -1}).Lock(t.Context())
 			if err != nil {
 				t.Fatalf("Lock: %v", err)
 			}
-			if early := l.Check() == nil; early != off {
-				t.Errorf("without quarantine: %v; %v after the nodes forgot, the name was granted while its holder worked: %v", off, time.Since(start), early)
+			if early := l.Check() == nil; early != noQuarantine {
+				t.Errorf("NoQuarantine=%v: second grant came %v after the data loss; overlap = %v", noQuarantine, time.Since(start), early)
 			}
-			if !off && time.Since(start) > 8*time.Minute {
-				t.Errorf("it took %v until the nodes voted again", time.Since(start))
+			if !noQuarantine && time.Since(start) > 8*time.Minute {
+				t.Errorf("quarantine lasted %v, want at most 8m", time.Since(start))
 			}
 			if next.Token() <= l.Token() {
 				t.Errorf("token %d came after %d", next.Token(), l.Token())
 			}
-			r.unlock(next)
+			q.unlock(next)
 			_ = l.Unlock()
 		})
 	}
 }
 
-// TestFirstStart: nodes that never voted cannot be told from nodes that forgot
-// all. They vote after MaxTTL, or when somebody says that nothing is at stake.
+// New nodes look the same as nodes that lost all data. They vote after MaxTTL, or once
+// a client connects with NoQuarantine.
 func TestFirstStart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, 3)
-		for _, s := range r.servers {
+		q := newMemQuorum(t, 3)
+		for _, s := range q.servers {
 			s.Forget()
 		}
-		c, _ := r.client(nil)
+		c, _ := q.client(nil)
 		err := c.Ping(t.Context())
 		if !errors.Is(err, holdfast.ErrNoQuorum) || !strings.Contains(err.Error(), "in quarantine") {
 			t.Errorf("Ping of new nodes: %v", err)
@@ -122,64 +122,62 @@ func TestFirstStart(t *testing.T) {
 		if d := time.Since(start); d < 5*time.Minute || d > 6*time.Minute {
 			t.Errorf("new nodes voted after %v", d)
 		}
-		r.unlock(r.lock(c, "n", nil))
+		q.unlock(q.lock(c, "n", nil))
 
-		for _, s := range r.servers {
+		for _, s := range q.servers {
 			s.Forget()
 		}
-		founder, _ := r.client(&quorum.Options{NoQuarantine: true})
-		if err := founder.Ping(t.Context()); err != nil {
+		bootstrap, _ := q.client(&quorum.Options{NoQuarantine: true})
+		if err := bootstrap.Ping(t.Context()); err != nil {
 			t.Errorf("Ping without quarantine: %v", err)
 		}
-		other, _ := r.client(nil)
-		r.unlock(r.lock(other, "n", nil))
+		other, _ := q.client(nil)
+		q.unlock(q.lock(other, "n", nil))
 	})
 }
 
-// TestFirstStartBesideSilence: the quarantine of new nodes begins with the first who asks
-// for a lock, also if one of the others gives no answer.
-func TestFirstStartBesideSilence(t *testing.T) {
+// The first lock request starts the quarantine of new nodes, even if one is unreachable.
+func TestFirstStartWithUnreachableNode(t *testing.T) {
 	for range 10 {
 		synctest.Test(t, func(t *testing.T) {
-			r := newRig(t, 3)
-			for _, s := range r.servers {
+			q := newMemQuorum(t, 3)
+			for _, s := range q.servers {
 				s.Forget()
 			}
-			c, links := r.client(nil)
+			c, links := q.client(nil)
 			links[0].Partition(nil)
-			if _, err := c.Mutex("n", nil).TryLock(t.Context()); !errors.Is(err, holdfast.ErrNoQuorum) || !strings.Contains(err.Error(), "none has voted before") {
+			if _, err := c.Mutex("n", nil).TryLock(t.Context()); !errors.Is(err, holdfast.ErrNoQuorum) || !strings.Contains(err.Error(), "new deployment") {
 				t.Errorf("TryLock: %v", err)
 			}
-			if standing, err := r.node(1).Standing(t.Context()); err != nil || standing.Due.IsZero() {
-				t.Errorf("node 2 is %+v, %v", standing, err)
+			if standing, err := q.node(1).Standing(t.Context()); err != nil || standing.Due.IsZero() {
+				t.Errorf("node 2: Standing = %+v, %v; want Due to be set", standing, err)
 			}
 		})
 	}
 }
 
-// TestRestartWhileAsked: a node votes, forgets that, and then tells a client that it is in
-// quarantine, who had the time from the other nodes long before. What the node has voted for
-// is over all the same when it votes again.
-func TestRestartWhileAsked(t *testing.T) {
+// A client reads the other nodes' clocks. Before its slow query reaches the last node,
+// that node votes and loses its data. The quarantine must still outlast that vote.
+func TestRestartDuringStatusQuery(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, 3)
+		q := newMemQuorum(t, 3)
 		o := &quorum.Options{MaxTTL: 5 * time.Second}
-		a, _ := r.client(o)
-		other, _ := r.client(o)
-		slow, links := r.client(o)
-		for range 2 { // the second time all nodes are waited for
+		a, _ := q.client(o)
+		other, _ := q.client(o)
+		slow, links := q.client(o)
+		for range 2 { // the second query waits for all nodes
 			links[0].Next(drivertest.Standing, drivertest.Fault{Before: 2 * time.Second})
 		}
 		if err := slow.Ping(t.Context()); err != nil {
 			t.Fatalf("Ping: %v", err)
 		}
 		time.Sleep(1900 * time.Millisecond)
-		l := r.lock(a, "n", &holdfast.MutexOptions{TTL: 5 * time.Second, NoRenew: true})
+		l := q.lock(a, "n", &holdfast.MutexOptions{TTL: 5 * time.Second, NoRenew: true})
 		synctest.Wait() // for the third vote
-		r.servers[0].Forget()
-		time.Sleep(time.Second) // until it is asked
+		q.servers[0].Forget()
+		time.Sleep(time.Second) // let the query arrive
 		for {
-			standing, err := r.node(0).Standing(t.Context())
+			standing, err := q.node(0).Standing(t.Context())
 			if err != nil {
 				t.Fatalf("Standing: %v", err)
 			}
@@ -187,12 +185,12 @@ func TestRestartWhileAsked(t *testing.T) {
 				break
 			}
 			time.Sleep(50 * time.Millisecond)
-			if err := other.Ping(t.Context()); err != nil { // which looks after the node
+			if err := other.Ping(t.Context()); err != nil { // Ping advances the admission
 				t.Fatalf("Ping: %v", err)
 			}
 		}
 		if err := l.Check(); err == nil {
-			t.Errorf("the node votes again %v before a lease ends that it voted for", time.Until(l.Deadline()))
+			t.Errorf("quarantine ended %v before a lease that the node voted for", time.Until(l.Deadline()))
 		}
 	})
 }

@@ -5,22 +5,22 @@ import (
 	"time"
 )
 
-// tokens draws the tokens that a client proposes: each greater than all that it
-// proposed or saw, and never below its clock, so that other clients' are passed
-// at the first attempt.
-type tokens struct {
+// tokenSource generates the tokens that a client proposes. Each exceeds all that the
+// client has proposed or seen. It is also at least the clock in microseconds, so that
+// the first proposal usually exceeds other clients' tokens.
+type tokenSource struct {
 	clock   func() time.Time
 	highest atomic.Int64
 }
 
-// ahead is how far ahead of the clock a token may be and still count for other
-// names: one corrupt counter must not lift them all.
-const ahead = 10 * 365 * 24 * time.Hour
+// maxTokenLead is how far ahead of the clock a token may be and still affect other
+// locks. One corrupt counter must not raise the tokens of all locks.
+const maxTokenLead = 10 * 365 * 24 * time.Hour
 
 // next returns a token above the given one.
-func (t *tokens) next(above int64) int64 {
+func (t *tokenSource) next(above int64) int64 {
 	now := t.clock()
-	if above > now.Add(ahead).UnixMicro() {
+	if above > now.Add(maxTokenLead).UnixMicro() {
 		return above + 1
 	}
 	for {
@@ -32,12 +32,12 @@ func (t *tokens) next(above int64) int64 {
 	}
 }
 
-// saw notes a token that a node told, perhaps too late for the claim that asked: the
-// next ones shall please that node, too.
-func (t *tokens) saw(token int64) {
+// observe records a token reported by a node, so that the node accepts later proposals
+// even if its reply came too late for the current claim.
+func (t *tokenSource) observe(token int64) {
 	for {
 		old := t.highest.Load()
-		if token <= old || token > t.clock().Add(ahead).UnixMicro() || t.highest.CompareAndSwap(old, token) {
+		if token <= old || token > t.clock().Add(maxTokenLead).UnixMicro() || t.highest.CompareAndSwap(old, token) {
 			return
 		}
 	}

@@ -12,109 +12,115 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/quorum/internal/protocol"
 )
 
-// tries is how often one Try asks anew while nobody has a majority.
-const tries = 4
+// maxAttempts limits the attempts of one Try while the vote is split.
+const maxAttempts = 4
 
-// Try implements driver.Store. A grant's owner is not that of the request: an
-// attempt that fails gives all votes back, and its owner must not ask again.
+// Try implements driver.Store. The grant has a different owner ID than the request: a
+// failed attempt releases its votes, and a released owner ID must not be reused.
 func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error) {
-	if err := s.enter(); err != nil {
+	if err := s.beginCall(); err != nil {
 		return driver.Grant{}, err
 	}
-	defer s.leave()
-	if err := s.acceptable(ctx, r); err != nil {
+	defer s.endCall()
+	if err := s.checkRequest(ctx, r); err != nil {
 		return driver.Grant{}, err
 	}
-	if g, ok := s.again(ctx, r); ok {
+	if g, ok := s.regrant(ctx, r); ok {
 		return g, nil
 	}
-	if err := s.keeper.contact(ctx); err != nil {
+	if err := s.monitor.ensureChecked(ctx); err != nil {
 		return driver.Grant{}, err
 	}
 	var busy *driver.Busy
 	for n := 1; ; n++ {
 		began := time.Now()
 		g, err := s.attempt(ctx, r)
-		split, ok := errors.AsType[*contested](err)
+		split, ok := errors.AsType[*protocol.SplitVoteError](err)
 		switch {
-		case !ok && busy != nil && errors.Is(err, driver.ErrUnavailable): // there was no time to hear it again
+		case !ok && busy != nil && errors.Is(err, driver.ErrUnavailable): // the retry failed, but the lock was just seen busy
 			return driver.Grant{}, busy
 		case !ok:
 			return g, err
 		}
 		busy = split.Busy
-		// Others ask at the same time. Random pauses that grow let one of them win.
+		// Other clients are proposing too. Randomized backoff lets one of them win.
 		pause := mathrand.Int64N(int64(time.Since(began)+time.Millisecond) << n)
-		if n == tries || !s.pause(ctx, time.Duration(pause)) {
+		if n == maxAttempts || !s.sleep(ctx, time.Duration(pause)) {
 			return driver.Grant{}, busy
 		}
 	}
 }
 
-// acceptable reports why r is refused before anybody is asked, or nil.
-func (s *Store) acceptable(ctx context.Context, r driver.Request) error {
+// checkRequest returns an error if r must be rejected without contacting the nodes.
+func (s *Store) checkRequest(ctx context.Context, r driver.Request) error {
 	switch {
 	case ctx.Err() != nil:
 		return fmt.Errorf("%w: %w", driver.ErrUnavailable, ctx.Err())
 	case r.Kind == driver.Permit:
-		return fmt.Errorf("%w: there are no semaphores on a quorum, since the majorities of different holders do not add up to a count: use one store for them", driver.ErrRefused)
-	case r.Kind != driver.Mutex || r.Queue:
-		return fmt.Errorf("%w: a quorum has plain mutexes, no fair ones and none of kind %v: use one store for them", driver.ErrRefused, r.Kind)
+		return fmt.Errorf("%w: a quorum does not support semaphores; use a single store", driver.ErrRefused)
+	case r.Kind != driver.Mutex:
+		return fmt.Errorf("%w: a quorum does not support %v locks; use a single store", driver.ErrRefused, r.Kind)
+	case r.Queue:
+		return fmt.Errorf("%w: a quorum does not support fair locks; use a single store", driver.ErrRefused)
 	case r.TTL > s.options.MaxTTL:
-		return fmt.Errorf("%w: ttl %v is longer than max_ttl, which is %v", driver.ErrRefused, r.TTL, s.options.MaxTTL)
+		return fmt.Errorf("%w: TTL %v exceeds Options.MaxTTL (%v)", driver.ErrRefused, r.TTL, s.options.MaxTTL)
 	case !r.NotAfter.IsZero() && !time.Now().Before(r.NotAfter):
-		return fmt.Errorf("%w %w: the request came too late", driver.ErrRefused, driver.ErrTemporary)
+		return fmt.Errorf("%w %w: the request expired before it was sent", driver.ErrRefused, driver.ErrTemporary)
 	}
 	return nil
 }
 
-// again answers an owner that has the name already.
-func (s *Store) again(ctx context.Context, r driver.Request) (g driver.Grant, ok bool) {
-	e := s.granted.find(r.Name, r.Owner)
-	if e == nil {
+// regrant handles a repeated Try by the current holder: it renews the hold and returns
+// the grant again.
+func (s *Store) regrant(ctx context.Context, r driver.Request) (g driver.Grant, ok bool) {
+	d := s.holds.find(r.Name, r.Owner)
+	if d == nil {
 		return g, false
 	}
 	s.Renew(ctx, []driver.Hold{{Name: r.Name, Owner: r.Owner, TTL: r.TTL}}, func(_ int, v driver.Validity, err error) {
 		if err == nil {
-			g, ok = e.grant(r, v), true
+			g, ok = d.grant(r, v), true
 		}
 	})
 	return g, ok
 }
 
-// Leave implements driver.Leaver: who waits for votes looks at ctx as well.
+// Leave implements driver.Leaver. It does nothing, because Try already returns when
+// its context is canceled.
 func (s *Store) Leave(string) {}
 
-// attempt is one claim, with an owner of its own.
+// attempt runs one claim under a new owner ID.
 func (s *Store) attempt(ctx context.Context, r driver.Request) (driver.Grant, error) {
-	e := &errand{s: s, name: r.Name, claim: newClaim(len(s.nodes), freshOwner(r.Owner), r.TTL, s.tokens.next)}
-	e.claim.seen = r.Floor
-	told := make(chan verdict, 1)
-	e.send(e.take(ctx, patience(ctx, r), func(c *claim) []message {
-		return c.propose(func(v verdict) { told <- v })
+	d := &dispatcher{s: s, name: r.Name, claim: protocol.NewClaim(len(s.nodes), freshOwner(r.Owner), r.TTL, s.tokens.next)}
+	d.claim.SetFloor(r.Floor)
+	results := make(chan protocol.Result, 1)
+	d.send(d.start(ctx, proposalDeadline(ctx, r), func(c *protocol.Claim) []protocol.Request {
+		return c.Propose(func(v protocol.Result) { results <- v })
 	}))
 	select {
-	case v := <-told:
-		if v.err != nil {
-			return driver.Grant{}, s.explain(v.err)
+	case v := <-results:
+		if v.Err != nil {
+			return driver.Grant{}, s.driverError(v.Err)
 		}
-		g := e.grant(r, v.validity)
-		s.granted.add(e, r.Owner, g.Hold.Owner)
+		g := d.grant(r, v.Validity)
+		s.holds.add(d, r.Owner, g.Hold.Owner)
 		return g, nil
 	case <-ctx.Done():
-		return driver.Grant{}, fmt.Errorf("%w: %w", s.explain(e.abandon()), ctx.Err())
+		return driver.Grant{}, fmt.Errorf("%w: %w", s.driverError(d.abandon()), ctx.Err())
 	case <-s.closed:
-		e.abandon()
+		d.abandon()
 		return driver.Grant{}, driver.ErrClosed
 	}
 }
 
-// patience is until when a node has to answer a proposal: nearly as long as the
-// caller waits, who is told more if the answers are all in, and at most half of the
-// TTL. A slow node is only waited for when there is no majority without it.
-func patience(ctx context.Context, r driver.Request) time.Time {
+// proposalDeadline returns the deadline for replies to a proposal. It is less than
+// half the TTL away. It also precedes the caller's deadline, so that the error can
+// give the outcome on every node. It matters only if a slow node is needed for a
+// majority.
+func proposalDeadline(ctx context.Context, r driver.Request) time.Time {
 	now := time.Now()
 	left := r.TTL / 2
 	if end, ok := ctx.Deadline(); ok {
@@ -126,44 +132,31 @@ func patience(ctx context.Context, r driver.Request) time.Time {
 	return now.Add(left / 10 * 9)
 }
 
-// abandon gives back what the nodes have granted, or still do. It returns how they
-// have voted until now.
-func (e *errand) abandon() error {
-	e.mu.Lock()
-	votes := &noQuorum{e.claim.votes()}
-	ms := e.claim.abandon()
-	e.mu.Unlock()
-	e.send(ms)
+// abandon releases the votes won so far and any that arrive later. It returns an error
+// with the current outcome on each node.
+func (d *dispatcher) abandon() error {
+	d.mu.Lock()
+	votes := &protocol.NoQuorumError{Errs: d.claim.Votes()}
+	reqs := d.claim.Abandon()
+	d.mu.Unlock()
+	d.send(reqs)
 	return votes
 }
 
-func (e *errand) grant(r driver.Request, v driver.Validity) driver.Grant {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	token := e.claim.token
+func (d *dispatcher) grant(r driver.Request, v driver.Validity) driver.Grant {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	token := d.claim.Token()
 	return driver.Grant{
-		Hold:  driver.Hold{Name: r.Name, Kind: r.Kind, Owner: e.claim.owner, Token: token, TTL: r.TTL, NotAfter: r.NotAfter},
+		Hold:  driver.Hold{Name: r.Name, Kind: r.Kind, Owner: d.claim.Owner(), Token: token, TTL: r.TTL, NotAfter: r.NotAfter},
 		First: token, Last: token, Validity: v,
 	}
 }
 
-// freshOwner returns an owner id of the same client that no request has named.
+// freshOwner returns an unused owner ID with the same client ID as owner.
 func freshOwner(owner string) string {
 	var b [8]byte
 	_, _ = rand.Read(b[:]) // never fails
 	client, _, _ := strings.Cut(owner, ":")
 	return client + ":" + strconv.FormatUint(binary.BigEndian.Uint64(b[:])>>1, 10)
-}
-
-// pause reports false if ctx or the store ended meanwhile.
-func (s *Store) pause(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return true
-	case <-ctx.Done():
-	case <-s.closed:
-	}
-	return false
 }

@@ -8,21 +8,21 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 )
 
-// stagger is how far apart those who wait for a name ask again, at most: at once
-// they would take the votes from each other.
-const stagger = 5 * time.Millisecond
+// maxWakeJitter bounds the random delay before a waiter retries. Waiters that retried
+// at once would split the vote.
+const maxWakeJitter = 5 * time.Millisecond
 
-// glance is how often who waits asks again while fewer nodes than a majority
-// refuse the name: one that was silent may answer now.
-const glance = time.Second
+// pollInterval is how often a waiter retries if only a minority reported the lock as
+// busy. An unreachable node may have recovered by then.
+const pollInterval = time.Second
 
-// Wait implements driver.Store: it waits at each node that refused the name, and
-// for the first of them that thinks it worth another try.
+// Wait implements driver.Store. It waits on every node that reported the lock as busy,
+// and returns when the first of them signals.
 func (s *Store) Wait(ctx context.Context, r driver.Request, b *driver.Busy) error {
-	if err := s.enter(); err != nil {
+	if err := s.beginCall(); err != nil {
 		return err
 	}
-	defer s.leave()
+	defer s.endCall()
 	if err := ctx.Err(); err != nil {
 		return err
 	}
@@ -32,7 +32,7 @@ func (s *Store) Wait(ctx context.Context, r driver.Request, b *driver.Busy) erro
 	}
 	waiting, stop := context.WithCancel(ctx)
 	signal, n := make(chan struct{}, len(s.nodes)), 0
-	over := make(chan struct{}, len(s.nodes))
+	done := make(chan struct{}, len(s.nodes))
 	for i, b := range seen {
 		if b != nil {
 			n++
@@ -40,31 +40,31 @@ func (s *Store) Wait(ctx context.Context, r driver.Request, b *driver.Busy) erro
 				if s.nodes[i].Wait(waiting, r, b) == nil {
 					signal <- struct{}{}
 				}
-				over <- struct{}{}
+				done <- struct{}{}
 			})
 		}
 	}
 	defer func() {
 		stop()
 		for range n {
-			<-over // nothing is left behind
+			<-done // no goroutine outlives the call
 		}
 	}()
 	if n > 0 {
-		var again <-chan time.Time
+		var pollTimer <-chan time.Time
 		if n <= len(s.nodes)/2 {
-			timer := time.NewTimer(glance)
+			timer := time.NewTimer(pollInterval)
 			defer timer.Stop()
-			again = timer.C
+			pollTimer = timer.C
 		}
 		select {
 		case <-signal:
-		case <-again:
+		case <-pollTimer:
 		case <-ctx.Done():
 		case <-s.closed:
 		}
 	}
-	s.pause(ctx, rand.N(stagger))
+	s.sleep(ctx, rand.N(maxWakeJitter))
 	if s.isClosed() {
 		return driver.ErrClosed
 	}

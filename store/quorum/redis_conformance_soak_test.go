@@ -18,18 +18,18 @@ import (
 	"github.com/holdfast-go/holdfast/store/redisstore"
 )
 
-// TestConformanceOnRedis: the same on real servers: three with one layout, and
-// five with the other.
+// TestConformanceOnRedis runs the conformance suite on three Redis servers with the
+// hash layout and on five with the string layout.
 func TestConformanceOnRedis(t *testing.T) {
 	servers := make([]*redistest.Server, 5)
 	for i := range servers {
 		servers[i] = redistest.Start(t, redistest.Spec{})
 	}
-	var all sync.WaitGroup // most of the time they sleep
+	var all sync.WaitGroup // run concurrently, since the suites mostly sleep
 	for n, layout := range map[int]redisstore.Layout{3: redisstore.HashLayout, 5: redisstore.StringLayout} {
 		all.Go(func() {
 			t.Run(fmt.Sprint(n), func(t *testing.T) {
-				// A node has half of the shortest TTL to answer: longer than a busy machine stalls.
+				// A node must reply within half the shortest TTL, so allow for a busy machine.
 				drivertest.Run(t, drivertest.Harness{Place: onRedis(servers[:n], layout), Unit: 2 * time.Second})
 			})
 		})
@@ -37,7 +37,7 @@ func TestConformanceOnRedis(t *testing.T) {
 	all.Wait()
 }
 
-// onRedis prepares names of their own on the servers.
+// onRedis returns a Harness.Place function that gives each case its own key prefix.
 func onRedis(servers []*redistest.Server, layout redisstore.Layout) func(testing.TB) func() driver.Store {
 	return func(tb testing.TB) func() driver.Store {
 		prefix := rand.Text() + ":"
@@ -52,7 +52,7 @@ func onRedis(servers []*redistest.Server, layout redisstore.Layout) func(testing
 				}
 				stores[i] = store
 			}
-			s, err := quorum.NewStore(stores, &quorum.Options{NoQuarantine: true}) // they are new
+			s, err := quorum.NewStore(stores, &quorum.Options{NoQuarantine: true}) // the servers are new
 			if err != nil {
 				tb.Fatalf("NewStore: %v", err)
 			}

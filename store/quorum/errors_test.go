@@ -7,15 +7,14 @@ import (
 	"github.com/holdfast-go/holdfast"
 )
 
-// Without a majority an error names each reason once, and calls nothing
-// unreachable that answered.
-func TestMinority(t *testing.T) {
+// The error lists each reason once and does not call nodes unreachable if they replied.
+func TestNoMajorityError(t *testing.T) {
 	s := &Store{nodes: []*node{{name: "a"}, {name: "b"}, {name: "c"}}}
-	err := s.minority("vote", []string{"in quarantine", "", "in quarantine"})
+	err := s.noMajority("vote", []string{"in quarantine", "", "in quarantine"})
 	if want := "no quorum: 2 of 3 nodes must vote; a, c: in quarantine"; err.Error() != want {
-		t.Errorf("%q, want %q", err, want)
+		t.Errorf("error = %q, want %q", err, want)
 	}
 	if !errors.Is(err, holdfast.ErrNoQuorum) || !errors.Is(err, holdfast.ErrUnavailable) {
-		t.Errorf("%v matches not both ErrNoQuorum and ErrUnavailable", err)
+		t.Errorf("error %v should match both ErrNoQuorum and ErrUnavailable", err)
 	}
 }

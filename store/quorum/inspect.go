@@ -1,0 +1,176 @@
+package quorum
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/quorum/internal/protocol"
+)
+
+// nodeNames lists the nodes in votes, in their configured order.
+func (s *Store) nodeNames(votes []nodeHolding) string {
+	var names []string
+	for i, n := range s.nodes {
+		if slices.ContainsFunc(votes, func(v nodeHolding) bool { return v.node == i }) {
+			names = append(names, n.name)
+		}
+	}
+	return strings.Join(names, ", ")
+}
+
+// nodeHolding is a hold as reported by one node.
+type nodeHolding struct {
+	node int
+	driver.Holding
+}
+
+// Inspect implements driver.Inspector. It returns the holds that are on a majority of
+// the nodes, assuming that unreachable nodes have them too. If a majority is
+// unreachable, it returns the holds on the other nodes, marked Unsure. If those have
+// none it fails, because a minority cannot prove that a lock is free.
+func (s *Store) Inspect(ctx context.Context, name string) ([]driver.Holding, error) {
+	if err := s.beginCall(); err != nil {
+		return nil, err
+	}
+	defer s.endCall()
+	all, unreachable, err := s.inspectNodes(ctx, name)
+	var found []driver.Holding
+	for _, votes := range all {
+		if len(votes)+unreachable > len(s.nodes)/2 {
+			h := mergeHoldings(votes, len(s.nodes)/2+1)
+			h.Votes, h.Unsure = s.nodeNames(votes), err != nil
+			found = append(found, h)
+		}
+	}
+	if len(found) == 0 {
+		return nil, err
+	}
+	slices.SortFunc(found, func(a, b driver.Holding) int { return cmp.Compare(a.Name, b.Name) })
+	return found, nil
+}
+
+// inspectNodes returns, by lock name, the holds of the owner with the most nodes. If a
+// majority is unreachable, it returns an error along with the partial result.
+func (s *Store) inspectNodes(ctx context.Context, name string) (all map[string][]nodeHolding, unreachable int, err error) {
+	holdings, errs := queryAll(ctx, s, func(ctx context.Context, n *node) ([]driver.Holding, error) { return n.Inspect(ctx, name) })
+	owners := map[string]map[string][]nodeHolding{}
+	for i, hs := range holdings {
+		if errs[i] != nil {
+			unreachable++
+			continue
+		}
+		for _, h := range hs {
+			if owners[h.Name] == nil {
+				owners[h.Name] = map[string][]nodeHolding{}
+			}
+			owners[h.Name][h.Owner] = append(owners[h.Name][h.Owner], nodeHolding{i, h})
+		}
+	}
+	if unreachable > (len(s.nodes)-1)/2 {
+		err = s.driverError(&protocol.NoQuorumError{Errs: errs})
+	}
+	all = map[string][]nodeHolding{}
+	for name, byOwner := range owners {
+		for _, votes := range byOwner {
+			if len(votes) > len(all[name]) {
+				all[name] = votes
+			}
+		}
+	}
+	return all, unreachable, err
+}
+
+// mergeHoldings combines the nodes' reports of one hold. The hold lasts as long as a
+// majority keeps it. The most common token wins, because a repaired node may report a
+// later one.
+func mergeHoldings(votes []nodeHolding, majority int) driver.Holding {
+	slices.SortFunc(votes, func(a, b nodeHolding) int { return cmp.Compare(b.Left, a.Left) })
+	h := votes[min(majority, len(votes))-1].Holding
+	most := 0
+	for _, v := range votes {
+		n := 0
+		for _, x := range votes {
+			if x.Token == v.Token {
+				n++
+			}
+		}
+		if n > most {
+			most, h.Token = n, v.Token
+		}
+		if h.Client.ID == "" {
+			h.Client = v.Client
+		}
+		h.Revoked = h.Revoked || v.Revoked
+		h.Resting = h.Resting || v.Resting
+		h.Waiters = max(h.Waiters, v.Waiters)
+	}
+	h.Since = grantTime(votes, h.Token)
+	return h
+}
+
+// grantTime estimates when a hold was granted, or returns zero if that is unknown.
+//
+// A token is normally the proposing client's clock. A token in the future was raised
+// above an earlier one, so the time reported by a node is used instead. A node may
+// have derived that time from the token as if it had issued it. Times older than
+// MaxClockLead are therefore ignored: no token stays ahead of the clock for longer.
+func grantTime(votes []nodeHolding, token int64) time.Time {
+	at := time.UnixMicro(token)
+	if time.Until(at) < time.Second {
+		return at
+	}
+	for _, v := range votes {
+		if v.Token == token && time.Since(v.Since) < protocol.MaxClockLead {
+			return v.Since
+		}
+	}
+	return time.Time{}
+}
+
+// Break implements driver.Breaker. It revokes the hold on each node with the token
+// that this node reports.
+func (s *Store) Break(ctx context.Context, name, owner string, token int64, now bool) error {
+	if err := s.beginCall(); err != nil {
+		return err
+	}
+	defer s.endCall()
+	all, unreachable, err := s.inspectNodes(ctx, name)
+	if err != nil {
+		return err
+	}
+	votes := all[name]
+	if len(votes)+unreachable <= len(s.nodes)/2 || len(votes) == 0 || votes[0].Owner != owner || mergeHoldings(votes, len(s.nodes)/2+1).Token != token {
+		return driver.ErrGone
+	}
+	tokens := map[*node]int64{}
+	for _, v := range votes {
+		tokens[s.nodes[v.node]] = v.Token
+	}
+	_, errs := queryAll(ctx, s, func(ctx context.Context, n *node) (struct{}, error) {
+		at, ok := tokens[n]
+		if !ok {
+			return struct{}{}, nil
+		}
+		err := n.Break(ctx, name, owner, at, now)
+		if errors.Is(err, driver.ErrGone) {
+			err = nil // already released or revoked
+		}
+		return struct{}{}, err
+	})
+	unreachable = 0
+	for _, err := range errs {
+		if err != nil {
+			unreachable++
+		}
+	}
+	if unreachable > (len(s.nodes)-1)/2 {
+		return fmt.Errorf("lock may be revoked on only some nodes: %w; try again", s.driverError(&protocol.NoQuorumError{Errs: errs}))
+	}
+	return nil
+}

@@ -1,0 +1,56 @@
+package protocol
+
+import (
+	"errors"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/driver"
+)
+
+// Placeholders for the outcome on a node that has not replied.
+var (
+	ErrNotSent = errors.New("no request sent")
+	ErrPending = errors.New("no reply yet")
+)
+
+// NoQuorumError means that too few nodes gave a usable reply. Errs has the outcome on
+// each node.
+type NoQuorumError struct{ Errs []error }
+
+func (*NoQuorumError) Error() string { return holdfast.ErrNoQuorum.Error() }
+
+// SplitVoteError means that no owner has a majority, usually because several clients
+// proposed at once.
+type SplitVoteError struct{ *driver.Busy }
+
+func (e *SplitVoteError) Unwrap() error { return e.Busy }
+
+// LatestToken returns the token that a node reported with its refusal, or 0.
+func LatestToken(err error) int64 {
+	if busy, ok := errors.AsType[*driver.Busy](err); ok {
+		return busy.Token
+	}
+	if outdated, ok := errors.AsType[*driver.Outdated](err); ok {
+		return outdated.Last
+	}
+	return 0
+}
+
+// OutcomeUnknown reports whether a request that failed with err may have executed, or
+// may still execute.
+func OutcomeUnknown(err error) bool {
+	_, isBusy := errors.AsType[*driver.Busy](err)
+	return err != nil && !isBusy && !isOutdated(err) && !isLost(err) &&
+		!errors.Is(err, driver.ErrRefused) && !errors.Is(err, driver.ErrUnavailable)
+}
+
+// isLost reports whether err means that the node does not have the hold.
+func isLost(err error) bool {
+	return errors.Is(err, driver.ErrGone) || errors.Is(err, driver.ErrRevoked) ||
+		errors.Is(err, driver.ErrKind) || errors.Is(err, driver.ErrCorrupt)
+}
+
+func isOutdated(err error) bool {
+	_, ok := errors.AsType[*driver.Outdated](err)
+	return ok
+}

@@ -1,0 +1,278 @@
+package quorum
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/quorum/internal/protocol"
+)
+
+// nodeMonitor checks the nodes and ends their quarantines. It runs once before the
+// first lock. When a node reports a quarantine, it runs in the background until all
+// reachable nodes vote.
+type nodeMonitor struct {
+	s        *Store
+	verified atomic.Bool                  // a check found a voting majority
+	failure  atomic.Pointer[checkFailure] // set while the nodes are not independent
+	running  atomic.Bool                  // the background goroutine is running
+
+	admissionLock chan struct{} // cancelable mutex that guards admission
+	admission     protocol.Admission
+}
+
+// checkFailure is a cached configuration error. It expires, because an operator may
+// fix the cause.
+type checkFailure struct {
+	err error
+	at  time.Time
+}
+
+func (m *nodeMonitor) init(s *Store) {
+	m.s, m.admissionLock = s, make(chan struct{}, 1)
+	m.admission = protocol.Admission{MaxTTL: s.options.MaxTTL, NoQuarantine: s.options.NoQuarantine}
+}
+
+// ensureChecked verifies that the nodes form a quorum. It caches success, and caches a
+// configuration error for protocol.UnfitInterval.
+func (m *nodeMonitor) ensureChecked(ctx context.Context) error {
+	f := m.failure.Load()
+	switch {
+	case f != nil && time.Since(f.at) < protocol.UnfitInterval:
+		return f.err
+	case f == nil && m.verified.Load():
+		return nil
+	}
+	return m.check(ctx)
+}
+
+// checkIndependent calls Store.checkIndependent and caches the result.
+func (m *nodeMonitor) checkIndependent(statuses []protocol.NodeStatus) error {
+	err := m.s.checkIndependent(statuses)
+	if err != nil {
+		m.failure.Store(&checkFailure{err, time.Now()})
+	} else {
+		m.failure.Store(nil)
+	}
+	return err
+}
+
+// check queries the nodes and advances their admission as far as possible without
+// waiting. It returns nil if a majority votes.
+func (m *nodeMonitor) check(ctx context.Context) error {
+	for {
+		queried := time.Now()
+		statuses := m.queryStatus(ctx, m.s.majorityVotes)
+		if err := m.checkIndependent(statuses); err != nil {
+			return err
+		}
+		if m.s.majorityVotes(statuses) {
+			m.verified.Store(true)
+			if m.s.needsMonitoring(statuses) {
+				m.start()
+			}
+			return nil
+		}
+		recheck, err := m.advanceAdmission(ctx, statuses, queried)
+		if err != nil {
+			return err
+		}
+		if recheck != 0 {
+			m.start()
+			return m.s.tooFewVoters(statuses)
+		}
+	}
+}
+
+// start starts the background goroutine unless it is running.
+func (m *nodeMonitor) start() {
+	if m.running.CompareAndSwap(false, true) && !m.s.goBackground(m.run) {
+		m.running.Store(false)
+	}
+}
+
+func (m *nodeMonitor) run() {
+	defer m.running.Store(false)
+	for m.s.beginCall() == nil {
+		queried := time.Now()
+		statuses := m.queryStatus(m.s.ctx, func([]protocol.NodeStatus) bool { return false })
+		m.s.endCall()
+		if m.checkIndependent(statuses) != nil {
+			return
+		}
+		recheck, err := m.advanceAdmission(m.s.ctx, statuses, queried)
+		recheck = min(recheck, m.s.options.MaxTTL/10) // another node may restart meanwhile
+		if err != nil || recheck < 0 || !m.s.sleep(m.s.ctx, recheck) {
+			return
+		}
+	}
+}
+
+// statusTimeout bounds Standing, Quarantine and Admit requests.
+const statusTimeout = 3 * time.Second
+
+// queryStatus returns each node's status. It waits for all replies, or for voteGrace
+// after enough reports true. It returns ahead of the deadline of ctx, so that the
+// caller has time to act on the result.
+func (m *nodeMonitor) queryStatus(ctx context.Context, enough func([]protocol.NodeStatus) bool) []protocol.NodeStatus {
+	ctx, cancel := context.WithTimeout(ctx, time.Until(deadline(ctx))/10*9)
+	defer cancel()
+	type reply struct {
+		i int
+		protocol.NodeStatus
+	}
+	s := m.s
+	statuses, replies := make([]protocol.NodeStatus, len(s.nodes)), make(chan reply, len(s.nodes))
+	for i, n := range s.nodes {
+		statuses[i].Err = protocol.ErrPending
+		if reason := n.unfit.Load(); reason != nil {
+			statuses[i].Unfit = *reason // kept unless the node replies
+		}
+		s.requests.Go(func() {
+			ctx, cancel := s.requestContext(ctx, time.Now().Add(statusTimeout))
+			defer cancel()
+			standing, err := n.Standing(ctx)
+			if err == nil {
+				n.unfit.Store(&standing.Unfit)
+			}
+			replies <- reply{i, protocol.NodeStatus{Standing: standing, Err: err}}
+		})
+	}
+	var late <-chan time.Time
+	for range s.nodes {
+		select {
+		case r := <-replies:
+			if statuses[r.i].Err = r.Err; r.Err == nil {
+				statuses[r.i] = r.NodeStatus
+			}
+		case <-late:
+			return statuses
+		case <-ctx.Done():
+			return statuses
+		case <-s.closed:
+			return statuses
+		}
+		if late == nil && enough(statuses) {
+			timer := time.NewTimer(voteGrace)
+			defer timer.Stop()
+			late = timer.C
+		}
+	}
+	return statuses
+}
+
+// advanceAdmission sends the next admission requests. It returns the delay before the
+// next query, which is negative if none is needed.
+//
+// The nodes' clocks may have been read as early as queried, and a node may have voted
+// and restarted since. The time since then is therefore added to a new quarantine.
+func (m *nodeMonitor) advanceAdmission(ctx context.Context, statuses []protocol.NodeStatus, queried time.Time) (recheck time.Duration, err error) {
+	select {
+	case m.admissionLock <- struct{}{}:
+		defer func() { <-m.admissionLock }()
+	case <-ctx.Done():
+		return 0, fmt.Errorf("%w: %w", driver.ErrUnavailable, ctx.Err())
+	case <-m.s.closed:
+		return 0, driver.ErrClosed
+	}
+	actions, recheck := m.admission.Plan(statuses)
+	for _, x := range actions {
+		ctx, cancel := m.s.requestContext(ctx, time.Now().Add(statusTimeout))
+		n := m.s.nodes[x.Node]
+		if x.Admit {
+			err = n.Admit(ctx, x.Run, x.Floor)
+			recheck = 0 // confirm that the node votes
+		} else {
+			err = n.Quarantine(ctx, x.Run, x.Due.Add(time.Since(queried)))
+		}
+		cancel()
+		if err != nil {
+			return statusTimeout, nil // the next query shows the outcome
+		}
+	}
+	return recheck, nil
+}
+
+func (s *Store) majorityVotes(statuses []protocol.NodeStatus) bool {
+	n := 0
+	for _, x := range statuses {
+		if x.CanVote() {
+			n++
+		}
+	}
+	return n > len(statuses)/2
+}
+
+// needsMonitoring reports whether a node has yet to reply, or replied but cannot vote.
+func (s *Store) needsMonitoring(statuses []protocol.NodeStatus) bool {
+	for _, x := range statuses {
+		if x.Err == protocol.ErrPending || x.Err == nil && !x.CanVote() {
+			return true
+		}
+	}
+	return false
+}
+
+// checkIndependent returns an error if two nodes are the same server or share data,
+// since one fault would then affect several votes.
+func (s *Store) checkIndependent(statuses []protocol.NodeStatus) error {
+	for i, x := range statuses {
+		for j, y := range statuses[:i] {
+			switch {
+			case x.Err != nil || y.Err != nil:
+			case x.Run != "" && x.Run == y.Run:
+				return &dependentNodesError{
+					cause:  fmt.Sprintf("%s and %s are the same server", s.nodes[j].name, s.nodes[i].name),
+					remedy: "list each server once",
+				}
+			case x.Kin != "" && x.Kin == y.Kin:
+				return &dependentNodesError{
+					cause:  fmt.Sprintf("%s and %s replicate the same data", s.nodes[j].name, s.nodes[i].name),
+					remedy: "use independent masters",
+				}
+			}
+		}
+	}
+	return nil
+}
+
+// tooFewVoters returns an error that gives each node's reason for not voting.
+func (s *Store) tooFewVoters(statuses []protocol.NodeStatus) error {
+	reasons, unusable := make([]string, len(statuses)), 0
+	for i, x := range statuses {
+		switch {
+		case x.Err != nil:
+			reasons[i] = x.Err.Error()
+			unusable++
+		case x.Unfit != "":
+			reasons[i] = x.Unfit
+			unusable++ // disabling the quarantine would not help
+		case !x.Voting && x.Due.IsZero():
+			reasons[i] = fmt.Sprintf("in quarantine for %v because it may have lost locks", s.options.MaxTTL)
+		case !x.Voting:
+			reasons[i] = fmt.Sprintf("in quarantine until %s because it may have lost locks", x.Due.UTC().Format("15:04:05 MST"))
+		}
+	}
+	err := s.noMajority("vote", reasons)
+	if unusable <= len(statuses)/2 && !slices.ContainsFunc(statuses, func(x protocol.NodeStatus) bool { return x.Err == nil && !x.New }) {
+		err = fmt.Errorf("%w; if this is a new deployment and no lock is held, connect once with quarantine=off (NoQuarantine in Go)", err)
+	}
+	return err
+}
+
+// Ping implements driver.Pinger. It returns nil if a majority of the nodes votes.
+func (s *Store) Ping(ctx context.Context) error {
+	if err := s.beginCall(); err != nil {
+		return err
+	}
+	defer s.endCall()
+	err := s.monitor.check(ctx)
+	if err != nil && ctx.Err() != nil && !errors.Is(err, driver.ErrRefused) {
+		return fmt.Errorf("%w: %w", ctx.Err(), err)
+	}
+	return err
+}
