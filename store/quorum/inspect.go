@@ -121,6 +121,9 @@ func mergeHoldings(votes []nodeHolding, majority int) driver.Holding {
 // have derived that time from the token as if it had issued it. Times older than
 // MaxClockLead are therefore ignored: no token stays ahead of the clock for longer.
 func grantTime(votes []nodeHolding, token int64) time.Time {
+	if token == 0 { // a foreign hold has no token
+		return time.Time{}
+	}
 	at := time.UnixMicro(token)
 	if time.Until(at) < time.Second {
 		return at
