@@ -15,13 +15,12 @@ import (
 	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
-// A build makes a driver ready to run and returns its command and the folder to
-// run it in.
+// A build compiles or installs a driver, and returns its command line and working
+// directory.
 type build func(testing.TB) (argv []string, dir string)
 
-// Cached makes a folder of what the commands build from a copy of the folder src,
-// or returns the one that this machine has built from the same files by the same
-// commands. The commands run in the folder.
+// Cached runs commands in a copy of the directory src and returns the copy's path. The
+// result is reused while the files and commands are unchanged.
 func Cached(tb testing.TB, src string, commands ...[]string) string {
 	tb.Helper()
 	dir, err := cached(src, commands)
@@ -74,7 +73,7 @@ func execute(dir string, argv []string) error {
 	return err
 }
 
-// cacheDir is where drivers are built.
+// cacheDir returns the directory in which drivers are built.
 func cacheDir() (string, error) {
 	base, err := os.UserCacheDir()
 	if err != nil {
@@ -84,7 +83,7 @@ func cacheDir() (string, error) {
 	return base, os.MkdirAll(base, 0o755)
 }
 
-// lockFile keeps other processes out until unlock.
+// lockFile acquires an exclusive flock on the named file.
 func lockFile(name string) (unlock func(), err error) {
 	f, err := os.OpenFile(name, os.O_CREATE|os.O_RDWR, 0o644)
 	if err != nil {
@@ -96,7 +95,7 @@ func lockFile(name string) (unlock func(), err error) {
 	return func() { _ = f.Close() }, nil
 }
 
-// fingerprint tells the content of a folder and a list of commands.
+// fingerprint hashes the files in src and the commands.
 func fingerprint(src string, commands [][]string) (string, error) {
 	h := sha256.New()
 	fmt.Fprintln(h, commands)
@@ -112,21 +111,21 @@ func fingerprint(src string, commands [][]string) (string, error) {
 	return hex.EncodeToString(h.Sum(nil))[:16], err
 }
 
-// ownDir is where go build puts what contains Holdfast. Each checkout has its own:
-// tests of two may run at once, and each is about its own code.
-func ownDir(name string) (string, error) {
+// checkoutDir returns the output directory for binaries that include Holdfast. It is
+// specific to this checkout, so that concurrent runs each test their own code.
+func checkoutDir(name string) (string, error) {
 	base, err := cacheDir()
 	if err != nil {
 		return "", err
 	}
-	here, err := os.Getwd()
-	sum := sha256.Sum256([]byte(here))
+	wd, err := os.Getwd()
+	sum := sha256.Sum256([]byte(wd))
 	return filepath.Join(base, name+"-"+hex.EncodeToString(sum[:8])), err
 }
 
-// goDrivers builds all drivers in Go. go build does nothing if nothing changed.
+// goDrivers builds all Go drivers, relying on Go's build cache.
 var goDrivers = sync.OnceValues(func() (string, error) {
-	dir, err := ownDir("go")
+	dir, err := checkoutDir("go")
 	if err != nil {
 		return "", err
 	}
@@ -142,9 +141,9 @@ var goDrivers = sync.OnceValues(func() (string, error) {
 	return dir, err
 })
 
-// command is the program holdfast.
-var command = sync.OnceValues(func() (string, error) {
-	dir, err := ownDir("command")
+// buildCommand builds the holdfast command and returns its path.
+var buildCommand = sync.OnceValues(func() (string, error) {
+	dir, err := checkoutDir("command")
 	if err != nil {
 		return "", err
 	}
@@ -158,8 +157,8 @@ var command = sync.OnceValues(func() (string, error) {
 	return name, err
 })
 
-// inGo is the driver drivers/go/NAME.
-func inGo(name string) build {
+// goDriver builds drivers/go/NAME.
+func goDriver(name string) build {
 	return func(tb testing.TB) ([]string, string) {
 		tb.Helper()
 		dir, err := goDrivers()
@@ -170,8 +169,8 @@ func inGo(name string) build {
 	}
 }
 
-// inPython is the driver drivers/python/FILE.
-func inPython(file string) build {
+// pythonDriver installs drivers/python/FILE.
+func pythonDriver(file string) build {
 	return func(tb testing.TB) ([]string, string) {
 		tb.Helper()
 		testutil.NeedCommand(tb, "python3")
@@ -182,8 +181,8 @@ func inPython(file string) build {
 	}
 }
 
-// inNode is the driver drivers/node/FILE.
-func inNode(file string) build {
+// nodeDriver installs drivers/node/FILE.
+func nodeDriver(file string) build {
 	return func(tb testing.TB) ([]string, string) {
 		tb.Helper()
 		testutil.NeedCommand(tb, "node")
@@ -193,9 +192,8 @@ func inNode(file string) build {
 	}
 }
 
-// inJava is the driver of the module in drivers/java, with its class Driver in the
-// package.
-func inJava(module, pkg string) build {
+// javaDriver builds a Maven module in drivers/java whose main class is pkg.Driver.
+func javaDriver(module, pkg string) build {
 	return func(tb testing.TB) ([]string, string) {
 		tb.Helper()
 		testutil.NeedCommand(tb, "javac")

@@ -12,37 +12,37 @@ import (
 	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
-// Counting is the reply to count.
-type Counting struct {
+// countResult is the value of a reply to count.
+type countResult struct {
 	Done    int        `json:"done"`
 	MaxWait int64      `json:"maxwait"`
 	Holds   [][2]int64 `json:"holds"`
 }
 
-// counting is locked by the test that counts: who gets the lock shall not depend
-// on who gets the processor.
-var counting sync.Mutex
+// counterMu serializes the counter tests, so that CPU contention does not decide which
+// side acquires the lock.
+var counterMu sync.Mutex
 
 // stopValue is the value of the counter at which the drivers stop. They never count
 // that far: the test sets it, so that no side can finish before the other has begun.
 const stopValue = 1_000_000_000
 
-// TestCounter has threads of a peer and of two Holdfast processes increment a number
-// that only the lock guards. No update is lost, no holds overlap and neither side
-// starves. The TTL is endless, so expiry cannot make up for a missed release.
+// TestCounter has threads of a peer and of two Holdfast processes increment a counter
+// under the lock. No update is lost, no holds overlap and neither side starves. The
+// TTL outlasts the test, so expiry cannot hide a missed release.
 func TestCounter(t *testing.T) {
 	eachPeer(t, func(p pair) {
 		total := 2000
 		if p.peer.Fair {
 			total = 10_000
 		}
-		counting.Lock()
-		defer counting.Unlock()
+		counterMu.Lock()
+		defer counterMu.Unlock()
 		n, results := p.compete(testutil.Rounds(p, total, total))
 		theirs, ours := results[0].Done, results[1].Done+results[2].Done
 		p.Logf("%d increments: %s %d, Holdfast %d", n, p.peer.Name, theirs, ours)
 		if theirs+ours != n {
-			p.Errorf("the number is %d after %d + %d increments", n, theirs, ours)
+			p.Errorf("the counter is %d after %d + %d increments", n, theirs, ours)
 		}
 		if least := min(theirs, ours); least == 0 || p.peer.Fair && 5*least < n {
 			p.Errorf("one side got too few of the grants: %d and %d", theirs, ours)
@@ -52,37 +52,37 @@ func TestCounter(t *testing.T) {
 	})
 }
 
-// compete lets the peer and two Holdfast processes count, for at least total
-// increments after both sides have had the lock. It returns the final number and
-// the reports of the three, the peer's first.
-func (p pair) compete(total int) (n int, results []Counting) {
+// compete runs the peer and two Holdfast processes for at least total increments after
+// both sides have acquired the lock. It returns the final counter value and the three
+// results, the peer's first.
+func (p pair) compete(total int) (n int, results []countResult) {
 	p.Helper()
 	key := "counter:" + p.name
-	number := func() int {
+	counter := func() int {
 		n, _ := strconv.Atoi(fmt.Sprint(p.redis.Do("GET", key))) // 0 if there is no key
 		return n
 	}
 	count := func(d *Driver, threads int) <-chan Reply {
 		return d.Send(Request{Op: "count", Thread: "count", Name: p.name, Key: key, TTL: endless, Total: stopValue, Threads: threads})
 	}
-	// The peer is not the shared process, which would count on after a failure.
-	peer, a, b := p.peer.Start(p, p.redis.Addr()), p.ours(), p.ours()
+	// Use a dedicated peer process; the shared one would keep counting after a failure.
+	peer, a, b := p.peer.Start(p, p.redis.Addr()), p.startHoldfast(), p.startHoldfast()
 	replies := []<-chan Reply{count(peer, 20)}
-	testutil.Eventually(p, "the peer counts", func() bool { return number() > 0 })
+	testutil.Eventually(p, "the peer counts", func() bool { return counter() > 0 })
 	replies = append(replies, count(a, 10), count(b, 10))
 	testutil.Eventually(p, "Holdfast has had the lock", func() bool {
 		return len(p.redis.Do("KEYS", "*"+p.name+"*:hf:token").([]any)) > 0
 	})
-	for goal := number() + total; n < goal; n = number() {
-		testutil.Eventually(p, "the number grows", func() bool { return number() > n+100 })
+	for goal := counter() + total; n < goal; n = counter() {
+		testutil.Eventually(p, "the counter grows", func() bool { return counter() > n+100 })
 	}
 
-	p.got(a, p.wait(a))
-	n = number()
+	p.awaitAcquired(a, p.startWaiter(a))
+	n = counter()
 	p.redis.Do("SET", key, stopValue)
 	p.unlock(a, "waiter")
 	for i, d := range []*Driver{peer, a, b} {
-		results = append(results, counted(d, replies[i]))
+		results = append(results, awaitCount(d, replies[i]))
 	}
 	return n, results
 }
@@ -98,11 +98,11 @@ func (p pair) checkDisjoint(holds [][2]int64) {
 	}
 }
 
-// counted waits for the reply to count.
-func counted(d *Driver, c <-chan Reply) Counting {
+// awaitCount waits for the reply to count.
+func awaitCount(d *Driver, c <-chan Reply) countResult {
 	d.tb.Helper()
 	r := d.Await(c)
-	var n Counting
+	var n countResult
 	if err := r.Err(); err != nil {
 		d.tb.Fatalf("%s: count: %v", d.Peer.Name, err)
 	}

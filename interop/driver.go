@@ -1,5 +1,6 @@
-// Package interop drives the clients of other libraries, each in a process of its
-// own, against one Redis together with Holdfast. README.md has the protocol.
+// Package interop tests that Holdfast shares Redis locks with other libraries. Each
+// library runs in a separate process, called a driver. README.md describes the driver
+// protocol.
 package interop
 
 import (
@@ -21,41 +22,41 @@ import (
 	"time"
 )
 
-// patience bounds every wait for a driver.
-const patience = 90 * time.Second
+// replyTimeout limits every wait for a driver.
+const replyTimeout = 90 * time.Second
 
-// A Driver is a test's hold of a running process that drives a client. Its methods
-// may be called from any goroutine; those that fail end the test.
+// A Driver is one test's handle on a driver process. Its methods are safe for
+// concurrent use and fail the test on error.
 type Driver struct {
 	*process
 	Hello Hello
-	Peer  *Peer // what was started
+	Peer  *Peer
 
 	tb testing.TB
-	id string // begins the names of its threads, which other tests do not use
+	id string // prefix that keeps this test's thread names unique
 }
 
-// process is a driver that runs, for one test or for all.
+// process is a running driver, which tests may share.
 type process struct {
-	cmd   *exec.Cmd
-	ended chan struct{} // closed when the process has ended
+	cmd    *exec.Cmd
+	exited chan struct{} // closed when the process has exited
 
-	mu      sync.Mutex // protects what follows, and writes
+	mu      sync.Mutex // guards the following fields and writes to in
 	in      io.WriteCloser
-	last    int
-	waiting map[int]chan Reply
+	lastID  int
+	pending map[int]chan Reply
 	stderr  bytes.Buffer
 }
 
-// Hello is what a driver says of itself.
+// Hello is a driver's reply to the hello request.
 type Hello struct {
 	Client  string   `json:"client"`
 	Version string   `json:"version"`
 	Ops     []string `json:"ops"`
 }
 
-// Request is what a driver is asked. Times are in milliseconds; a zero TTL means
-// the library's default, a negative Wait for ever.
+// Request is a request to a driver. Times are in milliseconds. A zero TTL selects the
+// library's default, and a negative Wait means no limit.
 type Request struct {
 	ID      int    `json:"id"`
 	Op      string `json:"op"`
@@ -69,8 +70,8 @@ type Request struct {
 	Threads int    `json:"threads,omitempty"`
 }
 
-// Reply is what it answers. At is when it had what it was asked for, in Unix
-// milliseconds, where that matters.
+// Reply is a driver's reply. For lock requests, At is the time of acquisition in Unix
+// milliseconds.
 type Reply struct {
 	ID    int             `json:"id"`
 	OK    bool            `json:"ok"`
@@ -80,7 +81,7 @@ type Reply struct {
 	Error string          `json:"error"`
 }
 
-// Err is what the library, or the driver, said of a request that failed.
+// Err returns the library's or driver's error, or nil if the request succeeded.
 func (r Reply) Err() error {
 	if r.OK {
 		return nil
@@ -88,18 +89,18 @@ func (r Reply) Err() error {
 	return fmt.Errorf("%s", r.Error)
 }
 
-// Start builds the peer's driver, unless this machine has done so, and starts it
-// with a Redis. The process ends with the test.
+// Start builds the peer's driver if necessary and starts it against the Redis at addr.
+// The process is killed when the test ends.
 func (p *Peer) Start(tb testing.TB, addr string) *Driver {
 	tb.Helper()
 	argv, dir := p.Build(tb)
-	d := p.drive(tb, p.launch(tb, argv, dir, addr))
+	d := p.newDriver(tb, p.launch(tb, argv, dir, addr))
 	tb.Cleanup(d.Kill)
 	return d
 }
 
-// Share is Start for a test that neither stops nor kills the process: one serves
-// all of them, and ends with the last.
+// Share is like Start, but reuses one process until the test binary exits. The test
+// must not stop or kill it.
 func (p *Peer) Share(tb testing.TB, addr string) *Driver {
 	tb.Helper()
 	argv, dir := p.Build(tb)
@@ -108,14 +109,14 @@ func (p *Peer) Share(tb testing.TB, addr string) *Driver {
 	if p.shared == nil {
 		p.shared = p.launch(tb, argv, dir, addr)
 	}
-	return p.drive(tb, p.shared)
+	return p.newDriver(tb, p.shared)
 }
 
 func (p *Peer) launch(tb testing.TB, argv []string, dir, addr string) *process {
 	tb.Helper()
 	cmd := exec.Command(argv[0], slices.Concat(argv[1:], []string{addr}, p.Args)...)
 	cmd.Dir = dir
-	r := &process{cmd: cmd, ended: make(chan struct{}), waiting: map[int]chan Reply{}}
+	r := &process{cmd: cmd, exited: make(chan struct{}), pending: map[int]chan Reply{}}
 	in, err := cmd.StdinPipe()
 	if err != nil {
 		tb.Fatal(err)
@@ -127,27 +128,27 @@ func (p *Peer) launch(tb testing.TB, argv []string, dir, addr string) *process {
 	}
 	cmd.Stderr = syncWriter{&r.mu, &r.stderr}
 	started := make(chan error)
-	go r.attend(out, started)
+	go r.run(out, started)
 	if err := <-started; err != nil {
-		tb.Fatalf("start the driver of %s: %v", p.Name, err)
+		tb.Fatalf("start the %s driver: %v", p.Name, err)
 	}
 	return r
 }
 
-// drive lets a test use a process.
-func (p *Peer) drive(tb testing.TB, r *process) *Driver {
+// newDriver returns tb's handle on r.
+func (p *Peer) newDriver(tb testing.TB, r *process) *Driver {
 	tb.Helper()
 	d := &Driver{process: r, Peer: p, tb: tb, id: rand.Text()}
-	tb.Cleanup(d.report)
+	tb.Cleanup(d.logStderr)
 	if err := json.Unmarshal(d.Must(Request{Op: "hello"}).Value, &d.Hello); err != nil {
 		tb.Fatal(err)
 	}
 	return d
 }
 
-// attend starts the process, reads what it says and waits for its end, all in one
-// thread: the process dies with the thread that started it.
-func (p *process) attend(out io.Reader, started chan<- error) {
+// run starts the process, dispatches its replies and waits for it to exit. It locks
+// its OS thread, because Pdeathsig fires when the starting thread exits.
+func (p *process) run(out io.Reader, started chan<- error) {
 	runtime.LockOSThread()
 	dieWithParent(p.cmd)
 	err := p.cmd.Start()
@@ -160,64 +161,63 @@ func (p *process) attend(out io.Reader, started chan<- error) {
 	for lines.Scan() {
 		var r Reply
 		if err := json.Unmarshal(lines.Bytes(), &r); err != nil {
-			r = Reply{Error: "the driver said " + lines.Text()}
+			r = Reply{Error: "invalid reply: " + lines.Text()}
 		}
 		p.mu.Lock()
-		c := p.waiting[r.ID]
-		delete(p.waiting, r.ID)
+		c := p.pending[r.ID]
+		delete(p.pending, r.ID)
 		p.mu.Unlock()
 		if c != nil {
 			c <- r
 		}
 	}
 	_ = p.cmd.Wait()
-	close(p.ended)
+	close(p.exited)
 }
 
-// report shows what the process wrote if the test has failed.
-func (d *Driver) report() {
+// logStderr logs the process's standard error if the test failed.
+func (d *Driver) logStderr() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.tb.Failed() && d.stderr.Len() > 0 {
-		d.tb.Logf("the driver of %s wrote:\n%s", d.Peer.Name, d.stderr.String())
+		d.tb.Logf("the %s driver wrote:\n%s", d.Peer.Name, d.stderr.String())
 	}
 }
 
 // Kill ends the process with SIGKILL.
 func (d *Driver) Kill() {
 	_ = d.cmd.Process.Kill()
-	<-d.ended
+	<-d.exited
 }
 
-// Freeze stops the process, as a long pause of a garbage collector would.
+// Freeze stops the process to simulate a long garbage collection pause.
 func (d *Driver) Freeze() { d.signal(syscall.SIGSTOP) }
 
-// Thaw lets it go on.
+// Thaw resumes a frozen process.
 func (d *Driver) Thaw() { d.signal(syscall.SIGCONT) }
 
 func (d *Driver) signal(s syscall.Signal) {
 	d.tb.Helper()
 	if err := d.cmd.Process.Signal(s); errors.Is(err, os.ErrProcessDone) {
-		<-d.ended
-		d.tb.Fatalf("the driver of %s has ended: %v", d.Peer.Name, d.cmd.ProcessState)
+		<-d.exited
+		d.tb.Fatalf("the %s driver has exited: %v", d.Peer.Name, d.cmd.ProcessState)
 	} else if err != nil {
 		d.tb.Fatal(err)
 	}
 }
 
-// Supports reports whether the client has an operation.
+// Supports reports whether the library supports op.
 func (d *Driver) Supports(op string) bool { return slices.Contains(d.Hello.Ops, op) }
 
-// Send sends a request. The reply comes on the channel; if the process ends
-// before, a Reply with an error does.
+// Send sends a request and returns a channel to pass to Await.
 func (d *Driver) Send(r Request) <-chan Reply {
 	d.tb.Helper()
 	c := make(chan Reply, 1)
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.last++
-	r.ID, r.Thread = d.last, d.id+r.Thread
-	d.waiting[r.ID] = c
+	d.lastID++
+	r.ID, r.Thread = d.lastID, d.id+r.Thread
+	d.pending[r.ID] = c
 	line, err := json.Marshal(r)
 	if err == nil {
 		_, err = d.in.Write(append(line, '\n'))
@@ -235,21 +235,21 @@ func (d *Driver) Call(r Request) Reply {
 	return d.Await(c)
 }
 
-// Await waits for a reply.
+// Await waits for a reply. It returns an error reply if the process exits first.
 func (d *Driver) Await(c <-chan Reply) Reply {
 	d.tb.Helper()
 	select {
 	case r := <-c:
 		return r
-	case <-d.ended:
+	case <-d.exited:
 		select {
 		case r := <-c:
 			return r
 		default:
-			return Reply{Error: "the driver has ended"}
+			return Reply{Error: "the driver has exited"}
 		}
-	case <-time.After(patience):
-		d.tb.Fatalf("%s did not answer in %v", d.Peer.Name, patience)
+	case <-time.After(replyTimeout):
+		d.tb.Fatalf("%s did not reply within %v", d.Peer.Name, replyTimeout)
 		return Reply{}
 	}
 }
@@ -257,18 +257,18 @@ func (d *Driver) Await(c <-chan Reply) Reply {
 // Must is Call for a request that must succeed.
 func (d *Driver) Must(r Request) Reply {
 	d.tb.Helper()
-	a := d.Call(r)
-	if err := a.Err(); err != nil {
+	reply := d.Call(r)
+	if err := reply.Err(); err != nil {
 		d.mu.Lock()
-		said := strings.TrimSpace(d.stderr.String())
+		stderr := strings.TrimSpace(d.stderr.String())
 		d.mu.Unlock()
-		d.tb.Fatalf("%s: %s %s: %v %s", d.Peer.Name, r.Op, r.Name, err, said)
+		d.tb.Fatalf("%s: %s %s: %v %s", d.Peer.Name, r.Op, r.Name, err, stderr)
 	}
-	return a
+	return reply
 }
 
-// Got reports whether a reply to trylock or lock says that the lock was taken.
-func (r Reply) Got() bool { return string(r.Value) == "true" }
+// Acquired reports whether a trylock or lock request acquired the lock.
+func (r Reply) Acquired() bool { return string(r.Value) == "true" }
 
 type syncWriter struct {
 	mu *sync.Mutex

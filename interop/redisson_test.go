@@ -17,20 +17,19 @@ import (
 	"github.com/holdfast-go/holdfast/store/redisstore"
 )
 
-// What Redisson shares with Holdfast beyond what all clients do: it says who has a
-// lock and for how long, enters again, renews, is woken by a message, and may take
-// a lock away. Holdfast is in this process here.
+// These tests cover features specific to Redisson: lock queries, reentrancy, renewal,
+// notifications and forced release. Most run Holdfast in the test process.
 
-// renewable is a TTL that ends soon if nobody renews it, and not because a busy
-// machine is late.
-const renewable = 6 * time.Second
+// renewableTTL expires soon without renewal, but leaves time to renew on a busy
+// machine.
+const renewableTTL = 6 * time.Second
 
 // eachRedisson runs a test with every version of Redisson.
 func eachRedisson(t *testing.T, f func(p pair)) {
-	with(t, slices.DeleteFunc(slices.Clone(peers), func(p *Peer) bool { return !p.Hash }), f)
+	withPeers(t, slices.DeleteFunc(slices.Clone(peers), func(p *Peer) bool { return !p.Hash }), f)
 }
 
-// open is a client of Holdfast. It ends with the test.
+// open returns a Holdfast client that is closed when the test ends.
 func (p pair) open(addr, parameters string) *holdfast.Client {
 	p.Helper()
 	c, err := redisstore.Open(context.Background(), "redis://"+addr+"/"+parameters, nil)
@@ -41,7 +40,7 @@ func (p pair) open(addr, parameters string) *holdfast.Client {
 	return c
 }
 
-// lock has a client of Holdfast take the lock, which must be free.
+// lock acquires the lock with c. The lock must be free.
 func (p pair) lock(c *holdfast.Client, ttl time.Duration) *holdfast.Lease {
 	p.Helper()
 	l, err := c.Mutex(p.name, &holdfast.MutexOptions{TTL: ttl}).TryLock(p.Context())
@@ -51,19 +50,19 @@ func (p pair) lock(c *holdfast.Client, ttl time.Duration) *holdfast.Lease {
 	return l
 }
 
-// says is what Redisson answers to a question about the lock.
-func (p pair) says(op string) string {
+// query runs op on the lock in Redisson and returns the result.
+func (p pair) query(op string) string {
 	p.Helper()
 	return string(p.d.Must(Request{Op: op, Name: p.name}).Value)
 }
 
-// left is what is left of the lock's TTL.
-func (p pair) left() time.Duration {
+// remainingTTL returns the key's PTTL.
+func (p pair) remainingTTL() time.Duration {
 	return time.Duration(p.redis.Do("PTTL", p.key).(int64)) * time.Millisecond
 }
 
-// published are the channels on which releases of the lock were told since m was
-// asked last.
+// published returns the channels on which releases were published since m was last
+// read.
 func (p pair) published(m *redistest.Monitor) (channels []string) {
 	for _, c := range m.Seen() {
 		if strings.EqualFold(c.Args[0], "publish") && strings.Contains(c.Args[1], p.key) {
@@ -73,107 +72,106 @@ func (p pair) published(m *redistest.Monitor) (channels []string) {
 	return channels
 }
 
-// TestRedissonHolds: we are told until when a lock of Redisson's is taken.
+// HeldError reports the expiry of a lock that Redisson holds.
 func TestRedissonHolds(t *testing.T) {
 	eachRedisson(t, func(p pair) {
 		ours := p.open(p.redis.Addr(), "")
-		p.take(p.d, long)
-		asked := time.Now()
+		p.mustAcquire(p.d, longTTL)
+		sent := time.Now()
 		_, err := ours.Mutex(p.name, nil).TryLock(p.Context())
-		answered := time.Now()
+		replied := time.Now()
 		var held *holdfast.HeldError
 		if !errors.As(err, &held) {
 			p.Fatalf("TryLock: %v, want a HeldError", err)
 		}
 		before := time.Now()
-		end := before.Add(p.left()) // or later by what PTTL took
-		early, late := end.Add(-2*time.Millisecond), end.Add(time.Since(before)+answered.Sub(asked)+2*time.Millisecond)
+		end := before.Add(p.remainingTTL()) // early by at most the duration of the PTTL call
+		early, late := end.Add(-2*time.Millisecond), end.Add(time.Since(before)+replied.Sub(sent)+2*time.Millisecond)
 		if held.Until.Before(early) || held.Until.After(late) {
-			p.Errorf("it is taken until %v, want from %v to %v", held.Until, early, late)
+			p.Errorf("Until = %v, want between %v and %v", held.Until, early, late)
 		}
 		p.unlock(p.d, "")
 	})
 }
 
-// TestRedissonSees: Redisson sees a lock of ours as that of another client.
-func TestRedissonSees(t *testing.T) {
+// Redisson reports a Holdfast lock as held by another client.
+func TestRedissonSeesHoldfastLock(t *testing.T) {
 	eachRedisson(t, func(p pair) {
-		l := p.lock(p.open(p.redis.Addr(), ""), long*time.Millisecond)
+		l := p.lock(p.open(p.redis.Addr(), ""), longTTL*time.Millisecond)
 		for op, want := range map[string]string{"islocked": "true", "isheld": "false", "holdcount": "0"} {
-			if got := p.says(op); got != want {
-				p.Errorf("Redisson says %s: %s, want %s", op, got, want)
+			if got := p.query(op); got != want {
+				p.Errorf("Redisson's %s = %s, want %s", op, got, want)
 			}
 		}
-		if ms, err := strconv.Atoi(p.says("remaining")); err != nil || ms <= 0 || ms > long {
-			p.Errorf("Redisson says that %d ms of %d are left (%v)", ms, long, err)
+		if ms, err := strconv.Atoi(p.query("remaining")); err != nil || ms <= 0 || ms > longTTL {
+			p.Errorf("Redisson's remaining = %d ms, want 1 to %d (%v)", ms, longTTL, err)
 		}
 		if fields := p.redis.Do("HGETALL", p.key).([]any); len(fields) != 2 {
 			p.Errorf("the hash holds %q, want one owner", fields)
 		}
 		if p.d.Call(Request{Op: "unlock", Name: p.name}).OK {
-			p.Error("Redisson unlocked what we hold")
+			p.Error("Redisson released Holdfast's lock")
 		}
 		if err := l.Unlock(); err != nil {
 			p.Error(err)
 		}
-		if got := p.says("islocked"); got != "false" {
-			p.Errorf("after our Unlock Redisson says islocked: %s", got)
+		if got := p.query("islocked"); got != "false" {
+			p.Errorf("Redisson's islocked after Unlock = %s, want false", got)
 		}
 	})
 }
 
-// TestWokenByMessage: waiters of both sides are woken by the other's release and by
-// nothing else.
+// Each side's waiters are woken by the other's release message and do not poll.
 func TestWokenByMessage(t *testing.T) {
 	eachRedisson(t, func(p pair) {
-		our := p.ours()
-		p.wakes(p.d, our, "PUBLISH")
-		p.wakes(our, p.d, "PUBLISH")
+		our := p.startHoldfast()
+		p.checkWokenByMessage(p.d, our, "PUBLISH")
+		p.checkWokenByMessage(our, p.d, "PUBLISH")
 	})
 }
 
-// rumours are messages that tell a waiter of a release though the lock is still
-// held, as they seem to be when another was faster.
-const rumours = 10
+// spuriousMessages is the number of release messages sent while the lock is still
+// held. To a waiter, each looks like a lost race.
+const spuriousMessages = 10
 
-// wakes wants messages, and no timer, to make a waiter ask for the lock. It asks for
-// nothing while there are none. When they come it asks so often that one who looks
-// by a timer, and too rarely to have been seen in the silence, could not follow.
-func (p pair) wakes(holder, waiter *Driver, publish string) {
+// checkWokenByMessage checks that messages, not a timer, make waiter retry. It must
+// send no requests while there are no messages. It must then retry after each message,
+// faster than any poll interval that the quiet period could have missed.
+func (p pair) checkWokenByMessage(holder, waiter *Driver, publish string) {
 	p.Helper()
-	p.take(holder, time.Hour.Milliseconds()) // neither renewed nor over before the end of the test
-	p.refused(waiter)
+	p.mustAcquire(holder, time.Hour.Milliseconds()) // neither renewed nor expired during the test
+	p.mustBeBusy(waiter)
 	m := p.redis.Monitor()
-	c := waiter.Send(Request{Op: "lock", Thread: "waiter", Name: p.name, TTL: long, Wait: -1})
-	p.asked(true, m)
-	silence := p.silence(waiter, m)
-	if silence == 0 {
-		p.Fatalf("%s goes on asking for a lock that %s holds", waiter.Peer.Name, holder.Peer.Name)
+	c := waiter.Send(Request{Op: "lock", Thread: "waiter", Name: p.name, TTL: longTTL, Wait: -1})
+	p.awaitRequest(true, m)
+	quiet := p.awaitQuiet(waiter, m)
+	if quiet == 0 {
+		p.Fatalf("%s keeps polling a lock that %s holds", waiter.Peer.Name, holder.Peer.Name)
 	}
 	began := time.Now()
-	for range rumours {
+	for range spuriousMessages {
 		p.redis.Do(publish, "redisson_lock__channel:{"+p.key+"}", "0")
-		p.asked(true, m)
+		p.awaitRequest(true, m)
 	}
-	if took := time.Since(began); took > (rumours-1)*silence {
-		p.Errorf("%s was told %d times of a release and asked as often in %v; in a silence of %v it did not: it may look by a timer",
-			waiter.Peer.Name, rumours, took, silence)
+	if took := time.Since(began); took > (spuriousMessages-1)*quiet {
+		p.Errorf("%s may be polling: %d retries after messages took %v, and its quiet period was %v",
+			waiter.Peer.Name, spuriousMessages, took, quiet)
 	}
 	p.unlock(holder, "")
-	p.got(waiter, c)
+	p.awaitAcquired(waiter, c)
 	p.unlock(waiter, "waiter")
 }
 
-// TestReentry: a lock that was taken three times is free after the third release,
-// and only that one is told to others.
+// A lock acquired three times is free after the third release. Only that release is
+// published.
 func TestReentry(t *testing.T) {
 	eachRedisson(t, func(p pair) {
 		ours := p.open(p.redis.Addr(), "")
 		for range 3 {
-			p.take(p.d, long)
+			p.mustAcquire(p.d, longTTL)
 		}
-		if n := p.says("holdcount"); n != "3" {
-			p.Errorf("Redisson holds it %s times", n)
+		if n := p.query("holdcount"); n != "3" {
+			p.Errorf("Redisson's holdcount = %s, want 3", n)
 		}
 		m := p.redis.Monitor()
 		for i := range 3 {
@@ -186,10 +184,10 @@ func TestReentry(t *testing.T) {
 			}
 		}
 
-		again := ours.Mutex(p.name, &holdfast.MutexOptions{Reentrant: true})
+		reentrant := ours.Mutex(p.name, &holdfast.MutexOptions{Reentrant: true})
 		ctx, leases := p.Context(), []*holdfast.Lease{}
 		for range 3 {
-			l, err := again.Lock(ctx)
+			l, err := reentrant.Lock(ctx)
 			if err != nil {
 				p.Fatal(err)
 			}
@@ -197,7 +195,7 @@ func TestReentry(t *testing.T) {
 		}
 		m.Seen()
 		for i, l := range slices.Backward(leases) {
-			p.refused(p.d)
+			p.mustBeBusy(p.d)
 			if err := l.Unlock(); err != nil {
 				p.Error(err)
 			}
@@ -205,7 +203,7 @@ func TestReentry(t *testing.T) {
 				p.Errorf("our release %d of 3 was published %d times", 3-i, n)
 			}
 		}
-		p.take(p.d, long)
+		p.mustAcquire(p.d, longTTL)
 		p.unlock(p.d, "")
 	})
 }
@@ -214,17 +212,17 @@ func TestReentry(t *testing.T) {
 // renewals, or three TTLs. Redisson's expires once its process is killed.
 func TestWatchdog(t *testing.T) {
 	eachRedisson(t, func(p pair) {
-		our, theirs := p.ours(), p.peer.Start(p, p.redis.Addr()) // the one to be killed
+		our, theirs := p.startHoldfast(), p.peer.Start(p, p.redis.Addr()) // this peer process is killed below
 		q := p
 		q.name, q.key = p.name+"ours", p.key+"ours"
-		p.take(theirs, 0)
-		q.take(our, renewable.Milliseconds())
+		p.mustAcquire(theirs, 0)
+		q.mustAcquire(our, renewableTTL.Milliseconds())
 		var renewals [2]int
-		last := [2]time.Duration{p.left(), q.left()}
+		last := [2]time.Duration{p.remainingTTL(), q.remainingTTL()}
 		testutil.Eventually(p, "both locks were renewed nine times", func() bool {
-			p.refused(our)
-			q.refused(theirs)
-			for i, left := range []time.Duration{p.left(), q.left()} {
+			p.mustBeBusy(our)
+			q.mustBeBusy(theirs)
+			for i, left := range []time.Duration{p.remainingTTL(), q.remainingTTL()} {
 				if left > last[i] {
 					renewals[i]++
 				}
@@ -234,23 +232,22 @@ func TestWatchdog(t *testing.T) {
 		})
 		q.unlock(our, "")
 
-		c := p.wait(our)
+		c := p.startWaiter(our)
 		theirs.Kill()
-		killed, left := time.Now(), p.left()
-		p.inherits(our, c, killed.Add(left))
+		killed, left := time.Now(), p.remainingTTL()
+		p.checkAcquiredAtExpiry(our, c, killed.Add(left))
 		p.unlock(our, "waiter")
 	})
 }
 
-// TestRedissonForces: when Redisson takes our lock away, the lease ends and its
-// Unlock says so.
-func TestRedissonForces(t *testing.T) {
+// After Redisson's forceUnlock, the lease ends and Unlock returns ErrLost.
+func TestRedissonForceUnlock(t *testing.T) {
 	eachRedisson(t, func(p pair) {
-		l := p.lock(p.open(p.redis.Addr(), ""), renewable)
-		if forced := p.says("force"); forced != "true" {
+		l := p.lock(p.open(p.redis.Addr(), ""), renewableTTL)
+		if forced := p.query("force"); forced != "true" {
 			p.Fatalf("forceUnlock: %s", forced)
 		}
-		p.take(p.d, long)
+		p.mustAcquire(p.d, longTTL)
 		testutil.Receive(p, "the end of the lease", l.Context().Done())
 		if cause := context.Cause(l.Context()); !errors.Is(cause, holdfast.ErrLost) {
 			p.Errorf("the lease ended with %v, want ErrLost", cause)
@@ -258,22 +255,22 @@ func TestRedissonForces(t *testing.T) {
 		if err := l.Unlock(); !errors.Is(err, holdfast.ErrLost) {
 			p.Errorf("Unlock: %v, want ErrLost", err)
 		}
-		if held := p.says("isheld"); held != "true" {
-			p.Errorf("after our late Unlock Redisson says isheld: %s", held)
+		if held := p.query("isheld"); held != "true" {
+			p.Errorf("Redisson's isheld after the late Unlock = %s, want true", held)
 		}
 		p.unlock(p.d, "")
 	})
 }
 
-// TestForceRedisson: holdfast unlock takes a lock from Redisson, whose watchdog
-// then lets it end; with --now it is free at once, and waiters hear of it.
-func TestForceRedisson(t *testing.T) {
+// "holdfast unlock" revokes Redisson's lock, which then expires because the watchdog
+// cannot renew it. With --now, the lock is free immediately.
+func TestRevokeRedissonLock(t *testing.T) {
 	eachRedisson(t, func(p pair) {
 		ours := p.open(p.redis.Addr(), "")
 		for _, now := range []bool{false, true} {
-			p.take(p.d, 0)
-			p.force(now)
-			if left := p.left(); left > watchdog*time.Millisecond || now && left > 0 {
+			p.mustAcquire(p.d, 0)
+			p.revoke(now)
+			if left := p.remainingTTL(); left > watchdog*time.Millisecond || now && left > 0 {
 				p.Errorf("now=%v: the revoked lock has %v left", now, left)
 			}
 			if !now {
@@ -282,7 +279,7 @@ func TestForceRedisson(t *testing.T) {
 				}
 			}
 			if r := p.d.Call(Request{Op: "unlock", Name: p.name}); !strings.Contains(r.Error, "IllegalMonitorState") {
-				p.Errorf("Redisson's unlock after it was taken away: %+v", r)
+				p.Errorf("Redisson's unlock after revocation = %+v, want IllegalMonitorState", r)
 			}
 			l, err := ours.Mutex(p.name, &holdfast.MutexOptions{Wait: testutil.Timeout}).Lock(p.Context())
 			if err != nil {
@@ -295,10 +292,10 @@ func TestForceRedisson(t *testing.T) {
 	})
 }
 
-// force runs holdfast unlock.
-func (p pair) force(now bool) {
+// revoke runs "holdfast unlock".
+func (p pair) revoke(now bool) {
 	p.Helper()
-	name, err := command()
+	name, err := buildCommand()
 	if err != nil {
 		p.Fatal(err)
 	}
@@ -309,12 +306,12 @@ func (p pair) force(now bool) {
 	}
 }
 
-// TestLostSubscription: a release that nobody could tell us of is found out.
+// A waiter detects a release that happened while it was disconnected.
 func TestLostSubscription(t *testing.T) {
 	eachRedisson(t, func(p pair) {
 		link := redistest.NewLink(p, p.redis.Addr())
 		waiter, got := p.open(link.Addr(), ""), make(chan error, 1)
-		p.take(p.d, endless)
+		p.mustAcquire(p.d, endless)
 		go func() {
 			l, err := waiter.Mutex(p.name, nil).Lock(p.Context())
 			got <- errors.Join(err, l.Unlock())
@@ -328,13 +325,13 @@ func TestLostSubscription(t *testing.T) {
 		if err := testutil.Receive(p, "the result of Lock", got); err != nil {
 			p.Error(err)
 		}
-		p.wasWoken(accepted, time.Now())
+		p.checkWoken(accepted, time.Now())
 	})
 }
 
-// TestNames: for any name both sides use the same key and channel, one of them
-// waking the other, and leave nothing behind that does not end: our counter, and
-// what Redisson keeps of an unlock for the case that its reply is lost.
+// Both sides use the same key and channel for any name. Only two keys may remain, each
+// with a TTL: Holdfast's token counter, and the latch that Redisson keeps in case the
+// reply to an unlock is lost.
 func TestNames(t *testing.T) {
 	eachRedisson(t, func(p pair) {
 		ours := p.open(p.redis.Addr(), "?prefix=app:")
@@ -343,8 +340,8 @@ func TestNames(t *testing.T) {
 			p := p
 			p.name, p.key = name, "app:"+name
 			m := p.redis.Monitor()
-			mapped := Request{Op: "trylock", Kind: "mapped", Name: name, TTL: long} // by a NameMapper
-			if !p.d.Must(mapped).Got() {
+			mapped := Request{Op: "trylock", Kind: "mapped", Name: name, TTL: longTTL} // Redisson adds the prefix with a NameMapper
+			if !p.d.Must(mapped).Acquired() {
 				p.Fatalf("Redisson was refused %q, which is free", name)
 			}
 			if _, err := ours.Mutex(name, nil).TryLock(p.Context()); !errors.Is(err, holdfast.ErrHeld) {
@@ -353,7 +350,7 @@ func TestNames(t *testing.T) {
 			mapped.Op = "unlock"
 			p.d.Must(mapped)
 			theirs := p.published(m)
-			if err := p.lock(ours, renewable).Unlock(); err != nil {
+			if err := p.lock(ours, renewableTTL).Unlock(); err != nil {
 				p.Error(err)
 			}
 			if our := p.published(m); len(theirs) != 1 || !slices.Equal(our, theirs) {
@@ -369,16 +366,16 @@ func TestNames(t *testing.T) {
 	})
 }
 
-// TestFenced: Redisson's fenced lock and Holdfast with tokens=redisson count with
-// one counter, which only grows, whoever is next.
+// Redisson's fenced lock and Holdfast with tokens=redisson share one increasing
+// counter.
 func TestFenced(t *testing.T) {
 	eachRedisson(t, func(p pair) {
 		ours := p.open(p.redis.Addr(), "?tokens=redisson")
 		fenced := func(op string) Reply {
-			return p.d.Must(Request{Op: op, Kind: "fenced", Name: p.name, TTL: long})
+			return p.d.Must(Request{Op: op, Kind: "fenced", Name: p.name, TTL: longTTL})
 		}
 		var last int64
-		grew := func(who string, token int64) {
+		checkIncreases := func(who string, token int64) {
 			if token <= last {
 				p.Fatalf("%s got token %d after %d", who, token, last)
 			}
@@ -386,31 +383,31 @@ func TestFenced(t *testing.T) {
 		}
 		for range 1000 {
 			r := fenced("trylock")
-			if !r.Got() {
+			if !r.Acquired() {
 				p.Fatal("Redisson was refused a free lock")
 			}
-			grew("Redisson", r.Token)
+			checkIncreases("Redisson", r.Token)
 			fenced("unlock")
-			l := p.lock(ours, long*time.Millisecond)
-			grew("Holdfast", l.Token())
+			l := p.lock(ours, longTTL*time.Millisecond)
+			checkIncreases("Holdfast", l.Token())
 			if err := l.Unlock(); err != nil {
 				p.Fatal(err)
 			}
 		}
 		if token := string(fenced("token").Value); token != strconv.FormatInt(last, 10) {
-			p.Errorf("Redisson's getToken says %s after our %d", token, last)
+			p.Errorf("Redisson's getToken = %s, want %d", token, last)
 		}
-		grew("Redisson", fenced("trylock").Token)
-		grew("Redisson, entering again,", fenced("trylock").Token)
+		checkIncreases("Redisson", fenced("trylock").Token)
+		checkIncreases("Redisson (reentrant)", fenced("trylock").Token)
 		fenced("unlock")
 		fenced("unlock")
-		l := p.lock(ours, long*time.Millisecond)
-		grew("Holdfast", l.Token())
+		l := p.lock(ours, longTTL*time.Millisecond)
+		checkIncreases("Holdfast", l.Token())
 		if err := l.Unlock(); err != nil {
 			p.Error(err)
 		}
 		if ttl := p.redis.Do("PTTL", "redisson_lock_token:{"+p.key+"}"); ttl != int64(-1) {
-			p.Errorf("the counter has a TTL of %v ms: it must outlive all who remember a token", ttl)
+			p.Errorf("the token counter has a TTL of %v ms, want none", ttl)
 		}
 		p.record("tokens", "one counter")
 	})

@@ -10,8 +10,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
 
-// TestRedlock: clients that hold a lock on most of three servers share it with
-// Holdfast, also when one of the servers is dead.
+// Redlock clients share a lock with Holdfast on three servers, even if one is down.
 func TestRedlock(t *testing.T) {
 	for _, peer := range peers {
 		if !peer.Redlock {
@@ -26,53 +25,54 @@ func TestRedlock(t *testing.T) {
 			}
 			all, name := strings.Join(addrs, ","), "n"+rand.Text()
 			p := pair{t, servers[0], peer, peer.Start(t, all), name, name, servers[1:]}
-			our := ours("redlock", peer.parameters()+"&quarantine=off").Start(t, all)
+			our := holdfastPeer("redlock", peer.parameters()+"&quarantine=off").Start(t, all)
 
 			p.countTogether(our)
-			p.holdOnMost(p.d, our)
-			p.holdOnMost(our, p.d)
+			p.checkRedlock(p.d, our)
+			p.checkRedlock(our, p.d)
 			servers[2].Kill()
 			p.others = servers[1:2]
-			p.holdOnMost(p.d, our)
-			p.holdOnMost(our, p.d)
+			p.checkRedlock(p.d, our)
+			p.checkRedlock(our, p.d)
 			p.countTogether(our)
 		})
 	}
 }
 
-// holdOnMost has one side hold the lock, extend it, pass it on, and lose it.
-func (p pair) holdOnMost(holder, other *Driver) {
+// checkRedlock has holder acquire, extend and hand over the lock, and then lose it by
+// expiry.
+func (p pair) checkRedlock(holder, other *Driver) {
 	p.Helper()
 	p.waitFree()
-	p.take(holder, long/3)
-	p.refused(other)
+	p.mustAcquire(holder, longTTL/3)
+	p.mustBeBusy(other)
 	holder.Must(Request{Op: "extend", Name: p.name, TTL: endless})
-	p.follow(holder, other, func(*redistest.Monitor) {})
-	p.refused(holder)
-	p.unlock(other, "waiter") // which fails unless most servers have it
+	p.handOver(holder, other, func(*redistest.Monitor) {})
+	p.mustBeBusy(holder)
+	p.unlock(other, "waiter") // fails unless a majority of servers has the lock
 
 	p.waitFree()
-	p.take(holder, short)
-	c := p.wait(other)
+	p.mustAcquire(holder, shortTTL)
+	c := p.startWaiter(other)
 	holder.Freeze()
-	p.got(other, c)
-	p.late(holder)
-	p.refused(holder)
+	p.awaitAcquired(other, c)
+	p.resumeStaleHolder(holder)
+	p.mustBeBusy(holder)
 	p.unlock(other, "waiter")
 }
 
-// countTogether has both sides add to a number that nothing but the lock guards.
+// countTogether has both sides increment a counter under the lock.
 func (p pair) countTogether(our *Driver) {
 	p.Helper()
 	const total = 100
 	key := "counter:" + rand.Text()
-	r := Request{Op: "count", Name: p.name, Key: key, TTL: long, Total: total, Threads: 3}
+	r := Request{Op: "count", Name: p.name, Key: key, TTL: longTTL, Total: total, Threads: 3}
 	c := p.d.Send(r)
 	testutil.Eventually(p, "the peer counts", func() bool { return p.redis.Do("GET", key) != nil })
-	ours, theirs := counted(our, our.Send(r)).Done, counted(p.d, c).Done
+	ours, theirs := awaitCount(our, our.Send(r)).Done, awaitCount(p.d, c).Done
 	p.Logf("%s counted %d times, Holdfast %d", p.peer.Name, theirs, ours)
 	if n := p.redis.Do("GET", key); n != strconv.Itoa(total) || theirs+ours != total {
-		p.Errorf("the number is %v after %d + %d increments, want %d", n, theirs, ours, total)
+		p.Errorf("the counter is %v after %d + %d increments, want %d", n, theirs, ours, total)
 	}
 }
 

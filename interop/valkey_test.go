@@ -10,8 +10,8 @@ import (
 	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
-// TestValkey: on Valkey the store keeps its contract in both layouts, and knows what
-// the server says. The package that brings Valkey has left out TLS.
+// TestValkey runs the Redis store's conformance suite in both layouts, and its error
+// mapping tests, against Valkey. TLS is skipped because this build of Valkey lacks it.
 func TestValkey(t *testing.T) {
 	testutil.NeedCommand(t, "python3")
 	dir := Cached(t, "drivers/valkey",
@@ -21,7 +21,7 @@ func TestValkey(t *testing.T) {
 			chmod +x "$server"
 			mkdir bin
 			ln -s "$server" bin/redis-server`})
-	cmd := exec.Command("go", "test", "-count=1", "-v", "-tags", "soak", "./store/redisstore",
+	cmd := exec.Command("go", "test", "-count=1", "-v", "-tags", "soak", "./store/redisstore/...",
 		"-run", "^(TestConformance|TestErrorMap)$/^(hash|string|[A-Z].*)$", "-skip", "/TLS")
 	cmd.Dir = ".."
 	cmd.Env = append(os.Environ(), "PATH="+filepath.Join(dir, "bin")+string(os.PathListSeparator)+os.Getenv("PATH"))
@@ -29,6 +29,7 @@ func TestValkey(t *testing.T) {
 	if err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
+	// go test succeeds if -run matches nothing, so check that the tests ran.
 	for _, name := range []string{"TestConformance/hash/exclusion/counter", "TestConformance/string/exclusion/counter", "TestErrorMap"} {
 		if !strings.Contains(string(out), "--- PASS: "+name+" ") {
 			t.Errorf("%s did not run", name)

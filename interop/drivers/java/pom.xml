@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Builds one driver a module: its classes and libraries are in MODULE/target. -->
+<!-- Builds one driver per module. Its classes and libraries are in MODULE/target. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>holdfast.interop</groupId>
@@ -24,7 +24,7 @@
       <artifactId>gson</artifactId>
       <version>2.15.0</version>
     </dependency>
-    <dependency> <!-- what the libraries log goes to standard error -->
+    <dependency> <!-- sends library logs to standard error -->
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-simple</artifactId>
       <version>2.0.20</version>

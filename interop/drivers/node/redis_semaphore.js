@@ -1,11 +1,11 @@
-// The driver of redis-semaphore's Mutex. It renews by itself.
+// Driver for redis-semaphore's Mutex, which renews automatically.
 import { Mutex } from 'redis-semaphore'
 import { connect, serve } from './serve.js'
 
 const redis = connect()
 
 serve('redis-semaphore', 'redis-semaphore', name => ({
-  async take(ttl, wait) {
+  async acquire(ttl, wait) {
     const mutex = new Mutex(redis, name, { lockTimeout: ttl, acquireTimeout: wait, onLockLost: () => {} })
     if (!(await mutex.tryAcquire())) return false
     this.held = mutex

@@ -1,20 +1,20 @@
-// The drivers of redlock 5 and of its fork, which have one form.
+// Shared code for redlock 5 and its fork, which have the same API.
 import { setTimeout } from 'node:timers/promises'
 
-// every is how long both wait between two tries, with a jitter of half of it.
-const every = 200
+// Both libraries wait this long between attempts, with 50% jitter.
+const retryDelay = 200
 
-// lockOf returns what opens locks through a Redlock of either library.
-export function lockOf(redlock, Refused) {
-  redlock.on('error', () => {}) // each refusal is one
+// lockFactory returns serve's open function for a Redlock of either library.
+export function lockFactory(redlock, Refused) {
+  redlock.on('error', () => {}) // emitted for every failed attempt
   return name => ({
-    // The tries of one acquire keep what they won of several servers, and stand in
-    // each other's way until the TTL. Here each try gives it back.
-    async take(ttl, wait) {
+    // The libraries' own retries keep partial acquisitions, which block later
+    // attempts until they expire. Retrying here releases them after each attempt.
+    async acquire(ttl, wait) {
       const end = Date.now() + wait
       while (!(await this.try(ttl))) {
         if (Date.now() >= end) return false
-        await setTimeout(every * (0.5 + Math.random()))
+        await setTimeout(retryDelay * (0.5 + Math.random()))
       }
       return true
     },

@@ -1,14 +1,14 @@
-// The driver of redlock 4.
+// Driver for redlock 4.
 import Redlock from 'redlock4'
 import { connectAll, serve } from './serve.js'
 
 const servers = connectAll()
-const every = 200
+const retryDelay = 200
 
 serve('redlock', 'redlock4', name => ({
-  async take(ttl, wait) {
-    const retryCount = Number.isFinite(wait) ? Math.ceil(wait / every) : -1
-    const redlock = new Redlock(servers, { retryCount, retryDelay: every, retryJitter: every / 2 })
+  async acquire(ttl, wait) {
+    const retryCount = Number.isFinite(wait) ? Math.ceil(wait / retryDelay) : -1
+    const redlock = new Redlock(servers, { retryCount, retryDelay, retryJitter: retryDelay / 2 })
     redlock.on('clientError', () => {})
     try {
       this.held = await redlock.lock(name, ttl)
@@ -19,7 +19,7 @@ serve('redlock', 'redlock4', name => ({
     }
   },
   try(ttl) {
-    return this.take(ttl, 0)
+    return this.acquire(ttl, 0)
   },
   unlock() {
     return this.held.unlock()

@@ -1,6 +1,6 @@
-// The driver of redlock 5.
+// Driver for redlock 5.
 import Redlock, { ExecutionError } from 'redlock5'
-import { lockOf } from './redlock.js'
+import { lockFactory } from './redlock.js'
 import { connectAll, serve } from './serve.js'
 
-serve('redlock', 'redlock5', lockOf(new Redlock(connectAll()), ExecutionError))
+serve('redlock', 'redlock5', lockFactory(new Redlock(connectAll()), ExecutionError))

@@ -1,6 +1,6 @@
-// The driver of the fork of redlock. It locks in its own database setting, 0.
+// Driver for the fork of redlock. The library selects its own database, 0 by default.
 import { ExecutionError, Redlock } from '@sesamecare-oss/redlock'
-import { lockOf } from './redlock.js'
+import { lockFactory } from './redlock.js'
 import { connect, serve } from './serve.js'
 
-serve('@sesamecare-oss/redlock', '@sesamecare-oss/redlock', lockOf(new Redlock([connect()]), ExecutionError))
+serve('@sesamecare-oss/redlock', '@sesamecare-oss/redlock', lockFactory(new Redlock([connect()]), ExecutionError))

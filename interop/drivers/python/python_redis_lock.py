@@ -1,4 +1,4 @@
-"""The driver of python-redis-lock. It counts in whole seconds."""
+"""Driver for python-redis-lock, which takes times in whole seconds."""
 
 import redis_lock
 
@@ -15,18 +15,18 @@ class Lock:
     def __init__(self, name):
         self.name = name
 
-    def make(self, ttl):
+    def _new_lock(self, ttl):
         return redis_lock.Lock(client, self.name, expire=seconds(ttl))
 
     def try_(self, ttl):
-        return self.keep(self.make(ttl), blocking=False)
+        return self._acquire(self._new_lock(ttl), blocking=False)
 
-    def take(self, ttl, wait):
-        # It refuses to wait for longer than a lock lives.
-        return self.keep(self.make(ttl), timeout=None if wait < 0 else min(seconds(wait), seconds(ttl)))
+    def acquire(self, ttl, wait):
+        # The library rejects resp timeout longer than the TTL.
+        return self._acquire(self._new_lock(ttl), timeout=None if wait < 0 else min(seconds(wait), seconds(ttl)))
 
-    def keep(self, lock, **how):
-        if not lock.acquire(**how):
+    def _acquire(self, lock, **kwargs):
+        if not lock.acquire(**kwargs):
             return False
         self.lock = lock
         return True

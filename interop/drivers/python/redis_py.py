@@ -1,4 +1,4 @@
-"""The driver of redis-py's Lock."""
+"""Driver for redis-py's Lock."""
 
 import redis
 
@@ -11,17 +11,17 @@ class Lock:
     def __init__(self, name):
         self.name = name
 
-    def make(self, ttl):
+    def _new_lock(self, ttl):
         return client.lock(self.name, timeout=ttl / 1000 if ttl else 30)
 
     def try_(self, ttl):
-        return self.keep(self.make(ttl), blocking=False)
+        return self._acquire(self._new_lock(ttl), blocking=False)
 
-    def take(self, ttl, wait):
-        return self.keep(self.make(ttl), blocking=True, blocking_timeout=None if wait < 0 else wait / 1000)
+    def acquire(self, ttl, wait):
+        return self._acquire(self._new_lock(ttl), blocking=True, blocking_timeout=None if wait < 0 else wait / 1000)
 
-    def keep(self, lock, **how):
-        if not lock.acquire(**how):
+    def _acquire(self, lock, **kwargs):
+        if not lock.acquire(**kwargs):
             return False
         self.lock = lock
         return True

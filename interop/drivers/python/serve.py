@@ -1,4 +1,4 @@
-"""The driver's half of the protocol of ../README.md."""
+"""Implements the driver protocol of interop/README.md."""
 
 import json
 import queue
@@ -8,17 +8,17 @@ import time
 
 import redis
 
-PATIENCE = 60.0
+ACQUIRE_TIMEOUT = 60.0
 
 
 def connect():
-    """Without a socket timeout: python-redis-lock blocks in one command."""
+    """Connect without a socket timeout, since python-redis-lock uses a blocking command."""
     host, port = sys.argv[1].rsplit(":", 1)
     return redis.Redis(host=host, port=int(port), socket_timeout=None)
 
 
 class Server:
-    """Open makes a lock of a name with try_, take, unlock and perhaps extend."""
+    """open_(name) returns a lock with try_, acquire, unlock and optionally extend."""
 
     def __init__(self, client, version, open_):
         self.client, self.version, self.open = client, version, open_
@@ -43,17 +43,17 @@ class Server:
         locks = {}
         while True:
             r = requests.get()
-            a = {"id": r["id"], "ok": True, "value": None}
+            resp = {"id": r["id"], "ok": True, "value": None}
             try:
-                a.update(self.answer(locks, r))
+                resp.update(self.handle(locks, r))
             except Exception as e:
-                a.update(ok=False, error=str(e) or type(e).__name__)
-            line = json.dumps(a) + "\n"
+                resp.update(ok=False, error=str(e) or type(e).__name__)
+            line = json.dumps(resp) + "\n"
             with self.out:
                 sys.stdout.write(line)
                 sys.stdout.flush()
 
-    def answer(self, locks, r):
+    def handle(self, locks, r):
         op, ttl = r["op"], r.get("ttl", 0)
         if op == "hello":
             ops = ["trylock", "lock", "unlock", "count"]
@@ -68,7 +68,7 @@ class Server:
         if op == "trylock":
             return {"value": lock.try_(ttl), "at": now()}
         if op == "lock":
-            return {"value": lock.take(ttl, r.get("wait", 0)), "at": now()}
+            return {"value": lock.acquire(ttl, r.get("wait", 0)), "at": now()}
         if op == "unlock":
             lock.unlock()
             return {}
@@ -80,13 +80,13 @@ class Server:
     def count(self, r):
         results, errors = [], []
 
-        def alone():
+        def worker():
             try:
-                results.append(self.count_alone(r))
+                results.append(self.count_worker(r))
             except Exception as e:
                 errors.append(e)
 
-        threads = [threading.Thread(target=alone) for _ in range(r["threads"])]
+        threads = [threading.Thread(target=worker) for _ in range(r["threads"])]
         for t in threads:
             t.start()
         for t in threads:
@@ -99,21 +99,21 @@ class Server:
             "holds": [h for holds, _ in results for h in holds],
         }
 
-    def count_alone(self, r):
+    def count_worker(self, r):
         lock, holds, longest = self.open(r["name"]), [], 0
         while True:
-            asked = now()
-            if not lock.take(r["ttl"], int(PATIENCE * 1000)):
-                raise RuntimeError("waited in vain")
-            longest = max(longest, now() - asked)
+            start = now()
+            if not lock.acquire(r["ttl"], int(ACQUIRE_TIMEOUT * 1000)):
+                raise RuntimeError("lock not acquired")
+            longest = max(longest, now() - start)
             since = now()
             n = int(self.redis.get(r["key"]) or 0)
-            full = n >= r["total"]
-            if not full:
+            finished = n >= r["total"]
+            if not finished:
                 self.redis.set(r["key"], n + 1)
                 holds.append([since, now()])
             lock.unlock()
-            if full:
+            if finished:
                 return holds, longest
 
 

@@ -1,5 +1,5 @@
-// The driver of Holdfast itself. Its arguments are the three parts of a URL, the
-// address first: then the scheme, and what stands behind, such as "?layout=string".
+// Command holdfast is the interop driver for Holdfast. Its arguments are the address,
+// scheme and query of the store URL, such as "?layout=string".
 package main
 
 import (
@@ -31,18 +31,18 @@ type lock struct {
 }
 
 func (l *lock) Try(ttl time.Duration) (bool, int64, error) {
-	return l.got(l.client.Mutex(l.name, &holdfast.MutexOptions{TTL: ttl}).TryLock(context.Background()))
+	return l.result(l.client.Mutex(l.name, &holdfast.MutexOptions{TTL: ttl}).TryLock(context.Background()))
 }
 
-func (l *lock) Take(ttl, wait time.Duration) (bool, int64, error) {
+func (l *lock) Acquire(ttl, wait time.Duration) (bool, int64, error) {
 	o := &holdfast.MutexOptions{TTL: ttl}
 	if wait >= 0 {
 		o.Wait = wait
 	}
-	return l.got(l.client.Mutex(l.name, o).Lock(context.Background()))
+	return l.result(l.client.Mutex(l.name, o).Lock(context.Background()))
 }
 
-func (l *lock) got(lease *holdfast.Lease, err error) (bool, int64, error) {
+func (l *lock) result(lease *holdfast.Lease, err error) (bool, int64, error) {
 	if errors.Is(err, holdfast.ErrHeld) {
 		return false, 0, nil
 	}

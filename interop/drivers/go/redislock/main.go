@@ -1,4 +1,4 @@
-// The driver of bsm/redislock.
+// Command redislock is the interop driver for bsm/redislock.
 package main
 
 import (
@@ -13,8 +13,8 @@ import (
 	"github.com/holdfast-go/holdfast/interop/drivers/go/serve"
 )
 
-// every is how often a waiter asks. The library leaves it to its user.
-const every = 50 * time.Millisecond
+// retryInterval is how often a waiter polls. The library has no default.
+const retryInterval = 50 * time.Millisecond
 
 func main() {
 	client := redislock.New(redis.NewClient(&redis.Options{Addr: os.Args[1]}))
@@ -31,21 +31,21 @@ type lock struct {
 }
 
 func (l *lock) Try(ttl time.Duration) (bool, int64, error) {
-	return l.take(context.Background(), ttl, redislock.NoRetry())
+	return l.acquire(context.Background(), ttl, redislock.NoRetry())
 }
 
-func (l *lock) Take(ttl, wait time.Duration) (bool, int64, error) {
+func (l *lock) Acquire(ttl, wait time.Duration) (bool, int64, error) {
 	if wait < 0 {
-		wait = 24 * time.Hour // without a deadline it waits for one TTL
+		wait = 24 * time.Hour // without a deadline, the library waits for only one TTL
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), wait)
 	defer cancel()
-	return l.take(ctx, ttl, redislock.LinearBackoff(every))
+	return l.acquire(ctx, ttl, redislock.LinearBackoff(retryInterval))
 }
 
-func (l *lock) take(ctx context.Context, ttl time.Duration, retry redislock.RetryStrategy) (bool, int64, error) {
+func (l *lock) acquire(ctx context.Context, ttl time.Duration, retry redislock.RetryStrategy) (bool, int64, error) {
 	if ttl == 0 {
-		ttl = 30 * time.Second // it has no default
+		ttl = 30 * time.Second // the library has no default
 	}
 	held, err := l.client.Obtain(ctx, l.name, ttl, &redislock.Options{RetryStrategy: retry})
 	if errors.Is(err, redislock.ErrNotObtained) || ctx.Err() != nil {

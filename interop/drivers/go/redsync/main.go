@@ -1,4 +1,4 @@
-// The driver of redsync.
+// Command redsync is the interop driver for redsync.
 package main
 
 import (
@@ -18,7 +18,7 @@ import (
 
 func main() {
 	var pools []pool.Pool
-	for addr := range strings.SplitSeq(os.Args[1], ",") { // a dead one is given up at once: redsync waits for all
+	for addr := range strings.SplitSeq(os.Args[1], ",") { // no retries, because redsync waits even for dead servers
 		pools = append(pools, goredis.NewPool(redis.NewClient(&redis.Options{Addr: addr, MaxRetries: -1, DialerRetries: 1})))
 	}
 	rs := redsync.New(pools...)
@@ -28,9 +28,8 @@ func main() {
 	})
 }
 
-// patient lets a server take a fifth of the TTL for an answer, as a busy machine
-// may: usual is a twentieth.
-var patient = redsync.WithTimeoutFactor(0.2)
+// longTimeout raises the request timeout from 5% to 20% of the TTL, for busy machines.
+var longTimeout = redsync.WithTimeoutFactor(0.2)
 
 type lock struct {
 	rs   *redsync.Redsync
@@ -38,12 +37,14 @@ type lock struct {
 	held *redsync.Mutex
 }
 
-func (l *lock) Try(ttl time.Duration) (bool, int64, error) { return l.take(ttl, 1, -1) }
+func (l *lock) Try(ttl time.Duration) (bool, int64, error) { return l.acquire(ttl, 1, -1) }
 
-func (l *lock) Take(ttl, wait time.Duration) (bool, int64, error) { return l.take(ttl, 1<<30, wait) }
+func (l *lock) Acquire(ttl, wait time.Duration) (bool, int64, error) {
+	return l.acquire(ttl, 1<<30, wait)
+}
 
-func (l *lock) take(ttl time.Duration, tries int, wait time.Duration) (bool, int64, error) {
-	options := []redsync.Option{redsync.WithTries(tries), patient}
+func (l *lock) acquire(ttl time.Duration, tries int, wait time.Duration) (bool, int64, error) {
+	options := []redsync.Option{redsync.WithTries(tries), longTimeout}
 	if ttl > 0 {
 		options = append(options, redsync.WithExpiry(ttl))
 	}
@@ -66,16 +67,16 @@ func (l *lock) take(ttl time.Duration, tries int, wait time.Duration) (bool, int
 }
 
 func (l *lock) Unlock() error {
-	return told(l.held.Unlock())
+	return toError(l.held.Unlock())
 }
 
-// Extend makes another mutex of the same value: each has one TTL.
+// Extend creates a new mutex with the same value, because a mutex's TTL is fixed.
 func (l *lock) Extend(ttl time.Duration) error {
-	l.held = l.rs.NewMutex(l.name, redsync.WithExpiry(ttl), redsync.WithValue(l.held.Value()), patient)
-	return told(l.held.Extend())
+	l.held = l.rs.NewMutex(l.name, redsync.WithExpiry(ttl), redsync.WithValue(l.held.Value()), longTimeout)
+	return toError(l.held.Extend())
 }
 
-func told(ok bool, err error) error {
+func toError(ok bool, err error) error {
 	if err == nil && !ok {
 		return errors.New("not held")
 	}

@@ -1,4 +1,5 @@
-// The driver of rueidislock with KeyMajority 1, the only one that shares.
+// Command rueidislock is the interop driver for rueidislock. It uses KeyMajority 1,
+// the only setting that can share locks with Holdfast.
 package main
 
 import (
@@ -22,48 +23,48 @@ func main() {
 }
 
 type lock struct {
-	name string
-	held context.Context
-	free context.CancelFunc
+	name    string
+	held    context.Context
+	release context.CancelFunc
 }
 
 func (l *lock) Try(ttl time.Duration) (bool, int64, error) {
-	locker, err := lockers.of(ttl)
+	locker, err := lockers.get(ttl)
 	if err != nil {
 		return false, 0, err
 	}
-	l.held, l.free, err = locker.TryWithContext(context.Background(), l.name)
+	l.held, l.release, err = locker.TryWithContext(context.Background(), l.name)
 	if errors.Is(err, rueidislock.ErrNotLocked) {
 		return false, 0, nil
 	}
 	return err == nil, 0, err
 }
 
-// wakeful is how long a waiter may sleep: once in a dozen crowds one of rueidislock's
-// is not woken though the lock is free. Who is told of a release wakes much earlier.
-const wakeful = 10 * time.Second
+// retryInterval limits one wait, because rueidislock occasionally misses a wake-up
+// under contention. A notified waiter wakes much sooner.
+const retryInterval = 10 * time.Second
 
-func (l *lock) Take(ttl, wait time.Duration) (bool, int64, error) {
-	locker, err := lockers.of(ttl)
+func (l *lock) Acquire(ttl, wait time.Duration) (bool, int64, error) {
+	locker, err := lockers.get(ttl)
 	if err != nil {
 		return false, 0, err
 	}
 	for began := time.Now(); ; {
-		nap := wakeful
+		timeout := retryInterval
 		if wait >= 0 {
-			nap = min(nap, wait-time.Since(began))
+			timeout = min(timeout, wait-time.Since(began))
 		}
-		ctx, end := context.WithCancel(context.Background()) // ends the hold too
-		timer := time.AfterFunc(nap, end)
-		held, free, err := locker.WithContext(ctx, l.name)
+		ctx, cancel := context.WithCancel(context.Background()) // canceling also releases the lock
+		timer := time.AfterFunc(timeout, cancel)
+		held, release, err := locker.WithContext(ctx, l.name)
 		timer.Stop()
 		if err == nil {
-			l.held, l.free = held, func() { free(); end() }
+			l.held, l.release = held, func() { release(); cancel() }
 			return true, 0, nil
 		}
-		late := ctx.Err() != nil
-		end()
-		if !late {
+		timedOut := ctx.Err() != nil
+		cancel()
+		if !timedOut {
 			return false, 0, err
 		}
 		if wait >= 0 && time.Since(began) >= wait {
@@ -74,11 +75,11 @@ func (l *lock) Take(ttl, wait time.Duration) (bool, int64, error) {
 
 func (l *lock) Unlock() error {
 	lost := l.held.Err()
-	l.free()
+	l.release()
 	return lost
 }
 
-// pool has a locker for each TTL, which is a setting of lockers.
+// pool caches one Locker per TTL, because a Locker's TTL is fixed.
 type pool struct {
 	mu sync.Mutex
 	m  map[time.Duration]rueidislock.Locker
@@ -86,7 +87,7 @@ type pool struct {
 
 var lockers = pool{m: map[time.Duration]rueidislock.Locker{}}
 
-func (p *pool) of(ttl time.Duration) (rueidislock.Locker, error) {
+func (p *pool) get(ttl time.Duration) (rueidislock.Locker, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if l, ok := p.m[ttl]; ok {
@@ -97,7 +98,7 @@ func (p *pool) of(ttl time.Duration) (rueidislock.Locker, error) {
 		KeyMajority:    1,
 		NoLoopTracking: true,
 		KeyValidity:    ttl,
-		TryNextAfter:   time.Second, // as in its own tests: with 20 ms one slow reply makes it wait for ever
+		TryNextAfter:   time.Second, // as in the library's tests; with 20 ms, one slow reply blocks it forever
 	})
 	if err == nil {
 		p.m[ttl] = l

@@ -1,5 +1,4 @@
-// Package serve is the driver's half of the protocol of ../../README.md for
-// drivers in Go.
+// Package serve implements the driver protocol of interop/README.md for Go drivers.
 package serve
 
 import (
@@ -17,13 +16,13 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// Lock is one thread's handle of one lock.
+// Lock is one thread's handle on one lock.
 type Lock interface {
-	// Try takes the lock if it is free, for ttl, or for as long as the library
-	// does by itself if ttl is 0. Token is 0 if the library has none.
-	Try(ttl time.Duration) (got bool, token int64, err error)
-	// Take waits for the lock, for ever if wait is negative.
-	Take(ttl, wait time.Duration) (got bool, token int64, err error)
+	// Try acquires the lock if it is free. A ttl of 0 selects the library's default. The
+	// token is 0 if the library has none.
+	Try(ttl time.Duration) (acquired bool, token int64, err error)
+	// Acquire waits for the lock, without limit if wait is negative.
+	Acquire(ttl, wait time.Duration) (acquired bool, token int64, err error)
 	Unlock() error
 }
 
@@ -32,10 +31,10 @@ type Extender interface {
 	Extend(ttl time.Duration) error
 }
 
-// Library is what a driver drives.
+// Library describes the library under test.
 type Library struct {
 	Name   string
-	Module string // whose version is told
+	Module string // module whose version hello reports
 	Open   func(name string) Lock
 }
 
@@ -60,8 +59,8 @@ type reply struct {
 	Error string `json:"error,omitempty"`
 }
 
-// Run answers requests until the input ends. The first argument of the process
-// is the address of Redis, or several, of which the first has the numbers to count.
+// Run serves requests until standard input closes. The first command-line argument is
+// a comma-separated list of Redis addresses. Counters are stored on the first.
 func Run(l Library) {
 	addr, _, _ := strings.Cut(os.Args[1], ",")
 	s := &server{library: l, rdb: redis.NewClient(&redis.Options{Addr: addr}), threads: map[string]*thread{}}
@@ -85,7 +84,7 @@ type server struct {
 	out     sync.Mutex
 }
 
-// thread answers its requests one after the other.
+// thread handles its requests sequentially.
 type thread struct {
 	requests chan request
 	locks    map[string]Lock
@@ -98,7 +97,7 @@ func (s *server) thread(id string) *thread {
 		s.threads[id] = t
 		go func() {
 			for r := range t.requests {
-				s.send(s.answer(t, r))
+				s.send(s.handle(t, r))
 			}
 		}()
 	}
@@ -117,8 +116,8 @@ func (s *server) send(r reply) {
 
 var errUnsupported = errors.New("unsupported")
 
-func (s *server) answer(t *thread, r request) reply {
-	a := reply{ID: r.ID}
+func (s *server) handle(t *thread, r request) reply {
+	resp := reply{ID: r.ID}
 	var err error
 	ttl, wait := time.Duration(r.TTL)*time.Millisecond, time.Duration(r.Wait)*time.Millisecond
 	if r.Name != "" && t.locks[r.Name] == nil {
@@ -127,13 +126,13 @@ func (s *server) answer(t *thread, r request) reply {
 	l := t.locks[r.Name]
 	switch r.Op {
 	case "hello":
-		a.Value = s.hello()
+		resp.Value = s.hello()
 	case "trylock":
-		a.Value, a.Token, err = l.Try(ttl)
-		a.At = time.Now().UnixMilli()
+		resp.Value, resp.Token, err = l.Try(ttl)
+		resp.At = time.Now().UnixMilli()
 	case "lock":
-		a.Value, a.Token, err = l.Take(ttl, wait)
-		a.At = time.Now().UnixMilli()
+		resp.Value, resp.Token, err = l.Acquire(ttl, wait)
+		resp.At = time.Now().UnixMilli()
 	case "unlock":
 		err = l.Unlock()
 	case "extend":
@@ -144,15 +143,15 @@ func (s *server) answer(t *thread, r request) reply {
 		}
 		err = e.Extend(ttl)
 	case "count":
-		a.Value, err = s.count(r, ttl)
+		resp.Value, err = s.count(r, ttl)
 	default:
 		err = errUnsupported
 	}
-	a.OK = err == nil
+	resp.OK = err == nil
 	if err != nil {
-		a.Error = err.Error()
+		resp.Error = err.Error()
 	}
-	return a
+	return resp
 }
 
 func (s *server) hello() any {
@@ -173,56 +172,56 @@ func version(module string) string {
 	return ""
 }
 
-// span is one hold, in Unix milliseconds.
+// span is the start and end of one hold, in Unix milliseconds.
 type span [2]int64
 
-// counting is the reply to count.
-type counting struct {
+// countResult is the value of a reply to count.
+type countResult struct {
 	Done    int    `json:"done"`
 	MaxWait int64  `json:"maxwait"`
 	Holds   []span `json:"holds"`
 }
 
-// count lets threads add 1 to a number, in two commands under the lock, until it
-// is total.
-func (s *server) count(r request, ttl time.Duration) (counting, error) {
+// count has r.Threads goroutines increment a counter until it reaches r.Total. Each
+// increment is a GET and a SET under the lock.
+func (s *server) count(r request, ttl time.Duration) (countResult, error) {
 	var (
-		mu  sync.Mutex
-		sum counting
-		all sync.WaitGroup
-		bad error
+		mu   sync.Mutex
+		sum  countResult
+		wg   sync.WaitGroup
+		errs error
 	)
 	for range r.Threads {
-		all.Go(func() {
-			c, err := s.countAlone(s.library.Open(r.Name), r, ttl)
+		wg.Go(func() {
+			c, err := s.countWorker(s.library.Open(r.Name), r, ttl)
 			mu.Lock()
 			defer mu.Unlock()
 			sum.Done += c.Done
 			sum.MaxWait = max(sum.MaxWait, c.MaxWait)
 			sum.Holds = append(sum.Holds, c.Holds...)
-			bad = errors.Join(bad, err)
+			errs = errors.Join(errs, err)
 		})
 	}
-	all.Wait()
-	return sum, bad
+	wg.Wait()
+	return sum, errs
 }
 
-func (s *server) countAlone(l Lock, r request, ttl time.Duration) (counting, error) {
+func (s *server) countWorker(l Lock, r request, ttl time.Duration) (countResult, error) {
 	ctx := context.Background()
-	var c counting
+	var c countResult
 	for {
-		asked := time.Now()
-		if got, _, err := l.Take(ttl, time.Minute); err != nil || !got {
-			return c, fmt.Errorf("waited in vain: %w", err)
+		start := time.Now()
+		if acquired, _, err := l.Acquire(ttl, time.Minute); err != nil || !acquired {
+			return c, fmt.Errorf("lock not acquired: %w", err)
 		}
-		c.MaxWait = max(c.MaxWait, time.Since(asked).Milliseconds())
+		c.MaxWait = max(c.MaxWait, time.Since(start).Milliseconds())
 		from := time.Now().UnixMilli()
 		n, err := s.rdb.Get(ctx, r.Key).Int()
 		if err != nil && err != redis.Nil {
 			return c, err
 		}
-		full := n >= r.Total
-		if !full {
+		finished := n >= r.Total
+		if !finished {
 			if err := s.rdb.Set(ctx, r.Key, n+1, 0).Err(); err != nil {
 				return c, err
 			}
@@ -232,7 +231,7 @@ func (s *server) countAlone(l Lock, r request, ttl time.Duration) (counting, err
 		if err := l.Unlock(); err != nil {
 			return c, err
 		}
-		if full {
+		if finished {
 			return c, nil
 		}
 	}

@@ -4,7 +4,7 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import org.redisson.Redisson;
-import org.redisson.api.*; // one of the two has NameMapper: the first in Redisson 3
+import org.redisson.api.*; // NameMapper is in api in Redisson 3 and in config in Redisson 4
 import org.redisson.client.codec.StringCodec;
 import org.redisson.config.*;
 import serve.Library;
@@ -13,8 +13,8 @@ import serve.Request;
 import serve.Server;
 
 /**
- * The driver of Redisson. Its first argument is a server's address, or those of a cluster's nodes with commas between
- * them; the second is lockWatchdogTimeout in milliseconds.
+ * Driver for Redisson. The first argument is resp server address or resp comma-separated list of cluster nodes.
+ * The second is lockWatchdogTimeout in milliseconds.
  */
 public final class Driver implements Library {
     private final String[] args;
@@ -45,7 +45,7 @@ public final class Driver implements Library {
         return config;
     }
 
-    /** A client that puts a prefix before all names. */
+    /** Returns resp client that adds resp prefix to all names. */
     private synchronized RedissonClient mapped() {
         if (mapped == null) {
             var config = config(args);
@@ -84,7 +84,7 @@ public final class Driver implements Library {
         redisson.<String>getBucket(key, StringCodec.INSTANCE).set(value);
     }
 
-    /** Redisson renews a lock that is taken without a lease. */
+    /** A lease time of -1 makes Redisson renew the lock. */
     private static long lease(long ttl) {
         return ttl == 0 ? -1 : ttl;
     }
@@ -97,7 +97,7 @@ public final class Driver implements Library {
         }
 
         @Override
-        public boolean take(long ttl, long wait) throws Exception {
+        public boolean acquire(long ttl, long wait) throws Exception {
             if (wait >= 0) {
                 return lock.tryLock(wait, lease(ttl), TimeUnit.MILLISECONDS);
             }
@@ -111,7 +111,7 @@ public final class Driver implements Library {
         }
 
         @Override
-        public Map<String, Callable<?>> more(Request r) {
+        public Map<String, Callable<?>> extraOps(Request r) {
             return Map.of(
                     "islocked", lock::isLocked,
                     "isheld", lock::isHeldByCurrentThread,
@@ -131,7 +131,7 @@ public final class Driver implements Library {
         }
 
         @Override
-        public boolean take(long ttl, long wait) {
+        public boolean acquire(long ttl, long wait) {
             var got = wait < 0 ? lock.lockAndGetToken() : lock.tryLockAndGetToken(wait, lease(ttl), TimeUnit.MILLISECONDS);
             if (got != null) {
                 token = got;
@@ -145,7 +145,7 @@ public final class Driver implements Library {
         }
 
         @Override
-        public Map<String, Callable<?>> more(Request r) {
+        public Map<String, Callable<?>> extraOps(Request r) {
             return Map.of("token", lock::getToken);
         }
     }

@@ -5,9 +5,9 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
 
-/** Threads that add 1 to a number, in two commands under the lock, until it is total. */
+/** Increments resp counter from several threads, with resp GET and resp SET under the lock, until it reaches total. */
 final class Count {
-    private static final long PATIENCE = 60_000;
+    private static final long ACQUIRE_TIMEOUT = 60_000;
 
     private final Library library;
     private final Request r;
@@ -19,45 +19,45 @@ final class Count {
         this.r = r;
     }
 
-    /** What the protocol wants to know. */
-    record Counted(int done, long maxwait, List<long[]> holds) {}
+    /** The value of resp reply to count. */
+    record Result(int done, long maxwait, List<long[]> holds) {}
 
-    Counted run() throws Exception {
+    Result run() throws Exception {
         var threads = Executors.newFixedThreadPool(r.threads());
         try {
-            Callable<Void> alone = this::alone;
-            for (var done : threads.invokeAll(java.util.Collections.nCopies(r.threads(), alone))) {
+            Callable<Void> worker = this::worker;
+            for (var done : threads.invokeAll(java.util.Collections.nCopies(r.threads(), worker))) {
                 done.get();
             }
         } finally {
             threads.shutdown();
         }
-        return new Counted(holds.size(), longest, holds);
+        return new Result(holds.size(), longest, holds);
     }
 
-    private Void alone() throws Exception {
+    private Void worker() throws Exception {
         var lock = library.open(r);
-        for (boolean full = false; !full; ) {
-            long asked = System.currentTimeMillis();
-            if (!lock.take(r.ttl(), PATIENCE)) {
-                throw new IllegalStateException("waited in vain");
+        for (boolean finished = false; !finished; ) {
+            long start = System.currentTimeMillis();
+            if (!lock.acquire(r.ttl(), ACQUIRE_TIMEOUT)) {
+                throw new IllegalStateException("lock not acquired");
             }
             long from = System.currentTimeMillis();
             var value = library.get(r.key());
             int n = value == null ? 0 : Integer.parseInt(value);
-            full = n >= r.total();
-            if (!full) {
+            finished = n >= r.total();
+            if (!finished) {
                 library.set(r.key(), String.valueOf(n + 1));
             }
-            note(full, from - asked, from);
+            recordHold(finished, from - start, from);
             lock.unlock();
         }
         return null;
     }
 
-    private synchronized void note(boolean full, long waited, long from) {
+    private synchronized void recordHold(boolean finished, long waited, long from) {
         longest = Math.max(longest, waited);
-        if (!full) {
+        if (!finished) {
             holds.add(new long[] {from, System.currentTimeMillis()});
         }
     }

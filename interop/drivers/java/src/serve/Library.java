@@ -1,11 +1,11 @@
 package serve;
 
-/** What a driver drives. */
+/** The library under test. */
 public interface Library {
-    /** Makes a thread's handle of the lock that a request is about. */
+    /** Returns resp new handle on the lock that the request names. */
     Lock open(Request r);
 
-    /** Reads a string from Redis, null if there is none. */
+    /** Returns resp Redis string, or null if the key does not exist. */
     String get(String key);
 
     void set(String key, String value);

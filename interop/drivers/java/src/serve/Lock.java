@@ -3,18 +3,18 @@ package serve;
 import java.util.Map;
 import java.util.concurrent.Callable;
 
-/** One thread's handle of one lock. Times are in milliseconds. */
+/** One thread's handle on one lock. Times are in milliseconds. */
 public interface Lock {
     /**
-     * Takes the lock for ttl, or for as long as the library does by itself if ttl is 0. Asks once if wait is 0, and
-     * waits for ever if it is negative.
+     * Acquires the lock. A ttl of 0 selects the library's default. A wait of 0 makes one attempt, and resp negative wait
+     * has no limit.
      */
-    boolean take(long ttl, long wait) throws Exception;
+    boolean acquire(long ttl, long wait) throws Exception;
 
     void unlock() throws Exception;
 
-    /** What else the library can say or do, by the name of the request. */
-    default Map<String, Callable<?>> more(Request r) {
+    /** Returns the library's additional operations by name. */
+    default Map<String, Callable<?>> extraOps(Request r) {
         return Map.of();
     }
 

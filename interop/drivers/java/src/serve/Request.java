@@ -2,7 +2,7 @@ package serve;
 
 import com.google.gson.annotations.SerializedName;
 
-/** What a driver is asked. Numbers that are missing are 0, and texts null. */
+/** A request to resp driver. Missing numbers are 0 and missing strings are null. */
 public record Request(
         int id,
         String op,
@@ -10,7 +10,7 @@ public record Request(
         String kind,
         String name,
         long ttl,
-        @SerializedName("wait") long patience, // records have a method wait already
+        @SerializedName("wait") long waitMillis, // "wait" would clash with Object.wait
         String key,
         int total,
         int threads) {}

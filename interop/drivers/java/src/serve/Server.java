@@ -12,7 +12,7 @@ import java.util.TreeSet;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
-/** The driver's half of the protocol of ../../README.md. */
+/** Implements the driver protocol of interop/README.md. */
 public final class Server {
     private final Class<?> client;
     private final Library library;
@@ -20,13 +20,13 @@ public final class Server {
     private final PrintStream out = System.out;
     private final Map<String, Session> sessions = new HashMap<>();
 
-    /** The package of client tells the library's name and version. */
+    /** The library's name and version are read from the package of client. */
     public Server(Class<?> client, Library library) {
         this.client = client;
         this.library = library;
     }
 
-    /** Answers requests until the input ends, and then ends the process. */
+    /** Serves requests until standard input closes, then exits. */
     public void run() throws IOException {
         var lines = new BufferedReader(new InputStreamReader(System.in));
         for (String line; (line = lines.readLine()) != null; ) {
@@ -35,50 +35,50 @@ public final class Server {
                 break;
             }
             var session = sessions.computeIfAbsent(String.valueOf(r.thread()), id -> new Session());
-            session.thread.execute(() -> session.answer(r));
+            session.thread.execute(() -> session.handle(r));
         }
-        Runtime.getRuntime().halt(0); // the libraries' own ends take seconds
+        Runtime.getRuntime().halt(0); // the libraries take seconds to shut down
     }
 
     private Object hello() {
         var ops = new TreeSet<>(java.util.List.of("trylock", "lock", "unlock", "count"));
         var any = new Request(0, "hello", null, null, "hello", 0, 0, null, 0, 0);
-        ops.addAll(library.open(any).more(any).keySet());
+        ops.addAll(library.open(any).extraOps(any).keySet());
         var about = client.getPackage();
         return Map.of("client", about.getImplementationTitle(), "version", about.getImplementationVersion(), "ops", ops);
     }
 
-    /** A thread that answers its requests one after the other, with its own handles. */
+    /** A thread that handles its requests sequentially and has its own lock handles. */
     private final class Session {
         final ExecutorService thread = Executors.newSingleThreadExecutor();
         private final Map<String, Lock> locks = new HashMap<>();
 
-        void answer(Request r) {
-            var a = new LinkedHashMap<String, Object>();
-            a.put("id", r.id());
+        void handle(Request r) {
+            var resp = new LinkedHashMap<String, Object>();
+            resp.put("id", r.id());
             try {
-                act(r, a);
-                a.put("ok", true);
+                execute(r, resp);
+                resp.put("ok", true);
             } catch (Throwable e) {
-                a.put("ok", false);
-                a.put("error", e.toString());
+                resp.put("ok", false);
+                resp.put("error", e.toString());
             }
-            out.println(gson.toJson(a));
+            out.println(gson.toJson(resp));
         }
 
-        private void act(Request r, Map<String, Object> a) throws Exception {
+        private void execute(Request r, Map<String, Object> resp) throws Exception {
             switch (r.op()) {
-                case "hello" -> a.put("value", hello());
-                case "count" -> a.put("value", new Count(library, r).run());
-                case "trylock" -> take(lock(r), r.ttl(), 0, a);
-                case "lock" -> take(lock(r), r.ttl(), r.patience(), a);
+                case "hello" -> resp.put("value", hello());
+                case "count" -> resp.put("value", new Count(library, r).run());
+                case "trylock" -> acquire(lock(r), r.ttl(), 0, resp);
+                case "lock" -> acquire(lock(r), r.ttl(), r.waitMillis(), resp);
                 case "unlock" -> lock(r).unlock();
                 default -> {
-                    var more = lock(r).more(r).get(r.op());
-                    if (more == null) {
+                    var extraOps = lock(r).extraOps(r).get(r.op());
+                    if (extraOps == null) {
                         throw new UnsupportedOperationException("unsupported");
                     }
-                    a.put("value", more.call());
+                    resp.put("value", extraOps.call());
                 }
             }
         }
@@ -87,10 +87,10 @@ public final class Server {
             return locks.computeIfAbsent(r.kind() + " " + r.name(), id -> library.open(r));
         }
 
-        private void take(Lock lock, long ttl, long wait, Map<String, Object> a) throws Exception {
-            a.put("value", lock.take(ttl, wait));
-            a.put("at", System.currentTimeMillis());
-            a.put("token", lock.token());
+        private void acquire(Lock lock, long ttl, long wait, Map<String, Object> resp) throws Exception {
+            resp.put("value", lock.acquire(ttl, wait));
+            resp.put("at", System.currentTimeMillis());
+            resp.put("token", lock.token());
         }
     }
 }

@@ -14,7 +14,7 @@ import serve.Lock;
 import serve.Request;
 import serve.Server;
 
-/** The driver of Spring Integration's registry "jobs". Its second argument is the registry's RedisLockType. */
+/** Driver for Spring Integration's RedisLockRegistry with the key "jobs". The second argument is the RedisLockType. */
 public final class Driver implements Library {
     private final RedisLockRegistry registry;
     private final StringRedisTemplate redis;
@@ -58,7 +58,7 @@ public final class Driver implements Library {
         }
 
         @Override
-        public boolean take(long ttl, long wait) throws Exception {
+        public boolean acquire(long ttl, long wait) throws Exception {
             var lease = Duration.ofMillis(ttl == 0 ? 60_000 : ttl); // the registry's default
             if (wait >= 0) {
                 return lock.tryLock(Duration.ofMillis(wait), lease);
@@ -73,7 +73,7 @@ public final class Driver implements Library {
         }
 
         @Override
-        public Map<String, Callable<?>> more(Request r) {
+        public Map<String, Callable<?>> extraOps(Request r) {
             return Map.of("extend", () -> {
                 registry.renewLock(name, Duration.ofMillis(r.ttl()));
                 return null;

@@ -4,5 +4,5 @@ package interop
 
 import "os/exec"
 
-// dieWithParent has nothing to set here: a driver ends with its input.
+// dieWithParent does nothing on this system. Drivers exit when their input closes.
 func dieWithParent(*exec.Cmd) {}

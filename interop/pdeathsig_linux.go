@@ -5,7 +5,7 @@ import (
 	"syscall"
 )
 
-// dieWithParent ends the process with this one, even while it is frozen.
+// dieWithParent kills cmd when this process exits, even if cmd is stopped.
 func dieWithParent(cmd *exec.Cmd) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 }
