@@ -16,10 +16,9 @@ import (
 )
 
 // counters is the number of processes that increment the counter.
-const counters = 8
+const numWorkers = 8
 
-// addOne reads the file, adds one, and writes it, with time in between to be
-// overtaken.
+// addOne is an increment that is not atomic.
 const addOne = `n=$(cat counter); echo $((n+1)) >counter`
 
 // Eight processes increment a file under the lock, and no update is lost.
@@ -32,15 +31,15 @@ func TestCounterUnderTheLock(t *testing.T) {
 		}
 	}
 	n := testutil.Rounds(t, 5, 200)
-	for name, url := range map[string]func(*place) string{
-		"sqlite": func(p *place) string { return "sqlite:" + p.state() },
-		"redis":  func(p *place) string { return redistest.Start(p.t, redistest.Spec{}).URL() },
+	for name, url := range map[string]func(*testEnv) string{
+		"sqlite": func(e *testEnv) string { return "sqlite:" + e.storeDir() },
+		"redis":  func(e *testEnv) string { return redistest.Start(e.t, redistest.Spec{}).URL() },
 	} {
 		t.Run(name, func(t *testing.T) {
-			p := newPlace(t)
-			got := p.count(n, fmt.Sprintf("'%s' run --store '%s' counter -- sh -c '%s'", program, url(p), addOne))
-			t.Logf("%d processes x %d increments = %s", counters, n, got)
-			if want := strconv.Itoa(counters * n); got != want {
+			e := newTestEnv(t)
+			got := e.count(n, fmt.Sprintf("'%s' run --store '%s' counter -- sh -c '%s'", program, url(e), addOne))
+			t.Logf("%d processes x %d increments = %s", numWorkers, n, got)
+			if want := strconv.Itoa(numWorkers * n); got != want {
 				t.Errorf("counter = %s, want %s", got, want)
 			}
 		})
@@ -49,19 +48,19 @@ func TestCounterUnderTheLock(t *testing.T) {
 
 // count runs command n times in each of eight loops and returns the counter. It is
 // text because overlapping writes can leave something that is not a number.
-func (p *place) count(n int, command string) string {
-	p.t.Helper()
-	p.write("counter", "0\n")
+func (e *testEnv) count(n int, command string) string {
+	e.t.Helper()
+	e.write("counter", "0\n")
 	loop := fmt.Sprintf("i=0; while [ $i -lt %d ]; do %s || exit; i=$((i+1)); done", n, command)
-	var all sync.WaitGroup
-	for range counters {
-		r := p.command("sh", "-c", loop)
-		all.Go(func() {
+	var wg sync.WaitGroup
+	for range numWorkers {
+		r := e.command("sh", "-c", loop)
+		wg.Go(func() {
 			if err := r.Run(); err != nil {
-				p.t.Errorf("%v\n%s", err, r.err.String())
+				e.t.Errorf("%v\n%s", err, r.err.String())
 			}
 		})
 	}
-	all.Wait()
-	return strings.TrimSpace(p.read("counter"))
+	wg.Wait()
+	return strings.TrimSpace(e.read("counter"))
 }

@@ -7,41 +7,43 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/holdfast-go/holdfast/internal/cli/exit"
 )
 
-const idlers = 50
+const numWaiters = 50
 
-// Waiting is not polling: fifty runs that wait ten seconds use hardly more
-// processor time than fifty that give up at once.
+// Waiters do not poll. Runs that wait ten seconds use little more CPU time than runs
+// that fail immediately.
 func TestWaitersAreIdle(t *testing.T) {
-	p := newPlace(t)
-	holder := p.holdfast("job", "--", "hold", "up", "stop").start()
-	p.awaitFile("up")
-	base := p.cpuOf(exitHeld, "--no-wait")
-	used := p.cpuOf(exitTimeout, "--wait", "10s")
-	p.write("stop", "now")
-	holder.wantEnd(0)
-	t.Logf("processor time of %d runs: %v held at once, %v waiting 10s", idlers, base, used)
-	// Looking four times a second would cost 50 × 40 looks of about a millisecond.
-	if most := 2*base + time.Second; used > most {
-		t.Errorf("%d waiters used %v of processor time, more than %v", idlers, used, most)
+	e := newTestEnv(t)
+	holder := e.holdfast("job", "--", "hold", "up", "stop").start()
+	e.awaitFile("up")
+	base := e.cpuTime(exit.Held, "--no-wait")
+	used := e.cpuTime(exit.Timeout, "--wait", "10s")
+	e.write("stop", "now")
+	holder.wantExit(0)
+	t.Logf("CPU time of %d runs: %v with --no-wait, %v waiting 10s", numWaiters, base, used)
+	// Polling four times a second would add 50 × 40 requests of about 1ms each.
+	if limit := 2*base + time.Second; used > limit {
+		t.Errorf("%d waiters used %v of CPU time, more than %v", numWaiters, used, limit)
 	}
 }
 
-// cpuOf runs fifty at once and returns their processor time.
-func (p *place) cpuOf(code int, flags ...string) time.Duration {
-	p.t.Helper()
-	var all sync.WaitGroup
-	runs := make([]*proc, idlers)
+// cpuTime starts numWaiters concurrent runs and returns their total CPU time.
+func (e *testEnv) cpuTime(code int, flags ...string) time.Duration {
+	e.t.Helper()
+	var wg sync.WaitGroup
+	runs := make([]*process, numWaiters)
 	for i := range runs {
-		runs[i] = p.holdfast(append(flags, "job", "--", "true")...)
-		all.Go(func() {
+		runs[i] = e.holdfast(append(flags, "job", "--", "true")...)
+		wg.Go(func() {
 			if err := runs[i].Run(); runs[i].ProcessState.ExitCode() != code {
-				p.t.Errorf("%v, want exit code %d:\n%s", err, code, runs[i].err.String())
+				e.t.Errorf("%v, want exit code %d:\n%s", err, code, runs[i].err.String())
 			}
 		})
 	}
-	all.Wait()
+	wg.Wait()
 	var sum time.Duration
 	for _, r := range runs {
 		sum += r.ProcessState.UserTime() + r.ProcessState.SystemTime()
@@ -52,8 +54,8 @@ func (p *place) cpuOf(code int, flags ...string) time.Duration {
 // Without the lock updates are lost, which shows that TestCounterUnderTheLock can fail.
 func TestCounterWithoutTheLock(t *testing.T) {
 	const n = 200
-	got := newPlace(t).count(n, "sh -c '"+addOne+"'")
-	if sum, err := strconv.Atoi(got); err != nil || sum >= counters*n {
-		t.Errorf("counter = %q, want a number below %d", got, counters*n)
+	got := newTestEnv(t).count(n, "sh -c '"+addOne+"'")
+	if sum, err := strconv.Atoi(got); err != nil || sum >= numWorkers*n {
+		t.Errorf("counter = %q, want a number below %d", got, numWorkers*n)
 	}
 }

@@ -9,187 +9,187 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/holdfast-go/holdfast/internal/cli/exit"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
-// expiring is a TTL for tests that wait for its end. A third of it is what the
-// first request has, on a machine that may stall.
-const expiring = "6s"
+// shortTTL is for tests that wait for expiry. The first request must complete within
+// a third of it, even on a slow machine.
+const shortTTL = "6s"
 
-// jam keeps every writer out of the embedded store, as if it could not be
-// reached, and returns what lets them in again.
-func (p *place) jam() (free func()) {
-	p.t.Helper()
-	r := p.command("jam", p.state()+"/locks.db", "jammed", "unjam").start()
-	p.awaitFile("jammed")
+// lockdb simulates an outage by blocking all writes to the embedded store.
+func (e *testEnv) lockdb() (unblock func()) {
+	e.t.Helper()
+	r := e.command("lockdb", e.storeDir()+"/locks.db", "dblocked", "dbunlock").start()
+	e.awaitFile("dblocked")
 	return func() {
-		p.write("unjam", "now")
-		r.wantEnd(0)
+		e.write("dbunlock", "now")
+		r.wantExit(0)
 	}
 }
 
 // suspend stops a run outside of a write transaction. A process that is stopped
 // inside one blocks every other client of the database.
-func (p *place) suspend(r *proc) {
-	p.t.Helper()
-	free := p.jam()
+func (e *testEnv) suspend(r *process) {
+	e.t.Helper()
+	unblock := e.lockdb()
 	r.signal(syscall.SIGSTOP)
-	testutil.Eventually(p.t, "the run is stopped", func() bool { return stateOf(r.Process.Pid) == 'T' })
-	free()
+	testutil.Eventually(e.t, "the run is stopped", func() bool { return stateOf(r.Process.Pid) == 'T' })
+	unblock()
 }
 
-// When renewals fail, the command gets TERM at the deadline; one that ignores it
-// is dead before anyone else may enter.
-func TestDeadBeforeTheNextEnters(t *testing.T) {
+// When renewals fail, the command gets SIGTERM at the deadline. If it ignores that,
+// it is killed before the next holder starts.
+func TestCommandKilledBeforeNextHolder(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	first := p.holdfast("--ttl", "10s", "--kill-grace", "4400ms", "job", "--", "beat", "first").start()
-	p.awaitFile("first")
-	free := p.jam()
-	testutil.Eventually(t, "the command was asked to end", func() bool { return strings.Contains(p.read("first"), "term") })
-	free()
-	second := p.holdfast("job", "--", "stamp", "second").start()
-	first.wantEnd(exitLost)
-	second.wantEnd(0)
-	p.wantStoppedBefore("second", "first")
+	e := newTestEnv(t)
+	first := e.holdfast("--ttl", "10s", "--kill-grace", "4400ms", "job", "--", "beat", "first").start()
+	e.awaitFile("first")
+	unblock := e.lockdb()
+	testutil.Eventually(t, "the command gets SIGTERM", func() bool { return strings.Contains(e.read("first"), "term") })
+	unblock()
+	second := e.holdfast("job", "--", "stamp", "second").start()
+	first.wantExit(exit.Lost)
+	second.wantExit(0)
+	e.wantStoppedBefore("second", "first")
 	if !strings.Contains(first.err.String(), "was lost") {
-		t.Fatalf("the loss was not told:\n%s", first.err.String())
+		t.Fatalf("stderr does not report the loss:\n%s", first.err.String())
 	}
 }
 
-// Without the kill the command goes on beside the next one: what the test above
-// sees is the kill's doing.
-func TestOnLostWarnGoesOn(t *testing.T) {
+// With --on-lost warn the command overlaps the next holder. This is the control for
+// the previous test.
+func TestOnLostWarnAfterExpiry(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	first := p.holdfast("--ttl", expiring, "--on-lost", "warn", "job", "--", "sh", "-c", "hold up stop; exit 9").start()
-	p.awaitFile("up")
-	p.suspend(first)
-	second := p.holdfast("job", "--", "hold", "up2", "stop2").start()
-	p.awaitFile("up2")
+	e := newTestEnv(t)
+	first := e.holdfast("--ttl", shortTTL, "--on-lost", "warn", "job", "--", "sh", "-c", "hold up stop; exit 9").start()
+	e.awaitFile("up")
+	e.suspend(first)
+	second := e.holdfast("job", "--", "hold", "up2", "stop2").start()
+	e.awaitFile("up2")
 	first.signal(syscall.SIGCONT)
-	testutil.Eventually(t, "a warning", func() bool { return strings.Contains(first.err.String(), "goes on without it") })
-	p.write("stop", "now")
-	first.wantEnd(9)
-	p.write("stop2", "now")
-	second.wantEnd(0)
+	testutil.Eventually(t, "a warning", func() bool { return strings.Contains(first.err.String(), "keeps running") })
+	e.write("stop", "now")
+	first.wantExit(9)
+	e.write("stop2", "now")
+	second.wantExit(0)
 }
 
-// --max-hold ends the command in any case, also one that goes on without its lock, and
-// asks it first.
-func TestMaxHoldEndsWhatGoesOn(t *testing.T) {
+// --max-hold still applies after a loss with --on-lost warn, and sends SIGTERM
+// first.
+func TestMaxHoldAppliesAfterLoss(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	first := p.holdfast("--max-hold", "8s", "--on-lost", "warn", "job", "--", "beat", "first").start()
-	p.awaitFile("first")
-	p.command("holdfast", "unlock", "--yes", "job").start().wantEnd(0)
-	testutil.Eventually(t, "a warning", func() bool { return strings.Contains(first.err.String(), "goes on without it") })
-	first.wantEnd(exitLost)
-	if !strings.Contains(p.read("first"), "term") {
-		t.Error("the command was killed without being asked to end")
+	e := newTestEnv(t)
+	first := e.holdfast("--max-hold", "8s", "--on-lost", "warn", "job", "--", "beat", "first").start()
+	e.awaitFile("first")
+	e.command("holdfast", "unlock", "--yes", "job").start().wantExit(0)
+	testutil.Eventually(t, "a warning", func() bool { return strings.Contains(first.err.String(), "keeps running") })
+	first.wantExit(exit.Lost)
+	if !strings.Contains(e.read("first"), "term") {
+		t.Error("the command was killed without SIGTERM")
 	}
 }
 
-// A run that was stopped past the deadline kills the command at its next step
-// and leaves the lock to whoever has it now.
-func TestStoppedRunKillsWhenItGoesOn(t *testing.T) {
+// A run that resumes after its deadline kills the command and does not release the
+// new holder's lock.
+func TestResumeAfterExpiryKillsCommand(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	first := p.holdfast("--ttl", expiring, "job", "--", "beat", "first").start()
-	p.awaitFile("first")
-	p.suspend(first)
-	second := p.holdfast("job", "--", "hold", "up2", "stop2").start()
-	p.awaitFile("up2")
+	e := newTestEnv(t)
+	first := e.holdfast("--ttl", shortTTL, "job", "--", "beat", "first").start()
+	e.awaitFile("first")
+	e.suspend(first)
+	second := e.holdfast("job", "--", "hold", "up2", "stop2").start()
+	e.awaitFile("up2")
 	first.signal(syscall.SIGCONT)
-	first.wantEnd(exitLost)
-	p.holdfast("--no-wait", "job", "--", "true").start().wantEnd(exitHeld)
-	p.write("stop2", "now")
-	second.wantEnd(0)
+	first.wantExit(exit.Lost)
+	e.holdfast("--no-wait", "job", "--", "true").start().wantExit(exit.Held)
+	e.write("stop2", "now")
+	second.wantExit(0)
 }
 
-// A command that ended while its run was stopped and the lock lost did not run
-// under the lock to its end: its own code would hide that. The run may notice
-// either first, so the scenario runs several times and must pass each time.
-func TestLossBeforeTheEndShows(t *testing.T) {
+// If the command exits and the lock expires while the run is suspended, the exit
+// code reports the loss. The run may notice either event first, so the test has
+// several rounds.
+func TestLossOverridesExitCode(t *testing.T) {
 	for i := range 5 {
 		t.Run(fmt.Sprint("round ", i), func(t *testing.T) {
 			t.Parallel()
-			p := newPlace(t)
-			first := p.holdfast("--ttl", expiring, "job", "--", "hold", "up", "stop").start()
-			p.awaitFile("up")
-			p.suspend(first)
-			p.write("stop", "now")
-			p.holdfast("job", "--", "true").start().wantEnd(0)
+			e := newTestEnv(t)
+			first := e.holdfast("--ttl", shortTTL, "job", "--", "hold", "up", "stop").start()
+			e.awaitFile("up")
+			e.suspend(first)
+			e.write("stop", "now")
+			e.holdfast("job", "--", "true").start().wantExit(0)
 			first.signal(syscall.SIGCONT)
-			first.wantEnd(exitLost)
+			first.wantExit(exit.Lost)
 		})
 	}
 }
 
-// Whoever deletes the state folder takes every lock away, and holders learn.
-func TestDeletedStateIsLoss(t *testing.T) {
+// Holders detect the deletion of the store's directory as a loss.
+func TestDeletedStoreLosesLock(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	first := p.holdfast("--ttl", expiring, "job", "--", "beat", "first").start()
-	p.awaitFile("first")
-	if err := os.RemoveAll(p.state()); err != nil {
+	e := newTestEnv(t)
+	first := e.holdfast("--ttl", shortTTL, "job", "--", "beat", "first").start()
+	e.awaitFile("first")
+	if err := os.RemoveAll(e.storeDir()); err != nil {
 		t.Fatal(err)
 	}
-	first.wantEnd(exitLost)
+	first.wantExit(exit.Lost)
 }
 
 // A survivor that never ends keeps the lock for one TTL, not longer.
 func TestSurvivorLosesTheLockAtTheTTL(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	first := p.holdfast("--ttl", "8s", "job", "--", "sh", "-c", "hold survivor stop & wait").start()
-	survivor := p.awaitPid("survivor")
+	e := newTestEnv(t)
+	first := e.holdfast("--ttl", "8s", "job", "--", "sh", "-c", "hold survivor stop & wait").start()
+	survivor := e.awaitPID("survivor")
 	first.signal(syscall.SIGKILL)
-	first.wantEnd(exitSignal + int(syscall.SIGKILL))
-	p.holdfast("--no-wait", "job", "--", "true").start().wantEnd(exitHeld)
-	p.holdfast("job", "--", "stamp", "second").start().wantEnd(0)
+	first.wantExit(exit.SignalBase + int(syscall.SIGKILL))
+	e.holdfast("--no-wait", "job", "--", "true").start().wantExit(exit.Held)
+	e.holdfast("job", "--", "stamp", "second").start().wantExit(0)
 	if !alive(survivor) {
-		t.Fatal("the survivor ended by itself; this test shows nothing")
+		t.Fatal("setup failed: the survivor exited early")
 	}
-	p.write("stop", "now")
+	e.write("stop", "now")
 }
 
-// A command that is stopped by hand keeps its lock, past the TTL.
+// The lock is still renewed while the command is stopped by SIGSTOP.
 func TestStoppedCommandKeepsTheLock(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	r := p.holdfast("--ttl", "6s", "job", "--", "hold", "up", "stop").start()
-	p.stopPastTheTTL()
-	r.wantEnd(0)
+	e := newTestEnv(t)
+	r := e.holdfast("--ttl", "6s", "job", "--", "hold", "up", "stop").start()
+	e.stopPastTTL()
+	r.wantExit(0)
 }
 
-// So it does at a terminal, where a shell could stop the run with it.
+// The same applies on a terminal, where job control must not stop the run too.
 func TestStoppedCommandKeepsTheLockAtATerminal(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	r := p.shell()
-	r.typeIn("holdfast run --ttl 6s job -- hold up stop; exit $?\n")
-	p.stopPastTheTTL()
-	r.wantEnd(0)
+	e := newTestEnv(t)
+	r := e.shell()
+	r.sendKeys("holdfast run --ttl 6s job -- hold up stop; exit $?\n")
+	e.stopPastTTL()
+	r.wantExit(0)
 }
 
-// stopPastTheTTL stops the command that made "up", waits longer than a TTL of
-// six seconds in vain, and lets the command end.
-func (p *place) stopPastTheTTL() {
-	p.t.Helper()
-	pid := p.awaitPid("up")
+// stopPastTTL stops the command whose pid is in "up", checks that the lock outlasts
+// its 6s TTL, and lets the command exit.
+func (e *testEnv) stopPastTTL() {
+	e.t.Helper()
+	pid := e.awaitPID("up")
 	if err := syscall.Kill(pid, syscall.SIGSTOP); err != nil {
-		p.t.Fatal(err)
+		e.t.Fatal(err)
 	}
-	testutil.Eventually(p.t, "it is stopped", func() bool { return stateOf(pid) == 'T' })
-	p.holdfast("--wait", "10s", "job", "--", "true").start().wantEnd(exitTimeout)
+	testutil.Eventually(e.t, "the command is stopped", func() bool { return stateOf(pid) == 'T' })
+	e.holdfast("--wait", "10s", "job", "--", "true").start().wantExit(exit.Timeout)
 	if err := syscall.Kill(pid, syscall.SIGCONT); err != nil {
-		p.t.Fatal(err)
+		e.t.Fatal(err)
 	}
-	p.write("stop", "now")
+	e.write("stop", "now")
 }
 
 func TestMaxHoldKillsWholeTree(t *testing.T) {
 	t.Parallel()
-	newPlace(t).wantTreeKilled(func() {}, "--max-hold", "5s")
+	newTestEnv(t).wantTreeKilled(func() {}, "--max-hold", "5s")
 }

@@ -14,54 +14,54 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/holdfast-go/holdfast/internal/cli/exit"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
 // revocable prepares a run whose lock cannot expire during the test. After a
 // revocation it kills its command almost at once.
-func (p *place) revocable(args ...string) *proc {
-	p.t.Helper()
-	return p.holdfast(append(strings.Fields(revocableFlags), args...)...)
+func (e *testEnv) revocable(args ...string) *process {
+	e.t.Helper()
+	return e.holdfast(append(strings.Fields(revocableFlags), args...)...)
 }
 
 const revocableFlags = "--ttl 1h --kill-grace 100ms"
 
 // revoke runs holdfast unlock.
-func (p *place) revoke(args ...string) {
-	p.t.Helper()
-	p.command("holdfast", append([]string{"unlock", "--yes"}, args...)...).start().wantEnd(0)
+func (e *testEnv) revoke(args ...string) {
+	e.t.Helper()
+	e.command("holdfast", append([]string{"unlock", "--yes"}, args...)...).start().wantExit(0)
 }
 
 // wantStoppedBefore checks that every time in the beat files precedes the time
 // in the stamp file.
-func (p *place) wantStoppedBefore(stampFile string, beatFiles ...string) {
-	p.t.Helper()
-	next := p.numbers(stampFile)[0]
+func (e *testEnv) wantStoppedBefore(stampFile string, beatFiles ...string) {
+	e.t.Helper()
+	next := e.timestamps(stampFile)[0]
 	for _, f := range beatFiles {
-		if last := slices.Max(p.numbers(f)); last >= next {
-			p.t.Errorf("command %q was still running %v after %q ran", f, time.Duration(last-next), stampFile)
+		if last := slices.Max(e.timestamps(f)); last >= next {
+			e.t.Errorf("command %q was still running %v after %q ran", f, time.Duration(last-next), stampFile)
 		}
 	}
 }
 
-// Who does not read our messages, such as a pager that shows its first page, does not
-// keep the command alive.
-func TestLossWithoutReader(t *testing.T) {
+// A blocked standard error must not delay the termination of the command.
+func TestLossWithBlockedStderr(t *testing.T) {
 	t.Parallel()
 	for _, flag := range []string{"--on-lost=kill", "--json"} {
 		t.Run(flag, func(t *testing.T) {
 			t.Parallel()
-			p := newPlace(t)
+			e := newTestEnv(t)
 			r, w := fullPipe(t)
-			first := p.revocable(flag, "job", "--", "beat", "first")
+			first := e.revocable(flag, "job", "--", "beat", "first")
 			first.Stderr = w
 			first.start()
-			p.awaitFile("first")
-			p.revoke("job")
-			p.holdfast("job", "--", "stamp", "second").start().wantEnd(0)
-			p.wantStoppedBefore("second", "first")
+			e.awaitFile("first")
+			e.revoke("job")
+			e.holdfast("job", "--", "stamp", "second").start().wantExit(0)
+			e.wantStoppedBefore("second", "first")
 			r.Close()
-			first.wantEnd(exitLost)
+			first.wantExit(exit.Lost)
 		})
 	}
 }
@@ -87,110 +87,107 @@ func fullPipe(t *testing.T) (r, w *os.File) {
 	return r, w
 }
 
-// An operator who takes the lock away ends the command, and nobody enters before
-// that is done.
-func TestRevokedEndsTheCommand(t *testing.T) {
+// Revoking a lock terminates the command before the next holder starts.
+func TestRevokeTerminatesCommand(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	first := p.revocable("job", "--", "beat", "first").start()
-	p.awaitFile("first")
-	second := p.holdfast("job", "--", "stamp", "second").start()
-	p.revoke("job")
-	first.wantEnd(exitLost)
-	second.wantEnd(0)
-	p.wantStoppedBefore("second", "first")
-	if !strings.Contains(first.err.String(), "taken away by an operator") {
-		t.Errorf("it was told as\n%s", first.err.String())
+	e := newTestEnv(t)
+	first := e.revocable("job", "--", "beat", "first").start()
+	e.awaitFile("first")
+	second := e.holdfast("job", "--", "stamp", "second").start()
+	e.revoke("job")
+	first.wantExit(exit.Lost)
+	second.wantExit(0)
+	e.wantStoppedBefore("second", "first")
+	if !strings.Contains(first.err.String(), "was revoked") {
+		t.Errorf("stderr does not report the revocation:\n%s", first.err.String())
 	}
 }
 
-// Processes that were there before the run are not the command's, though they
-// are its parent's children.
-func TestLossSparesOlderChildren(t *testing.T) {
+// Children that holdfast inherited through exec are not part of the command.
+func TestLossSparesPreexistingChildren(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	r := p.command("sh", "-c", "hold older stop & exec holdfast run "+revocableFlags+" job -- beat beats").start()
-	older := p.awaitPid("older")
-	p.awaitFile("beats")
-	p.revoke("job")
-	r.wantEnd(exitLost)
+	e := newTestEnv(t)
+	r := e.command("sh", "-c", "hold older stop & exec holdfast run "+revocableFlags+" job -- beat beats").start()
+	older := e.awaitPID("older")
+	e.awaitFile("beats")
+	e.revoke("job")
+	r.wantExit(exit.Lost)
 	if !alive(older) {
-		t.Error("a process that was there before was killed")
+		t.Error("a process that predates the run was killed")
 	}
-	p.write("stop", "now")
+	e.write("stop", "now")
 }
 
-// On loss everything that the command started is killed: the group, and what
-// left it for a session of its own.
+// A lost lock kills all descendants, including those in another session.
 func TestB169WholeTreeIsKilled(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	p.wantTreeKilled(func() { p.revoke("job") })
+	e := newTestEnv(t)
+	e.wantTreeKilled(func() { e.revoke("job") })
 }
 
 // wantTreeKilled runs a tree of processes under a lock and calls lose. All of them
 // must have ended before the next holder starts.
-func (p *place) wantTreeKilled(lose func(), flags ...string) {
-	p.t.Helper()
+func (e *testEnv) wantTreeKilled(lose func(), flags ...string) {
+	e.t.Helper()
 	script := "beat a & (beat b & setsid beat c & wait) & beat d"
-	first := p.revocable(append(flags, "job", "--", "sh", "-c", script)...).start()
+	first := e.revocable(append(flags, "job", "--", "sh", "-c", script)...).start()
 	files := []string{"a", "b", "c", "d"}
 	for _, f := range files {
-		p.awaitFile(f)
+		e.awaitFile(f)
 	}
-	second := p.holdfast("job", "--", "stamp", "second").start()
+	second := e.holdfast("job", "--", "stamp", "second").start()
 	lose()
-	first.wantEnd(exitLost)
-	second.wantEnd(0)
-	p.wantStoppedBefore("second", files...)
+	first.wantExit(exit.Lost)
+	second.wantExit(0)
+	e.wantStoppedBefore("second", files...)
 }
 
-// A revoked command gets SIGTERM first, and the lock stays taken during the grace
+// A revoked command gets SIGTERM first, and the lock stays held during the grace
 // period. SIGINT ends the grace period early.
 func TestGracePeriodKeepsTheLock(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	r := p.holdfast("--ttl", "1h", "--kill-grace", "20m", "job", "--", "catch", "up", "log").start()
-	pid := p.awaitPid("up")
-	p.revoke("job")
-	testutil.Eventually(t, "the command gets SIGTERM", func() bool { return p.read("log") == fmt.Sprintln(syscall.SIGTERM) })
-	p.holdfast("--no-wait", "job", "--", "true").start().wantEnd(exitHeld)
+	e := newTestEnv(t)
+	r := e.holdfast("--ttl", "1h", "--kill-grace", "20m", "job", "--", "catch", "up", "log").start()
+	pid := e.awaitPID("up")
+	e.revoke("job")
+	testutil.Eventually(t, "the command gets SIGTERM", func() bool { return e.read("log") == fmt.Sprintln(syscall.SIGTERM) })
+	e.holdfast("--no-wait", "job", "--", "true").start().wantExit(exit.Held)
 	if !alive(pid) {
 		t.Error("the command was killed during the grace period")
 	}
 	r.signal(os.Interrupt)
-	r.wantEnd(exitLost)
+	r.wantExit(exit.Lost)
 	if alive(pid) {
 		t.Error("the command outlived the run")
 	}
-	p.holdfast("--no-wait", "job", "--", "true").start().wantEnd(0)
+	e.holdfast("--no-wait", "job", "--", "true").start().wantExit(0)
 }
 
 // With --on-lost warn the command survives a revocation and keeps its exit code.
-// Its end does not release the next holder's lock.
+// Its exit does not release the next holder's lock.
 func TestOnLostWarnAfterRevocation(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	first := p.revocable("--on-lost", "warn", "job", "--", "sh", "-c", "hold up stop; exit 9").start()
-	p.awaitFile("up")
-	p.revoke("--now", "job")
-	testutil.Eventually(t, "the run warns", func() bool { return strings.Contains(first.err.String(), "goes on without it") })
-	second := p.holdfast("job", "--", "hold", "up2", "stop2").start()
-	p.awaitFile("up2")
-	p.write("stop", "now")
-	first.wantEnd(9)
-	p.holdfast("--no-wait", "job", "--", "true").start().wantEnd(exitHeld)
-	p.write("stop2", "now")
-	second.wantEnd(0)
+	e := newTestEnv(t)
+	first := e.revocable("--on-lost", "warn", "job", "--", "sh", "-c", "hold up stop; exit 9").start()
+	e.awaitFile("up")
+	e.revoke("--now", "job")
+	testutil.Eventually(t, "the run warns", func() bool { return strings.Contains(first.err.String(), "keeps running") })
+	second := e.holdfast("job", "--", "hold", "up2", "stop2").start()
+	e.awaitFile("up2")
+	e.write("stop", "now")
+	first.wantExit(9)
+	e.holdfast("--no-wait", "job", "--", "true").start().wantExit(exit.Held)
+	e.write("stop2", "now")
+	second.wantExit(0)
 }
 
 // A loss that only the release detects overrides the command's exit code.
 func TestLossDetectedAtRelease(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	r := p.holdfast("--ttl", "1h", "job", "--", "hold", "up", "stop").start()
-	p.awaitFile("up")
-	db, err := sql.Open("sqlite", "file:"+p.state()+"/locks.db?_pragma=busy_timeout(60000)")
+	e := newTestEnv(t)
+	r := e.holdfast("--ttl", "1h", "job", "--", "hold", "up", "stop").start()
+	e.awaitFile("up")
+	db, err := sql.Open("sqlite", "file:"+e.storeDir()+"/locks.db?_pragma=busy_timeout(60000)")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -198,10 +195,10 @@ func TestLossDetectedAtRelease(t *testing.T) {
 	if _, err := db.Exec("UPDATE holds SET expires = 0"); err != nil {
 		t.Fatal(err)
 	}
-	p.holdfast("--no-wait", "job", "--", "true").start().wantEnd(0)
-	p.write("stop", "now")
-	r.wantEnd(exitLost)
-	if got, want := r.err.String(), "was lost before hold ended, with code 0"; !strings.Contains(got, want) {
+	e.holdfast("--no-wait", "job", "--", "true").start().wantExit(0)
+	e.write("stop", "now")
+	r.wantExit(exit.Lost)
+	if got, want := r.err.String(), "was lost before hold exited with code 0"; !strings.Contains(got, want) {
 		t.Errorf("stderr = %q, want it to contain %q", got, want)
 	}
 }

@@ -2,19 +2,15 @@
 //
 //	holdfast run nightly-report -- ./report.sh
 //
-// holdfast help run explains the flags by example.
+// Run "holdfast help" for the commands and their flags.
 package main
 
 import (
 	"os"
 
-	"github.com/redis/go-redis/v9/logging"
+	"github.com/holdfast-go/holdfast/internal/cli"
 )
 
 func main() {
-	if asTripwire(os.Args) {
-		return
-	}
-	logging.Disable() // standard error is ours: what goes wrong there comes back as an error
-	os.Exit(run(os.Args[1:]))
+	os.Exit(cli.Main(os.Args))
 }

@@ -12,30 +12,30 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
+	"github.com/holdfast-go/holdfast/internal/cli"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
-// TestMain makes this binary stand in for the program and for small commands
-// that run under it, so that scripts and tests run real processes. These inherit
-// GOCOVERDIR, so go test -cover counts what they execute unless they are killed
-// or replaced by exec.
+// TestMain installs the test binary as holdfast and as the helper commands, so that
+// tests run real processes. These inherit GOCOVERDIR, so coverage includes them
+// unless they are killed or replaced by exec.
 func TestMain(m *testing.M) {
-	testscript.Main(tests{m}, map[string]func(){
-		"holdfast": program,
+	testscript.Main(testRunner{m}, map[string]func(){
+		"holdfast": holdfastMain,
 		"hold":     tool(hold),
 		"beat":     tool(beat),
 		"stamp":    tool(stamp),
 		"catch":    tool(catch),
-		"jam":      tool(jam),
+		"lockdb":   tool(lockdb),
 	})
 }
 
-// tests are run by a process that ignores no signal, whatever started it: what is
-// ignored, as under nohup or in the background of a script, the programs under
-// test would inherit. Most of them wait, so more than processors may run.
-type tests struct{ *testing.M }
+// testRunner prepares the test process. It catches signals that were ignored at
+// startup, as under nohup, because child processes would ignore them too. It also
+// raises the parallelism, because most tests only wait.
+type testRunner struct{ *testing.M }
 
-func (t tests) Run() int {
+func (t testRunner) Run() int {
 	flag.Parse()
 	_ = flag.Set("test.parallel", "8")
 	for _, sig := range []os.Signal{syscall.SIGHUP, syscall.SIGINT} {
@@ -46,9 +46,9 @@ func (t tests) Run() int {
 	return t.M.Run()
 }
 
-// program is main, with the signs of a container replaced.
-func program() {
-	hostRoot = os.DirFS(os.Getenv("TEST_ROOT"))
+// holdfastMain runs main with a fake root directory for container detection.
+func holdfastMain() {
+	cli.HostRoot = os.DirFS(os.Getenv("TEST_ROOT"))
 	main()
 }
 

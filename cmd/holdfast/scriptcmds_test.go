@@ -22,7 +22,7 @@ func scriptWaitFile(ts *testscript.TestScript, neg bool, args []string) {
 	for _, name := range args {
 		path := ts.MkAbs(name)
 		if !testutil.Poll(func() bool { _, err := os.Stat(path); return (err == nil) != neg }) {
-			ts.Fatalf("%s: still %s", name, map[bool]string{false: "missing", true: "there"}[neg])
+			ts.Fatalf("%s: still %s", name, map[bool]string{false: "missing", true: "present"}[neg])
 		}
 	}
 }
@@ -53,7 +53,7 @@ func scriptWaitOutput(ts *testscript.TestScript, neg bool, args []string) {
 	}
 }
 
-// scriptExit runs a command and wants an exit code: exit CODE COMMAND...
+// scriptExit runs a command and checks its exit code: exit CODE COMMAND...
 func scriptExit(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) < 2 {
 		ts.Fatalf("usage: exit CODE COMMAND [ARG...]")

@@ -9,28 +9,28 @@ import (
 	"testing"
 )
 
-// The command has our streams themselves: whatever goes in comes out.
+// Binary data passes through standard input and output unchanged.
 func TestStreamsPassThrough(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
+	e := newTestEnv(t)
 	data := make([]byte, 8<<20)
 	if _, err := rand.Read(data); err != nil {
 		t.Fatal(err)
 	}
-	r := p.holdfast("job", "--", "cat")
+	r := e.holdfast("job", "--", "cat")
 	r.Stdin = bytes.NewReader(data)
-	r.start().wantEnd(0)
+	r.start().wantExit(0)
 	if r.out.String() != string(data) {
-		t.Errorf("%d bytes came out of %d, or others", len(r.out.String()), len(data))
+		t.Errorf("output (%d bytes) differs from input (%d bytes)", len(r.out.String()), len(data))
 	}
 }
 
-// Our own messages never reach standard output.
+// Messages from holdfast never go to standard output.
 func TestStandardErrorIsShared(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	r := p.holdfast("--json", "job", "--", "sh", "-c", "echo out; echo err >&2").start()
-	r.wantEnd(0)
+	e := newTestEnv(t)
+	r := e.holdfast("--json", "job", "--", "sh", "-c", "echo out; echo err >&2").start()
+	r.wantExit(0)
 	if r.out.String() != "out\n" {
 		t.Errorf("standard output is %q", r.out.String())
 	}
@@ -39,12 +39,12 @@ func TestStandardErrorIsShared(t *testing.T) {
 	}
 }
 
-// A reader of our messages that went away ends neither us nor the command.
+// A broken pipe on standard error kills neither holdfast nor the command.
 func TestClosedStandardError(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	r := p.command("bash", "-c", `holdfast run --json job -- sh -c 'hold up stop; exit 4' 2> >(exec true); exit $?`).start()
-	p.awaitFile("up")
-	p.write("stop", "now")
-	r.wantEnd(4)
+	e := newTestEnv(t)
+	r := e.command("bash", "-c", `holdfast run --json job -- sh -c 'hold up stop; exit 4' 2> >(exec true); exit $?`).start()
+	e.awaitFile("up")
+	e.write("stop", "now")
+	r.wantExit(4)
 }

@@ -13,17 +13,18 @@ import (
 	"github.com/creack/pty"
 	"golang.org/x/sys/unix"
 
+	"github.com/holdfast-go/holdfast/internal/cli/exit"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
-// onTerminal starts r on a terminal of its own and collects what it shows.
-func (r *proc) onTerminal() {
+// startOnTerminal starts the process on a new pseudo-terminal and captures its
+// output.
+func (r *process) startOnTerminal() {
 	r.t.Helper()
-	r.onTerminalOf(200)
+	r.startOnTerminalWidth(200)
 }
 
-// onTerminalOf is onTerminal with a width.
-func (r *proc) onTerminalOf(columns uint16) {
+func (r *process) startOnTerminalWidth(columns uint16) {
 	r.t.Helper()
 	r.Stdout, r.Stderr = nil, nil
 	tty, err := pty.StartWithSize(r.Cmd, &pty.Winsize{Rows: 24, Cols: columns})
@@ -41,182 +42,178 @@ func (r *proc) onTerminalOf(columns uint16) {
 		_ = tty.Close()
 	})
 	r.in = tty
-	r.follow()
+	r.waitInBackground()
 }
 
 // shell starts a shell with job control on a terminal.
-func (p *place) shell() *proc {
-	p.t.Helper()
-	r := p.command("bash", "--norc", "-i")
+func (e *testEnv) shell() *process {
+	e.t.Helper()
+	r := e.command("bash", "--norc", "-i")
 	r.Env = append(r.Env, "PS1=$ ", "HISTFILE=")
-	r.onTerminal()
-	p.awaitShown(r, "$ ")
+	r.startOnTerminal()
+	e.awaitOutput(r, "$ ")
 	return r
 }
 
-// killSession kills what is left on the terminal of a process that led it.
+// killSession kills all processes of a session.
 func killSession(sid int) {
-	for _, pid := range processes() {
+	for _, pid := range allPIDs() {
 		if s, err := unix.Getsid(pid); err == nil && s == sid {
 			_ = syscall.Kill(pid, syscall.SIGKILL)
 		}
 	}
 }
 
-func (r *proc) typeIn(keys string) {
+func (r *process) sendKeys(keys string) {
 	r.t.Helper()
 	if _, err := io.WriteString(r.in, keys); err != nil {
 		r.t.Fatal(err)
 	}
 }
 
-func (p *place) awaitShown(r *proc, text string) {
-	p.t.Helper()
+func (e *testEnv) awaitOutput(r *process, text string) {
+	e.t.Helper()
 	if !testutil.Poll(func() bool { return strings.Contains(r.out.String(), text) }) {
-		p.t.Fatalf("the terminal shows %q, want it to contain %q", r.out.String(), text)
+		e.t.Fatalf("the terminal shows %q, want it to contain %q", r.out.String(), text)
 	}
 }
 
-// A command may read the terminal: it is in the foreground, and afterwards the
-// caller is again.
+// The command can read the terminal, and so can the caller afterwards.
 func TestCommandReadsTheTerminal(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	r := p.command("sh", "-c", `holdfast run job -- sh -c 'echo ready; read x; echo "first $x"'; read y; echo "then $y"`)
-	r.onTerminal()
-	p.awaitShown(r, "ready")
-	r.typeIn("one\n")
-	p.awaitShown(r, "first one")
-	r.typeIn("two\n")
-	p.awaitShown(r, "then two")
-	r.wantEnd(0)
+	e := newTestEnv(t)
+	r := e.command("sh", "-c", `holdfast run job -- sh -c 'echo ready; read x; echo "first $x"'; read y; echo "then $y"`)
+	r.startOnTerminal()
+	e.awaitOutput(r, "ready")
+	r.sendKeys("one\n")
+	e.awaitOutput(r, "first one")
+	r.sendKeys("two\n")
+	e.awaitOutput(r, "then two")
+	r.wantExit(0)
 }
 
 // A command that fails to start leaves the terminal to the caller.
-func TestFailedStartGivesTheTerminalBack(t *testing.T) {
+func TestFailedStartRestoresTerminal(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	if err := os.WriteFile(p.path("rotten"), []byte("#!/no/such/interpreter\n"), 0o755); err != nil {
+	e := newTestEnv(t)
+	if err := os.WriteFile(e.path("broken"), []byte("#!/no/such/interpreter\n"), 0o755); err != nil {
 		t.Fatal(err)
 	}
-	r := p.command("sh", "-c", `holdfast run job -- ./rotten; echo "code $?"; read y; echo "then $y"`)
-	r.onTerminal()
-	p.awaitShown(r, "code 127")
-	r.typeIn("two\n")
-	p.awaitShown(r, "then two")
-	r.wantEnd(0)
+	r := e.command("sh", "-c", `holdfast run job -- ./broken; echo "code $?"; read y; echo "then $y"`)
+	r.startOnTerminal()
+	e.awaitOutput(r, "code 127")
+	r.sendKeys("two\n")
+	e.awaitOutput(r, "then two")
+	r.wantExit(0)
 }
 
-// In a pipeline the terminal stays where it was, for a pager at its end, until
-// the command itself reads it.
+// In a pipeline, a pager keeps the terminal unless the command reads from it.
 func TestPipelineSharesTheTerminal(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
+	e := newTestEnv(t)
 	pager := `sh -c 'read text; echo paging; read key </dev/tty; echo "key $key"; touch stop'`
-	r := p.shell()
-	r.typeIn("holdfast run job -- sh -c 'echo text; hold up stop' | " + pager + "\n")
-	p.awaitShown(r, "paging\r\n")
-	r.typeIn("down\n")
-	p.awaitShown(r, "key down")
-	r.typeIn("holdfast run job -- sh -c 'read x; echo \"got $x\"' | cat\n")
-	r.typeIn("word\n")
-	p.awaitShown(r, "got word")
-	r.typeIn("exit 3\n")
-	r.wantEnd(3)
+	r := e.shell()
+	r.sendKeys("holdfast run job -- sh -c 'echo text; hold up stop' | " + pager + "\n")
+	e.awaitOutput(r, "paging\r\n")
+	r.sendKeys("down\n")
+	e.awaitOutput(r, "key down")
+	r.sendKeys("holdfast run job -- sh -c 'read x; echo \"got $x\"' | cat\n")
+	r.sendKeys("word\n")
+	e.awaitOutput(r, "got word")
+	r.sendKeys("exit 3\n")
+	r.wantExit(3)
 }
 
-// ^Z stops the command and us, so that a shell can take over, and fg continues
-// both, in the foreground.
-func TestStopKeyIsJobControl(t *testing.T) {
+// Ctrl-Z stops both the command and holdfast, and fg continues both.
+func TestCtrlZStopsJob(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	r := p.shell()
-	r.typeIn("holdfast run job -- sh -c 'echo $$ >pid; read x; echo \"got $x\"'\n")
-	pid := p.awaitPid("pid")
-	testutil.Eventually(t, "it reads", func() bool { return stateOf(pid) == 'S' })
-	r.typeIn("\x1a")
-	p.awaitShown(r, "Stopped")
+	e := newTestEnv(t)
+	r := e.shell()
+	r.sendKeys("holdfast run job -- sh -c 'echo $$ >pid; read x; echo \"got $x\"'\n")
+	pid := e.awaitPID("pid")
+	testutil.Eventually(t, "the command is reading", func() bool { return stateOf(pid) == 'S' })
+	r.sendKeys("\x1a")
+	e.awaitOutput(r, "Stopped")
 	if stateOf(pid) != 'T' {
 		t.Fatalf("the command is in state %c, want stopped", stateOf(pid))
 	}
-	r.typeIn("echo shell $((6*7))\n")
-	p.awaitShown(r, "shell 42")
-	r.typeIn("fg\n")
-	testutil.Eventually(t, "it goes on", func() bool { return stateOf(pid) == 'S' })
-	r.typeIn("word\n")
-	p.awaitShown(r, "got word")
-	r.typeIn("exit 3\n")
-	r.wantEnd(3)
+	r.sendKeys("echo shell $((6*7))\n")
+	e.awaitOutput(r, "shell 42")
+	r.sendKeys("fg\n")
+	testutil.Eventually(t, "the command resumes", func() bool { return stateOf(pid) == 'S' })
+	r.sendKeys("word\n")
+	e.awaitOutput(r, "got word")
+	r.sendKeys("exit 3\n")
+	r.wantExit(3)
 }
 
-// Without a shell that could continue it, a stopped command goes on by itself.
-func TestStopKeyWithoutAShell(t *testing.T) {
+// Without a shell that could continue it, a stopped command resumes automatically.
+func TestCtrlZWithoutShell(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	r := p.holdfast("job", "--", "sh", "-c", "echo $$ >pid; read x; echo \"got $x\"")
-	r.onTerminal()
-	pid := p.awaitPid("pid")
-	testutil.Eventually(t, "it reads", func() bool { return stateOf(pid) == 'S' })
-	r.typeIn("\x1a")
-	testutil.Eventually(t, "it goes on", func() bool { return stateOf(pid) == 'S' })
-	r.typeIn("word\n")
-	p.awaitShown(r, "got word")
-	r.wantEnd(0)
+	e := newTestEnv(t)
+	r := e.holdfast("job", "--", "sh", "-c", "echo $$ >pid; read x; echo \"got $x\"")
+	r.startOnTerminal()
+	pid := e.awaitPID("pid")
+	testutil.Eventually(t, "the command is reading", func() bool { return stateOf(pid) == 'S' })
+	r.sendKeys("\x1a")
+	testutil.Eventually(t, "the command resumes", func() bool { return stateOf(pid) == 'S' })
+	r.sendKeys("word\n")
+	e.awaitOutput(r, "got word")
+	r.wantExit(0)
 }
 
-// In the background of a shell a command runs on, and is stopped with us when it
-// wants the terminal; fg gives it the terminal.
-func TestBackgroundJobGetsTheTerminalByFg(t *testing.T) {
+// A background job stops when its command reads the terminal, and fg hands the
+// terminal to the command.
+func TestBackgroundJobGetsTerminalAfterFg(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	r := p.shell()
-	r.typeIn("holdfast run job -- sh -c 'echo $$ >pid; read x; echo \"got $x\"' &\n")
-	pid := p.awaitPid("pid")
-	testutil.Eventually(t, "it is stopped for wanting the terminal", func() bool { return stateOf(pid) == 'T' && stateOf(parent(pid)) == 'T' })
-	r.typeIn("until [ -n \"$(jobs -s)\" ]; do :; done; fg\n") // the shell hears of it last
-	testutil.Eventually(t, "it goes on", func() bool { return stateOf(pid) == 'S' })
-	r.typeIn("word\n")
-	p.awaitShown(r, "got word")
-	r.typeIn("exit 3\n")
-	r.wantEnd(3)
+	e := newTestEnv(t)
+	r := e.shell()
+	r.sendKeys("holdfast run job -- sh -c 'echo $$ >pid; read x; echo \"got $x\"' &\n")
+	pid := e.awaitPID("pid")
+	testutil.Eventually(t, "the job stops on terminal input", func() bool { return stateOf(pid) == 'T' && stateOf(parent(pid)) == 'T' })
+	r.sendKeys("until [ -n \"$(jobs -s)\" ]; do :; done; fg\n") // Wait until the shell sees the stop.
+	testutil.Eventually(t, "the command resumes", func() bool { return stateOf(pid) == 'S' })
+	r.sendKeys("word\n")
+	e.awaitOutput(r, "got word")
+	r.sendKeys("exit 3\n")
+	r.wantExit(3)
 }
 
-// On a terminal a wait shows who holds the lock, since when, for how long it has
-// waited, and who shares the store.
+// The status line shows the holder, the time waited and the store's directory.
 func TestWaitingShowsTheHolder(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	holder := p.holdfast("--label", "night shift", "job", "--", "hold", "up", "stop").start()
-	p.awaitFile("up")
-	r := p.holdfast("job", "--", "echo", "mine")
-	r.onTerminal()
+	e := newTestEnv(t)
+	holder := e.holdfast("--label", "night shift", "job", "--", "hold", "up", "stop").start()
+	e.awaitFile("up")
+	r := e.holdfast("job", "--", "echo", "mine")
+	r.startOnTerminal()
 	host, err := os.Hostname()
 	if err != nil {
 		t.Fatal(err)
 	}
-	p.awaitShown(r, fmt.Sprintf(`for "job", held by pid %d on %s since `, holder.Process.Pid, host))
-	p.awaitShown(r, p.state())
-	testutil.Eventually(t, "it is updated", func() bool { return strings.Count(r.out.String(), "waiting ") >= 2 })
-	p.write("stop", "now")
-	p.awaitShown(r, "mine")
-	r.wantEnd(0)
-	if strings.Contains(r.out.String(), "\n"+prefix) {
+	e.awaitOutput(r, fmt.Sprintf(`for "job", held by pid %d on %s since `, holder.Process.Pid, host))
+	e.awaitOutput(r, e.storeDir())
+	testutil.Eventually(t, "the status line is updated", func() bool { return strings.Count(r.out.String(), "waiting ") >= 2 })
+	e.write("stop", "now")
+	e.awaitOutput(r, "mine")
+	r.wantExit(0)
+	if strings.Contains(r.out.String(), "\nholdfast: ") {
 		t.Errorf("the line was not written in place:\n%q", r.out.String())
 	}
 }
 
-// --quiet shows nothing, on a terminal too.
+// --quiet suppresses the status line.
 func TestQuietWaitShowsNothing(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	holder := p.holdfast("job", "--", "hold", "up", "stop").start()
-	p.awaitFile("up")
-	r := p.holdfast("--quiet", "--wait", "3s", "job", "--", "echo", "mine")
-	r.onTerminal()
-	r.wantEnd(exitTimeout)
-	p.write("stop", "now")
-	holder.wantEnd(0)
+	e := newTestEnv(t)
+	holder := e.holdfast("job", "--", "hold", "up", "stop").start()
+	e.awaitFile("up")
+	r := e.holdfast("--quiet", "--wait", "3s", "job", "--", "echo", "mine")
+	r.startOnTerminal()
+	r.wantExit(exit.Timeout)
+	e.write("stop", "now")
+	holder.wantExit(0)
 	if r.out.String() != "" {
-		t.Errorf("it showed %q", r.out.String())
+		t.Errorf("output = %q, want none", r.out.String())
 	}
 }

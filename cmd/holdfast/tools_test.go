@@ -13,13 +13,14 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
-	_ "modernc.org/sqlite" // for jam
+
+	_ "modernc.org/sqlite" // for lockdb
 )
 
-// The commands that tests run under the lock. They know the time that all
-// processes of this machine share, so that tests compare what really happened.
+// This file has the helper commands that tests run under the lock. They record the
+// system-wide monotonic clock, so that tests can order events across processes.
 
-// tool is a main function that fails loudly.
+// tool converts f into a main function that exits with code 1 on error.
 func tool(f func(args []string) error) func() {
 	return func() {
 		if err := f(os.Args[1:]); err != nil {
@@ -29,10 +30,10 @@ func tool(f func(args []string) error) func() {
 	}
 }
 
-// hold makes the file UP with its pid and ends when the file STOP is there, or
-// its folder is gone: hold UP STOP
+// hold implements "hold UP STOP". It writes its pid to the file UP and exits when
+// the file STOP exists or UP is deleted.
 func hold(args []string) error {
-	if err := writeWhole(args[0], fmt.Appendln(nil, os.Getpid())); err != nil {
+	if err := writeAtomic(args[0], fmt.Appendln(nil, os.Getpid())); err != nil {
 		return err
 	}
 	awaitStop(args[0], args[1])
@@ -47,9 +48,9 @@ func awaitStop(up, stop string) {
 	}
 }
 
-// jam keeps all other writers out of a SQLite database from when UP is there
-// until STOP is: jam DATABASE UP STOP
-func jam(args []string) error {
+// lockdb implements "lockdb DATABASE UP STOP". It takes the write lock of a SQLite
+// database, creates UP, and releases the lock when STOP exists.
+func lockdb(args []string) error {
 	db, err := sql.Open("sqlite", "file:"+args[0]+"?_txlock=immediate&_pragma=busy_timeout(10000)")
 	if err != nil {
 		return err
@@ -59,15 +60,16 @@ func jam(args []string) error {
 	if err != nil {
 		return err
 	}
-	if err := writeWhole(args[1], []byte("jammed\n")); err != nil {
+	if err := writeAtomic(args[1], []byte("dblocked\n")); err != nil {
 		return err
 	}
 	awaitStop(args[1], args[2])
 	return tx.Rollback()
 }
 
-// beat appends the time to FILE, again and again, and does not end when asked
-// to: it writes "term" for each TERM. It ends when FILE is gone: beat FILE
+// beat implements "beat FILE". It appends a timestamp to FILE every millisecond
+// until FILE is deleted. On SIGTERM, SIGINT or SIGHUP it appends "term" and
+// continues.
 func beat(args []string) error {
 	f, err := os.OpenFile(args[0], os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
 	if err != nil {
@@ -89,13 +91,13 @@ func beat(args []string) error {
 	}
 }
 
-// stamp writes the time into FILE: stamp FILE
+// stamp implements "stamp FILE". It writes a timestamp to FILE.
 func stamp(args []string) error {
-	return writeWhole(args[0], fmt.Appendln(nil, now()))
+	return writeAtomic(args[0], fmt.Appendln(nil, now()))
 }
 
-// catch makes UP and appends the name of each signal it gets to LOG, until HUP:
-// catch UP LOG
+// catch implements "catch UP LOG". It writes its pid to UP, appends the name of each
+// signal to LOG, and exits after SIGHUP.
 func catch(args []string) error {
 	sigs := make(chan os.Signal, 64)
 	signal.Notify(sigs, syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGQUIT, syscall.SIGUSR1, syscall.SIGUSR2)
@@ -103,7 +105,7 @@ func catch(args []string) error {
 	if err != nil {
 		return err
 	}
-	if err := writeWhole(args[0], fmt.Appendln(nil, os.Getpid())); err != nil {
+	if err := writeAtomic(args[0], fmt.Appendln(nil, os.Getpid())); err != nil {
 		return err
 	}
 	for s := range sigs {
@@ -117,7 +119,7 @@ func catch(args []string) error {
 	return errors.New("no more signals")
 }
 
-// now is the time that all processes of this machine share, in nanoseconds.
+// now returns the system-wide monotonic clock in nanoseconds.
 func now() int64 {
 	var ts unix.Timespec
 	if err := unix.ClockGettime(unix.CLOCK_MONOTONIC, &ts); err != nil {
@@ -131,8 +133,7 @@ func exists(path string) bool {
 	return err == nil
 }
 
-// writeWhole makes a file appear with all its content.
-func writeWhole(path string, data []byte) error {
+func writeAtomic(path string, data []byte) error {
 	if err := os.WriteFile(path+".tmp", data, 0o644); err != nil {
 		return err
 	}

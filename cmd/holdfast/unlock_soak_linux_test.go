@@ -7,129 +7,131 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/mattn/go-runewidth"
+
+	"github.com/holdfast-go/holdfast/internal/cli/exit"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
-// On a terminal unlock shows the holder and asks. Anything but yes leaves the
-// lock alone.
-func TestUnlockAsks(t *testing.T) {
+// On a terminal, unlock shows the holder and revokes only if the user confirms.
+func TestUnlockConfirmation(t *testing.T) {
 	t.Parallel()
 	for answer, c := range map[string]struct {
-		flags []string
-		asks  string
-		code  int
+		flags  []string
+		prompt string
+		code   int
 	}{
-		"y\n":    {nil, "take it away? [y/N] ", 0},
+		"y\n":    {nil, "revoke it? [y/N] ", 0},
 		"YES\n":  {[]string{"--now"}, "free it now? [y/N] ", 0},
-		"n\n":    {nil, "take it away? [y/N] ", exitHeld},
-		"\n":     {nil, "take it away? [y/N] ", exitHeld},
-		"yeah\n": {[]string{"--now"}, "free it now? [y/N] ", exitHeld},
-		"\x04":   {nil, "take it away? [y/N] ", exitHeld}, // end of input
+		"n\n":    {nil, "revoke it? [y/N] ", exit.Held},
+		"\n":     {nil, "revoke it? [y/N] ", exit.Held},
+		"yeah\n": {[]string{"--now"}, "free it now? [y/N] ", exit.Held},
+		"\x04":   {nil, "revoke it? [y/N] ", exit.Held}, // end of input
 	} {
 		t.Run(fmt.Sprintf("%q", answer), func(t *testing.T) {
 			t.Parallel()
-			p := newPlace(t)
-			holder := p.holdfast("--label", "night shift", "job", "--", "hold", "up", "stop").start()
-			p.awaitFile("up")
-			r := p.command("holdfast", append([]string{"unlock", "job"}, c.flags...)...)
-			r.onTerminal()
-			p.awaitShown(r, c.asks)
-			p.awaitShown(r, fmt.Sprintf(`lock "job" is held by pid %d on `, holder.Process.Pid))
-			p.awaitShown(r, "(holdfast night shift), with token ")
-			p.awaitShown(r, p.state())
-			if warns := strings.Contains(r.out.String(), "another may enter while this holder still works"); warns != (c.flags != nil) {
-				t.Errorf("with flags %q it shows\n%s", c.flags, r.out.String())
+			e := newTestEnv(t)
+			holder := e.holdfast("--label", "night shift", "job", "--", "hold", "up", "stop").start()
+			e.awaitFile("up")
+			r := e.command("holdfast", append([]string{"unlock", "job"}, c.flags...)...)
+			r.startOnTerminal()
+			e.awaitOutput(r, c.prompt)
+			e.awaitOutput(r, fmt.Sprintf(`lock "job" is held by pid %d on `, holder.Process.Pid))
+			e.awaitOutput(r, "(holdfast night shift), token ")
+			e.awaitOutput(r, e.storeDir())
+			if warns := strings.Contains(r.out.String(), "may acquire the lock while this holder is still running"); warns != (c.flags != nil) {
+				t.Errorf("flags %q: want a warning only with --now, got\n%s", c.flags, r.out.String())
 			}
-			r.typeIn(answer)
-			r.wantEnd(c.code)
+			r.sendKeys(answer)
+			r.wantExit(c.code)
 			if c.code == 0 {
-				holder.wantEnd(exitLost)
+				holder.wantExit(exit.Lost)
 				return
 			}
-			p.awaitShown(r, `"job" was left alone`)
-			show := p.command("holdfast", "show", "job").start()
-			show.wantEnd(0)
+			e.awaitOutput(r, `"job" was not revoked`)
+			show := e.command("holdfast", "show", "job").start()
+			show.wantExit(0)
 			if !strings.Contains(show.out.String(), "state    held\n") {
-				t.Errorf("it was not left alone:\n%s", show.out.String())
+				t.Errorf("the lock is no longer held:\n%s", show.out.String())
 			}
-			p.write("stop", "now")
-			holder.wantEnd(0)
+			e.write("stop", "now")
+			holder.wantExit(0)
 		})
 	}
 }
 
-// Of what was taken away already nobody is asked again.
+// A lock that is already revoked needs no confirmation.
 func TestUnlockTwice(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	holder := p.holdfast("--ttl", "1h", "--on-lost", "warn", "job", "--", "hold", "up", "stop").start()
-	p.awaitFile("up")
-	p.command("holdfast", "unlock", "--yes", "job").start().wantEnd(0)
-	r := p.command("holdfast", "unlock", "job")
-	r.onTerminal()
-	r.wantEnd(0)
-	p.awaitShown(r, `"job" was taken away: the holder is told to stop`)
-	p.write("stop", "now")
-	holder.wantEnd(0)
+	e := newTestEnv(t)
+	holder := e.holdfast("--ttl", "1h", "--on-lost", "warn", "job", "--", "hold", "up", "stop").start()
+	e.awaitFile("up")
+	e.command("holdfast", "unlock", "--yes", "job").start().wantExit(0)
+	r := e.command("holdfast", "unlock", "job")
+	r.startOnTerminal()
+	r.wantExit(0)
+	e.awaitOutput(r, `"job" was revoked: the holder is asked to stop`)
+	e.write("stop", "now")
+	holder.wantExit(0)
 }
 
-// The lock is taken from the holder that was shown, though the question stood
-// while another came.
-func TestUnlockTakesWhatWasShown(t *testing.T) {
+// If the holder changes during the prompt, the new holder keeps the lock.
+func TestUnlockRevokesOnlyConfirmedHold(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
-	first := p.holdfast("job", "--", "hold", "up1", "stop1").start()
-	p.awaitFile("up1")
-	r := p.command("holdfast", "unlock", "job")
-	r.onTerminal()
-	p.awaitShown(r, "take it away? [y/N] ")
-	p.write("stop1", "now")
-	first.wantEnd(0)
-	second := p.holdfast("--label", "the next", "job", "--", "hold", "up2", "stop2").start()
-	p.awaitFile("up2")
-	r.typeIn("y\n")
-	r.wantEnd(exitHeld)
-	p.awaitShown(r, fmt.Sprintf(`not held by the same holder any more: now pid %d on `, second.Process.Pid))
-	p.awaitShown(r, `("the next") holds it`)
-	p.write("stop2", "now")
-	second.wantEnd(0)
+	e := newTestEnv(t)
+	first := e.holdfast("job", "--", "hold", "up1", "stop1").start()
+	e.awaitFile("up1")
+	r := e.command("holdfast", "unlock", "job")
+	r.startOnTerminal()
+	e.awaitOutput(r, "revoke it? [y/N] ")
+	e.write("stop1", "now")
+	first.wantExit(0)
+	second := e.holdfast("--label", "the next", "job", "--", "hold", "up2", "stop2").start()
+	e.awaitFile("up2")
+	r.sendKeys("y\n")
+	r.wantExit(exit.Held)
+	e.awaitOutput(r, fmt.Sprintf(`not held by the same holder any more: now pid %d on `, second.Process.Pid))
+	e.awaitOutput(r, `("the next") holds it`)
+	e.write("stop2", "now")
+	second.wantExit(0)
 
-	third := p.holdfast("job", "--", "hold", "up3", "stop3").start()
-	p.awaitFile("up3")
-	r = p.command("holdfast", "unlock", "job")
-	r.onTerminal()
-	p.awaitShown(r, "take it away? [y/N] ")
-	p.write("stop3", "now")
-	third.wantEnd(0)
-	r.typeIn("y\n")
-	r.wantEnd(exitFree)
+	third := e.holdfast("job", "--", "hold", "up3", "stop3").start()
+	e.awaitFile("up3")
+	r = e.command("holdfast", "unlock", "job")
+	r.startOnTerminal()
+	e.awaitOutput(r, "revoke it? [y/N] ")
+	e.write("stop3", "now")
+	third.wantExit(0)
+	r.sendKeys("y\n")
+	r.wantExit(exit.NotHeld)
 }
 
-// A list fits a terminal of 80 columns and shows there who holds what.
-func TestNarrow(t *testing.T) {
+// The list is truncated to fit a terminal, but not in a pipe.
+func TestListFitsTerminal(t *testing.T) {
 	t.Parallel()
-	p := newPlace(t)
+	e := newTestEnv(t)
 	for i, name := range []string{"backup", "a name " + strings.Repeat("that goes on ", 20), "一把名字很长的锁" + strings.Repeat("锁", 40)} {
 		up := fmt.Sprint("up", i)
-		p.holdfast("--label", "night shift of the week", name, "--", "hold", up, "stop").start()
-		p.awaitFile(up)
+		e.holdfast("--label", "night shift of the week", name, "--", "hold", up, "stop").start()
+		e.awaitFile(up)
 	}
-	piped := p.command("holdfast", "ls").start()
-	piped.wantEnd(0)
+	piped := e.command("holdfast", "ls").start()
+	piped.wantExit(0)
 	if !strings.Contains(piped.out.String(), strings.Repeat("锁", 40)) || strings.Contains(piped.out.String(), "…") {
-		t.Errorf("a pipe does not get it whole:\n%s", piped.out.String())
+		t.Errorf("piped output is truncated:\n%s", piped.out.String())
 	}
+	widths := &runewidth.Condition{} // independent of the locale
 	for _, columns := range []uint16{80, 40} {
-		r := p.command("holdfast", "ls")
-		r.onTerminalOf(columns)
-		r.wantEnd(0)
-		p.awaitShown(r, "backup")
+		r := e.command("holdfast", "ls")
+		r.startOnTerminalWidth(columns)
+		r.wantExit(0)
+		e.awaitOutput(r, "backup")
 		testutil.Eventually(t, "four lines", func() bool { return strings.Count(r.out.String(), "\r\n") == 4 })
 		for line := range strings.Lines(r.out.String()) {
-			if line = strings.TrimRight(line, "\r\n"); cells(line) > int(columns) {
-				t.Errorf("a line of %d columns on a terminal of %d: %q", cells(line), columns, line)
+			if line = strings.TrimRight(line, "\r\n"); widths.StringWidth(line) > int(columns) {
+				t.Errorf("a line of %d columns on a terminal of %d: %q", widths.StringWidth(line), columns, line)
 			}
 		}
 	}
-	p.write("stop", "now")
+	e.write("stop", "now")
 }

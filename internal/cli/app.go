@@ -1,0 +1,105 @@
+// Package cli implements the holdfast command.
+//
+// Each subcommand has its own file. Package [exit] defines the exit codes, package
+// [output] formats text and JSON, and package [proc] supervises the command that
+// runs under the lock.
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+
+	"github.com/redis/go-redis/v9/logging"
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-go/holdfast/internal/cli/exit"
+	"github.com/holdfast-go/holdfast/internal/cli/output"
+	"github.com/holdfast-go/holdfast/internal/cli/proc"
+)
+
+// Main runs holdfast and returns its exit code. As in os.Args, argv starts with the
+// program name.
+func Main(argv []string) int {
+	if proc.RunAsRelay(argv) {
+		return 0
+	}
+	logging.Disable() // go-redis would log failures that it also returns as errors.
+	args := argv[1:]
+	out := output.NewStderrPrinter()
+	defer out.Flush()
+	out.JSON = slices.Contains(ownArgs(args), "--json") // Applies only if flag parsing fails.
+	root := newRootCmd(out)
+	root.SetArgs(args)
+	err := root.Execute()
+	out.ClearStatus()
+	if err == nil {
+		return 0
+	}
+	var coded *exit.Error
+	if !errors.As(err, &coded) { // The error is from cobra.
+		coded = &exit.Error{Code: exit.Usage, Err: fmt.Errorf("%w; see holdfast --help", err)}
+	}
+	if coded.Err != nil {
+		out.PrintError(coded)
+	}
+	return coded.Code
+}
+
+// ownArgs returns the arguments before "--".
+func ownArgs(args []string) []string {
+	if i := slices.Index(args, "--"); i >= 0 {
+		return args[:i]
+	}
+	return args
+}
+
+func newRootCmd(out *output.Printer) *cobra.Command {
+	root := &cobra.Command{
+		Use:   "holdfast",
+		Short: "Run commands under a distributed lock",
+		Long: `Holdfast runs a command while holding a lock, so that only one process runs it
+at a time. It also lists held locks, revokes stuck ones, and checks a store for
+problems that could lose locks.`,
+		Example: `  holdfast run backup -- ./backup.sh               wait for the lock, then run
+  holdfast run --no-wait backup -- ./backup.sh     run only if the lock is free
+  holdfast run --store redis://HOST job -- ./job   lock across machines
+  holdfast ls                                      list held locks
+  holdfast unlock backup                           revoke a stuck lock
+  holdfast doctor                                  check the store
+  holdfast help run                                flags, exit codes, examples`,
+		SilenceErrors: true,
+		SilenceUsage:  true,
+
+		SuggestionsMinimumDistance: 2,
+		Args:                       rejectUnknownCommand,
+		RunE:                       func(c *cobra.Command, _ []string) error { return c.Help() },
+	}
+	root.SetErr(os.Stderr)
+	root.SetOut(os.Stdout)
+	root.SetFlagErrorFunc(flagError)
+	root.Version = version()
+	root.SetVersionTemplate(versionLine())
+	root.AddCommand(newRunCmd(out), newLsCmd(out), newShowCmd(out), newUnlockCmd(out), newDoctorCmd(out), newVersionCmd())
+	root.SetHelpCommand(newHelpCmd())
+	root.InitDefaultCompletionCmd()
+	if c, _, err := root.Find([]string{"completion"}); err == nil {
+		c.Args, c.RunE = rejectUnknownShell, root.RunE
+	}
+	return root
+}
+
+func newHelpCmd() *cobra.Command {
+	return &cobra.Command{
+		Use:   "help [COMMAND]",
+		Short: "Show help for a command",
+		RunE: func(c *cobra.Command, args []string) error {
+			topic, rest, err := c.Root().Find(args)
+			if err != nil || len(rest) > 0 {
+				return exit.Usagef("unknown help topic %q; see holdfast help", args[len(args)-1])
+			}
+			return topic.Help()
+		},
+	}
+}

@@ -1,0 +1,34 @@
+package cli
+
+import (
+	"io/fs"
+	"os"
+	"strings"
+)
+
+// HostRoot is the file system that is searched for signs of a container. The
+// command's tests replace it.
+var HostRoot fs.FS = os.DirFS("/")
+
+// inContainer reports whether root looks like a container's file system. An embedded
+// store there is not shared with processes outside the container.
+func inContainer(root fs.FS) bool {
+	for _, marker := range []string{".dockerenv", "run/.containerenv"} {
+		if _, err := fs.Stat(root, marker); err == nil {
+			return true
+		}
+	}
+	if os.Getenv("container") != "" { // podman, systemd-nspawn, lxc
+		return true
+	}
+	groups, err := fs.ReadFile(root, "proc/self/cgroup")
+	if err != nil {
+		return false
+	}
+	for _, runtime := range []string{"docker", "kubepods", "containerd", "libpod", "lxc"} {
+		if strings.Contains(string(groups), runtime) {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,29 @@
+package cli
+
+import (
+	"testing"
+	"testing/fstest"
+)
+
+func TestInContainer(t *testing.T) {
+	t.Setenv("container", "")
+	file := &fstest.MapFile{}
+	for name, c := range map[string]struct {
+		root fstest.MapFS
+		want bool
+	}{
+		"bare":       {fstest.MapFS{"proc/self/cgroup": {Data: []byte("0::/user.slice/session.scope\n")}}, false},
+		"no proc":    {fstest.MapFS{}, false},
+		"docker":     {fstest.MapFS{".dockerenv": file}, true},
+		"podman":     {fstest.MapFS{"run/.containerenv": file}, true},
+		"kubernetes": {fstest.MapFS{"proc/self/cgroup": {Data: []byte("1:cpu:/kubepods/pod1/c1\n")}}, true},
+	} {
+		if got := inContainer(c.root); got != c.want {
+			t.Errorf("%s: inContainer = %v, want %v", name, got, c.want)
+		}
+	}
+	t.Setenv("container", "podman")
+	if !inContainer(fstest.MapFS{}) {
+		t.Error("inContainer = false with $container set, want true")
+	}
+}

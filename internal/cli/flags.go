@@ -1,0 +1,139 @@
+package cli
+
+import (
+	"cmp"
+	"os"
+	"strings"
+	"time"
+	"unicode"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/cli/exit"
+)
+
+const (
+	defaultTTL    = 30 * time.Second
+	maxLabelBytes = 256
+)
+
+// storeFlags are the flags that select the store.
+type storeFlags struct {
+	store                 string
+	system, storeFromFlag bool
+}
+
+func (s *storeFlags) register(c *cobra.Command) {
+	f := c.Flags()
+	f.SortFlags = false
+	f.Var(&stringValue{&s.store, "URL"}, "store", "store URL (default $HOLDFAST_STORE, or this user's embedded store)")
+	f.BoolVar(&s.system, "system", false, "use the embedded store shared by all users of this machine")
+}
+
+func (s *storeFlags) resolve(c *cobra.Command) error {
+	s.storeFromFlag = c.Flags().Changed("store")
+	if env := os.Getenv("HOLDFAST_STORE"); !s.storeFromFlag && !s.system && env != "" {
+		s.store = env
+	}
+	switch {
+	case s.system && s.storeFromFlag:
+		return exit.Usagef("--system and --store cannot be used together")
+	case s.storeFromFlag && s.store == "":
+		return exit.Usagef("--store is empty; use a URL such as sqlite:/var/lib/app/locks")
+	}
+	return nil
+}
+
+// runFlags are the flags of "holdfast run".
+type runFlags struct {
+	storeFlags
+	wait, ttl, maxHold, atLeast, killGrace time.Duration
+	noWait                                 bool
+	label                                  string
+	onLost                                 string
+	heldExit                               int // -1 if not set
+	quiet, json                            bool
+	lockFlags                              []string // the given flags that a nested run of the same lock ignores
+}
+
+func (r *runFlags) register(c *cobra.Command) {
+	r.storeFlags.register(c)
+	f := c.Flags()
+	f.Var((*durationValue)(&r.wait), "wait", "maximum time to wait for the lock (default unlimited)")
+	f.BoolVar(&r.noWait, "no-wait", false, "fail immediately if the lock is held")
+	f.Var((*durationValue)(&r.ttl), "ttl", "time until the lock expires if renewals stop (default 30s)")
+	f.Var((*durationValue)(&r.maxHold), "max-hold", "terminate the command after this long")
+	f.Var((*durationValue)(&r.atLeast), "at-least", "keep the lock at least this long, even if the command exits sooner")
+	f.Var(&stringValue{&r.label, "TEXT"}, "label", "description shown to other clients (default the command's name)")
+	r.onLost = "kill"
+	f.Var((*onLostValue)(&r.onLost), "on-lost", "action when the lock is lost")
+	f.Var((*durationValue)(&r.killGrace), "kill-grace", "time for the command to exit before a lost lock expires (default TTL/10)")
+	r.heldExit = -1
+	f.Var((*exitCodeValue)(&r.heldExit), "held-exit", "exit code if the lock is held, instead of 74 and 75")
+	f.BoolVar(&r.quiet, "quiet", false, "print only errors, and nothing if the lock is held")
+	f.BoolVar(&r.json, "json", false, "print events to standard error, one JSON object per line")
+}
+
+// resolve applies the environment and validates the combination of flags.
+func (r *runFlags) resolve(c *cobra.Command) error {
+	for _, name := range []string{"ttl", "max-hold", "at-least", "on-lost", "kill-grace"} {
+		if c.Flags().Changed(name) {
+			r.lockFlags = append(r.lockFlags, "--"+name)
+		}
+	}
+	if r.noWait && r.wait > 0 {
+		return exit.Usagef("--wait and --no-wait cannot be used together")
+	}
+	return cmp.Or(r.storeFlags.resolve(c), r.checkLabel(), r.checkGrace())
+}
+
+func (r *runFlags) checkLabel() error {
+	if len(r.label) > maxLabelBytes {
+		return exit.Usagef("--label is too long (%d bytes); use at most %d", len(r.label), maxLabelBytes)
+	}
+	if i := strings.IndexFunc(r.label, unicode.IsControl); i >= 0 {
+		return exit.Usagef("invalid --label %q: control character at byte %d", r.label, i)
+	}
+	return nil
+}
+
+// checkGrace limits the grace period to 45% of the TTL. Together with the allowance
+// for clock drift, it must not exceed half of the TTL.
+func (r *runFlags) checkGrace() error {
+	if limit := r.effectiveTTL() / 20 * 9; r.killGrace > limit {
+		return exit.Usagef("--kill-grace %v is too long for a TTL of %v; use at most %v", r.killGrace, r.effectiveTTL(), limit)
+	}
+	return nil
+}
+
+// effectiveTTL returns how long the store keeps the lock after the last renewal.
+func (r *runFlags) effectiveTTL() time.Duration {
+	if r.ttl == 0 {
+		return max(defaultTTL, r.atLeast)
+	}
+	return max(r.ttl, r.atLeast)
+}
+
+// grace returns the time between the lease's deadline and the earliest moment at
+// which the store may grant the lock again.
+func (r *runFlags) grace() time.Duration {
+	if r.killGrace == 0 {
+		return r.effectiveTTL() / 10
+	}
+	return r.killGrace
+}
+
+func (r *runFlags) mutexOptions() *holdfast.MutexOptions {
+	return &holdfast.MutexOptions{
+		TTL: r.ttl, MaxHold: r.maxHold, AtLeast: r.atLeast, Margin: r.grace(), Wait: r.wait,
+	}
+}
+
+// heldCode returns the exit code for a held lock.
+func (r *runFlags) heldCode(defaultCode int) int {
+	if r.heldExit >= 0 {
+		return r.heldExit
+	}
+	return defaultCode
+}

@@ -1,0 +1,111 @@
+package cli
+
+import (
+	"errors"
+	"strconv"
+	"time"
+)
+
+// stringValue is a string flag with a custom placeholder in the help.
+type stringValue struct {
+	value       *string
+	placeholder string
+}
+
+func (t *stringValue) Type() string { return t.placeholder }
+
+func (t *stringValue) String() string { return *t.value }
+
+func (t *stringValue) Set(s string) error {
+	*t.value = s
+	return nil
+}
+
+// durationValue is a flag for a positive duration.
+type durationValue time.Duration
+
+func (d *durationValue) Type() string { return "DUR" }
+
+func (d *durationValue) String() string {
+	if *d == 0 {
+		return ""
+	}
+	return time.Duration(*d).String()
+}
+
+var errNotPositive = errors.New("must be positive")
+
+func (d *durationValue) Set(s string) error {
+	v, err := time.ParseDuration(s)
+	if _, numErr := strconv.ParseFloat(s, 64); numErr == nil && err != nil {
+		return errors.New("missing unit; use a duration such as 500ms, 30s or 1h30m")
+	}
+	if err != nil {
+		return errors.New("expected a duration such as 30s")
+	}
+	if v <= 0 {
+		return errNotPositive
+	}
+	*d = durationValue(v)
+	return nil
+}
+
+// onLostValue is the value of --on-lost.
+type onLostValue string
+
+func (o *onLostValue) Type() string { return "kill|warn" }
+
+func (o *onLostValue) String() string { return string(*o) }
+
+func (o *onLostValue) Set(s string) error {
+	if s != "kill" && s != "warn" {
+		return errors.New("expected kill or warn")
+	}
+	*o = onLostValue(s)
+	return nil
+}
+
+// exitCodeValue is a flag for an exit code. It is negative if not set.
+type exitCodeValue int
+
+func (c *exitCodeValue) Type() string { return "N" }
+
+func (c *exitCodeValue) String() string {
+	if *c < 0 {
+		return ""
+	}
+	return strconv.Itoa(int(*c))
+}
+
+func (c *exitCodeValue) Set(s string) error {
+	n, err := strconv.Atoi(s)
+	if err != nil || n < 0 || n > 255 {
+		return errors.New("expected a number from 0 to 255")
+	}
+	*c = exitCodeValue(n)
+	return nil
+}
+
+// tokenValue is a flag for a fencing token.
+type tokenValue struct {
+	value int64
+	given bool
+}
+
+func (t *tokenValue) Type() string { return "N" }
+
+func (t *tokenValue) String() string {
+	if !t.given {
+		return ""
+	}
+	return strconv.FormatInt(t.value, 10)
+}
+
+func (t *tokenValue) Set(s string) error {
+	n, err := strconv.ParseInt(s, 10, 64)
+	if err != nil || n < 0 {
+		return errors.New("expected the number that holdfast show prints")
+	}
+	t.value, t.given = n, true
+	return nil
+}

@@ -1,0 +1,172 @@
+package cli
+
+// Help texts must fit 80 columns.
+
+const runHelp = `Run acquires the lock NAME, runs COMMAND, and releases the lock when COMMAND
+exits. Other runs with the same NAME and store wait until then.
+
+COMMAND is started directly, without a shell. It gets the standard streams, the
+terminal and all signals. A second Ctrl-C kills it, unless it is an interactive
+program such as an editor, a shell or psql; these handle Ctrl-C themselves.
+Processes that COMMAND leaves behind when it exits continue without the lock.
+
+If the lock is lost, COMMAND and its descendants get SIGTERM and then SIGKILL.
+When renewals fail, that happens before the lock expires. When the store itself
+loses the lock, as in a failover, another holder may start first. With
+--on-lost warn, COMMAND keeps running and its exit code is used, but --max-hold
+still applies. A run suspended with Ctrl-Z loses its lock after the TTL.
+
+A lock alone does not make a job run only once: a short job started on three
+machines runs three times in turn. To run it once, use --no-wait and --at-least.
+
+--wait applies only to the lock. If the store is unreachable at the start, run
+fails immediately with exit code 69 and COMMAND does not run.
+
+The default store is embedded and local to this user and machine. In a container
+it prints a warning; pass --store sqlite: to use it without the warning.
+
+Environment of COMMAND:
+  HOLDFAST_NAME   The lock name.
+  HOLDFAST_TOKEN  The fencing token. Pass it to the protected resource, which
+                  should reject tokens lower than the highest it has seen.
+  HOLDFAST_HELD   All enclosing locks. A nested run of the same NAME uses the
+                  outer lock and ignores lock flags such as --max-hold.
+
+Run exits with the code of COMMAND (128+n if signal n killed it), or with:
+   64  invalid flag, value or lock name
+   69  the store is unreachable
+   74  the lock is held and --wait expired
+   75  the lock is held and --no-wait was given
+   76  the lock was lost or --max-hold expired; COMMAND may be incomplete
+   77  the store refused the request
+  126  COMMAND cannot be executed
+  127  COMMAND was not found
+128+n  signal n canceled the wait; COMMAND did not start
+--held-exit replaces 74 and 75. Use --held-exit 0 to treat them as success.
+
+With --json, each message on standard error is an object with time, event and,
+where they apply, name, token, holder {host, pid, program, label, owner, since,
+resting}, pid, signal, code, waited and held (both in seconds), and message. The
+events are waiting, acquire_failed, acquired, nested, started, signal,
+renewed_late, renewal_failed, subscription_down, subscription_up, given_back,
+lost, exited, released, held, warning and error.`
+
+const runExamples = `  # Run one backup at a time; a second run waits for the first.
+  holdfast run backup -- ./backup.sh
+
+  # Run a job from only one of several crontabs.
+  holdfast run --no-wait --at-least 1m --held-exit 0 --quiet report -- ./report
+
+  # Wait up to ten minutes, and terminate a hung migration after an hour.
+  holdfast run --wait 10m --max-hold 1h migrate -- ./migrate up
+
+  # Use a shell for shell syntax.
+  holdfast run nightly -- sh -c 'make clean && make all'
+
+  # Lock across machines. The URL can also be set in HOLDFAST_STORE.
+  holdfast run --store redis://redis.example import -- ./import
+
+  # Share a lock among all users of this machine, or choose its directory.
+  holdfast run --system disk -- fsck /dev/sdb1
+  holdfast run --store sqlite:/srv/app/locks import -- ./import`
+
+const lsHelp = `Ls lists the held locks in a store, sorted by name. Each row shows the holder's
+host, pid and label or program, the time of the acquire, the remaining TTL, the
+number of waiting clients, and the fencing token. Rows are truncated to fit the
+terminal; holdfast show NAME prints all fields. In PATTERN, * matches any text
+and ? matches one character.
+
+On Redis, a lock is listed one second after it is acquired, and only if its
+holder uses Holdfast. Only the oldest 1,000 locks of each client are listed.
+Use holdfast show NAME for the others.
+
+States:
+  held     the lock is in use
+  revoked  the lock was revoked, but the holder has not released it yet
+  resting  the lock was released, but is reserved until --at-least has passed
+
+With --json, each hold is one line on standard output: an object with name,
+kind, state, token, holder (see holdfast help run), fingerprint, until, left (in
+seconds) and waiters. Unknown or unlimited fields are omitted.
+
+Exit codes:
+    0  success, even if no lock is held
+   64  invalid flag or value
+   69  the store is unreachable
+   77  the store refused the request`
+
+const lsExamples = `  holdfast ls
+  holdfast ls 'invoice:*'
+  holdfast ls --store redis://redis.example
+  holdfast ls --json | jq -r 'select(.holder.host == "web-1").name'`
+
+const showHelp = `Show prints the state of the lock NAME and its holder.
+
+With --json, it prints the same object as ls, with two more fields: store (the
+kind of store) and scope (its URL, or an embedded store's user and directory).
+
+Exit codes:
+    0  the lock is held
+   64  invalid flag, value or lock name
+   66  the lock is not held
+   69  the store is unreachable
+   77  the store refused the request`
+
+const showExamples = `  holdfast show backup
+  holdfast show --system disk
+  holdfast show --json backup
+  holdfast show -- -name-with-a-hyphen`
+
+const unlockHelp = `Unlock revokes the lock NAME. Use it when a job hangs, or when the holder of a
+lock with a long TTL has died. It shows the holder and asks for confirmation. If
+the holder changes in the meantime, nothing is revoked. Without a terminal, use
+--yes, or select the hold with the --owner and --token that show prints.
+
+The holder is asked to stop: holdfast run terminates its command and exits with
+code 76, and a program that uses the library sees its lease end. The lock stays
+held until the holder releases it or the TTL expires, so the holder has time to
+stop. A holder that does not use Holdfast is not notified and keeps running.
+
+With --now, the lock is freed immediately. Another process may acquire it while
+the old holder is still running, so use --now only if that holder has stopped.
+
+With --json, the revoked hold is printed to standard output as by show. Its
+state is "revoked" while the lock is still held, and "free" otherwise.
+
+Exit codes:
+    0  the lock was revoked
+   64  invalid flag, value or lock name, or no terminal for confirmation
+   66  the lock is not held
+   69  the store is unreachable
+   75  not revoked: the holder has changed, or you declined
+   77  the store refused the request`
+
+const unlockExamples = `  holdfast unlock backup
+  holdfast unlock --yes backup
+  holdfast unlock --owner 9f86d081884c7d65 --token 1764543210 backup
+  holdfast unlock --now backup      # the holder's machine is known to be down`
+
+const doctorHelp = `Doctor checks a store's settings and state for problems that could lose or
+refuse locks. It explains each risk and prints the setting to change. Its only
+write is to acquire, renew and release a lock named holdfast:doctor.
+
+Severities:
+  CRITICAL   locks can be lost or refused in the current state
+  WARNING    a fault, such as a restart, would lose or refuse locks
+  unchecked  this user lacks the permission to run the check
+
+With --json, each finding is one line: an object with check, severity, node,
+found, risk, remedy and settings, a list of {where, line}.
+
+Exit codes (0 to 3 follow the convention of monitoring plugins):
+    0  all checks passed
+    1  at least one warning
+    2  at least one critical finding
+    3  some checks could not run
+   64  invalid flag or value
+   69  the store is unreachable
+   77  the store refused the request`
+
+const doctorExamples = `  holdfast doctor --store redis://redis.example
+  holdfast doctor --quiet           # for cron: no output if all checks pass
+  holdfast doctor --json | jq -r 'select(.severity == "critical").found'`

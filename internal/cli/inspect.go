@@ -1,0 +1,97 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/cli/exit"
+	"github.com/holdfast-go/holdfast/internal/cli/output"
+)
+
+const completeTimeout = 2 * time.Second // Shell completion is interactive.
+
+// inspector holds the flags and the store that ls, show, unlock and doctor share.
+type inspector struct {
+	storeFlags
+	quiet bool
+	json  bool
+	out   *output.Printer
+	store *store
+}
+
+func (in *inspector) register(c *cobra.Command) {
+	in.storeFlags.register(c)
+	c.Flags().BoolVar(&in.quiet, "quiet", false, "suppress warnings and informational messages")
+}
+
+func (in *inspector) registerJSON(c *cobra.Command) {
+	c.Flags().BoolVar(&in.json, "json", false, "print one JSON object per line to standard output")
+}
+
+// resolve validates the flags and applies them to the printer.
+func (in *inspector) resolve(c *cobra.Command) error {
+	in.out.Quiet, in.out.JSON = in.quiet, in.json
+	return in.storeFlags.resolve(c)
+}
+
+// withStore opens the store, calls f and closes the store. It skips the ping, so
+// that a store that cannot grant locks can still be inspected.
+func (in *inspector) withStore(ctx context.Context, f func() error) (err error) {
+	if in.store, err = openStore(ctx, &in.storeFlags, in.out, holdfast.Options{NoPing: true}); err != nil {
+		return err
+	}
+	defer in.store.close()
+	in.store.printWarnings(in.out)
+	return f()
+}
+
+// location identifies the store in output.
+func (in *inspector) location() string { return cmp.Or(in.store.scope, in.store.displayURL) }
+
+// locationSuffix formats the location for the end of a message.
+func (in *inspector) locationSuffix() string { return " [" + in.location() + "]" }
+
+// lockNameArg validates and returns the NAME argument.
+func lockNameArg(c *cobra.Command, args []string) (string, error) {
+	switch {
+	case len(args) == 0:
+		return "", exit.Usagef("missing lock name; use %s NAME", c.CommandPath())
+	case len(args) > 1:
+		return "", exit.Usagef("expected one lock name, got %d", len(args))
+	}
+	if err := driver.CheckName(args[0]); err != nil {
+		return "", &exit.Error{Code: exit.Usage, Err: err}
+	}
+	return args[0], nil
+}
+
+// complete returns the names of held locks for shell completion, each described by
+// its holder.
+func (in *inspector) complete(c *cobra.Command, args []string, prefix string) (names []cobra.Completion, _ cobra.ShellCompDirective) {
+	const noFiles = cobra.ShellCompDirectiveNoFileComp
+	in.quiet = true
+	if len(args) > 0 || in.resolve(c) != nil {
+		return nil, noFiles
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), completeTimeout)
+	defer cancel()
+	err := in.withStore(ctx, func() error {
+		hs, err := in.store.client.Holders(ctx)
+		for _, h := range hs {
+			if strings.HasPrefix(h.Name, prefix) && !strings.ContainsFunc(h.Name, output.Unprintable) {
+				names = append(names, cobra.CompletionWithDesc(h.Name, in.out.Sanitize(output.NewHolder(h).String())))
+			}
+		}
+		return err
+	})
+	if err != nil {
+		return nil, noFiles
+	}
+	return names, noFiles
+}

@@ -1,0 +1,84 @@
+package cli
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/cli/exit"
+	"github.com/holdfast-go/holdfast/internal/cli/output"
+)
+
+func newLsCmd(out *output.Printer) *cobra.Command {
+	in := &inspector{out: out}
+	c := &cobra.Command{
+		Use:                   "ls [flags] [PATTERN]",
+		Short:                 "List held locks",
+		Long:                  lsHelp,
+		Example:               lsExamples,
+		DisableFlagsInUseLine: true,
+		ValidArgsFunction:     cobra.NoFileCompletions,
+		RunE: func(c *cobra.Command, args []string) error {
+			return exit.Wrap(in.list(c, args))
+		},
+	}
+	in.register(c)
+	in.registerJSON(c)
+	return c
+}
+
+func (in *inspector) list(c *cobra.Command, args []string) error {
+	if err := in.resolve(c); err != nil {
+		return err
+	}
+	if len(args) > 1 {
+		return exit.Usagef("expected one pattern, got %d; quote a pattern that contains * or ?", len(args))
+	}
+	matches := nameMatcher(args)
+	return in.withStore(c.Context(), func() error {
+		all, err := in.store.client.Holders(c.Context())
+		if err != nil {
+			return err
+		}
+		var hs []holdfast.Holder
+		for _, h := range all {
+			if matches(h.Name) {
+				hs = append(hs, h)
+			}
+		}
+		return in.printList(hs, args)
+	})
+}
+
+func (in *inspector) printList(hs []holdfast.Holder, args []string) error {
+	if slices.ContainsFunc(hs, func(h holdfast.Holder) bool { return h.Unsure }) {
+		in.out.Warnf("too few servers replied; the list may be stale or incomplete%s", in.locationSuffix())
+	}
+	switch {
+	case in.json:
+		return output.WriteRecords(hs, func(*output.Record) {})
+	case len(hs) == 0 && len(args) > 0:
+		in.out.Infof("empty", "no listed lock matches %q%s", args[0], in.locationSuffix())
+		return nil
+	case len(hs) == 0 && in.store.listsPartially():
+		in.out.Infof("empty", "no lock is listed%s; use holdfast show NAME for a lock acquired in the last second or by another library", in.locationSuffix())
+		return nil
+	case len(hs) == 0:
+		in.out.Infof("empty", "no lock is held%s", in.locationSuffix())
+		return nil
+	}
+	return output.Write(output.List(hs, output.StdoutWidth()))
+}
+
+// nameMatcher compiles the optional PATTERN argument, in which * matches any text
+// and ? matches one character.
+func nameMatcher(args []string) func(string) bool {
+	if len(args) == 0 {
+		return func(string) bool { return true }
+	}
+	text := strings.NewReplacer(`\*`, `.*`, `\?`, `.`).Replace(regexp.QuoteMeta(args[0]))
+	return regexp.MustCompile(`(?s)^` + text + `$`).MatchString
+}

@@ -1,0 +1,109 @@
+package cli
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/driver"
+)
+
+// Environment variables that are set for the command.
+const (
+	envHeld  = "HOLDFAST_HELD"  // JSON list of all enclosing locks, outermost first
+	envName  = "HOLDFAST_NAME"  // name of the innermost lock
+	envToken = "HOLDFAST_TOKEN" // fencing token of the innermost lock
+)
+
+// outerLock is an entry of HOLDFAST_HELD. A daemon can keep the variable long after
+// the lock was released, so an entry must be verified with the store.
+type outerLock struct {
+	Name  string `json:"name"`
+	Token int64  `json:"token"`
+	Owner string `json:"owner"` // a fingerprint, because the owner ID would allow a release
+}
+
+func outerLocks() ([]outerLock, error) {
+	text := os.Getenv(envHeld)
+	if text == "" {
+		return nil, nil
+	}
+	var held []outerLock
+	if err := json.Unmarshal([]byte(text), &held); err != nil {
+		return nil, fmt.Errorf("ignoring %s: not a JSON list of locks", envHeld)
+	}
+	return held, nil
+}
+
+// verify reports whether the store still has the hold that o describes.
+func (o outerLock) verify(ctx context.Context, client *holdfast.Client) (bool, error) {
+	h, err := client.Holder(ctx, o.Name)
+	switch {
+	case errors.Is(err, holdfast.ErrNotHeld), errors.Is(err, holdfast.ErrInvalid):
+		return false, nil
+	case err != nil:
+		return false, err
+	case h.Unsure:
+		return false, fmt.Errorf("cannot verify that an outer run holds lock %q: %w", o.Name, holdfast.ErrNoQuorum)
+	}
+	return h.Token == o.Token && h.Fingerprint == o.Owner && !h.Revoked && !h.Resting, nil
+}
+
+// nesting describes the enclosing locks that the store confirmed.
+type nesting struct {
+	inside bool       // an outer run holds a lock
+	same   *outerLock // set if that lock is the requested one
+}
+
+// verifyNesting checks the entries of held until the store confirms one. It starts
+// with the requested name and continues from the innermost lock outward.
+func verifyNesting(ctx context.Context, client *holdfast.Client, held []outerLock, name string) (nesting, error) {
+	order := slices.Clone(held)
+	slices.Reverse(order)
+	slices.SortStableFunc(order, func(a, b outerLock) int {
+		return rank(a, name) - rank(b, name)
+	})
+	for _, o := range order {
+		ok, err := o.verify(ctx, client)
+		rejected := errors.Is(err, holdfast.ErrKind) || errors.Is(err, holdfast.ErrRefused) && !errors.Is(err, driver.ErrTemporary)
+		if rejected && o.Name != name {
+			continue // The lock is in another store, and this store rejects its name.
+		}
+		if err != nil {
+			return nesting{}, err
+		}
+		if ok && o.Name == name {
+			return nesting{inside: true, same: &o}, nil
+		}
+		if ok {
+			return nesting{inside: true}, nil
+		}
+	}
+	return nesting{}, nil
+}
+
+func rank(o outerLock, name string) int {
+	if o.Name == name {
+		return 0
+	}
+	return 1
+}
+
+// commandEnv returns this process's environment with the lock variables replaced.
+func commandEnv(held []outerLock, name string, token int64) []string {
+	env := slices.DeleteFunc(os.Environ(), func(kv string) bool {
+		key, _, _ := strings.Cut(kv, "=")
+		return key == envHeld || key == envName || key == envToken
+	})
+	list, err := json.Marshal(held)
+	if err != nil {
+		list = []byte("[]") // Encoding strings and numbers cannot fail.
+	}
+	return append(env, envHeld+"="+string(list), envName+"="+name, envToken+"="+strconv.FormatInt(token, 10))
+}

@@ -1,0 +1,25 @@
+package output
+
+import "time"
+
+// Event is one line of --json on standard error. Fields that do not apply are
+// omitted.
+type Event struct {
+	Time    time.Time `json:"time"`
+	Event   string    `json:"event"`             // listed in "holdfast help run"
+	Name    string    `json:"name,omitempty"`    // the lock name
+	Token   int64     `json:"token,omitempty"`   // the fencing token
+	Holder  *Holder   `json:"holder,omitempty"`  // the current holder
+	PID     int       `json:"pid,omitempty"`     // the command's process ID
+	Signal  string    `json:"signal,omitempty"`  // the signal sent to the command
+	Code    *int      `json:"code,omitempty"`    // the exit code of the command or of holdfast
+	Waited  *float64  `json:"waited,omitempty"`  // seconds
+	Held    *float64  `json:"held,omitempty"`    // seconds
+	Message string    `json:"message,omitempty"` // human-readable text
+}
+
+// Seconds converts d for a JSON field, with millisecond precision.
+func Seconds(d time.Duration) *float64 {
+	s := float64(d.Milliseconds()) / 1000
+	return &s
+}

@@ -1,0 +1,82 @@
+package output
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+)
+
+// Holder describes the holder of a lock in messages and in JSON.
+type Holder struct {
+	Host    string     `json:"host,omitempty"`
+	PID     int        `json:"pid,omitempty"`
+	Program string     `json:"program,omitempty"`
+	Label   string     `json:"label,omitempty"`
+	Owner   string     `json:"owner,omitempty"` // short form of the owner ID
+	Since   *time.Time `json:"since,omitempty"`
+	Resting bool       `json:"resting,omitempty"` // released, but --at-least has not passed
+	noTTL   bool       // the hold never expires, as after a plain SET NX
+}
+
+// NewHolder converts h for output.
+func NewHolder(hold holdfast.Holder) *Holder {
+	h := &Holder{Host: hold.Host, PID: hold.PID, Program: hold.Program, Label: hold.Label, Owner: hold.Owner, Resting: hold.Resting, noTTL: hold.Until.IsZero()}
+	if !hold.Since.IsZero() {
+		since := hold.Since.UTC().Round(time.Millisecond)
+		h.Since = &since
+	}
+	return h
+}
+
+// String returns a phrase that completes "lock NAME is ...".
+func (h *Holder) String() string {
+	if h.Resting {
+		return "reserved by its last holder's --at-least" + h.sinceSuffix()
+	}
+	return "held by " + h.process() + h.sinceSuffix() + h.programSuffix()
+}
+
+// ForWaiter is like String, but also warns if the hold never expires.
+func (h *Holder) ForWaiter() string {
+	if h.noTTL {
+		return h.String() + " with no TTL"
+	}
+	return h.String()
+}
+
+// Identity names the holder's process and program.
+func (h *Holder) Identity() string { return h.process() + h.programSuffix() }
+
+func (h *Holder) process() string {
+	if h.Host == "" && h.PID == 0 {
+		return "owner " + h.Owner
+	}
+	return fmt.Sprintf("pid %d on %s", h.PID, h.Host)
+}
+
+// programSuffix goes last in a line, because a narrow terminal truncates the end.
+func (h *Holder) programSuffix() string {
+	program := strings.TrimSpace(h.Program + " " + h.Label)
+	if program == "" {
+		return ""
+	}
+	return " (" + program + ")"
+}
+
+func (h *Holder) sinceSuffix() string {
+	if h.Since == nil {
+		return ""
+	}
+	return " since " + formatTime(time.DateTime, *h.Since, time.Now())
+}
+
+// formatToken returns a dash if the hold has no token, as with other libraries.
+func formatToken(hold holdfast.Holder) string {
+	if hold.Token == 0 {
+		return "-"
+	}
+	return strconv.FormatInt(hold.Token, 10)
+}

@@ -1,0 +1,76 @@
+package output
+
+import (
+	"encoding/json"
+	"strings"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+)
+
+// Record is one hold in the JSON output of ls, show and unlock. Fields that are
+// unknown or do not apply are omitted.
+type Record struct {
+	Name        string     `json:"name"`
+	Key         string     `json:"key,omitempty"` // Redis only: the key, including the prefix
+	Kind        string     `json:"kind"`
+	State       string     `json:"state"` // held, resting, revoked or, from unlock, free
+	Token       int64      `json:"token,omitempty"`
+	Holder      *Holder    `json:"holder"`
+	Fingerprint string     `json:"fingerprint"`
+	Foreign     bool       `json:"foreign,omitempty"` // held through another library
+	Until       *time.Time `json:"until,omitempty"`   // the expiry time unless renewed
+	Left        *float64   `json:"left,omitempty"`    // seconds
+	Waiters     *int       `json:"waiters,omitempty"` // waiting clients
+	Votes       string     `json:"votes,omitempty"`   // quorum only: the servers that have the hold
+	Unsure      bool       `json:"unsure,omitempty"`  // quorum only: too few servers replied
+	Store       string     `json:"store,omitempty"`   // show only: the kind of store
+	Scope       string     `json:"scope,omitempty"`   // show only: the user and directory, or the URL
+}
+
+func newRecord(h holdfast.Holder) Record {
+	r := Record{
+		Name: h.Name, Key: h.Key, Kind: h.Kind, State: holdState(h), Token: h.Token,
+		Holder: NewHolder(h), Fingerprint: h.Fingerprint, Foreign: h.Foreign, Votes: h.Votes, Unsure: h.Unsure,
+	}
+	if !h.Until.IsZero() {
+		until := h.Until.UTC().Round(time.Millisecond)
+		r.Until, r.Left = &until, Seconds(timeLeft(h))
+	}
+	if h.Waiters >= 0 {
+		r.Waiters = &h.Waiters
+	}
+	return r
+}
+
+// jsonLine encodes r as one line that is safe to print on a terminal.
+func (r Record) jsonLine() (string, error) {
+	b, err := json.Marshal(r)
+	return string(escapeJSON(b)) + "\n", err
+}
+
+func holdState(h holdfast.Holder) string {
+	switch {
+	case h.Revoked:
+		return "revoked"
+	case h.Resting:
+		return "resting"
+	}
+	return "held"
+}
+
+// WriteRecords writes one Record per hold to standard output. It calls edit on
+// each record first.
+func WriteRecords(hs []holdfast.Holder, edit func(*Record)) error {
+	var b strings.Builder
+	for _, h := range hs {
+		r := newRecord(h)
+		edit(&r)
+		line, err := r.jsonLine()
+		if err != nil {
+			return err
+		}
+		b.WriteString(line)
+	}
+	return Write(b.String())
+}

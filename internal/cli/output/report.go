@@ -1,0 +1,139 @@
+package output
+
+import (
+	"encoding/json"
+	"fmt"
+	"reflect"
+	"strings"
+
+	"github.com/holdfast-go/holdfast"
+)
+
+const (
+	// reportWidth is the maximum width of a report. Longer lines are hard to read.
+	reportWidth = 80
+	// reportMargin is the width of the label column.
+	reportMargin = 10
+)
+
+// Report formats doctor's findings for a terminal of the given width, or 0 if there
+// is no terminal. Settings are never wrapped, so that they can be copied.
+func Report(findings []holdfast.Finding, sanitize func(string) string, width int) string {
+	if width == 0 || width > reportWidth {
+		width = reportWidth
+	}
+	var b strings.Builder
+	for _, g := range groupFindings(findings) {
+		f := g.Finding
+		if f.Severity == holdfast.Fine {
+			text := f.Check + ": " + f.Found
+			if len(g.nodes) > 0 {
+				text += " [" + formatNodes(g.nodes) + "]"
+			}
+			writeWrapped(&b, "fine", sanitize(text), width)
+			continue
+		}
+		label := f.Severity.String()
+		if f.Severity >= holdfast.Warning {
+			label = strings.ToUpper(label)
+		}
+		writeWrapped(&b, label, sanitize(f.Found), width)
+		writeWrapped(&b, "  on", sanitize(strings.Join(g.nodes, ", ")), width)
+		writeWrapped(&b, "  risk", sanitize(f.Risk), width)
+		writeWrapped(&b, "  remedy", sanitize(f.Remedy), width)
+		for _, s := range f.Settings {
+			fmt.Fprintf(&b, "%*s%-12s%s\n", reportMargin, "", s.Where, sanitize(s.Line))
+		}
+		b.WriteString("\n")
+	}
+	return b.String()
+}
+
+// findingGroup is a finding and the servers that it applies to.
+type findingGroup struct {
+	holdfast.Finding
+	nodes []string
+}
+
+// groupFindings merges findings that differ only in their server, in order of first
+// appearance.
+func groupFindings(findings []holdfast.Finding) (groups []*findingGroup) {
+next:
+	for _, f := range findings {
+		node := f.Node
+		f.Node = ""
+		for _, g := range groups {
+			if node != "" && reflect.DeepEqual(g.Finding, f) {
+				g.nodes = append(g.nodes, node)
+				continue next
+			}
+		}
+		g := &findingGroup{Finding: f}
+		if node != "" {
+			g.nodes = []string{node}
+		}
+		groups = append(groups, g)
+	}
+	return groups
+}
+
+func formatNodes(nodes []string) string {
+	if len(nodes) == 1 {
+		return nodes[0]
+	}
+	return fmt.Sprintf("%d nodes", len(nodes))
+}
+
+// Summary counts findings by severity, as in "1 critical, 2 warnings, 7 fine". The
+// same finding on several servers counts once.
+func Summary(findings []holdfast.Finding) string {
+	counts := map[holdfast.Severity]int{}
+	for _, g := range groupFindings(findings) {
+		counts[g.Severity]++
+	}
+	var parts []string
+	for s := holdfast.Critical; s >= holdfast.Fine; s-- {
+		n, word := counts[s], s.String()
+		if s == holdfast.Warning && n > 1 {
+			word += "s"
+		}
+		if n > 0 {
+			parts = append(parts, fmt.Sprintf("%d %s", n, word))
+		}
+	}
+	return strings.Join(parts, ", ")
+}
+
+// writeWrapped writes label and, beside it, the word-wrapped text.
+func writeWrapped(b *strings.Builder, label, text string, width int) {
+	line := ""
+	flush := func() {
+		if line != "" {
+			fmt.Fprintf(b, "%-*s%s\n", reportMargin, label, line)
+			label, line = "", ""
+		}
+	}
+	for word := range strings.FieldsSeq(text) {
+		if line != "" && displayWidth(line)+1+displayWidth(word) > width-reportMargin {
+			flush()
+		}
+		if line != "" {
+			line += " "
+		}
+		line += word
+	}
+	flush()
+}
+
+// ReportJSON formats findings as one JSON object per line.
+func ReportJSON(findings []holdfast.Finding, sanitize func(string) string) string {
+	var b strings.Builder
+	for _, f := range findings {
+		line, err := json.Marshal(f)
+		if err != nil {
+			panic(err) // Encoding a Finding cannot fail.
+		}
+		b.WriteString(sanitize(string(escapeJSON(line))) + "\n")
+	}
+	return b.String()
+}

@@ -1,0 +1,49 @@
+package output
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+)
+
+// RoundDuration rounds d for display.
+func RoundDuration(d time.Duration) time.Duration {
+	if d < 10*time.Second {
+		return d.Round(100 * time.Millisecond)
+	}
+	return d.Round(time.Second)
+}
+
+func timeLeft(h holdfast.Holder) time.Duration { return max(time.Until(h.Until), 0) }
+
+// FormatTimeLeft formats the time until h expires unless it is renewed.
+func FormatTimeLeft(h holdfast.Holder) string {
+	if h.Until.IsZero() {
+		return "forever"
+	}
+	return RoundDuration(timeLeft(h)).String()
+}
+
+func formatSince(since, now time.Time) string {
+	if since.IsZero() {
+		return "-"
+	}
+	return formatTime(time.DateOnly, since, now)
+}
+
+// formatTime returns the time of day if t is today. Otherwise it uses layout.
+func formatTime(layout string, t, now time.Time) string {
+	t, now = t.Local(), now.Local()
+	if t.YearDay() == now.YearDay() && t.Year() == now.Year() {
+		layout = time.TimeOnly
+	}
+	return t.Format(layout)
+}
+
+func formatSinceLong(since time.Time) string {
+	if since.IsZero() {
+		return "unknown"
+	}
+	return fmt.Sprintf("%s (%s ago)", since.Local().Format(time.DateTime), RoundDuration(max(time.Since(since), 0)))
+}

@@ -1,0 +1,143 @@
+//go:build unix
+
+package proc
+
+import (
+	"io"
+	"os"
+	"os/signal"
+	"slices"
+	"syscall"
+	"time"
+)
+
+// relayArgs make holdfast run as an interrupt relay. They also describe the process
+// in ps output.
+var relayArgs = []string{"holdfast", "[Ctrl-C relay]"}
+
+const (
+	terminalPollInterval = 250 * time.Millisecond // how long raw mode can go undetected
+	sigRelayed           = syscall.SIGIO          // reports an interrupt to the relay's parent
+)
+
+// interruptRelay detects Ctrl-C while the command is in the foreground. The terminal
+// signals only the foreground group, so a helper process joins that group and
+// reports each SIGINT to its parent. Leaving the command in the background would not
+// work, because many programs hide their progress or block there.
+type interruptRelay struct {
+	tty        *terminal
+	group      int
+	pid        int         // the helper process, or 0
+	pipe       [2]*os.File // the helper's standard input, and the write end
+	interrupts chan os.Signal
+	ticks      <-chan time.Time // when to call checkTerminal
+	disabled   bool             // never reset
+}
+
+// ensureRunning starts the helper unless it is running or the relay is disabled.
+func (r *interruptRelay) ensureRunning() {
+	if r.disabled || r.pid != 0 {
+		return
+	}
+	if err := r.start(); err != nil {
+		r.disable() // The command works without a relay.
+	}
+}
+
+func (r *interruptRelay) start() error {
+	if err := r.initOnce(); err != nil {
+		return err
+	}
+	self, err := os.Executable()
+	if err != nil {
+		return err
+	}
+	attr := &syscall.SysProcAttr{Setpgid: true, Pgid: r.group}
+	setParentDeathSignal(attr)
+	p, err := os.StartProcess(self, relayArgs, &os.ProcAttr{
+		Dir: "/", Env: []string{}, Files: []*os.File{r.pipe[0]}, Sys: attr,
+	})
+	if err != nil {
+		return err
+	}
+	r.pid = p.Pid
+	return p.Release()
+}
+
+func (r *interruptRelay) initOnce() (err error) {
+	if r.interrupts != nil {
+		return nil
+	}
+	r.interrupts = make(chan os.Signal, 2) // The second interrupt kills the command.
+	signal.Notify(r.interrupts, sigRelayed)
+	r.ticks = time.Tick(terminalPollInterval)
+	r.pipe[0], r.pipe[1], err = os.Pipe()
+	return err
+}
+
+// RunAsRelay reports whether args are those of the relay's helper process. If so, it
+// first relays interrupts until the parent exits, which closes standard input. The
+// helper ignores SIGQUIT, which is meant for the command.
+func RunAsRelay(args []string) bool {
+	if !slices.Equal(args, relayArgs) {
+		return false
+	}
+	parent := os.Getppid()
+	interrupts := make(chan os.Signal, 2)
+	signal.Notify(interrupts, syscall.SIGINT)
+	signal.Ignore(syscall.SIGQUIT)
+	go func() { // Runs until the process exits.
+		for range interrupts {
+			if os.Getppid() == parent {
+				syscall.Kill(parent, sigRelayed)
+			}
+		}
+	}()
+	io.Copy(io.Discard, os.Stdin)
+	return true
+}
+
+// handleExit restarts the helper if pid is the helper and a signal to the command's
+// group killed it. SIGINT kills a helper that has not yet installed its handler, so
+// that counts as an interrupt.
+func (r *interruptRelay) handleExit(pid int, ws syscall.WaitStatus) {
+	if r.pid == 0 || pid != r.pid || ws.Stopped() {
+		return
+	}
+	r.pid = 0
+	if ws.Exited() {
+		r.disable() // The helper failed and would fail again.
+	}
+	if ws.Signal() == syscall.SIGINT {
+		select {
+		case r.interrupts <- sigRelayed:
+		default: // Two interrupts are already pending.
+		}
+	}
+	r.ensureRunning()
+}
+
+// checkTerminal disables the relay if the command uses raw mode, like an editor, or
+// does its own job control, like an interactive shell.
+func (r *interruptRelay) checkTerminal() {
+	if r.disabled || r.tty.foreground() != r.group {
+		return
+	}
+	if r.tty.isRaw() || ignoresSignal(r.group, syscall.SIGTSTP) && !signal.Ignored(syscall.SIGTSTP) {
+		r.disable()
+	}
+}
+
+// disable stops the relay permanently.
+func (r *interruptRelay) disable() {
+	r.stop()
+	r.disabled, r.ticks = true, nil
+}
+
+// stop kills the helper, so that it does not report a signal from this process.
+func (r *interruptRelay) stop() {
+	if r.pid != 0 {
+		syscall.Kill(r.pid, syscall.SIGKILL)
+	}
+	r.pid = 0
+}

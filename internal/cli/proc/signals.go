@@ -1,0 +1,60 @@
+package proc
+
+import (
+	"context"
+	"errors"
+	"os"
+	"os/signal"
+	"syscall"
+)
+
+// CatchSignals returns a channel of the signals that cancel a wait or are forwarded
+// to the command. A signal that was ignored at startup, as under nohup, stays
+// ignored in both processes.
+func CatchSignals() chan os.Signal {
+	sigs := make(chan os.Signal, 16)
+	for _, s := range append(terminatingSignals(), forwardOnlySignals()...) {
+		if !signal.Ignored(s) {
+			signal.Notify(sigs, s)
+		}
+	}
+	catchSIGPIPE()
+	return sigs
+}
+
+// CancelOnSignal returns a context that the first terminating signal cancels. After
+// stop returns, signals stay in sigs for the next reader.
+func CancelOnSignal(sigs <-chan os.Signal) (ctx context.Context, stop func()) {
+	ctx, cancel := context.WithCancelCause(context.Background())
+	quit, done := make(chan struct{}), make(chan struct{})
+	go func() {
+		defer close(done)
+		for {
+			select {
+			case s := <-sigs:
+				if n, ok := Terminating(s); ok {
+					cancel(&signalError{n})
+					return
+				}
+			case <-quit:
+				return
+			}
+		}
+	}()
+	return ctx, func() {
+		close(quit)
+		<-done
+	}
+}
+
+// CanceledBy returns the signal that canceled a context from CancelOnSignal.
+func CanceledBy(ctx context.Context) (syscall.Signal, bool) {
+	if e, ok := errors.AsType[*signalError](context.Cause(ctx)); ok {
+		return e.sig, true
+	}
+	return 0, false
+}
+
+type signalError struct{ sig syscall.Signal }
+
+func (e *signalError) Error() string { return "stopped by signal: " + e.sig.String() }

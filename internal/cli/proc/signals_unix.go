@@ -1,0 +1,42 @@
+//go:build unix
+
+package proc
+
+import (
+	"os"
+	"os/signal"
+	"syscall"
+
+	"golang.org/x/sys/unix"
+)
+
+// SigCont is the signal that continues a stopped process.
+const SigCont = syscall.SIGCONT
+
+// terminatingSignals returns the caught signals that normally terminate a process.
+func terminatingSignals() []os.Signal {
+	return []os.Signal{
+		syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGQUIT, syscall.SIGUSR1, syscall.SIGUSR2,
+	}
+}
+
+// forwardOnlySignals returns the caught signals that do not cancel a wait.
+func forwardOnlySignals() []os.Signal {
+	return []os.Signal{syscall.SIGCONT, syscall.SIGWINCH}
+}
+
+// Terminating reports whether s, received from CatchSignals, cancels a wait.
+func Terminating(s os.Signal) (syscall.Signal, bool) {
+	n, ok := s.(syscall.Signal)
+	return n, ok && n != syscall.SIGCONT && n != syscall.SIGWINCH
+}
+
+// catchSIGPIPE prevents a broken pipe on standard error from killing this process
+// and, with it, the command.
+func catchSIGPIPE() { signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) }
+
+// SignalName returns the conventional name of s, such as SIGTERM.
+func SignalName(s os.Signal) string {
+	n, _ := s.(syscall.Signal)
+	return unix.SignalName(n)
+}

@@ -1,0 +1,114 @@
+package cli
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/cli/output"
+	"github.com/holdfast-go/holdfast/internal/storeurl"
+	_ "github.com/holdfast-go/holdfast/store/memstore"   // memory:
+	_ "github.com/holdfast-go/holdfast/store/redisstore" // redis:, redis+sentinel: …
+	"github.com/holdfast-go/holdfast/store/sqlitestore"
+)
+
+const (
+	defaultStore = "sqlite:"
+	systemStore  = "sqlite:?system=true"
+
+	openTimeout  = 5 * time.Second // for the store's first reply
+	closeTimeout = 3 * time.Second // for closing, and for other requests just before exit
+)
+
+// store is an open store and its description for messages.
+type store struct {
+	client     *holdfast.Client
+	displayURL string // without secrets
+	scope      string // the user and directory of an embedded store, or ""
+	warnings   []string
+}
+
+// openStore connects to the store. It leaves the warnings for the caller to print,
+// so that a nested run does not repeat those of the outer run.
+func openStore(ctx context.Context, f *storeFlags, out *output.Printer, o holdfast.Options) (*store, error) {
+	url := f.url()
+	s := &store{displayURL: storeurl.Display(url), warnings: f.warnings(url)}
+	if secrets := storeurl.Secrets(url); len(secrets) > 0 {
+		// Masking a password that equals a public part of the URL, such as "redis",
+		// would reveal it.
+		out.Hide(slices.DeleteFunc(secrets, func(secret string) bool { return strings.Contains(s.displayURL, secret) }))
+		f.warnAboutPassword(out)
+	}
+	ctx, cancel := context.WithTimeout(ctx, openTimeout)
+	defer cancel()
+	o.Observer = newObserver(out)
+	client, err := holdfast.Open(ctx, url, &o)
+	if err != nil {
+		return nil, err
+	}
+	s.client, s.scope = client, embeddedScope(url)
+	return s, nil
+}
+
+func (s *store) printWarnings(out *output.Printer) {
+	for _, warning := range s.warnings {
+		out.Warnf("%s", warning)
+	}
+}
+
+// close closes the client. The caller releases its lock first.
+func (s *store) close() {
+	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
+	defer cancel()
+	s.client.Close(ctx)
+}
+
+// listsPartially reports whether a listing can miss holds. A server lists only the
+// holds of clients in the client registry.
+func (s *store) listsPartially() bool {
+	return s.scope == "" && !strings.HasPrefix(s.displayURL, "memory:")
+}
+
+// url returns the URL of the selected store, including its secrets.
+func (f *storeFlags) url() string {
+	switch {
+	case f.system:
+		return systemStore
+	case f.store == "":
+		return defaultStore
+	}
+	return f.store
+}
+
+// warnings reports stores that exclude fewer processes than the user may expect.
+func (f *storeFlags) warnings(url string) (list []string) {
+	if strings.HasPrefix(url, "memory:") {
+		list = append(list, "the memory: store does not exclude other processes; use --store sqlite: instead")
+	}
+	if (f.system || f.store == "") && inContainer(HostRoot) {
+		list = append(list, "the embedded store does not exclude processes outside this container; "+
+			"use --store sqlite:/DIR on a shared volume")
+	}
+	return list
+}
+
+func (f *storeFlags) warnAboutPassword(out *output.Printer) {
+	if f.storeFromFlag {
+		out.Warnf("the password in --store is visible in the process list; set HOLDFAST_STORE instead")
+	}
+}
+
+// embeddedScope describes the user and directory of an embedded store. It returns ""
+// for other stores.
+func embeddedScope(url string) string {
+	if !strings.HasPrefix(url, defaultStore) {
+		return ""
+	}
+	scope, err := sqlitestore.Describe(url)
+	if err != nil {
+		return "" // Open reports the error.
+	}
+	return scope
+}

@@ -1,0 +1,212 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+
+	"github.com/spf13/cobra"
+	"golang.org/x/term"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/cli/exit"
+	"github.com/holdfast-go/holdfast/internal/cli/output"
+)
+
+// unlocker implements "holdfast unlock".
+type unlocker struct {
+	inspector
+	now, yes bool
+	owner    string
+	token    tokenValue
+	selected bool // --owner or --token was given
+}
+
+func newUnlockCmd(out *output.Printer) *cobra.Command {
+	u := &unlocker{inspector: inspector{out: out}}
+	c := &cobra.Command{
+		Use:                   "unlock [flags] NAME",
+		Short:                 "Revoke a lock",
+		SuggestFor:            []string{"release", "free"},
+		Long:                  unlockHelp,
+		Example:               unlockExamples,
+		DisableFlagsInUseLine: true,
+		ValidArgsFunction:     u.complete,
+		RunE: func(c *cobra.Command, args []string) error {
+			return exit.Wrap(u.run(c, args))
+		},
+	}
+	u.register(c)
+	u.registerJSON(c)
+	f := c.Flags()
+	f.BoolVar(&u.now, "now", false, "free the lock immediately, even if the holder is still running")
+	f.BoolVar(&u.yes, "yes", false, "do not ask for confirmation")
+	f.Var(&stringValue{&u.owner, "FINGERPRINT"}, "owner", "revoke only this owner's hold, as printed by show (implies --yes)")
+	f.Var(&u.token, "token", "revoke only the hold with this fencing token (implies --yes)")
+	return c
+}
+
+func (u *unlocker) run(c *cobra.Command, args []string) error {
+	if err := u.resolve(c); err != nil {
+		return err
+	}
+	name, err := lockNameArg(c, args)
+	if err != nil {
+		return err
+	}
+	u.selected = u.owner != "" || u.token.given
+	return u.withStore(c.Context(), func() error { return u.unlock(c.Context(), name) })
+}
+
+// isInteractive reports whether the user can see and answer a prompt.
+func isInteractive() bool {
+	return term.IsTerminal(int(os.Stdin.Fd())) && term.IsTerminal(int(os.Stderr.Fd()))
+}
+
+func (u *unlocker) unlock(ctx context.Context, name string) error {
+	h, err := u.selectHold(ctx, name)
+	switch {
+	case err != nil:
+		return err
+	case h.Resting && !u.now:
+		return exit.Usagef("lock %q was released but is reserved by --at-least for another %s; use --now to free it", name, output.FormatTimeLeft(h))
+	case h.Revoked && !u.now:
+		return u.report(ctx, h)
+	case h.Until.IsZero() && !u.now:
+		return exit.Usagef("lock %q is %s and never expires; use --now to free it", name, output.NewHolder(h))
+	case !u.yes && !u.selected && !isInteractive():
+		return exit.Usagef("lock %q is %s, and confirmation needs a terminal; use --yes, or %s for this holder only",
+			name, output.NewHolder(h), flagsFor(h))
+	case !u.yes && !u.selected && !u.confirm(h):
+		return exit.Errorf(exit.Held, "lock %q was not revoked", name)
+	}
+	err = u.store.client.Revoke(ctx, h, &holdfast.RevokeOptions{Now: u.now})
+	switch {
+	case errors.Is(err, holdfast.ErrNotHeld):
+		return u.holdGoneError(ctx, name, err)
+	case err != nil:
+		return err
+	}
+	return u.report(ctx, h)
+}
+
+// selectHold returns the one hold that matches --owner and --token.
+func (u *unlocker) selectHold(ctx context.Context, name string) (holdfast.Holder, error) {
+	all, err := u.store.client.HoldersOf(ctx, name)
+	if err != nil {
+		return holdfast.Holder{}, err
+	}
+	var matches []holdfast.Holder
+	for _, h := range all {
+		if (u.owner == "" || h.Fingerprint == u.owner) && (!u.token.given || h.Token == u.token.value) {
+			matches = append(matches, h)
+		}
+	}
+	switch {
+	case len(all) == 0:
+		return holdfast.Holder{}, u.notHeldError(name)
+	case len(matches) == 0 && u.owner == all[0].Owner:
+		return holdfast.Holder{}, exit.Usagef("--owner %s identifies a client, not its hold of %q; use %s", u.owner, name, flagsFor(all[0]))
+	case len(matches) == 0:
+		return holdfast.Holder{}, exit.Errorf(exit.Held,
+			"lock %q was not revoked: the holder has changed; it is %s, owner %s%s",
+			name, output.NewHolder(all[0]), all[0].Fingerprint, tokenSuffix(all[0]))
+	case len(matches) > 1:
+		return holdfast.Holder{}, exit.Usagef("lock %q has %d holders; select one from holdfast show with --owner", name, len(matches))
+	}
+	return matches[0], nil
+}
+
+// confirm describes the hold and asks the user whether to revoke it.
+func (u *unlocker) confirm(h holdfast.Holder) bool {
+	u.out.Printf("holder", "lock %q is %s%s%s", h.Name, output.NewHolder(h), tokenSuffix(h), u.locationSuffix())
+	switch {
+	case h.Resting:
+		return u.out.Confirm("free it before its --at-least has passed?", os.Stdin)
+	case u.now:
+		u.out.Printf("holder", "with --now, another process may acquire the lock while this holder is still running")
+		return u.out.Confirm("free it now?", os.Stdin)
+	}
+	u.out.Printf("holder", "%s", describeRevocation(h))
+	return u.out.Confirm("revoke it?", os.Stdin)
+}
+
+// report prints the state of a hold after it was revoked.
+func (u *unlocker) report(ctx context.Context, h holdfast.Holder) error {
+	stillHeld := !u.now
+	if stillHeld {
+		hs, err := u.store.client.HoldersOf(ctx, h.Name)
+		i := slices.IndexFunc(hs, func(x holdfast.Holder) bool { return x.Fingerprint == h.Fingerprint && x.Token == h.Token })
+		switch {
+		case err != nil:
+			u.out.Warnf("lock %q was revoked, but its current state is unknown: %v", h.Name, err)
+			if !u.json {
+				return nil
+			}
+			h.Revoked = true
+		case i >= 0:
+			h = hs[i]
+		default:
+			stillHeld = false
+		}
+	}
+	if u.json {
+		return output.WriteRecords([]holdfast.Holder{h}, func(r *output.Record) {
+			if !stillHeld {
+				r.State, r.Until, r.Left = "free", nil, nil
+			}
+		})
+	}
+	u.out.Infof("revoked", "%s", u.outcome(h, stillHeld))
+	return nil
+}
+
+// outcome describes whether the lock is free and whether its holder was notified.
+func (u *unlocker) outcome(h holdfast.Holder, stillHeld bool) string {
+	switch {
+	case stillHeld:
+		return fmt.Sprintf("lock %q was revoked: %s", h.Name, describeRevocation(h))
+	case !u.now:
+		return fmt.Sprintf("lock %q was revoked and its holder has released it", h.Name)
+	case h.Resting:
+		return fmt.Sprintf("lock %q is free", h.Name)
+	case h.Foreign:
+		return fmt.Sprintf("lock %q is free; its last holder cannot be notified and may still be running: %s", h.Name, output.NewHolder(h).Identity())
+	}
+	return fmt.Sprintf("lock %q is free; its last holder was asked to stop but may still be running: %s", h.Name, output.NewHolder(h).Identity())
+}
+
+// describeRevocation explains how revoking h affects its holder and when the lock
+// becomes free.
+func describeRevocation(h holdfast.Holder) string {
+	if h.Foreign {
+		return "the holder does not use Holdfast and may keep running; the lock expires in " + output.FormatTimeLeft(h)
+	}
+	return "the holder is asked to stop; the lock is free once the holder releases it, or in at most " + output.FormatTimeLeft(h)
+}
+
+// holdGoneError returns the error for a hold that ended before it could be revoked.
+// The exit code depends on whether the lock has a new holder.
+func (u *unlocker) holdGoneError(ctx context.Context, name string, revokeErr error) error {
+	if hs, err := u.store.client.HoldersOf(ctx, name); err == nil && len(hs) == 0 {
+		return u.notHeldError(name)
+	}
+	return &exit.Error{Code: exit.Held, Err: revokeErr}
+}
+
+// flagsFor returns the flags that select only h.
+func flagsFor(h holdfast.Holder) string {
+	if h.Foreign {
+		return "--owner " + h.Fingerprint
+	}
+	return fmt.Sprintf("--owner %s --token %d", h.Fingerprint, h.Token)
+}
+
+func tokenSuffix(h holdfast.Holder) string {
+	if h.Foreign {
+		return ""
+	}
+	return fmt.Sprintf(", token %d", h.Token)
+}
