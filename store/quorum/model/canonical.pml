@@ -1,7 +1,7 @@
 /*
- * States that differ only in what cannot matter are made equal, so that there are
- * few enough of them to visit all. Which node is which does not matter: they are
- * kept in order. Nor does a request that no node would accept any more.
+ * State reduction. Equivalent states are merged so that an exhaustive search is
+ * feasible. Nodes are interchangeable, so they are kept sorted. Requests that no
+ * node would accept any more are cleared.
  */
 
 #define before(a, b) ( \

@@ -1,10 +1,10 @@
 /*
- * One name on three independent nodes, and clients that want it. The checker
- * walks through everything that can happen, and looks for two holders at once and
- * for tokens that do not grow. README.md says how this maps to the code.
+ * Clients compete for one lock on three independent nodes. Spin checks every
+ * reachable state for two simultaneous holders and for tokens that do not increase.
+ * README.md maps the model to the code.
  *
- * scripts/model.sh gives the sizes, and leaves out one rule at a time: the checker must
- * notice.
+ * scripts/model.sh sets the sizes. It also disables one rule at a time and expects a
+ * violation.
  */
 
 #define NODES 3
@@ -14,30 +14,30 @@
 #define CLIENTS 2
 #endif
 #ifndef ACQUISITIONS
-#define ACQUISITIONS 2 /* of a client */
+#define ACQUISITIONS 2 /* per client */
 #endif
 #ifndef ROUNDS
-#define ROUNDS 3 /* of a client: the first of each acquisition, raises, renewals */
+#define ROUNDS 3 /* per client: first proposals, token raises and renewals */
 #endif
 #ifndef TOKENS
-#define TOKENS 4 /* to choose from */
+#define TOKENS 4 /* number of distinct tokens */
 #endif
 #ifndef RESTARTS
 #define RESTARTS 0
 #endif
 
 /*
- * The network. A request goes to all nodes, and may reach each of them at any
- * time, many times, or never: so it is enough to remember that it was sent. They
- * are numbered client by client, in the order of their sending.
+ * The network. A request goes to all nodes and may reach each of them at any time,
+ * repeatedly or never, so the model records only that it was sent. Requests are
+ * numbered by client, then in send order.
  */
 #define REQUESTS (CLIENTS * ROUNDS)
 #define NONE REQUESTS
 #define clientOf(r) ((r) / ROUNDS)
 
 typedef Request {
-  byte token;       /* 0: not sent, or of no effect any more */
-  byte acquisition; /* which of its client, from 1: the owner */
+  byte token;       /* 0: not sent, or can no longer have an effect */
+  byte acquisition; /* the client's acquisition, from 1; stands for the owner ID */
   bit renewal
 }
 Request request[REQUESTS + 1];
@@ -46,33 +46,33 @@ mtype = { voting, waiting, learning };
 
 typedef Node {
   byte last;    /* the latest token */
-  byte hold;    /* the latest request of the holder that came, or NONE */
-  bit repaired; /* which brought the holder back to this node */
+  byte hold;    /* the latest request received from the holder, or NONE */
+  bit repaired; /* that request restored the hold on this node */
   mtype state;
-  bit told      /* its last token to a node that learns */
+  bit told      /* the node has reported its latest token to a learning node */
 }
 Node node[NODES];
 
 typedef Client {
-  byte rounds;      /* how many it began */
-  byte acquisition; /* the present one, from 1; 0 before */
-  byte token;       /* the greatest that it proposed */
-  byte now;         /* the request from whose sending its time counts; NONE: that is over */
-  byte lost;        /* replies that tell of votes which the node has lost since */
-  bit granted;      /* the present acquisition was */
-  byte elder;       /* how many rounds it had begun at the latest restart */
-  byte floor        /* the highest token granted when it began its latest round */
+  byte rounds;      /* number of rounds started */
+  byte acquisition; /* the current acquisition, from 1; 0 before the first */
+  byte token;       /* the greatest token proposed */
+  byte now;         /* the request from which the lease's validity counts; NONE: expired */
+  byte lost;        /* votes in flight from nodes that have since lost the hold */
+  bit granted;      /* the current acquisition was granted */
+  byte elder;       /* number of rounds started before the latest restart */
+  byte floor        /* the greatest token granted when the latest round started */
 }
 Client client[CLIENTS];
 
-byte highest;  /* token of all grants */
+byte highest;  /* the greatest token granted */
 byte restarts;
 
 #define free(n) (node[n].hold == NONE)
 #define latest(c) ((c) * ROUNDS + client[c].rounds - 1)
 #define holds(c) (client[c].granted && client[c].now != NONE)
 
-/* Rule: an owner is used for one acquisition, and dead when it was released. */
+/* Rule: an owner ID serves one acquisition and is not reused after its release. */
 #ifndef OWNER_REUSED
 #define sameOwner(r, s) (clientOf(r) == clientOf(s) && request[r].acquisition == request[s].acquisition)
 #define released(r) (request[r].acquisition < client[clientOf(r)].acquisition)
@@ -81,7 +81,7 @@ byte restarts;
 #define released(r) (client[clientOf(r)].acquisition > 1)
 #endif
 
-/* Rule: only the votes of the latest round count, and none that repaired. */
+/* Rule: only votes of the latest round count, and a repair is not a vote. */
 #ifndef OLDER_VOTES
 #define vote(n, c) (node[n].hold == latest(c) && !node[n].repaired)
 #else
@@ -92,8 +92,8 @@ byte restarts;
 #include "canonical.pml"
 
 /*
- * The time of client c is over. It knows by its own clock. Repairs that are still
- * under way are past their NotAfter, and refused.
+ * The lease of client c expires by the client's own clock. Repairs that are still in
+ * flight are past their NotAfter, so nodes refuse them.
  */
 inline over(c) {
   client[c].now = NONE;
@@ -111,7 +111,7 @@ inline over(c) {
   }
 }
 
-/* What was granted before the latest restart is over, unless it was renewed since. */
+/* Expire the leases granted before the latest restart and not renewed since. */
 inline outlive(i) {
   for (i : 0 .. CLIENTS - 1) {
     if
@@ -123,7 +123,7 @@ inline outlive(i) {
   i = 0
 }
 
-/* Node n loses its hold. Replies that tell of it may be under way. */
+/* Node n loses its hold. Its vote for that hold may still be in flight. */
 inline drop(n) {
   if
   :: !free(n) && client[clientOf(node[n].hold)].now != NONE && vote(n, clientOf(node[n].hold)) ->
@@ -134,7 +134,7 @@ inline drop(n) {
   node[n].repaired = 0
 }
 
-/* Request r on its way to node n. */
+/* Delivers request r to node n. */
 proctype message(byte r; byte n) {
 end:
   do
@@ -143,17 +143,17 @@ end:
        (free(n) || sameOwner(r, node[n].hold)) ->
          printf("a node votes for request %d\n", r);
          node[n].last = request[r].token;
-         node[n].hold = (free(n) || node[n].hold < r -> r : node[n].hold); /* nothing shortens a life */
+         node[n].hold = (free(n) || node[n].hold < r -> r : node[n].hold); /* a hold is never shortened */
          canonical()
      }
-  :: atomic { /* a renewal finds its owner */
+  :: atomic { /* a renewal of the owner's hold */
        request[r].renewal && !free(n) && sameOwner(r, node[n].hold) && r > node[n].hold ->
          printf("a node renews for request %d\n", r);
          node[n].hold = r;
          node[n].repaired = 0;
          canonical()
      }
-  :: atomic { /* a renewal repairs: whatever the latest token is, and without lowering it */
+  :: atomic { /* a repair, which neither checks nor lowers the latest token */
        request[r].renewal && free(n) && node[n].state == voting ->
          printf("a node is repaired by request %d\n", r);
          node[n].hold = r;
@@ -174,7 +174,7 @@ end:
          drop(n);
          canonical()
      }
-  :: atomic { /* the hold expires: after its client's time, unless clocks step */
+  :: atomic { /* the hold expires; the lease expires first unless clocks step */
        !free(n) ->
          printf("a node frees request %d: expired\n", node[n].hold);
          i = node[n].hold;
@@ -189,7 +189,7 @@ end:
          canonical()
      }
 #if RESTARTS
-  :: atomic { /* it restarts, without or with its data; one at a time */
+  :: atomic { /* the node restarts, with or without its data; one node at a time */
        restarts < RESTARTS && node[0].state == voting && node[1].state == voting && node[2].state == voting ->
          restarts++;
          if
@@ -203,7 +203,7 @@ end:
          i = 0;
          canonical()
      }
-  :: atomic { /* MaxTTL has passed since */
+  :: atomic { /* MaxTTL has passed since the restart */
        node[n].state == waiting ->
          node[n].state = learning;
 #ifndef FLOOR_EARLY
@@ -211,7 +211,7 @@ end:
 #endif
          canonical()
      }
-  :: atomic { /* it learns the latest token of another */
+  :: atomic { /* this node reports its latest token to the learning node */
        node[n].state == voting && !node[n].told &&
        (node[0].state == learning || node[1].state == learning || node[2].state == learning) ->
          for (i : 0 .. NODES - 1) {
@@ -227,7 +227,7 @@ end:
          i = 0;
          canonical()
      }
-  :: atomic { /* and votes again when it has learned from all others */
+  :: atomic { /* the node votes again once all others have reported */
        node[n].state == learning && node[0].told + node[1].told + node[2].told == MAJORITY ->
 #ifdef FLOOR_EARLY
          outlive(i);
@@ -241,7 +241,7 @@ end:
   od
 }
 
-/* send begins a round of client c, whose time counts from here. */
+/* send starts a round of client c. The round's validity counts from here. */
 inline send(c, isRenewal) {
   client[c].rounds++;
   client[c].lost = 0;
@@ -258,7 +258,7 @@ proctype user(byte c) {
   byte token;
 end:
   do
-  :: atomic { /* propose a token that it never proposed: in a new acquisition, which gives back the one before, or in the same */
+  :: atomic { /* propose a new token, in this acquisition or in a new one that releases it */
        client[c].rounds < ROUNDS && client[c].token < TOKENS &&
        (client[c].acquisition < ACQUISITIONS || !client[c].granted) ->
          if
@@ -272,7 +272,7 @@ end:
          token = 0;
          canonical()
      }
-  :: atomic { /* win */
+  :: atomic { /* a majority grants the lock */
        client[c].now != NONE && !client[c].granted && votes(c) >= MAJORITY ->
          printf("client %d wins\n", c);
          client[c].granted = 1;
@@ -280,7 +280,7 @@ end:
          assert(client[c].token > highest);
          for (token : 0 .. CLIENTS - 1) { assert(token == c || !holds(token)) }
          token = 0;
-#else /* whatever clocks do, it is greater than what was granted before this round began */
+#else /* even if clocks step, the token exceeds all that were granted before this round */
          assert(client[c].token > client[c].floor);
 #endif
          highest = (client[c].token > highest -> client[c].token : highest);
@@ -291,7 +291,7 @@ end:
          send(c, 1);
          canonical()
      }
-  :: atomic { /* and learn that a majority did */
+  :: atomic { /* a majority confirms the renewal */
        holds(c) && client[c].now != latest(c) && votes(c) >= MAJORITY ->
          printf("client %d has renewed\n", c);
          client[c].now = latest(c);
