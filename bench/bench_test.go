@@ -13,7 +13,7 @@ import (
 
 func TestMain(m *testing.M) {
 	if task := os.Getenv(taskVariable); task != "" {
-		if err := serve(context.Background(), task, os.Stdout); err != nil {
+		if err := runTask(context.Background(), task, os.Stdout); err != nil {
 			fmt.Fprintln(os.Stderr, err)
 			os.Exit(1)
 		}
@@ -33,14 +33,14 @@ func serverFor(t *testing.T) *server {
 	return s
 }
 
-// TestWorkloads runs Holdfast and its yardsticks through small forms of all
-// workloads, and wants what is the same on every machine.
+// TestWorkloads runs scaled-down workloads for Holdfast and the baselines, and checks
+// the results that do not depend on the machine.
 func TestWorkloads(t *testing.T) {
 	testutil.NeedCommand(t, "redis-server")
 	p := plan{
 		workloads: workloads(), rounds: 1, progress: t.Output(),
 		sizes: sizes{
-			For: 200 * time.Millisecond, Cycles: 300, // beside which other requests of a client count for little
+			For: 200 * time.Millisecond, Cycles: 300, // enough to make background requests negligible
 			Held: 200, Lease: 6 * time.Second, Waiters: 20, Grace: 20 * time.Second,
 		},
 	}
@@ -55,7 +55,7 @@ func TestWorkloads(t *testing.T) {
 	}
 	for _, w := range p.workloads {
 		for _, c := range p.peers {
-			if c.in(w.name) {
+			if c.runs(w.name) {
 				checkRow(t, w, rowsOf(rows, w.name, c.name))
 			}
 		}
@@ -80,8 +80,8 @@ func checkRow(t *testing.T, w workload, rows []row) {
 	}
 }
 
-// limits are the costs on any machine: two requests, no goroutine or request for
-// each lock that is held, silence of those who wait.
+// limits are machine-independent bounds: two requests per cycle, no goroutine or
+// request per held lock, and almost no requests from waiters.
 var limits = map[string][]struct {
 	key         string
 	least, most float64
@@ -98,9 +98,9 @@ var limits = map[string][]struct {
 	"W10": {{"sent", 1.5, 3}, {"stuck", 0, 0}},
 }
 
-// TestTable: medians, extremes, and ratios within a round.
+// TestTable checks medians, ranges and per-round ratios.
 func TestTable(t *testing.T) {
-	w := workload{name: "W", title: "t", yardstick: "a", ratio: "x", columns: []column{{"x", "X"}, {"y", "Y"}}}
+	w := workload{name: "W", title: "t", baseline: "a", ratio: "x", columns: []column{{"x", "X"}, {"y", "Y"}}}
 	one := func(name string, round int, x float64) row {
 		return row{Workload: "W", Contestant: name, Round: round, Values: values{"x": x}}
 	}

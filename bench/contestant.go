@@ -8,45 +8,45 @@ import (
 	"time"
 )
 
-// A locker is a library, opened, as the workloads see it. Its methods are called
-// by many goroutines at once.
+// A locker adapts a lock library to the workloads. It must be safe for concurrent use.
 type locker interface {
-	// Lock waits for the lock of that name and returns what unlocks it. ctx
-	// outlives the lock.
+	// Lock waits for the named lock and returns a function that releases it. ctx outlives
+	// the lock.
 	Lock(ctx context.Context, name string) (unlock func() error, err error)
 	Close() error
 }
 
-// A keeper is a locker whose library does not renew held locks by itself: Keep
-// locks, and renews as a user of that library would, until unlock.
-type keeper interface {
-	Keep(ctx context.Context, name string, every time.Duration) (unlock func() error, err error)
+// A manualRenewer is a locker whose library does not renew locks automatically.
+// LockAndRenew acquires a lock and renews it until unlock, as a user of that library
+// would.
+type manualRenewer interface {
+	LockAndRenew(ctx context.Context, name string, interval time.Duration) (unlock func() error, err error)
 }
 
-// settings are what a workload asks of each library alike.
+// settings are the parameters that a workload gives to every contestant.
 type settings struct {
-	Addr  string        // of the Redis server
-	Addrs []string      // of all, where there are several
-	TTL   time.Duration // of each lock
+	Addr  string   // the first Redis server
+	Addrs []string // all servers
+	TTL   time.Duration
 }
 
-// A contestant is one library in one configuration, or a yardstick: requests without a library.
+// A contestant is one library in one configuration, or a baseline that uses no lock library.
 type contestant struct {
-	name  string
-	about string
-	joins string // the workloads that it takes part in
-	// plain are the commands on data that it sends outside scripts, in lower
-	// case. The server counts a script's commands like any others.
-	plain []string
-	// poll is how often it asks again while it waits for a lock; 0 if it is told.
-	poll time.Duration
-	// whole says that all of its servers are there, whatever the workload is about.
-	whole bool
-	open  func(context.Context, settings) (locker, error)
+	name        string
+	description string
+	workloads   string // space-separated IDs of the workloads that it runs
+	// directCommands lists, in lower case, the data commands that it sends outside
+	// scripts. See meter.sent.
+	directCommands []string
+	// pollInterval is its retry interval while waiting, or 0 if it uses notifications.
+	pollInterval time.Duration
+	// allServersUp exempts it from the workload's server failures.
+	allServersUp bool
+	open         func(context.Context, settings) (locker, error)
 }
 
-func (c contestant) in(workload string) bool {
-	return slices.Contains(strings.Fields(c.joins), workload)
+func (c contestant) runs(workload string) bool {
+	return slices.Contains(strings.Fields(c.workloads), workload)
 }
 
 func contestants() []contestant {
@@ -62,7 +62,7 @@ func find[T any](all []T, kind, name string, nameOf func(T) string) (T, error) {
 		}
 	}
 	var none T
-	return none, fmt.Errorf("there is no %s %q: use some of %s", kind, name, strings.Join(names, ", "))
+	return none, fmt.Errorf("unknown %s %q; choose from %s", kind, name, strings.Join(names, ", "))
 }
 
 func findContestant(name string) (contestant, error) {

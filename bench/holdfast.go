@@ -11,24 +11,24 @@ import (
 func holdfastContestants() []contestant {
 	return []contestant{
 		{
-			name: "holdfast", joins: "W1 W2 W4 W5 W6",
-			about: "this module, defaults",
-			open:  openHoldfast(""),
+			name: "holdfast", workloads: "W1 W2 W4 W5 W6",
+			description: "Holdfast with default options",
+			open:        openHoldfast(""),
 		},
 		{
-			name: "holdfast-string", joins: "W4 W6",
-			about: "the same with layout=string, in which waiters also poll, for peers that publish nothing",
-			open:  openHoldfast("?layout=string"),
+			name: "holdfast-string", workloads: "W4 W6",
+			description: "Holdfast with layout=string, where waiters also poll because other libraries publish no releases",
+			open:        openHoldfast("?layout=string"),
 		},
 		{
-			name: "holdfast-quorum", joins: "W7 W8 W9 W10",
-			about: "this module with all servers, defaults; the quarantine is off, since they have just been started",
-			open:  openQuorum,
+			name: "holdfast-quorum", workloads: "W7 W8 W9 W10",
+			description: "Holdfast on a quorum, with default options except quarantine=off because the servers are new",
+			open:        openQuorum,
 		},
 		{
-			name: "holdfast-whole", joins: "W8 W9",
-			about: "the same while all five servers are there",
-			whole: true, open: openQuorum,
+			name: "holdfast-whole", workloads: "W8 W9",
+			description:  "holdfast-quorum with all five servers up",
+			allServersUp: true, open: openQuorum,
 		},
 	}
 }

@@ -1,6 +1,5 @@
-// Bench measures distributed locks on Redis side by side: Holdfast, other
-// libraries, and requests without any library. It starts its own servers on free
-// loopback ports.
+// Bench compares distributed locks on Redis: Holdfast, other libraries, and baselines
+// that use no lock library. It starts its own servers on free loopback ports.
 //
 //	go run . -run W1,W2 -rounds 3
 package main
@@ -23,7 +22,7 @@ func main() {
 	defer stop()
 	work := func() error { return bench(ctx, os.Args[1:]) }
 	if task := os.Getenv(taskVariable); task != "" {
-		work = func() error { return serve(ctx, task, os.Stdout) }
+		work = func() error { return runTask(ctx, task, os.Stdout) }
 	}
 	if err := work(); err != nil {
 		fmt.Fprintln(os.Stderr, "bench:", err)
@@ -35,14 +34,14 @@ func bench(ctx context.Context, args []string) error {
 	var (
 		p     = plan{sizes: fullSizes(), progress: os.Stderr}
 		flags = flag.NewFlagSet("bench", flag.ExitOnError)
-		run   = flags.String("run", "", "the `workloads` to measure, with commas between; all if empty")
-		peers = flags.String("peers", "", "the `contestants` to measure, with commas between; all if empty")
+		run   = flags.String("run", "", "comma-separated `workloads` to measure (default all)")
+		peers = flags.String("peers", "", "comma-separated `contestants` to measure (default all)")
 		raw   = flags.String("json", "", "write each measurement to this `file`, as JSON")
-		md    = flags.Bool("markdown", false, "print Markdown, with what the numbers depend on")
-		into  = flags.String("into", "", "put the Markdown between the marks of this `file` instead")
+		md    = flags.Bool("markdown", false, "print Markdown, including the hardware and versions")
+		into  = flags.String("into", "", "write the Markdown between the marker comments in this `file`")
 	)
-	flags.DurationVar(&p.sizes.For, "for", p.sizes.For, "how long each measurement takes")
-	flags.IntVar(&p.rounds, "rounds", 5, "how often each contestant is measured")
+	flags.DurationVar(&p.sizes.For, "for", p.sizes.For, "duration of each measurement")
+	flags.IntVar(&p.rounds, "rounds", 5, "number of measurements per contestant")
 	flags.Parse(args)
 	var err error
 	if p.workloads, err = choose(workloads(), *run, findWorkload); err != nil {
@@ -68,24 +67,24 @@ func bench(ctx context.Context, args []string) error {
 		return nil
 	}
 	var text bytes.Buffer
-	describe(&text, p, began, rows)
+	writeEnvironment(&text, p, began, rows)
 	for _, w := range p.workloads {
 		tabulate(w, p.peers, rows).markdown(&text)
 	}
 	if *into != "" {
-		return insert(*into, text.String())
+		return replaceSection(*into, text.String())
 	}
 	_, err = text.WriteTo(os.Stdout)
 	return err
 }
 
-// The marks of a document, between which the numbers stand.
+// These markers delimit the section of a document that -into replaces.
 const (
 	beginMark = "<!-- numbers: written by bench -->\n"
 	endMark   = "<!-- end of numbers -->\n"
 )
 
-func insert(file, text string) error {
+func replaceSection(file, text string) error {
 	b, err := os.ReadFile(file)
 	if err != nil {
 		return err
@@ -93,12 +92,12 @@ func insert(file, text string) error {
 	head, rest, begun := strings.Cut(string(b), beginMark)
 	_, tail, ended := strings.Cut(rest, endMark)
 	if !begun || !ended {
-		return fmt.Errorf("%s has no place for the numbers: write the lines %q and %q", file, beginMark, endMark)
+		return fmt.Errorf("%s has no results section; add the lines %q and %q", file, beginMark, endMark)
 	}
 	return os.WriteFile(file, []byte(head+beginMark+"\n"+text+endMark+tail), 0o644)
 }
 
-// choose picks the named elements, or all.
+// choose returns the elements in the comma-separated list, or all if it is empty.
 func choose[T any](all []T, names string, find func(string) (T, error)) ([]T, error) {
 	if names == "" {
 		return all, nil

@@ -11,24 +11,24 @@ import (
 	"time"
 )
 
-// meter reads what this process and the server have used so far.
+// meter reads the resource usage of this process and the server.
 type meter struct {
 	*admin
-	plain []string // see contestant
+	directCommands []string // see contestant
 }
 
-func newMeter(addr string, plain []string) (*meter, error) {
+func newMeter(addr string, directCommands []string) (*meter, error) {
 	a, err := dialAdmin(addr)
-	return &meter{a, plain}, err
+	return &meter{a, directCommands}, err
 }
 
-// reading is a point in time. Its numbers count from the start of the process
-// or the server, up to connections.
+// reading is a snapshot of resource usage. The fields from cpu to allocs are
+// cumulative counters, and the rest are gauges.
 type reading struct {
 	at          time.Time
 	cpu, server time.Duration
 	sent        float64 // commands that clients sent
-	reads       float64 // of the server from its sockets
+	reads       float64 // socket reads by the server
 	allocs      float64
 	connections float64
 	goroutines  float64
@@ -48,19 +48,19 @@ func (m *meter) read() (reading, error) {
 		sent:        m.sent(fields),
 		reads:       number(fields["total_reads_processed"]),
 		allocs:      float64(mem.Mallocs),
-		connections: number(fields["connected_clients"]) - 1, // without this one
+		connections: number(fields["connected_clients"]) - 1, // excluding the meter's own
 		goroutines:  float64(runtime.NumGoroutine()),
 		rss:         rss(),
 	}, nil
 }
 
-// sent counts the commands that came from clients. The server's statistics mix
-// them with the commands that scripts ran, but scripts run only commands on
-// data, and clients send only some of those outside scripts.
+// sent returns the number of commands that clients sent. The server's statistics also
+// include commands run by scripts. Scripts run only data commands, so those are left
+// out unless they are in directCommands.
 func (m *meter) sent(fields map[string]string) float64 {
 	fromClients := append([]string{
 		"eval", "evalsha", "script", "hello", "client", "ping", "subscribe", "unsubscribe", "ssubscribe", "sunsubscribe",
-	}, m.plain...)
+	}, m.directCommands...)
 	total := 0.0
 	for key, value := range fields {
 		command, ok := strings.CutPrefix(key, "cmdstat_")
@@ -72,7 +72,7 @@ func (m *meter) sent(fields map[string]string) float64 {
 	return total
 }
 
-// calls reads "calls=12,usec=…".
+// calls parses the count in "calls=12,usec=…".
 func calls(value string) float64 {
 	_, rest, _ := strings.Cut(value, "calls=")
 	first, _, _ := strings.Cut(rest, ",")
@@ -80,7 +80,7 @@ func calls(value string) float64 {
 }
 
 func number(s string) float64 {
-	f, _ := strconv.ParseFloat(s, 64) // 0 for what this server does not tell
+	f, _ := strconv.ParseFloat(s, 64) // 0 for a missing field
 	return f
 }
 
@@ -94,7 +94,7 @@ func cpuTime() time.Duration {
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
-// rss is this process's resident memory in MiB, 0 where the system does not say.
+// rss returns this process's resident memory in MiB, or 0 if it is unavailable.
 func rss() float64 {
 	status, _ := os.ReadFile("/proc/self/status")
 	_, rest, _ := strings.Cut(string(status), "VmRSS:")
@@ -102,7 +102,7 @@ func rss() float64 {
 	return number(kib) / 1024
 }
 
-// usage is what was used between two readings.
+// usage is the difference between two readings.
 type usage struct {
 	elapsed, cpu, server time.Duration
 	sent, reads, allocs  float64
@@ -117,4 +117,4 @@ func (b reading) since(a reading) usage {
 
 func (u usage) rate(n float64) float64 { return n / u.elapsed.Seconds() }
 
-func (u usage) share(d time.Duration) float64 { return 100 * d.Seconds() / u.elapsed.Seconds() }
+func (u usage) percent(d time.Duration) float64 { return 100 * d.Seconds() / u.elapsed.Seconds() }

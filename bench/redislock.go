@@ -11,14 +11,14 @@ import (
 func redislockContestants() []contestant {
 	return []contestant{
 		{
-			name: "redislock", joins: "W1 W2 W4 W5 W6",
-			about: "github.com/bsm/redislock, asking again after 100 ms as its example does",
-			poll:  100 * time.Millisecond, open: openRedislock(100 * time.Millisecond),
+			name: "redislock", workloads: "W1 W2 W4 W5 W6",
+			description:  "github.com/bsm/redislock, retrying every 100 ms as its example does",
+			pollInterval: 100 * time.Millisecond, open: openRedislock(100 * time.Millisecond),
 		},
 		{
-			name: "redislock-5ms", joins: "W4",
-			about: "the same, asking again after 5 ms",
-			poll:  5 * time.Millisecond, open: openRedislock(5 * time.Millisecond),
+			name: "redislock-5ms", workloads: "W4",
+			description:  "redislock, retrying every 5 ms",
+			pollInterval: 5 * time.Millisecond, open: openRedislock(5 * time.Millisecond),
 		},
 	}
 }
@@ -49,12 +49,12 @@ func (r *redislockLocker) Lock(ctx context.Context, name string) (func() error, 
 	return func() error { return l.Release(ctx) }, nil
 }
 
-func (r *redislockLocker) Keep(ctx context.Context, name string, every time.Duration) (func() error, error) {
+func (r *redislockLocker) LockAndRenew(ctx context.Context, name string, interval time.Duration) (func() error, error) {
 	l, err := r.obtain(ctx, name)
 	if err != nil {
 		return nil, err
 	}
-	stop := renewEach(every, func() error { return l.Refresh(ctx, r.ttl, nil) })
+	stop := renewEvery(interval, func() error { return l.Refresh(ctx, r.ttl, nil) })
 	return func() error {
 		stop()
 		return l.Release(ctx)

@@ -14,19 +14,19 @@ import (
 func redsyncContestants() []contestant {
 	return []contestant{
 		{
-			name: "redsync", joins: "W1 W2 W4 W5 W6",
-			about: "github.com/go-redsync/redsync/v4 over go-redis, defaults: asks again after 50–250 ms",
-			plain: []string{"set"}, poll: 150 * time.Millisecond, open: openRedsync(),
+			name: "redsync", workloads: "W1 W2 W4 W5 W6",
+			description:    "github.com/go-redsync/redsync/v4 over go-redis, defaults: retries after 50–250 ms",
+			directCommands: []string{"set"}, pollInterval: 150 * time.Millisecond, open: openRedsync(),
 		},
 		{
-			name: "redsync-5ms", joins: "W4",
-			about: "the same, asking again after 5 ms",
-			plain: []string{"set"}, poll: 5 * time.Millisecond, open: openRedsync(redsync.WithRetryDelay(5 * time.Millisecond)),
+			name: "redsync-5ms", workloads: "W4",
+			description:    "redsync, retrying every 5 ms",
+			directCommands: []string{"set"}, pollInterval: 5 * time.Millisecond, open: openRedsync(redsync.WithRetryDelay(5 * time.Millisecond)),
 		},
 		{
-			name: "redsync-quorum", joins: "W7 W8 W9 W10",
-			about: "redsync with all servers, defaults",
-			plain: []string{"set"}, poll: 150 * time.Millisecond, open: openRedsync(),
+			name: "redsync-quorum", workloads: "W7 W8 W9 W10",
+			description:    "redsync on a quorum, with default options",
+			directCommands: []string{"set"}, pollInterval: 150 * time.Millisecond, open: openRedsync(),
 		},
 	}
 }
@@ -37,8 +37,8 @@ type redsyncLocker struct {
 	options []redsync.Option
 }
 
-// unlimited tries, since the workloads wait for longer than its 32.
-const unlimited = 1 << 30
+// unlimitedTries replaces the default of 32, which the workloads would exceed.
+const unlimitedTries = 1 << 30
 
 func openRedsync(more ...redsync.Option) func(context.Context, settings) (locker, error) {
 	return func(_ context.Context, s settings) (locker, error) {
@@ -47,7 +47,7 @@ func openRedsync(more ...redsync.Option) func(context.Context, settings) (locker
 			rdb := redis.NewClient(&redis.Options{Addr: addr})
 			r.clients, pools = append(r.clients, rdb), append(pools, goredis.NewPool(rdb))
 		}
-		r.options = append([]redsync.Option{redsync.WithExpiry(s.TTL), redsync.WithTries(unlimited)}, more...)
+		r.options = append([]redsync.Option{redsync.WithExpiry(s.TTL), redsync.WithTries(unlimitedTries)}, more...)
 		r.rs = redsync.New(pools...)
 		return r, nil
 	}
@@ -64,12 +64,12 @@ func (r *redsyncLocker) Lock(ctx context.Context, name string) (func() error, er
 	}, nil
 }
 
-func (r *redsyncLocker) Keep(ctx context.Context, name string, every time.Duration) (func() error, error) {
+func (r *redsyncLocker) LockAndRenew(ctx context.Context, name string, interval time.Duration) (func() error, error) {
 	m := r.rs.NewMutex(name, r.options...)
 	if err := m.LockContext(ctx); err != nil {
 		return nil, err
 	}
-	stop := renewEach(every, func() error {
+	stop := renewEvery(interval, func() error {
 		_, err := m.ExtendContext(ctx)
 		return err
 	})

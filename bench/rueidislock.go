@@ -8,13 +8,13 @@ import (
 	"github.com/redis/rueidis/rueidislock"
 )
 
-// With its default TryNextAfter of 20 ms one slow reply makes it wait for ever;
-// its own tests set a second.
+// With the default TryNextAfter of 20 ms, one slow reply makes rueidislock wait
+// forever. Its own tests use one second.
 func rueidislockContestants() []contestant {
 	return []contestant{{
-		name: "rueidislock", joins: "W1 W2 W4 W5 W6",
-		about: "github.com/redis/rueidis/rueidislock as its README sets it up for one server (KeyMajority 1, NoLoopTracking), with TryNextAfter 1 s",
-		open:  openRueidislock,
+		name: "rueidislock", workloads: "W1 W2 W4 W5 W6",
+		description: "github.com/redis/rueidis/rueidislock as its README sets it up for one server (KeyMajority 1, NoLoopTracking), with TryNextAfter 1 s",
+		open:        openRueidislock,
 	}}
 }
 

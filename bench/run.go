@@ -16,12 +16,12 @@ import (
 type row struct {
 	Workload, Contestant string
 	Round                int
-	Load                 float64 // average of the machine over the minute before
+	Load                 float64 // one-minute load average before the measurement
 	Values               values
 	Problem              string `json:",omitempty"`
 }
 
-// plan is what a run measures.
+// plan describes a benchmark run.
 type plan struct {
 	workloads []workload
 	peers     []contestant
@@ -30,21 +30,21 @@ type plan struct {
 	progress  io.Writer
 }
 
-// run lets the contestants take turns, each round beginning with another one, so
-// that whatever else this machine does meets them all alike.
+// run measures the contestants in turn. Each round starts with a different one, so
+// that background load affects them equally.
 func (p plan) run(ctx context.Context) ([]row, error) {
 	var rows []row
 	for _, w := range p.workloads {
-		var in []contestant
+		var entrants []contestant
 		for _, c := range p.peers {
-			if c.in(w.name) {
-				in = append(in, c)
+			if c.runs(w.name) {
+				entrants = append(entrants, c)
 			}
 		}
 		for round := range p.rounds {
-			for i := range in {
-				c, w := in[(i+round)%len(in)], w
-				if c.whole {
+			for i := range entrants {
+				c, w := entrants[(i+round)%len(entrants)], w
+				if c.allServersUp {
 					w.dead, w.stopped = 0, 0
 				}
 				r := row{Workload: w.name, Contestant: c.name, Round: round + 1, Load: loadAverage()}
@@ -59,8 +59,7 @@ func (p plan) run(ctx context.Context) ([]row, error) {
 	return rows, nil
 }
 
-// measure starts servers and a process for the measurement. A library that
-// fails or hangs is a Problem, no error.
+// measure runs one trial. If the library fails or hangs, it sets r.Problem and returns nil.
 func (r *row) measure(ctx context.Context, w workload, s sizes) error {
 	addrs, stop, err := startServers(ctx, w)
 	defer stop()
@@ -69,19 +68,19 @@ func (r *row) measure(ctx context.Context, w workload, s sizes) error {
 	}
 	limited, cancel := context.WithTimeout(ctx, 3*s.For+20*s.Grace)
 	defer cancel()
-	cmd, err := child(limited, trial{Workload: r.Workload, Contestant: r.Contestant, Addr: addrs[0], Addrs: addrs, sizes: s})
+	cmd, err := childCommand(limited, trial{Workload: r.Workload, Contestant: r.Contestant, Addr: addrs[0], Addrs: addrs, sizes: s})
 	if err != nil {
 		return err
 	}
 	var out bytes.Buffer
 	cmd.Stdout = &out
 	if err := cmd.Run(); err != nil {
-		r.Problem = fmt.Sprintf("the measuring process: %v", errors.Join(err, limited.Err()))
+		r.Problem = fmt.Sprintf("trial process failed: %v", errors.Join(err, limited.Err()))
 		return ctx.Err()
 	}
 	var o outcome
 	if err := json.Unmarshal(out.Bytes(), &o); err != nil {
-		return fmt.Errorf("the measuring process wrote %q: %w", out.String(), err)
+		return fmt.Errorf("invalid trial output %q: %w", out.String(), err)
 	}
 	r.Values, r.Problem = o.Values, o.Problem
 	return ctx.Err()
@@ -91,7 +90,7 @@ func (r *row) report(out io.Writer, w workload) {
 	fmt.Fprintf(out, "%s  %s round %d %-16s", time.Now().Format(time.TimeOnly), r.Workload, r.Round, r.Contestant)
 	for _, c := range w.columns {
 		if v, ok := r.Values[c.key]; ok {
-			fmt.Fprintf(out, " %s=%s", c.key, short(v))
+			fmt.Fprintf(out, " %s=%s", c.key, formatNumber(v))
 		}
 	}
 	if r.Problem != "" {
@@ -100,16 +99,16 @@ func (r *row) report(out io.Writer, w workload) {
 	fmt.Fprintln(out)
 }
 
-// taskVariable makes this program a process of a measurement.
+// taskVariable is the environment variable that passes a trial to a child process.
 const taskVariable = "HOLDFAST_BENCH_TASK"
 
-// outcome is what such a process writes.
+// outcome is the output of a child process.
 type outcome struct {
 	Values  values
 	Problem string
 }
 
-func child(ctx context.Context, t trial) (*exec.Cmd, error) {
+func childCommand(ctx context.Context, t trial) (*exec.Cmd, error) {
 	program, err := os.Executable()
 	if err != nil {
 		return nil, err
@@ -121,13 +120,13 @@ func child(ctx context.Context, t trial) (*exec.Cmd, error) {
 	cmd := exec.CommandContext(ctx, program)
 	cmd.Env = append(os.Environ(), taskVariable+"="+string(task))
 	cmd.Stderr = os.Stderr
-	cmd.WaitDelay = time.Second // its own child may outlive it for a moment
+	cmd.WaitDelay = time.Second // the W4 waiter may briefly outlive the child
 	dieWithParent(cmd)
 	return cmd, nil
 }
 
-// serve does the task of such a process.
-func serve(ctx context.Context, task string, out io.Writer) error {
+// runTask is the main function of a child process.
+func runTask(ctx context.Context, task string, out io.Writer) error {
 	var t trial
 	if err := json.Unmarshal([]byte(task), &t); err != nil {
 		return err

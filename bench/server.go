@@ -14,7 +14,7 @@ import (
 	"time"
 )
 
-// server is a redis-server of our own on a free loopback port.
+// server is a redis-server child process on a free loopback port.
 type server struct {
 	addr string
 	dir  string
@@ -38,16 +38,16 @@ func startServer(ctx context.Context) (*server, error) {
 	dieWithParent(s.cmd)
 	if err := s.cmd.Start(); err != nil {
 		os.Remove(dir)
-		return nil, fmt.Errorf("start redis-server: %w: install Redis 6.2 or newer", err)
+		return nil, fmt.Errorf("start redis-server: %w; install Redis 6.2 or newer", err)
 	}
-	if err := s.await(ctx); err != nil {
+	if err := s.waitReady(ctx); err != nil {
 		s.stop()
-		return nil, fmt.Errorf("redis-server at %s does not answer: %w", s.addr, err)
+		return nil, fmt.Errorf("redis-server at %s is not ready: %w", s.addr, err)
 	}
 	return s, nil
 }
 
-// startServers starts those of a workload, of which some then die or stop.
+// startServers starts the workload's servers, then kills or stops some as it specifies.
 func startServers(ctx context.Context, w workload) (addrs []string, stop func(), err error) {
 	var all []*server
 	stop = func() {
@@ -82,7 +82,7 @@ func freePort() (string, error) {
 	return strconv.Itoa(l.Addr().(*net.TCPAddr).Port), nil
 }
 
-func (s *server) await(ctx context.Context) error {
+func (s *server) waitReady(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
 	for {
@@ -107,8 +107,8 @@ func (s *server) stop() {
 	os.RemoveAll(s.dir)
 }
 
-// admin is a connection that asks the server what it counted. It is a bare one,
-// so that it costs the measuring process nothing worth counting.
+// admin reads the server's statistics. It uses a raw connection, so that it adds
+// almost nothing to the usage of the measured process.
 type admin struct {
 	conn  net.Conn
 	reply *bufio.Reader
@@ -133,7 +133,7 @@ func (a *admin) info() (map[string]string, error) {
 	}
 	size, err := strconv.Atoi(strings.Trim(head, "$\r\n"))
 	if err != nil {
-		return nil, fmt.Errorf("the server answered %q to INFO", head)
+		return nil, fmt.Errorf("unexpected reply to INFO: %q", head)
 	}
 	body := make([]byte, size+len("\r\n"))
 	if _, err := io.ReadFull(a.reply, body); err != nil {

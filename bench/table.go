@@ -10,21 +10,21 @@ import (
 	"text/tabwriter"
 )
 
-// table is the rows of one workload, summed up.
+// table summarizes the measurements of one workload.
 type table struct {
 	title    string
-	cells    [][]string // the first line is the head
+	cells    [][]string // the first row is the header
 	problems []string
 }
 
-// tabulate sums up each contestant's rounds. The ratio compares each round with
-// the yardstick in the same round.
+// tabulate summarizes each contestant's rounds. The ratio compares each round with the
+// baseline in the same round.
 func tabulate(w workload, peers []contestant, rows []row) table {
 	t := table{title: w.name + ": " + w.title, cells: [][]string{{""}}}
 	for i, c := range w.columns {
 		t.cells[0] = append(t.cells[0], c.title)
 		if i == 0 {
-			t.cells[0] = append(t.cells[0], "÷ "+w.yardstick)
+			t.cells[0] = append(t.cells[0], "÷ "+w.baseline)
 		}
 	}
 	for _, p := range peers {
@@ -36,7 +36,7 @@ func tabulate(w workload, peers []contestant, rows []row) table {
 		for i, c := range w.columns {
 			line = append(line, summary(valuesOf(own, c.key)))
 			if i == 0 {
-				line = append(line, summary(ratios(own, rowsOf(rows, w.name, w.yardstick), w.ratio)))
+				line = append(line, summary(ratios(own, rowsOf(rows, w.name, w.baseline), w.ratio)))
 			}
 		}
 		t.cells = append(t.cells, line)
@@ -65,10 +65,10 @@ func valuesOf(rows []row, key string) []float64 {
 	return all
 }
 
-func ratios(rows, yardsticks []row, key string) []float64 {
+func ratios(rows, baselines []row, key string) []float64 {
 	var all []float64
 	for _, r := range rows {
-		for _, y := range yardsticks {
+		for _, y := range baselines {
 			v, ok := r.Values[key]
 			if base := y.Values[key]; ok && y.Round == r.Round && base > 0 {
 				all = append(all, v/base)
@@ -95,22 +95,22 @@ func problems(rows []row) []string {
 	return order
 }
 
-// summary is the median, and the extremes where they look different.
+// summary formats the median, and the range unless its ends print the same.
 func summary(all []float64) string {
 	if len(all) == 0 {
 		return "–"
 	}
 	slices.Sort(all)
-	middle := (all[(len(all)-1)/2] + all[len(all)/2]) / 2
-	least, most := short(all[0]), short(all[len(all)-1])
+	median := (all[(len(all)-1)/2] + all[len(all)/2]) / 2
+	least, most := formatNumber(all[0]), formatNumber(all[len(all)-1])
 	if least == most {
 		return least
 	}
-	return fmt.Sprintf("%s [%s–%s]", short(middle), least, most)
+	return fmt.Sprintf("%s [%s–%s]", formatNumber(median), least, most)
 }
 
-// short prints three digits, or all those before the point.
-func short(v float64) string {
+// formatNumber formats v with three significant digits, or as an integer from 100 up.
+func formatNumber(v float64) string {
 	if math.Abs(v) >= 100 || v == math.Trunc(v) {
 		return strconv.FormatFloat(v, 'f', 0, 64)
 	}

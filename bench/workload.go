@@ -6,50 +6,54 @@ import (
 	"time"
 )
 
-// values are what one measurement gave, by the keys of columns.
+// values are the results of one measurement, by column key.
 type values map[string]float64
 
-// A workload is one thing that is measured of every contestant.
+// A workload is a scenario in which contestants are measured.
 type workload struct {
 	name, title string
-	// yardstick is the contestant that the others are compared with, in the column
-	// ratio.
-	yardstick, ratio string
-	columns          []column
-	measure          func(context.Context, *trial) (values, error)
+	// baseline is the contestant that the others are compared with. ratio is the key of
+	// the column to compare.
+	baseline, ratio string
+	columns         []column
+	measure         func(context.Context, *trial) (values, error)
 
-	servers       int // that the contestants are given; 0 is 1
-	dead, stopped int // the last of them
+	servers       int // number of servers; 0 means 1
+	dead, stopped int // how many of the last servers are killed or stopped
 }
 
 type column struct{ key, title string }
 
-func workloads() []workload { return []workload{w1(), w2(), w4(), w5(), w6(), w7(), w8(), w9(), w10()} }
+func workloads() []workload {
+	return []workload{
+		serialWorkload(), parallelWorkload(), handOffWorkload(), holdManyWorkload(), contentionWorkload(),
+		quorumSerialWorkload(), quorumKilledWorkload(), quorumStoppedWorkload(), quorumParallelWorkload(),
+	}
+}
 
 func findWorkload(name string) (workload, error) {
 	return find(workloads(), "workload", name, func(w workload) string { return w.name })
 }
 
-// sizes are the numbers of a run that tests make smaller.
+// sizes are the parameters of a run that tests scale down.
 type sizes struct {
-	For     time.Duration // of each measurement
-	Cycles  int           // that each goroutine of W1, W2 and W7 to W9 makes at least, and those of W10 together
-	Held    int           // locks of W5
-	Lease   time.Duration // TTL of W5
-	Waiters int           // of W6
-	Grace   time.Duration // after which a call that should have returned is stuck
+	For     time.Duration // duration of each measurement
+	Cycles  int           // minimum cycles: per goroutine in W1, W2 and W7 to W9, in total in W10
+	Held    int           // number of locks in W5
+	Lease   time.Duration // TTL in W5
+	Waiters int           // number of waiters in W6
+	Grace   time.Duration // a call that is overdue by this long counts as stuck
 }
 
 func fullSizes() sizes {
 	return sizes{For: 3 * time.Second, Held: 10_000, Lease: 6 * time.Second, Waiters: 1_000, Grace: 5 * time.Second}
 }
 
-// A trial is one measurement of one contestant, in a process and on a server of
-// its own.
+// A trial is one measurement of one contestant. It has its own process and servers.
 type trial struct {
 	Workload, Contestant string
-	Addr                 string   // of the first server
-	Addrs                []string // of all
+	Addr                 string   // the first server
+	Addrs                []string // all servers
 	sizes
 	Role string // "waiter" in the second process of W4
 }
@@ -66,11 +70,11 @@ func (t *trial) open(ctx context.Context, ttl time.Duration) (locker, *meter, er
 	if err != nil {
 		return nil, nil, err
 	}
-	m, err := newMeter(t.Addr, c.plain)
+	m, err := newMeter(t.Addr, c.directCommands)
 	return l, m, err
 }
 
-// quantile returns the q-th part of sorted samples, in microseconds.
+// quantile returns the q-quantile of sorted samples, in microseconds.
 func quantile(sorted []time.Duration, q float64) float64 {
 	i := min(int(q*float64(len(sorted))), len(sorted)-1)
 	return float64(sorted[i].Nanoseconds()) / 1e3

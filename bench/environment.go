@@ -11,20 +11,20 @@ import (
 	"time"
 )
 
-// describe writes what the numbers depend on.
-func describe(out io.Writer, p plan, began time.Time, rows []row) {
-	fmt.Fprintf(out, "Measured %s to %s UTC with `%s`: %d rounds, %v a measurement.\n\n",
+// writeEnvironment writes the command, hardware, contestants and versions of a run.
+func writeEnvironment(out io.Writer, p plan, began time.Time, rows []row) {
+	fmt.Fprintf(out, "Measured %s to %s UTC with `%s`: %d rounds, %v per measurement.\n\n",
 		began.UTC().Format("2006-01-02 15:04"), time.Now().UTC().Format(time.TimeOnly), command(), p.rounds, p.sizes.For)
 	fmt.Fprintf(out, "%d × %s, %s %s, %s, %s. Load average, this run included: %s.\n\n",
 		runtime.NumCPU(), cpuModel(), runtime.GOOS, firstLine("/proc/sys/kernel/osrelease"), redisVersion(), runtime.Version(),
 		summary(loads(rows)))
 	for _, c := range p.peers {
-		fmt.Fprintf(out, "* **%s**: %s\n", c.name, c.about)
+		fmt.Fprintf(out, "* **%s**: %s\n", c.name, c.description)
 	}
 	fmt.Fprintf(out, "\nVersions: %s.\n\n", strings.Join(versions(), ", "))
 }
 
-// command is what to type in the module's folder.
+// command returns the shell command that repeats this run from the repository root.
 func command() string {
 	return strings.TrimSpace("cd bench && go run . " + strings.Join(os.Args[1:], " "))
 }
@@ -37,7 +37,7 @@ func loads(rows []row) []float64 {
 	return all
 }
 
-// loadAverage is that of the last minute, 0 where the system does not say.
+// loadAverage returns the one-minute load average, or 0 if it is unavailable.
 func loadAverage() float64 {
 	load, _, _ := strings.Cut(firstLine("/proc/loadavg"), " ")
 	return number(load)
@@ -69,7 +69,7 @@ func firstLine(file string) string {
 	return line
 }
 
-// versions are those of the libraries that are measured.
+// versions returns the module versions of the measured libraries.
 func versions() []string {
 	build, _ := debug.ReadBuildInfo()
 	var all []string

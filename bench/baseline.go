@@ -21,36 +21,36 @@ var (
 )
 
 var (
-	errTaken = errors.New("the lock is taken")
-	errLost  = errors.New("the lock was lost")
+	errHeld = errors.New("lock is held")
+	errLost = errors.New("lock was lost")
 )
 
 func bareContestants() []contestant {
 	return []contestant{
 		{
-			name: "bare", joins: "W1 W2",
-			about: "no library: one script that sets the key and one that compares and deletes it, sent with go-redis",
-			open:  func(_ context.Context, s settings) (locker, error) { return newBare(s), nil },
+			name: "bare", workloads: "W1 W2",
+			description: "no library: one script that sets the key and one that compares and deletes it, sent with go-redis",
+			open:        func(_ context.Context, s settings) (locker, error) { return newBare(s), nil },
 		},
 		{
-			name: "bare-holdfast", joins: "W1 W2",
-			about: "no library: the two scripts of Holdfast with the same arguments, sent with go-redis",
-			open:  openReplay,
+			name: "bare-holdfast", workloads: "W1 W2",
+			description: "no library: the two scripts of Holdfast with the same arguments, sent with go-redis",
+			open:        openReplay,
 		},
 		{
-			name: "bare-pubsub", joins: "W4 W6",
-			about: "as bare; waiters of one process queue in it, and the release script publishes a message",
-			open:  openPubsub,
+			name: "bare-pubsub", workloads: "W4 W6",
+			description: "like bare; waiters queue within their process, and the release script publishes a message",
+			open:        openPubsub,
 		},
 		{
-			name: "bare-batch", joins: "W5",
-			about: "as bare; one goroutine renews all locks, 500 in a script",
-			open:  openBatch,
+			name: "bare-batch", workloads: "W5",
+			description: "like bare; one goroutine renews all locks, 500 per script call",
+			open:        openBatch,
 		},
 	}
 }
 
-// bare sends the two requests that no correct lock can do without.
+// bare is the baseline for locking. It sends the minimum of two requests per cycle.
 type bare struct {
 	rdb *redis.Client
 	ttl time.Duration
@@ -65,18 +65,18 @@ func (b *bare) Lock(ctx context.Context, name string) (func() error, error) {
 	if err := b.acquire(ctx, name, owner); err != nil {
 		return nil, err
 	}
-	return func() error { return released(releaseScript.Run(ctx, b.rdb, []string{name}, owner)) }, nil
+	return func() error { return releaseError(releaseScript.Run(ctx, b.rdb, []string{name}, owner)) }, nil
 }
 
 func (b *bare) acquire(ctx context.Context, name, owner string) error {
 	err := acquireScript.Run(ctx, b.rdb, []string{name}, owner, b.ttl.Milliseconds()).Err()
 	if errors.Is(err, redis.Nil) {
-		return errTaken
+		return errHeld
 	}
 	return err
 }
 
-func released(reply *redis.Cmd) error {
+func releaseError(reply *redis.Cmd) error {
 	n, err := reply.Int()
 	if err == nil && n == 0 {
 		return errLost

@@ -16,12 +16,12 @@ import (
 	"github.com/holdfast-go/holdfast/store/redisstore"
 )
 
-// replay is the yardstick for Holdfast itself: the requests of one of its locks, as
-// they were seen on the way out, sent by go-redis for other names and owners.
+// replay is the baseline for Holdfast's client overhead. It records the requests of
+// one lock cycle and resends them with go-redis for other lock names and owner IDs.
 type replay struct {
-	rdb           *redis.Client
-	take, release []any
-	name, owner   string // what to replace in them
+	rdb              *redis.Client
+	acquire, release []any
+	name, owner      string // values to replace in the recorded requests
 }
 
 func openReplay(ctx context.Context, s settings) (locker, error) {
@@ -29,14 +29,14 @@ func openReplay(ctx context.Context, s settings) (locker, error) {
 	rdb := redis.NewClient(&redis.Options{Addr: s.Addr, ContextTimeoutEnabled: true})
 	rdb.AddHook(seen)
 	defer rdb.Close()
-	// The requests say until when they may run.
+	// The requests carry a deadline, which must outlast the replay.
 	c, err := redisstore.New(rdb, &redisstore.Options{Client: holdfast.Options{Timeout: time.Hour}})
 	if err != nil {
 		return nil, err
 	}
 	defer c.Close(ctx)
 	m := c.Mutex("bench:template", &holdfast.MutexOptions{TTL: 24 * time.Hour})
-	for range 2 { // the first lock of a client is sent with more
+	for range 2 { // a client's first lock sends extra requests
 		seen.requests = nil
 		lease, err := m.Lock(ctx)
 		if err != nil {
@@ -50,18 +50,17 @@ func openReplay(ctx context.Context, s settings) (locker, error) {
 		return nil, fmt.Errorf("holdfast sent %d requests for lock and unlock, want 2: %v", len(seen.requests), seen.requests)
 	}
 	r := &replay{rdb: redis.NewClient(&redis.Options{Addr: s.Addr}), name: m.Name()}
-	for i, request := range []*[]any{&r.take, &r.release} {
-		if *request, err = written(seen.requests[i]); err != nil {
+	for i, request := range []*[]any{&r.acquire, &r.release} {
+		if *request, err = marshalArgs(seen.requests[i]); err != nil {
 			return nil, err
 		}
 	}
-	r.owner, err = ownerIn(r.take, c.ID())
+	r.owner, err = findOwner(r.acquire, c.ID())
 	return r, err
 }
 
-// written returns a request with those arguments that encode themselves as they
-// were written.
-func written(request []any) ([]any, error) {
+// marshalArgs returns a copy of request with each BinaryMarshaler replaced by its encoding.
+func marshalArgs(request []any) ([]any, error) {
 	plain := slices.Clone(request)
 	for i, arg := range plain {
 		if m, ok := arg.(encoding.BinaryMarshaler); ok {
@@ -75,8 +74,8 @@ func written(request []any) ([]any, error) {
 	return plain, nil
 }
 
-// ownerIn finds the owner id, which starts with the client's.
-func ownerIn(request []any, client string) (string, error) {
+// findOwner returns the request's owner ID, which starts with the client ID.
+func findOwner(request []any, client string) (string, error) {
 	for _, arg := range request {
 		if s, ok := arg.(string); ok && strings.HasPrefix(s, client) {
 			return s, nil
@@ -88,17 +87,17 @@ func ownerIn(request []any, client string) (string, error) {
 func (r *replay) Lock(ctx context.Context, name string) (func() error, error) {
 	client, _, _ := strings.Cut(r.owner, ":")
 	owner := client + ":" + strconv.FormatInt(rand.Int64(), 10)
-	reply, err := r.send(ctx, r.take, name, owner)
+	reply, err := r.send(ctx, r.acquire, name, owner)
 	if err != nil {
 		return nil, err
 	}
 	if text, _ := reply.(string); !strings.HasPrefix(text, "ok ") {
-		return nil, fmt.Errorf("%w: the script says %v", errTaken, reply)
+		return nil, fmt.Errorf("%w: script returned %v", errHeld, reply)
 	}
 	return func() error {
 		reply, err := r.send(ctx, r.release, name, owner)
-		if _, heard := reply.(int64); err == nil && !heard {
-			err = fmt.Errorf("%w: the script says %v", errLost, reply)
+		if _, ok := reply.(int64); err == nil && !ok {
+			err = fmt.Errorf("%w: script returned %v", errLost, reply)
 		}
 		return err
 	}, nil

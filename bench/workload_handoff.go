@@ -12,27 +12,27 @@ import (
 	"time"
 )
 
-// In W4 this process holds a lock that a second process waits for, and unlocks
-// it. Both read the machine's wall clock, which is one clock.
-func w4() workload {
+// handOffWorkload measures the time from an unlock in this process until a waiting
+// process has the lock. Both run on one machine, so their wall clocks are comparable.
+func handOffWorkload() workload {
 	return workload{
-		name: "W4", title: "hand-off from one process to another that waits", yardstick: "bare-pubsub", ratio: "called50",
+		name: "W4", title: "hand-off to a waiting process", baseline: "bare-pubsub", ratio: "called50",
 		columns: []column{
 			{"called50", "unlock called to locked, p50 µs"},
 			{"called99", "p99 µs"},
 			{"returned50", "unlock returned to locked, p50 µs"},
 			{"returned99", "p99 µs"},
-			{"sent", "commands a hand-off"},
+			{"sent", "commands per hand-off"},
 			{"samples", "hand-offs"},
 			{"stuck", "stuck"},
 		},
-		measure: handOff,
+		measure: measureHandOff,
 	}
 }
 
-const handed = "bench:handed"
+const handOffLock = "bench:handed"
 
-func handOff(ctx context.Context, t *trial) (values, error) {
+func measureHandOff(ctx context.Context, t *trial) (values, error) {
 	l, m, err := t.open(ctx, longTTL)
 	if err != nil {
 		return nil, err
@@ -44,9 +44,9 @@ func handOff(ctx context.Context, t *trial) (values, error) {
 	defer w.stop()
 	h := &holder{l: l, w: w, grace: t.Grace}
 	if c, err := findContestant(t.Contestant); err == nil {
-		h.spread = max(c.poll, 10*time.Millisecond)
+		h.jitter = max(c.pollInterval, 10*time.Millisecond)
 	}
-	if err := h.once(ctx); err != nil { // scripts are loaded, connections are open
+	if err := h.handOff(ctx); err != nil { // warm up: load scripts and open connections
 		return nil, err
 	}
 	before, err := m.read()
@@ -55,7 +55,7 @@ func handOff(ctx context.Context, t *trial) (values, error) {
 	}
 	h.fromCall, h.fromReturn = nil, nil
 	for end := time.Now().Add(t.For); err == nil && (time.Now().Before(end) || len(h.fromCall) == 0); {
-		err = h.once(ctx)
+		err = h.handOff(ctx)
 	}
 	if err != nil && !errors.Is(err, errStuck) {
 		return nil, err
@@ -67,34 +67,34 @@ func handOff(ctx context.Context, t *trial) (values, error) {
 	return h.values(after.since(before), err), err
 }
 
-// holder is the first process.
+// holder is the releasing side of the hand-off.
 type holder struct {
 	l      locker
 	w      *waiter
 	grace  time.Duration
-	spread time.Duration
+	jitter time.Duration
 
-	fromCall, fromReturn []time.Duration // until the waiter had the lock
+	fromCall, fromReturn []time.Duration // latencies, from the call and the return of unlock
 }
 
-// once holds the lock until the other waits for it, and hands it over.
-func (h *holder) once(ctx context.Context) error {
-	unlock, err := h.l.Lock(ctx, handed)
+// handOff acquires the lock, lets the waiter block on it, and releases it.
+func (h *holder) handOff(ctx context.Context) error {
+	unlock, err := h.l.Lock(ctx, handOffLock)
 	if err != nil {
 		return err
 	}
-	if err := h.w.ask(); err != nil {
+	if err := h.w.startLock(); err != nil {
 		return err
 	}
-	// The other is asking by now. One that polls is met at a random point of its
-	// period.
-	time.Sleep(5*time.Millisecond + rand.N(h.spread))
+	// Give the waiter time to block. The jitter puts the release at a random point of a
+	// polling waiter's interval.
+	time.Sleep(5*time.Millisecond + rand.N(h.jitter))
 	called := time.Now()
 	if err := unlock(); err != nil {
 		return err
 	}
 	returned := time.Now()
-	locked, err := h.w.locked(h.grace + h.spread)
+	locked, err := h.w.lockedAt(h.grace + h.jitter)
 	if err != nil {
 		return err
 	}
@@ -119,7 +119,7 @@ func (h *holder) values(u usage, stuck error) values {
 	return v
 }
 
-// waiter is the second process, as the first one sees it.
+// waiter controls the waiting process.
 type waiter struct {
 	in    io.WriteCloser
 	lines chan string
@@ -129,7 +129,7 @@ type waiter struct {
 func startWaiter(ctx context.Context, t *trial) (*waiter, error) {
 	task := *t
 	task.Role = "waiter"
-	cmd, err := child(ctx, task)
+	cmd, err := childCommand(ctx, task)
 	if err != nil {
 		return nil, err
 	}
@@ -144,7 +144,7 @@ func startWaiter(ctx context.Context, t *trial) (*waiter, error) {
 	if err := cmd.Start(); err != nil {
 		return nil, err
 	}
-	w := &waiter{in: in, lines: make(chan string, 1), kill: func() { end(cmd) }}
+	w := &waiter{in: in, lines: make(chan string, 1), kill: func() { killAndWait(cmd) }}
 	go func() {
 		defer close(w.lines)
 		for s := bufio.NewScanner(out); s.Scan(); {
@@ -154,55 +154,57 @@ func startWaiter(ctx context.Context, t *trial) (*waiter, error) {
 	return w, nil
 }
 
-func end(cmd *exec.Cmd) {
+func killAndWait(cmd *exec.Cmd) {
 	cmd.Process.Kill()
 	cmd.Wait()
 }
 
 func (w *waiter) stop() { w.kill() }
 
-// ask makes the other process lock.
-func (w *waiter) ask() error {
+// startLock tells the waiter to call Lock.
+func (w *waiter) startLock() error {
 	if _, err := fmt.Fprintln(w.in, "lock"); err != nil {
 		return err
 	}
-	_, err := w.line("asking", 10*time.Second)
+	_, err := w.readLine("locking", 10*time.Second)
 	return err
 }
 
-// locked returns when the other process got the lock. It has unlocked since.
-func (w *waiter) locked(limit time.Duration) (time.Time, error) {
-	nanos, err := w.line("locked at %d", limit)
+// lockedAt returns the time at which the waiter acquired the lock. The waiter has
+// released it by the time lockedAt returns.
+func (w *waiter) lockedAt(limit time.Duration) (time.Time, error) {
+	nanos, err := w.readLine("locked at %d", limit)
 	return time.Unix(0, nanos), err
 }
 
-func (w *waiter) line(format string, limit time.Duration) (n int64, err error) {
+func (w *waiter) readLine(format string, limit time.Duration) (n int64, err error) {
 	select {
 	case line, ok := <-w.lines:
 		if !ok {
-			return 0, errors.New("the second process has ended")
+			return 0, errors.New("waiter process exited")
 		}
 		if line == format {
 			return 0, nil
 		}
 		if _, err := fmt.Sscanf(line, format, &n); err != nil {
-			return 0, fmt.Errorf("the second process says %q: %w", line, err)
+			return 0, fmt.Errorf("invalid waiter output %q: %w", line, err)
 		}
 		return n, nil
 	case <-time.After(limit):
-		return 0, fmt.Errorf("the waiter had not got the free lock after %v: %w", limit, errStuck)
+		return 0, fmt.Errorf("waiter did not acquire the free lock within %v: %w", limit, errStuck)
 	}
 }
 
-// waitForLocks is the second process. It ends with its standard input.
+// waitForLocks is the main function of the waiting process. It returns when standard
+// input is closed.
 func waitForLocks(ctx context.Context, t *trial) error {
 	l, _, err := t.open(ctx, longTTL)
 	if err != nil {
 		return err
 	}
 	for s := bufio.NewScanner(os.Stdin); s.Scan(); {
-		fmt.Println("asking")
-		unlock, err := l.Lock(ctx, handed)
+		fmt.Println("locking")
+		unlock, err := l.Lock(ctx, handOffLock)
 		if err != nil {
 			return err
 		}

@@ -9,8 +9,8 @@ import (
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
 
-// BenchmarkDistant is W7 with a network in between: what servers and clients
-// compute then counts for less than the way.
+// BenchmarkDistant is W7 with added network latency, so that round trips matter more
+// than CPU time.
 //
 //	go test -run '^$' -bench Distant -benchtime 500x -count 5
 func BenchmarkDistant(b *testing.B) {
@@ -21,7 +21,7 @@ func BenchmarkDistant(b *testing.B) {
 		addrs = append(addrs, link.Addr())
 	}
 	for _, c := range contestants() {
-		if !c.in("W7") {
+		if !c.runs("W7") {
 			continue
 		}
 		for _, goroutines := range []int{1, 64} {
@@ -31,16 +31,16 @@ func BenchmarkDistant(b *testing.B) {
 					b.Fatal(err)
 				}
 				defer l.Close()
-				crew := newCrew(goroutines)
-				if err := crew.run(context.WithoutCancel(b.Context()), l, 0, 2, time.Minute); err != nil { // warms up
+				pool := newWorkerPool(goroutines)
+				if err := pool.run(context.WithoutCancel(b.Context()), l, 0, 2, time.Minute); err != nil { // warm up
 					b.Fatal(err)
 				}
 				b.ResetTimer()
-				crew = newCrew(goroutines)
-				if err := crew.run(context.WithoutCancel(b.Context()), l, 0, (b.N+goroutines-1)/goroutines, time.Hour); err != nil {
+				pool = newWorkerPool(goroutines)
+				if err := pool.run(context.WithoutCancel(b.Context()), l, 0, (b.N+goroutines-1)/goroutines, time.Hour); err != nil {
 					b.Fatal(err)
 				}
-				b.ReportMetric(quantile(sorted(crew.samples...), 0.99)/1e3, "p99-ms")
+				b.ReportMetric(quantile(sorted(pool.samples...), 0.99)/1e3, "p99-ms")
 			})
 		}
 	}

@@ -6,13 +6,13 @@ import (
 	"time"
 )
 
-// renewEach renews a lock in a goroutine of its own, as the examples of
-// libraries without renewal do. stop returns when it has ended.
-func renewEach(every time.Duration, renew func() error) (stop func()) {
+// renewEvery renews a lock from its own goroutine, as the examples of libraries
+// without automatic renewal do. stop waits for the goroutine to exit.
+func renewEvery(interval time.Duration, renew func() error) (stop func()) {
 	quit, done := make(chan struct{}), make(chan struct{})
 	go func() {
 		defer close(done)
-		ticker := time.NewTicker(every)
+		ticker := time.NewTicker(interval)
 		defer ticker.Stop()
 		for {
 			select {

@@ -11,20 +11,20 @@ import (
 	"testing"
 )
 
-// wire passes connections on to a server and counts the commands on them.
-type wire struct {
+// countingProxy forwards connections to a server and counts their commands.
+type countingProxy struct {
 	net.Listener
 	commands atomic.Int64
 	conns    sync.WaitGroup
 }
 
-func newWire(t *testing.T, server string) *wire {
+func newCountingProxy(t *testing.T, server string) *countingProxy {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	w := &wire{Listener: l}
+	p := &countingProxy{Listener: l}
 	t.Cleanup(func() { l.Close() })
 	go func() {
 		for {
@@ -32,13 +32,13 @@ func newWire(t *testing.T, server string) *wire {
 			if err != nil {
 				return
 			}
-			w.conns.Go(func() { w.pass(conn, server) })
+			p.conns.Go(func() { p.forward(conn, server) })
 		}
 	}()
-	return w
+	return p
 }
 
-func (w *wire) pass(client net.Conn, addr string) {
+func (p *countingProxy) forward(client net.Conn, addr string) {
 	defer client.Close()
 	server, err := net.Dial("tcp", addr)
 	if err != nil {
@@ -48,34 +48,34 @@ func (w *wire) pass(client net.Conn, addr string) {
 	var replies sync.WaitGroup
 	replies.Go(func() {
 		io.Copy(client, server)
-		io.Copy(io.Discard, server) // whose client is gone
+		io.Copy(io.Discard, server) // the client has disconnected
 	})
-	defer replies.Wait() // when the server closes it has executed what it was sent
+	defer replies.Wait() // the server closes only after executing all commands
 	defer server.(*net.TCPConn).CloseWrite()
 	for r := bufio.NewReader(client); ; {
 		text, err := readCommand(r)
 		if err != nil {
 			return
 		}
-		w.commands.Add(1)
+		p.commands.Add(1)
 		if _, err := io.WriteString(server, text); err != nil {
 			return
 		}
 	}
 }
 
-// settle waits until the server has executed all that was sent on connections which
-// their clients have closed.
-func (w *wire) settle(t *testing.T) {
+// drain waits until the server has executed all forwarded commands. The clients must
+// have closed their connections.
+func (p *countingProxy) drain(t *testing.T) {
 	t.Helper()
-	last, err := net.Dial("tcp", w.Addr().String())
+	last, err := net.Dial("tcp", p.Addr().String())
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer last.Close()
 	last.(*net.TCPConn).CloseWrite()
-	io.Copy(io.Discard, last) // ends when this one was accepted, and all before it
-	w.conns.Wait()
+	io.Copy(io.Discard, last) // returns once this and all earlier connections were accepted
+	p.conns.Wait()
 }
 
 // readCommand reads an array of strings and returns it as it was sent.
@@ -95,35 +95,35 @@ func readCommand(r *bufio.Reader) (string, error) {
 	return text.String(), err
 }
 
-// length reads "*3" or "$11".
+// length parses a RESP header such as "*3" or "$11".
 func length(head string) int {
 	n, _ := strconv.Atoi(strings.Trim(head, "*$\r\n"))
 	return n
 }
 
-// TestSent: what the server's statistics say was sent by each contestant is what
-// went over the wire.
-func TestSent(t *testing.T) {
+// For each contestant, the command count from the server's statistics must equal the
+// count on the connection.
+func TestCommandCountMatchesProxy(t *testing.T) {
 	for _, c := range contestants() {
 		t.Run(c.name, func(t *testing.T) {
 			server := serverFor(t)
-			w := newWire(t, server.addr)
-			addrs := []string{w.Addr().String()}
-			if c.in("W8") { // on several servers, the first of which is looked at
+			proxy := newCountingProxy(t, server.addr)
+			addrs := []string{proxy.Addr().String()}
+			if c.runs("W8") { // a quorum; only the first server is measured
 				addrs = append(addrs, serverFor(t).addr, serverFor(t).addr)
 			}
-			m, err := newMeter(server.addr, c.plain)
+			m, err := newMeter(server.addr, c.directCommands)
 			if err != nil {
 				t.Fatal(err)
 			}
-			// session returns what was counted by the server and on the wire, when
-			// all that was sent has been answered.
-			session := func(cycles int) (counted, passed float64) {
+			// session runs a new client for some cycles and returns the command counts of the
+			// server and the proxy.
+			session := func(cycles int) (counted, forwarded float64) {
 				before, err := m.read()
 				if err != nil {
 					t.Fatal(err)
 				}
-				commands := w.commands.Load()
+				commands := proxy.commands.Load()
 				l, err := c.open(t.Context(), settings{Addr: addrs[0], Addrs: addrs, TTL: longTTL})
 				if err != nil {
 					t.Fatal(err)
@@ -132,19 +132,19 @@ func TestSent(t *testing.T) {
 					cycleOnce(t, l)
 				}
 				l.Close()
-				w.settle(t)
+				proxy.drain(t)
 				after, err := m.read()
 				if err != nil {
 					t.Fatal(err)
 				}
-				return after.since(before).sent, float64(w.commands.Load() - commands)
+				return after.since(before).sent, float64(proxy.commands.Load() - commands)
 			}
-			session(1) // the server gets to know the scripts
-			greeted, hello := session(1)
-			counted, passed := session(11)
-			got, want := counted-greeted, passed-hello
-			if got != want || want < 10 { // a node that lags is asked less
-				t.Errorf("the server counts %v commands, the wire %v, want at least 10 of both: is plain %v right?", got, want, c.plain)
+			session(1) // load the scripts
+			baseCounted, baseForwarded := session(1)
+			counted, forwarded := session(11)
+			got, want := counted-baseCounted, forwarded-baseForwarded
+			if got != want || want < 10 { // a lagging node gets fewer requests
+				t.Errorf("server counted %v commands and proxy %v, want equal and at least 10; check directCommands %v", got, want, c.directCommands)
 			}
 		})
 	}

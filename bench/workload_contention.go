@@ -8,40 +8,40 @@ import (
 	"time"
 )
 
-func w6() workload {
+func contentionWorkload() workload {
 	return workload{
-		name: "W6", title: "1,000 goroutines wait for one lock, then each has it for 1 ms", yardstick: "bare-pubsub", ratio: "drain",
+		name: "W6", title: "1,000 goroutines wait for one lock, then each holds it for 1 ms", baseline: "bare-pubsub", ratio: "drain",
 		columns: []column{
-			{"drain", "all served after s"},
+			{"drain", "drain time s"},
 			{"sent", "commands/s while waiting"},
 			{"cpu", "client CPU % while waiting"},
 			{"server", "server CPU % while waiting"},
-			{"goroutines", "goroutines more"},
+			{"goroutines", "added goroutines"},
 			{"connections", "connections"},
-			{"rss", "RSS MiB more"},
-			{"drainSent", "commands a lock while served"},
+			{"rss", "added RSS MiB"},
+			{"drainSent", "commands per lock while draining"},
 			{"overlaps", "overlaps"},
 			{"stuck", "stuck"},
 		},
-		measure: crowd,
+		measure: measureContention,
 	}
 }
 
-func crowd(ctx context.Context, t *trial) (values, error) {
+func measureContention(ctx context.Context, t *trial) (values, error) {
 	l, m, err := t.open(ctx, longTTL)
 	if err != nil {
 		return nil, err
 	}
-	empty, err := m.read()
+	idle, err := m.read()
 	if err != nil {
 		return nil, err
 	}
-	unlock, err := l.Lock(ctx, crowded)
+	unlock, err := l.Lock(ctx, contendedLock)
 	if err != nil {
 		return nil, err
 	}
-	q := startQueue(ctx, l, t.Waiters)
-	time.Sleep(t.For / 3) // all wait
+	q := startContenders(ctx, l, t.Waiters)
+	time.Sleep(t.For / 3) // let all goroutines block
 	before, err := m.read()
 	if err != nil {
 		return nil, err
@@ -62,32 +62,32 @@ func crowd(ctx context.Context, t *trial) (values, error) {
 	u, d := after.since(before), served.since(after)
 	n := float64(q.served.Load())
 	v := values{
-		"sent": u.rate(u.sent), "cpu": u.share(u.cpu), "server": u.share(u.server),
-		"goroutines": after.goroutines - empty.goroutines, "connections": after.connections, "rss": after.rss - empty.rss,
+		"sent": u.rate(u.sent), "cpu": u.percent(u.cpu), "server": u.percent(u.server),
+		"goroutines": after.goroutines - idle.goroutines, "connections": after.connections, "rss": after.rss - idle.rss,
 		"drainSent": d.sent / max(n, 1), "overlaps": float64(q.overlaps.Load()), "stuck": float64(t.Waiters) - n,
 	}
 	if !drained {
-		return v, fmt.Errorf("%.0f of %d waiters had not had the lock after %v: %w", v["stuck"], t.Waiters, 6*t.Grace, errStuck)
+		return v, fmt.Errorf("%.0f of %d waiters did not acquire the lock within %v: %w", v["stuck"], t.Waiters, 6*t.Grace, errStuck)
 	}
 	v["drain"] = d.elapsed.Seconds()
 	return v, q.failure()
 }
 
-const crowded = "bench:crowded"
+const contendedLock = "bench:crowded"
 
-// queue are goroutines that each want the same lock once.
-type queue struct {
+// contenders is a set of goroutines that each acquire the same lock once.
+type contenders struct {
 	workers          sync.WaitGroup
 	inside           atomic.Int32
 	served, overlaps atomic.Int32
 	failed           chan error
 }
 
-func startQueue(ctx context.Context, l locker, n int) *queue {
-	q := &queue{failed: make(chan error, n)}
+func startContenders(ctx context.Context, l locker, n int) *contenders {
+	q := &contenders{failed: make(chan error, n)}
 	for range n {
 		q.workers.Go(func() {
-			if err := q.visit(ctx, l); err != nil {
+			if err := q.lockOnce(ctx, l); err != nil {
 				q.failed <- err
 			}
 		})
@@ -95,8 +95,8 @@ func startQueue(ctx context.Context, l locker, n int) *queue {
 	return q
 }
 
-func (q *queue) visit(ctx context.Context, l locker) error {
-	unlock, err := l.Lock(ctx, crowded)
+func (q *contenders) lockOnce(ctx context.Context, l locker) error {
+	unlock, err := l.Lock(ctx, contendedLock)
 	if err != nil {
 		return err
 	}
@@ -109,7 +109,7 @@ func (q *queue) visit(ctx context.Context, l locker) error {
 	return unlock()
 }
 
-func (q *queue) failure() error {
+func (q *contenders) failure() error {
 	select {
 	case err := <-q.failed:
 		return err

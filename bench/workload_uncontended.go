@@ -9,42 +9,46 @@ import (
 	"time"
 )
 
-func w1() workload { return cycling("W1", "lock and unlock, one goroutine, nobody else", 1) }
+func serialWorkload() workload {
+	return uncontendedWorkload("W1", "uncontended lock and unlock, one goroutine", 1)
+}
 
-func w2() workload { return cycling("W2", "lock and unlock, 64 goroutines, a name each", 64) }
+func parallelWorkload() workload {
+	return uncontendedWorkload("W2", "uncontended lock and unlock, 64 goroutines", 64)
+}
 
-// cycling measures lock and unlock without contention.
-func cycling(name, title string, goroutines int) workload {
+// uncontendedWorkload measures lock and unlock cycles, with one lock per goroutine.
+func uncontendedWorkload(name, title string, goroutines int) workload {
 	return workload{
-		name: name, title: title, yardstick: "bare", ratio: "rate",
+		name: name, title: title, baseline: "bare", ratio: "rate",
 		columns: []column{
 			{"rate", "cycles/s"},
 			{"p50", "p50 µs"},
 			{"p99", "p99 µs"},
-			{"sent", "commands a cycle"},
-			{"reads", "socket reads a cycle"},
-			{"cpu", "client CPU µs a cycle"},
-			{"server", "server CPU µs a cycle"},
-			{"allocs", "allocations a cycle"},
+			{"sent", "commands per cycle"},
+			{"reads", "socket reads per cycle"},
+			{"cpu", "client CPU µs per cycle"},
+			{"server", "server CPU µs per cycle"},
+			{"allocs", "allocations per cycle"},
 			{"stuck", "stuck"},
 		},
-		measure: func(ctx context.Context, t *trial) (values, error) { return cycle(ctx, t, goroutines) },
+		measure: func(ctx context.Context, t *trial) (values, error) { return measureCycles(ctx, t, goroutines) },
 	}
 }
 
-func cycle(ctx context.Context, t *trial, goroutines int) (values, error) {
+func measureCycles(ctx context.Context, t *trial, goroutines int) (values, error) {
 	l, m, err := t.open(ctx, longTTL)
 	if err != nil {
 		return nil, err
 	}
-	if err := newCrew(goroutines).run(ctx, l, t.For/10, 0, t.Grace); err != nil { // warms up
+	if err := newWorkerPool(goroutines).run(ctx, l, t.For/10, 0, t.Grace); err != nil { // warm up
 		return values{"stuck": float64(goroutines)}, err
 	}
 	before, err := m.read()
 	if err != nil {
 		return nil, err
 	}
-	c := newCrew(goroutines)
+	c := newWorkerPool(goroutines)
 	runErr := c.run(ctx, l, t.For, t.Cycles, t.Grace)
 	if runErr != nil && !errors.Is(runErr, errStuck) {
 		return nil, runErr
@@ -53,7 +57,7 @@ func cycle(ctx context.Context, t *trial, goroutines int) (values, error) {
 	if err != nil {
 		return nil, err
 	}
-	if runErr != nil { // the cycles of those that hang are not counted
+	if runErr != nil { // report no rates if a worker hangs
 		return values{"stuck": float64(c.running.Load())}, runErr
 	}
 	return c.values(after.since(before)), nil
@@ -61,23 +65,23 @@ func cycle(ctx context.Context, t *trial, goroutines int) (values, error) {
 
 var errStuck = errors.New("calls did not return")
 
-// crew are goroutines that lock and unlock, each a name of its own.
-type crew struct {
+// workerPool is a set of goroutines that each lock and unlock their own lock name.
+type workerPool struct {
 	samples [][]time.Duration
 	running atomic.Int32
 }
 
-func newCrew(goroutines int) *crew {
-	c := &crew{samples: make([][]time.Duration, goroutines)}
+func newWorkerPool(goroutines int) *workerPool {
+	c := &workerPool{samples: make([][]time.Duration, goroutines)}
 	for i := range c.samples {
 		c.samples[i] = make([]time.Duration, 0, 1<<20/goroutines) // growing would count as allocations
 	}
 	return c
 }
 
-// run works for d, and until each has made so many cycles. Whoever has not come
-// back grace later is stuck, and left behind.
-func (c *crew) run(ctx context.Context, l locker, d time.Duration, cycles int, grace time.Duration) error {
+// run runs the workers for at least d and the given number of cycles each. Workers
+// that have not returned after d+grace count as stuck and are abandoned.
+func (c *workerPool) run(ctx context.Context, l locker, d time.Duration, cycles int, grace time.Duration) error {
 	var workers sync.WaitGroup
 	failed := make(chan error, len(c.samples))
 	end := time.Now().Add(d)
@@ -101,7 +105,7 @@ func (c *crew) run(ctx context.Context, l locker, d time.Duration, cycles int, g
 	}
 }
 
-func (c *crew) work(ctx context.Context, l locker, i, cycles int, end time.Time) error {
+func (c *workerPool) work(ctx context.Context, l locker, i, cycles int, end time.Time) error {
 	name := fmt.Sprintf("bench:%d", i)
 	for began := time.Now(); began.Before(end) || len(c.samples[i]) < cycles; {
 		unlock, err := l.Lock(ctx, name)
@@ -118,7 +122,7 @@ func (c *crew) work(ctx context.Context, l locker, i, cycles int, end time.Time)
 	return nil
 }
 
-func (c *crew) values(u usage) values {
+func (c *workerPool) values(u usage) values {
 	all := sorted(c.samples...)
 	n := float64(len(all))
 	micros := func(d time.Duration) float64 { return float64(d.Microseconds()) / n }
@@ -129,7 +133,7 @@ func (c *crew) values(u usage) values {
 	}
 }
 
-// within reports whether f returned in time. A late one goes on alone.
+// within reports whether f returns within d. If not, f keeps running.
 func within(d time.Duration, f func()) bool {
 	done := make(chan struct{})
 	go func() {

@@ -19,8 +19,8 @@ var renewSource string
 
 var renewScript = redis.NewScript(renewSource)
 
-// batch is the yardstick for holding: one goroutine, and as many locks in one request
-// as a server may be kept busy with.
+// batch is the baseline for holding locks. One goroutine renews them all, in batches
+// small enough not to block the server for long.
 type batch struct {
 	*bare
 	start sync.Once
@@ -35,8 +35,8 @@ func openBatch(_ context.Context, s settings) (locker, error) {
 	return &batch{bare: newBare(s), held: map[string]string{}}, nil
 }
 
-func (b *batch) Keep(ctx context.Context, name string, every time.Duration) (func() error, error) {
-	b.start.Do(func() { go b.renew(ctx, every) })
+func (b *batch) LockAndRenew(ctx context.Context, name string, interval time.Duration) (func() error, error) {
+	b.start.Do(func() { go b.renew(ctx, interval) })
 	owner := rand.Text()
 	if err := b.acquire(ctx, name, owner); err != nil {
 		return nil, err
@@ -48,12 +48,12 @@ func (b *batch) Keep(ctx context.Context, name string, every time.Duration) (fun
 		b.mu.Lock()
 		delete(b.held, name)
 		b.mu.Unlock()
-		return released(releaseScript.Run(ctx, b.rdb, []string{name}, owner))
+		return releaseError(releaseScript.Run(ctx, b.rdb, []string{name}, owner))
 	}, nil
 }
 
-func (b *batch) renew(ctx context.Context, every time.Duration) {
-	for range time.Tick(every) {
+func (b *batch) renew(ctx context.Context, interval time.Duration) {
+	for range time.Tick(interval) {
 		b.mu.Lock()
 		names := slices.Collect(maps.Keys(b.held))
 		args := make(map[string]string, len(names))
