@@ -62,7 +62,7 @@ func BenchmarkDo(b *testing.B) {
 	m := benchClient(b, memstore.NewServer()).Mutex("k", nil)
 	b.ReportAllocs()
 	for b.Loop() {
-		if err := m.Do(b.Context(), nothing); err != nil {
+		if err := m.Do(b.Context(), func(context.Context, *holdfast.Lease) error { return nil }); err != nil {
 			b.Fatal(err)
 		}
 	}

@@ -2,56 +2,42 @@ package holdfast_test
 
 import (
 	"go/build"
-	"path"
-	"slices"
 	"strings"
 	"testing"
 )
 
 const module = "github.com/holdfast-go/holdfast"
 
-// The library and the contract of its stores need the standard library alone.
+// The root package links no other module and no store, on any operating system.
 func TestImports(t *testing.T) {
-	allowed := map[string][]string{
-		"":               {module + "/driver", module + "/internal/stack"},
-		"driver":         nil,
-		"internal/stack": nil,
-	}
-	for dir, ours := range allowed {
-		pkg, err := build.ImportDir(path.Join(".", dir), 0)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if len(pkg.Imports) == 0 {
-			t.Errorf("%q imports nothing: this test shows nothing", dir)
-		}
-		for _, imported := range append(pkg.Imports, otherSystems(t, dir)...) {
-			if !standard(imported) && !slices.Contains(ours, imported) {
-				t.Errorf("%s imports %s", path.Join(module, dir), imported)
-			}
-		}
-	}
-}
-
-// otherSystems are the imports of files that are not built here.
-func otherSystems(t *testing.T, dir string) []string {
-	t.Helper()
-	var all []string
-	for _, system := range []string{"linux", "darwin", "windows", "freebsd"} {
+	for _, goos := range []string{"linux", "darwin", "windows", "freebsd"} {
 		ctx := build.Default
-		ctx.GOOS = system
-		pkg, err := ctx.ImportDir(path.Join(".", dir), 0)
-		if err != nil {
-			t.Fatal(err)
+		ctx.GOOS = goos
+		seen := map[string]bool{}
+		checkImports(t, ctx, ".", seen)
+		if !seen["driver"] || !seen["internal/clock"] {
+			t.Errorf("%s: visited only %v", goos, seen)
 		}
-		all = append(all, pkg.Imports...)
 	}
-	return all
 }
 
-// standard reports whether a package is of the standard library: the others
-// start with a domain.
-func standard(pkg string) bool {
-	first, _, _ := strings.Cut(pkg, "/")
-	return !strings.Contains(first, ".")
+func checkImports(t *testing.T, ctx build.Context, dir string, seen map[string]bool) {
+	if seen[dir] {
+		return
+	}
+	seen[dir] = true
+	pkg, err := ctx.ImportDir(dir, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, path := range pkg.Imports {
+		first, _, _ := strings.Cut(path, "/")
+		switch sub := strings.TrimPrefix(path, module+"/"); {
+		case !strings.Contains(first, "."): // the standard library
+		case dir != "driver" && (sub == "driver" || strings.HasPrefix(sub, "internal/")):
+			checkImports(t, ctx, sub, seen)
+		default:
+			t.Errorf("%s: package %s imports %s", ctx.GOOS, dir, path)
+		}
+	}
 }

@@ -9,21 +9,21 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
-// Finding is the result of looking at one thing in a store: what was looked at
-// (Check), how bad it is (Severity), on which server (Node), what is so (Found),
-// what can happen (Risk), what to do (Remedy), and the very lines to write
-// (Settings).
+// A Finding is the result of one check of a store. It has the name of the Check, a
+// Severity, the Node that it concerns, the state that was Found, the Risk, a Remedy, and
+// the configuration lines (Settings) that apply the remedy.
 type Finding = driver.Finding
 
-// Severity is how bad a finding is. A greater one is worse.
+// Severity ranks findings. A greater value is more severe.
 type Severity = driver.Severity
 
 // The severities.
 const (
-	Fine      = driver.Fine      // as it should be
-	Unchecked = driver.Unchecked // could not be looked at
+	Fine      = driver.Fine      // the check passed
+	Unchecked = driver.Unchecked // the check could not run
 	Warning   = driver.Warning   // a fault, such as a restart, will lose or refuse locks
 	Critical  = driver.Critical  // locks are lost or refused without any further fault
 )
@@ -33,49 +33,48 @@ const (
 	probeTTL  = 10 * time.Second
 )
 
-// Diagnose looks for what would lose or refuse locks in the store, before that
-// happens: settings, and the state that the store is in. It returns the worst
-// findings first, and also what is as it should be. It changes nothing, but for
-// a lock named "holdfast:doctor", which it takes, renews and releases.
+// Diagnose checks the store for settings and conditions that could make it lose or
+// refuse locks. It returns all findings, including passed checks, the most severe first.
+// Its only write is a lock named "holdfast:doctor", which it acquires, renews and
+// releases.
 //
-// It asks the store several times; ctx bounds it. An error means that the store
-// did not answer; that a lock cannot be taken is a finding.
+// An error means that the store did not reply. A failure to lock is a finding.
 func (c *Client) Diagnose(ctx context.Context) ([]Finding, error) {
-	doctor, ok := c.store.(driver.Doctor)
-	found := []Finding{{Check: "settings", Severity: Fine, Found: "the " + c.profile.Name + " store has no settings that could lose locks"}}
-	if ok {
+	findings := []Finding{{Check: "settings", Severity: Fine, Found: "the " + c.profile.Name + " store has no settings that could lose locks"}}
+	if doctor, ok := c.store.(driver.Doctor); ok {
 		var err error
-		if found, err = doctor.Diagnose(ctx); err != nil {
-			return nil, wrap("diagnose the "+c.profile.Name+" store", "", join(ctx.Err(), fromStore(err)))
+		if findings, err = doctor.Diagnose(ctx); err != nil {
+			return nil, wrap("diagnose the "+c.profile.Name+" store", "", requestError(ctx, err))
 		}
 	}
-	found = append(found, c.probe(ctx)) // behind what may be the cause
-	slices.SortStableFunc(found, func(a, b Finding) int { return cmp.Compare(b.Severity, a.Severity) })
-	return found, nil
+	findings = append(findings, c.probe(ctx)) // last, so that a failure follows its cause
+	slices.SortStableFunc(findings, func(a, b Finding) int { return cmp.Compare(b.Severity, a.Severity) })
+	return findings, nil
 }
 
-// probe says what becomes of a lock.
+// probe tests a lock and describes the result.
 func (c *Client) probe(ctx context.Context) Finding {
 	f := Finding{Check: "probe"}
-	slowest, err := c.rehearse(ctx)
+	slowest, err := c.runProbe(ctx)
 	switch {
 	case errors.Is(err, ErrHeld):
-		f.Severity, f.Found = Unchecked, "no lock was tried: "+err.Error()
+		f.Severity, f.Found = Unchecked, "the test lock is in use: "+err.Error()
 	case err != nil:
-		f.Severity, f.Found = Critical, "no lock can be used: "+err.Error()
-		f.Risk = "Whoever needs a lock now cannot work."
-	case slowest > c.timeout/3:
+		f.Severity, f.Found = Critical, "the test lock failed: "+err.Error()
+		f.Risk = "Programs that need a lock cannot run."
+	case slowest > c.opts.Timeout/3:
 		f.Severity, f.Found = Warning, fmt.Sprintf("a request took %v", slowest.Round(time.Millisecond))
-		f.Risk = fmt.Sprintf("Requests fail after %v. A lock whose renewals fail until the end of its TTL is lost.", c.timeout)
-		f.Remedy = "Find what is slow: the store, its machine, or the way there. Until then give locks a long TTL."
+		f.Risk = fmt.Sprintf("Requests time out after %v. A lock is lost if its renewals keep failing.", c.opts.Timeout)
+		f.Remedy = "Check the store, its machine and the network for delays. Until then, use a long TTL."
 	default:
-		f.Severity, f.Found = Fine, fmt.Sprintf("a lock was taken, renewed and released, each within %v", slowest.Truncate(10*time.Microsecond)+10*time.Microsecond)
+		const unit = 10 * time.Microsecond
+		f.Severity, f.Found = Fine, fmt.Sprintf("a lock was acquired, renewed and released, each within %v", slowest.Truncate(unit)+unit)
 	}
 	return f
 }
 
-// rehearse does what any holder does, and says how long the slowest step took.
-func (c *Client) rehearse(ctx context.Context) (slowest time.Duration, err error) {
+// runProbe acquires, renews and releases a lock, and times the slowest step.
+func (c *Client) runProbe(ctx context.Context) (slowest time.Duration, err error) {
 	timed := func(step func() error) error {
 		start := time.Now()
 		err := step()
@@ -83,31 +82,29 @@ func (c *Client) rehearse(ctx context.Context) (slowest time.Duration, err error
 		return err
 	}
 	ttl := max(probeTTL, c.profile.MinTTL)
-	m := c.Mutex(probeName, &MutexOptions{TTL: ttl, NoRenew: true, Wait: c.timeout, Patience: c.timeout})
+	m := c.Mutex(probeName, &MutexOptions{TTL: ttl, NoRenew: true, Wait: c.opts.Timeout, Patience: c.opts.Timeout})
 	var lease *Lease
 	err = timed(func() (err error) {
-		lease, err = m.TryLock(ctx) // which asks once, and says what the store said
+		lease, err = m.TryLock(ctx) // Lock would retry and hide the store's error
 		return err
 	})
-	if errors.Is(err, ErrHeld) { // by another doctor, for a moment
+	if errors.Is(err, ErrHeld) { // another probe is running
 		lease, err = m.Lock(ctx)
 	}
 	if err != nil {
 		return slowest, err
 	}
-	err = timed(func() error { return c.renewNow(ctx, lease.handle.hold.d) })
-	return slowest, join(err, timed(lease.Unlock))
+	err = timed(func() error { return c.renewOnce(ctx, *lease.handle.Record()) })
+	return slowest, lockerr.Join(err, timed(lease.Unlock))
 }
 
-// renewNow renews a hold that the renewer leaves alone, and returns the store's
-// own answer.
-func (c *Client) renewNow(ctx context.Context, h driver.Hold) (err error) {
-	h.TTL = max(probeTTL, c.profile.MinTTL)
-	bounded, cancel := context.WithTimeout(ctx, c.timeout)
+// renewOnce renews a NoRenew hold directly, in order to see the store's own error.
+func (c *Client) renewOnce(ctx context.Context, h driver.Hold) (err error) {
+	reqCtx, cancel := context.WithTimeout(ctx, c.opts.Timeout)
 	defer cancel()
-	c.store.Renew(bounded, []driver.Hold{h}, func(_ int, _ driver.Validity, answer error) { err = answer })
+	c.store.Renew(reqCtx, []driver.Hold{h}, func(_ int, _ driver.Validity, result error) { err = result })
 	if err != nil {
-		err = wrap("renew", h.Name, join(ctx.Err(), fromStore(err)))
+		return wrap("renew", h.Name, requestError(ctx, err))
 	}
-	return err
+	return nil
 }

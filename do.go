@@ -3,18 +3,18 @@ package holdfast
 import (
 	"context"
 	"errors"
+
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
-// Do takes the lock, waiting as Lock does, runs fn and releases. ctx bounds the
-// wait and the work: fn's context is a child of ctx that also ends with the
-// lease. Whatever must happen under the lock, a commit included, belongs inside
-// fn.
+// Do acquires the lock as [Mutex.Lock] does, runs fn and releases the lock. The context
+// limits both the wait and the work: fn gets a child of ctx that is also canceled when
+// the lease ends. Everything that needs the lock, including a commit, belongs in fn.
 //
-// Do returns fn's error. If the lease ended before fn returned, it returns why
-// (ErrLost, ErrMaxHold, ErrRevoked, ErrClosed), joined with fn's error unless
-// that is only the cancellation which it caused. A release that the store did
-// not confirm goes to the observer alone, since a caller might repeat the work;
-// the TTL frees the lock.
+// Do returns fn's error. If the lease ended before fn returned, Do returns the reason
+// ([ErrLost], [ErrMaxHold], [ErrRevoked] or [ErrClosed]) joined with fn's error, but
+// without the context.Canceled that this caused. An unconfirmed release is reported only
+// to the observer, because an error might make the caller repeat finished work.
 func (m *Mutex) Do(ctx context.Context, fn func(ctx context.Context, lease *Lease) error) error {
 	l, err := m.Lock(ctx)
 	if err != nil {
@@ -23,8 +23,8 @@ func (m *Mutex) Do(ctx context.Context, fn func(ctx context.Context, lease *Leas
 	return l.do(ctx, fn)
 }
 
-// TryDo is Do for a lock that is free now; otherwise it returns *HeldError
-// (ErrHeld) and does not run fn.
+// TryDo is like [Mutex.Do], but does not wait. If the lock is held, it returns a
+// [*HeldError] without running fn.
 func (m *Mutex) TryDo(ctx context.Context, fn func(ctx context.Context, lease *Lease) error) error {
 	l, err := m.TryLock(ctx)
 	if err != nil {
@@ -33,27 +33,26 @@ func (m *Mutex) TryDo(ctx context.Context, fn func(ctx context.Context, lease *L
 	return l.do(ctx, fn)
 }
 
-// Do takes the lock name, waiting while others hold it, runs fn and releases. It is
-// Mutex(name, nil).Do, which says what it returns.
+// Do runs fn under the named lock with the default options. See [Mutex.Do].
 func (c *Client) Do(ctx context.Context, name string, fn func(ctx context.Context, lease *Lease) error) error {
 	return c.Mutex(name, nil).Do(ctx, fn)
 }
 
 func (l *Lease) do(ctx context.Context, fn func(context.Context, *Lease) error) error {
-	unlocked := false
-	defer func() { // fn panicked or ended its goroutine
-		if !unlocked {
+	returned := false
+	defer func() {
+		if !returned { // fn panicked or called runtime.Goexit
 			l.Unlock()
 		}
 	}()
 	err := fn(l.Bind(ctx), l)
-	cause := l.handle.ended()
-	unlocked = true
-	released := l.Unlock()
+	returned = true
+	cause := l.handle.Err()
+	unlockErr := l.Unlock()
 	switch {
-	case cause == nil && errors.Is(released, ErrLost):
+	case cause == nil && errors.Is(unlockErr, ErrLost):
 		cause = ErrLost
-	case errors.Is(cause, ErrNotHeld): // fn unlocked it
+	case errors.Is(cause, ErrNotHeld): // fn called Unlock
 		cause = nil
 	}
 	if cause == nil {
@@ -65,22 +64,21 @@ func (l *Lease) do(ctx context.Context, fn func(context.Context, *Lease) error) 
 	if errors.Is(err, cause) {
 		return wrap("hold", l.Name(), err)
 	}
-	return join(wrap("hold", l.Name(), cause), err)
+	return lockerr.Join(wrap("hold", l.Name(), cause), err)
 }
 
-// withoutCanceled drops the cancellation that a loss caused from fn's error, and
-// keeps what fn joined to it.
+// withoutCanceled removes context.Canceled from err and keeps the errors joined to it.
 func withoutCanceled(err error) error {
 	if !errors.Is(err, context.Canceled) {
 		return err
 	}
-	several, ok := err.(interface{ Unwrap() []error })
+	joined, ok := err.(interface{ Unwrap() []error })
 	if !ok {
 		return withoutCanceled(errors.Unwrap(err))
 	}
 	var kept []error
-	for _, e := range several.Unwrap() {
+	for _, e := range joined.Unwrap() {
 		kept = append(kept, withoutCanceled(e))
 	}
-	return join(kept...)
+	return lockerr.Join(kept...)
 }

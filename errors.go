@@ -8,84 +8,78 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/engine"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
-// The kinds of failure. Match them with errors.Is; a returned error also names
-// the lock and says what to do. context.Canceled and DeadlineExceeded appear
-// only where the caller's own context or wait ended.
+// Errors that this package returns. Match them with [errors.Is]. An error matches
+// context.Canceled or context.DeadlineExceeded only if the caller's context is done or
+// MutexOptions.Wait has passed.
 var (
-	// ErrHeld: somebody else has it. errors.As to *HeldError tells who.
-	ErrHeld = errors.New("held by another owner")
-	// ErrTooManyWaiters: MaxWaiters goroutines wait already. It is ErrHeld too.
-	ErrTooManyWaiters = errors.New("too many waiters")
-	// ErrLost: the work may have run while another held the lock.
-	ErrLost = errors.New("lock lost")
-	// ErrMaxHold: the lease reached MaxHold.
-	ErrMaxHold = errors.New("maximum hold time reached")
-	// ErrRevoked: an operator took the lock away.
+	// ErrHeld means that another owner holds the lock. See [HeldError].
+	ErrHeld = lockerr.ErrHeld
+	// ErrTooManyWaiters means that MaxWaiters goroutines are already waiting. The
+	// returned error also matches ErrHeld.
+	ErrTooManyWaiters = lockerr.ErrTooManyWaiters
+	// ErrLost means that the work may have run while another owner held the lock.
+	ErrLost = lockerr.ErrLost
+	// ErrMaxHold means that the lease reached MaxHold.
+	ErrMaxHold = lockerr.ErrMaxHold
+	// ErrRevoked means that an operator revoked the lock.
 	ErrRevoked = driver.ErrRevoked
-	// ErrNotHeld: this lease was never taken or is unlocked already.
-	ErrNotHeld = errors.New("not held")
-	// ErrDeadlock: the context already holds this name. It is ErrHeld too.
+	// ErrNotHeld means that the lock was never acquired or is already released.
+	ErrNotHeld = lockerr.ErrNotHeld
+	// ErrDeadlock means that the context already holds the lock. The returned error
+	// also matches ErrHeld.
 	ErrDeadlock = errors.New("this context already holds it")
-	// ErrKind: what is stored under this name is no lock of this kind.
+	// ErrKind means that the value stored under the name is not a lock of this kind.
 	ErrKind = driver.ErrKind
-	// ErrUnavailable: the store gave no answer. The lock is not yours.
+	// ErrUnavailable means that the store did not reply.
 	ErrUnavailable = driver.ErrUnavailable
-	// ErrRefused: the store answered no, for a reason of its own.
+	// ErrRefused means that the store rejected the request, for example because a
+	// permission is missing.
 	ErrRefused = driver.ErrRefused
-	// ErrNoQuorum: too few of the independent stores answered.
+	// ErrNoQuorum means that too few of a quorum's servers replied.
 	ErrNoQuorum = errors.New("no quorum")
-	// ErrNotReplicated: too few replicas confirmed the lock in time. It is not
-	// yours.
+	// ErrNotReplicated means that too few replicas confirmed the lock in time, so it
+	// was not acquired.
 	ErrNotReplicated = driver.ErrNotReplicated
-	// ErrUnknown: the release cannot be told from a loss, since another owner
-	// has entered meanwhile. Only from Unlock.
+	// ErrUnknown means that the lock was either released or lost, and another owner
+	// has acquired it since. Only Unlock returns it.
 	ErrUnknown = driver.ErrUnknown
-	// ErrCorrupt: stored lock data is unreadable.
+	// ErrCorrupt means that the stored lock data is unreadable.
 	ErrCorrupt = driver.ErrCorrupt
-	// ErrInvalid: an argument or option breaks a rule; nothing was sent.
-	ErrInvalid = errors.New("invalid")
-	// ErrClosed: the client is closed.
+	// ErrInvalid means that an argument or option is invalid. No request was sent.
+	ErrInvalid = lockerr.ErrInvalid
+	// ErrClosed means that the client is closed.
 	ErrClosed = driver.ErrClosed
 )
 
-// HeldError says who holds a lock that could not be taken; Client.Holder tells
-// more about the holder. It matches ErrHeld
-// and, where it applies, ErrDeadlock, ErrTooManyWaiters, or the error of the
-// context or wait that ended.
+// A HeldError describes the holder of a lock that could not be acquired; [Client.Holder]
+// gives more detail. It matches [ErrHeld]. Where they apply, it also matches
+// [ErrDeadlock], [ErrTooManyWaiters] or the context error that ended the wait.
 type HeldError struct {
 	Name    string
 	Kind    string        // "mutex"; empty if unknown
-	Owner   string        // the holder's id in its 8-character form; empty if unknown
-	Until   time.Time     // when it expires unless renewed; zero: it never does, or unknown
-	Resting bool          // nobody works: the last holder's AtLeast has not passed
+	Owner   string        // the holder's 8-character owner ID; empty if unknown
+	Until   time.Time     // when the lock expires unless renewed; zero if never or unknown
+	Resting bool          // the lock was unlocked, but its AtLeast time has not passed
 	Waited  time.Duration // how long this call waited
 
-	why error // what else is true, or nil
+	cause error
 }
 
-// describe fills in what the store said about the holder.
-func (e *HeldError) describe(b *driver.Busy, at time.Time) {
-	e.Kind, e.Owner, e.Resting = b.Kind.String(), shortOwner(b.Owner), b.Resting
-	if b.Left >= 0 {
-		e.Until = at.Add(b.Left)
-	}
-}
-
-// Error names the lock, the holder, and the remedy.
+// Error names the lock and its holder.
 func (e *HeldError) Error() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "lock %q: ", e.Name)
 	switch {
-	case errors.Is(e.why, ErrDeadlock):
-		b.WriteString("this context already holds it: pass another context, or set Reentrant to enter again")
-		return b.String()
-	case errors.Is(e.why, ErrTooManyWaiters):
-		b.WriteString("too many waiters: try later or raise MaxWaiters")
-		return b.String()
+	case errors.Is(e.cause, ErrDeadlock):
+		return b.String() + "this context already holds it; set Reentrant to lock it again"
+	case errors.Is(e.cause, ErrTooManyWaiters):
+		return b.String() + "too many waiters; raise MaxWaiters"
 	case e.Resting:
-		b.WriteString("kept taken by its last holder's AtLeast")
+		b.WriteString("reserved by the last holder's AtLeast")
 	case e.Owner == "":
 		b.WriteString("held")
 	default:
@@ -97,38 +91,47 @@ func (e *HeldError) Error() string {
 	if e.Waited > 0 {
 		fmt.Fprintf(&b, ", waited %v", e.Waited.Round(time.Millisecond))
 	}
-	if e.why != nil {
-		fmt.Fprintf(&b, ": %v", e.why)
+	if e.cause != nil {
+		fmt.Fprintf(&b, ": %v", e.cause)
 	}
-	b.WriteString(": try later or wait longer; Client.Holder tells who it is")
 	return b.String()
 }
 
-// Unwrap returns what the error matches.
+// Unwrap returns the errors that e matches.
 func (e *HeldError) Unwrap() []error {
-	if e.why == nil {
+	if e.cause == nil {
 		return []error{ErrHeld}
 	}
-	return []error{ErrHeld, e.why}
+	return []error{ErrHeld, e.cause}
 }
 
-// opError adds the operation, the lock's name and a remedy to err, once.
-type opError struct {
-	op, name string
-	err      error
-}
-
-// wrap returns nil for nil and leaves an error that names its lock alone.
+// wrap converts an internal error to a public one that names the operation and the lock.
+// It returns nil, and errors that already name a lock, unchanged.
 func wrap(op, name string, err error) error {
 	if err == nil {
 		return nil
 	}
-	var held *HeldError
-	var done *opError
-	if errors.As(err, &held) || errors.As(err, &done) {
+	if e, ok := err.(*engine.HeldError); ok {
+		return &HeldError{
+			Name: name, Kind: e.Kind, Owner: e.Owner, Until: e.Until, Resting: e.Resting, Waited: e.Waited, cause: e.Cause,
+		}
+	}
+	_, isHeld := errors.AsType[*HeldError](err)
+	_, isWrapped := errors.AsType[*opError](err)
+	if isHeld || isWrapped {
 		return err
 	}
 	return &opError{op: op, name: name, err: err}
+}
+
+// requestError converts the error of a store request that ran under the caller's ctx.
+func requestError(ctx context.Context, err error) error {
+	return lockerr.Join(ctx.Err(), lockerr.FromStore(err))
+}
+
+type opError struct {
+	op, name string
+	err      error
 }
 
 func (e *opError) Unwrap() error { return e.err }
@@ -140,93 +143,32 @@ func (e *opError) Error() string {
 	}
 	msg += ": " + e.err.Error()
 	if r := remedy(e.err); r != "" {
-		msg += ": " + r
+		msg += "; " + r
 	}
 	return msg
 }
 
-// remedy says what to do about err, or nothing where err says it itself.
+// remedy returns advice for a bare sentinel error. An error with more detail gives its
+// own advice, if there is any.
 func remedy(err error) string {
-	switch {
-	case errors.Is(err, errFree), errors.Is(err, errChanged):
-		return ""
-	case errors.Is(err, ErrLost):
-		return "stop, and let the resource check the fencing token; another owner may work already"
-	case errors.Is(err, ErrMaxHold):
-		return "raise MaxHold or make the work shorter"
-	case errors.Is(err, ErrRevoked):
-		return "stop; ask who freed it"
-	case errors.Is(err, ErrNotHeld):
-		return "unlock each lease once"
-	case err.Error() == ErrKind.Error(): // a store that says more says what to do
+	if e, ok := err.(*lockerr.StoreError); ok {
+		err = e.Err
+	}
+	switch err {
+	case ErrLost:
+		return "another owner may hold it, so protect writes with the fencing token"
+	case ErrMaxHold:
+		return "raise MaxHold"
+	case ErrNotHeld:
+		return "the lease was already unlocked"
+	case ErrKind:
 		return "choose another name"
-	case err.Error() == ErrCorrupt.Error(): // likewise
+	case ErrCorrupt:
 		return "inspect the stored value and remove it"
-	case errors.Is(err, ErrUnknown):
-		return "it was released or lost, and another owner has entered since; check what was written with the fencing token"
-	case errors.Is(err, ErrClosed):
+	case ErrUnknown:
+		return "the lock was released or lost, so check your writes against the fencing token"
+	case ErrClosed:
 		return "open a new client"
-	case errors.Is(err, ErrNoQuorum): // which says what became of each server
-		return ""
-	case errors.Is(err, ErrUnavailable):
-		return "check that the store is up and reachable"
 	}
 	return ""
-}
-
-// fromStore is an error of the store as everybody but Unlock may see it. Without
-// an answer nothing is the caller's, whether the request ran or not; and the end
-// of a context below was not the end of the caller's.
-func fromStore(err error) error {
-	for _, kind := range []error{ErrUnavailable, ErrKind, ErrCorrupt, ErrRefused, ErrNotReplicated, ErrClosed} {
-		if errors.Is(err, kind) {
-			return &storeError{err}
-		}
-	}
-	return join(ErrUnavailable, errors.New(err.Error()))
-}
-
-// storeError matches what its error matches, except the end of a context.
-type storeError struct{ err error }
-
-func (e *storeError) Error() string      { return e.err.Error() }
-func (e *storeError) As(target any) bool { return errors.As(e.err, target) }
-
-func (e *storeError) Is(target error) bool {
-	return target != context.Canceled && target != context.DeadlineExceeded && errors.Is(e.err, target)
-}
-
-// invalid builds an ErrInvalid that names the value, the rule and the remedy.
-func invalid(format string, args ...any) error {
-	return fmt.Errorf("%w: "+format, append([]any{ErrInvalid}, args...)...)
-}
-
-// joined is several errors on one line.
-type joined struct{ errs []error }
-
-func (j *joined) Unwrap() []error { return j.errs }
-
-func (j *joined) Error() string {
-	parts := make([]string, len(j.errs))
-	for i, err := range j.errs {
-		parts[i] = err.Error()
-	}
-	return strings.Join(parts, "; ")
-}
-
-// join joins what is not nil.
-func join(errs ...error) error {
-	var j joined
-	for _, err := range errs {
-		if err != nil {
-			j.errs = append(j.errs, err)
-		}
-	}
-	switch len(j.errs) {
-	case 0:
-		return nil
-	case 1:
-		return j.errs[0]
-	}
-	return &j
 }

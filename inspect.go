@@ -7,100 +7,97 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/ownerid"
 )
 
-// Holder says who holds a lock, as far as the store knows. Program, host and
-// label are empty for owners that left no record, such as other libraries. Who
-// can write to the store can write anything into them: quote them for a terminal.
+// A Holder describes the holder of a lock. Host, PID, Program and Label are empty if the
+// holder did not register itself, as with other libraries. Anyone who can write to the
+// store controls these strings, so quote them before printing them to a terminal.
 type Holder struct {
 	Name        string
-	Key         string // what programs without Holdfast find the lock by, such as the whole key in Redis
+	Key         string // the lock's name in the store, such as the full Redis key
 	Kind        string
-	Owner       string // the owner id in its 8-character form
-	Fingerprint string // tells owner ids apart without giving them away
+	Owner       string // the 8-character owner ID
+	Fingerprint string // identifies the full owner ID without revealing it
 	Host        string
 	PID         int
 	Program     string
 	Label       string
 	Token       int64
-	Since       time.Time // zero: unknown
-	Until       time.Time // when it expires unless renewed; zero: never
-	Resting     bool      // nobody works: the last holder's AtLeast has not passed
-	Revoked     bool      // an operator took it away; the holder was not heard of since
-	Foreign     bool      // held through another library: it has no token, and Revoke does not reach its program
-	Waiters     int       // waiting clients; −1: cannot be seen
-	Votes       string    // in a quorum: the servers that keep it, with commas between
-	Unsure      bool      // in a quorum: too few servers answered to tell whether it is still held
+	Since       time.Time // zero if unknown
+	Until       time.Time // when the lock expires unless renewed; zero if never
+	Resting     bool      // the lock was unlocked, but its AtLeast time has not passed
+	Revoked     bool      // the lock was revoked, and the holder has not released it yet
+	Foreign     bool      // another library holds it, so it has no token and Revoke cannot notify it
+	Waiters     int       // the number of waiting clients; -1 if unknown
+	Votes       string    // in a quorum, a comma-separated list of the servers that have the lock
+	Unsure      bool      // in a quorum, too few servers replied to tell whether it is still held
 }
 
-// Holder returns who holds name now, or ErrNotHeld; of several holders the first.
-// It asks the store once, for Options.Timeout at most. ErrRefused also means that
-// the store cannot tell who holds a lock.
+// Holder returns the first holder of the named lock, or [ErrNotHeld] if it is free. It
+// queries the store once, limited by Options.Timeout. A store that cannot be inspected
+// returns [ErrRefused].
 func (c *Client) Holder(ctx context.Context, name string) (Holder, error) {
-	hs, err := c.holdersOf(ctx, name)
-	if err == nil && len(hs) == 0 {
-		err = errFree
-	}
+	hs, err := c.HoldersOf(ctx, name)
 	if err != nil {
-		return Holder{}, wrap("look up", name, err)
+		return Holder{}, err
+	}
+	if len(hs) == 0 {
+		return Holder{}, wrap("look up", name, errFree)
 	}
 	return hs[0], nil
 }
 
-// HoldersOf returns all who hold name now: none if it is free, at most one of a
-// mutex. It asks as Holder does.
+// HoldersOf is like [Client.Holder], but returns all holders of the named lock. A free
+// lock has none, and a mutex has at most one.
 func (c *Client) HoldersOf(ctx context.Context, name string) ([]Holder, error) {
-	hs, err := c.holdersOf(ctx, name)
-	return hs, wrap("look up", name, err)
+	hs, err := c.inspectName(ctx, name)
+	return newHolders(hs), wrap("look up", name, err)
 }
 
-// Holders returns all who hold a lock in the store now, ordered by name. It asks
-// as Holder does. A store may leave out who came a moment ago, owners that left no
-// record, and of a client that holds thousands all but the oldest: HoldersOf shows
-// those too.
+// Holders returns the holders of all locks, ordered by name. A store may omit very recent
+// holds, holders that did not register themselves, and the newest holds of a client that
+// has thousands. [Client.HoldersOf] finds those too.
 func (c *Client) Holders(ctx context.Context) ([]Holder, error) {
 	hs, err := c.inspect(ctx, "")
 	return newHolders(hs), wrap("list the holders", "", err)
 }
 
-func (c *Client) holdersOf(ctx context.Context, name string) ([]Holder, error) {
+func (c *Client) inspectName(ctx context.Context, name string) ([]driver.Holding, error) {
 	if err := c.checkName(name); err != nil {
 		return nil, err
 	}
-	hs, err := c.inspect(ctx, name)
-	return newHolders(hs), err
+	return c.inspect(ctx, name)
 }
 
-// inspect asks the store for the holds of name, or for all if it is empty.
+// inspect returns the holds of the named lock, or of all locks if name is empty.
 func (c *Client) inspect(ctx context.Context, name string) ([]driver.Holding, error) {
 	inspector, ok := c.store.(driver.Inspector)
 	if !ok {
-		return nil, join(ErrRefused, errNoInspector)
+		return nil, fmt.Errorf("%w: this store cannot show who holds a lock", ErrRefused)
 	}
-	bounded, cancel := context.WithTimeout(ctx, c.timeout)
+	reqCtx, cancel := context.WithTimeout(ctx, c.opts.Timeout)
 	defer cancel()
-	asked := time.Now()
-	hs, err := inspector.Inspect(bounded, name)
-	if bounded.Err() != nil && errors.Is(err, ErrUnknown) { // of what a look has done there is no doubt
-		err = fmt.Errorf("%w: no answer within %v", ErrUnavailable, min(time.Since(asked), c.timeout).Round(time.Millisecond))
+	start := time.Now()
+	hs, err := inspector.Inspect(reqCtx, name)
+	if reqCtx.Err() != nil && errors.Is(err, ErrUnknown) { // a read has no outcome to be unsure of
+		waited := min(time.Since(start), c.opts.Timeout)
+		err = fmt.Errorf("%w: no reply within %v", ErrUnavailable, waited.Round(time.Millisecond))
 	}
 	if err != nil {
-		return nil, join(ctx.Err(), fromStore(err))
+		return nil, requestError(ctx, err)
 	}
-	c.contacted.Store(true)
+	c.engine.MarkContacted()
 	return hs, nil
 }
 
-// errNoInspector: the store cannot show its holds.
-var errNoInspector = errors.New("this store cannot show who holds a lock")
+// notHeldError matches ErrNotHeld, with a message for operators.
+type notHeldError string
 
-// errFree is ErrNotHeld for somebody who only looks.
-var errFree = freeError{}
+const errFree notHeldError = "nobody holds it"
 
-type freeError struct{}
-
-func (freeError) Error() string        { return "nobody holds it" }
-func (freeError) Is(target error) bool { return target == ErrNotHeld }
+func (e notHeldError) Error() string { return string(e) }
+func (e notHeldError) Unwrap() error { return ErrNotHeld }
 
 func newHolders(hs []driver.Holding) []Holder {
 	var r []Holder
@@ -112,9 +109,11 @@ func newHolders(hs []driver.Holding) []Holder {
 
 func newHolder(h driver.Holding) Holder {
 	r := Holder{
-		Name: h.Name, Key: h.Key, Kind: h.Kind.String(), Owner: shortOwner(h.Owner), Fingerprint: fingerprint(h.Owner),
+		Name: h.Name, Key: h.Key, Kind: h.Kind.String(),
+		Owner: ownerid.Short(h.Owner), Fingerprint: ownerid.Fingerprint(h.Owner),
 		Host: h.Client.Host, PID: h.Client.PID, Program: h.Client.Program, Label: h.Client.Label,
-		Token: h.Token, Since: h.Since, Resting: h.Resting, Revoked: h.Revoked, Foreign: h.Foreign, Waiters: h.Waiters, Votes: h.Votes, Unsure: h.Unsure,
+		Token: h.Token, Since: h.Since, Resting: h.Resting, Revoked: h.Revoked, Foreign: h.Foreign,
+		Waiters: h.Waiters, Votes: h.Votes, Unsure: h.Unsure,
 	}
 	if h.Left >= 0 {
 		r.Until = time.Now().Add(h.Left)

@@ -4,159 +4,97 @@ import (
 	"context"
 	"fmt"
 	"runtime"
-	"sync/atomic"
 	"time"
+
+	"github.com/holdfast-go/holdfast/internal/engine"
+	"github.com/holdfast-go/holdfast/internal/ownerid"
 )
 
-// Lease is the right to work under a lock, for a time. It is safe for concurrent
-// use. Unlock it when the work is done; a lease that becomes unreachable without
-// Unlock ends, and its TTL frees the lock. Keep the lease or its context: a Done
-// channel alone does not make it reachable.
+// A Lease is the right to work under a lock for a limited time. It is safe for
+// concurrent use. Call Unlock when the work is done.
 //
-// A lease ends early when it is lost, when an operator revokes it, at MaxHold,
-// and when the client closes. Its contexts end then, with the reason as their
-// cause. The lock stays taken until Unlock or the end of the TTL, which gives the
-// holder time to stop, unless the store lost the lock or an operator freed it.
+// A lease ends early if it is lost or revoked, if it reaches MaxHold, or if the client
+// is closed. Its contexts are then canceled, with the reason as their cause. The lock
+// stays held until Unlock or its expiry, which gives the holder time to stop, unless
+// the store lost the lock or an operator freed it.
+//
+// A lease that is garbage collected without Unlock ends too, and its lock expires. Keep
+// a reference to the lease or its context; a Done channel is not enough.
 type Lease struct {
-	handle  *handle
+	client  *Client
+	handle  *engine.Handle
 	ctx     *leaseContext
 	cleanup runtime.Cleanup
 }
 
-// handle is one Lease's share of a hold. It does not refer to the Lease, so that
-// a Lease which nobody can reach is noticed.
-type handle struct {
-	hold   *hold
-	leaked atomic.Bool // the Lease is unreachable
-
-	// guarded by hold.mu
-	unlocked bool
-	cause    error   // why the contexts ended
-	bound    []bound // contexts that end with it
-	sweep    int     // at how many of them those that have ended are dropped
-}
-
-// newLease makes a lease on h whose context has the values of another, which never
-// ends, or returns why h has ended.
-func newLease(values context.Context, h *hold) (*Lease, error) {
-	x := &handle{hold: h}
-	l := &Lease{handle: x}
-	if err := h.attach(x); err != nil {
-		return nil, err
-	}
+// newLease wraps h. The lease's context inherits from values, which is never canceled.
+func (c *Client) newLease(values context.Context, h *engine.Handle) *Lease {
+	l := &Lease{client: c, handle: h}
 	l.ctx = l.newContext(values)
-	// The function may run on a goroutine of the runtime at any time, so it only
-	// sets a flag for the renewer.
-	l.cleanup = runtime.AddCleanup(l, func(x *handle) { x.leaked.Store(true) }, x)
-	return l, nil
-}
-
-func (h *hold) attach(x *handle) error {
-	if err := h.ended(); err != nil {
-		return err
-	}
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	if h.cause == nil {
-		h.handles = append(h.handles, x)
-	}
-	return h.cause
-}
-
-// end ends x's contexts. Callers hold the hold's mutex.
-func (x *handle) end(cause error) after {
-	if x.cause == nil {
-		x.cause = cause
-	}
-	var then after
-	for _, b := range x.bound {
-		then = append(then, func() { b.cancel(cause) })
-	}
-	x.bound = nil
-	return then
-}
-
-// ended returns why the lease ended, or nil while it is held.
-func (x *handle) ended() error {
-	cause := x.hold.ended()
-	x.hold.mu.Lock()
-	defer x.hold.mu.Unlock()
-	if x.cause != nil {
-		return x.cause
-	}
-	return cause
+	l.cleanup = runtime.AddCleanup(l, (*engine.Handle).MarkLeaked, h)
+	return l
 }
 
 // Name returns the lock's name.
-func (l *Lease) Name() string { return l.handle.hold.d.Name }
+func (l *Lease) Name() string { return l.handle.Record().Name }
 
-// Token returns the fencing token: greater than that of every grant of this name
-// that had returned before this one was asked for. Hand it to what the lock
-// protects, and let that refuse smaller ones. docs/guarantees.md lists what each
+// Token returns the fencing token. It is greater than the token of every acquisition of
+// this lock that returned before this one started. Pass it to the protected resource,
+// which should reject smaller tokens. docs/guarantees.md lists the faults that each
 // store's tokens survive.
-func (l *Lease) Token() int64 { return l.handle.hold.d.Token }
+func (l *Lease) Token() int64 { return l.handle.Record().Token }
 
-// Fingerprint tells this acquisition from all others without giving its owner id
-// away. It equals Holder.Fingerprint while this lease holds the lock.
-func (l *Lease) Fingerprint() string { return fingerprint(l.handle.hold.d.Owner) }
+// Fingerprint identifies this acquisition without revealing its owner ID. It equals
+// Holder.Fingerprint while the lease holds the lock.
+func (l *Lease) Fingerprint() string { return ownerid.Fingerprint(l.handle.Record().Owner) }
 
-// Context returns a context with the values of the context given to Lock, but
-// not its cancellation. It ends when the lease ends: Err is context.Canceled and
-// context.Cause one of ErrLost, ErrMaxHold, ErrRevoked, ErrClosed, or ErrNotHeld
-// after Unlock. Err looks at the clock itself, so it is right even at once after
-// the process was stopped; contexts derived from it may lag by some milliseconds.
+// Context returns a context that is canceled when the lease ends. It has the values of
+// the context given to Lock, but not its cancellation. [context.Cause] matches
+// [ErrLost], [ErrMaxHold], [ErrRevoked], [ErrClosed] or, after Unlock, [ErrNotHeld].
+//
+// Its Err method reads the clock, so it is correct even right after a pause of the
+// process. Contexts derived from it may lag by a few milliseconds.
 func (l *Lease) Context() context.Context { return l.ctx }
 
-// Bind returns a child of parent that also ends when the lease ends. Unlock
-// releases what it uses.
+// Bind returns a child of parent that is also canceled when the lease ends. Unlock
+// frees its resources.
 func (l *Lease) Bind(parent context.Context) context.Context {
 	if c, ok := parent.(*leaseContext); ok && c.lease == l {
-		return c // a child would be known to it, and keep a forgotten lease alive
+		return c // through a child, the engine would keep a leaked lease reachable
 	}
 	return l.newContext(parent)
 }
 
-// Check returns nil while the lease is held, else an error that matches why it
-// is not. It asks the clock, not the store; call it right before an effect that
-// cannot be fenced by the token.
-func (l *Lease) Check() error {
-	return wrap("check", l.Name(), l.handle.ended())
-}
+// Check returns nil while the lease is held, and otherwise the reason that it ended. It
+// reads the clock and sends no request. Call it just before a side effect that the token
+// cannot protect.
+func (l *Lease) Check() error { return wrap("check", l.Name(), l.handle.Err()) }
 
-// Deadline returns when the lease ends unless it is renewed. It moves forward
-// with each confirmed renewal.
-func (l *Lease) Deadline() time.Time {
-	h := l.handle.hold
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	at, _ := h.endsAt()
-	return h.c.clock.local(at)
-}
+// Deadline returns when the lease ends unless it is renewed. Each confirmed renewal
+// moves it forward.
+func (l *Lease) Deadline() time.Time { return l.handle.Deadline() }
 
-// Extend makes the lease last at least d from now, though never beyond MaxHold.
-// It never shortens it. When ctx ends first the outcome is open, as after any
-// error but ErrInvalid: Deadline tells what is confirmed.
+// Extend makes the lease last at least d from now, but not beyond MaxHold. It never
+// shortens the lease. After any error except [ErrInvalid], the store may still have
+// applied the extension; [Lease.Deadline] reports what is confirmed.
 func (l *Lease) Extend(ctx context.Context, d time.Duration) error {
-	if err := l.handle.ended(); err != nil {
-		return wrap("extend", l.Name(), err)
-	}
-	return wrap("extend", l.Name(), l.handle.hold.extend(ctx, d))
+	return wrap("extend", l.Name(), l.handle.Extend(ctx, d))
 }
 
-// Unlock ends the lease and releases the lock, unless an outer lease of the same
-// context still holds it. It works although the caller's context has ended, and
-// returns within min(3 s, time to the deadline). It returns
+// Unlock ends the lease and releases the lock, unless another reentrant lease still
+// holds it. It works even if the caller's context is done, and returns within three
+// seconds or by the lease's deadline, whichever is first. The errors are:
 //
-//   - ErrLost when the work may have run while another held the lock;
-//   - ErrNotHeld when called again, or on a nil lease;
-//   - ErrUnavailable or ErrRefused when the store did not confirm: call again, or
-//     leave it to the background, which keeps trying, and to the TTL;
-//   - ErrUnknown when a repeated Unlock finds another owner.
+//   - [ErrLost] if the work may have run while another owner held the lock;
+//   - [ErrNotHeld] if the lease is nil or already unlocked;
+//   - [ErrUnavailable] or [ErrRefused] if the store did not confirm the release. The
+//     client retries in the background, and the caller may call Unlock again;
+//   - [ErrUnknown] if such a repeated call finds that another owner has acquired the lock.
 func (l *Lease) Unlock() error {
 	if l == nil {
-		return fmt.Errorf("unlock: %w: the lock was never taken", ErrNotHeld)
+		return fmt.Errorf("unlock: %w: the lock was never acquired", ErrNotHeld)
 	}
-	err := l.handle.hold.unlock(l.handle)
+	err := l.handle.Unlock()
 	l.cleanup.Stop()
 	return wrap("unlock", l.Name(), err)
 }

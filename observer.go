@@ -3,36 +3,39 @@ package holdfast
 import (
 	"context"
 	"time"
+
+	"github.com/holdfast-go/holdfast/internal/engine"
+	"github.com/holdfast-go/holdfast/internal/ownerid"
 )
 
-// Event is something that happened to a lock. Fields that do not apply are zero.
+// An Event describes something that happened to a lock. Fields that do not apply are zero.
 type Event struct {
 	Kind   EventKind
 	Name   string
-	Owner  string // the owner id in its 8-character form
+	Owner  string // the 8-character owner ID
 	Token  int64
-	Err    error         // why, for failures
-	Waited time.Duration // Acquired and Waited: since the call
-	Held   time.Duration // since the grant, of what is or was held
+	Err    error         // the cause of a failure
+	Waited time.Duration // the time since the call, for Acquired and Waited
+	Held   time.Duration // the time since the grant
 }
 
-// EventKind tells events apart.
+// EventKind is the type of an [Event].
 type EventKind uint8
 
-// The events that an Observer is told.
+// The events that Options.Observer receives.
 const (
 	Acquired         EventKind = iota + 1 // a lease was granted
-	AcquireFailed                         // a waiting Lock had no useful answer, and asks again
-	Waited                                // a Lock or TryLock ended without the lock; Err says why
-	Released                              // an Unlock ended; Err is nil if the store confirmed it
-	RenewedLate                           // a renewal was confirmed more than a third of the TTL after it was due
-	RenewalFailed                         // a renewal failed and will be tried again
-	Lost                                  // a lease ended before its Unlock; Err is the cause
-	GivenBack                             // a grant that nobody waited for any more was released
-	Leaked                                // a lease became unreachable without Unlock; renewal stops
-	StoodBack                             // this client pauses, to let waiters of others in
-	SubscriptionUp                        // the store's wake-ups arrive again
-	SubscriptionDown                      // the store's wake-ups are gone; waiting polls
+	AcquireFailed                         // a request of a waiting Lock failed and will be retried
+	Waited                                // Lock or TryLock returned Err instead of a lease
+	Released                              // Unlock finished; Err is nil if the store confirmed it
+	RenewedLate                           // a renewal was confirmed more than a third of the TTL late
+	RenewalFailed                         // a renewal failed and will be retried
+	Lost                                  // a lease ended before Unlock; Err is the cause
+	GivenBack                             // an unused grant was released in the background
+	Leaked                                // a lease was garbage collected without Unlock; renewal stops
+	StoodBack                             // this client delays its requests so that others get a turn
+	SubscriptionUp                        // notifications from the store work again
+	SubscriptionDown                      // notifications from the store failed; waiters poll
 )
 
 var eventNames = [...]string{
@@ -48,12 +51,30 @@ func (k EventKind) String() string {
 	return eventNames[k]
 }
 
-// tell calls the observer, if any. e has the whole owner id.
-func (c *Client) tell(ctx context.Context, e Event) {
-	if c.observer != nil {
-		if e.Owner != "" {
-			e.Owner = shortOwner(e.Owner)
-		}
-		c.observer(ctx, e)
+// emit shortens e's owner ID and calls the observer, if there is one.
+func (c *Client) emit(ctx context.Context, e Event) {
+	if c.opts.Observer == nil {
+		return
 	}
+	if e.Owner != "" {
+		e.Owner = ownerid.Short(e.Owner)
+	}
+	c.opts.Observer(ctx, e)
+}
+
+var engineEventKinds = [...]EventKind{
+	engine.AcquireFailed:        AcquireFailed,
+	engine.Released:             Released,
+	engine.RenewedLate:          RenewedLate,
+	engine.RenewalFailed:        RenewalFailed,
+	engine.Lost:                 Lost,
+	engine.ReleasedInBackground: GivenBack,
+	engine.Leaked:               Leaked,
+	engine.Yielded:              StoodBack,
+	engine.SubscriptionUp:       SubscriptionUp,
+	engine.SubscriptionDown:     SubscriptionDown,
+}
+
+func (c *Client) emitEngineEvent(ctx context.Context, e engine.Event) {
+	c.emit(ctx, Event{Kind: engineEventKinds[e.Kind], Name: e.Name, Owner: e.Owner, Token: e.Token, Err: e.Err, Held: e.Held})
 }

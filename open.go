@@ -2,35 +2,37 @@ package holdfast
 
 import (
 	"context"
-	"net/url"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
 	"sync"
+
+	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/internal/storeurl"
 )
 
-// Opener opens a client by URL. It is what a store package registers.
+// An Opener opens a client for a store URL. Store packages pass one to [Register].
 type Opener func(ctx context.Context, url string, o *Options) (*Client, error)
 
-var schemes = struct {
-	sync.Mutex // guards m
-	m          map[string]Opener
-}{m: make(map[string]Opener)}
+var (
+	openersMu sync.Mutex
+	openers   = make(map[string]Opener) // by scheme
+)
 
-// Register makes a URL scheme known to Open. Store packages call it from init;
-// registering a scheme twice panics.
+// Register makes a URL scheme available to [Open]. Store packages call it from init. It
+// panics if the scheme is already registered.
 func Register(scheme string, open Opener) {
-	schemes.Lock()
-	defer schemes.Unlock()
-	if _, ok := schemes.m[scheme]; ok {
+	openersMu.Lock()
+	defer openersMu.Unlock()
+	if _, ok := openers[scheme]; ok {
 		panic("holdfast: scheme " + scheme + " is registered twice")
 	}
-	schemes.m[scheme] = open
+	openers[scheme] = open
 }
 
-// packages are the store packages of this module, for the error of a program
-// that forgot to import one.
-var packages = map[string]string{
+// storePackages maps schemes to packages, so that an error can name a missing import.
+var storePackages = map[string]string{
 	"memory":          "memstore",
 	"redis":           "redisstore",
 	"redis+cluster":   "redisstore",
@@ -44,89 +46,50 @@ var packages = map[string]string{
 	"sqlite":          "sqlitestore",
 }
 
-// Open connects to the store that url names and checks that it answers; ctx
-// bounds that alone, not the client; Options.NoPing does without. A URL or option that
-// is wrong is ErrInvalid.
-// The store's package must be imported, if only for its scheme:
+// Open connects to the store at url and, unless Options.NoPing is set, checks that it
+// replies. The context limits only this call. An invalid URL or option is reported as
+// [ErrInvalid]. The program must import the store's package:
 //
 //	import _ "github.com/holdfast-go/holdfast/store/sqlitestore"
 func Open(ctx context.Context, url string, o *Options) (*Client, error) {
-	scheme, rest, ok := strings.Cut(url, ":")
-	if !ok || scheme == "" {
-		return nil, wrap("open store", "", noURL(url))
-	}
-	schemes.Lock()
-	open := schemes.m[scheme]
-	known := make([]string, 0, len(schemes.m))
-	for s := range schemes.m {
-		known = append(known, s)
-	}
-	schemes.Unlock()
-	if open == nil {
-		if _, err := strconv.ParseUint(rest, 10, 16); err == nil { // HOST:PORT
-			return nil, wrap("open store", "", noURL(url))
-		}
-		return nil, wrap("open store", "", unknownScheme(scheme, known))
+	open, err := findOpener(url)
+	if err != nil {
+		return nil, wrap("open store", "", err)
 	}
 	c, err := open(ctx, url, o)
 	if err == nil {
 		return c, nil
 	}
-	name := redact(url)
+	name := storeurl.Redact(url)
 	if strings.Contains(err.Error(), strconv.Quote(url)) {
-		name = "" // the store has said which it is
+		name = "" // do not name the store twice
 	}
 	return nil, wrap("open store", name, err)
 }
 
-func noURL(text string) error {
-	return invalid("%q is no store URL: write SCHEME:…, such as redis://HOST:PORT or sqlite:/FOLDER", redact(text))
-}
-
-func unknownScheme(scheme string, known []string) error {
-	if pkg := packages[scheme]; pkg != "" {
-		return invalid("no store for %s: URLs is linked in: import _ \"github.com/holdfast-go/holdfast/store/%s\"", scheme, pkg)
+func findOpener(url string) (Opener, error) {
+	scheme, rest, ok := strings.Cut(url, ":")
+	if !ok || scheme == "" {
+		return nil, notAURL(url)
 	}
-	slices.Sort(known)
-	if len(known) == 0 {
-		return invalid("no store for %q URLs: import a package of github.com/holdfast-go/holdfast/store", scheme)
+	openersMu.Lock()
+	defer openersMu.Unlock()
+	if open := openers[scheme]; open != nil {
+		return open, nil
 	}
-	return invalid("no store for %q URLs: use one of %s", scheme, strings.Join(known, ", "))
-}
-
-// redact removes the password of a URL. One that was not percent-encoded may be
-// anywhere before the last "@", as a parser sees it: in the path, say. A user alone
-// may be a password whose colon was forgotten, and what is no port one whose host was.
-// Other libraries take passwords as parameters, of which none is shown.
-func redact(raw string) string {
-	u, err := url.Parse(raw)
-	scheme, rest, _ := strings.Cut(raw, ":")
-	at := strings.LastIndexByte(rest, '@')
-	switch {
-	case strings.Contains(scheme, "@"): // the scheme was forgotten
-		rest, _, _ = strings.Cut(raw[strings.LastIndexByte(raw, '@'):], "?")
-		return "…" + rest
-	case err == nil && isPort(u) && (at < 0 || hasPassword(u.User) && strings.Count(rest, "@") == 1):
-		u.RawQuery, u.Fragment = "", ""
-		return u.Redacted()
-	case at >= 0:
-		rest = "…@" + rest[at+1:]
-	case !strings.Contains(rest, ","): // several hosts do not parse either
-		if host, _, ok := strings.Cut(rest, ":"); ok {
-			rest = host + ":…"
-		}
+	if _, err := strconv.ParseUint(rest, 10, 16); err == nil { // HOST:PORT
+		return nil, notAURL(url)
 	}
-	rest, _, _ = strings.Cut(rest, "?")
-	return scheme + ":" + rest
+	const stores = "github.com/holdfast-go/holdfast/store"
+	if pkg := storePackages[scheme]; pkg != "" {
+		return nil, lockerr.Invalid("URL scheme %q is not registered; import _ %q", scheme, stores+"/"+pkg)
+	}
+	if len(openers) == 0 {
+		return nil, lockerr.Invalid("unknown URL scheme %q; import a package from %s", scheme, stores)
+	}
+	return nil, lockerr.Invalid("unknown URL scheme %q; use one of %s", scheme, strings.Join(slices.Sorted(maps.Keys(openers)), ", "))
 }
 
-// isPort reports whether what stands where the port should can be one, if anything does.
-func isPort(u *url.URL) bool {
-	_, err := strconv.ParseUint(u.Port(), 10, 16)
-	return u.Port() == "" || err == nil && u.Hostname() != ""
-}
-
-func hasPassword(u *url.Userinfo) bool {
-	password, _ := u.Password()
-	return password != ""
+func notAURL(s string) error {
+	return lockerr.Invalid("%q is not a store URL; use a form such as redis://HOST:PORT or sqlite:/DIRECTORY", storeurl.Redact(s))
 }

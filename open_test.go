@@ -22,11 +22,11 @@ func TestOpenErrors(t *testing.T) {
 		is   error
 		text []string
 	}{
-		{"", holdfast.ErrInvalid, []string{"SCHEME:"}},
-		{"nothing", holdfast.ErrInvalid, []string{`"nothing"`, "SCHEME:"}},
-		{"localhost:6379", holdfast.ErrInvalid, []string{`"localhost:6379" is no store URL`, "redis://"}},
-		{":", holdfast.ErrInvalid, []string{`":" is no store URL`, "SCHEME:"}},
-		{"memory:a?b=c", holdfast.ErrInvalid, []string{`"memory:a?b=c" has more`}},
+		{"", holdfast.ErrInvalid, []string{"redis://HOST:PORT"}},
+		{"nothing", holdfast.ErrInvalid, []string{`"nothing"`, "redis://HOST:PORT"}},
+		{"localhost:6379", holdfast.ErrInvalid, []string{`"localhost:6379" is not a store URL`, "redis://"}},
+		{":", holdfast.ErrInvalid, []string{`":" is not a store URL`, "redis://HOST:PORT"}},
+		{"memory:a?b=c", holdfast.ErrInvalid, []string{`"memory:a?b=c": a memory store URL takes only a name`}},
 		{"carrier-pigeon://loft", holdfast.ErrInvalid, []string{"carrier-pigeon", "memory"}},
 		{"broken://user:secret@host/0", holdfast.ErrUnavailable, []string{"broken://user:xxxxx@host/0", "reachable"}},
 		{"broken://:12?34secret@host", holdfast.ErrUnavailable, []string{"broken:…@host"}},
@@ -44,8 +44,8 @@ func TestOpenErrors(t *testing.T) {
 		{"broken://user:secret@host?auth=a#secret", holdfast.ErrUnavailable, []string{`"broken://user:xxxxx@host"`}},
 		{"broken://secret@host/0", holdfast.ErrUnavailable, []string{"broken:…@host/0"}},
 		{"broken://secret:@host/0", holdfast.ErrUnavailable, []string{"broken:…@host/0"}},
-		{"secret@host:6379", holdfast.ErrInvalid, []string{`"…@host:6379" is no store URL`}},
-		{"secret@host", holdfast.ErrInvalid, []string{`"…@host" is no store URL`}},
+		{"secret@host:6379", holdfast.ErrInvalid, []string{`"…@host:6379" is not a store URL`}},
+		{"secret@host", holdfast.ErrInvalid, []string{`"…@host" is not a store URL`}},
 	} {
 		_, err := holdfast.Open(t.Context(), c.url, nil)
 		if !errors.Is(err, c.is) {

@@ -1,14 +1,14 @@
-// Package stack helps goroutines that live for one request.
+// Package stack grows the stacks of goroutines that live for one request.
 package stack
 
 import "runtime"
 
-// Grow makes room on the stack of a new goroutine for a whole request, which takes
-// up to 16 KB. It would be doubled three times on the way to the network, each time
-// with more frames to move: some 10 µs in all, as much as a lock costs otherwise.
+// Grow grows a new goroutine's stack to the 16 KB that a request needs. Otherwise the
+// runtime doubles it three times, with more frames to copy each time. That takes about
+// 10 µs, as much as the rest of an acquisition.
 //
 //go:noinline
 func Grow() {
-	var room [8 << 10]byte
-	runtime.KeepAlive(&room)
+	var buf [8 << 10]byte
+	runtime.KeepAlive(&buf)
 }

@@ -1,0 +1,26 @@
+// Package backoff computes and waits for retry delays.
+package backoff
+
+import (
+	"context"
+	"math/rand/v2"
+	"time"
+)
+
+// Delay returns the retry delay after n consecutive failures, for n ≥ 1. It starts
+// at 50 ms and doubles up to one second. A jitter of ±50% keeps clients from
+// retrying at the same time.
+func Delay(n int) time.Duration {
+	d := min(50*time.Millisecond<<min(n-1, 10), time.Second)
+	return d/2 + rand.N(d)
+}
+
+// Sleep waits until d has passed or ctx is done.
+func Sleep(ctx context.Context, d time.Duration) {
+	t := time.NewTimer(d)
+	defer t.Stop()
+	select {
+	case <-ctx.Done():
+	case <-t.C:
+	}
+}

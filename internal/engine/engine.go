@@ -1,0 +1,107 @@
+// Package engine implements leases on top of a driver.Store. It queues waiters,
+// retries requests, renews holds, ends them at their deadline and releases them. The
+// root package validates arguments and wraps the engine in the public API.
+//
+// A hold is one grant from the store. A [Handle] is one caller's reference to a hold,
+// and a reentrant lock has several. Methods whose names end in Locked require the
+// mutex that guards their receiver. ARCHITECTURE.md gives the order of the mutexes.
+package engine
+
+import (
+	"context"
+	"sync/atomic"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/clock"
+	"github.com/holdfast-go/holdfast/internal/timerq"
+)
+
+// Config configures an Engine.
+type Config struct {
+	ClientID string
+	Timeout  time.Duration                // limit for one request
+	Observer func(context.Context, Event) // may be nil
+}
+
+// Engine manages the locks of one client in one store.
+type Engine struct {
+	store    driver.Store
+	leaver   driver.Leaver // nil unless the store can abort a request
+	profile  driver.Profile
+	clientID string
+	timeout  time.Duration
+	observer func(context.Context, Event)
+	clock    clock.Clock
+
+	tasks   *taskGroup
+	timers  *timerq.Timers
+	holds   holdSet
+	queues  *queueSet
+	renewer *renewer
+	reaper  *reaper
+
+	contacted  atomic.Bool  // the store has replied at least once
+	fast       atomic.Bool  // the last acquire request took less than fastReply
+	tokenFloor atomic.Int64 // the highest token seen
+
+	closed   chan struct{} // closed when Close has finished
+	closeErr error
+}
+
+// New returns an Engine for s. It sends no request and starts no goroutine.
+func New(s driver.Store, cfg Config) *Engine {
+	e := &Engine{
+		store:    s,
+		profile:  s.Profile(),
+		clientID: cfg.ClientID,
+		timeout:  cfg.Timeout,
+		observer: cfg.Observer,
+		tasks:    newTaskGroup(),
+		holds:    holdSet{all: make(map[*hold]struct{})},
+		closed:   make(chan struct{}),
+	}
+	e.leaver, _ = s.(driver.Leaver)
+	if e.profile.Clock != driver.SharedClock { // a shared clock is suspended with this process
+		e.clock = clock.SuspendAware()
+	}
+	e.timers = timerq.NewTimers(e.tasks.start)
+	e.queues = newQueueSet(e)
+	e.renewer = newRenewer(s, e.timeout, e.tasks, e.clock)
+	e.reaper = newReaper(s, e.timeout, e.tasks, e.emit)
+	return e
+}
+
+// MarkContacted records that the store has replied. Until then Lock fails at the first
+// error, because a wrong address is more likely than an outage.
+func (e *Engine) MarkContacted() { e.contacted.Store(true) }
+
+// track registers a new hold with the renewer and makes Close wait for it.
+func (e *Engine) track(h *hold) {
+	// Close sets the flag and then lists the holds, so one of the two ends h.
+	e.holds.add(h)
+	closing := e.Closing()
+	h.mu.Lock()
+	h.scheduleLocked()
+	h.mu.Unlock()
+	if closing {
+		h.end(driver.ErrClosed) // runs no callback, because h has no handle yet
+	}
+}
+
+// maxTokenLead is how far ahead of the clock a token may be and still raise the floor.
+// One corrupt counter must not raise the tokens of every lock.
+const maxTokenLead = 10 * 365 * 24 * time.Hour
+
+// raiseTokenFloor makes later requests ask for a token greater than token.
+func (e *Engine) raiseTokenFloor(token int64) {
+	if token > time.Now().Add(maxTokenLead).UnixMicro() {
+		return
+	}
+	for {
+		old := e.tokenFloor.Load()
+		if token <= old || e.tokenFloor.CompareAndSwap(old, token) {
+			return
+		}
+	}
+}

@@ -1,0 +1,70 @@
+package engine
+
+import (
+	"context"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+)
+
+// Event is the engine's form of holdfast.Event.
+type Event struct {
+	Kind  EventKind
+	Name  string
+	Owner string // the full owner ID, which the root package shortens
+	Token int64
+	Err   error
+	Held  time.Duration
+}
+
+// EventKind is the type of an Event.
+type EventKind uint8
+
+// The root package maps these kinds to its own and documents them.
+const (
+	AcquireFailed EventKind = iota
+	Released
+	RenewedLate
+	RenewalFailed
+	Lost
+	ReleasedInBackground
+	Leaked
+	Yielded
+	SubscriptionUp
+	SubscriptionDown
+)
+
+// emit calls the observer. The caller must not hold a mutex.
+func (e *Engine) emit(ctx context.Context, ev Event) {
+	if e.observer != nil {
+		e.observer(ctx, ev)
+	}
+}
+
+func (h *hold) emit(kind EventKind, err error) {
+	if h.engine.observer == nil {
+		return
+	}
+	h.engine.emit(h.values, Event{
+		Kind: kind, Name: h.record.Name, Owner: h.record.Owner, Token: h.record.Token,
+		Err: err, Held: h.engine.clock.Now().Sub(h.granted),
+	})
+}
+
+// Notify handles an event that the store pushed.
+func (e *Engine) Notify(ev driver.Event) {
+	switch ev.Kind {
+	case driver.SubscriptionUp:
+		e.emit(context.Background(), Event{Kind: SubscriptionUp, Err: ev.Err})
+	case driver.SubscriptionDown:
+		e.emit(context.Background(), Event{Kind: SubscriptionDown, Err: ev.Err})
+	case driver.Lost, driver.Revoked:
+		cause := driver.ErrRevoked
+		if ev.Kind == driver.Lost {
+			cause = lostBecause(ev.Err)
+		}
+		if h := e.holds.find(ev.Name, ev.Owner); h != nil {
+			h.end(cause)
+		}
+	}
+}

@@ -1,0 +1,86 @@
+package engine
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/holdfast-go/holdfast/internal/lockerr"
+)
+
+// extension is a call of Extend that waits for a renewal with a longer TTL.
+type extension struct {
+	ttl   time.Duration
+	sent  bool       // the renewal in flight includes it
+	reply chan error // capacity 1
+}
+
+// Extend makes the hold last at least d from now, up to MaxHold.
+func (hd *Handle) Extend(ctx context.Context, d time.Duration) error {
+	if err := hd.Err(); err != nil {
+		return err
+	}
+	if d <= 0 {
+		return lockerr.Invalid("extension %v is not positive", d)
+	}
+	ext, err := hd.hold.addExtension(d)
+	if ext == nil {
+		return err
+	}
+	select {
+	case err := <-ext.reply:
+		return err
+	case <-ctx.Done():
+		hd.hold.removeExtension(ext)
+		return lockerr.FromContext(ctx)
+	}
+}
+
+// addExtension schedules an immediate renewal. It returns nil, nil if the hold already
+// lasts long enough.
+func (h *hold) addExtension(d time.Duration) (*extension, error) {
+	now := h.engine.clock.Now()
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.cfg.MaxHold > 0 {
+		d = min(d, h.granted.Add(h.cfg.MaxHold).Sub(now))
+	}
+	ttl := h.cfg.ttlFor(d, h.validity.skew)
+	if limit := MaxTTL(h.engine.profile); d > limit || ttl > limit {
+		return nil, lockerr.Invalid("extension %v is too long for the %s store; use less than %v", d, h.engine.profile.Name, limit)
+	}
+	if h.cause != nil || !h.validity.deadline.Before(now.Add(d)) {
+		return nil, h.cause
+	}
+	ext := &extension{ttl: ttl, reply: make(chan error, 1)}
+	h.renewal.extensions = append(h.renewal.extensions, ext)
+	h.scheduleLocked()
+	return ext, nil
+}
+
+func (h *hold) removeExtension(ext *extension) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.renewal.extensions = slices.DeleteFunc(h.renewal.extensions, func(e *extension) bool { return e == ext })
+}
+
+// completeExtensions completes the extensions that a confirmed renewal included. Later
+// ones need another renewal, because validity counts from when a request was sent.
+func (r *renewalState) completeExtensions() {
+	var rest []*extension
+	for _, ext := range r.extensions {
+		if ext.sent {
+			ext.reply <- nil
+		} else {
+			rest = append(rest, ext)
+		}
+	}
+	r.extensions = rest
+}
+
+func (r *renewalState) failExtensions(err error) {
+	for _, ext := range r.extensions {
+		ext.reply <- err
+	}
+	r.extensions = nil
+}

@@ -1,0 +1,133 @@
+package engine
+
+import (
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+)
+
+// fairness limits this client to its share of a contended lock.
+//
+// Clients race for a lock that becomes free, and the same one tends to win, because it
+// is closer to the store or does not need to be woken. So each client tracks its lead:
+// the time for which it held the lock, minus an equal share of everyone's time. At
+// maxLead it yields. It then delays its requests until the lead is used up or no other
+// client wants the lock.
+type fairness struct {
+	lead        time.Duration
+	updated     time.Time // when lead was computed; zero if the lock is uncontended
+	freedAt     time.Time // when the lock last appeared to become free
+	contenders  int       // including this client
+	turnsKnown  bool      // the store counts the holds of other clients
+	yielding    bool
+	uncontended int       // consecutive signs that no other client wants the lock
+	notBefore   time.Time // the earliest time for the next request
+}
+
+const (
+	maxLead = 100 * time.Millisecond
+
+	// Another client's hold counts the same as ours if it is up to slowFactor times as
+	// long. A slow client then gets as many turns as we do, but not all of the time.
+	slowFactor = 4
+
+	// yieldDelay is how long a yielding client waits after each release.
+	yieldDelay = 10 * time.Millisecond
+
+	// maxYield limits yielding. Most contenders may have left, and the remaining one
+	// might never let this client in.
+	maxYield = 2 * time.Second
+
+	// uncontendedLimit is the number of signs after which the state is reset. A sign is
+	// a release without waiters, or a grant while yielding. One is not enough, because
+	// the lock is briefly free between any two holders.
+	uncontendedLimit = 4
+
+	// pollerDelay is a single pause that replaces yielding if the store cannot count
+	// waiters. It gives clients that poll a chance to acquire the lock.
+	pollerDelay = 50 * time.Millisecond
+)
+
+// recordHold accounts for a hold that lasted from start to now, and for the holds of
+// other clients before it. It reports whether the client starts to yield.
+func (f *fairness) recordHold(start, now time.Time, r driver.Released) bool {
+	switch {
+	case r.Waiters == 0:
+		f.uncontended++
+	case !f.yielding:
+		f.uncontended = 0
+	}
+	if r.Waiters == 0 && f.contenders == 0 || f.uncontended >= uncontendedLimit {
+		*f = fairness{}
+		return false
+	}
+	if start.Sub(f.freedAt) < yieldDelay { // the winner is charged for the race
+		start = f.freedAt
+	}
+	if f.updated.IsZero() {
+		f.updated = start
+	}
+	ours, theirs := now.Sub(start), start.Sub(f.updated)
+	if f.turnsKnown = r.Turns > 0; f.turnsKnown {
+		theirs = max(min(theirs, time.Duration(r.Turns)*ours), theirs/slowFactor)
+	}
+	f.updated = now
+	f.contenders = max(f.contenders, r.Waiters+1, 2) // Waiters omits clients that are yielding
+	f.lead = min(max(0, f.lead+ours-(ours+theirs)/time.Duration(f.contenders)), maxLead)
+	startsYield := !f.yielding && f.lead == maxLead
+	switch {
+	case startsYield && r.Waiters < 0:
+		f.lead, f.notBefore = 0, now.Add(pollerDelay)
+	case startsYield:
+		f.yielding, f.uncontended = true, 0
+	}
+	f.recordFree(now)
+	return startsYield
+}
+
+// recordFree records that the lock may have become free.
+func (f *fairness) recordFree(now time.Time) {
+	f.freedAt = now
+	if f.yielding {
+		f.notBefore = now.Add(yieldDelay)
+	}
+}
+
+func (f *fairness) recordGrant() {
+	if f.yielding {
+		f.uncontended++
+	}
+	if f.uncontended >= uncontendedLimit {
+		*f = fairness{}
+	}
+}
+
+func (f *fairness) recordBusy() { f.uncontended = 0 }
+
+// delay returns how long to wait before the next request. It stops yielding once the
+// other clients have caught up.
+func (f *fairness) delay(now time.Time) time.Duration {
+	if f.yielding {
+		elapsed := now.Sub(f.updated)
+		theirs := elapsed
+		if f.turnsKnown {
+			theirs /= slowFactor
+		}
+		if theirs/time.Duration(f.contenders) >= f.lead || elapsed >= maxYield {
+			f.yielding, f.lead, f.updated, f.notBefore = false, 0, now, time.Time{}
+		}
+	}
+	return max(0, f.notBefore.Sub(now))
+}
+
+func (s *queueSet) yieldDelay(q *queue) time.Duration {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return q.fairness.delay(time.Now())
+}
+
+func (s *queueSet) recordWake(q *queue) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	q.fairness.recordFree(time.Now())
+}

@@ -1,0 +1,147 @@
+package engine
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
+)
+
+// Handle is one caller's reference to a hold, and the state behind a holdfast.Lease.
+// It must not point to the Lease, so that a leaked Lease can be garbage collected.
+type Handle struct {
+	hold   *hold
+	leaked atomic.Bool
+
+	// The fields below are guarded by hold.mu.
+	unlocked bool
+	cause    error // why the handle ended
+	contexts []boundContext
+	sweepAt  int // the number of contexts at which canceled ones are removed
+}
+
+// boundContext is a context that is canceled when its handle ends.
+type boundContext struct {
+	ctx    context.Context
+	cancel context.CancelCauseFunc
+}
+
+const minContextSweep = 64
+
+// firstHandle returns the first handle of a new hold. If the hold is unusable, it is
+// discarded. The error is ErrUnavailable if another attempt may succeed.
+func (h *hold) firstHandle() (*Handle, error) {
+	if left := h.remaining(); left < h.cfg.minUsable() {
+		h.discard()
+		return nil, fmt.Errorf("%w: the grant arrived with only %v of %v left; raise the TTL",
+			driver.ErrUnavailable, max(left, 0).Round(time.Millisecond), h.cfg.TTL)
+	}
+	hd, err := h.newHandle()
+	if err != nil {
+		h.discard()
+	}
+	if errors.Is(err, lockerr.ErrLost) {
+		err = fmt.Errorf("%w: the grant ended before it could be used: %v", driver.ErrUnavailable, err)
+	}
+	return hd, err
+}
+
+// newHandle adds a handle to h, or returns why h has ended.
+func (h *hold) newHandle() (*Handle, error) {
+	if err := h.err(); err != nil {
+		return nil, err
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.cause != nil {
+		return nil, h.cause
+	}
+	hd := &Handle{hold: h}
+	h.handles = append(h.handles, hd)
+	return hd, nil
+}
+
+// Reenter returns another handle on the same hold, or why the hold has ended.
+func (hd *Handle) Reenter() (*Handle, error) { return hd.hold.newHandle() }
+
+// Record returns the name, owner ID and token of the hold. Callers must not modify it.
+func (hd *Handle) Record() *driver.Hold { return &hd.hold.record }
+
+// Config returns the configuration that the hold was acquired with.
+func (hd *Handle) Config() HoldConfig { return hd.hold.cfg }
+
+// Values returns the context that the hold was acquired with, without its cancellation.
+func (hd *Handle) Values() context.Context { return hd.hold.values }
+
+// HeldError returns an error that names this hold as the holder.
+func (hd *Handle) HeldError(cause error) *HeldError { return hd.hold.heldError(cause) }
+
+// MarkLeaked records that the handle's lease was garbage collected. The runtime may
+// call it at any time, so it only sets a flag for the renewer.
+func (hd *Handle) MarkLeaked() { hd.leaked.Store(true) }
+
+// Err returns why the handle ended, or nil while the lock is held.
+func (hd *Handle) Err() error {
+	cause := hd.hold.err()
+	hd.hold.mu.Lock()
+	defer hd.hold.mu.Unlock()
+	if hd.cause != nil {
+		return hd.cause
+	}
+	return cause
+}
+
+// Deadline returns when the hold ends unless it is renewed.
+func (hd *Handle) Deadline() time.Time {
+	h := hd.hold
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	at, _ := h.endsAtLocked()
+	return h.engine.clock.ToSystem(at)
+}
+
+// Bind returns a child of parent that is canceled when the handle ends.
+func (hd *Handle) Bind(parent context.Context) (context.Context, context.CancelCauseFunc) {
+	ctx, cancel := context.WithCancelCause(parent)
+	hd.hold.mu.Lock()
+	cause := hd.cause
+	if cause == nil {
+		cause = hd.hold.cause
+	}
+	if cause == nil {
+		hd.addContextLocked(boundContext{ctx, cancel})
+	}
+	hd.hold.mu.Unlock()
+	if cause != nil {
+		cancel(cause)
+	}
+	return ctx, cancel
+}
+
+// addContextLocked adds c. It sometimes removes canceled contexts, because a long lease
+// can outlive any number of them.
+func (hd *Handle) addContextLocked(c boundContext) {
+	if len(hd.contexts) >= max(hd.sweepAt, minContextSweep) {
+		hd.contexts = slices.DeleteFunc(hd.contexts, func(c boundContext) bool { return c.ctx.Err() != nil })
+		hd.sweepAt = 2 * len(hd.contexts)
+	}
+	hd.contexts = append(hd.contexts, c)
+}
+
+// endLocked records the cause and returns the callbacks that cancel the contexts.
+func (hd *Handle) endLocked(cause error) callbacks {
+	if hd.cause == nil {
+		hd.cause = cause
+	}
+	var after callbacks
+	for _, c := range hd.contexts {
+		after = append(after, func() { c.cancel(cause) })
+	}
+	hd.contexts = nil
+	return after
+}

@@ -1,0 +1,164 @@
+package engine
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/internal/timerq"
+)
+
+// hold is the client's state for one grant. It only moves forward:
+//
+//	held ──► ended, with a cause ──► released, or passed to the reaper
+//
+// A hold ends at its deadline or at MaxHold, when the store reports it lost or revoked,
+// and on Close or Unlock. Only Unlock releases it, because the holder may still be
+// working. Without Unlock the lock expires.
+type hold struct {
+	// These fields do not change once another goroutine can see the hold.
+	engine     *Engine
+	cfg        HoldConfig
+	record     driver.Hold     // identifies the hold to the store
+	queue      *queue          // nil if no waiter took the hold
+	values     context.Context // the caller's context without its cancellation
+	requested  time.Time       // when the request was sent
+	granted    time.Time       // when the reply arrived, on the engine's clock
+	strayUntil time.Time       // see requester.strayUntil
+
+	timer timerq.Entry[*hold] // in the renewer's queue
+
+	mu             sync.Mutex // guards the fields below
+	validity       validity
+	cause          error     // why the hold ended; nil while it is held
+	handles        []*Handle // those that are not unlocked
+	leaked         bool      // every handle's lease was garbage collected
+	lossUnreported bool      // a Lost event is due
+	untracked      bool
+	renewal        renewalState
+	release        releaseState
+}
+
+// callbacks collects calls that must run after all mutexes are unlocked. These are
+// observers, and cancel functions, which can call into the contexts of other leases.
+type callbacks []func()
+
+func (c callbacks) run() {
+	for _, f := range c {
+		f()
+	}
+}
+
+// err returns why the hold ended, or nil while it is held. It reads the clock, because
+// timers fire late after a pause of the process.
+//
+// It leaves the Lost event to the renewer. User code gets here through any context
+// method, possibly while holding a mutex that its observer needs.
+func (h *hold) err() error {
+	now := h.engine.clock.Now()
+	h.mu.Lock()
+	after := h.endIfDueLocked(now)
+	cause := h.cause
+	h.mu.Unlock()
+	after.run()
+	return cause
+}
+
+// endsAtLocked returns when the hold ends unless it is renewed, and with which cause.
+func (h *hold) endsAtLocked() (time.Time, error) {
+	if h.cfg.MaxHold > 0 {
+		if limit := h.granted.Add(h.cfg.MaxHold); limit.Before(h.validity.deadline) {
+			return limit, lockerr.ErrMaxHold
+		}
+	}
+	return h.validity.deadline, lockerr.ErrLost
+}
+
+func (h *hold) endIfDueLocked(now time.Time) callbacks {
+	at, cause := h.endsAtLocked()
+	if h.cause != nil || now.Before(at) {
+		return nil
+	}
+	return h.endLocked(cause)
+}
+
+// end ends the hold and reports the loss, unless the hold has already ended.
+func (h *hold) end(cause error) {
+	h.mu.Lock()
+	var after callbacks
+	if h.cause == nil {
+		after = append(h.endLocked(cause), h.reportLossLocked()...)
+	}
+	h.mu.Unlock()
+	after.run()
+}
+
+// endLocked records the cause and ends the hold's extensions and handles.
+func (h *hold) endLocked(cause error) callbacks {
+	h.cause = cause
+	h.renewal.failExtensions(cause)
+	var after callbacks
+	for _, hd := range h.handles {
+		after = append(after, hd.endLocked(cause)...)
+	}
+	h.lossUnreported = h.release.phase == releaseNotSent && !h.leaked && len(h.handles) > 0
+	return after
+}
+
+// reportLossLocked returns the callback that emits the Lost event, at most once.
+func (h *hold) reportLossLocked() callbacks {
+	if !h.lossUnreported {
+		return nil
+	}
+	h.lossUnreported = false
+	cause := h.cause
+	return callbacks{func() { h.emit(Lost, cause) }}
+}
+
+// checkLeaksLocked ends the handles whose leases were garbage collected. A goroutine
+// may still wait on their Done channels, and their contexts may keep an outer lease
+// reachable. Once all handles have leaked, the hold is no longer renewed.
+func (h *hold) checkLeaksLocked() (after callbacks) {
+	all := len(h.handles) > 0
+	for _, hd := range h.handles {
+		if hd.leaked.Load() {
+			after = append(after, hd.endLocked(errLeaked)...)
+		} else {
+			all = false
+		}
+	}
+	if all && !h.leaked {
+		h.leaked = true
+		after = append(after, func() { h.emit(Leaked, nil) })
+	}
+	return after
+}
+
+// remaining returns the time until the deadline.
+func (h *hold) remaining() time.Duration {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.validity.deadline.Sub(h.engine.clock.Now())
+}
+
+// expiry returns the system time at which the lock expires unless it is renewed.
+func (h *hold) expiry() time.Time {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.engine.clock.ToSystem(h.validity.expiry)
+}
+
+// untrack removes the hold from the renewer, the hold set and its queue.
+func (h *hold) untrack(r driver.Released) {
+	h.mu.Lock()
+	first := !h.untracked
+	h.untracked = true
+	h.engine.renewer.timers.Remove(&h.timer)
+	h.mu.Unlock()
+	if first {
+		h.engine.holds.remove(h)
+		h.engine.queues.clearHeld(h, r)
+	}
+}

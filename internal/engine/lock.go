@@ -1,0 +1,171 @@
+package engine
+
+import (
+	"context"
+	"errors"
+	"sync/atomic"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/internal/timerq"
+)
+
+// Key identifies a lock and the way in which it is held.
+type Key struct {
+	Name string
+	Kind driver.Kind
+}
+
+// WaitLimits limits one call of Lock.
+type WaitLimits struct {
+	Deadline   time.Time     // zero means none
+	Patience   time.Duration // how long the store may be unavailable; negative means forever
+	MaxWaiters int           // 0 means no limit
+}
+
+// Lock waits in the lock's local queue until it acquires the lock, ctx is done or a
+// limit is reached.
+func (e *Engine) Lock(ctx context.Context, key Key, cfg HoldConfig, limits WaitLimits) (*Handle, error) {
+	var firstUnusable time.Time
+	for {
+		h, err := e.acquire(ctx, key, cfg, limits)
+		if err != nil {
+			return nil, err
+		}
+		handle, err := h.firstHandle()
+		if !errors.Is(err, driver.ErrUnavailable) {
+			return handle, err
+		}
+		// The grant arrived too late to use, which counts as an unavailable store.
+		if firstUnusable.IsZero() {
+			firstUnusable = time.Now()
+		} else if limits.Patience >= 0 && time.Since(firstUnusable) >= limits.Patience {
+			return nil, err
+		}
+	}
+}
+
+// acquire joins the queue and waits for one grant.
+func (e *Engine) acquire(ctx context.Context, key Key, cfg HoldConfig, limits WaitLimits) (*hold, error) {
+	// A caller cannot watch its limits during an inline request, so the request must
+	// time out before they do.
+	timeout := cfg.requestTimeout(e.timeout)
+	inline := e.canSendInline(ctx) &&
+		(limits.Deadline.IsZero() || time.Until(limits.Deadline) > timeout) &&
+		(limits.Patience < 0 || limits.Patience > timeout)
+	w, acq, err := e.queues.enqueue(ctx, key, cfg, limits.MaxWaiters, inline)
+	if err != nil {
+		return nil, err
+	}
+	if acq != nil {
+		acq.runInline(ctx)
+		select {
+		case r := <-w.ready:
+			return r.hold, r.err
+		default:
+		}
+	}
+	return e.await(ctx, w, limits)
+}
+
+// minPatienceCheck keeps a waiter with a very short Patience from spinning.
+const minPatienceCheck = 50 * time.Millisecond
+
+// await waits for w's result. If the wait ends first, it removes w from its queue.
+func (e *Engine) await(ctx context.Context, w *waiter, limits WaitLimits) (*hold, error) {
+	var deadline <-chan struct{}
+	if !limits.Deadline.IsZero() {
+		t := e.timers.After(time.Until(limits.Deadline))
+		defer t.Stop()
+		deadline = t.Fired()
+	}
+	for left := limits.Patience - time.Since(w.since); ; left = max(left, minPatienceCheck) {
+		if limits.Patience < 0 {
+			left = timerq.Never
+		}
+		patience := e.timers.After(left)
+		var cause error
+		select {
+		case r := <-w.ready:
+			patience.Stop()
+			return r.hold, r.err
+		case <-ctx.Done():
+			cause = lockerr.FromContext(ctx)
+		case <-deadline:
+			cause = context.DeadlineExceeded
+		case <-patience.Fired():
+			if left = e.queues.patienceLeft(w, limits.Patience); left > 0 {
+				continue
+			}
+			cause = driver.ErrUnavailable
+		}
+		patience.Stop()
+		err := e.queues.waitError(w, cause)
+		e.queues.cancel(w)
+		return nil, err
+	}
+}
+
+// TryLock sends one request for the lock, bypassing the local queue.
+func (e *Engine) TryLock(ctx context.Context, key Key, cfg HoldConfig) (*Handle, error) {
+	h, err := e.tryOnce(ctx, e.newRequester(key, cfg))
+	if busy, ok := errors.AsType[*driver.Busy](err); ok {
+		return nil, busyError(busy, time.Now(), nil)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return h.firstHandle()
+}
+
+// tryOnce sends one request. A grant that arrives after ctx is done is released.
+func (e *Engine) tryOnce(ctx context.Context, req *requester) (*hold, error) {
+	var decided atomic.Bool // set by the reply or by the cancellation, whichever is first
+	reply := make(chan result, 1)
+	run, caller := e.tasks.startAcquisition, context.Context(nil)
+	if e.canSendInline(ctx) {
+		run, caller = e.tasks.runAcquisition, ctx
+	}
+	started := run(func(context.Context) {
+		h, err := req.send(context.WithoutCancel(ctx), caller)
+		if err != nil {
+			req.abandon()
+		} else {
+			e.queues.setHeld(req.key, h)
+		}
+		if !decided.CompareAndSwap(false, true) && h != nil {
+			h.discard()
+		}
+		reply <- result{h, err}
+	})
+	if !started {
+		return nil, driver.ErrClosed
+	}
+	select {
+	case r := <-reply:
+		if r.err == nil || ctx.Err() == nil {
+			return r.hold, r.err
+		}
+	case <-ctx.Done():
+		if !decided.CompareAndSwap(false, true) {
+			if r := <-reply; r.err == nil {
+				return r.hold, nil
+			}
+		}
+	}
+	return nil, lockerr.FromContext(ctx)
+}
+
+// fastReply is the latency below which a cancelable caller sends requests inline.
+const fastReply = 5 * time.Millisecond
+
+// canSendInline reports whether the caller may send its request from its own goroutine.
+// That saves a goroutine switch, which can take as long as a request to a nearby store.
+//
+// A canceled caller must return at once, so the store must be able to abort the request.
+// An abort costs a connection and leaves the outcome unknown. It is risked only while
+// replies are fast, which makes it rare.
+func (e *Engine) canSendInline(ctx context.Context) bool {
+	return ctx.Done() == nil || e.leaver != nil && e.fast.Load()
+}

@@ -1,0 +1,162 @@
+package engine
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/backoff"
+	"github.com/holdfast-go/holdfast/internal/clock"
+	"github.com/holdfast-go/holdfast/internal/timerq"
+)
+
+// reaper releases, in the background, holds that the store may have but no caller
+// uses. Examples are a grant for a canceled caller and a hold whose release failed.
+// It drops an entry once the hold has expired, so the set stays bounded in an outage.
+type reaper struct {
+	store   driver.Store
+	timeout time.Duration
+	tasks   *taskGroup
+	emit    func(context.Context, Event)
+	timers  *timerq.Queue[*pendingRelease]
+	pending counter
+
+	mu           sync.Mutex // guards the fields below
+	closingSince time.Time  // zero until drain is called
+	inFlight     int
+	backlog      []*pendingRelease // due, but not yet sent
+}
+
+// pendingRelease is a hold to release. It is finished when the store confirms a release
+// that was sent after strayUntil, or when it has expired. Its times are system times.
+type pendingRelease struct {
+	record     driver.Hold
+	values     context.Context
+	strayUntil time.Time // see requester.strayUntil
+	expiry     time.Time
+	minHoldEnd time.Time             // the lock stays held until then
+	onReply    func(driver.Released) // if set, gets the first reply instead of the observer
+
+	timer        timerq.Entry[*pendingRelease]
+	failures     int
+	recheckDelay time.Duration
+}
+
+const (
+	// minRecheckDelay is the first delay before a release is repeated in case a stray
+	// request has arrived. It quadruples each time, as an arrival becomes less likely.
+	minRecheckDelay = 50 * time.Millisecond
+
+	// maxReaperRequests limits the releases in flight.
+	maxReaperRequests = 8
+)
+
+func newReaper(s driver.Store, timeout time.Duration, tasks *taskGroup, emit func(context.Context, Event)) *reaper {
+	r := &reaper{store: s, timeout: timeout, tasks: tasks, emit: emit}
+	r.timers = timerq.New(clock.Clock{}, tasks.start, r.dispatch)
+	return r
+}
+
+// add takes ownership of p and sends its first release at the given time.
+func (r *reaper) add(at time.Time, p *pendingRelease) {
+	if !p.strayUntil.IsZero() {
+		p.expiry = clock.Later(p.expiry, p.strayUntil.Add(p.record.TTL))
+	}
+	p.timer.Value = p
+	r.pending.add(1)
+	r.timers.Set(&p.timer, at, 0)
+}
+
+// dispatch appends due to the backlog and starts as many releases as the limit allows.
+func (r *reaper) dispatch(due []*pendingRelease) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.backlog = append(r.backlog, due...)
+	for len(r.backlog) > 0 && r.inFlight < maxReaperRequests {
+		r.startLocked(r.popLocked())
+	}
+	for now := time.Now(); len(r.backlog) > 0 && !now.Before(r.backlog[0].expiry); {
+		r.popLocked()
+		r.pending.add(-1)
+	}
+}
+
+func (r *reaper) popLocked() *pendingRelease {
+	p := r.backlog[0]
+	r.backlog[0], r.backlog = nil, r.backlog[1:]
+	return p
+}
+
+func (r *reaper) startLocked(p *pendingRelease) {
+	started := r.tasks.start(func(context.Context) {
+		r.send(p)
+		r.mu.Lock()
+		r.inFlight--
+		r.mu.Unlock()
+		r.dispatch(nil)
+	})
+	if started {
+		r.inFlight++
+	} else {
+		r.pending.add(-1)
+	}
+}
+
+// send sends one release and then finishes or reschedules p.
+func (r *reaper) send(p *pendingRelease) {
+	sent := time.Now()
+	ctx, cancel := context.WithTimeout(p.values, min(r.timeout, max(p.record.TTL/3, time.Millisecond)))
+	request := p.record
+	request.Rest = max(0, p.minHoldEnd.Sub(sent))
+	reply, err := r.store.Release(ctx, request)
+	cancel()
+	now := time.Now()
+	switch {
+	case err == nil && sent.Before(p.strayUntil):
+		next := p.strayUntil
+		// If this release found nothing, or only the known hold, the stray request has
+		// not arrived yet and may do so soon.
+		if !reply.Freed || p.onReply != nil {
+			p.recheckDelay = max(4*p.recheckDelay, minRecheckDelay)
+			next = clock.Earlier(now.Add(p.recheckDelay), next)
+		}
+		r.report(p, reply)
+		r.timers.Set(&p.timer, next, 0)
+	case err == nil:
+		r.report(p, reply)
+		r.pending.add(-1)
+	case !now.Before(p.expiry), r.drainTimedOut(p, now):
+		r.pending.add(-1)
+	default:
+		p.failures++
+		r.timers.Set(&p.timer, clock.Earlier(now.Add(backoff.Delay(p.failures)), p.expiry), 0)
+	}
+}
+
+func (r *reaper) report(p *pendingRelease, reply driver.Released) {
+	if p.onReply != nil {
+		p.onReply(reply)
+		p.onReply = nil
+		return
+	}
+	if reply.Freed {
+		r.emit(p.values, Event{Kind: ReleasedInBackground, Name: p.record.Name, Owner: p.record.Owner, Token: p.record.Token})
+	}
+}
+
+// drain waits until no release is pending or ctx is done.
+func (r *reaper) drain(ctx context.Context) error {
+	r.mu.Lock()
+	r.closingSince = time.Now()
+	r.mu.Unlock()
+	return r.pending.wait(ctx)
+}
+
+// drainTimedOut reports whether a closing client should let p expire. It retries for
+// one request timeout after both the start of drain and strayUntil.
+func (r *reaper) drainTimedOut(p *pendingRelease, now time.Time) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return !r.closingSince.IsZero() && now.Sub(clock.Later(r.closingSince, p.strayUntil)) >= r.timeout
+}

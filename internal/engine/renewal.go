@@ -1,0 +1,155 @@
+package engine
+
+import (
+	"errors"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/backoff"
+	"github.com/holdfast-go/holdfast/internal/clock"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
+)
+
+// renewalState is the progress of one hold's renewal. It is guarded by hold.mu.
+type renewalState struct {
+	inFlight   bool
+	failures   int       // consecutive
+	retryAt    time.Time // overrides validity.renewAt unless zero
+	extensions []*extension
+}
+
+// scheduleLocked sets the hold's timer to its next renewal or its end.
+func (h *hold) scheduleLocked() {
+	if h.untracked {
+		return
+	}
+	at, _ := h.endsAtLocked()
+	if h.cause != nil {
+		at = h.validity.deadline
+	}
+	if due, ok := h.nextRenewalLocked(); ok && due.Before(at) {
+		at = due
+	}
+	h.engine.renewer.timers.Set(&h.timer, at, h.suspendPoll())
+}
+
+// nextRenewalLocked returns when to send the next renewal, if there is to be one.
+func (h *hold) nextRenewalLocked() (time.Time, bool) {
+	switch {
+	case h.cause != nil || h.leaked || h.renewal.inFlight:
+		return time.Time{}, false
+	case len(h.renewal.extensions) > 0:
+		return time.Time{}, true // immediately
+	case h.cfg.NoRenew:
+		return time.Time{}, false
+	case !h.renewal.retryAt.IsZero():
+		return h.renewal.retryAt, true
+	}
+	return h.validity.renewAt, true
+}
+
+// suspendPoll returns how often to check for a suspend. It is half of the margin,
+// because the store may grant the lock again once the whole margin has passed.
+func (h *hold) suspendPoll() time.Duration {
+	if !h.engine.clock.CountsSuspend() {
+		return 0
+	}
+	return max(h.cfg.margin(h.cfg.TTL, 0)/2, 50*time.Millisecond)
+}
+
+// onTimer ends the hold if its time is up, and sets the next timer. It reports whether
+// a renewal is due within window, in which case the caller must send one.
+func (h *hold) onTimer(now time.Time, window time.Duration) bool {
+	h.mu.Lock()
+	after := h.checkLeaksLocked()
+	after = append(after, h.endIfDueLocked(now)...)
+	after = append(after, h.reportLossLocked()...)
+	pastDeadline := !now.Before(h.validity.deadline)
+	due, ok := h.nextRenewalLocked()
+	if !h.renewal.retryAt.IsZero() {
+		window = 0 // a retry keeps its delay
+	}
+	renew := ok && !pastDeadline && !due.After(now.Add(window))
+	h.renewal.inFlight = h.renewal.inFlight || renew
+	if !pastDeadline {
+		h.scheduleLocked()
+	}
+	h.mu.Unlock()
+	after.run()
+	if pastDeadline {
+		h.untrack(driver.Released{})
+	}
+	return renew
+}
+
+// renewRequest returns the request that renews h and serves its extensions. It returns
+// false if h ended while it was in the backlog.
+func (h *hold) renewRequest() (driver.Hold, bool) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.cause != nil {
+		return driver.Hold{}, false
+	}
+	request := h.record
+	for _, ext := range h.renewal.extensions {
+		request.TTL, ext.sent = max(request.TTL, ext.ttl), true
+	}
+	return request, true
+}
+
+// onRenewReply applies the store's reply to a renewal.
+func (h *hold) onRenewReply(v driver.Validity, suspended time.Duration, err error) {
+	h.mu.Lock()
+	h.renewal.inFlight = false
+	var after callbacks
+	switch {
+	case h.cause != nil: // a renewal that races with Unlock must not report a loss
+	case err == nil:
+		after = h.renewedLocked(h.cfg.validity(v, suspended))
+	case errors.Is(err, driver.ErrRevoked):
+		after = h.endLocked(driver.ErrRevoked)
+	case errors.Is(err, driver.ErrGone), errors.Is(err, driver.ErrKind), errors.Is(err, driver.ErrCorrupt):
+		after = h.endLocked(lostBecause(err))
+	default:
+		after = h.retryRenewalLocked(lockerr.FromStore(err))
+	}
+	after = append(after, h.reportLossLocked()...)
+	h.scheduleLocked()
+	h.mu.Unlock()
+	after.run()
+}
+
+// renewedLocked applies a confirmed renewal. The deadline never moves back, because an
+// earlier extension may reach further. If the process was paused, even the new deadline
+// may have passed.
+func (h *hold) renewedLocked(v validity) callbacks {
+	now := h.engine.clock.Now()
+	late := now.Sub(h.validity.renewAt) > h.cfg.TTL/3
+	h.validity = validity{
+		deadline: clock.Later(h.validity.deadline, v.deadline),
+		expiry:   clock.Later(h.validity.expiry, v.expiry),
+		renewAt:  clock.Later(h.validity.renewAt, v.renewAt),
+		skew:     v.skew,
+	}
+	if after := h.endIfDueLocked(now); h.cause != nil {
+		return after
+	}
+	h.renewal.failures, h.renewal.retryAt = 0, time.Time{}
+	if !h.validity.renewAt.After(now) { // a session store has no new heartbeat yet
+		h.renewal.retryAt = now.Add(h.cfg.maxRetryDelay())
+	}
+	h.renewal.completeExtensions()
+	if !late || h.cfg.NoRenew {
+		return nil
+	}
+	return callbacks{func() { h.emit(RenewedLate, nil) }}
+}
+
+// retryRenewalLocked plans a retry after an error that does not prove a loss.
+func (h *hold) retryRenewalLocked(err error) callbacks {
+	h.renewal.failures++
+	delay := min(backoff.Delay(h.renewal.failures), h.cfg.maxRetryDelay())
+	h.renewal.retryAt = h.engine.clock.Now().Add(delay)
+	h.renewal.failExtensions(err)
+	return callbacks{func() { h.emit(RenewalFailed, err) }}
+}

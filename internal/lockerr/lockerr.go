@@ -1,0 +1,99 @@
+// Package lockerr has the errors that the engine and the root package share.
+package lockerr
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/holdfast-go/holdfast/driver"
+)
+
+// The root package exports and documents these errors.
+var (
+	ErrHeld           = errors.New("held by another owner")
+	ErrTooManyWaiters = errors.New("too many waiters")
+	ErrLost           = errors.New("lock lost")
+	ErrMaxHold        = errors.New("maximum hold time reached")
+	ErrNotHeld        = errors.New("not held")
+	ErrInvalid        = errors.New("invalid")
+)
+
+// Invalid returns an error that matches ErrInvalid.
+func Invalid(format string, args ...any) error {
+	return fmt.Errorf("%w: "+format, append([]any{ErrInvalid}, args...)...)
+}
+
+// FromContext returns the error of a context that is done, joined with its cause. The
+// cause matters if the context belongs to a lease that was lost.
+func FromContext(ctx context.Context) error {
+	err, cause := ctx.Err(), context.Cause(ctx)
+	if cause == nil || errors.Is(err, cause) {
+		return err
+	}
+	return Join(err, cause)
+}
+
+// FromStore converts a store's error for callers. An unknown outcome becomes
+// ErrUnavailable, because the caller gains nothing from a request without a reply.
+// The result never matches a context error, which is reserved for the caller's context.
+func FromStore(err error) error {
+	for _, kind := range []error{
+		driver.ErrUnavailable, driver.ErrKind, driver.ErrCorrupt,
+		driver.ErrRefused, driver.ErrNotReplicated, driver.ErrClosed,
+	} {
+		if errors.Is(err, kind) {
+			return &StoreError{err}
+		}
+	}
+	return fmt.Errorf("%w: %v", driver.ErrUnavailable, err)
+}
+
+// StoreError matches everything that Err matches, except context errors.
+type StoreError struct{ Err error }
+
+func (e *StoreError) Error() string      { return e.Err.Error() }
+func (e *StoreError) As(target any) bool { return errors.As(e.Err, target) }
+
+func (e *StoreError) Is(target error) bool {
+	return !isContextError(target) && errors.Is(e.Err, target)
+}
+
+func isContextError(err error) bool {
+	return err == context.Canceled || err == context.DeadlineExceeded
+}
+
+// Join is like errors.Join, but its message is one line and it returns a single error
+// unwrapped.
+func Join(errs ...error) error {
+	var j joinError
+	for _, err := range errs {
+		if err != nil {
+			j.errs = append(j.errs, err)
+		}
+	}
+	switch len(j.errs) {
+	case 0:
+		return nil
+	case 1:
+		return j.errs[0]
+	}
+	return &j
+}
+
+type joinError struct{ errs []error }
+
+func (j *joinError) Unwrap() []error { return j.errs }
+
+func (j *joinError) Error() string {
+	parts := make([]string, len(j.errs))
+	for i, err := range j.errs {
+		parts[i] = err.Error()
+	}
+	// A store's error often quotes the context error that caused it.
+	if isContextError(j.errs[0]) && strings.Contains(parts[1], parts[0]) {
+		parts = parts[1:]
+	}
+	return strings.Join(parts, "; ")
+}

@@ -1,0 +1,51 @@
+// Package ownerid creates owner IDs and the forms of them that are safe to display.
+// A full owner ID is enough to release a lock, so it must never be printed.
+package ownerid
+
+import (
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/binary"
+	"encoding/hex"
+	"fmt"
+	"strconv"
+	"strings"
+)
+
+// NewClientID returns a random (version 4) UUID, the prefix of a client's owner IDs.
+func NewClientID() string {
+	var b [16]byte
+	rand.Read(b[:]) // never returns an error
+	b[6] = b[6]&0x0f | 0x40
+	b[8] = b[8]&0x3f | 0x80
+	return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:])
+}
+
+// New returns a unique owner ID. The suffix is random because a counter would repeat
+// in a cloned virtual machine.
+func New(clientID string) string {
+	var b [8]byte
+	rand.Read(b[:])
+	return clientID + ":" + strconv.FormatUint(binary.BigEndian.Uint64(b[:])>>1, 10)
+}
+
+// Short returns the 8-character display form of an owner ID.
+func Short(owner string) string {
+	client, _, ok := strings.Cut(owner, ":")
+	if ok && isUUID(client) {
+		return client[:8]
+	}
+	return Fingerprint(owner)[:8]
+}
+
+// isUUID distinguishes the client IDs of Holdfast and Redisson from the arbitrary
+// bytes that other libraries use.
+func isUUID(s string) bool {
+	return len(s) == 36 && strings.Count(s, "-") == 4 && strings.Trim(s, "0123456789abcdefABCDEF-") == ""
+}
+
+// Fingerprint returns a hash that identifies an owner ID without revealing it.
+func Fingerprint(owner string) string {
+	sum := sha256.Sum256([]byte(owner))
+	return hex.EncodeToString(sum[:8])
+}

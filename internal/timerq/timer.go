@@ -1,0 +1,83 @@
+package timerq
+
+import (
+	"context"
+	"time"
+
+	"github.com/holdfast-go/holdfast/internal/clock"
+)
+
+// Timers creates timers and timeout contexts that share one Queue. They are cheaper
+// than the runtime's for timeouts that rarely fire, because starting a runtime timer
+// can wake a thread.
+type Timers struct {
+	queue *Queue[chan struct{}]
+}
+
+// NewTimers returns a Timers that starts its goroutine with start.
+func NewTimers(start StartFunc) *Timers {
+	return &Timers{New(clock.Clock{}, start, func(due []chan struct{}) {
+		for _, c := range due {
+			close(c)
+		}
+	})}
+}
+
+// Timer closes a channel when it fires.
+type Timer struct {
+	at    time.Time
+	entry Entry[chan struct{}]
+	queue *Queue[chan struct{}]
+}
+
+// After returns a Timer that fires after d. The caller must stop it.
+func (ts *Timers) After(d time.Duration) *Timer {
+	t := &Timer{at: time.Now().Add(d), queue: ts.queue}
+	t.entry.Value = make(chan struct{})
+	ts.queue.Set(&t.entry, t.at, 0)
+	return t
+}
+
+// Fired returns a channel that is closed when t fires.
+func (t *Timer) Fired() <-chan struct{} { return t.entry.Value }
+
+// Stop prevents t from firing and reports whether it was still pending.
+func (t *Timer) Stop() bool { return t.queue.Remove(&t.entry) }
+
+// Context is a context.Context that is done when its Timer fires.
+type Context struct {
+	values context.Context
+	timer  *Timer
+}
+
+// WithTimeout returns a context that is done after d. It takes only values from its
+// parent, which must not be cancelable. The caller must stop it.
+func (ts *Timers) WithTimeout(values context.Context, d time.Duration) Context {
+	return Context{values, ts.After(d)}
+}
+
+// Stop frees the timer without canceling c.
+func (c Context) Stop() { c.timer.Stop() }
+
+// Cancel cancels c, unless it is done or was stopped.
+func (c Context) Cancel() {
+	if c.timer.Stop() {
+		close(c.timer.entry.Value)
+	}
+}
+
+func (c Context) Deadline() (time.Time, bool) { return c.timer.at, true }
+func (c Context) Done() <-chan struct{}       { return c.timer.Fired() }
+func (c Context) Value(key any) any           { return c.values.Value(key) }
+
+func (c Context) Err() error {
+	select {
+	case <-c.Done():
+		if time.Now().Before(c.timer.at) {
+			return context.Canceled
+		}
+		return context.DeadlineExceeded
+	default:
+		return nil
+	}
+}
