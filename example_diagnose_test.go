@@ -27,5 +27,5 @@ func ExampleClient_Diagnose() {
 		}
 	}
 	fmt.Println(found[0].Found)
-	// Output: none could lose a lock: locks live in this process, and end with it
+	// Output: nothing to configure; locks exist only in this process
 }
