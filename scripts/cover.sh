@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Prints the statement coverage that each package gets from its own gate tests, and
-# writes build/cover.html.
+# Prints the statement coverage of each package under the whole gate, and writes
+# build/cover.html.
 set -euo pipefail
 source "$(dirname "$0")/common.sh"
 source scripts/gotest.sh
@@ -8,5 +8,18 @@ source scripts/gotest.sh
 try_install gcc redis-server
 
 mkdir -p build
-gotest -coverprofile build/cover.out ./...
+product=$(go list . ./cmd/... ./driver/... ./holdfasttest ./internal/... ./store/... | grep -v '/test' | paste -sd, -)
+gotest -coverpkg "$product" -coverprofile build/cover.out ./... | sed 's/ (coverage: .*//'
 go tool cover -html build/cover.out -o build/cover.html
+
+# Each test binary reports every block, as "FILE:RANGE STATEMENTS COUNT".
+awk 'NR > 1 { size[$1] = $2; count[$1] += $3 }
+END {
+  for (block in size) {
+    pkg = block
+    sub("/[^/]*$", "", pkg)
+    total[pkg] += size[block]
+    if (count[block] > 0) covered[pkg] += size[block]
+  }
+  for (pkg in total) printf "%5.1f%% %s\n", 100 * covered[pkg] / total[pkg], pkg
+}' build/cover.out | sort -k 2

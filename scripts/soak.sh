@@ -24,7 +24,7 @@ try_install_servers() {
 # run_area AREA chains its steps with &&, because set -e has no effect in a condition.
 run_area() {
   case $1 in
-    core) try_install gcc && gotest_race "${flags[@]}" . ./driver/... ./holdfasttest/... ./store/memstore/... ;;
+    core) try_install gcc && gotest_race "${flags[@]}" . ./internal/{engine,clock,lockerr,storeurl} ./driver/... ./holdfasttest/... ./store/memstore/... ;;
     sqlite) try_install gcc unshare && gotest_race "${flags[@]}" ./store/sqlitestore/... ;;
     redis) try_install_servers && gotest_race "${flags[@]}" ./internal/testutil/... ./store/redisstore/... ;;
     quorum)
@@ -32,7 +32,7 @@ run_area() {
       try_install_servers && gotest_race "${flags[@]}" ./store/quorum/... &&
         gotest "${flags[@]}" -run '^TestSimulation' ./store/quorum/...
       ;;
-    cli) try_install_servers && gotest "${flags[@]}" ./cmd/... ./test/pause/... ;;
+    cli) try_install_servers && gotest "${flags[@]}" ./cmd/... ./internal/cli/... ./test/pause/... ;;
     cases) try_install_servers && gotest "${flags[@]}" ./test/cases/... ;;
     compat) try_install git redis-server && gotest "${flags[@]}" ./test/compat/... ;;
     interop) try_install redis-server python3 node npm javac mvn && (cd interop && gotest "${flags[@]}" -parallel 8 ./...) ;;

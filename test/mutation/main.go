@@ -1,7 +1,6 @@
-// Command mutation shows that the tests of the core can fail: it makes each of
-// a list of plausible mistakes in turn, without touching the tree, and runs the
-// gate tests, which must notice. It exits 1 if a mistake survives or no longer fits
-// the code.
+// Command mutation checks that the engine's gate tests catch a list of deliberate bugs.
+// It applies each through a build overlay, so the source tree does not change. It exits
+// with status 1 if a mutant survives or no longer matches the source.
 //
 //	go run ./test/mutation [-run REGEXP] [-v]
 package main
@@ -24,7 +23,7 @@ import (
 
 func main() {
 	only := flag.String("run", "", "try only mutants whose name matches this `regexp`")
-	verbose := flag.Bool("v", false, "print what the tests said")
+	verbose := flag.Bool("v", false, "print the test output")
 	flag.Parse()
 	if err := run(*only, *verbose); err != nil {
 		fmt.Fprintln(os.Stderr, "mutation:", err)
@@ -82,23 +81,23 @@ func run(only string, verbose bool) error {
 	return nil
 }
 
-var errSurvived = errors.New("survived: no test noticed")
+var errSurvived = errors.New("survived: no test failed")
 
-// verdict is how the tests noticed a mutant.
+// verdict holds the first failure and the output of the tests that caught a mutant.
 type verdict struct{ first, output string }
 
-// patience is how long the tests may hang before that counts as noticing.
-const patience = 45 * time.Second
+// testTimeout is how long the tests may hang before the mutant counts as caught.
+const testTimeout = 45 * time.Second
 
-// try runs the tests of the core with the mutant in place.
+// try runs the engine's tests with the mutant in place.
 func (m mutant) try(dir string) (verdict, error) {
 	overlay, err := m.overlay(dir)
 	if err != nil {
 		return verdict{}, err
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), 2*patience)
+	ctx, cancel := context.WithTimeout(context.Background(), 2*testTimeout)
 	defer cancel()
-	test := exec.CommandContext(ctx, "go", "test", "-overlay", overlay, "-count=1", "-vet=off", "-failfast", "-timeout", patience.String(), ".")
+	test := exec.CommandContext(ctx, "go", "test", "-overlay", overlay, "-count=1", "-vet=off", "-failfast", "-timeout", testTimeout.String(), "./"+engine)
 	out, err := test.CombinedOutput()
 	switch {
 	case err == nil:
@@ -136,7 +135,7 @@ func (m mutant) overlay(dir string) (string, error) {
 			text = string(b)
 		}
 		if !strings.Contains(text, e.old) {
-			return "", fmt.Errorf("%s no longer has %q: bring the mutant up to date", e.file, e.old)
+			return "", fmt.Errorf("%s no longer contains %q; update the mutant", e.file, e.old)
 		}
 		changed[e.file] = strings.ReplaceAll(text, e.old, e.new)
 	}
@@ -146,7 +145,7 @@ func (m mutant) overlay(dir string) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		replace[original] = filepath.Join(dir, name)
+		replace[original] = filepath.Join(dir, strings.ReplaceAll(name, "/", "_"))
 		if err := os.WriteFile(replace[original], []byte(text), 0o600); err != nil {
 			return "", err
 		}

@@ -1,155 +1,157 @@
 package main
 
-// mutant is a mistake that somebody could make in the core. Its edits are exact
-// pieces of the code, so that a mutant which no longer fits is noticed.
+// mutant is a plausible bug. Its edits quote the source exactly, so that an outdated
+// mutant is detected.
 type mutant struct {
-	name  string // the rule that it breaks
+	name  string
 	edits []edit
 }
 
+// edit replaces text in a file, whose path is relative to the module root.
 type edit struct{ file, old, new string }
+
+const engine = "internal/engine/"
 
 var mutants = []mutant{
 	{"the deadline counts from the reply", []edit{
-		{"validity.go", "sent := c.at(v.Sent, slept)", "sent := c.now()"},
+		{engine + "validity.go", "clock.FromSystem(v.Sent, suspended)", "clock.FromSystem(time.Now(), suspended)"},
 	}},
-	{"the margin is dropped", []edit{
-		{"validity.go", "return min(t.driftOf(ttl)+t.stop+early, ttl/2)", "return 0"},
+	{"the margin is ignored", []edit{
+		{engine + "validity.go", "return min(c.Drift(ttl)+c.StopTime+skew, ttl/2)", "return 0"},
 	}},
-	{"drift is not allowed for", []edit{
-		{"validity.go", "return min(t.driftOf(ttl)+t.stop+early, ttl/2)", "return min(t.stop+early, ttl/2)"},
+	{"drift is ignored", []edit{
+		{engine + "validity.go", "c.Drift(ttl)+c.StopTime+skew", "c.StopTime+skew"},
 	}},
-	{"suspend is not counted", []edit{
-		{"clock.go", "return t.Add(slept)", "return t"},
+	{"suspended time is ignored", []edit{
+		{"internal/clock/clock.go", "return t.Add(suspended)", "return t"},
 	}},
-	{"Extend does not ask the store", []edit{
-		{"extend.go", "if h.cause != nil || !h.span.deadline.Before(now.Add(d)) {", "if true {"},
+	{"Extend sends no request", []edit{
+		{engine + "extend.go", "if h.cause != nil || !h.validity.deadline.Before(now.Add(d)) {", "if true {"},
 	}},
-	{"a failed renewal is not tried again before the next is due", []edit{
-		{"renewer.go", "h.renewal.retryAt = h.c.clock.now().Add(pause)", "h.renewal.retryAt = h.c.clock.now().Add(pause + h.terms.ttl)"},
+	{"a failed renewal is not retried in time", []edit{
+		{engine + "renewal.go", "Now().Add(delay)", "Now().Add(delay + h.cfg.TTL)"},
 	}},
-	{"a hold that the store lost goes on", []edit{
-		{"renewer.go", "case errors.Is(err, driver.ErrGone), errors.Is(err, driver.ErrKind)", "case errors.Is(err, driver.ErrKind)"},
+	{"a hold continues after the store lost it", []edit{
+		{engine + "renewal.go", "errors.Is(err, driver.ErrGone), ", ""},
 	}},
-	{"a revocation is not told from other failures", []edit{
-		{"renewer.go", "case errors.Is(err, driver.ErrRevoked):", "case false:"},
+	{"a revocation is treated like any other error", []edit{
+		{engine + "renewal.go", "case errors.Is(err, driver.ErrRevoked):", "case false:"},
 	}},
-	{"renewal goes on after unlock", []edit{
-		{"renewer.go", "	if h.left {\n		return\n	}\n", ""},
-		{"renewer.go", "	if h.cause != nil {\n		at = h.span.deadline\n	}\n", ""},
-		{"renewer.go", "case h.cause != nil || h.orphan || h.renewal.inFlight:", "case h.renewal.inFlight:"},
-		{"renewer.go", "		if h.cause == nil {\n			d := h.d", "		{\n			d := h.d"},
-		{"hold.go", "	h.c.renewer.agenda.drop(&h.entry)\n", "	h.c.renewer.schedule(h)\n"},
+	{"renewal continues after Unlock", []edit{
+		{engine + "renewal.go", "if h.untracked {", "if false {"},
+		{engine + "renewal.go", "if h.cause != nil {", "if false {"},
+		{engine + "renewal.go", "h.cause != nil || h.leaked || ", ""},
+		{engine + "hold.go", "h.engine.renewer.timers.Remove(&h.timer)", "h.scheduleLocked()"},
 	}},
-	{"loss releases the lock", []edit{
-		{"hold.go", "	h.cause = cause\n	h.renewal.fail(cause)", "	h.cause = cause\n	go h.c.store.Release(h.values, h.d)\n	h.renewal.fail(cause)"},
+	{"a loss releases the lock", []edit{
+		{engine + "hold.go", "h.cause = cause\n", "h.cause = cause\ngo h.engine.store.Release(h.values, h.record)\n"},
 	}},
 	{"Context().Err waits for the timer", []edit{
-		{"context.go", "	c.live()\n	return c.Context.Err()", "	return c.Context.Err()"},
+		{"context.go", "c.checkHeld()\n\treturn", "return"},
 		{"context.go", "cause != nil && c.Context.Err() == nil", "false"},
-		{"hold.go", "	then := h.endDue(now)\n	cause := h.cause\n", "	var then after\n	cause := h.cause\n	_ = now\n"},
+		{engine + "hold.go", "after := h.endIfDueLocked(now)", "var after callbacks\n_ = now"},
 	}},
 	{"MaxHold is ignored", []edit{
-		{"hold.go", "if h.terms.maxHold > 0 {", "if false {"},
+		{engine + "hold.go", "if h.cfg.MaxHold > 0 {", "if false {"},
 	}},
-	{"AtLeast is not kept", []edit{
-		{"release.go", "d.Rest = max(0, h.terms.atLeast-now.Sub(h.granted))", "d.Rest = 0"},
+	{"AtLeast is ignored", []edit{
+		{engine + "release.go", "max(0, h.cfg.MinHold-now.Sub(h.granted))", "0"},
 	}},
-	{"a grant with no time left is handed out", []edit{
-		{"hold.go", "if !h.terms.late(left) {", "if true {"},
+	{"a grant with no time left reaches the caller", []edit{
+		{engine + "handle.go", "left < h.cfg.minUsable()", "false"},
 	}},
-	{"a grant for a caller who left is kept", []edit{
-		{"acquire.go", "if !taken.CompareAndSwap(false, true) && h != nil {", "if false {"},
+	{"a grant for a canceled TryLock is kept", []edit{
+		{engine + "lock.go", "if !decided.CompareAndSwap(false, true) && h != nil {", "if false {"},
 	}},
-	{"a grant that crosses a cancellation is kept", []edit{
-		{"queue.go", "g.hold.decline()", "_ = 0"},
+	{"a grant that races with a cancellation is kept", []edit{
+		{engine + "queue.go", "r.hold.discard()", ""},
 	}},
-	{"an unanswered acquire is not given back", []edit{
-		{"acquire.go", "	if a.uncertain.IsZero() {\n		return\n	}\n", "	if true {\n		return\n	}\n"},
+	{"an acquire without a reply is not released", []edit{
+		{engine + "requester.go", "if r.strayUntil.IsZero() {", "if true {"},
 	}},
-	{"nothing is released after a copy of an acquire may arrive", []edit{
-		{"reaper.go", "case err == nil && sent.Before(g.again):", "case false:"},
+	{"a release is not repeated for a stray request", []edit{
+		{engine + "reaper.go", "case err == nil && sent.Before(p.strayUntil):", "case false:"},
 	}},
-	{"an owner acquires again after a give-back", []edit{
-		{"acquire.go", "		x.attempts.giveUp()\n		x.attempts = nil\n", "		x.attempts.giveUp()\n"},
-		{"acquire.go", "owner: newOwner(c.id)", "owner: c.id + \":1\""},
+	{"an abandoned owner ID is reused", []edit{
+		{engine + "acquisition.go", "a.requester = nil\n", "\n"},
+		{engine + "requester.go", "ownerid.New(e.clientID)", `ownerid.New(e.clientID)[:36] + ":1"`},
 	}},
-	{"Unlock needs a live caller", []edit{
-		{"queue.go", "ctx: context.WithoutCancel(ctx), since", "ctx: ctx, since"},
+	{"Unlock depends on the caller's context", []edit{
+		{engine + "queue.go", "context.WithoutCancel(ctx)", "ctx"},
 	}},
-	{"an unconfirmed release is forgotten", []edit{
-		{"release.go", "		h.c.reaper.add(h.giveBack(now, h.lateOutcome))\n", ""},
+	{"an unconfirmed release is not retried", []edit{
+		{engine + "release.go", "h.engine.reaper.add(time.Now(), h.newPendingRelease(h.saveReaperReply))", ""},
 	}},
-	{"a repeated release never doubts", []edit{
-		{"release.go", "case err == nil && !o.r.Freed && o.r.Token != h.d.Token:", "case false:"},
+	{"a repeated Unlock ignores a newer token", []edit{
+		{engine + "release.go", "case !reply.Freed && reply.Token != h.record.Token:", "case false:"},
 	}},
-	{"a release that found nothing counts", []edit{
-		{"release.go", "case err == nil && !o.r.Freed && !again:", "case false:"},
+	{"a release that found no hold succeeds", []edit{
+		{engine + "release.go", "case !reply.Freed && !retry:", "case false:"},
 	}},
-	{"contexts enter again by default", []edit{
+	{"locks are reentrant by default", []edit{
 		{"mutex.go", "if !m.opts.Reentrant {", "if false {"},
 	}},
 	{"the first of several unlocks releases", []edit{
-		{"release.go", "others := len(h.handles) > 0", "others := false"},
+		{engine + "release.go", "last := len(h.handles) == 0", "last := true"},
 	}},
-	{"Do keeps a loss to itself", []edit{
-		{"do.go", "	if cause == nil {\n		return err\n	}\n", "	if true {\n		return err\n	}\n"},
+	{"Do does not report a loss", []edit{
+		{"do.go", "if cause == nil {", "if true {"},
 	}},
-	{"Do fails when its release is not confirmed", []edit{
-		{"do.go", "case cause == nil && errors.Is(released, ErrLost):", "case cause == nil && released != nil:"},
+	{"Do fails if its release is not confirmed", []edit{
+		{"do.go", "errors.Is(unlockErr, ErrLost)", "unlockErr != nil"},
 	}},
-	{"waiters are not told of a local release", []edit{
-		{"queue.go", "	qs.proceed(q)\n	qs.drop(q)\n	qs.mu.Unlock()\n	if stood", "	qs.drop(q)\n	qs.mu.Unlock()\n	if stood"},
+	{"a local release does not wake waiters", []edit{
+		{engine + "queue.go", "s.maybeAcquireLocked(q)\n\ts.maybeRemoveLocked(q)", "s.maybeRemoveLocked(q)"},
 	}},
-	{"a client never stands back", []edit{
-		{"share.go", "begins := !s.modest && s.ahead == greedy", "begins := false"},
+	{"a client never yields", []edit{
+		{engine + "fairness.go", "!f.yielding && f.lead == maxLead", "false"},
 	}},
-	{"a client that takes turns with another keeps a third out", []edit{
-		{"share.go", "max(s.all, r.Waiters+1, 2)", "2"},
+	{"two clients that take turns starve a third", []edit{
+		{engine + "fairness.go", "max(f.contenders, r.Waiters+1, 2)", "2"},
 	}},
-	{"a grant goes to whoever waits first", []edit{
-		{"queue.go", "		if w.terms != h.terms {\n			continue\n		}\n", ""},
+	{"a grant goes to a waiter with other options", []edit{
+		{engine + "queue.go", "if w.cfg != h.cfg {", "if false {"},
 	}},
-	{"a silent store is waited for in vain", []edit{
-		{"mutex.go", "			cause = ErrUnavailable\n", "			continue\n"},
+	{"Patience is ignored", []edit{
+		{engine + "lock.go", "cause = driver.ErrUnavailable", "continue"},
 	}},
-	{"Close leaves leases alive", []edit{
-		{"close.go", "		h.end(ErrClosed)\n	}\n	c.err", "		_ = h\n	}\n	c.err"},
+	{"Close does not end leases", []edit{
+		{engine + "close.go", "h.end(driver.ErrClosed)", "_, _ = h, driver.ErrClosed"},
 	}},
-	{"a forgotten lease is renewed for ever", []edit{
-		{"lease.go", "x.leaked.Store(true)", "x.leaked.Store(false)"},
+	{"a leaked lease is renewed forever", []edit{
+		{engine + "handle.go", "hd.leaked.Store(true)", ""},
 	}},
-	{"a hold has a goroutine of its own", []edit{
-		{"client.go", "	c.renewer.schedule(h)\n", "	c.renewer.schedule(h)\n	c.start(func(ctx context.Context) { <-ctx.Done() })\n"},
+	{"each hold has its own goroutine", []edit{
+		{engine + "engine.go", "h.scheduleLocked()\n", "h.scheduleLocked()\ne.tasks.start(func(ctx context.Context) { <-ctx.Done() })\n"},
 	}},
-	{"each waiter asks the store itself", []edit{
-		{"queue.go", "q.held != nil || q.asking {", "q.held != nil {"},
+	{"each waiter sends its own requests", []edit{
+		{engine + "queue.go", "q.held != nil || q.acquiring {", "q.held != nil {"},
 	}},
-	{"any name will do", []edit{
-		{"options.go", "	if err := driver.CheckName(name); err != nil {", "	if err := driver.CheckName(\"k\"); err != nil {"},
+	{"names are not validated", []edit{
+		{"options.go", "driver.CheckName(name)", `driver.CheckName("k")`},
 	}},
-	{"a caller who leaves waits for its own request", []edit{
-		{"acquire.go", "			ctx.hasten()\n", ""},
+	{"an inline request ignores cancellation", []edit{
+		{engine + "requester.go", "ctx.Cancel()", ""},
 	}},
-	{"a caller with little patience waits for its own request", []edit{
-		{"mutex.go", "(patience < 0 || patience > most)", "true"},
+	{"an inline request ignores Patience", []edit{
+		{engine + "lock.go", "(limits.Patience < 0 || limits.Patience > timeout)", "true"},
 	}},
-	{"a caller waits for its own request for longer than it wants to wait", []edit{
-		{"mutex.go", "(limit.IsZero() || time.Until(limit) > most)", "true"},
+	{"an inline request ignores Wait", []edit{
+		{engine + "lock.go", "(limits.Deadline.IsZero() || time.Until(limits.Deadline) > timeout)", "true"},
 	}},
-	{"what a late acquire took is kept until no more can come", []edit{
-		{"reaper.go", "if !released.Freed || g.confirmed != nil {", "if false {"},
+	{"the reaper does not check early for a stray request", []edit{
+		{engine + "reaper.go", "if !reply.Freed || p.onReply != nil {", "if false {"},
 	}},
-	{"what was given back is taken for what is late", []edit{
-		{"reaper.go", "if !released.Freed || g.confirmed != nil {", "if !released.Freed {"},
+	{"the reaper mistakes a known hold for a stray one", []edit{
+		{engine + "reaper.go", "if !reply.Freed || p.onReply != nil {", "if !reply.Freed {"},
 	}},
-	{"a request without an answer does not end", []edit{
-		{"request.go", "			close(p)\n", "			_ = p\n"},
+	{"requests never time out", []edit{
+		{"internal/timerq/timer.go", "close(c)\n", "_ = c\n"},
 	}},
-	{"an unlock that gets no answer keeps its caller", []edit{
-		{"release.go", "h.c.deadlines.request(h.values, bound)", "h.c.deadlines.request(h.values, bound+time.Hour)"},
+	{"Unlock does not time out", []edit{
+		{engine + "release.go", "WithTimeout(h.values, timeout)", "WithTimeout(h.values, timeout+time.Hour)"},
 	}},
-	{"each hold is renewed by itself", []edit{
-		{"validity.go", "return t.ttl / 6", "return 0"},
+	{"renewals are not batched", []edit{
+		{engine + "validity.go", "return c.TTL / 6", "return 0"},
 	}},
 }
