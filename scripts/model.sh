@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Checks the model of the quorum's protocol in store/quorum/model: that it keeps
-# its promises, and that the checker notices when any one of its rules is missing.
+# Checks with Spin that the quorum model keeps its invariants, and that it violates
+# one when any rule of the protocol is removed.
 set -euo pipefail
 source "$(dirname "$0")/common.sh"
 
@@ -10,72 +10,70 @@ model=$PWD/store/quorum/model
 work=$(mktemp -d "${TMPDIR:-/tmp}/holdfast-model.XXXXXX")
 trap 'rm -rf "$work"' EXIT
 
-# search NAME OPTIONS [FLAGS] moves to a folder of its own, where it builds the
-# checker and looks through all states of the model with OPTIONS. FLAGS are for the
-# C compiler. The file report tells what it saw.
+# search NAME SPIN_OPTIONS [CFLAG] changes to a new directory, builds the checker there
+# and explores the model's states. It writes the result to the file "report".
 search() {
   mkdir "$work/$1"
-  cd "$work/$1" || die "no folder for the checker"
+  cd "$work/$1" || die "cannot enter $work/$1"
   cp "$model"/*.pml .
-  # shellcheck disable=SC2086 # options are words
-  spin -a $2 quorum.pml >spin.log || die "spin does not understand the model:" "$(cat spin.log)"
+  # shellcheck disable=SC2086 # the options are separate words
+  spin -a $2 quorum.pml >spin.log || die "spin cannot parse the model:" "$(cat spin.log)"
   gcc -O2 -w -DSAFETY ${3:+"$3"} -o pan pan.c || die "the checker does not compile"
-  # By bitstate a state is a few of 2^30 bits, 128 MB: with fewer, many would seem to
-  # have been visited.
+  # A bitstate search needs 2^30 bits (128 MB) to keep hash collisions rare.
   local bits=24
   [[ ${3:-} != -DBITSTATE ]] || bits=30
   ./pan -E -m100000 -w$bits >report
-  grep -q 'errors: [0-9]' report || die "the checker gave up:" "$(cat report)"
+  grep -q 'errors: [0-9]' report || die "the checker did not finish:" "$(cat report)"
 }
 
-# say WHAT prints it with the number of states that were visited.
-say() { printf '%-52s %9d states\n' "$1" "$(awk '/states, stored/ { print $1 }' report)"; }
+# summarize TEXT prints TEXT and the number of visited states.
+summarize() { printf '%-52s %9d states\n' "$1" "$(awk '/states, stored/ { print $1 }' report)"; }
 
-# holds NAME WHAT OPTIONS [FLAGS] wants all promises kept.
-holds() (
+# expect_safe NAME DESCRIPTION SPIN_OPTIONS [CFLAG] fails if an invariant is violated.
+expect_safe() (
   search "$1" "$3" "${4:-}"
   if ! grep -q 'errors: 0' report; then
     # shellcheck disable=SC2086
-    die "the model breaks a promise ($3):" "$(spin $3 -t -w quorum.pml | grep -E 'client|a node|assertion')"
+    die "the model violates an invariant ($3):" "$(spin $3 -t -w quorum.pml | grep -E 'client|a node|assertion')"
   fi
-  ! grep -q 'search depth too small' report || die "$2: the search was cut off: raise -m in scripts/model.sh"
-  awk '/hash factor/ && $3 < 100 { exit 1 }' report || die "$2: too many states for the bits there are: raise them in scripts/model.sh"
-  say "$2"
+  ! grep -q 'search depth too small' report || die "$2: the search reached its depth limit; raise -m in scripts/model.sh"
+  awk '/hash factor/ && $3 < 100 { exit 1 }' report || die "$2: the hash table is too small; raise bits in scripts/model.sh"
+  summarize "$2"
 )
 
-# breaks RULE [OPTIONS] leaves out a rule, and wants a promise broken.
-breaks() (
+# expect_violation MACRO [SPIN_OPTIONS] removes a rule and fails if the model stays safe.
+expect_violation() (
   search "$1" "-D$1 ${2:-}"
-  grep -q 'assertion violated' report || die "$1 breaks no promise: the model does not show why there is a rule against it"
-  say "$1 breaks a promise, after"
+  grep -q 'assertion violated' report || die "$1 violates no invariant, so the model does not justify the rule"
+  summarize "$1 violates an invariant after"
 )
 
-forgetful="-DACQUISITIONS=1 -DTOKENS=3 -DRESTARTS=1"
+data_loss="-DACQUISITIONS=1 -DTOKENS=3 -DRESTARTS=1"
 
 rules() {
-  breaks OLDER_VOTES &&
-    breaks OWNER_REUSED &&
-    breaks TOKEN_TWICE &&
-    breaks NO_QUARANTINE "$forgetful" &&
-    breaks NO_FLOOR "$forgetful" &&
-    breaks FLOOR_EARLY "$forgetful"
+  expect_violation OLDER_VOTES &&
+    expect_violation OWNER_REUSED &&
+    expect_violation TOKEN_TWICE &&
+    expect_violation NO_QUARANTINE "$data_loss" &&
+    expect_violation NO_FLOOR "$data_loss" &&
+    expect_violation FLOOR_EARLY "$data_loss"
 }
 
-two() {
-  holds two "2 clients, 2 acquisitions each" "" &&
-    holds steps "the same with clocks that step: tokens alone" "-DCLOCKS_STEP -DROUNDS=2"
+first_half() {
+  expect_safe two "2 clients, 2 acquisitions each" "" &&
+    expect_safe steps "the same with clock jumps, checking only tokens" "-DCLOCKS_STEP -DROUNDS=2"
 }
 
-more() {
-  holds forgetful "2 clients, a node that forgets" "$forgetful" &&
-    holds three "3 clients, by bitstate" "-DCLIENTS=3 -DACQUISITIONS=1 -DROUNDS=2 -DTOKENS=5" -DBITSTATE
+second_half() {
+  expect_safe data_loss "2 clients, a node that loses its data" "$data_loss" &&
+    expect_safe three "3 clients, by bitstate" "-DCLIENTS=3 -DACQUISITIONS=1 -DROUNDS=2 -DTOKENS=5" -DBITSTATE
 }
 
-# all searches on two processors.
+# all splits the searches between two processors.
 all() {
-  two &
-  more && wait $!
+  first_half &
+  second_half && wait $!
 }
 
-stage "leave out each rule" rules
+stage "remove each rule" rules
 stage "search all states" all
