@@ -10,8 +10,7 @@ import (
 	"github.com/holdfast-go/holdfast/store/memstore"
 )
 
-// The benchmarks run over a store that costs next to nothing, so that what they
-// measure is the core.
+// The benchmarks use the memory store so that they mostly measure the engine.
 
 func benchClient(b *testing.B, s *memstore.Server) *holdfast.Client {
 	b.Helper()
@@ -68,7 +67,7 @@ func BenchmarkDo(b *testing.B) {
 	}
 }
 
-// Many goroutines want one name, within one client and spread over several.
+// Many goroutines contend for one lock, in one client or across several.
 func BenchmarkContended(b *testing.B) {
 	const goroutines = 64
 	for _, clients := range []int{1, 4} {
@@ -96,7 +95,7 @@ func BenchmarkContended(b *testing.B) {
 	}
 }
 
-// A check is what a holder does most often.
+// Check is a holder's most frequent call.
 func BenchmarkCheck(b *testing.B) {
 	l, err := benchClient(b, memstore.NewServer()).Mutex("k", nil).Lock(b.Context())
 	if err != nil {

@@ -15,7 +15,7 @@ func openBroken(context.Context, string, *holdfast.Options) (*holdfast.Client, e
 	return nil, holdfast.ErrUnavailable
 }
 
-// A URL that leads nowhere is one clear error, without the password in it.
+// An unusable URL produces a clear error that does not contain the password.
 func TestOpenErrors(t *testing.T) {
 	for _, c := range []struct {
 		url  string
@@ -54,14 +54,14 @@ func TestOpenErrors(t *testing.T) {
 		}
 		for _, part := range c.text {
 			if !strings.Contains(err.Error(), part) {
-				t.Errorf("Open %q: %v: does not say %q", c.url, err, part)
+				t.Errorf("Open %q: %v: does not contain %q", c.url, err, part)
 			}
 		}
 		if len(c.url) > 1 && strings.Count(err.Error(), c.url) > 1 {
-			t.Errorf("Open %q: %v: names the URL twice", c.url, err)
+			t.Errorf("Open(%q) = %v, which repeats the URL", c.url, err)
 		}
 		if strings.Contains(err.Error(), "secret") {
-			t.Errorf("Open %q: %v: shows the password", c.url, err)
+			t.Errorf("Open(%q) = %v, which exposes the password", c.url, err)
 		}
 	}
 }
@@ -69,13 +69,13 @@ func TestOpenErrors(t *testing.T) {
 func TestRegisterTwicePanics(t *testing.T) {
 	defer func() {
 		if recover() == nil {
-			t.Error("the second store of a scheme was not refused")
+			t.Error("registering a scheme twice did not panic")
 		}
 	}()
 	holdfast.Register("broken", openBroken)
 }
 
-// Open and the constructor give a client of the same kind.
+// Open returns the same kind of client as the store's constructor.
 func TestOpenMemory(t *testing.T) {
 	c, err := holdfast.Open(t.Context(), "memory:", &holdfast.Options{Label: "x"})
 	if err != nil {
@@ -87,6 +87,6 @@ func TestOpenMemory(t *testing.T) {
 	}
 	_, err = holdfast.Open(t.Context(), "memory:", &holdfast.Options{Timeout: -1})
 	if !errors.Is(err, holdfast.ErrInvalid) {
-		t.Errorf("bad options: %v", err)
+		t.Errorf("Open with invalid options = %v, want ErrInvalid", err)
 	}
 }

@@ -14,11 +14,11 @@ import (
 	"github.com/holdfast-go/holdfast/driver/drivertest"
 )
 
-// networks are ways in which a store's requests and replies fare. Delays are
-// multiples of 20 ms, so that a cancellation every 10 ms meets each await point
-// of a call both on an edge and between two.
+// networks maps names to fault generators. Delays are multiples of 20 ms, so
+// canceling at 10 ms steps interrupts a call both during and at the end of each
+// delay.
 var networks = map[string]func(r *rand.Rand) drivertest.Fault{
-	"fair": func(*rand.Rand) drivertest.Fault { return drivertest.Fault{} },
+	"healthy": func(*rand.Rand) drivertest.Fault { return drivertest.Fault{} },
 	"slow": func(*rand.Rand) drivertest.Fault {
 		return drivertest.Fault{Before: 20 * time.Millisecond, After: 20 * time.Millisecond}
 	},
@@ -34,7 +34,7 @@ var networks = map[string]func(r *rand.Rand) drivertest.Fault{
 			time.Duration(r.IntN(100)) * 20 * time.Millisecond,
 		}}
 	},
-	"anything": func(r *rand.Rand) drivertest.Fault {
+	"mixed faults": func(r *rand.Rand) drivertest.Fault {
 		f := drivertest.Fault{
 			Before:    time.Duration(r.IntN(4)) * 20 * time.Millisecond,
 			After:     time.Duration(r.IntN(4)) * 20 * time.Millisecond,
@@ -47,14 +47,14 @@ var networks = map[string]func(r *rand.Rand) drivertest.Fault{
 	},
 }
 
-// Whenever a caller leaves Lock or Do, it is gone at once, and a while later so
-// is everything that it had asked for.
+// A canceled acquire returns immediately at any point, and any hold that it
+// requested is eventually released.
 func TestCancelAnywhere(t *testing.T) {
 	for name, network := range networks {
 		for _, held := range []bool{false, true} {
 			for at := time.Duration(0); at <= 300*time.Millisecond; at += 10 * time.Millisecond {
 				t.Run(fmt.Sprintf("%s/held=%v/%v", name, held, at), func(t *testing.T) {
-					inBubble(t, func(w *world) { cancelAt(w, network, held, at) })
+					inBubble(t, func(e *env) { cancelAt(e, network, held, at) })
 				})
 			}
 		}
@@ -63,15 +63,15 @@ func TestCancelAnywhere(t *testing.T) {
 
 const cancelTTL = 3 * time.Second
 
-func cancelAt(w *world, network func(*rand.Rand) drivertest.Fault, held bool, at time.Duration) {
-	if held { // somebody else has it for part of the time
-		l := w.lock(w.open(nil), "k", nil)
+func cancelAt(e *env, network func(*rand.Rand) drivertest.Fault, held bool, at time.Duration) {
+	if held { // another client holds the lock at first
+		l := e.lock(e.open(nil), "k", nil)
 		time.AfterFunc(110*time.Millisecond, func() { l.Unlock() })
 	}
 	synctest.Wait()
-	idle := w.goroutines()
-	a := w.open(nil)
-	a.Holder(w.Context(), "k") // any answer will do for the first contact
+	idle := e.goroutines()
+	a := e.open(nil)
+	a.Holder(e.Context(), "k") // any reply counts as first contact
 	a.net.Plan(func(c drivertest.Call) drivertest.Fault {
 		return network(rand.New(rand.NewPCG(uint64(c.N), uint64(at))))
 	})
@@ -105,41 +105,40 @@ func cancelAt(w *world, network func(*rand.Rand) drivertest.Fault, held bool, at
 	time.Sleep(at)
 	synctest.Wait()
 	cancel()
-	asked := time.Now()
+	canceledAt := time.Now()
 	for range calls {
 		what := <-returned
-		if late := time.Since(asked); late > 0 {
-			w.Errorf("%s returned %v after its context ended", what, late)
+		if late := time.Since(canceledAt); late > 0 {
+			e.Errorf("%s returned %v after its context ended", what, late)
 		}
 	}
-	time.Sleep(3*cancelTTL + time.Second) // NotAfter + TTL, and the last copies
+	time.Sleep(3*cancelTTL + time.Second) // covers NotAfter + TTL and the last duplicates
 	synctest.Wait()
 	if n := engineOf(a.Client).Holds(); n > 0 {
-		w.Errorf("%d holds are left", n)
+		e.Errorf("%d holds are left", n)
 	}
 	if n := engineOf(a.Client).PendingReleases(); n > 0 {
-		w.Errorf("%d give-backs are left", n)
+		e.Errorf("%d background releases are left", n)
 	}
 	if n := engineOf(a.Client).Queues(); n > 0 {
-		w.Errorf("%d local queues are left", n)
+		e.Errorf("%d local queues are left", n)
 	}
-	if !w.free("k") {
-		w.Error("the name is still taken")
+	if !e.free("k") {
+		e.Error("lock is still held")
 	}
-	// The goroutines of the renewer, the reaper and the deadlines are the client's
-	// until Close.
-	if n := w.goroutines() - idle; n > 3 {
-		w.Errorf("%d goroutines are left", n)
+	// The renewer, reaper and timer queue goroutines run until Close.
+	if n := e.goroutines() - idle; n > 3 {
+		e.Errorf("%d goroutines are left", n)
 	}
 }
 
-// Do whose context ends while it waits does not run its function; while it
-// works, the function's context ends.
+// If the context ends while Do is waiting, the function does not run. If it ends
+// later, the function's context ends too.
 func TestCancelDo(t *testing.T) {
 	for at := time.Duration(0); at <= 200*time.Millisecond; at += 10 * time.Millisecond {
 		t.Run(at.String(), func(t *testing.T) {
-			inBubble(t, func(w *world) {
-				a := w.open(nil)
+			inBubble(t, func(e *env) {
+				a := e.open(nil)
 				a.net.Plan(func(drivertest.Call) drivertest.Fault {
 					return drivertest.Fault{Before: 40 * time.Millisecond, After: 40 * time.Millisecond}
 				})
@@ -151,47 +150,47 @@ func TestCancelDo(t *testing.T) {
 					<-ctx.Done()
 					return ctx.Err()
 				})
-				w.is(err, context.DeadlineExceeded)
-				// At 80 ms both things happen at once, and either may win.
+				e.wantErr(err, context.DeadlineExceeded)
+				// At 80 ms the grant races with the timeout.
 				if want := at > 80*time.Millisecond; ran != want && at != 80*time.Millisecond {
-					w.Errorf("ran = %v, want %v", ran, want)
+					e.Errorf("ran = %v, want %v", ran, want)
 				}
 				time.Sleep(10 * time.Second)
 				synctest.Wait()
-				if !w.free("k") || engineOf(a.Client).PendingReleases() > 0 {
-					w.Error("the name is still taken")
+				if !e.free("k") || engineOf(a.Client).PendingReleases() > 0 {
+					e.Error("lock is still held")
 				}
 			})
 		})
 	}
 }
 
-// What the store granted to a caller who left is given back as soon as it is
-// known, long before its TTL would free it.
-func TestGivenBackSoon(t *testing.T) {
+// A grant whose caller has canceled is released promptly, long before its TTL
+// expires.
+func TestAbandonedGrantIsReleased(t *testing.T) {
 	for _, test := range []struct {
 		name  string
 		fault drivertest.Fault
-		free  time.Duration // after the call
+		free  time.Duration // time from the call until the lock is free
 	}{
 		{"slow reply", drivertest.Fault{After: time.Second}, time.Second},
 		{"slow request", drivertest.Fault{Before: time.Second}, time.Second},
 		{"lost reply", drivertest.Fault{LoseReply: true}, 3 * time.Second},
 		{"broken connection", drivertest.Fault{LoseReply: true, Err: driver.ErrUnknown}, 0},
-		{"copy after a broken connection", drivertest.Fault{
+		{"duplicate after a broken connection", drivertest.Fault{
 			LoseRequest: true, Err: driver.ErrUnknown, Again: []time.Duration{2 * time.Second},
 		}, 3 * time.Second},
-		{"copy of a lost request", drivertest.Fault{LoseRequest: true, Again: []time.Duration{2 * time.Second}}, 3 * time.Second},
+		{"duplicate of a lost request", drivertest.Fault{LoseRequest: true, Again: []time.Duration{2 * time.Second}}, 3 * time.Second},
 	} {
 		for how, lock := range map[string]func(*holdfast.Mutex, context.Context) (*holdfast.Lease, error){
 			"Lock": (*holdfast.Mutex).Lock, "TryLock": (*holdfast.Mutex).TryLock,
 		} {
 			t.Run(test.name+"/"+how, func(t *testing.T) {
-				inBubble(t, func(w *world) {
-					a := w.open(nil)
-					w.unlock(w.lock(a, "contact", nil))
+				inBubble(t, func(e *env) {
+					a := e.open(nil)
+					e.unlock(e.lock(a, "contact", nil))
 					a.net.Next(drivertest.Try, test.fault)
-					ctx, cancel := context.WithTimeout(w.Context(), 500*time.Millisecond)
+					ctx, cancel := context.WithTimeout(e.Context(), 500*time.Millisecond)
 					defer cancel()
 					start := time.Now()
 					go lock(a.Mutex("k", &holdfast.MutexOptions{TTL: time.Hour}), ctx)
@@ -199,12 +198,12 @@ func TestGivenBackSoon(t *testing.T) {
 					cancel()
 					time.Sleep(time.Until(start.Add(test.free + 50*time.Millisecond)))
 					synctest.Wait()
-					if !w.free("k") {
-						t.Errorf("still taken %v after the call", time.Since(start))
+					if !e.free("k") {
+						t.Errorf("lock is still held %v after the call", time.Since(start))
 					}
 					time.Sleep(5 * time.Second)
 					if n := engineOf(a.Client).PendingReleases(); n > 0 {
-						t.Errorf("%d give-backs are left", n)
+						t.Errorf("%d background releases are left", n)
 					}
 				})
 			})
@@ -212,184 +211,185 @@ func TestGivenBackSoon(t *testing.T) {
 	}
 }
 
-// A caller who makes the request itself, since the store answered quickly until then,
-// leaves at once, and keeps nobody waiting who came after.
-func TestLeaveQuickStore(t *testing.T) {
+// While the store has been fast, Lock sends its request inline, on the caller's
+// goroutine. Canceling such a call returns immediately and does not delay the next
+// waiter.
+func TestCancelInlineRequest(t *testing.T) {
 	for _, fault := range []drivertest.Fault{{Before: time.Second}, {After: time.Second}, {LoseRequest: true}} {
-		inBubble(t, func(w *world) {
-			a := w.open(nil)
-			w.unlock(w.lock(a, "contact", nil))
+		inBubble(t, func(e *env) {
+			a := e.open(nil)
+			e.unlock(e.lock(a, "contact", nil))
 			a.net.Next(drivertest.Try, fault)
-			ctx, cancel := context.WithTimeout(w.Context(), 100*time.Millisecond)
+			ctx, cancel := context.WithTimeout(e.Context(), 100*time.Millisecond)
 			defer cancel()
 			start := time.Now()
 			first, second := make(chan time.Duration, 1), make(chan time.Duration, 1)
 			go func() {
 				_, err := a.Mutex("k", nil).Lock(ctx)
-				w.is(err, context.DeadlineExceeded)
+				e.wantErr(err, context.DeadlineExceeded)
 				first <- time.Since(start)
 			}()
 			synctest.Wait()
 			go func() {
-				w.unlock(w.lock(a, "k", nil))
+				e.unlock(e.lock(a, "k", nil))
 				second <- time.Since(start)
 			}()
 			if took := <-first; took != 100*time.Millisecond {
-				t.Errorf("%+v: who left returned after %v, want 100ms", fault, took)
+				t.Errorf("%+v: canceled Lock returned after %v, want 100ms", fault, took)
 			}
 			if took := <-second; took != 100*time.Millisecond {
-				t.Errorf("%+v: the next one had the lock after %v, want 100ms", fault, took)
+				t.Errorf("%+v: next waiter acquired the lock after %v, want 100ms", fault, took)
 			}
 			time.Sleep(5 * time.Second)
-			if !w.free("k") {
-				t.Errorf("%+v: the late request has taken the lock", fault)
+			if !e.free("k") {
+				t.Errorf("%+v: the late request left the lock held", fault)
 			}
 		})
 	}
 }
 
-// The late request of who left does not take the lock again for long when the next in line
-// has had it meanwhile and given it back, or has left as well.
-func TestLeaveLateRequest(t *testing.T) {
+// A canceled caller's request may arrive after the next waiter has released the lock
+// or canceled too. The resulting hold is released promptly.
+func TestCanceledRequestArrivesLate(t *testing.T) {
 	for name, second := range map[string]struct {
-		fault drivertest.Fault
-		stays time.Duration
+		fault   drivertest.Fault
+		timeout time.Duration
 	}{
 		"next unlocks": {drivertest.Fault{}, time.Hour},
-		"next leaves":  {drivertest.Fault{After: 50 * time.Millisecond}, 40 * time.Millisecond},
+		"next cancels": {drivertest.Fault{After: 50 * time.Millisecond}, 40 * time.Millisecond},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inBubble(t, func(w *world) {
-				a := w.open(nil)
-				w.unlock(w.lock(a, "contact", nil))
+			inBubble(t, func(e *env) {
+				a := e.open(nil)
+				e.unlock(e.lock(a, "contact", nil))
 				a.net.Next(drivertest.Try, drivertest.Fault{Before: 200 * time.Millisecond}, second.fault)
 				start := time.Now()
-				lock := func(stays time.Duration) {
-					ctx, cancel := context.WithTimeout(w.Context(), stays)
+				lock := func(timeout time.Duration) {
+					ctx, cancel := context.WithTimeout(e.Context(), timeout)
 					defer cancel()
 					if l, err := a.Mutex("k", nil).Lock(ctx); err == nil {
-						w.unlock(l)
+						e.unlock(l)
 					}
 				}
 				go lock(100 * time.Millisecond)
 				synctest.Wait()
-				go lock(100*time.Millisecond + second.stays)
-				w.sleepTo(start, 190*time.Millisecond)
-				if !w.free("k") {
-					t.Error("the next in line still has the lock")
+				go lock(100*time.Millisecond + second.timeout)
+				e.sleepTo(start, 190*time.Millisecond)
+				if !e.free("k") {
+					t.Error("the next waiter still holds the lock")
 				}
-				w.sleepTo(start, time.Second)
-				if !w.free("k") {
-					t.Error("who left after 100ms keeps the lock taken by a request that came 100ms later")
+				e.sleepTo(start, time.Second)
+				if !e.free("k") {
+					t.Error("the canceled caller's late request left the lock held")
 				}
 			})
 		})
 	}
 }
 
-// settled is a context that lets everybody else go on before it says whether it has
-// ended.
-type settled struct{ context.Context }
+// slowErrContext is a context whose Err waits until all other goroutines block.
+type slowErrContext struct{ context.Context }
 
-func (s settled) Err() error {
+func (s slowErrContext) Err() error {
 	synctest.Wait()
 	return s.Context.Err()
 }
 
-// Such a caller asks for itself alone: who was refused with it, and asks again at once,
-// does not leave with it.
-func TestLeaveQuickStoreAlone(t *testing.T) {
-	inBubble(t, func(w *world) {
-		a := w.open(nil)
-		w.unlock(w.lock(a, "contact", nil))
+// An inline request belongs only to its caller. A second waiter that fails with the
+// same error and retries immediately is not affected by the first caller's context.
+func TestInlineRequestServesOnlyItsCaller(t *testing.T) {
+	inBubble(t, func(e *env) {
+		a := e.open(nil)
+		e.unlock(e.lock(a, "contact", nil))
 		a.net.Next(drivertest.Try,
 			drivertest.Fault{Before: 20 * time.Millisecond, LoseRequest: true, Err: driver.ErrRefused},
 			drivertest.Fault{After: time.Second})
-		ctx, cancel := context.WithTimeout(w.Context(), 100*time.Millisecond)
+		ctx, cancel := context.WithTimeout(e.Context(), 100*time.Millisecond)
 		defer cancel()
 		start := time.Now()
 		first, second := make(chan time.Duration, 1), make(chan time.Duration, 1)
 		go func() {
-			_, err := a.Mutex("k", nil).Lock(settled{ctx})
-			w.is(err, holdfast.ErrRefused)
+			_, err := a.Mutex("k", nil).Lock(slowErrContext{ctx})
+			e.wantErr(err, holdfast.ErrRefused)
 			first <- time.Since(start)
 		}()
 		time.Sleep(10 * time.Millisecond)
 		go func() {
-			_, err := a.Mutex("k", nil).Lock(w.Context())
-			w.is(err, holdfast.ErrRefused)
-			ctx, cancel := context.WithTimeout(w.Context(), time.Minute)
+			_, err := a.Mutex("k", nil).Lock(e.Context())
+			e.wantErr(err, holdfast.ErrRefused)
+			ctx, cancel := context.WithTimeout(e.Context(), time.Minute)
 			defer cancel()
 			if l, err := a.Mutex("k", nil).Lock(ctx); err != nil {
-				w.Errorf("who asked again: %v", err)
+				e.Errorf("retried Lock: %v", err)
 			} else {
-				w.unlock(l)
+				e.unlock(l)
 			}
 			second <- time.Since(start)
 		}()
 		if took := <-first; took != 20*time.Millisecond {
-			t.Errorf("who was refused returned after %v, want 20ms", took)
+			t.Errorf("refused Lock returned after %v, want 20ms", took)
 		}
 		if took := <-second; took != 1020*time.Millisecond {
-			t.Errorf("who asked again had the lock after %v, want 1.02s", took)
+			t.Errorf("retried Lock returned after %v, want 1.02s", took)
 		}
 	})
 }
 
-// tardy is a store that takes its time to let go of callers.
-type tardy struct {
+// slowLeaveStore has a slow Leave and records whether a Try overlapped it.
+type slowLeaveStore struct {
 	*drivertest.Faulty
-	leaving, met atomic.Bool
+	leaving, overlapped atomic.Bool
 }
 
-func (s *tardy) Leave(string) {
+func (s *slowLeaveStore) Leave(string) {
 	s.leaving.Store(true)
 	time.Sleep(10 * time.Millisecond)
 	s.leaving.Store(false)
 }
 
-func (s *tardy) Try(ctx context.Context, r driver.Request) (driver.Grant, error) {
+func (s *slowLeaveStore) Try(ctx context.Context, r driver.Request) (driver.Grant, error) {
 	if s.leaving.Load() {
-		s.met.Store(true)
+		s.overlapped.Store(true)
 	}
 	return s.Faulty.Try(ctx, r)
 }
 
-// The next request for the same owner is not called off by who has left the one before.
-func TestLeaveBeforeNext(t *testing.T) {
-	inBubble(t, func(w *world) {
-		s := &tardy{Faulty: drivertest.NewFaulty(w.srv.Store())}
+// Leave finishes before the next request with the same owner ID starts. Otherwise it
+// could interrupt that request.
+func TestLeaveFinishesBeforeNextRequest(t *testing.T) {
+	inBubble(t, func(e *env) {
+		s := &slowLeaveStore{Faulty: drivertest.NewFaulty(e.srv.Store())}
 		c, err := holdfast.New(s, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
-		defer c.Close(w.Context())
+		defer c.Close(e.Context())
 		a := &client{Client: c, net: s.Faulty}
-		w.unlock(w.lock(a, "contact", nil))
+		e.unlock(e.lock(a, "contact", nil))
 		s.Next(drivertest.Try, drivertest.Fault{LoseRequest: true})
-		ctx, cancel := context.WithTimeout(w.Context(), 100*time.Millisecond)
+		ctx, cancel := context.WithTimeout(e.Context(), 100*time.Millisecond)
 		defer cancel()
-		left := make(chan error, 1)
-		go func() { _, err := c.Mutex("k", nil).Lock(ctx); left <- err }()
+		canceled := make(chan error, 1)
+		go func() { _, err := c.Mutex("k", nil).Lock(ctx); canceled <- err }()
 		synctest.Wait()
-		w.unlock(w.lock(a, "k", nil))
-		w.is(<-left, context.DeadlineExceeded)
-		if s.met.Load() {
-			t.Error("an owner was asked for again before the store had let go of who had left")
+		e.unlock(e.lock(a, "k", nil))
+		e.wantErr(<-canceled, context.DeadlineExceeded)
+		if s.overlapped.Load() {
+			t.Error("Try was called while Leave was still running")
 		}
 	})
 }
 
-// Nor does such a caller wait for longer than it wants to.
-func TestWaitQuickStore(t *testing.T) {
+// MutexOptions.Wait also limits an inline request.
+func TestWaitLimitsInlineRequest(t *testing.T) {
 	for _, wait := range []time.Duration{100 * time.Millisecond, 10 * time.Second} {
-		inBubble(t, func(w *world) {
-			a := w.open(nil)
-			w.unlock(w.lock(a, "contact", nil))
+		inBubble(t, func(e *env) {
+			a := e.open(nil)
+			e.unlock(e.lock(a, "contact", nil))
 			a.net.Partition(nil)
 			start := time.Now()
-			_, err := a.Mutex("k", &holdfast.MutexOptions{Wait: wait, Patience: -1}).Lock(w.Context())
-			w.is(err, context.DeadlineExceeded)
+			_, err := a.Mutex("k", &holdfast.MutexOptions{Wait: wait, Patience: -1}).Lock(e.Context())
+			e.wantErr(err, context.DeadlineExceeded)
 			if took := time.Since(start); took != wait {
 				t.Errorf("Lock with Wait %v took %v", wait, took)
 			}
@@ -398,16 +398,16 @@ func TestWaitQuickStore(t *testing.T) {
 	}
 }
 
-// A grant that arrives in the same instant in which its caller leaves is given
-// back or delivered, never kept by nobody.
-func TestGrantMeetsCancel(t *testing.T) {
+// A grant that races with cancellation is either delivered or released, never
+// orphaned.
+func TestGrantRacesWithCancel(t *testing.T) {
 	for i := range 200 {
-		inBubble(t, func(w *world) {
-			a := w.open(nil)
+		inBubble(t, func(e *env) {
+			a := e.open(nil)
 			a.net.Next(drivertest.Try, drivertest.Fault{Before: time.Second})
-			ctx, cancel := context.WithTimeout(w.Context(), time.Second)
+			ctx, cancel := context.WithTimeout(e.Context(), time.Second)
 			defer cancel()
-			for range 8 { // who leave together, so that the grant arrives among them
+			for range 8 { // cancel several waiters at once to widen the race
 				go func() {
 					l, err := a.Mutex("k", nil).Lock(ctx)
 					if err != nil {
@@ -420,33 +420,33 @@ func TestGrantMeetsCancel(t *testing.T) {
 			}
 			time.Sleep(2 * time.Second)
 			synctest.Wait()
-			if !w.free("k") {
-				t.Fatalf("round %d: taken by nobody", i)
+			if !e.free("k") {
+				t.Fatalf("round %d: the hold was orphaned", i)
 			}
 		})
 	}
 }
 
-// However long a store is silent and however many calls give up on it, what is to
-// be given back does not pile up: it is forgotten when its TTL has passed.
-func TestGiveBacksDoNotPile(t *testing.T) {
-	inBubble(t, func(w *world) {
-		a := w.open(nil)
-		w.contact(a)
+// Background releases do not accumulate during a long outage, because each is
+// dropped once its hold's TTL has passed.
+func TestBackgroundReleasesAreBounded(t *testing.T) {
+	inBubble(t, func(e *env) {
+		a := e.open(nil)
+		e.warmUp(a)
 		a.net.Partition(nil)
 		var half int
 		for i := range 4000 {
-			ctx, cancel := context.WithTimeout(w.Context(), 50*time.Millisecond)
+			ctx, cancel := context.WithTimeout(e.Context(), 50*time.Millisecond)
 			if _, err := a.Mutex(fmt.Sprint(i), nil).TryLock(ctx); err == nil {
-				t.Fatal("granted by a store that is cut off")
+				t.Fatal("TryLock succeeded during a partition")
 			}
 			cancel()
 			if i == 2000 {
 				half = engineOf(a.Client).PendingReleases()
 			}
 		}
-		if n := engineOf(a.Client).PendingReleases(); n > half+half/10 { // as many come as go
-			t.Errorf("%d give-backs after 200 s, %d after 100 s", n, half)
+		if n := engineOf(a.Client).PendingReleases(); n > half+half/10 { // the count should have reached a steady state
+			t.Errorf("%d background releases after 200 s, %d after 100 s", n, half)
 		}
 		a.net.Heal()
 	})

@@ -13,15 +13,15 @@ import (
 	"github.com/holdfast-go/holdfast/driver/drivertest"
 )
 
-// closing calls Close in the background.
-func closing(c *client, ctx context.Context) <-chan error {
+// startClose calls Close in the background.
+func startClose(c *client, ctx context.Context) <-chan error {
 	done := make(chan error, 1)
 	go func() { done <- c.Close(ctx) }()
 	synctest.Wait()
 	return done
 }
 
-func notYet(t *testing.T, done <-chan error) {
+func wantStillClosing(t *testing.T, done <-chan error) {
 	t.Helper()
 	synctest.Wait()
 	select {
@@ -31,143 +31,144 @@ func notYet(t *testing.T, done <-chan error) {
 	}
 }
 
-// Close ends leases but not holds. It waits for their Unlocks.
+// Close ends leases but does not release their holds. It waits for Unlock.
 func TestCloseWithHolds(t *testing.T) {
-	inBubble(t, func(w *world) {
-		a := w.open(nil)
-		one, two := w.lock(a, "one", nil), w.lock(a, "two", nil)
-		done := closing(a, w.Context())
+	inBubble(t, func(e *env) {
+		a := e.open(nil)
+		one, two := e.lock(a, "one", nil), e.lock(a, "two", nil)
+		done := startClose(a, e.Context())
 		for _, l := range []*holdfast.Lease{one, two} {
-			w.is(l.Context().Err(), context.Canceled)
-			w.is(context.Cause(l.Context()), holdfast.ErrClosed)
-			w.is(l.Check(), holdfast.ErrClosed)
-			w.is(l.Extend(w.Context(), time.Hour), holdfast.ErrClosed)
-			if w.free(l.Name()) {
-				t.Errorf("%q is free: its holder had no time to stop", l.Name())
+			e.wantErr(l.Context().Err(), context.Canceled)
+			e.wantErr(context.Cause(l.Context()), holdfast.ErrClosed)
+			e.wantErr(l.Check(), holdfast.ErrClosed)
+			e.wantErr(l.Extend(e.Context(), time.Hour), holdfast.ErrClosed)
+			if e.free(l.Name()) {
+				t.Errorf("%q was released before its holder called Unlock", l.Name())
 			}
 		}
-		w.unlock(one)
-		if !w.free("one") {
-			t.Error("not free after Unlock")
+		e.unlock(one)
+		if !e.free("one") {
+			t.Error("lock is still held after Unlock")
 		}
-		notYet(t, done)
-		w.unlock(two)
+		wantStillClosing(t, done)
+		e.unlock(two)
 		if err := <-done; err != nil {
 			t.Error(err)
 		}
 		if n := len(a.calls(drivertest.Renew)); n > 0 {
-			t.Errorf("%d renewals of leases that had ended", n)
+			t.Errorf("got %d renewals after Close, want 0", n)
 		}
-		w.is(one.Unlock(), holdfast.ErrNotHeld)
+		e.wantErr(one.Unlock(), holdfast.ErrNotHeld)
 	})
 }
 
-// Close waits for nobody longer than to his deadline.
+// Close waits for an unreleased lease only until the lease's deadline.
 func TestCloseWithForgottenHold(t *testing.T) {
-	inBubble(t, func(w *world) {
-		a := w.open(nil)
+	inBubble(t, func(e *env) {
+		a := e.open(nil)
 		start := time.Now()
-		l := w.lock(a, "k", nine)
-		w.sleepTo(start, third) // renewed once
-		if err := a.Close(w.Context()); err != nil {
+		l := e.lock(a, "k", ttlOptions)
+		e.sleepTo(start, renewInterval) // renewed once
+		if err := a.Close(e.Context()); err != nil {
 			t.Error(err)
 		}
-		if got := time.Since(start); got != third+lasts {
-			t.Errorf("Close returned after %v, want the last deadline: %v", got, third+lasts)
+		if got := time.Since(start); got != renewInterval+leaseDuration {
+			t.Errorf("Close returned after %v, want the last deadline: %v", got, renewInterval+leaseDuration)
 		}
-		if w.free("k") {
-			t.Error("Close released a lock that may be worked under")
+		if e.free("k") {
+			t.Error("Close released a lock that may still be in use")
 		}
-		w.sleepTo(start, third+ttl)
-		if !w.free("k") {
-			t.Error("not free after the TTL")
+		e.sleepTo(start, renewInterval+ttl)
+		if !e.free("k") {
+			t.Error("lock is still held after the TTL")
 		}
-		w.is(l.Unlock(), holdfast.ErrLost)
+		e.wantErr(l.Unlock(), holdfast.ErrLost)
 	})
 }
 
-// Close waits no longer than its context.
+// Close returns when its context ends.
 func TestCloseContext(t *testing.T) {
-	inBubble(t, func(w *world) {
-		a := w.open(nil)
-		l := w.lock(a, "k", nil)
-		ctx, cancel := context.WithTimeout(w.Context(), time.Second)
+	inBubble(t, func(e *env) {
+		a := e.open(nil)
+		l := e.lock(a, "k", nil)
+		ctx, cancel := context.WithTimeout(e.Context(), time.Second)
 		defer cancel()
 		start := time.Now()
 		err := a.Close(ctx)
-		w.is(err, context.DeadlineExceeded)
+		e.wantErr(err, context.DeadlineExceeded)
 		if took := time.Since(start); took != time.Second {
 			t.Errorf("Close took %v, want 1s", took)
 		}
-		w.is(l.Check(), holdfast.ErrClosed)
+		e.wantErr(l.Check(), holdfast.ErrClosed)
 		start = time.Now()
-		w.is(l.Unlock(), holdfast.ErrClosed) // nobody is left to send it
+		e.wantErr(l.Unlock(), holdfast.ErrClosed) // a closed client cannot send the release
 		if took := time.Since(start); took > 0 {
 			t.Errorf("Unlock took %v", took)
 		}
 
-		b := w.open(nil)
-		w.lock(b, "other", nil)
-		dead, cancel := context.WithTimeout(w.Context(), 0)
+		b := e.open(nil)
+		e.lock(b, "other", nil)
+		expired, cancel := context.WithTimeout(e.Context(), 0)
 		defer cancel()
-		w.is(b.Close(dead), context.DeadlineExceeded)
-		w.is(b.Mutex("k", nil).Do(w.Context(), nothing), holdfast.ErrClosed)
+		e.wantErr(b.Close(expired), context.DeadlineExceeded)
+		e.wantErr(b.Mutex("k", nil).Do(e.Context(), noop), holdfast.ErrClosed)
 
-		c := w.open(nil) // nothing to wait for
-		if err := c.Close(dead); err != nil {
+		c := e.open(nil) // nothing to wait for
+		if err := c.Close(expired); err != nil {
 			t.Errorf("Close of an idle client: %v", err)
 		}
 	})
 }
 
-// Goroutines that wait get ErrClosed at once, in the queue and in the store.
+// Close immediately fails all waiters with ErrClosed, whether they wait in the local
+// queue or in the store.
 func TestCloseWithWaiters(t *testing.T) {
-	inBubble(t, func(w *world) {
-		a, b := w.open(nil), w.open(nil)
-		l := w.lock(a, "k", &holdfast.MutexOptions{TTL: time.Hour})
-		w.contact(b)
+	inBubble(t, func(e *env) {
+		a, b := e.open(nil), e.open(nil)
+		l := e.lock(a, "k", &holdfast.MutexOptions{TTL: time.Hour})
+		e.warmUp(b)
 		errs := make(chan error)
 		for range 10 {
 			go func() {
-				_, err := b.Mutex("k", nil).Lock(w.Context())
+				_, err := b.Mutex("k", nil).Lock(e.Context())
 				errs <- err
 			}()
 		}
 		synctest.Wait()
 		start := time.Now()
-		if err := b.Close(w.Context()); err != nil {
+		if err := b.Close(e.Context()); err != nil {
 			t.Error(err)
 		}
 		for range 10 {
 			err := <-errs
-			w.is(err, holdfast.ErrClosed)
+			e.wantErr(err, holdfast.ErrClosed)
 			if errors.Is(err, holdfast.ErrHeld) || errors.Is(err, context.Canceled) {
-				t.Errorf("%v: matches what it is not", err)
+				t.Errorf("error %v must not match ErrHeld or context.Canceled", err)
 			}
 		}
 		if took := time.Since(start); took > 0 {
 			t.Errorf("Close took %v", took)
 		}
-		w.unlock(l)
-		if !w.free("k") {
-			t.Error("a waiter that left has the lock")
+		e.unlock(l)
+		if !e.free("k") {
+			t.Error("a waiter of the closed client holds the lock")
 		}
 	})
 }
 
-// Closing again, one after the other or at once, waits for the first Close.
+// Repeated and concurrent Close calls wait for the first one to finish.
 func TestCloseAgain(t *testing.T) {
-	inBubble(t, func(w *world) {
-		a := w.open(nil)
-		l := w.lock(a, "k", nil)
-		first, second := closing(a, w.Context()), closing(a, w.Context())
-		ctx, cancel := context.WithTimeout(w.Context(), time.Second)
+	inBubble(t, func(e *env) {
+		a := e.open(nil)
+		l := e.lock(a, "k", nil)
+		first, second := startClose(a, e.Context()), startClose(a, e.Context())
+		ctx, cancel := context.WithTimeout(e.Context(), time.Second)
 		defer cancel()
-		w.is(a.Close(ctx), context.DeadlineExceeded)
-		notYet(t, first)
-		notYet(t, second)
-		w.unlock(l)
-		for _, done := range []<-chan error{first, second, closing(a, w.Context())} {
+		e.wantErr(a.Close(ctx), context.DeadlineExceeded)
+		wantStillClosing(t, first)
+		wantStillClosing(t, second)
+		e.unlock(l)
+		for _, done := range []<-chan error{first, second, startClose(a, e.Context())} {
 			if err := <-done; err != nil {
 				t.Error(err)
 			}
@@ -175,44 +176,44 @@ func TestCloseAgain(t *testing.T) {
 	})
 }
 
-// After Close nothing starts, and everybody is told why.
+// After Close, every call returns ErrClosed without trying to acquire.
 func TestClosed(t *testing.T) {
-	inBubble(t, func(w *world) {
-		a := w.open(nil)
-		w.contact(a)
-		if err := a.Close(w.Context()); err != nil {
+	inBubble(t, func(e *env) {
+		a := e.open(nil)
+		e.warmUp(a)
+		if err := a.Close(e.Context()); err != nil {
 			t.Error(err)
 		}
 		a.net.Forget()
 		m := a.Mutex("k", nil)
-		_, err := m.Lock(w.Context())
-		w.is(err, holdfast.ErrClosed)
-		_, err = m.TryLock(w.Context())
-		w.is(err, holdfast.ErrClosed)
-		w.is(m.Do(w.Context(), nothing), holdfast.ErrClosed)
-		w.is(m.TryDo(w.Context(), nothing), holdfast.ErrClosed)
-		_, err = a.Holder(w.Context(), "k")
-		w.is(err, holdfast.ErrClosed)
+		_, err := m.Lock(e.Context())
+		e.wantErr(err, holdfast.ErrClosed)
+		_, err = m.TryLock(e.Context())
+		e.wantErr(err, holdfast.ErrClosed)
+		e.wantErr(m.Do(e.Context(), noop), holdfast.ErrClosed)
+		e.wantErr(m.TryDo(e.Context(), noop), holdfast.ErrClosed)
+		_, err = a.Holder(e.Context(), "k")
+		e.wantErr(err, holdfast.ErrClosed)
 		if n := len(a.calls(drivertest.Try)); n > 0 {
-			t.Errorf("%d attempts of a closed client", n)
+			t.Errorf("closed client sent %d acquire requests, want 0", n)
 		}
 	})
 }
 
-// What an attempt is granted while the client closes is given back.
+// A grant that arrives during Close is released.
 func TestCloseWithAttempts(t *testing.T) {
 	for name, fault := range map[string]drivertest.Fault{
 		"slow request": {Before: time.Second},
 		"slow reply":   {After: time.Second},
 		"lost reply":   {LoseReply: true},
 		"lost request": {LoseRequest: true},
-		"copies":       {LoseReply: true, Again: []time.Duration{time.Second, 2 * time.Second}},
+		"duplicates":   {LoseReply: true, Again: []time.Duration{time.Second, 2 * time.Second}},
 	} {
 		for _, try := range []bool{false, true} {
 			t.Run(name, func(t *testing.T) {
-				inBubble(t, func(w *world) {
-					a := w.open(nil)
-					w.contact(a)
+				inBubble(t, func(e *env) {
+					a := e.open(nil)
+					e.warmUp(a)
 					a.net.Next(drivertest.Try, fault)
 					errs := make(chan error, 1)
 					go func() {
@@ -221,12 +222,12 @@ func TestCloseWithAttempts(t *testing.T) {
 						if try {
 							lock = m.TryLock
 						}
-						_, err := lock(w.Context())
+						_, err := lock(e.Context())
 						errs <- err
 					}()
 					time.Sleep(100 * time.Millisecond)
 					start := time.Now()
-					if err := a.Close(w.Context()); err != nil {
+					if err := a.Close(e.Context()); err != nil {
 						t.Error(err)
 					}
 					if took := time.Since(start); took > 4*time.Second {
@@ -236,9 +237,9 @@ func TestCloseWithAttempts(t *testing.T) {
 						t.Error("Lock of a closing client returned a lease")
 					}
 					if n := engineOf(a.Client).Holds() + engineOf(a.Client).PendingReleases() + engineOf(a.Client).Queues(); n > 0 {
-						t.Errorf("left: %d holds, %d give-backs, %d queues", engineOf(a.Client).Holds(), engineOf(a.Client).PendingReleases(), engineOf(a.Client).Queues())
+						t.Errorf("leftover state: %d holds, %d background releases, %d queues", engineOf(a.Client).Holds(), engineOf(a.Client).PendingReleases(), engineOf(a.Client).Queues())
 					}
-					if !w.free("k") {
+					if !e.free("k") {
 						t.Error("the attempt left a hold behind")
 					}
 				})
@@ -247,99 +248,98 @@ func TestCloseWithAttempts(t *testing.T) {
 	}
 }
 
-// A dead store delays Close only as long as there is something to give back to
-// it, and never beyond its context.
+// An unreachable store delays Close only while releases are pending, and never
+// beyond Close's context.
 func TestCloseUnreachable(t *testing.T) {
-	for _, cut := range []error{nil, driver.ErrUnavailable} {
-		inBubble(t, func(w *world) {
-			a := w.open(nil)
-			l := w.lock(a, "k", nine)
-			w.contact(a)
-			a.net.Partition(cut)
-			w.is(l.Unlock(), holdfast.ErrUnavailable)
+	for _, netErr := range []error{nil, driver.ErrUnavailable} {
+		inBubble(t, func(e *env) {
+			a := e.open(nil)
+			l := e.lock(a, "k", ttlOptions)
+			e.warmUp(a)
+			a.net.Partition(netErr)
+			e.wantErr(l.Unlock(), holdfast.ErrUnavailable)
 			start := time.Now()
-			err := a.Close(w.Context())
-			if took := time.Since(start); took > 2*third {
+			err := a.Close(e.Context())
+			if took := time.Since(start); took > 2*renewInterval {
 				t.Errorf("Close took %v (%v), want a request or two", took, err)
 			}
 			if err != nil {
 				t.Errorf("Close: %v", err)
 			}
 		})
-		inBubble(t, func(w *world) {
-			a := w.open(nil)
-			l := w.lock(a, "k", nine)
-			a.net.Partition(cut)
-			w.is(l.Unlock(), holdfast.ErrUnavailable)
-			ctx, cancel := context.WithTimeout(w.Context(), time.Nanosecond)
+		inBubble(t, func(e *env) {
+			a := e.open(nil)
+			l := e.lock(a, "k", ttlOptions)
+			a.net.Partition(netErr)
+			e.wantErr(l.Unlock(), holdfast.ErrUnavailable)
+			ctx, cancel := context.WithTimeout(e.Context(), time.Nanosecond)
 			defer cancel()
 			start := time.Now()
 			a.Close(ctx)
 			if took := time.Since(start); took > time.Nanosecond {
-				t.Errorf("Close took %v with a dead context", took)
+				t.Errorf("Close took %v with an expired context", took)
 			}
 		})
 	}
 }
 
-// stopping is a context that stops its user when first asked for a value.
-type stopping struct {
+// blockingContext is a context whose first Value call blocks until resume is closed.
+type blockingContext struct {
 	context.Context
-	once sync.Once
-	at   chan struct{}
-	goOn chan struct{}
+	once    sync.Once
+	blocked chan struct{}
+	resume  chan struct{}
 }
 
-func (c *stopping) Value(key any) any {
+func (c *blockingContext) Value(key any) any {
 	c.once.Do(func() {
-		close(c.at)
-		<-c.goOn
+		close(c.blocked)
+		<-c.resume
 	})
 	return c.Context.Value(key)
 }
 
-// A call that began before Close, and was stopped for a while, takes nothing that
-// Close would not give back.
+// A call that starts before Close and resumes during it leaves no hold behind.
 func TestCloseOvertakesLock(t *testing.T) {
-	inBubble(t, func(w *world) {
-		a := w.open(nil)
-		first := w.lock(a, "first", nil)
-		ctx := &stopping{Context: w.Context(), at: make(chan struct{}), goOn: make(chan struct{})}
+	inBubble(t, func(e *env) {
+		a := e.open(nil)
+		first := e.lock(a, "first", nil)
+		ctx := &blockingContext{Context: e.Context(), blocked: make(chan struct{}), resume: make(chan struct{})}
 		refused := make(chan error)
 		go func() {
 			_, err := a.Mutex("k", nil).TryLock(ctx)
 			refused <- err
 		}()
-		<-ctx.at
-		closed := closing(a, w.Context())
+		<-ctx.blocked
+		closed := startClose(a, e.Context())
 		synctest.Wait()
 		a.net.Next(drivertest.Try, drivertest.Fault{After: time.Second})
-		close(ctx.goOn)
+		close(ctx.resume)
 		synctest.Wait()
-		w.unlock(first)
+		e.unlock(first)
 		if err := <-closed; err != nil {
 			t.Error(err)
 		}
-		w.is(<-refused, holdfast.ErrClosed)
-		if !w.free("k") {
+		e.wantErr(<-refused, holdfast.ErrClosed)
+		if !e.free("k") {
 			t.Error("a hold is left")
 		}
 	})
 }
 
-// Close gives back what nobody waited for even if the store fails meanwhile.
-func TestCloseTriesAgain(t *testing.T) {
-	inBubble(t, func(w *world) {
-		net := drivertest.NewFaulty(w.srv.Store())
+// Close retries background releases while the store is failing.
+func TestCloseRetriesReleases(t *testing.T) {
+	inBubble(t, func(e *env) {
+		net := drivertest.NewFaulty(e.srv.Store())
 		c, err := holdfast.New(net, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := c.Holder(w.Context(), "k"); !errors.Is(err, holdfast.ErrNotHeld) {
+		if _, err := c.Holder(e.Context(), "k"); !errors.Is(err, holdfast.ErrNotHeld) {
 			t.Fatal(err)
 		}
 		net.Next(drivertest.Try, drivertest.Fault{LoseReply: true, Err: driver.ErrUnknown})
-		if _, err := c.Mutex("k", nil).TryLock(w.Context()); !errors.Is(err, holdfast.ErrUnavailable) {
+		if _, err := c.Mutex("k", nil).TryLock(e.Context()); !errors.Is(err, holdfast.ErrUnavailable) {
 			t.Fatal(err)
 		}
 		up := time.Now().Add(5 * time.Second) // a while after NotAfter
@@ -352,8 +352,8 @@ func TestCloseTriesAgain(t *testing.T) {
 		if err := c.Close(context.Background()); err != nil {
 			t.Fatal(err)
 		}
-		if !w.free("k") {
-			t.Error("Close left the name taken, though the store was up again")
+		if !e.free("k") {
+			t.Error("lock is still held after Close, although the store recovered")
 		}
 	})
 }

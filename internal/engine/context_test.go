@@ -17,12 +17,12 @@ type (
 	otherKey struct{}
 )
 
-// Lock's context bounds the wait only. The lease's own keeps the values and
-// nothing else.
+// Lock's context limits only the wait. The lease's context inherits its values, but
+// not its deadline or cancellation.
 func TestLeaseContext(t *testing.T) {
-	inBubble(t, func(w *world) {
-		a := w.open(nil)
-		ctx, cancel := context.WithTimeout(context.WithValue(w.Context(), valueKey{}, "v"), time.Second)
+	inBubble(t, func(e *env) {
+		a := e.open(nil)
+		ctx, cancel := context.WithTimeout(context.WithValue(e.Context(), valueKey{}, "v"), time.Second)
 		l, err := a.Mutex("k", nil).Lock(ctx)
 		if err != nil {
 			t.Fatal(err)
@@ -34,110 +34,109 @@ func TestLeaseContext(t *testing.T) {
 			t.Errorf("error %v, value %v", c.Err(), c.Value(valueKey{}))
 		}
 		if at, ok := c.Deadline(); ok {
-			t.Errorf("it has the deadline %v of the call", at)
+			t.Errorf("lease context inherited the deadline %v", at)
 		}
 		if got, ok := holdfast.FromContext(c, "k"); !ok || got != l {
 			t.Errorf("FromContext: %v, %v", got, ok)
 		}
-		w.unlock(l)
+		e.unlock(l)
 		select {
 		case <-c.Done():
 		default:
-			t.Error("not done after Unlock")
+			t.Error("lease context is not done after Unlock")
 		}
-		w.is(c.Err(), context.Canceled)
-		w.is(context.Cause(c), holdfast.ErrNotHeld)
+		e.wantErr(c.Err(), context.Canceled)
+		e.wantErr(context.Cause(c), holdfast.ErrNotHeld)
 		if _, ok := holdfast.FromContext(c, "k"); ok {
 			t.Error("FromContext returns an unlocked lease")
 		}
 	})
 }
 
-// Bind ends with its parent or with the lease, with the cause of what came
-// first.
+// A bound context ends with its parent or with the lease, and keeps the first cause.
 func TestBind(t *testing.T) {
 	stop := errors.New("stop")
-	inBubble(t, func(w *world) {
-		a := w.open(nil)
-		parent, cancel := context.WithCancelCause(context.WithValue(w.Context(), valueKey{}, "parent"))
-		l, err := a.Mutex("k", nil).Lock(context.WithValue(w.Context(), valueKey{}, "call"))
+	inBubble(t, func(e *env) {
+		a := e.open(nil)
+		parent, cancel := context.WithCancelCause(context.WithValue(e.Context(), valueKey{}, "parent"))
+		l, err := a.Mutex("k", nil).Lock(context.WithValue(e.Context(), valueKey{}, "call"))
 		if err != nil {
 			t.Fatal(err)
 		}
-		first, second := l.Bind(parent), l.Bind(w.Context())
+		first, second := l.Bind(parent), l.Bind(e.Context())
 		if v := first.Value(valueKey{}); v != "parent" {
 			t.Errorf("value %v, want the parent's", v)
 		}
 		cancel(stop)
 		<-first.Done()
-		w.is(context.Cause(first), stop)
-		w.is(first.Err(), context.Canceled)
-		w.is(second.Err(), nil)
-		w.is(l.Check(), nil)
+		e.wantErr(context.Cause(first), stop)
+		e.wantErr(first.Err(), context.Canceled)
+		e.noErr(second.Err())
+		e.noErr(l.Check())
 
-		ended := l.Bind(parent) // of a parent that has ended
+		ended := l.Bind(parent) // the parent has already ended
 		<-ended.Done()
-		w.is(context.Cause(ended), stop)
+		e.wantErr(context.Cause(ended), stop)
 
-		w.lose(a, "k")
+		e.dropHold(a, "k")
 		<-second.Done()
-		w.is(context.Cause(second), holdfast.ErrLost)
-		w.is(context.Cause(first), stop) // stays
+		e.wantErr(context.Cause(second), holdfast.ErrLost)
+		e.wantErr(context.Cause(first), stop) // unchanged by the loss
 
-		late := l.Bind(w.Context()) // after the end of the lease
+		late := l.Bind(e.Context()) // the lease has already ended
 		<-late.Done()
-		w.is(late.Err(), context.Canceled)
-		w.is(context.Cause(late), holdfast.ErrLost)
-		w.is(l.Unlock(), holdfast.ErrLost)
+		e.wantErr(late.Err(), context.Canceled)
+		e.wantErr(context.Cause(late), holdfast.ErrLost)
+		e.wantErr(l.Unlock(), holdfast.ErrLost)
 	})
 }
 
-// What is derived from a lease's context ends with it and tells the same cause.
+// Contexts derived from a lease's context end with it and report the same cause.
 func TestDerivedContexts(t *testing.T) {
-	inBubble(t, func(w *world) {
-		a := w.open(nil)
+	inBubble(t, func(e *env) {
+		a := e.open(nil)
 		start := time.Now()
-		l := w.lock(a, "k", &holdfast.MutexOptions{TTL: ttl, NoRenew: true})
+		l := e.lock(a, "k", &holdfast.MutexOptions{TTL: ttl, NoRenew: true})
 		long, cancelLong := context.WithTimeout(l.Context(), time.Hour)
 		defer cancelLong()
-		short, cancelShort := context.WithTimeout(l.Bind(w.Context()), time.Second)
+		short, cancelShort := context.WithTimeout(l.Bind(e.Context()), time.Second)
 		defer cancelShort()
 		deep := context.WithValue(context.WithValue(long, valueKey{}, 1), otherKey{}, 2)
 		called := make(chan time.Duration, 1)
 		context.AfterFunc(deep, func() { called <- time.Since(start) })
 
 		<-short.Done()
-		w.is(short.Err(), context.DeadlineExceeded)
-		w.is(l.Check(), nil)
+		e.wantErr(short.Err(), context.DeadlineExceeded)
+		e.noErr(l.Check())
 		<-deep.Done()
-		if got := time.Since(start); got != lasts {
-			t.Errorf("a derived context ended after %v, want %v", got, lasts)
+		if got := time.Since(start); got != leaseDuration {
+			t.Errorf("a derived context ended after %v, want %v", got, leaseDuration)
 		}
-		w.is(deep.Err(), context.Canceled)
-		w.is(context.Cause(deep), holdfast.ErrLost)
-		if at := <-called; at != lasts {
+		e.wantErr(deep.Err(), context.Canceled)
+		e.wantErr(context.Cause(deep), holdfast.ErrLost)
+		if at := <-called; at != leaseDuration {
 			t.Errorf("AfterFunc ran after %v", at)
 		}
 	})
 }
 
-// Nested locks are found by their names.
+// FromContext finds nested leases by lock name.
 func TestFromContext(t *testing.T) {
-	inBubble(t, func(w *world) {
-		a, b := w.open(nil), w.open(nil)
+	inBubble(t, func(e *env) {
+		a, b := e.open(nil), e.open(nil)
 		find := func(ctx context.Context, name string, want *holdfast.Lease) {
 			t.Helper()
 			if got, ok := holdfast.FromContext(ctx, name); got != want || ok != (want != nil) {
 				t.Errorf("FromContext %q: %v, %v", name, got, ok)
 			}
 		}
-		find(w.Context(), "outer", nil)
-		outer := w.lock(a, "outer", nil)
-		inner, err := b.Mutex("inner", nil).Lock(outer.Context()) // clients do not matter
+		find(e.Context(), "outer", nil)
+		outer := e.lock(a, "outer", nil)
+		inner, err := b.Mutex("inner", nil).Lock(outer.Context()) // the leases may belong to different clients
 		if err != nil {
 			t.Fatal(err)
 		}
-		ctx := context.WithoutCancel(inner.Bind(outer.Bind(w.Context())))
+		ctx := context.WithoutCancel(inner.Bind(outer.Bind(e.Context())))
 		find(ctx, "outer", outer)
 		find(ctx, "inner", inner)
 		find(ctx, "other", nil)
@@ -150,24 +149,24 @@ func TestFromContext(t *testing.T) {
 		}
 		find(again.Context(), "outer", again)
 		deep := context.WithoutCancel(again.Context())
-		w.unlock(again)
+		e.unlock(again)
 		find(deep, "outer", outer) // the inner lease has ended, the outer has not
-		w.unlock(outer)
+		e.unlock(outer)
 		find(deep, "outer", nil)
 		find(deep, "inner", inner)
-		w.unlock(inner)
+		e.unlock(inner)
 	})
 }
 
-// Neither leases nor bound contexts cost goroutines, and a bound context whose
-// parent has ended costs nothing at all, however long the lease lives.
-func TestContextsCostNothing(t *testing.T) {
-	inBubble(t, func(w *world) {
-		a := w.open(nil)
-		l := w.lock(a, "k", nil)
+// Leases and bound contexts need no goroutines. A long-lived lease does not
+// accumulate bound contexts whose parents have ended.
+func TestContextsDoNotLeak(t *testing.T) {
+	inBubble(t, func(e *env) {
+		a := e.open(nil)
+		l := e.lock(a, "k", nil)
 		synctest.Wait()
 		before := runtime.NumGoroutine()
-		parent, cancel := context.WithCancel(w.Context())
+		parent, cancel := context.WithCancel(e.Context())
 		kept := make([]context.Context, 0, 2000)
 		for range 1000 {
 			child, stop := context.WithCancel(l.Bind(parent))
@@ -176,82 +175,83 @@ func TestContextsCostNothing(t *testing.T) {
 		}
 		synctest.Wait()
 		if n := runtime.NumGoroutine() - before; n > 0 {
-			t.Errorf("%d contexts have %d goroutines", len(kept), n)
+			t.Errorf("%d contexts started %d goroutines, want none", len(kept), n)
 		}
 		cancel()
-		for range 10_000 { // requests that a leader serves
-			request, done := context.WithCancel(w.Context())
+		for range 10_000 { // simulates a leader that serves many requests
+			request, done := context.WithCancel(e.Context())
 			l.Bind(request)
 			done()
 		}
 		if n := handleOf(l).Contexts(); n > 1000 {
-			t.Errorf("the lease keeps %d contexts of parents that have ended", n)
+			t.Errorf("lease retains %d bound contexts whose parents have ended", n)
 		}
-		w.unlock(l)
+		e.unlock(l)
 		runtime.KeepAlive(kept)
 	})
 }
 
-// Unlock works although every context of its caller has ended.
-func TestUnlockOnDeadContext(t *testing.T) {
-	inBubble(t, func(w *world) {
-		a := w.open(nil)
-		ctx, cancel := context.WithCancel(w.Context())
+// Unlock works after the context passed to Lock is canceled.
+func TestUnlockAfterContextCanceled(t *testing.T) {
+	inBubble(t, func(e *env) {
+		a := e.open(nil)
+		ctx, cancel := context.WithCancel(e.Context())
 		l, err := a.Mutex("k", nil).Lock(ctx)
 		if err != nil {
 			t.Fatal(err)
 		}
 		cancel()
-		w.unlock(l)
-		if !w.free("k") {
-			t.Error("not free")
+		e.unlock(l)
+		if !e.free("k") {
+			t.Error("lock is still held after Unlock")
 		}
 	})
 }
 
-// Unlock waits for a dead store no longer than min(3 s, time to the deadline).
+// Unlock waits for an unresponsive store for at most 3 s, and never past the
+// deadline.
 func TestUnlockIsBounded(t *testing.T) {
 	for _, c := range []struct{ at, took time.Duration }{
 		{0, 3 * time.Second},
-		{lasts - 3*time.Second, 3 * time.Second},
-		{lasts - time.Second, time.Second},
-		{lasts, 0},
+		{leaseDuration - 3*time.Second, 3 * time.Second},
+		{leaseDuration - time.Second, time.Second},
+		{leaseDuration, 0},
 	} {
-		inBubble(t, func(w *world) {
-			a := w.open(nil)
+		inBubble(t, func(e *env) {
+			a := e.open(nil)
 			start := time.Now()
-			l := w.lock(a, "k", &holdfast.MutexOptions{TTL: ttl, NoRenew: true})
+			l := e.lock(a, "k", &holdfast.MutexOptions{TTL: ttl, NoRenew: true})
 			a.net.Partition(nil)
 			time.Sleep(time.Until(start.Add(c.at)))
-			asked := time.Now()
+			calledAt := time.Now()
 			err := l.Unlock()
-			if took := time.Since(asked); took != c.took {
+			if took := time.Since(calledAt); took != c.took {
 				t.Errorf("Unlock after %v took %v, want %v", c.at, took, c.took)
 			}
-			if c.at == lasts {
-				w.is(err, holdfast.ErrLost)
+			if c.at == leaseDuration {
+				e.wantErr(err, holdfast.ErrLost)
 			} else {
-				w.is(err, holdfast.ErrUnavailable)
+				e.wantErr(err, holdfast.ErrUnavailable)
 			}
 			if errors.Is(err, context.DeadlineExceeded) || errors.Is(err, driver.ErrUnknown) {
-				t.Errorf("%v: matches what it is not", err)
+				t.Errorf("error %v must not match context.DeadlineExceeded or ErrUnknown", err)
 			}
 			a.net.Heal()
 		})
 	}
 }
 
-// A context that a loss ended says so when it is used to lock again, beside the
-// cancellation.
+// Acquiring with a lost lease's context returns an error that matches both
+// context.Canceled and ErrLost.
 func TestLockUnderALostLease(t *testing.T) {
-	inBubble(t, func(w *world) {
-		a := w.open(nil)
-		l := w.lock(a, "outer", &holdfast.MutexOptions{TTL: time.Second, NoRenew: true})
+	inBubble(t, func(e *env) {
+		a := e.open(nil)
+		l := e.lock(a, "outer", &holdfast.MutexOptions{TTL: time.Second, NoRenew: true})
 		time.Sleep(2 * time.Second)
 		_, err := a.Mutex("inner", nil).Lock(l.Context())
-		w.is(err, context.Canceled, holdfast.ErrLost)
+		e.wantErr(err, context.Canceled, holdfast.ErrLost)
 		_, err = a.Mutex("inner", nil).TryLock(l.Context())
-		w.is(err, context.Canceled, holdfast.ErrLost)
-		w.is(l.Unlock(), holdfast.ErrLost)
+		e.wantErr(err, context.Canceled, holdfast.ErrLost)
+		e.wantErr(l.Unlock(), holdfast.ErrLost)
 	})
 }

@@ -15,61 +15,61 @@ import (
 	"github.com/holdfast-go/holdfast/driver/drivertest"
 )
 
-// nothing is work that cannot fail.
-func nothing(context.Context, *holdfast.Lease) error { return nil }
+// noop is a function for Do that does nothing.
+func noop(context.Context, *holdfast.Lease) error { return nil }
 
-var errMine = errors.New("card declined")
+var errWork = errors.New("card declined")
 
-// Do returns what happened to the work, and never the end of a context for the
-// loss of the lock.
+// Do returns its function's error. It reports a lost lock as ErrLost, not as a
+// canceled context.
 func TestDoErrors(t *testing.T) {
 	type call = func(ctx context.Context, l *holdfast.Lease) error
 	untilEnd := func(ctx context.Context, _ *holdfast.Lease) error {
 		<-ctx.Done()
 		return ctx.Err()
 	}
-	lose := func(w *world, a *client, cancel context.CancelFunc) { w.lose(a, "k") }
+	lose := func(e *env, a *client, cancel context.CancelFunc) { e.dropHold(a, "k") }
 	for _, c := range []struct {
 		name   string
 		opts   *holdfast.MutexOptions
-		meddle func(w *world, a *client, cancel context.CancelFunc) // after a second
+		inject func(e *env, a *client, cancel context.CancelFunc) // runs after one second
 		fn     call
 		is     []error
 		isNot  []error
 	}{
 		{name: "success", fn: func(context.Context, *holdfast.Lease) error { return nil }},
 		{
-			name: "an error of its own", fn: func(context.Context, *holdfast.Lease) error { return errMine },
-			is: []error{errMine}, isNot: []error{holdfast.ErrLost},
+			name: "fn fails", fn: func(context.Context, *holdfast.Lease) error { return errWork },
+			is: []error{errWork}, isNot: []error{holdfast.ErrLost},
 		},
 		{
-			name: "lost, cancelled by it", meddle: lose, fn: untilEnd,
+			name: "lost, fn returns ctx.Err", inject: lose, fn: untilEnd,
 			is: []error{holdfast.ErrLost}, isNot: []error{context.Canceled},
 		},
 		{
-			name: "lost, cancelled by it with a text", meddle: lose,
+			name: "lost, fn wraps ctx.Err", inject: lose,
 			fn: func(ctx context.Context, l *holdfast.Lease) error {
 				return fmt.Errorf("charge: %w", untilEnd(ctx, l))
 			},
 			is: []error{holdfast.ErrLost}, isNot: []error{context.Canceled},
 		},
 		{
-			name: "lost, cancelled by it and an error of its own", meddle: lose,
+			name: "lost, fn joins its error with ctx.Err", inject: lose,
 			fn: func(ctx context.Context, l *holdfast.Lease) error {
-				return errors.Join(errMine, fmt.Errorf("charge: %w", untilEnd(ctx, l)))
+				return errors.Join(errWork, fmt.Errorf("charge: %w", untilEnd(ctx, l)))
 			},
-			is: []error{holdfast.ErrLost, errMine}, isNot: []error{context.Canceled},
+			is: []error{holdfast.ErrLost, errWork}, isNot: []error{context.Canceled},
 		},
 		{
-			name: "lost, wraps what it joined", meddle: lose,
+			name: "lost, fn wraps a joined error", inject: lose,
 			fn: func(ctx context.Context, _ *holdfast.Lease) error {
 				<-ctx.Done()
-				return fmt.Errorf("work: %w", errors.Join(errMine, ctx.Err()))
+				return fmt.Errorf("work: %w", errors.Join(errWork, ctx.Err()))
 			},
-			is: []error{holdfast.ErrLost, errMine}, isNot: []error{context.Canceled},
+			is: []error{holdfast.ErrLost, errWork}, isNot: []error{context.Canceled},
 		},
 		{
-			name: "lost, returns the cause", meddle: lose,
+			name: "lost, fn returns the cause", inject: lose,
 			fn: func(ctx context.Context, _ *holdfast.Lease) error {
 				<-ctx.Done()
 				return context.Cause(ctx)
@@ -77,7 +77,7 @@ func TestDoErrors(t *testing.T) {
 			is: []error{holdfast.ErrLost}, isNot: []error{context.Canceled},
 		},
 		{
-			name: "lost, returns the check", meddle: lose,
+			name: "lost, fn returns the result of Check", inject: lose,
 			fn: func(ctx context.Context, l *holdfast.Lease) error {
 				<-ctx.Done()
 				return l.Check()
@@ -85,15 +85,15 @@ func TestDoErrors(t *testing.T) {
 			is: []error{holdfast.ErrLost}, isNot: []error{context.Canceled},
 		},
 		{
-			name: "lost, an error of its own", meddle: lose,
+			name: "lost, fn fails", inject: lose,
 			fn: func(ctx context.Context, _ *holdfast.Lease) error {
 				<-ctx.Done()
-				return errMine
+				return errWork
 			},
-			is: []error{holdfast.ErrLost, errMine},
+			is: []error{holdfast.ErrLost, errWork},
 		},
 		{
-			name: "lost, no error", meddle: lose,
+			name: "lost, no error", inject: lose,
 			fn: func(ctx context.Context, _ *holdfast.Lease) error {
 				<-ctx.Done()
 				return nil
@@ -101,7 +101,7 @@ func TestDoErrors(t *testing.T) {
 			is: []error{holdfast.ErrLost},
 		},
 		{
-			name: "lost, and nobody noticed", meddle: lose,
+			name: "loss detected at release", inject: lose,
 			fn: func(context.Context, *holdfast.Lease) error {
 				time.Sleep(2 * time.Second)
 				return nil
@@ -109,30 +109,30 @@ func TestDoErrors(t *testing.T) {
 			is: []error{holdfast.ErrLost},
 		},
 		{
-			name: "lost, and nobody noticed, with an error", meddle: lose,
+			name: "loss detected at release, fn fails", inject: lose,
 			fn: func(context.Context, *holdfast.Lease) error {
 				time.Sleep(2 * time.Second)
-				return errMine
+				return errWork
 			},
-			is: []error{holdfast.ErrLost, errMine},
+			is: []error{holdfast.ErrLost, errWork},
 		},
 		{
 			name: "past the deadline, no error", opts: &holdfast.MutexOptions{TTL: ttl, NoRenew: true},
 			fn: func(context.Context, *holdfast.Lease) error {
-				time.Sleep(lasts)
+				time.Sleep(leaseDuration)
 				return nil
 			},
 			is: []error{holdfast.ErrLost},
 		},
 		{
-			name: "cancelled by the caller", fn: untilEnd,
-			meddle: func(_ *world, _ *client, cancel context.CancelFunc) { cancel() },
+			name: "canceled by the caller", fn: untilEnd,
+			inject: func(_ *env, _ *client, cancel context.CancelFunc) { cancel() },
 			is:     []error{context.Canceled}, isNot: []error{holdfast.ErrLost, holdfast.ErrNotHeld},
 		},
 		{
-			name: "cancelled by the caller and lost",
-			meddle: func(w *world, a *client, cancel context.CancelFunc) {
-				w.lose(a, "k")
+			name: "canceled by the caller and lost",
+			inject: func(e *env, a *client, cancel context.CancelFunc) {
+				e.dropHold(a, "k")
 				cancel()
 			},
 			fn: untilEnd,
@@ -144,22 +144,22 @@ func TestDoErrors(t *testing.T) {
 		},
 		{
 			name: "revoked", fn: untilEnd,
-			meddle: func(w *world, a *client, _ context.CancelFunc) {
-				a.net.Break(w.Context(), "k", a.calls(drivertest.Try)[0].Owner, 1, false)
+			inject: func(e *env, a *client, _ context.CancelFunc) {
+				a.net.Break(e.Context(), "k", a.calls(drivertest.Try)[0].Owner, 1, false)
 			},
 			is: []error{holdfast.ErrRevoked}, isNot: []error{context.Canceled, holdfast.ErrLost},
 		},
 		{
 			name: "client closed", fn: untilEnd,
-			meddle: func(w *world, a *client, _ context.CancelFunc) { a.Close(context.Background()) },
+			inject: func(e *env, a *client, _ context.CancelFunc) { a.Close(context.Background()) },
 			is:     []error{holdfast.ErrClosed}, isNot: []error{context.Canceled, holdfast.ErrLost},
 		},
 		{
-			name: "unlocked by itself",
+			name: "fn unlocks",
 			fn:   func(_ context.Context, l *holdfast.Lease) error { return l.Unlock() },
 		},
 		{
-			name: "unlocked by itself, and an error",
+			name: "fn unlocks and fails",
 			fn: func(ctx context.Context, l *holdfast.Lease) error {
 				l.Unlock()
 				return context.Cause(ctx)
@@ -168,7 +168,7 @@ func TestDoErrors(t *testing.T) {
 		},
 		{
 			name:   "release not confirmed",
-			meddle: func(_ *world, a *client, _ context.CancelFunc) { a.net.Partition(driver.ErrUnavailable) },
+			inject: func(_ *env, a *client, _ context.CancelFunc) { a.net.Partition(driver.ErrUnavailable) },
 			fn: func(context.Context, *holdfast.Lease) error {
 				time.Sleep(2 * time.Second)
 				return nil
@@ -176,106 +176,107 @@ func TestDoErrors(t *testing.T) {
 		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			inBubble(t, func(w *world) {
-				a := w.open(nil)
+			inBubble(t, func(e *env) {
+				a := e.open(nil)
 				opts := c.opts
 				if opts == nil {
-					opts = nine
+					opts = ttlOptions
 				}
-				ctx, cancel := context.WithCancel(w.Context())
+				ctx, cancel := context.WithCancel(e.Context())
 				defer cancel()
-				if c.meddle != nil {
-					time.AfterFunc(time.Second, func() { c.meddle(w, a, cancel) })
+				if c.inject != nil {
+					time.AfterFunc(time.Second, func() { c.inject(e, a, cancel) })
 				}
 				err := a.Mutex("k", opts).Do(ctx, c.fn)
 				if len(c.is) == 0 && err != nil {
 					t.Errorf("Do: %v", err)
 				}
-				w.is(err, c.is...)
+				e.wantErr(err, c.is...)
 				for _, target := range c.isNot {
 					if errors.Is(err, target) {
-						t.Errorf("Do: %v: matches %q", err, target)
+						t.Errorf("Do = %v, must not match %q", err, target)
 					}
 				}
 				if lost := errors.Is(err, holdfast.ErrLost); lost && !strings.Contains(err.Error(), `"k"`) {
-					t.Errorf("Do: %v: does not name the lock", err)
+					t.Errorf("Do = %v, want the lock name in the error", err)
 				}
 				a.net.Heal()
 				time.Sleep(2 * time.Second)
 				synctest.Wait()
-				if !w.free("k") {
-					t.Error("not free after Do")
+				if !e.free("k") {
+					t.Error("lock is still held after Do")
 				}
 			})
 		})
 	}
 }
 
-// An error of the work comes back as it is.
+// Do returns its function's error unwrapped.
 func TestDoReturnsSameError(t *testing.T) {
-	inBubble(t, func(w *world) {
-		a := w.open(nil)
-		mine := errors.New("mine")
-		if err := a.Do(w.Context(), "k", func(context.Context, *holdfast.Lease) error { return mine }); err != mine {
-			t.Errorf("%#v", err)
+	inBubble(t, func(e *env) {
+		a := e.open(nil)
+		want := errors.New("mine")
+		if err := a.Do(e.Context(), "k", func(context.Context, *holdfast.Lease) error { return want }); err != want {
+			t.Errorf("Do = %#v, want the function's error unwrapped", err)
 		}
 	})
 }
 
-// The observer alone hears of a release that the store did not confirm.
+// Do reports an unconfirmed release only to the observer. An error would make the
+// caller repeat work that succeeded.
 func TestDoReleaseNotConfirmed(t *testing.T) {
-	inBubble(t, func(w *world) {
-		a := w.open(nil)
-		err := a.Do(w.Context(), "k", func(context.Context, *holdfast.Lease) error {
+	inBubble(t, func(e *env) {
+		a := e.open(nil)
+		err := a.Do(e.Context(), "k", func(context.Context, *holdfast.Lease) error {
 			a.net.Partition(driver.ErrUnavailable)
 			return nil
 		})
 		if err != nil {
-			t.Errorf("Do: %v: a caller would repeat the work", err)
+			t.Errorf("Do = %v, want nil", err)
 		}
 		released := a.events.of(holdfast.Released)
 		if len(released) != 1 || !errors.Is(released[0].Err, holdfast.ErrUnavailable) {
-			t.Errorf("told %v, want an unconfirmed release", released)
+			t.Errorf("Released events = %v, want one with ErrUnavailable", released)
 		}
 		a.net.Heal()
 	})
 }
 
-// A function that panics or ends its goroutine releases, too.
+// Do releases the lock if its function panics or calls runtime.Goexit.
 func TestDoUnwinds(t *testing.T) {
-	inBubble(t, func(w *world) {
-		a := w.open(nil)
+	inBubble(t, func(e *env) {
+		a := e.open(nil)
 		func() {
 			defer func() {
 				if r := recover(); r != "oops" {
 					t.Errorf("recovered %v", r)
 				}
 			}()
-			a.Do(w.Context(), "k", func(context.Context, *holdfast.Lease) error { panic("oops") })
+			a.Do(e.Context(), "k", func(context.Context, *holdfast.Lease) error { panic("oops") })
 		}()
-		if !w.free("k") {
-			t.Error("not free after a panic")
+		if !e.free("k") {
+			t.Error("lock is still held after a panic")
 		}
 		ended := make(chan bool)
 		go func() {
 			defer close(ended)
-			a.Do(w.Context(), "k", func(context.Context, *holdfast.Lease) error {
+			a.Do(e.Context(), "k", func(context.Context, *holdfast.Lease) error {
 				runtime.Goexit()
 				return nil
 			})
 		}()
 		<-ended
-		if !w.free("k") {
-			t.Error("not free after Goexit")
+		if !e.free("k") {
+			t.Error("lock is still held after Goexit")
 		}
 	})
 }
 
-// Do's context is the caller's, bound to the lease.
+// Do passes its function the caller's context, bound to the lease.
 func TestDoContext(t *testing.T) {
-	inBubble(t, func(w *world) {
-		a := w.open(nil)
-		ctx, cancel := context.WithTimeout(context.WithValue(w.Context(), valueKey{}, "v"), time.Minute)
+	inBubble(t, func(e *env) {
+		a := e.open(nil)
+		ctx, cancel := context.WithTimeout(context.WithValue(e.Context(), valueKey{}, "v"), time.Minute)
 		defer cancel()
 		var kept context.Context
 		err := a.Do(ctx, "k", func(ctx context.Context, l *holdfast.Lease) error {
@@ -291,31 +292,31 @@ func TestDoContext(t *testing.T) {
 		if err != nil {
 			t.Error(err)
 		}
-		w.is(kept.Err(), context.Canceled) // it does not outlive Do
+		e.wantErr(kept.Err(), context.Canceled) // the context ends when Do returns
 	})
 }
 
-// TryDo runs its function if the lock is free now, else not at all.
+// TryDo runs its function only if the lock is free.
 func TestTryDo(t *testing.T) {
-	inBubble(t, func(w *world) {
-		a, b := w.open(nil), w.open(nil)
+	inBubble(t, func(e *env) {
+		a, b := e.open(nil), e.open(nil)
 		ran := 0
-		fn := func(context.Context, *holdfast.Lease) error { ran++; return errMine }
-		w.is(b.Mutex("k", nil).TryDo(w.Context(), fn), errMine)
-		l := w.lock(a, "k", nil)
+		fn := func(context.Context, *holdfast.Lease) error { ran++; return errWork }
+		e.wantErr(b.Mutex("k", nil).TryDo(e.Context(), fn), errWork)
+		l := e.lock(a, "k", nil)
 		start := time.Now()
-		err := b.Mutex("k", nil).TryDo(w.Context(), fn)
+		err := b.Mutex("k", nil).TryDo(e.Context(), fn)
 		var held *holdfast.HeldError
 		if !errors.As(err, &held) || ran != 1 || time.Since(start) > 0 {
-			t.Errorf("%v after %v, ran %d times", err, time.Since(start), ran)
+			t.Errorf("TryDo = %v after %v with %d runs, want an immediate HeldError and 1 run", err, time.Since(start), ran)
 		}
-		w.unlock(l)
-		ctx, cancel := context.WithCancel(w.Context())
+		e.unlock(l)
+		ctx, cancel := context.WithCancel(e.Context())
 		cancel()
-		w.is(b.Mutex("k", nil).TryDo(ctx, fn), context.Canceled)
-		w.is(b.Mutex("k", nil).Do(ctx, fn), context.Canceled)
+		e.wantErr(b.Mutex("k", nil).TryDo(ctx, fn), context.Canceled)
+		e.wantErr(b.Mutex("k", nil).Do(ctx, fn), context.Canceled)
 		if ran != 1 {
-			t.Error("ran on a dead context")
+			t.Error("the function ran with a canceled context")
 		}
 	})
 }

@@ -11,105 +11,104 @@ import (
 	"github.com/holdfast-go/holdfast/driver/drivertest"
 )
 
-// A copy of an acquire takes the name for nobody when it arrives after the
-// release. Past NotAfter the store refuses it; before, the client releases once
-// more at NotAfter.
+// A duplicate acquire that arrives after the release creates an orphaned hold. The
+// store rejects duplicates after NotAfter, and the client removes earlier ones by
+// releasing again at NotAfter.
 func TestAcquireArrivesAfterRelease(t *testing.T) {
 	for _, c := range []struct {
-		name  string
-		copy  time.Duration // when it arrives
-		deaf  bool
-		ghost bool
+		name            string
+		arrival         time.Duration // arrival time of the duplicate
+		ignoresNotAfter bool
+		orphaned        bool
 	}{
 		{"in time", time.Second, false, true},
-		{"in time at a deaf store", time.Second, true, true},
+		{"in time, store ignores NotAfter", time.Second, true, true},
 		{"too late", 3500 * time.Millisecond, false, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			inBubble(t, func(w *world) {
-				s := w.srv.Store()
-				if c.deaf {
-					s = deaf{s}
+			inBubble(t, func(e *env) {
+				s := e.srv.Store()
+				if c.ignoresNotAfter {
+					s = noNotAfterStore{s}
 				}
-				a := w.openOn(s, nil)
-				w.contact(a)
+				a := e.openOn(s, nil)
+				e.warmUp(a)
 				start := time.Now()
-				a.net.Next(drivertest.Try, lostReply(c.copy))
-				l := w.lock(a, "k", nil)
-				w.sleepTo(start, 500*time.Millisecond)
-				w.unlock(l)
-				if !w.free("k") {
-					t.Error("not free after the release")
+				a.net.Next(drivertest.Try, lostReply(c.arrival))
+				l := e.lock(a, "k", nil)
+				e.sleepTo(start, 500*time.Millisecond)
+				e.unlock(l)
+				if !e.free("k") {
+					t.Error("lock is still held after the release")
 				}
-				w.sleepTo(start, c.copy+time.Millisecond)
-				if free := w.free("k"); free == c.ghost {
-					t.Errorf("free = %v after the copy, want %v", free, !c.ghost)
+				e.sleepTo(start, c.arrival+time.Millisecond)
+				if free := e.free("k"); free == c.orphaned {
+					t.Errorf("free = %v after the duplicate, want %v", free, !c.orphaned)
 				}
-				w.sleepTo(start, 3*time.Second+time.Millisecond)
-				if n := len(a.events.of(holdfast.GivenBack)); c.ghost && n != 1 {
-					t.Errorf("%d grants were given back, want 1", n)
+				e.sleepTo(start, 3*time.Second+time.Millisecond)
+				if n := len(a.events.of(holdfast.GivenBack)); c.orphaned && n != 1 {
+					t.Errorf("got %d GivenBack events, want 1", n)
 				}
-				w.sleepTo(start, 4*time.Second)
-				if !w.free("k") {
-					t.Error("the copy took the name for nobody")
+				e.sleepTo(start, 4*time.Second)
+				if !e.free("k") {
+					t.Error("the duplicate left an orphaned hold")
 				}
 				releases := a.calls(drivertest.Release)
 				if last := releases[len(releases)-1].At.Sub(start); last != 3*time.Second {
-					t.Errorf("the last release left after %v, want NotAfter: 3s", last)
+					t.Errorf("the last release was sent after %v, want 3s (NotAfter)", last)
 				}
 			})
 		})
 	}
 }
 
-// Neither the copy of an acquire nor the release that follows it touches the
-// next holder.
+// Neither a duplicate acquire nor its cleanup affects the next holder.
 func TestAcquireArrivesAtNextHolder(t *testing.T) {
-	inBubble(t, func(w *world) {
-		a, b := w.open(nil), w.open(nil)
-		w.contact(a)
+	inBubble(t, func(e *env) {
+		a, b := e.open(nil), e.open(nil)
+		e.warmUp(a)
 		a.net.Next(drivertest.Try, lostReply(time.Second))
-		w.unlock(w.lock(a, "k", nil))
-		l := w.lock(b, "k", nil)
+		e.unlock(e.lock(a, "k", nil))
+		l := e.lock(b, "k", nil)
 		time.Sleep(time.Hour)
 		if err := l.Check(); err != nil {
 			t.Error(err)
 		}
-		if engineOf(a.Client).PendingReleases() > 0 || w.free("k") {
-			t.Errorf("%d give-backs are left, free = %v", engineOf(a.Client).PendingReleases(), w.free("k"))
+		if engineOf(a.Client).PendingReleases() > 0 || e.free("k") {
+			t.Errorf("%d background releases are left, free = %v", engineOf(a.Client).PendingReleases(), e.free("k"))
 		}
-		w.unlock(l)
+		e.unlock(l)
 	})
 }
 
-// A renewal that arrives after an extension takes nothing away from it.
+// A renewal that arrives after an extension does not shorten the hold.
 func TestRenewalArrivesAfterExtend(t *testing.T) {
 	for name, fault := range map[string]drivertest.Fault{
-		"copy":    {Again: []time.Duration{5 * time.Second}},
-		"delayed": {Before: 5 * time.Second},
+		"duplicate": {Again: []time.Duration{5 * time.Second}},
+		"delayed":   {Before: 5 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inBubble(t, func(w *world) {
-				a := w.open(nil)
+			inBubble(t, func(e *env) {
+				a := e.open(nil)
 				start := time.Now()
-				l := w.lock(a, "k", nil)
+				l := e.lock(a, "k", nil)
 				a.net.Next(drivertest.Renew, fault)
-				w.sleepTo(start, 14*time.Second)
-				if err := l.Extend(w.Context(), 300*time.Second); err != nil {
+				e.sleepTo(start, 14*time.Second)
+				if err := l.Extend(e.Context(), 300*time.Second); err != nil {
 					t.Fatal(err)
 				}
 				until := l.Deadline()
 				if least := start.Add(314 * time.Second); until.Before(least) {
 					t.Errorf("deadline %v, want at least 314s", until.Sub(start))
 				}
-				w.sleepTo(start, 16*time.Second) // the renewal has arrived
+				e.sleepTo(start, 16*time.Second) // the renewal has arrived
 				a.net.Partition(nil)
 				if got := l.Deadline(); !got.Equal(until) {
 					t.Errorf("deadline moved by %v", got.Sub(until))
 				}
 				time.Sleep(time.Until(until) - 1)
-				if err := l.Check(); err != nil || w.free("k") {
-					t.Errorf("just before the deadline: %v, free = %v", err, w.free("k"))
+				if err := l.Check(); err != nil || e.free("k") {
+					t.Errorf("just before the deadline: %v, free = %v", err, e.free("k"))
 				}
 				a.net.Heal()
 			})
@@ -117,143 +116,141 @@ func TestRenewalArrivesAfterExtend(t *testing.T) {
 	}
 }
 
-// A release that arrives after the next acquire touches nobody, even when the
-// next holder is the same client.
+// A duplicate release does not affect the next hold, even one of the same client.
 func TestReleaseArrivesAfterNextAcquire(t *testing.T) {
 	for _, same := range []bool{true, false} {
-		inBubble(t, func(w *world) {
-			a := w.open(nil)
+		inBubble(t, func(e *env) {
+			a := e.open(nil)
 			next := a
 			if !same {
-				next = w.open(nil)
+				next = e.open(nil)
 			}
-			first := w.lock(a, "k", nil)
+			first := e.lock(a, "k", nil)
 			a.net.Next(drivertest.Release, drivertest.Fault{Again: []time.Duration{time.Second, 20 * time.Second}})
-			w.unlock(first)
-			l := w.lock(next, "k", nil)
+			e.unlock(first)
+			l := e.lock(next, "k", nil)
 			time.Sleep(time.Minute)
-			if err := l.Check(); err != nil || w.free("k") {
-				t.Errorf("after the copies: %v, free = %v", err, w.free("k"))
+			if err := l.Check(); err != nil || e.free("k") {
+				t.Errorf("after the duplicates: Check = %v, free = %v", err, e.free("k"))
 			}
-			w.unlock(l)
+			e.unlock(l)
 		})
 	}
 }
 
-// An acquire that arrives after the release takes the lock for nobody, and is given back
-// also if the release is answered when no other can come any more.
-func TestAcquireArrivesBeforeAnswerToRelease(t *testing.T) {
-	inBubble(t, func(w *world) {
-		a := w.open(nil)
-		w.contact(a)
+// A late acquire can arrive between a release and its reply. The orphaned hold is
+// released even if that reply comes after NotAfter.
+func TestAcquireArrivesBeforeReleaseReply(t *testing.T) {
+	inBubble(t, func(e *env) {
+		a := e.open(nil)
+		e.warmUp(a)
 		start := time.Now()
 		lost := lostRequest
-		lost.Again = []time.Duration{2950 * time.Millisecond} // a request may arrive for 3 s
+		lost.Again = []time.Duration{2950 * time.Millisecond} // just before NotAfter, at 3 s
 		a.net.Next(drivertest.Try, lost)
-		l := w.lock(a, "k", nil)
-		w.sleepTo(start, 2900*time.Millisecond)
+		l := e.lock(a, "k", nil)
+		e.sleepTo(start, 2900*time.Millisecond)
 		a.net.Next(drivertest.Release, drivertest.Fault{After: 200 * time.Millisecond})
-		w.unlock(l)
-		w.sleepTo(start, 4*time.Second)
-		if !w.free("k") {
-			t.Error("taken by nobody")
+		e.unlock(l)
+		e.sleepTo(start, 4*time.Second)
+		if !e.free("k") {
+			t.Error("the late acquire left an orphaned hold")
 		}
 	})
 }
 
-// An Unlock without an answer may be repeated. It tells a release from a loss by
-// the token.
+// An Unlock that got no reply can be retried. The retry uses the token to
+// distinguish a completed release from a possible loss.
 func TestUnlockAgain(t *testing.T) {
-	enter := func(leave bool) func(*world) {
-		return func(w *world) {
-			l := w.lock(w.open(nil), "k", &holdfast.MutexOptions{TTL: time.Hour})
-			if leave {
-				w.unlock(l)
+	otherAcquires := func(release bool) func(*env) {
+		return func(e *env) {
+			l := e.lock(e.open(nil), "k", &holdfast.MutexOptions{TTL: time.Hour})
+			if release {
+				e.unlock(l)
 			}
 		}
 	}
 	for _, c := range []struct {
 		name    string
 		first   drivertest.Fault
-		between func(*world) // before any release gets an answer
-		after   func(*world) // when the background's release was answered
+		between func(*env) // runs before any release gets a reply
+		after   func(*env) // runs after the background release gets a reply
 		want    error
 	}{
 		{name: "reply lost", first: lostReply()},
 		{name: "request lost", first: lostRequest},
-		{name: "reply lost, another entered", first: lostReply(), between: enter(false), want: holdfast.ErrUnknown},
-		{name: "reply lost, another came and went", first: lostReply(), between: enter(true), want: holdfast.ErrUnknown},
-		{name: "confirmed in the background", first: lostReply(), after: enter(false)},
-		{name: "confirmed after expiry", first: lostRequest, between: func(*world) { time.Sleep(time.Minute) }},
+		{name: "reply lost, another client holds", first: lostReply(), between: otherAcquires(false), want: holdfast.ErrUnknown},
+		{name: "reply lost, another client acquired and released", first: lostReply(), between: otherAcquires(true), want: holdfast.ErrUnknown},
+		{name: "confirmed in the background", first: lostReply(), after: otherAcquires(false)},
+		{name: "confirmed after expiry", first: lostRequest, between: func(*env) { time.Sleep(time.Minute) }},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			inBubble(t, func(w *world) {
-				a := w.open(nil)
-				l := w.lock(a, "k", nil)
-				var cut atomic.Bool
-				cut.Store(true)
+			inBubble(t, func(e *env) {
+				a := e.open(nil)
+				l := e.lock(a, "k", nil)
+				var dropReleases atomic.Bool
+				dropReleases.Store(true)
 				a.net.Next(drivertest.Release, c.first)
 				a.net.Plan(func(call drivertest.Call) drivertest.Fault {
-					if cut.Load() && call.Method == drivertest.Release {
+					if dropReleases.Load() && call.Method == drivertest.Release {
 						return lostRequest
 					}
 					return drivertest.Fault{}
 				})
-				w.is(l.Unlock(), holdfast.ErrUnavailable)
+				e.wantErr(l.Unlock(), holdfast.ErrUnavailable)
 				if c.between != nil {
-					c.between(w)
+					c.between(e)
 				}
-				cut.Store(false)
+				dropReleases.Store(false)
 				if c.after != nil {
 					time.Sleep(2 * time.Second)
-					c.after(w)
+					c.after(e)
 				}
 				if err := l.Unlock(); c.want == nil && err != nil {
 					t.Errorf("second Unlock: %v", err)
 				} else if c.want != nil {
-					w.is(err, c.want)
+					e.wantErr(err, c.want)
 				}
-				w.is(l.Unlock(), holdfast.ErrNotHeld)
+				e.wantErr(l.Unlock(), holdfast.ErrNotHeld)
 			})
 		})
 	}
 }
 
-// The first release of a hold that the store does not have means loss.
+// If the first release finds no hold in the store, Unlock returns ErrLost.
 func TestUnlockFindsNothing(t *testing.T) {
-	inBubble(t, func(w *world) {
-		a := w.open(nil)
-		l := w.lock(a, "k", nil)
-		w.lose(a, "k")
-		w.is(l.Unlock(), holdfast.ErrLost)
-		w.is(l.Unlock(), holdfast.ErrNotHeld)
+	inBubble(t, func(e *env) {
+		a := e.open(nil)
+		l := e.lock(a, "k", nil)
+		e.dropHold(a, "k")
+		e.wantErr(l.Unlock(), holdfast.ErrLost)
+		e.wantErr(l.Unlock(), holdfast.ErrNotHeld)
 		if n := len(a.events.of(holdfast.Lost)); n > 0 {
-			t.Errorf("%d losses were told after Unlock began", n)
+			t.Errorf("got %d Lost events after Unlock began, want 0", n)
 		}
 	})
 }
 
-// The background goes on with a release that Unlock could not confirm until it
-// is confirmed, and forgets it when the TTL has ended the hold anyway.
+// The reaper retries an unconfirmed release until it succeeds or the hold expires.
 func TestReleaseInBackground(t *testing.T) {
-	inBubble(t, func(w *world) {
-		a := w.open(nil)
-		l := w.lock(a, "k", nil)
+	inBubble(t, func(e *env) {
+		a := e.open(nil)
+		l := e.lock(a, "k", nil)
 		a.net.Partition(driver.ErrUnavailable)
-		w.is(l.Unlock(), holdfast.ErrUnavailable)
+		e.wantErr(l.Unlock(), holdfast.ErrUnavailable)
 		time.Sleep(5 * time.Second)
 		a.net.Heal()
 		time.Sleep(2 * time.Second)
-		if !w.free("k") || engineOf(a.Client).PendingReleases() > 0 {
-			t.Errorf("free = %v, %d give-backs are left", w.free("k"), engineOf(a.Client).PendingReleases())
+		if !e.free("k") || engineOf(a.Client).PendingReleases() > 0 {
+			t.Errorf("free = %v, %d background releases are left", e.free("k"), engineOf(a.Client).PendingReleases())
 		}
-		l = w.lock(a, "k", nil)
+		l = e.lock(a, "k", nil)
 		a.net.Partition(driver.ErrUnavailable)
-		w.is(l.Unlock(), holdfast.ErrUnavailable)
+		e.wantErr(l.Unlock(), holdfast.ErrUnavailable)
 		time.Sleep(31 * time.Second)
 		synctest.Wait()
 		if n := engineOf(a.Client).PendingReleases(); n > 0 {
-			t.Errorf("%d give-backs are left after the TTL", n)
+			t.Errorf("%d background releases are left after the TTL", n)
 		}
 	})
 }

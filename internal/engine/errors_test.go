@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver/drivertest"
 )
 
-// sentinels are the kinds of failure that this package has.
+// sentinels lists the errors that callers can match with errors.Is.
 var sentinels = map[string]error{
 	"ErrHeld": holdfast.ErrHeld, "ErrTooManyWaiters": holdfast.ErrTooManyWaiters, "ErrLost": holdfast.ErrLost,
 	"ErrMaxHold": holdfast.ErrMaxHold, "ErrRevoked": holdfast.ErrRevoked, "ErrNotHeld": holdfast.ErrNotHeld,
@@ -34,138 +34,138 @@ func TestSentinelsDiffer(t *testing.T) {
 	}
 }
 
-// Every kind of failure can be met, matches what it is and nothing else, names
-// the lock, and says what to do.
+// Each failure matches exactly the expected sentinels. Its message names the lock
+// and gives the expected cause or remedy.
 func TestErrors(t *testing.T) {
 	for _, c := range []struct {
 		name string
-		do   func(w *world, a, b *client) error
+		do   func(e *env, a, b *client) error
 		is   []string
-		text []string // parts of the message, beside the lock's name
+		text []string // expected substrings, in addition to the lock name
 	}{
-		{"held", func(w *world, a, b *client) error {
-			w.lock(b, "k", nil)
-			return a.Mutex("k", nil).TryDo(w.Context(), nothing)
+		{"held", func(e *env, a, b *client) error {
+			e.lock(b, "k", nil)
+			return a.Mutex("k", nil).TryDo(e.Context(), noop)
 		}, []string{"ErrHeld"}, []string{"held by ", "for up to 30s"}},
-		{"wait over", func(w *world, a, b *client) error {
-			w.lock(b, "k", nil)
-			return a.Mutex("k", &holdfast.MutexOptions{Wait: time.Second}).Do(w.Context(), nothing)
+		{"wait timed out", func(e *env, a, b *client) error {
+			e.lock(b, "k", nil)
+			return a.Mutex("k", &holdfast.MutexOptions{Wait: time.Second}).Do(e.Context(), noop)
 		}, []string{"ErrHeld", "DeadlineExceeded"}, []string{"held by ", "waited 1s"}},
-		{"cancelled", func(w *world, a, b *client) error {
-			w.lock(b, "k", nil)
-			ctx, cancel := context.WithCancel(w.Context())
+		{"canceled", func(e *env, a, b *client) error {
+			e.lock(b, "k", nil)
+			ctx, cancel := context.WithCancel(e.Context())
 			time.AfterFunc(time.Second, cancel)
-			return a.Mutex("k", nil).Do(ctx, nothing)
+			return a.Mutex("k", nil).Do(ctx, noop)
 		}, []string{"ErrHeld", "Canceled"}, []string{"held by ", "waited 1s", "canceled"}},
-		{"cancelled before", func(w *world, a, b *client) error {
-			ctx, cancel := context.WithCancel(w.Context())
+		{"already canceled", func(e *env, a, b *client) error {
+			ctx, cancel := context.WithCancel(e.Context())
 			cancel()
-			return a.Mutex("k", nil).Do(ctx, nothing)
+			return a.Mutex("k", nil).Do(ctx, noop)
 		}, []string{"Canceled"}, nil},
-		{"cancelled at a dead store", func(w *world, a, b *client) error {
-			w.contact(a)
+		{"context ends during an outage", func(e *env, a, b *client) error {
+			e.warmUp(a)
 			a.net.Partition(driver.ErrUnavailable)
-			ctx, cancel := context.WithTimeout(w.Context(), time.Second)
+			ctx, cancel := context.WithTimeout(e.Context(), time.Second)
 			defer cancel()
-			return a.Mutex("k", nil).Do(ctx, nothing)
+			return a.Mutex("k", nil).Do(ctx, noop)
 		}, []string{"DeadlineExceeded", "ErrUnavailable"}, []string{"unreachable"}},
-		{"resting", func(w *world, a, b *client) error {
-			w.unlock(w.lock(b, "k", &holdfast.MutexOptions{AtLeast: time.Minute}))
-			return a.Mutex("k", nil).TryDo(w.Context(), nothing)
+		{"minimum hold", func(e *env, a, b *client) error {
+			e.unlock(e.lock(b, "k", &holdfast.MutexOptions{AtLeast: time.Minute}))
+			return a.Mutex("k", nil).TryDo(e.Context(), noop)
 		}, []string{"ErrHeld"}, []string{"AtLeast", "1m0s"}},
-		{"too many waiters", func(w *world, a, b *client) error {
-			w.lock(b, "k", nil)
-			go a.Mutex("k", nil).Lock(w.Context())
+		{"too many waiters", func(e *env, a, b *client) error {
+			e.lock(b, "k", nil)
+			go a.Mutex("k", nil).Lock(e.Context())
 			synctest.Wait()
-			return a.Mutex("k", &holdfast.MutexOptions{MaxWaiters: 1}).Do(w.Context(), nothing)
+			return a.Mutex("k", &holdfast.MutexOptions{MaxWaiters: 1}).Do(e.Context(), noop)
 		}, []string{"ErrHeld", "ErrTooManyWaiters"}, []string{"MaxWaiters"}},
-		{"deadlock", func(w *world, a, b *client) error {
-			l := w.lock(a, "k", nil)
-			return a.Mutex("k", nil).Do(l.Context(), nothing)
+		{"deadlock", func(e *env, a, b *client) error {
+			l := e.lock(a, "k", nil)
+			return a.Mutex("k", nil).Do(l.Context(), noop)
 		}, []string{"ErrHeld", "ErrDeadlock"}, []string{"Reentrant"}},
-		{"lost", func(w *world, a, b *client) error {
-			l := w.lock(a, "k", &holdfast.MutexOptions{NoRenew: true})
+		{"lost", func(e *env, a, b *client) error {
+			l := e.lock(a, "k", &holdfast.MutexOptions{NoRenew: true})
 			time.Sleep(30 * time.Second)
 			return l.Check()
 		}, []string{"ErrLost"}, []string{"fencing token"}},
-		{"maximum hold", func(w *world, a, b *client) error {
-			l := w.lock(a, "k", &holdfast.MutexOptions{MaxHold: time.Second})
+		{"maximum hold", func(e *env, a, b *client) error {
+			l := e.lock(a, "k", &holdfast.MutexOptions{MaxHold: time.Second})
 			time.Sleep(time.Second)
 			return l.Check()
 		}, []string{"ErrMaxHold"}, []string{"raise MaxHold"}},
-		{"revoked", func(w *world, a, b *client) error {
-			l := w.lock(a, "k", nil)
-			b.net.Break(w.Context(), "k", a.calls(drivertest.Try)[0].Owner, l.Token(), false)
+		{"revoked", func(e *env, a, b *client) error {
+			l := e.lock(a, "k", nil)
+			b.net.Break(e.Context(), "k", a.calls(drivertest.Try)[0].Owner, l.Token(), false)
 			return l.Check()
 		}, []string{"ErrRevoked"}, []string{"operator"}},
-		{"unlocked twice", func(w *world, a, b *client) error {
-			l := w.lock(a, "k", nil)
-			w.unlock(l)
+		{"unlocked twice", func(e *env, a, b *client) error {
+			l := e.lock(a, "k", nil)
+			e.unlock(l)
 			return l.Unlock()
 		}, []string{"ErrNotHeld"}, []string{"already unlocked"}},
-		{"nobody holds it", func(w *world, a, b *client) error {
-			_, err := a.Holder(w.Context(), "k")
+		{"not held", func(e *env, a, b *client) error {
+			_, err := a.Holder(e.Context(), "k")
 			return err
 		}, []string{"ErrNotHeld"}, []string{"nobody"}},
-		{"kind", fails(driver.ErrKind), []string{"ErrKind"}, []string{"another name"}},
-		{"corrupt", fails(driver.ErrCorrupt), []string{"ErrCorrupt"}, []string{"inspect"}},
-		{"refused", fails(driver.ErrRefused), []string{"ErrRefused"}, nil},
-		{"unreachable", fails(driver.ErrUnavailable), []string{"ErrUnavailable"}, []string{"unreachable"}},
+		{"kind", storeFails(driver.ErrKind), []string{"ErrKind"}, []string{"another name"}},
+		{"corrupt", storeFails(driver.ErrCorrupt), []string{"ErrCorrupt"}, []string{"inspect"}},
+		{"refused", storeFails(driver.ErrRefused), []string{"ErrRefused"}, nil},
+		{"unreachable", storeFails(driver.ErrUnavailable), []string{"ErrUnavailable"}, []string{"unreachable"}},
 		{
-			"unreachable in time",
-			fails(fmt.Errorf("%w: dial: %w", driver.ErrUnavailable, context.DeadlineExceeded)),
+			"dial timeout",
+			storeFails(fmt.Errorf("%w: dial: %w", driver.ErrUnavailable, context.DeadlineExceeded)),
 			[]string{"ErrUnavailable"},
 			[]string{"dial: context deadline exceeded", "unreachable"},
 		},
 		{
 			"outcome unknown",
-			fails(fmt.Errorf("%w: read: %w", driver.ErrUnknown, context.DeadlineExceeded)),
+			storeFails(fmt.Errorf("%w: read: %w", driver.ErrUnknown, context.DeadlineExceeded)),
 			[]string{"ErrUnavailable"},
 			[]string{"read: context deadline exceeded", "unreachable"},
 		},
-		{"against the contract", fails(errors.New("oops")), []string{"ErrUnavailable"}, []string{"oops"}},
-		{"no quorum", fails(fmt.Errorf("%w: %w", driver.ErrUnavailable, holdfast.ErrNoQuorum)), []string{"ErrUnavailable", "ErrNoQuorum"}, nil},
-		{"not replicated", fails(fmt.Errorf("%w: %w", driver.ErrRefused, holdfast.ErrNotReplicated)), []string{"ErrRefused", "ErrNotReplicated"}, nil},
-		{"inspection", func(w *world, a, b *client) error {
+		{"unclassified store error", storeFails(errors.New("oops")), []string{"ErrUnavailable"}, []string{"oops"}},
+		{"no quorum", storeFails(fmt.Errorf("%w: %w", driver.ErrUnavailable, holdfast.ErrNoQuorum)), []string{"ErrUnavailable", "ErrNoQuorum"}, nil},
+		{"not replicated", storeFails(fmt.Errorf("%w: %w", driver.ErrRefused, holdfast.ErrNotReplicated)), []string{"ErrRefused", "ErrNotReplicated"}, nil},
+		{"inspection", func(e *env, a, b *client) error {
 			a.net.Partition(fmt.Errorf("%w: %w", driver.ErrUnavailable, context.Canceled))
-			_, err := a.Holder(w.Context(), "k")
+			_, err := a.Holder(e.Context(), "k")
 			return err
 		}, []string{"ErrUnavailable"}, []string{"unreachable"}},
-		{"inspection cancelled", func(w *world, a, b *client) error {
+		{"inspection canceled", func(e *env, a, b *client) error {
 			a.net.Partition(nil)
-			ctx, cancel := context.WithTimeout(w.Context(), time.Second)
+			ctx, cancel := context.WithTimeout(e.Context(), time.Second)
 			defer cancel()
 			_, err := a.Holder(ctx, "k")
 			return err
 		}, []string{"DeadlineExceeded", "ErrUnavailable"}, nil},
-		{"release unconfirmed", func(w *world, a, b *client) error {
-			l := w.lock(a, "k", nil)
+		{"release unconfirmed", func(e *env, a, b *client) error {
+			l := e.lock(a, "k", nil)
 			a.net.Partition(driver.ErrUnknown)
 			return l.Unlock()
 		}, []string{"ErrUnavailable"}, []string{"not confirmed"}},
-		{"release unknown", func(w *world, a, b *client) error {
-			l := w.lock(a, "k", nil)
+		{"release unknown", func(e *env, a, b *client) error {
+			l := e.lock(a, "k", nil)
 			a.net.Next(drivertest.Release, lostReply(), lostRequest)
 			l.Unlock()
-			synctest.Wait() // the background has tried, too
-			w.lock(b, "k", nil)
+			synctest.Wait() // let the reaper make its attempt
+			e.lock(b, "k", nil)
 			return l.Unlock()
 		}, []string{"ErrUnknown"}, []string{"fencing token"}},
-		{"invalid", func(w *world, a, b *client) error {
-			return a.Mutex("k", &holdfast.MutexOptions{TTL: -time.Second}).Do(w.Context(), nothing)
+		{"invalid", func(e *env, a, b *client) error {
+			return a.Mutex("k", &holdfast.MutexOptions{TTL: -time.Second}).Do(e.Context(), noop)
 		}, []string{"ErrInvalid"}, []string{"-1s", "negative", "use 0"}},
-		{"closed", func(w *world, a, b *client) error {
-			a.Close(w.Context())
-			return a.Mutex("k", nil).Do(w.Context(), nothing)
+		{"closed", func(e *env, a, b *client) error {
+			a.Close(e.Context())
+			return a.Mutex("k", nil).Do(e.Context(), noop)
 		}, []string{"ErrClosed"}, []string{"new client"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			inBubble(t, func(w *world) {
-				a, b := w.open(nil), w.open(nil)
-				err := c.do(w, a, b)
+			inBubble(t, func(e *env) {
+				a, b := e.open(nil), e.open(nil)
+				err := c.do(e, a, b)
 				a.net.Heal()
 				if err == nil {
-					t.Fatal("no error")
+					t.Fatal("got nil, want an error")
 				}
 				t.Log(err)
 				want := map[string]bool{}
@@ -179,26 +179,26 @@ func TestErrors(t *testing.T) {
 				}
 				for _, part := range append(c.text, `"k"`) {
 					if !strings.Contains(err.Error(), part) {
-						t.Errorf("%q does not say %q", err, part)
+						t.Errorf("%q does not contain %q", err, part)
 					}
 				}
 				if s := err.Error(); s != strings.TrimSpace(s) || strings.Contains(s, "\n") || strings.ToLower(s[:1]) != s[:1] {
-					t.Errorf("%q is no single line that starts in lower case", s)
+					t.Errorf("error %q must be one line that starts in lower case", s)
 				}
 			})
 		})
 	}
 }
 
-// fails returns a call that meets this answer of the store.
-func fails(err error) func(*world, *client, *client) error {
-	return func(w *world, a, _ *client) error {
+// storeFails returns a scenario in which every store call fails with err.
+func storeFails(err error) func(*env, *client, *client) error {
+	return func(e *env, a, _ *client) error {
 		a.net.Partition(err)
-		return a.Mutex("k", nil).Do(w.Context(), nothing)
+		return a.Mutex("k", nil).Do(e.Context(), noop)
 	}
 }
 
-// A lease that was never taken can be unlocked, with an error.
+// Unlock on a nil lease returns an error instead of panicking.
 func TestNilLease(t *testing.T) {
 	var l *holdfast.Lease
 	if err := l.Unlock(); !errors.Is(err, holdfast.ErrNotHeld) {
@@ -206,71 +206,73 @@ func TestNilLease(t *testing.T) {
 	}
 }
 
-// The whole owner id is the right to release: nobody is shown it.
+// The full owner ID authorizes a release, so errors, holders and events never expose
+// it.
 func TestOwnerStaysSecret(t *testing.T) {
-	inBubble(t, func(w *world) {
-		a, b := w.open(nil), w.open(nil)
-		l := w.lock(a, "k", nil)
+	inBubble(t, func(e *env) {
+		a, b := e.open(nil), e.open(nil)
+		l := e.lock(a, "k", nil)
 		owner := a.calls(drivertest.Try)[0].Owner
 		_, secret, _ := strings.Cut(owner, ":")
-		_, err := b.Mutex("k", nil).TryLock(w.Context())
-		h, _ := b.Holder(w.Context(), "k")
+		_, err := b.Mutex("k", nil).TryLock(e.Context())
+		h, _ := b.Holder(e.Context(), "k")
 		for _, shown := range []string{fmt.Sprintf("%+v", err), fmt.Sprintf("%+v", h), fmt.Sprintf("%+v", a.events.of(holdfast.Acquired))} {
 			if strings.Contains(shown, secret) {
-				t.Errorf("%s shows the owner id %s", shown, owner)
+				t.Errorf("%s exposes the owner ID %s", shown, owner)
 			}
 		}
 		if h.Fingerprint != l.Fingerprint() || len(h.Fingerprint) != 16 {
-			t.Errorf("fingerprints %q and %q", h.Fingerprint, l.Fingerprint())
+			t.Errorf("fingerprints = %q and %q, want the same 16 characters", h.Fingerprint, l.Fingerprint())
 		}
-		w.unlock(l)
+		e.unlock(l)
 	})
 }
 
-// Holder tells who holds a lock.
+// Holder describes the current hold.
 func TestHolder(t *testing.T) {
-	inBubble(t, func(w *world) {
-		a, b := w.open(&holdfast.Options{Label: "nightly"}), w.open(nil)
-		if _, err := b.Holder(w.Context(), "k"); err == nil || err.Error() != `look up "k": nobody holds it` {
-			t.Errorf("of a free name: %v", err)
+	inBubble(t, func(e *env) {
+		a, b := e.open(&holdfast.Options{Label: "nightly"}), e.open(nil)
+		if _, err := b.Holder(e.Context(), "k"); err == nil || err.Error() != `look up "k": nobody holds it` {
+			t.Errorf("Holder of a free lock: unexpected error %v", err)
 		}
 		start := time.Now()
-		l := w.lock(a, "k", nil)
-		w.sleepTo(start, time.Second)
-		h, err := b.Holder(w.Context(), "k")
+		l := e.lock(a, "k", nil)
+		e.sleepTo(start, time.Second)
+		h, err := b.Holder(e.Context(), "k")
 		if err != nil {
 			t.Fatal(err)
 		}
 		if h.Name != "k" || h.Kind != "mutex" || h.Owner != a.ID()[:8] || h.Token != l.Token() || h.Label != "nightly" ||
 			!h.Since.Equal(start) || !h.Until.Equal(start.Add(30*time.Second)) || h.PID == 0 || h.Program == "" ||
 			h.Resting || h.Revoked || h.Waiters != 0 {
-			t.Errorf("%+v", h)
+			t.Errorf("unexpected Holder %+v", h)
 		}
-		b.net.Break(w.Context(), "k", a.calls(drivertest.Try)[0].Owner, l.Token(), false)
-		if h, err = b.Holder(w.Context(), "k"); err != nil || !h.Revoked {
-			t.Errorf("%+v, %v", h, err)
+		b.net.Break(e.Context(), "k", a.calls(drivertest.Try)[0].Owner, l.Token(), false)
+		if h, err = b.Holder(e.Context(), "k"); err != nil || !h.Revoked {
+			t.Errorf("Holder = %+v, %v; want a revoked hold", h, err)
 		}
-		w.unlock(l)
+		e.unlock(l)
 	})
 }
 
-// A timeout below a Ping is not the end of its caller's context.
+// Ping does not report a timeout inside the store as the end of the caller's
+// context.
 func TestPingError(t *testing.T) {
-	inBubble(t, func(w *world) {
-		a := w.openOn(w.srv.Store(), nil)
-		below := fmt.Errorf("%w: dial: %w", driver.ErrUnavailable, context.DeadlineExceeded)
-		c, err := holdfast.New(&answering{Store: a.net, err: below}, nil)
+	inBubble(t, func(e *env) {
+		a := e.openOn(e.srv.Store(), nil)
+		storeErr := fmt.Errorf("%w: dial: %w", driver.ErrUnavailable, context.DeadlineExceeded)
+		c, err := holdfast.New(&pingStore{Store: a.net, err: storeErr}, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer c.Close(context.Background())
-		err = c.Ping(w.Context())
-		w.is(err, holdfast.ErrUnavailable)
+		err = c.Ping(e.Context())
+		e.wantErr(err, holdfast.ErrUnavailable)
 		if errors.Is(err, context.DeadlineExceeded) {
-			t.Errorf("%v: nobody's context has ended", err)
+			t.Errorf("error %v matches DeadlineExceeded, but the caller's context has not ended", err)
 		}
-		dead, cancel := context.WithCancel(w.Context())
+		canceled, cancel := context.WithCancel(e.Context())
 		cancel()
-		w.is(c.Ping(dead), context.Canceled, holdfast.ErrUnavailable)
+		e.wantErr(c.Ping(canceled), context.Canceled, holdfast.ErrUnavailable)
 	})
 }

@@ -10,40 +10,41 @@ import (
 	"github.com/holdfast-go/holdfast/driver/drivertest"
 )
 
-// deaf is a store that cannot refuse requests which arrive late.
-type deaf struct{ driver.Store }
+// noNotAfterStore ignores Request.NotAfter, so it accepts late requests.
+type noNotAfterStore struct{ driver.Store }
 
-func (s deaf) Try(ctx context.Context, r driver.Request) (driver.Grant, error) {
+func (s noNotAfterStore) Try(ctx context.Context, r driver.Request) (driver.Grant, error) {
 	r.NotAfter = time.Time{}
 	return s.Store.Try(ctx, r)
 }
 
-// lostReply is a request that is executed although its caller hears of a broken
-// connection.
+// lostReply returns a fault in which the store executes the request but the caller
+// sees a broken connection. Duplicates arrive after the given delays.
 func lostReply(again ...time.Duration) drivertest.Fault {
 	return drivertest.Fault{LoseReply: true, Err: driver.ErrUnknown, Again: again}
 }
 
-// lostRequest never arrives, and its caller hears of a broken connection.
+// lostRequest is a fault in which the connection breaks before the request arrives.
 var lostRequest = drivertest.Fault{LoseRequest: true, Err: driver.ErrUnknown}
 
-// contact lets c get its first answer ever.
-func (w *world) contact(c *client) {
-	w.Helper()
-	w.unlock(w.lock(c, "first contact", nil))
+// warmUp makes c's first contact with the store. After that, Lock retries failed
+// requests.
+func (e *env) warmUp(c *client) {
+	e.Helper()
+	e.unlock(e.lock(c, "first contact", nil))
 	synctest.Wait()
 }
 
-// sleepTo sleeps until d after start, and until all that happens then is done.
-func (w *world) sleepTo(start time.Time, d time.Duration) {
+// sleepTo sleeps until d after start and then waits for all goroutines to block.
+func (e *env) sleepTo(start time.Time, d time.Duration) {
 	time.Sleep(time.Until(start.Add(d)))
 	synctest.Wait()
 }
 
-// lose makes the store forget what c holds under name, without a word to anybody.
-func (w *world) lose(c *client, name string) {
-	w.Helper()
-	s := w.srv.Store()
+// dropHold deletes c's hold on name from the store without notifying c.
+func (e *env) dropHold(c *client, name string) {
+	e.Helper()
+	s := e.srv.Store()
 	defer s.Close(context.Background())
 	for _, call := range c.calls(drivertest.Try) {
 		if call.Name != name {
@@ -51,33 +52,33 @@ func (w *world) lose(c *client, name string) {
 		}
 		r, err := s.Release(context.Background(), driver.Hold{Name: name, Kind: driver.Mutex, Owner: call.Owner})
 		if err != nil {
-			w.Fatal(err)
+			e.Fatal(err)
 		}
 		if r.Freed {
 			return
 		}
 	}
-	w.Fatalf("nothing to lose under %q", name)
+	e.Fatalf("client has no hold on %q", name)
 }
 
-// ended fails the test unless l's context ends d after start, to the
-// nanosecond, with the given cause.
-func (w *world) ended(l *holdfast.Lease, start time.Time, d time.Duration, cause error) {
-	w.Helper()
+// wantEndsAt fails the test unless l's context ends exactly d after start with the
+// given cause.
+func (e *env) wantEndsAt(l *holdfast.Lease, start time.Time, d time.Duration, cause error) {
+	e.Helper()
 	select {
 	case <-l.Context().Done():
 	case <-time.After(time.Until(start.Add(d + time.Minute))):
-		w.Fatalf("the lease still lives a minute after %v", d)
+		e.Fatalf("lease is still valid a minute after its expected end at %v", d)
 	}
 	if got := time.Since(start); got != d {
-		w.Errorf("the lease ended after %v, want %v", got, d)
+		e.Errorf("the lease ended after %v, want %v", got, d)
 	}
-	w.is(context.Cause(l.Context()), cause)
-	w.is(l.Check(), cause)
-	synctest.Wait() // the observer is told
+	e.wantErr(context.Cause(l.Context()), cause)
+	e.wantErr(l.Check(), cause)
+	synctest.Wait() // let the observer run
 }
 
-// withProfile is a store that describes itself in another way.
+// withProfile is a store with a modified Profile.
 type withProfile struct {
 	driver.Store
 	change func(*driver.Profile)

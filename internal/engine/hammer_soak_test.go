@@ -17,12 +17,12 @@ import (
 	"github.com/holdfast-go/holdfast/store/memstore"
 )
 
-// Many goroutines of several clients do everything at once, in real time, over a
-// network that loses and delays. Nobody is ever inside together: the counters
-// have no other protection than the locks, which the race detector checks too.
+// Goroutines of several clients contend in real time over a lossy network. Only the
+// locks protect the counters, so a violation of mutual exclusion shows up as a lost
+// update or a data race.
 func TestHammer(t *testing.T) {
 	const clients, goroutines, rounds = 4, 8, 40
-	var counters, entered [3]int // by name
+	var counters, entered [3]int // one per lock
 	var mu sync.Mutex            // guards entered
 	server := memstore.NewServer()
 	var workers sync.WaitGroup
@@ -36,13 +36,13 @@ func TestHammer(t *testing.T) {
 		if _, err := c.Holder(t.Context(), "first contact"); !errors.Is(err, holdfast.ErrNotHeld) {
 			t.Fatal(err)
 		}
-		net.Plan(rough)
+		net.Plan(lossyNetwork)
 		for range goroutines {
 			workers.Go(func() {
 				for range rounds {
 					which := rand.N(len(counters))
 					inside := func() { counters[which]++ }
-					if visit(t, c, fmt.Sprint("name ", which), inside) {
+					if useLock(t, c, fmt.Sprint("name ", which), inside) {
 						mu.Lock()
 						entered[which]++
 						mu.Unlock()
@@ -55,13 +55,13 @@ func TestHammer(t *testing.T) {
 	if counters != entered {
 		t.Errorf("counted %v, entered %v times: updates were lost", counters, entered)
 	}
-	if n := entered[0] + entered[1] + entered[2]; n < clients*goroutines*rounds/10 { // else this shows little
-		t.Errorf("entered %d times only", n)
+	if n := entered[0] + entered[1] + entered[2]; n < clients*goroutines*rounds/10 {
+		t.Errorf("test is ineffective: only %d acquires succeeded", n)
 	}
 }
 
-// rough loses and delays a part of the requests and replies.
-func rough(drivertest.Call) drivertest.Fault {
+// lossyNetwork drops or delays a fraction of the requests and replies.
+func lossyNetwork(drivertest.Call) drivertest.Fault {
 	switch rand.N(40) {
 	case 0:
 		return drivertest.Fault{LoseReply: true, Err: driver.ErrUnknown}
@@ -73,8 +73,9 @@ func rough(drivertest.Call) drivertest.Fault {
 	return drivertest.Fault{}
 }
 
-// visit takes a lock in some way, and reports whether it got inside.
-func visit(t *testing.T, c *holdfast.Client, name string, inside func()) bool {
+// useLock tries to run inside under the lock, using randomly chosen operations. It
+// reports whether it acquired the lock.
+func useLock(t *testing.T, c *holdfast.Client, name string, inside func()) bool {
 	m := c.Mutex(name, &holdfast.MutexOptions{TTL: 10 * time.Second})
 	ctx, cancel := context.WithTimeout(t.Context(), rand.N(200*time.Millisecond))
 	defer cancel()

@@ -13,18 +13,18 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 )
 
-// Holders shows what everybody holds, in order; HoldersOf one name of them.
+// Holders lists all holds, sorted by name. HoldersOf lists the holds of one lock.
 func TestHolders(t *testing.T) {
-	inBubble(t, func(w *world) {
-		a, b := w.open(nil), w.open(nil)
-		if hs, err := a.Holders(w.Context()); err != nil || len(hs) != 0 {
-			t.Errorf("of an empty store: %+v, %v", hs, err)
+	inBubble(t, func(e *env) {
+		a, b := e.open(nil), e.open(nil)
+		if hs, err := a.Holders(e.Context()); err != nil || len(hs) != 0 {
+			t.Errorf("Holders of an empty store = %+v, %v", hs, err)
 		}
 		var leases []*holdfast.Lease
 		for i, name := range []string{"c", "a", "b"} {
-			leases = append(leases, w.lock([]*client{a, b}[i%2], name, nil))
+			leases = append(leases, e.lock([]*client{a, b}[i%2], name, nil))
 		}
-		hs, err := b.Holders(w.Context())
+		hs, err := b.Holders(e.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -34,62 +34,64 @@ func TestHolders(t *testing.T) {
 		}
 		want := fmt.Sprintf("[a %s b %s c %[2]s]", b.ID()[:8], a.ID()[:8])
 		if fmt.Sprint(got) != want {
-			t.Errorf("%v, want %s", got, want)
+			t.Errorf("Holders = %v, want %s", got, want)
 		}
-		if hs, err := b.HoldersOf(w.Context(), "c"); err != nil || len(hs) != 1 || hs[0] != w.holder(a, "c") {
-			t.Errorf("of c: %+v, %v", hs, err)
+		if hs, err := b.HoldersOf(e.Context(), "c"); err != nil || len(hs) != 1 || hs[0] != e.holder(a, "c") {
+			t.Errorf("HoldersOf(c) = %+v, %v", hs, err)
 		}
-		if hs, err := b.HoldersOf(w.Context(), "d"); err != nil || len(hs) != 0 {
-			t.Errorf("of a free name: %+v, %v", hs, err)
+		if hs, err := b.HoldersOf(e.Context(), "d"); err != nil || len(hs) != 0 {
+			t.Errorf("HoldersOf a free lock = %+v, %v", hs, err)
 		}
-		_, err = b.HoldersOf(w.Context(), "")
-		w.is(err, holdfast.ErrInvalid) // not the whole store
+		_, err = b.HoldersOf(e.Context(), "")
+		e.wantErr(err, holdfast.ErrInvalid) // an empty name does not list the whole store
 		for _, l := range leases {
-			w.unlock(l)
+			e.unlock(l)
 		}
 	})
 }
 
-// A look that gets no answer says so. It has no outcome to be in doubt of.
-func TestLookAtSilentStore(t *testing.T) {
-	inBubble(t, func(w *world) {
-		a := w.open(&holdfast.Options{Timeout: 2 * time.Second})
+// An inspection that times out reports the timeout. It changes nothing, so the error
+// does not mention an unknown outcome.
+func TestInspectUnresponsiveStore(t *testing.T) {
+	inBubble(t, func(e *env) {
+		a := e.open(&holdfast.Options{Timeout: 2 * time.Second})
 		a.net.Partition(nil)
-		_, err := a.Holder(w.Context(), "k")
-		w.is(err, holdfast.ErrUnavailable)
+		_, err := a.Holder(e.Context(), "k")
+		e.wantErr(err, holdfast.ErrUnavailable)
 		if want := `look up "k": store unreachable: no reply within 2s`; err.Error() != want {
-			t.Errorf("%v, want %s", err, want)
+			t.Errorf("Holder error = %v, want %s", err, want)
 		}
-		ctx, cancel := context.WithTimeout(w.Context(), time.Second)
+		ctx, cancel := context.WithTimeout(e.Context(), time.Second)
 		defer cancel()
 		_, err = a.Holder(ctx, "k")
-		w.is(err, context.DeadlineExceeded)
+		e.wantErr(err, context.DeadlineExceeded)
 		if want := `look up "k": context deadline exceeded; store unreachable: no reply within 1s`; err.Error() != want {
-			t.Errorf("%v, want %s", err, want)
+			t.Errorf("Holder error = %v, want %s", err, want)
 		}
 		a.net.Heal()
 	})
 }
 
-// Other libraries write any bytes as the owner. Nothing of them is shown.
+// Other libraries may store arbitrary bytes as the owner ID. Those bytes are never
+// displayed.
 func TestForeignOwnerIsPrintable(t *testing.T) {
 	for _, owner := range []string{
 		"\x1b[2J\x1b]0;owned\x07", "\xff\xfe\x00", "x",
-		"\x1b[2J" + strings.Repeat("é", 16) + ":7", // as long as a client's id
+		"\x1b[2J" + strings.Repeat("é", 16) + ":7", // same length as a client ID
 		"1b4e28ba-2fa1-11d2-883f-0016d3cca427:42",
 	} {
-		inBubble(t, func(w *world) {
-			a, s := w.open(nil), w.srv.Store()
+		inBubble(t, func(e *env) {
+			a, s := e.open(nil), e.srv.Store()
 			defer s.Close(context.Background())
-			_, err := s.Try(w.Context(), driver.Request{
+			_, err := s.Try(e.Context(), driver.Request{
 				Name: "k", Kind: driver.Mutex, Owner: owner, TTL: time.Minute, NotAfter: time.Now().Add(time.Minute),
 			})
 			if err != nil {
 				t.Fatal(err)
 			}
-			h := w.holder(a, "k")
+			h := e.holder(a, "k")
 			var held *holdfast.HeldError
-			if _, err = a.Mutex("k", nil).TryLock(w.Context()); !errors.As(err, &held) {
+			if _, err = a.Mutex("k", nil).TryLock(e.Context()); !errors.As(err, &held) {
 				t.Fatal(err)
 			}
 			for _, shown := range []string{h.Owner, h.Fingerprint, held.Owner, err.Error()} {
@@ -100,7 +102,7 @@ func TestForeignOwnerIsPrintable(t *testing.T) {
 			if len(h.Owner) != 8 || h.Owner != held.Owner {
 				t.Errorf("%q is shown as %q and %q", owner, h.Owner, held.Owner)
 			}
-			w.revokes(a, h, now)
+			e.revoke(a, h, revokeNow)
 		})
 	}
 }

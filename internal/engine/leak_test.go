@@ -12,12 +12,13 @@ import (
 	"github.com/holdfast-go/holdfast/driver/drivertest"
 )
 
-// leakTest is a client in virtual time whose leases the garbage collector may find.
+// leakTest is a client in virtual time that keeps no references to its leases, so
+// the garbage collector can reclaim them.
 type leakTest struct {
 	*testing.T
 	c      *holdfast.Client
 	net    *drivertest.Faulty
-	events *events
+	events *eventLog
 }
 
 const shortTTL = 5 * time.Second
@@ -25,9 +26,9 @@ const shortTTL = 5 * time.Second
 var shortLease = &holdfast.MutexOptions{TTL: shortTTL, Reentrant: true}
 
 func runLeakTest(t *testing.T, f func(t *testing.T, x *leakTest)) {
-	inBubble(t, func(w *world) {
-		c := w.open(nil)
-		f(w.T, &leakTest{T: w.T, c: c.Client, net: c.net, events: c.events})
+	inBubble(t, func(e *env) {
+		c := e.open(nil)
+		f(e.T, &leakTest{T: e.T, c: c.Client, net: c.net, events: c.events})
 	})
 }
 
@@ -41,7 +42,7 @@ func collectGarbage() {
 	}
 }
 
-// lock takes name under ctx and returns what the caller keeps of the lease.
+// lock acquires name with ctx or fails the test.
 func (x *leakTest) lock(ctx context.Context, name string) *holdfast.Lease {
 	x.Helper()
 	l, err := x.c.Mutex(name, shortLease).Lock(ctx)
@@ -51,8 +52,9 @@ func (x *leakTest) lock(ctx context.Context, name string) *holdfast.Lease {
 	return l
 }
 
-// until collects garbage once a second until done, for half a minute at most.
-func (x *leakTest) until(what string, done func() bool) {
+// collectUntil runs the garbage collector once a second until done returns true, for
+// at most 30 s.
+func (x *leakTest) collectUntil(what string, done func() bool) {
 	x.Helper()
 	for range 30 {
 		if synctest.Wait(); done() {
@@ -61,14 +63,14 @@ func (x *leakTest) until(what string, done func() bool) {
 		collectGarbage()
 		time.Sleep(time.Second)
 	}
-	x.Fatalf("in half a minute: not %s", what)
+	x.Fatalf("condition not met within 30s: %s", what)
 }
 
-// renewed waits for two renewals: a leak is noticed by the second.
-func (x *leakTest) renewed() {
+// waitRenewed waits for two renewals, by which time any leak has been detected.
+func (x *leakTest) waitRenewed() {
 	x.Helper()
 	x.net.Forget()
-	x.until("renewed", func() bool { return len(x.net.Calls(drivertest.Renew)) >= 2 || len(x.events.of(holdfast.Lost)) > 0 })
+	x.collectUntil("renewed", func() bool { return len(x.net.Calls(drivertest.Renew)) >= 2 || len(x.events.of(holdfast.Lost)) > 0 })
 	if es := x.events.of(holdfast.Lost); len(es) > 0 {
 		x.Fatalf("lost: %v", es)
 	}
@@ -81,89 +83,89 @@ func (x *leakTest) free(name string) bool {
 	return err == nil && l.Unlock() == nil
 }
 
-// A context that is bound to its own lease does not keep that alive.
+// Binding a lease to its own context does not keep the lease reachable.
 func TestForgottenWithItsContext(t *testing.T) {
 	runLeakTest(t, func(t *testing.T, x *leakTest) {
 		l := x.lock(t.Context(), "k")
 		l.Bind(l.Context())
-		x.until("told of the leak", func() bool { return x.leaked() == 1 })
+		x.collectUntil("leak reported", func() bool { return x.leaked() == 1 })
 	})
 }
 
-// A lease that was forgotten without Unlock is renewed no longer.
+// A lease that becomes unreachable without Unlock is no longer renewed.
 func TestForgottenLease(t *testing.T) {
 	runLeakTest(t, func(t *testing.T, x *leakTest) {
 		token := x.lock(t.Context(), "k").Token()
-		x.until("told of the leak", func() bool { return x.leaked() == 1 })
-		x.until("free", func() bool { return x.free("k") })
-		if e := x.events.of(holdfast.Leaked)[0]; e.Name != "k" || e.Token != token || e.Held <= 0 {
-			t.Errorf("told %+v", e)
+		x.collectUntil("leak reported", func() bool { return x.leaked() == 1 })
+		x.collectUntil("free", func() bool { return x.free("k") })
+		if ev := x.events.of(holdfast.Leaked)[0]; ev.Name != "k" || ev.Token != token || ev.Held <= 0 {
+			t.Errorf("unexpected Leaked event %+v", ev)
 		}
 		if es := x.events.of(holdfast.Lost); len(es) > 0 {
-			t.Errorf("told of a loss, too: %v", es)
+			t.Errorf("unexpected Lost events %v", es)
 		}
 	})
 }
 
-// So is a lease that was entered again and forgotten at every level, although
-// the inner one's context leads to the outer one.
+// A reentrant hold is reported as leaked once all its leases are unreachable,
+// although the inner lease's context refers to the outer lease.
 func TestForgottenReentry(t *testing.T) {
 	runLeakTest(t, func(t *testing.T, x *leakTest) {
 		func() {
 			outer := x.lock(t.Context(), "k")
 			inner := x.lock(outer.Context(), "k")
 			if inner.Token() != outer.Token() {
-				t.Error("did not enter again")
+				t.Error("the nested acquire got a different hold")
 			}
 		}()
-		x.until("told of the leak", func() bool { return x.leaked() == 1 })
-		x.until("free", func() bool { return x.free("k") })
+		x.collectUntil("leak reported", func() bool { return x.leaked() == 1 })
+		x.collectUntil("free", func() bool { return x.free("k") })
 	})
 }
 
-// One level that is still in use keeps the hold.
+// One reachable lease is enough to keep a reentrant hold renewed.
 func TestHalfForgottenReentry(t *testing.T) {
 	runLeakTest(t, func(t *testing.T, x *leakTest) {
 		outer := x.lock(t.Context(), "k")
 		x.lock(outer.Context(), "k")
-		x.renewed()
+		x.waitRenewed()
 		if err := outer.Check(); err != nil || x.leaked() > 0 {
-			t.Errorf("%v, %d leaks", err, x.leaked())
+			t.Errorf("Check = %v with %d Leaked events, want nil and 0", err, x.leaked())
 		}
 		if err := outer.Unlock(); err != nil {
 			t.Error(err)
 		}
-		x.until("told of the leak", func() bool { return x.leaked() == 1 }) // the inner level
-		x.until("free", func() bool { return x.free("k") })
+		x.collectUntil("leak reported", func() bool { return x.leaked() == 1 }) // the inner level
+		x.collectUntil("free", func() bool { return x.free("k") })
 	})
 }
 
-// A lease that can be reached through a context is in use.
+// A lease that is reachable through a context has not leaked.
 func TestLeaseInContext(t *testing.T) {
 	runLeakTest(t, func(t *testing.T, x *leakTest) {
-		for name, hide := range map[string]func(*holdfast.Lease) context.Context{
+		for name, wrap := range map[string]func(*holdfast.Lease) context.Context{
 			"own":     func(l *holdfast.Lease) context.Context { return l.Context() },
 			"bound":   func(l *holdfast.Lease) context.Context { return l.Bind(t.Context()) },
 			"derived": func(l *holdfast.Lease) context.Context { return context.WithValue(l.Context(), valueKey{}, 1) },
 		} {
-			ctx := hide(x.lock(t.Context(), name))
-			x.renewed()
+			ctx := wrap(x.lock(t.Context(), name))
+			x.waitRenewed()
 			l, ok := holdfast.FromContext(ctx, name)
 			if !ok || ctx.Err() != nil {
-				t.Fatalf("%s: %v: not held", name, ctx.Err())
+				t.Fatalf("%s context: lease is no longer held: %v", name, ctx.Err())
 			}
 			if err := l.Unlock(); err != nil {
 				t.Error(err)
 			}
 		}
 		if n := x.leaked(); n > 0 {
-			t.Errorf("%d leaks were told", n)
+			t.Errorf("got %d Leaked events, want 0", n)
 		}
 	})
 }
 
-// A lease that was unlocked is no leak.
-func TestUnlockedLeaseIsNoLeak(t *testing.T) {
+// A released lease is not reported as leaked.
+func TestUnlockedLeaseIsNotLeaked(t *testing.T) {
 	runLeakTest(t, func(t *testing.T, x *leakTest) {
 		for range 100 {
 			if err := x.lock(t.Context(), "k").Unlock(); err != nil {
@@ -171,14 +173,14 @@ func TestUnlockedLeaseIsNoLeak(t *testing.T) {
 			}
 		}
 		l := x.lock(t.Context(), "other")
-		x.renewed()
+		x.waitRenewed()
 		if err := l.Unlock(); err != nil || x.leaked() > 0 {
-			t.Errorf("%v, %d leaks", err, x.leaked())
+			t.Errorf("Unlock = %v with %d Leaked events, want nil and 0", err, x.leaked())
 		}
 	})
 }
 
-// Whoever kept nothing of a lease but its Done channel hears that it ended.
+// A lease's Done channel is closed even if the caller kept only the channel.
 func TestDoneOfForgottenLease(t *testing.T) {
 	for name, noRenew := range map[string]bool{"renewed": false, "not renewed": true} {
 		t.Run(name, func(t *testing.T) {
@@ -188,7 +190,7 @@ func TestDoneOfForgottenLease(t *testing.T) {
 					t.Fatal(err)
 				}
 				done := l.Context().Done()
-				x.until("done", func() bool {
+				x.collectUntil("done", func() bool {
 					select {
 					case <-done:
 						return true

@@ -9,11 +9,12 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 )
 
-// Names follow one rule everywhere, and each refusal says why and what to do.
+// Every method validates lock names by the same rule, and the error gives the
+// reason.
 func TestNames(t *testing.T) {
 	for _, c := range []struct {
 		name string
-		why  string // part of the error; empty: the name is good
+		why  string // substring of the error; empty for a valid name
 	}{
 		{"a", ""},
 		{"invoice:42", ""},
@@ -49,32 +50,32 @@ func TestNames(t *testing.T) {
 		{"a}b", "without a \"{\""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			inBubble(t, func(w *world) {
-				a := w.open(nil)
-				l, err := a.Mutex(c.name, nil).TryLock(w.Context())
+			inBubble(t, func(e *env) {
+				a := e.open(nil)
+				l, err := a.Mutex(c.name, nil).TryLock(e.Context())
 				if c.why == "" {
 					if err != nil {
 						t.Fatal(err)
 					}
 					if l.Name() != c.name {
-						t.Errorf("it is called %q", l.Name())
+						t.Errorf("unexpected Name %q", l.Name())
 					}
-					w.unlock(l)
+					e.unlock(l)
 					return
 				}
 				rule := driver.CheckName(c.name)
-				_, lockErr := a.Mutex(c.name, nil).Lock(w.Context())
-				_, holderErr := a.Holder(w.Context(), c.name)
-				for _, err := range []error{err, lockErr, holderErr, a.Do(w.Context(), c.name, nothing)} {
+				_, lockErr := a.Mutex(c.name, nil).Lock(e.Context())
+				_, holderErr := a.Holder(e.Context(), c.name)
+				for _, err := range []error{err, lockErr, holderErr, a.Do(e.Context(), c.name, noop)} {
 					if !errors.Is(err, holdfast.ErrInvalid) || !strings.Contains(err.Error(), c.why) {
-						t.Errorf("%v, want %q", err, c.why)
+						t.Errorf("error = %v, want ErrInvalid containing %q", err, c.why)
 					}
 					if rule == nil || !strings.Contains(err.Error(), rule.Error()) {
-						t.Errorf("%v, want the words of the rule: %v", err, rule)
+						t.Errorf("error = %v, want it to include CheckName's error %v", err, rule)
 					}
 				}
 				if calls := a.net.Calls(); len(calls) > 0 {
-					t.Errorf("sent %v", calls)
+					t.Errorf("an invalid name caused requests: %v", calls)
 				}
 			})
 		})

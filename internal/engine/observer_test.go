@@ -18,24 +18,24 @@ import (
 	"github.com/holdfast-go/holdfast/driver/drivertest"
 )
 
-// kinds are the kinds of events heard so far, in order.
-func (e *events) kinds() []holdfast.EventKind {
-	e.mu.Lock()
-	defer e.mu.Unlock()
+// kinds returns the kinds of the recorded events, in order.
+func (log *eventLog) kinds() []holdfast.EventKind {
+	log.mu.Lock()
+	defer log.mu.Unlock()
 	var r []holdfast.EventKind
-	for _, ev := range e.all {
+	for _, ev := range log.all {
 		r = append(r, ev.Kind)
 	}
 	return r
 }
 
-// heard fails the test unless c's observer heard exactly these events since the
-// last call.
-func (w *world) heard(c *client, want ...holdfast.EventKind) []holdfast.Event {
-	w.Helper()
+// wantEvents stops the test unless c's observer received exactly these events since
+// the last call. It returns the events.
+func (e *env) wantEvents(c *client, want ...holdfast.EventKind) []holdfast.Event {
+	e.Helper()
 	synctest.Wait()
 	if got := c.events.kinds(); !slices.Equal(got, want) {
-		w.Fatalf("heard %v, want %v", got, want)
+		e.Fatalf("events = %v, want %v", got, want)
 	}
 	c.events.mu.Lock()
 	defer c.events.mu.Unlock()
@@ -44,87 +44,86 @@ func (w *world) heard(c *client, want ...holdfast.EventKind) []holdfast.Event {
 	return all
 }
 
-// A lock and its unlock are told with who, what, and how long.
+// Acquired and Released events carry the lock name, owner, token and durations.
 func TestEventsOfLock(t *testing.T) {
-	inBubble(t, func(w *world) {
-		a, b := w.open(nil), w.open(nil)
-		l := w.lock(a, "k", nil)
-		time.AfterFunc(5*time.Second, func() { w.unlock(l) })
-		l2 := w.lock(b, "k", nil)
+	inBubble(t, func(e *env) {
+		a, b := e.open(nil), e.open(nil)
+		l := e.lock(a, "k", nil)
+		time.AfterFunc(5*time.Second, func() { e.unlock(l) })
+		l2 := e.lock(b, "k", nil)
 		time.Sleep(time.Second)
-		w.unlock(l2)
-		w.is(l2.Unlock(), holdfast.ErrNotHeld)
+		e.unlock(l2)
+		e.wantErr(l2.Unlock(), holdfast.ErrNotHeld)
 
-		mine := w.heard(a, holdfast.Acquired, holdfast.Released, holdfast.StoodBack)
-		if e := mine[0]; e.Name != "k" || e.Token != l.Token() || e.Owner != a.ID()[:8] || e.Waited != 0 || e.Err != nil {
-			t.Errorf("acquired: %+v", e)
+		eventsA := e.wantEvents(a, holdfast.Acquired, holdfast.Released, holdfast.StoodBack)
+		if ev := eventsA[0]; ev.Name != "k" || ev.Token != l.Token() || ev.Owner != a.ID()[:8] || ev.Waited != 0 || ev.Err != nil {
+			t.Errorf("unexpected Acquired event %+v", ev)
 		}
-		if e := mine[1]; e.Name != "k" || e.Token != l.Token() || e.Held != 5*time.Second || e.Err != nil {
-			t.Errorf("released: %+v", e)
+		if ev := eventsA[1]; ev.Name != "k" || ev.Token != l.Token() || ev.Held != 5*time.Second || ev.Err != nil {
+			t.Errorf("unexpected Released event %+v", ev)
 		}
-		theirs := w.heard(b, holdfast.Acquired, holdfast.Released)
-		if e := theirs[0]; e.Token != l2.Token() || e.Waited != 5*time.Second {
-			t.Errorf("acquired: %+v", e)
+		eventsB := e.wantEvents(b, holdfast.Acquired, holdfast.Released)
+		if ev := eventsB[0]; ev.Token != l2.Token() || ev.Waited != 5*time.Second {
+			t.Errorf("unexpected Acquired event %+v", ev)
 		}
-		if e := theirs[1]; e.Held != time.Second {
-			t.Errorf("released: %+v", e)
+		if ev := eventsB[1]; ev.Held != time.Second {
+			t.Errorf("unexpected Released event %+v", ev)
 		}
 	})
 }
 
-// A call that gives up is told with the error that it returns.
+// A failed acquire emits a Waited event with the error that the call returns.
 func TestEventsOfFailure(t *testing.T) {
-	inBubble(t, func(w *world) {
-		a, b := w.open(nil), w.open(nil)
-		l := w.lock(a, "k", nil)
-		_, err := b.Mutex("k", nil).TryLock(w.Context())
-		if e := w.heard(b, holdfast.Waited)[0]; e.Err != err || e.Waited != 0 || e.Name != "k" {
-			t.Errorf("%+v, want %v", e, err)
+	inBubble(t, func(e *env) {
+		a, b := e.open(nil), e.open(nil)
+		l := e.lock(a, "k", nil)
+		_, err := b.Mutex("k", nil).TryLock(e.Context())
+		if ev := e.wantEvents(b, holdfast.Waited)[0]; ev.Err != err || ev.Waited != 0 || ev.Name != "k" {
+			t.Errorf("Waited event = %+v, want error %v", ev, err)
 		}
-		_, err = b.Mutex("k", &holdfast.MutexOptions{Wait: time.Second}).Lock(w.Context())
-		if e := w.heard(b, holdfast.Waited)[0]; e.Err != err || e.Waited != time.Second {
-			t.Errorf("%+v, want %v", e, err)
+		_, err = b.Mutex("k", &holdfast.MutexOptions{Wait: time.Second}).Lock(e.Context())
+		if ev := e.wantEvents(b, holdfast.Waited)[0]; ev.Err != err || ev.Waited != time.Second {
+			t.Errorf("Waited event = %+v, want error %v", ev, err)
 		}
-		w.unlock(l)
+		e.unlock(l)
 	})
 }
 
-// A call that goes on waiting although the store gives no useful answer is told
-// what the store says.
-func TestEventsOfTrouble(t *testing.T) {
-	inBubble(t, func(w *world) {
-		a := w.open(nil)
-		w.contact(a)
-		w.heard(a, holdfast.Acquired, holdfast.Released)
+// Each store error that Lock retries emits an AcquireFailed event.
+func TestEventsOfRetries(t *testing.T) {
+	inBubble(t, func(e *env) {
+		a := e.open(nil)
+		e.warmUp(a)
+		e.wantEvents(a, holdfast.Acquired, holdfast.Released)
 		full := fmt.Errorf("%w %w: the disk is full", driver.ErrRefused, driver.ErrTemporary)
-		no := drivertest.Fault{LoseRequest: true, Err: full}
-		a.net.Next(drivertest.Try, no, no)
-		l := w.lock(a, "k", nil)
-		for _, e := range w.heard(a, holdfast.AcquireFailed, holdfast.AcquireFailed, holdfast.Acquired)[:2] {
-			if e.Name != "k" || !errors.Is(e.Err, holdfast.ErrRefused) || !strings.Contains(e.Err.Error(), "the disk is full") {
-				t.Errorf("%+v, want %v", e, full)
+		refusal := drivertest.Fault{LoseRequest: true, Err: full}
+		a.net.Next(drivertest.Try, refusal, refusal)
+		l := e.lock(a, "k", nil)
+		for _, ev := range e.wantEvents(a, holdfast.AcquireFailed, holdfast.AcquireFailed, holdfast.Acquired)[:2] {
+			if ev.Name != "k" || !errors.Is(ev.Err, holdfast.ErrRefused) || !strings.Contains(ev.Err.Error(), "the disk is full") {
+				t.Errorf("AcquireFailed event = %+v, want error %v", ev, full)
 			}
 		}
-		w.unlock(l)
+		e.unlock(l)
 	})
 }
 
-// The observer gets the values of the context that took the lock.
+// The observer receives the values of the context that acquired the lock.
 func TestObserverContext(t *testing.T) {
-	inBubble(t, func(w *world) {
-		var mu sync.Mutex // guards heard
-		heard := map[holdfast.EventKind]any{}
-		s := drivertest.NewFaulty(w.srv.Store())
-		c, err := holdfast.New(s, &holdfast.Options{Observer: func(ctx context.Context, e holdfast.Event) {
+	inBubble(t, func(e *env) {
+		var mu sync.Mutex // guards values
+		values := map[holdfast.EventKind]any{}
+		s := drivertest.NewFaulty(e.srv.Store())
+		c, err := holdfast.New(s, &holdfast.Options{Observer: func(ctx context.Context, ev holdfast.Event) {
 			mu.Lock()
 			defer mu.Unlock()
-			heard[e.Kind] = ctx.Value(valueKey{})
+			values[ev.Kind] = ctx.Value(valueKey{})
 		}})
 		if err != nil {
 			t.Fatal(err)
 		}
-		ctx, cancel := context.WithCancel(context.WithValue(w.Context(), valueKey{}, "v"))
-		l, err := c.Mutex("k", nine).Lock(ctx)
+		ctx, cancel := context.WithCancel(context.WithValue(e.Context(), valueKey{}, "v"))
+		l, err := c.Mutex("k", ttlOptions).Lock(ctx)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -134,124 +133,124 @@ func TestObserverContext(t *testing.T) {
 		synctest.Wait()
 		l.Unlock()
 		for _, kind := range []holdfast.EventKind{holdfast.Acquired, holdfast.RenewalFailed, holdfast.Lost, holdfast.Released} {
-			if heard[kind] != "v" {
-				t.Errorf("%v: value %v", kind, heard[kind])
+			if values[kind] != "v" {
+				t.Errorf("%v event: context value = %v, want v", kind, values[kind])
 			}
 		}
 		s.Heal()
-		if err := c.Close(w.Context()); err != nil {
+		if err := c.Close(e.Context()); err != nil {
 			t.Error(err)
 		}
 	})
 }
 
-// Each end of a lease before its Unlock is told once, with its cause, and the
-// Unlock says what the caller is told.
+// A lease that ends before Unlock emits one Lost event with the cause. The Released
+// event carries the error that Unlock returns.
 func TestEventsOfLoss(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		opts   *holdfast.MutexOptions
-		at     time.Duration // by when it has ended
-		end    func(w *world, a *client)
+		at     time.Duration // when the lease ends
+		end    func(e *env, a *client)
 		cause  error
 		unlock error
 	}{
-		{"deadline", &holdfast.MutexOptions{TTL: ttl, NoRenew: true}, lasts, func(*world, *client) {}, holdfast.ErrLost, holdfast.ErrLost},
-		{"gone", nine, third, func(w *world, a *client) { w.lose(a, "k") }, holdfast.ErrLost, holdfast.ErrLost},
-		{"MaxHold", &holdfast.MutexOptions{TTL: ttl, MaxHold: lasts}, lasts, func(*world, *client) {}, holdfast.ErrMaxHold, nil},
-		{"closed", nine, 0, func(w *world, a *client) { closing(a, w.Context()) }, holdfast.ErrClosed, nil},
-		{"revoked", nine, 0, func(w *world, a *client) {
-			a.net.Break(w.Context(), "k", a.calls(drivertest.Try)[0].Owner, 1, false)
+		{"deadline", &holdfast.MutexOptions{TTL: ttl, NoRenew: true}, leaseDuration, func(*env, *client) {}, holdfast.ErrLost, holdfast.ErrLost},
+		{"gone", ttlOptions, renewInterval, func(e *env, a *client) { e.dropHold(a, "k") }, holdfast.ErrLost, holdfast.ErrLost},
+		{"MaxHold", &holdfast.MutexOptions{TTL: ttl, MaxHold: leaseDuration}, leaseDuration, func(*env, *client) {}, holdfast.ErrMaxHold, nil},
+		{"closed", ttlOptions, 0, func(e *env, a *client) { startClose(a, e.Context()) }, holdfast.ErrClosed, nil},
+		{"revoked", ttlOptions, 0, func(e *env, a *client) {
+			a.net.Break(e.Context(), "k", a.calls(drivertest.Try)[0].Owner, 1, false)
 		}, holdfast.ErrRevoked, nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			inBubble(t, func(w *world) {
-				a := w.open(nil)
+			inBubble(t, func(e *env) {
+				a := e.open(nil)
 				start := time.Now()
-				l := w.lock(a, "k", c.opts)
-				c.end(w, a)
-				w.sleepTo(start, c.at)
-				lost := w.heard(a, holdfast.Acquired, holdfast.Lost)[1]
+				l := e.lock(a, "k", c.opts)
+				c.end(e, a)
+				e.sleepTo(start, c.at)
+				lost := e.wantEvents(a, holdfast.Acquired, holdfast.Lost)[1]
 				if !errors.Is(lost.Err, c.cause) || lost.Token != l.Token() || lost.Held != c.at {
-					t.Errorf("%+v, want %v", lost, c.cause)
+					t.Errorf("Lost event = %+v, want cause %v", lost, c.cause)
 				}
 				err := l.Unlock()
 				if !errors.Is(err, c.unlock) {
 					t.Errorf("Unlock: %v, want %v", err, c.unlock)
 				}
 				time.Sleep(time.Minute)
-				if e := w.heard(a, holdfast.Released)[0]; !errors.Is(err, e.Err) {
-					t.Errorf("told %v, returned %v", e.Err, err)
+				if ev := e.wantEvents(a, holdfast.Released)[0]; !errors.Is(err, ev.Err) {
+					t.Errorf("Released event has error %v, but Unlock returned %v", ev.Err, err)
 				}
 			})
 		})
 	}
 }
 
-// Nothing is a loss once Unlock has begun: not a renewal that comes back with
-// nothing, nor the deadline that passes meanwhile.
+// No loss is reported once Unlock has begun, even if a concurrent renewal finds no
+// hold or the deadline passes.
 func TestNoLossAfterUnlock(t *testing.T) {
-	inBubble(t, func(w *world) {
-		a := w.open(nil)
+	inBubble(t, func(e *env) {
+		a := e.open(nil)
 		const rounds = 500
 		for range rounds {
 			start := time.Now()
-			l := w.lock(a, "k", nine)
+			l := e.lock(a, "k", ttlOptions)
 			a.net.Plan(func(c drivertest.Call) drivertest.Fault {
 				return drivertest.Fault{Before: rand.N(5 * time.Millisecond), After: rand.N(5 * time.Millisecond)}
 			})
-			time.Sleep(time.Until(start.Add(third - 5*time.Millisecond + rand.N(15*time.Millisecond))))
-			w.unlock(l)
+			time.Sleep(time.Until(start.Add(renewInterval - 5*time.Millisecond + rand.N(15*time.Millisecond))))
+			e.unlock(l)
 			if n := len(a.events.of(holdfast.Lost)); n > 0 {
-				t.Fatalf("%d losses were told", n)
+				t.Fatalf("got %d Lost events, want 0", n)
 			}
 		}
-		if met := len(a.calls(drivertest.Renew)); met == 0 || met == rounds {
-			t.Errorf("%d of %d rounds met a renewal: this test shows nothing", met, rounds)
+		if renewals := len(a.calls(drivertest.Renew)); renewals == 0 || renewals == rounds {
+			t.Errorf("test is ineffective: %d of %d rounds sent a renewal", renewals, rounds)
 		}
 		a.net.Plan(nil)
 		time.Sleep(time.Minute)
-		w.heardNone(a, holdfast.Lost, holdfast.RenewalFailed, holdfast.RenewedLate, holdfast.GivenBack)
+		e.wantNoEvents(a, holdfast.Lost, holdfast.RenewalFailed, holdfast.RenewedLate, holdfast.GivenBack)
 	})
 }
 
-// An Unlock that waits for a dead store past the deadline tells of no loss, and
-// stops the renewals at once.
+// An Unlock that waits for an unresponsive store until the deadline causes no Lost
+// event and no further renewal.
 func TestUnlockPastDeadline(t *testing.T) {
-	inBubble(t, func(w *world) {
-		a := w.open(nil)
+	inBubble(t, func(e *env) {
+		a := e.open(nil)
 		start := time.Now()
-		l := w.lock(a, "k", &holdfast.MutexOptions{TTL: ttl, NoRenew: true})
+		l := e.lock(a, "k", &holdfast.MutexOptions{TTL: ttl, NoRenew: true})
 		a.net.Partition(nil)
-		w.sleepTo(start, lasts-time.Second)
-		w.is(l.Unlock(), holdfast.ErrUnavailable)
+		e.sleepTo(start, leaseDuration-time.Second)
+		e.wantErr(l.Unlock(), holdfast.ErrUnavailable)
 		time.Sleep(time.Minute)
-		w.heard(a, holdfast.Acquired, holdfast.Released)
+		e.wantEvents(a, holdfast.Acquired, holdfast.Released)
 		if n := len(a.calls(drivertest.Renew)); n > 0 {
-			t.Errorf("%d renewals", n)
+			t.Errorf("got %d renewals, want 0", n)
 		}
 		a.net.Heal()
 	})
 }
 
-func (w *world) heardNone(c *client, kinds ...holdfast.EventKind) {
-	w.Helper()
+func (e *env) wantNoEvents(c *client, kinds ...holdfast.EventKind) {
+	e.Helper()
 	synctest.Wait()
 	for _, kind := range kinds {
 		if es := c.events.of(kind); len(es) > 0 {
-			w.Errorf("heard %v", es)
+			e.Errorf("unexpected events %v", es)
 		}
 	}
 }
 
-// Whether wake-ups arrive is passed on.
+// The store's subscription events are forwarded to the observer.
 func TestEventsOfSubscription(t *testing.T) {
-	inBubble(t, func(w *world) {
-		a := w.open(nil)
+	inBubble(t, func(e *env) {
+		a := e.open(nil)
 		a.net.Tell(driver.Event{Kind: driver.SubscriptionDown, Err: driver.ErrUnavailable})
 		a.net.Tell(driver.Event{Kind: driver.SubscriptionUp})
-		es := w.heard(a, holdfast.SubscriptionDown, holdfast.SubscriptionUp)
-		w.is(es[0].Err, driver.ErrUnavailable)
+		es := e.wantEvents(a, holdfast.SubscriptionDown, holdfast.SubscriptionUp)
+		e.wantErr(es[0].Err, driver.ErrUnavailable)
 	})
 }
 
@@ -259,44 +258,44 @@ func TestEventNames(t *testing.T) {
 	seen := map[string]bool{}
 	for k := holdfast.Acquired; k <= holdfast.SubscriptionDown; k++ {
 		if s := k.String(); s == "" || s == "unknown" || seen[s] {
-			t.Errorf("event %d is called %q", k, s)
+			t.Errorf("event kind %d has a missing or duplicate name %q", k, s)
 		}
 		seen[k.String()] = true
 	}
 	if s := (holdfast.SubscriptionDown + 1).String(); s != "unknown" {
-		t.Errorf("an event that does not exist is called %q", s)
+		t.Errorf("name of an undefined event kind = %q, want unknown", s)
 	}
 }
 
-// A context may be asked under a mutex that the observer locks, too: he hears of
-// a loss from the renewer.
-func TestContextDoesNotTell(t *testing.T) {
-	onMachine(t, 0, func(w *world, a *client, m *machine) {
-		l := w.lock(a, "k", nine)
-		synctest.Wait()      // the renewer sleeps
-		m.suspend(time.Hour) // nobody has noticed
+// Err and Check never call the observer, because their caller may hold a mutex that
+// the observer needs. The renewer reports the loss instead.
+func TestCheckDoesNotCallObserver(t *testing.T) {
+	onMachine(t, 0, func(e *env, a *client, m *machine) {
+		l := e.lock(a, "k", ttlOptions)
+		synctest.Wait()      // wait until the renewer is idle
+		m.suspend(time.Hour) // the renewer has not detected this yet
 		if l.Context().Err() == nil || l.Check() == nil {
-			t.Error("held after its deadline")
+			t.Error("lease is still valid after its deadline")
 		}
 		if es := a.events.of(holdfast.Lost); len(es) > 0 {
-			t.Errorf("told %v where somebody asked", es)
+			t.Errorf("Err or Check called the observer with %v", es)
 		}
 		time.Sleep(time.Second)
 		if es := a.events.of(holdfast.Lost); len(es) != 1 {
-			t.Errorf("told %v, want one loss", es)
+			t.Errorf("Lost events = %v, want one", es)
 		}
-		w.is(l.Unlock(), holdfast.ErrLost)
+		e.wantErr(l.Unlock(), holdfast.ErrLost)
 	})
 }
 
-// The observer gets the values of the call that got the lock, also where another
-// one sent the request.
+// The observer receives the context values of the call that acquired the lock, even
+// if another call sent the request.
 func TestObserverValues(t *testing.T) {
-	inBubble(t, func(w *world) {
-		net := drivertest.NewFaulty(w.srv.Store())
+	inBubble(t, func(e *env) {
+		net := drivertest.NewFaulty(e.srv.Store())
 		var released atomic.Value
-		c, err := holdfast.New(net, &holdfast.Options{Observer: func(ctx context.Context, e holdfast.Event) {
-			if e.Kind == holdfast.Released {
+		c, err := holdfast.New(net, &holdfast.Options{Observer: func(ctx context.Context, ev holdfast.Event) {
+			if ev.Kind == holdfast.Released {
 				released.Store(ctx.Value(valueKey{}))
 			}
 		}})
@@ -304,24 +303,24 @@ func TestObserverValues(t *testing.T) {
 			t.Fatal(err)
 		}
 		net.Next(drivertest.Try, drivertest.Fault{After: time.Second})
-		first, cancel := context.WithCancel(context.WithValue(w.Context(), valueKey{}, "first"))
-		left := make(chan error)
+		first, cancel := context.WithCancel(context.WithValue(e.Context(), valueKey{}, "first"))
+		canceled := make(chan error)
 		go func() {
 			_, err := c.Mutex("k", nil).Lock(first)
-			left <- err
+			canceled <- err
 		}()
 		synctest.Wait()
 		time.AfterFunc(500*time.Millisecond, cancel)
-		l, err := c.Mutex("k", nil).Lock(context.WithValue(w.Context(), valueKey{}, "second"))
+		l, err := c.Mutex("k", nil).Lock(context.WithValue(e.Context(), valueKey{}, "second"))
 		if err != nil {
 			t.Fatal(err)
 		}
-		w.is(<-left, context.Canceled)
-		w.unlock(l)
+		e.wantErr(<-canceled, context.Canceled)
+		e.unlock(l)
 		if got := released.Load(); got != "second" {
 			t.Errorf("the observer got the values of the %v call", got)
 		}
-		if err := c.Close(w.Context()); err != nil {
+		if err := c.Close(e.Context()); err != nil {
 			t.Error(err)
 		}
 	})

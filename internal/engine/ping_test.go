@@ -9,39 +9,39 @@ import (
 	"github.com/holdfast-go/holdfast/driver/drivertest"
 )
 
-// answering is a store that can be asked for an answer.
-type answering struct {
+// pingStore is a store whose Ping returns err.
+type pingStore struct {
 	driver.Store
 	err error
 }
 
-func (a *answering) Ping(context.Context) error { return a.err }
+func (a *pingStore) Ping(context.Context) error { return a.err }
 
-// A Ping that was answered is a first contact: from then on Lock bears with a
-// silent store, where before it fails at once.
+// A successful Ping counts as first contact, after which Lock retries failed
+// requests.
 func TestPingIsContact(t *testing.T) {
-	inBubble(t, func(w *world) {
-		net := drivertest.NewFaulty(w.srv.Store())
-		s := &answering{Store: net, err: driver.ErrUnavailable}
+	inBubble(t, func(e *env) {
+		net := drivertest.NewFaulty(e.srv.Store())
+		s := &pingStore{Store: net, err: driver.ErrUnavailable}
 		c, err := holdfast.New(s, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer c.Close(context.Background())
-		w.is(c.Ping(w.Context()), holdfast.ErrUnavailable)
+		e.wantErr(c.Ping(e.Context()), holdfast.ErrUnavailable)
 		net.Next(drivertest.Try, drivertest.Fault{LoseRequest: true, Err: driver.ErrUnavailable})
-		_, err = c.Mutex("k", nil).Lock(w.Context())
-		w.is(err, holdfast.ErrUnavailable)
+		_, err = c.Mutex("k", nil).Lock(e.Context())
+		e.wantErr(err, holdfast.ErrUnavailable)
 
 		s.err = nil
-		if err := c.Ping(w.Context()); err != nil {
+		if err := c.Ping(e.Context()); err != nil {
 			t.Fatal(err)
 		}
 		net.Next(drivertest.Try, drivertest.Fault{LoseRequest: true, Err: driver.ErrUnavailable})
-		l, err := c.Mutex("k", nil).Lock(w.Context())
+		l, err := c.Mutex("k", nil).Lock(e.Context())
 		if err != nil {
-			t.Fatalf("after an answered Ping: %v", err)
+			t.Fatalf("Lock after a successful Ping: %v", err)
 		}
-		w.unlock(l)
+		e.unlock(l)
 	})
 }

@@ -15,13 +15,13 @@ import (
 	"github.com/holdfast-go/holdfast/driver/drivertest"
 )
 
-// A thousand goroutines that wait for one name cost the store what one costs,
-// and each leaves at once when its context ends.
+// A thousand local waiters put the same load on the store as one. Each returns as
+// soon as its context ends.
 func TestThousandWaitersCostOne(t *testing.T) {
-	inBubble(t, func(w *world) {
-		holder, a := w.open(nil), w.open(nil)
-		l := w.lock(holder, "k", &holdfast.MutexOptions{TTL: time.Hour})
-		ctx, cancel := context.WithCancel(w.Context())
+	inBubble(t, func(e *env) {
+		holder, a := e.open(nil), e.open(nil)
+		l := e.lock(holder, "k", &holdfast.MutexOptions{TTL: time.Hour})
+		ctx, cancel := context.WithCancel(e.Context())
 		results := make(chan error, 1000)
 		for range 1000 {
 			go func() {
@@ -32,61 +32,61 @@ func TestThousandWaitersCostOne(t *testing.T) {
 		synctest.Wait()
 		time.Sleep(30 * time.Minute)
 		if n := len(a.calls(drivertest.Try)); n > 2 {
-			w.Errorf("1,000 waiters sent %d attempts in half an hour, want one or two", n)
+			e.Errorf("1,000 waiters sent %d attempts in half an hour, want one or two", n)
 		}
-		h, err := a.Holder(w.Context(), "k")
+		h, err := a.Holder(e.Context(), "k")
 		if err != nil || h.Waiters != 1 {
-			w.Errorf("the store sees %d waiting clients (%v), want 1", h.Waiters, err)
+			e.Errorf("the store sees %d waiting clients (%v), want 1", h.Waiters, err)
 		}
 		cancel()
 		for range 1000 {
-			w.is(<-results, context.Canceled, holdfast.ErrHeld)
+			e.wantErr(<-results, context.Canceled, holdfast.ErrHeld)
 		}
-		w.unlock(l)
+		e.unlock(l)
 	})
 }
 
-// Goroutines of one client enter in the order in which they came, and none is
-// forgotten when others leave.
+// Goroutines of one client acquire in FIFO order, and canceling some waiters does
+// not drop the others.
 func TestLocalOrder(t *testing.T) {
-	inBubble(t, func(w *world) {
-		a := w.open(nil)
-		l := w.lock(a, "k", nil)
+	inBubble(t, func(e *env) {
+		a := e.open(nil)
+		l := e.lock(a, "k", nil)
 		var order []int
 		done := make(chan bool)
 		for i := range 20 {
-			ctx, cancel := context.WithCancel(w.Context())
+			ctx, cancel := context.WithCancel(e.Context())
 			defer cancel()
 			go func() {
 				defer func() { done <- true }()
 				l, err := a.Mutex("k", nil).Lock(ctx)
 				if i%3 == 0 {
-					w.is(err, context.Canceled)
+					e.wantErr(err, context.Canceled)
 					return
 				}
 				if err != nil {
-					w.Error(err)
+					e.Error(err)
 					return
 				}
 				order = append(order, i)
 				time.Sleep(time.Second)
-				w.unlock(l)
+				e.unlock(l)
 			}()
-			synctest.Wait() // all wait in line before the next comes
+			synctest.Wait() // queue each waiter before starting the next
 			if i%3 == 0 {
 				defer cancel()
 				time.AfterFunc(time.Second, cancel)
 			}
 		}
 		time.Sleep(2 * time.Second)
-		w.unlock(l)
+		e.unlock(l)
 		for range 20 {
 			<-done
 		}
 		if !slices.IsSorted(order) || len(order) != 13 {
-			t.Errorf("entered in the order %v, want the 13 that stayed in order", order)
+			t.Errorf("acquire order = %v, want the 13 remaining waiters in FIFO order", order)
 		}
-		// Nothing was asked of the store that could not succeed.
+		// Waiting for a local holder needs no requests.
 		for _, c := range a.net.Calls() {
 			if c.Method == drivertest.Wait {
 				t.Error("waited in the store for a name that this client holds")
@@ -95,9 +95,9 @@ func TestLocalOrder(t *testing.T) {
 	})
 }
 
-// A grant whose asker has left goes to the next who asked for the same, without
-// another request; to one who asked for something else it does not.
-func TestGrantOutlivesItsAsker(t *testing.T) {
+// If a grant's requester has canceled, the next waiter receives the grant without
+// another request, but only if it has equivalent options.
+func TestGrantPassesToNextWaiter(t *testing.T) {
 	for _, test := range []struct {
 		name     string
 		second   *holdfast.MutexOptions
@@ -109,14 +109,14 @@ func TestGrantOutlivesItsAsker(t *testing.T) {
 		{"AtLeast", &holdfast.MutexOptions{AtLeast: time.Second}, 2},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			inBubble(t, func(w *world) {
-				a := w.open(nil)
+			inBubble(t, func(e *env) {
+				a := e.open(nil)
 				a.net.Next(drivertest.Try, drivertest.Fault{Before: time.Second})
-				ctx, cancel := context.WithTimeout(w.Context(), 500*time.Millisecond)
+				ctx, cancel := context.WithTimeout(e.Context(), 500*time.Millisecond)
 				defer cancel()
 				go a.Mutex("k", nil).Lock(ctx)
 				synctest.Wait()
-				l := w.lock(a, "k", test.second)
+				l := e.lock(a, "k", test.second)
 				time.Sleep(5 * time.Second)
 				got := map[string]bool{}
 				for _, c := range a.calls(drivertest.Try) {
@@ -125,22 +125,22 @@ func TestGrantOutlivesItsAsker(t *testing.T) {
 				if len(got) != test.attempts {
 					t.Errorf("%d acquisitions, want %d", len(got), test.attempts)
 				}
-				w.unlock(l)
+				e.unlock(l)
 			})
 		})
 	}
 }
 
-// TryLock asks the store once, past the local queue.
+// TryLock bypasses the local queue and sends one request.
 func TestTryLockSkipsTheQueue(t *testing.T) {
-	inBubble(t, func(w *world) {
-		a, b := w.open(nil), w.open(nil)
-		l := w.lock(b, "k", nil)
+	inBubble(t, func(e *env) {
+		a, b := e.open(nil), e.open(nil)
+		l := e.lock(b, "k", nil)
 		waiting := make(chan *holdfast.Lease)
-		go func() { waiting <- w.lock(a, "k", nil) }()
+		go func() { waiting <- e.lock(a, "k", nil) }()
 		synctest.Wait()
 		a.net.Forget()
-		_, err := a.Mutex("k", nil).TryLock(w.Context())
+		_, err := a.Mutex("k", nil).TryLock(e.Context())
 		var held *holdfast.HeldError
 		if !errors.As(err, &held) || held.Owner != b.ID()[:8] {
 			t.Errorf("TryLock: %v, want held by %s", err, b.ID()[:8])
@@ -148,20 +148,20 @@ func TestTryLockSkipsTheQueue(t *testing.T) {
 		if n := len(a.calls(drivertest.Try)); n != 1 {
 			t.Errorf("TryLock sent %d attempts, want 1", n)
 		}
-		w.unlock(l)
-		w.unlock(<-waiting)
+		e.unlock(l)
+		e.unlock(<-waiting)
 	})
 }
 
 func TestMaxWaiters(t *testing.T) {
-	inBubble(t, func(w *world) {
-		a := w.open(nil)
-		l := w.lock(a, "k", nil)
+	inBubble(t, func(e *env) {
+		a := e.open(nil)
+		l := e.lock(a, "k", nil)
 		m := a.Mutex("k", &holdfast.MutexOptions{MaxWaiters: 2})
 		results := make(chan error, 2)
 		for range 2 {
 			go func() {
-				l, err := m.Lock(w.Context())
+				l, err := m.Lock(e.Context())
 				if err == nil {
 					err = l.Unlock()
 				}
@@ -169,9 +169,9 @@ func TestMaxWaiters(t *testing.T) {
 			}()
 		}
 		synctest.Wait()
-		_, err := m.Lock(w.Context())
-		w.is(err, holdfast.ErrTooManyWaiters, holdfast.ErrHeld)
-		w.unlock(l)
+		_, err := m.Lock(e.Context())
+		e.wantErr(err, holdfast.ErrTooManyWaiters, holdfast.ErrHeld)
+		e.unlock(l)
 		for range 2 {
 			if err := <-results; err != nil {
 				t.Error(err)
@@ -180,18 +180,17 @@ func TestMaxWaiters(t *testing.T) {
 	})
 }
 
-// A client that locks and unlocks without a pause lets waiters of other clients
-// in, though it would win every race.
-func TestStandBack(t *testing.T) {
-	inBubble(t, func(w *world) {
-		greedy, other := w.open(nil), w.open(nil)
+// A client that would win every race for a lock yields to other clients' waiters.
+func TestYield(t *testing.T) {
+	inBubble(t, func(e *env) {
+		fast, other := e.open(nil), e.open(nil)
 		other.net.Plan(func(c drivertest.Call) drivertest.Fault {
-			if c.Method == drivertest.Try { // farther away: it loses every race
+			if c.Method == drivertest.Try { // the added latency loses every race
 				return drivertest.Fault{Before: 5 * time.Millisecond}
 			}
 			return drivertest.Fault{}
 		})
-		ctx, cancel := context.WithTimeout(w.Context(), 10*time.Second)
+		ctx, cancel := context.WithTimeout(e.Context(), 10*time.Second)
 		defer cancel()
 		entered := map[*client]int{}
 		finished := make(chan bool)
@@ -204,31 +203,31 @@ func TestStandBack(t *testing.T) {
 				}
 				entered[c]++
 				time.Sleep(10 * time.Millisecond)
-				w.unlock(l)
+				e.unlock(l)
 			}
 		}
 		for range 8 { // the local queue is never empty
-			go work(greedy)
+			go work(fast)
 		}
 		go work(other)
 		for range 9 {
 			<-finished
 		}
 		if entered[other] < 20 {
-			t.Errorf("the other client entered %d times in 10 s beside %d, want its turn every 250 ms", entered[other], entered[greedy])
+			t.Errorf("slow client acquired %d times in 10 s and fast client %d, want at least 20 for the slow one", entered[other], entered[fast])
 		}
-		if len(greedy.events.of(holdfast.StoodBack)) == 0 {
-			t.Error("no event says that the client stood back")
+		if len(fast.events.of(holdfast.StoodBack)) == 0 {
+			t.Error("got no StoodBack event")
 		}
 	})
 }
 
-// Clients that are equally fast share a name without either having it for long;
-// one that loses every race to both gets in all the same.
+// A client that loses every race against two faster clients still gets a fair share
+// of the lock.
 func TestFairShare(t *testing.T) {
-	const span = 40 * time.Second // long enough for luck to even out
-	inBubble(t, func(w *world) {
-		clients := []*client{w.open(nil), w.open(nil), w.open(nil)}
+	const span = 40 * time.Second // long enough to average out scheduling
+	inBubble(t, func(e *env) {
+		clients := []*client{e.open(nil), e.open(nil), e.open(nil)}
 		slow := clients[2]
 		slow.net.Plan(func(c drivertest.Call) drivertest.Fault {
 			if c.Method == drivertest.Try {
@@ -236,78 +235,78 @@ func TestFairShare(t *testing.T) {
 			}
 			return drivertest.Fault{}
 		})
-		ctx, cancel := context.WithTimeout(w.Context(), span)
+		ctx, cancel := context.WithTimeout(e.Context(), span)
 		defer cancel()
-		had := map[*client]time.Duration{}
-		var all sync.WaitGroup
+		heldFor := map[*client]time.Duration{}
+		var wg sync.WaitGroup
 		for i := range 12 {
 			c := clients[i%3]
-			all.Go(func() {
+			wg.Go(func() {
 				for {
 					l, err := c.Mutex("k", nil).Lock(ctx)
 					if err != nil {
 						return
 					}
 					time.Sleep(3 * time.Millisecond)
-					had[c] += 3 * time.Millisecond
-					w.unlock(l)
+					heldFor[c] += 3 * time.Millisecond
+					e.unlock(l)
 				}
 			})
 		}
-		all.Wait()
-		if had[slow] < span/5 {
-			t.Errorf("in %v the slow client had the name for %v, the others for %v and %v", span, had[slow], had[clients[0]], had[clients[1]])
+		wg.Wait()
+		if heldFor[slow] < span/5 {
+			t.Errorf("in %v the slow client held the lock for %v, the others for %v and %v", span, heldFor[slow], heldFor[clients[0]], heldFor[clients[1]])
 		}
 	})
 }
 
-// A client that has kept many others waiting lets them go first, and does not wait for
-// ever behind a stranger who stands back for nobody.
-func TestStandBackEnds(t *testing.T) {
-	inBubble(t, func(w *world) {
-		a, stranger := w.open(nil), w.srv.Store()
-		l := w.lock(a, "k", nil)
-		var all sync.WaitGroup
+// Yielding is limited in time, so a foreign client that never yields cannot starve a
+// client that once had many competitors.
+func TestYieldIsBounded(t *testing.T) {
+	inBubble(t, func(e *env) {
+		a, foreign := e.open(nil), e.srv.Store()
+		l := e.lock(a, "k", nil)
+		var wg sync.WaitGroup
 		for range 100 {
-			c := w.open(nil)
-			all.Go(func() { w.unlock(w.lock(c, "k", nil)) })
+			c := e.open(nil)
+			wg.Go(func() { e.unlock(e.lock(c, "k", nil)) })
 		}
 		synctest.Wait()
 		time.Sleep(time.Second)
-		w.unlock(l)
-		all.Wait()
+		e.unlock(l)
+		wg.Wait()
 
-		ctx, cancel := context.WithCancel(w.Context())
-		all.Go(func() {
+		ctx, cancel := context.WithCancel(e.Context())
+		wg.Go(func() {
 			for i := 0; ctx.Err() == nil; i++ {
-				r := driver.Request{Name: "k", Kind: driver.Mutex, Owner: fmt.Sprint("stranger:", i), TTL: time.Minute, NotAfter: time.Now().Add(time.Minute)}
-				if g, err := stranger.Try(w.Context(), r); err == nil {
+				r := driver.Request{Name: "k", Kind: driver.Mutex, Owner: fmt.Sprint("foreign:", i), TTL: time.Minute, NotAfter: time.Now().Add(time.Minute)}
+				if g, err := foreign.Try(e.Context(), r); err == nil {
 					time.Sleep(5 * time.Millisecond)
-					_, _ = stranger.Release(w.Context(), g.Hold)
+					_, _ = foreign.Release(e.Context(), g.Hold)
 				}
 				time.Sleep(time.Millisecond)
 			}
 		})
 		start := time.Now()
-		l = w.lock(a, "k", nil)
+		l = e.lock(a, "k", nil)
 		if took := time.Since(start); took > 3*time.Second {
-			t.Errorf("it waited for %v while the stranger had the name for 5 ms each time", took)
+			t.Errorf("Lock took %v behind a client with 5 ms holds, want at most 3s", took)
 		}
-		w.unlock(l)
+		e.unlock(l)
 		cancel()
-		all.Wait()
+		wg.Wait()
 	})
 }
 
-// Alone, a client never stands back.
-func TestNoStandBackAlone(t *testing.T) {
-	inBubble(t, func(w *world) {
-		a := w.open(nil)
+// A client does not yield an uncontended lock.
+func TestNoYieldWithoutContention(t *testing.T) {
+	inBubble(t, func(e *env) {
+		a := e.open(nil)
 		start := time.Now()
 		for range 100 {
-			l := w.lock(a, "k", nil)
+			l := e.lock(a, "k", nil)
 			time.Sleep(10 * time.Millisecond)
-			w.unlock(l)
+			e.unlock(l)
 		}
 		if took := time.Since(start); took != time.Second {
 			t.Errorf("100 rounds of 10 ms took %v", took)

@@ -11,15 +11,15 @@ import (
 	"github.com/holdfast-go/holdfast"
 )
 
-// Entering three deep makes no request and gives one token; the last unlock
-// releases, in whichever order they come.
+// Nested acquires send no requests and share one token. The last Unlock releases the
+// hold, whatever the order.
 func TestReentrantAnyOrder(t *testing.T) {
 	for _, order := range [][3]int{{0, 1, 2}, {0, 2, 1}, {1, 0, 2}, {1, 2, 0}, {2, 0, 1}, {2, 1, 0}} {
 		t.Run(fmt.Sprint(order), func(t *testing.T) {
-			inBubble(t, func(w *world) {
-				a := w.open(nil)
+			inBubble(t, func(e *env) {
+				a := e.open(nil)
 				m := a.Mutex("k", &holdfast.MutexOptions{Reentrant: true})
-				ctx := w.Context()
+				ctx := e.Context()
 				var ls []*holdfast.Lease
 				for range 3 {
 					l, err := m.Lock(ctx)
@@ -35,15 +35,15 @@ func TestReentrantAnyOrder(t *testing.T) {
 				for i, at := range order {
 					l := ls[at]
 					if l.Token() != ls[0].Token() || l.Fingerprint() != ls[0].Fingerprint() {
-						t.Errorf("level %d has a hold of its own", at)
+						t.Errorf("lease at level %d has a different hold", at)
 					}
-					w.is(l.Check(), nil)
-					w.unlock(l)
-					w.is(l.Unlock(), holdfast.ErrNotHeld)
-					w.is(l.Check(), holdfast.ErrNotHeld)
-					w.is(l.Context().Err(), context.Canceled)
-					w.is(context.Cause(l.Context()), holdfast.ErrNotHeld)
-					if free := w.free("k"); free != (i == 2) {
+					e.noErr(l.Check())
+					e.unlock(l)
+					e.wantErr(l.Unlock(), holdfast.ErrNotHeld)
+					e.wantErr(l.Check(), holdfast.ErrNotHeld)
+					e.wantErr(l.Context().Err(), context.Canceled)
+					e.wantErr(context.Cause(l.Context()), holdfast.ErrNotHeld)
+					if free := e.free("k"); free != (i == 2) {
 						t.Errorf("free = %v after %d unlocks", free, i+1)
 					}
 				}
@@ -52,121 +52,122 @@ func TestReentrantAnyOrder(t *testing.T) {
 	}
 }
 
-// A lease inside ends with its outer ones when the lock is lost, and each
-// says so.
+// Losing a hold ends all its nested leases with ErrLost.
 func TestReentrantLoss(t *testing.T) {
-	inBubble(t, func(w *world) {
-		a := w.open(nil)
+	inBubble(t, func(e *env) {
+		a := e.open(nil)
 		m := a.Mutex("k", &holdfast.MutexOptions{Reentrant: true})
-		outer := w.lock(a, "k", nine)
+		outer := e.lock(a, "k", ttlOptions)
 		inner, err := m.TryLock(outer.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
-		w.lose(a, "k")
+		e.dropHold(a, "k")
 		<-inner.Context().Done()
-		w.is(outer.Check(), holdfast.ErrLost)
-		w.is(inner.Unlock(), holdfast.ErrLost)
-		w.is(outer.Unlock(), holdfast.ErrLost)
+		e.wantErr(outer.Check(), holdfast.ErrLost)
+		e.wantErr(inner.Unlock(), holdfast.ErrLost)
+		e.wantErr(outer.Unlock(), holdfast.ErrLost)
 		synctest.Wait()
 		if n := len(a.events.of(holdfast.Lost)); n != 1 {
-			t.Errorf("%d losses were told, want 1 for the hold", n)
+			t.Errorf("got %d Lost events, want 1 for the hold", n)
 		}
 	})
 }
 
-// Without the option, a context that holds the name already cannot take it
-// again: that would wait for itself.
+// Without Reentrant, acquiring a lock that the context already holds returns
+// ErrDeadlock.
 func TestDeadlock(t *testing.T) {
-	inBubble(t, func(w *world) {
-		a := w.open(nil)
-		outer := w.lock(a, "k", nil)
-		ctx := context.WithValue(outer.Bind(w.Context()), valueKey{}, 1)
+	inBubble(t, func(e *env) {
+		a := e.open(nil)
+		outer := e.lock(a, "k", nil)
+		ctx := context.WithValue(outer.Bind(e.Context()), valueKey{}, 1)
 		m := a.Mutex("k", nil)
 		for what, lock := range map[string]func(context.Context) (*holdfast.Lease, error){"Lock": m.Lock, "TryLock": m.TryLock} {
 			for how, ctx := range map[string]context.Context{
-				"bound": ctx, "lease's": outer.Context(), "uncancelled": context.WithoutCancel(ctx),
+				"bound": ctx, "lease's": outer.Context(), "WithoutCancel": context.WithoutCancel(ctx),
 			} {
 				start := time.Now()
 				_, err := lock(ctx)
-				w.is(err, holdfast.ErrHeld, holdfast.ErrDeadlock)
+				e.wantErr(err, holdfast.ErrHeld, holdfast.ErrDeadlock)
 				var held *holdfast.HeldError
 				if !errors.As(err, &held) || held.Owner != a.ID()[:8] || time.Since(start) > 0 {
 					t.Errorf("%s with the %s context: %v after %v", what, how, err, time.Since(start))
 				}
 			}
 		}
-		err := a.Do(ctx, "k", func(context.Context, *holdfast.Lease) error { t.Error("entered"); return nil })
-		w.is(err, holdfast.ErrDeadlock)
+		err := a.Do(ctx, "k", func(context.Context, *holdfast.Lease) error { t.Error("the function ran"); return nil })
+		e.wantErr(err, holdfast.ErrDeadlock)
 		if n := len(a.net.Calls()); n != 1 {
 			t.Errorf("%d requests, want 1", n)
 		}
-		l, err := a.Mutex("other", nil).Lock(ctx) // another name is free to take
+		l, err := a.Mutex("other", nil).Lock(ctx) // a different lock can be acquired
 		if err != nil {
 			t.Fatal(err)
 		}
 		_, err = m.Lock(l.Context()) // also through the inner lock's context
-		w.is(err, holdfast.ErrDeadlock)
-		w.unlock(l)
-		w.unlock(outer)
+		e.wantErr(err, holdfast.ErrDeadlock)
+		e.unlock(l)
+		e.unlock(outer)
 	})
 }
 
-// The mark of a lease that has ended counts for nothing.
-func TestMarkOfEndedLease(t *testing.T) {
+// An ended lease in the context causes neither reentry nor ErrDeadlock.
+func TestContextWithEndedLease(t *testing.T) {
 	for _, reentrant := range []bool{false, true} {
 		opts := &holdfast.MutexOptions{TTL: ttl, NoRenew: true, Reentrant: reentrant}
-		inBubble(t, func(w *world) {
-			a := w.open(nil)
-			lost := w.lock(a, "k", opts)
+		inBubble(t, func(e *env) {
+			a := e.open(nil)
+			lost := e.lock(a, "k", opts)
 			time.Sleep(ttl)
 			l, err := a.Mutex("k", opts).Lock(context.WithoutCancel(lost.Context()))
 			if err != nil {
 				t.Fatal(err)
 			}
 			if l.Token() <= lost.Token() {
-				t.Errorf("entered a lost lock again: token %d after %d", l.Token(), lost.Token())
+				t.Errorf("reentered a lost hold: token %d after %d", l.Token(), lost.Token())
 			}
-			w.unlock(l)
+			e.unlock(l)
 			l2, err := a.Mutex("k", opts).TryLock(context.WithoutCancel(l.Context()))
 			if err != nil {
 				t.Fatal(err)
 			}
 			if l2.Token() <= l.Token() {
-				t.Errorf("entered an unlocked lock again: token %d after %d", l2.Token(), l.Token())
+				t.Errorf("reentered a released hold: token %d after %d", l2.Token(), l.Token())
 			}
-			w.unlock(l2)
-			w.is(lost.Unlock(), holdfast.ErrLost)
+			e.unlock(l2)
+			e.wantErr(lost.Unlock(), holdfast.ErrLost)
 		})
 	}
 }
 
-// The mark belongs to one client: another one has to wait like everybody.
-func TestMarkOfOtherClient(t *testing.T) {
-	inBubble(t, func(w *world) {
-		a, b := w.open(nil), w.open(nil)
-		l := w.lock(a, "k", nil)
+// Reentrancy is per client. Another client waits even if it uses the lease's
+// context.
+func TestContextWithOtherClientsLease(t *testing.T) {
+	inBubble(t, func(e *env) {
+		a, b := e.open(nil), e.open(nil)
+		l := e.lock(a, "k", nil)
 		_, err := b.Mutex("k", &holdfast.MutexOptions{Reentrant: true, Wait: time.Second}).Lock(l.Context())
-		w.is(err, holdfast.ErrHeld)
+		e.wantErr(err, holdfast.ErrHeld)
 		if errors.Is(err, holdfast.ErrDeadlock) {
-			t.Errorf("%v: the other client knows nothing of this one's locks", err)
+			t.Errorf("error %v must not match ErrDeadlock for another client's lease", err)
 		}
-		w.unlock(l)
+		e.unlock(l)
 	})
 }
 
-// Goroutines under one context exclude each other, as under any other.
+// Goroutines that share one lease's context still exclude each other on another
+// lock.
 func TestGoroutinesUnderOneContext(t *testing.T) {
-	inBubble(t, func(w *world) {
-		a := w.open(nil)
-		err := a.Do(w.Context(), "outer", func(ctx context.Context, _ *holdfast.Lease) error {
+	inBubble(t, func(e *env) {
+		a := e.open(nil)
+		err := a.Do(e.Context(), "outer", func(ctx context.Context, _ *holdfast.Lease) error {
 			inside, done := 0, make(chan error)
 			for range 10 {
 				go func() {
 					done <- a.Do(ctx, "k", func(context.Context, *holdfast.Lease) error {
 						inside++
 						if inside > 1 {
-							t.Errorf("%d goroutines are inside", inside)
+							t.Errorf("%d goroutines hold the lock at once", inside)
 						}
 						time.Sleep(time.Second)
 						inside--
@@ -187,7 +188,7 @@ func TestGoroutinesUnderOneContext(t *testing.T) {
 	})
 }
 
-// An inner call cannot change what was agreed for the hold.
+// A nested acquire cannot change the hold's options.
 func TestReentrantConflicts(t *testing.T) {
 	outer := holdfast.MutexOptions{TTL: 10 * time.Second, MaxHold: time.Hour, AtLeast: time.Second, Margin: 2 * time.Second}
 	for name, c := range map[string]struct {
@@ -206,53 +207,54 @@ func TestReentrantConflicts(t *testing.T) {
 		"an invalid Margin": {holdfast.MutexOptions{Margin: -1}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inBubble(t, func(w *world) {
-				a := w.open(nil)
-				l := w.lock(a, "k", &outer)
+			inBubble(t, func(e *env) {
+				a := e.open(nil)
+				l := e.lock(a, "k", &outer)
 				c.opts.Reentrant = true
 				inner, err := a.Mutex("k", &c.opts).Lock(l.Context())
 				if c.ok && err != nil || !c.ok && !errors.Is(err, holdfast.ErrInvalid) {
-					t.Errorf("%v", err)
+					t.Errorf("nested Lock = %v, want success = %v", err, c.ok)
 				}
 				if err == nil {
-					w.unlock(inner)
+					e.unlock(inner)
 				}
-				w.is(l.Check(), nil)
-				w.unlock(l)
+				e.noErr(l.Check())
+				e.unlock(l)
 			})
 		})
 	}
 }
 
-// AtLeast and MaxHold are the hold's: the outer lease's end decides.
+// AtLeast belongs to the hold, so it applies even if a nested lease is released
+// last.
 func TestReentrantAtLeast(t *testing.T) {
-	inBubble(t, func(w *world) {
-		a, b := w.open(nil), w.open(nil)
-		w.contact(b)
+	inBubble(t, func(e *env) {
+		a, b := e.open(nil), e.open(nil)
+		e.warmUp(b)
 		start := time.Now()
-		outer := w.lock(a, "k", &holdfast.MutexOptions{AtLeast: time.Minute})
+		outer := e.lock(a, "k", &holdfast.MutexOptions{AtLeast: time.Minute})
 		inner, err := a.Mutex("k", &holdfast.MutexOptions{Reentrant: true}).Lock(outer.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
-		w.unlock(outer)
-		w.sleepTo(start, time.Second)
-		w.unlock(inner)
+		e.unlock(outer)
+		e.sleepTo(start, time.Second)
+		e.unlock(inner)
 		synctest.Wait()
-		w.unlock(w.lock(b, "k", nil))
+		e.unlock(e.lock(b, "k", nil))
 		if got := time.Since(start); got != time.Minute {
-			t.Errorf("the name was taken for %v, want 1m", got)
+			t.Errorf("lock was held for %v, want 1m", got)
 		}
 	})
 }
 
-// ending is a context that calls f once, right after it led to a lease.
-type ending struct {
+// valueHookContext is a context that calls f the first time Value finds a lease.
+type valueHookContext struct {
 	context.Context
 	f func()
 }
 
-func (c *ending) Value(key any) any {
+func (c *valueHookContext) Value(key any) any {
 	v := c.Context.Value(key)
 	if _, ok := v.(*holdfast.Lease); ok && c.f != nil {
 		f := c.f
@@ -262,34 +264,35 @@ func (c *ending) Value(key any) any {
 	return v
 }
 
-// Nor does the mark of one that ends while it is looked at.
-func TestMarkOfEndingLease(t *testing.T) {
+// A lease that ends while Lock is looking it up causes neither reentry nor
+// ErrDeadlock.
+func TestLeaseEndsDuringLookup(t *testing.T) {
 	for _, reentrant := range []bool{false, true} {
-		inBubble(t, func(w *world) {
-			a := w.open(nil)
-			outer := w.lock(a, "k", nil)
-			ctx := &ending{context.WithoutCancel(outer.Context()), func() { w.unlock(outer) }}
+		inBubble(t, func(e *env) {
+			a := e.open(nil)
+			outer := e.lock(a, "k", nil)
+			ctx := &valueHookContext{context.WithoutCancel(outer.Context()), func() { e.unlock(outer) }}
 			l, err := a.Mutex("k", &holdfast.MutexOptions{Reentrant: reentrant}).Lock(ctx)
 			if err != nil {
 				t.Fatalf("reentrant %v: %v", reentrant, err)
 			}
-			w.unlock(l)
+			e.unlock(l)
 		})
 	}
 }
 
-// Past the deadline each Unlock says that the lock was lost, whatever ended the
-// lease before.
+// After the deadline every Unlock returns ErrLost, even if MaxHold ended the lease
+// first.
 func TestReentrantLossAfterMaxHold(t *testing.T) {
-	inBubble(t, func(w *world) {
-		a := w.open(nil)
-		outer := w.lock(a, "k", &holdfast.MutexOptions{TTL: ttl, MaxHold: time.Second})
+	inBubble(t, func(e *env) {
+		a := e.open(nil)
+		outer := e.lock(a, "k", &holdfast.MutexOptions{TTL: ttl, MaxHold: time.Second})
 		inner, err := a.Mutex("k", &holdfast.MutexOptions{Reentrant: true}).Lock(outer.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(ttl)
-		w.is(inner.Unlock(), holdfast.ErrLost)
-		w.is(outer.Unlock(), holdfast.ErrLost)
+		e.wantErr(inner.Unlock(), holdfast.ErrLost)
+		e.wantErr(outer.Unlock(), holdfast.ErrLost)
 	})
 }

@@ -14,139 +14,141 @@ import (
 	"github.com/holdfast-go/holdfast/driver/drivertest"
 )
 
-// holder returns who holds name, which somebody does.
-func (w *world) holder(c *client, name string) holdfast.Holder {
-	w.Helper()
-	h, err := c.Holder(w.Context(), name)
+// holder returns the holder of name or fails the test.
+func (e *env) holder(c *client, name string) holdfast.Holder {
+	e.Helper()
+	h, err := c.Holder(e.Context(), name)
 	if err != nil {
-		w.Fatal(err)
+		e.Fatal(err)
 	}
 	return h
 }
 
-// revokes takes the lock from h.
-func (w *world) revokes(c *client, h holdfast.Holder, o *holdfast.RevokeOptions) {
-	w.Helper()
-	if err := c.Revoke(w.Context(), h, o); err != nil {
-		w.Fatal(err)
+// revoke revokes h or fails the test.
+func (e *env) revoke(c *client, h holdfast.Holder, o *holdfast.RevokeOptions) {
+	e.Helper()
+	if err := c.Revoke(e.Context(), h, o); err != nil {
+		e.Fatal(err)
 	}
 }
 
-var now = &holdfast.RevokeOptions{Now: true}
+var revokeNow = &holdfast.RevokeOptions{Now: true}
 
-// The holder is told at once, and others enter when it has unlocked.
+// Revoke notifies the holder immediately. The lock stays held until the holder
+// releases it.
 func TestRevoke(t *testing.T) {
-	inBubble(t, func(w *world) {
-		a, b := w.open(nil), w.open(nil)
-		l := w.lock(a, "k", nil)
-		w.revokes(b, w.holder(b, "k"), nil)
+	inBubble(t, func(e *env) {
+		a, b := e.open(nil), e.open(nil)
+		l := e.lock(a, "k", nil)
+		e.revoke(b, e.holder(b, "k"), nil)
 		synctest.Wait()
 		if cause := context.Cause(l.Context()); !errors.Is(cause, holdfast.ErrRevoked) {
 			t.Errorf("the lease ended with %v, want ErrRevoked", cause)
 		}
-		if w.free("k") {
-			t.Error("the name is free before the holder has unlocked it")
+		if e.free("k") {
+			t.Error("lock is free before the holder has unlocked it")
 		}
-		if h := w.holder(b, "k"); !h.Revoked || h.Token != l.Token() {
-			t.Errorf("%+v", h)
+		if h := e.holder(b, "k"); !h.Revoked || h.Token != l.Token() {
+			t.Errorf("Holder = %+v, want the revoked hold", h)
 		}
-		w.unlock(l)
-		if !w.free("k") {
-			t.Error("the name is taken after the holder has unlocked it")
+		e.unlock(l)
+		if !e.free("k") {
+			t.Error("lock is still held after the holder has unlocked it")
 		}
 	})
 }
 
-// A holder that nothing reaches ends by its own clock, before the name is free.
+// An unreachable holder's lease ends at its deadline, before the lock becomes free.
 func TestRevokeUnreachableHolder(t *testing.T) {
-	inBubble(t, func(w *world) {
-		a, b := w.open(nil), w.open(nil)
+	inBubble(t, func(e *env) {
+		a, b := e.open(nil), e.open(nil)
 		start := time.Now()
-		l := w.lock(a, "k", nil)
+		l := e.lock(a, "k", nil)
 		a.net.Partition(nil)
-		w.revokes(b, w.holder(b, "k"), nil)
-		w.sleepTo(start, 29*time.Second)
+		e.revoke(b, e.holder(b, "k"), nil)
+		e.sleepTo(start, 29*time.Second)
 		if l.Context().Err() == nil {
-			t.Error("the lease goes on past its deadline")
+			t.Error("lease is still valid after its deadline")
 		}
-		if w.free("k") {
-			t.Error("the name is free before its TTL")
+		if e.free("k") {
+			t.Error("lock is free before its TTL")
 		}
-		w.sleepTo(start, 30*time.Second)
-		if !w.free("k") {
-			t.Error("the name is taken after its TTL")
+		e.sleepTo(start, 30*time.Second)
+		if !e.free("k") {
+			t.Error("lock is still held after its TTL")
 		}
 	})
 }
 
-// Now frees the name at once, of a revoked or a resting hold too.
+// RevokeOptions.Now frees the lock immediately, even if it is already revoked or in
+// its minimum hold.
 func TestRevokeNow(t *testing.T) {
-	for name, before := range map[string]func(w *world, l *holdfast.Lease, b *client){
-		"held":    func(*world, *holdfast.Lease, *client) {},
-		"revoked": func(w *world, _ *holdfast.Lease, b *client) { w.revokes(b, w.holder(b, "k"), nil) },
-		"resting": func(w *world, l *holdfast.Lease, b *client) {
-			w.unlock(l)
-			w.revokes(b, w.holder(b, "k"), nil)
-			if w.free("k") {
-				t.Error("a resting name was freed without Now")
+	for name, before := range map[string]func(e *env, l *holdfast.Lease, b *client){
+		"held":    func(*env, *holdfast.Lease, *client) {},
+		"revoked": func(e *env, _ *holdfast.Lease, b *client) { e.revoke(b, e.holder(b, "k"), nil) },
+		"minimum hold": func(e *env, l *holdfast.Lease, b *client) {
+			e.unlock(l)
+			e.revoke(b, e.holder(b, "k"), nil)
+			if e.free("k") {
+				t.Error("Revoke without Now ended the minimum hold")
 			}
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inBubble(t, func(w *world) {
-				a, b := w.open(nil), w.open(nil)
-				l := w.lock(a, "k", &holdfast.MutexOptions{AtLeast: time.Minute})
-				before(w, l, b)
-				w.revokes(b, w.holder(b, "k"), now)
+			inBubble(t, func(e *env) {
+				a, b := e.open(nil), e.open(nil)
+				l := e.lock(a, "k", &holdfast.MutexOptions{AtLeast: time.Minute})
+				before(e, l, b)
+				e.revoke(b, e.holder(b, "k"), revokeNow)
 				synctest.Wait()
 				if l.Context().Err() == nil {
-					t.Error("the lease goes on")
+					t.Error("lease is still valid after Revoke")
 				}
-				if !w.free("k") {
-					t.Error("the name is still taken")
+				if !e.free("k") {
+					t.Error("lock is still held")
 				}
 			})
 		})
 	}
 }
 
-// What has been revoked already needs nothing more.
+// Revoking a hold again succeeds without a second Break request.
 func TestRevokeTwice(t *testing.T) {
-	inBubble(t, func(w *world) {
-		a, b := w.open(nil), w.open(nil)
-		l := w.lock(a, "k", nil)
-		h := w.holder(b, "k")
-		w.revokes(b, h, nil)
-		w.revokes(b, h, nil)
+	inBubble(t, func(e *env) {
+		a, b := e.open(nil), e.open(nil)
+		l := e.lock(a, "k", nil)
+		h := e.holder(b, "k")
+		e.revoke(b, h, nil)
+		e.revoke(b, h, nil)
 		if n := len(b.calls(drivertest.Break)); n != 1 {
-			t.Errorf("%d requests to take it away, want 1", n)
+			t.Errorf("got %d Break requests, want 1", n)
 		}
-		w.unlock(l)
+		e.unlock(l)
 	})
 }
 
-// Only the hold that the operator saw is taken, whenever the holder changes.
-func TestRevokeTakesWhatWasShown(t *testing.T) {
+// Revoke affects only the given hold, no matter when the holder changes.
+func TestRevokeOnlyGivenHold(t *testing.T) {
 	for name, c := range map[string]struct {
-		next bool // another holds it meanwhile
-		late bool // between the look at the store and the taking
+		next bool // another client acquires the lock
+		late bool // the change happens between Inspect and Break
 	}{
-		"free before the look":    {},
-		"another before the look": {next: true},
-		"free after the look":     {late: true},
-		"another after the look":  {next: true, late: true},
+		"released before Inspect":   {},
+		"new holder before Inspect": {next: true},
+		"released after Inspect":    {late: true},
+		"new holder after Inspect":  {next: true, late: true},
 	} {
-		for _, o := range []*holdfast.RevokeOptions{nil, now} {
+		for _, o := range []*holdfast.RevokeOptions{nil, revokeNow} {
 			t.Run(fmt.Sprint(name, o), func(t *testing.T) {
-				inBubble(t, func(w *world) {
-					a, b, op := w.open(nil), w.open(&holdfast.Options{Label: "the next"}), w.open(nil)
-					l := w.lock(a, "k", nil)
-					h := w.holder(op, "k")
+				inBubble(t, func(e *env) {
+					a, b, op := e.open(nil), e.open(&holdfast.Options{Label: "the next"}), e.open(nil)
+					l := e.lock(a, "k", nil)
+					h := e.holder(op, "k")
 					var next *holdfast.Lease
 					change := func() {
-						w.unlock(l)
+						e.unlock(l)
 						if c.next {
-							next = w.lock(b, "k", nil)
+							next = e.lock(b, "k", nil)
 						}
 					}
 					if c.late {
@@ -155,24 +157,24 @@ func TestRevokeTakesWhatWasShown(t *testing.T) {
 					} else {
 						change()
 					}
-					err := op.Revoke(w.Context(), h, o)
-					synctest.Wait() // the change is over as well
-					w.is(err, holdfast.ErrNotHeld)
+					err := op.Revoke(e.Context(), h, o)
+					synctest.Wait() // wait for change to return
+					e.wantErr(err, holdfast.ErrNotHeld)
 					want := "nobody holds it"
 					if c.next {
 						want = fmt.Sprintf(`("the next") holds it, with token %d`, next.Token())
 					}
 					if err == nil || !strings.Contains(err.Error(), want) {
-						t.Errorf("error %v does not say %q", err, want)
+						t.Errorf("error %v does not contain %q", err, want)
 					}
 					if n := len(op.calls(drivertest.Break)); c.late != (n == 1) {
-						t.Errorf("%d requests to take it away", n)
+						t.Errorf("unexpected number of Break requests: %d", n)
 					}
 					if c.next {
 						if err := next.Check(); err != nil {
 							t.Errorf("the next holder's lease: %v", err)
 						}
-						w.unlock(next)
+						e.unlock(next)
 					}
 				})
 			})
@@ -180,90 +182,92 @@ func TestRevokeTakesWhatWasShown(t *testing.T) {
 	}
 }
 
-// A hold is its owner and its token: not one of them alone, which stores without
-// tokens of their own repeat.
+// Revoke compares both the owner and the token, because either can repeat in a store
+// that does not issue its own tokens.
 func TestRevokeCompares(t *testing.T) {
-	inBubble(t, func(w *world) {
-		a, b := w.open(nil), w.open(nil)
-		l := w.lock(a, "k", nil)
-		h := w.holder(b, "k")
+	inBubble(t, func(e *env) {
+		a, b := e.open(nil), e.open(nil)
+		l := e.lock(a, "k", nil)
+		h := e.holder(b, "k")
 		h.Token++
-		w.is(b.Revoke(w.Context(), h, now), holdfast.ErrNotHeld)
-		h = w.holder(b, "k")
+		e.wantErr(b.Revoke(e.Context(), h, revokeNow), holdfast.ErrNotHeld)
+		h = e.holder(b, "k")
 		h.Fingerprint = strings.Repeat("0", len(h.Fingerprint))
-		w.is(b.Revoke(w.Context(), h, now), holdfast.ErrNotHeld)
+		e.wantErr(b.Revoke(e.Context(), h, revokeNow), holdfast.ErrNotHeld)
 		if err := l.Check(); err != nil {
 			t.Error(err)
 		}
-		w.unlock(l)
+		e.unlock(l)
 	})
 }
 
-// evasive is a store that says of what it broke that it is gone, as the contract
-// allows of what another operator has broken; or it says so and does nothing.
-type evasive struct {
+// goneStore is a store whose Break returns ErrGone, as the driver contract allows if
+// another operator revoked the hold first. If skipBreak is set, the hold is not
+// revoked.
+type goneStore struct {
 	*drivertest.Faulty
-	idle bool
+	skipBreak bool
 }
 
-func (e evasive) Break(ctx context.Context, name, owner string, token int64, now bool) error {
-	if !e.idle {
-		if err := e.Faulty.Break(ctx, name, owner, token, now); err != nil {
+func (s goneStore) Break(ctx context.Context, name, owner string, token int64, now bool) error {
+	if !s.skipBreak {
+		if err := s.Faulty.Break(ctx, name, owner, token, now); err != nil {
 			return err
 		}
 	}
 	return driver.ErrGone
 }
 
-// Two operators at once both succeed; a hold that goes on was not taken.
-func TestRevokeBehindAnother(t *testing.T) {
-	for _, idle := range []bool{false, true} {
-		inBubble(t, func(w *world) {
-			a := w.open(nil)
-			l := w.lock(a, "k", nil)
-			op, err := holdfast.New(evasive{drivertest.NewFaulty(w.srv.Store()), idle}, nil)
+// If Break returns ErrGone, Revoke succeeds only if another operator has revoked the
+// hold.
+func TestRevokeConcurrently(t *testing.T) {
+	for _, skipBreak := range []bool{false, true} {
+		inBubble(t, func(e *env) {
+			a := e.open(nil)
+			l := e.lock(a, "k", nil)
+			op, err := holdfast.New(goneStore{drivertest.NewFaulty(e.srv.Store()), skipBreak}, nil)
 			if err != nil {
 				t.Fatal(err)
 			}
 			defer op.Close(context.Background())
-			err = op.Revoke(w.Context(), w.holder(a, "k"), nil)
-			if want := map[bool]error{true: holdfast.ErrNotHeld}[idle]; !errors.Is(err, want) {
-				t.Errorf("idle %v: %v, want %v", idle, err, want)
+			err = op.Revoke(e.Context(), e.holder(a, "k"), nil)
+			if want := map[bool]error{true: holdfast.ErrNotHeld}[skipBreak]; !errors.Is(err, want) {
+				t.Errorf("skipBreak = %v: Revoke = %v, want %v", skipBreak, err, want)
 			}
-			w.unlock(l)
+			e.unlock(l)
 		})
 	}
 }
 
-// A store that shows or takes away nothing says so.
+// Inspecting and revoking return ErrRefused on a store that does not support them.
 func TestRevokeUnsupported(t *testing.T) {
-	inBubble(t, func(w *world) {
-		a := w.open(nil)
-		l := w.lock(a, "k", nil)
-		c, err := holdfast.New(struct{ driver.Store }{w.srv.Store()}, nil)
+	inBubble(t, func(e *env) {
+		a := e.open(nil)
+		l := e.lock(a, "k", nil)
+		c, err := holdfast.New(struct{ driver.Store }{e.srv.Store()}, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer c.Close(context.Background())
-		_, all := c.Holders(w.Context())
-		_, of := c.HoldersOf(w.Context(), "k")
+		_, all := c.Holders(e.Context())
+		_, of := c.HoldersOf(e.Context(), "k")
 		for want, err := range map[string]error{
 			"list the holders: store refused: this store cannot show": all,
 			`look up "k": store refused: this store cannot show`:      of,
-			`revoke "k": store refused: this store cannot revoke`:           c.Revoke(w.Context(), w.holder(a, "k"), nil),
+			`revoke "k": store refused: this store cannot revoke`:     c.Revoke(e.Context(), e.holder(a, "k"), nil),
 		} {
-			w.is(err, holdfast.ErrRefused)
+			e.wantErr(err, holdfast.ErrRefused)
 			if err != nil && !strings.HasPrefix(err.Error(), want) {
 				t.Errorf("%q does not start with %q", err, want)
 			}
 		}
-		w.unlock(l)
+		e.unlock(l)
 	})
 }
 
-// What the store answers comes through, with the name and what to do.
+// Revoke returns store errors with the operation and the lock name.
 func TestRevokeErrors(t *testing.T) {
-	for _, c := range []struct{ says, is error }{
+	for _, c := range []struct{ storeErr, is error }{
 		{driver.ErrKind, holdfast.ErrKind},
 		{driver.ErrCorrupt, holdfast.ErrCorrupt},
 		{driver.ErrRefused, holdfast.ErrRefused},
@@ -271,18 +275,18 @@ func TestRevokeErrors(t *testing.T) {
 		{driver.ErrUnknown, holdfast.ErrUnavailable},
 	} {
 		for _, m := range []drivertest.Method{drivertest.Inspect, drivertest.Break} {
-			t.Run(fmt.Sprint(c.says, m), func(t *testing.T) {
-				inBubble(t, func(w *world) {
-					a, b := w.open(nil), w.open(nil)
-					l := w.lock(a, "k", nil)
-					h := w.holder(b, "k")
-					b.net.Next(m, drivertest.Fault{LoseRequest: true, Err: c.says})
-					err := b.Revoke(w.Context(), h, nil)
-					w.is(err, c.is)
+			t.Run(fmt.Sprint(c.storeErr, m), func(t *testing.T) {
+				inBubble(t, func(e *env) {
+					a, b := e.open(nil), e.open(nil)
+					l := e.lock(a, "k", nil)
+					h := e.holder(b, "k")
+					b.net.Next(m, drivertest.Fault{LoseRequest: true, Err: c.storeErr})
+					err := b.Revoke(e.Context(), h, nil)
+					e.wantErr(err, c.is)
 					if err != nil && !strings.HasPrefix(err.Error(), `revoke "k": `) {
 						t.Errorf("%q does not name the lock", err)
 					}
-					w.unlock(l)
+					e.unlock(l)
 				})
 			})
 		}

@@ -11,37 +11,38 @@ import (
 	"github.com/holdfast-go/holdfast/driver/drivertest"
 )
 
-// unreplicated is a request that the store executes, which does not count.
+// unreplicated is a fault in which the store executes the request but too few
+// replicas acknowledge it.
 var unreplicated = drivertest.Fault{LoseReply: true, Err: driver.ErrNotReplicated}
 
-// What the store granted without the replicas that were asked for is nobody's:
-// TryLock gives it back, Lock asks again under the same owner.
+// An unreplicated grant is not delivered. TryLock releases it, and Lock retries with
+// the same owner ID.
 func TestNotReplicated(t *testing.T) {
-	inBubble(t, func(w *world) {
-		a := w.open(nil)
+	inBubble(t, func(e *env) {
+		a := e.open(nil)
 		a.net.Next(drivertest.Try, unreplicated)
-		_, err := a.Mutex("k", nil).TryLock(w.Context())
-		w.is(err, holdfast.ErrNotReplicated)
+		_, err := a.Mutex("k", nil).TryLock(e.Context())
+		e.wantErr(err, holdfast.ErrNotReplicated)
 		synctest.Wait()
-		if !w.free("k") {
-			t.Error("what TryLock did not get is taken")
+		if !e.free("k") {
+			t.Error("the unreplicated grant is still held")
 		}
 		a.net.Forget()
 		a.net.Next(drivertest.Try, unreplicated, unreplicated)
-		l := w.lock(a, "k", nil)
+		l := e.lock(a, "k", nil)
 		tries := a.calls(drivertest.Try)
 		if len(tries) != 3 || tries[0].Owner != tries[2].Owner {
-			t.Errorf("Lock asked %d times, as %v", len(tries), tries)
+			t.Errorf("Lock made %d attempts, want 3 with one owner ID: %v", len(tries), tries)
 		}
-		w.unlock(l)
+		e.unlock(l)
 	})
 }
 
-// A renewal without its replicas moves no deadline.
+// An unreplicated renewal does not move the deadline.
 func TestRenewalNotReplicated(t *testing.T) {
-	inBubble(t, func(w *world) {
-		a := w.open(nil)
-		l := w.lock(a, "k", nil)
+	inBubble(t, func(e *env) {
+		a := e.open(nil)
+		l := e.lock(a, "k", nil)
 		deadline := l.Deadline()
 		a.net.Plan(func(c drivertest.Call) drivertest.Fault {
 			if c.Method == drivertest.Renew {
@@ -50,59 +51,59 @@ func TestRenewalNotReplicated(t *testing.T) {
 			return drivertest.Fault{}
 		})
 		<-l.Context().Done()
-		w.is(context.Cause(l.Context()), holdfast.ErrLost)
+		e.wantErr(context.Cause(l.Context()), holdfast.ErrLost)
 		if late := time.Since(deadline); late != 0 {
 			t.Errorf("the lease ended %v after its first deadline", late)
 		}
 	})
 }
 
-// hasty is a store of several servers, of which one is ahead.
-type hasty struct {
+// skewedReplicaStore reports a replica whose clock is ahead by early.
+type skewedReplicaStore struct {
 	driver.Store
 	early time.Duration
 }
 
-func (s hasty) Try(ctx context.Context, r driver.Request) (driver.Grant, error) {
+func (s skewedReplicaStore) Try(ctx context.Context, r driver.Request) (driver.Grant, error) {
 	g, err := s.Store.Try(ctx, r)
 	g.Validity.Early = s.early
 	return g, err
 }
 
-func (s hasty) Renew(ctx context.Context, hs []driver.Hold, done func(int, driver.Validity, error)) {
+func (s skewedReplicaStore) Renew(ctx context.Context, hs []driver.Hold, done func(int, driver.Validity, error)) {
 	s.Store.Renew(ctx, hs, func(i int, v driver.Validity, err error) {
 		v.Early = s.early
 		done(i, v, err)
 	})
 }
 
-// A lease ends sooner by as much as the clock of a server is ahead that may take
-// over, but keeps half of its TTL; and it is renewed, and extended, as ever.
-func TestClocksOfSuccessors(t *testing.T) {
+// If a replica's clock is ahead, the lease is shortened by the skew, but not below
+// half the TTL. Renewal and Extend work as usual.
+func TestReplicaClockSkew(t *testing.T) {
 	for early, want := range map[time.Duration]time.Duration{
-		0: lasts, time.Second: lasts - time.Second, time.Hour: ttl / 2,
+		0: leaseDuration, time.Second: leaseDuration - time.Second, time.Hour: ttl / 2,
 	} {
-		inBubble(t, func(w *world) {
-			a := w.openOn(hasty{w.srv.Store(), early}, nil)
+		inBubble(t, func(e *env) {
+			a := e.openOn(skewedReplicaStore{e.srv.Store(), early}, nil)
 			start := time.Now()
-			l := w.lock(a, "k", &holdfast.MutexOptions{TTL: ttl, NoRenew: true})
+			l := e.lock(a, "k", &holdfast.MutexOptions{TTL: ttl, NoRenew: true})
 			if got := l.Deadline().Sub(start); got != want {
 				t.Errorf("%v ahead: the lease lasts %v, want %v", early, got, want)
 			}
 			if early < ttl {
-				if err := l.Extend(w.Context(), time.Minute); err != nil || time.Until(l.Deadline()) < time.Minute {
+				if err := l.Extend(e.Context(), time.Minute); err != nil || time.Until(l.Deadline()) < time.Minute {
 					t.Errorf("%v ahead: extended to %v, %v", early, time.Until(l.Deadline()), err)
 				}
 			}
-			w.unlock(l)
+			e.unlock(l)
 
-			l = w.lock(a, "k", &holdfast.MutexOptions{TTL: ttl})
+			l = e.lock(a, "k", &holdfast.MutexOptions{TTL: ttl})
 			a.net.Forget()
 			time.Sleep(ttl/3 + 1)
 			if n := len(a.calls(drivertest.Renew)); n != 1 {
 				t.Errorf("%v ahead: %d renewals after a third of the TTL", early, n)
 			}
-			w.unlock(l)
+			e.unlock(l)
 		})
 	}
 }

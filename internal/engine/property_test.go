@@ -1,0 +1,265 @@
+package engine_test
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/driver/drivertest"
+	"pgregory.net/rapid"
+)
+
+// step is one action in a random scenario with two clients and one lock.
+type step struct {
+	Op     string
+	Client int
+	For    time.Duration
+}
+
+func (s step) String() string { return fmt.Sprintf("%s %d %v", s.Op, s.Client, s.For) }
+
+var steps = rapid.Custom(func(t *rapid.T) step {
+	return step{
+		Op: rapid.SampledFrom([]string{
+			"lock", "lock", "unlock", "unlock", "extend", "sleep", "sleep", "sleep",
+			"lose", "revoke", "partition", "heal", "heal", "lose reply", "delay",
+		}).Draw(t, "op"),
+		Client: rapid.IntRange(0, 1).Draw(t, "client"),
+		For:    time.Duration(rapid.IntRange(0, 40).Draw(t, "for")) * 250 * time.Millisecond,
+	}
+})
+
+// For any sequence of steps, at most one lease is valid, its hold outlasts its
+// deadline by the margin, tokens increase, and no state remains at the end.
+func TestAnyOrder(t *testing.T) {
+	setDefaultChecks(t, "200")
+	rapid.Check(t, func(rt *rapid.T) {
+		all := rapid.SliceOfN(steps, 1, 60).Draw(rt, "steps")
+		var violation string
+		inBubble(t, func(e *env) { violation = runSteps(e, all) })
+		if violation != "" {
+			rt.Fatal(violation)
+		}
+	})
+}
+
+// setDefaultChecks sets -rapid.checks unless it was given on the command line.
+func setDefaultChecks(t *testing.T, checks string) {
+	t.Helper()
+	given := false
+	flag.Visit(func(f *flag.Flag) { given = given || f.Name == "rapid.checks" })
+	if given {
+		return
+	}
+	if err := flag.Set("rapid.checks", checks); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// model tracks the state needed to check the invariants.
+type model struct {
+	*env
+	start      time.Time
+	clients    [2]*client
+	duplicates [2]bool // the client's requests may have late duplicates
+	leases     []*trackedLease
+	token      int64          // token of the latest grant
+	lost       map[int64]bool // tokens of holds that the store dropped
+}
+
+// trackedLease is a lease that was granted during the scenario.
+type trackedLease struct {
+	*holdfast.Lease
+	client       int
+	unlockCalled bool // Unlock has been called
+	unlocked     bool
+}
+
+// runSteps applies the steps and describes the first violation, or returns "".
+func runSteps(e *env, all []step) string {
+	m := &model{
+		env: e, start: time.Now(), lost: map[int64]bool{},
+		clients: [2]*client{e.open(nil), e.open(nil)},
+	}
+	for i, s := range all {
+		if err := m.apply(s); err != nil {
+			return fmt.Sprintf("step %d, %v, at %v: %v", i, s, time.Since(m.start), err)
+		}
+		if err := m.checkInvariants(); err != nil {
+			return fmt.Sprintf("after step %d, %v, at %v: %v", i, s, time.Since(m.start), err)
+		}
+	}
+	if err := m.finish(); err != nil {
+		return fmt.Sprintf("at the end, at %v: %v", time.Since(m.start), err)
+	}
+	return ""
+}
+
+func (m *model) apply(s step) error {
+	c := m.clients[s.Client]
+	switch s.Op {
+	case "lock":
+		return m.lock(s.Client)
+	case "unlock":
+		return m.unlock(s.Client)
+	case "extend":
+		if l := m.latest(s.Client); l != nil {
+			start := time.Now()
+			err := l.Extend(context.Background(), s.For+1)
+			if got := l.Deadline().Sub(start); err == nil && got <= s.For {
+				return fmt.Errorf("extended by %v to %v", s.For, got)
+			}
+		}
+	case "sleep":
+		time.Sleep(s.For)
+	case "lose":
+		m.dropHold()
+	case "revoke":
+		if h := m.holding(); h != nil {
+			return m.srv.Store().(driver.Breaker).Break(context.Background(), "k", h.Owner, h.Token, false)
+		}
+	case "partition":
+		c.net.Partition(driver.ErrUnknown)
+	case "heal":
+		c.net.Heal()
+		c.net.Plan(nil)
+	case "lose reply":
+		m.duplicates[s.Client] = true
+		c.net.Next(drivertest.Try, lostReply(s.For))
+		c.net.Next(drivertest.Renew, lostReply(s.For))
+		c.net.Next(drivertest.Release, lostReply(s.For))
+	case "delay":
+		c.net.Plan(func(drivertest.Call) drivertest.Fault { return drivertest.Fault{Before: s.For / 8, After: s.For / 8} })
+	}
+	return nil
+}
+
+func (m *model) lock(client int) error {
+	ctx, cancel := context.WithTimeout(context.Background(), 12*time.Second)
+	defer cancel()
+	l, err := m.clients[client].Mutex("k", ttlOptions).Lock(ctx)
+	if err != nil {
+		if !errors.Is(err, holdfast.ErrHeld) && !errors.Is(err, holdfast.ErrUnavailable) && !errors.Is(err, context.DeadlineExceeded) {
+			return fmt.Errorf("lock: %w", err)
+		}
+		return nil
+	}
+	if l.Token() <= m.token && !m.lost[l.Token()] { // a hold may be dropped while its grant is in flight
+		return fmt.Errorf("token %d after %d", l.Token(), m.token)
+	}
+	m.token = max(m.token, l.Token())
+	m.leases = append(m.leases, &trackedLease{Lease: l, client: client})
+	return nil
+}
+
+func (m *model) unlock(client int) error {
+	l := m.latest(client)
+	if l == nil {
+		return nil
+	}
+	// Unlock may succeed on a dropped hold in two cases: a duplicate acquire
+	// recreated the hold, or a retried Unlock finds that the lock has not been
+	// granted since.
+	maySucceed := m.duplicates[client] || l.unlockCalled
+	held := l.Check()
+	err := l.Unlock()
+	l.unlockCalled = true
+	l.unlocked = !errors.Is(err, holdfast.ErrUnavailable)
+	switch {
+	case err == nil && m.lost[l.Token()] && !maySucceed:
+		return errors.New("unlock succeeded although the store had dropped the hold")
+	case errors.Is(held, holdfast.ErrLost) && !errors.Is(err, holdfast.ErrLost):
+		return fmt.Errorf("unlock after %w: %w", held, err)
+	case errors.Is(err, holdfast.ErrLost) && held == nil && !m.lost[l.Token()]:
+		return fmt.Errorf("unlock of a valid hold: %w", err)
+	case err == nil:
+		if h := m.holding(); h != nil && h.Token == l.Token() {
+			return errors.New("held after a confirmed unlock")
+		}
+	}
+	return nil
+}
+
+func (m *model) latest(client int) *trackedLease {
+	for i := len(m.leases) - 1; i >= 0; i-- {
+		if l := m.leases[i]; l.client == client && !l.unlocked {
+			return l
+		}
+	}
+	return nil
+}
+
+// holding returns the hold as the store records it, or nil.
+func (m *model) holding() *driver.Holding {
+	hs, err := m.srv.Store().(driver.Inspector).Inspect(context.Background(), "k")
+	if err != nil || len(hs) == 0 {
+		return nil
+	}
+	return &hs[0]
+}
+
+func (m *model) dropHold() {
+	h := m.holding()
+	if h == nil {
+		return
+	}
+	if _, err := m.srv.Store().Release(context.Background(), driver.Hold{Name: "k", Kind: h.Kind, Owner: h.Owner}); err != nil {
+		m.Error(err)
+	}
+	m.lost[h.Token] = true // the grant may still be in flight
+}
+
+func (m *model) checkInvariants() error {
+	synctest.Wait()
+	h := m.holding()
+	held := 0
+	for _, l := range m.leases {
+		if m.lost[l.Token()] || l.Check() != nil {
+			continue
+		}
+		held++
+		if h == nil || h.Token != l.Token() {
+			return fmt.Errorf("lease with token %d is valid, but the store has %+v", l.Token(), h)
+		}
+		const margin = ttl - leaseDuration
+		if left := time.Until(l.Deadline()); left+margin > h.Left {
+			return fmt.Errorf("lease has %v left and its hold %v, want a margin of %v", left, h.Left, margin)
+		}
+	}
+	if held > 1 {
+		return fmt.Errorf("%d leases are valid at once", held)
+	}
+	return nil
+}
+
+// finish heals the network, releases all leases and checks that no state remains.
+func (m *model) finish() error {
+	for client, c := range m.clients {
+		c.net.Heal()
+		c.net.Plan(nil)
+		for l := m.latest(client); l != nil; l = m.latest(client) {
+			if err := l.Unlock(); errors.Is(err, holdfast.ErrUnavailable) {
+				time.Sleep(ttl)
+			} else {
+				l.unlocked = true
+			}
+		}
+	}
+	time.Sleep(time.Minute)
+	synctest.Wait()
+	if h := m.holding(); h != nil {
+		return fmt.Errorf("the store has %+v", h)
+	}
+	for _, c := range m.clients {
+		if engineOf(c.Client).Holds()+engineOf(c.Client).PendingReleases() > 0 {
+			return fmt.Errorf("leftover state: %d holds, %d background releases", engineOf(c.Client).Holds(), engineOf(c.Client).PendingReleases())
+		}
+	}
+	return nil
+}
