@@ -103,7 +103,7 @@ func TestCloseContext(t *testing.T) {
 		start = time.Now()
 		e.wantErr(l.Unlock(), holdfast.ErrClosed) // a closed client cannot send the release
 		if took := time.Since(start); took > 0 {
-			t.Errorf("Unlock took %v", took)
+			t.Errorf("Unlock took %v, want an immediate return", took)
 		}
 
 		b := e.open(nil)
@@ -147,7 +147,7 @@ func TestCloseWithWaiters(t *testing.T) {
 			}
 		}
 		if took := time.Since(start); took > 0 {
-			t.Errorf("Close took %v", took)
+			t.Errorf("Close took %v, want an immediate return", took)
 		}
 		e.unlock(l)
 		if !e.free("k") {

@@ -31,13 +31,13 @@ func TestLeaseContext(t *testing.T) {
 		time.Sleep(time.Hour)
 		c := l.Context()
 		if c.Err() != nil || c.Value(valueKey{}) != "v" {
-			t.Errorf("error %v, value %v", c.Err(), c.Value(valueKey{}))
+			t.Errorf("lease context: Err = %v, Value = %v; want nil, v", c.Err(), c.Value(valueKey{}))
 		}
 		if at, ok := c.Deadline(); ok {
 			t.Errorf("lease context inherited the deadline %v", at)
 		}
 		if got, ok := holdfast.FromContext(c, "k"); !ok || got != l {
-			t.Errorf("FromContext: %v, %v", got, ok)
+			t.Errorf("FromContext = %v, %v; want the lease", got, ok)
 		}
 		e.unlock(l)
 		select {

@@ -249,7 +249,7 @@ func TestDoUnwinds(t *testing.T) {
 		func() {
 			defer func() {
 				if r := recover(); r != "oops" {
-					t.Errorf("recovered %v", r)
+					t.Errorf("recovered %v, want oops", r)
 				}
 			}()
 			a.Do(e.Context(), "k", func(context.Context, *holdfast.Lease) error { panic("oops") })
@@ -282,10 +282,10 @@ func TestDoContext(t *testing.T) {
 		err := a.Do(ctx, "k", func(ctx context.Context, l *holdfast.Lease) error {
 			kept = ctx
 			if at, ok := ctx.Deadline(); !ok || time.Until(at) != time.Minute {
-				t.Errorf("deadline %v, %v", at, ok)
+				t.Errorf("Deadline = %v, %v; want one minute from now", at, ok)
 			}
 			if got, _ := holdfast.FromContext(ctx, "k"); got != l || ctx.Value(valueKey{}) != "v" {
-				t.Errorf("lease %v, value %v", got, ctx.Value(valueKey{}))
+				t.Errorf("FromContext = %v, Value = %v; want the lease and v", got, ctx.Value(valueKey{}))
 			}
 			return ctx.Err()
 		})

@@ -72,7 +72,7 @@ func (x *leakTest) waitRenewed() {
 	x.net.Forget()
 	x.collectUntil("renewed", func() bool { return len(x.net.Calls(drivertest.Renew)) >= 2 || len(x.events.of(holdfast.Lost)) > 0 })
 	if es := x.events.of(holdfast.Lost); len(es) > 0 {
-		x.Fatalf("lost: %v", es)
+		x.Fatalf("unexpected Lost events %v", es)
 	}
 }
 

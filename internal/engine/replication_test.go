@@ -88,11 +88,11 @@ func TestReplicaClockSkew(t *testing.T) {
 			start := time.Now()
 			l := e.lock(a, "k", &holdfast.MutexOptions{TTL: ttl, NoRenew: true})
 			if got := l.Deadline().Sub(start); got != want {
-				t.Errorf("%v ahead: the lease lasts %v, want %v", early, got, want)
+				t.Errorf("skew %v: the lease lasts %v, want %v", early, got, want)
 			}
 			if early < ttl {
 				if err := l.Extend(e.Context(), time.Minute); err != nil || time.Until(l.Deadline()) < time.Minute {
-					t.Errorf("%v ahead: extended to %v, %v", early, time.Until(l.Deadline()), err)
+					t.Errorf("skew %v: extended to %v, %v", early, time.Until(l.Deadline()), err)
 				}
 			}
 			e.unlock(l)
@@ -101,7 +101,7 @@ func TestReplicaClockSkew(t *testing.T) {
 			a.net.Forget()
 			time.Sleep(ttl/3 + 1)
 			if n := len(a.calls(drivertest.Renew)); n != 1 {
-				t.Errorf("%v ahead: %d renewals after a third of the TTL", early, n)
+				t.Errorf("skew %v: %d renewals after a third of the TTL", early, n)
 			}
 			e.unlock(l)
 		})

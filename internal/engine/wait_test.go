@@ -287,7 +287,7 @@ func TestStoreRefuses(t *testing.T) {
 				if c.final {
 					e.wantErr(err, c.err)
 					if took := time.Since(start); took > 0 {
-						t.Errorf("Lock took %v", took)
+						t.Errorf("Lock took %v, want an immediate return", took)
 					}
 					return
 				}
@@ -299,7 +299,7 @@ func TestStoreRefuses(t *testing.T) {
 				_, err = a.Mutex("k", &holdfast.MutexOptions{Patience: time.Second}).Lock(e.Context())
 				e.wantErr(err, holdfast.ErrRefused) // not ErrUnavailable, because the store replies
 				if took := time.Since(start); took < time.Second {
-					t.Errorf("Lock gave up after %v", took)
+					t.Errorf("Lock failed after %v, want at least 1s", took)
 				}
 				a.net.Heal()
 			})

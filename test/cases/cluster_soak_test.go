@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 	"github.com/holdfast-go/holdfast/store/redisstore"
 )
@@ -80,7 +81,7 @@ func TestB099NamesInDifferentSlots(t *testing.T) {
 		for _, name := range []string{"a{b", "a}b", "{}a"} {
 			_, err := a.Mutex(name, nil).TryLock(context.Background())
 			e.wantErr(err, holdfast.ErrInvalid)
-			if err == nil || !strings.Contains(err.Error(), "{") {
+			if err == nil || !strings.Contains(err.Error(), driver.CheckName(name).Error()) {
 				e.Errorf("TryLock(%q) = %v, want an error that explains the hash tag rule", name, err)
 			}
 		}

@@ -227,7 +227,7 @@ func TestB171IgnoredError(t *testing.T) {
 		l, _ := b.Mutex("k", e.ttlTimeout(30, 1)).Lock(context.Background())
 		err := l.Unlock()
 		e.wantErr(err, holdfast.ErrNotHeld)
-		if !strings.Contains(fmt.Sprint(err), "never taken") {
+		if !strings.Contains(fmt.Sprint(err), "never acquired") {
 			e.Errorf("error does not say that the lock was never acquired: %v", err)
 		}
 		err = b.Mutex("k", e.ttlTimeout(30, 1)).Do(context.Background(), func(context.Context, *holdfast.Lease) error {
