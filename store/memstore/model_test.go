@@ -132,7 +132,7 @@ func (s *machine) Renew(t *rapid.T) {
 
 func (s *machine) Release(t *rapid.T) {
 	name, m, owner := s.draw(t)
-	minHold := time.Duration(rapid.IntRange(0, 3).Draw(t, "rest")) * time.Second
+	minHold := time.Duration(rapid.IntRange(0, 3).Draw(t, "minHold")) * time.Second
 	rel, err := s.store.Release(t.Context(), driver.Hold{Name: name, Owner: owner, Rest: minHold})
 	want := driver.Released{Freed: m.holds(owner), Token: m.token}
 	if err != nil || rel != want {

@@ -111,7 +111,7 @@ func TestDoctor(t *testing.T) {
 		`mount -t tmpfs -o size=9m,mode=0700 none "$1"; shift; exec "$@"`, "sh", dir)
 	p := start(t, dir, small...)
 	p.want("warning: 9", "doctor disk") // a little over 9,000 kB
-	p.want("fine: sound", "fine: integrity check passed")
+	p.want("fine: integrity check passed", "doctor database")
 	p.want("fine: waiters are notified immediately", "doctor wake-ups")
 	p.want("warning: the state directory is in a temporary location", "doctor folder")
 
