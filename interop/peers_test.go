@@ -101,10 +101,10 @@ func TestExtension(t *testing.T) {
 func TestWaiter(t *testing.T) {
 	bothWays(t, func(p pair, holder, other *Driver) {
 		p.mustAcquire(holder, endless)
-		woken := looks
+		woken := wokenByPolling
 		p.handOver(holder, other, func(m *redistest.Monitor) {
 			if other == p.d && p.awaitQuiet(other, m) > 0 {
-				woken = told
+				woken = wokenByNotification
 			}
 		})
 		p.unlock(other, "waiter")

@@ -120,7 +120,7 @@ var columns = []string{"excludes", "late calls", "killed", "counter", "woken"}
 // shared lists the features that work tableBlock the peer and Holdfast.
 func (r Result) shared() []string {
 	s := []string{"lock"}
-	if r.Cells["woken"] == told {
+	if r.Cells["woken"] == wokenByNotification {
 		s = append(s, "wake-ups")
 	}
 	if r.Cells["tokens"] != "" {
@@ -158,6 +158,6 @@ func renderTable(rows []Result) string {
 
 // Values of the "woken" column: how a peer's waiters learn of a release by Holdfast.
 const (
-	told  = "told"
-	looks = "looks"
+	wokenByNotification = "notified"
+	wokenByPolling      = "polls"
 )
