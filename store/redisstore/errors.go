@@ -1,148 +1,72 @@
 package redisstore
 
 import (
-	"context"
-	"crypto/tls"
-	"crypto/x509"
-	"errors"
 	"fmt"
-	"io"
-	"net"
-	"slices"
 	"strings"
-	"syscall"
-
-	"github.com/redis/go-redis/v9"
+	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
 )
 
-// classify says what an error of go-redis means for the core, in the words of
-// the contract. What was never sent is unavailable, what the server declined is
-// refused, and all else is unknown: the request may have run.
-func classify(err error) error {
-	var away *turnedAway
-	early := errors.As(err, &away)
-	if early {
-		err = away.err
+var errResent = fmt.Errorf("%w: the Redis client retried the request, and an earlier copy may still arrive", driver.ErrUnknown)
+
+// rwLockKind returns the mode of a Redisson read-write lock for a content code, or 0.
+// Scripts use these codes for keys that do not hold a mutex; see lua/lib/hash.lua in
+// package script.
+func rwLockKind(content string) driver.Kind {
+	switch content {
+	case "read":
+		return driver.Read
+	case "write":
+		return driver.Write
 	}
-	var reply redis.Error
-	var op *net.OpError
-	var handshake *handshakeError
-	switch {
-	case err == nil:
-		return nil
-	case errors.Is(err, redis.ErrClosed):
-		return driver.ErrClosed
-	case strings.Contains(err.Error(), "all sentinels specified in configuration are unreachable"): // go-redis says that of any trouble
-		return withoutMaster(err)
-	case errors.As(err, &reply):
-		return classifyReply(reply.Error())
-	case errors.As(err, &op) && op.Op == "dial":
-		return explain(driver.ErrUnavailable, err, afterDial(err))
-	case errors.Is(err, redis.ErrPoolTimeout), errors.Is(err, redis.ErrPoolExhausted):
-		return explain(driver.ErrUnavailable, err, "all connections are in use: give New a Redis client with a larger PoolSize")
-	}
-	remedy := afterHandshake(err)
-	if early && remedy == "" && (errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET)) {
-		remedy = "the server closed the connection at once: if it speaks only TLS, write rediss://"
-		if away.tls { // the alert that says why may be overtaken by the reset
-			remedy = "the server closed the connection at once: if it wants a certificate, set tls_cert and tls_key to one that its tls-ca-cert-file has signed"
-		}
-	}
-	if early || remedy != "" || errors.As(err, &handshake) {
-		return explain(driver.ErrUnavailable, err, remedy)
-	}
-	return explain(driver.ErrUnknown, err, "")
+	return 0
 }
 
-// withoutMaster says why no sentinel has told who the master is.
-func withoutMaster(err error) error {
-	_, text, _ := strings.Cut(err.Error(), "unreachable: ")
-	lines := strings.Split(text, "\n") // what each has said
-	for i := range lines {
-		lines[i], _, _ = strings.Cut(lines[i], ", with args beginning with")
+// wrongKindError reports that a lock's key does not hold a mutex of the store's layout.
+func (s *Store) wrongKindError(name, content string) error {
+	found, remedy := "a "+content+" that is not a lock", "choose another name or prefix"
+	switch code, fields, _ := strings.Cut(content, ":"); code {
+	case "read", "write":
+		found, remedy = "a Redisson read-write lock", "wait until it is released or expires"
+	case "no-ttl":
+		found, remedy = "an owner without a TTL", "delete the key if the lock is not in use, or "+remedy
+	case "no-owner":
+		found = "a hash that is not a lock"
+	case "fields":
+		found = "a hash of " + fields + " fields that is not a lock"
+	case "string":
+		found = "a string, not a lock of the hash layout"
+		remedy = fmt.Sprintf("set %s if other clients lock it with SET NX, or %s", optLayout.setting(s.source, StringLayout), remedy)
+	case "hash":
+		found = "a hash, not a lock of the string layout"
+		remedy = fmt.Sprintf("set %s if Redisson locks it, or %s", optLayout.setting(s.source, HashLayout), remedy)
 	}
-	slices.Sort(lines)
-	said := errors.New("no sentinel has told who the master is: " + strings.Join(slices.Compact(lines), "; "))
-	switch {
-	case errors.Is(err, redis.Nil):
-		return explain(driver.ErrRefused, errors.New("the sentinels know no master of that name"),
-			"write the one that follows \"sentinel monitor\" in their configuration")
-	case strings.Contains(text, "NOAUTH "), strings.Contains(text, "WRONGPASS "):
-		return explain(driver.ErrRefused, said, "give the sentinels' own credentials, in "+sentinelUserVariable+" and "+sentinelPasswordVariable)
-	}
-	if strings.Contains(text, "unknown command") {
-		return explain(driver.ErrUnavailable, said, "name the sentinels, and not the servers that they watch")
-	}
-	return explain(driver.ErrUnavailable, said, "start the sentinels, or name them all")
+	return fmt.Errorf("%w: key %q holds %s; %s", driver.ErrKind, s.keys.Lock(name), found, remedy)
 }
 
-// explain puts a remedy, if there is one, after what happened.
-func explain(kind, err error, remedy string) error {
-	if remedy == "" {
-		return fmt.Errorf("%w: %w", kind, err)
+func (s *Store) corruptCounterError(name string, reply *script.Reply) error {
+	value := reply.Text(2)
+	if err := reply.Err(); err != nil {
+		return err
 	}
-	return fmt.Errorf("%w: %w: %s", kind, err, remedy)
+	return fmt.Errorf("%w: token counter %q holds %q, not a whole number safely below 2^53; delete that key to continue from the server's clock",
+		driver.ErrCorrupt, s.keys.Counter(name), value)
 }
 
-// afterDial is what to do when no connection came about, unless the error says
-// enough.
-func afterDial(err error) string {
-	switch {
-	case errors.Is(err, syscall.ENOENT):
-		return "start the server with this path as its unixsocket"
-	case errors.Is(err, syscall.EACCES):
-		return "give this user the right to the socket, with unixsocketperm"
-	case errors.Is(err, syscall.EMFILE), errors.Is(err, syscall.ENFILE):
-		return "raise this machine's limit of open files"
-	}
-	return ""
+func (s *Store) corruptRecordError(value string) error {
+	return fmt.Errorf("%w: node record %q holds %q; delete that key, which puts the node into quarantine",
+		driver.ErrCorrupt, s.keys.NodeRecord(), value)
 }
 
-// afterHandshake is what to do when TLS did not come about, or "" if that is not
-// what happened.
-func afterHandshake(err error) string {
-	var (
-		plain     tls.RecordHeaderError
-		handshake *handshakeError
-		authority x509.UnknownAuthorityError
-		name      x509.HostnameError
-		invalid   x509.CertificateInvalidError
-		other     *tls.CertificateVerificationError
-	)
-	switch {
-	case errors.As(err, &plain),
-		// Redis waits for the rest of what it takes for a command.
-		errors.As(err, &handshake) && errors.Is(err, context.DeadlineExceeded):
-		return "the port may not speak TLS: write redis://, or another port"
-	case errors.As(err, &authority):
-		return "set tls_ca to the certificate of the authority that signed the server's"
-	case errors.As(err, &name):
-		return "connect by a name that is in the certificate, or set tls_server_name to one"
-	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
-		return "renew the server's certificate, or set this machine's clock right"
-	case errors.As(err, &other):
-		return "give the server a certificate for its name, made for servers"
+// lateError reports that the server received an acquire after r.NotAfter.
+func lateError(r driver.Request, reply *script.Reply) error {
+	serverTime := time.UnixMicro(reply.Int(1))
+	if err := reply.Err(); err != nil {
+		return err
 	}
-	return afterAlert(err)
-}
-
-// afterAlert is what to do when the server ended the handshake. That a server
-// does not accept the client's certificate arrives with the first reply, when
-// the client takes the handshake for done. The texts are crypto/tls's, whose
-// type for them is its own.
-func afterAlert(err error) string {
-	_, alert, _ := strings.Cut(err.Error(), "tls: ")
-	switch alert {
-	case "certificate required":
-		return "the server wants a certificate: set tls_cert and tls_key"
-	case "bad certificate", "expired certificate", "unsupported certificate", "unknown certificate authority", "error decrypting message":
-		return "the server does not accept tls_cert: give one that its tls-ca-cert-file has signed"
-	case "handshake failure", "protocol version not supported":
-		return "let the server speak TLS 1.2 or newer, with ciphers that are not out of use"
-	case "unrecognized name":
-		return "set tls_server_name to a name that the server knows"
-	}
-	return ""
+	const layout = "15:04:05.000"
+	return fmt.Errorf("%w: the request arrived after its deadline (server clock %s, local deadline %s); check for network delays or a clock change",
+		driver.ErrUnavailable, serverTime.UTC().Format(layout), r.NotAfter.UTC().Format(layout))
 }

@@ -7,65 +7,124 @@ import (
 	"os"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/quorum"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/doctor"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/redisurl"
 )
 
-// Open connects to the server that url names and checks that it answers, unless
-// o.NoPing; ctx bounds that alone. See the package documentation for URLs.
+func init() {
+	for _, scheme := range redisurl.Schemes() {
+		holdfast.Register(scheme, Open)
+	}
+}
+
+// Open returns a client for the deployment at url; see the package documentation for the
+// syntax. Unless o.NoPing is set, Open checks that the server responds. The context
+// applies only to that check.
 func Open(ctx context.Context, url string, o *holdfast.Options) (*holdfast.Client, error) {
-	set, err := parse(url, os.Getenv)
+	config, opts, err := parseURL(url)
 	if err != nil {
 		return nil, err
 	}
-	opts := set.options
 	if o != nil {
-		o := *o
-		o.Timeout = cmp.Or(o.Timeout, opts.Client.Timeout)
-		opts.Client = o
+		opts.Client = *o
+		opts.Client.Timeout = cmp.Or(o.Timeout, config.Params.Timeout)
 	}
-	if set.scheme.shape == atQuorum {
-		return openQuorum(ctx, set, opts)
+	if config.IsQuorum() {
+		return openQuorum(ctx, config, opts)
 	}
-	s, err := set.store(opts)
-	if err != nil {
-		return nil, err
-	}
+	s := newURLStore(config, opts)
 	if opts.Client.NoPing {
-		return holdfast.New(leavingStore{s}, &s.options.Client)
+		return holdfast.New(interruptibleStore{s}, &s.options.Client)
 	}
-	c, err := s.open(ctx)
+	c, err := s.connect(ctx)
 	if err != nil {
-		_ = s.Close(ctx) // nothing came of it
+		_ = s.Close(ctx)
 		return nil, err
 	}
 	return c, nil
 }
 
-// store returns a Store over a client of our own.
-func (s settings) store(o Options) (*Store, error) {
-	rdb := s.client(o.Client.Timeout)
-	store, err := NewStore(rdb, &o)
+// parseURL returns the connection settings and the validated options of a URL.
+func parseURL(url string) (redisurl.Config, Options, error) {
+	config, err := redisurl.Parse(url, os.Getenv)
 	if err != nil {
-		_ = rdb.Close() // it has not connected
-		return nil, err
+		return redisurl.Config{}, Options{}, err
 	}
-	store.own, store.wires, store.sentinels = true, watch(rdb), s.sentinels()
-	return store, nil
+	p := config.Params
+	o := Options{
+		Layout:          Layout(p.Layout),
+		Prefix:          p.Prefix,
+		Tokens:          Tokens(p.Tokens),
+		TokenTTL:        p.TokenTTL,
+		Peers:           Peers(p.Peers),
+		Publish:         Publish(p.Publish),
+		Replicas:        p.Replicas,
+		ReplicasTimeout: p.ReplicasTimeout,
+		Client:          holdfast.Options{Timeout: p.Timeout},
+	}
+	return config, o, o.withDefaults().validate(rediserr.FromURL)
 }
 
-// open makes the first contact, before the client asks for the profile.
-func (s *Store) open(ctx context.Context) (*holdfast.Client, error) {
-	h, err := s.contacted(ctx)
+// newURLStore returns a Store that owns its Redis client.
+func newURLStore(config redisurl.Config, o Options) *Store {
+	s := newStore(config.NewClient(o.Client.Timeout), o.withDefaults(), rediserr.FromURL)
+	s.transport.EnableInterrupt()
+	s.sentinels = doctor.Sentinels{Master: config.Master, Options: config.SentinelOptions()}
+	return s
+}
+
+// connect returns a lock client for s. It contacts the server first, because
+// holdfast.New reads the profile, which depends on the server.
+func (s *Store) connect(ctx context.Context) (*holdfast.Client, error) {
+	timeDenied, err := s.ping(ctx)
 	if err != nil {
-		err = unsent(err)
+		err = rediserr.NotSent(err)
 		if ctx.Err() != nil {
 			err = fmt.Errorf("%w: %w", ctx.Err(), err)
 		}
 		return nil, err
 	}
-	s.late = h.noTime
-	c, err := holdfast.New(leavingStore{s}, &s.options.Client)
+	s.timeDenied = timeDenied
+	c, err := holdfast.New(interruptibleStore{s}, &s.options.Client)
 	if err != nil {
 		return nil, err
 	}
 	return c, c.Ping(ctx)
+}
+
+// interruptibleStore adds driver.Leaver to a Store from newURLStore.
+type interruptibleStore struct{ *Store }
+
+// Leave implements driver.Leaver.
+func (s interruptibleStore) Leave(owner string) { s.transport.Interrupt(owner) }
+
+// openQuorum opens a redlock URL, with one Store per server.
+func openQuorum(ctx context.Context, config redisurl.Config, o Options) (*holdfast.Client, error) {
+	stores := make([]driver.Store, len(config.Addrs))
+	for i, addr := range config.Addrs {
+		stores[i] = newStore(config.NewNodeClient(addr, o.Client.Timeout), o.withDefaults(), rediserr.FromURL)
+	}
+	c, err := quorum.New(stores, &quorum.Options{
+		Names:        config.Addrs,
+		MaxTTL:       config.Params.MaxTTL,
+		NoQuarantine: config.Params.NoQuarantine,
+		Client:       o.Client,
+	})
+	if err != nil {
+		for _, s := range stores {
+			_ = s.Close(ctx)
+		}
+		return nil, err
+	}
+	if o.Client.NoPing {
+		return c, nil
+	}
+	if err := c.Ping(ctx); err != nil {
+		_ = c.Close(ctx)
+		return nil, err
+	}
+	return c, nil
 }

@@ -4,29 +4,18 @@ import (
 	"context"
 	"strings"
 	"time"
-
-	"github.com/holdfast-go/holdfast/driver"
 )
 
-// pythonPrefix starts the keys of python-redis-lock.
+// pythonPrefix is the key prefix of python-redis-lock.
 const pythonPrefix = "lock:"
 
-// Release implements driver.Store.
-func (s *Store) Release(ctx context.Context, h driver.Hold) (driver.Released, error) {
-	r, err := s.release(ctx, h)
-	if r.Freed && h.Rest == 0 {
-		s.wakePeers(ctx, s.lock(h.Name))
-	}
-	return r, err
-}
-
-// wakePeers wakes the waiters of another library as its own release does. The
-// lock is free whatever comes of it; theirs then sleep until their own timeout.
+// wakePeers wakes another library's waiters in the way that library does. It ignores
+// errors: the lock is already released, and those waiters retry after their own timeout.
 func (s *Store) wakePeers(ctx context.Context, lock string) {
 	if s.options.Peers == AnyPeers || s.options.Peers == NoPeers {
 		return
 	}
-	pipe := s.rdb.TxPipeline() // the list must not stay without a TTL
+	pipe := s.rdb.TxPipeline() // a transaction, so that the list never exists without a TTL
 	switch s.options.Peers {
 	case PythonRedisLockPeers:
 		signal := "lock-signal:" + strings.TrimPrefix(lock, pythonPrefix)
@@ -34,31 +23,17 @@ func (s *Store) wakePeers(ctx context.Context, lock string) {
 		pipe.LPush(ctx, signal, 1)
 		pipe.PExpire(ctx, signal, time.Second)
 	case SpringPeers:
-		registry := strings.TrimSuffix(s.options.Prefix, ":")
-		pipe.Publish(ctx, registry+"-channel:"+lock, lock)
+		registryKey := strings.TrimSuffix(s.options.Prefix, ":")
+		pipe.Publish(ctx, registryKey+"-channel:"+lock, lock)
 	}
-	_, _ = s.sendAside(ctx, func(ctx context.Context) (any, error) {
+	_, _ = s.transport.Do(ctx, func(ctx context.Context) (any, error) {
 		_, err := pipe.Exec(ctx)
 		return nil, err
 	})
 }
 
-// checkPeers checks what sharing locks with one library asks of the rest.
-func (o Options) checkPeers() error {
-	switch o.Peers {
-	case AnyPeers, NoPeers:
-		return nil
-	case PythonRedisLockPeers, SpringPeers:
-	default:
-		return invalid("peers %q is unknown: use %s, %s, %s or %s", o.Peers, AnyPeers, NoPeers, PythonRedisLockPeers, SpringPeers)
-	}
-	switch {
-	case o.Layout != StringLayout:
-		return invalid("peers=%s belongs to layout=%s: give both", o.Peers, StringLayout)
-	case o.Peers == PythonRedisLockPeers && !strings.HasPrefix(o.Prefix, pythonPrefix):
-		return invalid("peers=%s with prefix %q shares nothing: that library's keys start with %s, so use prefix=%s", o.Peers, o.Prefix, pythonPrefix, pythonPrefix)
-	case o.Peers == SpringPeers && !strings.HasSuffix(o.Prefix, ":"):
-		return invalid("peers=%s with prefix %q shares nothing: use the registry's key and a colon, as in prefix=jobs:", o.Peers, o.Prefix)
-	}
-	return nil
+// peersMayPoll reports whether other libraries may wait without subscribing and release
+// without publishing.
+func (s *Store) peersMayPoll() bool {
+	return s.options.Layout == StringLayout && s.options.Peers != NoPeers
 }

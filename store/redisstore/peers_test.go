@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
 
-// releaseOne takes and releases a lock with some parameters.
+// releaseOne acquires and releases a lock with the given URL parameters.
 func releaseOne(t *testing.T, addr, parameters, name string) {
 	t.Helper()
 	c, err := Open(t.Context(), "redis://"+addr+"/?timeout=20s&layout=string&"+parameters, nil)
@@ -32,8 +32,7 @@ func releaseOne(t *testing.T, addr, parameters, name string) {
 	}
 }
 
-// TestPythonPeersAreWoken: a release leaves the element for which a waiter of
-// python-redis-lock blocks, and which ends by itself.
+// A release pushes the expiring list element on which python-redis-lock waiters block.
 func TestPythonPeersAreWoken(t *testing.T) {
 	s := redistest.Start(t, redistest.Spec{})
 	m := s.Monitor() // the list expires too soon to be read reliably
@@ -54,8 +53,7 @@ func TestPythonPeersAreWoken(t *testing.T) {
 	}
 }
 
-// TestSpringPeersAreWoken: a release is published where waiters of Spring's
-// registry listen, with the lock's key as the message.
+// A release publishes the lock's key on the channel of Spring's registry.
 func TestSpringPeersAreWoken(t *testing.T) {
 	s := redistest.Start(t, redistest.Spec{})
 	rdb := redis.NewClient(&redis.Options{Addr: s.Addr()})
@@ -70,26 +68,25 @@ func TestSpringPeersAreWoken(t *testing.T) {
 	releaseOne(t, s.Addr(), "prefix=app:jobs:&peers=spring", "a:b")
 	m, err := sub.ReceiveMessage(ctx)
 	if err != nil || m.Channel != "app:jobs-channel:app:jobs:a:b" || m.Payload != "app:jobs:a:b" {
-		t.Errorf("heard %+v, %v", m, err)
+		t.Errorf("ReceiveMessage = %+v, %v", m, err)
 	}
 }
 
-// TestPeersThatCannotBeWoken: a release frees the lock though the server refuses
-// to wake others.
+// A release succeeds even if the server refuses the commands that wake peers.
 func TestPeersThatCannotBeWoken(t *testing.T) {
 	s := redistest.Start(t, redistest.Spec{Args: []string{"--rename-command", "LPUSH", ""}})
 	releaseOne(t, s.Addr(), "prefix=lock:&peers=python-redis-lock", "a")
 	if n := s.Do("EXISTS", "lock:a"); n != int64(0) {
-		t.Error("the lock is still there")
+		t.Error("the lock was not released")
 	}
 }
 
-// TestPeersNeed: an option that would share nothing is refused, with what to
-// write.
-func TestPeersNeed(t *testing.T) {
-	for query, says := range map[string]string{
-		"peers=spring":                                         "give both",
-		"peers=python-redis-lock&prefix=lock:":                 "give both",
+// Options that cannot share locks with the peer library are rejected with a remedy.
+func TestPeersValidation(t *testing.T) {
+	clearEnv(t)
+	for query, want := range map[string]string{
+		"peers=spring":                                         "requires layout=string",
+		"peers=python-redis-lock&prefix=lock:":                 "requires layout=string",
 		"layout=string&peers=python-redis-lock":                "use prefix=lock:",
 		"layout=string&peers=spring":                           "as in prefix=jobs:",
 		"layout=string&peers=spring&prefix=jobs":               "as in prefix=jobs:",
@@ -97,42 +94,16 @@ func TestPeersNeed(t *testing.T) {
 		"layout=string&peers=spring&prefix=jobs:":              "",
 		"layout=string&peers=python-redis-lock&prefix=lock:a:": "",
 	} {
-		_, err := parse("redis://host?"+query, noEnv)
-		if says == "" && err != nil || says != "" && (err == nil || !strings.Contains(err.Error(), says)) {
-			t.Errorf("%s: %v, want %q", query, err, says)
+		_, _, err := parseURL("redis://host?" + query)
+		if want == "" && err != nil || want != "" && (err == nil || !strings.Contains(err.Error(), want)) {
+			t.Errorf("%s: %v, want %q", query, err, want)
 		}
 	}
 }
 
-// TestPollsWhilePeersTakeTurns: a waiter looks more often while those who tell
-// nobody of their releases hand the lock round: with pollHidden alone they kept it
-// for most of the time.
-func TestPollsWhilePeersTakeTurns(t *testing.T) {
-	const ours = "285475da-9152-4c83-822a-67ee2f116a79:1234567890123456789"
-	var h hub
-	var lock topic
-	for i, x := range []struct {
-		holder string
-		want   time.Duration
-	}{
-		{"a", pollHidden},
-		{"a", pollHidden},
-		{"b", pollMoving},
-		{"c", pollMoving},
-		{"c", pollHidden},
-		{ours, pollHidden}, // who tells of it
-		{"c", pollMoving},
-	} {
-		if got := h.poll(&lock, x.holder); got != x.want {
-			t.Errorf("%d: after finding %q it looks every %v, want %v", i, x.holder, got, x.want)
-		}
-	}
-}
-
-// TestPeersNoneOneByOne: clients that no longer expect other libraries and clients
-// that still do wake each other, so that the option may be given to one after the
-// other.
-func TestPeersNoneOneByOne(t *testing.T) {
+// Clients with peers=none and peers=any wake each other, so the setting can be rolled
+// out gradually.
+func TestMixedPeersSettings(t *testing.T) {
 	s := redistest.Start(t, redistest.Spec{})
 	ctx, cancel := context.WithTimeout(t.Context(), 25*time.Second) // less than a TTL
 	defer cancel()

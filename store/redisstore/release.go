@@ -3,77 +3,109 @@ package redisstore
 import (
 	"context"
 	"strconv"
+	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/pubsub"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/task"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
 )
 
-// release frees a lock. Released.Token is told where the core needs it: of a hold
-// that was not there.
+// Release implements driver.Store.
+func (s *Store) Release(ctx context.Context, h driver.Hold) (driver.Released, error) {
+	r, err := s.release(ctx, h)
+	if r.Freed && h.Rest == 0 {
+		s.wakePeers(ctx, s.keys.Lock(h.Name))
+	}
+	return r, err
+}
+
+// release runs the release script. It sets Released.Token only if the hold was not
+// found, the one case in which the engine needs it.
 func (s *Store) release(ctx context.Context, h driver.Hold) (driver.Released, error) {
-	s.presence.drop(h.Owner, h.Rest)
-	channel := s.channel(h.Name)
-	own := s.hub.hears(channel)
-	n, err := s.reach(ctx, s.lock(h.Name))
+	s.registry.Released(h.Owner, h.Rest)
+	channel := s.keys.Channel(h.Name)
+	subscribed := s.subscriber.MayBeSubscribed(channel)
+	n, err := s.transport.Route(ctx, s.keys.Lock(h.Name), transport.NeedClock)
 	if err != nil {
 		return driver.Released{}, err
 	}
-	c := call{
-		script: s.steps.release,
-		keys:   []string{s.lock(h.Name), s.counter(h.Name)},
-		args:   []any{h.Owner, millis(h.Rest), channel, string(s.voice())},
-	}
-	// Unlock asks once, and its caller is not to blame for the cluster.
-	rep, err := s.patiently(ctx, func() (*reply, error) { return s.runShared(ctx, n, c, nil) })
+	reply, err := s.sendRelease(ctx, n, transport.Call{
+		Script: s.scripts.Release,
+		Keys:   []string{s.keys.Lock(h.Name), s.keys.Counter(h.Name)},
+		Args:   []any{h.Owner, script.Millis(h.Rest), channel, string(s.publishMode())},
+	})
 	if err != nil {
 		return driver.Released{}, err
 	}
 	var r driver.Released
-	token, gone := rep.at(0).(string)
-	if r.Freed = !gone; r.Freed {
-		if rep.ahead && s.voice() != aloud {
-			s.tellBehind(ctx, n, channel)
+	token, notFound := reply.Field(0).(string)
+	if r.Freed = !notFound; r.Freed {
+		if reply.Importing && s.publishMode().UsesSharded() {
+			s.publishOnOldNode(ctx, n, channel)
 		}
-		r.Waiters = s.waiters(rep.int(0), own)
+		r.Waiters = s.otherWaiters(reply.Int(0), subscribed)
 		if r.Waiters > 0 {
-			r.Turns = s.hub.turns(channel)
+			r.Turns = s.subscriber.CountReleases(channel)
 		}
 	} else {
-		r.Waiters = s.waiters(0, false)
-		r.Token, _ = strconv.ParseInt(token, 10, 64) // 0 for a counter that is lost or corrupt
+		r.Waiters = s.otherWaiters(0, false)
+		r.Token, _ = strconv.ParseInt(token, 10, 64) // 0 if the counter is missing or corrupt
 	}
-	if err := rep.err(); err != nil || r.Freed || !rep.resent || h.Token == 0 {
+	if err := reply.Err(); err != nil || r.Freed || !reply.Resent || h.Token == 0 {
 		return r, err
 	}
-	// An earlier copy may have freed it. While the token is the hold's own, nobody
-	// with one was in since.
+	// An earlier copy of the request may have released the hold. If the counter still has
+	// the hold's token, no client that uses tokens has acquired the lock since.
 	if r.Token != h.Token {
 		return driver.Released{}, errResent
 	}
 	return driver.Released{Freed: true, Waiters: -1}, nil
 }
 
-// tellBehind tells of a release where the slot is coming from: waiters listen there
-// until it has moved. Who is not told looks then.
-func (s *Store) tellBehind(ctx context.Context, n *node, channel string) {
-	_, _ = s.sendAside(ctx, func(ctx context.Context) (any, error) {
-		return n.rdb.SPublish(ctx, channel, "0").Result()
+// sendRelease retries c while the cluster is unstable, until ctx ends. Unlock makes only
+// one attempt, which should not fail because a slot is moving.
+func (s *Store) sendRelease(ctx context.Context, n *transport.Node, c transport.Call) (*script.Reply, error) {
+	for delay := 10 * time.Millisecond; ; delay = min(2*delay, 200*time.Millisecond) {
+		reply, err := s.transport.RunBatched(ctx, n, c, nil)
+		if !transport.IsClusterUnstable(err) {
+			return reply, err
+		}
+		if s.tasks.Sleep(ctx, task.Jitter(delay)) != nil {
+			return nil, err
+		}
+	}
+}
+
+// publishMode returns how releases are published. Like Redisson, the store prefers
+// sharded pub/sub in a cluster. Clients with different modes miss each other's messages.
+func (s *Store) publishMode() pubsub.Mode {
+	switch {
+	case !s.transport.ShardedPubSub():
+		return pubsub.Global
+	case s.options.Publish == PublishBoth:
+		return pubsub.Both
+	}
+	return pubsub.Sharded
+}
+
+// publishOnOldNode repeats a release message on the node that a slot is leaving. Waiters
+// stay subscribed there until the move ends. If the message is lost, they retry then.
+func (s *Store) publishOnOldNode(ctx context.Context, n *transport.Node, channel string) {
+	_, _ = s.transport.Do(ctx, func(ctx context.Context) (any, error) {
+		return n.Client().SPublish(ctx, channel, "0").Result()
 	})
 }
 
-// waiters is how many clients other than this one wait: heard is how many
-// subscriptions a message reached, own whether ours is one of them.
-func (s *Store) waiters(heard int64, own bool) int {
-	if heard < 0 || s.pollersHide() {
+// otherWaiters derives the number of other waiting clients from the number of receivers
+// of a release message. It returns -1 if that is unknown.
+func (s *Store) otherWaiters(receivers int64, includesSelf bool) int {
+	if receivers < 0 || s.peersMayPoll() {
 		return -1
 	}
-	if own {
-		heard--
+	if includesSelf {
+		receivers--
 	}
-	return int(max(heard, 0))
-}
-
-// pollersHide reports whether others may wait without a subscription, and release
-// without a message.
-func (s *Store) pollersHide() bool {
-	return s.options.Layout == StringLayout && s.options.Peers != NoPeers
+	return int(max(receivers, 0))
 }

@@ -7,44 +7,49 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
 )
 
-// Renew implements driver.Store. Nodes are asked at once, so that one which hangs
-// delays no hold of another.
-func (s *Store) Renew(ctx context.Context, hs []driver.Hold, done func(int, driver.Validity, error)) {
-	r := &renewal{s: s, sent: time.Now(), holds: hs, done: done}
-	keys := make([]string, len(hs))
-	for i, h := range hs {
-		keys[i] = s.lock(h.Name)
+// Renew implements driver.Store. It contacts cluster nodes concurrently, so an
+// unresponsive node does not delay the holds on other nodes.
+func (s *Store) Renew(ctx context.Context, holds []driver.Hold, done func(int, driver.Validity, error)) {
+	r := &renewal{s: s, sent: time.Now(), holds: holds, done: done}
+	keys := make([]string, len(holds))
+	for i, h := range holds {
+		keys[i] = s.keys.Lock(h.Name)
 	}
-	places, err := s.places(ctx, keys)
+	byNode, err := s.transport.Partition(ctx, keys)
 	if err != nil {
-		r.fail(all(len(hs)), err)
-		return
-	}
-	if len(places) == 1 {
-		for n, groups := range places {
-			r.at(ctx, n, groups)
+		for i := range holds {
+			done(i, driver.Validity{}, err)
 		}
 		return
 	}
-	type answer struct {
+	if len(byNode) == 1 {
+		for n, groups := range byNode {
+			r.renewOn(ctx, n, groups)
+		}
+		return
+	}
+	type result struct {
 		i   int
 		v   driver.Validity
 		err error
 	}
-	answers := make(chan answer)
-	r.done = func(i int, v driver.Validity, err error) { answers <- answer{i, v, err} }
-	for n, groups := range places {
-		go r.at(ctx, n, groups) // ends with its last answer
+	results := make(chan result)
+	r.done = func(i int, v driver.Validity, err error) { results <- result{i, v, err} }
+	for n, groups := range byNode {
+		go r.renewOn(ctx, n, groups) // returns after sending its last result
 	}
-	for range hs {
-		a := <-answers
-		done(a.i, a.v, a.err)
+	for range holds {
+		res := <-results
+		done(res.i, res.v, res.err)
 	}
 }
 
-// renewal is one call of Renew.
+// A renewal is the state of one call of Renew.
 type renewal struct {
 	s     *Store
 	sent  time.Time
@@ -52,95 +57,95 @@ type renewal struct {
 	done  func(int, driver.Validity, error)
 }
 
-func (r *renewal) fail(which []int, err error) {
-	for _, i := range which {
+func (r *renewal) fail(indexes []int, err error) {
+	for _, i := range indexes {
 		r.done(i, driver.Validity{}, err)
 	}
 }
 
-// at renews holds that a node has.
-func (r *renewal) at(ctx context.Context, n *node, groups [][]int) {
-	if err := r.s.nod(ctx, n); err != nil {
+// renewOn renews the holds on one node.
+func (r *renewal) renewOn(ctx context.Context, n *transport.Node, groups [][]int) {
+	if err := r.s.transport.Prepare(ctx, n, transport.NeedClock); err != nil {
 		r.fail(slices.Concat(groups...), err)
 		return
 	}
-	for _, trip := range trips(groups) {
-		r.trip(ctx, n, trip)
+	for _, pipeline := range transport.Pipelines(groups) {
+		r.runPipeline(ctx, n, pipeline)
 	}
 }
 
-// trip renews some in one round trip. A refusal may be about one of a group, so
-// that each is then tried alone.
-func (r *renewal) trip(ctx context.Context, n *node, groups [][]int) {
-	calls := make([]call, len(groups))
-	for g, which := range groups {
-		calls[g] = r.call(n, which)
+// runPipeline renews groups of holds in one round trip. If a single key may have caused
+// a group to be refused, it retries that group's holds individually.
+func (r *renewal) runPipeline(ctx context.Context, n *transport.Node, groups [][]int) {
+	calls := make([]transport.Call, len(groups))
+	for g, indexes := range groups {
+		calls[g] = r.newCall(n, indexes)
 	}
-	var again [][]int
-	for g, o := range r.s.runMany(ctx, n, calls) {
-		which := groups[g]
+	var retry [][]int
+	for g, res := range r.s.transport.RunPipeline(ctx, n, calls) {
+		indexes := groups[g]
 		switch {
-		case o.err == nil:
-			r.renewed(n, which, replyOf(o.answer))
-		case len(which) > 1 && aboutOne(o.err):
-			again = slices.AppendSeq(again, slices.Chunk(which, 1))
+		case res.Err == nil:
+			r.handleReply(n, indexes, script.NewReply(res.Value))
+		case len(indexes) > 1 && mayAffectOneKey(res.Err):
+			retry = slices.AppendSeq(retry, slices.Chunk(indexes, 1))
 		default:
-			r.fail(which, o.err)
+			r.fail(indexes, res.Err)
 		}
 	}
-	if len(again) > 0 {
-		r.trip(ctx, n, again)
+	if len(retry) > 0 {
+		r.runPipeline(ctx, n, retry)
 	}
 }
 
-// aboutOne reports whether others may be served that were refused together with
-// one: a key of another kind, or one that has moved before them.
-func aboutOne(err error) bool {
-	return errors.Is(err, driver.ErrRefused) && !errors.Is(err, driver.ErrTemporary) || isRedirect(err)
+// mayAffectOneKey reports whether err may concern only some keys of a request, such as a
+// key that the user may not access or one that has already migrated.
+func mayAffectOneKey(err error) bool {
+	return errors.Is(err, driver.ErrRefused) && !errors.Is(err, driver.ErrTemporary) || rediserr.IsRedirect(err)
 }
 
-func (r *renewal) call(n *node, which []int) call {
-	now, _ := n.clock.estimate(time.Now())
-	keys, args := make([]string, 0, len(which)), make([]any, 0, 2*len(which)+1)
+func (r *renewal) newCall(n *transport.Node, indexes []int) transport.Call {
+	now := n.Clock.Now()
+	keys, args := make([]string, 0, len(indexes)), make([]any, 0, 2*len(indexes)+1)
 	args = append(args, now)
-	for _, i := range which {
+	for _, i := range indexes {
 		h := r.holds[i]
-		keys = append(keys, r.s.lock(h.Name))
-		args = append(args, h.Owner, millis(h.TTL))
+		keys = append(keys, r.s.keys.Lock(h.Name))
+		args = append(args, h.Owner, script.Millis(h.TTL))
 	}
-	return call{script: r.s.steps.renew, keys: keys, args: args}
+	return transport.Call{Script: r.s.scripts.Renew, Keys: keys, Args: args}
 }
 
-// renewed reads the answer about a group.
-func (r *renewal) renewed(n *node, which []int, rep *reply) {
-	micro := rep.int(0)
-	if err := rep.err(); err != nil {
-		r.fail(which, err)
+// handleReply reports the result for each hold of a group.
+func (r *renewal) handleReply(n *transport.Node, indexes []int, reply *script.Reply) {
+	serverTime := reply.Int(0)
+	if err := reply.Err(); err != nil {
+		r.fail(indexes, err)
 		return
 	}
-	n.clock.learn(micro)
-	for at, i := range which {
-		left, err := r.left(rep, at)
+	n.Clock.Update(serverTime)
+	for j, i := range indexes {
+		ttl, err := renewedTTL(reply, j)
 		if err != nil {
 			r.done(i, driver.Validity{}, err)
 			continue
 		}
-		left = r.s.presence.renewed(r.holds[i], r.sent, left)
-		r.done(i, driver.Validity{Sent: r.sent, TTL: left, Early: r.s.early(n)}, nil)
+		ttl = r.s.registry.Renewed(r.holds[i], r.sent, ttl)
+		r.done(i, driver.Validity{Sent: r.sent, TTL: ttl, Early: r.s.transport.EarlyExpiry(n)}, nil)
 	}
 }
 
-// left reads the answer about one hold of a group.
-func (r *renewal) left(rep *reply, at int) (time.Duration, error) {
-	one := reply{fields: rep.fields[min(at+1, len(rep.fields)):]}
-	switch n := one.int(0); {
-	case one.odd:
-		return 0, one.err()
+// renewedTTL decodes the result for hold j of a group; see renew.lua.
+func renewedTTL(reply *script.Reply, j int) (time.Duration, error) {
+	field := reply.From(j + 1)
+	switch n := field.Int(0); {
+	case field.Err() != nil:
+		return 0, field.Err()
 	case n == -3:
 		return 0, driver.ErrRevoked
 	case n < 0:
 		return 0, driver.ErrGone
 	default:
-		return life(n), nil
+		return script.TTL(n), nil
 	}
 }

@@ -4,192 +4,179 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strconv"
-	"strings"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/serverinfo"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
 )
 
 // Propose implements driver.Proposer.
 func (s *Store) Propose(ctx context.Context, p driver.Proposal) (driver.Grant, error) {
-	if p.Token < 1 || p.Token >= mostToken {
-		return driver.Grant{}, fmt.Errorf("%w: token %d: from 1 to below %d is needed", driver.ErrRefused, p.Token, int64(mostToken))
+	if p.Token < 1 || p.Token >= script.TokenLimit {
+		return driver.Grant{}, fmt.Errorf("%w: token %d is outside the range [1, %d)", driver.ErrRefused, p.Token, script.TokenLimit)
 	}
-	if unfit := s.unfit(); unfit != "" {
-		return driver.Grant{}, fmt.Errorf("%w: %s", driver.ErrRefused, unfit)
+	if reason := s.configUnfitReason(); reason != "" {
+		return driver.Grant{}, fmt.Errorf("%w: %s", driver.ErrRefused, reason)
 	}
-	rule := ""
+	mode := ""
 	if p.Repair {
-		rule = "repair"
+		mode = "repair"
 	}
-	return s.attempt(ctx, p.Request, func(ctx context.Context, n *node, r driver.Request) (*reply, error) {
-		keys := []string{s.record()}
-		u := n.urn.Load()
-		if u != nil && n.clock.unproven() < trust { // else it may have been a replica meanwhile
-			rep, err := s.take(ctx, n, r, u.propose, p.Token, keys, rule, u.run)
-			if !errors.Is(err, errStranger) && !inQuarantine(rep, err) {
-				return rep, err
+	return s.acquire(ctx, p.Request, func(ctx context.Context, n *transport.Node, r driver.Request) (*script.Reply, error) {
+		keys := []string{s.keys.NodeRecord()}
+		pinned := s.pinned.Load()
+		if pinned != nil && n.Clock.RecentlyVerified() { // otherwise the server may have been a replica since
+			reply, err := s.runAcquireScript(ctx, n, r, pinned.propose, p.Token, keys, mode, pinned.run)
+			if !errors.Is(err, transport.ErrMasterChanged) && !inQuarantine(reply, err) {
+				return reply, err
 			}
-			n.urn.CompareAndSwap(u, nil) // another run, in which nothing was asked yet
+			s.pinned.CompareAndSwap(pinned, nil) // the run ID has changed, and nothing was written
 		}
-		rep, err := s.take(ctx, n, r, s.steps.propose, p.Token, keys, rule)
-		if inQuarantine(rep, err) {
-			n.urn.CompareAndSwap(u, nil)
+		reply, err := s.runAcquireScript(ctx, n, r, s.scripts.Propose, p.Token, keys, mode)
+		if inQuarantine(reply, err) {
+			s.pinned.CompareAndSwap(pinned, nil)
 		}
-		return rep, err
+		return reply, err
 	})
 }
 
-func inQuarantine(rep *reply, err error) bool { return err == nil && rep.text(0) == "quarantine" }
-
-// urn is the script that votes as only one run of a server knows it. A server
-// forgets its scripts when it restarts, so that this one needs not ask for the run,
-// which would take longer than all else that it does.
-type urn struct {
-	run     string
-	propose script
+func inQuarantine(reply *script.Reply, err error) bool {
+	return err == nil && reply.Text(0) == "quarantine"
 }
 
-// giveUrn gives a server that votes its urn, over the connection that told how it
-// stands. Before Redis 7 scripts could outlive a restart.
-func (s *Store) giveUrn(ctx context.Context, n *node, conn speaker, standing *reply) {
-	info := fields(standing.text(1))
-	run, u := runOf(info), n.urn.Load()
-	if run == "" || run != standing.text(2) || u != nil && u.run == run || older(info["redis_version"], "7.0") {
+// A pinnedPropose is the propose script, pinned to one run ID. A restart clears the
+// script cache, so this copy does not need to read the run ID with INFO, which would
+// take longer than the rest of the script.
+type pinnedPropose struct {
+	run     string
+	propose script.Script
+}
+
+// pinPropose loads a pinned propose script into a voting server. conn must be the
+// connection that returned standing. Servers before Redis 7 are skipped, because their
+// scripts can survive a restart.
+func (s *Store) pinPropose(ctx context.Context, conn dial.Commander, standing *script.Reply) {
+	info := serverinfo.Parse(standing.Text(1))
+	run, pinned := runID(info), s.pinned.Load()
+	if run == "" || run != standing.Text(2) || pinned != nil && pinned.run == run || serverinfo.Older(info["redis_version"], "7.0") {
 		return
 	}
-	u = &urn{run, s.steps.propose.of(run)}
-	u.propose.bySha = true
-	if conn.Eval(ctx, u.propose.text, nil).Err() == nil {
-		n.urn.Store(u)
+	pinned = &pinnedPropose{run, s.scripts.Propose.PinnedTo(run)}
+	if conn.Eval(ctx, pinned.propose.Text, nil).Err() == nil {
+		s.pinned.Store(pinned)
 	}
 }
 
-// mostToken leaves room below 2^53, as lua/counter.lua does.
-const mostToken = 9007199254739000
-
-// unheard is the answer of a node that did not consider a proposal, or that has
-// granted a greater token.
-func (s *Store) unheard(rep *reply) error {
-	switch rep.text(0) {
+// proposalError decodes the rejections that only propose.lua returns.
+func (s *Store) proposalError(reply *script.Reply) error {
+	switch reply.Text(0) {
 	case "quarantine":
 		return fmt.Errorf("%w %w: %w", driver.ErrRefused, driver.ErrTemporary, driver.ErrQuarantine)
 	case "outdated":
-		last := rep.int(2)
-		if err := rep.err(); err != nil {
+		last := reply.Int(2)
+		if err := reply.Err(); err != nil {
 			return err
 		}
 		return &driver.Outdated{Last: last}
 	}
-	return s.amnesia(rep.text(2))
+	return s.corruptRecordError(reply.Text(2))
 }
 
-// latest is the latest token of a name, which scripts tell to proposers alone.
-func latest(rep *reply, i int) int64 {
-	if i >= len(rep.fields) {
-		return 0
-	}
-	return rep.int(i)
-}
-
-// amnesia says that the record of the node is none.
-func (s *Store) amnesia(value string) error {
-	return fmt.Errorf("%w: the record of this node, %q, holds %s: delete that key, which puts the node into quarantine",
-		driver.ErrCorrupt, s.record(), strconv.Quote(value))
-}
-
-// Standing implements driver.Proposer. A replica answers, too, and says what it is.
+// Standing implements driver.Proposer. For a replica, it succeeds and sets Unfit.
 func (s *Store) Standing(ctx context.Context) (driver.Standing, error) {
-	n, err := s.contact(ctx, s.record())
-	if err != nil && !errors.Is(err, errReplica) {
+	n, err := s.transport.Route(ctx, s.keys.NodeRecord(), transport.NeedHandshake)
+	if err != nil && !errors.Is(err, transport.ErrReplica) {
 		return driver.Standing{}, err
 	}
-	now, _ := n.clock.estimate(time.Now())
-	answer, err := s.sendAside(ctx, func(ctx context.Context) (any, error) {
-		conn, done := connection(n.rdb)
-		defer done()
-		out := call{script: standingScript, keys: []string{s.record()}, args: []any{now}}.execute(ctx, conn)
-		if conn != speaker(n.rdb) {
-			s.giveUrn(ctx, n, conn, replyOf(out.answer))
+	now := n.Clock.Now()
+	value, err := s.transport.Do(ctx, func(ctx context.Context) (any, error) {
+		conn, release := dial.Dedicated(n.Client())
+		defer release()
+		res := transport.Call{Script: script.Standing, Keys: []string{s.keys.NodeRecord()}, Args: []any{now}}.Exec(ctx, conn)
+		if conn != dial.Commander(n.Client()) {
+			s.pinPropose(ctx, conn, script.NewReply(res.Value))
 		}
-		return out.answer, out.err
+		return res.Value, res.Err
 	})
 	if err != nil {
 		return driver.Standing{}, err
 	}
-	rep := replyOf(answer)
-	n.clock.learn(rep.int(0))
-	if len(rep.fields) == 3 {
-		return driver.Standing{}, s.amnesia(rep.text(2))
+	reply := script.NewReply(value)
+	n.Clock.Update(reply.Int(0))
+	if reply.Len() == 3 {
+		return driver.Standing{}, s.corruptRecordError(reply.Text(2))
 	}
-	info, votesIn, mark, waitsIn, due := fields(rep.text(1)), rep.text(2), rep.int(3), rep.text(4), rep.int(5)
-	run := runOf(info)
-	d := driver.Standing{
-		Run: run, Kin: info["master_replid"], Voting: votesIn == run, New: votesIn == "-",
-		Mark: mark, Clock: time.UnixMicro(rep.int(0)), Unfit: s.unfit(),
+	info, votingRun, mark, quarantinedRun, due := serverinfo.Parse(reply.Text(1)), reply.Text(2), reply.Int(3), reply.Text(4), reply.Int(5)
+	run := runID(info)
+	standing := driver.Standing{
+		Run: run, Kin: info["master_replid"], Voting: votingRun == run, New: votingRun == "-",
+		Mark: mark, Clock: time.UnixMicro(reply.Int(0)), Unfit: s.configUnfitReason(),
 	}
-	if waitsIn == d.Run {
-		d.Due = time.UnixMicro(due)
+	if quarantinedRun == standing.Run {
+		standing.Due = time.UnixMicro(due)
 	}
-	if d.Unfit == "" {
-		d.Unfit = unfitServer(info)
+	if standing.Unfit == "" {
+		standing.Unfit = serverUnfitReason(info)
 	}
-	return d, rep.err()
+	return standing, reply.Err()
 }
 
-// runOf returns what lua/node.lua calls the present run.
-func runOf(info map[string]string) string {
-	run, before := info["run_id"], info["master_replid2"]
-	if run != "" && strings.Trim(before, "0") != "" {
-		run += "-" + before
+// runID is the Go equivalent of currentRun in node.lua.
+func runID(info serverinfo.Fields) string {
+	run := info["run_id"]
+	if run != "" && info.Promoted() {
+		run += "-" + info["master_replid2"]
 	}
 	return run
 }
 
-// unfit says why no server can be a node by way of this client, or "".
-func (s *Store) unfit() string {
+// configUnfitReason returns why this store's configuration rules it out as a quorum
+// node, or "".
+func (s *Store) configUnfitReason() string {
 	switch {
-	case s.nodes.cluster != nil:
-		return "a Redis Cluster cannot be a node of a quorum: give independent servers"
+	case s.transport.IsCluster():
+		return "a Redis Cluster cannot be a node of a quorum; use independent servers"
 	case s.options.Tokens == RedissonTokens:
-		return "tokens=redisson cannot be used in a quorum, which names its tokens: leave it out"
+		return optTokens.setting(s.source, RedissonTokens) + " cannot be used in a quorum, which chooses its own tokens; remove it"
 	case s.options.Replicas > 0:
-		return "replicas cannot be asked for in a quorum, where a majority of servers has each lock: leave them out"
+		return optReplicas.name(s.source) + " cannot be used in a quorum, which already stores each lock on a majority; remove it"
 	}
 	return ""
 }
 
-// unfitServer says why a server must never vote, or "".
-func unfitServer(info map[string]string) string {
+// serverUnfitReason returns why a server must not vote, or "".
+func serverUnfitReason(info serverinfo.Fields) string {
 	switch policy := info["maxmemory_policy"]; {
 	case info["run_id"] == "":
-		return "the server does not tell its run id, so that nobody would know when it has forgotten its votes: let INFO tell it"
+		return "the server does not report its run ID, so restarts cannot be detected; use a server whose INFO includes run_id"
 	case policy != "noeviction":
-		return fmt.Sprintf("maxmemory-policy is %q, which evicts locks: CONFIG SET maxmemory-policy noeviction", policy)
+		return fmt.Sprintf("maxmemory-policy is %q, which evicts locks; run CONFIG SET maxmemory-policy noeviction", policy)
 	case info["role"] == "slave":
-		return "the server is a replica: give its master, and no other server with the same data"
+		return "the server is a replica; list only its master"
 	}
 	return ""
 }
 
 // Quarantine implements driver.Proposer.
 func (s *Store) Quarantine(ctx context.Context, run string, due time.Time) error {
-	return s.admit(ctx, run, "due", due.UnixMicro())
+	return s.updateQuarantine(ctx, run, "due", due.UnixMicro())
 }
 
 // Admit implements driver.Proposer.
 func (s *Store) Admit(ctx context.Context, run string, floor int64) error {
-	return s.admit(ctx, run, "admit", floor)
+	return s.updateQuarantine(ctx, run, "admit", floor)
 }
 
-func (s *Store) admit(ctx context.Context, run, what string, value int64) error {
-	rep, err := s.run(ctx, admitScript, []string{s.record()}, run, what, value)
+func (s *Store) updateQuarantine(ctx context.Context, run, action string, value int64) error {
+	reply, err := s.transport.Run(ctx, transport.Call{Script: script.Admit, Keys: []string{s.keys.NodeRecord()}, Args: []any{run, action, value}})
 	if err != nil {
 		return err
 	}
-	if text, ok := rep.at(0).(string); ok {
-		return s.amnesia(text)
+	if text, ok := reply.Field(0).(string); ok {
+		return s.corruptRecordError(text)
 	}
-	return rep.err()
+	return reply.Err()
 }

@@ -1,4 +1,5 @@
-// Package testhook gives tests in other packages access to the internals of a Store.
+// Package testhook gives tests in other packages access to the internals of a Store,
+// and puts test servers into failure states. Only tests import it.
 package testhook
 
 import (
@@ -9,24 +10,62 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/store/redisstore"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/registry"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/testhook/bridge"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
 )
 
-// MaxInFlight is the number of concurrent requests per server.
-const MaxInFlight = 3
+// MaxInFlight is the number of concurrent requests per server. Further calls are queued.
+const MaxInFlight = transport.MaxInFlight
 
-var Connect = bridge.Connect.(func(url string) (redis.UniversalClient, *redisstore.Options, error))
+// Connect returns the client and options that Open would create for url.
+func Connect(url string) (redis.UniversalClient, *redisstore.Options, error) {
+	config, options, err := bridge.ParseURL(url)
+	if err != nil {
+		return nil, nil, err
+	}
+	return config.NewClient(config.Params.Timeout), options.(*redisstore.Options), nil
+}
 
-var OpenStore = bridge.OpenStore.(func(ctx context.Context, url string, o holdfast.Options) (*holdfast.Client, *redisstore.Store, error))
+// OpenStore is like redisstore.Open, but also returns the store.
+func OpenStore(ctx context.Context, url string, o holdfast.Options) (*holdfast.Client, *redisstore.Store, error) {
+	c, store, err := bridge.Open(ctx, url, o)
+	s, _ := store.(*redisstore.Store)
+	return c, s, err
+}
 
-var MakeRecordDue = bridge.MakeRecordDue.(func(s *redisstore.Store))
+// ScriptSHAs returns the SHAs of a layout's scripts.
+func ScriptSHAs(l redisstore.Layout) (acquire, renew, release string) {
+	set := script.HashLayout
+	if l == redisstore.StringLayout {
+		set = script.StringLayout
+	}
+	return set.Acquire.SHA, set.Renew.SHA, set.Release.SHA
+}
 
-var QueuedCalls = bridge.QueuedCalls.(func(s *redisstore.Store) int)
+// QueuedCalls returns the number of calls that are queued for the store's only server.
+func QueuedCalls(s *redisstore.Store) int { return transportHooks(s).QueuedCalls() }
 
-var AgeMasterState = bridge.AgeMasterState.(func(s *redisstore.Store, d time.Duration))
+// AgeMasterState makes the handshakes with all cluster nodes seem d older.
+func AgeMasterState(s *redisstore.Store, d time.Duration) { transportHooks(s).AgeMasterState(d) }
 
-var PauseRegistry = bridge.PauseRegistry.(func(s *redisstore.Store))
+// AgeLastReply makes the last verified reply of the store's only server seem d older.
+func AgeLastReply(s *redisstore.Store, d time.Duration) { transportHooks(s).AgeLastReply(d) }
 
-var AgeLastReply = bridge.AgeLastReply.(func(s *redisstore.Store, d time.Duration))
+// MakeRecordDue makes the next acquire write the client's record.
+func MakeRecordDue(s *redisstore.Store) { registryHooks(s).MakeRecordDue() }
 
-var ScriptSHAs = bridge.ScriptSHAs.(func(l redisstore.Layout) (acquire, renew, release string))
+// PauseRegistry keeps the registry's goroutine from starting. Its requests depend on how
+// long a lock is held. Call PauseRegistry before the first acquire.
+func PauseRegistry(s *redisstore.Store) { registryHooks(s).PauseRegistry() }
+
+func transportHooks(s *redisstore.Store) transport.TestHooks {
+	t, _ := bridge.Parts(s)
+	return transport.TestHooks{T: t}
+}
+
+func registryHooks(s *redisstore.Store) registry.TestHooks {
+	_, r := bridge.Parts(s)
+	return registry.TestHooks{R: r}
+}

@@ -1,5 +1,21 @@
 // Package bridge passes unexported parts of package redisstore to package testhook.
+// Package redisstore sets the variables, so its own types appear here as any.
 package bridge
 
-// These functions are set by package redisstore.
-var Connect, OpenStore, MakeRecordDue, QueuedCalls, AgeMasterState, PauseRegistry, AgeLastReply, ScriptSHAs any
+import (
+	"context"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/redisurl"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/registry"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
+)
+
+var (
+	// Parts returns the components of a *redisstore.Store.
+	Parts func(store any) (*transport.Transport, *registry.Registry)
+	// ParseURL returns a parsed URL and its *redisstore.Options.
+	ParseURL func(url string) (redisurl.Config, any, error)
+	// Open returns a connected client and its *redisstore.Store.
+	Open func(ctx context.Context, url string, o holdfast.Options) (*holdfast.Client, any, error)
+)

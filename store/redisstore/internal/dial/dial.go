@@ -1,0 +1,85 @@
+// Package dial creates and configures go-redis clients.
+package dial
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+)
+
+// DefaultTimeout is the default of holdfast.Options.Timeout.
+const DefaultTimeout = 3 * time.Second
+
+// clusterReloadInterval is how often an active client reloads the slot map. By default
+// go-redis does so once a minute, even if a node is down.
+const clusterReloadInterval = time.Second
+
+// NewClient returns a client for one server. Like the other constructors, it calls
+// ApplyDefaults on o.
+func NewClient(o *redis.Options, timeout time.Duration) *redis.Client {
+	ApplyDefaults(o, timeout)
+	c := redis.NewClient(o)
+	c.AddHook(helloHook{o.TLSConfig != nil})
+	return c
+}
+
+// Sentinels identifies a master by its sentinels.
+type Sentinels struct {
+	Master         string // the master's name
+	Addrs          []string
+	User, Password string // for the sentinels, not the master
+}
+
+// NewFailoverClient returns a client that asks the sentinels for the master on every
+// dial, and disconnects from a master that they have replaced.
+func NewFailoverClient(s Sentinels, o *redis.Options, timeout time.Duration) *redis.Client {
+	ApplyDefaults(o, timeout)
+	c := redis.NewFailoverClient(&redis.FailoverOptions{
+		MasterName: s.Master, SentinelAddrs: s.Addrs,
+		SentinelUsername: s.User, SentinelPassword: s.Password,
+		Username: o.Username, Password: o.Password, DB: o.DB, TLSConfig: o.TLSConfig, Dialer: o.Dialer,
+		MaxRetries: o.MaxRetries, DialerRetries: o.DialerRetries, ContextTimeoutEnabled: o.ContextTimeoutEnabled,
+		Protocol: o.Protocol, PipelinePoolSize: o.PipelinePoolSize, DisableIdentity: o.DisableIdentity,
+		DialTimeout: o.DialTimeout, PoolTimeout: o.PoolTimeout, WriteTimeout: o.WriteTimeout,
+		// go-redis tries an unresponsive sentinel twice before the next one. All attempts
+		// must fit in the dial timeout, or several requests in a row would fail.
+		ReadTimeout: o.DialTimeout / 4,
+	})
+	c.Options().ReadTimeout = o.ReadTimeout // for the master; safe because c is not in use yet
+	c.AddHook(helloHook{o.TLSConfig != nil})
+	return c
+}
+
+// NewClusterClient returns a client for the Redis Cluster that includes addrs.
+func NewClusterClient(addrs []string, o *redis.Options, timeout time.Duration) *redis.ClusterClient {
+	ApplyDefaults(o, timeout)
+	c := redis.NewClusterClient(&redis.ClusterOptions{
+		Addrs:    addrs,
+		Username: o.Username, Password: o.Password, TLSConfig: o.TLSConfig, Dialer: o.Dialer,
+		MaxRetries: o.MaxRetries, DialerRetries: o.DialerRetries, ContextTimeoutEnabled: o.ContextTimeoutEnabled,
+		Protocol: o.Protocol, PipelinePoolSize: o.PipelinePoolSize, DisableIdentity: o.DisableIdentity,
+		DialTimeout: o.DialTimeout, PoolTimeout: o.PoolTimeout, ReadTimeout: o.ReadTimeout, WriteTimeout: o.WriteTimeout,
+		ClusterStateReloadInterval: clusterReloadInterval,
+		DisableRoutingPolicies:     true, // they would fetch the list of all commands
+	})
+	c.OnNewNode(func(node *redis.Client) { node.AddHook(helloHook{o.TLSConfig != nil}) })
+	return c
+}
+
+// ApplyDefaults overrides the go-redis defaults that do not suit locks. The timeout
+// limits one request; 0 means DefaultTimeout.
+func ApplyDefaults(o *redis.Options, timeout time.Duration) {
+	o.MaxRetries = -1              // a retry can repeat a request that ran, and can outlast its deadline
+	o.DialerRetries = 1            // the default dials a closed port five times, 100 ms apart
+	o.ContextTimeoutEnabled = true // otherwise reads ignore the context's deadline
+	o.Protocol = 2                 // RESP3 checks for pushes on every reply and lets servers extend timeouts
+	o.PipelinePoolSize = -1        // the default keeps separate connections for pipelines
+	o.DisableIdentity = true       // strict ACLs and servers before 7.2 reject CLIENT SETINFO
+
+	// The steps before sending get half of the timeout. They then fail before the
+	// context ends, so the caller learns that nothing was sent.
+	timeout = cmp.Or(timeout, DefaultTimeout)
+	o.DialTimeout, o.PoolTimeout = timeout/2, timeout/2
+	o.ReadTimeout, o.WriteTimeout = timeout, timeout
+}

@@ -1,0 +1,114 @@
+// Package doctor checks whether a Redis deployment is safe for locks. It takes a snapshot
+// of each master's state, evaluates the snapshots, and probes the user's ACL permissions
+// on keys that do not exist. The checks are listed in docs/doctor.md.
+package doctor
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/keyspace"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/pubsub"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
+)
+
+// A Doctor diagnoses the deployment of one store.
+type Doctor struct {
+	Client    redis.UniversalClient
+	Transport *transport.Transport
+	Timeout   time.Duration // for each request
+
+	Keys        keyspace.Keys
+	Scripts     *script.Set
+	HashLayout  bool
+	Replicas    int                // number of replicas that must acknowledge a grant
+	PublishMode func() pubsub.Mode // valid after a handshake
+	Sentinels   Sentinels
+}
+
+// Diagnose runs all checks. It fails only if it cannot examine any master.
+func (d *Doctor) Diagnose(ctx context.Context) ([]driver.Finding, error) {
+	masters, err := d.Transport.Masters(ctx, d.Timeout)
+	if err != nil {
+		return nil, err
+	}
+	var findings []driver.Finding
+	failed := 0
+	for _, m := range masters {
+		s, err := d.takeSnapshot(ctx, m)
+		if err == nil {
+			findings = append(findings, s.findings()...)
+			continue
+		}
+		if failed++; failed == len(masters) {
+			return nil, err
+		}
+		findings = append(findings, driver.Finding{
+			Check: "server", Severity: driver.Critical, Node: m.Options().Addr, Found: "the server does not respond: " + err.Error(),
+			Risk:   "Its locks cannot be acquired, and current leases end at their deadlines.",
+			Remedy: "Start the server or promote a replica.",
+		})
+	}
+	findings = append(findings, d.checkSentinels(ctx)...)
+	return append(findings, d.checkPermissions(ctx)...), nil
+}
+
+// do makes one request within d.Timeout.
+func (d *Doctor) do(ctx context.Context, f transport.Request) (any, error) {
+	ctx, cancel := context.WithTimeout(ctx, d.Timeout)
+	defer cancel()
+	return d.Transport.Do(ctx, f)
+}
+
+// findings runs the checks that need only the snapshot.
+func (s *snapshot) findings() []driver.Finding {
+	var findings []driver.Finding
+	if len(s.info) > 0 {
+		findings = slices.Concat(
+			s.checkServer(), s.checkMultiMaster(), s.checkEviction(), s.checkMemory(),
+			s.checkPersistence(), s.checkFlushes(), s.checkCluster(), s.checkReplicas(),
+		)
+	}
+	findings = slices.Concat(findings, s.checkConnections(), s.checkSlowLog(), s.checkScriptTime(), s.checkClock(), s.skippedChecks())
+	for i := range findings {
+		findings[i].Node = s.clusterAddr
+	}
+	return findings
+}
+
+// skippedChecks reports the checks that the user has no permission for. It does not
+// suggest granting CONFIG GET or SLOWLOG GET, because they can expose secrets.
+func (s *snapshot) skippedChecks() []driver.Finding {
+	var findings []driver.Finding
+	if len(s.info) == 0 {
+		findings = append(findings, driver.Finding{
+			Check: "info", Severity: driver.Unchecked,
+			Found:  "cannot check version, memory, eviction, persistence and replicas: INFO is refused",
+			Remedy: "Grant the permission:", Settings: aclGrant(s.user, []string{"+info"}),
+		})
+	}
+	var skipped, denied []string
+	if len(s.config) == 0 {
+		skipped = append(skipped, "save, appendfsync, min-replicas-to-write and timeout")
+		denied = append(denied, "CONFIG GET")
+	}
+	if s.slowLogDenied {
+		skipped = append(skipped, "the slow log")
+		denied = append(denied, "SLOWLOG GET")
+	}
+	if len(skipped) > 0 {
+		findings = append(findings, driver.Finding{
+			Check: "settings", Severity: driver.Unchecked,
+			Found:  fmt.Sprintf("cannot check %s: user %s may not use %s", strings.Join(skipped, ", or "), s.user, strings.Join(denied, " and ")),
+			Remedy: "Run the checks as a Redis administrator. A managed service shows its settings in its console.",
+		})
+	}
+	return findings
+}

@@ -1,0 +1,139 @@
+package doctor
+
+import (
+	"fmt"
+	"strconv"
+
+	"github.com/holdfast-go/holdfast/driver"
+)
+
+// checkCluster checks that a Redis Cluster serves all slots.
+func (s *snapshot) checkCluster() []driver.Finding {
+	f := driver.Finding{Check: "cluster", Severity: driver.Critical}
+	slots, served := s.clusterInfo.Int("cluster_slots_assigned"), s.clusterInfo.Int("cluster_slots_ok")
+	switch {
+	case s.info["cluster_enabled"] != "1":
+		return nil
+	case s.standaloneAddr != "":
+		f.Found = "the server is a Redis Cluster node, but the store is configured for a standalone server"
+		f.Risk = "Most locks are refused because they belong to other nodes."
+		f.Remedy, f.Settings = "Connect to it as a cluster:", []driver.Setting{{Where: "--store", Line: "redis+cluster://" + s.standaloneAddr}}
+	case len(s.clusterInfo) == 0:
+		f.Severity, f.Found = driver.Unchecked, "cannot check the cluster's state: CLUSTER INFO is refused"
+		f.Remedy, f.Settings = "Grant the permission:", aclGrant(s.user, []string{"+cluster|info"})
+	case s.clusterInfo["cluster_state"] == "ok" && served == 16384:
+		f.Severity, f.Found = driver.Fine, "all slots are served"
+	default:
+		f.Found = fmt.Sprintf("the cluster's state is %s: %d of 16384 slots are assigned, %d are served", s.clusterInfo["cluster_state"], slots, served)
+		f.Risk = "Locks in the other slots are refused. With cluster-require-full-coverage, all locks are refused."
+		f.Remedy, f.Settings = "Start the nodes that are down. To find the missing slots:", []driver.Setting{{Where: "shell", Line: "redis-cli --cluster check HOST:PORT"}}
+	}
+	return []driver.Finding{f}
+}
+
+// checkReplicas checks whether a failover would lose locks, and whether the loss of a
+// replica would stop locking.
+func (s *snapshot) checkReplicas() []driver.Finding {
+	all := s.info.Replicas()
+	maxLag := max(s.config.Int("min-replicas-max-lag"), 10)
+	healthy := 0
+	var findings []driver.Finding
+	for _, r := range all {
+		problem := ""
+		switch {
+		case r.State != "online":
+			problem = fmt.Sprintf("has not finished its initial sync (%s)", r.State)
+		case r.Lag > maxLag:
+			problem = fmt.Sprintf("last responded %s ago", plural(r.Lag, "second"))
+		case r.Behind >= 1<<20:
+			problem = "is " + formatBytes(r.Behind) + " behind"
+		}
+		if r.State == "online" && r.Lag <= maxLag { // the rule that min-replicas-to-write uses
+			healthy++
+		}
+		if problem != "" {
+			findings = append(findings, driver.Finding{
+				Check: "replica", Severity: driver.Warning, Found: "replica " + r.Addr + " " + problem,
+				Risk:   "If it is promoted, the most recent locks are lost. " + secondHolderRisk,
+				Remedy: "Check the replica's log and its connection to the master.",
+			})
+		}
+	}
+	findings = append(findings, s.checkMinReplicas(len(all), healthy))
+	if len(all) > 0 {
+		findings = append(findings, s.checkReplicaClocks()...)
+	}
+	if s.requiredReplicas > 0 {
+		findings = append(findings, s.checkRequiredReplicas(healthy))
+	}
+	return findings
+}
+
+// checkRequiredReplicas checks that there are enough replicas for Options.Replicas.
+func (s *snapshot) checkRequiredReplicas(healthy int) driver.Finding {
+	f := driver.Finding{
+		Check: "confirmation", Severity: driver.Fine,
+		Found: fmt.Sprintf("%d of %d replicas must acknowledge each lock", s.requiredReplicas, healthy),
+	}
+	fewer := []driver.Setting{{Where: "--store", Line: fmt.Sprintf("…replicas=%d", max(healthy-1, 0))}}
+	switch {
+	case s.requiredReplicas > healthy:
+		f.Severity, f.Settings = driver.Critical, fewer
+		f.Found = fmt.Sprintf("the store requires replicas=%d, but the master has %s", s.requiredReplicas, plural(int64(healthy), "healthy replica"))
+		f.Risk, f.Remedy = "No lock can be acquired.", "Start the replicas, or require fewer:"
+	case s.requiredReplicas == healthy:
+		f.Severity, f.Settings = driver.Warning, fewer
+		f.Found = fmt.Sprintf("the store requires replicas=%d, and the master has no spare replica", s.requiredReplicas)
+		f.Risk, f.Remedy = "If one replica stops, no lock can be acquired.", "Add a replica, or require fewer:"
+	}
+	return f
+}
+
+// checkMinReplicas checks min-replicas-to-write, which can be too high or too low.
+func (s *snapshot) checkMinReplicas(all, healthy int) driver.Finding {
+	f := driver.Finding{Check: "replicas", Severity: driver.Fine, Found: "none connected, none required"}
+	if all > 0 {
+		f.Found = fmt.Sprintf("%d of %d are healthy", healthy, all)
+		if s.requiredReplicas == 0 {
+			f.Found += "; locks are granted before they are replicated (replicas=1 waits for one replica)"
+		}
+	}
+	minReplicas, known := s.config.Int("min-replicas-to-write"), s.config["min-replicas-to-write"] != ""
+	if good, ok := s.info["min_slaves_good_slaves"]; ok && !known { // INFO has this field only if the setting is positive
+		known, minReplicas = good == "0", 1
+	}
+	switch {
+	case all == 0 && s.info["cluster_enabled"] == "1" && minReplicas == 0:
+		f.Severity = driver.Warning
+		f.Found = "this master has no replica"
+		f.Risk = "If it fails, locks in its slots are refused until it recovers."
+		f.Remedy = "Add a replica."
+	case known && minReplicas > int64(healthy):
+		f.Severity = driver.Critical
+		f.Found = fmt.Sprintf("min-replicas-to-write is %d, but the master has no healthy replica", minReplicas)
+		if healthy > 0 {
+			f.Found = fmt.Sprintf("min-replicas-to-write is %d, but the master has %s", minReplicas, plural(int64(healthy), "healthy replica"))
+		}
+		f.Risk = "Redis refuses all writes. No lock can be acquired, renewed or released."
+		f.Remedy = "Start the replicas. Until they are online:"
+		f.Settings = configSet("min-replicas-to-write", strconv.Itoa(healthy))
+	case known && minReplicas > 0 && minReplicas == int64(healthy):
+		f.Severity = driver.Warning
+		f.Found = fmt.Sprintf("min-replicas-to-write is %d, and the master has no spare replica", minReplicas)
+		f.Risk = "If one replica stops, Redis refuses all writes. No lock can be acquired, renewed or released."
+		f.Remedy = "Add a replica."
+	case known && minReplicas == 0 && all > 0:
+		f.Severity = driver.Warning
+		f.Found = "min-replicas-to-write is 0"
+		f.Risk = "A master that is partitioned from its replicas keeps granting locks, while a promoted replica grants the same locks."
+		f.Remedy = "Make the master refuse writes after ten seconds without a replica:"
+		if all == 1 {
+			f.Remedy = "Add a second replica, so that losing one does not stop all writes. Then set:"
+		}
+		f.Settings = configSet("min-replicas-to-write", "1")
+		if s.config.Int("min-replicas-max-lag") > 10 {
+			f.Settings = append(f.Settings, configSet("min-replicas-max-lag", "10")...)
+		}
+	}
+	return f
+}

@@ -1,0 +1,64 @@
+package doctor
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/redis/go-redis/v9"
+
+	"github.com/holdfast-go/holdfast/driver"
+)
+
+// Sentinels lists the sentinels in a store's URL. It is empty for other stores.
+type Sentinels struct {
+	Master  string           // the master's name
+	Options []*redis.Options // one per sentinel
+}
+
+// checkSentinels asks each sentinel whether enough sentinels are available for a
+// failover.
+func (d *Doctor) checkSentinels(ctx context.Context) []driver.Finding {
+	if len(d.Sentinels.Options) == 0 {
+		return nil
+	}
+	const noFailoverRisk = "If the master fails, no replica is promoted, and no lock can be acquired until it recovers."
+	var findings []driver.Finding
+	for _, o := range d.Sentinels.Options {
+		f := driver.Finding{Check: "sentinels", Severity: driver.Warning, Node: o.Addr, Risk: noFailoverRisk}
+		value, err := d.do(ctx, func(ctx context.Context) (any, error) {
+			rdb := redis.NewSentinelClient(o)
+			defer rdb.Close()
+			return rdb.CkQuorum(ctx, d.Sentinels.Master).Result()
+		})
+		var usable int64
+		if err == nil {
+			_, _ = fmt.Sscanf(value.(string), "OK %d usable", &usable)
+		}
+		switch {
+		case usable > 2, err == nil && usable == 0:
+			continue
+		case err == nil:
+			f.Found = "the sentinel sees only " + plural(usable, "sentinel") + ", including itself"
+			f.Risk = "A failover needs a majority of the sentinels, so losing one prevents it."
+			f.Remedy = "Run three sentinels on three machines."
+		case strings.Contains(err.Error(), "NOQUORUM"):
+			f.Found = "the sentinel sees too few other sentinels for a failover: " + err.Error()
+			f.Remedy = "Start the other sentinels and make sure that they can reach each other."
+		case strings.Contains(err.Error(), "NOPERM"):
+			f.Severity, f.Risk = driver.Unchecked, ""
+			f.Found = "cannot check the sentinel quorum: SENTINEL CKQUORUM is refused"
+			f.Remedy, f.Settings = "Grant the permission:", aclGrant(cmp.Or(o.Username, "default"), []string{"+sentinel|ckquorum"})
+		default:
+			f.Found = "the sentinel does not respond: " + err.Error()
+			f.Risk = "If too few sentinels remain, a failed master is not replaced."
+			f.Remedy = "Start the sentinel or remove it from the URL."
+		}
+		findings = append(findings, f)
+	}
+	if len(findings) == 0 {
+		findings = append(findings, driver.Finding{Check: "sentinels", Severity: driver.Fine, Found: "all respond, and there are enough for a failover"})
+	}
+	return findings
+}

@@ -1,0 +1,175 @@
+package pubsub
+
+import (
+	"context"
+	"time"
+
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/task"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
+)
+
+const (
+	// idleTimeout is how long a subscription remains after its last user leaves.
+	idleTimeout = 4 * time.Second
+	// checkInterval is the period of the checks for idle topics and for failovers.
+	checkInterval = 400 * time.Millisecond
+)
+
+// An update lists the subscription changes for one connection.
+type update struct{ add, remove []*Topic }
+
+func (s *Subscriber) wakeWriter() {
+	select {
+	case s.wakeup <- struct{}{}:
+	default:
+	}
+}
+
+// retryLater records a failure and wakes the writer after a backoff.
+func (s *Subscriber) retryLater() {
+	s.mu.Lock()
+	d := backoff(s.failures)
+	s.failures++
+	s.mu.Unlock()
+	time.AfterFunc(task.Jitter(d), s.wakeWriter)
+}
+
+// backoff returns the retry delay after a number of consecutive failures.
+func backoff(failures int) time.Duration {
+	return min(50*time.Millisecond<<min(failures, 5), time.Second)
+}
+
+// writeLoop keeps the subscriptions up to date until the store is closed.
+func (s *Subscriber) writeLoop() {
+	ctx := s.tasks.Context()
+	timer := time.NewTimer(checkInterval)
+	defer timer.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-s.wakeup:
+		case <-timer.C:
+		}
+		if s.reconcile(ctx) {
+			timer.Reset(checkInterval)
+		}
+	}
+}
+
+// reconcile sends the pending subscription changes and reports whether idle topics
+// remain. It ignores write errors, because the connection's reader fails too and recovers.
+func (s *Subscriber) reconcile(ctx context.Context) (hasIdle bool) {
+	nodes, failed := s.routeTopics(ctx)
+	if failed {
+		s.retryLater()
+	}
+	conns, hasIdle := s.queueUpdates(nodes)
+	for _, c := range conns {
+		if !s.transport.IsCluster() {
+			c.flush(ctx)
+			continue
+		}
+		s.tasks.Go(func() { c.flush(ctx) }) // an unresponsive node must not delay the others
+	}
+	return hasIdle
+}
+
+// routeTopics looks up the nodes of the active topics that have no connection, or of all
+// active topics if s.reroute is set. It reports whether any lookup failed.
+func (s *Subscriber) routeTopics(ctx context.Context) (nodes map[string]*transport.Node, failed bool) {
+	s.mu.Lock()
+	nodes = make(map[string]*transport.Node)
+	for channel, t := range s.topics {
+		if t.users > 0 && (t.conn == nil || s.reroute) {
+			nodes[channel] = nil
+		}
+	}
+	s.reroute = false
+	s.mu.Unlock()
+	for channel := range nodes {
+		n, err := s.transport.Route(ctx, channel, transport.NeedAddress)
+		nodes[channel], failed = n, failed || err != nil
+	}
+	return nodes, failed
+}
+
+// queueUpdates assigns topics to connections and removes expired topics. It returns the
+// connections that the caller must flush.
+func (s *Subscriber) queueUpdates(nodes map[string]*transport.Node) (toFlush []*conn, hasIdle bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	updates := make(map[*conn]*update)
+	updateFor := func(c *conn) *update {
+		if updates[c] == nil {
+			updates[c] = new(update)
+		}
+		return updates[c]
+	}
+	for channel, t := range s.topics {
+		n := nodes[channel]
+		switch {
+		case t.users == 0 && time.Since(t.idleSince) >= idleTimeout:
+			delete(s.topics, channel)
+			s.clearLost(t)
+			if t.conn != nil {
+				u := updateFor(t.conn)
+				u.remove = append(u.remove, t)
+			}
+		case t.users == 0:
+			hasIdle = true
+		case n != nil && (t.conn == nil || t.conn != s.conns[n]):
+			if t.conn != nil {
+				u := updateFor(t.conn)
+				u.remove = append(u.remove, t)
+				s.markLost(t)
+			}
+			t.conn = s.connFor(n)
+			u := updateFor(t.conn)
+			u.add = append(u.add, t)
+		}
+	}
+	s.sweeping = hasIdle
+	for c, u := range updates {
+		c.updates = append(c.updates, u)
+		if !c.flushing {
+			c.flushing, toFlush = true, append(toFlush, c)
+		}
+	}
+	return toFlush, hasIdle
+}
+
+// flush sends the queued updates in order.
+func (c *conn) flush(ctx context.Context) {
+	for u := c.nextUpdate(); u != nil; u = c.nextUpdate() {
+		ctx, cancel := context.WithTimeout(ctx, task.Timeout)
+		sendEach(ctx, u.remove, c.pubsub.Unsubscribe, c.pubsub.SUnsubscribe)
+		sendEach(ctx, u.add, c.pubsub.Subscribe, c.pubsub.SSubscribe)
+		cancel()
+	}
+}
+
+func (c *conn) nextUpdate() *update {
+	c.sub.mu.Lock()
+	defer c.sub.mu.Unlock()
+	if len(c.updates) == 0 {
+		c.flushing = false
+		return nil
+	}
+	u := c.updates[0]
+	c.updates = c.updates[1:]
+	return u
+}
+
+// sendEach sends one command per topic. Redis rejects a whole command if the ACL denies
+// any of its channels.
+func sendEach(ctx context.Context, topics []*Topic, global, sharded func(context.Context, ...string) error) {
+	for _, t := range topics {
+		if t.mode.UsesGlobal() {
+			_ = global(ctx, t.channel)
+		}
+		if t.mode.UsesSharded() {
+			_ = sharded(ctx, t.channel)
+		}
+	}
+}

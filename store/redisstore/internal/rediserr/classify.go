@@ -1,0 +1,78 @@
+package rediserr
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"slices"
+	"strings"
+	"syscall"
+
+	"github.com/redis/go-redis/v9"
+
+	"github.com/holdfast-go/holdfast/driver"
+)
+
+// Classify converts a go-redis error to a driver error. A request that was never sent
+// gives ErrUnavailable, and one that the server rejected gives ErrRefused. Anything else
+// gives ErrUnknown, because the request may have run.
+func Classify(err error, src Source) error {
+	var hello *HelloError
+	duringHello := errors.As(err, &hello)
+	if duringHello {
+		err = hello.Err
+	}
+	var reply redis.Error
+	var op *net.OpError
+	var handshake *TLSError
+	switch {
+	case err == nil:
+		return nil
+	case errors.Is(err, redis.ErrClosed):
+		return driver.ErrClosed
+	case strings.Contains(err.Error(), "all sentinels specified in configuration are unreachable"):
+		return classifySentinels(err, src) // go-redis uses this text for every sentinel failure
+	case errors.As(err, &reply):
+		return classifyReply(reply.Error(), src)
+	case errors.As(err, &op) && op.Op == "dial":
+		return src.wrap(driver.ErrUnavailable, err, dialRemedy(err))
+	case errors.Is(err, redis.ErrPoolTimeout), errors.Is(err, redis.ErrPoolExhausted):
+		return src.wrap(driver.ErrUnavailable, err, remedy{"check the server's load or raise the timeout", "use a Redis client with a larger PoolSize"})
+	}
+	r := tlsRemedy(err)
+	if duringHello && r.text == "" && (errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET)) {
+		err, r = fmt.Errorf("the server closed the new connection: %w", err), closedRemedy(hello.TLS)
+	}
+	if duringHello || r.text != "" || errors.As(err, &handshake) {
+		return src.wrap(driver.ErrUnavailable, err, r)
+	}
+	return src.wrap(driver.ErrUnknown, err, remedy{})
+}
+
+// Is reports whether Classify converts err to the driver error kind.
+func Is(err, kind error) bool { return errors.Is(Classify(err, FromURL), kind) }
+
+// classifySentinels explains why no sentinel returned the master's address.
+func classifySentinels(err error, src Source) error {
+	_, text, _ := strings.Cut(err.Error(), "unreachable: ")
+	lines := strings.Split(text, "\n") // one per sentinel
+	for i := range lines {
+		lines[i] = stripArgs(lines[i])
+	}
+	slices.Sort(lines)
+	cause := errors.New("no sentinel reported a master: " + strings.Join(slices.Compact(lines), ", "))
+	switch {
+	case errors.Is(err, redis.Nil):
+		return src.wrap(driver.ErrRefused, errors.New("the sentinels know no master of that name"),
+			remedy{text: `use the name that follows "sentinel monitor" in their configuration`})
+	case strings.Contains(text, "NOAUTH "), strings.Contains(text, "WRONGPASS "):
+		return src.wrap(driver.ErrRefused, cause, remedy{
+			"set HOLDFAST_SENTINEL_USER and HOLDFAST_SENTINEL_PASSWORD to the sentinels' credentials",
+			"set SentinelUsername and SentinelPassword to the sentinels' credentials",
+		})
+	case strings.Contains(text, "unknown command"):
+		return src.wrap(driver.ErrUnavailable, cause, remedy{text: "list the sentinels, not the servers that they monitor"})
+	}
+	return src.wrap(driver.ErrUnavailable, cause, remedy{text: "check that all sentinels are listed and running"})
+}

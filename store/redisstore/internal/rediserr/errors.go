@@ -1,0 +1,76 @@
+// Package rediserr converts go-redis errors to the errors of package driver and adds
+// remedies. The errors are listed in docs/stores/redis-errors.md.
+package rediserr
+
+import (
+	"errors"
+	"fmt"
+	"net"
+
+	"github.com/redis/go-redis/v9"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/driver"
+)
+
+// Invalid returns a holdfast.ErrInvalid for a bad URL or option.
+func Invalid(format string, args ...any) error {
+	return fmt.Errorf("%w: "+format, append([]any{holdfast.ErrInvalid}, args...)...)
+}
+
+// A HelloError reports that a new connection failed during HELLO, before any request
+// was sent. It has no Unwrap method because go-redis would strip the wrapper.
+type HelloError struct {
+	Err error
+	TLS bool // the connection used TLS
+}
+
+func (e *HelloError) Error() string { return e.Err.Error() }
+
+// A TLSError reports a failed TLS handshake, so no request was sent. The default dialer
+// of go-redis does not distinguish this case.
+type TLSError struct{ Err error }
+
+func (e *TLSError) Error() string { return "TLS handshake: " + e.Err.Error() }
+func (e *TLSError) Unwrap() error { return e.Err }
+
+// Queued wraps the error of a context that ended while its request was still queued.
+// The result matches driver.ErrUnavailable.
+func Queued(err error) error { return &queuedError{err} }
+
+type queuedError struct{ err error }
+
+func (e *queuedError) Error() string {
+	return fmt.Sprintf("%v while all connections were busy; check the server's load or raise the timeout", e.err)
+}
+
+func (e *queuedError) Is(target error) bool { return target == driver.ErrUnavailable }
+func (e *queuedError) Unwrap() error        { return e.err }
+
+// Opaque returns an error with the text of err that does not match err in errors.Is.
+func Opaque(err error) error { return &opaqueError{err} }
+
+type opaqueError struct{ err error }
+
+func (e *opaqueError) Error() string { return e.err.Error() }
+
+// NotSent converts the error of a preparatory step, such as a handshake. Even if the
+// outcome of that step is unknown, the actual request was never sent.
+func NotSent(err error) error {
+	if err == nil || errors.Is(err, driver.ErrRefused) || errors.Is(err, driver.ErrClosed) || errors.Is(err, driver.ErrUnavailable) {
+		return err
+	}
+	return fmt.Errorf("%w: %w", driver.ErrUnavailable, Opaque(err))
+}
+
+// IsRedirect reports whether a cluster node redirected a request, or asked for a retry
+// because its keys are migrating. In both cases the request did not run.
+func IsRedirect(err error) bool {
+	return redis.HasErrorPrefix(err, "MOVED ") || redis.HasErrorPrefix(err, "ASK ") || redis.HasErrorPrefix(err, "TRYAGAIN ")
+}
+
+// IsTimeout reports whether err is a network or context timeout.
+func IsTimeout(err error) bool {
+	var ne net.Error
+	return errors.As(err, &ne) && ne.Timeout()
+}

@@ -1,0 +1,105 @@
+package rediserr
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"strings"
+	"syscall"
+)
+
+// A Source says how a store was configured. Remedies use the terms of that interface.
+type Source int
+
+const (
+	FromClient Source = iota // the user passed a go-redis client and Options
+	FromURL                  // the store built its own client from a URL
+)
+
+// A remedy is the advice that follows an error. The zero value gives none.
+type remedy struct {
+	text      string
+	forClient string // replaces text for FromClient, if set
+}
+
+// wrap returns an error of the form "kind: cause; remedy".
+func (s Source) wrap(kind, cause error, r remedy) error {
+	if s == FromClient && r.forClient != "" {
+		r.text = r.forClient
+	}
+	if r.text == "" {
+		return fmt.Errorf("%w: %w", kind, cause)
+	}
+	return fmt.Errorf("%w: %w; %s", kind, cause, r.text)
+}
+
+func dialRemedy(err error) remedy {
+	switch {
+	case errors.Is(err, syscall.ENOENT):
+		return remedy{text: "start the server with this path as its unixsocket"}
+	case errors.Is(err, syscall.EACCES):
+		return remedy{text: "give this user access to the socket with unixsocketperm"}
+	case errors.Is(err, syscall.EMFILE), errors.Is(err, syscall.ENFILE):
+		return remedy{text: "raise this machine's open file limit"}
+	}
+	return remedy{text: "check that the server is up and reachable"}
+}
+
+// closedRemedy is for a connection that the server closed during HELLO.
+func closedRemedy(usedTLS bool) remedy {
+	if usedTLS { // the reset can arrive before the TLS alert that explains it
+		return remedy{
+			"if the server requires a client certificate, set tls_cert and tls_key",
+			"if the server requires a client certificate, set TLSConfig.Certificates",
+		}
+	}
+	return remedy{"if the server requires TLS, use rediss://", "if the server requires TLS, set TLSConfig"}
+}
+
+// tlsRemedy returns the zero remedy if err is not a known TLS failure.
+func tlsRemedy(err error) remedy {
+	var (
+		notTLS    tls.RecordHeaderError
+		handshake *TLSError
+		authority x509.UnknownAuthorityError
+		name      x509.HostnameError
+		invalid   x509.CertificateInvalidError
+		other     *tls.CertificateVerificationError
+	)
+	switch {
+	case errors.As(err, &notTLS),
+		// Without TLS, Redis reads the ClientHello as an incomplete command and waits.
+		errors.As(err, &handshake) && errors.Is(err, context.DeadlineExceeded):
+		return remedy{"if the port does not serve TLS, use redis://", "if the port does not serve TLS, remove TLSConfig"}
+	case errors.As(err, &authority):
+		return remedy{"set tls_ca to the server's CA certificate", "add the server's CA certificate to TLSConfig.RootCAs"}
+	case errors.As(err, &name):
+		return remedy{"set tls_server_name to a name in the certificate", "set TLSConfig.ServerName to a name in the certificate"}
+	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
+		return remedy{text: "renew the server's certificate or correct this machine's clock"}
+	case errors.As(err, &other):
+		return remedy{text: "install a server certificate that is valid for the server's name"}
+	}
+	return alertRemedy(err)
+}
+
+// alertRemedy is for a TLS alert from the server. A rejected client certificate is
+// reported with the first reply, after the client has finished its handshake. Alerts
+// are matched by text because crypto/tls does not export their type.
+func alertRemedy(err error) remedy {
+	_, alert, _ := strings.Cut(err.Error(), "tls: ")
+	switch alert {
+	case "certificate required":
+		return remedy{"set tls_cert and tls_key", "set TLSConfig.Certificates"}
+	case "bad certificate", "expired certificate", "unsupported certificate", "unknown certificate authority", "error decrypting message":
+		const accepted = " to a valid client certificate signed by the server's tls-ca-cert-file"
+		return remedy{"set tls_cert" + accepted, "set TLSConfig.Certificates" + accepted}
+	case "handshake failure", "protocol version not supported":
+		return remedy{text: "enable TLS 1.2 or newer with current ciphers on the server"}
+	case "unrecognized name":
+		return remedy{"set tls_server_name to a name that the server accepts", "set TLSConfig.ServerName to a name that the server accepts"}
+	}
+	return remedy{}
+}

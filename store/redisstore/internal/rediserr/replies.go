@@ -1,0 +1,98 @@
+package rediserr
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/holdfast-go/holdfast/driver"
+)
+
+// A knownReply is an error reply that is recognized by its prefix.
+type knownReply struct {
+	prefix string
+	kind   error
+	remedy remedy
+}
+
+var errTemporary = fmt.Errorf("%w %w", driver.ErrRefused, driver.ErrTemporary)
+
+// knownReplies lists the errors that mean that a request had no effect. Inside a script
+// they can only occur before the first write.
+var knownReplies = []knownReply{
+	{"LOADING ", errTemporary, remedy{text: "wait until the server has loaded its data"}},
+	{"READONLY ", errTemporary, remedy{text: "connect to its master"}},
+	{"MISCONF ", errTemporary, remedy{text: "check the server's log and disk space"}},
+	{"OOM ", errTemporary, remedy{text: "raise the server's maxmemory or remove data"}},
+	{"NOREPLICAS ", errTemporary, remedy{text: "start the replicas or lower min-replicas-to-write"}},
+	{"BUSY ", errTemporary, remedy{text: "stop the running script with SCRIPT KILL"}},
+	{"MASTERDOWN ", errTemporary, remedy{text: "connect to the master"}},
+	{"CLUSTERDOWN ", errTemporary, remedy{text: "wait for a failover or start the missing nodes"}},
+	{"TRYAGAIN ", errTemporary, remedy{text: "wait until the cluster has moved the key"}},
+	{"Script killed by user", errTemporary, remedy{}},
+	{"ERR max number of clients reached", errTemporary, remedy{text: "close connections or raise the server's maxclients"}},
+
+	{"NOAUTH ", driver.ErrRefused, remedy{"set HOLDFAST_REDIS_PASSWORD or password_file", "set the Redis client's Password"}},
+	{"WRONGPASS ", driver.ErrRefused, remedy{text: "check the user and the password"}},
+	{"NOPERM ", driver.ErrRefused, aclRemedy},
+	{"ERR ACL failure in script", driver.ErrRefused, aclRemedy},
+	{"The user executing the script can't ", driver.ErrRefused, aclRemedy},
+	{"ERR unknown command", driver.ErrRefused, remedy{text: "connect to Redis 6.2 or newer with EVAL enabled, not to a sentinel"}},
+	{"ERR This instance has cluster support disabled", driver.ErrRefused, remedy{"use redis:// for a standalone server", "use a redis.Client for a standalone server"}},
+	{"ERR DB index is out of range", driver.ErrRefused, remedy{text: "choose a database that the server has"}},
+	{"DENIED ", driver.ErrRefused, remedy{text: "set a password on the server"}},
+	{"MOVED ", driver.ErrRefused, clusterRemedy},
+	{"ASK ", driver.ErrRefused, clusterRemedy},
+	{"CROSSSLOT ", driver.ErrRefused, clusterRemedy},
+
+	{"WRONGTYPE ", driver.ErrKind, remedy{text: "choose another name or prefix"}},
+}
+
+var (
+	aclRemedy     = remedy{text: "grant the user the permissions listed in docs/stores/redis.md"}
+	clusterRemedy = remedy{"use redis+cluster:// for a Redis Cluster node", "use a redis.ClusterClient for a Redis Cluster node"}
+)
+
+// classifyReply converts the text of an error reply to a driver error.
+func classifyReply(text string, src Source) error {
+	text = stripArgs(text)
+	message := text
+	if i := strings.LastIndex(text, " script: "); fromScript(text) && i >= 0 { // Redis 7 appends the SHA and line
+		message = text[:i]
+	}
+	cause := errors.New(strings.TrimRight(message, ". \r\n"))
+	for _, r := range knownReplies {
+		if r.matches(text) {
+			return src.wrap(r.kind, cause, r.remedy)
+		}
+	}
+	if fromScript(text) { // a bug in the script, which may already have written
+		return src.wrap(driver.ErrUnknown, cause, remedy{})
+	}
+	return src.wrap(driver.ErrRefused, cause, remedy{})
+}
+
+// stripArgs removes the arguments that Redis echoes for an unknown command. They can
+// include a password.
+func stripArgs(text string) string {
+	text, _, _ = strings.Cut(text, ", with args beginning with")
+	return text
+}
+
+// matches reports whether text starts with the prefix or is a script error that quotes
+// it. Before version 7, Redis quotes the error of a command in a script like this:
+//
+//	ERR Error running script (call to f_…): @user_script:7: @user_script: 7: -OOM command …
+func (r knownReply) matches(text string) bool {
+	if ok := strings.HasPrefix(text, r.prefix); ok || !fromScript(text) {
+		return ok
+	}
+	for _, before := range []string{"ERR ", ": ", ": -"} {
+		if strings.Contains(text, before+strings.TrimPrefix(r.prefix, "ERR ")) {
+			return true
+		}
+	}
+	return false
+}
+
+func fromScript(text string) bool { return strings.Contains(text, "user_script") }

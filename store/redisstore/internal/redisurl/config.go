@@ -1,0 +1,90 @@
+// Package redisurl parses the URLs of the Redis store. Package redisstore documents
+// their syntax. No error from this package contains a password.
+package redisurl
+
+import (
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
+)
+
+// A Config is a parsed URL. Parameters that the URL omits have their zero value.
+type Config struct {
+	Redis  *redis.Options // applies to every server; Addr is Addrs[0]
+	Addrs  []string       // of the server, sentinels, cluster nodes or quorum nodes
+	Master string         // the master's name in a sentinel URL
+	Params Params
+
+	scheme   scheme
+	sentinel credentials
+}
+
+// Params holds the parameters that correspond to fields of redisstore.Options,
+// holdfast.Options and quorum.Options. Those packages validate them further.
+type Params struct {
+	Layout, Prefix, Tokens, Peers, Publish string
+
+	TokenTTL        time.Duration // -1 means forever
+	Replicas        int
+	ReplicasTimeout time.Duration
+	Timeout         time.Duration
+	MaxTTL          time.Duration
+	NoQuarantine    bool
+}
+
+// IsQuorum reports whether the URL lists the independent servers of a quorum.
+func (c Config) IsQuorum() bool { return c.scheme.topology == topologyQuorum }
+
+// NewClient returns a client for the server, master or cluster of the URL.
+func (c Config) NewClient(timeout time.Duration) redis.UniversalClient {
+	switch c.scheme.topology {
+	case topologySentinel:
+		sentinels := dial.Sentinels{Master: c.Master, Addrs: c.Addrs, User: c.sentinel.user, Password: c.sentinel.password}
+		return dial.NewFailoverClient(sentinels, c.Redis, timeout)
+	case topologyCluster:
+		return dial.NewClusterClient(c.Addrs, c.Redis, timeout)
+	}
+	return dial.NewClient(c.Redis, timeout)
+}
+
+// NewNodeClient returns a client for one server of a quorum.
+func (c Config) NewNodeClient(addr string, timeout time.Duration) *redis.Client {
+	o := *c.Redis
+	o.Addr = addr
+	return dial.NewClient(&o, timeout)
+}
+
+// SentinelOptions returns the connection options for each sentinel in the URL.
+func (c Config) SentinelOptions() (options []*redis.Options) {
+	if c.scheme.topology != topologySentinel {
+		return nil
+	}
+	for _, addr := range c.Addrs {
+		o := &redis.Options{
+			Addr: addr, TLSConfig: c.Redis.TLSConfig, Dialer: c.Redis.Dialer,
+			Username: c.sentinel.user, Password: c.sentinel.password,
+		}
+		dial.ApplyDefaults(o, c.Params.Timeout)
+		options = append(options, o)
+	}
+	return options
+}
+
+// String returns the URL without its credentials and options.
+func (c Config) String() string {
+	base, db := c.scheme.name+"://"+strings.Join(c.Addrs, ","), ""
+	if c.Redis.DB > 0 {
+		db = "/" + strconv.Itoa(c.Redis.DB)
+	}
+	switch {
+	case c.scheme.topology == topologySentinel:
+		return base + "/" + c.Master + db
+	case c.scheme.topology == topologySocket && db != "":
+		return base + "?db=" + db[1:]
+	}
+	return base + db
+}

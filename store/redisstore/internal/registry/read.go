@@ -1,0 +1,108 @@
+package registry
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+	"strconv"
+
+	"github.com/redis/go-redis/v9"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/keyspace"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
+)
+
+// Records is a set of client records that were read from the server.
+type Records struct {
+	byClient map[string]clientRecord
+	clock    *transport.ServerClock // of the node that stores them
+}
+
+// ReadAll reads all unexpired records.
+func (r *Registry) ReadAll(ctx context.Context) (Records, error) {
+	index := r.config.Keys.ClientIndex()
+	n, err := r.config.Transport.Route(ctx, index, transport.NeedHandshake)
+	if err != nil {
+		return Records{}, err
+	}
+	now := n.Clock.Now()
+	ids, err := r.config.Transport.Query(ctx, n, func(ctx context.Context, rdb redis.UniversalClient) (any, error) {
+		return rdb.ZRangeArgs(ctx, redis.ZRangeArgs{
+			Key: index, ByScore: true, Start: strconv.FormatInt(now/1000, 10), Stop: "+inf",
+		}).Result()
+	})
+	if err != nil {
+		return Records{}, err
+	}
+	return r.read(ctx, n, ids.([]string))
+}
+
+// ReadOwners reads the records of the clients that own holdings.
+func (r *Registry) ReadOwners(ctx context.Context, holdings []driver.Holding) (Records, error) {
+	n, err := r.config.Transport.Route(ctx, r.config.Keys.ClientIndex(), transport.NeedHandshake)
+	if err != nil {
+		return Records{}, err
+	}
+	var ids []string
+	for _, h := range holdings {
+		if id := keyspace.ClientID(h.Owner); id != "" {
+			ids = append(ids, id)
+		}
+	}
+	return r.read(ctx, n, ids)
+}
+
+// read skips records that are missing or malformed.
+func (r *Registry) read(ctx context.Context, n *transport.Node, ids []string) (Records, error) {
+	slices.Sort(ids)
+	ids = slices.Compact(ids)
+	records := Records{byClient: make(map[string]clientRecord, len(ids)), clock: &n.Clock}
+	for chunk := range slices.Chunk(ids, transport.MaxKeys) {
+		keys := make([]string, len(chunk))
+		for i, id := range chunk {
+			keys[i] = r.config.Keys.Client(id)
+		}
+		values, err := r.config.Transport.Query(ctx, n, func(ctx context.Context, rdb redis.UniversalClient) (any, error) {
+			return rdb.MGet(ctx, keys...).Result()
+		})
+		if err != nil {
+			return Records{}, err
+		}
+		for i, v := range values.([]any) {
+			var rec clientRecord
+			if text, ok := v.(string); ok && json.Unmarshal([]byte(text), &rec) == nil {
+				records.byClient[chunk[i]] = rec
+			}
+		}
+	}
+	return records, nil
+}
+
+// Names returns the lock names in the records. It may return duplicates.
+func (rs Records) Names() (names []string) {
+	for _, rec := range rs.byClient {
+		for _, h := range rec.Holds {
+			names = append(names, h.Name)
+		}
+	}
+	return names
+}
+
+// Annotate sets Client and Since in the holdings that the records describe.
+func (rs Records) Annotate(holdings []driver.Holding) {
+	for i := range holdings {
+		h := &holdings[i]
+		id := keyspace.ClientID(h.Owner)
+		rec, ok := rs.byClient[id]
+		if !ok {
+			continue
+		}
+		h.Client = rec.clientInfo(id)
+		for _, listed := range rec.Holds {
+			if listed.Name == h.Name && listed.Token == h.Token {
+				h.Since = rs.clock.Local(listed.Since)
+			}
+		}
+	}
+}

@@ -1,0 +1,155 @@
+// Package registry maintains the client registry. Each client stores a record with its
+// identity and its long-lived holds. The records serve inspection only; locking never
+// reads them.
+//
+// A record is first written with the client's first acquire. One goroutine then updates
+// it while the client holds or waits for locks, and subscribes to revocations. Holds that
+// are shorter than flushInterval cause no requests.
+//
+// The registry's mutex is acquired before those of pubsub, transport and task.
+package registry
+
+import (
+	"sync"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/keyspace"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/pubsub"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/task"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
+)
+
+// Config configures a Registry. The callbacks must not block.
+type Config struct {
+	Transport  *transport.Transport
+	Subscriber *pubsub.Subscriber
+	Tasks      *task.Group
+	Keys       keyspace.Keys
+
+	OnRevoke    func(name string) // called for each revocation message
+	OnSubscribe func()            // called when revocation messages may have been missed
+}
+
+// A Registry tracks the holds of one client and writes its record.
+type Registry struct {
+	config  Config
+	client  driver.ClientInfo
+	wakeup  chan struct{} // wakes flushLoop; capacity 1
+	writing chan struct{} // semaphore that keeps an older record from overwriting a newer one
+
+	mu          sync.Mutex       // guards the fields below
+	holds       map[string]*hold // by owner ID
+	waiters     int
+	started     bool // flushLoop is running
+	active      bool // flushLoop's timer is running
+	dirty       bool // the listed holds have changed since writtenAt
+	writtenAt   time.Time
+	revocations *pubsub.Topic // nil while not needed
+}
+
+type hold struct {
+	name    string
+	kind    driver.Kind
+	token   int64
+	since   time.Time
+	expires time.Time
+	listed  bool // included in the record
+	resting bool // released, but kept until the minimum hold ends
+}
+
+// New returns an empty Registry.
+func New(config Config) *Registry {
+	return &Registry{
+		config:  config,
+		wakeup:  make(chan struct{}, 1),
+		writing: make(chan struct{}, 1),
+		holds:   make(map[string]*hold),
+	}
+}
+
+// SetClient sets the client's identity. It must be called before any other method.
+func (r *Registry) SetClient(info driver.ClientInfo) { r.client = info }
+
+// Acquired records a grant.
+func (r *Registry) Acquired(req driver.Request, token int64, expires time.Time) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if h := r.holds[req.Owner]; h != nil { // a repeated request
+		h.expires = expires
+		return
+	}
+	r.holds[req.Owner] = &hold{name: req.Name, kind: req.Kind, token: token, since: time.Now(), expires: expires}
+	r.activate()
+}
+
+// Renewed records a renewal. It returns the remaining TTL, capped at the latest expiry
+// ever requested. A server whose clock was set back reports more, but that extra time
+// disappears when the clock is corrected.
+func (r *Registry) Renewed(renewed driver.Hold, sent time.Time, ttl time.Duration) time.Duration {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	h := r.holds[renewed.Owner]
+	if h == nil {
+		return ttl
+	}
+	ttl = min(ttl, max(renewed.TTL, h.expires.Sub(sent)))
+	if expires := sent.Add(ttl); expires.After(h.expires) { // a read-only check can report less
+		h.expires = expires
+	}
+	return ttl
+}
+
+// Released records a release. The hold stays in the registry for rest, the remainder of
+// its minimum hold.
+func (r *Registry) Released(owner string, rest time.Duration) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if h := r.holds[owner]; h != nil && rest > 0 {
+		h.resting, h.expires = true, time.Now().Add(rest)
+		r.dirty = r.dirty || h.listed // the record may need a longer TTL
+		return
+	}
+	r.remove(owner)
+}
+
+// remove deletes a hold. The caller must hold r.mu.
+func (r *Registry) remove(owner string) {
+	if h := r.holds[owner]; h != nil {
+		r.dirty = r.dirty || h.listed
+		delete(r.holds, owner)
+	}
+}
+
+// AddWaiters adjusts the number of calls that are waiting for a lock.
+func (r *Registry) AddWaiters(delta int) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.waiters += delta
+	if delta > 0 {
+		r.activate()
+	}
+}
+
+// Holds returns the unreleased holds whose lock names match. Their TTL is zero, so
+// renewing them checks them without extending them.
+func (r *Registry) Holds(match func(name string) bool) (holds []driver.Hold) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for owner, h := range r.holds {
+		if !h.resting && match(h.name) {
+			holds = append(holds, driver.Hold{Name: h.name, Kind: h.kind, Owner: owner})
+		}
+	}
+	return holds
+}
+
+// Names returns the lock names of all holds of this client.
+func (r *Registry) Names() (names []string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, h := range r.holds {
+		names = append(names, h.name)
+	}
+	return names
+}

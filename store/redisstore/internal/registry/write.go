@@ -1,0 +1,209 @@
+package registry
+
+import (
+	"context"
+	"encoding/json"
+	"time"
+
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/task"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
+)
+
+const (
+	// flushInterval is the period of flushLoop and the age at which a hold is listed.
+	flushInterval = 400 * time.Millisecond
+	// refreshInterval is how often an unchanged record is rewritten.
+	refreshInterval = 10 * time.Second
+	minRecordTTL    = 3 * refreshInterval
+)
+
+// Piggyback returns a call that writes the record and is sent with an acquire on n.
+// It returns nil unless the client is new or has been idle for long. If the transport
+// cannot combine the calls, Piggyback writes the record in the background instead.
+func (r *Registry) Piggyback(n *transport.Node) *transport.Call {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if !r.writtenAt.IsZero() && time.Since(r.writtenAt) < 2*refreshInterval {
+		return nil
+	}
+	if r.config.Transport.CanPiggyback() {
+		return r.writeCall(n)
+	}
+	r.writtenAt = time.Now()
+	r.config.Tasks.Go(func() { r.write(r.config.Tasks.Context(), r.writeCall) })
+	return nil
+}
+
+// activate starts the periodic flushes. The caller must hold r.mu.
+func (r *Registry) activate() {
+	if r.active {
+		return
+	}
+	r.active = true
+	if !r.started {
+		r.started = r.config.Tasks.Go(r.flushLoop)
+	}
+	select {
+	case r.wakeup <- struct{}{}:
+	default:
+	}
+}
+
+// flushLoop updates the record every flushInterval while the registry is active.
+func (r *Registry) flushLoop() {
+	ctx := r.config.Tasks.Context()
+	timer := time.NewTimer(flushInterval)
+	defer timer.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-r.wakeup:
+		case <-timer.C:
+			if !r.write(ctx, r.update) && r.deactivateIfIdle() {
+				continue
+			}
+		}
+		timer.Reset(flushInterval)
+	}
+}
+
+func (r *Registry) deactivateIfIdle() (idle bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.active = len(r.holds) > 0 || r.waiters > 0 || r.dirty
+	return !r.active
+}
+
+// write calls build with r.mu held and sends the resulting call. It returns false only
+// if build returned nil.
+func (r *Registry) write(ctx context.Context, build func(*transport.Node) *transport.Call) bool {
+	ctx, cancel := context.WithTimeout(ctx, task.Timeout)
+	defer cancel()
+	t := r.config.Transport
+	n, err := t.Route(ctx, r.config.Keys.ClientIndex(), transport.NeedClock)
+	if err != nil {
+		return true
+	}
+	select {
+	case r.writing <- struct{}{}:
+		defer func() { <-r.writing }()
+	case <-ctx.Done():
+		return true
+	}
+	r.mu.Lock()
+	c := build(n)
+	r.mu.Unlock()
+	if c == nil {
+		return false
+	}
+	// A client that only waits sends nothing else. Without this handshake it would stay
+	// subscribed to a master that has been replaced.
+	_ = t.Prepare(ctx, n, transport.NeedHandshake)
+	// A failed write waits for the next refresh, so that a server that rejects records
+	// does not receive one every flushInterval.
+	_, _ = t.Run(ctx, *c)
+	return true
+}
+
+// update lists the holds that are old enough and removes expired ones. It returns the
+// call that writes the record, or nil if none is needed. The caller must hold r.mu.
+func (r *Registry) update(n *transport.Node) *transport.Call {
+	now, holding := time.Now(), false
+	for owner, h := range r.holds {
+		switch {
+		case now.After(h.expires):
+			r.remove(owner)
+			continue
+		case !h.listed && now.Sub(h.since) >= flushInterval:
+			h.listed, r.dirty = true, true
+		}
+		holding = holding || h.listed && !h.resting
+	}
+	r.watchRevocations(holding)
+	stale := (holding || r.waiters > 0) && now.Sub(r.writtenAt) >= refreshInterval
+	if !stale && !r.dirty {
+		return nil
+	}
+	return r.writeCall(n)
+}
+
+// watchRevocations joins or leaves this client's channel. The caller must hold r.mu.
+func (r *Registry) watchRevocations(watch bool) {
+	switch c := &r.config; {
+	case watch && r.revocations == nil:
+		r.revocations, _ = c.Subscriber.Listen(c.Keys.Client(r.client.ID), c.OnRevoke, c.OnSubscribe)
+	case !watch && r.revocations != nil:
+		c.Subscriber.Leave(r.revocations)
+		r.revocations = nil
+	}
+}
+
+// writeCall returns the call that writes the current record to n, and marks the record
+// as written. The caller must hold r.mu.
+func (r *Registry) writeCall(n *transport.Node) *transport.Call {
+	r.writtenAt, r.dirty = time.Now(), false
+	text, err := json.Marshal(r.record(&n.Clock))
+	if err != nil {
+		panic(err) // the record contains only strings and numbers
+	}
+	now := n.Clock.Now()
+	return &transport.Call{
+		Script: script.Record,
+		Keys:   []string{r.config.Keys.Client(r.client.ID), r.config.Keys.ClientIndex()},
+		Args:   []any{r.client.ID, text, r.recordTTL().Milliseconds(), now},
+	}
+}
+
+// recordTTL returns a TTL that outlasts all listed holds, so that the locks of a crashed
+// client can still be attributed to it. The caller must hold r.mu.
+func (r *Registry) recordTTL() time.Duration {
+	ttl := minRecordTTL
+	for _, h := range r.holds {
+		if h.listed {
+			ttl = max(ttl, time.Until(h.expires)+refreshInterval) // it may be renewed before the next write
+		}
+	}
+	return ttl
+}
+
+// FlushRemaining lists the holds that a closing client leaves behind, and reports
+// whether there are any.
+func (r *Registry) FlushRemaining(ctx context.Context) bool {
+	r.mu.Lock()
+	remaining := false
+	for _, h := range r.holds {
+		if time.Now().Before(h.expires) {
+			h.listed, remaining = true, true
+		}
+	}
+	r.mu.Unlock()
+	if remaining {
+		ctx, cancel := context.WithTimeout(ctx, time.Second)
+		defer cancel()
+		r.write(ctx, r.writeCall)
+	}
+	return remaining
+}
+
+// Unregister deletes the record of a closing client that leaves no holds behind.
+func (r *Registry) Unregister(ctx context.Context) {
+	r.mu.Lock()
+	written := !r.writtenAt.IsZero()
+	r.mu.Unlock()
+	if !written {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	keys := r.config.Keys
+	n, err := r.config.Transport.Route(ctx, keys.ClientIndex(), transport.NeedAddress)
+	if err != nil {
+		return
+	}
+	pipe := n.Client().Pipeline()
+	pipe.Del(ctx, keys.Client(r.client.ID))
+	pipe.ZRem(ctx, keys.ClientIndex(), r.client.ID)
+	_, _ = pipe.Exec(ctx) // on failure, the record expires
+}

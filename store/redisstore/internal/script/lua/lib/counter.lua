@@ -1,0 +1,48 @@
+-- Lua numbers are exact only up to 2^53.
+local tokenLimit = 9007199254739000
+
+-- readCounter returns the latest token, or nil if the counter does not exist. For a
+-- corrupt counter, it returns false and a description of the value.
+local function readCounter(key)
+  local last = redis.pcall('GET', key)
+  if type(last) == 'table' then
+    if string.sub(last.err, 1, 9) ~= 'WRONGTYPE' then
+      -- Repeat the command to raise its error.
+      redis.call('GET', key)
+    end
+    return false, 'a ' .. redis.call('TYPE', key).ok
+  end
+  if not last then
+    return nil
+  end
+  local token = #last <= 16 and string.match(last, '^%d+$') and tonumber(last)
+  if not token or token >= tokenLimit then
+    return false, string.sub(last, 1, 64)
+  end
+  return token
+end
+
+-- formatToken formats a token without an exponent.
+local function formatToken(token)
+  return string.format('%.0f', token)
+end
+
+-- writeCounter stores a formatted token. The TTL is in ms, or "0" for none.
+local function writeCounter(key, token, ttl)
+  if ttl == '0' then
+    redis.call('SET', key, token)
+  else
+    redis.call('SET', key, token, 'PX', ttl)
+  end
+end
+
+-- extendTTL raises a hold's TTL to at least ttl and returns it. It never shortens a
+-- hold.
+local function extendTTL(lock, ttl)
+  local remaining = redis.call('PTTL', lock)
+  if remaining < ttl then
+    redis.call('PEXPIRE', lock, ttl)
+    remaining = ttl
+  end
+  return remaining
+end

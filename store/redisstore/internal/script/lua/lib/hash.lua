@@ -1,0 +1,93 @@
+-- The hash layout. A lock is a hash with a TTL and one field, the owner ID. The field's
+-- value is ignored; Redisson uses it as a reentrancy count. A Redisson read-write lock has
+-- more fields, including "mode". Any other content is user data and is never modified.
+--
+-- A content code describes a key that does not hold a mutex:
+--
+--   read, write  a Redisson read-write lock
+--   no-owner     a hash whose only field is not an owner ID
+--   no-ttl       a mutex without a TTL
+--   fields:N     any other hash, with N fields
+--   otherwise    the result of TYPE
+
+-- Holdfast and Redisson owner IDs consist of a client UUID and a number.
+local ownerPattern = '^%x%x%x%x%x%x%x%x%-%x%x%x%x%-%x%x%x%x%-%x%x%x%x%-%x%x%x%x%x%x%x%x%x%x%x%x:%-?%d+'
+
+-- isOwner reports whether a field is an owner ID, with or without a state prefix.
+local function isOwner(field)
+  local owner = string.match(field, '^rest:(.*)') or string.match(field, '^revoked:(.*)') or field
+  return string.match(owner, ownerPattern .. '$')
+end
+
+-- hashCall runs a hash command. It returns nil if the key has another type.
+local function hashCall(command, ...)
+  local n = redis.pcall(command, ...)
+  if type(n) ~= 'table' then
+    return n
+  elseif string.sub(n.err, 1, 9) ~= 'WRONGTYPE' then
+    -- Repeat the command to raise its error.
+    redis.call(command, ...)
+  end
+end
+
+-- readLock returns the stored owner, or nil if the key does not exist. For other
+-- content, it returns false, a content code, and the owner if it is a read-write lock.
+-- It checks the size first, because the key may be a very large user hash.
+local function readLock(key)
+  local n = hashCall('HLEN', key)
+  if n == 0 then
+    return nil
+  elseif not n then
+    return false, redis.call('TYPE', key).ok
+  end
+  local noTTL = redis.call('PTTL', key) == -1
+  if n == 1 then
+    local field = redis.call('HKEYS', key)[1]
+    if not isOwner(field) then
+      return false, 'no-owner'
+    elseif noTTL then
+      return false, 'no-ttl'
+    end
+    return field
+  end
+  local mode, owner = redis.call('HGET', key, 'mode'), ''
+  if noTTL or n > 1000 or mode ~= 'read' and mode ~= 'write' then
+    return false, 'fields:' .. n
+  end
+  for _, field in ipairs(redis.call('HKEYS', key)) do
+    if string.match(field, ownerPattern .. '$') or string.match(field, ownerPattern .. ':write$') then
+      owner = field
+    elseif field ~= 'mode' then
+      return false, 'fields:' .. n
+    end
+  end
+  return false, mode, owner
+end
+
+local function isHeldBy(key, owner)
+  return hashCall('HEXISTS', key, owner) == 1
+end
+
+-- createLock creates a hold on a free key. No command creates a hash with a TTL, so the
+-- field is removed again if PEXPIRE is refused.
+local function createLock(key, owner, ttl)
+  redis.call('HSET', key, owner, '1')
+  local ok = redis.pcall('PEXPIRE', key, ttl)
+  if type(ok) == 'table' then
+    redis.call('HDEL', key, owner)
+    error(ok.err, 0)
+  end
+end
+
+-- replaceOwner adds the new field first. Otherwise Redis would delete the empty hash,
+-- and the TTL would be lost.
+local function replaceOwner(key, from, to)
+  redis.call('HSET', key, to, '1')
+  redis.call('HDEL', key, from)
+end
+
+-- deleteLock removes the owner's hold and reports whether it existed. Fields that other
+-- programs have added are preserved.
+local function deleteLock(key, owner)
+  return hashCall('HDEL', key, owner) == 1
+end

@@ -1,0 +1,45 @@
+-- The string layout. A lock is a string whose value is the owner ID. Values written by
+-- other libraries are opaque and are only compared. See hash.lua for the content codes.
+
+-- ownerID returns the form of a value that replies use. Long values are hashed.
+local function ownerID(value)
+  if #value <= 512 then
+    return value
+  end
+  return string.sub(value, 1, 64) .. '#' .. redis.sha1hex(value)
+end
+
+-- readLock returns the stored owner, or nil if the key does not exist. For other
+-- content, it returns false and a content code.
+local function readLock(key)
+  local value = redis.pcall('GET', key)
+  if type(value) == 'table' then
+    if string.sub(value.err, 1, 9) ~= 'WRONGTYPE' then
+      -- Repeat the command to raise its error.
+      redis.call('GET', key)
+    end
+    return false, redis.call('TYPE', key).ok
+  end
+  if not value then
+    return nil
+  end
+  return ownerID(value)
+end
+
+local function isHeldBy(key, owner)
+  return readLock(key) == owner
+end
+
+-- createLock creates a hold on a free key.
+local function createLock(key, owner, ttl)
+  redis.call('SET', key, owner, 'PX', ttl)
+end
+
+local function replaceOwner(key, _, to)
+  redis.call('SET', key, to, 'KEEPTTL')
+end
+
+-- deleteLock removes the owner's hold and reports whether it existed.
+local function deleteLock(key, owner)
+  return isHeldBy(key, owner) and redis.call('DEL', key) == 1
+end

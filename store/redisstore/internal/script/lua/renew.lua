@@ -1,0 +1,29 @@
+-- Extends several holds to at least their TTLs.
+--
+-- KEYS   the locks
+-- ARGV   1  the client's estimate of the server time in µs
+--        Then, for each lock, the owner ID and the TTL in ms. A TTL of 0 only checks the
+--        hold, even if its key has no TTL.
+-- Reply  {time, result...}, with one result per lock: the remaining TTL in ms, -2 if the
+--        owner does not hold the lock, or -3 if the hold was revoked
+--
+-- The script checks the owner and never creates or shortens a hold. A repeated or delayed
+-- request is therefore harmless, even after an extension.
+
+local reply = { (serverTime(ARGV[1])) }
+for i, lock in ipairs(KEYS) do
+  local owner, ttl = ARGV[2 * i], tonumber(ARGV[2 * i + 1])
+  if isHeldBy(lock, owner) then
+    local remaining = redis.call('PTTL', lock)
+    if ttl > 0 and remaining < ttl then
+      redis.call('PEXPIRE', lock, ttl)
+      remaining = ttl
+    end
+    reply[i + 1] = math.max(remaining, 0)
+  elseif isHeldBy(lock, 'revoked:' .. owner) then
+    reply[i + 1] = -3
+  else
+    reply[i + 1] = -2
+  end
+end
+return reply

@@ -1,0 +1,49 @@
+-- Revokes or deletes a hold for an operator. A revoked hold cannot be renewed, but blocks
+-- the lock until its owner releases it or it expires. The script notifies the owner's
+-- client, which then verifies the revocation.
+--
+-- KEYS   1  lock
+--        2  token counter
+-- ARGV   1  owner ID
+--        2  expected token, or "" if the owner has none
+--        3  "now" to delete the hold, otherwise ""
+--        4  channel of the lock
+--        5  channel of the owner's client, or "" if unknown
+--        6  message for that channel
+--        7  publish mode
+-- Reply  "ok"
+--        "gone" if the owner ID or token does not match
+--        "forever" if the hold has no TTL and would never expire
+--        {"other", content code}
+--
+-- A repeated or delayed request finds the hold gone or revoked, and never affects the next
+-- holder. If the counter is missing or corrupt, the unique owner ID is sufficient.
+
+local lock, owner = KEYS[1], ARGV[1]
+local current, content = readLock(lock)
+if current == false then
+  return { 'other', content }
+end
+local last = redis.pcall('GET', KEYS[2] or ARGV[#ARGV])
+local readable = type(last) == 'string' and #last <= 16 and string.match(last, '^%d+$')
+if not current or readable and ARGV[2] ~= '' and last ~= ARGV[2] then
+  return 'gone'
+end
+local resting, revoked = current == 'rest:' .. owner, current == 'revoked:' .. owner
+if current ~= owner and not resting and not revoked then
+  return 'gone'
+end
+
+if ARGV[3] == 'now' then
+  deleteLock(lock, current)
+  publish(ARGV[7], ARGV[4], '0')
+elseif current == owner then
+  if redis.call('PTTL', lock) < 0 then
+    return 'forever'
+  end
+  replaceOwner(lock, owner, 'revoked:' .. owner)
+end
+if ARGV[5] ~= '' and not resting then
+  redis.pcall('PUBLISH', ARGV[5], ARGV[6])
+end
+return 'ok'

@@ -1,0 +1,111 @@
+package script
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+)
+
+// A Reply decodes the fields of a script's result. Reading a field that is missing or
+// has the wrong type returns the zero value and makes Err fail.
+type Reply struct {
+	fields    []any
+	malformed bool
+
+	Resent    bool // go-redis sent the request more than once
+	Importing bool // the reply is from a cluster node that is still importing the slot
+}
+
+// NewReply wraps a script's result. A scalar result becomes a single field.
+func NewReply(result any) *Reply {
+	fields, ok := result.([]any)
+	if !ok {
+		fields = []any{result}
+	}
+	return &Reply{fields: fields}
+}
+
+// Split expands a reply whose fields are in one space-separated string.
+func (r *Reply) Split() {
+	text, _ := r.Field(0).(string)
+	if !strings.Contains(text, " ") {
+		return
+	}
+	r.fields = make([]any, 0, 4)
+	for field := range strings.SplitSeq(text, " ") {
+		if field != "" && field[0] <= '9' { // ParseInt would allocate an error for a word
+			if n, err := strconv.ParseInt(field, 10, 64); err == nil {
+				r.fields = append(r.fields, n)
+				continue
+			}
+		}
+		r.fields = append(r.fields, field)
+	}
+}
+
+// Len returns the number of fields.
+func (r *Reply) Len() int { return len(r.fields) }
+
+// From returns the fields from index i on. Errors in them do not affect r.
+func (r *Reply) From(i int) Reply { return Reply{fields: r.fields[min(i, len(r.fields)):]} }
+
+// Field returns field i.
+func (r *Reply) Field(i int) any {
+	if i >= len(r.fields) {
+		r.malformed = true
+		return nil
+	}
+	return r.fields[i]
+}
+
+// Text returns field i, which must be a string.
+func (r *Reply) Text(i int) string {
+	s, ok := r.Field(i).(string)
+	r.malformed = r.malformed || !ok
+	return s
+}
+
+// Int returns field i, which must be an integer.
+func (r *Reply) Int(i int) int64 {
+	n, ok := r.Field(i).(int64)
+	r.malformed = r.malformed || !ok
+	return n
+}
+
+// OptionalInt is like Int, but accepts a missing field.
+func (r *Reply) OptionalInt(i int) int64 {
+	if i >= len(r.fields) {
+		return 0
+	}
+	return r.Int(i)
+}
+
+// Err returns an error if a field could not be read.
+func (r *Reply) Err() error {
+	if r.malformed {
+		return r.Unexpected()
+	}
+	return nil
+}
+
+// Unexpected returns the error for a reply that the script cannot have produced.
+// The outcome of such a request is unknown.
+func (r *Reply) Unexpected() error {
+	return fmt.Errorf("%w: unexpected reply from the server: %v", driver.ErrUnknown, r.fields)
+}
+
+// Millis converts d to milliseconds, rounding up.
+func Millis(d time.Duration) int64 {
+	return int64((d + time.Millisecond - 1) / time.Millisecond)
+}
+
+// TTL converts the result of PTTL to a duration. It returns -1 for a key without a TTL.
+func TTL(pttl int64) time.Duration {
+	if pttl < 0 {
+		return -1
+	}
+	return time.Duration(pttl) * time.Millisecond
+}

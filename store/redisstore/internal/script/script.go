@@ -1,0 +1,98 @@
+// Package script assembles the store's Lua scripts and decodes their replies.
+//
+// Each file in lua is one operation and documents its keys, arguments and reply.
+// The files in lua/lib are prepended to the operations that need them. The two layouts,
+// hash.lua and string.lua, define the same functions, so each operation is written once.
+package script
+
+import (
+	"crypto/sha1"
+	"encoding/hex"
+)
+
+// A Script is a Lua script and the rules for sending it.
+type Script struct {
+	Text, SHA string
+	SecondKey KeyUse
+	// Pinned scripts are loaded into one server in advance and then sent only by SHA.
+	// NOSCRIPT therefore signals that another server may be at the address.
+	Pinned bool
+	// Grants is set if the script creates or extends holds. Its result must wait for
+	// replicas if the store requires any.
+	Grants bool
+}
+
+// KeyUse says how a script uses its second key. It determines whether the script can
+// run while its cluster slot is migrating.
+type KeyUse int
+
+const (
+	Required KeyUse = iota // the key must be passed in KEYS
+	Read                   // the key is only read, and can be passed as the last argument instead
+	Written                // the key is written, and can be passed as the last argument instead
+)
+
+// A Set holds the lock operations for one layout.
+type Set struct {
+	Acquire, Propose, Release, Renew, Revoke, Inspect Script
+}
+
+// The lock operations of the two layouts.
+var (
+	HashLayout   = loadSet("lib/hash")
+	StringLayout = loadSet("lib/string")
+)
+
+// Scripts that do not depend on the layout.
+var (
+	Record   = load("lib/time", "record").withSecondKey(Written)
+	Epoch    = load("epoch")
+	Standing = load("lib/time", "lib/node", "standing")
+	Admit    = load("lib/node", "admit")
+
+	guard = load("lib/guard")
+)
+
+// TimeProbe is a script that returns 1 if scripts may call TIME and 0 otherwise.
+const TimeProbe = "local t = redis.pcall('TIME') return t.err and 0 or 1"
+
+// TokenLimit is the exclusive upper bound of tokens, as in lua/lib/counter.lua.
+const TokenLimit int64 = 9007199254739000
+
+func loadSet(layout string) Set {
+	acquire := load("lib/time", "lib/counter", layout, "acquire").withSecondKey(Written)
+	acquire.Pinned, acquire.Grants = true, true
+	renew := load("lib/time", layout, "renew")
+	renew.Grants = true
+	return Set{
+		Acquire: acquire,
+		Propose: load("lib/time", "lib/counter", "lib/node", layout, "propose"),
+		Release: load("lib/publish", layout, "release").withSecondKey(Read),
+		Renew:   renew,
+		Revoke:  load("lib/publish", layout, "revoke").withSecondKey(Read),
+		Inspect: load("lib/time", layout, "inspect").withSecondKey(Read),
+	}
+}
+
+// PinnedTo returns a pinned copy of s whose SHA is specific to a server ID.
+func (s Script) PinnedTo(id string) Script {
+	s.Pinned = true
+	return s.withText(s.Text + "-- for " + id + "\n")
+}
+
+// GuardedBy returns a copy of s that fails with NOSCRIPT unless the server has the
+// given replication ID.
+func (s Script) GuardedBy(replID string) Script {
+	return s.withText("local master = '" + replID + "'\n" + guard.Text + s.Text)
+}
+
+func (s Script) withText(text string) Script {
+	sum := sha1.Sum([]byte(text))
+	s.Text, s.SHA = text, hex.EncodeToString(sum[:])
+	return s
+}
+
+func (s Script) withSecondKey(use KeyUse) Script {
+	s.SecondKey = use
+	return s
+}

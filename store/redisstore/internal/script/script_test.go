@@ -1,0 +1,43 @@
+package script
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/serverinfo"
+)
+
+func newClient(t *testing.T, s *redistest.Server) *redis.Client {
+	rdb := dial.NewClient(&redis.Options{Addr: s.Addr()}, time.Minute)
+	t.Cleanup(func() { _ = rdb.Close() })
+	return rdb
+}
+
+// A guarded script runs only on its master, even if another server has it cached.
+func TestGuard(t *testing.T) {
+	master, other := newClient(t, redistest.Shared(t)), newClient(t, redistest.Start(t, redistest.Spec{}))
+	info, err := master.Info(t.Context(), "replication").Result()
+	if err != nil {
+		t.Fatal(err)
+	}
+	sc := HashLayout.Acquire.GuardedBy(serverinfo.Parse(info)["master_replid"])
+	acquire := func(rdb *redis.Client) (any, error) {
+		if err := rdb.Eval(t.Context(), sc.Text, nil).Err(); err != nil { // caches the script, as replication would
+			t.Fatal(err)
+		}
+		return rdb.EvalSha(t.Context(), sc.SHA, []string{"guarded", "guarded:token"},
+			"00000000-0000-0000-0000-000000000000:1", 1000, int64(1)<<53, 0, time.Minute.Milliseconds(), 0).Result()
+	}
+	if reply, err := acquire(master); err != nil || !strings.HasPrefix(fmt.Sprint(reply), "ok ") {
+		t.Errorf("on the master: got %v, %v; want a grant", reply, err)
+	}
+	if reply, err := acquire(other); !redis.HasErrorPrefix(err, "NOSCRIPT") {
+		t.Errorf("on another server: got %v, %v; want NOSCRIPT", reply, err)
+	}
+}

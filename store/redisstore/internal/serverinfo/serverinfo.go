@@ -1,0 +1,85 @@
+// Package serverinfo parses the replies to INFO and CLUSTER INFO.
+package serverinfo
+
+import (
+	"net"
+	"strconv"
+	"strings"
+)
+
+// MinVersion is the oldest Redis version that has all commands used by the scripts.
+const MinVersion = "6.2"
+
+// Fields maps the names of INFO fields or settings to their values.
+type Fields map[string]string
+
+// Parse parses lines of the form NAME:VALUE.
+func Parse(text string) Fields {
+	f := Fields{}
+	for line := range strings.Lines(text) {
+		if name, value, ok := strings.Cut(strings.TrimSpace(line), ":"); ok && !strings.HasPrefix(name, "#") {
+			f[name] = value
+		}
+	}
+	return f
+}
+
+// Int returns a numeric field, or 0 if the field is missing or not a number.
+func (f Fields) Int(name string) int64 {
+	n, _ := strconv.ParseInt(f[name], 10, 64)
+	return n
+}
+
+// Promoted reports whether the server has taken over from another master.
+func (f Fields) Promoted() bool { return strings.Trim(f["master_replid2"], "0") != "" }
+
+// A Replica describes one replica, as reported by its master.
+type Replica struct {
+	Addr   string
+	State  string
+	Lag    int64 // seconds since its last acknowledgment
+	Behind int64 // bytes that it has not acknowledged
+}
+
+// Replicas returns the server's replicas.
+func (f Fields) Replicas() (replicas []Replica) {
+	sent := f.Int("master_repl_offset")
+	for i := 0; ; i++ {
+		line, ok := f["slave"+strconv.Itoa(i)]
+		if !ok {
+			return replicas
+		}
+		r := Fields{}
+		for pair := range strings.SplitSeq(line, ",") {
+			name, value, _ := strings.Cut(pair, "=")
+			r[name] = value
+		}
+		replicas = append(replicas, Replica{
+			Addr: net.JoinHostPort(r["ip"], r["port"]), State: r["state"],
+			Lag: r.Int("lag"), Behind: max(sent-r.Int("offset"), 0),
+		})
+	}
+}
+
+// ReplicaAddrs returns the addresses of the server's replicas.
+func (f Fields) ReplicaAddrs() (addrs []string) {
+	for _, r := range f.Replicas() {
+		addrs = append(addrs, r.Addr)
+	}
+	return addrs
+}
+
+// Older reports whether version a is older than b. It ignores patch levels.
+func Older(a, b string) bool {
+	x, y := majorMinor(a), majorMinor(b)
+	return x[0] < y[0] || x[0] == y[0] && x[1] < y[1]
+}
+
+func majorMinor(version string) (v [2]int) {
+	for i, part := range strings.SplitN(version, ".", 3) {
+		if i < len(v) {
+			v[i], _ = strconv.Atoi(part) // 0 if it is not a number
+		}
+	}
+	return v
+}

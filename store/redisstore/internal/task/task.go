@@ -1,0 +1,80 @@
+// Package task tracks the background goroutines of a store and provides their delays.
+package task
+
+import (
+	"context"
+	"math/rand/v2"
+	"sync"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+)
+
+// Timeout limits a request that is made in the background.
+const Timeout = 3 * time.Second
+
+// A Group is the set of goroutines that end when a store is closed.
+type Group struct {
+	ctx    context.Context
+	cancel context.CancelFunc
+	mu     sync.Mutex // orders wg.Go before Stop, and therefore before Wait
+	wg     sync.WaitGroup
+}
+
+// NewGroup returns an empty group.
+func NewGroup() *Group {
+	ctx, cancel := context.WithCancel(context.Background())
+	return &Group{ctx: ctx, cancel: cancel}
+}
+
+// Context returns a context that Stop cancels.
+func (g *Group) Context() context.Context { return g.ctx }
+
+// Stopped reports whether Stop has been called.
+func (g *Group) Stopped() bool { return g.ctx.Err() != nil }
+
+// Go runs f in a new goroutine. After Stop it does nothing and returns false.
+func (g *Group) Go(f func()) bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.Stopped() {
+		return false
+	}
+	g.wg.Go(f)
+	return true
+}
+
+// Stop cancels the group's context and prevents new goroutines from starting.
+func (g *Group) Stop() {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.cancel()
+}
+
+// Wait waits for all goroutines to return. Call Stop first.
+func (g *Group) Wait() { g.wg.Wait() }
+
+// Sleep waits for d. It returns an error if ctx ends or the group stops first.
+func (g *Group) Sleep(ctx context.Context, d time.Duration) error {
+	_, err := g.SleepOrWake(ctx, d, nil)
+	return err
+}
+
+// SleepOrWake is like Sleep, but also returns when wake is closed.
+func (g *Group) SleepOrWake(ctx context.Context, d time.Duration, wake <-chan struct{}) (elapsed bool, err error) {
+	timer := time.NewTimer(d)
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+		return true, nil
+	case <-wake:
+		return false, nil
+	case <-ctx.Done():
+		return false, ctx.Err()
+	case <-g.ctx.Done():
+		return false, driver.ErrClosed
+	}
+}
+
+// Jitter returns a random duration between d/2 and 3d/2.
+func Jitter(d time.Duration) time.Duration { return d/2 + rand.N(d) }

@@ -1,0 +1,132 @@
+package transport
+
+import (
+	"context"
+
+	"github.com/redis/go-redis/v9"
+
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
+)
+
+// A Call is one invocation of a script. It has at least one key and one argument.
+// The first argument of an acquire must be the owner ID; see Interrupt.
+type Call struct {
+	Script script.Script
+	Keys   []string
+	Args   []any
+
+	sends  *sendCounter // replaces Args[0] if the client may retry
+	asking bool         // send ASKING first, because the node may be importing the slot
+}
+
+// A Result is the outcome of a Call.
+type Result struct {
+	Value any
+	Err   error
+
+	importing bool // see script.Reply.Importing
+}
+
+func (c Call) evalSHA(ctx context.Context) *redis.Cmd { return c.command(ctx, "evalsha", c.Script.SHA) }
+
+func (c Call) eval(ctx context.Context) *redis.Cmd { return c.command(ctx, "eval", c.Script.Text) }
+
+func (c Call) command(ctx context.Context, name, textOrSHA string) *redis.Cmd {
+	args := append(make([]any, 0, 3+len(c.Keys)+len(c.Args)), name, textOrSHA, len(c.Keys))
+	for _, k := range c.Keys {
+		args = append(args, k)
+	}
+	args = append(args, c.Args...)
+	if c.sends != nil {
+		args[3+len(c.Keys)] = c.sends
+	}
+	cmd := redis.NewCmd(ctx, args...)
+	cmd.SetFirstKeyPos(3)
+	return cmd
+}
+
+// Exec runs c directly on conn, for use inside [Transport.Do]. It falls back from
+// EVALSHA to EVAL, which is safe because NOSCRIPT means that nothing ran.
+func (c Call) Exec(ctx context.Context, conn dial.Commander) Result {
+	cmd := c.evalSHA(ctx)
+	_ = conn.Process(ctx, cmd) // cmd holds the error
+	if c.needsEval(cmd.Err()) {
+		c.sends.undo()
+		cmd = c.eval(ctx)
+		_ = conn.Process(ctx, cmd)
+	}
+	return Result{Value: cmd.Val(), Err: cmd.Err()}
+}
+
+// execWith is like Exec, but sends piggyback first in the same round trip.
+func (c Call) execWith(ctx context.Context, rdb redis.UniversalClient, piggyback *Call) Result {
+	pipe := rdb.Pipeline()
+	cmd := c.evalSHA(ctx)
+	_ = pipe.BatchProcess(ctx, piggyback.eval(ctx), cmd) // only queues the commands
+	if err := dial.Exec(ctx, pipe); err != nil {
+		return Result{Err: err}
+	}
+	if c.needsEval(cmd.Err()) {
+		c.sends.undo()
+		cmd = c.eval(ctx)
+		_ = rdb.Process(ctx, cmd)
+	}
+	return Result{Value: cmd.Val(), Err: cmd.Err()}
+}
+
+// needsEval reports whether c should be sent again with the script's text.
+func (c Call) needsEval(err error) bool {
+	return err != nil && !c.Script.Pinned && redis.HasErrorPrefix(err, "NOSCRIPT")
+}
+
+// execAll runs calls in one round trip, plus one for scripts that the server has not
+// cached. Grants wait for replicas as r requires.
+func execAll(ctx context.Context, rdb redis.UniversalClient, calls []Call, r replication) []Result {
+	if len(calls) == 1 && !r.appliesTo(calls) {
+		return []Result{calls[0].Exec(ctx, rdb)}
+	}
+	results := execPipeline(ctx, rdb, calls, r, Call.evalSHA)
+	var uncached []Call
+	var indexes []int
+	for i, result := range results {
+		if calls[i].needsEval(result.Err) {
+			calls[i].sends.undo()
+			uncached, indexes = append(uncached, calls[i]), append(indexes, i)
+		}
+	}
+	if len(uncached) == 0 {
+		return results
+	}
+	for i, result := range execPipeline(ctx, rdb, uncached, r, Call.eval) {
+		results[indexes[i]] = result
+	}
+	return results
+}
+
+func execPipeline(ctx context.Context, rdb redis.UniversalClient, calls []Call, r replication, command func(Call, context.Context) *redis.Cmd) []Result {
+	pipe := rdb.Pipeline()
+	cmds := make([]*redis.Cmd, len(calls))
+	for i, c := range calls {
+		if c.asking {
+			pipe.Do(ctx, "asking")
+		}
+		cmds[i] = command(c, ctx)
+		_ = pipe.Process(ctx, cmds[i]) // only queues the command
+	}
+	var wait *redis.Cmd
+	if r.appliesTo(calls) {
+		wait = r.queueWait(ctx, pipe)
+	}
+	connErr := dial.Exec(ctx, pipe)
+	results := make([]Result, len(calls))
+	for i, cmd := range cmds {
+		if results[i].Value, results[i].Err = cmd.Result(); connErr != nil {
+			results[i].Err = connErr
+		}
+	}
+	if wait != nil && connErr == nil {
+		r.failUnreplicated(wait, calls, results)
+	}
+	return results
+}

@@ -1,0 +1,140 @@
+package transport
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/keyspace"
+)
+
+// clusterClient is the part of redis.ClusterClient that routing needs.
+type clusterClient interface {
+	MasterForKey(ctx context.Context, key string) (*redis.Client, error)
+	ReloadState(ctx context.Context)
+}
+
+// A clusterRouter keeps the nodes of a Redis Cluster.
+type clusterRouter struct {
+	client    clusterClient
+	newNode   func(redis.UniversalClient) *Node
+	mapLoaded atomic.Bool // client has a slot map, so MasterForKey does not block
+
+	mu    sync.Mutex       // guards the fields below
+	nodes map[string]*Node // by address
+	hints map[uint16]slotHint
+}
+
+// A slotHint is the target of a recent MOVED reply. It overrides the slot map, which
+// go-redis reloads later and possibly from a node that is not up to date.
+type slotHint struct {
+	node *Node
+	at   time.Time
+}
+
+const (
+	hintTTL = 3 * time.Second
+	// maxNodes exceeds the size of any cluster. Beyond it, most known nodes are stale.
+	maxNodes = 2000
+)
+
+func newClusterRouter(client clusterClient, newNode func(redis.UniversalClient) *Node) *clusterRouter {
+	return &clusterRouter{client: client, newNode: newNode, nodes: make(map[string]*Node), hints: make(map[uint16]slotHint)}
+}
+
+// nodeFor returns the node of rdb, creating it if necessary.
+func (r *clusterRouter) nodeFor(rdb *redis.Client) *Node {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	addr := rdb.Options().Addr
+	n := r.nodes[addr]
+	if n == nil || n.rdb != rdb { // go-redis creates a new client for a node that rejoins
+		if len(r.nodes) > maxNodes {
+			clear(r.nodes)
+		}
+		n = r.newNode(rdb)
+		r.nodes[addr] = n
+	}
+	return n
+}
+
+// nodeAt returns the node that the cluster announces as addr, or nil if go-redis does
+// not know it. go-redis can only look up a node by key, so nodeAt tries many keys.
+func (r *clusterRouter) nodeAt(addr string) *Node {
+	for i := range maxNodes {
+		rdb, err := r.client.MasterForKey(context.Background(), strconv.Itoa(i)) // the slot map is loaded
+		if err != nil {
+			return nil
+		}
+		if o := rdb.Options(); o.Addr == addr || o.NodeAddress == addr {
+			return r.nodeFor(rdb)
+		}
+	}
+	return nil
+}
+
+// redirectTarget returns the node that a MOVED or ASK reply points to, or nil.
+func (r *clusterRouter) redirectTarget(err error) *Node {
+	if _, _, addr := parseRedirect(err); addr != "" {
+		return r.nodeAt(addr)
+	}
+	return nil
+}
+
+// RecordRedirect updates the routing if err is a MOVED reply from a cluster.
+func (t *Transport) RecordRedirect(err error) {
+	kind, slot, addr := parseRedirect(err)
+	if kind != "MOVED" || t.cluster == nil {
+		return
+	}
+	if n := t.cluster.nodeAt(addr); n != nil {
+		t.cluster.setHint(slot, n)
+	}
+}
+
+// parseRedirect parses a reply such as "MOVED 3999 127.0.0.1:6381". It returns zero
+// values for other errors.
+func parseRedirect(err error) (kind string, slot uint16, addr string) {
+	var reply redis.Error
+	if errors.As(err, &reply) {
+		if _, err := fmt.Sscan(reply.Error(), &kind, &slot, &addr); err != nil {
+			return "", 0, ""
+		}
+	}
+	return kind, slot, addr
+}
+
+func (r *clusterRouter) setHint(slot uint16, n *Node) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.hints[slot] = slotHint{n, time.Now()}
+}
+
+// hintFor returns the node to which the slot of key has recently moved, or nil.
+func (r *clusterRouter) hintFor(key string) *Node {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if len(r.hints) == 0 {
+		return nil
+	}
+	slot := keyspace.Slot(key)
+	hint := r.hints[slot]
+	if time.Since(hint.at) > hintTTL {
+		delete(r.hints, slot)
+		return nil
+	}
+	return hint.node
+}
+
+// clearHints is called after a failure, because a hint may point to the failed node.
+func (r *clusterRouter) clearHints() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	clear(r.hints)
+}

@@ -1,0 +1,50 @@
+package transport
+
+import (
+	"errors"
+	"fmt"
+	"sync/atomic"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
+)
+
+// A sendCounter is a script argument that counts how often go-redis writes it.
+// A user's client may silently retry a request. The reply then belongs to the last copy,
+// while earlier copies may have run or may still arrive. A nil counter counts nothing.
+type sendCounter struct {
+	value any
+	n     atomic.Int32
+}
+
+// MarshalBinary is called by go-redis each time it writes the argument.
+func (c *sendCounter) MarshalBinary() ([]byte, error) {
+	c.n.Add(1)
+	if text, ok := c.value.(string); ok {
+		return []byte(text), nil
+	}
+	return fmt.Append(nil, c.value), nil
+}
+
+func (c *sendCounter) count() int32 {
+	if c == nil {
+		return 0
+	}
+	return c.n.Load()
+}
+
+// undo subtracts a copy that is known not to have run.
+func (c *sendCounter) undo() {
+	if c != nil {
+		c.n.Add(-1)
+	}
+}
+
+// unknownIfSent turns ErrUnavailable, which promises that nothing was sent, into
+// ErrUnknown if an earlier copy of the request was sent.
+func unknownIfSent(err error, sends int32) error {
+	if sends > 0 && errors.Is(err, driver.ErrUnavailable) {
+		return fmt.Errorf("%w: %w", driver.ErrUnknown, rediserr.Opaque(err))
+	}
+	return err
+}

@@ -1,0 +1,105 @@
+package transport
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
+)
+
+// A Need says how much must be known about a node before a request can be sent.
+type Need int
+
+const (
+	// NeedAddress never causes a handshake.
+	NeedAddress Need = iota
+	// NeedClock requires an estimate of the server's time. Renewals and releases use it,
+	// so that they do not wait for a handshake that is stuck on a dead connection.
+	NeedClock
+	// NeedHandshake requires a handshake that is still valid. Acquires use it.
+	NeedHandshake
+)
+
+// Route returns the node that serves key and calls Prepare on it. If Prepare fails,
+// Route returns both the node and the error.
+func (t *Transport) Route(ctx context.Context, key string, need Need) (*Node, error) {
+	n, err := t.locate(ctx, key)
+	if err == nil {
+		err = t.Prepare(ctx, n, need)
+	}
+	return n, err
+}
+
+// Prepare performs a handshake with n unless need is already met.
+func (t *Transport) Prepare(ctx context.Context, n *Node, need Need) error {
+	if need == NeedAddress || need == NeedClock && n.Clock.isKnown() {
+		return nil
+	}
+	return t.ensureHandshake(ctx, n)
+}
+
+// locate returns the node that serves key according to the client's slot map.
+func (t *Transport) locate(ctx context.Context, key string) (*Node, error) {
+	if t.single != nil {
+		return t.single, nil
+	}
+	if n := t.cluster.hintFor(key); n != nil {
+		return n, nil
+	}
+	lookup := func(ctx context.Context) (any, error) {
+		rdb, err := t.cluster.client.MasterForKey(ctx, key)
+		if errors.Is(err, redis.ErrClosed) { // the cluster client itself, not that of a removed node
+			err = driver.ErrClosed
+		}
+		return rdb, err
+	}
+	var rdb any
+	var err error
+	if t.cluster.mapLoaded.Load() {
+		rdb, err = lookup(ctx)
+		err = t.handleError(err)
+	} else {
+		rdb, err = t.Do(ctx, lookup)
+	}
+	if err != nil {
+		return nil, rediserr.NotSent(err)
+	}
+	t.cluster.mapLoaded.Store(true)
+	return t.cluster.nodeFor(rdb.(*redis.Client)), nil
+}
+
+// Masters returns a client for each master, sorted by address.
+func (t *Transport) Masters(ctx context.Context, timeout time.Duration) ([]*redis.Client, error) {
+	switch rdb := t.rdb.(type) {
+	case *redis.Client:
+		return []*redis.Client{rdb}, nil
+	case *redis.ClusterClient:
+		ctx, cancel := context.WithTimeout(ctx, timeout)
+		defer cancel()
+		value, err := t.Do(ctx, func(ctx context.Context) (any, error) { return clusterMasters(ctx, rdb) })
+		masters, _ := value.([]*redis.Client)
+		return masters, err
+	}
+	return nil, fmt.Errorf("%w: cannot list the servers of a %T", driver.ErrRefused, t.rdb)
+}
+
+func clusterMasters(ctx context.Context, rdb *redis.ClusterClient) ([]*redis.Client, error) {
+	var mu sync.Mutex // guards masters
+	var masters []*redis.Client
+	err := rdb.ForEachMaster(ctx, func(_ context.Context, m *redis.Client) error {
+		mu.Lock()
+		defer mu.Unlock()
+		masters = append(masters, m)
+		return nil
+	})
+	slices.SortFunc(masters, func(a, b *redis.Client) int { return cmp.Compare(a.Options().Addr, b.Options().Addr) })
+	return masters, err
+}

@@ -1,0 +1,146 @@
+package transport
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/task"
+)
+
+// skewCheckInterval is how often replica clocks are measured while locks are in use.
+const skewCheckInterval = time.Minute
+
+// A Skew is the measured difference between a server's clock and a reference clock.
+type Skew struct {
+	Addr        string        // set for replicas
+	Ahead       time.Duration // negative if the server is behind
+	Uncertainty time.Duration // half of the round-trip time
+	Err         error         // if set, the durations are zero
+}
+
+// EarlyExpiry returns how much earlier a lock on n may expire after a failover. Redis
+// expires keys by the current master's wall clock, and a replica's clock may be ahead.
+// The value is measured in the background and is zero until then.
+func (t *Transport) EarlyExpiry(n *Node) time.Duration {
+	now, last := time.Now().UnixNano(), n.skewCheckedAt.Load()
+	m := n.master.Load()
+	if m != nil && m.replicated && n.plainClient() != nil && now-last > int64(skewCheckInterval) && n.skewCheckedAt.CompareAndSwap(last, now) {
+		t.tasks.Go(func() { t.refreshSkews(n) })
+	}
+	if skews := n.skews.Load(); skews != nil {
+		return maxAhead(*skews)
+	}
+	return 0
+}
+
+func (t *Transport) refreshSkews(n *Node) {
+	ctx, cancel := context.WithTimeout(t.tasks.Context(), task.Timeout)
+	defer cancel()
+	_ = t.ensureHandshake(ctx, n) // on failure, use the previous list of replicas
+	m := n.master.Load()
+	if m == nil { // the master has just changed
+		return
+	}
+	skews := t.replicaSkews(ctx, n, m.replicaAddrs)
+	if previous := n.skews.Load(); previous != nil {
+		keepLastKnown(skews, *previous)
+	}
+	n.skews.Store(&skews)
+}
+
+// MeasureSkews compares the clock of master with the local clock, and the clocks of its
+// replicas with that of master. It is for use inside Do, and bypasses the queues.
+func (t *Transport) MeasureSkews(ctx context.Context, master *redis.Client, replicaAddrs []string) (own Skew, replicas []Skew) {
+	for i := range 5 {
+		s, err := t.sampleClock(ctx, master)
+		if err != nil {
+			own = Skew{Err: err}
+			break
+		}
+		if i == 0 || s.Uncertainty < own.Uncertainty {
+			own = s
+		}
+	}
+	n := &Node{rdb: master, batcher: newBatcher(t.tasks, master, replication{}, MaxInFlight)}
+	return own, t.replicaSkews(ctx, n, replicaAddrs)
+}
+
+// replicaSkews compares the clocks of replicas with their master's. The addresses come
+// from the master and may be unreachable from this machine.
+func (t *Transport) replicaSkews(ctx context.Context, master *Node, addrs []string) []Skew {
+	skews := make([]Skew, len(addrs))
+	var wg sync.WaitGroup
+	for i, addr := range addrs {
+		wg.Go(func() {
+			o := dial.CloneOptions(master.plainClient().Options())
+			o.Addr, o.Dialer = addr, nil // a failover client's dialer always connects to the master
+			replica := redis.NewClient(o)
+			defer replica.Close()
+			skews[i] = t.replicaSkew(ctx, master, replica)
+			skews[i].Addr = addr
+		})
+	}
+	wg.Wait()
+	return skews
+}
+
+// replicaSkew samples both clocks several times and uses the fastest pair of replies.
+func (t *Transport) replicaSkew(ctx context.Context, master *Node, replica *redis.Client) (best Skew) {
+	sampleMaster := func() (Skew, error) {
+		if !master.batcher.reserve(ctx) {
+			return Skew{}, ctx.Err()
+		}
+		defer master.batcher.release()
+		return t.sampleClock(ctx, master.plainClient())
+	}
+	for range 4 {
+		m, err := sampleMaster()
+		if err != nil {
+			return Skew{Err: err}
+		}
+		r, err := t.sampleClock(ctx, replica)
+		if err != nil {
+			return Skew{Err: err}
+		}
+		if u := m.Uncertainty + r.Uncertainty; best.Uncertainty == 0 || u < best.Uncertainty {
+			best = Skew{Ahead: r.Ahead - m.Ahead, Uncertainty: u}
+		}
+	}
+	return best
+}
+
+// sampleClock compares a server's clock with the local clock once.
+func (t *Transport) sampleClock(ctx context.Context, rdb *redis.Client) (Skew, error) {
+	sent := time.Now()
+	at, err := rdb.Time(ctx).Result()
+	half := time.Since(sent) / 2
+	return Skew{Ahead: at.Sub(sent.Add(half)), Uncertainty: half}, rediserr.Classify(err, t.config.Source)
+}
+
+// keepLastKnown replaces failed measurements with previous ones, because an unreachable
+// replica may still be ahead.
+func keepLastKnown(skews, previous []Skew) {
+	for i, s := range skews {
+		j := slices.IndexFunc(previous, func(p Skew) bool { return p.Addr == s.Addr })
+		if s.Err != nil && j >= 0 {
+			skews[i] = previous[j]
+		}
+	}
+}
+
+// maxAhead returns an upper bound on how far any clock is ahead. It ignores skews that
+// are within their uncertainty.
+func maxAhead(skews []Skew) (bound time.Duration) {
+	for _, s := range skews {
+		if s.Ahead > s.Uncertainty {
+			bound = max(bound, s.Ahead+s.Uncertainty)
+		}
+	}
+	return bound
+}

@@ -1,0 +1,173 @@
+// Package transport delivers requests to Redis. It routes keys to servers, batches
+// concurrent scripts, follows cluster redirects, waits for replicas and detects
+// failovers. Requests fail with the errors of package driver.
+//
+// A caller first finds a [Node] with [Transport.Route] or [Transport.Partition], and
+// then sends its request with one of these methods:
+//
+//   - [Transport.RunBatched] for acquires and releases, the hot path.
+//   - [Transport.RunPipeline] for scripts that cover many locks, such as renewals.
+//   - [Transport.Run] for infrequent scripts. It does its own routing.
+//   - [Transport.Query] and [Transport.Do] for plain commands.
+//
+// No mutex of this package is held while another is acquired or a callback runs.
+package transport
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/stack"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/task"
+)
+
+// Config configures a Transport.
+type Config struct {
+	// Source says who created the client. A user's client may retry requests by itself.
+	Source rediserr.Source
+
+	Acquire  script.Script // loaded into each master by the handshake
+	EpochKey string
+
+	Replicas        int // number of replicas that must acknowledge a grant
+	ReplicasTimeout time.Duration
+
+	// OnNewMaster is called in a new goroutine when a handshake finds a replicated
+	// master with a new replication ID.
+	OnNewMaster func()
+	// OnClusterChange is called when the slot map may have changed. It must not block.
+	OnClusterChange func()
+}
+
+// A Transport sends the requests of one store. It is safe for concurrent use.
+type Transport struct {
+	config         Config
+	rdb            redis.UniversalClient
+	tasks          *task.Group
+	honorsDeadline bool // calls on rdb return at their context's deadline
+
+	single  *Node          // nil for a cluster
+	cluster *clusterRouter // nil for a single server
+	conns   *connTracker   // nil without EnableInterrupt
+
+	generation atomic.Int64 // incremented by Invalidate
+	sharded    atomic.Bool
+}
+
+// New returns a Transport that uses rdb until tasks is stopped. It sends no request.
+func New(rdb redis.UniversalClient, tasks *task.Group, config Config) *Transport {
+	t := &Transport{config: config, rdb: rdb, tasks: tasks}
+	if c, ok := rdb.(clusterClient); ok {
+		t.cluster = newClusterRouter(c, t.newNode)
+	} else {
+		t.single = t.newNode(rdb)
+	}
+	switch c := rdb.(type) {
+	case *redis.Client:
+		t.honorsDeadline = c.Options().ContextTimeoutEnabled
+	case *redis.ClusterClient:
+		t.honorsDeadline = c.Options().ContextTimeoutEnabled
+	}
+	return t
+}
+
+// IsCluster reports whether the client is a cluster client.
+func (t *Transport) IsCluster() bool { return t.cluster != nil }
+
+// ShardedPubSub reports whether a handshake has found a cluster that supports SPUBLISH.
+func (t *Transport) ShardedPubSub() bool { return t.sharded.Load() }
+
+// Invalidate records a failure that may indicate a failover. Replicated masters then
+// need a new handshake. It also reloads a cluster's slot map, which go-redis does after
+// a redirect but not after a timeout.
+func (t *Transport) Invalidate() {
+	t.generation.Add(1)
+	if t.cluster != nil {
+		t.cluster.clearHints()
+		t.cluster.client.ReloadState(t.tasks.Context())
+		t.config.OnClusterChange()
+	}
+}
+
+// A Request is a function that uses go-redis directly.
+type Request func(context.Context) (any, error)
+
+// Do runs f and converts its error. It uses a new goroutine so that it can return as
+// soon as ctx ends: go-redis ignores cancellation while it waits for a reply.
+func (t *Transport) Do(ctx context.Context, f Request) (any, error) {
+	type result struct {
+		value any
+		err   error
+	}
+	done := make(chan result, 1)
+	started := t.tasks.Go(func() {
+		stack.Grow()
+		value, err := f(ctx)
+		done <- result{value, err}
+	})
+	if !started {
+		return nil, driver.ErrClosed
+	}
+	select {
+	case r := <-done:
+		return r.value, t.handleError(r.err)
+	case <-ctx.Done():
+		t.Invalidate()
+		return nil, fmt.Errorf("%w: %w", driver.ErrUnknown, ctx.Err())
+	case <-t.tasks.Context().Done():
+		return nil, driver.ErrClosed
+	}
+}
+
+// doInline is like Do, but avoids the goroutine if the client honors deadlines. It may
+// therefore not notice a cancellation before the deadline of ctx.
+func (t *Transport) doInline(ctx context.Context, f Request) (any, error) {
+	switch {
+	case t.tasks.Stopped():
+		return nil, driver.ErrClosed
+	case ctx.Err() != nil:
+		return nil, fmt.Errorf("%w: %w", driver.ErrUnavailable, ctx.Err())
+	case !t.honorsDeadline:
+		return t.Do(ctx, f)
+	}
+	value, err := f(ctx)
+	return value, t.handleError(err)
+}
+
+// handleError converts err to a driver error, and calls Invalidate if err may indicate
+// a failover.
+func (t *Transport) handleError(err error) error {
+	switch {
+	case err == nil:
+		return nil
+	case t.tasks.Stopped():
+		return driver.ErrClosed
+	case redis.HasErrorPrefix(err, "NOSCRIPT"):
+		return ErrMasterChanged
+	case errors.Is(err, driver.ErrRefused), errors.Is(err, driver.ErrClosed):
+		return err
+	case errors.Is(err, driver.ErrUnavailable), errors.Is(err, driver.ErrNotReplicated): // already converted
+		t.Invalidate()
+		return err
+	case t.cluster != nil && (rediserr.IsRedirect(err) || redis.HasErrorPrefix(err, "CLUSTERDOWN ")):
+		t.Invalidate()
+		t.RecordRedirect(err)
+		return newUnstableError(err, t.config.Source)
+	case t.cluster != nil && errors.Is(err, redis.ErrClosed):
+		t.Invalidate()
+		return fmt.Errorf("%w: the node has left the cluster", driver.ErrUnavailable)
+	}
+	err = rediserr.Classify(err, t.config.Source)
+	if !errors.Is(err, driver.ErrRefused) || errors.Is(err, driver.ErrTemporary) {
+		t.Invalidate()
+	}
+	return err
+}

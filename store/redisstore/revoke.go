@@ -1,0 +1,83 @@
+package redisstore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/keyspace"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/task"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
+)
+
+// Break implements driver.Breaker. A hold without a TTL, which another library may
+// create, requires now to be true, because it would never expire after being revoked.
+func (s *Store) Break(ctx context.Context, name, owner string, token int64, now bool) error {
+	id, mode, wantToken, channel := keyspace.ClientID(owner), "", "", ""
+	if now {
+		mode = "now"
+	}
+	if id != "" { // holds of other libraries have no token
+		wantToken, channel = strconv.FormatInt(token, 10), s.keys.Client(id)
+	}
+	// The handshake determines the publish mode.
+	if _, err := s.transport.Route(ctx, s.keys.Lock(name), transport.NeedHandshake); err != nil {
+		return err
+	}
+	reply, err := s.transport.Run(ctx, transport.Call{
+		Script: s.scripts.Revoke,
+		Keys:   []string{s.keys.Lock(name), s.keys.Counter(name)},
+		Args:   []any{owner, wantToken, mode, s.keys.Channel(name), channel, name, string(s.publishMode())},
+	})
+	if err != nil {
+		return err
+	}
+	switch reply.Text(0) {
+	case "ok":
+		return nil
+	case "gone":
+		return driver.ErrGone
+	case "forever":
+		return fmt.Errorf("%w: the key has no TTL, so a revoked lock would never expire; free it immediately instead", driver.ErrRefused)
+	case "other":
+		return s.wrongKindError(name, reply.Text(1))
+	default:
+		return reply.Unexpected()
+	}
+}
+
+// verifyRevocation handles a revocation message. Any client can publish one, so the
+// stored lock must confirm it.
+func (s *Store) verifyRevocation(name string) {
+	s.verifyHolds(driver.Revoked, func(held string) bool { return held == name })
+}
+
+// verifyAllHolds detects revocations that were published while the client was not
+// subscribed. It includes holds that are not listed yet, because listing them later
+// causes no further check.
+func (s *Store) verifyAllHolds() {
+	s.verifyHolds(driver.Lost, func(string) bool { return true })
+}
+
+// verifyHolds checks the matching holds in the background. It emits Revoked for a
+// revoked hold and ifGone for a missing one.
+func (s *Store) verifyHolds(ifGone driver.EventKind, match func(string) bool) {
+	s.tasks.Go(func() {
+		ctx, cancel := context.WithTimeout(s.tasks.Context(), task.Timeout)
+		defer cancel()
+		holds := s.registry.Holds(match)
+		s.Renew(ctx, holds, func(i int, _ driver.Validity, err error) {
+			e := driver.Event{Kind: driver.Revoked, Name: holds[i].Name, Owner: holds[i].Owner}
+			switch {
+			case errors.Is(err, driver.ErrRevoked):
+			case errors.Is(err, driver.ErrGone):
+				e.Kind = ifGone
+			default:
+				return
+			}
+			s.emit(e)
+		})
+	})
+}

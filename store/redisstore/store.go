@@ -1,0 +1,219 @@
+package redisstore
+
+import (
+	"context"
+	"reflect"
+	"sync/atomic"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/doctor"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/keyspace"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/pubsub"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/registry"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/task"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
+)
+
+// Store is one client's access to a Redis deployment. It implements driver.Store, Host,
+// Pinger, Inspector, Breaker, Doctor and Proposer. Most programs call [New] or [Open]
+// instead; a Store is needed only to compose stores, as in a quorum.
+type Store struct {
+	rdb        redis.UniversalClient
+	source     rediserr.Source // the store closes rdb only if it came from a URL
+	options    Options
+	keys       keyspace.Keys
+	scripts    *script.Set
+	sentinels  doctor.Sentinels
+	timeDenied bool               // scripts may not call TIME; set by Open
+	notify     func(driver.Event) // set by Attach
+
+	tasks      *task.Group
+	transport  *transport.Transport
+	subscriber *pubsub.Subscriber
+	registry   *registry.Registry
+
+	pinned atomic.Pointer[pinnedPropose] // for a quorum node; nil if none is loaded
+}
+
+var (
+	_ driver.Store     = (*Store)(nil)
+	_ driver.Host      = (*Store)(nil)
+	_ driver.Pinger    = (*Store)(nil)
+	_ driver.Inspector = (*Store)(nil)
+	_ driver.Breaker   = (*Store)(nil)
+	_ driver.Doctor    = (*Store)(nil)
+	_ driver.Proposer  = (*Store)(nil)
+)
+
+// New returns a lock client that uses rdb. It sends no request, and closing the lock
+// client does not close rdb.
+//
+// Requests meet their deadlines regardless of the timeouts of rdb, but each needs a
+// goroutine unless rdb has ContextTimeoutEnabled set. Retries by rdb are safe.
+func New(rdb redis.UniversalClient, o *Options) (*holdfast.Client, error) {
+	s, err := NewStore(rdb, o)
+	if err != nil {
+		return nil, err
+	}
+	return holdfast.New(s, &s.options.Client)
+}
+
+// NewStore returns a Store that uses rdb. It sends no request.
+func NewStore(rdb redis.UniversalClient, o *Options) (*Store, error) {
+	if v := reflect.ValueOf(rdb); !v.IsValid() || v.Kind() == reflect.Pointer && v.IsNil() {
+		return nil, rediserr.Invalid("the Redis client is nil")
+	}
+	if _, ok := rdb.(*redis.Ring); ok {
+		return nil, rediserr.Invalid("a redis.Ring reassigns keys when a server fails, so two servers could grant the same lock; use a Redis Cluster or a single server")
+	}
+	opts := o.withDefaults()
+	if err := opts.validate(rediserr.FromClient); err != nil {
+		return nil, err
+	}
+	return newStore(rdb, opts, rediserr.FromClient), nil
+}
+
+// newStore connects the components of a Store. The options must be complete and valid.
+func newStore(rdb redis.UniversalClient, o Options, source rediserr.Source) *Store {
+	s := &Store{
+		rdb:     rdb,
+		source:  source,
+		options: o,
+		keys: keyspace.Keys{
+			Prefix:          o.Prefix,
+			RedissonCounter: o.Tokens == RedissonTokens,
+			RedissonChannel: o.Layout == HashLayout && o.Peers != NoPeers,
+		},
+		scripts: &script.HashLayout,
+		notify:  func(driver.Event) {},
+		tasks:   task.NewGroup(),
+	}
+	if o.Layout == StringLayout {
+		s.scripts = &script.StringLayout
+	}
+	s.transport = transport.New(rdb, s.tasks, transport.Config{
+		Source:          source,
+		Acquire:         s.scripts.Acquire,
+		EpochKey:        s.keys.Epoch(),
+		Replicas:        o.Replicas,
+		ReplicasTimeout: o.ReplicasTimeout,
+		OnNewMaster:     func() { s.subscriber.MasterChanged() },
+		OnClusterChange: func() { s.subscriber.Reroute() },
+	})
+	s.subscriber = pubsub.New(s.transport, s.tasks, s.onSubscriptionState)
+	s.registry = registry.New(registry.Config{
+		Transport:   s.transport,
+		Subscriber:  s.subscriber,
+		Tasks:       s.tasks,
+		Keys:        s.keys,
+		OnRevoke:    s.verifyRevocation,
+		OnSubscribe: s.verifyAllHolds,
+	})
+	s.subscriber.WatchFailover(rdb)
+	return s
+}
+
+// Attach implements driver.Host.
+func (s *Store) Attach(info driver.ClientInfo, notify func(driver.Event)) {
+	s.registry.SetClient(info)
+	s.notify = notify
+}
+
+// Profile implements driver.Store.
+func (s *Store) Profile() driver.Profile {
+	p := driver.Profile{
+		Name:    "redis",
+		MinTTL:  100 * time.Millisecond,
+		Unit:    time.Millisecond,
+		Clock:   driver.WallClock,
+		Signals: true,
+		Weak: []driver.Weakness{
+			driver.LosesOnRestart, driver.LosesOnFailover, driver.LosesOnEviction,
+			driver.ClockStep, driver.ForeignHasNoToken,
+		},
+	}
+	if s.options.Tokens == RedissonTokens {
+		p.Weak = append(p.Weak, driver.TokensRestart)
+	} else {
+		p.Weak = append(p.Weak, driver.TokenNeedsClock)
+	}
+	if s.timeDenied {
+		p.Weak = append(p.Weak, driver.LateDuplicates)
+	}
+	return p
+}
+
+// Ping implements driver.Pinger. It checks that the server responds, has a supported
+// version and is not a replica. In a cluster, one such node is enough.
+func (s *Store) Ping(ctx context.Context) error {
+	_, err := s.ping(ctx)
+	return err
+}
+
+func (s *Store) ping(ctx context.Context) (timeDenied bool, err error) {
+	return s.transport.Ping(ctx, s.keys.ClientIndex(), s.options.timeout())
+}
+
+// Diagnose implements driver.Doctor. It checks the state and settings of each master,
+// and probes the user's permissions on keys that do not exist.
+func (s *Store) Diagnose(ctx context.Context) ([]driver.Finding, error) {
+	d := doctor.Doctor{
+		Client:      s.rdb,
+		Transport:   s.transport,
+		Timeout:     s.options.timeout(),
+		Keys:        s.keys,
+		Scripts:     s.scripts,
+		HashLayout:  s.options.Layout == HashLayout,
+		Replicas:    s.options.Replicas,
+		PublishMode: s.publishMode,
+		Sentinels:   s.sentinels,
+	}
+	return d.Diagnose(ctx)
+}
+
+// Close implements driver.Store. It returns when ctx ends at the latest. If the Redis
+// client ignores contexts, some goroutines remain until its calls return.
+func (s *Store) Close(ctx context.Context) error {
+	holdsRemain := s.registry.FlushRemaining(ctx)
+	s.tasks.Stop()
+	done := make(chan error, 1)
+	go func() {
+		if !holdsRemain {
+			s.registry.Unregister(ctx)
+		}
+		s.subscriber.Close()
+		var err error
+		if s.source == rediserr.FromURL {
+			err = s.rdb.Close()
+		}
+		s.tasks.Wait()
+		done <- err
+	}()
+	select {
+	case err := <-done:
+		return err
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+func (s *Store) onSubscriptionState(err error) {
+	if err == nil {
+		s.emit(driver.Event{Kind: driver.SubscriptionUp})
+	} else {
+		s.emit(driver.Event{Kind: driver.SubscriptionDown, Err: rediserr.Classify(err, s.source)})
+	}
+}
+
+// emit passes e to the engine unless the store is closed.
+func (s *Store) emit(e driver.Event) {
+	if !s.tasks.Stopped() {
+		s.notify(e)
+	}
+}
