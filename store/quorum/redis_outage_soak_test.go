@@ -170,7 +170,7 @@ func TestRedisReplicaRefused(t *testing.T) {
 		return errors.Is(err, holdfast.ErrRefused) && strings.Contains(err.Error(), reason)
 	})
 	q.wantFinding(c, "shared-fate", holdfast.Critical, reason)
-	q.wantFinding(c, "vote", holdfast.Warning, "the server is a replica: give its master")
+	q.wantFinding(c, "vote", holdfast.Warning, "the server is a replica; list only its master")
 
 	q.servers[2].Do("REPLICAOF", "NO", "ONE")
 	testutil.Eventually(q, "locks are granted again", func() bool {
