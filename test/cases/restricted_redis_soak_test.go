@@ -158,7 +158,7 @@ func TestB141NoNeedForWAIT(t *testing.T) {
 		checkBasicOperations(e)
 		_, err := holdfast.Open(context.Background(), e.url+"&replicas=1", nil)
 		e.wantErr(err, holdfast.ErrRefused)
-		for _, part := range []string{"WAIT", "leave out replicas"} {
+		for _, part := range []string{"WAIT", "do not require replicas"} {
 			if !strings.Contains(fmt.Sprint(err), part) {
 				e.Errorf("error does not contain %s: %v", part, err)
 			}
