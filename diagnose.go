@@ -61,7 +61,7 @@ func (c *Client) probe(ctx context.Context) Finding {
 		f.Severity, f.Found = Unchecked, "the test lock is in use: "+err.Error()
 	case err != nil:
 		f.Severity, f.Found = Critical, "the test lock failed: "+err.Error()
-		f.Risk = "Programs that need a lock cannot run."
+		f.Risk = "No lock can be acquired."
 	case slowest > c.opts.Timeout/3:
 		f.Severity, f.Found = Warning, fmt.Sprintf("a request took %v", slowest.Round(time.Millisecond))
 		f.Risk = fmt.Sprintf("Requests time out after %v. A lock is lost if its renewals keep failing.", c.opts.Timeout)

@@ -2,26 +2,35 @@ package docs
 
 import (
 	"path"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
 
-// TestMap: ARCHITECTURE.md names each file of the core and each package.
+// ARCHITECTURE.md names every package of the product, and only files that exist.
 func TestMap(t *testing.T) {
-	doc := read(t, "ARCHITECTURE.md")
+	var quoted []string
+	for _, m := range regexp.MustCompile("`([\\w./]+)`").FindAllStringSubmatch(read(t, "ARCHITECTURE.md"), -1) {
+		quoted = append(quoted, m[1])
+	}
+	endsWith := func(name, suffix string) bool { return strings.HasSuffix("/"+name, "/"+suffix) }
+	exempt := regexp.MustCompile(`^(\.$|docs|scripts|interop/|test/)|/test(util/|hook)`)
+	sources := files(t, "*.go")
 	seen := map[string]bool{}
-	for _, name := range files(t, "*.go") {
+	for _, name := range sources {
 		dir := path.Dir(name)
-		switch {
-		case dir == "." && !strings.HasSuffix(name, "_test.go") && !strings.Contains(name, "_"):
-			if name != "doc.go" && !strings.Contains(doc, "`"+name+"`") {
-				t.Errorf("ARCHITECTURE.md does not name %s", name)
-			}
-		case dir != "." && !seen[dir]:
-			seen[dir] = true
-			if top, _, below := strings.Cut(dir, "/"); top != "scripts" && (top != "interop" || !below) && !strings.Contains(doc, "`"+dir+"`") {
-				t.Errorf("ARCHITECTURE.md does not name the folder %s", dir)
-			}
+		if seen[dir] || exempt.MatchString(dir) {
+			continue
+		}
+		seen[dir] = true
+		if !slices.ContainsFunc(quoted, func(q string) bool { return endsWith(dir, q) }) {
+			t.Errorf("ARCHITECTURE.md does not name the package %s", dir)
+		}
+	}
+	for _, q := range quoted {
+		if path.Ext(q) == ".go" && !slices.ContainsFunc(sources, func(name string) bool { return endsWith(name, q) }) {
+			t.Errorf("ARCHITECTURE.md names %s, which does not exist", q)
 		}
 	}
 }

@@ -1,5 +1,5 @@
-# shellcheck shell=bash disable=SC2034 # the variables are for those who source it
-# What the scripts beside this one share. Source it; it moves to the top folder.
+# shellcheck shell=bash disable=SC2034 # other scripts use the variables
+# Shared definitions. Sourcing this file changes to the root of the repository.
 
 cd "$(dirname "${BASH_SOURCE[0]}")/.." || exit
 

@@ -3,6 +3,7 @@
 package sqlitestore
 
 import (
+	"errors"
 	"fmt"
 
 	"golang.org/x/sys/unix"
@@ -13,7 +14,10 @@ type clock struct{ boot string }
 
 func newClock() (clock, error) {
 	boot, err := unix.Sysctl(bootID)
-	if err != nil || boot == "" {
+	if err == nil && boot == "" {
+		err = errors.New("empty value")
+	}
+	if err != nil {
 		return clock{}, fmt.Errorf("cannot read the boot ID: sysctl %s: %w", bootID, err)
 	}
 	return clock{boot: boot}, nil
