@@ -27,7 +27,7 @@ func TestCorruptCounter(t *testing.T) {
 					e.Errorf("%s: %s: %v, want ErrCorrupt", name, call, err)
 					continue
 				}
-				for _, part := range []string{e.counterKey(name), describeValue(command), "with room for more below 2^53", "delete that key"} {
+				for _, part := range []string{e.counterKey(name), describeValue(command), "safely below 2^53", "delete that key"} {
 					if !strings.Contains(err.Error(), part) {
 						e.Errorf("%s: the error does not contain %q: %v", name, part, err)
 					}

@@ -57,7 +57,7 @@ func TestDoctorCluster(t *testing.T) {
 	c.Watch()
 	c.Replica(master).Kill() // prevent a failover
 	master.Kill()
-	if got := nodesReporting("server", "it gives no answer"); !slices.Contains(got, master.Addr()) {
+	if got := nodesReporting("server", "the server does not respond"); !slices.Contains(got, master.Addr()) {
 		t.Errorf("unreachable nodes = %v, want %s", got, master.Addr())
 	}
 	testutil.Eventually(e, "the cluster is reported as down", func() bool { return len(nodesReporting("cluster", "state is fail")) > 0 })
@@ -88,23 +88,23 @@ func TestDoctorSentinels(t *testing.T) {
 	}
 	testutil.Eventually(t, "all sentinels are reported as healthy", func() bool {
 		got := find()
-		return len(got) == 1 && got[""] == "fine: all answer, and are enough to replace the master"
+		return len(got) == 1 && got[""] == "fine: all respond, and there are enough for a failover"
 	})
 	g.Watch()
 	g.Sentinels[0].Kill()
-	if got := find()[g.Sentinels[0].Addr()]; !strings.HasPrefix(got, "warning: a sentinel gives no answer") {
+	if got := find()[g.Sentinels[0].Addr()]; !strings.HasPrefix(got, "warning: the sentinel does not respond") {
 		t.Errorf("finding for the dead sentinel = %q, want a warning", got)
 	}
 	testutil.Eventually(t, "two sentinels are reported", func() bool {
-		return strings.HasPrefix(find()[g.Sentinels[1].Addr()], "warning: it knows of 2 sentinels")
+		return strings.HasPrefix(find()[g.Sentinels[1].Addr()], "warning: the sentinel sees only 2 sentinels")
 	})
 	g.Sentinels[2].Kill()
 	testutil.Eventually(t, "too few sentinels are reported", func() bool {
-		return strings.HasPrefix(find()[g.Sentinels[1].Addr()], "warning: it sees too few other sentinels")
+		return strings.HasPrefix(find()[g.Sentinels[1].Addr()], "warning: the sentinel sees too few other sentinels")
 	})
 	g.Sentinels[1].Do("SENTINEL", "SET", redistest.GroupName, "quorum", 1)
 	g.Sentinels[1].Do("SENTINEL", "RESET", redistest.GroupName) // clears its list of other sentinels
-	if got := find()[g.Sentinels[1].Addr()]; got != "warning: it knows of 1 sentinel, itself included" {
+	if got := find()[g.Sentinels[1].Addr()]; got != "warning: the sentinel sees only 1 sentinel, including itself" {
 		t.Errorf("finding for the last sentinel = %q, want a warning", got)
 	}
 }

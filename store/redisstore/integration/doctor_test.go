@@ -46,16 +46,16 @@ func TestDoctor(t *testing.T) {
 		text     string
 		persists bool // no suggested command clears the finding
 	}{
-		"allkeys-lru":      {args: "--maxmemory 100mb --maxmemory-policy allkeys-lru", check: "eviction", want: driver.Critical, text: "is allkeys-lru, at 100 MB"},
+		"allkeys-lru":      {args: "--maxmemory 100mb --maxmemory-policy allkeys-lru", check: "eviction", want: driver.Critical, text: "is allkeys-lru, with maxmemory 100 MB"},
 		"volatile-ttl":     {args: "--maxmemory 100mb --maxmemory-policy volatile-ttl", check: "eviction", want: driver.Critical, text: "is volatile-ttl"},
 		"evicted":          {args: "--maxmemory 3mb --maxmemory-policy allkeys-lru", cause: causeEviction, check: "eviction", want: driver.Critical, text: "; it has evicted "},
-		"policy-alone":     {args: "--maxmemory-policy volatile-lru", check: "eviction", want: driver.Warning, text: "without effect while maxmemory is 0"},
+		"policy-alone":     {args: "--maxmemory-policy volatile-lru", check: "eviction", want: driver.Warning, text: "no effect while maxmemory is 0"},
 		"nearly-full":      {args: "--maxmemory 3mb", cause: fillMemory, check: "memory", want: driver.Warning, text: "of 3 MB used"},
 		"full":             {args: "--maxmemory 500kb", check: "memory", want: driver.Critical, text: "of 500 kB used"},
 		"nothing-on-disk":  {check: "persistence", want: driver.Warning, text: "nothing is written to disk"},
 		"snapshots":        {cause: func(e *testEnv) { e.Do("CONFIG", "SET", "save", "3600 1") }, check: "persistence", want: driver.Warning, text: "since the last snapshot"},
 		"no-fsync":         {args: "--appendonly yes --appendfsync no", check: "persistence", want: driver.Warning, text: "appendfsync is no"},
-		"too-few-replicas": {args: "--min-replicas-to-write 1", check: "replicas", want: driver.Critical, text: "min-replicas-to-write is 1, and no replica"},
+		"too-few-replicas": {args: "--min-replicas-to-write 1", check: "replicas", want: driver.Critical, text: "min-replicas-to-write is 1, but the master has no healthy replica"},
 		"idle":             {args: "--timeout 5", check: "timeout", want: driver.Warning, text: "idle for 5 s"},
 		"connections":      {args: "--maxclients 100", cause: openManyConnections, check: "connections", want: driver.Warning, text: "of 100 connections"},
 		"flushed":          {cause: func(e *testEnv) { e.Do("FLUSHALL") }, check: "flushes", want: driver.Warning, text: "FLUSHALL 1 time", persists: true},
@@ -140,7 +140,7 @@ func TestDoctorUnauthenticated(t *testing.T) {
 	}
 	defer store.Close(context.Background())
 	found, err := store.Diagnose(t.Context())
-	if len(found) > 0 || !errors.Is(err, driver.ErrRefused) || !strings.Contains(err.Error(), "wants a password") {
+	if len(found) > 0 || !errors.Is(err, driver.ErrRefused) || !strings.Contains(err.Error(), "set the Redis client's Password") {
 		t.Errorf("Diagnose = %+v, %v; want ErrRefused and no findings", found, err)
 	}
 }
@@ -163,15 +163,15 @@ func TestDoctorReplicas(t *testing.T) {
 		return strings.Count(e.Do("INFO", "replication").(string), "state=online") == 2
 	})
 	f := e.finding(store, "replicas")
-	if f.Severity != driver.Warning || !strings.Contains(f.Risk, "cut off") {
+	if f.Severity != driver.Warning || !strings.Contains(f.Risk, "partitioned from its replicas") {
 		t.Errorf("with no replica required: %+v, want a warning about an isolated master", f)
 	}
 	e.applyRemedy(f)
-	if f := e.finding(store, "replicas"); f.Severity != driver.Fine || !strings.HasPrefix(f.Found, "2 of 2 can be heard; ") {
+	if f := e.finding(store, "replicas"); f.Severity != driver.Fine || !strings.HasPrefix(f.Found, "2 of 2 are healthy; ") {
 		t.Errorf("with one of two replicas required: %+v, want Fine", f)
 	}
 	e.Do("CONFIG", "SET", "min-replicas-to-write", 2)
-	if f := e.finding(store, "replicas"); f.Severity != driver.Warning || !strings.Contains(f.Risk, "When one of them stops") {
+	if f := e.finding(store, "replicas"); f.Severity != driver.Warning || !strings.Contains(f.Risk, "If one replica stops") {
 		t.Errorf("with both replicas required: %+v, want a warning", f)
 	}
 }
@@ -209,9 +209,9 @@ func TestDoctorFailoverReadiness(t *testing.T) {
 	ahead := "warning: the clock of replica " + g.Servers[1].Addr() + " is 1m0s ahead of its master's"
 	behind := "warning: the clock of replica " + g.Servers[2].Addr() + " is 1h0m0s behind its master's"
 	for replicas, want := range map[string]string{
-		"replicas=1": "fine: 1 of 2 replicas have to have a lock before it counts",
-		"replicas=2": "warning: the store's URL says replicas=2, and no more can be heard",
-		"replicas=3": "critical: the store's URL says replicas=3, and 2 can be heard",
+		"replicas=1": "fine: 1 of 2 replicas must acknowledge each lock",
+		"replicas=2": "warning: the store requires replicas=2, and the master has no spare replica",
+		"replicas=3": "critical: the store requires replicas=3, but the master has 2 healthy replicas",
 	} {
 		wantLines := []string{want, ahead, behind}
 		slices.Sort(wantLines)
@@ -260,7 +260,7 @@ func TestDoctorSlowLog(t *testing.T) {
 		e.Do("CONFIG", "SET", "slowlog-log-slower-than", 0)
 		acquire(store, "next "+role)
 		e.Do("CONFIG", "SET", "slowlog-log-slower-than", -1)
-		if f := e.finding(store, "slow-log"); !strings.HasPrefix(f.Found, "the slowest script of a lock took ") {
+		if f := e.finding(store, "slow-log"); !strings.HasPrefix(f.Found, "the slowest lock script took ") {
 			t.Errorf("server that was %s: %+v, want a finding about a lock script", role, f)
 		}
 		testhook.Demote(t, e.Server)

@@ -3,6 +3,7 @@ package integration
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -33,11 +34,11 @@ var foreignValues = []foreignValue{
 	{name: "stream", description: "a stream", command: "XADD KEY * a b", ttl: true},
 	{name: "hash", description: "a hash", command: "HSET KEY " + redissonOwner + " 1", ttl: true, only: redisstore.StringLayout},
 	{
-		name: "another field", description: "a hash whose field is no owner", command: "HSET KEY email x@example.com", ttl: true,
+		name: "another field", description: "a hash that is not a lock", command: "HSET KEY email x@example.com", ttl: true,
 		fields: []string{"email"}, only: redisstore.HashLayout,
 	},
 	{
-		name: "nearly an owner", description: "a hash whose field is no owner", command: "HSET KEY " + redissonOwner + "x 1", ttl: true,
+		name: "nearly an owner", description: "a hash that is not a lock", command: "HSET KEY " + redissonOwner + "x 1", ttl: true,
 		fields: []string{redissonOwner + "x"}, only: redisstore.HashLayout,
 	},
 	{
@@ -112,16 +113,20 @@ func (e *testEnv) checkRejected(v foreignValue, c *holdfast.Client, store *redis
 			e.Errorf("%s: %v, want ErrKind", call, err)
 			continue
 		}
+		setLayout := "set layout=%s"
+		if strings.HasPrefix(call, "Break") { // store comes from NewStore, not from a URL
+			setLayout = "set Options.Layout=%q"
+		}
 		parts := []string{e.key(v.name), "holds " + v.description, "choose another name or prefix"}
 		switch v.description {
 		case "an owner without a TTL":
-			parts = append(parts, "delete it if nobody works under it")
+			parts = append(parts, "delete the key if the lock is not in use")
 		case "a string":
-			parts = append(parts, "set layout=string")
+			parts = append(parts, fmt.Sprintf(setLayout, "string"))
 		case "a hash":
-			parts = append(parts, "set layout=hash")
+			parts = append(parts, fmt.Sprintf(setLayout, "hash"))
 		default: // not a lock in either layout
-			if strings.Contains(err.Error(), "set layout=") {
+			if strings.Contains(strings.ToLower(err.Error()), "layout=") {
 				e.Errorf("%s: the error suggests a layout that would not help: %v", call, err)
 			}
 		}
@@ -158,7 +163,7 @@ func TestRedissonReadWriteLock(t *testing.T) {
 				store.Break(e.Context(), mode, field, 0, true),
 				c.Revoke(e.Context(), e.holder(c, mode), &holdfast.RevokeOptions{Now: true}),
 			} {
-				if !errors.Is(err, holdfast.ErrKind) || !strings.Contains(err.Error(), "Redisson's read-write lock") {
+				if !errors.Is(err, holdfast.ErrKind) || !strings.Contains(err.Error(), "a Redisson read-write lock") {
 					t.Errorf("Break or Revoke: %v, want ErrKind", err)
 				}
 			}

@@ -226,7 +226,7 @@ func TestRevokeWithoutTTL(t *testing.T) {
 		e.checkUnchanged(name, func() {
 			h := e.inspect(store, name)
 			err := store.Break(e.Context(), name, h.Owner, h.Token, false)
-			if !errors.Is(err, driver.ErrRefused) || !strings.Contains(err.Error(), "free it at once instead") {
+			if !errors.Is(err, driver.ErrRefused) || !strings.Contains(err.Error(), "free it immediately instead") {
 				t.Errorf("Break of %s: %v, want ErrRefused with a remedy", name, err)
 			}
 			if err := c.Revoke(e.Context(), e.holder(c, name), nil); !errors.Is(err, holdfast.ErrRefused) {

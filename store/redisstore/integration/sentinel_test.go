@@ -37,11 +37,11 @@ func TestSentinelErrors(t *testing.T) {
 		t.Fatal(err)
 	}
 	checkError(address+"/nobody?sentinel_password_file="+password, holdfast.ErrRefused, "no master of that name")
-	checkError("redis+sentinel://"+g.Servers[0].Addr()+"/any?sentinel_password_file="+password, holdfast.ErrUnavailable, "name the sentinels")
+	checkError("redis+sentinel://"+g.Servers[0].Addr()+"/any?sentinel_password_file="+password, holdfast.ErrUnavailable, "list the sentinels")
 	for _, s := range g.Sentinels {
 		s.Kill()
 	}
-	checkError(g.URL(), holdfast.ErrUnavailable, "start the sentinels")
+	checkError(g.URL(), holdfast.ErrUnavailable, "all sentinels are listed and running")
 }
 
 // TestFailoverClientsShareEpoch checks that tokens have the same epoch with every type
