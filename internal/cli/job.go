@@ -61,7 +61,7 @@ func (j *job) supervise() (code int, terminated bool) {
 		case <-j.child.ResumeTimer():
 			j.resume()
 		case <-j.child.TerminalPoll():
-			j.child.HandlesInterrupts()
+			j.child.HandlesInterrupts() // Records a switch to raw mode.
 		case <-j.child.Interrupts():
 			if !j.child.HandlesInterrupts() && !j.countInterrupt() {
 				j.emitSignal(os.Interrupt)

@@ -165,8 +165,13 @@ func (r *runner) lock(ctx context.Context) (*holdfast.Lease, error) {
 		r.out.Emit(output.Event{Event: "acquired", Name: r.name, Token: lease.Token(), Waited: output.Seconds(time.Since(start))})
 		return lease, nil
 	}
-	if ctx.Err() == nil && errors.Is(err, holdfast.ErrHeld) {
+	switch {
+	case ctx.Err() == nil && errors.Is(err, holdfast.ErrHeld):
 		return nil, r.reportHeld(ctx, err, time.Since(start))
+	case errors.Is(err, holdfast.ErrMaxHold):
+		return nil, r.lostBeforeStart(err)
+	case errors.Unwrap(err) == context.DeadlineExceeded: // The timeout is the only cause.
+		return nil, exit.Errorf(exit.Code(err), "lock %q: --wait expired before the store replied", r.name)
 	}
 	return nil, err
 }
@@ -237,7 +242,7 @@ func (r *runner) execNested(o outerLock) error {
 func (r *runner) runCommand(g grant) error {
 	if err := g.lease.Check(); err != nil {
 		g.lease.Unlock()
-		return exit.Errorf(exit.Code(err), "%s; %s did not run", describeLoss(r.name, err), r.argv[0])
+		return r.lostBeforeStart(err)
 	}
 	held := append(r.held, outerLock{Name: r.name, Token: g.lease.Token(), Owner: g.lease.Fingerprint()})
 	c, err := proc.Start(proc.Spec{
@@ -260,6 +265,11 @@ func (r *runner) runCommand(g grant) error {
 		return exit.Silent(code)
 	}
 	return r.finish(g.lease, code, terminated, time.Since(start))
+}
+
+// lostBeforeStart returns the error for a lease that ended before the command started.
+func (r *runner) lostBeforeStart(cause error) error {
+	return exit.Errorf(exit.Code(cause), "%s; %s did not run", describeLoss(r.name, cause), r.argv[0])
 }
 
 // releaseUnused releases a lock whose command never started. It also cancels the

@@ -21,7 +21,7 @@ type Holder struct {
 	noTTL   bool       // the hold never expires, as after a plain SET NX
 }
 
-// NewHolder converts h for output.
+// NewHolder converts hold for output.
 func NewHolder(hold holdfast.Holder) *Holder {
 	h := &Holder{Host: hold.Host, PID: hold.PID, Program: hold.Program, Label: hold.Label, Owner: hold.Owner, Resting: hold.Resting, noTTL: hold.Until.IsZero()}
 	if !hold.Since.IsZero() {
