@@ -44,7 +44,7 @@ func TestCommandsPerLock(t *testing.T) {
 			first := slices.Concat([]string{"hello"}, handshake, handshake, []string{"record", "evalsha", "evalsha", "eval"})
 			e, m := newMonitoredEnv(t, layout)
 			locks, store := openStore(t, e.url(e.Addr()), *longTimeout)
-			testhook.PauseRegistry(store) // see TestShortHoldsAreNotListed
+			testhook.PauseRegistry(store) // see TestShortHoldsAreNotListed in package registry
 			e.checkCycle(m, locks, first)
 			for range 100 {
 				e.checkCycle(m, locks, []string{"evalsha", "evalsha"})

@@ -84,7 +84,7 @@ func TestSlotMigrationWithRedissonTokens(t *testing.T) {
 	t.Parallel()
 	c := redistest.SharedCluster(t)
 	ce := newClusterEnv(t, c)
-	ce.prefix = "{"+ce.prefix+"}:"
+	ce.prefix = "{" + ce.prefix + "}:"
 	locks := ce.open("tokens=redisson")
 	m := ce.cluster.StartMove(ce.prefix, ce.otherMaster(ce.prefix))
 	ce.unlock(ce.lock(locks, "new", nil))
