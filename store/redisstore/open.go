@@ -105,7 +105,7 @@ func (s interruptibleStore) Leave(owner string) { s.transport.Interrupt(owner) }
 func openQuorum(ctx context.Context, config redisurl.Config, o Options) (*holdfast.Client, error) {
 	stores := make([]driver.Store, len(config.Addrs))
 	for i, addr := range config.Addrs {
-		stores[i] = newStore(config.NewNodeClient(addr, o.Client.Timeout), o.withDefaults(), rediserr.FromURL)
+		stores[i] = newStore(config.NewNodeClient(addr, o.Client.Timeout), o.withDefaults(), rediserr.FromQuorumURL)
 	}
 	c, err := quorum.New(stores, &quorum.Options{
 		Names:        config.Addrs,

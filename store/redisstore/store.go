@@ -189,7 +189,7 @@ func (s *Store) Close(ctx context.Context) error {
 		}
 		s.subscriber.Close()
 		var err error
-		if s.source == rediserr.FromURL {
+		if s.source != rediserr.FromClient {
 			err = s.rdb.Close()
 		}
 		s.tasks.Wait()

@@ -25,7 +25,7 @@ var (
 
 // name returns the name to use in messages for a store that was configured through src.
 func (n optionName) name(src rediserr.Source) string {
-	if src == rediserr.FromURL {
+	if src != rediserr.FromClient {
 		return n.param
 	}
 	return "Options." + n.field
@@ -33,7 +33,7 @@ func (n optionName) name(src rediserr.Source) string {
 
 // setting is like name, but appends a string value.
 func (n optionName) setting(src rediserr.Source, value any) string {
-	if src == rediserr.FromURL {
+	if src != rediserr.FromClient {
 		return fmt.Sprintf("%s=%s", n.name(src), value)
 	}
 	return fmt.Sprintf("%s=%q", n.name(src), value)
@@ -55,7 +55,7 @@ func (o Options) validate(src rediserr.Source) error {
 		return invalid("%s %q is unknown; use %s or %s", optPublish.name(src), o.Publish, PublishAuto, PublishBoth)
 	case o.TokenTTL != -1 && o.TokenTTL < time.Minute:
 		forever := -1
-		if src == rediserr.FromURL {
+		if src != rediserr.FromClient {
 			forever = 0
 		}
 		return invalid("%s %v is too short; use at least 1m, or %d to keep counters forever", optTokenTTL.name(src), o.TokenTTL, forever)

@@ -36,13 +36,13 @@ func Classify(err error, src Source) error {
 	case errors.As(err, &reply):
 		return classifyReply(reply.Error(), src)
 	case errors.As(err, &op) && op.Op == "dial":
-		return src.wrap(driver.ErrUnavailable, err, dialRemedy(err))
+		return src.wrap(driver.ErrUnavailable, err, dialRemedy(err, src))
 	case errors.Is(err, redis.ErrPoolTimeout), errors.Is(err, redis.ErrPoolExhausted):
 		return src.wrap(driver.ErrUnavailable, err, remedy{"check the server's load or raise the timeout", "use a Redis client with a larger PoolSize"})
 	}
-	r := tlsRemedy(err)
+	r := tlsRemedy(err, src)
 	if duringHello && r.text == "" && (errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET)) {
-		err, r = fmt.Errorf("the server closed the new connection: %w", err), closedRemedy(hello.TLS)
+		err, r = fmt.Errorf("the server closed the new connection: %w", err), closedRemedy(hello.TLS, src)
 	}
 	if duringHello || r.text != "" || errors.As(err, &handshake) {
 		return src.wrap(driver.ErrUnavailable, err, r)

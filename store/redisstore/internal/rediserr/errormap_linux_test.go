@@ -77,7 +77,7 @@ var scenarios = map[string][]scenario{
 		combine(resetDuringHello.wantRemedy("use rediss://"), resetAfterHandshake.wantRemedy("set tls_cert and tls_key")),
 	},
 	"`i/o timeout` on a new connection": {stoppedServer},
-	"`TLS handshake: context deadline exceeded`, `first record does not look like a TLS handshake`": {
+	"`TLS handshake: timed out`, `first record does not look like a TLS handshake`": {
 		plaintextServer.wantRemedy("use redis://"), plaintextErrorReply.wantRemedy("use redis://"),
 	},
 	"`certificate signed by unknown authority`":     {tlsRequest("", "").wantRemedy("set tls_ca")},

@@ -3,6 +3,7 @@
 package rediserr
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net"
@@ -31,12 +32,12 @@ func (e *HelloError) Error() string { return e.Err.Error() }
 // of go-redis does not distinguish this case.
 type TLSError struct{ Err error }
 
-func (e *TLSError) Error() string { return "TLS handshake: " + e.Err.Error() }
+func (e *TLSError) Error() string { return "TLS handshake: " + Readable(e.Err).Error() }
 func (e *TLSError) Unwrap() error { return e.Err }
 
 // Queued wraps the error of a context that ended while its request was still queued.
 // The result matches driver.ErrUnavailable.
-func Queued(err error) error { return &queuedError{err} }
+func Queued(err error) error { return &queuedError{Readable(err)} }
 
 type queuedError struct{ err error }
 
@@ -74,3 +75,17 @@ func IsTimeout(err error) bool {
 	var ne net.Error
 	return errors.As(err, &ne) && ne.Timeout()
 }
+
+// Readable replaces context.DeadlineExceeded with an error that wraps it and reads
+// "timed out". It returns other errors unchanged.
+func Readable(err error) error {
+	if err == context.DeadlineExceeded {
+		return timeoutError{}
+	}
+	return err
+}
+
+type timeoutError struct{}
+
+func (timeoutError) Error() string { return "timed out" }
+func (timeoutError) Unwrap() error { return context.DeadlineExceeded }

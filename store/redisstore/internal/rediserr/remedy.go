@@ -14,8 +14,9 @@ import (
 type Source int
 
 const (
-	FromClient Source = iota // the user passed a go-redis client and Options
-	FromURL                  // the store built its own client from a URL
+	FromClient    Source = iota // the user passed a go-redis client and Options
+	FromURL                     // the store built its own client from a URL
+	FromQuorumURL               // like FromURL, for one server of a redlock URL
 )
 
 // A remedy is the advice that follows an error. The zero value gives none.
@@ -35,7 +36,15 @@ func (s Source) wrap(kind, cause error, r remedy) error {
 	return fmt.Errorf("%w: %w; %s", kind, cause, r.text)
 }
 
-func dialRemedy(err error) remedy {
+// schemes returns the URL schemes to suggest for connections without and with TLS.
+func (s Source) schemes() (plain, secure string) {
+	if s == FromQuorumURL {
+		return "redlock://", "redlocks://"
+	}
+	return "redis://", "rediss://"
+}
+
+func dialRemedy(err error, src Source) remedy {
 	switch {
 	case errors.Is(err, syscall.ENOENT):
 		return remedy{text: "start the server with this path as its unixsocket"}
@@ -43,23 +52,26 @@ func dialRemedy(err error) remedy {
 		return remedy{text: "give this user access to the socket with unixsocketperm"}
 	case errors.Is(err, syscall.EMFILE), errors.Is(err, syscall.ENFILE):
 		return remedy{text: "raise this machine's open file limit"}
+	case src == FromQuorumURL: // a quorum's error would repeat the remedy for every node
+		return remedy{}
 	}
 	return remedy{text: "check that the server is up and reachable"}
 }
 
 // closedRemedy is for a connection that the server closed during HELLO.
-func closedRemedy(usedTLS bool) remedy {
+func closedRemedy(usedTLS bool, src Source) remedy {
 	if usedTLS { // the reset can arrive before the TLS alert that explains it
 		return remedy{
 			"if the server requires a client certificate, set tls_cert and tls_key",
 			"if the server requires a client certificate, set TLSConfig.Certificates",
 		}
 	}
-	return remedy{"if the server requires TLS, use rediss://", "if the server requires TLS, set TLSConfig"}
+	_, secure := src.schemes()
+	return remedy{"if the server requires TLS, use " + secure, "if the server requires TLS, set TLSConfig"}
 }
 
 // tlsRemedy returns the zero remedy if err is not a known TLS failure.
-func tlsRemedy(err error) remedy {
+func tlsRemedy(err error, src Source) remedy {
 	var (
 		notTLS    tls.RecordHeaderError
 		handshake *TLSError
@@ -72,7 +84,8 @@ func tlsRemedy(err error) remedy {
 	case errors.As(err, &notTLS),
 		// Without TLS, Redis reads the ClientHello as an incomplete command and waits.
 		errors.As(err, &handshake) && errors.Is(err, context.DeadlineExceeded):
-		return remedy{"if the port does not serve TLS, use redis://", "if the port does not serve TLS, remove TLSConfig"}
+		plain, _ := src.schemes()
+		return remedy{"if the port does not serve TLS, use " + plain, "if the port does not serve TLS, remove TLSConfig"}
 	case errors.As(err, &authority):
 		return remedy{"set tls_ca to the server's CA certificate", "add the server's CA certificate to TLSConfig.RootCAs"}
 	case errors.As(err, &name):

@@ -33,7 +33,7 @@ func TestReplyTexts(t *testing.T) {
 		"ASK 3999 127.0.0.1:6381":                                                      {errs{driver.ErrRefused}, "Redis Cluster"},
 		"ERR This instance has cluster support disabled":                               {errs{driver.ErrRefused}, "use redis://"},
 		"DENIED Redis is running in protected mode because protected mode is enabled":  {errs{driver.ErrRefused}, "set a password"},
-		"ERR something that nobody has seen":                                           {errs{driver.ErrRefused}, "nobody has seen"},
+		"ERR an unlisted error":                                                        {errs{driver.ErrRefused}, "unlisted error"},
 		"OOMPH is another word":                                                        {errs{driver.ErrRefused}, "another word"},
 		"ERR unknown command `AUTH`, with args beginning with: `ann`, `s3cr3t`, ":      {errs{driver.ErrRefused}, "unknown command `AUTH`; connect to Redis"},
 		"ERR unknown command 'HELLO', with args beginning with: '3' 'AUTH' 's3cr3t' ":  {errs{driver.ErrRefused}, "unknown command 'HELLO'; connect to Redis"},

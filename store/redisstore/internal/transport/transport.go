@@ -121,7 +121,7 @@ func (t *Transport) Do(ctx context.Context, f Request) (any, error) {
 		return r.value, t.handleError(r.err)
 	case <-ctx.Done():
 		t.Invalidate()
-		return nil, fmt.Errorf("%w: %w", driver.ErrUnknown, ctx.Err())
+		return nil, fmt.Errorf("%w: %w", driver.ErrUnknown, rediserr.Readable(ctx.Err()))
 	case <-t.tasks.Context().Done():
 		return nil, driver.ErrClosed
 	}
@@ -134,7 +134,7 @@ func (t *Transport) doInline(ctx context.Context, f Request) (any, error) {
 	case t.tasks.Stopped():
 		return nil, driver.ErrClosed
 	case ctx.Err() != nil:
-		return nil, fmt.Errorf("%w: %w", driver.ErrUnavailable, ctx.Err())
+		return nil, fmt.Errorf("%w: %w", driver.ErrUnavailable, rediserr.Readable(ctx.Err()))
 	case !t.honorsDeadline:
 		return t.Do(ctx, f)
 	}

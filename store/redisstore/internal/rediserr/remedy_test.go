@@ -1,0 +1,31 @@
+package rediserr
+
+import (
+	"io"
+	"net"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/redis/go-redis/v9"
+)
+
+func TestRemedyDependsOnSource(t *testing.T) {
+	refused, closed := &net.OpError{Op: "dial", Err: syscall.ECONNREFUSED}, &HelloError{Err: io.EOF}
+	for _, c := range []struct {
+		err  error
+		src  Source
+		want string
+	}{
+		{refused, FromURL, "check that the server is up and reachable"},
+		{refused, FromQuorumURL, ""},
+		{closed, FromURL, "if the server requires TLS, use rediss://"},
+		{closed, FromQuorumURL, "if the server requires TLS, use redlocks://"},
+		{closed, FromClient, "if the server requires TLS, set TLSConfig"},
+		{redis.ErrPoolTimeout, FromURL, "check the server's load or raise the timeout"},
+	} {
+		if _, got, _ := strings.Cut(Classify(c.err, c.src).Error(), "; "); got != c.want {
+			t.Errorf("remedy for %v from source %d = %q, want %q", c.err, c.src, got, c.want)
+		}
+	}
+}
