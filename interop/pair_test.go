@@ -147,7 +147,7 @@ func (p pair) awaitRequest(script bool, ms ...*redistest.Monitor) {
 
 // countRequests counts the commands on the lock's key since m was last read.
 func (p pair) countRequests(script bool, m *redistest.Monitor) (n int) {
-	for _, c := range m.Seen() {
+	for _, c := range m.Commands() {
 		if c.From != "lua" && slices.Contains(c.Args, p.key) &&
 			(!script || strings.HasPrefix(strings.ToLower(c.Args[0]), "eval")) {
 			n++

@@ -64,7 +64,7 @@ func (p pair) remainingTTL() time.Duration {
 // published returns the channels on which releases were published since m was last
 // read.
 func (p pair) published(m *redistest.Monitor) (channels []string) {
-	for _, c := range m.Seen() {
+	for _, c := range m.Commands() {
 		if strings.EqualFold(c.Args[0], "publish") && strings.Contains(c.Args[1], p.key) {
 			channels = append(channels, c.Args[1])
 		}
@@ -193,7 +193,7 @@ func TestReentry(t *testing.T) {
 			}
 			leases, ctx = append(leases, l), l.Context()
 		}
-		m.Seen()
+		m.Commands()
 		for i, l := range slices.Backward(leases) {
 			p.mustBeBusy(p.d)
 			if err := l.Unlock(); err != nil {

@@ -34,7 +34,7 @@ func TestRedisMajorityLosesData(t *testing.T) {
 
 				loseData := []func(){q.servers[0].Kill, q.servers[1].Kill}
 				if how == "power loss" {
-					loseData = []func(){q.servers[0].Synced(), q.servers[1].Synced()}
+					loseData = []func(){q.servers[0].Checkpoint(), q.servers[1].Checkpoint()}
 				}
 				links[2].Refuse()
 				first := q.lock(holder, "n", opts)

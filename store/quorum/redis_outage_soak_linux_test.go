@@ -16,14 +16,14 @@ func TestRedisMinorityPartitioned(t *testing.T) {
 	if !redistest.Isolated(t) {
 		return
 	}
-	redistest.Network(t)
+	redistest.SetUpLoopback(t)
 	q := newRedisQuorum(t, 5, time.Hour, redistest.Spec{})
 	c, other := q.client(clientConfig{}), q.client(clientConfig{})
 	opts := &holdfast.MutexOptions{TTL: 10 * time.Minute}
 	q.unlock(q.lock(c, "first", opts))
 	q.unlock(q.lock(other, "first", opts))
 	for _, s := range q.pickTwo() {
-		s.CutOff(t)
+		s.Blackhole(t)
 	}
 	q.alternate(c, other, 50, opts)
 }

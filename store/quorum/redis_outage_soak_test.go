@@ -21,7 +21,7 @@ import (
 // redisOutages are the ways in which a server can be unavailable.
 var redisOutages = map[string]func(*redistest.Server){
 	"killed":  (*redistest.Server).Kill,
-	"stopped": (*redistest.Server).Stop,
+	"stopped": (*redistest.Server).Freeze,
 }
 
 // With two of five servers down, locks are acquired, extended and released without
@@ -75,7 +75,7 @@ func TestRedisMajorityDown(t *testing.T) {
 				if name == "killed" {
 					s.Restart()
 				} else {
-					s.Cont()
+					s.Thaw()
 				}
 			}
 			testutil.Eventually(q, "locks are granted again", func() bool {

@@ -42,7 +42,7 @@ func TestPythonPeersAreWoken(t *testing.T) {
 	} {
 		releaseOne(t, s.Addr(), parameters, "a:b")
 		var got []string
-		for _, c := range m.Seen() {
+		for _, c := range m.Commands() {
 			if command := strings.Join(c.Args, " "); strings.Contains(command, "lock-signal:") {
 				got = append(got, command)
 			}

@@ -104,9 +104,9 @@ func TestB101Resharding(t *testing.T) {
 		for _, step := range steps {
 			switch step {
 			case "TRYAGAIN":
-				m.Keys(e.redis.key(tag + step)) // migrate the lock but not its token counter
+				m.MigrateKeys(e.redis.key(tag + step)) // migrate the lock but not its token counter
 			case "ASK":
-				m.Keys()
+				m.MigrateKeys()
 			case "MOVED":
 				m.Finish()
 			}

@@ -97,7 +97,7 @@ func TestB159UnavailableDiffersFromHeld(t *testing.T) {
 	inOwnRedis(t, "command redis", redistest.Spec{}, func(e *env) {
 		e.client().lock("k", e.ttl(60))
 		e.run("--no-wait", "k", "--", "touch", e.file("started")).wantExit(e.sec(20), 75)
-		e.redis.Stop()
+		e.redis.Freeze()
 		unresponsive := e.run("--no-wait", "free", "--", "touch", e.file("started"))
 		unresponsive.wantExit(e.sec(60), 69)
 		e.redis.Kill()

@@ -32,7 +32,7 @@ func TestMain(m *testing.M) {
 		_ = flag.Set("test.parallel", "16")
 		buildProgram() // build first, so that the compiler does not slow the timed tests
 	}
-	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction(redistest.Attendant), goleak.Cleanup(func(code int) {
+	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction(redistest.ProcessGoroutine), goleak.Cleanup(func(code int) {
 		removeProgram()
 		os.Exit(code)
 	}))

@@ -73,7 +73,7 @@ func (c *client) withLostReply(m drivertest.Method, name string, f func()) {
 		return
 	}
 	key := c.env.redis.key(name)
-	c.link.Record()
+	c.link.ClearHistory()
 	c.link.DropReplies(key)
 	done := make(chan struct{})
 	go func() {

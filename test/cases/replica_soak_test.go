@@ -54,10 +54,10 @@ func TestB111FailoverLosesTheLock(t *testing.T) {
 	inSentinel(t, redisstore.Options{}, func(e *env, g *redistest.Group) {
 		a, b := e.client(), e.client()
 		master := g.Master()
-		g.Cut(master)
+		g.DisconnectReplicas(master)
 		la := a.lock("k", e.ttl(60))
 		master.Kill()
-		e.redis.Server = g.Successor(master)
+		e.redis.Server = g.WaitFailover(master)
 		lb := b.lock("k", e.ttl(60))
 		if lb.Token() <= la.Token() {
 			e.Errorf("the second holder has token %d, the first %d", lb.Token(), la.Token())
@@ -76,7 +76,7 @@ func TestB113NoReplicaAcknowledges(t *testing.T) {
 	o := redisstore.Options{Replicas: 1, ReplicasTimeout: 20 * time.Millisecond}
 	inSentinel(t, o, func(e *env, g *redistest.Group) {
 		a := e.client()
-		g.Cut(g.Master())
+		g.DisconnectReplicas(g.Master())
 		_, err := a.Mutex("k", e.ttl(60)).TryLock(context.Background())
 		e.wantErr(err, holdfast.ErrNotReplicated)
 		e.eventually(e.sec(5), "the hold is released in the background", func() bool { return !e.held("k") })

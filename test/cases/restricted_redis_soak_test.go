@@ -73,7 +73,7 @@ func TestB105CommandsRefusedInScripts(t *testing.T) {
 func (e *env) checkLateDuplicateAcquires() {
 	e.Helper()
 	a := e.linkedClient()
-	a.link.Record()
+	a.link.ClearHistory()
 	a.lock("late", e.noRenew(8))
 	e.remove("late")
 	e.sleep(e.sec(4)) // the request's deadline is a third of the TTL

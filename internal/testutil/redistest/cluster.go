@@ -31,7 +31,7 @@ const (
 
 // StartCluster starts a cluster for one test and waits until it accepts writes,
 // which Redis delays by about two seconds. Even on a busy machine, no automatic
-// failover happens before a call of Watch.
+// failover happens before a call of EnableFailover.
 func StartCluster(tb testing.TB, spec Spec) *Cluster {
 	tb.Helper()
 	testutil.NeedCommand(tb, "redis-server")
@@ -167,9 +167,9 @@ func (c *Cluster) kill() {
 	}
 }
 
-// Watch makes the cluster mark a node as down after one second without a reply.
-// A master that is down is replaced one or two seconds later.
-func (c *Cluster) Watch() {
+// EnableFailover makes the cluster mark a node as down after one second without
+// a reply. A master that is down is replaced one or two seconds later.
+func (c *Cluster) EnableFailover() {
 	c.tb.Helper()
 	for _, s := range c.Nodes {
 		if s.proc.isRunning() {
@@ -178,9 +178,9 @@ func (c *Cluster) Watch() {
 	}
 }
 
-// Settle waits until every running node reports that the cluster accepts writes,
-// and every replica is in sync.
-func (c *Cluster) Settle() {
+// WaitReady waits until every running node reports that the cluster accepts
+// writes, and every replica is in sync.
+func (c *Cluster) WaitReady() {
 	c.tb.Helper()
 	if err := c.waitReady(); err != nil {
 		c.tb.Fatal(err)
@@ -311,7 +311,7 @@ func (c *Cluster) Promote(replica *Server) {
 	}); err != nil {
 		c.tb.Fatal(err)
 	}
-	c.Settle()
+	c.WaitReady()
 }
 
 // isMaster reports whether CLUSTER NODES output lists id as a master with slots.

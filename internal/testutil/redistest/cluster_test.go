@@ -20,14 +20,14 @@ func TestCluster(t *testing.T) {
 		to = c.Nodes[1]
 	}
 	m := c.StartMove(key, to)
-	m.Keys(key)
+	m.MigrateKeys(key)
 	if _, err := old.TryDo("GET", key); err == nil {
 		t.Error("the old master still serves a migrated key")
 	}
 	if got := old.Do("GET", sameSlotKey); got != "v" {
 		t.Errorf("GET of a key that was not migrated = %v, want v", got)
 	}
-	m.Keys()
+	m.MigrateKeys()
 	m.Finish()
 	for _, k := range []string{key, sameSlotKey} {
 		if got := to.Do("GET", k); got != "v" {

@@ -48,18 +48,18 @@ func Isolated(t *testing.T) bool {
 	return false
 }
 
-// Network brings up the loopback interface and prepares the routing rules for
-// CutOff. Isolated must have returned true.
-func Network(t *testing.T) {
+// SetUpLoopback brings up the loopback interface and prepares the routing rules
+// for Blackhole. Isolated must have returned true.
+func SetUpLoopback(t *testing.T) {
 	t.Helper()
 	runIP(t, "link set lo up")
-	runIP(t, "rule add pref 100 lookup local") // evaluated after the rules that CutOff adds
+	runIP(t, "rule add pref 100 lookup local") // evaluated after the rules that Blackhole adds
 	runIP(t, "rule del pref 0")
 }
 
-// CutOff drops all packets to and from the server, including those of
-// established connections. Network must have been called.
-func (s *Server) CutOff(t *testing.T) {
+// Blackhole drops all packets to and from the server, including those of
+// established connections. SetUpLoopback must have been called.
+func (s *Server) Blackhole(t *testing.T) {
 	t.Helper()
 	_, port := s.hostPort()
 	runIP(t, "rule add pref 10 ipproto tcp sport "+port+" blackhole")

@@ -36,8 +36,8 @@ type Link struct {
 	requestFault fault
 	replyFault   fault
 	conns        map[*linkConn]bool
-	history      []*request // requests received since Record
-	dropped      []string   // replies dropped since Record
+	history      []*request // requests received since ClearHistory
+	dropped      []string   // replies dropped since ClearHistory
 	wg           sync.WaitGroup
 }
 
@@ -111,20 +111,20 @@ func (l *Link) DropReplies(patterns ...string) {
 	l.update(func() { l.setReplyFault(modeDrop, patterns) })
 }
 
-// HoldRequests buffers data from clients until Let is called.
+// HoldRequests buffers data from clients until Resume is called.
 func (l *Link) HoldRequests(patterns ...string) {
 	l.update(func() { l.setRequestFault(modeHold, patterns) })
 }
 
-// HoldReplies buffers data from the server until Let is called.
+// HoldReplies buffers data from the server until Resume is called.
 func (l *Link) HoldReplies(patterns ...string) {
 	l.update(func() { l.setReplyFault(modeHold, patterns) })
 }
 
-// Let clears the Drop and Hold faults and delivers each connection's buffered
+// Resume clears the Drop and Hold faults and delivers each connection's buffered
 // data in order, even if the client has disconnected. A stream that has already
 // lost data stays blocked; see Heal.
-func (l *Link) Let() {
+func (l *Link) Resume() {
 	l.update(func() {
 		l.setRequestFault(modeForward, nil)
 		l.setReplyFault(modeForward, nil)
@@ -135,7 +135,7 @@ func (l *Link) Let() {
 // TCP stream cannot continue after a gap.
 func (l *Link) Heal() {
 	l.Accept()
-	l.Let()
+	l.Resume()
 	l.update(func() {
 		l.delay = 0
 		for lc := range l.conns {

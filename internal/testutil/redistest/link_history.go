@@ -16,9 +16,9 @@ type request struct {
 	replied bool // the server sent data after this request was delivered
 }
 
-// Record clears the link's history of requests and dropped replies. A link
+// ClearHistory clears the link's history of requests and dropped replies. A link
 // records from the time it is created.
-func (l *Link) Record() { l.update(func() { l.history, l.dropped = nil, nil }) }
+func (l *Link) ClearHistory() { l.update(func() { l.history, l.dropped = nil, nil }) }
 
 // Requests returns the recorded requests that contain match, in wire format.
 func (l *Link) Requests(match string) []string {
@@ -48,8 +48,8 @@ func (l *Link) WaitReply(tb testing.TB, match string) {
 	l.await(tb, match, func() bool { return l.hasRequest(match, func(r *request) bool { return r.replied }) })
 }
 
-// WaitLoss waits until the link has dropped a reply that contains match.
-func (l *Link) WaitLoss(tb testing.TB, match string) {
+// WaitDroppedReply waits until the link has dropped a reply that contains match.
+func (l *Link) WaitDroppedReply(tb testing.TB, match string) {
 	tb.Helper()
 	l.await(tb, match, func() bool {
 		return slices.ContainsFunc(l.dropped, func(text string) bool { return strings.Contains(text, match) })

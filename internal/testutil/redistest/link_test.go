@@ -137,7 +137,7 @@ func TestDropReplies(t *testing.T) {
 		t.Errorf("a SET whose reply is dropped was not executed: %v", got)
 	}
 	expectNoReply(t, c)
-	l.Let()
+	l.Resume()
 	send(t, c, "PING")
 	expectNoReply(t, c) // a stream stays blocked once it has lost data
 	l.Heal()
@@ -197,7 +197,7 @@ func TestHoldRequests(t *testing.T) {
 		t.Error("a held request got a reply")
 	case <-time.After(quietPeriod):
 	}
-	l.Let()
+	l.Resume()
 	<-replied
 	testutil.Eventually(t, "the disconnected client's SET has run", func() bool { return s.Do("GET", "k") == "a" })
 	testutil.Eventually(t, "both APPENDs have run in order", func() bool { return s.Do("GET", "j") == "12" })
@@ -213,9 +213,9 @@ func TestHoldReplies(t *testing.T) {
 		t.Errorf("a SET whose reply is held was not executed: %v", got)
 	}
 	expectNoReply(t, c)
-	l.Let()
+	l.Resume()
 	if got := mustReadLine(t, c); got != "+OK" {
-		t.Errorf("after Let: %q", got)
+		t.Errorf("after Resume: %q", got)
 	}
 }
 
@@ -223,7 +223,7 @@ func TestReplay(t *testing.T) {
 	s, l := startWithLink(t)
 	c := dial(t, "tcp", l.Addr())
 	roundTrip(t, c, "INCR early")
-	l.Record()
+	l.ClearHistory()
 	roundTrip(t, c, "INCR n")
 	roundTrip(t, c, "GET n")
 	roundTrip(t, c, "INCR n")

@@ -38,9 +38,9 @@ func (s *Server) Monitor() *Monitor {
 	return &Monitor{s.tb, s, c}
 }
 
-// Seen returns the commands executed since the previous call, or since the
+// Commands returns the commands executed since the previous call, or since the
 // monitor started. It includes commands sent with Do and omits AUTH.
-func (m *Monitor) Seen() []Command {
+func (m *Monitor) Commands() []Command {
 	m.tb.Helper()
 	mark := rand.Text()
 	m.server.Do("ECHO", mark)

@@ -30,7 +30,7 @@ func TestKilledParent(t *testing.T) {
 	if os.Getenv(childEnv) != "" {
 		shared, own := redistest.Shared(t), redistest.Start(t, redistest.Spec{Clock: true})
 		stopped := redistest.Start(t, redistest.Spec{})
-		stopped.Stop()
+		stopped.Freeze()
 		fmt.Println("servers", shared.Pid(), own.Pid(), stopped.Pid())
 		select {}
 	}

@@ -8,10 +8,10 @@ import (
 	"strings"
 )
 
-// Synced records the current size of the append-only files. The returned
+// Checkpoint records the current size of the append-only files. The returned
 // function simulates a power loss: it kills the server and discards all later
 // writes, as if they had not been synced. It requires Spec.AOF.
-func (s *Server) Synced() (powerLoss func()) {
+func (s *Server) Checkpoint() (powerLoss func()) {
 	s.tb.Helper()
 	sizes, err := s.aofSizes()
 	if err != nil {

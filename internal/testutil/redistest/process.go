@@ -21,10 +21,10 @@ func startProcess(cmd *exec.Cmd) (*process, error) {
 	return p, <-started
 }
 
-// Attendant names the goroutine that waits for a server process, for use with
-// goleak.IgnoreAnyFunction. The goroutine of a shared server outlives every
+// ProcessGoroutine names the goroutine that waits for a server process, for use
+// with goleak.IgnoreAnyFunction. The goroutine of a shared server outlives every
 // test.
-const Attendant = "github.com/holdfast-go/holdfast/internal/testutil/redistest.(*process).run"
+const ProcessGoroutine = "github.com/holdfast-go/holdfast/internal/testutil/redistest.(*process).run"
 
 func (p *process) run(started chan<- error) {
 	runtime.LockOSThread()

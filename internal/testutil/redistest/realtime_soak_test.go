@@ -25,7 +25,7 @@ func TestGroup(t *testing.T) {
 			first.Do("SET", "k", 1)
 			first.Do("WAIT", 2, 0)
 			first.Kill()
-			second := g.Successor(first)
+			second := g.WaitFailover(first)
 			if got := second.Do("GET", "k"); got != "1" {
 				t.Errorf("GET k after the master was killed = %v, want 1", got)
 			}
@@ -42,10 +42,10 @@ func TestGroup(t *testing.T) {
 func TestGroupPartition(t *testing.T) {
 	g := redistest.StartGroup(t, redistest.Spec{})
 	old := g.Master()
-	g.Cut(old)
+	g.DisconnectReplicas(old)
 	old.Do("SET", "k", "lost")
-	g.Part(old)
-	promoted := g.Successor(old)
+	g.Partition(old)
+	promoted := g.WaitFailover(old)
 	old.Do("SET", "k", "lost too")
 	if got := promoted.Do("GET", "k"); got != nil {
 		t.Errorf("GET k on the new master = %v, want nil", got)
@@ -70,11 +70,11 @@ func TestClusterFailover(t *testing.T) {
 		t.Error("the replica was not promoted with its data")
 	}
 	first.Restart()
-	c.Settle()
+	c.WaitReady()
 	if c.Replica(second).Addr() != first.Addr() {
 		t.Error("the old master has not become a replica")
 	}
-	c.Watch()
+	c.EnableFailover()
 	second.Kill() // first takes over automatically
 	if c.Master(key).Addr() != first.Addr() {
 		t.Error("the killed master was not replaced")

@@ -42,8 +42,8 @@ const (
 // noMaster is the value of Server.replicaOf for the initial master.
 const noMaster = "nobody"
 
-// Replicas and sentinels authenticate as separate ACL users, so that Cut and
-// Part can lock them out.
+// Replicas and sentinels authenticate as separate ACL users, so that
+// DisconnectReplicas and Partition can lock them out.
 const (
 	replicaUser  = "redistest-replica"
 	sentinelUser = "redistest-sentinel"
@@ -51,8 +51,8 @@ const (
 
 // StartGroup starts a group for one test. Spec.Password applies to the sentinels
 // too. On return, the replicas are in sync and the sentinels know each other.
-// Even on a busy machine, no failover happens before a call of Watch, Successor
-// or Failover.
+// Even on a busy machine, no failover happens before a call of EnableFailover,
+// WaitFailover or Failover.
 func StartGroup(tb testing.TB, spec Spec) *Group {
 	tb.Helper()
 	testutil.NeedCommand(tb, "redis-server")
@@ -253,18 +253,18 @@ func (g *Group) Master() *Server {
 	return found
 }
 
-// Successor enables automatic failover until the sentinels have replaced the
+// WaitFailover enables automatic failover until the sentinels have replaced the
 // given master. It returns the new master once that accepts writes.
-func (g *Group) Successor(old *Server) *Server {
+func (g *Group) WaitFailover(old *Server) *Server {
 	g.tb.Helper()
-	g.Watch()
+	g.EnableFailover()
 	defer g.setDownAfter(downAfterLong)
 	return g.waitNewMaster(old, func() {})
 }
 
-// Watch makes the sentinels mark a server or sentinel as down after two seconds
-// without a reply, and replace a master that is down.
-func (g *Group) Watch() {
+// EnableFailover makes the sentinels mark a server or sentinel as down after two
+// seconds without a reply, and replace a master that is down.
+func (g *Group) EnableFailover() {
 	g.tb.Helper()
 	g.setDownAfter(downAfterShort)
 }
@@ -307,26 +307,26 @@ func (g *Group) Rejoin(s *Server) {
 	g.tb.Helper()
 	s.replicaOf = g.Master().addr
 	s.Restart()
-	g.Settle()
+	g.WaitReady()
 }
 
-// Cut disconnects the replicas of s until Heal is called. Later writes to s are
-// lost in a failover.
-func (g *Group) Cut(s *Server) {
+// DisconnectReplicas disconnects the replicas of s until Heal is called. Later
+// writes to s are lost in a failover.
+func (g *Group) DisconnectReplicas(s *Server) {
 	g.tb.Helper()
 	s.lockOut(replicaUser)
 }
 
-// Part disconnects both the replicas and the sentinels from s. The sentinels can
-// then replace s while it continues to serve clients.
-func (g *Group) Part(s *Server) {
+// Partition disconnects both the replicas and the sentinels from s. The
+// sentinels can then replace s while it continues to serve clients.
+func (g *Group) Partition(s *Server) {
 	g.tb.Helper()
 	s.lockOut(replicaUser)
 	s.lockOut(sentinelUser)
 }
 
-// Heal undoes Cut and Part. The sentinels take about ten seconds to demote a
-// master that was replaced.
+// Heal undoes DisconnectReplicas and Partition. The sentinels take about ten
+// seconds to demote a master that was replaced.
 func (g *Group) Heal(s *Server) {
 	g.tb.Helper()
 	s.Do("ACL", "SETUSER", replicaUser, "+@all")
@@ -342,9 +342,9 @@ func (s *Server) lockOut(user string) {
 	s.Do("CLIENT", "KILL", "USER", user)
 }
 
-// Settle waits until every running replica is in sync and acknowledges its
+// WaitReady waits until every running replica is in sync and acknowledges its
 // master's writes.
-func (g *Group) Settle() {
+func (g *Group) WaitReady() {
 	g.tb.Helper()
 	if err := g.waitReady(); err != nil {
 		g.tb.Fatal(err)

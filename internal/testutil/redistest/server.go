@@ -101,17 +101,17 @@ func (s *Server) Wipe() {
 	}
 }
 
-// Stop suspends the server with SIGSTOP. The kernel still accepts connections on
-// its port.
-func (s *Server) Stop() {
+// Freeze suspends the server with SIGSTOP. The kernel still accepts connections
+// on its port.
+func (s *Server) Freeze() {
 	s.tb.Helper()
 	if err := s.proc.freeze(); err != nil {
 		s.tb.Fatal(err)
 	}
 }
 
-// Cont resumes a server after Stop.
-func (s *Server) Cont() {
+// Thaw resumes a server after Freeze.
+func (s *Server) Thaw() {
 	s.tb.Helper()
 	if err := s.proc.thaw(); err != nil {
 		s.tb.Fatal(err)

@@ -81,7 +81,7 @@ func TestSkew(t *testing.T) {
 
 func TestFrozenServer(t *testing.T) {
 	s := redistest.Start(t, redistest.Spec{})
-	s.Stop()
+	s.Freeze()
 	c, err := net.Dial("tcp", s.Addr())
 	if err != nil {
 		t.Fatalf("Dial to a frozen server: %v", err)
@@ -97,11 +97,11 @@ func TestFrozenServer(t *testing.T) {
 		t.Fatalf("a frozen server replied: %v", err)
 	case <-time.After(100 * time.Millisecond):
 	}
-	s.Cont()
+	s.Thaw()
 	if err := <-replied; err != nil {
 		t.Errorf("PING after resuming the server: %v", err)
 	}
-	s.Stop() // cleanup must also kill a frozen server
+	s.Freeze() // cleanup must also kill a frozen server
 }
 
 func TestSpec(t *testing.T) {

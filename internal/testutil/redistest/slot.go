@@ -13,7 +13,7 @@ type Move struct {
 func (c *Cluster) Move(key any, to *Server) {
 	c.tb.Helper()
 	m := c.StartMove(key, to)
-	m.Keys()
+	m.MigrateKeys()
 	m.Finish()
 }
 
@@ -26,8 +26,9 @@ func (c *Cluster) StartMove(key any, to *Server) *Move {
 	return m
 }
 
-// Keys migrates the given keys, or all keys of the slot if none are given.
-func (m *Move) Keys(keys ...any) {
+// MigrateKeys migrates the given keys, or all keys of the slot if none are
+// given.
+func (m *Move) MigrateKeys(keys ...any) {
 	m.c.tb.Helper()
 	all := len(keys) == 0
 	if all {
@@ -38,7 +39,7 @@ func (m *Move) Keys(keys ...any) {
 	}
 	m.migrate(keys)
 	if all { // clients may have added keys meanwhile
-		m.Keys()
+		m.MigrateKeys()
 	}
 }
 

@@ -55,7 +55,7 @@ func TestMonitor(t *testing.T) {
 	s.Do("EVAL", "return redis.call('GET', KEYS[1])", 1, "\x00\r\né")
 	var seen [][]string
 	from := map[string]string{}
-	for _, c := range m.Seen() {
+	for _, c := range m.Commands() {
 		seen = append(seen, c.Args)
 		from[c.Args[0]] = c.From
 	}
@@ -70,7 +70,7 @@ func TestMonitor(t *testing.T) {
 	if from["SET"] != c.LocalAddr().String() || from["GET"] != "lua" {
 		t.Errorf("command sources = %v, want the client for SET and lua for GET", from)
 	}
-	if again := m.Seen(); len(again) != 0 {
+	if again := m.Commands(); len(again) != 0 {
 		t.Errorf("the second call returned %v, want no commands", again)
 	}
 }

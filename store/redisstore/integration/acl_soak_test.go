@@ -399,7 +399,7 @@ func testClusterWithoutPermission(t *testing.T, shared *redistest.Cluster, perm 
 	testutil.Eventually(ce, "the waiter subscribes or is denied", func() bool { return refused() || subscribers() == 1 })
 	_ = ce.holder(b, "k")
 	m := ce.cluster.StartMove(ce.prefix, ce.otherMaster(ce.prefix))
-	m.Keys()
+	m.MigrateKeys()
 	if err := l.Unlock(); err != nil && perm != "+asking" {
 		t.Error(err)
 	}
@@ -410,7 +410,7 @@ func testClusterWithoutPermission(t *testing.T, shared *redistest.Cluster, perm 
 	}
 	testutil.Eventually(ce, "the waiter unsubscribes or is denied", func() bool { return refused() || subscribers() == 0 })
 	cancel()
-	m.Keys()
+	m.MigrateKeys()
 	m.Finish()
 	testutil.Eventually(ce, "the waiter unsubscribes or is denied", func() bool { return refused() || subscribers() == 0 })
 	got := clusterDenials(ce.cluster, user)

@@ -126,7 +126,7 @@ func TestBatchDeadlines(t *testing.T) {
 	e.link.HoldReplies("long-ttl", "short-ttl") // forwards the replies to the first calls
 	first.Wait()
 	shortCalls.Wait()
-	e.link.Let()
+	e.link.Resume()
 	e.must(testutil.Receive(e, "TryLock", longCall))
 }
 
@@ -147,7 +147,7 @@ func TestRenewalBypassesQueue(t *testing.T) {
 	if err := held.Extend(t.Context(), time.Hour); err != nil {
 		t.Errorf("Extend behind stuck requests: %v", err)
 	}
-	e.link.Let()
+	e.link.Resume()
 	stuck.Wait()
 }
 

@@ -63,7 +63,7 @@ func TestClusterTLS(t *testing.T) {
 // replaces a dead master. It includes a default go-redis client, which by itself reloads
 // the slot map only once a minute.
 func TestClusterMasterFails(t *testing.T) {
-	for name, fail := range map[string]func(*redistest.Server){"killed": (*redistest.Server).Kill, "stopped": (*redistest.Server).Stop} {
+	for name, fail := range map[string]func(*redistest.Server){"killed": (*redistest.Server).Kill, "stopped": (*redistest.Server).Freeze} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			testClusterMasterFails(t, fail)
@@ -84,7 +84,7 @@ func testClusterMasterFails(t *testing.T, fail func(*redistest.Server)) {
 		}
 	}
 	master.Do("WAIT", 1, 0)
-	c.Watch()
+	c.EnableFailover()
 	fail(master)
 	var wg sync.WaitGroup
 	for _, check := range checks {
@@ -153,7 +153,7 @@ func TestClusterNodeHangs(t *testing.T) {
 		holds = append(holds, g.Hold)
 	}
 
-	c.Nodes[0].Stop()
+	c.Nodes[0].Freeze()
 	renewed := make(chan int, 2)
 	go store.Renew(t.Context(), holds, func(i int, _ driver.Validity, _ error) { renewed <- i })
 	if i := <-renewed; i != 1 {
@@ -179,7 +179,7 @@ func TestClusterNodeHangs(t *testing.T) {
 		cancel()
 		defer stuck.Wait()
 	}
-	c.Nodes[0].Cont()
+	c.Nodes[0].Thaw()
 }
 
 // TestClusterRenewalCost checks that renewal takes one round trip per node and 500

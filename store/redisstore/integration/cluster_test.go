@@ -58,10 +58,10 @@ func TestClusterRedirects(t *testing.T) {
 		ce.checkIncreasing(l.Token(), ce.nextToken(b, name))
 	}
 	m := c.StartMove(ce.prefix, ce.otherMaster(ce.prefix))
-	m.Keys()
+	m.MigrateKeys()
 	handOver("ask", ask)
 	ce.nextToken(a, "new")
-	m.Keys()
+	m.MigrateKeys()
 	m.Finish()
 	handOver("moved", moved)
 }
@@ -110,7 +110,7 @@ func TestStaleAskRedirect(t *testing.T) {
 			c.Do("HSET", ce.key("k"), "holder:1", 1)
 			source, target := c.Master(ce.prefix), ce.otherMaster(ce.prefix)
 			move := c.StartMove(ce.prefix, target)
-			move.Keys()
+			move.MigrateKeys()
 			result := async(func() error {
 				_, err := store.Try(t.Context(), driver.Request{Name: "k", Kind: driver.Mutex, Owner: "late:1", TTL: time.Hour})
 				return err

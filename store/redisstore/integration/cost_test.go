@@ -20,7 +20,7 @@ func newMonitoredEnv(t *testing.T, layout redisstore.Layout) (*testEnv, *rediste
 // sentCommands returns the names of the commands that clients have sent since the
 // previous call. A registry write is reported as "record".
 func sentCommands(m *redistest.Monitor) (commands []string) {
-	for _, c := range m.Seen() {
+	for _, c := range m.Commands() {
 		name := strings.ToLower(c.Args[0])
 		switch {
 		case c.From == "lua":

@@ -54,7 +54,7 @@ func TestDoctorCluster(t *testing.T) {
 	if f := e.finding(e.newStore(), "cluster"); f.Severity != driver.Critical || f.Settings[0].Line != "redis+cluster://"+e.Addr() {
 		t.Errorf("finding for a single-server URL = %+v, want Critical with a cluster URL", f)
 	}
-	c.Watch()
+	c.EnableFailover()
 	c.Replica(master).Kill() // prevent a failover
 	master.Kill()
 	if got := nodesReporting("server", "the server does not respond"); !slices.Contains(got, master.Addr()) {
@@ -90,7 +90,7 @@ func TestDoctorSentinels(t *testing.T) {
 		got := find()
 		return len(got) == 1 && got[""] == "fine: all respond, and there are enough for a failover"
 	})
-	g.Watch()
+	g.EnableFailover()
 	g.Sentinels[0].Kill()
 	if got := find()[g.Sentinels[0].Addr()]; !strings.HasPrefix(got, "warning: the sentinel does not respond") {
 		t.Errorf("finding for the dead sentinel = %q, want a warning", got)

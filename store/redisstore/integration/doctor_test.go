@@ -294,11 +294,11 @@ func TestDoctorUnreachable(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer store.Close(context.Background())
-	e.Stop()
+	e.Freeze()
 	if _, err := store.Diagnose(t.Context()); err == nil {
 		t.Error("Diagnose succeeded on a frozen server")
 	}
-	e.Cont()
+	e.Thaw()
 	e.Kill()
 	if _, err := store.Diagnose(t.Context()); err == nil {
 		t.Error("Diagnose succeeded on a dead server")

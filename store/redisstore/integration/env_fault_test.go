@@ -82,7 +82,7 @@ func newFaultEnv(t *testing.T, cfg faultConfig) *faultEnv {
 	if !cfg.registry {
 		testhook.PauseRegistry(e.store)
 	}
-	e.link.Record()
+	e.link.ClearHistory()
 	return e
 }
 

@@ -45,11 +45,11 @@ func TestTokensAfterFailback(t *testing.T) {
 	other := openURL(t, b.URL())
 	e.nextToken(other, "k")
 	b.Do("WAIT", 1, 0)
-	a.Stop() // a misses the next grant
+	a.Freeze() // a misses the next grant
 	b.Do("CLIENT", "KILL", "TYPE", "replica")
 	interim := e.nextToken(other, "k")
 	b.Kill()
-	a.Cont()
+	a.Thaw()
 	replicaOf(a, nil)
 	testhook.AgeLastReply(store, 3*time.Second)
 	if token := e.nextToken(idle, "k"); token <= interim {
@@ -92,7 +92,7 @@ func TestRenewDuringMasterCheck(t *testing.T) {
 	defer c.Close(canceledContext())
 	l := e.lock(c, "k", longTTL)
 	_ = c.Ping(canceledContext()) // a failed request makes the client check the master again
-	link.Record()
+	link.ClearHistory()
 	link.HoldReplies("replication")
 	other := async(func() error { _, err := c.Mutex("other", longTTL).TryLock(t.Context()); return err })
 	link.WaitRequest(t, "replication")
@@ -104,7 +104,7 @@ func TestRenewDuringMasterCheck(t *testing.T) {
 		t.Fatalf("TryLock returned %v, want it blocked on the master check", err)
 	default:
 	}
-	link.Let()
+	link.Resume()
 	if err := <-other; err != nil {
 		t.Error(err)
 	}

@@ -42,12 +42,12 @@ func TestFailoverUnderLoad(t *testing.T) {
 				// From here on the master's grants are not replicated, and with
 				// replicas=1 they fail. A client that connects directly does not learn
 				// of the failover.
-				g.Cut(master)
+				g.DisconnectReplicas(master)
 				direct := openURL(t, "redis://"+master.Addr()+parameters)
 				resumeUnreplicated := w.pauseHolder(direct, 0, holdfast.MutexOptions{TTL: 10 * waitTimeout}, holdfast.ErrNotReplicated)
 				slowest = max(slowest, w.waitProgress("after the master is killed", func() {
 					master.Kill()
-					g.Successor(master)
+					g.WaitFailover(master)
 				}))
 				resumeUnreplicated()
 				resumePaused()

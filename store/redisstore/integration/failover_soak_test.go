@@ -60,7 +60,7 @@ func TestB119FailoverWithLiveMaster(t *testing.T) {
 			e.waitSubscribed(e.channel("k"))
 			e.Do("WAIT", 2, 0)
 			promoted := g.Failover()
-			g.Part(e.Server) // a demotion by the sentinels would close the waiter's connection
+			g.Partition(e.Server) // a demotion by the sentinels would close the waiter's connection
 			testutil.Eventually(e, "the holder's requests reach the new master", func() bool {
 				l, err := holder.Mutex("other", o).TryLock(t.Context())
 				if err != nil {
@@ -151,7 +151,7 @@ func TestSentinelFailover(t *testing.T) {
 				t.Fatal(err)
 			}
 			first.Kill()
-			g.Successor(first)
+			g.WaitFailover(first)
 			if err := cycle("after"); err != nil {
 				t.Error(err)
 			}
@@ -187,12 +187,12 @@ func TestOldMasterResumes(t *testing.T) {
 	}
 	before := lockAll("before")
 	old.Do("WAIT", 2, 0)
-	old.Stop()
-	promoted := g.Successor(old)
+	old.Freeze()
+	promoted := g.WaitFailover(old)
 	if err := before[0].Unlock(); err != nil { // the client detects the failover here
 		t.Log(err)
 	}
-	old.Cont()
+	old.Thaw()
 	lockAll("after")
 	for i := range locks {
 		if promoted.Do("EXISTS", fmt.Sprint("after", i)) != int64(1) {
@@ -208,14 +208,14 @@ func TestFrozenSentinel(t *testing.T) {
 	g := redistest.StartGroup(t, redistest.Spec{})
 	c := openURL(t, g.URL()+"?timeout=2s")
 	for _, s := range g.Sentinels {
-		s.Stop()
+		s.Freeze()
 		g.Servers[0].Do("CLIENT", "KILL", "TYPE", "normal") // forces a new master lookup
 		ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 		if err := c.Do(ctx, "k", noop); err != nil {
 			t.Error(err)
 		}
 		cancel()
-		s.Cont()
+		s.Thaw()
 	}
 }
 

@@ -73,12 +73,12 @@ func tokensAcrossPartition(t *testing.T, behind time.Duration, parameter string)
 	}
 	before = []int64{acquire(viaSentinel), acquire(direct)}
 	old.Do("WAIT", 2, 0)
-	g.Cut(old)
+	g.DisconnectReplicas(old)
 	for range 20 {
 		before = append(before, acquire(viaSentinel), acquire(direct))
 	}
 
-	g.Part(old)
+	g.Partition(old)
 	var wg sync.WaitGroup
 	done := make(chan struct{})
 	wg.Go(func() {
@@ -92,7 +92,7 @@ func tokensAcrossPartition(t *testing.T, behind time.Duration, parameter string)
 			}
 		}
 	})
-	promoted := g.Successor(old)
+	promoted := g.WaitFailover(old)
 	for range 5 {
 		after = append(after, acquire(openURL(t, g.URL()+"?"+parameter)), acquire(openURL(t, "redis://"+promoted.Addr()+"?"+parameter)))
 	}
@@ -112,11 +112,11 @@ func TestTokensAfterClusterFailover(t *testing.T) {
 	locks := openURL(t, "redis+cluster://"+master.Addr())
 	e := newEnv(t, master, "")
 	e.nextToken(locks, "k")
-	promoted.Stop()
+	promoted.Freeze()
 	master.Do("CLIENT", "KILL", "TYPE", "replica")
 	lost := e.nextToken(locks, "k")
 	master.Kill()
-	promoted.Cont()
+	promoted.Thaw()
 	c.Promote(promoted)
 	if token := e.nextToken(openURL(t, "redis+cluster://"+promoted.Addr()), "k"); token <= lost {
 		t.Errorf("token from the new master = %d, want more than the old master's %d", token, lost)

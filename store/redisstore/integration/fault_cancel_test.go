@@ -47,10 +47,10 @@ func TestFaultCancelAcquire(t *testing.T) {
 		delay.start(e.link, e.acquireSHA)
 		e.cancelAcquires(func(name string) { delay.wait(e.link, t, e.requestPattern(e.acquireSHA, name)) })
 		if delay.brief {
-			e.link.Let()
+			e.link.Resume()
 		}
 		e.closeClient()
-		e.link.Let()
+		e.link.Resume()
 		for name := range acquireCalls { // wait until the delayed requests have executed
 			e.link.WaitReply(t, e.requestPattern(e.acquireSHA, name))
 		}
@@ -79,10 +79,10 @@ func TestFaultCancelHandshake(t *testing.T) {
 			}
 		}
 		if delay.brief {
-			e.link.Let()
+			e.link.Resume()
 		}
 		e.closeClient()
-		e.link.Let()
+		e.link.Resume()
 		e.checkNoLeftovers()
 	})
 }
@@ -121,11 +121,11 @@ func TestFaultCancelWait(t *testing.T) {
 		delay.start(e.link, "subscribe")
 		e.cancelWait(func() { delay.wait(e.link, t, e.channel("Lock")) })
 		if delay.brief {
-			e.link.Let()
+			e.link.Resume()
 			e.waitUnsubscribed("Lock")
 		}
 		e.closeClient()
-		e.link.Let()
+		e.link.Resume()
 		e.unlock(l)
 		e.checkNoLeftovers()
 	})
@@ -185,11 +185,11 @@ func TestFaultCancelExtend(t *testing.T) {
 			}
 		}
 		if delay.brief {
-			e.link.Let()
+			e.link.Resume()
 		}
 		e.unlock(l)
 		e.closeClient()
-		e.link.Let()
+		e.link.Resume()
 		e.link.WaitReply(t, e.requestPattern(e.renewSHA, "Extend"))
 		e.link.WaitReply(t, e.requestPattern(e.renewSHA, "Do"))
 		e.checkNoLeftovers()
@@ -219,7 +219,7 @@ func TestFaultCancelStoreCalls(t *testing.T) {
 		},
 	} {
 		e.link.HoldReplies(e.key("k"))
-		e.link.Record()
+		e.link.ClearHistory()
 		ctx, cancel := context.WithCancel(t.Context())
 		call := async(func() error { return op(ctx) })
 		e.link.WaitRequest(t, e.key("k"))
@@ -227,7 +227,7 @@ func TestFaultCancelStoreCalls(t *testing.T) {
 		if err := testutil.Receive(e, name, call); !errors.Is(err, context.Canceled) {
 			t.Errorf("%s: %v, want %v", name, err, context.Canceled)
 		}
-		e.link.Let()
+		e.link.Resume()
 	}
 	e.unlock(l)
 }
@@ -258,7 +258,7 @@ func TestFaultCancelUnlock(t *testing.T) {
 		if err := testutil.Receive(e, "Unlock", unlocked); !errors.Is(err, holdfast.ErrUnavailable) {
 			t.Errorf("Unlock: %v, want %v", err, holdfast.ErrUnavailable)
 		}
-		e.link.Let()
+		e.link.Resume()
 		if err := unlockWithRetry(l); err != nil {
 			t.Errorf("Unlock again: %v", err)
 		}
@@ -314,7 +314,7 @@ func TestCancelDuringHello(t *testing.T) {
 	t.Parallel()
 	e := newFaultEnv(t, faultConfig{timeout: waitTimeout})
 	e.enableInlineRequests()
-	e.link.Record()
+	e.link.ClearHistory()
 	e.link.HoldReplies("hello", e.key("first"))
 	try := func(ctx context.Context, name string) <-chan error {
 		return async(func() error { _, err := e.client.Mutex(name, longTTL).TryLock(ctx); return err })
@@ -329,7 +329,7 @@ func TestCancelDuringHello(t *testing.T) {
 	if err := testutil.Receive(e, "TryLock", canceled); !errors.Is(err, context.Canceled) {
 		t.Errorf("canceled TryLock: %v, want %v", err, context.Canceled)
 	}
-	e.link.Let()
+	e.link.Resume()
 	for name, call := range map[string]<-chan error{"first": first, "uncanceled": uncanceled} {
 		if err := testutil.Receive(e, "TryLock", call); err != nil {
 			t.Errorf("%s: %v", name, err)

@@ -44,7 +44,7 @@ func TestFaultClose(t *testing.T) {
 			if err := mine.Unlock(); err == nil {
 				t.Error("Unlock succeeded after Close")
 			}
-			e.link.Let()
+			e.link.Resume()
 			e.unlock(theirs)
 			e.must(e.rdb.Close())
 			testutil.Eventually(e, "all connections are closed", func() bool { return e.link.Connections() == 0 })

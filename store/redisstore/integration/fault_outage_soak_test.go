@@ -28,8 +28,8 @@ var serverFailures = map[string]func(*faultEnv){
 		e.link.DropReplies()
 	},
 	"stopped": func(e *faultEnv) {
-		e.Stop()
-		e.Cleanup(e.Cont)
+		e.Freeze()
+		e.Cleanup(e.Thaw)
 	},
 	"paused": func(e *faultEnv) { e.Do("CLIENT", "PAUSE", time.Hour.Milliseconds(), "ALL") },
 }
@@ -70,7 +70,7 @@ type outage struct {
 var outages = map[string]outage{
 	"restart":     {func(e *faultEnv) { e.Kill() }, func(e *faultEnv) { e.Restart() }, false},
 	"half open":   {serverFailures["half open"], func(e *faultEnv) { e.link.Heal() }, false},
-	"stopped":     {func(e *faultEnv) { e.Stop() }, func(e *faultEnv) { e.Cont() }, false},
+	"stopped":     {func(e *faultEnv) { e.Freeze() }, func(e *faultEnv) { e.Thaw() }, false},
 	"PAUSE ALL":   {func(e *faultEnv) { e.Do("CLIENT", "PAUSE", 3500, "ALL") }, func(*faultEnv) {}, true},
 	"PAUSE WRITE": {func(e *faultEnv) { e.Do("CLIENT", "PAUSE", 3500, "WRITE") }, func(*faultEnv) {}, true},
 }

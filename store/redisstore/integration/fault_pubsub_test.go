@@ -40,7 +40,7 @@ func TestFaultSubscriptionLost(t *testing.T) {
 			e.unlock(l)
 		}, false},
 		"not restored": {func(*faultEnv) {}, func(e *faultEnv, l *holdfast.Lease) {
-			e.link.Record()
+			e.link.ClearHistory()
 			e.link.HoldRequests("subscribe")
 			e.link.Reset()
 			e.link.WaitRequest(e.T, "subscribe")
@@ -49,8 +49,8 @@ func TestFaultSubscriptionLost(t *testing.T) {
 		"half open": {func(*faultEnv) {}, func(e *faultEnv, l *holdfast.Lease) {
 			e.link.DropReplies()
 			e.unlock(l)
-			e.link.WaitLoss(e.T, e.channel("k"))
-			e.link.Let() // the connection that lost the message stays broken
+			e.link.WaitDroppedReply(e.T, e.channel("k"))
+			e.link.Resume() // the connection that lost the message stays broken
 		}, true},
 	} {
 		if name == "half open" && !testutil.Soak { // noticed by a ping after ten idle seconds
@@ -104,7 +104,7 @@ func TestFaultSubscriptionRefused(t *testing.T) {
 	e.Do("CONFIG", "SET", "lua-time-limit", 1)
 	script := async(func() error { _, err := e.TryDo("EVAL", "while true do end", 0); return err })
 	testutil.Eventually(e, "the server is busy", func() bool { _, err := e.TryDo("TIME"); return err != nil })
-	e.link.Let()
+	e.link.Resume()
 	e.link.WaitReply(t, "subscribe")
 	e.Do("SCRIPT", "KILL")
 	<-script

@@ -68,7 +68,7 @@ func (e *faultEnv) resetAt(step string, delay delayMode) {
 	broken := async(func() error {
 		delay.wait(e.link, e, word)
 		e.link.Reset()
-		e.link.Let()
+		e.link.Resume()
 		return unblock()
 	})
 	l := e.acquire("k", time.Minute)
@@ -120,7 +120,7 @@ func TestFaultRetryLate(t *testing.T) {
 	var l *holdfast.Lease
 	lock := async(func() (err error) { l, err = e.client.Mutex(name, nil).Lock(e.Context()); return err })
 	e.link.WaitRequest(e.T, e.requestPattern(e.acquireSHA, name))
-	e.link.Let()
+	e.link.Resume()
 	e.must(testutil.Receive(e, "Lock", lock))
 	e.unlock(l)
 	if reply := replyFields(e.link.Replay(e.firstRequest(e.acquireSHA, name))[0]); reply[0] != "ok" {

@@ -81,7 +81,7 @@ func TestFaultRetransmission(t *testing.T) {
 	raw, err := net.Dial("tcp", e.link.Addr())
 	e.must(err)
 
-	e.link.Record()
+	e.link.ClearHistory()
 	setLoopback(t, false)
 	try := async(func() error { return acquireCalls["TryLock"](context.Background(), e.client.Mutex("k", nil)) })
 	_, err = raw.Write(encodeRequest(args))

@@ -68,7 +68,7 @@ func parallelOrLeakCheck(t *testing.T) {
 		return
 	}
 	current := goleak.IgnoreCurrent()
-	t.Cleanup(func() { goleak.VerifyNone(t, current, goleak.IgnoreAnyFunction(redistest.Attendant)) })
+	t.Cleanup(func() { goleak.VerifyNone(t, current, goleak.IgnoreAnyFunction(redistest.ProcessGoroutine)) })
 }
 
 func noop(context.Context, *holdfast.Lease) error { return nil }

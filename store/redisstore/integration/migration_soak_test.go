@@ -64,9 +64,9 @@ func testSlotMigration(t *testing.T, parameters ...string) {
 		if _, err := b.Mutex("idle", nil).TryLock(ce.Context()); !errors.Is(err, holdfast.ErrRefused) || errors.Is(err, holdfast.ErrHeld) {
 			ce.Errorf("TryLock of a free lock whose counter has not moved: %v, want ErrRefused", err)
 		}
-		m.Keys(ce.key("kept"), ce.key("split"))
+		m.MigrateKeys(ce.key("kept"), ce.key("split"))
 		checkStage("split")
-		m.Keys()
+		m.MigrateKeys()
 		ce.unlock(ce.lock(b, "idle", nil))
 		if _, err := b.Mutex("kept", nil).TryLock(ce.Context()); !errors.Is(err, holdfast.ErrHeld) {
 			ce.Errorf("TryLock of a held lock: %v, want ErrHeld", err)
@@ -89,7 +89,7 @@ func TestSlotMigrationWithRedissonTokens(t *testing.T) {
 	m := ce.cluster.StartMove(ce.prefix, ce.otherMaster(ce.prefix))
 	ce.unlock(ce.lock(locks, "new", nil))
 	ce.unlock(ce.lock(locks, "new", nil))
-	m.Keys()
+	m.MigrateKeys()
 	m.Finish()
 }
 
@@ -170,12 +170,12 @@ func TestReleaseOnMigrationTarget(t *testing.T) {
 		got := async(func() error { return next.Do(waitContext(ce), "k", noop) })
 		testutil.Eventually(ce, "the waiter has subscribed", func() bool { return ce.subscribers("k") == 1 })
 		m := ce.cluster.StartMove(ce.prefix, ce.otherMaster(ce.prefix))
-		m.Keys()
+		m.MigrateKeys()
 		ce.unlock(l)
 		if err := <-got; err != nil {
 			ce.Error(err)
 		}
-		m.Keys()
+		m.MigrateKeys()
 		m.Finish()
 	})
 }

@@ -110,7 +110,7 @@ func TestRevocationChannelDenied(t *testing.T) {
 	monitor := e.Monitor()
 	attempts := map[string]int{}
 	testutil.Eventually(e, "the client without channel permissions has polled six times", func() bool {
-		for _, command := range monitor.Seen() {
+		for _, command := range monitor.Commands() {
 			for _, client := range []*holdfast.Client{c, poller} {
 				if command.From != "lua" && slices.ContainsFunc(command.Args, func(arg string) bool { return strings.HasPrefix(arg, client.ID()+":") }) {
 					attempts[client.ID()]++

@@ -71,7 +71,7 @@ func TestVoteAfterRestart(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for _, c := range monitor.Seen() {
+	for _, c := range monitor.Commands() {
 		if strings.EqualFold(c.Args[0], "info") {
 			t.Error("a vote ran INFO")
 		}

@@ -25,7 +25,7 @@ func TestReplicaConfirmation(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	g.Cut(master)
+	g.DisconnectReplicas(master)
 	checkNotReplicated(t, c, "0 of 1 replicas")
 	free := func() bool { return master.Do("EXISTS", "k") == int64(0) }
 	testutil.Eventually(t, "the unconfirmed grant is released", free)
@@ -36,13 +36,13 @@ func TestReplicaConfirmation(t *testing.T) {
 
 	g.Heal(master)
 	g.Servers[2].Kill() // so that the replica that confirms is the one that is promoted
-	g.Settle()
+	g.WaitReady()
 	l, err := c.Mutex("k", nil).Lock(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
 	master.Kill()
-	other := openURL(t, "redis://"+g.Successor(master).Addr())
+	other := openURL(t, "redis://"+g.WaitFailover(master).Addr())
 	if _, err := other.Mutex("k", nil).TryLock(t.Context()); !errors.Is(err, holdfast.ErrHeld) {
 		t.Errorf("TryLock after the failover: %v, want ErrHeld", err)
 	}
@@ -66,6 +66,6 @@ func TestTooManyReplicas(t *testing.T) {
 	moving := "{" + ce.prefix + "}"
 	m := c.StartMove(moving, ce.otherMaster(moving))
 	checkNotReplicated(t, open(moving), "1 of 2 replicas")
-	m.Keys()
+	m.MigrateKeys()
 	m.Finish()
 }

@@ -123,7 +123,7 @@ func TestForgedRevocation(t *testing.T) {
 		link := redistest.NewLink(t, e.Addr())
 		a, store := e.openAt(link.Addr()), e.newStore()
 		l, other := e.lockAndSubscribe(a, "k"), e.lock(a, "other", longTTL)
-		link.Record()
+		link.ClearHistory()
 		for _, text := range []string{"", "nothing", strings.Repeat("x", 1<<20), "k"} {
 			if n := e.Do("PUBLISH", e.clientChannel("k"), text); n != int64(1) {
 				e.Errorf("%v clients received the notification, want 1", n)
@@ -148,7 +148,7 @@ func TestRevocationCheckWithoutTTL(t *testing.T) {
 		a := e.openAt(link.Addr())
 		l := e.lockAndSubscribe(a, "k")
 		e.Do("PERSIST", e.key("k"))
-		link.Record()
+		link.ClearHistory()
 		e.Do("PUBLISH", e.clientChannel("k"), "k")
 		link.WaitReply(t, e.owner("k"))
 		if left := e.pttl(e.key("k")); left != -1 {

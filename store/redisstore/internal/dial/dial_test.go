@@ -79,7 +79,7 @@ func TestDeadlineWhileReading(t *testing.T) {
 	if err := sendAppend(t.Context(), rdb); err != nil {
 		t.Fatal(err)
 	}
-	s.Stop()
+	s.Freeze()
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
 	defer cancel()
 	done := make(chan error, 1)

@@ -199,7 +199,7 @@ func protectedMode(t *testing.T) []error {
 	if !redistest.Isolated(t) {
 		return nil
 	}
-	redistest.Network(t)
+	redistest.SetUpLoopback(t)
 	const externalIP = "192.0.2.1" // reserved for examples
 	ip(t, "addr", "add", externalIP+"/32", "dev", "lo")
 	s := redistest.Start(t, redistest.Spec{Args: []string{"--bind", "127.0.0.1", externalIP}})
@@ -212,7 +212,7 @@ func noRoute(t *testing.T) []error {
 	if !redistest.Isolated(t) {
 		return nil
 	}
-	redistest.Network(t)
+	redistest.SetUpLoopback(t)
 	ip(t, "route", "add", "unreachable", "192.0.2.1")
 	return requestTo("redis://192.0.2.1")(t)
 }

@@ -31,7 +31,7 @@ var missingSocket scenario = func(t *testing.T) []error {
 // backlogFull connects to a stopped server whose listen backlog is full.
 func backlogFull(t *testing.T) []error {
 	s := redistest.Start(t, redistest.Spec{Args: []string{"--tcp-backlog", "1"}})
-	s.Stop()
+	s.Freeze()
 	testutil.Eventually(t, "the backlog is full", func() bool {
 		c, err := net.DialTimeout("tcp", s.Addr(), 200*time.Millisecond)
 		if err == nil {
@@ -45,7 +45,7 @@ func backlogFull(t *testing.T) []error {
 // stoppedServer connects to a stopped server. The kernel still accepts the connection.
 func stoppedServer(t *testing.T) []error {
 	s := redistest.Start(t, redistest.Spec{})
-	s.Stop()
+	s.Freeze()
 	return requestTo(s.URL() + "?timeout=100ms")(t)
 }
 
@@ -110,7 +110,7 @@ var resetDuringHello scenario = func(t *testing.T) []error {
 func stoppedAfterConnect(t *testing.T) []error {
 	s, rdb := connected(t)
 	rdb.Options().ReadTimeout = 50 * time.Millisecond
-	s.Stop()
+	s.Freeze()
 	return []error{classify(appendDirectly(t.Context(), rdb))}
 }
 

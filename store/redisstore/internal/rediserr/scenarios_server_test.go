@@ -172,7 +172,7 @@ func clusterNodeReply(code string) scenario {
 		keys := map[string][]string{"ASK": {tag + "new"}, "TRYAGAIN": {tag + "here", tag + "new"}}[code]
 		m := c.StartMove(tag, to)
 		err := classify(eval(rdb, keys...))
-		m.Keys()
+		m.MigrateKeys()
 		m.Finish()
 		return []error{err}
 	}
