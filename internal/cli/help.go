@@ -130,7 +130,7 @@ stop. A holder that does not use Holdfast is not notified and keeps running.
 With --now, the lock is freed immediately. Another process may acquire it while
 the old holder is still running, so use --now only if that holder has stopped.
 
-With --json, the revoked hold is printed to standard output as by show. Its
+With --json, the revoked hold is printed to standard output as by ls. Its
 state is "revoked" while the lock is still held, and "free" otherwise.
 
 Exit codes:

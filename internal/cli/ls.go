@@ -4,6 +4,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 
@@ -36,6 +37,9 @@ func (in *inspector) list(c *cobra.Command, args []string) error {
 	}
 	if len(args) > 1 {
 		return exit.Usagef("expected one pattern, got %d; quote a pattern that contains * or ?", len(args))
+	}
+	if len(args) == 1 && !utf8.ValidString(args[0]) {
+		return exit.Usagef("pattern %q is not UTF-8", args[0])
 	}
 	matches := nameMatcher(args)
 	return in.withStore(c.Context(), func() error {

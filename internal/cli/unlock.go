@@ -57,6 +57,9 @@ func (u *unlocker) run(c *cobra.Command, args []string) error {
 		return err
 	}
 	u.selected = u.owner != "" || u.token.given
+	if !u.selected && c.Flags().Changed("owner") { // with --yes, it would revoke any holder
+		return exit.Usagef("--owner is empty; is a variable unset?")
+	}
 	return u.withStore(c.Context(), func() error { return u.unlock(c.Context(), name) })
 }
 
