@@ -126,7 +126,7 @@ func wrap(op, name string, err error) error {
 
 // requestError converts the error of a store request that ran under the caller's ctx.
 func requestError(ctx context.Context, err error) error {
-	return lockerr.Join(ctx.Err(), lockerr.FromStore(err))
+	return lockerr.WithContextError(lockerr.FromStore(err), ctx.Err())
 }
 
 type opError struct {

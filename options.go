@@ -124,7 +124,11 @@ func (o MutexOptions) holdConfig(p driver.Profile, drift float64) (engine.HoldCo
 		return cfg, lockerr.Invalid("TTL %v is too short for the %s store; use at least %v", given, p.Name, p.MinTTL)
 	}
 	if limit := engine.MaxTTL(p); ttl > limit {
-		return cfg, lockerr.Invalid("TTL or AtLeast %v is too long for the %s store; use at most %v", ttl, p.Name, limit)
+		name := "TTL"
+		if ttl == o.AtLeast {
+			name = "AtLeast"
+		}
+		return cfg, lockerr.Invalid("%s %v is too long for the %s store; use at most %v", name, ttl, p.Name, limit)
 	}
 	if o.Margin > 0 && o.Margin > ttl/2-cfg.Drift(ttl) {
 		return cfg, lockerr.Invalid("Margin %v and the drift allowance %v exceed half of the TTL %v; lower the Margin",

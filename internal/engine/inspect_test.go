@@ -65,7 +65,7 @@ func TestInspectUnresponsiveStore(t *testing.T) {
 		defer cancel()
 		_, err = a.Holder(ctx, "k")
 		e.wantErr(err, context.DeadlineExceeded)
-		if want := `look up "k": context deadline exceeded; store unreachable: no reply within 1s`; err.Error() != want {
+		if want := `look up "k": store unreachable: no reply within 1s`; err.Error() != want {
 			t.Errorf("Holder error = %v, want %s", err, want)
 		}
 		a.net.Heal()

@@ -63,7 +63,7 @@ func (s *queueSet) waitError(w *waiter, cause error) error {
 		}
 		return cause
 	case q.status.err != nil:
-		return lockerr.Join(cause, q.status.err)
+		return lockerr.WithContextError(q.status.err, cause)
 	case q.held != nil:
 		held = q.held.heldError(cause)
 	case q.status.busy != nil:

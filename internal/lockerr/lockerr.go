@@ -57,12 +57,21 @@ func (e *StoreError) Error() string      { return e.Err.Error() }
 func (e *StoreError) As(target any) bool { return errors.As(e.Err, target) }
 
 func (e *StoreError) Is(target error) bool {
-	return !isContextError(target) && errors.Is(e.Err, target)
+	return target != context.Canceled && target != context.DeadlineExceeded && errors.Is(e.Err, target)
 }
 
-func isContextError(err error) bool {
-	return err == context.Canceled || err == context.DeadlineExceeded
+// WithContextError returns an error that matches both a store's error and ctxErr, which
+// may be nil. Its message omits a plain timeout, because the store's error explains it.
+func WithContextError(storeErr, ctxErr error) error {
+	if ctxErr == context.DeadlineExceeded {
+		return &timeoutError{storeErr}
+	}
+	return Join(ctxErr, storeErr)
 }
+
+type timeoutError struct{ error }
+
+func (e *timeoutError) Unwrap() []error { return []error{context.DeadlineExceeded, e.error} }
 
 // Join is like errors.Join, but its message is one line and it returns a single error
 // unwrapped.
@@ -90,10 +99,6 @@ func (j *joinError) Error() string {
 	parts := make([]string, len(j.errs))
 	for i, err := range j.errs {
 		parts[i] = err.Error()
-	}
-	// A store's error often quotes the context error that caused it.
-	if isContextError(j.errs[0]) && strings.Contains(parts[1], parts[0]) {
-		parts = parts[1:]
 	}
 	return strings.Join(parts, "; ")
 }

@@ -8,12 +8,12 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 )
 
-func TestJoinNamesContextErrorOnce(t *testing.T) {
+func TestTimeoutHasOneCause(t *testing.T) {
 	for cause, want := range map[error]string{
 		context.DeadlineExceeded: "store unreachable: context deadline exceeded",
-		errors.New("reset"):      "context deadline exceeded; store unreachable: reset",
+		errors.New("reset"):      "store unreachable: reset",
 	} {
-		err := Join(context.DeadlineExceeded, FromStore(cause))
+		err := WithContextError(FromStore(cause), context.DeadlineExceeded)
 		if err.Error() != want {
 			t.Errorf("got %q, want %q", err, want)
 		}

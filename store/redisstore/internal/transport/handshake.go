@@ -121,7 +121,7 @@ func (t *Transport) initMaster(ctx context.Context, conn dial.Commander, s serve
 	if s.replicated && s.replID != "" && !s.cluster {
 		promoted := ""
 		if s.promoted {
-			promoted = "heir" // see epoch.lua
+			promoted = "promoted" // see epoch.lua
 		}
 		epoch = pipe.Eval(ctx, script.Epoch.Text, []string{t.config.EpochKey}, s.replID, daysSinceOrigin(s.micros), promoted)
 	}

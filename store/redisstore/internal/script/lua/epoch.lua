@@ -5,7 +5,7 @@
 -- KEYS   1  epoch record, "EPOCH REPLICATION_ID"
 -- ARGV   1  replication ID, which changes whenever a server becomes master
 --        2  days since 2026-01-01
---        3  "heir" if the server was promoted from a replica, otherwise ""
+--        3  "promoted" if the server was promoted from a replica, otherwise ""
 -- Reply  the epoch
 --
 -- A repeated request finds its ID and writes nothing. A lost record restarts from the day
@@ -17,7 +17,7 @@ if id == ARGV[1] then
   return tonumber(epoch)
 end
 local days = tonumber(ARGV[2])
-if epoch or ARGV[3] == 'heir' then
+if epoch or ARGV[3] == 'promoted' then
   -- Add two, because the old master's clock may already have reached the next day.
   epoch = math.max(tonumber(epoch or 0) + 1, days + 2)
 else
