@@ -27,7 +27,7 @@ cover: ## show the statement coverage of the gate, and write build/cover.html
 bench: ## run the benchmarks
 	go test -run '^$$' -bench . -benchmem ./...
 
-bench-peers: ## compare with other Redis lock libraries (25 minutes) and print Markdown tables
+bench-peers: ## compare with other Redis lock libraries and print Markdown tables
 	cd bench && go run . -markdown
 
 release: ## build the command for all systems into build/

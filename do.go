@@ -15,6 +15,9 @@ import (
 // ([ErrLost], [ErrMaxHold], [ErrRevoked] or [ErrClosed]) joined with fn's error, but
 // without the context.Canceled that this caused. An unconfirmed release is reported only
 // to the observer, because an error might make the caller repeat finished work.
+//
+// Do reports only the first reason. After any of the four, work that did not stop in
+// time may have overlapped with another holder's.
 func (m *Mutex) Do(ctx context.Context, fn func(ctx context.Context, lease *Lease) error) error {
 	l, err := m.Lock(ctx)
 	if err != nil {

@@ -12,8 +12,7 @@
 //	})
 //
 // Open one [Client] per store and keep it open. A lock name is 1 to 1,024 bytes of UTF-8
-// without control characters. If it contains "{", a "}" must follow, with at least one
-// character between them.
+// without control characters. Braces must form a non-empty {tag}; see [driver.CheckName].
 //
 // # Stores
 //

@@ -61,7 +61,7 @@ var (
 type HeldError struct {
 	Name    string
 	Kind    string        // "mutex"; empty if unknown
-	Owner   string        // the holder's 8-character owner ID; empty if unknown
+	Owner   string        // an 8-character ID of the holding client; empty if unknown
 	Until   time.Time     // when the lock expires unless renewed; zero if never or unknown
 	Resting bool          // the lock was unlocked, but its AtLeast time has not passed
 	Waited  time.Duration // how long this call waited

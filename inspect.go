@@ -17,7 +17,7 @@ type Holder struct {
 	Name        string
 	Key         string // the lock's name in the store, such as the full Redis key
 	Kind        string
-	Owner       string // the 8-character owner ID
+	Owner       string // an 8-character ID of the holding client
 	Fingerprint string // identifies the full owner ID without revealing it
 	Host        string
 	PID         int

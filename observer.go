@@ -12,7 +12,7 @@ import (
 type Event struct {
 	Kind   EventKind
 	Name   string
-	Owner  string // the 8-character owner ID
+	Owner  string // the first 8 characters of Client.ID
 	Token  int64
 	Err    error         // the cause of a failure
 	Waited time.Duration // the time since the call, for Acquired and Waited

@@ -16,7 +16,7 @@ type Options struct {
 	Label string
 
 	// Timeout limits one request to the store. A third of the TTL is used if that is
-	// shorter. The default is 3 s.
+	// shorter. The default is 3 s. Lease.Unlock has its own limit.
 	Timeout time.Duration
 
 	// Drift is the largest assumed difference between the clock rates of this machine
@@ -49,8 +49,9 @@ type MutexOptions struct {
 
 	// AtLeast keeps the lock held for at least this long after the grant, even after
 	// Unlock. A short job then runs once although several machines start it at about
-	// the same time. The TTL is raised to AtLeast, so the lock also stays held that
-	// long if the holder dies.
+	// the same time. The TTL is raised to AtLeast, so renewals detect a lost lock later.
+	// The lock also stays held that long if the holder dies, except on SQLite, which
+	// frees a dead holder's lock at once.
 	AtLeast time.Duration
 
 	// Margin is how long before the lock's expiry the lease ends if renewals fail. It

@@ -55,8 +55,8 @@
 //
 // # Time
 //
-// Only the store's clock decides when a hold expires. Only durations are sent: a store
-// must never compare its clock with a client's. No request other than Release and
+// Only the store's clock decides when a hold expires. TTLs are sent as durations, so
+// expiry never depends on a client's clock. No request other than Release and
 // Break may shorten a hold.
 package driver
 

@@ -13,7 +13,7 @@ const (
 )
 
 // Weakness is a fault that a store does not tolerate. Stores must not define their
-// own. Each value selects the conformance cases to skip and has a row in
+// own. Some values skip conformance cases. Each has a row in
 // docs/guarantees.md, so every skipped case is a documented weakness.
 type Weakness string
 

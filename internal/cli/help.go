@@ -87,7 +87,8 @@ States:
 
 With --json, each hold is one line on standard output: an object with name,
 kind, state, token, holder (see holdfast help run), fingerprint, until, left (in
-seconds) and waiters. Unknown or unlimited fields are omitted.
+seconds), waiters, key, foreign and, in a quorum, votes and unsure. Unknown or
+unlimited fields are omitted.
 
 Exit codes:
     0  success, even if no lock is held

@@ -93,7 +93,7 @@ func (r *runner) splitArgs(args []string, names int) error {
 	case names < 0:
 		return exit.Usagef(`missing "--" before the command; use holdfast run %s -- %s`, args[0], strings.Join(args[1:], " "))
 	case names == 0:
-		return exit.Usagef("missing lock name; use holdfast run NAME -- %s", args[0])
+		return exit.Usagef("missing lock name; use holdfast run NAME -- %s", strings.Join(args, " "))
 	case names > 1:
 		return exit.Usagef("expected one lock name before --, got %d; nest runs to hold several locks", names)
 	case len(args) == 1:

@@ -252,7 +252,7 @@ func (s *Store) tooFewVoters(statuses []protocol.NodeStatus) error {
 			reasons[i] = x.Unfit
 			unusable++ // disabling the quarantine would not help
 		case !x.Voting && x.Due.IsZero():
-			reasons[i] = fmt.Sprintf("in quarantine for %v because it may have lost locks", s.options.MaxTTL)
+			reasons[i] = fmt.Sprintf("in quarantine for at least %v because it may have lost locks", s.options.MaxTTL)
 		case !x.Voting:
 			reasons[i] = fmt.Sprintf("in quarantine until %s because it may have lost locks", x.Due.UTC().Format("15:04:05 MST"))
 		}

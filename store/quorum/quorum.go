@@ -190,15 +190,15 @@ func (s *Store) combineProfiles() driver.Profile {
 			p.Clock = x.Clock
 		}
 		p.Signals = p.Signals || x.Signals
-		for _, sim := range []driver.Weakness{driver.ClockStep, driver.LateDuplicates, driver.ForeignHasNoToken} {
-			weak[sim] = weak[sim] || x.Has(sim)
+		for _, w := range []driver.Weakness{driver.ClockStep, driver.LateDuplicates, driver.ForeignHasNoToken} {
+			weak[w] = weak[w] || x.Has(w)
 		}
 	}
-	for _, sim := range []driver.Weakness{
+	for _, w := range []driver.Weakness{
 		driver.LosesOnRestart, driver.ClockStep, driver.LateDuplicates, driver.TokenNeedsClock, driver.ForeignHasNoToken,
 	} {
-		if weak[sim] {
-			p.Weak = append(p.Weak, sim)
+		if weak[w] {
+			p.Weak = append(p.Weak, w)
 		}
 	}
 	return p

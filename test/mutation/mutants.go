@@ -29,18 +29,18 @@ var mutants = []mutant{
 		{engine + "extend.go", "if h.cause != nil || !h.validity.deadline.Before(now.Add(d)) {", "if true {"},
 	}},
 	{"a failed renewal is not retried in time", []edit{
-		{engine + "renewal.go", "Now().Add(delay)", "Now().Add(delay + h.cfg.TTL)"},
+		{engine + "hold_renew.go", "Now().Add(delay)", "Now().Add(delay + h.cfg.TTL)"},
 	}},
 	{"a hold continues after the store lost it", []edit{
-		{engine + "renewal.go", "errors.Is(err, driver.ErrGone), ", ""},
+		{engine + "hold_renew.go", "errors.Is(err, driver.ErrGone), ", ""},
 	}},
 	{"a revocation is treated like any other error", []edit{
-		{engine + "renewal.go", "case errors.Is(err, driver.ErrRevoked):", "case false:"},
+		{engine + "hold_renew.go", "case errors.Is(err, driver.ErrRevoked):", "case false:"},
 	}},
 	{"renewal continues after Unlock", []edit{
-		{engine + "renewal.go", "if h.untracked {", "if false {"},
-		{engine + "renewal.go", "if h.cause != nil {", "if false {"},
-		{engine + "renewal.go", "h.cause != nil || h.leaked || ", ""},
+		{engine + "hold_renew.go", "if h.untracked {", "if false {"},
+		{engine + "hold_renew.go", "if h.cause != nil {", "if false {"},
+		{engine + "hold_renew.go", "h.cause != nil || h.leaked || ", ""},
 		{engine + "hold.go", "h.engine.renewer.timers.Remove(&h.timer)", "h.scheduleLocked()"},
 	}},
 	{"a loss releases the lock", []edit{

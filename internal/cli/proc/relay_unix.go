@@ -12,8 +12,9 @@ import (
 )
 
 // relayArgs make holdfast run as an interrupt relay. They also describe the process
-// in ps output.
-var relayArgs = []string{"holdfast", "[Ctrl-C relay]"}
+// in ps output. They must not change, because a running holdfast may start an upgraded
+// binary with them.
+var relayArgs = []string{"holdfast", "[notices Ctrl-C]"}
 
 const (
 	terminalPollInterval = 250 * time.Millisecond // how long raw mode can go undetected
