@@ -56,7 +56,7 @@ func TestFailoverUnderLoad(t *testing.T) {
 			w.waitProgress("after a failover", func() { g.Failover() }) // the old master stays up and refuses writes
 			stop()
 			workers.Wait()
-			t.Attr("%d master kills, all clients resumed within %v; %d grants, %d with two holders; %d writes, %d stale and rejected, %d stale and accepted", fmt.Sprintf("%d deaths of the master, after which all clients went on within %v; %d locks, %d of them held by two at once; %d writes, %d of them late and refused, %d late and taken",
+			t.Attr("seen", fmt.Sprintf("%d master kills, all clients resumed within %v; %d grants, %d with two holders; %d writes, %d stale and rejected, %d stale and accepted",
 				kills, slowest.Round(100*time.Millisecond), w.locks.Load(), w.overlaps.Load(), w.writes.Load(), w.rejected.Load(), w.stale.Load()))
 			if n := w.stale.Load(); n > 0 {
 				t.Errorf("the resource accepted %d stale writes", n)
