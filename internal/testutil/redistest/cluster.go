@@ -34,7 +34,7 @@ const (
 // failover happens before a call of EnableFailover.
 func StartCluster(tb testing.TB, spec Spec) *Cluster {
 	tb.Helper()
-	testutil.NeedCommand(tb, "redis-server")
+	testutil.NeedCommand(tb, program())
 	c, dir, err := startCluster(spec)
 	if err != nil {
 		tb.Fatal(err)
@@ -56,7 +56,7 @@ func SharedCluster(tb testing.TB) *Cluster {
 	if runtime.GOOS != "linux" {
 		return StartCluster(tb, Spec{})
 	}
-	testutil.NeedCommand(tb, "redis-server")
+	testutil.NeedCommand(tb, program())
 	c, err := sharedCluster()
 	if err != nil {
 		tb.Fatal(err)
@@ -103,14 +103,10 @@ func (c *Cluster) launch(spec Spec, dir string) error {
 	var all []string // lines of nodes.conf
 	for i := range 2 * masters {
 		s := &Server{spec: spec, dir: filepath.Join(dir, fmt.Sprint(i)), secret: secret}
-		addr, err := reserveAddr()
-		if err == nil {
-			s.busAddr, err = reserveAddr()
-		}
-		if err != nil {
+		var err error
+		if s.addr, s.busAddr, err = reserveNodeAddrs(); err != nil {
 			return err
 		}
-		s.addr = addr
 		c.Nodes = append(c.Nodes, s)
 		all = append(all, c.configLine(i))
 	}

@@ -23,7 +23,7 @@ func Isolated(t *testing.T) bool {
 		return true
 	}
 	// A skip in the child process would look like a pass, so check here.
-	for _, command := range []string{"unshare", "ip", "redis-server"} {
+	for _, command := range []string{"unshare", "ip", program()} {
 		testutil.NeedCommand(t, command)
 	}
 	args := []string{"unshare", "--fork", "--kill-child", "--net"}

@@ -4,7 +4,10 @@
 // A [Server] is one process, which a test can kill, freeze, restart and monitor,
 // and whose clock it can change. A [Group] is a Sentinel deployment, and a
 // [Cluster] is a Redis Cluster. A [Link] is a TCP proxy that delays, drops and
-// replays traffic.
+// replays traffic. A [Proxy] puts several servers behind one address.
+//
+// The server program is redis-server, or the one that the environment variable
+// HOLDFAST_REDIS_SERVER names.
 package redistest
 
 import (
@@ -34,7 +37,7 @@ type Spec struct {
 // the test ends and, on Linux, when the test process dies.
 func Start(tb testing.TB, spec Spec) *Server {
 	tb.Helper()
-	testutil.NeedCommand(tb, "redis-server")
+	testutil.NeedCommand(tb, program())
 	if spec.Clock {
 		if runtime.GOOS != "linux" {
 			tb.Skip("not applicable: skewing a server's clock needs LD_PRELOAD on Linux")
@@ -63,7 +66,7 @@ func Shared(tb testing.TB) *Server {
 	if runtime.GOOS != "linux" {
 		return Start(tb, Spec{})
 	}
-	testutil.NeedCommand(tb, "redis-server")
+	testutil.NeedCommand(tb, program())
 	s, err := shared()
 	if err != nil {
 		tb.Fatal(err)

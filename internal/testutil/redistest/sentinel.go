@@ -55,7 +55,7 @@ const (
 // WaitFailover or Failover.
 func StartGroup(tb testing.TB, spec Spec) *Group {
 	tb.Helper()
-	testutil.NeedCommand(tb, "redis-server")
+	testutil.NeedCommand(tb, program())
 	g, dir, err := startGroup(spec)
 	if err != nil {
 		tb.Fatal(err)
@@ -77,7 +77,7 @@ func SharedGroup(tb testing.TB) *Group {
 	if runtime.GOOS != "linux" {
 		return StartGroup(tb, Spec{})
 	}
-	testutil.NeedCommand(tb, "redis-server")
+	testutil.NeedCommand(tb, program())
 	g, err := sharedGroup()
 	if err != nil {
 		tb.Fatal(err)
@@ -192,11 +192,11 @@ func (s *Server) roleArgs() []string {
 func (s *Server) replicationArgs() []string {
 	args := []string{
 		"--user", replicaUser, "on", ">" + s.secret, "+@all",
-		"--user", sentinelUser, "on", ">" + s.secret, "&*", "+@all",
 		"--masteruser", replicaUser, "--masterauth", s.secret,
 		"--repl-diskless-sync", "yes", "--repl-diskless-sync-delay", "0", "--repl-ping-replica-period", "1",
 		"--repl-timeout", "1000000", // a clock step on a replica must not time out its replication link
 	}
+	args = append(args, superuserArgs(sentinelUser, s.secret)...)
 	if host, port, ok := strings.Cut(s.replicaOf, ":"); ok {
 		args = append(args, "--replicaof", host, port)
 	}

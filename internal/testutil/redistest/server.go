@@ -8,10 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
-	"strconv"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -144,7 +141,7 @@ func (s *Server) launch() error {
 		return err
 	}
 	defer log.Close()
-	cmd := exec.Command("redis-server", s.args()...)
+	cmd := exec.Command(program(), s.args()...)
 	cmd.Env = append(os.Environ(), s.env...)
 	cmd.Stdout, cmd.Stderr = log, log
 	if s.proc, err = startProcess(cmd); err != nil {
@@ -186,16 +183,14 @@ func (s *Server) args() []string {
 	_, port := s.hostPort()
 	args := append(s.roleArgs(),
 		"--bind", "127.0.0.1", "--daemonize", "no", "--loglevel", "warning", "--dir", s.dataDir(), "--save", "",
-		"--user", adminUser, "on", ">"+s.secret, "~*", "&*", "+@all",
 	)
 	add := func(more ...string) { args = append(args, more...) }
-	if majorVersion() >= 7 {
+	add(superuserArgs(adminUser, s.secret)...)
+	if AtLeast(7) {
 		add("--enable-debug-command", "local")
 	}
 	if s.busAddr != "" {
-		_, bus, _ := strings.Cut(s.busAddr, ":")
-		add("--cluster-enabled", "yes", "--cluster-config-file", "nodes.conf", "--cluster-port", bus,
-			"--cluster-node-timeout", "600000",
+		add("--cluster-enabled", "yes", "--cluster-config-file", "nodes.conf", "--cluster-node-timeout", "600000",
 			"--cluster-replica-validity-factor", "0", "--repl-diskless-sync", "yes", "--repl-diskless-sync-delay", "0",
 			"--masteruser", adminUser, "--masterauth", s.secret)
 	}
@@ -220,13 +215,3 @@ func (s *Server) args() []string {
 	}
 	return append(args, s.spec.Args...)
 }
-
-// majorVersion returns the major version of redis-server, or 0 if it is unknown.
-var majorVersion = sync.OnceValue(func() int {
-	out, _ := exec.Command("redis-server", "--version").Output()
-	if m := regexp.MustCompile(` v=(\d+)`).FindSubmatch(out); m != nil {
-		n, _ := strconv.Atoi(string(m[1]))
-		return n
-	}
-	return 0
-})
