@@ -1,6 +1,9 @@
 package driver
 
-import "errors"
+import (
+	"errors"
+	"fmt"
+)
 
 // Errors that a store returns, either directly or wrapped with details. See Store.Try
 // for when each applies. The engine adds the operation and the lock name. Any remedy
@@ -26,4 +29,9 @@ var (
 	// ErrTemporary is wrapped together with ErrRefused if the condition may clear by
 	// itself, as when a server is still loading. The engine retries such requests.
 	ErrTemporary = errors.New("for now")
+
+	// ErrFull takes the place of ErrTemporary, which it matches, if the store is out of
+	// memory or disk space. That usually lasts until an operator acts, so the engine
+	// retries only briefly unless the caller has said how long to wait.
+	ErrFull = fmt.Errorf("%w", ErrTemporary)
 )
