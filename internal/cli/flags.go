@@ -49,7 +49,7 @@ func (s *storeFlags) resolve(c *cobra.Command) error {
 type runFlags struct {
 	storeFlags
 	wait, ttl, maxHold, atLeast, killGrace time.Duration
-	noWait                                 bool
+	noWait, signalCommand                  bool
 	label                                  string
 	onLost                                 string
 	heldExit                               int // -1 if not set
@@ -69,6 +69,7 @@ func (r *runFlags) register(c *cobra.Command) {
 	r.onLost = "kill"
 	f.Var((*onLostValue)(&r.onLost), "on-lost", "action when the lock is lost")
 	f.Var((*durationValue)(&r.killGrace), "kill-grace", "time for the command to exit before a lost lock expires (default TTL/10)")
+	f.BoolVar(&r.signalCommand, "no-group-signals", false, "forward signals to the command alone, not to its process group")
 	r.heldExit = -1
 	f.Var((*exitCodeValue)(&r.heldExit), "held-exit", "exit code if the lock is held, instead of 74 and 75")
 	f.BoolVar(&r.quiet, "quiet", false, "print only errors, and nothing if the lock is held")
