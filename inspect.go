@@ -55,14 +55,6 @@ func (c *Client) HoldersOf(ctx context.Context, name string) ([]Holder, error) {
 	return newHolders(hs), wrap("look up", name, err)
 }
 
-// Holders returns the holders of all locks, ordered by name. A store may omit very recent
-// holds, holders that did not register themselves, and the newest holds of a client that
-// has thousands. [Client.HoldersOf] finds those too.
-func (c *Client) Holders(ctx context.Context) ([]Holder, error) {
-	hs, err := c.inspect(ctx, "")
-	return newHolders(hs), wrap("list the holders", "", err)
-}
-
 func (c *Client) inspectName(ctx context.Context, name string) ([]driver.Holding, error) {
 	if err := c.checkName(name); err != nil {
 		return nil, err

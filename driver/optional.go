@@ -32,6 +32,22 @@ type Inspector interface {
 	Inspect(ctx context.Context, name string) ([]Holding, error)
 }
 
+// Lister is an Inspector whose list of all holds takes several requests, and can
+// therefore be incomplete.
+type Lister interface {
+	// List is like Inspect with an empty name, but reports what it had to leave out. The
+	// timeout limits each request, so that a long list does not fail. An error means
+	// that there is no list at all.
+	List(ctx context.Context, timeout time.Duration) (Listing, error)
+}
+
+// Listing is the result of List.
+type Listing struct {
+	Holdings []Holding // sorted by name
+	Omitted  int       // number of holds whose names their clients did not register
+	Failures []error   // one for each server whose locks could not be read; it names the server
+}
+
 // Breaker is a Store whose holds an operator can revoke.
 type Breaker interface {
 	// Break revokes the hold on name, but only if it still has the given owner and

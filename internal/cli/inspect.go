@@ -82,8 +82,8 @@ func (in *inspector) complete(c *cobra.Command, args []string, prefix string) (n
 	ctx, cancel := context.WithTimeout(context.Background(), completeTimeout)
 	defer cancel()
 	err := in.withStore(ctx, func() error {
-		hs, err := in.store.client.Holders(ctx)
-		for _, h := range hs {
+		list, err := in.store.client.List(ctx)
+		for _, h := range list.Holders {
 			if strings.HasPrefix(h.Name, prefix) && !strings.ContainsFunc(h.Name, output.Unprintable) {
 				names = append(names, cobra.CompletionWithDesc(h.Name, in.out.Sanitize(output.NewHolder(h).String())))
 			}

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"regexp"
 	"slices"
 	"strings"
@@ -41,20 +42,48 @@ func (in *inspector) list(c *cobra.Command, args []string) error {
 	if len(args) == 1 && !utf8.ValidString(args[0]) {
 		return exit.Usagef("pattern %q is not UTF-8", args[0])
 	}
-	matches := nameMatcher(args)
 	return in.withStore(c.Context(), func() error {
-		all, err := in.store.client.Holders(c.Context())
+		list, err := in.find(c.Context(), args)
 		if err != nil {
 			return err
 		}
-		var hs []holdfast.Holder
-		for _, h := range all {
-			if matches(h.Name) {
-				hs = append(hs, h)
+		if len(list.Holders) > 0 || len(list.Failures) == 0 {
+			if err := in.printList(list.Holders, args); err != nil {
+				return err
 			}
 		}
-		return in.printList(hs, args)
+		return in.reportMissing(list)
 	})
+}
+
+// find returns the locks that match the optional PATTERN argument.
+func (in *inspector) find(ctx context.Context, args []string) (holdfast.Listing, error) {
+	if len(args) == 1 && !strings.ContainsAny(args[0], "*?") {
+		// A lookup also finds locks that are not listed. It fails for a pattern that
+		// cannot name a lock, which is not an error for ls.
+		hs, err := in.store.client.HoldersOf(ctx, args[0])
+		if err == nil || exit.Code(err) == exit.Unavailable {
+			return holdfast.Listing{Holders: hs}, err
+		}
+	}
+	list, err := in.store.client.List(ctx)
+	matches := nameMatcher(args)
+	list.Holders = slices.DeleteFunc(list.Holders, func(h holdfast.Holder) bool { return !matches(h.Name) })
+	return list, err
+}
+
+// reportMissing says what list leaves out. It returns an error if a server failed.
+func (in *inspector) reportMissing(list holdfast.Listing) error {
+	if list.Omitted > 0 {
+		in.out.Warnf("the list omits %d of the locks, because their clients hold too many; use holdfast show NAME for those", list.Omitted)
+	}
+	for _, err := range list.Failures {
+		in.out.PrintError(exit.Wrap(err))
+	}
+	if len(list.Failures) > 0 {
+		return exit.Silent(exit.Code(list.Failures[0]))
+	}
+	return nil
 }
 
 func (in *inspector) printList(hs []holdfast.Holder, args []string) error {

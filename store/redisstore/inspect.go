@@ -1,8 +1,9 @@
 package redisstore
 
 import (
+	"cmp"
 	"context"
-	"slices"
+	"math"
 	"strconv"
 
 	"github.com/redis/go-redis/v9"
@@ -13,14 +14,21 @@ import (
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
 )
 
-// Inspect implements driver.Inspector. It never scans the keyspace. With an empty name,
-// it returns this client's locks and those in the client registry, where a lock appears
-// shortly after it is acquired. Locks of other libraries can be inspected only by name.
+// Inspect implements driver.Inspector. With an empty name, it is like List, but fails if
+// any server does. Locks of other libraries can be inspected only by name.
 func (s *Store) Inspect(ctx context.Context, name string) ([]driver.Holding, error) {
 	if name == "" {
-		return s.inspectAll(ctx)
+		list, err := s.List(ctx, math.MaxInt64)
+		if len(list.Failures) > 0 {
+			return nil, list.Failures[0]
+		}
+		return list.Holdings, err
 	}
-	holdings, err := s.readLocks(ctx, []string{name}, true)
+	n, err := s.transport.Route(ctx, s.keys.Lock(name), transport.NeedAddress)
+	if err != nil {
+		return nil, err
+	}
+	holdings, err := s.readLocks(ctx, n, []string{name}, true)
 	if err != nil || len(holdings) == 0 {
 		return nil, err
 	}
@@ -31,86 +39,45 @@ func (s *Store) Inspect(ctx context.Context, name string) ([]driver.Holding, err
 	return holdings, nil
 }
 
-func (s *Store) inspectAll(ctx context.Context) ([]driver.Holding, error) {
-	records, err := s.registry.ReadAll(ctx)
-	if err != nil {
+// readLocks reads locks on n in one round trip and then counts their waiters. It returns
+// the holds that it could read, and the first error. A key that does not contain a lock
+// is an error if strict is set, and is skipped otherwise.
+//
+// Each lock gets its own call, because one address may hide several shards.
+func (s *Store) readLocks(ctx context.Context, n *transport.Node, names []string, strict bool) (holdings []driver.Holding, failure error) {
+	if err := s.transport.Prepare(ctx, n, transport.NeedHandshake); err != nil {
 		return nil, err
 	}
-	names := append(s.registry.Names(), records.Names()...)
-	slices.Sort(names)
-	holdings, err := s.readLocks(ctx, slices.Compact(names), false)
-	records.Annotate(holdings)
-	return holdings, err
-}
-
-// readLocks returns the holds on the named locks. A key that does not contain a lock is
-// an error if strict is set, and is skipped otherwise.
-func (s *Store) readLocks(ctx context.Context, names []string, strict bool) ([]driver.Holding, error) {
-	keys := make([]string, len(names))
+	calls := make([]transport.Call, len(names))
 	for i, name := range names {
-		keys[i] = s.keys.Lock(name)
+		keys := []string{s.keys.Lock(name), s.keys.Counter(name)}
+		calls[i] = transport.Call{Script: s.scripts.Inspect, Keys: keys, Args: []any{n.Clock.Now()}}
 	}
-	byNode, err := s.transport.Partition(ctx, keys)
-	if err != nil {
-		return nil, err
-	}
-	found := make([]*driver.Holding, len(names)) // nil for a free lock
-	for n, groups := range byNode {
-		if err := s.transport.Prepare(ctx, n, transport.NeedHandshake); err != nil {
-			return nil, err
-		}
-		for _, pipeline := range transport.Pipelines(groups) {
-			if err := s.readLocksOn(ctx, n, pipeline, names, found, strict); err != nil {
-				return nil, err
-			}
-		}
-	}
-	var holdings []driver.Holding
-	for _, h := range found {
-		if h != nil {
-			holdings = append(holdings, *h)
-		}
-	}
-	return holdings, nil
-}
-
-// readLocksOn fills in found for the given groups of indexes. It reads the locks in one
-// round trip and then counts their waiters.
-func (s *Store) readLocksOn(ctx context.Context, n *transport.Node, groups [][]int, names []string, found []*driver.Holding, strict bool) error {
-	calls := make([]transport.Call, len(groups))
 	var channels []string
-	for g, indexes := range groups {
-		now := n.Clock.Now()
-		var keys []string
-		for _, i := range indexes {
-			keys = append(keys, s.keys.Lock(names[i]), s.keys.Counter(names[i]))
-			channels = append(channels, s.keys.Channel(names[i]))
+	for i, result := range s.transport.RunPipeline(ctx, n, calls) {
+		reply := script.NewReply(result.Value)
+		now, entry := reply.Int(0), reply.Field(1)
+		if err := cmp.Or(result.Err, reply.Err()); err != nil {
+			failure = cmp.Or(failure, err)
+			continue
 		}
-		calls[g] = transport.Call{Script: s.scripts.Inspect, Keys: keys, Args: []any{now}}
-	}
-	results := s.transport.RunPipeline(ctx, n, calls)
-	counts := s.countWaiters(ctx, n, channels)
-	for g, indexes := range groups {
-		if results[g].Err != nil {
-			return results[g].Err
+		if i == len(calls)-1 { // the earlier times are out of date
+			n.Clock.Update(now)
 		}
-		reply := script.NewReply(results[g].Value)
-		n.Clock.Update(reply.Int(0))
-		for j, i := range indexes {
-			h, err := s.decodeHolding(n, names[i], reply.Field(j+1))
-			if err != nil && strict {
-				return err
-			}
-			if err == nil && h != nil {
-				h.Waiters = counts[s.keys.Channel(names[i])]
-				found[i] = h
-			}
-		}
-		if err := reply.Err(); err != nil {
-			return err
+		h, err := s.decodeHolding(n, names[i], entry)
+		if h != nil {
+			holdings, channels = append(holdings, *h), append(channels, s.keys.Channel(h.Name))
+		} else if strict {
+			failure = cmp.Or(failure, err)
 		}
 	}
-	return nil
+	if len(holdings) > 0 {
+		counts := s.countWaiters(ctx, n, channels)
+		for i, channel := range channels {
+			holdings[i].Waiters = counts[channel]
+		}
+	}
+	return holdings, failure
 }
 
 // countWaiters returns the number of subscribers per channel. The count is -1 if the
@@ -141,7 +108,7 @@ func (s *Store) countWaiters(ctx context.Context, n *transport.Node, channels []
 	return counts
 }
 
-// decodeHolding decodes one lock in the reply of inspect.lua. It returns nil for a free
+// decodeHolding decodes the entry in a reply of inspect.lua. It returns nil for a free
 // lock.
 func (s *Store) decodeHolding(n *transport.Node, name string, field any) (*driver.Holding, error) {
 	if field == int64(0) {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"slices"
-	"strconv"
 
 	"github.com/redis/go-redis/v9"
 
@@ -26,11 +25,10 @@ func (r *Registry) ReadAll(ctx context.Context) (Records, error) {
 	if err != nil {
 		return Records{}, err
 	}
-	now := n.Clock.Now()
+	// Selecting by score needs Redis 6.2 or another permission. Each write removes the
+	// expired IDs, so there are few of them, and read skips them.
 	ids, err := r.config.Transport.Query(ctx, n, func(ctx context.Context, rdb redis.UniversalClient) (any, error) {
-		return rdb.ZRangeArgs(ctx, redis.ZRangeArgs{
-			Key: index, ByScore: true, Start: strconv.FormatInt(now/1000, 10), Stop: "+inf",
-		}).Result()
+		return rdb.ZRange(ctx, index, 0, -1).Result()
 	})
 	if err != nil {
 		return Records{}, err
@@ -53,7 +51,7 @@ func (r *Registry) ReadOwners(ctx context.Context, holdings []driver.Holding) (R
 	return r.read(ctx, n, ids)
 }
 
-// read skips records that are missing or malformed.
+// read skips records that are missing or malformed. All records are in one slot.
 func (r *Registry) read(ctx context.Context, n *transport.Node, ids []string) (Records, error) {
 	slices.Sort(ids)
 	ids = slices.Compact(ids)
@@ -89,18 +87,34 @@ func (rs Records) Names() (names []string) {
 	return names
 }
 
+// Omitted returns the number of holds that other clients left out of their records.
+func (r *Registry) Omitted(rs Records) (n int) {
+	for id, rec := range rs.byClient {
+		if id != r.client.ID {
+			n += max(rec.More, 0)
+		}
+	}
+	return n
+}
+
 // Annotate sets Client and Since in the holdings that the records describe.
 func (rs Records) Annotate(holdings []driver.Holding) {
+	type key struct {
+		client, name string
+		token        int64
+	}
+	described := make(map[key]*driver.Holding, len(holdings))
 	for i := range holdings {
 		h := &holdings[i]
 		id := keyspace.ClientID(h.Owner)
-		rec, ok := rs.byClient[id]
-		if !ok {
-			continue
+		if rec, ok := rs.byClient[id]; ok {
+			h.Client = rec.clientInfo(id)
+			described[key{id, h.Name, h.Token}] = h
 		}
-		h.Client = rec.clientInfo(id)
+	}
+	for id, rec := range rs.byClient {
 		for _, listed := range rec.Holds {
-			if listed.Name == h.Name && listed.Token == h.Token {
+			if h := described[key{id, listed.Name, listed.Token}]; h != nil {
 				h.Since = rs.clock.Local(listed.Since)
 			}
 		}

@@ -2,6 +2,7 @@ package registry
 
 import (
 	"cmp"
+	"encoding/json"
 	"slices"
 	"time"
 
@@ -19,7 +20,7 @@ type clientRecord struct {
 	Label   string       `json:"label,omitempty"`
 	Started time.Time    `json:"started"`
 	Holds   []holdRecord `json:"holds"`
-	More    int          `json:"more,omitempty"` // number of holds beyond maxListedHolds
+	More    int          `json:"more,omitempty"` // number of holds that did not fit
 }
 
 type holdRecord struct {
@@ -29,8 +30,11 @@ type holdRecord struct {
 }
 
 const (
-	recordFormat   = 1
-	maxListedHolds = 1000
+	recordFormat = 1
+	// maxRecordSize limits the bytes that a record spends on holds.
+	maxRecordSize = 2 << 20
+	// holdOverhead is the size of an encoded holdRecord without its name.
+	holdOverhead = 62
 )
 
 // record returns the current record. The caller must hold r.mu.
@@ -47,11 +51,24 @@ func (r *Registry) record(clock *transport.ServerClock) clientRecord {
 			rec.Holds = append(rec.Holds, holdRecord{Name: h.name, Token: h.token, Since: since})
 		}
 	}
-	slices.SortFunc(rec.Holds, func(a, b holdRecord) int { return cmp.Compare(a.Since, b.Since) })
-	if n := len(rec.Holds); n > maxListedHolds {
-		rec.Holds, rec.More = rec.Holds[:maxListedHolds], n-maxListedHolds
-	}
 	return rec
+}
+
+// encode returns the stored form of rec, with the oldest holds that fit.
+func (rec clientRecord) encode() []byte {
+	slices.SortFunc(rec.Holds, func(a, b holdRecord) int { return cmp.Compare(a.Since, b.Since) })
+	size := 0
+	for i, h := range rec.Holds {
+		if size += holdOverhead + len(h.Name); size > maxRecordSize {
+			rec.Holds, rec.More = rec.Holds[:i], len(rec.Holds)-i
+			break
+		}
+	}
+	text, err := json.Marshal(rec)
+	if err != nil {
+		panic(err) // the record contains only strings and numbers
+	}
+	return text
 }
 
 func (rec clientRecord) clientInfo(id string) driver.ClientInfo {

@@ -45,6 +45,7 @@ type Registry struct {
 	active      bool // flushLoop's timer is running
 	dirty       bool // the listed holds have changed since writtenAt
 	writtenAt   time.Time
+	drainedAt   time.Time     // when the writes so far would be complete at writeRate
 	revocations *pubsub.Topic // nil while not needed
 }
 

@@ -1,6 +1,8 @@
 package registry
 
 import (
+	"encoding/json"
+	"fmt"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -23,6 +25,39 @@ func TestShortHoldsAreNotListed(t *testing.T) {
 		r.Released(req.Owner, 0)
 		if r.update(new(transport.Node)) != nil {
 			t.Error("the release of a short hold caused a request")
+		}
+	})
+}
+
+func TestU8RecordSizeIsBounded(t *testing.T) {
+	const holds = 3000
+	var rec, stored clientRecord
+	for i := range int64(holds) {
+		rec.Holds = append(rec.Holds, holdRecord{Name: fmt.Sprintf("%01000d", i), Since: holds - i})
+	}
+	text := rec.encode()
+	if err := json.Unmarshal(text, &stored); err != nil {
+		t.Fatal(err)
+	}
+	if len(text) > maxRecordSize || len(stored.Holds)+stored.More != holds || stored.Holds[0].Since != 1 {
+		t.Errorf("%d bytes list %d holds from time %d and omit %d", len(text), len(stored.Holds), stored.Holds[0].Since, stored.More)
+	}
+}
+
+func TestU8WriteRateIsBounded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const seconds = 600
+		r, written := New(Config{}), 0
+		for range seconds * time.Second / flushInterval {
+			r.dirty = true
+			if r.update(new(transport.Node)) != nil {
+				r.countWrite(maxRecordSize)
+				written += maxRecordSize
+			}
+			time.Sleep(flushInterval)
+		}
+		if rate := written / seconds; rate < writeRate || rate > writeRate*11/10 {
+			t.Errorf("wrote %d bytes per second, want about %d", rate, writeRate)
 		}
 	})
 }

@@ -2,7 +2,6 @@ package registry
 
 import (
 	"context"
-	"encoding/json"
 	"time"
 
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
@@ -16,6 +15,13 @@ const (
 	// refreshInterval is how often an unchanged record is rewritten.
 	refreshInterval = 10 * time.Second
 	minRecordTTL    = 3 * refreshInterval
+
+	// writeRate limits the average bytes per second for a large record that keeps
+	// changing. Changes wait while the writes are more than maxBacklog ahead of it.
+	writeRate  = 256 << 10
+	maxBacklog = 20 * time.Second
+	// maxPiggybackHolds keeps a large record from delaying an acquire.
+	maxPiggybackHolds = 1000
 )
 
 // Piggyback returns a call that writes the record and is sent with an acquire on n.
@@ -27,11 +33,12 @@ func (r *Registry) Piggyback(n *transport.Node) *transport.Call {
 	if !r.writtenAt.IsZero() && time.Since(r.writtenAt) < 2*refreshInterval {
 		return nil
 	}
-	if r.config.Transport.CanPiggyback() {
-		return r.writeCall(n)
+	if r.config.Transport.CanPiggyback() && len(r.holds) <= maxPiggybackHolds {
+		c, _ := r.writeCall(n, r.snapshot(n))
+		return &c
 	}
 	r.writtenAt = time.Now()
-	r.config.Tasks.Go(func() { r.write(r.config.Tasks.Context(), r.writeCall) })
+	r.config.Tasks.Go(func() { r.write(r.config.Tasks.Context(), r.snapshot) })
 	return nil
 }
 
@@ -76,9 +83,9 @@ func (r *Registry) deactivateIfIdle() (idle bool) {
 	return !r.active
 }
 
-// write calls build with r.mu held and sends the resulting call. It returns false only
+// write calls build with r.mu held and writes the result. It returns false only
 // if build returned nil.
-func (r *Registry) write(ctx context.Context, build func(*transport.Node) *transport.Call) bool {
+func (r *Registry) write(ctx context.Context, build func(*transport.Node) *snapshot) bool {
 	ctx, cancel := context.WithTimeout(ctx, task.Timeout)
 	defer cancel()
 	t := r.config.Transport
@@ -93,23 +100,25 @@ func (r *Registry) write(ctx context.Context, build func(*transport.Node) *trans
 		return true
 	}
 	r.mu.Lock()
-	c := build(n)
+	s := build(n)
 	r.mu.Unlock()
-	if c == nil {
+	if s == nil {
 		return false
 	}
+	c, size := r.writeCall(n, s) // outside r.mu, because a large record takes milliseconds
+	r.countWrite(size)
 	// A client that only waits sends nothing else. Without this handshake it would stay
 	// subscribed to a master that has been replaced.
 	_ = t.Prepare(ctx, n, transport.NeedHandshake)
 	// A failed write waits for the next refresh, so that a server that rejects records
 	// does not receive one every flushInterval.
-	_, _ = t.Run(ctx, *c)
+	_, _ = t.Run(ctx, c)
 	return true
 }
 
 // update lists the holds that are old enough and removes expired ones. It returns the
-// call that writes the record, or nil if none is needed. The caller must hold r.mu.
-func (r *Registry) update(n *transport.Node) *transport.Call {
+// record to write, or nil if none is due. The caller must hold r.mu.
+func (r *Registry) update(n *transport.Node) *snapshot {
 	now, holding := time.Now(), false
 	for owner, h := range r.holds {
 		switch {
@@ -123,10 +132,11 @@ func (r *Registry) update(n *transport.Node) *transport.Call {
 	}
 	r.watchRevocations(holding)
 	stale := (holding || r.waiters > 0) && now.Sub(r.writtenAt) >= refreshInterval
-	if !stale && !r.dirty {
+	throttled := r.drainedAt.Sub(now) > maxBacklog
+	if !stale && (!r.dirty || throttled) {
 		return nil
 	}
-	return r.writeCall(n)
+	return r.snapshot(n)
 }
 
 // watchRevocations joins or leaves this client's channel. The caller must hold r.mu.
@@ -140,20 +150,35 @@ func (r *Registry) watchRevocations(watch bool) {
 	}
 }
 
-// writeCall returns the call that writes the current record to n, and marks the record
-// as written. The caller must hold r.mu.
-func (r *Registry) writeCall(n *transport.Node) *transport.Call {
+// A snapshot is a record that is about to be written.
+type snapshot struct {
+	record clientRecord
+	ttl    time.Duration
+}
+
+// snapshot returns the current record for n, and marks it as written. The caller must
+// hold r.mu.
+func (r *Registry) snapshot(n *transport.Node) *snapshot {
 	r.writtenAt, r.dirty = time.Now(), false
-	text, err := json.Marshal(r.record(&n.Clock))
-	if err != nil {
-		panic(err) // the record contains only strings and numbers
-	}
-	now := n.Clock.Now()
-	return &transport.Call{
+	return &snapshot{r.record(&n.Clock), r.recordTTL()}
+}
+
+// writeCall returns the call that writes s to n, and the size of the record.
+func (r *Registry) writeCall(n *transport.Node, s *snapshot) (c transport.Call, size int) {
+	text := s.record.encode()
+	return transport.Call{
 		Script: script.Record,
 		Keys:   []string{r.config.Keys.Client(r.client.ID), r.config.Keys.ClientIndex()},
-		Args:   []any{r.client.ID, text, r.recordTTL().Milliseconds(), now},
-	}
+		Args:   []any{r.client.ID, text, s.ttl.Milliseconds(), n.Clock.Now()},
+	}, len(text)
+}
+
+// countWrite counts a write of size bytes toward writeRate.
+func (r *Registry) countWrite(size int) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	backlog := max(time.Until(r.drainedAt), 0) + time.Duration(size)*time.Second/writeRate
+	r.drainedAt = time.Now().Add(min(backlog, maxBacklog+refreshInterval))
 }
 
 // recordTTL returns a TTL that outlasts all listed holds, so that the locks of a crashed
@@ -182,7 +207,7 @@ func (r *Registry) FlushRemaining(ctx context.Context) bool {
 	if remaining {
 		ctx, cancel := context.WithTimeout(ctx, time.Second)
 		defer cancel()
-		r.write(ctx, r.writeCall)
+		r.write(ctx, r.snapshot)
 	}
 	return remaining
 }

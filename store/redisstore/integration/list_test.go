@@ -1,0 +1,65 @@
+package integration
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
+	"github.com/holdfast-go/holdfast/store/redisstore"
+)
+
+// waitListed waits until c lists n locks.
+func (e *testEnv) waitListed(c *holdfast.Client, n int) {
+	e.Helper()
+	testutil.Eventually(e, "all locks are listed", func() bool {
+		hs, err := c.Holders(e.Context())
+		if err != nil {
+			e.Fatal(err)
+		}
+		return len(hs) == n
+	})
+}
+
+func TestU8ListsManyLocks(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t, redistest.Start(t, redistest.Spec{}), redisstore.HashLayout)
+	holder, n := openURL(t, e.url(e.Addr())), 1200
+	if testutil.Soak {
+		n = 10_000
+	}
+	for i := range n {
+		e.lock(holder, fmt.Sprintf("order:%08d", i), longTTL)
+	}
+	e.waitListed(e.open(), n)
+}
+
+func TestU14ListWithNodeDown(t *testing.T) {
+	t.Parallel()
+	c := redistest.StartCluster(t, redistest.Spec{})
+	ce := newClusterEnv(t, c)
+	for _, node := range c.Nodes {
+		node.Do("CONFIG", "SET", "cluster-require-full-coverage", "no")
+	}
+	holder, observer := openURL(t, ce.url(ce.Addr())), ce.open()
+	for _, node := range c.Nodes[:3] {
+		ce.lock(holder, ce.nameOnNode("k", node), longTTL)
+	}
+	ce.waitListed(observer, 3)
+	down := ce.otherMaster("{hf:clients}")
+	down.Kill()
+
+	list, err := observer.List(t.Context())
+	if err != nil || len(list.Holders) != 2 || len(list.Failures) != 1 {
+		t.Fatalf("List = %+v, %v; want two holders and one failure", list, err)
+	}
+	if err := list.Failures[0]; !strings.Contains(err.Error(), "locks on "+down.Addr()) {
+		t.Errorf("failure = %v, want the address %s", err, down.Addr())
+	}
+	if _, err := observer.Holders(t.Context()); !errors.Is(err, holdfast.ErrUnavailable) {
+		t.Errorf("Holders: %v, want ErrUnavailable", err)
+	}
+}
