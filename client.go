@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/engine"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/ownerid"
 )
 
@@ -40,6 +41,14 @@ func New(s driver.Store, o *Options) (*Client, error) {
 	return c, nil
 }
 
+// checkOpened rejects a zero Client, and the nil one that a failed Open returns.
+func (c *Client) checkOpened() error {
+	if c == nil || c.engine == nil {
+		return lockerr.Invalid("the client was never opened; check the error of Open or New")
+	}
+	return nil
+}
+
 func (c *Client) info() driver.ClientInfo {
 	host, _ := os.Hostname() // only displayed, so it may be empty
 	return driver.ClientInfo{
@@ -49,15 +58,28 @@ func (c *Client) info() driver.ClientInfo {
 }
 
 // ID returns the UUID that prefixes all of the client's owner IDs.
-func (c *Client) ID() string { return c.id }
+func (c *Client) ID() string {
+	if c == nil {
+		return ""
+	}
+	return c.id
+}
 
 // Store returns the type of the store, such as "memory" or "sqlite".
-func (c *Client) Store() string { return c.profile.Name }
+func (c *Client) Store() string {
+	if c == nil {
+		return ""
+	}
+	return c.profile.Name
+}
 
 // Inherit returns files to pass to a child process in exec.Cmd.ExtraFiles. If this
 // process dies, its locks then stay held until the child exits or they expire. Inherit
 // returns nil if the store does not detect process exits. Do not close the files.
 func (c *Client) Inherit() []*os.File {
+	if c == nil {
+		return nil
+	}
 	if s, ok := c.store.(driver.Inheritor); ok {
 		return s.Inherit()
 	}
@@ -66,15 +88,22 @@ func (c *Client) Inherit() []*os.File {
 
 // Ping checks that the store replies, for use at startup and in health checks. It
 // returns an error such as [ErrUnavailable] or [ErrRefused] if the store cannot grant
-// locks, and nil for a store that has nothing to check. After the store's first reply,
+// locks, and [ErrClosed] once Close has been called. After the store's first reply,
 // [Mutex.Lock] retries during outages; see MutexOptions.Patience.
 func (c *Client) Ping(ctx context.Context) error {
+	if err := c.checkOpened(); err != nil {
+		return wrap("ping the store", "", err)
+	}
+	op := "ping the " + c.profile.Name + " store"
+	if c.engine.Closing() {
+		return wrap(op, "", ErrClosed)
+	}
 	s, ok := c.store.(driver.Pinger)
 	if !ok {
 		return nil
 	}
 	if err := s.Ping(ctx); err != nil {
-		return wrap("ping the "+c.profile.Name+" store", "", requestError(ctx, err))
+		return wrap(op, "", requestError(ctx, err))
 	}
 	c.engine.MarkContacted()
 	return nil
@@ -87,4 +116,9 @@ func (c *Client) Ping(ctx context.Context) error {
 //
 // If ctx is done first, Close closes the store at once. It then returns ctx's error
 // with the number of locks that are left to expire. Later calls wait for the first.
-func (c *Client) Close(ctx context.Context) error { return c.engine.Close(ctx) }
+func (c *Client) Close(ctx context.Context) error {
+	if err := c.checkOpened(); err != nil {
+		return wrap("close", "", err)
+	}
+	return wrapContext(ctx, "close", "", c.engine.Close(ctx))
+}

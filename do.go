@@ -16,8 +16,8 @@ import (
 // without the context.Canceled that this caused. An unconfirmed release is reported only
 // to the observer, because an error might make the caller repeat finished work.
 //
-// Do reports only the first reason. After any of the four, work that did not stop in
-// time may have overlapped with another holder's.
+// Whatever the reason, the error also matches ErrLost if fn ran past the time for which
+// the store had confirmed the lock, or if the release finds the lock gone.
 func (m *Mutex) Do(ctx context.Context, fn func(ctx context.Context, lease *Lease) error) error {
 	l, err := m.Lock(ctx)
 	if err != nil {
@@ -51,12 +51,15 @@ func (l *Lease) do(ctx context.Context, fn func(context.Context, *Lease) error) 
 	err := fn(l.Bind(ctx), l)
 	returned = true
 	cause := l.handle.Err()
-	unlockErr := l.Unlock()
-	switch {
-	case cause == nil && errors.Is(unlockErr, ErrLost):
-		cause = ErrLost
-	case errors.Is(cause, ErrNotHeld): // fn called Unlock
+	if errors.Is(cause, ErrNotHeld) { // fn called Unlock
 		cause = nil
+	}
+	var loss error
+	if unlockErr := l.unlock(); errors.Is(unlockErr, ErrLost) && !errors.Is(cause, ErrLost) {
+		loss = unlockErr
+	}
+	if cause == nil {
+		cause, loss = loss, nil
 	}
 	if cause == nil {
 		return err
@@ -65,9 +68,9 @@ func (l *Lease) do(ctx context.Context, fn func(context.Context, *Lease) error) 
 		err = withoutCanceled(err)
 	}
 	if errors.Is(err, cause) {
-		return wrap("hold", l.Name(), err)
+		cause, err = err, nil
 	}
-	return lockerr.Join(wrap("hold", l.Name(), cause), err)
+	return lockerr.Join(wrap("hold", l.Name(), lockerr.Join(cause, loss)), err)
 }
 
 // withoutCanceled removes context.Canceled from err and keeps the errors joined to it.

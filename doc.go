@@ -107,6 +107,7 @@
 //	the release is in doubt    ErrUnknown
 //	the call is not valid      ErrInvalid, ErrClosed
 //
+// Every error matches one of these, unless it reports that the caller's context is done.
 // If acquiring fails, the caller holds nothing. A lost lock is never reported as
 // context.Canceled.
 //

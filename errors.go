@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -12,16 +13,18 @@ import (
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
-// Errors that this package returns. Match them with [errors.Is]. An error matches
-// context.Canceled or context.DeadlineExceeded only if the caller's context is done or
-// MutexOptions.Wait has passed.
+// Errors that this package returns. Match them with [errors.Is]. Every error matches at
+// least one of them, unless it reports that the caller's context is done. An error matches
+// context.Canceled or context.DeadlineExceeded only in that case, or if MutexOptions.Wait
+// has passed.
 var (
 	// ErrHeld means that another owner holds the lock. See [HeldError].
 	ErrHeld = lockerr.ErrHeld
 	// ErrTooManyWaiters means that MaxWaiters goroutines are already waiting. The
 	// returned error also matches ErrHeld.
 	ErrTooManyWaiters = lockerr.ErrTooManyWaiters
-	// ErrLost means that the work may have run while another owner held the lock.
+	// ErrLost means that the work may have run while another owner held the lock. The
+	// message gives the cause.
 	ErrLost = lockerr.ErrLost
 	// ErrMaxHold means that the lease reached MaxHold.
 	ErrMaxHold = lockerr.ErrMaxHold
@@ -34,7 +37,8 @@ var (
 	ErrDeadlock = errors.New("this context already holds it")
 	// ErrKind means that the value stored under the name is not a lock of this kind.
 	ErrKind = driver.ErrKind
-	// ErrUnavailable means that the store did not reply.
+	// ErrUnavailable means that the store did not reply, or failed in a way that no
+	// other error describes.
 	ErrUnavailable = driver.ErrUnavailable
 	// ErrRefused means that the store rejected the request, for example because a
 	// permission is missing.
@@ -45,7 +49,7 @@ var (
 	// was not acquired.
 	ErrNotReplicated = driver.ErrNotReplicated
 	// ErrUnknown means that the lock was either released or lost, and another owner
-	// has acquired it since. Only Unlock returns it.
+	// may have acquired it since. Only Unlock returns it.
 	ErrUnknown = driver.ErrUnknown
 	// ErrCorrupt means that the stored lock data is unreadable.
 	ErrCorrupt = driver.ErrCorrupt
@@ -54,6 +58,12 @@ var (
 	// ErrClosed means that the client is closed.
 	ErrClosed = driver.ErrClosed
 )
+
+// sentinels lists the errors above.
+var sentinels = []error{
+	ErrHeld, ErrTooManyWaiters, ErrLost, ErrMaxHold, ErrRevoked, ErrNotHeld, ErrDeadlock, ErrKind,
+	ErrUnavailable, ErrRefused, ErrNoQuorum, ErrNotReplicated, ErrUnknown, ErrCorrupt, ErrInvalid, ErrClosed,
+}
 
 // A HeldError describes the holder of a lock that could not be acquired; [Client.Holder]
 // gives more detail. It matches [ErrHeld]. Where they apply, it also matches
@@ -85,13 +95,16 @@ func (e *HeldError) Error() string {
 	default:
 		fmt.Fprintf(&b, "held by %s", e.Owner)
 	}
-	if !e.Until.IsZero() {
-		fmt.Fprintf(&b, " for up to %v", max(time.Until(e.Until), 0).Round(time.Millisecond))
+	if left := time.Until(e.Until).Round(time.Millisecond); left > 0 { // a past expiry may have been renewed
+		fmt.Fprintf(&b, " for up to %v", left)
+		if !e.Resting {
+			b.WriteString(" unless renewed")
+		}
 	}
 	if e.Waited > 0 {
 		fmt.Fprintf(&b, ", waited %v", e.Waited.Round(time.Millisecond))
 	}
-	if e.cause != nil {
+	if e.cause != nil && e.cause != context.DeadlineExceeded { // Wait may have passed, not a context
 		fmt.Fprintf(&b, ": %v", e.cause)
 	}
 	return b.String()
@@ -106,7 +119,8 @@ func (e *HeldError) Unwrap() []error {
 }
 
 // wrap converts an internal error to a public one that names the operation and the lock.
-// It returns nil, and errors that already name a lock, unchanged.
+// It returns nil, and errors that already name a lock, unchanged. Every public method
+// returns its errors through wrap, which makes sure that they match a sentinel.
 func wrap(op, name string, err error) error {
 	if err == nil {
 		return nil
@@ -121,7 +135,18 @@ func wrap(op, name string, err error) error {
 	if isHeld || isWrapped {
 		return err
 	}
+	if !slices.ContainsFunc(sentinels, func(s error) bool { return errors.Is(err, s) }) {
+		err = lockerr.Matching(err, ErrUnavailable)
+	}
 	return &opError{op: op, name: name, err: err}
+}
+
+// wrapContext is like wrap, but an error that reports the end of ctx needs no sentinel.
+func wrapContext(ctx context.Context, op, name string, err error) error {
+	if err != nil && errors.Is(err, ctx.Err()) {
+		return &opError{op: op, name: name, err: err}
+	}
+	return wrap(op, name, err)
 }
 
 // requestError converts the error of a store request that ran under the caller's ctx.
@@ -148,15 +173,18 @@ func (e *opError) Error() string {
 	return msg
 }
 
-// remedy returns advice for a bare sentinel error. An error with more detail gives its
+// remedy returns advice for a loss or a bare sentinel error. Any other error gives its
 // own advice, if there is any.
 func remedy(err error) string {
-	if e, ok := err.(*lockerr.StoreError); ok {
+	switch e := err.(type) {
+	case *lockerr.StoreError:
 		err = e.Err
+	case *engine.LostError:
+		if !strings.Contains(e.Error(), "; ") { // it may quote a store's remedy
+			return "another owner may hold it, so protect writes with the fencing token"
+		}
 	}
 	switch err {
-	case ErrLost:
-		return "another owner may hold it, so protect writes with the fencing token"
 	case ErrMaxHold:
 		return "raise MaxHold"
 	case ErrNotHeld:

@@ -20,6 +20,9 @@ import (
 //
 // A lease that is garbage collected without Unlock ends too, and its lock expires. Keep
 // a reference to the lease or its context; a Done channel is not enough.
+//
+// The nil lease that a failed call returns holds nothing. Its contexts are canceled, its
+// errors match [ErrNotHeld], and its other methods return zero values.
 type Lease struct {
 	client  *Client
 	handle  *engine.Handle
@@ -35,18 +38,38 @@ func (c *Client) newLease(values context.Context, h *engine.Handle) *Lease {
 	return l
 }
 
+var errNeverAcquired = fmt.Errorf("%w: the lock was never acquired", ErrNotHeld)
+
+// acquired reports whether l is neither nil nor the zero Lease.
+func (l *Lease) acquired() bool { return l != nil && l.handle != nil }
+
 // Name returns the lock's name.
-func (l *Lease) Name() string { return l.handle.Record().Name }
+func (l *Lease) Name() string {
+	if !l.acquired() {
+		return ""
+	}
+	return l.handle.Record().Name
+}
 
 // Token returns the fencing token. It is greater than the token of every acquisition of
 // this lock that returned before this one started. Pass it to the protected resource,
 // which should reject smaller tokens. docs/guarantees.md lists the faults that each
 // store's tokens survive.
-func (l *Lease) Token() int64 { return l.handle.Record().Token }
+func (l *Lease) Token() int64 {
+	if !l.acquired() {
+		return 0
+	}
+	return l.handle.Record().Token
+}
 
 // Fingerprint identifies this acquisition without revealing its owner ID. It equals
 // Holder.Fingerprint while the lease holds the lock.
-func (l *Lease) Fingerprint() string { return ownerid.Fingerprint(l.handle.Record().Owner) }
+func (l *Lease) Fingerprint() string {
+	if !l.acquired() {
+		return ""
+	}
+	return ownerid.Fingerprint(l.handle.Record().Owner)
+}
 
 // Context returns a context that is canceled when the lease ends. It has the values of
 // the context given to Lock, but not its cancellation. [context.Cause] matches
@@ -54,11 +77,21 @@ func (l *Lease) Fingerprint() string { return ownerid.Fingerprint(l.handle.Recor
 //
 // Its Err method reads the clock, so it is correct even right after a pause of the
 // process. Contexts derived from it may lag by a few milliseconds.
-func (l *Lease) Context() context.Context { return l.ctx }
+func (l *Lease) Context() context.Context {
+	if !l.acquired() {
+		return l.Bind(context.Background())
+	}
+	return l.ctx
+}
 
 // Bind returns a child of parent that is also canceled when the lease ends. Unlock
 // frees its resources.
 func (l *Lease) Bind(parent context.Context) context.Context {
+	if !l.acquired() {
+		ctx, cancel := context.WithCancelCause(parent)
+		cancel(errNeverAcquired)
+		return ctx
+	}
 	if c, ok := parent.(*leaseContext); ok && c.lease == l {
 		return c // through a child, the engine would keep a leaked lease reachable
 	}
@@ -68,17 +101,30 @@ func (l *Lease) Bind(parent context.Context) context.Context {
 // Check returns nil while the lease is held, and otherwise the reason that it ended. It
 // reads the clock and sends no request. Call it just before a side effect that the token
 // cannot protect.
-func (l *Lease) Check() error { return wrap("check", l.Name(), l.handle.Err()) }
+func (l *Lease) Check() error {
+	if !l.acquired() {
+		return wrap("check", "", errNeverAcquired)
+	}
+	return wrap("check", l.Name(), l.handle.Err())
+}
 
 // Deadline returns when the lease ends unless it is renewed. Each confirmed renewal
 // moves it forward.
-func (l *Lease) Deadline() time.Time { return l.handle.Deadline() }
+func (l *Lease) Deadline() time.Time {
+	if !l.acquired() {
+		return time.Time{}
+	}
+	return l.handle.Deadline()
+}
 
 // Extend makes the lease last at least d from now, but not beyond MaxHold. It never
 // shortens the lease. After any error except [ErrInvalid], the store may still have
 // applied the extension; [Lease.Deadline] reports what is confirmed.
 func (l *Lease) Extend(ctx context.Context, d time.Duration) error {
-	return wrap("extend", l.Name(), l.handle.Extend(ctx, d))
+	if !l.acquired() {
+		return wrap("extend", "", errNeverAcquired)
+	}
+	return wrapContext(ctx, "extend", l.Name(), l.handle.Extend(ctx, d))
 }
 
 // Unlock ends the lease and releases the lock, unless another reentrant lease still
@@ -89,12 +135,16 @@ func (l *Lease) Extend(ctx context.Context, d time.Duration) error {
 //   - [ErrNotHeld] if the lease is nil or already unlocked;
 //   - [ErrUnavailable] or [ErrRefused] if the store did not confirm the release. The
 //     client retries in the background, and the caller may call Unlock again;
-//   - [ErrUnknown] if such a repeated call finds that another owner has acquired the lock.
+//   - [ErrUnknown] if such a repeated call cannot tell a release from a loss.
 func (l *Lease) Unlock() error {
-	if l == nil {
-		return fmt.Errorf("unlock: %w: the lock was never acquired", ErrNotHeld)
+	if !l.acquired() {
+		return wrap("unlock", "", errNeverAcquired)
 	}
+	return wrap("unlock", l.Name(), l.unlock())
+}
+
+func (l *Lease) unlock() error {
 	err := l.handle.Unlock()
 	l.cleanup.Stop()
-	return wrap("unlock", l.Name(), err)
+	return err
 }

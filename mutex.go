@@ -29,7 +29,12 @@ func (c *Client) Mutex(name string, o *MutexOptions) *Mutex {
 }
 
 // Name returns the lock's name.
-func (m *Mutex) Name() string { return m.name }
+func (m *Mutex) Name() string {
+	if m == nil {
+		return ""
+	}
+	return m.name
+}
 
 // Lock acquires the lock, waiting while another owner holds it. The context limits only
 // the wait; the lease has its own context. The usual errors are:
@@ -37,7 +42,8 @@ func (m *Mutex) Name() string { return m.name }
 //   - a [*HeldError] that also matches the context's error if ctx is done, or
 //     context.DeadlineExceeded if MutexOptions.Wait has passed;
 //   - [ErrDeadlock], at once, if ctx already holds the lock;
-//   - [ErrUnavailable] if the store has not replied for MutexOptions.Patience.
+//   - the store's last error, such as [ErrUnavailable] or [ErrRefused], if it keeps
+//     failing; see MutexOptions.Patience.
 //
 // After an error the caller holds nothing. A late grant is released in the background.
 func (m *Mutex) Lock(ctx context.Context) (*Lease, error) {
@@ -58,10 +64,13 @@ type acquireFunc func(engine.Key, engine.HoldConfig) (*engine.Handle, error)
 
 // lock obtains a lease and reports the outcome to the observer.
 func (m *Mutex) lock(ctx context.Context, acquire acquireFunc) (*Lease, error) {
+	if m == nil || m.client.checkOpened() != nil {
+		return nil, wrap("lock", m.Name(), lockerr.Invalid("the mutex has no client; call Mutex on a client that Open or New returned"))
+	}
 	start := time.Now()
 	l, err := m.acquireOrReenter(ctx, acquire)
 	if err != nil {
-		err = wrap("lock", m.name, err)
+		err = wrapContext(ctx, "lock", m.name, err)
 		m.client.emit(ctx, Event{Kind: Waited, Name: m.name, Err: err, Waited: time.Since(start)})
 		return nil, err
 	}

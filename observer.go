@@ -25,11 +25,11 @@ type EventKind uint8
 // The events that Options.Observer receives.
 const (
 	Acquired         EventKind = iota + 1 // a lease was granted
-	AcquireFailed                         // a request of a waiting Lock failed and will be retried
+	AcquireFailed                         // a request of a waiting Lock failed; it is retried while a caller waits
 	Waited                                // Lock or TryLock returned Err instead of a lease
 	Released                              // Unlock finished; Err is nil if the store confirmed it
 	RenewedLate                           // a renewal was confirmed more than a third of the TTL late
-	RenewalFailed                         // a renewal failed and will be retried
+	RenewalFailed                         // a renewal failed; it is retried unless NoRenew is set
 	Lost                                  // a lease ended before Unlock; Err is the cause
 	GivenBack                             // an unused grant was released in the background
 	Leaked                                // a lease was garbage collected without Unlock; renewal stops

@@ -49,9 +49,9 @@ type MutexOptions struct {
 
 	// AtLeast keeps the lock held for at least this long after the grant, even after
 	// Unlock. A short job then runs once although several machines start it at about
-	// the same time. The TTL is raised to AtLeast, so renewals detect a lost lock later.
-	// The lock also stays held that long if the holder dies, except on SQLite, which
-	// frees a dead holder's lock at once.
+	// the same time. The TTL is raised to AtLeast, so the lock also stays held that
+	// long if the holder dies, except on SQLite, which frees a dead holder's lock at
+	// once. The client still checks for a loss every third of the configured TTL.
 	AtLeast time.Duration
 
 	// Margin is how long before the lock's expiry the lease ends if renewals fail. It
@@ -59,12 +59,16 @@ type MutexOptions struct {
 	// not exceed half of the TTL. The default is a tenth of the TTL.
 	Margin time.Duration
 
-	// Wait limits how long Lock waits. Zero means until the context is done.
+	// Wait limits how long Lock waits for a holder or a failing store. It does not
+	// interrupt the first attempt, so a free lock is acquired however short Wait is;
+	// Options.Timeout limits that attempt. Zero means until the context is done.
 	Wait time.Duration
 
-	// Patience is how long Lock keeps retrying while the store is unavailable. The
-	// default is one TTL, and -1 means until the context is done. If the store has
-	// never replied to this client, Lock fails at the first error.
+	// Patience is how long Lock keeps retrying while the store is unavailable or refuses
+	// for now, as in a failover; -1 means no limit. The default is the whole of Wait.
+	// Without Wait it is one TTL, or about a second if the store is out of memory or
+	// disk space. If the store has never replied to this client, Lock fails at the
+	// first error.
 	Patience time.Duration
 
 	// MaxWaiters limits how many of the client's goroutines may wait for the lock.
@@ -79,7 +83,7 @@ type MutexOptions struct {
 
 const (
 	defaultTTL     = 30 * time.Second
-	defaultTimeout = 3 * time.Second
+	defaultTimeout = engine.DefaultTimeout
 	defaultDrift   = 0.01
 	maxDrift       = 0.25
 )
@@ -102,6 +106,9 @@ func (o *Options) withDefaults() (Options, error) {
 
 // checkName applies the rules of all stores and this store's length limit.
 func (c *Client) checkName(name string) error {
+	if err := c.checkOpened(); err != nil {
+		return err
+	}
 	if err := driver.CheckName(name); err != nil {
 		return lockerr.Invalid("%w", err)
 	}
@@ -115,14 +122,14 @@ func (c *Client) checkName(name string) error {
 func (o MutexOptions) holdConfig(p driver.Profile, drift float64) (engine.HoldConfig, error) {
 	ttl := o.effectiveTTL()
 	cfg := engine.HoldConfig{
-		TTL: ttl, StopTime: cmp.Or(o.Margin, ttl/10), DriftRate: drift,
+		TTL: ttl, BaseTTL: cmp.Or(o.TTL, defaultTTL), StopTime: cmp.Or(o.Margin, ttl/10), DriftRate: drift,
 		NoRenew: o.NoRenew, MaxHold: o.MaxHold, MinHold: o.AtLeast,
 	}
 	if err := o.checkNotNegative(); err != nil {
 		return cfg, err
 	}
-	if given := cmp.Or(o.TTL, defaultTTL); given < p.MinTTL {
-		return cfg, lockerr.Invalid("TTL %v is too short for the %s store; use at least %v", given, p.Name, p.MinTTL)
+	if cfg.BaseTTL < p.MinTTL {
+		return cfg, lockerr.Invalid("TTL %v is too short for the %s store; use at least %v", cfg.BaseTTL, p.Name, p.MinTTL)
 	}
 	if limit := engine.MaxTTL(p); ttl > limit {
 		name := "TTL"
@@ -164,9 +171,12 @@ func (o MutexOptions) effectiveTTL() time.Duration {
 
 // waitLimits returns the limits of a wait that starts now.
 func (o MutexOptions) waitLimits() engine.WaitLimits {
-	limits := engine.WaitLimits{Patience: cmp.Or(o.Patience, o.effectiveTTL()), MaxWaiters: o.MaxWaiters}
-	if o.Wait > 0 {
-		limits.Deadline = time.Now().Add(o.Wait)
+	limits := engine.WaitLimits{Patience: o.Patience, MaxWaiters: o.MaxWaiters}
+	switch {
+	case o.Wait > 0:
+		limits.Deadline, limits.Patience = time.Now().Add(o.Wait), cmp.Or(o.Patience, -1)
+	case o.Patience == 0:
+		limits.Patience, limits.FailIfFull = o.effectiveTTL(), true
 	}
 	return limits
 }

@@ -35,6 +35,9 @@ func (c *Client) Revoke(ctx context.Context, h Holder, o *RevokeOptions) error {
 }
 
 func (c *Client) revoke(ctx context.Context, h Holder, now bool) error {
+	if err := c.checkOpened(); err != nil {
+		return err
+	}
 	breaker, ok := c.store.(driver.Breaker)
 	if !ok {
 		return fmt.Errorf("%w: this store cannot revoke locks; stop the holder's process", ErrRefused)

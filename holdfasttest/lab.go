@@ -50,7 +50,7 @@ func New() *Lab {
 // invalid.
 func (l *Lab) Client(o *holdfast.Options) *Client {
 	net := drivertest.NewFaulty(l.server.Store())
-	c, err := holdfast.New(net, o)
+	c, err := holdfast.New(newPinger(net, o), o)
 	if err != nil {
 		panic(err)
 	}

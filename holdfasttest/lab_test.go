@@ -223,3 +223,19 @@ func TestClientPanicsOnBadOptions(t *testing.T) {
 	}()
 	holdfasttest.New().Client(&holdfast.Options{Timeout: -1})
 }
+
+func TestPingSeesFaults(t *testing.T) {
+	inLab(t, func(t *testing.T, lab *holdfasttest.Lab, a, b *holdfasttest.Client) {
+		ping := func(c *holdfasttest.Client, want error) {
+			t.Helper()
+			if err := c.Ping(t.Context()); !errors.Is(err, want) {
+				t.Errorf("Ping = %v, want %v", err, want)
+			}
+		}
+		a.Partition()
+		ping(a, holdfast.ErrUnavailable)
+		ping(b, nil)
+		lab.Freeze()
+		ping(b, holdfast.ErrUnavailable)
+	})
+}

@@ -72,3 +72,6 @@ func readClock(id uintptr) time.Duration {
 	}
 	return time.Duration(ts.Nano())
 }
+
+// DescribeSuspend says what is known when Clock.Suspended has grown by d.
+func DescribeSuspend(d time.Duration) string { return "the machine was suspended for " + d.String() }

@@ -33,3 +33,8 @@ func systemSuspended(now time.Time) time.Duration {
 	}
 	return skew.total
 }
+
+// DescribeSuspend says what is known when Clock.Suspended has grown by d.
+func DescribeSuspend(d time.Duration) string {
+	return "the machine was suspended for " + d.String() + " or its clock was set forward"
+}

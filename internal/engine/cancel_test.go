@@ -380,24 +380,6 @@ func TestLeaveFinishesBeforeNextRequest(t *testing.T) {
 	})
 }
 
-// MutexOptions.Wait also limits an inline request.
-func TestWaitLimitsInlineRequest(t *testing.T) {
-	for _, wait := range []time.Duration{100 * time.Millisecond, 10 * time.Second} {
-		inBubble(t, func(e *env) {
-			a := e.open(nil)
-			e.unlock(e.lock(a, "contact", nil))
-			a.net.Partition(nil)
-			start := time.Now()
-			_, err := a.Mutex("k", &holdfast.MutexOptions{Wait: wait, Patience: -1}).Lock(e.Context())
-			e.wantErr(err, context.DeadlineExceeded)
-			if took := time.Since(start); took != wait {
-				t.Errorf("Lock with Wait %v took %v", wait, took)
-			}
-			a.net.Heal()
-		})
-	}
-}
-
 // A grant that races with cancellation is either delivered or released, never
 // orphaned.
 func TestGrantRacesWithCancel(t *testing.T) {

@@ -9,7 +9,8 @@ import (
 )
 
 // Close fails all waiters, ends all holds, waits for their release and closes the
-// store. Later calls wait for the first and return its result.
+// store. Later calls wait for the first and return its error, which then also matches
+// ErrClosed.
 func (e *Engine) Close(ctx context.Context) error {
 	if !e.tasks.beginClose() {
 		select {
@@ -24,11 +25,12 @@ func (e *Engine) Close(ctx context.Context) error {
 	for _, h := range holds {
 		h.end(driver.ErrClosed)
 	}
-	if err := lockerr.Join(e.drain(ctx), e.shutDown(ctx)); err != nil {
-		e.closeErr = fmt.Errorf("close: %w", err)
+	err := lockerr.Join(e.drain(ctx), e.shutDown(ctx))
+	if err != nil {
+		e.closeErr = lockerr.Matching(err, driver.ErrClosed)
 	}
 	close(e.closed)
-	return e.closeErr
+	return err
 }
 
 // Closing reports whether Close has been called.

@@ -17,6 +17,9 @@ import (
 	"github.com/holdfast-go/holdfast/internal/timerq"
 )
 
+// DefaultTimeout is the usual Config.Timeout.
+const DefaultTimeout = 3 * time.Second
+
 // Config configures an Engine.
 type Config struct {
 	ClientID string
@@ -46,7 +49,7 @@ type Engine struct {
 	tokenFloor atomic.Int64 // the highest token seen
 
 	closed   chan struct{} // closed when Close has finished
-	closeErr error
+	closeErr error         // for later calls of Close
 }
 
 // New returns an Engine for s. It sends no request and starts no goroutine.
@@ -82,7 +85,7 @@ func (e *Engine) track(h *hold) {
 	e.holds.add(h)
 	closing := e.Closing()
 	h.mu.Lock()
-	h.scheduleLocked()
+	h.scheduleLocked(h.granted)
 	h.mu.Unlock()
 	if closing {
 		h.end(driver.ErrClosed) // runs no callback, because h has no handle yet

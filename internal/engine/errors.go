@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"time"
@@ -37,15 +38,20 @@ func (h *hold) heldError(cause error) *HeldError {
 	return &HeldError{Kind: h.record.Kind.String(), Owner: ownerid.Short(h.record.Owner), Until: h.expiry(), Cause: cause}
 }
 
-// lostBecause returns ErrLost with its reason, which may be nil.
-func lostBecause(reason error) error {
-	if reason == nil {
-		return lockerr.ErrLost
+// explainTimeout adds the limit to the error of a request whose context timed out. It
+// returns the store's replies unchanged, however late they are.
+func explainTimeout(err, ctxErr error, limit time.Duration, note string) error {
+	if err == nil || ctxErr != context.DeadlineExceeded ||
+		!errors.Is(err, driver.ErrUnknown) && !errors.Is(err, driver.ErrUnavailable) {
+		return err
 	}
-	return fmt.Errorf("%w: %w", lockerr.ErrLost, reason)
+	return fmt.Errorf("no reply within %v%s: %w", round(limit), note, err)
 }
 
-var (
-	errLeaked      = lostBecause(errors.New("the lease was garbage collected without Unlock"))
-	errUnconfirmed = fmt.Errorf("%w: the release was not confirmed, so the lock may stay held until it expires", driver.ErrUnavailable)
-)
+// round shortens a duration for a message.
+func round(d time.Duration) time.Duration {
+	if d < time.Millisecond {
+		return d
+	}
+	return d.Round(time.Millisecond)
+}

@@ -198,14 +198,6 @@ func storeFails(err error) func(*env, *client, *client) error {
 	}
 }
 
-// Unlock on a nil lease returns an error instead of panicking.
-func TestNilLease(t *testing.T) {
-	var l *holdfast.Lease
-	if err := l.Unlock(); !errors.Is(err, holdfast.ErrNotHeld) {
-		t.Error(err)
-	}
-}
-
 // The full owner ID authorizes a release, so errors, holders and events never expose
 // it.
 func TestOwnerStaysSecret(t *testing.T) {

@@ -61,7 +61,7 @@ func (e *Engine) Notify(ev driver.Event) {
 	case driver.Lost, driver.Revoked:
 		cause := driver.ErrRevoked
 		if ev.Kind == driver.Lost {
-			cause = lostBecause(ev.Err)
+			cause = lostInStore(ev.Err)
 		}
 		if h := e.holds.find(ev.Name, ev.Owner); h != nil {
 			h.end(cause)

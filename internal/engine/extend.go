@@ -54,7 +54,7 @@ func (h *hold) addExtension(d time.Duration) (*extension, error) {
 	}
 	ext := &extension{ttl: ttl, reply: make(chan error, 1)}
 	h.renewal.extensions = append(h.renewal.extensions, ext)
-	h.scheduleLocked()
+	h.scheduleLocked(now)
 	return ext, nil
 }
 

@@ -129,5 +129,6 @@ func (s *queueSet) yieldDelay(q *queue) time.Duration {
 func (s *queueSet) recordWake(q *queue) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	q.status.current = false
 	q.fairness.recordFree(time.Now())
 }

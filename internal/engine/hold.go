@@ -37,6 +37,7 @@ type hold struct {
 	leaked         bool      // every handle's lease was garbage collected
 	lossUnreported bool      // a Lost event is due
 	untracked      bool
+	lag            timerLag // since the last confirmed request
 	renewal        renewalState
 	release        releaseState
 }
@@ -80,6 +81,9 @@ func (h *hold) endIfDueLocked(now time.Time) callbacks {
 	at, cause := h.endsAtLocked()
 	if h.cause != nil || now.Before(at) {
 		return nil
+	}
+	if cause == lockerr.ErrLost {
+		cause = h.deadlineErrorLocked(now)
 	}
 	return h.endLocked(cause)
 }

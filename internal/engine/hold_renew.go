@@ -13,13 +13,15 @@ import (
 // renewalState is the progress of one hold's renewal. It is guarded by hold.mu.
 type renewalState struct {
 	inFlight   bool
+	checkOnly  bool      // the request in flight does not prolong the hold
 	failures   int       // consecutive
+	lastErr    error     // of the latest of those failures
 	retryAt    time.Time // overrides validity.renewAt unless zero
 	extensions []*extension
 }
 
 // scheduleLocked sets the hold's timer to its next renewal or its end.
-func (h *hold) scheduleLocked() {
+func (h *hold) scheduleLocked(now time.Time) {
 	if h.untracked {
 		return
 	}
@@ -30,6 +32,7 @@ func (h *hold) scheduleLocked() {
 	if due, ok := h.nextRenewalLocked(); ok && due.Before(at) {
 		at = due
 	}
+	h.lag.set(now, at)
 	h.engine.renewer.timers.Set(&h.timer, at, h.suspendPoll())
 }
 
@@ -72,7 +75,7 @@ func (h *hold) onTimer(now time.Time, window time.Duration) bool {
 	renew := ok && !pastDeadline && !due.After(now.Add(window))
 	h.renewal.inFlight = h.renewal.inFlight || renew
 	if !pastDeadline {
-		h.scheduleLocked()
+		h.scheduleLocked(now)
 	}
 	h.mu.Unlock()
 	after.run()
@@ -91,6 +94,10 @@ func (h *hold) renewRequest() (driver.Hold, bool) {
 		return driver.Hold{}, false
 	}
 	request := h.record
+	h.renewal.checkOnly = len(h.renewal.extensions) == 0 && h.cfg.checkSuffices(h.validity.expiry.Sub(h.engine.clock.Now()))
+	if h.renewal.checkOnly {
+		request.TTL = h.cfg.BaseTTL
+	}
 	for _, ext := range h.renewal.extensions {
 		request.TTL, ext.sent = max(request.TTL, ext.ttl), true
 	}
@@ -100,21 +107,22 @@ func (h *hold) renewRequest() (driver.Hold, bool) {
 // onRenewReply applies the store's reply to a renewal.
 func (h *hold) onRenewReply(v driver.Validity, suspended time.Duration, err error) {
 	h.mu.Lock()
+	now := h.engine.clock.Now()
 	h.renewal.inFlight = false
 	var after callbacks
 	switch {
 	case h.cause != nil: // a renewal that races with Unlock must not report a loss
 	case err == nil:
-		after = h.renewedLocked(h.cfg.validity(v, suspended))
+		after = h.renewedLocked(now, h.cfg.validity(v, suspended))
 	case errors.Is(err, driver.ErrRevoked):
 		after = h.endLocked(driver.ErrRevoked)
 	case errors.Is(err, driver.ErrGone), errors.Is(err, driver.ErrKind), errors.Is(err, driver.ErrCorrupt):
-		after = h.endLocked(lostBecause(err))
+		after = h.endLocked(lostInStore(err))
 	default:
-		after = h.retryRenewalLocked(lockerr.FromStore(err))
+		after = h.retryRenewalLocked(now, lockerr.FromStore(err))
 	}
 	after = append(after, h.reportLossLocked()...)
-	h.scheduleLocked()
+	h.scheduleLocked(now)
 	h.mu.Unlock()
 	after.run()
 }
@@ -122,19 +130,23 @@ func (h *hold) onRenewReply(v driver.Validity, suspended time.Duration, err erro
 // renewedLocked applies a confirmed renewal. The deadline never moves back, because an
 // earlier extension may reach further. If the process was paused, even the new deadline
 // may have passed.
-func (h *hold) renewedLocked(v validity) callbacks {
-	now := h.engine.clock.Now()
+func (h *hold) renewedLocked(now time.Time, v validity) callbacks {
+	if h.renewal.checkOnly {
+		v.deadline, v.expiry = h.validity.deadline, h.validity.expiry
+	}
 	late := now.Sub(h.validity.renewAt) > h.cfg.TTL/3
 	h.validity = validity{
-		deadline: clock.Later(h.validity.deadline, v.deadline),
-		expiry:   clock.Later(h.validity.expiry, v.expiry),
-		renewAt:  clock.Later(h.validity.renewAt, v.renewAt),
-		skew:     v.skew,
+		deadline:  clock.Later(h.validity.deadline, v.deadline),
+		expiry:    clock.Later(h.validity.expiry, v.expiry),
+		renewAt:   clock.Later(h.validity.renewAt, v.renewAt),
+		skew:      v.skew,
+		suspended: v.suspended,
 	}
 	if after := h.endIfDueLocked(now); h.cause != nil {
 		return after
 	}
-	h.renewal.failures, h.renewal.retryAt = 0, time.Time{}
+	h.renewal.failures, h.renewal.lastErr, h.renewal.retryAt = 0, nil, time.Time{}
+	h.lag = timerLag{}
 	if !h.validity.renewAt.After(now) { // a session store has no new heartbeat yet
 		h.renewal.retryAt = now.Add(h.cfg.maxRetryDelay())
 	}
@@ -146,10 +158,14 @@ func (h *hold) renewedLocked(v validity) callbacks {
 }
 
 // retryRenewalLocked plans a retry after an error that does not prove a loss.
-func (h *hold) retryRenewalLocked(err error) callbacks {
+func (h *hold) retryRenewalLocked(now time.Time, err error) callbacks {
+	if after := h.endIfDueLocked(now); h.cause != nil {
+		return after // the error came too late to be the cause
+	}
+	h.renewal.lastErr = err
 	h.renewal.failures++
 	delay := min(backoff.Delay(h.renewal.failures), h.cfg.maxRetryDelay())
-	h.renewal.retryAt = h.engine.clock.Now().Add(delay)
+	h.renewal.retryAt = now.Add(delay)
 	h.renewal.failExtensions(err)
 	return callbacks{func() { h.emit(RenewalFailed, err) }}
 }

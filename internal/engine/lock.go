@@ -19,10 +19,13 @@ type Key struct {
 
 // WaitLimits limits one call of Lock.
 type WaitLimits struct {
-	Deadline   time.Time     // zero means none
+	Deadline   time.Time     // zero means none; it does not interrupt the first attempt
 	Patience   time.Duration // how long the store may be unavailable; negative means forever
+	FailIfFull bool          // a full store is retried only for fullPatience
 	MaxWaiters int           // 0 means no limit
 }
+
+func (l WaitLimits) expired() bool { return !l.Deadline.IsZero() && !time.Now().Before(l.Deadline) }
 
 // Lock waits in the lock's local queue until it acquires the lock, ctx is done or a
 // limit is reached.
@@ -30,6 +33,9 @@ func (e *Engine) Lock(ctx context.Context, key Key, cfg HoldConfig, limits WaitL
 	var firstUnusable time.Time
 	for {
 		h, err := e.acquire(ctx, key, cfg, limits)
+		if errors.Is(err, driver.ErrUnavailable) && ctx.Err() == nil && limits.expired() {
+			err = lockerr.Matching(err, context.DeadlineExceeded)
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -38,9 +44,12 @@ func (e *Engine) Lock(ctx context.Context, key Key, cfg HoldConfig, limits WaitL
 			return handle, err
 		}
 		// The grant arrived too late to use, which counts as an unavailable store.
-		if firstUnusable.IsZero() {
+		switch {
+		case limits.expired():
+			return nil, lockerr.Matching(err, context.DeadlineExceeded)
+		case firstUnusable.IsZero():
 			firstUnusable = time.Now()
-		} else if limits.Patience >= 0 && time.Since(firstUnusable) >= limits.Patience {
+		case limits.Patience >= 0 && time.Since(firstUnusable) >= limits.Patience:
 			return nil, err
 		}
 	}
@@ -48,13 +57,11 @@ func (e *Engine) Lock(ctx context.Context, key Key, cfg HoldConfig, limits WaitL
 
 // acquire joins the queue and waits for one grant.
 func (e *Engine) acquire(ctx context.Context, key Key, cfg HoldConfig, limits WaitLimits) (*hold, error) {
-	// A caller cannot watch its limits during an inline request, so the request must
-	// time out before they do.
+	// A caller cannot watch its Patience during an inline request, so the request must
+	// time out first.
 	timeout := cfg.requestTimeout(e.timeout)
-	inline := e.canSendInline(ctx) &&
-		(limits.Deadline.IsZero() || time.Until(limits.Deadline) > timeout) &&
-		(limits.Patience < 0 || limits.Patience > timeout)
-	w, acq, err := e.queues.enqueue(ctx, key, cfg, limits.MaxWaiters, inline)
+	inline := e.canSendInline(ctx) && (limits.Patience < 0 || limits.Patience > timeout)
+	w, acq, err := e.queues.enqueue(ctx, key, cfg, limits, inline)
 	if err != nil {
 		return nil, err
 	}
@@ -80,31 +87,29 @@ func (e *Engine) await(ctx context.Context, w *waiter, limits WaitLimits) (*hold
 		defer t.Stop()
 		deadline = t.Fired()
 	}
-	for left := limits.Patience - time.Since(w.since); ; left = max(left, minPatienceCheck) {
-		if limits.Patience < 0 {
-			left = timerq.Never
-		}
-		patience := e.timers.After(left)
-		var cause error
+	left := limits.Patience - time.Since(w.since)
+	if limits.Patience < 0 {
+		left = timerq.Never
+	}
+	patience := e.timers.After(left)
+	defer func() { patience.Stop() }()
+	var err error
+	for err == nil {
 		select {
 		case r := <-w.ready:
-			patience.Stop()
 			return r.hold, r.err
 		case <-ctx.Done():
-			cause = lockerr.FromContext(ctx)
+			err = e.queues.cancelError(w, lockerr.FromContext(ctx))
 		case <-deadline:
-			cause = context.DeadlineExceeded
+			deadline = nil
+			e.queues.expire(w)
 		case <-patience.Fired():
-			if left = e.queues.patienceLeft(w, limits.Patience); left > 0 {
-				continue
-			}
-			cause = driver.ErrUnavailable
+			left, err = e.queues.patienceLeft(w, limits.Patience)
+			patience = e.timers.After(max(left, minPatienceCheck))
 		}
-		patience.Stop()
-		err := e.queues.waitError(w, cause)
-		e.queues.cancel(w)
-		return nil, err
 	}
+	e.queues.cancel(w)
+	return nil, err
 }
 
 // TryLock sends one request for the lock, bypassing the local queue.

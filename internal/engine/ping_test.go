@@ -45,3 +45,11 @@ func TestPingIsContact(t *testing.T) {
 		e.unlock(l)
 	})
 }
+
+func TestPingAfterClose(t *testing.T) {
+	inBubble(t, func(e *env) {
+		a := e.open(nil)
+		e.noErr(a.Close(e.Context()))
+		e.wantErr(a.Ping(e.Context()), holdfast.ErrClosed)
+	})
+}

@@ -31,6 +31,8 @@ type queue struct {
 	cancelWait context.CancelFunc // interrupts the acquisition's wait; may be nil
 	fairness   fairness
 	status     storeStatus
+	outcomes   uint64 // counts the attempts that ended with a holder or an error
+	overdue    bool   // some waiter may be overdue
 }
 
 // waiter is one call of Lock.
@@ -41,6 +43,10 @@ type waiter struct {
 	since  time.Time
 	elem   *list.Element // nil once dequeued
 	ready  chan result   // capacity 1
+
+	failIfFull   bool   // see WaitLimits
+	firstOutcome uint64 // the value of queue.outcomes once its first attempt is complete
+	overdue      bool   // its deadline has passed, so the next outcome ends its wait
 }
 
 type result struct {
@@ -56,18 +62,19 @@ func newQueueSet(e *Engine) *queueSet {
 
 // enqueue adds a waiter. If inline is set and the queue needs an acquisition, enqueue
 // returns one, which the caller must run.
-func (s *queueSet) enqueue(ctx context.Context, key Key, cfg HoldConfig, maxWaiters int, inline bool) (*waiter, *acquisition, error) {
+func (s *queueSet) enqueue(ctx context.Context, key Key, cfg HoldConfig, limits WaitLimits, inline bool) (*waiter, *acquisition, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.closed {
 		return nil, nil, driver.ErrClosed
 	}
 	q := s.getLocked(key)
-	if maxWaiters > 0 && q.waiters.Len() >= maxWaiters {
+	if limits.MaxWaiters > 0 && q.waiters.Len() >= limits.MaxWaiters {
 		return nil, nil, &HeldError{Cause: lockerr.ErrTooManyWaiters}
 	}
 	w := &waiter{
 		queue: q, cfg: cfg, values: context.WithoutCancel(ctx), since: time.Now(), ready: make(chan result, 1),
+		failIfFull: limits.FailIfFull, firstOutcome: q.firstOutcomeLocked(),
 	}
 	w.elem = q.waiters.PushBack(w)
 	if inline && q.held == nil && !q.acquiring {
@@ -92,9 +99,7 @@ func (s *queueSet) cancel(w *waiter) {
 	q := w.queue
 	s.mu.Lock()
 	w.dequeueLocked()
-	if q.waiters.Len() == 0 && q.cancelWait != nil {
-		q.cancelWait()
-	}
+	q.stopIfEmptyLocked()
 	s.maybeRemoveLocked(q)
 	s.mu.Unlock()
 	select {
@@ -120,6 +125,21 @@ func (w *waiter) dequeueLocked() {
 	}
 }
 
+// failLocked ends the wait of a queued waiter with err.
+func (w *waiter) failLocked(err error) {
+	w.dequeueLocked()
+	w.queue.stopIfEmptyLocked()
+	w.ready <- result{err: err}
+}
+
+// stopIfEmptyLocked interrupts an acquisition that no waiter needs.
+func (q *queue) stopIfEmptyLocked() {
+	if q.waiters.Len() == 0 && q.cancelWait != nil {
+		q.status.current = false
+		q.cancelWait()
+	}
+}
+
 // next returns the waiter to send a request for. If it returns nil, the acquisition
 // must end.
 func (s *queueSet) next(q *queue) *waiter {
@@ -140,9 +160,7 @@ func (s *queueSet) runWait(ctx context.Context, q *queue, wait waitFunc) {
 	defer cancel()
 	s.mu.Lock()
 	q.cancelWait = cancel
-	if q.waiters.Len() == 0 {
-		cancel()
-	}
+	q.stopIfEmptyLocked()
 	s.mu.Unlock()
 	wait(ctx)
 }
@@ -180,6 +198,7 @@ func (s *queueSet) setHeldLocked(q *queue, h *hold) {
 	q.held, h.queue = h, q
 	q.fairness.recordGrant()
 	s.engine.track(h)
+	q.recordOutcomeLocked()
 }
 
 // clearHeld lets the next waiter proceed after h was released or passed its deadline.
@@ -214,10 +233,15 @@ func (s *queueSet) fail(q *queue, err error) {
 }
 
 func (q *queue) failLocked(err error) {
-	for q.waiters.Len() > 0 {
-		w := q.waiters.Front().Value.(*waiter)
-		w.dequeueLocked()
-		w.ready <- result{err: err}
+	q.forEachLocked(func(w *waiter) { w.failLocked(err) })
+}
+
+// forEachLocked calls f for each waiter. f may dequeue that waiter.
+func (q *queue) forEachLocked(f func(*waiter)) {
+	for e := q.waiters.Front(); e != nil; {
+		w := e.Value.(*waiter)
+		e = e.Next()
+		f(w)
 	}
 }
 
@@ -227,10 +251,7 @@ func (s *queueSet) close() {
 	defer s.mu.Unlock()
 	s.closed = true
 	for _, q := range s.byKey {
-		q.failLocked(driver.ErrClosed) // first, or the acquisition would wait again
-		if q.cancelWait != nil {
-			q.cancelWait()
-		}
+		q.failLocked(driver.ErrClosed)
 	}
 }
 

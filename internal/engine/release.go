@@ -2,6 +2,7 @@ package engine
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
@@ -39,8 +40,7 @@ func (hd *Handle) Unlock() error {
 	}
 	after := h.endIfDueLocked(now)
 	after = append(after, h.reportLossLocked()...)
-	cause := h.cause
-	lost := errors.Is(cause, lockerr.ErrLost) || !now.Before(h.validity.deadline)
+	loss := h.lossLocked(now)
 	after = append(after, h.removeHandleLocked(hd)...)
 	last := len(h.handles) == 0
 	if last {
@@ -50,17 +50,12 @@ func (hd *Handle) Unlock() error {
 	h.mu.Unlock()
 	after.run()
 	switch {
-	case last && lost && !retry:
-		h.releaseLost()
-		return lockerr.ErrLost
+	case last && loss != nil && !retry:
+		h.releaseLost(loss)
 	case last:
 		return h.releaseNow(retry)
-	case errors.Is(cause, lockerr.ErrLost):
-		return cause
-	case lost:
-		return lockerr.ErrLost
 	}
-	return nil
+	return loss
 }
 
 func (h *hold) removeHandleLocked(hd *Handle) callbacks {
@@ -118,6 +113,7 @@ func (h *hold) sendRelease(retry bool) (reply driver.Released, err error) {
 		ctx := e.timers.WithTimeout(h.values, timeout)
 		defer ctx.Stop()
 		reply, err = e.store.Release(ctx, request)
+		err = explainTimeout(err, ctx.Err(), timeout, "")
 	})
 	if !ran {
 		err = driver.ErrClosed
@@ -133,11 +129,11 @@ func (h *hold) sendRelease(retry bool) (reply driver.Released, err error) {
 func (h *hold) unlockError(reply driver.Released, err error, retry bool) error {
 	switch {
 	case errors.Is(err, driver.ErrUnknown):
-		return errUnconfirmed
+		return fmt.Errorf("%w: the release was not confirmed, so the lock may stay held until it expires: %v", driver.ErrUnavailable, err)
 	case err != nil:
 		return lockerr.FromStore(err)
 	case !reply.Freed && !retry:
-		return lockerr.ErrLost
+		return errGone
 	case !reply.Freed && reply.Token != h.record.Token:
 		return driver.ErrUnknown
 	}
@@ -145,11 +141,11 @@ func (h *hold) unlockError(reply driver.Released, err error, retry bool) error {
 }
 
 // releaseLost passes a lost hold to the reaper, because the store may still have it.
-func (h *hold) releaseLost() {
+func (h *hold) releaseLost(loss error) {
 	h.setPhase(releaseDone)
 	noEvent := func(driver.Released) {} // the hold is reported as lost instead
 	h.engine.reaper.add(time.Now(), h.newPendingRelease(noEvent))
-	h.emit(Released, lockerr.ErrLost)
+	h.emit(Released, loss)
 	h.untrack(driver.Released{})
 }
 

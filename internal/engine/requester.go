@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
@@ -59,10 +58,11 @@ func (r *requester) send(values, caller context.Context) (*hold, error) {
 	g, err := e.store.Try(ctx, r.last)
 	e.fast.Store(ctx.Err() == nil && time.Since(sent) < fastReply)
 	if err != nil {
-		if ctx.Err() != nil {
-			err = fmt.Errorf("no reply within %s: %w", r.describeTimeout(timeout), err)
+		note := ""
+		if timeout < e.timeout {
+			note = ", a third of the TTL"
 		}
-		return nil, r.recordError(err)
+		return nil, r.recordError(explainTimeout(err, ctx.Err(), timeout, note))
 	}
 	e.MarkContacted()
 	e.raiseTokenFloor(g.First)
@@ -88,14 +88,6 @@ func (r *requester) newHold(g driver.Grant, sent time.Time, suspended time.Durat
 	}
 	h.timer.Value = h
 	return h
-}
-
-// describeTimeout formats a timeout and explains one that is below the client's.
-func (r *requester) describeTimeout(timeout time.Duration) string {
-	if timeout < r.engine.timeout {
-		return fmt.Sprintf("%v, a third of the TTL", timeout.Round(time.Millisecond))
-	}
-	return timeout.String()
 }
 
 // recordError records whether the store replied and whether the request may have

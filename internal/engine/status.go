@@ -1,7 +1,9 @@
 package engine
 
 import (
+	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
@@ -9,18 +11,25 @@ import (
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
-// storeStatus is the outcome of a queue's recent requests. It decides when a waiter's
-// Patience runs out and which error a waiter gets when it gives up.
+// storeStatus is the outcome of a queue's recent requests. It decides when a waiter
+// gives up, and with which error.
 type storeStatus struct {
 	busy         *driver.Busy // the last reply, if the lock was held
 	busyAt       time.Time
 	pendingSince time.Time // when the first request since the last grant or Busy was sent
 	err          error     // the last error since then
+	fullSince    time.Time // when the store became full; zero unless err is ErrFull
+	current      bool      // the acquisition waits because of busy or err, and knows of no change
 }
+
+// fullPatience is how long a full store is retried by default. It covers a brief peak
+// in memory use.
+const fullPatience = 500 * time.Millisecond
 
 func (s *queueSet) recordSend(q *queue) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	q.status.current = false
 	if q.status.pendingSince.IsZero() {
 		q.status.pendingSince = time.Now()
 	}
@@ -29,39 +38,101 @@ func (s *queueSet) recordSend(q *queue) {
 func (s *queueSet) recordBusy(q *queue, busy *driver.Busy) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	q.status = storeStatus{busy: busy, busyAt: time.Now()}
+	q.status = storeStatus{busy: busy, busyAt: time.Now(), current: true}
 	q.fairness.recordBusy()
+	q.recordOutcomeLocked()
 }
 
 func (s *queueSet) recordFailure(q *queue, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	q.status.err = err
-}
-
-// patienceLeft returns how much longer w tolerates an unavailable store.
-func (s *queueSet) patienceLeft(w *waiter, patience time.Duration) time.Duration {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	since := w.queue.status.pendingSince
-	if since.IsZero() {
-		return patience
-	}
-	return max(0, patience-time.Since(clock.Later(since, w.since)))
-}
-
-// waitError returns the error for a waiter that gives up because of cause.
-func (s *queueSet) waitError(w *waiter, cause error) error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	q := w.queue
-	var held *HeldError
+	q.status.err, q.status.current = err, true
 	switch {
-	case errors.Is(cause, driver.ErrUnavailable):
-		if q.status.err != nil {
-			return q.status.err
+	case !errors.Is(err, driver.ErrFull):
+		q.status.fullSince = time.Time{}
+	case q.status.fullSince.IsZero():
+		q.status.fullSince = time.Now()
+	case time.Since(q.status.fullSince) >= fullPatience:
+		q.forEachLocked(func(w *waiter) {
+			if w.failIfFull {
+				w.failLocked(err)
+			}
+		})
+	}
+	q.recordOutcomeLocked()
+}
+
+// recordOutcomeLocked completes the first attempt of all waiters, who share the queue's
+// requests, and fails those that waited only for that.
+func (q *queue) recordOutcomeLocked() {
+	q.outcomes++
+	if !q.overdue {
+		return
+	}
+	q.overdue = false
+	q.forEachLocked(func(w *waiter) {
+		if w.overdue {
+			w.failLocked(w.obstacleLocked(context.DeadlineExceeded))
 		}
-		return cause
+	})
+}
+
+// firstOutcomeLocked returns the outcome that counts as a new waiter's first attempt.
+// That is the latest one if it still applies, and otherwise the next.
+func (q *queue) firstOutcomeLocked() uint64 {
+	if q.held != nil || q.status.current {
+		return q.outcomes
+	}
+	return q.outcomes + 1
+}
+
+// expire fails w, whose deadline has passed, as soon as its first attempt is complete.
+// The request's timeout bounds the delay.
+func (s *queueSet) expire(w *waiter) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	switch err := w.obstacleLocked(context.DeadlineExceeded); {
+	case w.elem == nil: // it has its result
+	case err != nil && w.queue.outcomes >= w.firstOutcome:
+		w.failLocked(err)
+	default:
+		w.overdue, w.queue.overdue = true, true
+	}
+}
+
+// patienceLeft returns how much longer w tolerates an unavailable store, or w's error
+// if that time is up.
+func (s *queueSet) patienceLeft(w *waiter, patience time.Duration) (time.Duration, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	status := &w.queue.status
+	if status.pendingSince.IsZero() {
+		return patience, nil
+	}
+	if left := patience - time.Since(clock.Later(status.pendingSince, w.since)); left > 0 {
+		return left, nil
+	}
+	if status.err != nil {
+		return 0, status.err
+	}
+	return 0, fmt.Errorf("%w: no reply within %v", driver.ErrUnavailable, patience)
+}
+
+// cancelError returns the error for a waiter whose context ended with ctxErr.
+func (s *queueSet) cancelError(w *waiter, ctxErr error) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if err := w.obstacleLocked(ctxErr); err != nil {
+		return err
+	}
+	return ctxErr
+}
+
+// obstacleLocked returns the store error or the holder that keeps w waiting, or nil if
+// none is known. The error also matches cause, the reason that w gives up.
+func (w *waiter) obstacleLocked(cause error) error {
+	var held *HeldError
+	switch q := w.queue; {
 	case q.status.err != nil:
 		return lockerr.WithContextError(q.status.err, cause)
 	case q.held != nil:
@@ -69,7 +140,7 @@ func (s *queueSet) waitError(w *waiter, cause error) error {
 	case q.status.busy != nil:
 		held = busyError(q.status.busy, q.status.busyAt, cause)
 	default:
-		return cause
+		return nil
 	}
 	held.Waited = time.Since(w.since)
 	return held

@@ -36,6 +36,7 @@ func MaxTTL(p driver.Profile) time.Duration {
 // an equal HoldConfig.
 type HoldConfig struct {
 	TTL       time.Duration // at least MinHold
+	BaseTTL   time.Duration // the TTL before it was raised to MinHold; sets the pace of renewals
 	StopTime  time.Duration // MutexOptions.Margin
 	DriftRate float64       // a fraction of the TTL
 	NoRenew   bool
@@ -68,7 +69,14 @@ func (c HoldConfig) maxRetryDelay() time.Duration { return max(c.TTL/30, time.Mi
 
 // batchWindow returns how early a hold may be renewed in order to join a batch. It is
 // half of the renewal interval.
-func (c HoldConfig) batchWindow() time.Duration { return c.TTL / 6 }
+func (c HoldConfig) batchWindow() time.Duration { return c.BaseTTL / 6 }
+
+// checkSuffices reports whether the renewal of a hold that expires in left only has to
+// detect a loss. A raised TTL is restored once per third of it. Restoring it each time
+// would keep the lock beyond MinHold even if the holder died early.
+func (c HoldConfig) checkSuffices(left time.Duration) bool {
+	return c.BaseTTL < c.TTL && left-c.BaseTTL/3 >= c.TTL-c.TTL/3
+}
 
 // requestTimeout returns the timeout of one request, given the client's limit.
 func (c HoldConfig) requestTimeout(limit time.Duration) time.Duration {
@@ -77,10 +85,11 @@ func (c HoldConfig) requestTimeout(limit time.Duration) time.Duration {
 
 // validity is the lifetime that the store confirmed, on the engine's clock.
 type validity struct {
-	deadline time.Time // when the hold ends
-	expiry   time.Time // when the store may free the lock
-	renewAt  time.Time
-	skew     time.Duration
+	deadline  time.Time // when the hold ends
+	expiry    time.Time // when the store may free the lock
+	renewAt   time.Time
+	skew      time.Duration
+	suspended time.Duration // the clock's suspended time before the request
 }
 
 // validity converts a store's reply. The caller read suspended before the request.
@@ -91,7 +100,8 @@ func (c HoldConfig) validity(v driver.Validity, suspended time.Duration) validit
 		expiry:   sent.Add(v.TTL),
 		// An extended hold is renewed as often as any other, because renewals also
 		// detect that the store has lost it.
-		renewAt: sent.Add(min(c.TTL, v.TTL) / 3),
-		skew:    v.Early,
+		renewAt:   sent.Add(min(c.BaseTTL, v.TTL) / 3),
+		skew:      v.Early,
+		suspended: suspended,
 	}
 }

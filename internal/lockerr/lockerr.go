@@ -64,14 +64,18 @@ func (e *StoreError) Is(target error) bool {
 // may be nil. Its message omits a plain timeout, because the store's error explains it.
 func WithContextError(storeErr, ctxErr error) error {
 	if ctxErr == context.DeadlineExceeded {
-		return &timeoutError{storeErr}
+		return Matching(storeErr, ctxErr)
 	}
 	return Join(ctxErr, storeErr)
 }
 
-type timeoutError struct{ error }
+// Matching returns an error with the message of err that matches both err and target.
+func Matching(err, target error) error { return &matchingError{err, target} }
 
-func (e *timeoutError) Unwrap() []error { return []error{context.DeadlineExceeded, e.error} }
+type matchingError struct{ err, target error }
+
+func (e *matchingError) Error() string   { return e.err.Error() }
+func (e *matchingError) Unwrap() []error { return []error{e.target, e.err} }
 
 // Join is like errors.Join, but its message is one line and it returns a single error
 // unwrapped.

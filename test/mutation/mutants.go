@@ -29,7 +29,7 @@ var mutants = []mutant{
 		{engine + "extend.go", "if h.cause != nil || !h.validity.deadline.Before(now.Add(d)) {", "if true {"},
 	}},
 	{"a failed renewal is not retried in time", []edit{
-		{engine + "hold_renew.go", "Now().Add(delay)", "Now().Add(delay + h.cfg.TTL)"},
+		{engine + "hold_renew.go", "now.Add(delay)", "now.Add(delay + h.cfg.TTL)"},
 	}},
 	{"a hold continues after the store lost it", []edit{
 		{engine + "hold_renew.go", "errors.Is(err, driver.ErrGone), ", ""},
@@ -41,7 +41,7 @@ var mutants = []mutant{
 		{engine + "hold_renew.go", "if h.untracked {", "if false {"},
 		{engine + "hold_renew.go", "if h.cause != nil {", "if false {"},
 		{engine + "hold_renew.go", "h.cause != nil || h.leaked || ", ""},
-		{engine + "hold.go", "h.engine.renewer.timers.Remove(&h.timer)", "h.scheduleLocked()"},
+		{engine + "hold.go", "h.engine.renewer.timers.Remove(&h.timer)", "h.scheduleLocked(h.granted)"},
 	}},
 	{"a loss releases the lock", []edit{
 		{engine + "hold.go", "h.cause = cause\n", "h.cause = cause\ngo h.engine.store.Release(h.values, h.record)\n"},
@@ -95,7 +95,7 @@ var mutants = []mutant{
 		{engine + "release.go", "last := len(h.handles) == 0", "last := true"},
 	}},
 	{"Do does not report a loss", []edit{
-		{"do.go", "if cause == nil {", "if true {"},
+		{"do.go", "if cause == nil {\n\t\treturn", "if true {\n\t\treturn"},
 	}},
 	{"Do fails if its release is not confirmed", []edit{
 		{"do.go", "errors.Is(unlockErr, ErrLost)", "unlockErr != nil"},
@@ -113,7 +113,7 @@ var mutants = []mutant{
 		{engine + "queue.go", "if w.cfg != h.cfg {", "if false {"},
 	}},
 	{"Patience is ignored", []edit{
-		{engine + "lock.go", "cause = driver.ErrUnavailable", "continue"},
+		{engine + "lock.go", "left, err = e.queues", "left, _ = e.queues"},
 	}},
 	{"Close does not end leases", []edit{
 		{engine + "close.go", "h.end(driver.ErrClosed)", "_, _ = h, driver.ErrClosed"},
@@ -122,7 +122,7 @@ var mutants = []mutant{
 		{engine + "handle.go", "hd.leaked.Store(true)", ""},
 	}},
 	{"each hold has its own goroutine", []edit{
-		{engine + "engine.go", "h.scheduleLocked()\n", "h.scheduleLocked()\ne.tasks.start(func(ctx context.Context) { <-ctx.Done() })\n"},
+		{engine + "engine.go", "h.scheduleLocked(h.granted)\n", "h.scheduleLocked(h.granted)\ne.tasks.start(func(ctx context.Context) { <-ctx.Done() })\n"},
 	}},
 	{"each waiter sends its own requests", []edit{
 		{engine + "queue.go", "q.held != nil || q.acquiring {", "q.held != nil {"},
@@ -136,8 +136,20 @@ var mutants = []mutant{
 	{"an inline request ignores Patience", []edit{
 		{engine + "lock.go", "(limits.Patience < 0 || limits.Patience > timeout)", "true"},
 	}},
-	{"an inline request ignores Wait", []edit{
-		{engine + "lock.go", "(limits.Deadline.IsZero() || time.Until(limits.Deadline) > timeout)", "true"},
+	{"Wait reports a holder from before the call", []edit{
+		{engine + "status.go", " && w.queue.outcomes >= w.firstOutcome", ""},
+	}},
+	{"a full store ends an explicit Wait", []edit{
+		{engine + "status.go", "if w.failIfFull {", "if true {"},
+	}},
+	{"a check for loss shortens the margin", []edit{
+		{engine + "hold_renew.go", "v.deadline, v.expiry = h.validity.deadline, h.validity.expiry", ""},
+	}},
+	{"a check for loss prolongs the hold", []edit{
+		{engine + "hold_renew.go", "request.TTL = h.cfg.BaseTTL", ""},
+	}},
+	{"Do reports only the first cause", []edit{
+		{"do.go", "!errors.Is(cause, ErrLost)", "cause == nil"},
 	}},
 	{"the reaper does not check early for a stray request", []edit{
 		{engine + "reaper.go", "if !reply.Freed || p.onReply != nil {", "if false {"},
@@ -152,6 +164,6 @@ var mutants = []mutant{
 		{engine + "release.go", "WithTimeout(h.values, timeout)", "WithTimeout(h.values, timeout+time.Hour)"},
 	}},
 	{"renewals are not batched", []edit{
-		{engine + "validity.go", "return c.TTL / 6", "return 0"},
+		{engine + "validity.go", "return c.BaseTTL / 6", "return 0"},
 	}},
 }

@@ -1,0 +1,100 @@
+package engine
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/clock"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
+)
+
+// LostError is ErrLost with its reason.
+type LostError struct{ reason error }
+
+func (e *LostError) Error() string   { return lockerr.ErrLost.Error() + ": " + e.reason.Error() }
+func (e *LostError) Unwrap() []error { return []error{lockerr.ErrLost, e.reason} }
+
+var (
+	errLeaked = &LostError{errors.New("the lease was garbage collected without Unlock")}
+	errGone   = &LostError{lockerr.Matching(errors.New("the store no longer has this hold"), driver.ErrGone)}
+)
+
+// lostInStore returns the error for a loss that the store reported. The report may be nil.
+func lostInStore(report error) error {
+	if report == nil || report == driver.ErrGone {
+		return errGone
+	}
+	return &LostError{&lockerr.StoreError{Err: report}}
+}
+
+// deadlineErrorLocked explains why the hold reached its deadline. A renewal's error is
+// only quoted, because ErrUnavailable would tell the caller of Unlock to try again.
+func (h *hold) deadlineErrorLocked(now time.Time) error {
+	if h.leaked {
+		return errLeaked
+	}
+	var reasons []string
+	if pause := h.describePauseLocked(now); pause != "" {
+		reasons = append(reasons, pause)
+	}
+	switch r := &h.renewal; {
+	case h.cfg.NoRenew:
+		reasons = append(reasons, "the lease reached the end of its TTL with NoRenew set")
+	case r.lastErr != nil:
+		reasons = append(reasons, "the last renewal failed: "+r.lastErr.Error())
+	case len(reasons) == 0:
+		reasons = append(reasons, "no renewal was confirmed before the deadline")
+	}
+	return &LostError{errors.New(strings.Join(reasons, ", and "))}
+}
+
+// describePauseLocked describes the time for which the client did not run since the last
+// confirmed request. It returns "" if that time is too short to matter.
+//
+// A pause shows only in a late timer, so its start is unknown. An overloaded machine and
+// a blocking observer look the same.
+func (h *hold) describePauseLocked(now time.Time) string {
+	suspended := h.engine.clock.Suspended() - h.validity.suspended
+	paused := h.lag.longest(now) - suspended
+	switch {
+	case max(suspended, paused) < h.cfg.TTL/10:
+		return ""
+	case suspended >= paused:
+		return clock.DescribeSuspend(round(suspended))
+	}
+	return fmt.Sprintf("the process was paused or stalled for at least %v", round(paused))
+}
+
+// lossLocked returns an ErrLost if another owner may have acquired the lock by now. A
+// hold that ended for another reason excludes others only until its deadline.
+func (h *hold) lossLocked(now time.Time) error {
+	late := now.Sub(h.validity.deadline)
+	switch {
+	case errors.Is(h.cause, lockerr.ErrLost):
+		return h.cause
+	case late < 0:
+		return nil
+	}
+	return &LostError{fmt.Errorf("renewal had stopped (%v), and the release came %v too late", h.cause, round(late))}
+}
+
+// timerLag measures how late a hold's timer is served.
+type timerLag struct {
+	due  time.Time     // when the current timer should fire
+	past time.Duration // the longest delay of the earlier ones
+}
+
+// set records that the timer was moved to at, which may have passed.
+func (l *timerLag) set(now, at time.Time) {
+	l.past, l.due = l.longest(now), clock.Later(at, now)
+}
+
+func (l *timerLag) longest(now time.Time) time.Duration {
+	if l.due.IsZero() {
+		return 0
+	}
+	return max(l.past, now.Sub(l.due))
+}

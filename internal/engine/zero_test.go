@@ -1,0 +1,45 @@
+package engine_test
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+)
+
+func TestNilLease(t *testing.T) {
+	e := &env{T: t}
+	for _, l := range []*holdfast.Lease{nil, {}} {
+		for _, err := range []error{
+			l.Check(), l.Extend(t.Context(), time.Second), l.Unlock(),
+			context.Cause(l.Context()), context.Cause(l.Bind(t.Context())),
+		} {
+			e.wantErr(err, holdfast.ErrNotHeld)
+		}
+		if l.Name() != "" || l.Token() != 0 || l.Fingerprint() != "" || !l.Deadline().IsZero() {
+			t.Errorf("%#v describes a hold", l)
+		}
+	}
+}
+
+func TestNilClientAndMutex(t *testing.T) {
+	e, ctx := &env{T: t}, t.Context()
+	for _, c := range []*holdfast.Client{nil, {}} {
+		for _, err := range []error{
+			c.Do(ctx, "k", noop), c.Ping(ctx), errorOf(c.Holder(ctx, "k")),
+			c.Revoke(ctx, holdfast.Holder{Name: "k"}, nil), c.Close(ctx),
+		} {
+			e.wantErr(err, holdfast.ErrInvalid)
+		}
+		if c.ID() != "" || c.Store() != "" || c.Inherit() != nil {
+			t.Errorf("%#v describes a store", c)
+		}
+	}
+	for _, m := range []*holdfast.Mutex{nil, {}} {
+		e.wantErr(m.Do(ctx, noop), holdfast.ErrInvalid)
+		e.wantErr(m.TryDo(ctx, noop), holdfast.ErrInvalid)
+	}
+}
+
+func errorOf[T any](_ T, err error) error { return err }
