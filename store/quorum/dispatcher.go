@@ -80,8 +80,8 @@ func (d *dispatcher) handle(reply protocol.Reply) {
 }
 
 // voteGrace is how long to wait for replies that are useful but not required: before
-// reporting a refusal, before raising the token, and when checking the nodes before
-// the first lock.
+// reporting a refusal, giving up a split vote or raising the token, and when checking
+// the nodes before the first lock.
 const voteGrace = 10 * time.Millisecond
 
 // roundTrip sends a request other than a renewal and waits for the reply.

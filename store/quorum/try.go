@@ -4,9 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/binary"
-	"errors"
 	"fmt"
-	mathrand "math/rand/v2"
 	"strconv"
 	"strings"
 	"time"
@@ -14,9 +12,6 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/quorum/internal/protocol"
 )
-
-// maxAttempts limits the attempts of one Try while the vote is split.
-const maxAttempts = 4
 
 // Try implements driver.Store. The grant has a different owner ID than the request: a
 // failed attempt releases its votes, and a released owner ID must not be reused.
@@ -34,24 +29,7 @@ func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 	if err := s.monitor.ensureChecked(ctx); err != nil {
 		return driver.Grant{}, err
 	}
-	var busy *driver.Busy
-	for n := 1; ; n++ {
-		began := time.Now()
-		g, err := s.attempt(ctx, r)
-		split, ok := errors.AsType[*protocol.SplitVoteError](err)
-		switch {
-		case !ok && busy != nil && errors.Is(err, driver.ErrUnavailable): // the retry failed, but the lock was just seen busy
-			return driver.Grant{}, busy
-		case !ok:
-			return g, err
-		}
-		busy = split.Busy
-		// Other clients are proposing too. Randomized backoff lets one of them win.
-		pause := mathrand.Int64N(int64(time.Since(began)+time.Millisecond) << n)
-		if n == maxAttempts || !s.sleep(ctx, time.Duration(pause)) {
-			return driver.Grant{}, busy
-		}
-	}
+	return s.acquire(ctx, r)
 }
 
 // checkRequest returns an error if r must be rejected without contacting the nodes.
@@ -92,10 +70,14 @@ func (s *Store) regrant(ctx context.Context, r driver.Request) (g driver.Grant, 
 // its context is canceled.
 func (s *Store) Leave(string) {}
 
-// attempt runs one claim under a new owner ID.
-func (s *Store) attempt(ctx context.Context, r driver.Request) (driver.Grant, error) {
+// attempt runs one claim under a new owner ID. If the vote is split, it waits for the
+// awaited nodes but not for others.
+func (s *Store) attempt(ctx context.Context, r driver.Request, awaited []int) (driver.Grant, error) {
 	d := &dispatcher{s: s, name: r.Name, claim: protocol.NewClaim(len(s.nodes), freshOwner(r.Owner), r.TTL, s.tokens.next)}
 	d.claim.SetFloor(r.Floor)
+	for _, i := range awaited {
+		d.claim.Await(i)
+	}
 	results := make(chan protocol.Result, 1)
 	d.send(d.start(ctx, proposalDeadline(ctx, r), func(c *protocol.Claim) []protocol.Request {
 		return c.Propose(func(v protocol.Result) { results <- v })

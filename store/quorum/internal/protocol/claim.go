@@ -46,6 +46,7 @@ type nodeState struct {
 	vote             error     // outcome in this round, ErrPending or ErrNotSent
 	releaseErr       error     // outcome of the releases, ErrPending or ErrNotSent
 	pendingReleases  int
+	awaited          bool // a split vote waits for this node's reply
 	repairRound      int  // latest round in which a repair was sent
 	releaseUnknown   bool // a release got no reply and may have executed
 	tokenIsLatest    bool // a release reply showed the claim's token as the node's latest
@@ -79,6 +80,10 @@ func (c *Claim) Adopt(token int64) {
 
 // SetFloor makes the proposed tokens greater than floor. Call it before Propose.
 func (c *Claim) SetFloor(floor int64) { c.highestSeen = floor }
+
+// Await makes a split vote wait for a node that is known not to be silent. Call it
+// before Propose.
+func (c *Claim) Await(node int) { c.nodes[node].awaited = true }
 
 // Owner returns the owner ID. Unlike the other methods, it is safe for concurrent use.
 func (c *Claim) Owner() string { return c.owner }

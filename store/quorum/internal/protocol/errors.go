@@ -19,9 +19,14 @@ type NoQuorumError struct{ Errs []error }
 
 func (*NoQuorumError) Error() string { return holdfast.ErrNoQuorum.Error() }
 
-// SplitVoteError means that no owner has a majority, usually because several clients
-// proposed at once.
-type SplitVoteError struct{ *driver.Busy }
+// SplitVoteError means that the nodes voted for different owners, or that too few
+// replied to show a majority for one. The other owners may be contenders that are about
+// to release their votes, so it does not prove that the lock is held.
+type SplitVoteError struct {
+	*driver.Busy         // describes the owner with the most votes
+	Majority     bool    // that owner has a majority
+	Votes        []error // the outcome on each node; see Claim.Votes
+}
 
 func (e *SplitVoteError) Unwrap() error { return e.Busy }
 
@@ -40,7 +45,7 @@ func LatestToken(err error) int64 {
 // may still execute.
 func OutcomeUnknown(err error) bool {
 	_, isBusy := errors.AsType[*driver.Busy](err)
-	return err != nil && !isBusy && !isOutdated(err) && !isLost(err) &&
+	return err != nil && !isBusy && !IsOutdated(err) && !isLost(err) &&
 		!errors.Is(err, driver.ErrRefused) && !errors.Is(err, driver.ErrUnavailable)
 }
 
@@ -50,7 +55,8 @@ func isLost(err error) bool {
 		errors.Is(err, driver.ErrKind) || errors.Is(err, driver.ErrCorrupt)
 }
 
-func isOutdated(err error) bool {
+// IsOutdated reports whether err means that the node would vote for a greater token.
+func IsOutdated(err error) bool {
 	_, ok := errors.AsType[*driver.Outdated](err)
 	return ok
 }

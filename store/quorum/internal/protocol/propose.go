@@ -29,6 +29,7 @@ func (c *Claim) proposals() []Request {
 // tally counts the replies to a round of proposals.
 type tally struct {
 	yes, pending int
+	awaited      int // pending nodes that are expected to reply
 	outdated     int // would vote for a greater token
 	failed       int // returned any other error
 	busy         []*driver.Busy
@@ -42,9 +43,12 @@ func (c *Claim) tallyVotes() (t tally) {
 			t.yes++
 		case state.vote == ErrPending:
 			t.pending++
+			if state.awaited {
+				t.awaited++
+			}
 		case isBusy:
 			t.busy = append(t.busy, busy)
-		case isOutdated(state.vote):
+		case IsOutdated(state.vote):
 			t.outdated++
 		default:
 			t.failed++
@@ -54,7 +58,7 @@ func (c *Claim) tallyVotes() (t tally) {
 }
 
 // handleVote counts a reply to a proposal. It decides the round as soon as the outcome
-// is certain.
+// is certain, or a grace period after a majority has replied.
 func (c *Claim) handleVote(state *nodeState) []Request {
 	if state.vote == nil {
 		state.countsFrom = c.round
@@ -66,7 +70,7 @@ func (c *Claim) handleVote(state *nodeState) []Request {
 		c.succeed(c.validity(true))
 		return nil
 	case t.yes+t.pending >= c.majority:
-		if t.yes+t.outdated >= c.majority { // a greater token would win without the pending nodes
+		if t.yes+t.outdated+len(t.busy) >= c.majority { // a retry could win without the pending nodes
 			return []Request{{Op: OpGrace, round: c.round}}
 		}
 		return nil
@@ -96,7 +100,13 @@ func (c *Claim) handleGraceOver(reply Reply) []Request {
 		c.graceOver = true
 		c.maybeFinishRelease()
 	case c.phase == proposing && reply.round == c.round:
-		return c.raiseToken()
+		switch t := c.tallyVotes(); {
+		case t.yes+t.outdated >= c.majority:
+			return c.raiseToken()
+		case t.awaited == 0:
+			c.refused, c.graceOver = true, true
+			return c.releaseAll()
+		}
 	}
 	return nil
 }
@@ -128,8 +138,10 @@ func (c *Claim) refusalError(t tally) error {
 		Owner: top.Owner, Kind: top.Kind, Resting: top.Resting, Token: c.highestSeen,
 		Left: c.busyFor(t, top), Seen: c.busyReplies(),
 	}
-	if votes+t.pending+t.failed < c.majority {
-		return &SplitVoteError{b}
+	// Even an owner with a majority may have given up, if it met one of this claim's votes.
+	hadVotes := t.yes > 0 || slices.ContainsFunc(c.nodes, func(s nodeState) bool { return s.freed })
+	if votes < c.majority || hadVotes {
+		return &SplitVoteError{Busy: b, Majority: votes >= c.majority, Votes: c.Votes()}
 	}
 	return b
 }
