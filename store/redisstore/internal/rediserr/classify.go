@@ -38,16 +38,24 @@ func Classify(err error, src Source) error {
 	case errors.As(err, &op) && op.Op == "dial":
 		return src.wrap(driver.ErrUnavailable, err, dialRemedy(err, src))
 	case errors.Is(err, redis.ErrPoolTimeout), errors.Is(err, redis.ErrPoolExhausted):
-		return src.wrap(driver.ErrUnavailable, err, remedy{"check the server's load or raise the timeout", "use a Redis client with a larger PoolSize"})
+		return src.wrap(driver.ErrUnavailable, err, remedy{"check the server's load", "use a Redis client with a larger PoolSize"})
 	}
 	r := tlsRemedy(err, src)
 	if duringHello && r.text == "" && (errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET)) {
-		err, r = fmt.Errorf("the server closed the new connection: %w", err), closedRemedy(hello.TLS, src)
+		err, r = closedError(err, hello.TLS), closedRemedy(hello.TLS, src)
 	}
 	if duringHello || r.text != "" || errors.As(err, &handshake) {
 		return src.wrap(driver.ErrUnavailable, err, r)
 	}
 	return src.wrap(driver.ErrUnknown, err, remedy{})
+}
+
+// closedError describes a connection that was closed during HELLO.
+func closedError(err error, usedTLS bool) error {
+	if usedTLS {
+		return fmt.Errorf("the server closed the new connection: %w", err)
+	}
+	return fmt.Errorf("the server closed the new connection: %w (it may be a TLS port, or a proxy that has no server or rejects HELLO)", err)
 }
 
 // Is reports whether Classify converts err to the driver error kind.

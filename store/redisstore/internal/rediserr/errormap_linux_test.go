@@ -56,12 +56,26 @@ var scenarios = map[string][]scenario{
 	"`ERR This instance has cluster support disabled`": {noCluster},
 	"`ERR DB index is out of range`":                   {serverCase{path: "/99"}.run},
 	"`DENIED`":                                         {protectedMode},
-	"`MOVED`, `ASK`, `CROSSSLOT`":                      {clusterNodeReply("MOVED"), clusterNodeReply("ASK"), clusterNodeReply("CROSSSLOT")},
+	"`MOVED`, `ASK`":                                   {clusterNodeReply("MOVED"), clusterNodeReply("ASK")},
 	"`MOVED` over `redis+cluster://`":                  {disputedSlot},
 	"`the sentinels know no master of that name`":      {unknownMaster},
 	"`WRONGTYPE`":                                      {serverCase{prepare: foreignKey}.run},
 	"any other reply":                                  {serverCase{requests: []request{badArity}}.run},
 	"an error inside a Holdfast script":                {serverCase{requests: []request{failAfterWrite("return 1 + nil"), failAfterWrite("return redis.call('SET')")}}.run},
+
+	"`CROSSSLOT`, `ERR eval/evalsha command keys must` …": {
+		clusterNodeReply("CROSSSLOT"), proxyReply("ERR eval/evalsha command keys must be in same slot"),
+	},
+	"`ERR bad lua script for redis cluster`": {
+		proxyReply("ERR bad lua script for redis cluster, all the keys that the script uses should be passed using the KEYS array").wantRemedy("script_check_enable=0"),
+	},
+	"`unsupported command`":                         {proxyReply("unsupported command 'eval'").wantRemedy("proxy")},
+	"`no upstream host`":                            {proxyReply("no upstream host")},
+	"`upstream failure`, `upstream protocol error`": {proxyReply("upstream failure"), proxyReply("upstream protocol error")},
+	"`Unknown Redis command called from` or `Unknown command called from` a script": {
+		proxyReply("ERR Unknown Redis command called from script script: 1b, on @user_script:1.").wantRemedy("find the missing command"),
+		proxyReply("ERR Unknown command called from script script: 1b, on @user_script:1.").wantRemedy("find the missing command"),
+	},
 
 	"`connection refused`, `no such host`, `no route to host`, `i/o timeout` while dialing": {
 		deadServer, requestTo("redis://" + strings.Repeat("x", 64) + ".example"), noRoute, backlogFull,
@@ -123,8 +137,8 @@ var wantKinds = map[string][]error{
 	"Missing replies":       {driver.ErrUnknown},
 }
 
-// Every message in docs/stores/redis-errors.md can be produced by a real failure and is
-// classified as documented.
+// Every message in docs/stores/redis-errors.md can be produced, by a real failure where
+// the server is available, and is classified as documented.
 func TestErrorMap(t *testing.T) {
 	t.Parallel()
 	doc, err := os.ReadFile("../../../../docs/stores/redis-errors.md")

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"strings"
 
 	"github.com/redis/go-redis/v9"
 
@@ -42,7 +43,7 @@ func Queued(err error) error { return &queuedError{Readable(err)} }
 type queuedError struct{ err error }
 
 func (e *queuedError) Error() string {
-	return fmt.Sprintf("%v while all connections were busy; check the server's load or raise the timeout", e.err)
+	return fmt.Sprintf("%v while all connections were busy; check the server's load", e.err)
 }
 
 func (e *queuedError) Is(target error) bool { return target == driver.ErrUnavailable }
@@ -68,6 +69,22 @@ func NotSent(err error) error {
 // because its keys are migrating. In both cases the request did not run.
 func IsRedirect(err error) bool {
 	return redis.HasErrorPrefix(err, "MOVED ") || redis.HasErrorPrefix(err, "ASK ") || redis.HasErrorPrefix(err, "TRYAGAIN ")
+}
+
+// IsCrossSlot reports whether a request was rejected because its keys are in several
+// slots. It also accepts the results of Classify.
+func IsCrossSlot(err error) bool {
+	return mentions(err, "CROSSSLOT ") || mentions(err, "eval/evalsha command keys must")
+}
+
+// IsUnknownCommand reports whether a server or proxy does not offer a command. It also
+// accepts the results of Classify.
+func IsUnknownCommand(err error) bool {
+	return mentions(err, "unknown command") || mentions(err, "unsupported command")
+}
+
+func mentions(err error, text string) bool {
+	return err != nil && strings.Contains(stripArgs(err.Error()), text)
 }
 
 // IsTimeout reports whether err is a network or context timeout.

@@ -91,7 +91,7 @@ func tlsRemedy(err error, src Source) remedy {
 	case errors.As(err, &name):
 		return remedy{"set tls_server_name to a name in the certificate", "set TLSConfig.ServerName to a name in the certificate"}
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
-		return remedy{text: "renew the server's certificate or correct this machine's clock"}
+		return remedy{text: "renew the server's certificate if this machine's clock is right"}
 	case errors.As(err, &other):
 		return remedy{text: "install a server certificate that is valid for the server's name"}
 	}

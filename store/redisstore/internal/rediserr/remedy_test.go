@@ -22,10 +22,16 @@ func TestRemedyDependsOnSource(t *testing.T) {
 		{closed, FromURL, "if the server requires TLS, use rediss://"},
 		{closed, FromQuorumURL, "if the server requires TLS, use redlocks://"},
 		{closed, FromClient, "if the server requires TLS, set TLSConfig"},
-		{redis.ErrPoolTimeout, FromURL, "check the server's load or raise the timeout"},
+		{redis.ErrPoolTimeout, FromURL, "check the server's load"},
 	} {
 		if _, got, _ := strings.Cut(Classify(c.err, c.src).Error(), "; "); got != c.want {
 			t.Errorf("remedy for %v from source %d = %q, want %q", c.err, c.src, got, c.want)
 		}
+	}
+}
+
+func TestX13ClosedConnectionNamesProxies(t *testing.T) {
+	if err := Classify(&HelloError{Err: io.EOF}, FromURL); !strings.Contains(err.Error(), "proxy") {
+		t.Errorf("got %v, want a proxy as a possible cause", err)
 	}
 }

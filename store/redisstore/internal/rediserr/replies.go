@@ -3,6 +3,7 @@ package rediserr
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/holdfast-go/holdfast/driver"
@@ -15,42 +16,65 @@ type knownReply struct {
 	remedy remedy
 }
 
-var errTemporary = fmt.Errorf("%w %w", driver.ErrRefused, driver.ErrTemporary)
+var (
+	errTemporary = fmt.Errorf("%w %w", driver.ErrRefused, driver.ErrTemporary)
+	errFull      = fmt.Errorf("%w %w", driver.ErrRefused, driver.ErrFull)
+)
 
 // knownReplies lists the errors that mean that a request had no effect. Inside a script
 // they can only occur before the first write.
 var knownReplies = []knownReply{
 	{"LOADING ", errTemporary, remedy{text: "wait until the server has loaded its data"}},
 	{"READONLY ", errTemporary, remedy{text: "connect to its master"}},
-	{"MISCONF ", errTemporary, remedy{text: "check the server's log and disk space"}},
-	{"OOM ", errTemporary, remedy{text: "raise the server's maxmemory or remove data"}},
-	{"NOREPLICAS ", errTemporary, remedy{text: "start the replicas or lower min-replicas-to-write"}},
+	{"MISCONF ", errFull, remedy{text: "check the server's log and disk space"}},
+	{"OOM ", errFull, remedy{text: "raise the server's maxmemory"}},
+	{"NOREPLICAS ", errTemporary, remedy{text: "start the replicas that min-replicas-to-write requires"}},
 	{"BUSY ", errTemporary, remedy{text: "stop the running script with SCRIPT KILL"}},
 	{"MASTERDOWN ", errTemporary, remedy{text: "connect to the master"}},
-	{"CLUSTERDOWN ", errTemporary, remedy{text: "wait for a failover or start the missing nodes"}},
+	{"CLUSTERDOWN ", errTemporary, remedy{text: "start the missing nodes"}},
 	{"TRYAGAIN ", errTemporary, remedy{text: "wait until the cluster has moved the key"}},
 	{"Script killed by user", errTemporary, remedy{}},
-	{"ERR max number of clients reached", errTemporary, remedy{text: "close connections or raise the server's maxclients"}},
+	{"ERR max number of clients reached", errTemporary, remedy{text: "raise the server's maxclients"}},
 
 	{"NOAUTH ", driver.ErrRefused, remedy{"set HOLDFAST_REDIS_PASSWORD or password_file", "set the Redis client's Password"}},
 	{"WRONGPASS ", driver.ErrRefused, remedy{text: "check the user and the password"}},
 	{"NOPERM ", driver.ErrRefused, aclRemedy},
 	{"ERR ACL failure in script", driver.ErrRefused, aclRemedy},
 	{"The user executing the script can't ", driver.ErrRefused, aclRemedy},
-	{"ERR unknown command", driver.ErrRefused, remedy{text: "connect to Redis 6.2 or newer with EVAL enabled, not to a sentinel"}},
+	{"ERR unknown command", driver.ErrRefused, commandRemedy},
 	{"ERR This instance has cluster support disabled", driver.ErrRefused, remedy{"use redis:// for a standalone server", "use a redis.Client for a standalone server"}},
 	{"ERR DB index is out of range", driver.ErrRefused, remedy{text: "choose a database that the server has"}},
 	{"DENIED ", driver.ErrRefused, remedy{text: "set a password on the server"}},
 	{"MOVED ", driver.ErrRefused, clusterRemedy},
 	{"ASK ", driver.ErrRefused, clusterRemedy},
-	{"CROSSSLOT ", driver.ErrRefused, clusterRemedy},
+	{"CROSSSLOT ", driver.ErrRefused, slotRemedy},
+
+	// Replies of Envoy and of Alibaba Cloud's proxy.
+	{"no upstream host", errTemporary, upstreamRemedy},
+	{"unsupported command", driver.ErrRefused, commandRemedy},
+	{"ERR eval/evalsha command keys must", driver.ErrRefused, slotRemedy},
+	{"ERR bad lua script for redis cluster", driver.ErrRefused, remedy{text: "set the instance's parameter script_check_enable=0"}},
 
 	{"WRONGTYPE ", driver.ErrKind, remedy{text: "choose another name or prefix"}},
 }
 
+// uncertainReplies lists the errors after which a request may have had an effect.
+var uncertainReplies = []knownReply{
+	// Envoy has sent the request on and has no usable reply.
+	{"upstream failure", driver.ErrUnknown, upstreamRemedy},
+	{"upstream protocol error", driver.ErrUnknown, upstreamRemedy},
+	// Neither Redis nor Valkey names the command.
+	{"Unknown Redis command called from", driver.ErrUnknown, doctorRemedy},
+	{"Unknown command called from", driver.ErrUnknown, doctorRemedy},
+}
+
 var (
-	aclRemedy     = remedy{text: "grant the user the permissions listed in docs/stores/redis.md"}
-	clusterRemedy = remedy{"use redis+cluster:// for a Redis Cluster node", "use a redis.ClusterClient for a Redis Cluster node"}
+	commandRemedy  = remedy{text: "check that the server has not renamed the command, and is not a sentinel or a proxy that lacks it"}
+	doctorRemedy   = remedy{"run holdfast doctor to find the missing command", "call Client.Diagnose to find the missing command"}
+	slotRemedy     = remedy{"give all clients a prefix with a hash tag, such as {app}:", "give all clients a Prefix with a hash tag, such as {app}:"}
+	upstreamRemedy = remedy{text: "check the servers behind the proxy"}
+	aclRemedy      = remedy{text: "grant the user the permissions listed in docs/stores/redis.md"}
+	clusterRemedy  = remedy{"use redis+cluster:// for a Redis Cluster node", "use a redis.ClusterClient for a Redis Cluster node"}
 )
 
 // classifyReply converts the text of an error reply to a driver error.
@@ -61,7 +85,7 @@ func classifyReply(text string, src Source) error {
 		message = text[:i]
 	}
 	cause := errors.New(strings.TrimRight(message, ". \r\n"))
-	for _, r := range knownReplies {
+	for _, r := range slices.Concat(knownReplies, uncertainReplies) {
 		if r.matches(text) {
 			return src.wrap(r.kind, cause, r.remedy)
 		}
@@ -79,12 +103,13 @@ func stripArgs(text string) string {
 	return text
 }
 
-// matches reports whether text starts with the prefix or is a script error that quotes
-// it. Before version 7, Redis quotes the error of a command in a script like this:
+// matches reports whether text starts with the prefix, to which some servers add ERR, or
+// is a script error that quotes it. Before version 7, Redis quotes the error of a command
+// in a script like this:
 //
 //	ERR Error running script (call to f_…): @user_script:7: @user_script: 7: -OOM command …
 func (r knownReply) matches(text string) bool {
-	if ok := strings.HasPrefix(text, r.prefix); ok || !fromScript(text) {
+	if ok := strings.HasPrefix(text, r.prefix) || strings.HasPrefix(text, "ERR "+r.prefix); ok || !fromScript(text) {
 		return ok
 	}
 	for _, before := range []string{"ERR ", ": ", ": -"} {

@@ -35,9 +35,9 @@ func TestReplyTexts(t *testing.T) {
 		"DENIED Redis is running in protected mode because protected mode is enabled":  {errs{driver.ErrRefused}, "set a password"},
 		"ERR an unlisted error":                                                        {errs{driver.ErrRefused}, "unlisted error"},
 		"OOMPH is another word":                                                        {errs{driver.ErrRefused}, "another word"},
-		"ERR unknown command `AUTH`, with args beginning with: `ann`, `s3cr3t`, ":      {errs{driver.ErrRefused}, "unknown command `AUTH`; connect to Redis"},
-		"ERR unknown command 'HELLO', with args beginning with: '3' 'AUTH' 's3cr3t' ":  {errs{driver.ErrRefused}, "unknown command 'HELLO'; connect to Redis"},
-		"ERR unknown command `EVAL`, with args beginning with: `-OOM `, ` -READONLY `": {errs{driver.ErrRefused}, "6.2 or newer"},
+		"ERR unknown command `AUTH`, with args beginning with: `ann`, `s3cr3t`, ":      {errs{driver.ErrRefused}, "unknown command `AUTH`; check"},
+		"ERR unknown command 'HELLO', with args beginning with: '3' 'AUTH' 's3cr3t' ":  {errs{driver.ErrRefused}, "unknown command 'HELLO'; check"},
+		"ERR unknown command `EVAL`, with args beginning with: `-OOM `, ` -READONLY `": {errs{driver.ErrRefused}, "renamed"},
 	} {
 		err := classifyReply(text, FromURL)
 		for _, kind := range []error{driver.ErrRefused, driver.ErrTemporary, driver.ErrKind, driver.ErrUnknown} {
@@ -51,12 +51,25 @@ func TestReplyTexts(t *testing.T) {
 	}
 }
 
+func TestIsCrossSlot(t *testing.T) {
+	for text, want := range map[string]bool{
+		"CROSSSLOT Keys in request don't hash to the same slot":             true,
+		"ERR CROSSSLOT Keys in request don't hash to the same slot":         true,
+		"ERR eval/evalsha command keys must be in same slot":                true,
+		"ERR unknown command 'eval', with args beginning with: CROSSSLOT x": false,
+	} {
+		if err := classifyReply(text, FromURL); IsCrossSlot(errors.New(text)) != want || IsCrossSlot(err) != want || strings.Contains(err.Error(), "hash tag") != want {
+			t.Errorf("%q gives %v; want IsCrossSlot and its remedy = %v", text, err, want)
+		}
+	}
+}
+
 func TestRepliesAreDocumented(t *testing.T) {
 	doc, err := os.ReadFile("../../../../docs/stores/redis-errors.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, r := range knownReplies {
+	for _, r := range slices.Concat(knownReplies, uncertainReplies) {
 		if !strings.Contains(string(doc), "`"+strings.TrimSpace(r.prefix)) {
 			t.Errorf("docs/stores/redis-errors.md has no row for %q", r.prefix)
 		}

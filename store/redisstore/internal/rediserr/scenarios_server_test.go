@@ -43,6 +43,19 @@ func (c serverCase) run(t *testing.T) (errs []error) {
 	return errs
 }
 
+// proxyReply imitates a service that answers scripts with an error.
+func proxyReply(text redistest.Error) scenario {
+	return func(t *testing.T) []error {
+		p := redistest.NewProxy(t, redistest.ProxyRules{Reject: func(command []string) redistest.Error {
+			if command[0] == "eval" {
+				return text
+			}
+			return ""
+		}}, redistest.Shared(t))
+		return []error{classify(appendInScript(t.Context(), newPlainClient(t, p.URL())))}
+	}
+}
+
 // appUser returns the server arguments that create the ACL user "app".
 func appUser(rules ...string) []string {
 	return append([]string{"--user", "app", "on", ">pw"}, rules...)
