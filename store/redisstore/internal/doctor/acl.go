@@ -9,119 +9,63 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/holdfast-go/holdfast/driver"
-	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/pubsub"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
 )
 
-// These lock names are never acquired, so probes on their keys read and write nothing.
-const (
-	probeName       = "holdfast:doctor:nobody"
-	taggedProbeName = "{" + probeName + "}" // a hash tag changes how the channel and counter names start
-)
-
-// A probe is a command without effect, and the ACL rules that it needs.
-type probe struct {
-	command     []any
-	commandRule string // allows the command
-	patternRule string // allows its key or channel
+// gaps lists what some probes have found missing.
+type gaps struct {
+	rules    []string // ACL rules that the user lacks
+	commands []string // commands that the server does not offer
 }
 
-// A probeGroup covers the permissions of one feature. It does not test a full acquire,
-// renewal and release, because Client.Diagnose does that.
-type probeGroup struct {
-	severity   driver.Severity // of a missing permission
-	risk       string
-	probes     []probe
-	subscribes bool // also run probeSubscriptions
-	sameConn   bool // use a single connection, even in a cluster
+// add records the gap that caused err, if any.
+func (g *gaps) add(p probe, err error) {
+	switch {
+	case rediserr.IsUnknownCommand(err):
+		name, _, _ := strings.Cut(p.commandRule[1:], "|")
+		g.commands = distinct(append(g.commands, strings.ToUpper(name)))
+	case !redis.HasErrorPrefix(err, "NOPERM"):
+	case strings.Contains(err.Error(), " command"):
+		g.rules = distinct(append(g.rules, p.commandRule))
+	default:
+		g.rules = distinct(append(g.rules, p.patternRule))
+	}
 }
 
-// probeGroups returns the probes for the permissions in docs/stores/redis.md.
-func (d *Doctor) probeGroups() []probeGroup {
-	key, index, channel := d.Keys.Lock(probeName), d.Keys.ClientIndex()+":nobody", d.Keys.Channel(probeName)
-	keys, channels := "~"+d.Keys.Prefix+"*", "&"+before(channel, probeName)+"*"
-	needs := func(commandRule, patternRule string, command ...any) probe {
-		return probe{command, commandRule, patternRule}
-	}
-	locks := []probe{
-		needs("+time", "", "time"), needs("+eval", "", "eval", "return 0", 0), needs("+evalsha", "", "evalsha", strings.Repeat("0", 40), 0),
-		needs("+set", keys, "set", key, "", "xx"), needs("+get", keys, "get", key), needs("+pttl", keys, "pttl", key), needs("+pexpire", keys, "pexpire", key, 1),
-	}
-	if d.Keys.RedissonCounter {
-		for _, name := range []string{probeName, taggedProbeName} {
-			locks = append(locks, needs("+get", "~"+before(d.Keys.Counter(name), name)+"*", "get", d.Keys.Counter(name)))
-		}
-	}
-	if d.Replicas > 0 {
-		locks = append(locks, needs("+wait", "", "wait", 0, 1))
-	}
-	inspect := []probe{
-		needs("+type", keys, "type", key), needs("+del", keys, "del", key), needs("+mget", keys, "mget", index),
-		needs("+zadd", keys, "zadd", index, "xx", 0, "x"), needs("+zrem", keys, "zrem", index, "x"),
-		needs("+zrange", keys, "zrange", index, 0, 0), needs("+zremrangebyscore", keys, "zremrangebyscore", index, 1, 0),
-	}
-	publish := []probe{needs("+publish", "&"+d.Keys.Prefix+"*", "publish", d.Keys.Client("nobody"), "")}
-	mode := d.PublishMode()
-	if mode.UsesGlobal() {
-		publish = append(publish, needs("+publish", channels, "publish", channel, ""))
-		inspect = append(inspect, needs("+pubsub|numsub", channels, "pubsub", "numsub", channel))
-	}
-	if mode.UsesSharded() {
-		publish = append(publish, needs("+spublish", channels, "spublish", channel, ""))
-	}
-	if d.Transport.IsCluster() { // the handshake uses this command to detect SPUBLISH
-		publish = append(publish, needs("+pubsub|shardnumsub", channels, "pubsub", "shardnumsub", channel))
-	}
-	if d.HashLayout {
-		locks = append(locks, needs("+hlen", keys, "hlen", key), needs("+hkeys", keys, "hkeys", key),
-			needs("+hexists", keys, "hexists", key, "x"), needs("+hdel", keys, "hdel", key, "x"))
-		inspect = append(inspect, needs("+hget", keys, "hget", key, "x"))
-	} else {
-		locks = append(locks, needs("+del", keys, "del", key))
-	}
-	groups := []probeGroup{
-		{severity: driver.Critical, risk: "Some locks cannot be acquired, renewed or released.", probes: locks},
-		{severity: driver.Warning, risk: pollingRisk, probes: publish, subscribes: true},
-		{severity: driver.Fine, probes: inspect},
-	}
-	if d.Transport.IsCluster() {
-		groups = append(groups, probeGroup{
-			severity: driver.Warning, risk: "Locks in a slot are refused while the cluster migrates that slot.",
-			probes: []probe{needs("+asking", "", "asking"), needs("+time", "", "time")}, sameConn: true, // TIME clears the ASKING flag
-		})
-	}
-	return groups
-}
+const enableRemedy = "Enable what is missing, if the server's rename-command settings or the proxy allow it."
 
-const pollingRisk = "Waiters are not notified of releases. They poll, or wait until the holder's TTL would have expired."
-
-func before(s, part string) string {
-	s, _, _ = strings.Cut(s, part)
-	return s
-}
-
-// checkPermissions checks the user's ACL permissions.
-func (d *Doctor) checkPermissions(ctx context.Context) []driver.Finding {
+// checkPermissions checks that the user may run the store's commands on a server of the
+// given version.
+func (d *Doctor) checkPermissions(ctx context.Context, version string) []driver.Finding {
 	_, _ = d.Transport.Ping(ctx, d.Keys.ClientIndex(), d.Timeout) // determines the publish mode
 	user := d.user()
 	var findings []driver.Finding
 	note := ""
-	for _, g := range d.probeGroups() {
-		missing, err := d.missingPermissions(ctx, g)
+	for _, g := range d.probeGroups(version) {
+		var missing gaps
+		err := d.runProbes(ctx, g, &missing)
 		if g.subscribes && err == nil {
-			missing = distinct(append(missing, d.probeSubscriptions(ctx)...))
+			err = d.probeSubscriptions(ctx, &missing)
 		}
-		switch {
-		case err != nil:
+		if err != nil {
 			return append(findings, driver.Finding{Check: "rights", Severity: driver.Unchecked, Found: "cannot check the permissions of user " + user + ": " + err.Error()})
-		case len(missing) == 0:
-		case g.severity == driver.Fine:
-			note = "; for holdfast ls and show it lacks " + strings.Join(missing, " ")
-		default:
+		}
+		if all := slices.Concat(missing.rules, missing.commands); g.severity == driver.Fine && len(all) > 0 {
+			note = "; for holdfast ls and show it lacks " + strings.Join(all, " ")
+			continue
+		}
+		if len(missing.rules) > 0 {
 			findings = append(findings, driver.Finding{
-				Check: "rights", Severity: g.severity, Found: "user " + user + " lacks " + strings.Join(missing, " "),
-				Risk: g.risk, Remedy: "Grant the missing permissions:", Settings: aclGrant(user, missing),
+				Check: "rights", Severity: g.severity, Found: "user " + user + " lacks " + strings.Join(missing.rules, " "),
+				Risk: g.risk, Remedy: "Grant the missing permissions:", Settings: aclGrant(user, missing.rules),
+			})
+		}
+		if len(missing.commands) > 0 {
+			findings = append(findings, driver.Finding{
+				Check: "rights", Severity: g.severity, Found: "the server or a proxy does not offer " + strings.Join(missing.commands, ", "),
+				Risk: g.risk, Remedy: enableRemedy,
 			})
 		}
 	}
@@ -142,44 +86,27 @@ func (d *Doctor) user() string {
 	return "default"
 }
 
-// missingPermissions runs the probes of g and returns the ACL rules that the user lacks.
-func (d *Doctor) missingPermissions(ctx context.Context, g probeGroup) ([]string, error) {
+// runProbes runs the probes of g and adds to missing.
+func (d *Doctor) runProbes(ctx context.Context, g probeGroup, missing *gaps) error {
 	rdb := d.Client
 	if g.sameConn {
 		node, err := d.Transport.Route(ctx, d.Keys.Lock(probeName), transport.NeedAddress)
 		if err != nil {
-			return nil, err
+			return err
 		}
 		rdb = node.Client()
 	}
-	value, err := d.do(ctx, func(ctx context.Context) (any, error) {
+	cmds, err := request(ctx, d, func(ctx context.Context) ([]redis.Cmder, error) {
 		pipe := rdb.Pipeline()
 		for _, p := range g.probes {
 			pipe.Do(ctx, p.command...)
 		}
-		cmds := pipe.Cmds()
-		err := dial.Exec(ctx, pipe)
-		return cmds, err
+		return pipe.Cmds(), exec(ctx, pipe)
 	})
-	if err != nil {
-		return nil, err
+	for i, cmd := range cmds {
+		missing.add(g.probes[i], cmd.Err())
 	}
-	var missing []string
-	for i, cmd := range value.([]redis.Cmder) {
-		missing = append(missing, g.probes[i].missingRule(cmd.Err())...)
-	}
-	return distinct(missing), nil
-}
-
-// missingRule returns the ACL rule whose absence caused err, if any.
-func (p probe) missingRule(err error) []string {
-	switch {
-	case !redis.HasErrorPrefix(err, "NOPERM"):
-		return nil
-	case strings.Contains(err.Error(), " command"):
-		return []string{p.commandRule}
-	}
-	return []string{p.patternRule}
+	return err
 }
 
 func distinct(list []string) []string {
@@ -187,32 +114,36 @@ func distinct(list []string) []string {
 	return slices.Compact(list)
 }
 
-// probeSubscriptions subscribes as a waiter and a holder would, and returns the ACL
-// rules that the user lacks.
-func (d *Doctor) probeSubscriptions(ctx context.Context) (missing []string) {
+// probeSubscriptions subscribes as a waiter and a holder would, and adds to missing.
+func (d *Doctor) probeSubscriptions(ctx context.Context, missing *gaps) error {
 	for _, name := range []string{probeName, taggedProbeName} {
 		channel := d.Keys.Channel(name)
-		missing = append(missing, d.probeChannel(ctx, channel, "&"+before(channel, name)+"*", d.PublishMode())...)
+		if err := d.probeChannel(ctx, channel, "&"+before(channel, name)+"*", d.PublishMode(), missing); err != nil {
+			return err
+		}
 	}
-	return append(missing, d.probeChannel(ctx, d.Keys.Client("nobody"), "&"+d.Keys.Prefix+"*", pubsub.Global)...)
+	return d.probeChannel(ctx, d.Keys.Client("nobody"), "&"+d.Keys.Prefix+"*", pubsub.Global, missing)
 }
 
-// probeChannel subscribes to a channel and unsubscribes again. It ignores errors other
-// than NOPERM.
-func (d *Doctor) probeChannel(ctx context.Context, channel, patternRule string, mode pubsub.Mode) []string {
+// probeChannel subscribes to a channel and unsubscribes again.
+func (d *Doctor) probeChannel(ctx context.Context, channel, patternRule string, mode pubsub.Mode, missing *gaps) error {
 	node, err := d.Transport.Route(ctx, channel, transport.NeedAddress)
 	if err != nil {
-		return nil
+		return err
 	}
-	value, _ := d.do(ctx, func(ctx context.Context) (any, error) {
+	replies, err := request(ctx, d, func(ctx context.Context) (replies map[string]error, failure error) {
 		conn := node.Client().Subscribe(ctx)
 		defer conn.Close()
-		var missing []string
+		replies = map[string]error{}
 		try := func(commandRule string, err error) {
 			if err == nil {
 				_, err = conn.Receive(ctx)
 			}
-			missing = append(missing, probe{commandRule: commandRule, patternRule: patternRule}.missingRule(err)...)
+			if isReply(err) {
+				replies[commandRule] = err
+			} else if failure == nil {
+				failure = err
+			}
 		}
 		if mode.UsesGlobal() {
 			try("+subscribe", conn.Subscribe(ctx, channel))
@@ -223,8 +154,10 @@ func (d *Doctor) probeChannel(ctx context.Context, channel, patternRule string, 
 			try("+ssubscribe", conn.SSubscribe(ctx, channel))
 			try("+sunsubscribe", conn.SUnsubscribe(ctx, channel))
 		}
-		return missing, nil
+		return replies, failure
 	})
-	missing, _ := value.([]string)
-	return missing
+	for commandRule, reply := range replies {
+		missing.add(probe{commandRule: commandRule, patternRule: patternRule}, reply)
+	}
+	return err
 }

@@ -46,12 +46,16 @@ func (s *snapshot) checkScriptTime() []driver.Finding {
 	if !s.timeDenied {
 		return nil
 	}
-	return []driver.Finding{{
+	f := driver.Finding{
 		Check: "scripts", Severity: driver.Warning, Found: "scripts may not use TIME",
 		Risk:     "After a connection failure, a lock may stay held for one TTL although no client uses it.",
 		Remedy:   "Use short TTLs, or allow TIME in scripts if the server supports it:",
 		Settings: aclGrant(s.user, []string{"+time"}),
-	}}
+	}
+	if s.unknown["time"] {
+		f.Remedy, f.Settings = enableRemedy, nil
+	}
+	return []driver.Finding{f}
 }
 
 // slowThreshold is how long a command may block the server without causing a warning.

@@ -1,18 +1,50 @@
 package doctor
 
 import (
+	"context"
+	"errors"
 	"fmt"
+	"strings"
 	"time"
 
+	"github.com/redis/go-redis/v9"
+
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
 )
 
 // maxSkew is the largest clock difference that causes no warning. It is a third of the
 // safety margin at the default TTL.
 const maxSkew = time.Second
 
+// measureClock compares a shard's clock with the local clock, using the fastest of
+// several replies. If the server does not tell its time, the result's Err says why.
+func measureClock(ctx context.Context, rdb redis.UniversalClient, sh shard) (best transport.Skew, err error) {
+	for i := range 5 {
+		sent := time.Now()
+		reply, err := sh.time(ctx, rdb).StringSlice()
+		half := time.Since(sent) / 2
+		if isReply(err) {
+			return transport.Skew{Err: errors.New("TIME is refused")}, nil
+		} else if err != nil {
+			return best, err
+		}
+		var seconds, micros int64
+		if _, err := fmt.Sscan(strings.Join(reply, " "), &seconds, &micros); err != nil || micros >= 1e6 {
+			return transport.Skew{Err: errors.New("the reply to TIME is not that of a Redis server")}, nil
+		}
+		if i == 0 || half < best.Uncertainty {
+			best = transport.Skew{Ahead: time.Unix(seconds, micros*1e3).Sub(sent.Add(half)), Uncertainty: half}
+		}
+	}
+	return best, nil
+}
+
 // checkClock compares the server's clock, which expires locks, with the local clock.
 func (s *snapshot) checkClock() []driver.Finding {
+	if s.skew.Err != nil {
+		return []driver.Finding{{Check: "clock", Severity: driver.Unchecked, Found: "cannot check the server's clock: " + s.skew.Err.Error()}}
+	}
 	skew := s.skew.Ahead.Abs()
 	f := driver.Finding{Check: "clock", Severity: driver.Fine}
 	if skew <= s.skew.Uncertainty+time.Millisecond {
@@ -36,6 +68,9 @@ func (s *snapshot) checkClock() []driver.Finding {
 // checkReplicaClocks compares the replicas' clocks with the master's. After a failover,
 // the new master's clock expires the locks.
 func (s *snapshot) checkReplicaClocks() []driver.Finding {
+	if s.proxied {
+		return []driver.Finding{{Check: "replica-clocks", Severity: driver.Unchecked, Found: "cannot compare the clocks of replicas behind a proxy"}}
+	}
 	var findings []driver.Finding
 	var largest time.Duration
 	for _, r := range s.replicaSkews {

@@ -40,11 +40,14 @@ func (d *Doctor) Diagnose(ctx context.Context) ([]driver.Finding, error) {
 		return nil, err
 	}
 	var findings []driver.Finding
-	failed := 0
+	failed, version := 0, ""
 	for _, m := range masters {
-		s, err := d.takeSnapshot(ctx, m)
-		if err == nil {
+		snapshots, err := d.takeSnapshots(ctx, m)
+		for _, s := range snapshots {
 			findings = append(findings, s.findings()...)
+			version = s.info["redis_version"]
+		}
+		if err == nil {
 			continue
 		}
 		if failed++; failed == len(masters) {
@@ -57,14 +60,7 @@ func (d *Doctor) Diagnose(ctx context.Context) ([]driver.Finding, error) {
 		})
 	}
 	findings = append(findings, d.checkSentinels(ctx)...)
-	return append(findings, d.checkPermissions(ctx)...), nil
-}
-
-// do makes one request within d.Timeout.
-func (d *Doctor) do(ctx context.Context, f transport.Request) (any, error) {
-	ctx, cancel := context.WithTimeout(ctx, d.Timeout)
-	defer cancel()
-	return d.Transport.Do(ctx, f)
+	return append(findings, d.checkPermissions(ctx, version)...), nil
 }
 
 // findings runs the checks that need only the snapshot.
@@ -72,27 +68,31 @@ func (s *snapshot) findings() []driver.Finding {
 	var findings []driver.Finding
 	if len(s.info) > 0 {
 		findings = slices.Concat(
-			s.checkServer(), s.checkMultiMaster(), s.checkEviction(), s.checkMemory(),
+			s.checkServer(), s.checkProxy(), s.checkMultiMaster(), s.checkEviction(), s.checkMemory(),
 			s.checkPersistence(), s.checkFlushes(), s.checkCluster(), s.checkReplicas(),
 		)
 	}
 	findings = slices.Concat(findings, s.checkConnections(), s.checkSlowLog(), s.checkScriptTime(), s.checkClock(), s.skippedChecks())
 	for i := range findings {
-		findings[i].Node = s.clusterAddr
+		findings[i].Node = s.node
 	}
 	return findings
 }
 
-// skippedChecks reports the checks that the user has no permission for. It does not
+// skippedChecks reports the checks whose commands were refused. It does not
 // suggest granting CONFIG GET or SLOWLOG GET, because they can expose secrets.
 func (s *snapshot) skippedChecks() []driver.Finding {
 	var findings []driver.Finding
 	if len(s.info) == 0 {
-		findings = append(findings, driver.Finding{
+		f := driver.Finding{
 			Check: "info", Severity: driver.Unchecked,
 			Found:  "cannot check version, memory, eviction, persistence and replicas: INFO is refused",
 			Remedy: "Grant the permission:", Settings: aclGrant(s.user, []string{"+info"}),
-		})
+		}
+		if s.unknown["info"] {
+			f.Remedy, f.Settings = lookUpRemedy, nil
+		}
+		findings = append(findings, f)
 	}
 	var skipped, denied []string
 	if len(s.config) == 0 {
@@ -103,12 +103,28 @@ func (s *snapshot) skippedChecks() []driver.Finding {
 		skipped = append(skipped, "the slow log")
 		denied = append(denied, "SLOWLOG GET")
 	}
-	if len(skipped) > 0 {
-		findings = append(findings, driver.Finding{
-			Check: "settings", Severity: driver.Unchecked,
-			Found:  fmt.Sprintf("cannot check %s: user %s may not use %s", strings.Join(skipped, ", or "), s.user, strings.Join(denied, " and ")),
-			Remedy: "Run the checks as a Redis administrator. A managed service shows its settings in its console.",
-		})
+	if len(skipped) == 0 {
+		return findings
 	}
-	return findings
+	commands, cause, remedy := strings.Join(denied, " and "), "", lookUpRemedy
+	switch {
+	case len(s.shards) > 1:
+		cause = "a proxy hides which shard answers " + commands
+	case s.unknown["config"], s.unknown["slowlog"]:
+		cause = "the server or a proxy refuses " + commands
+	default:
+		cause = "user " + s.user + " may not use " + commands
+		remedy = "Run the checks as a Redis administrator. A managed service shows its settings in its console."
+	}
+	return append(findings, driver.Finding{
+		Check: "settings", Severity: driver.Unchecked,
+		Found: fmt.Sprintf("cannot check %s: %s", strings.Join(skipped, ", or "), cause), Remedy: remedy,
+	})
+}
+
+const lookUpRemedy = "Look this up on the server itself, or in the console of a managed service."
+
+// notReported is the result of a check whose fields are missing from INFO.
+func notReported(check, what string) []driver.Finding {
+	return []driver.Finding{{Check: check, Severity: driver.Unchecked, Found: "the server does not report " + what, Remedy: lookUpRemedy}}
 }

@@ -30,7 +30,7 @@ func TestServers(t *testing.T) {
 			product: "Redis Enterprise 7.22.0-28", severity: driver.Fine, masters: "active-active",
 		},
 		"XRedis CRDT": {info: "redis_version:4.0.8\r\nxredis_crdt_version:1.0.18\r\nrole:master", product: "Redis 4.0.8", severity: driver.Critical, masters: "active-active"},
-		"old Redis":   {info: "redis_version:6.0.16\r\nrole:master", product: "Redis 6.0.16", severity: driver.Critical},
+		"old Redis":   {info: "redis_version:5.0.14\r\nrole:master", product: "Redis 5.0.14", severity: driver.Critical},
 		"KeyDB":       {info: "redis_version:6.3.4\r\nrole:master\r\nconnected_slaves:0\r\n\r\n# KeyDB\r\nmvcc_depth:0", product: "KeyDB 6.3.4", severity: driver.Fine},
 		"KeyDB, active replica": {
 			info:    "redis_version:6.3.4\r\n# Replication\r\nrole:active-replica\r\nmaster_global_link_status:up\r\nconnected_masters:1\r\n# KeyDB\r\nmvcc_depth:0",
@@ -50,7 +50,7 @@ func TestServers(t *testing.T) {
 			product: "Dragonfly df-v2.0.2", severity: driver.Unchecked, masters: "active replica",
 		},
 		"Garnet":  {info: "garnet_version:1.0.65\r\nredis_version:7.4.3", product: "Garnet 1.0.65", severity: driver.Unchecked},
-		"Kvrocks": {info: "redis_version:7.0.0\r\nkvrocks_version:2.15.0", product: "Kvrocks 2.15.0", severity: driver.Unchecked},
+		"Kvrocks": {info: "redis_version:4.0.0\r\nkvrocks_version:2.15.0", product: "Kvrocks 2.15.0", severity: driver.Unchecked},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := &snapshot{info: serverinfo.Parse("# Server\r\n" + c.info + "\r\n"), config: c.config, crdtErr: errNoCRDT}
@@ -131,5 +131,35 @@ func TestActiveActiveCheckDenied(t *testing.T) {
 	c := &snapshot{user: "app", info: serverinfo.Parse("redis_version:7.4.0\r\nrlec_version:7.22.0-28"), crdtErr: errorReply("NOPERM this user has no permissions")}
 	if f := finding(c.findings(), "masters"); f.Severity != driver.Unchecked {
 		t.Errorf("unexpected finding: %+v", f)
+	}
+}
+
+func TestX10ScriptsIgnoreMinReplicas(t *testing.T) {
+	for version, want := range map[string]driver.Severity{
+		"6.0.16": driver.Warning, "6.2.6": driver.Warning, "6.2.7": driver.Critical, "6.2.16": driver.Critical, "7.0.0": driver.Critical,
+	} {
+		s := &snapshot{info: serverinfo.Fields{"redis_version": version}, config: serverinfo.Fields{"min-replicas-to-write": "1"}}
+		if f := s.checkMinReplicas(0, 0); f.Severity != want || strings.Contains(f.Found, "ignore") != (want == driver.Warning) {
+			t.Errorf("Redis %s: %+v, want %v", version, f, want)
+		}
+	}
+}
+
+func TestC007MissingFieldsAreUnchecked(t *testing.T) {
+	s := &snapshot{info: serverinfo.Fields{"cluster_enabled": "1"}, crdtErr: errNoCRDT}
+	for _, check := range []string{"server", "eviction", "memory", "persistence", "replicas"} {
+		if f := finding(s.findings(), check); f.Severity != driver.Unchecked {
+			t.Errorf("%s finding = %+v, want unchecked", check, f)
+		}
+	}
+	if f := s.checkCluster(); f != nil {
+		t.Errorf("unexpected finding: %+v", f)
+	}
+}
+
+func TestU7MemoryFindingNamesTokenKeys(t *testing.T) {
+	s := &snapshot{info: serverinfo.Fields{"used_memory": "100", "maxmemory": "100", "maxmemory_policy": "noeviction"}}
+	if f := s.checkMemory()[0]; !strings.Contains(f.Remedy, ":hf:token") || !strings.Contains(f.Remedy, "token_ttl") {
+		t.Errorf("memory finding = %+v", f)
 	}
 }

@@ -44,15 +44,18 @@ func (s *snapshot) checkEviction() []driver.Finding {
 
 // checkMemory checks the free memory. checkEviction covers servers that evict keys.
 func (s *snapshot) checkMemory() []driver.Finding {
+	if s.info["used_memory"] == "" || s.info["maxmemory"] == "" {
+		return notReported("memory", "its memory use and limit")
+	}
 	used, limit := s.info.Int("used_memory"), s.info.Int("maxmemory")
 	f := driver.Finding{Check: "memory", Severity: driver.Fine}
 	belowLimit := used < limit/10*9
 	switch {
-	case limit == 0 && s.clusterAddr != "": // omit the usage so that healthy nodes have identical findings
+	case limit == 0 && s.node != "": // omit the usage so that healthy nodes have identical findings
 		f.Found = "no limit"
 	case limit == 0:
 		f.Found = formatBytes(used) + " used, no limit"
-	case belowLimit && s.clusterAddr != "":
+	case belowLimit && s.node != "":
 		f.Found = "less than 90% of " + formatBytes(limit) + " used"
 	default:
 		f.Found = fmt.Sprintf("%s of %s used", formatBytes(used), formatBytes(limit))
@@ -66,13 +69,17 @@ func (s *snapshot) checkMemory() []driver.Finding {
 		f.Severity = driver.Critical
 		f.Risk = "Redis refuses new locks. Existing locks can still be renewed and released."
 	}
-	f.Remedy = "Remove data, or raise the limit if the machine has the memory:"
+	f.Remedy = "Each lock name leaves a token key (*:hf:token) for token_ttl, so lower token_ttl if you lock many distinct names. " +
+		"To make room now, raise the limit:"
 	f.Settings = configSet("maxmemory", fmt.Sprintf("%dmb", 2*max(limit, used)>>20+1))
 	return []driver.Finding{f}
 }
 
 // checkPersistence checks whether locks survive a restart.
 func (s *snapshot) checkPersistence() []driver.Finding {
+	if s.info["aof_enabled"] == "" {
+		return notReported("persistence", "whether it has an append-only file")
+	}
 	f := driver.Finding{Check: "persistence", Severity: driver.Warning, Risk: secondHolderRisk}
 	saves, known := s.config["save"]
 	fsync := s.config["appendfsync"]

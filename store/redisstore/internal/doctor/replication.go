@@ -7,17 +7,24 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 )
 
+// inCluster reports whether the server is part of a Redis Cluster. INFO is not enough,
+// because some proxies claim to be a cluster whatever is behind them.
+func (s *snapshot) inCluster() bool {
+	claimed := s.info["cluster_enabled"] == "1" || s.info["redis_mode"] == "cluster" || s.info["server_mode"] == "cluster"
+	return claimed && (s.viaCluster || s.redirects || len(s.clusterInfo) > 0)
+}
+
 // checkCluster checks that a Redis Cluster serves all slots.
 func (s *snapshot) checkCluster() []driver.Finding {
 	f := driver.Finding{Check: "cluster", Severity: driver.Critical}
 	slots, served := s.clusterInfo.Int("cluster_slots_assigned"), s.clusterInfo.Int("cluster_slots_ok")
 	switch {
-	case s.info["cluster_enabled"] != "1":
+	case !s.inCluster():
 		return nil
-	case s.standaloneAddr != "":
+	case s.redirects && !s.viaCluster && !s.proxied:
 		f.Found = "the server is a Redis Cluster node, but the store is configured for a standalone server"
 		f.Risk = "Most locks are refused because they belong to other nodes."
-		f.Remedy, f.Settings = "Connect to it as a cluster:", []driver.Setting{{Where: "--store", Line: "redis+cluster://" + s.standaloneAddr}}
+		f.Remedy, f.Settings = "Connect to it as a cluster:", []driver.Setting{{Where: "--store", Line: "redis+cluster://" + s.addr}}
 	case len(s.clusterInfo) == 0:
 		f.Severity, f.Found = driver.Unchecked, "cannot check the cluster's state: CLUSTER INFO is refused"
 		f.Remedy, f.Settings = "Grant the permission:", aclGrant(s.user, []string{"+cluster|info"})
@@ -34,6 +41,9 @@ func (s *snapshot) checkCluster() []driver.Finding {
 // checkReplicas checks whether a failover would lose locks, and whether the loss of a
 // replica would stop locking.
 func (s *snapshot) checkReplicas() []driver.Finding {
+	if s.info["role"] == "" {
+		return notReported("replicas", "its replicas")
+	}
 	all := s.info.Replicas()
 	maxLag := max(s.config.Int("min-replicas-max-lag"), 10)
 	healthy := 0
@@ -89,6 +99,15 @@ func (s *snapshot) checkRequiredReplicas(healthy int) driver.Finding {
 	return f
 }
 
+const partitionRisk = "A master that is partitioned from its replicas keeps granting locks, while a promoted replica grants the same locks."
+
+// scriptsIgnoreMinReplicas reports whether version is a Redis 6 before 6.2.7.
+func scriptsIgnoreMinReplicas(version string) bool {
+	var minor, patch int
+	_, err := fmt.Sscanf(version, "6.%d.%d", &minor, &patch)
+	return err == nil && (minor < 2 || minor == 2 && patch < 7)
+}
+
 // checkMinReplicas checks min-replicas-to-write, which can be too high or too low.
 func (s *snapshot) checkMinReplicas(all, healthy int) driver.Finding {
 	f := driver.Finding{Check: "replicas", Severity: driver.Fine, Found: "none connected, none required"}
@@ -103,7 +122,15 @@ func (s *snapshot) checkMinReplicas(all, healthy int) driver.Finding {
 		known, minReplicas = good == "0", 1
 	}
 	switch {
-	case all == 0 && s.info["cluster_enabled"] == "1" && minReplicas == 0:
+	case scriptsIgnoreMinReplicas(s.info["redis_version"]) && (minReplicas > 0 || all > 0):
+		if s.requiredReplicas == 0 {
+			f.Severity = driver.Warning
+			f.Found = "in Redis " + s.info["redis_version"] + ", scripts and therefore locks ignore min-replicas-to-write"
+			f.Risk = partitionRisk
+			f.Remedy = "Until the server has version 6.2.7 or newer, let a replica confirm each lock:"
+			f.Settings = []driver.Setting{{Where: "--store", Line: "…replicas=1"}}
+		}
+	case all == 0 && s.inCluster() && minReplicas == 0:
 		f.Severity = driver.Warning
 		f.Found = "this master has no replica"
 		f.Risk = "If it fails, locks in its slots are refused until it recovers."
@@ -125,7 +152,7 @@ func (s *snapshot) checkMinReplicas(all, healthy int) driver.Finding {
 	case known && minReplicas == 0 && all > 0:
 		f.Severity = driver.Warning
 		f.Found = "min-replicas-to-write is 0"
-		f.Risk = "A master that is partitioned from its replicas keeps granting locks, while a promoted replica grants the same locks."
+		f.Risk = partitionRisk
 		f.Remedy = "Make the master refuse writes after ten seconds without a replica:"
 		if all == 1 {
 			f.Remedy = "Add a second replica, so that losing one does not stop all writes. Then set:"

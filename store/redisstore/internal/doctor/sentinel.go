@@ -27,14 +27,14 @@ func (d *Doctor) checkSentinels(ctx context.Context) []driver.Finding {
 	var findings []driver.Finding
 	for _, o := range d.Sentinels.Options {
 		f := driver.Finding{Check: "sentinels", Severity: driver.Warning, Node: o.Addr, Risk: noFailoverRisk}
-		value, err := d.do(ctx, func(ctx context.Context) (any, error) {
+		value, err := request(ctx, d, func(ctx context.Context) (string, error) {
 			rdb := redis.NewSentinelClient(o)
 			defer rdb.Close()
 			return rdb.CkQuorum(ctx, d.Sentinels.Master).Result()
 		})
 		var usable int64
 		if err == nil {
-			_, _ = fmt.Sscanf(value.(string), "OK %d usable", &usable)
+			_, _ = fmt.Sscanf(value, "OK %d usable", &usable)
 		}
 		switch {
 		case usable > 2, err == nil && usable == 0:

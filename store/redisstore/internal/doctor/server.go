@@ -40,11 +40,13 @@ func (s *snapshot) checkServer() []driver.Finding {
 	}
 	f := driver.Finding{Check: "server", Severity: driver.Fine, Found: strings.TrimSpace(name + " " + version)}
 	// Omit the uptime in a cluster so that healthy nodes have identical findings.
-	if up := time.Duration(s.info.Int("uptime_in_seconds")) * time.Second; up > 0 && s.clusterAddr == "" {
+	if up := time.Duration(s.info.Int("uptime_in_seconds")) * time.Second; up > 0 && s.node == "" {
 		f.Found += ", up for " + formatUptime(up)
 	}
 	switch {
-	case version != "" && serverinfo.Older(s.info["redis_version"], serverinfo.MinVersion):
+	case version == "":
+		return notReported("server", "its version")
+	case name == "Redis" && serverinfo.Older(s.info["redis_version"], serverinfo.MinVersion):
 		f.Severity = driver.Critical
 		f.Risk, f.Remedy = "This version lacks commands that locks need.", "Use Redis "+serverinfo.MinVersion+" or newer."
 	case !tested:
@@ -54,6 +56,19 @@ func (s *snapshot) checkServer() []driver.Finding {
 		f.Remedy = "Test the behavior that you rely on, or use Redis or Valkey."
 	}
 	return []driver.Finding{f}
+}
+
+// checkProxy reports a proxy, because it explains other findings.
+func (s *snapshot) checkProxy() []driver.Finding {
+	if !s.proxied {
+		return nil
+	}
+	return []driver.Finding{{
+		Check: "proxy", Severity: driver.Unchecked,
+		Found:  "the address is that of a proxy with at least " + plural(int64(len(s.shards)), "server") + "; cannot check how it assigns keys to servers",
+		Risk:   "If it sends a key to another server without moving the data, a second client can acquire a held lock.",
+		Remedy: "Verify that the proxy does not reassign keys when a server fails or is added.",
+	}}
 }
 
 // checkMultiMaster detects deployments in which several servers accept writes.

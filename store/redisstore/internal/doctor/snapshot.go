@@ -2,13 +2,12 @@ package doctor
 
 import (
 	"context"
-	"errors"
+	"fmt"
 	"maps"
 
 	"github.com/redis/go-redis/v9"
 
-	"github.com/holdfast-go/holdfast/driver"
-	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/serverinfo"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
@@ -16,11 +15,17 @@ import (
 
 // A snapshot is the state of one master. A map is empty if its command was refused.
 type snapshot struct {
-	clusterAddr      string // the address, if the store uses a cluster client
-	standaloneAddr   string // the address otherwise
+	addr             string
+	node             string // the name in findings, if the store has several masters
+	viaCluster       bool   // the store uses a cluster client
 	user             string
 	requiredReplicas int
 	scripts          []script.Script // the lock scripts that may appear in the slow log
+
+	shards    []shard         // the servers that were found at addr
+	proxied   bool            // addr is that of a proxy
+	redirects bool            // the server refuses keys as a cluster node does
+	unknown   map[string]bool // whether a refused command does not exist, by name
 
 	info          serverinfo.Fields // INFO
 	config        serverinfo.Fields // CONFIG GET
@@ -40,43 +45,74 @@ var configNames = []string{
 	"timeout", "active-replica", "multi-master",
 }
 
-func (d *Doctor) takeSnapshot(ctx context.Context, rdb *redis.Client) (*snapshot, error) {
-	value, err := d.do(ctx, func(ctx context.Context) (any, error) { return queryServer(ctx, rdb) })
+// takeSnapshots returns a snapshot of the master at an address, or one of each shard if
+// the address is that of a proxy.
+func (d *Doctor) takeSnapshots(ctx context.Context, rdb *redis.Client) ([]*snapshot, error) {
+	common, err := request(ctx, d, func(ctx context.Context) (*snapshot, error) {
+		s, err := queryServer(ctx, rdb)
+		if err == nil {
+			s.shards, s.redirects, err = d.findShards(ctx, rdb)
+		}
+		return s, err
+	})
 	if err != nil {
 		return nil, err
 	}
-	s := value.(*snapshot)
-	s.user, s.scripts, s.requiredReplicas = d.user(), d.lockScripts(s.info), d.Replicas
-	if addr := rdb.Options().Addr; d.Transport.IsCluster() {
-		s.clusterAddr = addr
-	} else {
-		s.standaloneAddr = addr
+	common.user, common.requiredReplicas = d.user(), d.Replicas
+	common.addr, common.viaCluster = rdb.Options().Addr, d.Transport.IsCluster()
+	common.proxied = behindProxy(common.info, common.shards)
+	if len(common.shards) == 0 { // no script has run
+		common.shards = []shard{{}}
 	}
-	value, err = d.do(ctx, func(ctx context.Context) (any, error) {
-		own, replicas := d.Transport.MeasureSkews(ctx, rdb, s.info.ReplicaAddrs())
-		return append([]transport.Skew{own}, replicas...), own.Err
-	})
-	if err != nil && !errors.Is(err, driver.ErrRefused) { // checkPermissions reports a denied TIME
-		return nil, err
+	snapshots := make([]*snapshot, len(common.shards))
+	for i, sh := range common.shards {
+		s := *common
+		switch {
+		case len(s.shards) > 1:
+			s.node = fmt.Sprintf("%s shard %d", s.addr, i+1)
+			s.config, s.slowLogDenied = nil, true // they may be those of another shard
+		case s.viaCluster:
+			s.node = s.addr
+		}
+		if err := d.examineShard(ctx, rdb, sh, &s); err != nil {
+			return nil, err
+		}
+		snapshots[i] = &s
 	}
-	if skews, _ := value.([]transport.Skew); err == nil {
-		s.skew, s.replicaSkews = skews[0], skews[1:]
+	return snapshots, nil
+}
+
+// examineShard completes s with the state that differs between shards.
+func (d *Doctor) examineShard(ctx context.Context, rdb *redis.Client, sh shard, s *snapshot) (err error) {
+	if s.proxied {
+		s.info, err = request(ctx, d, func(ctx context.Context) (serverinfo.Fields, error) { return sh.info(ctx, rdb) })
+		if err != nil {
+			return err
+		}
 	}
-	return s, nil
+	s.timeDenied, s.scripts = sh.timeDenied, d.lockScripts(s.info)
+	s.skew, err = request(ctx, d, func(ctx context.Context) (transport.Skew, error) { return measureClock(ctx, rdb, sh) })
+	if addrs := s.info.ReplicaAddrs(); err == nil && len(addrs) > 0 && !s.proxied {
+		s.replicaSkews, err = request(ctx, d, func(ctx context.Context) ([]transport.Skew, error) {
+			_, replicas := d.Transport.MeasureSkews(ctx, rdb, addrs)
+			return replicas, nil
+		})
+	}
+	return err
 }
 
 // queryServer reads a server's state in one round trip. It needs an authenticated
 // connection, but tolerates the refusal of any single command.
-func queryServer(ctx context.Context, rdb *redis.Client) (*snapshot, error) {
+func queryServer(ctx context.Context, rdb redis.UniversalClient) (*snapshot, error) {
 	pipe := rdb.Pipeline()
 	info, stats, cluster := pipe.Info(ctx), pipe.Info(ctx, "commandstats"), pipe.ClusterInfo(ctx)
 	var config []*redis.MapStringStringCmd
 	for _, name := range configNames {
 		config = append(config, pipe.ConfigGet(ctx, name))
 	}
-	slowLog, timeProbe := pipe.SlowLogGet(ctx, 128), pipe.Eval(ctx, script.TimeProbe, nil)
+	slowLog, now := pipe.SlowLogGet(ctx, 128), pipe.Do(ctx, "time")
 	crdt := pipe.Do(ctx, "CRDT.CONFIG", "GET", "active-gc")
-	if err := dial.Exec(ctx, pipe); err != nil {
+	if err := exec(ctx, pipe); err != nil {
 		return nil, err
 	}
 	if redis.HasErrorPrefix(info.Err(), "NOAUTH") || redis.HasErrorPrefix(info.Err(), "BUSY") { // all commands have failed
@@ -87,9 +123,12 @@ func queryServer(ctx context.Context, rdb *redis.Client) (*snapshot, error) {
 		config:        serverinfo.Fields{},
 		clusterInfo:   serverinfo.Parse(cluster.Val()),
 		crdtErr:       crdt.Err(),
-		timeDenied:    timeProbe.Val() == int64(0),
+		unknown:       map[string]bool{},
 		slowLog:       slowLog.Val(),
 		slowLogDenied: slowLog.Err() != nil,
+	}
+	for _, cmd := range []redis.Cmder{info, config[0], slowLog, now} {
+		s.unknown[cmd.Name()] = rediserr.IsUnknownCommand(cmd.Err())
 	}
 	for _, cmd := range config {
 		maps.Copy(s.config, cmd.Val())

@@ -1,0 +1,74 @@
+package integration
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
+)
+
+// worstFindings returns the most severe finding of each check of the server at url.
+func worstFindings(t *testing.T, url string) map[string]driver.Finding {
+	t.Helper()
+	store := urlStores(url, "")(t)()
+	defer store.Close(t.Context())
+	found, err := store.(driver.Doctor).Diagnose(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	worst := map[string]driver.Finding{}
+	for _, f := range found {
+		if f.Severity > worst[f.Check].Severity {
+			worst[f.Check] = f
+		}
+	}
+	return worst
+}
+
+func checkFinding(t *testing.T, found map[string]driver.Finding, check string, want driver.Severity, text string) {
+	t.Helper()
+	if f := found[check]; f.Severity != want || !strings.Contains(f.Found, text) {
+		t.Errorf("%s finding = %+v, want %v and %q", check, f, want, text)
+	}
+}
+
+func TestC007DoctorBehindEnvoy(t *testing.T) {
+	t.Parallel()
+	p := redistest.StartProxy(t, redistest.ProxyRules{Envoy: true}, 1)
+	found := worstFindings(t, p.URL())
+	checkFinding(t, found, "proxy", driver.Unchecked, "at least 1 server")
+	checkFinding(t, found, "cluster", 0, "")
+	checkFinding(t, found, "clock", driver.Fine, "")
+	checkFinding(t, found, "replicas", driver.Fine, "none connected")
+	checkFinding(t, found, "rights", driver.Warning, "proxy does not offer SUBSCRIBE")
+
+	// Without scripts, only the proxy's own replies are left.
+	p.Shards[0].Do("ACL", "SETUSER", "default", "-eval")
+	found = worstFindings(t, p.URL())
+	checkFinding(t, found, "cluster", 0, "")
+	for _, check := range []string{"clock", "replicas", "persistence"} {
+		checkFinding(t, found, check, driver.Unchecked, "")
+	}
+}
+
+func TestX3DoctorExaminesEachShard(t *testing.T) {
+	t.Parallel()
+	bad := redistest.Start(t, redistest.Spec{Clock: true, Args: strings.Fields("--maxmemory 100mb --maxmemory-policy allkeys-lru")})
+	bad.Skew(time.Hour)
+	p := redistest.NewProxy(t, redistest.ProxyRules{CrossSlot: true}, redistest.Shared(t), bad)
+	found := worstFindings(t, p.URL())
+	checkFinding(t, found, "proxy", driver.Unchecked, "at least 2 servers")
+	checkFinding(t, found, "eviction", driver.Critical, "allkeys-lru")
+	checkFinding(t, found, "clock", driver.Warning, "ahead")
+	checkFinding(t, found, "settings", driver.Unchecked, "which shard")
+}
+
+func TestX13DoctorNamesRenamedCommands(t *testing.T) {
+	t.Parallel()
+	s := redistest.Start(t, redistest.Spec{Args: []string{"--rename-command", "TIME", "", "--rename-command", "HDEL", ""}})
+	found := worstFindings(t, s.URL())
+	checkFinding(t, found, "clock", driver.Unchecked, "TIME")
+	checkFinding(t, found, "rights", driver.Critical, "does not offer HDEL, TIME")
+}

@@ -1,0 +1,35 @@
+package doctor
+
+import (
+	"context"
+	"errors"
+
+	"github.com/redis/go-redis/v9"
+)
+
+// request calls f through the transport, within d.Timeout.
+func request[T any](ctx context.Context, d *Doctor, f func(context.Context) (T, error)) (T, error) {
+	ctx, cancel := context.WithTimeout(ctx, d.Timeout)
+	defer cancel()
+	value, err := d.Transport.Do(ctx, func(ctx context.Context) (any, error) { return f(ctx) })
+	result, _ := value.(T)
+	return result, err
+}
+
+// exec sends a pipeline. It succeeds if every command has a reply, even an error reply.
+func exec(ctx context.Context, pipe redis.Pipeliner) error {
+	cmds, err := pipe.Exec(ctx) // a failed connection setup is reported only here
+	for _, cmd := range cmds {
+		if isReply(cmd.Err()) {
+			err = nil
+		} else if cmd.Err() != nil {
+			return cmd.Err()
+		}
+	}
+	return err
+}
+
+func isReply(err error) bool {
+	var reply redis.Error
+	return errors.As(err, &reply)
+}
