@@ -14,6 +14,7 @@ packages_of() {
     javac) echo default-jdk-headless ;;
     mvn) echo maven ;;
     node) echo nodejs ;;
+    pip3) echo python3-pip ;;
     python3) echo python3 python3-venv ;;
     unshare) echo util-linux ;;
     *) echo "$1" ;;

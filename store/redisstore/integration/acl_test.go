@@ -29,7 +29,7 @@ var (
 	hashProfile     = aclProfile{"hash", "layout=hash"}
 	stringProfile   = aclProfile{"string", "layout=string"}
 	redissonProfile = aclProfile{"redisson", "layout=hash&tokens=redisson"}
-	aclCommands     = regexp.MustCompile(`(?s)ACL SETUSER app reset on '>PASSWORD' (.*?)\n` + "```")
+	aclCommands     = regexp.MustCompile(`(?s)ACL SETUSER app reset (?:resetchannels )?on '>PASSWORD' (.*?)\n` + "```")
 )
 
 // permissions returns the permissions that docs/stores/redis.md lists for p.
@@ -82,15 +82,20 @@ func optionalPermissions(t testing.TB) []string {
 	return found
 }
 
+// setUser defines an ACL user as docs/stores/redis.md says for the server's version.
+func setUser(s *redistest.Server, name string, perms []string) {
+	rules := append([]string{"reset", "resetchannels", "on", ">PASSWORD"}, perms...)
+	if !redistest.AtLeast(6, 2) {
+		rules = slices.DeleteFunc(rules, func(r string) bool { return r == "resetchannels" || r[0] == '&' })
+	}
+	s.Do(append([]any{"ACL", "SETUSER", name}, toArgs(rules)...)...)
+}
+
 // newUser creates an ACL user and returns its name and a URL with its credentials.
 func newUser(t testing.TB, s *redistest.Server, perms []string) (name, address string) {
 	t.Helper()
 	name = rand.Text()
-	set := []any{"ACL", "SETUSER", name, "reset", "on", ">PASSWORD"}
-	for _, r := range perms {
-		set = append(set, r)
-	}
-	s.Do(set...)
+	setUser(s, name, perms)
 	return name, (&url.URL{Scheme: "redis", User: url.UserPassword(name, "PASSWORD"), Host: s.Addr()}).String()
 }
 
@@ -297,9 +302,12 @@ func TestConnectionSetupRefused(t *testing.T) {
 // cluster.
 func clusterPermissions(t testing.TB) []string {
 	t.Helper()
-	more := regexp.MustCompile("(?m)^In a Redis Cluster add `(.*?)`").FindStringSubmatch(readRedisDoc(t))
+	more := regexp.MustCompile("(?m)^In a Redis Cluster add `(.*?)`(?:, and on Redis 7 or later `(.*?)`)?").FindStringSubmatch(readRedisDoc(t))
 	if more == nil {
 		t.Fatal("docs/stores/redis.md does not list the permissions for Redis Cluster")
+	}
+	if redistest.AtLeast(7) {
+		return strings.Fields(more[1] + " " + more[2])
 	}
 	return strings.Fields(more[1])
 }
@@ -309,7 +317,7 @@ func newClusterUser(t testing.TB, c *redistest.Cluster, perms []string) (name, a
 	t.Helper()
 	name, _ = newUser(t, c.Nodes[0], perms)
 	for _, s := range c.Nodes[1:] {
-		s.Do(slices.Concat([]any{"ACL", "SETUSER", name, "reset", "on", ">PASSWORD"}, toArgs(perms))...)
+		setUser(s, name, perms)
 	}
 	return name, "redis+cluster://" + name + ":PASSWORD@" + strings.Join(c.Addrs(), ",")
 }
