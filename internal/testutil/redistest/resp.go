@@ -65,8 +65,12 @@ func (s *Server) dial() (*conn, error) {
 		nc = tls.Client(nc, config)
 	}
 	c, err := newConn(nc)
-	if err == nil {
+	switch {
+	case err != nil:
+	case s.sentinelConf == "" || AtLeast(6, 2):
 		_, err = c.do("AUTH", adminUser, s.secret)
+	case s.spec.Password != "": // older sentinels have no users
+		_, err = c.do("AUTH", s.spec.Password)
 	}
 	if err != nil {
 		nc.Close()
