@@ -316,3 +316,20 @@ func TestB061LeaseEndsBeforeNextGrant(t *testing.T) {
 		}
 	})
 }
+
+// With AtLeast, renewals at the pace of the TTL keep the hold listed, do not shorten it,
+// and detect a loss.
+func TestAtLeastChecksForLoss(t *testing.T) {
+	eachStore(t, func(e *env) {
+		a := e.client()
+		l := a.lock("k", &holdfast.MutexOptions{TTL: e.sec(2), AtLeast: e.sec(50)})
+		e.sleep(e.sec(5))
+		hs, err := a.Holders(context.Background())
+		if err != nil || len(hs) != 1 || time.Until(hs[0].Until) < e.sec(30) {
+			e.Errorf("Holders = %+v, %v; want one hold with most of AtLeast left", hs, err)
+		}
+		e.remove("k")
+		_, cause := e.waitEnded(l, e.sec(5))
+		e.wantErr(cause, holdfast.ErrLost)
+	})
+}
