@@ -106,6 +106,7 @@ type Standing struct {
 	Kin    string    // equal on nodes that replicate each other's data; "" if there are none
 	Voting bool      // false in quarantine
 	New    bool      // the node has never voted, or has lost all its data
+	Unused bool      // the node has no record of a grant, even if it was admitted; false if it cannot tell
 	Due    time.Time // earliest end of this quarantine, by the other nodes' clocks; zero if not yet recorded
 	Mark   int64     // the highest accepted token on record, or the floor; may be up to 1,000,000 higher
 	Clock  time.Time // the node's current time

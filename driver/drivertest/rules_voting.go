@@ -230,7 +230,7 @@ func voteMark(e *env) {
 		e.first.mustPropose(e.first.newProposal(e.newName(), token))
 	}
 	a, b := e.first.standing(), other.standing()
-	if a.Mark < highToken+9 || a.Mark > highToken+9+1_000_000 || b.Mark != a.Mark || a.New {
+	if a.Mark < highToken+9 || a.Mark > highToken+9+1_000_000 || b.Mark != a.Mark || a.New || a.Unused {
 		e.errorf("after token %d, two clients got %+v and %+v; want New false and equal marks at most 1000000 above that token", highToken+9, a, b)
 	}
 	if a.Run == "" || a.Run != b.Run || !a.Voting || a.Clock.IsZero() {

@@ -21,7 +21,7 @@ type node struct {
 var runs atomic.Int64
 
 func newNode() node {
-	return node{Standing: driver.Standing{Run: strconv.FormatInt(runs.Add(1), 10), Voting: true, New: true}}
+	return node{Standing: driver.Standing{Run: strconv.FormatInt(runs.Add(1), 10), Voting: true, New: true, Unused: true}}
 }
 
 // Restart simulates a restart that keeps the data, for tests of quorums. The server
@@ -76,7 +76,7 @@ func (c *store) Propose(ctx context.Context, p driver.Proposal) (driver.Grant, e
 	h.token = p.Token
 	h.extend(now, p.TTL)
 	l.token = max(last, p.Token)
-	s.node.Mark, s.node.New = max(s.node.Mark, p.Token), false
+	s.node.Mark, s.node.New, s.node.Unused = max(s.node.Mark, p.Token), false, false
 	return grant(p.Request, h, sent, now), nil
 }
 

@@ -3,7 +3,6 @@ package quorum
 import (
 	"context"
 	"errors"
-	"fmt"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -107,7 +106,7 @@ func (d *dispatcher) roundTrip(ctx context.Context, req protocol.Request) protoc
 		Token:   req.Token, Repair: req.Op == protocol.OpRepair,
 	}
 	if reason := n.unfit.Load(); reason != nil && *reason != "" {
-		reply.Err = fmt.Errorf("%w: %s", driver.ErrRefused, *reason)
+		reply.Err = unfitError(*reason)
 		return reply
 	}
 	reply.Err = n.call(func() error {

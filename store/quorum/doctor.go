@@ -21,7 +21,7 @@ func (s *Store) Diagnose(ctx context.Context) ([]driver.Finding, error) {
 	defer s.endCall()
 	bounded, cancel := context.WithTimeout(ctx, diagnoseTimeout)
 	defer cancel()
-	_ = s.monitor.check(bounded) // sets the end of each quarantine; failures show in the findings
+	_ = s.monitor.check(bounded, (*node).status) // sets the end of each quarantine; failures show in the findings
 	reports, errs := queryAll(bounded, s, diagnoseNode)
 	statuses := make([]protocol.NodeStatus, len(s.nodes))
 	var found []driver.Finding
@@ -75,17 +75,20 @@ func (s *Store) nodeFindings(n *node, x protocol.NodeStatus, found []driver.Find
 	}
 	f := driver.Finding{Check: "vote", Severity: driver.Fine, Found: "the node votes"}
 	switch {
+	case errors.Is(x.Err, driver.ErrRefused), errors.Is(x.Err, driver.ErrCorrupt), errors.Is(x.Err, driver.ErrKind):
+		f.Severity, f.Found = driver.Warning, "the node cannot vote: "+oneLine(x.Err)
+		f.Risk = "The node does not count toward a majority."
 	case x.Err != nil:
 		f.Severity, f.Found = driver.Warning, "the node is unreachable: "+oneLine(x.Err)
 		f.Risk = "The node does not count toward a majority."
-		f.Remedy = "Start or replace the node."
+		f.Remedy = "Check that the node is up and reachable."
 	case x.Unfit != "":
 		f.Severity, f.Found = driver.Warning, "the node cannot vote: "+x.Unfit
 		f.Risk, f.Remedy = "The node does not count toward a majority.", "Fix the node's configuration. Clients recheck it every few seconds."
 	case !x.Voting:
 		f.Severity, f.Found = driver.Warning, "the node is in quarantine"+untilSuffix(x.Due)+" because it may have lost locks"
 		f.Risk = "The node does not vote until its quarantine ends."
-		f.Remedy = "Wait for the quarantine to end before restarting another node. Active clients end it when it is due; if there are none, run this check again."
+		f.Remedy = "Run holdfast init, which waits for the quarantine to end. Restart no other node until then."
 	}
 	return append(found, f)
 }
@@ -102,17 +105,15 @@ func oneLine(err error) string { return strings.Join(strings.Fields(err.Error())
 
 // votesFinding reports how many nodes vote, and warns if no further node may fail.
 func (s *Store) votesFinding(statuses []protocol.NodeStatus) driver.Finding {
-	votes := 0
-	for _, x := range statuses {
-		if x.CanVote() {
-			votes++
-		}
-	}
+	votes := count(statuses, protocol.NodeStatus.CanVote)
 	spare := votes - len(statuses)/2 - 1
 	f := driver.Finding{Check: "votes", Severity: driver.Fine, Found: fmt.Sprintf("%d of %d nodes vote", votes, len(statuses))}
 	switch {
+	case spare < 0 && looksNew(statuses):
+		f.Severity, f.Risk = driver.Critical, "No lock can be acquired."
+		f.Remedy = "Run holdfast init. If the nodes are new and no lock is held, --new-quorum skips the wait."
 	case spare < 0:
-		f.Severity, f.Risk = driver.Critical, "No lock can be acquired, and held locks expire at their deadlines."
+		f.Severity, f.Risk = driver.Critical, "No lock can be acquired, and held locks may expire at their deadlines."
 		f.Remedy = "Restore the nodes that do not vote."
 	case spare == 0:
 		f.Severity, f.Risk = driver.Warning, "If one more node fails, no lock can be acquired or renewed."

@@ -12,34 +12,56 @@ import (
 	"github.com/holdfast-go/holdfast/store/quorum/internal/protocol"
 )
 
-// majorityError means that too few nodes agreed. It matches ErrUnavailable because a
-// retry can succeed, but omits that error's text because every node may have replied.
-type majorityError struct{ reasons string }
-
-func (e *majorityError) Error() string { return holdfast.ErrNoQuorum.Error() + ": " + e.reasons }
-
-func (*majorityError) Is(target error) bool {
-	return target == holdfast.ErrNoQuorum || target == driver.ErrUnavailable
+// nodesError means that too few nodes succeeded. It matches ErrUnavailable, but omits
+// that error's text because every node may have replied.
+type nodesError struct {
+	text  string
+	kinds []error
 }
 
-// noMajority returns the error "N of M nodes must <verb>" with each node's reason for
-// failing. The reason is "" for a node that succeeded. Nodes with the same reason are
-// listed together.
-func (s *Store) noMajority(verb string, reasons []string) error {
-	text := fmt.Sprintf("%d of %d nodes must %s", len(s.nodes)/2+1, len(s.nodes), verb)
-	for i, reason := range reasons {
-		if reason == "" || slices.Contains(reasons[:i], reason) {
+func (e *nodesError) Error() string        { return e.text }
+func (e *nodesError) Is(target error) bool { return slices.Contains(e.kinds, target) }
+
+// nodesError returns an error that appends each node's error to text. Nodes with the
+// same error are listed together. It also matches ErrRefused or ErrFull if that cause
+// alone leaves fewer nodes than needed.
+func (s *Store) nodesError(text string, needed int, errs []error) *nodesError {
+	var reasons []string
+	names := map[string][]string{}
+	for i, err := range errs {
+		if err == nil {
 			continue
 		}
-		var names []string
-		for j, other := range reasons {
-			if other == reason {
-				names = append(names, s.nodes[j].name)
-			}
+		reason := err.Error()
+		if names[reason] == nil {
+			reasons = append(reasons, reason)
 		}
-		text += "; " + strings.Join(names, ", ") + ": " + reason
+		names[reason] = append(names[reason], s.nodes[i].name)
 	}
-	return &majorityError{text}
+	for _, reason := range reasons {
+		text += "; " + strings.Join(names[reason], ", ") + ": " + reason
+	}
+	e := &nodesError{text, []error{driver.ErrUnavailable}}
+	switch spare := len(errs) - needed; {
+	case count(errs, isPermanentRefusal) > spare:
+		e.kinds = append(e.kinds, driver.ErrRefused)
+	case count(errs, func(err error) bool { return errors.Is(err, driver.ErrFull) }) > spare:
+		e.kinds = append(e.kinds, driver.ErrRefused, driver.ErrTemporary, driver.ErrFull)
+	}
+	return e
+}
+
+func isPermanentRefusal(err error) bool {
+	return errors.Is(err, driver.ErrRefused) && !errors.Is(err, driver.ErrTemporary)
+}
+
+// noMajority returns the ErrNoQuorum "N of M nodes must <verb>". The error is nil for a
+// node that succeeded.
+func (s *Store) noMajority(verb string, errs []error) error {
+	majority := len(s.nodes)/2 + 1
+	e := s.nodesError(fmt.Sprintf("%v: %d of %d nodes must %s", holdfast.ErrNoQuorum, majority, len(s.nodes), verb), majority, errs)
+	e.kinds = append(e.kinds, holdfast.ErrNoQuorum)
+	return e
 }
 
 // driverError converts a protocol error to an error of the driver contract.
@@ -48,20 +70,25 @@ func (s *Store) driverError(err error) error {
 	if !ok {
 		return err
 	}
-	reasons := make([]string, len(noQuorum.Errs))
+	errs := make([]error, len(noQuorum.Errs))
 	for i, nodeErr := range noQuorum.Errs {
-		var busy *driver.Busy
 		switch {
-		case errors.As(nodeErr, &busy):
-			reasons[i] = "held by another owner" // only the holder may know the owner ID
+		case isBusy(nodeErr):
+			errs[i] = errors.New("voted for another owner") // only the holder may know the owner ID
 		case errors.Is(nodeErr, driver.ErrKind), errors.Is(nodeErr, driver.ErrCorrupt):
 			return fmt.Errorf("%s: %w", s.nodes[i].name, nodeErr)
-		case nodeErr != nil && nodeErr != protocol.ErrNotSent:
-			reasons[i] = nodeErr.Error()
+		case nodeErr != protocol.ErrNotSent:
+			errs[i] = nodeErr
 		}
 	}
-	return s.noMajority("agree", reasons)
+	return s.noMajority("agree", errs)
 }
+
+// unfitError is the reason why a node's configuration bars it from voting.
+type unfitError string
+
+func (e unfitError) Error() string { return string(e) }
+func (unfitError) Unwrap() error   { return driver.ErrRefused }
 
 // timeoutError means that a node did not reply to a proposal in time.
 type timeoutError struct {

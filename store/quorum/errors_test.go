@@ -10,7 +10,7 @@ import (
 // The error lists each reason once and does not call nodes unreachable if they replied.
 func TestNoMajorityError(t *testing.T) {
 	s := &Store{nodes: []*node{{name: "a"}, {name: "b"}, {name: "c"}}}
-	err := s.noMajority("vote", []string{"in quarantine", "", "in quarantine"})
+	err := s.noMajority("vote", []error{errors.New("in quarantine"), nil, errors.New("in quarantine")})
 	if want := "no quorum: 2 of 3 nodes must vote; a, c: in quarantine"; err.Error() != want {
 		t.Errorf("error = %q, want %q", err, want)
 	}

@@ -404,7 +404,7 @@ func TestCancelReleasesVotes(t *testing.T) {
 
 func TestInvalidNodeLists(t *testing.T) {
 	for n, want := range map[int]string{
-		0: "needs at least 3 nodes", 1: "use the single store directly", 2: "needs at least 3 nodes",
+		0: "needs at least 3 nodes", 1: "list 3 or 5", 2: "needs at least 3 nodes",
 		4: "use an odd number of nodes", 6: "6 nodes tolerate no more failures than 5",
 	} {
 		if _, err := quorum.New(newMemQuorum(t, n).stores(), nil); !errors.Is(err, holdfast.ErrInvalid) || !strings.Contains(err.Error(), want) {
@@ -475,7 +475,7 @@ func TestNoRunIDs(t *testing.T) {
 		}
 		defer c.Close(t.Context())
 		if err := c.Ping(t.Context()); err == nil || !strings.Contains(err.Error(), "node 1, node 2, node 3: no run ID") ||
-			strings.Contains(err.Error(), "quarantine=off") {
+			strings.Contains(err.Error(), "holdfast init") {
 			t.Errorf("Ping: %v", err)
 		}
 	})

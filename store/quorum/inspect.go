@@ -31,9 +31,9 @@ type nodeHolding struct {
 }
 
 // Inspect implements driver.Inspector. It returns the holds that are on a majority of
-// the nodes, assuming that unreachable nodes have them too. If a majority is
-// unreachable, it returns the holds on the other nodes, marked Unsure. If those have
-// none it fails, because a minority cannot prove that a lock is free.
+// the nodes, assuming that unreachable nodes have them too. A hold that needs this
+// assumption is marked Unsure. If a majority is unreachable and the other nodes have no
+// holds, it fails, because a minority cannot prove that a lock is free.
 func (s *Store) Inspect(ctx context.Context, name string) ([]driver.Holding, error) {
 	if err := s.beginCall(); err != nil {
 		return nil, err
@@ -44,7 +44,7 @@ func (s *Store) Inspect(ctx context.Context, name string) ([]driver.Holding, err
 	for _, votes := range all {
 		if len(votes)+unreachable > len(s.nodes)/2 {
 			h := mergeHoldings(votes, len(s.nodes)/2+1)
-			h.Votes, h.Unsure = s.nodeNames(votes), err != nil
+			h.Votes, h.Unsure = s.nodeNames(votes), len(votes) <= len(s.nodes)/2
 			found = append(found, h)
 		}
 	}

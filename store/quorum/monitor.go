@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"sync/atomic"
 	"time"
 
@@ -47,7 +46,7 @@ func (m *nodeMonitor) ensureChecked(ctx context.Context) error {
 	case f == nil && m.verified.Load():
 		return nil
 	}
-	return m.check(ctx)
+	return m.check(ctx, (*node).status)
 }
 
 // checkIndependent calls Store.checkIndependent and caches the result.
@@ -63,14 +62,14 @@ func (m *nodeMonitor) checkIndependent(statuses []protocol.NodeStatus) error {
 
 // check queries the nodes and advances their admission as far as possible without
 // waiting. It returns nil if a majority votes.
-func (m *nodeMonitor) check(ctx context.Context) error {
+func (m *nodeMonitor) check(ctx context.Context, query statusQuery) error {
 	for {
 		queried := time.Now()
-		statuses := m.queryStatus(ctx, m.s.majorityVotes)
+		statuses := m.queryStatus(ctx, query, majorityVotes)
 		if err := m.checkIndependent(statuses); err != nil {
 			return err
 		}
-		if m.s.majorityVotes(statuses) {
+		if majorityVotes(statuses) {
 			m.verified.Store(true)
 			if m.s.needsMonitoring(statuses) {
 				m.start()
@@ -99,7 +98,7 @@ func (m *nodeMonitor) run() {
 	defer m.running.Store(false)
 	for m.s.beginCall() == nil {
 		queried := time.Now()
-		statuses := m.queryStatus(m.s.ctx, func([]protocol.NodeStatus) bool { return false })
+		statuses := m.queryStatus(m.s.ctx, (*node).status, waitForAll)
 		m.s.endCall()
 		if m.checkIndependent(statuses) != nil {
 			return
@@ -115,10 +114,12 @@ func (m *nodeMonitor) run() {
 // statusTimeout bounds Standing, Quarantine and Admit requests.
 const statusTimeout = 3 * time.Second
 
+func waitForAll([]protocol.NodeStatus) bool { return false }
+
 // queryStatus returns each node's status. It waits for all replies, or for voteGrace
 // after enough reports true. It returns ahead of the deadline of ctx, so that the
 // caller has time to act on the result.
-func (m *nodeMonitor) queryStatus(ctx context.Context, enough func([]protocol.NodeStatus) bool) []protocol.NodeStatus {
+func (m *nodeMonitor) queryStatus(ctx context.Context, query statusQuery, enough func([]protocol.NodeStatus) bool) []protocol.NodeStatus {
 	ctx, cancel := context.WithTimeout(ctx, time.Until(deadline(ctx))/10*9)
 	defer cancel()
 	type reply struct {
@@ -135,11 +136,7 @@ func (m *nodeMonitor) queryStatus(ctx context.Context, enough func([]protocol.No
 		s.requests.Go(func() {
 			ctx, cancel := s.requestContext(ctx, time.Now().Add(statusTimeout))
 			defer cancel()
-			standing, err := n.Standing(ctx)
-			if err == nil {
-				n.unfit.Store(&standing.Unfit)
-			}
-			replies <- reply{i, protocol.NodeStatus{Standing: standing, Err: err}}
+			replies <- reply{i, query(n, ctx)}
 		})
 	}
 	var late <-chan time.Time
@@ -166,7 +163,8 @@ func (m *nodeMonitor) queryStatus(ctx context.Context, enough func([]protocol.No
 }
 
 // advanceAdmission sends the next admission requests. It returns the delay before the
-// next query, which is negative if none is needed.
+// next query, which is negative if none is needed. It records a node's refusal in its
+// status.
 //
 // The nodes' clocks may have been read as early as queried, and a node may have voted
 // and restarted since. The time since then is therefore added to a new quarantine.
@@ -180,31 +178,30 @@ func (m *nodeMonitor) advanceAdmission(ctx context.Context, statuses []protocol.
 		return 0, driver.ErrClosed
 	}
 	actions, recheck := m.admission.Plan(statuses)
+	var admitted, refused bool
 	for _, x := range actions {
 		ctx, cancel := m.s.requestContext(ctx, time.Now().Add(statusTimeout))
 		n := m.s.nodes[x.Node]
 		if x.Admit {
 			err = n.Admit(ctx, x.Run, x.Floor)
-			recheck = 0 // confirm that the node votes
+			admitted = admitted || err == nil
 		} else {
 			err = n.Quarantine(ctx, x.Run, x.Due.Add(time.Since(queried)))
 		}
 		cancel()
-		if err != nil {
+		if errors.Is(err, driver.ErrRefused) {
+			statuses[x.Node].WriteErr, refused = err, true
+		} else if err != nil {
 			return statusTimeout, nil // the next query shows the outcome
 		}
 	}
-	return recheck, nil
-}
-
-func (s *Store) majorityVotes(statuses []protocol.NodeStatus) bool {
-	n := 0
-	for _, x := range statuses {
-		if x.CanVote() {
-			n++
-		}
+	switch {
+	case admitted:
+		return 0, nil // confirm that the node votes
+	case refused:
+		return statusTimeout, nil
 	}
-	return n > len(statuses)/2
+	return recheck, nil
 }
 
 // needsMonitoring reports whether a node has yet to reply, or replied but cannot vote.
@@ -217,60 +214,14 @@ func (s *Store) needsMonitoring(statuses []protocol.NodeStatus) bool {
 	return false
 }
 
-// checkIndependent returns an error if two nodes are the same server or share data,
-// since one fault would then affect several votes.
-func (s *Store) checkIndependent(statuses []protocol.NodeStatus) error {
-	for i, x := range statuses {
-		for j, y := range statuses[:i] {
-			switch {
-			case x.Err != nil || y.Err != nil:
-			case x.Run != "" && x.Run == y.Run:
-				return &dependentNodesError{
-					cause:  fmt.Sprintf("%s and %s are the same server", s.nodes[j].name, s.nodes[i].name),
-					remedy: "list each server once",
-				}
-			case x.Kin != "" && x.Kin == y.Kin:
-				return &dependentNodesError{
-					cause:  fmt.Sprintf("%s and %s replicate the same data", s.nodes[j].name, s.nodes[i].name),
-					remedy: "use independent masters",
-				}
-			}
-		}
-	}
-	return nil
-}
-
-// tooFewVoters returns an error that gives each node's reason for not voting.
-func (s *Store) tooFewVoters(statuses []protocol.NodeStatus) error {
-	reasons, unusable := make([]string, len(statuses)), 0
-	for i, x := range statuses {
-		switch {
-		case x.Err != nil:
-			reasons[i] = x.Err.Error()
-			unusable++
-		case x.Unfit != "":
-			reasons[i] = x.Unfit
-			unusable++ // disabling the quarantine would not help
-		case !x.Voting && x.Due.IsZero():
-			reasons[i] = fmt.Sprintf("in quarantine for at least %v because it may have lost locks", s.options.MaxTTL)
-		case !x.Voting:
-			reasons[i] = fmt.Sprintf("in quarantine until %s because it may have lost locks", x.Due.UTC().Format("15:04:05 MST"))
-		}
-	}
-	err := s.noMajority("vote", reasons)
-	if unusable <= len(statuses)/2 && !slices.ContainsFunc(statuses, func(x protocol.NodeStatus) bool { return x.Err == nil && !x.New }) {
-		err = fmt.Errorf("%w; if this is a new deployment and no lock is held, connect once with quarantine=off (NoQuarantine in Go)", err)
-	}
-	return err
-}
-
-// Ping implements driver.Pinger. It returns nil if a majority of the nodes votes.
+// Ping implements driver.Pinger. It returns nil if a majority of the nodes votes and is
+// able to store a lock.
 func (s *Store) Ping(ctx context.Context) error {
 	if err := s.beginCall(); err != nil {
 		return err
 	}
 	defer s.endCall()
-	err := s.monitor.check(ctx)
+	err := s.monitor.check(ctx, (*node).ping)
 	if err != nil && ctx.Err() != nil && !errors.Is(err, driver.ErrRefused) {
 		return fmt.Errorf("%w: %w", ctx.Err(), err)
 	}

@@ -17,8 +17,9 @@
 // # Quarantine
 //
 // A node that restarts may have lost its votes, so it does not vote for
-// [Options].MaxTTL. This also applies to the first start of a deployment. MaxTTL in
-// turn limits how long a lock can be held without a renewal.
+// [Options].MaxTTL. This also applies to the first start of a deployment; see
+// [holdfast.Client.Init]. MaxTTL in turn limits how long a lock can be held without a
+// renewal.
 //
 // # Limits
 //
@@ -52,8 +53,8 @@ type Options struct {
 	// min.
 	MaxTTL time.Duration
 	// NoQuarantine lets a node vote immediately after a restart. Use it only with nodes
-	// that never lose a write, or on the first start of a deployment, when no lock is
-	// held. Otherwise a lock can have two holders after a restart. Defaults to false.
+	// that never lose a write. Otherwise a lock can have two holders after a restart. For
+	// the first start of a deployment, use [holdfast.Client.Init]. Defaults to false.
 	NoQuarantine bool
 	// Names identify the nodes in errors and findings, in the order of the stores.
 	// Defaults to "node 1", "node 2" and so on.
@@ -63,7 +64,8 @@ type Options struct {
 }
 
 // Store is one client's connection to a quorum. It implements driver.Store, Host,
-// Leaver, Pinger, Inspector, Breaker and Doctor. Most programs use [New] instead.
+// Leaver, Pinger, Inspector, Breaker, Doctor and Initializer. Most programs use [New]
+// instead.
 type Store struct {
 	nodes   []*node
 	options Options
@@ -85,13 +87,14 @@ type Store struct {
 }
 
 var (
-	_ driver.Store     = (*Store)(nil)
-	_ driver.Host      = (*Store)(nil)
-	_ driver.Leaver    = (*Store)(nil)
-	_ driver.Pinger    = (*Store)(nil)
-	_ driver.Inspector = (*Store)(nil)
-	_ driver.Breaker   = (*Store)(nil)
-	_ driver.Doctor    = (*Store)(nil)
+	_ driver.Store       = (*Store)(nil)
+	_ driver.Host        = (*Store)(nil)
+	_ driver.Leaver      = (*Store)(nil)
+	_ driver.Pinger      = (*Store)(nil)
+	_ driver.Inspector   = (*Store)(nil)
+	_ driver.Breaker     = (*Store)(nil)
+	_ driver.Initializer = (*Store)(nil)
+	_ driver.Doctor      = (*Store)(nil)
 )
 
 // New returns a client that keeps locks on a majority of stores. Each store must
@@ -139,10 +142,8 @@ func (o *Options) withDefaults(nodes int) (Options, error) {
 		r.MaxTTL = defaultMaxTTL
 	}
 	switch {
-	case nodes == 1:
-		return r, invalid("a quorum needs at least 3 nodes, got 1; use the single store directly")
 	case nodes < 3:
-		return r, invalid("a quorum needs at least 3 nodes, got %d", nodes)
+		return r, invalid("a quorum needs at least 3 nodes, got %d; list 3 or 5 independent nodes", nodes)
 	case nodes%2 == 0:
 		return r, invalid("%d nodes tolerate no more failures than %d; use an odd number of nodes", nodes, nodes-1)
 	case r.MaxTTL < time.Second:

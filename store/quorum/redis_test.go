@@ -1,6 +1,7 @@
 package quorum_test
 
 import (
+	"context"
 	"errors"
 	"slices"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
+	"github.com/holdfast-go/holdfast/store/redisstore"
 )
 
 // TestRedisThreeNodes checks on real Redis that a quorum excludes and hands over with
@@ -86,5 +88,26 @@ func TestRedisTokenCountersExpire(t *testing.T) {
 			t.Errorf("%q: token %d came after %d", name, next.Token(), l.Token())
 		}
 		q.unlock(next)
+	}
+}
+
+// Another Redlock library's lock is held even if its majority includes a silent server.
+func TestRedisForeignHoldOnBareMajority(t *testing.T) {
+	t.Parallel()
+	q := newRedisQuorum(t, 3, time.Hour, redistest.Spec{})
+	q.options.Layout = redisstore.StringLayout
+	values := map[string]string{"short": "c2VjcmV0==", "long": strings.Repeat("x", 1000)}
+	for name, value := range values {
+		q.servers[0].Do("SET", name, value, "EX", "3600")
+		q.servers[1].Do("SET", name, value, "EX", "3600")
+	}
+	q.servers[0].Freeze()
+	c := q.client(clientConfig{})
+	ctx, cancel := context.WithTimeout(t.Context(), testutil.Timeout)
+	defer cancel()
+	for name := range values {
+		if _, err := c.Mutex(name, &holdfast.MutexOptions{TTL: time.Hour}).TryLock(ctx); !errors.Is(err, holdfast.ErrHeld) {
+			t.Errorf("TryLock(%q) = %v, want ErrHeld", name, err)
+		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
@@ -101,18 +102,24 @@ func (s *Store) Standing(ctx context.Context) (driver.Standing, error) {
 		}
 		return res.Value, res.Err
 	})
+	if err != nil && strings.Contains(err.Error(), "not allowed from script") { // a proxy may reject the whole script
+		return driver.Standing{}, infoRefusedError("not allowed from scripts")
+	}
 	if err != nil {
 		return driver.Standing{}, err
 	}
 	reply := script.NewReply(value)
 	n.Clock.Update(reply.Int(0))
-	if reply.Len() == 3 {
+	switch reply.Len() {
+	case 2:
+		return driver.Standing{}, infoRefusedError(reply.Text(1))
+	case 3:
 		return driver.Standing{}, s.corruptRecordError(reply.Text(2))
 	}
 	info, votingRun, mark, quarantinedRun, due := serverinfo.Parse(reply.Text(1)), reply.Text(2), reply.Int(3), reply.Text(4), reply.Int(5)
 	run := runID(info)
 	standing := driver.Standing{
-		Run: run, Kin: info["master_replid"], Voting: votingRun == run, New: votingRun == "-",
+		Run: run, Kin: info["master_replid"], Voting: votingRun == run, New: votingRun == "-", Unused: reply.Int(6) == 1,
 		Mark: mark, Clock: time.UnixMicro(reply.Int(0)), Unfit: s.configUnfitReason(),
 	}
 	if quarantinedRun == standing.Run {
@@ -122,6 +129,10 @@ func (s *Store) Standing(ctx context.Context) (driver.Standing, error) {
 		standing.Unfit = serverUnfitReason(info)
 	}
 	return standing, reply.Err()
+}
+
+func infoRefusedError(reply string) error {
+	return fmt.Errorf("%w: a quorum detects restarts with INFO in scripts, which failed (%s); use a server and a user that allow it", driver.ErrRefused, reply)
 }
 
 // runID is the Go equivalent of currentRun in node.lua.
@@ -151,7 +162,7 @@ func (s *Store) configUnfitReason() string {
 func serverUnfitReason(info serverinfo.Fields) string {
 	switch policy := info["maxmemory_policy"]; {
 	case info["run_id"] == "":
-		return "the server does not report its run ID, so restarts cannot be detected; use a server whose INFO includes run_id"
+		return "the server does not report its run ID, which a quorum needs to detect restarts and duplicate servers, even without a quarantine; use a server whose INFO includes run_id"
 	case policy != "noeviction":
 		return fmt.Sprintf("maxmemory-policy is %q, which evicts locks; run CONFIG SET maxmemory-policy noeviction", policy)
 	case info["role"] == "slave":

@@ -25,11 +25,14 @@ type Admission struct {
 // NodeStatus is a node's reply to a Standing request.
 type NodeStatus struct {
 	driver.Standing
-	Err error // the request failed
+	Err      error // the request failed
+	WriteErr error // why the node cannot write, if that is known
 }
 
-// CanVote reports whether the node is reachable and allowed to vote.
-func (s NodeStatus) CanVote() bool { return s.Err == nil && s.Voting && s.Unfit == "" }
+// CanVote reports whether the node is reachable, and allowed and able to vote.
+func (s NodeStatus) CanVote() bool {
+	return s.Err == nil && s.WriteErr == nil && s.Voting && s.Unfit == ""
+}
 
 // Action is an Admit or Quarantine request to send to a node.
 type Action struct {
@@ -71,8 +74,8 @@ func (a *Admission) Plan(statuses []NodeStatus) (actions []Action, recheck time.
 		case !ok:
 			recheckWithin(a.MaxTTL / 10)
 		case s.Due.IsZero():
-			actions = append(actions, Action{Node: i, Run: s.Run, Due: late.Add(a.MaxTTL + a.MaxTTL/10)})
-			recheckWithin(a.MaxTTL + a.MaxTTL/10)
+			actions = append(actions, Action{Node: i, Run: s.Run, Due: late.Add(quarantineLength(a.MaxTTL))})
+			recheckWithin(quarantineLength(a.MaxTTL))
 		case early.Before(s.Due):
 			recheckWithin(s.Due.Sub(early))
 		case !a.elapsed[s.Run]:
@@ -88,6 +91,18 @@ func (a *Admission) Plan(statuses []NodeStatus) (actions []Action, recheck time.
 	}
 	a.elapsed = elapsed
 	return actions, recheck
+}
+
+// quarantineLength adds an allowance for clock drift to maxTTL.
+func quarantineLength(maxTTL time.Duration) time.Duration { return maxTTL + maxTTL/10 }
+
+// QuarantineLeft estimates the time until the quarantine of node i is due to end.
+func QuarantineLeft(statuses []NodeStatus, i int, maxTTL time.Duration) time.Duration {
+	now, _, ok := medianClock(statuses, i)
+	if !ok || statuses[i].Due.IsZero() {
+		return quarantineLength(maxTTL)
+	}
+	return max(0, statuses[i].Due.Sub(now))
 }
 
 // medianClock returns the median of the nodes' clocks. It excludes one node, whose

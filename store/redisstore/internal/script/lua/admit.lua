@@ -17,7 +17,10 @@ local run, value = ARGV[1], tonumber(ARGV[3])
 if run ~= currentRun() or run == votingRun then
   return 1
 end
-if ARGV[2] == 'admit' then
+if ARGV[2] == 'admit' and isUnused(votingRun, floor, mark) then
+  mark = math.max(tonumber(mark), value)
+  writeNodeRecord(KEYS[1], run, mark + 1, mark, '-', 0)
+elseif ARGV[2] == 'admit' then
   writeNodeRecord(KEYS[1], run, math.max(tonumber(floor), value), math.max(tonumber(mark), value), '-', 0)
 elseif quarantinedRun ~= run then
   writeNodeRecord(KEYS[1], votingRun, floor, mark, run, value)

@@ -51,6 +51,10 @@ if last == false then
   return { 'corrupt', now, badValue }
 end
 due = tonumber(due)
+local unused = isUnused(run, floor, mark)
+if unused then
+  floor = mark
+end
 if not last and now >= due then
   -- The counter may have expired.
   floor, due = mark, tokenLimit
@@ -67,7 +71,7 @@ end
 writeCounter(counter, last > token and formatToken(last) or ARGV[4], ARGV[5])
 -- The counter's expiry, with a margin of one second.
 local expiry = ARGV[5] == '0' and tokenLimit or now + 1000 * tonumber(ARGV[5]) - 1000000
-if token > tonumber(mark) or expiry < due then
+if unused or token > tonumber(mark) or expiry < due then
   -- Set the mark one second ahead, so that most votes do not need to write it.
   writeNodeRecord(KEYS[3], run, floor, math.max(token + 1000000, tonumber(mark)), quarantinedRun, math.min(due, expiry))
 end

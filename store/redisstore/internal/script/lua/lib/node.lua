@@ -8,6 +8,8 @@
 --
 -- While the node votes, every counter above FLOOR exists until at least DUE on its own
 -- clock. After that, a lock without a counter may have had any token up to MARK.
+--
+-- From its admission until its first grant, a node has a FLOOR of MARK + 1.
 
 -- readNodeRecord returns the fields as strings, or nil and the value of a corrupt
 -- record. Convert the fields before comparing them with numbers, as some servers
@@ -19,6 +21,11 @@ local function readNodeRecord(key)
     return nil, string.sub(text, 1, 64)
   end
   return run, floor, mark, quarantinedRun, due
+end
+
+-- isUnused reports whether a node record shows no grant.
+local function isUnused(run, floor, mark)
+  return run == '-' or tonumber(floor) > tonumber(mark)
 end
 
 local function writeNodeRecord(key, run, floor, mark, quarantinedRun, due)
