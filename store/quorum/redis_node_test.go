@@ -1,0 +1,65 @@
+package quorum_test
+
+import (
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
+)
+
+// A node counts as unused across restarts and admissions until it stores a hold, and
+// never afterwards. A repair with an old token counts too.
+func TestRedisNodeRemembersUse(t *testing.T) {
+	t.Parallel()
+	for _, token := range []int64{5, 2_000_001} {
+		q := newRedisQuorum(t, 1, time.Hour, redistest.Spec{AOF: true})
+		q.options.TokenTTL = -1
+		for _, unused := range []bool{true, false} {
+			q.servers[0].Restart()
+			q.withNode(0, func(s driver.Proposer, x driver.Standing) {
+				q.must(s.Quarantine(t.Context(), x.Run, time.Now()))
+				q.must(s.Admit(t.Context(), x.Run, 2_000_000))
+			})
+			q.withNode(0, func(s driver.Proposer, x driver.Standing) {
+				if x.Unused != unused || !x.Voting {
+					t.Errorf("token %d: Standing = %+v, want a voter with Unused %v", token, x, unused)
+				}
+				r := driver.Request{Name: "n", Kind: driver.Mutex, Owner: "00000000-0000-0000-0000-000000000000:1", TTL: time.Hour}
+				_, err := s.Propose(t.Context(), driver.Proposal{Request: r, Token: token, Repair: token < x.Mark})
+				q.must(err)
+			})
+		}
+	}
+}
+
+func TestX12InfoRefusedInScripts(t *testing.T) {
+	t.Parallel()
+	for name, start := range map[string]func(*testing.T) string{
+		"ACL": func(t *testing.T) string {
+			s := redistest.Start(t, redistest.Spec{})
+			s.Do("ACL", "SETUSER", "default", "-info")
+			return s.Addr()
+		},
+		"proxy": func(t *testing.T) string {
+			return redistest.StartProxy(t, redistest.ProxyRules{Keyless: redistest.KeylessToOne, Reject: func(command []string) redistest.Error {
+				if strings.Contains(strings.Join(command, " "), "call('INFO')") {
+					return "ERR Error running script (call to f_0): @user_script:1: This Redis command is not allowed from scripts"
+				}
+				return ""
+			}}, 1).Addr()
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			url := "redlock://" + start(t) + "," + start(t) + "," + start(t)
+			for _, params := range []string{"", "?quarantine=off"} {
+				if _, err := holdfast.Open(t.Context(), url+params, nil); !errors.Is(err, holdfast.ErrRefused) || !strings.Contains(err.Error(), "INFO in scripts") {
+					t.Errorf("Open with %q = %v, want an ErrRefused that names INFO", params, err)
+				}
+			}
+		})
+	}
+}
