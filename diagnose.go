@@ -36,26 +36,35 @@ const (
 // Diagnose checks the store for settings and conditions that could make it lose or
 // refuse locks. It returns all findings, including passed checks, the most severe first.
 // Its only write is a lock named "holdfast:doctor", which it acquires, renews and
-// releases.
+// releases. It does not create a store that is missing.
 //
 // An error means that the store did not reply. A failure to lock is a finding.
 func (c *Client) Diagnose(ctx context.Context) ([]Finding, error) {
+	if err := c.checkOpened(); err != nil {
+		return nil, wrap("diagnose", "", err)
+	}
+	op := "diagnose the " + c.profile.Name + " store"
 	findings := []Finding{{Check: "settings", Severity: Fine, Found: "the " + c.profile.Name + " store has no settings that could lose locks"}}
 	if doctor, ok := c.store.(driver.Doctor); ok {
 		var err error
 		if findings, err = doctor.Diagnose(ctx); err != nil {
-			return nil, wrap("diagnose the "+c.profile.Name+" store", "", requestError(ctx, err))
+			return nil, wrapContext(ctx, op, "", requestError(ctx, err))
 		}
 	}
-	findings = append(findings, c.probe(ctx)) // last, so that a failure follows its cause
+	if !slices.ContainsFunc(findings, func(f Finding) bool { return f.Check == driver.ProbeCheck }) {
+		slowest, err := c.runProbe(ctx)
+		if errors.Is(err, ErrClosed) || err != nil && ctx.Err() != nil { // the store is not at fault
+			return nil, wrapContext(ctx, op, "", err)
+		}
+		findings = append(findings, c.probeFinding(slowest, err)) // last, so that a failure follows its cause
+	}
 	slices.SortStableFunc(findings, func(a, b Finding) int { return cmp.Compare(b.Severity, a.Severity) })
 	return findings, nil
 }
 
-// probe tests a lock and describes the result.
-func (c *Client) probe(ctx context.Context) Finding {
-	f := Finding{Check: "probe"}
-	slowest, err := c.runProbe(ctx)
+// probeFinding describes the result of runProbe.
+func (c *Client) probeFinding(slowest time.Duration, err error) Finding {
+	f := Finding{Check: driver.ProbeCheck}
 	switch {
 	case errors.Is(err, ErrHeld):
 		f.Severity, f.Found = Unchecked, "the test lock is in use: "+err.Error()
@@ -82,6 +91,9 @@ func (c *Client) runProbe(ctx context.Context) (slowest time.Duration, err error
 		return err
 	}
 	ttl := max(probeTTL, c.profile.MinTTL)
+	if c.profile.MaxTTL > 0 {
+		ttl = min(ttl, c.profile.MaxTTL)
+	}
 	m := c.Mutex(probeName, &MutexOptions{TTL: ttl, NoRenew: true, Wait: c.opts.Timeout, Patience: c.opts.Timeout})
 	var lease *Lease
 	err = timed(func() (err error) {

@@ -109,7 +109,7 @@ func quoted(s, quote string) []string {
 
 // TestDoctorChecks checks that doctor.md lists exactly the checks in the code.
 func TestDoctorChecks(t *testing.T) {
-	check := regexp.MustCompile(`Check: +"([a-z-]+)"`)
+	check := regexp.MustCompile(`Check(?::| =) +"([a-z-]+)"`)
 	checks := map[string]bool{}
 	for _, name := range files(t, "*.go") {
 		if !strings.HasSuffix(name, "_test.go") && !strings.HasPrefix(name, "internal/cli/") {

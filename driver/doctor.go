@@ -17,6 +17,10 @@ type Doctor interface {
 	Diagnose(ctx context.Context) ([]Finding, error)
 }
 
+// ProbeCheck is the name of the engine's finding. A store in which the test lock must not
+// be acquired returns a finding of this name, and the engine then adds none.
+const ProbeCheck = "probe"
+
 // Finding is the result of one check. Found, Risk and Remedy are shown to users, so
 // they must not contain data that other clients can write to the store.
 type Finding struct {

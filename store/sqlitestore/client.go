@@ -48,7 +48,7 @@ func New(o *Options) (*holdfast.Client, error) {
 	return holdfast.New(s, &o.Client)
 }
 
-// Open returns a client for a URL. It opens the directory unless o.NoPing is set.
+// Open returns a client for a URL. It pings the store unless o.NoPing is set.
 //
 //	sqlite:                   the user's own state directory
 //	sqlite:/path/to/dir       the given directory, absolute or relative
@@ -124,17 +124,5 @@ func (o *Options) stateDir() (stateDir, error) {
 	if err != nil {
 		return stateDir{}, fmt.Errorf("%w: directory %q: %w; use an absolute path", holdfast.ErrInvalid, dir, err)
 	}
-	return stateDir{path: abs, shared: o.System}, nil
-}
-
-// userDir returns the user's state directory. It ignores relative paths, as the XDG
-// base directory specification requires.
-func userDir() (string, error) {
-	if dir := os.Getenv("XDG_STATE_HOME"); filepath.IsAbs(dir) {
-		return filepath.Join(dir, "holdfast"), nil
-	}
-	if home := os.Getenv("HOME"); filepath.IsAbs(home) {
-		return filepath.Join(home, ".local", "state", "holdfast"), nil
-	}
-	return "", fmt.Errorf("%w: no default state directory: neither $XDG_STATE_HOME nor $HOME is an absolute path; set one of them", holdfast.ErrInvalid)
+	return stateDir{path: abs, shared: o.System, isDefault: o.Dir == "" && !o.System}, nil
 }

@@ -33,6 +33,7 @@ var errReplaced = errors.New("the database was deleted or replaced")
 // lock.
 type database struct {
 	path   string
+	guard  *guard
 	pool   *sql.DB
 	conn   *sql.Conn
 	files  [3]os.FileInfo  // the files that were opened, in the order of fileSuffixes
@@ -47,18 +48,24 @@ type database struct {
 // all three.
 var fileSuffixes = [3]string{"", "-wal", "-shm"}
 
-// openDatabase opens the database in dir, creating it if necessary.
+// openDatabase opens the existing database file in dir, and initializes it if it is empty.
 func openDatabase(ctx context.Context, dir stateDir, done <-chan struct{}) (*database, error) {
 	path := dir.databasePath()
-	before, err := dir.createDatabase()
+	before, err := os.Lstat(path)
 	if err != nil {
-		return nil, wrapFileError(err)
+		return nil, wrapOpenError(path, err)
+	}
+	if !before.Mode().IsRegular() {
+		return nil, fmt.Errorf("%w: %s is not a regular file; remove it", driver.ErrRefused, path)
 	}
 	d := &database{path: path, sem: make(chan struct{}, 1), closed: make(chan struct{}), done: done}
-	if err := d.connect(ctx); err != nil {
+	if d.guard, err = acquireGuard(path, before); err != nil {
 		return nil, err
 	}
-	if err := d.retry(ctx, done, func() error { return d.setUp() }); err != nil {
+	if err := d.connect(ctx); err != nil {
+		return nil, d.guard.release(func() error { return err })
+	}
+	if err := d.retry(ctx, done, d.setUp); err != nil {
 		_ = d.close(ctx)
 		return nil, err
 	}
@@ -69,13 +76,13 @@ func openDatabase(ctx context.Context, dir stateDir, done <-chan struct{}) (*dat
 	}
 	if err != nil || d.replaced() {
 		_ = d.close(ctx)
-		return nil, fmt.Errorf("%w: %s: %w while being opened; try again", driver.ErrUnavailable, path, errReplaced)
+		return nil, replacedWhileOpening(path)
 	}
 	return d, nil
 }
 
 func (d *database) connect(ctx context.Context) error {
-	dsn := url.URL{Scheme: "file", Path: d.path}
+	dsn := url.URL{Scheme: "file", Path: d.path, RawQuery: "mode=rw"}
 	pool, err := sql.Open("sqlite", dsn.String())
 	if err != nil {
 		return wrapSQLiteError(d.path, err)
@@ -109,17 +116,30 @@ func (d *database) transact(ctx context.Context, done <-chan struct{}, fn func(*
 		return err
 	}
 	defer d.unlockConn()
-	if d.replaced() {
-		return errReplaced
-	}
-	if err := d.retry(ctx, done, func() error { return d.q.exec("begin") }); err != nil {
+	if err := d.retry(ctx, done, d.begin); err != nil {
 		return err
 	}
+	defer d.guard.unlockWrites()
 	if err := fn(&d.q); err != nil {
 		_ = d.q.exec("rollback") // SQLite may have rolled back already
 		return wrapSQLiteError(d.path, err)
 	}
 	return d.commit()
+}
+
+// begin takes the guard's write lock and starts a transaction.
+func (d *database) begin() error {
+	if d.replaced() {
+		return errReplaced
+	}
+	if err := d.guard.lockWrites(); err != nil {
+		return err
+	}
+	err := d.q.exec("begin")
+	if err != nil {
+		d.guard.unlockWrites()
+	}
+	return err
 }
 
 // commit cannot be canceled, so its outcome is known unless the disk fails.
@@ -162,7 +182,7 @@ func (d *database) retry(ctx context.Context, done <-chan struct{}, fn func() er
 			return driver.ErrClosed
 		case <-ctx.Done():
 			t.Stop()
-			return &contextError{d.path + " is locked by another process; check whether that process is stopped", ctx.Err()}
+			return lockedError(d.path, d.guard.blocker(), ctx.Err())
 		}
 	}
 	return wrapSQLiteError(d.path, err)
@@ -180,6 +200,9 @@ func (d *database) lockConn(ctx context.Context, done <-chan struct{}) error {
 	case <-d.closed:
 		return errReplaced
 	case <-ctx.Done():
+		if pid := d.guard.blocker(); pid != 0 { // the call ahead is waiting for that process
+			return lockedError(d.path, pid, ctx.Err())
+		}
 		return interrupted(d.path, "waiting for the database", ctx.Err())
 	}
 }
@@ -211,7 +234,9 @@ func (d *database) close(ctx context.Context) error {
 			return interrupted(d.path, "closing the database", ctx.Err())
 		}
 	}
-	d.q.close()
-	_ = d.conn.Close()
-	return d.pool.Close()
+	return d.guard.release(func() error {
+		d.q.close()
+		_ = d.conn.Close()
+		return d.pool.Close()
+	})
 }

@@ -1,8 +1,12 @@
 package sqlitestore
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"io/fs"
+	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
@@ -12,18 +16,85 @@ import (
 
 // Diagnose implements driver.Doctor. It checks the directory's location, free disk
 // space, database integrity and waiter notifications.
-func (s *Store) Diagnose(ctx context.Context) ([]driver.Finding, error) {
+// It does not create a missing store, but tests a temporary one in the same place.
+func (s *Store) Diagnose(ctx context.Context) (found []driver.Finding, err error) {
 	var damage []string
-	err := s.withSession(ctx, func(sess *session) error {
-		return sess.db.read(ctx, func(q *queries) (err error) {
-			damage, err = q.strings("quick_check")
-			return err
-		})
+	err = s.view(ctx, func(q *queries) (err error) {
+		damage, err = q.strings("quick_check")
+		return err
 	})
+	// Another user's directory may work for that user. One that belongs to root was more
+	// likely created by mistake, so it remains an error.
+	if e, ok := errors.AsType[*ownerError](err); ok && e.uid != 0 {
+		return []driver.Finding{{Check: driver.ProbeCheck, Severity: driver.Unchecked, Found: err.Error()}}, nil
+	}
+	switch {
+	case err == nil:
+		found = []driver.Finding{s.dir.diagnoseLocation(), s.dir.diagnoseDisk(), diagnoseDatabase(damage), s.dir.diagnoseWatch()}
+	case errors.Is(err, errNoStore):
+		found, err = s.dir.diagnoseMissing(ctx)
+	}
 	if err != nil {
 		return nil, err
 	}
-	return []driver.Finding{s.dir.diagnoseLocation(), s.dir.diagnoseDisk(), diagnoseDatabase(damage), s.dir.diagnoseWatch()}, nil
+	if other := s.dir.otherDefault(); other != "" {
+		found = append(found, driver.Finding{
+			Check: "default-folder", Severity: driver.Warning,
+			Found:    fmt.Sprintf("this user has a second default store in %q", other),
+			Risk:     "Processes with a different XDG_STATE_HOME, such as cron jobs, do not exclude this one.",
+			Remedy:   "Give all of them the same directory:",
+			Settings: []driver.Setting{{Where: "--store", Line: "sqlite:" + (&url.URL{Path: s.dir.path}).EscapedPath()}},
+		})
+	}
+	return found, nil
+}
+
+// diagnoseMissing runs all checks, including the client's probe, on a temporary store in
+// the nearest directory that exists.
+func (d stateDir) diagnoseMissing(ctx context.Context) ([]driver.Finding, error) {
+	path, err := d.mkdirTemp()
+	if err != nil {
+		return nil, wrapFileError(err)
+	}
+	defer os.RemoveAll(path)
+	c, err := New(&Options{Dir: path})
+	if err != nil {
+		return nil, err
+	}
+	defer c.Close(ctx)
+	if err := (stateDir{path: path}).createDatabase(); err != nil {
+		return nil, wrapFileError(err)
+	}
+	found, err := c.Diagnose(ctx)
+	for i, f := range found {
+		switch {
+		case f.Check == "disk": // its remedy must name a path that remains
+			found[i] = stateDir{path: filepath.Dir(path)}.diagnoseDisk()
+		case f.Check == "database" && f.Severity == driver.Fine:
+			found[i].Found = "not created yet; a temporary one was tested"
+		}
+	}
+	return found, cmp.Or(errors.Unwrap(err), err) // the caller names the operation again
+}
+
+// mkdirTemp creates a temporary directory where the first client would have to write.
+func (d stateDir) mkdirTemp() (string, error) {
+	parent := d.path
+	for {
+		_, err := os.Lstat(parent)
+		if !errors.Is(err, fs.ErrNotExist) || d.shared && parent != d.path { // see mkdir
+			break
+		}
+		parent = filepath.Dir(parent)
+	}
+	path, err := os.MkdirTemp(parent, ".holdfast-doctor-")
+	if e, ok := errors.AsType[*fs.PathError](err); ok {
+		e.Op, e.Path = "create a store in", d.path
+		if d.shared {
+			err = d.sharedMkdirError(err)
+		}
+	}
+	return path, err
 }
 
 // diagnoseLocation warns about temporary directories, which may be deleted along with

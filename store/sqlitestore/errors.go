@@ -30,14 +30,14 @@ func isFull(err error) bool {
 
 func isBusy(err error) bool {
 	c := resultCode(err)
-	return c == codes.SQLITE_BUSY || c == codes.SQLITE_LOCKED
+	return c == codes.SQLITE_BUSY || c == codes.SQLITE_LOCKED || errors.Is(err, errLocked)
 }
 
 // wrapSQLiteError maps a SQLite error from before a commit to an error of package
 // driver. Other errors are returned unchanged.
 func wrapSQLiteError(path string, err error) error {
 	if isFull(err) {
-		return fmt.Errorf("%w %w: %s: the disk is full: %w; free some space", driver.ErrRefused, driver.ErrTemporary, path, err)
+		return fmt.Errorf("%w %w: %s: the disk is full: %w; free some space", driver.ErrRefused, driver.ErrFull, path, err)
 	}
 	switch resultCode(err) {
 	case 0:
@@ -74,11 +74,36 @@ func wrapFileError(err error) error {
 	case errors.Is(err, fs.ErrPermission), errors.Is(err, syscall.EROFS):
 		return fmt.Errorf("%w: %w; choose a directory that this user can write to", driver.ErrRefused, err)
 	case errors.Is(err, syscall.ENOSPC):
-		return fmt.Errorf("%w %w: %w; free some space", driver.ErrRefused, driver.ErrTemporary, err)
+		return fmt.Errorf("%w %w: %w; free some space", driver.ErrRefused, driver.ErrFull, err)
 	case errors.Is(err, syscall.EMFILE), errors.Is(err, syscall.ENFILE):
 		return fmt.Errorf("%w: %w; raise the open file limit", driver.ErrUnavailable, err)
 	}
 	return fmt.Errorf("%w: %w; choose another directory", driver.ErrRefused, err)
+}
+
+// wrapOpenError is like wrapFileError, for a database file that existed a moment ago.
+func wrapOpenError(path string, err error) error {
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return replacedWhileOpening(path)
+	case errors.Is(err, fs.ErrPermission):
+		return fmt.Errorf("%w: %s is not writable: %w; give this user write permission", driver.ErrRefused, path, fs.ErrPermission)
+	}
+	return wrapFileError(err)
+}
+
+func replacedWhileOpening(path string) error {
+	return fmt.Errorf("%w: %s: %w while being opened; try again", driver.ErrUnavailable, path, errReplaced)
+}
+
+// lockedError returns the error for a wait for the process pid, which is 0 if unknown,
+// whose context ended with err.
+func lockedError(path string, pid int, err error) error {
+	who := "another process"
+	if pid != 0 {
+		who = fmt.Sprint("pid ", pid)
+	}
+	return &contextError{path + " is locked by " + who + "; check whether that process is stopped", err}
 }
 
 // contextError is an ErrUnavailable caused by a context that is done. It wraps the

@@ -2,7 +2,10 @@
 
 package sqlitestore
 
-import "time"
+import (
+	"context"
+	"time"
+)
 
 // DisableRecheck stops periodic checks, so that only a notification wakes a waiter.
 func (s *Store) DisableRecheck() { s.recheck = recheckIntervals{first: time.Hour, later: time.Hour} }
@@ -29,4 +32,12 @@ func (s *Store) WhileBlocked(f func() error) error {
 	db.sem <- struct{}{}
 	defer db.unlockConn()
 	return f()
+}
+
+// WhileWriting calls f in a write transaction.
+func (s *Store) WhileWriting(f func()) error {
+	return s.current.Load().db.write(context.Background(), func(*queries) error {
+		f()
+		return nil
+	})
 }

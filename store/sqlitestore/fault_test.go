@@ -185,7 +185,7 @@ func TestReadOnly(t *testing.T) {
 		wantText string
 	}{
 		"directory": {func(t *testing.T, dir string) { chmod(t, dir, 0o500) }, "permission denied; choose a directory that this user can write to"},
-		"file":      {func(t *testing.T, dir string) { chmod(t, filepath.Join(dir, "locks.db"), 0o400) }, "is not writable: attempt to write a readonly database (8); give this user write permission"},
+		"file":      {func(t *testing.T, dir string) { chmod(t, filepath.Join(dir, "locks.db"), 0o400) }, "is not writable: permission denied; give this user write permission"},
 		"parent": {func(t *testing.T, dir string) {
 			chmod(t, filepath.Dir(dir), 0o500)
 			if err := os.RemoveAll(dir); err != nil && os.Geteuid() == 0 {

@@ -94,6 +94,19 @@ func (h *helper) handle(args []string) string {
 		x.Rest = h.request(args).TTL
 		_, err := h.s.Release(ctx, x)
 		return result(err)
+	case "read":
+		return result(readFiles(h.dir))
+	case "keepreading":
+		go func() {
+			for range time.Tick(time.Millisecond) {
+				_ = readFiles(h.dir) // files come and go
+			}
+		}()
+		return "ok"
+	case "stall": // stays in a write until the process is killed
+		writing := make(chan error)
+		go func() { writing <- h.s.WhileWriting(func() { writing <- nil; select {} }) }()
+		return result(<-writing)
 	case "count":
 		return result(h.count(ctx, args[1], args[2]))
 	case "fill":

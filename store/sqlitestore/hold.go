@@ -46,16 +46,20 @@ func (h hold) version() holdVersion { return holdVersion{h.owner, h.state} }
 // remaining returns the time until h expires. It is zero or negative if the lock is
 // free.
 func (sess *session) remaining(name string, h hold) time.Duration {
-	now := sess.clock.now()
+	return sess.store.remaining(sess.clock, name, h)
+}
+
+func (s *Store) remaining(c clock, name string, h hold) time.Duration {
+	now := c.now()
 	switch {
 	case h.owner == "":
 		return 0
-	case h.boot == sess.clock.boot:
+	case h.boot == c.boot:
 		return time.Duration(h.expires - now)
-	case h.client == "" || len(sess.store.dir.closedClients([]string{h.client})) > 0:
+	case h.client == "" || len(s.dir.closedClients([]string{h.client})) > 0:
 		return time.Duration(h.ttl - now) // no client renews it, and it predates this boot
 	}
-	return sess.store.otherBoot.remaining(name, h)
+	return s.otherBoot.remaining(name, h)
 }
 
 // otherBootHolds tracks holds with a different boot ID whose clients appear to be

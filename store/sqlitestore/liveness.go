@@ -48,12 +48,14 @@ func (l *liveness) discard() {
 }
 
 // isLinked reports whether f's path still refers to f.
-func isLinked(f *os.File) bool {
+func isLinked(f *os.File) bool { return isFileAt(f, f.Name()) }
+
+func isFileAt(f *os.File, path string) bool {
 	a, err := f.Stat()
 	if err != nil {
 		return false
 	}
-	b, err := os.Lstat(f.Name())
+	b, err := os.Lstat(path)
 	return err == nil && os.SameFile(a, b)
 }
 

@@ -86,6 +86,7 @@ func TestFullDisk(t *testing.T) {
 	p.want(full, "fill 1000")
 	p.want("ok", "release %01000d", 0)
 	p.want(full, "fill 1000")
+	p.want(full, "ping")
 
 	// An existing database with no space for its WAL index is reported the same way.
 	src, dst := tempDir(t), t.TempDir()
@@ -111,6 +112,7 @@ func TestDoctor(t *testing.T) {
 		`mount -t tmpfs -o size=9m,mode=0700 none "$1"; shift; exec "$@"`, "sh", dir)
 	p := start(t, dir, small...)
 	p.want("warning: 9", "doctor disk") // a little over 9,000 kB
+	p.want("ok", "ping")
 	p.want("fine: integrity check passed", "doctor database")
 	p.want("fine: waiters are notified immediately", "doctor wake-ups")
 	p.want("warning: the state directory is in a temporary location", "doctor folder")

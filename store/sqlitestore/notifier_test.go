@@ -126,7 +126,7 @@ func TestDirectoryRemovedDuringOpen(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, live := d.createLiveness()
-	_, database := d.createDatabase()
+	database := d.createDatabase()
 	for _, err := range []error{wrapFileError(live), wrapFileError(database)} {
 		if !errors.Is(err, driver.ErrUnavailable) || errors.Is(err, driver.ErrRefused) {
 			t.Errorf("error = %v, want %v", err, driver.ErrUnavailable)

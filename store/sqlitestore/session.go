@@ -93,6 +93,10 @@ func (s *Store) open(ctx context.Context) (sess *session, err error) {
 	if err := s.dir.prepare(); err != nil {
 		return nil, wrapFileError(err)
 	}
+	if err := s.dir.createDatabase(); err != nil {
+		return nil, wrapFileError(err)
+	}
+	s.dir.recordDefault()
 	if sess.liveness, err = s.dir.createLiveness(); err != nil {
 		return nil, wrapFileError(err)
 	}

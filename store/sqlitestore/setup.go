@@ -29,10 +29,12 @@ func (d *database) setUp() error {
 	if err := d.q.script("connect"); err != nil {
 		return err
 	}
-	if !empty {
-		return nil
+	if empty {
+		if err := d.create(); err != nil {
+			return err
+		}
 	}
-	return d.create()
+	return d.guard.pin(d.path)
 }
 
 // identify reports whether the database is empty. It returns an error for another

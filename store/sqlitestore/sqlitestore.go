@@ -21,7 +21,10 @@
 // # Limitations
 //
 // A write to the database takes a fraction of a millisecond. A process that is stopped
-// (SIGSTOP) during a write blocks all others until it resumes or dies.
+// (SIGSTOP) during a write blocks all other writers until it resumes or dies.
+//
+// On macOS and FreeBSD, a program that uses the store must not open the directory's
+// files, for example to back them up. Closing them drops SQLite's file locks.
 //
 // Deleting or replacing the directory or database loses all its locks. Holders detect
 // this by their next renewal, and tokens restart from the wall clock. A power loss may
@@ -30,6 +33,12 @@
 // Containers with separate directories do not exclude each other. Directories on
 // network file systems or shared with a virtual machine are rejected, because file
 // locks and the clock are not shared there.
+//
+// A program that also imports github.com/glebarez/sqlite, a driver for GORM, panics with
+// "sql: Register called twice for driver sqlite". Use gorm.io/driver/sqlite with the
+// driver that this package registers, which needs no cgo either:
+//
+//	gorm.Open(sqlite.New(sqlite.Config{DriverName: "sqlite", DSN: "app.db"}))
 package sqlitestore
 
 import (
@@ -99,13 +108,6 @@ func (s *Store) Profile() driver.Profile {
 		Signals: canWatch,
 		Weak:    []driver.Weakness{driver.TokenNeedsClock},
 	}
-}
-
-// Ping implements driver.Pinger. It opens the directory, so that problems are reported
-// before the first lock.
-func (s *Store) Ping(ctx context.Context) error {
-	_, err := s.session(ctx)
-	return err
 }
 
 // Inherit implements driver.Inheritor. It returns the client's liveness file.

@@ -18,10 +18,12 @@ import (
 //	locks.db, locks.db-wal, locks.db-shm   the database
 //	client-ID                              liveness file, locked while the client is alive
 //	wake-XX                                wake file, touched when a lock is freed
+//	other-default                          the path of a second default directory
 type stateDir struct {
-	path    string // absolute
-	shared  bool
-	fromURL bool // errors refer to URL parameters instead of Options
+	path      string // absolute
+	shared    bool
+	isDefault bool // the environment selected the path
+	fromURL   bool // errors refer to URL parameters instead of Options
 }
 
 // sharedMode is the mode of a newly created shared directory. New files inherit its
@@ -46,13 +48,22 @@ func (d stateDir) fileMode() fs.FileMode {
 
 // prepare creates the directory if necessary and checks that it is safe to use.
 func (d stateDir) prepare() error {
+	if err := d.check(); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	if err := d.mkdir(); err != nil {
+		return err
+	}
+	return d.check()
+}
+
+// check checks that the directory is safe to use. It returns fs.ErrNotExist if the
+// directory is missing but its location is supported.
+func (d stateDir) check() error {
 	if err := checkPlatform(); err != nil {
 		return err
 	}
 	if err := d.checkLocal(); err != nil {
-		return err
-	}
-	if err := d.mkdir(); err != nil {
 		return err
 	}
 	info, err := os.Stat(d.path)
@@ -60,15 +71,9 @@ func (d stateDir) prepare() error {
 		return err
 	}
 	if !info.IsDir() {
-		return fmt.Errorf("%w: %s is not a directory; choose another path", driver.ErrRefused, d.path)
+		return fmt.Errorf("%w: %s is not a directory; choose another directory", driver.ErrRefused, d.path)
 	}
 	return d.checkPermissions(info)
-}
-
-// missing reports whether the directory does not exist but its location is supported.
-func (d stateDir) missing() bool {
-	_, err := os.Stat(d.path)
-	return errors.Is(err, fs.ErrNotExist) && checkPlatform() == nil && d.checkLocal() == nil
 }
 
 func (d stateDir) mkdir() error {
@@ -82,6 +87,10 @@ func (d stateDir) mkdir() error {
 	case errors.Is(err, fs.ErrExist):
 		return nil
 	}
+	return d.sharedMkdirError(err)
+}
+
+func (d stateDir) sharedMkdirError(err error) error {
 	return fmt.Errorf("%w: %w; run as root: install -d -m 2770 -g GROUP %s", driver.ErrRefused, err, d.path)
 }
 
@@ -90,13 +99,21 @@ func (d stateDir) checkPermissions(info fs.FileInfo) error {
 		return d.checkShared(info)
 	}
 	if uid := ownerOf(info); uid != os.Geteuid() {
-		return fmt.Errorf("%w: %s belongs to user %d, but this process runs as user %d; %s", driver.ErrRefused, d.path, uid, os.Geteuid(), d.ownerRemedy(info.Mode()))
+		return &ownerError{uid: uid, error: fmt.Errorf("%w: %s belongs to user %d, but this process runs as user %d; %s", driver.ErrRefused, d.path, uid, os.Geteuid(), d.ownerRemedy(info.Mode()))}
 	}
 	if m := info.Mode().Perm(); m&0o022 != 0 {
 		return fmt.Errorf("%w: %s is writable by other users (mode %#o), who could revoke its locks; run chmod go-w on it", driver.ErrRefused, d.path, m)
 	}
 	return nil
 }
+
+// An ownerError reports a private directory that belongs to another user.
+type ownerError struct {
+	error
+	uid int
+}
+
+func (e *ownerError) Unwrap() error { return e.error }
 
 // ownerRemedy returns the remedy for a directory that belongs to another user.
 // If others can write to it, it is probably meant to be shared.
@@ -141,26 +158,14 @@ func (d stateDir) checkLocal() error {
 	return nil
 }
 
-// createDatabase creates an empty database file if there is none, and returns the
-// file's info. A new file is linked into place, so it appears with its final
-// permissions and is never open outside SQLite. Closing another descriptor for it
-// would drop SQLite's POSIX locks.
-func (d stateDir) createDatabase() (fs.FileInfo, error) {
+// createDatabase creates an empty database file if there is none. A new file is linked
+// into place, so it appears with its final permissions and after its descriptor is
+// closed. Closing it later would drop SQLite's POSIX locks.
+func (d stateDir) createDatabase() error {
 	path := d.databasePath()
-	info, err := os.Lstat(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		if err := d.linkEmptyFile(path); err != nil {
-			return nil, err
-		}
-		info, err = os.Lstat(path)
+	if _, err := os.Lstat(path); !errors.Is(err, fs.ErrNotExist) {
+		return err
 	}
-	if err == nil && !info.Mode().IsRegular() {
-		return nil, fmt.Errorf("%w: %s is not a regular file; remove it", driver.ErrRefused, path)
-	}
-	return info, err
-}
-
-func (d stateDir) linkEmptyFile(path string) error {
 	f, err := d.create("new-" + rand.Text())
 	if err != nil {
 		return err

@@ -24,7 +24,7 @@ func TestURL(t *testing.T) {
 		t.Fatal(err)
 	}
 	for url, want := range map[string]stateDir{
-		"sqlite:":                       {path: "/state/holdfast"},
+		"sqlite:":                       {path: "/state/holdfast", isDefault: true},
 		"sqlite:/a/b":                   {path: "/a/b"},
 		"sqlite:///a/b":                 {path: "/a/b"},
 		"sqlite:/a//b/../c/":            {path: "/a/c"},
@@ -33,7 +33,7 @@ func TestURL(t *testing.T) {
 		"sqlite:/a%20b/%3F%23%25":       {path: "/a b/?#%"},
 		"sqlite:system":                 {path: filepath.Join(wd, "system")},
 		"sqlite:?system=true":           {path: "/var/lib/holdfast", shared: true},
-		"sqlite:?system=false":          {path: "/state/holdfast"},
+		"sqlite:?system=false":          {path: "/state/holdfast", isDefault: true},
 		"sqlite:/srv/locks?system=true": {path: "/srv/locks", shared: true},
 	} {
 		o, err := parseURL(url)

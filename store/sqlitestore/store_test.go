@@ -193,7 +193,7 @@ func TestDatabaseLocked(t *testing.T) {
 // openDatabase closes the database if setup times out on another process's lock.
 func TestFailedOpenClosesDatabase(t *testing.T) {
 	p := privateDir(t)
-	if _, err := p.createDatabase(); err != nil {
+	if err := p.createDatabase(); err != nil {
 		t.Fatal(err)
 	}
 	db, err := sql.Open("sqlite", "file:"+p.databasePath()+"?_txlock=immediate")

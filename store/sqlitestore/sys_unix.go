@@ -53,3 +53,13 @@ func freeSpace(dir string) (int64, error) {
 	}
 	return int64(st.Bavail) * int64(st.Bsize), nil
 }
+
+// exclusiveLock returns the owner and the extent of an exclusive lock within r. It
+// ignores the POSIX locks of this process. f may be nil.
+func exclusiveLock(f *os.File, r byteRange) (pid int, extent byteRange, ok bool) {
+	lock := unix.Flock_t{Type: unix.F_RDLCK, Start: r.start, Len: r.length}
+	if f == nil || unix.FcntlFlock(f.Fd(), unix.F_GETLK, &lock) != nil || lock.Type == unix.F_UNLCK {
+		return 0, byteRange{}, false
+	}
+	return int(lock.Pid), byteRange{lock.Start, lock.Len}, true
+}

@@ -31,3 +31,5 @@ func lockExclusive(*os.File) (bool, error) { return false, errors.ErrUnsupported
 func updateTimes(string) error             { return errors.ErrUnsupported }
 func ownerOf(fs.FileInfo) int              { return -1 }
 func freeSpace(string) (int64, error)      { return 0, checkPlatform() }
+
+func exclusiveLock(*os.File, byteRange) (int, byteRange, bool) { return 0, byteRange{}, false }

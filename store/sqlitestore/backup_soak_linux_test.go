@@ -1,0 +1,40 @@
+//go:build soak
+
+package sqlitestore_test
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+)
+
+// Processes that keep dropping SQLite's locks still exclude each other.
+func TestX7ExclusionDuringBackups(t *testing.T) {
+	const rounds, increments = 40, 20
+	dir, counter := tempDir(t), filepath.Join(t.TempDir(), "counter")
+	writeFile(t, counter, "0")
+	workers := []*process{start(t, dir), start(t, dir), start(t, dir)}
+	for _, p := range workers {
+		p.want("ok", "ping")
+		p.want("ok", "keepreading")
+	}
+	for _, p := range workers {
+		for range rounds {
+			p.send("count %s %d", counter, increments)
+			p.send("reopen")
+		}
+	}
+	for _, p := range workers {
+		for range 2 * rounds {
+			if got := p.reply(); got != "ok" {
+				t.Fatal(got)
+			}
+		}
+	}
+	want := fmt.Sprint(len(workers) * rounds * increments)
+	if got, err := os.ReadFile(counter); string(got) != want {
+		t.Errorf("counter = %s, %v; want %s", got, err, want)
+	}
+	workers[0].want("fine", "doctor database")
+}

@@ -1,0 +1,163 @@
+package sqlitestore
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"slices"
+	"sync"
+)
+
+// A guard backs up the locks that SQLite holds on one database for this process.
+//
+// SQLite uses POSIX locks, which a process loses when it closes any descriptor of the
+// file, for example after copying it. Other processes would then delete the log, reset
+// its index or write at the same time. A guard prevents that with open file description
+// locks, which survive such a close. It takes them only on Linux.
+//
+// Closing the guard's own descriptors would drop SQLite's locks too. All connections of
+// the process therefore share one guard, which outlives them.
+type guard struct {
+	info    fs.FileInfo // of the main file
+	writing sync.Mutex  // held together with the write lock, which does not exclude this process
+
+	main *os.File
+
+	// guardsMu protects these fields.
+	users int
+	index *os.File // nil until the first call of pin
+}
+
+var (
+	guardsMu sync.Mutex
+	guards   []*guard
+)
+
+// A byteRange is the part of a file that a lock covers. A length of 0 has no end.
+type byteRange struct{ start, length int64 }
+
+// The ranges that SQLite locks. They are part of its file format.
+var (
+	mainInUse   = byteRange{1<<30 + 2, 510} // shared by all connections
+	indexInUse  = byteRange{128, 1}         // shared by all connections
+	indexWriter = byteRange{120, 1}         // exclusive during a write
+)
+
+// guardWriter is the guard's write lock in the main file, beyond SQLite's ranges. Its
+// length is the process ID, which the kernel does not report for this type of lock.
+var guardWriter = byteRange{1<<30 + 512, int64(os.Getpid())}
+
+type lockMode int
+
+const (
+	unlocked lockMode = iota
+	shared
+	exclusive
+)
+
+// errLocked is the guard's equivalent of SQLITE_BUSY.
+var errLocked = errors.New("the database is locked")
+
+// acquireGuard returns the guard of the main file that info describes. The caller must
+// call it before it connects, and must disconnect through release.
+func acquireGuard(path string, info fs.FileInfo) (*guard, error) {
+	guardsMu.Lock()
+	defer guardsMu.Unlock()
+	for _, g := range guards {
+		if os.SameFile(g.info, info) {
+			g.users++
+			return g, nil
+		}
+	}
+	f, err := os.OpenFile(path, os.O_RDWR|noFollow, 0)
+	if err != nil {
+		return nil, wrapOpenError(path, err)
+	}
+	if now, err := f.Stat(); err != nil || !os.SameFile(now, info) {
+		_ = f.Close()
+		return nil, replacedWhileOpening(path)
+	}
+	g := &guard{info: info, main: f, users: 1}
+	guards = append(guards, g)
+	return g, nil
+}
+
+// release calls disconnect, which closes the caller's connection, and ends its use of g.
+func (g *guard) release(disconnect func() error) error {
+	guardsMu.Lock()
+	defer guardsMu.Unlock()
+	if g.users--; g.users > 0 {
+		return disconnect()
+	}
+	// SQLite's last connection merges and deletes the log, which the pin would prevent.
+	// That is safe as long as no other process can write.
+	if g.lockWrites() == nil {
+		_ = lockRange(g.main, unlocked, mainInUse)
+		if g.index != nil {
+			_ = lockRange(g.index, unlocked, indexInUse)
+		}
+	}
+	err := disconnect()
+	guards = slices.DeleteFunc(guards, func(other *guard) bool { return other == g })
+	for _, f := range []*os.File{g.index, g.main} {
+		if f != nil {
+			_ = lockRange(f, unlocked, byteRange{}) // a child between fork and exec would keep the locks
+			_ = f.Close()
+		}
+	}
+	return err
+}
+
+// pin keeps other processes from deleting the log or resetting its index. The caller's
+// connection must have opened the log.
+func (g *guard) pin(path string) error {
+	guardsMu.Lock()
+	defer guardsMu.Unlock()
+	if err := lockRange(g.main, shared, mainInUse); err != nil {
+		return err
+	}
+	if g.index == nil {
+		f, err := os.OpenFile(path+"-shm", os.O_RDONLY|noFollow, 0)
+		if err != nil {
+			return wrapOpenError(path+"-shm", err)
+		}
+		g.index = f
+	}
+	// The connections of a process share one index, even if it has been deleted.
+	if !isFileAt(g.index, path+"-shm") {
+		return replacedWhileOpening(path)
+	}
+	return lockRange(g.index, shared, indexInUse)
+}
+
+// lockWrites excludes other writers until unlockWrites, or returns errLocked.
+func (g *guard) lockWrites() error {
+	if !g.writing.TryLock() {
+		return errLocked
+	}
+	err := lockRange(g.main, exclusive, guardWriter)
+	if err != nil {
+		g.writing.Unlock()
+	}
+	return err
+}
+
+func (g *guard) unlockWrites() {
+	_ = lockRange(g.main, unlocked, guardWriter)
+	g.writing.Unlock()
+}
+
+// blocker returns the ID of another process that has locked the database, or 0 if there
+// is none or it is in a PID namespace that this process cannot see.
+func (g *guard) blocker() (pid int) {
+	guardsMu.Lock()
+	defer guardsMu.Unlock()
+	if pid, _, ok := exclusiveLock(g.index, indexWriter); ok {
+		return max(pid, 0)
+	}
+	pid, r, _ := exclusiveLock(g.main, byteRange{})
+	if r.start == guardWriter.start && r != guardWriter {
+		return int(r.length)
+	}
+	return max(pid, 0)
+}

@@ -1,0 +1,32 @@
+package sqlitestore
+
+import (
+	"context"
+	"strings"
+
+	"github.com/holdfast-go/holdfast/driver"
+)
+
+// pingName is longer than any lock's name, so it needs at least as much space.
+var pingName = strings.Repeat("-", driver.MaxNameBytes+1)
+
+// Ping implements driver.Pinger. It opens the directory, and commits a transaction that
+// inserts and deletes the rows of a grant.
+func (s *Store) Ping(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, busyTimeout)
+	defer cancel()
+	return s.withSession(ctx, func(sess *session) error {
+		return sess.db.write(ctx, func(q *queries) error {
+			if err := q.exec("insert_hold", pingName, "", driver.Mutex, 0, sess.liveness.id, "", 0, 0, 0); err != nil {
+				return err
+			}
+			if err := q.exec("save_token", pingName, 0, 0); err != nil {
+				return err
+			}
+			if err := q.exec("delete_hold", pingName); err != nil {
+				return err
+			}
+			return q.exec("delete_name", pingName)
+		})
+	})
+}

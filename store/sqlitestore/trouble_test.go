@@ -1,0 +1,178 @@
+//go:build linux || darwin || freebsd
+
+package sqlitestore_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/store/sqlitestore"
+)
+
+// readFiles reads each file in dir, as a backup does.
+func readFiles(dir string) error {
+	entries, err := os.ReadDir(dir)
+	for _, e := range entries {
+		_, readErr := os.ReadFile(filepath.Join(dir, e.Name()))
+		err = errors.Join(err, readErr)
+	}
+	return err
+}
+
+// mustBeBlockedBy checks that s cannot write, and that the error names p.
+func mustBeBlockedBy(t *testing.T, s *sqlitestore.Store, p *process) {
+	t.Helper()
+	// On a busy machine, the timeout can end before the first attempt.
+	testutil.Eventually(t, "the error names the writer", func() bool {
+		ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
+		defer cancel()
+		err := s.Ping(ctx)
+		if !errors.Is(err, driver.ErrUnavailable) {
+			t.Fatalf("Ping = %v, want ErrUnavailable", err)
+		}
+		return strings.Contains(err.Error(), fmt.Sprintf("locked by pid %d;", p.cmd.Process.Pid))
+	})
+}
+
+func TestU12StoppedWriter(t *testing.T) {
+	t.Parallel()
+	dir := tempDir(t)
+	holder, dead, writer := open(t, dir), start(t, dir), start(t, dir)
+	defer writer.kill()
+	mustTry(t, holder, "n", time.Hour)
+	dead.want("ok", "try dead 1h")
+	writer.want("ok", "ping")
+	writer.want("ok", "stall")
+	dead.kill()
+	for _, s := range []*sqlitestore.Store{holder, open(t, dir)} {
+		if hs, err := s.Inspect(t.Context(), ""); err != nil || len(hs) != 1 || hs[0].Name != "n" {
+			t.Errorf("Inspect = %+v, %v; want the lock n", hs, err)
+		}
+		if _, err := s.Diagnose(t.Context()); err != nil {
+			t.Errorf("Diagnose = %v", err)
+		}
+		mustBeBlockedBy(t, s, writer)
+	}
+}
+
+func TestX7HolderReadsDirectory(t *testing.T) {
+	t.Parallel()
+	if runtime.GOOS != "linux" {
+		t.Skip("not applicable: the guard's locks need Linux")
+	}
+	t.Run("between writes", func(t *testing.T) {
+		dir := tempDir(t)
+		s, other := open(t, dir), start(t, dir)
+		g := mustTry(t, s, "n", time.Hour)
+		if err := readFiles(dir); err != nil {
+			t.Fatal(err)
+		}
+		other.want("busy", "try n 1h")
+		other.want("ok", "reopen")
+		if err := renew(t, s, g.Hold); err != nil {
+			t.Errorf("Renew = %v", err)
+		}
+		closeStore(t, s)
+		if left := globPrefix(t, dir, "locks.db-"); len(left) > 0 {
+			t.Errorf("the last client left %q", left)
+		}
+	})
+	t.Run("during a write", func(t *testing.T) {
+		dir := tempDir(t)
+		writer := start(t, dir)
+		defer writer.kill()
+		writer.want("ok", "ping")
+		writer.want("ok", "stall")
+		writer.want("ok", "read")
+		mustBeBlockedBy(t, open(t, dir), writer)
+	})
+}
+
+// diagnose returns the severity of a check in a client's diagnosis, or 0.
+func diagnose(t *testing.T, o *sqlitestore.Options, check string) driver.Severity {
+	t.Helper()
+	c, err := sqlitestore.New(o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close(t.Context())
+	found, err := c.Diagnose(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if i := slices.IndexFunc(found, func(f driver.Finding) bool { return f.Check == check }); i >= 0 {
+		return found[i].Severity
+	}
+	return 0
+}
+
+func TestU15LookingLeavesNothing(t *testing.T) {
+	t.Parallel()
+	for _, path := range []string{".", "missing", "missing/too", "shared"} {
+		top := tempDir(t)
+		mkdir(t, top, 0o700)
+		dir := filepath.Join(top, path)
+		if _, err := open(t, dir).Inspect(t.Context(), ""); err != nil {
+			t.Errorf("%s: Inspect = %v", path, err)
+		}
+		if got := diagnose(t, options(dir), "probe"); got != driver.Fine && got != driver.Warning { // a busy machine is slow
+			t.Errorf("%s: the probe is %v", path, got)
+		}
+		if left, _ := os.ReadDir(top); len(left) > 0 {
+			t.Errorf("%s: left behind: %v", path, left)
+		}
+	}
+}
+
+func TestU15OtherUsersDirectoryIsUnchecked(t *testing.T) {
+	t.Parallel()
+	if os.Geteuid() != 0 {
+		t.Skip("not applicable: only root can create a directory for another user")
+	}
+	dir := tempDir(t)
+	mkdir(t, dir, 0o700)
+	chown(t, dir)
+	if got := diagnose(t, options(dir), "probe"); got != driver.Unchecked {
+		t.Errorf("the probe is %v, want unchecked", got)
+	}
+}
+
+func TestC012TwoDefaultDirectories(t *testing.T) {
+	home, state := t.TempDir(), t.TempDir()
+	t.Setenv("HOME", home)
+	use := func(xdg, wantOther string) {
+		t.Helper()
+		t.Setenv("XDG_STATE_HOME", xdg)
+		closeStore(t, initStore(t, ""))
+		if got := sqlitestore.OtherDefault("sqlite:"); got != wantOther {
+			t.Errorf("XDG_STATE_HOME=%s: OtherDefault = %q, want %q", xdg, got, wantOther)
+		}
+		if got := diagnose(t, nil, "default-folder"); (got == driver.Warning) != (wantOther != "") {
+			t.Errorf("XDG_STATE_HOME=%s: the finding is %v", xdg, got)
+		}
+		if got := sqlitestore.OtherDefault("sqlite:" + state + "/holdfast"); got != "" {
+			t.Errorf("OtherDefault = %q for an explicit path", got)
+		}
+	}
+	use("", "")
+	if err := os.Symlink(".local/state", home+"/link"); err != nil {
+		t.Fatal(err)
+	}
+	use(home+"/link", "")
+	use(state, home+"/.local/state/holdfast")
+	use("", state+"/holdfast")
+	if err := os.RemoveAll(state); err != nil {
+		t.Fatal(err)
+	}
+	use("", "")
+}
