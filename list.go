@@ -24,6 +24,9 @@ type Listing struct {
 // [Client.HoldersOf] finds any lock by its name.
 func (c *Client) List(ctx context.Context) (Listing, error) {
 	const op = "list the holders"
+	if err := c.checkOpened(); err != nil {
+		return Listing{}, wrap(op, "", err)
+	}
 	lister, ok := c.store.(driver.Lister)
 	if !ok {
 		hs, err := c.inspect(ctx, "")

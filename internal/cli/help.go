@@ -77,8 +77,8 @@ terminal; holdfast show NAME prints all fields. In PATTERN, * matches any text
 and ? matches one character.
 
 On Redis, a lock is listed one second after it is acquired, and only if its
-holder uses Holdfast. Only the oldest 1,000 locks of each client are listed.
-Use holdfast show NAME for the others.
+holder uses Holdfast. A PATTERN without * and ? finds any lock. If a server of a
+cluster is down, ls lists the locks on the others and exits with 69.
 
 States:
   held     the lock is in use

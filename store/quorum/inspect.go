@@ -39,7 +39,11 @@ func (s *Store) Inspect(ctx context.Context, name string) ([]driver.Holding, err
 		return nil, err
 	}
 	defer s.endCall()
-	all, unreachable, err := s.inspectNodes(ctx, name)
+	return s.majorityHoldings(s.inspectNodes(ctx, name))
+}
+
+// majorityHoldings converts the result of inspectNodes to that of Inspect.
+func (s *Store) majorityHoldings(all map[string][]nodeHolding, unreachable int, err error) ([]driver.Holding, error) {
 	var found []driver.Holding
 	for _, votes := range all {
 		if len(votes)+unreachable > len(s.nodes)/2 {
@@ -59,6 +63,11 @@ func (s *Store) Inspect(ctx context.Context, name string) ([]driver.Holding, err
 // majority is unreachable, it returns an error along with the partial result.
 func (s *Store) inspectNodes(ctx context.Context, name string) (all map[string][]nodeHolding, unreachable int, err error) {
 	holdings, errs := queryAll(ctx, s, func(ctx context.Context, n *node) ([]driver.Holding, error) { return n.Inspect(ctx, name) })
+	return s.groupHoldings(holdings, errs)
+}
+
+// groupHoldings converts the nodes' replies to the result of inspectNodes.
+func (s *Store) groupHoldings(holdings [][]driver.Holding, errs []error) (all map[string][]nodeHolding, unreachable int, err error) {
 	owners := map[string]map[string][]nodeHolding{}
 	for i, hs := range holdings {
 		if errs[i] != nil {

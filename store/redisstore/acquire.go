@@ -66,6 +66,9 @@ func (s *Store) acquireOn(ctx context.Context, n *transport.Node, r driver.Reque
 					return driver.Grant{}, err
 				}
 			}
+			if cursor != nil {
+				s.subscriber.Acquired(s.keys.Channel(r.Name))
+			}
 			return s.recordGrant(n, r, reply, sent)
 		case "busy":
 			return driver.Grant{}, busyError(reply, cursor)

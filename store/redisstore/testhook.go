@@ -12,6 +12,10 @@ import (
 
 // The integration tests are in another package and cannot use an export_test.go file.
 func init() {
+	bridge.Subscribe = func(store any, name string) {
+		s := store.(*Store)
+		s.subscriber.Join(s.keys.Channel(name), s.publishMode())
+	}
 	bridge.Parts = func(store any) (*transport.Transport, *registry.Registry) {
 		s := store.(*Store)
 		return s.transport, s.registry

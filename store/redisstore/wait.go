@@ -40,7 +40,12 @@ func (s *Store) Wait(ctx context.Context, r driver.Request, b *driver.Busy) erro
 	if !ok {
 		return driver.ErrClosed
 	}
-	defer s.subscriber.Leave(topic)
+	defer func() {
+		s.subscriber.Leave(topic)
+		if ctx.Err() != nil {
+			s.subscriber.Canceled(topic)
+		}
+	}()
 	interval := s.pollInterval(topic, b.Owner)
 	s.registry.AddWaiters(1)
 	defer s.registry.AddWaiters(-1)

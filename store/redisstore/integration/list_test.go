@@ -63,3 +63,17 @@ func TestU14ListWithNodeDown(t *testing.T) {
 		t.Errorf("Holders: %v, want ErrUnavailable", err)
 	}
 }
+
+func TestX3ListBehindShardingProxy(t *testing.T) {
+	t.Parallel()
+	for _, mode := range []string{"first-key", "crossslot"} {
+		t.Run(mode, func(t *testing.T) {
+			p := redistest.StartProxy(t, redistest.ProxyModes()[mode], 3)
+			e, holder := newEnv(t, p.Shards[0], redisstore.HashLayout), openURL(t, p.URL())
+			for i := range 20 {
+				e.lock(holder, fmt.Sprint("k", i), longTTL)
+			}
+			e.waitListed(openURL(t, p.URL()), 20)
+		})
+	}
+}

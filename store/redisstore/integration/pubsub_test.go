@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 	"github.com/holdfast-go/holdfast/store/redisstore"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/testhook"
 )
 
 // TestPublishModes checks that a release in a cluster is published on the sharded
@@ -111,10 +112,7 @@ func TestReleaseCountsTurns(t *testing.T) {
 	e := newEnv(t, redistest.Shared(t), redisstore.HashLayout)
 	ours, theirs := e.newStore(), e.newStore()
 	for _, store := range []*redisstore.Store{ours, theirs} {
-		go func() { // keeps the store subscribed
-			for store.Wait(e.Context(), driver.Request{Name: "k", Kind: driver.Mutex}, &driver.Busy{Left: time.Minute}) == nil {
-			}
-		}()
+		testhook.Subscribe(store, "k")
 	}
 	testutil.Eventually(e, "both stores have subscribed", func() bool {
 		return e.Do("PUBSUB", "NUMSUB", e.channel("k")).([]any)[1] == int64(2)

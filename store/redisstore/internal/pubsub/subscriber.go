@@ -27,14 +27,15 @@ type Subscriber struct {
 	mu               sync.Mutex // guards the fields below and those of all topics and connections
 	conns            map[*transport.Node]*conn
 	topics           map[string]*Topic
-	seq              uint64 // the last sequence number given to any topic
-	down             bool   // onState has reported a failure and no recovery yet
-	lostTopics       int    // number of topics with lost set
-	failures         int    // since the last confirmed subscription
-	rerouteScheduled bool   // a timer will set reroute
-	reroute          bool   // the writer must look up the node of every topic again
-	started          bool   // the writer is running
-	sweeping         bool   // the writer checks for idle topics every checkInterval
+	acquired         map[string]time.Time // by channel: the latest call of Acquired within idleTimeout
+	seq              uint64               // the last sequence number given to any topic
+	down             bool                 // onState has reported a failure and no recovery yet
+	lostTopics       int                  // number of topics with lost set
+	failures         int                  // since the last confirmed subscription
+	rerouteScheduled bool                 // a timer will set reroute
+	reroute          bool                 // the writer must look up the node of every topic again
+	started          bool                 // the writer is running
+	sweeping         bool                 // the writer checks for idle topics every checkInterval
 	closed           bool
 }
 
@@ -45,10 +46,10 @@ type Topic struct {
 	onMessage   func(string) // set by Listen
 	onSubscribe func()       // set by Listen
 
-	users     int // calls of Join without a matching Leave
-	idleSince time.Time
-	conn      *conn // nil until the writer assigns one
-	lost      bool  // the subscription failed while the topic had users
+	users     int       // calls of Join without a matching Leave
+	idleUntil time.Time // when the subscription ends if there are no users
+	conn      *conn     // nil until the writer assigns one
+	lost      bool      // the subscription failed while the topic had users
 
 	seq         uint64        // changes with each message and subscription; 0 while unsubscribed
 	reconnected bool          // no message has arrived since the subscription last failed
@@ -64,9 +65,10 @@ type Topic struct {
 func New(t *transport.Transport, tasks *task.Group, onState func(error)) *Subscriber {
 	return &Subscriber{
 		transport: t, tasks: tasks, onState: onState,
-		wakeup: make(chan struct{}, 1),
-		conns:  make(map[*transport.Node]*conn),
-		topics: make(map[string]*Topic),
+		wakeup:   make(chan struct{}, 1),
+		conns:    make(map[*transport.Node]*conn),
+		topics:   make(map[string]*Topic),
+		acquired: make(map[string]time.Time),
 	}
 }
 
@@ -120,7 +122,7 @@ func (s *Subscriber) Leave(t *Topic) {
 	defer s.mu.Unlock()
 	t.users--
 	if t.users == 0 {
-		t.idleSince = time.Now()
+		t.idleUntil = time.Now().Add(idleTimeout)
 		if !s.sweeping {
 			s.wakeWriter()
 		}

@@ -109,7 +109,7 @@ func (s *Subscriber) queueUpdates(nodes map[string]*transport.Node) (toFlush []*
 	for channel, t := range s.topics {
 		n := nodes[channel]
 		switch {
-		case t.users == 0 && time.Since(t.idleSince) >= idleTimeout:
+		case t.users == 0 && !time.Now().Before(t.idleUntil):
 			delete(s.topics, channel)
 			s.clearLost(t)
 			if t.conn != nil {
@@ -129,6 +129,7 @@ func (s *Subscriber) queueUpdates(nodes map[string]*transport.Node) (toFlush []*
 			u.add = append(u.add, t)
 		}
 	}
+	hasIdle = s.forgetAcquired() || hasIdle
 	s.sweeping = hasIdle
 	for c, u := range updates {
 		c.updates = append(c.updates, u)

@@ -60,6 +60,9 @@ func MakeRecordDue(s *redisstore.Store) { registryHooks(s).MakeRecordDue() }
 // long a lock is held. Call PauseRegistry before the first acquire.
 func PauseRegistry(s *redisstore.Store) { registryHooks(s).PauseRegistry() }
 
+// Subscribe subscribes s to the releases of a lock until s is closed.
+func Subscribe(s *redisstore.Store, name string) { bridge.Subscribe(s, name) }
+
 func transportHooks(s *redisstore.Store) transport.TestHooks {
 	t, _ := bridge.Parts(s)
 	return transport.TestHooks{T: t}

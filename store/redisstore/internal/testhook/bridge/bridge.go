@@ -12,6 +12,8 @@ import (
 )
 
 var (
+	// Subscribe subscribes a *redisstore.Store to the releases of a lock.
+	Subscribe func(store any, name string)
 	// Parts returns the components of a *redisstore.Store.
 	Parts func(store any) (*transport.Transport, *registry.Registry)
 	// ParseURL returns a parsed URL and its *redisstore.Options.

@@ -1,0 +1,45 @@
+package quorum
+
+import (
+	"context"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+)
+
+var _ driver.Lister = (*Store)(nil)
+
+// maxListTime limits a whole list, because the nodes continue after the caller has left.
+const maxListTime = time.Minute
+
+// List implements driver.Lister. It treats unreachable nodes as Inspect does.
+func (s *Store) List(ctx context.Context, timeout time.Duration) (list driver.Listing, err error) {
+	if err := s.beginCall(); err != nil {
+		return list, err
+	}
+	defer s.endCall()
+	ctx, cancel := context.WithTimeout(ctx, max(timeout, maxListTime))
+	defer cancel()
+	lists, errs := queryAll(ctx, s, func(ctx context.Context, n *node) (driver.Listing, error) { return n.list(ctx, timeout) })
+	holdings := make([][]driver.Holding, len(lists))
+	for i, l := range lists {
+		holdings[i], list.Omitted = l.Holdings, max(list.Omitted, l.Omitted)
+	}
+	list.Holdings, err = s.majorityHoldings(s.groupHoldings(holdings, errs))
+	return list, err
+}
+
+// list returns the holds on n.
+func (n *node) list(ctx context.Context, timeout time.Duration) (driver.Listing, error) {
+	if lister, ok := n.voter.(driver.Lister); ok {
+		list, err := lister.List(ctx, timeout)
+		if len(list.Failures) > 0 {
+			err = list.Failures[0]
+		}
+		return list, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	holdings, err := n.Inspect(ctx, "")
+	return driver.Listing{Holdings: holdings}, err
+}
