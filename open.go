@@ -2,9 +2,9 @@ package holdfast
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 
@@ -31,65 +31,48 @@ func Register(scheme string, open Opener) {
 	openers[scheme] = open
 }
 
-// storePackages maps schemes to packages, so that an error can name a missing import.
-var storePackages = map[string]string{
-	"memory":          "memstore",
-	"redis":           "redisstore",
-	"redis+cluster":   "redisstore",
-	"redis+sentinel":  "redisstore",
-	"redis+unix":      "redisstore",
-	"rediss":          "redisstore",
-	"rediss+cluster":  "redisstore",
-	"rediss+sentinel": "redisstore",
-	"redlock":         "redisstore",
-	"redlocks":        "redisstore",
-	"sqlite":          "sqlitestore",
-}
-
 // Open connects to the store at url and, unless Options.NoPing is set, checks that it
 // replies. The context limits only this call. An invalid URL or option is reported as
-// [ErrInvalid]. The program must import the store's package:
+// [ErrInvalid]. White space around the URL and the case of its scheme are ignored.
+// The program must import the store's package:
 //
 //	import _ "github.com/holdfast-go/holdfast/store/sqlitestore"
 func Open(ctx context.Context, url string, o *Options) (*Client, error) {
-	open, err := findOpener(url)
+	open, cleanURL, err := findOpener(url)
 	if err != nil {
 		return nil, wrap("open store", "", err)
 	}
-	c, err := open(ctx, url, o)
-	if err == nil {
+	c, err := open(ctx, cleanURL, o)
+	switch {
+	case err == nil:
 		return c, nil
+	case errors.Is(err, ErrInvalid): // Any part of a rejected URL could be a password.
+		return nil, wrap("open store", "", err)
 	}
-	name := storeurl.Redact(url)
-	if strings.Contains(err.Error(), strconv.Quote(url)) {
-		name = "" // do not name the store twice
-	}
-	return nil, wrap("open store", name, err)
+	return nil, wrap("open store", storeurl.Redact(url), err)
 }
 
-func findOpener(url string) (Opener, error) {
-	scheme, rest, ok := strings.Cut(url, ":")
-	if !ok || scheme == "" {
-		return nil, notAURL(url)
-	}
+// findOpener returns the opener for url, and url with the scheme as it was registered.
+// The syntax of the rest is up to the opener.
+func findOpener(url string) (Opener, string, error) {
 	openersMu.Lock()
 	defer openersMu.Unlock()
-	if open := openers[scheme]; open != nil {
-		return open, nil
-	}
-	if _, err := strconv.ParseUint(rest, 10, 16); err == nil { // HOST:PORT
-		return nil, notAURL(url)
+	scheme := storeurl.Scheme(url)
+	if written, rest, ok := strings.Cut(storeurl.Clean(url), ":"); ok {
+		for _, name := range []string{written, strings.ToLower(written), scheme} {
+			if open := openers[name]; open != nil && name != "" {
+				return open, name + ":" + rest, nil
+			}
+		}
 	}
 	const stores = "github.com/holdfast-go/holdfast/store"
-	if pkg := storePackages[scheme]; pkg != "" {
-		return nil, lockerr.Invalid("URL scheme %q is not registered; import _ %q", scheme, stores+"/"+pkg)
+	switch pkg := storeurl.Package(scheme); {
+	case scheme == "":
+		return nil, "", storeurl.CheckScheme(url)
+	case pkg != "":
+		return nil, "", lockerr.Invalid("URL scheme %q is not registered; import _ %q", scheme, stores+"/"+pkg)
+	case len(openers) == 0:
+		return nil, "", lockerr.Invalid("unknown URL scheme %q; import a package from %s", scheme, stores)
 	}
-	if len(openers) == 0 {
-		return nil, lockerr.Invalid("unknown URL scheme %q; import a package from %s", scheme, stores)
-	}
-	return nil, lockerr.Invalid("unknown URL scheme %q; use one of %s", scheme, strings.Join(slices.Sorted(maps.Keys(openers)), ", "))
-}
-
-func notAURL(s string) error {
-	return lockerr.Invalid("%q is not a store URL; use a form such as redis://HOST:PORT or sqlite:/DIRECTORY", storeurl.Redact(s))
+	return nil, "", lockerr.Invalid("unknown URL scheme %q; use one of %s", scheme, strings.Join(slices.Sorted(maps.Keys(openers)), ", "))
 }

@@ -23,29 +23,29 @@ func TestOpenErrors(t *testing.T) {
 		text []string
 	}{
 		{"", holdfast.ErrInvalid, []string{"redis://HOST:PORT"}},
-		{"nothing", holdfast.ErrInvalid, []string{`"nothing"`, "redis://HOST:PORT"}},
-		{"localhost:6379", holdfast.ErrInvalid, []string{`"localhost:6379" is not a store URL`, "redis://"}},
-		{":", holdfast.ErrInvalid, []string{`":" is not a store URL`, "redis://HOST:PORT"}},
-		{"memory:a?b=c", holdfast.ErrInvalid, []string{`"memory:a?b=c": a memory store URL takes only a name`}},
+		{"nothing", holdfast.ErrInvalid, []string{"not a store URL", "redis://HOST:PORT"}},
+		{"localhost:6379", holdfast.ErrInvalid, []string{"missing its scheme", "redis://"}},
+		{":", holdfast.ErrInvalid, []string{"not a store URL", "redis://HOST:PORT"}},
+		{"memory:a?b=c", holdfast.ErrInvalid, []string{"a memory store URL takes only a name"}},
 		{"carrier-pigeon://loft", holdfast.ErrInvalid, []string{"carrier-pigeon", "memory"}},
 		{"broken://user:secret@host/0", holdfast.ErrUnavailable, []string{"broken://user:xxxxx@host/0", "unreachable"}},
-		{"broken://:12?34secret@host", holdfast.ErrUnavailable, []string{"broken:…@host"}},
-		{"broken://user:a/secret@host/0", holdfast.ErrUnavailable, []string{"broken:…@host/0"}},
-		{"broken://user:a@secret@host/0", holdfast.ErrUnavailable, []string{"broken:…@host/0"}},
-		{"broken://user:#secret@host/0", holdfast.ErrUnavailable, []string{"broken:…@host/0"}},
+		{"broken://:12?34secret@host", holdfast.ErrUnavailable, []string{"broken:…"}},
+		{"broken://user:a/secret@host/0", holdfast.ErrUnavailable, []string{"broken:…"}},
+		{"broken://user:a@secret@host/0", holdfast.ErrUnavailable, []string{"broken:…"}},
+		{"broken://user:#secret@host/0", holdfast.ErrUnavailable, []string{"broken:…"}},
 		{"broken://user:secret@host:port with%zz spaces?password=secret", holdfast.ErrUnavailable, []string{"unreachable"}},
-		{"broken://:secret", holdfast.ErrUnavailable, []string{"broken://:…"}},
-		{"broken://user:secret/0", holdfast.ErrUnavailable, []string{"broken://user:…"}},
-		{"broken://:1234", holdfast.ErrUnavailable, []string{"broken://:…"}},
-		{"broken://user:123456", holdfast.ErrUnavailable, []string{"broken://user:…"}},
+		{"broken://:secret", holdfast.ErrUnavailable, []string{"broken:…"}},
+		{"broken://user:secret/0", holdfast.ErrUnavailable, []string{"broken:…"}},
+		{"broken://:1234", holdfast.ErrUnavailable, []string{"broken:…"}},
+		{"broken://user:123456", holdfast.ErrUnavailable, []string{"broken:…"}},
 		{"broken://a:1,b:2/0", holdfast.ErrUnavailable, []string{"broken://a:1,b:2/0"}},
 		{"user:secret@host", holdfast.ErrInvalid, nil},
 		{"broken://host/0?password=secret", holdfast.ErrUnavailable, []string{`"broken://host/0"`}},
-		{"broken://user:secret@host?auth=a#secret", holdfast.ErrUnavailable, []string{`"broken://user:xxxxx@host"`}},
-		{"broken://secret@host/0", holdfast.ErrUnavailable, []string{"broken:…@host/0"}},
-		{"broken://secret:@host/0", holdfast.ErrUnavailable, []string{"broken:…@host/0"}},
-		{"secret@host:6379", holdfast.ErrInvalid, []string{`"…@host:6379" is not a store URL`}},
-		{"secret@host", holdfast.ErrInvalid, []string{`"…@host" is not a store URL`}},
+		{"broken://user:secret@host?auth=a#secret", holdfast.ErrUnavailable, []string{`"broken:…"`}},
+		{"broken://secret@host/0", holdfast.ErrUnavailable, []string{"broken://xxxxx@host/0"}},
+		{"broken://secret:@host/0", holdfast.ErrUnavailable, []string{"broken://xxxxx@host/0"}},
+		{"secret@host:6379", holdfast.ErrInvalid, []string{"missing its scheme"}},
+		{"secret@host", holdfast.ErrInvalid, []string{"not a store URL"}},
 	} {
 		_, err := holdfast.Open(t.Context(), c.url, nil)
 		if !errors.Is(err, c.is) {
@@ -62,6 +62,27 @@ func TestOpenErrors(t *testing.T) {
 		}
 		if strings.Contains(err.Error(), "secret") {
 			t.Errorf("Open(%q) = %v, which exposes the password", c.url, err)
+		}
+	}
+}
+
+func init() {
+	for _, scheme := range []string{"My_Store", "echo", "valkey"} {
+		holdfast.Register(scheme, func(_ context.Context, url string, _ *holdfast.Options) (*holdfast.Client, error) {
+			return nil, errors.New("got <" + url + ">")
+		})
+	}
+}
+
+// Other modules' stores define their own syntax, and take precedence over an alias.
+func TestOpenThirdPartyStore(t *testing.T) {
+	for url, want := range map[string]string{
+		`My_Store:a="$B";#%`: `My_Store:a="$B";#%`,
+		" ECHO:Path\r\n":     "echo:Path",
+		"valkey://h":         "valkey://h",
+	} {
+		if _, err := holdfast.Open(t.Context(), url, &holdfast.Options{NoPing: true}); err == nil || !strings.HasSuffix(err.Error(), "got <"+want+">") {
+			t.Errorf("Open(%q) = %v, want the opener to get %q", url, err, want)
 		}
 	}
 }

@@ -19,7 +19,7 @@ func CheckName(name string) error {
 	case name == "":
 		return fmt.Errorf("name is empty; use 1 to %d bytes", MaxNameBytes)
 	case len(name) > MaxNameBytes:
-		return fmt.Errorf("name %q… has %d bytes: at most %d are allowed; shorten or hash it", truncate(name, 32), len(name), MaxNameBytes)
+		return fmt.Errorf("name %q… has %d bytes: at most %d are allowed; shorten it", truncate(name, 32), len(name), MaxNameBytes)
 	case !utf8.ValidString(name):
 		return fmt.Errorf("name %q is not UTF-8; encode it first, for example in hex", truncate(name, 64))
 	}
@@ -35,16 +35,16 @@ func checkBraces(name string) error {
 	open := strings.IndexByte(name, '{')
 	if open < 0 {
 		if strings.IndexByte(name, '}') >= 0 {
-			return fmt.Errorf("name %q has a \"}\" without a \"{\"; remove it or write {tag}", truncate(name, 64))
+			return fmt.Errorf("name %q has a \"}\" without a \"{\"; remove it", truncate(name, 64))
 		}
 		return nil
 	}
 	end := strings.IndexByte(name[open:], '}')
 	switch {
 	case end < 0:
-		return fmt.Errorf("name %q has a \"{\" without a later \"}\"; remove it or write {tag}", truncate(name, 64))
+		return fmt.Errorf("name %q has a \"{\" without a later \"}\"; remove it", truncate(name, 64))
 	case end == 1:
-		return fmt.Errorf("name %q has empty braces; put a tag between them or remove them", truncate(name, 64))
+		return fmt.Errorf("name %q has empty braces; remove them", truncate(name, 64))
 	}
 	return nil
 }

@@ -3,11 +3,11 @@ package memstore
 import (
 	"context"
 	"fmt"
-	"net/url"
 	"strings"
 	"sync"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/storeurl"
 )
 
 // Options configures a client. A nil *Options selects the defaults.
@@ -49,15 +49,14 @@ func init() { holdfast.Register("memory", Open) }
 
 // parseURL returns the server name in a memory: URL.
 func parseURL(rawURL string) (string, error) {
-	u, err := url.Parse(rawURL)
-	if err != nil || u.Scheme != "memory" {
-		return "", fmt.Errorf("%w: %q is not a memory store URL; use memory: or memory:NAME", holdfast.ErrInvalid, rawURL)
+	u, err := storeurl.ParseLocal(rawURL, "memory")
+	if err != nil {
+		return "", err
 	}
-	name, err := url.PathUnescape(u.Opaque)
-	if rest := strings.TrimPrefix(rawURL, u.Scheme+":"+u.Opaque); err != nil || rest != "" {
-		return "", fmt.Errorf("%w: %q: a memory store URL takes only a name, with no path, host or parameters; use memory: or memory:NAME", holdfast.ErrInvalid, rawURL)
+	if _, rest, _ := strings.Cut(rawURL, ":"); strings.HasPrefix(rest, "/") || strings.Contains(rest, "?") {
+		return "", fmt.Errorf("%w: a memory store URL takes only a name, with no path or parameters; use memory:NAME", holdfast.ErrInvalid)
 	}
-	return name, nil
+	return u.Path, nil
 }
 
 var namedServers = struct {

@@ -2,7 +2,6 @@ package redisstore
 
 import (
 	"errors"
-	"net/url"
 	"strings"
 	"testing"
 	"time"
@@ -56,22 +55,22 @@ func TestParameters(t *testing.T) {
 func TestBadURL(t *testing.T) {
 	clearEnv(t)
 	for url, want := range map[string]string{
-		"":                               "start with redis://",
-		"redis":                          "start with redis://",
-		"redis:host":                     "start with redis://",
+		"":                               "is empty",
+		"redis":                          "not a store URL",
+		"redis:host":                     "no // after its scheme",
 		"sqlite:/a":                      "start with redis://",
 		"redis+tls://host":               "start with redis://",
 		"redis+sentinels://host/m":       "start with redis://",
 		"rediss+unix:///a":               "start with redis://",
-		"REDIS://host":                   "start with redis://",
-		"redis://:s3cr3t#s3cr3t@host":    "escape it as %23, even in a password",
-		"redis://host/1#x":               "escape it as %23, even in a password",
-		"redis://:s3cr3t@s3cr3t@host":    "escape it as %40",
-		"redis://:s3cr3t/s3cr3t@host":    "escape it as %40",
-		"redis://:s3cr3t?s3cr3t@host":    "escape it as %40",
-		"redis://:1?layout=s3cr3t@host":  "escape it as %40",
-		"redis://:s3cr3t%zz@host":        "escape % as %25",
-		"redis://s3cr3t%:x@host":         "escape % as %25",
+		"REDIS://host":                   "",
+		"redis://:s3cr3t#s3cr3t@host":    "%23 for a #",
+		"redis://host/1#x":               "%23 for a #",
+		"redis://:s3cr3t@s3cr3t@host":    "%40 for @",
+		"redis://:s3cr3t/s3cr3t@host":    "%40 for @",
+		"redis://:s3cr3t?s3cr3t@host":    "%40 for @",
+		"redis://:1?layout=s3cr3t@host":  "%40 for @",
+		"redis://:s3cr3t%zz@host":        "%25 for a %",
+		"redis://s3cr3t%:x@host":         "%25 for a %",
 		"redis://":                       "has no host",
 		"redis:///1":                     "has no host",
 		"redis://?timeout=1s":            "has no host",
@@ -92,85 +91,85 @@ func TestBadURL(t *testing.T) {
 		"redis://[::1]x:1":               "use the form [::1]",
 		"redis://a,b":                    "specify one host",
 		"redis://a:1,b:2":                "specify one host",
-		"redis://s3cr3t!":                "specify one host",
-		"redis://ho st":                  "specify one host",
-		"redis://hö":                     "specify one host",
-		"redis://host/x":                 `database "x" is not a number`,
-		"redis://host/-1":                `database "-1" is not a number`,
-		"redis://host/+1":                `database "+1" is not a number`,
-		"redis://host/1/2":               `database "1/2" is not a number`,
-		"redis://host//":                 `database "/" is not a number`,
-		"redis://host/4294967296":        `database "4294967296" is not a number`,
-		"redis://host?db=1":              "use redis://HOST/NUMBER",
+		"redis://s3cr3t!":                "invalid character",
+		"redis://ho st":                  "contains a space",
+		"redis://hö":                     "invalid character",
+		"redis://host/x":                 "database is not a number",
+		"redis://host/-1":                "database is not a number",
+		"redis://host/+1":                "database is not a number",
+		"redis://host/1/2":               "database is not a number",
+		"redis://host//":                 "database is not a number",
+		"redis://host/4294967296":        "database is not a number",
+		"redis://host?db=1":              "",
 		"redis+sentinel://a,b":           "no valid master name",
 		"redis+sentinel://a,b/":          "no valid master name",
 		"redis+sentinel://a,b//1":        "no valid master name",
 		"redis+sentinel://a,b/s3cr3t!":   "no valid master name",
-		"redis+sentinel://a,b/m/x":       `database "x" is not a number`,
+		"redis+sentinel://a,b/m/x":       "database is not a number",
 		"redis+sentinel://a,b:x/m":       "a port that is not a number",
 		"redis+sentinel://a;b/m":         "separate hosts with commas",
 		"redis+sentinel://:s3cr3t,b/m":   "a port that is not a number",
-		"redis+sentinel://a/m?db=1":      "use redis+sentinel://HOST/MASTER/NUMBER",
+		"redis+sentinel://a/m?db=1":      "",
 		"redis+sentinel://a/m?tls_ca=/a": "use rediss+sentinel:// for TLS",
-		"redis+sentinel://a/m?sentinel_password=s3cr3t":   "sentinel_password_file, sentinel_user",
-		"redis+sentinel://a/m?sentinel_user=x":            "set HOLDFAST_SENTINEL_PASSWORD or the parameter sentinel_password_file",
-		"redis://host?sentinel_user=x":                    "use redis+sentinel://",
-		"redlock://a,b,c?max_ttl=1ms":                     `max_ttl "1ms" is not a duration of at least 1s`,
-		"redlock://a,b,c?quarantine=yes":                  `quarantine "yes" is neither on nor off`,
+		"redis+sentinel://a/m?sentinel_password=s3cr3t":   "use sentinel_password_file",
+		"redis+sentinel://a/m?sentinel_user=x":            "set HOLDFAST_SENTINEL_PASSWORD",
+		"redis://host?sentinel_user=x":                    "only to redis+sentinel://",
+		"redlock://a,b,c?max_ttl=1ms":                     "at least 1s",
+		"redlock://a,b,c?quarantine=yes":                  "quarantine is neither on nor off",
 		"redlock://a,b,c?tls_ca=/a":                       "use redlocks:// for TLS",
-		"redis://host?max_ttl=1m":                         "use redlock://",
-		"redis+cluster://a,b/1":                           "a Redis Cluster has no databases",
-		"redis+cluster://a,b?db=1":                        "a Redis Cluster has no databases",
+		"redis://host?max_ttl=1m":                         "only to redlock://",
+		"redis+cluster://a,b/1":                           "does not support databases",
+		"redis+cluster://a,b?db=1":                        "does not support databases",
 		"redis+cluster://a?tls_ca=/a":                     "use rediss+cluster:// for TLS",
-		"redis+unix:///a?db=x":                            `database "x" is not a number`,
+		"redis+unix:///a?db=x":                            "database is not a number",
 		"redis+unix://host/a":                             "absolute path after redis+unix://",
 		"redis+unix://a.sock":                             "absolute path after redis+unix://",
 		"redis+unix://":                                   "redis+unix:///path/to/socket",
 		"redis+unix:///":                                  "redis+unix:///path/to/socket",
 		"redis+unix:///a%00":                              "redis+unix:///path/to/socket",
-		"redis+unix:///a%zz":                              "redis+unix:///path/to/socket",
-		"redis://host?password=s3cr3t":                    `parameter "password" is unknown; use one of layout, password_file, peers, prefix, replicas, replicas_timeout, timeout, token_ttl, tokens`,
-		"rediss://host?x=s3cr3t":                          "tls_ca, tls_cert, tls_insecure, tls_key, tls_server_name",
-		"redis+unix:///a?x=s3cr3t":                        "use one of db, layout",
-		"redis://host?Layout=hash":                        `parameter "Layout" is unknown`,
+		"redis+unix:///a%zz":                              "%25 for a %",
+		"redis://host?password=s3cr3t":                    "",
+		"rediss://host?x=s3cr3t":                          "parameter x is unknown",
+		"redis+unix:///a?x=s3cr3t":                        "parameter x is unknown",
+		"redis://host?Layout=hash":                        "did you mean layout?",
 		"redis://host?":                                   "",
 		"redis://host?layout":                             "parameter layout is empty",
 		"redis://host?prefix=":                            "parameter prefix is empty",
 		"redis://host?layout=hash;x=y":                    "%3B for a semicolon",
-		"redis://host?prefix=%zz":                         "%25 for a percent sign",
-		"redis://host?prefix=a&prefix=b":                  "parameter prefix is given 2 times",
-		"redis://host?layout=list":                        `layout "list" is unknown; use hash or string`,
-		"redis://host?tokens=java":                        `tokens "java" is unknown; use own or redisson`,
-		"redis://host?peers=some":                         `peers "some" is unknown`,
+		"redis://host?prefix=%zz":                         "%25 for a %",
+		"redis://host?prefix=a&prefix=b":                  "parameter prefix is repeated",
+		"redis://host?layout=list":                        "layout has an unknown value; use hash or string",
+		"redis://host?tokens=java":                        "tokens has an unknown value; use own or redisson",
+		"redis://host?peers=some":                         "peers has an unknown value",
 		"redis://host?prefix=a%7B":                        "prefix",
 		"redis://host?prefix=a%0A":                        "prefix",
-		"redis://host?token_ttl=1":                        `token_ttl "1" is not a valid duration`,
-		"redis://host?token_ttl=-1":                       `token_ttl "-1" is not a valid duration`,
-		"redis://host?token_ttl=-1ns":                     `token_ttl "-1ns" is not a valid duration`,
+		"redis://host?token_ttl=1":                        "missing unit",
+		"redis://host?token_ttl=-1":                       "token_ttl is negative",
+		"redis://host?token_ttl=-1ns":                     "token_ttl is negative",
 		"redis://host?token_ttl=1s":                       "at least 1m",
-		"redis://host?replicas=-1":                        `replicas "-1" is not a number`,
-		"redis://host?replicas=all":                       `replicas "all" is not a number`,
-		"redis://host?replicas=1&replicas_timeout=1":      `replicas_timeout "1" is not a positive duration`,
+		"redis://host?replicas=-1":                        "replicas is not a number",
+		"redis://host?replicas=all":                       "replicas is not a number",
+		"redis://host?replicas=1&replicas_timeout=1":      "missing unit",
 		"redis://host?replicas=1&replicas_timeout=1us":    "at least 1ms",
 		"redis://host?replicas_timeout=1s":                "no effect without replicas",
-		"redis://host?timeout=0":                          `timeout "0" is not a positive duration`,
-		"redis://host?timeout=-1s":                        `timeout "-1s" is not a positive duration`,
-		"redis://host?timeout=3":                          `timeout "3" is not a positive duration`,
+		"redis://host?timeout=0":                          "timeout is not positive",
+		"redis://host?timeout=-1s":                        "timeout is not positive",
+		"redis://host?timeout=3":                          "missing unit",
 		"redis://host?tls_ca=/a":                          "use rediss:// for TLS",
-		"redis+unix:///a?tls_insecure=1":                  "use rediss:// for TLS",
-		"rediss://host?tls_insecure=yes":                  `tls_insecure "yes" is neither true nor false`,
+		"redis+unix:///a?tls_insecure=1":                  "no effect on a socket",
+		"rediss://host?tls_insecure=yes":                  "must be true or false",
 		"rediss://host?tls_cert=/a":                       "tls_cert and tls_key must be set together",
 		"rediss://host?tls_key=/a":                        "tls_cert and tls_key must be set together",
-		"rediss://host?tls_ca=/none":                      "tls_ca: open /none",
-		"redis://s3cr3t@host":                             "a user is set without a password; set HOLDFAST_REDIS_PASSWORD",
-		"redis://s3cr3t:@host":                            "a user is set without a password; set HOLDFAST_REDIS_PASSWORD",
-		"redis://h?password_file=/none":                   "password_file: open /none",
+		"rediss://host?tls_ca=/none":                      "tls_ca: no such file",
+		"redis://s3cr3t@host":                             "a user is set without a password, and HOLDFAST_REDIS_PASSWORD is empty",
+		"redis://s3cr3t:@host":                            "a user is set without a password, and HOLDFAST_REDIS_PASSWORD is empty",
+		"redis://h?password_file=/none":                   "password_file: no such file",
 		"redis://:s3cr3t@h?password_file=/none":           "both a password and password_file",
 		"rediss://host?tls_insecure=true&tls_ca=/a":       "accepts any certificate",
 		"rediss://h?tls_insecure=true&tls_server_name=a":  "accepts any certificate",
 		"redis://host?layout=string&tokens=redisson":      "tokens=redisson requires layout=hash",
-		"rediss://host?tls_cert=/none&tls_key=/none":      `tls_cert "/none" with tls_key "/none": open /none`,
-		"redis://ann:s3cr3t@host?timeout=1s&unknown=what": `parameter "unknown" is unknown`,
+		"rediss://host?tls_cert=/none&tls_key=/none":      "tls_cert: no such file",
+		"redis://ann:s3cr3t@host?timeout=1s&unknown=what": "parameter unknown is unknown",
 	} {
 		_, _, err := parseURL(url)
 		switch {
@@ -184,36 +183,4 @@ func TestBadURL(t *testing.T) {
 			t.Errorf("%s: the error leaks a secret: %v", url, err)
 		}
 	}
-}
-
-// FuzzParse checks that no error contains the password.
-func FuzzParse(f *testing.F) {
-	clearEnv(f)
-	for _, password := range []string{"", "#", "?", "@", "/", "%", "%zz", ":", "[", "a b", "&x=", "é\xff\x00"} {
-		for _, u := range []string{"redis:// @host", "rediss://ann: @[::1]:1/2", "redis+unix://: @/s?db=1", "redis+sentinel://: @a,b:1/m/2", "redis+cluster://: @a,b", "redlock://: @a,b,c/1", "x: @", " "} {
-			before, after, _ := strings.Cut(u, " ")
-			f.Add(before, password, after)
-		}
-	}
-	const secret = "s3cr3t"
-	f.Fuzz(func(t *testing.T, before, password, after string) {
-		if strings.Contains(before+after, secret) || strings.Contains(after, "_file=") || strings.Contains(after, "tls_") {
-			t.Skip("not applicable: the secret is outside the password, or the URL names a file")
-		}
-		if i := strings.Index(before, "://"); i >= 0 && strings.ContainsAny(before[i+3:], "/?") {
-			t.Skip("not applicable: the password is in the path or the parameters")
-		}
-		if !strings.Contains(after, "@") {
-			after = "@" + after
-		}
-		for _, p := range []string{secret + password + secret, url.QueryEscape(secret + password + secret)} {
-			config, _, err := parseURL(before + p + after)
-			if err != nil && (strings.Contains(err.Error(), secret) || !errors.Is(err, holdfast.ErrInvalid)) {
-				t.Errorf("parseURL(%q) = %v, want ErrInvalid without the password", before+p+after, err)
-			}
-			if err == nil && config.Redis.Addr == "" {
-				t.Errorf("parseURL(%q) has no address", before+p+after)
-			}
-		}
-	})
 }

@@ -50,21 +50,21 @@ func TestURL(t *testing.T) {
 func TestBadURL(t *testing.T) {
 	for url, wantText := range map[string]string{
 		"redis:":                        "must start with sqlite:",
-		"sqlite":                        "must start with sqlite:",
+		"sqlite":                        "not a store URL",
 		"sqlite:/a#b":                   "write %23 for a #",
 		"sqlite:~/locks":                `~ is not expanded`,
-		"sqlite:/a?b=c":                 `unknown parameter "b"; the only parameter is system`,
-		"sqlite:?system":                "set it once, to true or false",
-		"sqlite:?system=yes":            "set it once, to true or false",
-		"sqlite:?system=true&system=no": "set it once, to true or false",
+		"sqlite:/a?b=c":                 "parameter b is unknown",
+		"sqlite:?system":                "true or false",
+		"sqlite:?system=yes":            "true or false",
+		"sqlite:?system=true&system=no": "set it once",
 		"sqlite:?system=true;a=b":       "semicolon",
-		"sqlite://host/a":               "write sqlite:/host/a",
+		"sqlite://host/a":               "a single /",
 		"sqlite:/a%zz":                  "write %25 for a %",
 		"sqlite:/a%00":                  "zero byte",
 	} {
 		_, err := Open(t.Context(), url, nil)
-		if !errors.Is(err, holdfast.ErrInvalid) || !strings.Contains(err.Error(), wantText) || !strings.Contains(err.Error(), url) {
-			t.Errorf("Open(%q) = %v; want ErrInvalid, the URL, and %q", url, err, wantText)
+		if !errors.Is(err, holdfast.ErrInvalid) || !strings.Contains(err.Error(), wantText) {
+			t.Errorf("Open(%q) = %v; want ErrInvalid and %q", url, err, wantText)
 		}
 		if _, err := Describe(url); err == nil {
 			t.Errorf("Describe(%q) succeeded, want an error", url)

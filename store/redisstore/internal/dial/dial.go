@@ -3,9 +3,11 @@ package dial
 
 import (
 	"cmp"
+	"context"
 	"time"
 
 	"github.com/redis/go-redis/v9"
+	"github.com/redis/go-redis/v9/maintnotifications"
 )
 
 // DefaultTimeout is the default of holdfast.Options.Timeout.
@@ -26,9 +28,9 @@ func NewClient(o *redis.Options, timeout time.Duration) *redis.Client {
 
 // Sentinels identifies a master by its sentinels.
 type Sentinels struct {
-	Master         string // the master's name
-	Addrs          []string
-	User, Password string // for the sentinels, not the master
+	Master    string // the master's name
+	Addrs     []string
+	OnConnect func(context.Context, *redis.Conn) error // authenticates to a sentinel
 }
 
 // NewFailoverClient returns a client that asks the sentinels for the master on every
@@ -37,8 +39,10 @@ func NewFailoverClient(s Sentinels, o *redis.Options, timeout time.Duration) *re
 	ApplyDefaults(o, timeout)
 	c := redis.NewFailoverClient(&redis.FailoverOptions{
 		MasterName: s.Master, SentinelAddrs: s.Addrs,
-		SentinelUsername: s.User, SentinelPassword: s.Password,
-		Username: o.Username, Password: o.Password, DB: o.DB, TLSConfig: o.TLSConfig, Dialer: o.Dialer,
+		OnConnect: s.OnConnect,
+		Username:  o.Username, Password: o.Password, DB: o.DB, TLSConfig: o.TLSConfig, Dialer: o.Dialer,
+		CredentialsProvider: o.CredentialsProvider,
+		ConnMaxIdleTime:     o.ConnMaxIdleTime, ConnMaxLifetime: o.ConnMaxLifetime, ConnMaxLifetimeJitter: o.ConnMaxLifetimeJitter,
 		MaxRetries: o.MaxRetries, DialerRetries: o.DialerRetries, ContextTimeoutEnabled: o.ContextTimeoutEnabled,
 		Protocol: o.Protocol, PipelinePoolSize: o.PipelinePoolSize, DisableIdentity: o.DisableIdentity,
 		DialTimeout: o.DialTimeout, PoolTimeout: o.PoolTimeout, WriteTimeout: o.WriteTimeout,
@@ -47,6 +51,7 @@ func NewFailoverClient(s Sentinels, o *redis.Options, timeout time.Duration) *re
 		ReadTimeout: o.DialTimeout / 4,
 	})
 	c.Options().ReadTimeout = o.ReadTimeout // for the master; safe because c is not in use yet
+	c.Options().OnConnect = o.OnConnect
 	c.AddHook(helloHook{o.TLSConfig != nil})
 	return c
 }
@@ -55,11 +60,14 @@ func NewFailoverClient(s Sentinels, o *redis.Options, timeout time.Duration) *re
 func NewClusterClient(addrs []string, o *redis.Options, timeout time.Duration) *redis.ClusterClient {
 	ApplyDefaults(o, timeout)
 	c := redis.NewClusterClient(&redis.ClusterOptions{
-		Addrs:    addrs,
+		Addrs: addrs, OnConnect: o.OnConnect,
 		Username: o.Username, Password: o.Password, TLSConfig: o.TLSConfig, Dialer: o.Dialer,
+		CredentialsProvider: o.CredentialsProvider,
+		ConnMaxIdleTime:     o.ConnMaxIdleTime, ConnMaxLifetime: o.ConnMaxLifetime, ConnMaxLifetimeJitter: o.ConnMaxLifetimeJitter,
 		MaxRetries: o.MaxRetries, DialerRetries: o.DialerRetries, ContextTimeoutEnabled: o.ContextTimeoutEnabled,
 		Protocol: o.Protocol, PipelinePoolSize: o.PipelinePoolSize, DisableIdentity: o.DisableIdentity,
 		DialTimeout: o.DialTimeout, PoolTimeout: o.PoolTimeout, ReadTimeout: o.ReadTimeout, WriteTimeout: o.WriteTimeout,
+		MaintNotificationsConfig:   o.MaintNotificationsConfig,
 		ClusterStateReloadInterval: clusterReloadInterval,
 		DisableRoutingPolicies:     true, // they would fetch the list of all commands
 	})
@@ -76,6 +84,10 @@ func ApplyDefaults(o *redis.Options, timeout time.Duration) {
 	o.Protocol = 2                 // RESP3 checks for pushes on every reply and lets servers extend timeouts
 	o.PipelinePoolSize = -1        // the default keeps separate connections for pipelines
 	o.DisableIdentity = true       // strict ACLs and servers before 7.2 reject CLIENT SETINFO
+
+	// These notifications need RESP3. Unless they are disabled, creating a client blocks
+	// on a DNS query that no context limits.
+	o.MaintNotificationsConfig = &maintnotifications.Config{Mode: maintnotifications.ModeDisabled}
 
 	// The steps before sending get half of the timeout. They then fail before the
 	// context ends, so the caller learns that nothing was sent.

@@ -1,5 +1,5 @@
-// Package redisurl parses the URLs of the Redis store. Package redisstore documents
-// their syntax. No error from this package contains a password.
+// Package redisurl turns the URLs of the Redis store into clients. Their syntax is in
+// docs/stores/urls.md. No error from this package contains a password.
 package redisurl
 
 import (
@@ -19,8 +19,8 @@ type Config struct {
 	Master string         // the master's name in a sentinel URL
 	Params Params
 
-	scheme   scheme
-	sentinel credentials
+	scheme           scheme
+	server, sentinel login
 }
 
 // Params holds the parameters that correspond to fields of redisstore.Options,
@@ -43,19 +43,25 @@ func (c Config) IsQuorum() bool { return c.scheme.topology == topologyQuorum }
 func (c Config) NewClient(timeout time.Duration) redis.UniversalClient {
 	switch c.scheme.topology {
 	case topologySentinel:
-		sentinels := dial.Sentinels{Master: c.Master, Addrs: c.Addrs, User: c.sentinel.user, Password: c.sentinel.password}
-		return dial.NewFailoverClient(sentinels, c.Redis, timeout)
+		sentinels := dial.Sentinels{Master: c.Master, Addrs: c.Addrs, OnConnect: c.sentinel.onConnect}
+		rdb := dial.NewFailoverClient(sentinels, c.Redis, timeout)
+		c.server.install(rdb)
+		return rdb
 	case topologyCluster:
-		return dial.NewClusterClient(c.Addrs, c.Redis, timeout)
+		rdb := dial.NewClusterClient(c.Addrs, c.Redis, timeout)
+		rdb.OnNewNode(c.server.install)
+		return rdb
 	}
-	return dial.NewClient(c.Redis, timeout)
+	return c.NewNodeClient(c.Redis.Addr, timeout)
 }
 
-// NewNodeClient returns a client for one server of a quorum.
+// NewNodeClient returns a client for one server, such as a node of a quorum.
 func (c Config) NewNodeClient(addr string, timeout time.Duration) *redis.Client {
 	o := *c.Redis
 	o.Addr = addr
-	return dial.NewClient(&o, timeout)
+	rdb := dial.NewClient(&o, timeout)
+	c.server.install(rdb)
+	return rdb
 }
 
 // SentinelOptions returns the connection options for each sentinel in the URL.
@@ -66,7 +72,7 @@ func (c Config) SentinelOptions() (options []*redis.Options) {
 	for _, addr := range c.Addrs {
 		o := &redis.Options{
 			Addr: addr, TLSConfig: c.Redis.TLSConfig, Dialer: c.Redis.Dialer,
-			Username: c.sentinel.user, Password: c.sentinel.password,
+			Username: c.sentinel.user, OnConnect: c.sentinel.onConnect,
 		}
 		dial.ApplyDefaults(o, c.Params.Timeout)
 		options = append(options, o)

@@ -1,9 +1,8 @@
 package redisurl
 
 import (
-	"os"
-	"strings"
-
+	"github.com/holdfast-go/holdfast/internal/storeurl"
+	"github.com/holdfast-go/holdfast/internal/urlfile"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
 )
 
@@ -16,44 +15,45 @@ const (
 	sentinelPasswordEnv = "HOLDFAST_SENTINEL_PASSWORD"
 )
 
-type credentials struct{ user, password string }
+// credentialParams holds what a URL says about the login to its servers or its sentinels.
+type credentialParams struct {
+	user, password string
+	file           storeurl.Param
+}
 
 // resolveCredentials completes the credentials of the servers and the sentinels.
-func (p *parser) resolveCredentials(getenv func(string) string) error {
-	server, err := credentials{p.Redis.Username, p.Redis.Password}.resolve(p.passwordFile, "password_file", userEnv, passwordEnv, getenv)
-	if err != nil {
+func (p *parser) resolveCredentials() (err error) {
+	if p.server, err = p.resolve(p.serverParams, userEnv, passwordEnv); err != nil {
 		return err
 	}
-	p.Redis.Username, p.Redis.Password = server.user, server.password
+	p.Redis.Username, p.Redis.CredentialsProvider = p.server.user, p.server.current
 	if p.scheme.topology == topologySentinel {
-		p.sentinel, err = p.sentinel.resolve(p.sentinelPasswordFile, "sentinel_password_file", sentinelUserEnv, sentinelPasswordEnv, getenv)
+		p.sentinel, err = p.resolve(p.sentinelParams, sentinelUserEnv, sentinelPasswordEnv)
 	}
 	return err
 }
 
-// resolve fills in c from a password file or the environment. parameter is the name of
-// the URL parameter that specified file.
-func (c credentials) resolve(file, parameter, userEnv, passwordEnv string, getenv func(string) string) (credentials, error) {
-	if file != "" {
+// resolve completes c from its password file or the environment.
+func (p *parser) resolve(c credentialParams, userEnv, passwordEnv string) (l login, err error) {
+	l = login{c.user, urlfile.ExactPassword(c.password)}
+	if c.file.Value != "" {
 		if c.password != "" {
-			return c, rediserr.Invalid("the URL has both a password and %s %q; remove one of them", parameter, file)
+			return l, rediserr.Invalid("the URL has both a password and %s; remove the password", c.file.Name)
 		}
-		b, err := os.ReadFile(file)
-		if err != nil {
-			return c, rediserr.Invalid("%s: %w; specify a readable file", parameter, err)
-		}
-		if c.password = strings.TrimRight(string(b), "\r\n"); c.password == "" {
-			return c, rediserr.Invalid("%s %q is empty; put the password in it", parameter, file)
-		}
+		l.password, err = urlfile.OpenPassword(c.file)
+		return l, err
 	}
-	if c.user == "" && c.password == "" {
-		c.user = getenv(userEnv)
+	if l.password != nil {
+		return l, nil
 	}
-	if c.password == "" {
-		c.password = getenv(passwordEnv)
+	if l.user == "" {
+		l.user = urlfile.Unquote(storeurl.Clean(p.getenv(userEnv)))
 	}
-	if c.user != "" && c.password == "" {
-		return c, rediserr.Invalid("a user is set without a password; set %s or the parameter %s (a password without a user is written redis://:PASSWORD@HOST)", passwordEnv, parameter)
+	switch l.password = urlfile.EnvPassword(p.getenv(passwordEnv)); {
+	case l.password != nil || l.user == "":
+		return l, nil
+	case l.user == p.url.User:
+		return l, rediserr.Invalid("a user is set without a password, and %s is empty; write USER:PASSWORD@HOST, where USER may be empty", passwordEnv)
 	}
-	return c, nil
+	return l, rediserr.Invalid("a user is set without a password; set %s", passwordEnv)
 }

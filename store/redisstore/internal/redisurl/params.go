@@ -2,184 +2,175 @@ package redisurl
 
 import (
 	"maps"
-	"net/url"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/holdfast-go/holdfast/internal/storeurl"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
 )
 
-// parameters maps each query parameter to its parser. The value is never empty.
-var parameters = map[string]func(p *parser, value string) error{
-	"layout":           func(p *parser, v string) error { p.Params.Layout = v; return nil },
-	"prefix":           func(p *parser, v string) error { p.Params.Prefix = v; return nil },
-	"tokens":           func(p *parser, v string) error { p.Params.Tokens = v; return nil },
-	"peers":            func(p *parser, v string) error { p.Params.Peers = v; return nil },
-	"publish":          func(p *parser, v string) error { p.Params.Publish = v; return nil },
-	"token_ttl":        (*parser).parseTokenTTL,
-	"timeout":          (*parser).parseTimeout,
-	"replicas":         (*parser).parseReplicas,
-	"replicas_timeout": (*parser).parseReplicasTimeout,
-	"db":               (*parser).parseDB,
-	"password_file":    func(p *parser, v string) error { p.passwordFile = v; return nil },
+// A setter checks a parameter and stores its value.
+type setter func(storeurl.Param) error
 
-	"max_ttl":    (*parser).parseMaxTTL,
-	"quarantine": (*parser).parseQuarantine,
+// ownParams returns the setters of Holdfast's own parameters.
+func (p *parser) ownParams() map[string]setter {
+	return map[string]setter{
+		"layout":           literal(&p.Params.Layout),
+		"prefix":           literal(&p.Params.Prefix),
+		"tokens":           literal(&p.Params.Tokens),
+		"peers":            literal(&p.Params.Peers),
+		"publish":          literal(&p.Params.Publish),
+		"token_ttl":        p.setTokenTTL,
+		"timeout":          positive(&p.Params.Timeout),
+		"replicas":         p.setReplicas,
+		"replicas_timeout": positive(&p.Params.ReplicasTimeout),
+		"db":               func(v storeurl.Param) error { return p.setDB(v.Value) },
+		"password_file":    keep(&p.serverParams.file),
 
-	"sentinel_user":          func(p *parser, v string) error { p.sentinel.user = v; return nil },
-	"sentinel_password_file": func(p *parser, v string) error { p.sentinelPasswordFile = v; return nil },
+		"max_ttl":    p.setMaxTTL,
+		"quarantine": p.setQuarantine,
 
-	"tls_ca":          func(p *parser, v string) error { p.tls.ca = v; return nil },
-	"tls_cert":        func(p *parser, v string) error { p.tls.cert = v; return nil },
-	"tls_key":         func(p *parser, v string) error { p.tls.key = v; return nil },
-	"tls_server_name": func(p *parser, v string) error { p.tls.serverName = v; return nil },
-	"tls_insecure":    (*parser).parseInsecure,
+		"sentinel_user":          credential(&p.sentinelParams.user),
+		"sentinel_password_file": keep(&p.sentinelParams.file),
+
+		"tls_ca":          keep(&p.tls.CA),
+		"tls_cert":        keep(&p.tls.Cert),
+		"tls_key":         keep(&p.tls.Key),
+		"tls_server_name": keep(&p.tls.ServerName),
+		"tls_insecure":    keep(&p.tls.Insecure),
+	}
 }
 
-// parseQuery parses the parameters. It never quotes the value of an unknown parameter,
-// which could be a password.
-func (p *parser) parseQuery(query string) error {
-	values, err := url.ParseQuery(query)
-	if err != nil {
-		return rediserr.Invalid("%s URL has a malformed query; use NAME=VALUE&NAME=VALUE, with %%25 for a percent sign and %%3B for a semicolon", p.scheme.name)
+func (p *parser) parseParams() error {
+	if err := p.url.CheckRepeats("addr"); err != nil {
+		return err
 	}
-	for _, name := range slices.Sorted(maps.Keys(values)) {
-		set := parameters[name]
-		vs := values[name]
-		switch {
+	setters := p.ownParams()
+	maps.Copy(setters, p.goRedisParams())
+	optional := p.goRedisOptional()
+	maps.Copy(setters, optional)
+	for _, v := range p.url.Params {
+		var err error
+		switch set := setters[v.Name]; {
 		case set == nil:
-			return rediserr.Invalid("parameter %q is unknown; use one of %s", name, p.acceptedParams())
-		case !p.scheme.accepts(name):
-			return p.scheme.unsupportedParam(name)
-		case len(vs) > 1:
-			return rediserr.Invalid("parameter %s is given %d times; set it once", name, len(vs))
-		case vs[0] == "":
-			return rediserr.Invalid("parameter %s is empty; set a value or remove it", name)
+			err = p.scheme.checkForeign(v, slices.Sorted(maps.Keys(setters)))
+		case v.Value != "":
+			if err = p.scheme.checkApplies(v.Name); err == nil {
+				err = set(v)
+			}
+		case optional[v.Name] == nil:
+			err = rediserr.Invalid("parameter %s is empty; is a variable unset?", v.Name)
 		}
-		if err := set(p, vs[0]); err != nil {
+		if err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// accepts reports whether a parameter applies to the scheme.
-func (s scheme) accepts(name string) bool {
+// checkApplies returns an error if a known parameter does not apply to the scheme.
+func (s scheme) checkApplies(name string) error {
+	applies, to := true, ""
 	switch {
-	case name == "db":
-		return s.topology == topologySocket
-	case strings.HasPrefix(name, "tls_"):
-		return s.tls
-	case strings.HasPrefix(name, "sentinel_"):
-		return s.topology == topologySentinel
+	case strings.HasPrefix(name, "tls_"), name == "skip_verify":
+		return s.requireTLS(name)
+	case strings.HasPrefix(name, "sentinel_"), name == "master_name":
+		applies, to = s.topology == topologySentinel, "redis+sentinel://"
 	case name == "publish":
-		return s.topology == topologyCluster
+		applies, to = s.topology == topologyCluster, "redis+cluster://"
+	case name == "addr":
+		applies, to = s.topology == topologyCluster || s.topology == topologySentinel, "clusters and sentinels"
 	case name == "max_ttl", name == "quarantine":
-		return s.topology == topologyQuorum
+		applies, to = s.topology == topologyQuorum, "redlock://"
 	}
-	return true
+	if !applies {
+		return rediserr.Invalid("parameter %s applies only to %s; remove it", name, to)
+	}
+	return nil
 }
 
-// unsupportedParam returns the error for a parameter that does not apply to the scheme.
-func (s scheme) unsupportedParam(name string) error {
+func (s scheme) requireTLS(name string) error {
 	switch {
-	case name == "db" && s.topology == topologyCluster:
-		return rediserr.Invalid("parameter db has no effect on a %s URL because a Redis Cluster has no databases; remove it", s.name)
-	case name == "db" && s.topology == topologySentinel:
-		return rediserr.Invalid("parameter db applies only to sockets; use %s://HOST/MASTER/NUMBER", s.name)
-	case name == "db":
-		return rediserr.Invalid("parameter db applies only to sockets; use %s://HOST/NUMBER", s.name)
-	case strings.HasPrefix(name, "tls_") && s.topology == topologySocket:
-		return rediserr.Invalid("parameter %s has no effect on a socket; remove it, or use rediss:// for TLS", name)
-	case strings.HasPrefix(name, "tls_"):
-		return rediserr.Invalid("parameter %s has no effect on a %s URL; use %s:// for TLS", name, s.name, s.withTLS())
+	case s.tls:
+		return nil
+	case s.topology == topologySocket:
+		return rediserr.Invalid("parameter %s has no effect on a socket; remove it", name)
 	}
-	required := "redis+sentinel"
-	switch name {
-	case "publish":
-		required = "redis+cluster"
-	case "max_ttl", "quarantine":
-		required = "redlock"
-	}
-	return rediserr.Invalid("parameter %s has no effect on a %s URL; remove it or use %s://", name, s.name, required)
+	return rediserr.Invalid("parameter %s does not turn on TLS; use %s:// for TLS", name, schemeFor(s.topology, true).name)
 }
 
-// withTLS returns the name of the scheme's TLS variant.
-func (s scheme) withTLS() string {
-	if s.topology == topologyQuorum {
-		return "redlocks"
+func literal(s *string) setter {
+	return func(v storeurl.Param) (err error) {
+		*s, err = v.Literal()
+		return err
 	}
-	return strings.Replace(s.name, "redis", "rediss", 1)
 }
 
-// acceptedParams lists the parameters that apply to the URL's scheme.
-func (p *parser) acceptedParams() string {
-	names := slices.DeleteFunc(slices.Sorted(maps.Keys(parameters)), func(name string) bool { return !p.scheme.accepts(name) })
-	return strings.Join(names, ", ")
+// keep stores a parameter for package urlfile.
+func keep(param *storeurl.Param) setter {
+	return func(v storeurl.Param) error {
+		if param.Name != "" {
+			return rediserr.Invalid("parameters %s and %s mean the same; remove %s", param.Name, v.Name, v.Name)
+		}
+		*param = v
+		return nil
+	}
 }
 
-func (p *parser) parseTokenTTL(s string) error {
-	d, err := time.ParseDuration(s)
+// credential sets a user or password that the URL could also give before its hosts.
+func credential(s *string) setter {
+	return func(v storeurl.Param) error {
+		if *s != "" && *s != v.Value {
+			return rediserr.Invalid("parameter %s contradicts the credentials before the host; give them once", v.Name)
+		}
+		*s = v.Value
+		return nil
+	}
+}
+
+func positive(d *time.Duration) setter {
+	return func(v storeurl.Param) (err error) {
+		if *d, err = v.Duration(); err == nil && *d <= 0 {
+			return rediserr.Invalid("parameter %s is not positive; use a duration such as 1s", v.Name)
+		}
+		return err
+	}
+}
+
+func (p *parser) setTokenTTL(v storeurl.Param) error {
+	d, err := v.Duration()
 	switch {
-	case err != nil || d < 0:
-		return rediserr.Invalid("token_ttl %q is not a valid duration; use a value such as 24h, or 0 to keep token counters forever", s)
+	case d < 0, v.Value == "-1":
+		return rediserr.Invalid("parameter token_ttl is negative; use 0 to keep token counters forever")
 	case d == 0:
 		d = -1
 	}
 	p.Params.TokenTTL = d
-	return nil
+	return err
 }
 
-func (p *parser) parseMaxTTL(s string) error {
-	d, err := time.ParseDuration(s)
-	if err != nil || d < time.Second {
-		return rediserr.Invalid("max_ttl %q is not a duration of at least 1s; use a value such as 5m", s)
+func (p *parser) setMaxTTL(v storeurl.Param) (err error) {
+	if p.Params.MaxTTL, err = v.Duration(); err == nil && p.Params.MaxTTL < time.Second {
+		return rediserr.Invalid("parameter max_ttl is too short; use at least 1s")
 	}
-	p.Params.MaxTTL = d
-	return nil
+	return err
 }
 
-func (p *parser) parseQuarantine(s string) error {
-	if s != "on" && s != "off" {
-		return rediserr.Invalid("quarantine %q is neither on nor off; use on unless no server can have lost a lock", s)
+func (p *parser) setQuarantine(v storeurl.Param) error {
+	if v.Value != "on" && v.Value != "off" {
+		return rediserr.Invalid("parameter quarantine is neither on nor off; use on unless no server can have lost a lock")
 	}
-	p.Params.NoQuarantine = s == "off"
+	p.Params.NoQuarantine = v.Value == "off"
 	return nil
 }
 
-func (p *parser) parseTimeout(s string) error {
-	d, err := time.ParseDuration(s)
-	if err != nil || d <= 0 {
-		return rediserr.Invalid("timeout %q is not a positive duration; use a value such as 3s", s)
-	}
-	p.Params.Timeout = d
-	return nil
-}
-
-func (p *parser) parseReplicas(s string) error {
-	n, err := strconv.ParseUint(s, 10, 8)
+func (p *parser) setReplicas(v storeurl.Param) error {
+	n, err := strconv.ParseUint(storeurl.Clean(v.Value), 10, 8)
 	if err != nil {
-		return rediserr.Invalid("replicas %q is not a number from 0 to 255", s)
+		return rediserr.Invalid("parameter replicas is not a number from 0 to 255")
 	}
 	p.Params.Replicas = int(n)
-	return nil
-}
-
-func (p *parser) parseReplicasTimeout(s string) error {
-	d, err := time.ParseDuration(s)
-	if err != nil || d <= 0 {
-		return rediserr.Invalid("replicas_timeout %q is not a positive duration; use a value such as 500ms", s)
-	}
-	p.Params.ReplicasTimeout = d
-	return nil
-}
-
-func (p *parser) parseInsecure(s string) error {
-	var err error
-	if p.tls.insecure, err = strconv.ParseBool(s); err != nil {
-		return rediserr.Invalid("tls_insecure %q is neither true nor false", s)
-	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -24,6 +25,11 @@ func tempFile(t testing.TB, content string) string {
 		t.Fatal(err)
 	}
 	return path
+}
+
+func password(c Config) string {
+	_, password := c.Redis.CredentialsProvider()
+	return password
 }
 
 func TestAddress(t *testing.T) {
@@ -61,7 +67,7 @@ func TestAddress(t *testing.T) {
 			continue
 		}
 		o := config.Redis
-		if got := (address{o.Network, o.Addr, o.DB, o.Username, o.Password, config.String()}); got != want {
+		if got := (address{o.Network, o.Addr, o.DB, o.Username, password(config), config.String()}); got != want {
 			t.Errorf("Parse(%q) = %+v, want %+v", url, got, want)
 		}
 	}
@@ -91,7 +97,7 @@ func TestManyHosts(t *testing.T) {
 			t.Errorf("%s: %v", url, err)
 			continue
 		}
-		if got := (address{strings.Join(config.Addrs, " "), config.Master, config.Redis.DB, config.Redis.Password, config.String()}); got != want {
+		if got := (address{strings.Join(config.Addrs, " "), config.Master, config.Redis.DB, password(config), config.String()}); got != want {
 			t.Errorf("Parse(%q) = %+v, want %+v", url, got, want)
 		}
 		if secure := strings.HasPrefix(url, "rediss") || strings.HasPrefix(url, "redlocks"); secure != (config.Redis.TLSConfig != nil) {
@@ -120,9 +126,9 @@ func TestCredentials(t *testing.T) {
 			t.Errorf("%s: %v", c.url, err)
 			continue
 		}
-		if config.Redis.Username != c.wantUser || config.Redis.Password != c.wantPassword {
+		if config.Redis.Username != c.wantUser || password(config) != c.wantPassword {
 			t.Errorf("%s with %q and %q in the environment: got %q, %q; want %q, %q",
-				c.url, c.user, c.password, config.Redis.Username, config.Redis.Password, c.wantUser, c.wantPassword)
+				c.url, c.user, c.password, config.Redis.Username, password(config), c.wantUser, c.wantPassword)
 		}
 	}
 }
@@ -140,11 +146,11 @@ func TestSentinelCredentials(t *testing.T) {
 	} {
 		env[sentinelUserEnv], env[sentinelPasswordEnv] = c.user, c.password
 		config, err := Parse("redis+sentinel://a,b/m"+c.query, func(name string) string { return env[name] })
-		if want := (credentials{c.wantUser, c.wantPassword}); err != nil || config.sentinel != want {
-			t.Errorf("%+v: the sentinels get %+v, %v, want %+v", c, config.sentinel, err, want)
+		if user, pw := config.sentinel.current(); err != nil || user != c.wantUser || pw != c.wantPassword {
+			t.Errorf("%+v: the sentinels get %q, %q, %v", c, user, pw, err)
 		}
-		if config.Redis.Username != "ann" || config.Redis.Password != "server's" {
-			t.Errorf("%+v: the server gets %q, %q", c, config.Redis.Username, config.Redis.Password)
+		if config.Redis.Username != "ann" || password(config) != "server's" {
+			t.Errorf("%+v: the server gets %q, %q", c, config.Redis.Username, password(config))
 		}
 	}
 }
@@ -170,8 +176,8 @@ func TestPasswordFile(t *testing.T) {
 			}
 		case err != nil:
 			t.Errorf("%q: %v", content, err)
-		case config.Redis.Password != want:
-			t.Errorf("%q: got password %q, want %q", content, config.Redis.Password, want)
+		case !slices.Contains(config.server.password.Candidates(), want):
+			t.Errorf("%q: got password %q, want %q", content, password(config), want)
 		}
 	}
 	_, err := Parse("redis://h?password_file=/none", noEnv)
@@ -200,8 +206,8 @@ func TestTLS(t *testing.T) {
 	}
 	junk := tempFile(t, "-----BEGIN NOTHING-----\ns3cr3t\n")
 	for query, want := range map[string]string{
-		"tls_ca=" + url.QueryEscape(junk):                                         "contains no PEM certificate",
-		"tls_cert=" + url.QueryEscape(junk) + "&tls_key=" + url.QueryEscape(junk): "specify a certificate and its key",
+		"tls_ca=" + url.QueryEscape(junk):                                         "contains no PEM or DER certificate",
+		"tls_cert=" + url.QueryEscape(junk) + "&tls_key=" + url.QueryEscape(junk): "specify the client's certificate",
 	} {
 		_, err := Parse("rediss://host?"+query, noEnv)
 		if !errors.Is(err, holdfast.ErrInvalid) || !strings.Contains(err.Error(), want) ||

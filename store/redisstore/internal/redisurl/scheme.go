@@ -47,3 +47,8 @@ func Schemes() (names []string) {
 	}
 	return names
 }
+
+// schemeFor returns the scheme of a topology other than a socket.
+func schemeFor(t topology, tls bool) scheme {
+	return schemes[slices.IndexFunc(schemes, func(s scheme) bool { return s.topology == t && s.tls == tls })]
+}

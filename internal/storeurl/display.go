@@ -1,0 +1,108 @@
+package storeurl
+
+import (
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+const mask = "xxxxx"
+
+var plainPath = regexp.MustCompile(`^[\pL\pN_./-]*$`)
+
+// Redact returns the name of a store for an error message: the scheme, user, hosts and
+// path. It takes any text, and puts "…" in place of what it does not understand.
+func Redact(raw string) string {
+	s, _ := describe(raw)
+	return s
+}
+
+// Display is like Redact, but adds the parameters that are known not to be secret, such
+// as the key prefix. It is for a URL that its store has accepted.
+func Display(raw string) string {
+	s, params := describe(raw)
+	query := make(url.Values)
+	for _, p := range params {
+		if isPublicParam(p.Name) {
+			query.Add(p.Name, p.Value)
+		}
+	}
+	if len(query) == 0 {
+		return s
+	}
+	return s + "?" + query.Encode()
+}
+
+func describe(raw string) (string, []Param) {
+	p := split(raw)
+	switch p.scheme {
+	case "":
+		return "…", nil
+	case "sqlite", "memory":
+		if u, err := ParseLocal(raw, p.scheme); err == nil {
+			return p.scheme + ":" + p.path, u.Params
+		}
+	default:
+		if u, err := ParseServer(raw); err == nil {
+			return p.scheme + "://" + u.describeUser() + u.describeLocation(), u.Params
+		}
+	}
+	return p.scheme + ":…", nil
+}
+
+func (u *URL) describeUser() string {
+	switch {
+	case u.Password != "":
+		return url.UserPassword(u.User, mask).String() + "@"
+	case u.User == "":
+		return ""
+	case u.Has("password_file"):
+		return url.User(u.User).String() + "@"
+	}
+	return mask + "@" // A lone user can be a password without its colon.
+}
+
+func (u *URL) describeLocation() string {
+	var hosts []string
+	for _, h := range u.Hosts {
+		hosts = append(hosts, h.String())
+	}
+	if !plainPath.MatchString(u.Path) {
+		return strings.Join(hosts, ",") + "/…"
+	}
+	return strings.Join(hosts, ",") + u.Path
+}
+
+// Secrets returns the password of a URL, in its common encodings, and the values of its
+// secret parameters. The command masks them in text that comes from elsewhere.
+func Secrets(raw string) []string {
+	p := split(raw)
+	_, password, _ := strings.Cut(p.userinfo, ":")
+	password, _ = url.PathUnescape(password)
+	secrets := []string{password, url.QueryEscape(password), url.PathEscape(password)}
+	params, _ := parseQuery(p.query) // Stores reject a malformed query without showing it.
+	for _, p := range params {
+		if isSecretParam(p.Name) {
+			secrets = append(secrets, p.Value)
+		}
+	}
+	// An empty secret would match everywhere.
+	return slices.DeleteFunc(secrets, func(s string) bool { return s == "" })
+}
+
+// isPublicParam reports whether a valid value of the parameter may be shown.
+func isPublicParam(name string) bool {
+	switch name {
+	case "addr", "db", "layout", "master_name", "max_ttl", "password_file", "peers", "prefix", "publish",
+		"quarantine", "replicas", "replicas_timeout", "sentinel_password_file", "sentinel_user", "skip_verify", "system",
+		"timeout", "tls_ca", "tls_cert", "tls_insecure", "tls_key", "tls_server_name", "token_ttl", "tokens":
+		return true
+	}
+	return false
+}
+
+var secretName = regexp.MustCompile(`(?i)pass|pwd|secret|token|auth$|key$`)
+
+// isSecretParam guesses from the name, so that it covers other clients' parameters too.
+func isSecretParam(name string) bool { return !isPublicParam(name) && secretName.MatchString(name) }

@@ -1,0 +1,116 @@
+package storeurl
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/holdfast-go/holdfast/internal/duration"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
+)
+
+// A Param is one parameter of a URL. The errors of its methods never show the value.
+type Param struct {
+	Name, Value string
+
+	rawValue string
+	label    string // identifies the parameter if the store may not know its name
+}
+
+var (
+	plainName   = regexp.MustCompile(`^[a-z_]{1,32}$`)
+	secondQuery = regexp.MustCompile(`\?\w+=`)
+)
+
+func parseQuery(query string) (params []Param, err error) {
+	switch {
+	case strings.Contains(query, "&amp;"), strings.Contains(query, `\u0026`), strings.Contains(query, `\&`):
+		return nil, lockerr.Invalid(`the URL has an & that is escaped as &amp;, \u0026 or \&; write a plain &`)
+	case strings.Contains(query, ";"):
+		return nil, lockerr.Invalid("the parameters contain a semicolon; separate them with &, and write %%3B for a semicolon in a value")
+	}
+	afterSecret := false // What follows a password can be the rest of it.
+	for field := range strings.FieldsFuncSeq(query, func(c rune) bool { return c == '&' }) {
+		name, value, _ := strings.Cut(field, "=")
+		p := Param{rawValue: value, label: fmt.Sprintf("parameter number %d", len(params)+1)}
+		if p.Name, err = unescape(p.label, Clean(name)); err != nil {
+			return nil, err
+		}
+		if isPublicParam(p.Name) || !afterSecret && plainName.MatchString(p.Name) && strings.Trim(value, "=") != "" {
+			p.label = "parameter " + p.Name
+		}
+		if p.Value, err = unescape(p.label, strings.ReplaceAll(value, "+", " ")); err != nil {
+			return nil, err
+		}
+		if secondQuery.MatchString(field) || hasSetting(value) {
+			return nil, lockerr.Invalid("%s contains another parameter; separate parameters with &", p.label)
+		}
+		afterSecret = afterSecret || isSecretParam(p.Name)
+		params = append(params, p)
+	}
+	return params, nil
+}
+
+// Has reports whether the URL has the named parameter.
+func (u *URL) Has(name string) bool {
+	return slices.ContainsFunc(u.Params, func(p Param) bool { return p.Name == name })
+}
+
+// CheckRepeats returns an error if a parameter, other than those named, occurs twice.
+func (u *URL) CheckRepeats(except ...string) error {
+	seen := make(map[string]bool)
+	for _, p := range u.Params {
+		if seen[p.Name] && !slices.Contains(except, p.Name) {
+			return lockerr.Invalid("%s is repeated; set it once", p.label)
+		}
+		seen[p.Name] = true
+	}
+	return nil
+}
+
+// Unknown returns the error for a parameter that is none of the known ones.
+func (p Param) Unknown(known ...string) error {
+	for _, name := range known {
+		if isTypo(strings.ToLower(p.Name), name) {
+			return lockerr.Invalid("%s is unknown; did you mean %s?", p.label, name)
+		}
+	}
+	return lockerr.Invalid("%s is unknown; remove it", p.label)
+}
+
+// isTypo reports whether s differs from name in at most two adjacent bytes.
+func isTypo(s, name string) bool {
+	limit := min(2, len(name)/3)
+	for s != "" && name != "" && s[0] == name[0] {
+		s, name = s[1:], name[1:]
+	}
+	for s != "" && name != "" && s[len(s)-1] == name[len(name)-1] {
+		s, name = s[:len(s)-1], name[:len(name)-1]
+	}
+	return max(len(s), len(name)) <= limit
+}
+
+// Literal returns a value that selects a set of locks, such as a key prefix. Stray white
+// space, quotes and unexpanded variables are errors unless they are percent-encoded.
+func (p Param) Literal() (string, error) { return p.Value, checkLiteral(p.label, p.rawValue) }
+
+// Bool returns the value of a known parameter as a boolean.
+func (p Param) Bool() (bool, error) {
+	b, err := strconv.ParseBool(Clean(p.Value))
+	if err != nil {
+		return false, lockerr.Invalid("parameter %s must be true or false", p.Name)
+	}
+	return b, nil
+}
+
+// Duration returns the value of a known parameter as a duration, which may be negative.
+func (p Param) Duration() (time.Duration, error) {
+	d, err := duration.Parse(p.Value)
+	if err != nil {
+		return 0, lockerr.Invalid("parameter %s: %w", p.Name, err)
+	}
+	return d, nil
+}

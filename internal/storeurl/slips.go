@@ -1,0 +1,61 @@
+package storeurl
+
+import (
+	"regexp"
+	"strings"
+	"unicode"
+
+	"github.com/holdfast-go/holdfast/internal/lockerr"
+)
+
+const quotes = "\"'`‘’“”„"
+
+var (
+	// variable matches the placeholders of shells, cmd.exe and templates, but neither a
+	// name such as Outer$Inner nor escapes such as %C3%A9.
+	variable = regexp.MustCompile(`\$[{(]|\$[A-Z_]{2}|\B\$[A-Za-z_]|\{\{|%[A-F]?[G-Z_][A-Z_]*%`)
+
+	// quoted matches a quote at the start of a path element or at the end of the text.
+	// It leaves the apostrophe in /home/o'brien alone.
+	quoted = regexp.MustCompile(`(^|/)[` + quotes + `]|[` + quotes + `]/?$`)
+
+	setting      = regexp.MustCompile(`[,;&\s](\w+)\s*=`)
+	passwordFlag = regexp.MustCompile(`\s(-a|--pass|--password)[\s=]`)
+)
+
+// Clean removes the white space and invisible characters, such as a byte order mark,
+// that files and the clipboard leave around a value.
+func Clean(s string) string {
+	return strings.TrimFunc(s, func(c rune) bool { return unicode.IsSpace(c) || unicode.Is(unicode.Cf, c) })
+}
+
+// checkLiteral rejects likely slips in text that selects a set of locks. It takes the
+// text before decoding, so that percent-encoding can still express every value.
+func checkLiteral(what, s string) error {
+	switch {
+	case s != Clean(s):
+		return lockerr.Invalid("%s starts or ends with white space or an invisible character; remove it", what)
+	case strings.ContainsFunc(s, unicode.IsControl):
+		return lockerr.Invalid("%s contains a line break or another control character; remove it", what)
+	case variable.MatchString(s):
+		return errVariable(what)
+	case quoted.MatchString(s):
+		return lockerr.Invalid("%s contains quotes; remove them", what)
+	}
+	return nil
+}
+
+func errVariable(what string) error {
+	return lockerr.Invalid("%s contains an unexpanded variable; replace it with its value", what)
+}
+
+// hasSetting reports whether a parameter or password follows other text in s, as in the
+// connection strings of .NET and libpq or in a command line.
+func hasSetting(s string) bool {
+	for _, m := range setting.FindAllStringSubmatch(s, -1) {
+		if isPublicParam(m[1]) || isSecretParam(m[1]) {
+			return true
+		}
+	}
+	return passwordFlag.MatchString(s)
+}

@@ -1,0 +1,136 @@
+// Package urlfile reads the password, certificate and key files that a store URL names.
+// It accepts them as editors save them, and reads them again for each new connection, so
+// that they can be replaced while a program runs.
+//
+// Errors match holdfast.ErrInvalid and never show a file's content.
+package urlfile
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"sync"
+
+	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/internal/storeurl"
+)
+
+// maxSize is several times the size of a system's CA bundle.
+const maxSize = 4 << 20
+
+var errTooLarge = fmt.Errorf("larger than %d MiB", maxSize>>20)
+
+// A file is the file that a parameter names.
+type file struct {
+	param   storeurl.Param
+	path    string // absolute, because the program may change its directory
+	once    bool   // the path cannot be read again
+	content string // as last read
+}
+
+// open reads a file for the first time.
+func open(param storeurl.Param) (*file, error) {
+	path, err := absolute(param.Value)
+	if err != nil {
+		return nil, lockerr.Invalid("%s: %w; use an absolute path", param.Name, err)
+	}
+	f := &file{param: param, path: path}
+	info, err := os.Stat(path)
+	switch {
+	case err != nil:
+		if _, slip := param.Literal(); slip != nil {
+			return nil, slip
+		}
+	case info.Mode().IsRegular():
+		// The number of a descriptor may later belong to an unrelated file.
+		f.once = path == "/dev/stdin" || strings.HasPrefix(path, "/dev/fd/") || strings.HasPrefix(path, "/proc/self/fd/")
+		f.content, err = read(path)
+	default:
+		f.once = true
+		f.content, err = readPipe(path, info)
+	}
+	if pathErr, ok := errors.AsType[*fs.PathError](err); ok {
+		return nil, lockerr.Invalid("%v: %w; specify the path of a readable file", f, pathErr.Err)
+	}
+	if err != nil {
+		return nil, lockerr.Invalid("%v: %w; check the path", f, err)
+	}
+	return f, nil
+}
+
+// String names the file for an error. It shows the value only if that is evidently a
+// path, because it could be the password or key itself.
+func (f *file) String() string {
+	exists := func(path string) bool { _, err := os.Lstat(path); return err == nil }
+	if dir := filepath.Dir(f.param.Value); exists(f.path) || (len(dir) > 1 || dir == "~") && exists(filepath.Dir(f.path)) {
+		return fmt.Sprintf("%s %q", f.param.Name, f.param.Value)
+	}
+	return f.param.Name
+}
+
+// reload reads the file again, if possible, and reports whether its content changed.
+func (f *file) reload() bool {
+	if f.once {
+		return false
+	}
+	content, err := read(f.path)
+	if err != nil || content == f.content {
+		return false
+	}
+	f.content = content
+	return true
+}
+
+// absolute expands a leading ~, which shells leave alone inside a URL. It does not clean
+// the path, because ".." may follow a symbolic link.
+func absolute(path string) (string, error) {
+	switch {
+	case len(path) > 1 && path[0] == '~' && os.IsPathSeparator(path[1]):
+		home, err := os.UserHomeDir()
+		return home + path[1:], err
+	case filepath.IsAbs(path):
+		return path, nil
+	case runtime.GOOS == "windows":
+		return filepath.Abs(path)
+	}
+	dir, err := os.Getwd()
+	return dir + "/" + path, err
+}
+
+func read(path string) (string, error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return "", err
+	}
+	defer f.Close()
+	b, err := io.ReadAll(io.LimitReader(f, maxSize+1))
+	if len(b) > maxSize {
+		return "", errTooLarge
+	}
+	return string(b), err
+}
+
+// pipes maps a path to the pipe that was last read there. A pipe gives its content only
+// once, but a program may open a URL again, for example while the server starts.
+var pipes sync.Map
+
+type pipe struct {
+	info    fs.FileInfo
+	content string
+}
+
+func readPipe(path string, info fs.FileInfo) (string, error) {
+	if p, ok := pipes.Load(path); ok && os.SameFile(p.(pipe).info, info) {
+		return p.(pipe).content, nil
+	}
+	content, err := read(path)
+	if err == nil && content != "" {
+		pipes.Store(path, pipe{info, content})
+	}
+	return content, err
+}

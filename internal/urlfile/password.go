@@ -1,0 +1,93 @@
+package urlfile
+
+import (
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/internal/storeurl"
+)
+
+// A Password supplies the password for new connections. Only the server can tell whether
+// a trailing space belongs to a password, or whether a file was read half written, so a
+// Password offers a few candidates. It is safe for concurrent use.
+type Password struct {
+	mu       sync.Mutex // guards the fields below
+	file     *file      // nil if the password is fixed
+	readings []string   // of the current text, most likely first
+	accepted [2]string  // newest first; the servers of one store do not all change at once
+}
+
+// ExactPassword returns the Password s, or nil if s is empty.
+func ExactPassword(s string) *Password {
+	if s == "" {
+		return nil
+	}
+	return &Password{readings: []string{s}}
+}
+
+// EnvPassword returns the Password in the value of an environment variable, or nil if
+// the value is blank.
+func EnvPassword(value string) *Password {
+	r := readings(value)
+	if r == nil {
+		return nil
+	}
+	return &Password{readings: append(r, value)}
+}
+
+// OpenPassword returns the Password in the file that param names.
+func OpenPassword(param storeurl.Param) (*Password, error) {
+	f, err := open(param)
+	if err != nil {
+		return nil, err
+	}
+	r := readings(f.content)
+	if r == nil {
+		return nil, lockerr.Invalid("%v is empty or blank; put the password in it", f)
+	}
+	return &Password{file: f, readings: r}, nil
+}
+
+// readings returns the passwords that content can stand for, or nil if it is blank.
+func readings(content string) []string {
+	text := decode(content)
+	clean := storeurl.Clean(text)
+	if Unquote(clean) == "" {
+		return nil
+	}
+	return []string{Unquote(clean), clean, strings.TrimRight(text, "\r\n"), strings.TrimRight(content, "\r\n")}
+}
+
+// Candidates returns the passwords to try, in order: the readings of what the file holds
+// now, then the last passwords that worked. There is at least one, and usually only one.
+// A file that is missing or blank counts as unchanged.
+func (p *Password) Candidates() []string {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.file != nil && p.file.reload() {
+		if r := readings(p.file.content); r != nil {
+			p.readings = r
+		}
+	}
+	var list []string
+	if slices.Contains(p.readings, p.accepted[0]) {
+		list = append(list, p.accepted[0])
+	}
+	for _, s := range slices.Concat(p.readings, p.accepted[:]) {
+		if s != "" && !slices.Contains(list, s) {
+			list = append(list, s)
+		}
+	}
+	return list
+}
+
+// Accepted records that a server accepted a candidate.
+func (p *Password) Accepted(candidate string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if candidate != p.accepted[0] {
+		p.accepted = [2]string{candidate, p.accepted[0]}
+	}
+}

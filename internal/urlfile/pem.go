@@ -1,0 +1,70 @@
+package urlfile
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/pem"
+	"strings"
+
+	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/internal/storeurl"
+)
+
+// toPEM returns the content of a PEM or DER file in the strict form that package pem reads.
+func toPEM(content string) string {
+	if kind := derType([]byte(content)); kind != "" {
+		return string(pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: []byte(content)}))
+	}
+	// Files that are joined with cat may have byte order marks and lack final newlines.
+	text := strings.ReplaceAll(decode(content), "\ufeff", "")
+	text = strings.ReplaceAll(text, "----------BEGIN ", "-----\n-----BEGIN ")
+	var b strings.Builder
+	for line := range strings.FieldsFuncSeq(text, func(c rune) bool { return c == '\r' || c == '\n' }) {
+		b.WriteString(storeurl.Clean(line) + "\n")
+	}
+	return b.String()
+}
+
+// derType returns the PEM type for a certificate or key in DER, and "" for other data.
+func derType(b []byte) string {
+	ok := func(_ any, err error) bool { return err == nil }
+	switch {
+	case ok(x509.ParseCertificate(b)):
+		return "CERTIFICATE"
+	case ok(x509.ParsePKCS8PrivateKey(b)), ok(x509.ParsePKCS1PrivateKey(b)), ok(x509.ParseECPrivateKey(b)):
+		return "PRIVATE KEY" // Package tls tries all three formats.
+	}
+	return ""
+}
+
+// truncated reports whether a file ends inside a PEM block. Package pem would return the
+// blocks before it without an error.
+func truncated(f *file) bool {
+	text := toPEM(f.content)
+	last, _ := pem.Decode([]byte(text[max(0, strings.LastIndex(text, "-----BEGIN")):]))
+	return last == nil
+}
+
+func parseRoots(ca *file) (*x509.CertPool, error) {
+	pool := x509.NewCertPool()
+	if !pool.AppendCertsFromPEM([]byte(toPEM(ca.content))) {
+		return nil, lockerr.Invalid("%v contains no PEM or DER certificate; specify the server's CA certificate in PEM format", ca)
+	}
+	return pool, nil
+}
+
+func parseKeyPair(cert, key *file) ([]tls.Certificate, error) {
+	certPEM, keyPEM := toPEM(cert.content), toPEM(key.content)
+	pair, err := tls.X509KeyPair([]byte(certPEM), []byte(keyPEM))
+	switch {
+	case err == nil:
+		return []tls.Certificate{pair}, nil
+	case !strings.Contains(certPEM, "BEGIN CERTIFICATE-"):
+		return nil, lockerr.Invalid("%v contains no PEM or DER certificate; specify the client's certificate in PEM format", cert)
+	case strings.Contains(keyPEM, "BEGIN ENCRYPTED"), strings.Contains(keyPEM, "Proc-Type: 4,ENCRYPTED"):
+		return nil, lockerr.Invalid("%v is encrypted; remove its passphrase with openssl pkey -in FILE -out NEWFILE", key)
+	case !strings.Contains(keyPEM, "PRIVATE KEY-"):
+		return nil, lockerr.Invalid("%v contains no PEM or DER private key; specify an unencrypted key in PEM format", key)
+	}
+	return nil, lockerr.Invalid("%v with %v: %w; specify a certificate and its key", cert, key, err)
+}

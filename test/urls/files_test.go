@@ -1,0 +1,117 @@
+//go:build linux || darwin || freebsd
+
+package urls
+
+import (
+	"encoding/binary"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"unicode/utf16"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
+)
+
+func encodeUTF16(s string, order binary.ByteOrder) string {
+	b, _ := binary.Append(nil, order, utf16.Encode([]rune(s)))
+	return string(b)
+}
+
+// savedForms returns a text as various editors save it.
+func savedForms(text string) map[string]string {
+	endings := func(s string) string { return strings.ReplaceAll(text, "\n", s) }
+	return map[string]string{
+		"crlf":           endings("\r\n"),
+		"cr":             endings("\r"),
+		"bom":            "\ufeff" + text,
+		"utf16le":        encodeUTF16("\ufeff"+endings("\r\n"), binary.LittleEndian),
+		"utf16be":        encodeUTF16("\ufeff"+text, binary.BigEndian),
+		"utf16-no-bom":   encodeUTF16(text, binary.LittleEndian),
+		"ansi":           strings.NewReplacer("é", "\xe9", "€", "\x80").Replace(text),
+		"no-newline":     strings.TrimSpace(text),
+		"trailing-space": endings(" \t\n"),
+		"indented":       "  " + endings("\n  "),
+		"blank-lines":    "\n" + text + "  \n\n",
+	}
+}
+
+func tlsURL(s *redistest.Server, ca, cert, key string) string {
+	return "rediss://" + s.Addr() + "?tls_ca=" + ca + "&tls_cert=" + cert + "&tls_key=" + key
+}
+
+func TestU19FilesAsEditorsSaveThem(t *testing.T) {
+	s := redistest.Start(t, redistest.Spec{TLS: true, Password: "pé€w"})
+	ca, cert, key := readFile(t, s.CAFile()), readFile(t, s.CertFile()), readFile(t, s.KeyFile())
+	for form := range savedForms("") {
+		t.Run(form, func(t *testing.T) {
+			save := func(text string) string { return tempFile(t, savedForms(text)[form]) }
+			password := "&password_file=" + save("pé€w\n")
+			open(t, tlsURL(s, save(ca), save(cert), save(key))+password)
+			joined := tempFile(t, savedForms(cert)[form]+savedForms(key)[form])
+			open(t, tlsURL(s, s.CAFile(), joined, joined)+password)
+		})
+	}
+	der := func(text string) string {
+		block, _ := pem.Decode([]byte(text))
+		return tempFile(t, string(block.Bytes))
+	}
+	t.Setenv("HOME", filepath.Dir(tempFile(t, "pé€w")))
+	open(t, tlsURL(s, der(ca), der(cert), der(key))+"&password_file=~/file")
+
+	for _, encrypted := range []pem.Block{
+		{Type: "ENCRYPTED PRIVATE KEY"},
+		{Type: "RSA PRIVATE KEY", Headers: map[string]string{"Proc-Type": "4,ENCRYPTED"}},
+	} {
+		rejected(t, "is encrypted", tlsURL(s, s.CAFile(), s.CertFile(), tempFile(t, string(pem.EncodeToMemory(&encrypted)))))
+	}
+	rejected(t, "no PEM or DER certificate", tlsURL(s, s.CAFile(), s.KeyFile(), s.CertFile()))
+	rejected(t, "no PEM or DER private key", tlsURL(s, s.CAFile(), s.CertFile(), s.CertFile()))
+	rejected(t, "does not match", tlsURL(s, s.CAFile(), s.CAFile(), s.KeyFile()))
+	for cause, path := range map[string]string{
+		"blank": tempFile(t, "  \n"), "larger than": tempFile(t, strings.Repeat("x", 5<<20)), "is a directory": t.TempDir(),
+		"variable": "$HOME/file", `"~/none": no such file`: "~/none",
+	} {
+		rejected(t, cause, "redis://h?password_file="+path)
+	}
+}
+
+func TestU19PasswordVariable(t *testing.T) {
+	s := redistest.Start(t, redistest.Spec{Password: "other", ACL: []string{"app on >pw ~* &* +@all"}})
+	for _, form := range []string{"%s\r", "%s\n", "%s ", `"%s"`, "'%s'\r"} {
+		t.Setenv("HOLDFAST_REDIS_USER", fmt.Sprintf(form, "app"))
+		t.Setenv("HOLDFAST_REDIS_PASSWORD", fmt.Sprintf(form, "pw"))
+		open(t, "redis://"+s.Addr())
+	}
+	t.Setenv("HOLDFAST_REDIS_PASSWORD", `"wrong" `)
+	if err := openLater(t, "redis://"+s.Addr()).Ping(t.Context()); !errors.Is(err, holdfast.ErrRefused) {
+		t.Errorf("Ping with a wrong password: %v, want ErrRefused", err)
+	}
+}
+
+func TestU19PasswordsThatOnlyLookLikeSlips(t *testing.T) {
+	s := redistest.Start(t, redistest.Spec{Password: "other"})
+	for _, password := range []string{"pw ", " pw", `"pw"`, "\ufeffpw", "p\nw", "\xff\xfepw"} {
+		s.Do("ACL", "SETUSER", "app", "on", "resetpass", ">"+password, "~*", "&*", "+@all")
+		t.Setenv("HOLDFAST_REDIS_PASSWORD", password)
+		url := "redis://app@" + s.Addr() + "/1"
+		sameLocks(t, url, url+"?password_file="+tempFile(t, password+"\n"))
+	}
+}
+
+func TestU19PasswordFromAPipe(t *testing.T) {
+	s := redistest.Start(t, redistest.Spec{Password: "pw"})
+	r, w, err := os.Pipe()
+	must(t, err)
+	fmt.Fprintln(w, "pw")
+	w.Close()
+	url := fmt.Sprintf("redis://%s?password_file=/dev/fd/%d", s.Addr(), r.Fd())
+	open(t, url)
+	again := openLater(t, url)
+	r.Close()
+	must(t, again.Ping(t.Context()))
+}
