@@ -33,7 +33,11 @@ func (s *Store) acquire(ctx context.Context, r driver.Request, send sendFunc) (d
 		return driver.Grant{}, fmt.Errorf("%w: the Redis store supports only non-fair mutexes (requested: %s, fair: %t)", driver.ErrRefused, r.Kind, r.Queue)
 	}
 	for attempt := 1; ; attempt++ {
-		n, err := s.transport.Route(ctx, s.keys.Lock(r.Name), transport.NeedHandshake)
+		need := transport.NeedHandshake
+		if attempt > 2 { // the shared handshake may have reached another shard
+			need = transport.NeedOwnHandshake
+		}
+		n, err := s.transport.Route(ctx, s.keys.Lock(r.Name), need)
 		if err != nil {
 			return driver.Grant{}, err
 		}
@@ -42,7 +46,7 @@ func (s *Store) acquire(ctx context.Context, r driver.Request, send sendFunc) (d
 		if attempt == maxRouteAttempts || !moved && !errors.Is(err, transport.ErrMasterChanged) {
 			return g, err
 		}
-		n.ResetHandshake()
+		n.ResetHandshake(sent)
 		if moved { // give go-redis time to reload the slot map
 			_ = s.tasks.Sleep(ctx, task.Jitter(10*time.Millisecond))
 		}

@@ -45,7 +45,7 @@ func (s *Store) Inspect(ctx context.Context, name string) ([]driver.Holding, err
 //
 // Each lock gets its own call, because one address may hide several shards.
 func (s *Store) readLocks(ctx context.Context, n *transport.Node, names []string, strict bool) (holdings []driver.Holding, failure error) {
-	if err := s.transport.Prepare(ctx, n, transport.NeedHandshake); err != nil {
+	if err := s.transport.Prepare(ctx, n, s.keys.Lock(names[0]), transport.NeedHandshake); err != nil {
 		return nil, err
 	}
 	calls := make([]transport.Call, len(names))

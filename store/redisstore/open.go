@@ -79,7 +79,7 @@ func newURLStore(config redisurl.Config, o Options) *Store {
 // connect returns a lock client for s. It contacts the server first, because
 // holdfast.New reads the profile, which depends on the server.
 func (s *Store) connect(ctx context.Context) (*holdfast.Client, error) {
-	timeDenied, err := s.ping(ctx)
+	health, err := s.ping(ctx)
 	if err != nil {
 		err = rediserr.NotSent(err)
 		if ctx.Err() != nil {
@@ -87,19 +87,19 @@ func (s *Store) connect(ctx context.Context) (*holdfast.Client, error) {
 		}
 		return nil, err
 	}
-	s.timeDenied = timeDenied
+	s.timeDenied = health.TimeDenied
 	c, err := holdfast.New(interruptibleStore{s}, &s.options.Client)
 	if err != nil {
 		return nil, err
 	}
-	return c, c.Ping(ctx)
+	return c, c.Ping(context.WithValue(ctx, alreadyContacted{}, true))
 }
 
 // interruptibleStore adds driver.Leaver to a Store from newURLStore.
 type interruptibleStore struct{ *Store }
 
 // Leave implements driver.Leaver.
-func (s interruptibleStore) Leave(owner string) { s.transport.Interrupt(owner) }
+func (s interruptibleStore) Leave(string) { s.transport.Interrupt() }
 
 // openQuorum opens a redlock URL, with one Store per server.
 func openQuorum(ctx context.Context, config redisurl.Config, o Options) (*holdfast.Client, error) {

@@ -84,10 +84,19 @@ func (s *Store) publishMode() pubsub.Mode {
 	switch {
 	case !s.transport.ShardedPubSub():
 		return pubsub.Global
-	case s.options.Publish == PublishBoth:
+	case s.options.Publish == PublishBoth, s.transport.HidesServers():
 		return pubsub.Both
 	}
 	return pubsub.Sharded
+}
+
+// subscribeMode returns how waiters subscribe. A sharded subscription needs a connection
+// to the lock's node.
+func (s *Store) subscribeMode() pubsub.Mode {
+	if s.transport.HidesServers() {
+		return pubsub.Global
+	}
+	return s.publishMode()
 }
 
 // publishOnOldNode repeats a release message on the node that a slot is leaving. Waiters
@@ -101,7 +110,7 @@ func (s *Store) publishOnOldNode(ctx context.Context, n *transport.Node, channel
 // otherWaiters derives the number of other waiting clients from the number of receivers
 // of a release message. It returns -1 if that is unknown.
 func (s *Store) otherWaiters(receivers int64, includesSelf bool) int {
-	if receivers < 0 || s.peersMayPoll() {
+	if receivers < 0 || s.peersMayPoll() || s.transport.MayMissMessages() {
 		return -1
 	}
 	if includesSelf {

@@ -65,28 +65,31 @@ func (r *renewal) fail(indexes []int, err error) {
 
 // renewOn renews the holds on one node.
 func (r *renewal) renewOn(ctx context.Context, n *transport.Node, groups [][]int) {
-	if err := r.s.transport.Prepare(ctx, n, transport.NeedClock); err != nil {
+	if err := r.s.transport.Prepare(ctx, n, r.s.keys.Lock(r.holds[groups[0][0]].Name), transport.NeedClock); err != nil {
 		r.fail(slices.Concat(groups...), err)
 		return
 	}
 	for _, pipeline := range transport.Pipelines(groups) {
-		r.runPipeline(ctx, n, pipeline)
+		r.runPipeline(ctx, n, pipeline, false)
 	}
 }
 
 // runPipeline renews groups of holds in one round trip. If a single key may have caused
 // a group to be refused, it retries that group's holds individually.
-func (r *renewal) runPipeline(ctx context.Context, n *transport.Node, groups [][]int) {
+//
+// It also checks a hold that a group did not find on its own, with recheck set. A proxy
+// may have sent the whole group to the shard of its first key.
+func (r *renewal) runPipeline(ctx context.Context, n *transport.Node, groups [][]int, recheck bool) {
 	calls := make([]transport.Call, len(groups))
 	for g, indexes := range groups {
 		calls[g] = r.newCall(n, indexes)
 	}
-	var retry [][]int
+	var retry, missing [][]int
 	for g, res := range r.s.transport.RunPipeline(ctx, n, calls) {
 		indexes := groups[g]
 		switch {
 		case res.Err == nil:
-			r.handleReply(n, indexes, script.NewReply(res.Value))
+			missing = slices.AppendSeq(missing, slices.Chunk(r.handleReply(n, indexes, script.NewReply(res.Value), recheck), 1))
 		case len(indexes) > 1 && mayAffectOneKey(res.Err):
 			retry = slices.AppendSeq(retry, slices.Chunk(indexes, 1))
 		default:
@@ -94,7 +97,10 @@ func (r *renewal) runPipeline(ctx context.Context, n *transport.Node, groups [][
 		}
 	}
 	if len(retry) > 0 {
-		r.runPipeline(ctx, n, retry)
+		r.runPipeline(ctx, n, retry, false)
+	}
+	if len(missing) > 0 {
+		r.runPipeline(ctx, n, missing, true)
 	}
 }
 
@@ -116,23 +122,31 @@ func (r *renewal) newCall(n *transport.Node, indexes []int) transport.Call {
 	return transport.Call{Script: r.s.scripts.Renew, Keys: keys, Args: args}
 }
 
-// handleReply reports the result for each hold of a group.
-func (r *renewal) handleReply(n *transport.Node, indexes []int, reply *script.Reply) {
+// handleReply reports the result for each hold of a group, except for the missing holds
+// that need a recheck, which it returns.
+func (r *renewal) handleReply(n *transport.Node, indexes []int, reply *script.Reply, recheck bool) (missing []int) {
 	serverTime := reply.Int(0)
 	if err := reply.Err(); err != nil {
 		r.fail(indexes, err)
-		return
+		return nil
 	}
 	n.Clock.Update(serverTime)
 	for j, i := range indexes {
 		ttl, err := renewedTTL(reply, j)
-		if err != nil {
+		switch {
+		case errors.Is(err, driver.ErrGone) && len(indexes) > 1:
+			missing = append(missing, i)
+		case err != nil:
 			r.done(i, driver.Validity{}, err)
-			continue
+		default:
+			if recheck {
+				n.MarkSharded()
+			}
+			ttl = r.s.registry.Renewed(r.holds[i], r.sent, ttl)
+			r.done(i, driver.Validity{Sent: r.sent, TTL: ttl, Early: r.s.transport.EarlyExpiry(n)}, nil)
 		}
-		ttl = r.s.registry.Renewed(r.holds[i], r.sent, ttl)
-		r.done(i, driver.Validity{Sent: r.sent, TTL: ttl, Early: r.s.transport.EarlyExpiry(n)}, nil)
 	}
+	return missing
 }
 
 // renewedTTL decodes the result for hold j of a group; see renew.lua.

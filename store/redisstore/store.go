@@ -1,6 +1,7 @@
 package redisstore
 
 import (
+	"cmp"
 	"context"
 	"reflect"
 	"sync/atomic"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/doctor"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/keyspace"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/pubsub"
@@ -69,8 +71,8 @@ func NewStore(rdb redis.UniversalClient, o *Options) (*Store, error) {
 	if v := reflect.ValueOf(rdb); !v.IsValid() || v.Kind() == reflect.Pointer && v.IsNil() {
 		return nil, rediserr.Invalid("the Redis client is nil")
 	}
-	if _, ok := rdb.(*redis.Ring); ok {
-		return nil, rediserr.Invalid("a redis.Ring reassigns keys when a server fails, so two servers could grant the same lock; use a Redis Cluster or a single server")
+	if dial.IsRing(rdb) {
+		return nil, rediserr.Invalid("a redis.Ring reassigns keys when a server fails, so two servers could grant the same lock; use a client for one server")
 	}
 	opts := o.withDefaults()
 	if err := opts.validate(rediserr.FromClient); err != nil {
@@ -115,7 +117,6 @@ func newStore(rdb redis.UniversalClient, o Options, source rediserr.Source) *Sto
 		OnRevoke:    s.verifyRevocation,
 		OnSubscribe: s.verifyAllHolds,
 	})
-	s.subscriber.WatchFailover(rdb)
 	return s
 }
 
@@ -150,13 +151,21 @@ func (s *Store) Profile() driver.Profile {
 }
 
 // Ping implements driver.Pinger. It checks that the server responds, has a supported
-// version and is not a replica. In a cluster, one such node is enough.
+// version, accepts writes and has the required replicas. In a cluster, it checks one node.
 func (s *Store) Ping(ctx context.Context) error {
-	_, err := s.ping(ctx)
-	return err
+	if ctx.Value(alreadyContacted{}) != nil {
+		return nil
+	}
+	health, err := s.ping(ctx)
+	return cmp.Or(err, health.CannotLock)
 }
 
-func (s *Store) ping(ctx context.Context) (timeDenied bool, err error) {
+// alreadyContacted is the context key with which Open tells its new client, through Ping,
+// that the server has replied. Open accepts a server that refuses writes, because locks
+// can still be listed and released there.
+type alreadyContacted struct{}
+
+func (s *Store) ping(ctx context.Context) (transport.Health, error) {
 	return s.transport.Ping(ctx, s.keys.ClientIndex(), s.options.timeout())
 }
 

@@ -66,7 +66,7 @@ func (s *Store) pinPropose(ctx context.Context, conn dial.Commander, standing *s
 		return
 	}
 	pinned = &pinnedPropose{run, s.scripts.Propose.PinnedTo(run)}
-	if conn.Eval(ctx, pinned.propose.Text, nil).Err() == nil {
+	if conn.Eval(ctx, pinned.propose.Text, []string{s.keys.NodeRecord()}).Err() == nil {
 		s.pinned.Store(pinned)
 	}
 }
@@ -94,12 +94,13 @@ func (s *Store) Standing(ctx context.Context) (driver.Standing, error) {
 	}
 	now := n.Clock.Now()
 	value, err := s.transport.Do(ctx, func(ctx context.Context) (any, error) {
-		conn, release := dial.Dedicated(n.Client())
-		defer release()
-		res := transport.Call{Script: script.Standing, Keys: []string{s.keys.NodeRecord()}, Args: []any{now}}.Exec(ctx, conn)
-		if conn != dial.Commander(n.Client()) {
-			s.pinPropose(ctx, conn, script.NewReply(res.Value))
-		}
+		var res transport.Result
+		dial.WithConn(ctx, n.Client(), func(conn dial.Commander, single bool) {
+			res = transport.Call{Script: script.Standing, Keys: []string{s.keys.NodeRecord()}, Args: []any{now}}.Exec(ctx, conn)
+			if single {
+				s.pinPropose(ctx, conn, script.NewReply(res.Value))
+			}
+		})
 		return res.Value, res.Err
 	})
 	if err != nil && strings.Contains(err.Error(), "not allowed from script") { // a proxy may reject the whole script

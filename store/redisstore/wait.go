@@ -18,7 +18,7 @@ const (
 	// pollContended applies while such holders pass the lock among themselves. A poll
 	// succeeds only if it falls between two of them.
 	pollContended = 20 * time.Millisecond
-	// pollUnsubscribed applies while the subscription is down.
+	// pollUnsubscribed applies while the subscription is down or may be on another shard.
 	pollUnsubscribed = 500 * time.Millisecond
 	// pollFallback always applies, because deleting a key publishes no message.
 	pollFallback = time.Minute
@@ -36,7 +36,7 @@ func (s *Store) Wait(ctx context.Context, r driver.Request, b *driver.Busy) erro
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
-	topic, ok := s.subscriber.Join(s.keys.Channel(r.Name), s.publishMode())
+	topic, ok := s.subscriber.Join(s.keys.Channel(r.Name), s.subscribeMode())
 	if !ok {
 		return driver.ErrClosed
 	}
@@ -83,6 +83,8 @@ func (s *Store) maxSleep(b *driver.Busy, expiry time.Time, interval time.Duratio
 		d = min(d, task.Jitter(pollUnsubscribed))
 	case s.peersMayPoll(), b.Kind != driver.Mutex: // Redisson's read-write locks use another channel
 		d = min(d, task.Jitter(interval))
+	case s.transport.MayMissMessages():
+		d = min(d, task.Jitter(pollUnsubscribed))
 	}
 	if b.Left < 0 { // the hold has no TTL
 		d = task.Jitter(pollUnpublished)

@@ -7,6 +7,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
 // A Link is a TCP proxy that injects network faults. Clients dial Addr, and the
@@ -24,12 +26,12 @@ import (
 // A link that drops traffic still accepts connections unless Refuse is called.
 // If the target refuses a connection, the link resets the client's connection.
 type Link struct {
-	tb     testing.TB
-	target string
-	addr   string
+	tb   testing.TB
+	addr string
 
 	mu           sync.Mutex // guards the fields below
 	changed      *sync.Cond // broadcast on every state change
+	target       string
 	listener     net.Listener
 	closed       bool // the test has ended
 	delay        time.Duration
@@ -89,6 +91,17 @@ func NewLink(tb testing.TB, target string) *Link {
 
 // Addr returns the address that clients dial.
 func (l *Link) Addr() string { return l.addr }
+
+// Redirect sends new connections to another target and leaves the open ones alone, as a
+// changed DNS name does.
+func (l *Link) Redirect(target string) { l.update(func() { l.target = target }) }
+
+func (l *Link) dialTarget() (net.Conn, error) {
+	l.mu.Lock()
+	target := l.target
+	l.mu.Unlock()
+	return net.DialTimeout("tcp", target, testutil.Timeout)
+}
 
 // Connections returns the number of open connections.
 func (l *Link) Connections() int {

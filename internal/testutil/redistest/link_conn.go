@@ -9,8 +9,6 @@ import (
 	"strings"
 	"sync"
 	"time"
-
-	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
 // A linkConn is one proxied connection. It is guarded by Link.mu.
@@ -39,7 +37,7 @@ type chunk struct {
 
 // serve proxies one connection until it is closed.
 func (l *Link) serve(client *net.TCPConn) {
-	nc, err := net.DialTimeout("tcp", l.target, testutil.Timeout)
+	nc, err := l.dialTarget()
 	if err != nil {
 		_ = client.SetLinger(0)
 		client.Close()

@@ -1,7 +1,6 @@
 package redistest
 
 import (
-	"net"
 	"slices"
 	"strings"
 	"testing"
@@ -85,7 +84,7 @@ func (l *Link) Replay(match string) []any {
 	if len(requests) == 0 {
 		l.tb.Fatalf("redistest: no request %q to replay", match)
 	}
-	nc, err := net.DialTimeout("tcp", l.target, testutil.Timeout)
+	nc, err := l.dialTarget()
 	if err != nil {
 		l.tb.Fatal(err)
 	}

@@ -25,7 +25,7 @@ func sentCommands(m *redistest.Monitor) (commands []string) {
 		switch {
 		case c.From == "lua":
 			continue
-		case strings.HasPrefix(name, "eval") && strings.Contains(strings.Join(c.Args, " "), "{hf:clients}"):
+		case strings.HasPrefix(name, "eval") && strings.Contains(strings.Join(c.Args, " "), "{hf:clients}:"):
 			name = "record"
 		}
 		commands = append(commands, name)
@@ -40,8 +40,8 @@ func TestCommandsPerLock(t *testing.T) {
 	t.Parallel()
 	for _, layout := range []redisstore.Layout{redisstore.HashLayout, redisstore.StringLayout} {
 		t.Run(string(layout), func(t *testing.T) {
-			handshake := []string{"time", "info", "info", "eval", "eval"}
-			first := slices.Concat([]string{"hello"}, handshake, handshake, []string{"record", "evalsha", "evalsha", "eval"})
+			handshake := []string{"eval", "eval"}
+			first := slices.Concat([]string{"hello"}, handshake, []string{"record", "evalsha", "evalsha", "eval"})
 			e, m := newMonitoredEnv(t, layout)
 			locks, store := openStore(t, e.url(e.Addr()), *longTimeout)
 			testhook.PauseRegistry(store) // see TestShortHoldsAreNotListed in package registry

@@ -29,7 +29,7 @@ func TestServerWithoutWAIT(t *testing.T) {
 		t.Error(err)
 	}
 	_, err := redisstore.Open(t.Context(), s.URL()+"?replicas=1", longTimeout)
-	if !errors.Is(err, holdfast.ErrRefused) || !strings.Contains(err.Error(), "do not require replicas") {
+	if !errors.Is(err, holdfast.ErrRefused) || !strings.Contains(err.Error(), "allow the WAIT command") {
 		t.Errorf("Open with replicas=1: %v, want ErrRefused with a remedy", err)
 	}
 }

@@ -13,31 +13,39 @@ type Commander interface {
 	Pipeline() redis.Pipeliner
 }
 
-// Dedicated returns a single connection to the server of rdb, and a function that
-// releases it. If rdb cannot provide one, Dedicated returns rdb itself.
-func Dedicated(rdb redis.UniversalClient) (Commander, func()) {
-	c, ok := rdb.(*redis.Client)
-	if !ok {
-		return rdb, func() {}
-	}
-	closeClone := func() {}
-	if c.Options().Protocol != 2 {
-		// With RESP3, go-redis 9.23 has a data race on the maintenance notification
-		// setting between dedicated and pooled connections.
-		c, closeClone = Clone(c)
-	}
-	conn := c.Conn()
-	return conn, func() {
-		_ = conn.Close()
-		closeClone()
+// WithConn calls f with one connection from the pool of rdb. If rdb has several servers,
+// f gets rdb itself and single is false.
+func WithConn(ctx context.Context, rdb redis.UniversalClient, f func(conn Commander, single bool)) {
+	// Without keys, Watch sends nothing. Unlike Client.Conn, it is part of the interface,
+	// and so works on a wrapped client.
+	called := false
+	_ = rdb.Watch(ctx, func(tx *redis.Tx) error {
+		called = true
+		f(tx, true)
+		return nil
+	})
+	if !called {
+		f(rdb, false)
 	}
 }
 
-// Clone returns a client for the same server with a separate connection pool, and a
-// function that closes it.
-func Clone(c *redis.Client) (*redis.Client, func()) {
-	clone := redis.NewClient(CloneOptions(c.Options()))
-	return clone, func() { _ = clone.Close() }
+// HasSeveralServers reports whether rdb is or wraps a client that routes by key. It sends
+// no request.
+func HasSeveralServers(rdb redis.UniversalClient) (several bool) {
+	defer func() { _ = recover() }() // a partial implementation may lack Watch
+	WithConn(context.Background(), rdb, func(_ Commander, single bool) { several = !single })
+	return several
+}
+
+// IsRing reports whether rdb is or wraps a redis.Ring, the only client that cannot
+// create a subscription without channels. It sends no request.
+func IsRing(rdb redis.UniversalClient) (ring bool) {
+	if _, ok := rdb.(*redis.Ring); ok || !HasSeveralServers(rdb) {
+		return ok
+	}
+	defer func() { ring = recover() != nil }()
+	_ = rdb.Subscribe(context.Background()).Close()
+	return false
 }
 
 // CloneOptions copies the address and credentials of o and calls ApplyDefaults.

@@ -13,6 +13,10 @@ import (
 // DefaultTimeout is the default of holdfast.Options.Timeout.
 const DefaultTimeout = 3 * time.Second
 
+// DeadlineSlack is how much the transport may add to a request's deadline to make it unique.
+// The client's own timeouts allow for it, because go-redis applies the earlier limit.
+const DeadlineSlack = time.Millisecond
+
 // clusterReloadInterval is how often an active client reloads the slot map. By default
 // go-redis does so once a minute, even if a node is down.
 const clusterReloadInterval = time.Second
@@ -93,5 +97,5 @@ func ApplyDefaults(o *redis.Options, timeout time.Duration) {
 	// context ends, so the caller learns that nothing was sent.
 	timeout = cmp.Or(timeout, DefaultTimeout)
 	o.DialTimeout, o.PoolTimeout = timeout/2, timeout/2
-	o.ReadTimeout, o.WriteTimeout = timeout, timeout
+	o.ReadTimeout, o.WriteTimeout = timeout+DeadlineSlack, timeout+DeadlineSlack
 }

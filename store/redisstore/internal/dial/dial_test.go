@@ -40,7 +40,7 @@ func TestTimeouts(t *testing.T) {
 		var o redis.Options
 		dial.ApplyDefaults(&o, timeout)
 		for name, got := range map[string]time.Duration{
-			"dial": 2 * o.DialTimeout, "pool": 2 * o.PoolTimeout, "read": o.ReadTimeout, "write": o.WriteTimeout,
+			"dial": 2 * o.DialTimeout, "pool": 2 * o.PoolTimeout, "read": o.ReadTimeout - dial.DeadlineSlack, "write": o.WriteTimeout - dial.DeadlineSlack,
 		} {
 			if got != want {
 				t.Errorf("%v: the %s timeout corresponds to %v, want %v", timeout, name, got, want)

@@ -54,7 +54,7 @@ func (d *Doctor) Diagnose(ctx context.Context) ([]driver.Finding, error) {
 			return nil, err
 		}
 		findings = append(findings, driver.Finding{
-			Check: "server", Severity: driver.Critical, Node: m.Options().Addr, Found: "the server does not respond: " + err.Error(),
+			Check: "server", Severity: driver.Critical, Node: m.Addr, Found: "the server does not respond: " + err.Error(),
 			Risk:   "Its locks cannot be acquired, and current leases end at their deadlines.",
 			Remedy: "Start the server or promote a replica.",
 		})

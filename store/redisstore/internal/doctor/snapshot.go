@@ -47,7 +47,8 @@ var configNames = []string{
 
 // takeSnapshots returns a snapshot of the master at an address, or one of each shard if
 // the address is that of a proxy.
-func (d *Doctor) takeSnapshots(ctx context.Context, rdb *redis.Client) ([]*snapshot, error) {
+func (d *Doctor) takeSnapshots(ctx context.Context, m transport.Master) ([]*snapshot, error) {
+	rdb := m.Client
 	common, err := request(ctx, d, func(ctx context.Context) (*snapshot, error) {
 		s, err := queryServer(ctx, rdb)
 		if err == nil {
@@ -59,7 +60,7 @@ func (d *Doctor) takeSnapshots(ctx context.Context, rdb *redis.Client) ([]*snaps
 		return nil, err
 	}
 	common.user, common.requiredReplicas = d.user(), d.Replicas
-	common.addr, common.viaCluster = rdb.Options().Addr, d.Transport.IsCluster()
+	common.addr, common.viaCluster = m.Addr, d.Transport.IsCluster()
 	common.proxied = behindProxy(common.info, common.shards)
 	if len(common.shards) == 0 { // no script has run
 		common.shards = []shard{{}}
@@ -83,7 +84,7 @@ func (d *Doctor) takeSnapshots(ctx context.Context, rdb *redis.Client) ([]*snaps
 }
 
 // examineShard completes s with the state that differs between shards.
-func (d *Doctor) examineShard(ctx context.Context, rdb *redis.Client, sh shard, s *snapshot) (err error) {
+func (d *Doctor) examineShard(ctx context.Context, rdb redis.UniversalClient, sh shard, s *snapshot) (err error) {
 	if s.proxied {
 		s.info, err = request(ctx, d, func(ctx context.Context) (serverinfo.Fields, error) { return sh.info(ctx, rdb) })
 		if err != nil {
@@ -94,8 +95,7 @@ func (d *Doctor) examineShard(ctx context.Context, rdb *redis.Client, sh shard, 
 	s.skew, err = request(ctx, d, func(ctx context.Context) (transport.Skew, error) { return measureClock(ctx, rdb, sh) })
 	if addrs := s.info.ReplicaAddrs(); err == nil && len(addrs) > 0 && !s.proxied {
 		s.replicaSkews, err = request(ctx, d, func(ctx context.Context) ([]transport.Skew, error) {
-			_, replicas := d.Transport.MeasureSkews(ctx, rdb, addrs)
-			return replicas, nil
+			return d.Transport.MeasureSkews(ctx, rdb, addrs), nil
 		})
 	}
 	return err

@@ -68,6 +68,7 @@ func (r *Registry) flushLoop() {
 			return
 		case <-r.wakeup:
 		case <-timer.C:
+			r.config.Transport.WatchMaster()
 			if !r.write(ctx, r.update) && r.deactivateIfIdle() {
 				continue
 			}
@@ -107,9 +108,9 @@ func (r *Registry) write(ctx context.Context, build func(*transport.Node) *snaps
 	}
 	c, size := r.writeCall(n, s) // outside r.mu, because a large record takes milliseconds
 	r.countWrite(size)
-	// A client that only waits sends nothing else. Without this handshake it would stay
-	// subscribed to a master that has been replaced.
-	_ = t.Prepare(ctx, n, transport.NeedHandshake)
+	// A client that only waits sends nothing else. This handshake finds out that its master
+	// has gained a replica, and then needs watching.
+	_ = t.Prepare(ctx, n, r.config.Keys.ClientIndex(), transport.NeedHandshake)
 	// A failed write waits for the next refresh, so that a server that rejects records
 	// does not receive one every flushInterval.
 	_, _ = t.Run(ctx, c)

@@ -8,6 +8,7 @@ package script
 import (
 	"crypto/sha1"
 	"encoding/hex"
+	"strings"
 )
 
 // A Script is a Lua script and the rules for sending it.
@@ -47,30 +48,30 @@ var (
 var (
 	Record   = load("lib/time", "record").withSecondKey(Written)
 	Epoch    = load("epoch")
+	Status   = load("lib/time", "lib/probe", "status")
+	Role     = load("lib/probe", "role")
+	Clock    = load("lib/time", "clock")
 	Standing = load("lib/time", "lib/node", "standing")
 	Admit    = load("lib/node", "admit")
 
 	guard = load("lib/guard")
 )
 
-// TimeProbe is a script that returns 1 if scripts may call TIME and 0 otherwise.
-const TimeProbe = "local t = redis.pcall('TIME') return t.err and 0 or 1"
-
 // TokenLimit is the exclusive upper bound of tokens, as in lua/lib/counter.lua.
 const TokenLimit int64 = 9007199254739000
 
 func loadSet(layout string) Set {
-	acquire := load("lib/time", "lib/counter", layout, "acquire").withSecondKey(Written)
+	acquire := load("lib/time", "lib/counter", "lib/probe", layout, "acquire").withSecondKey(Written)
 	acquire.Pinned, acquire.Grants = true, true
-	renew := load("lib/time", layout, "renew")
+	renew := load("lib/time", "lib/probe", layout, "renew")
 	renew.Grants = true
 	return Set{
 		Acquire: acquire,
 		Propose: load("lib/time", "lib/counter", "lib/node", layout, "propose"),
-		Release: load("lib/publish", layout, "release").withSecondKey(Read),
+		Release: load("lib/publish", "lib/probe", layout, "release").withSecondKey(Read),
 		Renew:   renew,
-		Revoke:  load("lib/publish", layout, "revoke").withSecondKey(Read),
-		Inspect: load("lib/time", layout, "inspect").withSecondKey(Read),
+		Revoke:  load("lib/publish", "lib/probe", layout, "revoke").withSecondKey(Read),
+		Inspect: load("lib/time", "lib/probe", layout, "inspect").withSecondKey(Read),
 	}
 }
 
@@ -84,6 +85,14 @@ func (s Script) PinnedTo(id string) Script {
 // given replication ID.
 func (s Script) GuardedBy(replID string) Script {
 	return s.withText("local master = '" + replID + "'\n" + guard.Text + s.Text)
+}
+
+// WithoutGuard undoes GuardedBy.
+func (s Script) WithoutGuard() Script {
+	if _, text, ok := strings.Cut(s.Text, guard.Text); ok {
+		return s.withText(text)
+	}
+	return s
 }
 
 func (s Script) withText(text string) Script {

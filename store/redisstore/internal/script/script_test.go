@@ -28,7 +28,7 @@ func TestGuard(t *testing.T) {
 	}
 	sc := HashLayout.Acquire.GuardedBy(serverinfo.Parse(info)["master_replid"])
 	acquire := func(rdb *redis.Client) (any, error) {
-		if err := rdb.Eval(t.Context(), sc.Text, nil).Err(); err != nil { // caches the script, as replication would
+		if err := rdb.ScriptLoad(t.Context(), sc.Text).Err(); err != nil { // caches the script, as replication would
 			t.Fatal(err)
 		}
 		return rdb.EvalSha(t.Context(), sc.SHA, []string{"guarded", "guarded:token"},

@@ -2,13 +2,14 @@
 package serverinfo
 
 import (
+	"cmp"
 	"net"
 	"strconv"
 	"strings"
 )
 
 // MinVersion is the oldest Redis version that has all commands used by the scripts.
-const MinVersion = "6.2"
+const MinVersion = "6.0"
 
 // Fields maps the names of INFO fields or settings to their values.
 type Fields map[string]string
@@ -28,6 +29,21 @@ func Parse(text string) Fields {
 func (f Fields) Int(name string) int64 {
 	n, _ := strconv.ParseInt(f[name], 10, 64)
 	return n
+}
+
+// Mode returns "standalone", "cluster" or "sentinel", or "" if unknown. Valkey has
+// renamed the field.
+func (f Fields) Mode() string { return cmp.Or(f["redis_mode"], f["server_mode"]) }
+
+// TooOld reports whether the server is a Redis before MinVersion. Another product, which
+// reports a version of its own, may imitate any Redis version.
+func (f Fields) TooOld() bool {
+	for name := range f {
+		if strings.HasSuffix(name, "_version") && name != "redis_version" && name != "gcc_version" {
+			return false
+		}
+	}
+	return f["redis_version"] != "" && Older(f["redis_version"], MinVersion)
 }
 
 // Promoted reports whether the server has taken over from another master.

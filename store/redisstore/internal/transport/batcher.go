@@ -92,7 +92,8 @@ func (b *batcher) run(ctx context.Context, c Call, conns *connTracker) Result {
 // other calls, so it can be interrupted.
 func (b *batcher) runSingle(ctx context.Context, c Call, conns *connTracker) Result {
 	defer b.release()
-	defer conns.track(ctx, c)()
+	ctx = conns.track(ctx, c)
+	defer conns.untrack(ctx)
 	if b.replication.replicas == 0 {
 		return c.Exec(ctx, b.rdb)
 	}

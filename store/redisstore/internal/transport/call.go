@@ -9,8 +9,8 @@ import (
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
 )
 
-// A Call is one invocation of a script. It has at least one key and one argument.
-// The first argument of an acquire must be the owner ID; see Interrupt.
+// A Call is one invocation of a script. The methods of Transport require at least one
+// key, by which proxies route it, and one argument.
 type Call struct {
 	Script script.Script
 	Keys   []string
@@ -42,7 +42,9 @@ func (c Call) command(ctx context.Context, name, textOrSHA string) *redis.Cmd {
 		args[3+len(c.Keys)] = c.sends
 	}
 	cmd := redis.NewCmd(ctx, args...)
-	cmd.SetFirstKeyPos(3)
+	if len(c.Keys) > 0 {
+		cmd.SetFirstKeyPos(3)
+	}
 	return cmd
 }
 
@@ -50,13 +52,28 @@ func (c Call) command(ctx context.Context, name, textOrSHA string) *redis.Cmd {
 // EVALSHA to EVAL, which is safe because NOSCRIPT means that nothing ran.
 func (c Call) Exec(ctx context.Context, conn dial.Commander) Result {
 	cmd := c.evalSHA(ctx)
-	_ = conn.Process(ctx, cmd) // cmd holds the error
+	c.process(ctx, conn, cmd)
 	if c.needsEval(cmd.Err()) {
 		c.sends.undo()
 		cmd = c.eval(ctx)
-		_ = conn.Process(ctx, cmd)
+		c.process(ctx, conn, cmd)
 	}
 	return Result{Value: cmd.Val(), Err: cmd.Err()}
+}
+
+// process sends one command, which then holds the result. A wrapped client gets it as a
+// pipeline, because an AutoPipeliner encodes a single command twice, and c.sends would
+// count that as a retry.
+func (c Call) process(ctx context.Context, conn dial.Commander, cmd *redis.Cmd) {
+	if _, plain := conn.(*redis.Client); plain || c.sends == nil {
+		_ = conn.Process(ctx, cmd)
+		return
+	}
+	pipe := conn.Pipeline()
+	_ = pipe.Process(ctx, cmd) // only queues the command
+	if err := dial.Exec(ctx, pipe); err != nil {
+		cmd.SetErr(err)
+	}
 }
 
 // execWith is like Exec, but sends piggyback first in the same round trip.
@@ -70,7 +87,7 @@ func (c Call) execWith(ctx context.Context, rdb redis.UniversalClient, piggyback
 	if c.needsEval(cmd.Err()) {
 		c.sends.undo()
 		cmd = c.eval(ctx)
-		_ = rdb.Process(ctx, cmd)
+		c.process(ctx, rdb, cmd)
 	}
 	return Result{Value: cmd.Val(), Err: cmd.Err()}
 }

@@ -29,7 +29,7 @@ func (c *ServerClock) Update(micros int64) {
 }
 
 // UpdateVerified is like Update for a reply that also proves the server's identity,
-// such as the reply to a handshake or to a pinned script.
+// such as the reply to a pinned script.
 func (c *ServerClock) UpdateVerified(micros int64) {
 	c.Update(micros)
 	c.mu.Lock()
@@ -37,12 +37,20 @@ func (c *ServerClock) UpdateVerified(micros int64) {
 	c.verifiedAt = c.receivedAt
 }
 
-// RecentlyVerified reports whether the last verified reply is so recent that the server
-// cannot have been demoted and promoted again since.
-func (c *ServerClock) RecentlyVerified() bool {
+func (c *ServerClock) markVerified() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return time.Since(c.verifiedAt) < verifiedFor
+	c.verifiedAt = time.Now()
+}
+
+// RecentlyVerified reports whether the last verified reply is so recent that the server
+// cannot have been demoted and promoted again since.
+func (c *ServerClock) RecentlyVerified() bool { return c.verifiedWithin(verifiedFor) }
+
+func (c *ServerClock) verifiedWithin(d time.Duration) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return time.Since(c.verifiedAt) < d
 }
 
 // Now returns the server's current time.

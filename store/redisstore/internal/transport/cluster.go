@@ -17,6 +17,7 @@ import (
 // clusterClient is the part of redis.ClusterClient that routing needs.
 type clusterClient interface {
 	MasterForKey(ctx context.Context, key string) (*redis.Client, error)
+	ForEachMaster(ctx context.Context, f func(context.Context, *redis.Client) error) error
 	ReloadState(ctx context.Context)
 }
 

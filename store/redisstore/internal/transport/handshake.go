@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,34 +12,49 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
-	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
-	"github.com/holdfast-go/holdfast/store/redisstore/internal/serverinfo"
 )
 
-// Ping performs a handshake with the node of key and reports whether scripts are denied
-// the TIME command. If that node of a cluster is down, any other master will do, because
-// its locks are still usable. listTimeout limits the request that lists the masters.
-func (t *Transport) Ping(ctx context.Context, key string, listTimeout time.Duration) (timeDenied bool, err error) {
-	var status serverStatus
+// Health describes a master that has replied to Ping.
+type Health struct {
+	TimeDenied bool  // scripts may not call TIME
+	CannotLock error // why an acquire would fail now; reads and releases may still work
+}
+
+// Ping performs a handshake with the node of key. If that node of a cluster is down, any
+// other master will do, because its locks are still usable. listTimeout limits the request
+// that lists the masters.
+func (t *Transport) Ping(ctx context.Context, key string, listTimeout time.Duration) (Health, error) {
+	var m *masterState
 	n, err := t.locate(ctx, key)
 	if err == nil {
-		status, err = t.handshake(ctx, n)
+		m, err = t.handshake(ctx, n, key)
+	}
+	if err == nil {
+		return t.health(m), nil
 	}
 	if t.cluster == nil || !errors.Is(err, driver.ErrUnavailable) {
-		return status.timeDenied, err
+		return Health{}, err
 	}
-	masters, _ := t.Masters(ctx, listTimeout)
-	for _, m := range masters {
-		if status, err := t.handshake(ctx, t.cluster.nodeFor(m)); err == nil {
-			return status.timeDenied, nil
+	masters, _ := t.clusterMasters(ctx, listTimeout)
+	for _, rdb := range masters {
+		if m, err := t.handshake(ctx, t.cluster.nodeFor(rdb), key); err == nil {
+			return t.health(m), nil
 		}
 	}
-	return status.timeDenied, err
+	return Health{}, err
+}
+
+func (t *Transport) health(m *masterState) Health {
+	h := Health{TimeDenied: m.timeDenied, CannotLock: rediserr.Classify(cmp.Or(m.writeErr, m.epochErr), t.config.Source)}
+	if have, want := len(m.replicaAddrs), t.config.Replicas; h.CannotLock == nil && m.replID != "" && have < want {
+		h.CannotLock = fmt.Errorf("%w: %d of %d required replicas are connected; start the others", driver.ErrNotReplicated, have, want)
+	}
+	return h
 }
 
 // ensureHandshake performs a handshake unless the last one is still valid. Concurrent
 // callers share one handshake.
-func (t *Transport) ensureHandshake(ctx context.Context, n *Node) error {
+func (t *Transport) ensureHandshake(ctx context.Context, n *Node, key string) error {
 	if t.handshakeValid(n) {
 		return nil
 	}
@@ -51,95 +67,96 @@ func (t *Transport) ensureHandshake(ctx context.Context, n *Node) error {
 	if t.handshakeValid(n) {
 		return nil
 	}
-	_, err := t.handshake(ctx, n)
+	_, err := t.handshake(ctx, n, key)
 	return rediserr.NotSent(err)
 }
 
-// handshake identifies the server of n, reads its clock and loads the acquire script.
-func (t *Transport) handshake(ctx context.Context, n *Node) (serverStatus, error) {
+// handshake identifies the master of n, reads its clock, and loads the acquire script
+// into the server that has key. It tries twice, because a pooled connection may be dead.
+func (t *Transport) handshake(ctx context.Context, n *Node, key string) (*masterState, error) {
 	defer n.batcher.reserveOrBypass(ctx)()
-	value, err := t.Do(ctx, func(ctx context.Context) (any, error) {
-		status, err := t.tryHandshake(ctx, n)
-		if rediserr.Is(err, driver.ErrUnknown) && ctx.Err() == nil && !rediserr.IsTimeout(err) {
-			status, err = t.tryHandshake(ctx, n) // the pooled connection may have been dead
-		}
-		return status, err
-	})
+	first := ctx
+	if n.mayFailOver.Load() && n.poolStats(false).IdleConns > 0 {
+		var cancel context.CancelFunc
+		first, cancel = context.WithTimeout(ctx, n.patience())
+		defer cancel()
+	}
+	m, err := t.tryHandshake(first, n, key)
+	if timedOut := rediserr.IsTimeout(err); ctx.Err() == nil && (timedOut && first != ctx || !timedOut && errors.Is(err, driver.ErrUnknown)) {
+		m, err = t.tryHandshake(ctx, n, key)
+	}
 	if err != nil {
-		return serverStatus{}, err
+		return nil, err
 	}
-	status := value.(serverStatus)
-	if status.shardedPubSub {
-		t.sharded.Store(true)
-	}
-	if err := status.check(); err != nil {
-		t.Invalidate()
-		return status, err
-	}
-	return status, nil
+	t.setMaster(n, m)
+	return m, nil
 }
 
-func (t *Transport) tryHandshake(ctx context.Context, n *Node) (serverStatus, error) {
-	conn, release := dial.Dedicated(n.rdb)
-	defer release()
-	generation, started := t.generation.Load(), time.Now()
-	status, err := queryStatus(ctx, conn, t.cluster != nil)
-	if err != nil {
-		return status, err
+func (t *Transport) tryHandshake(ctx context.Context, n *Node, key string) (*masterState, error) {
+	value, err := t.Do(ctx, func(ctx context.Context) (m any, err error) {
+		t.onMaster(ctx, n, key, func() bool {
+			dial.WithConn(ctx, n.rdb, func(conn dial.Commander, _ bool) { m, err = t.handshakeOn(ctx, conn, n, key) })
+			return fromReplica(err)
+		})
+		if fromReplica(err) || errors.Is(err, ErrReplica) {
+			t.Invalidate()
+			return nil, ErrReplica
+		}
+		return m, err
+	})
+	m, _ := value.(*masterState)
+	return m, n.observe(ctx, err)
+}
+
+// handshakeOn performs the two round trips of a handshake on one connection.
+func (t *Transport) handshakeOn(ctx context.Context, conn dial.Commander, n *Node, key string) (*masterState, error) {
+	m := &masterState{key: key, keys: []string{key}, generation: t.generation.Load(), started: time.Now()}
+	statusKey := key
+	if t.cluster == nil {
+		// Behind one address, always ask the same shard. Each different replication ID
+		// would count as a failover.
+		statusKey = t.config.EpochKey
 	}
-	n.Clock.UpdateVerified(status.micros)
-	if status.check() != nil {
-		return status, nil // handshake reports the error
+	var err error
+	if m.serverStatus, err = t.queryStatus(ctx, conn, statusKey); err != nil {
+		return nil, err
 	}
-	if old := n.replID.Swap(&status.replID); status.replicated && (old == nil || *old != status.replID) {
+	n.Clock.Update(m.micros)
+	err = t.initMaster(ctx, conn, n, m)
+	if redis.HasErrorPrefix(err, "NOSCRIPT") && !t.hidesServers {
+		// The guard has found a second replication ID on the same connection.
+		n.MarkSharded()
+		err = t.initMaster(ctx, conn, n, m)
+	}
+	if keyRefused(err) {
+		if m.keys = nil; t.initMaster(ctx, conn, n, m) == nil {
+			return m, nil
+		}
+	}
+	return m, err
+}
+
+// keyRefused reports whether a script was refused because of its key: the user may not
+// access it, or a cluster node does not serve it now. Other locks may still work, and the
+// servers that give these replies accept a script without keys.
+func keyRefused(err error) bool {
+	return rediserr.IsRedirect(err) || redis.HasErrorPrefix(err, "CLUSTERDOWN ") || redis.HasErrorPrefix(err, "NOPERM ")
+}
+
+// setMaster stores the result of a handshake and reports a new master.
+func (t *Transport) setMaster(n *Node, m *masterState) {
+	if m.shardedPubSub {
+		t.shardedPubSub.Store(true)
+	}
+	if m.cluster && t.hidesServers {
+		n.MarkSharded()
+	}
+	n.mayFailOver.Store(!m.cluster && (m.replicated || m.replID == ""))
+	n.handshakeTime.Store(int64(time.Since(m.started)))
+	n.master.Store(m)
+	n.Clock.markVerified()
+	old, lost := n.replID.Swap(&m.replID), n.masterLost.Swap(false)
+	if changed := old == nil || *old != m.replID; changed && m.replicated || lost && (changed || m.replID == "") {
 		t.tasks.Go(t.config.OnNewMaster)
 	}
-	m, err := t.initMaster(ctx, conn, status)
-	if err != nil {
-		return status, err
-	}
-	m.generation, m.started = generation, started
-	n.master.Store(m)
-	return status, nil
-}
-
-// initMaster loads the acquire script and reads the epoch in one round trip.
-func (t *Transport) initMaster(ctx context.Context, conn dial.Commander, s serverStatus) (*masterState, error) {
-	m := &masterState{
-		acquire: t.config.Acquire, epoch: Epoch{Offset: 2 * s.configEpoch},
-		replicated: s.replicated, replicaAddrs: s.replicaAddrs,
-	}
-	if s.replicated && s.replID != "" {
-		m.acquire = m.acquire.PinnedTo(s.replID)
-		if serverinfo.Older(s.version, "7.0") {
-			m.acquire = m.acquire.GuardedBy(s.replID)
-		}
-	}
-	pipe := conn.Pipeline()
-	load := pipe.Eval(ctx, m.acquire.Text, nil)
-	var epoch *redis.Cmd
-	if s.replicated && s.replID != "" && !s.cluster {
-		promoted := ""
-		if s.promoted {
-			promoted = "promoted" // see epoch.lua
-		}
-		epoch = pipe.Eval(ctx, script.Epoch.Text, []string{t.config.EpochKey}, s.replID, daysSinceOrigin(s.micros), promoted)
-	}
-	var wait *redis.Cmd
-	if t.config.Replicas > 0 {
-		wait = pipe.Do(ctx, "wait", 0, 1)
-	}
-	if err := dial.Exec(ctx, pipe); err != nil {
-		return nil, err
-	}
-	if err := load.Err(); err != nil {
-		return nil, err
-	}
-	if wait != nil && wait.Err() != nil {
-		return nil, fmt.Errorf("%w: cannot WAIT for replicas: %w; grant +wait or do not require replicas", driver.ErrRefused, rediserr.Opaque(wait.Err()))
-	}
-	if epoch != nil {
-		m.epoch.Min, m.epochErr = epoch.Int64()
-	}
-	return m, nil
 }

@@ -1,56 +1,54 @@
 package transport
 
 import (
-	"bytes"
 	"context"
+	"math/rand/v2"
 	"net"
-	"os"
-	"regexp"
 	"slices"
 	"sync"
 	"syscall"
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
 )
 
 // EnableInterrupt installs the hook that Interrupt needs. It must be called before the
 // client's first connection.
 func (t *Transport) EnableInterrupt() { t.conns = trackConns(t.rdb) }
 
-// Interrupt aborts the unbatched acquire that is in flight for an owner ID, if any.
-func (t *Transport) Interrupt(owner string) { t.conns.interrupt([]byte(owner)) }
+// Interrupt aborts the unbatched acquires whose contexts have ended.
+func (t *Transport) Interrupt() { t.conns.interrupt() }
 
 // A connTracker interrupts requests that are blocked on an unresponsive server. Once
 // go-redis has a connection, it honors a context's deadline but not its cancellation.
 // The tracker therefore expires the connection's deadline, as database drivers do. The
 // alternative, a goroutine per request, costs more than a round trip to a nearby server.
 //
-// The tracker finds a request's connection by searching writes for the owner ID, which is
-// unique among requests in flight. A new connection can also block during setup, before
-// the request is written. It is then matched by its write deadline, which equals the
-// request's deadline to the nanosecond.
+// go-redis copies a request's deadline to the connection that it uses, so the deadline
+// identifies that connection.
 type connTracker struct {
 	mu       sync.Mutex        // guards the fields below and those of all requests and connections
 	requests []*trackedRequest // in flight
 	open     map[*trackedConn]struct{}
 }
 
-// A trackedRequest is a request that can be interrupted.
+// A trackedRequest is the context of a request that can be interrupted.
 type trackedRequest struct {
-	owner       []byte
+	context.Context
 	deadline    time.Time
-	conn        *trackedConn // nil until the request is written
 	interrupted bool
 }
+
+func (r *trackedRequest) Deadline() (time.Time, bool) { return r.deadline, true }
 
 // A trackedConn is a connection that can be interrupted.
 type trackedConn struct {
 	net.Conn
-	tracker   *connTracker
-	setupDone bool      // go-redis has sent all of its setup commands
-	deadline  time.Time // the current write deadline
-	lastWrite time.Time
+	tracker  *connTracker
+	deadline time.Time // of the latest request
+	lastUsed time.Time
 }
 
 // trackConns installs a connTracker on a new client.
@@ -65,18 +63,23 @@ func trackConns(rdb redis.UniversalClient) *connTracker {
 	return ct
 }
 
-// track makes an unbatched acquire interruptible until untrack is called. It does
-// nothing for other calls or if ct is nil.
-func (ct *connTracker) track(ctx context.Context, c Call) (untrack func()) {
-	if ct == nil || !c.Script.Grants {
-		return func() {}
+// track returns the context in which to send an unbatched acquire, so that it can be
+// interrupted until untrack is called. It returns ctx for other calls or if ct is nil.
+func (ct *connTracker) track(ctx context.Context, c Call) context.Context {
+	deadline, ok := ctx.Deadline()
+	if ct == nil || !c.Script.Grants || !ok {
+		return ctx
 	}
-	r := &trackedRequest{owner: []byte(c.Args[0].(string))}
-	r.deadline, _ = ctx.Deadline()
+	// On a coarse clock, concurrent requests would otherwise have equal deadlines.
+	r := &trackedRequest{Context: ctx, deadline: deadline.Add(1 + rand.N(dial.DeadlineSlack))}
 	ct.mu.Lock()
 	defer ct.mu.Unlock()
 	ct.requests = append(ct.requests, r)
-	return func() {
+	return r
+}
+
+func (ct *connTracker) untrack(ctx context.Context) {
+	if r, ok := ctx.(*trackedRequest); ok {
 		ct.mu.Lock()
 		defer ct.mu.Unlock()
 		i := slices.Index(ct.requests, r)
@@ -84,12 +87,11 @@ func (ct *connTracker) track(ctx context.Context, c Call) (untrack func()) {
 	}
 }
 
-// interrupt aborts the reads and writes of an owner's request.
-func (ct *connTracker) interrupt(owner []byte) {
+func (ct *connTracker) interrupt() {
 	ct.mu.Lock()
 	defer ct.mu.Unlock()
 	for _, r := range ct.requests {
-		r.interrupted = r.interrupted || bytes.Equal(r.owner, owner)
+		r.interrupted = r.Err() != nil
 	}
 	for c := range ct.open {
 		if c.isInterrupted() {
@@ -100,49 +102,22 @@ func (ct *connTracker) interrupt(owner []byte) {
 
 var longAgo = time.Unix(1, 0)
 
-// isInterrupted reports whether c is serving, or being set up for, an interrupted
-// request. The caller must hold c.tracker.mu.
+// isInterrupted reports whether c is serving an interrupted request. The caller must
+// hold c.tracker.mu.
 func (c *trackedConn) isInterrupted() bool {
-	for _, r := range c.tracker.requests {
-		if r.interrupted && (r.conn == c || r.conn == nil && !c.setupDone && c.deadline.Equal(r.deadline)) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(c.tracker.requests, func(r *trackedRequest) bool {
+		return r.interrupted && r.deadline.Equal(c.deadline)
+	})
 }
 
-// setupCommand matches the commands that go-redis sends on a new connection.
-var setupCommand = regexp.MustCompile(`(?i)^\*\d+\r\n\$\d+\r\n(hello|auth|select|client|readonly)\r\n`)
-
-// Write associates c with the requests whose owner IDs appear in b.
-func (c *trackedConn) Write(b []byte) (int, error) {
-	c.tracker.mu.Lock()
-	c.setupDone = c.setupDone || !setupCommand.Match(b)
-	for _, r := range c.tracker.requests {
-		if r.conn != c && bytes.Contains(b, r.owner) { // a redirect can move a request to another connection
-			r.conn = c
-		}
-	}
-	c.lastWrite = time.Now()
-	interrupted := c.isInterrupted()
-	c.tracker.mu.Unlock()
-	if interrupted {
-		return 0, os.ErrDeadlineExceeded
-	}
-	return c.Conn.Write(b)
-}
-
-// SetWriteDeadline is the first call that go-redis makes for a request. The previous
-// request on c has therefore finished, even if it is still tracked.
+// SetWriteDeadline is the first call that go-redis makes for a request.
 func (c *trackedConn) SetWriteDeadline(t time.Time) error {
 	c.tracker.mu.Lock()
 	defer c.tracker.mu.Unlock()
-	for _, r := range c.tracker.requests {
-		if r.conn == c {
-			r.conn = nil
-		}
+	c.deadline, c.lastUsed = t, time.Now()
+	if c.isInterrupted() {
+		t = longAgo
 	}
-	c.deadline = t
 	return c.Conn.SetWriteDeadline(t)
 }
 
@@ -178,7 +153,7 @@ type plainConn struct {
 // it is skipped for a connection that was just used.
 func (c plainConn) SyscallConn() (syscall.RawConn, error) {
 	c.tracker.mu.Lock()
-	idle := time.Since(c.lastWrite)
+	idle := time.Since(c.lastUsed)
 	c.tracker.mu.Unlock()
 	if idle < healthCheckAfter {
 		return noopRawConn{}, nil

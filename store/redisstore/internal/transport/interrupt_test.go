@@ -8,8 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/redis/go-redis/v9"
-
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
 )
@@ -28,12 +26,14 @@ func TestInterruptDuringConnectionSetup(t *testing.T) {
 	defer conn.Close()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
+	ctx = ct.track(ctx, Call{Script: script.Script{Grants: true}})
+	defer ct.untrack(ctx)
 	deadline, _ := ctx.Deadline()
-	defer ct.track(ctx, Call{Script: script.Script{Grants: true}, Args: []any{"owner"}})()
 	_ = conn.SetWriteDeadline(deadline)
 	go func() {
 		_, _ = server.Read(make([]byte, 100))
-		ct.interrupt([]byte("owner"))
+		cancel()
+		ct.interrupt()
 	}()
 	if _, err := conn.Write([]byte("*2\r\n$5\r\nhello\r\n$1\r\n2\r\n")); err != nil && !errors.Is(err, os.ErrDeadlineExceeded) {
 		t.Fatal(err)
@@ -49,9 +49,8 @@ func TestInterruptDuringConnectionSetup(t *testing.T) {
 	}
 }
 
-// Interrupting a batched call affects no connection, even one that is being set up with
-// the same deadline.
-func TestInterruptIgnoresBatchedCall(t *testing.T) {
+// An interrupt does not affect a batch that has the same deadline as the canceled request.
+func TestInterruptIgnoresOtherRequests(t *testing.T) {
 	t.Parallel()
 	client, server := net.Pipe()
 	defer server.Close()
@@ -65,20 +64,11 @@ func TestInterruptIgnoresBatchedCall(t *testing.T) {
 	defer cancel()
 	deadline, _ := ctx.Deadline()
 	_ = conn.SetWriteDeadline(deadline)
-	tr := &Transport{conns: ct, cluster: new(clusterRouter), rdb: redis.NewClusterClient(&redis.ClusterOptions{})}
-	defer tr.rdb.Close()
-	do := func(ctx context.Context, f Request) (any, error) { return f(ctx) }
-	_, _ = tr.runCall(ctx, do, Call{Script: script.Script{Grants: true}, Args: []any{"owner"}}, func(context.Context, Call) Result {
-		return Result{Err: callbackError(func() { ct.interrupt([]byte("owner")) })}
-	})
+	defer ct.untrack(ct.track(ctx, Call{Script: script.Script{Grants: true}}))
+	cancel()
+	ct.interrupt()
 	go func() { _, _ = server.Write([]byte("+")) }()
 	if _, err := conn.Read(make([]byte, 1)); err != nil {
 		t.Errorf("the batch's connection was interrupted: %v", err)
 	}
 }
-
-// A callbackError calls its function when errors.As examines it.
-type callbackError func()
-
-func (callbackError) Error() string { return "" }
-func (f callbackError) As(any) bool { f(); return false }

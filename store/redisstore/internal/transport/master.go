@@ -1,18 +1,26 @@
 package transport
 
 import (
+	"cmp"
+	"context"
+	"errors"
 	"fmt"
 	"time"
 
+	"github.com/redis/go-redis/v9"
+
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/serverinfo"
 )
 
 // Another server can take over an address without notice, and its tokens must start in
 // a later epoch. A client must therefore never apply one master's state to another.
 // The handshake pins the acquire script to the master's replication ID and loads it over
 // the connection that reported the ID. Any other server replies NOSCRIPT, which causes
-// a new handshake.
+// a new handshake. So does each shard behind a proxy, until it has the script.
 
 // ErrMasterChanged reports that a pinned script reached a server that does not have it.
 // The script did not run.
@@ -22,33 +30,97 @@ var ErrMasterChanged = fmt.Errorf("%w %w: Redis master changed", driver.ErrRefus
 // max(Min, days since epochOrigin) + Offset.
 type Epoch struct{ Min, Offset int64 }
 
+// offsetFromNode as an Offset makes acquire.lua read the offset from its cluster node.
+const offsetFromNode = -1
+
 // masterState is the result of a handshake. It is immutable once stored in a Node.
 type masterState struct {
-	acquire      script.Script
-	epoch        Epoch
-	epochErr     error // if set, acquires fail, but existing holds are unaffected
-	replicated   bool  // see serverStatus
-	replicaAddrs []string
-	generation   int64 // Transport.generation when the handshake started
-	started      time.Time
+	serverStatus
+	acquire    script.Script
+	key        string   // for which the handshake was made
+	keys       []string // with which acquire was loaded: key, unless the server refused it
+	epoch      Epoch
+	epochErr   error // if set, acquires fail, but existing holds are unaffected
+	generation int64 // Transport.generation when the handshake started
+	started    time.Time
 }
 
-// maxHandshakeAge limits the age of a replicated master's state even while the master
+// initMaster loads the acquire script and reads the epoch in one round trip.
+func (t *Transport) initMaster(ctx context.Context, conn dial.Commander, n *Node, m *masterState) error {
+	if m.cluster && t.hidesServers {
+		return t.initWrappedCluster(ctx, m)
+	}
+	m.acquire, m.epoch = t.config.Acquire, Epoch{Offset: 2 * m.configEpoch}
+	identified := m.replicated && m.replID != ""
+	if identified {
+		m.acquire = m.acquire.PinnedTo(m.replID)
+		// The pin is not enough if scripts are replicated or conn is not one connection.
+		if (serverinfo.Older(m.version, "7.0") || t.hidesServers) && !m.infoDenied && (m.cluster || !n.Sharded()) {
+			m.acquire = m.acquire.GuardedBy(m.replID)
+		}
+	}
+	pipe := conn.Pipeline()
+	load := noRetryCmd{Call{Script: m.acquire, Keys: m.keys}.eval(ctx)}
+	_ = pipe.Process(ctx, load) // only queues the command
+	var epoch, wait *redis.Cmd
+	if identified && !m.cluster {
+		promoted := ""
+		if m.promoted {
+			promoted = "promoted" // see epoch.lua
+		}
+		epoch = pipe.Eval(ctx, script.Epoch.Text, []string{t.config.EpochKey}, m.replID, daysSinceOrigin(m.micros), promoted)
+	}
+	if t.config.Replicas > 0 {
+		wait = pipe.Do(ctx, "wait", 0, 1)
+	}
+	if err := cmp.Or(dial.Exec(ctx, pipe), load.Err()); err != nil {
+		return err
+	}
+	if wait != nil && wait.Err() != nil {
+		if !isReply(wait.Err()) {
+			return wait.Err()
+		}
+		return fmt.Errorf("%w: cannot WAIT for replicas: %w; allow the WAIT command", driver.ErrRefused, rediserr.Opaque(wait.Err()))
+	}
+	if epoch != nil {
+		m.epoch.Min, m.epochErr = epoch.Int64()
+	}
+	return nil
+}
+
+// initWrappedCluster is initMaster for a cluster whose nodes the transport cannot address.
+// The acquire script then reads its node's epoch on each run, so it needs no pin.
+func (t *Transport) initWrappedCluster(ctx context.Context, m *masterState) error {
+	if t.config.Replicas > 0 {
+		return fmt.Errorf("%w: a %T cannot send WAIT to the node of a lock, as Options.Replicas requires; pass the redis.ClusterClient that it wraps", driver.ErrRefused, t.rdb)
+	}
+	m.acquire, m.epoch = t.config.Acquire, Epoch{Offset: offsetFromNode}
+	m.acquire.Pinned = false
+	// Released clients keep an epoch record in this setup, and tokens must not fall below it.
+	record, err := t.rdb.Get(ctx, t.config.EpochKey).Result()
+	if err != nil && !errors.Is(err, redis.Nil) && !redis.HasErrorPrefix(err, "NOPERM ") {
+		return err
+	}
+	_, _ = fmt.Sscan(record, &m.epoch.Min) // 0 without a record
+	return nil
+}
+
+// maxHandshakeAge limits the age of a master's state even while the master
 // replies. It may have gained a replica, or a cluster slot and thus a later epoch.
 const maxHandshakeAge = time.Minute
 
 // handshakeValid reports whether the master state of n can still be used.
 func (t *Transport) handshakeValid(n *Node) bool {
 	m := n.master.Load()
-	return m != nil && m.epochErr == nil &&
-		(!m.replicated || m.generation == t.generation.Load() && n.Clock.RecentlyVerified() && time.Since(m.started) < maxHandshakeAge)
+	return m != nil && m.epochErr == nil && time.Since(m.started) < maxHandshakeAge &&
+		(!m.replicated || m.generation == t.generation.Load() && n.Clock.RecentlyVerified())
 }
 
 // AcquireScript returns the pinned acquire script and the epoch of n.
 func (t *Transport) AcquireScript(n *Node) (script.Script, Epoch, error) {
 	m := n.master.Load()
 	switch {
-	case m == nil: // another goroutine has just called ResetHandshake
+	case m == nil: // another goroutine has just found that the master has changed
 		return script.Script{}, Epoch{}, ErrMasterChanged
 	case m.epochErr != nil:
 		return script.Script{}, Epoch{}, t.handleError(m.epochErr)
@@ -56,8 +128,13 @@ func (t *Transport) AcquireScript(n *Node) (script.Script, Epoch, error) {
 	return m.acquire, m.epoch, nil
 }
 
-// ResetHandshake forces a new handshake before the next acquire on n.
-func (n *Node) ResetHandshake() { n.master.Store(nil) }
+// ResetHandshake forces a new handshake before the next acquire on n, unless one has
+// started since a request that was sent at the given time.
+func (n *Node) ResetHandshake(sent time.Time) {
+	if m := n.master.Load(); m != nil && !m.started.After(sent) {
+		n.master.CompareAndSwap(m, nil)
+	}
+}
 
 // A token is the server's time in microseconds plus one hour per epoch.
 const (
@@ -73,7 +150,7 @@ func daysSinceOrigin(micros int64) int64 { return max(0, (micros-epochOrigin)/mi
 func (n *Node) GrantTime(token int64) time.Time {
 	now := n.Clock.Now()
 	m := n.master.Load()
-	if m == nil {
+	if m == nil || m.epoch.Offset == offsetFromNode {
 		return time.Time{}
 	}
 	at := token - (max(m.epoch.Min, daysSinceOrigin(now))+m.epoch.Offset)*microsPerHour

@@ -6,7 +6,8 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// A Node is a server that stores locks: the only server, or one master of a cluster.
+// A Node is a server that stores locks: one master of a cluster, or whatever is behind
+// the only address.
 // Each node has its own queues, so an unresponsive node does not delay locks on others.
 type Node struct {
 	// Clock estimates the server's time. Callers update it from script replies.
@@ -15,18 +16,26 @@ type Node struct {
 	rdb         redis.UniversalClient
 	batcher     *batcher
 	waitBatcher *batcher    // for grants that wait for replicas; nil if none are required
-	timedOut    atomic.Bool // the last RunPipeline timed out
+	sharded     atomic.Bool // see Sharded
 
-	handshaking chan struct{}               // semaphore that lets concurrent callers share a handshake
-	master      atomic.Pointer[masterState] // nil if unknown
-	replID      atomic.Pointer[string]      // from the last handshake; nil before the first
+	stalePool atomic.Bool   // pooled connections may be dead or lead to a replica
+	purging   chan struct{} // semaphore that lets concurrent callers share a purge
+
+	mayFailOver atomic.Bool // another server may take over the address
+	masterLost  atomic.Bool // a reply since the last handshake came from a replica or an unknown server
+	watching    atomic.Bool // a check of WatchMaster is running
+
+	handshaking   chan struct{}               // semaphore that lets concurrent callers share a handshake
+	master        atomic.Pointer[masterState] // nil if unknown
+	replID        atomic.Pointer[string]      // from the last handshake; nil before the first
+	handshakeTime atomic.Int64                // duration of the last handshake
 
 	skews         atomic.Pointer[[]Skew] // of the replicas; nil until measured
 	skewCheckedAt atomic.Int64           // local time in Unix nanoseconds
 }
 
 func (t *Transport) newNode(rdb redis.UniversalClient) *Node {
-	n := &Node{rdb: rdb, handshaking: make(chan struct{}, 1)}
+	n := &Node{rdb: rdb, handshaking: make(chan struct{}, 1), purging: make(chan struct{}, 1)}
 	if t.config.Replicas == 0 {
 		n.batcher = newBatcher(t.tasks, rdb, replication{}, MaxInFlight)
 	} else {
@@ -39,10 +48,19 @@ func (t *Transport) newNode(rdb redis.UniversalClient) *Node {
 // Client returns a client that connects only to n.
 func (n *Node) Client() redis.UniversalClient { return n.rdb }
 
-// plainClient returns nil if the user has passed a client of another type.
-func (n *Node) plainClient() *redis.Client {
-	c, _ := n.rdb.(*redis.Client)
-	return c
+// Sharded reports whether n is known to consist of several servers, behind a proxy or a
+// wrapped cluster client. A script must then cover only one lock.
+func (n *Node) Sharded() bool { return n.sharded.Load() }
+
+// MarkSharded records that n consists of several servers.
+func (n *Node) MarkSharded() { n.sharded.Store(true) }
+
+// options returns nil if the user's client does not reveal its options.
+func (n *Node) options() *redis.Options {
+	if c, ok := n.rdb.(interface{ Options() *redis.Options }); ok {
+		return c.Options()
+	}
+	return nil
 }
 
 func (n *Node) batcherFor(calls ...Call) *batcher {

@@ -17,6 +17,10 @@ func (t *Transport) Partition(ctx context.Context, keys []string) (map[*Node][][
 	switch {
 	case t.cluster != nil:
 		groups = groupBySlot(keys)
+	case t.single.Sharded(): // a proxy need not assign keys by cluster slot
+		for i := range keys {
+			groups = append(groups, []int{i})
+		}
 	case len(keys) > 0:
 		all := make([]int, len(keys))
 		for i := range all {

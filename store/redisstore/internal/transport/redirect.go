@@ -17,7 +17,7 @@ import (
 // followRedirects sends redirected calls again and replaces their results. go-redis
 // follows any further redirects.
 func (t *Transport) followRedirects(ctx context.Context, calls []Call, results []Result) {
-	if t.cluster == nil {
+	if t.cluster == nil && !t.hidesServers {
 		return
 	}
 	pipe := t.rdb.Pipeline()
@@ -27,7 +27,7 @@ func (t *Transport) followRedirects(ctx context.Context, calls []Call, results [
 		c, ok := c.afterRedirect(results[i].Err)
 		switch {
 		case !ok:
-		case c.Script.Grants && t.config.Replicas > 0:
+		case c.Script.Grants && t.config.Replicas > 0 && t.cluster != nil:
 			if n := t.cluster.redirectTarget(results[i].Err); n != nil {
 				needReplicas[n] = append(needReplicas[n], i)
 			}
@@ -73,6 +73,9 @@ func (t *Transport) followWithReplicas(ctx context.Context, n *Node, indexes []i
 // missing. The call then declares only its first key. That is safe if the second key is
 // only read, or after ASK, which means that the old node has neither key.
 func (c Call) afterRedirect(err error) (Call, bool) {
+	if c.Script.Pinned && redis.HasErrorPrefix(err, "ASK ") {
+		c.Script = c.Script.WithoutGuard() // the guard is for the old node
+	}
 	switch {
 	case redis.HasErrorPrefix(err, "MOVED "):
 		return c, !c.Script.Pinned

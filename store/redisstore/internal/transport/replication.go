@@ -79,7 +79,7 @@ func (res Result) granted() bool {
 type unreplicatedError struct{ got, want int }
 
 func (e *unreplicatedError) Error() string {
-	return fmt.Sprintf("%v: %d of %d replicas acknowledged the lock; check the other replicas or require fewer",
+	return fmt.Sprintf("%v: %d of %d replicas acknowledged the lock; check the other replicas",
 		driver.ErrNotReplicated, e.got, e.want)
 }
 

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"sync"
 	"time"
@@ -26,6 +25,9 @@ const (
 	NeedClock
 	// NeedHandshake requires a handshake that is still valid. Acquires use it.
 	NeedHandshake
+	// NeedOwnHandshake requires a new handshake for this key. Behind a proxy, that loads
+	// the acquire script into the key's shard.
+	NeedOwnHandshake
 )
 
 // Route returns the node that serves key and calls Prepare on it. If Prepare fails,
@@ -33,17 +35,21 @@ const (
 func (t *Transport) Route(ctx context.Context, key string, need Need) (*Node, error) {
 	n, err := t.locate(ctx, key)
 	if err == nil {
-		err = t.Prepare(ctx, n, need)
+		err = t.Prepare(ctx, n, key, need)
 	}
 	return n, err
 }
 
-// Prepare performs a handshake with n unless need is already met.
-func (t *Transport) Prepare(ctx context.Context, n *Node, need Need) error {
+// Prepare performs a handshake with n, the node of key, unless need is already met.
+func (t *Transport) Prepare(ctx context.Context, n *Node, key string, need Need) error {
 	if need == NeedAddress || need == NeedClock && n.Clock.isKnown() {
 		return nil
 	}
-	return t.ensureHandshake(ctx, n)
+	if need == NeedOwnHandshake {
+		_, err := t.handshake(ctx, n, key)
+		return rediserr.NotSent(err)
+	}
+	return t.ensureHandshake(ctx, n, key)
 }
 
 // locate returns the node that serves key according to the client's slot map.
@@ -76,22 +82,38 @@ func (t *Transport) locate(ctx context.Context, key string) (*Node, error) {
 	return t.cluster.nodeFor(rdb.(*redis.Client)), nil
 }
 
-// Masters returns a client for each master, sorted by address.
-func (t *Transport) Masters(ctx context.Context, timeout time.Duration) ([]*redis.Client, error) {
-	switch rdb := t.rdb.(type) {
-	case *redis.Client:
-		return []*redis.Client{rdb}, nil
-	case *redis.ClusterClient:
-		ctx, cancel := context.WithTimeout(ctx, timeout)
-		defer cancel()
-		value, err := t.Do(ctx, func(ctx context.Context) (any, error) { return clusterMasters(ctx, rdb) })
-		masters, _ := value.([]*redis.Client)
-		return masters, err
-	}
-	return nil, fmt.Errorf("%w: cannot list the servers of a %T", driver.ErrRefused, t.rdb)
+// A Master is a server as the doctor addresses it.
+type Master struct {
+	Addr   string // empty if the client does not reveal it
+	Client redis.UniversalClient
 }
 
-func clusterMasters(ctx context.Context, rdb *redis.ClusterClient) ([]*redis.Client, error) {
+// Masters returns the masters, sorted by address. A wrapped client counts as one.
+func (t *Transport) Masters(ctx context.Context, timeout time.Duration) (masters []Master, err error) {
+	if t.cluster == nil {
+		t.purgeForRead(ctx, t.single)
+		m := Master{Client: t.rdb}
+		if o := t.single.options(); o != nil {
+			m.Addr = o.Addr
+		}
+		return []Master{m}, nil
+	}
+	clients, err := t.clusterMasters(ctx, timeout)
+	for _, c := range clients {
+		masters = append(masters, Master{c.Options().Addr, c})
+	}
+	return masters, err
+}
+
+func (t *Transport) clusterMasters(ctx context.Context, timeout time.Duration) ([]*redis.Client, error) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	value, err := t.Do(ctx, func(ctx context.Context) (any, error) { return listMasters(ctx, t.cluster.client) })
+	masters, _ := value.([]*redis.Client)
+	return masters, err
+}
+
+func listMasters(ctx context.Context, rdb clusterClient) ([]*redis.Client, error) {
 	var mu sync.Mutex // guards masters
 	var masters []*redis.Client
 	err := rdb.ForEachMaster(ctx, func(_ context.Context, m *redis.Client) error {

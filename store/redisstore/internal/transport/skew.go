@@ -2,6 +2,7 @@ package transport
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync"
 	"time"
@@ -10,11 +11,14 @@ import (
 
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/task"
 )
 
 // skewCheckInterval is how often replica clocks are measured while locks are in use.
 const skewCheckInterval = time.Minute
+
+var errNoOptions = errors.New("a wrapped Redis client cannot connect to replicas")
 
 // A Skew is the measured difference between a server's clock and a reference clock.
 type Skew struct {
@@ -30,8 +34,8 @@ type Skew struct {
 func (t *Transport) EarlyExpiry(n *Node) time.Duration {
 	now, last := time.Now().UnixNano(), n.skewCheckedAt.Load()
 	m := n.master.Load()
-	if m != nil && m.replicated && n.plainClient() != nil && now-last > int64(skewCheckInterval) && n.skewCheckedAt.CompareAndSwap(last, now) {
-		t.tasks.Go(func() { t.refreshSkews(n) })
+	if m != nil && m.replicated && n.options() != nil && now-last > int64(skewCheckInterval) && n.skewCheckedAt.CompareAndSwap(last, now) {
+		t.tasks.Go(func() { t.refreshSkews(n, m) })
 	}
 	if skews := n.skews.Load(); skews != nil {
 		return maxAhead(*skews)
@@ -39,12 +43,11 @@ func (t *Transport) EarlyExpiry(n *Node) time.Duration {
 	return 0
 }
 
-func (t *Transport) refreshSkews(n *Node) {
+func (t *Transport) refreshSkews(n *Node, m *masterState) {
 	ctx, cancel := context.WithTimeout(t.tasks.Context(), task.Timeout)
 	defer cancel()
-	_ = t.ensureHandshake(ctx, n) // on failure, use the previous list of replicas
-	m := n.master.Load()
-	if m == nil { // the master has just changed
+	_ = t.ensureHandshake(ctx, n, m.key) // on failure, use the previous list of replicas
+	if m = n.master.Load(); m == nil {   // the master has just changed
 		return
 	}
 	skews := t.replicaSkews(ctx, n, m.replicaAddrs)
@@ -54,21 +57,11 @@ func (t *Transport) refreshSkews(n *Node) {
 	n.skews.Store(&skews)
 }
 
-// MeasureSkews compares the clock of master with the local clock, and the clocks of its
-// replicas with that of master. It is for use inside Do, and bypasses the queues.
-func (t *Transport) MeasureSkews(ctx context.Context, master *redis.Client, replicaAddrs []string) (own Skew, replicas []Skew) {
-	for i := range 5 {
-		s, err := t.sampleClock(ctx, master)
-		if err != nil {
-			own = Skew{Err: err}
-			break
-		}
-		if i == 0 || s.Uncertainty < own.Uncertainty {
-			own = s
-		}
-	}
+// MeasureSkews compares the clocks of replicas with that of their master. It is for use
+// inside Do, and bypasses the queues.
+func (t *Transport) MeasureSkews(ctx context.Context, master redis.UniversalClient, replicaAddrs []string) []Skew {
 	n := &Node{rdb: master, batcher: newBatcher(t.tasks, master, replication{}, MaxInFlight)}
-	return own, t.replicaSkews(ctx, n, replicaAddrs)
+	return t.replicaSkews(ctx, n, replicaAddrs)
 }
 
 // replicaSkews compares the clocks of replicas with their master's. The addresses come
@@ -77,8 +70,12 @@ func (t *Transport) replicaSkews(ctx context.Context, master *Node, addrs []stri
 	skews := make([]Skew, len(addrs))
 	var wg sync.WaitGroup
 	for i, addr := range addrs {
+		if master.options() == nil {
+			skews[i] = Skew{Addr: addr, Err: errNoOptions}
+			continue
+		}
 		wg.Go(func() {
-			o := dial.CloneOptions(master.plainClient().Options())
+			o := dial.CloneOptions(master.options())
 			o.Addr, o.Dialer = addr, nil // a failover client's dialer always connects to the master
 			replica := redis.NewClient(o)
 			defer replica.Close()
@@ -97,7 +94,7 @@ func (t *Transport) replicaSkew(ctx context.Context, master *Node, replica *redi
 			return Skew{}, ctx.Err()
 		}
 		defer master.batcher.release()
-		return t.sampleClock(ctx, master.plainClient())
+		return t.sampleMasterClock(ctx, master.rdb)
 	}
 	for range 4 {
 		m, err := sampleMaster()
@@ -115,12 +112,31 @@ func (t *Transport) replicaSkew(ctx context.Context, master *Node, replica *redi
 	return best
 }
 
+// sampleMasterClock is like sampleClock, but prefers a script, because a proxy may answer
+// TIME itself.
+func (t *Transport) sampleMasterClock(ctx context.Context, rdb redis.UniversalClient) (Skew, error) {
+	if t.cluster != nil {
+		return t.sampleClock(ctx, rdb)
+	}
+	sent := time.Now()
+	micros, err := rdb.Eval(ctx, script.Clock.Text, []string{t.config.EpochKey}).Int64()
+	if err != nil {
+		return t.sampleClock(ctx, rdb)
+	}
+	return newSkew(sent, time.UnixMicro(micros)), nil
+}
+
 // sampleClock compares a server's clock with the local clock once.
-func (t *Transport) sampleClock(ctx context.Context, rdb *redis.Client) (Skew, error) {
+func (t *Transport) sampleClock(ctx context.Context, rdb redis.UniversalClient) (Skew, error) {
 	sent := time.Now()
 	at, err := rdb.Time(ctx).Result()
+	return newSkew(sent, at), rediserr.Classify(err, t.config.Source)
+}
+
+// newSkew evaluates the time in a reply that has just arrived.
+func newSkew(sent, at time.Time) Skew {
 	half := time.Since(sent) / 2
-	return Skew{Ahead: at.Sub(sent.Add(half)), Uncertainty: half}, rediserr.Classify(err, t.config.Source)
+	return Skew{Ahead: at.Sub(sent.Add(half)), Uncertainty: half}
 }
 
 // keepLastKnown replaces failed measurements with previous ones, because an unreachable

@@ -1,8 +1,10 @@
 package transport
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"strconv"
 
 	"github.com/redis/go-redis/v9"
 
@@ -19,8 +21,9 @@ var ErrReplica = fmt.Errorf("%w %w: the server is a replica; connect to its mast
 type serverStatus struct {
 	micros     int64  // the server's time
 	version    string // empty if not reported
-	isReplica  bool
-	timeDenied bool // scripts may not call TIME
+	timeDenied bool   // scripts may not call TIME
+	infoDenied bool   // scripts may not call INFO
+	writeErr   error  // the reply with which the server refuses writes
 
 	replID       string // changes whenever a server becomes master
 	promoted     bool   // the server has taken over from another master
@@ -32,55 +35,95 @@ type serverStatus struct {
 	configEpoch   int64
 }
 
-// queryStatus reads a server's status in one round trip. Only TIME and EVAL must
-// succeed, because many managed services deny INFO.
-func queryStatus(ctx context.Context, conn dial.Commander, viaCluster bool) (serverStatus, error) {
+// queryStatus reads the status of the server that has key, usually in one round trip.
+// Only EVAL and TIME must succeed, because many managed services deny INFO.
+func (t *Transport) queryStatus(ctx context.Context, conn dial.Commander, key string) (s serverStatus, err error) {
+	routesByKey := t.cluster != nil || t.hidesServers
 	pipe := conn.Pipeline()
-	now := pipe.Time(ctx)
-	serverCmd := pipe.Info(ctx, "server")
-	replCmd := pipe.Info(ctx, "replication")
+	statusCmd := Call{Script: script.Status, Keys: []string{key}}.eval(ctx)
+	_ = pipe.Process(ctx, noRetryCmd{statusCmd}) // only queues the command
 	shardProbe, clusterCmd := redis.NewCmd(ctx, "pubsub", "shardnumsub"), redis.NewStringCmd(ctx)
-	if viaCluster {
-		_ = pipe.Process(ctx, shardProbe) // only queues the command
+	if routesByKey {
+		_ = pipe.Process(ctx, shardProbe)
 		clusterCmd = pipe.ClusterInfo(ctx)
 	}
-	timeProbe := pipe.Eval(ctx, script.TimeProbe, nil)
 	if err := dial.Exec(ctx, pipe); err != nil {
-		return serverStatus{}, err
+		return s, err
 	}
-	if err := now.Err(); err != nil {
-		return serverStatus{}, err
+	if err := clusterCmd.Err(); err != nil && !isReply(err) { // a lost reply must not pass for epoch 0
+		return s, err
 	}
-	if err := timeProbe.Err(); err != nil {
-		return serverStatus{}, err
+	value, err := statusCmd.Result()
+	if redis.HasErrorPrefix(err, "CLUSTERDOWN ") {
+		s.writeErr = err
 	}
-	timeAllowed, _ := timeProbe.Int()
-	server, repl := serverinfo.Parse(serverCmd.Val()), serverinfo.Parse(replCmd.Val())
-	s := serverStatus{
-		micros:       now.Val().UnixMicro(),
-		version:      server["redis_version"],
-		isReplica:    repl["role"] == "slave",
-		timeDenied:   timeAllowed == 0,
-		replID:       repl["master_replid"],
-		promoted:     repl.Promoted(),
-		replicaAddrs: repl.ReplicaAddrs(),
-		configEpoch:  serverinfo.Parse(clusterCmd.Val()).Int("cluster_my_epoch"),
+	if keyRefused(err) {
+		value, err = conn.Eval(ctx, script.Status.Text, nil).Result()
 	}
+	if err != nil {
+		return s, err
+	}
+	reply := script.NewReply(value)
+	now, infoText := reply.Text(0), reply.Text(1)+"\n"+reply.Text(2)
+	if text := reply.Text(3); text != "" {
+		s.writeErr = replyError(text)
+	}
+	if err := reply.Err(); err != nil {
+		return s, err
+	}
+	s.micros, _ = strconv.ParseInt(now, 10, 64)
+	s.timeDenied, s.infoDenied = now == "", reply.Text(2) == ""
+	if s.timeDenied || s.infoDenied {
+		more, err := s.queryOutsideScript(ctx, conn)
+		if err != nil {
+			return s, err
+		}
+		infoText += "\n" + more
+	}
+
+	info := serverinfo.Parse(infoText)
+	s.version, s.replID = info["redis_version"], info["master_replid"]
+	s.promoted, s.replicaAddrs = info.Promoted(), info.ReplicaAddrs()
+	s.configEpoch = serverinfo.Parse(clusterCmd.Val()).Int("cluster_my_epoch")
 	// A cluster client can also be used for a standalone master and its replicas.
-	s.cluster = viaCluster && server["redis_mode"] != "standalone"
+	s.cluster = routesByKey && info.Mode() != "standalone" && !redis.HasErrorPrefix(clusterCmd.Err(), "This instance has cluster support disabled")
 	s.shardedPubSub = s.cluster && shardProbe.Err() == nil
 	// Redis keeps the backlog while disconnected replicas may still return.
-	s.replicated = s.cluster || s.promoted || len(s.replicaAddrs) > 0 || repl["repl_backlog_active"] == "1"
+	s.replicated = s.cluster || s.promoted || len(s.replicaAddrs) > 0 || info["repl_backlog_active"] == "1"
+	switch {
+	case info.TooOld():
+		return s, fmt.Errorf("%w: Redis %s is not supported; use %s or newer", driver.ErrRefused, s.version, serverinfo.MinVersion)
+	case info["role"] == "slave":
+		return s, ErrReplica
+	}
 	return s, nil
 }
 
-// check returns an error if the server cannot grant locks.
-func (s serverStatus) check() error {
-	if s.version != "" && serverinfo.Older(s.version, serverinfo.MinVersion) {
-		return fmt.Errorf("%w: Redis %s is not supported; use %s or newer", driver.ErrRefused, s.version, serverinfo.MinVersion)
+// queryOutsideScript sends the commands that scripts may not call. It sets the time and
+// returns the text of INFO.
+func (s *serverStatus) queryOutsideScript(ctx context.Context, conn dial.Commander) (info string, err error) {
+	pipe := conn.Pipeline()
+	now, server, repl := redis.NewTimeCmd(ctx), redis.NewStringCmd(ctx), redis.NewStringCmd(ctx)
+	if s.timeDenied {
+		now = pipe.Time(ctx)
 	}
-	if s.isReplica {
-		return ErrReplica
+	if s.infoDenied {
+		server, repl = pipe.Info(ctx, "server"), pipe.Info(ctx, "replication")
 	}
-	return nil
+	if err := cmp.Or(dial.Exec(ctx, pipe), now.Err()); err != nil {
+		return "", err
+	}
+	if err := repl.Err(); err != nil && !isReply(err) { // a lost reply must not pass for a denied INFO
+		return "", err
+	}
+	if s.timeDenied {
+		s.micros = now.Val().UnixMicro()
+	}
+	return server.Val() + "\n" + repl.Val(), nil
 }
+
+// A replyError is an error reply that a script has caught and returned as text.
+type replyError string
+
+func (e replyError) Error() string { return string(e) }
+func (replyError) RedisError()     {}

@@ -24,6 +24,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/stack"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/task"
@@ -40,8 +41,8 @@ type Config struct {
 	Replicas        int // number of replicas that must acknowledge a grant
 	ReplicasTimeout time.Duration
 
-	// OnNewMaster is called in a new goroutine when a handshake finds a replicated
-	// master with a new replication ID.
+	// OnNewMaster is called in a new goroutine when a handshake finds that another
+	// server may have become the master.
 	OnNewMaster func()
 	// OnClusterChange is called when the slot map may have changed. It must not block.
 	OnClusterChange func()
@@ -53,13 +54,14 @@ type Transport struct {
 	rdb            redis.UniversalClient
 	tasks          *task.Group
 	honorsDeadline bool // calls on rdb return at their context's deadline
+	hidesServers   bool // see HidesServers
 
 	single  *Node          // nil for a cluster
 	cluster *clusterRouter // nil for a single server
 	conns   *connTracker   // nil without EnableInterrupt
 
-	generation atomic.Int64 // incremented by Invalidate
-	sharded    atomic.Bool
+	generation    atomic.Int64 // incremented by Invalidate
+	shardedPubSub atomic.Bool
 }
 
 // New returns a Transport that uses rdb until tasks is stopped. It sends no request.
@@ -68,7 +70,7 @@ func New(rdb redis.UniversalClient, tasks *task.Group, config Config) *Transport
 	if c, ok := rdb.(clusterClient); ok {
 		t.cluster = newClusterRouter(c, t.newNode)
 	} else {
-		t.single = t.newNode(rdb)
+		t.single, t.hidesServers = t.newNode(rdb), dial.HasSeveralServers(rdb)
 	}
 	switch c := rdb.(type) {
 	case *redis.Client:
@@ -82,8 +84,15 @@ func New(rdb redis.UniversalClient, tasks *task.Group, config Config) *Transport
 // IsCluster reports whether the client is a cluster client.
 func (t *Transport) IsCluster() bool { return t.cluster != nil }
 
+// HidesServers reports whether the client wraps a cluster client. It then routes commands
+// by their keys, but the transport cannot address a particular server.
+func (t *Transport) HidesServers() bool { return t.hidesServers }
+
+// MayMissMessages reports whether a subscription may be on another server than the lock.
+func (t *Transport) MayMissMessages() bool { return t.single != nil && t.single.Sharded() }
+
 // ShardedPubSub reports whether a handshake has found a cluster that supports SPUBLISH.
-func (t *Transport) ShardedPubSub() bool { return t.sharded.Load() }
+func (t *Transport) ShardedPubSub() bool { return t.shardedPubSub.Load() }
 
 // Invalidate records a failure that may indicate a failover. Replicated masters then
 // need a new handshake. It also reloads a cluster's slot map, which go-redis does after
@@ -157,7 +166,7 @@ func (t *Transport) handleError(err error) error {
 	case errors.Is(err, driver.ErrUnavailable), errors.Is(err, driver.ErrNotReplicated): // already converted
 		t.Invalidate()
 		return err
-	case t.cluster != nil && (rediserr.IsRedirect(err) || redis.HasErrorPrefix(err, "CLUSTERDOWN ")):
+	case (t.cluster != nil || t.hidesServers) && (rediserr.IsRedirect(err) || redis.HasErrorPrefix(err, "CLUSTERDOWN ")):
 		t.Invalidate()
 		t.RecordRedirect(err)
 		return newUnstableError(err, t.config.Source)

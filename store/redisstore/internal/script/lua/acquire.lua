@@ -11,7 +11,7 @@
 --        The remaining arguments are optional as a group.
 --        7  "plus one" to increment another library's counter, otherwise ""
 --        8  minimum epoch (see epoch.lua)
---        9  offset that is added to the epoch
+--        9  offset that is added to the epoch, or -1 for twice the cluster node's epoch
 -- Reply  "ok TIME TOKEN TTL"; a string is cheaper to build than a table
 --        {"busy", time, owner ID, PTTL}
 --        {"other", time, content code, PTTL, owner of a read-write lock}
@@ -24,9 +24,9 @@
 -- that arrives after the release is rejected by its deadline. All checks precede the
 -- first write, because Redis does not roll scripts back.
 
--- The handshake calls the script without keys to load it.
-if #KEYS == 0 then
-  return 0
+-- The handshake calls the script without arguments to load it.
+if #ARGV == 0 then
+  return replicaError(KEYS[1]) or 0
 end
 local now, nowText = serverTime(ARGV[6])
 if now > tonumber(ARGV[3]) then
@@ -36,10 +36,10 @@ local lock, counter, owner, ttl = KEYS[1], KEYS[2] or ARGV[#ARGV], ARGV[1], ARGV
 
 local current, content, rwOwner = readLock(lock)
 if current == false then
-  return { 'other', now, content, redis.call('PTTL', lock), rwOwner or '' }
+  return replicaError(lock) or { 'other', now, content, redis.call('PTTL', lock), rwOwner or '' }
 end
 if current and current ~= owner then
-  return { 'busy', now, string.sub(current, 1, 600), redis.call('PTTL', lock) }
+  return replicaError(lock) or { 'busy', now, string.sub(current, 1, 600), redis.call('PTTL', lock) }
 end
 
 local last, badValue = readCounter(counter)
@@ -56,7 +56,11 @@ if not repeated then
   else
     -- Days since 2026-01-01.
     local days = math.floor((now - 1767225600000000) / 86400000000)
-    local epoch = math.max(tonumber(ARGV[8] or 0), days) + (ARGV[9] or 0)
+    local offset = ARGV[9] or 0
+    if offset == '-1' then
+      offset = 2 * (string.match(tostring(redis.pcall('CLUSTER', 'INFO')), 'cluster_my_epoch:(%d+)') or 0)
+    end
+    local epoch = math.max(tonumber(ARGV[8] or 0), days) + offset
     token = math.max((last or 0) + 1, now + epoch * 3600000000, tonumber(ARGV[4]) + 1)
   end
   if token >= tokenLimit then
@@ -68,6 +72,10 @@ if not repeated then
   writeCounter(counter, token, ARGV[5])
 end
 if current then
+  local err = replicaError(lock)
+  if err then
+    return err
+  end
   ttl = extendTTL(lock, tonumber(ttl))
 else
   createLock(lock, owner, ttl)

@@ -6,6 +6,10 @@
 -- Reply  {time, entry}. The entry is 0 if the lock is free, otherwise
 --        {owner ID, PTTL, value of the counter or "", content code or ""}
 
+local err = replicaError(KEYS[1])
+if err then
+  return err
+end
 local now = serverTime(ARGV[1])
 local owner, content, rwOwner = readLock(KEYS[1])
 if owner == nil then

@@ -26,8 +26,8 @@
 -- that arrives after the release or after a greater token is outdated. A delayed repair is
 -- rejected only by its deadline.
 
--- The client calls a pinned copy without keys to load it.
-if #KEYS == 0 then
+-- The client calls a pinned copy without arguments to load it.
+if #ARGV == 0 then
   return 'loaded'
 end
 local now, nowText = serverTime(ARGV[6])

@@ -31,4 +31,4 @@ else
   end
 end
 local token = redis.pcall('GET', KEYS[2] or ARGV[#ARGV])
-return type(token) == 'string' and token or ''
+return replicaError(lock) or type(token) == 'string' and token or ''

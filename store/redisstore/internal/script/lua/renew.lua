@@ -10,14 +10,14 @@
 -- The script checks the owner and never creates or shortens a hold. A repeated or delayed
 -- request is therefore harmless, even after an extension.
 
-local reply = { (serverTime(ARGV[1])) }
+local reply, written = { (serverTime(ARGV[1])) }, false
 for i, lock in ipairs(KEYS) do
   local owner, ttl = ARGV[2 * i], tonumber(ARGV[2 * i + 1])
   if isHeldBy(lock, owner) then
     local remaining = redis.call('PTTL', lock)
     if ttl > 0 and remaining < ttl then
       redis.call('PEXPIRE', lock, ttl)
-      remaining = ttl
+      remaining, written = ttl, true
     end
     reply[i + 1] = math.max(remaining, 0)
   elseif isHeldBy(lock, 'revoked:' .. owner) then
@@ -26,4 +26,4 @@ for i, lock in ipairs(KEYS) do
     reply[i + 1] = -2
   end
 end
-return reply
+return not written and replicaError(KEYS[1]) or reply

@@ -20,6 +20,10 @@
 -- holder. If the counter is missing or corrupt, the unique owner ID is sufficient.
 
 local lock, owner = KEYS[1], ARGV[1]
+local err = replicaError(lock)
+if err then
+  return err
+end
 local current, content = readLock(lock)
 if current == false then
   return { 'other', content }

@@ -1,0 +1,155 @@
+package transport
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/task"
+)
+
+// After a failover behind a DNS name or a TCP proxy, only new connections reach the new
+// master. The pooled ones lead to a replica or to a dead machine. The pool may belong to
+// the user, so the transport cannot close them. It sends a probe on each instead, and
+// go-redis closes a connection that replies READONLY or fails.
+
+const (
+	// A purge waits up to probePatience for one probe before it sends the next, and up to
+	// purgePatience for all probes of a pool.
+	probePatience = 25 * time.Millisecond
+	purgePatience = 250 * time.Millisecond
+	// maxResends limits how often one request is sent again after it has reached a replica.
+	maxResends = 8
+)
+
+// observe marks the pool of n as stale if err, a converted error, shows that a connection
+// has failed. It returns err.
+func (n *Node) observe(ctx context.Context, err error) error {
+	if err != nil && errors.Is(err, driver.ErrUnknown) && !errors.Is(ctx.Err(), context.Canceled) {
+		n.stalePool.Store(true)
+	}
+	return err
+}
+
+// onMaster calls send, which reports whether its request reached a replica. Such a request
+// has not run, so onMaster repeats it until it has been tried on a new connection.
+func (t *Transport) onMaster(ctx context.Context, n *Node, key string, send func() (reachedReplica bool)) {
+	resends := maxResends
+	for {
+		t.purge(ctx, n, key)
+		if !send() {
+			return
+		}
+		n.leaveReplica()
+		if resends == 0 || ctx.Err() != nil {
+			return
+		}
+		// go-redis has closed that connection, but the others may lead to the replica too.
+		resends = min(resends-1, int(n.poolStats(false).TotalConns+n.poolStats(true).TotalConns))
+	}
+}
+
+// leaveReplica records that a connection of n has led to a replica.
+func (n *Node) leaveReplica() {
+	n.master.Store(nil)
+	n.stalePool.Store(true)
+	n.mayFailOver.Store(true)
+	n.masterLost.Store(true)
+}
+
+// purge takes unusable connections out of the pools of n, if they are marked as stale.
+// Concurrent callers share one purge.
+func (t *Transport) purge(ctx context.Context, n *Node, key string) {
+	if !n.stalePool.Load() {
+		return
+	}
+	select {
+	case n.purging <- struct{}{}:
+		defer func() { <-n.purging }()
+	case <-ctx.Done():
+		return
+	}
+	if n.stalePool.Load() {
+		t.purgePools(ctx, n, key)
+		n.stalePool.Store(ctx.Err() != nil)
+	}
+}
+
+// purgeForRead prepares for plain reads. Unlike scripts, they succeed on a replica, so
+// the pools are probed whenever a failover is possible.
+func (t *Transport) purgeForRead(ctx context.Context, n *Node) {
+	if n.mayFailOver.Load() || n.stalePool.Load() {
+		t.purgePools(ctx, n, t.config.EpochKey)
+	}
+}
+
+func (t *Transport) purgePools(ctx context.Context, n *Node, key string) {
+	t.purgePool(ctx, n, key, false)
+	t.purgePool(ctx, n, key, true) // go-redis can have a second pool for pipelines
+}
+
+// purgePool probes idle connections until a master replies or none is left. A probe that
+// hangs keeps its connection out of the pool, so the next request opens a new one.
+func (t *Transport) purgePool(ctx context.Context, n *Node, key string, pipelined bool) {
+	size := n.poolStats(pipelined).IdleConns
+	usable := make(chan bool, size)
+	for range size {
+		if n.poolStats(pipelined).IdleConns == 0 || !t.tasks.Go(func() { usable <- t.probe(n, key, pipelined) }) {
+			return
+		}
+		select {
+		case ok := <-usable:
+			if ok {
+				return
+			}
+		case <-time.After(min(probePatience, purgePatience/time.Duration(size))):
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// probe reports whether the next pooled connection works and does not lead to a replica.
+func (t *Transport) probe(n *Node, key string, pipelined bool) bool {
+	ctx, cancel := context.WithTimeout(t.tasks.Context(), task.Timeout)
+	defer cancel()
+	cmd := noRetryCmd{Call{Script: script.Role, Keys: []string{key}}.eval(ctx)}
+	if pipelined {
+		pipe := n.rdb.Pipeline()
+		_ = pipe.Process(ctx, cmd) // only queues the command
+		_, _ = pipe.Exec(ctx)      // cmd holds the error
+	} else {
+		_ = n.rdb.Process(ctx, cmd)
+	}
+	if fromReplica(cmd.Err()) {
+		n.masterLost.Store(true)
+		return false
+	}
+	return !rediserr.Is(cmd.Err(), driver.ErrUnknown)
+}
+
+func (n *Node) poolStats(pipelined bool) redis.PoolStats {
+	stats := n.rdb.PoolStats()
+	if stats != nil && pipelined {
+		stats = (*redis.PoolStats)(stats.PipelineStats)
+	}
+	if stats == nil {
+		return redis.PoolStats{}
+	}
+	return *stats
+}
+
+// fromReplica reports whether err is a replica's refusal, after which go-redis closes the
+// connection.
+func fromReplica(err error) bool { return err != nil && redis.IsReadOnlyError(err) }
+
+// isReply reports whether err is an error reply, and not a failure of the connection.
+func isReply(err error) bool {
+	_, ok := errors.AsType[redis.Error](err)
+	return ok
+}
