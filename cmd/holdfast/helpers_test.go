@@ -213,3 +213,10 @@ func parent(pid int) int {
 	ppid, _ := strconv.Atoi(procStatus(pid, "PPid"))
 	return ppid
 }
+
+func (r *process) awaitStderr(text string) {
+	r.t.Helper()
+	if !testutil.Poll(func() bool { return strings.Contains(r.err.String(), text) }) {
+		r.t.Fatalf("stderr = %q, want it to contain %q", r.err.String(), text)
+	}
+}

@@ -213,7 +213,7 @@ func runOf(t *testing.T, pid int) int {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return parent(group)
+	return parent(parent(group))
 }
 
 // awaitEmptySession waits until all processes in r's session have exited.

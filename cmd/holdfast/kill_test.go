@@ -23,35 +23,27 @@ func TestB051KilledRunFreesTheLock(t *testing.T) {
 	e.wantStoppedBefore("second", "first")
 }
 
-// A descendant that survives a killed run keeps the lock until it exits, even in its
-// own session.
+// A daemon survives a killed run and keeps the lock until it exits.
 func TestSurvivorKeepsTheLock(t *testing.T) {
 	t.Parallel()
-	for name, script := range map[string]string{
-		"same group":  "sh -c 'hold survivor stop; stamp ended' & wait",
-		"own session": "setsid sh -c 'hold survivor stop; stamp ended' & wait",
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			e := newTestEnv(t)
-			first := e.holdfast("--ttl", "1h", "job", "--", "sh", "-c", script).start()
-			survivor := e.awaitPID("survivor")
-			first.signal(syscall.SIGKILL)
-			first.wantExit(exit.SignalBase + int(syscall.SIGKILL))
-			e.holdfast("--no-wait", "job", "--", "stamp", "early").start().wantExit(exit.Held)
-			second := e.holdfast("job", "--", "stamp", "second").start()
-			if !alive(survivor) {
-				t.Fatal("setup failed: the descendant did not survive")
-			}
-			e.write("stop", "now")
-			second.wantExit(0)
-			if e.exists("early") {
-				t.Fatal("a command ran while the survivor held the lock")
-			}
-			if ended, next := e.timestamps("ended"), e.timestamps("second")[0]; len(ended) == 0 || next <= ended[0] {
-				t.Fatalf("the second command ran at %d, before the survivor exited at %v", next, ended)
-			}
-		})
+	script := "setsid sh -c 'hold survivor stop; stamp ended' & wait"
+	e := newTestEnv(t)
+	first := e.holdfast("--ttl", "1h", "job", "--", "sh", "-c", script).start()
+	survivor := e.awaitPID("survivor")
+	first.signal(syscall.SIGKILL)
+	first.wantExit(exit.SignalBase + int(syscall.SIGKILL))
+	e.holdfast("--no-wait", "job", "--", "stamp", "early").start().wantExit(exit.Held)
+	second := e.holdfast("job", "--", "stamp", "second").start()
+	if !alive(survivor) {
+		t.Fatal("setup failed: the descendant did not survive")
+	}
+	e.write("stop", "now")
+	second.wantExit(0)
+	if e.exists("early") {
+		t.Fatal("a command ran while the survivor held the lock")
+	}
+	if ended, next := e.timestamps("ended"), e.timestamps("second")[0]; len(ended) == 0 || next <= ended[0] {
+		t.Fatalf("the second command ran at %d, before the survivor exited at %v", next, ended)
 	}
 }
 
@@ -75,7 +67,7 @@ func TestOrphansAreReaped(t *testing.T) {
 	r := e.holdfast("job", "--", "sh", "-c", `sh -c 'setsid sh -c "echo \$\$ >orphan; exec hold up1 stop1" &'; hold up2 stop2`).start()
 	e.awaitFile("up2")
 	orphan := e.awaitPID("up1")
-	testutil.Eventually(t, "the run adopts the orphan", func() bool { return parent(orphan) == r.Process.Pid })
+	testutil.Eventually(t, "the watchdog adopts the orphan", func() bool { return parent(parent(orphan)) == r.Process.Pid })
 	e.write("stop1", "now")
 	testutil.Eventually(t, "the orphan is reaped", func() bool { return stateOf(orphan) == 'X' })
 	e.write("stop2", "now")

@@ -142,7 +142,7 @@ func TestDeletedStoreLosesLock(t *testing.T) {
 func TestSurvivorLosesTheLockAtTheTTL(t *testing.T) {
 	t.Parallel()
 	e := newTestEnv(t)
-	first := e.holdfast("--ttl", "8s", "job", "--", "sh", "-c", "hold survivor stop & wait").start()
+	first := e.holdfast("--ttl", "8s", "job", "--", "sh", "-c", "setsid hold survivor stop & wait").start()
 	survivor := e.awaitPID("survivor")
 	first.signal(syscall.SIGKILL)
 	first.wantExit(exit.SignalBase + int(syscall.SIGKILL))

@@ -25,7 +25,7 @@ func TestRunAsPID1(t *testing.T) {
 	e.awaitFile("up")
 	e.awaitFile("orphan")
 	pid1 := childOf(t, r.Process.Pid)
-	testutil.Eventually(t, "the orphan is reaped", func() bool { return len(childrenOf(pid1)) == 1 })
+	testutil.Eventually(t, "the orphan is reaped", func() bool { return len(childrenOf(childOf(t, pid1))) == 1 })
 	for _, sig := range []syscall.Signal{syscall.SIGTERM, syscall.SIGHUP} {
 		if err := syscall.Kill(pid1, sig); err != nil {
 			t.Fatal(err)

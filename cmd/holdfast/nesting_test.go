@@ -136,3 +136,62 @@ func TestNestedSameLockExecsCommand(t *testing.T) {
 	}
 	first.wantExit(0)
 }
+
+// The lock lasts until a nested run of the same name ends, even in the background.
+func TestC005BorrowedLockOutlastsTheOuterCommand(t *testing.T) {
+	t.Parallel()
+	for name, end := range map[string]func(*testEnv, *process){
+		"exit":   func(e *testEnv, r *process) { e.write("stop", "now"); r.wantExit(4) },
+		"loss":   func(e *testEnv, r *process) { e.revoke("job"); r.wantExit(exit.Lost) },
+		"signal": func(_ *testEnv, r *process) { r.signal(syscall.SIGTERM); r.wantExit(4) },
+	} {
+		for _, prefix := range []string{"env", "setsid"} {
+			t.Run(name+" "+prefix, func(t *testing.T) {
+				t.Parallel()
+				e := newTestEnv(t)
+				script := "echo $$ >shell; " + prefix + " holdfast run job -- hold inner stop & hold up inner; exit 4"
+				r := e.revocable("job", "--", "sh", "-c", script).start()
+				inner := e.awaitPID("inner")
+				e.awaitDeath(e.awaitPID("shell"))
+				e.holdfast("--no-wait", "job", "--", "true").start().wantExit(exit.Held)
+				if end(e, r); alive(inner) {
+					t.Error("the inner command outlived the outer run")
+				}
+				e.holdfast("--no-wait", "job", "--", "true").start().wantExit(0)
+			})
+		}
+	}
+}
+
+// A nested run that starts as the outer command exits either borrows the lock or
+// acquires it.
+func TestC005NestedRunRacesWithTheRelease(t *testing.T) {
+	t.Parallel()
+	e := newTestEnv(t)
+	r := e.holdfast("job", "--", "sh", "-c", "holdfast run job -- hold inner stop & holdfast ls").start()
+	inner := e.awaitPID("inner")
+	e.holdfast("--no-wait", "job", "--", "true").start().wantExit(exit.Held)
+	run := parent(parent(inner))
+	e.write("stop", "now")
+	r.wantExit(0)
+	e.awaitDeath(run)
+}
+
+// A nested run that does not descend from the outer run ends its own command.
+func TestC005DistantNestedRunFollowsTheLock(t *testing.T) {
+	t.Parallel()
+	e := newTestEnv(t)
+	outer := e.revocable("job", "--", "sh", "-c", "printenv HOLDFAST_HELD >env; hold up stop").start()
+	e.awaitFile("up")
+	inner := e.holdfast("job", "--", "hold", "inner", "never")
+	inner.Env = append(inner.Env, "HOLDFAST_HELD="+e.read("env"))
+	inner.start()
+	pid := e.awaitPID("inner")
+	e.write("stop", "now")
+	outer.wantExit(0)
+	inner.wantExit(exit.Lost)
+	inner.awaitStderr("the outer run no longer holds it")
+	if alive(pid) {
+		t.Error("the inner command is alive")
+	}
+}

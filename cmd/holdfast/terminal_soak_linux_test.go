@@ -170,7 +170,7 @@ func TestBackgroundJobGetsTerminalAfterFg(t *testing.T) {
 	r := e.shell()
 	r.sendKeys("holdfast run job -- sh -c 'echo $$ >pid; read x; echo \"got $x\"' &\n")
 	pid := e.awaitPID("pid")
-	testutil.Eventually(t, "the job stops on terminal input", func() bool { return stateOf(pid) == 'T' && stateOf(parent(pid)) == 'T' })
+	testutil.Eventually(t, "the job stops on terminal input", func() bool { return stateOf(pid) == 'T' && stateOf(runOf(t, pid)) == 'T' })
 	r.sendKeys("until [ -n \"$(jobs -s)\" ]; do :; done; fg\n") // Wait until the shell sees the stop.
 	testutil.Eventually(t, "the command resumes", func() bool { return stateOf(pid) == 'S' })
 	r.sendKeys("word\n")

@@ -10,17 +10,22 @@ terminal and all signals. A second Ctrl-C kills it, unless it is an interactive
 program such as an editor, a shell or psql; these handle Ctrl-C themselves.
 Processes that COMMAND leaves behind when it exits continue without the lock.
 
+Signals go to the process group of COMMAND, or with --no-group-signals to
+COMMAND alone. If COMMAND ends after a signal, its other processes get
+--kill-grace to exit and are then killed, before the lock is released. If run
+itself is killed, a watchdog process kills them at once. Daemons are spared.
+
 If the lock is lost, COMMAND and its descendants get SIGTERM and then SIGKILL.
 When renewals fail, that happens before the lock expires. When the store itself
 loses the lock, as in a failover, another holder may start first. With
 --on-lost warn, COMMAND keeps running and its exit code is used, but --max-hold
-still applies. A run suspended with Ctrl-Z loses its lock after the TTL.
+still applies. A suspended run loses its lock after the TTL.
 
 A lock alone does not make a job run only once: a short job started on three
 machines runs three times in turn. To run it once, use --no-wait and --at-least.
 
---wait applies only to the lock. If the store is unreachable at the start, run
-fails immediately with exit code 69 and COMMAND does not run.
+--wait also waits for a store that is unreachable or full. Without it, run fails
+immediately if the store is in that state at the start.
 
 The default store is embedded and local to this user and machine. In a container
 it prints a warning; pass --store sqlite: to use it without the warning.
@@ -30,7 +35,8 @@ Environment of COMMAND:
   HOLDFAST_TOKEN  The fencing token. Pass it to the protected resource, which
                   should reject tokens lower than the highest it has seen.
   HOLDFAST_HELD   All enclosing locks. A nested run of the same NAME uses the
-                  outer lock and ignores lock flags such as --max-hold.
+                  outer lock and ignores lock flags such as --max-hold. The lock
+                  lasts until all such runs end. They do not take turns.
 
 Run exits with the code of COMMAND (128+n if signal n killed it), or with:
    64  invalid flag, value or lock name

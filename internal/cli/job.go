@@ -1,61 +1,106 @@
 package cli
 
 import (
+	"cmp"
 	"context"
-	"errors"
-	"fmt"
 	"os"
-	"syscall"
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/cli/borrow"
 	"github.com/holdfast-go/holdfast/internal/cli/exit"
 	"github.com/holdfast-go/holdfast/internal/cli/output"
 	"github.com/holdfast-go/holdfast/internal/cli/proc"
 )
 
-const (
-	exitPollInterval = 10 * time.Millisecond // No signal reports that a process group is empty.
-	killTimeout      = 10 * time.Second      // how long to wait for processes after SIGKILL
-)
+// lease is the part of [holdfast.Lease] that a job needs.
+type lease interface {
+	Name() string
+	Token() int64
+	Context() context.Context
+	Deadline() time.Time
+	Check() error
+}
 
-// job is a command that runs under a lease. It is used only by the goroutine that
-// started the command.
+// job is a command that runs under a lease. It is not safe for concurrent use.
 type job struct {
-	out        *output.Printer
-	lease      *holdfast.Lease
+	out      *output.Printer
+	lease    lease
+	sigs     chan os.Signal
+	borrows  <-chan borrow.Request
+	grace    time.Duration
+	warnOnly bool             // --on-lost warn
+	maxHold  <-chan time.Time // fires at --max-hold; nil without the flag
+
 	child      *proc.Child
-	sigs       <-chan os.Signal
-	grace      time.Duration
-	warnOnly   bool             // --on-lost warn
-	maxHold    <-chan time.Time // fires at --max-hold; nil without the flag
-	nested     bool             // Ctrl-C reaches both this process and the command
+	statuses   <-chan proc.Status // nil once the watchdog has died
+	nested     bool               // Ctrl-C reaches both this process and the command
+	deadline   time.Time          // the last one given to the watchdog
 	interrupts int
+	rest       remainder
+
+	exited     bool
+	code       int  // the command's exit code, once it has exited
+	terminated bool // the job was ended because the lease ended
 	unkillable bool // a process survived SIGKILL
 }
 
-// supervise waits for the command and returns the exit code. If the lease ends first
-// and the command is terminated for that reason, terminated is true.
-func (j *job) supervise() (code int, terminated bool) {
+// run runs the job to its end. It fails only if the command does not start.
+func (j *job) run(s proc.Spec) (err error) {
+	j.deadline = j.watchdogDeadline()
+	s.Deadline = j.deadline
+	if j.child, err = proc.Start(s, j.sigs); err != nil {
+		return err
+	}
+	j.statuses, j.nested = j.child.Statuses(), s.Nested
+	j.out.Emit(output.Event{Event: "started", Name: j.lease.Name(), Token: j.lease.Token(), PID: j.child.PID()})
+	start := time.Now()
+	j.supervise()
+	j.child.Close(j.code > exit.SignalBase || j.terminated)
+	if j.exited {
+		j.out.Emit(output.Event{Event: "exited", Name: j.lease.Name(), Code: &j.code, Held: output.Seconds(time.Since(start))})
+	}
+	return nil
+}
+
+// exitCode returns the exit code of the run.
+func (j *job) exitCode() int {
+	if j.terminated {
+		return exit.Lost
+	}
+	return j.code
+}
+
+// supervise returns when the job is over.
+func (j *job) supervise() {
 	lost := j.lease.Context().Done()
-	var maxHold <-chan time.Time
-	for {
+	renewal := j.followRenewals()
+	var maxHold, poll <-chan time.Time
+	for !j.terminated {
 		select {
 		case <-lost:
 			lost = nil
-			if j.handleLoss(context.Cause(j.lease.Context())) {
-				return exit.Lost, true
-			}
+			j.handleLoss(context.Cause(j.lease.Context()))
 			maxHold = j.maxHold // A lost lease no longer enforces --max-hold.
 		case <-maxHold:
 			j.handleLoss(holdfast.ErrMaxHold)
-			return exit.Lost, true
-		case <-j.child.Changes():
-			status := j.child.Reap()
-			if status.Exited {
-				return status.Code, false
+		case <-renewal:
+			renewal = j.followRenewals()
+		case status := <-j.statuses:
+			if j.handleStatus(status) {
+				return
 			}
-			j.child.HandleStop(status.StopSignal)
+			if j.exited {
+				poll = time.Tick(remainderPollInterval)
+			}
+		case <-poll:
+			if j.pollRemainder() {
+				return
+			}
+		case request := <-j.borrows:
+			request.Reply <- j.lend(request.PID)
+		case <-j.child.Changes():
+			j.child.Reap()
 		case s := <-j.sigs:
 			j.handleSignal(s)
 		case <-j.child.ResumeTimer():
@@ -70,9 +115,50 @@ func (j *job) supervise() (code int, terminated bool) {
 	}
 }
 
+// handleStatus reacts to a change in the command's state and reports whether the job
+// is over.
+func (j *job) handleStatus(s proc.Status) (over bool) {
+	j.record(s)
+	switch {
+	case s.Expired:
+		j.handleLoss(cmp.Or(context.Cause(j.lease.Context()), errStalled))
+		return true
+	case s.Unguarded:
+		j.out.Printf("warning", "the watchdog process died; killing the command")
+		j.kill(proc.All)
+		return true
+	case !s.Exited:
+		j.child.HandleStop(s.StopSignal)
+		return false
+	}
+	for len(j.sigs) > 0 { // A signal may have reached the command first.
+		j.handleSignal(<-j.sigs)
+	}
+	if j.child.Interrupted() || proc.Signaled(s.Code) {
+		j.rest.signaled = true
+	}
+	if j.pollRemainder() {
+		return true
+	}
+	j.child.WatchTerminal()
+	return false
+}
+
+func (j *job) record(s proc.Status) {
+	if s.Exited && !j.exited {
+		j.exited, j.code = true, s.Code
+	}
+	if s.Unguarded {
+		j.statuses = nil
+	}
+}
+
 // handleSignal handles a signal sent to this process. Terminal signals for a
 // foreground command do not arrive here.
 func (j *job) handleSignal(s os.Signal) {
+	if _, ok := proc.Terminating(s); ok {
+		j.rest.signaled = true
+	}
 	switch {
 	case s == proc.SigCont:
 		j.resume()
@@ -90,12 +176,13 @@ func (j *job) emitSignal(s os.Signal) {
 // countInterrupt kills the command on the second interrupt and reports whether it
 // did.
 func (j *job) countInterrupt() bool {
+	j.rest.signaled = true
 	j.interrupts++
 	if j.interrupts < 2 {
 		return false
 	}
 	j.out.Warnf("second interrupt; killing the command")
-	j.child.Kill()
+	j.child.Kill(proc.All)
 	return true
 }
 
@@ -105,91 +192,4 @@ func (j *job) resume() {
 	if j.warnOnly || j.lease.Check() == nil {
 		j.child.Resume()
 	}
-}
-
-// handleLoss reacts to the end of the lease and reports whether it terminated the
-// command.
-func (j *job) handleLoss(cause error) bool {
-	if j.warnOnly && !errors.Is(cause, holdfast.ErrMaxHold) {
-		j.reportLoss(cause, "the command keeps running (--on-lost warn)")
-		return false
-	}
-	j.reportLoss(cause, "terminating the command")
-	if err := j.terminate(); err != nil {
-		j.unkillable = true
-		j.out.PrintError(&exit.Error{Code: exit.Lost, Err: err})
-	}
-	return true
-}
-
-func (j *job) reportLoss(cause error, action string) {
-	text := describeLoss(j.lease.Name(), cause) + "; " + action
-	if j.out.JSON {
-		j.out.Emit(output.Event{Event: "lost", Name: j.lease.Name(), Token: j.lease.Token(), Message: text})
-		return
-	}
-	j.out.Printf("lost", "%s", text)
-}
-
-// describeLoss explains why a lease ended, in the command's terms.
-func describeLoss(name string, cause error) string {
-	switch {
-	case errors.Is(cause, holdfast.ErrMaxHold):
-		return fmt.Sprintf("lock %q reached --max-hold", name)
-	case errors.Is(cause, holdfast.ErrRevoked):
-		return fmt.Sprintf("lock %q was revoked", name)
-	}
-	return fmt.Sprintf("lock %q was lost and another process may acquire it", name)
-}
-
-// terminate sends SIGTERM and later SIGKILL to the command and its descendants, and
-// waits for them to exit. It aims to finish before the store can grant the lock
-// again.
-func (j *job) terminate() error {
-	left := time.Until(j.killAt())
-	if left > 0 { // Otherwise Terminate would let a stopped command run without the lock.
-		j.emitSignal(syscall.SIGTERM)
-		j.child.Terminate()
-	}
-	kill := time.After(left)
-	poll := time.NewTicker(exitPollInterval)
-	defer poll.Stop()
-	var killed time.Time
-	for !j.child.Gone() {
-		select {
-		case <-j.child.Changes():
-			if status := j.child.Reap(); status.Exited {
-				j.out.Emit(output.Event{Event: "exited", Name: j.lease.Name(), Code: &status.Code})
-			}
-		case <-kill:
-			j.emitSignal(syscall.SIGKILL)
-			killed = time.Now()
-			j.child.Kill()
-		case <-poll.C:
-			if !killed.IsZero() {
-				j.child.Kill() // Kill processes that were forked since.
-			}
-		case s := <-j.sigs:
-			if s == os.Interrupt {
-				kill = time.After(0)
-			}
-		}
-		if !killed.IsZero() && time.Since(killed) > killTimeout {
-			return errors.New("a process of the command survived SIGKILL and may still run after the lock expires; find it with ps")
-		}
-	}
-	return nil
-}
-
-// killAt returns when to send SIGKILL. The store keeps the lock for one grace period
-// after the lease's deadline, so the period starts at the deadline. It starts now if
-// the deadline is still ahead, or with --on-lost warn. Part of it is reserved for
-// late timers on a busy machine.
-func (j *job) killAt() time.Time {
-	at := j.lease.Deadline()
-	if now := time.Now(); now.Before(at) || j.warnOnly {
-		at = now
-	}
-	reserve := max(j.grace/4, min(j.grace/2, 100*time.Millisecond))
-	return at.Add(j.grace - reserve)
 }

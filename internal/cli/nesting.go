@@ -9,9 +9,11 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/cli/borrow"
 )
 
 // Environment variables that are set for the command.
@@ -41,24 +43,41 @@ func outerLocks() ([]outerLock, error) {
 	return held, nil
 }
 
-// verify reports whether the store still has the hold that o describes.
-func (o outerLock) verify(ctx context.Context, client *holdfast.Client) (bool, error) {
+// verify reports whether the store still has the hold that o describes, and when it
+// expires at the earliest.
+func (o outerLock) verify(ctx context.Context, client *holdfast.Client) (until time.Time, held bool, err error) {
+	sent := time.Now()
 	h, err := client.Holder(ctx, o.Name)
 	switch {
 	case errors.Is(err, holdfast.ErrNotHeld), errors.Is(err, holdfast.ErrInvalid):
-		return false, nil
+		return until, false, nil
 	case err != nil:
-		return false, err
+		return until, false, err
 	case h.Unsure:
-		return false, fmt.Errorf("cannot verify that an outer run holds lock %q: %w", o.Name, holdfast.ErrNoQuorum)
+		return until, false, fmt.Errorf("cannot verify that an outer run holds lock %q: %w", o.Name, holdfast.ErrNoQuorum)
 	}
-	return h.Token == o.Token && h.Fingerprint == o.Owner && !h.Revoked && !h.Resting, nil
+	return sent.Add(time.Until(h.Until)), h.Token == o.Token && h.Fingerprint == o.Owner && !h.Revoked && !h.Resting, nil
 }
 
 // nesting describes the enclosing locks that the store confirmed.
 type nesting struct {
 	inside bool       // an outer run holds a lock
 	same   *outerLock // set if that lock is the requested one
+	until  time.Time  // when that lock expires
+	lent   bool       // the outer run keeps that lock until this process exits
+}
+
+// resolveNesting verifies the enclosing locks and borrows the requested one if it is
+// among them.
+func resolveNesting(ctx context.Context, client *holdfast.Client, held []outerLock, name string) (nesting, error) {
+	n, err := verifyNesting(ctx, client, held, name)
+	if n.same == nil {
+		return n, err
+	}
+	if n.lent = borrow.Ask(ctx, n.same.Owner); n.lent {
+		return n, nil
+	}
+	return verifyNesting(ctx, client, held, name) // The outer run may have just released the lock.
 }
 
 // verifyNesting checks the entries of held until the store confirms one. It starts
@@ -70,7 +89,7 @@ func verifyNesting(ctx context.Context, client *holdfast.Client, held []outerLoc
 		return rank(a, name) - rank(b, name)
 	})
 	for _, o := range order {
-		ok, err := o.verify(ctx, client)
+		until, ok, err := o.verify(ctx, client)
 		rejected := errors.Is(err, holdfast.ErrKind) || errors.Is(err, holdfast.ErrRefused) && !errors.Is(err, driver.ErrTemporary)
 		if rejected && o.Name != name {
 			continue // The lock is in another store, and this store rejects its name.
@@ -79,7 +98,7 @@ func verifyNesting(ctx context.Context, client *holdfast.Client, held []outerLoc
 			return nesting{}, err
 		}
 		if ok && o.Name == name {
-			return nesting{inside: true, same: &o}, nil
+			return nesting{inside: true, same: &o, until: until}, nil
 		}
 		if ok {
 			return nesting{inside: true}, nil

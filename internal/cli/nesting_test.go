@@ -34,10 +34,10 @@ func TestOuterLockNeedsQuorum(t *testing.T) {
 		t.Fatal(err)
 	}
 	o := outerLock{Name: l.Name(), Token: l.Token(), Owner: l.Fingerprint()}
-	if ok, err := o.verify(t.Context(), all); !ok || err != nil {
+	if _, ok, err := o.verify(t.Context(), all); !ok || err != nil {
 		t.Errorf("verify with all servers = %v, %v; want true, nil", ok, err)
 	}
-	if ok, err := o.verify(t.Context(), one); ok || !errors.Is(err, holdfast.ErrNoQuorum) {
+	if _, ok, err := o.verify(t.Context(), one); ok || !errors.Is(err, holdfast.ErrNoQuorum) {
 		t.Errorf("verify with one server = %v, %v; want false, ErrNoQuorum", ok, err)
 	}
 	if err := l.Unlock(); err != nil {

@@ -3,13 +3,12 @@ package cli
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os"
-	"path/filepath"
 	"strings"
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/cli/borrow"
 	"github.com/holdfast-go/holdfast/internal/cli/exit"
 	"github.com/holdfast-go/holdfast/internal/cli/output"
 	"github.com/holdfast-go/holdfast/internal/cli/proc"
@@ -25,6 +24,9 @@ type runner struct {
 	sigs  chan os.Signal
 	held  []outerLock
 	store *store
+
+	observe func(context.Context, holdfast.Event)
+	start   time.Time // of the wait
 }
 
 // run acquires the lock, runs the command and releases the lock.
@@ -44,111 +46,38 @@ func (r *runner) run() error {
 	case err != nil:
 		return err
 	case g.nest.same != nil:
-		return r.execNested(*g.nest.same)
+		return r.runNested(g.nest)
 	}
 	return r.runCommand(g)
 }
 
-// grant permits the command to run. Either lease is set, or an outer run holds the
-// same lock.
-type grant struct {
-	lease *holdfast.Lease
-	nest  nesting
-}
-
-// acquire opens the store and acquires the lock, unless an outer run holds it.
-func (r *runner) acquire(ctx context.Context) (g grant, err error) {
-	if r.held, err = outerLocks(); err != nil {
-		r.out.Warnf("%v", err)
-	}
-	if r.store, err = openStore(ctx, &r.flags.storeFlags, r.out, holdfast.Options{Label: r.label()}); err != nil {
-		return g, err
-	}
-	if g.nest, err = verifyNesting(ctx, r.store.client, r.held, r.name); err != nil || g.nest.same != nil {
-		return g, err
-	}
-	r.store.printWarnings(r.out)
-	g.lease, err = r.lock(ctx)
-	return g, err
-}
-
-// label returns --label or the command's name. It omits the arguments, which may
-// contain secrets.
-func (r *runner) label() string {
-	if r.flags.label != "" {
-		return r.flags.label
-	}
-	return filepath.Base(r.argv[0])
-}
-
-func (r *runner) lock(ctx context.Context) (*holdfast.Lease, error) {
-	m := r.store.client.Mutex(r.name, r.flags.mutexOptions())
-	start := time.Now()
-	lease, err := r.tryOrWait(ctx, m)
-	if err == nil {
-		r.out.Emit(output.Event{Event: "acquired", Name: r.name, Token: lease.Token(), Waited: output.Seconds(time.Since(start))})
-		return lease, nil
-	}
-	switch {
-	case ctx.Err() == nil && errors.Is(err, holdfast.ErrHeld):
-		return nil, r.reportHeld(ctx, err, time.Since(start))
-	case errors.Is(err, holdfast.ErrMaxHold):
-		return nil, r.lostBeforeStart(err)
-	case errors.Unwrap(err) == context.DeadlineExceeded: // The timeout is the only cause.
-		return nil, exit.Errorf(exit.Code(err), "lock %q: --wait expired before the store replied", r.name)
-	}
-	return nil, err
-}
-
-func (r *runner) tryOrWait(ctx context.Context, m *holdfast.Mutex) (*holdfast.Lease, error) {
-	if r.flags.noWait {
-		return m.TryLock(ctx)
-	}
-	stop := startProgress(ctx, &progress{out: r.out, client: r.store.client, name: r.name, scope: r.store.scope})
-	defer stop()
-	return m.Lock(ctx)
-}
-
-// reportHeld prints the holder and returns the exit code for a held lock.
-func (r *runner) reportHeld(ctx context.Context, err error, waited time.Duration) error {
-	code := r.flags.heldCode(exit.Code(err))
-	h := r.currentHolder(ctx, err)
-	r.out.Emit(output.Event{Event: "held", Name: r.name, Holder: h, Waited: output.Seconds(waited), Code: &code})
-	if !r.out.JSON {
-		r.out.Infof("held", "lock %q is %s; %s did not run (%s)", r.name, h.ForWaiter(), r.argv[0], r.describeWait(waited))
-	}
-	return exit.Silent(code)
-}
-
-func (r *runner) describeWait(waited time.Duration) string {
-	if r.flags.noWait {
-		return "--no-wait"
-	}
-	return fmt.Sprintf("waited %s", output.RoundDuration(waited))
-}
-
-// currentHolder looks up the holder's host and pid, which err lacks. The holder may
-// have changed since err was returned.
-func (r *runner) currentHolder(ctx context.Context, err error) *output.Holder {
-	ctx, cancel := context.WithTimeout(ctx, closeTimeout)
-	defer cancel()
-	if h, err := r.store.client.Holder(ctx, r.name); err == nil {
-		return output.NewHolder(h)
-	}
-	var held *holdfast.HeldError
-	if errors.As(err, &held) {
-		return &output.Holder{Owner: held.Owner, Resting: held.Resting}
-	}
-	return &output.Holder{}
-}
-
-// execNested replaces this process with the command. The outer run holds the lock
-// and supervises the command.
-func (r *runner) execNested(o outerLock) error {
+// runNested runs the command under an outer run's lock.
+func (r *runner) runNested(n nesting) error {
+	o := *n.same
 	r.out.Emit(output.Event{Event: "nested", Name: r.name, Token: o.Token})
 	if len(r.flags.lockFlags) > 0 {
 		r.out.Warnf("an outer run already holds lock %q; ignoring %s", r.name, strings.Join(r.flags.lockFlags, ", "))
 	}
+	spec := r.spec(r.held, o.Token)
+	if n.lent {
+		return r.exec(spec)
+	}
+	lease, stop := followOuter(r.store.client, o, n.until)
+	defer stop()
+	spec.Nested = true
+	j := &job{out: r.out, lease: lease, sigs: r.sigs, grace: lease.grace}
+	if err := j.run(spec); err != nil {
+		return err
+	}
+	return exit.Silent(j.exitCode())
+}
+
+func (r *runner) spec(held []outerLock, token int64) proc.Spec {
+	return proc.Spec{Path: r.path, Args: r.argv, Env: commandEnv(held, r.name, token), NoGroupSignals: r.flags.signalCommand}
+}
+
+// exec replaces this process with the command, which the outer run supervises.
+func (r *runner) exec(spec proc.Spec) error {
 	r.store.close()
 	r.out.Flush()
 	select {
@@ -158,8 +87,7 @@ func (r *runner) execNested(o outerLock) error {
 		}
 	default:
 	}
-	err := proc.Exec(proc.Spec{Path: r.path, Args: r.argv, Env: commandEnv(r.held, o.Name, o.Token), Nested: true})
-	return proc.StartError(r.argv[0], err)
+	return proc.Exec(spec)
 }
 
 // runCommand runs the command under the lease and reports the result.
@@ -169,26 +97,22 @@ func (r *runner) runCommand(g grant) error {
 		return r.lostBeforeStart(err)
 	}
 	held := append(r.held, outerLock{Name: r.name, Token: g.lease.Token(), Owner: g.lease.Fingerprint()})
-	c, err := proc.Start(proc.Spec{
-		Path: r.path, Args: r.argv, Env: commandEnv(held, r.name, g.lease.Token()),
-		Inherit: r.store.client.Inherit(), Nested: g.nest.inside,
-	}, r.sigs)
-	if err != nil {
-		r.releaseUnused(g.lease)
-		return proc.StartError(r.argv[0], err)
-	}
-	r.out.Emit(output.Event{Event: "started", Name: r.name, Token: g.lease.Token(), PID: c.PID()})
-	start := time.Now()
-	j := &job{out: r.out, lease: g.lease, child: c, sigs: r.sigs, grace: r.flags.grace(), warnOnly: r.flags.onLost == "warn", nested: g.nest.inside}
+	spec := r.spec(held, g.lease.Token())
+	spec.Inherit, spec.Nested = r.store.client.Inherit(), g.nest.inside
+	borrows, stop := borrow.Listen(g.lease.Fingerprint())
+	defer stop()
+	j := &job{out: r.out, lease: g.lease, sigs: r.sigs, borrows: borrows, grace: r.flags.grace(), warnOnly: r.flags.onLost == "warn"}
 	if r.flags.maxHold > 0 {
 		j.maxHold = time.After(r.flags.maxHold)
 	}
-	code, terminated := j.supervise()
-	c.Close(code > exit.SignalBase || terminated)
-	if j.unkillable {
-		return exit.Silent(code)
+	if err := j.run(spec); err != nil {
+		r.releaseUnused(g.lease)
+		return err
 	}
-	return r.finish(g.lease, code, terminated, time.Since(start))
+	if j.unkillable {
+		return exit.Silent(exit.Lost)
+	}
+	return r.finish(g.lease, j.exitCode(), j.terminated)
 }
 
 // lostBeforeStart returns the error for a lease that ended before the command started.
@@ -213,10 +137,7 @@ func (r *runner) releaseUnused(l *holdfast.Lease) {
 // finish releases the lock and determines the exit code. If the lock was lost before
 // the command exited, the command ran unprotected. That takes precedence over its
 // own exit code, except with --on-lost warn.
-func (r *runner) finish(l *holdfast.Lease, code int, terminated bool, elapsed time.Duration) error {
-	if !terminated {
-		r.out.Emit(output.Event{Event: "exited", Name: r.name, Code: &code, Held: output.Seconds(elapsed)})
-	}
+func (r *runner) finish(l *holdfast.Lease, code int, terminated bool) error {
 	err := l.Unlock()
 	switch {
 	case err == nil:

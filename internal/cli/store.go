@@ -43,7 +43,9 @@ func openStore(ctx context.Context, f *storeFlags, out *output.Printer, o holdfa
 	}
 	ctx, cancel := context.WithTimeout(ctx, openTimeout)
 	defer cancel()
-	o.Observer = newObserver(out)
+	if o.Observer == nil {
+		o.Observer = newObserver(out)
+	}
 	client, err := holdfast.Open(ctx, url, &o)
 	if err != nil {
 		return nil, err

@@ -5,93 +5,146 @@ package proc
 import (
 	"errors"
 	"os"
+	"os/exec"
 	"os/signal"
-	"runtime"
 	"syscall"
 	"time"
 
 	"github.com/holdfast-go/holdfast/internal/cli/exit"
+	"github.com/holdfast-go/holdfast/internal/cli/proc/tree"
+	"github.com/holdfast-go/holdfast/internal/cli/proc/watchdog"
 )
 
-// Child is a running command and its descendants. It must be used only by the
-// goroutine that called Start.
+const killedCode = exit.SignalBase + int(syscall.SIGKILL)
+
+// Child is a running command and its descendants. It is not safe for concurrent use.
 type Child struct {
 	pid         int
-	nested      bool             // the command shares this process's group
-	changes     <-chan os.Signal // receives SIGCHLD
+	nested      bool // the command shares this process's group
+	signalGroup bool // Forward signals the command's group
+	groupTermed bool // Forward has sent SIGTERM to that group
+	exited      bool // set by WatchTerminal
+	watchdog    *watchdog.Watchdog
+	statuses    chan Status
+	changes     chan os.Signal   // receives SIGCHLD
 	sigs        chan os.Signal   // receives the signals sent to this process
 	tty         *terminal        // nil if nested or without a controlling terminal
 	relay       interruptRelay   // runs while the command has the terminal
-	preexisting map[int]bool     // children that predate the command
+	preexisting []int            // children of a program that ran holdfast with exec
 	resumeTimer <-chan time.Time // see ResumeTimer
 	stopSignal  syscall.Signal   // stops this process's group, unless the group is orphaned
 }
 
-// Start starts the command; sigs is the channel from CatchSignals. The parent-death
-// signal is tied to the forking thread, so Start locks the calling goroutine to its
-// thread. That goroutine must outlive the command.
+// Start starts the command under a watchdog; sigs is the channel from CatchSignals.
+// Its errors carry exit codes.
 func Start(s Spec, sigs chan os.Signal) (*Child, error) {
-	runtime.LockOSThread()
-	becomeSubreaper()
-	changes := make(chan os.Signal, 1)
-	signal.Notify(changes, syscall.SIGCHLD)
-	c := &Child{nested: s.Nested, changes: changes, sigs: sigs, preexisting: currentChildren()}
-	attr := &syscall.SysProcAttr{Setpgid: !s.Nested}
-	setParentDeathSignal(attr)
+	tree.AdoptOrphans() // The watchdog may die.
+	c := &Child{
+		nested: s.Nested, signalGroup: !s.Nested && !s.NoGroupSignals, sigs: sigs,
+		statuses: make(chan Status), changes: make(chan os.Signal, 1), preexisting: tree.Children(),
+	}
+	signal.Notify(c.changes, syscall.SIGCHLD)
 	if !s.Nested {
 		c.tty = openTerminal()
-		c.tty.requestForeground(attr)
 	}
-	p, err := os.StartProcess(s.Path, s.Args, &os.ProcAttr{
-		Env: s.Env, Sys: attr,
-		Files: append([]*os.File{os.Stdin, os.Stdout, os.Stderr}, s.Inherit...),
+	foreground := c.tty.startsInForeground()
+	err := execute(s, func(path string, args []string) (err error) {
+		c.watchdog, err = watchdog.Start(executable(), watchdog.Command{
+			Path: path, Args: args, Env: s.Env, Inherit: s.Inherit, Deadline: s.Deadline,
+			Options: watchdog.Options{OwnGroup: !s.Nested, Foreground: foreground, SignalGroup: c.signalGroup},
+		})
+		return err
 	})
 	if err != nil {
-		c.tty.cancelForeground(attr)
-		return nil, err
+		if foreground {
+			c.tty.cancelForeground()
+		}
+		return nil, c.failStart(s, err)
 	}
-	c.pid = p.Pid
-	p.Release() // Reap waits for all children, including adopted ones.
-	c.initJobControl(attr.Foreground)
+	c.pid = c.watchdog.CommandPID
+	go c.readStatuses()
+	c.initJobControl(foreground)
 	c.relay = interruptRelay{tty: c.tty, group: c.pid, disabled: c.tty == nil}
-	if attr.Foreground {
+	if foreground {
 		c.relay.ensureRunning()
 	}
 	return c, nil
 }
 
-// initJobControl sets up the handling of Ctrl-Z. The terminal stops a foreground
-// command directly. Otherwise this process receives SIGTSTP and forwards it. A
-// nested run needs neither, because it stops together with its command.
-func (c *Child) initJobControl(foreground bool) {
-	if c.nested {
-		return
+// executable returns this program's path. It prefers one that still works after the
+// file is replaced or removed.
+func executable() string {
+	if self := "/proc/self/exe"; isRegular(self) {
+		return self
 	}
-	signal.Ignore(syscall.SIGTTOU) // Reclaiming the terminal would stop this process.
-	c.stopSignal = syscall.SIGTSTP
-	if !foreground && !signal.Ignored(syscall.SIGTSTP) {
-		signal.Notify(c.sigs, syscall.SIGTSTP)
-		c.stopSignal = syscall.SIGTTIN // After Notify, SIGTSTP no longer stops a Go process.
+	path, err := os.Executable()
+	if err != nil {
+		path, _ = exec.LookPath(os.Args[0]) // Starting the watchdog reports a failure.
+	}
+	return path
+}
+
+func (c *Child) failStart(s Spec, err error) error {
+	switch {
+	case errors.Is(err, watchdog.ErrExpired):
+		return exit.Errorf(exit.Lost, "the lock was lost; %s did not run", s.Args[0])
+	case errors.Is(err, watchdog.ErrDied): // The command may have started.
+		tree.Tree{Unrelated: c.preexisting}.Kill()
+		return exit.Errorf(killedCode, "%v while it started %s", err, s.Args[0])
+	}
+	return startError(s, err)
+}
+
+// readStatuses runs until the watchdog dies or is dismissed.
+func (c *Child) readStatuses() {
+	defer close(c.statuses)
+	for {
+		ws, err := c.watchdog.Next()
+		switch {
+		case errors.Is(err, watchdog.ErrExpired):
+			c.statuses <- Status{Expired: true}
+		case err != nil:
+			c.statuses <- Status{Unguarded: true, Exited: true, Code: killedCode}
+			return
+		default:
+			c.statuses <- statusOf(ws)
+		}
 	}
 }
 
-// Reap collects all exited children, including adopted orphans, and returns the
-// command's status. It does not block.
-func (c *Child) Reap() Status {
-	var status Status
+// SetDeadline replaces Spec.Deadline.
+func (c *Child) SetDeadline(t time.Time) { c.watchdog.SetDeadline(t) }
+
+// Changes returns a channel that is ready when Reap should be called.
+func (c *Child) Changes() <-chan os.Signal { return c.changes }
+
+// Reap collects exited helpers and adopted orphans. It does not block.
+func (c *Child) Reap() {
 	for {
 		var ws syscall.WaitStatus
 		pid, err := syscall.Wait4(-1, &ws, syscall.WNOHANG|syscall.WUNTRACED, nil)
 		switch {
 		case errors.Is(err, syscall.EINTR):
-			continue
 		case err != nil || pid == 0:
-			return status
-		case pid == c.pid:
-			status = statusOf(ws)
+			return
+		case pid == c.watchdog.PID && ws.Stopped():
+			syscall.Kill(pid, syscall.SIGCONT)
+		case pid == c.relay.pid && ws.Stopped() && c.exited:
+			c.HandleStop(ws.StopSignal())
 		default:
 			c.relay.handleExit(pid, ws)
 		}
+	}
+}
+
+// awaitExit reaps a helper that was told to exit, and continues it if it is stopped.
+func awaitExit(pid int) (ws syscall.WaitStatus) {
+	for options := syscall.WNOHANG; ; options = syscall.WUNTRACED {
+		got, err := syscall.Wait4(pid, &ws, options, nil)
+		if err != nil && !errors.Is(err, syscall.EINTR) || got == pid && (ws.Exited() || ws.Signaled()) {
+			return ws
+		}
+		syscall.Kill(pid, syscall.SIGCONT)
 	}
 }
 
@@ -114,9 +167,9 @@ func statusOf(ws syscall.WaitStatus) Status {
 func (c *Child) Forward(sig os.Signal) {
 	n, _ := sig.(syscall.Signal)
 	switch {
-	case !c.nested:
+	case c.signalGroup, n == syscall.SIGTSTP: // Renewals stop, so the whole group must.
 		c.forwardToGroup(n)
-	case n != syscall.SIGINT && n != syscall.SIGQUIT && n != syscall.SIGWINCH:
+	case !c.nested, n != syscall.SIGINT && n != syscall.SIGQUIT && n != syscall.SIGWINCH:
 		syscall.Kill(c.pid, n)
 	}
 }
@@ -124,6 +177,7 @@ func (c *Child) Forward(sig os.Signal) {
 // forwardToGroup signals the command's group. It restarts the relay around a SIGINT,
 // which would otherwise be counted twice.
 func (c *Child) forwardToGroup(sig syscall.Signal) {
+	c.groupTermed = c.groupTermed || sig == syscall.SIGTERM
 	relaying := c.relay.pid != 0
 	if sig == syscall.SIGINT {
 		c.relay.stop()
@@ -134,119 +188,64 @@ func (c *Child) forwardToGroup(sig syscall.Signal) {
 	}
 }
 
-// Terminate sends SIGTERM to the command and its descendants. It also sends SIGCONT,
-// because a stopped process cannot handle a signal.
-func (c *Child) Terminate() {
-	c.signalAll(syscall.SIGTERM)
-	c.signalAll(syscall.SIGCONT)
+// Terminate sends SIGTERM. It also sends SIGCONT, because a stopped process cannot
+// handle a signal. With ExceptDaemons it does not repeat a forwarded SIGTERM, which
+// many programs take as an order to skip their cleanup.
+func (c *Child) Terminate(s Scope) {
+	t := c.tree(s)
+	if s == All {
+		c.relay.disable()
+	}
+	if s == ExceptDaemons && c.groupTermed {
+		t.SignalOutsideGroup(syscall.SIGTERM)
+	} else {
+		t.Signal(syscall.SIGTERM)
+	}
+	t.Signal(syscall.SIGCONT)
 }
 
-// Kill sends SIGKILL to the command and its descendants.
-func (c *Child) Kill() { c.signalAll(syscall.SIGKILL) }
-
-// signalAll signals the command's group, if it has its own, and then each remaining
-// descendant.
-func (c *Child) signalAll(sig syscall.Signal) {
+// Kill sends SIGKILL.
+func (c *Child) Kill(s Scope) {
 	c.relay.disable()
-	if !c.nested {
-		syscall.Kill(-c.pid, sig)
-	}
-	for pid := range c.outsideGroup() {
-		syscall.Kill(pid, sig)
+	c.tree(s).Signal(syscall.SIGKILL)
+}
+
+// Gone reports whether the processes have exited.
+func (c *Child) Gone(s Scope) bool { return c.tree(s).Gone() }
+
+// Contains reports whether pid is a running process that Kill(All) would reach.
+func (c *Child) Contains(pid int) bool { return c.tree(All).Contains(pid) }
+
+func (c *Child) tree(s Scope) tree.Tree {
+	return tree.Tree{
+		Command: c.pid, OwnGroup: !c.nested, SkipDaemons: s == ExceptDaemons,
+		Helpers: []int{c.watchdog.PID, c.relay.pid}, Unrelated: c.preexisting,
 	}
 }
 
-// outsideGroup returns the processes that a signal to the command's group would
-// miss. For a nested command, that is all of them.
-func (c *Child) outsideGroup() map[int]bool {
-	pids := descendants(c.preexisting)
-	if pids == nil && c.nested {
-		pids = map[int]bool{c.pid: true}
-	}
-	for pid := range pids {
-		if group, err := syscall.Getpgid(pid); !c.nested && err == nil && group == c.pid {
-			delete(pids, pid)
-		}
-	}
-	return pids
-}
-
-// Gone reports whether the command and its descendants have exited and been reaped.
-func (c *Child) Gone() bool {
-	if !c.nested && !errors.Is(syscall.Kill(-c.pid, 0), syscall.ESRCH) {
-		return false
-	}
-	for pid := range c.outsideGroup() {
-		if !errors.Is(syscall.Kill(pid, 0), syscall.ESRCH) {
-			return false
-		}
-	}
-	return true
-}
-
-// HandleStop applies job control after sig stopped the command. If there is a
-// terminal, this process's group stops too, so that the shell takes over. A command
-// that stopped only for terminal access gets the terminal if this process has it.
-// SIGSTOP is ignored, and the lock is still renewed.
-func (c *Child) HandleStop(sig syscall.Signal) {
-	if c.tty == nil {
-		return
-	}
-	switch sig {
-	case syscall.SIGTTIN, syscall.SIGTTOU:
-		if c.tty.foreground() == syscall.Getpgrp() {
-			c.Resume()
-			return
-		}
-	case syscall.SIGTSTP:
-		// The kernel does not stop an orphaned group, so SIGCONT may never arrive.
-		c.resumeTimer = time.After(100 * time.Millisecond)
-	default:
-		return
-	}
-	syscall.Kill(0, c.stopSignal)
-}
-
-// ResumeTimer returns a channel that is ready when Resume should be called even
-// though no SIGCONT has arrived.
-func (c *Child) ResumeTimer() <-chan time.Time { return c.resumeTimer }
-
-// Resume continues the command, in the foreground if this process has the terminal.
-func (c *Child) Resume() {
-	c.resumeTimer = nil
-	if c.tty == nil {
-		return
-	}
-	if c.tty.foreground() == syscall.Getpgrp() {
-		c.tty.setForeground(c.pid)
-		c.relay.ensureRunning()
-	}
-	syscall.Kill(-c.pid, syscall.SIGCONT)
-}
-
-// Interrupts returns a channel that receives each Ctrl-C that the terminal sent to
-// the command.
-func (c *Child) Interrupts() <-chan os.Signal { return c.relay.interrupts }
-
-// HandlesInterrupts reports whether the command handles Ctrl-C itself, as an editor
-// or a shell does. Once true, it stays true.
-func (c *Child) HandlesInterrupts() bool {
-	c.relay.checkTerminal()
-	return c.relay.disabled
-}
-
-// TerminalPoll returns a channel that is ready when HandlesInterrupts should be
-// called, so that it notices a temporary switch to raw mode.
-func (c *Child) TerminalPoll() <-chan time.Time { return c.relay.ticks }
-
-// Close reclaims the terminal after the command has exited. If restore is set, it
+// Close ends the helper processes and reclaims the terminal. If restore is set, it
 // also restores the terminal's modes, which a killed command cannot do.
 func (c *Child) Close(restore bool) {
-	signal.Reset(syscall.SIGCHLD)
+	signal.Stop(c.changes)
+	c.relay.disable()
 	c.tty.close(c.pid, restore)
+	c.watchdog.Dismiss()
+	for range c.statuses {
+	}
+	awaitExit(c.watchdog.PID) // Adds the command's CPU time to that of this process.
 }
 
 // Exec replaces this process with the command. It returns only on failure.
 func Exec(s Spec) error {
-	return syscall.Exec(s.Path, s.Args, s.Env)
+	return startError(s, execute(s, func(path string, args []string) error { return syscall.Exec(path, args, s.Env) }))
+}
+
+// execute calls start for the command. Like execvp, it passes a script without a #!
+// line to the shell.
+func execute(s Spec, start func(path string, args []string) error) error {
+	err := start(s.Path, s.Args)
+	if errors.Is(err, syscall.ENOEXEC) && readFirstLine(s.Path).isShellScript() {
+		return start("/bin/sh", append([]string{"sh", "--", s.Path}, s.Args[1:]...))
+	}
+	return err
 }

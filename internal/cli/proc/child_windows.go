@@ -1,7 +1,9 @@
 package proc
 
 import (
+	"errors"
 	"os"
+	"runtime"
 	"syscall"
 	"time"
 	"unsafe"
@@ -12,37 +14,39 @@ import (
 // Child is a running command and its descendants. They belong to a job object, which
 // kills them when this process exits.
 type Child struct {
-	pid     int
-	changes chan os.Signal // closed when the command has exited
-	code    int            // valid once changes is closed
-	job     windows.Handle
+	pid      int
+	statuses chan Status
+	job      windows.Handle
 }
 
-// Start starts the command. Processes that it creates before it is assigned to the
-// job object are not tracked.
+// Start starts the command. It is suspended until it belongs to the job object, so
+// none of its descendants escapes. The errors carry exit codes.
 func Start(s Spec, _ chan os.Signal) (*Child, error) {
 	job, err := newJobObject()
 	if err != nil {
-		return nil, err
+		return nil, startError(s, err)
 	}
 	p, err := os.StartProcess(s.Path, s.Args, &os.ProcAttr{
 		Env: s.Env, Files: []*os.File{os.Stdin, os.Stdout, os.Stderr},
-		Sys: &syscall.SysProcAttr{CreationFlags: windows.CREATE_NEW_PROCESS_GROUP},
+		Sys: &syscall.SysProcAttr{CreationFlags: windows.CREATE_NEW_PROCESS_GROUP | windows.CREATE_SUSPENDED},
 	})
 	if err != nil {
-		return nil, err
+		return nil, startError(s, err)
 	}
-	c := &Child{pid: p.Pid, changes: make(chan os.Signal), job: job}
-	if err := c.assignToJob(); err != nil {
+	c := &Child{pid: p.Pid, statuses: make(chan Status, 1), job: job}
+	if err = c.assignToJob(); err == nil {
+		err = c.resumeThreads()
+	}
+	if err != nil {
 		p.Kill()
-		return nil, err
+		return nil, startError(s, err)
 	}
 	go func() {
-		defer close(c.changes)
-		c.code = 1
+		code := 1
 		if state, err := p.Wait(); err == nil {
-			c.code = state.ExitCode()
+			code = state.ExitCode()
 		}
+		c.statuses <- Status{Exited: true, Code: code}
 	}()
 	return c, nil
 }
@@ -68,8 +72,34 @@ func (c *Child) assignToJob() error {
 	return windows.AssignProcessToJobObject(c.job, h)
 }
 
-// Reap returns the command's status once Changes is ready.
-func (c *Child) Reap() Status { return Status{Exited: true, Code: c.code} }
+// resumeThreads searches for the command's threads, because os.StartProcess closes the
+// handle of the main thread.
+func (c *Child) resumeThreads() error {
+	snapshot, err := windows.CreateToolhelp32Snapshot(windows.TH32CS_SNAPTHREAD, 0)
+	if err != nil {
+		return err
+	}
+	defer windows.CloseHandle(snapshot)
+	entry := windows.ThreadEntry32{Size: uint32(unsafe.Sizeof(windows.ThreadEntry32{}))}
+	for err = windows.Thread32First(snapshot, &entry); err == nil; err = windows.Thread32Next(snapshot, &entry) {
+		if entry.OwnerProcessID != uint32(c.pid) {
+			continue
+		}
+		thread, err := windows.OpenThread(windows.THREAD_SUSPEND_RESUME, false, entry.ThreadID)
+		if err != nil {
+			return err
+		}
+		_, err = windows.ResumeThread(thread)
+		windows.CloseHandle(thread)
+		if err != nil {
+			return err
+		}
+	}
+	if errors.Is(err, windows.ERROR_NO_MORE_FILES) {
+		return nil
+	}
+	return err
+}
 
 // Forward sends CTRL_BREAK, the only signal that can be sent to a process group.
 func (c *Child) Forward(os.Signal) {
@@ -77,23 +107,39 @@ func (c *Child) Forward(os.Signal) {
 }
 
 // Terminate asks the command to exit.
-func (c *Child) Terminate() { c.Forward(os.Interrupt) }
+func (c *Child) Terminate(Scope) { c.Forward(os.Interrupt) }
 
 // Kill kills the command and its descendants.
-func (c *Child) Kill() { windows.TerminateJobObject(c.job, 1) }
+func (c *Child) Kill(Scope) { windows.TerminateJobObject(c.job, 1) }
 
-// Gone reports whether the command has exited. Its descendants are killed when this
-// process exits.
-func (c *Child) Gone() bool {
-	select {
-	case <-c.changes:
-		return true
-	default:
-		return false
+// Gone reports whether the command and its descendants have exited.
+func (c *Child) Gone(Scope) bool {
+	var info struct { // JOBOBJECT_BASIC_ACCOUNTING_INFORMATION
+		_               [4]int64
+		_, _, active, _ uint32
 	}
+	var pinner runtime.Pinner // The address is passed as an integer.
+	pinner.Pin(&info)
+	defer pinner.Unpin()
+	err := windows.QueryInformationJobObject(c.job, windows.JobObjectBasicAccountingInformation,
+		uintptr(unsafe.Pointer(&info)), uint32(unsafe.Sizeof(info)), nil)
+	return err != nil || info.active == 0
 }
 
-// Windows has no job control or interrupt relay, so these methods do nothing.
+// Contains returns false, so a nested run supervises its own command.
+func (c *Child) Contains(int) bool { return false }
+
+// Windows has no job control or helper processes, so these methods do nothing.
+
+func (c *Child) SetDeadline(time.Time) {}
+
+func (c *Child) Changes() <-chan os.Signal { return nil }
+
+func (c *Child) Reap() {}
+
+func (c *Child) Interrupted() bool { return false }
+
+func (c *Child) WatchTerminal() {}
 
 func (c *Child) ResumeTimer() <-chan time.Time { return nil }
 
@@ -110,17 +156,14 @@ func (c *Child) TerminalPoll() <-chan time.Time { return nil }
 // RunAsRelay returns false. The console sends Ctrl-C directly to this process.
 func RunAsRelay([]string) bool { return false }
 
-// Close leaves the job object open, because closing it would kill the remaining
-// descendants.
-func (c *Child) Close(bool) {}
-
-// Exec runs the command and exits with its code. It returns only on failure.
-func Exec(s Spec) error {
-	c, err := Start(s, nil)
-	if err != nil {
-		return err
+// Close kills the remaining descendants. The job object would otherwise kill them
+// only after the lock is released.
+func (c *Child) Close(bool) {
+	c.Kill(All)
+	for start := time.Now(); !c.Gone(All) && time.Since(start) < time.Second; {
+		time.Sleep(time.Millisecond)
 	}
-	<-c.changes
-	os.Exit(c.code)
-	return nil
 }
+
+// Exec fails, because Windows cannot replace a process.
+func Exec(s Spec) error { return startError(s, errors.ErrUnsupported) }

@@ -24,7 +24,6 @@ func TestRelayReportsInterrupts(t *testing.T) {
 		t.Fatal("the helper did not start")
 	}
 	defer signal.Stop(r.interrupts)
-	defer r.pipe[0].Close()
 	defer r.stop()
 	testutil.Eventually(t, "the helper handles signals", func() bool { return ignoresSignal(r.pid, syscall.SIGQUIT) })
 	for range 2 {
@@ -33,7 +32,7 @@ func TestRelayReportsInterrupts(t *testing.T) {
 		}
 		testutil.Receive(t, "the report of SIGINT", r.interrupts)
 	}
-	r.pipe[1].Close()
+	r.input.Close()
 	var status syscall.WaitStatus
 	testutil.Eventually(t, "the helper exits", func() bool {
 		pid, err := syscall.Wait4(r.pid, &status, syscall.WNOHANG, nil)

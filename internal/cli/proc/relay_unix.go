@@ -6,9 +6,13 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"runtime"
 	"slices"
+	"sync"
 	"syscall"
 	"time"
+
+	"github.com/holdfast-go/holdfast/internal/cli/exit"
 )
 
 // relayArgs make holdfast run as an interrupt relay. They also describe the process
@@ -19,6 +23,7 @@ var relayArgs = []string{"holdfast", "[notices Ctrl-C]"}
 const (
 	terminalPollInterval = 250 * time.Millisecond // how long raw mode can go undetected
 	sigRelayed           = syscall.SIGIO          // reports an interrupt to the relay's parent
+	codeInterrupted      = exit.SignalBase + int(syscall.SIGINT)
 )
 
 // interruptRelay detects Ctrl-C while the command is in the foreground. The terminal
@@ -28,8 +33,8 @@ const (
 type interruptRelay struct {
 	tty        *terminal
 	group      int
-	pid        int         // the helper process, or 0
-	pipe       [2]*os.File // the helper's standard input, and the write end
+	pid        int      // the helper process, or 0
+	input      *os.File // the write end of the helper's standard input
 	interrupts chan os.Signal
 	ticks      <-chan time.Time // when to call checkTerminal
 	disabled   bool             // never reset
@@ -46,17 +51,21 @@ func (r *interruptRelay) ensureRunning() {
 }
 
 func (r *interruptRelay) start() error {
-	if err := r.initOnce(); err != nil {
+	r.initOnce()
+	stdin, input, err := os.Pipe()
+	if err != nil {
 		return err
 	}
+	defer stdin.Close()
+	r.input.Close()
+	r.input = input
 	self, err := os.Executable()
 	if err != nil {
 		return err
 	}
 	attr := &syscall.SysProcAttr{Setpgid: true, Pgid: r.group}
-	setParentDeathSignal(attr)
 	p, err := os.StartProcess(self, relayArgs, &os.ProcAttr{
-		Dir: "/", Env: []string{}, Files: []*os.File{r.pipe[0]}, Sys: attr,
+		Dir: "/", Env: []string{}, Files: []*os.File{stdin}, Sys: attr,
 	})
 	if err != nil {
 		return err
@@ -65,20 +74,26 @@ func (r *interruptRelay) start() error {
 	return p.Release()
 }
 
-func (r *interruptRelay) initOnce() (err error) {
+func (r *interruptRelay) initOnce() {
 	if r.interrupts != nil {
-		return nil
+		return
 	}
 	r.interrupts = make(chan os.Signal, 2) // The second interrupt kills the command.
 	signal.Notify(r.interrupts, sigRelayed)
 	r.ticks = time.Tick(terminalPollInterval)
-	r.pipe[0], r.pipe[1], err = os.Pipe()
-	return err
+}
+
+// init keeps the helper on the main thread, to which the kernel delivers SIGINT. An
+// interrupt is then handled before the helper sees the end of its input.
+func init() {
+	if slices.Equal(os.Args, relayArgs) {
+		runtime.LockOSThread()
+	}
 }
 
 // RunAsRelay reports whether args are those of the relay's helper process. If so, it
-// first relays interrupts until the parent exits, which closes standard input. The
-// helper ignores SIGQUIT, which is meant for the command.
+// first relays interrupts until the parent closes standard input. The helper
+// ignores SIGQUIT, which is meant for the command.
 func RunAsRelay(args []string) bool {
 	if !slices.Equal(args, relayArgs) {
 		return false
@@ -87,15 +102,36 @@ func RunAsRelay(args []string) bool {
 	interrupts := make(chan os.Signal, 2)
 	signal.Notify(interrupts, syscall.SIGINT)
 	signal.Ignore(syscall.SIGQUIT)
-	go func() { // Runs until the process exits.
+	interrupted := false
+	var wg sync.WaitGroup
+	wg.Go(func() {
 		for range interrupts {
+			interrupted = true
 			if os.Getppid() == parent {
 				syscall.Kill(parent, sigRelayed)
 			}
 		}
-	}()
+	})
 	io.Copy(io.Discard, os.Stdin)
+	signal.Stop(interrupts) // Delivers a pending interrupt first.
+	close(interrupts)
+	wg.Wait()
+	if interrupted {
+		os.Exit(codeInterrupted)
+	}
 	return true
+}
+
+// flush lets the helper exit and reports whether it saw an interrupt. A command that
+// exits on Ctrl-C can do so before the helper's report arrives.
+func (r *interruptRelay) flush() bool {
+	if r.pid == 0 {
+		return false
+	}
+	r.input.Close()
+	status := statusOf(awaitExit(r.pid))
+	r.pid = 0
+	return status.Code == codeInterrupted
 }
 
 // handleExit restarts the helper if pid is the helper and a signal to the command's

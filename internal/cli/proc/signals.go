@@ -9,8 +9,8 @@ import (
 )
 
 // CatchSignals returns a channel of the signals that cancel a wait or are forwarded
-// to the command. A signal that was ignored at startup, as under nohup, stays
-// ignored in both processes.
+// to the command. If SIGHUP or SIGINT was ignored at startup, as under nohup, it stays
+// ignored in both processes. The Go runtime does not reveal that for other signals.
 func CatchSignals() chan os.Signal {
 	sigs := make(chan os.Signal, 16)
 	for _, s := range append(terminatingSignals(), forwardOnlySignals()...) {

@@ -3,6 +3,7 @@
 package proc
 
 import (
+	"cmp"
 	"os"
 	"os/signal"
 	"syscall"
@@ -15,9 +16,10 @@ const SigCont = syscall.SIGCONT
 
 // terminatingSignals returns the caught signals that normally terminate a process.
 func terminatingSignals() []os.Signal {
-	return []os.Signal{
+	return append([]os.Signal{
 		syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGQUIT, syscall.SIGUSR1, syscall.SIGUSR2,
-	}
+		syscall.SIGABRT, syscall.SIGALRM, syscall.SIGVTALRM, syscall.SIGXCPU,
+	}, realTimeSignals()...)
 }
 
 // forwardOnlySignals returns the caught signals that do not cancel a wait.
@@ -25,10 +27,11 @@ func forwardOnlySignals() []os.Signal {
 	return []os.Signal{syscall.SIGCONT, syscall.SIGWINCH}
 }
 
-// Terminating reports whether s, received from CatchSignals, cancels a wait.
+// Terminating reports whether s, received from CatchSignals, normally terminates a
+// process.
 func Terminating(s os.Signal) (syscall.Signal, bool) {
 	n, ok := s.(syscall.Signal)
-	return n, ok && n != syscall.SIGCONT && n != syscall.SIGWINCH
+	return n, ok && n != syscall.SIGCONT && n != syscall.SIGWINCH && n != syscall.SIGTSTP
 }
 
 // catchSIGPIPE prevents a broken pipe on standard error from killing this process
@@ -38,5 +41,5 @@ func catchSIGPIPE() { signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) }
 // SignalName returns the conventional name of s, such as SIGTERM.
 func SignalName(s os.Signal) string {
 	n, _ := s.(syscall.Signal)
-	return unix.SignalName(n)
+	return cmp.Or(unix.SignalName(n), n.String())
 }

@@ -11,8 +11,8 @@ import (
 	"golang.org/x/term"
 )
 
-// terminal is the controlling terminal. The methods requestForeground,
-// cancelForeground and close accept a nil receiver.
+// terminal is the controlling terminal. The methods startsInForeground and close
+// accept a nil receiver.
 type terminal struct {
 	f     *os.File
 	state *term.State // the modes before the command started
@@ -28,24 +28,22 @@ func openTerminal() *terminal {
 	return &terminal{f: f, state: state}
 }
 
-// requestForeground sets attr to start an interactive command in the foreground,
-// provided that this process is in the foreground. In a pipeline a pager may need
-// the terminal, so the command gets it only on first access.
-func (t *terminal) requestForeground(attr *syscall.SysProcAttr) {
-	if t == nil || !term.IsTerminal(0) || !term.IsTerminal(1) || t.foreground() != syscall.Getpgrp() {
-		return
+// startsInForeground reports whether the command is interactive and this process is
+// in the foreground. In a pipeline a pager may need the terminal, so the command gets
+// it only on first access.
+func (t *terminal) startsInForeground() bool {
+	if t == nil || !term.IsTerminal(1) {
+		return false
 	}
-	attr.Foreground = true
-	attr.Ctty = int(t.f.Fd())
+	group, err := unix.IoctlGetInt(0, unix.TIOCGPGRP) // Fails unless standard input is this terminal.
+	return err == nil && group == syscall.Getpgrp()
 }
 
 // cancelForeground reclaims the terminal after a failed start. The forked process
 // took it before exec failed.
-func (t *terminal) cancelForeground(attr *syscall.SysProcAttr) {
-	if t != nil && attr.Foreground {
-		signal.Ignore(syscall.SIGTTOU)
-		t.setForeground(syscall.Getpgrp())
-	}
+func (t *terminal) cancelForeground() {
+	signal.Ignore(syscall.SIGTTOU)
+	t.setForeground(syscall.Getpgrp())
 }
 
 // foreground returns the foreground process group, or 0 on error.

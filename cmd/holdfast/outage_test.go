@@ -1,0 +1,57 @@
+//go:build linux
+
+package main
+
+import (
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/holdfast-go/holdfast/internal/cli/exit"
+	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
+)
+
+func TestU13WaitCoversAStoreThatStartsLate(t *testing.T) {
+	t.Parallel()
+	e, s := newTestEnv(t), redistest.Start(t, redistest.Spec{})
+	s.Kill()
+	r := e.holdfast("--store", s.URL(), "--wait", "10m", "job", "--", "true").start()
+	canceled := e.holdfast("--store", s.URL(), "--wait", "10m", "job", "--", "true").start()
+	r.awaitStderr("(retrying)")
+	canceled.awaitStderr("(retrying)")
+	canceled.signal(syscall.SIGTERM)
+	canceled.wantExit(exit.SignalBase + int(syscall.SIGTERM))
+	s.Restart()
+	r.wantExit(0)
+}
+
+func TestU13WaitExpiresWithOneWarning(t *testing.T) {
+	t.Parallel()
+	r := newTestEnv(t).holdfast("--store", "redis://:secret@"+closedAddr(t), "--wait", "5s", "--held-exit", "0", "job", "--", "true").start()
+	r.wantExit(exit.Unavailable)
+	for _, text := range []string{"(retrying)"} {
+		if strings.Count(r.err.String(), text) != 1 {
+			t.Errorf("want %q once in:\n%s", text, r.err)
+		}
+	}
+}
+
+// The time for the first request does not count as waiting for a holder.
+func TestU13ShortWaitGetsAFreeLock(t *testing.T) {
+	t.Parallel()
+	e := newTestEnv(t)
+	run := "holdfast run --wait 1ns --store " + redistest.Start(t, redistest.Spec{}).URL() + " job -- "
+	e.command("sh", "-c", run+"true").start().wantExit(0)
+	e.command("sh", "-c", run+"env HOLDFAST_HELD= "+run+"true").start().wantExit(exit.Timeout)
+}
+
+func TestU16WaitCoversAFullStore(t *testing.T) {
+	t.Parallel()
+	e, s := newTestEnv(t), redistest.Start(t, redistest.Spec{})
+	s.Do("CONFIG", "SET", "maxmemory", "1")
+	r := e.holdfast("--store", s.URL(), "--wait", "10m", "job", "--", "true").start()
+	r.awaitStderr("(retrying)")
+	e.holdfast("--store", s.URL(), "--wait", "1ms", "job", "--", "true").start().wantExit(exit.Refused)
+	s.Do("CONFIG", "SET", "maxmemory", "0")
+	r.wantExit(0)
+}

@@ -1,0 +1,156 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/backoff"
+	"github.com/holdfast-go/holdfast/internal/cli/exit"
+	"github.com/holdfast-go/holdfast/internal/cli/output"
+)
+
+// grant permits the command to run. Either lease is set, or an outer run holds the
+// same lock.
+type grant struct {
+	lease *holdfast.Lease
+	nest  nesting
+}
+
+// acquire opens the store and acquires the lock, unless an outer run holds it. The
+// library does not retry a store that has never replied, so acquire does that for the
+// duration of --wait.
+func (r *runner) acquire(ctx context.Context) (g grant, err error) {
+	if r.held, err = outerLocks(); err != nil {
+		r.out.Warnf("%v", err)
+	}
+	r.start, r.observe = time.Now(), newObserver(r.out)
+	timeout := openTimeout
+	for failures := 1; ; failures++ {
+		g, err = r.attempt(ctx, timeout)
+		if !isOutage(err) || r.waitLeft() <= 0 || ctx.Err() != nil {
+			return g, err
+		}
+		r.observe(ctx, holdfast.Event{Kind: holdfast.AcquireFailed, Name: r.name, Err: err})
+		backoff.Sleep(ctx, min(backoff.Delay(failures), r.waitLeft()))
+		if r.waitLeft() <= 0 {
+			return g, err
+		}
+		timeout = max(r.waitLeft(), time.Second)
+	}
+}
+
+// waitLeft returns the rest of --wait. It is not positive without the flag.
+func (r *runner) waitLeft() time.Duration { return r.flags.wait - time.Since(r.start) }
+
+// isOutage reports whether err is a failure of the store that may pass.
+func isOutage(err error) bool {
+	if _, final := errors.AsType[*exit.Error](err); final {
+		return false
+	}
+	return exit.Code(err) == exit.Unavailable || errors.Is(err, driver.ErrTemporary)
+}
+
+// attempt tries to acquire the lock. The timeout applies only to opening the store.
+func (r *runner) attempt(ctx context.Context, timeout time.Duration) (g grant, err error) {
+	if r.store == nil {
+		ctx, cancel := context.WithTimeout(ctx, timeout)
+		defer cancel()
+		// A nested run may only read, which a store that cannot grant locks still allows.
+		mayBorrow := slices.ContainsFunc(r.held, func(o outerLock) bool { return o.Name == r.name })
+		o := holdfast.Options{Label: r.label(), Observer: r.observe, NoPing: mayBorrow}
+		if r.store, err = openStore(ctx, &r.flags.storeFlags, r.out, o); err != nil {
+			return g, err
+		}
+	}
+	if g.nest, err = resolveNesting(ctx, r.store.client, r.held, r.name); err != nil || g.nest.same != nil {
+		return g, err
+	}
+	r.store.printWarnings(r.out)
+	g.lease, err = r.lock(ctx)
+	return g, err
+}
+
+// label returns --label or the command's name. It omits the arguments, which may
+// contain secrets.
+func (r *runner) label() string {
+	if r.flags.label != "" {
+		return r.flags.label
+	}
+	return filepath.Base(r.argv[0])
+}
+
+func (r *runner) lock(ctx context.Context) (*holdfast.Lease, error) {
+	o := r.flags.mutexOptions()
+	o.Patience = r.flags.effectiveTTL()
+	if r.flags.wait > 0 {
+		o.Wait, o.Patience = max(r.waitLeft(), 1), -1 // The first request always completes.
+	}
+	lease, err := r.tryOrWait(ctx, r.store.client.Mutex(r.name, o))
+	if err == nil {
+		r.out.Emit(output.Event{Event: "acquired", Name: r.name, Token: lease.Token(), Waited: output.Seconds(time.Since(r.start))})
+		return lease, nil
+	}
+	switch {
+	case ctx.Err() == nil && errors.Is(err, holdfast.ErrHeld):
+		return nil, r.reportHeld(ctx, err, time.Since(r.start))
+	case errors.Is(err, holdfast.ErrMaxHold):
+		return nil, r.lostBeforeStart(err)
+	case errors.Is(err, holdfast.ErrInvalid):
+		return nil, exit.Usagef("%s", optionFlags.Replace(err.Error()))
+	}
+	return nil, err
+}
+
+// optionFlags names the flags in the library's errors about MutexOptions.
+var optionFlags = strings.NewReplacer(
+	": AtLeast ", ": --at-least ", ": Margin ", ": --kill-grace ", "the Margin", "--kill-grace",
+)
+
+func (r *runner) tryOrWait(ctx context.Context, m *holdfast.Mutex) (*holdfast.Lease, error) {
+	if r.flags.noWait {
+		return m.TryLock(ctx)
+	}
+	stop := startProgress(ctx, &progress{out: r.out, client: r.store.client, name: r.name, scope: r.store.scope})
+	defer stop()
+	return m.Lock(ctx)
+}
+
+// reportHeld prints the holder and returns the exit code for a held lock.
+func (r *runner) reportHeld(ctx context.Context, err error, waited time.Duration) error {
+	code := r.flags.heldCode(exit.Code(err))
+	h := r.currentHolder(ctx, err)
+	r.out.Emit(output.Event{Event: "held", Name: r.name, Holder: h, Waited: output.Seconds(waited), Code: &code})
+	if !r.out.JSON {
+		r.out.Infof("held", "lock %q is %s; %s did not run (%s)", r.name, h.ForWaiter(), r.argv[0], r.describeWait(waited))
+	}
+	return exit.Silent(code)
+}
+
+func (r *runner) describeWait(waited time.Duration) string {
+	if r.flags.noWait {
+		return "--no-wait"
+	}
+	return fmt.Sprintf("waited %s", output.RoundDuration(waited))
+}
+
+// currentHolder looks up the holder's host and pid, which err lacks. The holder may
+// have changed since err was returned.
+func (r *runner) currentHolder(ctx context.Context, err error) *output.Holder {
+	ctx, cancel := context.WithTimeout(ctx, closeTimeout)
+	defer cancel()
+	if h, err := r.store.client.Holder(ctx, r.name); err == nil {
+		return output.NewHolder(h)
+	}
+	var held *holdfast.HeldError
+	if errors.As(err, &held) {
+		return &output.Holder{Owner: held.Owner, Resting: held.Resting}
+	}
+	return &output.Holder{}
+}

@@ -1,0 +1,133 @@
+//go:build unix
+
+package watchdog
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"strconv"
+	"syscall"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// Errors of Start and Next.
+var (
+	ErrExpired = errors.New("the watchdog's deadline passed")
+	ErrDied    = errors.New("the watchdog process died")
+)
+
+// Command describes a command to start.
+type Command struct {
+	Path      string
+	Args, Env []string
+	Inherit   []*os.File // kept open by the watchdog and the command
+	Deadline  time.Time  // see SetDeadline
+	Options
+}
+
+// Options place a command among the process groups.
+type Options struct {
+	OwnGroup    bool // start a process group instead of joining the caller's
+	Foreground  bool // give the terminal to that group
+	SignalGroup bool // forward signals to that group, not only to the command
+}
+
+// Watchdog is a running watchdog process. The caller must reap it.
+type Watchdog struct {
+	PID, CommandPID   int
+	requests, reports *os.File
+}
+
+// Start runs self, this program's executable, as a watchdog that starts the command. If
+// the command cannot be executed, the error is a [syscall.Errno]. No other goroutine may
+// start a process at the same time.
+func Start(self string, c Command) (*Watchdog, error) {
+	w := &Watchdog{}
+	if err := w.spawn(self, c); err != nil {
+		w.close()
+		return nil, fmt.Errorf("cannot start the watchdog process: %v", err)
+	}
+	sendCommand(w.requests, c)
+	pid, err := w.next()
+	if err != nil {
+		w.close()
+		return nil, err
+	}
+	w.CommandPID = int(pid)
+	return w, nil
+}
+
+func (w *Watchdog) spawn(self string, c Command) (err error) {
+	var in, out *os.File
+	if in, w.requests, err = os.Pipe(); err != nil {
+		return err
+	}
+	defer in.Close()
+	if w.reports, out, err = os.Pipe(); err != nil {
+		return err
+	}
+	defer out.Close()
+	var fds []string
+	for _, f := range append([]*os.File{in, out}, c.Inherit...) {
+		fd, err := inheritable(f)
+		if err != nil {
+			return err
+		}
+		defer syscall.Close(fd)
+		fds = append(fds, strconv.Itoa(fd))
+	}
+	w.PID, err = syscall.ForkExec(self, []string{processName, fds[0], fds[1]}, &syscall.ProcAttr{
+		Env: os.Environ(), Files: standardStreams(),
+		// A group from outside the PID namespace has no ID, so it can only be inherited.
+		Sys: &syscall.SysProcAttr{Setpgid: c.OwnGroup || syscall.Getpgrp() != 0},
+	})
+	return err
+}
+
+// inheritable duplicates f to a free descriptor that stays open across exec. It avoids
+// low numbers, which scripts redirect and make may take for its jobserver.
+func inheritable(f *os.File) (int, error) {
+	if fd, err := unix.FcntlInt(f.Fd(), unix.F_DUPFD, 40); err == nil {
+		return fd, nil
+	}
+	return unix.Dup(int(f.Fd()))
+}
+
+// Next waits until the command stops or exits. It returns ErrExpired when the watchdog
+// starts to kill the command; the exit status follows. Next may run concurrently with
+// the other methods.
+func (w *Watchdog) Next() (syscall.WaitStatus, error) {
+	status, err := w.next()
+	return syscall.WaitStatus(status), err
+}
+
+func (w *Watchdog) next() (int64, error) {
+	m, err := receive(w.reports)
+	switch {
+	case err != nil:
+		return 0, ErrDied
+	case m.Kind == msgExpired:
+		return 0, ErrExpired
+	case m.Kind == msgFailed:
+		return 0, syscall.Errno(m.Value)
+	}
+	return m.Value, nil
+}
+
+// SetDeadline sets when the watchdog kills the command and its descendants. The zero
+// time means never.
+func (w *Watchdog) SetDeadline(t time.Time) { send(w.requests, msgDeadline, toMonotonic(t)) }
+
+// Dismiss makes the watchdog exit and leave any remaining processes running.
+func (w *Watchdog) Dismiss() {
+	send(w.requests, msgDismiss, 0)
+	w.close()
+}
+
+func (w *Watchdog) close() {
+	w.requests.Close()
+	w.reports.Close()
+}
