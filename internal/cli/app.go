@@ -9,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"slices"
 
 	"github.com/redis/go-redis/v9/logging"
 	"github.com/spf13/cobra"
@@ -26,13 +25,19 @@ func Main(argv []string) int {
 		return 0
 	}
 	logging.Disable() // go-redis would log failures that it also returns as errors.
-	args := argv[1:]
 	out := output.NewStderrPrinter()
 	defer out.Flush()
-	out.JSON = slices.Contains(ownArgs(args), "--json") // Applies only if flag parsing fails.
-	root := newRootCmd(out)
-	root.SetArgs(args)
-	err := root.Execute()
+	return execute(newRootCmd(out), argv[1:], out)
+}
+
+// execute runs the subcommand that args select and prints its error.
+func execute(root *cobra.Command, args []string, out *output.Printer) int {
+	args, json, err := arrangeArgs(root, args)
+	out.JSON = json // Applies until the flags are parsed.
+	if err == nil {
+		root.SetArgs(args)
+		err = root.Execute()
+	}
 	out.ClearStatus()
 	if err == nil {
 		return 0
@@ -45,14 +50,6 @@ func Main(argv []string) int {
 		out.PrintError(coded)
 	}
 	return coded.Code
-}
-
-// ownArgs returns the arguments before "--".
-func ownArgs(args []string) []string {
-	if i := slices.Index(args, "--"); i >= 0 {
-		return args[:i]
-	}
-	return args
 }
 
 func newRootCmd(out *output.Printer) *cobra.Command {
@@ -73,7 +70,7 @@ problems that could lose locks.`,
 		SilenceUsage:  true,
 
 		SuggestionsMinimumDistance: 2,
-		Args:                       rejectUnknownCommand,
+		PersistentPreRunE:          func(c *cobra.Command, args []string) error { return screenName(c, args, out) },
 		RunE:                       func(c *cobra.Command, _ []string) error { return c.Help() },
 	}
 	root.SetErr(os.Stderr)
@@ -83,9 +80,12 @@ problems that could lose locks.`,
 	root.SetVersionTemplate(versionLine())
 	root.AddCommand(newRunCmd(out), newLsCmd(out), newShowCmd(out), newUnlockCmd(out), newDoctorCmd(out), newInitCmd(out), newVersionCmd())
 	root.SetHelpCommand(newHelpCmd())
+	root.InitDefaultHelpCmd()
 	root.InitDefaultCompletionCmd()
 	if c, _, err := root.Find([]string{"completion"}); err == nil {
-		c.Args, c.RunE = rejectUnknownShell, root.RunE
+		for _, shell := range c.Commands() {
+			shell.Args = rejectArgs
+		}
 	}
 	return root
 }
@@ -95,9 +95,9 @@ func newHelpCmd() *cobra.Command {
 		Use:   "help [COMMAND]",
 		Short: "Show help for a command",
 		RunE: func(c *cobra.Command, args []string) error {
-			topic, rest, err := c.Root().Find(args)
-			if err != nil || len(rest) > 0 {
-				return exit.Usagef("unknown help topic %q; see holdfast help", args[len(args)-1])
+			topic, rest, _ := c.Root().Find(args)
+			if len(rest) > 0 {
+				return exit.Usagef("unknown help topic %s; see holdfast help", quoteArg(rest[0]))
 			}
 			return topic.Help()
 		},

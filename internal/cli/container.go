@@ -21,6 +21,9 @@ func inContainer(root fs.FS) bool {
 	if os.Getenv("container") != "" { // podman, systemd-nspawn, lxc
 		return true
 	}
+	if os.Getenv("KUBERNETES_SERVICE_HOST") != "" { // With cgroup v2, a pod cannot see its group's name.
+		return true
+	}
 	groups, err := fs.ReadFile(root, "proc/self/cgroup")
 	if err != nil {
 		return false

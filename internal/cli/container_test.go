@@ -7,6 +7,7 @@ import (
 
 func TestInContainer(t *testing.T) {
 	t.Setenv("container", "")
+	t.Setenv("KUBERNETES_SERVICE_HOST", "")
 	file := &fstest.MapFile{}
 	for name, c := range map[string]struct {
 		root fstest.MapFS
@@ -22,8 +23,11 @@ func TestInContainer(t *testing.T) {
 			t.Errorf("%s: inContainer = %v, want %v", name, got, c.want)
 		}
 	}
-	t.Setenv("container", "podman")
-	if !inContainer(fstest.MapFS{}) {
-		t.Error("inContainer = false with $container set, want true")
+	for _, name := range []string{"container", "KUBERNETES_SERVICE_HOST"} {
+		t.Setenv(name, "set")
+		if !inContainer(fstest.MapFS{}) {
+			t.Errorf("inContainer = false with $%s set, want true", name)
+		}
+		t.Setenv(name, "")
 	}
 }

@@ -33,8 +33,11 @@ func (s *storeFlags) register(c *cobra.Command) {
 
 func (s *storeFlags) resolve(c *cobra.Command) error {
 	s.storeFromFlag = c.Flags().Changed("store")
-	if env := os.Getenv("HOLDFAST_STORE"); !s.storeFromFlag && !s.system && env != "" {
-		s.store = env
+	if !s.storeFromFlag && !s.system {
+		s.store = os.Getenv(envStore)
+	}
+	if isBlank(s.store) {
+		s.store = ""
 	}
 	switch {
 	case s.system && s.storeFromFlag:
@@ -50,7 +53,7 @@ type runFlags struct {
 	storeFlags
 	wait, ttl, maxHold, atLeast, killGrace time.Duration
 	noWait, signalCommand                  bool
-	label                                  string
+	label, command                         string
 	onLost                                 string
 	heldExit                               int // -1 if not set
 	quiet, json                            bool
@@ -60,8 +63,9 @@ type runFlags struct {
 func (r *runFlags) register(c *cobra.Command) {
 	r.storeFlags.register(c)
 	f := c.Flags()
-	f.Var((*durationValue)(&r.wait), "wait", "maximum time to wait for the lock (default unlimited)")
-	f.BoolVar(&r.noWait, "no-wait", false, "fail immediately if the lock is held")
+	f.SetNormalizeFunc(flockAlias)
+	f.Var(waitValue{(*durationValue)(&r.wait), false}, "wait", "maximum time to wait for the lock (default unlimited)")
+	f.BoolVarP(&r.noWait, "no-wait", "n", false, "fail immediately if the lock is held")
 	f.Var((*durationValue)(&r.ttl), "ttl", "time until the lock expires if renewals stop (default 30s)")
 	f.Var((*durationValue)(&r.maxHold), "max-hold", "terminate the command after this long")
 	f.Var((*durationValue)(&r.atLeast), "at-least", "keep the lock at least this long, even if the command exits sooner")
@@ -71,9 +75,12 @@ func (r *runFlags) register(c *cobra.Command) {
 	f.Var((*durationValue)(&r.killGrace), "kill-grace", "time for the command to exit before a lost lock expires (default TTL/10)")
 	f.BoolVar(&r.signalCommand, "no-group-signals", false, "forward signals to the command alone, not to its process group")
 	r.heldExit = -1
-	f.Var((*exitCodeValue)(&r.heldExit), "held-exit", "exit code if the lock is held, instead of 74 and 75")
+	f.VarP((*exitCodeValue)(&r.heldExit), "held-exit", "E", "exit code if the lock is held, instead of 74 and 75")
 	f.BoolVar(&r.quiet, "quiet", false, "print only errors, and nothing if the lock is held")
 	f.BoolVar(&r.json, "json", false, "print events to standard error, one JSON object per line")
+	f.VarP(&stringValue{&r.command, "STRING"}, "command", "c", "run STRING with $SHELL, or /bin/sh, instead of COMMAND")
+	f.VarP(waitValue{(*durationValue)(&r.wait), true}, "timeout", "w", "like --wait, but 0 means --no-wait, as in flock")
+	f.BoolP("exclusive", "x", false, "no effect; accepted for compatibility with flock")
 }
 
 // resolve applies the environment and validates the combination of flags.
@@ -82,6 +89,12 @@ func (r *runFlags) resolve(c *cobra.Command) error {
 		if c.Flags().Changed(name) {
 			r.lockFlags = append(r.lockFlags, "--"+name)
 		}
+	}
+	if c.Flags().Changed("timeout") {
+		if r.noWait && r.wait > 0 {
+			return exit.Usagef("-w and -n cannot be used together")
+		}
+		r.noWait = r.wait == 0
 	}
 	if r.noWait && r.wait > 0 {
 		return exit.Usagef("--wait and --no-wait cannot be used together")
@@ -94,7 +107,7 @@ func (r *runFlags) checkLabel() error {
 		return exit.Usagef("--label is too long (%d bytes); use at most %d", len(r.label), maxLabelBytes)
 	}
 	if i := strings.IndexFunc(r.label, unicode.IsControl); i >= 0 {
-		return exit.Usagef("invalid --label %q: control character at byte %d", r.label, i)
+		return exit.Usagef("invalid --label %s: control character at byte %d", quoteArg(r.label), i)
 	}
 	return nil
 }

@@ -3,7 +3,10 @@ package cli
 import (
 	"errors"
 	"strconv"
+	"strings"
 	"time"
+
+	"github.com/holdfast-go/holdfast/internal/duration"
 )
 
 // stringValue is a string flag with a custom placeholder in the help.
@@ -33,20 +36,36 @@ func (d *durationValue) String() string {
 	return time.Duration(*d).String()
 }
 
-var errNotPositive = errors.New("must be positive")
-
 func (d *durationValue) Set(s string) error {
-	v, err := time.ParseDuration(s)
-	if _, numErr := strconv.ParseFloat(s, 64); numErr == nil && err != nil {
-		return errors.New("missing unit; use a duration such as 500ms, 30s or 1h30m")
-	}
+	v, err := duration.Parse(s)
 	if err != nil {
-		return errors.New("expected a duration such as 30s")
+		return err
 	}
 	if v <= 0 {
-		return errNotPositive
+		return errors.New("must be positive")
 	}
 	*d = durationValue(v)
+	return nil
+}
+
+// waitValue is the value of --wait and -w. As in flock(1), a number means seconds.
+type waitValue struct {
+	*durationValue
+	allowZero bool // In flock's -w, zero means no wait. Elsewhere it often means no limit.
+}
+
+func (w waitValue) Set(s string) error {
+	if s = strings.TrimSpace(s); strings.Trim(s, "-.0123456789") == "" {
+		s += "s"
+	}
+	v, err := duration.Parse(s)
+	if err != nil {
+		return err
+	}
+	if v < 0 || v == 0 && !w.allowZero {
+		return errors.New("must be positive; use --no-wait to fail immediately")
+	}
+	*w.durationValue = durationValue(v)
 	return nil
 }
 

@@ -5,6 +5,10 @@ package cli
 const runHelp = `Run acquires the lock NAME, runs COMMAND, and releases the lock when COMMAND
 exits. Other runs with the same NAME and store wait until then.
 
+As in flock(1), the -- is optional if the line is unambiguous, and -n, -w, -E,
+-c and -x are accepted. NAME is not a file, and does not exclude flock itself.
+Durations look like 500ms, 30s, 5min, 1h30m or 1d.
+
 COMMAND is started directly, without a shell. It gets the standard streams, the
 terminal and all signals. A second Ctrl-C kills it, unless it is an interactive
 program such as an editor, a shell or psql; these handle Ctrl-C themselves.
@@ -155,7 +159,7 @@ const unlockExamples = `  holdfast unlock backup
 
 const doctorHelp = `Doctor checks a store's settings and state for problems that could lose or
 refuse locks. It explains each risk and prints the setting to change. Its only
-write is to acquire, renew and release a lock named holdfast:doctor.
+write is to acquire, renew and release a few locks named holdfast:doctor*.
 
 Severities:
   CRITICAL   locks can be lost or refused in the current state

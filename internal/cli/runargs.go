@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -42,11 +44,20 @@ func completeRun(_ *cobra.Command, args []string, _ string) ([]string, cobra.She
 	return nil, cobra.ShellCompDirectiveDefault
 }
 
-// parse validates everything that does not need the store.
-func (r *runner) parse(c *cobra.Command, args []string) error {
-	r.out.Quiet, r.out.JSON = r.flags.quiet, r.flags.json
-	if err := r.splitArgs(args, c.ArgsLenAtDash()); err != nil {
-		return err
+// parse validates everything that does not need the store. The arguments are the
+// operands from readRun: the lock name and, unless -c was given, the command.
+func (r *runner) parse(c *cobra.Command, args []string) (err error) {
+	if len(args) == 0 {
+		return exit.Usagef("missing lock name and command; use holdfast run NAME -- COMMAND")
+	}
+	r.name, r.argv = args[0], args[1:]
+	if c.Flags().Changed("command") {
+		if r.argv, err = shellCommand(r.flags.command); err != nil {
+			return err
+		}
+	}
+	if len(r.argv) == 0 {
+		return exit.Usagef("missing command; use holdfast run NAME -- COMMAND")
 	}
 	if err := driver.CheckName(r.name); err != nil {
 		return &exit.Error{Code: exit.Usage, Err: err}
@@ -54,32 +65,85 @@ func (r *runner) parse(c *cobra.Command, args []string) error {
 	if err := r.flags.resolve(c); err != nil {
 		return err
 	}
-	var err error
 	r.path, err = proc.LookPath(r.argv[0])
+	switch {
+	case err != nil && isStoreURL(r.argv[0]):
+		return misplacedURL("command")
+	case err != nil && hasPassword(r.argv[0]):
+		return exit.Errorf(exit.Code(err), "command %s is not a program; use sh -c for shell syntax", quoteArg(r.argv[0]))
+	}
 	return err
 }
 
-// splitArgs separates the lock name from the command; names is the number of
-// arguments before "--", or -1 without "--". A lock name that looks like a flag
-// needs its own separator: run -- -name -- command.
-func (r *runner) splitArgs(args []string, names int) error {
-	if names == 0 && len(args) > 1 && strings.HasPrefix(args[0], "-") && args[1] == "--" {
-		args, names = slices.Delete(slices.Clone(args), 1, 2), 1
+// readRun reads the arguments of "holdfast run", which have one of these forms:
+//
+//	[flags] NAME [flags] -- COMMAND [ARG...]
+//	[flags] -- -NAME -- COMMAND [ARG...]
+//	[flags] NAME COMMAND [ARG...]
+//	[flags] NAME [flags] -c STRING
+//	[flags] -c STRING NAME
+func (l *commandLine) readRun() error {
+	if err := l.readFlags(); err != nil {
+		return err
 	}
+	dashes := l.skipDashes()
 	switch {
-	case len(args) == 0:
-		return exit.Usagef("missing lock name and command; use holdfast run NAME -- COMMAND")
-	case names < 0 && len(args) == 1:
-		return exit.Usagef("missing command; use holdfast run %s -- COMMAND", args[0])
-	case names < 0:
-		return exit.Usagef(`missing "--" before the command; use holdfast run %s -- %s`, args[0], strings.Join(args[1:], " "))
-	case names == 0:
-		return exit.Usagef("missing lock name; use holdfast run NAME -- %s", strings.Join(args, " "))
-	case names > 1:
-		return exit.Usagef("expected one lock name before --, got %d; nest runs to hold several locks", names)
-	case len(args) == 1:
-		return exit.Usagef("missing command; use holdfast run %s -- COMMAND", args[0])
+	case len(l.rest) == 0 && !l.has("command"):
+		return nil
+	case len(l.rest) == 0:
+		return exit.Usagef("missing lock name; put one before -c")
+	case l.has("command") && !dashes && isFlag(l.rest[0]):
+		return errWordsAfterString
+	case dashes && !l.has("command") && (len(l.rest) < 2 || !strings.HasPrefix(l.rest[0], "-") || l.rest[1] != "--"):
+		return exit.Usagef("missing lock name; put one before --")
+	case isStoreURL(l.rest[0]):
+		return misplacedURL("lock name")
 	}
-	r.name, r.argv = args[0], args[1:]
+	l.takeOperands(1)
+	before := len(l.flags)
+	if err := l.readFlags(); err != nil {
+		return err
+	}
+	if l.has("command") || !l.skipDashes() {
+		if err := l.checkWithoutDashes(l.flags[before:]); err != nil {
+			return err
+		}
+	}
+	l.takeOperands(len(l.rest))
 	return nil
+}
+
+var errWordsAfterString = exit.Usagef("-c takes the whole command as one argument; quote the command and put -c last")
+
+// checkWithoutDashes rejects a command without "--" before it if the line has another
+// plausible meaning. In particular, if the lock name was omitted, the command would be
+// taken for the name, and its arguments for flags and for the command.
+func (l *commandLine) checkWithoutDashes(flagsAfterName []string) error {
+	name, dashes := l.operands[0], slices.Index(l.rest, "--")
+	switch {
+	case len(l.rest) == 0 && !l.has("command") && slices.Contains(l.flags, "--help"):
+		return nil
+	case l.has("help"):
+		return exit.Usagef("missing lock name or command; use holdfast run NAME -- COMMAND")
+	case l.has("command") && len(l.rest) > 0:
+		return errWordsAfterString
+	case l.has("command") && len(flagsAfterName) > 0 && isProgram(name):
+		return exit.Usagef("%s could be the lock name or the command; use holdfast run NAME -- sh -c STRING", quoteArg(name))
+	case len(l.rest) == 0:
+		return nil
+	case isStoreURL(l.rest[0]):
+		return misplacedURL("command")
+	case dashes > 0 && !isProgram(l.rest[0]) && !slices.ContainsFunc(l.rest[:dashes], isFlag):
+		return exit.Usagef("expected one lock name before --, got %d words; quote a name that contains spaces", dashes+1)
+	case isProgram(name) && filepath.Base(name) != filepath.Base(l.rest[0]):
+		return exit.Usagef("%s could be the lock name or the command; use holdfast run NAME -- COMMAND", quoteArg(name))
+	case dashes > 0 || len(flagsAfterName) > 0:
+		return exit.Usagef(`missing "--" before the command; if the command is %s, put -- before it`, quoteArg(l.rest[0]))
+	}
+	return nil
+}
+
+func isProgram(name string) bool {
+	_, err := exec.LookPath(name)
+	return err == nil
 }

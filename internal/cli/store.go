@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"slices"
 	"strings"
 	"time"
 
@@ -15,6 +14,7 @@ import (
 )
 
 const (
+	envStore     = "HOLDFAST_STORE"
 	defaultStore = "sqlite:"
 	systemStore  = "sqlite:?system=true"
 
@@ -27,18 +27,16 @@ type store struct {
 	client     *holdfast.Client
 	displayURL string // without secrets
 	scope      string // the user and directory of an embedded store, or ""
-	warnings   []string
+	warnings   []storeWarning
 }
 
 // openStore connects to the store. It leaves the warnings for the caller to print,
 // so that a nested run does not repeat those of the outer run.
 func openStore(ctx context.Context, f *storeFlags, out *output.Printer, o holdfast.Options) (*store, error) {
 	url := f.url()
-	s := &store{displayURL: storeurl.Display(url), warnings: f.warnings(url)}
-	if secrets := storeurl.Secrets(url); len(secrets) > 0 {
-		// Masking a password that equals a public part of the URL, such as "redis",
-		// would reveal it.
-		out.Hide(slices.DeleteFunc(secrets, func(secret string) bool { return strings.Contains(s.displayURL, secret) }))
+	s := &store{displayURL: storeurl.Display(url)}
+	s.warnings = f.warnings(s.displayURL)
+	if len(storeurl.Secrets(url)) > 0 {
 		f.warnAboutPassword(out)
 	}
 	ctx, cancel := context.WithTimeout(ctx, openTimeout)
@@ -56,7 +54,9 @@ func openStore(ctx context.Context, f *storeFlags, out *output.Printer, o holdfa
 
 func (s *store) printWarnings(out *output.Printer) {
 	for _, warning := range s.warnings {
-		out.Warnf("%s", warning)
+		if warning.always || !out.Quiet {
+			out.WarnOnce(warning.text)
+		}
 	}
 }
 
@@ -84,28 +84,16 @@ func (f *storeFlags) url() string {
 	return f.store
 }
 
-// warnings reports stores that exclude fewer processes than the user may expect.
-func (f *storeFlags) warnings(url string) (list []string) {
-	if strings.HasPrefix(url, "memory:") {
-		list = append(list, "the memory: store does not exclude other processes; use --store sqlite: instead")
-	}
-	if (f.system || f.store == "") && inContainer(HostRoot) {
-		list = append(list, "the embedded store does not exclude processes outside this container; "+
-			"use --store sqlite:/DIR on a shared volume")
-	}
-	return list
-}
-
 func (f *storeFlags) warnAboutPassword(out *output.Printer) {
-	if f.storeFromFlag {
-		out.Warnf("the password in --store is visible in the process list; set HOLDFAST_STORE instead")
+	if f.storeFromFlag && !out.Quiet {
+		out.WarnOnce("the password in --store is visible in the process list; set HOLDFAST_STORE instead")
 	}
 }
 
 // embeddedScope describes the user and directory of an embedded store. It returns ""
 // for other stores.
 func embeddedScope(url string) string {
-	if !strings.HasPrefix(url, defaultStore) {
+	if storeurl.Scheme(url) != "sqlite" {
 		return ""
 	}
 	scope, err := sqlitestore.Describe(url)

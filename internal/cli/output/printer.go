@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -18,16 +19,18 @@ import (
 const prefix = "holdfast: "
 
 // Printer prints messages as text or JSON. It is safe for concurrent use once JSON
-// and Quiet are set and Hide has been called.
+// and Quiet are set and Abbreviate has been called.
 type Printer struct {
 	JSON, Quiet bool
 	tty         bool
 
-	mu           sync.Mutex // guards the fields below
-	w            io.Writer
-	width        func() int
-	replacements []string // pairs of a secret and its mask
-	statusShown  bool     // the status line is on the screen
+	name, shortName string   // see Abbreviate
+	warned          sync.Map // the texts that WarnOnce has printed
+
+	mu          sync.Mutex // guards the fields below
+	w           io.Writer
+	width       func() int
+	statusShown bool // the status line is on the screen
 }
 
 const defaultWidth = 80
@@ -59,17 +62,20 @@ func (p *Printer) Flush() {
 	}
 }
 
-// Hide masks secrets in all later output.
-func (p *Printer) Hide(secrets []string) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	for _, s := range secrets {
-		p.replacements = append(p.replacements, s, "xxxxx")
-	}
-}
+// Abbreviate replaces a lock name that contains a password wherever later messages
+// quote it, as the library's errors do. It replaces only the whole name: masking a
+// password such as "lock" in all text would reveal it.
+func (p *Printer) Abbreviate(name, short string) { p.name, p.shortName = name, short }
 
 // Warnf prints a warning unless Quiet is set.
 func (p *Printer) Warnf(format string, args ...any) { p.Infof("warning", format, args...) }
+
+// WarnOnce prints a warning, even if Quiet is set, unless it has printed it before.
+func (p *Printer) WarnOnce(text string) {
+	if _, repeated := p.warned.LoadOrStore(text, true); !repeated {
+		p.Printf("warning", "%s", text)
+	}
+}
 
 // PrintError prints a fatal error. In text mode, Quiet suppresses errors that only
 // report whether a lock is held.
@@ -113,6 +119,9 @@ func (p *Printer) Emit(e Event) {
 	e.Time = time.Now().UTC()
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	if e.Name == p.name {
+		e.Name = p.shortName
+	}
 	e.Message = p.Sanitize(e.Message)
 	line, err := json.Marshal(e)
 	if err != nil {
@@ -160,8 +169,8 @@ func (p *Printer) clearStatusLocked() {
 	}
 }
 
-// Sanitize masks secrets and removes control characters, which labels and errors
+// Sanitize applies Abbreviate and removes control characters, which labels and errors
 // from the store may contain.
 func (p *Printer) Sanitize(text string) string {
-	return strings.Map(sanitizeRune, strings.NewReplacer(p.replacements...).Replace(text))
+	return strings.Map(sanitizeRune, strings.ReplaceAll(text, strconv.Quote(p.name), strconv.Quote(p.shortName)))
 }

@@ -1,11 +1,8 @@
 package output
 
 import (
-	"errors"
 	"strings"
 	"testing"
-
-	"github.com/holdfast-go/holdfast/internal/storeurl"
 )
 
 func newTestPrinter() (*Printer, *strings.Builder) {
@@ -22,35 +19,16 @@ func TestPrinterStripsControlCharacters(t *testing.T) {
 	}
 }
 
-func TestPrinterHidesSecrets(t *testing.T) {
+func TestPrinterAbbreviatesName(t *testing.T) {
+	const name = `pg://ann:lock@"h"`
 	for _, json := range []bool{false, true} {
 		p, out := newTestPrinter()
 		p.JSON = json
-		p.Hide(storeurl.Secrets("redis://ann:s3cr%20t@h/0?api_token=hush"))
-		p.PrintError(errors.New("dial redis://ann:s3cr%20t@h/0?api_token=hush: s3cr t"))
-		for _, secret := range []string{"s3cr", "hush"} {
-			if strings.Contains(out.String(), secret) {
-				t.Errorf("json %v: %q shows %q", json, out.String(), secret)
-			}
-		}
-		if !strings.Contains(out.String(), "ann") {
-			t.Errorf("json %v: %q hides more than secrets", json, out.String())
-		}
-	}
-}
-
-// An empty password, or one that is part of the mask, must not garble the message.
-func TestPrinterHidesDegenerateSecrets(t *testing.T) {
-	for url, want := range map[string]string{
-		"redis://:@h":            "holdfast: dial max\n",
-		"redis://h?password=":    "holdfast: dial max\n",
-		"redis://:x@h?x_token=x": "holdfast: dial maxxxxx\n",
-	} {
-		p, out := newTestPrinter()
-		p.Hide(storeurl.Secrets(url))
-		p.PrintError(errors.New("dial max"))
-		if out.String() != want {
-			t.Errorf("%s: got %q, want %q", url, out, want)
+		p.Abbreviate(name, "pg…")
+		p.Warnf("lock %q is held", name)
+		p.Emit(Event{Event: "held", Name: name})
+		if got := out.String(); strings.Count(got, "lock") != 1 || !strings.Contains(got, "pg…") {
+			t.Errorf("json %v: got %q, want only the name replaced", json, got)
 		}
 	}
 }

@@ -1,0 +1,71 @@
+package cli
+
+import (
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/cli/exit"
+	"github.com/holdfast-go/holdfast/internal/cli/output"
+	"github.com/holdfast-go/holdfast/internal/storeurl"
+)
+
+// screenName checks the lock name or pattern of any subcommand for text that the
+// library accepts, but that the user probably did not intend.
+func screenName(c *cobra.Command, args []string, out *output.Printer) error {
+	what := map[string]string{"run": "lock name", "show": "lock name", "unlock": "lock name", "ls": "pattern"}[c.Name()]
+	if what == "" || len(args) == 0 {
+		return nil
+	}
+	out.Quiet, _ = c.Flags().GetBool("quiet")
+	out.JSON, _ = c.Flags().GetBool("json")
+	name := args[0]
+	if isStoreURL(name) || c.Name() != "run" && slices.ContainsFunc(args, isStoreURL) {
+		return misplacedURL(what)
+	}
+	valid := driver.CheckName(name) == nil
+	if hasPassword(name) {
+		if !valid { // The error from CheckName quotes a part of the name.
+			return exit.Usagef("the %s is invalid and appears to contain a password; choose another", what)
+		}
+		out.Abbreviate(name, safeArg(name))
+		if c.Name() == "run" {
+			out.Warnf("the lock name appears to contain a password, which holdfast ls will show; choose another name")
+		}
+	}
+	first, _ := utf8.DecodeRuneInString(name)
+	last, _ := utf8.DecodeLastRuneInString(name)
+	const warning = "%s %q %s with the invisible character %U, which selects a different lock; remove it"
+	switch {
+	case !valid && c.Name() != "ls": // The subcommand reports it.
+	case isInvisible(first):
+		out.Warnf(warning, what, name, "starts", first)
+	case isInvisible(last):
+		out.Warnf(warning, what, name, "ends", last)
+	}
+	return nil
+}
+
+func isInvisible(r rune) bool {
+	return unicode.In(r, unicode.White_Space, unicode.Cf, unicode.Other_Default_Ignorable_Code_Point)
+}
+
+func isBlank(s string) bool { return strings.TrimFunc(s, isInvisible) == "" }
+
+// isStoreURL reports whether s is evidently meant as the URL of a store. Lock names
+// often contain colons, so redis:migrate and sqlite:vacuum are not.
+func isStoreURL(s string) bool {
+	_, rest, _ := strings.Cut(storeurl.Clean(s), ":")
+	if storeurl.Scheme(s) == "sqlite" && (rest == "" || strings.HasPrefix(strings.TrimLeft(rest, ".~"), "/")) {
+		return true
+	}
+	return storeurl.IsStoreURL(s)
+}
+
+func misplacedURL(what string) error {
+	return exit.Usagef("expected a %s, got a store URL; use --store URL to select the store", what)
+}

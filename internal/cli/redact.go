@@ -1,0 +1,37 @@
+package cli
+
+import (
+	"regexp"
+	"strconv"
+	"strings"
+)
+
+// plainPrefix matches the first word of a text, or a number with units.
+var plainPrefix = regexp.MustCompile(`^(?:(?:\d[\d.,]* ?\pL* ?){1,2}$|[\pL\pN._/+-]*)`)
+
+// safeArg shortens an argument that was not understood to a part that a message can
+// repeat. The argument may be a misplaced URL, connection string or shell command.
+func safeArg(s string) string {
+	prefix := plainPrefix.FindString(s)
+	switch rest := s[len(prefix):]; {
+	case isBlank(rest):
+		return s
+	case strings.Contains(rest, "@") && !strings.HasPrefix(rest, "://"): // PASSWORD@HOST
+		return "…"
+	}
+	return prefix + "…"
+}
+
+func quoteArg(s string) string { return strconv.Quote(safeArg(s)) }
+
+// passwordForms matches the usual ways to write a password in a longer text.
+var passwordForms = regexp.MustCompile(`(?is)` + strings.Join([]string{
+	`://[^/]*:.*@`,                                 // SCHEME://USER:PASSWORD@HOST
+	`^:.+@|:.+@(?:\S+:\d|tcp\()`,                   // the same without a scheme
+	`(?:passw(?:or)?d|pwd|secret|_pass|_auth)\s*=`, // a connection string or a variable
+	`\s(?:-a\s|-p[^ ]|-u\s*\S+:|--pass\w*)`,        // a command line
+}, "|"))
+
+// hasPassword reports whether a lock name, a pattern or the name of a command appears
+// to contain a password. These can be any text, so messages otherwise repeat them.
+func hasPassword(s string) bool { return passwordForms.MatchString(s) }

@@ -1,0 +1,53 @@
+package cli
+
+import (
+	"os"
+	"strings"
+
+	"github.com/holdfast-go/holdfast/store/sqlitestore"
+)
+
+// A storeWarning says that a store excludes fewer processes than the user may expect.
+type storeWarning struct {
+	text   string
+	always bool // Print it even with --quiet, because it almost certainly shows a mistake.
+}
+
+// warnings returns the warnings for the selected store, given its normalized URL.
+func (f *storeFlags) warnings(url string) (list []storeWarning) {
+	warn := func(text string) { list = append(list, storeWarning{text: text}) }
+	if f.store == "" && !f.system {
+		const local = ", so locks are local to this user and machine; set " + envStore + " to a store URL"
+		if _, set := os.LookupEnv(envStore); set {
+			list = append(list, storeWarning{text: envStore + " is empty" + local, always: true})
+		} else if name := otherStoreVariable(); name != "" {
+			warn(name + " does not select a store" + local)
+		}
+	}
+	if other := sqlitestore.OtherDefault(f.url()); other != "" {
+		list = append(list, storeWarning{always: true, text: "processes with a different XDG_STATE_HOME, such as cron jobs, use the store in " +
+			other + " and do not exclude this one; give all of them the same --store sqlite:/DIR"})
+	}
+	if f.store == "" && inContainer(HostRoot) {
+		warn("the embedded store does not exclude processes outside this container; use --store sqlite:/DIR on a shared volume")
+	}
+	if strings.HasPrefix(url, "memory:") {
+		warn("the memory: store does not exclude other processes; use --store sqlite: instead")
+	}
+	if dir, ok := strings.CutPrefix(url, defaultStore); ok && dir != "" && !strings.ContainsAny(dir[:1], "/?~") {
+		warn("the store's path is relative, so it does not exclude runs in other directories; use an absolute path")
+	}
+	return list
+}
+
+// otherStoreVariable returns the name of a variable that suggests that the user meant
+// to select a store, such as HOLDFAST_URL, or "" if there is none.
+func otherStoreVariable() string {
+	for _, variable := range os.Environ() {
+		name, value, _ := strings.Cut(variable, "=")
+		if strings.HasPrefix(strings.ToUpper(name), "HOLDFAST_") && isStoreURL(value) || name == "HOLDFAST_REDIS_PASSWORD" && value != "" {
+			return name
+		}
+	}
+	return ""
+}
