@@ -5,14 +5,22 @@ import (
 	"testing"
 	"time"
 
+	"github.com/redis/go-redis/v9"
+
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
+	"github.com/holdfast-go/holdfast/store/redisstore"
 )
 
 // worstFindings returns the most severe finding of each check of the server at url.
 func worstFindings(t *testing.T, url string) map[string]driver.Finding {
 	t.Helper()
-	store := urlStores(url, "")(t)()
+	return worstFindingsOf(t, urlStores(url, "")(t)())
+}
+
+// worstFindingsOf is like worstFindings for a store, which it closes.
+func worstFindingsOf(t *testing.T, store driver.Store) map[string]driver.Finding {
+	t.Helper()
 	defer store.Close(t.Context())
 	found, err := store.(driver.Doctor).Diagnose(t.Context())
 	if err != nil {
@@ -63,6 +71,38 @@ func TestX3DoctorExaminesEachShard(t *testing.T) {
 	checkFinding(t, found, "eviction", driver.Critical, "allkeys-lru")
 	checkFinding(t, found, "clock", driver.Warning, "ahead")
 	checkFinding(t, found, "settings", driver.Unchecked, "which shard")
+}
+
+func TestC007DoctorBehindProxyWithoutServerCommands(t *testing.T) {
+	t.Parallel()
+	p := redistest.NewProxy(t, redistest.ProxyRules{Reject: func(command []string) redistest.Error {
+		switch command[0] {
+		case "hello", "info", "time", "config", "slowlog", "cluster":
+			return redistest.Error("unsupported command '" + command[0] + "'")
+		}
+		return ""
+	}}, redistest.Shared(t))
+	found := worstFindings(t, p.URL())
+	checkFinding(t, found, "settings", driver.Unchecked, "proxy refuses CONFIG GET")
+	for _, check := range []string{"rights", "clock", "eviction"} {
+		checkFinding(t, found, check, driver.Fine, "")
+	}
+}
+
+func TestX8DoctorOnWrappedClients(t *testing.T) {
+	t.Parallel()
+	diagnose := func(rdb redis.UniversalClient) map[string]driver.Finding {
+		wrapper := struct{ redis.UniversalClient }{rdb}
+		found := worstFindingsOf(t, storeFactory(t, wrapper, &redisstore.Options{Client: *longTimeout})())
+		checkFinding(t, found, "proxy", 0, "")
+		checkFinding(t, found, "rights", driver.Fine, "")
+		checkFinding(t, found, "eviction", driver.Fine, "")
+		return found
+	}
+	found := diagnose(redis.NewClient(&redis.Options{Addr: redistest.Shared(t).Addr(), ReadTimeout: waitTimeout}))
+	checkFinding(t, found, "cluster", 0, "")
+	found = diagnose(redis.NewClusterClient(&redis.ClusterOptions{Addrs: redistest.SharedCluster(t).Addrs(), ReadTimeout: waitTimeout}))
+	checkFinding(t, found, "cluster", driver.Fine, "all slots are served")
 }
 
 func TestX13DoctorNamesRenamedCommands(t *testing.T) {

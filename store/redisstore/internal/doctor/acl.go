@@ -36,14 +36,13 @@ func (g *gaps) add(p probe, err error) {
 
 const enableRemedy = "Enable what is missing, if the server's rename-command settings or the proxy allow it."
 
-// checkPermissions checks that the user may run the store's commands on a server of the
-// given version.
-func (d *Doctor) checkPermissions(ctx context.Context, version string) []driver.Finding {
+// checkPermissions checks that the user may run the store's commands on servers like s.
+func (d *Doctor) checkPermissions(ctx context.Context, s *snapshot) []driver.Finding {
 	_, _ = d.Transport.Ping(ctx, d.Keys.ClientIndex(), d.Timeout) // determines the publish mode
 	user := d.user()
 	var findings []driver.Finding
 	note := ""
-	for _, g := range d.probeGroups(version) {
+	for _, g := range d.probeGroups(s) {
 		var missing gaps
 		err := d.runProbes(ctx, g, &missing)
 		if g.subscribes && err == nil {
@@ -75,7 +74,7 @@ func (d *Doctor) checkPermissions(ctx context.Context, version string) []driver.
 	return findings
 }
 
-// user returns the client's ACL user name.
+// user returns the client's ACL user name, or a placeholder if a wrapper hides it.
 func (d *Doctor) user() string {
 	switch rdb := d.Client.(type) {
 	case *redis.Client:
@@ -83,7 +82,7 @@ func (d *Doctor) user() string {
 	case *redis.ClusterClient:
 		return cmp.Or(rdb.Options().Username, "default")
 	}
-	return "default"
+	return "USER"
 }
 
 // runProbes runs the probes of g and adds to missing.

@@ -69,7 +69,7 @@ func (s *snapshot) checkClock() []driver.Finding {
 // the new master's clock expires the locks.
 func (s *snapshot) checkReplicaClocks() []driver.Finding {
 	if s.proxied {
-		return []driver.Finding{{Check: "replica-clocks", Severity: driver.Unchecked, Found: "cannot compare the clocks of replicas behind a proxy"}}
+		return []driver.Finding{{Check: "replica-clocks", Severity: driver.Unchecked, Found: "cannot compare the clocks of replicas through a proxy or a wrapped client"}}
 	}
 	var findings []driver.Finding
 	var largest time.Duration

@@ -40,12 +40,13 @@ func (d *Doctor) Diagnose(ctx context.Context) ([]driver.Finding, error) {
 		return nil, err
 	}
 	var findings []driver.Finding
-	failed, version := 0, ""
+	var sample *snapshot
+	failed := 0
 	for _, m := range masters {
 		snapshots, err := d.takeSnapshots(ctx, m)
 		for _, s := range snapshots {
 			findings = append(findings, s.findings()...)
-			version = s.info["redis_version"]
+			sample = s
 		}
 		if err == nil {
 			continue
@@ -60,7 +61,7 @@ func (d *Doctor) Diagnose(ctx context.Context) ([]driver.Finding, error) {
 		})
 	}
 	findings = append(findings, d.checkSentinels(ctx)...)
-	return append(findings, d.checkPermissions(ctx, version)...), nil
+	return append(findings, d.checkPermissions(ctx, sample)...), nil
 }
 
 // findings runs the checks that need only the snapshot.
@@ -109,7 +110,7 @@ func (s *snapshot) skippedChecks() []driver.Finding {
 	commands, cause, remedy := strings.Join(denied, " and "), "", lookUpRemedy
 	switch {
 	case len(s.shards) > 1:
-		cause = "a proxy hides which shard answers " + commands
+		cause = "it is unknown which shard answers " + commands
 	case s.unknown["config"], s.unknown["slowlog"]:
 		cause = "the server or a proxy refuses " + commands
 	default:

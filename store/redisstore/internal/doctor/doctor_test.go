@@ -29,7 +29,7 @@ func TestServers(t *testing.T) {
 			info: "redis_version:7.4.0\r\nrlec_version:7.22.0-28\r\nrole:master", crdt: true,
 			product: "Redis Enterprise 7.22.0-28", severity: driver.Fine, masters: "active-active",
 		},
-		"XRedis CRDT": {info: "redis_version:4.0.8\r\nxredis_crdt_version:1.0.18\r\nrole:master", product: "Redis 4.0.8", severity: driver.Critical, masters: "active-active"},
+		"XRedis CRDT": {info: "redis_version:4.0.8\r\nxredis_crdt_version:1.0.18\r\nrole:master", product: "Redis 4.0.8", severity: driver.Fine, masters: "active-active"},
 		"old Redis":   {info: "redis_version:5.0.14\r\nrole:master", product: "Redis 5.0.14", severity: driver.Critical},
 		"KeyDB":       {info: "redis_version:6.3.4\r\nrole:master\r\nconnected_slaves:0\r\n\r\n# KeyDB\r\nmvcc_depth:0", product: "KeyDB 6.3.4", severity: driver.Fine},
 		"KeyDB, active replica": {

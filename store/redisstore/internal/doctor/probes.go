@@ -30,15 +30,18 @@ type probeGroup struct {
 }
 
 // probeGroups returns the probes for the permissions in docs/stores/redis.md.
-func (d *Doctor) probeGroups(version string) []probeGroup {
+func (d *Doctor) probeGroups(s *snapshot) []probeGroup {
 	key, index, channel := d.Keys.Lock(probeName), d.Keys.ClientIndex()+":nobody", d.Keys.Channel(probeName)
 	keys, channels := "~"+d.Keys.Prefix+"*", "&"+before(channel, probeName)+"*"
 	needs := func(commandRule, patternRule string, command ...any) probe {
 		return probe{command, commandRule, patternRule}
 	}
 	locks := []probe{
-		needs("+time", "", "time"), needs("+eval", keys, "eval", "return 0", 1, key), needs("+evalsha", keys, "evalsha", strings.Repeat("0", 40), 1, key),
+		needs("+eval", keys, "eval", "return 0", 1, key), needs("+evalsha", keys, "evalsha", strings.Repeat("0", 40), 1, key),
 		needs("+set", keys, "set", key, "", "xx"), needs("+get", keys, "get", key), needs("+pttl", keys, "pttl", key), needs("+pexpire", keys, "pexpire", key, 1),
+	}
+	if s.timeDenied || s.skew.Err != nil { // otherwise a proxy need not offer TIME
+		locks = append(locks, needs("+time", "", "time"))
 	}
 	if d.Keys.RedissonCounter {
 		for _, name := range []string{probeName, taggedProbeName} {
@@ -62,7 +65,7 @@ func (d *Doctor) probeGroups(version string) []probeGroup {
 	if mode.UsesSharded() {
 		publish = append(publish, needs("+spublish", channels, "spublish", channel, ""))
 	}
-	if d.Transport.IsCluster() && !strings.HasPrefix(version, "6.") { // the handshake uses this command to detect SPUBLISH
+	if d.Transport.IsCluster() && !strings.HasPrefix(s.info["redis_version"], "6.") { // the handshake uses this command to detect SPUBLISH
 		publish = append(publish, needs("+pubsub|shardnumsub", channels, "pubsub", "shardnumsub", channel))
 	}
 	if d.HashLayout {

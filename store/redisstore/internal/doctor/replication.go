@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 
@@ -10,7 +11,7 @@ import (
 // inCluster reports whether the server is part of a Redis Cluster. INFO is not enough,
 // because some proxies claim to be a cluster whatever is behind them.
 func (s *snapshot) inCluster() bool {
-	claimed := s.info["cluster_enabled"] == "1" || s.info["redis_mode"] == "cluster" || s.info["server_mode"] == "cluster"
+	claimed := s.info["cluster_enabled"] == "1" || s.info.Mode() == "cluster"
 	return claimed && (s.viaCluster || s.redirects || len(s.clusterInfo) > 0)
 }
 
@@ -24,7 +25,7 @@ func (s *snapshot) checkCluster() []driver.Finding {
 	case s.redirects && !s.viaCluster && !s.proxied:
 		f.Found = "the server is a Redis Cluster node, but the store is configured for a standalone server"
 		f.Risk = "Most locks are refused because they belong to other nodes."
-		f.Remedy, f.Settings = "Connect to it as a cluster:", []driver.Setting{{Where: "--store", Line: "redis+cluster://" + s.addr}}
+		f.Remedy, f.Settings = "Connect to it as a cluster:", []driver.Setting{{Where: "--store", Line: "redis+cluster://" + cmp.Or(s.addr, "HOST:PORT")}}
 	case len(s.clusterInfo) == 0:
 		f.Severity, f.Found = driver.Unchecked, "cannot check the cluster's state: CLUSTER INFO is refused"
 		f.Remedy, f.Settings = "Grant the permission:", aclGrant(s.user, []string{"+cluster|info"})

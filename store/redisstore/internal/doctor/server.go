@@ -46,7 +46,7 @@ func (s *snapshot) checkServer() []driver.Finding {
 	switch {
 	case version == "":
 		return notReported("server", "its version")
-	case name == "Redis" && serverinfo.Older(s.info["redis_version"], serverinfo.MinVersion):
+	case s.info.TooOld():
 		f.Severity = driver.Critical
 		f.Risk, f.Remedy = "This version lacks commands that locks need.", "Use Redis "+serverinfo.MinVersion+" or newer."
 	case !tested:
@@ -60,7 +60,7 @@ func (s *snapshot) checkServer() []driver.Finding {
 
 // checkProxy reports a proxy, because it explains other findings.
 func (s *snapshot) checkProxy() []driver.Finding {
-	if !s.proxied {
+	if !s.proxied || s.viaCluster {
 		return nil
 	}
 	return []driver.Finding{{

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"strings"
 
 	"github.com/redis/go-redis/v9"
 
@@ -23,7 +24,7 @@ type snapshot struct {
 	scripts          []script.Script // the lock scripts that may appear in the slow log
 
 	shards    []shard         // the servers that were found at addr
-	proxied   bool            // addr is that of a proxy
+	proxied   bool            // a proxy or a wrapped cluster client chooses the server
 	redirects bool            // the server refuses keys as a cluster node does
 	unknown   map[string]bool // whether a refused command does not exist, by name
 
@@ -60,7 +61,7 @@ func (d *Doctor) takeSnapshots(ctx context.Context, m transport.Master) ([]*snap
 		return nil, err
 	}
 	common.user, common.requiredReplicas = d.user(), d.Replicas
-	common.addr, common.viaCluster = m.Addr, d.Transport.IsCluster()
+	common.addr, common.viaCluster = m.Addr, d.Transport.IsCluster() || d.Transport.HidesServers()
 	common.proxied = behindProxy(common.info, common.shards)
 	if len(common.shards) == 0 { // no script has run
 		common.shards = []shard{{}}
@@ -70,7 +71,7 @@ func (d *Doctor) takeSnapshots(ctx context.Context, m transport.Master) ([]*snap
 		s := *common
 		switch {
 		case len(s.shards) > 1:
-			s.node = fmt.Sprintf("%s shard %d", s.addr, i+1)
+			s.node = strings.TrimSpace(fmt.Sprintf("%s shard %d", s.addr, i+1))
 			s.config, s.slowLogDenied = nil, true // they may be those of another shard
 		case s.viaCluster:
 			s.node = s.addr
