@@ -72,7 +72,7 @@ func (r *runFlags) register(c *cobra.Command) {
 	f.Var(&stringValue{&r.label, "TEXT"}, "label", "description shown to other clients (default the command's name)")
 	r.onLost = "kill"
 	f.Var((*onLostValue)(&r.onLost), "on-lost", "action when the lock is lost")
-	f.Var((*durationValue)(&r.killGrace), "kill-grace", "time for the command to exit before a lost lock expires (default TTL/10)")
+	f.Var((*durationValue)(&r.killGrace), "kill-grace", "time for processes to exit before they are killed (default TTL/10)")
 	f.BoolVar(&r.signalCommand, "no-group-signals", false, "forward signals to the command alone, not to its process group")
 	r.heldExit = -1
 	f.VarP((*exitCodeValue)(&r.heldExit), "held-exit", "E", "exit code if the lock is held, instead of 74 and 75")
