@@ -31,6 +31,9 @@ func (s *Store) List(ctx context.Context, timeout time.Duration) (driver.Listing
 		return err
 	})
 	if err != nil {
+		if s.transport.IsCluster() { // say why the other nodes' locks are missing too
+			err = fmt.Errorf("cannot read the client registry, which has the names of all locks: %w", err)
+		}
 		return driver.Listing{}, err
 	}
 	list := driver.Listing{Omitted: s.registry.Omitted(records)}

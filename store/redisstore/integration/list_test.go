@@ -50,6 +50,7 @@ func TestU14ListWithNodeDown(t *testing.T) {
 	}
 	ce.waitListed(observer, 3)
 	down := ce.otherMaster("{hf:clients}")
+	registry := c.Master("{hf:clients}")
 	down.Kill()
 
 	list, err := observer.List(t.Context())
@@ -61,6 +62,11 @@ func TestU14ListWithNodeDown(t *testing.T) {
 	}
 	if _, err := observer.Holders(t.Context()); !errors.Is(err, holdfast.ErrUnavailable) {
 		t.Errorf("Holders: %v, want ErrUnavailable", err)
+	}
+
+	registry.Kill()
+	if _, err := observer.List(t.Context()); err == nil || !strings.Contains(err.Error(), "cannot read the client registry") {
+		t.Errorf("List without the registry: %v", err)
 	}
 }
 
