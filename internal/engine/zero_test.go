@@ -27,7 +27,7 @@ func TestNilClientAndMutex(t *testing.T) {
 	e, ctx := &env{T: t}, t.Context()
 	for _, c := range []*holdfast.Client{nil, {}} {
 		for _, err := range []error{
-			c.Do(ctx, "k", noop), c.Ping(ctx), errorOf(c.Holder(ctx, "k")),
+			c.Do(ctx, "k", noop), c.Ping(ctx), errorOf(c.Holder(ctx, "k")), errorOf(c.Holders(ctx)), errorOf(c.Diagnose(ctx)),
 			c.Revoke(ctx, holdfast.Holder{Name: "k"}, nil), c.Close(ctx),
 		} {
 			e.wantErr(err, holdfast.ErrInvalid)
