@@ -25,11 +25,14 @@ type InitProgress = driver.InitProgress
 // not reply and [ErrRefused] if one has been in use. On other stores, Init acquires and
 // releases the test lock of [Client.Diagnose], and NewQuorum gives [ErrInvalid].
 func (c *Client) Init(ctx context.Context, o *InitOptions) error {
+	if err := c.checkOpened(); err != nil {
+		return wrap("initialize the store", "", err)
+	}
 	if o == nil {
 		o = &InitOptions{}
 	}
 	if err := c.initStore(ctx, *o); err != nil {
-		return wrap("initialize the "+c.profile.Name+" store", "", err)
+		return wrapContext(ctx, "initialize the "+c.profile.Name+" store", "", err)
 	}
 	c.engine.MarkContacted()
 	return nil

@@ -85,6 +85,7 @@ func TestInitWaits(t *testing.T) {
 	onEmptyNodes(t, "closed", func(q *memQuorum, c *holdfast.Client, _ []*drivertest.Faulty) {
 		time.AfterFunc(1500*time.Millisecond, func() { _ = c.Close(context.Background()) })
 		q.wantInit(c, nil, holdfast.ErrClosed, 0)
+		q.wantInit(nil, nil, holdfast.ErrInvalid, 0)
 	})
 	for name, takeDown := range outages {
 		onEmptyNodes(t, name, func(q *memQuorum, c *holdfast.Client, links []*drivertest.Faulty) {

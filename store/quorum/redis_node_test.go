@@ -45,7 +45,7 @@ func TestX12InfoRefusedInScripts(t *testing.T) {
 			return s.Addr()
 		},
 		"proxy": func(t *testing.T) string {
-			return redistest.StartProxy(t, redistest.ProxyRules{Keyless: redistest.KeylessToOne, Reject: func(command []string) redistest.Error {
+			return redistest.StartProxy(t, redistest.ProxyRules{Reject: func(command []string) redistest.Error {
 				if strings.Contains(strings.Join(command, " "), "call('INFO')") {
 					return "ERR Error running script (call to f_0): @user_script:1: This Redis command is not allowed from scripts"
 				}
@@ -61,5 +61,43 @@ func TestX12InfoRefusedInScripts(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestX2QuorumScriptsNameKeys(t *testing.T) {
+	t.Parallel()
+	var proxies []*redistest.Proxy
+	var addrs []string
+	for range 3 {
+		p := redistest.StartProxy(t, redistest.ProxyRules{}, 1)
+		proxies, addrs = append(proxies, p), append(addrs, p.Addr())
+	}
+	q := &redisQuorum{T: t}
+	c, err := holdfast.Open(t.Context(), "redlock://"+strings.Join(addrs, ","), &holdfast.Options{NoPing: true})
+	q.must(err)
+	q.must(c.Init(t.Context(), asNew))
+	q.unlock(q.lock(c, "n", nil))
+	q.must(c.Close(t.Context()))
+	for _, p := range proxies {
+		if scripts := p.KeylessScripts(); len(scripts) > 0 {
+			t.Errorf("%d scripts named no key", len(scripts))
+		}
+	}
+}
+
+// Ping fails once a majority is out of memory, as locking does.
+func TestRedisPingWithFullNodes(t *testing.T) {
+	t.Parallel()
+	q := newRedisQuorum(t, 3, time.Hour, redistest.Spec{})
+	c := q.client(clientConfig{})
+	for _, s := range q.servers[:2] {
+		q.must(c.Ping(t.Context()))
+		s.Do("CONFIG", "SET", "maxmemory", "1")
+	}
+	_, lockErr := c.Mutex("n", nil).TryLock(t.Context())
+	for call, err := range map[string]error{"TryLock": lockErr, "Ping": c.Ping(t.Context()), "Init": c.Init(t.Context(), nil)} {
+		if !errors.Is(err, holdfast.ErrNoQuorum) || !errors.Is(err, driver.ErrFull) {
+			t.Errorf("%s = %v, want ErrNoQuorum and ErrFull", call, err)
+		}
 	}
 }
