@@ -6,7 +6,7 @@
 set -euo pipefail
 source "$(dirname "$0")/common.sh"
 
-areas=(core sqlite redis quorum cli cases compat interop bench mutants model platforms)
+areas=(core sqlite redis servers quorum cli cases compat interop bench mutants model platforms)
 [ $# -gt 0 ] || set -- "${areas[@]}"
 for area in "$@"; do
   [[ " ${areas[*]} " == *" $area "* ]] || die "unknown area \"$area\": expected one of ${areas[*]}"
@@ -14,6 +14,11 @@ done
 
 source scripts/gotest.sh
 flags=(-tags soak -p 1 -timeout 30m)
+
+# Redis 6.2.6 is the last version whose scripts ignore min-replicas-to-write.
+servers=${SERVERS:-redis-6.0 redis-6.2.6 redis-8.8.0 valkey-9.1.0}
+envoy=envoy-1.40.0
+proxy_tests='^Test(Real|Imitated)Proxy'
 
 # try_install_servers installs what the tests on real servers and broken networks need.
 try_install_servers() {
@@ -26,7 +31,8 @@ run_area() {
   case $1 in
     core) try_install gcc && gotest_race "${flags[@]}" . ./internal/{engine,clock,lockerr,storeurl} ./driver/... ./holdfasttest/... ./store/memstore/... ;;
     sqlite) try_install gcc unshare && gotest_race "${flags[@]}" ./store/sqlitestore/... ;;
-    redis) try_install_servers && gotest_race "${flags[@]}" ./internal/testutil/... ./store/redisstore/... ;;
+    redis) try_install_servers && gotest_race "${flags[@]}" -skip "$proxy_tests|^TestVersionConformance" ./internal/testutil/... ./store/redisstore/... ;;
+    servers) test_servers ;;
     quorum)
       # The simulation has its full size only without the race detector.
       try_install_servers && gotest_race "${flags[@]}" ./store/quorum/... &&
@@ -41,6 +47,23 @@ run_area() {
     model) scripts/model.sh ;;
     platforms) vet_platforms ;;
   esac
+}
+
+# test_servers tests each of the servers, and then the proxies.
+test_servers() {
+  local server program status=0
+  try_install redis-server haproxy pip3 || return
+  for server in $servers; do
+    echo "-- $server"
+    program=$(scripts/install-server.sh "$server") &&
+      HOLDFAST_REDIS_SERVER=$program gotest "${flags[@]}" -p 2 -run '^(TestVersion|TestConformanceOnRedis$)' \
+        ./store/redisstore/integration ./store/quorum || status=1
+  done
+  echo "-- proxies"
+  program=$(scripts/install-server.sh "$envoy") &&
+    PATH=$(dirname "$program"):$PATH:/usr/sbin gotest "${flags[@]}" -run "$proxy_tests" \
+      ./internal/testutil/redistest ./store/redisstore/integration || status=1
+  return $status
 }
 
 # vet_platforms checks the code, tests included, for systems that the tests do not run on.
