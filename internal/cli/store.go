@@ -36,7 +36,7 @@ func openStore(ctx context.Context, f *storeFlags, out *output.Printer, o holdfa
 	url := f.url()
 	s := &store{displayURL: storeurl.Display(url)}
 	s.warnings = f.warnings(s.displayURL)
-	if len(storeurl.Secrets(url)) > 0 {
+	if storeurl.HasPassword(url) {
 		f.warnAboutPassword(out)
 	}
 	ctx, cancel := context.WithTimeout(ctx, openTimeout)

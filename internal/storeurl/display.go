@@ -74,21 +74,12 @@ func (u *URL) describeLocation() string {
 	return strings.Join(hosts, ",") + u.Path
 }
 
-// Secrets returns the password of a URL, in its common encodings, and the values of its
-// secret parameters. The command masks them in text that comes from elsewhere.
-func Secrets(raw string) []string {
+// HasPassword reports whether a URL has a password, before its hosts or in a parameter.
+func HasPassword(raw string) bool {
 	p := split(raw)
 	_, password, _ := strings.Cut(p.userinfo, ":")
-	password, _ = url.PathUnescape(password)
-	secrets := []string{password, url.QueryEscape(password), url.PathEscape(password)}
-	params, _ := parseQuery(p.query) // Stores reject a malformed query without showing it.
-	for _, p := range params {
-		if isSecretParam(p.Name) {
-			secrets = append(secrets, p.Value)
-		}
-	}
-	// An empty secret would match everywhere.
-	return slices.DeleteFunc(secrets, func(s string) bool { return s == "" })
+	params, _ := parseQuery(p.query) // The store reports a malformed query.
+	return password != "" || slices.ContainsFunc(params, func(p Param) bool { return isSecretParam(p.Name) && p.Value != "" })
 }
 
 // isPublicParam reports whether a valid value of the parameter may be shown.

@@ -1,9 +1,6 @@
 package storeurl
 
-import (
-	"slices"
-	"testing"
-)
+import "testing"
 
 func TestRedact(t *testing.T) {
 	for _, tt := range []struct{ raw, want string }{
@@ -44,14 +41,15 @@ func TestDisplay(t *testing.T) {
 	}
 }
 
-func TestSecrets(t *testing.T) {
-	for raw, want := range map[string][]string{
-		"redis://ann:a%20b@h?API_Token=c":         {"a b", "a+b", "a%20b", "c"},
-		"redis://:@h?password=":                   nil,
-		"redis://h?password_file=/f&token_ttl=2h": nil,
+func TestHasPassword(t *testing.T) {
+	for raw, want := range map[string]bool{
+		"redis://ann:a%20b@h":                     true,
+		"redis://h?API_Token=c":                   true,
+		"redis://:@h?password=":                   false,
+		"redis://h?password_file=/f&token_ttl=2h": false,
 	} {
-		if got := Secrets(raw); !slices.Equal(got, want) {
-			t.Errorf("Secrets(%q) = %q, want %q", raw, got, want)
+		if got := HasPassword(raw); got != want {
+			t.Errorf("HasPassword(%q) = %v, want %v", raw, got, want)
 		}
 	}
 }

@@ -70,12 +70,16 @@ func sameLocks(t *testing.T, first string, others ...string) {
 	t.Helper()
 	lease, err := mutex(open(t, first), t.Name()).TryLock(t.Context())
 	must(t, err)
+	defer func() { must(t, lease.Unlock()) }()
 	for _, url := range others {
-		if _, err := mutex(open(t, url), t.Name()).TryLock(t.Context()); !errors.Is(err, holdfast.ErrHeld) {
+		second, err := mutex(open(t, url), t.Name()).TryLock(t.Context())
+		if err == nil {
+			must(t, second.Unlock())
+		}
+		if !errors.Is(err, holdfast.ErrHeld) {
 			t.Errorf("TryLock through %q: %v, want ErrHeld", url, err)
 		}
 	}
-	must(t, lease.Unlock())
 }
 
 // rejected checks that each URL is invalid, with the cause and without the secret.
