@@ -328,3 +328,14 @@ func toArgs(words []string) (args []any) {
 	}
 	return args
 }
+
+// TestDeniedPTTLKeepsLock checks that the test for a replica changes nothing, even if it
+// cannot tell whether the key exists.
+func TestDeniedPTTLKeepsLock(t *testing.T) {
+	onSharedServer(t, func(e *testEnv) {
+		_, address := newUser(e, e.Server, []string{"~*", "+@all", "-pttl"})
+		c := e.openAt(strings.TrimPrefix(address, "redis://"))
+		e.putLock("k", redissonOwner, longTTL.TTL)
+		e.checkUnchanged("k", func() { _, _ = c.Mutex("k", nil).TryLock(e.Context()) })
+	})
+}

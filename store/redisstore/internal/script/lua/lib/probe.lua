@@ -1,10 +1,12 @@
--- probeWrite sends a write whose condition is false, so that it changes nothing. It
--- returns the error text if the server refuses writes, and otherwise "".
+-- probeWrite sends a write that cannot change anything. It returns the error text if the
+-- server refuses writes, and otherwise "".
 local function probeWrite(key)
-  local ttl = redis.pcall('PTTL', key)
-  local exists = type(ttl) == 'number' and ttl ~= -2
-  local reply = redis.pcall('SET', key, '', 'PX', '1', exists and 'NX' or 'XX')
-  return type(reply) == 'table' and reply.err or ''
+  -- A key that may exist gets an invalid TTL, which the server checks last. NX is not
+  -- safe, because Kvrocks then overwrites a key of another type.
+  local missing = redis.pcall('PTTL', key) == -2
+  local reply = redis.pcall('SET', key, '', 'PX', missing and '1' or '0', 'XX')
+  local err = type(reply) == 'table' and reply.err or ''
+  return (missing or string.sub(err, 1, 4) ~= 'ERR ') and err or ''
 end
 
 -- replicaError returns an error reply if the server is a replica. A script that has not
