@@ -110,7 +110,7 @@ func (s *Store) publishOnOldNode(ctx context.Context, n *transport.Node, channel
 // otherWaiters derives the number of other waiting clients from the number of receivers
 // of a release message. It returns -1 if that is unknown.
 func (s *Store) otherWaiters(receivers int64, includesSelf bool) int {
-	if receivers < 0 || s.peersMayPoll() || s.transport.MayMissMessages() {
+	if receivers < 0 || s.peersMayPoll() || s.subscriber.Unsupported() || s.transport.MayMissMessages() {
 		return -1
 	}
 	if includesSelf {

@@ -41,6 +41,9 @@ func (c *conn) readLoop() {
 		case rediserr.IsRedirect(err):
 			c.handleRedirect(err)
 		case isReply && !rediserr.Is(err, driver.ErrTemporary) && !redis.HasErrorPrefix(err, "CROSSSLOT "):
+			if rediserr.IsUnknownCommand(err) {
+				c.sub.unsupported.Store(true)
+			}
 			c.fail(err, unconfirmed) // a retry would be refused too; confirmed topics still work
 		default: // includes half-open connections, which TCP takes minutes to detect
 			c.fail(err, anyTopic)

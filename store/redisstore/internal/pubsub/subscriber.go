@@ -11,6 +11,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/task"
@@ -19,10 +20,11 @@ import (
 
 // A Subscriber multiplexes the subscriptions of one store.
 type Subscriber struct {
-	transport *transport.Transport
-	tasks     *task.Group
-	onState   func(error)
-	wakeup    chan struct{} // wakes the writer; capacity 1
+	transport   *transport.Transport
+	tasks       *task.Group
+	onState     func(error)
+	wakeup      chan struct{} // wakes the writer; capacity 1
+	unsupported atomic.Bool
 
 	mu               sync.Mutex // guards the fields below and those of all topics and connections
 	conns            map[*transport.Node]*conn
@@ -161,6 +163,10 @@ func (s *Subscriber) Status(t *Topic, cursor any) Status {
 		Changed:     t.changed,
 	}
 }
+
+// Unsupported reports whether the server has turned out to lack pub/sub, in which case
+// all its clients poll.
+func (s *Subscriber) Unsupported() bool { return s.unsupported.Load() }
 
 // MayBeSubscribed reports whether the server may count this client as a subscriber of
 // channel. The confirmation may not have arrived yet.
