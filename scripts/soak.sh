@@ -17,7 +17,7 @@ flags=(-tags soak -p 1 -timeout 30m)
 
 # Redis 6.2.6 is the last version whose scripts ignore min-replicas-to-write.
 servers=${SERVERS:-redis-6.0 redis-6.2.6 redis-8.8.0 valkey-9.1.0}
-envoy=envoy-1.40.0
+envoy='envoy-1.40.0'
 proxy_tests='^Test(Real|Imitated)Proxy'
 
 # try_install_servers installs what the tests on real servers and broken networks need.
