@@ -1,4 +1,4 @@
-// Package redisstore stores locks in Redis 6.2 or newer, or in a compatible server.
+// Package redisstore stores locks in Redis 6.0 or newer, or in a compatible server.
 //
 // # Guarantees
 //
@@ -39,7 +39,9 @@
 //   - tls_ca, tls_cert, tls_key, tls_server_name and tls_insecure
 //   - max_ttl and quarantine, for redlock
 //
-// See docs/stores/redis.md for details and for the required ACL permissions.
+// The schemes valkey, valkeys and unix and the URL parameters of go-redis are accepted
+// too. See docs/stores/urls.md for details, and docs/stores/redis.md for the required ACL
+// permissions.
 //
 // # Limits
 //

@@ -92,7 +92,7 @@ func (s *Store) connect(ctx context.Context) (*holdfast.Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	return c, c.Ping(context.WithValue(ctx, alreadyContacted{}, true))
+	return c, c.Ping(context.WithValue(ctx, opening{}, true))
 }
 
 // interruptibleStore adds driver.Leaver to a Store from newURLStore.
@@ -122,7 +122,7 @@ func openQuorum(ctx context.Context, config redisurl.Config, o Options) (*holdfa
 	if o.Client.NoPing {
 		return c, nil
 	}
-	if err := c.Ping(ctx); err != nil {
+	if err := c.Ping(context.WithValue(ctx, opening{}, true)); err != nil {
 		_ = c.Close(ctx)
 		return nil, err
 	}

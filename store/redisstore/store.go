@@ -153,17 +153,17 @@ func (s *Store) Profile() driver.Profile {
 // Ping implements driver.Pinger. It checks that the server responds, has a supported
 // version, accepts writes and has the required replicas. In a cluster, it checks one node.
 func (s *Store) Ping(ctx context.Context) error {
-	if ctx.Value(alreadyContacted{}) != nil {
+	if ctx.Value(opening{}) != nil {
 		return nil
 	}
 	health, err := s.ping(ctx)
 	return cmp.Or(err, health.CannotLock)
 }
 
-// alreadyContacted is the context key with which Open tells its new client, through Ping,
-// that the server has replied. Open accepts a server that refuses writes, because locks
-// can still be listed and released there.
-type alreadyContacted struct{}
+// opening is the context key that turns Ping off during Open, which contacts the servers
+// by other requests. Open accepts a server that refuses writes, because locks can still
+// be listed and released there.
+type opening struct{}
 
 func (s *Store) ping(ctx context.Context) (transport.Health, error) {
 	return s.transport.Ping(ctx, s.keys.ClientIndex(), s.options.timeout())

@@ -134,7 +134,7 @@ var failuresWithout = map[aclProfile]map[string][]string{
 		"+hlen":                          {failLock},
 		"+hset":                          {failLock},
 		"+get":                           {failLock},
-		"+set":                           {failLock},
+		"+set":                           {failOpen},
 		"+pexpire":                       {failLock},
 		"+hkeys":                         {failBusy, failBreak, failReadWrite},
 		"+pttl":                          {failBusy, failRenew, failBreak, failReadWrite, failForeign},
@@ -162,7 +162,7 @@ var failuresWithout = map[aclProfile]map[string][]string{
 		"+eval":             {failOpen},
 		"+evalsha":          {failLock},
 		"+get":              {failLock},
-		"+set":              {failLock},
+		"+set":              {failOpen},
 		"+pttl":             {failBusy, failRenew, failBreak, failForeign},
 		"+pexpire":          {failRenew, failMinimumHold},
 		"+del":              {failRelease, failBreak, failDeregister},
@@ -333,7 +333,7 @@ func toArgs(words []string) (args []any) {
 // cannot tell whether the key exists.
 func TestDeniedPTTLKeepsLock(t *testing.T) {
 	onSharedServer(t, func(e *testEnv) {
-		_, address := newUser(e, e.Server, []string{"~*", "+@all", "-pttl"})
+		_, address := newUser(e, e.Server, []string{"~*", "+@all", "-pttl", "-type"})
 		c := e.openAt(strings.TrimPrefix(address, "redis://"))
 		e.putLock("k", redissonOwner, longTTL.TTL)
 		e.checkUnchanged("k", func() { _, _ = c.Mutex("k", nil).TryLock(e.Context()) })

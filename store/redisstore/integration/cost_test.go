@@ -1,6 +1,7 @@
 package integration
 
 import (
+	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -61,4 +62,19 @@ func (e *testEnv) checkCycle(m *redistest.Monitor, locks *holdfast.Client, want 
 	if !slices.Equal(got, want) {
 		e.Fatalf("a cycle sent %q, want %q", got, want)
 	}
+}
+
+// Operators alert on the server's error count, so normal use must not raise it.
+func TestContentionCausesNoServerErrors(t *testing.T) {
+	onNewServer(t, redistest.Spec{}, func(e *testEnv) {
+		defer e.unlock(e.lock(e.open(), "k", longTTL))
+		other := e.open()
+		if _, err := other.Mutex("k", nil).TryLock(e.Context()); !errors.Is(err, holdfast.ErrHeld) {
+			e.Fatalf("TryLock: %v, want ErrHeld", err)
+		}
+		e.holder(other, "k")
+		if stats := e.Do("INFO", "errorstats").(string); strings.Contains(stats, "errorstat_ERR") {
+			e.Errorf("the server has counted errors:\n%s", stats)
+		}
+	})
 }

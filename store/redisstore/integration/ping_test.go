@@ -40,3 +40,19 @@ func TestPingWhenLocksAreRefused(t *testing.T) {
 		})
 	}
 }
+
+func TestOpenQuorumWithFullServers(t *testing.T) {
+	t.Parallel()
+	a, b, c := redistest.Start(t, redistest.Spec{}), redistest.Start(t, redistest.Spec{}), redistest.Start(t, redistest.Spec{})
+	url := "redlock://" + a.Addr() + "," + b.Addr() + "," + c.Addr()
+	operator := mustOpen(t, url, &holdfast.Options{NoPing: true})
+	defer operator.Close(canceledContext())
+	if err := operator.Init(t.Context(), &holdfast.InitOptions{NewQuorum: true}); err != nil {
+		t.Fatal(err)
+	}
+	a.Do("CONFIG", "SET", "maxmemory", "1")
+	b.Do("CONFIG", "SET", "maxmemory", "1")
+	if err := openURL(t, url).Ping(t.Context()); !errors.Is(err, holdfast.ErrRefused) {
+		t.Errorf("Ping: %v, want ErrRefused", err)
+	}
+}

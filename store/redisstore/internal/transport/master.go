@@ -5,13 +5,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/redis/go-redis/v9"
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
-	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/serverinfo"
 )
@@ -80,7 +80,8 @@ func (t *Transport) initMaster(ctx context.Context, conn dial.Commander, n *Node
 		if !isReply(wait.Err()) {
 			return wait.Err()
 		}
-		return fmt.Errorf("%w: cannot WAIT for replicas: %w; allow the WAIT command", driver.ErrRefused, rediserr.Opaque(wait.Err()))
+		cause, _, _ := strings.Cut(wait.Err().Error(), ", with args")
+		return fmt.Errorf("%w: cannot WAIT for replicas: %s; allow the WAIT command", driver.ErrRefused, cause)
 	}
 	if epoch != nil {
 		m.epoch.Min, m.epochErr = epoch.Int64()

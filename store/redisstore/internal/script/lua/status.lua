@@ -10,7 +10,7 @@ local function info(section)
   return type(text) == 'string' and text or ''
 end
 
-local writeError = KEYS[1] and probeWrite(KEYS[1]) or ''
+local writeError = KEYS[1] and probeWrite(KEYS[1], keyType(KEYS[1])) or ''
 local replication = info('replication')
 if string.find(writeError, 'READONLY ', 1, true) or string.find(replication, 'role:slave', 1, true) then
   return { err = 'READONLY the server is a replica' }
