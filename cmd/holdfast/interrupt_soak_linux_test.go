@@ -197,7 +197,7 @@ func (e *testEnv) awaitRelay(run int) (pid int) {
 	testutil.Eventually(e.t, "the relay is ready", func() bool {
 		for _, pid = range childrenOf(run) {
 			group, err := syscall.Getpgid(pid)
-			if err == nil && group != pid && ignoresSignal(pid, syscall.SIGQUIT) {
+			if err == nil && group != pid && alive(pid) && ignoresSignal(pid, syscall.SIGQUIT) {
 				return true
 			}
 		}
