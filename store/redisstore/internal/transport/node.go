@@ -22,7 +22,7 @@ type Node struct {
 	purging   chan struct{} // semaphore that lets concurrent callers share a purge
 
 	mayFailOver atomic.Bool // another server may take over the address
-	masterLost  atomic.Bool // a reply since the last handshake came from a replica or an unknown server
+	masterLost  atomic.Bool // since the last handshake, a replica has replied or a check of the master has failed
 	watching    atomic.Bool // a check of WatchMaster is running
 
 	handshaking   chan struct{}               // semaphore that lets concurrent callers share a handshake

@@ -3,6 +3,7 @@ package transport
 import (
 	"context"
 	"errors"
+	"sync"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -89,8 +90,10 @@ func (t *Transport) purgeForRead(ctx context.Context, n *Node) {
 }
 
 func (t *Transport) purgePools(ctx context.Context, n *Node, key string) {
+	var wg sync.WaitGroup
+	wg.Go(func() { t.purgePool(ctx, n, key, true) }) // go-redis can have a second pool for pipelines
 	t.purgePool(ctx, n, key, false)
-	t.purgePool(ctx, n, key, true) // go-redis can have a second pool for pipelines
+	wg.Wait()
 }
 
 // purgePool probes idle connections until a master replies or none is left. A probe that

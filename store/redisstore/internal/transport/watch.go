@@ -2,7 +2,6 @@ package transport
 
 import (
 	"context"
-	"errors"
 	"time"
 
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/task"
@@ -48,17 +47,16 @@ func (t *Transport) sameMaster(ctx context.Context, n *Node, m *masterState) boo
 		}
 		return nil, cmd.Err()
 	})
-	switch {
-	case n.observe(ctx, err) == nil:
-		n.Clock.markVerified()
-	case errors.Is(err, ErrMasterChanged):
+	if n.observe(ctx, err) != nil {
 		n.masterLost.Store(true)
+		return false
 	}
-	return err == nil
+	n.Clock.markVerified()
+	return true
 }
 
 // patience returns how long a request that is safe to repeat waits on a pooled connection
 // before a new one is tried. A master that has failed may never reply.
 func (n *Node) patience() time.Duration {
-	return 500*time.Millisecond + 2*time.Duration(n.handshakeTime.Load())
+	return 400*time.Millisecond + 2*time.Duration(n.handshakeTime.Load())
 }
