@@ -112,12 +112,14 @@ func (t Tree) members() (found []process) {
 const maxDepth = 4096
 
 func (t Tree) selects(p process, find func(pid int) (process, bool)) bool {
-	self, _ := find(syscall.Getpid())
+	self, found := find(syscall.Getpid())
 	switch {
 	case p.exited, slices.Contains(t.Helpers, p.pid):
 		return false
 	case t.inGroup(p):
 		return true
+	case !found: // Every process descends from ID 0.
+		return false
 	case t.SkipDaemons && p.session != self.session && p.session != t.Command:
 		return false
 	}
