@@ -46,5 +46,5 @@ func ExampleRegister() {
 	// Output:
 	// tenant:red works
 	// tenant:blue works
-	// open store "tenant:grey": invalid: no such tenant
+	// open store: invalid: no such tenant
 }
