@@ -141,7 +141,7 @@ func (r *process) waitInBackground() {
 func (r *process) signal(s os.Signal) {
 	r.t.Helper()
 	if err := r.Process.Signal(s); err != nil {
-		r.t.Fatal(err)
+		r.t.Fatalf("%v, with exit code %d and stderr:\n%s", err, r.awaitExit(), r.err.String())
 	}
 }
 

@@ -109,6 +109,21 @@ func TestC003KillOfAnotherProcess(t *testing.T) {
 	}
 }
 
+// The shell's exit code does not show the signal, and its worker is in another group.
+func TestC003SignalToTheWatchdog(t *testing.T) {
+	t.Parallel()
+	e := newTestEnv(t)
+	r := e.revocable("job", "--", "sh", "-c", "trap 'exit 0' TERM; echo $PPID >parent; timeout 1h sh -c '"+workerScript+"' & wait").start()
+	worker := e.awaitWorker()
+	e.kill(e.awaitPID("parent"), syscall.SIGTERM)
+	r.wantExit(0)
+	if alive(worker) {
+		e.kill(worker, syscall.SIGKILL)
+		t.Fatal("the worker has outlived the lock")
+	}
+	r.awaitStderr("the processes that outlived the command")
+}
+
 // A pkill for holdfast or for the command must not match the watchdog.
 func TestC003WatchdogHasItsOwnName(t *testing.T) {
 	t.Parallel()

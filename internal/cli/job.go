@@ -123,6 +123,9 @@ func (j *job) handleStatus(s proc.Status) (over bool) {
 	case s.Expired:
 		j.handleLoss(cmp.Or(context.Cause(j.lease.Context()), errStalled))
 		return true
+	case s.Signaled:
+		j.rest.signaled = true
+		return false
 	case s.Unguarded:
 		j.out.Printf("warning", "the watchdog process died; killing the command")
 		j.kill(proc.All)

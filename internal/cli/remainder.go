@@ -56,6 +56,9 @@ func (j *job) pollRemainder() (over bool) {
 		j.kill(proc.ExceptDaemons)
 	case waited >= min(j.grace/2, maxTermDelay) && !j.rest.termed:
 		j.rest.termed = true
+		if j.code == 0 { // The signal may have been a reload long ago.
+			j.out.Warnf("terminating the processes that outlived the command, because the run received a signal; start a daemon with setsid")
+		}
 		j.child.Terminate(proc.ExceptDaemons)
 		return false
 	default:

@@ -146,7 +146,7 @@ func (r *runner) finish(l *holdfast.Lease, code int, terminated bool) error {
 	case errors.Is(err, holdfast.ErrLost):
 		return exit.Errorf(exit.Lost, "lock %q was lost before %s exited with code %d; another process may have held the lock meanwhile", r.name, r.argv[0], code)
 	default:
-		r.out.Warnf("lock %q may stay held for up to %s because its release was not confirmed: %v", r.name, r.flags.effectiveTTL(), err)
+		r.out.Warnf("lock %q may stay held for up to %s: %v", r.name, r.flags.effectiveTTL(), err)
 	}
 	return exit.Silent(code)
 }

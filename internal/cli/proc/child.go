@@ -26,6 +26,7 @@ type Status struct {
 	Code       int            // the exit code as a shell reports it, if Exited
 	StopSignal syscall.Signal // the signal that stopped the command, or 0
 	Expired    bool           // the deadline has passed, and the command is being killed
+	Signaled   bool           // the watchdog has received a signal for the command
 	Unguarded  bool           // the watchdog died, so the caller must kill the command; no status follows
 }
 

@@ -103,6 +103,8 @@ func (c *Child) readStatuses() {
 		switch {
 		case errors.Is(err, watchdog.ErrExpired):
 			c.statuses <- Status{Expired: true}
+		case errors.Is(err, watchdog.ErrSignaled):
+			c.statuses <- Status{Signaled: true}
 		case err != nil:
 			c.statuses <- Status{Unguarded: true, Exited: true, Code: killedCode}
 			return

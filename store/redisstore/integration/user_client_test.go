@@ -121,7 +121,7 @@ func (e *testEnv) waitSubscribedAnywhere(channel string) {
 	})
 }
 
-// Released clients kept an epoch record when a cluster client was wrapped.
+// Earlier versions keep an epoch record when a cluster client is wrapped.
 func TestX8WrappedClusterKeepsEpochRecord(t *testing.T) {
 	t.Parallel()
 	cluster := redistest.SharedCluster(t)

@@ -79,6 +79,7 @@ func (p *process) forward(sigs <-chan os.Signal, toGroup bool) {
 		target = -target
 	}
 	for s := range sigs {
+		send(p.reports, msgSignaled, 0) // Must precede the exit status that the signal causes.
 		syscall.Kill(target, s.(syscall.Signal))
 	}
 }

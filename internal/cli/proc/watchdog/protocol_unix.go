@@ -35,6 +35,7 @@ const (
 	msgFailed  // an errno
 	msgStatus  // a wait status
 	msgExpired
+	msgSignaled
 )
 
 // send ignores errors, because each side detects the other's exit when it reads.

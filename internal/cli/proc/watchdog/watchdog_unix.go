@@ -15,8 +15,9 @@ import (
 
 // Errors of Start and Next.
 var (
-	ErrExpired = errors.New("the watchdog's deadline passed")
-	ErrDied    = errors.New("the watchdog process died")
+	ErrExpired  = errors.New("the watchdog's deadline passed")
+	ErrSignaled = errors.New("the watchdog forwards a signal")
+	ErrDied     = errors.New("the watchdog process died")
 )
 
 // Command describes a command to start.
@@ -97,8 +98,8 @@ func inheritable(f *os.File) (int, error) {
 }
 
 // Next waits until the command stops or exits. It returns ErrExpired when the watchdog
-// starts to kill the command; the exit status follows. Next may run concurrently with
-// the other methods.
+// starts to kill the command; the exit status follows. It returns ErrSignaled when the
+// watchdog forwards a signal. Next may run concurrently with the other methods.
 func (w *Watchdog) Next() (syscall.WaitStatus, error) {
 	status, err := w.next()
 	return syscall.WaitStatus(status), err
@@ -111,6 +112,8 @@ func (w *Watchdog) next() (int64, error) {
 		return 0, ErrDied
 	case m.Kind == msgExpired:
 		return 0, ErrExpired
+	case m.Kind == msgSignaled:
+		return 0, ErrSignaled
 	case m.Kind == msgFailed:
 		return 0, syscall.Errno(m.Value)
 	}

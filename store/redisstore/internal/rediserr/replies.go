@@ -42,7 +42,7 @@ var knownReplies = []knownReply{
 	{"ERR ACL failure in script", driver.ErrRefused, aclRemedy},
 	{"The user executing the script can't ", driver.ErrRefused, aclRemedy},
 	{"ERR unknown command", driver.ErrRefused, commandRemedy},
-	{"ERR This instance has cluster support disabled", driver.ErrRefused, remedy{"use redis:// for a standalone server", "use a redis.Client for a standalone server"}},
+	{"ERR This instance has cluster support disabled", driver.ErrRefused, remedy{"use redis:// with one address for a standalone server", "use a redis.Client for a standalone server"}},
 	{"ERR DB index is out of range", driver.ErrRefused, remedy{text: "choose a database that the server has"}},
 	{"DENIED ", driver.ErrRefused, remedy{text: "set a password on the server"}},
 	{"MOVED ", driver.ErrRefused, clusterRemedy},

@@ -113,8 +113,8 @@ func (t *Transport) handshakeOn(ctx context.Context, conn dial.Commander, n *Nod
 	m := &masterState{key: key, keys: []string{key}, generation: t.generation.Load(), started: time.Now()}
 	statusKey := key
 	if t.cluster == nil {
-		// Behind one address, always ask the same shard. Each different replication ID
-		// would count as a failover.
+		// The shards behind a proxy have different replication IDs, and each change of ID
+		// counts as a failover, so always ask the same shard.
 		statusKey = t.config.EpochKey
 	}
 	var err error

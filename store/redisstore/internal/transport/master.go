@@ -97,7 +97,7 @@ func (t *Transport) initWrappedCluster(ctx context.Context, m *masterState) erro
 	}
 	m.acquire, m.epoch = t.config.Acquire, Epoch{Offset: offsetFromNode}
 	m.acquire.Pinned = false
-	// Released clients keep an epoch record in this setup, and tokens must not fall below it.
+	// Earlier versions keep an epoch record in this setup, and tokens must not fall below it.
 	record, err := t.rdb.Get(ctx, t.config.EpochKey).Result()
 	if err != nil && !errors.Is(err, redis.Nil) && !redis.HasErrorPrefix(err, "NOPERM ") {
 		return err
