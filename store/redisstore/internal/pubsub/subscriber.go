@@ -200,17 +200,6 @@ func (s *Subscriber) SwapHolder(t *Topic, holder string) (previous string) {
 	return previous
 }
 
-func (s *Subscriber) hasUsers() bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for _, t := range s.topics {
-		if t.users > 0 {
-			return true
-		}
-	}
-	return false
-}
-
 // notify advances the cursor of t and wakes its users. The caller must hold s.mu.
 func (s *Subscriber) notify(t *Topic, reconnected bool) {
 	s.seq++
