@@ -111,7 +111,7 @@ func TestB139ACLRestrictedToPrefix(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	rules := regexp.MustCompile(`(?s)ACL SETUSER app reset on '>PASSWORD' (.*?)\n`+"```").FindAllStringSubmatch(string(doc), -1)
+	rules := regexp.MustCompile(`(?s)ACL SETUSER app reset resetchannels on '>PASSWORD' (.*?)\n`+"```").FindAllStringSubmatch(string(doc), -1)
 	if len(rules) != 2 {
 		t.Fatalf("docs/stores/redis.md has %d ACL rules, want one per layout", len(rules))
 	}
@@ -120,7 +120,7 @@ func TestB139ACLRestrictedToPrefix(t *testing.T) {
 		if e.redis.layout == redisstore.StringLayout {
 			rule = rules[1][1]
 		}
-		grant := []any{"ACL", "SETUSER", "app", "reset", "on", ">PASSWORD"}
+		grant := []any{"ACL", "SETUSER", "app", "reset", "resetchannels", "on", ">PASSWORD"}
 		for _, permission := range strings.Fields(strings.NewReplacer("\\\n", " ", "'", "").Replace(rule)) {
 			grant = append(grant, permission)
 		}
@@ -158,7 +158,7 @@ func TestB141NoNeedForWAIT(t *testing.T) {
 		checkBasicOperations(e)
 		_, err := holdfast.Open(context.Background(), e.url+"&replicas=1", nil)
 		e.wantErr(err, holdfast.ErrRefused)
-		for _, part := range []string{"WAIT", "do not require replicas"} {
+		for _, part := range []string{"WAIT", "allow the WAIT command"} {
 			if !strings.Contains(fmt.Sprint(err), part) {
 				e.Errorf("error does not contain %s: %v", part, err)
 			}

@@ -22,8 +22,11 @@ local function replicaError(key)
     return
   end
   -- Prefer a write that succeeds, because the server's statistics count failed commands.
+  -- Only a hash that may be a lock and the client index are probed often enough to matter.
   local kind, absent = keyType(key), '\0holdfast probe\0'
-  if kind == 'hash' and redis.pcall('HDEL', key, absent) == 0 or kind == 'zset' and redis.pcall('ZREM', key, absent) == 0 then
+  if kind == 'hash' and redis.pcall('HLEN', key) == 1 and redis.pcall('HDEL', key, absent) == 0 then
+    return
+  elseif kind == 'zset' and string.find(key, '{hf:clients}$') and redis.pcall('ZREM', key, absent) == 0 then
     return
   end
   if string.find(probeWrite(key, kind), 'READONLY ', 1, true) then
