@@ -119,6 +119,9 @@ type process struct {
 
 func (r *process) start() *process {
 	r.t.Helper()
+	// Tests must not share a process group. The exit of a nested run's command can orphan
+	// the group, and the kernel then sends SIGHUP to another test's stopped run.
+	r.SysProcAttr = cmp.Or(r.SysProcAttr, &syscall.SysProcAttr{Setpgid: true})
 	if err := r.Start(); err != nil {
 		r.t.Fatal(err)
 	}
