@@ -114,7 +114,7 @@ func (c *Cluster) launch(spec Spec, dir string) error {
 		if err := errors.Join(os.MkdirAll(s.dir, 0o700), s.prepare()); err != nil {
 			return err
 		}
-		config := strings.Replace(strings.Join(all, ""), nodeID(i)+" "+s.endpoint()+" ", nodeID(i)+" "+s.endpoint()+" myself,", 1)
+		config := strings.Replace(strings.Join(all, ""), nodeID(i)+" "+c.endpoint(i)+" ", nodeID(i)+" "+c.endpoint(i)+" myself,", 1)
 		config += fmt.Sprintf("vars currentEpoch %d lastVoteEpoch 0\n", masters)
 		if err := os.WriteFile(filepath.Join(s.dataDir(), "nodes.conf"), []byte(config), 0o600); err != nil {
 			return err
@@ -125,19 +125,23 @@ func (c *Cluster) launch(spec Spec, dir string) error {
 
 // configLine returns the nodes.conf line for node i.
 func (c *Cluster) configLine(i int) string {
-	s := c.Nodes[i]
 	if i >= masters {
-		return fmt.Sprintf("%s %s slave %s 0 0 %d connected\n", nodeID(i), s.endpoint(), nodeID(i-masters), i-masters+1)
+		return fmt.Sprintf("%s %s slave %s 0 0 %d connected\n", nodeID(i), c.endpoint(i), nodeID(i-masters), i-masters+1)
 	}
-	return fmt.Sprintf("%s %s master - 0 0 %d connected %d-%d\n", nodeID(i), s.endpoint(), i+1, i*slots/masters, (i+1)*slots/masters-1)
+	return fmt.Sprintf("%s %s master - 0 0 %d connected %d-%d\n", nodeID(i), c.endpoint(i), i+1, i*slots/masters, (i+1)*slots/masters-1)
 }
 
 func nodeID(i int) string { return fmt.Sprintf("%040x", i+1) }
 
-// endpoint returns the node's address as host:port@busport.
-func (s *Server) endpoint() string {
+// endpoint returns the address field of node i in nodes.conf.
+func (c *Cluster) endpoint(i int) string {
+	s := c.Nodes[i]
 	_, bus, _ := strings.Cut(s.busAddr, ":")
-	return s.addr + "@" + bus
+	if !AtLeast(7, 2) {
+		return s.addr + "@" + bus
+	}
+	// Without shard IDs in the file, Valkey 9.1 can fail an assertion in SPUBLISH.
+	return s.addr + "@" + bus + ",,shard-id=" + nodeID(2*masters+i%masters)
 }
 
 // each calls f for all nodes concurrently.
