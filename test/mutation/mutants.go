@@ -134,7 +134,7 @@ var mutants = []mutant{
 		{engine + "requester.go", "ctx.Cancel()", ""},
 	}},
 	{"an inline request ignores Patience", []edit{
-		{engine + "lock.go", "(limits.Patience < 0 || limits.Patience > timeout)", "true"},
+		{engine + "lock.go", "(limits.Patience < 0 || limits.Patience > timeout)", "timeout > 0"},
 	}},
 	{"Wait reports a holder from before the call", []edit{
 		{engine + "status.go", " && w.queue.outcomes >= w.firstOutcome", ""},
