@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 )
 
 // A Cluster is a local Redis Cluster of three masters with one replica each.
@@ -28,6 +29,10 @@ const (
 	masters = 3
 	slots   = 16384
 )
+
+// busOffset is the distance from a cluster node's port to its bus port. It is fixed
+// before Redis 7.
+const busOffset = 10000
 
 // StartCluster starts a cluster for one test and waits until it accepts writes,
 // which Redis delays by about two seconds. Even on a busy machine, no automatic
@@ -75,7 +80,7 @@ var sharedCluster = sync.OnceValues(func() (*Cluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	return c, removeAtExit(dir)
+	return c, servertest.RemoveAtExit(dir)
 })
 
 // startCluster starts all nodes concurrently. Each node's nodes.conf already
@@ -104,7 +109,7 @@ func (c *Cluster) launch(spec Spec, dir string) error {
 	for i := range 2 * masters {
 		s := &Server{spec: spec, dir: filepath.Join(dir, fmt.Sprint(i)), secret: secret}
 		var err error
-		if s.addr, s.busAddr, err = reserveNodeAddrs(); err != nil {
+		if s.addr, s.busAddr, err = servertest.ReserveAddrPair(busOffset); err != nil {
 			return err
 		}
 		c.Nodes = append(c.Nodes, s)
@@ -162,8 +167,8 @@ func (c *Cluster) kill() {
 		if s.proc != nil {
 			s.Kill()
 		}
-		releaseAddr(s.addr)
-		releaseAddr(s.busAddr)
+		servertest.ReleaseAddr(s.addr)
+		servertest.ReleaseAddr(s.busAddr)
 	}
 }
 
@@ -172,7 +177,7 @@ func (c *Cluster) kill() {
 func (c *Cluster) EnableFailover() {
 	c.tb.Helper()
 	for _, s := range c.Nodes {
-		if s.proc.isRunning() {
+		if s.proc.Running() {
 			s.Do("CONFIG", "SET", "cluster-node-timeout", 1000)
 		}
 	}
@@ -192,7 +197,7 @@ func (c *Cluster) waitReady() error {
 		return await(s.addr+" is part of the cluster", func() bool {
 			info, err := s.TryDo("CLUSTER", "INFO")
 			if err != nil {
-				return !s.proc.isRunning()
+				return !s.proc.Running()
 			}
 			role, err := s.TryDo("INFO", "replication")
 			return err == nil && strings.Contains(info.(string), "cluster_state:ok") &&
@@ -233,7 +238,7 @@ func (c *Cluster) Slot(key any) int64 {
 func (c *Cluster) anyRunningNode() *Server {
 	c.tb.Helper()
 	for _, s := range c.Nodes {
-		if s.proc.isRunning() {
+		if s.proc.Running() {
 			return s
 		}
 	}
@@ -248,7 +253,7 @@ func (c *Cluster) Master(key any) *Server {
 	var found *Server
 	if err := await(fmt.Sprintf("slot %d has a master", slot), func() bool {
 		for _, s := range c.Nodes {
-			if s.proc.isRunning() && s.owns(slot) {
+			if s.proc.Running() && s.owns(slot) {
 				found = s
 			}
 		}
@@ -285,7 +290,7 @@ func (c *Cluster) Replica(master *Server) *Server {
 	c.tb.Helper()
 	_, port, _ := strings.Cut(master.Addr(), ":")
 	for _, s := range c.Nodes {
-		if !s.proc.isRunning() {
+		if !s.proc.Running() {
 			continue
 		}
 		if info := s.Do("INFO", "replication").(string); strings.Contains(info, "\nmaster_port:"+port+"\r") {
@@ -306,7 +311,7 @@ func (c *Cluster) Promote(replica *Server) {
 	if err := c.each(func(s *Server) error {
 		return await(s.addr+" knows the new master", func() bool {
 			nodes, err := s.TryDo("CLUSTER", "NODES")
-			return err != nil && !s.proc.isRunning() || err == nil && isMaster(nodes.(string), id)
+			return err != nil && !s.proc.Running() || err == nil && isMaster(nodes.(string), id)
 		})
 	}); err != nil {
 		c.tb.Fatal(err)

@@ -1,236 +1,80 @@
 package redistest
 
 import (
-	"bytes"
-	"net"
+	"bufio"
+	"io"
 	"slices"
-	"sync"
+	"strconv"
+	"strings"
 	"testing"
-	"time"
 
-	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 )
 
-// A Link is a TCP proxy that injects network faults. Clients dial Addr, and the
-// link forwards their traffic to the target. Its methods are safe for concurrent
-// use.
-//
-// The Drop and Hold methods set a fault for one direction, replacing that
-// direction's previous fault. Without patterns, the fault applies to all current
-// and future connections. With patterns, it applies to a connection from the
-// next request that contains one of them as a substring.
-//
-// Requests are matched and recorded as complete RESP commands in wire format,
-// however they were split into packets. TLS traffic is handled as raw chunks.
-//
-// A link that drops traffic still accepts connections unless Refuse is called.
-// If the target refuses a connection, the link resets the client's connection.
+// A Link is a [servertest.Link] that matches and records requests as complete RESP
+// commands in wire format, however they were split into packets. TLS traffic is
+// handled as raw chunks.
 type Link struct {
-	tb   testing.TB
-	addr string
-
-	mu           sync.Mutex // guards the fields below
-	changed      *sync.Cond // broadcast on every state change
-	target       string
-	listener     net.Listener
-	closed       bool // the test has ended
-	delay        time.Duration
-	requestFault fault
-	replyFault   fault
-	conns        map[*linkConn]bool
-	history      []*request // requests received since ClearHistory
-	dropped      []string   // replies dropped since ClearHistory
-	wg           sync.WaitGroup
-}
-
-type fault struct {
-	mode     faultMode
-	patterns []string
-}
-
-type faultMode int
-
-const (
-	modeForward faultMode = iota
-	modeHold
-	modeDrop
-)
-
-// matches reports whether a request activates the fault on its connection.
-func (f *fault) matches(text []byte) bool {
-	return len(f.patterns) == 0 || slices.ContainsFunc(f.patterns, func(pattern string) bool {
-		return bytes.Contains(text, []byte(pattern))
-	})
+	*servertest.Link
+	tb testing.TB
 }
 
 // NewLink starts a proxy for a TCP address. It is closed when the test ends.
 func NewLink(tb testing.TB, target string) *Link {
 	tb.Helper()
-	l := &Link{tb: tb, target: target, addr: "127.0.0.1:0", conns: map[*linkConn]bool{}}
-	l.changed = sync.NewCond(&l.mu)
-	for range 20 {
-		if addr, err := reserveAddr(); err == nil {
-			l.addr = addr
-		}
-		if l.listen() == nil {
-			break
-		}
-	}
-	if l.listener == nil {
-		tb.Fatalf("redistest: no free port for a link")
-	}
-	tb.Cleanup(func() {
-		l.Refuse()
-		l.update(func() { l.closed = true })
-		l.Reset()
-		l.wg.Wait()
-		releaseAddr(l.addr)
-	})
-	return l
+	return &Link{servertest.NewFramedLink(tb, target, servertest.Framing{First: '*', Read: readRequest}), tb}
 }
 
-// Addr returns the address that clients dial.
-func (l *Link) Addr() string { return l.addr }
-
-// Redirect sends new connections to another target and leaves the open ones alone, as a
-// changed DNS name does.
-func (l *Link) Redirect(target string) { l.update(func() { l.target = target }) }
-
-func (l *Link) dialTarget() (net.Conn, error) {
-	l.mu.Lock()
-	target := l.target
-	l.mu.Unlock()
-	return net.DialTimeout("tcp", target, testutil.Timeout)
-}
-
-// Connections returns the number of open connections.
-func (l *Link) Connections() int {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return len(l.conns)
-}
-
-// Delay sets the latency that the link adds in each direction.
-func (l *Link) Delay(d time.Duration) { l.update(func() { l.delay = d }) }
-
-// DropRequests discards data from clients. It also hides from the server that a
-// client has closed its connection.
-func (l *Link) DropRequests(patterns ...string) {
-	l.update(func() { l.setRequestFault(modeDrop, patterns) })
-}
-
-// DropReplies discards data from the server, which still executes the requests.
-func (l *Link) DropReplies(patterns ...string) {
-	l.update(func() { l.setReplyFault(modeDrop, patterns) })
-}
-
-// HoldRequests buffers data from clients until Resume is called.
-func (l *Link) HoldRequests(patterns ...string) {
-	l.update(func() { l.setRequestFault(modeHold, patterns) })
-}
-
-// HoldReplies buffers data from the server until Resume is called.
-func (l *Link) HoldReplies(patterns ...string) {
-	l.update(func() { l.setReplyFault(modeHold, patterns) })
-}
-
-// Resume clears the Drop and Hold faults and delivers each connection's buffered
-// data in order, even if the client has disconnected. A stream that has already
-// lost data stays blocked; see Heal.
-func (l *Link) Resume() {
-	l.update(func() {
-		l.setRequestFault(modeForward, nil)
-		l.setReplyFault(modeForward, nil)
-	})
-}
-
-// Heal clears all faults. It resets connections that have lost data, because a
-// TCP stream cannot continue after a gap.
-func (l *Link) Heal() {
-	l.Accept()
-	l.Resume()
-	l.update(func() {
-		l.delay = 0
-		for lc := range l.conns {
-			if lc.requests.lost || lc.replies.lost {
-				lc.reset()
-			}
-		}
-	})
-}
-
-// Reset resets all connections at both ends.
-func (l *Link) Reset() {
-	l.update(func() {
-		for lc := range l.conns {
-			lc.reset()
-		}
-	})
-}
-
-// Refuse closes the listener. Existing connections stay open.
-func (l *Link) Refuse() {
-	l.update(func() {
-		if l.listener != nil {
-			l.listener.Close()
-			l.listener = nil
-		}
-	})
-}
-
-// Accept undoes Refuse.
-func (l *Link) Accept() {
+// Replay simulates late duplicates by resending each recorded request that
+// contains match. It bypasses the link and uses one new connection as the
+// default user. The replies have the types listed at [Server.Do].
+func (l *Link) Replay(match string) []any {
 	l.tb.Helper()
-	if err := l.listen(); err != nil {
+	requests := l.Requests(match)
+	if len(requests) == 0 {
+		l.tb.Fatalf("redistest: no request %q to replay", match)
+	}
+	nc, err := l.DialTarget()
+	if err != nil {
 		l.tb.Fatal(err)
 	}
-}
-
-func (l *Link) update(change func()) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	change()
-	l.changed.Broadcast()
-}
-
-// wakeAfter wakes the goroutines that wait on l.changed after d.
-func (l *Link) wakeAfter(d time.Duration) *time.Timer {
-	return time.AfterFunc(d, func() { l.update(func() {}) })
-}
-
-func (l *Link) setRequestFault(m faultMode, patterns []string) {
-	l.requestFault = fault{m, patterns}
-	for lc := range l.conns {
-		lc.requests.affected = len(patterns) == 0
-	}
-}
-
-func (l *Link) setReplyFault(m faultMode, patterns []string) {
-	l.replyFault = fault{m, patterns}
-	for lc := range l.conns {
-		lc.replies.affected = len(patterns) == 0
-	}
-}
-
-func (l *Link) listen() (err error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.listener != nil {
-		return nil
-	}
-	listener, err := net.Listen("tcp", l.addr)
-	if err != nil {
-		return err
-	}
-	l.listener = listener
-	l.wg.Go(func() {
-		for {
-			client, err := listener.Accept()
-			if err != nil {
-				return
-			}
-			l.wg.Go(func() { l.serve(client.(*net.TCPConn)) })
+	defer nc.Close()
+	c, err := newConn(nc)
+	var replies []any
+	for _, text := range requests {
+		if err == nil {
+			_, err = c.Write([]byte(text))
 		}
-	})
-	return nil
+		var reply any
+		if err == nil {
+			reply, err = readReply(c.r)
+		}
+		replies = append(replies, reply)
+	}
+	if err != nil {
+		l.tb.Fatalf("redistest: replay of %q: %v", match, err)
+	}
+	return replies
+}
+
+// readRequest reads one RESP command, which is an array of bulk strings.
+func readRequest(r *bufio.Reader) (text []byte, err error) {
+	readLength := func() int {
+		line, readErr := r.ReadString('\n')
+		err = readErr
+		text = append(text, line...)
+		n, _ := strconv.Atoi(strings.Trim(line, "*$\r\n"))
+		return n
+	}
+	for range readLength() {
+		n := readLength() + len("\r\n")
+		if err != nil {
+			break
+		}
+		start := len(text)
+		text = slices.Grow(text, n)[:start+n]
+		n, err = io.ReadFull(r, text[start:])
+		text = text[:start+n]
+	}
+	return text, err
 }

@@ -5,12 +5,12 @@ import (
 	"embed"
 	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"testing"
 	"text/template"
 
 	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 )
 
 //go:embed config
@@ -35,29 +35,14 @@ func StartHAProxy(tb testing.TB, servers ...*Server) string {
 func startRealProxy(tb testing.TB, configName string, servers []*Server, command string, args ...string) string {
 	tb.Helper()
 	testutil.NeedCommand(tb, command)
-	addr, err := reserveAddr()
-	if err != nil {
-		tb.Fatal(err)
-	}
-	tb.Cleanup(func() { releaseAddr(addr) })
+	addr := servertest.Addr(tb)
 	path := filepath.Join(tb.TempDir(), configName)
 	if err := writeProxyConfig(path, addr, servers); err != nil {
 		tb.Fatal(err)
 	}
-	var log bytes.Buffer
-	cmd := exec.Command(command, append(args, path)...)
-	cmd.Stdout, cmd.Stderr = &log, &log
-	proc, err := startProcess(cmd)
-	if err != nil {
-		tb.Fatal(err)
-	}
-	tb.Cleanup(proc.kill)
-	testutil.Eventually(tb, command+" listens", func() bool {
-		if !proc.isRunning() {
-			tb.Fatalf("%s exited during startup; log:\n%s", cmd, &log)
-		}
-		c, err := net.Dial("tcp", addr)
-		return err == nil && c.Close() == nil
+	servertest.Start(tb, &servertest.Process{
+		Path: command, Args: append(args, path), Dir: filepath.Dir(path),
+		Ready: func() error { return servertest.Listening(addr) },
 	})
 	return addr
 }

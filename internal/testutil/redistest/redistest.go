@@ -19,7 +19,11 @@ import (
 	"testing"
 
 	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 )
+
+// ProcessGoroutine is [servertest.ProcessGoroutine].
+const ProcessGoroutine = servertest.ProcessGoroutine
 
 // A Spec configures a server. The zero value is a server on a loopback port
 // without persistence.
@@ -51,7 +55,7 @@ func Start(tb testing.TB, spec Spec) *Server {
 	s.tb = tb
 	tb.Cleanup(func() {
 		s.Kill()
-		releaseAddr(s.addr)
+		servertest.ReleaseAddr(s.addr)
 		os.RemoveAll(s.dir)
 	})
 	return s
@@ -95,7 +99,7 @@ func start(spec Spec) (*Server, error) {
 	}
 	s := &Server{spec: spec, dir: dir, secret: newSecret()}
 	if err = s.prepare(); err == nil {
-		err = s.launchOnFreeAddr(reserveAddr)
+		err = s.launchOnFreeAddr(servertest.ReserveAddr)
 	}
 	if err != nil {
 		os.RemoveAll(dir)

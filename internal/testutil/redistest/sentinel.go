@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 )
 
 // A Group is a local Sentinel deployment: one master, two replicas and three
@@ -96,7 +97,7 @@ var sharedGroup = sync.OnceValues(func() (*Group, error) {
 	if err != nil {
 		return nil, err
 	}
-	return g, removeAtExit(dir)
+	return g, servertest.RemoveAtExit(dir)
 })
 
 func startGroup(spec Spec) (*Group, string, error) {
@@ -122,7 +123,7 @@ func (g *Group) launch(spec Spec, dir string) error {
 	for i := range 2 * groupSize {
 		s := &Server{spec: spec, dir: filepath.Join(dir, fmt.Sprint(i)), secret: secret}
 		var err error
-		if s.addr, err = reserveAddr(); err != nil {
+		if s.addr, err = servertest.ReserveAddr(); err != nil {
 			return err
 		}
 		if err := errors.Join(os.MkdirAll(s.dir, 0o700), s.prepare()); err != nil {
@@ -208,7 +209,7 @@ func (g *Group) kill() {
 		if s.proc != nil {
 			s.Kill()
 		}
-		releaseAddr(s.addr)
+		servertest.ReleaseAddr(s.addr)
 	}
 }
 
@@ -235,7 +236,7 @@ func (g *Group) Master() *Server {
 	g.awaitSentinels("agreed on a master", func() bool {
 		addrs := map[string]bool{}
 		for _, s := range g.Sentinels {
-			if s.proc.isRunning() {
+			if s.proc.Running() {
 				addr, err := s.TryDo("SENTINEL", "GET-MASTER-ADDR-BY-NAME", GroupName)
 				if err != nil {
 					return false
@@ -272,7 +273,7 @@ func (g *Group) EnableFailover() {
 func (g *Group) setDownAfter(d time.Duration) {
 	g.tb.Helper()
 	for _, s := range g.Sentinels {
-		if s.proc.isRunning() {
+		if s.proc.Running() {
 			s.Do("SENTINEL", "SET", GroupName, "down-after-milliseconds", d.Milliseconds())
 		}
 	}
@@ -357,7 +358,7 @@ func (g *Group) waitReady() error {
 			return await(s.addr+" and its replicas have the same data", func() bool {
 				info, err := s.TryDo("INFO", "replication")
 				if err != nil {
-					return !s.proc.isRunning()
+					return !s.proc.Running()
 				}
 				return done(s, info.(string))
 			})

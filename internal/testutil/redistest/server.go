@@ -1,18 +1,16 @@
 package redistest
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"net/url"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 )
 
 // A Server is a local redis-server process. Do, TryDo, Commands, ResetCommands
@@ -28,7 +26,7 @@ type Server struct {
 	secret       string // adminUser's password; random, so another server on the port is detected
 	env          []string
 	skew         time.Duration
-	proc         *process
+	proc         *servertest.Process
 }
 
 // adminUser is the ACL user of this package. It keeps all permissions when a
@@ -39,7 +37,7 @@ const adminUser = "redistest"
 func (s *Server) prepare() error {
 	err := os.Mkdir(s.dataDir(), 0o700)
 	if s.spec.TLS {
-		err = errors.Join(err, s.writeCertificates())
+		err = errors.Join(err, s.certificates().Write())
 	}
 	if s.spec.Clock {
 		err = errors.Join(err, s.installClockShim())
@@ -74,10 +72,10 @@ func (s *Server) URL() string {
 }
 
 // Pid returns the server's process ID.
-func (s *Server) Pid() int { return s.proc.cmd.Process.Pid }
+func (s *Server) Pid() int { return s.proc.Pid() }
 
 // Kill simulates a crash and waits for the process to exit.
-func (s *Server) Kill() { s.proc.kill() }
+func (s *Server) Kill() { s.proc.Kill() }
 
 // Restart kills the server if it is running, and starts it again with the same
 // port and data directory.
@@ -102,7 +100,7 @@ func (s *Server) Wipe() {
 // on its port.
 func (s *Server) Freeze() {
 	s.tb.Helper()
-	if err := s.proc.freeze(); err != nil {
+	if err := s.proc.Freeze(); err != nil {
 		s.tb.Fatal(err)
 	}
 }
@@ -110,7 +108,7 @@ func (s *Server) Freeze() {
 // Thaw resumes a server after Freeze.
 func (s *Server) Thaw() {
 	s.tb.Helper()
-	if err := s.proc.thaw(); err != nil {
+	if err := s.proc.Thaw(); err != nil {
 		s.tb.Fatal(err)
 	}
 }
@@ -136,47 +134,20 @@ func (s *Server) launchOnFreeAddr(next func() (string, error)) error {
 
 // launch starts the process and waits until it replies to adminUser.
 func (s *Server) launch() error {
-	log, err := os.Create(filepath.Join(s.dir, "log"))
-	if err != nil {
-		return err
-	}
-	defer log.Close()
-	cmd := exec.Command(program(), s.args()...)
-	cmd.Env = append(os.Environ(), s.env...)
-	cmd.Stdout, cmd.Stderr = log, log
-	if s.proc, err = startProcess(cmd); err != nil {
-		return err
-	}
-	deadline := time.After(testutil.Timeout)
-	for {
-		_, err := s.TryDo("PING")
-		if err == nil && s.sentinelConf == "" {
-			_, err = s.TryDo("CONFIG", "RESETSTAT")
-		}
-		if err == nil {
-			return nil
-		}
-		select {
-		case <-s.proc.exited:
-			return s.startupError()
-		case <-deadline:
-			s.Kill()
-			return fmt.Errorf("%s did not reply within %v: %w\n%w", cmd, testutil.Timeout, err, s.startupError())
-		case <-time.After(2 * time.Millisecond):
-		}
-	}
-}
-
-// startupError builds an error from the log of a server that failed to start.
-func (s *Server) startupError() error {
-	log, err := os.ReadFile(filepath.Join(s.dir, "log"))
-	if err != nil {
-		return err
-	}
-	if bytes.Contains(log, []byte("Address already in use")) {
+	s.proc = &servertest.Process{Path: program(), Args: s.args(), Env: s.env, Dir: s.dir, Ready: s.ready}
+	err := s.proc.Start()
+	if err != nil && strings.Contains(s.proc.Log(), "Address already in use") {
 		return fmt.Errorf("%w %s", errAddrInUse, s.addr)
 	}
-	return fmt.Errorf("%s exited during startup; log:\n%s", s.proc.cmd, log)
+	return err
+}
+
+func (s *Server) ready() error {
+	_, err := s.TryDo("PING")
+	if err == nil && s.sentinelConf == "" {
+		_, err = s.TryDo("CONFIG", "RESETSTAT")
+	}
+	return err
 }
 
 func (s *Server) args() []string {

@@ -3,6 +3,8 @@ package redistest
 import (
 	"crypto/rand"
 	"testing"
+
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 )
 
 // A server whose port is in use retries on another port. It does not mistake the
@@ -18,7 +20,7 @@ func TestPortInUse(t *testing.T) {
 		if tries++; tries == 1 {
 			return first.Addr(), nil
 		}
-		return reserveAddr()
+		return servertest.ReserveAddr()
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -70,7 +70,7 @@ func (m *Move) Finish() {
 	m.to.Do("CLUSTER", "SETSLOT", m.slot, "NODE", id)
 	m.from.Do("CLUSTER", "SETSLOT", m.slot, "NODE", id)
 	if err := m.c.each(func(s *Server) error {
-		return await(s.addr+" knows the slot's new owner", func() bool { return !s.proc.isRunning() || s.slotOwner(m.slot) == id })
+		return await(s.addr+" knows the slot's new owner", func() bool { return !s.proc.Running() || s.slotOwner(m.slot) == id })
 	}); err != nil {
 		m.c.tb.Fatal(err)
 	}

@@ -1,6 +1,6 @@
 //go:build !linux
 
-package redistest
+package servertest
 
 import "net"
 
@@ -14,4 +14,5 @@ func reserve(addr string) error {
 	return l.Close()
 }
 
-func releaseAddr(string) {}
+// ReleaseAddr cancels a reservation.
+func ReleaseAddr(string) {}

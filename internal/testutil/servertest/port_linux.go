@@ -1,4 +1,4 @@
-package redistest
+package servertest
 
 import (
 	"net/netip"
@@ -33,8 +33,8 @@ func reserve(addr string) error {
 	return nil
 }
 
-// releaseAddr cancels a reservation.
-func releaseAddr(addr string) {
+// ReleaseAddr cancels a reservation.
+func ReleaseAddr(addr string) {
 	if s, ok := reserved.LoadAndDelete(addr); ok {
 		syscall.Close(s.(int))
 	}

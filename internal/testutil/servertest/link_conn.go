@@ -1,12 +1,8 @@
-package redistest
+package servertest
 
 import (
 	"bufio"
-	"io"
 	"net"
-	"slices"
-	"strconv"
-	"strings"
 	"sync"
 	"time"
 )
@@ -37,7 +33,7 @@ type chunk struct {
 
 // serve proxies one connection until it is closed.
 func (l *Link) serve(client *net.TCPConn) {
-	nc, err := l.dialTarget()
+	nc, err := l.DialTarget()
 	if err != nil {
 		_ = client.SetLinger(0)
 		client.Close()
@@ -76,8 +72,10 @@ func (lc *linkConn) reset() {
 func (lc *linkConn) readLoop(from net.Conn, fromClient bool) {
 	r := bufio.NewReaderSize(from, 1<<16)
 	read := readAvailable
-	if first, err := r.Peek(1); fromClient && err == nil && first[0] == '*' {
-		read = readRequest
+	if f := lc.link.framing; fromClient && f.Read != nil {
+		if first, err := r.Peek(1); err == nil && first[0] == f.First {
+			read = f.Read
+		}
 	}
 	for {
 		text, err := read(r)
@@ -187,26 +185,4 @@ func readAvailable(r *bufio.Reader) ([]byte, error) {
 	b := make([]byte, r.Buffered())
 	_, err := r.Read(b)
 	return b, err
-}
-
-// readRequest reads one RESP command, which is an array of bulk strings.
-func readRequest(r *bufio.Reader) (text []byte, err error) {
-	readLength := func() int {
-		line, readErr := r.ReadString('\n')
-		err = readErr
-		text = append(text, line...)
-		n, _ := strconv.Atoi(strings.Trim(line, "*$\r\n"))
-		return n
-	}
-	for range readLength() {
-		n := readLength() + len("\r\n")
-		if err != nil {
-			break
-		}
-		start := len(text)
-		text = slices.Grow(text, n)[:start+n]
-		n, err = io.ReadFull(r, text[start:])
-		text = text[:start+n]
-	}
-	return text, err
 }

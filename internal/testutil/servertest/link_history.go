@@ -1,4 +1,4 @@
-package redistest
+package servertest
 
 import (
 	"slices"
@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
-// A request is a command that a link has received.
+// A request is data that a link has received from a client.
 type request struct {
 	text    string
 	replied bool // the server sent data after this request was delivered
@@ -69,40 +69,8 @@ func (l *Link) await(tb testing.TB, match string, done func() bool) {
 	defer l.mu.Unlock()
 	for !done() {
 		if time.Now().After(deadline) {
-			tb.Fatalf("redistest: timed out after %v waiting for traffic that matches %q", testutil.Timeout, match)
+			tb.Fatalf("servertest: timed out after %v waiting for traffic that matches %q", testutil.Timeout, match)
 		}
 		l.changed.Wait()
 	}
-}
-
-// Replay simulates late duplicates by resending each recorded request that
-// contains match. It bypasses the link and uses one new connection as the
-// default user. The replies have the types listed at [Server.Do].
-func (l *Link) Replay(match string) []any {
-	l.tb.Helper()
-	requests := l.Requests(match)
-	if len(requests) == 0 {
-		l.tb.Fatalf("redistest: no request %q to replay", match)
-	}
-	nc, err := l.dialTarget()
-	if err != nil {
-		l.tb.Fatal(err)
-	}
-	defer nc.Close()
-	c, err := newConn(nc)
-	var replies []any
-	for _, text := range requests {
-		if err == nil {
-			_, err = c.Write([]byte(text))
-		}
-		var reply any
-		if err == nil {
-			reply, err = readReply(c.r)
-		}
-		replies = append(replies, reply)
-	}
-	if err != nil {
-		l.tb.Fatalf("redistest: replay of %q: %v", match, err)
-	}
-	return replies
 }
