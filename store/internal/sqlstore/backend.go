@@ -1,0 +1,148 @@
+// Package sqlstore implements a lock store on a SQL table with one row per lock name.
+//
+// It batches concurrent requests, polls for waiters, creates the tables on first use
+// and schedules the cleanup of idle rows. A [Backend] supplies the statements for one
+// kind of server. This package imports no SQL driver.
+package sqlstore
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+)
+
+const (
+	// Version is the version of the schema.
+	Version = 1
+	// MaxBatch is the maximum number of operations in one call of a Backend.
+	MaxBatch = 500
+	// MaxCalls is the maximum number of concurrent calls of a Backend, besides Listen.
+	MaxCalls = 3
+	// Retention is how long a row is kept after its last hold has ended.
+	Retention = time.Minute
+	// SweepInterval is the time between two cleanups of a table.
+	SweepInterval = 30 * time.Second
+)
+
+// Errors that a Backend wraps together with driver.ErrRefused.
+var (
+	// ErrNoTable means that a table, or the row with the version, does not exist.
+	ErrNoTable = errors.New("the lock table does not exist")
+	// ErrConflict means that a call was rolled back because of a deadlock, a
+	// serialization failure or a lock timeout. The Store repeats it in smaller batches.
+	ErrConflict = errors.New("another transaction is using the lock table")
+)
+
+// A Backend runs the statements for one table. Its methods return when ctx is done.
+// Their errors are those of driver.Store.Try.
+//
+// A batch has 1 to MaxBatch operations with distinct names, sorted by their bytes.
+// Rows must be locked in that order, so that batches cannot deadlock, and a wait for a
+// row lock should soon end with ErrConflict. An error applies to the whole batch.
+type Backend interface {
+	// Check returns the stored schema version, or ErrNoTable. It writes nothing. Only
+	// Create, Ping, Diagnose and Close are called before it has returned Version.
+	Check(ctx context.Context) (version int, err error)
+
+	// Create creates the tables after Check has returned ErrNoTable. Many processes may
+	// call it at once.
+	Create(ctx context.Context) error
+
+	// Acquire durably grants each lock that is free or expired, with a token above the
+	// row's, the table's floor and Op.Floor, and not below the server's clock in
+	// microseconds. If the row is Held by Op.Owner, it only raises the expiry. In both
+	// cases it sets Op.Applied. It sets Op.Row to the resulting row. If the lock is
+	// neither granted nor live in Op.Row, the Store sends the operation again.
+	//
+	// The client is ASCII text to be stored with each grant.
+	Acquire(ctx context.Context, client string, ops []*Op) error
+
+	// Renew durably raises the expiry of each live row that is Held by Op.Owner, and
+	// sets Op.Applied and Op.Row.Left. Otherwise it sets Op.Row, if there is one.
+	Renew(ctx context.Context, ops []*Op) error
+
+	// Release makes each live row of Op.Owner that is Held or Revoked Free, or Resting
+	// if Op.TTL is positive, and sets Op.Applied and Op.Waiters. It sets Op.Row.Token
+	// even if it changes nothing; if Op.Applied is set, the default is Op.Token.
+	Release(ctx context.Context, ops []*Op) error
+
+	// Poll returns the rows of any number of sorted names that this client waits for.
+	// It may omit rows that are not live, and needs to set only Name, State, Token, Left
+	// and Watched. It may record that the client waits, but must not wait for a row lock.
+	Poll(ctx context.Context, names []string) ([]Row, error)
+
+	// Inspect returns the live row of name, or all live rows if name is empty.
+	Inspect(ctx context.Context, name string) ([]Row, error)
+
+	// Break makes the live row with this owner and token Free if now is set, and
+	// otherwise Revoked if it is Held. It reports whether there was such a row.
+	Break(ctx context.Context, name, owner string, token int64, now bool) (found bool, err error)
+
+	// Sweep deletes a limited number of rows that expired at least Retention ago and
+	// whose names sort after the given one, and raises the table's floor to their tokens.
+	// It returns the name to continue after, or "" at the end. Every client starts a
+	// pass after its first grant, so a call with an empty name should do nothing if any
+	// client has started one within SweepInterval.
+	Sweep(ctx context.Context, after string) (next string, err error)
+
+	// Ping checks that the server replies and accepts writes. It needs no table.
+	Ping(ctx context.Context) error
+
+	// Diagnose checks the server's settings. The tables may be missing. The Store adds
+	// the finding "schema".
+	Diagnose(ctx context.Context) ([]driver.Finding, error)
+
+	// Close frees the backend's own resources. It is called once, after all other calls
+	// have returned.
+	Close()
+}
+
+// A Listener is a Backend that can be notified of releases.
+type Listener interface {
+	// Listen calls ready once notifications arrive, and then released for each release
+	// of a Watched row, until ctx is done or the connection fails. It returns
+	// errors.ErrUnsupported if this connection to the server cannot carry notifications.
+	Listen(ctx context.Context, ready func(), released func(name string)) error
+}
+
+// An Op is one operation of a batch, with its result.
+type Op struct {
+	Name     string
+	Owner    string
+	TTL      time.Duration // a whole number of microseconds; for Release, the remaining minimum hold
+	Token    int64         // Renew and Release only; 0 if unknown
+	Floor    int64         // Acquire only
+	NotAfter time.Time     // Acquire only; on the client's clock, and never zero
+
+	Applied bool
+	Row     Row // Name, Age and Client are not needed
+	Waiters int // see driver.Released
+}
+
+// State is the stored state of a row. An expired row is free in any state.
+type State string
+
+// The states. A client treats any other state as a hold by another owner.
+const (
+	Free    State = "free"
+	Held    State = "held"
+	Revoked State = "revoked"
+	Resting State = "resting" // released, but within its minimum hold
+)
+
+// A Row is the stored record of a lock name.
+type Row struct {
+	Name    string
+	State   State
+	Owner   string
+	Token   int64
+	Left    time.Duration // until the expiry, by the server's clock
+	Age     time.Duration // since the grant
+	Client  string        // as passed to Acquire
+	Watched bool          // the release of this hold will notify listeners
+}
+
+// live reports whether the row keeps other owners out.
+func (r Row) live() bool { return r.State != Free && r.Left > 0 }

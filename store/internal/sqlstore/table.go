@@ -1,0 +1,27 @@
+package sqlstore
+
+import (
+	"fmt"
+	"regexp"
+
+	"github.com/holdfast-go/holdfast/internal/lockerr"
+)
+
+const (
+	// DefaultTable is the default name of the lock table.
+	DefaultTable = "holdfast_locks"
+	// MetaSuffix is appended to the lock table's name for the table that has the schema
+	// version and the token floor.
+	MetaSuffix = "_meta"
+)
+
+// Servers disagree on the meaning of upper case, and suffixes need room within 63 bytes.
+var tableName = regexp.MustCompile(`^[a-z_][a-z0-9_]{0,47}$`)
+
+// CheckTable returns an error unless name is a valid, unqualified name for the lock table.
+func CheckTable(name string) error {
+	if !tableName.MatchString(name) {
+		return fmt.Errorf("%w: the table name is not valid; use 1 to 48 lowercase letters, digits and underscores, and do not start with a digit", lockerr.ErrInvalid)
+	}
+	return nil
+}
