@@ -25,7 +25,8 @@ type Holder struct {
 	Label       string
 	Token       int64
 	Since       time.Time // zero if unknown
-	Until       time.Time // when the lock expires unless renewed; zero if never
+	Until       time.Time // when the lock expires unless renewed; zero if never, or if Session is set
+	Session     bool      // the lock ends with its holder's session, as on ZooKeeper
 	Resting     bool      // the lock was unlocked, but its AtLeast time has not passed
 	Revoked     bool      // the lock was revoked, and the holder has not released it yet
 	Foreign     bool      // another library holds it, so it has no token and Revoke cannot notify it
@@ -104,7 +105,7 @@ func newHolder(h driver.Holding) Holder {
 		Name: h.Name, Key: h.Key, Kind: h.Kind.String(),
 		Owner: ownerid.Short(h.Owner), Fingerprint: ownerid.Fingerprint(h.Owner),
 		Host: h.Client.Host, PID: h.Client.PID, Program: h.Client.Program, Label: h.Client.Label,
-		Token: h.Token, Since: h.Since, Resting: h.Resting, Revoked: h.Revoked, Foreign: h.Foreign,
+		Token: h.Token, Since: h.Since, Session: h.Session, Resting: h.Resting, Revoked: h.Revoked, Foreign: h.Foreign,
 		Waiters: h.Waiters, Votes: h.Votes, Unsure: h.Unsure,
 	}
 	if h.Left >= 0 {

@@ -117,9 +117,21 @@ func (l *Lease) Deadline() time.Time {
 	return l.handle.Deadline()
 }
 
+// Margin returns how long the holder has to stop after [Lease.Deadline], before the store
+// may grant the lock to another owner. It is MutexOptions.Margin or its default.
+func (l *Lease) Margin() time.Duration {
+	if !l.acquired() {
+		return 0
+	}
+	return l.handle.StopTime()
+}
+
 // Extend makes the lease last at least d from now, but not beyond MaxHold. It never
 // shortens the lease. After any error except [ErrInvalid], the store may still have
 // applied the extension; [Lease.Deadline] reports what is confirmed.
+//
+// ZooKeeper can promise only about half of the session timeout. A longer extension returns
+// [ErrRefused], and the lease continues.
 func (l *Lease) Extend(ctx context.Context, d time.Duration) error {
 	if !l.acquired() {
 		return wrap("extend", "", errNeverAcquired)

@@ -36,7 +36,8 @@ type Options struct {
 // MutexOptions configures a [Mutex]. A nil *MutexOptions selects the defaults.
 type MutexOptions struct {
 	// TTL is how long the store keeps the lock after the last renewal. It ranges from
-	// the store's minimum to ten years. The default is 30 s.
+	// the store's minimum to ten years. The default is 30 s. On ZooKeeper, the lock of a
+	// client that died or lost its connection lasts for the session timeout instead.
 	TTL time.Duration
 
 	// NoRenew disables renewal, so the lease ends within one TTL. By default the lock
@@ -56,7 +57,8 @@ type MutexOptions struct {
 
 	// Margin is how long before the lock's expiry the lease ends if renewals fail. It
 	// gives the holder time to stop. The allowance for Drift is added, and the sum must
-	// not exceed half of the TTL. The default is a tenth of the TTL.
+	// not exceed half of the TTL. The default is a tenth of the TTL. On ZooKeeper, the
+	// limit is also a quarter of the session timeout, and the default at most a tenth of it.
 	Margin time.Duration
 
 	// Wait limits how long Lock waits for a holder or a failing store. It does not
@@ -123,7 +125,7 @@ func (o MutexOptions) holdConfig(p driver.Profile, drift float64) (engine.HoldCo
 	ttl := o.effectiveTTL()
 	cfg := engine.HoldConfig{
 		TTL: ttl, BaseTTL: cmp.Or(o.TTL, defaultTTL), StopTime: cmp.Or(o.Margin, ttl/10), DriftRate: drift,
-		NoRenew: o.NoRenew, MaxHold: o.MaxHold, MinHold: o.AtLeast,
+		FixedStop: o.Margin > 0, NoRenew: o.NoRenew, MaxHold: o.MaxHold, MinHold: o.AtLeast,
 	}
 	if err := o.checkNotNegative(); err != nil {
 		return cfg, err

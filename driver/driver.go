@@ -58,6 +58,26 @@
 // Only the store's clock decides when a hold expires. TTLs are sent as durations, so
 // expiry never depends on a client's clock. No request other than Release and
 // Break may shorten a hold.
+//
+// # Queues
+//
+// If Profile.Queue is set, the engine sets Request.Queue for callers that will wait. A
+// Try that returns Busy then leaves a ticket for the owner, and tickets are granted in
+// order of arrival. The engine alternates Wait and Try with the same owner ID, and calls
+// Release if it gives up. A ticket expires after one TTL without Try or Wait. A request
+// without Queue leaves no ticket and passes none.
+//
+// # Sessions
+//
+// In a store that declares SessionTTL, holds end with the client's session, and so with
+// Close. The store keeps the session alive. The server knows no TTL, so the store itself
+// deletes a hold that was not renewed in time. Validity reports the earlier of the two
+// ends.
+//
+// A reply does not prove that the session will last for another timeout. A server that
+// is cut off from its leader still answers reads, and the leader may learn of a client's
+// activity only some time after it confirmed a write. The store must count the timeout
+// from a heartbeat that has certainly reached the server that expires sessions.
 package driver
 
 import (
@@ -100,7 +120,7 @@ type Store interface {
 	//
 	// Wait returns ctx.Err() when ctx is done and ErrClosed when the store is closed. On
 	// any other failure it falls back to polling. It leaves no state in the store after
-	// it returns.
+	// it returns, except for the ticket that Try created.
 	Wait(ctx context.Context, r Request, b *Busy) error
 
 	// Renew raises the remaining time of each hold to its TTL, unless more time remains.
@@ -162,7 +182,7 @@ func (k Kind) String() string {
 }
 
 // Request is a request to acquire a lock. The engine currently sends only Kind Mutex,
-// with Queue false and Block 1. A store returns ErrRefused for features that it does
+// with Block 1. A store returns ErrRefused for features that it does
 // not support.
 type Request struct {
 	Name     string
@@ -173,6 +193,10 @@ type Request struct {
 	NotAfter time.Time // deadline on the caller's clock; a network store must refuse the request after it
 	Floor    int64     // the granted token must be greater than Floor
 	Block    int       // number of tokens that the engine could use; 0 means 1
+
+	// AtLeast is the minimum hold. TTL is never shorter, so only a store whose holds can
+	// end with a session needs it.
+	AtLeast time.Duration
 
 	Permits, Capacity int // for Kind Permit only
 }
@@ -200,19 +224,23 @@ type Grant struct {
 
 // Validity is the period that the store confirmed: the hold lasts for TTL, counted
 // from Sent. The store records Sent on entry to the call, before the request waits in
-// any pool, queue or batch. A session-based store reports the time at which it sent
-// its last confirmed heartbeat.
+// any pool, queue or batch.
 type Validity struct {
 	Sent  time.Time
 	TTL   time.Duration
 	Early time.Duration // how much earlier the hold may expire after a failover to a server whose clock is ahead
+
+	// Session is the timeout of the session that the hold ends with, or 0 if there is
+	// none. TTL may then be less than requested. It should be at least half of Session
+	// while the connection is healthy.
+	Session time.Duration
 }
 
 // Busy is the error that Try returns when the store replies that the lock is held.
 type Busy struct {
 	Owner    string        // the holder; another library's value may have any format
 	Kind     Kind          // the mode in which the lock is held
-	Left     time.Duration // time until the hold expires unless renewed; -1 if it never expires
+	Left     time.Duration // time until the hold expires unless renewed; -1 if it has no TTL in the server
 	Resting  bool          // the lock was released, but its minimum hold (AtLeast) has not elapsed
 	Position int           // position in the queue, where 1 is next; 0 if not queued
 	Token    int64         // the lock's latest token; set only by Propose

@@ -16,6 +16,7 @@ type Holding struct {
 	Token   int64
 	Since   time.Time     // time of the grant, on the inspecting machine's clock; zero if unknown
 	Left    time.Duration // remaining time; -1 if the hold has no TTL
+	Session bool          // the hold ends with its client's session; Left is then -1
 	Resting bool
 	Revoked bool
 	Foreign bool   // held through another library, which has no token and is never notified

@@ -35,6 +35,15 @@ type busy struct {
 // expiry returns the time at which the store says the lock will be free.
 func (b busy) expiry() interval { return b.at.add(b.Left) }
 
+// hidesExpiry reports whether b describes a hold in a session, whose expiry other clients
+// cannot see.
+func (e *env) hidesExpiry(b *busy) bool { return e.profile.Has(driver.SessionTTL) && !b.Resting }
+
+// expiresAt reports whether b is consistent with an expiry at end.
+func (e *env) expiresAt(b *busy, end interval) bool {
+	return e.hidesExpiry(b) || e.overlaps(b.expiry(), end)
+}
+
 // newClient opens another client, which is closed when the case ends.
 func (e *env) newClient() *client {
 	e.Helper()
@@ -153,6 +162,11 @@ var errBusyLoop = fmt.Errorf("wait returned %d times although nothing changed", 
 // await acquires name as the engine does, by alternating Try and Wait.
 func (c *client) await(ctx context.Context, name string, ttl time.Duration) (*grant, error) {
 	r := c.newRequest(name, ttl)
+	r.Queue = c.e.profile.Queue
+	return c.awaitRequest(ctx, r)
+}
+
+func (c *client) awaitRequest(ctx context.Context, r driver.Request) (*grant, error) {
 	for range maxWaits {
 		var g driver.Grant
 		var err error

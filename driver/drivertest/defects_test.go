@@ -31,6 +31,7 @@ func allDefects() map[string]defect {
 	all := maps.Clone(holdDefects)
 	maps.Copy(all, callDefects)
 	maps.Copy(all, stateDefects)
+	maps.Copy(all, queueDefects)
 	maps.Copy(all, votingDefects)
 	return all
 }

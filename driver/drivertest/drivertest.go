@@ -27,6 +27,7 @@ import (
 	"cmp"
 	"context"
 	"path"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -65,6 +66,15 @@ type Harness struct {
 	// ignore Request.NotAfter, and the cases that check it are skipped.
 	Direct bool
 
+	// LazyExpiry declares that the backend deletes expired holds in the background, and
+	// that they count as held until then.
+	LazyExpiry bool
+
+	// Parallel runs several cases at once, regardless of the -parallel flag, because most
+	// of their time is spent waiting. Place must be safe for concurrent use, and Restart
+	// must be nil.
+	Parallel bool
+
 	// Restart simulates a crash and restart of the backend that Place created last,
 	// and returns when the backend accepts requests again. If forget is true, the
 	// backend loses its data. If Restart is nil, the [driver.Proposer] cases that
@@ -88,20 +98,42 @@ type rule struct {
 
 // promises is the whole suite.
 var promises = []promise{
-	profile, names, exclusion, expiry, ownership, fencing, waiting, cancelling,
+	profile, names, exclusion, expiry, ownership, fencing, waiting, queueing, cancelling,
 	closing, renewal, retries, resting, breaking, inspection, diagnosis, voting,
 }
 
 // Run runs the suite against a store. Each case is a subtest named promise/rule,
 // such as "expiry/renewed".
 func Run(t *testing.T, h Harness) {
-	for _, p := range promises {
-		t.Run(p.name, func(t *testing.T) {
-			for _, r := range p.rules {
-				t.Run(r.name, func(t *testing.T) { h.run(t, p, r) })
-			}
-		})
+	if h.Parallel && h.Restart != nil {
+		t.Fatal("a Harness cannot have both Parallel and Restart")
 	}
+	running := make(chan struct{}, maxParallel)
+	forEach(promises, h.Parallel, func(p promise) {
+		t.Run(p.name, func(t *testing.T) {
+			forEach(p.rules, h.Parallel, func(r rule) {
+				running <- struct{}{}
+				defer func() { <-running }()
+				t.Run(r.name, func(t *testing.T) { h.run(t, p, r) })
+			})
+		})
+	})
+}
+
+// maxParallel limits the cases that run at once, and so the backend's connections.
+const maxParallel = 8
+
+// forEach calls f for all items, and returns when the calls have returned.
+func forEach[T any](items []T, concurrently bool, f func(T)) {
+	var wg sync.WaitGroup
+	for _, item := range items {
+		if concurrently {
+			wg.Go(func() { f(item) })
+		} else {
+			f(item)
+		}
+	}
+	wg.Wait()
 }
 
 // run checks one rule, in a synctest bubble if h.Virtual is set.

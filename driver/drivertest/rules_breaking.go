@@ -53,7 +53,7 @@ func breakRevokes(e *env) {
 	for range 2 {
 		e.mustBreak(other, g, false)
 		e.checkRevoked(g.Hold)
-		if b := other.mustBeBusy(name); !e.overlaps(b.expiry(), g.at.add(e.longTTL/2)) {
+		if b := other.mustBeBusy(name); !e.expiresAt(b, g.at.add(e.longTTL/2)) {
 			e.errorf("the revoked hold expires %s", formatOffset(b.expiry(), g.at.add(e.longTTL/2)))
 		}
 	}

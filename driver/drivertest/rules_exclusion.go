@@ -33,7 +33,7 @@ func exclusionBusy(e *env) {
 	if b.Resting {
 		e.errorf("Resting is set for a live hold")
 	}
-	if b.Left <= 0 || b.Left > e.longTTL+e.tolerance() {
+	if !e.hidesExpiry(b) && (b.Left <= 0 || b.Left > e.longTTL+e.tolerance()) {
 		e.errorf("Left is %v for a hold with TTL %v", b.Left, e.longTTL)
 	}
 	if b.Position != 0 {

@@ -42,7 +42,7 @@ func expiryLeft(e *env) {
 	name, other := e.newName(), e.newClient()
 	g := e.first.mustAcquire(name, e.longTTL)
 	for range 3 {
-		if b := other.mustBeBusy(name); !e.overlaps(b.expiry(), g.at.add(e.longTTL)) {
+		if b := other.mustBeBusy(name); !e.expiresAt(b, g.at.add(e.longTTL)) {
 			e.errorf("Left is %v, which puts the expiry %s", b.Left, formatOffset(b.expiry(), g.at.add(e.longTTL)))
 		}
 		e.sleep(e.unit / 2)
@@ -66,6 +66,12 @@ func (e *env) checkValidity(v driver.Validity, at interval, requested time.Durat
 	if v.Sent.Before(at.from) || v.Sent.After(at.to) {
 		e.errorf("Validity.Sent is %v from the start of the call, want a time during the call", v.Sent.Sub(at.from))
 	}
+	if e.hidesExpiry(observed) {
+		if v.TTL <= 0 || v.Session > 0 && v.TTL > v.Session {
+			e.errorf("Validity.TTL is %v in a session with the timeout %v", v.TTL, v.Session)
+		}
+		return
+	}
 	if v.TTL < requested-e.profile.Unit {
 		e.errorf("Validity.TTL is %v, want at least %v", v.TTL, requested)
 	}
@@ -87,7 +93,7 @@ func expiryRenewRaises(e *env) {
 	name, other := e.newName(), e.newClient()
 	g := e.first.mustAcquire(name, e.longTTL/2)
 	_, at := e.first.mustRenew(g.Hold, e.longTTL)
-	if b := other.mustBeBusy(name); !e.overlaps(b.expiry(), at.add(e.longTTL)) {
+	if b := other.mustBeBusy(name); !e.expiresAt(b, at.add(e.longTTL)) {
 		e.errorf("after Renew with TTL %v, Left is %v", e.longTTL, b.Left)
 	}
 }
@@ -96,7 +102,7 @@ func expiryRenewKeeps(e *env) {
 	name, other := e.newName(), e.newClient()
 	g := e.first.mustAcquire(name, e.longTTL)
 	e.first.mustRenew(g.Hold, e.unit)
-	if b := other.mustBeBusy(name); !e.overlaps(b.expiry(), g.at.add(e.longTTL)) {
+	if b := other.mustBeBusy(name); !e.expiresAt(b, g.at.add(e.longTTL)) {
 		e.errorf("after Renew with TTL %v of a hold with TTL %v, Left is %v", e.unit, e.longTTL, b.Left)
 	}
 }
@@ -107,7 +113,7 @@ func expiryTryRaises(e *env) {
 	e.first.mustGrant(r)
 	r.TTL = e.longTTL
 	again := e.first.mustGrant(r)
-	if b := other.mustBeBusy(name); !e.overlaps(b.expiry(), again.at.add(e.longTTL)) {
+	if b := other.mustBeBusy(name); !e.expiresAt(b, again.at.add(e.longTTL)) {
 		e.errorf("after a second Try with TTL %v, Left is %v", e.longTTL, b.Left)
 	}
 }
@@ -118,7 +124,7 @@ func expiryTryKeeps(e *env) {
 	g := e.first.mustGrant(r)
 	r.TTL = e.unit
 	e.first.mustGrant(r)
-	if b := other.mustBeBusy(name); !e.overlaps(b.expiry(), g.at.add(e.longTTL)) {
+	if b := other.mustBeBusy(name); !e.expiresAt(b, g.at.add(e.longTTL)) {
 		e.errorf("after a second Try with TTL %v on a hold with TTL %v, Left is %v", e.unit, e.longTTL, b.Left)
 	}
 }
@@ -126,9 +132,23 @@ func expiryTryKeeps(e *env) {
 func expiryLateRenew(e *env) {
 	name, other := e.newName(), e.newClient()
 	g := e.first.mustAcquire(name, e.unit)
-	e.sleepPast(g.at.add(e.unit))
+	e.awaitExpiry(other, g)
 	e.first.checkGone(g.Hold)
 	other.mustBeFree(name)
+}
+
+// awaitExpiry waits until g, which has a TTL of one unit, has expired. If the store deletes
+// expired holds in the background, it also waits until c sees that.
+func (e *env) awaitExpiry(c *client, g *grant) {
+	e.Helper()
+	end := g.at.add(e.unit)
+	e.sleepPast(end)
+	if !e.harness.LazyExpiry && !e.profile.Has(driver.SessionTTL) {
+		return
+	}
+	for len(c.inspect(g.Hold.Name)) > 0 && time.Now().Before(e.deadlineFor(end)) {
+		e.sleep(e.unit / 20)
+	}
 }
 
 func expiryLateRenewRetaken(e *env) {
@@ -136,7 +156,7 @@ func expiryLateRenewRetaken(e *env) {
 	g := e.first.mustAcquire(name, e.unit)
 	next := other.mustAwait(name, e.longTTL/2)
 	e.first.checkGone(g.Hold)
-	if b := e.first.mustBeHeldBy(name, next.Hold.Owner); !e.overlaps(b.expiry(), next.at.add(e.longTTL/2)) {
+	if b := e.first.mustBeHeldBy(name, next.Hold.Owner); !e.expiresAt(b, next.at.add(e.longTTL/2)) {
 		e.errorf("the next owner's hold now expires %v", formatOffset(b.expiry(), next.at.add(e.longTTL/2)))
 	}
 }

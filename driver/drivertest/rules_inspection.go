@@ -62,7 +62,7 @@ func inspectTime(e *env) {
 	e.sleep(e.unit / 2)
 	var h driver.Holding
 	at := timed(func() { h = other.inspectOne(name) })
-	if end := at.add(h.Left); !e.overlaps(end, g.at.add(e.longTTL)) {
+	if end := at.add(h.Left); !e.profile.Has(driver.SessionTTL) && !e.overlaps(end, g.at.add(e.longTTL)) {
 		e.errorf("Left is %v, which puts the expiry %s", h.Left, formatOffset(end, g.at.add(e.longTTL)))
 	}
 	since := interval{h.Since, h.Since}
@@ -116,7 +116,7 @@ func inspectLive(e *env) {
 	e.first.mustBeFree(name)
 	e.checkHoldCount(other, name, 0)
 	g := e.first.mustAcquire(name, e.unit)
-	e.sleepPast(g.at.add(e.unit))
+	e.awaitExpiry(other, g)
 	e.checkHoldCount(other, name, 0)
 	e.first.mustAcquire(name, e.longTTL)
 	e.checkHoldCount(other, name, 1)

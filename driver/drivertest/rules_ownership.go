@@ -51,7 +51,7 @@ func ownerRenew(e *env) {
 	for _, c := range []*client{other, e.first} {
 		c.checkGone(c.withOtherOwner(g))
 	}
-	if b := other.mustBeHeldBy(name, g.Hold.Owner); !e.overlaps(b.expiry(), g.at.add(e.longTTL/2)) {
+	if b := other.mustBeHeldBy(name, g.Hold.Owner); !e.expiresAt(b, g.at.add(e.longTTL/2)) {
 		e.errorf("after Renew with TTL %v by another owner, the hold expires %s", e.longTTL, formatOffset(b.expiry(), g.at.add(e.longTTL/2)))
 	}
 }
@@ -128,7 +128,7 @@ func ownerOtherLock(e *env) {
 		e.errorf("the owner of one lock released a different lock")
 	}
 	for _, g := range []*grant{gx, gy} {
-		if b := other.mustBeHeldBy(g.Hold.Name, g.Hold.Owner); !e.overlaps(b.expiry(), g.at.add(e.longTTL/2)) {
+		if b := other.mustBeHeldBy(g.Hold.Name, g.Hold.Owner); !e.expiresAt(b, g.at.add(e.longTTL/2)) {
 			e.errorf("a hold now expires %s", formatOffset(b.expiry(), g.at.add(e.longTTL/2)))
 		}
 	}

@@ -86,7 +86,7 @@ func renewMixed(e *env) {
 		case !gone && errs[i] != nil:
 			e.errorf("Renew of the live hold at index %d failed: %v", i, errs[i])
 		case !gone:
-			if b := other.mustBeHeldBy(hs[i].Name, hs[i].Owner); b.Left <= e.longTTL/2 {
+			if b := other.mustBeHeldBy(hs[i].Name, hs[i].Owner); !e.hidesExpiry(b) && b.Left <= e.longTTL/2 {
 				e.errorf("the hold at index %d was reported as renewed but has only %v left", i, b.Left)
 			}
 		}

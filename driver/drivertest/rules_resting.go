@@ -25,7 +25,7 @@ func (e *env) checkTombstone(c *client, name string, end interval) {
 	if !b.Resting {
 		e.errorf("Busy.Resting is not set")
 	}
-	if !e.overlaps(b.expiry(), end) {
+	if !e.expiresAt(b, end) {
 		e.errorf("Left is %v, which puts the expiry %s", b.Left, formatOffset(b.expiry(), end))
 	}
 }

@@ -167,7 +167,7 @@ func (e *env) diffProbes(x, y *busy, raised time.Duration) string {
 		return fmt.Sprintf("it was held by %q (Resting %v) and is now held by %q (Resting %v)", x.Owner, x.Resting, y.Owner, y.Resting)
 	}
 	latest := interval{x.expiry().from, x.expiry().to.Add(raised)}
-	if !e.overlaps(y.expiry(), latest) {
+	if !e.expiresAt(y, latest) {
 		return fmt.Sprintf("it now expires %s", formatOffset(y.expiry(), latest))
 	}
 	return ""

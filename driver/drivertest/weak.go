@@ -10,11 +10,9 @@ import (
 // satisfy, as path.Match patterns. A weakness without rules appears only under
 // faults that this suite does not inject; the store's own tests cover it.
 var exemptions = map[driver.Weakness][]string{
-	driver.LateDuplicates: {"retries/too-late", "retries/too-late-after-release"},
-	driver.NoBreak:        {"breaking/*", "fencing/break", "waiting/break", "retries/break", "retries/break-now", "inspection/break"},
-	driver.SessionTTL: {
-		"exclusion/busy", "expiry/*", "fencing/expiry", "waiting/expiry", "inspection/time",
-	},
+	driver.LateDuplicates:    {"retries/too-late", "retries/too-late-after-release"},
+	driver.NoBreak:           {"breaking/*", "fencing/break", "waiting/break", "retries/break", "retries/break-now", "inspection/break"},
+	driver.SessionTTL:        {"expiry/left", "closing/holds"},
 	driver.TokensRestart:     {"fencing/floor"},
 	driver.LosesOnRestart:    nil,
 	driver.LosesOnFailover:   nil,

@@ -87,6 +87,7 @@ func (a *acquisition) request(w *waiter) waitFunc {
 	queues, q := a.engine.queues, a.queue
 	if a.requester == nil {
 		a.requester = a.engine.newRequester(q.key, w.cfg)
+		a.requester.queue = a.engine.profile.Queue
 	}
 	queues.recordSend(q)
 	h, err := a.requester.send(w.values, a.caller)

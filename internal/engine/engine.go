@@ -61,7 +61,7 @@ func New(s driver.Store, cfg Config) *Engine {
 		timeout:  cfg.Timeout,
 		observer: cfg.Observer,
 		tasks:    newTaskGroup(),
-		holds:    holdSet{all: make(map[*hold]struct{})},
+		holds:    holdSet{all: make(map[string]*hold)},
 		closed:   make(chan struct{}),
 	}
 	e.leaver, _ = s.(driver.Leaver)

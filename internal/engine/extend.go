@@ -11,6 +11,7 @@ import (
 // extension is a call of Extend that waits for a renewal with a longer TTL.
 type extension struct {
 	ttl   time.Duration
+	until time.Time  // the deadline that the caller needs
 	sent  bool       // the renewal in flight includes it
 	reply chan error // capacity 1
 }
@@ -52,7 +53,10 @@ func (h *hold) addExtension(d time.Duration) (*extension, error) {
 	if h.cause != nil || !h.validity.deadline.Before(now.Add(d)) {
 		return nil, h.cause
 	}
-	ext := &extension{ttl: ttl, reply: make(chan error, 1)}
+	if h.session > 0 && d >= h.session {
+		return nil, h.extensionTooLong()
+	}
+	ext := &extension{ttl: ttl, until: now.Add(d), reply: make(chan error, 1)}
 	h.renewal.extensions = append(h.renewal.extensions, ext)
 	h.scheduleLocked(now)
 	return ext, nil
@@ -64,18 +68,21 @@ func (h *hold) removeExtension(ext *extension) {
 	h.renewal.extensions = slices.DeleteFunc(h.renewal.extensions, func(e *extension) bool { return e == ext })
 }
 
-// completeExtensions completes the extensions that a confirmed renewal included. Later
-// ones need another renewal, because validity counts from when a request was sent.
-func (r *renewalState) completeExtensions() {
+// completeExtensionsLocked completes the extensions that a confirmed renewal included.
+// Later ones need another renewal, because validity counts from when a request was sent.
+func (h *hold) completeExtensionsLocked() {
 	var rest []*extension
-	for _, ext := range r.extensions {
-		if ext.sent {
-			ext.reply <- nil
-		} else {
+	for _, ext := range h.renewal.extensions {
+		switch {
+		case !ext.sent:
 			rest = append(rest, ext)
+		case h.session > 0 && h.validity.deadline.Before(ext.until):
+			ext.reply <- h.extensionTooLong()
+		default:
+			ext.reply <- nil
 		}
 	}
-	r.extensions = rest
+	h.renewal.extensions = rest
 }
 
 func (r *renewalState) failExtensions(err error) {

@@ -36,7 +36,11 @@ const minContextSweep = 64
 // firstHandle returns the first handle of a new hold. If the hold is unusable, it is
 // discarded. The error is ErrUnavailable if another attempt may succeed.
 func (h *hold) firstHandle() (*Handle, error) {
-	if left := h.remaining(); left < h.cfg.minUsable() {
+	if err := h.checkSessionMargin(); err != nil {
+		h.discard()
+		return nil, err
+	}
+	if left := h.remaining(); left < h.timing().minUsable() {
 		h.discard()
 		return nil, fmt.Errorf("%w: the grant arrived with only %v of %v left; raise the TTL",
 			driver.ErrUnavailable, max(left, 0).Round(time.Millisecond), h.cfg.TTL)
@@ -74,6 +78,9 @@ func (hd *Handle) Record() *driver.Hold { return &hd.hold.record }
 
 // Config returns the configuration that the hold was acquired with.
 func (hd *Handle) Config() HoldConfig { return hd.hold.cfg }
+
+// StopTime returns the time that the holder has to stop after the deadline.
+func (hd *Handle) StopTime() time.Duration { return hd.hold.timing().StopTime }
 
 // Values returns the context that the hold was acquired with, without its cancellation.
 func (hd *Handle) Values() context.Context { return hd.hold.values }

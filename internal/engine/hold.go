@@ -24,9 +24,10 @@ type hold struct {
 	record     driver.Hold     // identifies the hold to the store
 	queue      *queue          // nil if no waiter took the hold
 	values     context.Context // the caller's context without its cancellation
-	requested  time.Time       // when the request was sent
 	granted    time.Time       // when the reply arrived, on the engine's clock
+	latency    time.Duration   // of the request
 	strayUntil time.Time       // see requester.strayUntil
+	session    time.Duration   // see driver.Validity.Session
 
 	timer timerq.Entry[*hold] // in the renewer's queue
 

@@ -43,7 +43,7 @@ func (h *hold) nextRenewalLocked() (time.Time, bool) {
 		return time.Time{}, false
 	case len(h.renewal.extensions) > 0:
 		return time.Time{}, true // immediately
-	case h.cfg.NoRenew:
+	case h.cfg.NoRenew && !h.awaitsSessionLocked():
 		return time.Time{}, false
 	case !h.renewal.retryAt.IsZero():
 		return h.renewal.retryAt, true
@@ -57,7 +57,8 @@ func (h *hold) suspendPoll() time.Duration {
 	if !h.engine.clock.CountsSuspend() {
 		return 0
 	}
-	return max(h.cfg.margin(h.cfg.TTL, 0)/2, 50*time.Millisecond)
+	timing := h.timing()
+	return max(timing.margin(timing.TTL, 0)/2, 50*time.Millisecond)
 }
 
 // onTimer ends the hold if its time is up, and sets the next timer. It reports whether
@@ -94,9 +95,13 @@ func (h *hold) renewRequest() (driver.Hold, bool) {
 		return driver.Hold{}, false
 	}
 	request := h.record
-	h.renewal.checkOnly = len(h.renewal.extensions) == 0 && h.cfg.checkSuffices(h.validity.expiry.Sub(h.engine.clock.Now()))
-	if h.renewal.checkOnly {
+	now := h.engine.clock.Now()
+	h.renewal.checkOnly = len(h.renewal.extensions) == 0 && !h.cfg.NoRenew && h.cfg.checkSuffices(h.validity.expiry.Sub(now))
+	switch {
+	case h.renewal.checkOnly:
 		request.TTL = h.cfg.BaseTTL
+	case h.cfg.NoRenew: // see awaitsSessionLocked
+		request.TTL = max(h.ttlEnd().Sub(now), h.engine.profile.MinTTL)
 	}
 	for _, ext := range h.renewal.extensions {
 		request.TTL, ext.sent = max(request.TTL, ext.ttl), true
@@ -134,7 +139,7 @@ func (h *hold) renewedLocked(now time.Time, v validity) callbacks {
 	if h.renewal.checkOnly {
 		v.deadline, v.expiry = h.validity.deadline, h.validity.expiry
 	}
-	late := now.Sub(h.validity.renewAt) > h.cfg.TTL/3
+	late := now.Sub(h.validity.renewAt) > h.timing().TTL/3
 	h.validity = validity{
 		deadline:  clock.Later(h.validity.deadline, v.deadline),
 		expiry:    clock.Later(h.validity.expiry, v.expiry),
@@ -148,9 +153,9 @@ func (h *hold) renewedLocked(now time.Time, v validity) callbacks {
 	h.renewal.failures, h.renewal.lastErr, h.renewal.retryAt = 0, nil, time.Time{}
 	h.lag = timerLag{}
 	if !h.validity.renewAt.After(now) { // a session store has no new heartbeat yet
-		h.renewal.retryAt = now.Add(h.cfg.maxRetryDelay())
+		h.renewal.retryAt = now.Add(h.timing().maxRetryDelay())
 	}
-	h.renewal.completeExtensions()
+	h.completeExtensionsLocked()
 	if !late || h.cfg.NoRenew {
 		return nil
 	}
@@ -164,7 +169,7 @@ func (h *hold) retryRenewalLocked(now time.Time, err error) callbacks {
 	}
 	h.renewal.lastErr = err
 	h.renewal.failures++
-	delay := min(backoff.Delay(h.renewal.failures), h.cfg.maxRetryDelay())
+	delay := min(backoff.Delay(h.renewal.failures), h.timing().maxRetryDelay())
 	h.renewal.retryAt = now.Add(delay)
 	h.renewal.failExtensions(err)
 	return callbacks{func() { h.emit(RenewalFailed, err) }}

@@ -10,21 +10,21 @@ import (
 type holdSet struct {
 	size counter
 
-	mu  sync.Mutex // guards all
-	all map[*hold]struct{}
+	mu  sync.Mutex       // guards all
+	all map[string]*hold // by owner ID
 }
 
 func (s *holdSet) add(h *hold) {
 	s.size.add(1)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.all[h] = struct{}{}
+	s.all[h.record.Owner] = h
 }
 
 func (s *holdSet) remove(h *hold) {
 	s.mu.Lock()
-	_, ok := s.all[h]
-	delete(s.all, h)
+	_, ok := s.all[h.record.Owner]
+	delete(s.all, h.record.Owner)
 	s.mu.Unlock()
 	if ok {
 		s.size.add(-1)
@@ -34,16 +34,14 @@ func (s *holdSet) remove(h *hold) {
 func (s *holdSet) list() []*hold {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return slices.Collect(maps.Keys(s.all))
+	return slices.Collect(maps.Values(s.all))
 }
 
 func (s *holdSet) find(name, owner string) *hold {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for h := range s.all {
-		if h.record.Name == name && h.record.Owner == owner {
-			return h
-		}
+	if h := s.all[owner]; h != nil && h.record.Name == name {
+		return h
 	}
 	return nil
 }

@@ -41,7 +41,7 @@ func (h *hold) deadlineErrorLocked(now time.Time) error {
 		reasons = append(reasons, pause)
 	}
 	switch r := &h.renewal; {
-	case h.cfg.NoRenew:
+	case h.cfg.NoRenew && !h.awaitsSessionLocked():
 		reasons = append(reasons, "the lease reached the end of its TTL with NoRenew set")
 	case r.lastErr != nil:
 		reasons = append(reasons, "the last renewal failed: "+r.lastErr.Error())
@@ -60,7 +60,7 @@ func (h *hold) describePauseLocked(now time.Time) string {
 	suspended := h.engine.clock.Suspended() - h.validity.suspended
 	paused := h.lag.longest(now) - suspended
 	switch {
-	case max(suspended, paused) < h.cfg.TTL/10:
+	case max(suspended, paused) < h.timing().TTL/10:
 		return ""
 	case suspended >= paused:
 		return clock.DescribeSuspend(round(suspended))

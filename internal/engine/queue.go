@@ -211,7 +211,10 @@ func (s *queueSet) clearHeld(h *hold, r driver.Released) {
 	yielded := false
 	if q.held == h {
 		q.held = nil
-		yielded = q.fairness.recordHold(h.requested, time.Now(), r)
+		if !s.engine.profile.Queue { // a queue in the store is already fair
+			requested := s.engine.clock.ToSystem(h.granted).Add(-h.latency)
+			yielded = q.fairness.recordHold(requested, time.Now(), r)
+		}
 		if q.waiters.Len() > 0 {
 			// A waiter that gives up before the next reply reports h as the holder.
 			q.status.busy = &driver.Busy{Owner: h.record.Owner, Kind: h.record.Kind, Left: -1}

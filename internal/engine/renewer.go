@@ -43,12 +43,12 @@ func (r *renewer) onDue(due []*hold) {
 	for _, h := range due {
 		if h.onTimer(now, 0) {
 			renew = append(renew, h)
-			window = max(window, h.cfg.batchWindow())
+			window = max(window, h.timing().batchWindow())
 		}
 	}
 	if window > 0 {
 		for _, h := range r.timers.PopUntil(now.Add(window)) {
-			if h.onTimer(now, h.cfg.batchWindow()) {
+			if h.onTimer(now, h.timing().batchWindow()) {
 				renew = append(renew, h)
 			}
 		}

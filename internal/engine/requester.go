@@ -20,6 +20,8 @@ type requester struct {
 	owner  string
 	values context.Context // of the most recent caller
 	last   driver.Request
+	queue  bool // requests join the store's queue
+	queued bool // the store may have a ticket for the owner
 
 	// strayUntil is the time until which a stray request, one that was duplicated or
 	// got no reply, can still acquire the lock. It is zero if there is none.
@@ -54,6 +56,7 @@ func (r *requester) send(values, caller context.Context) (*hold, error) {
 	r.last = driver.Request{
 		Name: r.key.Name, Kind: r.key.Kind, Owner: r.owner, TTL: r.cfg.TTL,
 		NotAfter: sent.Add(timeout), Floor: e.tokenFloor.Load(), Block: 1,
+		Queue: r.queue, AtLeast: r.cfg.MinHold,
 	}
 	g, err := e.store.Try(ctx, r.last)
 	e.fast.Store(ctx.Err() == nil && time.Since(sent) < fastReply)
@@ -80,9 +83,10 @@ func (r *requester) newHold(g driver.Grant, sent time.Time, suspended time.Durat
 		engine:     r.engine,
 		cfg:        r.cfg,
 		record:     record,
+		session:    g.Validity.Session,
 		values:     r.values,
-		requested:  sent,
 		granted:    r.engine.clock.Now(),
+		latency:    time.Since(sent),
 		strayUntil: r.strayUntil,
 		validity:   r.cfg.validity(g.Validity, suspended),
 	}
@@ -96,6 +100,7 @@ func (r *requester) recordError(err error) error {
 	_, busy := errors.AsType[*driver.Busy](err)
 	switch {
 	case busy:
+		r.queued = r.queue
 		r.engine.MarkContacted()
 		return err
 	case errors.Is(err, driver.ErrUnavailable), errors.Is(err, driver.ErrClosed):
@@ -110,10 +115,10 @@ func (r *requester) recordError(err error) error {
 	return lockerr.FromStore(err)
 }
 
-// abandon has the reaper release anything that a stray request acquires. The owner ID
-// must not be used again.
+// abandon has the reaper release the owner's ticket and anything that a stray request
+// acquires. The owner ID must not be used again.
 func (r *requester) abandon() {
-	if r.strayUntil.IsZero() {
+	if r.strayUntil.IsZero() && !r.queued {
 		return
 	}
 	r.engine.reaper.add(time.Now(), &pendingRelease{
@@ -122,5 +127,6 @@ func (r *requester) abandon() {
 		},
 		values:     r.values,
 		strayUntil: r.strayUntil,
+		expiry:     time.Now().Add(r.cfg.TTL),
 	})
 }

@@ -39,6 +39,7 @@ type HoldConfig struct {
 	BaseTTL   time.Duration // the TTL before it was raised to MinHold; sets the pace of renewals
 	StopTime  time.Duration // MutexOptions.Margin
 	DriftRate float64       // a fraction of the TTL
+	FixedStop bool          // the caller chose StopTime, so it must not be lowered
 	NoRenew   bool
 	MaxHold   time.Duration // 0 means no limit
 	MinHold   time.Duration // MutexOptions.AtLeast
@@ -95,8 +96,10 @@ type validity struct {
 // validity converts a store's reply. The caller read suspended before the request.
 func (c HoldConfig) validity(v driver.Validity, suspended time.Duration) validity {
 	sent := clock.FromSystem(v.Sent, suspended)
+	// The margin must not shrink as a session nears its end.
+	span := max(v.TTL, min(c.TTL, v.Session))
 	return validity{
-		deadline: sent.Add(v.TTL - c.margin(v.TTL, v.Early)),
+		deadline: sent.Add(v.TTL - c.inSession(v.Session).margin(span, v.Early)),
 		expiry:   sent.Add(v.TTL),
 		// An extended hold is renewed as often as any other, because renewals also
 		// detect that the store has lost it.

@@ -10,7 +10,11 @@ import (
 
 // packages maps the schemes of this module's stores to the packages that register them.
 var packages = map[string]string{
+	"etcd":            "etcdstore",
 	"memory":          "memstore",
+	"mysql":           "mysqlstore",
+	"postgres":        "postgresstore",
+	"postgresql":      "postgresstore",
 	"redis":           "redisstore",
 	"redis+cluster":   "redisstore",
 	"redis+sentinel":  "redisstore",
@@ -21,6 +25,8 @@ var packages = map[string]string{
 	"redlock":         "redisstore",
 	"redlocks":        "redisstore",
 	"sqlite":          "sqlitestore",
+	"zk":              "zkstore",
+	"zookeeper":       "zkstore",
 }
 
 // aliases are not registered, so a program remains free to register them for its own store.

@@ -58,7 +58,7 @@ var mutants = []mutant{
 		{engine + "release.go", "max(0, h.cfg.MinHold-now.Sub(h.granted))", "0"},
 	}},
 	{"a grant with no time left reaches the caller", []edit{
-		{engine + "handle.go", "left < h.cfg.minUsable()", "false"},
+		{engine + "handle.go", "left < h.timing().minUsable()", "false"},
 	}},
 	{"a grant for a canceled TryLock is kept", []edit{
 		{engine + "lock.go", "if !decided.CompareAndSwap(false, true) && h != nil {", "if false {"},
@@ -67,7 +67,7 @@ var mutants = []mutant{
 		{engine + "queue.go", "r.hold.discard()", ""},
 	}},
 	{"an acquire without a reply is not released", []edit{
-		{engine + "requester.go", "if r.strayUntil.IsZero() {", "if true {"},
+		{engine + "requester.go", "if r.strayUntil.IsZero() && !r.queued {", "if true {"},
 	}},
 	{"a release is not repeated for a stray request", []edit{
 		{engine + "reaper.go", "case err == nil && sent.Before(p.strayUntil):", "case false:"},
