@@ -1,0 +1,65 @@
+package sqlstore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+)
+
+// Diagnose implements driver.Doctor.
+func (s *Store) Diagnose(ctx context.Context) (findings []driver.Finding, err error) {
+	err = s.request(ctx, func(ctx context.Context) error {
+		s.checked.Store(false)
+		schema := driver.Finding{Check: "schema", Severity: driver.Fine, Found: fmt.Sprintf("the tables have schema version %d", Version)}
+		switch err := s.checkTables(ctx, false); {
+		case errors.Is(err, ErrNoTable):
+			schema.Found = "the tables do not exist yet; the first lock or holdfast init creates them"
+			findings = append(findings, UncheckedFinding(driver.ProbeCheck, "no lock was tested, because that would create the tables"))
+		case errors.Is(err, driver.ErrRefused), errors.Is(err, driver.ErrCorrupt):
+			// The engine's probe fails with the same error, and shows it.
+			schema.Severity, schema.Found = driver.Critical, "the tables cannot be used"
+			schema.Risk, schema.Remedy = "No lock can be acquired.", "Correct the error that the test lock reports."
+		case err != nil:
+			return err
+		}
+		settings, err := s.backend.Diagnose(ctx)
+		findings = append(append(settings, schema), findings...)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	return findings, nil
+}
+
+// UncheckedFinding reports a check that could not run.
+func UncheckedFinding(check, why string) driver.Finding {
+	return driver.Finding{Check: check, Severity: driver.Unchecked, Found: why}
+}
+
+// ClockFinding judges the difference between the server's clock and this machine's.
+func ClockFinding(skew time.Duration) driver.Finding {
+	if skew.Abs() <= time.Second {
+		return driver.Finding{Check: "clock", Severity: driver.Fine, Found: "the server's clock is within a second of this machine's"}
+	}
+	return driver.Finding{
+		Check: "clock", Severity: driver.Warning,
+		Found:  fmt.Sprintf("the server's clock differs from this machine's by %v", skew.Abs().Round(time.Second)),
+		Risk:   "If the server's clock is wrong, correcting it or failing over can expire held locks early.",
+		Remedy: "Synchronize the clocks with NTP.",
+	}
+}
+
+// ConnectionsFinding judges how many of the server's connections are in use.
+func ConnectionsFinding(used, limit int) driver.Finding {
+	f := driver.Finding{Check: "connections", Severity: driver.Fine, Found: fmt.Sprintf("%d of %d connections are in use", used, limit)}
+	if used*10 >= limit*9 {
+		f.Severity = driver.Warning
+		f.Risk = "A client that cannot connect can neither acquire nor renew its locks."
+		f.Remedy = "Raise max_connections, or connect through a pooler."
+	}
+	return f
+}

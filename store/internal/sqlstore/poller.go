@@ -1,0 +1,226 @@
+package sqlstore
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/backoff"
+)
+
+const (
+	// The time between polls is half the age of the newest wait, within these limits.
+	minPoll = 2 * time.Millisecond
+	maxPoll = 100 * time.Millisecond
+	// watchedPoll is the time between polls of names whose release will be notified. It
+	// limits the delay if a notification is lost.
+	watchedPoll = time.Second
+	// linger is how long the poller and its listener outlast the start of the last wait.
+	linger = 4 * time.Second
+)
+
+// An observation is the hold that a Try found. It is the value of driver.Busy.Seen.
+type observation struct {
+	token int64
+	state State
+	at    time.Time
+}
+
+type waiter struct {
+	name    string
+	seen    observation
+	woken   chan struct{}
+	expiry  *time.Timer
+	watched int // the value of poller.listener when a poll found the row Watched
+}
+
+func (w *waiter) wake() { signal(w.woken) }
+
+func signal(c chan<- struct{}) {
+	select {
+	case c <- struct{}{}:
+	default:
+	}
+}
+
+// A poller wakes waiters. One goroutine polls for all of them, and another receives
+// notifications. A waiter relies on those only after a poll that began while it and the
+// listener were both registered, so it cannot miss a release.
+type poller struct {
+	store *Store
+	added chan struct{} // there are new names to poll
+
+	mu        sync.Mutex // guards the fields below and waiter.watched
+	waiters   map[string][]*waiter
+	newest    time.Time // when the latest wait began
+	running   bool
+	listener  int // identifies the working listener; 0 if there is none
+	listeners int // the number of listeners so far
+}
+
+// Wait implements driver.Store.
+func (s *Store) Wait(ctx context.Context, r driver.Request, b *driver.Busy) error {
+	if s.ctx.Err() != nil {
+		return driver.ErrClosed
+	}
+	if ctx.Err() != nil || b == nil {
+		return ctx.Err()
+	}
+	seen, _ := b.Seen.(observation)
+	w := &waiter{name: r.Name, seen: seen, woken: make(chan struct{}, 1), expiry: time.NewTimer(b.Left - time.Since(seen.at))}
+	defer w.expiry.Stop()
+	s.poller.add(w)
+	defer s.poller.remove(w)
+	select {
+	case <-w.woken:
+	case <-w.expiry.C:
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-s.ctx.Done():
+		return driver.ErrClosed
+	}
+	return nil
+}
+
+func (p *poller) add(w *waiter) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.waiters[w.name] = append(p.waiters[w.name], w)
+	p.newest = time.Now()
+	signal(p.added)
+	if !p.running {
+		p.running = true
+		p.store.start(p.run)
+	}
+}
+
+func (p *poller) remove(w *waiter) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.waiters[w.name] = slices.DeleteFunc(p.waiters[w.name], func(x *waiter) bool { return x == w })
+	if len(p.waiters[w.name]) == 0 {
+		delete(p.waiters, w.name)
+	}
+}
+
+func (p *poller) wake(name string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, w := range p.waiters[name] {
+		w.wake()
+	}
+}
+
+func (p *poller) run() {
+	ctx, cancel := context.WithCancel(p.store.ctx)
+	defer cancel()
+	if l, ok := p.store.backend.(Listener); ok {
+		p.store.start(func() { p.listen(ctx, l) })
+	}
+	for polledAll := time.Now(); ; {
+		delay, ok := p.nextPoll()
+		if !ok {
+			return
+		}
+		select {
+		case <-p.added:
+		case <-time.After(delay):
+		case <-ctx.Done():
+			return
+		}
+		start := time.Now()
+		all := start.Sub(polledAll) >= watchedPoll
+		if all {
+			polledAll = start
+		}
+		// Many names, or a stream of new waits, must not keep a connection busy.
+		if n := p.poll(all); n > 0 {
+			backoff.Sleep(ctx, max(time.Millisecond, time.Duration(n)*50*time.Microsecond))
+		}
+	}
+}
+
+// nextPoll returns the time until the next poll, or false if the goroutine must end.
+func (p *poller) nextPoll() (time.Duration, bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	age := time.Since(p.newest)
+	p.running = len(p.waiters) > 0 || age < linger
+	return min(max(age/2, minPoll), maxPoll), p.running
+}
+
+// poll checks the waiters that expect no notification, or all of them. It returns the
+// number of names.
+func (p *poller) poll(all bool) int {
+	var due []*waiter
+	var names []string
+	p.mu.Lock()
+	listener := p.listener
+	for name, ws := range p.waiters {
+		if all || listener == 0 || slices.ContainsFunc(ws, func(w *waiter) bool { return w.watched != listener }) {
+			due, names = append(due, ws...), append(names, name)
+		}
+	}
+	p.mu.Unlock()
+	if len(names) == 0 {
+		return 0
+	}
+	slices.Sort(names)
+	rows := make(map[string]Row, len(names))
+	err := p.store.background(func(ctx context.Context) error {
+		found, err := p.store.backend.Poll(ctx, names)
+		for _, row := range found {
+			rows[row.Name] = row
+		}
+		return err
+	})
+	if err != nil {
+		// The waiters' own requests will report the failure. The pause prevents a busy
+		// loop if only polls fail.
+		backoff.Sleep(p.store.ctx, maxPoll)
+	}
+	if p.store.ctx.Err() != nil {
+		return 0
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, w := range due {
+		row := rows[w.name]
+		if !row.live() || row.Token != w.seen.token || row.State != w.seen.state {
+			w.wake()
+			continue
+		}
+		w.expiry.Reset(row.Left)
+		if w.watched = 0; row.Watched {
+			w.watched = listener
+		}
+	}
+	return len(names)
+}
+
+// listen keeps a listener connected until ctx is done.
+func (p *poller) listen(ctx context.Context, l Listener) {
+	for failures := 1; ctx.Err() == nil; failures++ {
+		id := 0
+		err := l.Listen(ctx, func() {
+			p.mu.Lock()
+			defer p.mu.Unlock()
+			p.listeners++
+			id, p.listener, failures = p.listeners, p.listeners, 1
+			signal(p.added)
+		}, p.wake)
+		p.mu.Lock()
+		if p.listener == id {
+			p.listener = 0
+		}
+		p.mu.Unlock()
+		if errors.Is(err, errors.ErrUnsupported) {
+			return
+		}
+		// Polls cover the gap, and the server may be short of connections.
+		backoff.Sleep(ctx, 10*backoff.Delay(failures))
+	}
+}

@@ -1,0 +1,67 @@
+package sqlstore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
+)
+
+// Init implements driver.Initializer. It creates the tables if they are missing.
+func (s *Store) Init(ctx context.Context, o driver.InitOptions) error {
+	if o.NewQuorum {
+		return lockerr.Invalid("the %s store is not a quorum; initialize it without that option", s.profile.Name)
+	}
+	s.checked.Store(false)
+	return s.request(ctx, func(ctx context.Context) error { return s.checkTables(ctx, true) })
+}
+
+// withTables calls f once the tables are known to exist, and once more if they have been
+// dropped or moved since. The caller has a slot.
+func (s *Store) withTables(ctx context.Context, create bool, f func() error) (err error) {
+	for range 2 {
+		if err := s.checkTables(ctx, create); errors.Is(err, driver.ErrUnknown) {
+			// The request itself was not sent, so there is nothing to release.
+			return notSent(errors.New(strings.TrimPrefix(err.Error(), driver.ErrUnknown.Error()+": ")))
+		} else if err != nil {
+			return err
+		}
+		if err = f(); !errors.Is(err, ErrNoTable) {
+			break
+		}
+		s.checked.Store(false)
+	}
+	return err
+}
+
+func (s *Store) checkTables(ctx context.Context, create bool) error {
+	if s.checked.Load() {
+		return nil
+	}
+	if err := take(ctx, s.checking); err != nil {
+		return err
+	}
+	defer func() { <-s.checking }()
+	if s.checked.Load() {
+		return nil
+	}
+	version, err := s.backend.Check(ctx)
+	if create && errors.Is(err, ErrNoTable) {
+		// A failure does not matter if another process has created the tables.
+		createErr := s.backend.Create(ctx)
+		if version, err = s.backend.Check(ctx); createErr != nil && errors.Is(err, ErrNoTable) {
+			return createErr
+		}
+	}
+	if err != nil {
+		return err
+	}
+	if version != Version {
+		return fmt.Errorf("%w: the lock table has schema version %d, but this program supports version %d; upgrade Holdfast", driver.ErrRefused, version, Version)
+	}
+	s.checked.Store(true)
+	return nil
+}

@@ -1,0 +1,139 @@
+package sqlstore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/backoff"
+)
+
+// A call is an operation that a caller waits for.
+type call struct {
+	Op
+	index     int         // in the arguments of Renew
+	attempts  int         // that had no effect
+	abandoned atomic.Bool // the caller has left, so the operation must not be sent again
+
+	// These are set only if the call waits in a batcher.
+	reply chan error
+	batch *batch // nil while queued; guarded by batcher.mu
+}
+
+// A statement is a batch method of the backend.
+type statement struct {
+	run    func(context.Context, []*Op) error
+	repeat func(*Op) bool // if set, reports that an operation had no effect and no result
+}
+
+const (
+	// splitInto is the number of parts of a batch that failed because of some of its rows.
+	splitInto = 8
+	// promptAttempts is the number of attempts that follow each other without a pause.
+	promptAttempts = 4
+	maxPause       = 100 * time.Millisecond
+)
+
+var errLate = fmt.Errorf("%w %w: the request did not reach the lock before its deadline", driver.ErrRefused, driver.ErrTemporary)
+
+// send runs calls in as few batches as possible, and calls done once for each. It repeats
+// only operations that had no effect. If hasSlot is set, it takes over the caller's slot.
+func (s *Store) send(ctx context.Context, st statement, calls []*call, hasSlot bool, done func(*call, error)) {
+	defer func() {
+		if hasSlot {
+			<-s.slots
+		}
+	}()
+	ctx, leave, err := s.enter(ctx)
+	if err != nil {
+		for _, c := range calls {
+			done(c, err)
+		}
+		return
+	}
+	defer leave()
+	blocked := false
+	for parts := partition(calls); len(parts) > 0; parts = parts[1:] {
+		var err error
+		if !hasSlot {
+			if n := parts[0][0].attempts - promptAttempts; n > 0 {
+				backoff.Sleep(ctx, min(time.Duration(n*n)*time.Millisecond, maxPause))
+			}
+			err = take(ctx, s.slots)
+		}
+		part := parts[0]
+		if err == nil {
+			if part = dropEnded(part, done); len(part) > 0 {
+				err = st.run(ctx, resetOps(part))
+			}
+			hasSlot = false
+			<-s.slots
+		}
+		conflict := errors.Is(err, ErrConflict)
+		split := conflict || len(part) > 1 && errors.Is(err, driver.ErrCorrupt)
+		if blocked = blocked || conflict; blocked && err != nil && ctx.Err() != nil {
+			err = fmt.Errorf("%w: %v; end that transaction", err, ErrConflict)
+		}
+		var again []*call
+		for _, c := range part {
+			if split || err == nil && st.repeat != nil && st.repeat(&c.Op) {
+				c.attempts++
+				again = append(again, c)
+			} else {
+				done(c, s.orClosed(err))
+			}
+		}
+		size := MaxBatch
+		if split {
+			size = (len(again) + splitInto - 1) / splitInto
+		}
+		parts = slices.AppendSeq(parts, slices.Chunk(again, size))
+	}
+}
+
+// partition divides calls into valid batches.
+func partition(calls []*call) (parts [][]*call) {
+	slices.SortFunc(calls, func(a, b *call) int { return strings.Compare(a.Name, b.Name) })
+	var rounds [][]*call // round n has the nth call for each name
+	n := 0
+	for i, c := range calls {
+		if n++; i == 0 || c.Name != calls[i-1].Name {
+			n = 0
+		}
+		if n == len(rounds) {
+			rounds = append(rounds, nil)
+		}
+		rounds[n] = append(rounds[n], c)
+	}
+	for _, round := range rounds {
+		parts = slices.AppendSeq(parts, slices.Chunk(round, MaxBatch))
+	}
+	return parts
+}
+
+// dropEnded completes the calls that must no longer be sent, and returns the others.
+func dropEnded(calls []*call, done func(*call, error)) []*call {
+	now := time.Now()
+	return slices.DeleteFunc(calls, func(c *call) bool {
+		ended := c.abandoned.Load() || !c.NotAfter.IsZero() && now.After(c.NotAfter)
+		if ended {
+			done(c, errLate)
+		}
+		return ended
+	})
+}
+
+// resetOps returns the operations of calls without the results of an earlier attempt.
+func resetOps(calls []*call) []*Op {
+	ops := make([]*Op, len(calls))
+	for i, c := range calls {
+		c.Applied, c.Row, c.Waiters = false, Row{}, 0
+		ops[i] = &c.Op
+	}
+	return ops
+}

@@ -1,0 +1,228 @@
+package sqlstore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+)
+
+// A Store implements driver.Store on a Backend.
+type Store struct {
+	backend Backend
+	profile driver.Profile
+	client  string // set by Attach
+
+	slots    chan struct{} // has one element for each call of the backend
+	checking chan struct{} // held, after a slot, while the schema is checked or created
+	checked  atomic.Bool   // the tables exist and have the right version
+
+	acquires, releases batcher
+	poller             poller
+	sweeper            sweeper
+
+	mu           sync.Mutex      // orders tasks.Add before the Wait in Close; acquired last
+	ctx          context.Context // canceled by Close
+	cancel       context.CancelFunc
+	tasks        sync.WaitGroup
+	closeBackend sync.Once
+}
+
+var (
+	_ driver.Store       = (*Store)(nil)
+	_ driver.Inspector   = (*Store)(nil)
+	_ driver.Breaker     = (*Store)(nil)
+	_ driver.Pinger      = (*Store)(nil)
+	_ driver.Doctor      = (*Store)(nil)
+	_ driver.Host        = (*Store)(nil)
+	_ driver.Initializer = (*Store)(nil)
+)
+
+// New returns a Store that owns b. It sends no request.
+func New(b Backend, p driver.Profile) *Store {
+	s := &Store{backend: b, profile: p, slots: make(chan struct{}, MaxCalls), checking: make(chan struct{}, 1)}
+	s.ctx, s.cancel = context.WithCancel(context.Background())
+	s.acquires = batcher{store: s, statement: statement{run: s.acquire, repeat: undecided}}
+	s.releases = batcher{store: s, statement: s.update(b.Release)}
+	s.poller = poller{store: s, waiters: make(map[string][]*waiter), added: make(chan struct{}, 1)}
+	s.sweeper.store = s
+	return s
+}
+
+// Profile implements driver.Store.
+func (s *Store) Profile() driver.Profile { return s.profile }
+
+// Close implements driver.Store.
+func (s *Store) Close(ctx context.Context) error {
+	s.sweeper.finish(ctx)
+	s.mu.Lock()
+	s.cancel()
+	s.mu.Unlock()
+	s.tasks.Wait()
+	s.closeBackend.Do(s.backend.Close)
+	return nil
+}
+
+// start runs f in a goroutine that Close waits for, unless the store is closed.
+func (s *Store) start(f func()) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.ctx.Err() == nil {
+		s.tasks.Go(f)
+	}
+}
+
+// enter begins a call that Close cancels and waits for.
+func (s *Store) enter(ctx context.Context) (_ context.Context, leave func(), err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.ctx.Err() != nil {
+		return nil, nil, driver.ErrClosed
+	}
+	s.tasks.Add(1)
+	ctx, cancel := context.WithCancel(ctx)
+	stop := context.AfterFunc(s.ctx, cancel)
+	return ctx, func() { stop(); cancel(); s.tasks.Done() }, nil
+}
+
+// request calls f with a slot.
+func (s *Store) request(ctx context.Context, f func(context.Context) error) error {
+	ctx, leave, err := s.enter(ctx)
+	if err != nil {
+		return err
+	}
+	defer leave()
+	if err := take(ctx, s.slots); err != nil {
+		return s.orClosed(err)
+	}
+	defer func() { <-s.slots }()
+	return s.orClosed(f(ctx))
+}
+
+// take acquires a semaphore.
+func take(ctx context.Context, semaphore chan<- struct{}) error {
+	if ctx.Err() == nil {
+		select {
+		case semaphore <- struct{}{}:
+			return nil
+		case <-ctx.Done():
+		}
+	}
+	return notSent(ctx.Err())
+}
+
+// notSent returns err as the error of a request that was never sent.
+func notSent(err error) error { return fmt.Errorf("%w: %w", driver.ErrUnavailable, err) }
+
+// orClosed replaces the error of a call that Close interrupted.
+func (s *Store) orClosed(err error) error {
+	if err != nil && s.ctx.Err() != nil {
+		return driver.ErrClosed
+	}
+	return err
+}
+
+// Ping implements driver.Pinger. It accepts a database without the tables.
+func (s *Store) Ping(ctx context.Context) error {
+	return s.request(ctx, s.backend.Ping)
+}
+
+// Try implements driver.Store.
+func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error) {
+	sent := time.Now()
+	switch {
+	case r.Kind != driver.Mutex:
+		return driver.Grant{}, fmt.Errorf("%w: the %s store does not support %v locks", driver.ErrRefused, s.profile.Name, r.Kind)
+	case r.Queue:
+		return driver.Grant{}, fmt.Errorf("%w: the %s store does not support queues", driver.ErrRefused, s.profile.Name)
+	case r.TTL < s.profile.MinTTL:
+		return driver.Grant{}, fmt.Errorf("%w: TTL %v is below the minimum of %v", driver.ErrRefused, r.TTL, s.profile.MinTTL)
+	}
+	c := &call{Op: Op{Name: r.Name, Owner: r.Owner, TTL: roundUp(r.TTL), Floor: r.Floor, NotAfter: r.NotAfter}}
+	if c.NotAfter.IsZero() {
+		c.NotAfter = sent.Add(Retention)
+	}
+	if err := s.acquires.do(ctx, c); err != nil {
+		return driver.Grant{}, err
+	}
+	row := c.Row
+	if !c.Applied {
+		return driver.Grant{}, &driver.Busy{
+			Owner: row.Owner, Kind: driver.Mutex, Left: row.Left, Resting: row.State == Resting,
+			Seen: observation{token: row.Token, state: row.State, at: time.Now()},
+		}
+	}
+	s.sweeper.recordUse()
+	return driver.Grant{
+		Hold:  driver.Hold{Name: r.Name, Kind: r.Kind, Owner: r.Owner, Token: row.Token, TTL: r.TTL, NotAfter: r.NotAfter},
+		First: row.Token, Last: row.Token,
+		Validity: driver.Validity{Sent: sent, TTL: max(row.Left, r.TTL)},
+	}, nil
+}
+
+func (s *Store) acquire(ctx context.Context, ops []*Op) error {
+	return s.withTables(ctx, true, func() error { return s.backend.Acquire(ctx, s.client, ops) })
+}
+
+// undecided reports whether an acquire found neither a free lock nor a holder, as when
+// the row changed during the statement.
+func undecided(op *Op) bool { return !op.Applied && !op.Row.live() }
+
+// update returns a statement that finds no rows if the tables are missing.
+func (s *Store) update(f func(context.Context, []*Op) error) statement {
+	return statement{run: func(ctx context.Context, ops []*Op) error {
+		return ignoreNoTable(s.withTables(ctx, false, func() error { return f(ctx, ops) }))
+	}}
+}
+
+func ignoreNoTable(err error) error {
+	if errors.Is(err, ErrNoTable) {
+		return nil
+	}
+	return err
+}
+
+// Renew implements driver.Store.
+func (s *Store) Renew(ctx context.Context, hs []driver.Hold, done func(int, driver.Validity, error)) {
+	sent := time.Now()
+	calls := make([]*call, len(hs))
+	for i, h := range hs {
+		calls[i] = &call{Op: Op{Name: h.Name, Owner: h.Owner, Token: h.Token, TTL: roundUp(h.TTL)}, index: i}
+	}
+	s.send(ctx, s.update(s.backend.Renew), calls, false, func(c *call, err error) {
+		var v driver.Validity
+		switch {
+		case err != nil:
+		case c.Applied:
+			v = driver.Validity{Sent: sent, TTL: max(c.Row.Left, hs[c.index].TTL)}
+		case c.Row.live() && c.Row.Owner == c.Owner && c.Row.State == Revoked:
+			err = driver.ErrRevoked
+		default:
+			err = driver.ErrGone
+		}
+		done(c.index, v, err)
+	})
+}
+
+// Release implements driver.Store.
+func (s *Store) Release(ctx context.Context, h driver.Hold) (driver.Released, error) {
+	c := &call{Op: Op{Name: h.Name, Owner: h.Owner, Token: h.Token, TTL: roundUp(max(h.Rest, 0))}}
+	if err := s.releases.do(ctx, c); err != nil {
+		return driver.Released{}, err
+	}
+	if c.Applied {
+		c.Row.Token = max(c.Row.Token, h.Token)
+		s.poller.wake(h.Name)
+		s.sweeper.recordUse()
+	}
+	return driver.Released{Freed: c.Applied, Token: c.Row.Token, Waiters: c.Waiters}, nil
+}
+
+// roundUp rounds d up to the servers' resolution, or down if that would overflow.
+func roundUp(d time.Duration) time.Duration {
+	return max(d, d+time.Microsecond-1).Truncate(time.Microsecond)
+}

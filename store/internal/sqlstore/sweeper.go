@@ -1,0 +1,89 @@
+package sqlstore
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/holdfast-go/holdfast/internal/backoff"
+)
+
+const (
+	// backgroundTimeout limits a request that has no caller.
+	backgroundTimeout = 3 * time.Second
+	// sweepGrace is how long Close waits for the first pass. Without it, a table that
+	// only short-lived processes use would never be cleaned up.
+	sweepGrace = 250 * time.Millisecond
+	// passesAfterUse is enough passes to delete the row that was used last, even for a
+	// backend that needs one pass to raise its floor.
+	passesAfterUse = int(Retention/SweepInterval) + 3
+)
+
+// A sweeper deletes idle rows. It stops while the client is idle, so that a server that
+// scales to zero can do so.
+type sweeper struct {
+	store *Store
+
+	mu        sync.Mutex    // guards the fields below
+	passes    int           // that remain; 0 if the goroutine is not running
+	firstPass chan struct{} // closed after the goroutine's first pass
+}
+
+func (w *sweeper) recordUse() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.passes == 0 {
+		first := make(chan struct{})
+		w.firstPass = first
+		w.store.start(func() {
+			w.pass()
+			close(first)
+			for w.more() {
+				backoff.Sleep(w.store.ctx, SweepInterval)
+				w.pass()
+			}
+		})
+	}
+	w.passes = passesAfterUse + 1
+}
+
+func (w *sweeper) more() bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.passes--
+	return w.passes > 0 && w.store.ctx.Err() == nil
+}
+
+// pass goes through the table once. After a failure, the next pass finds the same rows.
+func (w *sweeper) pass() {
+	for after := ""; ; {
+		err := w.store.background(func(ctx context.Context) (err error) {
+			after, err = w.store.backend.Sweep(ctx, after)
+			return err
+		})
+		if err != nil || after == "" {
+			return
+		}
+	}
+}
+
+// finish gives the first pass a short time to complete.
+func (w *sweeper) finish(ctx context.Context) {
+	w.mu.Lock()
+	first := w.firstPass
+	w.mu.Unlock()
+	if first != nil {
+		select {
+		case <-first:
+		case <-ctx.Done():
+		case <-time.After(sweepGrace):
+		}
+	}
+}
+
+// background sends a request that has no caller.
+func (s *Store) background(f func(context.Context) error) error {
+	ctx, cancel := context.WithTimeout(s.ctx, backgroundTimeout)
+	defer cancel()
+	return s.requestRows(ctx, f)
+}
