@@ -4,8 +4,11 @@
 package servertest
 
 import (
+	"crypto/rand"
 	"os"
 	"os/exec"
+	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/holdfast-go/holdfast/internal/testutil"
@@ -37,4 +40,15 @@ func Program(tb testing.TB, variable string, candidates ...string) string {
 	}
 	testutil.Missing(tb, candidates[0])
 	return ""
+}
+
+// Name returns a random SQL identifier that starts with "t_".
+func Name() string { return "t_" + strings.ToLower(rand.Text()[:12]) }
+
+// WriteFile writes lines to a file in dir and returns its path.
+func WriteFile(tb testing.TB, dir, name string, lines ...string) string {
+	tb.Helper()
+	path := filepath.Join(dir, name)
+	Check(tb, os.WriteFile(path, []byte(strings.Join(lines, "\n")+"\n"), 0o600))
+	return path
 }

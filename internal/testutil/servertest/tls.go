@@ -98,3 +98,12 @@ func (c Certificates) Write() error {
 	}
 	return nil
 }
+
+// Copy copies the files to dir, for a server that runs as another user.
+func (c Certificates) Copy(tb testing.TB, dir string) Certificates {
+	tb.Helper()
+	Check(tb, os.CopyFS(dir, os.DirFS(c.Dir)))
+	c.Dir = dir
+	Check(tb, os.Chmod(c.KeyFile(), 0o600))
+	return c
+}
