@@ -31,14 +31,22 @@ var packages = map[string]string{
 
 // aliases are not registered, so a program remains free to register them for its own store.
 var aliases = map[string]string{
-	"unix":             "redis+unix",
-	"valkey":           "redis",
-	"valkey+cluster":   "redis+cluster",
-	"valkey+sentinel":  "redis+sentinel",
-	"valkey+unix":      "redis+unix",
-	"valkeys":          "rediss",
-	"valkeys+cluster":  "rediss+cluster",
-	"valkeys+sentinel": "rediss+sentinel",
+	"mariadb":             "mysql",
+	"mysql+mysqldb":       "mysql",
+	"mysql+pymysql":       "mysql",
+	"mysql2":              "mysql",
+	"postgis":             "postgres",
+	"postgresql+asyncpg":  "postgres",
+	"postgresql+psycopg":  "postgres",
+	"postgresql+psycopg2": "postgres",
+	"unix":                "redis+unix",
+	"valkey":              "redis",
+	"valkey+cluster":      "redis+cluster",
+	"valkey+sentinel":     "redis+sentinel",
+	"valkey+unix":         "redis+unix",
+	"valkeys":             "rediss",
+	"valkeys+cluster":     "rediss+cluster",
+	"valkeys+sentinel":    "rediss+sentinel",
 }
 
 // Package returns the name of this module's package for a scheme, or "".
@@ -74,16 +82,24 @@ func IsStoreURL(s string) bool {
 var (
 	errNoScheme = lockerr.Invalid("the store URL is missing its scheme; for Redis, put redis:// before the address")
 
-	assignment  = regexp.MustCompile(`^(export )?[\w-]*=["']?[A-Za-z+]+:(/|$)`)
-	bareAddress = regexp.MustCompile(`^(\S*@)?(localhost|\d+(\.\d+){3}|\[[\w:.%]+\]|[\w.-]+:\d+)([:/?,]|$)`)
+	mysqlDSN     = regexp.MustCompile(`(^|@|//)(tcp|unix)\(`)
+	libpqSetting = regexp.MustCompile(`(^|\s)(dbname|sslmode)=`)
+	assignment   = regexp.MustCompile(`^(export )?[\w-]*=["']?[A-Za-z+]+:(/|$)`)
+	bareAddress  = regexp.MustCompile(`^(\S*@)?(localhost|\d+(\.\d+){3}|\[[\w:.%]+\]|[\w.-]+:\d+)([:/?,]|$)`)
 )
 
 // CheckScheme returns an error that says what raw looks like, unless it has a scheme.
 func CheckScheme(raw string) error {
 	scheme, s := cutScheme(raw)
 	switch {
+	case (scheme == "" || Package(scheme) == "mysqlstore") && mysqlDSN.MatchString(s):
+		return lockerr.Invalid("a go-sql-driver DSN is not a store URL; use the form mysql://USER:PASSWORD@HOST:PORT/DATABASE")
 	case scheme != "":
 		return nil
+	case strings.HasPrefix(s, "jdbc:"):
+		return lockerr.Invalid("the store URL starts with jdbc:; remove that prefix")
+	case libpqSetting.MatchString(s):
+		return lockerr.Invalid("a list of settings is not a store URL; use the form postgres://USER:PASSWORD@HOST:PORT/DATABASE")
 	case s == "":
 		return lockerr.Invalid("the store URL is empty; use a form such as redis://HOST:PORT or sqlite:/DIRECTORY")
 	case strings.IndexAny(s, quotes) == 0:
