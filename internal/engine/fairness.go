@@ -12,7 +12,7 @@ import (
 // is closer to the store or does not need to be woken. So each client tracks its lead:
 // the time for which it held the lock, minus an equal share of everyone's time. At
 // maxLead it yields. It then delays its requests until the lead is used up or no other
-// client wants the lock.
+// client wants the lock. A nil *fairness never yields.
 type fairness struct {
 	lead        time.Duration
 	updated     time.Time // when lead was computed; zero if the lock is uncontended
@@ -94,6 +94,9 @@ func (f *fairness) recordFree(now time.Time) {
 }
 
 func (f *fairness) recordGrant() {
+	if f == nil {
+		return
+	}
 	if f.yielding {
 		f.uncontended++
 	}
@@ -102,11 +105,18 @@ func (f *fairness) recordGrant() {
 	}
 }
 
-func (f *fairness) recordBusy() { f.uncontended = 0 }
+func (f *fairness) recordBusy() {
+	if f != nil {
+		f.uncontended = 0
+	}
+}
 
 // delay returns how long to wait before the next request. It stops yielding once the
 // other clients have caught up.
 func (f *fairness) delay(now time.Time) time.Duration {
+	if f == nil {
+		return 0
+	}
 	if f.yielding {
 		elapsed := now.Sub(f.updated)
 		theirs := elapsed
@@ -120,6 +130,26 @@ func (f *fairness) delay(now time.Time) time.Duration {
 	return max(0, f.notBefore.Sub(now))
 }
 
+// recordHoldLocked accounts for a hold that has just ended, and reports whether the client
+// starts to yield. Only a contended lock gets the state, which saves memory.
+func (q *queue) recordHoldLocked(start time.Time, r driver.Released) bool {
+	if q.fairness == nil {
+		if r.Waiters == 0 {
+			return false
+		}
+		q.fairness = new(fairness)
+	}
+	return q.fairness.recordHold(start, time.Now(), r)
+}
+
+// lastUpdate returns when the lead was computed, or zero if the lock is uncontended.
+func (f *fairness) lastUpdate() time.Time {
+	if f == nil {
+		return time.Time{}
+	}
+	return f.updated
+}
+
 func (s *queueSet) yieldDelay(q *queue) time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -130,5 +160,8 @@ func (s *queueSet) recordWake(q *queue) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	q.status.current = false
+	if q.fairness == nil {
+		q.fairness = new(fairness)
+	}
 	q.fairness.recordFree(time.Now())
 }

@@ -29,7 +29,7 @@ type queue struct {
 	held       *hold              // while it is set, no request is sent
 	acquiring  bool               // an acquisition is running
 	cancelWait context.CancelFunc // interrupts the acquisition's wait; may be nil
-	fairness   fairness
+	fairness   *fairness          // nil until the lock is contended
 	status     storeStatus
 	outcomes   uint64 // counts the attempts that ended with a holder or an error
 	overdue    bool   // some waiter may be overdue
@@ -213,7 +213,7 @@ func (s *queueSet) clearHeld(h *hold, r driver.Released) {
 		q.held = nil
 		if !s.engine.profile.Queue { // a queue in the store is already fair
 			requested := s.engine.clock.ToSystem(h.granted).Add(-h.latency)
-			yielded = q.fairness.recordHold(requested, time.Now(), r)
+			yielded = q.recordHoldLocked(requested, r)
 		}
 		if q.waiters.Len() > 0 {
 			// A waiter that gives up before the next reply reports h as the holder.
@@ -273,7 +273,7 @@ func (s *queueSet) getLocked(key Key) *queue {
 
 // maybeRemoveLocked removes q if it is idle and has no fairness state.
 func (s *queueSet) maybeRemoveLocked(q *queue) {
-	if q.idleLocked() && q.fairness.updated.IsZero() && s.byKey[q.key] == q {
+	if q.idleLocked() && q.fairness.lastUpdate().IsZero() && s.byKey[q.key] == q {
 		delete(s.byKey, q.key)
 	}
 }
@@ -282,7 +282,7 @@ func (s *queueSet) maybeRemoveLocked(q *queue) {
 func (s *queueSet) sweepLocked() {
 	now := time.Now()
 	for key, q := range s.byKey {
-		if q.idleLocked() && now.Sub(q.fairness.updated) > time.Second {
+		if q.idleLocked() && now.Sub(q.fairness.lastUpdate()) > time.Second {
 			delete(s.byKey, key)
 		}
 	}
