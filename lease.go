@@ -126,6 +126,15 @@ func (l *Lease) Margin() time.Duration {
 	return l.handle.StopTime()
 }
 
+// SessionTimeout returns the timeout of the session that the lock ends with, or 0 if the
+// store has no sessions. A ZooKeeper server may choose another timeout than was requested.
+func (l *Lease) SessionTimeout() time.Duration {
+	if !l.acquired() {
+		return 0
+	}
+	return l.handle.SessionTimeout()
+}
+
 // Extend makes the lease last at least d from now, but not beyond MaxHold. It never
 // shortens the lease. After any error except [ErrInvalid], the store may still have
 // applied the extension; [Lease.Deadline] reports what is confirmed.

@@ -22,6 +22,7 @@ const (
 type storeFlags struct {
 	store                 string
 	system, storeFromFlag bool
+	sessionTimeout        time.Duration // for a ZooKeeper URL that sets none; 0 for the default
 }
 
 func (s *storeFlags) register(c *cobra.Command) {
@@ -99,6 +100,7 @@ func (r *runFlags) resolve(c *cobra.Command) error {
 	if r.noWait && r.wait > 0 {
 		return exit.Usagef("--wait and --no-wait cannot be used together")
 	}
+	r.sessionTimeout = r.ttl
 	return cmp.Or(r.storeFlags.resolve(c), r.checkLabel(), r.checkGrace())
 }
 
@@ -129,18 +131,9 @@ func (r *runFlags) effectiveTTL() time.Duration {
 	return max(r.ttl, r.atLeast)
 }
 
-// grace returns the time between the lease's deadline and the earliest moment at
-// which the store may grant the lock again.
-func (r *runFlags) grace() time.Duration {
-	if r.killGrace == 0 {
-		return r.effectiveTTL() / 10
-	}
-	return r.killGrace
-}
-
 func (r *runFlags) mutexOptions() *holdfast.MutexOptions {
 	return &holdfast.MutexOptions{
-		TTL: r.ttl, MaxHold: r.maxHold, AtLeast: r.atLeast, Margin: r.grace(), Wait: r.wait,
+		TTL: r.ttl, MaxHold: r.maxHold, AtLeast: r.atLeast, Margin: r.killGrace, Wait: r.wait,
 	}
 }
 

@@ -73,7 +73,8 @@ const runExamples = `  # Run one backup at a time; a second run waits for the fi
   # Use a shell for shell syntax.
   holdfast run nightly -- sh -c 'make clean && make all'
 
-  # Lock across machines. The URL can also be set in HOLDFAST_STORE.
+  # Lock across machines, with a redis://, postgres://, mysql://, zookeeper://
+  # or etcd:// URL. It can also be set in HOLDFAST_STORE.
   holdfast run --store redis://redis.example import -- ./import
 
   # Share a lock among all users of this machine, or choose its directory.
@@ -97,8 +98,8 @@ States:
 
 With --json, each hold is one line on standard output: an object with name,
 kind, state, token, holder (see holdfast help run), fingerprint, until, left (in
-seconds), waiters, key, foreign and, in a quorum, votes and unsure. Unknown or
-unlimited fields are omitted.
+seconds), waiters, key, foreign, session (on ZooKeeper) and, in a quorum, votes
+and unsure. Unknown or unlimited fields are omitted.
 
 Exit codes:
     0  success, even if no lock is held

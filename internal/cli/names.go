@@ -24,7 +24,7 @@ func screenName(c *cobra.Command, args []string, out *output.Printer) error {
 	out.Quiet, _ = c.Flags().GetBool("quiet")
 	out.JSON, _ = c.Flags().GetBool("json")
 	name := args[0]
-	if isStoreURL(name) || c.Name() != "run" && slices.ContainsFunc(args, isStoreURL) {
+	if isStoreURL(name) && !isResourceURL(name) || c.Name() != "run" && slices.ContainsFunc(args[1:], isStoreURL) {
 		return misplacedURL(what)
 	}
 	valid := driver.CheckName(name) == nil
@@ -42,6 +42,8 @@ func screenName(c *cobra.Command, args []string, out *output.Printer) error {
 	const warning = "%s %q %s with the invisible character %U, which selects a different lock; remove it"
 	switch {
 	case !valid && c.Name() != "ls": // The subcommand reports it.
+	case isResourceURL(name):
+		out.Warnf("the URL is used as a %s; use --store URL to select the store", what)
 	case isInvisible(first):
 		out.Warnf(warning, what, name, "starts", first)
 	case isInvisible(last):
@@ -64,6 +66,12 @@ func isStoreURL(s string) bool {
 		return true
 	}
 	return storeurl.IsStoreURL(s)
+}
+
+// isResourceURL reports whether s is a store URL that is also a plausible lock name. Jobs
+// name a lock after the database or service that they change.
+func isResourceURL(s string) bool {
+	return isStoreURL(s) && slices.Contains([]string{"postgresstore", "mysqlstore", "zkstore", "etcdstore"}, storePackage(s))
 }
 
 func misplacedURL(what string) error {

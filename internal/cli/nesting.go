@@ -43,6 +43,10 @@ func outerLocks() ([]outerLock, error) {
 	return held, nil
 }
 
+// assumedSessionLeft stands in for the rest of another client's session, which ZooKeeper
+// does not reveal. It is half of a default server's shortest timeout.
+const assumedSessionLeft = 2 * time.Second
+
 // verify reports whether the store still has the hold that o describes, and when it
 // expires at the earliest.
 func (o outerLock) verify(ctx context.Context, client *holdfast.Client) (until time.Time, held bool, err error) {
@@ -56,7 +60,11 @@ func (o outerLock) verify(ctx context.Context, client *holdfast.Client) (until t
 	case h.Unsure:
 		return until, false, fmt.Errorf("cannot verify that an outer run holds lock %q: %w", o.Name, holdfast.ErrNoQuorum)
 	}
-	return sent.Add(time.Until(h.Until)), h.Token == o.Token && h.Fingerprint == o.Owner && !h.Revoked && !h.Resting, nil
+	left := time.Until(h.Until)
+	if h.Session {
+		left = assumedSessionLeft
+	}
+	return sent.Add(left), h.Token == o.Token && h.Fingerprint == o.Owner && !h.Revoked && !h.Resting, nil
 }
 
 // nesting describes the enclosing locks that the store confirmed.

@@ -96,12 +96,13 @@ func (r *runner) runCommand(g grant) error {
 		g.lease.Unlock()
 		return r.lostBeforeStart(err)
 	}
+	r.warnAboutSession(g.lease)
 	held := append(r.held, outerLock{Name: r.name, Token: g.lease.Token(), Owner: g.lease.Fingerprint()})
 	spec := r.spec(held, g.lease.Token())
 	spec.Inherit, spec.Nested = r.store.client.Inherit(), g.nest.inside
 	borrows, stop := borrow.Listen(g.lease.Fingerprint())
 	defer stop()
-	j := &job{out: r.out, lease: g.lease, sigs: r.sigs, borrows: borrows, grace: r.flags.grace(), warnOnly: r.flags.onLost == "warn"}
+	j := &job{out: r.out, lease: g.lease, sigs: r.sigs, borrows: borrows, grace: g.lease.Margin(), warnOnly: r.flags.onLost == "warn"}
 	if r.flags.maxHold > 0 {
 		j.maxHold = time.After(r.flags.maxHold)
 	}

@@ -96,7 +96,7 @@ func (l *commandLine) readRun() error {
 		return errWordsAfterString
 	case dashes && !l.has("command") && (len(l.rest) < 2 || !strings.HasPrefix(l.rest[0], "-") || l.rest[1] != "--"):
 		return exit.Usagef("missing lock name; put one before --")
-	case isStoreURL(l.rest[0]):
+	case isStoreURL(l.rest[0]) && !(isResourceURL(l.rest[0]) && endsName(l.rest[1:])):
 		return misplacedURL("lock name")
 	}
 	l.takeOperands(1)
@@ -147,3 +147,7 @@ func isProgram(name string) bool {
 	_, err := exec.LookPath(name)
 	return err == nil
 }
+
+// endsName reports whether the words after a lock name start with "--" or a flag, and so
+// not with a second name.
+func endsName(words []string) bool { return len(words) > 0 && strings.HasPrefix(words[0], "-") }

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"strings"
 	"time"
 
 	"github.com/holdfast-go/holdfast"
@@ -44,7 +43,7 @@ func openStore(ctx context.Context, f *storeFlags, out *output.Printer, o holdfa
 	if o.Observer == nil {
 		o.Observer = newObserver(out)
 	}
-	client, err := holdfast.Open(ctx, url, &o)
+	client, err := holdfast.Open(ctx, withSessionTimeout(url, f.sessionTimeout), &o)
 	if err != nil {
 		return nil, err
 	}
@@ -67,11 +66,14 @@ func (s *store) close() {
 	s.client.Close(ctx)
 }
 
-// listsPartially reports whether a listing can miss holds. A server lists only the
+// listsPartially reports whether a listing can miss holds. Redis lists only the
 // holds of clients in the client registry.
 func (s *store) listsPartially() bool {
-	return s.scope == "" && !strings.HasPrefix(s.displayURL, "memory:")
+	return storePackage(s.displayURL) == "redisstore"
 }
+
+// storePackage returns the name of the package that opens url, or "".
+func storePackage(url string) string { return storeurl.Package(storeurl.Scheme(url)) }
 
 // url returns the URL of the selected store, including its secrets.
 func (f *storeFlags) url() string {

@@ -45,9 +45,13 @@ func (f *storeFlags) warnings(url string) (list []storeWarning) {
 func otherStoreVariable() string {
 	for _, variable := range os.Environ() {
 		name, value, _ := strings.Cut(variable, "=")
-		if strings.HasPrefix(strings.ToUpper(name), "HOLDFAST_") && isStoreURL(value) || name == "HOLDFAST_REDIS_PASSWORD" && value != "" {
+		if strings.HasPrefix(strings.ToUpper(name), "HOLDFAST_") && isStoreURL(value) || isPasswordVariable(name) && value != "" {
 			return name
 		}
 	}
 	return ""
+}
+
+func isPasswordVariable(name string) bool {
+	return strings.HasPrefix(name, "HOLDFAST_") && strings.HasSuffix(name, "_PASSWORD")
 }

@@ -77,7 +77,7 @@ func (u *unlocker) unlock(ctx context.Context, name string) error {
 		return exit.Usagef("lock %q was released but is reserved by --at-least for another %s; use --now to free it", name, output.FormatTimeLeft(h))
 	case h.Revoked && !u.now:
 		return u.report(ctx, h)
-	case h.Until.IsZero() && !u.now:
+	case h.Until.IsZero() && !h.Session && !u.now:
 		return exit.Usagef("lock %q is %s and never expires; use --now to free it", name, output.NewHolder(h))
 	case !u.yes && !u.selected && !isInteractive():
 		return exit.Usagef("lock %q is %s, and confirmation needs a terminal; use --yes, or %s for this holder only",
@@ -184,7 +184,12 @@ func (u *unlocker) outcome(h holdfast.Holder, stillHeld bool) string {
 // describeRevocation explains how revoking h affects its holder and when the lock
 // becomes free.
 func describeRevocation(h holdfast.Holder) string {
-	if h.Foreign {
+	switch {
+	case h.Foreign && h.Session:
+		return "the holder does not use Holdfast and may keep running; the lock lasts as long as its session"
+	case h.Session:
+		return "the holder is asked to stop; the lock is free once the holder releases it or its session ends"
+	case h.Foreign:
 		return "the holder does not use Holdfast and may keep running; the lock expires in " + output.FormatTimeLeft(h)
 	}
 	return "the holder is asked to stop; the lock is free once the holder releases it, or in at most " + output.FormatTimeLeft(h)

@@ -23,6 +23,9 @@ func (c HoldConfig) inSession(timeout time.Duration) HoldConfig {
 	return c
 }
 
+// SessionTimeout returns the timeout of the hold's session, or 0 if it has none.
+func (hd *Handle) SessionTimeout() time.Duration { return hd.hold.session }
+
 // timing returns the configuration from which the hold's margins and delays are computed.
 func (h *hold) timing() HoldConfig { return h.cfg.inSession(h.session) }
 

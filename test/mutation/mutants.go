@@ -19,6 +19,21 @@ var mutants = []mutant{
 	{"the margin is ignored", []edit{
 		{engine + "validity.go", "return min(c.Drift(ttl)+c.StopTime+skew, ttl/2)", "return 0"},
 	}},
+	{"a session does not limit the margin", []edit{
+		{engine + "session.go", "c.StopTime = min(c.StopTime, timeout/10)", ""},
+	}},
+	{"a margin may exceed the session", []edit{
+		{engine + "session.go", "<= h.session/4", ">= 0"},
+	}},
+	{"a session cuts a NoRenew lease short", []edit{
+		{engine + "session.go", "return h.session > 0 &&", "return h.session < 0 &&"},
+	}},
+	{"an extension may fall short", []edit{
+		{engine + "extend.go", "h.session > 0 && h.validity.deadline.Before(ext.until)", "false"},
+	}},
+	{"a canceled waiter leaves its ticket", []edit{
+		{engine + "requester.go", "r.queued = r.queue", ""},
+	}},
 	{"drift is ignored", []edit{
 		{engine + "validity.go", "c.Drift(ttl)+c.StopTime+skew", "c.StopTime+skew"},
 	}},

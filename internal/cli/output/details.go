@@ -64,6 +64,8 @@ func describeToken(h holdfast.Holder) string {
 
 func describeExpiry(h holdfast.Holder) string {
 	switch {
+	case h.Session:
+		return "with the holder's session"
 	case h.Until.IsZero():
 		return "never: the lock has no TTL"
 	case h.Resting:

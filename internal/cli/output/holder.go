@@ -23,7 +23,7 @@ type Holder struct {
 
 // NewHolder converts hold for output.
 func NewHolder(hold holdfast.Holder) *Holder {
-	h := &Holder{Host: hold.Host, PID: hold.PID, Program: hold.Program, Label: hold.Label, Owner: hold.Owner, Resting: hold.Resting, noTTL: hold.Until.IsZero()}
+	h := &Holder{Host: hold.Host, PID: hold.PID, Program: hold.Program, Label: hold.Label, Owner: hold.Owner, Resting: hold.Resting, noTTL: hold.Until.IsZero() && !hold.Session}
 	if !hold.Since.IsZero() {
 		since := hold.Since.UTC().Round(time.Millisecond)
 		h.Since = &since

@@ -12,7 +12,7 @@ import (
 // unknown or do not apply are omitted.
 type Record struct {
 	Name        string     `json:"name"`
-	Key         string     `json:"key,omitempty"` // Redis only: the key, including the prefix
+	Key         string     `json:"key,omitempty"` // the full key or node path, if the store has one
 	Kind        string     `json:"kind"`
 	State       string     `json:"state"` // held, resting, revoked or, from unlock, free
 	Token       int64      `json:"token,omitempty"`
@@ -21,6 +21,7 @@ type Record struct {
 	Foreign     bool       `json:"foreign,omitempty"` // held through another library
 	Until       *time.Time `json:"until,omitempty"`   // the expiry time unless renewed
 	Left        *float64   `json:"left,omitempty"`    // seconds
+	Session     bool       `json:"session,omitempty"` // ZooKeeper only: the hold ends with a session
 	Waiters     *int       `json:"waiters,omitempty"` // waiting clients
 	Votes       string     `json:"votes,omitempty"`   // quorum only: the servers that have the hold
 	Unsure      bool       `json:"unsure,omitempty"`  // quorum only: too few servers replied
@@ -32,6 +33,7 @@ func newRecord(h holdfast.Holder) Record {
 	r := Record{
 		Name: h.Name, Key: h.Key, Kind: h.Kind, State: holdState(h), Token: h.Token,
 		Holder: NewHolder(h), Fingerprint: h.Fingerprint, Foreign: h.Foreign, Votes: h.Votes, Unsure: h.Unsure,
+		Session: h.Session,
 	}
 	if !h.Until.IsZero() {
 		until := h.Until.UTC().Round(time.Millisecond)

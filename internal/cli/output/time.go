@@ -19,7 +19,10 @@ func timeLeft(h holdfast.Holder) time.Duration { return max(time.Until(h.Until),
 
 // FormatTimeLeft formats the time until h expires unless it is renewed.
 func FormatTimeLeft(h holdfast.Holder) string {
-	if h.Until.IsZero() {
+	switch {
+	case h.Session:
+		return "session"
+	case h.Until.IsZero():
 		return "forever"
 	}
 	return RoundDuration(timeLeft(h)).String()

@@ -1,0 +1,31 @@
+package cli
+
+import (
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/storeurl"
+)
+
+// withSessionTimeout adds a session timeout to a ZooKeeper URL that has none. The session
+// decides how long the lock of a dead run lasts, which is the purpose of --ttl.
+func withSessionTimeout(raw string, timeout time.Duration) string {
+	if timeout == 0 || storePackage(raw) != "zkstore" {
+		return raw
+	}
+	if u, err := storeurl.ParseServer(raw); err != nil || u.Has("session_timeout") {
+		return raw
+	}
+	base, query, _ := strings.Cut(storeurl.Clean(raw), "?")
+	return base + "?" + strings.TrimSuffix("session_timeout="+url.QueryEscape(timeout.String())+"&"+query, "&")
+}
+
+// warnAboutSession tells the user if the server or the URL overrode --ttl.
+func (r *runner) warnAboutSession(l *holdfast.Lease) {
+	session, ttl := l.SessionTimeout(), r.flags.ttl
+	if session > 0 && ttl > 0 && (session-ttl).Abs() >= time.Millisecond {
+		r.out.Warnf("the ZooKeeper session timeout is %v, so a dead run's lock lasts that long instead of --ttl %v", session, ttl)
+	}
+}
