@@ -1,0 +1,73 @@
+// Package fence protects a resource from former holders of a lock.
+//
+// A process can pause, lose its lock, and then write as if it still held it. Only the
+// resource can reject that write. A guard stores the greatest fencing token that it has
+// seen for each lock name, and rejects smaller ones with [ErrStale].
+//
+// Send reads through the guard as well as writes. A guard learns of a new holder only
+// when that holder first uses it. After an unguarded read, the former holder can still
+// write, and the new holder then overwrites that update.
+//
+// Choose the guard by where the data is. The lock can be in any store.
+//
+//   - [SQL.Do] guards a transaction in PostgreSQL, MySQL, MariaDB or SQLite.
+//   - [github.com/holdfast-go/holdfast/fence/pgxfence] guards a pgx transaction.
+//   - [github.com/holdfast-go/holdfast/fence/redisfence] guards Redis commands and scripts.
+//   - [Handler] guards an HTTP handler, and [Client] sends it the token.
+//   - [Memory.Run] and [SQL.Run] guard any function.
+//
+// A guard accepts the same token any number of times, so it does not detect repeated
+// requests. An invalid argument is reported as holdfast.ErrInvalid. This package links
+// no database driver.
+package fence
+
+import (
+	"context"
+	"os"
+
+	"github.com/holdfast-go/holdfast/fence/internal/token"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
+)
+
+// ErrStale means that the guard has seen a later holder of the lock, and did not run the
+// operation. Acquire the lock again and start over from the read.
+var ErrStale = token.ErrStale
+
+// A Lease is a fencing token with the name of its lock. *holdfast.Lease implements it.
+type Lease interface {
+	Name() string
+	Token() int64
+}
+
+// A Guard orders the operations on a resource that cannot check tokens itself.
+// [*Memory] and [*SQL] implement it.
+type Guard interface {
+	// Run records the lease's token, calls fn and returns its error. If the token is
+	// stale, it returns ErrStale instead. Calls for one lock name run one at a time, so
+	// they must not be nested. The context limits only the wait.
+	Run(ctx context.Context, lease Lease, fn func() error) error
+}
+
+// Token returns a Lease for a token that came from another process, as in a message.
+func Token(name string, value int64) Lease { return token.New(name, value) }
+
+// FromEnv returns the lease of the innermost "holdfast run" that started this process.
+func FromEnv() (Lease, error) {
+	name, text := os.Getenv("HOLDFAST_NAME"), os.Getenv("HOLDFAST_TOKEN")
+	if name == "" || text == "" {
+		return nil, lockerr.Invalid("HOLDFAST_NAME or HOLDFAST_TOKEN is not set; start this program with holdfast run")
+	}
+	value, err := token.Parse("HOLDFAST_TOKEN", text)
+	if err != nil {
+		return nil, err
+	}
+	return Token(name, value), nil
+}
+
+// WithEpoch returns lease with epoch × 2^53 added to its token, which then exceeds every
+// token of an earlier epoch. A plain lease has epoch 0.
+//
+// Raise the epoch when you move to another lock store, or when a store's tokens have
+// started again. Guards then accept the new holders and reject the remaining old ones.
+// The result does not fit a float64, so put it in JSON as a string.
+func WithEpoch(lease Lease, epoch uint8) Lease { return token.WithEpoch(lease, epoch) }

@@ -1,0 +1,91 @@
+// Package table defines the SQL table in which guards keep tokens.
+//
+// The table is a stored format. It has a row for each lock name, in which token is the
+// greatest token of an exclusive holder. Column read_token is reserved for the greatest
+// token of a shared holder. Guards already compare with it, so that they stay correct
+// beside a version that writes it.
+package table
+
+import (
+	"cmp"
+	"embed"
+	"errors"
+	"fmt"
+	"regexp"
+	"strings"
+
+	"github.com/holdfast-go/holdfast/internal/lockerr"
+)
+
+//go:embed sql
+var files embed.FS
+
+var validName = regexp.MustCompile(`^([a-z_][a-z0-9_]{0,62}\.)?[a-z_][a-z0-9_]{0,62}$`)
+
+// A Table holds the statements for one table in one dialect.
+type Table struct {
+	Create string
+	// Record takes a name and a token, locks the row and raises its token. It returns
+	// the greatest token seen, unless the dialect needs Newest for that.
+	Record string
+	// Newest takes a name. It is empty in dialects that have RETURNING.
+	Newest string
+
+	name, probe string
+}
+
+// New returns the statements for the named table, or for the default one.
+func New(dialect, name string) (*Table, error) {
+	quote, ok := map[string]string{"postgres": `"`, "sqlite": `"`, "mysql": "`"}[dialect]
+	if !ok {
+		return nil, lockerr.Invalid("unknown SQL dialect %.20q; use fence.Postgres, fence.MySQL or fence.SQLite", dialect)
+	}
+	name = cmp.Or(name, "holdfast_fence")
+	if !validName.MatchString(name) {
+		return nil, lockerr.Invalid("%q is not a table name; use TABLE or SCHEMA.TABLE, each of up to 63 lower-case letters, digits and underscores", name)
+	}
+	quoted := quote + strings.ReplaceAll(name, ".", quote+"."+quote) + quote
+	load := func(file string) string {
+		text, _ := files.ReadFile("sql/" + file) // a dialect omits what it does not need
+		return strings.ReplaceAll(string(text), "{table}", quoted)
+	}
+	return &Table{
+		Create: load(dialect + "/create.sql"),
+		Record: load(dialect + "/record.sql"),
+		Newest: load(dialect + "/newest.sql"),
+		name:   name,
+		probe:  load("probe.sql"),
+	}, nil
+}
+
+// Ensure creates the table unless it exists, in which case it sends no DDL.
+func (t *Table) Ensure(exec func(statement string) error) error {
+	if exec(t.probe) == nil {
+		return nil
+	}
+	// In PostgreSQL all but one of several concurrent creations fail, so the probe decides.
+	createErr := exec(t.Create)
+	switch err := exec(t.probe); {
+	case err == nil:
+		return nil
+	case createErr != nil:
+		return fmt.Errorf("fence: cannot read table %s (%w) or create it (%w); create it from fence.Schema and grant SELECT, INSERT and UPDATE", t.name, err, createErr)
+	default:
+		return fmt.Errorf("fence: cannot read table %s: %w; it needs the columns in fence.Schema and the rights SELECT, INSERT and UPDATE", t.name, err)
+	}
+}
+
+// IsConflict reports whether the server aborted a transaction in favor of a concurrent one.
+func IsConflict(err error) bool {
+	for ; err != nil; err = errors.Unwrap(err) {
+		if e, ok := err.(interface{ SQLState() string }); ok {
+			return e.SQLState() == "40001"
+		}
+		// The MySQL driver has no method for the code. 1213 is a deadlock, and 1020 is
+		// MariaDB's serialization failure.
+		if text := err.Error(); strings.HasPrefix(text, "Error 1213") || strings.HasPrefix(text, "Error 1020") {
+			return true
+		}
+	}
+	return false
+}

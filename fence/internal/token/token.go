@@ -1,0 +1,79 @@
+// Package token has the validation and the errors that all guards share.
+package token
+
+import (
+	"errors"
+	"fmt"
+	"strconv"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
+)
+
+// epochShift is the number of bits in a store's token.
+const epochShift = 53
+
+// ErrStale is fence.ErrStale.
+var ErrStale = errors.New("stale fencing token")
+
+// Lease has the methods of fence.Lease.
+type Lease interface {
+	Name() string
+	Token() int64
+}
+
+type fixed struct {
+	name  string
+	token int64
+	err   error // reported by Validate
+}
+
+func (f fixed) Name() string { return f.name }
+func (f fixed) Token() int64 { return f.token }
+
+// New returns a Lease with the given name and token.
+func New(name string, token int64) Lease { return fixed{name: name, token: token} }
+
+// WithEpoch puts epoch in the high bits of the token. If it cannot, the result is invalid.
+func WithEpoch(l Lease, epoch uint8) Lease {
+	if err := Validate(l); err != nil {
+		return fixed{err: err}
+	}
+	if l.Token()>>epochShift != 0 {
+		return fixed{err: lockerr.Invalid("fencing token %d already has an epoch; call WithEpoch once", l.Token())}
+	}
+	return New(l.Name(), int64(epoch)<<epochShift|l.Token())
+}
+
+// Validate checks that l has a lock name and a positive token.
+func Validate(l Lease) error {
+	if f, ok := l.(fixed); ok && f.err != nil {
+		return f.err
+	}
+	if l == nil || l.Token() <= 0 {
+		return lockerr.Invalid("the lease has no positive fencing token; acquire the lock first")
+	}
+	if err := driver.CheckName(l.Name()); err != nil {
+		return lockerr.Invalid("lock %v", err)
+	}
+	return nil
+}
+
+// Parse parses the token in the variable or header that source names.
+func Parse(source, text string) (int64, error) {
+	n, err := strconv.ParseInt(text, 10, 64)
+	if err != nil || n <= 0 {
+		return 0, lockerr.Invalid("%s is not a fencing token; use a positive decimal number below 2^63", source)
+	}
+	return n, nil
+}
+
+// Stale returns the error for l from a guard that has seen newest.
+func Stale(l Lease, newest int64) error {
+	return fmt.Errorf("%w %d for lock %q: the resource has seen %d; acquire the lock again", ErrStale, l.Token(), l.Name(), newest)
+}
+
+// Rejected is like Stale for HTTP clients, which are not told the current token.
+func Rejected(l Lease) error {
+	return fmt.Errorf("%w %d for lock %q; acquire the lock again", ErrStale, l.Token(), l.Name())
+}
