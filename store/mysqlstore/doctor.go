@@ -1,0 +1,126 @@
+package mysqlstore
+
+import (
+	"context"
+	"errors"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
+)
+
+// variables holds a server's settings and counters by their lower-case names.
+type variables map[string]string
+
+func (v variables) number(name string) int {
+	n, _ := strconv.Atoi(v[name])
+	return n
+}
+
+func (b *backend) Diagnose(ctx context.Context) ([]driver.Finding, error) {
+	v := make(variables)
+	var name, value string
+	for _, file := range []string{"settings", "counters"} {
+		if err := b.query(ctx, plain(file, nil), func() { v[strings.ToLower(name)] = value }, &name, &value); err != nil {
+			return nil, err
+		}
+	}
+	if v["slaves_connected"] == "" {
+		var replicas, sources string
+		err := b.query(ctx, plain("replication", nil), nil, &replicas, &sources, new(any))
+		if err != nil && !errors.Is(err, driver.ErrRefused) {
+			return nil, err
+		}
+		v["slaves_connected"], v["slaves_running"] = replicas, sources
+	}
+	sent := time.Now()
+	s, err := b.status(ctx)
+	if err != nil {
+		return nil, err
+	}
+	now := time.UnixMicro(s.now)
+	return []driver.Finding{
+		v.role(s.primary), v.durability(), v.replication(), v.binlog(),
+		sqlstore.ClockFinding(max(0, sent.Sub(now), time.Until(now))),
+		sqlstore.ConnectionsFinding(v.number("threads_connected"), v.number("max_connections")),
+	}, nil
+}
+
+func (v variables) role(primary bool) driver.Finding {
+	f := driver.Finding{Check: "role", Severity: driver.Warning, Remedy: "Send all lock clients to one node at a time."}
+	switch {
+	case !primary:
+		f.Severity, f.Found = driver.Critical, "the server is read-only"
+		f.Risk, f.Remedy = "No lock can be acquired.", "Connect to the primary."
+	case v["wsrep_on"] == "ON", v["group_replication_single_primary_mode"] == "OFF":
+		f.Found = "the server is one of several primaries in a cluster"
+		f.Risk = "Each node judges expiry by its own clock and its own copy of the table. A node whose clock is ahead grants a held lock early."
+	case v.number("slaves_running") > 0:
+		f.Severity, f.Found = driver.Critical, "the server replicates from another one, but accepts writes"
+		f.Risk = "Both servers can grant the same lock."
+		f.Remedy = "Connect to the primary, and set read_only on all other servers."
+	default:
+		return fine("role", "the server accepts writes (version "+v["version"]+")")
+	}
+	return f
+}
+
+func (v variables) durability() driver.Finding {
+	f := driver.Finding{
+		Check: "durability", Severity: driver.Warning,
+		Risk:   "A crash of the server or its machine can lose the latest grants and renewals, so that a lock gets a second holder.",
+		Remedy: "Flush each commit:",
+	}
+	var found []string
+	require := func(name string, ok bool) {
+		if !ok {
+			found, f.Settings = append(found, name+" is "+v[name]), append(f.Settings, settings(name, "1")...)
+		}
+	}
+	const flush = "innodb_flush_log_at_trx_commit"
+	require(flush, v[flush] == "1" || v[flush] == "3")
+	// Crash recovery rolls back what is missing from the binary log.
+	require("sync_binlog", v["log_bin"] != "ON" || v["sync_binlog"] == "1")
+	if found == nil {
+		return fine("durability", "each commit is flushed to disk")
+	}
+	f.Found = strings.Join(found, ", and ")
+	return f
+}
+
+func (v variables) replication() driver.Finding {
+	switch {
+	case v["rpl_semi_sync_master_status"] == "ON", v["rpl_semi_sync_source_status"] == "ON":
+		return fine("replication", "semi-synchronous replication is on")
+	case v["log_bin"] != "ON", v["slaves_connected"] == "0":
+		return fine("replication", "no replica is connected")
+	case v["slaves_connected"] == "":
+		return sqlstore.UncheckedFinding("replication", "only a user with the PROCESS privilege can see replicas")
+	}
+	return driver.Finding{
+		Check: "replication", Severity: driver.Warning, Found: "replication is asynchronous",
+		Risk:   "A failover can lose the latest grants, so that a lock gets a second holder.",
+		Remedy: "Use semi-synchronous replication, or check fencing tokens at the protected resource.",
+	}
+}
+
+func (v variables) binlog() driver.Finding {
+	if v["log_bin"] != "ON" || v["binlog_format"] != "STATEMENT" {
+		return fine("binlog", "statement-based logging is not forced")
+	}
+	return driver.Finding{
+		Check: "binlog", Severity: driver.Warning, Found: "binlog_format is STATEMENT",
+		Risk:   "The lock statements do nothing on a replica, so a failover loses all held locks.",
+		Remedy: "Log rows instead:", Settings: settings("binlog_format", "ROW"),
+	}
+}
+
+func fine(check, found string) driver.Finding {
+	return driver.Finding{Check: check, Severity: driver.Fine, Found: found}
+}
+
+func settings(name, value string) []driver.Setting {
+	return []driver.Setting{{Where: "my.cnf", Line: name + " = " + value}, {Where: "mysql", Line: "SET GLOBAL " + name + " = " + value + ";"}}
+}

@@ -1,0 +1,222 @@
+package mysqlstore
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
+)
+
+// backend implements sqlstore.Backend.
+//
+// MySQL has no RETURNING. So each write stores a random request ID in the rows to which
+// it applies, and the rows are read back if its reply does not tell the whole result.
+// The ID also makes every matched row a changed row, so clientFoundRows has no effect.
+type backend struct {
+	pool
+	table   string
+	timeout time.Duration
+}
+
+func (b *backend) Acquire(ctx context.Context, client string, ops []*sqlstore.Op) error {
+	request, floor := rand.Int64(), int64(0)
+	for _, op := range ops {
+		floor = max(floor, op.Floor)
+	}
+	op := ops[0]
+	c := single("acquire", toHex(op.Name), toHex(op.Owner), op.TTL.Microseconds(), floor, request, toHex(client))
+	if len(ops) > 1 {
+		c = plain("acquire", acquireMacros(ops), floor, request, toHex(client))
+	}
+	affected, token, err := b.exec(ctx, c)
+	if err != nil {
+		return err
+	}
+	if len(ops) == 1 && affected > 0 && token > 0 {
+		op.Applied, op.Row = true, sqlstore.Row{State: sqlstore.Held, Owner: op.Owner, Token: token}
+		return nil
+	}
+	if err := b.readBack(ctx, ops, request, affected); err != nil {
+		return err
+	}
+	for _, op := range ops {
+		op.Applied = op.Applied && op.Row.State == sqlstore.Held // An operator may have been faster.
+	}
+	if affected == 0 && !isLive(op.Row) {
+		return b.checkVersionUnchanged(ctx)
+	}
+	return nil
+}
+
+func (b *backend) Renew(ctx context.Context, ops []*sqlstore.Op) error {
+	request, op := rand.Int64(), ops[0]
+	c := single("renew", request, op.TTL.Microseconds(), toHex(op.Name), toHex(op.Owner))
+	if len(ops) > 1 {
+		c = plain("renew", updateMacros(ops), request)
+	}
+	affected, _, err := b.exec(ctx, c)
+	if err != nil || allApplied(ops, affected) {
+		return err
+	}
+	return b.readBack(ctx, ops, request, affected)
+}
+
+func (b *backend) Release(ctx context.Context, ops []*sqlstore.Op) error {
+	request, op := rand.Int64(), ops[0]
+	c := single("release", request, op.TTL.Microseconds(), op.TTL.Microseconds(), toHex(op.Name), toHex(op.Owner))
+	if len(ops) > 1 {
+		c = plain("release", updateMacros(ops), request)
+	}
+	affected, contended, err := b.exec(ctx, c)
+	switch {
+	case err != nil:
+		return err
+	case !allApplied(ops, affected):
+		if err := b.readBack(ctx, ops, request, affected); err != nil {
+			return err
+		}
+		return settleReleases(ops, affected)
+	case contended > 0 && len(ops) == 1:
+		op.Waiters = -1
+	case contended > 0:
+		_ = b.readBack(ctx, ops, request, affected) // Only fairness depends on it.
+	}
+	return nil
+}
+
+// allApplied marks the operations as applied if an update has changed all their rows.
+func allApplied(ops []*sqlstore.Op, affected int64) bool {
+	for _, op := range ops {
+		op.Applied = affected == int64(len(ops))
+	}
+	return ops[0].Applied
+}
+
+// settleReleases accounts for released locks that got a new owner, and with it a new
+// request ID, before they were read back.
+func settleReleases(ops []*sqlstore.Op, affected int64) error {
+	var taken []*sqlstore.Op
+	for _, op := range ops {
+		if op.Applied {
+			affected--
+		} else if op.Row.Owner != op.Owner && op.Row.Owner != "" {
+			taken = append(taken, op)
+		}
+	}
+	if affected == 0 || len(taken) > 0 && allApplied(taken, affected) {
+		return nil
+	}
+	return fmt.Errorf("%w: the lock is no longer held, but may have ended before its release", driver.ErrUnknown)
+}
+
+// readBack sets the results of ops after a write that affected the given number of rows.
+func (b *backend) readBack(ctx context.Context, ops []*sqlstore.Op, request, affected int64) error {
+	names := make([]string, len(ops))
+	for i, op := range ops {
+		names[i] = op.Name
+	}
+	var (
+		row                       sqlstore.Row
+		writer                    int64
+		contended, found, skipped bool
+	)
+	err := b.query(ctx, forNames("read_back", names), func() {
+		i, ok := slices.BinarySearch(names, row.Name)
+		if !ok {
+			return
+		}
+		op := ops[i]
+		row.Left *= time.Microsecond
+		op.Row, op.Applied, found = row, op.Applied || writer == request, true
+		skipped = skipped || !op.Applied && row.Owner == op.Owner && row.State == sqlstore.Held && row.Left > 0
+		if contended {
+			op.Waiters = -1
+		}
+	}, &row.Name, &row.State, &row.Owner, &row.Token, &row.Left, &writer, &contended)
+	if err == nil && (!found || skipped) { // The statements do nothing unless the session is writable.
+		err = b.checkWritable(ctx)
+	}
+	if err == nil && skipped { // It is writable again, or a late duplicate came in between.
+		err = errConflict
+	}
+	if err != nil && affected > 0 {
+		return fmt.Errorf("%w: read the result: %v", driver.ErrUnknown, err)
+	}
+	return err
+}
+
+func isLive(r sqlstore.Row) bool { return r.State != sqlstore.Free && r.Left > 0 }
+
+func forNames(file string, names []string) call {
+	if len(names) == 1 {
+		return single(file, toHex(names[0]))
+	}
+	return plain(file, nameList(names))
+}
+
+func (b *backend) Poll(ctx context.Context, names []string) (rows []sqlstore.Row, err error) {
+	var row sqlstore.Row
+	for chunk := range slices.Chunk(names, sqlstore.MaxBatch) { // bounded by max_allowed_packet
+		err := b.query(ctx, forNames("poll", chunk), func() {
+			row.Left *= time.Microsecond
+			rows = append(rows, row)
+		}, &row.Name, &row.State, &row.Token, &row.Left)
+		if err != nil {
+			return nil, err
+		}
+	}
+	return rows, nil
+}
+
+func (b *backend) Inspect(ctx context.Context, name string) (rows []sqlstore.Row, err error) {
+	first, last := name, name
+	if name == "" {
+		first, last = "\x00", "\xff"
+	}
+	var row sqlstore.Row
+	err = b.query(ctx, plain("inspect", nil, toHex(first), toHex(last)), func() {
+		row.Left, row.Age = row.Left*time.Microsecond, row.Age*time.Microsecond
+		rows = append(rows, row)
+	}, &row.Name, &row.State, &row.Owner, &row.Token, &row.Left, &row.Age, &row.Client)
+	return rows, err
+}
+
+func (b *backend) Break(ctx context.Context, name, owner string, token int64, now bool) (found bool, err error) {
+	affected, _, err := b.exec(ctx, plain("break", nil, now, now, toHex(name), toHex(owner), token))
+	if err != nil || affected > 0 {
+		return affected > 0, err
+	}
+	if err := b.checkWritable(ctx); err != nil || now {
+		return false, err
+	}
+	rows, err := b.Inspect(ctx, name) // A revoked or resting row was not changed.
+	return len(rows) == 1 && rows[0].Owner == owner && rows[0].Token == token && rows[0].State != sqlstore.Held, err
+}
+
+func (b *backend) Sweep(ctx context.Context, after string) (next string, err error) {
+	if after == "" {
+		if claimed, _, err := b.exec(ctx, plain("sweep_claim", nil, sqlstore.SweepInterval.Microseconds())); claimed == 0 {
+			return "", err
+		}
+	}
+	var (
+		names        []string
+		token, floor int64
+		retention    = sqlstore.Retention.Microseconds()
+	)
+	err = b.query(ctx, plain("sweep_find", nil, toHex(after), retention), func() {
+		names, floor = append(names, next), max(floor, token)
+	}, &next, &token)
+	if err != nil || names == nil {
+		return "", err
+	}
+	if _, _, err := b.exec(ctx, plain("sweep_raise", nil, floor)); err != nil {
+		return "", err
+	}
+	_, _, err = b.exec(ctx, plain("sweep_delete", nameList(names), retention))
+	return next, err
+}

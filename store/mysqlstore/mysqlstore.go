@@ -1,0 +1,112 @@
+// Package mysqlstore keeps locks in a table in MySQL or MariaDB.
+//
+// Importing it registers the URL scheme mysql with [holdfast.Open]:
+//
+//	mysql://USER:PASSWORD@HOST:PORT/DATABASE?table=holdfast_locks&tls=true
+//	mysql://USER@/DATABASE?socket=/run/mysqld/mysqld.sock
+//
+// A lock is a row that expires by the server's clock, so a held lock occupies no
+// connection. The first lock creates the tables; [Schema] returns the SQL for creating
+// them in advance. See docs/stores/mysql.md for all parameters and the server's settings.
+package mysqlstore
+
+import (
+	"cmp"
+	"context"
+	"database/sql"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
+)
+
+func init() { holdfast.Register("mysql", Open) }
+
+const (
+	defaultTimeout = 3 * time.Second
+	// maxIdleTime is below the idle limits of common load balancers, which drop
+	// connections silently.
+	maxIdleTime = time.Minute
+)
+
+// Options configure New. The zero value and nil select the defaults.
+type Options struct {
+	// Table is the lock table in the connection's database. The default is
+	// "holdfast_locks". Clients exclude each other only if they use the same table.
+	Table string
+
+	// Client holds the options that all stores have.
+	Client holdfast.Options
+}
+
+// New returns a lock client that uses db, whose driver must be go-sql-driver/mysql or a
+// wrapper of it. It sends no request, and closing the client does not close db.
+//
+// The DSN must name a database and needs no particular parameters. The client borrows up
+// to three connections, each for one statement. If the application occupies the whole
+// pool for most of a TTL, locks cannot be renewed and are lost.
+func New(db *sql.DB, o *Options) (*holdfast.Client, error) {
+	if db == nil {
+		return nil, lockerr.Invalid("the database is nil")
+	}
+	o = cmp.Or(o, &Options{})
+	table := cmp.Or(o.Table, sqlstore.DefaultTable)
+	if err := sqlstore.CheckTable(table); err != nil {
+		return nil, err
+	}
+	return holdfast.New(newBackend(db, table, o.Client.Timeout).store(), &o.Client)
+}
+
+// Open returns a client with its own connections to the database at url. Unless o.NoPing
+// is set, it checks that the server responds and accepts writes. The context applies
+// only to that check.
+func Open(ctx context.Context, url string, o *holdfast.Options) (*holdfast.Client, error) {
+	opts := *cmp.Or(o, &holdfast.Options{})
+	b, err := openBackend(url, opts.Timeout)
+	if err != nil {
+		return nil, err
+	}
+	opts.Timeout = b.timeout
+	c, err := holdfast.New(b.store(), &opts)
+	if err != nil {
+		b.Close()
+		return nil, err
+	}
+	if !opts.NoPing {
+		if err := c.Ping(ctx); err != nil {
+			_ = c.Close(ctx)
+			return nil, err
+		}
+	}
+	return c, nil
+}
+
+func openBackend(url string, timeout time.Duration) (*backend, error) {
+	cfg, err := parseURL(url)
+	if err != nil {
+		return nil, err
+	}
+	cfg.timeout = cmp.Or(timeout, cfg.timeout, defaultTimeout)
+	c, err := newConnector(cfg)
+	if err != nil {
+		return nil, err
+	}
+	b := newBackend(sql.OpenDB(c), cfg.table, cfg.timeout)
+	b.owned = true
+	b.db.SetMaxIdleConns(sqlstore.MaxCalls)
+	b.db.SetConnMaxIdleTime(maxIdleTime)
+	return b, nil
+}
+
+func newBackend(db *sql.DB, table string, timeout time.Duration) *backend {
+	return &backend{pool: pool{db: db, statements: loadStatements(table)}, table: table, timeout: cmp.Or(timeout, defaultTimeout)}
+}
+
+func (b *backend) store() *sqlstore.Store {
+	return sqlstore.New(b, driver.Profile{
+		Name: "mysql", MinTTL: 100 * time.Millisecond, Unit: time.Microsecond, Clock: driver.WallClock,
+		Weak: []driver.Weakness{driver.LosesOnFailover, driver.ClockStep, driver.LateDuplicates, driver.TokenNeedsClock},
+	})
+}

@@ -1,0 +1,161 @@
+package mysqlstore
+
+import (
+	"context"
+	"database/sql"
+	sqldriver "database/sql/driver"
+	"sync"
+	"sync/atomic"
+
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
+)
+
+// A pool runs statements on a sql.DB, each in its own transaction. A transaction that
+// spanned two requests would let a paused client block rows beyond any TTL.
+type pool struct {
+	db         *sql.DB
+	owned      bool // db was opened from a URL
+	statements map[string]string
+
+	prepared     sync.Map    // file name to *sql.Stmt
+	noPrepare    atomic.Bool // the server has reached max_prepared_stmt_count
+	noAutocommit atomic.Bool // some connections have autocommit off
+}
+
+// A call is a statement with its arguments.
+type call struct {
+	file    string
+	macros  macros
+	args    []any
+	prepare bool
+}
+
+// single returns the call of a frequent statement for one lock.
+func single(file string, args ...any) call { return call{file, singleMacros, args, true} }
+
+// plain returns a call that is sent as text, which takes one round trip with any DSN.
+func plain(file string, m macros, args ...any) call { return call{file, m, args, false} }
+
+// A runner is a *sql.Stmt or a textRunner.
+type runner interface {
+	ExecContext(ctx context.Context, args ...any) (sql.Result, error)
+	QueryContext(ctx context.Context, args ...any) (*sql.Rows, error)
+}
+
+type textRunner struct {
+	conn *sql.Conn
+	text string
+}
+
+func (r textRunner) ExecContext(ctx context.Context, args ...any) (sql.Result, error) {
+	return r.conn.ExecContext(ctx, interpolate(r.text, args))
+}
+
+func (r textRunner) QueryContext(ctx context.Context, args ...any) (*sql.Rows, error) {
+	return r.conn.QueryContext(ctx, interpolate(r.text, args))
+}
+
+// exec returns the number of affected rows and the value passed to LAST_INSERT_ID.
+func (p *pool) exec(ctx context.Context, c call) (affected, id int64, err error) {
+	err = p.run(ctx, c, func(r runner) error {
+		result, err := r.ExecContext(ctx, c.args...)
+		if err == nil {
+			affected, err = result.RowsAffected()
+		}
+		if err == nil {
+			id, err = result.LastInsertId()
+		}
+		return err
+	})
+	return affected, id, err
+}
+
+// query scans each row into dest and then calls each, unless that is nil.
+func (p *pool) query(ctx context.Context, c call, each func(), dest ...any) error {
+	return p.run(ctx, c, func(r runner) error {
+		rows, err := r.QueryContext(ctx, c.args...)
+		if err != nil {
+			return err
+		}
+		defer rows.Close()
+		for rows.Next() {
+			if err := rows.Scan(dest...); err != nil {
+				return err
+			}
+			if each != nil {
+				each()
+			}
+		}
+		return rows.Err()
+	})
+}
+
+func (p *pool) run(ctx context.Context, c call, f func(runner) error) error {
+	if c.prepare && !p.noPrepare.Load() && !p.noAutocommit.Load() {
+		if err := p.runPrepared(ctx, c, f); errorNumber(err) != erTooManyPrepared {
+			return p.classify(err)
+		}
+		p.noPrepare.Store(true)
+	}
+	return p.classify(p.runText(ctx, c.macros.expand(p.statements[c.file]), f))
+}
+
+func (p *pool) runPrepared(ctx context.Context, c call, f func(runner) error) error {
+	stmt, ok := p.prepared.Load(c.file)
+	if !ok {
+		fresh, err := p.db.PrepareContext(ctx, c.macros.expand(p.statements[c.file]))
+		if err != nil {
+			return notSentError{err}
+		}
+		if stmt, ok = p.prepared.LoadOrStore(c.file, fresh); ok {
+			fresh.Close()
+		}
+	}
+	return f(stmt.(*sql.Stmt))
+}
+
+func (p *pool) runText(ctx context.Context, text string, f func(runner) error) error {
+	conn, err := p.db.Conn(ctx)
+	if err != nil {
+		return notSentError{err}
+	}
+	defer conn.Close()
+	autocommit := true
+	if p.noAutocommit.Load() {
+		err = conn.QueryRowContext(ctx, "SELECT @@autocommit").Scan(&autocommit)
+	}
+	if err == nil && !autocommit {
+		defer disableAutocommit(ctx, conn)
+		_, err = conn.ExecContext(ctx, "SET autocommit = 1")
+	}
+	if err != nil {
+		return notSentError{err}
+	}
+	return f(textRunner{conn, text})
+}
+
+// disableAutocommit restores the application's setting, or else discards the connection.
+func disableAutocommit(ctx context.Context, conn *sql.Conn) {
+	if _, err := conn.ExecContext(ctx, "SET autocommit = 0"); err != nil {
+		_ = conn.Raw(func(any) error { return sqldriver.ErrBadConn })
+	}
+}
+
+// reconnect closes the idle connections of a URL. After a failover, they still lead to
+// the old primary.
+func (p *pool) reconnect() {
+	if p.owned {
+		p.db.SetMaxIdleConns(0)
+		p.db.SetMaxIdleConns(sqlstore.MaxCalls)
+	}
+}
+
+// Close implements sqlstore.Backend.
+func (p *pool) Close() {
+	for _, stmt := range p.prepared.Range {
+		stmt.(*sql.Stmt).Close()
+	}
+	if p.owned {
+		p.db.Close()
+	}
+}

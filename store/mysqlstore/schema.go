@@ -1,0 +1,94 @@
+package mysqlstore
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
+)
+
+// Schema returns the SQL that creates the tables for a URL and lets its user lock in
+// them. It does not connect. The grants are for the account USER@'%'.
+func Schema(url string) (string, error) {
+	c, err := parseURL(url)
+	if err != nil {
+		return "", err
+	}
+	s := loadStatements(c.table)
+	account := macros{"account": quoteName(cmp.Or(c.driver.User, "holdfast")) + "@'%'"}
+	return fmt.Sprintf("USE %s;\n\n%s\n\n-- Replace %% if the account has another host.\n%s\n",
+		quoteName(c.driver.DBName), s["schema"], account.expand(s["grants"])), nil
+}
+
+// requiredShape is what shape.sql must return. The statements would run on many other
+// tables too, but confuse names, truncate tokens or forget grants.
+var requiredShape = []string{
+	"name varbinary(1024) primary key", "state varbinary(16)", "owner varbinary(255)", "token bigint", "granted_at bigint",
+	"expires_at bigint", "wanted_at bigint", "request bigint", "client blob", "engine innodb",
+}
+
+func (b *backend) Check(ctx context.Context) (version int, err error) {
+	if _, err := b.status(ctx); err != nil {
+		return 0, err
+	}
+	version, err = b.version(ctx)
+	if version != sqlstore.Version && !errors.Is(err, sqlstore.ErrNoTable) {
+		return version, err
+	}
+	return version, cmp.Or(b.checkShape(ctx), err)
+}
+
+func (b *backend) version(ctx context.Context) (version int, err error) {
+	missing := errNoTable
+	err = b.query(ctx, plain("version", nil), func() { missing = nil }, &version)
+	return version, cmp.Or(err, missing)
+}
+
+func (b *backend) checkVersionUnchanged(ctx context.Context) error {
+	version, err := b.version(ctx)
+	if err == nil && version != sqlstore.Version {
+		return fmt.Errorf("%w: the schema has changed to version %d; upgrade Holdfast", driver.ErrRefused, version)
+	}
+	return err
+}
+
+func (b *backend) checkShape(ctx context.Context) error {
+	var shape []string
+	var part string
+	if err := b.query(ctx, plain("shape", nil), func() { shape = append(shape, strings.ToLower(part)) }, &part); err != nil {
+		return err
+	}
+	if len(shape) < 2 { // The table may appear between the reads of its columns and its engine.
+		return errNoTable
+	}
+	for _, want := range requiredShape {
+		if !slices.Contains(shape, want) {
+			return fmt.Errorf("%w: table %s has another shape: it lacks %q; %s", driver.ErrRefused, b.table, want, otherTable)
+		}
+	}
+	if strings.Count(strings.Join(shape, ","), " primary key") > 1 {
+		return fmt.Errorf("%w: table %s has another shape: its primary key is not the name alone; %s", driver.ErrRefused, b.table, otherTable)
+	}
+	return nil
+}
+
+func (b *backend) Create(ctx context.Context) error {
+	if err := b.Ping(ctx); err != nil { // A privileged user could create tables on a replica.
+		return err
+	}
+	for text := range strings.SplitSeq(strings.TrimSuffix(b.statements["schema"], ";"), ";") {
+		err := b.runText(ctx, text, func(r runner) error {
+			_, err := r.ExecContext(ctx)
+			return err
+		})
+		if err != nil {
+			return b.classify(err)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,1 @@
+SELECT name, state, token, expires_at - $now FROM $locks WHERE name IN ($names) $unlimited

@@ -1,0 +1,2 @@
+SHOW VARIABLES WHERE Variable_name IN ('version', 'innodb_flush_log_at_trx_commit', 'log_bin', 'sync_binlog',
+  'binlog_format', 'max_connections', 'wsrep_on', 'group_replication_single_primary_mode')

@@ -1,0 +1,146 @@
+package mysqlstore
+
+import (
+	"embed"
+	"encoding/hex"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
+)
+
+//go:embed sql/*.sql
+var sqlFiles embed.FS
+
+// macros maps the $names in a SQL file to their text.
+type macros map[string]string
+
+// read_only is a number in MySQL and a word since MariaDB 12.
+const isPrimary = "CONCAT(@@global.read_only) IN ('0', 'OFF')"
+
+var commonMacros = macros{
+	// The start of the statement, in Unix microseconds.
+	"now":     "TIMESTAMPDIFF(MICROSECOND, TIMESTAMP'1970-01-01 00:00:00', UTC_TIMESTAMP(6))",
+	"primary": isPrimary,
+	// A replica lets privileged users write, and without autocommit a grant could be rolled back.
+	"writable": "@@autocommit AND " + isPrimary,
+	"free":     "(state = 'free' OR expires_at <= VALUES(granted_at))",
+	"ours":     "(state = 'held' AND owner = VALUES(owner))",
+	// Somebody was refused during this hold, or in the second before it.
+	"contended": "wanted_at > granted_at - 1000000",
+	// Overrides the session's sql_select_limit.
+	"unlimited": "LIMIT 9223372036854775807",
+}
+
+// singleMacros turn a statement for a batch into one with parameters for a single lock.
+var singleMacros = macros{
+	"name": "UNHEX(?)", "names": "UNHEX(?)", "owner": "UNHEX(?)", "ttl": "?", "batch": "",
+	"holds": "name = UNHEX(?) AND owner = UNHEX(?)",
+}
+
+// expand replaces the macros that m defines and keeps the others.
+func (m macros) expand(text string) string {
+	return os.Expand(text, func(name string) string {
+		if s, ok := m[name]; ok {
+			return s
+		}
+		return "$" + name
+	})
+}
+
+// loadStatements returns the SQL files for a table by their base names, without comments.
+func loadStatements(table string) map[string]string {
+	tables := macros{"table": table, "locks": quoteName(table), "meta": quoteName(table + sqlstore.MetaSuffix)}
+	statements := make(map[string]string)
+	files, _ := sqlFiles.ReadDir("sql") // Embedded files are always readable.
+	for _, f := range files {
+		data, _ := sqlFiles.ReadFile("sql/" + f.Name())
+		lines := slices.DeleteFunc(strings.Split(string(data), "\n"), func(line string) bool {
+			return strings.HasPrefix(strings.TrimSpace(line), "--")
+		})
+		text := strings.TrimSpace(strings.Join(lines, "\n"))
+		statements[strings.TrimSuffix(f.Name(), ".sql")] = tables.expand(commonMacros.expand(text))
+	}
+	return statements
+}
+
+func quoteName(name string) string { return "`" + strings.ReplaceAll(name, "`", "``") + "`" }
+
+// hexText is an argument for UNHEX(?). All text is sent in hexadecimal, which no
+// character set or sql_mode can reinterpret.
+type hexText string
+
+func toHex(s string) hexText { return hexText(hex.EncodeToString([]byte(s))) }
+
+// interpolate replaces each ? by its argument, which is a hexText, a bool or an int64.
+func interpolate(text string, args []any) string {
+	var b strings.Builder
+	b.Grow(len(text) + 20*len(args))
+	for _, arg := range args {
+		var before string
+		before, text, _ = strings.Cut(text, "?")
+		b.WriteString(before)
+		switch arg := arg.(type) {
+		case hexText:
+			b.WriteString("'" + string(arg) + "'")
+		case bool:
+			b.WriteString(strconv.FormatBool(arg))
+		default:
+			b.WriteString(strconv.FormatInt(arg.(int64), 10))
+		}
+	}
+	b.WriteString(text)
+	return b.String()
+}
+
+func appendLiteral(b []byte, s string) []byte {
+	return append(hex.AppendEncode(append(b, "X'"...), []byte(s)), '\'')
+}
+
+// literals returns a comma-separated list of the text of each element.
+func literals[T any](elems []T, text func(T) string) string {
+	var b []byte
+	for _, e := range elems {
+		b = appendLiteral(append(b, ','), text(e))
+	}
+	return string(b[1:])
+}
+
+func nameList(names []string) macros {
+	return macros{"names": literals(names, func(s string) string { return s })}
+}
+
+// acquireMacros returns the macros of acquire.sql for a batch.
+func acquireMacros(ops []*sqlstore.Op) macros {
+	b := []byte(", (")
+	for i, op := range ops {
+		if i > 0 {
+			b = append(b, " UNION ALL "...)
+		}
+		b = appendLiteral(append(b, "SELECT "...), op.Name)
+		b = appendLiteral(append(b, " n,"...), op.Owner)
+		b = strconv.AppendInt(append(b, " o,"...), op.TTL.Microseconds(), 10)
+		b = append(b, " t"...)
+	}
+	return macros{"name": "n", "owner": "o", "ttl": "t", "batch": string(append(b, ") batch"...))}
+}
+
+// updateMacros returns the macros of renew.sql and release.sql for a batch.
+func updateMacros(ops []*sqlstore.Op) macros {
+	var cases []byte
+	for _, op := range ops {
+		if op.TTL != ops[0].TTL {
+			cases = appendLiteral(append(cases, " WHEN "...), op.Name)
+			cases = strconv.AppendInt(append(cases, " THEN "...), op.TTL.Microseconds(), 10)
+		}
+	}
+	ttl := strconv.FormatInt(ops[0].TTL.Microseconds(), 10)
+	if cases != nil {
+		ttl = "CASE name" + string(cases) + " ELSE " + ttl + " END"
+	}
+	names := literals(ops, func(op *sqlstore.Op) string { return op.Name })
+	pairs := literals(ops, func(op *sqlstore.Op) string { return op.Name + "\x00" + op.Owner })
+	return macros{"ttl": ttl, "holds": "name IN (" + names + ") AND CONCAT(name, X'00', owner) IN (" + pairs + ")"}
+}

@@ -1,0 +1,56 @@
+package mysqlstore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/holdfast-go/holdfast/driver"
+)
+
+type status struct {
+	primary, autocommit bool
+	now                 int64 // Unix microseconds
+}
+
+// status reads the state of one connection, and adapts the pool to it.
+func (b *backend) status(ctx context.Context) (s status, err error) {
+	err = b.query(ctx, plain("status", nil), nil, &s.primary, &s.autocommit, &s.now)
+	switch {
+	case errors.Is(err, driver.ErrUnknown):
+		return s, fmt.Errorf("%w: the server did not reply; check its state and the network", driver.ErrUnavailable)
+	case err != nil:
+		return s, err
+	}
+	if !s.autocommit {
+		b.noAutocommit.Store(true)
+	}
+	if !s.primary {
+		b.reconnect()
+	}
+	return s, nil
+}
+
+// checkWritable returns the reason, if there is one, why $writable was false.
+func (b *backend) checkWritable(ctx context.Context) error {
+	s, err := b.status(ctx)
+	switch {
+	case err != nil:
+		return err
+	case !s.primary:
+		return errReadOnly
+	case !s.autocommit:
+		return errConflict // The call is repeated, now with autocommit.
+	}
+	return nil
+}
+
+func (b *backend) Ping(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, b.timeout)
+	defer cancel()
+	s, err := b.status(ctx)
+	if err == nil && !s.primary {
+		return errReadOnly
+	}
+	return err
+}

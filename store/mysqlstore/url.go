@@ -1,0 +1,173 @@
+package mysqlstore
+
+import (
+	"cmp"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/go-sql-driver/mysql"
+
+	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/internal/storeurl"
+	"github.com/holdfast-go/holdfast/internal/urlfile"
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
+)
+
+// These variables keep credentials out of URLs. Each applies if the URL has no such value.
+const (
+	userEnv     = "HOLDFAST_MYSQL_USER"
+	passwordEnv = "HOLDFAST_MYSQL_PASSWORD"
+
+	urlForm = "mysql://USER:PASSWORD@HOST:PORT/DATABASE"
+)
+
+// A config is a parsed URL. The files that it names have not been read.
+type config struct {
+	driver       *mysql.Config
+	table        string
+	timeout      time.Duration
+	passwordFile storeurl.Param
+	tlsMode      tlsMode
+	tlsParams    urlfile.TLSParams
+}
+
+// A tlsMode is a value of MySQL's ssl-mode option.
+type tlsMode int
+
+const (
+	tlsDisabled tlsMode = iota
+	tlsPreferred
+	tlsRequired
+	tlsVerifyCA
+	tlsVerifyIdentity
+)
+
+// tlsModes has the spellings of go-sql-driver and of MySQL.
+var tlsModes = map[string]tlsMode{
+	"false": tlsDisabled, "0": tlsDisabled, "disabled": tlsDisabled,
+	"preferred":   tlsPreferred,
+	"skip-verify": tlsRequired, "required": tlsRequired,
+	"verify_ca": tlsVerifyCA,
+	"true":      tlsVerifyIdentity, "1": tlsVerifyIdentity, "verify_identity": tlsVerifyIdentity,
+}
+
+// synonyms maps the parameters of MySQL's own URLs to Holdfast's.
+var synonyms = map[string]string{"ssl-mode": "tls", "ssl-ca": "tls_ca", "ssl-cert": "tls_cert", "ssl-key": "tls_key"}
+
+// equivalents says what replaces a parameter of another client. The keys are in lower
+// case and have no underscores.
+var equivalents = map[string]string{
+	"ssl": "tls=true or tls=false", "usessl": "tls=true or tls=false", "sslaccept": "tls=true", "sslmode": "ssl-mode",
+	"sslca": "tls_ca", "sslcert": "tls_cert", "sslkey": "tls_key",
+	"unixsocket": "socket", "socketpath": "socket",
+	"connecttimeout": "timeout", "sockettimeout": "timeout", "readtimeout": "timeout", "writetimeout": "timeout",
+	"user": "the form " + urlForm, "password": "the form " + urlForm, "prefix": "table",
+}
+
+func parseURL(raw string) (*config, error) {
+	u, err := storeurl.ParseServer(raw)
+	if err != nil {
+		return nil, err
+	}
+	if u.Scheme != "mysql" {
+		return nil, lockerr.Invalid("the URL has another store's scheme; use the form %s", urlForm)
+	}
+	for i, p := range u.Params {
+		u.Params[i].Name = cmp.Or(synonyms[p.Name], p.Name)
+	}
+	if err := u.CheckRepeats(); err != nil {
+		return nil, err
+	}
+	d := mysql.NewConfig()
+	d.User = cmp.Or(u.User, urlfile.Unquote(storeurl.Clean(os.Getenv(userEnv))))
+	d.Passwd, d.DBName = u.Password, strings.Trim(u.Path, "/")
+	c := &config{driver: d, table: sqlstore.DefaultTable}
+	for _, p := range u.Params {
+		if err := c.set(p); err != nil {
+			return nil, err
+		}
+	}
+	if err := c.setAddress(u.Hosts); err != nil {
+		return nil, err
+	}
+	return c, c.validate()
+}
+
+func (c *config) set(p storeurl.Param) (err error) {
+	switch p.Name {
+	case "table":
+		c.table, err = p.Value, sqlstore.CheckTable(p.Value)
+	case "socket":
+		c.driver.Net, c.driver.Addr = "unix", p.Value
+	case "timeout":
+		if c.timeout, err = p.Duration(); err == nil && c.timeout <= 0 {
+			err = lockerr.Invalid("parameter timeout must be positive")
+		}
+	case "password_file":
+		c.passwordFile = p
+	case "tls":
+		var ok bool
+		if c.tlsMode, ok = tlsModes[strings.ToLower(p.Value)]; !ok {
+			err = lockerr.Invalid("the TLS mode is unknown; use true, false, preferred, required or verify_ca")
+		}
+	case "tls_ca":
+		c.tlsParams.CA = p
+	case "tls_cert":
+		c.tlsParams.Cert = p
+	case "tls_key":
+		c.tlsParams.Key = p
+	case "tls_server_name":
+		c.tlsParams.ServerName = p
+	case "tls_insecure":
+		c.tlsParams.Insecure = p
+	case "allowCleartextPasswords":
+		c.driver.AllowCleartextPasswords, err = p.Bool()
+	case "allowNativePasswords":
+		c.driver.AllowNativePasswords, err = p.Bool()
+	case "charset", "collation", "encoding", "characterEncoding", "useUnicode", "parseTime", "loc", "timezone", "serverTimezone",
+		"interpolateParams", "multiStatements", "clientFoundRows", "reconnect":
+		// These concern the application's own queries. Locks behave the same with any value.
+	default:
+		if use, ok := equivalents[strings.ToLower(strings.ReplaceAll(p.Name, "_", ""))]; ok {
+			return lockerr.Invalid("parameter %s belongs to another client; use %s", p.Name, use)
+		}
+		return p.Unknown("table", "socket", "timeout", "password_file", "tls", "tls_ca", "tls_cert", "tls_key", "tls_server_name", "tls_insecure")
+	}
+	if p.Value == "" {
+		return lockerr.Invalid("parameter %s is empty; is a variable unset?", p.Name)
+	}
+	return err
+}
+
+func (c *config) setAddress(hosts []storeurl.Host) error {
+	switch {
+	case len(hosts) > 1:
+		return lockerr.Invalid("the URL has several hosts; give the one address that leads to the primary")
+	case c.driver.Net == "unix":
+		if len(hosts) == 1 && hosts[0].Name != "localhost" {
+			return lockerr.Invalid("the URL has both a host and a socket; remove one")
+		}
+	case len(hosts) == 0:
+		return storeurl.ErrNoHost
+	default:
+		c.driver.Net, c.driver.Addr = "tcp", hosts[0].Addr("3306")
+	}
+	return nil
+}
+
+func (c *config) validate() error {
+	switch d, t := c.driver, c.tlsParams; {
+	case d.DBName == "" || strings.Contains(d.DBName, "/"):
+		return lockerr.Invalid("the URL does not name one database; use the form %s", urlForm)
+	case d.Passwd != "" && c.passwordFile.Value != "":
+		return lockerr.Invalid("the URL has both a password and password_file; remove the password")
+	case c.tlsMode == tlsDisabled && t != urlfile.TLSParams{},
+		c.tlsMode < tlsVerifyCA && t.CA.Value != "",
+		c.tlsMode < tlsVerifyIdentity && t.ServerName.Value+t.Insecure.Value != "":
+		return lockerr.Invalid("the URL has a TLS parameter that has no effect in its TLS mode; set tls=true")
+	case c.tlsMode == tlsVerifyCA && t.CA.Value == "":
+		return lockerr.Invalid("the TLS mode verify_ca would accept any public certificate; set tls_ca")
+	}
+	return nil
+}
