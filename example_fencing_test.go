@@ -2,59 +2,49 @@ package holdfast_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log"
-	"sync"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/fence"
 	"github.com/holdfast-go/holdfast/holdfasttest"
 )
 
-// table is an append-only resource that rejects tokens smaller than the largest it
-// has seen. If a write depends on a read, the read must record the token too; see
-// docs/library.md.
-type table struct {
-	mu     sync.Mutex // guards the following
-	newest int64
-	rows   []string
-}
-
-func (t *table) write(token int64, row string) error {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if token < t.newest {
-		return fmt.Errorf("stale token: %q rejected", row)
-	}
-	t.newest = token
-	t.rows = append(t.rows, row)
-	return nil
-}
-
 // A lock cannot stop a process that pauses between its last check and its write.
-// A resource that compares fencing tokens rejects the late write.
+// A resource that checks the token of each read and write rejects the late write.
 func ExampleLease_Token() {
+	ctx := context.Background()
 	lab := holdfasttest.New()
 	defer lab.Close()
-	lock := func(c *holdfasttest.Client) *holdfast.Lease {
-		lease, err := c.Mutex("table", nil).Lock(context.Background())
+
+	var guard fence.Memory // compares lease.Token() with the greatest token so far
+	balance := 100
+	lockAndRead := func() (lease *holdfast.Lease, read int) {
+		lease, err := lab.Client(nil).Mutex("account", nil).Lock(ctx)
 		if err != nil {
 			log.Fatal(err)
 		}
-		return lease
+		if err := guard.Run(ctx, lease, func() error { read = balance; return nil }); err != nil {
+			log.Fatal(err)
+		}
+		return lease, read
 	}
-	var t table
+	write := func(lease *holdfast.Lease, n int) error {
+		return guard.Run(ctx, lease, func() error { balance = n; return nil })
+	}
 
-	paused := lock(lab.Client(nil))
+	paused, a := lockAndRead()
 	defer paused.Unlock()
-	lab.Lose("table") // as if the store were restored from a backup
-	next := lock(lab.Client(nil))
+	lab.Lose("account") // as if the lock had expired
+	next, b := lockAndRead()
 	defer next.Unlock()
 
-	fmt.Println(t.write(next.Token(), "from the new holder"))
-	fmt.Println(t.write(paused.Token(), "from the paused holder"))
-	fmt.Println(t.rows)
+	fmt.Println("paused holder rejected:", errors.Is(write(paused, a+1), fence.ErrStale))
+	fmt.Println("new holder:", write(next, b+10))
+	fmt.Println("balance:", balance)
 	// Output:
-	// <nil>
-	// stale token: "from the paused holder" rejected
-	// [from the new holder]
+	// paused holder rejected: true
+	// new holder: <nil>
+	// balance: 110
 }

@@ -1,0 +1,69 @@
+package fence_test
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+	"log"
+	"net/http"
+	"net/http/httptest"
+
+	"github.com/holdfast-go/holdfast/fence"
+)
+
+func ExampleHandler() {
+	guard := new(fence.Memory)
+	accounts := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		fmt.Println("served", r.Method, r.URL.Path)
+	})
+	mux := http.NewServeMux()
+	lockName := func(r *http.Request) string { return "account:" + r.PathValue("id") }
+	mux.Handle("/accounts/{id}", fence.Handler(guard, lockName, accounts))
+	server := httptest.NewServer(mux)
+	defer server.Close()
+
+	// A real client passes its *holdfast.Lease.
+	former, current := fence.Token("account:7", 33), fence.Token("account:7", 34)
+	resp, err := fence.Client(nil, current).Get(server.URL + "/accounts/7")
+	if err != nil {
+		log.Fatal(err)
+	}
+	resp.Body.Close()
+	_, err = fence.Client(nil, former).PostForm(server.URL+"/accounts/7", nil)
+	fmt.Println("stale:", errors.Is(err, fence.ErrStale))
+	// Output:
+	// served GET /accounts/7
+	// stale: true
+}
+
+func ExampleLeaseHandler() {
+	var guard *fence.SQL // from fence.NewSQL
+
+	lockName := func(r *http.Request) string { return "account:" + r.PathValue("id") }
+	remove := func(w http.ResponseWriter, r *http.Request, lease fence.Lease) error {
+		err := guard.Do(r.Context(), lease, func(tx *sql.Tx) error {
+			_, err := tx.ExecContext(r.Context(), "DELETE FROM account WHERE id = ?", r.PathValue("id"))
+			return err
+		})
+		if err == nil {
+			w.WriteHeader(http.StatusNoContent) // only after the commit
+		}
+		return err
+	}
+	http.Handle("DELETE /accounts/{id}", fence.LeaseHandler(lockName, remove))
+}
+
+func ExampleWithEpoch() {
+	var guard fence.Memory
+	accepted := func(lease fence.Lease) bool {
+		return guard.Run(context.Background(), lease, func() error { return nil }) == nil
+	}
+	fromRedis, fromEtcd := fence.Token("job", 1798000000000000), fence.Token("job", 12)
+
+	fmt.Println(accepted(fromRedis), accepted(fromEtcd))
+	fmt.Println(accepted(fence.WithEpoch(fromEtcd, 1)), accepted(fromRedis))
+	// Output:
+	// true false
+	// true false
+}

@@ -1,0 +1,171 @@
+package fence_test
+
+import (
+	"context"
+	"crypto/rand"
+	"database/sql"
+	"errors"
+	"fmt"
+	"io"
+	"net/url"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/fence"
+	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil/mysqltest"
+	"github.com/holdfast-go/holdfast/internal/testutil/pgtest"
+)
+
+// Many create the table at once. Their rollbacks of a new row make InnoDB deadlock.
+func TestSQLFirstUse(t *testing.T) {
+	eachDatabase(t, func(t *testing.T, d database) {
+		for round := range testutil.Rounds(t, 4, 40) {
+			var wg sync.WaitGroup
+			for range workers {
+				wg.Go(func() {
+					g, err := fence.NewSQL(t.Context(), d.DB, d.dialect, &fence.SQLOptions{Table: fmt.Sprint("t", round)})
+					if err == nil {
+						err = g.Do(t.Context(), token(1), func(*sql.Tx) error { return io.EOF })
+					}
+					equal(t, "the error", err, io.EOF)
+				})
+			}
+			wg.Wait()
+		}
+	})
+}
+
+func TestSQLWithoutDDLRights(t *testing.T) {
+	user := "u" + strings.ToLower(rand.Text())
+	test := func(t *testing.T, admin, app database, table string) {
+		o := &fence.SQLOptions{Table: table}
+		for _, step := range []string{must(fence.Schema(app.dialect, table)), "GRANT SELECT, INSERT, UPDATE ON " + table + " TO " + user} {
+			_, err := fence.NewSQL(t.Context(), app.DB, app.dialect, o)
+			wantText(t, err, "SELECT, INSERT and UPDATE")
+			must(admin.Exec(step))
+		}
+		want(t, pass(app.guard(t, o), token(2)), nil)
+		want(t, pass(app.guard(t, o), token(1)), fence.ErrStale)
+	}
+	login := func(adminURL string) string {
+		u := must(url.Parse(adminURL))
+		u.User = url.User(user)
+		return u.String()
+	}
+	t.Run("postgres", func(t *testing.T) {
+		s := pgtest.Shared(t)
+		s.Exec(t, fmt.Sprintf("CREATE USER %s; CREATE SCHEMA %[1]s; GRANT USAGE ON SCHEMA %[1]s TO %[1]s", user))
+		test(t, openPostgres(t, s.AdminURL()), openPostgres(t, login(s.AdminURL())), user+".tokens")
+	})
+	t.Run("mysql", func(t *testing.T) {
+		s := mysqltest.Shared(t)
+		s.Exec(t, "CREATE USER "+user)
+		s.Exec(t, "CREATE DATABASE "+user)
+		test(t, openMySQL(t, s.AdminURL()), openMySQL(t, login(s.AdminURL())), user+".tokens")
+	})
+}
+
+func TestSQLTable(t *testing.T) {
+	eachDatabase(t, func(t *testing.T, d database) {
+		g := d.guard(t, nil)
+		want(t, pass(g, token(5)), nil)
+		equal(t, "the stored token", d.number(t, "SELECT token FROM holdfast_fence WHERE name = 'a' AND read_token = 0"), 5)
+		must(d.Exec("UPDATE holdfast_fence SET read_token = 7"))
+		want(t, pass(g, token(6)), fence.ErrStale)
+		want(t, pass(g, token(8)), nil)
+
+		want(t, pass(d.guard(t, &fence.SQLOptions{Table: "order"}), token(1)), nil)
+		must(d.Exec("CREATE TABLE other (name TEXT)"))
+		_, err := fence.NewSQL(t.Context(), d.DB, d.dialect, &fence.SQLOptions{Table: "other"})
+		wantText(t, err, "needs the columns")
+		for _, name := range []string{"a b", `a"`, "A", "a.b.c", strings.Repeat("a", 64)} {
+			_, err = fence.NewSQL(t.Context(), d.DB, d.dialect, &fence.SQLOptions{Table: name})
+			want(t, err, holdfast.ErrInvalid)
+		}
+		_, err = fence.NewSQL(t.Context(), d.DB, "oracle", nil)
+		want(t, err, holdfast.ErrInvalid)
+	})
+}
+
+func TestSQLRollsBack(t *testing.T) {
+	eachDatabase(t, func(t *testing.T, d database) {
+		g := d.guard(t, nil)
+		want(t, pass(g, token(2)), nil)
+		tx := must(d.Begin())
+		want(t, g.Check(t.Context(), tx, token(1)), fence.ErrStale)
+		want(t, tx.Commit(), sql.ErrTxDone)
+
+		want(t, g.Do(t.Context(), token(3), func(*sql.Tx) error { return io.EOF }), io.EOF)
+		equal(t, "the panic", recovered(func() {
+			g.Do(t.Context(), token(3), func(*sql.Tx) error { panic("fn") })
+		}), "fn")
+		equal(t, "connections in use", d.Stats().InUse, 0)
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+		want(t, g.Do(ctx, token(3), func(*sql.Tx) error {
+			cancel()
+			testutil.Eventually(t, "the transaction has ended", func() bool { return d.Stats().InUse == 0 })
+			return nil
+		}), context.Canceled)
+		want(t, pass(g, token(2)), nil)
+	})
+}
+
+func TestRunKeepsTokenAfterFailure(t *testing.T) {
+	test := func(t *testing.T, g fence.Guard) {
+		want(t, g.Run(t.Context(), token(2), func() error { return io.EOF }), io.EOF)
+		want(t, pass(g, token(1)), fence.ErrStale)
+		equal(t, "the panic", recovered(func() { g.Run(t.Context(), token(3), func() error { panic("fn") }) }), "fn")
+		want(t, pass(g, token(2)), fence.ErrStale)
+	}
+	test(t, new(fence.Memory))
+	eachDatabase(t, func(t *testing.T, d database) { test(t, d.guard(t, nil)) })
+}
+
+// A handler keeps running after its client has gone, and must keep newer ones waiting.
+func TestSQLRunOutlastsContext(t *testing.T) {
+	d := openPostgres(t, pgtest.Shared(t).URL(t))
+	first, second := d.guard(t, nil), d.guard(t, nil)
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	waitCtx, stopWaiting := context.WithCancel(t.Context())
+	defer stopWaiting()
+	want(t, first.Run(ctx, token(1), func() error {
+		cancel()
+		done := make(chan error, 1)
+		go func() { done <- second.Run(waitCtx, token(2), func() error { return errors.New("overlap") }) }()
+		testutil.Eventually(t, "the newer call waits", func() bool {
+			return len(done) > 0 || d.number(t, "SELECT count(*) FROM pg_stat_activity WHERE usename = user AND wait_event_type = 'Lock'") > 0
+		})
+		stopWaiting()
+		want(t, testutil.Receive(t, "the newer call's result", done), context.Canceled)
+		return nil
+	}), nil)
+}
+
+// The server's timeout frees the row of a holder that pauses inside a transaction.
+func TestSQLPausedInTransaction(t *testing.T) {
+	d := openPostgres(t, pgtest.Shared(t).URL(t))
+	g := d.guard(t, nil)
+	wantText(t, g.Do(t.Context(), token(1), func(tx *sql.Tx) error {
+		must(tx.Exec("SET LOCAL idle_in_transaction_session_timeout = 1"))
+		want(t, pass(g, token(2)), nil)
+		return nil
+	}), "commit")
+}
+
+func recovered(f func()) (value any) {
+	defer func() { value = recover() }()
+	f()
+	return nil
+}
+
+func wantText(t *testing.T, err error, text string) {
+	t.Helper()
+	if err == nil || !strings.Contains(err.Error(), text) {
+		t.Fatalf("got error %v, want one with %q", err, text)
+	}
+}
