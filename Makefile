@@ -1,7 +1,7 @@
 # Holdfast. `make` alone lists the targets.
 
 .DEFAULT_GOAL := help
-.PHONY: help build test soak lint fuzz cover bench bench-peers release clean
+.PHONY: help build test soak chaos lint fuzz cover bench bench-peers bench-stores servers release clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | awk -F ':.*## ' '{printf "  %-14s %s\n", $$1, $$2}'
@@ -9,11 +9,14 @@ help: ## list the targets
 build: ## build the command into build/holdfast
 	CGO_ENABLED=0 go build -trimpath -o build/holdfast ./cmd/holdfast
 
-test: ## run the gate: the deterministic tests, real Redis included
+test: ## run the gate: the deterministic tests, real servers included
 	@scripts/test.sh
 
 soak: ## run the slow and real-time tests; AREA=redis runs one area
 	@scripts/soak.sh $(AREA)
+
+chaos: servers ## run faults on all stores and print a table; STORE= and FAULT= select a part
+	cd test/chaos && go test -tags soak -count 1 -timeout 30m -run '^TestChaos$$'
 
 lint: ## run gofumpt, vet, staticcheck, shellcheck and apidiff
 	@scripts/lint.sh
@@ -29,6 +32,13 @@ bench: ## run the benchmarks
 
 bench-peers: ## compare with other Redis lock libraries and print Markdown tables
 	cd bench && go run . -markdown
+
+bench-stores: servers ## compare the stores and print Markdown tables
+	cd bench && go run . -stores -markdown
+
+# A failure is ignored, because a run may need only some of the servers.
+servers:
+	-@bash -c 'source scripts/common.sh && scripts/install.sh "$${STORE_SERVERS[@]}"' >&2
 
 release: ## build the command for all systems into build/
 	@scripts/release.sh

@@ -9,12 +9,18 @@ GOFUMPT=mvdan.cc/gofumpt@v0.12.0
 STATICCHECK=honnef.co/go/tools/cmd/staticcheck@v0.8.2
 GOTESTSUM=gotest.tools/gotestsum@v1.13.0
 
+# The servers of all stores, as scripts/install.sh names them.
+STORE_SERVERS=(redis-server postgres mariadbd zookeeper etcd)
+
 # installed TOOL reports whether a tool is usable.
 installed() {
   case $1 in
     gcc) echo '#include <stdlib.h>' | gcc -E -x c - ;; # cgo needs the headers too
     python3) python3 -c 'import ensurepip' ;;          # needed to create a venv
-    *) command -v "$1" ;;
+    postgres) command -v postgres || compgen -G '/usr/lib/postgresql/*/bin/postgres' ;;
+    mariadbd) PATH=$PATH:/usr/sbin command -v mariadbd || installed mysqld ;;
+    zookeeper) command -v java && [[ -n ${HOLDFAST_ZOOKEEPER_CLASSPATH:-} || -f /usr/share/java/zookeeper.jar ]] ;;
+    *) PATH=$PATH:/usr/sbin command -v "$1" ;;
   esac >/dev/null 2>&1
 }
 

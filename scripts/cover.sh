@@ -5,10 +5,10 @@ set -euo pipefail
 source "$(dirname "$0")/common.sh"
 source scripts/gotest.sh
 
-try_install gcc redis-server
+try_install gcc "${STORE_SERVERS[@]}"
 
 mkdir -p build
-product=$(go list . ./cmd/... ./driver/... ./holdfasttest ./internal/... ./store/... | grep -v '/test' | paste -sd, -)
+product=$(go list . ./cmd/... ./driver/... ./fence/... ./holdfasttest ./internal/... ./store/... | grep -v '/test' | paste -sd, -)
 gotest -coverpkg "$product" -coverprofile build/cover.out ./... | sed 's/ (coverage: .*//'
 go tool cover -html build/cover.out -o build/cover.html
 

@@ -5,7 +5,9 @@ installed go || die "go not found: install Go $(awk '$1 == "go" { print $2 }' go
 
 # One folder holds whatever the tests leave behind.
 TMPDIR=$(mktemp -d "${TMPDIR:-/tmp}/holdfast.XXXXXX")
-trap 'chmod -R u+w "$TMPDIR"; rm -rf "$TMPDIR"' EXIT
+# The shared servers of the last test may still be exiting and removing their files.
+remove_tmp() { chmod -R u+w "$TMPDIR" 2>/dev/null || true; rm -rf "$TMPDIR"; }
+trap 'remove_tmp 2>/dev/null || { sleep 2; remove_tmp; }' EXIT
 chmod 755 "$TMPDIR" # for tests that run as another user
 export TMPDIR
 unset HOLDFAST_STORE HOLDFAST_NAME HOLDFAST_TOKEN HOLDFAST_HELD

@@ -9,12 +9,16 @@ source "$(dirname "$0")/common.sh"
 # packages_of TOOL prints the Debian packages that provide a tool.
 packages_of() {
   case $1 in
+    etcd) echo etcd-server ;;
+    etcdctl) echo etcd-client ;;
     gcc) echo gcc libc6-dev ;;
     ip) echo iproute2 ;;
     javac) echo default-jdk-headless ;;
+    mariadbd) echo mariadb-server-core mariadb-client-core ;; # these have no service
     mvn) echo maven ;;
     node) echo nodejs ;;
     pip3) echo python3-pip ;;
+    postgres) echo postgresql ;;
     python3) echo python3 python3-venv ;;
     unshare) echo util-linux ;;
     *) echo "$1" ;;
@@ -32,12 +36,31 @@ done
 give_up() { die "cannot install ${packages[*]} (Debian package names): $1"; }
 
 installed apt-get || give_up "apt-get not found"
-apt=(env DEBIAN_FRONTEND=noninteractive apt-get -qq -y -o Acquire::Retries=3)
+as_root=(env DEBIAN_FRONTEND=noninteractive)
 if [ "$(id -u)" != 0 ]; then
   installed sudo || give_up "not root, and sudo not found"
-  if [ -t 0 ]; then apt=(sudo "${apt[@]}"); else apt=(sudo -n "${apt[@]}"); fi
+  if [ -t 0 ]; then as_root=(sudo "${as_root[@]}"); else as_root=(sudo -n "${as_root[@]}"); fi
 fi
+apt=("${as_root[@]}" apt-get -qq -y -o Acquire::Retries=3)
+
+# services prints the servers' systemd units that exist.
+services() {
+  systemctl list-unit-files --no-legend {etcd,haproxy,pgbouncer,postgresql,redis-server}.service 2>/dev/null |
+    cut -d ' ' -f 1 || true
+}
+
+# Debian starts the servers that it installs, but the tests start their own. Services
+# that existed before are left alone.
+disable_new_services() {
+  local unit
+  for unit in $(services | grep -vxF "$old_services"); do
+    "${as_root[@]}" systemctl -q disable "$unit" || echo "cannot disable $unit" >&2
+    if systemctl -q is-active "$unit" 2>/dev/null; then "${as_root[@]}" systemctl stop "$unit"; fi
+  done
+}
+old_services=$(services)
+trap disable_new_services EXIT
 
 echo "installing ${packages[*]}"
 "${apt[@]}" update || give_up "apt-get update failed"
-"${apt[@]}" --no-install-recommends install "${packages[@]}" >/dev/null || give_up "apt-get install failed"
+"${apt[@]}" --no-install-recommends --no-remove install "${packages[@]}" >/dev/null || give_up "apt-get install failed"

@@ -6,7 +6,7 @@
 set -euo pipefail
 source "$(dirname "$0")/common.sh"
 
-areas=(core sqlite redis servers quorum cli cases compat interop bench mutants model platforms)
+areas=(core sqlite redis servers quorum postgres mysql zookeeper etcd fence chaos cli cases compat interop bench mutants model platforms)
 [ $# -gt 0 ] || set -- "${areas[@]}"
 for area in "$@"; do
   [[ " ${areas[*]} " == *" $area "* ]] || die "unknown area \"$area\": expected one of ${areas[*]}"
@@ -15,8 +15,13 @@ done
 source scripts/gotest.sh
 flags=(-tags soak -p 1 -timeout 30m)
 
-# Redis 6.2.6 is the last version whose scripts ignore min-replicas-to-write.
-servers=${SERVERS:-redis-6.0 redis-6.2.6 redis-8.8.0 valkey-9.1.0}
+# The versions that are tested in addition to Debian's. Redis 6.2.6 is the last one
+# whose scripts ignore min-replicas-to-write.
+servers=${SERVERS-redis-6.0 redis-6.2.6 redis-8.8.0 valkey-9.1.0 postgres-18.6 mysql-8.0 mysql-9.6.0 etcd-3.7.4}
+for server in $servers; do
+  [[ $server =~ ^(redis|valkey|postgres|mysql|etcd)- ]] ||
+    die "unknown server \"$server\" in SERVERS: expected redis-, valkey-, postgres-, mysql- or etcd- and a version"
+done
 envoy='envoy-1.40.0'
 proxy_tests='^Test(Real|Imitated)Proxy'
 
@@ -31,29 +36,54 @@ run_area() {
   case $1 in
     core) try_install gcc && gotest_race "${flags[@]}" . ./internal/{engine,clock,lockerr,storeurl} ./driver/... ./holdfasttest/... ./store/memstore/... ;;
     sqlite) try_install gcc unshare && gotest_race "${flags[@]}" ./store/sqlitestore/... ;;
-    redis) try_install_servers && gotest_race "${flags[@]}" -skip "$proxy_tests|^TestVersionConformance" ./internal/testutil/... ./store/redisstore/... ;;
+    redis) try_install_servers && gotest_race "${flags[@]}" -skip "$proxy_tests|^TestVersionConformance" ./internal/testutil/{server,redis}test ./store/redisstore/... ;;
     servers) test_servers ;;
     quorum)
       # The simulation has its full size only without the race detector.
       try_install_servers && gotest_race "${flags[@]}" ./store/quorum/... &&
         gotest "${flags[@]}" -run '^TestSimulation' ./store/quorum/...
       ;;
-    cli) try_install_servers && gotest "${flags[@]}" ./cmd/... ./internal/cli/... ./test/pause/... ;;
+    postgres)
+      try_install gcc postgres pgbouncer &&
+        test_store postgres HOLDFAST_POSTGRES_SERVER ./internal/testutil/pgtest ./store/{internal/sqlstore,postgresstore}/...
+      ;;
+    mysql) try_install gcc mariadbd && test_store mysql HOLDFAST_MYSQL_SERVER ./internal/testutil/mysqltest ./store/mysqlstore/... ;;
+    zookeeper) try_install gcc zookeeper && gotest_race "${flags[@]}" ./internal/testutil/zktest ./store/zkstore/... ;;
+    etcd) try_install gcc etcd etcdctl && test_store etcd HOLDFAST_ETCD_SERVER ./internal/testutil/etcdtest ./store/etcdstore/... ;;
+    fence) try_install gcc "${STORE_SERVERS[@]}" && gotest_race "${flags[@]}" ./fence/... && gotest "${flags[@]}" ./examples/... ;;
+    chaos) try_install "${STORE_SERVERS[@]}" && gotest "${flags[@]}" ./test/chaos/... ;;
+    cli) try_install_servers && try_install "${STORE_SERVERS[@]}" && gotest "${flags[@]}" ./cmd/... ./internal/cli/... ./test/pause/... ;;
     cases) try_install_servers && gotest "${flags[@]}" ./test/cases/... ;;
     compat) try_install git redis-server && gotest "${flags[@]}" ./test/compat/... ;;
-    interop) try_install redis-server python3 node npm javac mvn && (cd interop && gotest "${flags[@]}" -parallel 8 ./...) ;;
-    bench) try_install redis-server && (cd bench && gotest "${flags[@]}" ./...) ;;
+    interop) try_install redis-server zookeeper etcd etcdctl python3 node npm javac mvn && (cd interop && gotest "${flags[@]}" -parallel 8 ./...) ;;
+    bench) try_install "${STORE_SERVERS[@]}" && (cd bench && gotest "${flags[@]}" ./...) ;;
     mutants) RAPID_SEED=1 RAPID_NOFAILFILE=1 go run ./test/mutation ;;
     model) scripts/model.sh ;;
     platforms) vet_platforms ;;
   esac
 }
 
-# test_servers tests each of the servers, and then the proxies.
+# test_store PRODUCT VARIABLE PACKAGE... tests the packages on the installed server, and
+# then with the variable set to each other version of the product.
+test_store() {
+  local product=$1 variable=$2 server program status=0
+  shift 2
+  gotest_race "${flags[@]}" "$@" || status=1
+  for server in $servers; do
+    [[ $server == "$product"-* ]] || continue
+    echo "-- $server"
+    program=$(scripts/install-server.sh "$server") &&
+      (export "$variable=$program" && gotest "${flags[@]}" "$@") || status=1
+  done
+  return $status
+}
+
+# test_servers tests each version of Redis and Valkey, and then the proxies.
 test_servers() {
   local server program status=0
   try_install redis-server haproxy pip3 || return
   for server in $servers; do
+    [[ $server =~ ^(redis|valkey)- ]] || continue
     echo "-- $server"
     program=$(scripts/install-server.sh "$server") &&
       HOLDFAST_REDIS_SERVER=$program gotest "${flags[@]}" -p 2 -run '^(TestVersion|TestConformanceOnRedis$)' \

@@ -4,7 +4,7 @@ set -euo pipefail
 source "$(dirname "$0")/common.sh"
 source scripts/gotest.sh
 
-try_install gcc redis-server
+try_install gcc "${STORE_SERVERS[@]}"
 
 # The gate repeats the same property checks each time. The soak draws new ones.
 export RAPID_SEED=${RAPID_SEED:-1}
@@ -13,7 +13,7 @@ export GORACE=${GORACE:-atexit_sleep_ms=0}
 
 # The other packages drive whole processes or check files, where the race detector
 # has little to find.
-race=(. ./driver/... ./holdfasttest/... ./internal/... ./store/...)
+race=(. ./driver/... ./fence/... ./holdfasttest/... ./internal/... ./store/...)
 plain=$(go list ./... | grep -vxF "$(go list "${race[@]}")")
 
 status=0
