@@ -113,6 +113,7 @@ const ProcessGoroutine = "github.com/holdfast-go/holdfast/internal/testutil/serv
 // when the creating thread exits.
 func supervise(cmd *exec.Cmd, started chan<- error, exited chan<- struct{}) {
 	runtime.LockOSThread()
+	defer runtime.UnlockOSThread() // ending the thread would kill other children that it started
 	err := cmd.Start()
 	started <- err
 	if err == nil {
