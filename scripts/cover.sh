@@ -5,7 +5,7 @@ set -euo pipefail
 source "$(dirname "$0")/common.sh"
 source scripts/gotest.sh
 
-try_install gcc "${STORE_SERVERS[@]}"
+try_install "${GATE_TOOLS[@]}"
 
 mkdir -p build
 product=$(go list . ./cmd/... ./driver/... ./fence/... ./holdfasttest ./internal/... ./store/... | grep -v '/test' | paste -sd, -)

@@ -19,6 +19,7 @@ packages_of() {
     node) echo nodejs ;;
     pip3) echo python3-pip ;;
     postgres) echo postgresql ;;
+    psql) echo postgresql-client ;;
     python3) echo python3 python3-venv ;;
     unshare) echo util-linux ;;
     *) echo "$1" ;;

@@ -44,13 +44,16 @@ run_area() {
         gotest "${flags[@]}" -run '^TestSimulation' ./store/quorum/...
       ;;
     postgres)
-      try_install gcc postgres pgbouncer &&
-        test_store postgres HOLDFAST_POSTGRES_SERVER ./internal/testutil/pgtest ./store/{internal/sqlstore,postgresstore}/...
+      try_install "${GATE_TOOLS[@]}" pgbouncer &&
+        test_store postgres HOLDFAST_POSTGRES_SERVER ./internal/testutil/pgtest ./store/{internal/sqlstore,postgresstore}/... ./fence/...
       ;;
-    mysql) try_install gcc mariadbd && test_store mysql HOLDFAST_MYSQL_SERVER ./internal/testutil/mysqltest ./store/mysqlstore/... ;;
+    mysql)
+      try_install "${GATE_TOOLS[@]}" pgbouncer &&
+        test_store mysql HOLDFAST_MYSQL_SERVER ./internal/testutil/mysqltest ./store/mysqlstore/... ./fence/...
+      ;;
     zookeeper) try_install gcc zookeeper && gotest_race "${flags[@]}" ./internal/testutil/zktest ./store/zkstore/... ;;
     etcd) try_install gcc etcd etcdctl && test_store etcd HOLDFAST_ETCD_SERVER ./internal/testutil/etcdtest ./store/etcdstore/... ;;
-    fence) try_install gcc "${STORE_SERVERS[@]}" && gotest_race "${flags[@]}" ./fence/... && gotest "${flags[@]}" ./examples/... ;;
+    fence) try_install "${GATE_TOOLS[@]}" pgbouncer && gotest_race "${flags[@]}" ./fence/... && gotest "${flags[@]}" ./examples/... ;;
     chaos) try_install "${STORE_SERVERS[@]}" && gotest "${flags[@]}" ./test/chaos/... ;;
     cli) try_install_servers && try_install "${STORE_SERVERS[@]}" && gotest "${flags[@]}" ./cmd/... ./internal/cli/... ./test/pause/... ;;
     cases) try_install_servers && gotest "${flags[@]}" ./test/cases/... ;;

@@ -4,7 +4,7 @@ set -euo pipefail
 source "$(dirname "$0")/common.sh"
 source scripts/gotest.sh
 
-try_install gcc "${STORE_SERVERS[@]}"
+try_install "${GATE_TOOLS[@]}"
 
 # The gate repeats the same property checks each time. The soak draws new ones.
 export RAPID_SEED=${RAPID_SEED:-1}
