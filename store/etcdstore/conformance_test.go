@@ -1,0 +1,24 @@
+package etcdstore
+
+import (
+	"testing"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/driver/drivertest"
+	"github.com/holdfast-go/holdfast/internal/testutil/etcdtest"
+)
+
+func TestConformance(t *testing.T) {
+	t.Parallel()
+	runConformance(t, etcdtest.Shared(t).URL)
+}
+
+func runConformance(t *testing.T, newURL func(testing.TB) string) {
+	drivertest.Run(t, drivertest.Harness{
+		Parallel: true, LazyExpiry: true,
+		Place: func(tb testing.TB) func() driver.Store {
+			url := newURL(tb)
+			return func() driver.Store { return openStore(tb, url) }
+		},
+	})
+}

@@ -1,0 +1,165 @@
+// Package rpc sends requests to an etcd cluster and returns the errors of package driver.
+//
+// It uses etcd's gRPC API directly. The methods of clientv3 wait out their context while
+// the servers are down, do not tell whether a request was sent, and log in again for
+// each keep-alive.
+package rpc
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/peer"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/backoff"
+)
+
+const (
+	// Timeout limits a request that has no limit of its own.
+	Timeout = 3 * time.Second
+
+	// An election usually ends within electionPolls pauses.
+	electionPolls = 40
+	electionPause = 50 * time.Millisecond
+)
+
+// A Client is safe for concurrent use. Only taskMu is locked while another mutex is held.
+type Client struct {
+	config   Config
+	borrowed *clientv3.Client // nil if the Client owns its connections
+
+	// Each connection prefers another member, and connects on first use.
+	conns []*grpc.ClientConn
+	turn  atomic.Uint32 // selects the connection in use
+
+	ctx     context.Context // ends with Close; makes a member without a leader refuse requests
+	cancel  context.CancelFunc
+	session atomic.Pointer[context.Context] // ctx with the latest auth token
+	login   chan struct{}                   // held during a login
+
+	taskMu sync.Mutex // orders tasks.Go before Close
+	tasks  sync.WaitGroup
+
+	writes     batcher
+	keepAlives chan *keepAliveStream // idle
+	watches    watcher
+}
+
+func newClient() *Client {
+	c := &Client{login: make(chan struct{}, 1), keepAlives: make(chan *keepAliveStream, maxChunks)}
+	c.ctx, c.cancel = context.WithCancel(clientv3.WithRequireLeader(context.Background()))
+	c.session.Store(&c.ctx)
+	return c
+}
+
+// Borrow returns a Client that uses the connection of cli, which logs in by itself and
+// sends each request to the next member.
+func Borrow(cli *clientv3.Client) *Client {
+	c := newClient()
+	c.borrowed, c.conns, c.config.Addrs = cli, []*grpc.ClientConn{cli.ActiveConnection()}, cli.Endpoints()
+	return c
+}
+
+// Close ends all requests and goroutines.
+func (c *Client) Close() {
+	c.taskMu.Lock()
+	c.cancel()
+	c.taskMu.Unlock()
+	c.tasks.Wait()
+	if c.borrowed == nil {
+		for _, conn := range c.conns {
+			_ = conn.Close()
+		}
+	}
+}
+
+// Err returns driver.ErrClosed if c or the client that it borrows is closed.
+func (c *Client) Err() error {
+	if c.ctx.Err() != nil || c.borrowed != nil && c.borrowed.Ctx().Err() != nil {
+		return driver.ErrClosed
+	}
+	return nil
+}
+
+// start runs f in a goroutine unless c is closed.
+func (c *Client) start(f func()) bool {
+	c.taskMu.Lock()
+	defer c.taskMu.Unlock()
+	if c.ctx.Err() != nil {
+		return false
+	}
+	c.tasks.Go(f)
+	return true
+}
+
+func (c *Client) conn(turn uint32) *grpc.ClientConn { return c.conns[turn%uint32(len(c.conns))] }
+
+// An attempt sends a request once. One that is not repeatable must pass on the option.
+type attempt func(context.Context, *grpc.ClientConn, grpc.CallOption) error
+
+// call sends a request, and leaves a member that fails. Unless the request is repeatable,
+// it is sent again only if it certainly did not run.
+func (c *Client) call(ctx context.Context, repeatable bool, send attempt) error {
+	// Without a token, etcd would take the user from a client certificate.
+	if c.session.Load() == &c.ctx {
+		if err := c.logIn(ctx, &c.ctx); err != nil {
+			return err
+		}
+	}
+	var err error
+	spare, logins, polls := len(c.config.Addrs)-1, 0, 0
+	for ctx.Err() == nil {
+		turn, session := c.turn.Load(), c.session.Load()
+		var limit time.Duration
+		if deadline, ok := ctx.Deadline(); ok && repeatable && spare > 0 {
+			limit = time.Until(deadline) / 3 // leaves time to ask another member
+		}
+		var sent bool
+		if sent, err = sendOnce(ctx, *session, limit, c.conn(turn), send); err == nil {
+			return nil
+		}
+		if isMemberFailure(err) && ctx.Err() != context.Canceled {
+			c.turn.CompareAndSwap(turn, turn+1)
+		}
+		switch {
+		case needsLogin(err) && logins < 2:
+			logins++
+			if err := c.logIn(ctx, session); err != nil {
+				return err
+			}
+		case errors.Is(err, rpctypes.ErrNoLeader) && polls < electionPolls:
+			if polls++; polls > spare {
+				backoff.Sleep(ctx, electionPause)
+			}
+		case isMemberFailure(err) && (repeatable || !sent) && spare > 0:
+			spare--
+		default:
+			return c.classify(err, sent && !repeatable)
+		}
+	}
+	return c.classify(cmp.Or(err, ctx.Err()), false)
+}
+
+// sendOnce runs send until ctx or session is done or limit, if positive, has passed.
+func sendOnce(ctx, session context.Context, limit time.Duration, conn *grpc.ClientConn, send attempt) (sent bool, err error) {
+	session, cancel := context.WithCancel(session)
+	defer cancel()
+	defer context.AfterFunc(ctx, cancel)()
+	if limit > 0 {
+		defer time.AfterFunc(limit, cancel).Stop()
+	}
+	var to peer.Peer // gRPC sets it if the request got a stream
+	err = send(session, conn, grpc.Peer(&to))
+	if err != nil && session.Err() != nil {
+		err = errNoReply
+	}
+	return to.Addr != nil, rpctypes.Error(err)
+}

@@ -1,0 +1,87 @@
+package rpc
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/holdfast-go/holdfast/driver"
+)
+
+var (
+	errNoReply = status.Error(codes.Unavailable, "etcd did not reply")
+	errOldTerm = status.Error(codes.Unavailable, "the member follows a leader that has been replaced")
+)
+
+func code(err error) codes.Code {
+	if e, ok := errors.AsType[rpctypes.EtcdError](err); ok {
+		return e.Code()
+	}
+	return status.Code(err)
+}
+
+// isMemberFailure reports whether another member might serve the request.
+func isMemberFailure(err error) bool {
+	switch code(err) {
+	case codes.Unavailable, codes.DeadlineExceeded, codes.Canceled, codes.Unknown, codes.Internal:
+		return !needsLogin(err)
+	}
+	return strings.Contains(err.Error(), "not supported for learner")
+}
+
+func needsLogin(err error) bool {
+	return errors.Is(err, rpctypes.ErrUserEmpty) || errors.Is(err, rpctypes.ErrInvalidAuthToken) ||
+		errors.Is(err, rpctypes.ErrAuthOldRevision) || strings.Contains(err.Error(), "revision in header is old")
+}
+
+// classify converts an error to one of package driver. If mayHaveRun is set, the request
+// was a write that left the client.
+func (c *Client) classify(err error, mayHaveRun bool) error {
+	switch {
+	case c.Err() != nil:
+		return driver.ErrClosed
+	case errors.Is(err, rpctypes.ErrNoSpace):
+		return fmt.Errorf("%w %w: %w; compact and defragment etcd, then run etcdctl alarm disarm", driver.ErrRefused, driver.ErrFull, err)
+	case errors.Is(err, rpctypes.ErrNoLeader):
+		return fmt.Errorf("%w: %w; check that a majority of the members is running and connected", driver.ErrUnavailable, err)
+	case errors.Is(err, rpctypes.ErrAuthFailed):
+		return fmt.Errorf("%w: %w; check the user and the password", driver.ErrRefused, err)
+	case errors.Is(err, rpctypes.ErrUserEmpty):
+		return fmt.Errorf("%w: etcd requires authentication; set a user and a password", driver.ErrRefused)
+	case errors.Is(err, rpctypes.ErrPermissionDenied):
+		return fmt.Errorf("%w: %w; use a path or prefix on which the user has the readwrite permission", driver.ErrRefused, err)
+	case needsLogin(err), errors.Is(err, rpctypes.ErrLeaseNotFound), strings.HasSuffix(err.Error(), "too many requests"):
+		return fmt.Errorf("%w %w: %w", driver.ErrRefused, driver.ErrTemporary, err)
+	case !isMemberFailure(err):
+		return fmt.Errorf("%w: %w", driver.ErrRefused, err)
+	case mayHaveRun:
+		return fmt.Errorf("%w: %s", driver.ErrUnknown, c.explain(err))
+	}
+	return fmt.Errorf("%w: %s", driver.ErrUnavailable, c.explain(err))
+}
+
+// explain returns the cause of a network error, which gRPC reports only as text.
+func (c *Client) explain(err error) string {
+	text := status.Convert(err).Message()
+	if _, desc, ok := strings.Cut(text, `desc = "`); ok {
+		text = strings.TrimPrefix(strings.TrimSuffix(desc, `"`), "transport: ")
+	}
+	switch cause, dialing := strings.CutPrefix(text, "Error while dialing: "); {
+	case dialing:
+		return cause + "; check that etcd is running at that address"
+	case c.borrowed != nil:
+	case strings.Contains(text, "x509:"):
+		return text + "; check tls_ca and tls_server_name"
+	case strings.Contains(text, "handshake failed"):
+		return text + "; check that the port serves TLS"
+	case strings.Contains(text, "preface") && c.config.TLS != nil:
+		return text + "; check tls_cert and tls_key"
+	case strings.Contains(text, "preface"):
+		return text + "; check that this is etcd's client port, and whether it needs tls=true"
+	}
+	return text
+}

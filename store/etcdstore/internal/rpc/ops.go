@@ -1,0 +1,54 @@
+package rpc
+
+import (
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/mvccpb"
+)
+
+// If returns a transaction that runs op if all conditions hold.
+func If(op *pb.RequestOp, conditions ...*pb.Compare) *pb.TxnRequest {
+	return &pb.TxnRequest{Compare: conditions, Success: []*pb.RequestOp{op}}
+}
+
+// Absent holds if the range has no key. A nil end selects a single key.
+func Absent(key, end []byte) *pb.Compare {
+	return &pb.Compare{Key: key, RangeEnd: end, Target: pb.Compare_CREATE, TargetUnion: &pb.Compare_CreateRevision{}}
+}
+
+// Leased holds if the range has keys, and each has a lease.
+func Leased(key, end []byte) *pb.Compare {
+	return &pb.Compare{Key: key, RangeEnd: end, Result: pb.Compare_NOT_EQUAL, Target: pb.Compare_LEASE, TargetUnion: &pb.Compare_Lease{}}
+}
+
+// HasValue holds if key exists with that value.
+func HasValue(key, value []byte) *pb.Compare {
+	return &pb.Compare{Key: key, Target: pb.Compare_VALUE, TargetUnion: &pb.Compare_Value{Value: value}}
+}
+
+// Unchanged holds if kv has not been written since it was read.
+func Unchanged(kv *mvccpb.KeyValue) []*pb.Compare {
+	return []*pb.Compare{
+		{Key: kv.Key, Target: pb.Compare_MOD, TargetUnion: &pb.Compare_ModRevision{ModRevision: kv.ModRevision}},
+		HasValue(kv.Key, kv.Value),
+	}
+}
+
+// Get reads a range.
+func Get(r *pb.RangeRequest) *pb.RequestOp {
+	return &pb.RequestOp{Request: &pb.RequestOp_RequestRange{RequestRange: r}}
+}
+
+// Put writes a key.
+func Put(key, value []byte, lease int64) *pb.RequestOp {
+	return &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Key: key, Value: value, Lease: lease}}}
+}
+
+// Delete deletes a key.
+func Delete(key []byte) *pb.RequestOp {
+	return &pb.RequestOp{Request: &pb.RequestOp_RequestDeleteRange{RequestDeleteRange: &pb.DeleteRangeRequest{Key: key}}}
+}
+
+// Nest runs a transaction inside another.
+func Nest(txn *pb.TxnRequest) *pb.RequestOp {
+	return &pb.RequestOp{Request: &pb.RequestOp_RequestTxn{RequestTxn: txn}}
+}

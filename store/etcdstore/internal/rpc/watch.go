@@ -1,0 +1,154 @@
+package rpc
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"google.golang.org/grpc"
+
+	"github.com/holdfast-go/holdfast/internal/backoff"
+)
+
+// minStreamLife turns watches that keep failing into polling at this interval.
+const minStreamLife = 500 * time.Millisecond
+
+// A watcher runs all watches of a Client on one stream.
+type watcher struct {
+	mu     sync.Mutex // guards the fields below and those of its streams and watches
+	stream *watchStream
+	lastID int64
+}
+
+type watchStream struct {
+	conn    *grpc.ClientConn
+	cancel  context.CancelFunc
+	watches map[int64]*Watch
+	outbox  []*pb.WatchRequest
+	wake    chan struct{} // signals that outbox has requests
+}
+
+// A Watch waits for the next change of a key.
+type Watch struct {
+	Started chan int64    // receives the revision after which changes are seen
+	Done    chan struct{} // closed when the key has changed or the watch has failed
+
+	client  *Client
+	stream  *watchStream
+	id      int64
+	started bool
+}
+
+// Watch starts a watch without blocking. The caller must stop it.
+func (c *Client) Watch(key []byte) *Watch {
+	all, conn := &c.watches, c.conn(c.turn.Load())
+	w := &Watch{Started: make(chan int64, 1), Done: make(chan struct{}), client: c}
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	if all.stream != nil && all.stream.conn != conn {
+		all.stream.cancel()
+		all.stream = nil
+	}
+	if all.stream == nil {
+		ctx, cancel := context.WithCancel(*c.session.Load())
+		s := &watchStream{conn: conn, cancel: cancel, watches: map[int64]*Watch{}, wake: make(chan struct{}, 1)}
+		if w.stream = s; !c.start(func() { c.runWatches(ctx, s) }) {
+			close(w.Done)
+			return w
+		}
+		all.stream = s
+	}
+	all.lastID++
+	w.stream, w.id = all.stream, all.lastID
+	w.stream.watches[w.id] = w
+	w.stream.post(&pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{CreateRequest: &pb.WatchCreateRequest{Key: key, WatchId: w.id}}})
+	return w
+}
+
+// Current reports whether w has started on the connection in use. If not, it ends the
+// stream, so the caller must have given w time to start.
+func (w *Watch) Current() bool {
+	c := w.client
+	c.watches.mu.Lock()
+	defer c.watches.mu.Unlock()
+	ok := w.started && w.stream.conn == c.conn(c.turn.Load())
+	if !ok {
+		w.stream.cancel()
+	}
+	return ok
+}
+
+// Stop ends the watch.
+func (w *Watch) Stop() {
+	w.client.watches.mu.Lock()
+	defer w.client.watches.mu.Unlock()
+	delete(w.stream.watches, w.id)
+	w.stream.post(&pb.WatchRequest{RequestUnion: &pb.WatchRequest_CancelRequest{CancelRequest: &pb.WatchCancelRequest{WatchId: w.id}}})
+}
+
+func (s *watchStream) post(r *pb.WatchRequest) {
+	s.outbox = append(s.outbox, r)
+	select {
+	case s.wake <- struct{}{}:
+	default:
+	}
+}
+
+// runWatches serves s until it fails, and then ends its watches.
+func (c *Client) runWatches(ctx context.Context, s *watchStream) {
+	all, earliestEnd := &c.watches, time.Now().Add(minStreamLife)
+	if stream, err := pb.NewWatchClient(s.conn).Watch(ctx); err == nil {
+		c.start(func() { all.send(ctx, s, stream) })
+		all.receive(s, stream)
+	}
+	s.cancel()
+	backoff.Sleep(c.ctx, time.Until(earliestEnd))
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	if all.stream == s {
+		all.stream = nil
+	}
+	for _, w := range s.watches {
+		close(w.Done)
+	}
+}
+
+func (all *watcher) send(ctx context.Context, s *watchStream, stream pb.Watch_WatchClient) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-s.wake:
+		}
+		all.mu.Lock()
+		requests := s.outbox
+		s.outbox = nil
+		all.mu.Unlock()
+		for _, r := range requests {
+			if stream.Send(r) != nil {
+				return // Recv fails too.
+			}
+		}
+	}
+}
+
+func (all *watcher) receive(s *watchStream, stream pb.Watch_WatchClient) {
+	for {
+		reply, err := stream.Recv()
+		if err != nil || reply.Created && reply.Canceled { // as when the stream's auth token has expired
+			return
+		}
+		all.mu.Lock()
+		switch w := s.watches[reply.WatchId]; {
+		case w == nil:
+		case reply.Created && !w.started:
+			w.started = true
+			w.Started <- reply.Header.GetRevision()
+		case reply.Canceled || len(reply.Events) > 0:
+			delete(s.watches, w.id)
+			close(w.Done)
+		}
+		all.mu.Unlock()
+	}
+}

@@ -1,0 +1,114 @@
+package etcdstore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/etcdstore/internal/rpc"
+)
+
+// Release implements driver.Store. Keys, leases and, after a loss of data, revisions are
+// used again, so each write compares the value, which contains the owner ID.
+func (s *Store) Release(ctx context.Context, h driver.Hold) (driver.Released, error) {
+	id := claimID{h.Name, h.Owner}
+	c, claimed := s.claims.remove(id)
+	freed, err := s.release(ctx, h, c)
+	if err != nil && claimed {
+		c.ending = true
+		s.claims.add(id, c, s.clock.Now())
+	}
+	return driver.Released{Freed: freed, Waiters: -1}, err
+}
+
+func (s *Store) release(ctx context.Context, h driver.Hold, c claim) (freed bool, err error) {
+	if c.key != nil && c.settled() && h.Rest == 0 {
+		reply, err := s.etcd.Write(ctx, h.Name, rpc.If(rpc.Delete(c.key), rpc.HasValue(c.key, c.value)))
+		if reply.GetSucceeded() {
+			s.claims.putIdle(c.lease)
+			return true, nil
+		}
+		if err != nil && !errors.Is(err, driver.ErrFull) {
+			return false, err
+		}
+	}
+	for !freed { // repeats only if the key changed after it was read
+		q, err := s.readQueue(ctx, h.Name)
+		if err != nil {
+			return false, err
+		}
+		i := q.index(h.Owner)
+		if i < 0 {
+			break
+		}
+		if q.entries[i].Lease == c.lease.id && h.Rest == 0 && !c.moving {
+			return s.etcd.Revoke(ctx, c.lease.id) // A full cluster may refuse all transactions.
+		}
+		if freed, err = s.end(ctx, h, q.entries[i]); err != nil {
+			return false, err
+		}
+	}
+	if c.unanswered > 0 {
+		_, err = s.etcd.Revoke(ctx, c.lease.id)
+	}
+	return freed, err
+}
+
+// discard removes the key of an owner that may try again. Unlike a deletion, a late
+// revocation cannot affect the owner's next key.
+func (s *Store) discard(ctx context.Context, id claimID) error {
+	c, ok := s.claims.update(id, func(c *claim) { c.ending = true })
+	if !ok {
+		return nil
+	}
+	_, err := s.etcd.Revoke(ctx, c.lease.id)
+	if err == nil {
+		s.claims.remove(id)
+	}
+	return err
+}
+
+// end deletes e, or turns it into a tombstone.
+func (s *Store) end(ctx context.Context, h driver.Hold, e entry) (bool, error) {
+	op := rpc.Delete(e.Key)
+	if h.Rest > 0 {
+		l, err := s.grant(ctx, h.Rest)
+		if err != nil {
+			return false, err
+		}
+		e.State = resting
+		op = rpc.Put(e.Key, e.encode(), l.id)
+	}
+	reply, err := s.etcd.Write(ctx, h.Name, rpc.If(op, rpc.HasValue(e.Key, e.Value)))
+	return reply.GetSucceeded(), err
+}
+
+// Break implements driver.Breaker. It never revokes the etcd lease, which may have other
+// keys if it belongs to another library.
+func (s *Store) Break(ctx context.Context, name, owner string, token int64, now bool) error {
+	for { // repeats only if the key changed after it was read
+		q, err := s.readQueue(ctx, name)
+		if err != nil {
+			return err
+		}
+		if len(q.entries) == 0 || q.entries[0].Owner != owner || q.entries[0].token() != token {
+			return driver.ErrGone
+		}
+		e := q.entries[0]
+		op := rpc.Delete(e.Key)
+		switch {
+		case now:
+		case e.foreign:
+			return fmt.Errorf("%w: the holder does not use Holdfast and would keep renewing the lock; free it immediately instead", driver.ErrRefused)
+		case e.State != "":
+			return nil
+		default:
+			e.State = revoked
+			op = rpc.Put(e.Key, e.encode(), e.Lease)
+		}
+		if reply, err := s.etcd.Write(ctx, name, rpc.If(op, rpc.Unchanged(e.KeyValue)...)); err != nil || reply.Succeeded {
+			return err
+		}
+	}
+}

@@ -1,0 +1,134 @@
+package etcdstore
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/clock"
+	"github.com/holdfast-go/holdfast/store/etcdstore/internal/rpc"
+)
+
+// A renewal is a request to prolong one key, and its result.
+type renewal struct {
+	id    claimID
+	entry entry
+	ttl   time.Duration
+	need  time.Duration // a key with this much time left is not prolonged
+
+	left time.Duration
+	err  error
+}
+
+var errUnconfirmed = fmt.Errorf("%w: etcd's current leader did not confirm the lease", driver.ErrUnknown)
+
+// Renew implements driver.Store.
+func (s *Store) Renew(ctx context.Context, hs []driver.Hold, done func(int, driver.Validity, error)) {
+	sent, start := time.Now(), s.clock.Now()
+	rpc.InChunks(len(hs), func(from, to int) {
+		for i, n := range s.renew(ctx, start, hs[from:to]) {
+			done(from+i, driver.Validity{Sent: sent, TTL: n.left}, n.err)
+		}
+	})
+}
+
+// renew reads the keys first, because a keep-alive also succeeds for a deleted key.
+func (s *Store) renew(ctx context.Context, start time.Time, hs []driver.Hold) []renewal {
+	all, keys := make([]renewal, len(hs)), make([][]byte, len(hs))
+	for i, h := range hs {
+		all[i] = renewal{id: claimID{h.Name, h.Owner}, ttl: h.TTL, need: h.TTL}
+		c, _ := s.claims.get(all[i].id)
+		if keys[i] = c.key; c.key == nil {
+			keys[i] = []byte(s.dir(h.Name) + firstLeaf)
+		}
+	}
+	kvs, term, err := s.etcd.Read(ctx, keys)
+	var live []*renewal
+	for i := range all {
+		n := &all[i]
+		switch e, ok := parseEntry(kvs[i]); {
+		case err != nil:
+			n.err = err
+		case !ok || !e.ownedBy(n.id.owner) || hs[i].Token != 0 && hs[i].Token != e.token():
+			n.err = driver.ErrGone
+		case e.State == revoked:
+			n.err = driver.ErrRevoked
+		default:
+			n.entry, live = e, append(live, n)
+		}
+	}
+	s.prolong(ctx, start, term, live)
+	return all
+}
+
+// prolong sets the result of each renewal, counted from start. The entries must come from
+// a linearizable request that was sent after start and answered in the given Raft term.
+//
+// A leader answers keep-alives alone, even after it has been replaced, so a reply from an
+// earlier term proves nothing. Any leader of a later term takes over after start, and
+// then gives each lease its full TTL.
+func (s *Store) prolong(ctx context.Context, start time.Time, term uint64, all []*renewal) {
+	var due []*renewal
+	var ids []int64
+	for _, n := range all {
+		c, ok := s.claims.update(n.id, func(c *claim) { c.key, c.value = n.entry.Key, n.entry.Value })
+		n.left = c.lease.expiry.Sub(start)
+		switch {
+		case !ok:
+			n.err = driver.ErrGone
+		case c.moving || n.entry.Lease != c.lease.id:
+			n.err = s.move(ctx, start, n)
+		case n.left >= n.need:
+		case c.lease.seconds != seconds(n.ttl):
+			n.err = s.move(ctx, start, n)
+		default:
+			due, ids = append(due, n), append(ids, c.lease.id)
+		}
+	}
+	replies, err := s.etcd.KeepAlive(ctx, ids, term)
+	for i, n := range due {
+		switch {
+		case i >= len(replies):
+			n.err = err
+		case replies[i] <= 0 && n.left <= 0:
+			n.err = driver.ErrGone
+		case replies[i] <= 0: // The leader may lag behind its follower. The next read decides.
+			n.err = errUnconfirmed
+		default:
+			n.left = replies[i]
+			s.claims.update(n.id, func(c *claim) {
+				if c.lease.id == ids[i] {
+					c.lease.expiry = clock.Later(c.lease.expiry, start.Add(n.left))
+				}
+			})
+		}
+	}
+}
+
+// move attaches a key to a new lease, because the TTL of a lease is fixed. The key keeps
+// its create revision, and so its token. The write makes earlier, delayed moves fail.
+func (s *Store) move(ctx context.Context, start time.Time, n *renewal) error {
+	l, err := s.grant(ctx, max(n.ttl, n.left))
+	if err != nil {
+		return err
+	}
+	s.claims.update(n.id, func(c *claim) { c.moving = true })
+	e := n.entry
+	reply, err := s.etcd.Write(ctx, n.id.name, rpc.If(rpc.Put(e.Key, e.Value, l.id), rpc.Unchanged(e.KeyValue)...))
+	if err != nil {
+		return err
+	}
+	if !reply.Succeeded {
+		return errUnconfirmed
+	}
+	s.claims.update(n.id, func(c *claim) { c.lease, c.moving = l, false })
+	n.left = l.expiry.Sub(start)
+	return nil
+}
+
+func (s *Store) grant(ctx context.Context, ttl time.Duration) (lease, error) {
+	sent := s.clock.Now()
+	reply, err := s.etcd.Grant(ctx, seconds(ttl))
+	return lease{reply.GetID(), seconds(ttl), sent.Add(time.Duration(reply.GetTTL()) * time.Second)}, err
+}

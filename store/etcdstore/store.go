@@ -1,0 +1,143 @@
+// Package etcdstore keeps locks in etcd 3.4 or later. Importing it registers the URL
+//
+//	etcd://[USER[:PASSWORD]@]HOST[:PORT][,HOST[:PORT]...][/PATH][?PARAMETERS]
+//
+// The parameters are prefix, timeout, password_file, tls, tls_ca, tls_cert, tls_key,
+// tls_server_name and tls_insecure. See docs/stores/etcd.md.
+//
+// Without a path, a name means the same lock as in "etcdctl lock" and
+// concurrency.NewMutex. With the path /locks, the name "a" means their "/locks/a".
+// Waiting clients are served in order of arrival, and tokens are etcd revisions.
+package etcdstore
+
+import (
+	"cmp"
+	"context"
+	"os"
+	"reflect"
+	"time"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/clock"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/store/etcdstore/internal/rpc"
+)
+
+func init() { holdfast.Register("etcd", Open) }
+
+// Options configures [New]. A nil *Options selects the defaults.
+type Options struct {
+	// Prefix is put before each lock name. The URL path /locks is the prefix "/locks/".
+	Prefix string
+
+	// Client configures the lock client.
+	Client holdfast.Options
+}
+
+// Open returns a client for the cluster at url. Unless o.NoPing is set, it checks that
+// the cluster responds. The context applies only to that check.
+func Open(ctx context.Context, url string, o *holdfast.Options) (*holdfast.Client, error) {
+	cfg, err := parseURL(url, os.Getenv)
+	if err != nil {
+		return nil, err
+	}
+	opts := *cmp.Or(o, &holdfast.Options{})
+	opts.Timeout = cmp.Or(opts.Timeout, cfg.timeout)
+	etcd, err := rpc.Dial(cfg.Config)
+	if err != nil {
+		return nil, err
+	}
+	c, err := holdfast.New(newStore(etcd, cfg.prefix), &opts)
+	if err != nil {
+		etcd.Close()
+		return nil, err
+	}
+	if !opts.NoPing {
+		if err := c.Ping(context.WithValue(ctx, opening{}, true)); err != nil {
+			_ = c.Close(ctx)
+			return nil, err
+		}
+	}
+	return c, nil
+}
+
+// New returns a lock client that uses the connection and credentials of cli. It sends no
+// request, and closing the lock client does not close cli.
+//
+// New returns [holdfast.ErrInvalid] if cli.KV was replaced, as by etcd's package
+// namespace, because requests do not pass through it. Use Options.Prefix instead.
+func New(cli *clientv3.Client, o *Options) (*holdfast.Client, error) {
+	s, err := NewStore(cli, o)
+	if err != nil {
+		return nil, err
+	}
+	return holdfast.New(s, &cmp.Or(o, &Options{}).Client)
+}
+
+// NewStore is like [New], but returns the Store. Options.Client does not apply.
+func NewStore(cli *clientv3.Client, o *Options) (*Store, error) {
+	switch {
+	case cli == nil || cli.ActiveConnection() == nil:
+		return nil, lockerr.Invalid("the etcd client is nil or has no connection; create it with clientv3.New")
+	case reflect.TypeOf(cli.KV) != reflect.TypeOf(clientv3.NewKV(cli)):
+		return nil, lockerr.Invalid("the etcd client's KV was replaced, and locks would bypass it; pass a plain client, with any namespace as Options.Prefix")
+	}
+	return newStore(rpc.Borrow(cli), cmp.Or(o, &Options{}).Prefix), nil
+}
+
+// Store implements driver.Store. The keys under PREFIX + NAME + "/" are the queue of a
+// lock, and the oldest one holds it. Each key has an etcd lease of its own.
+type Store struct {
+	etcd   *rpc.Client
+	prefix string
+	clock  clock.Clock
+	info   driver.ClientInfo
+	claims claimTable
+}
+
+func newStore(etcd *rpc.Client, prefix string) *Store {
+	return &Store{etcd: etcd, prefix: prefix, clock: clock.SuspendAware(), claims: newClaimTable()}
+}
+
+// Profile implements driver.Store.
+func (s *Store) Profile() driver.Profile {
+	return driver.Profile{
+		Name: "etcd", MinTTL: time.Second, Unit: time.Second, Signals: true, Queue: true,
+		Weak: []driver.Weakness{driver.LateDuplicates, driver.TokensRestart, driver.ForeignHasNoToken},
+	}
+}
+
+// Attach implements driver.Host.
+func (s *Store) Attach(info driver.ClientInfo, _ func(driver.Event)) { s.info = info }
+
+// Leave implements driver.Leaver. The end of its context already interrupts a Try.
+func (s *Store) Leave(string) {}
+
+// opening marks the context of Open's ping.
+type opening struct{}
+
+// Ping implements driver.Pinger. A full cluster can be opened, so that operators can
+// inspect it.
+func (s *Store) Ping(ctx context.Context) error {
+	if _, err := s.probe(ctx, 0); err != nil || ctx.Value(opening{}) != nil {
+		return err
+	}
+	return s.etcd.CheckSpace(ctx)
+}
+
+// probe reads an unused key, which needs a quorum and access to the prefix.
+func (s *Store) probe(ctx context.Context, revision int64) (*pb.RangeResponse, error) {
+	ctx, cancel := context.WithTimeout(ctx, rpc.Timeout)
+	defer cancel()
+	return s.etcd.Range(ctx, &pb.RangeRequest{Key: []byte(s.prefix + "holdfast:ping"), Revision: revision, CountOnly: true})
+}
+
+// Close implements driver.Store. Idle leases have no keys, and are left to expire.
+func (s *Store) Close(context.Context) error {
+	s.etcd.Close()
+	return nil
+}
