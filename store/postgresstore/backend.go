@@ -1,0 +1,206 @@
+package postgresstore
+
+import (
+	"cmp"
+	"context"
+	"math/rand/v2"
+	"slices"
+	"strconv"
+	"sync/atomic"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/engine"
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
+)
+
+// backend implements sqlstore.Backend. Each write is one statement in its own
+// transaction, so a paused client keeps no row locked.
+type backend struct {
+	database
+	table   table // as configured
+	fromURL bool
+	timeout time.Duration // of Ping; the engine limits the other requests
+	id      string        // of this client in the column waiters
+
+	statements atomic.Pointer[statements]   // set by Check
+	clock      atomic.Pointer[clockReading] // set by Check
+}
+
+var _ sqlstore.Listener = (*backend)(nil)
+
+func newStore(db database, t table, timeout time.Duration, fromURL bool) *sqlstore.Store {
+	b := &backend{database: db, table: t, fromURL: fromURL, id: strconv.FormatInt(rand.Int64(), 10)}
+	b.timeout = cmp.Or(timeout, engine.DefaultTimeout)
+	return sqlstore.New(b, driver.Profile{
+		Name: "postgres", MinTTL: time.Millisecond, Unit: time.Microsecond, Clock: driver.WallClock, Signals: true,
+		Weak: []driver.Weakness{driver.LosesOnFailover, driver.ClockStep, driver.TokenNeedsClock},
+	})
+}
+
+// A clockReading says that the server's clock had passed server when ours showed local.
+type clockReading struct{ server, local time.Time }
+
+func (b *backend) setClock(micros int64) {
+	b.clock.Store(&clockReading{server: time.UnixMicro(micros), local: time.Now()})
+}
+
+// serverTime converts a deadline to the server's clock. It errs on the early side.
+func (b *backend) serverTime(t time.Time) string {
+	c := b.clock.Load()
+	return c.server.Add(t.Sub(c.local)).UTC().Format(time.RFC3339Nano)
+}
+
+func (b *backend) Ping(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, b.timeout)
+	defer cancel()
+	status, err := b.query(ctx, load("status"))
+	if err != nil {
+		return err
+	}
+	b.setClock(status[0].int(0))
+	if status[0].bool(1) {
+		return errReadOnly
+	}
+	return nil
+}
+
+func names(ops []*sqlstore.Op) string {
+	return array(ops, func(b []byte, op *sqlstore.Op) []byte { return appendBytes(b, op.Name) })
+}
+
+// write runs a statement whose first arguments are the names, owners and TTLs of ops.
+func (b *backend) write(ctx context.Context, st statement, ops []*sqlstore.Op, more ...string) ([]record, error) {
+	owners := array(ops, func(b []byte, op *sqlstore.Op) []byte { return appendText(b, op.Owner) })
+	ttls := array(ops, func(b []byte, op *sqlstore.Op) []byte { return append(b, interval(op.TTL)...) })
+	return b.query(ctx, st, append([]string{names(ops), owners, ttls}, more...)...)
+}
+
+// row decodes the state, the token and the remaining time that follow the first column.
+func (r record) row() sqlstore.Row {
+	return sqlstore.Row{State: sqlstore.State(r[1]), Token: r.int(2), Left: r.duration(3)}
+}
+
+// readUnapplied reads the rows that a write has left unchanged.
+func (b *backend) readUnapplied(ctx context.Context, ops []*sqlstore.Op) error {
+	ops = slices.DeleteFunc(slices.Clone(ops), func(op *sqlstore.Op) bool { return op.Applied })
+	if len(ops) == 0 {
+		return nil
+	}
+	rows, err := b.query(ctx, b.statements.Load().read, names(ops))
+	for _, r := range rows {
+		if r.index() < 0 {
+			b.setClock(r.int(2))
+			continue
+		}
+		op := ops[r.index()]
+		op.Row = r.row()
+		op.Row.Owner = r[4]
+	}
+	return err
+}
+
+func (b *backend) Acquire(ctx context.Context, client string, ops []*sqlstore.Op) error {
+	floor, deadline := int64(0), ops[0].NotAfter
+	for _, op := range ops {
+		floor = max(floor, op.Floor)
+		if op.NotAfter.Before(deadline) {
+			deadline = op.NotAfter
+		}
+	}
+	grants, err := b.write(ctx, b.statements.Load().acquire, ops, strconv.FormatInt(floor, 10), b.serverTime(deadline), client)
+	if err != nil {
+		return err
+	}
+	for _, r := range grants {
+		op := ops[r.index()]
+		op.Applied, op.Row.Token, op.Row.Left = true, r.int(1), r.duration(2)
+	}
+	if len(grants) > 0 {
+		b.setClock(grants[0].int(3))
+	}
+	// A failed read must not hide the grants. The other operations are sent again.
+	if err := b.readUnapplied(ctx, ops); len(grants) == 0 && err != nil {
+		return err
+	}
+	for _, op := range ops {
+		if op.Row.Owner == op.Owner && op.Row.State == sqlstore.Held {
+			op.Row = sqlstore.Row{} // only the deadline kept the owner from its own hold
+		}
+	}
+	return nil
+}
+
+func (b *backend) Renew(ctx context.Context, ops []*sqlstore.Op) error {
+	renewed, err := b.write(ctx, b.statements.Load().renew, ops)
+	if err != nil {
+		return err
+	}
+	for _, r := range renewed {
+		op := ops[r.index()]
+		op.Applied, op.Row.Left = true, r.duration(1)
+	}
+	_ = b.readUnapplied(ctx, ops) // Those holds are lost either way; the row only tells why.
+	return nil
+}
+
+func (b *backend) Release(ctx context.Context, ops []*sqlstore.Op) error {
+	st := b.statements.Load().release
+	if slices.ContainsFunc(ops, func(op *sqlstore.Op) bool { return op.TTL > 0 }) {
+		st = b.statements.Load().durableRelease
+	}
+	released, err := b.write(ctx, st, ops, b.id)
+	if err != nil {
+		return err
+	}
+	for _, r := range released {
+		op := ops[r.index()]
+		op.Applied, op.Row.Token, op.Waiters = true, r.int(1), int(r.int(2))
+	}
+	_ = b.readUnapplied(ctx, ops) // The latest token may stay unknown.
+	return nil
+}
+
+func (b *backend) Poll(ctx context.Context, names []string) ([]sqlstore.Row, error) {
+	records, err := b.query(ctx, b.statements.Load().poll, array(names, appendBytes), b.id)
+	rows := make([]sqlstore.Row, len(records))
+	for i, r := range records {
+		rows[i] = r.row()
+		rows[i].Name, rows[i].Watched = r.fromHex(0), r.bool(4)
+	}
+	return rows, err
+}
+
+func (b *backend) Inspect(ctx context.Context, name string) ([]sqlstore.Row, error) {
+	last := name
+	if name == "" {
+		last = "\xff" // after all UTF-8
+	}
+	records, err := b.query(ctx, b.statements.Load().load("inspect"), toHex(name), toHex(last))
+	rows := make([]sqlstore.Row, len(records))
+	for i, r := range records {
+		row := r.row()
+		row.Name, row.Owner, row.Age, row.Client = r.fromHex(0), r[4], r.duration(5), r[6]
+		rows[i] = row
+	}
+	return rows, err
+}
+
+func (b *backend) Break(ctx context.Context, name, owner string, token int64, now bool) (bool, error) {
+	found, err := b.query(ctx, b.statements.Load().load("break"), toHex(name), owner, strconv.FormatInt(token, 10), strconv.FormatBool(now))
+	return len(found) > 0, err
+}
+
+func (b *backend) Sweep(ctx context.Context, after string) (string, error) {
+	t := b.statements.Load().table
+	if after == "" {
+		if claimed, err := b.query(ctx, t.load("claim_sweep"), interval(sqlstore.SweepInterval)); len(claimed) == 0 {
+			return "", err
+		}
+	}
+	last, err := b.query(ctx, t.load("sweep"), toHex(after), interval(sqlstore.Retention))
+	if len(last) == 0 {
+		return "", err
+	}
+	return last[0].fromHex(0), nil
+}

@@ -1,0 +1,100 @@
+package postgresstore
+
+import (
+	"context"
+	"errors"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
+)
+
+// findings collects the results of checks.
+type findings []driver.Finding
+
+// check adds the text fine if ok is set, and otherwise the problem, by default as a warning.
+func (fs *findings) check(name string, ok bool, fine string, problem driver.Finding) {
+	problem.Check, problem.Severity = name, max(problem.Severity, driver.Warning)
+	if ok {
+		problem = driver.Finding{Check: name, Severity: driver.Fine, Found: fine}
+	}
+	*fs = append(*fs, problem)
+}
+
+func (b *backend) Diagnose(ctx context.Context) ([]driver.Finding, error) {
+	err := b.Ping(ctx)
+	clock := b.clock.Load()
+	if clock == nil || err != nil && !errors.Is(err, errReadOnly) {
+		return nil, err
+	}
+	fs := findings{sqlstore.ClockFinding(clock.server.Sub(clock.local))}
+	fs.check("role", err == nil, "the server accepts writes", driver.Finding{
+		Severity: driver.Critical, Found: "the server is a replica, or the session is read-only",
+		Risk: "No lock can be acquired.", Remedy: "Connect to the primary.",
+	})
+	if err := b.checkSettings(ctx, &fs); errors.Is(err, driver.ErrRefused) {
+		fs = append(fs, sqlstore.UncheckedFinding("settings", "the user may not read the server's settings and statistics"))
+	} else if err != nil {
+		return nil, err
+	}
+	// The finding "schema" covers tables that are missing or unusable.
+	if err := b.checkTables(ctx, &fs); err != nil && !errors.Is(err, driver.ErrRefused) {
+		return nil, err
+	}
+	waiting := "waiters are notified of releases"
+	listen, stop := context.WithCancel(ctx)
+	defer stop()
+	if _ = b.Listen(listen, stop, func(string) {}); listen.Err() == nil {
+		waiting = "waiters poll, because notifications are not available, as is usual behind a pooler"
+	}
+	return append(fs, driver.Finding{Check: "notifications", Severity: driver.Fine, Found: waiting}), classify(ctx.Err(), false)
+}
+
+func (b *backend) checkSettings(ctx context.Context, fs *findings) error {
+	rows, err := b.query(ctx, load("settings"))
+	if err != nil {
+		return err
+	}
+	r := rows[0]
+	fsync, autovacuum, replicas, synchronous := r.bool(0), r.bool(1), r.int(2), r.bool(3)
+	fs.check("durability", fsync, "grants and renewals are flushed to disk", driver.Finding{
+		Found: "fsync is off", Risk: "After a power failure, a held lock can be granted again.",
+		Remedy: "Turn fsync on.", Settings: []driver.Setting{{Where: "postgresql.conf", Line: "fsync = on"}},
+	})
+	fs.check("vacuum", autovacuum, "autovacuum is on", driver.Finding{
+		Found: "autovacuum is off", Risk: "The lock table grows, and requests slow down.",
+		Remedy: "Turn autovacuum on.", Settings: []driver.Setting{{Where: "postgresql.conf", Line: "autovacuum = on"}},
+	})
+	replication := "no replica is connected"
+	if synchronous {
+		replication = "grants and renewals wait for a synchronous replica"
+	}
+	fs.check("replication", synchronous || replicas == 0, replication, driver.Finding{
+		Found: "replication is asynchronous", Risk: "After a failover, a held lock can be granted again.",
+		Remedy: "Check fencing tokens at the resource, or set synchronous_standby_names with synchronous_commit = on.",
+	})
+	*fs = append(*fs, sqlstore.ConnectionsFinding(int(r.int(4)), int(r.int(5))))
+	return nil
+}
+
+func (b *backend) checkTables(ctx context.Context, fs *findings) error {
+	t, namesakes, err := b.locate(ctx)
+	if err != nil {
+		return err
+	}
+	fs.check("search-path", namesakes == 1 || t.qualified, "the search path cannot select another lock table", driver.Finding{
+		Found: "several schemas have a table " + t.name, Risk: "Clients with different search paths do not exclude each other.",
+		Remedy: "Name the schema with " + b.tableOption() + ".",
+	})
+	health, err := b.query(ctx, load("table_health"), t.locks(), t.meta())
+	if err != nil {
+		return err
+	}
+	fs.check("logging", health[0].bool(0), "the tables are in the write-ahead log", driver.Finding{
+		Found: "a table is unlogged", Risk: "A crash or a failover loses all locks.", Remedy: "Run ALTER TABLE with SET LOGGED on both tables.",
+	})
+	fs.check("cleanup", health[0].bool(1), "the user may delete idle rows", driver.Finding{
+		Found: "the user may not delete idle rows", Risk: "The table keeps a row for every name that was ever locked.",
+		Remedy: "Run the grants from holdfast init --print.",
+	})
+	return nil
+}

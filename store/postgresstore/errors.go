@@ -1,0 +1,130 @@
+package postgresstore
+
+import (
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
+)
+
+// SQLSTATE codes that are used outside classify.
+const (
+	noPreparedStatement   = "26000"
+	invalidSchema         = "3F000"
+	insufficientPrivilege = "42501"
+)
+
+const shapeRemedy = "choose another table name"
+
+var (
+	errTemporary = fmt.Errorf("%w %w", driver.ErrRefused, driver.ErrTemporary)
+	errNoTable   = fmt.Errorf("%w: %w", driver.ErrRefused, sqlstore.ErrNoTable)
+	errReadOnly  = fmt.Errorf("%w: the server is a replica, or the session is read-only; connect to the primary", errTemporary)
+)
+
+func refused(format string, args ...any) error {
+	return fmt.Errorf("%w: %s", driver.ErrRefused, fmt.Sprintf(format, args...))
+}
+
+// A serverError is an error reply, as both pgx and lib/pq represent it.
+type serverError interface {
+	error
+	SQLState() string
+}
+
+func sqlState(err error) string {
+	if e, ok := errors.AsType[serverError](err); ok {
+		return e.SQLState()
+	}
+	return ""
+}
+
+// describe returns the cause of a driver's error in one line.
+func describe(err error) string {
+	if e, ok := errors.AsType[*pgconn.PgError](err); ok {
+		return e.Message
+	}
+	if e, ok := errors.AsType[serverError](err); ok {
+		return e.Error()
+	}
+	if e, ok := errors.AsType[*pgconn.ConnectError](err); ok {
+		err = e.Unwrap()
+	}
+	lines := strings.Split(err.Error(), "\n") // one for each attempt
+	for i, line := range lines {
+		if _, cause, ok := strings.Cut(line, "dial error: "); ok {
+			lines[i] = cause
+		}
+	}
+	return strings.Join(slices.Compact(lines), ", ")
+}
+
+// cause wraps a driver's error and shortens its text.
+type cause struct{ error }
+
+func (c cause) Error() string { return describe(c.error) }
+func (c cause) Unwrap() error { return c.error }
+
+// wrongPassword also recognizes the reply of PgBouncer, which has one code for all errors.
+func wrongPassword(err error) bool {
+	return sqlState(err) == "28P01" || sqlState(err) == "08P01" && strings.Contains(err.Error(), "authentication failed")
+}
+
+// classify returns err as an error of package driver. A statement that was sent counts
+// as refused only if the reply proves that it was rolled back.
+func classify(err error, sent bool) error {
+	if err == nil {
+		return nil
+	}
+	code, kind, remedy := sqlState(err), driver.ErrRefused, ""
+	is := func(prefixes ...string) bool {
+		return slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(code, p) })
+	}
+	_, badCertificate := errors.AsType[*tls.CertificateVerificationError](err)
+	switch {
+	case is("40001", "40P01", "55P03"): // serialization failure, deadlock, lock timeout
+		return fmt.Errorf("%w: %w", errTemporary, sqlstore.ErrConflict)
+	case is("42P01"):
+		return errNoTable
+	case is("25006"), errors.Is(err, pgconn.ErrReadOnlyConnection), errors.Is(err, pgconn.ErrStandbyConnection):
+		return errReadOnly
+	case wrongPassword(err):
+		remedy = "check the user and the password"
+	case is("28"):
+		remedy = "check the user, sslmode and the server's pg_hba.conf"
+	case is("3D000"):
+		remedy = "create the database, or correct its name"
+	case is(insufficientPrivilege) && sent:
+		remedy = "have an administrator run the grants from holdfast init --print"
+	case is("42704", "22023") && !sent, is("08P01") && strings.Contains(err.Error(), "startup parameter"):
+		remedy = "correct or remove that parameter"
+	case is("42703", "42804", "42P10", "42P07", "23502"): // another column, type, key or table
+		remedy = shapeRemedy
+	case is("23514"):
+		kind, remedy = driver.ErrCorrupt, "lower the token that has reached 2^53"
+	case is("53100"):
+		kind, remedy = fmt.Errorf("%w %w", driver.ErrRefused, driver.ErrFull), "free disk space on the server"
+	case is("53300"):
+		kind, remedy = errTemporary, "raise the connection limit, or connect through a pooler"
+	case is("53", "57014", "57P03"): // short of resources, statement timeout, starting or stopping
+		kind = errTemporary
+	case badCertificate:
+		remedy = "check the host name, and set sslrootcert to the server's CA certificate"
+	case code == "" && !sent && strings.HasSuffix(err.Error(), "server refused TLS connection"):
+		remedy = "enable TLS on the server, or change sslmode"
+	case code == "", is("08", "40", "57", "58", "XX"): // The connection or the server failed.
+		if kind = driver.ErrUnavailable; sent {
+			kind = driver.ErrUnknown
+		}
+	}
+	if remedy != "" {
+		remedy = "; " + remedy
+	}
+	return fmt.Errorf("%w: %w%s", kind, cause{err}, remedy)
+}

@@ -1,0 +1,116 @@
+package postgresstore
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
+)
+
+// A database is a pool of connections.
+type database interface {
+	// query runs st and returns either its rows or an error of package driver. A
+	// statement without a name is a script, which has no arguments or results.
+	query(ctx context.Context, st statement, args ...string) ([]record, error)
+	// listenConfig returns the settings for a connection outside the pool, or
+	// errors.ErrUnsupported if notifications would not arrive on it.
+	listenConfig(ctx context.Context) (*pgx.ConnConfig, error)
+	// Close closes the pool if the store has created it.
+	Close()
+}
+
+// poolDatabase is a database on a pgx pool.
+type poolDatabase struct {
+	pool       *pgxpool.Pool
+	disconnect context.CancelFunc // closes all sockets; nil if the pool is the user's
+}
+
+// openPool returns a pool that the store owns. It does not connect yet.
+func openPool(config *pgxpool.Config) (*poolDatabase, error) {
+	// The store uses MaxCalls connections. The rest is room for broken ones, which pgx
+	// takes up to 15 seconds to close.
+	config.MaxConns, config.MinConns, config.MinIdleConns = 4*sqlstore.MaxCalls, 0, 0
+	config.MaxConnIdleTime = min(config.MaxConnIdleTime, time.Minute)
+	config.PingTimeout = cmp.Or(config.PingTimeout, time.Second)
+
+	open, disconnect := context.WithCancel(context.Background())
+	dial := config.ConnConfig.DialFunc
+	config.ConnConfig.DialFunc = func(ctx context.Context, network, addr string) (net.Conn, error) {
+		ctx, cancel := context.WithCancel(ctx)
+		defer cancel()
+		defer context.AfterFunc(open, cancel)()
+		c, err := dial(ctx, network, addr)
+		if err != nil {
+			return nil, err
+		}
+		return socket{c, context.AfterFunc(open, func() { c.Close() })}, nil
+	}
+	pool, err := pgxpool.NewWithConfig(open, config)
+	if err != nil {
+		disconnect()
+		return nil, err
+	}
+	return &poolDatabase{pool: pool, disconnect: disconnect}, nil
+}
+
+// A socket is a connection that poolDatabase.disconnect closes.
+type socket struct {
+	net.Conn
+	unregister func() bool
+}
+
+func (s socket) Close() error {
+	s.unregister()
+	return s.Conn.Close()
+}
+
+func (d *poolDatabase) owned() bool { return d.disconnect != nil }
+
+func (d *poolDatabase) Close() {
+	if d.owned() {
+		defer time.AfterFunc(100*time.Millisecond, d.disconnect).Stop() // for a silent server
+		d.pool.Close()
+		d.disconnect()
+	}
+}
+
+func (d *poolDatabase) query(ctx context.Context, st statement, args ...string) ([]record, error) {
+	c, err := d.pool.Acquire(ctx)
+	if err != nil {
+		if stat := d.pool.Stat(); ctx.Err() != nil && !d.owned() && stat.AcquiredConns() == stat.MaxConns() {
+			return nil, exhausted(int(stat.MaxConns()), err)
+		}
+		return nil, classify(err, false)
+	}
+	defer c.Release()
+	records, err := queryConn(ctx, c.Conn(), d.owned(), st, args)
+	if demoted := errors.Is(err, errReadOnly); demoted || c.Conn().IsClosed() {
+		// A new connection may reach a new primary. The others probably share this one's fate.
+		c.Conn().Close(ctx)
+		if d.owned() {
+			d.pool.Reset()
+		}
+	}
+	return records, err
+}
+
+func exhausted(size int, err error) error {
+	return fmt.Errorf("%w: all connections of the pool (%d) are in use: %w; give Holdfast a pool of its own", driver.ErrUnavailable, size, err)
+}
+
+func (d *poolDatabase) listenConfig(ctx context.Context) (*pgx.ConnConfig, error) {
+	err := d.pool.AcquireFunc(ctx, func(c *pgxpool.Conn) error { return checkDirect(ctx, c.Conn(), d.owned()) })
+	config := d.pool.Config()
+	if err == nil && config.BeforeConnect != nil {
+		err = config.BeforeConnect(ctx, config.ConnConfig)
+	}
+	return config.ConnConfig, err
+}

@@ -1,0 +1,112 @@
+// Package postgresstore stores locks in a table of a PostgreSQL database.
+//
+// Importing it registers the schemes postgres and postgresql with holdfast.Open:
+//
+//	postgres://USER:PASSWORD@HOST:PORT/DATABASE?sslmode=verify-full&table=SCHEMA.NAME
+//
+// The URL, the PG* variables and .pgpass mean what they mean to libpq and pgx. The first
+// lock creates the tables; see [Schema] for a user who may not do that.
+//
+// A lock is a row that expires by the server's clock. It occupies no connection, survives
+// a restart of the server, and works through a pooler in transaction mode.
+package postgresstore
+
+import (
+	"cmp"
+	"context"
+	"database/sql"
+	"errors"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
+)
+
+var schemes = []string{"postgres", "postgresql"}
+
+func init() {
+	for _, scheme := range schemes {
+		holdfast.Register(scheme, Open)
+	}
+}
+
+// Options configures a client. A nil *Options selects the defaults.
+type Options struct {
+	// Table is the lock table, as NAME or SCHEMA.NAME. Clients exclude each other if they
+	// use the same table. The default is holdfast_locks on the connection's search path.
+	Table string
+
+	// Client holds the options that are common to all stores.
+	Client holdfast.Options
+}
+
+// New returns a client that uses the application's pool. It sends no request, and
+// closing the client leaves db open. A sql.DB may use any PostgreSQL driver, but only
+// with that of pgx are waiters notified; otherwise they poll.
+//
+// Each request borrows a connection, so a lock is lost if the application keeps the whole
+// pool busy for most of a TTL. While it waits for locks, the client opens one connection
+// outside the pool.
+func New[DB *pgxpool.Pool | *sql.DB](db DB, o *Options) (*holdfast.Client, error) {
+	o = cmp.Or(o, &Options{})
+	s, err := NewStore(db, o)
+	if err != nil {
+		return nil, err
+	}
+	return holdfast.New(s, &o.Client)
+}
+
+// NewStore is like [New], but returns the store, for callers that wrap it before they
+// pass it to holdfast.New.
+func NewStore[DB *pgxpool.Pool | *sql.DB](db DB, o *Options) (driver.Store, error) {
+	o = cmp.Or(o, &Options{})
+	if db == nil {
+		return nil, lockerr.Invalid("the database is nil; pass an open pool")
+	}
+	t, err := parseTable(o.Table, "")
+	if err != nil {
+		return nil, err
+	}
+	if pool, ok := any(db).(*pgxpool.Pool); ok {
+		return newStore(&poolDatabase{pool: pool}, t, o.Client.Timeout, false), nil
+	}
+	return newStore(sqlDatabase{any(db).(*sql.DB)}, t, o.Client.Timeout, false), nil
+}
+
+// Open returns a client with its own connections to the database at url. Unless o.NoPing
+// is set, it checks that the server replies and accepts writes. The context applies only
+// to that check.
+func Open(ctx context.Context, url string, o *holdfast.Options) (*holdfast.Client, error) {
+	o = cmp.Or(o, &holdfast.Options{})
+	s, err := openStore(url, o.Timeout)
+	if err != nil {
+		return nil, err
+	}
+	c, err := holdfast.New(s, o)
+	if err != nil {
+		_ = s.Close(ctx)
+		return nil, err
+	}
+	if !o.NoPing {
+		if err := c.Ping(ctx); err != nil {
+			_ = c.Close(ctx)
+			return nil, errors.Unwrap(err) // holdfast.Open names the operation
+		}
+	}
+	return c, nil
+}
+
+func openStore(url string, timeout time.Duration) (driver.Store, error) {
+	config, t, err := parseURL(url)
+	if err != nil {
+		return nil, err
+	}
+	db, err := openPool(config)
+	if err != nil {
+		return nil, err
+	}
+	return newStore(db, t, timeout, true), nil
+}

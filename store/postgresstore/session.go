@@ -1,0 +1,130 @@
+package postgresstore
+
+import (
+	"context"
+	"sync"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
+)
+
+// A session is what the store knows about one pgx connection.
+type session struct {
+	conn *pgconn.PgConn
+
+	// direct is false behind a pooler, where the next transaction may run in another
+	// server process. Nothing may then be left in the process: no prepared statement, no
+	// setting and no LISTEN.
+	direct   bool
+	prepared map[string]bool // nil if statements must not be prepared
+
+	// These say what each transaction must set first.
+	setPlanner, setIsolation bool
+}
+
+const sessionKey = "holdfast.session"
+
+var planner = sync.OnceValue(func() statement { return load("planner") })
+
+// sessionOf examines a connection on its first use. An owned connection is one that the
+// application does not share.
+func sessionOf(ctx context.Context, c *pgx.Conn, owned bool) (*session, error) {
+	conn := c.PgConn()
+	if s, ok := conn.CustomData()[sessionKey].(*session); ok {
+		return s, nil
+	}
+	s := &session{conn: conn}
+	info, err := s.query(ctx, load("session"), nil)
+	if err != nil {
+		return nil, err
+	}
+	s.direct = info[0].int(0) == int64(conn.PID()) // A pooler announces a process ID of its own.
+	prepare := s.direct && c.Config().DefaultQueryExecMode == pgx.QueryExecModeCacheStatement
+	if owned && prepare {
+		if _, err := s.query(ctx, planner(), []string{"false"}); err != nil {
+			return nil, err
+		}
+	}
+	if prepare {
+		s.prepared = make(map[string]bool)
+	}
+	s.setPlanner, s.setIsolation = !(owned && prepare), info[0][1] != "read committed"
+	conn.CustomData()[sessionKey] = s
+	return s, nil
+}
+
+// query runs st as one transaction. Once st is prepared, that takes one round trip.
+func (s *session) query(ctx context.Context, st statement, args []string) ([]record, error) {
+	if st.name == "" {
+		return nil, s.conn.Exec(ctx, st.text).Close()
+	}
+	var batch pgconn.Batch
+	if s.setIsolation { // At a stricter level, requests for different names would conflict.
+		batch.ExecParams("SET transaction_isolation = 'read committed'", nil, nil, nil, nil)
+	}
+	if s.setPlanner {
+		if err := s.queue(ctx, &batch, planner(), []string{"true"}); err != nil {
+			return nil, err
+		}
+	}
+	if err := s.queue(ctx, &batch, st, args); err != nil {
+		return nil, err
+	}
+	var records []record
+	results := s.conn.ExecBatch(ctx, &batch)
+	for results.NextResult() {
+		records = records[:0]
+		for rows := results.ResultReader(); rows.NextRow(); {
+			r := make(record, len(rows.Values()))
+			for i, v := range rows.Values() {
+				r[i] = string(v)
+			}
+			records = append(records, r)
+		}
+	}
+	// Rows arrive before the commit, so they count only if the whole reply has arrived.
+	err := results.Close()
+	if sqlState(err) == noPreparedStatement && s.prepared != nil { // after DISCARD ALL, for example
+		s.prepared, s.setPlanner = nil, true
+		return s.query(ctx, st, args)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return records, nil
+}
+
+func (s *session) queue(ctx context.Context, batch *pgconn.Batch, st statement, args []string) error {
+	values := make([][]byte, len(args))
+	for i, arg := range args {
+		values[i] = []byte(arg)
+	}
+	if s.prepared == nil {
+		batch.ExecParams(st.text, values, nil, nil, nil)
+		return nil
+	}
+	if !s.prepared[st.name] {
+		// Preparing takes a round trip, which a statement that runs only once does not repay.
+		if _, used := s.prepared[st.name]; !used {
+			s.prepared[st.name] = false
+			batch.ExecParams(st.text, values, nil, nil, nil)
+			return nil
+		}
+		if _, err := s.conn.Prepare(ctx, st.name, st.text, nil); err != nil {
+			return err
+		}
+		s.prepared[st.name] = true
+	}
+	batch.ExecPrepared(st.name, values, nil, nil)
+	return nil
+}
+
+// queryConn runs st on c, and returns an error of package driver.
+func queryConn(ctx context.Context, c *pgx.Conn, owned bool, st statement, args []string) ([]record, error) {
+	s, err := sessionOf(ctx, c, owned)
+	if err != nil {
+		return nil, classify(err, false)
+	}
+	records, err := s.query(ctx, st, args)
+	return records, classify(err, true)
+}

@@ -1,0 +1,19 @@
+CREATE TABLE {locks} (
+    name       bytea PRIMARY KEY,
+    state      text NOT NULL,
+    owner      text NOT NULL,
+    token      bigint NOT NULL CHECK (token < 9007199254740992),
+    granted_at timestamptz NOT NULL,
+    expires_at timestamptz NOT NULL,
+    client     text NOT NULL,
+    waiters    bigint[]
+) WITH (fillfactor = 50, vacuum_truncate = false);
+
+CREATE TABLE {meta} (
+    id          integer PRIMARY KEY CHECK (id = 1),
+    version     integer NOT NULL,
+    token_floor bigint NOT NULL,
+    swept_at    timestamptz NOT NULL
+);
+
+INSERT INTO {meta} VALUES (1, 1, 0, now());

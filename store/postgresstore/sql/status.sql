@@ -1,0 +1,1 @@
+SELECT {clock}, current_setting('transaction_read_only')::boolean

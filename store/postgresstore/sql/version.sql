@@ -1,0 +1,1 @@
+SELECT version, {clock} FROM {meta} WHERE id = 1

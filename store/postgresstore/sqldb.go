@@ -1,0 +1,129 @@
+package postgresstore
+
+import (
+	"context"
+	"database/sql"
+	sqldriver "database/sql/driver"
+	"errors"
+
+	"github.com/jackc/pgx/v5"
+)
+
+// sqlDatabase is a database on the user's sql.DB.
+type sqlDatabase struct{ db *sql.DB }
+
+func (sqlDatabase) Close() {}
+
+// withPgx calls f with the pgx connection behind c. It returns errors.ErrUnsupported if
+// c belongs to another driver.
+func withPgx(c *sql.Conn, f func(*pgx.Conn) error) error {
+	return c.Raw(func(raw any) error {
+		if p, ok := raw.(interface{ Conn() *pgx.Conn }); ok {
+			return f(p.Conn())
+		}
+		return errors.ErrUnsupported
+	})
+}
+
+// query uses a goroutine, because lib/pq outlasts its context if the server is silent.
+func (d sqlDatabase) query(ctx context.Context, st statement, args ...string) ([]record, error) {
+	var records []record
+	connected, done := make(chan struct{}), make(chan error, 1)
+	go func() {
+		// A sql.Conn, unlike a sql.DB, never repeats a statement.
+		c, err := d.db.Conn(ctx)
+		if err != nil {
+			done <- classify(err, false)
+			return
+		}
+		close(connected)
+		records, err = querySQLConn(ctx, c, st, args)
+		c.Close()
+		done <- err
+	}()
+	select {
+	case err := <-done:
+		if err == nil || ctx.Err() == nil {
+			return records, err
+		}
+	case <-ctx.Done():
+	}
+	select {
+	case <-connected:
+		return nil, classify(ctx.Err(), true)
+	default:
+	}
+	if stats := d.db.Stats(); stats.InUse > 0 && stats.InUse == stats.MaxOpenConnections {
+		return nil, exhausted(stats.InUse, ctx.Err())
+	}
+	return nil, classify(ctx.Err(), false)
+}
+
+func querySQLConn(ctx context.Context, c *sql.Conn, st statement, args []string) (records []record, err error) {
+	if err := ctx.Err(); err != nil { // The caller may have reported that nothing was sent.
+		return nil, err
+	}
+	err = withPgx(c, func(conn *pgx.Conn) error {
+		records, err = queryConn(ctx, conn, false, st, args)
+		return err
+	})
+	if err == errors.ErrUnsupported {
+		records, err = queryAnyDriver(ctx, c, st, args)
+		err = classify(err, true)
+	}
+	if errors.Is(err, errReadOnly) { // A new connection may reach a new primary.
+		_ = c.Raw(func(any) error { return sqldriver.ErrBadConn })
+	}
+	return records, err
+}
+
+func queryAnyDriver(ctx context.Context, c *sql.Conn, st statement, args []string) (records []record, err error) {
+	if st.name == "" {
+		_, err := c.ExecContext(ctx, st.text)
+		return nil, err
+	}
+	values := make([]any, len(args))
+	for i, arg := range args {
+		values[i] = arg
+	}
+	rows, err := c.QueryContext(ctx, st.text, values...)
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	columns, err := rows.Columns()
+	if err != nil {
+		return nil, err
+	}
+	fields := make([]any, len(columns))
+	for i := range fields {
+		fields[i] = new(sql.NullString)
+	}
+	for rows.Next() {
+		if err := rows.Scan(fields...); err != nil {
+			return nil, err
+		}
+		r := make(record, len(fields))
+		for i, f := range fields {
+			r[i] = f.(*sql.NullString).String
+		}
+		records = append(records, r)
+	}
+	if err := rows.Err(); err != nil {
+		return nil, err
+	}
+	return records, nil
+}
+
+func (d sqlDatabase) listenConfig(ctx context.Context) (config *pgx.ConnConfig, err error) {
+	c, err := d.db.Conn(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer c.Close()
+	err = withPgx(c, func(conn *pgx.Conn) error {
+		config = conn.Config()
+		return checkDirect(ctx, conn, false)
+	})
+	return config, err
+}

@@ -1,0 +1,123 @@
+package postgresstore
+
+import (
+	"crypto/sha256"
+	"embed"
+	"encoding/hex"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+)
+
+//go:embed sql/*.sql
+var sqlFiles embed.FS
+
+// lockTimeout makes a batch give up on a row that another transaction has locked.
+const lockTimeout = `set_config('lock_timeout', '100ms', true)`
+
+// These conditions are always true. They run before the first row is locked, and change
+// settings for one transaction, so they are safe on a shared or pooled connection.
+const (
+	durable      = `(SELECT ` + lockTimeout + ` || CASE current_setting('synchronous_commit') WHEN 'off' THEN set_config('synchronous_commit', 'on', true) ELSE '' END IS NOT NULL)`
+	asynchronous = `(SELECT ` + lockTimeout + ` || set_config('synchronous_commit', 'off', true) IS NOT NULL)`
+)
+
+// fragments are the placeholders that the SQL files share. Times are in microseconds.
+var fragments = []string{
+	"{durable}", durable,
+	"{asynchronous}", asynchronous,
+	"{live}", `(l.state <> 'free' AND l.expires_at > now())`,
+	"{clock}", `(date_part('epoch', now()) * 1e6)::bigint`,
+	"{left}", `(date_part('epoch', expires_at - clock_timestamp()) * 1e6)::bigint`,
+	// A binary search for the row's position in the batch. Unlike a join, it leaves the
+	// planner no choice.
+	"{index}", `width_bucket(name, $1::bytea[])`,
+}
+
+// A statement is SQL text with the name under which it is prepared.
+type statement struct{ name, text string }
+
+// load reads a SQL file, without its comments. The pairs are further placeholders and
+// their values.
+func load(file string, pairs ...string) statement {
+	content, err := sqlFiles.ReadFile("sql/" + file + ".sql")
+	if err != nil {
+		panic(err)
+	}
+	text := string(content)
+	for strings.HasPrefix(text, "--") {
+		_, text, _ = strings.Cut(text, "\n")
+	}
+	text = strings.NewReplacer(append(pairs, fragments...)...).Replace(text)
+	sum := sha256.Sum256([]byte(text))
+	return statement{name: fmt.Sprintf("holdfast_%s_%x", file, sum[:8]), text: text}
+}
+
+// statements are the frequent statements for one table.
+type statements struct {
+	table
+	acquire, read, renew, release, durableRelease, poll statement
+}
+
+func newStatements(t table) *statements {
+	return &statements{
+		table: t, acquire: t.load("acquire"), read: t.load("read"), renew: t.load("renew"), poll: t.load("poll"),
+		release: t.load("release", "{commit}", asynchronous), durableRelease: t.load("release", "{commit}", durable),
+	}
+}
+
+// Arguments and results are in PostgreSQL's text format, which every driver passes on.
+
+// array returns an array literal with one element for each item.
+func array[T any](items []T, appendItem func([]byte, T) []byte) string {
+	b := append(make([]byte, 0, 64*len(items)), '{')
+	for _, item := range items {
+		b = append(appendItem(append(b, '"'), item), '"', ',')
+	}
+	b[len(b)-1] = '}'
+	return string(b)
+}
+
+func appendBytes(b []byte, s string) []byte { return hex.AppendEncode(append(b, `\\x`...), []byte(s)) }
+
+func appendText(b []byte, s string) []byte {
+	for i := range len(s) {
+		if s[i] == '"' || s[i] == '\\' {
+			b = append(b, '\\')
+		}
+		b = append(b, s[i])
+	}
+	return b
+}
+
+// interval uses hours, because days vary in length and older servers limit each field to
+// 32 bits.
+func interval(d time.Duration) string {
+	return fmt.Sprintf("%d:%d:%d.%06d", d/time.Hour, d/time.Minute%60, d/time.Second%60, d.Microseconds()%1e6)
+}
+
+func toHex(s string) string { return hex.EncodeToString([]byte(s)) }
+
+// A record is one row of a result. NULL reads as the zero value.
+type record []string
+
+func (r record) int(i int) int64 {
+	n, _ := strconv.ParseInt(r[i], 10, 64)
+	return n
+}
+
+func (r record) bool(i int) bool { return strings.HasPrefix(r[i], "t") }
+
+func (r record) duration(i int) time.Duration {
+	const limit = (1<<63 - 1) / 1000
+	return time.Duration(max(-limit, min(r.int(i), limit))) * time.Microsecond
+}
+
+func (r record) fromHex(i int) string {
+	b, _ := hex.DecodeString(r[i])
+	return string(b)
+}
+
+// index returns the position in the batch, for a record that starts with {index}.
+func (r record) index() int { return int(r.int(0)) - 1 }

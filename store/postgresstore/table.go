@@ -1,0 +1,155 @@
+package postgresstore
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"unicode"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
+)
+
+// A table names the lock table.
+type table struct {
+	name      string
+	schema    string // "" for the connection's search path
+	qualified bool   // the schema was chosen for the locks, so namesakes in other schemas are intended
+}
+
+// parseTable parses NAME or SCHEMA.NAME.
+func parseTable(s, defaultSchema string) (table, error) {
+	t := table{name: cmp.Or(s, sqlstore.DefaultTable), schema: defaultSchema}
+	if schema, name, ok := strings.Cut(s, "."); ok {
+		t = table{name: name, schema: schema, qualified: true}
+	}
+	if t.qualified && t.schema == "" || len(t.schema) > 63 || strings.ContainsFunc(t.schema, unicode.IsControl) {
+		return t, lockerr.Invalid("the schema name is not valid; use 1 to 63 bytes without control characters")
+	}
+	return t, sqlstore.CheckTable(t.name)
+}
+
+func quote(name string) string { return pgx.Identifier{name}.Sanitize() }
+
+func (t table) locks() string {
+	if t.schema == "" {
+		return quote(t.name)
+	}
+	return quote(t.schema) + "." + quote(t.name)
+}
+
+func (t table) meta() string {
+	t.name += sqlstore.MetaSuffix
+	return t.locks()
+}
+
+func (t table) load(file string, pairs ...string) statement {
+	return load(file, append(pairs, "{locks}", t.locks(), "{meta}", t.meta(), "{table}", t.name,
+		"{notify}", `CASE WHEN waiters IS NOT NULL THEN pg_notify('`+t.name+`', encode(name, 'hex'))::text END`)...)
+}
+
+// Schema returns the SQL that creates the tables for url and grants the URL's user the
+// rights that locking needs. It does not connect to the server.
+func Schema(url string) (string, error) {
+	config, t, err := parseURL(url)
+	if err != nil {
+		return "", err
+	}
+	role := quote(config.ConnConfig.User)
+	script := "BEGIN;\n\n"
+	if path := config.ConnConfig.RuntimeParams["search_path"]; path != "" && t.schema == "" {
+		path = strings.NewReplacer(`\`, `\\`, `'`, `''`).Replace(strings.ReplaceAll(path, `"$user"`, role))
+		script += "SELECT set_config('search_path', E'" + path + "', true);\n\n"
+	}
+	script += t.load("schema").text + "\n"
+	if t.schema != "" {
+		script += "GRANT USAGE ON SCHEMA " + quote(t.schema) + " TO " + role + ";\n"
+	}
+	return script + t.load("grants", "{role}", role).text + "\nCOMMIT;\n", nil
+}
+
+// locate finds the table's schema, and counts the tables of that name in all schemas.
+// Clients with different search paths must not end up with a table each, because they
+// would not exclude each other.
+func (b *backend) locate(ctx context.Context) (t table, namesakes int, err error) {
+	t = b.table
+	all, err := b.query(ctx, load("locate"), t.name)
+	if err != nil {
+		return t, 0, err
+	}
+	var visible []string
+	for _, r := range all {
+		if r[0] == t.schema || t.schema == "" && r.bool(1) {
+			visible = append(visible, r[0])
+		}
+	}
+	switch {
+	case len(visible) == 1:
+		t.schema = visible[0]
+	case len(visible) > 1:
+		err = refused("the schemas %q and %q both have a table %s; choose one with %s", visible[0], visible[1], t.name, b.tableOption())
+	case len(all) > 0 && !t.qualified:
+		err = refused("the table %s is in the schema %q, which is not on this connection's search path; share its locks with %s, or name another schema there for separate locks",
+			t.name, all[0][0], b.tableOption())
+	default:
+		err = errNoTable
+	}
+	return t, len(all), err
+}
+
+// tableOption returns the setting that selects the table in a schema.
+func (b *backend) tableOption() string {
+	if b.fromURL {
+		return "table=SCHEMA." + b.table.name
+	}
+	return fmt.Sprintf("Options.Table %q", "SCHEMA."+b.table.name)
+}
+
+func (b *backend) Check(ctx context.Context) (int, error) {
+	t, _, err := b.locate(ctx)
+	if err != nil {
+		return 0, err
+	}
+	meta, err := b.query(ctx, t.load("version"))
+	switch {
+	case errors.Is(err, sqlstore.ErrNoTable), err == nil && len(meta) == 0:
+		return 0, refused("the table %q has no schema version in %q, so it is not a Holdfast table; %s", t.name, t.name+sqlstore.MetaSuffix, shapeRemedy)
+	case err != nil:
+		return 0, err
+	case meta[0].int(0) != sqlstore.Version:
+		return int(meta[0].int(0)), nil
+	}
+	b.setClock(meta[0].int(1))
+	shape, err := b.query(ctx, load("shape"), t.locks())
+	if err != nil {
+		return 0, err
+	}
+	if !shape[0].bool(0) {
+		return 0, refused("the table %q does not have Holdfast's columns; %s", t.name, shapeRemedy)
+	}
+	b.statements.Store(newStatements(t))
+	return sqlstore.Version, nil
+}
+
+func (b *backend) Create(ctx context.Context) error {
+	t := b.table
+	script := t.load("before_create", "{qualified}", strconv.FormatBool(t.qualified)).text + t.load("schema").text
+	_, err := b.query(ctx, statement{text: script})
+	if code := sqlState(err); code == insufficientPrivilege || code == invalidSchema {
+		return fmt.Errorf("%w: cannot create the table %s: %s; %s", driver.ErrRefused, t.name, describe(err), createRemedy(code))
+	}
+	return err
+}
+
+func createRemedy(code string) string {
+	if code == invalidSchema {
+		return "create the schema, and grant the user USAGE on it"
+	}
+	return "have an administrator run the output of holdfast init --print"
+}

@@ -1,0 +1,186 @@
+package postgresstore
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/internal/storeurl"
+	"github.com/holdfast-go/holdfast/internal/urlfile"
+)
+
+// tuningParams tune the pools and sockets of other clients. They have no effect here,
+// but pgx would send them to the server, which rejects them.
+var tuningParams = []string{
+	"keepalives", "keepalives_count", "keepalives_idle", "keepalives_interval", "load_balance_hosts", "sslcompression", "fallback_application_name", // libpq
+	"connection_limit", "pool_timeout", "socket_timeout", "statement_cache_size", "pgbouncer", // Prisma
+	"pool", "encoding", "prepared_statements", "checkout_timeout", "reconnect", "pool_size", // Rails, Ecto
+	"serverVersion", "charset", "prepareThreshold", "binary_parameters", "uselibpqcompat", "supa", // Doctrine, JDBC, lib/pq, Node, Supabase
+}
+
+// libpqOnly matches what libpq accepts and package storeurl does not: a socket directory
+// or only a port in place of the host, and an @ in the parameter user.
+var libpqOnly = regexp.MustCompile(`^(\w+://(?:[^@/?]*@)?)(?:%2[Ff][^@/?]*|:\d+)([/?]|$)|([?&]user=[^&@]*)@`)
+
+// parseURL returns the settings of a URL. The meaning is that of pgx. Package storeurl
+// first rejects slips that could put a part of the password into an error.
+func parseURL(raw string) (*pgxpool.Config, table, error) {
+	raw = storeurl.Clean(raw)
+	if at := strings.IndexByte(raw, '@'); at >= 0 { // libpq has no fragments
+		raw = strings.ReplaceAll(raw[:at], "#", "%23") + raw[at:]
+	}
+	u, err := storeurl.ParseServer(libpqOnly.ReplaceAllString(raw, "$1$2$3"))
+	if err != nil {
+		return nil, table{}, err
+	}
+	if !slices.Contains(schemes, u.Scheme) {
+		return nil, table{}, lockerr.Invalid("the URL must start with postgres://")
+	}
+	_, rest, _ := strings.Cut(raw, ":")
+	config, err := pgxpool.ParseConfig("postgres:" + rest)
+	if err != nil {
+		return nil, table{}, configError(err)
+	}
+	conn := config.ConnConfig
+	var name, schema string
+	var passwordFile storeurl.Param
+	var tls urlfile.TLSParams
+	files := map[string]*storeurl.Param{
+		"password_file": &passwordFile, "tls_ca": &tls.CA, "tls_cert": &tls.Cert, "tls_key": &tls.Key,
+		"tls_server_name": &tls.ServerName, "tls_insecure": &tls.Insecure,
+	}
+	for _, p := range u.Params {
+		_, first := conn.RuntimeParams[p.Name]
+		switch {
+		case slices.Contains(tuningParams, p.Name), p.Name == "gssencmode" && p.Value != "require":
+			delete(conn.RuntimeParams, p.Name)
+			continue
+		case p.Name == "table":
+			name, err = p.Literal()
+		case p.Name == "schema", p.Name == "currentSchema":
+			schema, err = p.Literal()
+		case files[p.Name] != nil:
+			*files[p.Name] = p
+		case p.Name == "tls", p.Name == "sslaccept":
+			err = lockerr.Invalid("parameter %s is not supported; use sslmode", p.Name)
+		default:
+			continue
+		}
+		switch {
+		case err != nil:
+			return nil, table{}, err
+		case p.Value == "":
+			return nil, table{}, lockerr.Invalid("parameter %s is empty; is a variable unset?", p.Name)
+		case !first:
+			return nil, table{}, lockerr.Invalid("parameter %s is repeated; set it once", p.Name)
+		}
+		delete(conn.RuntimeParams, p.Name)
+	}
+	setDefaults(conn)
+	t, err := parseTable(name, schema)
+	return config, t, cmp.Or(err, useTLSFiles(config, u, tls), usePassword(config, u, passwordFile))
+}
+
+func setDefaults(c *pgx.ConnConfig) {
+	c.RuntimeParams["application_name"] = cmp.Or(c.RuntimeParams["application_name"], "holdfast")
+	timeout := 10 * time.Second
+	if slices.ContainsFunc(c.Fallbacks, func(f *pgconn.FallbackConfig) bool { return f.Host != c.Host || f.Port != c.Port }) {
+		timeout = 2 * time.Second // leaves a request time for the next host
+		if c.ValidateConnect == nil {
+			c.ValidateConnect = pgconn.ValidateConnectTargetSessionAttrsReadWrite
+		}
+	}
+	c.ConnectTimeout = cmp.Or(c.ConnectTimeout, timeout)
+}
+
+// configError returns the reason for which pgx rejected a URL, without the URL or a value.
+func configError(err error) error {
+	reason := "a setting is invalid"
+	if e, ok := errors.AsType[*pgconn.ParseConfigError](err); ok {
+		e.ConnString = ""
+		reason = strings.TrimPrefix(e.Error(), "cannot parse ``: ")
+		reason = reason[:strings.IndexAny(reason+":", `:"`)]
+		reason = strings.NewReplacer(" (strconv.ParseInt", "", " (", ": ", ")", "").Replace(strings.TrimSpace(reason))
+	}
+	return lockerr.Invalid("%s; check the URL's parameters and the PG* variables", reason)
+}
+
+// useTLSFiles makes each connection use TLS with the current content of the files.
+func useTLSFiles(config *pgxpool.Config, u *storeurl.URL, params urlfile.TLSParams) error {
+	if params == (urlfile.TLSParams{}) {
+		return nil
+	}
+	files, err := urlfile.OpenTLS(params)
+	if err != nil {
+		return err
+	}
+	for _, p := range u.Params {
+		compatible := p.Name == "sslmode" && (p.Value == "require" || p.Value == "verify-full" && !files.Base.InsecureSkipVerify)
+		if strings.HasPrefix(p.Name, "ssl") && !compatible {
+			return lockerr.Invalid("the URL has both ssl and tls_ parameters; use only one kind")
+		}
+	}
+	config.BeforeConnect = func(_ context.Context, c *pgx.ConnConfig) error {
+		hosts := append([]*pgconn.FallbackConfig{{Host: c.Host, Port: c.Port}}, c.Fallbacks...)
+		hosts = slices.CompactFunc(hosts, func(a, b *pgconn.FallbackConfig) bool { return a.Host == b.Host && a.Port == b.Port })
+		for _, h := range hosts {
+			h.TLSConfig = files.Config()
+			h.TLSConfig.ServerName = cmp.Or(h.TLSConfig.ServerName, h.Host)
+		}
+		c.TLSConfig, c.Fallbacks = hosts[0].TLSConfig, hosts[1:]
+		return nil
+	}
+	return nil
+}
+
+// usePassword makes each connection use the password from the file or Holdfast's variable.
+func usePassword(config *pgxpool.Config, u *storeurl.URL, file storeurl.Param) (err error) {
+	var password *urlfile.Password
+	switch inURL := u.Password != "" || u.Has("password"); {
+	case inURL && file.Value != "":
+		return lockerr.Invalid("the URL has both a password and password_file; remove the password")
+	case file.Value != "":
+		password, err = urlfile.OpenPassword(file)
+	case !inURL:
+		password = urlfile.EnvPassword(os.Getenv("HOLDFAST_POSTGRES_PASSWORD"))
+	}
+	if password == nil {
+		return err
+	}
+	setTLS := config.BeforeConnect
+	config.BeforeConnect = func(ctx context.Context, c *pgx.ConnConfig) error {
+		if setTLS != nil {
+			if err := setTLS(ctx, c); err != nil {
+				return err
+			}
+		}
+		// The pool tries one password, so any others are tested here.
+		candidates := password.Candidates()
+		for _, c.Password = range candidates[:len(candidates)-1] {
+			conn, err := pgconn.ConnectConfig(ctx, &c.Config)
+			if err == nil {
+				return conn.Close(ctx)
+			}
+			if !wrongPassword(err) {
+				return err
+			}
+		}
+		c.Password = candidates[len(candidates)-1]
+		return nil
+	}
+	config.AfterConnect = func(_ context.Context, c *pgx.Conn) error {
+		password.Accepted(c.Config().Password)
+		return nil
+	}
+	return nil
+}
