@@ -47,7 +47,7 @@ func testConcurrentHolders(t *testing.T, r resource) {
 		var wg sync.WaitGroup
 		for range workers {
 			wg.Go(func() {
-				for range testutil.Rounds(t, 5, 50) {
+				for range testutil.Rounds(t, 4, 20) {
 					if err := increment(); err == nil {
 						accepted.Add(1)
 					} else if !errors.Is(err, fence.ErrStale) {

@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/mysqltest"
 	"github.com/holdfast-go/holdfast/internal/testutil/pgtest"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 )
 
 // Many create the table at once. Their rollbacks of a new row make InnoDB deadlock.
@@ -155,6 +156,28 @@ func TestSQLPausedInTransaction(t *testing.T) {
 		want(t, pass(g, token(2)), nil)
 		return nil
 	}), "commit")
+}
+
+// A commit whose reply is lost is reported, and the work is not repeated.
+func TestSQLLostCommitReply(t *testing.T) {
+	test := func(t *testing.T, addr, url string, open func(*testing.T, string) database) {
+		link, direct := servertest.NewLink(t, addr), open(t, url)
+		g, calls, done := open(t, link.URL(url)).guard(t, nil), 0, make(chan error, 1)
+		go func() {
+			done <- g.Do(t.Context(), token(2), func(*sql.Tx) error {
+				calls++
+				link.DropReplies()
+				return nil
+			})
+		}()
+		testutil.Eventually(t, "the commit is applied", func() bool { return direct.number(t, "SELECT count(*) FROM holdfast_fence") == 1 })
+		link.Reset()
+		wantText(t, testutil.Receive(t, "the result of Do", done), "commit")
+		equal(t, "calls", calls, 1)
+		want(t, pass(direct.guard(t, nil), token(1)), fence.ErrStale)
+	}
+	t.Run("postgres", func(t *testing.T) { test(t, pgtest.Shared(t).Addr(), pgtest.Shared(t).URL(t), openPostgres) })
+	t.Run("mysql", func(t *testing.T) { test(t, mysqltest.Shared(t).Addr(), mysqltest.Shared(t).URL(t), openMySQL) })
 }
 
 func recovered(f func()) (value any) {
