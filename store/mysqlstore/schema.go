@@ -29,7 +29,7 @@ func Schema(url string) (string, error) {
 // tables too, but confuse names, truncate tokens or forget grants.
 var requiredShape = []string{
 	"name varbinary(1024) primary key", "state varbinary(16)", "owner varbinary(255)", "token bigint", "granted_at bigint",
-	"expires_at bigint", "wanted_at bigint", "request bigint", "client blob", "engine innodb",
+	"expires_at bigint", "wanted_at bigint", "request bigint", "client mediumblob", "engine innodb",
 }
 
 func (b *backend) Check(ctx context.Context) (version int, err error) {

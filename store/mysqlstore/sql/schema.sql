@@ -7,7 +7,7 @@ CREATE TABLE IF NOT EXISTS $locks (
   expires_at BIGINT          NOT NULL,
   wanted_at  BIGINT          NOT NULL DEFAULT 0,
   request    BIGINT          NOT NULL,
-  client     BLOB            NOT NULL
+  client     MEDIUMBLOB      NOT NULL
 ) ENGINE = InnoDB ROW_FORMAT = DYNAMIC;
 
 CREATE TABLE IF NOT EXISTS $meta (

@@ -1,0 +1,123 @@
+//go:build soak
+
+package mysqlstore
+
+import (
+	"context"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/testutil/mysqltest"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
+)
+
+func TestConformanceOnApplicationPool(t *testing.T) {
+	conform(t, mysqltest.Shared(t), func(tb testing.TB, url string) *fixture {
+		f := openDSN(tb, url, "autocommit=0&clientFoundRows=true&charset=latin1&time_zone='-08:00'")
+		f.backend.db.SetMaxOpenConns(1)
+		return f
+	})
+}
+
+func TestTLS(t *testing.T) {
+	s := mysqltest.Start(t, mysqltest.Options{ClientCert: true, Password: "s3cret"})
+	base, _, _ := strings.Cut(s.URL(t), "?")
+	url := base + "?tls_cert=" + s.CertFile() + "&tls_key=" + s.KeyFile() + "&"
+	ca, otherCA := s.CAFile(), servertest.NewCertificates(t, t.TempDir()).CAFile()
+	for _, params := range []string{"tls=true&tls_ca=" + ca, "tls=true&tls_insecure=true", "tls=preferred", "ssl-mode=REQUIRED", "ssl-mode=VERIFY_CA&ssl-ca=" + ca} {
+		open(t, url+params).acquire(params)
+	}
+	for _, params := range []string{"tls=true", "tls=true&tls_server_name=127.0.0.2&tls_ca=" + ca, "ssl-mode=VERIFY_CA&ssl-ca=" + otherCA} {
+		wantError(t, ping(t, url+params), holdfast.ErrRefused, "certificate")
+	}
+	wantError(t, ping(t, base), holdfast.ErrRefused, "TLS")
+}
+
+// The address moves to a replica that lacks the latest grant. The old primary stays up.
+func TestAsynchronousFailover(t *testing.T) {
+	s := mysqltest.Start(t, mysqltest.Options{Binlog: true, Settings: []string{"binlog-format=MIXED"}})
+	url, replica, link := s.URL(t), s.StartReplica(t), servertest.NewLink(t, s.Addr())
+	admin := s.AdminURL() + mysqltest.Config(t, url).DBName
+	f, onReplica := open(t, link.URL(url)), open(t, servertest.WithAddr(t, admin, replica.Addr()))
+	kept := f.acquire("kept")
+	f.release(f.acquire("a"))
+	f.release(f.acquire("swept"))
+	sweepAll(t, url, f)
+	replica.CatchUp(t)
+	if n := mysqltest.Exec(t, servertest.WithAddr(t, url, replica.Addr()), "SELECT COUNT(*) FROM holdfast_locks"); n != "1" {
+		t.Errorf("the replica has %s rows, want 1", n)
+	}
+	open(t, admin).wantFinding("replication", driver.Warning)
+	if !s.MariaDB() {
+		f.wantFinding("replication", driver.Unchecked)
+	}
+	wantError(t, onReplica.try("a"), driver.ErrRefused, "read-only")
+	replica.Exec(t, "SET GLOBAL read_only = OFF")
+	onReplica.wantFinding("role", driver.Critical)
+
+	replica.Link.DropReplies()
+	lost := f.acquire("a")
+	s.Exec(t, "SET GLOBAL read_only = ON")
+	replica.Promote(t)
+	link.Redirect(replica.Addr())
+	wantError(t, f.renew(kept), driver.ErrTemporary, "read-only")
+	check(t, f.renew(kept))
+	wantError(t, f.renew(lost), driver.ErrGone, "")
+	wantAbove(t, f.acquire("a").Token, lost.Token)
+	onReplica.wantFinding("role", driver.Fine)
+
+	s.Exec(t, "SET GLOBAL binlog_format = STATEMENT")
+	open(t, url).wantFinding("binlog", driver.Warning)
+}
+
+func TestB003ValidityCountsFromTheGrant(t *testing.T) {
+	db := mysqltest.Open(t, newURL(t))
+	first := lock(t, newClient(t, db), time.Hour)
+	time.AfterFunc(3*time.Second, func() { first.Unlock() })
+	if left := time.Until(lock(t, newClient(t, db), 2*time.Second).Deadline()); left < time.Second {
+		t.Errorf("the lease has %v left", left)
+	}
+}
+
+func TestB011B061B121PartitionedHolder(t *testing.T) {
+	s := mysqltest.Shared(t)
+	url, link := s.URL(t), servertest.NewLink(t, s.Addr())
+	a, b := newClient(t, mysqltest.Open(t, link.URL(url))), newClient(t, mysqltest.Open(t, url))
+	first := lock(t, a, 3*time.Second)
+	link.DropRequests()
+	second := lock(t, b, time.Hour)
+	wantError(t, context.Cause(first.Context()), holdfast.ErrLost, "")
+	link.Heal()
+	check(t, second.Unlock())
+	wantAbove(t, lock(t, a, time.Hour).Token(), second.Token())
+}
+
+// A waiter that polls must get a turn beside a client that locks in a tight loop.
+func TestWaiterIsNotStarved(t *testing.T) {
+	db := mysqltest.Open(t, newURL(t))
+	greedy, waiter := newClient(t, db).Mutex("k", nil), newClient(t, db)
+	var stop atomic.Bool
+	result := background(t, func() (err error) {
+		for err == nil && !stop.Load() {
+			err = greedy.Do(t.Context(), func(context.Context, *holdfast.Lease) error {
+				time.Sleep(400 * time.Millisecond)
+				return nil
+			})
+		}
+		return err
+	})
+	for range 5 {
+		time.Sleep(200 * time.Millisecond)
+		start := time.Now()
+		check(t, lock(t, waiter, time.Hour).Unlock())
+		if waited := time.Since(start); waited > 5*time.Second {
+			t.Errorf("the waiter needed %v", waited)
+		}
+	}
+	stop.Store(true)
+	check(t, result())
+}
