@@ -25,7 +25,7 @@ func TestMain(m *testing.M) {
 func serverFor(t *testing.T) *server {
 	t.Helper()
 	testutil.NeedCommand(t, "redis-server")
-	s, err := startServer(t.Context())
+	s, err := startServer()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -27,6 +27,7 @@ type manualRenewer interface {
 type settings struct {
 	Addr  string   // the first Redis server
 	Addrs []string // all servers
+	URL   string   // the store, with -stores
 	TTL   time.Duration
 }
 

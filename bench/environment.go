@@ -13,15 +13,21 @@ import (
 
 // writeEnvironment writes the command, hardware, contestants and versions of a run.
 func writeEnvironment(out io.Writer, p plan, began time.Time, rows []row) {
-	fmt.Fprintf(out, "Measured %s to %s UTC with `%s`: %d rounds, %v per measurement.\n\n",
-		began.UTC().Format("2006-01-02 15:04"), time.Now().UTC().Format(time.TimeOnly), command(), p.rounds, p.sizes.For)
-	fmt.Fprintf(out, "%d × %s, %s %s, %s, %s. Load average, this run included: %s.\n\n",
-		runtime.NumCPU(), cpuModel(), runtime.GOOS, firstLine("/proc/sys/kernel/osrelease"), redisVersion(), runtime.Version(),
-		summary(loads(rows)))
+	fmt.Fprintf(out, "%s\n\n%s, %s. Load average, this run included: %s.\n\n",
+		describeRun(began, p.rounds, p.sizes.For), machine(), redisVersion(), summary(loads(rows)))
 	for _, c := range p.peers {
 		fmt.Fprintf(out, "* **%s**: %s\n", c.name, c.description)
 	}
-	fmt.Fprintf(out, "\nVersions: %s.\n\n", strings.Join(versions(), ", "))
+	fmt.Fprintf(out, "\nVersions: %s.\n\n", strings.Join(versions("redsync", "redislock", "rueidis", "go-redis"), ", "))
+}
+
+func describeRun(began time.Time, rounds int, each time.Duration) string {
+	return fmt.Sprintf("Measured %s to %s UTC with `%s`: %d rounds, %v per measurement.",
+		began.UTC().Format("2006-01-02 15:04"), time.Now().UTC().Format(time.TimeOnly), command(), rounds, each)
+}
+
+func machine() string {
+	return fmt.Sprintf("%d × %s, %s %s, %s", runtime.NumCPU(), cpuModel(), runtime.GOOS, firstLine("/proc/sys/kernel/osrelease"), runtime.Version())
 }
 
 // command returns the shell command that repeats this run from the repository root.
@@ -69,12 +75,12 @@ func firstLine(file string) string {
 	return line
 }
 
-// versions returns the module versions of the measured libraries.
-func versions() []string {
+// versions returns the module versions of the named libraries.
+func versions(names ...string) []string {
 	build, _ := debug.ReadBuildInfo()
 	var all []string
 	for _, m := range build.Deps {
-		for _, name := range []string{"redsync", "redislock", "rueidis", "go-redis"} {
+		for _, name := range names {
 			if strings.Contains(m.Path, "/"+name) {
 				all = append(all, m.Path+" "+m.Version)
 			}

@@ -1,13 +1,17 @@
 // Bench compares distributed locks on Redis: Holdfast, other libraries, and baselines
-// that use no lock library. It starts its own servers on free loopback ports.
+// that use no lock library. With -stores, it compares Holdfast's stores with each other
+// and with their targets. It starts its own servers on free loopback ports.
 //
 //	go run . -run W1,W2 -rounds 3
+//	go run . -store postgres -quick
 package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"flag"
 	"fmt"
 	"os"
@@ -30,37 +34,66 @@ func main() {
 	}
 }
 
+// options are the command's flags.
+type options struct {
+	run, peers, store       string
+	json, into, profiles    string
+	stores, quick, markdown bool
+	rounds                  int
+	duration                time.Duration
+}
+
 func bench(ctx context.Context, args []string) error {
-	var (
-		p     = plan{sizes: fullSizes(), progress: os.Stderr}
-		flags = flag.NewFlagSet("bench", flag.ExitOnError)
-		run   = flags.String("run", "", "comma-separated `workloads` to measure (default all)")
-		peers = flags.String("peers", "", "comma-separated `contestants` to measure (default all)")
-		raw   = flags.String("json", "", "write each measurement to this `file`, as JSON")
-		md    = flags.Bool("markdown", false, "print Markdown, including the hardware and versions")
-		into  = flags.String("into", "", "write the Markdown between the marker comments in this `file`")
-	)
-	flags.DurationVar(&p.sizes.For, "for", p.sizes.For, "duration of each measurement")
-	flags.IntVar(&p.rounds, "rounds", 5, "number of measurements per contestant")
+	var o options
+	flags := flag.NewFlagSet("bench", flag.ExitOnError)
+	flags.BoolVar(&o.stores, "stores", false, "compare Holdfast's stores instead of Redis libraries")
+	flags.StringVar(&o.store, "store", "", "like -stores, for these comma-separated `stores`")
+	flags.BoolVar(&o.quick, "quick", false, "with -stores, measure only the targets, and briefly")
+	flags.StringVar(&o.profiles, "profile", "", "with -stores, write CPU and memory profiles to this `directory`")
+	flags.StringVar(&o.run, "run", "", "comma-separated `workloads` to measure (default all)")
+	flags.StringVar(&o.peers, "peers", "", "comma-separated `contestants` to measure (default all)")
+	flags.StringVar(&o.json, "json", "", "write each measurement to this `file`, as JSON")
+	flags.BoolVar(&o.markdown, "markdown", false, "print Markdown, including the hardware and versions")
+	flags.StringVar(&o.into, "into", "", "write the Markdown between the marker comments in this `file`; with -stores, name the docs directory")
+	flags.DurationVar(&o.duration, "for", 0, "duration of each measurement (default 3s, or 500ms with -stores)")
+	flags.IntVar(&o.rounds, "rounds", 0, "number of measurements per contestant (default 5, or 7 with -stores)")
 	flags.Parse(args)
+	switch stores := o.stores || o.store != ""; {
+	case flags.NArg() > 0:
+		return fmt.Errorf("unexpected argument %q; select with -store or -run", flags.Arg(0))
+	case o.rounds < 0 || o.duration < 0:
+		return errors.New("-rounds and -for must be positive")
+	case stores && o.peers != "":
+		return errors.New("-peers does not apply to stores; use -store")
+	case stores:
+		return benchStores(ctx, o)
+	case o.quick || o.profiles != "":
+		return errors.New("-quick and -profile apply only to stores; add -stores")
+	}
+	return benchLibraries(ctx, o)
+}
+
+func benchLibraries(ctx context.Context, o options) error {
+	p := plan{rounds: cmp.Or(o.rounds, 5), sizes: fullSizes(), progress: os.Stderr}
+	p.sizes.For = cmp.Or(o.duration, p.sizes.For)
 	var err error
-	if p.workloads, err = choose(workloads(), *run, findWorkload); err != nil {
+	if p.workloads, err = choose(workloads(), o.run, findWorkload); err != nil {
 		return err
 	}
-	if p.peers, err = choose(contestants(), *peers, findContestant); err != nil {
+	if p.peers, err = choose(contestants(), o.peers, findContestant); err != nil {
 		return err
 	}
 	began := time.Now()
 	rows, runErr := p.run(ctx)
-	if *raw != "" {
-		if err := writeJSON(*raw, rows); err != nil {
+	if o.json != "" {
+		if err := writeJSON(o.json, rows); err != nil {
 			return err
 		}
 	}
 	if runErr != nil {
 		return runErr
 	}
-	if !*md && *into == "" {
+	if !o.markdown && o.into == "" {
 		for _, w := range p.workloads {
 			tabulate(w, p.peers, rows).plain(os.Stdout)
 		}
@@ -71,20 +104,16 @@ func bench(ctx context.Context, args []string) error {
 	for _, w := range p.workloads {
 		tabulate(w, p.peers, rows).markdown(&text)
 	}
-	if *into != "" {
-		return replaceSection(*into, text.String())
+	if o.into != "" {
+		return replaceSection(o.into, "numbers", text.String())
 	}
 	_, err = text.WriteTo(os.Stdout)
 	return err
 }
 
-// These markers delimit the section of a document that -into replaces.
-const (
-	beginMark = "<!-- numbers: written by bench -->\n"
-	endMark   = "<!-- end of numbers -->\n"
-)
-
-func replaceSection(file, text string) error {
+// replaceSection replaces the text between the marker comments of a section.
+func replaceSection(file, section, text string) error {
+	beginMark, endMark := "<!-- "+section+": written by bench -->\n", "<!-- end of "+section+" -->\n"
 	b, err := os.ReadFile(file)
 	if err != nil {
 		return err

@@ -11,7 +11,8 @@ import (
 	"time"
 )
 
-// meter reads the resource usage of this process and the server.
+// meter reads the resource usage of this process and a Redis server. The zero meter
+// reads only this process.
 type meter struct {
 	*admin
 	directCommands []string // see contestant
@@ -36,9 +37,12 @@ type reading struct {
 }
 
 func (m *meter) read() (reading, error) {
-	fields, err := m.info()
-	if err != nil {
-		return reading{}, err
+	var fields map[string]string
+	if m.admin != nil {
+		var err error
+		if fields, err = m.info(); err != nil {
+			return reading{}, err
+		}
 	}
 	var mem runtime.MemStats
 	runtime.ReadMemStats(&mem)

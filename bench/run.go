@@ -61,14 +61,19 @@ func (p plan) run(ctx context.Context) ([]row, error) {
 
 // measure runs one trial. If the library fails or hangs, it sets r.Problem and returns nil.
 func (r *row) measure(ctx context.Context, w workload, s sizes) error {
-	addrs, stop, err := startServers(ctx, w)
+	addrs, stop, err := startServers(w)
 	defer stop()
 	if err != nil {
 		return err
 	}
-	limited, cancel := context.WithTimeout(ctx, 3*s.For+20*s.Grace)
+	return r.runTrial(ctx, trial{Workload: r.Workload, Contestant: r.Contestant, Addr: addrs[0], Addrs: addrs, sizes: s})
+}
+
+// runTrial is like measure, on servers that are already running.
+func (r *row) runTrial(ctx context.Context, t trial) error {
+	limited, cancel := context.WithTimeout(ctx, 10*t.For+20*t.Grace)
 	defer cancel()
-	cmd, err := childCommand(limited, trial{Workload: r.Workload, Contestant: r.Contestant, Addr: addrs[0], Addrs: addrs, sizes: s})
+	cmd, err := childCommand(limited, t)
 	if err != nil {
 		return err
 	}
@@ -87,7 +92,7 @@ func (r *row) measure(ctx context.Context, w workload, s sizes) error {
 }
 
 func (r *row) report(out io.Writer, w workload) {
-	fmt.Fprintf(out, "%s  %s round %d %-16s", time.Now().Format(time.TimeOnly), r.Workload, r.Round, r.Contestant)
+	fmt.Fprintf(out, "%s  %s round %d %-17s", time.Now().Format(time.TimeOnly), r.Workload, r.Round, r.Contestant)
 	for _, c := range w.columns {
 		if v, ok := r.Values[c.key]; ok {
 			fmt.Fprintf(out, " %s=%s", c.key, formatNumber(v))
@@ -131,15 +136,23 @@ func runTask(ctx context.Context, task string, out io.Writer) error {
 	if err := json.Unmarshal([]byte(task), &t); err != nil {
 		return err
 	}
-	if t.Role == "waiter" {
+	switch t.Role {
+	case "waiter":
 		return waitForLocks(ctx, &t)
+	case "victim":
+		return holdUntilKilled(ctx, &t)
 	}
-	w, err := findWorkload(t.Workload)
+	lookUp := findWorkload
+	if t.Store != "" {
+		lookUp = findStoreWorkload
+		defer within(t.Grace, t.close) // the next trial uses the same server
+	}
+	w, err := lookUp(t.Workload)
 	if err != nil {
 		return err
 	}
 	var o outcome
-	if o.Values, err = w.measure(ctx, &t); err != nil {
+	if o.Values, err = t.measure(ctx, w); err != nil {
 		o.Problem = err.Error()
 	}
 	return json.NewEncoder(out).Encode(o)

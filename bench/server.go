@@ -2,53 +2,46 @@ package main
 
 import (
 	"bufio"
-	"context"
 	"fmt"
 	"io"
 	"net"
 	"os"
-	"os/exec"
 	"strconv"
 	"strings"
-	"syscall"
-	"time"
+
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 )
 
 // server is a redis-server child process on a free loopback port.
 type server struct {
-	addr string
-	dir  string
-	cmd  *exec.Cmd
+	addr    string
+	process *servertest.Process
 }
 
 // startServer starts a server without persistence and waits until it answers.
-func startServer(ctx context.Context) (*server, error) {
+func startServer() (*server, error) {
+	addr, err := servertest.ReserveAddr()
+	if err != nil {
+		return nil, err
+	}
 	dir, err := os.MkdirTemp("", "holdfast-bench.")
 	if err != nil {
 		return nil, err
 	}
-	port, err := freePort()
-	if err != nil {
-		return nil, err
-	}
-	s := &server{addr: net.JoinHostPort("127.0.0.1", port), dir: dir}
-	s.cmd = exec.Command("redis-server", "--port", port, "--bind", "127.0.0.1", "--save", "", "--appendonly", "no",
-		"--dir", dir, "--databases", "1", "--loglevel", "warning", "--maxclients", "4000")
-	s.cmd.Stderr = os.Stderr
-	dieWithParent(s.cmd)
-	if err := s.cmd.Start(); err != nil {
-		os.Remove(dir)
-		return nil, fmt.Errorf("start redis-server: %w; install Redis 6.2 or newer", err)
-	}
-	if err := s.waitReady(ctx); err != nil {
+	s := &server{addr: addr}
+	s.process = &servertest.Process{Path: "redis-server", Dir: dir, Ready: s.ready, Args: []string{
+		"--port", servertest.Port(addr), "--bind", "127.0.0.1", "--save", "", "--appendonly", "no",
+		"--databases", "1", "--loglevel", "warning", "--maxclients", "4000",
+	}}
+	if err := s.process.Start(); err != nil {
 		s.stop()
-		return nil, fmt.Errorf("redis-server at %s is not ready: %w", s.addr, err)
+		return nil, fmt.Errorf("start redis-server: %w; install Redis 6.2 or newer", err)
 	}
 	return s, nil
 }
 
 // startServers starts the workload's servers, then kills or stops some as it specifies.
-func startServers(ctx context.Context, w workload) (addrs []string, stop func(), err error) {
+func startServers(w workload) (addrs []string, stop func(), err error) {
 	var all []*server
 	stop = func() {
 		for _, s := range all {
@@ -56,55 +49,37 @@ func startServers(ctx context.Context, w workload) (addrs []string, stop func(),
 		}
 	}
 	for len(all) < max(w.servers, 1) {
-		s, err := startServer(ctx)
+		s, err := startServer()
 		if err != nil {
 			return nil, stop, err
 		}
 		all, addrs = append(all, s), append(addrs, s.addr)
 	}
 	for _, s := range all[len(all)-w.stopped:] {
-		if err := s.cmd.Process.Signal(syscall.SIGSTOP); err != nil {
+		if err := s.process.Freeze(); err != nil {
 			return nil, stop, err
 		}
 	}
 	for _, s := range all[len(all)-w.dead:] {
-		s.stop()
+		s.process.Kill()
 	}
 	return addrs, stop, nil
 }
 
-func freePort() (string, error) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+func (s *server) ready() error {
+	a, err := dialAdmin(s.addr)
 	if err != nil {
-		return "", err
+		return err
 	}
-	defer l.Close()
-	return strconv.Itoa(l.Addr().(*net.TCPAddr).Port), nil
-}
-
-func (s *server) waitReady(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
-	defer cancel()
-	for {
-		a, err := dialAdmin(s.addr)
-		if err == nil {
-			defer a.conn.Close()
-			if _, err = a.info(); err == nil {
-				return nil
-			}
-		}
-		select {
-		case <-ctx.Done():
-			return fmt.Errorf("%w: %w", ctx.Err(), err)
-		case <-time.After(time.Millisecond):
-		}
-	}
+	defer a.conn.Close()
+	_, err = a.info()
+	return err
 }
 
 func (s *server) stop() {
-	s.cmd.Process.Kill()
-	s.cmd.Wait()
-	os.RemoveAll(s.dir)
+	s.process.Kill()
+	servertest.ReleaseAddr(s.addr)
+	os.RemoveAll(s.process.Dir)
 }
 
 // admin reads the server's statistics. It uses a raw connection, so that it adds

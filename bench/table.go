@@ -100,13 +100,16 @@ func summary(all []float64) string {
 	if len(all) == 0 {
 		return "–"
 	}
-	slices.Sort(all)
-	median := (all[(len(all)-1)/2] + all[len(all)/2]) / 2
-	least, most := formatNumber(all[0]), formatNumber(all[len(all)-1])
+	least, most := formatNumber(slices.Min(all)), formatNumber(slices.Max(all))
 	if least == most {
 		return least
 	}
-	return fmt.Sprintf("%s [%s–%s]", formatNumber(median), least, most)
+	return fmt.Sprintf("%s [%s–%s]", formatNumber(median(all)), least, most)
+}
+
+func median(all []float64) float64 {
+	all = slices.Sorted(slices.Values(all))
+	return (all[(len(all)-1)/2] + all[len(all)/2]) / 2
 }
 
 // formatNumber formats v with three significant digits, or as an integer from 100 up.
@@ -131,7 +134,9 @@ func (t table) plain(out io.Writer) {
 }
 
 func (t table) markdown(out io.Writer) {
-	fmt.Fprintf(out, "### %s\n\n", t.title)
+	if t.title != "" {
+		fmt.Fprintf(out, "### %s\n\n", t.title)
+	}
 	for i, line := range t.cells {
 		fmt.Fprintf(out, "| %s |\n", strings.Join(line, " | "))
 		if i == 0 {

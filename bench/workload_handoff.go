@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"os/exec"
+	"sync"
 	"time"
 )
 
@@ -37,13 +38,13 @@ func measureHandOff(ctx context.Context, t *trial) (values, error) {
 	if err != nil {
 		return nil, err
 	}
-	w, err := startWaiter(ctx, t)
+	w, err := startPeer(ctx, t, "waiter")
 	if err != nil {
 		return nil, err
 	}
 	defer w.stop()
 	h := &holder{l: l, w: w, grace: t.Grace}
-	if c, err := findContestant(t.Contestant); err == nil {
+	if c, err := t.contestant(); err == nil {
 		h.jitter = max(c.pollInterval, 10*time.Millisecond)
 	}
 	if err := h.handOff(ctx); err != nil { // warm up: load scripts and open connections
@@ -70,7 +71,7 @@ func measureHandOff(ctx context.Context, t *trial) (values, error) {
 // holder is the releasing side of the hand-off.
 type holder struct {
 	l      locker
-	w      *waiter
+	w      *peer
 	grace  time.Duration
 	jitter time.Duration
 
@@ -119,16 +120,16 @@ func (h *holder) values(u usage, stuck error) values {
 	return v
 }
 
-// waiter controls the waiting process.
-type waiter struct {
+// A peer controls a second process: the waiter, or the victim of a take-over.
+type peer struct {
 	in    io.WriteCloser
 	lines chan string
 	kill  func()
 }
 
-func startWaiter(ctx context.Context, t *trial) (*waiter, error) {
+func startPeer(ctx context.Context, t *trial, role string) (*peer, error) {
 	task := *t
-	task.Role = "waiter"
+	task.Role = role
 	cmd, err := childCommand(ctx, task)
 	if err != nil {
 		return nil, err
@@ -144,7 +145,7 @@ func startWaiter(ctx context.Context, t *trial) (*waiter, error) {
 	if err := cmd.Start(); err != nil {
 		return nil, err
 	}
-	w := &waiter{in: in, lines: make(chan string, 1), kill: func() { killAndWait(cmd) }}
+	w := &peer{in: in, lines: make(chan string, 1), kill: sync.OnceFunc(func() { killAndWait(cmd) })}
 	go func() {
 		defer close(w.lines)
 		for s := bufio.NewScanner(out); s.Scan(); {
@@ -159,10 +160,10 @@ func killAndWait(cmd *exec.Cmd) {
 	cmd.Wait()
 }
 
-func (w *waiter) stop() { w.kill() }
+func (w *peer) stop() { w.kill() }
 
 // startLock tells the waiter to call Lock.
-func (w *waiter) startLock() error {
+func (w *peer) startLock() error {
 	if _, err := fmt.Fprintln(w.in, "lock"); err != nil {
 		return err
 	}
@@ -172,26 +173,26 @@ func (w *waiter) startLock() error {
 
 // lockedAt returns the time at which the waiter acquired the lock. The waiter has
 // released it by the time lockedAt returns.
-func (w *waiter) lockedAt(limit time.Duration) (time.Time, error) {
+func (w *peer) lockedAt(limit time.Duration) (time.Time, error) {
 	nanos, err := w.readLine("locked at %d", limit)
 	return time.Unix(0, nanos), err
 }
 
-func (w *waiter) readLine(format string, limit time.Duration) (n int64, err error) {
+func (w *peer) readLine(format string, limit time.Duration) (n int64, err error) {
 	select {
 	case line, ok := <-w.lines:
 		if !ok {
-			return 0, errors.New("waiter process exited")
+			return 0, errors.New("peer process exited")
 		}
 		if line == format {
 			return 0, nil
 		}
 		if _, err := fmt.Sscanf(line, format, &n); err != nil {
-			return 0, fmt.Errorf("invalid waiter output %q: %w", line, err)
+			return 0, fmt.Errorf("invalid peer output %q: %w", line, err)
 		}
 		return n, nil
 	case <-time.After(limit):
-		return 0, fmt.Errorf("waiter did not acquire the free lock within %v: %w", limit, errStuck)
+		return 0, fmt.Errorf("peer did not acquire the free lock within %v: %w", limit, errStuck)
 	}
 }
 

@@ -41,7 +41,23 @@ func measureCycles(ctx context.Context, t *trial, goroutines int) (values, error
 	if err != nil {
 		return nil, err
 	}
-	if err := newWorkerPool(goroutines).run(ctx, l, t.For/10, 0, t.Grace); err != nil { // warm up
+	return runCycles(ctx, t, l, m, goroutines)
+}
+
+// warmUp runs cycles that are not counted. With t.WarmUp, the time begins after each
+// goroutine's first cycle, which may have to create tables and connections.
+func warmUp(ctx context.Context, t *trial, l locker, goroutines int) error {
+	pool := newWorkerPool(goroutines)
+	if t.WarmUp > 0 {
+		if err := pool.run(ctx, l, 0, 1, t.Grace); err != nil {
+			return err
+		}
+	}
+	return pool.run(ctx, l, max(t.For/10, t.WarmUp), 0, t.Grace)
+}
+
+func runCycles(ctx context.Context, t *trial, l locker, m *meter, goroutines int) (values, error) {
+	if err := warmUp(ctx, t, l, goroutines); err != nil {
 		return values{"stuck": float64(goroutines)}, err
 	}
 	before, err := m.read()
@@ -105,8 +121,10 @@ func (c *workerPool) run(ctx context.Context, l locker, d time.Duration, cycles 
 	}
 }
 
+func workerLock(i int) string { return fmt.Sprintf("bench:%d", i) }
+
 func (c *workerPool) work(ctx context.Context, l locker, i, cycles int, end time.Time) error {
-	name := fmt.Sprintf("bench:%d", i)
+	name := workerLock(i)
 	for began := time.Now(); began.Before(end) || len(c.samples[i]) < cycles; {
 		unlock, err := l.Lock(ctx, name)
 		if err != nil {

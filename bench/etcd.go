@@ -1,0 +1,58 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"net/url"
+	"testing"
+	"time"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.etcd.io/etcd/client/v3/concurrency"
+	"go.uber.org/zap"
+
+	"github.com/holdfast-go/holdfast/internal/testutil/etcdtest"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
+)
+
+func etcdStore() store {
+	return store{
+		name: "etcd", title: "etcd", start: startEtcd,
+		baselines: []baseline{
+			{contestant{name: "concurrency.Mutex", description: "`concurrency.Mutex`", workloads: "serial parallel contended", open: openEtcdMutex}, 1},
+		},
+	}
+}
+
+func startEtcd(tb testing.TB) deployment {
+	s := etcdtest.Start(tb, etcdtest.Options{Durable: true, Tick: 100 * time.Millisecond}) // etcd's default
+	status, err := s.Client(tb).Status(tb.Context(), s.Addr())
+	servertest.Check(tb, err)
+	return deployment{url: s.URL, version: "etcd " + status.Version}
+}
+
+// etcdLocker uses one session for all its locks, so it excludes only other lockers.
+type etcdLocker struct {
+	session *concurrency.Session
+	path    string
+}
+
+func openEtcdMutex(_ context.Context, s settings) (locker, error) {
+	u, err := url.Parse(s.URL)
+	if err != nil {
+		return nil, err
+	}
+	client, err := clientv3.New(clientv3.Config{Endpoints: []string{u.Host}, Logger: zap.NewNop()})
+	if err != nil {
+		return nil, err
+	}
+	session, err := concurrency.NewSession(client, concurrency.WithTTL(int(s.TTL.Seconds())))
+	return etcdLocker{session, u.Path}, err
+}
+
+func (e etcdLocker) Lock(ctx context.Context, name string) (func() error, error) {
+	m := concurrency.NewMutex(e.session, e.path+"/"+name)
+	return func() error { return m.Unlock(context.Background()) }, m.Lock(ctx)
+}
+
+func (e etcdLocker) Close() error { return errors.Join(e.session.Close(), e.session.Client().Close()) }

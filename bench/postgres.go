@@ -1,0 +1,138 @@
+package main
+
+import (
+	"context"
+	"crypto/rand"
+	"database/sql"
+	_ "embed"
+	"errors"
+	"hash/fnv"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgxpool"
+	_ "github.com/jackc/pgx/v5/stdlib"
+
+	"github.com/holdfast-go/holdfast/internal/testutil/pgtest"
+)
+
+var (
+	//go:embed sql/postgres_table.sql
+	postgresTable string
+	//go:embed sql/postgres_acquire.sql
+	postgresAcquire string
+	//go:embed sql/postgres_release.sql
+	postgresRelease string
+	//go:embed sql/postgres_usage.sql
+	postgresUsage string
+)
+
+func postgresStore() store {
+	return store{
+		name: "postgres", title: "PostgreSQL", start: startPostgres, openMeter: openPostgresMeter,
+		baselines: []baseline{
+			{contestant{name: "postgres-bare", description: "two bare statements", workloads: "serial", open: openBarePostgres}, 0.9},
+			{contestant{name: "postgres-advisory", description: "`pg_advisory_lock`", workloads: "parallel", open: openAdvisory}, 1},
+		},
+	}
+}
+
+func startPostgres(tb testing.TB) deployment {
+	s := pgtest.Start(tb, pgtest.Options{
+		Durable: true, Settings: []string{"shared_preload_libraries=pg_stat_statements", "pg_stat_statements.track=none"},
+	})
+	s.Exec(tb, "CREATE EXTENSION pg_stat_statements")
+	return deployment{url: s.URL, admin: s.AdminURL(), version: "PostgreSQL " + versionIn(s.Exec(tb, "SHOW server_version"))}
+}
+
+// openPostgresMeter counts the statements of the trial's role, so that other trials do
+// not pay for the counting.
+func openPostgresMeter(ctx context.Context, t *trial) (sqlMeter, error) {
+	config, err := pgx.ParseConfig(t.URL)
+	if err != nil {
+		return nil, err
+	}
+	db, err := sql.Open("pgx", t.Admin)
+	if err != nil {
+		return nil, err
+	}
+	t.opened = append(t.opened, db)
+	_, err = db.ExecContext(ctx, "ALTER ROLE "+pgx.Identifier{config.User}.Sanitize()+" SET pg_stat_statements.track = 'top'")
+	return func() (u sqlUsage, err error) {
+		err = db.QueryRowContext(ctx, postgresUsage).Scan(&u.statements, &u.connections)
+		return u, err
+	}, err
+}
+
+// A postgresPool prepares each statement once per connection, as pgx does by default.
+type postgresPool struct{ *pgxpool.Pool }
+
+func openPostgresPool(ctx context.Context, url string) (postgresPool, error) {
+	config, err := pgxpool.ParseConfig(url)
+	if err != nil {
+		return postgresPool{}, err
+	}
+	config.MaxConns = sqlConnections
+	pool, err := pgxpool.NewWithConfig(ctx, config)
+	return postgresPool{pool}, err
+}
+
+func (p postgresPool) Close() error {
+	p.Pool.Close()
+	return nil
+}
+
+// barePostgres acquires with one upsert and releases with one update. It cannot wait.
+type barePostgres struct {
+	postgresPool
+	ttl time.Duration
+}
+
+func openBarePostgres(ctx context.Context, s settings) (locker, error) {
+	pool, err := openPostgresPool(ctx, s.URL)
+	if err == nil {
+		_, err = pool.Exec(ctx, postgresTable)
+	}
+	return barePostgres{pool, s.TTL}, err
+}
+
+func (p barePostgres) Lock(ctx context.Context, name string) (func() error, error) {
+	owner := rand.Text()
+	var token int64
+	err := p.QueryRow(ctx, postgresAcquire, name, owner, p.ttl).Scan(&token)
+	return func() error {
+		tag, err := p.Exec(context.Background(), postgresRelease, name, owner)
+		return changedRow(tag.RowsAffected(), err)
+	}, err
+}
+
+// advisory uses session-level advisory locks, each of which occupies a connection.
+type advisory struct{ postgresPool }
+
+func openAdvisory(ctx context.Context, s settings) (locker, error) {
+	pool, err := openPostgresPool(ctx, s.URL)
+	return advisory{pool}, err
+}
+
+func (a advisory) Lock(ctx context.Context, name string) (func() error, error) {
+	hash := fnv.New64a()
+	hash.Write([]byte(name))
+	key := int64(hash.Sum64())
+	conn, err := a.Acquire(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if _, err := conn.Exec(ctx, "SELECT pg_advisory_lock($1)", key); err != nil {
+		conn.Release()
+		return nil, err
+	}
+	return func() error {
+		defer conn.Release()
+		var held bool
+		if err := conn.QueryRow(context.Background(), "SELECT pg_advisory_unlock($1)", key).Scan(&held); err != nil || held {
+			return err
+		}
+		return errors.New("the advisory lock was not held")
+	}, nil
+}

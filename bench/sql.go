@@ -1,0 +1,22 @@
+package main
+
+import "database/sql"
+
+// sqlConnections is the size of a SQL baseline's pool.
+const sqlConnections = 16
+
+// A sqlMeter reads a SQL server's statistics, less the meter's own share.
+type sqlMeter func() (sqlUsage, error)
+
+type sqlUsage struct {
+	statements  int // cumulative
+	connections int
+}
+
+// changedRow returns an error if a statement failed or had no effect.
+func changedRow(rows int64, err error) error {
+	if err == nil && rows == 0 {
+		return sql.ErrNoRows
+	}
+	return err
+}
