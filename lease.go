@@ -52,9 +52,9 @@ func (l *Lease) Name() string {
 }
 
 // Token returns the fencing token. It is greater than the token of every acquisition of
-// this lock that returned before this one started. Pass it to the protected resource,
-// which should reject smaller tokens. docs/guarantees.md lists the faults that each
-// store's tokens survive.
+// this lock that returned before this one started. Pass it with each read and write to
+// the protected resource, which should reject smaller tokens; see package fence.
+// docs/guarantees.md lists the faults that each store's tokens survive.
 func (l *Lease) Token() int64 {
 	if !l.acquired() {
 		return 0

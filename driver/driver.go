@@ -69,8 +69,8 @@
 //
 // # Sessions
 //
-// In a store that declares SessionTTL, holds end with the client's session, and so with
-// Close. The store keeps the session alive. The server knows no TTL, so the store itself
+// In a store that declares SessionTTL, holds end with the client's session, which Close
+// may end. The store keeps the session alive. The server knows no TTL, so the store itself
 // deletes a hold that was not renewed in time. Validity reports the earlier of the two
 // ends.
 //

@@ -36,8 +36,8 @@ it prints a warning; pass --store sqlite: to use it without the warning.
 
 Environment of COMMAND:
   HOLDFAST_NAME   The lock name.
-  HOLDFAST_TOKEN  The fencing token. Pass it to the protected resource, which
-                  should reject tokens lower than the highest it has seen.
+  HOLDFAST_TOKEN  The fencing token. Send it with each read and write, so that
+                  the resource can reject tokens below the highest it has seen.
   HOLDFAST_HELD   All enclosing locks. A nested run of the same NAME uses the
                   outer lock and ignores lock flags such as --max-hold. The lock
                   lasts until all such runs end. They do not take turns.

@@ -89,6 +89,9 @@ func isPublicParam(name string) bool {
 		"quarantine", "replicas", "replicas_timeout", "sentinel_password_file", "sentinel_user", "skip_verify", "system",
 		"timeout", "tls_ca", "tls_cert", "tls_insecure", "tls_key", "tls_server_name", "token_ttl", "tokens":
 		return true
+	case "allowCleartextPasswords", "allowNativePasswords", "currentSchema", "dbname", "host", "passfile", "port", "schema",
+		"search_path", "service", "session_timeout", "socket", "ssl-key", "ssl-mode", "sslkey", "sslmode", "table", "tls":
+		return true
 	}
 	return false
 }
