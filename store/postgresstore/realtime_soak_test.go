@@ -1,0 +1,133 @@
+//go:build soak
+
+package postgresstore
+
+import (
+	"context"
+	"fmt"
+	"runtime"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/testutil/pgtest"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
+)
+
+func TestB003B011B061B121Outage(t *testing.T) {
+	for name, cut := range map[string]func(*servertest.Link){
+		"silent": func(l *servertest.Link) { l.DropRequests() },
+		"reset":  func(l *servertest.Link) { l.Refuse(); l.Reset() },
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			p, link := linked(t)
+			m := p.client().Mutex("a", &holdfast.MutexOptions{TTL: 5 * time.Second})
+			old, err := m.Lock(t.Context())
+			check(t, err)
+			cut(link)
+			next, err := p.via(pgtest.Shared(t).Addr()).client().Mutex("a", &holdfast.MutexOptions{TTL: 3 * time.Second}).Lock(t.Context())
+			check(t, err)
+			wantError(t, context.Cause(old.Context()), holdfast.ErrLost, "")
+			check(t, next.Unlock()) // valid, though it waited for longer than its TTL
+			wantError(t, old.Unlock(), holdfast.ErrLost, "")
+			link.Heal()
+			again, err := m.Lock(t.Context())
+			check(t, err)
+			check(t, again.Unlock())
+		})
+	}
+}
+
+func TestStaleConnections(t *testing.T) {
+	forEachOpener(t, func(t *testing.T, open func(place) store) {
+		p, link := linked(t)
+		s := open(p)
+		h := s.acquire("a")
+		time.Sleep(2 * time.Second) // pgx checks a connection that was idle for a second
+		link.Reset()
+		s.release(h)
+	})
+}
+
+func TestCloseWithSilentServer(t *testing.T) {
+	p, link := linked(t)
+	s := p.open()
+	s.acquire("a")
+	link.DropRequests()
+	done := async(func() error { return s.try("silent") })
+	link.WaitRequest(t, toHex("silent"))
+	start := time.Now()
+	check(t, s.Close(t.Context()))
+	wantError(t, <-done, holdfast.ErrClosed, "")
+	if d := time.Since(start); d > 3*time.Second {
+		t.Errorf("Close took %v", d)
+	}
+}
+
+func TestNoClientStarves(t *testing.T) {
+	server := pgtest.Start(t, pgtest.Options{})
+	for _, addr := range []string{server.Addr(), server.StartBouncer(t).Addr()} {
+		p := newPlace(t, server).via(addr)
+		ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
+		var wg sync.WaitGroup
+		grants := make([]int, 3)
+		for i := range grants {
+			m := p.client().Mutex("a", nil)
+			wg.Go(func() {
+				for lease, err := m.Lock(ctx); err == nil; lease, err = m.Lock(ctx) {
+					grants[i]++
+					time.Sleep(5 * time.Millisecond)
+					lease.Unlock()
+				}
+			})
+		}
+		wg.Wait()
+		cancel()
+		if t.Log(grants); slices.Min(grants)*5 <= slices.Max(grants) {
+			t.Error("the shares are too uneven")
+		}
+	}
+}
+
+func TestManyHolds(t *testing.T) {
+	const n = 10_000
+	p := shared(t)
+	c := p.client()
+	heap := func() int64 {
+		var m runtime.MemStats
+		runtime.GC()
+		runtime.ReadMemStats(&m)
+		return int64(m.HeapAlloc)
+	}
+	leases := make([]*holdfast.Lease, n)
+	each := func(f func(i int) error) {
+		var wg sync.WaitGroup
+		for first := range 64 {
+			wg.Go(func() {
+				for i := first; i < n && !t.Failed(); i += 64 {
+					if err := f(i); err != nil {
+						t.Error(err)
+					}
+				}
+			})
+		}
+		wg.Wait()
+	}
+	before := heap()
+	each(func(i int) (err error) {
+		leases[i], err = c.Mutex(fmt.Sprint("order:", i), &holdfast.MutexOptions{TTL: 9 * time.Second}).Lock(t.Context())
+		return err
+	})
+	time.Sleep(10 * time.Second)
+	bytes := (heap() - before) / n
+	statements := record{p.exec("SELECT count(DISTINCT xmin::text) FROM holdfast_locks")}.int(0)
+	conns := record{p.exec("SELECT count(*) FROM pg_stat_activity WHERE usename = user AND application_name = 'holdfast'")}.int(0)
+	t.Logf("%d bytes per lock, %d statements per round of renewals, %d connections", bytes, statements, conns)
+	if bytes > 1536 || conns > 4 || statements > 2*n/500 { // Each group that is due together ends with a partial batch.
+		t.Error("the locks cost too much")
+	}
+	each(func(i int) error { return leases[i].Unlock() })
+}

@@ -1,0 +1,113 @@
+package postgresstore
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil/pgtest"
+)
+
+func TestSimultaneousFirstUse(t *testing.T) {
+	a, b := shared(t), shared(t)
+	var results []<-chan error
+	for _, p := range []place{a, b, a, b, a, b, a, b} { // The roles have different search paths.
+		s := openURL(t, p.base+"&default_transaction_isolation=serializable&table="+a.role)
+		check(t, s.Ping(t.Context()))
+		results = append(results, async(func() error { return s.try("a") }))
+	}
+	granted, busy := 0, 0
+	for _, result := range results {
+		switch err := testutil.Receive(t, "a reply", result); {
+		case err == nil:
+			granted++
+		case errors.As(err, new(*driver.Busy)):
+			busy++
+		default:
+			wantError(t, err, driver.ErrRefused, "not on this connection's search path")
+		}
+	}
+	if granted != 1 || busy != 3 {
+		t.Errorf("%d were granted and %d busy, want 1 and 3", granted, busy)
+	}
+}
+
+func TestSearchPaths(t *testing.T) {
+	a, b := shared(t), shared(t)
+	admin := pgtest.Shared(t).AdminURL() + "&table=" + a.role
+	openURL(t, a.base+"&table="+a.role).acquire("a")
+	for _, param := range []string{"&schema=", "&search_path=public,", "&options=-c%20search_path%3D"} {
+		openURL(t, admin+param+a.role).busy("a")
+		wantError(t, openURL(t, admin+param+b.role).try("a"), driver.ErrRefused, "table=SCHEMA.")
+	}
+	late := &backend{database: &poolDatabase{pool: b.pool()}, table: table{name: a.role}}
+	wantError(t, late.Create(t.Context()), driver.ErrRefused, "another client has created")
+
+	openURL(t, b.base+"&table="+b.role+"."+a.role).acquire("a")
+	wantError(t, openURL(t, admin+"&search_path="+a.role+","+b.role).try("a"), driver.ErrRefused, "both have a table")
+	wantFindings(t, openURL(t, a.base+"&table="+a.role), driver.Warning, "search-path")
+}
+
+func TestUserWithoutDDLRights(t *testing.T) {
+	p, server := shared(t), pgtest.Shared(t)
+	schema := quote(p.role + `"; $$'`)
+	server.Exec(t, "CREATE SCHEMA "+schema)
+	url := p.base + "&table=" + p.role + "%22%3B%20%24%24%27.locks"
+	s := openURL(t, url)
+	wantError(t, s.try("a"), driver.ErrRefused, "holdfast init --print")
+	script, err := Schema(url)
+	check(t, err)
+	server.Exec(t, script)
+	check(t, s.Init(t.Context(), driver.InitOptions{}))
+	s.release(s.acquire("a"))
+	wantFindings(t, s, driver.Fine, "schema", "cleanup", "logging", "role", "replication")
+
+	server.Exec(t, strings.ReplaceAll("ALTER TABLE @.locks SET UNLOGGED; REVOKE INSERT, DELETE ON @.locks FROM "+p.role, "@", schema))
+	wantError(t, s.try("a"), driver.ErrRefused, "permission denied for table locks; have an administrator")
+	wantFindings(t, s, driver.Warning, "cleanup", "logging", "durability")
+}
+
+func TestOtherTables(t *testing.T) {
+	for change, want := range map[string]string{
+		"UPDATE holdfast_locks_meta SET version = 2":                      "schema version 2",
+		"DROP TABLE holdfast_locks_meta":                                  "not a Holdfast table",
+		"DROP TABLE holdfast_locks":                                       "already exists",
+		"ALTER TABLE holdfast_locks ALTER expires_at TYPE timestamptz(0)": "does not have Holdfast's columns",
+		"ALTER TABLE holdfast_locks DROP CONSTRAINT holdfast_locks_pkey":  "another table name",
+	} {
+		p := shared(t)
+		check(t, p.open().Init(t.Context(), driver.InitOptions{}))
+		p.exec(change)
+		wantError(t, p.open().try("a"), driver.ErrRefused, want)
+	}
+}
+
+func TestOnlyLockingCreatesTables(t *testing.T) {
+	p := shared(t)
+	_, err := p.client().Diagnose(t.Context())
+	check(t, err)
+	s := p.open()
+	_, err = s.Inspect(t.Context(), "")
+	check(t, err)
+	wantError(t, s.Break(t.Context(), "a", "o", 1, true), driver.ErrGone, "")
+	if got := p.exec("SELECT count(*) FROM pg_tables WHERE schemaname = user"); got != "0" {
+		t.Errorf("%s tables were created", got)
+	}
+}
+
+func wantFindings(t *testing.T, s store, want driver.Severity, checks ...string) {
+	t.Helper()
+	found, err := s.Diagnose(t.Context())
+	check(t, err)
+	got := make(map[string]driver.Finding)
+	for _, f := range found {
+		got[f.Check] = f
+	}
+	for _, name := range checks {
+		if got[name].Severity != want {
+			t.Errorf("finding %s is %+v, want %v", name, got[name], want)
+		}
+	}
+}
