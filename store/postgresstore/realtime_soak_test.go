@@ -56,7 +56,7 @@ func TestCloseWithSilentServer(t *testing.T) {
 	p, link := linked(t)
 	s := p.open()
 	s.acquire("a")
-	link.DropRequests()
+	link.DropRequests(toHex("silent"))
 	done := async(func() error { return s.try("silent") })
 	link.WaitRequest(t, toHex("silent"))
 	start := time.Now()
