@@ -154,7 +154,14 @@ func inspectBreak(e *env) {
 
 func inspectWaiters(e *env) {
 	name, other := e.newName(), e.newClient()
-	e.first.mustAcquire(name, e.longTTL)
+	g := e.first.mustAcquire(name, e.longTTL)
+	if e.profile.Queue { // such a store counts tickets
+		e.enqueue(g, e.longTTL)
+		if n := other.inspectOne(name).Waiters; n != 1 && n != -1 {
+			e.errorf("Waiters is %d with one ticket, want 1 or -1", n)
+		}
+		return
+	}
 	w := other.startWait(e.ctx, other.mustBeBusy(name), name)
 	for pause := e.unit / 20; pause <= 4*e.shortTTL; pause *= 2 {
 		if n := e.first.inspectOne(name).Waiters; n == -1 || n == 1 {
