@@ -1,0 +1,103 @@
+package zkstore
+
+import (
+	"sync"
+
+	"github.com/go-zookeeper/zk"
+)
+
+const (
+	maxInFlight   = 2
+	maxBatchBytes = maxRequest / 8
+)
+
+// A batcher combines concurrent writes into one transaction.
+type batcher struct {
+	mu       sync.Mutex
+	inFlight int
+	pending  []*write
+}
+
+// A write is one caller's part of a transaction.
+type write struct {
+	dir     string
+	ops     []any
+	results []zk.MultiResponse
+	err     error
+
+	// turn receives a batch that this caller must send, or nil when it has its result.
+	turn chan []*write
+}
+
+// write runs operations on the lock at dir atomically. If the connection is idle, it
+// sends them at once.
+func (c *conn) write(dir string, ops ...any) ([]zk.MultiResponse, error) {
+	b := &c.batcher
+	b.mu.Lock()
+	if b.inFlight < maxInFlight {
+		b.inFlight++
+		b.mu.Unlock()
+		defer b.startNext()
+		return c.multi(ops...)
+	}
+	w := &write{dir: dir, ops: ops, turn: make(chan []*write, 1)}
+	b.pending = append(b.pending, w)
+	b.mu.Unlock()
+	batch := <-w.turn
+	if batch != nil {
+		c.send(batch)
+		b.startNext()
+	}
+	if w.err != nil && len(batch) != 1 && isRejection(w.err) {
+		return c.multi(ops...) // another caller's operation may have aborted the transaction
+	}
+	return w.results, w.err
+}
+
+func (c *conn) send(batch []*write) {
+	var ops []any
+	for _, w := range batch {
+		ops = append(ops, w.ops...)
+	}
+	results, err := c.multi(ops...)
+	for _, w := range batch {
+		if w.err = err; err == nil {
+			w.results, results = results[:len(w.ops)], results[len(w.ops):]
+		}
+		close(w.turn)
+	}
+}
+
+// startNext gives the next batch to its first caller. A transaction has one zxid, so it
+// must not have two tickets for one lock: they would get the same token.
+func (b *batcher) startNext() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if len(b.pending) == 0 {
+		b.inFlight--
+		return
+	}
+	dirs := map[string]bool{}
+	n, size := 0, 0
+	for ; n < len(b.pending) && size < maxBatchBytes && !dirs[b.pending[n].dir]; n++ {
+		dirs[b.pending[n].dir] = true
+		size += b.pending[n].size()
+	}
+	batch := b.pending[:n]
+	b.pending = b.pending[n:]
+	batch[0].turn <- batch
+}
+
+// size estimates the encoded size of the operations.
+func (w *write) size() int {
+	n := len(w.ops) * (len(w.dir) + 128)
+	for _, op := range w.ops {
+		switch op := op.(type) {
+		case *zk.CreateRequest:
+			n += len(op.Data) + 64*len(op.Acl)
+		case *zk.SetDataRequest:
+			n += len(op.Data)
+		}
+	}
+	return n
+}

@@ -1,0 +1,156 @@
+package zkstore
+
+import (
+	"cmp"
+	"crypto/tls"
+	"math"
+	"math/rand/v2"
+	"os"
+	"path"
+	"strings"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/engine"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/internal/storeurl"
+	"github.com/holdfast-go/holdfast/internal/urlfile"
+)
+
+const (
+	defaultPort           = "2181"
+	defaultPath           = "/holdfast"
+	defaultSessionTimeout = 30 * time.Second
+	minSessionTimeout     = 100 * time.Millisecond
+	passwordEnv           = "HOLDFAST_ZOOKEEPER_PASSWORD"
+)
+
+// config holds the settings of a Store, from a URL or from Options.
+type config struct {
+	servers        []string // in random order, to spread clients over the ensemble
+	root           string
+	sessionTimeout time.Duration // as requested
+	user           string
+	password       *urlfile.Password
+	tls            func() *tls.Config // nil without TLS
+	client         holdfast.Options
+}
+
+func (c *config) timeout() time.Duration { return cmp.Or(c.client.Timeout, engine.DefaultTimeout) }
+
+func newConfig(servers []string, o *Options) (config, error) {
+	c := config{
+		root: o.Path, sessionTimeout: o.SessionTimeout, client: o.Client,
+		user: o.User, password: urlfile.ExactPassword(o.Password),
+	}
+	if o.TLS != nil {
+		c.tls = o.TLS.Clone().Clone
+	}
+	hosts, err := storeurl.ParseHosts(strings.Join(servers, ","))
+	if err != nil || len(hosts) == 0 {
+		return c, lockerr.Invalid("the list of servers is empty or malformed; give each as HOST or HOST:PORT")
+	}
+	return c.complete(hosts)
+}
+
+func parseURL(raw string, client holdfast.Options) (config, error) {
+	u, err := storeurl.ParseServer(raw)
+	switch {
+	case err != nil:
+		return config{}, err
+	case u.Scheme != "zookeeper" && u.Scheme != "zk":
+		return config{}, lockerr.Invalid("the URL is not a ZooKeeper URL; start it with zookeeper://")
+	case len(u.Hosts) == 0:
+		return config{}, storeurl.ErrNoHost
+	}
+	c := config{root: strings.TrimSuffix(u.Path, "/"), user: u.User, password: urlfile.ExactPassword(u.Password), client: client}
+	if err := cmp.Or(u.CheckRepeats(), c.setParams(u.Params)); err != nil {
+		return c, err
+	}
+	if c.password == nil {
+		c.password = urlfile.EnvPassword(os.Getenv(passwordEnv))
+		switch {
+		case c.user != "" && c.password == nil:
+			return c, lockerr.Invalid("the URL has a user without a password; set %s or password_file", passwordEnv)
+		case c.user == "" && c.password != nil:
+			return c, lockerr.Invalid("%s is set, but the URL has no user; write USER@HOST", passwordEnv)
+		}
+	}
+	return c.complete(u.Hosts)
+}
+
+func (c *config) setParams(params []storeurl.Param) (err error) {
+	var files urlfile.TLSParams
+	var useTLS bool
+	for _, p := range params {
+		switch p.Name {
+		case "session_timeout":
+			c.sessionTimeout, err = positiveDuration(p)
+		case "timeout":
+			var d time.Duration
+			d, err = positiveDuration(p)
+			c.client.Timeout = cmp.Or(c.client.Timeout, d)
+		case "password_file":
+			if c.password != nil {
+				return lockerr.Invalid("the URL has both a password and password_file; remove the password")
+			}
+			c.password, err = urlfile.OpenPassword(p)
+		case "tls":
+			useTLS, err = p.Bool()
+		case "tls_ca":
+			files.CA = p
+		case "tls_cert":
+			files.Cert = p
+		case "tls_key":
+			files.Key = p
+		case "tls_server_name":
+			files.ServerName = p
+		case "tls_insecure":
+			files.Insecure = p
+		default:
+			err = p.Unknown("session_timeout", "timeout", "password_file", "tls", "tls_ca", "tls_cert", "tls_key", "tls_server_name", "tls_insecure")
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if !useTLS {
+		if files != (urlfile.TLSParams{}) {
+			return lockerr.Invalid("the URL has a tls_ parameter, but TLS is off; add tls=true")
+		}
+		return nil
+	}
+	t, err := urlfile.OpenTLS(files)
+	if err == nil {
+		c.tls = t.Config
+	}
+	return err
+}
+
+func positiveDuration(p storeurl.Param) (time.Duration, error) {
+	d, err := p.Duration()
+	if err == nil && d <= 0 {
+		err = lockerr.Invalid("%s is not positive; use a duration such as 10s", p.Name)
+	}
+	return d, err
+}
+
+// complete applies the defaults and validates the result.
+func (c config) complete(hosts []storeurl.Host) (config, error) {
+	for _, i := range rand.Perm(len(hosts)) {
+		c.servers = append(c.servers, hosts[i].Addr(defaultPort))
+	}
+	c.root = cmp.Or(c.root, defaultPath)
+	c.sessionTimeout = min(cmp.Or(c.sessionTimeout, defaultSessionTimeout), math.MaxInt32*time.Millisecond)
+	switch {
+	case !path.IsAbs(c.root) || path.Clean(c.root) != c.root || strings.ContainsFunc(c.root, isForbidden):
+		return c, lockerr.Invalid("the path is not a valid ZooKeeper path; use one such as /locks/orders")
+	case c.sessionTimeout < minSessionTimeout:
+		return c, lockerr.Invalid("the session timeout is too short; use at least %v", minSessionTimeout)
+	case (c.user == "") != (c.password == nil):
+		return c, lockerr.Invalid("digest authentication needs a user and a password; give both")
+	case strings.Contains(c.user, ":"):
+		return c, lockerr.Invalid("the user has a colon; give the user and the password separately")
+	}
+	return c, nil
+}

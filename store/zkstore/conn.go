@@ -1,0 +1,233 @@
+package zkstore
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/tls"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"log"
+	"net"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/go-zookeeper/zk"
+
+	"github.com/holdfast-go/holdfast/internal/clock"
+)
+
+// maxRequest is the default limit of the servers, jute.maxbuffer.
+const maxRequest = 1 << 20
+
+// A session identifies a ZooKeeper session. The zero value requests a new one.
+type session struct {
+	id     int64
+	secret [16]byte
+}
+
+// A conn is one network connection, with its own zk.Conn. Left to reconnect, the library
+// would send waiting requests in a new session, and ahead of the watches that it
+// restores. Here a request has ended when its connection has, and the next connection
+// resumes the session.
+type conn struct {
+	*zk.Conn
+	addr  string
+	root  string
+	clock clock.Clock
+	ctx   context.Context // done once the connection has failed
+	fail  context.CancelCauseFunc
+
+	// The handshake sets these fields.
+	session session
+	timeout time.Duration // the negotiated session timeout
+
+	lifetime lifetime
+	batcher  batcher
+
+	mu      sync.Mutex
+	watches map[string]chan struct{} // of waiters, by path
+	acl     []zk.ACL                 // for new nodes; nil until it is read
+}
+
+func (c *conn) alive() bool { return c.ctx.Err() == nil }
+
+// dial connects to one server and resumes the session. It returns zk.ErrSessionExpired
+// if the session has ended. The caller must make the connection fail when done with it.
+func (s *Store) dial(ctx context.Context, addr string, resume session) (*conn, error) {
+	dial := (&net.Dialer{}).DialContext
+	if s.tls != nil {
+		dial = (&tls.Dialer{Config: s.tls()}).DialContext
+	}
+	raw, err := dial(ctx, "tcp", addr)
+	if err != nil {
+		return nil, err
+	}
+	c := &conn{addr: addr, root: s.root, clock: s.clock, watches: map[string]chan struct{}{}}
+	c.ctx, c.fail = context.WithCancelCause(context.Background())
+	stop := context.AfterFunc(ctx, func() { raw.Close() })
+	reply, err := c.handshake(raw, resume, s.sessionTimeout)
+	stop()
+	if err != nil {
+		raw.Close()
+		return nil, err
+	}
+	sock := &socket{Conn: raw, owner: c, reader: io.MultiReader(bytes.NewReader(reply), bufio.NewReader(raw))}
+	host := &oneHost{conn: c}
+	var events <-chan zk.Event
+	c.Conn, events, err = zk.Connect([]string{addr}, c.timeout,
+		zk.WithDialer(func(string, string, time.Duration) (net.Conn, error) { return sock, c.ctx.Err() }),
+		zk.WithHostProvider(host), zk.WithMaxConnBufferSize(maxRequest),
+		zk.WithLogger(log.New(io.Discard, "", 0)),
+		zk.WithEventCallback(func(ev zk.Event) {
+			if ev.Type == zk.EventNodeDeleted || ev.Type == zk.EventNodeDataChanged {
+				c.fireWatch(ev.Path)
+				s.nodeChanged(ev)
+			}
+		}))
+	if err != nil {
+		raw.Close()
+		return nil, err
+	}
+	s.tasks.Go(func() {
+		<-c.ctx.Done()
+		raw.Close() // first, so that the session survives
+		// Close waits a second for a reply, unless the library has noticed the failure.
+		for open := true; open && !host.paused.Load(); {
+			_, open = <-events
+		}
+		c.Close()
+		for range events {
+		}
+	})
+	return c, nil
+}
+
+// The packets of the handshake. The library can neither resume a given session nor
+// report the timeout that the server chose.
+type (
+	connectRequest struct {
+		Length, Version int32
+		LastZxid        int64 // 0, because login brings the server up to date
+		sessionFields
+	}
+	sessionFields struct {
+		TimeoutMillis int32
+		ID            int64
+		SecretLength  int32
+		Secret        [16]byte
+	}
+)
+
+// handshake starts or resumes a session, and returns the server's reply.
+func (c *conn) handshake(raw net.Conn, resume session, timeout time.Duration) ([]byte, error) {
+	f := sessionFields{int32(timeout.Milliseconds()), resume.id, int32(len(resume.secret)), resume.secret}
+	request := connectRequest{Length: int32(binary.Size(connectRequest{}) - 4), sessionFields: f}
+	sent := c.clock.Now()
+	var length uint32
+	if err := cmp.Or(binary.Write(raw, binary.BigEndian, request), binary.Read(raw, binary.BigEndian, &length)); err != nil {
+		if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "remote error" {
+			return nil, err // a TLS alert
+		}
+		return nil, errHandshake
+	}
+	if length < 4 || length > 64 {
+		return nil, errNotZooKeeper
+	}
+	reply := make([]byte, 4+length)
+	binary.BigEndian.PutUint32(reply, length)
+	if _, err := io.ReadFull(raw, reply[4:]); err != nil {
+		return nil, errHandshake
+	}
+	if _, err := binary.Decode(reply[8:], binary.BigEndian, &f); err != nil { // after length and version
+		return nil, errNotZooKeeper
+	}
+	if f.ID == 0 || f.TimeoutMillis <= 0 {
+		return nil, zk.ErrSessionExpired
+	}
+	c.session, c.timeout = session{f.ID, f.Secret}, time.Duration(f.TimeoutMillis)*time.Millisecond
+	c.lifetime.start(sent, c.timeout)
+	return reply, nil
+}
+
+// A socket gives the library a connection whose handshake is done. It discards the
+// library's own handshake and replays the server's reply.
+type socket struct {
+	net.Conn
+	owner   *conn
+	reader  io.Reader
+	greeted bool
+}
+
+// Write leaves it to Read to report a failure. After a failed write, the library
+// completes the request twice, and can deadlock if it is being closed.
+func (s *socket) Write(p []byte) (int, error) {
+	if !s.greeted {
+		s.greeted = true
+		return len(p), nil
+	}
+	if _, err := s.Conn.Write(p); err != nil {
+		s.owner.fail(fmt.Errorf("connection lost: %w", err))
+	}
+	return len(p), nil
+}
+
+// Read gives up on a silent server while the leases have time left to move to another.
+func (s *socket) Read(p []byte) (int, error) {
+	_ = s.Conn.SetReadDeadline(time.Now().Add(s.owner.timeout / 4)) // if this fails, so does Read
+	n, err := s.reader.Read(p)
+	if err != nil {
+		s.owner.fail(fmt.Errorf("connection lost: %w", err))
+	}
+	return n, err
+}
+
+// The deadline in Read replaces the library's. It also ends a blocked Write.
+func (s *socket) SetReadDeadline(time.Time) error  { return nil }
+func (s *socket) SetWriteDeadline(time.Time) error { return nil }
+
+func (s *socket) Close() error {
+	s.owner.fail(zk.ErrConnectionClosed)
+	return s.Conn.Close()
+}
+
+// oneHost is a zk.HostProvider that makes the library pause after a failure, until it
+// is closed.
+type oneHost struct {
+	conn   *conn
+	paused atomic.Bool
+}
+
+func (h *oneHost) Init([]string) error { return nil }
+func (h *oneHost) Len() int            { return 1 }
+func (h *oneHost) Connected()          {}
+
+func (h *oneHost) Next() (server string, pause bool) {
+	h.paused.Store(!h.conn.alive())
+	return h.conn.addr, h.paused.Load()
+}
+
+// multi runs a transaction. If its outcome is unknown, multi ends the connection, so
+// that it cannot run after a later request.
+func (c *conn) multi(ops ...any) ([]zk.MultiResponse, error) {
+	sent := c.clock.Now()
+	results, err := c.Multi(ops...)
+	switch {
+	case err == nil:
+		c.lifetime.confirm(sent)
+	case !isRejection(err):
+		c.fail(err)
+	}
+	return results, err
+}
+
+// barrier commits a transaction that changes nothing. The server has then applied all
+// earlier writes and delivered their watch events. Unlike a sync, it needs a quorum.
+func (c *conn) barrier() error {
+	_, err := c.multi(&zk.CheckVersionRequest{Path: c.root, Version: -1})
+	return ignore(err, zk.ErrNoNode)
+}

@@ -1,0 +1,72 @@
+package zkstore
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/go-zookeeper/zk"
+
+	"github.com/holdfast-go/holdfast/driver"
+)
+
+var (
+	errSessionExpired = fmt.Errorf("%w: its ZooKeeper session expired", driver.ErrGone)
+	errHandshake      = errors.New("the server closed the connection; check that it has a quorum, is below maxClientCnxns, and agrees with the client about TLS")
+	errNotZooKeeper   = errors.New("the reply is not a ZooKeeper handshake; check the port, and whether it needs TLS")
+)
+
+// ignore returns err, or nil if it is one of the expected errors of the client library.
+func ignore(err error, expected ...error) error {
+	if slices.Contains(expected, err) {
+		return nil
+	}
+	return err
+}
+
+// The client library has no variables for these replies.
+func isUnimplemented(err error) bool { return err.Error() == "unknown error: -6" }
+func isOverQuota(err error) bool     { return err.Error() == "unknown error: -125" }
+
+// isRejection reports whether err is a reply that proves that a write had no effect.
+func isRejection(err error) bool {
+	switch err {
+	case zk.ErrNoNode, zk.ErrNodeExists, zk.ErrNotEmpty, zk.ErrBadVersion, zk.ErrNoAuth, zk.ErrAuthFailed,
+		zk.ErrInvalidACL, zk.ErrBadArguments, zk.ErrNoChildrenForEphemerals:
+		return true
+	}
+	return isOverQuota(err) || isUnimplemented(err)
+}
+
+// classify converts an error of a call on c to one of the driver contract.
+func (s *Store) classify(c *conn, err error) error {
+	if _, busy := err.(*driver.Busy); busy || err == nil {
+		return err
+	}
+	for _, known := range [...]error{driver.ErrGone, driver.ErrRevoked, driver.ErrRefused, driver.ErrCorrupt} {
+		if errors.Is(err, known) {
+			return err
+		}
+	}
+	switch {
+	case s.ctx.Err() != nil:
+		return driver.ErrClosed
+	case err == zk.ErrNoAuth && s.user == "":
+		return fmt.Errorf("%w: an ACL denies this client access to the locks in %q; give a user and a password with the rights cdrwa", driver.ErrRefused, s.root)
+	case err == zk.ErrNoAuth, err == zk.ErrAuthFailed:
+		return fmt.Errorf("%w: an ACL denies user %q access to the locks in %q; check the password, and that the user has the rights cdrwa", driver.ErrRefused, s.user, s.root)
+	case err.Error() == "unknown error: -124":
+		return fmt.Errorf("%w: the server requires authentication; give a user and a password (SASL is not supported)", driver.ErrRefused)
+	case err == zk.ErrNoChildrenForEphemerals:
+		return fmt.Errorf("%w: its path has an ephemeral node; use another name or path", driver.ErrKind)
+	case isOverQuota(err):
+		return fmt.Errorf("%w %w: the quota of %q is exceeded; raise it with setquota", driver.ErrRefused, driver.ErrFull, s.root)
+	case isUnimplemented(err):
+		return fmt.Errorf("%w: the server has no container nodes; use ZooKeeper 3.6 or later", driver.ErrRefused)
+	case isRejection(err):
+		return fmt.Errorf("%w: %w", driver.ErrRefused, err)
+	}
+	return fmt.Errorf("%w: %s: %v", driver.ErrUnknown, c.addr, cmp.Or(context.Cause(c.ctx), err))
+}

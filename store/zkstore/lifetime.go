@@ -1,0 +1,84 @@
+package zkstore
+
+import (
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/go-zookeeper/zk"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/backoff"
+)
+
+const beatsPerTimeout = 12
+
+// A lifetime computes the earliest time at which the leader can expire a session, from
+// the requests on one connection.
+//
+// Any request keeps a session alive, but only once the leader has heard of it, and a
+// follower reports its sessions only every half tick. A follower that is cut off also
+// still answers reads. A heartbeat therefore counts only when a write that was sent half
+// a tick after its reply has been committed. A session lasts at least two ticks by
+// default, so a quarter of the timeout is enough.
+type lifetime struct {
+	mu      sync.Mutex
+	timeout time.Duration
+	end     time.Time
+	beats   []beat // those that do not count yet, oldest first
+}
+
+type beat struct{ sent, replied time.Time }
+
+// start records the handshake, which the leader answers itself.
+func (l *lifetime) start(sent time.Time, timeout time.Duration) {
+	l.timeout, l.end = timeout, sent.Add(timeout)
+}
+
+func (l *lifetime) add(b beat) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.beats = append(l.beats[max(0, len(l.beats)-beatsPerTimeout):], b)
+}
+
+// confirm records that a write that was sent at the given time has been committed.
+func (l *lifetime) confirm(sent time.Time) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for len(l.beats) > 0 && sent.Sub(l.beats[0].replied) >= l.timeout/4 {
+		l.end, l.beats = l.beats[0].sent.Add(l.timeout), l.beats[1:]
+	}
+}
+
+func (l *lifetime) left(now time.Time) time.Duration {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.end.Sub(now)
+}
+
+// heartbeat sends reads until the connection fails. Grants and renewals supply the
+// writes, so an idle client adds nothing to the servers' logs.
+func (c *conn) heartbeat() {
+	for {
+		backoff.Sleep(c.ctx, c.timeout/beatsPerTimeout)
+		sent := c.clock.Now()
+		if _, _, err := c.Exists(c.root); ignore(err, zk.ErrNoAuth) != nil {
+			c.fail(err)
+			return
+		}
+		c.lifetime.add(beat{sent, c.clock.Now()})
+	}
+}
+
+// validity returns the validity of a hold that the store deletes at the deadline, for a
+// call that began at sent. The rest of the session is measured now but counted from
+// sent, which is safe even if the machine was suspended in between.
+func (c *conn) validity(sent, deadline time.Time) (driver.Validity, error) {
+	left := c.lifetime.left(c.clock.Now())
+	if left < c.timeout/4 {
+		err := errors.New("the session missed its heartbeats")
+		c.fail(err) // a new handshake restores the whole timeout
+		return driver.Validity{}, err
+	}
+	return driver.Validity{Sent: sent, TTL: min(left, deadline.Sub(sent)), Session: c.timeout}, nil
+}

@@ -1,0 +1,126 @@
+package zkstore
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"math/rand/v2"
+	"sync"
+	"time"
+
+	"github.com/go-zookeeper/zk"
+
+	"github.com/holdfast-go/holdfast/driver"
+)
+
+// A marker keeps a lock from other owners until its minimum hold has passed.
+type marker struct {
+	record
+	owner      string
+	start, end time.Time // on the leader's clock
+}
+
+// mark writes the marker of a grant, so that the minimum hold survives a crash.
+func (s *Store) mark(c *conn, e *entry, atLeast time.Duration) error {
+	op, err := s.markerWrite(c, e, atLeast)
+	if err != nil {
+		return err
+	}
+	e.marked = true
+	_, err = c.write(e.dir, &zk.CheckVersionRequest{Path: e.dir + "/" + e.ticket.node, Version: -1}, op)
+	if e.unsure = err != nil; err == zk.ErrNoNode {
+		return driver.ErrGone
+	} else if err != nil {
+		return err
+	}
+	s.startSweep(c, e.created)
+	return nil
+}
+
+// markerWrite returns the operation that makes the entry's marker last for rest.
+func (s *Store) markerWrite(c *conn, e *entry, rest time.Duration) (any, error) {
+	node, data := markerPath(e.dir, e.owner), encodeRecord(s.info, e.token, rest)
+	if e.marked {
+		return &zk.SetDataRequest{Path: node, Data: data, Version: -1}, nil
+	}
+	acl, err := s.nodeACL(c)
+	return &zk.CreateRequest{Path: node, Data: data, Acl: acl}, err
+}
+
+// findMarker returns a marker of one of the owners that lasts beyond now, or nil. If
+// clean is set, it deletes expired markers.
+func (c *conn) findMarker(dir string, owners []string, now time.Time, clean bool) (*marker, error) {
+	for _, owner := range owners {
+		node := markerPath(dir, owner)
+		data, stat, err := c.Get(node)
+		if err == zk.ErrNoNode {
+			continue
+		} else if err != nil {
+			return nil, err
+		}
+		m := &marker{owner: owner, start: time.UnixMilli(stat.Ctime)}
+		if json.Unmarshal(data, &m.record) != nil {
+			return nil, fmt.Errorf("%w: the node %q is malformed; delete it", driver.ErrCorrupt, node)
+		}
+		if m.end = time.UnixMilli(stat.Mtime + m.Rest); m.end.After(now) {
+			return m, nil
+		}
+		if clean {
+			if err := ignore(c.Delete(node, stat.Version), zk.ErrNoNode, zk.ErrBadVersion); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return nil, nil
+}
+
+const (
+	sweepInterval  = time.Minute
+	sweepPerMarker = 8
+)
+
+// A sweeper deletes the expired markers of names that are not locked again. It examines
+// a few random locks for each marker that the client writes, so that expired markers stay
+// a fraction of all locks even if every process writes only one.
+type sweeper struct {
+	mu      sync.Mutex
+	written int // since the latest sweep
+	next    time.Time
+	done    chan struct{} // closed after the latest sweep
+}
+
+func (s *Store) startSweep(c *conn, t serverTime) {
+	w := &s.sweeper
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.written++; time.Now().Before(w.next) {
+		return
+	}
+	limit, done := w.written*sweepPerMarker, make(chan struct{})
+	w.written, w.next, w.done = 0, time.Now().Add(sweepInterval), done
+	s.spawn(func() {
+		defer close(done)
+		names, _ := c.readNames() // errors leave the work to a later sweep
+		order := rand.Perm(len(names))
+		forEach(min(limit, len(names)), func(i int) {
+			dir := s.lockPath(names[order[i]])
+			if q, err := c.readQueue(dir); err == nil {
+				_, _ = c.findMarker(dir, q.formerHolders(), t.now(), true)
+			}
+		})
+	})
+}
+
+// wait gives a running sweep a moment to finish.
+func (w *sweeper) wait(ctx context.Context) {
+	w.mu.Lock()
+	done := w.done
+	w.mu.Unlock()
+	if done != nil {
+		select {
+		case <-done:
+		case <-ctx.Done():
+		case <-time.After(time.Second):
+		}
+	}
+}

@@ -1,0 +1,142 @@
+package zkstore
+
+import (
+	"fmt"
+	"path"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/go-zookeeper/zk"
+
+	"github.com/holdfast-go/holdfast/driver"
+)
+
+// parentIdleTime is how long the client remembers a lock after releasing it.
+const parentIdleTime = 5 * time.Second
+
+// A parent is what the client last saw of a lock's node.
+type parent struct {
+	version int32
+	quiet   bool // at that version, it had neither data nor other owners' children
+	created bool // by this client
+	used    time.Time
+}
+
+// observe records the state of the node, at a time when the client had own children.
+func (p *parent) observe(stat *zk.Stat, own int32) {
+	p.version, p.quiet = stat.Version, stat.DataLength == 0 && stat.NumChildren == own
+}
+
+// A parentCache holds the parents of recently released locks, by path.
+type parentCache struct {
+	mu   sync.Mutex
+	idle map[string]parent
+}
+
+func (pc *parentCache) take(dir string) (parent, bool) {
+	pc.mu.Lock()
+	defer pc.mu.Unlock()
+	p, ok := pc.idle[dir]
+	delete(pc.idle, dir)
+	return p, ok
+}
+
+func (pc *parentCache) put(dir string, p parent) {
+	pc.mu.Lock()
+	defer pc.mu.Unlock()
+	if pc.idle == nil {
+		pc.idle = map[string]parent{}
+	}
+	p.used = time.Now()
+	pc.idle[dir] = p
+}
+
+// deleteIdleParents forgets idle locks, and deletes the nodes that this client created
+// for them. The servers also delete empty containers, but only 10,000 a minute.
+func (s *Store) deleteIdleParents(c *conn, now time.Time) {
+	var ops []*zk.DeleteRequest
+	s.parents.mu.Lock()
+	for dir, p := range s.parents.idle {
+		if now.Sub(p.used) >= parentIdleTime {
+			delete(s.parents.idle, dir)
+			if p.created && p.quiet {
+				ops = append(ops, &zk.DeleteRequest{Path: dir, Version: p.version})
+			}
+		}
+	}
+	s.parents.mu.Unlock()
+	// Deleting a lock that is in use again fails, so these requests stay out of batches.
+	forEach(len(ops), func(i int) { _ = c.Delete(ops[i].Path, ops[i].Version) })
+}
+
+// prepareParent reads a lock's node, or creates it as a container.
+func (s *Store) prepareParent(c *conn, dir string, acl []zk.ACL) (p parent, err error) {
+	found, stat, err := c.Exists(dir)
+	if err != nil {
+		return p, err
+	}
+	if found {
+		p.observe(stat, 0)
+		return p, nil
+	}
+	_, err = c.CreateContainer(dir, []byte{}, zk.FlagContainer, acl)
+	if err == zk.ErrNoNode {
+		return p, s.createRoot(c) // the caller's create then fails, and it starts again
+	}
+	return parent{quiet: err == nil, created: err == nil}, ignore(err, zk.ErrNodeExists)
+}
+
+// createRoot creates the missing nodes of the store's path. If the client has a user,
+// only that user gets access to them.
+func (s *Store) createRoot(c *conn) error {
+	acl := zk.WorldACL(zk.PermAll)
+	if s.user != "" {
+		acl = zk.AuthACL(zk.PermAll)
+	}
+	return c.createPath(s.root, acl)
+}
+
+func (c *conn) createPath(node string, acl []zk.ACL) error {
+	if found, _, err := c.Exists(node); found || err != nil {
+		return err
+	}
+	if err := c.createPath(path.Dir(node), acl); err != nil {
+		return err
+	}
+	_, err := c.Create(node, []byte{}, zk.FlagPersistent, acl)
+	return ignore(err, zk.ErrNodeExists)
+}
+
+// nodeACL returns the ACL for new nodes, which is that of the store's path. ZooKeeper
+// has no inheritance, and everyone who shares a lock needs access to its nodes.
+func (s *Store) nodeACL(c *conn) ([]zk.ACL, error) {
+	c.mu.Lock()
+	acl := c.acl
+	c.mu.Unlock()
+	if acl != nil {
+		return acl, nil
+	}
+	acl, _, err := c.GetACL(s.root)
+	if err == zk.ErrNoNode {
+		if err = s.createRoot(c); err == nil {
+			acl, _, err = c.GetACL(s.root)
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	for i, a := range acl {
+		// Without the admin right, the server replaces password hashes by "x".
+		if user, hidden := strings.CutSuffix(a.ID, ":x"); hidden && a.Scheme == "digest" {
+			if user != s.user {
+				return nil, fmt.Errorf("%w: the ACL of %q has other users, which this client may not copy to new nodes; give it the rights cdrwa", driver.ErrRefused, s.root)
+			}
+			acl[i] = zk.AuthACL(a.Perms)[0]
+		}
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.acl = acl
+	return acl, nil
+}

@@ -1,0 +1,111 @@
+package zkstore
+
+import (
+	"context"
+	"path"
+	"time"
+
+	"github.com/go-zookeeper/zk"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/clock"
+)
+
+// Renew implements [driver.Store]. It takes one request for any number of holds: each
+// hold's node is watched, and a barrier's reply follows the events of earlier changes.
+func (s *Store) Renew(ctx context.Context, hs []driver.Hold, done func(int, driver.Validity, error)) {
+	if len(hs) == 0 {
+		return
+	}
+	sent := time.Now()
+	entries, errs := make([]*entry, len(hs)), make([]error, len(hs))
+	for i, h := range hs {
+		entries[i] = s.find(h.Name, h.Owner)
+	}
+	c, err := call(ctx, s, func(c *conn) (*conn, error) {
+		var unwatched []int
+		s.mu.Lock()
+		for i, e := range entries {
+			if e != nil && e.needsWatchLocked(c) {
+				unwatched = append(unwatched, i)
+			}
+		}
+		s.mu.Unlock()
+		forEach(len(unwatched), func(n int) {
+			i := unwatched[n]
+			errs[i] = s.withTurn(ctx, entries[i], func() error { return s.watchHold(c, entries[i]) })
+		})
+		return c, c.barrier()
+	})
+	for i, e := range entries {
+		switch {
+		case err != nil:
+			done(i, driver.Validity{}, err)
+		case errs[i] != nil:
+			done(i, driver.Validity{}, s.classify(c, errs[i]))
+		default:
+			v, err := s.prolong(c, e, sent, hs[i].TTL)
+			done(i, v, s.classify(c, err))
+		}
+	}
+}
+
+func (s *Store) prolong(c *conn, e *entry, sent time.Time, ttl time.Duration) (driver.Validity, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	switch {
+	case e == nil || !e.granted || e.endedLocked():
+		return driver.Validity{}, driver.ErrGone
+	case e.loss != nil:
+		return driver.Validity{}, e.loss
+	}
+	e.deadline = clock.Later(e.deadline, sent.Add(ttl))
+	return c.validity(sent, e.deadline)
+}
+
+// watchHold makes sure that c reports the deletion or revocation of a hold. The caller
+// has the entry's turn.
+func (s *Store) watchHold(c *conn, e *entry) error {
+	s.mu.Lock()
+	needed := e.needsWatchLocked(c)
+	s.mu.Unlock()
+	if !needed {
+		return nil
+	}
+	node := e.dir + "/" + e.ticket.node
+	_, stat, _, err := c.GetW(node)
+	switch {
+	case err == zk.ErrNoNode:
+		s.nodeChanged(zk.Event{Type: zk.EventNodeDeleted, Path: node})
+	case err != nil:
+		return err
+	case stat.Version > 0:
+		s.nodeChanged(zk.Event{Type: zk.EventNodeDataChanged, Path: node})
+	case e.waited:
+		// Inspect shows the twin's mtime as the time of the grant. Nothing depends on it.
+		e.waited = false
+		_, _ = c.write(e.dir, &zk.SetDataRequest{Path: e.dir + "/" + e.ticket.twin, Data: s.record, Version: -1})
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	e.watched = c
+	return nil
+}
+
+// nodeChanged ends the hold that a changed node belongs to, if any. It runs in the
+// goroutine that reads replies, so it must not block.
+func (s *Store) nodeChanged(ev zk.Event) {
+	key := entryKey{path.Dir(ev.Path), ownerOf(path.Base(ev.Path))}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	e := s.entries[key]
+	if e == nil || !e.granted || e.endedLocked() || s.ctx.Err() != nil {
+		return
+	}
+	event := driver.Event{Kind: driver.Revoked, Name: e.name, Owner: e.owner, Err: driver.ErrRevoked}
+	if ev.Type == zk.EventNodeDeleted {
+		event.Kind, event.Err = driver.Lost, driver.ErrGone
+	}
+	e.loss = event.Err
+	s.tasks.Go(func() { s.notify(event) })
+}

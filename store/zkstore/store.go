@@ -1,0 +1,235 @@
+// Package zkstore keeps locks in ZooKeeper 3.6 or later. It shares them with Curator's
+// InterProcessMutex, kazoo's Lock and go-zookeeper's Lock.
+//
+// Importing the package registers the schemes zookeeper and zk with [holdfast.Open]:
+//
+//	zookeeper://[USER:PASSWORD@]HOST[:PORT][,HOST[:PORT]...][/PATH][?PARAMETERS]
+//
+// The parameters are session_timeout, timeout, password_file, tls, tls_ca, tls_cert,
+// tls_key, tls_server_name and tls_insecure. The lock NAME is the node PATH/NAME.
+//
+// A client has one session, and its locks end with it. After a crash, they are therefore
+// free after the session timeout, whatever their TTL.
+package zkstore
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/clock"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/internal/stack"
+)
+
+// Options configures a Store. A nil *Options selects the defaults.
+type Options struct {
+	// Path is the node whose children are the locks. The default is "/holdfast". It is
+	// created on first use, and the nodes below it get its ACL.
+	Path string
+
+	// SessionTimeout is how long the locks of a crashed client stay held. The default
+	// is 30 s. The servers change a value that is outside their limits, which
+	// Client.Diagnose reports.
+	SessionTimeout time.Duration
+
+	// User and Password are the credentials for digest authentication.
+	User, Password string
+
+	// TLS, if not nil, enables TLS.
+	TLS *tls.Config
+
+	// Client configures the client that New returns.
+	Client holdfast.Options
+}
+
+// Store is a [driver.Store] for ZooKeeper. Most programs use [New] or [Open] instead.
+type Store struct {
+	config
+	clock  clock.Clock
+	info   driver.ClientInfo
+	record []byte // info, as stored in a ticket
+	notify func(driver.Event)
+
+	ctx     context.Context // canceled by Close
+	cancel  context.CancelFunc
+	tasks   sync.WaitGroup
+	parents parentCache
+	sweeper sweeper
+
+	mu      sync.Mutex
+	conn    *conn    // the latest connection, which may have failed since
+	attempt *attempt // the latest attempt to connect
+	entries map[entryKey]*entry
+}
+
+// New returns a client for the ensemble with the given servers, each HOST or HOST:PORT.
+// It sends no request. It cannot use an existing zk.Conn, which does not reveal how
+// long its session will last.
+func New(servers []string, o *Options) (*holdfast.Client, error) {
+	s, err := NewStore(servers, o)
+	if err != nil {
+		return nil, err
+	}
+	return holdfast.New(s, &s.client)
+}
+
+// NewStore returns a Store for the given servers. It sends no request.
+func NewStore(servers []string, o *Options) (*Store, error) {
+	c, err := newConfig(servers, cmp.Or(o, &Options{}))
+	if err != nil {
+		return nil, err
+	}
+	return newStore(c), nil
+}
+
+func init() {
+	holdfast.Register("zookeeper", Open)
+	holdfast.Register("zk", Open)
+}
+
+// Open returns a client for the ensemble at url; see the package documentation for the
+// syntax. Unless o.NoPing is set, Open checks that the ensemble responds. The context
+// applies only to that check.
+func Open(ctx context.Context, url string, o *holdfast.Options) (*holdfast.Client, error) {
+	config, err := parseURL(url, *cmp.Or(o, &holdfast.Options{}))
+	if err != nil {
+		return nil, err
+	}
+	c, err := holdfast.New(newStore(config), &config.client)
+	if err != nil || config.client.NoPing {
+		return c, err
+	}
+	if err := c.Ping(ctx); err != nil {
+		_ = c.Close(ctx)
+		return nil, err
+	}
+	return c, nil
+}
+
+func newStore(c config) *Store {
+	s := &Store{config: c, clock: clock.SuspendAware(), entries: map[entryKey]*entry{}}
+	s.ctx, s.cancel = context.WithCancel(context.Background())
+	s.Attach(driver.ClientInfo{}, func(driver.Event) {})
+	return s
+}
+
+// Attach implements [driver.Host].
+func (s *Store) Attach(info driver.ClientInfo, notify func(driver.Event)) {
+	s.info, s.record, s.notify = info, encodeRecord(info, 0, 0), notify
+}
+
+// Profile implements [driver.Store].
+func (s *Store) Profile() driver.Profile {
+	return driver.Profile{
+		Name: "zookeeper", MinTTL: 100 * time.Millisecond, Unit: time.Millisecond,
+		Clock: driver.SessionClock, Signals: true, Queue: true,
+		Weak: []driver.Weakness{driver.SessionTTL, driver.LateDuplicates, driver.TokensRestart, driver.ForeignHasNoToken},
+	}
+}
+
+// Ping implements [driver.Pinger]. It fails unless the server has a quorum.
+func (s *Store) Ping(ctx context.Context) error {
+	return s.do(ctx, (*conn).barrier)
+}
+
+// Init implements [driver.Initializer]. It creates the store's path.
+func (s *Store) Init(ctx context.Context, o driver.InitOptions) error {
+	if o.NewQuorum {
+		return lockerr.Invalid("only a redlock store can be a new quorum; remove that option")
+	}
+	return s.do(ctx, s.createRoot)
+}
+
+// Leave implements [driver.Leaver]. Try already returns as soon as its context is done.
+func (s *Store) Leave(string) {}
+
+// Close implements [driver.Store]. It ends the session, unless a lock is still held:
+// its holder may be working, so the session is then left to expire.
+func (s *Store) Close(ctx context.Context) error {
+	s.sweeper.wait(ctx)
+	s.mu.Lock()
+	s.cancel()
+	c, held := s.conn, false
+	for _, e := range s.entries {
+		e.timer.Stop()
+		held = held || e.granted && !e.endedLocked()
+	}
+	s.mu.Unlock()
+	if c != nil {
+		if !held && c.alive() {
+			stop := context.AfterFunc(ctx, func() { c.fail(driver.ErrClosed) })
+			c.Close()
+			stop()
+		}
+		c.fail(driver.ErrClosed)
+	}
+	s.tasks.Wait()
+	return nil
+}
+
+// spawn runs f in a goroutine that Close waits for. After Close it does nothing.
+func (s *Store) spawn(f func()) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.ctx.Err() == nil {
+		s.tasks.Go(f)
+	}
+}
+
+// call runs f on a connection and classifies its error. The client library has no
+// contexts, so f runs in another goroutine, which continues after ctx is done.
+func call[T any](ctx context.Context, s *Store, f func(*conn) (T, error)) (zero T, _ error) {
+	c, err := s.connection(ctx)
+	if err != nil {
+		return zero, err
+	}
+	var result T
+	done := make(chan struct{})
+	s.spawn(func() {
+		stack.Grow()
+		result, err = f(c)
+		close(done)
+	})
+	select {
+	case <-done:
+		return result, s.classify(c, err)
+	case <-ctx.Done():
+		return zero, fmt.Errorf("%w: no reply from %s: %w", driver.ErrUnknown, c.addr, ctx.Err())
+	case <-s.ctx.Done():
+		return zero, driver.ErrClosed
+	}
+}
+
+// do is like call for a function without a result. It limits the wait for a reply,
+// because the context of an administrative call may have no deadline.
+func (s *Store) do(ctx context.Context, f func(*conn) error) error {
+	if _, err := s.connection(ctx); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, s.timeout())
+	defer cancel()
+	_, err := call(ctx, s, func(c *conn) (struct{}, error) { return struct{}{}, f(c) })
+	return err
+}
+
+// forEach calls f for the indexes below n, with enough concurrency to hide the latency
+// of its requests.
+func forEach(n int, f func(int)) {
+	var next atomic.Int64
+	var wg sync.WaitGroup
+	for range min(n, 64) {
+		wg.Go(func() {
+			for i := next.Add(1); i <= int64(n); i = next.Add(1) {
+				f(int(i - 1))
+			}
+		})
+	}
+	wg.Wait()
+}

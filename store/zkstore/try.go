@@ -1,0 +1,225 @@
+package zkstore
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"path"
+	"slices"
+	"time"
+
+	"github.com/go-zookeeper/zk"
+
+	"github.com/holdfast-go/holdfast/driver"
+)
+
+// lastSequence is the highest usable ticket number. ZooKeeper's counter has 31 bits, and
+// tickets are out of order once it overflows.
+const lastSequence = "2000000000"
+
+// Try implements [driver.Store].
+func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error) {
+	sent := time.Now()
+	if r.Kind != driver.Mutex {
+		return driver.Grant{}, fmt.Errorf("%w: the zookeeper store has no %v locks", driver.ErrRefused, r.Kind)
+	}
+	return call(ctx, s, func(c *conn) (g driver.Grant, err error) {
+		for {
+			e, usable, err := s.entryFor(c, r)
+			if err != nil {
+				return g, err
+			}
+			err = s.withTurn(ctx, e, func() (err error) {
+				// If the caller has given up, its Release may already have run.
+				if err = ctx.Err(); err != nil {
+					return err
+				}
+				if err = driver.ErrGone; usable {
+					g, err = s.acquire(c, e, r, sent)
+				}
+				return s.settle(c, e, r, err)
+			})
+			if err != driver.ErrGone { // otherwise the owner needs a new ticket
+				return g, err
+			}
+		}
+	})
+}
+
+// settle deletes the ticket after a failed attempt, unless the owner will come back for
+// it. It returns the result of the attempt.
+func (s *Store) settle(c *conn, e *entry, r driver.Request, err error) error {
+	if _, busy := err.(*driver.Busy); err == nil || busy && r.Queue || !c.alive() && !busy {
+		return err
+	}
+	s.mu.Lock()
+	held := e.granted && err != driver.ErrGone
+	s.mu.Unlock()
+	if held {
+		return err
+	}
+	_, deleteErr := s.deleteEntry(c, e)
+	return cmp.Or(deleteErr, err)
+}
+
+// acquire takes a ticket unless the owner has one, and grants the lock if it is first.
+// It returns driver.ErrGone if the ticket has been deleted.
+func (s *Store) acquire(c *conn, e *entry, r driver.Request, sent time.Time) (g driver.Grant, err error) {
+	alone, again := false, e.waited
+	if e.unsure {
+		err = c.recoverTicket(e)
+	}
+	if err == nil && e.ticket.node == "" {
+		alone, err = s.createTicket(c, e)
+	}
+	if err == nil && !alone {
+		err = c.checkFirst(e, r.Queue)
+	}
+	if _, busy := err.(*driver.Busy); busy && again {
+		// No write preceded that read, so a follower may not have seen a release yet.
+		if err = c.barrier(); err == nil {
+			err = c.checkFirst(e, r.Queue)
+		}
+	}
+	if err == nil && r.AtLeast > 0 {
+		err = s.mark(c, e, r.AtLeast)
+	}
+	if err == nil && c.lifetime.left(c.clock.Now()) < c.timeout*3/5 {
+		err = c.barrier() // a long wait has no writes that confirm the heartbeats
+	}
+	if err != nil {
+		return g, err
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if e.endedLocked() {
+		return g, driver.ErrGone
+	}
+	if g.Validity, err = c.validity(sent, e.deadline); err != nil {
+		return g, err
+	}
+	e.granted, e.watchAt = true, time.Now().Add(watchDelay)
+	e.scheduleLocked()
+	g.Hold = driver.Hold{Name: r.Name, Kind: r.Kind, Owner: r.Owner, Token: e.token, TTL: r.TTL, NotAfter: r.NotAfter}
+	g.First, g.Last = e.token, e.token
+	return g, nil
+}
+
+// createTicket joins the queue. It reports whether the lock is known to have no other
+// children.
+func (s *Store) createTicket(c *conn, e *entry) (alone bool, err error) {
+	acl, err := s.nodeACL(c)
+	if err != nil {
+		return false, err
+	}
+	prefix := e.dir + "/" + nodePrefix + e.owner
+	var known bool
+	e.parent, known = s.parents.take(e.dir)
+	for {
+		if !known {
+			if e.parent, err = s.prepareParent(c, e.dir, acl); err != nil {
+				return false, err
+			}
+		}
+		ops := []any{
+			&zk.CreateRequest{Path: prefix + ticketSuffix, Data: []byte{}, Acl: acl, Flags: zk.FlagEphemeralSequential},
+			&zk.CreateRequest{Path: prefix + twinSuffix, Data: s.record, Acl: acl, Flags: zk.FlagEphemeralSequential},
+		}
+		if e.parent.quiet {
+			// The reply to this write has the zxid and the number of children, which saves
+			// two reads. The version protects data that someone has stored since.
+			ops = append(ops, &zk.SetDataRequest{Path: e.dir, Data: []byte{}, Version: e.parent.version})
+		}
+		results, err := c.write(e.dir, ops...)
+		switch known = err != zk.ErrNoNode; {
+		case !known:
+			continue
+		case e.parent.quiet && (err == zk.ErrBadVersion || err == zk.ErrNoAuth):
+			e.parent.quiet = false
+			continue
+		case err != nil:
+			e.unsure = !isRejection(err)
+			return false, err
+		}
+		e.ticket = ticket{e.owner, path.Base(results[0].String), path.Base(results[1].String)}
+		if e.parent.quiet {
+			stat := results[2].Stat
+			e.token, e.created = stat.Mzxid, serverTime{stat.Mtime, time.Now()}
+			e.parent.observe(stat, 2)
+		}
+		return e.parent.quiet && sequence(e.ticket.twin) <= lastSequence, nil
+	}
+}
+
+// recoverTicket finds the ticket of a create whose reply was lost. A ticket of an expired
+// session may still be visible, and must not be used.
+func (c *conn) recoverTicket(e *entry) error {
+	q, err := c.readQueue(e.dir)
+	if err != nil {
+		return err
+	}
+	for _, t := range q.tickets {
+		if t.owner != e.owner || t.twin == "" {
+			continue
+		}
+		found, stat, err := c.Exists(e.dir + "/" + t.node)
+		if err != nil {
+			return err
+		}
+		if found && stat.EphemeralOwner == c.session.id {
+			e.ticket = t
+		}
+	}
+	e.unsure, e.marked = false, e.marked && slices.Contains(q.markers, e.owner)
+	return nil
+}
+
+// checkFirst returns nil if nothing precedes the entry's ticket, and otherwise a
+// *driver.Busy. A stale list is safe: it has the ticket, and so all earlier ones that
+// still exist.
+func (c *conn) checkFirst(e *entry, queued bool) error {
+	if sequence(e.ticket.twin) > lastSequence {
+		return fmt.Errorf("%w: the sequence numbers of %q are used up; delete that node once it is empty", driver.ErrRefused, e.dir)
+	}
+	children, stat, err := c.Children(e.dir)
+	if ignore(err, zk.ErrNoNode) != nil {
+		return err
+	}
+	q := parseQueue(children)
+	position := slices.Index(q.tickets, e.ticket)
+	if position < 0 {
+		return driver.ErrGone
+	}
+	e.parent.observe(stat, 2)
+	e.parent.quiet = e.parent.quiet && !e.waited
+	if e.token == 0 && (queued || position == 0 || len(q.markers) > 0) {
+		found, stat, err := c.Exists(e.dir + "/" + e.ticket.node)
+		if err != nil || !found {
+			return cmp.Or(err, driver.ErrGone)
+		}
+		e.token, e.created = stat.Czxid, serverTime{stat.Ctime, time.Now()}
+	}
+	now, former := e.created.now(), q.formerHolders()
+	if position == 0 && !e.marked {
+		former = q.markers // a repeated Try must not pass the marker of its own Release
+	}
+	m, err := c.findMarker(e.dir, former, now, position == 0)
+	if err != nil || m == nil && position == 0 {
+		return err
+	}
+	busy := &driver.Busy{Owner: q.tickets[0].owner, Kind: driver.Mutex, Left: -1}
+	if m != nil {
+		busy.Owner, busy.Resting, busy.Left = m.owner, true, m.end.Sub(now)
+		busy.Seen = obstacle{markerPath(e.dir, m.owner), time.Now().Add(busy.Left)}
+	}
+	if position > 0 {
+		busy.Seen = obstacle{path: e.dir + "/" + q.tickets[position-1].node}
+	}
+	if queued {
+		if busy.Position = position; m != nil {
+			busy.Position++
+		}
+		e.waited = true
+	}
+	return busy
+}
