@@ -13,6 +13,7 @@ import (
 	_ "github.com/holdfast-go/holdfast/store/mysqlstore"
 	_ "github.com/holdfast-go/holdfast/store/postgresstore"
 	_ "github.com/holdfast-go/holdfast/store/sqlitestore"
+	_ "github.com/holdfast-go/holdfast/store/zkstore"
 )
 
 // A store is one of Holdfast's stores, as -stores measures it.
