@@ -44,7 +44,7 @@ func (b *backend) Diagnose(ctx context.Context) ([]driver.Finding, error) {
 	listen, stop := context.WithCancel(ctx)
 	defer stop()
 	if _ = b.Listen(listen, stop, func(string) {}); listen.Err() == nil {
-		waiting = "waiters poll, because notifications are not available, as is usual behind a pooler"
+		waiting = "waiters poll, as is usual behind a pooler or when connections are scarce"
 	}
 	return append(fs, driver.Finding{Check: "notifications", Severity: driver.Fine, Found: waiting}), classify(ctx.Err(), false)
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"time"
 
-	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
@@ -26,21 +25,15 @@ func (b *backend) Listen(ctx context.Context, ready func(), released func(name s
 		return err
 	}
 	defer conn.Close(context.Background()) // It only writes a few bytes.
+	// The application needs the last connections more than a waiter, which can poll.
+	if crowded, _ := (&session{conn: conn}).query(setup, load("crowded"), nil); len(crowded) > 0 {
+		return errors.ErrUnsupported
+	}
 	if err = conn.Exec(setup, "LISTEN "+quote(b.table.name)).Close(); err != nil {
 		return err
 	}
 	for ready(); err == nil; {
 		err = conn.WaitForNotification(ctx)
-	}
-	return err
-}
-
-// checkDirect returns errors.ErrUnsupported if c leads to a pooler. LISTEN would succeed
-// there, but the notifications would go to the pooler's other clients.
-func checkDirect(ctx context.Context, c *pgx.Conn, owned bool) error {
-	s, err := sessionOf(ctx, c, owned)
-	if err == nil && !s.direct {
-		return errors.ErrUnsupported
 	}
 	return err
 }

@@ -29,6 +29,7 @@ type database interface {
 
 // poolDatabase is a database on a pgx pool.
 type poolDatabase struct {
+	sessions
 	pool       *pgxpool.Pool
 	disconnect context.CancelFunc // closes all sockets; nil if the pool is the user's
 }
@@ -91,8 +92,8 @@ func (d *poolDatabase) query(ctx context.Context, st statement, args ...string) 
 		return nil, classify(err, false)
 	}
 	defer c.Release()
-	records, err := queryConn(ctx, c.Conn(), d.owned(), st, args)
-	if demoted := errors.Is(err, errReadOnly); demoted || c.Conn().IsClosed() {
+	records, err := d.queryConn(ctx, c.Conn(), d.owned(), st, args)
+	if errors.Is(err, errReadOnly) || c.Conn().IsClosed() {
 		// A new connection may reach a new primary. The others probably share this one's fate.
 		c.Conn().Close(ctx)
 		if d.owned() {
@@ -106,8 +107,9 @@ func exhausted(size int, err error) error {
 	return fmt.Errorf("%w: all connections of the pool (%d) are in use: %w; give Holdfast a pool of its own", driver.ErrUnavailable, size, err)
 }
 
+// listenConfig runs the pool's hook, which may supply a new password.
 func (d *poolDatabase) listenConfig(ctx context.Context) (*pgx.ConnConfig, error) {
-	err := d.pool.AcquireFunc(ctx, func(c *pgxpool.Conn) error { return checkDirect(ctx, c.Conn(), d.owned()) })
+	_, err := d.sessions.listenConfig(ctx)
 	config := d.pool.Config()
 	if err == nil && config.BeforeConnect != nil {
 		err = config.BeforeConnect(ctx, config.ConnConfig)

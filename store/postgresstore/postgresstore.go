@@ -73,7 +73,7 @@ func NewStore[DB *pgxpool.Pool | *sql.DB](db DB, o *Options) (driver.Store, erro
 	if pool, ok := any(db).(*pgxpool.Pool); ok {
 		return newStore(&poolDatabase{pool: pool}, t, o.Client.Timeout, false), nil
 	}
-	return newStore(sqlDatabase{any(db).(*sql.DB)}, t, o.Client.Timeout, false), nil
+	return newStore(&sqlDatabase{db: any(db).(*sql.DB)}, t, o.Client.Timeout, false), nil
 }
 
 // Open returns a client with its own connections to the database at url. Unless o.NoPing

@@ -2,7 +2,9 @@ package postgresstore
 
 import (
 	"context"
+	"errors"
 	"sync"
+	"sync/atomic"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
@@ -10,7 +12,8 @@ import (
 
 // A session is what the store knows about one pgx connection.
 type session struct {
-	conn *pgconn.PgConn
+	conn   *pgconn.PgConn
+	config *pgx.ConnConfig
 
 	// direct is false behind a pooler, where the next transaction may run in another
 	// server process. Nothing may then be left in the process: no prepared statement, no
@@ -33,13 +36,13 @@ func sessionOf(ctx context.Context, c *pgx.Conn, owned bool) (*session, error) {
 	if s, ok := conn.CustomData()[sessionKey].(*session); ok {
 		return s, nil
 	}
-	s := &session{conn: conn}
+	s := &session{conn: conn, config: c.Config()}
 	info, err := s.query(ctx, load("session"), nil)
 	if err != nil {
 		return nil, err
 	}
 	s.direct = info[0].int(0) == int64(conn.PID()) // A pooler announces a process ID of its own.
-	prepare := s.direct && c.Config().DefaultQueryExecMode == pgx.QueryExecModeCacheStatement
+	prepare := s.direct && s.config.DefaultQueryExecMode == pgx.QueryExecModeCacheStatement
 	if owned && prepare {
 		if _, err := s.query(ctx, planner(), []string{"false"}); err != nil {
 			return nil, err
@@ -119,12 +122,25 @@ func (s *session) queue(ctx context.Context, batch *pgconn.Batch, st statement, 
 	return nil
 }
 
+// sessions runs statements on the pgx connections of one pool.
+type sessions struct{ latest atomic.Pointer[session] }
+
 // queryConn runs st on c, and returns an error of package driver.
-func queryConn(ctx context.Context, c *pgx.Conn, owned bool, st statement, args []string) ([]record, error) {
+func (ss *sessions) queryConn(ctx context.Context, c *pgx.Conn, owned bool, st statement, args []string) ([]record, error) {
 	s, err := sessionOf(ctx, c, owned)
 	if err != nil {
 		return nil, classify(err, false)
 	}
+	ss.latest.Store(s)
 	records, err := s.query(ctx, st, args)
 	return records, classify(err, true)
+}
+
+// listenConfig returns the settings of the latest connection, unless it leads to a pooler.
+// LISTEN would succeed there, but the notifications would go to the pooler's other clients.
+func (ss *sessions) listenConfig(context.Context) (*pgx.ConnConfig, error) {
+	if s := ss.latest.Load(); s != nil && s.direct {
+		return s.config.Copy(), nil
+	}
+	return nil, errors.ErrUnsupported
 }

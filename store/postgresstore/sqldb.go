@@ -10,23 +10,15 @@ import (
 )
 
 // sqlDatabase is a database on the user's sql.DB.
-type sqlDatabase struct{ db *sql.DB }
-
-func (sqlDatabase) Close() {}
-
-// withPgx calls f with the pgx connection behind c. It returns errors.ErrUnsupported if
-// c belongs to another driver.
-func withPgx(c *sql.Conn, f func(*pgx.Conn) error) error {
-	return c.Raw(func(raw any) error {
-		if p, ok := raw.(interface{ Conn() *pgx.Conn }); ok {
-			return f(p.Conn())
-		}
-		return errors.ErrUnsupported
-	})
+type sqlDatabase struct {
+	sessions
+	db *sql.DB
 }
 
+func (*sqlDatabase) Close() {}
+
 // query uses a goroutine, because lib/pq outlasts its context if the server is silent.
-func (d sqlDatabase) query(ctx context.Context, st statement, args ...string) ([]record, error) {
+func (d *sqlDatabase) query(ctx context.Context, st statement, args ...string) ([]record, error) {
 	var records []record
 	connected, done := make(chan struct{}), make(chan error, 1)
 	go func() {
@@ -37,7 +29,7 @@ func (d sqlDatabase) query(ctx context.Context, st statement, args ...string) ([
 			return
 		}
 		close(connected)
-		records, err = querySQLConn(ctx, c, st, args)
+		records, err = d.querySQLConn(ctx, c, st, args)
 		c.Close()
 		done <- err
 	}()
@@ -59,12 +51,16 @@ func (d sqlDatabase) query(ctx context.Context, st statement, args ...string) ([
 	return nil, classify(ctx.Err(), false)
 }
 
-func querySQLConn(ctx context.Context, c *sql.Conn, st statement, args []string) (records []record, err error) {
+func (d *sqlDatabase) querySQLConn(ctx context.Context, c *sql.Conn, st statement, args []string) (records []record, err error) {
 	if err := ctx.Err(); err != nil { // The caller may have reported that nothing was sent.
 		return nil, err
 	}
-	err = withPgx(c, func(conn *pgx.Conn) error {
-		records, err = queryConn(ctx, conn, false, st, args)
+	err = c.Raw(func(raw any) error {
+		p, ok := raw.(interface{ Conn() *pgx.Conn })
+		if !ok {
+			return errors.ErrUnsupported
+		}
+		records, err = d.queryConn(ctx, p.Conn(), false, st, args)
 		return err
 	})
 	if err == errors.ErrUnsupported {
@@ -113,17 +109,4 @@ func queryAnyDriver(ctx context.Context, c *sql.Conn, st statement, args []strin
 		return nil, err
 	}
 	return records, nil
-}
-
-func (d sqlDatabase) listenConfig(ctx context.Context) (config *pgx.ConnConfig, err error) {
-	c, err := d.db.Conn(ctx)
-	if err != nil {
-		return nil, err
-	}
-	defer c.Close()
-	err = withPgx(c, func(conn *pgx.Conn) error {
-		config = conn.Config()
-		return checkDirect(ctx, conn, false)
-	})
-	return config, err
 }

@@ -214,6 +214,17 @@ func TestNotifiesOnlyWaiters(t *testing.T) {
 	}
 }
 
+func TestListenerSparesConnections(t *testing.T) {
+	p := newPlace(t, pgtest.Start(t, pgtest.Options{Settings: []string{"max_connections=12"}}))
+	b := p.backend()
+	for range 5 {
+		p.begin("")
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	wantError(t, b.Listen(ctx, cancel, nil), errors.ErrUnsupported, "")
+}
+
 func TestUserPool(t *testing.T) {
 	p := shared(t)
 	pool := p.pool()

@@ -103,7 +103,7 @@ type Backend interface {
 type Listener interface {
 	// Listen calls ready once notifications arrive, and then released for each release
 	// of a Watched row, until ctx is done or the connection fails. It returns
-	// errors.ErrUnsupported if this connection to the server cannot carry notifications.
+	// errors.ErrUnsupported if the present waiters should do without notifications.
 	Listen(ctx context.Context, ready func(), released func(name string)) error
 }
 
