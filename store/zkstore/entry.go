@@ -82,14 +82,21 @@ func (e *entry) scheduleLocked() {
 }
 
 // entryFor returns the entry for a request, and whether it can still be used.
-func (s *Store) entryFor(c *conn, r driver.Request) (e *entry, usable bool, err error) {
+func (s *Store) entryFor(ctx context.Context, c *conn, r driver.Request) (e *entry, usable bool, err error) {
 	key := entryKey{s.lockPath(r.Name), r.Owner}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !c.alive() {
 		return nil, false, zk.ErrConnectionClosed // the entries may belong to a new session
 	}
+	if err := ctx.Err(); err != nil {
+		return nil, false, err // the owner's next request may already have run
+	}
 	if e = s.entries[key]; e == nil {
+		if s.size > 0 && s.size+key.size() > maxSessionBytes {
+			return nil, false, errSessionFull
+		}
+		s.size += key.size()
 		e = &entry{entryKey: key, name: r.Name, turn: make(chan struct{}, 1)}
 		e.prolongLocked(r.TTL)
 		e.timer = time.AfterFunc(r.TTL, func() { s.onTimer(e) })
@@ -114,6 +121,7 @@ func (s *Store) removeLocked(e *entry) {
 	e.loss = driver.ErrGone
 	if s.entries[e.entryKey] == e {
 		delete(s.entries, e.entryKey)
+		s.size -= e.size()
 	}
 }
 

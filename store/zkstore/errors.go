@@ -45,7 +45,7 @@ func (s *Store) classify(c *conn, err error) error {
 	if _, busy := err.(*driver.Busy); busy || err == nil {
 		return err
 	}
-	for _, known := range [...]error{driver.ErrGone, driver.ErrRevoked, driver.ErrRefused, driver.ErrCorrupt} {
+	for _, known := range [...]error{driver.ErrGone, driver.ErrRevoked, driver.ErrRefused, driver.ErrCorrupt, errSessionFull} {
 		if errors.Is(err, known) {
 			return err
 		}

@@ -2,6 +2,8 @@ package zkstore
 
 import (
 	"context"
+	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -133,4 +135,29 @@ func TestNegotiatedTimeout(t *testing.T) {
 		t.Errorf("the validity is %+v in a session of %v", v, long)
 	}
 	wantFinding(t, s, "session", driver.Warning)
+}
+
+// In one session, these holds would leave a log entry that the server cannot read.
+func TestServerRestartsAfterManyHolds(t *testing.T) {
+	server := zktest.Start(t, zktest.Options{})
+	s := openStore(t, server.URL(t))
+	holds := make([]driver.Hold, 400)
+	forEach(len(holds), func(i int) {
+		g, err := s.Try(t.Context(), request(strings.Repeat("/", 1000)+strconv.Itoa(i)))
+		if holds[i] = g.Hold; err != nil {
+			t.Error(err)
+		}
+	})
+	check(t, renew(s, holds...))
+	last := holds[len(holds)-1]
+	r := request(last.Name)
+	seen := busy(t, s, r)
+	release(t, s, holds[0]) // makes room in the first session
+	release(t, s, last)
+	check(t, s.Wait(t.Context(), r, seen))
+	grant(t, s, r)
+	for ; s != nil; s = s.next.Load() {
+		current(s).Close()
+	}
+	server.Restart()
 }

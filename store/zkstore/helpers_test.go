@@ -172,9 +172,10 @@ func release(tb testing.TB, s *Store, h driver.Hold) {
 	}
 }
 
-func renew(s *Store, hs ...driver.Hold) (first error) {
-	s.Renew(context.Background(), hs, func(_ int, _ driver.Validity, err error) { first = cmp.Or(first, err) })
-	return first
+func renew(s *Store, hs ...driver.Hold) error {
+	errs := make([]error, len(hs))
+	s.Renew(context.Background(), hs, func(i int, _ driver.Validity, err error) { errs[i] = err })
+	return cmp.Or(errs...)
 }
 
 // start runs f in a goroutine, and returns a function that waits for its result.

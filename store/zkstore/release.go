@@ -12,6 +12,7 @@ import (
 
 // Release implements [driver.Store].
 func (s *Store) Release(ctx context.Context, h driver.Hold) (driver.Released, error) {
+	s = s.storeOf(h.Name, h.Owner)
 	return call(ctx, s, func(c *conn) (driver.Released, error) {
 		reply := driver.Released{Waiters: -1}
 		e := s.find(h.Name, h.Owner)

@@ -3,6 +3,7 @@ package zkstore
 import (
 	"context"
 	"path"
+	"sync"
 	"time"
 
 	"github.com/go-zookeeper/zk"
@@ -11,16 +12,27 @@ import (
 	"github.com/holdfast-go/holdfast/internal/clock"
 )
 
-// Renew implements [driver.Store]. It takes one request for any number of holds: each
+// Renew implements [driver.Store]. It takes one request per session: each
 // hold's node is watched, and a barrier's reply follows the events of earlier changes.
 func (s *Store) Renew(ctx context.Context, hs []driver.Hold, done func(int, driver.Validity, error)) {
-	if len(hs) == 0 {
-		return
-	}
 	sent := time.Now()
-	entries, errs := make([]*entry, len(hs)), make([]error, len(hs))
+	groups := map[*Store][]int{}
 	for i, h := range hs {
-		entries[i] = s.find(h.Name, h.Owner)
+		owner := s.storeOf(h.Name, h.Owner)
+		groups[owner] = append(groups[owner], i)
+	}
+	var wg sync.WaitGroup
+	for s, indexes := range groups {
+		wg.Go(func() { s.renew(ctx, sent, hs, indexes, done) })
+	}
+	wg.Wait()
+}
+
+// renew renews the holds with the given indexes.
+func (s *Store) renew(ctx context.Context, sent time.Time, hs []driver.Hold, indexes []int, done func(int, driver.Validity, error)) {
+	entries, errs := make([]*entry, len(indexes)), make([]error, len(indexes))
+	for i, index := range indexes {
+		entries[i] = s.find(hs[index].Name, hs[index].Owner)
 	}
 	c, err := call(ctx, s, func(c *conn) (*conn, error) {
 		var unwatched []int
@@ -40,12 +52,12 @@ func (s *Store) Renew(ctx context.Context, hs []driver.Hold, done func(int, driv
 	for i, e := range entries {
 		switch {
 		case err != nil:
-			done(i, driver.Validity{}, err)
+			done(indexes[i], driver.Validity{}, err)
 		case errs[i] != nil:
-			done(i, driver.Validity{}, s.classify(c, errs[i]))
+			done(indexes[i], driver.Validity{}, s.classify(c, errs[i]))
 		default:
-			v, err := s.prolong(c, e, sent, hs[i].TTL)
-			done(i, v, s.classify(c, err))
+			v, err := s.prolong(c, e, sent, hs[indexes[i]].TTL)
+			done(indexes[i], v, s.classify(c, err))
 		}
 	}
 }

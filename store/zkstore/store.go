@@ -8,7 +8,7 @@
 // The parameters are session_timeout, timeout, password_file, tls, tls_ca, tls_cert,
 // tls_key, tls_server_name and tls_insecure. The lock NAME is the node PATH/NAME.
 //
-// A client has one session, and its locks end with it. After a crash, they are therefore
+// A client's locks end with its ZooKeeper session. After a crash, they are therefore
 // free after the session timeout, whatever their TTL.
 package zkstore
 
@@ -62,11 +62,13 @@ type Store struct {
 	tasks   sync.WaitGroup
 	parents parentCache
 	sweeper sweeper
+	next    atomic.Pointer[Store] // see overflow
 
 	mu      sync.Mutex
 	conn    *conn    // the latest connection, which may have failed since
 	attempt *attempt // the latest attempt to connect
 	entries map[entryKey]*entry
+	size    int // of the entries; at most maxSessionBytes
 }
 
 // New returns a client for the ensemble with the given servers, each HOST or HOST:PORT.
@@ -171,6 +173,9 @@ func (s *Store) Close(ctx context.Context) error {
 		c.fail(driver.ErrClosed)
 	}
 	s.tasks.Wait()
+	if next := s.next.Load(); next != nil {
+		return next.Close(ctx)
+	}
 	return nil
 }
 

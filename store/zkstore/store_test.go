@@ -129,7 +129,7 @@ func TestIdleParentsAreDeleted(t *testing.T) {
 	}
 }
 
-func TestRenewalIsOneRequest(t *testing.T) {
+func TestRenewalIsOneRequestPerSession(t *testing.T) {
 	link, url := newPlace(t).link()
 	s := openStore(t, url)
 	holds := make([]driver.Hold, testutil.Rounds(t, 300, 10_000))
@@ -142,7 +142,7 @@ func TestRenewalIsOneRequest(t *testing.T) {
 	check(t, renew(s, holds...))
 	link.ClearHistory()
 	check(t, renew(s, holds...))
-	if sent := link.Requests(""); len(sent) != 1 || len(sent[0]) > 200 {
+	if sent := link.Requests(""); len(sent) > 1+len(holds)/3000 || len(sent[0]) > 200 {
 		t.Errorf("the renewal took %d requests", len(sent))
 	}
 	if hs, err := s.Inspect(t.Context(), ""); len(hs) != len(holds) {

@@ -23,9 +23,17 @@ func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 	if r.Kind != driver.Mutex {
 		return driver.Grant{}, fmt.Errorf("%w: the zookeeper store has no %v locks", driver.ErrRefused, r.Kind)
 	}
+	for s = s.storeOf(r.Name, r.Owner); ; s = s.overflow() {
+		if g, err := s.try(ctx, r, sent); err != errSessionFull {
+			return g, err
+		}
+	}
+}
+
+func (s *Store) try(ctx context.Context, r driver.Request, sent time.Time) (driver.Grant, error) {
 	return call(ctx, s, func(c *conn) (g driver.Grant, err error) {
 		for {
-			e, usable, err := s.entryFor(c, r)
+			e, usable, err := s.entryFor(ctx, c, r)
 			if err != nil {
 				return g, err
 			}

@@ -21,6 +21,7 @@ type obstacle struct {
 
 // Wait implements [driver.Store].
 func (s *Store) Wait(ctx context.Context, r driver.Request, b *driver.Busy) error {
+	s = s.storeOf(r.Name, r.Owner)
 	defer s.keepTicket(r)()
 	s.mu.Lock()
 	c := s.conn
