@@ -22,9 +22,15 @@ import (
 	"os/signal"
 	"path/filepath"
 
+	"github.com/redis/go-redis/v9/logging"
+
 	"github.com/holdfast-go/holdfast"
+	_ "github.com/holdfast-go/holdfast/store/etcdstore"
+	_ "github.com/holdfast-go/holdfast/store/mysqlstore"
+	_ "github.com/holdfast-go/holdfast/store/postgresstore"
 	_ "github.com/holdfast-go/holdfast/store/redisstore"
 	_ "github.com/holdfast-go/holdfast/store/sqlitestore"
+	_ "github.com/holdfast-go/holdfast/store/zkstore"
 )
 
 const (
@@ -52,6 +58,7 @@ var sales = []sale{
 func main() {
 	log.SetFlags(0)
 	log.SetPrefix("flashsale: ")
+	logging.Disable() // go-redis would log each Sentinel lookup
 	if config := os.Getenv(sellerVariable); config != "" {
 		if err := runSeller(config); err != nil {
 			log.Fatal(err)
