@@ -43,11 +43,20 @@ func startPostgres(tb testing.TB) deployment {
 		Durable: true, Settings: []string{"shared_preload_libraries=pg_stat_statements", "pg_stat_statements.track=none"},
 	})
 	s.Exec(tb, "CREATE EXTENSION pg_stat_statements")
-	return deployment{url: s.URL, admin: s.AdminURL(), version: "PostgreSQL " + versionIn(s.Exec(tb, "SHOW server_version"))}
+	// Holdfast refuses a second lock table in one database, and creating a database for
+	// each trial would keep the disk busy.
+	url := s.URL(tb)
+	emptied := func(tb testing.TB) string {
+		pgtest.Exec(tb, url, "DROP OWNED BY CURRENT_USER")
+		role := pgtest.Exec(tb, url, "SELECT current_user")
+		s.Exec(tb, "CREATE SCHEMA AUTHORIZATION "+role+"; ALTER ROLE "+role+" RESET pg_stat_statements.track")
+		return url
+	}
+	return deployment{url: emptied, admin: s.AdminURL(), version: "PostgreSQL " + versionIn(s.Exec(tb, "SHOW server_version"))}
 }
 
-// openPostgresMeter counts the statements of the trial's role, so that other trials do
-// not pay for the counting.
+// openPostgresMeter turns on the counting of statements for this trial only, because it
+// slows the server.
 func openPostgresMeter(ctx context.Context, t *trial) (sqlMeter, error) {
 	config, err := pgx.ParseConfig(t.URL)
 	if err != nil {
