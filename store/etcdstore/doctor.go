@@ -27,6 +27,8 @@ func (s *Store) Diagnose(ctx context.Context) ([]driver.Finding, error) {
 			Risk: "Anyone who can connect can take or delete any lock.", Remedy: "Enable authentication in etcd, or remove the user from the URL.",
 		})
 	}
+	ctx, cancel := context.WithTimeout(ctx, s.timeout)
+	defer cancel()
 	members := s.etcd.Members(ctx)
 	for _, m := range members {
 		own := []driver.Finding{checkMember(m, now.Header.GetClusterId())}

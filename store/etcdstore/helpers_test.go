@@ -28,7 +28,10 @@ import (
 
 const longTTL = 10 * time.Minute
 
-var check = servertest.Check
+var (
+	check   = servertest.Check
+	patient = &holdfast.Options{Timeout: testutil.Timeout}
+)
 
 // must(f())(t) returns the result of f, or stops the test.
 func must[T any](v T, err error) func(testing.TB) T {
@@ -59,7 +62,7 @@ func noEnv(string) string { return "" }
 
 func openStore(tb testing.TB, url string) *Store {
 	cfg := must(parseURL(url, noEnv))(tb)
-	s := newStore(must(rpc.Dial(cfg.Config))(tb), cfg.prefix)
+	s := newStore(must(rpc.Dial(cfg.Config))(tb), cfg.prefix, testutil.Timeout)
 	tb.Cleanup(s.etcd.Close)
 	return s
 }
@@ -69,7 +72,7 @@ func openClient(tb testing.TB, url string) *holdfast.Client {
 }
 
 func newClient(tb testing.TB, s *Store) *holdfast.Client {
-	c := must(holdfast.New(s, &holdfast.Options{Timeout: testutil.Timeout}))(tb)
+	c := must(holdfast.New(s, patient))(tb)
 	tb.Cleanup(func() { _ = c.Close(tb.Context()) })
 	return c
 }
@@ -156,7 +159,7 @@ func fixtureOn(t *testing.T, server *etcdtest.Server) *fixture {
 		DialOptions: []grpc.DialOption{grpc.WithChainUnaryInterceptor(f.unary), grpc.WithChainStreamInterceptor(f.stream)},
 	}))(t)
 	t.Cleanup(func() { cli.Close() })
-	o := &Options{Prefix: rand.Text() + "/"}
+	o := &Options{Prefix: rand.Text() + "/", Client: *patient}
 	f.s, f.other = must(NewStore(cli, o))(t), must(NewStore(f.raw, o))(t)
 	t.Cleanup(f.s.etcd.Close)
 	t.Cleanup(f.other.etcd.Close)

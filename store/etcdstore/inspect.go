@@ -20,7 +20,7 @@ const pageSize = 10_000
 // Inspect implements driver.Inspector.
 func (s *Store) Inspect(ctx context.Context, name string) ([]driver.Holding, error) {
 	if name == "" {
-		list, err := s.List(ctx, rpc.Timeout)
+		list, err := s.List(ctx, s.timeout)
 		return list.Holdings, err
 	}
 	q, err := s.readQueue(ctx, name)

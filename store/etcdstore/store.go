@@ -51,7 +51,7 @@ func Open(ctx context.Context, url string, o *holdfast.Options) (*holdfast.Clien
 	if err != nil {
 		return nil, err
 	}
-	c, err := holdfast.New(newStore(etcd, cfg.prefix), &opts)
+	c, err := holdfast.New(newStore(etcd, cfg.prefix, opts.Timeout), &opts)
 	if err != nil {
 		etcd.Close()
 		return nil, err
@@ -78,7 +78,7 @@ func New(cli *clientv3.Client, o *Options) (*holdfast.Client, error) {
 	return holdfast.New(s, &cmp.Or(o, &Options{}).Client)
 }
 
-// NewStore is like [New], but returns the Store. Options.Client does not apply.
+// NewStore is like [New], but returns the Store. Of Options.Client, only Timeout applies.
 func NewStore(cli *clientv3.Client, o *Options) (*Store, error) {
 	switch {
 	case cli == nil || cli.ActiveConnection() == nil:
@@ -86,21 +86,27 @@ func NewStore(cli *clientv3.Client, o *Options) (*Store, error) {
 	case reflect.TypeOf(cli.KV) != reflect.TypeOf(clientv3.NewKV(cli)):
 		return nil, lockerr.Invalid("the etcd client's KV was replaced, and locks would bypass it; pass a plain client, with any namespace as Options.Prefix")
 	}
-	return newStore(rpc.Borrow(cli), cmp.Or(o, &Options{}).Prefix), nil
+	o = cmp.Or(o, &Options{})
+	return newStore(rpc.Borrow(cli), o.Prefix, o.Client.Timeout), nil
 }
 
 // Store implements driver.Store. The keys under PREFIX + NAME + "/" are the queue of a
 // lock, and the oldest one holds it. Each key has an etcd lease of its own.
 type Store struct {
-	etcd   *rpc.Client
-	prefix string
-	clock  clock.Clock
-	info   driver.ClientInfo
-	claims claimTable
+	etcd    *rpc.Client
+	prefix  string
+	poll    time.Duration
+	timeout time.Duration // of the requests that the engine does not limit
+	clock   clock.Clock
+	info    driver.ClientInfo
+	claims  claimTable
 }
 
-func newStore(etcd *rpc.Client, prefix string) *Store {
-	return &Store{etcd: etcd, prefix: prefix, clock: clock.SuspendAware(), claims: newClaimTable()}
+func newStore(etcd *rpc.Client, prefix string, timeout time.Duration) *Store {
+	return &Store{
+		etcd: etcd, prefix: prefix, poll: pollInterval, timeout: cmp.Or(timeout, 3*time.Second),
+		clock: clock.SuspendAware(), claims: newClaimTable(),
+	}
 }
 
 // Profile implements driver.Store.
@@ -126,12 +132,14 @@ func (s *Store) Ping(ctx context.Context) error {
 	if _, err := s.probe(ctx, 0); err != nil || ctx.Value(opening{}) != nil {
 		return err
 	}
+	ctx, cancel := context.WithTimeout(ctx, s.timeout)
+	defer cancel()
 	return s.etcd.CheckSpace(ctx)
 }
 
 // probe reads an unused key, which needs a quorum and access to the prefix.
 func (s *Store) probe(ctx context.Context, revision int64) (*pb.RangeResponse, error) {
-	ctx, cancel := context.WithTimeout(ctx, rpc.Timeout)
+	ctx, cancel := context.WithTimeout(ctx, s.timeout)
 	defer cancel()
 	return s.etcd.Range(ctx, &pb.RangeRequest{Key: []byte(s.prefix + "holdfast:ping"), Revision: revision, CountOnly: true})
 }

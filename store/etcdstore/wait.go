@@ -8,7 +8,6 @@ import (
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
 	"github.com/holdfast-go/holdfast/driver"
-	"github.com/holdfast-go/holdfast/store/etcdstore/internal/rpc"
 )
 
 // pollInterval limits the delay that a watch on a silent member can cause.
@@ -29,7 +28,7 @@ func (s *Store) Wait(ctx context.Context, r driver.Request, b *driver.Busy) erro
 	if err := cmp.Or(s.etcd.Err(), ctx.Err()); err != nil || !ok {
 		return err
 	}
-	interval := min(r.TTL/3, pollInterval)
+	interval := min(r.TTL/3, s.poll)
 	ticker, end := time.NewTicker(interval), time.Now().Add(b.Left)
 	defer ticker.Stop()
 	w := s.etcd.Watch(last.kv.Key)
@@ -52,7 +51,7 @@ func (s *Store) Wait(ctx context.Context, r driver.Request, b *driver.Busy) erro
 // stillWaiting reports whether the predecessor is known to be unchanged. If renew is set,
 // it also renews the owner's ticket. The next Try reports any error.
 func (s *Store) stillWaiting(ctx context.Context, r driver.Request, last seen, renew bool) bool {
-	ctx, cancel := context.WithTimeout(ctx, min(r.TTL/3, rpc.Timeout))
+	ctx, cancel := context.WithTimeout(ctx, min(r.TTL/3, s.timeout))
 	defer cancel()
 	kvs, _, err := s.etcd.Read(ctx, [][]byte{last.kv.Key})
 	if err != nil || kvs[0].GetModRevision() != last.kv.ModRevision {

@@ -23,9 +23,6 @@ import (
 )
 
 const (
-	// Timeout limits a request that has no limit of its own.
-	Timeout = 3 * time.Second
-
 	// An election usually ends within electionPolls pauses.
 	electionPolls = 40
 	electionPause = 50 * time.Millisecond

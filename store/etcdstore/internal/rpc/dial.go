@@ -64,7 +64,7 @@ func (c *Client) dial(addrs ...string) (*grpc.ClientConn, error) {
 	return grpc.NewClient("holdfast:///etcd",
 		grpc.WithResolvers(members),
 		grpc.WithTransportCredentials(creds),
-		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 10 * time.Second, Timeout: Timeout}),
+		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 10 * time.Second, Timeout: 5 * time.Second}),
 		// The default delay grows to two minutes, in which every lock would be lost.
 		grpc.WithConnectParams(grpc.ConnectParams{
 			Backoff:           backoff.Config{BaseDelay: 50 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: time.Second},

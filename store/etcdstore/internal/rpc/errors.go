@@ -70,6 +70,8 @@ func (c *Client) explain(err error) string {
 	if _, desc, ok := strings.Cut(text, `desc = "`); ok {
 		text = strings.TrimPrefix(strings.TrimSuffix(desc, `"`), "transport: ")
 	}
+	// A server that rejects the protocol or the certificate closes the new connection.
+	rejected := strings.Contains(text, "preface") || strings.Contains(text, "write tcp") || strings.Contains(text, "remote error: tls")
 	switch cause, dialing := strings.CutPrefix(text, "Error while dialing: "); {
 	case dialing:
 		return cause + "; check that etcd is running at that address"
@@ -78,9 +80,9 @@ func (c *Client) explain(err error) string {
 		return text + "; check tls_ca and tls_server_name"
 	case strings.Contains(text, "handshake failed"):
 		return text + "; check that the port serves TLS"
-	case strings.Contains(text, "preface") && c.config.TLS != nil:
+	case rejected && c.config.TLS != nil:
 		return text + "; check tls_cert and tls_key"
-	case strings.Contains(text, "preface"):
+	case rejected:
 		return text + "; check that this is etcd's client port, and whether it needs tls=true"
 	}
 	return text

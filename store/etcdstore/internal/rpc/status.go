@@ -32,7 +32,7 @@ func (c *Client) Members(ctx context.Context) []Member {
 			conn, err := c.dial(addr)
 			if err == nil {
 				defer conn.Close()
-				_, err = sendOnce(ctx, *c.session.Load(), Timeout, conn, m.read)
+				_, err = sendOnce(ctx, *c.session.Load(), 0, conn, m.read)
 			}
 			if err != nil {
 				m.Err = c.classify(err, false)
@@ -58,8 +58,6 @@ func IsFull(status *pb.StatusResponse) bool {
 
 // CheckSpace returns driver.ErrFull if the cluster is full and lets the user see that.
 func (c *Client) CheckSpace(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, Timeout)
-	defer cancel()
 	status, err := unary[pb.StatusResponse](ctx, c, true, pb.Maintenance_Status_FullMethodName, &pb.StatusRequest{})
 	switch {
 	case IsFull(status):

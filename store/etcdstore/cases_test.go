@@ -1,0 +1,82 @@
+package etcdstore
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil/etcdtest"
+)
+
+func TestB003ExpiredTicketIsNotGranted(t *testing.T) {
+	f, first, second := newFixture(t), queued("a"), queued("a")
+	h := acquire(t, f.other, request("a"))
+	wantBusy(t, f.s, first)
+	wantBusy(t, f.other, second)
+	must(f.raw.Revoke(t.Context(), clientv3.LeaseID(f.entries("a")[1].Lease)))(t)
+	release(t, f.other, h)
+	wantEqual(t, "holder", wantBusy(t, f.s, first).Owner, second.Owner)
+}
+
+func TestB019LateReleaseSparesTheNextHold(t *testing.T) {
+	f := newFixture(t)
+	h := acquire(t, f.s, request("a"))
+	deliver := f.delay("Txn")
+	wantError(t, errorOf(f.s.Release(t.Context(), h)), driver.ErrUnknown, "")
+	release(t, f.s, h)
+	next := acquire(t, f.s, request("a"))
+	deliver()
+	wantEqual(t, "Freed", must(f.s.Release(t.Context(), h))(t).Freed, false)
+	check(t, renew(t.Context(), f.s, next))
+}
+
+func TestB033B049ReleaseAndCompactionBeforeTheWatch(t *testing.T) {
+	t.Parallel()
+	f, r := fixtureOn(t, etcdtest.Start(t, etcdtest.Options{})), queued("a")
+	h := acquire(t, f.other, request("a"))
+	b := wantBusy(t, f.s, r)
+	release(t, f.other, h)
+	wantFinding(t, f.s, "compaction", driver.Unchecked)
+	must(f.raw.Compact(t.Context(), acquire(t, f.other, request("b")).Token))(t)
+	wantFinding(t, f.s, "compaction", driver.Fine)
+	f.s.poll = time.Hour
+	check(t, testutil.Receive(t, "Wait", background(func() error { return f.s.Wait(t.Context(), r, b) })))
+	acquire(t, f.s, r)
+}
+
+func TestB041FailedReleaseIsRepeated(t *testing.T) {
+	f := newFixture(t)
+	l := must(mutex(newClient(t, f.s), "a").Lock(t.Context()))(t)
+	f.delay("Txn")
+	wantError(t, l.Unlock(), holdfast.ErrUnavailable, "")
+	testutil.Eventually(t, "the lock is free", func() bool { return f.keys() == 0 })
+}
+
+func TestB073B081B083CanceledWaiterLeavesNoTicket(t *testing.T) {
+	f := newFixture(t)
+	h, m := acquire(t, f.other, request("a")), mutex(newClient(t, f.s), "a")
+	ctx, cancel := context.WithCancel(t.Context())
+	done := background(func() error { return errorOf(m.Lock(ctx)) })
+	testutil.Eventually(t, "the ticket exists", func() bool { return f.keys() == 2 })
+	cancel()
+	wantError(t, testutil.Receive(t, "Lock", done), context.Canceled, "")
+	testutil.Eventually(t, "the ticket is gone", func() bool { return f.keys() == 1 })
+	release(t, f.other, h)
+	check(t, must(m.TryLock(t.Context()))(t).Unlock())
+}
+
+func TestB121B161DeletedKeyEndsTheLease(t *testing.T) {
+	f := newFixture(t)
+	m := mutex(newClient(t, f.s), "a")
+	l := must(m.Lock(t.Context()))(t)
+	must(f.raw.Delete(t.Context(), f.s.prefix, clientv3.WithPrefix()))(t)
+	wantError(t, l.Extend(t.Context(), time.Hour), holdfast.ErrLost, "")
+	testutil.Receive(t, "the end of the lease", l.Context().Done())
+	wantError(t, l.Unlock(), holdfast.ErrLost, "")
+	check(t, must(m.Lock(t.Context()))(t).Unlock())
+}
