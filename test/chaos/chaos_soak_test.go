@@ -1,0 +1,73 @@
+//go:build soak && unix
+
+package chaos
+
+import (
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+)
+
+const tableHeader = `| Store | Fault | Grants | Overlaps | Inversions | Stale writes | Lost updates | Unfenced: stale, lost | Holder | Recovery |
+| --- | --- | ---: | ---: | ---: | ---: | ---: | ---: | --- | ---: |`
+
+// TestChaos runs each fault on each store, and prints the table of docs/guarantees.md.
+func TestChaos(t *testing.T) {
+	var storeNames, faultNames []string
+	for _, s := range stores {
+		storeNames = append(storeNames, s.name)
+	}
+	storeNames = selected(t, "STORE", storeNames)
+	chosen := slices.DeleteFunc(slices.Clone(stores), func(s store) bool { return !slices.Contains(storeNames, s.name) })
+	for _, s := range chosen {
+		for _, f := range s.faults {
+			faultNames = append(faultNames, f.name)
+		}
+	}
+	faultNames = selected(t, "FAULT", faultNames)
+
+	fmt.Println(tableHeader)
+	for _, s := range chosen {
+		for _, f := range s.faults {
+			if !slices.Contains(faultNames, f.name) {
+				continue
+			}
+			t.Run(s.name+"/"+f.name, func(t *testing.T) {
+				cells := "did not finish"
+				defer func() { fmt.Printf("| %s | %s | %s |\n", s.name, f.name, cells) }()
+				res := execute(t, s.start(t), f)
+				cells = res.cells()
+				for _, failure := range res.fenced.failures(f.allowed) {
+					t.Error(failure)
+				}
+			})
+		}
+	}
+}
+
+// selected returns the names in an environment variable, or all if it is empty.
+func selected(t *testing.T, variable string, all []string) []string {
+	if os.Getenv(variable) == "" {
+		return all
+	}
+	names := strings.Split(os.Getenv(variable), ",")
+	for _, name := range names {
+		if !slices.Contains(all, name) {
+			slices.Sort(all)
+			t.Fatalf("unknown %s %q; choose from %s", variable, name, strings.Join(slices.Compact(all), ", "))
+		}
+	}
+	return names
+}
+
+func (r result) cells() string {
+	holder := "kept"
+	if r.takenOver {
+		holder = "replaced"
+	}
+	return fmt.Sprintf("%d | %d | %d | %d | %d | %d, %d | %s | %.1f s", r.grants,
+		len(r.fenced.overlaps), len(r.fenced.inversions), len(r.fenced.staleWrites), r.fenced.lostUpdates,
+		len(r.control.staleWrites), r.control.lostUpdates, holder, r.recovery.Seconds())
+}

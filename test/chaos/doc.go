@@ -1,0 +1,10 @@
+// Package chaos is the fault run: client processes update counters under locks while
+// the test kills, pauses and partitions them and their servers. The run records a
+// history, which [check] judges without relying on the store or on package fence.
+//
+// Run it with "make chaos". STORE and FAULT select rows by comma-separated names.
+// docs/guarantees.md describes the faults and the columns.
+//
+// To add a store, give it an entry in stores. To add a kind of lock, give it a name
+// in the client's loop and a rule for overlaps in [check].
+package chaos

@@ -1,0 +1,224 @@
+//go:build soak && unix
+
+package chaos
+
+import (
+	"errors"
+	"slices"
+	"syscall"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
+)
+
+// A fault is a failure of a client, a server or the network.
+type fault struct {
+	name string
+	// inject calls run.begin, causes the fault, checks that it took effect, and ends it.
+	inject  func(*run)
+	allowed exceptions
+}
+
+func (f fault) allowing(e exceptions) fault {
+	f.allowed = e
+	return f
+}
+
+var killHolder = fault{name: "kill-holder", inject: func(r *run) {
+	r.begin()
+	r.holder.Kill()
+	r.clients = slices.DeleteFunc(r.clients, func(c *client) bool { return c == r.holder })
+	r.awaitTakeOver()
+}}
+
+var pauseHolder = fault{name: "pause-holder", inject: func(r *run) {
+	r.begin()
+	unblock := func() {}
+	if r.blockWrites != nil {
+		unblock = r.blockWrites()
+	}
+	servertest.Check(r.t, r.holder.Freeze())
+	_, err := syscall.Wait4(r.holder.Pid(), nil, syscall.WUNTRACED, nil)
+	unblock()
+	servertest.Check(r.t, err)
+	r.awaitOutcome()
+	servertest.Check(r.t, r.holder.Thaw())
+	r.awaitLoss()
+}}
+
+// The traffic arrives when the partition ends, as it does when TCP retransmits it.
+var isolateHolder = fault{name: "isolate-holder", inject: func(r *run) {
+	r.begin()
+	for _, link := range r.holder.links {
+		link.HoldRequests()
+		link.HoldReplies()
+		defer link.Resume()
+	}
+	r.awaitLoss()
+	r.awaitOutcome()
+}}
+
+var restart = fault{name: "restart", inject: func(r *run) {
+	r.begin()
+	r.kill(r.servers...)
+	r.restart(r.servers...)
+}}
+
+var restartEmpty = fault{name: "restart-empty", inject: func(r *run) {
+	r.begin()
+	r.kill(r.servers...)
+	for _, s := range r.servers {
+		s.(interface{ Wipe() }).Wipe()
+	}
+	r.restart(r.servers...)
+	r.awaitLoss()
+}}
+
+var freeze = fault{name: "freeze", inject: func(r *run) {
+	r.begin()
+	for _, s := range r.servers {
+		s.Freeze()
+	}
+	time.Sleep(ttl)
+	r.awaitLoss()
+	for _, s := range r.servers {
+		s.Thaw()
+	}
+	r.awaitServers()
+}}
+
+var failover = fault{name: "failover", allowed: exceptions{overlaps: true}, inject: func(r *run) {
+	r.beginUnreplicated()
+	r.kill(r.replication.primary)
+	r.redirect(r.replication.promote(), r.clients...)
+	r.awaitLoss()
+}}
+
+var splitBrain = fault{name: "split-brain", allowed: exceptions{overlaps: true, inversions: true}, inject: func(r *run) {
+	r.beginUnreplicated()
+	next := r.replication.promote()
+	for _, c := range r.clients {
+		if c != r.holder {
+			r.redirect(next, c)
+		}
+	}
+	r.awaitTakeOver()
+	if !r.replication.stillPrimary() {
+		r.t.Fatal("the old primary was demoted before the new one granted the lock")
+	}
+	r.kill(r.replication.primary)
+	r.redirect(next, r.holder)
+	r.awaitLoss()
+}}
+
+var killMinority = fault{name: "kill-minority", inject: func(r *run) {
+	r.begin()
+	r.kill(r.servers[:len(r.servers)/2]...)
+	r.awaitRenewal()
+}}
+
+// Each client reaches another majority.
+var partition = fault{name: "partition", inject: func(r *run) {
+	r.begin()
+	for i, c := range r.clients {
+		link := c.links[r.servers[i]]
+		link.HoldRequests()
+		link.HoldReplies()
+		defer link.Resume()
+		link.ClearHistory()
+		link.WaitRequest(r.t, "")
+	}
+	r.awaitRenewal()
+}}
+
+var killLeader = fault{name: "kill-leader", inject: func(r *run) {
+	r.begin()
+	leader := r.ensemble.leader()
+	r.kill(leader)
+	r.awaitOutcome()
+	r.restart(leader)
+}}
+
+var isolateLeader = fault{name: "isolate-leader", inject: func(r *run) { r.isolate(r.ensemble.leader()) }}
+
+var isolateFollower = fault{name: "isolate-follower", inject: func(r *run) { r.isolate(r.ensemble.follower()) }}
+
+func (r *run) kill(servers ...server) {
+	for _, s := range servers {
+		s.Kill()
+		if servertest.Listening(s.Addr()) == nil {
+			r.t.Fatalf("the server at %s survived", s.Addr())
+		}
+	}
+}
+
+func (r *run) restart(servers ...server) {
+	for _, s := range servers {
+		s.Restart()
+	}
+	r.awaitServers()
+}
+
+func (r *run) awaitServers() {
+	if r.ensemble != nil {
+		r.ensemble.wait()
+	}
+}
+
+// beginUnreplicated is like begin, but the replicas lack the last TTL of grants. The
+// holds that they do have are then over, so a new primary can grant at once.
+func (r *run) beginUnreplicated() {
+	r.useIdleLock()
+	r.replication = r.startReplica()
+	r.replication.stop()
+	time.Sleep(ttl)
+	r.begin()
+	if !r.replication.lacksHolder() {
+		r.t.Fatal("the holder's grant was replicated")
+	}
+}
+
+// redirect moves the primary's address to next, for the given clients and new ones.
+func (r *run) redirect(next server, clients ...*client) {
+	if len(r.servers) == 0 {
+		return // the clients find the new primary themselves
+	}
+	r.url, r.servers = servertest.WithAddr(r.t, r.url, next.Addr()), []server{next}
+	for _, c := range clients {
+		link := c.links[r.replication.primary]
+		link.Redirect(next.Addr())
+		link.Reset()
+	}
+}
+
+// isolate cuts s off from its peers while all clients are connected to it.
+func (r *run) isolate(s server) {
+	for _, c := range r.clients {
+		r.await("the client connects to the server", func() bool {
+			if c.links[s].Connections() > 0 {
+				return true
+			}
+			for other, link := range c.links {
+				if other != s {
+					link.Reset()
+				}
+			}
+			return false
+		})
+	}
+	r.awaitEveryClient()
+	probe := open(r.t, servertest.WithAddr(r.t, r.url, s.Addr())).Mutex("probe", &holdfast.MutexOptions{TTL: ttl})
+	lease, err := probe.TryLock(r.t.Context())
+	servertest.Check(r.t, err)
+	servertest.Check(r.t, lease.Unlock())
+
+	r.begin()
+	r.ensemble.isolate(s)
+	if _, err := probe.TryLock(r.t.Context()); !errors.Is(err, holdfast.ErrUnavailable) {
+		r.t.Fatalf("TryLock on the isolated server returned %v, want ErrUnavailable", err)
+	}
+	r.awaitOutcome()
+	r.ensemble.heal()
+	r.awaitServers()
+}

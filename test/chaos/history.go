@@ -1,0 +1,164 @@
+package chaos
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+)
+
+// A grant is one lease as its client saw it. All times in a history are readings of
+// the monotonic clock that the processes of a machine share.
+type grant struct {
+	ID        string // identifies the grant even if its token repeats
+	Lock      string
+	Client    int
+	Token     int64
+	Requested time.Duration // before the call of Lock
+	Returned  time.Duration // after the call of Lock
+	Until     time.Duration // the last time at which the lease was valid; zero if none is known
+	Lost      bool          // the lease ended before Unlock
+}
+
+func (g grant) String() string {
+	return fmt.Sprintf("grant %s of %q (token %d, requested at %v, valid from %v to %v)", g.ID, g.Lock, g.Token, g.Requested, g.Returned, g.Until)
+}
+
+// An access is a read or write that a counter executed. Each grant reads the counter
+// and then writes that value plus one.
+type access struct {
+	Grant  string
+	Client int
+	Token  int64
+	Write  bool
+	Value  int
+	At     time.Duration
+}
+
+// A history is the record of one lock and the counter that it protects.
+type history struct {
+	grants   []grant
+	accesses []access // in the order of execution
+}
+
+// A verdict describes the violations in histories.
+type verdict struct {
+	overlaps, inversions, staleWrites []string
+	lostUpdates                       int
+}
+
+// check returns the violations in all histories.
+func check(histories ...history) verdict {
+	var v verdict
+	for _, h := range histories {
+		grants := slices.SortedFunc(slices.Values(h.grants), func(a, b grant) int { return cmp.Compare(a.Returned, b.Returned) })
+		v.overlaps = append(v.overlaps, overlaps(grants)...)
+		v.inversions = append(v.inversions, inversions(grants)...)
+		v.staleWrites = append(v.staleWrites, staleWrites(h.accesses)...)
+		v.lostUpdates += lostUpdates(h.accesses)
+	}
+	return v
+}
+
+// overlaps describes the leases that began while another was valid. The grants are
+// sorted by Returned.
+func overlaps(grants []grant) (found []string) {
+	var longest grant
+	for _, g := range grants {
+		if g.Until != 0 && g.Returned < longest.Until {
+			found = append(found, fmt.Sprintf("%v overlaps %v", g, longest))
+		}
+		if g.Until > longest.Until {
+			longest = g
+		}
+	}
+	return found
+}
+
+// inversions describes the grants whose token repeats or is smaller than that of an
+// earlier grant. The grants are sorted by Returned.
+func inversions(grants []grant) (found []string) {
+	var greatest int64
+	for i, g := range grants {
+		if g.Token > greatest {
+			greatest = g.Token
+			continue
+		}
+		for _, other := range slices.Backward(grants[:i]) {
+			if other.Token == g.Token || other.Token > g.Token && precedes(other, g) {
+				found = append(found, fmt.Sprintf("%v follows %v", g, other))
+				break
+			}
+		}
+	}
+	return found
+}
+
+// precedes reports whether a was granted before b. The order of returning does not
+// show that, because a client can be paused inside Lock until its lease has ended.
+func precedes(a, b grant) bool {
+	return a.Returned < b.Requested || b.Until != 0 && max(a.Returned, a.Until) < b.Returned
+}
+
+// staleWrites describes the writes that were executed after an access by a newer
+// holder: one with a greater token or, whatever its token, one that came to the
+// counter later.
+func staleWrites(accesses []access) (found []string) {
+	var greatest int64
+	var newest string
+	seen := map[string]bool{}
+	for _, a := range accesses {
+		if !seen[a.Grant] {
+			seen[a.Grant], newest = true, a.Grant
+		}
+		greatest = max(greatest, a.Token)
+		if a.Write && (a.Grant != newest || a.Token < greatest) {
+			found = append(found, fmt.Sprintf("grant %s wrote with token %d at %v, after grant %s and token %d", a.Grant, a.Token, a.At, newest, greatest))
+		}
+	}
+	return found
+}
+
+// lostUpdates returns how many increments the counter's final value lacks.
+func lostUpdates(accesses []access) int {
+	var writes, value int
+	for _, a := range accesses {
+		if a.Write {
+			writes, value = writes+1, a.Value
+		}
+	}
+	return writes - value
+}
+
+// longestGap returns the longest wait for a write since the given time.
+func longestGap(accesses []access, since time.Duration) (gap time.Duration) {
+	for _, a := range accesses {
+		if a.Write && a.At > since {
+			gap, since = max(gap, a.At-since), a.At
+		}
+	}
+	return gap
+}
+
+// exceptions are the violations that docs/guarantees.md allows for a fault.
+type exceptions struct{ overlaps, inversions bool }
+
+// failures describes each kind of violation in v that is not allowed.
+func (v verdict) failures(allowed exceptions) (found []string) {
+	report := func(kind string, cases []string) {
+		if len(cases) > 0 {
+			found = append(found, fmt.Sprintf("%d %s; the first: %s", len(cases), kind, cases[0]))
+		}
+	}
+	if !allowed.overlaps {
+		report("overlapping leases", v.overlaps)
+	}
+	if !allowed.inversions {
+		report("token inversions", v.inversions)
+	}
+	report("stale writes", v.staleWrites)
+	if v.lostUpdates != 0 {
+		found = append(found, fmt.Sprintf("%d lost updates", v.lostUpdates))
+	}
+	return found
+}

@@ -1,0 +1,87 @@
+package chaos
+
+import (
+	"testing"
+	"time"
+)
+
+func TestCheckGrants(t *testing.T) {
+	g := func(token int64, requested, returned, until time.Duration) grant {
+		return grant{Token: token, Requested: requested, Returned: returned, Until: until}
+	}
+	for _, tt := range []struct {
+		name                 string
+		grants               []grant
+		overlaps, inversions int
+	}{
+		{"empty", nil, 0, 0},
+		{"in turn", []grant{g(1, 1, 2, 3), g(2, 1, 4, 5)}, 0, 0},
+		{"reported out of order", []grant{g(2, 1, 4, 5), g(1, 1, 2, 3)}, 0, 0},
+		{"two within a long lease", []grant{g(1, 1, 2, 9), g(2, 1, 3, 4), g(3, 1, 5, 6)}, 2, 0},
+		{"paused inside Lock", []grant{g(2, 1, 2, 5), g(1, 1, 4, 0)}, 0, 0},
+		{"paused inside Lock for longer", []grant{g(2, 1, 2, 3), g(1, 1, 4, 0)}, 0, 0},
+		{"smaller token for a later request", []grant{g(2, 1, 2, 3), g(1, 4, 5, 0)}, 0, 1},
+		{"smaller token for a waiter", []grant{g(2, 1, 2, 3), g(1, 1, 4, 5)}, 0, 1},
+		{"tokens start again", []grant{g(9, 1, 2, 3), g(1, 4, 5, 6), g(2, 7, 8, 9)}, 0, 2},
+		{"concurrent grants have no order", []grant{g(2, 1, 2, 5), g(1, 1, 3, 4)}, 1, 0},
+		{"concurrent grants share a token", []grant{g(1, 1, 2, 5), g(1, 1, 3, 4)}, 1, 1},
+	} {
+		v := check(history{grants: tt.grants})
+		if len(v.overlaps) != tt.overlaps || len(v.inversions) != tt.inversions {
+			t.Errorf("%s: got %+v, want %d overlaps and %d inversions", tt.name, v, tt.overlaps, tt.inversions)
+		}
+	}
+}
+
+func TestCheckAccesses(t *testing.T) {
+	r := func(id string, token int64) access { return access{Grant: id, Token: token} }
+	w := func(id string, token int64, value int) access {
+		return access{Grant: id, Token: token, Write: true, Value: value}
+	}
+	for _, tt := range []struct {
+		name        string
+		accesses    []access
+		stale, lost int
+	}{
+		{"in turn", []access{r("a", 1), w("a", 1, 1), r("b", 2), w("b", 2, 2)}, 0, 0},
+		{"the old holder never writes", []access{r("a", 1), r("b", 2), w("b", 2, 1), r("c", 3)}, 0, 0},
+		{"after two newer writes", []access{r("a", 1), r("b", 2), w("b", 2, 1), r("c", 3), w("c", 3, 2), w("a", 1, 1)}, 1, 2},
+		{"between a newer read and write", []access{r("a", 1), r("b", 2), w("a", 1, 1), w("b", 2, 1)}, 1, 1},
+		{"with a repeated token", []access{r("a", 1), r("b", 1), w("b", 1, 1), w("a", 1, 1)}, 1, 1},
+		{"paused before the read", []access{r("b", 2), w("b", 2, 1), r("a", 1), w("a", 1, 2)}, 1, 0},
+	} {
+		v := check(history{accesses: tt.accesses})
+		if len(v.staleWrites) != tt.stale || v.lostUpdates != tt.lost {
+			t.Errorf("%s: got %+v, want %d stale writes and %d lost updates", tt.name, v, tt.stale, tt.lost)
+		}
+	}
+}
+
+func TestLongestGap(t *testing.T) {
+	accesses := []access{{Write: true, At: 1}, {Write: true, At: 20}, {At: 23}, {Write: true, At: 27}, {Write: true, At: 28}}
+	for since, want := range map[time.Duration]time.Duration{10: 10, 19: 7} {
+		if got := longestGap(accesses, since); got != want {
+			t.Errorf("the longest gap since %d is %d, want %d", since, got, want)
+		}
+	}
+}
+
+func TestExceptions(t *testing.T) {
+	one := []string{"a violation"}
+	for _, tt := range []struct {
+		verdict verdict
+		allowed exceptions
+		want    int
+	}{
+		{verdict{}, exceptions{}, 0},
+		{verdict{overlaps: one}, exceptions{overlaps: true}, 0},
+		{verdict{overlaps: one}, exceptions{inversions: true}, 1},
+		{verdict{inversions: one}, exceptions{inversions: true}, 0},
+		{verdict{inversions: one}, exceptions{overlaps: true}, 1},
+		{verdict{staleWrites: one, lostUpdates: 1}, exceptions{overlaps: true, inversions: true}, 2},
+	} {
+		if got := tt.verdict.failures(tt.allowed); len(got) != tt.want {
+			t.Errorf("%+v with %+v: got %q, want %d failures", tt.verdict, tt.allowed, got, tt.want)
+		}
+	}
+}

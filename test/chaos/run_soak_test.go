@@ -1,0 +1,196 @@
+//go:build soak && unix
+
+package chaos
+
+import (
+	"encoding/json"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
+)
+
+// clientCount is the number of processes that contend for heldLock and busyLock.
+const clientCount = 3
+
+// recoveryLimit is how long the run waits for the clients to make progress.
+const recoveryLimit = 10 * ttl
+
+// A run is one fault on new servers, with new clients.
+type run struct {
+	*deployment
+	t        *testing.T
+	resource *resource
+	clients  []*client // without those that were killed
+	started  int       // the number of processes so far
+
+	replication replication // set by beginUnreplicated
+
+	// These are set by begin.
+	holder *client
+	held   grant
+	began  time.Duration
+}
+
+// A client is a worker's process.
+type client struct {
+	*servertest.Process
+	id    int
+	links map[server]*servertest.Link // to each server in the URL
+}
+
+// A result is a row of the table.
+type result struct {
+	grants          int
+	fenced, control verdict
+	takenOver       bool // another client wrote while the holder was stalled
+	recovery        time.Duration
+}
+
+// execute runs the workload before, during and after a fault.
+func execute(t *testing.T, d *deployment, f fault) result {
+	r := &run{deployment: d, t: t, resource: startResource(t)}
+	for range clientCount {
+		c := r.newClient(worker{Locks: []string{heldLock, busyLock}})
+		servertest.Start(t, c.Process)
+		r.clients = append(r.clients, c)
+	}
+	r.awaitEveryClient()
+	f.inject(r)
+	r.awaitOutcome()
+	res := result{takenOver: r.wrote(heldLock, r.began)}
+	close(r.resource.resumed)
+	r.awaitEveryClient()
+	r.useIdleLock()
+	for _, c := range r.clients {
+		c.Kill()
+	}
+
+	histories := r.resource.histories(fenced)
+	for _, h := range histories {
+		res.grants += len(h.grants)
+	}
+	res.fenced, res.control = check(histories...), check(r.resource.histories(control)...)
+	res.recovery = longestGap(r.resource.executed(fenced, busyLock), r.began)
+	if res.takenOver {
+		res.recovery = max(res.recovery, longestGap(r.resource.executed(fenced, heldLock), r.began))
+		if slices.Contains(r.clients, r.holder) && len(res.control.staleWrites) == 0 {
+			t.Error("the control does not show the former holder's write as stale")
+		}
+	}
+	return res
+}
+
+func (r *run) newClient(w worker) *client {
+	r.started++
+	c := &client{id: r.started, links: map[server]*servertest.Link{}}
+	var replace []string
+	for _, s := range r.servers {
+		c.links[s] = servertest.NewLink(r.t, s.Addr())
+		replace = append(replace, s.Addr(), c.links[s].Addr())
+	}
+	w.ID, w.Store, w.Resource = c.id, strings.NewReplacer(replace...).Replace(r.url), r.resource.url
+	config, err := json.Marshal(w)
+	servertest.Check(r.t, err)
+	program, err := os.Executable()
+	servertest.Check(r.t, err)
+	c.Process = &servertest.Process{Path: program, Dir: r.t.TempDir(), Env: []string{workerEnv + "=" + string(config)}}
+	r.t.Cleanup(func() {
+		if log := c.Log(); log != "" {
+			r.t.Logf("client %d:\n%s", c.id, log)
+		}
+	})
+	return c
+}
+
+// useIdleLock takes idleLock in a new process. A client that has seen tokens asks for
+// greater ones, which would hide that the store has forgotten them.
+func (r *run) useIdleLock() {
+	r.t.Helper()
+	servertest.Check(r.t, r.newClient(worker{Locks: []string{idleLock}, Once: true}).Run())
+}
+
+// begin stalls a holder between its read and its write, and starts the recovery time.
+// Each fault calls it once, after its preparations.
+func (r *run) begin() {
+	r.useIdleLock()
+	stalled := make(chan grant, 1)
+	r.resource.stall <- stalled
+	r.held = testutil.Receive(r.t, "a holder", stalled)
+	r.holder = r.clients[r.held.Client-1]
+	r.began = now()
+	r.t.Logf("%s: the fault begins; client %d holds the lock", time.Now().Format(time.StampMicro), r.holder.id)
+}
+
+// await waits for a condition, and fails if a client exits.
+func (r *run) await(what string, cond func() bool) {
+	r.t.Helper()
+	for limit := now() + recoveryLimit; !cond(); time.Sleep(checkTime) {
+		for _, c := range r.clients {
+			if !c.Running() {
+				r.t.Fatalf("client %d exited", c.id)
+			}
+		}
+		if now() > limit {
+			r.t.Fatalf("timed out after %v waiting until %s", recoveryLimit, what)
+		}
+	}
+}
+
+// wrote reports whether a lock's fenced counter was written after the given time.
+func (r *run) wrote(lock string, since time.Duration) bool {
+	return longestGap(r.resource.executed(fenced, lock), since) > 0
+}
+
+// awaitEveryClient waits until each client has updated both counters several times more.
+func (r *run) awaitEveryClient() {
+	r.t.Helper()
+	const updates = 5
+	since := now()
+	for _, lock := range []string{heldLock, busyLock} {
+		r.await("every client writes under the lock "+lock, func() bool {
+			writes := map[int]int{}
+			for _, a := range r.resource.executed(fenced, lock) {
+				if a.Write && a.At > since {
+					writes[a.Client]++
+				}
+			}
+			return !slices.ContainsFunc(r.clients, func(c *client) bool { return writes[c.id] < updates })
+		})
+	}
+}
+
+func (r *run) awaitTakeOver() {
+	r.t.Helper()
+	r.await("another client takes the lock over", func() bool { return r.wrote(heldLock, r.began) })
+}
+
+func (r *run) awaitLoss() {
+	r.t.Helper()
+	r.await("the holder's lease ends", func() bool { return r.resource.latest(r.held).Lost })
+}
+
+// awaitOutcome waits until locking works, and the holder has either been replaced or
+// kept its lease for a whole TTL, which needs a renewal after the fault.
+func (r *run) awaitOutcome() {
+	r.t.Helper()
+	since := now()
+	r.await("the holder renews or is replaced", func() bool {
+		g := r.resource.latest(r.held)
+		return r.wrote(heldLock, r.began) || !g.Lost && g.Until > r.began+ttl
+	})
+	r.await("locking resumes", func() bool { return r.wrote(busyLock, since) })
+}
+
+// awaitRenewal is like awaitOutcome for a fault that the holder's lease must survive.
+func (r *run) awaitRenewal() {
+	r.t.Helper()
+	r.awaitOutcome()
+	if r.resource.latest(r.held).Lost {
+		r.t.Error("the holder lost its lease")
+	}
+}

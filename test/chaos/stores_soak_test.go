@@ -1,0 +1,217 @@
+//go:build soak && unix
+
+package chaos
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/testutil/etcdtest"
+	"github.com/holdfast-go/holdfast/internal/testutil/mysqltest"
+	"github.com/holdfast-go/holdfast/internal/testutil/pgtest"
+	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
+	"github.com/holdfast-go/holdfast/internal/testutil/zktest"
+	_ "github.com/holdfast-go/holdfast/store/etcdstore"
+	_ "github.com/holdfast-go/holdfast/store/mysqlstore"
+	_ "github.com/holdfast-go/holdfast/store/postgresstore"
+	_ "github.com/holdfast-go/holdfast/store/redisstore"
+	_ "github.com/holdfast-go/holdfast/store/sqlitestore"
+	_ "github.com/holdfast-go/holdfast/store/zkstore"
+)
+
+// A store is a kind of deployment with the faults that apply to it.
+type store struct {
+	name   string
+	start  func(*testing.T) *deployment
+	faults []fault
+}
+
+var stores = []store{
+	{"sqlite", startSQLite, []fault{killHolder, pauseHolder}},
+	{"redis", startRedis, networked(restartEmpty.allowing(exceptions{overlaps: true}))},
+	{"sentinel", startSentinel, []fault{failover, splitBrain}},
+	{"redlock", startRedlock, networked(restartEmpty, killMinority, partition)},
+	{"postgres", startPostgres, networked(failover, splitBrain)},
+	{"mysql", startMySQL, networked(failover, splitBrain)},
+	{"zookeeper", startZooKeeper, networked(killLeader, isolateLeader, isolateFollower)},
+	{"etcd", startEtcd, networked(killLeader, isolateLeader, isolateFollower)},
+}
+
+// networked returns the faults of every store that has servers, and more.
+func networked(more ...fault) []fault {
+	return append([]fault{killHolder, pauseHolder, isolateHolder, restart, freeze}, more...)
+}
+
+// A deployment is a running store. It sets the fields that its faults use.
+type deployment struct {
+	url     string
+	servers []server // those in url, which each client reaches through its own links
+
+	blockWrites  func() (unblock func()) // keeps clients out of the store while one is being paused
+	startReplica func() replication
+	ensemble     *ensemble
+}
+
+type server interface {
+	Addr() string
+	Kill()
+	Restart()
+	Freeze()
+	Thaw()
+}
+
+// A replication is a primary with asynchronous replicas that have caught up.
+type replication struct {
+	primary      server
+	stop         func()
+	lacksHolder  func() bool // heldLock is held on the primary only
+	promote      func() server
+	stillPrimary func() bool
+}
+
+// An ensemble is a group of servers that elect a leader.
+type ensemble struct {
+	leader, follower func() server
+	isolate          func(server)
+	heal, wait       func()
+}
+
+func startSQLite(t *testing.T) *deployment {
+	dir := t.TempDir()
+	// A process that is paused in a write blocks all others, which is a documented limit.
+	blockWrites := func() func() {
+		db, err := sql.Open("sqlite", "file:"+filepath.Join(dir, "locks.db")+"?_txlock=immediate&_pragma=busy_timeout(60000)")
+		servertest.Check(t, err)
+		tx, err := db.Begin()
+		servertest.Check(t, err)
+		return func() { servertest.Check(t, errors.Join(tx.Rollback(), db.Close())) }
+	}
+	return &deployment{url: "sqlite:" + dir, blockWrites: blockWrites}
+}
+
+func startRedis(t *testing.T) *deployment {
+	s := redistest.Start(t, redistest.Spec{AOF: true})
+	return &deployment{url: s.URL(), servers: []server{s}}
+}
+
+func startSentinel(t *testing.T) *deployment {
+	g := redistest.StartGroup(t, redistest.Spec{})
+	master := g.Master()
+	held := func(i int) bool { return g.Servers[i].Do("EXISTS", heldLock) == int64(1) }
+	return &deployment{url: g.URL(), startReplica: func() replication {
+		g.WaitReady()
+		return replication{
+			primary:     master,
+			stop:        func() { g.DisconnectReplicas(master) },
+			lacksHolder: func() bool { return held(0) && !held(1) && !held(2) },
+			promote: func() server {
+				if servertest.Listening(master.Addr()) == nil {
+					g.Partition(master)
+				}
+				return g.WaitFailover(master)
+			},
+			stillPrimary: func() bool { return master.Do("ROLE").([]any)[0] == "master" },
+		}
+	}}
+}
+
+func startRedlock(t *testing.T) *deployment {
+	d := &deployment{}
+	var addrs []string
+	for range 3 {
+		s := redistest.Start(t, redistest.Spec{AOF: true})
+		d.servers, addrs = append(d.servers, s), append(addrs, s.Addr())
+	}
+	d.url = fmt.Sprintf("redlock://%s?max_ttl=%v", strings.Join(addrs, ","), ttl)
+	servertest.Check(t, open(t, d.url).Init(t.Context(), &holdfast.InitOptions{NewQuorum: true}))
+	return d
+}
+
+func startPostgres(t *testing.T) *deployment {
+	s := pgtest.Start(t, pgtest.Options{})
+	url := s.URL(t)
+	return &deployment{url: url, servers: []server{s}, startReplica: func() replication {
+		replica := s.StartReplica(t)
+		return sqlReplication(t, url, s, replica, replica.Link)
+	}}
+}
+
+func startMySQL(t *testing.T) *deployment {
+	s := mysqltest.Start(t, mysqltest.Options{Binlog: true, Durable: true})
+	url := s.URL(t)
+	return &deployment{url: url, servers: []server{s}, startReplica: func() replication {
+		replica := s.StartReplica(t)
+		return sqlReplication(t, url, s, replica, replica.Link)
+	}}
+}
+
+type sqlReplica interface {
+	server
+	Promote(testing.TB)
+}
+
+func sqlReplication(t *testing.T, url string, primary server, replica sqlReplica, link *servertest.Link) replication {
+	held := func(s server) bool {
+		holders, err := open(t, servertest.WithAddr(t, url, s.Addr())).HoldersOf(t.Context(), heldLock)
+		servertest.Check(t, err)
+		return len(holders) > 0
+	}
+	return replication{
+		primary:     primary,
+		stop:        func() { link.DropReplies() },
+		lacksHolder: func() bool { return held(primary) && !held(replica) },
+		promote: func() server {
+			replica.Promote(t)
+			return replica
+		},
+		stillPrimary: func() bool { return open(t, url).Ping(t.Context()) == nil },
+	}
+}
+
+func startZooKeeper(t *testing.T) *deployment {
+	e := zktest.StartEnsemble(t, zktest.Options{})
+	return deployEnsemble(fmt.Sprintf("%s?session_timeout=%v", e.URL(t), ttl), e.Servers, e)
+}
+
+func startEtcd(t *testing.T) *deployment {
+	e := etcdtest.StartEnsemble(t, etcdtest.Options{})
+	return deployEnsemble(e.URL(t), e.Servers, e)
+}
+
+// An ensembleOf is the ensemble of package zktest or etcdtest.
+type ensembleOf[S server] interface {
+	Leader() S
+	Follower() S
+	Isolate(S)
+	Heal()
+	Wait()
+}
+
+func deployEnsemble[S server](url string, servers []S, e ensembleOf[S]) *deployment {
+	d := &deployment{url: url, ensemble: &ensemble{
+		leader:   func() server { return e.Leader() },
+		follower: func() server { return e.Follower() },
+		isolate:  func(s server) { e.Isolate(s.(S)) },
+		heal:     e.Heal,
+		wait:     e.Wait,
+	}}
+	for _, s := range servers {
+		d.servers = append(d.servers, s)
+	}
+	return d
+}
+
+// open returns a client in the test's own process.
+func open(t *testing.T, url string) *holdfast.Client {
+	c, err := holdfast.Open(t.Context(), url, &holdfast.Options{NoPing: true})
+	servertest.Check(t, err)
+	t.Cleanup(func() { c.Close(context.Background()) })
+	return c
+}

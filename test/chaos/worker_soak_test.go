@@ -1,0 +1,168 @@
+//go:build soak && unix
+
+package chaos
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log"
+	"net/http"
+	"os"
+	"sync"
+	"testing"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/fence"
+)
+
+const (
+	ttl       = 3 * time.Second
+	workTime  = 5 * time.Millisecond  // between a holder's read and write
+	thinkTime = 20 * time.Millisecond // between Unlock and the next Lock
+	checkTime = 20 * time.Millisecond // between two checks of a lease
+)
+
+// workerEnv makes the test binary run as a client. Its value is a worker in JSON.
+const workerEnv = "HOLDFAST_CHAOS_WORKER"
+
+func TestMain(m *testing.M) {
+	config := os.Getenv(workerEnv)
+	if config == "" {
+		os.Exit(m.Run())
+	}
+	var w worker
+	exitOn(json.Unmarshal([]byte(config), &w))
+	w.run()
+}
+
+// A worker is the program of a client process.
+type worker struct {
+	ID       int
+	Store    string // URL
+	Resource string // URL
+	Locks    []string
+	Once     bool // exit after one update of each counter
+}
+
+func (w worker) run() {
+	ctx := context.Background()
+	log.SetFlags(log.Lmicroseconds)
+	if w.Once {
+		time.AfterFunc(recoveryLimit, func() { log.Fatalf("not finished after %v", recoveryLimit) })
+	}
+	options := &holdfast.Options{Observer: func(_ context.Context, e holdfast.Event) {
+		if e.Err != nil {
+			log.Println(e.Name, e.Kind, e.Err)
+		}
+	}}
+	locks, err := holdfast.Open(ctx, w.Store, options)
+	exitOn(err)
+	var wg sync.WaitGroup
+	for _, name := range w.Locks {
+		// With unlimited patience, no fault of the run may make Lock fail.
+		m := locks.Mutex(name, &holdfast.MutexOptions{TTL: ttl, Patience: -1})
+		wg.Go(func() {
+			for n := 0; n == 0 || !w.Once; n++ {
+				g := grant{ID: fmt.Sprintf("%d.%d", w.ID, n), Lock: name, Client: w.ID, Requested: now()}
+				lease, err := m.Lock(ctx)
+				exitOn(err)
+				g.Token, g.Returned = lease.Token(), now()
+				w.hold(lease, g)
+				time.Sleep(thinkTime)
+			}
+		})
+	}
+	wg.Wait()
+	exitOn(locks.Close(ctx))
+}
+
+// hold updates the counters and unlocks. It keeps reporting the state of the lease,
+// because the process may be killed at any time.
+func (w worker) hold(lease *holdfast.Lease, g grant) {
+	var deadline time.Duration
+	observe := func() {
+		switch at, left := now(), time.Until(lease.Deadline()); {
+		case g.Lost:
+		case lease.Check() == nil:
+			g.Until, deadline = at, at+left
+		case at >= deadline: // the lease was valid until then, even if the process was paused
+			g.Until, g.Lost = deadline, true
+		default:
+			g.Lost = true
+		}
+	}
+	report := func() { w.post(lease, "/grant", g, nil) }
+	observe()
+	report()
+	done := make(chan struct{})
+	go func(g grant) {
+		defer close(done)
+		w.increment(lease, g)
+	}(g)
+	for {
+		select {
+		case <-time.After(checkTime):
+			observe()
+			report()
+		case <-done:
+			observe()
+			_ = lease.Unlock() // the observer logs a failure
+			report()
+			return
+		}
+	}
+}
+
+// increment reads both counters of a lock and writes each back, plus one. It ignores
+// the end of the lease, as a holder must that is paused just before its write.
+func (w worker) increment(lease *holdfast.Lease, g grant) {
+	a := access{Grant: g.ID, Client: w.ID, Token: g.Token}
+	var fencedValue, controlValue int
+	admitted := w.post(lease, counterPath(fenced, g.Lock), a, &fencedValue)
+	w.post(lease, counterPath(control, g.Lock), a, &controlValue)
+	w.post(lease, "/work", g, nil)
+	a.Write, a.Value = true, fencedValue+1
+	if admitted {
+		w.post(lease, counterPath(fenced, g.Lock), a, nil)
+	}
+	a.Value = controlValue + 1
+	w.post(lease, counterPath(control, g.Lock), a, nil)
+}
+
+// post sends a request to the resource. It returns false if the fence rejects it.
+func (w worker) post(lease *holdfast.Lease, path string, in, out any) bool {
+	body, err := json.Marshal(in)
+	exitOn(err)
+	resp, err := fence.Client(nil, lease).Post(w.Resource+path, "application/json", bytes.NewReader(body))
+	if errors.Is(err, fence.ErrStale) {
+		return false
+	}
+	exitOn(err)
+	defer resp.Body.Close()
+	if resp.StatusCode != http.StatusOK {
+		log.Fatal(path, ": ", resp.Status)
+	}
+	if out != nil {
+		exitOn(json.NewDecoder(resp.Body).Decode(out))
+	}
+	return true
+}
+
+// now reads the clock that all processes of the machine share.
+func now() time.Duration {
+	var ts unix.Timespec
+	exitOn(unix.ClockGettime(unix.CLOCK_MONOTONIC, &ts))
+	return time.Duration(ts.Nano())
+}
+
+func exitOn(err error) {
+	if err != nil {
+		log.Fatal(err)
+	}
+}
