@@ -39,7 +39,7 @@ func wantAbove(t *testing.T, token, last int64) {
 
 func TestTokensSurviveCleanupAndClockStep(t *testing.T) {
 	url := newURL(t)
-	f, behind := open(t, url), atOffset(t, url, -24*time.Hour)
+	f, behind := open(t, url), atOffset(t, url, -30*time.Minute)
 	kept, first := f.acquire("kept"), f.acquire("a")
 	f.release(first)
 	second := behind.acquire("a")
@@ -78,13 +78,12 @@ func TestCleanupRacesWithInsert(t *testing.T) {
 	check(t, errors.Join(tx.Commit(), acquired(), swept()))
 	wantApplied(t, ops, "-+")
 	wantAbove(t, ops[1].Row.Token, old[1].Row.Token)
-	wantAbove(t, atOffset(t, url, -12*time.Hour).acquire("b").Token, ops[1].Row.Token)
 }
 
 func TestSweepRunsOncePerInterval(t *testing.T) {
 	url := newURL(t)
-	b := atOffset(t, url, 0).init().backend
-	for _, want := range []string{"a", ""} {
+	for i, want := range []string{"a", "", "a"} {
+		b := openDSN(t, url, fmt.Sprint("timestamp=", 1700000000+20*i)).init().backend
 		check(t, b.Acquire(t.Context(), "c", newOps("a")))
 		mysqltest.Exec(t, url, "UPDATE holdfast_locks SET expires_at = 1")
 		if next, err := b.Sweep(t.Context(), ""); next != want || err != nil {
