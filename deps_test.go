@@ -2,6 +2,7 @@ package holdfast_test
 
 import (
 	"go/build"
+	"os/exec"
 	"strings"
 	"testing"
 )
@@ -17,6 +18,35 @@ func TestImports(t *testing.T) {
 		checkImports(t, ctx, ".", seen)
 		if !seen["driver"] || !seen["internal/clock"] {
 			t.Errorf("%s: visited only %v", goos, seen)
+		}
+	}
+}
+
+// A program that imports one store links no other store's client.
+func TestStoresLinkOnlyTheirClient(t *testing.T) {
+	clients := map[string][]string{
+		"fence":               nil,
+		"holdfasttest":        nil,
+		"store/memstore":      nil,
+		"store/quorum":        nil,
+		"store/etcdstore":     {"go.etcd.io/", "google.golang.org/grpc"},
+		"store/mysqlstore":    {"github.com/go-sql-driver/"},
+		"store/postgresstore": {"github.com/jackc/"},
+		"store/redisstore":    {"github.com/redis/"},
+		"store/sqlitestore":   {"modernc.org/"},
+		"store/zkstore":       {"github.com/go-zookeeper/"},
+	}
+	for pkg := range clients {
+		deps, err := exec.CommandContext(t.Context(), "go", "list", "-deps", "./"+pkg).CombinedOutput()
+		if err != nil {
+			t.Fatalf("go list: %v\n%s", err, deps)
+		}
+		for owner, prefixes := range clients {
+			for _, prefix := range prefixes {
+				if got, want := strings.Contains(string(deps), "\n"+prefix), owner == pkg; got != want {
+					t.Errorf("%s links %s: %v, want %v", pkg, prefix, got, want)
+				}
+			}
 		}
 	}
 }

@@ -12,25 +12,31 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
+	_ "github.com/holdfast-go/holdfast/store/etcdstore"
 	"github.com/holdfast-go/holdfast/store/memstore"
+	_ "github.com/holdfast-go/holdfast/store/mysqlstore"
+	_ "github.com/holdfast-go/holdfast/store/postgresstore"
 	"github.com/holdfast-go/holdfast/store/redisstore"
 	"github.com/holdfast-go/holdfast/store/sqlitestore"
+	_ "github.com/holdfast-go/holdfast/store/zkstore"
 )
 
 var (
 	starts = []string{
 		"", "redis://", "rediss://", "valkey://", "unix://", "redis+cluster://", "redis+sentinel://", "redlock://",
-		"sqlite:", "memory:", "redis:", "other://", `"redis://`,
+		"sqlite:", "memory:", "redis:", "other://", `"redis://`, "postgres://", "mysql://", "zk://", "etcd://",
 	}
 	pieces = []string{
 		secret, secret, "h", "1", "6379", "[::1]", ":", "/", "//", "?", "#", "@", ",", ";", "&", "=", "%", "%40", " ", "\r", "'", "$", "{", "é",
 		"?prefix=", "&db=", "?layout=", "?timeout=", "?password=", "?system=", "?addr=", "?master_name=", "?ssl=", "?pool_size=",
+		"?table=", "?sslmode=", "?port=", "?connect_timeout=", "?tls=", "?session_timeout=",
 	}
 	// passwordForms are inputs with a password in place of the *.
 	passwordForms = []string{
 		"redis://:*@h", "rediss://ann:*@h:1/2?prefix=a", "unix://ann:*@/s", "redis+sentinel://ann:*@a,b/m",
 		"redlock://ann:*@a,b,c", "other://ann:*@h/a", "ann:*@h:1", "redis://h:1,password=*,ssl=True", "redis://h/0,password=*",
 		"host=h password=*", "redis-cli -a *", "sqlite://ann:*@h/a", "sqlite:/a;Password=*", "redis://h?pwd=*",
+		"postgres://ann:*@h/a", "postgresql://ann:*@a,b/a?sslmode=disable", "mysql://ann:*@h/a", "ann:*@tcp(h:1)/a", "zk://ann:*@a,b/a", "etcd://ann:*@a,b",
 	}
 )
 
@@ -87,7 +93,10 @@ func checkWhiteSpace(t rapid.TB, raw, before, after string) {
 }
 
 func TestNoPingContactsNoHost(t *testing.T) {
-	for _, url := range []string{"redis://a.invalid", "redis+cluster://a.invalid", "redis+sentinel://a.invalid/m", "redlock://a.invalid,b.invalid,c.invalid"} {
+	for _, url := range []string{
+		"redis://a.invalid", "redis+cluster://a.invalid", "redis+sentinel://a.invalid/m", "redlock://a.invalid,b.invalid,c.invalid",
+		"postgres://a.invalid/a", "mysql://ann@a.invalid/a", "zk://a.invalid/a", "etcd://a.invalid",
+	} {
 		if must(t, check(holdfast.Open, url)); dnsQueries.Load() > 0 {
 			t.Fatalf("%s caused a DNS query", url)
 		}
