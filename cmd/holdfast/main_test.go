@@ -58,8 +58,15 @@ func holdfastMain() {
 // In the gate's scripts --wait and --max-hold are 3s where they must expire. The
 // store has to reply first, and 3s is the timeout of any request.
 func TestScripts(t *testing.T) {
-	params := testscript.Params{
-		Dir:                 "testdata",
+	testscript.Run(t, scriptParams("testdata"))
+	if testutil.Soak {
+		testscript.Run(t, scriptParams("testdata/soak"))
+	}
+}
+
+func scriptParams(dir string) testscript.Params {
+	return testscript.Params{
+		Dir:                 dir,
 		RequireExplicitExec: true,
 		RequireUniqueNames:  true,
 		Setup: func(e *testscript.Env) error {
@@ -81,11 +88,6 @@ func TestScripts(t *testing.T) {
 			"need":     scriptNeed,
 			"server":   scriptServer,
 		},
-	}
-	testscript.Run(t, params)
-	if testutil.Soak {
-		params.Dir = "testdata/soak"
-		testscript.Run(t, params)
 	}
 }
 

@@ -10,13 +10,18 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/cli/exit"
 	"github.com/holdfast-go/holdfast/internal/cli/output"
+	"github.com/holdfast-go/holdfast/internal/storeurl"
+	"github.com/holdfast-go/holdfast/store/mysqlstore"
+	"github.com/holdfast-go/holdfast/store/postgresstore"
 	"github.com/holdfast-go/holdfast/store/quorum"
 )
 
 const initHelp = `Init prepares a store and checks that it can grant locks. It is safe to repeat,
 to interrupt, and to run while locks are held.
 
-It creates a SQLite store, and tries a lock on Redis. Both also work without it.
+It creates the files, tables or nodes that the first lock would create. If your
+PostgreSQL or MySQL user may not create tables, --print writes the statements
+and grants for an administrator. It does not connect to the server.
 
 The servers of a new quorum (redlock://) look like servers that lost their data,
 so they start in quarantine. Init waits until that ends, 5m30s by default.
@@ -30,12 +35,14 @@ Exit codes:
   77  the store refused, or the quorum is not new`
 
 const initExamples = `  holdfast init --store redis://redis.example
+  holdfast init --print --store postgres://app@db.example/shop >holdfast.sql
   holdfast init --new-quorum --store redlock://r1.example,r2.example,r3.example`
 
 // initializer runs "holdfast init".
 type initializer struct {
 	inspector
 	newQuorum bool
+	print     bool
 	announced string // the wait that was last printed
 }
 
@@ -55,6 +62,7 @@ func newInitCmd(out *output.Printer) *cobra.Command {
 	in.register(c)
 	in.registerJSON(c)
 	c.Flags().BoolVar(&in.newQuorum, "new-quorum", false, "skip the first quarantine; no lock may be held")
+	c.Flags().BoolVar(&in.print, "print", false, "print the SQL that prepares a database, and change nothing")
 	return c
 }
 
@@ -64,6 +72,9 @@ func (in *initializer) run(c *cobra.Command, args []string) (err error) {
 	}
 	if len(args) > 0 {
 		return exit.Usagef("init takes no arguments; select the store with --store")
+	}
+	if in.print {
+		return in.printSchema()
 	}
 	if in.store, err = openStore(c.Context(), &in.storeFlags, in.out, holdfast.Options{NoPing: true}); err != nil {
 		return err
@@ -78,6 +89,30 @@ func (in *initializer) run(c *cobra.Command, args []string) (err error) {
 	}
 	in.out.Infof("ready", "the store is ready%s", in.locationSuffix())
 	return nil
+}
+
+// schemas has the function behind --print for each store package that has tables.
+var schemas = map[string]func(url string) (string, error){
+	"mysqlstore":    mysqlstore.Schema,
+	"postgresstore": postgresstore.Schema,
+}
+
+func (in *initializer) printSchema() error {
+	if err := storeurl.CheckScheme(in.url()); err != nil {
+		return err
+	}
+	schema := schemas[storePackage(in.url())]
+	switch {
+	case in.json || in.newQuorum:
+		return exit.Usagef("--print cannot be used with --json or --new-quorum")
+	case schema == nil:
+		return exit.Usagef("--print applies only to a postgres:// or mysql:// store; select one with --store")
+	}
+	sql, err := schema(in.url())
+	if err != nil {
+		return err
+	}
+	return output.Write(sql)
 }
 
 func (in *initializer) prepare(ctx context.Context) error {

@@ -7,9 +7,13 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/cli/output"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
-	_ "github.com/holdfast-go/holdfast/store/memstore"   // memory:
-	_ "github.com/holdfast-go/holdfast/store/redisstore" // redis:, redis+sentinel: …
+	_ "github.com/holdfast-go/holdfast/store/etcdstore"     // etcd:
+	_ "github.com/holdfast-go/holdfast/store/memstore"      // memory:
+	_ "github.com/holdfast-go/holdfast/store/mysqlstore"    // mysql:
+	_ "github.com/holdfast-go/holdfast/store/postgresstore" // postgres:
+	_ "github.com/holdfast-go/holdfast/store/redisstore"    // redis:, redis+sentinel: …
 	"github.com/holdfast-go/holdfast/store/sqlitestore"
+	_ "github.com/holdfast-go/holdfast/store/zkstore" // zookeeper:
 )
 
 const (

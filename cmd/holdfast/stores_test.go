@@ -1,0 +1,37 @@
+//go:build unix
+
+package main
+
+import (
+	"testing"
+
+	"github.com/rogpeppe/go-internal/testscript"
+
+	"github.com/holdfast-go/holdfast/internal/testutil/etcdtest"
+	"github.com/holdfast-go/holdfast/internal/testutil/mysqltest"
+	"github.com/holdfast-go/holdfast/internal/testutil/pgtest"
+	"github.com/holdfast-go/holdfast/internal/testutil/zktest"
+)
+
+// TestStoreScripts runs testdata/stores/*.txt on each store, with only the URL changed.
+// The store's name is in $STORE, and is also a condition.
+func TestStoreScripts(t *testing.T) {
+	for name, newURL := range map[string]func(testing.TB) string{
+		"postgres":  func(tb testing.TB) string { return pgtest.Shared(tb).DatabaseURL(tb) },
+		"mysql":     func(tb testing.TB) string { return mysqltest.Shared(tb).URL(tb) },
+		"zookeeper": func(tb testing.TB) string { return zktest.Shared(tb).URL(tb) },
+		"etcd":      func(tb testing.TB) string { return etcdtest.Shared(tb).URL(tb) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			params := scriptParams("testdata/stores")
+			setUp := params.Setup
+			params.Setup = func(e *testscript.Env) error {
+				e.Setenv("STORE", name)
+				e.Setenv("HOLDFAST_STORE", newURL(e.T().(testing.TB)))
+				return setUp(e)
+			}
+			params.Condition = func(cond string) (bool, error) { return cond == name, nil }
+			testscript.Run(t, params)
+		})
+	}
+}
