@@ -22,6 +22,10 @@
 //   - redisstore ("redis://HOST") excludes all clients of a Redis server, Sentinel group,
 //     Cluster or Redlock quorum. It can share locks with Redisson, redsync, redis-py and
 //     other libraries.
+//   - postgresstore ("postgres://HOST/DATABASE") and mysqlstore ("mysql://USER@HOST/DATABASE")
+//     keep locks in a table. A held lock needs no connection.
+//   - zkstore ("zookeeper://HOST/PATH") can share locks with Curator, kazoo and zk.Lock.
+//   - etcdstore ("etcd://HOST") can share locks with concurrency.Mutex and etcdctl lock.
 //
 // Each store package has New, which takes options, and Open, which takes a URL. [Open]
 // selects an imported store by the URL's scheme. To write a store, see package driver.
@@ -31,7 +35,8 @@
 // A holder that crashes must not block everyone else, so the store keeps a lock only for
 // a TTL, 30 s by default. The client renews the lock every third of the TTL while its
 // [Lease] is held. The lock becomes free when [Lease.Unlock] releases it or when it
-// expires. The SQLite store also frees it when the holder's process exits.
+// expires. The SQLite store also frees it when the holder's process exits, and
+// ZooKeeper when the holder's session ends.
 //
 // Prefer [Client.Do] and [Mutex.Do], which acquire the lock, run a function, release the
 // lock and report a loss. After [Mutex.Lock] or [Mutex.TryLock], call Unlock once, from
@@ -63,13 +68,12 @@
 //
 // # Fencing
 //
-// [Lease.Token] grows with each acquisition of a lock. Have the protected resource store
-// the greatest token that it has seen and reject smaller ones:
+// [Lease.Token] grows with each acquisition of a lock. The protected resource stores the
+// greatest token that it has seen and rejects smaller ones. It must do so for reads as
+// well as writes, or a former holder can write between the new holder's read and write.
+// Package [github.com/holdfast-go/holdfast/fence] has guards for SQL, Redis and HTTP.
 //
-//	UPDATE account SET balance = ?, token = ? WHERE id = ? AND token <= ?
-//
-// For a read-modify-write, store the token before reading too. Otherwise a former holder
-// can write between the read and the write. Tokens of different locks are not comparable.
+// Tokens of different locks are not comparable.
 // docs/guarantees.md lists the faults that each store's tokens survive.
 //
 // # Waiting
@@ -79,8 +83,8 @@
 // waiting time, the length of the queue and the length of a store outage.
 //
 // The goroutines of one client wait in a first-in, first-out queue and share one request
-// to the store. There is no order between clients, but a client that has had more than
-// its share of a contended lock briefly yields to the others.
+// to the store. ZooKeeper and etcd also serve clients in order of arrival. On other stores,
+// a client that has had more than its share of a lock briefly yields to the others.
 //
 // A canceled call returns at once. If the store grants the lock afterwards, the client
 // releases it in the background. If that fails, the lock expires after one TTL.

@@ -2,7 +2,6 @@ package docs
 
 import (
 	"context"
-	"database/sql"
 	"errors"
 	"fmt"
 	"testing"
@@ -10,7 +9,6 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
-	_ "modernc.org/sqlite"
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/holdfasttest"
@@ -105,88 +103,6 @@ func TestCronGuide(t *testing.T) {
 	}
 	if reports != 1 {
 		t.Errorf("%d reports were written, want 1", reports)
-	}
-}
-
-func addInterest(ctx context.Context, locks *holdfast.Client, db *sql.DB, id string) error {
-	return locks.Do(ctx, "account:"+id, func(ctx context.Context, lease *holdfast.Lease) error {
-		balance, err := readBalance(ctx, db, id, lease.Token())
-		if err != nil {
-			return err
-		}
-		return setBalance(ctx, db, id, balance+balance/100, lease.Token())
-	})
-}
-
-func readBalance(ctx context.Context, db *sql.DB, id string, token int64) (balance int64, err error) {
-	err = db.QueryRowContext(ctx,
-		`UPDATE account SET token = ? WHERE id = ? AND token <= ? RETURNING balance`,
-		token, id, token).Scan(&balance)
-	return balance, err // sql.ErrNoRows: stale token, or no such account
-}
-
-func setBalance(ctx context.Context, db *sql.DB, id string, balance, token int64) error {
-	r, err := db.ExecContext(ctx,
-		`UPDATE account SET balance = ? WHERE id = ? AND token = ?`, balance, id, token)
-	if err != nil {
-		return err
-	}
-	if n, err := r.RowsAffected(); err != nil || n == 1 {
-		return err
-	}
-	return fmt.Errorf("account %s: stale token %d", id, token)
-}
-
-// openAccounts returns a database in which account "a" has a balance of 1000.
-func openAccounts(t *testing.T) *sql.DB {
-	t.Helper()
-	db, err := sql.Open("sqlite", ":memory:")
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { db.Close() })
-	db.SetMaxOpenConns(1) // each connection would have its own database
-	_, err = db.Exec(`CREATE TABLE account (id TEXT PRIMARY KEY, balance INTEGER, token INTEGER);
-		INSERT INTO account VALUES ('a', 1000, 0)`)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return db
-}
-
-func TestTokenGuide(t *testing.T) {
-	db, locks := openAccounts(t), open(t)
-	for range 2 {
-		if err := addInterest(t.Context(), locks, db, "a"); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if err := setBalance(t.Context(), db, "a", 0, 1); err == nil {
-		t.Error("a write with the first token was accepted after one with the second")
-	}
-	var got int64
-	if err := db.QueryRow(`SELECT balance FROM account`).Scan(&got); got != 1020 || err != nil {
-		t.Errorf("balance %d, error %v, want 1020", got, err)
-	}
-}
-
-// The old holder must not write between the new holder's read and write.
-func TestTokenGuideFencesRead(t *testing.T) {
-	const oldToken, newToken = 1, 2
-	ctx, db := t.Context(), openAccounts(t)
-	for _, token := range []int64{oldToken, newToken} {
-		if _, err := readBalance(ctx, db, "a", token); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if err := setBalance(ctx, db, "a", 0, oldToken); err == nil {
-		t.Error("the old holder's write succeeded after the new holder's read")
-	}
-	if _, err := readBalance(ctx, db, "a", oldToken); !errors.Is(err, sql.ErrNoRows) {
-		t.Errorf("the old holder's read returned %v, want sql.ErrNoRows", err)
-	}
-	if err := setBalance(ctx, db, "a", 1010, newToken); err != nil {
-		t.Errorf("the new holder's write failed: %v", err)
 	}
 }
 
