@@ -80,7 +80,7 @@ func (s *Server) start(tb testing.TB) {
 	s.Node = servertest.StartNode(tb, addr, &servertest.Process{
 		Path: in.program, Args: args, Dir: s.dir,
 		Ready: func() error {
-			_, err := query(adminURL(addr), "SELECT 1")
+			_, err := query(adminURL(addr), "SELECT COUNT(*) FROM mysql.db") // Galera refuses this until it has joined
 			return err
 		},
 	})

@@ -15,6 +15,9 @@ import (
 // URL returns the URL of a new, ordinary role in the database postgres. The role owns
 // an empty schema of the same name, which comes first in its search path. The URL
 // always has a query, so a test can append "&name=value".
+//
+// The PostgreSQL store accepts lock tables in several schemas only if they are
+// qualified, so append "&table=ROLE.holdfast_locks" or use DatabaseURL.
 func (s *Server) URL(tb testing.TB) string {
 	tb.Helper()
 	role := s.newRole(tb)
