@@ -181,7 +181,7 @@ func remedy(err error) string {
 		err = e.Err
 	case *engine.LostError:
 		if !strings.Contains(e.Error(), "; ") { // it may quote a store's remedy
-			return "another owner may hold it, so protect writes with the fencing token"
+			return "another owner may hold it, so protect reads and writes with the fencing token"
 		}
 	}
 	switch err {

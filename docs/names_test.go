@@ -107,14 +107,31 @@ func quoted(s, quote string) []string {
 	return found
 }
 
-// TestDoctorChecks checks that doctor.md lists exactly the checks in the code.
+// storePages maps a directory to the pages that list its checks in place of doctor.md.
+var storePages = map[string][]string{
+	"store/internal/sqlstore": {"postgres", "mysql"},
+	"store/postgresstore":     {"postgres"},
+	"store/mysqlstore":        {"mysql"},
+	"store/zkstore":           {"zookeeper"},
+	"store/etcdstore":         {"etcd"},
+}
+
+// TestDoctorChecks checks that the docs list the checks in the code.
 func TestDoctorChecks(t *testing.T) {
 	check := regexp.MustCompile(`Check(?::| =) +"([a-z-]+)"`)
 	checks := map[string]bool{}
 	for _, name := range files(t, "*.go") {
 		if !strings.HasSuffix(name, "_test.go") && !strings.HasPrefix(name, "internal/cli/") {
 			for _, m := range check.FindAllStringSubmatch(read(t, name), -1) {
-				checks[m[1]] = true
+				pages := storePages[path.Dir(name)]
+				if pages == nil {
+					checks[m[1]] = true
+				}
+				for _, page := range pages {
+					if !strings.Contains(read(t, "docs/stores/"+page+".md"), "`"+m[1]+"`") {
+						t.Errorf("docs/stores/%s.md does not list the check %s", page, m[1])
+					}
+				}
 			}
 		}
 	}
