@@ -20,6 +20,7 @@ installed() {
     python3) python3 -c 'import ensurepip' ;;          # needed to create a venv
     postgres) command -v postgres || compgen -G '/usr/lib/postgresql/*/bin/postgres' ;;
     mariadbd) PATH=$PATH:/usr/sbin command -v mariadbd || installed mysqld ;;
+    galera-4) [ -f /usr/lib/galera/libgalera_smm.so ] ;;
     zookeeper) command -v java && [[ -n ${HOLDFAST_ZOOKEEPER_CLASSPATH:-} || -f /usr/share/java/zookeeper.jar ]] ;;
     *) PATH=$PATH:/usr/sbin command -v "$1" ;;
   esac >/dev/null 2>&1

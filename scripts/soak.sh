@@ -48,7 +48,7 @@ run_area() {
         test_store postgres HOLDFAST_POSTGRES_SERVER ./internal/testutil/pgtest ./store/{internal/sqlstore,postgresstore}/... ./fence/...
       ;;
     mysql)
-      try_install "${GATE_TOOLS[@]}" pgbouncer &&
+      try_install "${GATE_TOOLS[@]}" pgbouncer galera-4 &&
         test_store mysql HOLDFAST_MYSQL_SERVER ./internal/testutil/mysqltest ./store/mysqlstore/... ./fence/...
       ;;
     zookeeper) try_install gcc zookeeper && gotest_race "${flags[@]}" ./internal/testutil/zktest ./store/zkstore/... ;;
