@@ -200,6 +200,6 @@ func javaDriver(module, pkg string) build {
 		testutil.NeedCommand(tb, "mvn")
 		target := filepath.Join(Cached(tb, "drivers/java", []string{"mvn", "-q", "-B", "-T", "3", "compile"}), module, "target")
 		path := filepath.Join(target, "classes") + string(filepath.ListSeparator) + filepath.Join(target, "dependency", "*")
-		return []string{"java", "-Xmx64m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", path, pkg + ".Driver"}, ""
+		return []string{"java", "-Xmx64m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "-cp", path, pkg + ".Driver"}, ""
 	}
 }

@@ -1,4 +1,4 @@
-// Package interop tests that Holdfast shares Redis locks with other libraries. Each
+// Package interop tests that Holdfast shares locks with other libraries. Each
 // library runs in a separate process, called a driver. README.md describes the driver
 // protocol.
 package interop
@@ -89,7 +89,7 @@ func (r Reply) Err() error {
 	return fmt.Errorf("%s", r.Error)
 }
 
-// Start builds the peer's driver if necessary and starts it against the Redis at addr.
+// Start builds the peer's driver if necessary and starts it against the server at addr.
 // The process is killed when the test ends.
 func (p *Peer) Start(tb testing.TB, addr string) *Driver {
 	tb.Helper()
@@ -150,6 +150,7 @@ func (p *Peer) newDriver(tb testing.TB, r *process) *Driver {
 // its OS thread, because Pdeathsig fires when the starting thread exits.
 func (p *process) run(out io.Reader, started chan<- error) {
 	runtime.LockOSThread()
+	defer runtime.UnlockOSThread() // ending the thread would kill other children that it started
 	dieWithParent(p.cmd)
 	err := p.cmd.Start()
 	started <- err

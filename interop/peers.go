@@ -11,7 +11,7 @@ type Peer struct {
 	Name     string // row label in the results tables
 	Language string
 	Build    build
-	Args     []string // driver arguments after the Redis address
+	Args     []string // driver arguments after the server's address
 	// Prefix is the peer's key prefix. Options holds the URL parameters that Holdfast
 	// needs in addition to prefix and layout.
 	Prefix  string

@@ -11,6 +11,7 @@
     <module>redisson4</module>
     <module>redisson3</module>
     <module>spring</module>
+    <module>curator</module>
   </modules>
 
   <properties>

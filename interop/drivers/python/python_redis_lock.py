@@ -22,7 +22,7 @@ class Lock:
         return self._acquire(self._new_lock(ttl), blocking=False)
 
     def acquire(self, ttl, wait):
-        # The library rejects resp timeout longer than the TTL.
+        # The library rejects a timeout longer than the TTL.
         return self._acquire(self._new_lock(ttl), timeout=None if wait < 0 else min(seconds(wait), seconds(ttl)))
 
     def _acquire(self, lock, **kwargs):

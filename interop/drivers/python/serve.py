@@ -5,6 +5,8 @@ import queue
 import sys
 import threading
 import time
+from collections.abc import Callable
+from typing import Any
 
 import redis
 
@@ -18,13 +20,16 @@ def connect():
 
 
 class Server:
-    """open_(name) returns a lock with try_, acquire, unlock and optionally extend."""
+    """open_(name) returns a lock with try_, acquire, unlock and optionally extend.
 
-    def __init__(self, client, version, open_):
+    counters has the methods get and set. The default is a Redis client.
+    """
+
+    def __init__(self, client: str, version: str, open_: Callable[[str], Any], counters: Any = None) -> None:
         self.client, self.version, self.open = client, version, open_
         self.threads = {}
         self.out = threading.Lock()
-        self.redis = connect()
+        self.counters = counters or connect()
 
     def run(self):
         for line in sys.stdin:
@@ -107,10 +112,10 @@ class Server:
                 raise RuntimeError("lock not acquired")
             longest = max(longest, now() - start)
             since = now()
-            n = int(self.redis.get(r["key"]) or 0)
+            n = int(self.counters.get(r["key"]) or 0)
             finished = n >= r["total"]
             if not finished:
-                self.redis.set(r["key"], n + 1)
+                self.counters.set(r["key"], n + 1)
                 holds.append([since, now()])
             lock.unlock()
             if finished:

@@ -1,5 +1,5 @@
 // Command holdfast is the interop driver for Holdfast. Its arguments are the address,
-// scheme and query of the store URL, such as "?layout=string".
+// scheme, and path and query of the store URL, such as "?layout=string".
 package main
 
 import (
@@ -10,7 +10,9 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/interop/drivers/go/serve"
+	_ "github.com/holdfast-go/holdfast/store/etcdstore"
 	_ "github.com/holdfast-go/holdfast/store/redisstore"
+	_ "github.com/holdfast-go/holdfast/store/zkstore"
 )
 
 func main() {

@@ -8,7 +8,9 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"runtime/debug"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -18,12 +20,16 @@ import (
 
 // Lock is one thread's handle on one lock.
 type Lock interface {
-	// Try acquires the lock if it is free. A ttl of 0 selects the library's default. The
-	// token is 0 if the library has none.
-	Try(ttl time.Duration) (acquired bool, token int64, err error)
-	// Acquire waits for the lock, without limit if wait is negative.
+	// Acquire waits for the lock, without limit if wait is negative or the library has
+	// no timeout. A ttl of 0 selects the library's default. The token is 0 if the
+	// library has none.
 	Acquire(ttl, wait time.Duration) (acquired bool, token int64, err error)
 	Unlock() error
+}
+
+// Trier is a Lock whose library can acquire without waiting.
+type Trier interface {
+	Try(ttl time.Duration) (acquired bool, token int64, err error)
 }
 
 // Extender is a Lock whose library can set a new TTL.
@@ -60,7 +66,7 @@ type reply struct {
 }
 
 // Run serves requests until standard input closes. The first command-line argument is
-// a comma-separated list of Redis addresses. Counters are stored on the first.
+// a comma-separated list of addresses. Counters in Redis are stored on the first.
 func Run(l Library) {
 	addr, _, _ := strings.Cut(os.Args[1], ",")
 	s := &server{library: l, rdb: redis.NewClient(&redis.Options{Addr: addr}), threads: map[string]*thread{}}
@@ -128,7 +134,12 @@ func (s *server) handle(t *thread, r request) reply {
 	case "hello":
 		resp.Value = s.hello()
 	case "trylock":
-		resp.Value, resp.Token, err = l.Try(ttl)
+		trier, ok := l.(Trier)
+		if !ok {
+			err = errUnsupported
+			break
+		}
+		resp.Value, resp.Token, err = trier.Try(ttl)
 		resp.At = time.Now().UnixMilli()
 	case "lock":
 		resp.Value, resp.Token, err = l.Acquire(ttl, wait)
@@ -155,7 +166,10 @@ func (s *server) handle(t *thread, r request) reply {
 }
 
 func (s *server) hello() any {
-	ops := []string{"trylock", "lock", "unlock", "count"}
+	ops := []string{"lock", "unlock", "count"}
+	if _, ok := s.library.Open("hello").(Trier); ok {
+		ops = append(ops, "trylock")
+	}
 	if _, ok := s.library.Open("hello").(Extender); ok {
 		ops = append(ops, "extend")
 	}
@@ -183,7 +197,7 @@ type countResult struct {
 }
 
 // count has r.Threads goroutines increment a counter until it reaches r.Total. Each
-// increment is a GET and a SET under the lock.
+// increment is a read and a write under the lock.
 func (s *server) count(r request, ttl time.Duration) (countResult, error) {
 	var (
 		mu   sync.Mutex
@@ -207,7 +221,6 @@ func (s *server) count(r request, ttl time.Duration) (countResult, error) {
 }
 
 func (s *server) countWorker(l Lock, r request, ttl time.Duration) (countResult, error) {
-	ctx := context.Background()
 	var c countResult
 	for {
 		start := time.Now()
@@ -216,13 +229,13 @@ func (s *server) countWorker(l Lock, r request, ttl time.Duration) (countResult,
 		}
 		c.MaxWait = max(c.MaxWait, time.Since(start).Milliseconds())
 		from := time.Now().UnixMilli()
-		n, err := s.rdb.Get(ctx, r.Key).Int()
+		n, err := s.readCounter(r.Key)
 		if err != nil && err != redis.Nil {
 			return c, err
 		}
 		finished := n >= r.Total
 		if !finished {
-			if err := s.rdb.Set(ctx, r.Key, n+1, 0).Err(); err != nil {
+			if err := s.writeCounter(r.Key, n+1); err != nil {
 				return c, err
 			}
 			c.Done++
@@ -235,4 +248,23 @@ func (s *server) countWorker(l Lock, r request, ttl time.Duration) (countResult,
 			return c, nil
 		}
 	}
+}
+
+// readCounter reads a file if key is an absolute path, and otherwise a Redis key.
+func (s *server) readCounter(key string) (int, error) {
+	if !filepath.IsAbs(key) {
+		return s.rdb.Get(context.Background(), key).Int()
+	}
+	text, err := os.ReadFile(key)
+	if err != nil {
+		return 0, err
+	}
+	return strconv.Atoi(string(text))
+}
+
+func (s *server) writeCounter(key string, n int) error {
+	if !filepath.IsAbs(key) {
+		return s.rdb.Set(context.Background(), key, n, 0).Err()
+	}
+	return os.WriteFile(key, []byte(strconv.Itoa(n)), 0o600)
 }

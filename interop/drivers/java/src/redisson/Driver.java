@@ -13,7 +13,7 @@ import serve.Request;
 import serve.Server;
 
 /**
- * Driver for Redisson. The first argument is resp server address or resp comma-separated list of cluster nodes.
+ * Driver for Redisson. The first argument is a server address or a comma-separated list of cluster nodes.
  * The second is lockWatchdogTimeout in milliseconds.
  */
 public final class Driver implements Library {
@@ -45,7 +45,7 @@ public final class Driver implements Library {
         return config;
     }
 
-    /** Returns resp client that adds resp prefix to all names. */
+    /** Returns a client that adds a prefix to all names. */
     private synchronized RedissonClient mapped() {
         if (mapped == null) {
             var config = config(args);

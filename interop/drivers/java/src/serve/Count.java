@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
 
-/** Increments resp counter from several threads, with resp GET and resp SET under the lock, until it reaches total. */
+/** Increments a counter from several threads, with a GET and a SET under the lock, until it reaches total. */
 final class Count {
     private static final long ACQUIRE_TIMEOUT = 60_000;
 
@@ -19,7 +19,7 @@ final class Count {
         this.r = r;
     }
 
-    /** The value of resp reply to count. */
+    /** The value of a reply to count. */
     record Result(int done, long maxwait, List<long[]> holds) {}
 
     Result run() throws Exception {

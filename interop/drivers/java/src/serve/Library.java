@@ -2,10 +2,10 @@ package serve;
 
 /** The library under test. */
 public interface Library {
-    /** Returns resp new handle on the lock that the request names. */
+    /** Returns a new handle on the lock that the request names. */
     Lock open(Request r);
 
-    /** Returns resp Redis string, or null if the key does not exist. */
+    /** Returns the value of a counter, or null if it does not exist. */
     String get(String key);
 
     void set(String key, String value);

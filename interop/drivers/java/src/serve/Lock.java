@@ -6,7 +6,7 @@ import java.util.concurrent.Callable;
 /** One thread's handle on one lock. Times are in milliseconds. */
 public interface Lock {
     /**
-     * Acquires the lock. A ttl of 0 selects the library's default. A wait of 0 makes one attempt, and resp negative wait
+     * Acquires the lock. A ttl of 0 selects the library's default. A wait of 0 makes one attempt, and a negative wait
      * has no limit.
      */
     boolean acquire(long ttl, long wait) throws Exception;

@@ -2,7 +2,7 @@ package serve;
 
 import com.google.gson.annotations.SerializedName;
 
-/** A request to resp driver. Missing numbers are 0 and missing strings are null. */
+/** A request to a driver. Missing numbers are 0 and missing strings are null. */
 public record Request(
         int id,
         String op,

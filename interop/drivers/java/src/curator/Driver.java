@@ -1,0 +1,80 @@
+package curator;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+import org.apache.curator.framework.CuratorFramework;
+import org.apache.curator.framework.CuratorFrameworkFactory;
+import org.apache.curator.framework.recipes.locks.InterProcessMutex;
+import org.apache.curator.retry.RetryOneTime;
+import serve.Library;
+import serve.Lock;
+import serve.Request;
+import serve.Server;
+
+/** Driver for Curator's InterProcessMutex. */
+public record Driver(CuratorFramework client, String prefix) implements Library {
+    public static void main(String[] args) throws Exception {
+        int timeout = Integer.parseInt(args[2]);
+        var client = CuratorFrameworkFactory.newClient(args[0], timeout, timeout, new RetryOneTime(100));
+        client.start();
+        client.blockUntilConnected();
+        new Server(InterProcessMutex.class, new Driver(client, args[1])).run();
+    }
+
+    @Override
+    public Lock open(Request r) {
+        return new Mutex(new InterProcessMutex(client, prefix + r.name()));
+    }
+
+    @Override
+    public String get(String key) {
+        try {
+            return Files.readString(Path.of(key));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    @Override
+    public void set(String key, String value) {
+        try {
+            Files.writeString(Path.of(key), value);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static final class Mutex implements Lock {
+        private final InterProcessMutex mutex;
+        private volatile boolean revoked;
+
+        Mutex(InterProcessMutex mutex) {
+            this.mutex = mutex;
+            mutex.makeRevocable(m -> revoked = true);
+        }
+
+        @Override
+        public boolean acquire(long ttl, long wait) throws Exception {
+            if (wait >= 0) {
+                return mutex.acquire(wait, TimeUnit.MILLISECONDS);
+            }
+            mutex.acquire();
+            return true;
+        }
+
+        @Override
+        public void unlock() throws Exception {
+            mutex.release();
+        }
+
+        @Override
+        public Map<String, Callable<?>> extraOps(Request r) {
+            return Map.of("revoked", () -> revoked);
+        }
+    }
+}
