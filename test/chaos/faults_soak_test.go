@@ -136,6 +136,7 @@ var killLeader = fault{name: "kill-leader", inject: func(r *run) {
 	r.begin()
 	leader := r.ensemble.leader()
 	r.kill(leader)
+	r.awaitLeader()
 	r.awaitOutcome()
 	r.restart(leader)
 }}
@@ -158,6 +159,12 @@ func (r *run) restart(servers ...server) {
 		s.Restart()
 	}
 	r.awaitServers()
+}
+
+// awaitLeader logs the servers' share of the recovery time.
+func (r *run) awaitLeader() {
+	r.ensemble.leader()
+	r.t.Logf("the other servers have a leader within %v", now()-r.began)
 }
 
 func (r *run) awaitServers() {
@@ -194,20 +201,7 @@ func (r *run) redirect(next server, clients ...*client) {
 
 // isolate cuts s off from its peers while all clients are connected to it.
 func (r *run) isolate(s server) {
-	for _, c := range r.clients {
-		r.await("the client connects to the server", func() bool {
-			if c.links[s].Connections() > 0 {
-				return true
-			}
-			for other, link := range c.links {
-				if other != s {
-					link.Reset()
-				}
-			}
-			return false
-		})
-	}
-	r.awaitEveryClient()
+	r.moveClients(s)
 	probe := open(r.t, servertest.WithAddr(r.t, r.url, s.Addr())).Mutex("probe", &holdfast.MutexOptions{TTL: ttl})
 	lease, err := probe.TryLock(r.t.Context())
 	servertest.Check(r.t, err)
@@ -218,7 +212,22 @@ func (r *run) isolate(s server) {
 	if _, err := probe.TryLock(r.t.Context()); !errors.Is(err, holdfast.ErrUnavailable) {
 		r.t.Fatalf("TryLock on the isolated server returned %v, want ErrUnavailable", err)
 	}
+	r.awaitLeader()
 	r.awaitOutcome()
 	r.ensemble.heal()
 	r.awaitServers()
+}
+
+// moveClients refuses connections to the other servers until all clients use s.
+func (r *run) moveClients(s server) {
+	for _, c := range r.clients {
+		for other, link := range c.links {
+			if other != s {
+				link.Refuse()
+				link.Reset()
+				defer link.Accept()
+			}
+		}
+	}
+	r.awaitEveryClient()
 }
