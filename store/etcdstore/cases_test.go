@@ -41,7 +41,6 @@ func TestB033B049ReleaseAndCompactionBeforeTheWatch(t *testing.T) {
 	h := acquire(t, f.other, request("a"))
 	b := wantBusy(t, f.s, r)
 	release(t, f.other, h)
-	wantFinding(t, f.s, "compaction", driver.Unchecked)
 	must(f.raw.Compact(t.Context(), acquire(t, f.other, request("b")).Token))(t)
 	wantFinding(t, f.s, "compaction", driver.Fine)
 	f.s.poll = time.Hour

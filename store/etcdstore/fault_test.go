@@ -54,6 +54,8 @@ func TestLateTryIsRefused(t *testing.T) {
 
 func TestRepeatedTry(t *testing.T) {
 	f := newFixture(t)
+	h := acquire(t, f.other, request("a"))
+	f.inject("Txn", func(send func() error) error { return errors.Join(send(), errorOf(f.other.Release(t.Context(), h))) })
 	f.inject("Txn", func(send func() error) error { return errors.Join(send(), send()) })
 	release(t, f.s, acquire(t, f.s, queued("a")))
 	wantEqual(t, "keys", f.keys(), 0)

@@ -58,6 +58,7 @@ func TestOrdinaryKeys(t *testing.T) {
 	}
 	wantEqual(t, "listed", len(must(f.s.Inspect(ctx, ""))(t)), 0)
 	wantEqual(t, "keys", f.keys(), 3)
+	wantEqual(t, "tickets written and withdrawn", f.count("LeaseRevoke"), 0)
 }
 
 func TestForeignHolder(t *testing.T) {

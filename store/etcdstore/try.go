@@ -70,20 +70,22 @@ func (s *Store) enter(ctx context.Context, r driver.Request) (queue, error) {
 			return q, err
 		}
 	}
-	q, err := s.create(ctx, r)
+	// The first request takes no ticket. That is faster for a free lock, and writes nothing
+	// among ordinary keys.
+	q, err := s.create(ctx, r, false)
 	if errors.Is(err, rpctypes.ErrLeaseNotFound) { // revoked, or lost with the cluster's data
 		s.claims.clearIdle()
-		q, err = s.create(ctx, r)
+		q, err = s.create(ctx, r, false)
 	}
-	if err == nil && len(q.entries) == 0 && q.other == nil {
-		r.Queue = true // A comparison cannot skip the keys of longer names, but a ticket can.
-		return s.create(ctx, r)
+	// A lock without entries needs a ticket too if it has the keys of longer names under it.
+	if err == nil && q.other == nil && q.index(r.Owner) < 0 && (r.Queue || len(q.entries) == 0) {
+		return s.create(ctx, r, true)
 	}
 	return q, err
 }
 
-// create writes the owner's key if the lock is free or r.Queue is set.
-func (s *Store) create(ctx context.Context, r driver.Request) (queue, error) {
+// create writes the owner's key if the lock has no keys or join is set.
+func (s *Store) create(ctx context.Context, r driver.Request, join bool) (queue, error) {
 	id, dir := claimID{r.Name, r.Owner}, s.dir(r.Name)
 	c, err := s.beginClaim(ctx, id, r.TTL)
 	if err != nil {
@@ -96,10 +98,10 @@ func (s *Store) create(ctx context.Context, r driver.Request) (queue, error) {
 	kv := &mvccpb.KeyValue{Key: []byte(dir + firstLeaf), Value: rec.encode(), Lease: c.lease.id}
 	all := prefixRange(dir)
 	txn := rpc.If(rpc.Put(kv.Key, kv.Value, kv.Lease), rpc.Absent(all.Key, all.RangeEnd))
-	if r.Queue { // The second condition keeps tickets out of most ordinary data.
+	if join {
 		ticket := []byte(dir + leaseLeaf(kv.Lease))
-		join := rpc.If(rpc.Put(ticket, kv.Value, kv.Lease), rpc.Absent(ticket, nil), rpc.Leased(all.Key, all.RangeEnd))
-		txn.Failure = []*pb.RequestOp{rpc.Nest(join)}
+		put := rpc.If(rpc.Put(ticket, kv.Value, kv.Lease), rpc.Absent(ticket, nil))
+		txn.Failure = []*pb.RequestOp{rpc.Nest(put)}
 	}
 	txn.Failure = append(txn.Failure, rpc.Get(all))
 	reply, err := s.etcd.Write(ctx, r.Name, txn)

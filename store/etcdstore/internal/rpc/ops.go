@@ -15,11 +15,6 @@ func Absent(key, end []byte) *pb.Compare {
 	return &pb.Compare{Key: key, RangeEnd: end, Target: pb.Compare_CREATE, TargetUnion: &pb.Compare_CreateRevision{}}
 }
 
-// Leased holds if the range has keys, and each has a lease.
-func Leased(key, end []byte) *pb.Compare {
-	return &pb.Compare{Key: key, RangeEnd: end, Result: pb.Compare_NOT_EQUAL, Target: pb.Compare_LEASE, TargetUnion: &pb.Compare_Lease{}}
-}
-
 // HasValue holds if key exists with that value.
 func HasValue(key, value []byte) *pb.Compare {
 	return &pb.Compare{Key: key, Target: pb.Compare_VALUE, TargetUnion: &pb.Compare_Value{Value: value}}
