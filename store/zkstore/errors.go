@@ -14,6 +14,7 @@ import (
 
 var (
 	errSessionExpired = fmt.Errorf("%w: its ZooKeeper session expired", driver.ErrGone)
+	errNoReply        = errors.New("no reply")
 	errHandshake      = errors.New("the server closed the connection; check that it has a quorum, is below maxClientCnxns, and agrees with the client about TLS")
 	errNotZooKeeper   = errors.New("the reply is not a ZooKeeper handshake; check the port, and whether it needs TLS")
 )

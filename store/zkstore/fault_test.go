@@ -84,10 +84,14 @@ func TestRestartKeepsHoldsAndQueue(t *testing.T) {
 	a, b, r := openStore(t, url), openStore(t, url), request("k")
 	held := grant(t, a, request("k"))
 	busy(t, b, r)
+	before := current(a).session
 	server.Kill()
 	wantError(t, errOf(Open(t.Context(), url, nil)), holdfast.ErrUnavailable, "refused")
 	server.Restart()
 	testutil.Eventually(t, "both reconnect", func() bool { return renew(a, held) == nil && b.Ping(t.Context()) == nil })
+	if current(a).session != before {
+		t.Error("the hold was renewed in another session")
+	}
 	busy(t, a, request("k"))
 	release(t, a, held)
 	grant(t, b, r)

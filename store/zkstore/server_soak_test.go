@@ -3,6 +3,7 @@
 package zkstore
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -78,4 +79,13 @@ func TestServerWithoutItsData(t *testing.T) {
 	testutil.Receive(t, "the loss", lease.Context().Done())
 	wantError(t, lease.Unlock(), holdfast.ErrLost, "")
 	c.lock("k")
+}
+
+func TestSlowEnsemble(t *testing.T) {
+	link, _ := newPlace(t).link()
+	link.Delay(300 * time.Millisecond)
+	c, err := New(slices.Repeat([]string{link.Addr()}, 3), nil)
+	check(t, err)
+	defer c.Close(t.Context())
+	check(t, c.Ping(t.Context()))
 }

@@ -65,7 +65,7 @@ func (s *Store) startAttemptLocked() *attempt {
 		if previous != nil && previous.err != nil {
 			backoff.Sleep(s.ctx, redialDelay-time.Since(previous.ended))
 		}
-		c, err := s.connect(old, previous != nil && previous.err != nil)
+		c, err := s.connect(old)
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		a.conn, a.err, a.ended = c, err, time.Now()
@@ -83,17 +83,14 @@ func (s *Store) startAttemptLocked() *attempt {
 	return a
 }
 
-// connect tries each server, that of the old connection last. The servers share one
-// timeout, so that a silent one does not fail the call. If the previous attempt failed,
-// each gets all of it, in case they are merely slow.
-func (s *Store) connect(old *conn, failed bool) (*conn, error) {
+// connect tries each server, that of the old connection last. The first gets a part of
+// the timeout, so that a silent server does not fail the call. The limit doubles each
+// time it is reached, in case the ensemble is merely slow.
+func (s *Store) connect(old *conn) (*conn, error) {
 	var resume session
-	first, limit := 0, min(s.timeout(), max(s.sessionTimeout/3, time.Second))
+	first, limit := 0, s.timeout()/time.Duration(min(len(s.servers), 3))
 	if old != nil {
 		resume, first = old.session, slices.Index(s.servers, old.addr)+1
-	}
-	if !failed {
-		limit /= time.Duration(min(len(s.servers), 3))
 	}
 	var last error
 	for i := range s.servers {
@@ -106,6 +103,9 @@ func (s *Store) connect(old *conn, failed bool) (*conn, error) {
 		}
 		if err == nil || errors.Is(err, driver.ErrRefused) {
 			return c, err
+		}
+		if errors.Is(err, errNoReply) {
+			limit = min(2*limit, s.timeout())
 		}
 		if op, ok := err.(*net.OpError); ok {
 			err = op.Err // without the address
@@ -139,7 +139,7 @@ func (s *Store) join(addr string, resume session, limit time.Duration) (*conn, e
 		}
 	}
 	if ctx.Err() != nil {
-		return nil, fmt.Errorf("no reply within %v", limit.Round(time.Millisecond))
+		return nil, fmt.Errorf("%w within %v", errNoReply, limit.Round(time.Millisecond))
 	}
 	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
 		return nil, fmt.Errorf("%w; check the trusted authorities (tls_ca) and the server's name", err)

@@ -229,3 +229,10 @@ func TestInspectionCreatesNothing(t *testing.T) {
 	}
 	wantFinding(t, c.store, "ensemble", driver.Warning)
 }
+
+func TestSequenceNearOverflowIsRefused(t *testing.T) {
+	s := openStore(t, zktest.Shared(t).URL(t))
+	h := grant(t, s, request("k"))
+	e := &entry{entryKey: entryKey{s.lockPath("k"), h.Owner}, ticket: ticket{twin: "_c_a:1-__lock__2000000001"}}
+	wantError(t, current(s).checkFirst(e, false), driver.ErrRefused, "used up")
+}
