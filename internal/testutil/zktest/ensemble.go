@@ -1,14 +1,11 @@
 package zktest
 
 import (
-	"encoding/binary"
 	"fmt"
-	"net"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"testing"
 
@@ -39,11 +36,14 @@ func StartEnsemble(tb testing.TB, o Options) *Ensemble {
 	for from := range ensembleSize {
 		var peers []string
 		for to := range ensembleSize {
-			votes := e.route(from, to, election[to])
+			data, votes := quorum[to], election[to]
+			if from != to {
+				data, votes = e.route(from, to, relayFollowers(tb, data)), e.route(from, to, votes)
+			}
 			if from < to {
 				votes = relayCallbacks(tb, from+1, votes)
 			}
-			peers = append(peers, fmt.Sprintf("server.%d=%s:%s", to+1, e.route(from, to, quorum[to]), servertest.Port(votes)))
+			peers = append(peers, fmt.Sprintf("server.%d=%s:%s", to+1, data, servertest.Port(votes)))
 		}
 		s := newServer(tb, o, certs, peers)
 		servertest.Check(tb, os.WriteFile(filepath.Join(s.process.Dir, "myid"), fmt.Append(nil, from+1), 0o600))
@@ -56,40 +56,9 @@ func StartEnsemble(tb testing.TB, o Options) *Ensemble {
 
 // route returns the address at which one server reaches a port of another.
 func (e *Ensemble) route(from, to int, addr string) string {
-	if from == to {
-		return addr
-	}
 	l := servertest.NewLink(e.tb, addr)
 	e.links[from], e.links[to] = append(e.links[from], l), append(e.links[to], l)
 	return l.Addr()
-}
-
-// relayCallbacks returns an address that stands in for the election port of a server
-// with a higher ID. A server connects there only to be called back, and it sends its own
-// address, which would bypass the proxies. The relay sends the older form of that
-// request, which has just the ID.
-func relayCallbacks(tb testing.TB, id int, target string) string {
-	l, err := net.Listen("tcp", servertest.Addr(tb))
-	servertest.Check(tb, err)
-	var wg sync.WaitGroup
-	tb.Cleanup(func() {
-		l.Close()
-		wg.Wait()
-	})
-	wg.Go(func() {
-		for {
-			in, err := l.Accept()
-			if err != nil {
-				return
-			}
-			in.Close()
-			if out, err := net.Dial("tcp", target); err == nil {
-				_ = binary.Write(out, binary.BigEndian, int64(id)) // the server asks again
-				out.Close()
-			}
-		}
-	})
-	return l.Addr().String()
 }
 
 // URL is like [Server.URL], with the addresses of all servers.

@@ -83,3 +83,16 @@ func TestEnsemble(t *testing.T) {
 	e.Servers[0].Restart() // the lowest ID depends on being called back
 	checkExists(t, e.Servers[0].Client(t), "/leader", true)
 }
+
+// A leader whose follower has given up on it waits for initLimit, here longer than the
+// test does.
+func TestElectionDoesNotStall(t *testing.T) {
+	e := StartEnsemble(t, Options{Settings: []string{"initLimit=1000"}})
+	for range 3 {
+		old := e.Leader()
+		old.Kill()
+		e.Leader()
+		old.Restart()
+		e.Wait()
+	}
+}
