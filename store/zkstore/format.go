@@ -95,7 +95,7 @@ func markerPath(dir, owner string) string { return dir + "/" + nodePrefix + owne
 // sequence returns the number of a sequential node, or "" for any other node.
 func sequence(node string) string {
 	i := len(node) - digits
-	if i < 1 || node[i-1] != '-' && node[i-1] != '_' || strings.Trim(node[i:], "0123456789") != "" {
+	if i < 1 || node[i-1] != '-' && node[i-1] != '_' || strings.ContainsFunc(node[i:], func(r rune) bool { return r < '0' || r > '9' }) {
 		return ""
 	}
 	return node[i:]
@@ -142,6 +142,7 @@ type queue struct {
 func parseQueue(children []string) (q queue) {
 	children = slices.DeleteFunc(children, func(node string) bool { return sequence(node) == "" })
 	slices.SortFunc(children, func(a, b string) int { return strings.Compare(a[len(a)-digits:], b[len(b)-digits:]) })
+	q.tickets = make([]ticket, 0, len(children)/2)
 	for _, node := range children {
 		owner, last := cmp.Or(ownerOf(node), node), len(q.tickets)-1
 		switch {

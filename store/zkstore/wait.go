@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/backoff"
+	"github.com/holdfast-go/holdfast/internal/stack"
 )
 
 // pollInterval applies if a node cannot be watched.
@@ -76,6 +77,7 @@ func (s *Store) watch(c *conn, path string) <-chan struct{} {
 	c.mu.Unlock()
 	if !ok {
 		s.spawn(func() {
+			stack.Grow()
 			// Unlike ExistsW, GetW leaves no watch on a missing node.
 			if _, _, _, err := c.GetW(path); err != nil {
 				if err != zk.ErrNoNode {
