@@ -69,11 +69,18 @@ func names(ops []*sqlstore.Op) string {
 	return array(ops, func(b []byte, op *sqlstore.Op) []byte { return appendBytes(b, op.Name) })
 }
 
-// write runs a statement whose first arguments are the names, owners and TTLs of ops.
-func (b *backend) write(ctx context.Context, st statement, ops []*sqlstore.Op, more ...string) ([]record, error) {
-	owners := array(ops, func(b []byte, op *sqlstore.Op) []byte { return appendText(b, op.Owner) })
-	ttls := array(ops, func(b []byte, op *sqlstore.Op) []byte { return append(b, interval(op.TTL)...) })
-	return b.query(ctx, st, append([]string{names(ops), owners, ttls}, more...)...)
+func owners(ops []*sqlstore.Op) string {
+	return array(ops, func(b []byte, op *sqlstore.Op) []byte { return appendText(b, op.Owner) })
+}
+
+func ttls(ops []*sqlstore.Op) string {
+	ttl, text := time.Duration(-1), "" // Most batches have only one TTL.
+	return array(ops, func(b []byte, op *sqlstore.Op) []byte {
+		if op.TTL != ttl {
+			ttl, text = op.TTL, interval(op.TTL)
+		}
+		return append(b, text...)
+	})
 }
 
 // row decodes the state, the token and the remaining time that follow the first column.
@@ -108,7 +115,8 @@ func (b *backend) Acquire(ctx context.Context, client string, ops []*sqlstore.Op
 			deadline = op.NotAfter
 		}
 	}
-	grants, err := b.write(ctx, b.statements.Load().acquire, ops, strconv.FormatInt(floor, 10), b.serverTime(deadline), client)
+	grants, err := b.query(ctx, b.statements.Load().acquire, names(ops), owners(ops), ttls(ops),
+		strconv.FormatInt(floor, 10), b.serverTime(deadline), client)
 	if err != nil {
 		return err
 	}
@@ -132,7 +140,7 @@ func (b *backend) Acquire(ctx context.Context, client string, ops []*sqlstore.Op
 }
 
 func (b *backend) Renew(ctx context.Context, ops []*sqlstore.Op) error {
-	renewed, err := b.write(ctx, b.statements.Load().renew, ops)
+	renewed, err := b.query(ctx, b.statements.Load().renew, names(ops), owners(ops), ttls(ops))
 	if err != nil {
 		return err
 	}
@@ -145,11 +153,11 @@ func (b *backend) Renew(ctx context.Context, ops []*sqlstore.Op) error {
 }
 
 func (b *backend) Release(ctx context.Context, ops []*sqlstore.Op) error {
-	st := b.statements.Load().release
+	st, args := b.statements.Load().release, []string{names(ops), owners(ops), b.id}
 	if slices.ContainsFunc(ops, func(op *sqlstore.Op) bool { return op.TTL > 0 }) {
-		st = b.statements.Load().durableRelease
+		st, args = b.statements.Load().minimumHold, append(args, ttls(ops))
 	}
-	released, err := b.write(ctx, st, ops, b.id)
+	released, err := b.query(ctx, st, args...)
 	if err != nil {
 		return err
 	}

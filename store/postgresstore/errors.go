@@ -106,7 +106,7 @@ func classify(err error, sent bool) error {
 		remedy = "correct or remove that parameter"
 	case is("42703", "42804", "42P10", "42P07", "23502"): // another column, type, key or table
 		remedy = shapeRemedy
-	case is("23514"):
+	case is("22003"):
 		kind, remedy = driver.ErrCorrupt, "lower the token that has reached 2^53"
 	case is("53100"):
 		kind, remedy = fmt.Errorf("%w %w", driver.ErrRefused, driver.ErrFull), "free disk space on the server"

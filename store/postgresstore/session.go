@@ -18,8 +18,9 @@ type session struct {
 	// direct is false behind a pooler, where the next transaction may run in another
 	// server process. Nothing may then be left in the process: no prepared statement, no
 	// setting and no LISTEN.
-	direct   bool
-	prepared map[string]bool // nil if statements must not be prepared
+	direct bool
+	// prepared has nil for a statement that has run once. It is nil if none may be prepared.
+	prepared map[string]*pgconn.StatementDescription
 
 	// These say what each transaction must set first.
 	setPlanner, setIsolation bool
@@ -49,7 +50,7 @@ func sessionOf(ctx context.Context, c *pgx.Conn, owned bool) (*session, error) {
 		}
 	}
 	if prepare {
-		s.prepared = make(map[string]bool)
+		s.prepared = make(map[string]*pgconn.StatementDescription)
 	}
 	s.setPlanner, s.setIsolation = !(owned && prepare), info[0][1] != "read committed"
 	conn.CustomData()[sessionKey] = s
@@ -97,28 +98,26 @@ func (s *session) query(ctx context.Context, st statement, args []string) ([]rec
 	return records, nil
 }
 
-func (s *session) queue(ctx context.Context, batch *pgconn.Batch, st statement, args []string) error {
+func (s *session) queue(ctx context.Context, batch *pgconn.Batch, st statement, args []string) (err error) {
 	values := make([][]byte, len(args))
 	for i, arg := range args {
 		values[i] = []byte(arg)
 	}
-	if s.prepared == nil {
-		batch.ExecParams(st.text, values, nil, nil, nil)
-		return nil
-	}
-	if !s.prepared[st.name] {
-		// Preparing takes a round trip, which a statement that runs only once does not repay.
-		if _, used := s.prepared[st.name]; !used {
-			s.prepared[st.name] = false
-			batch.ExecParams(st.text, values, nil, nil, nil)
-			return nil
-		}
-		if _, err := s.conn.Prepare(ctx, st.name, st.text, nil); err != nil {
+	// Preparing takes a round trip, which a statement that runs only once does not repay.
+	description, used := s.prepared[st.name]
+	if used && description == nil {
+		if description, err = s.conn.Prepare(ctx, st.name, st.text, nil); err != nil {
 			return err
 		}
-		s.prepared[st.name] = true
 	}
-	batch.ExecPrepared(st.name, values, nil, nil)
+	if s.prepared != nil {
+		s.prepared[st.name] = description
+	}
+	if used {
+		batch.ExecStatement(description, values, nil, nil)
+	} else {
+		batch.ExecParams(st.text, values, nil, nil, nil)
+	}
 	return nil
 }
 

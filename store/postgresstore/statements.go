@@ -1,12 +1,14 @@
 package postgresstore
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"embed"
 	"encoding/hex"
 	"fmt"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 )
 
@@ -57,25 +59,29 @@ func load(file string, pairs ...string) statement {
 // statements are the frequent statements for one table.
 type statements struct {
 	table
-	acquire, read, renew, release, durableRelease, poll statement
+	acquire, read, renew, release, minimumHold, poll statement
 }
 
 func newStatements(t table) *statements {
 	return &statements{
 		table: t, acquire: t.load("acquire"), read: t.load("read"), renew: t.load("renew"), poll: t.load("poll"),
-		release: t.load("release", "{commit}", asynchronous), durableRelease: t.load("release", "{commit}", durable),
+		release: t.load("release"), minimumHold: t.load("minimum_hold"),
 	}
 }
 
 // Arguments and results are in PostgreSQL's text format, which every driver passes on.
 
+var buffers = sync.Pool{New: func() any { return new([]byte) }}
+
 // array returns an array literal with one element for each item.
 func array[T any](items []T, appendItem func([]byte, T) []byte) string {
-	b := append(make([]byte, 0, 64*len(items)), '{')
+	buffer := buffers.Get().(*[]byte)
+	defer buffers.Put(buffer)
+	b := append((*buffer)[:0], '{')
 	for _, item := range items {
 		b = append(appendItem(append(b, '"'), item), '"', ',')
 	}
-	b[len(b)-1] = '}'
+	b[len(b)-1], *buffer = '}', b
 	return string(b)
 }
 
@@ -103,7 +109,7 @@ func toHex(s string) string { return hex.EncodeToString([]byte(s)) }
 type record []string
 
 func (r record) int(i int) int64 {
-	n, _ := strconv.ParseInt(r[i], 10, 64)
+	n, _ := strconv.ParseInt(cmp.Or(r[i], "0"), 10, 64)
 	return n
 }
 

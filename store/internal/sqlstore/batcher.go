@@ -3,11 +3,13 @@ package sqlstore
 import (
 	"context"
 	"fmt"
+	"runtime"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/stack"
 )
 
 // slowBatch is how long a batch can delay the next one.
@@ -20,8 +22,17 @@ type batcher struct {
 	statement statement
 
 	mu    sync.Mutex // guards the fields below
-	busy  bool       // a sender will call next
+	turn  *turn      // nil if the batcher is idle
 	queue []*call
+	// concurrent is set if the last batch had several calls. Their callers return together,
+	// and the first would take a statement for itself while the others wait.
+	concurrent bool
+}
+
+// A turn is the time in which one sender holds back later calls. It is guarded by batcher.mu.
+type turn struct {
+	sending bool        // the sender has a slot and its calls
+	limit   *time.Timer // set once a call is held back, because a timer costs a thread wake-up
 }
 
 // A batch is a set of queued calls in flight. It is canceled when no caller is left.
@@ -36,8 +47,9 @@ func (b *batcher) do(ctx context.Context, c *call) (err error) {
 	if err := ctx.Err(); err != nil || s.ctx.Err() != nil {
 		return s.orClosed(notSent(err))
 	}
-	if !b.enqueue(c) {
-		b.send(ctx, []*call{c}, func(_ *call, e error) { err = e })
+	if t := b.enqueue(c); t != nil {
+		defer b.end(t)
+		s.send(ctx, b.statement, []*call{c}, true, func(_ *call, e error) { err = e })
 		return err
 	}
 	select {
@@ -54,22 +66,27 @@ func (b *batcher) do(ctx context.Context, c *call) (err error) {
 	}
 }
 
-// enqueue adds c to the queue, or returns false if the caller has a slot to send it.
-func (b *batcher) enqueue(c *call) bool {
+// enqueue adds c to the queue, or returns a turn if the caller has a slot to send it.
+func (b *batcher) enqueue(c *call) *turn {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if !b.busy {
-		b.busy = true
-		select {
-		case b.store.slots <- struct{}{}:
-			return false
-		default:
-			b.store.start(b.sendQueue)
+	if t := b.turn; t == nil {
+		b.turn = &turn{}
+		if !b.concurrent {
+			select {
+			case b.store.slots <- struct{}{}:
+				b.turn.sending = true
+				return b.turn
+			default:
+			}
 		}
+		b.store.start(b.sendQueue)
+	} else if t.sending && t.limit == nil {
+		t.limit = time.AfterFunc(slowBatch, func() { b.end(t) })
 	}
 	c.reply = make(chan error, 1)
 	b.queue = append(b.queue, c)
-	return true
+	return nil
 }
 
 // leave ends the wait for c, and reports whether c may have been sent.
@@ -88,6 +105,8 @@ func (b *batcher) leave(c *call) bool {
 
 // sendQueue waits for a slot, and sends the calls that have arrived by then.
 func (b *batcher) sendQueue() {
+	stack.Grow()
+	runtime.Gosched() // lets callers that are ready to run join the batch
 	if take(b.store.ctx, b.store.slots) != nil {
 		return
 	}
@@ -95,28 +114,28 @@ func (b *batcher) sendQueue() {
 	defer cancel()
 	b.mu.Lock()
 	calls := slices.DeleteFunc(b.queue, func(c *call) bool { return c.abandoned.Load() })
-	b.queue = nil
+	b.queue, b.turn.sending, b.concurrent = nil, true, len(calls) > 1
+	defer b.end(b.turn)
 	current := &batch{callers: len(calls), cancel: cancel}
 	for _, c := range calls {
 		c.batch = current
 	}
 	b.mu.Unlock()
-	b.send(ctx, calls, func(c *call, err error) { c.reply <- err })
+	b.store.send(ctx, b.statement, calls, true, func(c *call, err error) { c.reply <- err })
 }
 
-// send sends calls with the caller's slot, and then lets the next batch start.
-func (b *batcher) send(ctx context.Context, calls []*call, done func(*call, error)) {
-	slow := time.AfterFunc(slowBatch, b.next)
-	b.store.send(ctx, b.statement, calls, true, done)
-	if slow.Stop() {
-		b.next()
-	}
-}
-
-func (b *batcher) next() {
+// end lets the next batch start, unless t has already ended.
+func (b *batcher) end(t *turn) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.busy = len(b.queue) > 0; b.busy {
+	if b.turn != t {
+		return
+	}
+	if t.limit != nil {
+		t.limit.Stop()
+	}
+	if b.turn = nil; len(b.queue) > 0 {
+		b.turn = &turn{}
 		b.store.start(b.sendQueue)
 	}
 }

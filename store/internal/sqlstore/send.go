@@ -98,6 +98,9 @@ func (s *Store) send(ctx context.Context, st statement, calls []*call, hasSlot b
 
 // partition divides calls into valid batches.
 func partition(calls []*call) (parts [][]*call) {
+	if len(calls) == 1 {
+		return [][]*call{calls}
+	}
 	slices.SortFunc(calls, func(a, b *call) int { return strings.Compare(a.Name, b.Name) })
 	var rounds [][]*call // round n has the nth call for each name
 	n := 0

@@ -2,7 +2,7 @@ CREATE TABLE {locks} (
     name       bytea PRIMARY KEY,
     state      text NOT NULL,
     owner      text NOT NULL,
-    token      bigint NOT NULL CHECK (token < 9007199254740992),
+    token      bigint NOT NULL,
     granted_at timestamptz NOT NULL,
     expires_at timestamptz NOT NULL,
     client     text NOT NULL,
