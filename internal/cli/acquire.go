@@ -108,9 +108,10 @@ func (r *runner) lock(ctx context.Context) (*holdfast.Lease, error) {
 	return nil, err
 }
 
-// optionFlags names the flags in the library's errors about MutexOptions.
+// optionFlags names the flags in the library's errors about options.
 var optionFlags = strings.NewReplacer(
 	": AtLeast ", ": --at-least ", ": Margin ", ": --kill-grace ", "the Margin", "--kill-grace",
+	"; free it immediately instead", "; use --now to free it",
 )
 
 func (r *runner) tryOrWait(ctx context.Context, m *holdfast.Mutex) (*holdfast.Lease, error) {

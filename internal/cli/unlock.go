@@ -89,6 +89,8 @@ func (u *unlocker) unlock(ctx context.Context, name string) error {
 	switch {
 	case errors.Is(err, holdfast.ErrNotHeld):
 		return u.holdGoneError(ctx, name, err)
+	case errors.Is(err, holdfast.ErrRefused):
+		return exit.Errorf(exit.Code(err), "%s", optionFlags.Replace(err.Error()))
 	case err != nil:
 		return err
 	}

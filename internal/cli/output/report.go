@@ -41,8 +41,12 @@ func Report(findings []holdfast.Finding, sanitize func(string) string, width int
 		writeWrapped(&b, "  on", sanitize(strings.Join(g.nodes, ", ")), width)
 		writeWrapped(&b, "  risk", sanitize(f.Risk), width)
 		writeWrapped(&b, "  remedy", sanitize(f.Remedy), width)
+		column := 10
 		for _, s := range f.Settings {
-			fmt.Fprintf(&b, "%*s%-12s%s\n", reportMargin, "", s.Where, sanitize(s.Line))
+			column = max(column, len(s.Where))
+		}
+		for _, s := range f.Settings {
+			fmt.Fprintf(&b, "%*s%-*s  %s\n", reportMargin, "", column, s.Where, sanitize(s.Line))
 		}
 		b.WriteString("\n")
 	}
