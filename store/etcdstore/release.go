@@ -2,7 +2,6 @@ package etcdstore
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
 	"github.com/holdfast-go/holdfast/driver"
@@ -29,7 +28,7 @@ func (s *Store) release(ctx context.Context, h driver.Hold, c claim) (freed bool
 			s.claims.putIdle(c.lease)
 			return true, nil
 		}
-		if err != nil && !errors.Is(err, driver.ErrFull) {
+		if err != nil {
 			return false, err
 		}
 	}
@@ -42,15 +41,12 @@ func (s *Store) release(ctx context.Context, h driver.Hold, c claim) (freed bool
 		if i < 0 {
 			break
 		}
-		if q.entries[i].Lease == c.lease.id && h.Rest == 0 && !c.moving {
-			return s.etcd.Revoke(ctx, c.lease.id) // A full cluster may refuse all transactions.
-		}
 		if freed, err = s.end(ctx, h, q.entries[i]); err != nil {
 			return false, err
 		}
 	}
 	if c.unanswered > 0 {
-		_, err = s.etcd.Revoke(ctx, c.lease.id)
+		err = s.etcd.Revoke(ctx, c.lease.id)
 	}
 	return freed, err
 }
@@ -62,7 +58,7 @@ func (s *Store) discard(ctx context.Context, id claimID) error {
 	if !ok {
 		return nil
 	}
-	_, err := s.etcd.Revoke(ctx, c.lease.id)
+	err := s.etcd.Revoke(ctx, c.lease.id)
 	if err == nil {
 		s.claims.remove(id)
 	}

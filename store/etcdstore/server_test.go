@@ -103,6 +103,16 @@ func TestFullCluster(t *testing.T) {
 	wantEqual(t, "listed", len(must(s.Inspect(t.Context(), ""))(t)), 1)
 }
 
+func TestLowTransactionLimit(t *testing.T) {
+	t.Parallel()
+	s := openStore(t, etcdtest.Start(t, etcdtest.Options{Args: []string{"--max-txn-ops=4"}}).URL(t))
+	var hs []driver.Hold
+	for i := range 5 {
+		hs = append(hs, acquire(t, s, request(fmt.Sprint(i))))
+	}
+	check(t, renew(t.Context(), s, hs...))
+}
+
 func TestTTLIsRoundedUp(t *testing.T) {
 	f, r := newFixture(t), request("a")
 	r.TTL += time.Millisecond

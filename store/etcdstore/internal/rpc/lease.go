@@ -15,13 +15,13 @@ func (c *Client) Grant(ctx context.Context, seconds int64) (*pb.LeaseGrantRespon
 	return unary[pb.LeaseGrantResponse](ctx, c, true, pb.Lease_LeaseGrant_FullMethodName, &pb.LeaseGrantRequest{TTL: seconds})
 }
 
-// Revoke deletes a lease with its keys, and reports whether it existed.
-func (c *Client) Revoke(ctx context.Context, id int64) (bool, error) {
+// Revoke deletes a lease with its keys, if it exists.
+func (c *Client) Revoke(ctx context.Context, id int64) error {
 	_, err := unary[pb.LeaseRevokeResponse](ctx, c, false, pb.Lease_LeaseRevoke_FullMethodName, &pb.LeaseRevokeRequest{ID: id})
 	if errors.Is(err, rpctypes.ErrLeaseNotFound) {
-		return false, nil
+		return nil
 	}
-	return err == nil, err
+	return err
 }
 
 // TimeToLive returns the remaining time of a lease, to within half a second.

@@ -67,7 +67,7 @@ func (c *Client) Read(ctx context.Context, keys [][]byte) (kvs []*mvccpb.KeyValu
 		for i, r := range reply.GetResponses() {
 			copy(kvs[i:], r.GetResponseRange().GetKvs())
 		}
-		// A cluster that is full or allows fewer operations still serves single reads.
+		// A cluster that allows fewer operations still serves single reads.
 		if !errors.Is(err, driver.ErrRefused) {
 			return kvs, reply.GetHeader().GetRaftTerm(), err
 		}
