@@ -2,6 +2,8 @@ package timerq
 
 import (
 	"context"
+	"slices"
+	"sync"
 	"time"
 
 	"github.com/holdfast-go/holdfast/internal/clock"
@@ -11,14 +13,14 @@ import (
 // than the runtime's for timeouts that rarely fire, because starting a runtime timer
 // can wake a thread.
 type Timers struct {
-	queue *Queue[chan struct{}]
+	queue *Queue[*Timer]
 }
 
 // NewTimers returns a Timers that starts its goroutine with start.
 func NewTimers(start StartFunc) *Timers {
-	return &Timers{New(clock.Clock{}, start, func(due []chan struct{}) {
-		for _, c := range due {
-			close(c)
+	return &Timers{New(clock.Clock{}, start, func(due []*Timer) {
+		for _, t := range due {
+			t.fire()
 		}
 	})}
 }
@@ -26,20 +28,34 @@ func NewTimers(start StartFunc) *Timers {
 // Timer closes a channel when it fires.
 type Timer struct {
 	at    time.Time
-	entry Entry[chan struct{}]
-	queue *Queue[chan struct{}]
+	entry Entry[*Timer]
+	queue *Queue[*Timer]
+	fired chan struct{}
+
+	mu    sync.Mutex // guards after, and the closing of fired
+	after []*func()
+}
+
+func (t *Timer) fire() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	close(t.fired)
+	for _, f := range t.after {
+		go (*f)()
+	}
+	t.after = nil
 }
 
 // After returns a Timer that fires after d. The caller must stop it.
 func (ts *Timers) After(d time.Duration) *Timer {
 	t := &Timer{at: time.Now().Add(d), queue: ts.queue}
-	t.entry.Value = make(chan struct{})
+	t.entry.Value, t.fired = t, make(chan struct{})
 	ts.queue.Set(&t.entry, t.at, 0)
 	return t
 }
 
 // Fired returns a channel that is closed when t fires.
-func (t *Timer) Fired() <-chan struct{} { return t.entry.Value }
+func (t *Timer) Fired() <-chan struct{} { return t.fired }
 
 // Stop prevents t from firing and reports whether it was still pending.
 func (t *Timer) Stop() bool { return t.queue.Remove(&t.entry) }
@@ -62,7 +78,29 @@ func (c Context) Stop() { c.timer.Stop() }
 // Cancel cancels c, unless it is done or was stopped.
 func (c Context) Cancel() {
 	if c.timer.Stop() {
-		close(c.timer.entry.Value)
+		c.timer.fire()
+	}
+}
+
+// AfterFunc is like context.AfterFunc. Without it, package context starts a goroutine for
+// each context that is derived from c.
+func (c Context) AfterFunc(f func()) (stop func() bool) {
+	t := c.timer
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if c.Err() != nil {
+		go f()
+	} else {
+		t.after = append(t.after, &f)
+	}
+	return func() bool {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		i := slices.Index(t.after, &f)
+		if i >= 0 {
+			t.after = slices.Delete(t.after, i, i+1)
+		}
+		return i >= 0
 	}
 }
 

@@ -1,0 +1,26 @@
+package timerq
+
+import (
+	"context"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestDerivedContext(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		timers := NewTimers(func(f func(context.Context)) bool { go f(t.Context()); return true })
+		parent := timers.WithTimeout(context.Background(), time.Second)
+		child, cancel := context.WithCancel(parent)
+		defer cancel()
+		if stop := parent.AfterFunc(func() { t.Error("a stopped function ran") }); !stop() || stop() {
+			t.Error("stop did not succeed exactly once")
+		}
+		if <-child.Done(); child.Err() != context.DeadlineExceeded {
+			t.Errorf("the child ended with %v", child.Err())
+		}
+		late := make(chan struct{})
+		parent.AfterFunc(func() { close(late) })
+		<-late
+	})
+}
