@@ -26,6 +26,7 @@ var (
 	errFull      = fmt.Errorf("%w %w", driver.ErrRefused, driver.ErrFull)
 	errConflict  = fmt.Errorf("%w: %w", driver.ErrRefused, sqlstore.ErrConflict)
 	errNoTable   = fmt.Errorf("%w: %w", driver.ErrRefused, sqlstore.ErrNoTable)
+	errPoolFull  = errors.New("all connections of the sql.DB are in use; raise SetMaxOpenConns or give locks their own pool")
 	errReadOnly  = fmt.Errorf("%w: the server is read-only; connect to the primary", errTemporary)
 )
 
@@ -47,9 +48,9 @@ func (p *pool) classify(err error) error {
 	if err == nil {
 		return nil
 	}
-	class, remedy := classifyReply(errorNumber(err))
+	remedy, class := classifyReply(errorNumber(err))
 	if class == nil {
-		class, remedy = classifyFailure(err)
+		remedy, class = classifyFailure(err)
 	}
 	switch {
 	case class == errReadOnly:
@@ -65,61 +66,61 @@ func (p *pool) classify(err error) error {
 
 // classifyReply knows the replies that prove that a statement had no effect. Others,
 // such as that to a killed statement, can follow a commit.
-func classifyReply(number uint16) (class error, remedy string) {
+func classifyReply(number uint16) (remedy string, class error) {
 	switch number {
 	case 1205, 1213, 1020, 1412, 1615, 3101: // lock timeout, deadlock, changed row or table, failed certification
-		return errConflict, ""
+		return "", errConflict
 	case 1146:
-		return errNoTable, ""
+		return "", errNoTable
 	case 1290, 1792, 1836, 1874:
-		return errReadOnly, ""
+		return "", errReadOnly
 	case erAccessDenied, 1698:
-		return driver.ErrRefused, "check the user and password, and whether the account requires TLS"
+		return "check the user and password, and whether the account requires TLS", driver.ErrRefused
 	case 1044:
-		return driver.ErrRefused, "check the database's name and the user's grants"
+		return "check the database's name and the user's grants", driver.ErrRefused
 	case 1142, 1143, 1227:
-		return driver.ErrRefused, "have an administrator run the output of holdfast init --print"
+		return "have an administrator run the output of holdfast init --print", driver.ErrRefused
 	case 1046:
-		return driver.ErrRefused, "name a database in the DSN"
+		return "name a database in the DSN", driver.ErrRefused
 	case 1049:
-		return driver.ErrRefused, "create the database or correct its name"
+		return "create the database or correct its name", driver.ErrRefused
 	case 3159:
-		return driver.ErrRefused, "set tls=true"
+		return "set tls=true", driver.ErrRefused
 	case 1054, 1176, 1364: // missing column or key, extra column
-		return driver.ErrRefused, otherTable
+		return otherTable, driver.ErrRefused
 	case 1064, 1235, 1406, 1665, 1820: // syntax, feature, long value, binlog format, expired password
-		return driver.ErrRefused, ""
+		return "", driver.ErrRefused
 	case 1040, 1203, 1226:
-		return errTemporary, "raise the limit or close other connections"
+		return "raise the limit or close other connections", errTemporary
 	case 1047: // a Galera node without a quorum
-		return errTemporary, "connect to a node that has joined its cluster"
+		return "connect to a node that has joined its cluster", errTemporary
 	case 1021, 1114:
-		return errFull, "free disk space on the server"
+		return "free disk space on the server", errFull
 	case 1690, 3819, 4025:
-		return driver.ErrCorrupt, "a token is too large, so correct the lock's row or token_floor"
+		return "a token is too large, so correct the lock's row or token_floor", driver.ErrCorrupt
 	}
-	return nil, ""
+	return "", nil
 }
 
-func classifyFailure(err error) (class error, remedy string) {
+func classifyFailure(err error) (remedy string, class error) {
 	_, notSent := errors.AsType[notSentError](err)
 	_, badCertificate := errors.AsType[*tls.CertificateVerificationError](err)
 	netErr, _ := errors.AsType[*net.OpError](err)
 	switch number := errorNumber(err); {
 	case badCertificate:
-		return driver.ErrRefused, "check the trusted authorities (tls_ca) and the server's name"
+		return "check the trusted authorities (tls_ca) and the server's name", driver.ErrRefused
 	case errors.Is(err, mysql.ErrNoTLS):
-		return driver.ErrRefused, "enable TLS on the server"
+		return "enable TLS on the server", driver.ErrRefused
 	case errors.Is(err, mysql.ErrCleartextPassword), errors.Is(err, mysql.ErrNativePassword),
 		errors.Is(err, mysql.ErrOldPassword), errors.Is(err, mysql.ErrUnknownPlugin),
 		notSent && number != 0 && number != 1053 && number != 1927: // not a shutdown
-		return driver.ErrRefused, ""
+		return "", driver.ErrRefused
 	case netErr != nil && netErr.Op == "dial":
-		return driver.ErrUnavailable, "check the address and that the server is running"
+		return "check the address and that the server is running", driver.ErrUnavailable
 	case notSent && errors.Is(err, context.DeadlineExceeded):
-		return driver.ErrUnavailable, "check that MySQL answers at this address and that the pool has a free connection"
+		return "check that MySQL answers at this address", driver.ErrUnavailable
 	case notSent, errors.Is(err, sqldriver.ErrBadConn):
-		return driver.ErrUnavailable, ""
+		return "", driver.ErrUnavailable
 	}
-	return driver.ErrUnknown, ""
+	return "", driver.ErrUnknown
 }

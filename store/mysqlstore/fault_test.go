@@ -145,3 +145,15 @@ func TestServerFaults(t *testing.T) {
 		f.wantFinding("durability", driver.Warning)
 	})
 }
+
+func TestFullPool(t *testing.T) {
+	f := openDSN(t, newURL(t), "")
+	f.backend.db.SetMaxOpenConns(1)
+	f.acquire("a")
+	conn, err := f.backend.db.Conn(t.Context())
+	check(t, err)
+	defer conn.Close()
+	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Millisecond)
+	defer cancel()
+	wantError(t, f.backend.Acquire(ctx, "c", newOps("b")), driver.ErrUnavailable, "SetMaxOpenConns")
+}

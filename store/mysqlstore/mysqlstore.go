@@ -48,6 +48,15 @@ type Options struct {
 // to three connections, each for one statement. If the application occupies the whole
 // pool for most of a TTL, locks cannot be renewed and are lost.
 func New(db *sql.DB, o *Options) (*holdfast.Client, error) {
+	s, err := NewStore(db, o)
+	if err != nil {
+		return nil, err
+	}
+	return holdfast.New(s, &cmp.Or(o, &Options{}).Client)
+}
+
+// NewStore is like New, but returns the store, to be wrapped or passed to [holdfast.New].
+func NewStore(db *sql.DB, o *Options) (driver.Store, error) {
 	if db == nil {
 		return nil, lockerr.Invalid("the database is nil")
 	}
@@ -56,7 +65,7 @@ func New(db *sql.DB, o *Options) (*holdfast.Client, error) {
 	if err := sqlstore.CheckTable(table); err != nil {
 		return nil, err
 	}
-	return holdfast.New(newBackend(db, table, o.Client.Timeout).store(), &o.Client)
+	return newBackend(db, table, o.Client.Timeout).store(), nil
 }
 
 // Open returns a client with its own connections to the database at url. Unless o.NoPing

@@ -91,13 +91,19 @@ func (p *pool) query(ctx context.Context, c call, each func(), dest ...any) erro
 }
 
 func (p *pool) run(ctx context.Context, c call, f func(runner) error) error {
-	if c.prepare && !p.noPrepare.Load() && !p.noAutocommit.Load() {
+	// A sql.Stmt cannot tell a wait for a connection from a wait for the reply.
+	if c.prepare && !p.noPrepare.Load() && !p.noAutocommit.Load() && !p.full() {
 		if err := p.runPrepared(ctx, c, f); errorNumber(err) != erTooManyPrepared {
 			return p.classify(err)
 		}
 		p.noPrepare.Store(true)
 	}
 	return p.classify(p.runText(ctx, c.macros.expand(p.statements[c.file]), f))
+}
+
+func (p *pool) full() bool {
+	s := p.db.Stats()
+	return s.MaxOpenConnections > 0 && s.InUse >= s.MaxOpenConnections
 }
 
 func (p *pool) runPrepared(ctx context.Context, c call, f func(runner) error) error {
@@ -116,6 +122,9 @@ func (p *pool) runPrepared(ctx context.Context, c call, f func(runner) error) er
 
 func (p *pool) runText(ctx context.Context, text string, f func(runner) error) error {
 	conn, err := p.db.Conn(ctx)
+	if err != nil && ctx.Err() != nil && p.full() {
+		err = errPoolFull
+	}
 	if err != nil {
 		return notSentError{err}
 	}

@@ -125,8 +125,12 @@ func (c *config) set(p storeurl.Param) (err error) {
 		c.driver.AllowCleartextPasswords, err = p.Bool()
 	case "allowNativePasswords":
 		c.driver.AllowNativePasswords, err = p.Bool()
+	case "allowPublicKeyRetrieval": // Without TLS, the driver always retrieves the key.
+		if allow, _ := p.Bool(); !allow {
+			err = lockerr.Invalid("parameter %s can only be true; use tls=true instead", p.Name)
+		}
 	case "charset", "collation", "encoding", "characterEncoding", "useUnicode", "parseTime", "loc", "timezone", "serverTimezone",
-		"interpolateParams", "multiStatements", "clientFoundRows", "reconnect":
+		"interpolateParams", "multiStatements", "clientFoundRows", "reconnect", "rejectReadOnly", "connection_limit", "pool", "serverVersion":
 		// These concern the application's own queries. Locks behave the same with any value.
 	default:
 		if use, ok := equivalents[strings.ToLower(strings.ReplaceAll(p.Name, "_", ""))]; ok {

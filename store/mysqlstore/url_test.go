@@ -53,7 +53,7 @@ func TestConnect(t *testing.T) {
 	user, db := servertest.Name(), mysqltest.Config(t, s.URL(t)).DBName
 	s.Exec(t, fmt.Sprintf("CREATE USER %s IDENTIFIED BY 's3cret@/ '; GRANT ALL ON %s.* TO %[1]s", user, db))
 	login, location := "mysql://"+user+":s3cret%40%2F%20@", s.Addr()+"/"+db
-	check(t, ping(t, login+location+"?charset=utf8mb4&parseTime=True&loc=Local&tls=preferred"))
+	check(t, ping(t, login+location+"?charset=utf8mb4&parseTime=True&loc=Local&pool=5&serverVersion=8.0&allowPublicKeyRetrieval=true&tls=preferred"))
 	check(t, ping(t, login+"/"+db+"?socket="+s.Socket()))
 	wantError(t, ping(t, "mysql://"+user+":s3cret@"+location), holdfast.ErrRefused, "check the user and password")
 	wantError(t, ping(t, login+location+"?tls=true"), holdfast.ErrRefused, "")
