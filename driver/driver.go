@@ -64,8 +64,8 @@
 // If Profile.Queue is set, the engine sets Request.Queue for callers that will wait. A
 // Try that returns Busy then leaves a ticket for the owner, and tickets are granted in
 // order of arrival. The engine alternates Wait and Try with the same owner ID, and calls
-// Release if it gives up. A ticket expires after one TTL without Try or Wait. A request
-// without Queue leaves no ticket and passes none.
+// Release if it gives up. A ticket expires after at most one TTL without Try or Wait. A
+// request without Queue leaves no ticket and passes none.
 //
 // # Sessions
 //

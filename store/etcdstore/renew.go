@@ -113,7 +113,7 @@ func (s *Store) move(ctx context.Context, start time.Time, n *renewal) error {
 	if err != nil {
 		return err
 	}
-	s.claims.update(n.id, func(c *claim) { c.moving = true })
+	old, _ := s.claims.update(n.id, func(c *claim) { c.moving = true })
 	e := n.entry
 	reply, err := s.etcd.Write(ctx, n.id.name, rpc.If(rpc.Put(e.Key, e.Value, l.id), rpc.Unchanged(e.KeyValue)...))
 	if err != nil {
@@ -124,6 +124,10 @@ func (s *Store) move(ctx context.Context, start time.Time, n *renewal) error {
 	}
 	s.claims.update(n.id, func(c *claim) { c.lease, c.moving = l, false })
 	n.left = l.expiry.Sub(start)
+	if old.unanswered > 0 {
+		// A stray request may use the old lease. If this fails, its key expires with it.
+		_ = s.etcd.Revoke(ctx, old.lease.id)
+	}
 	return nil
 }
 

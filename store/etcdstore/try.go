@@ -32,6 +32,9 @@ func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 	if own.State == revoked {
 		return driver.Grant{}, s.busy(ctx, q, i+1)
 	}
+	if i > 0 {
+		r = forTicket(r)
+	}
 	// A lease that was prolonged a moment ago needs no keep-alive.
 	slack := min(r.TTL/20, 400*time.Millisecond)
 	n := renewal{id: id, entry: own, ttl: r.TTL, need: max(r.TTL-slack, r.AtLeast)}
@@ -47,6 +50,15 @@ func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 		First: own.token(), Last: own.token(),
 		Validity: driver.Validity{Sent: sent, TTL: min(n.left, r.TTL)},
 	}, nil
+}
+
+// maxTicketTTL limits how long a dead waiter delays the queue.
+const maxTicketTTL = 30 * time.Second
+
+// forTicket returns r with the TTL that its key has until the grant.
+func forTicket(r driver.Request) driver.Request {
+	r.TTL, r.AtLeast = min(r.TTL, maxTicketTTL), 0
+	return r
 }
 
 // keyRemains converts an error that came after the owner's key was written, so that the
@@ -79,7 +91,7 @@ func (s *Store) enter(ctx context.Context, r driver.Request) (queue, error) {
 	}
 	// A lock without entries needs a ticket too if it has the keys of longer names under it.
 	if err == nil && q.other == nil && q.index(r.Owner) < 0 && (r.Queue || len(q.entries) == 0) {
-		return s.create(ctx, r, true)
+		return s.create(ctx, forTicket(r), true)
 	}
 	return q, err
 }

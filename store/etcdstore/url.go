@@ -104,6 +104,8 @@ func parsePassword(u *storeurl.URL, file storeurl.Param, env string) (*urlfile.P
 	switch {
 	case u.User == "" && (u.Password != "" || file.Value != ""):
 		return nil, lockerr.Invalid("a password is set without a user; put the user before the hosts")
+	case u.User == "" && fromEnv != nil:
+		return nil, lockerr.Invalid("%s is set without a user; put the user before the hosts", passwordEnv)
 	case u.User == "":
 		return nil, nil
 	case u.Password != "" && file.Value != "":

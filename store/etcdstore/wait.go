@@ -57,5 +57,5 @@ func (s *Store) stillWaiting(ctx context.Context, r driver.Request, last seen, r
 	if err != nil || kvs[0].GetModRevision() != last.kv.ModRevision {
 		return false
 	}
-	return !renew || s.renew(ctx, s.clock.Now(), []driver.Hold{{Name: r.Name, Owner: r.Owner, TTL: r.TTL}})[0].err == nil
+	return !renew || s.renew(ctx, s.clock.Now(), []driver.Hold{{Name: r.Name, Owner: r.Owner, TTL: forTicket(r).TTL}})[0].err == nil
 }
