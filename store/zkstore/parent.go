@@ -88,24 +88,40 @@ func (s *Store) prepareParent(c *conn, dir string, acl []zk.ACL) (p parent, err 
 }
 
 // createRoot creates the missing nodes of the store's path. If the client has a user,
-// only that user gets access to them.
-func (s *Store) createRoot(c *conn) error {
-	acl := zk.WorldACL(zk.PermAll)
-	if s.user != "" {
-		acl = zk.AuthACL(zk.PermAll)
-	}
-	return c.createPath(s.root, acl)
-}
+// only that user gets access to the last of them.
+func (s *Store) createRoot(c *conn) error { return s.createPath(c, s.root) }
 
-func (c *conn) createPath(node string, acl []zk.ACL) error {
+func (s *Store) createPath(c *conn, node string) error {
 	if found, _, err := c.Exists(node); found || err != nil {
 		return err
 	}
-	if err := c.createPath(path.Dir(node), acl); err != nil {
+	if err := s.createPath(c, path.Dir(node)); err != nil {
 		return err
 	}
-	_, err := c.Create(node, []byte{}, zk.FlagPersistent, acl)
+	acl, err := s.pathACL(c, node)
+	if err == nil {
+		_, err = c.Create(node, []byte{}, zk.FlagPersistent, acl)
+	}
 	return ignore(err, zk.ErrNodeExists)
+}
+
+// pathACL returns the ACL for the store's path or one of its ancestors. An ancestor stays
+// open for other users' paths if its parent is.
+func (s *Store) pathACL(c *conn, node string) ([]zk.ACL, error) {
+	if s.user == "" {
+		return zk.WorldACL(zk.PermAll), nil
+	}
+	acl := zk.AuthACL(zk.PermAll)
+	if node == s.root {
+		return acl, nil
+	}
+	above, _, err := c.GetACL(path.Dir(node))
+	for _, a := range above {
+		if a.Perms &= zk.PermRead | zk.PermCreate; a.Scheme == "world" {
+			acl = append(acl, a)
+		}
+	}
+	return acl, ignore(err, zk.ErrNoAuth)
 }
 
 // nodeACL returns the ACL for new nodes, which is that of the store's path. ZooKeeper

@@ -236,3 +236,11 @@ func TestSequenceNearOverflowIsRefused(t *testing.T) {
 	e := &entry{entryKey: entryKey{s.lockPath("k"), h.Owner}, ticket: ticket{twin: "_c_a:1-__lock__2000000001"}}
 	wantError(t, current(s).checkFirst(e, false), driver.ErrRefused, "used up")
 }
+
+func TestUsersShareTheAncestorsOfTheirPaths(t *testing.T) {
+	p := newPlace(t)
+	grant(t, openStore(t, withUser(p.url, "alice:secret")+"/apps/a"), request("k"))
+	grant(t, openStore(t, withUser(p.url, "bob:secret")+"/apps/b"), request("k"))
+	wantError(t, p.Delete(p.root+"/apps/a", -1), zk.ErrNoAuth, "")
+	wantError(t, errOf(p.Create(p.root+"/apps/a/x", nil, 0, openACL)), zk.ErrNoAuth, "")
+}
