@@ -71,6 +71,8 @@ func findOpener(url string) (Opener, string, error) {
 		return nil, "", storeurl.CheckScheme(url)
 	case pkg != "":
 		return nil, "", lockerr.Invalid("URL scheme %q is not registered; import _ %q", scheme, stores+"/"+pkg)
+	case scheme == "etcds", scheme == "http", scheme == "https":
+		return nil, "", lockerr.Invalid("unknown URL scheme %q; for etcd, use etcd://HOST:PORT, with ?tls=true for TLS", scheme)
 	case len(openers) == 0:
 		return nil, "", lockerr.Invalid("unknown URL scheme %q; import a package from %s", scheme, stores)
 	}

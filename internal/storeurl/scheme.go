@@ -83,7 +83,7 @@ var (
 	errNoScheme = lockerr.Invalid("the store URL is missing its scheme; for Redis, put redis:// before the address")
 
 	mysqlDSN     = regexp.MustCompile(`(^|@|//)(tcp|unix)\(`)
-	libpqSetting = regexp.MustCompile(`(^|\s)(dbname|sslmode)=`)
+	libpqSetting = regexp.MustCompile(`(^|\s)(dbname|sslmode|user)=`)
 	assignment   = regexp.MustCompile(`^(export )?[\w-]*=["']?[A-Za-z+]+:(/|$)`)
 	bareAddress  = regexp.MustCompile(`^(\S*@)?(localhost|\d+(\.\d+){3}|\[[\w:.%]+\]|[\w.-]+:\d+)([:/?,]|$)`)
 )
