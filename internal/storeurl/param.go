@@ -106,6 +106,18 @@ func (p Param) Bool() (bool, error) {
 	return b, nil
 }
 
+// Timeout is like Duration, but the value must be positive. The zero Param gives 0.
+func (p Param) Timeout() (time.Duration, error) {
+	if p.Name == "" {
+		return 0, nil
+	}
+	d, err := p.Duration()
+	if err == nil && d <= 0 {
+		err = lockerr.Invalid("parameter %s must be positive; use a duration such as 10s", p.Name)
+	}
+	return d, err
+}
+
 // Duration returns the value of a known parameter as a duration, which may be negative.
 func (p Param) Duration() (time.Duration, error) {
 	d, err := duration.Parse(p.Value)

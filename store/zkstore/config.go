@@ -63,76 +63,20 @@ func parseURL(raw string, client holdfast.Options) (config, error) {
 	case len(u.Hosts) == 0:
 		return config{}, storeurl.ErrNoHost
 	}
-	c := config{root: strings.TrimSuffix(u.Path, "/"), user: u.User, password: urlfile.ExactPassword(u.Password), client: client}
-	if err := cmp.Or(u.CheckRepeats(), c.setParams(u.Params)); err != nil {
+	var session storeurl.Param
+	conn, err := urlfile.ParseConnection(u, passwordEnv, os.Getenv, map[string]*storeurl.Param{"session_timeout": &session})
+	if err != nil {
+		return config{}, err
+	}
+	c := config{root: strings.TrimSuffix(u.Path, "/"), user: u.User, password: conn.Password, client: client}
+	c.client.Timeout = cmp.Or(client.Timeout, conn.Timeout)
+	if conn.TLS != nil {
+		c.tls = conn.TLS.Config
+	}
+	if c.sessionTimeout, err = session.Timeout(); err != nil {
 		return c, err
 	}
-	if c.password == nil {
-		c.password = urlfile.EnvPassword(os.Getenv(passwordEnv))
-		switch {
-		case c.user != "" && c.password == nil:
-			return c, lockerr.Invalid("the URL has a user without a password; set %s or password_file", passwordEnv)
-		case c.user == "" && c.password != nil:
-			return c, lockerr.Invalid("%s is set, but the URL has no user; write USER@HOST", passwordEnv)
-		}
-	}
 	return c.complete(u.Hosts)
-}
-
-func (c *config) setParams(params []storeurl.Param) (err error) {
-	var files urlfile.TLSParams
-	var useTLS bool
-	for _, p := range params {
-		switch p.Name {
-		case "session_timeout":
-			c.sessionTimeout, err = positiveDuration(p)
-		case "timeout":
-			var d time.Duration
-			d, err = positiveDuration(p)
-			c.client.Timeout = cmp.Or(c.client.Timeout, d)
-		case "password_file":
-			if c.password != nil {
-				return lockerr.Invalid("the URL has both a password and password_file; remove the password")
-			}
-			c.password, err = urlfile.OpenPassword(p)
-		case "tls":
-			useTLS, err = p.Bool()
-		case "tls_ca":
-			files.CA = p
-		case "tls_cert":
-			files.Cert = p
-		case "tls_key":
-			files.Key = p
-		case "tls_server_name":
-			files.ServerName = p
-		case "tls_insecure":
-			files.Insecure = p
-		default:
-			err = p.Unknown("session_timeout", "timeout", "password_file", "tls", "tls_ca", "tls_cert", "tls_key", "tls_server_name", "tls_insecure")
-		}
-		if err != nil {
-			return err
-		}
-	}
-	if !useTLS {
-		if files != (urlfile.TLSParams{}) {
-			return lockerr.Invalid("the URL has a tls_ parameter, but TLS is off; add tls=true")
-		}
-		return nil
-	}
-	t, err := urlfile.OpenTLS(files)
-	if err == nil {
-		c.tls = t.Config
-	}
-	return err
-}
-
-func positiveDuration(p storeurl.Param) (time.Duration, error) {
-	d, err := p.Duration()
-	if err == nil && d <= 0 {
-		err = lockerr.Invalid("%s is not positive; use a duration such as 10s", p.Name)
-	}
-	return d, err
 }
 
 // complete applies the defaults and validates the result.

@@ -28,7 +28,7 @@ func TestInvalidSettings(t *testing.T) {
 		"zk://127.0.0.1/a//b":                "valid ZooKeeper path",
 		"zk://127.0.0.1/a/..":                "valid ZooKeeper path",
 		"zk://app@127.0.0.1":                 passwordEnv,
-		"zk://:secret@127.0.0.1":             "a user and a password",
+		"zk://:secret@127.0.0.1":             "without a user",
 		"zk://a:b@127.0.0.1?password_file=f": "both",
 		"zk://127.0.0.1?session_timeout=30":  "unit",
 		"zk://127.0.0.1?session_timeout=0s":  "not positive",
