@@ -10,7 +10,6 @@ import (
 	"testing"
 
 	"github.com/holdfast-go/holdfast/fence"
-	"github.com/holdfast-go/holdfast/internal/testutil/pgtest"
 )
 
 func lockA(*http.Request) string { return "a" }
@@ -53,7 +52,7 @@ func TestClientPassesOther412(t *testing.T) {
 }
 
 func TestHandlerWhenDatabaseFails(t *testing.T) {
-	d := openPostgres(t, pgtest.Shared(t).URL(t))
+	d := openPostgres(t, postgresURL(t))
 	var logged strings.Builder
 	s := httptest.NewUnstartedServer(fence.Handler(d.guard(t, nil), lockA, http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
 		must(d.Exec("SELECT pg_terminate_backend(pid, 60000) FROM pg_stat_activity WHERE usename = user AND state = 'idle in transaction'"))

@@ -79,7 +79,7 @@ type database struct {
 }
 
 func eachDatabase(t *testing.T, test func(*testing.T, database)) {
-	t.Run("postgres", func(t *testing.T) { test(t, openPostgres(t, pgtest.Shared(t).URL(t))) })
+	t.Run("postgres", func(t *testing.T) { test(t, openPostgres(t, postgresURL(t))) })
 	t.Run("mysql", func(t *testing.T) { test(t, openMySQL(t, mysqltest.Shared(t).URL(t))) })
 	for _, mode := range []string{"delete", "wal"} {
 		t.Run("sqlite-"+mode, func(t *testing.T) { test(t, openSQLite(t, mode)) })
@@ -91,6 +91,14 @@ func openDB(t *testing.T, driver, source string) *sql.DB {
 	db.SetMaxIdleConns(workers)
 	t.Cleanup(func() { db.Close() })
 	return db
+}
+
+// postgresURL returns the URL of a role whose schema lasts for one test, because a guard
+// refuses a table name that another schema has.
+func postgresURL(t *testing.T) string {
+	url := pgtest.Shared(t).URL(t)
+	t.Cleanup(func() { pgtest.Exec(t, url, "DROP OWNED BY current_user") })
+	return url
 }
 
 func openPostgres(t *testing.T, url string) database {
@@ -139,7 +147,7 @@ func sqlResource(t *testing.T, d database, level sql.IsolationLevel) resource {
 
 func pgxResource(t *testing.T, level pgx.TxIsoLevel) resource {
 	ctx := t.Context()
-	pool := must(pgxpool.New(ctx, pgtest.Shared(t).URL(t)))
+	pool := must(pgxpool.New(ctx, postgresURL(t)))
 	t.Cleanup(pool.Close)
 	must(pool.Exec(ctx, "CREATE TABLE data AS SELECT 0 AS n"))
 	g := must(pgxfence.New(ctx, pool, &pgxfence.Options{Isolation: level}))

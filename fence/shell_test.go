@@ -12,7 +12,6 @@ import (
 
 	"github.com/holdfast-go/holdfast/fence"
 	"github.com/holdfast-go/holdfast/internal/testutil"
-	"github.com/holdfast-go/holdfast/internal/testutil/pgtest"
 )
 
 // The manual's scripts share their tokens with a guard in Go.
@@ -22,7 +21,7 @@ func TestShellJobs(t *testing.T) {
 			testutil.NeedCommand(t, program)
 			script := regexp.MustCompile("(?m)^" + program + " [^`]+").Find(must(os.ReadFile("../docs/fencing.md")))
 			const name = "Zoë's 100%"
-			url := pgtest.Shared(t).URL(t)
+			url := postgresURL(t)
 			d := openPostgres(t, url)
 			must(d.Exec("CREATE TABLE account AS SELECT 1000 AS balance"))
 			g := d.guard(t, nil)

@@ -25,7 +25,8 @@ const (
 // SQLOptions configures an [SQL] guard. A nil *SQLOptions selects the defaults.
 type SQLOptions struct {
 	// Table is the table of tokens, as TABLE or SCHEMA.TABLE in lower case. All users of
-	// a resource must use the same one. The default is holdfast_fence.
+	// a resource must use the same one. The default is holdfast_fence. On PostgreSQL,
+	// the schema is required if another schema has a table of the same name.
 	Table string
 
 	// Isolation is the isolation level of the transactions that the guard begins.
@@ -58,6 +59,8 @@ func NewSQL(ctx context.Context, db *sql.DB, d Dialect, o *SQLOptions) (*SQL, er
 	err = t.Ensure(func(statement string) error {
 		_, err := db.ExecContext(ctx, statement)
 		return err
+	}, func(statement string, result *string) error {
+		return db.QueryRowContext(ctx, statement).Scan(result)
 	})
 	if err != nil {
 		return nil, err

@@ -12,8 +12,11 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/jackc/pgx/v5/pgxpool"
+
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/fence"
+	"github.com/holdfast-go/holdfast/fence/pgxfence"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/mysqltest"
 	"github.com/holdfast-go/holdfast/internal/testutil/pgtest"
@@ -91,6 +94,45 @@ func TestSQLTable(t *testing.T) {
 	})
 }
 
+func TestSQLTableInAnotherSchema(t *testing.T) {
+	url := postgresURL(t)
+	first, second := openPostgres(t, postgresURL(t)), openPostgres(t, url)
+	pool := must(pgxpool.New(t.Context(), url))
+	defer pool.Close()
+	refused := func() {
+		t.Helper()
+		_, err := fence.NewSQL(t.Context(), second.DB, fence.Postgres, nil)
+		wantText(t, err, "SCHEMA.holdfast_fence")
+		_, err = pgxfence.New(t.Context(), pool, nil)
+		wantText(t, err, "SCHEMA.holdfast_fence")
+	}
+	first.guard(t, nil)
+	refused()
+	first.guard(t, nil) // The refusal has created nothing.
+	second.guard(t, &fence.SQLOptions{Table: pool.Config().ConnConfig.User + ".holdfast_fence"})
+	refused()
+}
+
+func TestMySQLHandWrittenTable(t *testing.T) {
+	d := openMySQL(t, mysqltest.Shared(t).URL(t))
+	for ending, problem := range map[string]string{
+		")":                              "unique key",
+		", KEY (name))":                  "unique key",
+		", UNIQUE (name, token))":        "unique key",
+		", UNIQUE (name(3)))":            "unique key",
+		", UNIQUE (name)) ENGINE=MyISAM": "InnoDB",
+		", UNIQUE (name), id SERIAL PRIMARY KEY)": "",
+	} {
+		must(d.Exec("CREATE TABLE holdfast_fence (name VARBINARY(200), token BIGINT, read_token BIGINT DEFAULT 0, uses BIGINT DEFAULT 0" + ending))
+		if _, err := fence.NewSQL(t.Context(), d.DB, d.dialect, nil); problem == "" {
+			want(t, err, nil)
+		} else {
+			wantText(t, err, problem)
+		}
+		must(d.Exec("DROP TABLE holdfast_fence"))
+	}
+}
+
 func TestSQLRollsBack(t *testing.T) {
 	eachDatabase(t, func(t *testing.T, d database) {
 		g := d.guard(t, nil)
@@ -128,7 +170,7 @@ func TestRunKeepsTokenAfterFailure(t *testing.T) {
 
 // A handler keeps running after its client has gone, and must keep newer ones waiting.
 func TestSQLRunOutlastsContext(t *testing.T) {
-	d := openPostgres(t, pgtest.Shared(t).URL(t))
+	d := openPostgres(t, postgresURL(t))
 	first, second := d.guard(t, nil), d.guard(t, nil)
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
@@ -149,7 +191,7 @@ func TestSQLRunOutlastsContext(t *testing.T) {
 
 // The server's timeout frees the row of a holder that pauses inside a transaction.
 func TestSQLPausedInTransaction(t *testing.T) {
-	d := openPostgres(t, pgtest.Shared(t).URL(t))
+	d := openPostgres(t, postgresURL(t))
 	g := d.guard(t, nil)
 	wantText(t, g.Do(t.Context(), token(1), func(tx *sql.Tx) error {
 		must(tx.Exec("SET LOCAL idle_in_transaction_session_timeout = 1"))
@@ -176,7 +218,7 @@ func TestSQLLostCommitReply(t *testing.T) {
 		equal(t, "calls", calls, 1)
 		want(t, pass(direct.guard(t, nil), token(1)), fence.ErrStale)
 	}
-	t.Run("postgres", func(t *testing.T) { test(t, pgtest.Shared(t).Addr(), pgtest.Shared(t).URL(t), openPostgres) })
+	t.Run("postgres", func(t *testing.T) { test(t, pgtest.Shared(t).Addr(), postgresURL(t), openPostgres) })
 	t.Run("mysql", func(t *testing.T) { test(t, mysqltest.Shared(t).Addr(), mysqltest.Shared(t).URL(t), openMySQL) })
 }
 

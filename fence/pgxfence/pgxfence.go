@@ -45,6 +45,8 @@ func New(ctx context.Context, pool *pgxpool.Pool, o *Options) (*Guard, error) {
 	err = t.Ensure(func(statement string) error {
 		_, err := pool.Exec(ctx, statement)
 		return err
+	}, func(statement string, result *string) error {
+		return pool.QueryRow(ctx, statement).Scan(result)
 	})
 	if err != nil {
 		return nil, err

@@ -32,6 +32,8 @@ type Table struct {
 	Newest string
 
 	name, probe string
+	// These queries return the text of a problem. They are empty where they do not apply.
+	namesake, defect string
 }
 
 // New returns the statements for the named table, or for the default one.
@@ -45,21 +47,60 @@ func New(dialect, name string) (*Table, error) {
 		return nil, lockerr.Invalid("%q is not a table name; use TABLE or SCHEMA.TABLE, each of up to 63 lower-case letters, digits and underscores", name)
 	}
 	quoted := quote + strings.ReplaceAll(name, ".", quote+"."+quote) + quote
+	schema, bare, qualified := strings.Cut(name, ".")
+	if !qualified {
+		schema, bare = "", name
+	}
+	placeholders := strings.NewReplacer("{table}", quoted, "{schema}", schema, "{name}", bare)
 	load := func(file string) string {
 		text, _ := files.ReadFile("sql/" + file) // a dialect omits what it does not need
-		return strings.ReplaceAll(string(text), "{table}", quoted)
+		return placeholders.Replace(string(text))
 	}
-	return &Table{
+	t := &Table{
 		Create: load(dialect + "/create.sql"),
 		Record: load(dialect + "/record.sql"),
 		Newest: load(dialect + "/newest.sql"),
 		name:   name,
 		probe:  load("probe.sql"),
-	}, nil
+		defect: load(dialect + "/defect.sql"),
+	}
+	if !qualified {
+		t.namesake = load(dialect + "/namesake.sql")
+	}
+	return t, nil
 }
 
-// Ensure creates the table unless it exists, in which case it sends no DDL.
-func (t *Table) Ensure(exec func(statement string) error) error {
+// Ensure creates the table unless it exists, in which case it sends no DDL. It refuses
+// a table that would let stale tokens pass. The function query scans a single value.
+func (t *Table) Ensure(exec func(statement string) error, query func(statement string, result *string) error) error {
+	check := func(statement, format string) error {
+		if statement == "" {
+			return nil
+		}
+		var problem string
+		if err := query(statement, &problem); err != nil {
+			return fmt.Errorf("fence: examine table %s: %w", t.name, err)
+		}
+		if problem != "" {
+			return fmt.Errorf(format, t.name, problem)
+		}
+		return nil
+	}
+	const (
+		namesake = "fence: a table %s is in another schema, %q, so guards might not see each other's tokens; set the option Table to SCHEMA.%[1]s"
+		defect   = "fence: table %s lacks %s; alter it to match fence.Schema"
+	)
+	if err := check(t.namesake, namesake); err != nil {
+		return err
+	}
+	if err := t.create(exec); err != nil {
+		return err
+	}
+	// Another role may have created its own table at the same time.
+	return cmp.Or(check(t.namesake, namesake), check(t.defect, defect))
+}
+
+func (t *Table) create(exec func(statement string) error) error {
 	if exec(t.probe) == nil {
 		return nil
 	}
