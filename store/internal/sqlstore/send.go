@@ -41,6 +41,15 @@ const (
 
 var errLate = fmt.Errorf("%w %w: the request did not reach the lock before its deadline", driver.ErrRefused, driver.ErrTemporary)
 
+// A blockedError replaces the text of a timeout that followed a conflict.
+type blockedError struct{ error }
+
+func (e blockedError) Unwrap() error { return e.error }
+
+func (blockedError) Error() string {
+	return "another transaction, such as a backup, blocks the lock table; wait for it or end it"
+}
+
 // send runs calls in as few batches as possible, and calls done once for each. It repeats
 // only operations that had no effect. If hasSlot is set, it takes over the caller's slot.
 func (s *Store) send(ctx context.Context, st statement, calls []*call, hasSlot bool, done func(*call, error)) {
@@ -77,7 +86,7 @@ func (s *Store) send(ctx context.Context, st statement, calls []*call, hasSlot b
 		conflict := errors.Is(err, ErrConflict)
 		split := conflict || len(part) > 1 && errors.Is(err, driver.ErrCorrupt)
 		if blocked = blocked || conflict; blocked && err != nil && ctx.Err() != nil {
-			err = fmt.Errorf("%w: %v; end that transaction", err, ErrConflict)
+			err = blockedError{err}
 		}
 		var again []*call
 		for _, c := range part {

@@ -235,3 +235,14 @@ func TestSweepsStopWhenIdle(t *testing.T) {
 		}
 	})
 }
+
+func TestBlockedTableError(t *testing.T) {
+	run(t, func(t *testing.T, s *Store, _ *fake) {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		const want = "another transaction, such as a backup, blocks the lock table; wait for it or end it"
+		if err := try(s, "blocked")(ctx); !errors.Is(err, driver.ErrUnavailable) || err.Error() != want {
+			t.Errorf("got error %q, want ErrUnavailable with the text %q", err, want)
+		}
+	})
+}
