@@ -73,11 +73,16 @@ var emptyData = servertest.Once(func(tb testing.TB) string {
 func (s *Server) start(tb testing.TB, dir string, extra ...string) {
 	tb.Helper()
 	addr := servertest.Addr(tb)
+	keepWAL := "wal_keep_size=256MB"
+	if version, _ := os.ReadFile(filepath.Join(dir, "data", "PG_VERSION")); string(version) == "12\n" {
+		keepWAL = "wal_keep_segments=16"
+	}
 	// The settings are in a file so that ALTER SYSTEM can override them.
 	settings := []string{
 		"listen_addresses=127.0.0.1", "port=" + servertest.Port(addr), "unix_socket_directories=",
 		"max_connections=500", "shared_buffers=64MB", "fsync=" + strconv.FormatBool(s.opts.Durable),
-		"wal_retrieve_retry_interval=100ms", "wal_keep_size=256MB",
+		"wal_retrieve_retry_interval=100ms", keepWAL,
+		"password_encryption=scram-sha-256", // not the default before version 14
 		// A crash must leave no files in /dev/shm.
 		"dynamic_shared_memory_type=mmap",
 	}
