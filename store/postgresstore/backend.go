@@ -202,7 +202,11 @@ func (b *backend) Break(ctx context.Context, name, owner string, token int64, no
 func (b *backend) Sweep(ctx context.Context, after string) (string, error) {
 	t := b.statements.Load().table
 	if after == "" {
-		if claimed, err := b.query(ctx, t.load("claim_sweep"), interval(sqlstore.SweepInterval)); len(claimed) == 0 {
+		claimed, err := b.query(ctx, t.load("claim_sweep"), interval(sqlstore.SweepInterval))
+		if err == nil && len(claimed) == 0 {
+			_, err = b.query(ctx, t.load("meta_row"))
+		}
+		if len(claimed) == 0 || !claimed[0].bool(0) {
 			return "", err
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -27,6 +28,9 @@ var (
 	errNoTable   = fmt.Errorf("%w: %w", driver.ErrRefused, sqlstore.ErrNoTable)
 	errReadOnly  = fmt.Errorf("%w: the server is a replica, or the session is read-only; connect to the primary", errTemporary)
 )
+
+// otherProtocol matches the errors of pgx for a greeting such as MySQL's.
+var otherProtocol = regexp.MustCompile(`received unexpected message|unknown message type|invalid (body|message) length|body (must have length|is invalid)`)
 
 func refused(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", driver.ErrRefused, fmt.Sprintf(format, args...))
@@ -101,7 +105,7 @@ func classify(err error, sent bool) error {
 	case is("3D000"):
 		remedy = "create the database, or correct its name"
 	case is(insufficientPrivilege) && sent:
-		remedy = "have an administrator run the grants from holdfast init --print"
+		remedy = "have an administrator run the output of holdfast init --print"
 	case is("42704", "22023") && !sent, is("08P01") && strings.Contains(err.Error(), "startup parameter"):
 		remedy = "correct or remove that parameter"
 	case is("42703", "42804", "42P10", "42P07", "23502"): // another column, type, key or table
@@ -118,6 +122,8 @@ func classify(err error, sent bool) error {
 		remedy = "check the host name, and set sslrootcert to the server's CA certificate"
 	case code == "" && !sent && strings.HasSuffix(err.Error(), "server refused TLS connection"):
 		remedy = "enable TLS on the server, or change sslmode"
+	case code == "" && !sent && otherProtocol.MatchString(err.Error()):
+		return fmt.Errorf("%w: the server's reply is not PostgreSQL's protocol; check the port and the URL's scheme", driver.ErrUnavailable)
 	case code == "", is("08", "40", "57", "58", "XX"): // The connection or the server failed.
 		if kind = driver.ErrUnavailable; sent {
 			kind = driver.ErrUnknown

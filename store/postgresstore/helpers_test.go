@@ -96,7 +96,7 @@ func (p place) adopt(s driver.Store, err error) store {
 
 func openURL(tb testing.TB, url string) store {
 	tb.Helper()
-	return place{TB: tb}.adopt(openStore(url, testutil.Timeout))
+	return place{TB: tb}.adopt(openStore(url, &holdfast.Options{Timeout: testutil.Timeout}))
 }
 
 func (p place) open() store { return openURL(p.TB, p.url()) }

@@ -7,7 +7,7 @@
 // The URL, the PG* variables and .pgpass mean what they mean to libpq and pgx. The first
 // lock creates the tables; see [Schema] for a user who may not do that.
 //
-// A lock is a row that expires by the server's clock. It occupies no connection, survives
+// A lock is a row that expires by the server's clock. It is tied to no connection, survives
 // a restart of the server, and works through a pooler in transaction mode.
 package postgresstore
 
@@ -16,7 +16,6 @@ import (
 	"context"
 	"database/sql"
 	"errors"
-	"time"
 
 	"github.com/jackc/pgx/v5/pgxpool"
 
@@ -80,17 +79,17 @@ func NewStore[DB *pgxpool.Pool | *sql.DB](db DB, o *Options) (driver.Store, erro
 // is set, it checks that the server replies and accepts writes. The context applies only
 // to that check.
 func Open(ctx context.Context, url string, o *holdfast.Options) (*holdfast.Client, error) {
-	o = cmp.Or(o, &holdfast.Options{})
-	s, err := openStore(url, o.Timeout)
+	opts := *cmp.Or(o, &holdfast.Options{})
+	s, err := openStore(url, &opts)
 	if err != nil {
 		return nil, err
 	}
-	c, err := holdfast.New(s, o)
+	c, err := holdfast.New(s, &opts)
 	if err != nil {
 		_ = s.Close(ctx)
 		return nil, err
 	}
-	if !o.NoPing {
+	if !opts.NoPing {
 		if err := c.Ping(ctx); err != nil {
 			_ = c.Close(ctx)
 			return nil, errors.Unwrap(err) // holdfast.Open names the operation
@@ -99,14 +98,16 @@ func Open(ctx context.Context, url string, o *holdfast.Options) (*holdfast.Clien
 	return c, nil
 }
 
-func openStore(url string, timeout time.Duration) (driver.Store, error) {
+// openStore also sets o.Timeout from the URL, unless it is set.
+func openStore(url string, o *holdfast.Options) (driver.Store, error) {
 	config, t, err := parseURL(url)
 	if err != nil {
 		return nil, err
 	}
-	db, err := openPool(config)
+	o.Timeout = cmp.Or(o.Timeout, config.timeout)
+	db, err := openPool(config.Config)
 	if err != nil {
 		return nil, err
 	}
-	return newStore(db, t, timeout, true), nil
+	return newStore(db, t, o.Timeout, true), nil
 }

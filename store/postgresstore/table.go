@@ -54,8 +54,11 @@ func (t table) load(file string, pairs ...string) statement {
 		"{notify}", `CASE WHEN waiters IS NOT NULL THEN pg_notify('`+t.name+`', encode(name, 'hex'))::text END`)...)
 }
 
+func (t table) ddl() string { return t.load("schema").text + "\n" + t.load("meta_row").text }
+
 // Schema returns the SQL that creates the tables for url and grants the URL's user the
-// rights that locking needs. It does not connect to the server.
+// rights that locking needs. The SQL can be run repeatedly. Schema does not connect to
+// the server.
 func Schema(url string) (string, error) {
 	config, t, err := parseURL(url)
 	if err != nil {
@@ -67,7 +70,10 @@ func Schema(url string) (string, error) {
 		path = strings.NewReplacer(`\`, `\\`, `'`, `''`).Replace(strings.ReplaceAll(path, `"$user"`, role))
 		script += "SELECT set_config('search_path', E'" + path + "', true);\n\n"
 	}
-	script += t.load("schema").text + "\n"
+	if t.schema == "" {
+		script += t.load("before_script").text + "\n"
+	}
+	script += t.ddl() + "\n"
 	if t.schema != "" {
 		script += "GRANT USAGE ON SCHEMA " + quote(t.schema) + " TO " + role + ";\n"
 	}
@@ -79,7 +85,7 @@ func Schema(url string) (string, error) {
 // would not exclude each other.
 func (b *backend) locate(ctx context.Context) (t table, namesakes int, err error) {
 	t = b.table
-	all, err := b.query(ctx, load("locate"), t.name)
+	all, err := b.query(ctx, load("locate"), t.name, t.name+sqlstore.MetaSuffix)
 	if err != nil {
 		return t, 0, err
 	}
@@ -117,15 +123,12 @@ func (b *backend) Check(ctx context.Context) (int, error) {
 		return 0, err
 	}
 	meta, err := b.query(ctx, t.load("version"))
-	switch {
-	case errors.Is(err, sqlstore.ErrNoTable), err == nil && len(meta) == 0:
-		return 0, refused("the table %q has no schema version in %q, so it is not a Holdfast table; %s", t.name, t.name+sqlstore.MetaSuffix, shapeRemedy)
-	case err != nil:
+	if err != nil && !errors.Is(err, sqlstore.ErrNoTable) {
 		return 0, err
-	case meta[0].int(0) != sqlstore.Version:
+	}
+	if len(meta) > 0 && meta[0].int(0) != sqlstore.Version {
 		return int(meta[0].int(0)), nil
 	}
-	b.setClock(meta[0].int(1))
 	shape, err := b.query(ctx, load("shape"), t.locks())
 	if err != nil {
 		return 0, err
@@ -133,13 +136,25 @@ func (b *backend) Check(ctx context.Context) (int, error) {
 	if !shape[0].bool(0) {
 		return 0, refused("the table %q does not have Holdfast's columns; %s", t.name, shapeRemedy)
 	}
+	if len(meta) == 0 {
+		return 0, errNoTable
+	}
+	b.setClock(meta[0].int(1))
 	b.statements.Store(newStatements(t))
 	return sqlstore.Version, nil
 }
 
+// Create adds what is missing. If the token floor was lost, the clock keeps tokens growing.
 func (b *backend) Create(ctx context.Context) error {
 	t := b.table
-	script := t.load("before_create", "{qualified}", strconv.FormatBool(t.qualified)).text + t.load("schema").text
+	if found, _, err := b.locate(ctx); err == nil {
+		// The row alone needs no right to create tables.
+		if _, err := b.query(ctx, found.load("meta_row")); !errors.Is(err, sqlstore.ErrNoTable) {
+			return err
+		}
+		t.schema, t.qualified = found.schema, true
+	}
+	script := t.load("before_create", "{qualified}", strconv.FormatBool(t.qualified)).text + t.ddl()
 	_, err := b.query(ctx, statement{text: script})
 	if code := sqlState(err); code == insufficientPrivilege || code == invalidSchema {
 		return fmt.Errorf("%w: cannot create the table %s: %s; %s", driver.ErrRefused, t.name, describe(err), createRemedy(code))

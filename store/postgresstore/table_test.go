@@ -60,6 +60,7 @@ func TestUserWithoutDDLRights(t *testing.T) {
 	script, err := Schema(url)
 	check(t, err)
 	server.Exec(t, script)
+	server.Exec(t, "TRUNCATE "+schema+".locks_meta")
 	check(t, s.Init(t.Context(), driver.InitOptions{}))
 	s.release(s.acquire("a"))
 	wantFindings(t, s, driver.Fine, "schema", "cleanup", "logging", "role", "replication")
@@ -71,17 +72,80 @@ func TestUserWithoutDDLRights(t *testing.T) {
 
 func TestOtherTables(t *testing.T) {
 	for change, want := range map[string]string{
-		"UPDATE holdfast_locks_meta SET version = 2":                      "schema version 2",
-		"DROP TABLE holdfast_locks_meta":                                  "not a Holdfast table",
-		"DROP TABLE holdfast_locks":                                       "already exists",
-		"ALTER TABLE holdfast_locks ALTER expires_at TYPE timestamptz(0)": "does not have Holdfast's columns",
-		"ALTER TABLE holdfast_locks DROP CONSTRAINT holdfast_locks_pkey":  "another table name",
+		"UPDATE holdfast_locks_meta SET version = 2":                               "schema version 2",
+		"DROP TABLE holdfast_locks_meta; ALTER TABLE holdfast_locks DROP owner":    "another table name",
+		"DROP TABLE holdfast_locks; ALTER TABLE holdfast_locks_meta DROP swept_at": "another table name",
+		"DROP TABLE holdfast_locks; UPDATE holdfast_locks_meta SET version = 2":    "schema version 2",
+		"ALTER TABLE holdfast_locks ALTER expires_at TYPE timestamptz(0)":          "does not have Holdfast's columns",
+		"ALTER TABLE holdfast_locks DROP CONSTRAINT holdfast_locks_pkey":           "another table name",
 	} {
 		p := shared(t)
 		check(t, p.open().Init(t.Context(), driver.InitOptions{}))
 		p.exec(change)
 		wantError(t, p.open().try("a"), driver.ErrRefused, want)
 	}
+}
+
+func TestMissingPartsAreRecreated(t *testing.T) {
+	for _, change := range []string{"TRUNCATE @, @_meta", "TRUNCATE @_meta", "DROP TABLE @", "DROP TABLE @_meta"} {
+		t.Run(change, func(t *testing.T) {
+			p := shared(t)
+			url, damage := p.base+"&table="+p.role, strings.ReplaceAll(change, "@", p.role)
+			running := openURL(t, url)
+			last := running.acquire("a")
+			running.release(last)
+			for _, s := range []store{running, openURL(t, url)} {
+				p.exec(damage)
+				h := s.acquire("a")
+				if h.Token <= last.Token {
+					t.Errorf("token %d follows %d", h.Token, last.Token)
+				}
+				s.release(h)
+				last = h
+			}
+			running.acquire("held")
+			p.exec(damage)
+			check(t, running.Init(t.Context(), driver.InitOptions{}))
+			if strings.Count(change, "@") == strings.Count(change, "@_meta") {
+				running.busy("held")
+			}
+		})
+	}
+}
+
+// A running client locks without the meta row, but cannot clean up.
+func TestSweepRecreatesMetaRow(t *testing.T) {
+	p := shared(t)
+	b := &backend{database: &poolDatabase{pool: p.pool()}, table: table{name: p.role}}
+	check(t, b.Create(t.Context()))
+	_, err := b.Check(t.Context())
+	check(t, err)
+	p.exec("TRUNCATE " + b.table.meta())
+	_, err = b.Sweep(t.Context(), "")
+	check(t, err)
+	if got := p.exec("SELECT version FROM " + b.table.meta()); got != "1" {
+		t.Errorf("the version is %q, want 1", got)
+	}
+}
+
+func TestSchemaWithExistingTables(t *testing.T) {
+	a, b := shared(t), shared(t)
+	openURL(t, a.base+"&table="+a.role).acquire("a")
+	a.exec("CREATE TABLE customers (name text)")
+	run := func(table string) error {
+		script, err := Schema(b.base + "&table=" + table)
+		check(t, err)
+		admin := place{TB: t, admin: pgtest.Shared(t).AdminURL()}
+		_, err = admin.begin("ROLLBACK").Exec(t.Context(), script)
+		return classify(err, true)
+	}
+	for range 2 {
+		check(t, run(a.role+"."+a.role))
+		check(t, run(b.role))
+	}
+	openURL(t, b.base+"&table="+a.role+"."+a.role).busy("a")
+	wantError(t, run(a.role), driver.ErrRefused, "table=SCHEMA.")
+	wantError(t, run(a.role+".customers"), driver.ErrRefused, "does not exist")
 }
 
 func TestOnlyLockingCreatesTables(t *testing.T) {

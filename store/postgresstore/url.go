@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"net/url"
 	"os"
 	"regexp"
 	"slices"
@@ -32,9 +33,15 @@ var tuningParams = []string{
 // or only a port in place of the host, and an @ in the parameter user.
 var libpqOnly = regexp.MustCompile(`^(\w+://(?:[^@/?]*@)?)(?:%2[Ff][^@/?]*|:\d+)([/?]|$)|([?&]user=[^&@]*)@`)
 
+// urlConfig holds the settings of a URL.
+type urlConfig struct {
+	*pgxpool.Config
+	timeout time.Duration // of a request; 0 if the URL sets none
+}
+
 // parseURL returns the settings of a URL. The meaning is that of pgx. Package storeurl
 // first rejects slips that could put a part of the password into an error.
-func parseURL(raw string) (*pgxpool.Config, table, error) {
+func parseURL(raw string) (*urlConfig, table, error) {
 	raw = storeurl.Clean(raw)
 	if at := strings.IndexByte(raw, '@'); at >= 0 { // libpq has no fragments
 		raw = strings.ReplaceAll(raw[:at], "#", "%23") + raw[at:]
@@ -47,12 +54,16 @@ func parseURL(raw string) (*pgxpool.Config, table, error) {
 		return nil, table{}, lockerr.Invalid("the URL must start with postgres://")
 	}
 	_, rest, _ := strings.Cut(raw, ":")
+	if rest, err = appendEquivalents(rest, u); err != nil {
+		return nil, table{}, err
+	}
 	config, err := pgxpool.ParseConfig("postgres:" + rest)
 	if err != nil {
 		return nil, table{}, configError(err)
 	}
 	conn := config.ConnConfig
 	var name, schema string
+	var timeout time.Duration
 	var passwordFile storeurl.Param
 	var tls urlfile.TLSParams
 	files := map[string]*storeurl.Param{
@@ -62,9 +73,16 @@ func parseURL(raw string) (*pgxpool.Config, table, error) {
 	for _, p := range u.Params {
 		_, first := conn.RuntimeParams[p.Name]
 		switch {
-		case slices.Contains(tuningParams, p.Name), p.Name == "gssencmode" && p.Value != "require":
+		case slices.Contains(tuningParams, p.Name), p.Name == "ssl", p.Name == "gssencmode" && p.Value != "require":
 			delete(conn.RuntimeParams, p.Name)
 			continue
+		case p.Name == "timeout":
+			if timeout, err = p.Duration(); err == nil && timeout <= 0 {
+				err = lockerr.Invalid("parameter timeout must be positive")
+			}
+		case p.Name == "ApplicationName", p.Name == "connectTimeout", isSchemaList(p): // see appendEquivalents
+		case p.Name == "hostaddr":
+			err = lockerr.Invalid("parameter hostaddr is not supported; use host, and tls_server_name if the certificate has another name")
 		case p.Name == "table":
 			name, err = p.Literal()
 		case p.Name == "schema", p.Name == "currentSchema":
@@ -88,7 +106,42 @@ func parseURL(raw string) (*pgxpool.Config, table, error) {
 	}
 	setDefaults(conn)
 	t, err := parseTable(name, schema)
-	return config, t, cmp.Or(err, useTLSFiles(config, u, tls), usePassword(config, u, passwordFile))
+	return &urlConfig{config, timeout}, t, cmp.Or(err, useTLSFiles(config, u, tls), usePassword(config, u, passwordFile))
+}
+
+// appendEquivalents appends libpq's form of the parameters of JDBC and node-postgres to
+// raw. Of a repeated parameter, pgx uses the last.
+func appendEquivalents(raw string, u *storeurl.URL) (string, error) {
+	for _, p := range u.Params {
+		name, value := "sslmode", p.Value
+		switch {
+		case p.Name == "ssl" && value == "false":
+			value = "disable"
+		case p.Name == "ssl" && value != "true":
+			return "", lockerr.Invalid("parameter ssl is neither true nor false; use sslmode")
+		case p.Name == "sslmode" && value == "no-verify":
+			value = "require"
+		case p.Name == "sslmode" && strings.HasPrefix(value, "verify-") && u.Has("ssl"):
+			// A later ssl=true would turn verification off.
+		case p.Name == "ApplicationName":
+			name = "application_name"
+		case p.Name == "connectTimeout":
+			name = "connect_timeout"
+		case isSchemaList(p):
+			name = "search_path"
+		default:
+			continue
+		}
+		if slices.ContainsFunc(u.Params, func(q storeurl.Param) bool { return q.Name == name && q.Value != value && q != p }) {
+			return "", lockerr.Invalid("the URL has both %s and %s; remove one", p.Name, name)
+		}
+		raw = strings.TrimSuffix(raw, "&") + "&" + name + "=" + strings.ReplaceAll(url.QueryEscape(value), "+", "%20")
+	}
+	return raw, nil
+}
+
+func isSchemaList(p storeurl.Param) bool {
+	return p.Name == "currentSchema" && strings.Contains(p.Value, ",")
 }
 
 func setDefaults(c *pgx.ConnConfig) {
@@ -125,7 +178,8 @@ func useTLSFiles(config *pgxpool.Config, u *storeurl.URL, params urlfile.TLSPara
 		return err
 	}
 	for _, p := range u.Params {
-		compatible := p.Name == "sslmode" && (p.Value == "require" || p.Value == "verify-full" && !files.Base.InsecureSkipVerify)
+		compatible := p.Name == "ssl" && p.Value == "true" ||
+			p.Name == "sslmode" && (p.Value == "require" || p.Value == "verify-full" && !files.Base.InsecureSkipVerify)
 		if strings.HasPrefix(p.Name, "ssl") && !compatible {
 			return lockerr.Invalid("the URL has both ssl and tls_ parameters; use only one kind")
 		}

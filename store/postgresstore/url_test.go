@@ -3,11 +3,14 @@ package postgresstore
 import (
 	"database/sql"
 	"fmt"
+	"io"
+	"net"
 	"os"
 	"path/filepath"
 	"testing"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
 func TestParseURL(t *testing.T) {
@@ -48,6 +51,11 @@ func TestInvalidURL(t *testing.T) {
 		"table=.t":                          "schema name",
 		"table=a&table=b":                   "repeated",
 		"schema=$SCHEMA":                    "unexpanded",
+		"timeout=0s":                        "positive",
+		"ssl=false&sslmode=require":         "both ssl and sslmode",
+		"ssl=false&tls_insecure=true":       "only one kind",
+		"ssl=" + secret:                     "use sslmode",
+		"hostaddr=127.0.0.1":                "use host",
 		"tls=true":                          "use sslmode",
 		"tls_insecure=true&sslmode=disable": "only one kind",
 		"password_file=f":                   "both",
@@ -66,4 +74,66 @@ func TestInvalidURL(t *testing.T) {
 	wantError(t, err, holdfast.ErrInvalid, "%2F")
 	_, err = New((*sql.DB)(nil), nil)
 	wantError(t, err, holdfast.ErrInvalid, "nil")
+}
+
+func TestParametersOfOtherClients(t *testing.T) {
+	meaning := func(query string) string {
+		config, table, err := parseURL("postgres://u@127.0.0.1:1/d?" + query)
+		if err != nil {
+			t.Errorf("%s: %v", query, err)
+			return ""
+		}
+		c := config.ConnConfig
+		return fmt.Sprint(c.TLSConfig != nil, len(c.Fallbacks), c.ConnectTimeout, c.RuntimeParams, table)
+	}
+	for query, same := range map[string]string{
+		"ssl=false&":             "sslmode=disable",
+		"ssl=true":               "sslmode=require",
+		"sslmode=no-verify":      "sslmode=require",
+		"ApplicationName=a%20b":  "application_name=a%20b",
+		"connectTimeout=7":       "connect_timeout=7",
+		"currentSchema=public,x": "search_path=public,x",
+	} {
+		if got, want := meaning(query), meaning(same); got != want {
+			t.Errorf("%s means %s, want %s", query, got, want)
+		}
+	}
+	config, _, err := parseURL("postgres://u@127.0.0.1:1/d?sslmode=verify-full&ssl=true")
+	check(t, err)
+	if config.ConnConfig.TLSConfig.InsecureSkipVerify {
+		t.Error("ssl=true has turned verification off")
+	}
+}
+
+// otherServer returns the URL of a server that sends only a greeting.
+func otherServer(t *testing.T, greeting string) string {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	check(t, err)
+	t.Cleanup(func() { l.Close() })
+	go func() {
+		for c, err := l.Accept(); err == nil; c, err = l.Accept() {
+			io.WriteString(c, greeting)
+			io.Copy(io.Discard, c)
+			c.Close()
+		}
+	}()
+	return "postgres://u@" + l.Addr().String() + "/d"
+}
+
+func TestTimeoutParameter(t *testing.T) {
+	c, err := Open(t.Context(), otherServer(t, "")+"?timeout=50ms", &holdfast.Options{NoPing: true})
+	check(t, err)
+	defer c.Close(t.Context())
+	_, err = c.Mutex("a", nil).TryLock(t.Context())
+	wantError(t, err, holdfast.ErrUnavailable, "within 50ms")
+	openURL(t, shared(t).url()+"&timeout=1m").acquire("a")
+}
+
+// A MySQL greeting starts with its length, which pgx reads as a message type.
+func TestMySQLPort(t *testing.T) {
+	for _, length := range []string{"c", "d", "J", "Z", "n"} {
+		url := otherServer(t, length+"\x00\x00\x00\x0a5.5.5-10.11.0-MariaDB\x00")
+		_, err := Open(t.Context(), url, &holdfast.Options{Timeout: testutil.Timeout})
+		wantError(t, err, holdfast.ErrUnavailable, "not PostgreSQL's protocol; check the port")
+	}
 }

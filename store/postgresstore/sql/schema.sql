@@ -1,4 +1,4 @@
-CREATE TABLE {locks} (
+CREATE TABLE IF NOT EXISTS {locks} (
     name       bytea PRIMARY KEY,
     state      text NOT NULL,
     owner      text NOT NULL,
@@ -9,11 +9,9 @@ CREATE TABLE {locks} (
     waiters    bigint[]
 ) WITH (fillfactor = 50, vacuum_truncate = false);
 
-CREATE TABLE {meta} (
+CREATE TABLE IF NOT EXISTS {meta} (
     id          integer PRIMARY KEY CHECK (id = 1),
     version     integer NOT NULL,
     token_floor bigint NOT NULL,
     swept_at    timestamptz NOT NULL
 );
-
-INSERT INTO {meta} VALUES (1, 1, 0, now());
