@@ -31,7 +31,7 @@ func TestInvalidSettings(t *testing.T) {
 		"zk://:secret@127.0.0.1":             "without a user",
 		"zk://a:b@127.0.0.1?password_file=f": "both",
 		"zk://127.0.0.1?session_timeout=30":  "unit",
-		"zk://127.0.0.1?session_timeout=0s":  "not positive",
+		"zk://127.0.0.1?session_timeout=0s":  "must be positive",
 		"zk://127.0.0.1?session_timeout=1ms": "too short",
 		"zk://127.0.0.1?tls_insecure=true":   "tls=true",
 		"zk://127.0.0.1?prefix=a":            "unknown",

@@ -173,7 +173,7 @@ var mutants = []mutant{
 		{engine + "reaper.go", "if !reply.Freed || p.onReply != nil {", "if !reply.Freed {"},
 	}},
 	{"requests never time out", []edit{
-		{"internal/timerq/timer.go", "close(c)\n", "_ = c\n"},
+		{"internal/timerq/timer.go", "t.fire()\n", "_ = t\n"},
 	}},
 	{"Unlock does not time out", []edit{
 		{engine + "release.go", "WithTimeout(h.values, timeout)", "WithTimeout(h.values, timeout+time.Hour)"},
