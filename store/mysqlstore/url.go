@@ -101,9 +101,7 @@ func (c *config) set(p storeurl.Param) (err error) {
 	case "socket":
 		c.driver.Net, c.driver.Addr = "unix", p.Value
 	case "timeout":
-		if c.timeout, err = p.Duration(); err == nil && c.timeout <= 0 {
-			err = lockerr.Invalid("parameter timeout must be positive")
-		}
+		c.timeout, err = p.Timeout()
 	case "password_file":
 		c.passwordFile = p
 	case "tls":

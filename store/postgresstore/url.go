@@ -33,6 +33,9 @@ var tuningParams = []string{
 // or only a port in place of the host, and an @ in the parameter user.
 var libpqOnly = regexp.MustCompile(`^(\w+://(?:[^@/?]*@)?)(?:%2[Ff][^@/?]*|:\d+)([/?]|$)|([?&]user=[^&@]*)@`)
 
+// fileParam matches a file parameter of Holdfast. Its path may have spaces, which pgx rejects.
+var fileParam = regexp.MustCompile(`[?&](password_file|tls_ca|tls_cert|tls_key)=[^&]*`)
+
 // urlConfig holds the settings of a URL.
 type urlConfig struct {
 	*pgxpool.Config
@@ -57,6 +60,7 @@ func parseURL(raw string) (*urlConfig, table, error) {
 	if rest, err = appendEquivalents(rest, u); err != nil {
 		return nil, table{}, err
 	}
+	rest = fileParam.ReplaceAllStringFunc(rest, strings.NewReplacer(" ", "%20").Replace)
 	config, err := pgxpool.ParseConfig("postgres:" + rest)
 	if err != nil {
 		return nil, table{}, configError(err)
@@ -77,9 +81,7 @@ func parseURL(raw string) (*urlConfig, table, error) {
 			delete(conn.RuntimeParams, p.Name)
 			continue
 		case p.Name == "timeout":
-			if timeout, err = p.Duration(); err == nil && timeout <= 0 {
-				err = lockerr.Invalid("parameter timeout must be positive")
-			}
+			timeout, err = p.Timeout()
 		case p.Name == "ApplicationName", p.Name == "connectTimeout", isSchemaList(p): // see appendEquivalents
 		case p.Name == "hostaddr":
 			err = lockerr.Invalid("parameter hostaddr is not supported; use host, and tls_server_name if the certificate has another name")

@@ -58,7 +58,7 @@ func TestInvalidURL(t *testing.T) {
 		"hostaddr=127.0.0.1":                "use host",
 		"tls=true":                          "use sslmode",
 		"tls_insecure=true&sslmode=disable": "only one kind",
-		"password_file=f":                   "both",
+		"password_file=a b":                 "both",
 		"sslmode=" + secret:                 "sslmode is invalid",
 		"connect_timeout=" + secret:         "connect_timeout",
 		"target_session_attrs=" + secret:    "target_session_attrs",
