@@ -85,3 +85,7 @@ func TestB011IsolatedLeaderCannotRenew(t *testing.T) {
 	check(t, next.Unlock())
 	wantError(t, s.Ping(ctx), driver.ErrUnavailable, "no leader")
 }
+
+func openClient(tb testing.TB, url string) *holdfast.Client {
+	return newClient(tb, openStore(tb, url))
+}

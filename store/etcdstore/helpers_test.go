@@ -67,10 +67,6 @@ func openStore(tb testing.TB, url string) *Store {
 	return s
 }
 
-func openClient(tb testing.TB, url string) *holdfast.Client {
-	return newClient(tb, openStore(tb, url))
-}
-
 func newClient(tb testing.TB, s *Store) *holdfast.Client {
 	c := must(holdfast.New(s, patient))(tb)
 	tb.Cleanup(func() { _ = c.Close(tb.Context()) })
