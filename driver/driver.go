@@ -65,7 +65,30 @@
 // Try that returns Busy then leaves a ticket for the owner, and tickets are granted in
 // order of arrival. The engine alternates Wait and Try with the same owner ID, and calls
 // Release if it gives up. A ticket expires after at most one TTL without Try or Wait. A
-// request without Queue leaves no ticket and passes none.
+// request without Queue leaves no ticket and passes none. A client may have many tickets
+// for one lock.
+//
+// Other libraries and older clients may take no tickets. A store may give them turns
+// between tickets. If it cannot keep a ticket, it returns Busy without a Position, or
+// ErrRefused if Request.Fair is set.
+//
+// A store that sets only Profile.Fair gets Request.Queue only together with Request.Fair.
+// Other requests may pass its tickets.
+//
+// # Direct hand-off
+//
+// A release may grant the lock to the first ticket and notify only that ticket's client.
+// The owner's next Try then finds its own hold, and its Release ends that hold. If
+// Request.Handoff is set, Try may return the notified grant once without a request.
+// Validity.Sent is then the time at which the client sent the request that last refreshed
+// the ticket before the grant. It is never the time of the notification, which may be late.
+//
+// # Token blocks
+//
+// If Profile.Blocks is set, the engine may ask for several tokens with one grant, so that
+// it can pass the lock between its callers. All requests of one owner ID have the same
+// Block, and a duplicate returns the same block. The last token of the block identifies
+// the hold: it is the token in Hold, Holding, Released and Break.
 //
 // # Sessions
 //
@@ -181,9 +204,8 @@ func (k Kind) String() string {
 	return "unknown"
 }
 
-// Request is a request to acquire a lock. The engine currently sends only Kind Mutex,
-// with Block 1. A store returns ErrRefused for features that it does
-// not support.
+// Request is a request to acquire a lock. The engine currently sends only Kind Mutex.
+// A store returns ErrRefused for features that it does not support.
 type Request struct {
 	Name     string
 	Kind     Kind
@@ -192,7 +214,9 @@ type Request struct {
 	Queue    bool      // join a queue that is served in order of arrival
 	NotAfter time.Time // deadline on the caller's clock; a network store must refuse the request after it
 	Floor    int64     // the granted token must be greater than Floor
-	Block    int       // number of tokens that the engine could use; 0 means 1
+	Block    int       // number of tokens that the engine could use, up to MaxBlock; 0 means 1
+	Fair     bool      // the request must not pass a ticket, even without Queue
+	Handoff  bool      // the store may answer with a grant that it was notified of
 
 	// AtLeast is the minimum hold. TTL is never shorter, so only a store whose holds can
 	// end with a session needs it.
@@ -200,6 +224,9 @@ type Request struct {
 
 	Permits, Capacity int // for Kind Permit only
 }
+
+// MaxBlock is the largest Request.Block.
+const MaxBlock = 1000
 
 // Hold identifies a hold in calls to Renew and Release.
 type Hold struct {
@@ -256,4 +283,8 @@ type Released struct {
 	Token   int64 // the lock's latest token; 0 if unknown or no longer stored
 	Waiters int   // number of other clients that are waiting; -1 if unknown
 	Turns   int   // number of other clients' holds that ended since this client's latest release; 0 if none or unknown
+
+	// Unqueued is the number of waiting clients that have no ticket, or -1 if there may be
+	// any. If Profile.Queue is set, the engine pauses only for them.
+	Unqueued int
 }

@@ -121,3 +121,15 @@ type Leaver interface {
 	// may have acquired.
 	Leave(owner string)
 }
+
+// Watcher is a Store that can wait for a lock without a goroutine for each waiter. The
+// engine then calls Watch instead of Wait.
+type Watcher interface {
+	// Watch is like Wait, but returns at once. It calls wake when Wait would return, which
+	// includes Close. It may call wake before it returns, more than once, and while it
+	// holds a mutex, so wake must not block or call the store.
+	//
+	// The caller calls stop exactly once, before its next Try or Release for r.Owner,
+	// whether or not wake was called.
+	Watch(r Request, b *Busy, wake func()) (stop func())
+}

@@ -40,6 +40,7 @@ type Profile struct {
 	Clock          Clock
 	Signals        bool // a release wakes Wait without polling
 	Queue          bool // supports Request.Queue
+	Fair           bool // supports Request.Queue together with Request.Fair; Queue implies it
 	Blocks         bool // may reserve token blocks
 	Weak           []Weakness
 }
