@@ -16,7 +16,8 @@ import (
 //
 // Faulty follows the driver contract as far as the faults allow. A request whose
 // context is done before the reply arrives returns [driver.ErrUnknown]. The
-// validity of a grant or renewal counts from the start of the call.
+// validity of a grant or renewal counts from the start of the call, or from
+// earlier after a direct hand-off.
 type Faulty struct {
 	inner driver.Store
 
@@ -100,7 +101,7 @@ func (f *Faulty) Try(ctx context.Context, r driver.Request) (driver.Grant, error
 	g, err := roundTrip(ctx, f, f.record(c), func(ctx context.Context) (driver.Grant, error) {
 		return f.inner.Try(ctx, r)
 	})
-	if err == nil {
+	if err == nil && !(r.Handoff && g.Validity.Sent.Before(sent)) {
 		g.Validity.Sent = sent
 	}
 	return g, err

@@ -9,15 +9,15 @@ var fencing = promise{"fencing", []rule{
 	{"break", "tokens keep increasing after a forced release", tokenBreak},
 	{"floor", "a grant's token and all later tokens are greater than Request.Floor", tokenFloor},
 	{"same-owner", "a repeated Try by the same owner returns the same token", tokenSameOwner},
-	{"block", "Grant.First is the hold's token, and a grant reserves no more tokens than requested", tokenBlock},
+	{"block", "the hold's token is in the grant's block, and a grant reserves no more tokens than requested", tokenBlock},
 }}
 
 // checkTokenAbove checks that g's token is greater than last. It returns the
 // highest token that g reserved.
 func (e *env) checkTokenAbove(g *grant, last int64) int64 {
 	e.Helper()
-	if g.Hold.Token <= last {
-		e.errorf("token is %d, want more than %d", g.Hold.Token, last)
+	if first := min(g.First, g.Hold.Token); first <= last {
+		e.errorf("token is %d, want more than %d", first, last)
 	}
 	return g.Last
 }
@@ -103,7 +103,7 @@ func tokenBlock(e *env) {
 		if e.profile.Blocks {
 			maxTokens = int64(max(block, 1))
 		}
-		if n := g.Last - g.First + 1; g.First != g.Hold.Token || n < 1 || n > maxTokens {
+		if n := g.Last - g.First + 1; g.Hold.Token != g.Last && g.Hold.Token != g.First || n < 1 || n > maxTokens {
 			e.errorf("Try with Block %d returned token %d, First %d, Last %d", block, g.Hold.Token, g.First, g.Last)
 		}
 		last = e.checkTokenAbove(g, last)

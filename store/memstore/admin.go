@@ -22,7 +22,7 @@ func (c *store) Inspect(ctx context.Context, name string) ([]driver.Holding, err
 	}
 	var all []driver.Holding
 	for name, l := range s.locks {
-		l.expire(now)
+		s.settle(l, now)
 		all = append(all, l.holdings(name, now)...)
 	}
 	slices.SortStableFunc(all, func(a, b driver.Holding) int { return cmp.Compare(a.Name, b.Name) })

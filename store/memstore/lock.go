@@ -9,24 +9,34 @@ import (
 
 // lock is the state of one lock name.
 type lock struct {
-	holds    []*hold        // in order of grant; a Mutex has at most one
-	token    int64          // the latest token granted
-	lastUsed time.Time      // when the lock was last held
-	version  uint64         // Busy.Seen; changes with every notification and is never reused
-	signal   chan struct{}  // closed by the next notification; nil if there are no waiters
-	waiting  map[*store]int // number of Wait calls in progress, by client
+	holds    []*hold   // in order of grant; a Mutex has at most one
+	token    int64     // the latest token granted
+	lastUsed time.Time // when the lock was last held
+	version  uint64    // Busy.Seen; changes with every notification and is never reused
+
+	watchers watchers     // those without a ticket
+	unqueued clientCounts // watchers without a ticket
+	waiting  clientCounts // the same, and tickets
+
+	queue          queue
+	turnEnds       time.Time // until then, the free lock is kept for waiters without a ticket
+	ticketWatchers int
+	timer          *time.Timer // see Server.schedule
 }
 
 // hold records one grant, or the tombstone that enforces its minimum hold.
 type hold struct {
 	kind      driver.Kind
 	owner     string
-	token     int64
+	first     int64 // the first token of the block
+	token     int64 // the last token of the block
 	since     time.Time
 	expires   time.Time // the hold has expired at or after this time
 	tombstone bool      // already released; its owner's requests no longer match it
 	revoked   bool
-	client    *store // the client that acquired it
+	client    *store  // the client that acquired it
+	queued    bool    // requested with Queue
+	handoff   *ticket // the ticket that was granted, until its owner's next Try
 }
 
 // extend makes h last for at least ttl from now.
@@ -70,20 +80,11 @@ func (l *lock) blocker() *hold {
 // remove deletes h.
 func (l *lock) remove(h *hold, now time.Time) {
 	l.holds = slices.DeleteFunc(l.holds, func(x *hold) bool { return x == h })
-	l.lastUsed = now
+	l.lastUsed, l.turnEnds = now, time.Time{}
 }
 
 // setTombstone turns h into a tombstone that keeps the lock unavailable for d.
 func (l *lock) setTombstone(h *hold, now time.Time, d time.Duration) {
 	h.tombstone = true
 	h.expires = now.Add(d)
-}
-
-// otherWaiters counts the waiting clients other than c.
-func (l *lock) otherWaiters(c *store) int {
-	n := len(l.waiting)
-	if l.waiting[c] > 0 {
-		n--
-	}
-	return n
 }

@@ -40,7 +40,7 @@ func NewServer() *Server {
 }
 
 // Store returns a new connection to s for one client. The result also implements
-// driver.Inspector, Breaker, Doctor, Host, Leaver and Proposer.
+// driver.Inspector, Breaker, Doctor, Host, Leaver, Watcher and Proposer.
 func (s *Server) Store() driver.Store {
 	return &store{server: s, closed: make(chan struct{})}
 }
@@ -50,6 +50,8 @@ type store struct {
 	server *Server
 	info   driver.ClientInfo  // set by Attach, before any other method
 	notify func(driver.Event) // set by Attach; may be nil
+
+	watchers watchers // guarded by server.mu
 
 	mu        sync.Mutex     // orders notifying.Add before the Wait in Close
 	notifying sync.WaitGroup // calls to notify in progress
@@ -62,6 +64,7 @@ var (
 	_ driver.Doctor    = (*store)(nil)
 	_ driver.Host      = (*store)(nil)
 	_ driver.Leaver    = (*store)(nil)
+	_ driver.Watcher   = (*store)(nil)
 	_ driver.Proposer  = (*store)(nil)
 )
 
@@ -76,6 +79,8 @@ func (c *store) Profile() driver.Profile {
 		Unit:    time.Nanosecond,
 		Clock:   driver.SharedClock,
 		Signals: true,
+		Fair:    true,
+		Blocks:  true,
 		Weak:    []driver.Weakness{driver.LosesOnRestart},
 	}
 }
@@ -89,6 +94,9 @@ func (c *store) Close(context.Context) error {
 		close(c.closed)
 	}
 	c.mu.Unlock()
+	c.server.mu.Lock()
+	c.watchers.wake()
+	c.server.mu.Unlock()
 	c.notifying.Wait()
 	return nil
 }

@@ -16,7 +16,7 @@ func (s *Server) lookup(name string, now time.Time) *lock {
 	if l == nil {
 		return &lock{}
 	}
-	l.expire(now)
+	s.settle(l, now)
 	return l
 }
 
@@ -39,7 +39,7 @@ func (s *Server) sweep(now time.Time) {
 		return
 	}
 	for name, l := range s.locks {
-		l.expire(now)
+		s.settle(l, now)
 		if len(l.holds) == 0 && now.Sub(l.lastUsed) >= idleRetention {
 			s.purgedToken = max(s.purgedToken, l.token)
 			delete(s.locks, name)
@@ -48,12 +48,10 @@ func (s *Server) sweep(now time.Time) {
 	s.sweepAt = max(minSweep, 2*len(s.locks))
 }
 
-// wake notifies l's waiters, including those that are between Try and Wait.
+// wake notifies l's waiters that have no ticket, including those that are between Try
+// and Watch.
 func (s *Server) wake(l *lock) {
 	s.lastVersion++
 	l.version = s.lastVersion
-	if l.signal != nil {
-		close(l.signal)
-		l.signal = nil
-	}
+	l.watchers.wake()
 }

@@ -137,7 +137,7 @@ func TestWaitLeavesNoState(t *testing.T) {
 		ctx, cancel = context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		_ = other.Wait(ctx, r, b)
-		if l := server.locks["n"]; len(l.waiting) != 0 || l.signal != nil {
+		if l := server.locks["n"]; len(l.waiting) != 0 || len(l.watchers) != 0 || len(other.(*store).watchers) != 0 {
 			t.Errorf("left behind: %+v", l)
 		}
 	})

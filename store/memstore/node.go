@@ -33,12 +33,15 @@ func (s *Server) Restart() {
 	s.node.Voting, s.node.Due = false, time.Time{}
 }
 
-// Forget simulates a restart that loses all holds and tokens, for tests.
+// Forget simulates a restart that loses all holds, tickets and tokens, for tests.
 func (s *Server) Forget() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, l := range s.locks {
 		s.wake(l)
+		for len(l.queue.tickets) > 0 {
+			l.dequeue(l.queue.tickets[0].request.Owner)
+		}
 	}
 	clear(s.locks)
 	s.purgedToken = 0
@@ -73,7 +76,7 @@ func (c *store) Propose(ctx context.Context, p driver.Proposal) (driver.Grant, e
 		h = &hold{kind: p.Kind, owner: p.Owner, since: now, client: c}
 		l.holds = append(l.holds, h)
 	}
-	h.token = p.Token
+	h.first, h.token = p.Token, p.Token
 	h.extend(now, p.TTL)
 	l.token = max(last, p.Token)
 	s.node.Mark, s.node.New, s.node.Unused = max(s.node.Mark, p.Token), false, false

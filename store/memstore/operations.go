@@ -35,17 +35,46 @@ func (c *store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 	l := s.lookupOrCreate(r.Name, now)
 	h := l.holdOf(r.Owner)
 	if h != nil && !h.revoked {
-		h.extend(now, r.TTL)
-		return grant(r, h, sent, now), nil
+		return regrant(r, h, sent, now), nil
 	}
-	if b := l.blocker(); b != nil {
-		return driver.Grant{}, busy(l, b, now)
+	if b := l.busyFor(r, now); b != nil {
+		if r.Queue {
+			b.Position = l.enqueue(c, r, now)
+		}
+		return driver.Grant{}, b
 	}
 	h, err := c.acquire(l, r, now)
 	if err != nil {
 		return driver.Grant{}, err
 	}
+	s.schedule(l, now)
 	return grant(r, h, sent, now), nil
+}
+
+// regrant answers a request of h's own owner.
+func regrant(r driver.Request, h *hold, sent, now time.Time) driver.Grant {
+	t := h.handoff
+	h.handoff = nil
+	if t != nil && r.Handoff {
+		// This is the answer that a network store can give without a request.
+		g := grant(r, h, sent, now)
+		g.Validity = t.validity
+		return g
+	}
+	h.extend(now, r.TTL)
+	return grant(r, h, sent, now)
+}
+
+// busyFor returns the reason why r must wait, or nil.
+func (l *lock) busyFor(r driver.Request, now time.Time) *driver.Busy {
+	if h := l.blocker(); h != nil {
+		return busy(l, h, now)
+	}
+	// A free lock has tickets only during the turn of the waiters that have none.
+	if t := l.firstTicket(now); t != nil && (r.Queue || r.Fair) {
+		return &driver.Busy{Owner: t.request.Owner, Kind: t.request.Kind, Left: l.turnEnds.Sub(now)}
+	}
+	return nil
 }
 
 // checkRequest returns an error if r must be refused regardless of the lock's state.
@@ -67,8 +96,12 @@ func (c *store) acquire(l *lock, r driver.Request, now time.Time) (*hold, error)
 	if last == math.MaxInt64 {
 		return nil, fmt.Errorf("%w: the token has reached the limit of %d", driver.ErrRefused, last)
 	}
-	l.token = last + 1
-	h := &hold{kind: r.Kind, owner: r.Owner, token: l.token, since: now, expires: now.Add(r.TTL), client: c}
+	l.token = last + min(int64(max(r.Block, 1)), driver.MaxBlock, math.MaxInt64-last)
+	l.turnEnds = time.Time{}
+	h := &hold{
+		kind: r.Kind, owner: r.Owner, first: last + 1, token: l.token,
+		since: now, expires: now.Add(r.TTL), client: c, queued: r.Queue,
+	}
 	l.holds = append(l.holds, h)
 	return h, nil
 }
@@ -79,7 +112,7 @@ func grant(r driver.Request, h *hold, sent, now time.Time) driver.Grant {
 			Name: r.Name, Kind: h.kind, Owner: h.owner, Token: h.token,
 			TTL: r.TTL, NotAfter: r.NotAfter,
 		},
-		First: h.token, Last: h.token,
+		First: h.first, Last: h.token,
 		Validity: driver.Validity{Sent: sent, TTL: h.expires.Sub(now)},
 	}
 }
@@ -127,11 +160,13 @@ func (c *store) Release(ctx context.Context, x driver.Hold) (driver.Released, er
 	defer s.mu.Unlock()
 	now := time.Now()
 	l := s.lookup(x.Name, now)
+	l.dequeue(x.Owner)
 	h := l.holdOf(x.Owner)
+	rel := driver.Released{Freed: h != nil, Token: l.token, Waiters: l.waiting.others(c), Unqueued: l.unqueued.others(c)}
 	if h != nil {
 		s.endHold(l, h, now, x.Rest)
 	}
-	return driver.Released{Freed: h != nil, Token: l.token, Waiters: l.otherWaiters(c)}, nil
+	return rel, nil
 }
 
 // endHold removes h, or turns it into a tombstone that lasts for minHold. It wakes the
@@ -142,5 +177,10 @@ func (s *Server) endHold(l *lock, h *hold, now time.Time, minHold time.Duration)
 	} else {
 		l.remove(h, now)
 	}
+	if h.queued && len(l.watchers) > 0 {
+		// Tickets alone could keep the lock busy forever.
+		l.turnEnds = now.Add(minHold + turnLength)
+	}
 	s.wake(l)
+	s.settle(l, now)
 }
