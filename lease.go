@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"runtime"
+	"sync/atomic"
 	"time"
 
 	"github.com/holdfast-go/holdfast/internal/engine"
@@ -26,14 +27,14 @@ import (
 type Lease struct {
 	client  *Client
 	handle  *engine.Handle
-	ctx     *leaseContext
 	cleanup runtime.Cleanup
+	values  context.Context
+	ctx     atomic.Pointer[leaseContext] // created on first use
 }
 
 // newLease wraps h. The lease's context inherits from values, which is never canceled.
 func (c *Client) newLease(values context.Context, h *engine.Handle) *Lease {
-	l := &Lease{client: c, handle: h}
-	l.ctx = l.newContext(values)
+	l := &Lease{client: c, handle: h, values: values}
 	l.cleanup = runtime.AddCleanup(l, (*engine.Handle).MarkLeaked, h)
 	return l
 }
@@ -59,11 +60,12 @@ func (l *Lease) Token() int64 {
 	if !l.acquired() {
 		return 0
 	}
-	return l.handle.Record().Token
+	return l.handle.Token()
 }
 
 // Fingerprint identifies this acquisition without revealing its owner ID. It equals
-// Holder.Fingerprint while the lease holds the lock.
+// Holder.Fingerprint while the lease holds the lock. Leases that pass the lock among
+// themselves share it; see MutexOptions.NoHandoff.
 func (l *Lease) Fingerprint() string {
 	if !l.acquired() {
 		return ""
@@ -81,7 +83,10 @@ func (l *Lease) Context() context.Context {
 	if !l.acquired() {
 		return l.Bind(context.Background())
 	}
-	return l.ctx
+	if l.ctx.Load() == nil {
+		l.ctx.CompareAndSwap(nil, l.newContext(l.values))
+	}
+	return l.ctx.Load()
 }
 
 // Bind returns a child of parent that is also canceled when the lease ends. Unlock

@@ -81,6 +81,19 @@ type MutexOptions struct {
 	// client, which otherwise returns ErrDeadlock. No request is sent, the leases share
 	// one token, and the last Unlock releases the lock.
 	Reentrant bool
+
+	// Fair grants the lock to fair calls in the order in which they reach the store, across
+	// all clients. Each call has its own place in the store's queue, and TryLock does not
+	// pass one. Calls without Fair, and other libraries, may still take turns in between.
+	// A quorum has no queue and returns ErrInvalid.
+	Fair bool
+
+	// NoHandoff makes every Unlock release the lock in the store. By default, for 10 ms
+	// after a grant, Unlock may pass the lock to a goroutine of the same client that was
+	// already waiting. That goroutine gets a greater token. No request is sent, so such an
+	// Unlock cannot notice that the store has just lost the lock. Fair, NoRenew, MaxHold and
+	// AtLeast imply NoHandoff.
+	NoHandoff bool
 }
 
 const (
@@ -126,9 +139,13 @@ func (o MutexOptions) holdConfig(p driver.Profile, drift float64) (engine.HoldCo
 	cfg := engine.HoldConfig{
 		TTL: ttl, BaseTTL: cmp.Or(o.TTL, defaultTTL), StopTime: cmp.Or(o.Margin, ttl/10), DriftRate: drift,
 		FixedStop: o.Margin > 0, NoRenew: o.NoRenew, MaxHold: o.MaxHold, MinHold: o.AtLeast,
+		Fair: o.Fair, NoHandoff: o.NoHandoff,
 	}
 	if err := o.checkNotNegative(); err != nil {
 		return cfg, err
+	}
+	if o.Fair && !p.Fair && !p.Queue {
+		return cfg, lockerr.Invalid("the %s store has no queue to keep the order of arrival; omit Fair, or use another store", p.Name)
 	}
 	if cfg.BaseTTL < p.MinTTL {
 		return cfg, lockerr.Invalid("TTL %v is too short for the %s store; use at least %v", cfg.BaseTTL, p.Name, p.MinTTL)

@@ -16,52 +16,50 @@ type acquisition struct {
 	engine    *Engine
 	queue     *queue
 	requester *requester
-	failures  int // consecutive
+	failures  int    // consecutive
+	arrivals  uint64 // the value of queue.arrivals at the latest request
 
 	caller       context.Context // non-nil while the loop runs inline
 	callerWaiter *waiter
 }
 
-// A waitFunc blocks until it is time for the next request or its context is done.
-type waitFunc func(context.Context)
-
 func (a *acquisition) run(ctx context.Context) {
 	for {
-		wait, done := a.step()
-		if done {
+		p, done := a.step()
+		if done || a.watch(p) {
 			return
 		}
-		if wait != nil {
-			a.engine.queues.runWait(ctx, a.queue, wait)
-		}
+		a.wait(ctx, p)
 	}
 }
 
-// runInline runs the loop in the caller's goroutine. It moves the loop to a new
-// goroutine as soon as it has to wait or to serve another waiter.
+// runInline runs the loop in the caller's goroutine until it has to wait or to serve
+// another waiter.
 func (a *acquisition) runInline(caller context.Context) {
 	a.engine.tasks.runAcquisition(func(context.Context) {
-		var wait waitFunc
+		var p pause
 		done := false
 		a.caller = caller
-		for wait == nil && !done && caller.Err() == nil {
-			wait, done = a.step()
+		for p == (pause{}) && !done && a.caller != nil && caller.Err() == nil {
+			p, done = a.step()
 		}
-		a.caller = nil
-		if done {
-			return
+		a.caller, a.callerWaiter = nil, nil
+		if !done && !a.watch(p) {
+			a.continueInBackground(p)
 		}
-		a.engine.tasks.continueAcquisition(func(ctx context.Context) {
-			if wait != nil {
-				a.engine.queues.runWait(ctx, a.queue, wait)
-			}
-			a.run(ctx)
-		})
 	})
 }
 
-// step sends at most one request. If wait is not nil, it must run before the next step.
-func (a *acquisition) step() (wait waitFunc, done bool) {
+func (a *acquisition) continueInBackground(p pause) {
+	a.engine.tasks.readmit()
+	a.engine.tasks.startAdmitted(func(ctx context.Context) {
+		a.wait(ctx, p)
+		a.run(ctx)
+	})
+}
+
+// step makes at most one attempt, and returns the pause before the next step.
+func (a *acquisition) step() (p pause, done bool) {
 	queues := a.engine.queues
 	w := queues.next(a.queue)
 	if a.requester != nil && (w == nil || w.cfg != a.requester.cfg) {
@@ -69,28 +67,33 @@ func (a *acquisition) step() (wait waitFunc, done bool) {
 		a.requester = nil
 	}
 	if w == nil {
-		return nil, true
+		return pause{}, true
 	}
 	if a.caller != nil && w != a.callerWaiter {
 		// Leave the caller's goroutine, so that its cancellation cannot abort a request
 		// for another waiter.
-		return func(context.Context) {}, false
+		a.caller = nil
+		return pause{}, false
 	}
-	if delay := queues.yieldDelay(a.queue); delay > 0 {
-		return func(ctx context.Context) { backoff.Sleep(ctx, delay) }, false
+	// An owner with a ticket must not delay, because the lock may have been handed to it.
+	if delay := queues.yieldDelay(a.queue); delay > 0 && !a.requester.hasTicket() {
+		return pause{delay: delay}, false
 	}
 	return a.request(w), false
 }
 
 // request sends a request for w and handles the reply.
-func (a *acquisition) request(w *waiter) waitFunc {
+func (a *acquisition) request(w *waiter) pause {
 	queues, q := a.engine.queues, a.queue
 	if a.requester == nil {
-		a.requester = a.engine.newRequester(q.key, w.cfg)
-		a.requester.queue = a.engine.profile.Queue
+		a.requester = a.engine.newRequester(q.key.Key, w.cfg)
+		a.requester.queue = a.engine.profile.Queue || w.cfg.Fair
+		a.requester.block, a.requester.lastWaiter = queues.planBlock(q, w.cfg)
 	}
-	queues.recordSend(q)
-	h, err := a.requester.send(w.values, a.caller)
+	// A grant from a notification answers the previous request, which w must precede.
+	handoff := w.number <= a.arrivals
+	a.arrivals = queues.recordSend(q)
+	h, err := a.requester.send(w.values, a.caller, handoff)
 	busy, isBusy := errors.AsType[*driver.Busy](err)
 	switch {
 	case err == nil:
@@ -101,8 +104,7 @@ func (a *acquisition) request(w *waiter) waitFunc {
 	case isBusy:
 		a.failures = 0
 		queues.recordBusy(q, busy)
-		last := a.requester.last
-		return func(ctx context.Context) { a.waitForRelease(ctx, last, busy) }
+		return pause{busy: busy}
 	case a.caller != nil && a.caller.Err() != nil: // aborted; the store is not at fault
 		queues.dequeue(w)
 	case isPermanent(err), !a.engine.contacted.Load():
@@ -110,21 +112,10 @@ func (a *acquisition) request(w *waiter) waitFunc {
 	default:
 		a.failures++
 		queues.recordFailure(q, err)
-		delay := backoff.Delay(a.failures)
-		return func(ctx context.Context) {
-			a.engine.emit(w.values, Event{Kind: AcquireFailed, Name: q.key.Name, Err: err})
-			backoff.Sleep(ctx, delay)
-		}
+		a.engine.emit(w.values, Event{Kind: AcquireFailed, Name: q.key.Name, Err: err})
+		return pause{delay: backoff.Delay(a.failures)}
 	}
-	return nil
-}
-
-// waitForRelease blocks until the store reports that the lock may be free.
-func (a *acquisition) waitForRelease(ctx context.Context, r driver.Request, busy *driver.Busy) {
-	if err := a.engine.store.Wait(ctx, r, busy); errors.Is(err, driver.ErrClosed) {
-		a.engine.queues.fail(a.queue, driver.ErrClosed)
-	}
-	a.engine.queues.recordWake(a.queue)
+	return pause{}
 }
 
 // isPermanent reports whether a retry cannot help.

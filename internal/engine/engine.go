@@ -30,7 +30,8 @@ type Config struct {
 // Engine manages the locks of one client in one store.
 type Engine struct {
 	store    driver.Store
-	leaver   driver.Leaver // nil unless the store can abort a request
+	leaver   driver.Leaver  // nil unless the store can abort a request
+	watcher  driver.Watcher // nil unless the store can wait without a goroutine
 	profile  driver.Profile
 	clientID string
 	timeout  time.Duration
@@ -65,6 +66,7 @@ func New(s driver.Store, cfg Config) *Engine {
 		closed:   make(chan struct{}),
 	}
 	e.leaver, _ = s.(driver.Leaver)
+	e.watcher, _ = s.(driver.Watcher)
 	if e.profile.Clock != driver.SharedClock { // a shared clock is suspended with this process
 		e.clock = clock.SuspendAware()
 	}

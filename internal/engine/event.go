@@ -45,9 +45,12 @@ func (h *hold) emit(kind EventKind, err error) {
 	if h.engine.observer == nil {
 		return
 	}
-	h.engine.emit(h.values, Event{
-		Kind: kind, Name: h.record.Name, Owner: h.record.Owner, Token: h.record.Token,
-		Err: err, Held: h.engine.clock.Now().Sub(h.granted),
+	h.mu.Lock()
+	values, turn := h.values, h.turn
+	h.mu.Unlock()
+	h.engine.emit(values, Event{
+		Kind: kind, Name: h.record.Name, Owner: h.record.Owner, Token: turn.token,
+		Err: err, Held: h.engine.clock.Now().Sub(h.granted) - turn.start,
 	})
 }
 

@@ -56,6 +56,7 @@ func (h *hold) addExtension(d time.Duration) (*extension, error) {
 	if h.session > 0 && d >= h.session {
 		return nil, h.extensionTooLong()
 	}
+	h.turn.spare = 0 // the next caller must not inherit the longer TTL
 	ext := &extension{ttl: ttl, until: now.Add(d), reply: make(chan error, 1)}
 	h.renewal.extensions = append(h.renewal.extensions, ext)
 	h.scheduleLocked(now)

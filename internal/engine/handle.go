@@ -16,6 +16,7 @@ import (
 // It must not point to the Lease, so that a leaked Lease can be garbage collected.
 type Handle struct {
 	hold   *hold
+	token  int64
 	leaked atomic.Bool
 
 	// The fields below are guarded by hold.mu.
@@ -33,7 +34,7 @@ type boundContext struct {
 
 const minContextSweep = 64
 
-// firstHandle returns the first handle of a new hold. If the hold is unusable, it is
+// firstHandle returns the first handle of a new turn. If the hold is unusable, it is
 // discarded. The error is ErrUnavailable if another attempt may succeed.
 func (h *hold) firstHandle() (*Handle, error) {
 	if err := h.checkSessionMargin(); err != nil {
@@ -45,18 +46,19 @@ func (h *hold) firstHandle() (*Handle, error) {
 		return nil, fmt.Errorf("%w: the grant arrived with only %v of %v left; raise the TTL",
 			driver.ErrUnavailable, max(left, 0).Round(time.Millisecond), h.cfg.TTL)
 	}
-	hd, err := h.newHandle()
+	hd, err := h.newHandle(nil)
 	if err != nil {
 		h.discard()
 	}
-	if errors.Is(err, lockerr.ErrLost) {
+	if errors.Is(err, lockerr.ErrLost) || errors.Is(err, driver.ErrRevoked) {
 		err = fmt.Errorf("%w: the grant ended before it could be used: %v", driver.ErrUnavailable, err)
 	}
 	return hd, err
 }
 
-// newHandle adds a handle to h, or returns why h has ended.
-func (h *hold) newHandle() (*Handle, error) {
+// newHandle adds a handle to h, or returns why h has ended. If outer is not nil, the new
+// handle joins its turn.
+func (h *hold) newHandle(outer *Handle) (*Handle, error) {
 	if err := h.err(); err != nil {
 		return nil, err
 	}
@@ -65,15 +67,21 @@ func (h *hold) newHandle() (*Handle, error) {
 	if h.cause != nil {
 		return nil, h.cause
 	}
-	hd := &Handle{hold: h}
+	if outer != nil && (len(h.handles) == 0 || outer.token != h.turn.token) {
+		return nil, lockerr.ErrNotHeld // h was passed to another caller
+	}
+	hd := &Handle{hold: h, token: h.turn.token}
 	h.handles = append(h.handles, hd)
 	return hd, nil
 }
 
 // Reenter returns another handle on the same hold, or why the hold has ended.
-func (hd *Handle) Reenter() (*Handle, error) { return hd.hold.newHandle() }
+func (hd *Handle) Reenter() (*Handle, error) { return hd.hold.newHandle(hd) }
 
-// Record returns the name, owner ID and token of the hold. Callers must not modify it.
+// Token returns the caller's fencing token.
+func (hd *Handle) Token() int64 { return hd.token }
+
+// Record returns what identifies the hold to the store. Callers must not modify it.
 func (hd *Handle) Record() *driver.Hold { return &hd.hold.record }
 
 // Config returns the configuration that the hold was acquired with.
@@ -83,6 +91,7 @@ func (hd *Handle) Config() HoldConfig { return hd.hold.cfg }
 func (hd *Handle) StopTime() time.Duration { return hd.hold.timing().StopTime }
 
 // Values returns the context that the hold was acquired with, without its cancellation.
+// It must not be called after Unlock.
 func (hd *Handle) Values() context.Context { return hd.hold.values }
 
 // HeldError returns an error that names this hold as the holder.

@@ -16,22 +16,25 @@ import (
 //
 // A hold ends at its deadline or at MaxHold, when the store reports it lost or revoked,
 // and on Close or Unlock. Only Unlock releases it, because the holder may still be
-// working. Without Unlock the lock expires.
+// working. Without Unlock the lock expires. Unlock may instead pass a hold that has not
+// ended to another caller; see handoff.go.
 type hold struct {
 	// These fields do not change once another goroutine can see the hold.
 	engine     *Engine
 	cfg        HoldConfig
-	record     driver.Hold     // identifies the hold to the store
-	queue      *queue          // nil if no waiter took the hold
-	values     context.Context // the caller's context without its cancellation
-	granted    time.Time       // when the reply arrived, on the engine's clock
-	latency    time.Duration   // of the request
-	strayUntil time.Time       // see requester.strayUntil
-	session    time.Duration   // see driver.Validity.Session
+	record     driver.Hold   // identifies the hold to the store
+	queue      *queue        // nil if no waiter took the hold
+	granted    time.Time     // when the reply arrived, on the engine's clock
+	latency    time.Duration // of the request
+	strayUntil time.Time     // see requester.strayUntil
+	session    time.Duration // see driver.Validity.Session
+	lastWaiter uint64        // the number of the last waiter that the hold may be passed to, or 0
 
 	timer timerq.Entry[*hold] // in the renewer's queue
 
-	mu             sync.Mutex // guards the fields below
+	mu             sync.Mutex      // guards the fields below
+	values         context.Context // the current caller's context without its cancellation
+	turn           turn
 	validity       validity
 	cause          error     // why the hold ended; nil while it is held
 	handles        []*Handle // those that are not unlocked
@@ -160,10 +163,11 @@ func (h *hold) untrack(r driver.Released) {
 	h.mu.Lock()
 	first := !h.untracked
 	h.untracked = true
+	brief := h.turn.brief
 	h.engine.renewer.timers.Remove(&h.timer)
 	h.mu.Unlock()
 	if first {
 		h.engine.holds.remove(h)
-		h.engine.queues.clearHeld(h, r)
+		h.engine.queues.clearHeld(h, r, brief)
 	}
 }

@@ -65,6 +65,9 @@ func (e *Engine) acquire(ctx context.Context, key Key, cfg HoldConfig, limits Wa
 	if err != nil {
 		return nil, err
 	}
+	if cfg.Fair {
+		defer e.queues.endFairCall(key)
+	}
 	if acq != nil {
 		acq.runInline(ctx)
 		select {
@@ -133,7 +136,7 @@ func (e *Engine) tryOnce(ctx context.Context, req *requester) (*hold, error) {
 		run, caller = e.tasks.runAcquisition, ctx
 	}
 	started := run(func(context.Context) {
-		h, err := req.send(context.WithoutCancel(ctx), caller)
+		h, err := req.send(valuesOf(ctx), caller, false)
 		if err != nil {
 			req.abandon()
 		} else {
@@ -160,6 +163,14 @@ func (e *Engine) tryOnce(ctx context.Context, req *requester) (*hold, error) {
 		}
 	}
 	return nil, lockerr.FromContext(ctx)
+}
+
+// valuesOf returns ctx without its cancellation.
+func valuesOf(ctx context.Context) context.Context {
+	if ctx == context.Background() {
+		return ctx
+	}
+	return context.WithoutCancel(ctx)
 }
 
 // fastReply is the latency below which a cancelable caller sends requests inline.

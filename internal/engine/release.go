@@ -28,9 +28,11 @@ const (
 
 const unlockTimeout = 3 * time.Second
 
-// Unlock ends the handle. Unlocking the last handle releases the hold in the store.
+// Unlock ends the handle. Unlocking the last handle releases the hold in the store, or
+// passes it to a waiter.
 func (hd *Handle) Unlock() error {
 	h := hd.hold
+	hasSuccessor := h.engine.queues.hasSuccessor(h)
 	now := h.engine.clock.Now()
 	h.mu.Lock()
 	retry := hd == h.release.by && h.release.phase == releaseUnconfirmed
@@ -43,13 +45,23 @@ func (hd *Handle) Unlock() error {
 	loss := h.lossLocked(now)
 	after = append(after, h.removeHandleLocked(hd)...)
 	last := len(h.handles) == 0
-	if last {
+	pass := last && hasSuccessor && h.canPassLocked(now)
+	if last && !pass {
+		if h.cause == nil {
+			h.cause = lockerr.ErrNotHeld
+		}
+		h.turn.brief = now.Sub(h.granted)-h.turn.start < handoffWindow
 		h.release.phase, h.release.by = releaseInFlight, hd
 		h.renewal.failExtensions(lockerr.ErrNotHeld)
 	}
 	h.mu.Unlock()
 	after.run()
 	switch {
+	case pass:
+		h.emit(Released, nil)
+		if !h.engine.queues.pass(h, now) {
+			h.discard()
+		}
 	case last && loss != nil && !retry:
 		h.releaseLost(loss)
 	case last:
@@ -63,9 +75,6 @@ func (h *hold) removeHandleLocked(hd *Handle) callbacks {
 	after := hd.endLocked(lockerr.ErrNotHeld)
 	if i := slices.Index(h.handles, hd); i >= 0 {
 		h.handles = slices.Delete(h.handles, i, i+1)
-	}
-	if len(h.handles) == 0 && h.cause == nil {
-		h.cause = lockerr.ErrNotHeld
 	}
 	return after
 }

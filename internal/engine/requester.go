@@ -22,6 +22,11 @@ type requester struct {
 	last   driver.Request
 	queue  bool // requests join the store's queue
 	queued bool // the store may have a ticket for the owner
+	ticket bool // the latest reply confirmed that ticket
+
+	block      int           // the number of tokens to request
+	lastWaiter uint64        // see hold.lastWaiter
+	suspended  time.Duration // the clock's suspended time before the latest request
 
 	// strayUntil is the time until which a stray request, one that was duplicated or
 	// got no reply, can still acquire the lock. It is zero if there is none.
@@ -29,11 +34,26 @@ type requester struct {
 }
 
 func (e *Engine) newRequester(key Key, cfg HoldConfig) *requester {
-	return &requester{engine: e, key: key, cfg: cfg, owner: ownerid.New(e.clientID)}
+	return &requester{engine: e, key: key, cfg: cfg, block: 1, owner: ownerid.New(e.clientID)}
 }
 
-// send sends one request. If caller is not nil, the request is aborted when it is done.
-func (r *requester) send(values, caller context.Context) (*hold, error) {
+func (r *requester) hasTicket() bool { return r != nil && r.ticket }
+
+// send makes one attempt. If caller is not nil, the attempt is aborted when it is done.
+// If handoff is set, the store may answer with a grant that it was notified of.
+func (r *requester) send(values, caller context.Context, handoff bool) (*hold, error) {
+	// Such a grant has used up a part of its TTL, which NoRenew and MinHold need in full.
+	handoff = handoff && r.ticket && !r.cfg.NoRenew && r.cfg.MinHold == 0
+	h, err := r.try(values, caller, handoff)
+	// The extra fifth keeps the hold usable until it reaches its caller.
+	if handoff && err == nil && h.remaining() < h.timing().minUsable()/5*6 {
+		return r.try(values, caller, false)
+	}
+	return h, err
+}
+
+// try calls Store.Try once.
+func (r *requester) try(values, caller context.Context, handoff bool) (*hold, error) {
 	e := r.engine
 	timeout := r.cfg.requestTimeout(e.timeout)
 	ctx := e.timers.WithTimeout(values, timeout)
@@ -53,13 +73,18 @@ func (r *requester) send(values, caller context.Context) (*hold, error) {
 	}
 	r.values = values
 	suspended, sent := e.clock.Suspended(), time.Now()
+	// A notified grant counts from an earlier request, so it would ignore a suspend since then.
+	handoff = handoff && suspended == r.suspended
+	r.suspended, r.ticket = suspended, false
 	r.last = driver.Request{
 		Name: r.key.Name, Kind: r.key.Kind, Owner: r.owner, TTL: r.cfg.TTL,
-		NotAfter: sent.Add(timeout), Floor: e.tokenFloor.Load(), Block: 1,
-		Queue: r.queue, AtLeast: r.cfg.MinHold,
+		NotAfter: sent.Add(timeout), Floor: e.tokenFloor.Load(), Block: r.block,
+		Queue: r.queue, Fair: r.cfg.Fair, Handoff: handoff, AtLeast: r.cfg.MinHold,
 	}
 	g, err := e.store.Try(ctx, r.last)
-	e.fast.Store(ctx.Err() == nil && time.Since(sent) < fastReply)
+	if !handoff { // otherwise there may have been no request
+		e.fast.Store(ctx.Err() == nil && time.Since(sent) < fastReply)
+	}
 	if err != nil {
 		note := ""
 		if timeout < e.timeout {
@@ -68,11 +93,12 @@ func (r *requester) send(values, caller context.Context) (*hold, error) {
 		return nil, r.recordError(explainTimeout(err, ctx.Err(), timeout, note))
 	}
 	e.MarkContacted()
-	e.raiseTokenFloor(g.First)
 	if g.Copies {
 		r.strayUntil = r.last.NotAfter
 	}
-	return r.newHold(g, sent, suspended), nil
+	h := r.newHold(g, sent, suspended)
+	e.raiseTokenFloor(h.turn.token + h.turn.spare)
+	return h, nil
 }
 
 func (r *requester) newHold(g driver.Grant, sent time.Time, suspended time.Duration) *hold {
@@ -89,6 +115,11 @@ func (r *requester) newHold(g driver.Grant, sent time.Time, suspended time.Durat
 		latency:    time.Since(sent),
 		strayUntil: r.strayUntil,
 		validity:   r.cfg.validity(g.Validity, suspended),
+		turn:       turn{token: g.First},
+	}
+	if r.block > 1 && g.Last > g.First {
+		h.record.Token = cmp.Or(g.Hold.Token, g.Last)
+		h.turn.spare, h.lastWaiter = g.Last-g.First, r.lastWaiter
 	}
 	h.timer.Value = h
 	return h
@@ -97,10 +128,11 @@ func (r *requester) newHold(g driver.Grant, sent time.Time, suspended time.Durat
 // recordError records whether the store replied and whether the request may have
 // acquired the lock. It returns the error for the caller.
 func (r *requester) recordError(err error) error {
-	_, busy := errors.AsType[*driver.Busy](err)
+	busy, isBusy := errors.AsType[*driver.Busy](err)
 	switch {
-	case busy:
+	case isBusy:
 		r.queued = r.queue
+		r.ticket = busy.Position > 0
 		r.engine.MarkContacted()
 		return err
 	case errors.Is(err, driver.ErrUnavailable), errors.Is(err, driver.ErrClosed):

@@ -26,13 +26,15 @@ type storeStatus struct {
 // in memory use.
 const fullPatience = 500 * time.Millisecond
 
-func (s *queueSet) recordSend(q *queue) {
+// recordSend records that a request is about to be sent, and returns q.arrivals.
+func (s *queueSet) recordSend(q *queue) uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	q.status.current = false
 	if q.status.pendingSince.IsZero() {
 		q.status.pendingSince = time.Now()
 	}
+	return q.arrivals
 }
 
 func (s *queueSet) recordBusy(q *queue, busy *driver.Busy) {

@@ -70,12 +70,11 @@ func (g *taskGroup) runAcquisition(f func(context.Context)) bool {
 	return true
 }
 
-// continueAcquisition runs f in a new goroutine, even if g is closing. Only a running
-// acquisition may call it.
-func (g *taskGroup) continueAcquisition(f func(context.Context)) {
+// readmit allows one call of startAdmitted, even if g is closing. A running acquisition
+// uses it to continue in another goroutine.
+func (g *taskGroup) readmit() {
 	g.acquisitions.add(1)
 	g.all.Add(1)
-	g.startAdmitted(f)
 }
 
 func (g *taskGroup) admit() bool {

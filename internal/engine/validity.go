@@ -41,6 +41,8 @@ type HoldConfig struct {
 	DriftRate float64       // a fraction of the TTL
 	FixedStop bool          // the caller chose StopTime, so it must not be lowered
 	NoRenew   bool
+	Fair      bool
+	NoHandoff bool
 	MaxHold   time.Duration // 0 means no limit
 	MinHold   time.Duration // MutexOptions.AtLeast
 }

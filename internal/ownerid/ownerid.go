@@ -26,7 +26,9 @@ func NewClientID() string {
 func New(clientID string) string {
 	var b [8]byte
 	rand.Read(b[:])
-	return clientID + ":" + strconv.FormatUint(binary.BigEndian.Uint64(b[:])>>1, 10)
+	id := append(make([]byte, 0, 64), clientID...)
+	id = append(id, ':')
+	return string(strconv.AppendUint(id, binary.BigEndian.Uint64(b[:])>>1, 10))
 }
 
 // Short returns the 8-character display form of an owner ID.

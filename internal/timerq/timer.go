@@ -48,10 +48,15 @@ func (t *Timer) fire() {
 
 // After returns a Timer that fires after d. The caller must stop it.
 func (ts *Timers) After(d time.Duration) *Timer {
-	t := &Timer{at: time.Now().Add(d), queue: ts.queue}
+	t := new(Timer)
+	ts.start(t, d)
+	return t
+}
+
+func (ts *Timers) start(t *Timer, d time.Duration) {
+	t.at, t.queue = time.Now().Add(d), ts.queue
 	t.entry.Value, t.fired = t, make(chan struct{})
 	ts.queue.Set(&t.entry, t.at, 0)
-	return t
 }
 
 // Fired returns a channel that is closed when t fires.
@@ -63,20 +68,22 @@ func (t *Timer) Stop() bool { return t.queue.Remove(&t.entry) }
 // Context is a context.Context that is done when its Timer fires.
 type Context struct {
 	values context.Context
-	timer  *Timer
+	timer  Timer
 }
 
 // WithTimeout returns a context that is done after d. It takes only values from its
 // parent, which must not be cancelable. The caller must stop it.
-func (ts *Timers) WithTimeout(values context.Context, d time.Duration) Context {
-	return Context{values, ts.After(d)}
+func (ts *Timers) WithTimeout(values context.Context, d time.Duration) *Context {
+	c := &Context{values: values}
+	ts.start(&c.timer, d)
+	return c
 }
 
 // Stop frees the timer without canceling c.
-func (c Context) Stop() { c.timer.Stop() }
+func (c *Context) Stop() { c.timer.Stop() }
 
 // Cancel cancels c, unless it is done or was stopped.
-func (c Context) Cancel() {
+func (c *Context) Cancel() {
 	if c.timer.Stop() {
 		c.timer.fire()
 	}
@@ -84,8 +91,8 @@ func (c Context) Cancel() {
 
 // AfterFunc is like context.AfterFunc. Without it, package context starts a goroutine for
 // each context that is derived from c.
-func (c Context) AfterFunc(f func()) (stop func() bool) {
-	t := c.timer
+func (c *Context) AfterFunc(f func()) (stop func() bool) {
+	t := &c.timer
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if c.Err() != nil {
@@ -104,11 +111,11 @@ func (c Context) AfterFunc(f func()) (stop func() bool) {
 	}
 }
 
-func (c Context) Deadline() (time.Time, bool) { return c.timer.at, true }
-func (c Context) Done() <-chan struct{}       { return c.timer.Fired() }
-func (c Context) Value(key any) any           { return c.values.Value(key) }
+func (c *Context) Deadline() (time.Time, bool) { return c.timer.at, true }
+func (c *Context) Done() <-chan struct{}       { return c.timer.Fired() }
+func (c *Context) Value(key any) any           { return c.values.Value(key) }
 
-func (c Context) Err() error {
+func (c *Context) Err() error {
 	select {
 	case <-c.Done():
 		if time.Now().Before(c.timer.at) {

@@ -79,7 +79,7 @@ var mutants = []mutant{
 		{engine + "lock.go", "if !decided.CompareAndSwap(false, true) && h != nil {", "if false {"},
 	}},
 	{"a grant that races with a cancellation is kept", []edit{
-		{engine + "queue.go", "r.hold.discard()", ""},
+		{engine + "waiter.go", "r.hold.discard()", ""},
 	}},
 	{"an acquire without a reply is not released", []edit{
 		{engine + "requester.go", "if r.strayUntil.IsZero() && !r.queued {", "if true {"},
@@ -92,7 +92,7 @@ var mutants = []mutant{
 		{engine + "requester.go", "ownerid.New(e.clientID)", `ownerid.New(e.clientID)[:36] + ":1"`},
 	}},
 	{"Unlock depends on the caller's context", []edit{
-		{engine + "queue.go", "context.WithoutCancel(ctx)", "ctx"},
+		{engine + "waiter.go", "valuesOf(ctx)", "ctx"},
 	}},
 	{"an unconfirmed release is not retried", []edit{
 		{engine + "release.go", "h.engine.reaper.add(time.Now(), h.newPendingRelease(h.saveReaperReply))", ""},
@@ -119,10 +119,10 @@ var mutants = []mutant{
 		{engine + "queue.go", "s.maybeAcquireLocked(q)\n\ts.maybeRemoveLocked(q)", "s.maybeRemoveLocked(q)"},
 	}},
 	{"a client never yields", []edit{
-		{engine + "fairness.go", "!f.yielding && f.lead == maxLead", "false"},
+		{engine + "yield.go", "!f.yielding && f.lead == maxLead", "false"},
 	}},
 	{"two clients that take turns starve a third", []edit{
-		{engine + "fairness.go", "max(f.contenders, r.Waiters+1, 2)", "2"},
+		{engine + "yield.go", "max(f.contenders, r.Waiters+1, 2)", "2"},
 	}},
 	{"a grant goes to a waiter with other options", []edit{
 		{engine + "queue.go", "if w.cfg != h.cfg {", "if false {"},

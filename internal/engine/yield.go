@@ -6,9 +6,9 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 )
 
-// fairness limits this client to its share of a contended lock.
+// fairness limits this client to its share of a lock that clients without tickets wait for.
 //
-// Clients race for a lock that becomes free, and the same one tends to win, because it
+// They race for a lock that becomes free, and the same one tends to win, because it
 // is closer to the store or does not need to be woken. So each client tracks its lead:
 // the time for which it held the lock, minus an equal share of everyone's time. At
 // maxLead it yields. It then delays its requests until the lead is used up or no other
@@ -132,14 +132,21 @@ func (f *fairness) delay(now time.Time) time.Duration {
 
 // recordHoldLocked accounts for a hold that has just ended, and reports whether the client
 // starts to yield. Only a contended lock gets the state, which saves memory.
-func (q *queue) recordHoldLocked(start time.Time, r driver.Released) bool {
+func (q *queue) recordHoldLocked(h *hold, r driver.Released) bool {
+	if q.key.fairCall != 0 { // the queue ends with this hold
+		return false
+	}
+	if h.engine.profile.Queue { // waiters with tickets get their turns from the store
+		r.Waiters = r.Unqueued
+	}
 	if q.fairness == nil {
 		if r.Waiters == 0 {
 			return false
 		}
 		q.fairness = new(fairness)
 	}
-	return q.fairness.recordHold(start, time.Now(), r)
+	requested := h.engine.clock.ToSystem(h.granted).Add(-h.latency)
+	return q.fairness.recordHold(requested, time.Now(), r)
 }
 
 // lastUpdate returns when the lead was computed, or zero if the lock is uncontended.

@@ -1,0 +1,98 @@
+package engine
+
+import (
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+)
+
+// Local hand-off passes a hold from one caller to the next without a request. Each caller
+// gets the next token of a block that the grant reserved.
+//
+// Only calls that were waiting when the grant was requested can receive the hold. A later
+// call needs a token above that of every grant before it, and the store may have lost this
+// hold and granted the lock again in the meantime.
+
+// handoffWindow is how long after its grant a hold may be passed on. It limits the delay
+// for other clients, and the time in which an Unlock does not check the hold in the store.
+const handoffWindow = 10 * time.Millisecond
+
+// turn is the current caller's use of a hold. It is guarded by hold.mu.
+type turn struct {
+	token int64
+	start time.Duration // since the grant
+	spare int64         // tokens left for later callers
+	brief bool          // the caller unlocked within handoffWindow
+}
+
+// allowsLocalHandoff reports whether holds may be passed on. The limits of NoRenew,
+// MaxHold and MinHold count from the grant, so each caller needs its own.
+func (c HoldConfig) allowsLocalHandoff() bool {
+	return !c.NoHandoff && !c.Fair && !c.NoRenew && c.MaxHold == 0 && c.MinHold == 0
+}
+
+// planBlock returns the number of tokens to request, and the number of the last waiter
+// that may use one. A block is useless if the first caller outlasts handoffWindow, so it
+// is requested only after a brief turn.
+func (s *queueSet) planBlock(q *queue, cfg HoldConfig) (size int, lastWaiter uint64) {
+	if !s.engine.profile.Blocks || !cfg.allowsLocalHandoff() {
+		return 1, 0
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !q.briefTurn {
+		return 1, 0
+	}
+	for e := q.waiters.Front(); e != nil && size < driver.MaxBlock; e = e.Next() {
+		w := e.Value.(*waiter)
+		if w.cfg != cfg {
+			break
+		}
+		size, lastWaiter = size+1, w.number
+	}
+	return max(size, 1), lastWaiter
+}
+
+// canPassLocked reports whether h is fit for another caller.
+func (h *hold) canPassLocked(now time.Time) bool {
+	return h.turn.spare > 0 && h.cause == nil && now.Sub(h.granted) < handoffWindow &&
+		h.validity.deadline.Sub(now) >= h.timing().minUsable()
+}
+
+// hasSuccessor reports whether a waiter may receive h.
+func (s *queueSet) hasSuccessor(h *hold) bool {
+	if h.lastWaiter == 0 {
+		return false
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return h.queue.successorLocked(h) != nil
+}
+
+func (q *queue) successorLocked(h *hold) *waiter {
+	if q.held != h || q.waiters.Len() == 0 {
+		return nil
+	}
+	if w := q.waiters.Front().Value.(*waiter); w.number <= h.lastWaiter {
+		return w
+	}
+	return nil
+}
+
+// pass gives h, which has no handles, to its successor. It reports whether there still is
+// one. The receiver checks h like a new grant.
+func (s *queueSet) pass(h *hold, now time.Time) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	w := h.queue.successorLocked(h)
+	if w == nil {
+		return false
+	}
+	h.mu.Lock()
+	h.turn = turn{token: h.turn.token + 1, start: now.Sub(h.granted), spare: h.turn.spare - 1}
+	h.values = w.values
+	h.mu.Unlock()
+	w.dequeueLocked()
+	w.ready <- result{hold: h}
+	return true
+}
