@@ -23,7 +23,7 @@ type Holder struct {
 	PID         int
 	Program     string
 	Label       string
-	Token       int64
+	Token       int64     // if the holder passes the lock between goroutines, the highest token that it reserved
 	Since       time.Time // zero if unknown
 	Until       time.Time // when the lock expires unless renewed; zero if never, or if Session is set
 	Session     bool      // the lock ends with its holder's session, as on ZooKeeper

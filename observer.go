@@ -27,7 +27,7 @@ const (
 	Acquired         EventKind = iota + 1 // a lease was granted
 	AcquireFailed                         // a request of a waiting Lock failed; it is retried while a caller waits
 	Waited                                // Lock or TryLock returned Err instead of a lease
-	Released                              // Unlock finished; Err is nil if the store confirmed it
+	Released                              // Unlock finished; Err is nil if the lock was released or passed on
 	RenewedLate                           // a renewal was confirmed more than a third of the TTL late
 	RenewalFailed                         // a renewal failed; it is retried unless NoRenew is set
 	Lost                                  // a lease ended before Unlock; Err is the cause

@@ -145,7 +145,7 @@ func (o MutexOptions) holdConfig(p driver.Profile, drift float64) (engine.HoldCo
 		return cfg, err
 	}
 	if o.Fair && !p.Fair && !p.Queue {
-		return cfg, lockerr.Invalid("the %s store has no queue to keep the order of arrival; omit Fair, or use another store", p.Name)
+		return cfg, lockerr.Invalid("Fair is not supported by the %s store, which has no queue; remove it or use another store", p.Name)
 	}
 	if cfg.BaseTTL < p.MinTTL {
 		return cfg, lockerr.Invalid("TTL %v is too short for the %s store; use at least %v", cfg.BaseTTL, p.Name, p.MinTTL)

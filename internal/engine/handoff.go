@@ -93,6 +93,6 @@ func (s *queueSet) pass(h *hold, now time.Time) bool {
 	h.values = w.values
 	h.mu.Unlock()
 	w.dequeueLocked()
-	w.ready <- result{hold: h}
+	w.wake(result{hold: h})
 	return true
 }

@@ -36,10 +36,11 @@ type hold struct {
 	values         context.Context // the current caller's context without its cancellation
 	turn           turn
 	validity       validity
-	cause          error     // why the hold ended; nil while it is held
-	handles        []*Handle // those that are not unlocked
-	leaked         bool      // every handle's lease was garbage collected
-	lossUnreported bool      // a Lost event is due
+	cause          error      // why the hold ended; nil while it is held
+	handles        []*Handle  // those that are not unlocked
+	handleBuf      [1]*Handle // saves an allocation for handles
+	leaked         bool       // every handle's lease was garbage collected
+	lossUnreported bool       // a Lost event is due
 	untracked      bool
 	lag            timerLag // since the last confirmed request
 	renewal        renewalState

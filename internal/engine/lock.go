@@ -71,8 +71,8 @@ func (e *Engine) acquire(ctx context.Context, key Key, cfg HoldConfig, limits Wa
 	if acq != nil {
 		acq.runInline(ctx)
 		select {
-		case r := <-w.ready:
-			return r.hold, r.err
+		case <-w.ready:
+			return w.result.hold, w.result.err
 		default:
 		}
 	}
@@ -99,8 +99,8 @@ func (e *Engine) await(ctx context.Context, w *waiter, limits WaitLimits) (*hold
 	var err error
 	for err == nil {
 		select {
-		case r := <-w.ready:
-			return r.hold, r.err
+		case <-w.ready:
+			return w.result.hold, w.result.err
 		case <-ctx.Done():
 			err = e.queues.cancelError(w, lockerr.FromContext(ctx))
 		case <-deadline:

@@ -96,7 +96,7 @@ func (s *queueSet) deliver(q *queue, h *hold) bool {
 		w.dequeueLocked()
 		h.values = w.values // the request may have been sent for another waiter
 		s.setHeldLocked(q, h)
-		w.ready <- result{hold: h}
+		w.wake(result{hold: h})
 		return true
 	}
 	return false

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"sync"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
@@ -28,6 +29,8 @@ type requester struct {
 	lastWaiter uint64        // see hold.lastWaiter
 	suspended  time.Duration // the clock's suspended time before the latest request
 
+	aborting sync.WaitGroup // counts a call of Leave that may still come
+
 	// strayUntil is the time until which a stray request, one that was duplicated or
 	// got no reply, can still acquire the lock. It is zero if there is none.
 	strayUntil time.Time
@@ -44,31 +47,37 @@ func (r *requester) hasTicket() bool { return r != nil && r.ticket }
 func (r *requester) send(values, caller context.Context, handoff bool) (*hold, error) {
 	// Such a grant has used up a part of its TTL, which NoRenew and MinHold need in full.
 	handoff = handoff && r.ticket && !r.cfg.NoRenew && r.cfg.MinHold == 0
-	h, err := r.try(values, caller, handoff)
-	// The extra fifth keeps the hold usable until it reaches its caller.
-	if handoff && err == nil && h.remaining() < h.timing().minUsable()/5*6 {
-		return r.try(values, caller, false)
+	sent := time.Now()
+	g, err := r.try(values, caller, handoff)
+	if err == nil && r.last.Handoff && r.cfg.needsConfirmation(g.Validity) {
+		g, err = r.try(values, caller, false)
 	}
-	return h, err
+	if err != nil {
+		return nil, err
+	}
+	h := r.newHold(g, sent)
+	r.engine.raiseTokenFloor(h.turn.token + h.turn.spare)
+	return h, nil
 }
 
 // try calls Store.Try once.
-func (r *requester) try(values, caller context.Context, handoff bool) (*hold, error) {
+func (r *requester) try(values, caller context.Context, handoff bool) (driver.Grant, error) {
 	e := r.engine
 	timeout := r.cfg.requestTimeout(e.timeout)
 	ctx := e.timers.WithTimeout(values, timeout)
 	defer ctx.Stop()
 	if caller != nil && caller.Done() != nil {
-		aborted := make(chan struct{})
+		r.aborting.Add(1)
 		stop := context.AfterFunc(caller, func() {
 			ctx.Cancel()
 			e.leaver.Leave(r.owner)
-			close(aborted)
+			r.aborting.Done()
 		})
 		defer func() {
-			if !stop() {
-				<-aborted // otherwise Leave could abort this owner's next request
+			if stop() {
+				r.aborting.Done()
 			}
+			r.aborting.Wait() // otherwise Leave could abort this owner's next request
 		}()
 	}
 	r.values = values
@@ -90,18 +99,16 @@ func (r *requester) try(values, caller context.Context, handoff bool) (*hold, er
 		if timeout < e.timeout {
 			note = ", a third of the TTL"
 		}
-		return nil, r.recordError(explainTimeout(err, ctx.Err(), timeout, note))
+		return driver.Grant{}, r.recordError(explainTimeout(err, ctx.Err(), timeout, note))
 	}
 	e.MarkContacted()
 	if g.Copies {
 		r.strayUntil = r.last.NotAfter
 	}
-	h := r.newHold(g, sent, suspended)
-	e.raiseTokenFloor(h.turn.token + h.turn.spare)
-	return h, nil
+	return g, nil
 }
 
-func (r *requester) newHold(g driver.Grant, sent time.Time, suspended time.Duration) *hold {
+func (r *requester) newHold(g driver.Grant, sent time.Time) *hold {
 	record := g.Hold
 	record.Name, record.Kind, record.Owner = r.key.Name, r.key.Kind, cmp.Or(record.Owner, r.owner)
 	record.Token, record.TTL, record.NotAfter = g.First, r.cfg.TTL, r.last.NotAfter
@@ -114,14 +121,14 @@ func (r *requester) newHold(g driver.Grant, sent time.Time, suspended time.Durat
 		granted:    r.engine.clock.Now(),
 		latency:    time.Since(sent),
 		strayUntil: r.strayUntil,
-		validity:   r.cfg.validity(g.Validity, suspended),
+		validity:   r.cfg.validity(g.Validity, r.suspended),
 		turn:       turn{token: g.First},
 	}
 	if r.block > 1 && g.Last > g.First {
 		h.record.Token = cmp.Or(g.Hold.Token, g.Last)
 		h.turn.spare, h.lastWaiter = g.Last-g.First, r.lastWaiter
 	}
-	h.timer.Value = h
+	h.timer.Value, h.handles = h, h.handleBuf[:0]
 	return h
 }
 

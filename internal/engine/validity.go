@@ -67,6 +67,17 @@ func (c HoldConfig) ttlFor(d, skew time.Duration) time.Duration {
 // minUsable returns how much time a new hold must have left to be given to a caller.
 func (c HoldConfig) minUsable() time.Duration { return (c.TTL - c.margin(c.TTL, 0)) / 2 }
 
+// needsConfirmation reports whether a notified grant is too short for the full margin, or
+// too old to be usable when it reaches its caller.
+func (c HoldConfig) needsConfirmation(v driver.Validity) bool {
+	if v.Session > 0 { // another request would confirm no more
+		return false
+	}
+	margin := c.margin(c.TTL, v.Early)
+	left := v.TTL - margin - time.Since(v.Sent)
+	return v.TTL/2 < margin || left < c.minUsable()+c.TTL/20
+}
+
 // maxRetryDelay returns the longest delay before a renewal is retried.
 func (c HoldConfig) maxRetryDelay() time.Duration { return max(c.TTL/30, time.Millisecond) }
 

@@ -17,7 +17,8 @@ type waiter struct {
 	values context.Context // the caller's context without its cancellation
 	since  time.Time
 	elem   *list.Element // nil once dequeued
-	ready  chan result   // capacity 1
+	ready  chan struct{} // closed when result is set
+	result result
 
 	failIfFull   bool   // see WaitLimits
 	firstOutcome uint64 // the value of queue.outcomes once its first attempt is complete
@@ -49,7 +50,7 @@ func (s *queueSet) enqueue(ctx context.Context, key Key, cfg HoldConfig, limits 
 	q := s.getLocked(qk)
 	q.arrivals++
 	w := &waiter{
-		queue: q, number: q.arrivals, cfg: cfg, values: valuesOf(ctx), since: time.Now(), ready: make(chan result, 1),
+		queue: q, number: q.arrivals, cfg: cfg, values: valuesOf(ctx), since: time.Now(), ready: make(chan struct{}),
 		failIfFull: limits.FailIfFull, firstOutcome: q.firstOutcomeLocked(),
 	}
 	w.elem = q.waiters.PushBack(w)
@@ -87,8 +88,8 @@ func (s *queueSet) cancel(w *waiter) {
 	s.maybeRemoveLocked(q)
 	s.mu.Unlock()
 	select {
-	case r := <-w.ready:
-		if r.hold != nil {
+	case <-w.ready:
+		if r := w.result; r.hold != nil {
 			r.hold.discard()
 		}
 	default:
@@ -113,5 +114,11 @@ func (w *waiter) dequeueLocked() {
 func (w *waiter) failLocked(err error) {
 	w.dequeueLocked()
 	w.queue.stopIfEmptyLocked()
-	w.ready <- result{err: err}
+	w.wake(result{err: err})
+}
+
+// wake gives a dequeued waiter its result.
+func (w *waiter) wake(r result) {
+	w.result = r
+	close(w.ready)
 }

@@ -34,6 +34,48 @@ var mutants = []mutant{
 	{"a canceled waiter leaves its ticket", []edit{
 		{engine + "requester.go", "r.queued = r.queue", ""},
 	}},
+	{"a hold is passed to a later call", []edit{
+		{engine + "handoff.go", "w.number <= h.lastWaiter", "true"},
+	}},
+	{"a hold is passed with the same token", []edit{
+		{engine + "handoff.go", "h.turn.token + 1", "h.turn.token"},
+	}},
+	{"a hold is passed beyond its block", []edit{
+		{engine + "handoff.go", "h.turn.spare > 0 && ", ""},
+	}},
+	{"a hold is passed for too long", []edit{
+		{engine + "handoff.go", "now.Sub(h.granted) < handoffWindow", "true"},
+	}},
+	{"a hold is passed to a waiter with other options", []edit{
+		{engine + "handoff.go", "if w.cfg != cfg {", "if false {"},
+	}},
+	{"a hold is passed despite its options", []edit{
+		{engine + "handoff.go", "!cfg.allowsLocalHandoff()", "false"},
+	}},
+	{"a hold whose successor left is kept", []edit{
+		{engine + "release.go", "\t\t\th.discard()\n", ""},
+	}},
+	{"a former caller reenters a passed hold", []edit{
+		{engine + "handle.go", "outer != nil &&", "false &&"},
+	}},
+	{"a notified grant ignores a suspend", []edit{
+		{engine + "requester.go", "handoff && suspended == r.suspended", "handoff && true"},
+	}},
+	{"a notified grant goes to a later call", []edit{
+		{engine + "acquisition.go", "w.number <= a.arrivals", "true"},
+	}},
+	{"a notified grant is never confirmed", []edit{
+		{engine + "requester.go", "r.cfg.needsConfirmation(g.Validity)", "false"},
+	}},
+	{"a notified grant cuts the margin", []edit{
+		{engine + "validity.go", "v.TTL/2 < margin || ", ""},
+	}},
+	{"fair calls share a ticket", []edit{
+		{engine + "waiter.go", "qk.fairCall = s.lastFairCall", ""},
+	}},
+	{"each awaited name has a goroutine", []edit{
+		{engine + "pause.go", "e.watcher == nil", "true"},
+	}},
 	{"drift is ignored", []edit{
 		{engine + "validity.go", "c.Drift(ttl)+c.StopTime+skew", "c.StopTime+skew"},
 	}},
