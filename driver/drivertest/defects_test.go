@@ -32,6 +32,8 @@ func allDefects() map[string]defect {
 	maps.Copy(all, callDefects)
 	maps.Copy(all, stateDefects)
 	maps.Copy(all, queueDefects)
+	maps.Copy(all, blockDefects)
+	maps.Copy(all, watchDefects)
 	maps.Copy(all, votingDefects)
 	return all
 }

@@ -98,8 +98,8 @@ type rule struct {
 
 // promises is the whole suite.
 var promises = []promise{
-	profile, names, exclusion, expiry, ownership, fencing, waiting, queueing, cancelling,
-	closing, renewal, retries, resting, breaking, inspection, diagnosis, voting,
+	profile, names, exclusion, expiry, ownership, fencing, blocks, waiting, watching, queueing, handoff,
+	cancelling, closing, renewal, retries, resting, breaking, inspection, diagnosis, voting,
 }
 
 // Run runs the suite against a store. Each case is a subtest named promise/rule,

@@ -21,6 +21,8 @@ type env struct {
 	first   *client // opened for every case
 	profile driver.Profile
 
+	useWatch bool // clients wait with Watch
+
 	unit      time.Duration // TTL of a hold that may expire at any point of the case
 	shortTTL  time.Duration // TTL of a hold that must outlive a few requests, and then expire
 	longTTL   time.Duration // TTL of a hold that outlives the case

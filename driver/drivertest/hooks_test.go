@@ -16,6 +16,7 @@ type fullStore interface {
 	driver.Host
 	driver.Proposer
 	driver.Doctor
+	driver.Watcher
 }
 
 // A hookedStore wraps a correct store. Each non-nil hook replaces a method or
@@ -25,6 +26,7 @@ type hookedStore struct {
 	counter       *atomic.Int64 // shared by all clients of a backend
 	try           func(ctx context.Context, r driver.Request) (driver.Grant, error)
 	wait          func(ctx context.Context, r driver.Request, b *driver.Busy) error
+	watch         func(r driver.Request, b *driver.Busy, wake func()) func()
 	renew         func(ctx context.Context, h driver.Hold) (driver.Validity, error)
 	renewBatch    func(ctx context.Context, hs []driver.Hold, done func(int, driver.Validity, error))
 	release       func(ctx context.Context, h driver.Hold) (driver.Released, error)
@@ -50,6 +52,13 @@ func (s *hookedStore) Wait(ctx context.Context, r driver.Request, b *driver.Busy
 		return s.wait(ctx, r, b)
 	}
 	return s.fullStore.Wait(ctx, r, b)
+}
+
+func (s *hookedStore) Watch(r driver.Request, b *driver.Busy, wake func()) func() {
+	if s.watch != nil {
+		return s.watch(r, b, wake)
+	}
+	return s.fullStore.Watch(r, b, wake)
 }
 
 func (s *hookedStore) Renew(ctx context.Context, hs []driver.Hold, done func(int, driver.Validity, error)) {

@@ -92,6 +92,19 @@ func tokenSameOwner(e *env) {
 	}
 }
 
+// checkBlock checks the tokens of a grant for the given Request.Block. It accepts either
+// end of the block as the hold's token, because existing stores may use the first.
+func (e *env) checkBlock(g *grant, block int) {
+	e.Helper()
+	maxTokens := int64(1)
+	if e.profile.Blocks {
+		maxTokens = int64(max(block, 1))
+	}
+	if n := g.Last - g.First + 1; g.Hold.Token != g.Last && g.Hold.Token != g.First || n < 1 || n > maxTokens {
+		e.errorf("Try with Block %d returned token %d, First %d, Last %d", block, g.Hold.Token, g.First, g.Last)
+	}
+}
+
 func tokenBlock(e *env) {
 	name, other := e.newName(), e.newClient()
 	var last int64
@@ -99,13 +112,7 @@ func tokenBlock(e *env) {
 		r := e.first.newRequest(name, e.longTTL)
 		r.Block = block
 		g := e.first.mustGrant(r)
-		maxTokens := int64(1)
-		if e.profile.Blocks {
-			maxTokens = int64(max(block, 1))
-		}
-		if n := g.Last - g.First + 1; g.Hold.Token != g.Last && g.Hold.Token != g.First || n < 1 || n > maxTokens {
-			e.errorf("Try with Block %d returned token %d, First %d, Last %d", block, g.Hold.Token, g.First, g.Last)
-		}
+		e.checkBlock(g, block)
 		last = e.checkTokenAbove(g, last)
 		e.first.mustRelease(g.Hold)
 		g = other.mustAcquire(name, e.longTTL)

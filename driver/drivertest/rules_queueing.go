@@ -1,9 +1,10 @@
 package drivertest
 
 import (
+	"context"
+	"slices"
+	"sync"
 	"time"
-
-	"github.com/holdfast-go/holdfast/driver"
 )
 
 var queueing = promise{"queueing", []rule{
@@ -11,42 +12,12 @@ var queueing = promise{"queueing", []rule{
 	{"cancel", "Release removes a ticket without letting the next one pass the holder", queueCancel},
 	{"expiry", "a ticket expires after one TTL without Try or Wait", queueExpiry},
 	{"kept", "a ticket keeps its place while its owner waits for longer than the TTL", queueKept},
+	{"one-client", "each of a client's tickets has its own place and is woken in its turn", queueOneClient},
+	{"fair-try", "a fair request without Queue passes no ticket and leaves none", queueFairTry},
+	{"rest", "the first ticket is served when a tombstone expires, and not before", queueRest},
+	{"break", "the first ticket is served after a forced release", queueBreak},
+	{"too-late", "a Try that arrives after NotAfter leaves no ticket", queueTooLate},
 }}
-
-// holdForQueue acquires a new lock. It skips the case if the store has no queue.
-func (e *env) holdForQueue() *grant {
-	e.Helper()
-	if !e.profile.Queue {
-		e.Skip("not applicable: the store has no queue")
-	}
-	return e.first.mustAcquire(e.newName(), e.longTTL)
-}
-
-// A ticket is a client's place in a queue.
-type ticket struct {
-	*client
-	request driver.Request
-}
-
-// enqueue queues a new client for the lock that g holds.
-func (e *env) enqueue(g *grant, ttl time.Duration) ticket {
-	e.Helper()
-	c := e.newClient()
-	t := ticket{c, c.newRequest(g.Hold.Name, ttl)}
-	t.request.Queue = true
-	t.mustBeQueued()
-	return t
-}
-
-func (t ticket) mustBeQueued() {
-	t.e.Helper()
-	switch _, b := t.try(t.request); {
-	case b == nil:
-		t.e.fatalf("a ticket was granted before its turn")
-	case b.Position < 1:
-		t.e.fatalf("Position is %d for a queued request", b.Position)
-	}
-}
 
 func queueOrder(e *env) {
 	g := e.holdForQueue()
@@ -54,7 +25,9 @@ func queueOrder(e *env) {
 	tickets[0].mustBeQueued()
 	e.first.mustRelease(g.Hold)
 	for i, t := range tickets {
-		e.first.mustBeBusy(g.Hold.Name)
+		if e.profile.Queue {
+			e.first.mustBeBusy(g.Hold.Name)
+		}
 		for _, later := range tickets[i+1:] {
 			later.mustBeQueued()
 		}
@@ -65,14 +38,13 @@ func queueOrder(e *env) {
 		t.mustRelease(next.Hold)
 		g = next
 	}
-	e.first.mustBeFree(g.Hold.Name)
+	e.first.mustHaveNoTickets(g.Hold.Name)
 }
 
 func queueCancel(e *env) {
 	g := e.holdForQueue()
 	canceled, next := e.enqueue(g, e.longTTL), e.enqueue(g, e.longTTL)
-	r := canceled.request
-	canceled.release(driver.Hold{Name: r.Name, Kind: r.Kind, Owner: r.Owner, TTL: r.TTL, NotAfter: r.NotAfter})
+	canceled.cancel()
 	next.mustBeQueued()
 	e.first.mustRelease(g.Hold)
 	next.mustGrant(next.request)
@@ -82,9 +54,7 @@ func queueExpiry(e *env) {
 	g := e.holdForQueue()
 	end := timed(func() { e.enqueue(g, e.unit) }).add(e.unit)
 	e.first.mustRelease(g.Hold)
-	if next := e.first.mustAwait(g.Hold.Name, e.longTTL); next.at.from.After(e.deadlineFor(end)) {
-		e.errorf("the lock was granted %s", formatOffset(next.at, end))
-	}
+	e.first.newTicket(g.Hold.Name, e.longTTL).mustBeServed(end)
 }
 
 func queueKept(e *env) {
@@ -102,4 +72,105 @@ func queueKept(e *env) {
 	if err := <-granted; err != nil {
 		e.errorf("waiting for the lock failed: %v", err)
 	}
+}
+
+func queueOneClient(e *env) {
+	const count, canceled = 12, 5
+	g := e.holdForQueue()
+	clients := []*client{e.first, e.first, e.newClient()}
+	tickets := make([]ticket, count)
+	for i := range tickets {
+		tickets[i] = clients[i%len(clients)].newTicket(g.Hold.Name, e.longTTL)
+		tickets[i].request.Fair = true
+		tickets[i].mustBeQueued()
+	}
+	tickets[canceled].cancel()
+	tickets[0].cancel()
+	tickets = slices.Delete(tickets, canceled, canceled+1)[1:]
+
+	grants := make(chan *grant, count)
+	ctx, cancel := context.WithCancel(e.ctx)
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	defer cancel()
+	for _, t := range slices.Backward(tickets) {
+		wg.Go(func() {
+			g, err := t.awaitRequest(ctx, t.request)
+			if err != nil {
+				e.Logf("waiting for the lock failed: %v", err)
+				g = nil
+			}
+			grants <- g
+		})
+	}
+	e.sleep(e.unit / 20)
+	freed := timed(func() { e.first.mustRelease(g.Hold) })
+	for i, t := range tickets {
+		next := <-grants
+		if next == nil || next.Hold.Owner != t.request.Owner {
+			e.fatalf("ticket %d was not the next to be granted", i+1)
+		}
+		if next.at.from.After(e.deadlineFor(freed)) {
+			e.fatalf("ticket %d was granted %s", i+1, formatOffset(next.at, freed))
+		}
+		e.checkTokenAbove(next, g.Last)
+		g, freed = next, timed(func() { t.mustRelease(next.Hold) })
+	}
+	e.first.mustHaveNoTickets(g.Hold.Name)
+}
+
+func queueFairTry(e *env) {
+	g := e.holdForQueue()
+	t := e.enqueue(g, e.longTTL)
+	check := func(c *client) {
+		r := c.newRequest(g.Hold.Name, e.longTTL)
+		r.Fair = true
+		if _, b := c.try(r); b == nil {
+			e.fatalf("the request passed a ticket")
+		}
+	}
+	check(e.first)
+	e.first.mustRelease(g.Hold)
+	check(e.first)
+	check(t.client)
+	t.mustRelease(t.mustGrant(t.request).Hold)
+	e.first.mustHaveNoTickets(g.Hold.Name)
+}
+
+// queueRest also covers a hold that expires, which no request announces either.
+func queueRest(e *env) {
+	g := e.holdForQueue()
+	first, second := e.enqueue(g, e.longTTL), e.enqueue(g, e.longTTL)
+	end := e.first.releaseWithRest(g.Hold, e.unit)
+	next := first.mustBeServed(end)
+	if e.before(next.at, end) {
+		e.errorf("the lock was granted %s", formatOffset(next.at, end))
+	}
+	third := e.enqueue(g, e.longTTL)
+	end = first.releaseWithRest(next.Hold, e.unit)
+	e.sleepPast(end)
+	third.mustBeQueued()
+	second.mustBeServed(end)
+}
+
+func queueBreak(e *env) {
+	g := e.holdForQueue()
+	first, second := e.enqueue(g, e.longTTL), e.enqueue(g, e.longTTL)
+	w := first.wait()
+	e.mustWake(w, timed(func() { e.mustBreak(e.first, g, true) }))
+	second.mustBeQueued()
+	e.checkTokenAbove(first.mustGrant(first.handoff()), g.Last)
+}
+
+func queueTooLate(e *env) {
+	e.skipIfDirect()
+	g := e.holdForQueue()
+	t := e.enqueue(g, e.longTTL)
+	t.cancel()
+	t.request.NotAfter = time.Now().Add(-e.unit)
+	if _, err := t.Try(e.ctx, t.request); err == nil {
+		e.fatalf("the late Try was granted")
+	}
+	e.first.mustRelease(g.Hold)
+	e.first.mustHaveNoTickets(g.Hold.Name)
 }

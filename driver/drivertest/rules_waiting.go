@@ -33,8 +33,11 @@ type waitCall struct {
 
 // startWait calls Wait in a goroutine and gives it time to block.
 func (c *client) startWait(ctx context.Context, b *busy, name string) *waitCall {
+	return c.startWaitFor(ctx, b, c.newRequest(name, c.e.longTTL))
+}
+
+func (c *client) startWaitFor(ctx context.Context, b *busy, r driver.Request) *waitCall {
 	w := &waitCall{began: time.Now(), done: make(chan struct{})}
-	r := c.newRequest(name, c.e.longTTL)
 	go func() {
 		defer close(w.done)
 		w.err = c.Wait(ctx, r, b.Busy)

@@ -10,10 +10,10 @@ import (
 // satisfy, as path.Match patterns. A weakness without rules appears only under
 // faults that this suite does not inject; the store's own tests cover it.
 var exemptions = map[driver.Weakness][]string{
-	driver.LateDuplicates:    {"retries/too-late", "retries/too-late-after-release"},
-	driver.NoBreak:           {"breaking/*", "fencing/break", "waiting/break", "retries/break", "retries/break-now", "inspection/break"},
+	driver.LateDuplicates:    {"retries/too-late", "retries/too-late-after-release", "queueing/too-late"},
+	driver.NoBreak:           {"breaking/*", "retries/break-now", "fencing/break", "blocks/break", "waiting/break", "queueing/break", "retries/break", "inspection/break"},
 	driver.SessionTTL:        {"expiry/left", "closing/holds"},
-	driver.TokensRestart:     {"fencing/floor"},
+	driver.TokensRestart:     {"fencing/floor", "handoff/floor"},
 	driver.LosesOnRestart:    nil,
 	driver.LosesOnFailover:   nil,
 	driver.LosesOnEviction:   nil,

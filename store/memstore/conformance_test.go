@@ -26,6 +26,23 @@ func harness() drivertest.Harness {
 	}
 }
 
+// queueing is a store whose waiters all take tickets.
+type queueing struct{ *drivertest.Faulty }
+
+func (s queueing) Profile() driver.Profile {
+	p := s.Faulty.Profile()
+	p.Queue = true
+	return p
+}
+
+func TestConformanceWithQueue(t *testing.T) {
+	place := func(testing.TB) func() driver.Store {
+		server := memstore.NewServer()
+		return func() driver.Store { return queueing{drivertest.NewFaulty(server.Store())} }
+	}
+	drivertest.Run(t, drivertest.Harness{Virtual: true, Place: place})
+}
+
 func TestConformance(t *testing.T) {
 	h := harness()
 	h.Virtual = true

@@ -1,0 +1,49 @@
+package drivertest_test
+
+import (
+	"context"
+	"testing"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/driver/drivertest"
+	"github.com/holdfast-go/holdfast/store/memstore"
+)
+
+// blockDefects are defects of a store that reserves token blocks.
+var blockDefects = map[string]defect{
+	"a resend returns only the last token": {"blocks/resend blocks/ticket", func(s *hookedStore) {
+		s.alterGrant(func(_ driver.Request, g *driver.Grant) {
+			if s.counter.Swap(g.Last) == g.Last {
+				g.First = g.Last
+			}
+		})
+	}},
+	"reserves only one token of a block": {"blocks/next blocks/inspect blocks/break blocks/released blocks/ticket", func(s *hookedStore) {
+		s.try = func(ctx context.Context, r driver.Request) (driver.Grant, error) {
+			extra := int64(max(r.Block-1, 0))
+			r.Block = 1
+			g, err := s.fullStore.Try(ctx, r)
+			g.Last += extra
+			g.Hold.Token = g.Last
+			return g, err
+		}
+	}},
+}
+
+// Existing stores may identify a block by its first token, and have no queue.
+func TestBlockIdentifiedByFirstToken(t *testing.T) {
+	place := func(testing.TB) func() driver.Store {
+		server := memstore.NewServer()
+		return func() driver.Store {
+			s := &hookedStore{fullStore: server.Store().(fullStore)}
+			s.alterGrant(func(_ driver.Request, g *driver.Grant) { g.Hold.Token = g.First })
+			s.profile = func() driver.Profile {
+				p := s.fullStore.Profile()
+				p.Fair, p.Weak = false, append(p.Weak, driver.NoBreak)
+				return p
+			}
+			return struct{ driver.Store }{s}
+		}
+	}
+	drivertest.Run(t, drivertest.Harness{Virtual: true, Place: place})
+}
