@@ -1,6 +1,7 @@
 package redisstore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -139,7 +140,7 @@ func (s *Store) counterTTL() int64 {
 	if s.options.Tokens == RedissonTokens || s.options.TokenTTL < 0 {
 		return 0
 	}
-	return script.Millis(s.options.TokenTTL)
+	return script.Millis(cmp.Or(s.options.TokenTTL, defaultTokenTTL))
 }
 
 // confirmGrant checks a grant that followed an ASK redirect. A node that imports a slot

@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
 )
 
 // Layout is the format in which a lock is stored at its key.
@@ -65,8 +66,7 @@ const (
 	PublishBoth Publish = "both"
 )
 
-// defaultTokenTTL also bounds how far the server's clock can step back without the
-// tokens of an idle lock decreasing.
+// defaultTokenTTL is the TTL of token counters where there is no token mark.
 const defaultTokenTTL = 24 * time.Hour
 
 const defaultReplicasTimeout = 500 * time.Millisecond
@@ -84,7 +84,8 @@ type Options struct {
 	Tokens Tokens
 	// TokenTTL is how long the token counter of an unused lock is kept. It must be at least
 	// a minute, or -1 to keep counters forever. The counters of RedissonTokens never expire.
-	// Defaults to 24 h.
+	// By default, a counter outlasts its lock by 60 to 90 s, and one key per server keeps
+	// tokens growing after that. In a cluster or behind a sharding proxy, the default is 24 h.
 	TokenTTL time.Duration
 	// Peers selects the other libraries that share the locks. Defaults to AnyPeers.
 	Peers Peers
@@ -118,13 +119,19 @@ func (o *Options) withDefaults() Options {
 	if r.Publish == "" {
 		r.Publish = PublishAuto
 	}
-	if r.TokenTTL == 0 {
-		r.TokenTTL = defaultTokenTTL
-	}
 	if r.ReplicasTimeout == 0 {
 		r.ReplicasTimeout = defaultReplicasTimeout
 	}
 	return r
+}
+
+// scripts assembles the scripts for o.
+func (o Options) scripts() *script.Set {
+	c := script.Config{StringLayout: o.Layout == StringLayout, PlusOne: o.Tokens == RedissonTokens, CounterTTL: -1}
+	if o.TokenTTL >= 0 {
+		c.CounterTTL = script.Millis(o.TokenTTL)
+	}
+	return new(script.NewSet(c))
 }
 
 // timeout returns the limit for one request.

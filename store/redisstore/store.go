@@ -92,12 +92,9 @@ func newStore(rdb redis.UniversalClient, o Options, source rediserr.Source) *Sto
 			RedissonCounter: o.Tokens == RedissonTokens,
 			RedissonChannel: o.Layout == HashLayout && o.Peers != NoPeers,
 		},
-		scripts: &script.HashLayout,
+		scripts: o.scripts(),
 		notify:  func(driver.Event) {},
 		tasks:   task.NewGroup(),
-	}
-	if o.Layout == StringLayout {
-		s.scripts = &script.StringLayout
 	}
 	s.transport = transport.New(rdb, s.tasks, transport.Config{
 		Source:          source,

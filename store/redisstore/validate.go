@@ -58,11 +58,11 @@ func (o Options) validate(src rediserr.Source) error {
 		return invalid("%s; use %s or %s", optTokens.unknown(src, o.Tokens), OwnTokens, RedissonTokens)
 	case o.Tokens == RedissonTokens && o.Layout != HashLayout:
 		return invalid("%s requires %s", optTokens.setting(src, o.Tokens), optLayout.setting(src, HashLayout))
-	case o.Tokens == RedissonTokens && o.TokenTTL != defaultTokenTTL:
+	case o.Tokens == RedissonTokens && o.TokenTTL != 0 && o.TokenTTL != defaultTokenTTL:
 		return invalid("%s has no effect with %s, whose counters never expire; remove it", optTokenTTL.name(src), optTokens.setting(src, o.Tokens))
 	case o.Publish != PublishAuto && o.Publish != PublishBoth:
 		return invalid("%s; use %s or %s", optPublish.unknown(src, o.Publish), PublishAuto, PublishBoth)
-	case o.TokenTTL != -1 && o.TokenTTL < time.Minute:
+	case o.TokenTTL != 0 && o.TokenTTL != -1 && o.TokenTTL < time.Minute:
 		return invalid("%s %v is too short; use at least 1m", optTokenTTL.name(src), o.TokenTTL)
 	case o.Replicas < 0:
 		return invalid("%s %d is negative; use 0 or more", optReplicas.name(src), o.Replicas)

@@ -4,7 +4,7 @@ package keyspace
 
 import "strings"
 
-// Keys builds key and channel names. A lock's counter and channel are in the same
+// Keys builds key and channel names. A lock's counter, queue and channel are in the same
 // cluster slot as the lock. Every name starts with Prefix, except Redisson's.
 type Keys struct {
 	Prefix          string
@@ -30,6 +30,12 @@ func (k Keys) Channel(name string) string {
 	}
 	return k.sameSlot(name, "free")
 }
+
+// Queue returns the key of a lock's queue.
+func (k Keys) Queue(name string) string { return k.sameSlot(name, "queue") }
+
+// Mark returns the key of the server's token mark, which outlasts the counters.
+func (k Keys) Mark() string { return k.Prefix + "{hf:mark}" }
 
 // ClientIndex returns the key of the sorted set of client IDs.
 func (k Keys) ClientIndex() string { return k.Prefix + "{hf:clients}" }

@@ -2,7 +2,6 @@ package script
 
 import (
 	"embed"
-	"regexp"
 	"slices"
 	"strings"
 )
@@ -10,34 +9,84 @@ import (
 //go:embed lua
 var sources embed.FS
 
-// load concatenates Lua files. It strips comment lines to keep requests small.
-func load(files ...string) Script {
-	var source strings.Builder
+// load concatenates Lua files that do not depend on a Config.
+func load(files ...string) Script { return Config{}.load(files...) }
+
+// load concatenates Lua files. The name "layout" stands for the file of the layout, and
+// "config" for the constants that describe c.
+func (c Config) load(files ...string) Script {
+	var pieces []piece
 	for _, file := range files {
-		text, err := sources.ReadFile("lua/" + file + ".lua")
-		if err != nil {
-			panic(err) // the file names are constants
-		}
-		source.Write(text)
+		pieces = c.appendFile(pieces, file)
 	}
-	var b strings.Builder
-	for line := range strings.Lines(removeUnused(source.String())) {
-		if line = strings.TrimSpace(line); line != "" && !strings.HasPrefix(line, "--") {
-			b.WriteString(line + "\n")
-		}
-	}
-	return Script{}.withText(b.String())
+	return Script{}.withText(link(pieces))
 }
 
-var functionPattern = regexp.MustCompile(`(?ms)^local function (\w+)\(.*?^end\n`)
+// A piece is a local function at the top level of a file, or the code between two.
+type piece struct {
+	function string // the name, or "" for other code
+	text     string
+}
 
-// removeUnused removes functions that are never called, because Lua creates every
-// function on every run. Callers follow their callees, so one backward pass is enough.
-func removeUnused(text string) string {
-	for _, f := range slices.Backward(functionPattern.FindAllStringSubmatch(text, -1)) {
-		if rest := strings.Replace(text, f[0], "", 1); !strings.Contains(rest, f[1]+"(") {
-			text = rest
+// appendFile appends the pieces of a file. It replaces each line "--include FILE" with that
+// file, and strips comment lines and indentation to keep requests small.
+func (c Config) appendFile(pieces []piece, file string) []piece {
+	var text strings.Builder
+	function := ""
+	startPiece := func(next string) {
+		pieces = append(pieces, piece{function, text.String()})
+		function = next
+		text.Reset()
+	}
+	for line := range strings.Lines(c.source(file)) {
+		if rest, ok := strings.CutPrefix(line, "local function "); ok {
+			startPiece(rest[:strings.IndexByte(rest, '(')])
+		}
+		code := strings.TrimSpace(line)
+		switch included, ok := strings.CutPrefix(code, "--include "); {
+		case ok && function != "":
+			text.WriteString(link(c.appendFile(nil, included)))
+		case ok:
+			startPiece("")
+			pieces = c.appendFile(pieces, included)
+		case code != "" && !strings.HasPrefix(code, "--"):
+			text.WriteString(code)
+			text.WriteByte('\n')
+		}
+		if code == "end" && line[0] == 'e' {
+			startPiece("")
 		}
 	}
-	return text
+	startPiece("")
+	return pieces
+}
+
+func (c Config) source(file string) string {
+	switch {
+	case file == "config":
+		return c.constants()
+	case file == "layout" && c.StringLayout:
+		file = "lib/string"
+	case file == "layout":
+		file = "lib/hash"
+	}
+	text, err := sources.ReadFile("lua/" + file + ".lua")
+	if err != nil {
+		panic(err) // the file names are constants
+	}
+	return string(text)
+}
+
+// link joins pieces. It leaves out functions that are never mentioned, because Lua creates
+// every function on every run. Callers follow their callees, so one backward pass is enough.
+func link(pieces []piece) string {
+	var kept []string
+	for _, p := range slices.Backward(pieces) {
+		mentions := func(text string) bool { return strings.Contains(text, p.function) }
+		if p.function == "" || slices.ContainsFunc(kept, mentions) {
+			kept = append(kept, p.text)
+		}
+	}
+	slices.Reverse(kept)
+	return strings.Join(kept, "")
 }

@@ -3,12 +3,15 @@
 // Each file in lua is one operation and documents its keys, arguments and reply.
 // The files in lua/lib are prepended to the operations that need them. The two layouts,
 // hash.lua and string.lua, define the same functions, so each operation is written once.
+// The files in lua/inline are statements that batch.lua includes in several places.
 package script
 
 import (
 	"crypto/sha1"
 	"encoding/hex"
+	"fmt"
 	"strings"
+	"time"
 )
 
 // A Script is a Lua script and the rules for sending it.
@@ -33,16 +36,33 @@ const (
 	Written                // the key is written, and can be passed as the last argument instead
 )
 
-// A Set holds the lock operations for one layout.
-type Set struct {
-	Acquire, Propose, Release, Renew, Revoke, Inspect Script
+// A Config holds the options that are compiled into the scripts, because each argument
+// costs server time.
+type Config struct {
+	StringLayout bool
+	PlusOne      bool  // increment another library's counter, which never expires
+	CounterTTL   int64 // in ms; -1 for no expiry, or 0 for as long as lua/lib/grant.lua needs
 }
 
-// The lock operations of the two layouts.
-var (
-	HashLayout   = loadSet("lib/hash")
-	StringLayout = loadSet("lib/string")
-)
+// constants returns the Lua form of c.
+func (c Config) constants() string {
+	ttl := "false"
+	if c.PlusOne || c.CounterTTL < 0 {
+		ttl = "'0'"
+	} else if c.CounterTTL > 0 {
+		ttl = fmt.Sprintf("'%d'", c.CounterTTL)
+	}
+	return fmt.Sprintf("local hashLayout, plusOne, counterTTL = %t, %t, %s\n", !c.StringLayout, c.PlusOne, ttl)
+}
+
+// LongTTL is the TTL above which a hold prolongs its counter, so that its release should
+// shorten the counter's TTL again.
+const LongTTL = 30 * time.Second
+
+// A Set holds the lock operations for one Config.
+type Set struct {
+	Batch, Acquire, Propose, Release, Renew, Revoke, Inspect Script
+}
 
 // Scripts that do not depend on the layout.
 var (
@@ -60,12 +80,18 @@ var (
 // TokenLimit is the exclusive upper bound of tokens, as in lua/lib/counter.lua.
 const TokenLimit int64 = 9007199254739000
 
-func loadSet(layout string) Set {
+// NewSet assembles the lock operations.
+func NewSet(c Config) Set {
+	const layout = "layout"
+	load := c.load
+	batch := load("config", "batch").withSecondKey(Written)
+	batch.Pinned, batch.Grants = true, true
 	acquire := load("lib/time", "lib/counter", "lib/probe", layout, "acquire").withSecondKey(Written)
 	acquire.Pinned, acquire.Grants = true, true
 	renew := load("lib/time", "lib/probe", layout, "renew")
 	renew.Grants = true
 	return Set{
+		Batch:   batch,
 		Acquire: acquire,
 		Propose: load("lib/time", "lib/counter", "lib/node", layout, "propose"),
 		Release: load("lib/publish", "lib/probe", layout, "release").withSecondKey(Read),

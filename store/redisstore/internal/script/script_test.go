@@ -26,7 +26,7 @@ func TestGuard(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	sc := HashLayout.Acquire.GuardedBy(serverinfo.Parse(info)["master_replid"])
+	sc := NewSet(Config{}).Acquire.GuardedBy(serverinfo.Parse(info)["master_replid"])
 	acquire := func(rdb *redis.Client) (any, error) {
 		if err := rdb.ScriptLoad(t.Context(), sc.Text).Err(); err != nil { // caches the script, as replication would
 			t.Fatal(err)

@@ -37,9 +37,9 @@ func OpenStore(ctx context.Context, url string, o holdfast.Options) (*holdfast.C
 
 // ScriptSHAs returns the SHAs of a layout's scripts.
 func ScriptSHAs(l redisstore.Layout) (acquire, renew, release string) {
-	set := script.HashLayout
+	set := script.NewSet(script.Config{})
 	if l == redisstore.StringLayout {
-		set = script.StringLayout
+		set = script.NewSet(script.Config{StringLayout: true})
 	}
 	return set.Acquire.SHA, set.Renew.SHA, set.Release.SHA
 }

@@ -46,3 +46,12 @@ local function extendTTL(lock, ttl)
   end
   return remaining
 end
+
+-- keepCounter makes a counter outlast a hold that ends in ttl ms. It never fails, because
+-- the hold is valid without the counter.
+local function keepCounter(key, ttl)
+  local remaining = tonumber(redis.pcall('PTTL', key)) or -1
+  if remaining >= 0 and remaining < ttl + 30000 then
+    redis.pcall('PEXPIRE', key, ttl + 60000)
+  end
+end

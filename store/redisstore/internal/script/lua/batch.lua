@@ -1,0 +1,119 @@
+-- Runs acquires and releases in order.
+--
+-- KEYS   For each operation, the lock, its token counter and its queue. Then, optionally,
+--        the token mark (see lib/grant.lua). A call of one operation may move the queue,
+--        and then the counter, to the end of ARGV.
+-- ARGV   1  the client's estimate of the server time in µs
+--        2  "MIN OFFSET" of the epoch (see inline/clock.lua), "" if both are 0, or "?" if
+--           they are unknown, in which case nothing is granted
+--        3  publish mode
+--        Then, for an acquire:
+--           number of tokens, owner ID, TTL in ms, deadline of the request in server µs,
+--           floor that the tokens must exceed, ticket (see lib/queue.lua) or ""
+--        and for a release:
+--           "r", or "t" to also shorten the counter's TTL; owner ID, remaining minimum
+--           hold in ms, channel of the lock
+-- Reply  {time or 0, result...}. A single release returns an integer result by itself.
+--        The result of an acquire is
+--           the last token, if the lock was granted for the requested TTL
+--           {"ok", last token, PTTL} if the owner already holds the lock
+--           {"busy", owner ID, PTTL}
+--           {"other", content code, PTTL, owner of a read-write lock}
+--           {"late"} if the deadline has passed
+--           {"corrupt", value of the counter}
+--        The result of a release is
+--           the number of receivers, or -1 if publishing was refused
+--           the value of the counter as a string, or "", if there was no hold
+--        The queue may add results. One of several operations fails with {"error", text}.
+--
+-- This file only acquires a free lock and releases a plain hold. It defines no functions,
+-- because Lua would create them on every run. Anything else, including any failed command,
+-- is left to lib/operation.lua, which starts the operation again.
+
+local KEYS, ARGV, try, tonumber = KEYS, ARGV, redis.pcall, tonumber
+local keyCount, publishMode = #KEYS, ARGV[3]
+
+-- The handshake calls the script without arguments to load it.
+if not publishMode then
+  --include lib/probe
+  return replicaError(KEYS[1]) or 0
+end
+
+local single, markKey = keyCount < 6, false
+if keyCount > 3 and keyCount % 3 == 1 then
+  markKey, keyCount = not plusOne and KEYS[keyCount], keyCount - 1
+end
+local now, clockToken -- see inline/clock.lua
+local mark, base -- see inline/mark.lua
+local baseText, runOperation
+local reply, n, a = { 0, 0 }, 1, 4
+
+for k = 1, keyCount, 3 do
+  local lock, counter = KEYS[k], KEYS[k + 1] or ARGV[#ARGV]
+  local queue = KEYS[k + 2] or ARGV[#ARGV + keyCount - 2]
+  local code, owner, ttl = ARGV[a], ARGV[a + 1], ARGV[a + 2]
+  local releases = code == 'r' or code == 't'
+  local queueTTL, result = try('PTTL', queue), nil
+
+  if releases then
+    if queueTTL == -2 and code == 'r' and ttl == '0' and publishMode ~= 'SPUBLISH PUBLISH' then
+      if hashLayout and try('HDEL', lock, owner) == 1 or not hashLayout and try('GET', lock) == owner and try('DEL', lock) == 1 then
+        result = tonumber(try(publishMode, ARGV[a + 3], '0')) or -1
+      end
+    end
+  elseif queueTTL == -2 and not plusOne and try('PTTL', lock) == -2 then
+    --include inline/clock
+    if clockToken and now <= ARGV[a + 3] + 0 then
+      --include inline/mark
+      baseText = baseText or string.format('%.0f', base)
+      local token, text = base, baseText
+      if code ~= '1' then
+        token = base + code - 1
+        text = string.format('%.0f', token)
+      end
+      local last = try('GET', counter)
+      local previous = not last and 0 or #last == 16 and tonumber(last)
+      if previous and previous >= 0 and previous < base and ARGV[a + 4] + 0 < base and base < clockToken + 1000000 and counterTTL ~= '0' then
+        if mark and token > mark then
+          mark = try('SET', markKey, text).ok and token
+        end
+        local keep = counterTTL or not mark and '86400000' or ttl + 0 <= 30000 and '90000' or ttl + 60000
+        if try('SET', counter, text, 'PX', keep).ok then
+          if not hashLayout then
+            result = try('SET', lock, owner, 'PX', ttl).ok and token
+          elseif try('HSET', lock, owner, '1') == 1 then
+            if try('PEXPIRE', lock, ttl) == 1 then
+              result = token
+            else
+              try('HDEL', lock, owner)
+            end
+          end
+        end
+      end
+    end
+  end
+
+  if not result then
+    if not runOperation then
+      --include lib/probe
+      --include lib/publish
+      --include lib/counter
+      --include layout
+      --include lib/grant
+      --include lib/queue
+      --include lib/operation
+    end
+    local fatal
+    result, fatal = runOperation(releases, a, lock, counter, queue, queueTTL)
+    if fatal then
+      return fatal
+    end
+  end
+  if single and releases and type(result) == 'number' then
+    return result
+  end
+  n, a = n + 1, a + (releases and 4 or 6)
+  reply[n] = result
+end
+reply[1] = now or 0
+return reply

@@ -1,0 +1,96 @@
+-- The operations of batch.lua in full.
+
+-- A repeated acquire finds its own hold, extends it if needed and returns the same tokens.
+-- The counter cannot have changed, because no other owner was granted the lock. A copy
+-- that arrives after the release is rejected by its deadline.
+local function acquire(op, deadline)
+  if clock() > deadline then
+    return { 'late' }
+  end
+  local lock, counter = op.lock, op.counter
+  local current, content, rwOwner = readLock(lock)
+  if (current ~= false or rwOwner) and (op.queued or op.ticket ~= '' and current ~= nil) then
+    local result = queueAcquire(op, current)
+    if result then
+      return result
+    end
+  end
+  if current == nil then
+    local token, reason = grant(lock, counter, op.owner, op.ttl, op.block, op.floor)
+    return token or { 'corrupt', reason }
+  end
+  checkRole(lock)
+  if current == false then
+    return { 'other', content, redis.call('PTTL', lock), rwOwner or '' }
+  elseif current ~= op.owner then
+    return busy(lock, current)
+  end
+  local token, reason = readCounter(counter)
+  if token == nil then
+    -- The counter was lost. New tokens are safe, because the caller never used the first.
+    token, reason = mint(counter, op.ttl, op.block, op.floor)
+  end
+  return token and { 'ok', token, extendHold(lock, counter, op.ttl) } or { 'corrupt', reason }
+end
+
+-- endHold ends the hold that is stored as value, and reports whether it existed. If a
+-- minimum hold remains, a tombstone keeps the lock unavailable for that long.
+local function endHold(op, value)
+  if op.rest == 0 then
+    return deleteLock(op.lock, value)
+  elseif not isHeldBy(op.lock, value) then
+    return false
+  end
+  replaceOwner(op.lock, value, 'rest:' .. op.owner)
+  redis.call('PEXPIRE', op.lock, op.rest)
+  if not counterTTL then
+    keepCounter(op.counter, op.rest)
+  end
+  return true
+end
+
+-- A repeated or delayed release finds no hold. Owner IDs are unique, and a tombstone does
+-- not match its owner ID.
+local function release(op, trim)
+  local freed = endHold(op, op.owner) or endHold(op, 'revoked:' .. op.owner)
+  if not freed then
+    checkRole(op.lock)
+  elseif trim then
+    trimCounter(op.counter, op.rest)
+  end
+  local result = op.queued and queueRelease(op, freed)
+  if result then
+    return result
+  elseif freed then
+    -- A tombstone wakes the waiters too, because they may expect a later expiry.
+    return publish(publishMode, op.channel, '0')
+  end
+  local token = try('GET', op.counter)
+  return type(token) == 'string' and token or ''
+end
+
+-- runOperation runs the operation whose arguments start at ARGV[i]. It returns the result,
+-- and an error reply if the whole call must fail.
+function runOperation(releases, i, lock, counter, queue, queueTTL)
+  local queueErr = type(queueTTL) ~= 'number'
+  local op = { lock = lock, counter = counter, queue = queue, owner = ARGV[i + 1], queued = not queueErr and queueTTL ~= -2, queueErr = queueErr }
+  local run, argument
+  if releases then
+    op.rest, op.channel = tonumber(ARGV[i + 2]), ARGV[i + 3]
+    run, argument = release, ARGV[i] == 't'
+  else
+    op.block, op.ttl, op.floor, op.ticket = tonumber(ARGV[i]), tonumber(ARGV[i + 2]), tonumber(ARGV[i + 4]), ARGV[i + 5]
+    run, argument = acquire, tonumber(ARGV[i + 3])
+  end
+  if single then
+    local result = run(op, argument)
+    return result, roleError
+  end
+  local ok, result = pcall(run, op, argument)
+  if not ok then
+    checkRole(lock)
+    -- The prefix is that of any script error, after which something may have been written.
+    result = { 'error', 'ERR user_script: ' .. (type(result) == 'table' and result.err or tostring(result)) }
+  end
+  return result, roleError
+end
