@@ -1,6 +1,7 @@
 package mysqlstore
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math/rand/v2"
@@ -23,14 +24,14 @@ type backend struct {
 }
 
 func (b *backend) Acquire(ctx context.Context, client string, ops []*sqlstore.Op) error {
-	request, floor := rand.Int64(), int64(0)
+	request, floor, spare := rand.Int64(), int64(0), int64(0)
 	for _, op := range ops {
-		floor = max(floor, op.Floor)
+		floor, spare = max(floor, op.Floor), max(spare, op.Spare)
 	}
 	op := ops[0]
-	c := single("acquire", toHex(op.Name), toHex(op.Owner), op.TTL.Microseconds(), floor, request, toHex(client))
+	c := single("acquire", toHex(op.Name), toHex(op.Owner), op.TTL.Microseconds(), floor, spare, request, toHex(client), spare)
 	if len(ops) > 1 {
-		c = plain("acquire", acquireMacros(ops), floor, request, toHex(client))
+		c = plain("acquire", acquireMacros(ops), floor, spare, request, toHex(client), spare)
 	}
 	affected, token, err := b.exec(ctx, c)
 	if err != nil {
@@ -164,7 +165,7 @@ func (b *backend) Poll(ctx context.Context, names []string) (rows []sqlstore.Row
 		err := b.query(ctx, forNames("poll", chunk), func() {
 			row.Left *= time.Microsecond
 			rows = append(rows, row)
-		}, &row.Name, &row.State, &row.Token, &row.Left)
+		}, &row.Name, &row.State, &row.Owner, &row.Token, &row.Left)
 		if err != nil {
 			return nil, err
 		}
@@ -172,13 +173,14 @@ func (b *backend) Poll(ctx context.Context, names []string) (rows []sqlstore.Row
 	return rows, nil
 }
 
+// nameRange returns the first and last name to read. An empty name means all.
+func nameRange(name string) []any {
+	return []any{toHex(cmp.Or(name, "\x00")), toHex(cmp.Or(name, "\xff"))}
+}
+
 func (b *backend) Inspect(ctx context.Context, name string) (rows []sqlstore.Row, err error) {
-	first, last := name, name
-	if name == "" {
-		first, last = "\x00", "\xff"
-	}
 	var row sqlstore.Row
-	err = b.query(ctx, plain("inspect", nil, toHex(first), toHex(last)), func() {
+	err = b.query(ctx, plain("inspect", nil, nameRange(name)...), func() {
 		row.Left, row.Age = row.Left*time.Microsecond, row.Age*time.Microsecond
 		rows = append(rows, row)
 	}, &row.Name, &row.State, &row.Owner, &row.Token, &row.Left, &row.Age, &row.Client)
@@ -202,6 +204,7 @@ func (b *backend) Sweep(ctx context.Context, after string) (next string, err err
 		if claimed, _, err := b.exec(ctx, plain("sweep_claim", nil, sqlstore.SweepInterval.Microseconds())); claimed == 0 {
 			return "", err
 		}
+		_, _, _ = b.exec(ctx, plain("queue_sweep", nil, sqlstore.Retention.Microseconds())) // That table is optional.
 	}
 	var (
 		names        []string

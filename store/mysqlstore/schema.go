@@ -21,8 +21,8 @@ func Schema(url string) (string, error) {
 	}
 	s := loadStatements(c.table)
 	account := macros{"account": quoteName(cmp.Or(c.driver.User, "holdfast")) + "@'%'"}
-	return fmt.Sprintf("USE %s;\n\n%s\n\n-- Replace %% if the account has another host.\n%s\n",
-		quoteName(c.driver.DBName), s["schema"], account.expand(s["grants"])), nil
+	return fmt.Sprintf("USE %s;\n\n%s\n\n%s\n\n-- Replace %% if the account has another host.\n%s\n",
+		quoteName(c.driver.DBName), s["schema"], s["queue_schema"], account.expand(s["grants"])), nil
 }
 
 // requiredShape is what shape.sql must return. The statements would run on many other
@@ -78,10 +78,14 @@ func (b *backend) checkShape(ctx context.Context) error {
 }
 
 func (b *backend) Create(ctx context.Context) error {
+	return b.create(ctx, b.statements["schema"]+b.statements["queue_schema"])
+}
+
+func (b *backend) create(ctx context.Context, script string) error {
 	if err := b.Ping(ctx); err != nil { // A privileged user could create tables on a replica.
 		return err
 	}
-	for text := range strings.SplitSeq(strings.TrimSuffix(b.statements["schema"], ";"), ";") {
+	for text := range strings.SplitSeq(strings.TrimSuffix(script, ";"), ";") {
 		err := b.runText(ctx, text, func(r runner) error {
 			_, err := r.ExecContext(ctx)
 			return err

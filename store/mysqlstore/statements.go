@@ -31,7 +31,8 @@ var commonMacros = macros{
 	// Somebody was refused during this hold, or in the second before it.
 	"contended": "wanted_at > granted_at - 1000000",
 	// Overrides the session's sql_select_limit.
-	"unlimited": "LIMIT 9223372036854775807",
+	"unlimited":  "LIMIT 9223372036854775807",
+	"front_size": strconv.Itoa(sqlstore.FrontSize),
 }
 
 // singleMacros turn a statement for a batch into one with parameters for a single lock.
@@ -52,7 +53,10 @@ func (m macros) expand(text string) string {
 
 // loadStatements returns the SQL files for a table by their base names, without comments.
 func loadStatements(table string) map[string]string {
-	tables := macros{"table": table, "locks": quoteName(table), "meta": quoteName(table + sqlstore.MetaSuffix)}
+	tables := macros{
+		"table": table, "locks": quoteName(table),
+		"meta": quoteName(table + sqlstore.MetaSuffix), "queue": quoteName(table + sqlstore.QueueSuffix),
+	}
 	statements := make(map[string]string)
 	files, _ := sqlFiles.ReadDir("sql") // Embedded files are always readable.
 	for _, f := range files {

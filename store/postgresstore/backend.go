@@ -108,15 +108,15 @@ func (b *backend) readUnapplied(ctx context.Context, ops []*sqlstore.Op) error {
 }
 
 func (b *backend) Acquire(ctx context.Context, client string, ops []*sqlstore.Op) error {
-	floor, deadline := int64(0), ops[0].NotAfter
+	floor, spare, deadline := int64(0), int64(0), ops[0].NotAfter
 	for _, op := range ops {
-		floor = max(floor, op.Floor)
+		floor, spare = max(floor, op.Floor), max(spare, op.Spare)
 		if op.NotAfter.Before(deadline) {
 			deadline = op.NotAfter
 		}
 	}
 	grants, err := b.query(ctx, b.statements.Load().acquire, names(ops), owners(ops), ttls(ops),
-		strconv.FormatInt(floor, 10), b.serverTime(deadline), client)
+		strconv.FormatInt(floor, 10), b.serverTime(deadline), client, strconv.FormatInt(spare, 10))
 	if err != nil {
 		return err
 	}
@@ -174,17 +174,18 @@ func (b *backend) Poll(ctx context.Context, names []string) ([]sqlstore.Row, err
 	rows := make([]sqlstore.Row, len(records))
 	for i, r := range records {
 		rows[i] = r.row()
-		rows[i].Name, rows[i].Watched = r.fromHex(0), r.bool(4)
+		rows[i].Name, rows[i].Watched, rows[i].Owner = r.fromHex(0), r.bool(4), r[5]
 	}
 	return rows, err
 }
 
+// nameRange returns the first and last name to read, in hex. An empty name means all.
+func nameRange(name string) []string {
+	return []string{toHex(name), toHex(cmp.Or(name, "\xff"))} // after all UTF-8
+}
+
 func (b *backend) Inspect(ctx context.Context, name string) ([]sqlstore.Row, error) {
-	last := name
-	if name == "" {
-		last = "\xff" // after all UTF-8
-	}
-	records, err := b.query(ctx, b.statements.Load().load("inspect"), toHex(name), toHex(last))
+	records, err := b.query(ctx, b.statements.Load().load("inspect"), nameRange(name)...)
 	rows := make([]sqlstore.Row, len(records))
 	for i, r := range records {
 		row := r.row()
@@ -209,6 +210,7 @@ func (b *backend) Sweep(ctx context.Context, after string) (string, error) {
 		if len(claimed) == 0 || !claimed[0].bool(0) {
 			return "", err
 		}
+		_, _ = b.query(ctx, t.load("queue_sweep"), interval(sqlstore.Retention)) // That table is optional.
 	}
 	last, err := b.query(ctx, t.load("sweep"), toHex(after), interval(sqlstore.Retention))
 	if len(last) == 0 {

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
 )
 
 //go:embed sql/*.sql
@@ -60,12 +62,15 @@ func load(file string, pairs ...string) statement {
 type statements struct {
 	table
 	acquire, read, renew, release, minimumHold, poll statement
+	enqueue, refresh, dequeue, front                 statement
 }
 
 func newStatements(t table) *statements {
 	return &statements{
 		table: t, acquire: t.load("acquire"), read: t.load("read"), renew: t.load("renew"), poll: t.load("poll"),
 		release: t.load("release"), minimumHold: t.load("minimum_hold"),
+		enqueue: t.load("queue_insert"), refresh: t.load("queue_refresh"), dequeue: t.load("queue_delete"),
+		front: t.load("queue_front", "{size}", strconv.Itoa(sqlstore.FrontSize)),
 	}
 }
 

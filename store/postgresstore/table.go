@@ -49,12 +49,19 @@ func (t table) meta() string {
 	return t.locks()
 }
 
+func (t table) queue() string {
+	t.name += sqlstore.QueueSuffix
+	return t.locks()
+}
+
 func (t table) load(file string, pairs ...string) statement {
-	return load(file, append(pairs, "{locks}", t.locks(), "{meta}", t.meta(), "{table}", t.name,
+	return load(file, append(pairs, "{locks}", t.locks(), "{meta}", t.meta(), "{queue}", t.queue(), "{table}", t.name,
 		"{notify}", `CASE WHEN waiters IS NOT NULL THEN pg_notify('`+t.name+`', encode(name, 'hex'))::text END`)...)
 }
 
-func (t table) ddl() string { return t.load("schema").text + "\n" + t.load("meta_row").text }
+func (t table) ddl() string {
+	return t.load("schema").text + "\n" + t.load("queue_schema").text + "\n" + t.load("meta_row").text
+}
 
 // Schema returns the SQL that creates the tables for url and grants the URL's user the
 // rights that locking needs. The SQL can be run repeatedly. Schema does not connect to
@@ -154,10 +161,15 @@ func (b *backend) Create(ctx context.Context) error {
 		}
 		t.schema, t.qualified = found.schema, true
 	}
-	script := t.load("before_create", "{qualified}", strconv.FormatBool(t.qualified)).text + t.ddl()
+	return b.create(ctx, t, t.name, t.ddl())
+}
+
+// create runs ddl, which creates the named table for t.
+func (b *backend) create(ctx context.Context, t table, name, ddl string) error {
+	script := t.load("before_create", "{qualified}", strconv.FormatBool(t.qualified)).text + ddl
 	_, err := b.query(ctx, statement{text: script})
 	if code := sqlState(err); code == insufficientPrivilege || code == invalidSchema {
-		return fmt.Errorf("%w: cannot create the table %s: %s; %s", driver.ErrRefused, t.name, describe(err), createRemedy(code))
+		return fmt.Errorf("%w: cannot create the table %s: %s; %s", driver.ErrRefused, name, describe(err), createRemedy(code))
 	}
 	return err
 }

@@ -1,8 +1,8 @@
 // Package sqlstore implements a lock store on a SQL table with one row per lock name.
 //
-// It batches concurrent requests, polls for waiters, creates the tables on first use
-// and schedules the cleanup of idle rows. A [Backend] supplies the statements for one
-// kind of server. This package imports no SQL driver.
+// It batches concurrent requests, polls for waiters, queues fair requests, creates the
+// tables on first use and schedules the cleanup of idle rows. A [Backend] supplies the
+// statements for one kind of server. This package imports no SQL driver.
 package sqlstore
 
 import (
@@ -20,6 +20,8 @@ const (
 	MaxBatch = 500
 	// MaxCalls is the maximum number of concurrent calls of a Backend, besides Listen.
 	MaxCalls = 3
+	// FrontSize is the number of tickets that Queue.Front returns for a name.
+	FrontSize = 32
 	// Retention is how long a row is kept after its last hold has ended.
 	Retention = time.Minute
 	// SweepInterval is the time between two cleanups of a table.
@@ -42,6 +44,8 @@ var (
 // Rows must be locked in that order, so that batches cannot deadlock, and a wait for a
 // row lock should soon end with ErrConflict. An error applies to the whole batch.
 type Backend interface {
+	Queue
+
 	// Check returns the stored schema version, or ErrNoTable. It writes nothing. Only
 	// Create, Ping, Diagnose and Close are called before it has returned Version.
 	Check(ctx context.Context) (version int, err error)
@@ -56,6 +60,7 @@ type Backend interface {
 	// cases it sets Op.Applied. It sets Op.Row to the resulting row. If the lock is
 	// neither granted nor live in Op.Row, the Store sends the operation again.
 	//
+	// A new grant adds at least Op.Spare to that token, which reserves those in between.
 	// The client is ASCII text to be stored with each grant.
 	Acquire(ctx context.Context, client string, ops []*Op) error
 
@@ -69,8 +74,8 @@ type Backend interface {
 	Release(ctx context.Context, ops []*Op) error
 
 	// Poll returns the rows of any number of sorted names that this client waits for.
-	// It may omit rows that are not live, and needs to set only Name, State, Token, Left
-	// and Watched. It may record that the client waits, but must not wait for a row lock.
+	// It may omit rows that are not live, and needs to set only Name, State, Owner, Token,
+	// Left and Watched. It may record that the client waits, but must not wait for a row lock.
 	Poll(ctx context.Context, names []string) ([]Row, error)
 
 	// Inspect returns the live row of name, or all live rows if name is empty.
@@ -84,19 +89,52 @@ type Backend interface {
 	// whose names sort after the given one, and raises the table's floor to their tokens.
 	// It returns the name to continue after, or "" at the end. Every client starts a
 	// pass after its first grant, so a call with an empty name should do nothing if any
-	// client has started one within SweepInterval.
+	// client has started one within SweepInterval. Otherwise that call also deletes the
+	// tickets that expired at least Retention ago, if it can.
 	Sweep(ctx context.Context, after string) (next string, err error)
 
 	// Ping checks that the server replies and accepts writes. It needs no table.
 	Ping(ctx context.Context) error
 
 	// Diagnose checks the server's settings. The tables may be missing. The Store adds
-	// the finding "schema".
+	// the findings "schema" and "queue".
 	Diagnose(ctx context.Context) ([]driver.Finding, error)
 
 	// Close frees the backend's own resources. It is called once, after all other calls
 	// have returned.
 	Close()
+}
+
+// A Queue runs the statements for the table of tickets, which only fair requests need.
+// Check ignores that table, and these methods return ErrNoTable if it is missing. A slice
+// has 1 to MaxBatch elements. Writes need not be durable.
+type Queue interface {
+	// CreateQueue creates the table. Many processes may call it at once.
+	CreateQueue(ctx context.Context) error
+
+	// Enqueue appends distinct tickets. One that exists, even if it has expired, keeps its
+	// place and gets the new expiry.
+	Enqueue(ctx context.Context, tickets []Ticket) error
+
+	// Refresh sets the expiry of the tickets that exist, and returns their number.
+	Refresh(ctx context.Context, ids []int64, ttl time.Duration) (found int, err error)
+
+	// Dequeue deletes tickets.
+	Dequeue(ctx context.Context, ids []int64) error
+
+	// Front returns the first FrontSize unexpired tickets of each name, in order of arrival.
+	Front(ctx context.Context, names []string) ([]Ticket, error)
+
+	// CountTickets counts the unexpired tickets of name, or of each name if it is empty.
+	CountTickets(ctx context.Context, name string) (map[string]int, error)
+}
+
+// A Ticket is an owner's place in the queue of a lock.
+type Ticket struct {
+	ID    int64
+	Name  string
+	Owner string
+	Left  time.Duration // until the expiry, by the server's clock
 }
 
 // A Listener is a Backend that can be notified of releases.
@@ -114,11 +152,15 @@ type Op struct {
 	TTL      time.Duration // a whole number of microseconds; for Release, the remaining minimum hold
 	Token    int64         // Renew and Release only; 0 if unknown
 	Floor    int64         // Acquire only
+	Spare    int64         // Acquire only; the size of the token block minus one
 	NotAfter time.Time     // Acquire only; on the client's clock, and never zero
 
 	Applied bool
 	Row     Row // Name, Age and Client are not needed
 	Waiters int // see driver.Released
+
+	ticket *Ticket  // to enqueue or dequeue
+	front  []Ticket // the result of readQueues
 }
 
 // State is the stored state of a row. An expired row is free in any state.
@@ -146,3 +188,7 @@ type Row struct {
 
 // live reports whether the row keeps other owners out.
 func (r Row) live() bool { return r.State != Free && r.Left > 0 }
+
+func (r Row) busy(seen any) *driver.Busy {
+	return &driver.Busy{Owner: r.Owner, Kind: driver.Mutex, Left: r.Left, Resting: r.State == Resting, Seen: seen}
+}

@@ -24,6 +24,12 @@ func (s *Store) Diagnose(ctx context.Context) (findings []driver.Finding, err er
 			schema.Risk, schema.Remedy = "No lock can be acquired.", "Correct the error that the test lock reports."
 		case err != nil:
 			return err
+		default:
+			queue, err := s.diagnoseQueue(ctx)
+			if err != nil {
+				return err
+			}
+			findings = append(findings, queue)
 		}
 		settings, err := s.backend.Diagnose(ctx)
 		findings = append(append(settings, schema), findings...)
@@ -33,6 +39,29 @@ func (s *Store) Diagnose(ctx context.Context) (findings []driver.Finding, err er
 		return nil, err
 	}
 	return findings, nil
+}
+
+// diagnoseQueue reads the table of tickets, and tests the rights to update and delete
+// with an ID that no ticket has.
+func (s *Store) diagnoseQueue(ctx context.Context) (driver.Finding, error) {
+	err := s.checkQueue(ctx)
+	if err == nil {
+		_, err = s.backend.Refresh(ctx, []int64{-1}, 0)
+	}
+	if err == nil {
+		err = s.backend.Dequeue(ctx, []int64{-1})
+	}
+	switch {
+	case errors.Is(err, driver.ErrTemporary), errors.Is(err, ErrConflict):
+		return UncheckedFinding("queue", "the table for fair locks cannot be written at present"), nil
+	case errors.Is(err, driver.ErrRefused):
+		return driver.Finding{
+			Check: "queue", Severity: driver.Warning, Found: "the table for fair locks is missing, or the user cannot use it",
+			Risk:   "Fair locks may be refused. Other locks are not affected.",
+			Remedy: "Have an administrator run the output of holdfast init --print.",
+		}, nil
+	}
+	return driver.Finding{Check: "queue", Severity: driver.Fine, Found: "the table for fair locks is usable"}, err
 }
 
 // UncheckedFinding reports a check that could not run.

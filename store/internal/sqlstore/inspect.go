@@ -1,6 +1,7 @@
 package sqlstore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/url"
@@ -52,11 +53,15 @@ func (s *Store) requestRows(ctx context.Context, f func(context.Context) error) 
 	}
 }
 
-// Inspect implements driver.Inspector. The list of all holds is complete.
+// Inspect implements driver.Inspector. The list of all holds is complete. Only fair
+// waiters can be counted, so the number of waiters is unknown if there is no ticket.
 func (s *Store) Inspect(ctx context.Context, name string) ([]driver.Holding, error) {
 	var rows []Row
+	var tickets map[string]int
 	err := s.requestRows(ctx, func(ctx context.Context) (err error) {
-		rows, err = s.backend.Inspect(ctx, name)
+		if rows, err = s.backend.Inspect(ctx, name); err == nil && len(rows) > 0 {
+			tickets, _ = s.backend.CountTickets(ctx, name) // The number may stay unknown.
+		}
 		return err
 	})
 	if err != nil {
@@ -69,7 +74,8 @@ func (s *Store) Inspect(ctx context.Context, name string) ([]driver.Holding, err
 		if r.live() {
 			holdings = append(holdings, driver.Holding{
 				Name: r.Name, Kind: driver.Mutex, Owner: r.Owner, Client: r.clientInfo(), Token: r.Token,
-				Since: now.Add(-r.Age), Left: r.Left, Resting: r.State == Resting, Revoked: r.State == Revoked, Waiters: -1,
+				Since: now.Add(-r.Age), Left: r.Left, Resting: r.State == Resting, Revoked: r.State == Revoked,
+				Waiters: cmp.Or(tickets[r.Name], -1),
 			})
 		}
 	}

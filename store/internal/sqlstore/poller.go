@@ -18,6 +18,8 @@ const (
 	// watchedPoll is the time between polls of names whose release will be notified. It
 	// limits the delay if a notification is lost.
 	watchedPoll = time.Second
+	// pausePerName is the pause after a poll for each of its names.
+	pausePerName = 50 * time.Microsecond
 	// linger is how long the poller and its listener outlast the start of the last wait.
 	linger = 4 * time.Second
 )
@@ -32,12 +34,11 @@ type observation struct {
 type waiter struct {
 	name    string
 	seen    observation
-	woken   chan struct{}
+	wake    func()
+	removed bool
 	expiry  *time.Timer
 	watched int // the value of poller.listener when a poll found the row Watched
 }
-
-func (w *waiter) wake() { signal(w.woken) }
 
 func signal(c chan<- struct{}) {
 	select {
@@ -53,7 +54,7 @@ type poller struct {
 	store *Store
 	added chan struct{} // there are new names to poll
 
-	mu        sync.Mutex // guards the fields below and waiter.watched
+	mu        sync.Mutex // guards the fields below and each waiter
 	waiters   map[string][]*waiter
 	newest    time.Time // when the latest wait began
 	running   bool
@@ -61,28 +62,11 @@ type poller struct {
 	listeners int // the number of listeners so far
 }
 
-// Wait implements driver.Store.
-func (s *Store) Wait(ctx context.Context, r driver.Request, b *driver.Busy) error {
-	if s.ctx.Err() != nil {
-		return driver.ErrClosed
-	}
-	if ctx.Err() != nil || b == nil {
-		return ctx.Err()
-	}
+func (p *poller) watch(name string, b *driver.Busy, wake func()) (stop func()) {
 	seen, _ := b.Seen.(observation)
-	w := &waiter{name: r.Name, seen: seen, woken: make(chan struct{}, 1), expiry: time.NewTimer(b.Left - time.Since(seen.at))}
-	defer w.expiry.Stop()
-	s.poller.add(w)
-	defer s.poller.remove(w)
-	select {
-	case <-w.woken:
-	case <-w.expiry.C:
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-s.ctx.Done():
-		return driver.ErrClosed
-	}
-	return nil
+	w := &waiter{name: name, seen: seen, wake: wake, expiry: time.AfterFunc(b.Left-time.Since(seen.at), wake)}
+	p.add(w)
+	return func() { p.remove(w) }
 }
 
 func (p *poller) add(w *waiter) {
@@ -100,6 +84,8 @@ func (p *poller) add(w *waiter) {
 func (p *poller) remove(w *waiter) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	w.removed = true
+	w.expiry.Stop()
 	p.waiters[w.name] = slices.DeleteFunc(p.waiters[w.name], func(x *waiter) bool { return x == w })
 	if len(p.waiters[w.name]) == 0 {
 		delete(p.waiters, w.name)
@@ -138,7 +124,7 @@ func (p *poller) run() {
 		}
 		// Many names, or a stream of new waits, must not keep a connection busy.
 		if n := p.poll(all); n > 0 {
-			backoff.Sleep(ctx, max(time.Millisecond, time.Duration(n)*50*time.Microsecond))
+			backoff.Sleep(ctx, max(time.Millisecond, time.Duration(n)*pausePerName))
 		}
 	}
 }
@@ -169,12 +155,9 @@ func (p *poller) poll(all bool) int {
 		return 0
 	}
 	slices.Sort(names)
-	rows := make(map[string]Row, len(names))
-	err := p.store.background(func(ctx context.Context) error {
-		found, err := p.store.backend.Poll(ctx, names)
-		for _, row := range found {
-			rows[row.Name] = row
-		}
+	var rows map[string]Row
+	err := p.store.background(func(ctx context.Context) (err error) {
+		rows, err = p.store.pollRows(ctx, names)
 		return err
 	})
 	if err != nil {
@@ -188,6 +171,9 @@ func (p *poller) poll(all bool) int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, w := range due {
+		if w.removed {
+			continue
+		}
 		row := rows[w.name]
 		if !row.live() || row.Token != w.seen.token || row.State != w.seen.state {
 			w.wake()
@@ -199,6 +185,16 @@ func (p *poller) poll(all bool) int {
 		}
 	}
 	return len(names)
+}
+
+// pollRows returns the result of Backend.Poll by name.
+func (s *Store) pollRows(ctx context.Context, names []string) (map[string]Row, error) {
+	found, err := s.backend.Poll(ctx, names)
+	rows := make(map[string]Row, len(found))
+	for _, row := range found {
+		rows[row.Name] = row
+	}
+	return rows, err
 }
 
 // listen keeps a listener connected until ctx is done.

@@ -16,24 +16,51 @@ func (s *Store) Init(ctx context.Context, o driver.InitOptions) error {
 		return lockerr.Invalid("the %s store is not a quorum; initialize it without that option", s.profile.Name)
 	}
 	s.checked.Store(false)
-	return s.request(ctx, func(ctx context.Context) error { return s.checkTables(ctx, true) })
+	return s.request(ctx, func(ctx context.Context) error {
+		return s.withQueue(ctx, func() error { return s.checkQueue(ctx) })
+	})
 }
 
 // withTables calls f once the tables are known to exist, and once more if they have been
 // dropped or moved since. The caller has a slot.
 func (s *Store) withTables(ctx context.Context, create bool, f func() error) (err error) {
 	for range 2 {
-		if err := s.checkTables(ctx, create); errors.Is(err, driver.ErrUnknown) {
-			// The request itself was not sent, so there is nothing to release.
-			return notSent(errors.New(strings.TrimPrefix(err.Error(), driver.ErrUnknown.Error()+": ")))
-		} else if err != nil {
-			return err
+		if err := s.checkTables(ctx, create); err != nil {
+			return beforeRequest(err)
 		}
 		if err = f(); !errors.Is(err, ErrNoTable) {
 			break
 		}
 		s.checked.Store(false)
 	}
+	return err
+}
+
+// beforeRequest returns the error of a step that precedes a request. The request itself was
+// not sent, so there is nothing to release.
+func beforeRequest(err error) error {
+	if errors.Is(err, driver.ErrUnknown) {
+		return notSent(errors.New(strings.TrimPrefix(err.Error(), driver.ErrUnknown.Error()+": ")))
+	}
+	return err
+}
+
+// withQueue is like withTables, but also creates the table of tickets if f misses it.
+func (s *Store) withQueue(ctx context.Context, f func() error) error {
+	return s.withTables(ctx, true, func() error {
+		if err := f(); !errors.Is(err, ErrNoTable) {
+			return err
+		}
+		if err := s.backend.CreateQueue(ctx); err != nil {
+			return beforeRequest(err)
+		}
+		return f()
+	})
+}
+
+// checkQueue reads the table of tickets.
+func (s *Store) checkQueue(ctx context.Context) error {
+	_, err := s.backend.Front(ctx, []string{"\x00"})
 	return err
 }
 

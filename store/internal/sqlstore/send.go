@@ -27,8 +27,9 @@ type call struct {
 
 // A statement is a batch method of the backend.
 type statement struct {
-	run    func(context.Context, []*Op) error
-	repeat func(*Op) bool // if set, reports that an operation had no effect and no result
+	run         func(context.Context, []*Op) error
+	repeat      func(*Op) bool // if set, reports that an operation had no effect and no result
+	sharedNames bool           // a batch may have several operations for one name
 }
 
 const (
@@ -67,7 +68,7 @@ func (s *Store) send(ctx context.Context, st statement, calls []*call, hasSlot b
 	}
 	defer leave()
 	blocked := false
-	for parts := partition(calls); len(parts) > 0; parts = parts[1:] {
+	for parts := st.partition(calls); len(parts) > 0; parts = parts[1:] {
 		var err error
 		if !hasSlot {
 			if n := parts[0][0].attempts - promptAttempts; n > 0 {
@@ -106,11 +107,16 @@ func (s *Store) send(ctx context.Context, st statement, calls []*call, hasSlot b
 }
 
 // partition divides calls into valid batches.
-func partition(calls []*call) (parts [][]*call) {
+func (st statement) partition(calls []*call) (parts [][]*call) {
 	if len(calls) == 1 {
 		return [][]*call{calls}
 	}
-	slices.SortFunc(calls, func(a, b *call) int { return strings.Compare(a.Name, b.Name) })
+	byName := func(a, b *call) int { return strings.Compare(a.Name, b.Name) }
+	if st.sharedNames {
+		slices.SortStableFunc(calls, byName)
+		return slices.Collect(slices.Chunk(calls, MaxBatch))
+	}
+	slices.SortFunc(calls, byName)
 	var rounds [][]*call // round n has the nth call for each name
 	n := 0
 	for i, c := range calls {

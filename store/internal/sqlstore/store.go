@@ -25,6 +25,11 @@ type Store struct {
 	poller             poller
 	sweeper            sweeper
 
+	// These serve fair requests.
+	queueReads, enqueues, dequeues batcher
+	tickets                        ticketSet
+	queuePoller                    queuePoller
+
 	mu           sync.Mutex      // orders tasks.Add before the Wait in Close; acquired last
 	ctx          context.Context // canceled by Close
 	cancel       context.CancelFunc
@@ -38,18 +43,25 @@ var (
 	_ driver.Breaker     = (*Store)(nil)
 	_ driver.Pinger      = (*Store)(nil)
 	_ driver.Doctor      = (*Store)(nil)
+	_ driver.Watcher     = (*Store)(nil)
 	_ driver.Host        = (*Store)(nil)
 	_ driver.Initializer = (*Store)(nil)
 )
 
 // New returns a Store that owns b. It sends no request.
 func New(b Backend, p driver.Profile) *Store {
+	p.Fair, p.Blocks = true, true
 	s := &Store{backend: b, profile: p, slots: make(chan struct{}, MaxCalls), checking: make(chan struct{}, 1)}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.acquires = batcher{store: s, statement: statement{run: s.acquire, repeat: undecided}}
 	s.releases = batcher{store: s, statement: s.update(b.Release)}
 	s.poller = poller{store: s, waiters: make(map[string][]*waiter), added: make(chan struct{}, 1)}
 	s.sweeper.store = s
+	s.queueReads = batcher{store: s, statement: statement{run: s.readQueues, sharedNames: true}}
+	s.enqueues = batcher{store: s, statement: statement{run: s.enqueueBatch, sharedNames: true}}
+	s.dequeues = batcher{store: s, statement: statement{run: s.dequeueBatch, sharedNames: true}}
+	s.tickets = ticketSet{store: s, byID: make(map[int64]*ticketState), perName: make(map[string]int), shorter: make(chan struct{}, 1)}
+	s.queuePoller = queuePoller{store: s, queues: make(map[string]*watchedQueue), changed: make(chan struct{}, 1)}
 	return s
 }
 
@@ -137,29 +149,39 @@ func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 	switch {
 	case r.Kind != driver.Mutex:
 		return driver.Grant{}, fmt.Errorf("%w: the %s store does not support %v locks", driver.ErrRefused, s.profile.Name, r.Kind)
-	case r.Queue:
-		return driver.Grant{}, fmt.Errorf("%w: the %s store does not support queues", driver.ErrRefused, s.profile.Name)
+	case r.Queue && !r.Fair:
+		return driver.Grant{}, fmt.Errorf("%w: the %s store queues only fair requests", driver.ErrRefused, s.profile.Name)
 	case r.TTL < s.profile.MinTTL:
 		return driver.Grant{}, fmt.Errorf("%w: TTL %v is below the minimum of %v", driver.ErrRefused, r.TTL, s.profile.MinTTL)
 	}
-	c := &call{Op: Op{Name: r.Name, Owner: r.Owner, TTL: roundUp(r.TTL), Floor: r.Floor, NotAfter: r.NotAfter}}
-	if c.NotAfter.IsZero() {
-		c.NotAfter = sent.Add(Retention)
+	if r.NotAfter.IsZero() {
+		r.NotAfter = sent.Add(Retention)
 	}
+	if r.Fair {
+		return s.tryFair(ctx, r, sent)
+	}
+	return s.try(ctx, r, sent)
+}
+
+// maxBlock keeps tokens from running ahead of the clock, on which they rely after a loss
+// of data. A grant and its release take more than this many microseconds.
+const maxBlock = 64
+
+// try acquires the lock regardless of tickets.
+func (s *Store) try(ctx context.Context, r driver.Request, sent time.Time) (driver.Grant, error) {
+	spare := int64(min(max(r.Block, 1), maxBlock) - 1)
+	c := &call{Op: Op{Name: r.Name, Owner: r.Owner, TTL: roundUp(r.TTL), Floor: r.Floor, Spare: spare, NotAfter: r.NotAfter}}
 	if err := s.acquires.do(ctx, c); err != nil {
 		return driver.Grant{}, err
 	}
 	row := c.Row
 	if !c.Applied {
-		return driver.Grant{}, &driver.Busy{
-			Owner: row.Owner, Kind: driver.Mutex, Left: row.Left, Resting: row.State == Resting,
-			Seen: observation{token: row.Token, state: row.State, at: time.Now()},
-		}
+		return driver.Grant{}, row.busy(observation{token: row.Token, state: row.State, at: time.Now()})
 	}
 	s.sweeper.recordUse()
 	return driver.Grant{
 		Hold:  driver.Hold{Name: r.Name, Kind: r.Kind, Owner: r.Owner, Token: row.Token, TTL: r.TTL, NotAfter: r.NotAfter},
-		First: row.Token, Last: row.Token,
+		First: row.Token - spare, Last: row.Token,
 		Validity: driver.Validity{Sent: sent, TTL: max(row.Left, r.TTL)},
 	}, nil
 }
@@ -210,6 +232,7 @@ func (s *Store) Renew(ctx context.Context, hs []driver.Hold, done func(int, driv
 
 // Release implements driver.Store.
 func (s *Store) Release(ctx context.Context, h driver.Hold) (driver.Released, error) {
+	queued := s.tickets.used.Load() && s.tickets.retire(ticketID(h.Name, h.Owner))
 	c := &call{Op: Op{Name: h.Name, Owner: h.Owner, Token: h.Token, TTL: roundUp(max(h.Rest, 0))}}
 	if err := s.releases.do(ctx, c); err != nil {
 		return driver.Released{}, err
@@ -218,6 +241,12 @@ func (s *Store) Release(ctx context.Context, h driver.Hold) (driver.Released, er
 		c.Row.Token = max(c.Row.Token, h.Token)
 		s.poller.wake(h.Name)
 		s.sweeper.recordUse()
+	}
+	if queued {
+		// A failure must not hide that the hold has ended. The ticket then expires.
+		if err := s.dequeue(ctx, ticketID(h.Name, h.Owner)); err != nil && !c.Applied {
+			return driver.Released{}, err
+		}
 	}
 	return driver.Released{Freed: c.Applied, Token: c.Row.Token, Waiters: c.Waiters}, nil
 }

@@ -13,6 +13,8 @@ const (
 	// MetaSuffix is appended to the lock table's name for the table that has the schema
 	// version and the token floor.
 	MetaSuffix = "_meta"
+	// QueueSuffix is appended to it for the table of tickets.
+	QueueSuffix = "_queue"
 )
 
 // Servers disagree on the meaning of upper case, and suffixes need room within 63 bytes.

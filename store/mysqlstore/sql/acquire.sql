@@ -2,7 +2,7 @@
 -- with a higher token between the read of the floor and the insert.
 INSERT INTO $locks (name, owner, expires_at, token, request, client, state, granted_at)
 SELECT $name, $owner, $now + $ttl,
-  LAST_INSERT_ID(GREATEST(token_floor + 1, CAST(? AS SIGNED) + 1, $now)), ?, UNHEX(?), 'held', $now
+  LAST_INSERT_ID(GREATEST(token_floor + 1, CAST(? AS SIGNED) + 1, $now) + CAST(? AS SIGNED)), ?, UNHEX(?), 'held', $now
 FROM $meta $batch
 WHERE id = 1 AND version = 1 AND $writable
 LOCK IN SHARE MODE
@@ -10,7 +10,7 @@ LOCK IN SHARE MODE
 -- it. This order works with both. LAST_INSERT_ID returns a new grant's token, or else 0;
 -- a constant 0 could be evaluated in advance.
 ON DUPLICATE KEY UPDATE
-  token = IF($free, LAST_INSERT_ID(GREATEST(token + 1, VALUES(token))), token + LAST_INSERT_ID(token - token)),
+  token = IF($free, LAST_INSERT_ID(GREATEST(token + 1 + CAST(? AS SIGNED), VALUES(token))), token + LAST_INSERT_ID(token - token)),
   wanted_at = IF($free OR $ours OR wanted_at > granted_at - 500000, wanted_at, VALUES(granted_at)),
   request = IF($free OR $ours, VALUES(request), request),
   owner = IF($free, VALUES(owner), owner),

@@ -1,2 +1,3 @@
 GRANT SELECT, INSERT, UPDATE, DELETE ON $locks TO $account;
 GRANT SELECT, UPDATE ON $meta TO $account;
+GRANT SELECT, INSERT, UPDATE, DELETE ON $queue TO $account;

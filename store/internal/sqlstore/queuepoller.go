@@ -1,0 +1,146 @@
+package sqlstore
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/holdfast-go/holdfast/internal/backoff"
+)
+
+// pollPerTicket is the least time between two polls for each ticket that is ahead.
+const pollPerTicket = 3 * time.Millisecond
+
+// A queuePoller wakes a fair waiter when its ticket becomes the first. From then on, the
+// waiter uses the poller like any other, so a release wakes only one fair waiter.
+type queuePoller struct {
+	store   *Store
+	changed chan struct{} // a queue is due earlier
+
+	mu      sync.Mutex // guards the fields below and each watchedQueue
+	queues  map[string]*watchedQueue
+	running bool
+}
+
+// A watchedQueue has this client's waiters for one name.
+type watchedQueue struct {
+	waiters map[string]func() // by owner
+	first   int64             // the ID of the first ticket
+	moved   time.Time         // when first changed
+	due     time.Time         // zero for at once
+}
+
+func (p *queuePoller) watch(name, owner string, wake func()) (stop func()) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	q := p.queues[name]
+	if q == nil {
+		q = &watchedQueue{waiters: make(map[string]func())}
+		p.queues[name] = q
+		signal(p.changed)
+	}
+	q.waiters[owner] = wake
+	if !p.running {
+		p.running = true
+		p.store.start(p.run)
+	}
+	return func() {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		if delete(q.waiters, owner); len(q.waiters) == 0 && p.queues[name] == q {
+			delete(p.queues, name)
+		}
+	}
+}
+
+// pollNow is called when this client has deleted a ticket.
+func (p *queuePoller) pollNow(name string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if q := p.queues[name]; q != nil {
+		q.due = time.Time{}
+		signal(p.changed)
+	}
+}
+
+func (p *queuePoller) run() {
+	for ctx := p.store.ctx; ctx.Err() == nil; {
+		names, delay, ok := p.due()
+		if !ok {
+			return
+		}
+		if len(names) == 0 {
+			select {
+			case <-p.changed:
+			case <-time.After(delay):
+			case <-ctx.Done():
+			}
+			continue
+		}
+		slices.Sort(names)
+		for batch := range slices.Chunk(names, MaxBatch) {
+			p.poll(batch)
+		}
+		backoff.Sleep(ctx, time.Duration(len(names)-1)*pausePerName)
+	}
+}
+
+// due returns the names to poll, or else the time until there are some. It returns false
+// if the goroutine must end.
+func (p *queuePoller) due() (names []string, delay time.Duration, ok bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	now, delay := time.Now(), maxPoll
+	for _, q := range p.queues {
+		delay = min(delay, q.due.Sub(now))
+	}
+	for name, q := range p.queues {
+		// Names that are due soon join in, so that idle queues share their statements.
+		if delay <= 0 && q.due.Sub(now) <= maxPoll/2 {
+			names, q.due = append(names, name), now.Add(maxPoll)
+		}
+	}
+	p.running = len(p.queues) > 0
+	return names, delay, p.running
+}
+
+func (p *queuePoller) poll(names []string) {
+	var fronts map[string][]Ticket
+	err := p.store.background(func(ctx context.Context) (err error) {
+		fronts, err = p.store.fronts(ctx, names)
+		return err
+	})
+	if err != nil { // As in poller.poll, the waiters' own requests will report it.
+		backoff.Sleep(p.store.ctx, maxPoll)
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	now := time.Now()
+	for _, name := range names {
+		if q := p.queues[name]; q != nil {
+			q.update(fronts[name], now)
+		}
+	}
+}
+
+// update wakes the waiter whose turn has come, and schedules the next poll. Polls are
+// frequent only near the front of a queue that moves.
+func (q *watchedQueue) update(front []Ticket, now time.Time) {
+	if len(front) == 0 {
+		for _, wake := range q.waiters {
+			wake()
+		}
+		return
+	}
+	if q.first != front[0].ID {
+		q.first, q.moved = front[0].ID, now
+	}
+	ahead := slices.IndexFunc(front, func(t Ticket) bool { return q.waiters[t.Owner] != nil })
+	if ahead == 0 {
+		q.waiters[front[0].Owner]()
+	}
+	if ahead >= 0 && !q.due.IsZero() {
+		q.due = now.Add(min(max(now.Sub(q.moved)/2, time.Duration(ahead)*pollPerTicket, minPoll), maxPoll))
+	}
+}

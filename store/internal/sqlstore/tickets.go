@@ -1,0 +1,203 @@
+package sqlstore
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/binary"
+	"errors"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+)
+
+const (
+	// maxTicketTTL limits how long a dead waiter delays the others.
+	maxTicketTTL    = 4 * time.Second
+	refreshesPerTTL = 4
+	minRefresh      = 10 * time.Millisecond
+)
+
+func ticketID(name, owner string) int64 {
+	sum := sha256.Sum256([]byte(name + "\x00" + owner))
+	return int64(binary.BigEndian.Uint64(sum[:]) >> 1)
+}
+
+// A ticketState is what the client knows about one of its tickets.
+type ticketState struct {
+	name       string
+	ttl        time.Duration
+	stored     bool      // an enqueue has succeeded
+	retired    bool      // the owner may have stopped waiting
+	strayUntil time.Time // the deadline of the latest enqueue that got no reply
+	refreshed  time.Time
+	end        time.Time // one lock TTL after the latest Try or Watch
+	wake       func()    // set during a Watch
+}
+
+// A ticketSet has the client's tickets. One goroutine refreshes them in batches.
+type ticketSet struct {
+	store   *Store
+	used    atomic.Bool   // there has been a ticket
+	shorter chan struct{} // the interval has decreased
+
+	mu       sync.Mutex // guards the fields below and each ticketState
+	byID     map[int64]*ticketState
+	perName  map[string]int
+	interval time.Duration // between refreshes; 0 if the goroutine is not running
+}
+
+// open registers a Try. It reports whether the ticket is new while the client has another
+// for that name.
+func (ts *ticketSet) open(r driver.Request) (_ Ticket, follows bool) {
+	id := ticketID(r.Name, r.Owner)
+	ts.used.Store(true)
+	ts.mu.Lock()
+	defer ts.mu.Unlock()
+	t := ts.byID[id]
+	if t == nil {
+		t = &ticketState{name: r.Name}
+		ts.byID[id] = t
+		ts.perName[r.Name]++
+	}
+	t.ttl, t.end, t.retired = min(roundUp(r.TTL), maxTicketTTL), time.Now().Add(r.TTL), false
+	switch interval := t.interval(); {
+	case ts.interval == 0:
+		ts.interval = interval
+		ts.store.start(ts.run)
+	case interval < ts.interval:
+		ts.interval = interval
+		signal(ts.shorter)
+	}
+	return Ticket{ID: id, Name: r.Name, Owner: r.Owner, Left: t.ttl}, !t.stored && ts.perName[r.Name] > 1
+}
+
+func (t *ticketState) interval() time.Duration { return max(t.ttl/refreshesPerTTL, minRefresh) }
+
+// update calls f with the mutex held, if the ticket is registered.
+func (ts *ticketSet) update(id int64, f func(*ticketState)) {
+	ts.mu.Lock()
+	defer ts.mu.Unlock()
+	if t := ts.byID[id]; t != nil {
+		f(t)
+	}
+}
+
+func (ts *ticketSet) recordEnqueue(id int64, notAfter time.Time, err error) {
+	ts.update(id, func(t *ticketState) {
+		if err == nil {
+			t.stored = true
+		} else if errors.Is(err, driver.ErrUnknown) {
+			t.strayUntil = notAfter
+		}
+	})
+}
+
+// retire stops the refreshes until the next Try, and reports whether the table may have
+// the ticket.
+func (ts *ticketSet) retire(id int64) (stored bool) {
+	ts.update(id, func(t *ticketState) {
+		t.retired, t.end = true, time.Now()
+		if stored = t.stored || !t.strayUntil.IsZero(); !stored {
+			ts.removeLocked(id)
+		}
+	})
+	return stored
+}
+
+// recordDequeue forgets a ticket unless a late request can still store it. It returns the
+// lock's name.
+func (ts *ticketSet) recordDequeue(id int64, sent time.Time) (name string) {
+	ts.update(id, func(t *ticketState) {
+		if name = t.name; t.retired && !sent.Before(t.strayUntil) {
+			ts.removeLocked(id)
+		}
+	})
+	return name
+}
+
+func (ts *ticketSet) removeLocked(id int64) {
+	name := ts.byID[id].name
+	delete(ts.byID, id)
+	if ts.perName[name]--; ts.perName[name] == 0 {
+		delete(ts.perName, name)
+	}
+}
+
+// watch keeps the ticket of r until stop is called. It calls wake if the ticket may be gone.
+func (ts *ticketSet) watch(r driver.Request, wake func()) (stop func()) {
+	id, ttl := ticketID(r.Name, r.Owner), r.TTL
+	ts.update(id, func(t *ticketState) { t.wake = wake })
+	return func() {
+		ts.update(id, func(t *ticketState) { t.wake, t.end = nil, time.Now().Add(ttl) })
+	}
+}
+
+func (ts *ticketSet) run() {
+	for {
+		due, interval := ts.due()
+		if interval == 0 {
+			return
+		}
+		next := time.After(interval)
+		for ttl, ids := range due {
+			slices.Sort(ids)
+			for batch := range slices.Chunk(ids, MaxBatch) {
+				ts.refresh(batch, ttl)
+			}
+		}
+		select {
+		case <-next:
+		case <-ts.shorter:
+		case <-ts.store.ctx.Done():
+			return
+		}
+	}
+}
+
+// due returns the tickets to refresh by their TTLs, and the new interval.
+func (ts *ticketSet) due() (map[time.Duration][]int64, time.Duration) {
+	ts.mu.Lock()
+	defer ts.mu.Unlock()
+	now, due := time.Now(), make(map[time.Duration][]int64)
+	ts.interval = 0
+	for id, t := range ts.byID {
+		if t.wake == nil && now.Sub(t.end) > Retention {
+			ts.removeLocked(id)
+			continue
+		}
+		if ts.interval == 0 || t.interval() < ts.interval {
+			ts.interval = t.interval()
+		}
+		wanted := t.wake != nil || t.end.Sub(now) >= t.ttl
+		if wanted && t.stored && !t.retired && now.Sub(t.refreshed) >= t.interval()/2 {
+			due[t.ttl], t.refreshed = append(due[t.ttl], id), now
+		}
+	}
+	return due, ts.interval
+}
+
+// refresh extends tickets. If any is missing, their waiters enqueue them again.
+func (ts *ticketSet) refresh(ids []int64, ttl time.Duration) {
+	found := 0
+	err := ts.store.background(func(ctx context.Context) (err error) {
+		found, err = ts.store.backend.Refresh(ctx, ids, ttl)
+		return err
+	})
+	if err != nil || found == len(ids) {
+		return
+	}
+	ts.mu.Lock()
+	defer ts.mu.Unlock()
+	ids = slices.DeleteFunc(ids, func(id int64) bool { return ts.byID[id] == nil || ts.byID[id].retired })
+	if found >= len(ids) { // This client has deleted the others.
+		return
+	}
+	for _, id := range ids {
+		if wake := ts.byID[id].wake; wake != nil {
+			wake()
+		}
+	}
+}

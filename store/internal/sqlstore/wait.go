@@ -1,0 +1,47 @@
+package sqlstore
+
+import (
+	"context"
+
+	"github.com/holdfast-go/holdfast/driver"
+)
+
+// Wait implements driver.Store.
+func (s *Store) Wait(ctx context.Context, r driver.Request, b *driver.Busy) error {
+	if ctx.Err() == nil {
+		woken := make(chan struct{}, 1)
+		defer s.Watch(r, b, func() { signal(woken) })()
+		select {
+		case <-woken:
+		case <-ctx.Done():
+		}
+	}
+	if s.ctx.Err() != nil {
+		return driver.ErrClosed
+	}
+	return ctx.Err()
+}
+
+// Watch implements driver.Watcher.
+func (s *Store) Watch(r driver.Request, b *driver.Busy, wake func()) (stop func()) {
+	if b == nil || s.ctx.Err() != nil {
+		wake()
+		return func() {}
+	}
+	var stopPolls func()
+	if _, behind := b.Seen.(behindTicket); behind {
+		stopPolls = s.queuePoller.watch(r.Name, r.Owner, wake)
+	} else {
+		stopPolls = s.poller.watch(r.Name, b, wake)
+	}
+	stopTicket := func() {}
+	if r.Queue {
+		stopTicket = s.tickets.watch(r, wake)
+	}
+	stopClose := context.AfterFunc(s.ctx, wake)
+	return func() {
+		stopPolls()
+		stopTicket()
+		stopClose()
+	}
+}

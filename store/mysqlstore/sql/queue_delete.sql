@@ -1,0 +1,1 @@
+DELETE FROM $queue WHERE id IN ($ids) AND $writable ORDER BY id $unlimited

@@ -1,0 +1,4 @@
+SELECT name, id, owner, expires_at - $now AS remaining, arrival
+FROM $queue FORCE INDEX (by_name)
+WHERE name = $name AND expires_at > $now
+ORDER BY arrival LIMIT $front_size

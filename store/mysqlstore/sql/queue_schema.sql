@@ -1,0 +1,9 @@
+CREATE TABLE IF NOT EXISTS $queue (
+  id         BIGINT          NOT NULL PRIMARY KEY,
+  name       VARBINARY(1024) NOT NULL,
+  arrival    BIGINT          NOT NULL AUTO_INCREMENT,
+  owner      VARBINARY(255)  NOT NULL,
+  expires_at BIGINT          NOT NULL,
+  KEY by_arrival (arrival),
+  KEY by_name (name, arrival)
+) ENGINE = InnoDB ROW_FORMAT = DYNAMIC;

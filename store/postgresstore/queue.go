@@ -1,0 +1,54 @@
+package postgresstore
+
+import (
+	"context"
+	"strconv"
+	"time"
+
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
+)
+
+func (b *backend) CreateQueue(ctx context.Context) error {
+	t := b.statements.Load().table
+	t.qualified = true // It belongs in the lock table's schema.
+	return b.create(ctx, t, t.name+sqlstore.QueueSuffix, t.load("queue_schema").text)
+}
+
+func appendInt(b []byte, n int64) []byte { return strconv.AppendInt(b, n, 10) }
+
+func (b *backend) Enqueue(ctx context.Context, tickets []sqlstore.Ticket) error {
+	_, err := b.query(ctx, b.statements.Load().enqueue,
+		array(tickets, func(b []byte, t sqlstore.Ticket) []byte { return appendInt(b, t.ID) }),
+		array(tickets, func(b []byte, t sqlstore.Ticket) []byte { return appendBytes(b, t.Name) }),
+		array(tickets, func(b []byte, t sqlstore.Ticket) []byte { return appendText(b, t.Owner) }),
+		array(tickets, func(b []byte, t sqlstore.Ticket) []byte { return append(b, interval(t.Left)...) }))
+	return err
+}
+
+func (b *backend) Refresh(ctx context.Context, ids []int64, ttl time.Duration) (int, error) {
+	found, err := b.query(ctx, b.statements.Load().refresh, array(ids, appendInt), interval(ttl))
+	return len(found), err
+}
+
+func (b *backend) Dequeue(ctx context.Context, ids []int64) error {
+	_, err := b.query(ctx, b.statements.Load().dequeue, array(ids, appendInt))
+	return err
+}
+
+func (b *backend) Front(ctx context.Context, names []string) ([]sqlstore.Ticket, error) {
+	records, err := b.query(ctx, b.statements.Load().front, array(names, appendBytes))
+	tickets := make([]sqlstore.Ticket, len(records))
+	for i, r := range records {
+		tickets[i] = sqlstore.Ticket{Name: names[r.index()], ID: r.int(1), Owner: r[2], Left: r.duration(3)}
+	}
+	return tickets, err
+}
+
+func (b *backend) CountTickets(ctx context.Context, name string) (map[string]int, error) {
+	records, err := b.query(ctx, b.statements.Load().load("queue_count"), nameRange(name)...)
+	counts := make(map[string]int)
+	for _, r := range records {
+		counts[r.fromHex(0)] = int(r.int(1))
+	}
+	return counts, err
+}

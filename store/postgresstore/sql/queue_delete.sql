@@ -1,0 +1,1 @@
+DELETE FROM {queue} WHERE {asynchronous} AND id = ANY ($1::bigint[])

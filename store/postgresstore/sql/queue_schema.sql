@@ -1,0 +1,8 @@
+CREATE TABLE IF NOT EXISTS {queue} (
+    id         bigint PRIMARY KEY,
+    name       bytea NOT NULL,
+    arrival    bigint GENERATED ALWAYS AS IDENTITY,
+    owner      text NOT NULL,
+    expires_at timestamptz NOT NULL,
+    UNIQUE (name, arrival)
+) WITH (fillfactor = 50, vacuum_truncate = false);
