@@ -1,10 +1,10 @@
 package redisstore
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"strconv"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -43,6 +43,9 @@ func (s *Store) acquire(ctx context.Context, r driver.Request, send sendFunc) (d
 			return driver.Grant{}, err
 		}
 		g, err := s.acquireOn(ctx, n, r, sent, send)
+		if err == nil {
+			return g, nil
+		}
 		moved := redis.HasErrorPrefix(err, "MOVED ")
 		if attempt == maxRouteAttempts || !moved && !errors.Is(err, transport.ErrMasterChanged) {
 			return g, err
@@ -62,8 +65,22 @@ func (s *Store) acquireOn(ctx context.Context, n *transport.Node, r driver.Reque
 		if err != nil {
 			return driver.Grant{}, err
 		}
-		status := reply.Text(0)
-		n.Clock.UpdateVerified(reply.Int(1))
+		if reply.Time != 0 {
+			n.Clock.UpdateVerified(reply.Time)
+		}
+		status, ttl := "ok", script.TTL(script.Millis(r.TTL))
+		token, granted := reply.Field(0).(int64)
+		if !granted {
+			if status = reply.Text(0); status == "ok" {
+				token, ttl = reply.Int(1), script.TTL(reply.Int(2))
+			}
+		}
+		if reply.Resent && status != "ok" {
+			return driver.Grant{}, errResent // the engine retries, and releases any hold that a late copy creates
+		}
+		if err := reply.Err(); err != nil {
+			return driver.Grant{}, err
+		}
 		switch status {
 		case "ok":
 			if reply.Importing {
@@ -74,7 +91,9 @@ func (s *Store) acquireOn(ctx context.Context, n *transport.Node, r driver.Reque
 			if cursor != nil {
 				s.subscriber.Acquired(s.keys.Channel(r.Name))
 			}
-			return s.recordGrant(n, r, reply, sent)
+			g := s.grant(n, r, token, sent, ttl)
+			g.Copies = reply.Resent
+			return g, nil
 		case "busy":
 			return driver.Grant{}, busyError(reply, cursor)
 		case "other":
@@ -96,51 +115,33 @@ func (s *Store) acquireOn(ctx context.Context, n *transport.Node, r driver.Reque
 }
 
 func (s *Store) sendAcquire(ctx context.Context, n *transport.Node, r driver.Request) (*script.Reply, error) {
-	acquire, epoch, err := s.transport.AcquireScript(n)
-	if err != nil {
-		return nil, err
+	op := s.newOp(r.Name, r.Owner)
+	op.Code, op.Millis, op.NotAfter, op.Floor = strconv.Itoa(s.blockSize(r)), script.Millis(r.TTL), notAfter(n, r), r.Floor
+	return s.transport.Acquire(ctx, n, op, s.registry.Piggyback(n))
+}
+
+// newOp returns an operation with the fields that acquires and releases share.
+func (s *Store) newOp(name, owner string) *transport.Op {
+	return &transport.Op{
+		Lock: s.keys.Lock(name), Counter: s.keys.Counter(name), Queue: s.keys.Queue(name),
+		Owner: owner, Publish: string(s.publishMode()),
 	}
-	tokenMode := ""
+}
+
+// blockSize returns the number of tokens that a grant for r reserves.
+func (s *Store) blockSize(r driver.Request) int {
 	if s.options.Tokens == RedissonTokens {
-		tokenMode = "plus one"
+		return 1
 	}
-	// Each argument costs server time, so defaults are omitted. Send all three or none,
-	// because the transport may append the counter key after a redirect.
-	var optional []any
-	if tokenMode != "" || epoch != (transport.Epoch{}) {
-		optional = []any{tokenMode, epoch.Min, epoch.Offset}
-	}
-	return s.runAcquireScript(ctx, n, r, acquire, r.Floor, nil, optional...)
+	return min(max(r.Block, 1), driver.MaxBlock)
 }
 
-// runAcquireScript runs acquire.lua or propose.lua, which share their leading keys and
-// arguments.
-func (s *Store) runAcquireScript(ctx context.Context, n *transport.Node, r driver.Request, sc script.Script, token int64, extraKeys []string, extraArgs ...any) (*script.Reply, error) {
-	now, notAfter := n.Clock.Now(), n.Clock.At(r.NotAfter)
+// notAfter returns the deadline of r on the clock of n.
+func notAfter(n *transport.Node, r driver.Request) int64 {
 	if r.NotAfter.IsZero() {
-		notAfter = 1 << 53
+		return 1 << 53
 	}
-	reply, err := s.transport.RunBatched(ctx, n, transport.Call{
-		Script: sc,
-		Keys:   append([]string{s.keys.Lock(r.Name), s.keys.Counter(r.Name)}, extraKeys...),
-		Args:   append([]any{r.Owner, script.Millis(r.TTL), notAfter, token, s.counterTTL(), now}, extraArgs...),
-	}, s.registry.Piggyback(n))
-	if err != nil {
-		return nil, err
-	}
-	reply.Split()
-	if reply.Resent && reply.Text(0) != "ok" {
-		return nil, errResent // the engine retries, and releases any hold that a late copy creates
-	}
-	return reply, nil
-}
-
-// counterTTL returns the TTL of token counters in milliseconds, or 0 for no expiry.
-func (s *Store) counterTTL() int64 {
-	if s.options.Tokens == RedissonTokens || s.options.TokenTTL < 0 {
-		return 0
-	}
-	return script.Millis(cmp.Or(s.options.TokenTTL, defaultTokenTTL))
+	return n.Clock.At(r.NotAfter)
 }
 
 // confirmGrant checks a grant that followed an ASK redirect. A node that imports a slot
@@ -156,41 +157,36 @@ func (s *Store) confirmGrant(ctx context.Context, r driver.Request) (err error) 
 	return err
 }
 
-// recordGrant decodes an "ok" reply and adds the hold to the client registry.
-func (s *Store) recordGrant(n *transport.Node, r driver.Request, reply *script.Reply, sent time.Time) (driver.Grant, error) {
-	token, ttl := reply.Int(2), script.TTL(reply.Int(3))
-	if err := reply.Err(); err != nil {
-		return driver.Grant{}, err
-	}
+// grant adds a hold to the client registry and returns it. token is the last of its block.
+func (s *Store) grant(n *transport.Node, r driver.Request, token int64, sent time.Time, ttl time.Duration) driver.Grant {
 	s.registry.Acquired(r, token, sent.Add(ttl))
 	return driver.Grant{
 		Hold:     driver.Hold{Name: r.Name, Kind: r.Kind, Owner: r.Owner, Token: token, TTL: r.TTL, NotAfter: r.NotAfter},
-		First:    token,
+		First:    token - int64(s.blockSize(r)) + 1,
 		Last:     token,
 		Validity: driver.Validity{Sent: sent, TTL: ttl, Early: s.transport.EarlyExpiry(n)},
-		Copies:   reply.Resent,
-	}, nil
+	}
 }
 
 // busyError decodes a "busy" reply. Only replies to proposals include the latest token.
 func busyError(reply *script.Reply, cursor any) error {
-	stored, pttl := reply.Text(2), reply.Int(3)
+	stored, pttl := reply.Text(1), reply.Int(2)
 	if err := reply.Err(); err != nil {
 		return err
 	}
 	v := keyspace.ParseLockValue(stored)
-	return &driver.Busy{Owner: v.Owner, Kind: driver.Mutex, Left: script.TTL(pttl), Resting: v.Resting, Token: reply.OptionalInt(4), Seen: cursor}
+	return &driver.Busy{Owner: v.Owner, Kind: driver.Mutex, Left: script.TTL(pttl), Resting: v.Resting, Token: reply.OptionalInt(3), Seen: cursor}
 }
 
 // notMutexError decodes an "other" reply. A Redisson read-write lock counts as a holder.
 // Any other content is an ErrKind.
 func (s *Store) notMutexError(name string, reply *script.Reply, cursor any) error {
-	content, pttl, owner := reply.Text(2), reply.Int(3), reply.Text(4)
+	content, pttl, owner := reply.Text(1), reply.Int(2), reply.Text(3)
 	if err := reply.Err(); err != nil {
 		return err
 	}
 	if kind := rwLockKind(content); kind != 0 {
-		return &driver.Busy{Owner: owner, Kind: kind, Left: script.TTL(pttl), Token: reply.OptionalInt(5), Seen: cursor}
+		return &driver.Busy{Owner: owner, Kind: kind, Left: script.TTL(pttl), Token: reply.OptionalInt(4), Seen: cursor}
 	}
 	return s.wrongKindError(name, content)
 }

@@ -47,7 +47,7 @@ func (s *Store) wrongKindError(name, content string) error {
 }
 
 func (s *Store) corruptCounterError(name string, reply *script.Reply) error {
-	value := reply.Text(2)
+	value := reply.Text(1)
 	if err := reply.Err(); err != nil {
 		return err
 	}
@@ -62,10 +62,7 @@ func (s *Store) corruptRecordError(value string) error {
 
 // lateError reports that the server received an acquire after r.NotAfter.
 func lateError(r driver.Request, reply *script.Reply) error {
-	serverTime := time.UnixMicro(reply.Int(1))
-	if err := reply.Err(); err != nil {
-		return err
-	}
+	serverTime := time.UnixMicro(reply.Time)
 	const layout = "15:04:05.000"
 	return fmt.Errorf("%w: the request arrived after its deadline (server clock %s, local deadline %s); check for network delays or a clock change",
 		driver.ErrUnavailable, serverTime.UTC().Format(layout), r.NotAfter.UTC().Format(layout))

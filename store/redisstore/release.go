@@ -31,11 +31,12 @@ func (s *Store) release(ctx context.Context, h driver.Hold) (driver.Released, er
 	if err != nil {
 		return driver.Released{}, err
 	}
-	reply, err := s.sendRelease(ctx, n, transport.Call{
-		Script: s.scripts.Release,
-		Keys:   []string{s.keys.Lock(h.Name), s.keys.Counter(h.Name)},
-		Args:   []any{h.Owner, script.Millis(h.Rest), channel, string(s.publishMode())},
-	})
+	op := s.newOp(h.Name, h.Owner)
+	op.Code, op.Millis, op.Channel = "r", script.Millis(h.Rest), channel
+	if h.TTL > script.LongTTL {
+		op.Code = "t"
+	}
+	reply, err := s.sendRelease(ctx, n, op)
 	if err != nil {
 		return driver.Released{}, err
 	}
@@ -64,11 +65,11 @@ func (s *Store) release(ctx context.Context, h driver.Hold) (driver.Released, er
 	return driver.Released{Freed: true, Waiters: -1}, nil
 }
 
-// sendRelease retries c while the cluster is unstable, until ctx ends. Unlock makes only
+// sendRelease retries op while the cluster is unstable, until ctx ends. Unlock makes only
 // one attempt, which should not fail because a slot is moving.
-func (s *Store) sendRelease(ctx context.Context, n *transport.Node, c transport.Call) (*script.Reply, error) {
+func (s *Store) sendRelease(ctx context.Context, n *transport.Node, op *transport.Op) (*script.Reply, error) {
 	for delay := 10 * time.Millisecond; ; delay = min(2*delay, 200*time.Millisecond) {
-		reply, err := s.transport.RunBatched(ctx, n, c, nil)
+		reply, err := s.transport.Release(ctx, n, op)
 		if !transport.IsClusterUnstable(err) {
 			return reply, err
 		}

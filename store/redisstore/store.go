@@ -96,9 +96,15 @@ func newStore(rdb redis.UniversalClient, o Options, source rediserr.Source) *Sto
 		notify:  func(driver.Event) {},
 		tasks:   task.NewGroup(),
 	}
+	markKey := s.keys.Mark()
+	if o.Tokens == RedissonTokens || source == rediserr.FromQuorumURL {
+		markKey = ""
+	}
 	s.transport = transport.New(rdb, s.tasks, transport.Config{
 		Source:          source,
-		Acquire:         s.scripts.Acquire,
+		Batch:           s.scripts.Batch,
+		Prefix:          o.Prefix,
+		MarkKey:         markKey,
 		EpochKey:        s.keys.Epoch(),
 		Replicas:        o.Replicas,
 		ReplicasTimeout: o.ReplicasTimeout,
@@ -131,6 +137,7 @@ func (s *Store) Profile() driver.Profile {
 		Unit:    time.Millisecond,
 		Clock:   driver.WallClock,
 		Signals: true,
+		Blocks:  s.options.Tokens != RedissonTokens,
 		Weak: []driver.Weakness{
 			driver.LosesOnRestart, driver.LosesOnFailover, driver.LosesOnEviction,
 			driver.ClockStep, driver.ForeignHasNoToken,

@@ -1,6 +1,7 @@
 package redisstore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -26,6 +27,7 @@ func (s *Store) Propose(ctx context.Context, p driver.Proposal) (driver.Grant, e
 	if p.Repair {
 		mode = "repair"
 	}
+	p.Block = 1 // the quorum has chosen the token
 	return s.acquire(ctx, p.Request, func(ctx context.Context, n *transport.Node, r driver.Request) (*script.Reply, error) {
 		keys := []string{s.keys.NodeRecord()}
 		pinned := s.pinned.Load()
@@ -42,6 +44,32 @@ func (s *Store) Propose(ctx context.Context, p driver.Proposal) (driver.Grant, e
 		}
 		return reply, err
 	})
+}
+
+// runAcquireScript runs propose.lua.
+func (s *Store) runAcquireScript(ctx context.Context, n *transport.Node, r driver.Request, sc script.Script, token int64, extraKeys []string, extraArgs ...any) (*script.Reply, error) {
+	reply, err := s.transport.RunBatched(ctx, n, transport.Call{
+		Script: sc,
+		Keys:   append([]string{s.keys.Lock(r.Name), s.keys.Counter(r.Name)}, extraKeys...),
+		Args:   append([]any{r.Owner, script.Millis(r.TTL), notAfter(n, r), token, s.counterTTL(), n.Clock.Now()}, extraArgs...),
+	}, s.registry.Piggyback(n))
+	if err != nil {
+		return nil, err
+	}
+	reply.Split()
+	reply.TakeTime(1)
+	if reply.Resent && reply.Text(0) != "ok" { // Propose must not take it for a quarantine
+		return nil, errResent
+	}
+	return reply, nil
+}
+
+// counterTTL returns the TTL of token counters in milliseconds, or 0 for no expiry.
+func (s *Store) counterTTL() int64 {
+	if s.options.Tokens == RedissonTokens || s.options.TokenTTL < 0 {
+		return 0
+	}
+	return script.Millis(cmp.Or(s.options.TokenTTL, defaultTokenTTL))
 }
 
 func inQuarantine(reply *script.Reply, err error) bool {
@@ -77,13 +105,13 @@ func (s *Store) proposalError(reply *script.Reply) error {
 	case "quarantine":
 		return fmt.Errorf("%w %w: %w", driver.ErrRefused, driver.ErrTemporary, driver.ErrQuarantine)
 	case "outdated":
-		last := reply.Int(2)
+		last := reply.Int(1)
 		if err := reply.Err(); err != nil {
 			return err
 		}
 		return &driver.Outdated{Last: last}
 	}
-	return s.corruptRecordError(reply.Text(2))
+	return s.corruptRecordError(reply.Text(1))
 }
 
 // Standing implements driver.Proposer. For a replica, it succeeds and sets Unfit.

@@ -34,21 +34,27 @@ func sentCommands(m *redistest.Monitor) (commands []string) {
 	return commands
 }
 
-// TestCommandsPerLock checks that Lock and Unlock send one command each. A client's
-// first cycle also connects, performs the handshake, writes to the registry and loads
-// the scripts.
+// TestCommandsPerLock checks that Lock and Unlock send one command each. On a server that
+// is in use, a client adds only the handshake and two updates of the registry.
 func TestCommandsPerLock(t *testing.T) {
 	t.Parallel()
 	for _, layout := range []redisstore.Layout{redisstore.HashLayout, redisstore.StringLayout} {
 		t.Run(string(layout), func(t *testing.T) {
-			handshake := []string{"eval", "eval"}
-			first := slices.Concat([]string{"hello"}, handshake, []string{"record", "evalsha", "evalsha", "eval"})
 			e, m := newMonitoredEnv(t, layout)
+			earlier := e.open()
+			e.unlock(e.lock(earlier, "name", nil))
+			e.noError(nil, earlier.Close(t.Context()))
+			sentCommands(m)
+
 			locks, store := openStore(t, e.url(e.Addr()), *longTimeout)
 			testhook.PauseRegistry(store) // see TestShortHoldsAreNotListed in package registry
-			e.checkCycle(m, locks, first)
+			e.checkCycle(m, locks, []string{"hello", "eval", "record", "evalsha", "evalsha"})
 			for range 100 {
 				e.checkCycle(m, locks, []string{"evalsha", "evalsha"})
+			}
+			e.noError(nil, locks.Close(t.Context()))
+			if got := sentCommands(m); !slices.Equal(got, []string{"record"}) {
+				t.Errorf("Close sent %q, want one update of the registry", got)
 			}
 		})
 	}

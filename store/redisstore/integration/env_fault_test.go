@@ -46,7 +46,9 @@ type faultEnv struct {
 	client *holdfast.Client  // the client under test
 	other  *holdfast.Client  // connects directly to the server
 
-	acquireSHA, renewSHA, releaseSHA string // script hashes, which identify requests on the link
+	// Script hashes identify requests on the link. Those for a single acquire or release
+	// start with the number of arguments, because both use the batch script.
+	batchSHA, acquireSHA, renewSHA, releaseSHA string
 }
 
 // newFaultEnv starts a server and loads the scripts, so that each operation is one
@@ -59,7 +61,9 @@ func newFaultEnv(t *testing.T, cfg faultConfig) *faultEnv {
 	}
 	e := &faultEnv{testEnv: newEnv(t, redistest.Start(t, cfg.spec), cfg.layout)}
 	e.link = redistest.NewLink(t, e.Addr())
-	e.acquireSHA, e.renewSHA, e.releaseSHA = testhook.ScriptSHAs(cfg.layout)
+	e.batchSHA, e.renewSHA = testhook.ScriptSHAs(cfg.layout)
+	const call = "*%d\r\n$7\r\nevalsha\r\n$40\r\n%s"
+	e.acquireSHA, e.releaseSHA = fmt.Sprintf(call, 16, e.batchSHA), fmt.Sprintf(call, 14, e.batchSHA)
 	e.other = e.open()
 	e.must(e.other.Do(t.Context(), "warm up", func(ctx context.Context, l *holdfast.Lease) error {
 		return l.Extend(ctx, time.Hour)
@@ -102,7 +106,7 @@ func (e *faultEnv) acquire(name string, ttl time.Duration) *holdfast.Lease {
 // requestPattern returns the RESP text that follows EVALSHA in a request that runs the
 // script sha on a lock.
 func (e *faultEnv) requestPattern(sha, name string) string {
-	keys := "2"
+	keys := "4"
 	if sha == e.renewSHA {
 		keys = "1"
 	}
@@ -138,6 +142,9 @@ func (e *faultEnv) checkNoLeftovers() {
 	}
 	for _, key := range e.Do("KEYS", "*").([]any) {
 		key := key.(string)
+		if key == e.prefix+"{hf:mark}" {
+			continue
+		}
 		if !strings.HasSuffix(key, ":hf:token") && !strings.Contains(key, "{hf:clients}") || e.pttl(key) < 0 {
 			e.Errorf("leftover key %q with PTTL %d", key, e.pttl(key))
 		}
@@ -206,17 +213,19 @@ func forEachFaultEnv(t *testing.T, f func(*faultEnv)) {
 	}
 }
 
-// replyFields returns the fields of a script's reply, which is an array or a
-// space-separated string.
-func replyFields(reply any) (fields []any) {
-	text, ok := reply.(string)
-	if !ok {
-		return reply.([]any)
+// replyFields returns the fields of the only result in a reply of the batch or renew script.
+func replyFields(reply any) []any {
+	result := reply.([]any)[1]
+	if fields, ok := result.([]any); ok {
+		return fields
 	}
-	for field := range strings.FieldsSeq(text) {
-		fields = append(fields, field)
-	}
-	return fields
+	return []any{result}
+}
+
+// isGrant reports whether an acquire has created a hold.
+func isGrant(reply any) bool {
+	_, ok := replyFields(reply)[0].(int64)
+	return ok
 }
 
 // firstRequest returns the first recorded request that runs the script sha on a lock.

@@ -10,14 +10,13 @@ import (
 	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
-// checkReplay replays a request twice and compares the fields of each reply with want. A
-// nil in want matches any value.
+// checkReplay replays a request twice and compares the fields of each reply with want.
 func (e *faultEnv) checkReplay(request string, want ...any) {
 	e.Helper()
 	for range 2 {
 		got := replyFields(e.link.Replay(request)[0])
 		for i, w := range want {
-			if w != nil && !reflect.DeepEqual(got[i], w) {
+			if !reflect.DeepEqual(got[i], w) {
 				e.Errorf("reply to a duplicate = %v, want %v", got, want)
 			}
 		}
@@ -32,7 +31,7 @@ func TestFaultLateAcquire(t *testing.T) {
 	forEachFaultEnv(t, func(e *faultEnv) {
 		l := e.acquire("k", time.Hour)
 		acquire := e.firstRequest(e.acquireSHA, "k")
-		e.checkReplay(acquire, "ok", nil, strconv.FormatInt(l.Token(), 10)) // the same hold
+		e.checkReplay(acquire, "ok", l.Token()) // the same hold
 		e.unlock(l)
 		args := decodeRequest(acquire)
 		end, err := strconv.ParseInt(args[argNotAfter].(string), 10, 64)
@@ -48,7 +47,7 @@ func TestFaultLateAcquire(t *testing.T) {
 		}
 
 		args[argNotAfter] = int64(1) << 53
-		if reply := replyFields(e.Do(args...)); reply[0] != "ok" || !e.isHeld("k") {
+		if reply := e.Do(args...); !isGrant(reply) || !e.isHeld("k") {
 			e.Errorf("control request with a later deadline: reply = %v, want a grant", reply)
 		}
 	})
@@ -70,7 +69,7 @@ func TestFaultLateRenewal(t *testing.T) {
 			e.Errorf("PTTL after a late renewal = %d, was %d", after, left)
 		}
 		e.unlock(l)
-		e.checkReplay(renewal, nil, int64(-2))
+		e.checkReplay(renewal, int64(-2))
 		if e.isHeld("k") {
 			e.Error("a late renewal restored the lock")
 		}
@@ -97,8 +96,9 @@ func TestFaultLateRelease(t *testing.T) {
 }
 
 // argNotAfter is the index of the deadline in an acquire request. It follows EVALSHA,
-// the hash, the number of keys, two keys, the owner ID and the TTL.
-const argNotAfter = 7
+// the hash, the number of keys, four keys, three common arguments, the block size, the
+// owner ID and the TTL.
+const argNotAfter = 13
 
 // decodeRequest returns the arguments of a RESP request.
 func decodeRequest(text string) []any {

@@ -123,7 +123,7 @@ func TestFaultRetryLate(t *testing.T) {
 	e.link.Resume()
 	e.must(testutil.Receive(e, "Lock", lock))
 	e.unlock(l)
-	if reply := replyFields(e.link.Replay(e.firstRequest(e.acquireSHA, name))[0]); reply[0] != "ok" {
+	if reply := e.link.Replay(e.firstRequest(e.acquireSHA, name))[0]; !isGrant(reply) {
 		t.Fatalf("the late acquire got %v, want a grant", reply)
 	}
 	e.link.Heal()

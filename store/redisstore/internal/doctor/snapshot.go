@@ -141,9 +141,9 @@ func queryServer(ctx context.Context, rdb redis.UniversalClient) (*snapshot, err
 // the server's current and previous replication IDs.
 func (d *Doctor) lockScripts(info serverinfo.Fields) []script.Script {
 	set := d.Scripts
-	scripts := []script.Script{set.Acquire, set.Propose, set.Renew, set.Release, set.Revoke, set.Inspect, script.Record}
+	scripts := []script.Script{set.Batch, set.Propose, set.Renew, set.Revoke, set.Inspect, script.Record}
 	for _, id := range []string{info["master_replid"], info["master_replid2"]} {
-		pinned := set.Acquire.PinnedTo(id)
+		pinned := set.Batch.PinnedTo(id)
 		scripts = append(scripts, pinned, pinned.GuardedBy(id))
 	}
 	return scripts

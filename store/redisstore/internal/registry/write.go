@@ -228,8 +228,6 @@ func (r *Registry) Unregister(ctx context.Context) {
 	if err != nil {
 		return
 	}
-	pipe := n.Client().Pipeline()
-	pipe.Del(ctx, keys.Client(r.client.ID))
-	pipe.ZRem(ctx, keys.ClientIndex(), r.client.ID)
-	_, _ = pipe.Exec(ctx) // on failure, the record expires
+	// On failure, the record expires.
+	_ = n.Client().Eval(ctx, script.Unregister.Text, []string{keys.Client(r.client.ID), keys.ClientIndex()}, r.client.ID)
 }

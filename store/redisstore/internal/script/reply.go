@@ -2,6 +2,7 @@ package script
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -13,19 +14,27 @@ import (
 // has the wrong type returns the zero value and makes Err fail.
 type Reply struct {
 	fields    []any
+	scalar    [1]any // storage for a single field
 	malformed bool
 
-	Resent    bool // go-redis sent the request more than once
-	Importing bool // the reply is from a cluster node that is still importing the slot
+	Time      int64 // the server's time in microseconds for an acquire or a proposal
+	Resent    bool  // go-redis sent the request more than once
+	Importing bool  // the reply is from a cluster node that is still importing the slot
 }
 
 // NewReply wraps a script's result. A scalar result becomes a single field.
 func NewReply(result any) *Reply {
+	r := new(Reply)
+	r.Reset(result)
+	return r
+}
+
+// Reset is like NewReply, but reuses r.
+func (r *Reply) Reset(result any) {
 	fields, ok := result.([]any)
-	if !ok {
-		fields = []any{result}
+	if *r = (Reply{fields: fields}); !ok {
+		r.fields = append(r.scalar[:0], result)
 	}
-	return &Reply{fields: fields}
 }
 
 // Split expands a reply whose fields are in one space-separated string.
@@ -43,6 +52,13 @@ func (r *Reply) Split() {
 			}
 		}
 		r.fields = append(r.fields, field)
+	}
+}
+
+// TakeTime moves field i to r.Time.
+func (r *Reply) TakeTime(i int) {
+	if r.Time = r.Int(i); !r.malformed {
+		r.fields = slices.Delete(r.fields, i, i+1)
 	}
 }
 

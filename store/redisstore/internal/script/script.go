@@ -61,18 +61,20 @@ const LongTTL = 30 * time.Second
 
 // A Set holds the lock operations for one Config.
 type Set struct {
-	Batch, Acquire, Propose, Release, Renew, Revoke, Inspect Script
+	Batch, Propose, Renew, Revoke, Inspect Script
 }
 
 // Scripts that do not depend on the layout.
 var (
-	Record   = load("lib/time", "record").withSecondKey(Written)
-	Epoch    = load("epoch")
-	Status   = load("lib/time", "lib/probe", "status")
-	Role     = load("lib/probe", "role")
-	Clock    = load("lib/time", "clock")
-	Standing = load("lib/time", "lib/node", "standing")
-	Admit    = load("lib/node", "admit")
+	Record     = load("lib/time", "record").withSecondKey(Written)
+	Unregister = load("unregister")
+	RunID      = load("runid")
+	Epoch      = load("epoch")
+	Status     = load("lib/time", "lib/probe", "status")
+	Role       = load("lib/probe", "role")
+	Clock      = load("lib/time", "clock")
+	Standing   = load("lib/time", "lib/node", "standing")
+	Admit      = load("lib/node", "admit")
 
 	guard = load("lib/guard")
 )
@@ -86,15 +88,11 @@ func NewSet(c Config) Set {
 	load := c.load
 	batch := load("config", "batch").withSecondKey(Written)
 	batch.Pinned, batch.Grants = true, true
-	acquire := load("lib/time", "lib/counter", "lib/probe", layout, "acquire").withSecondKey(Written)
-	acquire.Pinned, acquire.Grants = true, true
 	renew := load("lib/time", "lib/probe", layout, "renew")
 	renew.Grants = true
 	return Set{
 		Batch:   batch,
-		Acquire: acquire,
 		Propose: load("lib/time", "lib/counter", "lib/node", layout, "propose"),
-		Release: load("lib/publish", "lib/probe", layout, "release").withSecondKey(Read),
 		Renew:   renew,
 		Revoke:  load("lib/publish", "lib/probe", layout, "revoke").withSecondKey(Read),
 		Inspect: load("lib/time", "lib/probe", layout, "inspect").withSecondKey(Read),

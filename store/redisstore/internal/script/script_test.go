@@ -1,8 +1,6 @@
 package script
 
 import (
-	"fmt"
-	"strings"
 	"testing"
 	"time"
 
@@ -26,15 +24,15 @@ func TestGuard(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	sc := NewSet(Config{}).Acquire.GuardedBy(serverinfo.Parse(info)["master_replid"])
-	acquire := func(rdb *redis.Client) (any, error) {
+	sc := NewSet(Config{}).Batch.GuardedBy(serverinfo.Parse(info)["master_replid"])
+	acquire := func(rdb *redis.Client) ([]int64, error) {
 		if err := rdb.ScriptLoad(t.Context(), sc.Text).Err(); err != nil { // caches the script, as replication would
 			t.Fatal(err)
 		}
-		return rdb.EvalSha(t.Context(), sc.SHA, []string{"guarded", "guarded:token"},
-			"00000000-0000-0000-0000-000000000000:1", 1000, int64(1)<<53, 0, time.Minute.Milliseconds(), 0).Result()
+		return rdb.EvalSha(t.Context(), sc.SHA, []string{"guarded", "guarded:token", "guarded:queue"},
+			0, "", "PUBLISH", 1, "00000000-0000-0000-0000-000000000000:1", 1000, int64(1)<<53, 0, "").Int64Slice()
 	}
-	if reply, err := acquire(master); err != nil || !strings.HasPrefix(fmt.Sprint(reply), "ok ") {
+	if reply, err := acquire(master); err != nil || len(reply) != 2 {
 		t.Errorf("on the master: got %v, %v; want a grant", reply, err)
 	}
 	if reply, err := acquire(other); !redis.HasErrorPrefix(err, "NOSCRIPT") {

@@ -36,16 +36,19 @@ func OpenStore(ctx context.Context, url string, o holdfast.Options) (*holdfast.C
 }
 
 // ScriptSHAs returns the SHAs of a layout's scripts.
-func ScriptSHAs(l redisstore.Layout) (acquire, renew, release string) {
+func ScriptSHAs(l redisstore.Layout) (batch, renew string) {
 	set := script.NewSet(script.Config{})
 	if l == redisstore.StringLayout {
 		set = script.NewSet(script.Config{StringLayout: true})
 	}
-	return set.Acquire.SHA, set.Renew.SHA, set.Release.SHA
+	return set.Batch.SHA, set.Renew.SHA
 }
 
 // QueuedCalls returns the number of calls that are queued for the store's only server.
 func QueuedCalls(s *redisstore.Store) int { return transportHooks(s).QueuedCalls() }
+
+// AddPermit allows one more request in flight to the store's only server.
+func AddPermit(s *redisstore.Store) { transportHooks(s).AddPermit() }
 
 // AgeMasterState makes the handshakes with all cluster nodes seem d older.
 func AgeMasterState(s *redisstore.Store, d time.Duration) { transportHooks(s).AgeMasterState(d) }

@@ -6,25 +6,24 @@ import (
 	"sync"
 	"time"
 
-	"github.com/redis/go-redis/v9"
-
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/stack"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/task"
 )
 
 // A batcher limits the requests in flight to one server. Each request needs a permit.
-// A call that gets a permit is sent at once. Calls that arrive while all permits are in
-// use are queued and then sent as one pipeline, like a group commit. A busy program thus
-// shares round trips and system calls, and an idle one never waits.
+// A call that gets a permit is sent at once, from its caller's goroutine. Calls that arrive
+// while all permits are in use are queued and then sent together, like a group commit. A
+// busy program thus shares round trips and script calls, and an idle one never waits.
 //
-// A batcher has no goroutine of its own. A finished request passes its permit to a queued
-// call, the leader of the next batch. A batch of several calls is flushed in a new
-// goroutine, because its leader may be canceled before the replies arrive.
+// A request that ends while calls are queued passes its permit to a new goroutine, which
+// sends batches until the queue is empty.
 //
 // Renewals need permits too, so the permits also limit the number of connections.
 type batcher struct {
 	tasks       *task.Group
-	rdb         redis.UniversalClient
+	node        *Node
 	replication replication
 
 	mu           sync.Mutex      // guards the fields below
@@ -34,30 +33,25 @@ type batcher struct {
 	queueSkipped bool // the last permit went to a reservation although calls were queued
 }
 
-// A pendingCall is a call that is waiting for a permit.
+// A pendingCall is a call that is waiting for a permit or for the reply to its batch.
 type pendingCall struct {
 	call     Call
-	result   Result
-	ctx      context.Context
-	lead     chan []*pendingCall // receives the batch that this call leads, itself first; capacity 1
-	done     chan struct{}       // closed when result is set
-	canceled bool                // canceled after joining another call's batch; guarded by batcher.mu
+	deadline time.Time   // zero if there is none
+	done     chan Result // capacity 1
 }
 
+var pendingCalls = sync.Pool{New: func() any { return &pendingCall{done: make(chan Result, 1)} }}
+
 const (
-	// MaxInFlight is the number of permits per server. Of a budget of five connections, it
-	// leaves one for pub/sub and one for slot map reloads and reserveOrBypass.
-	MaxInFlight = 3
-	// maxInFlightWithReplicas applies to each of the two batchers that a node has if grants
-	// wait for replicas.
-	maxInFlightWithReplicas = 2
+	// MaxInFlight is the number of permits of a batcher. The server runs one batch while the
+	// client prepares the other. More permits would only make the batches smaller.
+	MaxInFlight = 2
 	// maxBatchSize keeps a batch from blocking the server for much more than a millisecond.
-	// A script takes tens of microseconds.
-	maxBatchSize = 64
+	maxBatchSize = 128
 )
 
-func newBatcher(tasks *task.Group, rdb redis.UniversalClient, r replication, permits int) *batcher {
-	return &batcher{tasks: tasks, rdb: rdb, replication: r, free: permits}
+func newBatcher(tasks *task.Group, n *Node, r replication) *batcher {
+	return &batcher{tasks: tasks, node: n, replication: r, free: MaxInFlight}
 }
 
 // run runs c, as part of a batch if no permit is free.
@@ -68,23 +62,18 @@ func (b *batcher) run(ctx context.Context, c Call, conns *connTracker) Result {
 		b.mu.Unlock()
 		return b.runSingle(ctx, c, conns)
 	}
-	p := &pendingCall{call: c, ctx: ctx, lead: make(chan []*pendingCall, 1), done: make(chan struct{})}
+	p := pendingCalls.Get().(*pendingCall)
+	p.call = c
+	p.deadline, _ = ctx.Deadline()
 	b.queue = append(b.queue, p)
 	b.mu.Unlock()
-	for {
-		select {
-		case batch := <-p.lead:
-			if len(batch) == 1 {
-				return b.runSingle(ctx, c, conns)
-			}
-			if !b.tasks.Go(func() { b.flush(ctx, batch) }) {
-				b.flush(ctx, batch)
-			}
-		case <-p.done:
-			return p.result
-		case <-ctx.Done():
-			return Result{Err: b.cancel(ctx, p)}
-		}
+	select {
+	case result := <-p.done:
+		p.call = Call{}
+		pendingCalls.Put(p)
+		return result
+	case <-ctx.Done():
+		return Result{Err: b.cancel(ctx, p)}
 	}
 }
 
@@ -95,9 +84,9 @@ func (b *batcher) runSingle(ctx context.Context, c Call, conns *connTracker) Res
 	ctx = conns.track(ctx, c)
 	defer conns.untrack(ctx)
 	if b.replication.replicas == 0 {
-		return c.Exec(ctx, b.rdb)
+		return c.Exec(ctx, b.node.rdb)
 	}
-	return execAll(ctx, b.rdb, []Call{c}, b.replication)[0]
+	return execAll(ctx, b.node.rdb, []Call{c}, b.replication)[0]
 }
 
 // reserve obtains a permit for an unbatched request, which must then call release. It
@@ -145,87 +134,76 @@ func (b *batcher) reserveOrBypass(ctx context.Context) (release func()) {
 
 // release returns a permit.
 func (b *batcher) release() {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.passPermit()
+	for {
+		batch := b.passPermit()
+		if batch == nil || b.tasks.Go(func() { b.drain(batch) }) {
+			return
+		}
+		for _, p := range batch {
+			p.done <- Result{Err: driver.ErrClosed}
+		}
+	}
 }
 
-// passPermit gives a permit to a reservation or to the next batch, or frees it. A batch
-// uses its leader's deadline, so the call with the latest deadline leads. The caller
-// must hold b.mu.
-func (b *batcher) passPermit() {
+// passPermit gives the caller's permit to a reservation or frees it, unless it returns a
+// batch, which the caller must then send with that permit.
+func (b *batcher) passPermit() (batch []*pendingCall) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
 	n := min(len(b.queue), maxBatchSize)
 	if len(b.reservations) > 0 && (n == 0 || !b.queueSkipped) {
 		b.reservations[0] <- struct{}{}
 		b.reservations = b.reservations[1:]
 		b.queueSkipped = n > 0
-		return
+		return nil
 	}
 	b.queueSkipped = false
 	if n == 0 {
 		b.free++
-		return
+		b.queue = nil // the array still refers to earlier calls
+		return nil
 	}
-	batch := b.queue[:n:n]
-	b.queue = b.queue[n:]
-	for i, p := range batch {
-		if p.hasLaterDeadline(batch[0]) {
-			batch[0], batch[i] = p, batch[0]
-		}
-	}
-	batch[0].lead <- batch
+	batch, b.queue = b.queue[:n:n], b.queue[n:]
+	return batch
 }
 
-func (p *pendingCall) hasLaterDeadline(q *pendingCall) bool {
-	deadline, ok := q.ctx.Deadline()
-	pDeadline, pOK := p.ctx.Deadline()
-	return ok && (!pOK || pDeadline.After(deadline))
-}
-
-// cancel withdraws p after its context has ended. If p is already in another call's
-// batch, it may still be sent.
+// cancel withdraws p after its context has ended. If p is already in a batch, it may still
+// be sent.
 func (b *batcher) cancel(ctx context.Context, p *pendingCall) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if i := slices.Index(b.queue, p); i >= 0 {
-		b.queue = append(b.queue[:i:i], b.queue[i+1:]...)
+		b.queue = slices.Delete(b.queue, i, i+1)
 		return rediserr.Queued(ctx.Err())
 	}
-	select {
-	case batch := <-p.lead: // the rest of the batch needs a new leader
-		b.requeue(batch[1:])
-		return rediserr.Queued(ctx.Err())
-	default:
-		p.canceled = true
-		return ctx.Err()
+	return ctx.Err()
+}
+
+// drain sends batch, and further batches for as long as it keeps the permit.
+func (b *batcher) drain(batch []*pendingCall) {
+	stack.Grow()
+	for ; batch != nil; batch = b.passPermit() {
+		b.flush(batch)
 	}
 }
 
-// requeue returns the remaining calls of a batch to the front of the queue and passes
-// the permit on. The caller must hold b.mu.
-func (b *batcher) requeue(batch []*pendingCall) {
-	batch = slices.DeleteFunc(batch, func(p *pendingCall) bool { return p.canceled })
-	b.queue = append(batch, b.queue...)
-	b.passPermit()
-}
-
-// flush sends a batch in one round trip and releases the permit. It uses the deadline of
-// ctx but ignores its cancellation.
-func (b *batcher) flush(ctx context.Context, batch []*pendingCall) {
-	defer b.release()
-	deadline, ok := ctx.Deadline()
-	ctx = context.WithoutCancel(ctx)
-	if ok {
+// flush sends a batch, with the latest deadline of its calls.
+func (b *batcher) flush(batch []*pendingCall) {
+	calls := make([]Call, len(batch))
+	deadline := batch[0].deadline
+	for i, p := range batch {
+		calls[i] = p.call
+		if !deadline.IsZero() && (p.deadline.IsZero() || p.deadline.After(deadline)) {
+			deadline = p.deadline
+		}
+	}
+	ctx := b.tasks.Context()
+	if !deadline.IsZero() {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithDeadline(ctx, deadline)
 		defer cancel()
 	}
-	calls := make([]Call, len(batch))
-	for i, p := range batch {
-		calls[i] = p.call
-	}
-	for i, result := range execAll(ctx, b.rdb, calls, b.replication) {
-		batch[i].result = result
-		close(batch[i].done)
+	for i, result := range execMerged(ctx, b.node, calls, b.replication) {
+		batch[i].done <- result
 	}
 }

@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/redis/go-redis/v9"
@@ -16,6 +17,9 @@ type Call struct {
 	Keys   []string
 	Args   []any
 
+	op     *Op          // set if the call runs one operation of batch.lua
+	merged bool         // the call runs several
+	hooked bool         // a user's hooks may read the arguments, so they must not be pointers
 	sends  *sendCounter // replaces Args[0] if the client may retry
 	asking bool         // send ASKING first, because the node may be importing the slot
 }
@@ -25,19 +29,39 @@ type Result struct {
 	Value any
 	Err   error
 
-	importing bool // see script.Reply.Importing
+	importing    bool  // see script.Reply.Importing
+	time         int64 // see script.Reply.Time
+	unreplicated error // the error for any grant in Value
+}
+
+// result returns the outcome of the command that has sent c.
+func (c Call) result(cmd *redis.Cmd, connErr error) Result {
+	res := Result{Value: cmd.Val(), Err: cmp.Or(connErr, cmd.Err())}
+	if c.op != nil {
+		return res.operation(0, 1)
+	}
+	return res
 }
 
 func (c Call) evalSHA(ctx context.Context) *redis.Cmd { return c.command(ctx, "evalsha", c.Script.SHA) }
 
 func (c Call) eval(ctx context.Context) *redis.Cmd { return c.command(ctx, "eval", c.Script.Text) }
 
-func (c Call) command(ctx context.Context, name, textOrSHA string) *redis.Cmd {
+func (c Call) command(ctx context.Context, name, textOrSHA any) *redis.Cmd {
 	args := append(make([]any, 0, 3+len(c.Keys)+len(c.Args)), name, textOrSHA, len(c.Keys))
-	for _, k := range c.Keys {
-		args = append(args, k)
+	for i := range c.Keys {
+		if c.op != nil || c.merged {
+			args = append(args, &c.Keys[i])
+		} else {
+			args = append(args, c.Keys[i])
+		}
 	}
 	args = append(args, c.Args...)
+	if c.hooked {
+		for i, arg := range args {
+			args[i] = indirect(arg)
+		}
+	}
 	if c.sends != nil {
 		args[3+len(c.Keys)] = c.sends
 	}
@@ -46,6 +70,17 @@ func (c Call) command(ctx context.Context, name, textOrSHA string) *redis.Cmd {
 		cmd.SetFirstKeyPos(3)
 	}
 	return cmd
+}
+
+// indirect returns the value of an argument that may be a pointer.
+func indirect(arg any) any {
+	switch p := arg.(type) {
+	case *string:
+		return *p
+	case *int64:
+		return *p
+	}
+	return arg
 }
 
 // Exec runs c directly on conn, for use inside [Transport.Do]. It falls back from
@@ -58,7 +93,7 @@ func (c Call) Exec(ctx context.Context, conn dial.Commander) Result {
 		cmd = c.eval(ctx)
 		c.process(ctx, conn, cmd)
 	}
-	return Result{Value: cmd.Val(), Err: cmd.Err()}
+	return c.result(cmd, nil)
 }
 
 // process sends one command, which then holds the result. A wrapped client gets it as a
@@ -89,7 +124,7 @@ func (c Call) execWith(ctx context.Context, rdb redis.UniversalClient, piggyback
 		cmd = c.eval(ctx)
 		c.process(ctx, rdb, cmd)
 	}
-	return Result{Value: cmd.Val(), Err: cmd.Err()}
+	return c.result(cmd, nil)
 }
 
 // needsEval reports whether c should be sent again with the script's text.
@@ -136,14 +171,12 @@ func execPipeline(ctx context.Context, rdb redis.UniversalClient, calls []Call, 
 		wait = r.queueWait(ctx, pipe)
 	}
 	connErr := dial.Exec(ctx, pipe)
+	unreplicated := r.waitError(wait)
 	results := make([]Result, len(calls))
 	for i, cmd := range cmds {
-		if results[i].Value, results[i].Err = cmd.Result(); connErr != nil {
-			results[i].Err = connErr
-		}
-	}
-	if wait != nil && connErr == nil {
-		r.failUnreplicated(wait, calls, results)
+		res := calls[i].result(cmd, connErr)
+		res.unreplicated = unreplicated
+		results[i] = res.checkReplicated(calls[i])
 	}
 	return results
 }

@@ -31,10 +31,10 @@ func (c *ServerClock) Update(micros int64) {
 // UpdateVerified is like Update for a reply that also proves the server's identity,
 // such as the reply to a pinned script.
 func (c *ServerClock) UpdateVerified(micros int64) {
-	c.Update(micros)
+	now := time.Now()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.verifiedAt = c.receivedAt
+	c.known, c.micros, c.receivedAt, c.verifiedAt = true, micros, now, now
 }
 
 func (c *ServerClock) markVerified() {
@@ -54,7 +54,11 @@ func (c *ServerClock) verifiedWithin(d time.Duration) bool {
 }
 
 // Now returns the server's current time.
-func (c *ServerClock) Now() int64 { return c.At(time.Now()) }
+func (c *ServerClock) Now() int64 {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.micros + time.Since(c.receivedAt).Microseconds()
+}
 
 // At converts a local time to the server's time.
 func (c *ServerClock) At(t time.Time) int64 {

@@ -71,7 +71,7 @@ func (t *Transport) ensureHandshake(ctx context.Context, n *Node, key string) er
 	return rediserr.NotSent(err)
 }
 
-// handshake identifies the master of n, reads its clock, and loads the acquire script
+// handshake identifies the master of n, reads its clock, and loads the batch script
 // into the server that has key. It tries twice, because a pooled connection may be dead.
 func (t *Transport) handshake(ctx context.Context, n *Node, key string) (*masterState, error) {
 	defer n.batcher.reserveOrBypass(ctx)()
@@ -108,7 +108,7 @@ func (t *Transport) tryHandshake(ctx context.Context, n *Node, key string) (*mas
 	return m, n.observe(ctx, err)
 }
 
-// handshakeOn performs the two round trips of a handshake on one connection.
+// handshakeOn performs the round trips of a handshake on one connection.
 func (t *Transport) handshakeOn(ctx context.Context, conn dial.Commander, n *Node, key string) (*masterState, error) {
 	m := &masterState{key: key, keys: []string{key}, generation: t.generation.Load(), started: time.Now()}
 	statusKey := key
@@ -122,6 +122,9 @@ func (t *Transport) handshakeOn(ctx context.Context, conn dial.Commander, n *Nod
 		return nil, err
 	}
 	n.Clock.Update(m.micros)
+	if err := t.checkTopology(ctx, conn, n, m); err != nil {
+		return nil, err
+	}
 	err = t.initMaster(ctx, conn, n, m)
 	if redis.HasErrorPrefix(err, "NOSCRIPT") && !t.hidesServers {
 		// The guard has found a second replication ID on the same connection.
@@ -153,6 +156,7 @@ func (t *Transport) setMaster(n *Node, m *masterState) {
 	}
 	n.mayFailOver.Store(!m.cluster && (m.replicated || m.replID == ""))
 	n.handshakeTime.Store(int64(time.Since(m.started)))
+	m.epochText = m.epoch.text()
 	n.master.Store(m)
 	n.Clock.markVerified()
 	old, lost := n.replID.Swap(&m.replID), n.masterLost.Swap(false)

@@ -18,7 +18,7 @@ import (
 
 // Another server can take over an address without notice, and its tokens must start in
 // a later epoch. A client must therefore never apply one master's state to another.
-// The handshake pins the acquire script to the master's replication ID and loads it over
+// The handshake pins the batch script to the master's replication ID and loads it over
 // the connection that reported the ID. Any other server replies NOSCRIPT, which causes
 // a new handshake. So does each shard behind a proxy, until it has the script.
 
@@ -26,41 +26,54 @@ import (
 // The script did not run.
 var ErrMasterChanged = fmt.Errorf("%w %w: Redis master changed", driver.ErrRefused, driver.ErrTemporary)
 
-// An Epoch holds the arguments from which acquire.lua computes the token epoch:
+// An Epoch holds the arguments from which batch.lua computes the token epoch:
 // max(Min, days since epochOrigin) + Offset.
 type Epoch struct{ Min, Offset int64 }
 
-// offsetFromNode as an Offset makes acquire.lua read the offset from its cluster node.
+func (e Epoch) text() string {
+	if e == (Epoch{}) {
+		return ""
+	}
+	return fmt.Sprint(e.Min, e.Offset)
+}
+
+// offsetFromNode as an Offset makes batch.lua read the offset from its cluster node.
 const offsetFromNode = -1
 
 // masterState is the result of a handshake. It is immutable once stored in a Node.
 type masterState struct {
 	serverStatus
-	acquire    script.Script
+	batch      script.Script
 	key        string   // for which the handshake was made
-	keys       []string // with which acquire was loaded: key, unless the server refused it
+	keys       []string // with which batch was loaded: key, unless the server refused it
 	epoch      Epoch
-	epochErr   error // if set, acquires fail, but existing holds are unaffected
-	generation int64 // Transport.generation when the handshake started
+	epochText  string // epoch as an argument
+	epochErr   error  // if set, acquires fail, but existing holds are unaffected
+	generation int64  // Transport.generation when the handshake started
 	started    time.Time
 }
 
-// initMaster loads the acquire script and reads the epoch in one round trip.
+// initMaster loads the batch script and reads the epoch in one round trip.
 func (t *Transport) initMaster(ctx context.Context, conn dial.Commander, n *Node, m *masterState) error {
 	if m.cluster && t.hidesServers {
 		return t.initWrappedCluster(ctx, m)
 	}
-	m.acquire, m.epoch = t.config.Acquire, Epoch{Offset: 2 * m.configEpoch}
+	m.batch, m.epoch = t.config.Batch, Epoch{Offset: 2 * m.configEpoch}
 	identified := m.replicated && m.replID != ""
 	if identified {
-		m.acquire = m.acquire.PinnedTo(m.replID)
+		m.batch = m.batch.PinnedTo(m.replID)
 		// The pin is not enough if scripts are replicated or conn is not one connection.
 		if (serverinfo.Older(m.version, "7.0") || t.hidesServers) && !m.infoDenied && (m.cluster || !n.Sharded()) {
-			m.acquire = m.acquire.GuardedBy(m.replID)
+			m.batch = m.batch.GuardedBy(m.replID)
 		}
 	}
+	// The mark shows that other clients use this server, so it probably has the script.
+	// If not, NOSCRIPT causes a second handshake.
+	if first := n.replID.Load() == nil; first && m.mark == markExists && !m.replicated && t.config.Replicas == 0 {
+		return nil
+	}
 	pipe := conn.Pipeline()
-	load := noRetryCmd{Call{Script: m.acquire, Keys: m.keys}.eval(ctx)}
+	load := noRetryCmd{Call{Script: m.batch, Keys: m.keys}.eval(ctx)}
 	_ = pipe.Process(ctx, load) // only queues the command
 	var epoch, wait *redis.Cmd
 	if identified && !m.cluster {
@@ -90,13 +103,13 @@ func (t *Transport) initMaster(ctx context.Context, conn dial.Commander, n *Node
 }
 
 // initWrappedCluster is initMaster for a cluster whose nodes the transport cannot address.
-// The acquire script then reads its node's epoch on each run, so it needs no pin.
+// The batch script then reads its node's epoch on each run, so it needs no pin.
 func (t *Transport) initWrappedCluster(ctx context.Context, m *masterState) error {
 	if t.config.Replicas > 0 {
 		return fmt.Errorf("%w: a %T cannot send WAIT to the node of a lock, as Options.Replicas requires; pass the redis.ClusterClient that it wraps", driver.ErrRefused, t.rdb)
 	}
-	m.acquire, m.epoch = t.config.Acquire, Epoch{Offset: offsetFromNode}
-	m.acquire.Pinned = false
+	m.batch, m.epoch = t.config.Batch, Epoch{Offset: offsetFromNode}
+	m.batch.Pinned = false
 	// Earlier versions keep an epoch record in this setup, and tokens must not fall below it.
 	record, err := t.rdb.Get(ctx, t.config.EpochKey).Result()
 	if err != nil && !errors.Is(err, redis.Nil) && !redis.HasErrorPrefix(err, "NOPERM ") {
@@ -110,23 +123,19 @@ func (t *Transport) initWrappedCluster(ctx context.Context, m *masterState) erro
 // replies. It may have gained a replica, or a cluster slot and thus a later epoch.
 const maxHandshakeAge = time.Minute
 
-// handshakeValid reports whether the master state of n can still be used.
-func (t *Transport) handshakeValid(n *Node) bool {
+// validMaster returns the master state of n if it can still be used, and otherwise nil.
+func (t *Transport) validMaster(n *Node) *masterState {
 	m := n.master.Load()
-	return m != nil && m.epochErr == nil && time.Since(m.started) < maxHandshakeAge &&
-		(!m.replicated || m.generation == t.generation.Load() && n.Clock.RecentlyVerified())
+	if m == nil || m.epochErr != nil || time.Since(m.started) >= maxHandshakeAge ||
+		m.replicated && (m.generation != t.generation.Load() || !n.Clock.RecentlyVerified()) {
+		return nil
+	}
+	return m
 }
 
-// AcquireScript returns the pinned acquire script and the epoch of n.
-func (t *Transport) AcquireScript(n *Node) (script.Script, Epoch, error) {
-	m := n.master.Load()
-	switch {
-	case m == nil: // another goroutine has just found that the master has changed
-		return script.Script{}, Epoch{}, ErrMasterChanged
-	case m.epochErr != nil:
-		return script.Script{}, Epoch{}, t.handleError(m.epochErr)
-	}
-	return m.acquire, m.epoch, nil
+// handshakeValid reports whether an acquire can be sent without a new handshake.
+func (t *Transport) handshakeValid(n *Node) bool {
+	return t.validMaster(n) != nil && (n.topology.Load() != nil || !n.concurrent.Load())
 }
 
 // ResetHandshake forces a new handshake before the next acquire on n, unless one has
@@ -141,7 +150,7 @@ func (n *Node) ResetHandshake(sent time.Time) {
 const (
 	microsPerHour = int64(time.Hour / time.Microsecond)
 	microsPerDay  = 24 * microsPerHour
-	epochOrigin   = 1767225600000000 // 2026-01-01, as in acquire.lua
+	epochOrigin   = 1767225600000000 // 2026-01-01, as in batch.lua
 )
 
 func daysSinceOrigin(micros int64) int64 { return max(0, (micros-epochOrigin)/microsPerDay) }

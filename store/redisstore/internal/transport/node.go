@@ -18,6 +18,10 @@ type Node struct {
 	waitBatcher *batcher    // for grants that wait for replicas; nil if none are required
 	sharded     atomic.Bool // see Sharded
 
+	concurrent atomic.Bool              // a batch has had several calls
+	topology   atomic.Pointer[topology] // nil until needed
+	usesMark   atomic.Bool
+
 	stalePool atomic.Bool   // pooled connections may be dead or lead to a replica
 	purging   chan struct{} // semaphore that lets concurrent callers share a purge
 
@@ -36,11 +40,9 @@ type Node struct {
 
 func (t *Transport) newNode(rdb redis.UniversalClient) *Node {
 	n := &Node{rdb: rdb, handshaking: make(chan struct{}, 1), purging: make(chan struct{}, 1)}
-	if t.config.Replicas == 0 {
-		n.batcher = newBatcher(t.tasks, rdb, replication{}, MaxInFlight)
-	} else {
-		n.batcher = newBatcher(t.tasks, rdb, replication{}, maxInFlightWithReplicas)
-		n.waitBatcher = newBatcher(t.tasks, rdb, t.replication(), maxInFlightWithReplicas)
+	n.batcher = newBatcher(t.tasks, n, replication{})
+	if t.config.Replicas > 0 {
+		n.waitBatcher = newBatcher(t.tasks, n, t.replication())
 	}
 	return n
 }

@@ -24,7 +24,7 @@ func (t *Transport) followRedirects(ctx context.Context, calls []Call, results [
 	cmds := make(map[int]noRetryCmd)
 	needReplicas := make(map[*Node][]int)
 	for i, c := range calls {
-		c, ok := c.afterRedirect(results[i].Err)
+		c, ok := t.withoutGrant(c).afterRedirect(results[i].Err)
 		switch {
 		case !ok:
 		case c.Script.Grants && t.config.Replicas > 0 && t.cluster != nil:
@@ -45,10 +45,9 @@ func (t *Transport) followRedirects(ctx context.Context, calls []Call, results [
 	}
 	connErr := dial.Exec(ctx, pipe)
 	for i, cmd := range cmds {
-		results[i].importing = redis.HasErrorPrefix(results[i].Err, "ASK ")
-		if results[i].Value, results[i].Err = cmd.Result(); connErr != nil {
-			results[i].Err = connErr
-		}
+		importing := redis.HasErrorPrefix(results[i].Err, "ASK ")
+		results[i] = calls[i].result(cmd.Cmd, connErr)
+		results[i].importing = importing
 	}
 }
 
@@ -117,4 +116,4 @@ func newUnstableError(err error, src rediserr.Source) error {
 
 // IsClusterUnstable reports whether a request was rejected because the cluster is
 // migrating a slot or failing over. The request did not run and can be retried.
-func IsClusterUnstable(err error) bool { return errors.As(err, new(*unstableError)) }
+func IsClusterUnstable(err error) bool { return err != nil && errors.As(err, new(*unstableError)) }

@@ -3,7 +3,6 @@ package transport
 import (
 	"context"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -43,33 +42,39 @@ func (r replication) queueWait(ctx context.Context, pipe redis.Pipeliner) *redis
 	return pipe.Do(ctx, "wait", r.replicas, max(d.Milliseconds(), 1)) // 0 would wait forever
 }
 
-// failUnreplicated replaces grants with errors if too few replicas acknowledged them.
-func (r replication) failUnreplicated(wait *redis.Cmd, calls []Call, results []Result) {
+// waitError returns an error if wait is not nil and too few replicas acknowledged.
+func (r replication) waitError(wait *redis.Cmd) error {
+	if wait == nil {
+		return nil
+	}
 	n, err := wait.Int()
 	switch {
 	case err != nil: // the master failed or was demoted, but its grants may survive
-		err = fmt.Errorf("%w: while waiting for replicas: %w", driver.ErrNotReplicated, rediserr.Opaque(err))
+		return fmt.Errorf("%w: while waiting for replicas: %w", driver.ErrNotReplicated, rediserr.Opaque(err))
 	case n < r.replicas:
-		err = &unreplicatedError{n, r.replicas}
-	default:
-		return
+		return &unreplicatedError{n, r.replicas}
 	}
-	for i, res := range results {
-		if calls[i].Script.Grants && res.granted() {
-			results[i] = Result{Err: err}
-		}
-	}
+	return nil
 }
 
-// granted reports whether res is the reply to a successful acquire or to a renewal.
+// checkReplicated replaces a grant with an error if too few replicas acknowledged it. The
+// operations of a merged call must be checked individually.
+func (res Result) checkReplicated(c Call) Result {
+	if res.unreplicated != nil && c.Script.Grants && !c.merged && res.granted() {
+		return Result{Err: res.unreplicated}
+	}
+	return res
+}
+
+// granted reports whether res is the result of a successful acquire or of a renewal.
 func (res Result) granted() bool {
 	switch value := res.Value.(type) {
-	case string: // an acquire
-		return res.Err == nil && strings.HasPrefix(value, "ok ")
-	case []any: // a renewal, or a failed acquire, which starts with a status string
+	case int64: // a token
+		return res.Err == nil
+	case []any: // an acquire, which starts with a status, or a renewal
 		if res.Err == nil && len(value) > 0 {
-			_, refused := value[0].(string)
-			return !refused
+			status, isAcquire := value[0].(string)
+			return !isAcquire || status == "ok"
 		}
 	}
 	return false

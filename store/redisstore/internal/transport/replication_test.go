@@ -14,10 +14,11 @@ func TestGranted(t *testing.T) {
 		err   error
 		want  bool
 	}{
-		{value: "ok 1797502526203198 1798762319526203 30000", want: true},
+		{value: int64(1798762319526203), want: true},
+		{value: []any{"ok", int64(1798762319526203), int64(30000)}, want: true},
 		{value: []any{int64(1797502526203198), int64(30000)}, want: true},
-		{value: "ok 1797502526203198 1798762319526203 30000", err: errors.New("broken")},
-		{value: []any{"busy", int64(1797502526203198), "somebody", int64(30000)}},
+		{value: int64(1798762319526203), err: errors.New("broken")},
+		{value: []any{"busy", "somebody", int64(30000)}},
 		{value: []any{}},
 		{value: "OK"},
 		{},

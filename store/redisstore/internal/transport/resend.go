@@ -34,10 +34,20 @@ func (c *sendCounter) count() int32 {
 }
 
 // undo subtracts a copy that is known not to have run.
-func (c *sendCounter) undo() {
+func (c *sendCounter) undo() { c.add(-1) }
+
+func (c *sendCounter) add(copies int32) {
 	if c != nil {
-		c.n.Add(-1)
+		c.n.Add(copies)
 	}
+}
+
+// countSends gives c a counter if it has none and the client may retry.
+func (t *Transport) countSends(c Call) Call {
+	if c.sends == nil && (t.config.Source == rediserr.FromClient || t.cluster != nil) {
+		c.sends = &sendCounter{value: indirect(c.Args[0])}
+	}
+	return c
 }
 
 // unknownIfSent turns ErrUnavailable, which promises that nothing was sent, into

@@ -26,7 +26,7 @@ const (
 	// NeedHandshake requires a handshake that is still valid. Acquires use it.
 	NeedHandshake
 	// NeedOwnHandshake requires a new handshake for this key. Behind a proxy, that loads
-	// the acquire script into the key's shard.
+	// the batch script into the key's shard.
 	NeedOwnHandshake
 )
 

@@ -3,10 +3,12 @@ package transport
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
 )
@@ -21,16 +23,37 @@ func (t *Transport) Run(ctx context.Context, c Call) (*script.Reply, error) {
 		return nil, rediserr.Queued(ctx.Err())
 	}
 	defer n.batcher.release()
-	return t.runCall(ctx, n, t.Do, c, func(ctx context.Context, c Call) Result { return c.Exec(ctx, n.rdb) })
+	c = t.countSends(c)
+	return t.newReply(ctx, n, c, t.detach(ctx, func() Result {
+		return t.follow(ctx, n, c, func() Result { return c.Exec(ctx, n.rdb) })
+	}))
 }
 
-// RunBatched runs c on n, in one pipeline with concurrent calls if n is busy. It returns
+// RunBatched runs c on n, in one request with concurrent calls if n is busy. It returns
 // by the deadline of ctx. Once c is sent, it may ignore cancellation; see Interrupt.
 //
 // If piggyback is not nil, it is sent in the same round trip and its result is ignored.
 // That requires CanPiggyback.
 func (t *Transport) RunBatched(ctx context.Context, n *Node, c Call, piggyback *Call) (*script.Reply, error) {
-	return t.runCall(ctx, n, t.doInline, c, func(ctx context.Context, c Call) Result {
+	c = t.countSends(c)
+	var res Result
+	switch {
+	case t.tasks.Stopped():
+		res.Err = driver.ErrClosed
+	case ctx.Err() != nil:
+		res.Err = fmt.Errorf("%w: %w", driver.ErrUnavailable, rediserr.Readable(ctx.Err()))
+	case t.honorsDeadline:
+		res = t.sendBatched(ctx, n, c, piggyback)
+		res.Err = t.handleError(res.Err)
+	default:
+		escaping := c // keeps c off the heap in the other cases
+		res = t.detach(ctx, func() Result { return t.sendBatched(ctx, n, escaping, piggyback) })
+	}
+	return t.newReply(ctx, n, c, res)
+}
+
+func (t *Transport) sendBatched(ctx context.Context, n *Node, c Call, piggyback *Call) Result {
+	return t.follow(ctx, n, c, func() Result {
 		switch {
 		case piggyback == nil:
 			return n.batcherFor(c).run(ctx, c, t.conns)
@@ -38,7 +61,7 @@ func (t *Transport) RunBatched(ctx context.Context, n *Node, c Call, piggyback *
 			return Result{Err: rediserr.Queued(ctx.Err())}
 		}
 		defer n.batcher.release()
-		ctx = t.conns.track(ctx, c)
+		ctx := t.conns.track(ctx, c)
 		defer t.conns.untrack(ctx)
 		return c.execWith(ctx, n.rdb, piggyback)
 	})
@@ -48,43 +71,60 @@ func (t *Transport) RunBatched(ctx context.Context, n *Node, c Call, piggyback *
 // could belong to another node, and the combined request does not wait for replicas.
 func (t *Transport) CanPiggyback() bool { return t.cluster == nil && t.config.Replicas == 0 }
 
-// runCall calls send inside do, follows a failover or a redirect, and detects retries by go-redis.
-func (t *Transport) runCall(ctx context.Context, n *Node, do func(context.Context, Request) (any, error), c Call, send func(context.Context, Call) Result) (*script.Reply, error) {
-	if t.config.Source == rediserr.FromClient || t.cluster != nil { // other clients never retry
-		c.sends = &sendCounter{value: c.Args[0]}
-	}
-	value, err := do(ctx, func(ctx context.Context) (any, error) {
-		var result Result
-		t.onMaster(ctx, n, c.Keys[0], func() bool {
-			if result = send(ctx, c); !fromReplica(result.Err) {
-				return false
-			}
-			c.sends.undo()
-			if c.Script.Pinned { // the new master needs a handshake first
-				n.leaveReplica()
-				result.Err = ErrMasterChanged
-			}
-			return !c.Script.Pinned
-		})
-		// Track c only after a redirect. Otherwise it may still be in flight in a batch,
-		// whose connection must not be interrupted.
-		if rediserr.IsRedirect(result.Err) {
-			results := []Result{result}
-			ctx := t.conns.track(ctx, c)
-			t.followRedirects(ctx, []Call{c}, results)
-			t.conns.untrack(ctx)
-			result = results[0]
-		}
-		reply := script.NewReply(result.Value)
-		reply.Importing = result.importing
-		return reply, result.Err
+// detach calls send inside Do.
+func (t *Transport) detach(ctx context.Context, send func() Result) Result {
+	value, err := t.Do(ctx, func(context.Context) (any, error) {
+		res := send()
+		return res, res.Err
 	})
-	sends := c.sends.count()
 	if err != nil {
-		return nil, unknownIfSent(n.observe(ctx, err), sends)
+		return Result{Err: err}
 	}
-	reply := value.(*script.Reply)
-	reply.Resent = sends > 1
+	return value.(Result)
+}
+
+// follow calls send, which sends c, and follows a failover or a redirect.
+func (t *Transport) follow(ctx context.Context, n *Node, c Call, send func() Result) (res Result) {
+	t.onMaster(ctx, n, c.Keys[0], func() bool {
+		if res = send(); !fromReplica(res.Err) {
+			return false
+		}
+		c.sends.undo()
+		if c.Script.Pinned { // the new master needs a handshake first
+			n.leaveReplica()
+			res.Err = ErrMasterChanged
+		}
+		return !c.Script.Pinned
+	})
+	switch {
+	case res.Err == nil:
+	case redis.HasErrorPrefix(res.Err, "NOSCRIPT"):
+		c.sends.undo()
+	case rediserr.IsRedirect(res.Err):
+		// Track c only now. After another error it may still be in flight in a batch, whose
+		// connection must not be interrupted.
+		ctx := t.conns.track(ctx, c)
+		defer t.conns.untrack(ctx)
+		results := []Result{res}
+		t.followRedirects(ctx, []Call{c}, results)
+		return results[0]
+	}
+	return res
+}
+
+// newReply decodes a result whose error is already converted, and detects retries by go-redis.
+func (t *Transport) newReply(ctx context.Context, n *Node, c Call, res Result) (reply *script.Reply, err error) {
+	sends := c.sends.count()
+	if res.Err != nil {
+		return nil, unknownIfSent(n.observe(ctx, res.Err), sends)
+	}
+	if c.op != nil {
+		reply = &c.op.reply
+		reply.Reset(res.Value)
+	} else {
+		reply = script.NewReply(res.Value)
+	}
+	reply.Time, reply.Importing, reply.Resent = res.time, res.importing, sends > 1
 	return reply, nil
 }
 

@@ -32,10 +32,11 @@ type Skew struct {
 // expires keys by the current master's wall clock, and a replica's clock may be ahead.
 // The value is measured in the background and is zero until then.
 func (t *Transport) EarlyExpiry(n *Node) time.Duration {
-	now, last := time.Now().UnixNano(), n.skewCheckedAt.Load()
-	m := n.master.Load()
-	if m != nil && m.replicated && n.options() != nil && now-last > int64(skewCheckInterval) && n.skewCheckedAt.CompareAndSwap(last, now) {
-		t.tasks.Go(func() { t.refreshSkews(n, m) })
+	if m := n.master.Load(); m != nil && m.replicated && n.options() != nil {
+		now, last := time.Now().UnixNano(), n.skewCheckedAt.Load()
+		if now-last > int64(skewCheckInterval) && n.skewCheckedAt.CompareAndSwap(last, now) {
+			t.tasks.Go(func() { t.refreshSkews(n, m) })
+		}
 	}
 	if skews := n.skews.Load(); skews != nil {
 		return maxAhead(*skews)
@@ -60,8 +61,7 @@ func (t *Transport) refreshSkews(n *Node, m *masterState) {
 // MeasureSkews compares the clocks of replicas with that of their master. It is for use
 // inside Do, and bypasses the queues.
 func (t *Transport) MeasureSkews(ctx context.Context, master redis.UniversalClient, replicaAddrs []string) []Skew {
-	n := &Node{rdb: master, batcher: newBatcher(t.tasks, master, replication{}, MaxInFlight)}
-	return t.replicaSkews(ctx, n, replicaAddrs)
+	return t.replicaSkews(ctx, t.newNode(master), replicaAddrs)
 }
 
 // replicaSkews compares the clocks of replicas with their master's. The addresses come

@@ -21,9 +21,11 @@ var ErrReplica = fmt.Errorf("%w %w: the server is a replica; connect to its mast
 type serverStatus struct {
 	micros     int64  // the server's time
 	version    string // empty if not reported
-	timeDenied bool   // scripts may not call TIME
-	infoDenied bool   // scripts may not call INFO
-	writeErr   error  // the reply with which the server refuses writes
+	runID      string // empty if not reported
+	mark       markState
+	timeDenied bool  // scripts may not call TIME
+	infoDenied bool  // scripts may not call INFO
+	writeErr   error // the reply with which the server refuses writes
 
 	replID       string // changes whenever a server becomes master
 	promoted     bool   // the server has taken over from another master
@@ -35,12 +37,21 @@ type serverStatus struct {
 	configEpoch   int64
 }
 
+// A markState is what status.lua has found out about the token mark. It is empty if the
+// mark cannot be used.
+type markState string
+
+const (
+	markExists  markState = "exists"
+	markMissing markState = "missing"
+)
+
 // queryStatus reads the status of the server that has key, usually in one round trip.
 // Only EVAL and TIME must succeed, because many managed services deny INFO.
 func (t *Transport) queryStatus(ctx context.Context, conn dial.Commander, key string) (s serverStatus, err error) {
 	routesByKey := t.cluster != nil || t.hidesServers
 	pipe := conn.Pipeline()
-	statusCmd := Call{Script: script.Status, Keys: []string{key}}.eval(ctx)
+	statusCmd := Call{Script: script.Status, Keys: []string{key}, Args: []any{t.config.MarkKey}}.eval(ctx)
 	_ = pipe.Process(ctx, noRetryCmd{statusCmd}) // only queues the command
 	shardProbe, clusterCmd := redis.NewCmd(ctx, "pubsub", "shardnumsub"), redis.NewStringCmd(ctx)
 	if routesByKey {
@@ -58,7 +69,7 @@ func (t *Transport) queryStatus(ctx context.Context, conn dial.Commander, key st
 		s.writeErr = err
 	}
 	if keyRefused(err) {
-		value, err = conn.Eval(ctx, script.Status.Text, nil).Result()
+		value, err = conn.Eval(ctx, script.Status.Text, nil, t.config.MarkKey).Result()
 	}
 	if err != nil {
 		return s, err
@@ -68,6 +79,7 @@ func (t *Transport) queryStatus(ctx context.Context, conn dial.Commander, key st
 	if text := reply.Text(3); text != "" {
 		s.writeErr = replyError(text)
 	}
+	s.mark = markState(reply.Text(4))
 	if err := reply.Err(); err != nil {
 		return s, err
 	}
@@ -82,7 +94,7 @@ func (t *Transport) queryStatus(ctx context.Context, conn dial.Commander, key st
 	}
 
 	info := serverinfo.Parse(infoText)
-	s.version, s.replID = info["redis_version"], info["master_replid"]
+	s.version, s.runID, s.replID = info["redis_version"], info["run_id"], info["master_replid"]
 	s.promoted, s.replicaAddrs = info.Promoted(), info.ReplicaAddrs()
 	s.configEpoch = serverinfo.Parse(clusterCmd.Val()).Int("cluster_my_epoch")
 	// A cluster client can also be used for a standalone master and its replicas.

@@ -13,6 +13,8 @@ func (h TestHooks) QueuedCalls() int {
 	return len(b.queue)
 }
 
+func (h TestHooks) AddPermit() { h.T.single.batcher.release() }
+
 func (h TestHooks) AgeMasterState(d time.Duration) {
 	r := h.T.cluster
 	r.mu.Lock()

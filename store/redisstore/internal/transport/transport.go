@@ -5,7 +5,8 @@
 // A caller first finds a [Node] with [Transport.Route] or [Transport.Partition], and
 // then sends its request with one of these methods:
 //
-//   - [Transport.RunBatched] for acquires and releases, the hot path.
+//   - [Transport.Acquire] and [Transport.Release], the hot path, or [Transport.RunBatched]
+//     for the proposals of a quorum.
 //   - [Transport.RunPipeline] for scripts that cover many locks, such as renewals.
 //   - [Transport.Run] for infrequent scripts. It does its own routing.
 //   - [Transport.Query] and [Transport.Do] for plain commands.
@@ -17,6 +18,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -35,8 +37,10 @@ type Config struct {
 	// Source says who created the client. A user's client may retry requests by itself.
 	Source rediserr.Source
 
-	Acquire  script.Script // loaded into each master by the handshake
+	Batch    script.Script // loaded into each master by the handshake
+	Prefix   string        // of all keys
 	EpochKey string
+	MarkKey  string // empty if the store keeps no token mark
 
 	Replicas        int // number of replicas that must acknowledge a grant
 	ReplicasTimeout time.Duration
@@ -56,6 +60,8 @@ type Transport struct {
 	honorsDeadline bool // calls on rdb return at their context's deadline
 	hidesServers   bool // see HidesServers
 
+	unpinned func() script.Script // see unpinnedCopy
+
 	single  *Node          // nil for a cluster
 	cluster *clusterRouter // nil for a single server
 	conns   *connTracker   // nil without EnableInterrupt
@@ -67,6 +73,7 @@ type Transport struct {
 // New returns a Transport that uses rdb until tasks is stopped. It sends no request.
 func New(rdb redis.UniversalClient, tasks *task.Group, config Config) *Transport {
 	t := &Transport{config: config, rdb: rdb, tasks: tasks}
+	t.unpinned = sync.OnceValue(func() script.Script { return unpinnedCopy(config.Batch) })
 	if c, ok := rdb.(clusterClient); ok {
 		t.cluster = newClusterRouter(c, t.newNode)
 	} else {
@@ -136,21 +143,6 @@ func (t *Transport) Do(ctx context.Context, f Request) (any, error) {
 	}
 }
 
-// doInline is like Do, but avoids the goroutine if the client honors deadlines. It may
-// therefore not notice a cancellation before the deadline of ctx.
-func (t *Transport) doInline(ctx context.Context, f Request) (any, error) {
-	switch {
-	case t.tasks.Stopped():
-		return nil, driver.ErrClosed
-	case ctx.Err() != nil:
-		return nil, fmt.Errorf("%w: %w", driver.ErrUnavailable, rediserr.Readable(ctx.Err()))
-	case !t.honorsDeadline:
-		return t.Do(ctx, f)
-	}
-	value, err := f(ctx)
-	return value, t.handleError(err)
-}
-
 // handleError converts err to a driver error, and calls Invalidate if err may indicate
 // a failover.
 func (t *Transport) handleError(err error) error {
@@ -161,7 +153,7 @@ func (t *Transport) handleError(err error) error {
 		return driver.ErrClosed
 	case redis.HasErrorPrefix(err, "NOSCRIPT"):
 		return ErrMasterChanged
-	case errors.Is(err, driver.ErrRefused), errors.Is(err, driver.ErrClosed):
+	case errors.Is(err, driver.ErrRefused), errors.Is(err, driver.ErrClosed), errors.Is(err, driver.ErrUnknown):
 		return err
 	case errors.Is(err, driver.ErrUnavailable), errors.Is(err, driver.ErrNotReplicated): // already converted
 		t.Invalidate()

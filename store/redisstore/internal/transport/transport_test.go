@@ -29,7 +29,7 @@ func newTransport(t *testing.T, rdb redis.UniversalClient) *Transport {
 		tasks.Wait()
 	})
 	return New(rdb, tasks, Config{
-		Acquire: script.NewSet(script.Config{}).Acquire, EpochKey: keyspace.Keys{}.Epoch(),
+		Batch: script.NewSet(script.Config{}).Batch, EpochKey: keyspace.Keys{}.Epoch(),
 		OnNewMaster: func() {}, OnClusterChange: func() {},
 	})
 }

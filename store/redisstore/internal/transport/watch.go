@@ -34,14 +34,14 @@ func (t *Transport) WatchMaster() {
 	})
 }
 
-// sameMaster runs the pinned acquire script without arguments, which succeeds only on the
+// sameMaster runs the pinned batch script without arguments, which succeeds only on the
 // master that m describes.
 func (t *Transport) sameMaster(ctx context.Context, n *Node, m *masterState) bool {
 	ctx, cancel := context.WithTimeout(ctx, n.patience())
 	defer cancel()
 	defer n.batcher.reserveOrBypass(ctx)()
 	_, err := t.Do(ctx, func(ctx context.Context) (any, error) {
-		cmd := noRetryCmd{Call{Script: m.acquire, Keys: m.keys}.evalSHA(ctx)}
+		cmd := noRetryCmd{Call{Script: m.batch, Keys: m.keys}.evalSHA(ctx)}
 		if _ = n.rdb.Process(ctx, cmd); fromReplica(cmd.Err()) {
 			n.leaveReplica()
 		}

@@ -2,8 +2,9 @@
 -- it may refuse INFO and TIME or answer them itself. The script never writes.
 --
 -- KEYS   1  any key; optional
--- Reply  {time in µs, INFO server, INFO replication, error of a write}, with "" for
---        anything that is not available, or a READONLY error
+-- ARGV   1  key of the token mark, or ""; it is not declared, because it may be in another slot
+-- Reply  {time in µs, INFO server, INFO replication, error of a write, "exists" or
+--        "missing" for the mark}, with "" for anything that is not available, or a READONLY error
 
 local function info(section)
   local text = redis.pcall('INFO', section)
@@ -16,4 +17,9 @@ if string.find(writeError, 'READONLY ', 1, true) or string.find(replication, 'ro
   return { err = 'READONLY the server is a replica' }
 end
 local _, now = serverTime('')
-return { now, info('server'), replication, writeError }
+local server, mark = info('server'), ''
+if ARGV[1] ~= '' and not string.find(server, '_mode:cluster', 1, true) then
+  local ttl = redis.pcall('PTTL', ARGV[1])
+  mark = ttl == -2 and 'missing' or type(ttl) == 'number' and 'exists' or ''
+end
+return { now, server, replication, writeError, mark }

@@ -1,0 +1,149 @@
+package transport
+
+import (
+	"context"
+	"errors"
+
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
+)
+
+// An Op is one acquire or release of batch.lua, which documents the fields. It can be sent
+// again, unless its context has ended: the transport may then still be reading it.
+type Op struct {
+	Lock, Counter, Queue, Channel string
+
+	Code    string // the number of tokens for an acquire, or the kind of release
+	Owner   string
+	Millis  int64 // the TTL for an acquire, or the minimum hold for a release
+	Publish string
+
+	// For an acquire only.
+	NotAfter, Floor int64
+	Ticket          string
+
+	master *masterState // nil for a release that must not grant
+	mark   bool         // the call declares the token mark
+	now    int64
+
+	// Storage for the call and its reply. The arguments are pointers to the fields above,
+	// because putting a value into an interface allocates.
+	keys  [4]string
+	args  [headerArgs + acquireArgs + 1]any
+	reply script.Reply
+}
+
+// The arguments of batch.lua.
+const (
+	headerArgs, acquireArgs, releaseArgs = 3, 6, 4
+
+	epochArg     = 1
+	unknownEpoch = "?"
+)
+
+// Acquire runs an acquire as RunBatched does. It requires NeedHandshake. The reply has the
+// result of op alone, and is valid until op is sent again.
+func (t *Transport) Acquire(ctx context.Context, n *Node, op *Op, piggyback *Call) (*script.Reply, error) {
+	switch op.master = n.master.Load(); {
+	case op.master == nil: // another goroutine has just found that the master has changed
+		return nil, ErrMasterChanged
+	case op.master.epochErr != nil:
+		return nil, t.handleError(op.master.epochErr)
+	}
+	c := t.opCall(n, op, &op.NotAfter, &op.Floor, &op.Ticket)
+	return t.runOp(ctx, n, c, piggyback)
+}
+
+// Release is like Acquire, but needs no handshake. Without one the token epoch is unknown,
+// so the script cannot grant the lock to a waiter.
+func (t *Transport) Release(ctx context.Context, n *Node, op *Op) (*script.Reply, error) {
+	op.master = t.validMaster(n)
+	c := t.countSends(t.releaseCall(n, op))
+	reply, err := t.runOp(ctx, n, c, nil)
+	if err == nil || !errors.Is(err, ErrMasterChanged) {
+		return reply, err
+	}
+	n.master.CompareAndSwap(op.master, nil)
+	op.master = nil
+	retry := t.releaseCall(n, op)
+	retry.sends = c.sends
+	return t.runOp(ctx, n, retry, nil)
+}
+
+func (t *Transport) releaseCall(n *Node, op *Op) Call {
+	c := t.opCall(n, op, &op.Channel)
+	c.Script.Grants, c.Script.SecondKey = false, script.Read
+	return c
+}
+
+// opCall returns the call that runs op alone.
+func (t *Transport) opCall(n *Node, op *Op, lastArgs ...any) Call {
+	c := Call{op: op, hooked: t.config.Source == rediserr.FromClient}
+	var epoch any = unknownEpoch
+	if m := op.master; m != nil {
+		c.Script, epoch = m.batch, &m.epochText
+	} else {
+		c.Script = t.unpinned()
+	}
+	op.now, op.mark = n.Clock.Now(), n.UsesMark()
+	c.Keys = append(op.keys[:0], op.Lock, op.Counter)
+	c.Args = append(append(op.args[:0], &op.now, epoch, &op.Publish, &op.Code, &op.Owner, &op.Millis), lastArgs...)
+	switch {
+	case op.mark:
+		c.Keys = append(c.Keys, op.Queue, t.config.MarkKey)
+	case t.cluster != nil || t.hidesServers: // the queue is usually missing; see afterRedirect
+		c.Args = append(c.Args, &op.Queue)
+	default:
+		c.Keys = append(c.Keys, op.Queue)
+	}
+	return c
+}
+
+func (t *Transport) runOp(ctx context.Context, n *Node, c Call, piggyback *Call) (*script.Reply, error) {
+	reply, err := t.RunBatched(ctx, n, c, piggyback)
+	if err != nil && c.op.mark && rediserr.IsCrossSlot(err) { // the data has moved behind a proxy
+		n.MarkSharded()
+		return nil, ErrMasterChanged
+	}
+	return reply, err
+}
+
+// withoutGrant returns the form of a release that may run on any server. It returns other
+// calls unchanged.
+func (t *Transport) withoutGrant(c Call) Call {
+	if c.op != nil && !c.Script.Grants {
+		c.Script = t.unpinned()
+		c.Args = append([]any(nil), c.Args...)
+		c.Args[epochArg] = unknownEpoch
+	}
+	return c
+}
+
+// unpinnedCopy returns the batch script for releases that must not grant. Its SHA differs
+// from that of every pinned copy, so loading it does not hide a change of master.
+func unpinnedCopy(batch script.Script) script.Script {
+	s := batch.PinnedTo("any server")
+	s.Pinned, s.Grants, s.SecondKey = false, false, script.Read
+	return s
+}
+
+// operation returns the result of operation i, given that of a call with n operations.
+func (res Result) operation(i, n int) Result {
+	if _, bare := res.Value.(int64); res.Err != nil || bare && n == 1 {
+		return res
+	}
+	fields, _ := res.Value.([]any)
+	ok := len(fields) == n+1
+	if ok {
+		res.time, ok = fields[0].(int64)
+	}
+	if !ok {
+		return Result{Err: script.NewReply(res.Value).Unexpected()}
+	}
+	res.Value = fields[i+1]
+	if table, _ := res.Value.([]any); len(table) == 2 && table[0] == "error" {
+		text, _ := table[1].(string)
+		return Result{Err: replyError(text)}
+	}
+	return res
+}
