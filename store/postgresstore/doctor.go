@@ -90,7 +90,7 @@ func (b *backend) checkTables(ctx context.Context, fs *findings) error {
 		return err
 	}
 	fs.check("logging", health[0].bool(0), "the tables are in the write-ahead log", driver.Finding{
-		Found: "a table is unlogged", Risk: "A crash or a failover loses all locks.", Remedy: "Run ALTER TABLE with SET LOGGED on both tables.",
+		Found: "a table is unlogged", Risk: "A crash or a failover loses all locks.", Remedy: "Run ALTER TABLE with SET LOGGED on the lock and meta tables.",
 	})
 	fs.check("cleanup", health[0].bool(1), "the user may delete idle rows", driver.Finding{
 		Found: "the user may not delete idle rows", Risk: "The table keeps a row for every name that was ever locked.",

@@ -1,0 +1,72 @@
+// Package queuetest has the tests of the ticket statements that all backends share.
+package queuetest
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/ownerid"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
+)
+
+var check = servertest.Check
+
+// Request returns a fair request of a new owner that will wait.
+func Request(name string) driver.Request {
+	return driver.Request{Name: name, Kind: driver.Mutex, Owner: ownerid.New("test"), TTL: time.Hour, Fair: true, Queue: true}
+}
+
+// Try sends Request(name).
+func Try(t *testing.T, s driver.Store, name string) error {
+	_, err := s.Try(t.Context(), Request(name))
+	return err
+}
+
+// Statements runs each statement of q on its empty table, and leaves the table empty.
+func Statements(t *testing.T, q sqlstore.Queue) {
+	const name, size = `锁\'"?$name`, sqlstore.FrontSize
+	ctx := t.Context()
+	var tickets []sqlstore.Ticket
+	var ids []int64
+	for id := int64(size + 2); id > 0; id-- {
+		ids = append(ids, id)
+		tickets = append(tickets, sqlstore.Ticket{ID: id, Name: name, Owner: fmt.Sprint("c:", id), Left: time.Hour})
+	}
+	tickets[0].Name = "a"
+	wantFront := func(want []sqlstore.Ticket, names ...string) {
+		t.Helper()
+		got, err := q.Front(ctx, names)
+		check(t, err)
+		for i := range got {
+			got[i].Left = got[i].Left.Round(10 * time.Minute)
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("the front of %q is %v, want %v", names, got, want)
+		}
+	}
+	refresh := func(ids []int64, ttl time.Duration, want int) {
+		t.Helper()
+		if got, err := q.Refresh(ctx, ids, ttl); got != want || err != nil {
+			t.Errorf("Refresh returned %d, %v, want %d", got, err, want)
+		}
+	}
+	check(t, q.Enqueue(ctx, tickets))
+	wantFront(tickets[:size+1], "A", "a", name)
+
+	refresh(ids[1:2], 0, 1)
+	wantFront(tickets[2:], name)
+	if got, err := q.CountTickets(ctx, ""); got["a"] != 1 || got[name] != size {
+		t.Errorf("CountTickets returned %v, %v", got, err)
+	}
+	check(t, q.Enqueue(ctx, tickets[1:2]))
+	wantFront(tickets[1:size+1], name)
+
+	check(t, q.Dequeue(ctx, ids[1:]))
+	refresh(ids, time.Hour, 1)
+	wantFront(tickets[:1], "a", name)
+	check(t, q.Dequeue(ctx, ids))
+}

@@ -1,0 +1,77 @@
+package postgresstore
+
+import (
+	"errors"
+	"testing"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil/pgtest"
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore/queuetest"
+)
+
+func TestTicketStatements(t *testing.T) {
+	p := shared(t)
+	b := p.backend()
+	queuetest.Statements(t, b)
+	p.exec(`UPDATE holdfast_locks_meta SET swept_at = now() - interval '1 hour';
+		INSERT INTO holdfast_locks_queue (id, name, owner, expires_at) VALUES (1, 'a', 'old', now() - interval '61 s'), (2, 'a', 'recent', now())`)
+	_, err := b.Sweep(t.Context(), "")
+	check(t, err)
+	if got := p.exec("SELECT string_agg(owner, ' ') FROM holdfast_locks_queue"); got != "recent" {
+		t.Errorf("the cleanup left %q", got)
+	}
+}
+
+func TestTicketFormat(t *testing.T) {
+	p := shared(t)
+	s, r := p.open(), queuetest.Request("a")
+	s.acquire("a")
+	r.Owner = "c:1"
+	s.Try(t.Context(), r)
+	const want = `{"id": 1258613504894522363, "name": "\\x61", "owner": "c:1", "arrival": 1}`
+	if got := p.exec("SELECT (to_jsonb(q) - 'expires_at')::text FROM holdfast_locks_queue q"); got != want {
+		t.Errorf("stored %s, want %s", got, want)
+	}
+	if hs, err := s.Inspect(t.Context(), "a"); len(hs) != 1 || hs[0].Waiters != 1 {
+		t.Errorf("Inspect returned %+v, %v, want one waiter", hs, err)
+	}
+}
+
+func TestQueueTableIsCreatedOnDemand(t *testing.T) {
+	p := shared(t)
+	p.open().acquire("held")
+	p.exec("DROP TABLE holdfast_locks_queue")
+	var results []<-chan error
+	for _, name := range []string{"a", "b", "c"} {
+		s := p.open()
+		results = append(results, async(func() error { return queuetest.Try(t, s, name) }))
+	}
+	for _, result := range results {
+		check(t, testutil.Receive(t, "a reply", result))
+	}
+}
+
+func TestOnlyFairLocksNeedTheQueueTable(t *testing.T) {
+	p, server := shared(t), pgtest.Shared(t)
+	schema := p.role + "_admin"
+	url := p.base + "&table=" + schema + ".locks"
+	script, err := Schema(url)
+	check(t, err)
+	server.Exec(t, "CREATE SCHEMA "+schema+"; "+script+"DROP TABLE "+schema+".locks_queue")
+	s := openURL(t, url)
+	h := s.acquire("a")
+	_, err = s.Inspect(t.Context(), "")
+	check(t, err)
+	s.release(h)
+	wantError(t, queuetest.Try(t, s, "a"), driver.ErrRefused, "holdfast init --print")
+	wantError(t, s.Init(t.Context(), driver.InitOptions{}), driver.ErrRefused, "holdfast init --print")
+	wantFindings(t, s, driver.Warning, "queue")
+
+	server.Exec(t, script)
+	wantFindings(t, s, driver.Fine, "queue")
+	check(t, queuetest.Try(t, s, "a"))
+	if err := queuetest.Try(t, s, "a"); !errors.As(err, new(*driver.Busy)) {
+		t.Errorf("Try returned %v, want Busy", err)
+	}
+}
