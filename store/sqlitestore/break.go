@@ -15,53 +15,42 @@ func (s *Store) Break(ctx context.Context, name, owner string, token int64, now 
 }
 
 func (sess *session) breakHold(ctx context.Context, name, owner string, token int64, now bool) error {
-	var h hold
-	var waiting []string
-	err := sess.db.write(ctx, func(q *queries) error {
-		n, err := q.lookup(name)
-		if err != nil {
-			return err
-		}
-		h = n.hold
-		if h.owner != owner || h.token != token || sess.remaining(name, h) <= 0 {
+	var holder string
+	err := sess.change(ctx, name, func(c *change) error {
+		if c.hold.owner != owner || c.hold.token != token || c.left() <= 0 {
 			return driver.ErrGone
 		}
-		waiting, err = sess.revoke(q, name, h, now)
-		return err
+		holder = c.hold.client
+		return c.revoke(now)
 	})
-	if err != nil {
-		return err
+	if err == nil && holder != "" {
+		sess.store.dir.touch(livenessFile(holder))
 	}
-	if len(waiting) > 0 {
-		sess.store.dir.touch(wakeFile(name))
-	}
-	if h.client != "" {
-		sess.store.dir.touch(livenessFile(h.client))
-	}
-	return nil
+	return err
 }
 
-// revoke marks h as revoked and records a notification for its holder. A tombstone has
-// no holder and is left unchanged. If now is set, revoke deletes the hold or tombstone
-// and returns the waiting clients.
-func (sess *session) revoke(q *queries, name string, h hold, now bool) ([]string, error) {
+// revoke marks the hold as revoked and records a notification for its holder. A tombstone
+// has no holder and is left unchanged. If now is set, revoke also frees the lock.
+func (c *change) revoke(now bool) error {
+	h := c.hold
 	if h.state == held {
-		if err := q.exec("revoke_hold", name, h.owner); err != nil {
-			return nil, err
+		if err := c.q.exec("revoke_hold", c.name, h.owner); err != nil {
+			return err
 		}
 	}
 	if h.client != "" {
-		if err := q.exec("insert_revocation", h.client, name, h.owner); err != nil {
-			return nil, err
+		if err := c.q.exec("insert_revocation", h.client, c.name, h.owner); err != nil {
+			return err
 		}
 	}
 	if !now {
-		return nil, nil
+		return nil
 	}
-	if err := q.exec("delete_hold", name); err != nil {
-		return nil, err
+	if err := c.deleteHold(); err != nil {
+		return err
 	}
-	return sess.waiters(q, name, true)
+	_, _, err := c.passOn(true)
+	return err
 }
 
 // notifyRevoked reports this client's revoked holds to the engine. Break triggers it

@@ -18,7 +18,11 @@ func TestConformance(t *testing.T) {
 		Place: func(tb testing.TB) func() driver.Store {
 			tb.(*testing.T).Parallel() // each case has its own directory, and several mostly sleep
 			dir := filepath.Join(tb.TempDir(), "locks")
-			return func() driver.Store { return newStore(tb, dir) }
+			return func() driver.Store {
+				s := newStore(tb, dir)
+				s.KeepOffers()
+				return s
+			}
 		},
 		Unit: 100 * time.Millisecond,
 	})

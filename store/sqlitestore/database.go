@@ -41,6 +41,7 @@ type database struct {
 	closed chan struct{}   // closed by close
 	done   <-chan struct{} // closed when the Store is closed
 	q      queries
+	uses   int // number of reads and transactions, for tests; guarded by sem
 }
 
 // fileSuffixes identifies the files of an open database: the main file, the
@@ -194,6 +195,7 @@ func (d *database) lockConn(ctx context.Context, done <-chan struct{}) error {
 	}
 	select {
 	case d.sem <- struct{}{}:
+		d.uses++
 		return nil
 	case <-done:
 		return driver.ErrClosed

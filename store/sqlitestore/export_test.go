@@ -8,19 +8,20 @@ import (
 )
 
 // DisableRecheck stops periodic checks, so that only a notification wakes a waiter.
-func (s *Store) DisableRecheck() { s.recheck = recheckIntervals{first: time.Hour, later: time.Hour} }
+func (s *Store) DisableRecheck() { s.timing.step, s.timing.later = time.Hour, time.Hour }
 
-// WatchesHolder reports whether a waiter of s watches a holder's liveness file.
-// A death before that is found only by polling, which DisableRecheck disables.
+// KeepOffers makes offers last as long as their tickets, however busy the machine is.
+func (s *Store) KeepOffers() { s.timing.claim = maxTicketLife }
+
+// WatchesHolder reports whether a waiter of s has had its first check and relies on
+// notifications about the holder.
 func (s *Store) WatchesHolder() bool {
-	n := s.current.Load().notifier
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	for _, listeners := range n.listeners {
-		for l := range listeners {
-			if l.holderFile != "" {
-				return true
-			}
+	sess := s.current.Load()
+	sess.waits.mu.Lock()
+	defer sess.waits.mu.Unlock()
+	for _, w := range sess.waits.byKey {
+		if w.due != never && w.due > sess.clock.now()+int64(2*s.timing.first) && (w.files[1] != "" || !canWatch) {
+			return true
 		}
 	}
 	return false

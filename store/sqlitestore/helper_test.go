@@ -230,6 +230,7 @@ func request(name string, ttl time.Duration) driver.Request {
 
 // acquire blocks until it acquires the lock.
 func acquire(ctx context.Context, s *sqlitestore.Store, r driver.Request) (driver.Grant, error) {
+	r.Queue = true
 	for {
 		g, err := s.Try(ctx, r)
 		var b *driver.Busy

@@ -34,7 +34,7 @@ func (h *hold) columns() []any {
 	return []any{&h.owner, &h.kind, &h.state, &h.token, &h.client, &h.boot, &h.expires, &h.ttl}
 }
 
-// holdVersion is the value of Busy.Seen. Owner IDs are never reused, so it changes
+// holdVersion identifies a hold. Owner IDs are never reused, so it changes
 // with every release and every new holder.
 type holdVersion struct {
 	owner string

@@ -18,7 +18,9 @@ type liveness struct {
 	file *os.File
 }
 
-func livenessFile(id string) string { return "client-" + id }
+const livenessPrefix = "client-"
+
+func livenessFile(id string) string { return livenessPrefix + id }
 
 // createLiveness creates and locks this client's liveness file. Until the file is
 // locked, another client may mistake it for a dead client's and remove it. In that
@@ -108,15 +110,15 @@ func (d stateDir) closedClients(ids []string) []string {
 	})
 }
 
-// clientIDs lists the clients that have a liveness file.
-func (d stateDir) clientIDs() ([]string, error) {
+// clientIDs lists the clients that have a file with the given prefix.
+func (d stateDir) clientIDs(prefix string) ([]string, error) {
 	entries, err := os.ReadDir(d.path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
 	var ids []string
 	for _, e := range entries {
-		if id, ok := strings.CutPrefix(e.Name(), "client-"); ok {
+		if id, ok := strings.CutPrefix(e.Name(), prefix); ok {
 			ids = append(ids, id)
 		}
 	}

@@ -1,6 +1,8 @@
 package sqlitestore
 
 import (
+	"errors"
+	"io/fs"
 	"sync"
 	"time"
 
@@ -11,37 +13,22 @@ import (
 // revocations. Most holds end sooner and so need no inotify instance.
 const watchDelay = 400 * time.Millisecond
 
-// notifier delivers file events in the state directory to waiters. It starts its
-// watcher and one goroutine on first use, and runs until it is closed.
+// notifier reports events on single files in the state directory. It starts its watcher
+// and one goroutine on first use, and runs until it is closed.
 type notifier struct {
-	dir       string
-	ownFile   string             // this client's liveness file
-	onTouched func()             // called when ownFile may have been touched
-	notify    func(driver.Event) // reports that the watcher failed or recovered
+	dir      stateDir
+	ownFile  string             // this client's liveness file, which is always watched
+	dispatch func(file string)  // called when file may have had an event; "" means any file
+	notify   func(driver.Event) // reports that the watcher failed or recovered
 
 	wg sync.WaitGroup // counts goroutines; incremented only under mu while not closed
 
-	mu        sync.Mutex // guards the following
-	watcher   *watcher   // nil if not started or failed
-	down      bool       // the watcher has failed and not recovered
-	closed    bool
-	listeners map[string]map[*listener]struct{} // by file name
-	timers    map[string]*time.Timer            // watchDelay timers, by owner ID
-}
-
-// listener receives events for two files: a lock's wake file and its holder's liveness
-// file.
-type listener struct {
-	wakeFile, holderFile string
-	signal               chan struct{} // the lock may be free
-	death                chan struct{} // the holder may have died
-}
-
-func newNotifier(dir, ownFile string, onTouched func(), notify func(driver.Event)) *notifier {
-	return &notifier{
-		dir: dir, ownFile: ownFile, onTouched: onTouched, notify: notify,
-		listeners: map[string]map[*listener]struct{}{}, timers: map[string]*time.Timer{},
-	}
+	mu      sync.Mutex // guards the following
+	watcher *watcher   // nil if not started or failed
+	down    bool       // the watcher has failed and not recovered
+	closed  bool
+	owners  map[string]struct{} // the holds that timer is running for
+	timer   *time.Timer         // calls delayedStart
 }
 
 // start starts the watcher if necessary and reports whether it is running.
@@ -59,7 +46,12 @@ func (n *notifier) startLocked() (running bool, event *driver.Event) {
 	if n.watcher != nil || n.closed {
 		return n.watcher != nil, nil
 	}
-	w, err := newWatcher(n.dir)
+	w, err := newWatcher(n.dir.path)
+	if err == nil {
+		if err = w.add(n.ownFile); err != nil {
+			w.close()
+		}
+	}
 	if err != nil {
 		if !n.down && canWatch {
 			event = &driver.Event{Kind: driver.SubscriptionDown, Err: err}
@@ -80,18 +72,23 @@ func (n *notifier) startLocked() (running bool, event *driver.Event) {
 func (n *notifier) scheduleStart(owner string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.watcher == nil && !n.closed && n.timers[owner] == nil {
-		n.timers[owner] = time.AfterFunc(watchDelay, n.delayedStart)
+	if n.watcher != nil || n.closed {
+		return
 	}
+	if n.owners == nil {
+		n.owners, n.timer = map[string]struct{}{}, time.AfterFunc(watchDelay, n.delayedStart)
+	} else if len(n.owners) == 0 {
+		n.timer.Reset(watchDelay)
+	}
+	n.owners[owner] = struct{}{}
 }
 
 // cancelStart undoes scheduleStart when the hold is released.
 func (n *notifier) cancelStart(owner string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if t := n.timers[owner]; t != nil {
-		t.Stop()
-		delete(n.timers, owner)
+	if delete(n.owners, owner); len(n.owners) == 0 && n.timer != nil {
+		n.timer.Stop()
 	}
 }
 
@@ -102,11 +99,12 @@ func (n *notifier) delayedStart() {
 		n.mu.Unlock()
 		return
 	}
+	n.owners = nil
 	n.wg.Add(1)
 	n.mu.Unlock()
 	defer n.wg.Done()
 	if n.start() {
-		n.onTouched()
+		n.dispatch(n.ownFile)
 	}
 }
 
@@ -123,93 +121,43 @@ func (n *notifier) run(w *watcher) {
 	n.notify(driver.Event{Kind: driver.SubscriptionDown, Err: err})
 }
 
-// dispatch wakes the listeners of file, or all listeners if file is "".
-func (n *notifier) dispatch(file string) {
+// watchLock watches a lock's wake file and its holder's liveness file, and returns their
+// names. The names are empty if it fails.
+func (n *notifier) watchLock(name, holder string) (files [2]string) {
+	n.start()
 	n.mu.Lock()
-	if file == "" {
-		n.wakeAll()
-	}
-	wake(n.listeners[file], file)
+	w := n.watcher
 	n.mu.Unlock()
-	if file == n.ownFile || file == "" {
-		n.onTouched()
+	if w == nil {
+		return files
 	}
-}
-
-func (n *notifier) wakeAll() {
-	for _, ls := range n.listeners {
-		wake(ls, "")
+	files[0] = wakeFile(name)
+	err := w.add(files[0])
+	if errors.Is(err, fs.ErrNotExist) {
+		n.dir.touch(files[0])
+		err = w.add(files[0])
 	}
-}
-
-func wake(ls map[*listener]struct{}, file string) {
-	for l := range ls {
-		c := l.signal
-		if file != "" && file == l.holderFile {
-			c = l.death
-		}
-		select {
-		case c <- struct{}{}:
-		default: // a wake-up is already pending
+	if err == nil && holder != "" {
+		files[1] = livenessFile(holder)
+		if err = w.add(files[1]); errors.Is(err, fs.ErrNotExist) {
+			err = nil // the hold of a closed client can only expire
 		}
 	}
-}
-
-// subscribe returns a listener for wakeFile.
-func (n *notifier) subscribe(wakeFile string) *listener {
-	l := &listener{wakeFile: wakeFile, signal: make(chan struct{}, 1), death: make(chan struct{}, 1)}
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	n.add(wakeFile, l)
-	return l
-}
-
-// watchHolder sets the liveness file that l listens to.
-func (n *notifier) watchHolder(l *listener, holderFile string) {
-	if l.holderFile == holderFile {
-		return
+	if err != nil {
+		return [2]string{}
 	}
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	n.remove(l.holderFile, l)
-	l.holderFile = holderFile
-	n.add(holderFile, l)
+	return files
 }
 
-// unsubscribe removes l.
-func (n *notifier) unsubscribe(l *listener) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	n.remove(l.wakeFile, l)
-	n.remove(l.holderFile, l)
-}
-
-func (n *notifier) add(file string, l *listener) {
-	if file == "" {
-		return
-	}
-	if n.listeners[file] == nil {
-		n.listeners[file] = map[*listener]struct{}{}
-	}
-	n.listeners[file][l] = struct{}{}
-}
-
-func (n *notifier) remove(file string, l *listener) {
-	delete(n.listeners[file], l)
-	if len(n.listeners[file]) == 0 {
-		delete(n.listeners, file)
-	}
-}
-
-// close wakes all listeners, stops the watcher and waits for its goroutine.
+// close stops the watcher and waits for its goroutine.
 func (n *notifier) close() {
 	n.mu.Lock()
 	n.closed = true
-	for _, t := range n.timers {
-		t.Stop()
+	if n.timer != nil {
+		n.timer.Stop()
 	}
 	w := n.watcher
-	n.wakeAll()
+	n.watcher = nil
 	n.mu.Unlock()
 	if w != nil {
 		w.close()

@@ -26,56 +26,60 @@ func privateDir(t *testing.T) stateDir {
 	return d
 }
 
-func isEmpty(c <-chan struct{}) bool {
-	select {
-	case <-c:
-		return false
-	default:
-		return true
-	}
-}
-
-func newTestNotifier(t *testing.T, d stateDir) *notifier {
+// watchLock watches lock "n" and its holder, and returns the files of the events.
+func watchLock(t *testing.T, d stateDir, holder string) <-chan string {
 	t.Helper()
-	h := newNotifier(d.path, "client-own", func() {}, func(driver.Event) {})
-	t.Cleanup(h.close)
 	if !canWatch {
 		t.Skip("not applicable: this system has no inotify: waiters poll")
 	}
-	if !h.start() {
-		t.Fatal("cannot watch the directory")
+	events := make(chan string, 100)
+	n := &notifier{
+		dir: d, ownFile: livenessFile(newLiveness(t, d).id),
+		dispatch: func(file string) { events <- file }, notify: func(driver.Event) {},
 	}
-	return h
+	t.Cleanup(n.close)
+	if n.watchLock("n", holder)[0] == "" {
+		t.Fatal("cannot watch the lock")
+	}
+	return events
 }
 
-func TestTouchNotifiesListener(t *testing.T) {
+func newLiveness(t *testing.T, d stateDir) *liveness {
+	t.Helper()
+	l, err := d.createLiveness()
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(l.discard)
+	return l
+}
+
+func wantEvent(t *testing.T, events <-chan string, file string) {
+	t.Helper()
+	if got := testutil.Receive(t, "a file event", events); got != file {
+		t.Fatalf("got an event for %q, want one for %q", got, file)
+	}
+}
+
+func TestUnrelatedFilesCauseNoEvents(t *testing.T) {
 	d := privateDir(t)
-	h := newTestNotifier(t, d)
-	n, m := h.subscribe(wakeFile("n")), h.subscribe(wakeFile("m"))
-	if n.wakeFile == m.wakeFile {
-		t.Fatal("the test's lock names share a wake file")
-	}
-	for range 3 { // the first touch creates the file
-		d.touch(n.wakeFile)
-		testutil.Receive(t, "the notification of a touch", n.signal)
-	}
-	if !isEmpty(m.signal) || !isEmpty(n.death) {
-		t.Error("the wrong listener was notified")
-	}
-	h.unsubscribe(n)
-	h.unsubscribe(m)
-	if len(h.listeners) > 0 {
-		t.Errorf("listeners are left: %v", h.listeners)
+	events := watchLock(t, d, "")
+	for range 3 {
+		d.touch(wakeFile("m"))
+		newLiveness(t, d).discard()
+		d.touch(wakeFile("n"))
+		wantEvent(t, events, wakeFile("n"))
 	}
 }
 
 // A process that has run out of file descriptors can still release locks, so it must
 // still be able to wake waiters.
-func TestTouchWithoutDescriptors(t *testing.T) {
+func TestReleaseWithoutDescriptors(t *testing.T) {
 	d := privateDir(t)
-	l := newTestNotifier(t, d).subscribe(wakeFile("n"))
-	d.touch(l.wakeFile) // creates the file
-	testutil.Receive(t, "the notification of a touch", l.signal)
+	events := watchLock(t, d, "")
+	a := testStore(t, d.path)
+	g := mustTry(t, a, "n", time.Hour)
+	enqueue(t, testStore(t, d.path), "n")
 	var original unix.Rlimit
 	if err := unix.Getrlimit(unix.RLIMIT_NOFILE, &original); err != nil {
 		t.Fatal(err)
@@ -85,35 +89,27 @@ func TestTouchWithoutDescriptors(t *testing.T) {
 	if err := unix.Setrlimit(unix.RLIMIT_NOFILE, &none); err != nil {
 		t.Fatal(err)
 	}
-	d.touch(l.wakeFile)
-	if err := unix.Setrlimit(unix.RLIMIT_NOFILE, &original); err != nil {
+	_, err := a.Release(t.Context(), g.Hold)
+	if err := errors.Join(err, unix.Setrlimit(unix.RLIMIT_NOFILE, &original)); err != nil {
 		t.Fatal(err)
 	}
-	testutil.Receive(t, "the notification of a touch without a file descriptor", l.signal)
+	wantEvent(t, events, wakeFile("n"))
 }
 
-func TestDeathNotifiesListener(t *testing.T) {
+func TestDeathCausesEvent(t *testing.T) {
 	d := privateDir(t)
-	h := newTestNotifier(t, d)
-	l, err := d.createLiveness()
-	if err != nil {
-		t.Fatal(err)
-	}
-	e := h.subscribe(wakeFile("n"))
-	h.watchHolder(e, livenessFile(l.id))
+	l := newLiveness(t, d)
+	events := watchLock(t, d, l.id)
 	// A liveness check must not generate an event.
 	if d.isDead(l.id) {
 		t.Fatal("isDead = true for a live client")
 	}
 	d.touch(wakeFile("n"))
-	testutil.Receive(t, "the notification of a touch", e.signal)
-	if !isEmpty(e.death) {
-		t.Fatal("a liveness check caused a death notification")
-	}
+	wantEvent(t, events, wakeFile("n"))
 	if err := l.file.Close(); err != nil {
 		t.Fatal(err)
 	}
-	testutil.Receive(t, "the notification of the client's death", e.death)
+	wantEvent(t, events, livenessFile(l.id))
 	if !d.isDead(l.id) {
 		t.Error("isDead = false for a dead client")
 	}
@@ -134,14 +130,14 @@ func TestDirectoryRemovedDuringOpen(t *testing.T) {
 	}
 }
 
-func TestDirectoryRemovalNotifiesListener(t *testing.T) {
+func TestDirectoryRemovalCausesEvent(t *testing.T) {
 	d := privateDir(t)
-	h := newTestNotifier(t, d)
-	e := h.subscribe(wakeFile("n"))
+	events := watchLock(t, d, "")
 	if err := os.RemoveAll(d.path); err != nil {
 		t.Fatal(err)
 	}
-	testutil.Receive(t, "the notification of the directory's removal", e.signal)
+	for testutil.Receive(t, "the wake file's event", events) != wakeFile("n") {
+	}
 }
 
 // Without a watcher, Wait falls back to polling.
@@ -154,10 +150,12 @@ func TestPolling(t *testing.T) {
 		t.Fatal(err)
 	}
 	sess.notifier.close() // prevents the watcher from starting
+	b.DisableRecheck()
 	busy := mustBeBusy(t, b, "n")
+	before := requests(b)
 	done := make(chan error)
 	go func() { done <- b.Wait(t.Context(), newRequest("n", time.Minute), busy) }()
-	testutil.Eventually(t, "the waiter has polled once", b.WatchesHolder)
+	testutil.Eventually(t, "the waiter has polled once", func() bool { return requests(b) >= before+2 })
 	if _, err := a.Release(t.Context(), g.Hold); err != nil {
 		t.Fatal(err)
 	}
@@ -273,7 +271,7 @@ func TestLivenessRace(t *testing.T) {
 	for range 4 {
 		sweepers.Go(func() {
 			for ctx.Err() == nil {
-				ids, _ := d.clientIDs()
+				ids, _ := d.clientIDs(livenessPrefix)
 				for _, id := range ids {
 					if c := d.lockIfDead(id); c != nil {
 						c.remove()

@@ -11,7 +11,7 @@ import (
 var pingName = strings.Repeat("-", driver.MaxNameBytes+1)
 
 // Ping implements driver.Pinger. It opens the directory, and commits a transaction that
-// inserts and deletes the rows of a grant.
+// inserts and deletes a hold.
 func (s *Store) Ping(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, busyTimeout)
 	defer cancel()
@@ -20,13 +20,7 @@ func (s *Store) Ping(ctx context.Context) error {
 			if err := q.exec("insert_hold", pingName, "", driver.Mutex, 0, sess.liveness.id, "", 0, 0, 0); err != nil {
 				return err
 			}
-			if err := q.exec("save_token", pingName, 0, 0); err != nil {
-				return err
-			}
-			if err := q.exec("delete_hold", pingName); err != nil {
-				return err
-			}
-			return q.exec("delete_name", pingName)
+			return q.exec("delete_hold", pingName)
 		})
 	})
 }

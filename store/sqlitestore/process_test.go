@@ -181,6 +181,7 @@ func TestRemovedClient(t *testing.T) {
 	if err := other.Wait(t.Context(), request("n", time.Minute), b); err != nil {
 		t.Error(err)
 	}
+	b = mustBeBusy(t, other, "n")
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error)
 	go func() { done <- other.Wait(ctx, request("n", time.Minute), b) }()

@@ -2,6 +2,7 @@ package sqlitestore
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
@@ -10,68 +11,88 @@ import (
 // Release implements driver.Store.
 func (s *Store) Release(ctx context.Context, h driver.Hold) (driver.Released, error) {
 	var r driver.Released
-	err := s.withSession(ctx, func(sess *session) (err error) {
+	err := s.withSession(ctx, func(sess *session) error {
 		sess.notifier.cancelStart(h.Owner)
-		r, err = sess.release(ctx, h)
-		return err
-	})
-	return r, err
-}
-
-func (sess *session) release(ctx context.Context, x driver.Hold) (driver.Released, error) {
-	var r driver.Released
-	var waiting []string
-	err := sess.db.write(ctx, func(q *queries) error {
-		n, err := q.lookup(x.Name)
-		if err != nil {
+		return sess.change(ctx, h.Name, func(c *change) (err error) {
+			r, err = c.release(h)
 			return err
-		}
-		r = driver.Released{Token: n.last}
-		if n.hold.owner == x.Owner && n.hold.state != tombstone && sess.remaining(x.Name, n.hold) > 0 {
-			r.Freed = true
-			err = sess.free(q, x.Name, x.Owner, x.Rest)
-		}
-		if err != nil {
-			return err
-		}
-		waiting, err = sess.waiters(q, x.Name, r.Freed)
-		return err
+		})
 	})
 	if err != nil {
 		return driver.Released{}, err
 	}
-	if r.Freed && len(waiting) > 0 {
-		sess.store.dir.touch(wakeFile(x.Name))
-	}
-	r.Waiters = sess.countOtherLive(waiting)
 	return r, nil
 }
 
-// free deletes a hold, or turns it into a tombstone that lasts for minHold.
-func (sess *session) free(q *queries, name, owner string, minHold time.Duration) error {
-	if minHold > 0 {
-		return q.exec("set_tombstone", name, owner, addSaturating(sess.clock.now(), minHold), int64(minHold))
-	}
-	return q.exec("delete_hold", name)
-}
-
-// waiters returns the clients that are waiting for name. If notify is set, it deletes
-// their rows, and the caller must touch the wake file after the commit.
-func (sess *session) waiters(q *queries, name string, notify bool) ([]string, error) {
-	ids, err := q.strings("list_waiting_clients", name)
-	if err != nil || len(ids) == 0 || !notify {
-		return ids, err
-	}
-	return ids, q.exec("delete_lock_waiters", name)
-}
-
-// countOtherLive counts the clients in ids, except this one and dead ones.
-func (sess *session) countOtherLive(ids []string) int {
-	n := 0
-	for _, id := range ids {
-		if id != sess.liveness.id && !sess.store.dir.isDead(id) {
-			n++
+func (c *change) release(h driver.Hold) (r driver.Released, err error) {
+	r.Token = max(c.counter, c.hold.token)
+	if c.queued {
+		if err := c.dequeue(ticket{client: c.sess.liveness.id, owner: h.Owner}); err != nil {
+			return r, err
 		}
 	}
-	return n
+	if c.hold.owner == h.Owner && c.hold.state != tombstone && c.left() > 0 {
+		r.Freed = true
+		if err := c.free(h.Rest); err != nil {
+			return r, err
+		}
+	}
+	r.Waiters, r.Unqueued, err = c.passOn(r.Freed)
+	return r, err
+}
+
+// free deletes the hold, or turns it into a tombstone that lasts for minHold.
+func (c *change) free(minHold time.Duration) error {
+	if minHold <= 0 {
+		return c.deleteHold()
+	}
+	h := &c.hold
+	h.state, h.client, h.expires, h.ttl = tombstone, "", addSaturating(c.now, minHold), int64(minHold)
+	return c.q.exec("set_tombstone", c.name, h.owner, h.expires, h.ttl)
+}
+
+// passOn serves the waiters after a hold has ended (freed) or a ticket has left. It
+// returns the counts for driver.Released.
+func (c *change) passOn(freed bool) (waiters, unqueued int, err error) {
+	clients, err := c.unqueuedClients(freed)
+	if err != nil {
+		return 0, 0, err
+	}
+	ts, err := c.front()
+	switch {
+	case err != nil, len(ts) == 0:
+	case !freed, c.hold.state == tombstone:
+		c.alert(ts)
+	case len(clients) > 0 && ts[0].yields == 0: // each ticket yields only once
+		err = c.yield(ts[0])
+	default:
+		err = c.offer(ts)
+	}
+	unqueued = len(clients)
+	if len(ts) == frontSize {
+		return -1, unqueued, err
+	}
+	for _, t := range ts {
+		if t.client != c.sess.liveness.id && !slices.Contains(clients, t.client) {
+			clients = append(clients, t.client)
+		}
+	}
+	return len(clients), unqueued, err
+}
+
+// unqueuedClients returns the other live clients that wait without a ticket. If wake is
+// set, it wakes all waiters without tickets.
+func (c *change) unqueuedClients(wake bool) ([]string, error) {
+	if !c.unqueued {
+		return nil, nil
+	}
+	ids, err := c.q.strings("list_waiting_clients", c.name)
+	if err == nil && wake {
+		c.touch = true
+		err = c.q.exec("delete_lock_waiters", c.name)
+	}
+	slices.Sort(ids)
+	return slices.DeleteFunc(slices.Compact(ids), func(id string) bool {
+		return id == c.sess.liveness.id || c.sess.isDead(id)
+	}), err
 }

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
@@ -11,15 +13,25 @@ import (
 
 // renewBatchSize is the number of holds renewed in one transaction. It amortizes the
 // transaction's cost without blocking other writers for long.
-const renewBatchSize = 128
+const renewBatchSize = 512
 
 // Renew implements driver.Store.
 func (s *Store) Renew(ctx context.Context, hs []driver.Hold, done func(int, driver.Validity, error)) {
 	sent := time.Now()
-	for from := 0; from < len(hs); from += renewBatchSize {
-		chunk := hs[from:min(from+renewBatchSize, len(hs))]
-		for i, r := range s.renew(ctx, chunk) {
-			done(from+i, driver.Validity{Sent: sent, TTL: r.ttl}, r.err)
+	// In the order of the table, each page is written once instead of once for each row.
+	order := make([]int, len(hs))
+	for i := range order {
+		order[i] = i
+	}
+	slices.SortFunc(order, func(i, j int) int { return strings.Compare(hs[i].Name, hs[j].Name) })
+	var batch []driver.Hold
+	for indexes := range slices.Chunk(order, renewBatchSize) {
+		batch = batch[:0]
+		for _, i := range indexes {
+			batch = append(batch, hs[i])
+		}
+		for i, r := range s.renew(ctx, batch) {
+			done(indexes[i], driver.Validity{Sent: sent, TTL: r.ttl}, r.err)
 		}
 	}
 }
@@ -65,20 +77,24 @@ func (sess *session) renew(ctx context.Context, hs []driver.Hold, results []rene
 // ErrRevoked in the result.
 func (sess *session) renewOne(q *queries, h driver.Hold) (renewResult, error) {
 	now := sess.clock.now()
-	var expires int64
-	ok, err := q.row("renew_hold", []any{h.Name, h.Owner, sess.clock.boot, now, addSaturating(now, h.TTL), int64(h.TTL)}, &expires)
+	expires := addSaturating(now, h.TTL)
+	renewed, err := q.execCount("renew_hold", h.Name, h.Owner, sess.clock.boot, now, expires, int64(h.TTL))
 	if err != nil {
 		return renewResult{}, err
 	}
-	if ok {
+	if renewed > 0 {
 		return renewResult{ttl: time.Duration(expires - now)}, nil
 	}
 	n, err := q.lookup(h.Name)
 	if err != nil {
 		return renewResult{}, err
 	}
-	if n.hold.owner == h.Owner && n.hold.state == revoked && sess.remaining(h.Name, n.hold) > 0 {
+	switch {
+	case n.hold.owner != h.Owner, sess.remaining(h.Name, n.hold) <= 0:
+	case n.hold.state == revoked:
 		return renewResult{err: driver.ErrRevoked}, nil
+	case n.hold.state == held && n.hold.boot == sess.clock.boot: // it already lasts longer
+		return renewResult{ttl: time.Duration(n.hold.expires - now)}, nil
 	}
 	return renewResult{err: driver.ErrGone}, nil
 }

@@ -15,6 +15,7 @@ type session struct {
 	db       *database
 	liveness *liveness
 	notifier *notifier
+	waits    *waitSet
 	store    *Store
 }
 
@@ -100,7 +101,8 @@ func (s *Store) open(ctx context.Context) (sess *session, err error) {
 	if sess.liveness, err = s.dir.createLiveness(); err != nil {
 		return nil, wrapFileError(err)
 	}
-	sess.notifier = newNotifier(s.dir.path, livenessFile(sess.liveness.id), sess.notifyRevoked, s.notify)
+	sess.notifier = &notifier{dir: s.dir, ownFile: livenessFile(sess.liveness.id), dispatch: sess.onFile, notify: s.notify}
+	sess.waits = newWaitSet(sess)
 	sess.db, err = openDatabase(ctx, s.dir, s.done)
 	if err == nil {
 		err = sess.register(ctx)
@@ -118,14 +120,36 @@ func (sess *session) register(ctx context.Context) error {
 	if !i.Started.IsZero() {
 		started = i.Started.UnixMilli()
 	}
-	err := sess.db.write(ctx, func(q *queries) error {
+	var sweep bool
+	err := sess.db.write(ctx, func(q *queries) (err error) {
+		if err := q.script("schema_queue"); err != nil {
+			return err
+		}
+		if sweep, err = q.claimSweep(); err != nil {
+			return err
+		}
 		return q.exec("insert_client", sess.liveness.id, i.ID, i.Host, i.PID, i.Program, i.Label, started)
 	})
-	if err != nil {
-		return err
+	if err == nil && sweep {
+		sess.sweep(ctx)
 	}
-	sess.sweep(ctx)
-	return nil
+	return err
+}
+
+// onFile handles an event of the notifier.
+func (sess *session) onFile(file string) {
+	if file == "" {
+		sess.waits.checkAll()
+	}
+	if file == "" || file == sess.notifier.ownFile {
+		sess.notifyRevoked()
+	}
+	sess.waits.onFile(file)
+}
+
+// isDead reports whether id names another client that is known to be dead.
+func (sess *session) isDead(id string) bool {
+	return id != "" && id != sess.liveness.id && sess.store.dir.isDead(id)
 }
 
 // abandon undoes a failed open.
@@ -141,14 +165,19 @@ func (sess *session) abandon() {
 // owner may still be working. close therefore keeps their rows and removes the
 // liveness file, without which other clients cannot declare this one dead.
 func (sess *session) close(ctx context.Context) error {
+	sess.waits.close()
 	sess.notifier.close()
 	cleanupCtx, cancel := context.WithTimeout(ctx, cleanupTimeout)
 	defer cancel()
 	_ = sess.db.writeCleanup(cleanupCtx, func(q *queries) error {
-		if err := q.exec("delete_client_waiters", sess.liveness.id); err != nil {
+		deleted, err := q.execCount("delete_client_if_idle", sess.liveness.id, sess.clock.boot, sess.clock.now())
+		if err != nil || deleted > 0 {
 			return err
 		}
-		return q.exec("delete_client_if_idle", sess.liveness.id, sess.clock.boot, sess.clock.now())
+		if err := q.exec("delete_client_tickets", sess.liveness.id); err != nil {
+			return err
+		}
+		return q.exec("delete_client_waiters", sess.liveness.id)
 	})
 	sess.liveness.discard()
 	return sess.db.close(ctx)

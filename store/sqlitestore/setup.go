@@ -19,6 +19,11 @@ func (d *database) setUp() error {
 	if err != nil {
 		return err
 	}
+	if empty {
+		if err := d.q.script("enable_vacuum"); err != nil {
+			return err
+		}
+	}
 	var mode string
 	if _, err := d.q.row("enable_wal", nil, &mode); err != nil {
 		return err

@@ -13,10 +13,10 @@
 // immediately. The store does not rely on process IDs, and works across PID and time
 // namespaces.
 //
-// On Linux, waiters are notified through inotify. On other systems, or if inotify
-// fails, they poll four times a second. A client that waits, renews or holds a lock
-// for more than 400 ms uses one inotify instance. The default limit is 128 instances
-// per user.
+// Clients get a lock in order of arrival. A release hands it to the first waiter and
+// notifies that waiter through a named pipe. On Linux, the next in line learns of the
+// holder's death through inotify. On other systems, or if inotify fails, it polls four
+// times a second.
 //
 // # Limitations
 //
@@ -52,13 +52,13 @@ import (
 )
 
 // Store is one client's connection to a state directory. It implements driver.Store,
-// Host, Pinger, Inspector, Breaker, Inheritor and Doctor. Most programs should call
-// New instead; Store is for composing stores.
+// Host, Watcher, Pinger, Inspector, Breaker, Inheritor and Doctor. Most programs should
+// call New instead; Store is for composing stores.
 type Store struct {
-	dir     stateDir
-	recheck recheckIntervals
-	info    driver.ClientInfo  // set by Attach, before any other method
-	notify  func(driver.Event) // set by Attach
+	dir    stateDir
+	timing timing
+	info   driver.ClientInfo  // set by Attach, before any other method
+	notify func(driver.Event) // set by Attach
 
 	done       chan struct{} // closed by Close
 	closeOnce  sync.Once
@@ -70,6 +70,7 @@ type Store struct {
 var (
 	_ driver.Store     = (*Store)(nil)
 	_ driver.Host      = (*Store)(nil)
+	_ driver.Watcher   = (*Store)(nil)
 	_ driver.Pinger    = (*Store)(nil)
 	_ driver.Inspector = (*Store)(nil)
 	_ driver.Breaker   = (*Store)(nil)
@@ -86,7 +87,7 @@ func NewStore(o *Options) (*Store, error) {
 	}
 	return &Store{
 		dir:        d,
-		recheck:    defaultRecheck,
+		timing:     defaultTiming,
 		notify:     func(driver.Event) {},
 		done:       make(chan struct{}),
 		sessionSem: make(chan struct{}, 1),
@@ -106,6 +107,9 @@ func (s *Store) Profile() driver.Profile {
 		Unit:    time.Millisecond,
 		Clock:   driver.SharedClock,
 		Signals: canWatch,
+		Queue:   true,
+		Fair:    true,
+		Blocks:  true,
 		Weak:    []driver.Weakness{driver.TokenNeedsClock},
 	}
 }

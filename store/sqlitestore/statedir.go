@@ -17,7 +17,8 @@ import (
 //
 //	locks.db, locks.db-wal, locks.db-shm   the database
 //	client-ID                              liveness file, locked while the client is alive
-//	wake-XX                                wake file, touched when a lock is freed
+//	pipe-ID                                named pipe for messages to the client's waiters
+//	wake-XX                                wake file, touched for waiters without tickets
 //	other-default                          the path of a second default directory
 type stateDir struct {
 	path      string // absolute

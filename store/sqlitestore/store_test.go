@@ -80,34 +80,7 @@ func execSQL(t testing.TB, s *Store, script string) {
 	}
 }
 
-// The database does not keep a row for every name ever locked, and a purged name's
-// tokens keep increasing.
-func TestIdleNamesArePurged(t *testing.T) {
-	t.Parallel()
-	s := testStore(t, filepath.Join(t.TempDir(), "locks"))
-	last := int64(0)
-	for i := range 100 {
-		g := mustTry(t, s, fmt.Sprint("old", i), time.Minute)
-		mustRelease(t, s, g.Hold)
-		last = max(last, g.Last)
-	}
-	held := mustTry(t, s, "held", time.Hour)
-	execSQL(t, s, "UPDATE names SET used = used - 25, token = token + 1000000000000")
-	last += 1_000_000_000_000
-	for i := range 50 {
-		g := mustTry(t, s, fmt.Sprint("new", i), time.Minute)
-		mustRelease(t, s, g.Hold)
-	}
-	if n := queryInt(t, s, "SELECT count(*) FROM names"); n != 51 {
-		t.Errorf("%d names are stored, want 50 new ones and the held one", n)
-	}
-	if g := mustTry(t, s, "old7", time.Minute); g.First <= last {
-		t.Errorf("purged name got token %d, want more than %d", g.First, last)
-	}
-	mustRelease(t, s, held.Hold)
-}
-
-// Closed clients, released holds and finished waits leave only token counters.
+// Closed clients, released holds and finished waits leave no rows.
 func TestNoRowsLeak(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "locks")
 	s := testStore(t, dir)
@@ -135,7 +108,7 @@ func TestNoRowsLeak(t *testing.T) {
 		t.Errorf("%d waiter rows remain after Wait returned", n)
 	}
 	mustRelease(t, s, g.Hold)
-	for table, want := range map[string]int64{"clients": 1, "holds": 0, "waiters": 0, "breaks": 0, "names": 1} {
+	for table, want := range map[string]int64{"clients": 1, "holds": 0, "waiters": 0, "breaks": 0, "names": 0} {
 		if n := queryInt(t, s, "SELECT count(*) FROM "+table); n != want {
 			t.Errorf("%d rows are left in %s, want %d", n, table, want)
 		}
@@ -253,7 +226,7 @@ func TestDatabaseFull(t *testing.T) {
 func TestTokenLimit(t *testing.T) {
 	s := testStore(t, filepath.Join(t.TempDir(), "locks"))
 	mustRelease(t, s, mustTry(t, s, "n", time.Minute).Hold)
-	execSQL(t, s, fmt.Sprint("UPDATE names SET token = ", int64(maxToken)))
+	execSQL(t, s, fmt.Sprint("UPDATE meta SET value = ", int64(maxToken), " WHERE key = 'floor'"))
 	if _, err := s.Try(t.Context(), newRequest("n", time.Minute)); !errors.Is(err, driver.ErrCorrupt) {
 		t.Errorf("Try beyond the last token = %v, want %v", err, driver.ErrCorrupt)
 	}

@@ -24,6 +24,7 @@ func (sess *session) removeIfDead(ctx context.Context, id string) bool {
 		_ = c.file.Close()
 		return false
 	}
+	sess.store.dir.removePipe(id)
 	c.remove()
 	return true
 }
@@ -39,32 +40,39 @@ func (sess *session) unregister(ctx context.Context, ids ...string) error {
 	})
 }
 
-// sweep removes dead clients, closed clients and expired holds, unless any client did
-// so within sweepInterval. Errors are ignored.
+// claimSweep reports whether this client should sweep, because none has within
+// sweepInterval.
+func (q *queries) claimSweep() (bool, error) {
+	now := time.Now()
+	claimed, err := q.execCount("claim_sweep", now.Add(-sweepInterval).Unix(), now.Unix())
+	return claimed > 0, err
+}
+
+// sweep removes dead clients, closed clients and expired holds. Errors are ignored.
 func (sess *session) sweep(ctx context.Context) {
-	var claimed int64
 	var idle []string
 	err := sess.db.write(ctx, func(q *queries) (err error) {
-		now := time.Now()
-		claimed, err = q.execCount("claim_sweep", now.Add(-sweepInterval).Unix(), now.Unix())
-		if err != nil || claimed == 0 {
-			return err
-		}
 		if err := q.exec("purge_holds", sess.clock.boot, sess.clock.now()); err != nil {
 			return err
 		}
 		idle, err = q.strings("list_idle_clients")
 		return err
 	})
-	if err == nil && claimed > 0 {
-		sess.removeDeadClients(ctx)
-		_ = sess.unregister(ctx, sess.store.dir.closedClients(idle)...)
+	if err != nil {
+		return
+	}
+	dir := sess.store.dir
+	sess.removeDeadClients(ctx)
+	_ = sess.unregister(ctx, dir.closedClients(idle)...)
+	pipes, _ := dir.clientIDs(pipePrefix) // older clients leave the pipes of the dead
+	for _, id := range dir.closedClients(pipes) {
+		dir.removePipe(id)
 	}
 }
 
 // removeDeadClients calls removeIfDead for every liveness file.
 func (sess *session) removeDeadClients(ctx context.Context) {
-	ids, err := sess.store.dir.clientIDs()
+	ids, err := sess.store.dir.clientIDs(livenessPrefix)
 	if err != nil {
 		return
 	}

@@ -19,10 +19,13 @@ import (
 	"github.com/holdfast-go/holdfast/store/sqlitestore"
 )
 
-// readFiles reads each file in dir, as a backup does.
+// readFiles reads each regular file in dir, as a backup does.
 func readFiles(dir string) error {
 	entries, err := os.ReadDir(dir)
 	for _, e := range entries {
+		if !e.Type().IsRegular() {
+			continue
+		}
 		_, readErr := os.ReadFile(filepath.Join(dir, e.Name()))
 		err = errors.Join(err, readErr)
 	}

@@ -2,23 +2,14 @@ package sqlitestore
 
 import (
 	"context"
-	"database/sql"
-	"errors"
 	"fmt"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
 )
 
-// maxToken is the largest integer that JSON parsers in all languages represent
-// exactly.
-const maxToken = 1<<53 - 1
-
-// idleRetention is how long a free name's token is kept. A purged name restarts above
-// every purged token.
-const idleRetention = 24 * time.Hour
-
-// Try implements driver.Store.
+// Try implements driver.Store. It ignores r.Handoff, because a lock that was handed off
+// must be claimed in the database.
 func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error) {
 	sent := time.Now()
 	if r.Kind != driver.Mutex {
@@ -40,136 +31,103 @@ func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 			Name: r.Name, Kind: r.Kind, Owner: r.Owner, Token: h.token,
 			TTL: r.TTL, NotAfter: r.NotAfter,
 		},
-		First: h.token, Last: h.token,
+		First: h.token - blockSize(r) + 1, Last: h.token,
 		Validity: driver.Validity{Sent: sent, TTL: ttl},
 	}, nil
 }
 
-// busyError is a driver.Busy with the hold that caused it.
-type busyError struct {
-	driver.Busy
-	hold hold
-}
-
-func (t *busyError) Unwrap() error { return &t.Busy }
-
-// acquire calls try, and retries after removing a holder that has died.
-func (sess *session) acquire(ctx context.Context, r driver.Request) (hold, time.Duration, error) {
+// acquire returns the hold and its remaining time. It retries after removing a holder
+// that has died.
+func (sess *session) acquire(ctx context.Context, r driver.Request) (h hold, ttl time.Duration, err error) {
 	for {
-		h, ttl, err := sess.try(ctx, r)
-		var t *busyError
-		if !errors.As(err, &t) {
+		var busy *driver.Busy
+		err = sess.change(ctx, r.Name, func(c *change) (err error) {
+			busy, err = c.try(r)
+			h, ttl = c.hold, time.Duration(c.hold.expires-c.now)
+			return err
+		})
+		if err != nil || busy == nil {
 			return h, ttl, err
 		}
-		if !sess.removeIfDead(ctx, t.hold.client) {
-			return hold{}, 0, &t.Busy
+		if !sess.removeIfDead(ctx, h.client) {
+			return hold{}, 0, busy
 		}
 	}
 }
 
-// try makes one attempt and returns the hold and its remaining time.
-func (sess *session) try(ctx context.Context, r driver.Request) (h hold, ttl time.Duration, err error) {
-	err = sess.db.write(ctx, func(q *queries) error {
-		if !r.NotAfter.IsZero() && time.Now().After(r.NotAfter) {
-			return fmt.Errorf("%w %w: the request's deadline has passed", driver.ErrRefused, driver.ErrTemporary)
+// try makes one attempt. A Busy is not an error here, because its ticket is committed.
+func (c *change) try(r driver.Request) (*driver.Busy, error) {
+	if !r.NotAfter.IsZero() && time.Now().After(r.NotAfter) {
+		return nil, fmt.Errorf("%w %w: the request's deadline has passed", driver.ErrRefused, driver.ErrTemporary)
+	}
+	own, left := c.newTicket(r), c.left()
+	switch {
+	case left <= 0 && !c.queued:
+		return nil, c.grant(own, r.TTL)
+	case left > 0 && c.hold.kind != r.Kind:
+		return nil, driver.ErrKind
+	case left > 0 && c.hold.owner == r.Owner && c.hold.state == held:
+		return nil, c.reacquire(own, r.TTL)
+	}
+	if r.Queue {
+		if err := c.enqueue(own); err != nil {
+			return nil, err
 		}
-		n, err := q.lookup(r.Name)
-		if err != nil {
-			return err
-		}
-		left := sess.remaining(r.Name, n.hold)
-		now := sess.clock.now()
-		switch {
-		case left <= 0:
-			h, err = sess.grant(q, r, n, now)
-		case n.hold.kind != r.Kind:
-			return driver.ErrKind
-		case n.hold.owner == r.Owner && n.hold.state == held:
-			h, err = sess.reacquire(q, r, n.hold, now)
-		default:
-			return newBusyError(n.hold, left)
-		}
-		ttl = time.Duration(h.expires - now)
-		return err
-	})
-	return h, ttl, err
+	}
+	if left > 0 {
+		return c.busy(r, c.hold.owner, left)
+	}
+	return c.tryQueued(r, own)
 }
 
-func newBusyError(h hold, left time.Duration) error {
-	return &busyError{hold: h, Busy: driver.Busy{
-		Owner: h.owner, Kind: h.kind, Left: left, Resting: h.state == tombstone, Seen: h.version(),
-	}}
-}
-
-// reacquire extends the hold of an owner that already holds the lock.
-func (sess *session) reacquire(q *queries, r driver.Request, h hold, now int64) (hold, error) {
-	_, err := q.row("renew_hold", []any{r.Name, r.Owner, sess.clock.boot, now, addSaturating(now, r.TTL), int64(r.TTL)}, &h.expires)
-	return h, err
-}
-
-// grant creates a hold for r, replacing any expired hold.
-func (sess *session) grant(q *queries, r driver.Request, n lockRecord, now int64) (hold, error) {
-	token, err := n.nextToken(r.Floor)
+// tryQueued continues an attempt on a lock that is free but has tickets.
+func (c *change) tryQueued(r driver.Request, own ticket) (*driver.Busy, error) {
+	if c.missedOffer() {
+		if err := c.probe(own); err != nil {
+			return nil, err
+		}
+	}
+	ts, err := c.front()
 	if err != nil {
-		return hold{}, err
+		return nil, err
 	}
-	if n.hold.owner != "" {
-		if err := q.exec("delete_hold", r.Name); err != nil {
-			return hold{}, err
-		}
-		sess.store.otherBoot.forget(r.Name)
+	if len(ts) == 0 {
+		return nil, c.grant(own, r.TTL)
 	}
-	h := hold{
-		owner: r.Owner, kind: r.Kind, state: held, token: token, client: sess.liveness.id,
-		boot: sess.clock.boot, expires: addSaturating(now, r.TTL), ttl: int64(r.TTL),
+	switch left := c.yieldLeft(ts[0]); {
+	case left > 0 && (r.Queue || r.Fair):
+		return c.busy(r, ts[0].owner, left)
+	case left > 0:
+		return nil, c.grant(own, r.TTL)
+	case ts[0].owner == r.Owner:
+		return nil, c.grantFirst(ts, r.TTL)
 	}
-	if err := q.exec("insert_hold", r.Name, h.owner, h.kind, h.token, h.client, h.boot, now, h.expires, h.ttl); err != nil {
-		return hold{}, err
+	if err := c.offer(ts); err != nil {
+		return nil, err
 	}
-	return h, q.saveToken(r.Name, n, token)
+	return c.busy(r, ts[0].owner, max(c.left(), 0))
 }
 
-// lockRecord is the stored state of one lock name.
-type lockRecord struct {
-	last  int64 // the latest token; 0 for a new name
-	floor int64 // a new name's tokens start above this
-	hold  hold
+// reacquire extends the hold or offer that own's owner already has.
+func (c *change) reacquire(own ticket, ttl time.Duration) error {
+	if c.hold.boot != own.boot { // an offer that this client could not renew
+		return c.grant(own, ttl)
+	}
+	expires := addSaturating(c.now, ttl)
+	c.hold.expires = max(c.hold.expires, expires)
+	return c.q.exec("renew_hold", c.name, own.owner, own.boot, c.now, expires, int64(ttl))
 }
 
-func (q *queries) lookup(name string) (lockRecord, error) {
-	var n lockRecord
-	_, err := q.row("lookup", []any{name}, append([]any{&n.last, &n.floor}, n.hold.columns()...)...)
-	return n, err
-}
-
-// nextToken returns the token for the next grant. A new name starts at the Unix time
-// in microseconds, so that tokens keep increasing after the database is deleted.
-func (n lockRecord) nextToken(floor int64) (int64, error) {
-	last := max(n.last, floor)
-	if n.last == 0 {
-		last = max(last, n.floor, time.Now().UnixMicro()-1)
+func (c *change) busy(r driver.Request, owner string, left time.Duration) (b *driver.Busy, err error) {
+	b = &driver.Busy{Owner: owner, Kind: r.Kind, Left: left, Resting: c.hold.state == tombstone, Seen: &seen{
+		sess: c.sess, at: c.now, hold: c.hold.version(), holder: c.hold.client,
+		messages: c.sess.waits.messageCounts(waiterKey(c.name, r.Owner)),
+	}}
+	switch {
+	case r.Queue && c.queued:
+		b.Position, err = c.q.position(c.sess.liveness.id, c.name, r.Owner)
+	case r.Queue:
+		b.Position = 1
 	}
-	if last >= maxToken {
-		return 0, fmt.Errorf("%w: token %d has reached the limit of %d; use another lock name", driver.ErrCorrupt, last, int64(maxToken))
-	}
-	return last + 1, nil
-}
-
-// saveToken stores a granted token. For a new name, it also purges a few idle names.
-func (q *queries) saveToken(name string, n lockRecord, token int64) error {
-	hour := time.Now().Unix() / 3600
-	if err := q.exec("save_token", name, token, hour); err != nil || n.last != 0 {
-		return err
-	}
-	floor := int64(0)
-	err := q.each("purge_names", []any{hour - int64(idleRetention/time.Hour)}, func(row *sql.Rows) error {
-		var t int64
-		err := row.Scan(&t)
-		floor = max(floor, t)
-		return err
-	})
-	if err != nil || floor == 0 {
-		return err
-	}
-	return q.exec("raise_floor", floor)
+	return b, err
 }

@@ -29,6 +29,8 @@ func remoteFSType(string) (string, error)  { return "", checkPlatform() }
 func lockShared(*os.File) (bool, error)    { return false, errors.ErrUnsupported }
 func lockExclusive(*os.File) (bool, error) { return false, errors.ErrUnsupported }
 func updateTimes(string) error             { return errors.ErrUnsupported }
+func createFIFO(string) (*os.File, error)  { return nil, errors.ErrUnsupported }
+func writeFIFO(string, []byte) error       { return errors.ErrUnsupported }
 func ownerOf(fs.FileInfo) int              { return -1 }
 func freeSpace(string) (int64, error)      { return 0, checkPlatform() }
 

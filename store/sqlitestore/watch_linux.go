@@ -1,9 +1,11 @@
 package sqlitestore
 
 import (
+	"cmp"
 	"fmt"
 	"os"
-	"strings"
+	"path/filepath"
+	"sync"
 	"sync/atomic"
 	"syscall"
 	"unsafe"
@@ -12,12 +14,16 @@ import (
 // canWatch reports whether file notifications are supported on this system.
 const canWatch = true
 
-// watcher reports the files in a directory that are touched, or closed after being
-// open for writing. It subscribes to no other file events, so liveness checks and
-// SQLite's I/O generate none.
+// watcher reports when chosen files in a directory are touched, or closed after being
+// open for writing. Liveness checks and the exits of other clients generate no events.
 type watcher struct {
+	dir     string
 	file    *os.File
 	closing atomic.Bool
+
+	mu      sync.Mutex       // guards the following
+	names   map[int32]string // by watch descriptor
+	watched map[string]bool
 }
 
 // fileEvents is the inotify mask for files in the directory.
@@ -29,19 +35,44 @@ func newWatcher(dir string) (*watcher, error) {
 		return nil, fmt.Errorf("inotify: %w", err)
 	}
 	// Moving or deleting the directory loses all its locks.
-	const mask = fileEvents | syscall.IN_MOVE_SELF | syscall.IN_DELETE_SELF | syscall.IN_ONLYDIR
+	const mask = syscall.IN_MOVE_SELF | syscall.IN_DELETE_SELF | syscall.IN_ONLYDIR
 	if _, err := syscall.InotifyAddWatch(fd, dir, mask); err != nil {
 		_ = syscall.Close(fd)
 		return nil, fmt.Errorf("inotify: %s: %w", dir, err)
 	}
-	return &watcher{file: os.NewFile(uintptr(fd), "inotify")}, nil
+	return &watcher{
+		dir: dir, file: os.NewFile(uintptr(fd), "inotify"),
+		names: map[int32]string{}, watched: map[string]bool{},
+	}, nil
+}
+
+// add watches the named file until it is deleted.
+func (w *watcher) add(name string) error {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.watched[name] {
+		return nil
+	}
+	conn, err := w.file.SyscallConn()
+	if err != nil {
+		return err
+	}
+	var wd int
+	closed := conn.Control(func(fd uintptr) {
+		wd, err = syscall.InotifyAddWatch(int(fd), filepath.Join(w.dir, name), fileEvents|syscall.IN_DONT_FOLLOW)
+	})
+	if err := cmp.Or(closed, err); err != nil {
+		return fmt.Errorf("inotify: %s: %w", name, err)
+	}
+	w.names[int32(wd)], w.watched[name] = name, true
+	return nil
 }
 
 // read calls handle with the file name of each event, or with "" if events were lost
 // or the directory is gone. It returns nil when w is closed, and an error if reading
 // fails.
 func (w *watcher) read(handle func(file string)) error {
-	buf := make([]byte, 64*(syscall.SizeofInotifyEvent+syscall.NAME_MAX+1))
+	buf := make([]byte, 4096)
 	for {
 		n, err := w.file.Read(buf)
 		if w.closing.Load() {
@@ -51,23 +82,23 @@ func (w *watcher) read(handle func(file string)) error {
 			_ = w.file.Close()
 			return err
 		}
-		parseEvents(buf[:n], handle)
+		w.parseEvents(buf[:n], handle)
 	}
 }
 
-// parseEvents calls handle for each relevant event in b.
-func parseEvents(b []byte, handle func(file string)) {
+// parseEvents calls handle for each event in b.
+func (w *watcher) parseEvents(b []byte, handle func(file string)) {
 	for len(b) >= syscall.SizeofInotifyEvent {
 		e := (*syscall.InotifyEvent)(unsafe.Pointer(&b[0]))
-		end := syscall.SizeofInotifyEvent + int(e.Len)
-		name := strings.TrimRight(string(b[syscall.SizeofInotifyEvent:end]), "\x00")
-		b = b[end:]
-		switch {
-		case e.Mask&fileEvents == 0:
-			handle("")
-		case strings.HasPrefix(name, "wake-"), strings.HasPrefix(name, "client-"):
-			handle(name)
+		b = b[syscall.SizeofInotifyEvent+int(e.Len):]
+		w.mu.Lock()
+		name := w.names[e.Wd]
+		if e.Mask&syscall.IN_IGNORED != 0 {
+			delete(w.names, e.Wd)
+			delete(w.watched, name)
 		}
+		w.mu.Unlock()
+		handle(name)
 	}
 }
 

@@ -11,4 +11,5 @@ type watcher struct{}
 
 func newWatcher(string) (*watcher, error) { return nil, errors.ErrUnsupported }
 func (*watcher) read(func(string)) error  { return errors.ErrUnsupported }
+func (*watcher) add(string) error         { return errors.ErrUnsupported }
 func (*watcher) close()                   {}

@@ -1,2 +1,2 @@
--- ?1 name. Only for the name that Ping writes, whose token is never granted.
+-- ?1 name. The floor must be raised to its token in the same transaction.
 DELETE FROM names WHERE name = ?1;

@@ -1,6 +1,8 @@
--- ?1 name. Returns one row: the name's latest token, the floor for new names, and the
--- hold. The owner is '' if there is no hold.
-SELECT coalesce(n.token, 0), m.value,
+-- ?1 name. Returns one row, with the fields of lockRecord. The owner is '' if there is
+-- no hold.
+SELECT coalesce(n.token, 0), m.value, coalesce((SELECT min(used) FROM names), 1 << 62),
+       EXISTS (SELECT 1 FROM tickets WHERE name = ?1),
+       EXISTS (SELECT 1 FROM waiters WHERE name = ?1 AND owner < '~'),
        coalesce(h.owner, ''), coalesce(h.kind, 0), coalesce(h.state, 0), coalesce(h.token, 0),
        coalesce(h.client, ''), coalesce(h.boot, ''), coalesce(h.expires, 0), coalesce(h.life, 0)
 FROM meta m

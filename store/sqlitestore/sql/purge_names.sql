@@ -1,5 +1,5 @@
 -- ?1 cutoff in Unix hours. Deletes a few free names that were last granted before the
--- cutoff. It runs for each new name and deletes more than one, so idle names cannot
+-- cutoff. It runs for each grant and deletes more than one, so idle names cannot
 -- accumulate.
 DELETE FROM names WHERE name IN (
     SELECT n.name FROM names n

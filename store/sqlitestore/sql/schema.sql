@@ -14,6 +14,7 @@ CREATE TABLE clients (
     started INTEGER NOT NULL  -- wall clock, Unix milliseconds; 0 if unknown
 ) STRICT, WITHOUT ROWID;
 
+-- Only older clients add counters. A name without one continues above the floor.
 CREATE TABLE names (
     name  TEXT PRIMARY KEY,
     token INTEGER NOT NULL,   -- the latest token granted for the name
@@ -27,7 +28,7 @@ CREATE TABLE holds (
     owner   TEXT NOT NULL,
     kind    INTEGER NOT NULL, -- 1 mutex
     state   INTEGER NOT NULL, -- 1 held, 2 revoked, 3 tombstone (released during its minimum hold)
-    token   INTEGER NOT NULL, -- the first token of this hold
+    token   INTEGER NOT NULL, -- the last token of this hold
     client  TEXT REFERENCES clients ON DELETE CASCADE, -- NULL for a tombstone, which outlives its client
     boot    TEXT NOT NULL,    -- the boot ID that the instants belong to
     since   INTEGER NOT NULL, -- instant of the grant
@@ -36,8 +37,8 @@ CREATE TABLE holds (
     PRIMARY KEY (name, owner)
 ) STRICT, WITHOUT ROWID;
 
--- One row for each waiting acquisition. Freeing a lock deletes its waiters' rows, and
--- a waiter retries when it finds its row missing.
+-- One row for each waiting acquisition. A waiter retries when it finds its row missing.
+-- Freeing a lock deletes the rows of waiters without tickets (see schema_queue.sql).
 CREATE TABLE waiters (
     name   TEXT NOT NULL,
     owner  TEXT NOT NULL,
@@ -59,5 +60,5 @@ CREATE TABLE meta (
 ) STRICT, WITHOUT ROWID;
 
 INSERT INTO meta (key, value) VALUES
-    ('floor', 0), -- the highest token of any purged name
+    ('floor', 0), -- the highest token of any name without a counter
     ('swept', 0); -- wall clock of the latest sweep, Unix seconds

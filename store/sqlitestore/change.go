@@ -1,0 +1,104 @@
+package sqlitestore
+
+import (
+	"context"
+	"time"
+)
+
+// lockRecord is the stored state of one lock name.
+type lockRecord struct {
+	counter   int64 // the latest token if an older client took it, and otherwise 0
+	floor     int64 // no name without a counter has had a greater token
+	oldestUse int64 // the least value of names.used; far in the future if there is none
+	queued    bool  // there are tickets
+	unqueued  bool  // there are waiters without tickets
+	hold      hold
+}
+
+func (q *queries) lookup(name string) (lockRecord, error) {
+	var n lockRecord
+	dest := append([]any{&n.counter, &n.floor, &n.oldestUse, &n.queued, &n.unqueued}, n.hold.columns()...)
+	_, err := q.row("lookup", []any{name}, dest...)
+	return n, err
+}
+
+// A change is a write transaction on one lock. It collects the notifications that are
+// due after the commit.
+type change struct {
+	lockRecord
+	sess *session
+	q    *queries
+	name string
+	now  int64
+
+	notices []notice
+	touch   bool // touch the lock's wake file
+}
+
+// A notice is a message and the client to send it to.
+type notice struct {
+	client  string
+	message message
+}
+
+// change runs fn in a transaction on the named lock.
+func (sess *session) change(ctx context.Context, name string, fn func(*change) error) error {
+	c := &change{sess: sess, name: name}
+	err := sess.db.write(ctx, func(q *queries) (err error) {
+		if c.lockRecord, err = q.lookup(name); err != nil {
+			return err
+		}
+		c.q, c.now = q, sess.clock.now()
+		return fn(c)
+	})
+	if err != nil {
+		return err
+	}
+	for _, n := range c.notices {
+		if n.client == sess.liveness.id {
+			sess.waits.onMessage(n.message)
+		} else if sess.store.dir.send(n.client, n.message) != nil {
+			c.touch = true // needs no file descriptor
+		}
+	}
+	if c.touch {
+		sess.store.dir.touch(wakeFile(name))
+	}
+	return nil
+}
+
+func (c *change) notify(t ticket, kind message) {
+	c.notices = append(c.notices, notice{t.client, waiterKey(c.name, t.owner) | kind})
+}
+
+// left returns the hold's remaining time, which is not positive if the lock is free.
+func (c *change) left() time.Duration { return c.sess.remaining(c.name, c.hold) }
+
+// grant creates a hold for t, replacing any expired hold.
+func (c *change) grant(t ticket, ttl time.Duration) error {
+	token, err := c.nextToken(t.floor, t.block)
+	if err != nil {
+		return err
+	}
+	if err := c.deleteHold(); err != nil {
+		return err
+	}
+	h := hold{
+		owner: t.owner, kind: t.kind, state: held, token: token, client: t.client,
+		boot: c.sess.clock.boot, expires: addSaturating(c.now, ttl), ttl: int64(ttl),
+	}
+	if err := c.q.exec("insert_hold", c.name, h.owner, h.kind, h.token, h.client, h.boot, c.now, h.expires, h.ttl); err != nil {
+		return err
+	}
+	c.hold = h
+	return c.q.saveToken(c.name, c.lockRecord, token)
+}
+
+func (c *change) deleteHold() error {
+	if c.hold.owner == "" {
+		return nil
+	}
+	c.hold = hold{}
+	c.sess.store.otherBoot.forget(c.name)
+	return c.q.exec("delete_hold", c.name)
+}

@@ -1,0 +1,154 @@
+package sqlitestore
+
+import (
+	"container/heap"
+	"context"
+	"slices"
+	"time"
+)
+
+const (
+	// checkBatchSize is the number of waiters that are checked in one transaction.
+	checkBatchSize = 64
+	// watchPositions is the number of tickets of a lock that may use inotify.
+	watchPositions = 3
+)
+
+// A check looks for what no message announces: an expiry, the holder's death, or a
+// release by an older client. It also refreshes the waiter's ticket.
+type check struct {
+	*waiter
+	wantsFiles bool
+	holder     string        // client ID
+	left       time.Duration // not positive if the waiter should call Try
+}
+
+// runChecks checks waiters as they become due, until ctx is done.
+func (s *waitSet) runChecks(ctx context.Context) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-s.timer.C:
+		}
+		if batch := s.takeDue(); len(batch) > 0 {
+			s.checkBatch(ctx, batch)
+		}
+	}
+}
+
+func (s *waitSet) takeDue() (batch []check) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	now := s.sess.clock.now()
+	for len(s.schedule) > 0 {
+		w := s.schedule[0]
+		if w.due > now || len(batch) == checkBatchSize {
+			s.timer.Reset(time.Duration(w.due - now))
+			break
+		}
+		batch = append(batch, check{waiter: w, wantsFiles: w.alerted})
+		w.due = never
+		heap.Fix(&s.schedule, 0)
+	}
+	return batch
+}
+
+func (s *waitSet) checkBatch(ctx context.Context, batch []check) {
+	now, run := s.sess.clock.now(), s.sess.db.read
+	if slices.ContainsFunc(batch, func(c check) bool { return c.needsRefresh(now) }) {
+		run = s.sess.db.write
+	}
+	err := run(ctx, func(q *queries) error {
+		for i := range batch {
+			if err := s.query(q, &batch[i], now); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	holder, dead := "", false
+	for _, c := range batch {
+		if c.holder != holder {
+			holder, dead = c.holder, s.sess.isDead(c.holder)
+		}
+		if dead || err != nil { // Try reports the error
+			c.left = 0
+		}
+		s.finish(c)
+	}
+}
+
+func (w *waiter) needsRefresh(now int64) bool { return w.hasTicket() && w.refreshAt <= now }
+
+// nextRefresh returns when to refresh a ticket that was saved at the given instant. A
+// client's tickets become due together, so that they share transactions.
+func (s *waitSet) nextRefresh(saved int64, life time.Duration) int64 {
+	period := max(int64(life/3), 1)
+	return saved + period - (saved-s.epoch)%period
+}
+
+// query fills in c from the database.
+func (s *waitSet) query(q *queries, c *check, now int64) error {
+	client, row := s.sess.liveness.id, c.owner
+	if c.hasTicket() {
+		row = ticketPrefix + c.owner
+	}
+	var h hold
+	_, err := q.row("check_waiter", []any{c.name, row}, h.columns()...)
+	c.holder, c.left = h.client, s.sess.remaining(c.name, h)
+	if err == nil && c.position > 1 {
+		c.position, err = q.position(client, c.name, c.owner)
+	}
+	if err == nil && c.needsRefresh(now) {
+		now = s.sess.clock.now()
+		c.refreshAt = s.nextRefresh(now, c.life)
+		err = q.exec("refresh_ticket", client, c.name, c.owner, now+int64(c.life))
+	}
+	return err
+}
+
+// finish wakes the waiter or schedules its next check.
+func (s *waitSet) finish(c check) {
+	var files [2]string
+	if c.left > 0 && (c.wantsFiles || c.position <= watchPositions) {
+		files = s.sess.notifier.watchLock(c.name, c.holder)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	w, now := c.waiter, s.sess.clock.now()
+	switch {
+	case s.byKey[w.key] != w:
+	case c.left <= 0:
+		s.wakeLocked(w)
+	case files != w.files:
+		s.setFilesLocked(w, files)
+		w.exitDelay = 0
+		s.planLocked(w, now, min(c.left, s.sess.store.timing.first)) // file events since the query were missed
+	default:
+		s.planLocked(w, now, c.left)
+	}
+}
+
+// planLocked schedules the next check of w, at most about limit after the instant from.
+func (s *waitSet) planLocked(w *waiter, from int64, limit time.Duration) {
+	t := s.sess.store.timing
+	d := min(limit, t.later)
+	if w.position > 1 {
+		// At an expiry, the first ticket goes first. Checks are rarer with more waiters, so
+		// that their total rate stays low for each lock and for each client.
+		d += time.Duration(w.position) * time.Millisecond
+		d = min(d, time.Duration(max(w.position, len(s.byKey)))*t.step)
+	}
+	if w.position <= 1 && w.files[0] == "" || w.hasTicket() && s.pipe == nil {
+		d = min(d, pollInterval)
+	}
+	if w.exitDelay > 0 && w.exitDelay < d {
+		d = w.exitDelay
+		w.exitDelay *= 2
+	}
+	if w.hasTicket() {
+		d = min(d, time.Duration(w.refreshAt-from))
+	}
+	s.checkByLocked(w, from+int64(d))
+}

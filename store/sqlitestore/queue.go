@@ -1,0 +1,173 @@
+package sqlitestore
+
+import (
+	"database/sql"
+	"errors"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+)
+
+// A free lock goes to the first ticket as an offer: an ordinary hold with a short TTL,
+// which the owner claims with its next Try. A stopped waiter therefore cannot keep the
+// lock for long. The next ticket is told to watch the new holder, and the others sleep.
+
+const (
+	// maxTicketLife limits how long a ticket lasts without a refresh.
+	maxTicketLife = 30 * time.Second
+	// frontSize is the number of tickets that sql/list_tickets.sql returns.
+	frontSize = 8
+	// ticketPrefix precedes the owner in a ticket's row of the waiters table.
+	ticketPrefix = "~"
+)
+
+// ticket is a row of the tickets table.
+type ticket struct {
+	owner, client   string
+	kind            driver.Kind
+	floor, block    int64
+	boot            string
+	expires, yields int64
+}
+
+func ticketLife(r driver.Request) time.Duration { return min(r.TTL, maxTicketLife) }
+
+func (c *change) newTicket(r driver.Request) ticket {
+	return ticket{
+		owner: r.Owner, client: c.sess.liveness.id, kind: r.Kind, floor: r.Floor, block: blockSize(r),
+		boot: c.sess.clock.boot, expires: c.now + int64(ticketLife(r)),
+	}
+}
+
+// enqueue appends t to the queue, or refreshes it.
+func (c *change) enqueue(t ticket) error {
+	c.sess.waits.openPipe() // before others can see the ticket
+	if err := c.q.exec("save_ticket", t.client, c.name, t.owner, t.kind, t.floor, t.block, t.boot, t.expires); err != nil {
+		return err
+	}
+	return c.q.exec("insert_waiter", c.name, ticketPrefix+t.owner, t.client)
+}
+
+func (c *change) dequeue(t ticket) error {
+	return c.q.exec("delete_ticket", t.client, c.name, t.owner)
+}
+
+// position returns the position of a ticket, or 0 if there is no such ticket.
+func (q *queries) position(client, name, owner string) (n int, err error) {
+	_, err = q.row("ticket_position", []any{client, name, owner}, &n)
+	return n, err
+}
+
+// ticketLeft returns the time until t expires. Instants from another boot cannot be
+// compared, so such a ticket lasts until its client dies or misses an offer.
+func (c *change) ticketLeft(t ticket) time.Duration {
+	if t.boot != c.sess.clock.boot {
+		return maxTicketLife
+	}
+	return time.Duration(t.expires - c.now)
+}
+
+// front returns the first tickets. It deletes expired tickets and those of dead clients
+// until the tickets of the first two clients, which may be notified, are live.
+func (c *change) front() ([]ticket, error) {
+	for c.queued {
+		ts := make([]ticket, 0, frontSize)
+		err := c.q.each("list_tickets", []any{c.name}, func(row *sql.Rows) error {
+			ts = append(ts, ticket{})
+			t := &ts[len(ts)-1]
+			return row.Scan(&t.owner, &t.client, &t.kind, &t.floor, &t.block, &t.boot, &t.expires, &t.yields)
+		})
+		if err != nil {
+			return nil, err
+		}
+		if pruned, err := c.prune(ts); err != nil || !pruned {
+			return ts, err
+		}
+	}
+	return nil, nil
+}
+
+func (c *change) prune(ts []ticket) (pruned bool, err error) {
+	live := ""
+	for _, t := range ts {
+		switch {
+		case c.ticketLeft(t) <= 0, t.client != live && c.sess.isDead(t.client):
+			if err := c.dequeue(t); err != nil {
+				return false, err
+			}
+			pruned = true
+		case live == "":
+			live = t.client
+		case live != t.client:
+			return pruned, nil
+		}
+	}
+	return pruned, nil
+}
+
+// offer hands the free lock to the first of ts.
+func (c *change) offer(ts []ticket) error {
+	c.notify(ts[0], retryMessage)
+	err := c.grantFirst(ts, min(c.sess.store.timing.claim, c.ticketLeft(ts[0])))
+	if errors.Is(err, driver.ErrCorrupt) {
+		return nil // no token is left, which the owner's own Try reports
+	}
+	return err
+}
+
+func (c *change) grantFirst(ts []ticket, ttl time.Duration) error {
+	if err := c.dequeue(ts[0]); err != nil {
+		return err
+	}
+	err := c.grant(ts[0], ttl)
+	c.alert(ts[1:])
+	return err
+}
+
+// alert tells the first of ts to watch the hold. A ticket of the holder's own client
+// would die with the holder, so the first ticket of another client is told too.
+func (c *change) alert(ts []ticket) {
+	for i, t := range ts {
+		if t.client != c.hold.client {
+			c.notify(t, watchMessage)
+			return
+		}
+		if i == 0 {
+			c.notify(t, watchMessage)
+		}
+	}
+}
+
+// yield leaves the free lock to waiters without tickets for a moment. t is the first
+// ticket.
+func (c *change) yield(t ticket) error {
+	c.notify(t, retryMessage)
+	return c.q.exec("yield_ticket", t.client, c.name, t.owner, c.now+int64(c.sess.store.timing.yield))
+}
+
+// yieldLeft returns how much longer t yields. A counter shows that an older client has
+// had its turn.
+func (c *change) yieldLeft(t ticket) time.Duration {
+	left := time.Duration(t.yields - c.now)
+	if c.counter != 0 || left > c.sess.store.timing.yield { // the latter is from another boot
+		return 0
+	}
+	return left
+}
+
+// missedOffer reports whether the hold, which has expired, looks like an offer.
+func (c *change) missedOffer() bool {
+	return c.hold.state == held && time.Duration(c.hold.ttl) <= c.sess.store.timing.claim
+}
+
+// probe makes the tickets ahead of own expire soon unless their owners respond. Processes
+// are often stopped as a group, and each would otherwise miss an offer of its own.
+func (c *change) probe(own ticket) error {
+	args := []any{own.client, c.name, own.owner, own.boot, c.now + int64(c.sess.store.timing.claim)}
+	return c.q.each("shorten_tickets", args, func(row *sql.Rows) error {
+		var t ticket
+		err := row.Scan(&t.client, &t.owner)
+		c.notify(t, retryMessage)
+		return err
+	})
+}

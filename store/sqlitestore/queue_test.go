@@ -1,0 +1,253 @@
+//go:build linux || darwin || freebsd
+
+package sqlitestore
+
+import (
+	"context"
+	"errors"
+	"os"
+	"testing"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/testutil"
+)
+
+// quietStore returns a Store in which no short timer ends an offer or wakes a waiter.
+func quietStore(t *testing.T, d stateDir) *Store {
+	s := testStore(t, d.path)
+	s.DisableRecheck()
+	s.KeepOffers()
+	s.timing.yield = time.Hour
+	return s
+}
+
+// requests returns the number of reads and transactions of s.
+func requests(s *Store) (n int) {
+	_ = s.WhileBlocked(func() error {
+		n = s.current.Load().db.uses
+		return nil
+	})
+	return n
+}
+
+func wantRows(t *testing.T, s *Store, from string, want int64) {
+	t.Helper()
+	if n := queryInt(t, s, "SELECT count(*) FROM "+from); n != want {
+		t.Errorf("%d rows in %s, want %d", n, from, want)
+	}
+}
+
+// A queued is a request that has a ticket.
+type queued struct {
+	t    *testing.T
+	s    *Store
+	r    driver.Request
+	busy *driver.Busy
+}
+
+func enqueue(t *testing.T, s *Store, name string) *queued {
+	t.Helper()
+	q := &queued{t: t, s: s, r: newRequest(name, time.Hour)}
+	q.r.Queue = true
+	q.mustWait()
+	return q
+}
+
+func (q *queued) mustWait() {
+	q.t.Helper()
+	if _, err := q.s.Try(q.t.Context(), q.r); !errors.As(err, &q.busy) || q.busy.Position < 1 {
+		q.t.Fatalf("Try = %#v, want a ticket", err)
+	}
+}
+
+func (q *queued) mustClaim() driver.Hold {
+	q.t.Helper()
+	g, err := q.s.Try(q.t.Context(), q.r)
+	if err != nil || g.Validity.TTL < q.r.TTL {
+		q.t.Fatalf("Try = %+v, %v; want a grant for %v", g, err, q.r.TTL)
+	}
+	return g.Hold
+}
+
+// watch starts to wait, and returns a function that blocks until the waiter is woken. The
+// ticket is not refreshed, because that check would hide a lost notification.
+func (q *queued) watch() (await func()) {
+	woken, wake := context.WithCancel(context.Background())
+	w := &waiter{
+		name: q.r.Name, owner: q.r.Owner, key: waiterKey(q.r.Name, q.r.Owner), wake: wake,
+		position: q.busy.Position, life: maxTicketLife, refreshAt: never,
+	}
+	q.s.current.Load().waits.add(w, q.busy.Seen.(*seen), q.busy.Left)
+	return func() {
+		q.t.Helper()
+		testutil.Receive(q.t, "the wake-up", woken.Done())
+	}
+}
+
+// newQueue returns a store that holds lock "n", and the tickets of n other clients.
+func newQueue(t *testing.T, n int) (*Store, driver.Hold, []*queued) {
+	s := quietStore(t, privateDir(t))
+	h := mustTry(t, s, "n", time.Hour).Hold
+	qs := make([]*queued, n)
+	for i := range qs {
+		qs[i] = enqueue(t, quietStore(t, s.dir), "n")
+	}
+	return s, h, qs
+}
+
+// crash makes s look dead to other clients.
+func crash(t *testing.T, s *Store) {
+	l := s.current.Load().liveness
+	_ = l.file.Close()
+	testutil.Eventually(t, "the flock is released", func() bool { return s.dir.isDead(l.id) })
+}
+
+func TestClaimExtendsOffer(t *testing.T) {
+	s, h, qs := newQueue(t, 1)
+	mustRelease(t, s, h)
+	if b := mustBeBusy(t, s, "n"); b.Owner != qs[0].r.Owner || b.Left > s.timing.claim {
+		t.Errorf("Try = %#v, want a short hold of the waiter", b)
+	}
+	qs[0].watch()() // the message came before the wait
+	qs[0].mustClaim()
+	if b := mustBeBusy(t, s, "n"); b.Left < time.Hour/2 {
+		t.Errorf("the claimed hold has %v left, want an hour", b.Left)
+	}
+}
+
+func TestDeadWaitersAreSkipped(t *testing.T) {
+	s, h, qs := newQueue(t, 1)
+	for range 2 * frontSize {
+		enqueue(t, qs[0].s, "n")
+	}
+	live := enqueue(t, quietStore(t, s.dir), "n")
+	await := live.watch()
+	crash(t, qs[0].s)
+	mustRelease(t, s, h)
+	await()
+	live.mustClaim()
+}
+
+func TestNextWaiterWatchesNewHolder(t *testing.T) {
+	s, h, qs := newQueue(t, 1)
+	enqueue(t, qs[0].s, "n") // dies with the holder
+	next := enqueue(t, quietStore(t, s.dir), "n")
+	if !canWatch {
+		t.Skip("not applicable: this system has no inotify: waiters poll")
+	}
+	await := next.watch()
+	mustRelease(t, s, h)
+	qs[0].mustClaim()
+	testutil.Eventually(t, "the waiter watches the holder", next.s.WatchesHolder)
+	crash(t, qs[0].s)
+	await()
+	next.mustClaim()
+}
+
+// Stopped waiters lose their places together, and a running one among them keeps its own.
+func TestStoppedWaitersAreSkipped(t *testing.T) {
+	s, h, qs := newQueue(t, 5)
+	running, last := qs[3], qs[4]
+	await := running.watch()
+	s.timing.claim = time.Nanosecond
+	execSQL(t, s, "UPDATE tickets SET expires = expires + 3600000000000")
+	mustRelease(t, s, h)
+	last.s.timing.claim = 10 * time.Second
+	last.mustWait()
+	await()
+	running.mustWait()
+	execSQL(t, s, "UPDATE tickets SET expires = expires - 10000000000; UPDATE holds SET expires = 0")
+	running.mustClaim()
+	if qs[0].mustWait(); qs[0].busy.Position != 2 {
+		t.Errorf("a resumed waiter has position %d, want 2", qs[0].busy.Position)
+	}
+}
+
+func TestExpiredOfferIsNotClaimed(t *testing.T) {
+	s, h, qs := newQueue(t, 2)
+	mustRelease(t, s, h)
+	execSQL(t, s, "UPDATE holds SET expires = 0")
+	qs[0].mustWait()
+	qs[1].mustClaim()
+}
+
+// A container may have its own boot ID.
+func TestOfferFromOtherBoot(t *testing.T) {
+	s, h, qs := newQueue(t, 1)
+	execSQL(t, s, "UPDATE tickets SET boot = 'another', expires = 1")
+	mustRelease(t, s, h)
+	wantRows(t, s, "holds", 1)
+	execSQL(t, s, "UPDATE holds SET boot = 'another'")
+	qs[0].mustClaim()
+	if b := mustBeBusy(t, s, "n"); b.Left < time.Hour/2 {
+		t.Errorf("the claimed hold has %v left, want an hour", b.Left)
+	}
+}
+
+func TestTicketYieldsOnceToOlderClients(t *testing.T) {
+	s, h, qs := newQueue(t, 1)
+	const wait = "INSERT INTO waiters VALUES ('n', 'old:1', 'old')"
+	execSQL(t, s, "INSERT INTO clients VALUES ('old', '', '', 0, '', '', 0);"+wait)
+	if r, err := s.Release(t.Context(), h); err != nil || r.Waiters != 2 || r.Unqueued != 1 {
+		t.Errorf("Release = %+v, %v; want 2 waiters, 1 of them without a ticket", r, err)
+	}
+	qs[0].mustWait()
+	h = mustTry(t, s, "n", time.Hour).Hold
+	execSQL(t, s, wait)
+	mustRelease(t, s, h)
+	qs[0].mustClaim()
+}
+
+func TestOlderClientWakesTicket(t *testing.T) {
+	s, _, qs := newQueue(t, 1)
+	await := qs[0].watch()
+	testutil.Eventually(t, "the waiter watches the holder", qs[0].s.WatchesHolder)
+	wantRows(t, s, "waiters", 1) // or the older client would not touch the file
+	execSQL(t, s, "DELETE FROM holds; DELETE FROM waiters")
+	s.dir.touch(wakeFile("n"))
+	await()
+	qs[0].mustClaim()
+}
+
+func TestTicketWithoutPipePolls(t *testing.T) {
+	s, h, qs := newQueue(t, 1)
+	other := quietStore(t, s.dir)
+	mustBeBusy(t, other, "n")
+	if err := os.MkdirAll(s.dir.pipePath(other.current.Load().liveness.id)+"/x", 0o700); err != nil {
+		t.Fatal(err)
+	}
+	q := enqueue(t, other, "n")
+	await := q.watch()
+	crash(t, qs[0].s)
+	mustRelease(t, s, h)
+	await()
+	q.mustClaim()
+}
+
+func TestFullPipe(t *testing.T) {
+	s, h, qs := newQueue(t, 2)
+	await := qs[1].watch()
+	crash(t, qs[0].s)
+	sess := qs[1].s.current.Load()
+	func() {
+		sess.waits.mu.Lock() // stops the reader after one read
+		defer sess.waits.mu.Unlock()
+		for s.dir.send(sess.liveness.id, 0) == nil {
+		}
+		mustRelease(t, s, h)
+	}()
+	await()
+	qs[1].mustClaim()
+}
+
+func TestSweepRemovesPipes(t *testing.T) {
+	s, _, qs := newQueue(t, 3)
+	crash(t, qs[0].s)
+	qs[1].s.current.Load().liveness.discard() // as if an older client had found it dead
+	s.current.Load().sweep(t.Context())
+	if ids, err := s.dir.clientIDs(pipePrefix); err != nil || len(ids) != 1 {
+		t.Errorf("pipes = %q, %v; want only the live client's", ids, err)
+	}
+	wantRows(t, s, "tickets", 1)
+}

@@ -1,0 +1,2 @@
+-- ?1 client
+DELETE FROM tickets WHERE client = ?1;

@@ -1,0 +1,2 @@
+-- Makes a new database shrink when rows are deleted.
+PRAGMA auto_vacuum = FULL;

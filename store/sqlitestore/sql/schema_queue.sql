@@ -1,0 +1,22 @@
+-- The queue is an optional part of format 1. Clients that do not know it ignore it.
+
+CREATE TABLE IF NOT EXISTS tickets (
+    name    TEXT NOT NULL,
+    seq     INTEGER NOT NULL, -- order of arrival
+    owner   TEXT NOT NULL,
+    client  TEXT NOT NULL REFERENCES clients ON DELETE CASCADE,
+    kind    INTEGER NOT NULL, -- as in holds
+    floor   INTEGER NOT NULL, -- the tokens must be greater
+    block   INTEGER NOT NULL, -- number of tokens to reserve
+    boot    TEXT NOT NULL,
+    expires INTEGER NOT NULL, -- instant from which the ticket is skipped
+    yields  INTEGER NOT NULL, -- instant until which waiters without tickets go first, or 0
+    PRIMARY KEY (name, seq),
+    UNIQUE (client, name, owner)
+) STRICT, WITHOUT ROWID;
+
+-- A ticket also has a row in waiters, so that clients without a queue count it and touch
+-- the wake file. The prefix sorts these rows after all owner IDs.
+CREATE TRIGGER IF NOT EXISTS tickets_delete AFTER DELETE ON tickets BEGIN
+    DELETE FROM waiters WHERE name = old.name AND owner = '~' || old.owner;
+END;

@@ -1,0 +1,31 @@
+package sqlitestore
+
+import "time"
+
+const (
+	// pollInterval applies when notifications are unavailable.
+	pollInterval = 250 * time.Millisecond
+	// flockReleaseDelay is the first recheck delay after a holder's liveness file is
+	// closed. The kernel sends the event before it releases the flock. The gap can be
+	// much longer on a busy machine, so the delay doubles with each check.
+	flockReleaseDelay = 100 * time.Microsecond
+)
+
+// timing holds the intervals that tests change.
+type timing struct {
+	claim time.Duration // how long an offer lasts
+	yield time.Duration // how long a ticket leaves a free lock to waiters without tickets
+
+	// The others set when a waiter checks the lock although no notification has arrived.
+	first time.Duration // after it becomes the next in line; a shorter hold costs no check
+	step  time.Duration // further back, for each position; those ahead may be dead or stopped
+	later time.Duration // at the latest
+}
+
+var defaultTiming = timing{
+	claim: 2 * time.Second,
+	yield: 50 * time.Millisecond,
+	first: 25 * time.Millisecond,
+	step:  500 * time.Millisecond,
+	later: 10 * time.Second,
+}

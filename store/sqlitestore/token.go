@@ -1,0 +1,53 @@
+package sqlitestore
+
+import (
+	"database/sql"
+	"fmt"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+)
+
+// All names take their tokens from the floor, so a free name needs no row. Older clients
+// keep a counter for each name, and use the floor only for a name that has none.
+
+// maxToken is the largest integer that JSON parsers in all languages represent
+// exactly.
+const maxToken = 1<<53 - 1
+
+// idleRetention is how long older clients keep the counter of a free name.
+const idleRetention = 24 * time.Hour
+
+// blockSize returns the number of tokens to reserve for r.
+func blockSize(r driver.Request) int64 { return int64(min(max(r.Block, 1), driver.MaxBlock)) }
+
+// nextToken returns the last of the next block of tokens. Tokens are at least the Unix
+// time in microseconds, so that they keep increasing after the database is deleted.
+func (n lockRecord) nextToken(floor, block int64) (int64, error) {
+	last := max(n.counter, n.floor, floor, time.Now().UnixMicro()-1)
+	if last > maxToken-block {
+		return 0, fmt.Errorf("%w: token %d has reached the limit of %d; use another directory", driver.ErrCorrupt, last, int64(maxToken))
+	}
+	return last + block, nil
+}
+
+// saveToken records a granted token. It also purges a few counters of idle names.
+func (q *queries) saveToken(name string, n lockRecord, token int64) error {
+	if n.counter != 0 {
+		if err := q.exec("delete_name", name); err != nil {
+			return err
+		}
+	}
+	if cutoff := time.Now().Add(-idleRetention).Unix() / 3600; n.oldestUse < cutoff {
+		err := q.each("purge_names", []any{cutoff}, func(row *sql.Rows) error {
+			var purged int64
+			err := row.Scan(&purged)
+			token = max(token, purged)
+			return err
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return q.exec("raise_floor", token)
+}

@@ -1,0 +1,46 @@
+//go:build linux || darwin || freebsd
+
+package sqlitestore
+
+import (
+	"fmt"
+	"testing"
+	"time"
+)
+
+// futureToken is far ahead of the clock, like a token from before the clock was set back.
+const futureToken int64 = 8e15
+
+// An older client reads the name's counter, or the floor if there is none.
+func TestGrantMovesCounterToFloor(t *testing.T) {
+	s := testStore(t, privateDir(t).path)
+	execSQL(t, s, fmt.Sprintf("INSERT INTO names VALUES ('n', %d, unixepoch() / 3600)", futureToken))
+	for i := range int64(2) {
+		r := newRequest("n", time.Hour)
+		r.Block = 10
+		g, err := s.Try(t.Context(), r)
+		if first := futureToken + 10*i + 1; err != nil || g.First != first || g.Last != first+9 {
+			t.Fatalf("Try = %+v, %v; want 10 tokens from %d", g, err, first)
+		}
+		wantRows(t, s, "names", 0)
+		if floor := queryInt(t, s, "SELECT value FROM meta WHERE key = 'floor'"); floor != g.Last {
+			t.Errorf("the floor is %d, want %d", floor, g.Last)
+		}
+		mustRelease(t, s, g.Hold)
+	}
+}
+
+// The counters that older clients left are deleted, and their tokens keep increasing.
+func TestIdleNamesArePurged(t *testing.T) {
+	s := testStore(t, privateDir(t).path)
+	for i := range int64(10) {
+		execSQL(t, s, fmt.Sprintf("INSERT INTO names VALUES ('old%d', %d, unixepoch() / 3600 - 25)", i, futureToken+100*i))
+	}
+	for i := range 3 {
+		mustRelease(t, s, mustTry(t, s, fmt.Sprint("new", i), time.Hour).Hold)
+	}
+	wantRows(t, s, "names", 0)
+	if g := mustTry(t, s, "old9", time.Hour); g.First <= futureToken+900 {
+		t.Errorf("a purged name got token %d, want more than %d", g.First, futureToken+900)
+	}
+}

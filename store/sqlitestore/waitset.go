@@ -1,0 +1,247 @@
+package sqlitestore
+
+import (
+	"container/heap"
+	"context"
+	"math"
+	"os"
+	"sync"
+	"time"
+)
+
+// waiter is the state of one call to Watch.
+type waiter struct {
+	name, owner string
+	key         message
+	life        time.Duration // of the ticket; 0 if there is none
+	wake        func()
+
+	// After waitSet.add, only the goroutine that runs the checks uses these fields.
+	position  int
+	refreshAt int64
+
+	// waitSet.mu guards these fields.
+	due       int64         // instant of the next check
+	index     int           // in waitSet.schedule
+	files     [2]string     // the wake file and the holder's liveness file, if watched
+	alerted   bool          // it received a watchMessage
+	exitDelay time.Duration // see flockReleaseDelay; 0 unless the holder may be exiting
+}
+
+func (w *waiter) hasTicket() bool { return w.life > 0 }
+
+// never is the due time of a waiter that has no check scheduled.
+const never = math.MaxInt64
+
+// waitSet holds a session's waiters and delivers notifications to them. It starts one
+// goroutine that reads the pipe and one that runs checks, each on first use.
+type waitSet struct {
+	sess  *session
+	epoch int64 // instant of its creation
+	wg    sync.WaitGroup
+
+	mu       sync.Mutex // guards the following
+	closed   bool
+	pipe     *os.File // nil if not open
+	byKey    map[message]*waiter
+	byFile   map[string]map[*waiter]struct{}
+	schedule waiterHeap
+	timer    *time.Timer        // fires when a check is due; nil before the first waiter
+	cancel   context.CancelFunc // stops the checks
+	received [1024]uint32       // number of messages, by their low bits
+}
+
+func newWaitSet(sess *session) *waitSet {
+	return &waitSet{
+		sess: sess, epoch: sess.clock.now(),
+		byKey: map[message]*waiter{}, byFile: map[string]map[*waiter]struct{}{},
+	}
+}
+
+// openPipe opens the client's pipe if necessary. If that fails, waiters poll.
+func (s *waitSet) openPipe() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.pipe != nil || s.closed {
+		return
+	}
+	pipe, err := s.sess.store.dir.createPipe(s.sess.liveness.id)
+	if err != nil {
+		return
+	}
+	s.pipe = pipe
+	s.wg.Go(func() {
+		readMessages(pipe, s.onMessage, s.checkAll)
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		_ = pipe.Close()
+		s.sess.store.dir.removePipe(s.sess.liveness.id)
+		s.pipe = nil
+	})
+}
+
+// messageCounts returns a counter for each kind of message to key, which shows whether one
+// arrived between Try and Watch. Keys share counters, which can cause a spurious wake-up.
+func (s *waitSet) messageCounts(key message) [2]uint32 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return [2]uint32{*s.counter(key | retryMessage), *s.counter(key | watchMessage)}
+}
+
+func (s *waitSet) counter(m message) *uint32 { return &s.received[m%message(len(s.received))] }
+
+// add starts the wait of w, whose Try saw a hold with the given time left.
+func (s *waitSet) add(w *waiter, last *seen, left time.Duration) {
+	var files [2]string
+	if w.position <= 1 {
+		files = s.sess.notifier.watchLock(w.name, last.holder)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.closed || *s.counter(w.key | retryMessage) != last.messages[retryMessage] {
+		w.wake()
+		return
+	}
+	if s.timer == nil {
+		ctx, cancel := context.WithCancel(context.Background())
+		s.timer, s.cancel = time.NewTimer(never), cancel
+		s.wg.Go(func() { s.runChecks(ctx) })
+	}
+	if other := s.byKey[w.key]; other != nil {
+		s.wakeLocked(other)
+	}
+	s.byKey[w.key], w.due = w, never
+	heap.Push(&s.schedule, w)
+	s.setFilesLocked(w, files)
+	w.alerted = *s.counter(w.key | watchMessage) != last.messages[watchMessage]
+	if w.position <= 1 || w.alerted {
+		left = min(left, s.sess.store.timing.first) // file events since Try were missed
+	}
+	s.planLocked(w, last.at, left)
+}
+
+func (s *waitSet) remove(w *waiter) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.removeLocked(w)
+}
+
+func (s *waitSet) removeLocked(w *waiter) {
+	if s.byKey[w.key] == w {
+		delete(s.byKey, w.key)
+		heap.Remove(&s.schedule, w.index)
+		s.setFilesLocked(w, [2]string{})
+	}
+}
+
+func (s *waitSet) wakeLocked(w *waiter) {
+	s.removeLocked(w)
+	w.wake()
+}
+
+func (s *waitSet) setFilesLocked(w *waiter, files [2]string) {
+	for _, file := range w.files {
+		if delete(s.byFile[file], w); len(s.byFile[file]) == 0 {
+			delete(s.byFile, file)
+		}
+	}
+	w.files = files
+	for _, file := range files {
+		if file == "" {
+			continue
+		}
+		if s.byFile[file] == nil {
+			s.byFile[file] = map[*waiter]struct{}{}
+		}
+		s.byFile[file][w] = struct{}{}
+	}
+}
+
+// checkByLocked schedules a check of w for the given instant, unless one is due earlier.
+func (s *waitSet) checkByLocked(w *waiter, due int64) {
+	if due >= w.due {
+		return
+	}
+	w.due = due
+	if heap.Fix(&s.schedule, w.index); w.index == 0 {
+		s.timer.Reset(time.Duration(due - s.sess.clock.now()))
+	}
+}
+
+func (s *waitSet) onMessage(m message) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	*s.counter(m)++
+	switch w := s.byKey[m&^watchMessage]; {
+	case w == nil:
+	case m&watchMessage == 0:
+		s.wakeLocked(w)
+	default:
+		w.alerted = true
+		s.checkByLocked(w, s.sess.clock.now()+int64(s.sess.store.timing.first))
+	}
+}
+
+// onFile checks the waiters that watch file.
+func (s *waitSet) onFile(file string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	now := s.sess.clock.now()
+	for w := range s.byFile[file] {
+		if file == w.files[1] {
+			w.exitDelay = flockReleaseDelay
+		}
+		s.checkByLocked(w, now)
+	}
+}
+
+// checkAll checks all waiters, because notifications may have been lost.
+func (s *waitSet) checkAll() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	now := s.sess.clock.now()
+	for _, w := range s.byKey {
+		s.checkByLocked(w, now)
+	}
+}
+
+// close wakes all waiters, removes the pipe and waits for the goroutines.
+func (s *waitSet) close() {
+	s.mu.Lock()
+	s.closed = true
+	for _, w := range s.byKey {
+		s.wakeLocked(w)
+	}
+	if s.cancel != nil {
+		s.cancel()
+	}
+	if s.pipe != nil {
+		_ = s.pipe.Close()
+	}
+	s.mu.Unlock()
+	s.wg.Wait()
+}
+
+// waiterHeap implements heap.Interface. It orders waiters by their next check.
+type waiterHeap []*waiter
+
+func (h waiterHeap) Len() int           { return len(h) }
+func (h waiterHeap) Less(i, j int) bool { return h[i].due < h[j].due }
+
+func (h waiterHeap) Swap(i, j int) {
+	h[i], h[j] = h[j], h[i]
+	h[i].index, h[j].index = i, j
+}
+
+func (h *waiterHeap) Push(x any) {
+	w := x.(*waiter)
+	w.index = len(*h)
+	*h = append(*h, w)
+}
+
+func (h *waiterHeap) Pop() any {
+	last := len(*h) - 1
+	w := (*h)[last]
+	(*h)[last], *h = nil, (*h)[:last]
+	return w
+}
