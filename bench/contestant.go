@@ -3,10 +3,54 @@ package main
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 )
+
+// A contestant is a library, or Holdfast at one size of a workload.
+type contestant struct {
+	name    string
+	library string // a key of adapters, or redisson
+	size    int    // the number of names or processes
+}
+
+func libraries(names ...string) (all []contestant) {
+	for _, name := range names {
+		all = append(all, contestant{name: name, library: name})
+	}
+	return all
+}
+
+func holdfastAt(unit string, sizes ...int) (all []contestant) {
+	for _, n := range sizes {
+		all = append(all, contestant{fmt.Sprint(n, " ", unit), "Holdfast", n})
+	}
+	return all
+}
+
+func namesOf(contestants []contestant) (names []string) {
+	for _, c := range contestants {
+		names = append(names, c.name)
+	}
+	return names
+}
+
+// adapters has the libraries that a Go worker can use.
+var adapters = map[string]func(context.Context, settings) (locker, error){
+	"Holdfast":           openHoldfast,
+	"Holdfast NoHandoff": openHoldfastNoHandoff,
+	"redislock":          openRedislock,
+	"redsync":            openRedsync,
+	"rueidislock":        openRueidislock,
+	"bare PostgreSQL":    openBarePostgres,
+	"pg_advisory_lock":   openAdvisory,
+	"bare MySQL":         openBareMySQL,
+	"zk.Lock":            openZKLock,
+	"concurrency.Mutex":  openEtcdMutex,
+}
+
+// retryDelay is for the libraries that poll.
+const retryDelay = 5 * time.Millisecond
 
 // A locker adapts a lock library to the workloads. It must be safe for concurrent use.
 type locker interface {
@@ -23,49 +67,17 @@ type manualRenewer interface {
 	LockAndRenew(ctx context.Context, name string, interval time.Duration) (unlock func() error, err error)
 }
 
-// settings are the parameters that a workload gives to every contestant.
+// settings configure a worker.
 type settings struct {
-	Addr  string   // the first Redis server
-	Addrs []string // all servers
-	URL   string   // the store, with -stores
-	TTL   time.Duration
+	Library string
+	URL     string
+	TTL     time.Duration
+	Profile string // the path of the profiles, less the extension
 }
 
-// A contestant is one library in one configuration, or a baseline that uses no lock library.
-type contestant struct {
-	name        string
-	description string
-	workloads   string // space-separated IDs of the workloads that it runs
-	// directCommands lists, in lower case, the data commands that it sends outside
-	// scripts. See meter.sent.
-	directCommands []string
-	// pollInterval is its retry interval while waiting, or 0 if it uses notifications.
-	pollInterval time.Duration
-	// allServersUp exempts it from the workload's server failures.
-	allServersUp bool
-	open         func(context.Context, settings) (locker, error)
-}
-
-func (c contestant) runs(workload string) bool {
-	return slices.Contains(strings.Fields(c.workloads), workload)
-}
-
-func contestants() []contestant {
-	return slices.Concat(bareContestants(), holdfastContestants(), redsyncContestants(), redislockContestants(), rueidislockContestants())
-}
-
-// find returns the element of that name, or an error that lists the names.
-func find[T any](all []T, kind, name string, nameOf func(T) string) (T, error) {
-	names := make([]string, len(all))
-	for i, t := range all {
-		if names[i] = nameOf(t); names[i] == name {
-			return t, nil
-		}
-	}
-	var none T
-	return none, fmt.Errorf("unknown %s %q; choose from %s", kind, name, strings.Join(names, ", "))
-}
-
-func findContestant(name string) (contestant, error) {
-	return find(contestants(), "contestant", name, func(c contestant) string { return c.name })
+// hosts returns the addresses in a store's URL.
+func hosts(storeURL string) []string {
+	_, rest, _ := strings.Cut(storeURL, "://")
+	list, _, _ := strings.Cut(rest, "?")
+	return strings.Split(list, ",")
 }

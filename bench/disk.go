@@ -2,7 +2,6 @@ package main
 
 import (
 	"errors"
-	"fmt"
 	"os"
 	"time"
 )
@@ -10,9 +9,6 @@ import (
 // syncTime returns the median time of a small synced write in dir, which limits the
 // speed of durable commits.
 func syncTime(dir string) (time.Duration, error) {
-	if inMemory(dir) {
-		return 0, fmt.Errorf("%s is in memory, where commits are not durable; set TMPDIR to a directory on a disk", dir)
-	}
 	f, err := os.CreateTemp(dir, "holdfast-bench.")
 	if err != nil {
 		return 0, err
@@ -28,5 +24,5 @@ func syncTime(dir string) (time.Duration, error) {
 		}
 		samples[i] = time.Since(began)
 	}
-	return sorted(samples)[len(samples)/2], nil
+	return quantile(samples, 0.5), nil
 }

@@ -2,45 +2,37 @@ package main
 
 import (
 	"fmt"
-	"io"
 	"os"
-	"os/exec"
 	"runtime"
 	"runtime/debug"
+	"slices"
 	"strings"
 	"time"
 )
 
-// writeEnvironment writes the command, hardware, contestants and versions of a run.
-func writeEnvironment(out io.Writer, p plan, began time.Time, rows []row) {
-	fmt.Fprintf(out, "%s\n\n%s, %s. Load average, this run included: %s.\n\n",
-		describeRun(began, p.rounds, p.sizes.For), machine(), redisVersion(), summary(loads(rows)))
-	for _, c := range p.peers {
-		fmt.Fprintf(out, "* **%s**: %s\n", c.name, c.description)
+// environment describes the commands, the hardware and the versions.
+func (r *results) environment() string {
+	machine := fmt.Sprintf("%d × %s, %s %s", runtime.NumCPU(), cpuModel(), runtime.GOOS, versionIn(firstLine("/proc/sys/kernel/osrelease")))
+	if d, err := syncTime(os.TempDir()); err == nil {
+		machine += fmt.Sprintf(", %.0f µs for a synced write", micros(d))
 	}
-	fmt.Fprintf(out, "\nVersions: %s.\n\n", strings.Join(versions("redsync", "redislock", "rueidis", "go-redis"), ", "))
-}
-
-func describeRun(began time.Time, rounds int, each time.Duration) string {
-	return fmt.Sprintf("Measured %s to %s UTC with `%s`: %d rounds, %v per measurement.",
-		began.UTC().Format("2006-01-02 15:04"), time.Now().UTC().Format(time.TimeOnly), command(), rounds, each)
-}
-
-func machine() string {
-	return fmt.Sprintf("%d × %s, %s %s, %s", runtime.NumCPU(), cpuModel(), runtime.GOOS, firstLine("/proc/sys/kernel/osrelease"), runtime.Version())
-}
-
-// command returns the shell command that repeats this run from the repository root.
-func command() string {
-	return strings.TrimSpace("cd bench && go run . " + strings.Join(os.Args[1:], " "))
-}
-
-func loads(rows []row) []float64 {
-	var all []float64
-	for _, r := range rows {
-		all = append(all, r.Load)
+	var loads []float64
+	ran := map[string]bool{}
+	for _, x := range r.Rows {
+		loads, ran[x.Contestant] = append(loads, x.Load), true
 	}
-	return all
+	versions := slices.Concat([]string{runtime.Version()}, r.Servers, moduleVersions(ran))
+	if ran[redisson] {
+		versions = append(versions, redissonVersion())
+	}
+	return fmt.Sprintf("Measured %s. Machine: %s. Load average, the run included: %s.\n\nVersions: %s.\n",
+		strings.Join(r.Runs, ", and "), machine, summary(loads), strings.Join(versions, ", "))
+}
+
+// describeRun gives the time of a run, and the flags that affect its figures.
+func describeRun(began time.Time, flags []string) string {
+	return fmt.Sprintf("%s to %s UTC with `%s`", began.UTC().Format("2006-01-02 15:04"), time.Now().UTC().Format("15:04"),
+		strings.Join(append([]string{"go run ."}, flags...), " "))
 }
 
 // loadAverage returns the one-minute load average, or 0 if it is unavailable.
@@ -59,31 +51,29 @@ func cpuModel() string {
 	return model
 }
 
-func redisVersion() string {
-	out, err := exec.Command("redis-server", "--version").Output()
-	if err != nil {
-		return "redis-server: " + err.Error()
-	}
-	_, rest, _ := strings.Cut(string(out), "v=")
-	version, _, _ := strings.Cut(rest, " ")
-	return "Redis " + version
-}
-
 func firstLine(file string) string {
 	text, _ := os.ReadFile(file) // empty on systems that do not have it
 	line, _, _ := strings.Cut(string(text), "\n")
 	return line
 }
 
-// versions returns the module versions of the named libraries.
-func versions(names ...string) []string {
+// modules names a contestant that uses each module.
+var modules = map[string]string{
+	"github.com/bsm/redislock":         "redislock",
+	"github.com/go-redsync/redsync/v4": "redsync",
+	"github.com/go-sql-driver/mysql":   "bare MySQL",
+	"github.com/go-zookeeper/zk":       "zk.Lock",
+	"github.com/jackc/pgx/v5":          "bare PostgreSQL",
+	"github.com/redis/go-redis/v9":     "Holdfast",
+	"github.com/redis/rueidis":         "rueidislock",
+	"go.etcd.io/etcd/client/v3":        "concurrency.Mutex",
+}
+
+func moduleVersions(contestants map[string]bool) (all []string) {
 	build, _ := debug.ReadBuildInfo()
-	var all []string
 	for _, m := range build.Deps {
-		for _, name := range names {
-			if strings.Contains(m.Path, "/"+name) {
-				all = append(all, m.Path+" "+m.Version)
-			}
+		if contestants[modules[m.Path]] {
+			all = append(all, strings.TrimPrefix(m.Path, "github.com/")+" "+m.Version)
 		}
 	}
 	return all

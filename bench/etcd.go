@@ -15,14 +15,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 )
 
-func etcdStore() store {
-	return store{
-		name: "etcd", title: "etcd", start: startEtcd,
-		baselines: []baseline{
-			{contestant{name: "concurrency.Mutex", description: "`concurrency.Mutex`", workloads: "serial parallel contended", open: openEtcdMutex}, 1},
-		},
-	}
-}
+var etcdStore = store{name: "etcd", title: "etcd", start: startEtcd}
 
 func startEtcd(tb testing.TB) deployment {
 	s := etcdtest.Start(tb, etcdtest.Options{Durable: true, Tick: 100 * time.Millisecond}) // etcd's default

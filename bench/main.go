@@ -1,151 +1,174 @@
-// Bench compares distributed locks on Redis: Holdfast, other libraries, and baselines
-// that use no lock library. With -stores, it compares Holdfast's stores with each other
-// and with their targets. It starts its own servers on free loopback ports.
+// Bench compares Holdfast with other lock libraries and with its targets. With -stores, it
+// compares Holdfast's stores instead. It starts its own servers on free loopback ports.
+// docs/performance.md describes the workloads.
 //
-//	go run . -run W1,W2 -rounds 3
-//	go run . -store postgres -quick
+//	go run . -quick
+//	go run . -quick -run redis/serial -without Redisson -profile p
+//	go run . -stores -run postgres
 package main
 
 import (
-	"bytes"
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"flag"
 	"fmt"
 	"os"
 	"os/signal"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
 )
 
 func main() {
+	runIfChild()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	work := func() error { return bench(ctx, os.Args[1:]) }
-	if task := os.Getenv(taskVariable); task != "" {
-		work = func() error { return runTask(ctx, task, os.Stdout) }
+	exit(bench(ctx, os.Args[1:]))
+}
+
+// runIfChild does not return in a process that the benchmark has started.
+func runIfChild() {
+	if config := os.Getenv(workerVariable); config != "" {
+		exit(serve(config, os.Stdin, os.Stdout))
 	}
-	if err := work(); err != nil {
+	if file := os.Getenv(commandVariable); file != "" {
+		os.Exit(runCommand(file))
+	}
+}
+
+func exit(err error) {
+	if err != nil {
 		fmt.Fprintln(os.Stderr, "bench:", err)
 		os.Exit(1)
 	}
+	os.Exit(0)
 }
 
 // options are the command's flags.
 type options struct {
-	run, peers, store       string
-	json, into, profiles    string
-	stores, quick, markdown bool
-	rounds                  int
-	duration                time.Duration
+	run, without                string
+	json, merge, into, profiles string
+	stores, quick               bool
+	rounds                      int
+	duration                    time.Duration
+	method                      []string // the flags that affect the figures
+}
+
+func parseOptions(args []string) (o options, err error) {
+	flags := flag.NewFlagSet("bench", flag.ExitOnError)
+	flags.BoolVar(&o.stores, "stores", false, "compare Holdfast's stores instead of libraries")
+	flags.BoolVar(&o.quick, "quick", false, "measure briefly, with fewer names, and by default only what has a target")
+	flags.StringVar(&o.run, "run", "", "comma-separated `benchmarks`, each as STORE/WORKLOAD, STORE or WORKLOAD (default all)")
+	flags.StringVar(&o.without, "without", "", "comma-separated `contestants` to leave out, such as Redisson")
+	flags.StringVar(&o.profiles, "profile", "", "write the Go workers' CPU and memory profiles to this `directory`")
+	flags.StringVar(&o.json, "json", "", "write all measurements to this `file`")
+	flags.StringVar(&o.merge, "merge", "", "take the benchmarks that -run leaves out from this `file` of -json")
+	flags.StringVar(&o.into, "into", "", "rewrite the tables and the chart in this docs `directory`")
+	flags.DurationVar(&o.duration, "for", 0, "duration of a round (default 700ms, or 300ms with -quick)")
+	flags.IntVar(&o.rounds, "rounds", 0, "number of rounds (default depends on the workload)")
+	flags.Parse(args)
+	flags.Visit(func(f *flag.Flag) {
+		if f.Name != "json" && f.Name != "merge" && f.Name != "into" {
+			o.method = append(o.method, strings.TrimSuffix("-"+f.Name+" "+f.Value.String(), " true"))
+		}
+	})
+	switch {
+	case flags.NArg() > 0:
+		err = fmt.Errorf("unexpected argument %q; select benchmarks with -run", flags.Arg(0))
+	case o.rounds < 0 || o.duration < 0:
+		err = errors.New("-rounds and -for must be positive")
+	case o.merge != "" && o.run == "":
+		err = errors.New("-merge has no effect on a whole run; add -run")
+	case o.into != "" && o.run != "" && o.merge == "":
+		err = errors.New("-into would drop the benchmarks that -run leaves out; add -merge")
+	}
+	return o, err
 }
 
 func bench(ctx context.Context, args []string) error {
-	var o options
-	flags := flag.NewFlagSet("bench", flag.ExitOnError)
-	flags.BoolVar(&o.stores, "stores", false, "compare Holdfast's stores instead of Redis libraries")
-	flags.StringVar(&o.store, "store", "", "like -stores, for these comma-separated `stores`")
-	flags.BoolVar(&o.quick, "quick", false, "with -stores, measure only the targets, and briefly")
-	flags.StringVar(&o.profiles, "profile", "", "with -stores, write CPU and memory profiles to this `directory`")
-	flags.StringVar(&o.run, "run", "", "comma-separated `workloads` to measure (default all)")
-	flags.StringVar(&o.peers, "peers", "", "comma-separated `contestants` to measure (default all)")
-	flags.StringVar(&o.json, "json", "", "write each measurement to this `file`, as JSON")
-	flags.BoolVar(&o.markdown, "markdown", false, "print Markdown, including the hardware and versions")
-	flags.StringVar(&o.into, "into", "", "write the Markdown between the marker comments in this `file`; with -stores, name the docs directory")
-	flags.DurationVar(&o.duration, "for", 0, "duration of each measurement (default 3s, or 500ms with -stores)")
-	flags.IntVar(&o.rounds, "rounds", 0, "number of measurements per contestant (default 5, or 7 with -stores)")
-	flags.Parse(args)
-	switch stores := o.stores || o.store != ""; {
-	case flags.NArg() > 0:
-		return fmt.Errorf("unexpected argument %q; select with -store or -run", flags.Arg(0))
-	case o.rounds < 0 || o.duration < 0:
-		return errors.New("-rounds and -for must be positive")
-	case stores && o.peers != "":
-		return errors.New("-peers does not apply to stores; use -store")
-	case stores:
-		return benchStores(ctx, o)
-	case o.quick || o.profiles != "":
-		return errors.New("-quick and -profile apply only to stores; add -stores")
-	}
-	return benchLibraries(ctx, o)
-}
-
-func benchLibraries(ctx context.Context, o options) error {
-	p := plan{rounds: cmp.Or(o.rounds, 5), sizes: fullSizes(), progress: os.Stderr}
-	p.sizes.For = cmp.Or(o.duration, p.sizes.For)
-	var err error
-	if p.workloads, err = choose(workloads(), o.run, findWorkload); err != nil {
+	o, err := parseOptions(args)
+	if err != nil {
 		return err
 	}
-	if p.peers, err = choose(contestants(), o.peers, findContestant); err != nil {
+	p, err := newPlan(o)
+	if err != nil {
+		return err
+	}
+	earlier, err := prepareFiles(o, p.suite)
+	if err != nil {
 		return err
 	}
 	began := time.Now()
-	rows, runErr := p.run(ctx)
+	r := p.run(ctx)
+	r.Runs = []string{describeRun(began, o.method)}
+	r.merge(earlier)
+	r.print(os.Stdout, p.suite.benchmarks)
 	if o.json != "" {
-		if err := writeJSON(o.json, rows); err != nil {
-			return err
-		}
+		err = r.save(o.json)
 	}
-	if runErr != nil {
-		return runErr
+	if o.into != "" && ctx.Err() == nil {
+		err = errors.Join(err, p.suite.publish(o.into, r))
 	}
-	if !o.markdown && o.into == "" {
-		for _, w := range p.workloads {
-			tabulate(w, p.peers, rows).plain(os.Stdout)
-		}
-		return nil
-	}
-	var text bytes.Buffer
-	writeEnvironment(&text, p, began, rows)
-	for _, w := range p.workloads {
-		tabulate(w, p.peers, rows).markdown(&text)
+	return errors.Join(err, r.failure(), ctx.Err())
+}
+
+// prepareFiles finds bad paths before the run, and returns the results to merge.
+func prepareFiles(o options, s suite) (earlier results, err error) {
+	if o.stores && inMemory(os.TempDir()) {
+		return earlier, fmt.Errorf("%s is in memory, where commits are not durable; set TMPDIR to a directory on a disk", os.TempDir())
 	}
 	if o.into != "" {
-		return replaceSection(o.into, "numbers", text.String())
+		err = s.checkPages(o.into)
 	}
-	_, err = text.WriteTo(os.Stdout)
-	return err
+	if err == nil && o.profiles != "" {
+		err = os.MkdirAll(o.profiles, 0o777)
+	}
+	if err == nil && o.merge != "" {
+		err = earlier.load(o.merge)
+	}
+	return earlier, err
 }
 
-// replaceSection replaces the text between the marker comments of a section.
-func replaceSection(file, section, text string) error {
-	beginMark, endMark := "<!-- "+section+": written by bench -->\n", "<!-- end of "+section+" -->\n"
-	b, err := os.ReadFile(file)
-	if err != nil {
-		return err
+func newPlan(o options) (plan, error) {
+	p := plan{sizes: fullSizes, profiles: o.profiles, progress: os.Stderr}
+	if o.quick {
+		p.sizes = quickSizes
 	}
-	head, rest, begun := strings.Cut(string(b), beginMark)
-	_, tail, ended := strings.Cut(rest, endMark)
-	if !begun || !ended {
-		return fmt.Errorf("%s has no results section; add the lines %q and %q", file, beginMark, endMark)
+	p.duration = cmp.Or(o.duration, p.duration)
+	p.rounds, p.coldRounds = cmp.Or(o.rounds, p.rounds), cmp.Or(o.rounds, p.coldRounds)
+	if p.suite = librarySuite(p.sizes); o.stores {
+		p.suite = storeSuite()
 	}
-	return os.WriteFile(file, []byte(head+beginMark+"\n"+text+endMark+tail), 0o644)
-}
-
-// choose returns the elements in the comma-separated list, or all if it is empty.
-func choose[T any](all []T, names string, find func(string) (T, error)) ([]T, error) {
-	if names == "" {
-		return all, nil
-	}
-	var chosen []T
-	for name := range strings.SplitSeq(names, ",") {
-		t, err := find(name)
-		if err != nil {
-			return nil, err
+	run, without := splitList(o.run), splitList(o.without)
+	var benchmarks, contestants []string
+	for _, b := range p.suite.benchmarks {
+		benchmarks = append(benchmarks, b.id())
+		if slices.ContainsFunc(run, b.matches) || len(run) == 0 && (!o.quick || len(b.targets) > 0) {
+			contestants = append(contestants, namesOf(b.contestants)...)
+			b.contestants = slices.DeleteFunc(slices.Clone(b.contestants), func(c contestant) bool { return slices.Contains(without, c.name) })
+			p.selected = append(p.selected, b)
 		}
-		chosen = append(chosen, t)
 	}
-	return chosen, nil
+	for _, name := range run {
+		if !slices.ContainsFunc(p.selected, func(b benchmark) bool { return b.matches(name) }) {
+			return p, unknown("benchmark", name, benchmarks)
+		}
+	}
+	for _, name := range without {
+		if !slices.Contains(contestants, name) {
+			return p, unknown("contestant", name, contestants)
+		}
+	}
+	return p, nil
 }
 
-func writeJSON(file string, rows []row) error {
-	b, err := json.MarshalIndent(rows, "", "\t")
-	if err != nil {
-		return err
-	}
-	return os.WriteFile(file, append(b, '\n'), 0o644)
+func splitList(list string) []string {
+	return strings.FieldsFunc(list, func(r rune) bool { return r == ',' })
+}
+
+func unknown(kind, name string, known []string) error {
+	slices.Sort(known)
+	return fmt.Errorf("unknown %s %q; choose from %s", kind, name, strings.Join(slices.Compact(known), ", "))
 }

@@ -5,7 +5,6 @@ import (
 	"crypto/rand"
 	"database/sql"
 	_ "embed"
-	"errors"
 	"fmt"
 	"net/url"
 	"testing"
@@ -25,15 +24,7 @@ var (
 	mysqlRelease string
 )
 
-func mysqlStore() store {
-	return store{
-		name: "mysql", title: "MySQL", start: startMySQL, openMeter: openMySQLMeter,
-		baselines: []baseline{
-			{contestant{name: "mysql-bare", description: "two bare statements", workloads: "serial", open: openBareMySQL}, 0.9},
-			{contestant{name: "mysql-bare", description: "two bare statements", workloads: "parallel", open: openBareMySQL}, 2},
-		},
-	}
-}
+var mysqlStore = store{name: "mysql", title: "MySQL", start: startMySQL}
 
 func startMySQL(tb testing.TB) deployment {
 	s := mysqltest.Start(tb, mysqltest.Options{Durable: true})
@@ -58,21 +49,20 @@ func openMySQLPool(rawURL string) (*sql.DB, error) {
 	return db, nil
 }
 
-func openMySQLMeter(ctx context.Context, t *trial) (sqlMeter, error) {
-	db, err := openMySQLPool(t.Admin)
-	if err != nil {
-		return nil, err
-	}
-	t.opened = append(t.opened, db)
+func openMySQLMeter(t *trial) sqlMeter {
+	db, err := openMySQLPool(t.servers.admin)
+	t.check(err)
+	t.Cleanup(func() { db.Close() })
 	own := 0 // the meter's statements
-	status := func(name string, value *int) error {
+	status := func(name string) (value int) {
 		own++
-		return db.QueryRowContext(ctx, "SHOW GLOBAL STATUS LIKE '"+name+"'").Scan(&name, value)
+		t.check(db.QueryRowContext(t.ctx, "SHOW GLOBAL STATUS LIKE '"+name+"'").Scan(&name, &value))
+		return value
 	}
-	return func() (u sqlUsage, err error) {
-		err = errors.Join(status("Threads_connected", &u.connections), status("Questions", &u.statements))
-		return sqlUsage{statements: u.statements - own, connections: u.connections - 1}, err
-	}, nil
+	return func() sqlUsage {
+		connections, statements := status("Threads_connected"), status("Questions")
+		return sqlUsage{statements: statements - own, connections: connections - 1}
+	}
 }
 
 // bareMySQL acquires with one upsert and releases with one update. It cannot wait.

@@ -28,50 +28,31 @@ var (
 	postgresUsage string
 )
 
-func postgresStore() store {
-	return store{
-		name: "postgres", title: "PostgreSQL", start: startPostgres, openMeter: openPostgresMeter,
-		baselines: []baseline{
-			{contestant{name: "postgres-bare", description: "two bare statements", workloads: "serial", open: openBarePostgres}, 0.9},
-			{contestant{name: "postgres-advisory", description: "`pg_advisory_lock`", workloads: "parallel", open: openAdvisory}, 1},
-		},
-	}
-}
+var postgresStore = store{name: "postgres", title: "PostgreSQL", start: startPostgres}
 
 func startPostgres(tb testing.TB) deployment {
 	s := pgtest.Start(tb, pgtest.Options{
 		Durable: true, Settings: []string{"shared_preload_libraries=pg_stat_statements", "pg_stat_statements.track=none"},
 	})
 	s.Exec(tb, "CREATE EXTENSION pg_stat_statements")
-	// Holdfast refuses a second lock table in one database, and creating a database for
-	// each trial would keep the disk busy.
 	url := s.URL(tb)
-	emptied := func(tb testing.TB) string {
-		pgtest.Exec(tb, url, "DROP OWNED BY CURRENT_USER")
-		role := pgtest.Exec(tb, url, "SELECT current_user")
-		s.Exec(tb, "CREATE SCHEMA AUTHORIZATION "+role+"; ALTER ROLE "+role+" RESET pg_stat_statements.track")
-		return url
-	}
-	return deployment{url: emptied, admin: s.AdminURL(), version: "PostgreSQL " + versionIn(s.Exec(tb, "SHOW server_version"))}
+	return deployment{url: func(testing.TB) string { return url }, admin: s.AdminURL(), version: "PostgreSQL " + versionIn(s.Exec(tb, "SHOW server_version"))}
 }
 
 // openPostgresMeter turns on the counting of statements for this trial only, because it
 // slows the server.
-func openPostgresMeter(ctx context.Context, t *trial) (sqlMeter, error) {
-	config, err := pgx.ParseConfig(t.URL)
-	if err != nil {
-		return nil, err
+func openPostgresMeter(t *trial) sqlMeter {
+	config, err := pgx.ParseConfig(t.url)
+	t.check(err)
+	db, err := sql.Open("pgx", t.servers.admin)
+	t.check(err)
+	t.Cleanup(func() { db.Close() })
+	_, err = db.ExecContext(t.ctx, "ALTER ROLE "+pgx.Identifier{config.User}.Sanitize()+" SET pg_stat_statements.track = 'top'")
+	t.check(err)
+	return func() (u sqlUsage) {
+		t.check(db.QueryRowContext(t.ctx, postgresUsage).Scan(&u.statements, &u.connections))
+		return u
 	}
-	db, err := sql.Open("pgx", t.Admin)
-	if err != nil {
-		return nil, err
-	}
-	t.opened = append(t.opened, db)
-	_, err = db.ExecContext(ctx, "ALTER ROLE "+pgx.Identifier{config.User}.Sanitize()+" SET pg_stat_statements.track = 'top'")
-	return func() (u sqlUsage, err error) {
-		err = db.QueryRowContext(ctx, postgresUsage).Scan(&u.statements, &u.connections)
-		return u, err
-	}, err
 }
 
 // A postgresPool prepares each statement once per connection, as pgx does by default.

@@ -2,6 +2,6 @@
 
 package main
 
-import "os/exec"
+import "syscall"
 
-func dieWithParent(*exec.Cmd) {}
+func childAttributes() *syscall.SysProcAttr { return &syscall.SysProcAttr{} }

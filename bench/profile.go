@@ -2,37 +2,33 @@ package main
 
 import (
 	"bytes"
-	"context"
 	"errors"
 	"os"
 	"runtime"
 	"runtime/pprof"
 )
 
-// measure runs the workload, and profiles it if t.Profile is set.
-func (t *trial) measure(ctx context.Context, w workload) (values, error) {
-	if t.Profile == "" {
-		return w.measure(ctx, t)
+// startProfiles returns a function that writes path.cpu and path.allocs, unless path is "".
+func startProfiles(path string) (finish func() error, err error) {
+	if path == "" {
+		return func() error { return nil }, nil
 	}
 	runtime.MemProfileRate = 32 << 10 // the default gives too few samples in a short trial
 	var cpu bytes.Buffer
-	if err := pprof.StartCPUProfile(&cpu); err != nil {
-		return nil, err
-	}
-	v, err := w.measure(ctx, t)
-	pprof.StopCPUProfile()
-	return v, errors.Join(err, os.WriteFile(t.Profile+".cpu", cpu.Bytes(), 0o644), t.profileMemory("allocs"))
+	return func() error {
+		pprof.StopCPUProfile()
+		runtime.GC()
+		return errors.Join(os.WriteFile(path+".cpu", cpu.Bytes(), 0o644), writeProfile(path, "allocs"))
+	}, pprof.StartCPUProfile(&cpu)
 }
 
-// profileMemory writes the profile "heap" or "allocs" if t.Profile is set.
-func (t *trial) profileMemory(kind string) error {
-	if t.Profile == "" {
+func writeProfile(path, kind string) error {
+	if path == "" {
 		return nil
 	}
-	runtime.GC()
 	var b bytes.Buffer
 	if err := pprof.Lookup(kind).WriteTo(&b, 0); err != nil {
 		return err
 	}
-	return os.WriteFile(t.Profile+"."+kind, b.Bytes(), 0o644)
+	return os.WriteFile(path+"."+kind, b.Bytes(), 0o644)
 }

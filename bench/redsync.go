@@ -11,26 +11,6 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-func redsyncContestants() []contestant {
-	return []contestant{
-		{
-			name: "redsync", workloads: "W1 W2 W4 W5 W6",
-			description:    "github.com/go-redsync/redsync/v4 over go-redis, defaults: retries after 50–250 ms",
-			directCommands: []string{"set"}, pollInterval: 150 * time.Millisecond, open: openRedsync(),
-		},
-		{
-			name: "redsync-5ms", workloads: "W4",
-			description:    "redsync, retrying every 5 ms",
-			directCommands: []string{"set"}, pollInterval: 5 * time.Millisecond, open: openRedsync(redsync.WithRetryDelay(5 * time.Millisecond)),
-		},
-		{
-			name: "redsync-quorum", workloads: "W7 W8 W9 W10",
-			description:    "redsync on a quorum, with default options",
-			directCommands: []string{"set"}, pollInterval: 150 * time.Millisecond, open: openRedsync(),
-		},
-	}
-}
-
 type redsyncLocker struct {
 	clients []*redis.Client // one for each server
 	rs      *redsync.Redsync
@@ -40,17 +20,15 @@ type redsyncLocker struct {
 // unlimitedTries replaces the default of 32, which the workloads would exceed.
 const unlimitedTries = 1 << 30
 
-func openRedsync(more ...redsync.Option) func(context.Context, settings) (locker, error) {
-	return func(_ context.Context, s settings) (locker, error) {
-		r, pools := &redsyncLocker{}, []redsyncredis.Pool{}
-		for _, addr := range s.Addrs {
-			rdb := redis.NewClient(&redis.Options{Addr: addr})
-			r.clients, pools = append(r.clients, rdb), append(pools, goredis.NewPool(rdb))
-		}
-		r.options = append([]redsync.Option{redsync.WithExpiry(s.TTL), redsync.WithTries(unlimitedTries)}, more...)
-		r.rs = redsync.New(pools...)
-		return r, nil
+func openRedsync(_ context.Context, s settings) (locker, error) {
+	r, pools := &redsyncLocker{}, []redsyncredis.Pool{}
+	for _, addr := range hosts(s.URL) {
+		rdb := redis.NewClient(&redis.Options{Addr: addr})
+		r.clients, pools = append(r.clients, rdb), append(pools, goredis.NewPool(rdb))
 	}
+	r.options = []redsync.Option{redsync.WithExpiry(s.TTL), redsync.WithTries(unlimitedTries), redsync.WithRetryDelay(retryDelay)}
+	r.rs = redsync.New(pools...)
+	return r, nil
 }
 
 func (r *redsyncLocker) Lock(ctx context.Context, name string) (func() error, error) {

@@ -8,26 +8,16 @@ import (
 	"github.com/redis/rueidis/rueidislock"
 )
 
-// With the default TryNextAfter of 20 ms, one slow reply makes rueidislock wait
-// forever. Its own tests use one second.
-func rueidislockContestants() []contestant {
-	return []contestant{{
-		name: "rueidislock", workloads: "W1 W2 W4 W5 W6",
-		description: "github.com/redis/rueidis/rueidislock as its README sets it up for one server (KeyMajority 1, NoLoopTracking), with TryNextAfter 1 s",
-		open:        openRueidislock,
-	}}
-}
-
 type rueidisLocker struct{ rueidislock.Locker }
 
 func openRueidislock(_ context.Context, s settings) (locker, error) {
 	l, err := rueidislock.NewLocker(rueidislock.LockerOption{
-		ClientOption:   rueidis.ClientOption{InitAddress: []string{s.Addr}},
+		ClientOption:   rueidis.ClientOption{InitAddress: hosts(s.URL)},
 		KeyMajority:    1,
 		NoLoopTracking: true,
 		KeyValidity:    s.TTL,
 		ExtendInterval: s.TTL / 3,
-		TryNextAfter:   time.Second,
+		TryNextAfter:   time.Second, // with the default of 20 ms, one slow reply makes it wait forever
 	})
 	if err != nil {
 		return nil, err

@@ -1,159 +1,134 @@
 package main
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
-	"os"
-	"os/exec"
+	"sync"
+	"testing"
 	"time"
+
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 )
 
-// A row is one measurement, as -json writes it.
-type row struct {
-	Workload, Contestant string
-	Round                int
-	Load                 float64 // one-minute load average before the measurement
-	Values               values
-	Problem              string `json:",omitempty"`
-}
-
-// plan describes a benchmark run.
+// A plan describes a run.
 type plan struct {
-	workloads []workload
-	peers     []contestant
-	rounds    int
-	sizes     sizes
-	progress  io.Writer
+	sizes
+	suite    suite
+	selected []benchmark
+	profiles string // a directory, or "" for no profiles
+	progress io.Writer
 }
 
-// run measures the contestants in turn. Each round starts with a different one, so
-// that background load affects them equally.
-func (p plan) run(ctx context.Context) ([]row, error) {
-	var rows []row
-	for _, w := range p.workloads {
-		var entrants []contestant
-		for _, c := range p.peers {
-			if c.runs(w.name) {
-				entrants = append(entrants, c)
-			}
-		}
-		for round := range p.rounds {
-			for i := range entrants {
-				c, w := entrants[(i+round)%len(entrants)], w
-				if c.allServersUp {
-					w.dead, w.stopped = 0, 0
-				}
-				r := row{Workload: w.name, Contestant: c.name, Round: round + 1, Load: loadAverage()}
-				if err := r.measure(ctx, w, p.sizes); err != nil {
-					return rows, err
-				}
-				r.report(p.progress, w)
-				rows = append(rows, r)
+// A runner executes a plan.
+type runner struct {
+	plan
+	idling sync.WaitGroup // the trials that wait for workload.afterIdle
+
+	mu      sync.Mutex // guards results.Rows and progress
+	results results
+}
+
+// run runs the selected benchmarks until ctx ends. A failure becomes the Problem of a row,
+// and the run continues.
+func (p plan) run(ctx context.Context) *results {
+	r := &runner{plan: p}
+	for _, idles := range []bool{true, false} {
+		for _, b := range p.selected {
+			if idles == (b.afterIdle != nil) && ctx.Err() == nil {
+				r.runBenchmark(ctx, b)
 			}
 		}
 	}
-	return rows, nil
+	r.idling.Wait()
+	return &r.results
 }
 
-// measure runs one trial. If the library fails or hangs, it sets r.Problem and returns nil.
-func (r *row) measure(ctx context.Context, w workload, s sizes) error {
-	addrs, stop, err := startServers(w)
+// runBenchmark measures the contestants in turn. Each round starts with another one, so
+// that background load affects them equally.
+func (r *runner) runBenchmark(ctx context.Context, b benchmark) {
+	var servers deployment
+	stop, err := servertest.Run(func(tb testing.TB) { servers = b.store.start(tb) })
 	defer stop()
 	if err != nil {
-		return err
+		r.record(b, row{Contestant: b.store.title, Round: 1}, err)
+		return
 	}
-	return r.runTrial(ctx, trial{Workload: r.Workload, Contestant: r.Contestant, Addr: addrs[0], Addrs: addrs, sizes: s})
-}
-
-// runTrial is like measure, on servers that are already running.
-func (r *row) runTrial(ctx context.Context, t trial) error {
-	limited, cancel := context.WithTimeout(ctx, 10*t.For+20*t.Grace)
-	defer cancel()
-	cmd, err := childCommand(limited, t)
-	if err != nil {
-		return err
-	}
-	var out bytes.Buffer
-	cmd.Stdout = &out
-	if err := cmd.Run(); err != nil {
-		r.Problem = fmt.Sprintf("trial process failed: %v", errors.Join(err, limited.Err()))
-		return ctx.Err()
-	}
-	var o outcome
-	if err := json.Unmarshal(out.Bytes(), &o); err != nil {
-		return fmt.Errorf("invalid trial output %q: %w", out.String(), err)
-	}
-	r.Values, r.Problem = o.Values, o.Problem
-	return ctx.Err()
-}
-
-func (r *row) report(out io.Writer, w workload) {
-	fmt.Fprintf(out, "%s  %s round %d %-17s", time.Now().Format(time.TimeOnly), r.Workload, r.Round, r.Contestant)
-	for _, c := range w.columns {
-		if v, ok := r.Values[c.key]; ok {
-			fmt.Fprintf(out, " %s=%s", c.key, formatNumber(v))
+	r.results.addVersion(servers.version)
+	trials := make([]*trial, len(b.contestants))
+	for round := range r.roundsOf(b.workload) {
+		for turn := 0; turn < len(trials) && ctx.Err() == nil; turn++ {
+			i := (round + turn) % len(trials)
+			if trials[i] == nil {
+				trials[i] = &trial{ctx: ctx, plan: r.plan, benchmark: b, contestant: b.contestants[i], servers: servers}
+			}
+			if !r.runRound(trials[i], round+1) {
+				trials[i] = nil
+			}
 		}
 	}
-	if r.Problem != "" {
-		fmt.Fprintf(out, " (%s)", r.Problem)
+	for _, t := range trials {
+		if t != nil {
+			t.close()
+		}
 	}
-	fmt.Fprintln(out)
 }
 
-// taskVariable is the environment variable that passes a trial to a child process.
-const taskVariable = "HOLDFAST_BENCH_TASK"
-
-// outcome is the output of a child process.
-type outcome struct {
-	Values  values
-	Problem string
+func (s sizes) roundsOf(w workload) int {
+	switch {
+	case w.once:
+		return 1
+	case w.warmUp == nil:
+		return s.coldRounds
+	}
+	return s.rounds
 }
 
-func childCommand(ctx context.Context, t trial) (*exec.Cmd, error) {
-	program, err := os.Executable()
-	if err != nil {
-		return nil, err
+// runRound measures one round. It reports whether the trial remains open for another.
+func (r *runner) runRound(t *trial, round int) bool {
+	b, result := t.benchmark, row{Contestant: t.contestant.name, Round: round}
+	err := t.step(func() {
+		if t.url == "" {
+			t.url = t.servers.url(t)
+			if b.warmUp != nil {
+				b.warmUp(t)
+			}
+		}
+		result.Values = b.measure(t)
+	})
+	if err == nil && b.afterIdle != nil {
+		r.idling.Go(func() {
+			defer t.close()
+			err := t.step(func() {
+				t.sleep(r.idle)
+				result.Values = b.afterIdle(t, result.Values)
+			})
+			r.record(b, result, err)
+		})
+		return false
 	}
-	task, err := json.Marshal(t)
-	if err != nil {
-		return nil, err
+	r.record(b, result, err)
+	if err != nil || b.warmUp == nil {
+		t.close()
+		return false
 	}
-	cmd := exec.CommandContext(ctx, program)
-	cmd.Env = append(os.Environ(), taskVariable+"="+string(task))
-	cmd.Stderr = os.Stderr
-	cmd.WaitDelay = time.Second // the W4 waiter may briefly outlive the child
-	dieWithParent(cmd)
-	return cmd, nil
+	return true
 }
 
-// runTask is the main function of a child process.
-func runTask(ctx context.Context, task string, out io.Writer) error {
-	var t trial
-	if err := json.Unmarshal([]byte(task), &t); err != nil {
-		return err
-	}
-	switch t.Role {
-	case "waiter":
-		return waitForLocks(ctx, &t)
-	case "victim":
-		return holdUntilKilled(ctx, &t)
-	}
-	lookUp := findWorkload
-	if t.Store != "" {
-		lookUp = findStoreWorkload
-		defer within(t.Grace, t.close) // the next trial uses the same server
-	}
-	w, err := lookUp(t.Workload)
+func (r *runner) record(b benchmark, result row, err error) {
+	result.Benchmark, result.Load = b.id(), loadAverage()
+	line := fmt.Sprintf("%s %s %d %-18s", time.Now().Format(time.TimeOnly), b.id(), result.Round, result.Contestant)
 	if err != nil {
-		return err
+		result.Values, result.Problem = nil, err.Error()
+		line += " failed: " + result.Problem
 	}
-	var o outcome
-	if o.Values, err = t.measure(ctx, w); err != nil {
-		o.Problem = err.Error()
+	for _, c := range b.columns {
+		if v, ok := result.Values[c.key]; ok {
+			line += " " + c.key + "=" + formatNumber(v)
+		}
 	}
-	return json.NewEncoder(out).Encode(o)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	fmt.Fprintln(r.progress, line)
+	r.results.Rows = append(r.results.Rows, result)
 }

@@ -6,7 +6,7 @@ import "database/sql"
 const sqlConnections = 16
 
 // A sqlMeter reads a SQL server's statistics, less the meter's own share.
-type sqlMeter func() (sqlUsage, error)
+type sqlMeter func() sqlUsage
 
 type sqlUsage struct {
 	statements  int // cumulative

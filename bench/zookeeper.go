@@ -13,14 +13,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/testutil/zktest"
 )
 
-func zookeeperStore() store {
-	return store{
-		name: "zookeeper", title: "ZooKeeper", start: startZooKeeper, jit: true, ttlParameter: "session_timeout",
-		baselines: []baseline{
-			{contestant{name: "zk.Lock", description: "`zk.Lock`", workloads: "serial parallel contended", open: openZKLock}, 1},
-		},
-	}
-}
+var zookeeperStore = store{name: "zookeeper", title: "ZooKeeper", start: startZooKeeper, jit: true}
 
 func startZooKeeper(tb testing.TB) deployment {
 	s := zktest.Start(tb, zktest.Options{Durable: true, Tick: 2 * time.Second}) // as in the sample configuration

@@ -1,0 +1,75 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"reflect"
+	"strings"
+	"sync/atomic"
+	"unsafe"
+
+	"modernc.org/libc"
+	"modernc.org/sqlite"
+	sqlite3 "modernc.org/sqlite/lib"
+
+	"github.com/holdfast-go/holdfast/internal/cli"
+)
+
+// commandVariable makes this program the holdfast command. It names the file to which the
+// process appends its counts of SQLite transactions.
+const commandVariable = "HOLDFAST_BENCH_COMMAND"
+
+// transactions are counted by SQLite, so the counts do not depend on the store's code.
+var transactions struct {
+	writes atomic.Int64 // those that took the write lock, even if they changed nothing
+	all    atomic.Int64 // also reads, pragmas and attempts that found the database locked
+}
+
+func runCommand(file string) int {
+	sqlite.RegisterConnectionHook(countTransactions)
+	status := cli.Main(os.Args)
+	f, err := os.OpenFile(file, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
+	if err == nil {
+		_, err = fmt.Fprintln(f, transactions.writes.Load(), transactions.all.Load())
+		err = errors.Join(err, f.Close())
+	}
+	if err != nil {
+		exit(err)
+	}
+	return status
+}
+
+// readTransactions adds up the counts of all processes.
+func readTransactions(file string) (writes, all float64, err error) {
+	text, err := os.ReadFile(file)
+	for line := range strings.Lines(string(text)) {
+		w, a, _ := strings.Cut(strings.TrimSpace(line), " ")
+		writes, all = writes+number(w), all+number(a)
+	}
+	return writes, all, err
+}
+
+func countTransactions(conn sqlite.ExecQuerierContext, _ string) error {
+	hooks := conn.(sqlite.HookRegisterer)
+	hooks.RegisterRollbackHook(func() { transactions.writes.Add(1) })
+	hooks.RegisterCommitHook(func() int32 {
+		transactions.writes.Add(1)
+		return 0
+	})
+	// The driver has no trace hook. The translated C library takes a Go function value
+	// as a function pointer.
+	db, callback := uintptr(reflect.ValueOf(conn).Elem().FieldByName("db").Uint()), traceStatement
+	tls := libc.NewTLS()
+	defer tls.Close()
+	sqlite3.Xsqlite3_trace_v2(tls, db, sqlite3.SQLITE_TRACE_STMT, *(*uintptr)(unsafe.Pointer(&callback)), db)
+	return nil
+}
+
+// traceStatement counts a statement outside a transaction, which either is one or begins one.
+func traceStatement(tls *libc.TLS, _ uint32, db, _, _ uintptr) int32 {
+	if sqlite3.Xsqlite3_get_autocommit(tls, db) != 0 {
+		transactions.all.Add(1)
+	}
+	return 0
+}

@@ -1,0 +1,97 @@
+package page
+
+import (
+	"fmt"
+	"html"
+	"strconv"
+	"strings"
+)
+
+// Sizes in pixels.
+const (
+	margin     = 20
+	panelWidth = 410
+	labelWidth = 130
+	barWidth   = 205
+	lineHeight = 21
+	headHeight = 44
+)
+
+// The chart has its own background, because a page's theme can differ from the system's.
+const style = `<style>
+text { font: 13px system-ui, "Segoe UI", Helvetica, Arial, sans-serif; fill: #1f2328 }
+.title { font-size: 14px; font-weight: 600 }
+.unit { font-size: 12px; fill: #59636e }
+.page { fill: #fff } .own { fill: #0969da } .peer { fill: #8c959f }
+@media (prefers-color-scheme: dark) {
+  text { fill: #f0f6fc } .unit { fill: #9198a1 }
+  .page { fill: #0d1117 } .own { fill: #4493f8 } .peer { fill: #656c76 }
+}
+</style>
+`
+
+// Chart draws a Markdown table as SVG, with a panel of bars for each line. The header names
+// the libraries, and a line begins with "title (unit)". A cell without a number has no bar.
+func Chart(table string) string {
+	var lines [][]string
+	for line := range strings.Lines(strings.TrimSpace(table)) {
+		lines = append(lines, strings.Split(strings.Trim(line, "|\r\n"), "|"))
+	}
+	var body strings.Builder
+	top, bottom := margin, margin
+	for i, line := range lines[min(2, len(lines)):] {
+		if i%2 == 0 {
+			top = bottom
+		}
+		fmt.Fprintf(&body, "<g transform=\"translate(%d %d)\">\n", margin+i%2*panelWidth, top)
+		bottom = max(bottom, top+drawPanel(&body, line[0], barsOf(lines[0][1:], line[1:]))+margin)
+		body.WriteString("</g>\n")
+	}
+	return fmt.Sprintf(`<svg xmlns="http://www.w3.org/2000/svg" width="%d" height="%d" viewBox="0 0 %[1]d %[2]d" role="img">
+<title>Holdfast and other lock libraries on Redis</title>
+%s<rect class="page" width="100%%" height="100%%" rx="6"/>
+%s</svg>
+`, margin+2*panelWidth, bottom, style, body.String())
+}
+
+type bar struct {
+	library, label string
+	value          float64
+}
+
+func barsOf(libraries, cells []string) (bars []bar) {
+	for i, cell := range cells {
+		if v, err := strconv.ParseFloat(strings.ReplaceAll(text(cell), ",", ""), 64); err == nil {
+			bars = append(bars, bar{text(libraries[i]), text(cell), v})
+		}
+	}
+	return bars
+}
+
+func text(cell string) string { return html.EscapeString(strings.TrimSpace(cell)) }
+
+// drawPanel draws bars on a linear scale from zero, and returns the panel's height.
+func drawPanel(out *strings.Builder, heading string, bars []bar) int {
+	title, unit, _ := strings.Cut(strings.TrimSuffix(text(heading), ")"), " (")
+	better := "lower"
+	if strings.HasSuffix(unit, "/s") {
+		better = "higher"
+	}
+	fmt.Fprintf(out, `<text class="title" y="14">%s</text><text class="unit" y="32">%s, %s is better</text>`+"\n", title, unit, better)
+	var most float64
+	for _, b := range bars {
+		most = max(most, b.value)
+	}
+	for i, b := range bars {
+		y, width, class := headHeight+i*lineHeight, 1, "peer"
+		if b.value > 0 {
+			width = max(1, int(b.value/most*barWidth))
+		}
+		if strings.HasPrefix(b.library, "Holdfast") {
+			class = "own"
+		}
+		fmt.Fprintf(out, `<text y="%d">%s</text><rect class="%s" x="%d" y="%d" width="%d" height="15"/><text x="%d" y="%[1]d">%[8]s</text>`+"\n",
+			y+12, b.library, class, labelWidth, y, width, labelWidth+width+6, b.label)
+	}
+	return headHeight + len(bars)*lineHeight
+}

@@ -1,0 +1,116 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-go/holdfast/bench/internal/page"
+)
+
+const performancePage = "performance.md"
+
+// A section is a part of the docs that -into rewrites.
+type section struct {
+	page, name string
+	render     func(*results, []benchmark) string
+	chart      string // the file of the chart that is drawn from it, if any
+}
+
+func (s suite) checkPages(dir string) error {
+	for _, sec := range s.sections {
+		if _, err := page.Section(filepath.Join(dir, sec.page), sec.name); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s suite) publish(dir string, r *results) (err error) {
+	for _, sec := range s.sections {
+		text := sec.render(r, s.benchmarks)
+		err = errors.Join(err, page.Replace(filepath.Join(dir, sec.page), sec.name, text))
+		if sec.chart != "" {
+			err = errors.Join(err, os.WriteFile(filepath.Join(dir, sec.chart), []byte(page.Chart(text)), 0o644))
+		}
+	}
+	return err
+}
+
+// cell formats a median in units of the given size.
+func (r *results) cell(benchmark, contestant, key string, unit float64) string {
+	if all := r.rounds(benchmark, contestant).values(key); len(all) > 0 {
+		return formatNumber(median(all) / unit)
+	}
+	return noValue
+}
+
+func withID(benchmarks []benchmark, id string) benchmark {
+	return benchmarks[slices.IndexFunc(benchmarks, func(b benchmark) bool { return b.id() == id })]
+}
+
+func librariesSection(r *results, benchmarks []benchmark) string {
+	names := namesOf(withID(benchmarks, "redis/contended").contestants)
+	t := table{append([]string{""}, names...)}
+	for _, l := range []struct{ title, benchmark, key string }{
+		{"Lock and unlock, 1 goroutine (µs)", "redis/serial", "p50"},
+		{"64 goroutines, distinct names (cycles/s)", "redis/parallel", "rate"},
+		{"Hand-off to another process (µs)", "redis/handoff", "p50"},
+		{"One name, 2 × 16 goroutines (grants/s)", "redis/contended", "rate"},
+		{"One name, p99 wait (ms)", "redis/contended", "p99"},
+		{"One name, longest wait (ms)", "redis/contended", "longest"},
+	} {
+		line := []string{l.title}
+		for _, name := range names {
+			line = append(line, r.cell(l.benchmark, name, l.key, 1))
+		}
+		t = append(t, line)
+	}
+	return t.markdown()
+}
+
+func targetsSection(r *results, benchmarks []benchmark) string {
+	text := r.targets(benchmarks).markdown() + "\n" + r.environment()
+	var failed []string
+	for _, x := range r.Rows {
+		if x.Problem != "" {
+			failed = append(failed, fmt.Sprintf("%s in round %d of `%s`", x.Contestant, x.Round, x.Benchmark))
+		}
+	}
+	if len(failed) > 0 {
+		text += "\nFailed: " + strings.Join(failed, ", ") + ".\n"
+	}
+	return text
+}
+
+func renewalSection(r *results, benchmarks []benchmark) string {
+	return r.details(withID(benchmarks, "redis/renewal")).markdown()
+}
+
+func quorumSection(r *results, _ []benchmark) string {
+	t := table{{"Servers", "Workload", "Holdfast, cycles/s", "redsync, cycles/s"}}
+	for _, b := range quorumBenchmarks() {
+		t = append(t, []string{b.store.title, b.title, r.cell(b.id(), "Holdfast", "rate", 1), r.cell(b.id(), "redsync", "rate", 1)})
+	}
+	return t.markdown()
+}
+
+func storesSection(r *results, _ []benchmark) string {
+	t := table{{
+		"Store", "Latency, ms", "99th percentile, ms", "Throughput, locks/s", "Hand-off, ms",
+		fmt.Sprintf("Take-over with a TTL of %g s, ms", takeOverTTL.Seconds()),
+	}}
+	for _, s := range comparedStores {
+		cell := func(workload, key string, unit float64) string {
+			return r.cell(s.name+"/"+workload, "Holdfast", key, unit)
+		}
+		t = append(t, []string{
+			s.title, cell("serial", "p50", 1e3), cell("serial", "p99", 1e3), cell("parallel", "rate", 1),
+			cell("handoff", "p50", 1e3), cell("takeover", "p50", 1e3),
+		})
+	}
+	return t.markdown()
+}

@@ -1,0 +1,48 @@
+package main
+
+import (
+	"fmt"
+	"time"
+)
+
+// A worker is a process with one client of a library. It reads requests from standard
+// input and writes one reply to each, as lines of JSON. The Java worker has the operations
+// up to opGranted, and holds or awaits only one name at a time.
+const (
+	opCycle     = "cycle"     // lock and unlock in N goroutines, from At and for Duration
+	opLock      = "lock"      // lock N names, beginning with First
+	opUnlock    = "unlock"    // unlock First after Duration; reply with the time of the call
+	opPrepare   = "prepare"   // start a goroutine for each of N names
+	opAwait     = "await"     // let each of those goroutines lock and unlock its name
+	opGranted   = "granted"   // reply with the next name that one of them got, and the time
+	opUnlockAll = "unlockAll" // unlock all names from N goroutines
+	opUse       = "use"       // lock and unlock each of N names once
+	opIdle      = "idle"      // sleep for Duration
+	opMemory    = "memory"    // collect garbage and reply with the memory in use
+)
+
+type request struct {
+	Op       string
+	First, N int
+	At       int64 // Unix time in nanoseconds, which all processes of a machine share
+	Duration time.Duration
+	// Shared makes opCycle use one name. It is a file in whose first word the holders of
+	// all processes count themselves.
+	Shared string
+}
+
+type reply struct {
+	Error  string
+	CPU    time.Duration // of the process during the operation
+	Allocs float64       // likewise; 0 in Java
+	At     int64
+	Name   int
+
+	Samples  []time.Duration // of each cycle; with Shared, of each wait
+	Grants   []int           // for each goroutine, within Duration
+	Overlaps int             // grants while another goroutine held the lock
+
+	Heap, Stacks, Goroutines float64
+}
+
+func lockName(i int) string { return fmt.Sprintf("order:%08d", i) }

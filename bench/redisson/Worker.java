@@ -1,0 +1,157 @@
+import com.google.gson.Gson;
+import com.sun.management.OperatingSystemMXBean;
+import java.io.BufferedReader;
+import java.io.InputStreamReader;
+import java.io.RandomAccessFile;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.lang.management.ManagementFactory;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.channels.FileChannel;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import org.redisson.Redisson;
+import org.redisson.api.RLock;
+import org.redisson.api.RedissonClient;
+import org.redisson.config.Config;
+
+/** The worker for Redisson. See protocol.go for its operations, and serve.go for the Go worker. */
+public final class Worker {
+    record Settings(String URL, long TTL) {}
+
+    record Request(String Op, int N, long At, long Duration, String Shared) {}
+
+    static final class Reply {
+        String Error;
+        long CPU;
+        long At;
+        final List<Long> Samples = new ArrayList<>();
+        final List<Integer> Grants = new ArrayList<>();
+        int Overlaps;
+    }
+
+    private static final VarHandle WORD = MethodHandles.byteBufferViewVarHandle(int[].class, ByteOrder.nativeOrder());
+    private static final OperatingSystemMXBean OS = ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
+
+    private final ExecutorService threads = Executors.newCachedThreadPool();
+    private final RedissonClient client;
+    private final RLock first;
+    private Future<Long> granted;
+
+    private Worker(Settings settings) {
+        var config = new Config();
+        config.setLockWatchdogTimeout(TimeUnit.NANOSECONDS.toMillis(settings.TTL));
+        config.useSingleServer().setAddress(settings.URL);
+        client = Redisson.create(config);
+        first = client.getLock(lockName(0));
+    }
+
+    public static void main(String[] args) throws Exception {
+        var json = new Gson();
+        var worker = new Worker(json.fromJson(System.getenv("HOLDFAST_BENCH_WORKER"), Settings.class));
+        var in = new BufferedReader(new InputStreamReader(System.in));
+        System.out.println("{}");
+        for (String line; (line = in.readLine()) != null; ) {
+            var reply = new Reply();
+            long before = OS.getProcessCpuTime();
+            try {
+                worker.handle(json.fromJson(line, Request.class), reply);
+            } catch (Exception e) {
+                reply.Error = e.toString();
+            }
+            reply.CPU = OS.getProcessCpuTime() - before;
+            System.out.println(json.toJson(reply));
+        }
+        System.exit(0);
+    }
+
+    private void handle(Request request, Reply reply) throws Exception {
+        switch (request.Op) {
+            case "cycle" -> cycle(request, reply);
+            case "lock" -> first.lock();
+            case "unlock" -> {
+                TimeUnit.NANOSECONDS.sleep(request.Duration);
+                reply.At = now();
+                first.unlock();
+                Thread.sleep(2); // the reply would compete with the waiter for a CPU
+            }
+            case "prepare" -> {} // the pool has a thread
+            case "await" -> granted = threads.submit(() -> {
+                first.lock();
+                long at = now();
+                first.unlock();
+                return at;
+            });
+            case "granted" -> reply.At = granted.get();
+            default -> throw new IllegalArgumentException("unknown operation " + request.Op);
+        }
+    }
+
+    private void cycle(Request request, Reply total) throws Exception {
+        ByteBuffer holders = request.Shared.isEmpty() ? null : mapWord(request.Shared);
+        var loops = new ArrayList<Future<Reply>>();
+        for (int i = 0; i < request.N; i++) {
+            String name = lockName(holders == null ? i : 0);
+            loops.add(threads.submit(() -> loop(request, name, holders)));
+        }
+        for (var loop : loops) {
+            Reply one = loop.get();
+            total.Samples.addAll(one.Samples);
+            total.Grants.addAll(one.Grants);
+            total.Overlaps += one.Overlaps;
+            total.At = Math.max(total.At, one.At);
+        }
+    }
+
+    private Reply loop(Request request, String name, ByteBuffer holders) throws InterruptedException {
+        TimeUnit.NANOSECONDS.sleep(request.At - now());
+        var reply = new Reply();
+        long end = System.nanoTime() + request.At + request.Duration - now();
+        int grants = 0;
+        do {
+            long began = System.nanoTime();
+            RLock lock = client.getLock(name);
+            lock.lock();
+            long locked = System.nanoTime();
+            if (locked < end) {
+                grants++;
+            }
+            if (holders != null && !holdAlone(holders, locked)) {
+                reply.Overlaps++;
+            }
+            lock.unlock();
+            reply.Samples.add((holders != null ? locked : System.nanoTime()) - began);
+        } while (System.nanoTime() < end);
+        reply.Grants.add(grants);
+        reply.At = now();
+        return reply;
+    }
+
+    private static boolean holdAlone(ByteBuffer holders, long since) {
+        int others = (int) WORD.getAndAdd(holders, 0, 1);
+        while (System.nanoTime() - since < 1000) {}
+        WORD.getAndAdd(holders, 0, -1);
+        return others == 0;
+    }
+
+    private static ByteBuffer mapWord(String path) throws Exception {
+        try (var file = new RandomAccessFile(path, "rw")) {
+            return file.getChannel().map(FileChannel.MapMode.READ_WRITE, 0, 4);
+        }
+    }
+
+    private static String lockName(int i) {
+        return String.format("order:%08d", i);
+    }
+
+    private static long now() {
+        Instant t = Instant.now();
+        return t.getEpochSecond() * 1_000_000_000 + t.getNano();
+    }
+}

@@ -1,0 +1,96 @@
+package main
+
+import (
+	"context"
+	"os"
+	"runtime"
+	"sync/atomic"
+	"syscall"
+	"time"
+	"unsafe"
+)
+
+// A loop is one goroutine of opCycle.
+type loop struct {
+	name             string
+	holders          *atomic.Int32 // nil unless the name is shared
+	samples          []time.Duration
+	grants, overlaps int
+}
+
+func (s *session) cycle(r request) (result reply, err error) {
+	loops := make([]loop, r.N)
+	for i := range loops {
+		loops[i].name = lockName(i)
+	}
+	if r.Shared != "" {
+		word, err := mapWord(r.Shared)
+		if err != nil {
+			return result, err
+		}
+		defer syscall.Munmap(word)
+		for i := range loops {
+			loops[i].name, loops[i].holders = lockName(0), (*atomic.Int32)(unsafe.Pointer(&word[0]))
+		}
+	}
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	time.Sleep(time.Until(time.Unix(0, r.At)))
+	end := time.Unix(0, r.At).Add(r.Duration)
+	err = forEach(r.N, r.N, func(i int) error { return loops[i].run(s.ctx, s.locker, end) })
+	result.At = time.Now().UnixNano()
+	runtime.ReadMemStats(&after)
+	result.Allocs = float64(after.Mallocs - before.Mallocs)
+	for _, l := range loops {
+		result.Samples, result.Grants = append(result.Samples, l.samples...), append(result.Grants, l.grants)
+		result.Overlaps += l.overlaps
+	}
+	return result, err
+}
+
+func mapWord(file string) ([]byte, error) {
+	f, err := os.OpenFile(file, os.O_RDWR, 0)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	return syscall.Mmap(int(f.Fd()), 0, 4, syscall.PROT_READ|syscall.PROT_WRITE, syscall.MAP_SHARED)
+}
+
+// run locks and unlocks until end, and at least once.
+func (l *loop) run(ctx context.Context, library locker, end time.Time) error {
+	ctx, cancel := context.WithCancel(ctx) // the goroutines would contend for a shared one
+	defer cancel()
+	for began := time.Now(); began.Before(end) || len(l.samples) == 0; began = time.Now() {
+		unlock, err := library.Lock(ctx, l.name)
+		if err != nil {
+			return err
+		}
+		locked := time.Now()
+		if locked.Before(end) {
+			l.grants++
+		}
+		if l.holders != nil {
+			l.hold(locked)
+		}
+		if err := unlock(); err != nil {
+			return err
+		}
+		if l.holders != nil {
+			l.samples = append(l.samples, locked.Sub(began))
+		} else {
+			l.samples = append(l.samples, time.Since(began))
+		}
+	}
+	return nil
+}
+
+// hold spins, because yielding costs a goroutine much less than a Java thread.
+func (l *loop) hold(since time.Time) {
+	if l.holders.Add(1) != 1 {
+		l.overlaps++
+	}
+	for time.Since(since) < time.Microsecond {
+	}
+	l.holders.Add(-1)
+}

@@ -1,0 +1,112 @@
+package main
+
+import (
+	"slices"
+	"time"
+)
+
+// A suite is the benchmarks of one run, and the sections of the docs that show them.
+type suite struct {
+	benchmarks []benchmark
+	sections   []section
+}
+
+// librarySuite compares Holdfast with other Redis libraries, and with itself at other sizes.
+func librarySuite(s sizes) suite {
+	return suite{
+		slices.Concat(peerBenchmarks(), growthBenchmarks(s), quorumBenchmarks()),
+		[]section{
+			{page: performancePage, name: "libraries", render: librariesSection, chart: "performance.svg"},
+			{page: performancePage, name: "targets", render: targetsSection},
+			{page: performancePage, name: "renewal", render: renewalSection},
+			{page: performancePage, name: "quorum", render: quorumSection},
+		},
+	}
+}
+
+func peerBenchmarks() []benchmark {
+	peers := []string{"redislock", "redsync", "rueidislock", redisson}
+	all := append(libraries("Holdfast"), libraries(peers...)...)
+	return []benchmark{
+		{redisStore, renewal, libraries("Holdfast", "redislock", "redsync", "rueidislock"), nil},
+		{redisStore, serial, all, []target{atMost("p50", 1.1, peers...), atMost("allocs", 45)}},
+		{redisStore, parallel, all, []target{atLeast("rate", 2, peers...)}},
+		{redisStore, contended(2, 16), slices.Concat(all[:1], libraries("Holdfast NoHandoff"), all[1:]), []target{
+			atLeast("rate", 10, peers...), below("p99", 1, peers...), atLeast("share", 0.5),
+		}},
+		{redisStore, handOff(2 * retryDelay), all, []target{atMost("p50", 0.9, peers...)}},
+	}
+}
+
+func growthBenchmarks(s sizes) []benchmark {
+	var (
+		jobs = holdfastAt("processes", s.processes, s.processes/4)
+		used = holdfastAt("names", s.many, 10*s.many)
+		held = holdfastAt("names", s.many, s.many/10)
+		live = holdfastAt("names", s.live, s.live/10)
+
+		perJob  = []target{atMost("requests", 6), {key: "all"}, atMost("cpu", 5, jobs[1].name)}
+		perName = []target{atMost("held", 1500), atMost("awaited", 4000), {key: "stacks"}}
+		left    = []target{below("left", 2), below("left", 2).of(1)}
+	)
+	return []benchmark{
+		{redisStore, redisProcesses, jobs, perJob},
+		{redisStore, leftover, used, left},
+		{redisStore, memory, live[:1], perName},
+		{sqliteStore, sqliteProcesses, jobs, perJob},
+		{sqliteStore, leftover, used[:1], left[:1]},
+		{sqliteStore, memory, live[:1], perName},
+		{sqliteStore, unlockAll, held, []target{atMost("cpu", 12, held[1].name)}},
+		{sqliteStore, awaited, live, []target{atMost("p50", 1.5, live[1].name), atMost("cpu", 1.5, live[1].name)}},
+	}
+}
+
+func quorumBenchmarks() []benchmark {
+	both, once := libraries("Holdfast", "redsync"), serial
+	once.once = true // with a fault, one cycle of redsync takes seconds
+	return []benchmark{
+		{redlockStore, serial, both, nil},
+		{redlockStore, parallel, both, nil},
+		{redlockDistant, once, both, nil},
+		{redlockKilled, once, both, nil},
+		{redlockFrozen, once, both, nil},
+	}
+}
+
+// storeSuite compares the stores with each other, and each with the usual way to lock on
+// its server.
+func storeSuite() suite {
+	alone := libraries("Holdfast")
+	versus := func(s store, w workload, baseline string, ratio float64) benchmark {
+		return benchmark{s, w, libraries("Holdfast", baseline), []target{atLeast("rate", ratio, baseline)}}
+	}
+	renewing := []target{atMost("statements", 1), atMost("connections", 4), atMost("bytes", 1500)}
+	var all []benchmark
+	for _, s := range []store{sqliteStore, redisStore, redlockStore} {
+		all = append(all, benchmark{s, serial, alone, nil}, benchmark{s, parallel, alone, nil})
+	}
+	all = append(all,
+		versus(postgresStore, serial, "bare PostgreSQL", 0.9),
+		versus(postgresStore, parallel, "pg_advisory_lock", 1),
+		benchmark{postgresStore, sqlRenewal(openPostgresMeter), alone, renewing},
+		versus(mysqlStore, serial, "bare MySQL", 0.9),
+		versus(mysqlStore, parallel, "bare MySQL", 2),
+		benchmark{mysqlStore, sqlRenewal(openMySQLMeter), alone, renewing},
+		versus(zookeeperStore, serial, "zk.Lock", 1),
+		versus(zookeeperStore, parallel, "zk.Lock", 1),
+		versus(zookeeperStore, contended(8, 1), "zk.Lock", 1),
+		versus(etcdStore, serial, "concurrency.Mutex", 1),
+		versus(etcdStore, parallel, "concurrency.Mutex", 1),
+		versus(etcdStore, contended(8, 1), "concurrency.Mutex", 1),
+	)
+	for _, s := range comparedStores {
+		// Waiters on some stores poll, so all stores get the same wide range of waits.
+		all = append(all, benchmark{s, handOff(250 * time.Millisecond), alone, nil}, benchmark{s, takeOver, alone, nil})
+	}
+	return suite{all, []section{
+		{page: performancePage, name: "store targets", render: targetsSection},
+		{page: "stores/README.md", name: "comparison", render: storesSection},
+	}}
+}
+
+var comparedStores = []store{sqliteStore, redisStore, redlockStore, postgresStore, mysqlStore, zookeeperStore, etcdStore}

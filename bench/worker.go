@@ -1,0 +1,101 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"time"
+)
+
+// workerVariable passes the settings to a worker.
+const workerVariable = "HOLDFAST_BENCH_WORKER"
+
+// A worker controls a worker process.
+type worker struct {
+	t       *trial
+	cmd     *exec.Cmd
+	in      io.WriteCloser
+	out     *json.Decoder
+	pending request
+}
+
+// startWorker starts a worker for the trial's library, and waits until it has a client.
+func (t *trial) startWorker(ttl time.Duration) *worker {
+	s := settings{Library: t.contestant.library, URL: t.url, TTL: ttl}
+	if t.profiles != "" {
+		name := fmt.Sprint(t.benchmark.id(), "-", t.contestant.name, "-", len(t.workers)+1)
+		s.Profile = filepath.Join(t.profiles, strings.NewReplacer("/", "-", " ", "-").Replace(name))
+	}
+	config, err := json.Marshal(s)
+	t.check(err)
+	argv := []string{t.executable()}
+	if s.Library == redisson {
+		argv, err = redissonCommand()
+		t.check(err)
+	}
+	w := &worker{t: t, cmd: child(t.ctx, workerVariable+"="+string(config), argv...), pending: request{Op: "start"}}
+	w.in, err = w.cmd.StdinPipe()
+	t.check(err)
+	out, err := w.cmd.StdoutPipe()
+	t.check(err)
+	w.out = json.NewDecoder(out)
+	t.check(w.cmd.Start())
+	t.Cleanup(w.stop)
+	t.workers = append(t.workers, w)
+	w.receive()
+	return w
+}
+
+func (t *trial) executable() string {
+	path, err := os.Executable()
+	t.check(err)
+	return path
+}
+
+// child returns a command with one more environment variable.
+func child(ctx context.Context, variable string, argv ...string) *exec.Cmd {
+	cmd := exec.CommandContext(ctx, argv[0], argv[1:]...)
+	cmd.Env = append(os.Environ(), variable)
+	cmd.Stderr = os.Stderr
+	cmd.SysProcAttr = childAttributes()
+	return cmd
+}
+
+func (w *worker) call(r request) reply {
+	w.send(r)
+	return w.receive()
+}
+
+func (w *worker) send(r request) {
+	w.pending = r
+	w.t.check(json.NewEncoder(w.in).Encode(r))
+}
+
+func (w *worker) receive() (r reply) {
+	limit := patience + w.pending.Duration + time.Duration(w.pending.N)*200*time.Microsecond
+	timer := time.AfterFunc(limit, w.kill)
+	err := w.out.Decode(&r)
+	switch {
+	case !timer.Stop():
+		w.t.Fatalf("%s: no reply within %v", w.pending.Op, limit.Round(time.Second))
+	case err != nil:
+		w.t.Fatalf("%s: read the worker's reply: %v", w.pending.Op, err)
+	case r.Error != "":
+		w.t.Fatalf("%s: %s", w.pending.Op, r.Error)
+	}
+	return r
+}
+
+func (w *worker) kill() { w.cmd.Process.Kill() }
+
+// stop gives the worker time to write its profiles and close its client.
+func (w *worker) stop() {
+	w.in.Close()
+	defer time.AfterFunc(5*time.Second, w.kill).Stop()
+	w.cmd.Wait()
+}

@@ -1,0 +1,86 @@
+package main
+
+import (
+	"context"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
+)
+
+var (
+	redisProcesses  = processes("script calls per grant", "all commands per grant", measureRedisProcesses)
+	sqliteProcesses = processes("write transactions per grant", "all transactions per grant", measureSQLiteProcesses)
+)
+
+// processes measures many "holdfast run" that wait for one name, from start to exit.
+func processes(requests, all string, measure func(*trial) values) workload {
+	return workload{
+		name: "processes", title: "`holdfast run` on one name", measure: measure,
+		columns: []column{{"requests", requests}, {"all", all}, {"cpu", "CPU, s"}, {"drain", "time after the release, s"}},
+	}
+}
+
+// measureRedisProcesses counts at a proxy, because the server's statistics mix the clients'
+// commands with those of scripts.
+func measureRedisProcesses(t *trial) values {
+	proxy, before := redistest.NewLink(t, hosts(t.url)[0]), t.redisUsage()
+	v := runJobs(t, "redis://"+proxy.Addr(), os.DevNull)
+	v["cpu"] += (t.redisUsage().cpu - before.cpu).Seconds()
+	commands, scripts, n := proxy.Requests(""), 0.0, float64(t.contestant.size)
+	for _, c := range commands {
+		if name := strings.SplitN(c, "\r\n", 4)[2]; strings.HasPrefix(strings.ToLower(name), "eval") {
+			scripts++
+		}
+	}
+	v["requests"], v["all"] = scripts/n, float64(len(commands))/n
+	return v
+}
+
+func measureSQLiteProcesses(t *trial) values {
+	file := filepath.Join(t.TempDir(), "transactions")
+	v := runJobs(t, t.url, file)
+	writes, all, err := readTransactions(file)
+	t.check(err)
+	v["requests"], v["all"] = writes/float64(t.contestant.size), all/float64(t.contestant.size)
+	return v
+}
+
+// runJobs holds a lock until all jobs wait for it. Each job increments a number in a file,
+// which shows that all ran and that no update was lost.
+func runJobs(t *trial, url, transactions string) values {
+	holder, counter := t.startWorker(defaultTTL), filepath.Join(t.TempDir(), "counter")
+	t.check(os.WriteFile(counter, []byte("0\n"), 0o600))
+	holder.call(request{Op: opLock, N: 1})
+	ctx, cancel := context.WithTimeout(t.ctx, 2*patience)
+	defer cancel()
+	began, jobs := time.Now(), make([]*exec.Cmd, t.contestant.size)
+	for i := range jobs {
+		jobs[i] = child(ctx, commandVariable+"="+transactions, t.executable(),
+			"run", "--quiet", "--store", url, "--wait", patience.String(), lockName(0),
+			"--", "sh", "-c", `read n <"$0"; echo $((n+1)) >"$0"`, counter)
+		jobs[i].SysProcAttr.Setsid = true // without a terminal, as under cron
+		t.check(jobs[i].Start())
+		t.Cleanup(func() { jobs[i].Wait() })
+	}
+	t.sleep(t.queueing - time.Since(began))
+	t.awaitWaiters(1, len(jobs))
+	released := time.Unix(0, holder.call(request{Op: opUnlock}).At)
+	var cpu time.Duration
+	done := 0
+	for _, job := range jobs {
+		if job.Wait() == nil {
+			done++
+			cpu += job.ProcessState.UserTime() + job.ProcessState.SystemTime()
+		}
+	}
+	text, err := os.ReadFile(counter)
+	t.check(err)
+	if count := int(number(strings.TrimSpace(string(text)))); done != len(jobs) || count != done {
+		t.Fatalf("%d of %d jobs succeeded, and the counter is %d", done, len(jobs), count)
+	}
+	return values{"cpu": cpu.Seconds(), "drain": time.Since(released).Seconds()}
+}
