@@ -13,6 +13,7 @@ import (
 const (
 	firstPollDelay = 250 * time.Millisecond // Most waits are shorter.
 	pollInterval   = time.Second
+	maxPollTicks   = 10 // the most ticks of pollInterval between two polls
 )
 
 // progress reports the current holder while a run waits for a lock.
@@ -24,6 +25,7 @@ type progress struct {
 	start   time.Time
 	last    output.Holder
 	emitted bool
+	detail  string // the latest poll's part of the status line
 }
 
 // startProgress polls the store in a goroutine if progress is shown. The stop
@@ -46,22 +48,29 @@ func startProgress(ctx context.Context, p *progress) (stop func()) {
 	}
 }
 
+// run updates the status line on each tick. It polls less and less often, because
+// hundreds of runs may be waiting.
 func (p *progress) run(ctx context.Context) {
 	t := time.NewTimer(firstPollDelay)
 	defer t.Stop()
-	for {
+	for tick, due := 0, 0; ; tick++ {
 		select {
 		case <-ctx.Done():
 			return
 		case <-t.C:
-			p.poll(ctx)
-			t.Reset(pollInterval)
 		}
+		if tick < due {
+			p.show(nil, p.detail)
+		} else if p.poll(ctx) {
+			due = tick + min(2*tick+2, maxPollTicks)
+		}
+		t.Reset(pollInterval)
 	}
 }
 
-// poll looks up the holder once. Errors are not fatal, because Lock reports them.
-func (p *progress) poll(ctx context.Context) {
+// poll looks up the holder once, and reports whether it found one. Errors are not fatal,
+// because Lock reports them.
+func (p *progress) poll(ctx context.Context) bool {
 	pollCtx, cancel := context.WithTimeout(ctx, pollInterval)
 	defer cancel()
 	h, err := p.client.Holder(pollCtx, p.name)
@@ -76,10 +85,12 @@ func (p *progress) poll(ctx context.Context) {
 		holder := output.NewHolder(h)
 		p.show(holder, ", "+holder.ForWaiter())
 	}
+	return err == nil
 }
 
 // show prints the progress. The holder h is nil if it is unknown.
 func (p *progress) show(h *output.Holder, detail string) {
+	p.detail = detail
 	waited := time.Since(p.start)
 	if p.out.JSON {
 		p.emit(h, waited)
