@@ -90,7 +90,7 @@ func TestUnlockRevokesOnlyConfirmedHold(t *testing.T) {
 	e.awaitFile("up2")
 	r.sendKeys("y\n")
 	r.wantExit(exit.Held)
-	e.awaitOutput(r, fmt.Sprintf(`the holder has changed: now pid %d on `, second.Process.Pid))
+	e.awaitOutput(r, fmt.Sprintf(`the holder has changed; it is held by pid %d on `, second.Process.Pid))
 	e.awaitOutput(r, `("the next") holds it`)
 	e.write("stop2", "now")
 	second.wantExit(0)

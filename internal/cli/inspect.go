@@ -14,7 +14,12 @@ import (
 	"github.com/holdfast-go/holdfast/internal/cli/output"
 )
 
-const completeTimeout = 2 * time.Second // Shell completion is interactive.
+const (
+	completeTimeout = 2 * time.Second // Shell completion is interactive.
+
+	lookupInterval = 2 * time.Millisecond  // between two lookups of a lock that may be changing hands
+	freeTime       = 20 * time.Millisecond // how long a lock must be free to be reported as such
+)
 
 // inspector holds the flags and the store that ls, show, unlock and doctor share.
 type inspector struct {
@@ -49,6 +54,17 @@ func (in *inspector) withStore(ctx context.Context, f func() error) (err error) 
 	defer in.store.close()
 	in.store.printWarnings(in.out)
 	return f()
+}
+
+// holders returns the holders of a lock. It looks a free lock up again, because one in
+// constant use is free for a moment between two holds.
+func (in *inspector) holders(ctx context.Context, name string) ([]holdfast.Holder, error) {
+	hs, err := in.store.client.HoldersOf(ctx, name)
+	for start := time.Now(); err == nil && len(hs) == 0 && time.Since(start) < freeTime; {
+		time.Sleep(lookupInterval)
+		hs, err = in.store.client.HoldersOf(ctx, name)
+	}
+	return hs, err
 }
 
 // location identifies the store in output.

@@ -61,7 +61,7 @@ func (in *inspector) find(ctx context.Context, args []string) (holdfast.Listing,
 	if len(args) == 1 && !strings.ContainsAny(args[0], "*?") {
 		// A lookup also finds locks that are not listed. It fails for a pattern that
 		// cannot name a lock, which is not an error for ls.
-		hs, err := in.store.client.HoldersOf(ctx, args[0])
+		hs, err := in.holders(ctx, args[0])
 		if err == nil || exit.Code(err) == exit.Unavailable {
 			return holdfast.Listing{Holders: hs}, err
 		}

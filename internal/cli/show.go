@@ -37,7 +37,7 @@ func (in *inspector) show(c *cobra.Command, args []string) error {
 		return err
 	}
 	return in.withStore(c.Context(), func() error {
-		hs, err := in.store.client.HoldersOf(c.Context(), name)
+		hs, err := in.holders(c.Context(), name)
 		switch {
 		case err != nil:
 			return err

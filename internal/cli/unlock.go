@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"time"
 
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
@@ -14,6 +15,9 @@ import (
 	"github.com/holdfast-go/holdfast/internal/cli/exit"
 	"github.com/holdfast-go/holdfast/internal/cli/output"
 )
+
+// followTime is how long --yes tries to revoke a hold of a client whose holds are brief.
+const followTime = time.Second
 
 // unlocker implements "holdfast unlock".
 type unlocker struct {
@@ -85,7 +89,7 @@ func (u *unlocker) unlock(ctx context.Context, name string) error {
 	case !u.yes && !u.selected && !u.confirm(h):
 		return exit.Errorf(exit.Held, "lock %q was not revoked", name)
 	}
-	err = u.store.client.Revoke(ctx, h, &holdfast.RevokeOptions{Now: u.now})
+	h, err = u.revoke(ctx, h)
 	switch {
 	case errors.Is(err, holdfast.ErrNotHeld):
 		return u.holdGoneError(ctx, name, err)
@@ -97,9 +101,26 @@ func (u *unlocker) unlock(ctx context.Context, name string) error {
 	return u.report(ctx, h)
 }
 
+// revoke revokes h and returns it. If h ends first and the user did not choose it, a later
+// hold of the same client takes its place. Another client's job is never revoked instead.
+func (u *unlocker) revoke(ctx context.Context, h holdfast.Holder) (holdfast.Holder, error) {
+	client, o := u.store.client, &holdfast.RevokeOptions{Now: u.now}
+	err := client.Revoke(ctx, h, o)
+	if !u.yes || u.selected || h.Foreign {
+		return h, err
+	}
+	for start := time.Now(); errors.Is(err, holdfast.ErrNotHeld) && time.Since(start) < followTime; {
+		time.Sleep(lookupInterval)
+		if next, lookupErr := client.Holder(ctx, h.Name); lookupErr == nil && next.Owner == h.Owner && !next.Resting {
+			h, err = next, client.Revoke(ctx, next, o)
+		}
+	}
+	return h, err
+}
+
 // selectHold returns the one hold that matches --owner and --token.
 func (u *unlocker) selectHold(ctx context.Context, name string) (holdfast.Holder, error) {
-	all, err := u.store.client.HoldersOf(ctx, name)
+	all, err := u.holders(ctx, name)
 	if err != nil {
 		return holdfast.Holder{}, err
 	}
@@ -115,9 +136,7 @@ func (u *unlocker) selectHold(ctx context.Context, name string) (holdfast.Holder
 	case len(matches) == 0 && u.owner == all[0].Owner:
 		return holdfast.Holder{}, exit.Usagef("--owner %s identifies a client, not its hold of %q; use %s", u.owner, name, flagsFor(all[0]))
 	case len(matches) == 0:
-		return holdfast.Holder{}, exit.Errorf(exit.Held,
-			"lock %q was not revoked: the holder has changed; it is %s, owner %s%s",
-			name, output.NewHolder(all[0]), all[0].Fingerprint, tokenSuffix(all[0]))
+		return holdfast.Holder{}, holderChangedError(all[0])
 	case len(matches) > 1:
 		return holdfast.Holder{}, exit.Usagef("lock %q has %d holders; select one from holdfast show with --owner", name, len(matches))
 	}
@@ -200,10 +219,19 @@ func describeRevocation(h holdfast.Holder) string {
 // holdGoneError returns the error for a hold that ended before it could be revoked.
 // The exit code depends on whether the lock has a new holder.
 func (u *unlocker) holdGoneError(ctx context.Context, name string, revokeErr error) error {
-	if hs, err := u.store.client.HoldersOf(ctx, name); err == nil && len(hs) == 0 {
+	hs, err := u.holders(ctx, name)
+	switch {
+	case err != nil:
+		return &exit.Error{Code: exit.Held, Err: revokeErr}
+	case len(hs) == 0:
 		return u.notHeldError(name)
 	}
-	return &exit.Error{Code: exit.Held, Err: revokeErr}
+	return holderChangedError(hs[0])
+}
+
+func holderChangedError(h holdfast.Holder) error {
+	return exit.Errorf(exit.Held, "lock %q was not revoked: the holder has changed; it is %s, owner %s%s",
+		h.Name, output.NewHolder(h), h.Fingerprint, tokenSuffix(h))
 }
 
 // flagsFor returns the flags that select only h.
