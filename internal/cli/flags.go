@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/cli/exit"
+	"github.com/holdfast-go/holdfast/internal/storeurl"
 )
 
 const (
@@ -53,7 +54,7 @@ func (s *storeFlags) resolve(c *cobra.Command) error {
 type runFlags struct {
 	storeFlags
 	wait, ttl, maxHold, atLeast, killGrace time.Duration
-	noWait, signalCommand                  bool
+	noWait, fair, signalCommand            bool
 	label, command                         string
 	onLost                                 string
 	heldExit                               int // -1 if not set
@@ -67,6 +68,7 @@ func (r *runFlags) register(c *cobra.Command) {
 	f.SetNormalizeFunc(flockAlias)
 	f.Var(waitValue{(*durationValue)(&r.wait), false}, "wait", "maximum time to wait for the lock (default unlimited)")
 	f.BoolVarP(&r.noWait, "no-wait", "n", false, "fail immediately if the lock is held")
+	f.BoolVar(&r.fair, "fair", false, "acquire the lock strictly in order of arrival")
 	f.Var((*durationValue)(&r.ttl), "ttl", "time until the lock expires if renewals stop (default 30s)")
 	f.Var((*durationValue)(&r.maxHold), "max-hold", "terminate the command after this long")
 	f.Var((*durationValue)(&r.atLeast), "at-least", "keep the lock at least this long, even if the command exits sooner")
@@ -86,7 +88,7 @@ func (r *runFlags) register(c *cobra.Command) {
 
 // resolve applies the environment and validates the combination of flags.
 func (r *runFlags) resolve(c *cobra.Command) error {
-	for _, name := range []string{"ttl", "max-hold", "at-least", "on-lost", "kill-grace"} {
+	for _, name := range []string{"fair", "ttl", "max-hold", "at-least", "on-lost", "kill-grace"} {
 		if c.Flags().Changed(name) {
 			r.lockFlags = append(r.lockFlags, "--"+name)
 		}
@@ -101,7 +103,15 @@ func (r *runFlags) resolve(c *cobra.Command) error {
 		return exit.Usagef("--wait and --no-wait cannot be used together")
 	}
 	r.sessionTimeout = r.ttl
-	return cmp.Or(r.storeFlags.resolve(c), r.checkLabel(), r.checkGrace())
+	return cmp.Or(r.storeFlags.resolve(c), r.checkLabel(), r.checkGrace(), r.checkFair())
+}
+
+// checkFair reports what the library would report only once the quorum has replied.
+func (r *runFlags) checkFair() error {
+	if r.fair && strings.HasPrefix(storeurl.Scheme(r.url()), "redlock") {
+		return exit.Usagef("--fair does not work on a quorum, which keeps no queue; remove it or use another store")
+	}
+	return nil
 }
 
 func (r *runFlags) checkLabel() error {
@@ -133,7 +143,7 @@ func (r *runFlags) effectiveTTL() time.Duration {
 
 func (r *runFlags) mutexOptions() *holdfast.MutexOptions {
 	return &holdfast.MutexOptions{
-		TTL: r.ttl, MaxHold: r.maxHold, AtLeast: r.atLeast, Margin: r.killGrace, Wait: r.wait,
+		TTL: r.ttl, MaxHold: r.maxHold, AtLeast: r.atLeast, Margin: r.killGrace, Wait: r.wait, Fair: r.fair,
 	}
 }
 

@@ -28,6 +28,9 @@ still applies. A suspended run loses its lock after the TTL.
 A lock alone does not make a job run only once: a short job started on three
 machines runs three times in turn. To run it once, use --no-wait and --at-least.
 
+Runs with --fair get the lock in their order of arrival. Use it for all runs of
+a NAME, because others may pass them. A redlock:// store does not support it.
+
 --wait also waits for a store that is unreachable or full. Without it, run fails
 immediately if the store is in that state at the start.
 
@@ -69,6 +72,9 @@ const runExamples = `  # Run one backup at a time; a second run waits for the fi
 
   # Wait up to ten minutes, and terminate a hung migration after an hour.
   holdfast run --wait 10m --max-hold 1h migrate -- ./migrate up
+
+  # Deploy in the order in which the runs began to wait.
+  holdfast run --fair deploy -- ./deploy
 
   # Use a shell for shell syntax.
   holdfast run nightly -- sh -c 'make clean && make all'
