@@ -41,7 +41,7 @@ func (s *Store) checkRequest(ctx context.Context, r driver.Request) error {
 		return fmt.Errorf("%w: a quorum does not support semaphores; use a single store", driver.ErrRefused)
 	case r.Kind != driver.Mutex:
 		return fmt.Errorf("%w: a quorum does not support %v locks; use a single store", driver.ErrRefused, r.Kind)
-	case r.Queue:
+	case r.Queue, r.Fair:
 		return fmt.Errorf("%w: a quorum does not support fair locks; use a single store", driver.ErrRefused)
 	case r.TTL > s.options.MaxTTL:
 		return fmt.Errorf("%w: TTL %v exceeds Options.MaxTTL (%v)", driver.ErrRefused, r.TTL, s.options.MaxTTL)

@@ -84,8 +84,9 @@ type Options struct {
 	Tokens Tokens
 	// TokenTTL is how long the token counter of an unused lock is kept. It must be at least
 	// a minute, or -1 to keep counters forever. The counters of RedissonTokens never expire.
-	// By default, a counter outlasts its lock by 60 to 90 s, and one key per server keeps
-	// tokens growing after that. In a cluster or behind a sharding proxy, the default is 24 h.
+	// By default, a counter outlasts its lock by about a minute, and one key per server
+	// keeps tokens growing after that. In a cluster or behind a sharding proxy, the default
+	// is 24 h.
 	TokenTTL time.Duration
 	// Peers selects the other libraries that share the locks. Defaults to AnyPeers.
 	Peers Peers
@@ -124,6 +125,9 @@ func (o *Options) withDefaults() Options {
 	}
 	return r
 }
+
+// shortCounters reports whether token counters may expire soon after their holds.
+func (o Options) shortCounters() bool { return o.TokenTTL == 0 && o.Tokens == OwnTokens }
 
 // scripts assembles the scripts for o.
 func (o Options) scripts() *script.Set {

@@ -24,7 +24,7 @@ func (s *Store) Release(ctx context.Context, h driver.Hold) (driver.Released, er
 // release runs the release script. It sets Released.Token only if the hold was not
 // found, the one case in which the engine needs it.
 func (s *Store) release(ctx context.Context, h driver.Hold) (driver.Released, error) {
-	s.registry.Released(h.Owner, h.Rest)
+	expires := s.registry.Released(h.Owner, h.Rest)
 	channel := s.keys.Channel(h.Name)
 	subscribed := s.subscriber.MayBeSubscribed(channel)
 	n, err := s.transport.Route(ctx, s.keys.Lock(h.Name), transport.NeedClock)
@@ -33,7 +33,7 @@ func (s *Store) release(ctx context.Context, h driver.Hold) (driver.Released, er
 	}
 	op := s.newOp(h.Name, h.Owner)
 	op.Code, op.Millis, op.Channel = "r", script.Millis(h.Rest), channel
-	if h.TTL > script.LongTTL {
+	if h.TTL > script.LongTTL || time.Until(expires) > script.LongTTL { // Extend does not change h.TTL
 		op.Code = "t"
 	}
 	reply, err := s.sendRelease(ctx, n, op)

@@ -112,12 +112,19 @@ func mayAffectOneKey(err error) bool {
 
 func (r *renewal) newCall(n *transport.Node, indexes []int) transport.Call {
 	now := n.Clock.Now()
-	keys, args := make([]string, 0, len(indexes)), make([]any, 0, 2*len(indexes)+1)
+	keys, args := make([]string, 0, 2*len(indexes)), make([]any, 0, 2*len(indexes)+1)
 	args = append(args, now)
 	for _, i := range indexes {
 		h := r.holds[i]
 		keys = append(keys, r.s.keys.Lock(h.Name))
 		args = append(args, h.Owner, script.Millis(h.TTL))
+	}
+	// Counters on several shards last a day. A second key would also make a cluster refuse
+	// the renewal while the slot moves.
+	if r.s.options.shortCounters() && !r.s.transport.IsCluster() && !n.Sharded() {
+		for _, i := range indexes {
+			keys = append(keys, r.s.keys.Counter(r.holds[i].Name))
+		}
 	}
 	return transport.Call{Script: r.s.scripts.Renew, Keys: keys, Args: args}
 }

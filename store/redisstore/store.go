@@ -177,15 +177,16 @@ func (s *Store) ping(ctx context.Context) (transport.Health, error) {
 // and probes the user's permissions on keys that do not exist.
 func (s *Store) Diagnose(ctx context.Context) ([]driver.Finding, error) {
 	d := doctor.Doctor{
-		Client:      s.rdb,
-		Transport:   s.transport,
-		Timeout:     s.options.timeout(),
-		Keys:        s.keys,
-		Scripts:     s.scripts,
-		HashLayout:  s.options.Layout == HashLayout,
-		Replicas:    s.options.Replicas,
-		PublishMode: s.publishMode,
-		Sentinels:   s.sentinels,
+		Client:        s.rdb,
+		Transport:     s.transport,
+		Timeout:       s.options.timeout(),
+		Keys:          s.keys,
+		Scripts:       s.scripts,
+		HashLayout:    s.options.Layout == HashLayout,
+		Replicas:      s.options.Replicas,
+		PublishMode:   s.publishMode,
+		Sentinels:     s.sentinels,
+		ShortCounters: s.options.shortCounters(),
 	}
 	return d.Diagnose(ctx)
 }

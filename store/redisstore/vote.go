@@ -1,7 +1,6 @@
 package redisstore
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +9,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/keyspace"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/serverinfo"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
@@ -29,16 +29,15 @@ func (s *Store) Propose(ctx context.Context, p driver.Proposal) (driver.Grant, e
 	}
 	p.Block = 1 // the quorum has chosen the token
 	return s.acquire(ctx, p.Request, func(ctx context.Context, n *transport.Node, r driver.Request) (*script.Reply, error) {
-		keys := []string{s.keys.NodeRecord()}
 		pinned := s.pinned.Load()
 		if pinned != nil && n.Clock.RecentlyVerified() { // otherwise the server may have been a replica since
-			reply, err := s.runAcquireScript(ctx, n, r, pinned.propose, p.Token, keys, mode, pinned.run)
+			reply, err := s.runPropose(ctx, n, r, pinned.propose, p.Token, mode, pinned.run)
 			if !errors.Is(err, transport.ErrMasterChanged) && !inQuarantine(reply, err) {
 				return reply, err
 			}
 			s.pinned.CompareAndSwap(pinned, nil) // the run ID has changed, and nothing was written
 		}
-		reply, err := s.runAcquireScript(ctx, n, r, s.scripts.Propose, p.Token, keys, mode)
+		reply, err := s.runPropose(ctx, n, r, s.scripts.Propose, p.Token, mode)
 		if inQuarantine(reply, err) {
 			s.pinned.CompareAndSwap(pinned, nil)
 		}
@@ -46,12 +45,12 @@ func (s *Store) Propose(ctx context.Context, p driver.Proposal) (driver.Grant, e
 	})
 }
 
-// runAcquireScript runs propose.lua.
-func (s *Store) runAcquireScript(ctx context.Context, n *transport.Node, r driver.Request, sc script.Script, token int64, extraKeys []string, extraArgs ...any) (*script.Reply, error) {
+// runPropose runs propose.lua.
+func (s *Store) runPropose(ctx context.Context, n *transport.Node, r driver.Request, sc script.Script, token int64, extraArgs ...any) (*script.Reply, error) {
 	reply, err := s.transport.RunBatched(ctx, n, transport.Call{
 		Script: sc,
-		Keys:   append([]string{s.keys.Lock(r.Name), s.keys.Counter(r.Name)}, extraKeys...),
-		Args:   append([]any{r.Owner, script.Millis(r.TTL), notAfter(n, r), token, s.counterTTL(), n.Clock.Now()}, extraArgs...),
+		Keys:   []string{s.keys.Lock(r.Name), s.keys.Counter(r.Name), s.keys.NodeRecord(), s.keys.GroupMarks()},
+		Args:   append([]any{r.Owner, script.Millis(r.TTL), notAfter(n, r), token, keyspace.Group(r.Name), n.Clock.Now()}, extraArgs...),
 	}, s.registry.Piggyback(n))
 	if err != nil {
 		return nil, err
@@ -62,14 +61,6 @@ func (s *Store) runAcquireScript(ctx context.Context, n *transport.Node, r drive
 		return nil, errResent
 	}
 	return reply, nil
-}
-
-// counterTTL returns the TTL of token counters in milliseconds, or 0 for no expiry.
-func (s *Store) counterTTL() int64 {
-	if s.options.Tokens == RedissonTokens || s.options.TokenTTL < 0 {
-		return 0
-	}
-	return script.Millis(cmp.Or(s.options.TokenTTL, defaultTokenTTL))
 }
 
 func inQuarantine(reply *script.Reply, err error) bool {

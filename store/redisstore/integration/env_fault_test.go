@@ -108,7 +108,7 @@ func (e *faultEnv) acquire(name string, ttl time.Duration) *holdfast.Lease {
 func (e *faultEnv) requestPattern(sha, name string) string {
 	keys := "4"
 	if sha == e.renewSHA {
-		keys = "1"
+		keys = "2"
 	}
 	return fmt.Sprintf("%s\r\n$1\r\n%s\r\n$%d\r\n%s\r\n", sha, keys, len(e.key(name)), e.key(name))
 }

@@ -31,6 +31,8 @@ type Doctor struct {
 	Replicas    int                // number of replicas that must acknowledge a grant
 	PublishMode func() pubsub.Mode // valid after a handshake
 	Sentinels   Sentinels
+
+	ShortCounters bool // no option sets the TTL of token counters
 }
 
 // Diagnose runs all checks. It fails only if it cannot examine any master.
@@ -61,6 +63,7 @@ func (d *Doctor) Diagnose(ctx context.Context) ([]driver.Finding, error) {
 		})
 	}
 	findings = append(findings, d.checkSentinels(ctx)...)
+	findings = append(findings, d.checkCounters(ctx)...)
 	return append(findings, d.checkPermissions(ctx, sample)...), nil
 }
 

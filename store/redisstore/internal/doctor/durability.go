@@ -69,7 +69,7 @@ func (s *snapshot) checkMemory() []driver.Finding {
 		f.Severity = driver.Critical
 		f.Risk = "Redis refuses new locks. Existing locks can still be renewed and released."
 	}
-	f.Remedy = "Each lock name leaves a token key (*:hf:token) for token_ttl, so lower token_ttl if you lock many distinct names. " +
+	f.Remedy = "If you lock many distinct names and their token keys (*:hf:token) stay for hours, set a shorter token_ttl. " +
 		"To make room now, raise the limit:"
 	f.Settings = configSet("maxmemory", fmt.Sprintf("%dmb", 2*max(limit, used)>>20+1))
 	return []driver.Finding{f}

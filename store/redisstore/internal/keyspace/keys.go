@@ -2,7 +2,10 @@
 // They are a stored format: other versions and other libraries depend on them.
 package keyspace
 
-import "strings"
+import (
+	"hash/crc32"
+	"strings"
+)
 
 // Keys builds key and channel names. A lock's counter, queue and channel are in the same
 // cluster slot as the lock. Every name starts with Prefix, except Redisson's.
@@ -46,6 +49,13 @@ func (k Keys) Client(id string) string { return k.ClientIndex() + ":" + id }
 
 // NodeRecord returns the key of a quorum node's voting state.
 func (k Keys) NodeRecord() string { return k.Prefix + "{hf:node}" }
+
+// GroupMarks returns the key of a quorum node's highest token for each group of locks.
+func (k Keys) GroupMarks() string { return k.NodeRecord() + ":marks" }
+
+// Group returns the field of a lock in GroupMarks. It ignores hash tags, which many locks
+// may share.
+func Group(name string) uint32 { return crc32.ChecksumIEEE([]byte(name)) % 4096 }
 
 // Epoch returns the key of a replicated server's epoch.
 func (k Keys) Epoch() string { return k.Prefix + "{hf:epoch}" }

@@ -102,16 +102,21 @@ func (r *Registry) Renewed(renewed driver.Hold, sent time.Time, ttl time.Duratio
 }
 
 // Released records a release. The hold stays in the registry for rest, the remainder of
-// its minimum hold.
-func (r *Registry) Released(owner string, rest time.Duration) {
+// its minimum hold. Released returns when the hold would have expired, if that is known.
+func (r *Registry) Released(owner string, rest time.Duration) (expires time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if h := r.holds[owner]; h != nil && rest > 0 {
+	h := r.holds[owner]
+	if h == nil {
+		return expires
+	}
+	if expires = h.expires; rest > 0 {
 		h.resting, h.expires = true, time.Now().Add(rest)
 		r.dirty = r.dirty || h.listed // the record may need a longer TTL
-		return
+		return expires
 	}
 	r.remove(owner)
+	return expires
 }
 
 // remove deletes a hold. The caller must hold r.mu.

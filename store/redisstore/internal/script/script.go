@@ -84,18 +84,16 @@ const TokenLimit int64 = 9007199254739000
 
 // NewSet assembles the lock operations.
 func NewSet(c Config) Set {
-	const layout = "layout"
-	load := c.load
-	batch := load("config", "batch").withSecondKey(Written)
+	batch := c.load("config", "batch").withSecondKey(Written)
 	batch.Pinned, batch.Grants = true, true
-	renew := load("lib/time", "lib/probe", layout, "renew")
+	renew := c.load("lib/time", "lib/counter", "lib/probe", "layout", "renew")
 	renew.Grants = true
 	return Set{
 		Batch:   batch,
-		Propose: load("lib/time", "lib/counter", "lib/node", layout, "propose"),
+		Propose: c.load("config", "lib/time", "lib/counter", "lib/node", "layout", "propose"),
 		Renew:   renew,
-		Revoke:  load("lib/publish", "lib/probe", layout, "revoke").withSecondKey(Read),
-		Inspect: load("lib/time", "lib/probe", layout, "inspect").withSecondKey(Read),
+		Revoke:  c.load("lib/publish", "lib/probe", "layout", "revoke").withSecondKey(Read),
+		Inspect: c.load("lib/time", "lib/probe", "layout", "inspect").withSecondKey(Read),
 	}
 }
 

@@ -4,11 +4,12 @@
 -- KEYS   1  lock
 --        2  token counter
 --        3  node record
+--        4  group marks
 -- ARGV   1  owner ID
 --        2  TTL in ms
 --        3  deadline of the request, in server µs
 --        4  token
---        5  TTL of the counter in ms, or 0 for none
+--        5  group of the lock
 --        6  the client's estimate of the server time in µs
 --        7  "repair" if other nodes have already granted the lock, otherwise ""
 --        8  run ID, only if this copy of the script is pinned to it
@@ -25,6 +26,10 @@
 -- A repeated request finds its own hold and token, and extends the hold if needed. A copy
 -- that arrives after the release or after a greater token is outdated. A delayed repair is
 -- rejected only by its deadline.
+--
+-- The node record tells by the clock whether a counter may have expired, so it misses an
+-- expiry after which the clock was set back. A counter is therefore short-lived only if the
+-- mark of its group covers it. One mark for all locks would reject concurrent proposals.
 
 -- The client calls a pinned copy without arguments to load it.
 if #ARGV == 0 then
@@ -59,7 +64,9 @@ if not last and now >= due then
   -- The counter may have expired.
   floor, due = mark, tokenLimit
 end
-last = math.max(last or 0, tonumber(floor))
+local groupMark = tonumber(redis.pcall('HGET', KEYS[4], ARGV[5]) or 0)
+groupMark = groupMark and groupMark < tokenLimit and groupMark
+last = math.max(last or groupMark or 0, tonumber(floor))
 if current == false then
   return { 'other', now, content, redis.call('PTTL', lock), rwOwner, last }
 elseif current and current ~= owner then
@@ -68,9 +75,23 @@ elseif ARGV[7] ~= 'repair' and (token < last or token == last and not current) t
   return { 'outdated', now, last }
 end
 
-writeCounter(counter, last > token and formatToken(last) or ARGV[4], ARGV[5])
+local text = last > token and formatToken(last) or ARGV[4]
+local lifetime, farAhead = counterTTL or '86400000', math.max(now, tonumber(floor)) + 86400000000
+if groupMark and tonumber(mark) <= farAhead then
+  if math.max(last, token) > farAhead then
+    -- Account for the short-lived counters now, so that their expiry does not make this
+    -- token the floor of all locks.
+    floor, due = mark, tokenLimit
+  elseif not counterTTL and (math.max(last, token) <= groupMark or tonumber(redis.pcall('HSET', KEYS[4], ARGV[5], text))) then
+    lifetime = ttl + 60000
+  end
+end
+if current and not counterTTL then
+  lifetime = math.max(tonumber(lifetime), redis.call('PTTL', counter)) -- the hold may have been extended
+end
+writeCounter(counter, text, lifetime)
 -- The counter's expiry, with a margin of one second.
-local expiry = ARGV[5] == '0' and tokenLimit or now + 1000 * tonumber(ARGV[5]) - 1000000
+local expiry = lifetime == '0' and tokenLimit or now + 1000 * lifetime - 1000000
 if unused or token > tonumber(mark) or expiry < due then
   -- Set the mark one second ahead, so that most votes do not need to write it.
   writeNodeRecord(KEYS[3], run, floor, math.max(token + 1000000, tonumber(mark)), quarantinedRun, math.min(due, expiry))

@@ -1,6 +1,6 @@
 -- Extends several holds to at least their TTLs.
 --
--- KEYS   the locks
+-- KEYS   the locks and then, optionally, their token counters, which must outlast the holds
 -- ARGV   1  the client's estimate of the server time in µs
 --        Then, for each lock, the owner ID and the TTL in ms. A TTL of 0 only checks the
 --        hold, even if its key has no TTL.
@@ -11,13 +11,17 @@
 -- request is therefore harmless, even after an extension.
 
 local reply, written = { (serverTime(ARGV[1])) }, false
-for i, lock in ipairs(KEYS) do
-  local owner, ttl = ARGV[2 * i], tonumber(ARGV[2 * i + 1])
+local count = (#ARGV - 1) / 2
+for i = 1, count do
+  local lock, counter, owner, ttl = KEYS[i], KEYS[count + i], ARGV[2 * i], tonumber(ARGV[2 * i + 1])
   if isHeldBy(lock, owner) then
     local remaining = redis.call('PTTL', lock)
     if ttl > 0 and remaining < ttl then
       redis.call('PEXPIRE', lock, ttl)
       remaining, written = ttl, true
+      if counter then
+        keepCounter(counter, ttl)
+      end
     end
     reply[i + 1] = math.max(remaining, 0)
   elseif isHeldBy(lock, 'revoked:' .. owner) then
