@@ -22,7 +22,9 @@ type claimID struct{ name, owner string }
 // A claim is what the client knows about the key of one of its holders or waiters.
 type claim struct {
 	key, value []byte // nil until the server has confirmed the key
+	created    int64  // the key's create revision
 	lease      lease
+	woken      bool // the preceding key has changed since the latest Try
 
 	// unanswered counts the requests to create the key that may still arrive. The lease
 	// is then revoked instead of reused, which makes the server refuse them.

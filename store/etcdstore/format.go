@@ -127,7 +127,16 @@ func prefixRange(prefix string) *pb.RangeRequest {
 	return &pb.RangeRequest{Key: []byte(cmp.Or(prefix, "\x00")), RangeEnd: []byte(clientv3.GetPrefixRangeEnd(prefix))}
 }
 
+// readQueue shares its result between concurrent calls, because one client may have
+// thousands of tickets.
 func (s *Store) readQueue(ctx context.Context, name string) (queue, error) {
-	reply, err := s.etcd.Range(ctx, prefixRange(s.dir(name)))
+	return s.queues.Do(ctx, name, func() (queue, error) { return s.readUpTo(ctx, name, 0) })
+}
+
+// readUpTo reads the keys that were created up to a revision, or all if that is 0.
+func (s *Store) readUpTo(ctx context.Context, name string, revision int64) (queue, error) {
+	keys := prefixRange(s.dir(name))
+	keys.MaxCreateRevision = revision
+	reply, err := s.etcd.Range(ctx, keys)
 	return parseQueue(s.dir(name), reply.GetHeader(), reply.GetKvs()), err
 }

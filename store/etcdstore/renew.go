@@ -72,7 +72,9 @@ func (s *Store) prolong(ctx context.Context, start time.Time, term uint64, all [
 	var due []*renewal
 	var ids []int64
 	for _, n := range all {
-		c, ok := s.claims.update(n.id, func(c *claim) { c.key, c.value = n.entry.Key, n.entry.Value })
+		c, ok := s.claims.update(n.id, func(c *claim) {
+			c.key, c.value, c.created, c.woken = n.entry.Key, n.entry.Value, n.entry.CreateRevision, false
+		})
 		n.left = c.lease.expiry.Sub(start)
 		switch {
 		case !ok:

@@ -25,6 +25,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/clock"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/store/etcdstore/internal/rpc"
+	"github.com/holdfast-go/holdfast/store/internal/sharedread"
 )
 
 func init() { holdfast.Register("etcd", Open) }
@@ -100,6 +101,7 @@ type Store struct {
 	clock   clock.Clock
 	info    driver.ClientInfo
 	claims  claimTable
+	queues  sharedread.Group[queue]
 }
 
 func newStore(etcd *rpc.Client, prefix string, timeout time.Duration) *Store {

@@ -74,7 +74,7 @@ func keyRemains(err error) error {
 func (s *Store) enter(ctx context.Context, r driver.Request) (queue, error) {
 	id := claimID{r.Name, r.Owner}
 	if c, ok := s.claims.get(id); ok {
-		q, err := s.readQueue(ctx, r.Name)
+		q, err := s.reread(ctx, r.Name, c)
 		if err != nil || q.index(r.Owner) >= 0 && !c.ending {
 			return q, err
 		}
@@ -82,65 +82,116 @@ func (s *Store) enter(ctx context.Context, r driver.Request) (queue, error) {
 			return q, err
 		}
 	}
-	// The first request takes no ticket. That is faster for a free lock, and writes nothing
-	// among ordinary keys.
-	q, err := s.create(ctx, r, false)
+	q, err := s.create(ctx, r)
 	if errors.Is(err, rpctypes.ErrLeaseNotFound) { // revoked, or lost with the cluster's data
 		s.claims.clearIdle()
-		q, err = s.create(ctx, r, false)
-	}
-	// A lock without entries needs a ticket too if it has the keys of longer names under it.
-	if err == nil && q.other == nil && q.index(r.Owner) < 0 && (r.Queue || len(q.entries) == 0) {
-		return s.create(ctx, forTicket(r), true)
+		q, err = s.create(ctx, r)
 	}
 	return q, err
 }
 
-// create writes the owner's key if the lock has no keys or join is set.
-func (s *Store) create(ctx context.Context, r driver.Request, join bool) (queue, error) {
+// reread returns the queue at least up to the key of c. A waiter that was woken is
+// usually first, and leaves out the keys behind it.
+func (s *Store) reread(ctx context.Context, name string, c claim) (queue, error) {
+	if c.woken {
+		return s.readUpTo(ctx, name, c.created)
+	}
+	return s.readQueue(ctx, name)
+}
+
+// create writes a key for an owner that has none, as far as r allows.
+func (s *Store) create(ctx context.Context, r driver.Request) (q queue, err error) {
+	if r.Fair && r.Queue { // Many such requests may come at once, and can share this read.
+		q, err = s.readQueue(ctx, r.Name)
+	}
+	// The first write takes no ticket. That is faster for a free lock, and writes nothing
+	// among ordinary keys.
+	if err == nil && len(q.entries) == 0 {
+		q, err = s.createFirst(ctx, r)
+	}
+	// A lock without entries needs a ticket too if it has the keys of longer names under it.
+	if err == nil && q.other == nil && q.index(r.Owner) < 0 && (r.Queue || len(q.entries) == 0) {
+		return s.createTicket(ctx, forTicket(r))
+	}
+	return q, err
+}
+
+// createFirst writes the owner's key if the lock has no keys.
+func (s *Store) createFirst(ctx context.Context, r driver.Request) (queue, error) {
 	id, dir := claimID{r.Name, r.Owner}, s.dir(r.Name)
 	c, err := s.beginClaim(ctx, id, r.TTL)
 	if err != nil {
 		return queue{}, err
 	}
-	rec := record{
+	rec, all := s.newRecord(r), prefixRange(dir)
+	kv := &mvccpb.KeyValue{Key: []byte(dir + firstLeaf), Value: rec.encode(), Lease: c.lease.id}
+	txn := rpc.If(rpc.Put(kv.Key, kv.Value, kv.Lease), rpc.Absent(all.Key, all.RangeEnd))
+	txn.Failure = []*pb.RequestOp{rpc.Get(all)}
+	reply, err := s.writeClaim(ctx, id, txn)
+	if err != nil {
+		return queue{}, err
+	}
+	if reply.Succeeded {
+		kv.CreateRevision, kv.ModRevision = reply.Header.GetRevision(), reply.Header.GetRevision()
+		return queue{header: reply.Header, entries: []entry{{KeyValue: kv, record: rec}}}, nil
+	}
+	q := parseQueue(dir, reply.Header, reply.Responses[0].GetResponseRange().GetKvs())
+	if q.index(r.Owner) < 0 {
+		s.dropClaim(id)
+	}
+	return q, nil
+}
+
+// createTicket writes the owner's key at the end of the queue. It reads the queue
+// separately, because etcd applies no other write during a transaction.
+func (s *Store) createTicket(ctx context.Context, r driver.Request) (queue, error) {
+	id := claimID{r.Name, r.Owner}
+	c, err := s.beginClaim(ctx, id, r.TTL)
+	if err != nil {
+		return queue{}, err
+	}
+	key := []byte(s.dir(r.Name) + leaseLeaf(c.lease.id))
+	if _, err := s.writeClaim(ctx, id, rpc.If(rpc.Put(key, s.newRecord(r).encode(), c.lease.id), rpc.Absent(key, nil))); err != nil {
+		return queue{}, err
+	}
+	q, err := s.readQueue(ctx, r.Name)
+	if err == nil && q.index(r.Owner) < 0 {
+		err = errors.New("the new key was deleted")
+	}
+	if err != nil {
+		return queue{}, keyRemains(err)
+	}
+	return q, nil
+}
+
+func (s *Store) newRecord(r driver.Request) record {
+	return record{
 		Kind: r.Kind.String(), Owner: r.Owner, Created: time.Now().UnixMilli(),
 		Host: s.info.Host, PID: s.info.PID, Program: s.info.Program, Label: s.info.Label,
 	}
-	kv := &mvccpb.KeyValue{Key: []byte(dir + firstLeaf), Value: rec.encode(), Lease: c.lease.id}
-	all := prefixRange(dir)
-	txn := rpc.If(rpc.Put(kv.Key, kv.Value, kv.Lease), rpc.Absent(all.Key, all.RangeEnd))
-	if join {
-		ticket := []byte(dir + leaseLeaf(kv.Lease))
-		put := rpc.If(rpc.Put(ticket, kv.Value, kv.Lease), rpc.Absent(ticket, nil))
-		txn.Failure = []*pb.RequestOp{rpc.Nest(put)}
-	}
-	txn.Failure = append(txn.Failure, rpc.Get(all))
-	reply, err := s.etcd.Write(ctx, r.Name, txn)
-	if errors.Is(err, driver.ErrUnknown) {
-		return queue{}, err
-	}
-	if errors.Is(err, driver.ErrFull) { // etcd applies the write that exceeds its quota
+}
+
+// writeClaim sends the request that beginClaim has counted.
+func (s *Store) writeClaim(ctx context.Context, id claimID, txn *pb.TxnRequest) (*pb.TxnResponse, error) {
+	reply, err := s.etcd.Write(ctx, id.name, txn)
+	switch {
+	case errors.Is(err, driver.ErrUnknown):
+	case errors.Is(err, driver.ErrFull): // etcd applies the write that exceeds its quota
 		_ = s.discard(ctx, id)
-		return queue{}, err
-	}
-	s.claims.update(id, func(c *claim) { c.unanswered-- })
-	q := queue{header: reply.GetHeader()}
-	if reply.GetSucceeded() {
-		kv.CreateRevision, kv.ModRevision = q.header.GetRevision(), q.header.GetRevision()
-		q.entries = []entry{{KeyValue: kv, record: rec}}
-	} else if err == nil {
-		q = parseQueue(dir, q.header, reply.Responses[len(reply.Responses)-1].GetResponseRange().GetKvs())
-	}
-	if q.index(r.Owner) < 0 {
-		if c, ok := s.claims.remove(id); ok && c.settled() {
-			s.claims.putIdle(c.lease)
+	default:
+		s.claims.update(id, func(c *claim) { c.unanswered-- })
+		if err != nil {
+			s.dropClaim(id)
 		}
-	} else if !reply.Succeeded && q.index(r.Owner) < len(q.entries)-1 {
-		// The request ran twice and left two keys, so the lease must be revoked.
-		s.claims.update(id, func(c *claim) { c.unanswered++ })
 	}
-	return q, err
+	return reply, err
+}
+
+// dropClaim ends a claim that has no key.
+func (s *Store) dropClaim(id claimID) {
+	if c, ok := s.claims.remove(id); ok && c.settled() {
+		s.claims.putIdle(c.lease)
+	}
 }
 
 // beginClaim finds a lease for id and counts a request that is about to use it.

@@ -39,6 +39,7 @@ func (s *Store) Wait(ctx context.Context, r driver.Request, b *driver.Busy) erro
 			return ctx.Err()
 		case <-w.Done:
 			waiting = false
+			s.claims.update(claimID{r.Name, r.Owner}, func(c *claim) { c.woken = w.Changed })
 		case revision := <-w.Started:
 			waiting = revision <= last.revision || s.stillWaiting(ctx, r, last, false)
 		case now := <-ticker.C:

@@ -19,6 +19,7 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/holdfast-go/holdfast/internal/clock"
+	"github.com/holdfast-go/holdfast/store/internal/sharedread"
 )
 
 // maxRequest is the default limit of the servers, jute.maxbuffer.
@@ -48,6 +49,7 @@ type conn struct {
 
 	lifetime lifetime
 	batcher  batcher
+	queues   sharedread.Group[queue]
 
 	mu      sync.Mutex
 	watches map[string]chan struct{} // of waiters, by path

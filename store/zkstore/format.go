@@ -137,6 +137,7 @@ func (t ticket) deletion(dir string) []any {
 type queue struct {
 	tickets []ticket // the holder first
 	markers []string // their owners
+	parent  *zk.Stat // of the lock's node
 }
 
 func parseQueue(children []string) (q queue) {
@@ -164,8 +165,13 @@ func (q queue) formerHolders() []string {
 	})
 }
 
-// readQueue returns the queue of the lock at dir, which need not exist.
+// readQueue returns the queue of the lock at dir, which need not exist. Concurrent calls
+// share the result, because one client may have thousands of tickets.
 func (c *conn) readQueue(dir string) (queue, error) {
-	children, _, err := c.Children(dir)
-	return parseQueue(children), ignore(err, zk.ErrNoNode)
+	return c.queues.Do(c.ctx, dir, func() (queue, error) {
+		children, stat, err := c.Children(dir)
+		q := parseQueue(children)
+		q.parent = stat
+		return q, ignore(err, zk.ErrNoNode)
+	})
 }

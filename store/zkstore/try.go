@@ -189,16 +189,15 @@ func (c *conn) checkFirst(e *entry, queued bool) error {
 	if sequence(e.ticket.twin) > lastSequence {
 		return fmt.Errorf("%w: the sequence numbers of %q are used up; delete that node once it is empty", driver.ErrRefused, e.dir)
 	}
-	children, stat, err := c.Children(e.dir)
-	if ignore(err, zk.ErrNoNode) != nil {
+	q, err := c.readQueue(e.dir)
+	if err != nil {
 		return err
 	}
-	q := parseQueue(children)
 	position := slices.Index(q.tickets, e.ticket)
 	if position < 0 {
 		return driver.ErrGone
 	}
-	e.parent.observe(stat, 2)
+	e.parent.observe(q.parent, 2)
 	e.parent.quiet = e.parent.quiet && !e.waited
 	if e.token == 0 && (queued || position == 0 || len(q.markers) > 0) {
 		found, stat, err := c.Exists(e.dir + "/" + e.ticket.node)

@@ -33,6 +33,7 @@ type watchStream struct {
 type Watch struct {
 	Started chan int64    // receives the revision after which changes are seen
 	Done    chan struct{} // closed when the key has changed or the watch has failed
+	Changed bool          // the key has changed; valid once Done is closed
 
 	client  *Client
 	stream  *watchStream
@@ -147,6 +148,7 @@ func (all *watcher) receive(s *watchStream, stream pb.Watch_WatchClient) {
 			w.Started <- reply.Header.GetRevision()
 		case reply.Canceled || len(reply.Events) > 0:
 			delete(s.watches, w.id)
+			w.Changed = len(reply.Events) > 0
 			close(w.Done)
 		}
 		all.mu.Unlock()
