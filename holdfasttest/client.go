@@ -15,7 +15,8 @@ type Client struct {
 }
 
 // Partition silently drops all traffic between the client and the store until Heal is
-// called. Requests get no reply.
+// called. Requests get no reply. A fair call keeps its place in the queue for up to its
+// TTL, and at most 30 seconds.
 func (c *Client) Partition() { c.net.Partition(nil) }
 
 // Heal ends a partition. Dropped messages are not delivered.

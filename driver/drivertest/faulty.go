@@ -18,6 +18,8 @@ import (
 // context is done before the reply arrives returns [driver.ErrUnknown]. The
 // validity of a grant or renewal counts from the start of the call, or from
 // earlier after a direct hand-off.
+//
+// Faulty is not a [driver.Watcher], so every wait is a call of Wait.
 type Faulty struct {
 	inner driver.Store
 

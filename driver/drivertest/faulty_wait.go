@@ -11,7 +11,7 @@ import (
 // the notification (After) or drop the notification (LoseReply). If the
 // notification is dropped, Wait returns when b.Left has elapsed. A partition
 // does not make Wait fail: it returns when the partition heals or b.Left has
-// elapsed.
+// elapsed. In both cases, a Wait for a ticket also returns in time to refresh it.
 func (f *Faulty) Wait(ctx context.Context, r driver.Request, b *driver.Busy) error {
 	c := Call{N: f.nextSeq(), Method: Wait, Name: r.Name, Owner: r.Owner, Request: r}
 	fault := f.record(c)
@@ -29,7 +29,7 @@ func (f *Faulty) Wait(ctx context.Context, r driver.Request, b *driver.Busy) err
 }
 
 func (f *Faulty) wait(ctx context.Context, fault Fault, r driver.Request, b *driver.Busy) error {
-	expired, stop := expiryTimer(b)
+	expired, stop := expiryTimer(r, b)
 	defer stop()
 	if !sleep(ctx, fault.Before) {
 		return ctx.Err()
@@ -75,13 +75,20 @@ func (f *Faulty) waitHealed(ctx context.Context, expired <-chan time.Time) error
 	return ctx.Err()
 }
 
-// expiryTimer returns a channel that fires when b.Left has elapsed, and a
-// function that stops the timer.
-func expiryTimer(b *driver.Busy) (<-chan time.Time, func()) {
-	if b == nil || b.Left < 0 {
+// maxTicketPoll is the longest time for which a ticket goes without a request.
+const maxTicketPoll = 10 * time.Second
+
+// expiryTimer returns a channel that fires when Wait must return without a
+// notification, and a function that stops the timer.
+func expiryTimer(r driver.Request, b *driver.Busy) (<-chan time.Time, func()) {
+	if b == nil || b.Left < 0 && b.Position == 0 {
 		return nil, func() {}
 	}
-	t := time.NewTimer(b.Left)
+	d := b.Left
+	if poll := min(r.TTL/3, maxTicketPoll); b.Position > 0 && (d < 0 || d > poll) {
+		d = poll
+	}
+	t := time.NewTimer(d)
 	return t.C, func() { t.Stop() }
 }
 

@@ -12,6 +12,8 @@
 //	a, err := memstore.New(server, nil)
 //	b, err := memstore.New(server, nil)
 //
+// Fair calls get a lock in order of arrival, and take turns with any other waiters.
+//
 // The URL "memory:" creates a private Server, and "memory:NAME" selects one that is
 // shared by name within the process.
 package memstore
