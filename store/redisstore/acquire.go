@@ -121,8 +121,8 @@ func (s *Store) sendAcquire(ctx context.Context, n *transport.Node, r driver.Req
 }
 
 // newOp returns an operation with the fields that acquires and releases share.
-func (s *Store) newOp(name, owner string) *transport.Op {
-	return &transport.Op{
+func (s *Store) newOp(name, owner string) transport.Op {
+	return transport.Op{
 		Lock: s.keys.Lock(name), Counter: s.keys.Counter(name), Queue: s.keys.Queue(name),
 		Owner: owner, Publish: string(s.publishMode()),
 	}

@@ -67,7 +67,7 @@ func (s *Store) release(ctx context.Context, h driver.Hold) (driver.Released, er
 
 // sendRelease retries op while the cluster is unstable, until ctx ends. Unlock makes only
 // one attempt, which should not fail because a slot is moving.
-func (s *Store) sendRelease(ctx context.Context, n *transport.Node, op *transport.Op) (*script.Reply, error) {
+func (s *Store) sendRelease(ctx context.Context, n *transport.Node, op transport.Op) (*script.Reply, error) {
 	for delay := 10 * time.Millisecond; ; delay = min(2*delay, 200*time.Millisecond) {
 		reply, err := s.transport.Release(ctx, n, op)
 		if !transport.IsClusterUnstable(err) {

@@ -24,17 +24,12 @@ type Reply struct {
 
 // NewReply wraps a script's result. A scalar result becomes a single field.
 func NewReply(result any) *Reply {
-	r := new(Reply)
-	r.Reset(result)
-	return r
-}
-
-// Reset is like NewReply, but reuses r.
-func (r *Reply) Reset(result any) {
 	fields, ok := result.([]any)
-	if *r = (Reply{fields: fields}); !ok {
+	r := &Reply{fields: fields}
+	if !ok {
 		r.fields = append(r.scalar[:0], result)
 	}
+	return r
 }
 
 // Split expands a reply whose fields are in one space-separated string.

@@ -189,10 +189,11 @@ func (b *batcher) drain(batch []*pendingCall) {
 
 // flush sends a batch, with the latest deadline of its calls.
 func (b *batcher) flush(batch []*pendingCall) {
-	calls := make([]Call, len(batch))
+	if len(batch) > 1 {
+		b.node.concurrent.Store(true)
+	}
 	deadline := batch[0].deadline
-	for i, p := range batch {
-		calls[i] = p.call
+	for _, p := range batch {
 		if !deadline.IsZero() && (p.deadline.IsZero() || p.deadline.After(deadline)) {
 			deadline = p.deadline
 		}
@@ -203,7 +204,5 @@ func (b *batcher) flush(batch []*pendingCall) {
 		ctx, cancel = context.WithDeadline(ctx, deadline)
 		defer cancel()
 	}
-	for i, result := range execMerged(ctx, b.node, calls, b.replication) {
-		batch[i].done <- result
-	}
+	b.execBatch(ctx, batch)
 }

@@ -17,7 +17,7 @@ type Call struct {
 	Keys   []string
 	Args   []any
 
-	op     *Op          // set if the call runs one operation of batch.lua
+	op     *opState     // set if the call runs one operation of batch.lua
 	merged bool         // the call runs several
 	hooked bool         // a user's hooks may read the arguments, so they must not be pointers
 	sends  *sendCounter // replaces Args[0] if the client may retry
@@ -43,7 +43,9 @@ func (c Call) result(cmd *redis.Cmd, connErr error) Result {
 	return res
 }
 
-func (c Call) evalSHA(ctx context.Context) *redis.Cmd { return c.command(ctx, "evalsha", c.Script.SHA) }
+func (c Call) evalSHA(ctx context.Context) *redis.Cmd {
+	return c.command(ctx, "evalsha", c.Script.SHA)
+}
 
 func (c Call) eval(ctx context.Context) *redis.Cmd { return c.command(ctx, "eval", c.Script.Text) }
 

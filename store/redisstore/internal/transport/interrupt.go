@@ -146,6 +146,7 @@ const healthCheckAfter = time.Millisecond
 // checks its socket to see whether the server has closed it.
 type plainConn struct {
 	*trackedConn
+	lazy   *lazyConn
 	socket syscall.Conn
 }
 
@@ -158,6 +159,7 @@ func (c plainConn) SyscallConn() (syscall.RawConn, error) {
 	if idle < healthCheckAfter {
 		return noopRawConn{}, nil
 	}
+	c.lazy.read.update() // an outdated deadline would fail the check
 	return c.socket.SyscallConn()
 }
 
@@ -178,7 +180,9 @@ func (ct *connTracker) DialHook(next redis.DialHook) redis.DialHook {
 		c := &trackedConn{Conn: conn, tracker: ct}
 		ct.open[c] = struct{}{}
 		if socket, ok := conn.(syscall.Conn); ok {
-			return plainConn{c, socket}, nil
+			lazy := newLazyConn(conn)
+			c.Conn = lazy
+			return plainConn{c, lazy, socket}, nil
 		}
 		return c, nil
 	}

@@ -2,6 +2,7 @@ package transport
 
 import (
 	"context"
+	"slices"
 
 	"github.com/redis/go-redis/v9"
 
@@ -9,93 +10,103 @@ import (
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
 )
 
-// execMerged is like execAll, but runs as many operations as possible in one script call.
-func execMerged(ctx context.Context, n *Node, calls []Call, r replication) []Result {
-	if len(calls) == 1 {
-		return execAll(ctx, n.rdb, calls, r)
-	}
-	n.concurrent.Store(true)
-	groups := groupCalls(calls, n.Standalone())
-	merged := make([]Call, len(groups))
-	for g, indexes := range groups {
-		merged[g] = merge(calls, indexes)
-	}
-	results := make([]Result, len(calls))
-	var refused []Call
-	var refusedAt []int
-	for g, res := range execAll(ctx, n.rdb, merged, r) {
-		indexes := groups[g]
-		if len(indexes) == 1 {
-			results[indexes[0]] = res
-			continue
+// execBatch sends a batch in one round trip, with as few script calls as possible, and
+// delivers the results.
+func (b *batcher) execBatch(ctx context.Context, batch []*pendingCall) {
+	groups := groupCalls(batch, b.node.Standalone())
+	for len(groups) > 0 {
+		calls := make([]Call, len(groups))
+		for i, group := range groups {
+			calls[i] = merge(group)
 		}
-		// One key can make the server refuse the whole call, before it runs.
-		split := isReply(res.Err) && (rediserr.IsRedirect(res.Err) || rediserr.IsCrossSlot(res.Err) || redis.HasErrorPrefix(res.Err, "NOPERM "))
-		if split {
-			merged[g].sends.undo()
-		}
-		for j, i := range indexes {
-			calls[i].sends.add(merged[g].sends.count())
-			if split {
-				refused, refusedAt = append(refused, calls[i]), append(refusedAt, i)
-			} else {
-				results[i] = res.operation(j, len(indexes)).checkReplicated(calls[i])
+		var refused []*pendingCall
+		for i, res := range execAll(ctx, b.node.rdb, calls, b.replication) {
+			if !deliver(groups[i], calls[i], res) {
+				refused = append(refused, groups[i]...)
 			}
 		}
+		groups = slices.Collect(slices.Chunk(refused, 1))
 	}
-	if len(refused) > 0 {
-		for j, res := range execAll(ctx, n.rdb, refused, r) {
-			results[refusedAt[j]] = res
-		}
-	}
-	return results
 }
 
-// groupCalls returns the indexes of the calls that can share a script call. Unless there
-// is only one server, their locks must have the same hash tag. The same slot is not enough,
-// because a proxy may use another hash function.
-func groupCalls(calls []Call, standalone bool) (groups [][]int) {
-	type group struct {
-		master       *masterState
-		mark         bool
-		publish, tag string
+// deliver passes the result of c to the calls that it was merged from. It returns false if
+// they must be sent individually, because one key may have made the server refuse c.
+func deliver(group []*pendingCall, c Call, res Result) bool {
+	if !c.merged {
+		group[0].done <- res
+		return true
 	}
-	indexOf := make(map[group]int)
-	for i := range calls {
-		op := calls[i].op
-		if op == nil || op.master == nil {
-			groups = append(groups, []int{i})
+	refused := isReply(res.Err) && (rediserr.IsRedirect(res.Err) || rediserr.IsCrossSlot(res.Err) || redis.HasErrorPrefix(res.Err, "NOPERM "))
+	if refused {
+		c.sends.undo()
+	}
+	for i, p := range group {
+		p.call.sends.add(c.sends.count())
+		if !refused {
+			p.done <- res.operation(i, len(group)).checkReplicated(p.call)
+		}
+	}
+	return !refused
+}
+
+// groupCalls divides a batch into groups that can share a script call.
+func groupCalls(batch []*pendingCall, standalone bool) (groups [][]*pendingCall) {
+	first := groupOf(batch[0], standalone)
+	if !slices.ContainsFunc(batch, func(p *pendingCall) bool { return groupOf(p, standalone) != first }) {
+		return [][]*pendingCall{batch}
+	}
+	indexOf := make(map[groupKey]int)
+	for i, p := range batch {
+		key := groupOf(p, standalone)
+		if g, ok := indexOf[key]; ok {
+			groups[g] = append(groups[g], p)
 			continue
 		}
-		key := group{master: op.master, mark: op.mark, publish: op.Publish}
-		if !standalone {
-			key.tag = keyspace.HashTag(op.Lock)
+		if key.alone == nil {
+			indexOf[key] = len(groups)
 		}
-		g, ok := indexOf[key]
-		if !ok {
-			g = len(groups)
-			indexOf[key], groups = g, append(groups, nil)
-		}
-		groups[g] = append(groups[g], i)
+		groups = append(groups, batch[i:i+1:i+1])
 	}
 	return groups
 }
 
+// A groupKey is equal for calls that can be merged.
+type groupKey struct {
+	alone        *pendingCall
+	master       *masterState
+	mark         bool
+	publish, tag string
+}
+
+// groupOf returns the key of p. Unless there is only one server, locks must have the same
+// hash tag. The same slot is not enough, because a proxy may use another hash function.
+func groupOf(p *pendingCall, standalone bool) groupKey {
+	op := p.call.op
+	if op == nil || op.master == nil {
+		return groupKey{alone: p}
+	}
+	key := groupKey{master: op.master, mark: op.mark, publish: op.Publish}
+	if !standalone {
+		key.tag = keyspace.HashTag(op.Lock)
+	}
+	return key
+}
+
 // merge returns one call for a group of calls.
-func merge(calls []Call, indexes []int) Call {
-	last := calls[indexes[len(indexes)-1]] // it has the latest estimate of the time
-	if len(indexes) == 1 {
+func merge(group []*pendingCall) Call {
+	last := group[len(group)-1].call // it has the latest estimate of the time
+	if len(group) == 1 {
 		return last
 	}
 	merged := Call{
 		Script: last.Script,
-		Keys:   make([]string, 0, 3*len(indexes)+1),
-		Args:   append(make([]any, 0, headerArgs+acquireArgs*len(indexes)), last.Args[:headerArgs]...),
+		Keys:   make([]string, 0, 3*len(group)+1),
+		Args:   append(make([]any, 0, headerArgs+acquireArgs*len(group)), last.Args[:headerArgs]...),
 		merged: true,
 		hooked: last.hooked,
 	}
-	for _, i := range indexes {
-		c, n := &calls[i], releaseArgs
+	for _, p := range group {
+		c, n := &p.call, releaseArgs
 		if c.Script.Grants {
 			merged.Script.Grants, n = true, acquireArgs
 		}

@@ -3,13 +3,13 @@ package transport
 import (
 	"context"
 	"errors"
+	"sync"
 
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
 )
 
-// An Op is one acquire or release of batch.lua, which documents the fields. It can be sent
-// again, unless its context has ended: the transport may then still be reading it.
+// An Op is one acquire or release of batch.lua, which documents the fields.
 type Op struct {
 	Lock, Counter, Queue, Channel string
 
@@ -21,17 +21,24 @@ type Op struct {
 	// For an acquire only.
 	NotAfter, Floor int64
 	Ticket          string
+}
 
+// An opState is an Op that is being sent.
+type opState struct {
+	Op
 	master *masterState // nil for a release that must not grant
 	mark   bool         // the call declares the token mark
 	now    int64
 
-	// Storage for the call and its reply. The arguments are pointers to the fields above,
-	// because putting a value into an interface allocates.
-	keys  [4]string
-	args  [headerArgs + acquireArgs + 1]any
-	reply script.Reply
+	// Storage for the call. The arguments are pointers to the fields above, because putting a
+	// value into an interface allocates.
+	keys [4]string
+	args [headerArgs + acquireArgs + 1]any
 }
+
+// opStates holds the states of operations that have succeeded. After an error, another
+// goroutine may still be sending the call.
+var opStates = sync.Pool{New: func() any { return new(opState) }}
 
 // The arguments of batch.lua.
 const (
@@ -42,42 +49,48 @@ const (
 )
 
 // Acquire runs an acquire as RunBatched does. It requires NeedHandshake. The reply has the
-// result of op alone, and is valid until op is sent again.
-func (t *Transport) Acquire(ctx context.Context, n *Node, op *Op, piggyback *Call) (*script.Reply, error) {
-	switch op.master = n.master.Load(); {
-	case op.master == nil: // another goroutine has just found that the master has changed
+// result of op alone.
+func (t *Transport) Acquire(ctx context.Context, n *Node, op Op, piggyback *Call) (*script.Reply, error) {
+	m := n.master.Load()
+	switch {
+	case m == nil: // another goroutine has just found that the master has changed
 		return nil, ErrMasterChanged
-	case op.master.epochErr != nil:
-		return nil, t.handleError(op.master.epochErr)
+	case m.epochErr != nil:
+		return nil, t.handleError(m.epochErr)
 	}
-	c := t.opCall(n, op, &op.NotAfter, &op.Floor, &op.Ticket)
-	return t.runOp(ctx, n, c, piggyback)
+	s := newOpState(n, m, &op)
+	return t.runOp(ctx, n, t.opCall(s, &s.NotAfter, &s.Floor, &s.Ticket), piggyback)
 }
 
 // Release is like Acquire, but needs no handshake. Without one the token epoch is unknown,
 // so the script cannot grant the lock to a waiter.
-func (t *Transport) Release(ctx context.Context, n *Node, op *Op) (*script.Reply, error) {
-	op.master = t.validMaster(n)
-	c := t.countSends(t.releaseCall(n, op))
+func (t *Transport) Release(ctx context.Context, n *Node, op Op) (*script.Reply, error) {
+	m := t.validMaster(n)
+	c := t.countSends(t.releaseCall(newOpState(n, m, &op)))
 	reply, err := t.runOp(ctx, n, c, nil)
 	if err == nil || !errors.Is(err, ErrMasterChanged) {
 		return reply, err
 	}
-	n.master.CompareAndSwap(op.master, nil)
-	op.master = nil
-	retry := t.releaseCall(n, op)
+	n.master.CompareAndSwap(m, nil)
+	retry := t.releaseCall(newOpState(n, nil, &op))
 	retry.sends = c.sends
 	return t.runOp(ctx, n, retry, nil)
 }
 
-func (t *Transport) releaseCall(n *Node, op *Op) Call {
-	c := t.opCall(n, op, &op.Channel)
+func newOpState(n *Node, m *masterState, op *Op) *opState {
+	s := opStates.Get().(*opState)
+	s.Op, s.master, s.mark, s.now = *op, m, n.UsesMark(), n.Clock.Now()
+	return s
+}
+
+func (t *Transport) releaseCall(op *opState) Call {
+	c := t.opCall(op, &op.Channel)
 	c.Script.Grants, c.Script.SecondKey = false, script.Read
 	return c
 }
 
 // opCall returns the call that runs op alone.
-func (t *Transport) opCall(n *Node, op *Op, lastArgs ...any) Call {
+func (t *Transport) opCall(op *opState, lastArgs ...any) Call {
 	c := Call{op: op, hooked: t.config.Source == rediserr.FromClient}
 	var epoch any = unknownEpoch
 	if m := op.master; m != nil {
@@ -85,7 +98,6 @@ func (t *Transport) opCall(n *Node, op *Op, lastArgs ...any) Call {
 	} else {
 		c.Script = t.unpinned()
 	}
-	op.now, op.mark = n.Clock.Now(), n.UsesMark()
 	c.Keys = append(op.keys[:0], op.Lock, op.Counter)
 	c.Args = append(append(op.args[:0], &op.now, epoch, &op.Publish, &op.Code, &op.Owner, &op.Millis), lastArgs...)
 	switch {
@@ -101,7 +113,9 @@ func (t *Transport) opCall(n *Node, op *Op, lastArgs ...any) Call {
 
 func (t *Transport) runOp(ctx context.Context, n *Node, c Call, piggyback *Call) (*script.Reply, error) {
 	reply, err := t.RunBatched(ctx, n, c, piggyback)
-	if err != nil && c.op.mark && rediserr.IsCrossSlot(err) { // the data has moved behind a proxy
+	if err == nil {
+		opStates.Put(c.op)
+	} else if c.op.mark && rediserr.IsCrossSlot(err) { // the data has moved behind a proxy
 		n.MarkSharded()
 		return nil, ErrMasterChanged
 	}

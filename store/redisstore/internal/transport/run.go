@@ -113,17 +113,12 @@ func (t *Transport) follow(ctx context.Context, n *Node, c Call, send func() Res
 }
 
 // newReply decodes a result whose error is already converted, and detects retries by go-redis.
-func (t *Transport) newReply(ctx context.Context, n *Node, c Call, res Result) (reply *script.Reply, err error) {
+func (t *Transport) newReply(ctx context.Context, n *Node, c Call, res Result) (*script.Reply, error) {
 	sends := c.sends.count()
 	if res.Err != nil {
 		return nil, unknownIfSent(n.observe(ctx, res.Err), sends)
 	}
-	if c.op != nil {
-		reply = &c.op.reply
-		reply.Reset(res.Value)
-	} else {
-		reply = script.NewReply(res.Value)
-	}
+	reply := script.NewReply(res.Value)
 	reply.Time, reply.Importing, reply.Resent = res.time, res.importing, sends > 1
 	return reply, nil
 }
