@@ -18,6 +18,11 @@ import (
 
 // Try implements driver.Store.
 func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error) {
+	if r.Handoff {
+		if g, ok := s.notifiedGrant(ctx, r); ok {
+			return g, nil
+		}
+	}
 	return s.acquire(ctx, r, s.sendAcquire)
 }
 
@@ -30,8 +35,8 @@ const maxRouteAttempts = 5
 // acquire sends a request to the server that currently serves the lock.
 func (s *Store) acquire(ctx context.Context, r driver.Request, send sendFunc) (driver.Grant, error) {
 	sent := time.Now()
-	if r.Kind != driver.Mutex || r.Queue {
-		return driver.Grant{}, fmt.Errorf("%w: the Redis store supports only non-fair mutexes (requested: %s, fair: %t)", driver.ErrRefused, r.Kind, r.Queue)
+	if r.Kind != driver.Mutex {
+		return driver.Grant{}, fmt.Errorf("%w: the Redis store supports only mutexes (requested: %s)", driver.ErrRefused, r.Kind)
 	}
 	for attempt := 1; ; attempt++ {
 		need := transport.NeedHandshake
@@ -88,16 +93,16 @@ func (s *Store) acquireOn(ctx context.Context, n *transport.Node, r driver.Reque
 					return driver.Grant{}, err
 				}
 			}
-			if cursor != nil {
+			if cursor != nil && !r.Queue {
 				s.subscriber.Acquired(s.keys.Channel(r.Name))
 			}
 			g := s.grant(n, r, token, sent, ttl)
 			g.Copies = reply.Resent
 			return g, nil
 		case "busy":
-			return driver.Grant{}, busyError(reply, cursor)
+			return driver.Grant{}, s.queued(r, sent, busyError(reply, cursor), reply.From(4))
 		case "other":
-			return driver.Grant{}, s.notMutexError(r.Name, reply, cursor)
+			return driver.Grant{}, s.queued(r, sent, s.notMutexError(r.Name, reply, cursor), reply.From(5))
 		case "corrupt":
 			return driver.Grant{}, s.corruptCounterError(r.Name, reply)
 		case "quarantine", "outdated", "corrupt-record":
@@ -117,6 +122,7 @@ func (s *Store) acquireOn(ctx context.Context, n *transport.Node, r driver.Reque
 func (s *Store) sendAcquire(ctx context.Context, n *transport.Node, r driver.Request) (*script.Reply, error) {
 	op := s.newOp(r.Name, r.Owner)
 	op.Code, op.Millis, op.NotAfter, op.Floor = strconv.Itoa(s.blockSize(r)), script.Millis(r.TTL), notAfter(n, r), r.Floor
+	op.Ticket = s.queue.Prepare(r, s.keys.Channel(r.Name))
 	return s.transport.Acquire(ctx, n, op, s.registry.Piggyback(n))
 }
 
@@ -161,7 +167,7 @@ func (s *Store) confirmGrant(ctx context.Context, r driver.Request) (err error) 
 func (s *Store) grant(n *transport.Node, r driver.Request, token int64, sent time.Time, ttl time.Duration) driver.Grant {
 	s.registry.Acquired(r, token, sent.Add(ttl))
 	return driver.Grant{
-		Hold:     driver.Hold{Name: r.Name, Kind: r.Kind, Owner: r.Owner, Token: token, TTL: r.TTL, NotAfter: r.NotAfter},
+		Hold:     driver.Hold{Name: r.Name, Kind: r.Kind, Owner: r.Owner, Token: token, TTL: r.TTL, NotAfter: r.NotAfter, Proof: s.queue.Acquired(r.Owner)},
 		First:    token - int64(s.blockSize(r)) + 1,
 		Last:     token,
 		Validity: driver.Validity{Sent: sent, TTL: ttl, Early: s.transport.EarlyExpiry(n)},

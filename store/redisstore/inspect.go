@@ -32,11 +32,23 @@ func (s *Store) Inspect(ctx context.Context, name string) ([]driver.Holding, err
 	if err != nil || len(holdings) == 0 {
 		return nil, err
 	}
+	if h := &holdings[0]; h.Waiters == 0 && s.hasTickets(ctx, n, name) {
+		h.Waiters = -1 // their clients may be dead, or not subscribed yet
+	}
 	// The records are optional: the user may lack permission, or their node may be down.
 	if records, err := s.registry.ReadOwners(ctx, holdings); err == nil {
 		records.Annotate(holdings)
 	}
 	return holdings, nil
+}
+
+// hasTickets reports whether a lock is known to have a queue.
+func (s *Store) hasTickets(ctx context.Context, n *transport.Node, name string) bool {
+	exists, _ := s.transport.Query(ctx, n, func(ctx context.Context, rdb redis.UniversalClient) (any, error) {
+		ttl, err := rdb.PTTL(ctx, s.keys.Queue(name)).Result()
+		return ttl > 0, err
+	})
+	return exists == true
 }
 
 // readLocks reads locks on n in one round trip and then counts their waiters. It returns

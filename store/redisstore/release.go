@@ -26,13 +26,17 @@ func (s *Store) Release(ctx context.Context, h driver.Hold) (driver.Released, er
 func (s *Store) release(ctx context.Context, h driver.Hold) (driver.Released, error) {
 	expires := s.registry.Released(h.Owner, h.Rest)
 	channel := s.keys.Channel(h.Name)
-	subscribed := s.subscriber.MayBeSubscribed(channel)
+	s.queue.Cancel(h.Owner)
+	subscribed, member := s.subscriber.MayBeSubscribed(channel)
 	n, err := s.transport.Route(ctx, s.keys.Lock(h.Name), transport.NeedClock)
 	if err != nil {
 		return driver.Released{}, err
 	}
 	op := s.newOp(h.Name, h.Owner)
 	op.Code, op.Millis, op.Channel = "r", script.Millis(h.Rest), channel
+	if h.Rest == 0 {
+		op.Millis = -int64(s.queue.Turn(h))
+	}
 	if h.TTL > script.LongTTL || time.Until(expires) > script.LongTTL { // Extend does not change h.TTL
 		op.Code = "t"
 	}
@@ -47,6 +51,9 @@ func (s *Store) release(ctx context.Context, h driver.Hold) (driver.Released, er
 			s.publishOnOldNode(ctx, n, channel)
 		}
 		r.Waiters = s.otherWaiters(reply.Int(0), subscribed)
+		if r.Unqueued = r.Waiters; reply.Len() > 1 {
+			r.Unqueued = s.unqueuedWaiters(reply.Int(0), reply.Int(1), subscribed && !member)
+		}
 		if r.Waiters > 0 {
 			r.Turns = s.subscriber.CountReleases(channel)
 		}
@@ -62,7 +69,7 @@ func (s *Store) release(ctx context.Context, h driver.Hold) (driver.Released, er
 	if r.Token != h.Token {
 		return driver.Released{}, errResent
 	}
-	return driver.Released{Freed: true, Waiters: -1}, nil
+	return driver.Released{Freed: true, Waiters: -1, Unqueued: -1}, nil
 }
 
 // sendRelease retries op while the cluster is unstable, until ctx ends. Unlock makes only

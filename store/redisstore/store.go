@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/doctor"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/keyspace"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/pubsub"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/queue"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/registry"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
@@ -38,6 +39,7 @@ type Store struct {
 	tasks      *task.Group
 	transport  *transport.Transport
 	subscriber *pubsub.Subscriber
+	queue      *queue.Client
 	registry   *registry.Registry
 
 	pinned atomic.Pointer[pinnedPropose] // for a quorum node; nil if none is loaded
@@ -45,6 +47,7 @@ type Store struct {
 
 var (
 	_ driver.Store     = (*Store)(nil)
+	_ driver.Watcher   = (*Store)(nil)
 	_ driver.Host      = (*Store)(nil)
 	_ driver.Pinger    = (*Store)(nil)
 	_ driver.Inspector = (*Store)(nil)
@@ -120,6 +123,17 @@ func newStore(rdb redis.UniversalClient, o Options, source rediserr.Source) *Sto
 		OnRevoke:    s.verifyRevocation,
 		OnSubscribe: s.verifyAllHolds,
 	})
+	s.queue = queue.New(queue.Config{
+		Transport:    s.transport,
+		Subscriber:   s.subscriber,
+		Tasks:        s.tasks,
+		Keys:         s.keys,
+		Mode:         s.subscribeMode,
+		AddWaiters:   s.registry.AddWaiters,
+		PeersMayPoll: s.peersMayPoll(),
+		// The releasing client neither waits for replicas nor knows these token options.
+		Handoff: o.Replicas == 0 && o.Tokens == OwnTokens && o.TokenTTL == 0,
+	})
 	return s
 }
 
@@ -136,6 +150,7 @@ func (s *Store) Profile() driver.Profile {
 		MinTTL:  100 * time.Millisecond,
 		Unit:    time.Millisecond,
 		Clock:   driver.WallClock,
+		Queue:   true,
 		Signals: true,
 		Blocks:  s.options.Tokens != RedissonTokens,
 		Weak: []driver.Weakness{

@@ -2,92 +2,67 @@ package redisstore
 
 import (
 	"context"
-	"math/rand/v2"
+	"fmt"
+	"regexp"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
-	"github.com/holdfast-go/holdfast/store/redisstore/internal/keyspace"
-	"github.com/holdfast-go/holdfast/store/redisstore/internal/pubsub"
-	"github.com/holdfast-go/holdfast/store/redisstore/internal/task"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
 )
 
-// Poll intervals of a waiter.
-const (
-	// pollUnpublished applies if the holder may release without publishing.
-	pollUnpublished = 100 * time.Millisecond
-	// pollContended applies while such holders pass the lock among themselves. A poll
-	// succeeds only if it falls between two of them.
-	pollContended = 20 * time.Millisecond
-	// pollUnsubscribed applies while the subscription is down or may be on another shard.
-	pollUnsubscribed = 500 * time.Millisecond
-	// pollFallback always applies, because deleting a key publishes no message.
-	pollFallback = time.Minute
-)
-
-// Random delays that keep waiters from retrying at the same time.
-const (
-	expiryJitter    = 10 * time.Millisecond
-	reconnectJitter = 100 * time.Millisecond // a restored connection wakes all waiters
-)
-
-// Wait implements driver.Store. It returns when a release is published, when the hold
-// expires, or when it is time to poll.
+// Wait implements driver.Store. It returns when it is the turn of the owner's ticket, when
+// a release is published, when the hold expires, or when it is time to poll.
 func (s *Store) Wait(ctx context.Context, r driver.Request, b *driver.Busy) error {
-	if ctx.Err() != nil {
-		return ctx.Err()
-	}
-	topic, ok := s.subscriber.Join(s.keys.Channel(r.Name), s.subscribeMode())
-	if !ok {
-		return driver.ErrClosed
-	}
-	defer func() {
-		s.subscriber.Leave(topic)
-		if ctx.Err() != nil {
-			s.subscriber.Canceled(topic)
-		}
-	}()
-	interval := s.pollInterval(topic, b.Owner)
-	s.registry.AddWaiters(1)
-	defer s.registry.AddWaiters(-1)
-	expiry := time.Now().Add(b.Left + rand.N(expiryJitter))
-	for {
-		status := s.subscriber.Status(topic, b.Seen)
-		if status.Notified {
-			b.Seen = status.Cursor // consume the notification
-			if status.Reconnected {
-				return s.tasks.Sleep(ctx, rand.N(reconnectJitter))
-			}
-			return nil
-		}
-		elapsed, err := s.tasks.SleepOrWake(ctx, s.maxSleep(b, expiry, interval, status.Subscribed), status.Changed)
-		if elapsed || err != nil {
-			return err
-		}
-	}
+	return s.queue.Wait(ctx, r, b)
 }
 
-// pollInterval returns how often to poll a lock whose release may not be published.
-func (s *Store) pollInterval(topic *pubsub.Topic, holder string) time.Duration {
-	previous := s.subscriber.SwapHolder(topic, holder)
-	if previous == "" || previous == holder || keyspace.ClientID(holder) != "" {
-		return pollUnpublished
-	}
-	return pollContended
+// Watch implements driver.Watcher.
+func (s *Store) Watch(r driver.Request, b *driver.Busy, wake func()) (stop func()) {
+	return s.queue.Watch(r, b, wake)
 }
 
-// maxSleep returns how long a waiter sleeps if no message arrives.
-func (s *Store) maxSleep(b *driver.Busy, expiry time.Time, interval time.Duration, subscribed bool) time.Duration {
-	d := min(time.Until(expiry), task.Jitter(pollFallback))
-	switch {
-	case !subscribed:
-		d = min(d, task.Jitter(pollUnsubscribed))
-	case s.peersMayPoll(), b.Kind != driver.Mutex: // Redisson's read-write locks use another channel
-		d = min(d, task.Jitter(interval))
-	case s.transport.MayMissMessages():
-		d = min(d, task.Jitter(pollUnsubscribed))
+// notifiedGrant returns the grant that a release has made to the ticket of r, if any.
+func (s *Store) notifiedGrant(ctx context.Context, r driver.Request) (driver.Grant, bool) {
+	token, sent := s.queue.Notified(r)
+	if token == 0 || s.tasks.Stopped() {
+		return driver.Grant{}, false
 	}
-	if b.Left < 0 { // the hold has no TTL
-		d = task.Jitter(pollUnpublished)
+	n, err := s.transport.Route(ctx, s.keys.Lock(r.Name), transport.NeedAddress)
+	if err != nil {
+		return driver.Grant{}, false
 	}
-	return d
+	return s.grant(n, r, token, sent, r.TTL), true
+}
+
+// queued completes err, if it is a Busy, with the fields that the queue has added to the reply.
+func (s *Store) queued(r driver.Request, sent time.Time, err error, fields script.Reply) error {
+	b, ok := err.(*driver.Busy)
+	if !ok || !r.Queue {
+		return err
+	}
+	if b.Position = int(fields.OptionalInt(0)); b.Position == 0 && r.Fair {
+		return s.noTicketError(r.Name, fields.Text(1))
+	}
+	s.queue.Busy(r, b, sent)
+	return b
+}
+
+// temporaryReason matches a script's errors in a moving slot or on a server that refuses
+// writes for now.
+var temporaryReason = regexp.MustCompile(`TRYAGAIN|non local key|migrat|OOM|NOREPLICAS|MISCONF`)
+
+func (s *Store) noTicketError(name, reason string) error {
+	if temporaryReason.MatchString(reason) {
+		return fmt.Errorf("%w %w: cannot join the queue: %s", driver.ErrRefused, driver.ErrTemporary, reason)
+	}
+	return fmt.Errorf("%w: cannot join the queue: %s; a fair lock needs ZADD, ZRANGE and ZREMRANGEBYSCORE on %q", driver.ErrRefused, reason, s.keys.Queue(name))
+}
+
+// unqueuedWaiters returns Released.Unqueued for the two counts in the reply to a release.
+func (s *Store) unqueuedWaiters(receivers, unqueued int64, includesSelf bool) int {
+	if receivers < 0 { // the lock went to a ticket, so the queue gives the turns
+		return 0
+	}
+	return s.otherWaiters(max(unqueued, 0), includesSelf)
 }

@@ -172,7 +172,7 @@ func TestSubscriptionKilled(t *testing.T) {
 func TestResubscribeAfterSuspend(t *testing.T) {
 	t.Parallel()
 	e := newEnv(t, redistest.Start(t, redistest.Spec{ACL: []string{
-		"app on nopass ~* &redisson_lock__channel:* +@all",
+		"app on nopass ~* &redisson_lock__channel:* &*:hf:queue* +@all",
 	}}), redisstore.HashLayout)
 	var lastSubscriber atomic.Pointer[resettableConn] // the connection that subscribed last
 	rdb := redis.NewClient(&redis.Options{

@@ -44,6 +44,7 @@ func TestKeysAreDocumented(t *testing.T) {
 				keys, channels := s.Do("KEYS", "*").([]any), s.Do("PUBSUB", "CHANNELS").([]any)
 				for i, k := range append(keys, channels...) {
 					form := strings.NewReplacer("p:"+name, "LOCK", "p:", "PREFIX", a, "CLIENT", b, "CLIENT").Replace(k.(string))
+					form = regexp.MustCompile(`queue:\w+$`).ReplaceAllString(form, "queue:INBOX")
 					if !documented[form] {
 						t.Errorf("%q (pattern %s) is not in docs/compatibility.md", k, form)
 					}

@@ -35,6 +35,7 @@ func (c *conn) handleSubscribed(channel string) {
 	s.mu.Lock()
 	var onSubscribe func()
 	if t := s.topics[channel]; t != nil && t.conn == c {
+		t.refused = false
 		s.notify(t, t.reconnected)
 		t.releases = 0
 		s.clearLost(t)
@@ -62,6 +63,8 @@ func (c *conn) handleMessage(channel, payload string) {
 		onMessage = t.onMessage
 		t.releases++
 		s.notify(t, false)
+	} else if t := s.inboxes[channel]; t != nil && t.conn == c {
+		onMessage = t.queue.OnMessage
 	}
 	s.mu.Unlock()
 	if onMessage != nil {
@@ -97,7 +100,7 @@ func (c *conn) discard() {
 	}
 	for _, t := range s.topics {
 		if t.conn == c {
-			t.conn = nil
+			s.detach(t)
 		}
 	}
 	s.mu.Unlock()
@@ -117,9 +120,10 @@ func (c *conn) handleMoved(match func(*Topic) bool) {
 			continue
 		}
 		s.markLost(t)
-		t.conn, moved = nil, append(moved, t.channel)
+		s.detach(t)
+		moved = append(moved, t.channel)
 		if t.mode == Both {
-			global = append(global, t.channel) // the node ends only the sharded subscription
+			global = append(global, t.channels()...) // the node ends only the sharded subscription
 		}
 	}
 	s.mu.Unlock()

@@ -9,7 +9,7 @@ import (
 // because others count it as a waiter for as long as it is subscribed.
 const shortIdleTimeout = 400 * time.Millisecond
 
-// maxEagerTopics is the number of topics beyond which a grant does not wake the writer,
+// maxEagerTopics is the number of idle topics beyond which a grant does not wake the writer,
 // which scans them all. Its next periodic check ends the subscription instead.
 const maxEagerTopics = 100
 
@@ -27,7 +27,7 @@ func (s *Subscriber) Acquired(channel string) {
 		t.limitIdle(shortIdleTimeout)
 	} else {
 		t.limitIdle(0)
-		if len(s.topics)+len(s.acquired) <= maxEagerTopics {
+		if len(s.unsettled)+len(s.acquired) <= maxEagerTopics {
 			s.wakeWriter()
 		}
 	}

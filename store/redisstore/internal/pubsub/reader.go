@@ -44,7 +44,7 @@ func (c *conn) readLoop() {
 			if rediserr.IsUnknownCommand(err) {
 				c.sub.unsupported.Store(true)
 			}
-			c.fail(err, unconfirmed) // a retry would be refused too; confirmed topics still work
+			c.fail(err, markRefused) // a retry would be refused too; confirmed topics still work
 		default: // includes half-open connections, which TCP takes minutes to detect
 			c.fail(err, anyTopic)
 			c.discard()
@@ -66,9 +66,12 @@ func (c *conn) receive(ctx context.Context, timeout time.Duration) (m any, err e
 
 func anyTopic(*Topic) bool { return true }
 
-// unconfirmed reports whether the node has yet to confirm the subscription of t. The
+// markRefused marks and matches t if the node has yet to confirm its subscription. The
 // caller must hold the subscriber's mutex.
-func unconfirmed(t *Topic) bool { return t.seq == 0 }
+func markRefused(t *Topic) bool {
+	t.refused = t.seq == 0
+	return t.refused
+}
 
 func (c *conn) dispatch(m any) {
 	switch m := m.(type) {
@@ -77,7 +80,9 @@ func (c *conn) dispatch(m any) {
 		case "subscribe", "ssubscribe":
 			c.handleSubscribed(m.Channel)
 		case "sunsubscribe": // if the topic still exists, the server has ended the subscription
-			c.handleMoved(func(t *Topic) bool { return t.channel == m.Channel })
+			if subscribed, _ := c.sub.MayBeSubscribed(m.Channel); subscribed {
+				c.handleMoved(func(t *Topic) bool { return t.channel == m.Channel })
+			}
 		}
 	case *redis.Message:
 		c.handleMessage(m.Channel, m.Payload)

@@ -4,10 +4,11 @@
 // goroutine, started with the first topic, sends the subscription commands. Each
 // connection has a reader goroutine, which wakes the waiters of a [Topic].
 //
-// Callbacks run without the subscriber's mutex.
+// Callbacks run without the subscriber's mutex, except for those of a [Watcher].
 package pubsub
 
 import (
+	"container/list"
 	"maps"
 	"slices"
 	"sync"
@@ -29,6 +30,8 @@ type Subscriber struct {
 	mu               sync.Mutex // guards the fields below and those of all topics and connections
 	conns            map[*transport.Node]*conn
 	topics           map[string]*Topic
+	unsettled        map[string]*Topic    // the topics that may lack users or a connection
+	inboxes          map[string]*Topic    // by Queue.Inbox
 	acquired         map[string]time.Time // by channel: the latest call of Acquired within idleTimeout
 	seq              uint64               // the last sequence number given to any topic
 	down             bool                 // onState has reported a failure and no recovery yet
@@ -45,6 +48,7 @@ type Subscriber struct {
 type Topic struct {
 	channel     string
 	mode        Mode
+	queue       Queue        // set by JoinQueue
 	onMessage   func(string) // set by Listen
 	onSubscribe func()       // set by Listen
 
@@ -52,10 +56,11 @@ type Topic struct {
 	idleUntil time.Time // when the subscription ends if there are no users
 	conn      *conn     // nil until the writer assigns one
 	lost      bool      // the subscription failed while the topic had users
+	refused   bool      // the server rejected the subscription
 
-	seq         uint64        // changes with each message and subscription; 0 while unsubscribed
-	reconnected bool          // no message has arrived since the subscription last failed
-	changed     chan struct{} // closed and replaced to wake the users
+	seq         uint64    // changes with each message and subscription; 0 while unsubscribed
+	reconnected bool      // no message has arrived since the subscription last failed
+	watchers    list.List // of Watcher
 
 	holder   string // see SwapHolder
 	releases int    // see CountReleases
@@ -67,10 +72,12 @@ type Topic struct {
 func New(t *transport.Transport, tasks *task.Group, onState func(error)) *Subscriber {
 	return &Subscriber{
 		transport: t, tasks: tasks, onState: onState,
-		wakeup:   make(chan struct{}, 1),
-		conns:    make(map[*transport.Node]*conn),
-		topics:   make(map[string]*Topic),
-		acquired: make(map[string]time.Time),
+		wakeup:    make(chan struct{}, 1),
+		conns:     make(map[*transport.Node]*conn),
+		topics:    make(map[string]*Topic),
+		unsettled: make(map[string]*Topic),
+		inboxes:   make(map[string]*Topic),
+		acquired:  make(map[string]time.Time),
 	}
 }
 
@@ -78,6 +85,9 @@ func New(t *transport.Transport, tasks *task.Group, onState func(error)) *Subscr
 func (s *Subscriber) Close() {
 	s.mu.Lock()
 	s.closed = true
+	for _, t := range s.topics {
+		s.tellWatchers(t)
+	}
 	conns := slices.Collect(maps.Values(s.conns))
 	s.mu.Unlock()
 	for _, c := range conns {
@@ -88,6 +98,19 @@ func (s *Subscriber) Close() {
 // Join subscribes to a channel in the background. The caller must call Leave.
 // Join returns false after Close.
 func (s *Subscriber) Join(channel string, mode Mode) (*Topic, bool) {
+	return s.JoinQueue(channel, mode, Queue{})
+}
+
+// A Queue has the additional channels of a client that takes tickets for a lock. They
+// must be in the slot of the lock's channel.
+type Queue struct {
+	Members   string       // shared by all such clients, so that they can be counted
+	Inbox     string       // this client's own
+	OnMessage func(string) // receives the messages of Inbox
+}
+
+// JoinQueue is like Join. If the topic is new, it includes the channels of q.
+func (s *Subscriber) JoinQueue(channel string, mode Mode, q Queue) (*Topic, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.closed {
@@ -95,8 +118,11 @@ func (s *Subscriber) Join(channel string, mode Mode) (*Topic, bool) {
 	}
 	t := s.topics[channel]
 	if t == nil {
-		t = &Topic{channel: channel, mode: mode, changed: make(chan struct{})}
-		s.topics[channel] = t
+		t = &Topic{channel: channel, mode: mode, queue: q}
+		s.topics[channel], s.unsettled[channel] = t, t
+		if q.Inbox != "" {
+			s.inboxes[q.Inbox] = t
+		}
 		s.wakeWriter()
 		if !s.started {
 			s.started = s.tasks.Go(s.writeLoop)
@@ -104,6 +130,17 @@ func (s *Subscriber) Join(channel string, mode Mode) (*Topic, bool) {
 	}
 	t.users++
 	return t, true
+}
+
+// Rejoin is like Join, but returns nil unless the topic exists.
+func (s *Subscriber) Rejoin(channel string) *Topic {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	t := s.topics[channel]
+	if t != nil {
+		t.users++
+	}
+	return t
 }
 
 // Listen is like Join, and passes each message to onMessage. It calls onSubscribe after
@@ -124,6 +161,7 @@ func (s *Subscriber) Leave(t *Topic) {
 	defer s.mu.Unlock()
 	t.users--
 	if t.users == 0 {
+		s.unsettled[t.channel] = t
 		t.idleUntil = time.Now().Add(idleTimeout)
 		if !s.sweeping {
 			s.wakeWriter()
@@ -131,7 +169,7 @@ func (s *Subscriber) Leave(t *Topic) {
 	}
 }
 
-// Cursor returns the current position in a channel, for use with Status. It returns nil
+// Cursor returns the current position in a channel, for comparison with a Status. It returns nil
 // if the channel is not subscribed, in which case messages may be missed.
 func (s *Subscriber) Cursor(channel string) any {
 	s.mu.Lock()
@@ -142,39 +180,18 @@ func (s *Subscriber) Cursor(channel string) any {
 	return nil
 }
 
-// A Status is a snapshot of a topic.
-type Status struct {
-	Cursor      any  // the current position
-	Notified    bool // a message has arrived, or may have been missed, since the given cursor
-	Reconnected bool // the cause is a restored subscription, which wakes all waiters
-	Subscribed  bool
-	Changed     <-chan struct{} // closed at the next change
-}
-
-// Status returns the state of t relative to an earlier cursor.
-func (s *Subscriber) Status(t *Topic, cursor any) Status {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return Status{
-		Cursor:      t.seq,
-		Notified:    t.seq != 0 && t.seq != cursor,
-		Reconnected: t.reconnected && cursor != nil,
-		Subscribed:  t.seq != 0,
-		Changed:     t.changed,
-	}
-}
-
 // Unsupported reports whether the server has turned out to lack pub/sub, in which case
 // all its clients poll.
 func (s *Subscriber) Unsupported() bool { return s.unsupported.Load() }
 
 // MayBeSubscribed reports whether the server may count this client as a subscriber of
-// channel. The confirmation may not have arrived yet.
-func (s *Subscriber) MayBeSubscribed(channel string) bool {
+// channel, and as a member of its queue. The confirmation may not have arrived yet.
+func (s *Subscriber) MayBeSubscribed(channel string) (subscriber, member bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	t := s.topics[channel]
-	return t != nil && t.conn != nil
+	subscriber = t != nil && t.conn != nil
+	return subscriber, subscriber && t.queue.Members != ""
 }
 
 // CountReleases records a release by this client and returns the number of releases by
@@ -204,7 +221,7 @@ func (s *Subscriber) SwapHolder(t *Topic, holder string) (previous string) {
 func (s *Subscriber) notify(t *Topic, reconnected bool) {
 	s.seq++
 	t.seq, t.reconnected = s.seq, reconnected
-	t.wakeUsers()
+	s.tellWatchers(t)
 }
 
 // markLost records that t no longer receives messages. The caller must hold s.mu.
@@ -214,7 +231,7 @@ func (s *Subscriber) markLost(t *Topic) {
 		s.lostTopics++
 	}
 	t.seq, t.reconnected = 0, true
-	t.wakeUsers()
+	s.tellWatchers(t)
 }
 
 // clearLost stops counting t as lost. The caller must hold s.mu.
@@ -225,7 +242,18 @@ func (s *Subscriber) clearLost(t *Topic) {
 	}
 }
 
-func (t *Topic) wakeUsers() {
-	close(t.changed)
-	t.changed = make(chan struct{})
+// detach leaves it to the writer to find a new connection for t. The caller must hold s.mu.
+func (s *Subscriber) detach(t *Topic) {
+	t.conn, s.unsettled[t.channel] = nil, t
 }
+
+// channels returns the channels of t. The last one's confirmation stands for all.
+func (t *Topic) channels() []string {
+	if t.queue.Inbox == "" {
+		return []string{t.channel}
+	}
+	return []string{t.queue.Members, t.queue.Inbox, t.channel}
+}
+
+// Channel returns the channel with which t was joined.
+func (t *Topic) Channel() string { return t.channel }

@@ -2,6 +2,7 @@ package pubsub
 
 import (
 	"context"
+	"maps"
 	"time"
 
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/task"
@@ -80,7 +81,10 @@ func (s *Subscriber) reconcile(ctx context.Context) (hasIdle bool) {
 func (s *Subscriber) routeTopics(ctx context.Context) (nodes map[string]*transport.Node, failed bool) {
 	s.mu.Lock()
 	nodes = make(map[string]*transport.Node)
-	for channel, t := range s.topics {
+	if s.reroute {
+		maps.Copy(s.unsettled, s.topics)
+	}
+	for channel, t := range s.unsettled {
 		if t.users > 0 && (t.conn == nil || s.reroute) {
 			nodes[channel] = nil
 		}
@@ -106,11 +110,13 @@ func (s *Subscriber) queueUpdates(nodes map[string]*transport.Node) (toFlush []*
 		}
 		return updates[c]
 	}
-	for channel, t := range s.topics {
+	for channel, t := range s.unsettled {
 		n := nodes[channel]
 		switch {
 		case t.users == 0 && !time.Now().Before(t.idleUntil):
 			delete(s.topics, channel)
+			delete(s.unsettled, channel)
+			delete(s.inboxes, t.queue.Inbox)
 			s.clearLost(t)
 			if t.conn != nil {
 				u := updateFor(t.conn)
@@ -128,6 +134,12 @@ func (s *Subscriber) queueUpdates(nodes map[string]*transport.Node) (toFlush []*
 			u := updateFor(t.conn)
 			u.add = append(u.add, t)
 		}
+		if t.users > 0 && t.conn != nil {
+			delete(s.unsettled, channel)
+		}
+	}
+	if len(s.unsettled) == 0 {
+		s.unsettled = make(map[string]*Topic) // a scan takes as long as when the map was largest
 	}
 	hasIdle = s.forgetAcquired() || hasIdle
 	s.sweeping = hasIdle
@@ -167,10 +179,10 @@ func (c *conn) nextUpdate() *update {
 func sendEach(ctx context.Context, topics []*Topic, global, sharded func(context.Context, ...string) error) {
 	for _, t := range topics {
 		if t.mode.UsesGlobal() {
-			_ = global(ctx, t.channel)
+			_ = global(ctx, t.channels()...)
 		}
 		if t.mode.UsesSharded() {
-			_ = sharded(ctx, t.channel)
+			_ = sharded(ctx, t.channels()...)
 		}
 	}
 }

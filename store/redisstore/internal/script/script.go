@@ -69,6 +69,7 @@ var (
 	Record     = load("lib/time", "record").withSecondKey(Written)
 	Unregister = load("unregister")
 	RunID      = load("runid")
+	Refresh    = load("lib/time", "lib/ticket", "refresh")
 	Epoch      = load("epoch")
 	Status     = load("lib/time", "lib/probe", "status")
 	Role       = load("lib/probe", "role")

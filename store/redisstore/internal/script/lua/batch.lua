@@ -12,7 +12,7 @@
 --           floor that the tokens must exceed, ticket (see lib/queue.lua) or ""
 --        and for a release:
 --           "r", or "t" to also shorten the counter's TTL; owner ID, remaining minimum
---           hold in ms, channel of the lock
+--           hold in ms or the negated turn (see lib/queue.lua), channel of the lock
 -- Reply  {time or 0, result...}. A single release returns an integer result by itself.
 --        The result of an acquire is
 --           the last token, if the lock was granted for the requested TTL
@@ -22,9 +22,11 @@
 --           {"late"} if the deadline has passed
 --           {"corrupt", value of the counter}
 --        The result of a release is
---           the number of receivers, or -1 if publishing was refused
+--           0 if nobody received it, or -1 if publishing was refused
+--           {receivers, those that take no tickets}, or {-1, 0} if it went to a ticket
 --           the value of the counter as a string, or "", if there was no hold
---        The queue may add results. One of several operations fails with {"error", text}.
+--        The queue extends "busy" and "other" by 0, the position, and why there is none.
+--        One of several operations fails with {"error", text}.
 --
 -- This file only acquires a free lock and releases a plain hold. It defines no functions,
 -- because Lua would create them on every run. Anything else, including any failed command,
@@ -100,6 +102,7 @@ for k = 1, keyCount, 3 do
       --include lib/counter
       --include layout
       --include lib/grant
+      --include lib/ticket
       --include lib/queue
       --include lib/operation
     end
@@ -109,8 +112,13 @@ for k = 1, keyCount, 3 do
       return fatal
     end
   end
-  if single and releases and type(result) == 'number' then
-    return result
+  if releases and type(result) == 'number' then
+    if result > 0 then
+      local members = try('PUBSUB', publishMode == 'PUBLISH' and 'NUMSUB' or 'SHARDNUMSUB', queue)[2]
+      result = { result, result - (members or 0) }
+    elseif single then
+      return result
+    end
   end
   n, a = n + 1, a + (releases and 4 or 6)
   reply[n] = result

@@ -21,7 +21,7 @@ local function acquire(op, deadline)
   end
   checkRole(lock)
   if current == false then
-    return { 'other', content, redis.call('PTTL', lock), rwOwner or '' }
+    return { 'other', content, redis.call('PTTL', lock), rwOwner or '', 0, op.position }
   elseif current ~= op.owner then
     return busy(lock, current)
   end
@@ -73,10 +73,13 @@ end
 -- and an error reply if the whole call must fail.
 function runOperation(releases, i, lock, counter, queue, queueTTL)
   local queueErr = type(queueTTL) ~= 'number'
-  local op = { lock = lock, counter = counter, queue = queue, owner = ARGV[i + 1], queued = not queueErr and queueTTL ~= -2, queueErr = queueErr }
+  local op = { lock = lock, counter = counter, queue = queue, owner = ARGV[i + 1], queued = not queueErr and queueTTL ~= -2 }
   local run, argument
   if releases then
     op.rest, op.channel = tonumber(ARGV[i + 2]), ARGV[i + 3]
+    if op.rest < 0 then
+      op.rest, op.turn = 0, -op.rest
+    end
     run, argument = release, ARGV[i] == 't'
   else
     op.block, op.ttl, op.floor, op.ticket = tonumber(ARGV[i]), tonumber(ARGV[i + 2]), tonumber(ARGV[i + 4]), ARGV[i + 5]

@@ -1,8 +1,214 @@
--- The queue's part in the operations of batch.lua. A result of nil means that the operation
--- continues as if there were no queue.
+-- Serves a lock's tickets in order; see ticket.lua for their format.
+--
+-- The messages to a ticket's client are:
+--
+--   "OWNER grant REQUEST TOKEN"  it holds the lock, for LIFE from after that request
+--   "OWNER try DELAY"            it should send an acquire after DELAY ms
+--
+-- A client with tickets also subscribes to the lock's channel, and to a channel with the
+-- queue's name. The difference between their subscribers is the waiters without tickets.
 
-local function queueAcquire(op, current)
+-- The longest life in ms of a ticket, and of one whose client is not subscribed.
+local maxLife, pollingLife = 30000, 3000
+
+-- subscribers returns the number of subscribers of a channel, or nil if it is unknown.
+local function subscribers(channel)
+  return redis.pcall('PUBSUB', publishMode == 'PUBLISH' and 'NUMSUB' or 'SHARDNUMSUB', channel)[2]
 end
 
+-- notify sends a message to the client of a ticket.
+local function notify(t, message)
+  redis.call(publishMode == 'PUBLISH' and 'PUBLISH' or 'SPUBLISH', t.inbox, t.owner .. message)
+end
+
+-- ticketAt returns the ticket whose first member has an index, or nil.
+local function ticketAt(queue, index)
+  local member = redis.call('ZRANGE', queue, index, index, 'WITHSCORES')
+  if not member[1] then
+    return nil
+  end
+  local expiry, life, block, floor, owner, state, grantable, inbox, request =
+    string.match(member[1], '^(%d+) (%d+) (%d+) (%d+) (%S+) (.)(.)%S* (%S+) (%d+)')
+  return {
+    score = member[2], text = member[1], left = expiry - math.floor(clock() / 1000),
+    life = tonumber(life), block = tonumber(block), floor = tonumber(floor), owner = owner, state = state,
+    grantable = grantable == 'g', inbox = queue .. ':' .. inbox, request = request,
+  }
+end
+
+local function removeTicket(queue, score)
+  redis.call('ZREMRANGEBYSCORE', queue, score, score + 1)
+end
+
+-- suspectTickets shortens the fair tickets at the front whose clients are disconnected. They
+-- expire together, unless their clients are only reconnecting and poll in time.
+local function suspectTickets(queue, t)
+  local index = 0
+  repeat
+    t.left = math.min(t.left, pollingLife)
+    local text = string.gsub(t.text, '^%d+( %d+ %d+ %d+ %S+ )f', (math.floor(clock() / 1000) + t.left) .. '%1p')
+    rewriteTicket(queue, t.score, text)
+    index = index + 2
+    t = ticketAt(queue, index)
+  until not t or t.state ~= 'f' or subscribers(t.inbox) ~= 0
+end
+
+-- firstTicket removes dead tickets from the front and returns the first live one, or nil.
+-- The ticket of caller is known to be live.
+local function firstTicket(queue, caller)
+  while true do
+    local t = ticketAt(queue, '0')
+    if not t or t.owner == caller then
+      return t
+    end
+    -- More time than any ticket has means that the clock was set back.
+    if t.left > 0 and t.left < 2 * maxLife then
+      t.reachable = subscribers(t.inbox) ~= 0
+      if t.reachable or t.state == 'p' then
+        return t
+      elseif t.state == 'f' then
+        suspectTickets(queue, t)
+        return t
+      end
+    end
+    removeTicket(queue, t.score)
+  end
+end
+
+-- putTicket creates or extends the ticket of an acquire and returns its position.
+local function putTicket(op)
+  local queue, life = op.queue, math.min(op.ttl, maxLife)
+  local left = string.sub(op.ticket, 1, 1) == 'p' and math.min(life, pollingLife) or life
+  local text = (math.floor(clock() / 1000) + left) .. string.format(' %d %d %.0f ', life, op.block, op.floor) .. op.owner .. ' ' .. op.ticket
+  local score = op.queued and findTicket(queue, op.owner)
+  if score then
+    rewriteTicket(queue, score, text)
+  elseif op.queued then
+    score = string.sub(op.ticket, 3, 3) == 'r' and scoreAt(queue, '0') - 2 or scoreAt(queue, '-1') + 1
+    redis.call('ZADD', queue, score, text, score + 1, op.owner)
+  elseif #KEYS == 1 then
+    -- The slot's old node may still have the queue, and could not move it onto another.
+    error('TRYAGAIN the slot is moving', 0)
+  else
+    redis.call('ZADD', queue, '0', text, '1', op.owner)
+  end
+  keepQueue(queue)
+  return score and position(queue, score) or 1
+end
+
+-- cancelTicket removes the ticket of an owner and reports whether it existed.
+local function cancelTicket(queue, owner)
+  local score = findTicket(queue, owner)
+  if score then
+    removeTicket(queue, score)
+  end
+  return score
+end
+
+-- admit returns the result of an acquire, or nil if the queue does not affect it.
+local function admit(op, current)
+  if op.ticket == 'pass' then
+    if op.queued then
+      cancelTicket(op.queue, op.owner)
+    end
+    return nil
+  elseif current == false then
+    op.position = putTicket(op)
+    return nil
+  elseif current then
+    return { 'busy', string.sub(current, 1, 600), redis.call('PTTL', op.lock), 0, putTicket(op) }
+  end
+  local first = firstTicket(op.queue, op.owner)
+  if not first then
+    return nil
+  elseif first.owner == op.owner then
+    removeTicket(op.queue, first.score)
+    return nil
+  end
+  local place = op.ticket ~= '' and putTicket(op) or 0
+  if place == 1 then
+    cancelTicket(op.queue, op.owner)
+    return nil
+  end
+  -- The first ticket's client may not know that the lock is free, or may die before it acts.
+  pcall(notify, first, ' try 0')
+  return { 'busy', first.owner, math.min(first.left, 1000), 0, place }
+end
+
+-- queueAcquire adds the position to a "busy" result. If the queue is unusable, it adds 0 and
+-- the reason. The ticket "pass" is for a waiter that can neither queue nor be given turns.
+local function queueAcquire(op, current)
+  if current == op.owner or current ~= nil and op.ticket == '' then
+    return nil
+  end
+  local ok, result = pcall(admit, op, current)
+  if ok then
+    return result
+  elseif current then
+    local reply = busy(op.lock, current)
+    reply[4], reply[5], reply[6] = 0, 0, type(result) == 'table' and result.err or result
+    return reply
+  end
+end
+
+-- hasUnqueued reports whether a client without tickets may be subscribed to the lock.
+local function hasUnqueued(op)
+  return (subscribers(op.channel) or 1) > (subscribers(op.queue) or 0)
+end
+
+-- passOn gives a released lock to the first ticket, or tells it to acquire. It reports
+-- whether that suffices; otherwise the release must be published to all waiters.
+--
+-- Waiters without tickets get a head start if op.turn is 2, which is for those that poll,
+-- or if it is 1 and any is subscribed.
+local function passOn(op)
+  local first = firstTicket(op.queue)
+  if not first or not first.reachable then
+    return false
+  elseif op.rest > 0 then
+    notify(first, ' try 0')
+    return not hasUnqueued(op)
+  elseif op.turn == 2 or op.turn == 1 and hasUnqueued(op) then
+    notify(first, op.turn == 2 and ' try 50' or ' try 10')
+    return not hasUnqueued(op)
+  end
+  -- A grantable ticket expects the default token options.
+  -- Another program's field may have kept the key. A grant is never undone, because a
+  -- message can reach a client that the server does not count.
+  local token = first.grantable and not counterTTL and redis.call('PTTL', op.lock) == -2
+    and grant(op.lock, op.counter, first.owner, first.life, first.block, first.floor)
+  if token then
+    removeTicket(op.queue, first.score)
+    notify(first, ' grant ' .. first.request .. ' ' .. formatToken(token))
+  else
+    notify(first, ' try 0')
+  end
+  -- If the new hold may expire before the next waiter's refresh, that waiter must know.
+  local second = 3 * first.life < maxLife and ticketAt(op.queue, token and '0' or '2')
+  if second and 3 * first.life < second.life then
+    notify(second, ' try 0')
+  end
+  return true
+end
+
+-- withdraw removes the ticket of a waiter that gave up. If it was the first, its
+-- successor takes over watching the lock.
+local function withdraw(op)
+  local score = cancelTicket(op.queue, op.owner)
+  if not score or (scoreAt(op.queue, '0') or score) < score then
+    return
+  end
+  local first = firstTicket(op.queue)
+  if first and first.reachable then
+    notify(first, ' try 0')
+  elseif redis.call('PTTL', op.lock) == -2 then
+    publish(publishMode, op.channel, '0')
+  end
+end
+
+-- queueRelease returns a result if only tickets were notified. The release stands even if
+-- the queue is unusable.
 local function queueRelease(op, freed)
+  local ok, passed = pcall(freed and passOn or withdraw, op)
+  return ok and passed and { -1, 0 } or nil
 end

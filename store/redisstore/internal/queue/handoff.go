@@ -1,0 +1,96 @@
+package queue
+
+import (
+	"math/rand/v2"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+)
+
+// receive handles a message for a ticket; see queue.lua. Any message wakes the owner.
+func (c *Client) receive(message string) {
+	owner, message, _ := strings.Cut(message, " ")
+	verb, args, _ := strings.Cut(message, " ")
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	t := c.tickets[owner]
+	if t == nil {
+		return
+	}
+	switch verb {
+	case "grant":
+		requestText, tokenText, _ := strings.Cut(args, " ")
+		request, _ := strconv.ParseUint(requestText, 10, 64)
+		token, err := strconv.ParseInt(tokenText, 10, 64)
+		if request == t.request && err == nil && t.flags.grantable == grantable {
+			t.token = token
+		}
+		t.notBefore = time.Time{}
+	case "try":
+		if ms, _ := strconv.ParseUint(args, 10, 8); ms > 0 {
+			t.notBefore = time.Now().Add(time.Duration(ms) * time.Millisecond)
+		}
+	}
+	t.call()
+}
+
+// call wakes the owner of t, now or when it next waits. The caller must hold the client's
+// mutex.
+func (t *ticket) call() {
+	t.called = true
+	if t.watch != nil {
+		t.watch.call(t.notBefore)
+	}
+}
+
+// Notified returns the last token of a grant that a release has made to r.Owner, or 0 if
+// the caller must ask the server. The hold lasts at least until sent plus r.TTL.
+func (c *Client) Notified(r driver.Request) (token int64, sent time.Time) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	t := c.tickets[r.Owner]
+	if t == nil || t.life != r.TTL || time.Since(t.sent) > t.life/2 {
+		return 0, time.Time{}
+	}
+	return t.token, t.sent
+}
+
+// A Turn says which waiters without tickets a release lets go first. Its value is passed
+// to the script.
+type Turn int
+
+const (
+	NoTurn          Turn = iota
+	SubscribersTurn      // those that are subscribed, if there are any
+	PollersTurn          // all, including those that cannot be seen
+)
+
+// The average time for which tickets hold a lock between two turns.
+const (
+	subscribersPeriod = 10 * time.Millisecond
+	pollersPeriod     = 200 * time.Millisecond
+
+	// handoffTime is added to each hold, so that the shortest holds lead to turns too.
+	handoffTime = 200 * time.Microsecond
+)
+
+// awaitedAt is the Proof of a hold whose owner had to wait: the time of the grant.
+type awaitedAt time.Time
+
+// Turn returns the turn that the release of h should give. It is random, so clients need
+// no shared state. A hold that found the lock free gives none, because others could have too.
+func (c *Client) Turn(h driver.Hold) Turn {
+	since, ok := h.Proof.(awaitedAt)
+	if !ok {
+		return NoTurn
+	}
+	switch held := time.Since(time.Time(since)) + handoffTime; {
+	case c.config.PeersMayPoll && rand.N(pollersPeriod) < held:
+		return PollersTurn
+	case rand.N(subscribersPeriod) < held:
+		return SubscribersTurn
+	}
+	return NoTurn
+}

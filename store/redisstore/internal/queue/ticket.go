@@ -1,0 +1,168 @@
+package queue
+
+import (
+	"strconv"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/pubsub"
+)
+
+// maxLife is the longest time that a ticket lasts without a request, as in queue.lua.
+const maxLife = 30 * time.Second
+
+// The flags of a ticket; see ticket.lua.
+type flags struct{ state, grantable, returning byte }
+
+const (
+	subscribed     = 's'
+	subscribedFair = 'f'
+	polling        = 'p'
+	grantable      = 'g'
+	returning      = 'r'
+	unset          = '-'
+)
+
+// passText replaces the ticket of a waiter that races for the lock.
+const passText = "pass"
+
+// A ticket is the state of an owner that asked to be queued. The server may not have it.
+type ticket struct {
+	name, owner string
+	life        time.Duration
+	block       int
+	topic       *pubsub.Topic
+	watch       *watch // nil unless the owner is waiting
+
+	request uint64    // the number of the latest request
+	sent    time.Time // when that request was sent
+	floor   int64     // as sent with that request
+	flags   flags     // as sent with that request
+	queued  bool      // the latest reply had a position
+	waited  bool      // a reply was Busy
+
+	called    bool      // a message has arrived since the latest Try
+	token     int64     // of the grant that followed the latest request, or 0
+	notBefore time.Time // the end of a turn for waiters without tickets
+}
+
+// Prepare returns the ticket text for an acquire of r that is about to be sent.
+// It must be called for each such request. channel is that of the lock.
+func (c *Client) Prepare(r driver.Request, channel string) string {
+	if !r.Queue {
+		return ""
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	t := c.tickets[r.Owner]
+	if t == nil {
+		// With a subscription, a message may overtake the reply. Without one, the lock is
+		// probably free, so the ticket is tracked only once it exists.
+		if topic := c.config.Subscriber.Rejoin(channel); topic != nil {
+			t = c.add(r, topic, time.Now())
+		}
+	}
+	pass := !r.Fair && !c.countable()
+	if t == nil {
+		if pass {
+			return passText
+		}
+		return c.firstText
+	}
+	sent := time.Now()
+	// A ticket that is gone before its time was skipped while the client reconnected.
+	mayBeSkipped := t.queued && t.flags.state == subscribed && sent.Sub(t.sent) < t.life
+	c.number(t, sent)
+	t.floor = r.Floor
+	t.flags, t.called, t.life = flags{polling, unset, unset}, false, min(r.TTL, maxLife)
+	switch status := c.config.Subscriber.Status(t.topic); {
+	case pass, status.Refused && !r.Fair:
+		return passText
+	case status.Inbox && r.Fair:
+		t.flags.state = subscribedFair
+	case status.Inbox:
+		t.flags.state = subscribed
+	}
+	// A longer hold would let a frozen client block the lock for that long.
+	if c.config.Handoff && r.TTL <= maxLife {
+		t.flags.grantable = grantable
+	}
+	if mayBeSkipped {
+		t.flags.returning = returning
+	}
+	return c.text(t.flags, t.request)
+}
+
+// Busy records that an acquire of r, sent after the given time, returned b.
+func (c *Client) Busy(r driver.Request, b *driver.Busy, sent time.Time) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	t := c.tickets[r.Owner]
+	if t == nil {
+		topic := c.join(r.Name, true)
+		if topic == nil {
+			return
+		}
+		t = c.add(r, topic, sent)
+	}
+	t.queued, t.waited = b.Position > 0, true
+}
+
+// Acquired forgets the ticket of an owner that got the lock. The result is for Hold.Proof.
+func (c *Client) Acquired(owner string) (proof any) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	t := c.tickets[owner]
+	if t == nil {
+		return nil
+	}
+	c.remove(t)
+	c.config.Subscriber.Acquired(t.topic.Channel())
+	if !t.waited {
+		return nil
+	}
+	return awaitedAt(time.Now())
+}
+
+// Cancel forgets the ticket of an owner, if any. The caller removes it from the server.
+func (c *Client) Cancel(owner string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if t := c.tickets[owner]; t != nil {
+		c.remove(t)
+		c.config.Subscriber.Canceled(t.topic)
+	}
+}
+
+// add tracks a ticket, which takes over the caller's use of topic. The caller must
+// hold c.mu.
+func (c *Client) add(r driver.Request, topic *pubsub.Topic, sent time.Time) *ticket {
+	t := &ticket{
+		name: r.Name, owner: r.Owner, life: min(r.TTL, maxLife), block: max(r.Block, 1),
+		topic: topic, flags: flags{polling, unset, unset},
+	}
+	c.number(t, sent)
+	c.tickets[r.Owner] = t
+	c.schedule(t.refreshAt())
+	return t
+}
+
+// remove undoes add. The caller must hold c.mu.
+func (c *Client) remove(t *ticket) {
+	delete(c.tickets, t.owner)
+	c.config.Subscriber.Leave(t.topic)
+}
+
+// number starts a new request for t. Grants that followed earlier requests no longer
+// count, because they may expire before sent plus the TTL. The caller must hold c.mu.
+func (c *Client) number(t *ticket, sent time.Time) {
+	c.requests++
+	t.request, t.sent, t.token = c.requests, sent, 0
+}
+
+// text returns the client's part of a ticket.
+func (c *Client) text(f flags, request uint64) string {
+	b := append(make([]byte, 0, 48), f.state, f.grantable, f.returning, ' ')
+	b = append(append(b, c.inbox...), ' ')
+	return string(strconv.AppendUint(b, request, 10))
+}

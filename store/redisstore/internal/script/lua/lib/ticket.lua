@@ -1,0 +1,42 @@
+-- A lock's queue is a sorted set with two members for each ticket:
+--
+--   score N      "EXPIRY LIFE BLOCK FLOOR OWNER FLAGS INBOX REQUEST"
+--   score N + 1  the owner ID, by which the ticket is found
+--
+-- N is even and grows in order of arrival. EXPIRY is in server ms, and LIFE is the time in
+-- ms that each request adds. The client supplies the last three fields. It subscribes to
+-- the channel "QUEUE:INBOX", and REQUEST numbers its requests. The flags are:
+--
+--   1  "s" if the client is subscribed, "f" if it is and the ticket is fair, "p" if it polls
+--   2  "g" if a release may grant it the lock, otherwise "-"
+--   3  "r" if the ticket returns to the front after it was skipped, otherwise "-"
+--
+-- The queue uses only commands that the client registry needs too, so that it works under
+-- the same ACL. That excludes ZSCORE, ZRANK and ZCARD.
+
+-- findTicket returns the score of an owner's ticket, or false.
+local function findTicket(queue, owner)
+  local score = redis.call('ZADD', queue, 'XX', 'INCR', '0', owner)
+  return score and score - 1
+end
+
+-- scoreAt returns the score of the member at an index, or nil.
+local function scoreAt(queue, index)
+  return tonumber(redis.call('ZRANGE', queue, index, index, 'WITHSCORES')[2])
+end
+
+-- rewriteTicket replaces the text of an existing ticket.
+local function rewriteTicket(queue, score, text)
+  redis.call('ZREMRANGEBYSCORE', queue, score, score)
+  redis.call('ZADD', queue, score, text)
+end
+
+-- keepQueue makes a queue outlast its tickets.
+local function keepQueue(queue)
+  redis.call('PEXPIRE', queue, '30000')
+end
+
+-- position returns 1 for the first ticket. For others, it includes canceled tickets.
+local function position(queue, score)
+  return (score - scoreAt(queue, '0')) / 2 + 1
+end
