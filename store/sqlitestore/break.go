@@ -16,7 +16,7 @@ func (s *Store) Break(ctx context.Context, name, owner string, token int64, now 
 
 func (sess *session) breakHold(ctx context.Context, name, owner string, token int64, now bool) error {
 	var holder string
-	err := sess.change(ctx, name, func(c *change) error {
+	err := sess.change(ctx, urgent, name, func(c *change) error {
 		if c.hold.owner != owner || c.hold.token != token || c.left() <= 0 {
 			return driver.ErrGone
 		}

@@ -42,9 +42,9 @@ type notice struct {
 }
 
 // change runs fn in a transaction on the named lock.
-func (sess *session) change(ctx context.Context, name string, fn func(*change) error) error {
+func (sess *session) change(ctx context.Context, p priority, name string, fn func(*change) error) error {
 	c := &change{sess: sess, name: name}
-	err := sess.db.write(ctx, func(q *queries) (err error) {
+	err := sess.db.writeAs(ctx, p, func(q *queries) (err error) {
 		if c.lockRecord, err = q.lookup(name); err != nil {
 			return err
 		}

@@ -23,6 +23,17 @@ const (
 	// block on the lock, and its own busy handler cannot be canceled.
 	minBackoff = 50 * time.Microsecond
 	maxBackoff = 5 * time.Millisecond
+	// These limits apply instead behind others in the writerQueue.
+	minQueuedBackoff = 50 * time.Millisecond
+	maxQueuedBackoff = time.Second
+)
+
+// A priority says how a call waits while the database is locked.
+type priority bool
+
+const (
+	routine priority = false // in the writerQueue
+	urgent  priority = true  // by polling, because a hold depends on the call
 )
 
 // errReplaced means that the path no longer refers to the open database.
@@ -32,16 +43,17 @@ var errReplaced = errors.New("the database was deleted or replaced")
 // only one writer and goroutines queue more efficiently on a channel than on SQLite's
 // lock.
 type database struct {
-	path   string
-	guard  *guard
-	pool   *sql.DB
-	conn   *sql.Conn
-	files  [3]os.FileInfo  // the files that were opened, in the order of fileSuffixes
-	sem    chan struct{}   // semaphore that guards conn
-	closed chan struct{}   // closed by close
-	done   <-chan struct{} // closed when the Store is closed
-	q      queries
-	uses   int // number of reads and transactions, for tests; guarded by sem
+	path    string
+	guard   *guard
+	writers writerQueue
+	pool    *sql.DB
+	conn    *sql.Conn
+	files   [3]os.FileInfo  // the files that were opened, in the order of fileSuffixes
+	sem     chan struct{}   // semaphore that guards conn
+	closed  chan struct{}   // closed by close
+	done    <-chan struct{} // closed when the Store is closed
+	q       queries
+	uses    int // number of reads and transactions, for tests; guarded by sem
 }
 
 // fileSuffixes identifies the files of an open database: the main file, the
@@ -60,13 +72,14 @@ func openDatabase(ctx context.Context, dir stateDir, done <-chan struct{}) (*dat
 		return nil, fmt.Errorf("%w: %s is not a regular file; remove it", driver.ErrRefused, path)
 	}
 	d := &database{path: path, sem: make(chan struct{}, 1), closed: make(chan struct{}), done: done}
+	d.writers.dir = dir.path
 	if d.guard, err = acquireGuard(path, before); err != nil {
 		return nil, err
 	}
 	if err := d.connect(ctx); err != nil {
 		return nil, d.guard.release(func() error { return err })
 	}
-	if err := d.retry(ctx, done, d.setUp); err != nil {
+	if err := d.retry(ctx, done, urgent, d.setUp); err != nil {
 		_ = d.close(ctx)
 		return nil, err
 	}
@@ -104,20 +117,26 @@ func (d *database) connect(ctx context.Context) error {
 // write runs fn in a transaction that holds the write lock from the start. It returns
 // driver.ErrClosed if the store is closed while it waits.
 func (d *database) write(ctx context.Context, fn func(*queries) error) error {
-	return d.transact(ctx, d.done, fn)
+	return d.transact(ctx, d.done, routine, fn)
+}
+
+// writeAs is like write, with the given priority.
+func (d *database) writeAs(ctx context.Context, p priority, fn func(*queries) error) error {
+	return d.transact(ctx, d.done, p, fn)
 }
 
 // writeCleanup is like write, but also works after the store is closed.
 func (d *database) writeCleanup(ctx context.Context, fn func(*queries) error) error {
-	return d.transact(ctx, nil, fn)
+	return d.transact(ctx, nil, routine, fn)
 }
 
-func (d *database) transact(ctx context.Context, done <-chan struct{}, fn func(*queries) error) error {
+func (d *database) transact(ctx context.Context, done <-chan struct{}, p priority, fn func(*queries) error) error {
 	if err := d.lockConn(ctx, done); err != nil {
 		return err
 	}
 	defer d.unlockConn()
-	if err := d.retry(ctx, done, d.begin); err != nil {
+	defer d.writers.leave()
+	if err := d.retry(ctx, done, p, d.begin); err != nil {
 		return err
 	}
 	defer d.guard.unlockWrites()
@@ -162,20 +181,30 @@ func (d *database) read(ctx context.Context, fn func(*queries) error) error {
 	if d.replaced() {
 		return errReplaced
 	}
-	return d.retry(ctx, d.done, func() error { return fn(&d.q) })
+	return d.retry(ctx, d.done, urgent, func() error { return fn(&d.q) })
 }
 
-// retry calls fn until the database is no longer locked by another process.
-func (d *database) retry(ctx context.Context, done <-chan struct{}, fn func() error) error {
+// retry calls fn until the database is no longer locked by another process. A routine
+// caller must leave d.writers afterwards.
+func (d *database) retry(ctx context.Context, done <-chan struct{}, p priority, fn func() error) error {
 	err := fn()
 	if !isBusy(err) {
 		return wrapSQLiteError(d.path, err)
 	}
 	ctx, cancel := context.WithTimeout(ctx, busyTimeout)
 	defer cancel()
-	for delay := minBackoff; isBusy(err); delay = min(2*delay, maxBackoff) {
+	var first <-chan struct{}
+	delay, limit := minBackoff, maxBackoff
+	if p == routine {
+		first, delay, limit = d.writers.join(), minQueuedBackoff, maxQueuedBackoff
+	}
+	for ; isBusy(err); delay = min(2*delay, limit) {
 		t := time.NewTimer(delay/2 + rand.N(delay))
 		select {
+		case <-first:
+			t.Stop()
+			first, delay, limit = nil, minBackoff/2, maxBackoff
+			err = fn()
 		case <-t.C:
 			err = fn()
 		case <-done:

@@ -66,7 +66,7 @@ func (s *Store) view(ctx context.Context, fn func(*queries) error) error {
 		return err
 	}
 	defer db.close(ctx)
-	return db.retry(ctx, s.done, func() error { return fn(&db.q) })
+	return db.retry(ctx, s.done, urgent, func() error { return fn(&db.q) })
 }
 
 // inspection is the state of one call to Inspect.

@@ -17,7 +17,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
-func privateDir(t *testing.T) stateDir {
+func privateDir(t testing.TB) stateDir {
 	t.Helper()
 	d := stateDir{path: filepath.Join(t.TempDir(), "locks")}
 	if err := d.prepare(); err != nil {
@@ -303,7 +303,7 @@ func TestLivenessRace(t *testing.T) {
 	}
 }
 
-func testStore(t *testing.T, dir string) *Store {
+func testStore(t testing.TB, dir string) *Store {
 	t.Helper()
 	s, err := NewStore(&Options{Dir: dir})
 	if err != nil {

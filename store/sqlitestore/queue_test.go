@@ -40,13 +40,13 @@ func wantRows(t *testing.T, s *Store, from string, want int64) {
 
 // A queued is a request that has a ticket.
 type queued struct {
-	t    *testing.T
+	t    testing.TB
 	s    *Store
 	r    driver.Request
 	busy *driver.Busy
 }
 
-func enqueue(t *testing.T, s *Store, name string) *queued {
+func enqueue(t testing.TB, s *Store, name string) *queued {
 	t.Helper()
 	q := &queued{t: t, s: s, r: newRequest(name, time.Hour)}
 	q.r.Queue = true

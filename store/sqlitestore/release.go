@@ -10,10 +10,14 @@ import (
 
 // Release implements driver.Store.
 func (s *Store) Release(ctx context.Context, h driver.Hold) (driver.Released, error) {
+	p := urgent
+	if h.Token == 0 { // usually a waiter that gives up
+		p = routine
+	}
 	var r driver.Released
 	err := s.withSession(ctx, func(sess *session) error {
 		sess.notifier.cancelStart(h.Owner)
-		return sess.change(ctx, h.Name, func(c *change) (err error) {
+		return sess.change(ctx, p, h.Name, func(c *change) (err error) {
 			r, err = c.release(h)
 			return err
 		})

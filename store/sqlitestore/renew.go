@@ -62,7 +62,7 @@ func (s *Store) renew(ctx context.Context, hs []driver.Hold) []renewResult {
 }
 
 func (sess *session) renew(ctx context.Context, hs []driver.Hold, results []renewResult) error {
-	return sess.db.write(ctx, func(q *queries) error {
+	return sess.db.writeAs(ctx, urgent, func(q *queries) error {
 		for i, h := range hs {
 			var err error
 			if results[i], err = sess.renewOne(q, h); err != nil {

@@ -33,6 +33,17 @@ func tryFlock(f *os.File, how int) (bool, error) {
 	}
 }
 
+// awaitExclusive blocks until it has acquired a flock or has failed.
+func awaitExclusive(f *os.File) {
+	for errors.Is(unix.Flock(int(f.Fd()), unix.LOCK_EX), unix.EINTR) {
+	}
+}
+
+func unlockAndClose(f *os.File) {
+	_ = unix.Flock(int(f.Fd()), unix.LOCK_UN) // a child between fork and exec would keep the lock
+	_ = f.Close()
+}
+
 // updateTimes sets a file's timestamps to the current time. This requires write
 // permission but not ownership.
 func updateTimes(path string) error {

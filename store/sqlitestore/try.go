@@ -8,8 +8,8 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 )
 
-// Try implements driver.Store. It ignores r.Handoff, because a lock that was handed off
-// must be claimed in the database.
+// Try implements driver.Store. It always writes to the database, even to claim a lock
+// that was handed off.
 func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error) {
 	sent := time.Now()
 	if r.Kind != driver.Mutex {
@@ -39,9 +39,13 @@ func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 // acquire returns the hold and its remaining time. It retries after removing a holder
 // that has died.
 func (sess *session) acquire(ctx context.Context, r driver.Request) (h hold, ttl time.Duration, err error) {
+	p := routine
+	if r.Handoff { // an offer may be running out
+		p = urgent
+	}
 	for {
 		var busy *driver.Busy
-		err = sess.change(ctx, r.Name, func(c *change) (err error) {
+		err = sess.change(ctx, p, r.Name, func(c *change) (err error) {
 			busy, err = c.try(r)
 			h, ttl = c.hold, time.Duration(c.hold.expires-c.now)
 			return err

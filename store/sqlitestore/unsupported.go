@@ -28,6 +28,8 @@ func (clock) now() int64                   { return 0 }
 func remoteFSType(string) (string, error)  { return "", checkPlatform() }
 func lockShared(*os.File) (bool, error)    { return false, errors.ErrUnsupported }
 func lockExclusive(*os.File) (bool, error) { return false, errors.ErrUnsupported }
+func awaitExclusive(*os.File)              {}
+func unlockAndClose(*os.File)              {}
 func updateTimes(string) error             { return errors.ErrUnsupported }
 func createFIFO(string) (*os.File, error)  { return nil, errors.ErrUnsupported }
 func writeFIFO(string, []byte) error       { return errors.ErrUnsupported }

@@ -68,7 +68,7 @@ func (s *Store) Watch(r driver.Request, b *driver.Busy, wake func()) (stop func(
 func (sess *session) insertWaiter(w *waiter, last holdVersion) error {
 	ctx, cancel := context.WithTimeout(context.Background(), cleanupTimeout)
 	defer cancel()
-	err := sess.change(ctx, w.name, func(c *change) error {
+	err := sess.change(ctx, routine, w.name, func(c *change) error {
 		if c.hold.version() != last {
 			return errChanged
 		}

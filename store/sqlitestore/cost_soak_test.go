@@ -1,0 +1,133 @@
+//go:build soak && (linux || darwin || freebsd)
+
+package sqlitestore_test
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/store/sqlitestore"
+)
+
+func newClient(t *testing.T, dir string) *holdfast.Client {
+	c, err := sqlitestore.New(options(dir))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = c.Close(context.Background()) })
+	return c
+}
+
+func lockMany(t *testing.T, c *holdfast.Client, n int) []*holdfast.Lease {
+	leases := make([]*holdfast.Lease, n)
+	for i := range leases {
+		var err error
+		if leases[i], err = c.Mutex(fmt.Sprint("order:", i), nil).Lock(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return leases
+}
+
+func ownCPU() time.Duration {
+	var u syscall.Rusage
+	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &u)
+	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
+}
+
+// The limits in these tests leave room for noise. The benchmark measures the ratios.
+
+func TestU10ManyHeldNames(t *testing.T) {
+	unlockAll := func(n int, hold time.Duration) time.Duration {
+		leases := lockMany(t, newClient(t, tempDir(t)), n)
+		before := ownCPU()
+		time.Sleep(hold)
+		held := ownCPU()
+		var wg sync.WaitGroup
+		for part := range slices.Chunk(leases, n/16) {
+			wg.Go(func() {
+				for _, l := range part {
+					if err := l.Unlock(); err != nil {
+						t.Error(err)
+						return
+					}
+				}
+			})
+		}
+		wg.Wait()
+		t.Logf("%d locks: %v of CPU time to hold for %v, %v to unlock", n, held-before, hold, ownCPU()-held)
+		return ownCPU() - held
+	}
+	if few, many := unlockAll(10_000, 0), unlockAll(100_000, 30*time.Second); many > 20*few {
+		t.Error("the cost grows faster than the number of locks")
+	}
+}
+
+func TestU9ManyAwaitedNames(t *testing.T) {
+	handoff := func(n int) time.Duration {
+		dir := tempDir(t)
+		leases, waiter := lockMany(t, newClient(t, dir), n), newClient(t, dir)
+		granted := make(chan error, n)
+		for i := range n {
+			go func() {
+				_, err := waiter.Mutex(fmt.Sprint("order:", i), nil).Lock(t.Context())
+				granted <- err
+			}()
+		}
+		time.Sleep(time.Duration(n) * 400 * time.Microsecond) // for all to take tickets
+		var times []time.Duration
+		before := ownCPU()
+		for _, l := range leases[:500] {
+			began := time.Now()
+			if err := l.Unlock(); err != nil {
+				t.Fatal(err)
+			}
+			if err := testutil.Receive(t, "the grant", granted); err != nil {
+				t.Fatal(err)
+			}
+			times = append(times, time.Since(began))
+		}
+		slices.Sort(times)
+		t.Logf("%d names: a hand-off takes %v, and %v of CPU time", n, times[250], (ownCPU()-before)/500)
+		return times[250]
+	}
+	if few, many := handoff(1000), handoff(10_000); many > 3*few {
+		t.Error("the cost grows with the number of names")
+	}
+}
+
+func TestStoppedProcessesDelayBriefly(t *testing.T) {
+	for stopped, limit := range map[int]time.Duration{1: 3 * time.Second, 10: 9 * time.Second} {
+		dir := tempDir(t)
+		s := open(t, dir)
+		g := mustTry(t, s, "n", time.Hour)
+		ps := make([]*process, stopped+1)
+		for i := range ps {
+			ps[i] = start(t, dir)
+			defer ps[i].kill()
+			ps[i].send("lock n 1h")
+			awaitWaiters(t, s, "n", i+1)
+		}
+		for _, p := range ps[:stopped] {
+			if err := p.cmd.Process.Signal(syscall.SIGSTOP); err != nil {
+				t.Fatal(err)
+			}
+			_, _ = syscall.Wait4(p.cmd.Process.Pid, nil, syscall.WUNTRACED, nil)
+		}
+		began := time.Now()
+		if _, err := s.Release(t.Context(), g.Hold); err != nil {
+			t.Fatal(err)
+		}
+		reply, delay := ps[stopped].reply(), time.Since(began)
+		if t.Logf("behind %d stopped waiters: %s after %v", stopped, reply, delay); reply != "ok" || delay > limit {
+			t.Errorf("want ok within %v", limit)
+		}
+	}
+}
