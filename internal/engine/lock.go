@@ -66,7 +66,7 @@ func (e *Engine) acquire(ctx context.Context, key Key, cfg HoldConfig, limits Wa
 		return nil, err
 	}
 	if cfg.Fair {
-		defer e.queues.endFairCall(key)
+		defer e.queues.endFairCall(w.queue)
 	}
 	if acq != nil {
 		acq.runInline(ctx)

@@ -18,12 +18,11 @@ type queueSet struct {
 	sweepAt int // the number of queues at which idle ones are removed
 	closed  bool
 
-	fairCalls    map[Key]int // the number of fair calls that wait, for MaxWaiters
+	fairGroups   map[Key]*fairGroup
 	lastFairCall uint64
 }
 
-// queueKey identifies a queue. A fair call has a queue of its own, and so its own ticket
-// in the store.
+// queueKey identifies a queue. A fair call has a queue of its own.
 type queueKey struct {
 	Key
 	fairCall uint64 // 0 for the queue that all other calls share
@@ -33,11 +32,12 @@ type queueKey struct {
 // because any waiter may be canceled at any time.
 type queue struct {
 	key        queueKey
-	waiters    list.List // of *waiter
-	held       *hold     // while it is set, no request is sent
-	acquiring  bool      // an acquisition is running
-	cancelWait func()    // interrupts the acquisition's wait; may be nil
-	fairness   *fairness // nil until the lock is contended
+	waiters    list.List  // of *waiter
+	held       *hold      // while it is set, no request is sent
+	acquiring  bool       // an acquisition is running
+	cancelWait func()     // interrupts the acquisition's wait; may be nil
+	fairness   *fairness  // nil until the lock is contended
+	backlogOf  *fairGroup // set while a fair call may not send its first request
 	status     storeStatus
 	outcomes   uint64 // counts the attempts that ended with a holder or an error
 	arrivals   uint64 // counts the waiters that were added
@@ -48,12 +48,16 @@ type queue struct {
 const minQueueSweep = 64
 
 func newQueueSet(e *Engine) *queueSet {
-	return &queueSet{engine: e, byKey: make(map[queueKey]*queue), fairCalls: make(map[Key]int), sweepAt: minQueueSweep}
+	return &queueSet{engine: e, byKey: make(map[queueKey]*queue), fairGroups: make(map[Key]*fairGroup), sweepAt: minQueueSweep}
+}
+
+func (q *queue) needsAcquisitionLocked() bool {
+	return q.waiters.Len() > 0 && q.held == nil && !q.acquiring && q.backlogOf == nil
 }
 
 // maybeAcquireLocked starts an acquisition if q needs one.
 func (s *queueSet) maybeAcquireLocked(q *queue) {
-	if q.waiters.Len() == 0 || q.held != nil || q.acquiring {
+	if !q.needsAcquisitionLocked() {
 		return
 	}
 	a := &acquisition{engine: s.engine, queue: q}
@@ -146,6 +150,8 @@ func (s *queueSet) clearHeld(h *hold, r driver.Released, briefTurn bool) {
 func (s *queueSet) fail(q *queue, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	q.status.err = err
+	s.advanceFairLocked(q)
 	q.failLocked(err)
 }
 

@@ -42,6 +42,7 @@ func (s *queueSet) recordBusy(q *queue, busy *driver.Busy) {
 	defer s.mu.Unlock()
 	q.status = storeStatus{busy: busy, busyAt: time.Now(), current: true}
 	q.fairness.recordBusy()
+	s.advanceFairLocked(q)
 	q.recordOutcomeLocked()
 }
 
@@ -61,6 +62,7 @@ func (s *queueSet) recordFailure(q *queue, err error) {
 			}
 		})
 	}
+	s.advanceFairLocked(q)
 	q.recordOutcomeLocked()
 }
 
@@ -95,8 +97,9 @@ func (s *queueSet) expire(w *waiter) {
 	defer s.mu.Unlock()
 	switch err := w.obstacleLocked(context.DeadlineExceeded); {
 	case w.elem == nil: // it has its result
-	case err != nil && w.queue.outcomes >= w.firstOutcome:
+	case err != nil && (w.queue.outcomes >= w.firstOutcome || w.queue.backlogOf != nil):
 		w.failLocked(err)
+		s.maybeRemoveLocked(w.queue)
 	default:
 		w.overdue, w.queue.overdue = true, true
 	}
@@ -141,6 +144,8 @@ func (w *waiter) obstacleLocked(cause error) error {
 		held = q.held.heldError(cause)
 	case q.status.busy != nil:
 		held = busyError(q.status.busy, q.status.busyAt, cause)
+	case q.backlogOf != nil && q.backlogOf.busy != nil:
+		held = busyError(q.backlogOf.busy, q.backlogOf.busyAt, cause)
 	default:
 		return nil
 	}

@@ -41,20 +41,19 @@ func (s *queueSet) enqueue(ctx context.Context, key Key, cfg HoldConfig, limits 
 	if limits.MaxWaiters > 0 && s.countWaitersLocked(key) >= limits.MaxWaiters {
 		return nil, nil, &HeldError{Cause: lockerr.ErrTooManyWaiters}
 	}
-	qk := queueKey{Key: key}
+	var q *queue
 	if cfg.Fair {
-		s.fairCalls[key]++
-		s.lastFairCall++
-		qk.fairCall = s.lastFairCall
+		q = s.addFairQueueLocked(key)
+	} else {
+		q = s.getLocked(queueKey{Key: key})
 	}
-	q := s.getLocked(qk)
 	q.arrivals++
 	w := &waiter{
 		queue: q, number: q.arrivals, cfg: cfg, values: valuesOf(ctx), since: time.Now(), ready: make(chan struct{}),
 		failIfFull: limits.FailIfFull, firstOutcome: q.firstOutcomeLocked(),
 	}
 	w.elem = q.waiters.PushBack(w)
-	if inline && q.held == nil && !q.acquiring {
+	if inline && q.needsAcquisitionLocked() {
 		q.acquiring = true
 		return w, &acquisition{engine: s.engine, queue: q, callerWaiter: w}, nil
 	}
@@ -63,20 +62,14 @@ func (s *queueSet) enqueue(ctx context.Context, key Key, cfg HoldConfig, limits 
 }
 
 func (s *queueSet) countWaitersLocked(key Key) int {
-	n := s.fairCalls[key]
+	n := 0
+	if g := s.fairGroups[key]; g != nil {
+		n = g.calls
+	}
 	if q := s.byKey[queueKey{Key: key}]; q != nil {
 		n += q.waiters.Len()
 	}
 	return n
-}
-
-// endFairCall records that a fair call no longer waits.
-func (s *queueSet) endFairCall(key Key) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.fairCalls[key]--; s.fairCalls[key] == 0 {
-		delete(s.fairCalls, key)
-	}
 }
 
 // cancel removes w and releases a grant that was delivered to it at the same time.

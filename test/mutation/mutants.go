@@ -70,8 +70,8 @@ var mutants = []mutant{
 	{"a notified grant cuts the margin", []edit{
 		{engine + "validity.go", "v.TTL/2 < margin || ", ""},
 	}},
-	{"fair calls share a ticket", []edit{
-		{engine + "waiter.go", "qk.fairCall = s.lastFairCall", ""},
+	{"fair calls overtake each other", []edit{
+		{engine + "fair.go", "if g.sending == nil {", "if true {"},
 	}},
 	{"each awaited name has a goroutine", []edit{
 		{engine + "pause.go", "e.watcher == nil", "true"},
@@ -182,7 +182,7 @@ var mutants = []mutant{
 		{engine + "engine.go", "h.scheduleLocked(h.granted)\n", "h.scheduleLocked(h.granted)\ne.tasks.start(func(ctx context.Context) { <-ctx.Done() })\n"},
 	}},
 	{"each waiter sends its own requests", []edit{
-		{engine + "queue.go", "q.held != nil || q.acquiring {", "q.held != nil {"},
+		{engine + "queue.go", " && !q.acquiring && q.backlogOf", " && q.backlogOf"},
 	}},
 	{"names are not validated", []edit{
 		{"options.go", "driver.CheckName(name)", `driver.CheckName("k")`},
@@ -194,7 +194,7 @@ var mutants = []mutant{
 		{engine + "lock.go", "(limits.Patience < 0 || limits.Patience > timeout)", "timeout > 0"},
 	}},
 	{"Wait reports a holder from before the call", []edit{
-		{engine + "status.go", " && w.queue.outcomes >= w.firstOutcome", ""},
+		{engine + "status.go", "w.queue.outcomes >= w.firstOutcome", "true"},
 	}},
 	{"a full store ends an explicit Wait", []edit{
 		{engine + "status.go", "if w.failIfFull {", "if true {"},

@@ -1,0 +1,75 @@
+package engine
+
+import (
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+)
+
+// fairGroup is the client's waiting fair calls for one lock. Each has a queue of its own,
+// and so its own ticket in the store. They send their first requests one at a time, which
+// keeps their order. A burst of requests for one lock could also time out in the store.
+//
+// It is guarded by queueSet.mu.
+type fairGroup struct {
+	calls   int
+	sending *queue   // the call whose first request is in flight, or nil
+	backlog []*queue // the calls behind it
+
+	busy   *driver.Busy // the latest holder, for calls that give up in the backlog; may be nil
+	busyAt time.Time
+}
+
+// addFairQueueLocked returns a new queue for a fair call, which must later call endFairCall.
+func (s *queueSet) addFairQueueLocked(key Key) *queue {
+	g := s.fairGroups[key]
+	if g == nil {
+		g = new(fairGroup)
+		s.fairGroups[key] = g
+	}
+	g.calls++
+	s.lastFairCall++
+	q := s.getLocked(queueKey{key, s.lastFairCall})
+	if g.sending == nil {
+		g.sending = q
+	} else {
+		g.backlog, q.backlogOf = append(g.backlog, q), g
+	}
+	return q
+}
+
+// endFairCall records that a fair call no longer waits.
+func (s *queueSet) endFairCall(q *queue) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.advanceFairLocked(q)
+	g := s.fairGroups[q.key.Key]
+	if g.calls--; g.calls == 0 {
+		delete(s.fairGroups, q.key.Key)
+	}
+}
+
+// advanceFairLocked starts the next call in the backlog if it was waiting for q. After an
+// error it starts all of them, so that each learns of an outage in time.
+func (s *queueSet) advanceFairLocked(q *queue) {
+	g := s.fairGroups[q.key.Key]
+	if g == nil || g.sending != q {
+		return
+	}
+	g.sending = nil
+	if q.status.busy != nil {
+		g.busy, g.busyAt = q.status.busy, q.status.busyAt
+	}
+	for len(g.backlog) > 0 && (g.sending == nil || q.status.err != nil) {
+		next := g.backlog[0]
+		g.backlog[0], g.backlog = nil, g.backlog[1:]
+		if next.overdue && q.status.busy != nil {
+			next.recordOutcomeLocked() // the reply to q counts as its first attempt
+			s.maybeRemoveLocked(next)
+		}
+		if next.waiters.Len() > 0 {
+			g.sending, next.backlogOf = next, nil
+			s.maybeAcquireLocked(next)
+		}
+	}
+}
