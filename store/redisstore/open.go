@@ -105,7 +105,9 @@ func (s interruptibleStore) Leave(string) { s.transport.Interrupt() }
 func openQuorum(ctx context.Context, config redisurl.Config, o Options) (*holdfast.Client, error) {
 	stores := make([]driver.Store, len(config.Addrs))
 	for i, addr := range config.Addrs {
-		stores[i] = newStore(config.NewNodeClient(addr, o.Client.Timeout), o.withDefaults(), rediserr.FromQuorumURL)
+		s := newStore(config.NewNodeClient(addr, o.Client.Timeout), o.withDefaults(), rediserr.FromQuorumURL)
+		s.transport.EnableInterrupt() // its connections also make fewer system calls
+		stores[i] = s
 	}
 	c, err := quorum.New(stores, &quorum.Options{
 		Names:        config.Addrs,

@@ -61,7 +61,6 @@ func TestBatching(t *testing.T) {
 	trips.n.Store(0)
 	e.link.Heal()
 	calls.Wait()
-	// A batch has up to 64 calls.
 	if n := trips.n.Load(); n > testhook.MaxInFlight {
 		t.Errorf("%d round trips for %d locks, want at most %d", n, more, testhook.MaxInFlight)
 	}

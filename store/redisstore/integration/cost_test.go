@@ -2,6 +2,7 @@ package integration
 
 import (
 	"errors"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -68,6 +69,41 @@ func (e *testEnv) checkCycle(m *redistest.Monitor, locks *holdfast.Client, want 
 	if !slices.Equal(got, want) {
 		e.Fatalf("a cycle sent %q, want %q", got, want)
 	}
+}
+
+// TestStoreMemory checks the store's share of a lock's cost, go-redis included. It counts
+// for the whole process, so it does not run in parallel.
+func TestStoreMemory(t *testing.T) {
+	m := newMergeEnv(t, redistest.Start(t, redistest.Spec{}).URL())
+	r := m.request("name")
+	allocs := testing.AllocsPerRun(200, func() {
+		g, err := m.store.Try(m.ctx, r)
+		if _, releaseErr := m.store.Release(m.ctx, g.Hold); err != nil || releaseErr != nil {
+			t.Fatal(err, releaseErr)
+		}
+	})
+	if allocs > 27 {
+		t.Errorf("%v allocations per acquire and release, want at most 27", allocs)
+	}
+
+	requests := m.requests("held", 1000)
+	liveHeap := func() int {
+		var stats runtime.MemStats
+		runtime.GC()
+		runtime.GC() // a sync.Pool survives one collection
+		runtime.ReadMemStats(&stats)
+		return int(stats.HeapAlloc)
+	}
+	before := liveHeap()
+	for _, r := range requests {
+		m.try(r, nil)()
+	}
+	size := (liveHeap() - before) / len(requests)
+	runtime.KeepAlive(requests)
+	if size > 300 {
+		t.Errorf("%d bytes per held lock, want at most 300", size)
+	}
+	t.Logf("%v allocations, %d bytes", allocs, size)
 }
 
 // Operators alert on the server's error count, so normal use must not raise it.

@@ -44,8 +44,11 @@ func ScriptSHAs(l redisstore.Layout) (batch, renew string) {
 	return set.Batch.SHA, set.Renew.SHA
 }
 
-// QueuedCalls returns the number of calls that are queued for the store's only server.
+// QueuedCalls returns the number of calls that wait for a permit.
 func QueuedCalls(s *redisstore.Store) int { return transportHooks(s).QueuedCalls() }
+
+// TakePermits makes calls to the known servers queue until release is called.
+func TakePermits(s *redisstore.Store) (release func()) { return transportHooks(s).TakePermits() }
 
 // AddPermit allows one more request in flight to the store's only server.
 func AddPermit(s *redisstore.Store) { transportHooks(s).AddPermit() }

@@ -18,11 +18,12 @@ import (
 // busy program thus shares round trips and script calls, and an idle one never waits.
 //
 // A request that ends while calls are queued passes its permit to a new goroutine, which
-// sends batches until the queue is empty.
+// sends batches until the queue is empty. If the client ignores deadlines, such a goroutine
+// sends single calls too.
 //
 // Renewals need permits too, so the permits also limit the number of connections.
 type batcher struct {
-	tasks       *task.Group
+	transport   *Transport
 	node        *Node
 	replication replication
 
@@ -35,9 +36,9 @@ type batcher struct {
 
 // A pendingCall is a call that is waiting for a permit or for the reply to its batch.
 type pendingCall struct {
-	call     Call
-	deadline time.Time   // zero if there is none
-	done     chan Result // capacity 1
+	call Call
+	ctx  context.Context
+	done chan Result // capacity 1
 }
 
 var pendingCalls = sync.Pool{New: func() any { return &pendingCall{done: make(chan Result, 1)} }}
@@ -50,37 +51,48 @@ const (
 	maxBatchSize = 128
 )
 
-func newBatcher(tasks *task.Group, n *Node, r replication) *batcher {
-	return &batcher{tasks: tasks, node: n, replication: r, free: MaxInFlight}
+func newBatcher(t *Transport, n *Node, r replication) *batcher {
+	return &batcher{transport: t, node: n, replication: r, free: MaxInFlight}
 }
 
-// run runs c, as part of a batch if no permit is free.
-func (b *batcher) run(ctx context.Context, c Call, conns *connTracker) Result {
+// run runs c, as part of a batch if no permit is free. It returns by the deadline of ctx.
+func (b *batcher) run(ctx context.Context, c Call) Result {
 	b.mu.Lock()
-	if b.free > 0 {
+	permitted := b.free > 0
+	if permitted {
 		b.free--
+	}
+	if permitted && b.transport.honorsDeadline {
 		b.mu.Unlock()
-		return b.runSingle(ctx, c, conns)
+		defer b.release()
+		return b.execSingle(ctx, c)
 	}
 	p := pendingCalls.Get().(*pendingCall)
-	p.call = c
-	p.deadline, _ = ctx.Deadline()
+	p.ctx, p.call = ctx, c
 	b.queue = append(b.queue, p)
 	b.mu.Unlock()
+	if permitted {
+		b.release() // starts a goroutine for p
+	}
+	var closed <-chan struct{}
+	if !b.transport.honorsDeadline {
+		closed = b.transport.tasks.Context().Done()
+	}
 	select {
 	case result := <-p.done:
-		p.call = Call{}
+		p.ctx, p.call = nil, Call{}
 		pendingCalls.Put(p)
 		return result
 	case <-ctx.Done():
 		return Result{Err: b.cancel(ctx, p)}
+	case <-closed:
+		return Result{Err: driver.ErrClosed}
 	}
 }
 
-// runSingle runs c and releases the caller's permit. The connection is not shared with
-// other calls, so it can be interrupted.
-func (b *batcher) runSingle(ctx context.Context, c Call, conns *connTracker) Result {
-	defer b.release()
+// execSingle runs c. The connection is not shared with other calls, so it can be interrupted.
+func (b *batcher) execSingle(ctx context.Context, c Call) Result {
+	conns := b.transport.conns
 	ctx = conns.track(ctx, c)
 	defer conns.untrack(ctx)
 	if b.replication.replicas == 0 {
@@ -136,12 +148,16 @@ func (b *batcher) reserveOrBypass(ctx context.Context) (release func()) {
 func (b *batcher) release() {
 	for {
 		batch := b.passPermit()
-		if batch == nil || b.tasks.Go(func() { b.drain(batch) }) {
+		if batch == nil || b.transport.tasks.Go(func() { b.drain(batch) }) {
 			return
 		}
-		for _, p := range batch {
-			p.done <- Result{Err: driver.ErrClosed}
-		}
+		failClosed(batch)
+	}
+}
+
+func failClosed(batch []*pendingCall) {
+	for _, p := range batch {
+		p.done <- Result{Err: driver.ErrClosed}
 	}
 }
 
@@ -183,23 +199,31 @@ func (b *batcher) cancel(ctx context.Context, p *pendingCall) error {
 func (b *batcher) drain(batch []*pendingCall) {
 	stack.Grow()
 	for ; batch != nil; batch = b.passPermit() {
-		b.flush(batch)
+		if b.transport.tasks.Stopped() {
+			failClosed(batch)
+		} else {
+			b.flush(batch)
+		}
 	}
 }
 
-// flush sends a batch, with the latest deadline of its calls.
+// flush sends a batch. Several calls use the context with the latest deadline, but ignore
+// its cancellation.
 func (b *batcher) flush(batch []*pendingCall) {
-	if len(batch) > 1 {
-		b.node.concurrent.Store(true)
+	ctx := batch[0].ctx
+	if len(batch) == 1 {
+		batch[0].done <- b.execSingle(ctx, batch[0].call)
+		return
 	}
-	deadline := batch[0].deadline
+	b.node.concurrent.Store(true)
+	deadline, limited := ctx.Deadline()
 	for _, p := range batch {
-		if !deadline.IsZero() && (p.deadline.IsZero() || p.deadline.After(deadline)) {
-			deadline = p.deadline
+		if d, ok := p.ctx.Deadline(); limited && (!ok || d.After(deadline)) {
+			ctx, deadline, limited = p.ctx, d, ok
 		}
 	}
-	ctx := b.tasks.Context()
-	if !deadline.IsZero() {
+	ctx = context.WithoutCancel(ctx)
+	if limited {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithDeadline(ctx, deadline)
 		defer cancel()

@@ -40,9 +40,9 @@ type Node struct {
 
 func (t *Transport) newNode(rdb redis.UniversalClient) *Node {
 	n := &Node{rdb: rdb, handshaking: make(chan struct{}, 1), purging: make(chan struct{}, 1)}
-	n.batcher = newBatcher(t.tasks, n, replication{})
+	n.batcher = newBatcher(t, n, replication{})
 	if t.config.Replicas > 0 {
-		n.waitBatcher = newBatcher(t.tasks, n, t.replication())
+		n.waitBatcher = newBatcher(t, n, t.replication())
 	}
 	return n
 }

@@ -42,7 +42,7 @@ func (t *Transport) RunBatched(ctx context.Context, n *Node, c Call, piggyback *
 		res.Err = driver.ErrClosed
 	case ctx.Err() != nil:
 		res.Err = fmt.Errorf("%w: %w", driver.ErrUnavailable, rediserr.Readable(ctx.Err()))
-	case t.honorsDeadline:
+	case t.honorsDeadline, piggyback == nil && t.cluster == nil && !t.hidesServers: // only the batcher sends
 		res = t.sendBatched(ctx, n, c, piggyback)
 		res.Err = t.handleError(res.Err)
 	default:
@@ -56,7 +56,7 @@ func (t *Transport) sendBatched(ctx context.Context, n *Node, c Call, piggyback 
 	return t.follow(ctx, n, c, func() Result {
 		switch {
 		case piggyback == nil:
-			return n.batcherFor(c).run(ctx, c, t.conns)
+			return n.batcherFor(c).run(ctx, c)
 		case !n.batcher.reserve(ctx):
 			return Result{Err: rediserr.Queued(ctx.Err())}
 		}

@@ -1,16 +1,50 @@
 package transport
 
-import "time"
+import (
+	"context"
+	"slices"
+	"time"
+)
 
 // TestHooks exposes the state of a Transport to package testhook, which documents the
 // methods.
 type TestHooks struct{ T *Transport }
 
-func (h TestHooks) QueuedCalls() int {
-	b := h.T.single.batcher
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return len(b.queue)
+// batchers returns those of all known nodes.
+func (h TestHooks) batchers() (all []*batcher) {
+	nodes := map[string]*Node{"": h.T.single}
+	if r := h.T.cluster; r != nil {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		nodes = r.nodes
+	}
+	for _, n := range nodes {
+		if all = append(all, n.batcher); n.waitBatcher != nil {
+			all = append(all, n.waitBatcher)
+		}
+	}
+	return all
+}
+
+func (h TestHooks) QueuedCalls() (n int) {
+	for _, b := range h.batchers() {
+		b.mu.Lock()
+		n += len(b.queue)
+		b.mu.Unlock()
+	}
+	return n
+}
+
+func (h TestHooks) TakePermits() (release func()) {
+	taken := slices.Repeat(h.batchers(), MaxInFlight)
+	for _, b := range taken {
+		b.reserve(context.Background())
+	}
+	return func() {
+		for _, b := range taken {
+			b.release()
+		}
+	}
 }
 
 func (h TestHooks) AddPermit() { h.T.single.batcher.release() }
