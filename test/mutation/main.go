@@ -1,4 +1,4 @@
-// Command mutation checks that the engine's gate tests catch a list of deliberate bugs.
+// Command mutation checks that the gate tests catch a list of deliberate bugs.
 // It applies each through a build overlay, so the source tree does not change. It exits
 // with status 1 if a mutant survives or no longer matches the source.
 //
@@ -89,7 +89,7 @@ type verdict struct{ first, output string }
 // testTimeout is how long the tests may hang before the mutant counts as caught.
 const testTimeout = 45 * time.Second
 
-// try runs the engine's tests with the mutant in place.
+// try runs the tests of the engine or of the Redis scripts with the mutant in place.
 func (m mutant) try(dir string) (verdict, error) {
 	overlay, err := m.overlay(dir)
 	if err != nil {
@@ -97,7 +97,13 @@ func (m mutant) try(dir string) (verdict, error) {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), 2*testTimeout)
 	defer cancel()
-	test := exec.CommandContext(ctx, "go", "test", "-overlay", overlay, "-count=1", "-vet=off", "-failfast", "-timeout", testTimeout.String(), "./"+engine)
+	args := []string{"test", "-overlay", overlay, "-count=1", "-vet=off", "-failfast", "-timeout", testTimeout.String()}
+	for _, pkg := range []string{engine, redisScripts} {
+		if len(m.edits) == 0 || strings.HasPrefix(m.edits[0].file, redisScripts) == (pkg == redisScripts) {
+			args = append(args, "./"+pkg)
+		}
+	}
+	test := exec.CommandContext(ctx, "go", args...)
 	out, err := test.CombinedOutput()
 	switch {
 	case err == nil:

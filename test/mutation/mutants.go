@@ -10,7 +10,10 @@ type mutant struct {
 // edit replaces text in a file, whose path is relative to the module root.
 type edit struct{ file, old, new string }
 
-const engine = "internal/engine/"
+const (
+	engine       = "internal/engine/"
+	redisScripts = "store/redisstore/internal/script/"
+)
 
 var mutants = []mutant{
 	{"the deadline counts from the reply", []edit{
@@ -222,5 +225,38 @@ var mutants = []mutant{
 	}},
 	{"renewals are not batched", []edit{
 		{engine + "validity.go", "return c.BaseTTL / 6", "return 0"},
+	}},
+	{"a script ignores the token mark", []edit{
+		{redisScripts + "lua/inline/mark.lua", "mark >= clockToken and mark + 1", "false"},
+	}},
+	{"a script trusts a corrupt token mark", []edit{
+		{redisScripts + "lua/inline/mark.lua", "mark < 9e15 and ", ""},
+	}},
+	{"a script does not raise the token mark", []edit{
+		{redisScripts + "lua/batch.lua", "if mark and token > mark then", "if false then"},
+	}},
+	{"a script does not raise a token mark that is ahead", []edit{
+		{redisScripts + "lua/lib/grant.lua", "token < base + 60000000", "false"},
+	}},
+	{"a script lets one counter raise all tokens", []edit{
+		{redisScripts + "lua/lib/grant.lua", " and token < base + 60000000", ""},
+	}},
+	{"a script ignores the counter", []edit{
+		{redisScripts + "lua/batch.lua", " and previous < base", ""},
+	}},
+	{"a script ignores the deadline", []edit{
+		{redisScripts + "lua/batch.lua", " and now <= ARGV[a + 3] + 0", ""},
+	}},
+	{"a script reserves one token of a block", []edit{
+		{redisScripts + "lua/lib/grant.lua", "base - 1)) + block", "base - 1)) + 1"},
+	}},
+	{"a script drops a counter early without a mark", []edit{
+		{redisScripts + "lua/batch.lua", "not mark and '86400000' or ", ""},
+	}},
+	{"a script drops the counter of a minimum hold", []edit{
+		{redisScripts + "lua/lib/operation.lua", "keepCounter(op.counter, op.rest)", ""},
+	}},
+	{"a script answers from a replica", []edit{
+		{redisScripts + "lua/lib/grant.lua", "true, replicaError(lock)", "true, nil"},
 	}},
 }
