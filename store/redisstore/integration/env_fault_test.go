@@ -215,7 +215,10 @@ func forEachFaultEnv(t *testing.T, f func(*faultEnv)) {
 
 // replyFields returns the fields of the only result in a reply of the batch or renew script.
 func replyFields(reply any) []any {
-	result := reply.([]any)[1]
+	result := reply
+	if results, ok := reply.([]any); ok {
+		result = results[1]
+	}
 	if fields, ok := result.([]any); ok {
 		return fields
 	}

@@ -43,6 +43,15 @@ func TestU7IdleNamesLeaveOneKey(t *testing.T) {
 	})
 }
 
+// The client derives most tokens from the time in the reply.
+func TestTokenEqualsCounter(t *testing.T) {
+	onServerAndCluster(t, func(e *testEnv) {
+		if token, stored := e.nextToken(e.open(), "k"), e.Do("GET", e.counterKey("k")); stored != fmt.Sprint(token) {
+			e.Errorf("token = %d, but the counter is %v", token, stored)
+		}
+	})
+}
+
 func TestCounterOutlastsExtendedHold(t *testing.T) {
 	onNewServer(t, adjustableClock, func(e *testEnv) {
 		l := e.lock(e.open(), "k", &holdfast.MutexOptions{TTL: time.Hour})

@@ -53,7 +53,7 @@ func (e *batchEnv) call(ops ...operation) *redis.Cmd {
 	return e.rdb.Eval(e.Context(), e.set.Batch.Text, append(keys, e.mark...), args...)
 }
 
-// run returns one result for each operation.
+// run returns one result for each operation. That of a single grant may be the time.
 func (e *batchEnv) run(ops ...operation) []any {
 	e.Helper()
 	reply, err := e.call(ops...).Result()

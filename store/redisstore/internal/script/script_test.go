@@ -25,14 +25,14 @@ func TestGuard(t *testing.T) {
 		t.Fatal(err)
 	}
 	sc := NewSet(Config{}).Batch.GuardedBy(serverinfo.Parse(info)["master_replid"])
-	acquire := func(rdb *redis.Client) ([]int64, error) {
+	acquire := func(rdb *redis.Client) (int64, error) {
 		if err := rdb.ScriptLoad(t.Context(), sc.Text).Err(); err != nil { // caches the script, as replication would
 			t.Fatal(err)
 		}
 		return rdb.EvalSha(t.Context(), sc.SHA, []string{"guarded", "guarded:token", "guarded:queue"},
-			0, "", "PUBLISH", 1, "00000000-0000-0000-0000-000000000000:1", 1000, int64(1)<<53, 0, "").Int64Slice()
+			0, "", "PUBLISH", 1, "00000000-0000-0000-0000-000000000000:1", 1000, int64(1)<<53, 0, "").Int64()
 	}
-	if reply, err := acquire(master); err != nil || len(reply) != 2 {
+	if reply, err := acquire(master); err != nil || reply <= 0 {
 		t.Errorf("on the master: got %v, %v; want a grant", reply, err)
 	}
 	if reply, err := acquire(other); !redis.HasErrorPrefix(err, "NOSCRIPT") {

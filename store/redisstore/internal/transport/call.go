@@ -37,10 +37,13 @@ type Result struct {
 // result returns the outcome of the command that has sent c.
 func (c Call) result(cmd *redis.Cmd, connErr error) Result {
 	res := Result{Value: cmd.Val(), Err: cmp.Or(connErr, cmd.Err())}
-	if c.op != nil {
-		return res.operation(0, 1)
+	if c.op == nil {
+		return res
 	}
-	return res
+	if now, bare := res.Value.(int64); bare && res.Err == nil && c.Script.Grants { // see batch.lua
+		res.time, res.Value = now, now+c.op.master.epoch.lead(now)
+	}
+	return res.operation(0, 1)
 }
 
 func (c Call) evalSHA(ctx context.Context) *redis.Cmd {

@@ -155,6 +155,11 @@ const (
 
 func daysSinceOrigin(micros int64) int64 { return max(0, (micros-epochOrigin)/microsPerDay) }
 
+// lead returns how far tokens are ahead of the server's clock at the given time.
+func (e Epoch) lead(micros int64) int64 {
+	return (max(e.Min, daysSinceOrigin(micros)) + e.Offset) * microsPerHour
+}
+
 // GrantTime derives from a token the local time at which n granted it, or returns the
 // zero time. It assumes the current epoch and a counter that was not ahead of the clock.
 func (n *Node) GrantTime(token int64) time.Time {
@@ -163,7 +168,7 @@ func (n *Node) GrantTime(token int64) time.Time {
 	if m == nil || m.epoch.Offset == offsetFromNode {
 		return time.Time{}
 	}
-	at := token - (max(m.epoch.Min, daysSinceOrigin(now))+m.epoch.Offset)*microsPerHour
+	at := token - m.epoch.lead(now)
 	if at > now+1000 || at <= 0 {
 		return time.Time{}
 	}

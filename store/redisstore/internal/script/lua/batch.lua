@@ -13,7 +13,9 @@
 --        and for a release:
 --           "r", or "t" to also shorten the counter's TTL; owner ID, remaining minimum
 --           hold in ms or the negated turn (see lib/queue.lua), channel of the lock
--- Reply  {time or 0, result...}. A single release returns an integer result by itself.
+-- Reply  {time or 0, result...}. A table is slow to build, so a single release returns an
+--        integer result by itself, and a single grant may return only the time if its last
+--        token follows from that and the epoch.
 --        The result of an acquire is
 --           the last token, if the lock was granted for the requested TTL
 --           {"ok", last token, PTTL} if the owner already holds the lock
@@ -45,10 +47,10 @@ local single, markKey = keyCount < 6, false
 if keyCount > 3 and keyCount % 3 == 1 then
   markKey, keyCount = not plusOne and KEYS[keyCount], keyCount - 1
 end
-local now, clockToken -- see inline/clock.lua
+local now, clockToken, nodeEpoch -- see inline/clock.lua
 local mark, base -- see inline/mark.lua
 local baseText, runOperation
-local reply, n, a = { 0, 0 }, 1, 4
+local reply, n, a = nil, 1, 4
 
 for k = 1, keyCount, 3 do
   local lock, counter = KEYS[k], KEYS[k + 1] or ARGV[#ARGV]
@@ -67,7 +69,10 @@ for k = 1, keyCount, 3 do
     --include inline/clock
     if clockToken and now <= ARGV[a + 3] + 0 then
       --include inline/mark
-      baseText = baseText or string.format('%.0f', base)
+      baseText = baseText or string.format('%d', base)
+      if #baseText ~= 16 then -- %d is faster, but overflows on a 32-bit server
+        baseText = string.format('%.0f', base)
+      end
       local token, text = base, baseText
       if code ~= '1' then
         token = base + code - 1
@@ -79,7 +84,7 @@ for k = 1, keyCount, 3 do
         if mark and token > mark then
           mark = try('SET', markKey, text).ok and token
         end
-        local keep = counterTTL or not mark and '86400000' or ttl + 0 <= 30000 and '90000' or ttl + 60000
+        local keep = counterTTL or not mark and '86400000' or (ttl == '30000' or ttl + 0 < 30000) and '90000' or ttl + 60000
         if try('SET', counter, text, 'PX', keep).ok then
           if not hashLayout then
             result = try('SET', lock, owner, 'PX', ttl).ok and token
@@ -89,6 +94,9 @@ for k = 1, keyCount, 3 do
             else
               try('HDEL', lock, owner)
             end
+          end
+          if single and result == clockToken and not nodeEpoch then
+            return now
           end
         end
       end
@@ -121,6 +129,7 @@ for k = 1, keyCount, 3 do
     end
   end
   n, a = n + 1, a + (releases and 4 or 6)
+  reply = reply or { 0, 0 }
   reply[n] = result
 end
 reply[1] = now or 0
