@@ -41,6 +41,7 @@ type reply struct {
 	Samples  []time.Duration // of each cycle; with Shared, of each wait
 	Grants   []int           // for each goroutine, within Duration
 	Overlaps int             // grants while another goroutine held the lock
+	Stuck    int             // calls that still waited 2 s after Duration; Java waits for them
 
 	Heap, Stacks, Goroutines float64
 }

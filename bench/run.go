@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -33,15 +34,25 @@ type runner struct {
 // and the run continues.
 func (p plan) run(ctx context.Context) *results {
 	r := &runner{plan: p}
-	for _, idles := range []bool{true, false} {
-		for _, b := range p.selected {
-			if idles == (b.afterIdle != nil) && ctx.Err() == nil {
-				r.runBenchmark(ctx, b)
-			}
+	for _, b := range slices.SortedStableFunc(slices.Values(p.selected), func(a, b benchmark) int { return a.phase() - b.phase() }) {
+		if ctx.Err() == nil {
+			r.runBenchmark(ctx, b)
 		}
 	}
 	r.idling.Wait()
 	return &r.results
+}
+
+// phase orders a run. While the idle stores delete their keys, it runs the workloads of
+// one round, which are the least sensitive to load.
+func (w workload) phase() int {
+	switch {
+	case w.afterIdle != nil:
+		return 0
+	case w.once:
+		return 1
+	}
+	return 2
 }
 
 // runBenchmark measures the contestants in turn. Each round starts with another one, so

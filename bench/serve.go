@@ -11,6 +11,8 @@ import (
 	"sync/atomic"
 	"syscall"
 	"time"
+
+	"github.com/redis/go-redis/v9/logging"
 )
 
 // A session is the state of a Go worker.
@@ -21,6 +23,7 @@ type session struct {
 	unlocks []func() error // by the number of the name
 	start   chan struct{}  // closed by opAwait
 	grants  chan grant
+	failure atomic.Value // the text of an error of opAwait, which fails all later operations
 }
 
 type grant struct {
@@ -33,6 +36,7 @@ type grant struct {
 func serve(config string, in io.Reader, out io.Writer) (err error) {
 	ctx, cancel := context.WithCancel(context.Background()) // as most callers' contexts are
 	defer cancel()
+	logging.Disable() // go-redis would log each dial of a killed server
 	s := &session{ctx: ctx}
 	if err := json.Unmarshal([]byte(config), &s.settings); err != nil {
 		return err
@@ -85,6 +89,7 @@ func (s *session) handle(r request) (result reply) {
 		err = fmt.Errorf("unknown operation %q", r.Op)
 	}
 	result.CPU = cpuTime() - before
+	result.Error, _ = s.failure.Load().(string)
 	if err != nil {
 		result.Error = err.Error()
 	}
@@ -114,6 +119,9 @@ func (s *session) prepare(n int) {
 			<-start
 			g := s.use(name)
 			g.name = i
+			if g.err != nil {
+				s.failure.Store(g.err.Error())
+			}
 			grants <- g
 		}()
 	}

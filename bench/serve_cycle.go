@@ -12,10 +12,10 @@ import (
 
 // A loop is one goroutine of opCycle.
 type loop struct {
-	name             string
-	holders          *atomic.Int32 // nil unless the name is shared
-	samples          []time.Duration
-	grants, overlaps int
+	name                    string
+	holders                 *atomic.Int32 // nil unless the name is shared
+	samples                 []time.Duration
+	grants, overlaps, stuck int
 }
 
 func (s *session) cycle(r request) (result reply, err error) {
@@ -43,7 +43,7 @@ func (s *session) cycle(r request) (result reply, err error) {
 	result.Allocs = float64(after.Mallocs - before.Mallocs)
 	for _, l := range loops {
 		result.Samples, result.Grants = append(result.Samples, l.samples...), append(result.Grants, l.grants)
-		result.Overlaps += l.overlaps
+		result.Overlaps, result.Stuck = result.Overlaps+l.overlaps, result.Stuck+l.stuck
 	}
 	return result, err
 }
@@ -61,8 +61,15 @@ func mapWord(file string) ([]byte, error) {
 func (l *loop) run(ctx context.Context, library locker, end time.Time) error {
 	ctx, cancel := context.WithCancel(ctx) // the goroutines would contend for a shared one
 	defer cancel()
+	if l.holders != nil { // rueidislock sometimes misses a release and waits forever
+		defer time.AfterFunc(time.Until(end)+2*time.Second, cancel).Stop()
+	}
 	for began := time.Now(); began.Before(end) || len(l.samples) == 0; began = time.Now() {
 		unlock, err := library.Lock(ctx, l.name)
+		if err != nil && ctx.Err() != nil {
+			l.samples, l.stuck = append(l.samples, time.Since(began)), 1
+			return nil
+		}
 		if err != nil {
 			return err
 		}

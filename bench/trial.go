@@ -68,7 +68,8 @@ func (t *trial) awaitWaiters(names, waiters int) {
 			t.check(err)
 			t.Fatalf("%s has %d of %d waiters after %v", lockName(i), h.Waiters, waiters, patience)
 		default:
-			t.sleep(50 * time.Millisecond)
+			// This reports the error of a waiter that has given up.
+			t.workers[len(t.workers)-1].call(request{Op: opIdle, Duration: 50 * time.Millisecond})
 		}
 	}
 	t.sleep(t.duration)

@@ -77,7 +77,7 @@ func (w *worker) send(r request) {
 }
 
 func (w *worker) receive() (r reply) {
-	limit := patience + w.pending.Duration + time.Duration(w.pending.N)*200*time.Microsecond
+	limit := w.pending.limit()
 	timer := time.AfterFunc(limit, w.kill)
 	err := w.out.Decode(&r)
 	switch {
@@ -89,6 +89,17 @@ func (w *worker) receive() (r reply) {
 		w.t.Fatalf("%s: %s", w.pending.Op, r.Error)
 	}
 	return r
+}
+
+// limit returns the time after which the request counts as stuck.
+func (r request) limit() time.Duration {
+	switch {
+	case r.Op == opGranted || r.Op == opLock && r.N == 1:
+		return 3 * takeOverTTL
+	case r.Op == opLock || r.Op == opUnlockAll || r.Op == opUse:
+		return 2 * patience
+	}
+	return r.Duration + patience
 }
 
 func (w *worker) kill() { w.cmd.Process.Kill() }

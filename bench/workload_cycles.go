@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -40,6 +41,7 @@ func contended(processes, goroutines int) workload {
 			{"p99", "p99 wait, ms"},
 			{"longest", "longest wait, ms"},
 			{"share", "fewest grants of a goroutine ÷ mean"},
+			{"stuck", "calls that never got the lock"},
 		}, costColumns...),
 		warmUp: func(t *trial) { t.warmUp(processes, t.oneName(goroutines)) },
 		measure: func(t *trial) values {
@@ -49,6 +51,7 @@ func contended(processes, goroutines int) workload {
 				grants += float64(n)
 			}
 			v["rate"] = grants / t.duration.Seconds() // the lock is often free while the last waiters poll
+			v["stuck"] = float64(total.Stuck)
 			v["share"] = float64(slices.Min(total.Grants)*len(total.Grants)) / max(grants, 1)
 			v["p99"], v["longest"] = millis(quantile(total.Samples, 0.99)), millis(slices.Max(total.Samples))
 			return v
@@ -81,7 +84,8 @@ func (t *trial) warmUp(workers int, r request) {
 }
 
 // cycle runs opCycle in all workers at once. It returns the sum of their replies, with the
-// rate and the costs. It fails if two goroutines held a lock at once.
+// rate and the costs. It fails if two goroutines held a lock at once. A stuck call
+// fails only Holdfast, because another library is still needed as a yardstick.
 func (t *trial) cycle(r request, d time.Duration) (total reply, v values) {
 	before := t.redisUsage()
 	r.Op, r.At, r.Duration = opCycle, time.Now().Add(5*time.Millisecond).UnixNano(), d
@@ -92,6 +96,9 @@ func (t *trial) cycle(r request, d time.Duration) (total reply, v values) {
 		one := w.receive()
 		if one.Overlaps > 0 {
 			t.Fatalf("the lock had two holders %d times", one.Overlaps)
+		}
+		if total.Stuck += one.Stuck; one.Stuck > 0 && strings.HasPrefix(t.contestant.library, "Holdfast") {
+			t.Fatalf("%d calls never got the lock", one.Stuck)
 		}
 		total.Samples, total.Grants = append(total.Samples, one.Samples...), append(total.Grants, one.Grants...)
 		total.CPU, total.Allocs, total.At = total.CPU+one.CPU, total.Allocs+one.Allocs, max(total.At, one.At)

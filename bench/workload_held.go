@@ -8,6 +8,9 @@ const (
 	renewalPeriods  = 2 // the intervals that are measured
 )
 
+// connect makes a client open its connections, whose buffers are no cost of a lock.
+var connect = request{Op: opUse, N: 128}
+
 // renewal measures what it costs to keep many locks on Redis.
 var renewal = workload{
 	name: "renewal", title: "renewal of many locks", once: true,
@@ -51,7 +54,7 @@ func sqlRenewal(openMeter func(*trial) sqlMeter) workload {
 // the result. It fails if a lock was lost.
 func whileRenewing(t *trial, measure func(*worker) values) values {
 	w := t.startWorker(renewalTTL)
-	w.call(request{Op: opUse, N: 1})
+	w.call(connect)
 	before, began := w.call(request{Op: opMemory}), time.Now()
 	w.call(request{Op: opLock, N: t.live})
 	// Begin in the pause after the first renewals, so that the period splits no burst.
@@ -78,8 +81,8 @@ var memory = workload{
 	},
 	measure: func(t *trial) values {
 		holder, waiter, n := t.startWorker(defaultTTL), t.startWorker(defaultTTL), t.contestant.size
-		holder.call(request{Op: opUse, N: 1})
-		waiter.call(request{Op: opUse, N: 1})
+		holder.call(connect)
+		waiter.call(connect)
 
 		empty := holder.call(request{Op: opMemory})
 		holder.call(request{Op: opLock, N: n})
@@ -102,7 +105,7 @@ var memory = workload{
 
 // unlockAll measures the unlocking of many held locks.
 var unlockAll = workload{
-	name: "unlock", title: "many held locks",
+	name: "unlock", title: "many held locks", once: true,
 	columns: []column{{"cpu", "CPU to unlock all, s"}, {"lock", "CPU to lock all, s"}},
 	measure: func(t *trial) values {
 		w := t.startWorker(defaultTTL)
