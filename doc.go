@@ -83,8 +83,9 @@
 // waiting time, the length of the queue and the length of a store outage.
 //
 // The goroutines of one client wait in a first-in, first-out queue and share one request
-// to the store. ZooKeeper and etcd also serve clients in order of arrival. On other stores,
-// a client that has had more than its share of a lock briefly yields to the others.
+// to the store. A lock that is held only briefly may pass between them without a request;
+// see MutexOptions.NoHandoff. Clients take turns, but only MutexOptions.Fair promises the
+// order of arrival across them.
 //
 // A canceled call returns at once. If the store grants the lock afterwards, the client
 // releases it in the background. If that fails, the lock expires after one TTL.
@@ -121,7 +122,7 @@
 // locks, and [Client.Revoke] revokes one. [Client.Diagnose] finds store settings that
 // could lose or refuse locks. Options.Observer receives events for logs and metrics.
 //
-// A client uses three goroutines for timers, one for each lock that it waits for, and a
-// few for requests in flight. It needs no more for ten thousand held locks, or for a
-// thousand waiters on one lock. [Client.Close] stops them all.
+// A client uses three goroutines for timers and a few for requests in flight, however many
+// locks it holds. On ZooKeeper, etcd and a quorum, each awaited lock or fair call adds one.
+// [Client.Close] stops them all.
 package holdfast

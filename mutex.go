@@ -67,6 +67,10 @@ func (m *Mutex) lock(ctx context.Context, acquire acquireFunc) (*Lease, error) {
 	if m == nil || m.client.checkOpened() != nil {
 		return nil, wrap("lock", m.Name(), lockerr.Invalid("the mutex has no client; call Mutex on a client that Open or New returned"))
 	}
+	if m.client.opts.Observer == nil {
+		l, err := m.acquireOrReenter(ctx, acquire)
+		return l, wrapContext(ctx, "lock", m.name, err)
+	}
 	start := time.Now()
 	l, err := m.acquireOrReenter(ctx, acquire)
 	if err != nil {

@@ -97,6 +97,7 @@ func (a *acquisition) request(w *waiter) pause {
 	busy, isBusy := errors.AsType[*driver.Busy](err)
 	switch {
 	case err == nil:
+		a.requester.recycle()
 		a.failures, a.requester = 0, nil
 		if !queues.deliver(q, h) {
 			h.discard()

@@ -9,6 +9,7 @@ package engine
 
 import (
 	"context"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -44,6 +45,8 @@ type Engine struct {
 	queues  *queueSet
 	renewer *renewer
 	reaper  *reaper
+
+	requesters sync.Pool
 
 	contacted  atomic.Bool  // the store has replied at least once
 	fast       atomic.Bool  // the last acquire request took less than fastReply
@@ -99,8 +102,8 @@ func (e *Engine) track(h *hold) {
 const maxTokenLead = 10 * 365 * 24 * time.Hour
 
 // raiseTokenFloor makes later requests ask for a token greater than token.
-func (e *Engine) raiseTokenFloor(token int64) {
-	if token > time.Now().Add(maxTokenLead).UnixMicro() {
+func (e *Engine) raiseTokenFloor(token int64, now time.Time) {
+	if token > now.Add(maxTokenLead).UnixMicro() {
 		return
 	}
 	for {

@@ -82,7 +82,7 @@ func (h *hold) removeHandleLocked(hd *Handle) callbacks {
 // releaseNow releases the hold and returns Unlock's result. The reaper takes over if
 // the release fails, or if a stray request can still acquire the lock again.
 func (h *hold) releaseNow(retry bool) error {
-	sent := time.Now()
+	mayStray := !h.strayUntil.IsZero() && h.strayUntil.After(time.Now())
 	reply, err := h.sendRelease(retry)
 	if err != nil {
 		h.setPhase(releaseUnconfirmed)
@@ -92,7 +92,7 @@ func (h *hold) releaseNow(retry bool) error {
 	switch {
 	case err != nil && !retry:
 		h.engine.reaper.add(time.Now(), h.newPendingRelease(h.saveReaperReply))
-	case h.strayUntil.After(sent):
+	case mayStray:
 		h.engine.reaper.add(time.Now().Add(minRecheckDelay), h.newPendingRelease(nil))
 	}
 	err = h.unlockError(reply, err, retry)

@@ -28,6 +28,7 @@ type requester struct {
 	block      int           // the number of tokens to request
 	lastWaiter uint64        // see hold.lastWaiter
 	suspended  time.Duration // the clock's suspended time before the latest request
+	latency    time.Duration // of the latest request
 
 	aborting sync.WaitGroup // counts a call of Leave that may still come
 
@@ -37,7 +38,19 @@ type requester struct {
 }
 
 func (e *Engine) newRequester(key Key, cfg HoldConfig) *requester {
-	return &requester{engine: e, key: key, cfg: cfg, block: 1, owner: ownerid.New(e.clientID)}
+	r, _ := e.requesters.Get().(*requester)
+	if r == nil {
+		r = new(requester)
+	}
+	r.engine, r.key, r.cfg, r.block, r.owner = e, key, cfg, 1, ownerid.New(e.clientID)
+	return r
+}
+
+// recycle makes r available for another owner ID.
+func (r *requester) recycle() {
+	e := r.engine
+	*r = requester{}
+	e.requesters.Put(r)
 }
 
 func (r *requester) hasTicket() bool { return r != nil && r.ticket }
@@ -47,7 +60,6 @@ func (r *requester) hasTicket() bool { return r != nil && r.ticket }
 func (r *requester) send(values, caller context.Context, handoff bool) (*hold, error) {
 	// Such a grant has used up a part of its TTL, which NoRenew and MinHold need in full.
 	handoff = handoff && r.ticket && !r.cfg.NoRenew && r.cfg.MinHold == 0
-	sent := time.Now()
 	g, err := r.try(values, caller, handoff)
 	if err == nil && r.last.Handoff && r.cfg.needsConfirmation(g.Validity) {
 		g, err = r.try(values, caller, false)
@@ -55,8 +67,8 @@ func (r *requester) send(values, caller context.Context, handoff bool) (*hold, e
 	if err != nil {
 		return nil, err
 	}
-	h := r.newHold(g, sent)
-	r.engine.raiseTokenFloor(h.turn.token + h.turn.spare)
+	h := r.newHold(g)
+	r.engine.raiseTokenFloor(h.turn.token+h.turn.spare, h.granted)
 	return h, nil
 }
 
@@ -91,8 +103,9 @@ func (r *requester) try(values, caller context.Context, handoff bool) (driver.Gr
 		Queue: r.queue, Fair: r.cfg.Fair, Handoff: handoff, AtLeast: r.cfg.MinHold,
 	}
 	g, err := e.store.Try(ctx, r.last)
+	r.latency = time.Since(sent)
 	if !handoff { // otherwise there may have been no request
-		e.fast.Store(ctx.Err() == nil && time.Since(sent) < fastReply)
+		e.fast.Store(ctx.Err() == nil && r.latency < fastReply)
 	}
 	if err != nil {
 		note := ""
@@ -108,7 +121,7 @@ func (r *requester) try(values, caller context.Context, handoff bool) (driver.Gr
 	return g, nil
 }
 
-func (r *requester) newHold(g driver.Grant, sent time.Time) *hold {
+func (r *requester) newHold(g driver.Grant) *hold {
 	record := g.Hold
 	record.Name, record.Kind, record.Owner = r.key.Name, r.key.Kind, cmp.Or(record.Owner, r.owner)
 	record.Token, record.TTL, record.NotAfter = g.First, r.cfg.TTL, r.last.NotAfter
@@ -119,7 +132,7 @@ func (r *requester) newHold(g driver.Grant, sent time.Time) *hold {
 		session:    g.Validity.Session,
 		values:     r.values,
 		granted:    r.engine.clock.Now(),
-		latency:    time.Since(sent),
+		latency:    r.latency,
 		strayUntil: r.strayUntil,
 		validity:   r.cfg.validity(g.Validity, r.suspended),
 		turn:       turn{token: g.First},

@@ -114,9 +114,6 @@ func (f *fairness) recordBusy() {
 // delay returns how long to wait before the next request. It stops yielding once the
 // other clients have caught up.
 func (f *fairness) delay(now time.Time) time.Duration {
-	if f == nil {
-		return 0
-	}
 	if f.yielding {
 		elapsed := now.Sub(f.updated)
 		theirs := elapsed
@@ -160,6 +157,9 @@ func (f *fairness) lastUpdate() time.Time {
 func (s *queueSet) yieldDelay(q *queue) time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if q.fairness == nil {
+		return 0
+	}
 	return q.fairness.delay(time.Now())
 }
 
