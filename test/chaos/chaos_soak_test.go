@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-const tableHeader = `| Store | Fault | Grants | Overlaps | Inversions | Stale writes | Lost updates | Unfenced: stale, lost | Holder | Recovery |
-| --- | --- | ---: | ---: | ---: | ---: | ---: | ---: | --- | ---: |`
+const tableHeader = `| Store | Fault | Grants | Hand-offs: direct, local | Overlaps | Inversions | Stale writes | Lost updates | Unfenced: stale, lost | Holder | Recovery |
+| --- | --- | ---: | ---: | ---: | ---: | ---: | ---: | ---: | --- | ---: |`
 
 // TestChaos runs each fault on each store, and prints the table of docs/guarantees.md.
 func TestChaos(t *testing.T) {
@@ -37,8 +37,9 @@ func TestChaos(t *testing.T) {
 			t.Run(s.name+"/"+f.name, func(t *testing.T) {
 				cells := "did not finish"
 				defer func() { fmt.Printf("| %s | %s | %s |\n", s.name, f.name, cells) }()
-				res := execute(t, s.start(t), f)
-				cells = res.cells()
+				d := s.start(t)
+				res := execute(t, d, f)
+				cells = res.cells(d)
 				for _, failure := range res.fenced.failures(f.allowed) {
 					t.Error(failure)
 				}
@@ -62,12 +63,19 @@ func selected(t *testing.T, variable string, all []string) []string {
 	return names
 }
 
-func (r result) cells() string {
+func countCell(n int, applies bool) string {
+	if !applies {
+		return "–"
+	}
+	return fmt.Sprint(n)
+}
+
+func (r result) cells(d *deployment) string {
 	holder := "kept"
 	if r.takenOver {
 		holder = "replaced"
 	}
-	return fmt.Sprintf("%d | %d | %d | %d | %d | %d, %d | %s | %.1f s", r.grants,
+	return fmt.Sprintf("%d | %s, %s | %d | %d | %d | %d | %d, %d | %s | %.1f s", r.grants, countCell(r.handoffs.direct, d.direct), countCell(r.handoffs.local, d.local),
 		len(r.fenced.overlaps), len(r.fenced.inversions), len(r.fenced.staleWrites), r.fenced.lostUpdates,
 		len(r.control.staleWrites), r.control.lostUpdates, holder, r.recovery.Seconds())
 }

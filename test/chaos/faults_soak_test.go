@@ -34,17 +34,39 @@ var killHolder = fault{name: "kill-holder", inject: func(r *run) {
 
 var pauseHolder = fault{name: "pause-holder", inject: func(r *run) {
 	r.begin()
-	unblock := func() {}
-	if r.blockWrites != nil {
-		unblock = r.blockWrites()
-	}
-	servertest.Check(r.t, r.holder.Freeze())
-	_, err := syscall.Wait4(r.holder.Pid(), nil, syscall.WUNTRACED, nil)
-	unblock()
-	servertest.Check(r.t, err)
+	r.pause(r.holder)
 	r.awaitOutcome()
 	servertest.Check(r.t, r.holder.Thaw())
 	r.awaitLoss()
+}}
+
+// The lock is handed to a paused waiter. That waiter learns of its grant only when the
+// grant has expired and another client holds the lock.
+var pauseWaiters = fault{name: "pause-waiters", inject: func(r *run) {
+	observer := open(r.t, r.url)
+	current := func() holdfast.Holder {
+		h, err := observer.Holder(r.t.Context(), heldLock)
+		if !errors.Is(err, holdfast.ErrNotHeld) {
+			servertest.Check(r.t, err)
+		}
+		return h
+	}
+	r.stallHolder()
+	waiters := slices.DeleteFunc(slices.Clone(r.clients), func(c *client) bool { return c == r.holder })
+	r.await("the other clients wait", func() bool { return current().Waiters >= len(waiters) })
+	r.pause(waiters...)
+	paused, running := now(), current().Owner
+	r.resume()
+	r.await("a paused client is granted the lock", func() bool {
+		owner := current().Owner
+		return owner != "" && owner != running
+	})
+	r.begin()
+	r.outage = r.began - paused
+	for _, c := range waiters {
+		servertest.Check(r.t, c.Thaw())
+	}
+	r.awaitRenewal()
 }}
 
 // The traffic arrives when the partition ends, as it does when TCP retransmits it.
@@ -144,6 +166,17 @@ var killLeader = fault{name: "kill-leader", inject: func(r *run) {
 var isolateLeader = fault{name: "isolate-leader", inject: func(r *run) { r.isolate(r.ensemble.leader()) }}
 
 var isolateFollower = fault{name: "isolate-follower", inject: func(r *run) { r.isolate(r.ensemble.follower()) }}
+
+func (r *run) pause(clients ...*client) {
+	if r.blockWrites != nil {
+		defer r.blockWrites()()
+	}
+	for _, c := range clients {
+		servertest.Check(r.t, c.Freeze())
+		_, err := syscall.Wait4(c.Pid(), nil, syscall.WUNTRACED, nil)
+		servertest.Check(r.t, err)
+	}
+}
 
 func (r *run) kill(servers ...server) {
 	for _, s := range servers {

@@ -14,6 +14,8 @@ type grant struct {
 	Lock      string
 	Client    int
 	Token     int64
+	Hold      string        // the fingerprint, which a local hand-off keeps
+	Sent      time.Duration // the time from which the first deadline counts
 	Requested time.Duration // before the call of Lock
 	Returned  time.Duration // after the call of Lock
 	Until     time.Duration // the last time at which the lease was valid; zero if none is known
@@ -41,6 +43,10 @@ type history struct {
 	accesses []access // in the order of execution
 }
 
+func (h history) sortedGrants() []grant {
+	return slices.SortedFunc(slices.Values(h.grants), func(a, b grant) int { return cmp.Compare(a.Returned, b.Returned) })
+}
+
 // A verdict describes the violations in histories.
 type verdict struct {
 	overlaps, inversions, staleWrites []string
@@ -51,7 +57,7 @@ type verdict struct {
 func check(histories ...history) verdict {
 	var v verdict
 	for _, h := range histories {
-		grants := slices.SortedFunc(slices.Values(h.grants), func(a, b grant) int { return cmp.Compare(a.Returned, b.Returned) })
+		grants := h.sortedGrants()
 		v.overlaps = append(v.overlaps, overlaps(grants)...)
 		v.inversions = append(v.inversions, inversions(grants)...)
 		v.staleWrites = append(v.staleWrites, staleWrites(h.accesses)...)
@@ -138,6 +144,28 @@ func longestGap(accesses []access, since time.Duration) (gap time.Duration) {
 		}
 	}
 	return gap
+}
+
+// handoffs counts the leases that began without a request of their own.
+type handoffs struct{ direct, local int }
+
+// countHandoffs recognizes a direct hand-off by a deadline that counts from before the
+// previous lease began, and a local one by an unchanged hold. The first sign means
+// nothing on a store that keeps requests waiting, or whose deadlines follow a session.
+func countHandoffs(histories ...history) (n handoffs) {
+	for _, h := range histories {
+		var previous grant
+		for _, g := range h.sortedGrants() {
+			switch {
+			case g.Hold == previous.Hold:
+				n.local++
+			case g.Sent < previous.Returned:
+				n.direct++
+			}
+			previous = g
+		}
+	}
+	return n
 }
 
 // exceptions are the violations that docs/guarantees.md allows for a fault.

@@ -33,6 +33,19 @@ func TestCheckGrants(t *testing.T) {
 	}
 }
 
+func TestCountHandoffs(t *testing.T) {
+	got := countHandoffs(history{grants: []grant{
+		{Hold: "a", Sent: 1, Returned: 3},
+		{Hold: "b", Sent: 2, Returned: 4},
+		{Hold: "b", Sent: 2, Returned: 5},
+		{Hold: "b", Sent: 2, Returned: 6},
+		{Hold: "c", Sent: 7, Returned: 8},
+	}})
+	if want := (handoffs{direct: 1, local: 2}); got != want {
+		t.Errorf("got %+v, want %+v", got, want)
+	}
+}
+
 func TestCheckAccesses(t *testing.T) {
 	r := func(id string, token int64) access { return access{Grant: id, Token: token} }
 	w := func(id string, token int64, value int) access {

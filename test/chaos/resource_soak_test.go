@@ -20,10 +20,14 @@ import (
 const (
 	heldLock = "held" // its holder is between the read and the write
 	busyLock = "busy" // it passes from client to client
+	hotLock  = "hot"  // several goroutines of each client want it, and hold it briefly
 	idleLock = "idle" // it is free, and only new processes use it, which remember no token
 )
 
-var allLocks = []string{heldLock, busyLock, idleLock}
+var (
+	contendedLocks = []string{heldLock, busyLock, hotLock}
+	allLocks       = []string{heldLock, busyLock, hotLock, idleLock}
+)
 
 // Each lock protects two counters, which the same leases update.
 const (
@@ -33,9 +37,8 @@ const (
 
 // A resource is an HTTP server that keeps the counters and records the history.
 type resource struct {
-	url     string
-	stall   chan chan grant // asks the next holder of heldLock to identify itself and wait
-	resumed chan struct{}   // closed to end that wait
+	url    string
+	stalls chan stall
 
 	mu       sync.Mutex
 	grants   map[string]map[string]grant // by lock and ID
@@ -43,10 +46,15 @@ type resource struct {
 	accesses map[string][]access         // by path
 }
 
+// A stall asks the next holder of heldLock to identify itself and wait.
+type stall struct {
+	holder  chan grant
+	resumed chan struct{} // closed to end the wait
+}
+
 func startResource(t *testing.T) *resource {
 	r := &resource{
-		stall:    make(chan chan grant, 1),
-		resumed:  make(chan struct{}),
+		stalls:   make(chan stall, 1),
 		grants:   map[string]map[string]grant{},
 		values:   map[string]int{},
 		accesses: map[string][]access{},
@@ -93,10 +101,10 @@ func (r *resource) work(_ http.ResponseWriter, req *http.Request, g grant) {
 		return
 	}
 	select {
-	case stalled := <-r.stall:
-		stalled <- g
+	case s := <-r.stalls:
+		s.holder <- g
 		select {
-		case <-r.resumed:
+		case <-s.resumed:
 		case <-req.Context().Done():
 		}
 	default:

@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 )
 
-// clientCount is the number of processes that contend for heldLock and busyLock.
+// clientCount is the number of processes that use contendedLocks.
 const clientCount = 3
 
 // recoveryLimit is how long the run waits for the clients to make progress.
@@ -28,11 +28,13 @@ type run struct {
 	clients  []*client // without those that were killed
 	started  int       // the number of processes so far
 
-	replication replication // set by beginUnreplicated
+	replication replication   // set by beginUnreplicated
+	outage      time.Duration // a time without writes that the fault caused before begin
 
 	// These are set by begin.
 	holder *client
 	held   grant
+	resume func() // lets the holder write
 	began  time.Duration
 }
 
@@ -46,6 +48,7 @@ type client struct {
 // A result is a row of the table.
 type result struct {
 	grants          int
+	handoffs        handoffs
 	fenced, control verdict
 	takenOver       bool // another client wrote while the holder was stalled
 	recovery        time.Duration
@@ -55,16 +58,18 @@ type result struct {
 func execute(t *testing.T, d *deployment, f fault) result {
 	r := &run{deployment: d, t: t, resource: startResource(t)}
 	for range clientCount {
-		c := r.newClient(worker{Locks: []string{heldLock, busyLock}})
+		c := r.newClient(worker{Locks: contendedLocks})
 		servertest.Start(t, c.Process)
 		r.clients = append(r.clients, c)
 	}
 	r.awaitEveryClient()
+	r.awaitHandoffs()
 	f.inject(r)
 	r.awaitOutcome()
 	res := result{takenOver: r.wrote(heldLock, r.began)}
-	close(r.resource.resumed)
+	r.resume()
 	r.awaitEveryClient()
+	r.awaitHandoffs()
 	r.useIdleLock()
 	for _, c := range r.clients {
 		c.Kill()
@@ -75,7 +80,11 @@ func execute(t *testing.T, d *deployment, f fault) result {
 		res.grants += len(h.grants)
 	}
 	res.fenced, res.control = check(histories...), check(r.resource.histories(control)...)
-	res.recovery = longestGap(r.resource.executed(fenced, busyLock), r.began)
+	res.handoffs = countHandoffs(histories...)
+	res.recovery = r.outage
+	for _, lock := range []string{busyLock, hotLock} {
+		res.recovery = max(res.recovery, longestGap(r.resource.executed(fenced, lock), r.began))
+	}
 	if res.takenOver {
 		res.recovery = max(res.recovery, longestGap(r.resource.executed(fenced, heldLock), r.began))
 		if slices.Contains(r.clients, r.holder) && len(res.control.staleWrites) == 0 {
@@ -118,12 +127,17 @@ func (r *run) useIdleLock() {
 // Each fault calls it once, after its preparations.
 func (r *run) begin() {
 	r.useIdleLock()
-	stalled := make(chan grant, 1)
-	r.resource.stall <- stalled
-	r.held = testutil.Receive(r.t, "a holder", stalled)
-	r.holder = r.clients[r.held.Client-1]
+	r.stallHolder()
 	r.began = now()
 	r.t.Logf("%s: the fault begins; client %d holds the lock", time.Now().Format(time.StampMicro), r.holder.id)
+}
+
+func (r *run) stallHolder() {
+	s := stall{make(chan grant, 1), make(chan struct{})}
+	r.resource.stalls <- s
+	r.held = testutil.Receive(r.t, "a holder", s.holder)
+	r.holder = r.clients[r.held.Client-1]
+	r.resume = func() { close(s.resumed) }
 }
 
 // await waits for a condition, and fails if a client exits.
@@ -146,12 +160,12 @@ func (r *run) wrote(lock string, since time.Duration) bool {
 	return longestGap(r.resource.executed(fenced, lock), since) > 0
 }
 
-// awaitEveryClient waits until each client has updated both counters several times more.
+// awaitEveryClient waits until each client has updated each counter several times more.
 func (r *run) awaitEveryClient() {
 	r.t.Helper()
 	const updates = 5
 	since := now()
-	for _, lock := range []string{heldLock, busyLock} {
+	for _, lock := range contendedLocks {
 		r.await("every client writes under the lock "+lock, func() bool {
 			writes := map[int]int{}
 			for _, a := range r.resource.executed(fenced, lock) {
@@ -162,6 +176,16 @@ func (r *run) awaitEveryClient() {
 			return !slices.ContainsFunc(r.clients, func(c *client) bool { return writes[c.id] < updates })
 		})
 	}
+}
+
+// awaitHandoffs waits for several more hand-offs of each kind that the store has.
+func (r *run) awaitHandoffs() {
+	r.t.Helper()
+	const more = 10
+	count := func() handoffs { return countHandoffs(r.resource.histories(fenced)...) }
+	before := count()
+	r.await("the store hands locks to waiters", func() bool { return !r.direct || count().direct >= before.direct+more })
+	r.await("goroutines pass locks on", func() bool { return !r.local || count().local >= before.local+more })
 }
 
 func (r *run) awaitTakeOver() {

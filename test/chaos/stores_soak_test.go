@@ -34,8 +34,8 @@ type store struct {
 }
 
 var stores = []store{
-	{"sqlite", startSQLite, []fault{killHolder, pauseHolder}},
-	{"redis", startRedis, networked(restartEmpty.allowing(exceptions{overlaps: true}))},
+	{"sqlite", startSQLite, []fault{killHolder, pauseHolder, pauseWaiters}},
+	{"redis", startRedis, networked(restartEmpty.allowing(exceptions{overlaps: true}), pauseWaiters)},
 	{"sentinel", startSentinel, []fault{failover, splitBrain}},
 	{"redlock", startRedlock, networked(restartEmpty, killMinority, partition)},
 	{"postgres", startPostgres, networked(failover, splitBrain)},
@@ -53,6 +53,10 @@ func networked(more ...fault) []fault {
 type deployment struct {
 	url     string
 	servers []server // those in url, which each client reaches through its own links
+
+	// These say which hand-offs each run must have. A history does not show SQLite's direct
+	// ones, because the waiter confirms them with a request; pauseWaiters does.
+	direct, local bool
 
 	blockWrites  func() (unblock func()) // keeps clients out of the store while one is being paused
 	startReplica func() replication
@@ -93,19 +97,19 @@ func startSQLite(t *testing.T) *deployment {
 		servertest.Check(t, err)
 		return func() { servertest.Check(t, errors.Join(tx.Rollback(), db.Close())) }
 	}
-	return &deployment{url: "sqlite:" + dir, blockWrites: blockWrites}
+	return &deployment{url: "sqlite:" + dir, local: true, blockWrites: blockWrites}
 }
 
 func startRedis(t *testing.T) *deployment {
 	s := redistest.Start(t, redistest.Spec{AOF: true})
-	return &deployment{url: s.URL(), servers: []server{s}}
+	return &deployment{url: s.URL(), direct: true, local: true, servers: []server{s}}
 }
 
 func startSentinel(t *testing.T) *deployment {
 	g := redistest.StartGroup(t, redistest.Spec{})
 	master := g.Master()
 	held := func(i int) bool { return g.Servers[i].Do("EXISTS", heldLock) == int64(1) }
-	return &deployment{url: g.URL(), startReplica: func() replication {
+	return &deployment{url: g.URL(), direct: true, local: true, startReplica: func() replication {
 		g.WaitReady()
 		return replication{
 			primary:     master,
@@ -137,7 +141,7 @@ func startRedlock(t *testing.T) *deployment {
 func startPostgres(t *testing.T) *deployment {
 	s := pgtest.Start(t, pgtest.Options{})
 	url := s.URL(t)
-	return &deployment{url: url, servers: []server{s}, startReplica: func() replication {
+	return &deployment{url: url, local: true, servers: []server{s}, startReplica: func() replication {
 		replica := s.StartReplica(t)
 		return sqlReplication(t, url, s, replica, replica.Link)
 	}}
@@ -146,7 +150,7 @@ func startPostgres(t *testing.T) *deployment {
 func startMySQL(t *testing.T) *deployment {
 	s := mysqltest.Start(t, mysqltest.Options{Binlog: true, Durable: true})
 	url := s.URL(t)
-	return &deployment{url: url, servers: []server{s}, startReplica: func() replication {
+	return &deployment{url: url, local: true, servers: []server{s}, startReplica: func() replication {
 		replica := s.StartReplica(t)
 		return sqlReplication(t, url, s, replica, replica.Link)
 	}}

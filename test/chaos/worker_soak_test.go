@@ -26,6 +26,11 @@ const (
 	workTime  = 5 * time.Millisecond  // between a holder's read and write
 	thinkTime = 20 * time.Millisecond // between Unlock and the next Lock
 	checkTime = 20 * time.Millisecond // between two checks of a lease
+
+	// validTime is the TTL without the default margin and drift allowance.
+	validTime = ttl - ttl/10 - ttl/100 - 2*time.Millisecond
+
+	hotCallers = 4 // goroutines of each client that take hotLock
 )
 
 // workerEnv makes the test binary run as a client. Its value is a worker in JSON.
@@ -67,19 +72,33 @@ func (w worker) run() {
 	for _, name := range w.Locks {
 		// With unlimited patience, no fault of the run may make Lock fail.
 		m := locks.Mutex(name, &holdfast.MutexOptions{TTL: ttl, Patience: -1})
-		wg.Go(func() {
-			for n := 0; n == 0 || !w.Once; n++ {
-				g := grant{ID: fmt.Sprintf("%d.%d", w.ID, n), Lock: name, Client: w.ID, Requested: now()}
-				lease, err := m.Lock(ctx)
-				exitOn(err)
-				g.Token, g.Returned = lease.Token(), now()
-				w.hold(lease, g)
-				time.Sleep(thinkTime)
-			}
-		})
+		wg.Go(func() { w.contend(m, name) })
 	}
 	wg.Wait()
 	exitOn(locks.Close(ctx))
+}
+
+// contend takes a lock in rounds.
+func (w worker) contend(m *holdfast.Mutex, name string) {
+	callers := 1
+	if name == hotLock {
+		callers = hotCallers
+	}
+	for round := 0; round == 0 || !w.Once; round++ {
+		var wg sync.WaitGroup
+		for i := range callers {
+			wg.Go(func() {
+				g := grant{ID: fmt.Sprintf("%d.%d.%d", w.ID, round, i), Lock: name, Client: w.ID, Requested: now()}
+				lease, err := m.Lock(context.Background())
+				exitOn(err)
+				g.Token, g.Returned, g.Hold = lease.Token(), now(), lease.Fingerprint()
+				g.Sent = time.Until(lease.Deadline()) + now() - validTime
+				w.hold(lease, g)
+			})
+		}
+		wg.Wait()
+		time.Sleep(thinkTime)
+	}
 }
 
 // hold updates the counters and unlocks. It keeps reporting the state of the lease,
@@ -126,7 +145,9 @@ func (w worker) increment(lease *holdfast.Lease, g grant) {
 	var fencedValue, controlValue int
 	admitted := w.post(lease, counterPath(fenced, g.Lock), a, &fencedValue)
 	w.post(lease, counterPath(control, g.Lock), a, &controlValue)
-	w.post(lease, "/work", g, nil)
+	if g.Lock != hotLock {
+		w.post(lease, "/work", g, nil)
+	}
 	a.Write, a.Value = true, fencedValue+1
 	if admitted {
 		w.post(lease, counterPath(fenced, g.Lock), a, nil)
