@@ -81,7 +81,11 @@ func TestU9ManyAwaitedNames(t *testing.T) {
 				granted <- err
 			}()
 		}
-		time.Sleep(time.Duration(n) * 400 * time.Microsecond) // for all to take tickets
+		testutil.Eventually(t, "every name has a waiter", func() bool {
+			time.Sleep(time.Second) // listing is expensive
+			hs, err := waiter.Holders(t.Context())
+			return err == nil && !slices.ContainsFunc(hs, func(h holdfast.Holder) bool { return h.Waiters == 0 })
+		})
 		var times []time.Duration
 		before := ownCPU()
 		for _, l := range leases[:500] {

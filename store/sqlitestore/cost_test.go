@@ -21,6 +21,9 @@ func TestCostOfHandoff(t *testing.T) {
 	for range frontSize + 2 {
 		c := quietStore(t, s.dir)
 		c.timing.first = time.Hour
+		if err := c.Ping(t.Context()); err != nil {
+			t.Fatal(err)
+		}
 		q := enqueue(t, c, "n")
 		qs, awaits = append(qs, q), append(awaits, q.watch())
 	}

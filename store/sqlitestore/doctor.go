@@ -145,7 +145,7 @@ func diagnoseDatabase(damage []string) driver.Finding {
 }
 
 func (d stateDir) diagnoseWatch() driver.Finding {
-	f := driver.Finding{Check: "wake-ups", Severity: driver.Fine, Found: "waiters poll four times a second; notifications require Linux"}
+	f := driver.Finding{Check: "wake-ups", Severity: driver.Fine, Found: "the first waiter polls four times a second; inotify requires Linux"}
 	if !canWatch {
 		return f
 	}
@@ -156,8 +156,8 @@ func (d stateDir) diagnoseWatch() driver.Finding {
 		return f
 	}
 	const setting = "fs.inotify.max_user_instances"
-	f.Severity, f.Found = driver.Warning, "waiters cannot be notified: "+err.Error()
-	f.Risk = "Waiters poll four times a second instead, which adds latency and CPU load."
+	f.Severity, f.Found = driver.Warning, "waiters cannot be notified of a holder's death: "+err.Error()
+	f.Risk = "The first waiter polls four times a second instead, and holders notice a revocation only when they renew."
 	f.Remedy = "Raise the per-user limit on inotify instances:"
 	f.Settings = []driver.Setting{
 		{Where: "sysctl.conf", Line: setting + " = 1024"},

@@ -15,12 +15,18 @@ var pingName = strings.Repeat("-", driver.MaxNameBytes+1)
 func (s *Store) Ping(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, busyTimeout)
 	defer cancel()
+	before := s.current.Load()
 	return s.withSession(ctx, func(sess *session) error {
-		return sess.db.write(ctx, func(q *queries) error {
-			if err := q.exec("insert_hold", pingName, "", driver.Mutex, 0, sess.liveness.id, "", 0, 0, 0); err != nil {
-				return err
-			}
-			return q.exec("delete_hold", pingName)
-		})
+		if sess != before {
+			return nil // opening a session includes the test
+		}
+		return sess.db.write(ctx, sess.testWrite)
 	})
+}
+
+func (sess *session) testWrite(q *queries) error {
+	if err := q.exec("insert_hold", pingName, "", driver.Mutex, 0, sess.liveness.id, "", 0, 0, 0); err != nil {
+		return err
+	}
+	return q.exec("delete_hold", pingName)
 }

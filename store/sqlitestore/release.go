@@ -30,6 +30,9 @@ func (s *Store) Release(ctx context.Context, h driver.Hold) (driver.Released, er
 
 func (c *change) release(h driver.Hold) (r driver.Released, err error) {
 	r.Token = max(c.counter, c.hold.token)
+	if r.Token == 0 && h.Token == c.floor { // nothing has been granted since
+		r.Token = h.Token
+	}
 	if c.queued {
 		if err := c.dequeue(ticket{client: c.sess.liveness.id, owner: h.Owner}); err != nil {
 			return r, err

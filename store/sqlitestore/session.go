@@ -128,7 +128,10 @@ func (sess *session) register(ctx context.Context) error {
 		if sweep, err = q.claimSweep(); err != nil {
 			return err
 		}
-		return q.exec("insert_client", sess.liveness.id, i.ID, i.Host, i.PID, i.Program, i.Label, started)
+		if err := q.exec("insert_client", sess.liveness.id, i.ID, i.Host, i.PID, i.Program, i.Label, started); err != nil {
+			return err
+		}
+		return sess.testWrite(q)
 	})
 	if err == nil && sweep {
 		sess.sweep(ctx)

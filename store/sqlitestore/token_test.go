@@ -27,6 +27,9 @@ func TestGrantMovesCounterToFloor(t *testing.T) {
 			t.Errorf("the floor is %d, want %d", floor, g.Last)
 		}
 		mustRelease(t, s, g.Hold)
+		if r, err := s.Release(t.Context(), g.Hold); err != nil || r.Token != g.Last {
+			t.Errorf("repeated Release = %+v, %v; want token %d", r, err, g.Last)
+		}
 	}
 }
 
