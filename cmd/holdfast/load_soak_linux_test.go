@@ -3,6 +3,7 @@
 package main
 
 import (
+	"fmt"
 	"strconv"
 	"sync"
 	"testing"
@@ -49,6 +50,38 @@ func (e *testEnv) cpuTime(code int, flags ...string) time.Duration {
 		sum += r.ProcessState.UserTime() + r.ProcessState.SystemTime()
 	}
 	return sum
+}
+
+// All of many waiting runs finish, and none reports a failed request.
+func TestU6ManyWaitingProcesses(t *testing.T) {
+	for name, newURL := range handoffStores {
+		for _, n := range []int{200, 1000} {
+			t.Run(fmt.Sprint(name, "/", n), func(t *testing.T) { testManyWaiters(t, newURL(t), n) })
+		}
+	}
+}
+
+func testManyWaiters(t *testing.T, url string, n int) {
+	q := newWaitQueue(t, url)
+	q.write("counter", "0\n")
+	for range n {
+		q.add(addOne)
+	}
+	q.awaitWaiters()
+	start := time.Now()
+	q.release()
+	var cpu time.Duration
+	for _, r := range q.runs {
+		r.wantExit(0)
+		if text := r.err.String(); text != "" && !t.Failed() {
+			t.Errorf("a run printed %q", text)
+		}
+		cpu += r.ProcessState.UserTime() + r.ProcessState.SystemTime()
+	}
+	t.Logf("finished %v after the release, with %v of CPU time for each run", time.Since(start), cpu/time.Duration(n))
+	if got := q.read("counter"); got != fmt.Sprintln(n) {
+		t.Errorf("counter = %q, want %d", got, n)
+	}
 }
 
 // Without the lock updates are lost, which shows that TestCounterUnderTheLock can fail.

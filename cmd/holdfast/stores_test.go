@@ -13,15 +13,20 @@ import (
 	"github.com/holdfast-go/holdfast/internal/testutil/zktest"
 )
 
+// storeURLs has, by name, functions that return the URL of an empty store.
+type storeURLs map[string]func(testing.TB) string
+
+var scriptStores = storeURLs{
+	"postgres":  func(tb testing.TB) string { return pgtest.Shared(tb).DatabaseURL(tb) },
+	"mysql":     func(tb testing.TB) string { return mysqltest.Shared(tb).URL(tb) },
+	"zookeeper": func(tb testing.TB) string { return zktest.Shared(tb).URL(tb) },
+	"etcd":      func(tb testing.TB) string { return etcdtest.Shared(tb).URL(tb) },
+}
+
 // TestStoreScripts runs testdata/stores/*.txt on each store, with only the URL changed.
 // The store's name is in $STORE, and is also a condition.
 func TestStoreScripts(t *testing.T) {
-	for name, newURL := range map[string]func(testing.TB) string{
-		"postgres":  func(tb testing.TB) string { return pgtest.Shared(tb).DatabaseURL(tb) },
-		"mysql":     func(tb testing.TB) string { return mysqltest.Shared(tb).URL(tb) },
-		"zookeeper": func(tb testing.TB) string { return zktest.Shared(tb).URL(tb) },
-		"etcd":      func(tb testing.TB) string { return etcdtest.Shared(tb).URL(tb) },
-	} {
+	for name, newURL := range scriptStores {
 		t.Run(name, func(t *testing.T) {
 			params := scriptParams("testdata/stores")
 			setUp := params.Setup
