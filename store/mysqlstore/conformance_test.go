@@ -6,6 +6,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
 	"github.com/holdfast-go/holdfast/internal/testutil/mysqltest"
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore/backendtest"
 )
 
 func TestConformance(t *testing.T) {
@@ -23,3 +24,5 @@ func conform(t *testing.T, s *mysqltest.Server, open func(testing.TB, string) *f
 		},
 	})
 }
+
+func TestBlocksAheadOfTheClock(t *testing.T) { backendtest.Blocks(t, open(t, newURL(t))) }

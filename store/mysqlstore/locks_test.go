@@ -16,7 +16,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/testutil/mysqltest"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
-	"github.com/holdfast-go/holdfast/store/internal/sqlstore/queuetest"
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore/backendtest"
 )
 
 // TestAnyDSN runs each statement, alone and in a batch, on an application's pool with
@@ -42,7 +42,7 @@ func TestAnyDSN(t *testing.T) {
 			f.init()
 			checkLifeCycle(t, f, other, `锁🔒\'?$ttl`)
 			checkLifeCycle(t, f, other, "A", "a", "a ", strings.Repeat("z", driver.MaxNameBytes), "ä", `锁🔒\'?$ttl`)
-			queuetest.Statements(t, f.backend)
+			backendtest.Tickets(t, f.backend)
 			f.wantFinding("clock", driver.Fine)
 			sweepAll(t, url, f)
 			var autocommit bool

@@ -7,12 +7,12 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil/mysqltest"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
-	"github.com/holdfast-go/holdfast/store/internal/sqlstore/queuetest"
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore/backendtest"
 )
 
 func TestTicketFormat(t *testing.T) {
 	url := newURL(t)
-	f, r := openDSN(t, url, "timestamp=1700000000"), queuetest.Request("a")
+	f, r := openDSN(t, url, "timestamp=1700000000"), backendtest.FairRequest("a")
 	f.acquire("a")
 	mysqltest.Exec(t, url, "DROP TABLE holdfast_locks_queue") // A fair request creates it.
 	r.Owner = "c:1"
@@ -49,11 +49,11 @@ func TestOnlyFairLocksNeedTheQueueTable(t *testing.T) {
 	_, err = f.Inspect(t.Context(), "")
 	check(t, err)
 	f.release(h)
-	wantError(t, queuetest.Try(t, f, "a"), driver.ErrRefused, "holdfast init --print")
+	wantError(t, backendtest.TryFair(t, f, "a"), driver.ErrRefused, "holdfast init --print")
 	wantError(t, f.Init(t.Context(), driver.InitOptions{}), driver.ErrRefused, "holdfast init --print")
 	f.wantFinding("queue", driver.Warning)
 
 	s.Exec(t, script)
 	f.wantFinding("queue", driver.Fine)
-	queuetest.Statements(t, f.backend)
+	backendtest.Tickets(t, f.backend)
 }

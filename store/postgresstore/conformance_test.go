@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore/backendtest"
 )
 
 func conform(t *testing.T, newPlace func(testing.TB) place, open func(place) store) {
@@ -19,3 +20,5 @@ func conform(t *testing.T, newPlace func(testing.TB) place, open func(place) sto
 }
 
 func TestConformance(t *testing.T) { conform(t, shared, place.open) }
+
+func TestBlocksAheadOfTheClock(t *testing.T) { backendtest.Blocks(t, shared(t).open()) }

@@ -7,13 +7,13 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/pgtest"
-	"github.com/holdfast-go/holdfast/store/internal/sqlstore/queuetest"
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore/backendtest"
 )
 
 func TestTicketStatements(t *testing.T) {
 	p := shared(t)
 	b := p.backend()
-	queuetest.Statements(t, b)
+	backendtest.Tickets(t, b)
 	p.exec(`UPDATE holdfast_locks_meta SET swept_at = now() - interval '1 hour';
 		INSERT INTO holdfast_locks_queue (id, name, owner, expires_at) VALUES (1, 'a', 'old', now() - interval '61 s'), (2, 'a', 'recent', now())`)
 	_, err := b.Sweep(t.Context(), "")
@@ -25,7 +25,7 @@ func TestTicketStatements(t *testing.T) {
 
 func TestTicketFormat(t *testing.T) {
 	p := shared(t)
-	s, r := p.open(), queuetest.Request("a")
+	s, r := p.open(), backendtest.FairRequest("a")
 	s.acquire("a")
 	r.Owner = "c:1"
 	s.Try(t.Context(), r)
@@ -45,7 +45,7 @@ func TestQueueTableIsCreatedOnDemand(t *testing.T) {
 	var results []<-chan error
 	for _, name := range []string{"a", "b", "c"} {
 		s := p.open()
-		results = append(results, async(func() error { return queuetest.Try(t, s, name) }))
+		results = append(results, async(func() error { return backendtest.TryFair(t, s, name) }))
 	}
 	for _, result := range results {
 		check(t, testutil.Receive(t, "a reply", result))
@@ -64,14 +64,14 @@ func TestOnlyFairLocksNeedTheQueueTable(t *testing.T) {
 	_, err = s.Inspect(t.Context(), "")
 	check(t, err)
 	s.release(h)
-	wantError(t, queuetest.Try(t, s, "a"), driver.ErrRefused, "holdfast init --print")
+	wantError(t, backendtest.TryFair(t, s, "a"), driver.ErrRefused, "holdfast init --print")
 	wantError(t, s.Init(t.Context(), driver.InitOptions{}), driver.ErrRefused, "holdfast init --print")
 	wantFindings(t, s, driver.Warning, "queue")
 
 	server.Exec(t, script)
 	wantFindings(t, s, driver.Fine, "queue")
-	check(t, queuetest.Try(t, s, "a"))
-	if err := queuetest.Try(t, s, "a"); !errors.As(err, new(*driver.Busy)) {
+	check(t, backendtest.TryFair(t, s, "a"))
+	if err := backendtest.TryFair(t, s, "a"); !errors.As(err, new(*driver.Busy)) {
 		t.Errorf("Try returned %v, want Busy", err)
 	}
 }

@@ -10,7 +10,7 @@ import (
 )
 
 // pollPerTicket is the least time between two polls for each ticket that is ahead.
-const pollPerTicket = 3 * time.Millisecond
+const pollPerTicket = time.Millisecond
 
 // A queuePoller wakes a fair waiter when its ticket becomes the first. From then on, the
 // waiter uses the poller like any other, so a release wakes only one fair waiter.

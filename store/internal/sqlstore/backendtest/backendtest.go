@@ -1,5 +1,5 @@
-// Package queuetest has the tests of the ticket statements that all backends share.
-package queuetest
+// Package backendtest has the tests that all backends share.
+package backendtest
 
 import (
 	"fmt"
@@ -15,19 +15,19 @@ import (
 
 var check = servertest.Check
 
-// Request returns a fair request of a new owner that will wait.
-func Request(name string) driver.Request {
+// FairRequest returns a fair request of a new owner that will wait.
+func FairRequest(name string) driver.Request {
 	return driver.Request{Name: name, Kind: driver.Mutex, Owner: ownerid.New("test"), TTL: time.Hour, Fair: true, Queue: true}
 }
 
-// Try sends Request(name).
-func Try(t *testing.T, s driver.Store, name string) error {
-	_, err := s.Try(t.Context(), Request(name))
+// TryFair sends FairRequest(name).
+func TryFair(t *testing.T, s driver.Store, name string) error {
+	_, err := s.Try(t.Context(), FairRequest(name))
 	return err
 }
 
-// Statements runs each statement of q on its empty table, and leaves the table empty.
-func Statements(t *testing.T, q sqlstore.Queue) {
+// Tickets runs each statement of q on its empty table, and leaves the table empty.
+func Tickets(t *testing.T, q sqlstore.Queue) {
 	const name, size = `锁\'"?$name`, sqlstore.FrontSize
 	ctx := t.Context()
 	var tickets []sqlstore.Ticket
@@ -69,4 +69,20 @@ func Statements(t *testing.T, q sqlstore.Queue) {
 	refresh(ids, time.Hour, 1)
 	wantFront(tickets[:1], "a", name)
 	check(t, q.Dequeue(ctx, ids))
+}
+
+// Blocks checks token blocks ahead of the clock, which would otherwise hide an overlap.
+func Blocks(t *testing.T, s driver.Store) {
+	const floor = 1 << 52
+	last := int64(floor)
+	for _, size := range []int{10, 20, 1} {
+		g, err := s.Try(t.Context(), driver.Request{Name: "a", Kind: driver.Mutex, Owner: ownerid.New("test"), TTL: time.Hour, Floor: floor, Block: size})
+		check(t, err)
+		if g.First != last+1 || g.Last != last+int64(size) {
+			t.Errorf("a block of %d after %d is %d to %d", size, last, g.First, g.Last)
+		}
+		last = g.Last
+		_, err = s.Release(t.Context(), g.Hold)
+		check(t, err)
+	}
 }
