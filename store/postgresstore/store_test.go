@@ -103,6 +103,30 @@ func TestTokensDuringCleanup(t *testing.T) {
 	}
 }
 
+// The row's token rises after the statement's snapshot.
+func TestBlockAfterConcurrentGrant(t *testing.T) {
+	p := shared(t)
+	s, r := p.open(), request("a")
+	s.release(s.acquire("a"))
+	p.exec(`CREATE FUNCTION pause() RETURNS trigger SET lock_timeout = 0 LANGUAGE plpgsql
+			AS 'BEGIN PERFORM pg_advisory_xact_lock(42); RETURN NEW; END';
+		CREATE TRIGGER pause BEFORE INSERT ON holdfast_locks FOR EACH ROW EXECUTE FUNCTION pause()`)
+	pause := p.begin("SELECT pg_advisory_xact_lock(42)")
+	r.Block = 10
+	var g driver.Grant
+	done := async(func() (err error) {
+		g, err = s.Try(t.Context(), r)
+		return err
+	})
+	p.await("SELECT count(*) > 0 FROM pg_locks WHERE objid = 42 AND NOT granted")
+	p.exec("UPDATE holdfast_locks SET token = 5e15")
+	pause.Close(t.Context())
+	check(t, testutil.Receive(t, "the grant", done))
+	if g.First != 5e15+1 {
+		t.Errorf("the block starts at %d", g.First)
+	}
+}
+
 func TestTokensAfterTablesAreDropped(t *testing.T) {
 	p := shared(t)
 	s := p.open()
