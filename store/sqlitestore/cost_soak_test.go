@@ -3,7 +3,6 @@
 package sqlitestore_test
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"sync"
@@ -21,7 +20,7 @@ func newClient(t *testing.T, dir string) *holdfast.Client {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { _ = c.Close(context.Background()) })
+	t.Cleanup(func() { _ = c.Close(t.Context()) }) // canceled by then, so it does not wait for leases
 	return c
 }
 

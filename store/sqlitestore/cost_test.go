@@ -105,7 +105,7 @@ func TestNamesDoNotStay(t *testing.T) {
 		mustTry(t, s, fmt.Sprintf("%01000d", i), time.Hour)
 	}
 	execSQL(t, s, "DELETE FROM holds")
-	for i := range testutil.Rounds(t, 200, 100_000) {
+	for i := range testutil.Rounds(t, 350, 100_000) {
 		mustRelease(t, s, mustTry(t, s, fmt.Sprint("order:", i), time.Hour).Hold)
 	}
 	if n := queryInt(t, s, "PRAGMA page_count"); n != pages {

@@ -23,6 +23,8 @@ const (
 	// block on the lock, and its own busy handler cannot be canceled.
 	minBackoff = 50 * time.Microsecond
 	maxBackoff = 5 * time.Millisecond
+	// timerResolution is how long an idle Go program sleeps for any shorter timer.
+	timerResolution = time.Millisecond
 	// These limits apply instead behind others in the writerQueue.
 	minQueuedBackoff = 50 * time.Millisecond
 	maxQueuedBackoff = time.Second
@@ -199,6 +201,11 @@ func (d *database) retry(ctx context.Context, done <-chan struct{}, p priority, 
 		first, delay, limit = d.writers.join(), minQueuedBackoff, maxQueuedBackoff
 	}
 	for ; isBusy(err); delay = min(2*delay, limit) {
+		if delay < timerResolution/2 {
+			sleepThread(delay)
+			err = fn()
+			continue
+		}
 		t := time.NewTimer(delay/2 + rand.N(delay))
 		select {
 		case <-first:

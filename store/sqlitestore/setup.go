@@ -20,7 +20,7 @@ func (d *database) setUp() error {
 		return err
 	}
 	if empty {
-		if err := d.q.script("enable_vacuum"); err != nil {
+		if err := d.q.script("set_layout"); err != nil {
 			return err
 		}
 	}
@@ -39,7 +39,21 @@ func (d *database) setUp() error {
 			return err
 		}
 	}
+	if err := d.limitLog(); err != nil {
+		return err
+	}
 	return d.guard.pin(d.path)
+}
+
+// limitLog keeps the write-ahead log small, whichever page size the database has.
+func (d *database) limitLog() error {
+	const size, slack = 1_650_000, 100_000
+	var pageSize int
+	if _, err := d.q.row("page_size", nil, &pageSize); err != nil {
+		return err
+	}
+	_, err := d.conn.ExecContext(noCancel, fmt.Sprintf(sqlText("limit_log"), size/pageSize, size+slack))
+	return err
 }
 
 // identify reports whether the database is empty. It returns an error for another

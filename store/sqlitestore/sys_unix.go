@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"syscall"
+	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -42,6 +43,12 @@ func awaitExclusive(f *os.File) {
 func unlockAndClose(f *os.File) {
 	_ = unix.Flock(int(f.Fd()), unix.LOCK_UN) // a child between fork and exec would keep the lock
 	_ = f.Close()
+}
+
+// sleepThread blocks the calling thread for d, or until a signal arrives.
+func sleepThread(d time.Duration) {
+	timeout := unix.NsecToTimeval(int64(d))
+	_, _ = unix.Select(0, nil, nil, nil, &timeout)
 }
 
 // updateTimes sets a file's timestamps to the current time. This requires write

@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"runtime"
+	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
 )
@@ -30,6 +31,7 @@ func lockShared(*os.File) (bool, error)    { return false, errors.ErrUnsupported
 func lockExclusive(*os.File) (bool, error) { return false, errors.ErrUnsupported }
 func awaitExclusive(*os.File)              {}
 func unlockAndClose(*os.File)              {}
+func sleepThread(d time.Duration)          { time.Sleep(d) }
 func updateTimes(string) error             { return errors.ErrUnsupported }
 func createFIFO(string) (*os.File, error)  { return nil, errors.ErrUnsupported }
 func writeFIFO(string, []byte) error       { return errors.ErrUnsupported }
