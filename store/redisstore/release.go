@@ -21,6 +21,9 @@ func (s *Store) Release(ctx context.Context, h driver.Hold) (driver.Released, er
 	return r, err
 }
 
+// passedToTicket is the result of a release that has notified only the first ticket.
+const passedToTicket = -2
+
 // release runs the release script. It sets Released.Token only if the hold was not
 // found, the one case in which the engine needs it.
 func (s *Store) release(ctx context.Context, h driver.Hold) (driver.Released, error) {
@@ -51,8 +54,10 @@ func (s *Store) release(ctx context.Context, h driver.Hold) (driver.Released, er
 			s.publishOnOldNode(ctx, n, channel)
 		}
 		r.Waiters = s.otherWaiters(reply.Int(0), subscribed)
-		if r.Unqueued = r.Waiters; reply.Len() > 1 {
-			r.Unqueued = s.unqueuedWaiters(reply.Int(0), reply.Int(1), subscribed && !member)
+		if reply.Len() > 1 {
+			r.Unqueued = s.otherWaiters(max(reply.Int(1), 0), subscribed && !member)
+		} else if reply.Int(0) != passedToTicket { // otherwise the queue gives the turns
+			r.Unqueued = r.Waiters
 		}
 		if r.Waiters > 0 {
 			r.Turns = s.subscriber.CountReleases(channel)

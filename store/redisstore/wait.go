@@ -58,11 +58,3 @@ func (s *Store) noTicketError(name, reason string) error {
 	}
 	return fmt.Errorf("%w: cannot join the queue: %s; a fair lock needs ZADD, ZRANGE and ZREMRANGEBYSCORE on %q", driver.ErrRefused, reason, s.keys.Queue(name))
 }
-
-// unqueuedWaiters returns Released.Unqueued for the two counts in the reply to a release.
-func (s *Store) unqueuedWaiters(receivers, unqueued int64, includesSelf bool) int {
-	if receivers < 0 { // the lock went to a ticket, so the queue gives the turns
-		return 0
-	}
-	return s.otherWaiters(max(unqueued, 0), includesSelf)
-}

@@ -233,7 +233,7 @@ var mutants = []mutant{
 		{redisScripts + "lua/inline/mark.lua", "mark < 9e15 and ", ""},
 	}},
 	{"a script does not raise the token mark", []edit{
-		{redisScripts + "lua/batch.lua", "if mark and token > mark then", "if false then"},
+		{redisScripts + "lua/inline/grant.lua", "if mark and token > mark then", "if false then"},
 	}},
 	{"a script does not raise a token mark that is ahead", []edit{
 		{redisScripts + "lua/lib/grant.lua", "token < base + 60000000", "false"},
@@ -242,7 +242,7 @@ var mutants = []mutant{
 		{redisScripts + "lua/lib/grant.lua", " and token < base + 60000000", ""},
 	}},
 	{"a script ignores the counter", []edit{
-		{redisScripts + "lua/batch.lua", " and previous < base", ""},
+		{redisScripts + "lua/inline/grant.lua", " and previous < base", ""},
 	}},
 	{"a script ignores the deadline", []edit{
 		{redisScripts + "lua/batch.lua", " and now <= ARGV[a + 3] + 0", ""},
@@ -251,7 +251,7 @@ var mutants = []mutant{
 		{redisScripts + "lua/lib/grant.lua", "base - 1)) + block", "base - 1)) + 1"},
 	}},
 	{"a script drops a counter early without a mark", []edit{
-		{redisScripts + "lua/batch.lua", "not mark and '86400000' or ", ""},
+		{redisScripts + "lua/inline/grant.lua", "not mark and '86400000' or ", ""},
 	}},
 	{"a script drops the counter of a minimum hold", []edit{
 		{redisScripts + "lua/lib/operation.lua", "keepCounter(op.counter, op.rest)", ""},

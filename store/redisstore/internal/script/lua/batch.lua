@@ -25,12 +25,13 @@
 --           {"corrupt", value of the counter}
 --        The result of a release is
 --           0 if nobody received it, or -1 if publishing was refused
---           {receivers, those that take no tickets}, or {-1, 0} if it went to a ticket
+--           {receivers, those that take no tickets}
+--           -2 if the lock went to a ticket
 --           the value of the counter as a string, or "", if there was no hold
 --        The queue extends "busy" and "other" by 0, the position, and why there is none.
 --        One of several operations fails with {"error", text}.
 --
--- This file only acquires a free lock and releases a plain hold. It defines no functions,
+-- This file and those in inline handle only the usual cases. They define no functions,
 -- because Lua would create them on every run. Anything else, including any failed command,
 -- is left to lib/operation.lua, which starts the operation again.
 
@@ -57,49 +58,31 @@ for k = 1, keyCount, 3 do
   local queue = KEYS[k + 2] or ARGV[#ARGV + keyCount - 2]
   local code, owner, ttl = ARGV[a], ARGV[a + 1], ARGV[a + 2]
   local releases = code == 'r' or code == 't'
-  local queueTTL, result = try('PTTL', queue), nil
+  local queueTTL, result, freed = try('PTTL', queue), nil, false
 
   if releases then
-    if queueTTL == -2 and code == 'r' and ttl == '0' and publishMode ~= 'SPUBLISH PUBLISH' then
-      if hashLayout and try('HDEL', lock, owner) == 1 or not hashLayout and try('GET', lock) == owner and try('DEL', lock) == 1 then
+    if code == 'r' and (ttl == '0' or ttl == '-1') and publishMode ~= 'SPUBLISH PUBLISH' then
+      if queueTTL ~= -2 then
+        if not counterTTL then
+          --include inline/handoff
+        end
+      elseif hashLayout and try('HDEL', lock, owner) == 1 or not hashLayout and try('GET', lock) == owner and try('DEL', lock) == 1 then
         result = tonumber(try(publishMode, ARGV[a + 3], '0')) or -1
       end
     end
-  elseif queueTTL == -2 and not plusOne and try('PTTL', lock) == -2 then
-    --include inline/clock
-    if clockToken and now <= ARGV[a + 3] + 0 then
-      --include inline/mark
-      baseText = baseText or string.format('%d', base)
-      if #baseText ~= 16 then -- %d is faster, but overflows on a 32-bit server
-        baseText = string.format('%.0f', base)
-      end
-      local token, text = base, baseText
-      if code ~= '1' then
-        token = base + code - 1
-        text = string.format('%.0f', token)
-      end
-      local last = try('GET', counter)
-      local previous = not last and 0 or #last == 16 and tonumber(last)
-      if previous and previous >= 0 and previous < base and ARGV[a + 4] + 0 < base and base < clockToken + 1000000 and counterTTL ~= '0' then
-        if mark and token > mark then
-          mark = try('SET', markKey, text).ok and token
-        end
-        local keep = counterTTL or not mark and '86400000' or (ttl == '30000' or ttl + 0 < 30000) and '90000' or ttl + 60000
-        if try('SET', counter, text, 'PX', keep).ok then
-          if not hashLayout then
-            result = try('SET', lock, owner, 'PX', ttl).ok and token
-          elseif try('HSET', lock, owner, '1') == 1 then
-            if try('PEXPIRE', lock, ttl) == 1 then
-              result = token
-            else
-              try('HDEL', lock, owner)
-            end
-          end
-          if single and result == clockToken and not nodeEpoch then
-            return now
-          end
+  elseif queueTTL == -2 and not plusOne then
+    local lockTTL = try('PTTL', lock)
+    if lockTTL == -2 then
+      --include inline/clock
+      if clockToken and now <= ARGV[a + 3] + 0 then
+        local block, floor = code, ARGV[a + 4]
+        --include inline/grant
+        if single and result == clockToken and not nodeEpoch then
+          return now
         end
       end
+    elseif keyCount > 1 and (tonumber(lockTTL) or 0) > 0 and string.find(ARGV[a + 5], '^[sf]g') then
+      --include inline/enqueue
     end
   end
 
@@ -115,7 +98,7 @@ for k = 1, keyCount, 3 do
       --include lib/operation
     end
     local fatal
-    result, fatal = runOperation(releases, a, lock, counter, queue, queueTTL)
+    result, fatal = runOperation(releases, a, lock, counter, queue, queueTTL, freed)
     if fatal then
       return fatal
     end

@@ -52,7 +52,7 @@ end
 -- A repeated or delayed release finds no hold. Owner IDs are unique, and a tombstone does
 -- not match its owner ID.
 local function release(op, trim)
-  local freed = endHold(op, op.owner) or endHold(op, 'revoked:' .. op.owner)
+  local freed = op.freed or endHold(op, op.owner) or endHold(op, 'revoked:' .. op.owner)
   if not freed then
     checkRole(op.lock)
   elseif trim then
@@ -71,9 +71,9 @@ end
 
 -- runOperation runs the operation whose arguments start at ARGV[i]. It returns the result,
 -- and an error reply if the whole call must fail.
-function runOperation(releases, i, lock, counter, queue, queueTTL)
+function runOperation(releases, i, lock, counter, queue, queueTTL, freed)
   local queueErr = type(queueTTL) ~= 'number'
-  local op = { lock = lock, counter = counter, queue = queue, owner = ARGV[i + 1], queued = not queueErr and queueTTL ~= -2 }
+  local op = { lock = lock, counter = counter, queue = queue, owner = ARGV[i + 1], queued = not queueErr and queueTTL ~= -2, freed = freed }
   local run, argument
   if releases then
     op.rest, op.channel = tonumber(ARGV[i + 2]), ARGV[i + 3]

@@ -36,8 +36,12 @@ local function ticketAt(queue, index)
   }
 end
 
+-- removeTicket deletes the whole queue if it cannot remove the ticket, which must not be
+-- served twice.
 local function removeTicket(queue, score)
-  redis.call('ZREMRANGEBYSCORE', queue, score, score + 1)
+  if redis.pcall('ZREMRANGEBYSCORE', queue, score, score + 1) ~= 2 then
+    redis.call('PEXPIRE', queue, '0')
+  end
 end
 
 -- suspectTickets shortens the fair tickets at the front whose clients are disconnected. They
@@ -210,5 +214,5 @@ end
 -- the queue is unusable.
 local function queueRelease(op, freed)
   local ok, passed = pcall(freed and passOn or withdraw, op)
-  return ok and passed and { -1, 0 } or nil
+  return ok and passed and -2 or nil
 end

@@ -1,0 +1,31 @@
+-- The usual case of grant in lib/grant.lua. It gives the free lock to owner for ttl, with
+-- block tokens above floor. On success, result and text are the last token.
+--include inline/mark
+baseText = baseText or string.format('%d', base)
+if #baseText ~= 16 then -- %d is faster, but overflows on a 32-bit server
+  baseText = string.format('%.0f', base)
+end
+local token, text = base, baseText
+if block ~= '1' then
+  token = base + block - 1
+  text = string.format('%.0f', token)
+end
+local last = try('GET', counter)
+local previous = not last and 0 or #last == 16 and tonumber(last)
+if previous and previous >= 0 and previous < base and floor + 0 < base and base < clockToken + 1000000 and counterTTL ~= '0' then
+  if mark and token > mark then
+    mark = try('SET', markKey, text).ok and token
+  end
+  local keep = counterTTL or not mark and '86400000' or (ttl == '30000' or ttl + 0 < 30000) and '90000' or ttl + 60000
+  if try('SET', counter, text, 'PX', keep).ok then
+    if not hashLayout then
+      result = try('SET', lock, owner, 'PX', ttl).ok and token
+    elseif try('HSET', lock, owner, '1') == 1 then
+      if try('PEXPIRE', lock, ttl) == 1 then
+        result = token
+      else
+        try('HDEL', lock, owner)
+      end
+    end
+  end
+end

@@ -1,0 +1,25 @@
+-- The usual case of passOn in lib/queue.lua: a plain hold goes to a live, grantable ticket.
+-- It sets result, or else sets freed if it has already deleted the hold.
+local first = try('ZRANGE', queue, '0', '0', 'WITHSCORES')
+local expiry, life, block, floor, successor, inbox, request =
+  string.match(first[1] or '', '^(%d+) (%d%d%d%d%d) (%d+) (%d+) (%S+) .g%S* (%S+) (%d+)')
+if expiry then
+  --include inline/clock
+  inbox = queue .. ':' .. inbox
+  local left, numSub = expiry - now / 1000, publishMode == 'PUBLISH' and 'NUMSUB' or 'SHARDNUMSUB'
+  local counts = ttl == '0' and try('PUBSUB', numSub, inbox) or try('PUBSUB', numSub, inbox, ARGV[a + 3], queue)
+  if clockToken and left > 0 and left < 60000 and counts[2] == 1 and counts[4] == counts[6] then
+    freed = hashLayout and try('HDEL', lock, owner) == 1 or not hashLayout and try('GET', lock) == owner and try('DEL', lock) == 1
+  end
+  if freed and try('PTTL', lock) == -2 then
+    local owner, ttl = successor, life
+    --include inline/grant
+    if result then
+      if try('ZREMRANGEBYSCORE', queue, first[2], first[2] == '0' and '1' or first[2] + 1) ~= 2 then
+        try('PEXPIRE', queue, '0')
+      end
+      try(publishMode, inbox, owner .. ' grant ' .. request .. ' ' .. text)
+      result = -2
+    end
+  end
+end
