@@ -89,7 +89,21 @@ type verdict struct{ first, output string }
 // testTimeout is how long the tests may hang before the mutant counts as caught.
 const testTimeout = 45 * time.Second
 
-// try runs the tests of the engine or of the Redis scripts with the mutant in place.
+// packages returns the packages whose tests must catch m, or all of them if m has no edits.
+func (m mutant) packages() []string {
+	all := []string{engine, redisScripts, sqlite}
+	if len(m.edits) == 0 {
+		return all
+	}
+	for _, pkg := range all {
+		if strings.HasPrefix(m.edits[0].file, pkg) {
+			return []string{pkg}
+		}
+	}
+	return []string{engine}
+}
+
+// try runs the tests with the mutant in place.
 func (m mutant) try(dir string) (verdict, error) {
 	overlay, err := m.overlay(dir)
 	if err != nil {
@@ -98,10 +112,8 @@ func (m mutant) try(dir string) (verdict, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 2*testTimeout)
 	defer cancel()
 	args := []string{"test", "-overlay", overlay, "-count=1", "-vet=off", "-failfast", "-timeout", testTimeout.String()}
-	for _, pkg := range []string{engine, redisScripts} {
-		if len(m.edits) == 0 || strings.HasPrefix(m.edits[0].file, redisScripts) == (pkg == redisScripts) {
-			args = append(args, "./"+pkg)
-		}
+	for _, pkg := range m.packages() {
+		args = append(args, "./"+pkg)
 	}
 	test := exec.CommandContext(ctx, "go", args...)
 	out, err := test.CombinedOutput()

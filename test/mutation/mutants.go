@@ -13,6 +13,7 @@ type edit struct{ file, old, new string }
 const (
 	engine       = "internal/engine/"
 	redisScripts = "store/redisstore/internal/script/"
+	sqlite       = "store/sqlitestore/"
 )
 
 var mutants = []mutant{
@@ -258,5 +259,23 @@ var mutants = []mutant{
 	}},
 	{"a script answers from a replica", []edit{
 		{redisScripts + "lua/lib/grant.lua", "true, replicaError(lock)", "true, nil"},
+	}},
+	{"a SQLite grant does not raise the floor", []edit{
+		{sqlite + "token.go", "q.exec(\"raise_floor\", token)", "nil"},
+	}},
+	{"a SQLite grant keeps an older client's counter", []edit{
+		{sqlite + "token.go", "if n.counter != 0 {", "if false {"},
+	}},
+	{"SQLite forgets purged counters", []edit{
+		{sqlite + "token.go", "token = max(token, purged)", ""},
+	}},
+	{"a SQLite claim does not extend the offer", []edit{
+		{sqlite + "try.go", "c.now, expires, int64(ttl))", "c.now, 0, int64(ttl))"},
+	}},
+	{"an expired SQLite offer can be claimed", []edit{
+		{sqlite + "try.go", "left > 0 && c.hold.owner == r.Owner", "c.hold.owner == r.Owner"},
+	}},
+	{"a SQLite offer keeps another boot ID", []edit{
+		{sqlite + "try.go", "if c.hold.boot != own.boot {", "if false {"},
 	}},
 }
