@@ -9,15 +9,15 @@ import (
 // input and writes one reply to each, as lines of JSON. The Java worker has the operations
 // up to opGranted, and holds or awaits only one name at a time.
 const (
+	opIdle      = "idle"      // sleep for Duration
 	opCycle     = "cycle"     // lock and unlock in N goroutines, from At and for Duration
 	opLock      = "lock"      // lock N names, beginning with First
 	opUnlock    = "unlock"    // unlock First after Duration; reply with the time of the call
 	opPrepare   = "prepare"   // start a goroutine for each of N names
 	opAwait     = "await"     // let each of those goroutines lock and unlock its name
-	opGranted   = "granted"   // reply with the next name that one of them got, and the time
+	opGranted   = "granted"   // reply with their next grant and its time, due within Duration
 	opUnlockAll = "unlockAll" // unlock all names from N goroutines
 	opUse       = "use"       // lock and unlock each of N names once
-	opIdle      = "idle"      // sleep for Duration
 	opMemory    = "memory"    // collect garbage and reply with the memory in use
 )
 

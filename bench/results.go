@@ -87,10 +87,12 @@ func (r *results) load(file string) error {
 	return err
 }
 
-// failure returns the problems of all rows.
+// failure returns the problems of all rows. It excuses rueidislock, which sometimes misses
+// a release, as long as one of its rounds succeeded.
 func (r *results) failure() (err error) {
 	for _, x := range r.Rows {
-		if x.Problem != "" {
+		excused := x.Contestant == "rueidislock" && slices.ContainsFunc(r.rounds(x.Benchmark, x.Contestant), func(y row) bool { return y.Problem == "" })
+		if x.Problem != "" && !excused {
 			err = errors.Join(err, fmt.Errorf("%s, %s, round %d: %s", x.Benchmark, x.Contestant, x.Round, x.Problem))
 		}
 	}

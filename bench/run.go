@@ -103,9 +103,11 @@ func (r *runner) runRound(t *trial, round int) bool {
 			t.url = t.servers.url(t)
 			if b.warmUp != nil {
 				b.warmUp(t)
+				t.awaitCompilers()
 			}
 		}
 		result.Values = b.measure(t)
+		t.awaitCompilers()
 	})
 	if err == nil && b.afterIdle != nil {
 		r.idling.Go(func() {

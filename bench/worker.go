@@ -95,7 +95,7 @@ func (w *worker) receive() (r reply) {
 func (r request) limit() time.Duration {
 	switch {
 	case r.Op == opGranted || r.Op == opLock && r.N == 1:
-		return 3 * takeOverTTL
+		return r.Duration + 5*time.Second
 	case r.Op == opLock || r.Op == opUnlockAll || r.Op == opUse:
 		return 2 * patience
 	}

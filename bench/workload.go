@@ -56,7 +56,7 @@ var (
 		queueing: 3 * time.Second, processes: 200, live: 10_000, many: 100_000,
 	}
 	quickSizes = sizes{
-		rounds: 5, coldRounds: 1, duration: 300 * time.Millisecond, jit: 8 * time.Second, idle: 2 * time.Minute,
+		rounds: 5, coldRounds: 1, duration: 300 * time.Millisecond, jit: 6 * time.Second, idle: 2 * time.Minute,
 		queueing: time.Second, processes: 200, live: 10_000, many: 10_000,
 	}
 )

@@ -29,7 +29,7 @@ var takeOver = workload{
 		}
 		var samples []time.Duration
 		for range victims {
-			locked := waiter.call(request{Op: opGranted})
+			locked := waiter.call(request{Op: opGranted, Duration: 2 * takeOverTTL})
 			if locked.At < killed[locked.Name] {
 				t.Fatal("the waiter acquired the lock of a live holder")
 			}

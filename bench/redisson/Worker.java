@@ -89,6 +89,7 @@ public final class Worker {
                 return at;
             });
             case "granted" -> reply.At = granted.get();
+            case "idle" -> TimeUnit.NANOSECONDS.sleep(request.Duration);
             default -> throw new IllegalArgumentException("unknown operation " + request.Op);
         }
     }

@@ -10,8 +10,8 @@ import (
 // Sizes in pixels.
 const (
 	margin     = 20
-	panelWidth = 410
-	labelWidth = 130
+	panelWidth = 420
+	labelWidth = 136
 	barWidth   = 205
 	lineHeight = 21
 	headHeight = 44

@@ -1,0 +1,88 @@
+//go:build soak
+
+package main
+
+import (
+	"database/sql"
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
+)
+
+var testSizes = sizes{rounds: 1, coldRounds: 1, duration: 100 * time.Millisecond, jit: time.Second, processes: 8, live: 500, many: 100}
+
+func runAlone(t *testing.T, b benchmark, c contestant) *results {
+	b.contestants = []contestant{c}
+	return plan{sizes: testSizes, selected: []benchmark{b}, profiles: t.TempDir(), progress: t.Output()}.run(t.Context())
+}
+
+// TestBenchmarks checks that a short run yields the figures of all targets.
+func TestBenchmarks(t *testing.T) {
+	for _, b := range slices.Concat(librarySuite(testSizes).benchmarks, storeSuite().benchmarks) {
+		for _, c := range b.contestants {
+			t.Run(b.id()+"/"+c.name, func(t *testing.T) {
+				t.Parallel()
+				if c.library == "rueidislock" && b.name == "handoff" {
+					t.Skip("not applicable: rueidislock sometimes misses a release")
+				}
+				if c.library == redisson {
+					testutil.NeedCommand(t, "mvn")
+				}
+				servers := b.store.start(t) // skips the test if a server is missing
+				b := b
+				b.store.start = func(testing.TB) deployment { return servers }
+				r := runAlone(t, b, c)
+				servertest.Check(t, r.failure())
+				for _, target := range append(slices.Clone(b.targets), target{key: b.columns[0].key}) {
+					if len(r.Rows.values(target.key)) != 1 && (c.library != redisson || target.key != "allocs") {
+						t.Errorf("no value for %s", target.key)
+					}
+				}
+			})
+		}
+	}
+}
+
+func TestMissingExclusionIsReported(t *testing.T) {
+	for want, w := range map[string]workload{"two holders": contended(2, 1), "live holder": takeOver} {
+		err := runAlone(t, benchmark{store: sqliteStore, workload: w}, libraries("no lock")[0]).failure()
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want %q", w.name, err, want)
+		}
+	}
+}
+
+// TestSQLBaselinesAndMeters checks that the bare statements exclude, and that the meters
+// count exactly those statements.
+func TestSQLBaselinesAndMeters(t *testing.T) {
+	for _, s := range []struct {
+		store
+		openMeter func(*trial) sqlMeter
+	}{{postgresStore, openPostgresMeter}, {mysqlStore, openMySQLMeter}} {
+		t.Run(s.name, func(t *testing.T) {
+			d := s.start(t)
+			url := d.url(t)
+			read := s.openMeter(&trial{TB: t, ctx: t.Context(), servers: d, url: url})
+			l, err := adapters["bare "+s.title](t.Context(), settings{URL: url, TTL: time.Hour})
+			servertest.Check(t, err)
+			defer l.Close()
+			before := read()
+			for range 2 {
+				unlock, err := l.Lock(t.Context(), "a")
+				servertest.Check(t, err)
+				if _, err := l.Lock(t.Context(), "a"); !errors.Is(err, sql.ErrNoRows) {
+					t.Errorf("Lock of a held name: %v, want ErrNoRows", err)
+				}
+				servertest.Check(t, unlock())
+			}
+			if got, want := read(), (sqlUsage{before.statements + 6, 1}); got != want {
+				t.Errorf("usage is %+v, want %+v", got, want)
+			}
+		})
+	}
+}

@@ -1,0 +1,145 @@
+package main
+
+import (
+	"context"
+	"database/sql"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"modernc.org/sqlite"
+
+	"github.com/holdfast-go/holdfast/bench/internal/page"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
+)
+
+func TestMain(m *testing.M) {
+	adapters["no lock"] = func(context.Context, settings) (locker, error) { return noLock{}, nil }
+	runIfChild()
+	os.Exit(m.Run())
+}
+
+// noLock excludes nobody.
+type noLock struct{}
+
+func (l noLock) Lock(context.Context, string) (func() error, error) { return l.Close, nil }
+func (noLock) Close() error                                         { return nil }
+
+func (r *results) add(benchmark, contestant, key string, rounds ...float64) {
+	for i, v := range rounds {
+		r.Rows = append(r.Rows, row{Benchmark: benchmark, Contestant: contestant, Round: i + 1, Values: values{key: v}})
+	}
+}
+
+func TestVerdicts(t *testing.T) {
+	b := benchmark{store: redisStore, workload: serial, contestants: libraries("own", "broken", "absent")}
+	var r results
+	r.add(b.id(), "own", "p50", 10, 40, 30)
+	r.add(b.id(), "low", "p50", 20, 20, 30)
+	r.add(b.id(), "high", "p50", 5, 80, 60)
+	r.add(b.id(), "broken", "p50", 1)
+	r.Rows = append(r.Rows, row{Benchmark: b.id(), Contestant: "broken", Round: 2, Problem: "stuck"})
+	for want, target := range map[string]target{
+		"median cycle ÷ low|1 [0.5–2]|≤ 1|yes":                 atMost("p50", 1, "high", "low"),
+		"median cycle ÷ low|1 [0.5–2]|< 1|**no**":              below("p50", 1, "low", "high"),
+		"median cycle ÷ high|0.5 [0.5–2]|≥ 1|**no**":           atLeast("p50", 1, "high", "low"),
+		"median cycle ÷ low|1 [0.5–2]|≤ 1|yes, without absent": atMost("p50", 1, "low", "absent"),
+		"median cycle ÷ absent|–|≤ 1|not measured":             atMost("p50", 1, "absent"),
+		"median cycle, µs|30 [10–40]|≤ 1,500|yes":              atMost("p50", 1500),
+		"median cycle, µs|1|≤ 2|**failed**":                    atMost("p50", 2).of(1),
+		"median cycle, µs|30 [10–40]|–|–":                      {key: "p50"},
+	} {
+		if got := strings.Join(r.judge(b, target)[1:], "|"); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}
+
+func TestFailureKeepsOtherRows(t *testing.T) {
+	missing := store{name: "missing", start: func(tb testing.TB) deployment {
+		tb.Fatal("no server")
+		return deployment{}
+	}}
+	w := workload{name: "w", measure: func(t *trial) values {
+		if t.contestant.name == "bad" {
+			t.Fatal("stuck")
+		}
+		return values{"x": 1}
+	}}
+	p := plan{sizes: sizes{coldRounds: 2}, progress: t.Output(), selected: []benchmark{
+		{missing, w, libraries("good"), nil}, {sqliteStore, w, libraries("bad", "good"), nil},
+	}}
+	r := p.run(t.Context())
+	if len(r.Rows) != 5 || len(r.rounds("sqlite/w", "good").values("x")) != 2 || r.failure() == nil {
+		t.Errorf("got %+v, want three failures and two results", r.Rows)
+	}
+}
+
+func TestPublishMergedResults(t *testing.T) {
+	dir := t.TempDir()
+	servertest.Check(t, os.CopyFS(dir, os.DirFS("../docs")))
+	var first, loaded, second results
+	first.add("redis/serial", "Holdfast", "p50", 111)
+	first.add("redis/parallel", "redsync", "rate", 22_222)
+	second.add("redis/parallel", "Holdfast", "rate", 33_333)
+	servertest.Check(t, first.save(filepath.Join(dir, "first")))
+	servertest.Check(t, loaded.load(filepath.Join(dir, "first")))
+	second.merge(loaded)
+	servertest.Check(t, storeSuite().publish(dir, &second))
+	servertest.Check(t, librarySuite(fullSizes).publish(dir, &second))
+
+	table, err := page.Section(filepath.Join(dir, performancePage), "libraries")
+	servertest.Check(t, err)
+	if !strings.Contains(table, "111") || !strings.Contains(table, "33,333") || strings.Contains(table, "22,222") {
+		t.Errorf("want the first run of serial and only the second of parallel:%s", table)
+	}
+	if chart, err := os.ReadFile(filepath.Join(dir, "performance.svg")); err != nil || string(chart) != page.Chart(table) {
+		t.Errorf("the chart was not drawn from the table: %v", err)
+	}
+}
+
+func TestTransactionCounts(t *testing.T) {
+	var counting sqlite.Driver
+	counting.RegisterConnectionHook(countTransactions)
+	name := servertest.Name()
+	sql.Register(name, &counting)
+	db, err := sql.Open(name, filepath.Join(t.TempDir(), "db"))
+	servertest.Check(t, err)
+	defer db.Close()
+	_, err = db.Exec("PRAGMA journal_mode=WAL; CREATE TABLE t(x)")
+	servertest.Check(t, err)
+	for statements, writes := range map[string]int64{
+		"BEGIN IMMEDIATE; INSERT INTO t VALUES(1); SELECT x FROM t; COMMIT": 1,
+		"BEGIN IMMEDIATE; COMMIT":   1,
+		"BEGIN IMMEDIATE; ROLLBACK": 1,
+		"DELETE FROM t":             1,
+		"SELECT x FROM t":           0,
+	} {
+		transactions.writes.Store(0)
+		transactions.all.Store(0)
+		_, err := db.Exec(statements)
+		if w, all := transactions.writes.Load(), transactions.all.Load(); err != nil || w != writes || all != 1 {
+			t.Errorf("%s: %d writes of %d transactions, %v; want %d of 1", statements, w, all, err, writes)
+		}
+	}
+}
+
+func TestInvalidFlags(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel() // nothing must be measured if a check is missing
+	for args, want := range map[string]string{
+		"-stores mysql":                 "unexpected argument",
+		"-run serial,oracle":            `unknown benchmark "oracle"`,
+		"-run sqlite -without Redisson": "unknown contestant",
+		"-rounds -1":                    "must be positive",
+		"-run serial -into ../docs":     "add -merge",
+		"-merge go.mod":                 "add -run",
+		"-run serial -merge go.mod":     "has no results",
+		"-into sql":                     "no such file",
+	} {
+		if err := bench(ctx, strings.Fields(args)); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want %q", args, err, want)
+		}
+	}
+}
