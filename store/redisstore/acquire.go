@@ -27,7 +27,7 @@ func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 }
 
 // A sendFunc sends one acquire or proposal to a node.
-type sendFunc func(context.Context, *transport.Node, driver.Request) (*script.Reply, error)
+type sendFunc func(context.Context, *transport.Node, keyspace.LockKeys, driver.Request) (*script.Reply, error)
 
 // maxRouteAttempts limits how often an acquire follows a failover or a slot move.
 const maxRouteAttempts = 5
@@ -38,16 +38,17 @@ func (s *Store) acquire(ctx context.Context, r driver.Request, send sendFunc) (d
 	if r.Kind != driver.Mutex {
 		return driver.Grant{}, fmt.Errorf("%w: the Redis store supports only mutexes (requested: %s)", driver.ErrRefused, r.Kind)
 	}
+	keys := s.keys.All(r.Name)
 	for attempt := 1; ; attempt++ {
 		need := transport.NeedHandshake
 		if attempt > 2 { // the shared handshake may have reached another shard
 			need = transport.NeedOwnHandshake
 		}
-		n, err := s.transport.Route(ctx, s.keys.Lock(r.Name), need)
+		n, err := s.transport.Route(ctx, keys.Lock, need)
 		if err != nil {
 			return driver.Grant{}, err
 		}
-		g, err := s.acquireOn(ctx, n, r, sent, send)
+		g, err := s.acquireOn(ctx, n, keys, r, sent, send)
 		if err == nil {
 			return g, nil
 		}
@@ -63,10 +64,10 @@ func (s *Store) acquire(ctx context.Context, r driver.Request, send sendFunc) (d
 }
 
 // acquireOn sends a request to n and decodes the reply.
-func (s *Store) acquireOn(ctx context.Context, n *transport.Node, r driver.Request, sent time.Time, send sendFunc) (driver.Grant, error) {
-	cursor := s.subscriber.Cursor(s.keys.Channel(r.Name))
+func (s *Store) acquireOn(ctx context.Context, n *transport.Node, keys keyspace.LockKeys, r driver.Request, sent time.Time, send sendFunc) (driver.Grant, error) {
+	cursor := s.subscriber.Cursor(keys.Channel)
 	for retried := false; ; retried = true {
-		reply, err := send(ctx, n, r)
+		reply, err := send(ctx, n, keys, r)
 		if err != nil {
 			return driver.Grant{}, err
 		}
@@ -94,7 +95,7 @@ func (s *Store) acquireOn(ctx context.Context, n *transport.Node, r driver.Reque
 				}
 			}
 			if cursor != nil && !r.Queue {
-				s.subscriber.Acquired(s.keys.Channel(r.Name))
+				s.subscriber.Acquired(keys.Channel)
 			}
 			g := s.grant(n, r, token, sent, ttl)
 			g.Copies = reply.Resent
@@ -119,19 +120,11 @@ func (s *Store) acquireOn(ctx context.Context, n *transport.Node, r driver.Reque
 	}
 }
 
-func (s *Store) sendAcquire(ctx context.Context, n *transport.Node, r driver.Request) (*script.Reply, error) {
-	op := s.newOp(r.Name, r.Owner)
+func (s *Store) sendAcquire(ctx context.Context, n *transport.Node, keys keyspace.LockKeys, r driver.Request) (*script.Reply, error) {
+	op := transport.Op{LockKeys: keys, Owner: r.Owner, Publish: string(s.publishMode())}
 	op.Code, op.Millis, op.NotAfter, op.Floor = strconv.Itoa(s.blockSize(r)), script.Millis(r.TTL), notAfter(n, r), r.Floor
-	op.Ticket = s.queue.Prepare(r, s.keys.Channel(r.Name))
+	op.Ticket = s.queue.Prepare(r, keys.Channel)
 	return s.transport.Acquire(ctx, n, op, s.registry.Piggyback(n))
-}
-
-// newOp returns an operation with the fields that acquires and releases share.
-func (s *Store) newOp(name, owner string) transport.Op {
-	return transport.Op{
-		Lock: s.keys.Lock(name), Counter: s.keys.Counter(name), Queue: s.keys.Queue(name),
-		Owner: owner, Publish: string(s.publishMode()),
-	}
 }
 
 // blockSize returns the number of tokens that a grant for r reserves.

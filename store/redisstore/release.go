@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/keyspace"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/pubsub"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/task"
@@ -14,9 +15,10 @@ import (
 
 // Release implements driver.Store.
 func (s *Store) Release(ctx context.Context, h driver.Hold) (driver.Released, error) {
-	r, err := s.release(ctx, h)
+	keys := s.keys.All(h.Name)
+	r, err := s.release(ctx, keys, h)
 	if r.Freed && h.Rest == 0 {
-		s.wakePeers(ctx, s.keys.Lock(h.Name))
+		s.wakePeers(ctx, keys.Lock)
 	}
 	return r, err
 }
@@ -26,17 +28,16 @@ const passedToTicket = -2
 
 // release runs the release script. It sets Released.Token only if the hold was not
 // found, the one case in which the engine needs it.
-func (s *Store) release(ctx context.Context, h driver.Hold) (driver.Released, error) {
+func (s *Store) release(ctx context.Context, keys keyspace.LockKeys, h driver.Hold) (driver.Released, error) {
 	expires := s.registry.Released(h.Owner, h.Rest)
-	channel := s.keys.Channel(h.Name)
+	channel := keys.Channel
 	s.queue.Cancel(h.Owner)
 	subscribed, member := s.subscriber.MayBeSubscribed(channel)
-	n, err := s.transport.Route(ctx, s.keys.Lock(h.Name), transport.NeedClock)
+	n, err := s.transport.Route(ctx, keys.Lock, transport.NeedClock)
 	if err != nil {
 		return driver.Released{}, err
 	}
-	op := s.newOp(h.Name, h.Owner)
-	op.Code, op.Millis, op.Channel = "r", script.Millis(h.Rest), channel
+	op := transport.Op{LockKeys: keys, Code: "r", Owner: h.Owner, Millis: script.Millis(h.Rest), Publish: string(s.publishMode())}
 	if h.Rest == 0 {
 		op.Millis = -int64(s.queue.Turn(h))
 	}

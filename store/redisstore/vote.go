@@ -28,16 +28,16 @@ func (s *Store) Propose(ctx context.Context, p driver.Proposal) (driver.Grant, e
 		mode = "repair"
 	}
 	p.Block = 1 // the quorum has chosen the token
-	return s.acquire(ctx, p.Request, func(ctx context.Context, n *transport.Node, r driver.Request) (*script.Reply, error) {
+	return s.acquire(ctx, p.Request, func(ctx context.Context, n *transport.Node, keys keyspace.LockKeys, r driver.Request) (*script.Reply, error) {
 		pinned := s.pinned.Load()
 		if pinned != nil && n.Clock.RecentlyVerified() { // otherwise the server may have been a replica since
-			reply, err := s.runPropose(ctx, n, r, pinned.propose, p.Token, mode, pinned.run)
+			reply, err := s.runPropose(ctx, n, keys, r, pinned.propose, p.Token, mode, pinned.run)
 			if !errors.Is(err, transport.ErrMasterChanged) && !inQuarantine(reply, err) {
 				return reply, err
 			}
 			s.pinned.CompareAndSwap(pinned, nil) // the run ID has changed, and nothing was written
 		}
-		reply, err := s.runPropose(ctx, n, r, s.scripts.Propose, p.Token, mode)
+		reply, err := s.runPropose(ctx, n, keys, r, s.scripts.Propose, p.Token, mode)
 		if inQuarantine(reply, err) {
 			s.pinned.CompareAndSwap(pinned, nil)
 		}
@@ -46,10 +46,10 @@ func (s *Store) Propose(ctx context.Context, p driver.Proposal) (driver.Grant, e
 }
 
 // runPropose runs propose.lua.
-func (s *Store) runPropose(ctx context.Context, n *transport.Node, r driver.Request, sc script.Script, token int64, extraArgs ...any) (*script.Reply, error) {
+func (s *Store) runPropose(ctx context.Context, n *transport.Node, keys keyspace.LockKeys, r driver.Request, sc script.Script, token int64, extraArgs ...any) (*script.Reply, error) {
 	reply, err := s.transport.RunBatched(ctx, n, transport.Call{
 		Script: sc,
-		Keys:   []string{s.keys.Lock(r.Name), s.keys.Counter(r.Name), s.keys.NodeRecord(), s.keys.GroupMarks()},
+		Keys:   []string{keys.Lock, keys.Counter, s.keys.NodeRecord(), s.keys.GroupMarks()},
 		Args:   append([]any{r.Owner, script.Millis(r.TTL), notAfter(n, r), token, keyspace.Group(r.Name), n.Clock.Now()}, extraArgs...),
 	}, s.registry.Piggyback(n))
 	if err != nil {

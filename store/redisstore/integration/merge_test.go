@@ -201,6 +201,24 @@ func TestResentBatch(t *testing.T) {
 	<-reset
 }
 
+// A caller that leaves a batch in flight affects neither the other calls nor the permit.
+func TestCancelInBatch(t *testing.T) {
+	t.Parallel()
+	e := newFaultEnv(t, faultConfig{})
+	m := mergeEnv{t, waitContext(t), e.store}.warmUp()
+	ctx, cancel := context.WithCancel(m.ctx)
+	e.link.HoldReplies(e.key("canceled"))
+	go func() {
+		defer cancel()
+		e.link.WaitReply(t, e.key("canceled"))
+	}()
+	m.together(func() {
+		mergeEnv{t, ctx, e.store}.try(m.request("canceled"), driver.ErrUnknown)()
+		e.link.Resume()
+	}, m.try(m.request("other"), nil))
+	e.must(testutil.Receive(t, "all permits", async(func() error { testhook.TakePermits(e.store)(); return nil })))
+}
+
 // A release cannot rely on the epoch of a server that has lost the pinned script. It must not
 // load that script either, which would hide a failover from other clients.
 func TestReleaseDoesNotLoadPinnedScript(t *testing.T) {

@@ -20,22 +20,33 @@ func (k Keys) Lock(name string) string { return k.Prefix + name }
 
 // Counter returns the key of a lock's token counter.
 func (k Keys) Counter(name string) string {
-	if k.RedissonCounter {
-		return redissonKey("redisson_lock_token", k.Lock(name))
-	}
-	return k.sameSlot(name, "token")
+	return string(k.appendCounter(make([]byte, 0, bufferSize), name))
 }
 
 // Channel returns the channel on which a lock's releases are published.
 func (k Keys) Channel(name string) string {
-	if k.RedissonChannel {
-		return redissonKey("redisson_lock__channel", k.Lock(name))
-	}
-	return k.sameSlot(name, "free")
+	return string(k.appendChannel(make([]byte, 0, bufferSize), name))
 }
 
 // Queue returns the key of a lock's queue.
-func (k Keys) Queue(name string) string { return k.sameSlot(name, "queue") }
+func (k Keys) Queue(name string) string {
+	return string(k.appendQueue(make([]byte, 0, bufferSize), name))
+}
+
+// LockKeys are the keys and the channel of one lock.
+type LockKeys struct{ Lock, Counter, Queue, Channel string }
+
+// bufferSize is enough to build the keys of a typical lock on the stack.
+const bufferSize = 384
+
+// All returns the results of Lock, Counter, Queue and Channel with one allocation.
+func (k Keys) All(name string) LockKeys {
+	lock := k.appendLock(make([]byte, 0, bufferSize), name)
+	counter := k.appendCounter(lock, name)
+	queue := k.appendQueue(counter, name)
+	all := string(k.appendChannel(queue, name))
+	return LockKeys{all[:len(lock)], all[len(lock):len(counter)], all[len(counter):len(queue)], all[len(queue):]}
+}
 
 // Mark returns the key of the server's token mark, which outlasts the counters.
 func (k Keys) Mark() string { return k.Prefix + "{hf:mark}" }
@@ -60,19 +71,34 @@ func Group(name string) uint32 { return crc32.ChecksumIEEE([]byte(name)) % 4096 
 // Epoch returns the key of a replicated server's epoch.
 func (k Keys) Epoch() string { return k.Prefix + "{hf:epoch}" }
 
-// sameSlot returns a name that ends in suffix and is in the slot of the lock.
-func (k Keys) sameSlot(name, suffix string) string {
-	lock := k.Lock(name)
-	if strings.Contains(lock, "{") {
-		return lock + ":hf:" + suffix
-	}
-	return k.Prefix + "{" + lock + "}:hf:" + suffix
+func (k Keys) appendLock(b []byte, name string) []byte {
+	return append(append(b, k.Prefix...), name...)
 }
 
-// redissonKey is Redisson's equivalent of sameSlot.
-func redissonKey(prefix, lock string) string {
-	if strings.Contains(lock, "{") {
-		return prefix + ":" + lock
+func (k Keys) appendCounter(b []byte, name string) []byte {
+	if k.RedissonCounter {
+		return k.appendTagged(append(b, "redisson_lock_token:"...), "", name)
 	}
-	return prefix + ":{" + lock + "}"
+	return append(k.appendTagged(b, k.Prefix, name), ":hf:token"...)
+}
+
+func (k Keys) appendChannel(b []byte, name string) []byte {
+	if k.RedissonChannel {
+		return k.appendTagged(append(b, "redisson_lock__channel:"...), "", name)
+	}
+	return append(k.appendTagged(b, k.Prefix, name), ":hf:free"...)
+}
+
+func (k Keys) appendQueue(b []byte, name string) []byte {
+	return append(k.appendTagged(b, k.Prefix, name), ":hf:queue"...)
+}
+
+// appendTagged appends text that selects the slot of a lock: its key if that has a hash
+// tag, and otherwise prefix and the key in braces.
+func (k Keys) appendTagged(b []byte, prefix, name string) []byte {
+	if strings.Contains(k.Prefix, "{") || strings.Contains(name, "{") {
+		return k.appendLock(b, name)
+	}
+	b = append(append(b, prefix...), '{')
+	return append(k.appendLock(b, name), '}')
 }

@@ -31,6 +31,7 @@ type batcher struct {
 	free         int             // unused permits
 	reservations []chan struct{} // blocked calls of reserve; each has capacity 1
 	queue        []*pendingCall
+	lastSize     int  // of the latest batch
 	queueSkipped bool // the last permit went to a reservation although calls were queued
 }
 
@@ -39,6 +40,10 @@ type pendingCall struct {
 	call Call
 	ctx  context.Context
 	done chan Result // capacity 1
+
+	// resumed is set, under batcher.mu, when the call joins a batch. It counts the callers
+	// of that batch that are still blocked.
+	resumed *sync.WaitGroup
 }
 
 var pendingCalls = sync.Pool{New: func() any { return &pendingCall{done: make(chan Result, 1)} }}
@@ -49,6 +54,8 @@ const (
 	MaxInFlight = 2
 	// maxBatchSize keeps a batch from blocking the server for much more than a millisecond.
 	maxBatchSize = 128
+	// minSplitSize is the size up to which a batch is not worth dividing.
+	minSplitSize = 16
 )
 
 func newBatcher(t *Transport, n *Node, r replication) *batcher {
@@ -80,12 +87,17 @@ func (b *batcher) run(ctx context.Context, c Call) Result {
 	}
 	select {
 	case result := <-p.done:
-		p.ctx, p.call = nil, Call{}
+		p.resumed.Done()
+		p.ctx, p.call, p.resumed = nil, Call{}, nil
 		pendingCalls.Put(p)
 		return result
 	case <-ctx.Done():
-		return Result{Err: b.cancel(ctx, p)}
+		if b.withdraw(p) {
+			return Result{Err: rediserr.Queued(ctx.Err())}
+		}
+		return Result{Err: ctx.Err()}
 	case <-closed:
+		b.withdraw(p)
 		return Result{Err: driver.ErrClosed}
 	}
 }
@@ -179,20 +191,29 @@ func (b *batcher) passPermit() (batch []*pendingCall) {
 		b.queue = nil // the array still refers to earlier calls
 		return nil
 	}
-	batch, b.queue = b.queue[:n:n], b.queue[n:]
+	// Client and server work at the same time only if the batches have similar sizes.
+	n = min(n, max(minSplitSize, (len(b.queue)+b.lastSize+1)/2))
+	batch, b.queue, b.lastSize = b.queue[:n:n], b.queue[n:], n
+	resumed := new(sync.WaitGroup)
+	resumed.Add(n)
+	for _, p := range batch {
+		p.resumed = resumed
+	}
 	return batch
 }
 
-// cancel withdraws p after its context has ended. If p is already in a batch, it may still
-// be sent.
-func (b *batcher) cancel(ctx context.Context, p *pendingCall) error {
+// withdraw is called when the caller of p stops waiting. It reports whether p was still
+// queued. Otherwise p is in a batch, and may still be sent.
+func (b *batcher) withdraw(p *pendingCall) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if i := slices.Index(b.queue, p); i >= 0 {
-		b.queue = slices.Delete(b.queue, i, i+1)
-		return rediserr.Queued(ctx.Err())
+	if p.resumed != nil {
+		p.resumed.Done()
+		return false
 	}
-	return ctx.Err()
+	i := slices.Index(b.queue, p)
+	b.queue = slices.Delete(b.queue, i, i+1)
+	return true
 }
 
 // drain sends batch, and further batches for as long as it keeps the permit.
@@ -228,5 +249,9 @@ func (b *batcher) flush(batch []*pendingCall) {
 		ctx, cancel = context.WithDeadline(ctx, deadline)
 		defer cancel()
 	}
+	resumed := batch[0].resumed
 	b.execBatch(ctx, batch)
+	// Callers often send their next request at once. It should join the next batch instead
+	// of taking this permit for itself.
+	resumed.Wait()
 }

@@ -5,13 +5,14 @@ import (
 	"errors"
 	"sync"
 
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/keyspace"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
 )
 
 // An Op is one acquire or release of batch.lua, which documents the fields.
 type Op struct {
-	Lock, Counter, Queue, Channel string
+	keyspace.LockKeys
 
 	Code    string // the number of tokens for an acquire, or the kind of release
 	Owner   string
