@@ -93,7 +93,10 @@ const testTimeout = 45 * time.Second
 func (m mutant) packages() []string {
 	all := []string{engine, redisScripts, sqlite}
 	if len(m.edits) == 0 {
-		return all
+		return append(all, redisTests)
+	}
+	if strings.HasPrefix(m.name, "the Redis queue ") { // its tests need both client and scripts
+		return []string{redisTests}
 	}
 	for _, pkg := range all {
 		if strings.HasPrefix(m.edits[0].file, pkg) {

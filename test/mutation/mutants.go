@@ -13,6 +13,8 @@ type edit struct{ file, old, new string }
 const (
 	engine       = "internal/engine/"
 	redisScripts = "store/redisstore/internal/script/"
+	redisQueue   = "store/redisstore/internal/queue/"
+	redisTests   = "store/redisstore/integration/"
 	sqlite       = "store/sqlitestore/"
 )
 
@@ -226,6 +228,27 @@ var mutants = []mutant{
 	}},
 	{"renewals are not batched", []edit{
 		{engine + "validity.go", "return c.BaseTTL / 6", "return 0"},
+	}},
+	{"the Redis queue pairs a grant with a later request", []edit{
+		{redisQueue + "handoff.go", "request == t.request", "request <= t.request"},
+	}},
+	{"the Redis queue grants a long TTL", []edit{
+		{redisQueue + "ticket.go", " && r.TTL <= maxLife", ""},
+	}},
+	{"the Redis queue grants without replicas", []edit{
+		{"store/redisstore/store.go", "o.Replicas == 0 && o.Tokens", "o.Tokens"},
+	}},
+	{"the Redis queue grants less than the TTL", []edit{
+		{redisScripts + "lua/inline/handoff.lua", "successor, life", "successor, life - 2000"},
+	}},
+	{"the Redis queue grants to a dead client", []edit{
+		{redisScripts + "lua/inline/handoff.lua", " and counts[2] == 1", ""},
+	}},
+	{"the Redis queue drops a reconnecting fair ticket", []edit{
+		{redisScripts + "lua/lib/queue.lua", "elseif t.state == 'f' then", "elseif false then"},
+	}},
+	{"the Redis queue misses a lost notification", []edit{
+		{redisQueue + "refresh.go", "position == 0 || pttl < 0", "pttl < 0"},
 	}},
 	{"a script ignores the token mark", []edit{
 		{redisScripts + "lua/inline/mark.lua", "mark >= clockToken and mark + 1", "false"},

@@ -133,11 +133,15 @@ func startWaiters(t *testing.T, n, names int) *waiterGroup {
 		})
 	}
 	testutil.Eventually(g, "each lock is tried before and after subscribing", func() bool {
-		g.sent = append(g.sent, sentCommands(m)...)
-		return countByName(g.sent)["evalsha"] >= 2*names
+		for i := range names {
+			if !e.hasSubscribedTicket(name(i)) {
+				return false
+			}
+		}
+		return true
 	})
 	g.attemptTime = time.Since(start)
-	g.sent = append(g.sent, g.settle()...)
+	g.sent = slices.DeleteFunc(g.settle(), func(c string) bool { return c == "zrange" }) // sent by the test
 	g.settleTime = time.Since(start)
 	g.conns = e.Clients() - before
 	return g
@@ -169,15 +173,16 @@ func (g *waiterGroup) subscribers() int {
 }
 
 // checkIdle checks that for d each client sends only its periodic commands: a registry
-// write and a pub/sub ping every ten seconds.
+// write, a ticket refresh and a pub/sub ping every ten seconds.
 func (g *waiterGroup) checkIdle(d time.Duration, clients int) {
 	g.Helper()
 	start := time.Now()
 	time.Sleep(d)
 	got := sentCommands(g.m)
 	limit, counts := maxPeriodic(time.Since(start))*clients, countByName(got)
-	if counts["record"] > limit || counts["ping"] > limit || counts["record"]+counts["ping"] < len(got) {
-		g.Errorf("within %v, %d clients sent %q; want a registry write and a ping every ten seconds", d, clients, got)
+	refreshes := counts["evalsha"] + counts["eval"]
+	if counts["record"] > limit || counts["ping"] > limit || refreshes > limit || counts["record"]+counts["ping"]+refreshes < len(got) {
+		g.Errorf("within %v, %d clients sent %q; want a registry write, a refresh and a ping every ten seconds", d, clients, got)
 	}
 }
 

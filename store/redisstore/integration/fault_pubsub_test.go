@@ -49,7 +49,7 @@ func TestFaultSubscriptionLost(t *testing.T) {
 		"half open": {func(*faultEnv) {}, func(e *faultEnv, l *holdfast.Lease) {
 			e.link.DropReplies()
 			e.unlock(l)
-			e.link.WaitDroppedReply(e.T, e.channel("k"))
+			e.link.WaitDroppedReply(e.T, e.queueKey("k"))
 			e.link.Resume() // the connection that lost the message stays broken
 		}, true},
 	} {

@@ -79,7 +79,7 @@ func (e *testEnv) waitNoPolling() {
 func TestRevocationChannelDenied(t *testing.T) {
 	t.Parallel()
 	spec := redistest.Spec{ACL: []string{
-		"app on nopass ~* &redisson_lock__channel:* +@all",
+		"app on nopass ~* &redisson_lock__channel:* &*:hf:queue* +@all",
 		"poller on nopass ~* resetchannels +@all",
 	}}
 	e := newEnv(t, redistest.Start(t, spec), redisstore.HashLayout)

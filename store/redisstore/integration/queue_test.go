@@ -81,6 +81,10 @@ func (e *testEnv) tickets(name string) (texts []string) {
 	return texts
 }
 
+func (e *testEnv) hasSubscribedTicket(name string) bool {
+	return strings.Contains(fmt.Sprint(e.tickets(name)), " sg")
+}
+
 // waitMembers waits until n clients that take tickets are subscribed to the lock "k".
 func (e *testEnv) waitMembers(n int64) {
 	e.Helper()
@@ -140,7 +144,7 @@ func TestHandoffNeedsNoRequest(t *testing.T) {
 	l := e.lock(e.other, "k", longTTL)
 	e.link.ClearHistory()
 	got := async(func() error { _, err := e.client.Mutex("k", nil).Lock(waitContext(t)); return err })
-	testutil.Eventually(e, "the ticket is subscribed", func() bool { return strings.Contains(fmt.Sprint(e.tickets("k")), " sg") })
+	testutil.Eventually(e, "the ticket is subscribed", func() bool { return e.hasSubscribedTicket("k") })
 	e.link.HoldRequests()
 	e.unlock(l)
 	e.must(<-got)
