@@ -131,7 +131,7 @@ var failuresWithout = map[aclProfile]map[string][]string{
 		"+time":                          {failOpen},
 		"+eval":                          {failOpen},
 		"+evalsha":                       {failLock},
-		"+hlen":                          {failLock},
+		"+hlen":                          {failBusy, failBreak, failReadWrite, failForeign},
 		"+hset":                          {failLock},
 		"+get":                           {failLock},
 		"+set":                           {failOpen},
