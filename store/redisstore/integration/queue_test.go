@@ -185,7 +185,7 @@ func TestWhichTicketsAreGranted(t *testing.T) {
 	} {
 		e := newEnv(t, redistest.Shared(t), redisstore.HashLayout)
 		holder := e.open("peers=none")
-		l := e.lock(holder, "k", longTTL)
+		l := e.lock(holder, "k", nil)
 		_, store := openStore(t, e.url(e.Addr(), c.params), *longTimeout)
 		w := e.newWaiter(store, c.ttl).enqueue()
 		released := time.Now()
@@ -204,7 +204,7 @@ func TestWhichTicketsAreGranted(t *testing.T) {
 func TestDisconnectedTicketIsSkipped(t *testing.T) {
 	t.Parallel()
 	e := newFaultEnv(t, faultConfig{})
-	l := e.lock(e.other, "k", longTTL)
+	l := e.lock(e.other, "k", nil)
 	first, store := e.newWaiter(e.store, ticketTTL).enqueue(), e.newStore()
 	second := e.newWaiter(store, ticketTTL).enqueue()
 	e.newWaiter(store, ticketTTL).enqueue()
