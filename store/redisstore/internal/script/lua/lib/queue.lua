@@ -173,7 +173,7 @@ local function passOn(op)
     notify(first, ' try 0')
     return not hasUnqueued(op)
   elseif op.turn == 2 or op.turn == 1 and hasUnqueued(op) then
-    notify(first, op.turn == 2 and ' try 50' or ' try 10')
+    notify(first, op.turn == 2 and ' try 50' or ' try 25')
     return not hasUnqueued(op)
   end
   -- A grantable ticket expects the default token options.
