@@ -75,6 +75,9 @@ func TestDoctorReportsCounters(t *testing.T) {
 	}
 	s := redistest.Start(t, redistest.Spec{})
 	check(s.URL(), "expire soon")
+	check(s.URL(), "expire soon") // the first probe has created the mark
+	s.Do("INCRBY", "{hf:mark}", (3 * time.Hour).Microseconds())
+	check(s.URL(), "ahead of the server's clock")
 	s.Do("SET", "{hf:mark}", "x")
 	check(s.URL(), "does not hold a token")
 	check(redistest.StartProxy(t, redistest.ProxyModes()["first-key"], 2).URL(), "24 hours")

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"strconv"
+	"time"
 
 	"github.com/redis/go-redis/v9"
 
@@ -25,8 +26,8 @@ func (d *Doctor) checkCounters(ctx context.Context) []driver.Finding {
 	}
 	const cost = "token counters stay for 24 hours, which takes 12 MB for each new name per second"
 	f := driver.Finding{Check: "counters", Severity: driver.Fine}
-	switch corrupt, err := request(ctx, d, d.markCorrupt); {
-	case corrupt:
+	switch mark, err := request(ctx, d, d.readMark); {
+	case mark < 0:
 		f.Severity, f.Found = driver.Warning, "the key "+d.Keys.Mark()+" does not hold a token"
 		f.Risk = "Without this mark, " + cost + "."
 		f.Remedy = "Check that the server's clock is right, and delete the key."
@@ -34,22 +35,30 @@ func (d *Doctor) checkCounters(ctx context.Context) []driver.Finding {
 		f.Found = cost + "; token_ttl changes that"
 	case err != nil:
 		f.Severity, f.Found = driver.Unchecked, "cannot read the token mark: "+err.Error()
+	case mark > n.Clock.Now() && n.GrantTime(mark-time.Hour.Microseconds()).IsZero():
+		f.Severity, f.Found = driver.Warning, "tokens are more than an hour ahead of the server's clock"
+		f.Risk = "Until the clock catches up, token counters stay for up to 24 hours, and tokens would decrease after a loss of data."
+		f.Remedy = "Check the server's clock. If it is right, set token_ttl to limit the counters' memory."
 	default:
 		f.Found = "token counters expire soon after their locks"
 	}
 	return []driver.Finding{f}
 }
 
-func (d *Doctor) markCorrupt(ctx context.Context) (bool, error) {
+// readMark returns the token mark, 0 if there is none, or a negative number if it is corrupt.
+func (d *Doctor) readMark(ctx context.Context) (int64, error) {
 	text, err := d.Client.Get(ctx, d.Keys.Mark()).Result()
 	switch {
 	case errors.Is(err, redis.Nil):
-		return false, nil
+		return 0, nil
 	case redis.HasErrorPrefix(err, "WRONGTYPE "):
-		return true, nil
+		return -1, nil
 	case err != nil:
-		return false, err
+		return 0, err
 	}
-	mark, err := strconv.ParseUint(text, 10, 64)
-	return err != nil || mark >= markLimit, nil
+	mark, err := strconv.ParseInt(text, 10, 64)
+	if err != nil || mark >= markLimit {
+		return -1, nil
+	}
+	return mark, nil
 }
