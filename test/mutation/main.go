@@ -95,7 +95,7 @@ func (m mutant) packages() []string {
 	if len(m.edits) == 0 {
 		return append(all, redisTests)
 	}
-	if strings.HasPrefix(m.name, "the Redis queue ") { // its tests need both client and scripts
+	if strings.HasPrefix(m.name, "the Redis ") { // these tests need both client and scripts
 		return []string{redisTests}
 	}
 	for _, pkg := range all {

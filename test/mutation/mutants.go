@@ -14,6 +14,7 @@ const (
 	engine       = "internal/engine/"
 	redisScripts = "store/redisstore/internal/script/"
 	redisQueue   = "store/redisstore/internal/queue/"
+	transport    = "store/redisstore/internal/transport/"
 	redisTests   = "store/redisstore/integration/"
 	sqlite       = "store/sqlitestore/"
 )
@@ -300,5 +301,23 @@ var mutants = []mutant{
 	}},
 	{"a SQLite offer keeps another boot ID", []edit{
 		{sqlite + "try.go", "if c.hold.boot != own.boot {", "if false {"},
+	}},
+	{"the Redis transport merges calls for different shards", []edit{
+		{transport + "merge.go", "if !standalone {", "if false {"},
+	}},
+	{"the Redis transport trusts a proxy's INFO", []edit{
+		{transport + "standalone.go", " && probe.Val() == runID", ""},
+	}},
+	{"the Redis transport ignores replicas in a batch", []edit{
+		{transport + "merge.go", ".checkReplicated(p.call)", ""},
+	}},
+	{"the Redis transport overlooks a resent batch", []edit{
+		{transport + "merge.go", "p.call.sends.add(c.sends.count())", ""},
+	}},
+	{"the Redis transport fails a batch for one key", []edit{
+		{transport + "merge.go", "refused := isReply(res.Err)", "refused := false"},
+	}},
+	{"the Redis transport loads the pinned script for a release", []edit{
+		{transport + "op.go", "batch.PinnedTo(\"any server\")", "batch"},
 	}},
 }
