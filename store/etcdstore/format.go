@@ -128,7 +128,7 @@ func prefixRange(prefix string) *pb.RangeRequest {
 }
 
 // readQueue shares its result between concurrent calls, because one client may have
-// thousands of tickets.
+// thousands of tickets, which all try again after a reconnect.
 func (s *Store) readQueue(ctx context.Context, name string) (queue, error) {
 	return s.queues.Do(ctx, name, func() (queue, error) { return s.readUpTo(ctx, name, 0) })
 }

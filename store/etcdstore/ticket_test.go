@@ -54,7 +54,6 @@ func TestTicketDeletedBeforeRead(t *testing.T) {
 
 func TestTicketReplacesRevokedLease(t *testing.T) {
 	f, r := newFixture(t), queued("a")
-	r.Fair = true
 	h := acquire(t, f.s, forTicket(request("a")))
 	idle := clientv3.LeaseID(f.entries("a")[0].Lease)
 	release(t, f.s, h)

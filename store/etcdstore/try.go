@@ -100,15 +100,10 @@ func (s *Store) reread(ctx context.Context, name string, c claim) (queue, error)
 }
 
 // create writes a key for an owner that has none, as far as r allows.
-func (s *Store) create(ctx context.Context, r driver.Request) (q queue, err error) {
-	if r.Fair && r.Queue { // Many such requests may come at once, and can share this read.
-		q, err = s.readQueue(ctx, r.Name)
-	}
+func (s *Store) create(ctx context.Context, r driver.Request) (queue, error) {
 	// The first write takes no ticket. That is faster for a free lock, and writes nothing
 	// among ordinary keys.
-	if err == nil && len(q.entries) == 0 {
-		q, err = s.createFirst(ctx, r)
-	}
+	q, err := s.createFirst(ctx, r)
 	// A lock without entries needs a ticket too if it has the keys of longer names under it.
 	if err == nil && q.other == nil && q.index(r.Owner) < 0 && (r.Queue || len(q.entries) == 0) {
 		return s.createTicket(ctx, forTicket(r))

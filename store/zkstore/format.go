@@ -166,7 +166,8 @@ func (q queue) formerHolders() []string {
 }
 
 // readQueue returns the queue of the lock at dir, which need not exist. Concurrent calls
-// share the result, because one client may have thousands of tickets.
+// share the result, because one client may have thousands of tickets, which all try again
+// after a reconnect.
 func (c *conn) readQueue(dir string) (queue, error) {
 	return c.queues.Do(c.ctx, dir, func() (queue, error) {
 		children, stat, err := c.Children(dir)
