@@ -51,6 +51,7 @@ func TestB083FairTimeoutLeavesNoTicket(t *testing.T) {
 			b.net.Next(drivertest.Try, fault)
 			_, err := b.Mutex("k", fair(e.ttlTimeout(30, 1))).Lock(context.Background())
 			e.wantErr(err, holdfast.ErrHeld, context.DeadlineExceeded)
+			e.waitNoWaiters("k")
 			e.unlock(la)
 			for _, next := range []*client{c, b} {
 				e.unlock(next.startLock(context.Background(), "k", fair(e.ttlWait(30, 2))).acquired(e.sec(1)))
