@@ -20,6 +20,7 @@ func TestManyFairCalls(t *testing.T) {
 	c := must(holdfast.New(f.s, nil))(t)
 	defer c.Close(t.Context())
 	tickets := func() int64 {
+		time.Sleep(200 * time.Millisecond) // each count scans the queue, which slows the calls
 		return must(f.raw.Get(t.Context(), f.s.prefix, clientv3.WithPrefix(), clientv3.WithCountOnly()))(t).Count
 	}
 	m := c.Mutex("a", &holdfast.MutexOptions{Fair: true, Wait: time.Minute})
