@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -76,7 +77,9 @@ func TestB087UnusedNamesExpire(t *testing.T) {
 		n := scaled(e, 500, 100_000)
 		e.client().cycle("old ", n)
 		const day = 24 * time.Hour
-		keys := e.redis.keys()
+		// The token mark, one key for all names, has no TTL.
+		isMark := func(key string) bool { return key == e.redis.key("{hf:mark}") }
+		keys := slices.DeleteFunc(e.redis.keys(), isMark)
 		for _, key := range keys {
 			if left := e.redis.pttl(key); left <= 0 || left > day.Milliseconds() {
 				e.Errorf("the TTL of %q is %d ms", key, left)
@@ -86,7 +89,7 @@ func TestB087UnusedNamesExpire(t *testing.T) {
 			e.Errorf("test is ineffective: only %d keys exist for %d names", len(keys), n)
 		}
 		e.redis.Skew(day)
-		if keys := e.redis.keys(); len(keys) > 0 {
+		if keys := slices.DeleteFunc(e.redis.keys(), isMark); len(keys) > 0 {
 			e.Errorf("a day later %d keys are left, such as %q", len(keys), keys[0])
 		}
 	})
