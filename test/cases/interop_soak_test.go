@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -51,6 +52,9 @@ func TestB183KeysAreFrozen(t *testing.T) {
 			l, err := a.Mutex(x.name, nil).Lock(context.Background())
 			e.noErr(err)
 			want := []string{x.lock, x.counter, x.clients, x.clients + ":" + a.ID()}
+			if !strings.Contains(x.parameters, "tokens=redisson") {
+				want = append(want, strings.TrimSuffix(x.clients, "{hf:clients}")+"{hf:mark}")
+			}
 			slices.Sort(want)
 			if got := s.keys(); !slices.Equal(got, want) {
 				e.Errorf("%q: the keys of %q are %q, want %q", x.parameters, x.name, got, want)
