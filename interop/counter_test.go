@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/holdfast-go/holdfast/internal/testutil"
 )
@@ -52,35 +53,75 @@ func TestCounter(t *testing.T) {
 	})
 }
 
+// TestPeerGetsTurns has one thread of a peer wait for a lock that three Holdfast processes
+// hand to each other, so that their queue is never empty.
+func TestPeerGetsTurns(t *testing.T) {
+	eachPeer(t, func(p pair) {
+		counterMu.Lock()
+		defer counterMu.Unlock()
+		ours := map[*Driver]<-chan Reply{}
+		for range 3 {
+			d := p.startHoldfast()
+			ours[d] = p.startCount(d, 4)
+		}
+		var waits []time.Duration
+		for range 3 {
+			n := p.counter()
+			testutil.Eventually(p, "Holdfast counts", func() bool { return p.counter() > n+200 })
+			start := time.Now()
+			waits = append(waits, p.awaitAcquired(p.d, p.startWaiter(p.d)).Sub(start).Round(time.Millisecond))
+			p.unlock(p.d, "waiter")
+		}
+		p.Logf("%s waited %v", p.peer.Name, waits)
+		n := p.stopCount(p.startHoldfast())
+		for d, reply := range ours {
+			n -= awaitCount(d, reply).Done
+		}
+		if n != 0 {
+			p.Errorf("the counter is off by %d", n)
+		}
+	})
+}
+
+func (p pair) counterKey() string { return "counter:" + p.name }
+
+func (p pair) counter() int {
+	n, _ := strconv.Atoi(fmt.Sprint(p.redis.Do("GET", p.counterKey()))) // 0 if there is no key
+	return n
+}
+
+func (p pair) startCount(d *Driver, threads int) <-chan Reply {
+	return d.Send(Request{Op: "count", Thread: "count", Name: p.name, Key: p.counterKey(), TTL: endless, Total: stopValue, Threads: threads})
+}
+
+// stopCount ends all counting while d holds the lock, and returns the final value.
+func (p pair) stopCount(d *Driver) int {
+	p.Helper()
+	p.awaitAcquired(d, p.startWaiter(d))
+	n := p.counter()
+	p.redis.Do("SET", p.counterKey(), stopValue)
+	p.unlock(d, "waiter")
+	return n
+}
+
 // compete runs the peer and two Holdfast processes for at least total increments after
 // both sides have acquired the lock. It returns the final counter value and the three
 // results, the peer's first.
 func (p pair) compete(total int) (n int, results []countResult) {
 	p.Helper()
-	key := "counter:" + p.name
-	counter := func() int {
-		n, _ := strconv.Atoi(fmt.Sprint(p.redis.Do("GET", key))) // 0 if there is no key
-		return n
-	}
-	count := func(d *Driver, threads int) <-chan Reply {
-		return d.Send(Request{Op: "count", Thread: "count", Name: p.name, Key: key, TTL: endless, Total: stopValue, Threads: threads})
-	}
 	// Use a dedicated peer process; the shared one would keep counting after a failure.
 	peer, a, b := p.peer.Start(p, p.redis.Addr()), p.startHoldfast(), p.startHoldfast()
-	replies := []<-chan Reply{count(peer, 20)}
-	testutil.Eventually(p, "the peer counts", func() bool { return counter() > 0 })
-	replies = append(replies, count(a, 10), count(b, 10))
+	replies := []<-chan Reply{p.startCount(peer, 20)}
+	testutil.Eventually(p, "the peer counts", func() bool { return p.counter() > 0 })
+	replies = append(replies, p.startCount(a, 10), p.startCount(b, 10))
 	testutil.Eventually(p, "Holdfast has had the lock", func() bool {
 		return len(p.redis.Do("KEYS", "*"+p.name+"*:hf:token").([]any)) > 0
 	})
-	for goal := counter() + total; n < goal; n = counter() {
-		testutil.Eventually(p, "the counter grows", func() bool { return counter() > n+100 })
+	for goal := p.counter() + total; n < goal; n = p.counter() {
+		testutil.Eventually(p, "the counter grows", func() bool { return p.counter() > n+100 })
 	}
 
-	p.awaitAcquired(a, p.startWaiter(a))
-	n = counter()
-	p.redis.Do("SET", key, stopValue)
-	p.unlock(a, "waiter")
+	n = p.stopCount(a)
 	for i, d := range []*Driver{peer, a, b} {
 		results = append(results, awaitCount(d, replies[i]))
 	}

@@ -107,8 +107,13 @@ const moduleRoot = "../.."
 // build compiles the command in a source tree and returns the binary's path.
 func build(t *testing.T, tree string) string {
 	t.Helper()
-	bin := filepath.Join(t.TempDir(), "holdfast")
-	runTool(t, "go", "-C", tree, "build", "-buildvcs=false", "-ldflags=-s -w", "-o", bin, "./cmd/holdfast")
+	return buildProgram(t, tree, "./cmd/holdfast")
+}
+
+func buildProgram(t *testing.T, tree, dir string) string {
+	t.Helper()
+	bin := filepath.Join(t.TempDir(), filepath.Base(dir))
+	runTool(t, "go", "-C", tree, "build", "-buildvcs=false", "-ldflags=-s -w", "-o", bin, dir)
 	return bin
 }
 

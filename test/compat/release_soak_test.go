@@ -17,6 +17,12 @@ import (
 // buildRelease compiles the command of the latest release.
 func buildRelease(t *testing.T) string {
 	t.Helper()
+	return build(t, releaseTree(t))
+}
+
+// releaseTree returns a directory with the source of the latest release.
+func releaseTree(t *testing.T) string {
+	t.Helper()
 	testutil.NeedCommand(t, "git")
 	commit, tree := releaseCommit(t), t.TempDir()
 	if exec.Command("git", "cat-file", "-e", commit+"^{commit}").Run() != nil {
@@ -25,7 +31,7 @@ func buildRelease(t *testing.T) string {
 	archive := filepath.Join(tree, "source.tar")
 	runTool(t, "git", "-C", moduleRoot, "archive", "-o", archive, commit)
 	runTool(t, "tar", "-xf", archive, "-C", tree)
-	return build(t, tree)
+	return tree
 }
 
 func (p *process) token(t *testing.T) int64 {
