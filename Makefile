@@ -30,11 +30,12 @@ cover: ## show the statement coverage of the gate, and write build/cover.html
 bench: ## run the benchmarks
 	go test -run '^$$' -bench . -benchmem ./...
 
-bench-peers: ## compare with other Redis lock libraries and print Markdown tables
-	cd bench && go run . -markdown
+bench-peers: ## compare with other Redis lock libraries
+	-@scripts/install.sh redis-server javac mvn >&2
+	cd bench && go run .
 
-bench-stores: servers ## compare the stores and print Markdown tables
-	cd bench && go run . -stores -markdown
+bench-stores: servers ## compare the stores
+	cd bench && go run . -stores
 
 # A failure is ignored, because a run may need only some of the servers.
 servers:

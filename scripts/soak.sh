@@ -59,7 +59,7 @@ run_area() {
     cases) try_install_servers && gotest "${flags[@]}" ./test/cases/... ;;
     compat) try_install git redis-server && gotest "${flags[@]}" ./test/compat/... ;;
     interop) try_install redis-server zookeeper etcd etcdctl python3 node npm javac mvn && (cd interop && gotest "${flags[@]}" -parallel 8 ./...) ;;
-    bench) try_install "${STORE_SERVERS[@]}" && (cd bench && gotest "${flags[@]}" ./...) ;;
+    bench) try_install "${STORE_SERVERS[@]}" javac mvn && (cd bench && gotest "${flags[@]}" ./...) ;;
     mutants) RAPID_SEED=1 RAPID_NOFAILFILE=1 go run ./test/mutation ;;
     model) scripts/model.sh ;;
     platforms) vet_platforms ;;
@@ -84,13 +84,13 @@ test_store() {
 # test_servers tests each version of Redis and Valkey, and then the proxies.
 test_servers() {
   local server program status=0
-  try_install redis-server haproxy pip3 || return
+  try_install git redis-server haproxy pip3 || return
   for server in $servers; do
     [[ $server =~ ^(redis|valkey)- ]] || continue
     echo "-- $server"
     program=$(scripts/install-server.sh "$server") &&
       HOLDFAST_REDIS_SERVER=$program gotest "${flags[@]}" -p 2 -run '^(TestVersion|TestConformanceOnRedis$)' \
-        ./store/redisstore/integration ./store/quorum || status=1
+        ./store/redisstore/integration ./store/quorum ./test/compat || status=1
   done
   echo "-- proxies"
   program=$(scripts/install-server.sh "$envoy") &&

@@ -20,4 +20,5 @@ status=0
 gotest_race "$@" "${race[@]}" || status=1
 # shellcheck disable=SC2086 # one word for each package
 gotest "$@" $plain || status=1
+(cd bench && gotest "$@" ./internal/page) || status=1
 exit $status
