@@ -11,6 +11,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
@@ -94,6 +95,8 @@ func (h *helper) handle(args []string) string {
 		x.Rest = h.request(args).TTL
 		_, err := h.s.Release(ctx, x)
 		return result(err)
+	case "remove":
+		return result(os.Remove(filepath.Join(h.dir, args[1])))
 	case "read":
 		return result(readFiles(h.dir))
 	case "keepreading":
@@ -152,14 +155,14 @@ func (h *helper) request(args []string) driver.Request {
 	return request(args[1], ttl)
 }
 
-// fill acquires the given number of locks with long names.
+// fill acquires the given number of locks with new long names.
 func (h *helper) fill(ctx context.Context, names string) error {
 	var n int
 	if _, err := fmt.Sscan(names, &n); err != nil {
 		return err
 	}
-	for i := range n {
-		r := request(fmt.Sprintf("%01000d", i), time.Hour)
+	for range n {
+		r := request(fmt.Sprintf("%01000d", len(h.holds)), time.Hour)
 		g, err := h.s.Try(ctx, r)
 		if err != nil {
 			return err

@@ -79,11 +79,13 @@ func TestFullDisk(t *testing.T) {
 	// The directory is on a 400 kB file system that only the helper process sees.
 	dir := t.TempDir()
 	wrapper := append(unshare(t, "--mount"), "sh", "-ec",
-		`mount -t tmpfs -o size=400k,mode=0700 none "$1"; shift; exec "$@"`, "sh", dir)
+		`mount -t tmpfs -o size=400k,mode=0700 none "$1"; head -c 100k /dev/zero >"$1/other"; shift; exec "$@"`, "sh", dir)
 	p := start(t, dir, wrapper...)
-	// Once the disk is full, the error says so and locks can still be released.
+	// Once the disk is full, the error says so. A release also appends to the log, so it
+	// is certain to succeed only after some space is freed.
 	full := "error store refused for now: " + filepath.Join(dir, "locks.db") + ": the disk is full: database or disk is full (13); free some space"
 	p.want(full, "fill 1000")
+	p.want("ok", "remove other")
 	p.want("ok", "release %01000d", 0)
 	p.want(full, "fill 1000")
 	p.want(full, "ping")
@@ -119,7 +121,7 @@ func TestDoctor(t *testing.T) {
 
 	noInotify := []string{"unshare", "--user", "--map-root-user", "sh", "-ec", `echo 0 >/proc/sys/user/max_inotify_instances; exec "$@"`, "sh"}
 	p = start(t, tempDir(t), noInotify...)
-	p.want("warning: waiters cannot be notified: inotify", "doctor wake-ups")
+	p.want("warning: waiters cannot be notified of a holder's death: inotify", "doctor wake-ups")
 }
 
 func TestRemoteFileSystem(t *testing.T) {
