@@ -89,10 +89,22 @@ func (q *waitQueue) awaitWaiters() {
 	var h holdfast.Holder
 	var err error
 	if !testutil.Poll(func() bool {
+		q.checkWaiting()
 		h, err = q.client.Holder(q.t.Context(), "job")
 		return h.Waiters == len(q.runs)
 	}) {
 		q.t.Fatalf("%d waiters (%v), want %d; stderr of the last:\n%s", h.Waiters, err, len(q.runs), q.runs[len(q.runs)-1].err)
+	}
+}
+
+func (q *waitQueue) checkWaiting() {
+	q.t.Helper()
+	for i, r := range q.runs {
+		select {
+		case <-r.done:
+			q.t.Fatalf("run %d exited with code %d instead of waiting:\n%s", i, r.awaitExit(), r.err)
+		default:
+		}
 	}
 }
 

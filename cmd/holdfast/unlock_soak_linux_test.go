@@ -91,7 +91,7 @@ func TestUnlockRevokesOnlyConfirmedHold(t *testing.T) {
 	r.sendKeys("y\n")
 	r.wantExit(exit.Held)
 	e.awaitOutput(r, fmt.Sprintf(`the holder has changed; it is held by pid %d on `, second.Process.Pid))
-	e.awaitOutput(r, `("the next") holds it`)
+	e.awaitOutput(r, `(holdfast the next), owner `)
 	e.write("stop2", "now")
 	second.wantExit(0)
 
