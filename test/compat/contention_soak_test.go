@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	contenderDir = "./test/compat/testdata/contender"
+	contenderDir = "./test/compat/contender"
 	goroutines   = 4 // in each contender
 )
 
