@@ -47,6 +47,7 @@ type Engine struct {
 	reaper  *reaper
 
 	requesters sync.Pool
+	lastConfig atomic.Pointer[HoldConfig]
 
 	contacted  atomic.Bool  // the store has replied at least once
 	fast       atomic.Bool  // the last acquire request took less than fastReply
@@ -83,6 +84,17 @@ func New(s driver.Store, cfg Config) *Engine {
 // MarkContacted records that the store has replied. Until then Lock fails at the first
 // error, because a wrong address is more likely than an outage.
 func (e *Engine) MarkContacted() { e.contacted.Store(true) }
+
+// sharedConfig returns a read-only copy of cfg. Consecutive holds with equal options share
+// one, which saves memory.
+func (e *Engine) sharedConfig(cfg HoldConfig) *HoldConfig {
+	shared := e.lastConfig.Load()
+	if shared == nil || *shared != cfg {
+		shared = new(cfg)
+		e.lastConfig.Store(shared)
+	}
+	return shared
+}
 
 // track registers a new hold with the renewer and makes Close wait for it.
 func (e *Engine) track(h *hold) {

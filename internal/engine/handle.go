@@ -23,7 +23,6 @@ type Handle struct {
 	unlocked bool
 	cause    error // why the handle ended
 	contexts []boundContext
-	sweepAt  int // the number of contexts at which canceled ones are removed
 }
 
 // boundContext is a context that is canceled when its handle ends.
@@ -41,12 +40,13 @@ func (h *hold) firstHandle() (*Handle, error) {
 		h.discard()
 		return nil, err
 	}
-	if left := h.remaining(); left < h.timing().minUsable() {
+	now := h.engine.clock.Now()
+	if left := h.remaining(now); left < h.timing().minUsable() {
 		h.discard()
 		return nil, fmt.Errorf("%w: the grant arrived with only %v of %v left; raise the TTL",
 			driver.ErrUnavailable, max(left, 0).Round(time.Millisecond), h.cfg.TTL)
 	}
-	hd, err := h.newHandle(nil)
+	hd, err := h.newHandle(nil, now)
 	if err != nil {
 		h.discard()
 	}
@@ -58,8 +58,8 @@ func (h *hold) firstHandle() (*Handle, error) {
 
 // newHandle adds a handle to h, or returns why h has ended. If outer is not nil, the new
 // handle joins its turn.
-func (h *hold) newHandle(outer *Handle) (*Handle, error) {
-	if err := h.err(); err != nil {
+func (h *hold) newHandle(outer *Handle, now time.Time) (*Handle, error) {
+	if err := h.err(now); err != nil {
 		return nil, err
 	}
 	h.mu.Lock()
@@ -76,7 +76,9 @@ func (h *hold) newHandle(outer *Handle) (*Handle, error) {
 }
 
 // Reenter returns another handle on the same hold, or why the hold has ended.
-func (hd *Handle) Reenter() (*Handle, error) { return hd.hold.newHandle(hd) }
+func (hd *Handle) Reenter() (*Handle, error) {
+	return hd.hold.newHandle(hd, hd.hold.engine.clock.Now())
+}
 
 // Token returns the caller's fencing token.
 func (hd *Handle) Token() int64 { return hd.token }
@@ -85,7 +87,7 @@ func (hd *Handle) Token() int64 { return hd.token }
 func (hd *Handle) Record() *driver.Hold { return &hd.hold.record }
 
 // Config returns the configuration that the hold was acquired with.
-func (hd *Handle) Config() HoldConfig { return hd.hold.cfg }
+func (hd *Handle) Config() HoldConfig { return *hd.hold.cfg }
 
 // StopTime returns the time that the holder has to stop after the deadline.
 func (hd *Handle) StopTime() time.Duration { return hd.hold.timing().StopTime }
@@ -103,7 +105,7 @@ func (hd *Handle) MarkLeaked() { hd.leaked.Store(true) }
 
 // Err returns why the handle ended, or nil while the lock is held.
 func (hd *Handle) Err() error {
-	cause := hd.hold.err()
+	cause := hd.hold.err(hd.hold.engine.clock.Now())
 	hd.hold.mu.Lock()
 	defer hd.hold.mu.Unlock()
 	if hd.cause != nil {
@@ -139,12 +141,12 @@ func (hd *Handle) Bind(parent context.Context) (context.Context, context.CancelC
 	return ctx, cancel
 }
 
-// addContextLocked adds c. It sometimes removes canceled contexts, because a long lease
-// can outlive any number of them.
+// addContextLocked adds c. Before the slice grows, it removes canceled contexts, because
+// a long lease can outlive any number of them.
 func (hd *Handle) addContextLocked(c boundContext) {
-	if len(hd.contexts) >= max(hd.sweepAt, minContextSweep) {
+	if len(hd.contexts) >= max(cap(hd.contexts), minContextSweep) {
 		hd.contexts = slices.DeleteFunc(hd.contexts, func(c boundContext) bool { return c.ctx.Err() != nil })
-		hd.sweepAt = 2 * len(hd.contexts)
+		hd.contexts = slices.Grow(hd.contexts, len(hd.contexts))
 	}
 	hd.contexts = append(hd.contexts, c)
 }

@@ -21,7 +21,7 @@ const handoffWindow = 10 * time.Millisecond
 type turn struct {
 	token int64
 	start time.Duration // since the grant
-	spare int64         // tokens left for later callers
+	spare int32         // tokens left for later callers
 	brief bool          // the caller unlocked within handoffWindow
 }
 

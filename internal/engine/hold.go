@@ -21,7 +21,7 @@ import (
 type hold struct {
 	// These fields do not change once another goroutine can see the hold.
 	engine     *Engine
-	cfg        HoldConfig
+	cfg        *HoldConfig   // see sharedConfig
 	record     driver.Hold   // identifies the hold to the store
 	queue      *queue        // nil if no waiter took the hold
 	granted    time.Time     // when the reply arrived, on the engine's clock
@@ -57,13 +57,12 @@ func (c callbacks) run() {
 	}
 }
 
-// err returns why the hold ended, or nil while it is held. It reads the clock, because
+// err returns why the hold ended, or nil while it is held. It checks the time, because
 // timers fire late after a pause of the process.
 //
 // It leaves the Lost event to the renewer. User code gets here through any context
 // method, possibly while holding a mutex that its observer needs.
-func (h *hold) err() error {
-	now := h.engine.clock.Now()
+func (h *hold) err(now time.Time) error {
 	h.mu.Lock()
 	after := h.endIfDueLocked(now)
 	cause := h.cause
@@ -146,10 +145,10 @@ func (h *hold) checkLeaksLocked() (after callbacks) {
 }
 
 // remaining returns the time until the deadline.
-func (h *hold) remaining() time.Duration {
+func (h *hold) remaining(now time.Time) time.Duration {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return h.validity.deadline.Sub(h.engine.clock.Now())
+	return h.validity.deadline.Sub(now)
 }
 
 // expiry returns the system time at which the lock expires unless it is renewed.

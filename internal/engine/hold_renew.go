@@ -13,11 +13,16 @@ import (
 // renewalState is the progress of one hold's renewal. It is guarded by hold.mu.
 type renewalState struct {
 	inFlight   bool
-	checkOnly  bool      // the request in flight does not prolong the hold
-	failures   int       // consecutive
-	lastErr    error     // of the latest of those failures
-	retryAt    time.Time // overrides validity.renewAt unless zero
+	checkOnly  bool          // the request in flight does not prolong the hold
+	retry      *renewalRetry // nil unless the latest renewal must be repeated
 	extensions []*extension
+}
+
+// renewalRetry overrides validity.renewAt.
+type renewalRetry struct {
+	at       time.Time
+	failures int   // consecutive
+	err      error // of the latest of those failures
 }
 
 // scheduleLocked sets the hold's timer to its next renewal or its end.
@@ -32,7 +37,7 @@ func (h *hold) scheduleLocked(now time.Time) {
 	if due, ok := h.nextRenewalLocked(); ok && due.Before(at) {
 		at = due
 	}
-	h.lag.set(now, at)
+	h.lag.set(now.Sub(h.granted), at.Sub(h.granted))
 	h.engine.renewer.timers.Set(&h.timer, at, h.suspendPoll())
 }
 
@@ -45,8 +50,8 @@ func (h *hold) nextRenewalLocked() (time.Time, bool) {
 		return time.Time{}, true // immediately
 	case h.cfg.NoRenew && !h.awaitsSessionLocked():
 		return time.Time{}, false
-	case !h.renewal.retryAt.IsZero():
-		return h.renewal.retryAt, true
+	case h.renewal.retry != nil:
+		return h.renewal.retry.at, true
 	}
 	return h.validity.renewAt, true
 }
@@ -70,7 +75,7 @@ func (h *hold) onTimer(now time.Time, window time.Duration) bool {
 	after = append(after, h.reportLossLocked()...)
 	pastDeadline := !now.Before(h.validity.deadline)
 	due, ok := h.nextRenewalLocked()
-	if !h.renewal.retryAt.IsZero() {
+	if h.renewal.retry != nil {
 		window = 0 // a retry keeps its delay
 	}
 	renew := ok && !pastDeadline && !due.After(now.Add(window))
@@ -150,10 +155,9 @@ func (h *hold) renewedLocked(now time.Time, v validity) callbacks {
 	if after := h.endIfDueLocked(now); h.cause != nil {
 		return after
 	}
-	h.renewal.failures, h.renewal.lastErr, h.renewal.retryAt = 0, nil, time.Time{}
-	h.lag = timerLag{}
+	h.renewal.retry, h.lag = nil, timerLag{}
 	if !h.validity.renewAt.After(now) { // a session store has no new heartbeat yet
-		h.renewal.retryAt = now.Add(h.timing().maxRetryDelay())
+		h.renewal.retry = &renewalRetry{at: now.Add(h.timing().maxRetryDelay())}
 	}
 	h.completeExtensionsLocked()
 	if !late || h.cfg.NoRenew {
@@ -167,10 +171,12 @@ func (h *hold) retryRenewalLocked(now time.Time, err error) callbacks {
 	if after := h.endIfDueLocked(now); h.cause != nil {
 		return after // the error came too late to be the cause
 	}
-	h.renewal.lastErr = err
-	h.renewal.failures++
-	delay := min(backoff.Delay(h.renewal.failures), h.timing().maxRetryDelay())
-	h.renewal.retryAt = now.Add(delay)
+	failures := 1
+	if h.renewal.retry != nil {
+		failures += h.renewal.retry.failures
+	}
+	delay := min(backoff.Delay(failures), h.timing().maxRetryDelay())
+	h.renewal.retry = &renewalRetry{at: now.Add(delay), failures: failures, err: err}
 	h.renewal.failExtensions(err)
 	return callbacks{func() { h.emit(RenewalFailed, err) }}
 }

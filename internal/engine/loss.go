@@ -40,11 +40,11 @@ func (h *hold) deadlineErrorLocked(now time.Time) error {
 	if pause := h.describePauseLocked(now); pause != "" {
 		reasons = append(reasons, pause)
 	}
-	switch r := &h.renewal; {
+	switch retry := h.renewal.retry; {
 	case h.cfg.NoRenew && !h.awaitsSessionLocked():
 		reasons = append(reasons, "the lease reached the end of its TTL with NoRenew set")
-	case r.lastErr != nil:
-		reasons = append(reasons, "the last renewal failed: "+r.lastErr.Error())
+	case retry != nil && retry.err != nil:
+		reasons = append(reasons, "the last renewal failed: "+retry.err.Error())
 	case len(reasons) == 0:
 		reasons = append(reasons, "no renewal was confirmed before the deadline")
 	}
@@ -58,7 +58,7 @@ func (h *hold) deadlineErrorLocked(now time.Time) error {
 // a blocking observer look the same.
 func (h *hold) describePauseLocked(now time.Time) string {
 	suspended := h.engine.clock.Suspended() - h.validity.suspended
-	paused := h.lag.longest(now) - suspended
+	paused := h.lag.longest(now.Sub(h.granted)) - suspended
 	switch {
 	case max(suspended, paused) < h.timing().TTL/10:
 		return ""
@@ -81,20 +81,20 @@ func (h *hold) lossLocked(now time.Time) error {
 	return &LostError{fmt.Errorf("renewal had stopped (%v), and the release came %v too late", h.cause, round(late))}
 }
 
-// timerLag measures how late a hold's timer is served.
+// timerLag measures how late a hold's timer is served. Its times count from the grant.
 type timerLag struct {
-	due  time.Time     // when the current timer should fire
+	due  time.Duration // when the current timer should fire; 0 if there is none
 	past time.Duration // the longest delay of the earlier ones
 }
 
 // set records that the timer was moved to at, which may have passed.
-func (l *timerLag) set(now, at time.Time) {
-	l.past, l.due = l.longest(now), clock.Later(at, now)
+func (l *timerLag) set(now, at time.Duration) {
+	l.past, l.due = l.longest(now), max(at, now)
 }
 
-func (l *timerLag) longest(now time.Time) time.Duration {
-	if l.due.IsZero() {
+func (l *timerLag) longest(now time.Duration) time.Duration {
+	if l.due == 0 {
 		return 0
 	}
-	return max(l.past, now.Sub(l.due))
+	return max(l.past, now-l.due)
 }

@@ -34,13 +34,13 @@ type queue struct {
 	key        queueKey
 	waiters    list.List  // of *waiter
 	held       *hold      // while it is set, no request is sent
-	acquiring  bool       // an acquisition is running
 	cancelWait func()     // interrupts the acquisition's wait; may be nil
 	fairness   *fairness  // nil until the lock is contended
 	backlogOf  *fairGroup // set while a fair call may not send its first request
 	status     storeStatus
 	outcomes   uint64 // counts the attempts that ended with a holder or an error
 	arrivals   uint64 // counts the waiters that were added
+	acquiring  bool   // an acquisition is running
 	overdue    bool   // some waiter may be overdue
 	briefTurn  bool   // the latest caller held the lock for less than handoffWindow
 }
@@ -94,7 +94,7 @@ func (s *queueSet) deliver(q *queue, h *hold) bool {
 	q.status = storeStatus{}
 	for e := q.waiters.Front(); e != nil; e = e.Next() {
 		w := e.Value.(*waiter)
-		if w.cfg != h.cfg {
+		if w.cfg != *h.cfg {
 			continue
 		}
 		w.dequeueLocked()

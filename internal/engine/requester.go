@@ -68,7 +68,7 @@ func (r *requester) send(values, caller context.Context, handoff bool) (*hold, e
 		return nil, err
 	}
 	h := r.newHold(g)
-	r.engine.raiseTokenFloor(h.turn.token+h.turn.spare, h.granted)
+	r.engine.raiseTokenFloor(h.turn.token+int64(h.turn.spare), h.granted)
 	return h, nil
 }
 
@@ -127,7 +127,7 @@ func (r *requester) newHold(g driver.Grant) *hold {
 	record.Token, record.TTL, record.NotAfter = g.First, r.cfg.TTL, r.last.NotAfter
 	h := &hold{
 		engine:     r.engine,
-		cfg:        r.cfg,
+		cfg:        r.engine.sharedConfig(r.cfg),
 		record:     record,
 		session:    g.Validity.Session,
 		values:     r.values,
@@ -139,7 +139,7 @@ func (r *requester) newHold(g driver.Grant) *hold {
 	}
 	if r.block > 1 && g.Last > g.First {
 		h.record.Token = cmp.Or(g.Hold.Token, g.Last)
-		h.turn.spare, h.lastWaiter = g.Last-g.First, r.lastWaiter
+		h.turn.spare, h.lastWaiter = int32(min(g.Last-g.First, driver.MaxBlock)), r.lastWaiter
 	}
 	h.timer.Value, h.handles = h, h.handleBuf[:0]
 	return h

@@ -174,7 +174,7 @@ var mutants = []mutant{
 		{engine + "yield.go", "max(f.contenders, r.Waiters+1, 2)", "2"},
 	}},
 	{"a grant goes to a waiter with other options", []edit{
-		{engine + "queue.go", "if w.cfg != h.cfg {", "if false {"},
+		{engine + "queue.go", "if w.cfg != *h.cfg {", "if false {"},
 	}},
 	{"Patience is ignored", []edit{
 		{engine + "lock.go", "left, err = e.queues", "left, _ = e.queues"},

@@ -4,8 +4,10 @@ import (
 	"errors"
 	"runtime"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
@@ -71,39 +73,44 @@ func (e *testEnv) checkCycle(m *redistest.Monitor, locks *holdfast.Client, want 
 	}
 }
 
-// TestStoreMemory checks the store's share of a lock's cost, go-redis included. It counts
-// for the whole process, so it does not run in parallel.
-func TestStoreMemory(t *testing.T) {
-	m := newMergeEnv(t, redistest.Start(t, redistest.Spec{}).URL())
-	r := m.request("name")
-	allocs := testing.AllocsPerRun(200, func() {
-		g, err := m.store.Try(m.ctx, r)
-		if _, releaseErr := m.store.Release(m.ctx, g.Hold); err != nil || releaseErr != nil {
-			t.Fatal(err, releaseErr)
-		}
-	})
-	if allocs > 27 {
-		t.Errorf("%v allocations per acquire and release, want at most 27", allocs)
+// TestMemoryPerLock counts for the whole process, go-redis included, so it does not run in
+// parallel.
+func TestMemoryPerLock(t *testing.T) {
+	e := newEnv(t, redistest.Start(t, redistest.Spec{}), redisstore.HashLayout)
+	locks, store := openStore(t, e.URL(), *longTimeout)
+	testhook.PauseRegistry(store)
+	options := &holdfast.MutexOptions{TTL: time.Hour}
+	lock := func(name string) *holdfast.Lease {
+		lease, err := locks.Mutex(name, options).Lock(t.Context())
+		e.noError(nil, err)
+		return lease
+	}
+	allocs := testing.AllocsPerRun(200, func() { e.noError(nil, lock("name").Unlock()) })
+	if allocs > 45 {
+		t.Errorf("%v allocations per lock and unlock, want at most 45", allocs)
 	}
 
-	requests := m.requests("held", 1000)
-	liveHeap := func() int {
-		var stats runtime.MemStats
-		runtime.GC()
-		runtime.GC() // a sync.Pool survives one collection
-		runtime.ReadMemStats(&stats)
-		return int(stats.HeapAlloc)
+	leases := make([]*holdfast.Lease, 1000)
+	before, goroutines := liveHeap(), runtime.NumGoroutine()
+	for i := range leases {
+		leases[i] = lock("order:" + strconv.Itoa(i))
 	}
-	before := liveHeap()
-	for _, r := range requests {
-		m.try(r, nil)()
-	}
-	size := (liveHeap() - before) / len(requests)
-	runtime.KeepAlive(requests)
-	if size > 300 {
-		t.Errorf("%d bytes per held lock, want at most 300", size)
+	size, added := (liveHeap()-before)/len(leases), runtime.NumGoroutine()-goroutines
+	if size > 1500 || added > 5 {
+		t.Errorf("%d bytes per held lock and %d goroutines in all, want at most 1500 and 5", size, added)
 	}
 	t.Logf("%v allocations, %d bytes", allocs, size)
+	for _, lease := range leases {
+		e.unlock(lease)
+	}
+}
+
+func liveHeap() int {
+	var stats runtime.MemStats
+	runtime.GC()
+	runtime.GC() // a sync.Pool survives one collection
+	runtime.ReadMemStats(&stats)
+	return int(stats.HeapAlloc)
 }
 
 // Operators alert on the server's error count, so normal use must not raise it.

@@ -321,16 +321,9 @@ func TestMemoryPerAwaitedName(t *testing.T) {
 	e.prefix = e.prefix[18:] // a usual length
 	store := e.newStore()
 	e.watchNames(store, 1, ticketTTL)
-	heap := func() int64 {
-		var m runtime.MemStats
-		runtime.GC()
-		runtime.GC()
-		runtime.ReadMemStats(&m)
-		return int64(m.HeapAlloc)
-	}
-	before, goroutines := heap(), runtime.NumGoroutine()
+	before, goroutines := liveHeap(), runtime.NumGoroutine()
 	e.watchNames(store, names, ticketTTL)
-	size, added := (heap()-before)/names, runtime.NumGoroutine()-goroutines
+	size, added := (liveHeap()-before)/names, runtime.NumGoroutine()-goroutines
 	t.Logf("%d bytes per name, %d goroutines in all", size, added)
 	if size > 1900 || added > 5 {
 		t.Error("want at most 1900 bytes and no goroutine per name")

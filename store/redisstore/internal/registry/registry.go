@@ -51,10 +51,10 @@ type Registry struct {
 
 type hold struct {
 	name    string
-	kind    driver.Kind
 	token   int64
 	since   time.Time
 	expires time.Time
+	kind    driver.Kind
 	listed  bool // included in the record
 	resting bool // released, but kept until the minimum hold ends
 }
