@@ -17,11 +17,11 @@ type Call struct {
 	Keys   []string
 	Args   []any
 
-	op     *opState     // set if the call runs one operation of batch.lua
-	merged bool         // the call runs several
-	hooked bool         // a user's hooks may read the arguments, so they must not be pointers
-	sends  *sendCounter // replaces Args[0] if the client may retry
-	asking bool         // send ASKING first, because the node may be importing the slot
+	op     *opState       // set if the call runs one operation of batch.lua
+	merged []*pendingCall // set if it runs several; Keys is then empty, and Args has only the header
+	hooked bool           // a user's hooks may read the arguments, so they must not be pointers
+	sends  *sendCounter   // replaces Args[0] if the client may retry
+	asking bool           // send ASKING first, because the node may be importing the slot
 }
 
 // A Result is the outcome of a Call.
@@ -53,28 +53,40 @@ func (c Call) evalSHA(ctx context.Context) *redis.Cmd {
 func (c Call) eval(ctx context.Context) *redis.Cmd { return c.command(ctx, "eval", c.Script.Text) }
 
 func (c Call) command(ctx context.Context, name, textOrSHA any) *redis.Cmd {
-	args := append(make([]any, 0, 3+len(c.Keys)+len(c.Args)), name, textOrSHA, len(c.Keys))
-	for i := range c.Keys {
-		if c.op != nil || c.merged {
-			args = append(args, &c.Keys[i])
-		} else {
-			args = append(args, c.Keys[i])
-		}
-	}
-	args = append(args, c.Args...)
+	args, keyCount := c.arguments()
+	args[0], args[1], args[2] = name, textOrSHA, keyCount
 	if c.hooked {
 		for i, arg := range args {
 			args[i] = indirect(arg)
 		}
 	}
 	if c.sends != nil {
-		args[3+len(c.Keys)] = c.sends
+		args[firstKey+keyCount] = c.sends
 	}
 	cmd := redis.NewCmd(ctx, args...)
-	if len(c.Keys) > 0 {
-		cmd.SetFirstKeyPos(3)
+	if keyCount > 0 {
+		cmd.SetFirstKeyPos(firstKey)
 	}
 	return cmd
+}
+
+// firstKey is the position of the first key in an EVAL command.
+const firstKey = 3
+
+// arguments returns the command for c with its first words left empty.
+func (c Call) arguments() (args []any, keyCount int) {
+	if c.merged != nil {
+		return c.mergedArguments()
+	}
+	args = make([]any, firstKey, firstKey+len(c.Keys)+len(c.Args))
+	for i := range c.Keys {
+		if c.op != nil {
+			args = append(args, &c.Keys[i])
+		} else {
+			args = append(args, c.Keys[i])
+		}
+	}
+	return append(args, c.Args...), len(c.Keys)
 }
 
 // indirect returns the value of an argument that may be a pointer.

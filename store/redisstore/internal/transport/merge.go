@@ -32,7 +32,7 @@ func (b *batcher) execBatch(ctx context.Context, batch []*pendingCall) {
 // deliver passes the result of c to the calls that it was merged from. It returns false if
 // they must be sent individually, because one key may have made the server refuse c.
 func deliver(group []*pendingCall, c Call, res Result) bool {
-	if !c.merged {
+	if c.merged == nil {
 		group[0].done <- res
 		return true
 	}
@@ -98,26 +98,39 @@ func merge(group []*pendingCall) Call {
 	if len(group) == 1 {
 		return last
 	}
-	merged := Call{
-		Script: last.Script,
-		Keys:   make([]string, 0, 3*len(group)+1),
-		Args:   append(make([]any, 0, headerArgs+acquireArgs*len(group)), last.Args[:headerArgs]...),
-		merged: true,
-		hooked: last.hooked,
-	}
-	for _, p := range group {
-		c, n := &p.call, releaseArgs
-		if c.Script.Grants {
-			merged.Script.Grants, n = true, acquireArgs
-		}
-		merged.Keys = append(merged.Keys, c.op.Lock, c.op.Counter, c.op.Queue)
-		merged.Args = append(merged.Args, c.Args[headerArgs:][:n]...)
-	}
-	if last.op.mark {
-		merged.Keys = append(merged.Keys, last.Keys[3])
-	}
+	merged := Call{Script: last.Script, Args: last.Args[:headerArgs], merged: group, hooked: last.hooked}
+	merged.Script.Grants = slices.ContainsFunc(group, func(p *pendingCall) bool { return p.call.Script.Grants })
 	if last.sends != nil {
 		merged.sends = &sendCounter{value: last.sends.value}
 	}
 	return merged
+}
+
+// mergedArguments is like arguments, for a result of merge.
+func (c Call) mergedArguments() (args []any, keyCount int) {
+	size := firstKey + 1 + headerArgs
+	for _, p := range c.merged {
+		size += opKeys + len(p.call.operationArgs())
+	}
+	args = make([]any, firstKey, size)
+	for _, p := range c.merged {
+		args = append(args, &p.call.op.Lock, &p.call.op.Counter, &p.call.op.Queue)
+	}
+	if first := &c.merged[0].call; first.op.mark {
+		args = append(args, &first.Keys[opKeys])
+	}
+	keyCount = len(args) - firstKey
+	args = append(args, c.Args...)
+	for _, p := range c.merged {
+		args = append(args, p.call.operationArgs()...)
+	}
+	return args, keyCount
+}
+
+// operationArgs returns the arguments of the one operation that c runs.
+func (c *Call) operationArgs() []any {
+	if c.Script.Grants {
+		return c.Args[headerArgs:][:acquireArgs]
+	}
+	return c.Args[headerArgs:][:releaseArgs]
 }

@@ -33,7 +33,7 @@ type opState struct {
 
 	// Storage for the call. The arguments are pointers to the fields above, because putting a
 	// value into an interface allocates.
-	keys [4]string
+	keys [opKeys + 1]string
 	args [headerArgs + acquireArgs + 1]any
 }
 
@@ -43,6 +43,8 @@ var opStates = sync.Pool{New: func() any { return new(opState) }}
 
 // The arguments of batch.lua.
 const (
+	opKeys = 3 // the lock, its counter and its queue
+
 	headerArgs, acquireArgs, releaseArgs = 3, 6, 4
 
 	epochArg     = 1

@@ -60,7 +60,7 @@ func (r replication) waitError(wait *redis.Cmd) error {
 // checkReplicated replaces a grant with an error if too few replicas acknowledged it. The
 // operations of a merged call must be checked individually.
 func (res Result) checkReplicated(c Call) Result {
-	if res.unreplicated != nil && c.Script.Grants && !c.merged && res.granted() {
+	if res.unreplicated != nil && c.Script.Grants && c.merged == nil && res.granted() {
 		return Result{Err: res.unreplicated}
 	}
 	return res
