@@ -7,8 +7,10 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/holdfast-go/holdfast"
@@ -95,7 +97,15 @@ func startSQLite(t *testing.T) *deployment {
 		servertest.Check(t, err)
 		tx, err := db.Begin()
 		servertest.Check(t, err)
-		return func() { servertest.Check(t, errors.Join(tx.Rollback(), db.Close())) }
+		// A client takes this lock just before SQLite's; see docs/compatibility.md.
+		file, err := os.OpenFile(filepath.Join(dir, "locks.db"), os.O_RDWR, 0)
+		servertest.Check(t, err)
+		t.Cleanup(func() { file.Close() }) // closing it earlier would drop this process's SQLite locks
+		setLock := func(kind int16) error {
+			return syscall.FcntlFlock(file.Fd(), syscall.F_SETLKW, &syscall.Flock_t{Type: kind, Start: 1<<30 + 512, Len: 1})
+		}
+		servertest.Check(t, setLock(syscall.F_WRLCK))
+		return func() { servertest.Check(t, errors.Join(tx.Rollback(), db.Close(), setLock(syscall.F_UNLCK))) }
 	}
 	return &deployment{url: "sqlite:" + dir, local: true, blockWrites: blockWrites}
 }
