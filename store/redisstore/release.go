@@ -39,7 +39,7 @@ func (s *Store) release(ctx context.Context, keys keyspace.LockKeys, h driver.Ho
 	}
 	op := transport.Op{LockKeys: keys, Code: "r", Owner: h.Owner, Millis: script.Millis(h.Rest), Publish: string(s.publishMode())}
 	if h.Rest == 0 {
-		op.Millis = -int64(s.queue.Turn(h))
+		op.Millis = -int64(s.queue.HeadStart(h))
 	}
 	if h.TTL > script.LongTTL || time.Until(expires) > script.LongTTL { // Extend does not change h.TTL
 		op.Code = "t"

@@ -24,15 +24,19 @@ func (s *Store) Watch(r driver.Request, b *driver.Busy, wake func()) (stop func(
 
 // notifiedGrant returns the grant that a release has made to the ticket of r, if any.
 func (s *Store) notifiedGrant(ctx context.Context, r driver.Request) (driver.Grant, bool) {
-	token, sent := s.queue.Notified(r)
-	if token == 0 || s.tasks.Stopped() {
+	notified, ok := s.queue.Notified(r)
+	if !ok || s.tasks.Stopped() {
 		return driver.Grant{}, false
 	}
 	n, err := s.transport.Route(ctx, s.keys.Lock(r.Name), transport.NeedAddress)
 	if err != nil {
 		return driver.Grant{}, false
 	}
-	return s.grant(n, r, token, sent, r.TTL), true
+	// While this process was paused, an operator may have removed the hold.
+	if age := time.Duration(n.Clock.Now()-notified.ServerTime) * time.Microsecond; age > r.TTL/10 {
+		return driver.Grant{}, false
+	}
+	return s.grant(n, r, notified.Token, notified.Sent, r.TTL), true
 }
 
 // queued completes err, if it is a Busy, with the fields that the queue has added to the reply.

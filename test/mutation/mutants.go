@@ -233,6 +233,9 @@ var mutants = []mutant{
 	{"the Redis queue pairs a grant with a later request", []edit{
 		{redisQueue + "handoff.go", "request == t.request", "request <= t.request"},
 	}},
+	{"the Redis queue trusts an old notification", []edit{
+		{"store/redisstore/wait.go", "age > r.TTL/10", "age > r.TTL"},
+	}},
 	{"the Redis queue grants a long TTL", []edit{
 		{redisQueue + "ticket.go", " && r.TTL <= maxLife", ""},
 	}},

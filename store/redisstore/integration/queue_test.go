@@ -169,6 +169,48 @@ func TestLateGrantNotification(t *testing.T) {
 	}
 }
 
+// A waiter that was paused must not use a grant that an operator has removed meanwhile.
+func TestOldGrantNotification(t *testing.T) {
+	// A holder with a long TTL releases through the script's general path.
+	for _, ttl := range []time.Duration{ticketTTL, time.Hour} {
+		t.Run(ttl.String(), func(t *testing.T) {
+			onNewServer(t, redistest.Spec{Clock: true}, func(e *testEnv) {
+				other := e.open("peers=none")
+				l := e.lock(other, "k", &holdfast.MutexOptions{TTL: ttl})
+				w := e.newWaiter(e.newStore(), ticketTTL).enqueue()
+				e.Skew(-ticketTTL / 3) // the notification then seems that old
+				e.unlock(l)
+				if w.wait(); e.owner("k") != w.Owner {
+					e.Fatal("the ticket does not hold the lock")
+				}
+				e.Do("DEL", e.key("k"))
+				e.tryLock(other, "k")
+				w.Handoff = true
+				if g := w.try(); w.busy == nil {
+					e.Fatalf("Try = %+v while another client holds the lock", g)
+				}
+			})
+		})
+	}
+}
+
+// A short hold can expire before the next refresh, so the next live waiter must hear of it.
+func TestShortHoldIsAnnounced(t *testing.T) {
+	onSharedServer(t, func(e *testEnv) {
+		l, dead := e.lock(e.open("peers=none"), "k", nil), e.newStore()
+		e.newWaiter(e.newStore(), 9*time.Second).enqueue()
+		e.newWaiter(dead, ticketTTL).enqueue()
+		last := e.newWaiter(e.newStore(), ticketTTL).enqueue()
+		e.noError(nil, dead.Close(e.Context()))
+		e.waitMembers(2)
+		m := e.Monitor()
+		e.unlock(l)
+		if !slices.ContainsFunc(m.Commands(), func(c redistest.Command) bool { return slices.Contains(c.Args, last.Owner+" try 0") }) {
+			e.Error("the waiter behind a dead one was not notified")
+		}
+	})
+}
+
 // A release grants a whole TTL, but leaves other cases to the ticket's own request.
 func TestWhichTicketsAreGranted(t *testing.T) {
 	t.Parallel()

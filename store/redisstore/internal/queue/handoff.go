@@ -21,11 +21,13 @@ func (c *Client) receive(message string) {
 	}
 	switch verb {
 	case "grant":
-		requestText, tokenText, _ := strings.Cut(args, " ")
+		requestText, args, _ := strings.Cut(args, " ")
+		tokenText, timeText, _ := strings.Cut(args, " ")
 		request, _ := strconv.ParseUint(requestText, 10, 64)
 		token, err := strconv.ParseInt(tokenText, 10, 64)
 		if request == t.request && err == nil && t.flags.grantable == grantable {
 			t.token = token
+			t.grantedAt, _ = strconv.ParseInt(timeText, 10, 64)
 		}
 		t.notBefore = time.Time{}
 	case "try":
@@ -45,52 +47,58 @@ func (t *ticket) call() {
 	}
 }
 
-// Notified returns the last token of a grant that a release has made to r.Owner, or 0 if
-// the caller must ask the server. The hold lasts at least until sent plus r.TTL.
-func (c *Client) Notified(r driver.Request) (token int64, sent time.Time) {
+// A Notification describes a grant that a release has made to a ticket.
+type Notification struct {
+	Token      int64     // the last of its block
+	Sent       time.Time // the hold lasts at least until Sent plus the TTL
+	ServerTime int64     // of the grant, in microseconds
+}
+
+// Notified returns the grant to r.Owner, or false if the caller must ask the server.
+func (c *Client) Notified(r driver.Request) (Notification, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	t := c.tickets[r.Owner]
-	if t == nil || t.life != r.TTL || time.Since(t.sent) > t.life/2 {
-		return 0, time.Time{}
+	if t == nil || t.token == 0 || t.life != r.TTL || time.Since(t.sent) > t.life/2 {
+		return Notification{}, false
 	}
-	return t.token, t.sent
+	return Notification{t.token, t.sent, t.grantedAt * 1000}, true
 }
 
-// A Turn says which waiters without tickets a release lets go first. Its value is passed
+// A HeadStart says which waiters without tickets a release lets go first. Its value is passed
 // to the script.
-type Turn int
+type HeadStart int
 
 const (
-	NoTurn          Turn = iota
-	SubscribersTurn      // those that are subscribed, if there are any
-	PollersTurn          // all, including those that cannot be seen
+	NoHeadStart    HeadStart = iota
+	ForSubscribers           // those that are subscribed, if there are any
+	ForPollers               // all, including those that cannot be seen
 )
 
-// The average time for which tickets hold a lock between two turns.
+// The average time for which tickets hold a lock between two head starts.
 const (
 	subscribersPeriod = 10 * time.Millisecond
 	pollersPeriod     = 200 * time.Millisecond
 
-	// handoffTime is added to each hold, so that the shortest holds lead to turns too.
+	// handoffTime is added to each hold, so that the shortest holds lead to head starts too.
 	handoffTime = 200 * time.Microsecond
 )
 
 // awaitedAt is the Proof of a hold whose owner had to wait: the time of the grant.
 type awaitedAt time.Time
 
-// Turn returns the turn that the release of h should give. It is random, so clients need
-// no shared state. A hold that found the lock free gives none, because others could have too.
-func (c *Client) Turn(h driver.Hold) Turn {
+// HeadStart returns what the release of h should give. It is random, so clients need no
+// shared state. A hold that found the lock free gives none, because others could have too.
+func (c *Client) HeadStart(h driver.Hold) HeadStart {
 	since, ok := h.Proof.(awaitedAt)
 	if !ok {
-		return NoTurn
+		return NoHeadStart
 	}
 	switch held := time.Since(time.Time(since)) + handoffTime; {
 	case c.config.PeersMayPoll && rand.N(pollersPeriod) < held:
-		return PollersTurn
+		return ForPollers
 	case rand.N(subscribersPeriod) < held:
-		return SubscribersTurn
+		return ForSubscribers
 	}
-	return NoTurn
+	return NoHeadStart
 }

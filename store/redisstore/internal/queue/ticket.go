@@ -43,7 +43,8 @@ type ticket struct {
 
 	called    bool      // a message has arrived since the latest Try
 	token     int64     // of the grant that followed the latest request, or 0
-	notBefore time.Time // the end of a turn for waiters without tickets
+	grantedAt int64     // the time of that grant, in server milliseconds
+	notBefore time.Time // the end of a head start for waiters without tickets
 }
 
 // Prepare returns the ticket text for an acquire of r that is about to be sent.

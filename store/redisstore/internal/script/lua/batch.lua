@@ -12,7 +12,7 @@
 --           floor that the tokens must exceed, ticket (see lib/queue.lua) or ""
 --        and for a release:
 --           "r", or "t" to also shorten the counter's TTL; owner ID, remaining minimum
---           hold in ms or the negated turn (see lib/queue.lua), channel of the lock
+--           hold in ms or the negated head start (see lib/queue.lua), channel of the lock
 -- Reply  {time or 0, result...}. A table is slow to build, so a single release returns an
 --        integer result by itself, and a single grant may return only the time if its last
 --        token follows from that and the epoch.

@@ -18,7 +18,7 @@ if expiry then
       if try('ZREMRANGEBYSCORE', queue, first[2], first[2] == '0' and '1' or first[2] + 1) ~= 2 then
         try('PEXPIRE', queue, '0')
       end
-      try(publishMode, inbox, owner .. ' grant ' .. request .. ' ' .. text)
+      try(publishMode, inbox, owner .. ' grant ' .. request .. ' ' .. text .. ' ' .. (now - now % 1000) / 1000)
       result = -2
     end
   end

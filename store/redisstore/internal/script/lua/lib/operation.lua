@@ -78,7 +78,7 @@ function runOperation(releases, i, lock, counter, queue, queueTTL, freed)
   if releases then
     op.rest, op.channel = tonumber(ARGV[i + 2]), ARGV[i + 3]
     if op.rest < 0 then
-      op.rest, op.turn = 0, -op.rest
+      op.rest, op.headStart = 0, -op.rest
     end
     run, argument = release, ARGV[i] == 't'
   else

@@ -2,8 +2,9 @@
 --
 -- The messages to a ticket's client are:
 --
---   "OWNER grant REQUEST TOKEN"  it holds the lock, for LIFE from after that request
---   "OWNER try DELAY"            it should send an acquire after DELAY ms
+--   "OWNER grant REQUEST TOKEN TIME"  it holds the lock, for LIFE from after that request;
+--                                     TIME is that of the grant, in server ms
+--   "OWNER try DELAY"                 it should send an acquire after DELAY ms
 --
 -- A client with tickets also subscribes to the lock's channel, and to a channel with the
 -- queue's name. The difference between their subscribers is the waiters without tickets.
@@ -77,6 +78,16 @@ local function firstTicket(queue, caller)
     end
     removeTicket(queue, t.score)
   end
+end
+
+-- reachableTicket returns the first ticket from an index on that can be notified, or nil.
+local function reachableTicket(queue, index)
+  local t = ticketAt(queue, index)
+  while t and subscribers(t.inbox) == 0 do
+    index = index + 2
+    t = ticketAt(queue, index)
+  end
+  return t
 end
 
 -- putTicket creates or extends the ticket of an acquire and returns its position.
@@ -163,7 +174,7 @@ end
 -- passOn gives a released lock to the first ticket, or tells it to acquire. It reports
 -- whether that suffices; otherwise the release must be published to all waiters.
 --
--- Waiters without tickets get a head start if op.turn is 2, which is for those that poll,
+-- Waiters without tickets go first if op.headStart is 2, which is for those that poll,
 -- or if it is 1 and any is subscribed.
 local function passOn(op)
   local first = firstTicket(op.queue)
@@ -172,8 +183,8 @@ local function passOn(op)
   elseif op.rest > 0 then
     notify(first, ' try 0')
     return not hasUnqueued(op)
-  elseif op.turn == 2 or op.turn == 1 and hasUnqueued(op) then
-    notify(first, op.turn == 2 and ' try 50' or ' try 25')
+  elseif op.headStart == 2 or op.headStart == 1 and hasUnqueued(op) then
+    notify(first, op.headStart == 2 and ' try 50' or ' try 25')
     return not hasUnqueued(op)
   end
   -- A grantable ticket expects the default token options.
@@ -183,12 +194,12 @@ local function passOn(op)
     and grant(op.lock, op.counter, first.owner, first.life, first.block, first.floor)
   if token then
     removeTicket(op.queue, first.score)
-    notify(first, ' grant ' .. first.request .. ' ' .. formatToken(token))
+    notify(first, ' grant ' .. first.request .. ' ' .. formatToken(token) .. ' ' .. math.floor(clock() / 1000))
   else
     notify(first, ' try 0')
   end
   -- If the new hold may expire before the next waiter's refresh, that waiter must know.
-  local second = 3 * first.life < maxLife and ticketAt(op.queue, token and '0' or '2')
+  local second = 3 * first.life < maxLife and reachableTicket(op.queue, token and 0 or 2)
   if second and 3 * first.life < second.life then
     notify(second, ' try 0')
   end
