@@ -84,7 +84,7 @@ type MutexOptions struct {
 
 	// Fair grants the lock to fair calls in the order in which they reach the store, across
 	// all clients. Each call has its own place in the store's queue, and TryLock does not
-	// pass one. Calls without Fair, and other libraries, may still take turns in between.
+	// overtake one. Calls without Fair, and other libraries, may still get the lock in between.
 	// A quorum has no queue and returns ErrInvalid.
 	Fair bool
 
