@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/internal/cli/exit"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
 const numWaiters = 50
@@ -82,6 +83,17 @@ func testManyWaiters(t *testing.T, url string, n int) {
 	if got := q.read("counter"); got != fmt.Sprintln(n) {
 		t.Errorf("counter = %q, want %d", got, n)
 	}
+}
+
+// A run outwaits a SQLite store that stays busy for longer than the timeout for opening it.
+func TestRunWaitsForBusyStore(t *testing.T) {
+	dir := t.TempDir()
+	openClient(t, "sqlite:"+dir)
+	stop := testutil.ImitateSQLiteWriters(t, dir)
+	run := newTestEnv(t).holdfast("--store", "sqlite:"+dir, "job", "--", "true").start()
+	time.Sleep(7 * time.Second)
+	stop()
+	run.wantExit(0)
 }
 
 // Without the lock updates are lost, which shows that TestCounterUnderTheLock can fail.

@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/backoff"
 	"github.com/holdfast-go/holdfast/internal/cli/exit"
 	"github.com/holdfast-go/holdfast/internal/cli/output"
+	"github.com/holdfast-go/holdfast/store/sqlitestore"
 )
 
 // grant permits the command to run. Either lease is set, or an outer run holds the
@@ -25,7 +26,7 @@ type grant struct {
 
 // acquire opens the store and acquires the lock, unless an outer run holds it. The
 // library does not retry a store that has never replied, so acquire does that for the
-// duration of --wait.
+// duration of --wait, and for as long as a SQLite store is only busy.
 func (r *runner) acquire(ctx context.Context) (g grant, err error) {
 	if r.held, err = outerLocks(); err != nil {
 		r.out.Warnf("%v", err)
@@ -34,6 +35,9 @@ func (r *runner) acquire(ctx context.Context) (g grant, err error) {
 	timeout := openTimeout
 	for failures := 1; ; failures++ {
 		g, err = r.attempt(ctx, timeout)
+		if errors.Is(err, sqlitestore.ErrBusy) && r.store == nil && r.flags.wait == 0 && !r.flags.noWait && ctx.Err() == nil {
+			continue // each such attempt has waited for its whole timeout
+		}
 		if !isOutage(err) || r.waitLeft() <= 0 || ctx.Err() != nil {
 			return g, err
 		}

@@ -196,6 +196,7 @@ func (d *database) retry(ctx context.Context, done <-chan struct{}, p priority, 
 	ctx, cancel := context.WithTimeout(ctx, busyTimeout)
 	defer cancel()
 	var first <-chan struct{}
+	blocker := -1 // not looked up until the wait outlasts a short write
 	delay, limit := minBackoff, maxBackoff
 	if p == routine {
 		first, delay, limit = d.writers.join(), minQueuedBackoff, maxQueuedBackoff
@@ -205,6 +206,9 @@ func (d *database) retry(ctx context.Context, done <-chan struct{}, p priority, 
 			sleepThread(delay)
 			err = fn()
 			continue
+		}
+		if blocker < 0 {
+			blocker = d.guard.blocker()
 		}
 		t := time.NewTimer(delay/2 + rand.N(delay))
 		select {
@@ -219,7 +223,10 @@ func (d *database) retry(ctx context.Context, done <-chan struct{}, p priority, 
 			return driver.ErrClosed
 		case <-ctx.Done():
 			t.Stop()
-			return lockedError(d.path, d.guard.blocker(), ctx.Err())
+			if d.guard.blocker() != blocker {
+				return busyError(d.path, ctx.Err())
+			}
+			return lockedError(d.path, blocker, ctx.Err())
 		}
 	}
 	return wrapSQLiteError(d.path, err)

@@ -12,6 +12,10 @@ import (
 	codes "modernc.org/sqlite/lib"
 )
 
+// ErrBusy is matched, together with holdfast.ErrUnavailable, by the error of a call that timed
+// out while several other processes wrote in turn. The store works, so a retry may succeed.
+var ErrBusy = errors.New("the database is busy")
+
 // resultCode returns the primary SQLite result code of err, or 0.
 func resultCode(err error) int {
 	var e *sqlite.Error
@@ -104,6 +108,11 @@ func lockedError(path string, pid int, err error) error {
 		who = fmt.Sprint("pid ", pid)
 	}
 	return &contextError{path + " is locked by " + who + "; check whether that process is stopped", err}
+}
+
+// busyError returns the error for a wait behind several writers whose context ended with err.
+func busyError(path string, err error) error {
+	return &contextError{path + " is busy with the writes of other processes", errors.Join(ErrBusy, err)}
 }
 
 // contextError is an ErrUnavailable caused by a context that is done. It wraps the
