@@ -39,10 +39,9 @@ func TestFairStoppedWaiters(t *testing.T) {
 	eachFairStore(t, func(t *testing.T, _, url string) {
 		const stopped = 3
 		q := newWaitQueue(t, url)
-		q.addFair(stopped+3, "--ttl", waiterTTL.String())
-		for _, r := range q.runs[:stopped] {
-			r.signal(syscall.SIGSTOP)
-		}
+		// Without --wait, a run that is stopped during a request would give up on the store.
+		q.addFair(stopped+3, "--ttl", waiterTTL.String(), "--wait", "1h")
+		q.suspendOn(url, q.runs[:stopped]...)
 		q.wantNextWithin(waiterTTL)
 		q.wantOrder(stopped)
 		for _, r := range q.runs[:stopped] {

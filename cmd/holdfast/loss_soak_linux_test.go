@@ -32,10 +32,19 @@ func (e *testEnv) lockdb() (unblock func()) {
 // inside one blocks every other client of the database.
 func (e *testEnv) suspend(r *process) {
 	e.t.Helper()
-	unblock := e.lockdb()
-	r.signal(syscall.SIGSTOP)
-	testutil.Eventually(e.t, "the run is stopped", func() bool { return stateOf(r.Process.Pid) == 'T' })
-	unblock()
+	e.suspendOn("sqlite:"+e.storeDir(), r)
+}
+
+// suspendOn is like suspend, for runs on any store.
+func (e *testEnv) suspendOn(url string, runs ...*process) {
+	e.t.Helper()
+	if dir, ok := strings.CutPrefix(url, "sqlite:"); ok {
+		defer testutil.ImitateSQLiteWriters(e.t, dir)()
+	}
+	for _, r := range runs {
+		r.signal(syscall.SIGSTOP)
+		testutil.Eventually(e.t, "the run is stopped", func() bool { return stateOf(r.Process.Pid) == 'T' })
+	}
 }
 
 // When renewals fail, the command gets SIGTERM at the deadline. If it ignores that,
