@@ -18,6 +18,9 @@ import (
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/testhook"
 )
 
+// subscribeCommand matches SUBSCRIBE and its reply, but not the word in the text of a script.
+const subscribeCommand = "\nsubscribe\r"
+
 // A faultConfig configures the server and the client under test.
 type faultConfig struct {
 	layout     redisstore.Layout // defaults to HashLayout

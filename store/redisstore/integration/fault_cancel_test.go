@@ -119,7 +119,7 @@ func TestFaultCancelWait(t *testing.T) {
 	forEachDelay(t, func(t *testing.T, cfg faultConfig, delay delayMode) {
 		e := newFaultEnv(t, cfg)
 		l := e.lock(e.other, "Lock", nil)
-		delay.start(e.link, "subscribe")
+		delay.start(e.link, subscribeCommand)
 		e.cancelWait(func() { delay.wait(e.link, t, e.channel("Lock")) })
 		if delay.brief {
 			e.link.Resume()

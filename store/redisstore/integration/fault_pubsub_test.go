@@ -36,14 +36,14 @@ func TestFaultSubscriptionLost(t *testing.T) {
 			e.Do("CLIENT", "KILL", "TYPE", "pubsub")
 			e.unlock(l)
 		}, true},
-		"never confirmed": {func(e *faultEnv) { e.link.DropReplies("subscribe") }, func(e *faultEnv, l *holdfast.Lease) {
+		"never confirmed": {func(e *faultEnv) { e.link.DropReplies(subscribeCommand) }, func(e *faultEnv, l *holdfast.Lease) {
 			e.unlock(l)
 		}, false},
 		"not restored": {func(*faultEnv) {}, func(e *faultEnv, l *holdfast.Lease) {
 			e.link.ClearHistory()
-			e.link.HoldRequests("subscribe")
+			e.link.HoldRequests(subscribeCommand)
 			e.link.Reset()
-			e.link.WaitRequest(e.T, "subscribe")
+			e.link.WaitRequest(e.T, subscribeCommand)
 			e.unlock(l)
 		}, true},
 		"half open": {func(*faultEnv) {}, func(e *faultEnv, l *holdfast.Lease) {
@@ -96,16 +96,16 @@ func TestFaultSubscriptionRefused(t *testing.T) {
 	t.Parallel()
 	e := newFaultEnv(t, faultConfig{})
 	l := e.lock(e.other, "k", &holdfast.MutexOptions{TTL: time.Hour})
-	e.link.HoldRequests("subscribe")
+	e.link.HoldRequests(subscribeCommand)
 	next := async(func() error {
 		return e.client.Do(waitContext(t), "k", noop)
 	})
-	e.link.WaitRequest(t, "subscribe")
+	e.link.WaitRequest(t, subscribeCommand)
 	e.Do("CONFIG", "SET", "lua-time-limit", 1)
 	script := async(func() error { _, err := e.TryDo("EVAL", "while true do end", 0); return err })
 	testutil.Eventually(e, "the server is busy", func() bool { _, err := e.TryDo("TIME"); return err != nil })
 	e.link.Resume()
-	e.link.WaitReply(t, "subscribe")
+	e.link.WaitReply(t, subscribeCommand)
 	e.Do("SCRIPT", "KILL")
 	<-script
 	e.waitSubscribed(e.channel("k"))

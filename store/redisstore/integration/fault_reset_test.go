@@ -58,7 +58,7 @@ func TestFaultReset(t *testing.T) {
 
 func (e *faultEnv) resetAt(step string, delay delayMode) {
 	word := map[string]string{
-		"handshake": "replication", "acquire": e.acquireSHA, "subscribe": "subscribe", "renew": e.renewSHA, "release": e.releaseSHA,
+		"handshake": "replication", "acquire": e.acquireSHA, "subscribe": subscribeCommand, "renew": e.renewSHA, "release": e.releaseSHA,
 	}[step]
 	delay.start(e.link, word)
 	unblock := func() error { return nil }

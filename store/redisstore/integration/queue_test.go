@@ -250,7 +250,7 @@ func TestDisconnectedTicketIsSkipped(t *testing.T) {
 	first, store := e.newWaiter(e.store, ticketTTL).enqueue(), e.newStore()
 	second := e.newWaiter(store, ticketTTL).enqueue()
 	e.newWaiter(store, ticketTTL).enqueue()
-	e.link.HoldRequests("\nsubscribe\r")
+	e.link.HoldRequests(subscribeCommand)
 	e.link.Reset()
 	e.waitMembers(1)
 	e.unlock(l)
@@ -374,7 +374,7 @@ func TestMemoryPerAwaitedName(t *testing.T) {
 
 // holdMessages delays the data on the pub/sub connection until the link is resumed.
 func (e *faultEnv) holdMessages() {
-	e.link.HoldReplies("\nsubscribe\r")
+	e.link.HoldReplies(subscribeCommand)
 	testhook.Subscribe(e.store, "trigger")
 	e.waitSubscribed(e.channel("trigger"))
 }

@@ -38,7 +38,7 @@ func TestRevokeWithoutNotification(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			onSharedServer(t, func(e *testEnv) {
 				link := redistest.NewLink(t, e.Addr())
-				link.DropRequests("subscribe")
+				link.DropRequests(subscribeCommand)
 				a, b, store := e.openAt(link.Addr()), e.open(), e.newStore()
 				l := e.lock(a, "k", &holdfast.MutexOptions{TTL: 6 * time.Second, NoRenew: noRenew})
 				e.revoke(store, e.inspect(store, "k"), false)
