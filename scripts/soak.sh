@@ -24,6 +24,7 @@ for server in $servers; do
 done
 envoy='envoy-1.40.0'
 proxy_tests='^Test(Real|Imitated)Proxy'
+many_names_tests='^Test(U9|U10|CostOfManyNames|NamesDoNotStay)'
 
 # try_install_servers installs what the tests on real servers and broken networks need.
 try_install_servers() {
@@ -35,7 +36,11 @@ try_install_servers() {
 run_area() {
   case $1 in
     core) try_install gcc && gotest_race "${flags[@]}" . ./internal/{engine,clock,lockerr,storeurl} ./driver/... ./holdfasttest/... ./store/memstore/... ;;
-    sqlite) try_install gcc unshare && gotest_race "${flags[@]}" ./store/sqlitestore/... ;;
+    sqlite)
+      # Under the race detector, SQLite is too slow to renew so many locks.
+      try_install gcc unshare && gotest_race "${flags[@]}" -skip "$many_names_tests" ./store/sqlitestore/... &&
+        gotest "${flags[@]}" -run "$many_names_tests" ./store/sqlitestore/...
+      ;;
     redis) try_install_servers && gotest_race "${flags[@]}" -skip "$proxy_tests|^TestVersionConformance" ./internal/testutil/{server,redis}test ./store/redisstore/... ;;
     servers) test_servers ;;
     quorum)

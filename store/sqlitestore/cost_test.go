@@ -59,7 +59,8 @@ func TestCostOfManyNames(t *testing.T) {
 	a := quietStore(t, privateDir(t))
 	b := quietStore(t, a.dir)
 	first := mustTry(t, a, "first", time.Hour).Hold
-	await := enqueue(t, b, "first").watch()
+	ticket := enqueue(t, b, "first")
+	await := ticket.watch()
 
 	heap := liveHeap()
 	for i := range n {
@@ -80,6 +81,7 @@ func TestCostOfManyNames(t *testing.T) {
 	if more := runtime.NumGoroutine() - goroutines; more > 2 { // the holder may start its watcher
 		t.Errorf("%d waiters started %d goroutines", n, more)
 	}
+	ticket.mustWait() // it may have expired by now
 	mustRelease(t, a, first)
 	await()
 }
