@@ -98,7 +98,11 @@ func TestB035DeadWaiterBlocksNobody(t *testing.T) {
 		b.net.Partition(nil)
 		p := c.startWaiter(context.Background(), "k", e.ttlWait(10, 30))
 		e.unlock(la)
-		e.unlock(p.acquired(e.sec(1)))
+		delay := e.sec(1)
+		if e.redis != nil { // b is still subscribed, so the lock is handed to it for its TTL
+			delay = e.sec(10)
+		}
+		e.unlock(p.acquired(delay))
 	})
 	for name, end := range map[string]func(*process){"killed": (*process).kill, "frozen": (*process).freeze} {
 		eachProcess(t, name, func(e *env) {

@@ -122,11 +122,12 @@ func (s *server) subscribers(name string) int {
 	return int(n)
 }
 
-// locks returns the keys under the prefix, except token counters and the client
-// registry.
+// locks returns the keys under the prefix, except token counters, the token mark and the
+// client registry.
 func (s *server) locks() (keys []string) {
 	for _, key := range s.Do("KEYS", s.prefix+"*").([]any) {
-		if key := key.(string); !strings.HasSuffix(key, ":hf:token") && !strings.Contains(key, "{hf:clients}") {
+		key := key.(string)
+		if !strings.HasSuffix(key, ":hf:token") && key != s.key("{hf:mark}") && !strings.Contains(key, "{hf:clients}") {
 			keys = append(keys, key)
 		}
 	}

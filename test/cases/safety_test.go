@@ -53,21 +53,35 @@ func TestB001RenewalNeverRecreates(t *testing.T) {
 	})
 }
 
-// A waiter's lease is measured from the attempt that acquired the lock.
+// A waiter's lease is measured from the attempt that acquired the lock. After a direct
+// hand-off on Redis, that is the latest refresh of its ticket, unless NoRenew is set.
 func TestB003ValidityFromTheWinningAttempt(t *testing.T) {
-	eachStore(t, func(e *env) {
-		a, b := e.client(), e.client()
-		la := a.lock("k", e.ttl(20))
-		p := b.startWaiter(context.Background(), "k", e.ttlWait(8, 60))
-		e.sleep(e.sec(20))
-		e.unlock(la)
-		lb := p.acquired(e.sec(1))
-		if left, want := lb.Deadline().Sub(p.returnedAt), e.sec(8)-e.sec(8)/4; left < want {
-			e.Errorf("new lease has only %v of %v left", left, e.sec(8))
-		}
+	for name, noRenew := range map[string]bool{"renewed": false, "not renewed": true} {
+		t.Run(name, func(t *testing.T) {
+			eachStore(t, func(e *env) { checkValidityAfterWait(e, noRenew) })
+		})
+	}
+}
+
+func checkValidityAfterWait(e *env, noRenew bool) {
+	a, b := e.client(), e.client()
+	la := a.lock("k", e.ttl(20))
+	ttl := e.sec(8)
+	p := b.startWaiter(context.Background(), "k", &holdfast.MutexOptions{TTL: ttl, NoRenew: noRenew, Wait: e.sec(60) + e.slack})
+	e.sleep(e.sec(20))
+	e.unlock(la)
+	lb := p.acquired(e.sec(1))
+	want := ttl - ttl/4
+	if e.redis != nil && !noRenew {
+		want -= ttl / 3
+	}
+	if left := lb.Deadline().Sub(p.returnedAt); left < want {
+		e.Errorf("new lease has only %v of %v left", left, ttl)
+	}
+	if !noRenew {
 		e.consistently(e.sec(9), "b holds and renews", func() bool { return lb.Check() == nil && e.held("k") })
-		e.unlock(lb)
-	})
+	}
+	e.unlock(lb)
 }
 
 // If all packets are dropped, the holder's clock ends the lease before another
