@@ -67,7 +67,25 @@ func userClientStores(tb testing.TB) func() driver.Store {
 // each grant.
 func userClusterStores(tb testing.TB) func() driver.Store {
 	rdb := redis.NewClusterClient(&redis.ClusterOptions{Addrs: redistest.SharedCluster(tb).Addrs()})
-	return storeFactory(tb, rdb, &redisstore.Options{Prefix: rand.Text() + ":", Replicas: 1, ReplicasTimeout: 15 * time.Second})
+	open := storeFactory(tb, rdb, &redisstore.Options{Prefix: rand.Text() + ":", Replicas: 1, ReplicasTimeout: 15 * time.Second})
+	if !redistest.AtLeast(7) {
+		return fairOnlyStores(open)
+	}
+	return open
+}
+
+// fairOnlyStores makes the suite check the queue with fair requests. Others get no ticket
+// behind a proxy or in a cluster without SPUBLISH.
+func fairOnlyStores(open func() driver.Store) func() driver.Store {
+	return func() driver.Store { return fairOnly{open().(*redisstore.Store)} }
+}
+
+type fairOnly struct{ *redisstore.Store }
+
+func (s fairOnly) Profile() driver.Profile {
+	p := s.Store.Profile()
+	p.Queue, p.Fair = false, true
+	return p
 }
 
 // aclStores opens stores with only the permissions that docs/stores/redis.md lists.

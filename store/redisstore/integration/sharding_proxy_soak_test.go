@@ -12,7 +12,6 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
-	"github.com/holdfast-go/holdfast/store/redisstore"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/testhook"
 )
 
@@ -33,20 +32,9 @@ func checkAddress(url string) func(*testing.T) {
 				// A quorum's node has one record for all locks, so they must share a shard.
 				return oneShardStores(tb, url)
 			}
-			open := urlStores(url, "")(tb)
-			return func() driver.Store { return fairOnly{open().(*redisstore.Store)} }
+			return fairOnlyStores(urlStores(url, "")(tb))
 		})(t)
 	}
-}
-
-// fairOnly makes the suite check the queue with fair requests. Behind a proxy, others may
-// get no ticket.
-type fairOnly struct{ *redisstore.Store }
-
-func (s fairOnly) Profile() driver.Profile {
-	p := s.Store.Profile()
-	p.Queue, p.Fair = false, true
-	return p
 }
 
 // oneShardStores opens stores whose prefix has a hash tag.
