@@ -15,7 +15,10 @@ import (
 )
 
 func TestManyFairCalls(t *testing.T) {
-	const calls = 1000
+	calls := int64(1000)
+	if testutil.Race { // each call reads the whole queue, which is slow under the detector
+		calls = 250
+	}
 	f := newFixture(t)
 	c := must(holdfast.New(f.s, nil))(t)
 	defer c.Close(t.Context())
