@@ -53,7 +53,12 @@ var pauseWaiters = fault{name: "pause-waiters", inject: func(r *run) {
 	}
 	r.stallHolder()
 	waiters := slices.DeleteFunc(slices.Clone(r.clients), func(c *client) bool { return c == r.holder })
-	r.await("the other clients wait", func() bool { return current().Waiters >= len(waiters) })
+	r.await("the other clients wait", func() bool {
+		if r.tickets != nil {
+			return r.tickets() >= len(waiters)
+		}
+		return current().Waiters >= len(waiters)
+	})
 	r.pause(waiters...)
 	paused, running := now(), current().Owner
 	r.resume()

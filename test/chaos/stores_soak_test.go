@@ -61,6 +61,7 @@ type deployment struct {
 	direct, local bool
 
 	blockWrites  func() (unblock func()) // keeps clients out of the store while one is being paused
+	tickets      func() int              // those of heldLock that a release can grant; nil if Waiters tells
 	startReplica func() replication
 	ensemble     *ensemble
 }
@@ -112,7 +113,11 @@ func startSQLite(t *testing.T) *deployment {
 
 func startRedis(t *testing.T) *deployment {
 	s := redistest.Start(t, redistest.Spec{AOF: true})
-	return &deployment{url: s.URL(), direct: true, local: true, servers: []server{s}}
+	// Redis counts subscribers as waiters, and a client stays subscribed between two waits.
+	tickets := func() int {
+		return strings.Count(fmt.Sprint(s.Do("ZRANGE", "{"+heldLock+"}:hf:queue", 0, -1)), " sg")
+	}
+	return &deployment{url: s.URL(), direct: true, local: true, servers: []server{s}, tickets: tickets}
 }
 
 func startSentinel(t *testing.T) *deployment {
