@@ -26,7 +26,7 @@ type grant struct {
 
 // acquire opens the store and acquires the lock, unless an outer run holds it. The
 // library does not retry a store that has never replied, so acquire does that for the
-// duration of --wait, and for as long as a SQLite store is only busy.
+// duration of --wait, or for busyTimeout if a SQLite store is only busy.
 func (r *runner) acquire(ctx context.Context) (g grant, err error) {
 	if r.held, err = outerLocks(); err != nil {
 		r.out.Warnf("%v", err)
@@ -35,7 +35,7 @@ func (r *runner) acquire(ctx context.Context) (g grant, err error) {
 	timeout := openTimeout
 	for failures := 1; ; failures++ {
 		g, err = r.attempt(ctx, timeout)
-		if errors.Is(err, sqlitestore.ErrBusy) && r.store == nil && r.flags.wait == 0 && !r.flags.noWait && ctx.Err() == nil {
+		if errors.Is(err, sqlitestore.ErrBusy) && r.mayReopen() && ctx.Err() == nil {
 			continue // each such attempt has waited for its whole timeout
 		}
 		if !isOutage(err) || r.waitLeft() <= 0 || ctx.Err() != nil {
@@ -48,6 +48,11 @@ func (r *runner) acquire(ctx context.Context) (g grant, err error) {
 		}
 		timeout = max(r.waitLeft(), time.Second)
 	}
+}
+
+// mayReopen reports whether a run without a limit on its wait may try again to open the store.
+func (r *runner) mayReopen() bool {
+	return r.store == nil && r.flags.wait == 0 && !r.flags.noWait && time.Since(r.start) < busyTimeout
 }
 
 // waitLeft returns the rest of --wait. It is not positive without the flag.

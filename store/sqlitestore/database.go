@@ -223,7 +223,7 @@ func (d *database) retry(ctx context.Context, done <-chan struct{}, p priority, 
 			return driver.ErrClosed
 		case <-ctx.Done():
 			t.Stop()
-			if d.guard.blocker() != blocker {
+			if blocker == 0 || d.guard.blocker() != blocker {
 				return busyError(d.path, ctx.Err())
 			}
 			return lockedError(d.path, blocker, ctx.Err())

@@ -13,7 +13,7 @@ import (
 )
 
 // ErrBusy is matched, together with holdfast.ErrUnavailable, by the error of a call that timed
-// out while several other processes wrote in turn. The store works, so a retry may succeed.
+// out behind other writers, unless one known process blocked it throughout. A retry may succeed.
 var ErrBusy = errors.New("the database is busy")
 
 // resultCode returns the primary SQLite result code of err, or 0.
@@ -100,19 +100,15 @@ func replacedWhileOpening(path string) error {
 	return fmt.Errorf("%w: %s: %w while being opened; try again", driver.ErrUnavailable, path, errReplaced)
 }
 
-// lockedError returns the error for a wait for the process pid, which is 0 if unknown,
-// whose context ended with err.
+// lockedError returns the error for a wait for the process pid whose context ended with err.
 func lockedError(path string, pid int, err error) error {
-	who := "another process"
-	if pid != 0 {
-		who = fmt.Sprint("pid ", pid)
-	}
-	return &contextError{path + " is locked by " + who + "; check whether that process is stopped", err}
+	return &contextError{fmt.Sprintf("%s is locked by pid %d; check whether that process is stopped", path, pid), err}
 }
 
-// busyError returns the error for a wait behind several writers whose context ended with err.
+// busyError returns the error for a wait whose context ended with err, if no single known
+// process has blocked it.
 func busyError(path string, err error) error {
-	return &contextError{path + " is busy with the writes of other processes", errors.Join(ErrBusy, err)}
+	return &contextError{path + " is busy with other writers", errors.Join(ErrBusy, err)}
 }
 
 // contextError is an ErrUnavailable caused by a context that is done. It wraps the
