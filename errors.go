@@ -32,8 +32,8 @@ var (
 	ErrRevoked = driver.ErrRevoked
 	// ErrNotHeld means that the lock was never acquired or is already released.
 	ErrNotHeld = lockerr.ErrNotHeld
-	// ErrDeadlock means that the context already holds the lock. The returned error
-	// also matches ErrHeld.
+	// ErrDeadlock means that the context already holds the lock, so the call would wait
+	// for itself. The returned error also matches ErrHeld.
 	ErrDeadlock = errors.New("this context already holds it")
 	// ErrKind means that the value stored under the name is not a lock of this kind.
 	ErrKind = driver.ErrKind
@@ -70,11 +70,15 @@ var sentinels = []error{
 // [ErrDeadlock], [ErrTooManyWaiters] or the context error that ended the wait.
 type HeldError struct {
 	Name    string
-	Kind    string        // "mutex"; empty if unknown
+	Kind    string        // "mutex", "read" or "write"; empty if unknown
 	Owner   string        // an 8-character ID of the holding client; empty if unknown
 	Until   time.Time     // when the lock expires unless renewed; zero if never or unknown
 	Resting bool          // the lock was unlocked, but its AtLeast time has not passed
 	Waited  time.Duration // how long this call waited
+
+	// WriterWaiting means that only readers hold the lock, and that this call, also a
+	// reader, had to queue behind a writer.
+	WriterWaiting bool
 
 	cause error
 }
@@ -84,14 +88,22 @@ func (e *HeldError) Error() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "lock %q: ", e.Name)
 	switch {
+	case errors.Is(e.cause, ErrDeadlock) && e.Kind == driver.Read.String():
+		return b.String() + "this context holds it for reading, and a read lock cannot be upgraded; unlock it first"
 	case errors.Is(e.cause, ErrDeadlock):
 		return b.String() + "this context already holds it; set Reentrant to lock it again"
 	case errors.Is(e.cause, ErrTooManyWaiters):
 		return b.String() + "too many waiters; raise MaxWaiters"
 	case e.Resting:
 		b.WriteString("reserved by the last holder's AtLeast")
+	case e.WriterWaiting:
+		fmt.Fprintf(&b, "a writer is waiting for it, and it is held by reader %s", e.Owner)
 	case e.Owner == "":
 		b.WriteString("held")
+	case e.Kind == driver.Read.String():
+		fmt.Fprintf(&b, "held by reader %s", e.Owner)
+	case e.Kind == driver.Write.String():
+		fmt.Fprintf(&b, "held by writer %s", e.Owner)
 	default:
 		fmt.Fprintf(&b, "held by %s", e.Owner)
 	}
@@ -127,7 +139,8 @@ func wrap(op, name string, err error) error {
 	}
 	if e, ok := err.(*engine.HeldError); ok {
 		return &HeldError{
-			Name: name, Kind: e.Kind, Owner: e.Owner, Until: e.Until, Resting: e.Resting, Waited: e.Waited, cause: e.Cause,
+			Name: name, Kind: e.Kind, Owner: e.Owner, Until: e.Until, Resting: e.Resting, Waited: e.Waited,
+			WriterWaiting: e.WriterWaiting, cause: e.Cause,
 		}
 	}
 	_, isHeld := errors.AsType[*HeldError](err)

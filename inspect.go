@@ -16,7 +16,7 @@ import (
 type Holder struct {
 	Name        string
 	Key         string // the lock's name in the store, such as the full Redis key
-	Kind        string
+	Kind        string // "mutex", "read" or "write"
 	Owner       string // an 8-character ID of the holding client
 	Fingerprint string // identifies the full owner ID without revealing it
 	Host        string
@@ -50,7 +50,7 @@ func (c *Client) Holder(ctx context.Context, name string) (Holder, error) {
 }
 
 // HoldersOf is like [Client.Holder], but returns all holders of the named lock. A free
-// lock has none, and a mutex has at most one.
+// lock has none, and only readers share a lock.
 func (c *Client) HoldersOf(ctx context.Context, name string) ([]Holder, error) {
 	hs, err := c.inspectName(ctx, name)
 	return newHolders(hs), wrap("look up", name, err)
@@ -69,10 +69,17 @@ func (c *Client) inspect(ctx context.Context, name string) ([]driver.Holding, er
 	if !ok {
 		return nil, fmt.Errorf("%w: this store cannot show who holds a lock", ErrRefused)
 	}
+	return query(ctx, c, func(ctx context.Context) ([]driver.Holding, error) {
+		return inspector.Inspect(ctx, name)
+	})
+}
+
+// query runs a request that only reads, within the client's timeout.
+func query[T any](ctx context.Context, c *Client, request func(context.Context) ([]T, error)) ([]T, error) {
 	reqCtx, cancel := context.WithTimeout(ctx, c.opts.Timeout)
 	defer cancel()
 	start := time.Now()
-	hs, err := inspector.Inspect(reqCtx, name)
+	found, err := request(reqCtx)
 	if reqCtx.Err() != nil && errors.Is(err, ErrUnknown) { // a read has no outcome to be unsure of
 		waited := min(time.Since(start), c.opts.Timeout)
 		err = fmt.Errorf("%w: no reply within %v", ErrUnavailable, waited.Round(time.Millisecond))
@@ -81,7 +88,7 @@ func (c *Client) inspect(ctx context.Context, name string) ([]driver.Holding, er
 		return nil, requestError(ctx, err)
 	}
 	c.engine.MarkContacted()
-	return hs, nil
+	return found, nil
 }
 
 // notHeldError matches ErrNotHeld, with a message for operators.

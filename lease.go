@@ -52,9 +52,18 @@ func (l *Lease) Name() string {
 	return l.handle.Record().Name
 }
 
+// Kind returns the way in which the lease holds the lock: "mutex", "read" or "write".
+func (l *Lease) Kind() string {
+	if !l.acquired() {
+		return ""
+	}
+	return l.handle.Kind().String()
+}
+
 // Token returns the fencing token. It is greater than the token of every acquisition of
 // this lock that returned before this one started. Pass it with each read and write to
-// the protected resource, which should reject smaller tokens; see package fence.
+// the protected resource, which should reject smaller tokens. Readers of an [RWMutex] are
+// compared only with writers; see package fence.
 // docs/guarantees.md lists the faults that each store's tokens survive.
 func (l *Lease) Token() int64 {
 	if !l.acquired() {

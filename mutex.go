@@ -1,6 +1,7 @@
 package holdfast
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -15,13 +16,14 @@ import (
 type Mutex struct {
 	client *Client
 	name   string
+	kind   driver.Kind // Read or Write for the two sides of an RWMutex
 	opts   MutexOptions
 }
 
 // Mutex returns the mutex with the given name. Nil options select the defaults. It sends
 // no request. An invalid name or option is reported as [ErrInvalid] when locking.
 func (c *Client) Mutex(name string, o *MutexOptions) *Mutex {
-	m := &Mutex{client: c, name: name}
+	m := &Mutex{client: c, name: name, kind: driver.Mutex}
 	if o != nil {
 		m.opts = *o
 	}
@@ -66,7 +68,7 @@ type acquireFunc func(engine.Key, engine.HoldConfig) (*engine.Handle, error)
 // lock obtains a lease and reports the outcome to the observer.
 func (m *Mutex) lock(ctx context.Context, acquire acquireFunc) (*Lease, error) {
 	if m == nil || m.client.checkOpened() != nil {
-		return nil, wrap("lock", m.Name(), lockerr.Invalid("the mutex has no client; call Mutex on a client that Open or New returned"))
+		return nil, wrap("lock", m.Name(), lockerr.Invalid("the lock has no client; get it from a client that Open or New returned"))
 	}
 	if m.client.opts.Observer == nil {
 		l, err := m.acquireOrReenter(ctx, acquire)
@@ -90,6 +92,10 @@ func (m *Mutex) acquireOrReenter(ctx context.Context, acquire acquireFunc) (*Lea
 	if err := c.checkName(m.name); err != nil {
 		return nil, err
 	}
+	if !c.profile.Supports(m.kind) {
+		return nil, lockerr.Invalid("the %s store has no read-write locks; %s",
+			c.profile.Name, cmp.Or(c.profile.KindHint, "use a mutex or another store"))
+	}
 	cfg, err := m.opts.holdConfig(c.profile, c.opts.Drift)
 	if err != nil {
 		return nil, err
@@ -107,7 +113,7 @@ func (m *Mutex) acquireOrReenter(ctx context.Context, acquire acquireFunc) (*Lea
 		}
 		// The outer lease has just ended, so this is an ordinary acquisition.
 	}
-	h, err := acquire(engine.Key{Name: m.name, Kind: driver.Mutex}, cfg)
+	h, err := acquire(engine.Key{Name: m.name, Kind: m.kind}, cfg)
 	if err != nil {
 		return nil, err
 	}
@@ -116,13 +122,15 @@ func (m *Mutex) acquireOrReenter(ctx context.Context, acquire acquireFunc) (*Lea
 
 // reenter returns another lease on the hold of outer, if the options allow it.
 func (m *Mutex) reenter(ctx context.Context, outer *Lease) (*Lease, error) {
-	if !m.opts.Reentrant {
+	// A reader needs no option. It excludes no other reader, and a request of its own could
+	// queue behind a writer that waits for outer.
+	if m.kind != driver.Read && (!m.opts.Reentrant || outer.handle.Kind() == driver.Read) {
 		return nil, outer.handle.HeldError(ErrDeadlock)
 	}
 	if err := m.opts.checkReentry(outer.handle.Config()); err != nil {
 		return nil, err
 	}
-	h, err := outer.handle.Reenter()
+	h, err := outer.handle.Reenter(m.kind)
 	if err != nil {
 		return nil, err
 	}

@@ -75,6 +75,10 @@
 // A store that sets only Profile.Fair gets Request.Queue only together with Request.Fair.
 // Other requests may pass its tickets.
 //
+// # Read-write locks
+//
+// A store may also support the kinds Read and Write. [Downgrader] gives their rules.
+//
 // # Direct hand-off
 //
 // A release may grant the lock to the first ticket and notify only that ticket's client.
@@ -184,8 +188,8 @@ type Kind uint8
 // Lock kinds.
 const (
 	Mutex  Kind = iota + 1 // one owner
-	Read                   // many owners; excludes Write
-	Write                  // one owner; excludes Read
+	Read                   // many owners; see Downgrader
+	Write                  // one owner, who may become a reader
 	Permit                 // up to Capacity permits
 )
 
@@ -204,8 +208,8 @@ func (k Kind) String() string {
 	return "unknown"
 }
 
-// Request is a request to acquire a lock. The engine currently sends only Kind Mutex.
-// A store returns ErrRefused for features that it does not support.
+// Request is a request to acquire a lock. The engine sends only the kinds that the Profile
+// supports. A store returns ErrRefused for features that it does not support.
 type Request struct {
 	Name     string
 	Kind     Kind

@@ -27,10 +27,29 @@ type Holding struct {
 
 // Inspector is a Store that can list its holds.
 type Inspector interface {
-	// Inspect returns the unexpired holds of the named lock. If name is empty, it
-	// returns those of all locks, sorted by name. That list may omit very recent holds,
-	// and holds of clients that are not in the client registry.
+	// Inspect returns the unexpired holds of the named lock, sorted by token. If name is
+	// empty, it returns those of all locks, sorted by name. That list may omit very recent
+	// holds, and holds of clients that are not in the client registry.
 	Inspect(ctx context.Context, name string) ([]Holding, error)
+}
+
+// Ticket describes one place in a lock's queue.
+type Ticket struct {
+	Kind    Kind
+	Owner   string
+	Client  ClientInfo // zero if the store does not know the owner's client
+	Since   time.Time  // time of arrival, on the inspecting machine's clock; zero if unknown
+	Foreign bool       // taken through another library
+}
+
+// MaxTickets is the largest number of tickets that QueueInspector.Tickets returns.
+const MaxTickets = 1000
+
+// QueueInspector is a Store that can list a lock's queue.
+type QueueInspector interface {
+	// Tickets returns the first MaxTickets unexpired tickets of the named lock, in order of
+	// arrival. It omits the tickets that Inspect reports as holds, and writes nothing.
+	Tickets(ctx context.Context, name string) ([]Ticket, error)
 }
 
 // Lister is an Inspector whose list of all holds takes several requests, and can

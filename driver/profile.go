@@ -1,6 +1,9 @@
 package driver
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // Clock identifies the clock that a store uses for expiry.
 type Clock uint8
@@ -43,7 +46,13 @@ type Profile struct {
 	Fair           bool // supports Request.Queue together with Request.Fair; Queue implies it
 	Blocks         bool // may reserve token blocks
 	Weak           []Weakness
+
+	Kinds    []Kind // the supported kinds other than Mutex
+	KindHint string // what users can do about a missing kind, such as "use the hash layout"; may be empty
 }
+
+// Supports reports whether the store has locks of kind k.
+func (p Profile) Supports(k Kind) bool { return k == Mutex || slices.Contains(p.Kinds, k) }
 
 // Has reports whether the store declares w.
 func (p Profile) Has(w Weakness) bool {

@@ -19,6 +19,9 @@ const (
 	Break   Method = "Break"
 	Inspect Method = "Inspect"
 
+	Downgrade Method = "Downgrade"
+	Tickets   Method = "Tickets"
+
 	// Methods of [driver.Proposer].
 	Propose    Method = "Propose"
 	Standing   Method = "Standing"
@@ -35,7 +38,7 @@ type Call struct {
 	Owner   string
 	At      time.Time
 	Request driver.Request // set for Try, Wait and Propose
-	Hold    driver.Hold    // set for Renew and Release
+	Hold    driver.Hold    // set for Renew, Release and Downgrade
 }
 
 // A Fault describes how the network treats one request and its reply. The zero

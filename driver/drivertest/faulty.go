@@ -117,6 +117,19 @@ func (f *Faulty) Release(ctx context.Context, h driver.Hold) (driver.Released, e
 	})
 }
 
+// Downgrade implements [driver.Downgrader].
+func (f *Faulty) Downgrade(ctx context.Context, h driver.Hold) error {
+	c := Call{N: f.nextSeq(), Method: Downgrade, Name: h.Name, Owner: h.Owner, Hold: h}
+	_, err := roundTrip(ctx, f, f.record(c), func(ctx context.Context) (struct{}, error) {
+		d, ok := f.inner.(driver.Downgrader)
+		if !ok {
+			return struct{}{}, fmt.Errorf("%w: %T does not implement driver.Downgrader", driver.ErrRefused, f.inner)
+		}
+		return struct{}{}, d.Downgrade(ctx, h)
+	})
+	return err
+}
+
 // Break implements [driver.Breaker].
 func (f *Faulty) Break(ctx context.Context, name, owner string, token int64, now bool) error {
 	c := Call{N: f.nextSeq(), Method: Break, Name: name, Owner: owner}
@@ -139,6 +152,18 @@ func (f *Faulty) Inspect(ctx context.Context, name string) ([]driver.Holding, er
 			return nil, fmt.Errorf("%w: %T does not implement driver.Inspector", driver.ErrRefused, f.inner)
 		}
 		return i.Inspect(ctx, name)
+	})
+}
+
+// Tickets implements [driver.QueueInspector].
+func (f *Faulty) Tickets(ctx context.Context, name string) ([]driver.Ticket, error) {
+	c := Call{N: f.nextSeq(), Method: Tickets, Name: name}
+	return roundTrip(ctx, f, f.record(c), func(ctx context.Context) ([]driver.Ticket, error) {
+		i, ok := f.inner.(driver.QueueInspector)
+		if !ok {
+			return nil, fmt.Errorf("%w: %T does not implement driver.QueueInspector", driver.ErrRefused, f.inner)
+		}
+		return i.Tickets(ctx, name)
 	})
 }
 

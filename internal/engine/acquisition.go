@@ -19,6 +19,10 @@ type acquisition struct {
 	failures  int    // consecutive
 	arrivals  uint64 // the value of queue.arrivals at the latest request
 
+	// behindReaders is set once a mutex without a ticket has met readers. It then takes one,
+	// because readers that overlap would otherwise keep it out forever.
+	behindReaders bool
+
 	caller       context.Context // non-nil while the loop runs inline
 	callerWaiter *waiter
 }
@@ -87,7 +91,8 @@ func (a *acquisition) request(w *waiter) pause {
 	queues, q := a.engine.queues, a.queue
 	if a.requester == nil {
 		a.requester = a.engine.newRequester(q.key.Key, w.cfg)
-		a.requester.queue = a.engine.profile.Queue || w.cfg.Fair
+		a.requester.fair = a.requester.fair || a.behindReaders
+		a.requester.queue = a.engine.profile.Queue || a.requester.fair
 		a.requester.block, a.requester.lastWaiter = queues.planBlock(q, w.cfg)
 	}
 	// A grant from a notification answers the previous request, which w must precede.
@@ -98,13 +103,18 @@ func (a *acquisition) request(w *waiter) pause {
 	switch {
 	case err == nil:
 		a.requester.recycle()
-		a.failures, a.requester = 0, nil
+		a.failures, a.requester, a.behindReaders = 0, nil, false
 		if !queues.deliver(q, h) {
 			h.discard()
 		}
 	case isBusy:
 		a.failures = 0
 		queues.recordBusy(q, busy)
+		if busy.Kind == driver.Read && !a.requester.queue && a.engine.profile.Supports(driver.Read) {
+			a.requester.abandon()
+			a.requester, a.behindReaders = nil, true
+			return pause{}
+		}
 		return pause{busy: busy}
 	case a.caller != nil && a.caller.Err() != nil: // aborted; the store is not at fault
 		queues.dequeue(w)

@@ -20,13 +20,17 @@ type HeldError struct {
 	Resting bool
 	Waited  time.Duration
 	Cause   error // why the caller stopped waiting; may be nil
+
+	WriterWaiting bool // a reader was refused although readers hold the lock
 }
 
 func (e *HeldError) Error() string { return lockerr.ErrHeld.Error() }
 
-// busyError describes the holder in a reply that arrived at the given time.
-func busyError(b *driver.Busy, at time.Time, cause error) *HeldError {
+// busyError describes the holder in the reply to a request of the wanted kind. The reply
+// arrived at the given time.
+func busyError(wanted driver.Kind, b *driver.Busy, at time.Time, cause error) *HeldError {
 	e := &HeldError{Kind: b.Kind.String(), Owner: ownerid.Short(b.Owner), Resting: b.Resting, Cause: cause}
+	e.WriterWaiting = wanted == driver.Read && b.Kind == driver.Read
 	if b.Left >= 0 {
 		e.Until = at.Add(b.Left)
 	}

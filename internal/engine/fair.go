@@ -10,14 +10,24 @@ import (
 // and so its own ticket in the store. They send their first requests one at a time, which
 // keeps their order. A burst of requests for one lock could also time out in the store.
 //
+// Readers are fair calls too. Their order does not matter, so several send at once.
+//
 // It is guarded by queueSet.mu.
 type fairGroup struct {
 	calls   int
-	sending *queue   // the call whose first request is in flight, or nil
-	backlog []*queue // the calls behind it
+	sending int      // the number of calls whose first request is in flight
+	backlog []*queue // the calls behind them
 
 	busy   *driver.Busy // the latest holder, for calls that give up in the backlog; may be nil
 	busyAt time.Time
+}
+
+// maxReadersSending limits the first requests in flight for one read lock.
+const maxReadersSending = 64
+
+// canSend reports whether another call of the given kind may send its first request.
+func (g *fairGroup) canSend(kind driver.Kind) bool {
+	return g.sending == 0 || kind == driver.Read && g.sending < maxReadersSending
 }
 
 // addFairQueueLocked returns a new queue for a fair call, which must later call endFairCall.
@@ -30,8 +40,8 @@ func (s *queueSet) addFairQueueLocked(key Key) *queue {
 	g.calls++
 	s.lastFairCall++
 	q := s.getLocked(queueKey{key, s.lastFairCall})
-	if g.sending == nil {
-		g.sending = q
+	if g.canSend(key.Kind) {
+		g.sending, q.sending = g.sending+1, true
 	} else {
 		g.backlog, q.backlogOf = append(g.backlog, q), g
 	}
@@ -52,15 +62,15 @@ func (s *queueSet) endFairCall(q *queue) {
 // advanceFairLocked starts the next call in the backlog if it was waiting for q. After an
 // error it starts all of them, so that each learns of an outage in time.
 func (s *queueSet) advanceFairLocked(q *queue) {
-	g := s.fairGroups[q.key.Key]
-	if g == nil || g.sending != q {
+	if !q.sending {
 		return
 	}
-	g.sending = nil
+	g := s.fairGroups[q.key.Key]
+	g.sending, q.sending = g.sending-1, false
 	if q.status.busy != nil {
 		g.busy, g.busyAt = q.status.busy, q.status.busyAt
 	}
-	for len(g.backlog) > 0 && (g.sending == nil || q.status.err != nil) {
+	for len(g.backlog) > 0 && (g.canSend(q.key.Kind) || q.status.err != nil) {
 		next := g.backlog[0]
 		g.backlog[0], g.backlog = nil, g.backlog[1:]
 		if next.overdue && q.status.busy != nil {
@@ -68,7 +78,7 @@ func (s *queueSet) advanceFairLocked(q *queue) {
 			s.maybeRemoveLocked(next)
 		}
 		if next.waiters.Len() > 0 {
-			g.sending, next.backlogOf = next, nil
+			g.sending, next.sending, next.backlogOf = g.sending+1, true, nil
 			s.maybeAcquireLocked(next)
 		}
 	}

@@ -20,6 +20,7 @@ type Handle struct {
 	leaked atomic.Bool
 
 	// The fields below are guarded by hold.mu.
+	kind     driver.Kind // differs from the hold's after a downgrade or a nested call
 	unlocked bool
 	cause    error // why the handle ended
 	contexts []boundContext
@@ -46,7 +47,7 @@ func (h *hold) firstHandle() (*Handle, error) {
 		return nil, fmt.Errorf("%w: the grant arrived with only %v of %v left; raise the TTL",
 			driver.ErrUnavailable, max(left, 0).Round(time.Millisecond), h.cfg.TTL)
 	}
-	hd, err := h.newHandle(nil, now)
+	hd, err := h.newHandle(nil, h.record.Kind, now)
 	if err != nil {
 		h.discard()
 	}
@@ -58,7 +59,7 @@ func (h *hold) firstHandle() (*Handle, error) {
 
 // newHandle adds a handle to h, or returns why h has ended. If outer is not nil, the new
 // handle joins its turn.
-func (h *hold) newHandle(outer *Handle, now time.Time) (*Handle, error) {
+func (h *hold) newHandle(outer *Handle, kind driver.Kind, now time.Time) (*Handle, error) {
 	if err := h.err(now); err != nil {
 		return nil, err
 	}
@@ -70,14 +71,24 @@ func (h *hold) newHandle(outer *Handle, now time.Time) (*Handle, error) {
 	if outer != nil && (len(h.handles) == 0 || outer.token != h.turn.token) {
 		return nil, lockerr.ErrNotHeld // h was passed to another caller
 	}
-	hd := &Handle{hold: h, token: h.turn.token}
+	if kind != driver.Read && h.downgrade != downgradeNotSent {
+		return nil, lockerr.ErrNotHeld // outer was downgraded or unlocked just now
+	}
+	hd := &Handle{hold: h, token: h.turn.token, kind: kind}
 	h.handles = append(h.handles, hd)
 	return hd, nil
 }
 
 // Reenter returns another handle on the same hold, or why the hold has ended.
-func (hd *Handle) Reenter() (*Handle, error) {
-	return hd.hold.newHandle(hd, hd.hold.engine.clock.Now())
+func (hd *Handle) Reenter(kind driver.Kind) (*Handle, error) {
+	return hd.hold.newHandle(hd, kind, hd.hold.engine.clock.Now())
+}
+
+// Kind returns the way in which the caller holds the lock.
+func (hd *Handle) Kind() driver.Kind {
+	hd.hold.mu.Lock()
+	defer hd.hold.mu.Unlock()
+	return hd.kind
 }
 
 // Token returns the caller's fencing token.
@@ -96,8 +107,12 @@ func (hd *Handle) StopTime() time.Duration { return hd.hold.timing().StopTime }
 // It must not be called after Unlock.
 func (hd *Handle) Values() context.Context { return hd.hold.values }
 
-// HeldError returns an error that names this hold as the holder.
-func (hd *Handle) HeldError(cause error) *HeldError { return hd.hold.heldError(cause) }
+// HeldError returns an error that names this handle as the holder.
+func (hd *Handle) HeldError(cause error) *HeldError {
+	err := hd.hold.heldError(cause)
+	err.Kind = hd.Kind().String()
+	return err
+}
 
 // MarkLeaked records that the handle's lease was garbage collected. The runtime may
 // call it at any time, so it only sets a flag for the renewer.

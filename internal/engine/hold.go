@@ -42,6 +42,7 @@ type hold struct {
 	leaked         bool       // every handle's lease was garbage collected
 	lossUnreported bool       // a Lost event is due
 	untracked      bool
+	downgrade      downgradePhase
 	lag            timerLag // since the last confirmed request
 	renewal        renewalState
 	release        releaseState

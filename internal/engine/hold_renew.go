@@ -1,7 +1,6 @@
 package engine
 
 import (
-	"errors"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
@@ -124,10 +123,8 @@ func (h *hold) onRenewReply(v driver.Validity, suspended time.Duration, err erro
 	case h.cause != nil: // a renewal that races with Unlock must not report a loss
 	case err == nil:
 		after = h.renewedLocked(now, h.cfg.validity(v, suspended))
-	case errors.Is(err, driver.ErrRevoked):
-		after = h.endLocked(driver.ErrRevoked)
-	case errors.Is(err, driver.ErrGone), errors.Is(err, driver.ErrKind), errors.Is(err, driver.ErrCorrupt):
-		after = h.endLocked(lostInStore(err))
+	case endCause(err) != nil:
+		after = h.endLocked(endCause(err))
 	default:
 		after = h.retryRenewalLocked(now, lockerr.FromStore(err))
 	}

@@ -119,7 +119,7 @@ func (e *Engine) await(ctx context.Context, w *waiter, limits WaitLimits) (*hold
 func (e *Engine) TryLock(ctx context.Context, key Key, cfg HoldConfig) (*Handle, error) {
 	h, err := e.tryOnce(ctx, e.newRequester(key, cfg))
 	if busy, ok := errors.AsType[*driver.Busy](err); ok {
-		return nil, busyError(busy, time.Now(), nil)
+		return nil, busyError(key.Kind, busy, time.Now(), nil)
 	}
 	if err != nil {
 		return nil, err

@@ -30,6 +30,18 @@ func lostInStore(report error) error {
 	return &LostError{&lockerr.StoreError{Err: report}}
 }
 
+// endCause returns why a hold ends after the store replied with err, or nil if err does not
+// prove that it has ended.
+func endCause(err error) error {
+	switch {
+	case errors.Is(err, driver.ErrRevoked):
+		return driver.ErrRevoked
+	case errors.Is(err, driver.ErrGone), errors.Is(err, driver.ErrKind), errors.Is(err, driver.ErrCorrupt):
+		return lostInStore(err)
+	}
+	return nil
+}
+
 // deadlineErrorLocked explains why the hold reached its deadline. A renewal's error is
 // only quoted, because ErrUnavailable would tell the caller of Unlock to try again.
 func (h *hold) deadlineErrorLocked(now time.Time) error {

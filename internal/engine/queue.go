@@ -41,6 +41,7 @@ type queue struct {
 	outcomes   uint64 // counts the attempts that ended with a holder or an error
 	arrivals   uint64 // counts the waiters that were added
 	acquiring  bool   // an acquisition is running
+	sending    bool   // counted in fairGroup.sending
 	overdue    bool   // some waiter may be overdue
 	briefTurn  bool   // the latest caller held the lock for less than handoffWindow
 }

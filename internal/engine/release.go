@@ -29,7 +29,7 @@ const (
 const unlockTimeout = 3 * time.Second
 
 // Unlock ends the handle. Unlocking the last handle releases the hold in the store, or
-// passes it to a waiter.
+// passes it to a waiter. Unlocking the last writer of a Write hold downgrades it.
 func (hd *Handle) Unlock() error {
 	h := hd.hold
 	hasSuccessor := h.engine.queues.hasSuccessor(h)
@@ -45,6 +45,7 @@ func (hd *Handle) Unlock() error {
 	loss := h.lossLocked(now)
 	after = append(after, h.removeHandleLocked(hd)...)
 	last := len(h.handles) == 0
+	downgrade := hd.kind != driver.Read && h.beginDowngradeLocked()
 	pass := last && hasSuccessor && h.canPassLocked(now)
 	if last && !pass {
 		if h.cause == nil {
@@ -66,6 +67,8 @@ func (hd *Handle) Unlock() error {
 		h.releaseLost(loss)
 	case last:
 		return h.releaseNow(retry)
+	case downgrade:
+		return h.downgradeOnUnlock()
 	}
 	return loss
 }

@@ -22,6 +22,7 @@ type requester struct {
 	values context.Context // of the most recent caller
 	last   driver.Request
 	queue  bool // requests join the store's queue
+	fair   bool // requests pass no ticket
 	queued bool // the store may have a ticket for the owner
 	ticket bool // the latest reply confirmed that ticket
 
@@ -43,6 +44,7 @@ func (e *Engine) newRequester(key Key, cfg HoldConfig) *requester {
 		r = new(requester)
 	}
 	r.engine, r.key, r.cfg, r.block, r.owner = e, key, cfg, 1, ownerid.New(e.clientID)
+	r.fair = cfg.Fair || key.Kind != driver.Mutex
 	return r
 }
 
@@ -100,7 +102,7 @@ func (r *requester) try(values, caller context.Context, handoff bool) (driver.Gr
 	r.last = driver.Request{
 		Name: r.key.Name, Kind: r.key.Kind, Owner: r.owner, TTL: r.cfg.TTL,
 		NotAfter: sent.Add(timeout), Floor: e.tokenFloor.Load(), Block: r.block,
-		Queue: r.queue, Fair: r.cfg.Fair, Handoff: handoff, AtLeast: r.cfg.MinHold,
+		Queue: r.queue, Fair: r.fair, Handoff: handoff, AtLeast: r.cfg.MinHold,
 	}
 	g, err := e.store.Try(ctx, r.last)
 	r.latency = time.Since(sent)

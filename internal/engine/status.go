@@ -143,9 +143,9 @@ func (w *waiter) obstacleLocked(cause error) error {
 	case q.held != nil:
 		held = q.held.heldError(cause)
 	case q.status.busy != nil:
-		held = busyError(q.status.busy, q.status.busyAt, cause)
+		held = busyError(q.key.Kind, q.status.busy, q.status.busyAt, cause)
 	case q.backlogOf != nil && q.backlogOf.busy != nil:
-		held = busyError(q.backlogOf.busy, q.backlogOf.busyAt, cause)
+		held = busyError(q.key.Kind, q.backlogOf.busy, q.backlogOf.busyAt, cause)
 	default:
 		return nil
 	}
