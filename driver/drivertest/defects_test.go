@@ -35,6 +35,7 @@ func allDefects() map[string]defect {
 	maps.Copy(all, blockDefects)
 	maps.Copy(all, watchDefects)
 	maps.Copy(all, votingDefects)
+	maps.Copy(all, sharingDefects)
 	return all
 }
 

@@ -99,7 +99,8 @@ type rule struct {
 // promises is the whole suite.
 var promises = []promise{
 	profile, names, exclusion, expiry, ownership, fencing, blocks, waiting, watching, queueing, handoff,
-	cancelling, closing, renewal, retries, resting, breaking, inspection, diagnosis, voting,
+	cancelling, closing, renewal, retries, resting, breaking, inspection, tickets, sharing, downgrading,
+	diagnosis, voting,
 }
 
 // Run runs the suite against a store. Each case is a subtest named promise/rule,

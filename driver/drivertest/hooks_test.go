@@ -17,6 +17,8 @@ type fullStore interface {
 	driver.Proposer
 	driver.Doctor
 	driver.Watcher
+	driver.Downgrader
+	driver.QueueInspector
 }
 
 // A hookedStore wraps a correct store. Each non-nil hook replaces a method or
@@ -32,6 +34,8 @@ type hookedStore struct {
 	release       func(ctx context.Context, h driver.Hold) (driver.Released, error)
 	breakHold     func(ctx context.Context, name, owner string, token int64, now bool) error
 	inspect       func(ctx context.Context, name string) ([]driver.Holding, error)
+	tickets       func(ctx context.Context, name string) ([]driver.Ticket, error)
+	downgrade     func(ctx context.Context, h driver.Hold) error
 	propose       func(ctx context.Context, p driver.Proposal) (driver.Grant, error)
 	alterStanding func(s *driver.Standing)
 	admit         func(ctx context.Context, run string, floor int64) error
@@ -94,6 +98,20 @@ func (s *hookedStore) Inspect(ctx context.Context, name string) ([]driver.Holdin
 		return s.inspect(ctx, name)
 	}
 	return s.fullStore.Inspect(ctx, name)
+}
+
+func (s *hookedStore) Tickets(ctx context.Context, name string) ([]driver.Ticket, error) {
+	if s.tickets != nil {
+		return s.tickets(ctx, name)
+	}
+	return s.fullStore.Tickets(ctx, name)
+}
+
+func (s *hookedStore) Downgrade(ctx context.Context, h driver.Hold) error {
+	if s.downgrade != nil {
+		return s.downgrade(ctx, h)
+	}
+	return s.fullStore.Downgrade(ctx, h)
 }
 
 func (s *hookedStore) Propose(ctx context.Context, p driver.Proposal) (driver.Grant, error) {

@@ -11,6 +11,7 @@ var profile = promise{"profile", []rule{
 	{"constant", "all clients of a backend have the same profile, and it never changes", profileConstant},
 	{"weaknesses", "Profile.Weak lists only weaknesses defined in package driver, each at most once", profileWeaknesses},
 	{"break", "a store either implements driver.Breaker or declares NoBreak", profileBreak},
+	{"kinds", "a store with read-write locks lists both kinds and has a queue", profileKinds},
 }}
 
 func profileComplete(e *env) {
@@ -52,6 +53,16 @@ func profileWeaknesses(e *env) {
 			e.errorf("weakness %q is listed twice", w)
 		}
 		seen[w] = true
+	}
+}
+
+func profileKinds(e *env) {
+	p := e.profile
+	if !p.Supports(driver.Read) && !p.Supports(driver.Write) {
+		return
+	}
+	if !p.Supports(driver.Read) || !p.Supports(driver.Write) || !p.Queue && !p.Fair {
+		e.errorf("Kinds: %v, Queue: %v, Fair: %v", p.Kinds, p.Queue, p.Fair)
 	}
 }
 

@@ -1,27 +1,39 @@
 package memstore
 
-import "time"
+import (
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+)
 
 // turnLength is how long a lock stays free for the waiters that have no ticket.
 const turnLength = 10 * time.Millisecond
 
-// settle removes expired holds, and grants a free lock to its first ticket.
+// settle removes expired holds, and grants the lock to the tickets at the front of the
+// queue that it admits.
 func (s *Server) settle(l *lock, now time.Time) {
 	l.expire(now)
-	for t := l.firstTicket(now); t != nil && l.blocker() == nil && !now.Before(l.turnEnds); t = l.firstTicket(now) {
+	for t := l.firstTicket(now); t != nil && l.canServe(t, now); t = l.firstTicket(now) {
 		// After an error, the owner's next Try reports it.
 		if h, err := t.client.acquire(l, t.request, now); err == nil {
 			// The hold ends when the ticket would have, so that the delays that stopped
 			// waiters cause do not add up.
-			h.expires, h.handoff = t.expires(), t
+			l.holds.setExpiry(h, t.expires())
+			h.handoff = t
 		}
 		l.dequeue(t.request.Owner)
 	}
 	s.schedule(l, now)
 }
 
-// schedule arranges for settle to run when l becomes free without a request. The timer
-// exists only while a ticket is watched.
+// canServe reports whether the first ticket can be granted. A reader does not leave the
+// waiters without a ticket their turn, because they take tickets when they meet it.
+func (l *lock) canServe(t *ticket, now time.Time) bool {
+	return l.admits(t.request.Kind) && (t.request.Kind == driver.Read || !now.Before(l.turnEnds))
+}
+
+// schedule arranges for settle to run when a ticket may be granted without a request. The
+// timer exists only while a ticket is watched.
 func (s *Server) schedule(l *lock, now time.Time) {
 	if l.ticketWatchers == 0 || len(l.queue.tickets) == 0 {
 		if l.timer != nil {
@@ -31,8 +43,11 @@ func (s *Server) schedule(l *lock, now time.Time) {
 		return
 	}
 	due := l.turnEnds
-	if h := l.blocker(); h != nil {
+	if h := l.holds.first(); h != nil {
 		due = h.expires
+	}
+	if end := l.queue.tickets[0].expires(); l.admits(driver.Read) && end.Before(due) {
+		due = end // readers may wait behind that ticket
 	}
 	if l.timer != nil {
 		l.timer.Reset(due.Sub(now))

@@ -1,7 +1,6 @@
 package memstore
 
 import (
-	"slices"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
@@ -9,7 +8,7 @@ import (
 
 // lock is the state of one lock name.
 type lock struct {
-	holds    []*hold   // in order of grant; a Mutex has at most one
+	holds    holdSet
 	token    int64     // the latest token granted
 	lastUsed time.Time // when the lock was last held
 	version  uint64    // Busy.Seen; changes with every notification and is never reused
@@ -37,54 +36,41 @@ type hold struct {
 	client    *store  // the client that acquired it
 	queued    bool    // requested with Queue
 	handoff   *ticket // the ticket that was granted, until its owner's next Try
-}
-
-// extend makes h last for at least ttl from now.
-func (h *hold) extend(now time.Time, ttl time.Duration) {
-	if t := now.Add(ttl); t.After(h.expires) {
-		h.expires = t
-	}
+	index     int     // in holdSet.byExpiry
 }
 
 // expire removes expired holds.
 func (l *lock) expire(now time.Time) {
-	l.holds = slices.DeleteFunc(l.holds, func(h *hold) bool {
-		if now.Before(h.expires) {
-			return false
-		}
+	for h := l.holds.first(); h != nil && !now.Before(h.expires); h = l.holds.first() {
 		if h.expires.After(l.lastUsed) {
 			l.lastUsed = h.expires
 		}
-		return true
-	})
+		l.holds.remove(h)
+	}
 }
 
 // holdOf returns owner's unreleased hold, which may be revoked, or nil.
 func (l *lock) holdOf(owner string) *hold {
-	for _, h := range l.holds {
-		if h.owner == owner && !h.tombstone {
-			return h
-		}
+	if h := l.holds.find(owner); h != nil && !h.tombstone {
+		return h
 	}
 	return nil
 }
 
-// blocker returns the hold that excludes other owners, or nil.
-func (l *lock) blocker() *hold {
-	if len(l.holds) == 0 {
-		return nil
-	}
-	return l.holds[0]
+// admits reports whether a hold of kind k is compatible with the lock's holds.
+func (l *lock) admits(k driver.Kind) bool {
+	h := l.holds.first()
+	return h == nil || k == driver.Read && h.kind == driver.Read
 }
 
 // remove deletes h.
 func (l *lock) remove(h *hold, now time.Time) {
-	l.holds = slices.DeleteFunc(l.holds, func(x *hold) bool { return x == h })
+	l.holds.remove(h)
 	l.lastUsed, l.turnEnds = now, time.Time{}
 }
 
 // setTombstone turns h into a tombstone that keeps the lock unavailable for d.
 func (l *lock) setTombstone(h *hold, now time.Time, d time.Duration) {
 	h.tombstone = true
-	h.expires = now.Add(d)
+	l.holds.setExpiry(h, now.Add(d))
 }

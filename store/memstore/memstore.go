@@ -42,7 +42,8 @@ func NewServer() *Server {
 }
 
 // Store returns a new connection to s for one client. The result also implements
-// driver.Inspector, Breaker, Doctor, Host, Leaver, Watcher and Proposer.
+// driver.Inspector, QueueInspector, Breaker, Doctor, Downgrader, Host, Leaver, Watcher
+// and Proposer.
 func (s *Server) Store() driver.Store {
 	return &store{server: s, closed: make(chan struct{})}
 }
@@ -61,13 +62,15 @@ type store struct {
 }
 
 var (
-	_ driver.Inspector = (*store)(nil)
-	_ driver.Breaker   = (*store)(nil)
-	_ driver.Doctor    = (*store)(nil)
-	_ driver.Host      = (*store)(nil)
-	_ driver.Leaver    = (*store)(nil)
-	_ driver.Watcher   = (*store)(nil)
-	_ driver.Proposer  = (*store)(nil)
+	_ driver.Inspector      = (*store)(nil)
+	_ driver.QueueInspector = (*store)(nil)
+	_ driver.Downgrader     = (*store)(nil)
+	_ driver.Breaker        = (*store)(nil)
+	_ driver.Doctor         = (*store)(nil)
+	_ driver.Host           = (*store)(nil)
+	_ driver.Leaver         = (*store)(nil)
+	_ driver.Watcher        = (*store)(nil)
+	_ driver.Proposer       = (*store)(nil)
 )
 
 func (c *store) Attach(info driver.ClientInfo, notify func(driver.Event)) {
@@ -83,6 +86,7 @@ func (c *store) Profile() driver.Profile {
 		Signals: true,
 		Fair:    true,
 		Blocks:  true,
+		Kinds:   []driver.Kind{driver.Read, driver.Write},
 		Weak:    []driver.Weakness{driver.LosesOnRestart},
 	}
 }

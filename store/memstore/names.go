@@ -40,7 +40,7 @@ func (s *Server) sweep(now time.Time) {
 	}
 	for name, l := range s.locks {
 		s.settle(l, now)
-		if len(l.holds) == 0 && now.Sub(l.lastUsed) >= idleRetention {
+		if l.holds.first() == nil && now.Sub(l.lastUsed) >= idleRetention {
 			s.purgedToken = max(s.purgedToken, l.token)
 			delete(s.locks, name)
 		}

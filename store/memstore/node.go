@@ -64,7 +64,7 @@ func (c *store) Propose(ctx context.Context, p driver.Proposal) (driver.Grant, e
 	l := s.lookupOrCreate(p.Name, now)
 	last := max(l.token, s.node.floor)
 	h := l.holdOf(p.Owner)
-	if b := l.blocker(); b != nil && (h == nil || h.revoked) {
+	if b := l.holds.first(); b != nil && (h == nil || h.revoked) {
 		b := busy(l, b, now)
 		b.Token = last
 		return driver.Grant{}, b
@@ -74,10 +74,10 @@ func (c *store) Propose(ctx context.Context, p driver.Proposal) (driver.Grant, e
 	}
 	if h == nil {
 		h = &hold{kind: p.Kind, owner: p.Owner, since: now, client: c}
-		l.holds = append(l.holds, h)
+		l.holds.add(h)
 	}
 	h.first, h.token = p.Token, p.Token
-	h.extend(now, p.TTL)
+	l.holds.extend(h, now, p.TTL)
 	l.token = max(last, p.Token)
 	s.node.Mark, s.node.New, s.node.Unused = max(s.node.Mark, p.Token), false, false
 	return grant(p.Request, h, sent, now), nil
@@ -89,6 +89,8 @@ func (n *node) checkProposal(p driver.Proposal, now time.Time) error {
 		return err
 	}
 	switch {
+	case p.Kind != driver.Mutex:
+		return fmt.Errorf("%w: a quorum node does not support %v locks", driver.ErrRefused, p.Kind)
 	case p.Token < 1 || p.Token >= 1<<53:
 		return fmt.Errorf("%w: token %d is out of range [1, 2^53)", driver.ErrRefused, p.Token)
 	case !n.Voting:

@@ -35,7 +35,7 @@ func (c *store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 	l := s.lookupOrCreate(r.Name, now)
 	h := l.holdOf(r.Owner)
 	if h != nil && !h.revoked {
-		return regrant(r, h, sent, now), nil
+		return l.regrant(r, h, sent, now), nil
 	}
 	if b := l.busyFor(r, now); b != nil {
 		if r.Queue {
@@ -52,7 +52,7 @@ func (c *store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 }
 
 // regrant answers a request of h's own owner.
-func regrant(r driver.Request, h *hold, sent, now time.Time) driver.Grant {
+func (l *lock) regrant(r driver.Request, h *hold, sent, now time.Time) driver.Grant {
 	t := h.handoff
 	h.handoff = nil
 	if t != nil && r.Handoff {
@@ -61,17 +61,20 @@ func regrant(r driver.Request, h *hold, sent, now time.Time) driver.Grant {
 		g.Validity = t.validity
 		return g
 	}
-	h.extend(now, r.TTL)
+	l.holds.extend(h, now, r.TTL)
 	return grant(r, h, sent, now)
 }
 
 // busyFor returns the reason why r must wait, or nil.
 func (l *lock) busyFor(r driver.Request, now time.Time) *driver.Busy {
-	if h := l.blocker(); h != nil {
+	// A ticket that settle did not grant conflicts with every request. An owner that finds
+	// its own hold here was revoked.
+	t := l.firstTicket(now)
+	if h := l.holds.first(); h != nil && (!l.admits(r.Kind) || t != nil || l.holds.find(r.Owner) != nil) {
 		return busy(l, h, now)
 	}
 	// A free lock has tickets only during the turn of the waiters that have none.
-	if t := l.firstTicket(now); t != nil && (r.Queue || r.Fair) {
+	if t != nil && (r.Queue || r.Fair) {
 		return &driver.Busy{Owner: t.request.Owner, Kind: t.request.Kind, Left: l.turnEnds.Sub(now)}
 	}
 	return nil
@@ -80,7 +83,7 @@ func (l *lock) busyFor(r driver.Request, now time.Time) *driver.Busy {
 // checkRequest returns an error if r must be refused regardless of the lock's state.
 func checkRequest(r driver.Request, now time.Time) error {
 	switch {
-	case r.Kind != driver.Mutex:
+	case r.Kind != driver.Mutex && r.Kind != driver.Read && r.Kind != driver.Write:
 		return fmt.Errorf("%w: the memory store does not support %v locks", driver.ErrRefused, r.Kind)
 	case r.TTL < time.Millisecond:
 		return fmt.Errorf("%w: TTL %v is below the minimum of 1ms", driver.ErrRefused, r.TTL)
@@ -102,7 +105,7 @@ func (c *store) acquire(l *lock, r driver.Request, now time.Time) (*hold, error)
 		kind: r.Kind, owner: r.Owner, first: last + 1, token: l.token,
 		since: now, expires: now.Add(r.TTL), client: c, queued: r.Queue,
 	}
-	l.holds = append(l.holds, h)
+	l.holds.add(h)
 	return h, nil
 }
 
@@ -140,15 +143,43 @@ func (c *store) renew(ctx context.Context, x driver.Hold, sent time.Time) (drive
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := time.Now()
-	h := s.lookup(x.Name, now).holdOf(x.Owner)
-	switch {
-	case h == nil:
-		return driver.Validity{}, driver.ErrGone
-	case h.revoked:
-		return driver.Validity{}, driver.ErrRevoked
+	l := s.lookup(x.Name, now)
+	h, err := l.liveHold(x.Owner)
+	if err != nil {
+		return driver.Validity{}, err
 	}
-	h.extend(now, x.TTL)
+	l.holds.extend(h, now, x.TTL)
 	return driver.Validity{Sent: sent, TTL: h.expires.Sub(now)}, nil
+}
+
+// liveHold returns owner's hold, or the reason that it cannot be used.
+func (l *lock) liveHold(owner string) (*hold, error) {
+	switch h := l.holdOf(owner); {
+	case h == nil:
+		return nil, driver.ErrGone
+	case h.revoked:
+		return nil, driver.ErrRevoked
+	default:
+		return h, nil
+	}
+}
+
+func (c *store) Downgrade(ctx context.Context, x driver.Hold) error {
+	if err := c.ready(ctx); err != nil {
+		return err
+	}
+	s := c.server
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	now := time.Now()
+	l := s.lookup(x.Name, now)
+	h, err := l.liveHold(x.Owner)
+	if err == nil && h.kind == driver.Write {
+		h.kind = driver.Read
+		s.wake(l)
+		s.settle(l, now)
+	}
+	return err
 }
 
 func (c *store) Release(ctx context.Context, x driver.Hold) (driver.Released, error) {
@@ -165,6 +196,8 @@ func (c *store) Release(ctx context.Context, x driver.Hold) (driver.Released, er
 	rel := driver.Released{Freed: h != nil, Token: l.token, Waiters: l.waiting.others(c), Unqueued: l.unqueued.others(c)}
 	if h != nil {
 		s.endHold(l, h, now, x.Rest)
+	} else {
+		s.settle(l, now) // the ticket may have held back readers
 	}
 	return rel, nil
 }

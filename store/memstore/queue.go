@@ -14,6 +14,7 @@ const maxTicketTTL = 30 * time.Second
 // ticket is an owner's place in a queue.
 type ticket struct {
 	number   uint64 // grows in order of arrival
+	since    time.Time
 	client   *store
 	request  driver.Request  // the latest Try
 	validity driver.Validity // counted from the latest Try
@@ -46,7 +47,7 @@ func (l *lock) enqueue(c *store, r driver.Request, now time.Time) int {
 			q.byOwner = map[string]*ticket{}
 		}
 		q.issued++
-		t = &ticket{number: q.issued, client: c}
+		t = &ticket{number: q.issued, since: now, client: c}
 		q.tickets, q.byOwner[r.Owner] = append(q.tickets, t), t
 		l.waiting.add(c, 1)
 	}

@@ -52,7 +52,7 @@ func (w *watcher) timeout(b *driver.Busy, now time.Time) time.Duration {
 	if t := w.ticket; t != nil { // only Try refreshes a ticket
 		return t.validity.Sent.Add(t.validity.TTL / 3).Sub(now)
 	}
-	h := w.lock.blocker()
+	h := w.lock.holds.first()
 	if h == nil || b == nil || b.Position > 0 || b.Seen != any(w.lock.version) {
 		return 0
 	}
