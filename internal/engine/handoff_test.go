@@ -20,10 +20,15 @@ type call struct {
 
 // startCall returns once the call is blocked.
 func (e *env) startCall(c *client, o *holdfast.MutexOptions) call {
+	return e.start(c.Mutex("k", o).Lock)
+}
+
+// start is like startCall for any kind of lock.
+func (e *env) start(lock func(context.Context) (*holdfast.Lease, error)) call {
 	ctx, cancel := context.WithCancel(e.Context())
 	result := make(chan *holdfast.Lease, 1)
 	go func() {
-		l, _ := c.Mutex("k", o).Lock(ctx)
+		l, _ := lock(ctx)
 		result <- l
 	}()
 	synctest.Wait()
@@ -153,7 +158,7 @@ func TestPassedLeasesAreIndependent(t *testing.T) {
 		second := calls[1].lease()
 		e.wantErr(context.Cause(ctx), holdfast.ErrNotHeld)
 		e.wantErr(first.Unlock(), holdfast.ErrNotHeld)
-		_, err := handleOf(first).Reenter()
+		_, err := handleOf(first).Reenter(driver.Mutex)
 		e.wantErr(err, holdfast.ErrNotHeld)
 		time.Sleep(time.Hour)
 		e.noErr(second.Context().Err())

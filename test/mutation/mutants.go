@@ -78,7 +78,22 @@ var mutants = []mutant{
 		{engine + "validity.go", "v.TTL/2 < margin || ", ""},
 	}},
 	{"fair calls overtake each other", []edit{
-		{engine + "fair.go", "if g.sending == nil {", "if true {"},
+		{engine + "fair.go", "if g.canSend(key.Kind) {", "if true {"},
+	}},
+	{"readers send one at a time", []edit{
+		{engine + "fair.go", "g.sending < maxReadersSending", "false"},
+	}},
+	{"readers keep a mutex out", []edit{
+		{engine + "acquisition.go", "if busy.Kind == driver.Read &&", "if false &&"},
+	}},
+	{"a downgrade ignores a nested writer", []edit{
+		{engine + "downgrade.go", "slices.ContainsFunc(h.handles, writes)", "!slices.ContainsFunc(h.handles, func(hd *Handle) bool { return !writes(hd) })"},
+	}},
+	{"a downgrade leaves the client's next writer without a ticket", []edit{
+		{engine + "downgrade.go", "e.queues.clearHeld(h, driver.Released{}, false)", ""},
+	}},
+	{"a reader can be upgraded", []edit{
+		{"mutex.go", " || outer.handle.Kind() == driver.Read", ""},
 	}},
 	{"each awaited name has a goroutine", []edit{
 		{engine + "pause.go", "e.watcher == nil", "true"},
@@ -96,10 +111,10 @@ var mutants = []mutant{
 		{engine + "hold_renew.go", "now.Add(delay)", "now.Add(delay + h.cfg.TTL)"},
 	}},
 	{"a hold continues after the store lost it", []edit{
-		{engine + "hold_renew.go", "errors.Is(err, driver.ErrGone), ", ""},
+		{engine + "loss.go", "errors.Is(err, driver.ErrGone), ", ""},
 	}},
 	{"a revocation is treated like any other error", []edit{
-		{engine + "hold_renew.go", "case errors.Is(err, driver.ErrRevoked):", "case false:"},
+		{engine + "loss.go", "case errors.Is(err, driver.ErrRevoked):", "case false:"},
 	}},
 	{"renewal continues after Unlock", []edit{
 		{engine + "hold_renew.go", "if h.untracked {", "if false {"},
@@ -153,7 +168,7 @@ var mutants = []mutant{
 		{engine + "release.go", "case !reply.Freed && !retry:", "case false:"},
 	}},
 	{"locks are reentrant by default", []edit{
-		{"mutex.go", "if !m.opts.Reentrant {", "if false {"},
+		{"mutex.go", "!m.opts.Reentrant || ", ""},
 	}},
 	{"the first of several unlocks releases", []edit{
 		{engine + "release.go", "last := len(h.handles) == 0", "last := true"},
