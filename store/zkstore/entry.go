@@ -43,6 +43,7 @@ type entry struct {
 	loss     error // driver.ErrGone or driver.ErrRevoked
 	watchAt  time.Time
 	watched  *conn
+	replaced string // the path of the node that a downgrade deletes, which is no loss
 }
 
 // A serverTime is a reading of the leader's clock, and the local time of its arrival.
@@ -59,6 +60,14 @@ func (e *entry) expiredLocked() bool {
 }
 
 func (e *entry) endedLocked() bool { return e.released || e.expiredLocked() }
+
+// holdErrorLocked returns nil if the entry is a valid hold. The entry may be nil.
+func (e *entry) holdErrorLocked() error {
+	if e == nil || !e.granted || e.endedLocked() {
+		return driver.ErrGone
+	}
+	return e.loss
+}
 
 func (e *entry) needsWatchLocked(c *conn) bool {
 	return e.granted && e.watched != c && e.loss == nil && !e.endedLocked()

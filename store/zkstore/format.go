@@ -1,11 +1,9 @@
 package zkstore
 
 import (
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"net/url"
-	"slices"
 	"strings"
 	"time"
 	"unicode"
@@ -16,19 +14,25 @@ import (
 )
 
 // A ticket is two ephemeral sequential children of the lock's node, which are created
-// and deleted together, because no one name is understood by all libraries:
+// and deleted together, because no one name is understood by all libraries. The first is
+// for Curator, and is empty until the hold is revoked. The second, the twin, is for kazoo,
+// and holds a record. zk.Lock understands all of them.
 //
-//	_c_OWNER-lock-N      for Curator and zk.Lock; empty until the hold is revoked
-//	_c_OWNER-__lock__N   the twin, for kazoo; holds a record
+//	Mutex   _c_OWNER-lock-N      _c_OWNER-__lock__N
+//	Write   _c_OWNER-__WRIT__N   _c_OWNER-__lock__N
+//	Read    _c_OWNER-__READ__N   _c_OWNER-__rlock__N
 //
 // A minimum hold must outlive the session, so it is a persistent child, the marker. Its
 // number sorts last, so that other libraries, which would never delete it, ignore it.
 const (
-	nodePrefix   = "_c_"
-	ticketSuffix = "-lock-"
-	twinSuffix   = "-__lock__"
-	markerSuffix = "-rest-lock-2147483647"
-	digits       = 10
+	nodePrefix     = "_c_"
+	mutexSuffix    = "-lock-"
+	writeSuffix    = "-__WRIT__"
+	readSuffix     = "-__READ__"
+	twinSuffix     = "-__lock__"
+	readTwinSuffix = "-__rlock__"
+	markerSuffix   = "-rest-lock-2147483647"
+	digits         = 10
 
 	// revokeMessage is also understood by a revocable Curator lock.
 	revokeMessage = "__REVOKE__"
@@ -40,7 +44,7 @@ type record struct {
 	PID     int    `json:"pid,omitempty"`
 	Program string `json:"program,omitempty"`
 	Label   string `json:"label,omitempty"`
-	Token   int64  `json:"token,omitempty"`   // marker only
+	Token   int64  `json:"token,omitempty"`   // unless it is the zxid that created the node
 	Rest    int64  `json:"rest_ms,omitempty"` // marker only; counts from the node's mtime
 }
 
@@ -51,6 +55,12 @@ func encodeRecord(c driver.ClientInfo, token int64, rest time.Duration) []byte {
 	}
 	data, _ := json.Marshal(r) // cannot fail for these types
 	return data
+}
+
+// decodeTwin ignores malformed data, because a ticket is valid without a description.
+func decodeTwin(data []byte) (r record) {
+	_ = json.Unmarshal(data, &r)
+	return r
 }
 
 func (r record) client(owner string) driver.ClientInfo {
@@ -101,19 +111,51 @@ func sequence(node string) string {
 	return node[i:]
 }
 
+// nodePrefixes returns the names of a ticket's nodes without their numbers.
+func nodePrefixes(owner string, kind driver.Kind) (node, twin string) {
+	prefix := nodePrefix + owner
+	switch kind {
+	case driver.Read:
+		return prefix + readSuffix, prefix + readTwinSuffix
+	case driver.Write:
+		return prefix + writeSuffix, prefix + twinSuffix
+	}
+	return prefix + mutexSuffix, prefix + twinSuffix
+}
+
+// unnumbered returns the name of a sequential node without its number.
+func unnumbered(node string) string { return node[:max(0, len(node)-digits)] }
+
 // ownerOf returns the owner ID in the name of a ticket's node. It returns "" for another
 // library's node, whose ID has no colon.
 func ownerOf(node string) string {
-	rest, ok := strings.CutPrefix(node, nodePrefix)
-	if !ok || len(rest) < digits || !strings.Contains(rest, ":") {
+	rest, ok := strings.CutPrefix(unnumbered(node), nodePrefix)
+	if !ok || !strings.Contains(rest, ":") {
 		return ""
 	}
-	for _, suffix := range [...]string{ticketSuffix, twinSuffix} {
-		if owner, ok := strings.CutSuffix(rest[:len(rest)-digits], suffix); ok {
+	for _, suffix := range [...]string{mutexSuffix, twinSuffix, readSuffix, readTwinSuffix, writeSuffix} {
+		if owner, ok := strings.CutSuffix(rest, suffix); ok {
 			return owner
 		}
 	}
 	return ""
+}
+
+func isTwin(node string) bool {
+	name := unnumbered(node)
+	return strings.HasSuffix(name, twinSuffix) || strings.HasSuffix(name, readTwinSuffix)
+}
+
+// kindOf returns the kind of a sequential node of any library. An unknown node is a mutex,
+// so that it excludes everyone.
+func kindOf(node string) driver.Kind {
+	switch name := unnumbered(node); {
+	case strings.HasSuffix(name, readSuffix), strings.HasSuffix(name, readTwinSuffix[1:]): // kazoo has no hyphen
+		return driver.Read
+	case strings.HasSuffix(name, writeSuffix):
+		return driver.Write
+	}
+	return driver.Mutex
 }
 
 // A ticket is one place in a lock's queue.
@@ -124,6 +166,8 @@ type ticket struct {
 
 func (t ticket) foreign() bool { return t.owner == t.node }
 
+func (t ticket) kind() driver.Kind { return kindOf(t.node) }
+
 // deletion returns the operations that delete the ticket.
 func (t ticket) deletion(dir string) []any {
 	ops := []any{&zk.DeleteRequest{Path: dir + "/" + t.node, Version: -1}}
@@ -131,48 +175,4 @@ func (t ticket) deletion(dir string) []any {
 		ops = append(ops, &zk.DeleteRequest{Path: dir + "/" + t.twin, Version: -1})
 	}
 	return ops
-}
-
-// A queue is the parsed list of a lock's children.
-type queue struct {
-	tickets []ticket // the holder first
-	markers []string // their owners
-	parent  *zk.Stat // of the lock's node
-}
-
-func parseQueue(children []string) (q queue) {
-	children = slices.DeleteFunc(children, func(node string) bool { return sequence(node) == "" })
-	slices.SortFunc(children, func(a, b string) int { return strings.Compare(a[len(a)-digits:], b[len(b)-digits:]) })
-	q.tickets = make([]ticket, 0, len(children)/2)
-	for _, node := range children {
-		owner, last := cmp.Or(ownerOf(node), node), len(q.tickets)-1
-		switch {
-		case strings.HasSuffix(node, markerSuffix):
-			q.markers = append(q.markers, strings.TrimPrefix(strings.TrimSuffix(node, markerSuffix), nodePrefix))
-		case last >= 0 && q.tickets[last].owner == owner && strings.Contains(node, twinSuffix):
-			q.tickets[last].twin = node
-		default:
-			q.tickets = append(q.tickets, ticket{owner: owner, node: node})
-		}
-	}
-	return q
-}
-
-// formerHolders returns the owners of markers, except that of the first ticket.
-func (q queue) formerHolders() []string {
-	return slices.DeleteFunc(slices.Clone(q.markers), func(owner string) bool {
-		return len(q.tickets) > 0 && q.tickets[0].owner == owner
-	})
-}
-
-// readQueue returns the queue of the lock at dir, which need not exist. Concurrent calls
-// share the result, because one client may have thousands of tickets, which all try again
-// after a reconnect.
-func (c *conn) readQueue(dir string) (queue, error) {
-	return c.queues.Do(c.ctx, dir, func() (queue, error) {
-		children, stat, err := c.Children(dir)
-		q := parseQueue(children)
-		q.parent = stat
-		return q, ignore(err, zk.ErrNoNode)
-	})
 }

@@ -3,7 +3,6 @@ package zkstore
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"time"
@@ -26,11 +25,7 @@ func (s *Store) Inspect(ctx context.Context, name string) ([]driver.Holding, err
 		if err := c.barrier(); err != nil {
 			return nil, err
 		}
-		h, _, err := s.readHolder(c, name)
-		if h == nil {
-			return nil, err
-		}
-		return []driver.Holding{*h}, nil
+		return s.readHoldings(c, name)
 	})
 }
 
@@ -52,20 +47,19 @@ func (s *Store) List(ctx context.Context, timeout time.Duration) (l driver.Listi
 	}
 	slices.Sort(names)
 	for chunk := range slices.Chunk(names, listChunk) {
-		holders, errs := make([]*driver.Holding, len(chunk)), make([]error, len(chunk))
+		holders, errs := make([][]driver.Holding, len(chunk)), make([]error, len(chunk))
 		if err := step(func(c *conn) error {
 			forEach(len(chunk), func(i int) {
-				h, _, err := s.readHolder(c, chunk[i])
-				holders[i], errs[i] = h, s.classify(c, err)
+				hs, err := s.readHoldings(c, chunk[i])
+				holders[i], errs[i] = hs, s.classify(c, err)
 			})
 			return c.ctx.Err()
 		}); err != nil {
 			return driver.Listing{}, err
 		}
-		for i, h := range holders {
-			if h != nil {
-				l.Holdings = append(l.Holdings, *h)
-			} else if errs[i] != nil && l.Failures == nil {
+		for i, hs := range holders {
+			l.Holdings = append(l.Holdings, hs...)
+			if errs[i] != nil && l.Failures == nil {
 				l.Failures = []error{fmt.Errorf("lock %q: %w", chunk[i], errs[i])}
 			}
 		}
@@ -84,91 +78,114 @@ func (c *conn) readNames() (names []string, err error) {
 	return names, ignore(err, zk.ErrNoNode)
 }
 
-// readHolder returns the holder of a lock, or nil if it is free, and its queue.
-func (s *Store) readHolder(c *conn, name string) (*driver.Holding, queue, error) {
-	dir := s.lockPath(name)
+// A lockState is a lock's queue, divided into those who hold the lock and those who wait.
+type lockState struct {
+	queue
+	name, dir        string
+	holders, waiters []ticket
+	resting          *marker // set only if there are no holders
+}
+
+// readState reads a lock. Only a write could reveal the leader's time, so it compares the
+// times of markers with the local clock.
+func (s *Store) readState(c *conn, name string) (l lockState, err error) {
+	l.name, l.dir = name, s.lockPath(name)
+	if l.queue, err = c.readQueue(l.dir); err != nil {
+		return l, err
+	}
+	if l.resting, err = c.findMarker(l.dir, l.formerHolders(), time.Now(), false); err != nil {
+		return l, err
+	}
+	for i, t := range l.tickets {
+		if i < l.front && (l.resting == nil || t.foreign()) { // other libraries ignore markers
+			l.holders = append(l.holders, t)
+		} else {
+			l.waiters = append(l.waiters, t)
+		}
+	}
+	if len(l.holders) > 0 {
+		l.resting = nil
+	}
+	return l, nil
+}
+
+// readHoldings returns the holds of a lock, sorted by token.
+func (s *Store) readHoldings(c *conn, name string) ([]driver.Holding, error) {
 	for {
-		q, err := c.readQueue(dir)
+		l, err := s.readState(c, name)
 		if err != nil {
-			return nil, q, err
+			return nil, err
 		}
-		h, err := c.describe(dir, q)
-		if h != nil {
-			h.Name, h.Key, h.Kind = name, dir, driver.Mutex
+		if m := l.resting; m != nil {
+			return []driver.Holding{{
+				Name: name, Key: l.dir, Kind: driver.Mutex, Owner: m.owner, Client: m.client(m.owner), Token: m.Token,
+				Since: m.start, Left: time.Until(m.end), Resting: true, Waiters: len(l.waiters),
+			}}, nil
 		}
-		if err != zk.ErrNoNode { // otherwise the holder has changed
-			return h, q, err
+		hs, err := describeAll(l.holders, func(t ticket) (driver.Holding, error) { return c.describeHolder(l, t) })
+		if err != nil || len(hs) > 0 || len(l.holders) == 0 { // otherwise the holders have changed
+			slices.SortStableFunc(hs, func(a, b driver.Holding) int { return cmp.Compare(a.Token, b.Token) })
+			return hs, err
 		}
 	}
 }
 
-// describe reads the nodes of a queue's holder. Only a write could reveal the leader's
-// time, so it compares the nodes' times with the local clock.
-func (c *conn) describe(dir string, q queue) (*driver.Holding, error) {
-	if len(q.tickets) == 0 || !q.tickets[0].foreign() {
-		now := time.Now()
-		m, err := c.findMarker(dir, q.formerHolders(), now, false)
-		if m != nil {
-			return &driver.Holding{
-				Owner: m.owner, Client: m.client(m.owner), Token: m.Token,
-				Since: m.start, Left: m.end.Sub(now), Resting: true, Waiters: len(q.tickets),
-			}, nil
+// Tickets implements [driver.QueueInspector].
+func (s *Store) Tickets(ctx context.Context, name string) ([]driver.Ticket, error) {
+	return call(ctx, s, func(c *conn) ([]driver.Ticket, error) {
+		if err := c.barrier(); err != nil {
+			return nil, err
 		}
-		if err != nil || len(q.tickets) == 0 {
+		l, err := s.readState(c, name)
+		if err != nil {
+			return nil, err
+		}
+		waiters := l.waiters[:min(len(l.waiters), driver.MaxTickets)]
+		return describeAll(waiters, func(t ticket) (driver.Ticket, error) { return c.describeWaiter(l, t) })
+	})
+}
+
+// describeAll describes tickets concurrently, and omits those that have been deleted.
+func describeAll[T any](tickets []ticket, describe func(ticket) (T, error)) (found []T, _ error) {
+	results, errs := make([]T, len(tickets)), make([]error, len(tickets))
+	forEach(len(tickets), func(i int) { results[i], errs[i] = describe(tickets[i]) })
+	for i, err := range errs {
+		if err == nil {
+			found = append(found, results[i])
+		} else if err != zk.ErrNoNode {
 			return nil, err
 		}
 	}
-	t := q.tickets[0]
-	data, stat, err := c.Get(dir + "/" + t.node)
+	return found, nil
+}
+
+func (c *conn) describeHolder(l lockState, t ticket) (driver.Holding, error) {
+	data, stat, err := c.Get(l.dir + "/" + t.node)
 	if err != nil {
-		return nil, err
+		return driver.Holding{}, err
 	}
-	h := &driver.Holding{
-		Owner: t.owner, Left: -1, Session: stat.EphemeralOwner != 0, Foreign: t.foreign(),
-		Revoked: string(data) == revokeMessage, Waiters: len(q.tickets) - 1,
+	h := driver.Holding{
+		Name: l.name, Key: l.dir, Kind: t.kind(), Owner: t.owner, Left: -1, Session: stat.EphemeralOwner != 0,
+		Foreign: t.foreign(), Revoked: string(data) == revokeMessage, Waiters: len(l.waiters),
 	}
 	if t.twin != "" {
-		if data, stat, err = c.Get(dir + "/" + t.twin); err != nil {
-			return nil, err
+		if data, stat, err = c.Get(l.dir + "/" + t.twin); err != nil {
+			return driver.Holding{}, err
 		}
-		var r record
-		_ = json.Unmarshal(data, &r) // the hold is valid without a description
-		h.Client, h.Token, h.Since = r.client(t.owner), stat.Czxid, time.UnixMilli(stat.Mtime)
+		r := decodeTwin(data)
+		h.Client, h.Token, h.Since = r.client(t.owner), cmp.Or(r.Token, stat.Czxid), time.UnixMilli(stat.Mtime)
 	}
 	return h, nil
 }
 
-// Break implements [driver.Breaker]. The nodes that it changes have their owner in their
-// names, so a late request cannot affect another hold.
-func (s *Store) Break(ctx context.Context, name, owner string, token int64, now bool) error {
-	return s.do(ctx, func(c *conn) error {
-		if err := c.barrier(); err != nil {
-			return err
-		}
-		for {
-			h, q, err := s.readHolder(c, name)
-			if h == nil || h.Owner != owner || h.Token != token {
-				return cmp.Or(err, driver.ErrGone)
-			}
-			if h.Foreign && !h.Session {
-				return fmt.Errorf("%w: the node %q is persistent, so it may not be a lock; delete it with zkCli.sh", driver.ErrRefused, h.Key+"/"+owner)
-			}
-			var ops []any
-			if !h.Resting {
-				ops = append(ops, &zk.SetDataRequest{Path: h.Key + "/" + q.tickets[0].node, Data: []byte(revokeMessage), Version: -1})
-				if now {
-					ops = append(ops, q.tickets[0].deletion(h.Key)...)
-				}
-			}
-			if now && slices.Contains(q.markers, owner) {
-				ops = append(ops, &zk.DeleteRequest{Path: markerPath(h.Key, owner), Version: -1})
-			}
-			if ops == nil {
-				return nil
-			}
-			if _, err := c.multi(ops...); err != zk.ErrNoNode {
-				return err
-			}
-		}
-	})
+func (c *conn) describeWaiter(l lockState, t ticket) (driver.Ticket, error) {
+	data, stat, err := c.Get(l.dir + "/" + cmp.Or(t.twin, t.node))
+	if err != nil {
+		return driver.Ticket{}, err
+	}
+	w := driver.Ticket{Kind: t.kind(), Owner: t.owner, Since: time.UnixMilli(stat.Ctime), Foreign: t.foreign()}
+	if t.twin != "" {
+		w.Client = decodeTwin(data).client(t.owner)
+	}
+	return w, nil
 }

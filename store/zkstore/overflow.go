@@ -14,7 +14,7 @@ var errSessionFull = errors.New("the session has too many nodes")
 
 // size returns what a ticket adds to that transaction: two paths, each with its length.
 func (k entryKey) size() int {
-	return 2 * (4 + len(k.dir) + len("/"+nodePrefix) + len(k.owner) + len(twinSuffix) + digits)
+	return 2 * (4 + len(k.dir) + len("/"+nodePrefix) + len(k.owner) + len(readTwinSuffix) + digits)
 }
 
 // overflow returns the Store for the tickets that s has no room for.

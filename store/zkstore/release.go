@@ -54,7 +54,7 @@ func (s *Store) deleteEntry(c *conn, e *entry) (found bool, err error) {
 		if e.unsure = i >= 0; e.unsure {
 			e.marked = e.marked && slices.Contains(q.markers, e.owner)
 			err = s.deleteTicket(c, e, q.tickets[i])
-			found = found || err == nil && q.tickets[i] == e.ticket
+			found = found || err == nil && sequence(q.tickets[i].node) == sequence(e.ticket.node) // a downgrade keeps the number
 		}
 	}
 	if err != nil {

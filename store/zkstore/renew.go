@@ -35,6 +35,10 @@ func (s *Store) renew(ctx context.Context, sent time.Time, hs []driver.Hold, ind
 		entries[i] = s.find(hs[index].Name, hs[index].Owner)
 	}
 	c, err := call(ctx, s, func(c *conn) (*conn, error) {
+		// The barrier comes first, because a downgrade may end a watch at any time.
+		if err := c.barrier(); err != nil {
+			return c, err
+		}
 		var unwatched []int
 		s.mu.Lock()
 		for i, e := range entries {
@@ -47,7 +51,7 @@ func (s *Store) renew(ctx context.Context, sent time.Time, hs []driver.Hold, ind
 			i := unwatched[n]
 			errs[i] = s.withTurn(ctx, entries[i], func() error { return s.watchHold(c, entries[i]) })
 		})
-		return c, c.barrier()
+		return c, nil
 	})
 	for i, e := range entries {
 		switch {
@@ -65,11 +69,8 @@ func (s *Store) renew(ctx context.Context, sent time.Time, hs []driver.Hold, ind
 func (s *Store) prolong(c *conn, e *entry, sent time.Time, ttl time.Duration) (driver.Validity, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	switch {
-	case e == nil || !e.granted || e.endedLocked():
-		return driver.Validity{}, driver.ErrGone
-	case e.loss != nil:
-		return driver.Validity{}, e.loss
+	if err := e.holdErrorLocked(); err != nil {
+		return driver.Validity{}, err
 	}
 	e.deadline = clock.Later(e.deadline, sent.Add(ttl))
 	return c.validity(sent, e.deadline)
@@ -84,7 +85,17 @@ func (s *Store) watchHold(c *conn, e *entry) error {
 	if !needed {
 		return nil
 	}
+	if e.unsure {
+		if err := c.recoverTicket(e); err != nil {
+			return err
+		}
+	}
 	node := e.dir + "/" + e.ticket.node
+	s.mu.Lock()
+	if e.replaced == node { // the downgrade failed
+		e.replaced = ""
+	}
+	s.mu.Unlock()
 	_, stat, _, err := c.GetW(node)
 	switch {
 	case err == zk.ErrNoNode:
@@ -116,6 +127,9 @@ func (s *Store) nodeChanged(ev zk.Event) {
 	}
 	event := driver.Event{Kind: driver.Revoked, Name: e.name, Owner: e.owner, Err: driver.ErrRevoked}
 	if ev.Type == zk.EventNodeDeleted {
+		if ev.Path == e.replaced {
+			return
+		}
 		event.Kind, event.Err = driver.Lost, driver.ErrGone
 	}
 	e.loss = event.Err

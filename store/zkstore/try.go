@@ -20,7 +20,7 @@ const lastSequence = "2000000000"
 // Try implements [driver.Store].
 func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error) {
 	sent := time.Now()
-	if r.Kind != driver.Mutex {
+	if r.Kind != driver.Mutex && r.Kind != driver.Read && r.Kind != driver.Write {
 		return driver.Grant{}, fmt.Errorf("%w: the zookeeper store has no %v locks", driver.ErrRefused, r.Kind)
 	}
 	for s = s.storeOf(r.Name, r.Owner); ; s = s.overflow() {
@@ -70,23 +70,23 @@ func (s *Store) settle(c *conn, e *entry, r driver.Request, err error) error {
 	return cmp.Or(deleteErr, err)
 }
 
-// acquire takes a ticket unless the owner has one, and grants the lock if it is first.
-// It returns driver.ErrGone if the ticket has been deleted.
+// acquire takes a ticket unless the owner has one, and grants the lock if no earlier
+// ticket conflicts with it. It returns driver.ErrGone if the ticket has been deleted.
 func (s *Store) acquire(c *conn, e *entry, r driver.Request, sent time.Time) (g driver.Grant, err error) {
 	alone, again := false, e.waited
 	if e.unsure {
 		err = c.recoverTicket(e)
 	}
 	if err == nil && e.ticket.node == "" {
-		alone, err = s.createTicket(c, e)
+		alone, err = s.createTicket(c, e, r.Kind)
 	}
 	if err == nil && !alone {
-		err = c.checkFirst(e, r.Queue)
+		err = c.checkFront(e, r.Queue)
 	}
 	if _, busy := err.(*driver.Busy); busy && again {
 		// No write preceded that read, so a follower may not have seen a release yet.
 		if err = c.barrier(); err == nil {
-			err = c.checkFirst(e, r.Queue)
+			err = c.checkFront(e, r.Queue)
 		}
 	}
 	if err == nil && r.AtLeast > 0 {
@@ -115,12 +115,12 @@ func (s *Store) acquire(c *conn, e *entry, r driver.Request, sent time.Time) (g 
 
 // createTicket joins the queue. It reports whether the lock is known to have no other
 // children.
-func (s *Store) createTicket(c *conn, e *entry) (alone bool, err error) {
+func (s *Store) createTicket(c *conn, e *entry, kind driver.Kind) (alone bool, err error) {
 	acl, err := s.nodeACL(c)
 	if err != nil {
 		return false, err
 	}
-	prefix := e.dir + "/" + nodePrefix + e.owner
+	node, twin := nodePrefixes(e.owner, kind)
 	var known bool
 	e.parent, known = s.parents.take(e.dir)
 	for {
@@ -130,8 +130,8 @@ func (s *Store) createTicket(c *conn, e *entry) (alone bool, err error) {
 			}
 		}
 		ops := []any{
-			&zk.CreateRequest{Path: prefix + ticketSuffix, Data: []byte{}, Acl: acl, Flags: zk.FlagEphemeralSequential},
-			&zk.CreateRequest{Path: prefix + twinSuffix, Data: s.record, Acl: acl, Flags: zk.FlagEphemeralSequential},
+			&zk.CreateRequest{Path: e.dir + "/" + node, Data: []byte{}, Acl: acl, Flags: zk.FlagEphemeralSequential},
+			&zk.CreateRequest{Path: e.dir + "/" + twin, Data: s.record, Acl: acl, Flags: zk.FlagEphemeralSequential},
 		}
 		if e.parent.quiet {
 			// The reply to this write has the zxid and the number of children, which saves
@@ -159,7 +159,7 @@ func (s *Store) createTicket(c *conn, e *entry) (alone bool, err error) {
 	}
 }
 
-// recoverTicket finds the ticket of a create whose reply was lost. A ticket of an expired
+// recoverTicket finds the ticket after a write whose reply was lost. A ticket of an expired
 // session may still be visible, and must not be used.
 func (c *conn) recoverTicket(e *entry) error {
 	q, err := c.readQueue(e.dir)
@@ -182,10 +182,10 @@ func (c *conn) recoverTicket(e *entry) error {
 	return nil
 }
 
-// checkFirst returns nil if nothing precedes the entry's ticket, and otherwise a
-// *driver.Busy. A stale list is safe: it has the ticket, and so all earlier ones that
-// still exist.
-func (c *conn) checkFirst(e *entry, queued bool) error {
+// checkFront returns nil if nothing before the entry's ticket conflicts with it, and
+// otherwise a *driver.Busy. A stale list is safe: it has the ticket, and so all earlier ones
+// that still exist, or the writers that they were before a downgrade.
+func (c *conn) checkFront(e *entry, queued bool) error {
 	if sequence(e.ticket.twin) > lastSequence {
 		return fmt.Errorf("%w: the sequence numbers of %q are used up; delete that node once it is empty", driver.ErrRefused, e.dir)
 	}
@@ -199,34 +199,39 @@ func (c *conn) checkFirst(e *entry, queued bool) error {
 	}
 	e.parent.observe(q.parent, 2)
 	e.parent.quiet = e.parent.quiet && !e.waited
-	if e.token == 0 && (queued || position == 0 || len(q.markers) > 0) {
-		found, stat, err := c.Exists(e.dir + "/" + e.ticket.node)
-		if err != nil || !found {
-			return cmp.Or(err, driver.ErrGone)
+	front := position < q.front
+	if e.token == 0 && (queued || front || len(q.markers) > 0) {
+		if err := c.readToken(e); err != nil {
+			return err
 		}
-		e.token, e.created = stat.Czxid, serverTime{stat.Ctime, time.Now()}
 	}
 	now, former := e.created.now(), q.formerHolders()
-	if position == 0 && !e.marked {
+	if front && !e.marked {
 		former = q.markers // a repeated Try must not pass the marker of its own Release
 	}
-	m, err := c.findMarker(e.dir, former, now, position == 0)
-	if err != nil || m == nil && position == 0 {
+	m, err := c.findMarker(e.dir, former, now, front)
+	if err != nil || m == nil && front {
 		return err
 	}
-	busy := &driver.Busy{Owner: q.tickets[0].owner, Kind: driver.Mutex, Left: -1}
+	busy, holders := &driver.Busy{Owner: q.tickets[0].owner, Kind: q.tickets[0].kind(), Left: -1}, q.front
 	if m != nil {
-		busy.Owner, busy.Resting, busy.Left = m.owner, true, m.end.Sub(now)
-		busy.Seen = obstacle{markerPath(e.dir, m.owner), time.Now().Add(busy.Left)}
+		busy.Owner, busy.Kind, busy.Resting, busy.Left = m.owner, driver.Mutex, true, m.end.Sub(now)
+		busy.Seen, holders = obstacle{markerPath(e.dir, m.owner), time.Now().Add(busy.Left)}, 0
 	}
-	if position > 0 {
-		busy.Seen = obstacle{path: e.dir + "/" + q.tickets[position-1].node}
+	if !front {
+		busy.Seen = obstacle{path: e.dir + "/" + q.blocker(position).node}
 	}
 	if queued {
-		if busy.Position = position; m != nil {
-			busy.Position++
-		}
-		e.waited = true
+		busy.Position, e.waited = position-holders+1, true
 	}
 	return busy
+}
+
+func (c *conn) readToken(e *entry) error {
+	found, stat, err := c.Exists(e.dir + "/" + e.ticket.node)
+	if err != nil || !found {
+		return cmp.Or(err, driver.ErrGone)
+	}
+	e.token, e.created = stat.Czxid, serverTime{stat.Ctime, time.Now()}
+	return nil
 }

@@ -14,7 +14,8 @@ import (
 // pollInterval applies if a node cannot be watched.
 const pollInterval = time.Second
 
-// An obstacle is the node that a waiter waits for: the preceding ticket, or a marker.
+// An obstacle is the node that a waiter waits for: the last conflicting ticket before its
+// own, or a marker.
 type obstacle struct {
 	path  string
 	until time.Time // the end of a marker
