@@ -17,11 +17,15 @@ func (s *Store) Break(ctx context.Context, name, owner string, token int64, now 
 func (sess *session) breakHold(ctx context.Context, name, owner string, token int64, now bool) error {
 	var holder string
 	err := sess.change(ctx, urgent, name, func(c *change) error {
-		if c.hold.owner != owner || c.hold.token != token || c.left() <= 0 {
+		h, err := c.holdOf(owner)
+		if err != nil {
+			return err
+		}
+		if h.owner == "" || h.token != token {
 			return driver.ErrGone
 		}
-		holder = c.hold.client
-		return c.revoke(now)
+		holder = h.client
+		return c.revoke(h, now)
 	})
 	if err == nil && holder != "" {
 		sess.store.dir.touch(livenessFile(holder))
@@ -29,27 +33,30 @@ func (sess *session) breakHold(ctx context.Context, name, owner string, token in
 	return err
 }
 
-// revoke marks the hold as revoked and records a notification for its holder. A tombstone
-// has no holder and is left unchanged. If now is set, revoke also frees the lock.
-func (c *change) revoke(now bool) error {
-	h := c.hold
-	if h.state == held {
-		if err := c.q.exec("revoke_hold", c.name, h.owner); err != nil {
-			return err
-		}
-	}
+// revoke marks h as revoked and records a notification for its holder. A tombstone has no
+// holder and is left unchanged. If now is set, revoke also ends h.
+func (c *change) revoke(h hold, now bool) (err error) {
 	if h.client != "" {
 		if err := c.q.exec("insert_revocation", h.client, c.name, h.owner); err != nil {
 			return err
 		}
 	}
-	if !now {
-		return nil
+	freed := true
+	switch {
+	case now && c.hold.isCover():
+		freed, err = c.deleteShare(h.owner)
+	case now:
+		err = c.deleteHold()
+	case h.state != held:
+	case c.hold.isCover():
+		h.state = revoked
+		err = c.updateShare(h)
+	default:
+		err = c.q.exec("revoke_hold", c.name, h.owner)
 	}
-	if err := c.deleteHold(); err != nil {
-		return err
+	if err == nil && now {
+		_, _, err = c.passOn(freed)
 	}
-	_, _, err := c.passOn(true)
 	return err
 }
 

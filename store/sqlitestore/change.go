@@ -3,6 +3,8 @@ package sqlitestore
 import (
 	"context"
 	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
 )
 
 // lockRecord is the stored state of one lock name.
@@ -44,11 +46,10 @@ type notice struct {
 // change runs fn in a transaction on the named lock.
 func (sess *session) change(ctx context.Context, p priority, name string, fn func(*change) error) error {
 	c := &change{sess: sess, name: name}
-	err := sess.db.writeAs(ctx, p, func(q *queries) (err error) {
-		if c.lockRecord, err = q.lookup(name); err != nil {
+	err := sess.db.writeAs(ctx, p, func(q *queries) error {
+		if err := c.load(q); err != nil {
 			return err
 		}
-		c.q, c.now = q, sess.clock.now()
 		return fn(c)
 	})
 	if err != nil {
@@ -67,6 +68,13 @@ func (sess *session) change(ctx context.Context, p priority, name string, fn fun
 	return nil
 }
 
+// load reads the lock's state at the start of a transaction.
+func (c *change) load(q *queries) (err error) {
+	c.lockRecord, err = q.lookup(c.name)
+	c.q, c.now = q, c.sess.clock.now()
+	return err
+}
+
 func (c *change) notify(t ticket, kind message) {
 	c.notices = append(c.notices, notice{t.client, waiterKey(c.name, t.owner) | kind})
 }
@@ -74,31 +82,55 @@ func (c *change) notify(t ticket, kind message) {
 // left returns the hold's remaining time, which is not positive if the lock is free.
 func (c *change) left() time.Duration { return c.sess.remaining(c.name, c.hold) }
 
+// holdOf returns the owner's unexpired hold or share, or the zero hold.
+func (c *change) holdOf(owner string) (hold, error) {
+	switch {
+	case c.hold.isCover():
+		return c.findShare(owner)
+	case c.hold.owner == owner && c.left() > 0:
+		return c.hold, nil
+	}
+	return hold{}, nil
+}
+
 // grant creates a hold for t, replacing any expired hold.
 func (c *change) grant(t ticket, ttl time.Duration) error {
 	token, err := c.nextToken(t.floor, t.block)
 	if err != nil {
 		return err
 	}
-	if err := c.deleteHold(); err != nil {
-		return err
-	}
 	h := hold{
 		owner: t.owner, kind: t.kind, state: held, token: token, client: t.client,
 		boot: c.sess.clock.boot, expires: addSaturating(c.now, ttl), ttl: int64(ttl),
 	}
-	if err := c.q.exec("insert_hold", c.name, h.owner, h.kind, h.token, h.client, h.boot, c.now, h.expires, h.ttl); err != nil {
+	if t.kind != driver.Mutex {
+		err = c.addShare(h)
+	} else if err = c.deleteHold(); err == nil {
+		c.hold, err = h, c.insert("insert_hold", h)
+	}
+	if err != nil {
 		return err
 	}
-	c.hold = h
-	return c.q.saveToken(c.name, c.lockRecord, token)
+	err = c.q.saveToken(c.name, c.lockRecord, token)
+	c.counter, c.floor = 0, token // for the next reader
+	return err
 }
 
+// insert runs a statement that adds h to the holds or the shares.
+func (c *change) insert(statement string, h hold) error {
+	return c.q.exec(statement, c.name, h.owner, h.kind, h.token, h.client, h.boot, c.now, h.expires, h.ttl)
+}
+
+// deleteHold deletes the lock's hold, or its cover and all its shares.
 func (c *change) deleteHold() error {
-	if c.hold.owner == "" {
+	h := c.hold
+	if h.owner == "" {
 		return nil
 	}
 	c.hold = hold{}
 	c.sess.store.otherBoot.forget(c.name)
-	return c.q.exec("delete_hold", c.name)
+	if err := c.q.exec("delete_hold", c.name); err != nil || !h.isCover() {
+		return err
+	}
+	return c.q.exec("delete_lock_shares", c.name)
 }

@@ -5,6 +5,8 @@ import (
 	"context"
 	"slices"
 	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
 )
 
 const (
@@ -97,6 +99,9 @@ func (s *waitSet) query(q *queries, c *check, now int64) error {
 	var h hold
 	_, err := q.row("check_waiter", []any{c.name, row}, h.columns()...)
 	c.holder, c.left = h.client, s.sess.remaining(c.name, h)
+	if err == nil && c.reads && h.owner == readersOwner {
+		err = s.queryFirstTicket(q, c)
+	}
 	if err == nil && c.position > 1 {
 		c.position, err = q.position(client, c.name, c.owner)
 	}
@@ -104,6 +109,18 @@ func (s *waitSet) query(q *queries, c *check, now int64) error {
 		now = s.sess.clock.now()
 		c.refreshAt = s.nextRefresh(now, c.life)
 		err = q.exec("refresh_ticket", client, c.name, c.owner, now+int64(c.life))
+	}
+	return err
+}
+
+// queryFirstTicket continues the check of a reader on a lock that has readers. Only the
+// first ticket can be in its way, so it watches that ticket instead of the holder.
+func (s *waitSet) queryFirstTicket(q *queries, c *check) error {
+	var t ticket
+	found, err := q.row("list_tickets", []any{c.name}, t.columns()...)
+	c.holder, c.left = t.client, min(c.left, t.left(s.sess.clock.boot, s.sess.clock.now()))
+	if !found || t.kind == driver.Read {
+		c.left = 0
 	}
 	return err
 }

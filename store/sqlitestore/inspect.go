@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -16,26 +17,42 @@ import (
 // Inspect implements driver.Inspector. Dead clients appear neither as holders nor as
 // waiters. It does not wait for writers, and it does not create a missing store.
 func (s *Store) Inspect(ctx context.Context, name string) ([]driver.Holding, error) {
+	var all []driver.Holding
+	err := s.inspect(ctx, func(in inspection) (err error) {
+		all, err = in.holdings(name)
+		return err
+	})
+	return all, err
+}
+
+// Tickets implements driver.QueueInspector. Like Inspect, it omits dead clients and
+// neither waits for writers nor creates a missing store.
+func (s *Store) Tickets(ctx context.Context, name string) ([]driver.Ticket, error) {
+	var all []driver.Ticket
+	err := s.inspect(ctx, func(in inspection) (err error) {
+		all, err = in.tickets(name)
+		return err
+	})
+	return all, err
+}
+
+// inspect runs fn on a snapshot of the database, if there is one.
+func (s *Store) inspect(ctx context.Context, fn func(inspection) error) error {
 	c, err := newClock()
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", driver.ErrRefused, err)
+		return fmt.Errorf("%w: %w", driver.ErrRefused, err)
 	}
-	in := inspection{store: s, clock: c, dead: map[string]bool{"": false}} // a tombstone has no client
-	var all []driver.Holding
 	err = s.view(ctx, func(q *queries) error {
-		all = nil // discard rows from an earlier attempt
-		return q.each("inspect", []any{name}, func(row *sql.Rows) error {
-			h, live, err := in.scanHolding(row)
-			if live {
-				all = append(all, h)
-			}
+		if err := q.exec("begin_read"); err != nil {
 			return err
-		})
+		}
+		defer func() { _ = q.exec("rollback") }()
+		return fn(inspection{store: s, clock: c, q: q, dead: map[string]bool{"": false}}) // a tombstone has no client
 	})
 	if errors.Is(err, errNoStore) {
-		return nil, nil
+		return nil
 	}
-	return all, err
+	return err
 }
 
 // errNoStore means that the directory or its database does not exist yet.
@@ -69,10 +86,11 @@ func (s *Store) view(ctx context.Context, fn func(*queries) error) error {
 	return db.retry(ctx, s.done, urgent, func() error { return fn(&db.q) })
 }
 
-// inspection is the state of one call to Inspect.
+// inspection is the state of one call to Inspect or Tickets.
 type inspection struct {
 	store *Store
 	clock clock
+	q     *queries
 	dead  map[string]bool // by client ID
 }
 
@@ -85,16 +103,47 @@ func (in inspection) isDead(id string) bool {
 	return dead
 }
 
-// scanHolding scans a row of inspect.sql and reports whether the hold is still in force.
-func (in inspection) scanHolding(row *sql.Rows) (x driver.Holding, live bool, err error) {
-	var h hold
-	var since, started int64
+// holdings returns the holds in force, with the shares in place of each cover.
+func (in inspection) holdings(name string) (all []driver.Holding, err error) {
+	err = in.q.each("inspect", []any{name}, func(row *sql.Rows) error {
+		x, h, err := in.scanHolding(row)
+		if err != nil {
+			return err
+		}
+		switch x.Left = in.store.remaining(in.clock, x.Name, h); {
+		case x.Left <= 0:
+		case h.isCover():
+			all, err = in.appendShares(all, x)
+		case !in.isDead(h.client):
+			all = append(all, x)
+		}
+		return err
+	})
+	return all, err
+}
+
+func (in inspection) appendShares(all []driver.Holding, cover driver.Holding) ([]driver.Holding, error) {
+	err := in.q.each("inspect_shares", []any{cover.Name}, func(row *sql.Rows) error {
+		x, s, err := in.scanHolding(row)
+		x.Waiters, x.Left = cover.Waiters, cover.Left
+		if s.boot == in.clock.boot {
+			x.Left = time.Duration(s.expires - in.clock.now())
+		}
+		if x.Left > 0 && !in.isDead(s.client) {
+			all = append(all, x)
+		}
+		return err
+	})
+	return all, err
+}
+
+// scanHolding scans a row of inspect.sql. It does not set x.Left.
+func (in inspection) scanHolding(row *sql.Rows) (x driver.Holding, h hold, err error) {
+	var since int64
+	var c clientRow
 	var waiters string
-	c := &x.Client
-	dest := append([]any{&x.Name, &since}, h.columns()...)
-	dest = append(dest, &c.ID, &c.Host, &c.PID, &c.Program, &c.Label, &started, &waiters)
-	if err := row.Scan(dest...); err != nil || in.isDead(h.client) {
-		return x, false, err
+	if err := row.Scan(slices.Concat([]any{&x.Name, &since}, h.columns(), c.columns(), []any{&waiters})...); err != nil {
+		return x, h, err
 	}
 	for id := range strings.SplitSeq(waiters, ",") {
 		if id != "" && !in.isDead(id) {
@@ -102,13 +151,49 @@ func (in inspection) scanHolding(row *sql.Rows) (x driver.Holding, live bool, er
 		}
 	}
 	x.Kind, x.Owner, x.Token = h.kind, h.owner, h.token
-	x.Left = in.store.remaining(in.clock, x.Name, h)
 	x.Resting, x.Revoked = h.state == tombstone, h.state == revoked
-	if h.boot == in.clock.boot {
-		x.Since = time.Now().Add(time.Duration(since - in.clock.now()))
+	x.Client, x.Since = c.info(), in.wallTime(h.boot, since)
+	return x, h, nil
+}
+
+func (in inspection) tickets(name string) (all []driver.Ticket, err error) {
+	if ok, err := in.q.hasShares(); !ok {
+		return nil, err
 	}
-	if started != 0 {
-		c.Started = time.UnixMilli(started)
+	err = in.q.each("inspect_tickets", []any{name, in.clock.boot, in.clock.now()}, func(row *sql.Rows) error {
+		var t ticket
+		var since int64
+		var c clientRow
+		err := row.Scan(append([]any{&t.owner, &t.kind, &t.client, &t.boot, &since}, c.columns()...)...)
+		if len(all) < driver.MaxTickets && !in.isDead(t.client) {
+			all = append(all, driver.Ticket{Kind: t.kind, Owner: t.owner, Client: c.info(), Since: in.wallTime(t.boot, since)})
+		}
+		return err
+	})
+	return all, err
+}
+
+// wallTime converts an instant. The result is zero if it is unknown or from another boot.
+func (in inspection) wallTime(boot string, instant int64) time.Time {
+	if boot != in.clock.boot || instant == 0 {
+		return time.Time{}
 	}
-	return x, x.Left > 0, nil
+	return time.Now().Add(time.Duration(instant - in.clock.now()))
+}
+
+// clientRow is a row of the clients table, without its ID.
+type clientRow struct {
+	driver.ClientInfo
+	started int64
+}
+
+func (c *clientRow) columns() []any {
+	return []any{&c.ID, &c.Host, &c.PID, &c.Program, &c.Label, &c.started}
+}
+
+func (c *clientRow) info() driver.ClientInfo {
+	if c.started != 0 {
+		c.Started = time.UnixMilli(c.started)
+	}
+	return c.ClientInfo
 }

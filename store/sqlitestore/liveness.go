@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 )
 
 // liveness is a file whose flock shows that a client is alive. It is locked before the
@@ -48,6 +49,12 @@ func (l *liveness) discard() {
 	_ = os.Remove(l.file.Name())
 	_ = l.file.Close()
 }
+
+// keptFiles prevents the garbage collector from closing the files of keepUntilExit.
+var keptFiles sync.Map
+
+// keepUntilExit makes the client look alive for as long as its process runs.
+func (l *liveness) keepUntilExit() { keptFiles.Store(l.file, nil) }
 
 // isLinked reports whether f's path still refers to f.
 func isLinked(f *os.File) bool { return isFileAt(f, f.Name()) }

@@ -3,6 +3,7 @@ package sqlitestore
 import (
 	"database/sql"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
@@ -11,6 +12,7 @@ import (
 // A free lock goes to the first ticket as an offer: an ordinary hold with a short TTL,
 // which the owner claims with its next Try. A stopped waiter therefore cannot keep the
 // lock for long. The next ticket is told to watch the new holder, and the others sleep.
+// All readers at the front of the queue get their offers together.
 
 const (
 	// maxTicketLife limits how long a ticket lasts without a refresh.
@@ -42,7 +44,7 @@ func (c *change) newTicket(r driver.Request) ticket {
 // enqueue appends t to the queue, or refreshes it.
 func (c *change) enqueue(t ticket) error {
 	c.sess.waits.openPipe() // before others can see the ticket
-	if err := c.q.exec("save_ticket", t.client, c.name, t.owner, t.kind, t.floor, t.block, t.boot, t.expires); err != nil {
+	if err := c.q.exec("save_ticket", t.client, c.name, t.owner, t.kind, t.floor, t.block, t.boot, t.expires, c.now); err != nil {
 		return err
 	}
 	return c.q.exec("insert_waiter", c.name, ticketPrefix+t.owner, t.client)
@@ -60,11 +62,18 @@ func (q *queries) position(client, name, owner string) (n int, err error) {
 
 // ticketLeft returns the time until t expires. Instants from another boot cannot be
 // compared, so such a ticket lasts until its client dies or misses an offer.
-func (c *change) ticketLeft(t ticket) time.Duration {
-	if t.boot != c.sess.clock.boot {
+func (c *change) ticketLeft(t ticket) time.Duration { return t.left(c.sess.clock.boot, c.now) }
+
+func (t ticket) left(boot string, now int64) time.Duration {
+	if t.boot != boot {
 		return maxTicketLife
 	}
-	return time.Duration(t.expires - c.now)
+	return time.Duration(t.expires - now)
+}
+
+// columns returns the destinations for scanning a row of list_tickets.sql.
+func (t *ticket) columns() []any {
+	return []any{&t.owner, &t.client, &t.kind, &t.floor, &t.block, &t.boot, &t.expires, &t.yields}
 }
 
 // front returns the first tickets. It deletes expired tickets and those of dead clients
@@ -74,8 +83,7 @@ func (c *change) front() ([]ticket, error) {
 		ts := make([]ticket, 0, frontSize)
 		err := c.q.each("list_tickets", []any{c.name}, func(row *sql.Rows) error {
 			ts = append(ts, ticket{})
-			t := &ts[len(ts)-1]
-			return row.Scan(&t.owner, &t.client, &t.kind, &t.floor, &t.block, &t.boot, &t.expires, &t.yields)
+			return row.Scan(ts[len(ts)-1].columns()...)
 		})
 		if err != nil {
 			return nil, err
@@ -108,7 +116,14 @@ func (c *change) prune(ts []ticket) (pruned bool, err error) {
 // offer hands the free lock to the first of ts.
 func (c *change) offer(ts []ticket) error {
 	c.notify(ts[0], retryMessage)
-	err := c.grantFirst(ts, min(c.sess.store.timing.claim, c.ticketLeft(ts[0])))
+	return offerError(c.grantFirst(ts, c.offerTTL(ts[0])))
+}
+
+func (c *change) offerTTL(t ticket) time.Duration {
+	return min(c.sess.store.timing.claim, c.ticketLeft(t))
+}
+
+func offerError(err error) error {
 	if errors.Is(err, driver.ErrCorrupt) {
 		return nil // no token is left, which the owner's own Try reports
 	}
@@ -119,14 +134,46 @@ func (c *change) grantFirst(ts []ticket, ttl time.Duration) error {
 	if err := c.dequeue(ts[0]); err != nil {
 		return err
 	}
-	err := c.grant(ts[0], ttl)
-	c.alert(ts[1:])
+	rest, err := ts[1:], c.grant(ts[0], ttl)
+	if err == nil && ts[0].kind == driver.Read {
+		rest, _, err = c.admitReaders()
+	}
+	c.alert(rest)
 	return err
 }
 
+// admitReaders offers a lock that has readers to the readers at the front of the queue.
+// It returns the new front, and whether there was such a reader.
+func (c *change) admitReaders() (ts []ticket, admitted bool, err error) {
+	for {
+		if ts, err = c.front(); err != nil || len(ts) == 0 || ts[0].kind != driver.Read {
+			return ts, admitted, err
+		}
+		for _, t := range ts {
+			if t.kind != driver.Read || c.ticketLeft(t) <= 0 {
+				break
+			}
+			admitted = true
+			c.notify(t, retryMessage)
+			if err := c.dequeue(t); err != nil {
+				return nil, false, err
+			}
+			if err := offerError(c.grant(t, c.offerTTL(t))); err != nil {
+				return nil, false, err
+			}
+		}
+	}
+}
+
 // alert tells the first of ts to watch the hold. A ticket of the holder's own client
-// would die with the holder, so the first ticket of another client is told too.
+// would die with the holder, so the first ticket of another client is told too. So
+// is the first reader that waits only for tickets, because their clients may die.
 func (c *change) alert(ts []ticket) {
+	if c.hold.owner == readersOwner {
+		if i := slices.IndexFunc(ts, func(t ticket) bool { return t.kind == driver.Read }); i > 0 {
+			c.notify(ts[i], watchMessage)
+		}
+	}
 	for i, t := range ts {
 		if t.client != c.hold.client {
 			c.notify(t, watchMessage)

@@ -38,13 +38,22 @@ func (c *change) release(h driver.Hold) (r driver.Released, err error) {
 			return r, err
 		}
 	}
-	if c.hold.owner == h.Owner && c.hold.state != tombstone && c.left() > 0 {
-		r.Freed = true
-		if err := c.free(h.Rest); err != nil {
-			return r, err
-		}
+	own, err := c.holdOf(h.Owner)
+	if err != nil {
+		return r, err
 	}
-	r.Waiters, r.Unqueued, err = c.passOn(r.Freed)
+	r.Freed = own.state == held || own.state == revoked
+	freed := r.Freed
+	switch {
+	case c.hold.isCover():
+		freed, err = c.deleteShare(h.Owner)
+	case freed:
+		err = c.free(h.Rest)
+	}
+	if err != nil {
+		return r, err
+	}
+	r.Waiters, r.Unqueued, err = c.passOn(freed)
 	return r, err
 }
 
@@ -58,8 +67,8 @@ func (c *change) free(minHold time.Duration) error {
 	return c.q.exec("set_tombstone", c.name, h.owner, h.expires, h.ttl)
 }
 
-// passOn serves the waiters after a hold has ended (freed) or a ticket has left. It
-// returns the counts for driver.Released.
+// passOn serves the waiters after the lock's last hold has ended (freed), or after a
+// ticket or one of several readers has left. It returns the counts for driver.Released.
 func (c *change) passOn(freed bool) (waiters, unqueued int, err error) {
 	clients, err := c.unqueuedClients(freed)
 	if err != nil {
@@ -68,6 +77,8 @@ func (c *change) passOn(freed bool) (waiters, unqueued int, err error) {
 	ts, err := c.front()
 	switch {
 	case err != nil, len(ts) == 0:
+	case ts[0].kind == driver.Read && c.hasReaders():
+		err = c.offer(ts)
 	case !freed, c.hold.state == tombstone:
 		c.alert(ts)
 	case len(clients) > 0 && ts[0].yields == 0: // each ticket yields only once

@@ -76,6 +76,9 @@ func (sess *session) renew(ctx context.Context, hs []driver.Hold, results []rene
 // renewOne renews h. It returns database failures as its error, and ErrGone or
 // ErrRevoked in the result.
 func (sess *session) renewOne(q *queries, h driver.Hold) (renewResult, error) {
+	if h.Kind == driver.Read || h.Kind == driver.Write {
+		return sess.renewShare(q, h)
+	}
 	now := sess.clock.now()
 	expires := addSaturating(now, h.TTL)
 	renewed, err := q.execCount("renew_hold", h.Name, h.Owner, sess.clock.boot, now, expires, int64(h.TTL))

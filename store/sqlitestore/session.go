@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync/atomic"
 
 	"github.com/holdfast-go/holdfast/driver"
 )
@@ -17,6 +18,8 @@ type session struct {
 	notifier *notifier
 	waits    *waitSet
 	store    *Store
+
+	hasShared atomic.Bool // it has requested a read or write hold
 }
 
 // lockSession serializes opening and closing sessions.
@@ -122,7 +125,7 @@ func (sess *session) register(ctx context.Context) error {
 	}
 	var sweep bool
 	err := sess.db.write(ctx, func(q *queries) (err error) {
-		if err := q.script("schema_queue"); err != nil {
+		if err := q.extendSchema(); err != nil {
 			return err
 		}
 		if sweep, err = q.claimSweep(); err != nil {
@@ -172,9 +175,12 @@ func (sess *session) close(ctx context.Context) error {
 	sess.notifier.close()
 	cleanupCtx, cancel := context.WithTimeout(ctx, cleanupTimeout)
 	defer cancel()
-	_ = sess.db.writeCleanup(cleanupCtx, func(q *queries) error {
+	err := sess.db.writeCleanup(cleanupCtx, func(q *queries) error {
 		deleted, err := q.execCount("delete_client_if_idle", sess.liveness.id, sess.clock.boot, sess.clock.now())
 		if err != nil || deleted > 0 {
+			return err
+		}
+		if err := q.exec("close_shares", sess.liveness.id); err != nil {
 			return err
 		}
 		if err := q.exec("delete_client_tickets", sess.liveness.id); err != nil {
@@ -182,6 +188,10 @@ func (sess *session) close(ctx context.Context) error {
 		}
 		return q.exec("delete_client_waiters", sess.liveness.id)
 	})
-	sess.liveness.discard()
+	if err != nil && !errors.Is(err, errReplaced) && sess.hasShared.Load() {
+		sess.liveness.keepUntilExit() // an older client's sweep would delete the shares
+	} else {
+		sess.liveness.discard()
+	}
 	return sess.db.close(ctx)
 }

@@ -100,3 +100,14 @@ func (d *database) create() (err error) {
 	}
 	return d.q.exec("commit")
 }
+
+// extendSchema adds the optional tables if they are missing. It needs a write transaction.
+func (q *queries) extendSchema() error {
+	if done, err := q.hasShares(); done || err != nil {
+		return err
+	}
+	if err := q.script("schema_queue"); err != nil {
+		return err
+	}
+	return q.script("schema_shares")
+}

@@ -52,8 +52,8 @@ import (
 )
 
 // Store is one client's connection to a state directory. It implements driver.Store,
-// Host, Watcher, Pinger, Inspector, Breaker, Inheritor and Doctor. Most programs should
-// call New instead; Store is for composing stores.
+// Downgrader, Host, Watcher, Pinger, Inspector, QueueInspector, Breaker, Inheritor and
+// Doctor. Most programs should call New instead; Store is for composing stores.
 type Store struct {
 	dir    stateDir
 	timing timing
@@ -68,14 +68,16 @@ type Store struct {
 }
 
 var (
-	_ driver.Store     = (*Store)(nil)
-	_ driver.Host      = (*Store)(nil)
-	_ driver.Watcher   = (*Store)(nil)
-	_ driver.Pinger    = (*Store)(nil)
-	_ driver.Inspector = (*Store)(nil)
-	_ driver.Breaker   = (*Store)(nil)
-	_ driver.Inheritor = (*Store)(nil)
-	_ driver.Doctor    = (*Store)(nil)
+	_ driver.Store          = (*Store)(nil)
+	_ driver.Downgrader     = (*Store)(nil)
+	_ driver.QueueInspector = (*Store)(nil)
+	_ driver.Host           = (*Store)(nil)
+	_ driver.Watcher        = (*Store)(nil)
+	_ driver.Pinger         = (*Store)(nil)
+	_ driver.Inspector      = (*Store)(nil)
+	_ driver.Breaker        = (*Store)(nil)
+	_ driver.Inheritor      = (*Store)(nil)
+	_ driver.Doctor         = (*Store)(nil)
 )
 
 // NewStore returns a Store. The first request opens the directory and creates it if
@@ -110,6 +112,7 @@ func (s *Store) Profile() driver.Profile {
 		Queue:   true,
 		Fair:    true,
 		Blocks:  true,
+		Kinds:   []driver.Kind{driver.Read, driver.Write},
 		Weak:    []driver.Weakness{driver.TokenNeedsClock},
 	}
 }

@@ -55,6 +55,9 @@ func (sess *session) sweep(ctx context.Context) {
 		if err := q.exec("purge_holds", sess.clock.boot, sess.clock.now()); err != nil {
 			return err
 		}
+		if err := q.exec("purge_shares", sess.clock.boot, sess.clock.now()); err != nil {
+			return err
+		}
 		idle, err = q.strings("list_idle_clients")
 		return err
 	})

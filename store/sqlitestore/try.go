@@ -12,7 +12,7 @@ import (
 // that was handed off.
 func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error) {
 	sent := time.Now()
-	if r.Kind != driver.Mutex {
+	if !s.Profile().Supports(r.Kind) {
 		return driver.Grant{}, fmt.Errorf("%w: the sqlite store does not support %v locks", driver.ErrRefused, r.Kind)
 	}
 	var h hold
@@ -43,11 +43,17 @@ func (sess *session) acquire(ctx context.Context, r driver.Request) (h hold, ttl
 	if r.Handoff { // an offer may be running out
 		p = urgent
 	}
+	if r.Kind != driver.Mutex {
+		sess.hasShared.Store(true)
+	}
 	for {
 		var busy *driver.Busy
 		err = sess.change(ctx, p, r.Name, func(c *change) (err error) {
 			busy, err = c.try(r)
-			h, ttl = c.hold, time.Duration(c.hold.expires-c.now)
+			if h = c.hold; err == nil && busy == nil && h.isCover() {
+				_, err = c.q.row("find_share", []any{r.Name, r.Owner}, h.columns()...)
+			}
+			ttl = time.Duration(h.expires - c.now)
 			return err
 		})
 		if err != nil || busy == nil {
@@ -68,20 +74,33 @@ func (c *change) try(r driver.Request) (*driver.Busy, error) {
 	switch {
 	case left <= 0 && !c.queued:
 		return nil, c.grant(own, r.TTL)
-	case left > 0 && c.hold.kind != r.Kind:
+	case left > 0 && c.hold.kind != driver.Mutex:
 		return nil, driver.ErrKind
-	case left > 0 && c.hold.owner == r.Owner && c.hold.state == held:
-		return nil, c.reacquire(own, r.TTL)
+	}
+	joins := r.Kind == driver.Read && c.hold.owner == readersOwner
+	switch h, err := c.holdOf(r.Owner); {
+	case err != nil:
+		return nil, err
+	case h.state == held:
+		return nil, c.reacquire(h, own, r.TTL)
+	case h.state == revoked && joins: // a ticket would replace the share at once
+		r.Queue = false
+		return c.busy(r, c.hold.owner, c.hold.kind, left)
+	case joins && !c.queued:
+		return nil, c.grant(own, r.TTL)
 	}
 	if r.Queue {
 		if err := c.enqueue(own); err != nil {
 			return nil, err
 		}
 	}
-	if left > 0 {
-		return c.busy(r, c.hold.owner, left)
+	switch {
+	case left <= 0:
+		return c.tryQueued(r, own)
+	case joins:
+		return c.tryJoin(r, own)
 	}
-	return c.tryQueued(r, own)
+	return c.busy(r, c.hold.owner, c.hold.kind, left)
 }
 
 // tryQueued continues an attempt on a lock that is free but has tickets.
@@ -100,7 +119,7 @@ func (c *change) tryQueued(r driver.Request, own ticket) (*driver.Busy, error) {
 	}
 	switch left := c.yieldLeft(ts[0]); {
 	case left > 0 && (r.Queue || r.Fair):
-		return c.busy(r, ts[0].owner, left)
+		return c.busy(r, ts[0].owner, ts[0].kind, left)
 	case left > 0:
 		return nil, c.grant(own, r.TTL)
 	case ts[0].owner == r.Owner:
@@ -109,24 +128,58 @@ func (c *change) tryQueued(r driver.Request, own ticket) (*driver.Busy, error) {
 	if err := c.offer(ts); err != nil {
 		return nil, err
 	}
-	return c.busy(r, ts[0].owner, max(c.left(), 0))
+	if r.Kind == driver.Read && c.hasReaders() {
+		return c.tryJoin(r, own)
+	}
+	return c.busy(r, ts[0].owner, ts[0].kind, max(c.left(), 0))
 }
 
-// reacquire extends the hold or offer that own's owner already has.
-func (c *change) reacquire(own ticket, ttl time.Duration) error {
-	if c.hold.boot != own.boot { // an offer that this client could not renew
+// tryJoin continues a reader's attempt on a lock that has readers and tickets.
+func (c *change) tryJoin(r driver.Request, own ticket) (*driver.Busy, error) {
+	ts, admitted, err := c.admitReaders()
+	if err != nil {
+		return nil, err
+	}
+	if admitted {
+		c.alert(ts)
+	}
+	switch s, err := c.findShare(r.Owner); {
+	case err != nil:
+		return nil, err
+	case s.state == held:
+		return nil, c.reacquire(s, own, r.TTL)
+	case len(ts) == 0:
+		return nil, c.grant(own, r.TTL)
+	}
+	return c.busy(r, ts[0].owner, ts[0].kind, max(c.left(), 0))
+}
+
+// reacquire extends h, the hold or offer that own's owner already has.
+func (c *change) reacquire(h hold, own ticket, ttl time.Duration) error {
+	if h.boot != own.boot { // an offer that this client could not renew
 		return c.grant(own, ttl)
+	}
+	if c.hold.isCover() {
+		_, err := c.extendShare(h, ttl)
+		return err
 	}
 	expires := addSaturating(c.now, ttl)
 	c.hold.expires = max(c.hold.expires, expires)
 	return c.q.exec("renew_hold", c.name, own.owner, own.boot, c.now, expires, int64(ttl))
 }
 
-func (c *change) busy(r driver.Request, owner string, left time.Duration) (b *driver.Busy, err error) {
-	b = &driver.Busy{Owner: owner, Kind: r.Kind, Left: left, Resting: c.hold.state == tombstone, Seen: &seen{
+// busy describes one of the lock's shares, or else the given owner.
+func (c *change) busy(r driver.Request, owner string, kind driver.Kind, left time.Duration) (b *driver.Busy, err error) {
+	b = &driver.Busy{Owner: owner, Kind: kind, Left: left, Resting: c.hold.state == tombstone, Seen: &seen{
 		sess: c.sess, at: c.now, hold: c.hold.version(), holder: c.hold.client,
 		messages: c.sess.waits.messageCounts(waiterKey(c.name, r.Owner)),
 	}}
+	if c.hold.isCover() && (owner == c.hold.owner || c.left() > 0) {
+		b.Kind = c.hold.mode()
+		if _, err := c.q.row("last_share", []any{c.name}, &b.Owner); err != nil {
+			return nil, err
+		}
+	}
 	switch {
 	case r.Queue && c.queued:
 		b.Position, err = c.q.position(c.sess.liveness.id, c.name, r.Owner)

@@ -43,7 +43,10 @@ func (s *Store) Watch(r driver.Request, b *driver.Busy, wake func()) (stop func(
 		return func() {}
 	}
 	sess := last.sess
-	w := &waiter{name: r.Name, owner: r.Owner, key: waiterKey(r.Name, r.Owner), wake: wake, position: b.Position}
+	w := &waiter{
+		name: r.Name, owner: r.Owner, key: waiterKey(r.Name, r.Owner), reads: r.Kind == driver.Read,
+		wake: wake, position: b.Position,
+	}
 	if w.position > 0 {
 		w.life = ticketLife(r)
 		w.refreshAt = sess.waits.nextRefresh(last.at, w.life)

@@ -13,6 +13,7 @@ import (
 type waiter struct {
 	name, owner string
 	key         message
+	reads       bool          // it wants a read hold
 	life        time.Duration // of the ticket; 0 if there is none
 	wake        func()
 
@@ -116,6 +117,9 @@ func (s *waitSet) add(w *waiter, last *seen, left time.Duration) {
 	w.alerted = *s.counter(w.key | watchMessage) != last.messages[watchMessage]
 	if w.position <= 1 || w.alerted {
 		left = min(left, s.sess.store.timing.first) // file events since Try were missed
+	}
+	if w.reads && last.hold.owner == readersOwner {
+		left = min(left, s.sess.store.timing.first) // the check finds the ticket to watch
 	}
 	s.planLocked(w, last.at, left)
 }

@@ -1,2 +1,2 @@
--- ?1 id. Cascades to the client's holds, tickets and waiters.
+-- ?1 id. Cascades to the client's holds, shares, tickets and waiters.
 DELETE FROM clients WHERE id = ?1;

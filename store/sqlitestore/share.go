@@ -1,0 +1,192 @@
+package sqlitestore
+
+import (
+	"context"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+)
+
+// Read and write holds are shares. The lock's row in the holds table is then their cover,
+// which is all that waiters and older clients look at. See sql/schema_shares.sql.
+
+// The owners of covers.
+const (
+	readersOwner = "readers"
+	writerOwner  = "writer"
+)
+
+func (h hold) isCover() bool { return h.owner == readersOwner || h.owner == writerOwner }
+
+// mode returns the way in which the lock is held. A cover's own kind is always Mutex.
+func (h hold) mode() driver.Kind {
+	switch h.owner {
+	case readersOwner:
+		return driver.Read
+	case writerOwner:
+		return driver.Write
+	}
+	return h.kind
+}
+
+func coverOwner(k driver.Kind) string {
+	if k == driver.Read {
+		return readersOwner
+	}
+	return writerOwner
+}
+
+// hasShares reports whether the database has the tables for tickets and shares. One that
+// only older clients have used does not.
+func (q *queries) hasShares() (bool, error) { return q.row("has_shares", nil, new(int)) }
+
+// hasReaders reports whether the lock is held for reading.
+func (c *change) hasReaders() bool { return c.hold.owner == readersOwner && c.left() > 0 }
+
+// findShare returns the owner's unexpired share, or the zero hold. A share from another
+// boot lasts as long as its cover.
+func (c *change) findShare(owner string) (s hold, err error) {
+	if !c.hold.isCover() || c.left() <= 0 {
+		return hold{}, nil
+	}
+	_, err = c.q.row("find_share", []any{c.name, owner}, s.columns()...)
+	if s.boot == c.sess.clock.boot && s.expires <= c.now {
+		return hold{}, err
+	}
+	return s, err
+}
+
+// addShare stores a new share. Unless it joins other readers, it replaces the lock's hold.
+func (c *change) addShare(s hold) error {
+	if s.kind != driver.Read || !c.hasReaders() {
+		if err := c.deleteHold(); err != nil {
+			return err
+		}
+		// An older client deletes a cover without its shares.
+		if err := c.q.exec("delete_lock_shares", c.name); err != nil {
+			return err
+		}
+		c.hold = s
+		c.hold.owner, c.hold.kind = coverOwner(s.kind), driver.Mutex
+		if err := c.insert("insert_hold", c.hold); err != nil {
+			return err
+		}
+		return c.insert("save_share", s)
+	}
+	if err := c.insert("save_share", s); err != nil {
+		return err
+	}
+	if err := c.extendCover(s); err != nil {
+		return err
+	}
+	return c.pruneShares()
+}
+
+func (c *change) updateShare(s hold) error {
+	return c.q.exec("update_share", c.name, s.owner, s.kind, s.state, s.expires, s.ttl)
+}
+
+// extendShare makes s last for at least ttl, and returns the result.
+func (c *change) extendShare(s hold, ttl time.Duration) (hold, error) {
+	expires := addSaturating(c.now, ttl)
+	if expires <= s.expires {
+		return s, nil
+	}
+	s.expires, s.ttl = expires, int64(ttl)
+	if err := c.updateShare(s); err != nil {
+		return s, err
+	}
+	return s, c.extendCover(s)
+}
+
+// extendCover makes the cover include s, which belongs to this boot. It leaves c.hold
+// outdated.
+func (c *change) extendCover(s hold) error {
+	expires := c.hold.expires
+	if c.hold.boot != s.boot {
+		expires = addSaturating(c.now, time.Duration(c.hold.ttl))
+	}
+	expires = max(expires, s.expires)
+	return c.q.exec("update_cover", c.name, coverOwner(s.kind), max(c.hold.token, s.token), s.boot, expires, expires-c.now)
+}
+
+// pruneShares deletes the expired shares, and reads the cover that the triggers have left.
+func (c *change) pruneShares() error {
+	if err := c.q.exec("delete_expired_shares", c.name, c.sess.clock.boot, c.now); err != nil {
+		return err
+	}
+	n, err := c.q.lookup(c.name)
+	c.hold = n.hold
+	return err
+}
+
+// deleteShare deletes the owner's share, if any, and reports whether that freed the lock.
+func (c *change) deleteShare(owner string) (freed bool, err error) {
+	before := c.hold
+	if err := c.q.exec("delete_share", c.name, owner); err != nil {
+		return false, err
+	}
+	if err := c.pruneShares(); err != nil {
+		return false, err
+	}
+	if freed = before.isCover() && !c.hold.isCover(); freed {
+		c.sess.store.otherBoot.forget(c.name)
+	}
+	// Waiters without tickets must watch the cover's new client.
+	c.touch = c.touch || c.unqueued && c.hold.client != before.client
+	return freed, nil
+}
+
+// ownShare returns the share that this client holds for owner, or ErrGone or ErrRevoked in
+// lost.
+func (c *change) ownShare(owner string) (s hold, lost, err error) {
+	switch s, err = c.findShare(owner); {
+	case s.state == revoked:
+		lost = driver.ErrRevoked
+	case s.boot != c.sess.clock.boot:
+		lost = driver.ErrGone
+	}
+	return s, lost, err
+}
+
+// renewShare is like renewOne.
+func (sess *session) renewShare(q *queries, h driver.Hold) (renewResult, error) {
+	c := &change{sess: sess, name: h.Name}
+	if err := c.load(q); err != nil {
+		return renewResult{}, err
+	}
+	s, lost, err := c.ownShare(h.Owner)
+	if err != nil || lost != nil {
+		return renewResult{err: lost}, err
+	}
+	s, err = c.extendShare(s, h.TTL)
+	return renewResult{ttl: time.Duration(s.expires - c.now)}, err
+}
+
+// Downgrade implements driver.Downgrader.
+func (s *Store) Downgrade(ctx context.Context, h driver.Hold) error {
+	return s.withSession(ctx, func(sess *session) error {
+		return sess.change(ctx, urgent, h.Name, func(c *change) error { return c.downgrade(h.Owner) })
+	})
+}
+
+func (c *change) downgrade(owner string) error {
+	s, lost, err := c.ownShare(owner)
+	switch {
+	case err != nil:
+		return err
+	case lost != nil, s.kind == driver.Read:
+		return lost
+	}
+	s.kind = driver.Read
+	if err := c.updateShare(s); err != nil {
+		return err
+	}
+	if err := c.extendCover(s); err != nil {
+		return err
+	}
+	c.hold.owner, c.touch = readersOwner, c.unqueued
+	ts, _, err := c.admitReaders()
+	c.alert(ts)
+	return err
+}

@@ -1,0 +1,2 @@
+-- ?1 name
+DELETE FROM shares WHERE name = ?1;

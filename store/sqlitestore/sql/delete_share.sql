@@ -1,0 +1,2 @@
+-- ?1 name, ?2 owner
+DELETE FROM shares WHERE name = ?1 AND owner = ?2;
