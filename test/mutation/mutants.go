@@ -315,10 +315,10 @@ var mutants = []mutant{
 		{sqlite + "try.go", "c.now, expires, int64(ttl))", "c.now, 0, int64(ttl))"},
 	}},
 	{"an expired SQLite offer can be claimed", []edit{
-		{sqlite + "try.go", "left > 0 && c.hold.owner == r.Owner", "c.hold.owner == r.Owner"},
+		{sqlite + "change.go", "c.hold.owner == owner && c.left() > 0", "c.hold.owner == owner"},
 	}},
 	{"a SQLite offer keeps another boot ID", []edit{
-		{sqlite + "try.go", "if c.hold.boot != own.boot {", "if false {"},
+		{sqlite + "try.go", "if h.boot != own.boot {", "if false {"},
 	}},
 	{"the Redis transport merges calls for different shards", []edit{
 		{transport + "merge.go", "if !standalone {", "if false {"},
