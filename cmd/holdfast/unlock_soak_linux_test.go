@@ -106,6 +106,42 @@ func TestUnlockRevokesOnlyConfirmedHold(t *testing.T) {
 	r.wantExit(exit.NotHeld)
 }
 
+// A reader that arrives during the prompt was not shown, so it is not revoked.
+func TestUnlockRevokesOnlyConfirmedReaders(t *testing.T) {
+	t.Parallel()
+	e := newTestEnv(t)
+	reader := func(label string) *process {
+		r := e.holdfast("--shared", "--label", label, "job", "--", "hold", label, "stop-"+label).start()
+		e.awaitFile(label)
+		return r
+	}
+	brief, first, second := reader("brief"), reader("first"), reader("second")
+	prompt := func() *process {
+		r := e.command("holdfast", "unlock", "job")
+		r.startOnTerminal()
+		e.awaitOutput(r, "revoke 3 readers? [y/N] ")
+		for _, label := range []string{"brief", "first", "second"} {
+			e.awaitOutput(r, "(holdfast "+label+"), token ")
+		}
+		return r
+	}
+	r := prompt()
+	r.sendKeys("n\n")
+	r.wantExit(exit.Held)
+
+	r = prompt()
+	late := reader("late")
+	e.write("stop-brief", "now")
+	brief.wantExit(0)
+	r.sendKeys("y\n")
+	r.wantExit(0)
+	e.awaitOutput(r, `revoked 2 readers of lock "job", which is also held by 1 other reader`)
+	first.wantExit(exit.Lost)
+	second.wantExit(exit.Lost)
+	e.write("stop-late", "now")
+	late.wantExit(0)
+}
+
 // The list is truncated to fit a terminal, but not in a pipe.
 func TestListFitsTerminal(t *testing.T) {
 	t.Parallel()

@@ -78,7 +78,7 @@ func (r *runner) attempt(ctx context.Context, timeout time.Duration) (g grant, e
 			return g, err
 		}
 	}
-	if g.nest, err = resolveNesting(ctx, r.store.client, r.held, r.name); err != nil || g.nest.same != nil {
+	if g.nest, err = resolveNesting(ctx, r.store.client, r.held, r.name, r.flags.shared); err != nil || g.nest.same != nil {
 		return g, err
 	}
 	r.store.printWarnings(r.out)
@@ -96,14 +96,9 @@ func (r *runner) label() string {
 }
 
 func (r *runner) lock(ctx context.Context) (*holdfast.Lease, error) {
-	o := r.flags.mutexOptions()
-	o.Patience = r.flags.effectiveTTL()
-	if r.flags.wait > 0 {
-		o.Wait, o.Patience = max(r.waitLeft(), 1), -1 // The first request always completes.
-	}
-	lease, err := r.tryOrWait(ctx, r.store.client.Mutex(r.name, o))
+	lease, err := r.tryOrWait(ctx)
 	if err == nil {
-		r.out.Emit(output.Event{Event: "acquired", Name: r.name, Token: lease.Token(), Waited: output.Seconds(time.Since(r.start))})
+		r.out.Emit(output.Event{Event: "acquired", Name: r.name, Token: lease.Token(), Kind: lease.Kind(), Waited: output.Seconds(time.Since(r.start))})
 		return lease, nil
 	}
 	switch {
@@ -112,9 +107,16 @@ func (r *runner) lock(ctx context.Context) (*holdfast.Lease, error) {
 	case errors.Is(err, holdfast.ErrMaxHold):
 		return nil, r.lostBeforeStart(err)
 	case errors.Is(err, holdfast.ErrInvalid):
-		return nil, exit.Usagef("%s", optionFlags.Replace(err.Error()))
+		return nil, r.usageError(err)
 	}
 	return nil, err
+}
+
+// usageError restates the library's error about an option or a lock kind.
+func (r *runner) usageError(err error) error {
+	flag := r.flags.kindFlag()
+	kinds := strings.NewReplacer("has no read-write locks", "does not support "+flag, "use a mutex or ", "remove "+flag+" or use ")
+	return exit.Usagef("%s", kinds.Replace(optionFlags.Replace(err.Error())))
 }
 
 // optionFlags names the flags in the library's errors about options.
@@ -123,22 +125,49 @@ var optionFlags = strings.NewReplacer(
 	"; free it immediately instead", "; use --now to free it",
 )
 
-func (r *runner) tryOrWait(ctx context.Context, m *holdfast.Mutex) (*holdfast.Lease, error) {
-	if r.flags.noWait {
-		return m.TryLock(ctx)
+type lockFunc func(context.Context) (*holdfast.Lease, error)
+
+// lockFuncs returns the calls that acquire the kind of lock that the flags select.
+func (r *runner) lockFuncs() (wait, try lockFunc) {
+	f := &r.flags
+	limit, patience := time.Duration(0), f.effectiveTTL()
+	if f.wait > 0 {
+		limit, patience = max(r.waitLeft(), 1), -1 // The first request always completes.
 	}
-	stop := startProgress(ctx, &progress{out: r.out, client: r.store.client, name: r.name, scope: r.store.scope})
+	if f.kindFlag() == "" {
+		m := r.store.client.Mutex(r.name, &holdfast.MutexOptions{
+			TTL: f.ttl, MaxHold: f.maxHold, Margin: f.killGrace, Wait: limit, Patience: patience, AtLeast: f.atLeast, Fair: f.fair,
+		})
+		return m.Lock, m.TryLock
+	}
+	rw := r.store.client.RWMutex(r.name, &holdfast.RWMutexOptions{
+		TTL: f.ttl, MaxHold: f.maxHold, Margin: f.killGrace, Wait: limit, Patience: patience,
+	})
+	if f.shared {
+		return rw.RLock, rw.TryRLock
+	}
+	return rw.Lock, rw.TryLock
+}
+
+func (r *runner) tryOrWait(ctx context.Context) (*holdfast.Lease, error) {
+	wait, try := r.lockFuncs()
+	if r.flags.noWait {
+		return try(ctx)
+	}
+	stop := startProgress(ctx, &progress{out: r.out, client: r.store.client, name: r.name, shared: r.flags.shared, scope: r.store.scope})
 	defer stop()
-	return m.Lock(ctx)
+	return wait(ctx)
 }
 
 // reportHeld prints the holder and returns the exit code for a held lock.
 func (r *runner) reportHeld(ctx context.Context, err error, waited time.Duration) error {
 	code := r.flags.heldCode(exit.Code(err))
-	h := r.currentHolder(ctx, err)
-	r.out.Emit(output.Event{Event: "held", Name: r.name, Holder: h, Waited: output.Seconds(waited), Code: &code})
+	b := r.currentBlockers(ctx, err)
+	e := b.Event("held", r.name)
+	e.Waited, e.Code = output.Seconds(waited), &code
+	r.out.Emit(e)
 	if !r.out.JSON {
-		r.out.Infof("held", "lock %q is %s; %s did not run (%s)", r.name, h.ForWaiter(), r.argv[0], r.describeWait(waited))
+		r.out.Infof("held", "lock %q is %s; %s did not run (%s)", r.name, b.ForWaiter(), r.argv[0], r.describeWait(waited))
 	}
 	return exit.Silent(code)
 }
@@ -148,19 +177,4 @@ func (r *runner) describeWait(waited time.Duration) string {
 		return "--no-wait"
 	}
 	return fmt.Sprintf("waited %s", output.RoundDuration(waited))
-}
-
-// currentHolder looks up the holder's host and pid, which err lacks. The holder may
-// have changed since err was returned.
-func (r *runner) currentHolder(ctx context.Context, err error) *output.Holder {
-	ctx, cancel := context.WithTimeout(ctx, closeTimeout)
-	defer cancel()
-	if h, err := r.store.client.Holder(ctx, r.name); err == nil {
-		return output.NewHolder(h)
-	}
-	var held *holdfast.HeldError
-	if errors.As(err, &held) {
-		return &output.Holder{Owner: held.Owner, Resting: held.Resting}
-	}
-	return &output.Holder{}
 }

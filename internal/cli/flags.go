@@ -9,7 +9,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/cli/exit"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
 )
@@ -55,6 +54,7 @@ type runFlags struct {
 	storeFlags
 	wait, ttl, maxHold, atLeast, killGrace time.Duration
 	noWait, fair, signalCommand            bool
+	shared, write                          bool
 	label, command                         string
 	onLost                                 string
 	heldExit                               int // -1 if not set
@@ -68,6 +68,8 @@ func (r *runFlags) register(c *cobra.Command) {
 	f.SetNormalizeFunc(flockAlias)
 	f.Var(waitValue{(*durationValue)(&r.wait), false}, "wait", "maximum time to wait for the lock (default unlimited)")
 	f.BoolVarP(&r.noWait, "no-wait", "n", false, "fail immediately if the lock is held")
+	f.BoolVarP(&r.shared, "shared", "s", false, "hold the lock for reading, together with other shared runs")
+	f.BoolVar(&r.write, "write", false, "hold the lock for writing, which also excludes other libraries' read-write locks")
 	f.BoolVar(&r.fair, "fair", false, "acquire the lock strictly in order of arrival")
 	f.Var((*durationValue)(&r.ttl), "ttl", "time until the lock expires if renewals stop (default 30s)")
 	f.Var((*durationValue)(&r.maxHold), "max-hold", "terminate the command after this long")
@@ -83,7 +85,7 @@ func (r *runFlags) register(c *cobra.Command) {
 	f.BoolVar(&r.json, "json", false, "print events to standard error, one JSON object per line")
 	f.VarP(&stringValue{&r.command, "STRING"}, "command", "c", "run STRING with $SHELL, or /bin/sh, instead of COMMAND")
 	f.VarP(waitValue{(*durationValue)(&r.wait), true}, "timeout", "w", "like --wait, but 0 means --no-wait, as in flock")
-	f.BoolP("exclusive", "x", false, "no effect; accepted for compatibility with flock")
+	f.VarPF(exclusiveValue{&r.shared}, "exclusive", "x", "cancel an earlier --shared, as in flock").NoOptDefVal = "true"
 }
 
 // resolve applies the environment and validates the combination of flags.
@@ -103,12 +105,33 @@ func (r *runFlags) resolve(c *cobra.Command) error {
 		return exit.Usagef("--wait and --no-wait cannot be used together")
 	}
 	r.sessionTimeout = r.ttl
-	return cmp.Or(r.storeFlags.resolve(c), r.checkLabel(), r.checkGrace(), r.checkFair())
+	return cmp.Or(r.storeFlags.resolve(c), r.checkLabel(), r.checkGrace(), r.checkKind(), r.checkFair())
+}
+
+// kindFlag returns the flag that selects a read-write lock, or "" for a mutex.
+func (r *runFlags) kindFlag() string {
+	switch {
+	case r.shared:
+		return "--shared"
+	case r.write:
+		return "--write"
+	}
+	return ""
+}
+
+func (r *runFlags) checkKind() error {
+	switch {
+	case r.shared && r.write:
+		return exit.Usagef("--shared and --write cannot be used together")
+	case r.atLeast > 0 && r.kindFlag() != "":
+		return exit.Usagef("--at-least and %s cannot be used together", r.kindFlag())
+	}
+	return nil
 }
 
 // checkFair reports what the library would report only once the quorum has replied.
 func (r *runFlags) checkFair() error {
-	if r.fair && strings.HasPrefix(storeurl.Scheme(r.url()), "redlock") {
+	if r.fair && r.kindFlag() == "" && strings.HasPrefix(storeurl.Scheme(r.url()), "redlock") {
 		return exit.Usagef("--fair does not work on a quorum, which keeps no queue; remove it or use another store")
 	}
 	return nil
@@ -139,12 +162,6 @@ func (r *runFlags) effectiveTTL() time.Duration {
 		return max(defaultTTL, r.atLeast)
 	}
 	return max(r.ttl, r.atLeast)
-}
-
-func (r *runFlags) mutexOptions() *holdfast.MutexOptions {
-	return &holdfast.MutexOptions{
-		TTL: r.ttl, MaxHold: r.maxHold, AtLeast: r.atLeast, Margin: r.killGrace, Wait: r.wait, Fair: r.fair,
-	}
 }
 
 // heldCode returns the exit code for a held lock.

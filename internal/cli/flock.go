@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"os"
 	"runtime"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/pflag"
@@ -22,12 +23,25 @@ func flockAlias(_ *pflag.FlagSet, name string) pflag.NormalizedName {
 	return pflag.NormalizedName(name)
 }
 
+// exclusiveValue is the value of -x. In flock(1), the last of -s and -x applies.
+type exclusiveValue struct{ shared *bool }
+
+func (exclusiveValue) Type() string { return "bool" }
+
+func (exclusiveValue) String() string { return "false" }
+
+func (e exclusiveValue) Set(s string) error {
+	exclusive, err := strconv.ParseBool(s)
+	if exclusive {
+		*e.shared = false
+	}
+	return err
+}
+
 // unsupportedFlockFlag returns the end of the error message for a flag of flock(1)
 // that has no equivalent, or "" for any other flag.
 func unsupportedFlockFlag(flag string) string {
 	switch flag {
-	case "-s", "--shared":
-		return ": all locks are exclusive; remove it to run one command at a time"
 	case "-e":
 		return "; use -x"
 	case "-u", "--unlock":

@@ -5,8 +5,14 @@ package cli
 const runHelp = `Run acquires the lock NAME, runs COMMAND, and releases the lock when COMMAND
 exits. Other runs with the same NAME and store wait until then.
 
+Runs with --shared are readers: they hold the lock together, while any other run
+holds it alone. A run that waits for readers holds back the readers that arrive
+after it. --write is like a plain run, but also excludes the read-write locks of
+Redisson and Curator. Both flags imply --fair, and neither works with
+--at-least, on a redlock:// store or in Redis's string layout.
+
 As in flock(1), the -- is optional if the line is unambiguous, and -n, -w, -E,
--c and -x are accepted. NAME is not a file, and does not exclude flock itself.
+-c, -s and -x work. NAME is not a file, and does not exclude flock itself.
 Durations look like 500ms, 30s, 5min, 1h30m or 1d.
 
 COMMAND is started directly, without a shell. It gets the standard streams, the
@@ -44,9 +50,10 @@ Environment of COMMAND:
   HOLDFAST_HELD   All enclosing locks. A nested run of the same NAME uses the
                   outer lock and ignores lock flags such as --max-hold. The lock
                   lasts until all such runs end. They do not take turns.
+                  Inside a run with --shared, they must use --shared too.
 
 Run exits with the code of COMMAND (128+n if signal n killed it), or with:
-   64  invalid flag, value or lock name
+   64  invalid flag, value or lock name, or an upgrade of a shared lock
    69  the store is unreachable
    74  the lock is held and --wait expired
    75  the lock is held and --no-wait was given
@@ -59,10 +66,11 @@ Run exits with the code of COMMAND (128+n if signal n killed it), or with:
 
 With --json, each message on standard error is an object with time, event and,
 where they apply, name, token, holder {host, pid, program, label, owner, since,
-resting}, pid, signal, code, waited and held (both in seconds), and message. The
-events are waiting, acquire_failed, acquired, nested, started, signal,
-renewed_late, renewal_failed, subscription_down, subscription_up, given_back,
-lost, exited, released, held, warning and error.`
+resting}, pid, signal, code, waited and held (both in seconds), kind, readers,
+writer_waiting, reserved and message. The events are waiting, acquire_failed,
+acquired, nested, started, signal, renewed_late, renewal_failed,
+subscription_down, subscription_up, given_back, lost, exited, released, held,
+warning and error.`
 
 const runExamples = `  # Run one backup at a time; a second run waits for the first.
   holdfast run backup -- ./backup.sh
@@ -75,6 +83,10 @@ const runExamples = `  # Run one backup at a time; a second run waits for the fi
 
   # Deploy in the order in which the runs began to wait.
   holdfast run --fair deploy -- ./deploy
+
+  # Build in parallel, but never while the cache is being cleaned.
+  holdfast run --shared cache -- ./build
+  holdfast run cache -- ./clean-cache
 
   # Use a shell for shell syntax.
   holdfast run nightly -- sh -c 'make clean && make all'
@@ -89,9 +101,10 @@ const runExamples = `  # Run one backup at a time; a second run waits for the fi
 
 const lsHelp = `Ls lists the held locks in a store, sorted by name. Each row shows the holder's
 host, pid and label or program, the time of the acquire, the remaining TTL, the
-number of waiting clients, and the fencing token. Rows are truncated to fit the
-terminal; holdfast show NAME prints all fields. In PATTERN, * matches any text
-and ? matches one character.
+number of waiting clients, the kind (mutex, read or write) and the fencing
+token. The readers of a lock share one row, which gives their number. Rows are
+truncated to fit the terminal; holdfast show NAME prints all fields and all
+readers. In PATTERN, * matches any text and ? matches one character.
 
 On Redis, a lock is listed one second after it is acquired, and only if its
 holder uses Holdfast. A PATTERN without * and ? finds any lock. If a server of a
@@ -118,10 +131,16 @@ const lsExamples = `  holdfast ls
   holdfast ls --store redis://redis.example
   holdfast ls --json | jq -r 'select(.holder.host == "web-1").name'`
 
-const showHelp = `Show prints the state of the lock NAME and its holder.
+const showHelp = `Show prints the state of the lock NAME, its holders, and then the first 1,000
+waiters in order. Waiters that have no place in the store's queue are not
+listed. A lock that nobody holds can be reserved for a waiter that is stopped or
+has just died. Show then names that waiter, lists the queue and exits with 66.
 
-With --json, it prints the same object as ls, with two more fields: store (the
+With --json, it prints the same objects as ls, with two more fields: store (the
 kind of store) and scope (its URL, or an embedded store's user and directory).
+If there are waiters, the first object has queue, a list of {kind, client,
+foreign}, where client is like holder. For a reserved lock, the error event on
+standard error has that list.
 
 Exit codes:
     0  the lock is held
@@ -145,11 +164,15 @@ code 76, and a program that uses the library sees its lease end. The lock stays
 held until the holder releases it or the TTL expires, so the holder has time to
 stop. A holder that does not use Holdfast is not notified and keeps running.
 
+If readers hold the lock, unlock revokes all that it finds, or the one that
+--owner or --token selects. Readers that arrive later are not affected.
+
 With --now, the lock is freed immediately. Another process may acquire it while
 the old holder is still running, so use --now only if that holder has stopped.
 
-With --json, the revoked hold is printed to standard output as by ls. Its
-state is "revoked" while the lock is still held, and "free" otherwise.
+With --json, each revoked hold is printed to standard output as by ls. Its state
+is "revoked" while the hold lasts, and "free" otherwise. For a reader, the field
+readers is the number of readers that still hold the lock.
 
 Exit codes:
     0  the lock was revoked

@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"context"
+	"errors"
 	"strings"
 	"time"
 
@@ -67,6 +68,23 @@ func (in *inspector) holders(ctx context.Context, name string) ([]holdfast.Holde
 	return hs, err
 }
 
+// waiters returns a lock's queue. A store that has none, or fails, gives no list.
+func (in *inspector) waiters(ctx context.Context, name string) []holdfast.Waiter {
+	ws, err := in.store.client.Waiters(ctx, name)
+	if err != nil && !errors.Is(err, holdfast.ErrRefused) {
+		in.out.Warnf("%v", err)
+	}
+	return ws
+}
+
+// notHeldError returns the error for a lock without holders whose queue is ws.
+func (in *inspector) notHeldError(name string, ws []holdfast.Waiter) error {
+	if len(ws) > 0 {
+		return exit.Errorf(exit.NotHeld, "lock %q is not held, but %s%s", name, output.ReservedFor(ws[0]), in.locationSuffix())
+	}
+	return exit.Errorf(exit.NotHeld, "lock %q is not held%s", name, in.locationSuffix())
+}
+
 // location identifies the store in output.
 func (in *inspector) location() string { return cmp.Or(in.store.scope, in.store.displayURL) }
 
@@ -88,7 +106,7 @@ func lockNameArg(c *cobra.Command, args []string) (string, error) {
 }
 
 // complete returns the names of held locks for shell completion, each described by
-// its holder.
+// its holders.
 func (in *inspector) complete(c *cobra.Command, args []string, prefix string) (names []cobra.Completion, _ cobra.ShellCompDirective) {
 	const noFiles = cobra.ShellCompDirectiveNoFileComp
 	in.quiet = true
@@ -99,9 +117,9 @@ func (in *inspector) complete(c *cobra.Command, args []string, prefix string) (n
 	defer cancel()
 	err := in.withStore(ctx, func() error {
 		list, err := in.store.client.List(ctx)
-		for _, h := range list.Holders {
-			if strings.HasPrefix(h.Name, prefix) && !strings.ContainsFunc(h.Name, output.Unprintable) {
-				names = append(names, cobra.CompletionWithDesc(h.Name, in.out.Sanitize(output.NewHolder(h).String())))
+		for _, hs := range output.GroupReaders(list.Holders) {
+			if name := hs[0].Name; strings.HasPrefix(name, prefix) && !strings.ContainsFunc(name, output.Unprintable) {
+				names = append(names, cobra.CompletionWithDesc(name, in.out.Sanitize(output.HeldBy(hs...).String())))
 			}
 		}
 		return err

@@ -92,7 +92,7 @@ func (in *inspector) printList(hs []holdfast.Holder, args []string) error {
 	}
 	switch {
 	case in.json:
-		return output.WriteRecords(hs, func(*output.Record) {})
+		return output.WriteRecords(output.NewRecords(hs)...)
 	case len(hs) == 0 && len(args) > 0:
 		in.out.Infof("empty", "no listed lock matches %q%s", args[0], in.locationSuffix())
 		return nil

@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/cli/borrow"
+	"github.com/holdfast-go/holdfast/internal/cli/exit"
 )
 
 // Environment variables that are set for the command.
@@ -29,6 +30,20 @@ type outerLock struct {
 	Name  string `json:"name"`
 	Token int64  `json:"token"`
 	Owner string `json:"owner"` // a fingerprint, because the owner ID would allow a release
+}
+
+// sharedPrefix comes before the fingerprint if the command may only read. A separate field
+// would not do: a version without shared runs would ignore it, and use the hold to write.
+const sharedPrefix = "read:"
+
+func (o outerLock) shared() bool { return strings.HasPrefix(o.Owner, sharedPrefix) }
+
+func (o outerLock) fingerprint() string { return strings.TrimPrefix(o.Owner, sharedPrefix) }
+
+// asShared returns the entry that a shared run passes to its command.
+func (o outerLock) asShared() outerLock {
+	o.Owner = sharedPrefix + o.fingerprint()
+	return o
 }
 
 func outerLocks() ([]outerLock, error) {
@@ -51,20 +66,25 @@ const assumedSessionLeft = 2 * time.Second
 // expires at the earliest.
 func (o outerLock) verify(ctx context.Context, client *holdfast.Client) (until time.Time, held bool, err error) {
 	sent := time.Now()
-	h, err := client.Holder(ctx, o.Name)
+	hs, err := client.HoldersOf(ctx, o.Name)
 	switch {
-	case errors.Is(err, holdfast.ErrNotHeld), errors.Is(err, holdfast.ErrInvalid):
+	case errors.Is(err, holdfast.ErrInvalid):
 		return until, false, nil
 	case err != nil:
 		return until, false, err
-	case h.Unsure:
+	case len(hs) > 0 && hs[0].Unsure:
 		return until, false, fmt.Errorf("cannot verify that an outer run holds lock %q: %w", o.Name, holdfast.ErrNoQuorum)
 	}
-	left := time.Until(h.Until)
-	if h.Session {
-		left = assumedSessionLeft
+	for _, h := range hs {
+		if h.Token == o.Token && h.Fingerprint == o.fingerprint() {
+			left := time.Until(h.Until)
+			if h.Session {
+				left = assumedSessionLeft
+			}
+			return sent.Add(left), !h.Revoked && !h.Resting, nil
+		}
 	}
-	return sent.Add(left), h.Token == o.Token && h.Fingerprint == o.Owner && !h.Revoked && !h.Resting, nil
+	return until, false, nil
 }
 
 // nesting describes the enclosing locks that the store confirmed.
@@ -76,13 +96,17 @@ type nesting struct {
 }
 
 // resolveNesting verifies the enclosing locks and borrows the requested one if it is
-// among them.
-func resolveNesting(ctx context.Context, client *holdfast.Client, held []outerLock, name string) (nesting, error) {
+// among them. Only a shared run can borrow from a shared run.
+func resolveNesting(ctx context.Context, client *holdfast.Client, held []outerLock, name string, shared bool) (nesting, error) {
 	n, err := verifyNesting(ctx, client, held, name)
 	if n.same == nil {
 		return n, err
 	}
-	if n.lent = borrow.Ask(ctx, n.same.Owner); n.lent {
+	if n.same.shared() && !shared {
+		// This is not exit.Held, which --held-exit and --quiet would hide.
+		return nesting{}, exit.Usagef("an outer run holds lock %q with --shared, which cannot be upgraded; add --shared to this run or remove it from the outer one", name)
+	}
+	if n.lent = borrow.Ask(ctx, n.same.fingerprint()); n.lent {
 		return n, nil
 	}
 	return verifyNesting(ctx, client, held, name) // The outer run may have just released the lock.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/holdfast-go/holdfast"
@@ -16,16 +17,16 @@ const (
 	maxPollTicks   = 10 // the most ticks of pollInterval between two polls
 )
 
-// progress reports the current holder while a run waits for a lock.
+// progress reports the current holders while a run waits for a lock.
 type progress struct {
-	out     *output.Printer
-	client  *holdfast.Client
-	name    string
-	scope   string // see store.scope
-	start   time.Time
-	last    output.Holder
-	emitted bool
-	detail  string // the latest poll's part of the status line
+	out    *output.Printer
+	client *holdfast.Client
+	name   string
+	shared bool   // the run is a reader
+	scope  string // see store.scope
+	start  time.Time
+	last   output.Blockers // in the latest event
+	detail string          // the latest poll's part of the status line
 }
 
 // startProgress polls the store in a goroutine if progress is shown. The stop
@@ -68,32 +69,35 @@ func (p *progress) run(ctx context.Context) {
 	}
 }
 
-// poll looks up the holder once, and reports whether it found one. Errors are not fatal,
+// poll looks up the holders once, and reports whether it found any. Errors are not fatal,
 // because Lock reports them.
 func (p *progress) poll(ctx context.Context) bool {
 	pollCtx, cancel := context.WithTimeout(ctx, pollInterval)
 	defer cancel()
-	h, err := p.client.Holder(pollCtx, p.name)
+	hs, err := p.client.HoldersOf(pollCtx, p.name)
 	switch {
 	case ctx.Err() != nil: // The wait is over.
 	case errors.Is(err, holdfast.ErrUnavailable):
 		p.show(nil, ": the store is not responding")
-	case err != nil:
+	case len(hs) == 0:
 		p.show(nil, "")
-	case h.Owner == p.client.ID()[:8]: // This run has just acquired the lock.
+	case slices.ContainsFunc(hs, p.isOwn): // This run has just acquired the lock.
 	default:
-		holder := output.NewHolder(h)
-		p.show(holder, ", "+holder.ForWaiter())
+		if b := blockersOf(pollCtx, p.client, hs, p.shared); ctx.Err() == nil {
+			p.show(&b, ", "+b.ForWaiter())
+		}
 	}
-	return err == nil
+	return len(hs) > 0
 }
 
-// show prints the progress. The holder h is nil if it is unknown.
-func (p *progress) show(h *output.Holder, detail string) {
+func (p *progress) isOwn(h holdfast.Holder) bool { return h.Owner == shortID(p.client) }
+
+// show prints the progress. If the holders are unknown, b is nil.
+func (p *progress) show(b *output.Blockers, detail string) {
 	p.detail = detail
 	waited := time.Since(p.start)
 	if p.out.JSON {
-		p.emit(h, waited)
+		p.emit(b, waited)
 		return
 	}
 	text := fmt.Sprintf("waiting %s for %q%s", output.RoundDuration(waited), p.name, detail)
@@ -103,11 +107,13 @@ func (p *progress) show(h *output.Holder, detail string) {
 	p.out.SetStatus(text)
 }
 
-// emit prints a "waiting" event if the holder has changed.
-func (p *progress) emit(h *output.Holder, waited time.Duration) {
-	if h == nil || p.emitted && h.Owner == p.last.Owner && h.Resting == p.last.Resting {
+// emit prints a "waiting" event if the holders have changed.
+func (p *progress) emit(b *output.Blockers, waited time.Duration) {
+	if b == nil || b.Same(p.last) {
 		return
 	}
-	p.last, p.emitted = *h, true
-	p.out.Emit(output.Event{Event: "waiting", Name: p.name, Holder: h, Waited: output.Seconds(waited), Message: p.scope})
+	p.last = *b
+	e := b.Event("waiting", p.name)
+	e.Waited, e.Message = output.Seconds(waited), p.scope
+	p.out.Emit(e)
 }

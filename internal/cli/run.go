@@ -58,6 +58,13 @@ func (r *runner) runNested(n nesting) error {
 	if len(r.flags.lockFlags) > 0 {
 		r.out.Warnf("an outer run already holds lock %q; ignoring %s", r.name, strings.Join(r.flags.lockFlags, ", "))
 	}
+	if r.flags.shared {
+		for i := range r.held {
+			if r.held[i] == o {
+				r.held[i] = o.asShared()
+			}
+		}
+	}
 	spec := r.spec(r.held, o.Token)
 	if n.lent {
 		return r.exec(spec)
@@ -97,8 +104,11 @@ func (r *runner) runCommand(g grant) error {
 		return r.lostBeforeStart(err)
 	}
 	r.warnAboutSession(g.lease)
-	held := append(r.held, outerLock{Name: r.name, Token: g.lease.Token(), Owner: g.lease.Fingerprint()})
-	spec := r.spec(held, g.lease.Token())
+	own := outerLock{Name: r.name, Token: g.lease.Token(), Owner: g.lease.Fingerprint()}
+	if r.flags.shared {
+		own = own.asShared()
+	}
+	spec := r.spec(append(r.held, own), g.lease.Token())
 	spec.Inherit, spec.Nested = r.store.client.Inherit(), g.nest.inside
 	borrows, stop := borrow.Listen(g.lease.Fingerprint())
 	defer stop()
@@ -130,7 +140,7 @@ func (r *runner) releaseUnused(l *holdfast.Lease) {
 	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
 	defer cancel()
 	client := r.store.client
-	if h, err := client.Holder(ctx, r.name); err == nil && h.Resting && h.Owner == client.ID()[:8] {
+	if h, err := client.Holder(ctx, r.name); err == nil && h.Resting && h.Owner == shortID(client) {
 		client.Revoke(ctx, h, &holdfast.RevokeOptions{Now: true})
 	}
 }

@@ -1,10 +1,13 @@
 package cli
 
 import (
+	"cmp"
+	"context"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/cli/exit"
 	"github.com/holdfast-go/holdfast/internal/cli/output"
 )
@@ -13,7 +16,7 @@ func newShowCmd(out *output.Printer) *cobra.Command {
 	in := &inspector{out: out}
 	c := &cobra.Command{
 		Use:                   "show [flags] NAME",
-		Short:                 "Show a lock and its holder",
+		Short:                 "Show a lock, its holders and its waiters",
 		SuggestFor:            []string{"status", "get", "describe"},
 		Long:                  showHelp,
 		Example:               showExamples,
@@ -36,24 +39,60 @@ func (in *inspector) show(c *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	return in.withStore(c.Context(), func() error {
-		hs, err := in.holders(c.Context(), name)
-		switch {
-		case err != nil:
-			return err
-		case len(hs) == 0:
-			return in.notHeldError(name)
-		case in.json:
-			return output.WriteRecords(hs, func(r *output.Record) { r.Store, r.Scope = in.store.client.Store(), in.location() })
-		}
-		parts := make([]string, len(hs))
-		for i, h := range hs {
-			parts[i] = output.Details(h, in.store.client.Store()+": "+in.location(), in.out.Sanitize)
-		}
-		return output.Write(strings.Join(parts, "\n"))
-	})
+	return in.withStore(c.Context(), func() error { return in.showLock(c.Context(), name) })
 }
 
-func (in *inspector) notHeldError(name string) error {
-	return exit.Errorf(exit.NotHeld, "lock %q is not held%s", name, in.locationSuffix())
+func (in *inspector) showLock(ctx context.Context, name string) error {
+	hs, err := in.holders(ctx, name)
+	if err != nil {
+		return err
+	}
+	ws := in.waiters(ctx, name)
+	switch {
+	case len(hs) == 0:
+		return in.showNotHeld(name, ws)
+	case in.json:
+		return in.showJSON(hs, ws)
+	}
+	return in.showText(hs, ws)
+}
+
+func (in *inspector) showText(hs []holdfast.Holder, ws []holdfast.Waiter) error {
+	store := in.store.client.Store() + ": " + in.location()
+	var parts []string
+	for _, group := range output.GroupReaders(hs) {
+		if len(group) > 1 {
+			parts = append(parts, output.ReaderDetails(group, store, in.out.Sanitize))
+		} else {
+			parts = append(parts, output.Details(group[0], store, in.out.Sanitize))
+		}
+	}
+	if len(ws) > 0 {
+		parts = append(parts, output.QueueTable(ws))
+	}
+	return output.Write(strings.Join(parts, "\n"))
+}
+
+// showJSON prints the queue only once, because both lists can be long.
+func (in *inspector) showJSON(hs []holdfast.Holder, ws []holdfast.Waiter) error {
+	records := output.NewRecords(hs)
+	for i := range records {
+		records[i].Store, records[i].Scope = in.store.client.Store(), in.location()
+	}
+	records[0].Queue = output.NewQueue(ws)
+	return output.WriteRecords(records...)
+}
+
+// showNotHeld lists the waiters of a lock without holders. In JSON they are part of the
+// error, because each line of standard output stands for a hold.
+func (in *inspector) showNotHeld(name string, ws []holdfast.Waiter) error {
+	notHeld := in.notHeldError(name, ws)
+	switch {
+	case len(ws) == 0:
+		return notHeld
+	case in.json:
+		in.out.Emit(output.Event{Event: "error", Code: new(exit.NotHeld), Reserved: true, Queue: output.NewQueue(ws), Message: notHeld.Error()})
+		return exit.Silent(exit.NotHeld)
+	}
+	return cmp.Or(output.Write(output.QueueTable(ws)), notHeld)
 }

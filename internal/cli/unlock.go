@@ -73,23 +73,35 @@ func isInteractive() bool {
 }
 
 func (u *unlocker) unlock(ctx context.Context, name string) error {
-	h, err := u.selectHold(ctx, name)
+	hs, err := u.selectHolds(ctx, name)
 	switch {
 	case err != nil:
 		return err
+	case output.AllReaders(hs):
+		return u.unlockReaders(ctx, hs)
+	}
+	return u.unlockExclusive(ctx, hs[0])
+}
+
+func neverExpires(h holdfast.Holder) bool { return h.Until.IsZero() && !h.Session }
+
+// unlockExclusive revokes the hold of a mutex or a writer.
+func (u *unlocker) unlockExclusive(ctx context.Context, h holdfast.Holder) error {
+	name := h.Name
+	switch {
 	case h.Resting && !u.now:
 		return exit.Usagef("lock %q was released but is reserved by --at-least for another %s; use --now to free it", name, output.FormatTimeLeft(h))
 	case h.Revoked && !u.now:
 		return u.report(ctx, h)
-	case h.Until.IsZero() && !h.Session && !u.now:
-		return exit.Usagef("lock %q is %s and never expires; use --now to free it", name, output.NewHolder(h))
+	case neverExpires(h) && !u.now:
+		return exit.Usagef("lock %q is %s and never expires; use --now to free it", name, output.HeldBy(h))
 	case !u.yes && !u.selected && !isInteractive():
 		return exit.Usagef("lock %q is %s, and confirmation needs a terminal; use --yes, or %s for this holder only",
-			name, output.NewHolder(h), flagsFor(h))
+			name, output.HeldBy(h), flagsFor(h))
 	case !u.yes && !u.selected && !u.confirm(h):
 		return exit.Errorf(exit.Held, "lock %q was not revoked", name)
 	}
-	h, err = u.revoke(ctx, h)
+	h, err := u.revoke(ctx, h)
 	switch {
 	case errors.Is(err, holdfast.ErrNotHeld):
 		return u.holdGoneError(ctx, name, err)
@@ -111,18 +123,19 @@ func (u *unlocker) revoke(ctx context.Context, h holdfast.Holder) (holdfast.Hold
 	}
 	for start := time.Now(); errors.Is(err, holdfast.ErrNotHeld) && time.Since(start) < followTime; {
 		time.Sleep(lookupInterval)
-		if next, lookupErr := client.Holder(ctx, h.Name); lookupErr == nil && next.Owner == h.Owner && !next.Resting {
+		if next, lookupErr := client.Holder(ctx, h.Name); lookupErr == nil && next.Owner == h.Owner && next.Kind == h.Kind && !next.Resting {
 			h, err = next, client.Revoke(ctx, next, o)
 		}
 	}
 	return h, err
 }
 
-// selectHold returns the one hold that matches --owner and --token.
-func (u *unlocker) selectHold(ctx context.Context, name string) (holdfast.Holder, error) {
+// selectHolds returns the one hold that matches --owner and --token or, without these
+// flags, all readers.
+func (u *unlocker) selectHolds(ctx context.Context, name string) ([]holdfast.Holder, error) {
 	all, err := u.holders(ctx, name)
 	if err != nil {
-		return holdfast.Holder{}, err
+		return nil, err
 	}
 	var matches []holdfast.Holder
 	for _, h := range all {
@@ -130,22 +143,22 @@ func (u *unlocker) selectHold(ctx context.Context, name string) (holdfast.Holder
 			matches = append(matches, h)
 		}
 	}
-	switch {
+	switch i := slices.IndexFunc(all, func(h holdfast.Holder) bool { return h.Owner == u.owner }); {
 	case len(all) == 0:
-		return holdfast.Holder{}, u.notHeldError(name)
-	case len(matches) == 0 && u.owner == all[0].Owner:
-		return holdfast.Holder{}, exit.Usagef("--owner %s identifies a client, not its hold of %q; use %s", u.owner, name, flagsFor(all[0]))
+		return nil, u.notHeldError(name, u.waiters(ctx, name))
+	case len(matches) == 0 && i >= 0:
+		return nil, exit.Usagef("--owner %s identifies a client, not its hold of %q; use %s", u.owner, name, flagsFor(all[i]))
 	case len(matches) == 0:
-		return holdfast.Holder{}, holderChangedError(all[0])
-	case len(matches) > 1:
-		return holdfast.Holder{}, exit.Usagef("lock %q has %d holders; select one from holdfast show with --owner", name, len(matches))
+		return nil, holderChangedError(all)
+	case len(matches) > 1 && (u.selected || !output.AllReaders(matches)):
+		return nil, exit.Usagef("lock %q has %d holders; select one from holdfast show with --owner", name, len(matches))
 	}
-	return matches[0], nil
+	return matches, nil
 }
 
 // confirm describes the hold and asks the user whether to revoke it.
 func (u *unlocker) confirm(h holdfast.Holder) bool {
-	u.out.Printf("holder", "lock %q is %s%s%s", h.Name, output.NewHolder(h), tokenSuffix(h), u.locationSuffix())
+	u.out.Printf("holder", "lock %q is %s%s%s", h.Name, output.HeldBy(h), tokenSuffix(h), u.locationSuffix())
 	switch {
 	case h.Resting:
 		return u.out.Confirm("free it before its --at-least has passed?", os.Stdin)
@@ -162,14 +175,13 @@ func (u *unlocker) report(ctx context.Context, h holdfast.Holder) error {
 	stillHeld := !u.now
 	if stillHeld {
 		hs, err := u.store.client.HoldersOf(ctx, h.Name)
-		i := slices.IndexFunc(hs, func(x holdfast.Holder) bool { return x.Fingerprint == h.Fingerprint && x.Token == h.Token })
+		i := slices.IndexFunc(hs, sameHold(h))
 		switch {
 		case err != nil:
 			u.out.Warnf("lock %q was revoked, but its current state is unknown: %v", h.Name, err)
 			if !u.json {
 				return nil
 			}
-			h.Revoked = true
 		case i >= 0:
 			h = hs[i]
 		default:
@@ -177,14 +189,23 @@ func (u *unlocker) report(ctx context.Context, h holdfast.Holder) error {
 		}
 	}
 	if u.json {
-		return output.WriteRecords([]holdfast.Holder{h}, func(r *output.Record) {
-			if !stillHeld {
-				r.State, r.Until, r.Left = "free", nil, nil
-			}
-		})
+		return output.WriteRecords(revokedRecord(h, stillHeld))
 	}
 	u.out.Infof("revoked", "%s", u.outcome(h, stillHeld))
 	return nil
+}
+
+func sameHold(h holdfast.Holder) func(holdfast.Holder) bool {
+	return func(x holdfast.Holder) bool { return x.Fingerprint == h.Fingerprint && x.Token == h.Token }
+}
+
+func revokedRecord(h holdfast.Holder, stillHeld bool) output.Record {
+	r := output.NewRecord(h)
+	r.State = "revoked"
+	if !stillHeld {
+		r.State, r.Until, r.Left = "free", nil, nil
+	}
+	return r
 }
 
 // outcome describes whether the lock is free and whether its holder was notified.
@@ -224,14 +245,15 @@ func (u *unlocker) holdGoneError(ctx context.Context, name string, revokeErr err
 	case err != nil:
 		return &exit.Error{Code: exit.Held, Err: revokeErr}
 	case len(hs) == 0:
-		return u.notHeldError(name)
+		return u.notHeldError(name, u.waiters(ctx, name))
 	}
-	return holderChangedError(hs[0])
+	return holderChangedError(hs)
 }
 
-func holderChangedError(h holdfast.Holder) error {
+func holderChangedError(hs []holdfast.Holder) error {
+	h := hs[0]
 	return exit.Errorf(exit.Held, "lock %q was not revoked: the holder has changed; it is %s, owner %s%s",
-		h.Name, output.NewHolder(h), h.Fingerprint, tokenSuffix(h))
+		h.Name, output.HeldBy(hs...), h.Fingerprint, tokenSuffix(h))
 }
 
 // flagsFor returns the flags that select only h.

@@ -2,41 +2,75 @@ package output
 
 import (
 	"fmt"
+	"strconv"
 	"strings"
+	"time"
 
 	"github.com/holdfast-go/holdfast"
 )
 
 // Details formats a hold for "holdfast show", one field per line.
 func Details(h holdfast.Holder, store string, sanitize func(string) string) string {
-	waiters := "unknown: this store does not count waiters"
-	if h.Waiters >= 0 {
-		waiters = fmt.Sprint(h.Waiters)
-	}
-	key := h.Key
-	if key != "" {
-		key = quoteField(key)
-	}
-	var b strings.Builder
-	for _, field := range [][2]string{
+	return formatFields(sanitize, [][2]string{
 		{"name", quoteField(h.Name)},
-		{"key", key},
+		{"key", describeKey(h)},
 		{"state", describeState(h)},
 		{"kind", h.Kind},
 		{"holder", NewHolder(h).Identity()},
 		{"since", formatSinceLong(h.Since)},
 		{"ends", describeExpiry(h)},
-		{"waiters", waiters},
+		{"waiters", describeWaiters(h)},
 		{"votes", h.Votes},
 		{"token", describeToken(h)},
 		{"owner", h.Fingerprint},
 		{"store", store},
-	} {
+	})
+}
+
+// ReaderDetails is like Details for a lock with several readers, which it lists in a table.
+func ReaderDetails(readers []holdfast.Holder, store string, sanitize func(string) string) string {
+	now, sum := time.Now(), summarize(readers)
+	rows := [][]string{{"READER", "STATE", "HOST", "PID", "WHAT", "SINCE", "LEFT", "TOKEN", "OWNER"}}
+	for i, h := range readers {
+		rows = append(rows, []string{
+			strconv.Itoa(i + 1), holdState(h), quoteField(h.Host), formatInt(h.PID, 0), NewHolder(h).what(),
+			formatSince(h.Since, now), FormatTimeLeft(h), formatToken(h), h.Fingerprint,
+		})
+	}
+	return formatFields(sanitize, [][2]string{
+		{"name", quoteField(sum.Name)},
+		{"key", describeKey(sum)},
+		{"state", holdState(sum)},
+		{"kind", sum.Kind},
+		{"readers", strconv.Itoa(len(readers))},
+		{"waiters", describeWaiters(sum)},
+		{"store", store},
+	}) + "\n" + table(rows, 0)
+}
+
+// formatFields omits the fields that have no value.
+func formatFields(sanitize func(string) string, fields [][2]string) string {
+	var b strings.Builder
+	for _, field := range fields {
 		if field[1] != "" {
 			fmt.Fprintf(&b, "%-9s%s\n", field[0], sanitize(field[1]))
 		}
 	}
 	return b.String()
+}
+
+func describeKey(h holdfast.Holder) string {
+	if h.Key == "" {
+		return ""
+	}
+	return quoteField(h.Key)
+}
+
+func describeWaiters(h holdfast.Holder) string {
+	if h.Waiters < 0 {
+		return "unknown: this store does not count waiters"
+	}
+	return strconv.Itoa(h.Waiters)
 }
 
 func describeState(h holdfast.Holder) string {

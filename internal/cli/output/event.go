@@ -5,17 +5,25 @@ import "time"
 // Event is one line of --json on standard error. Fields that do not apply are
 // omitted.
 type Event struct {
-	Time    time.Time `json:"time"`
-	Event   string    `json:"event"`             // listed in "holdfast help run"
-	Name    string    `json:"name,omitempty"`    // the lock name
-	Token   int64     `json:"token,omitempty"`   // the fencing token
-	Holder  *Holder   `json:"holder,omitempty"`  // the current holder
-	PID     int       `json:"pid,omitempty"`     // the command's process ID
-	Signal  string    `json:"signal,omitempty"`  // the signal sent to the command
-	Code    *int      `json:"code,omitempty"`    // the exit code of the command or of holdfast
-	Waited  *float64  `json:"waited,omitempty"`  // seconds
-	Held    *float64  `json:"held,omitempty"`    // seconds
-	Message string    `json:"message,omitempty"` // human-readable text
+	Time   time.Time `json:"time"`
+	Event  string    `json:"event"`            // listed in "holdfast help run"
+	Name   string    `json:"name,omitempty"`   // the lock name
+	Token  int64     `json:"token,omitempty"`  // the fencing token
+	Holder *Holder   `json:"holder,omitempty"` // the current holder
+	PID    int       `json:"pid,omitempty"`    // the command's process ID
+	Signal string    `json:"signal,omitempty"` // the signal sent to the command
+	Code   *int      `json:"code,omitempty"`   // the exit code of the command or of holdfast
+	Waited *float64  `json:"waited,omitempty"` // seconds
+	Held   *float64  `json:"held,omitempty"`   // seconds
+
+	// These fields describe Holder, as in Blockers. Without one, Kind is that of the run.
+	Kind          string `json:"kind,omitempty"`
+	Readers       int    `json:"readers,omitempty"`
+	WriterWaiting bool   `json:"writer_waiting,omitempty"`
+	Reserved      bool   `json:"reserved,omitempty"`
+
+	Queue   []Waiter `json:"queue,omitempty"`   // the waiters of a lock that show found reserved
+	Message string   `json:"message,omitempty"` // human-readable text
 }
 
 // Seconds converts d for a JSON field, with millisecond precision.

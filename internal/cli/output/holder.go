@@ -1,6 +1,7 @@
 package output
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
@@ -21,31 +22,22 @@ type Holder struct {
 	noTTL   bool       // the hold never expires, as after a plain SET NX
 }
 
+// The kinds of a read-write lock's holders and waiters.
+const (
+	KindRead  = "read"
+	KindWrite = "write"
+)
+
 // NewHolder converts hold for output.
 func NewHolder(hold holdfast.Holder) *Holder {
-	h := &Holder{Host: hold.Host, PID: hold.PID, Program: hold.Program, Label: hold.Label, Owner: hold.Owner, Resting: hold.Resting, noTTL: hold.Until.IsZero() && !hold.Session}
-	if !hold.Since.IsZero() {
-		since := hold.Since.UTC().Round(time.Millisecond)
-		h.Since = &since
+	return &Holder{
+		Host: hold.Host, PID: hold.PID, Program: hold.Program, Label: hold.Label, Owner: hold.Owner,
+		Since: jsonTime(hold.Since), Resting: hold.Resting, noTTL: hold.Until.IsZero() && !hold.Session,
 	}
-	return h
 }
 
-// String returns a phrase that completes "lock NAME is ...".
-func (h *Holder) String() string {
-	if h.Resting {
-		return "reserved by its last holder's --at-least" + h.sinceSuffix()
-	}
-	return "held by " + h.process() + h.sinceSuffix() + h.programSuffix()
-}
-
-// ForWaiter is like String, but also warns if the hold never expires.
-func (h *Holder) ForWaiter() string {
-	if h.noTTL {
-		return h.String() + " with no TTL"
-	}
-	return h.String()
-}
+// Summary is like Identity, but includes the time of the acquire.
+func (h *Holder) Summary() string { return h.process() + h.sinceSuffix() + h.programSuffix() }
 
 // Identity names the holder's process and program.
 func (h *Holder) Identity() string { return h.process() + h.programSuffix() }
@@ -55,6 +47,14 @@ func (h *Holder) process() string {
 		return "owner " + h.Owner
 	}
 	return fmt.Sprintf("pid %d on %s", h.PID, h.Host)
+}
+
+// what fills the column WHAT. It prefers the label, which the holder chose for display.
+func (h *Holder) what() string {
+	if h.Program == "" && h.Label == "" {
+		return "owner:" + h.Owner
+	}
+	return quoteField(cmp.Or(h.Label, h.Program))
 }
 
 // programSuffix goes last in a line, because a narrow terminal truncates the end.

@@ -19,14 +19,16 @@ var hostile = holdfast.Holder{
 // Text from the store cannot control the terminal or forge a message.
 func TestHostileHolder(t *testing.T) {
 	p, _ := newTestPrinter()
-	line, err := newRecord(hostile).jsonLine()
+	line, err := NewRecord(hostile).jsonLine()
 	if err != nil {
 		t.Fatal(err)
 	}
 	for format, shown := range map[string]string{
-		"ls":   table(listRows([]holdfast.Holder{hostile}, time.Now()), 0),
-		"show": Details(hostile, "memory: memory:", p.Sanitize),
-		"json": line,
+		"ls":      table(listRows([]holdfast.Holder{hostile}, time.Now()), 0),
+		"show":    Details(hostile, "memory: memory:", p.Sanitize),
+		"json":    line,
+		"readers": ReaderDetails([]holdfast.Holder{hostile, hostile}, "memory: memory:", p.Sanitize),
+		"waiters": QueueTable([]holdfast.Waiter{{Kind: KindRead, Host: hostile.Host, Program: hostile.Program, Label: hostile.Label}}),
 	} {
 		for text := range strings.Lines(shown) {
 			text = strings.TrimSuffix(text, "\n")
@@ -52,7 +54,7 @@ func TestUnknownHolder(t *testing.T) {
 	if got := table(listRows([]holdfast.Holder{h}, time.Now())[1:], 0); got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
-	line, err := newRecord(h).jsonLine()
+	line, err := NewRecord(h).jsonLine()
 	want = `{"name":"k","kind":"mutex","state":"held","holder":{"owner":"12345678"},"fingerprint":"0123456789abcdef"}` + "\n"
 	if err != nil || line != want {
 		t.Errorf("got %s, %v, want %s", line, err, want)
@@ -79,7 +81,7 @@ func TestFormatSince(t *testing.T) {
 // A lock that was acquired on an earlier day is shown with its date.
 func TestSinceAnotherDay(t *testing.T) {
 	since := time.Now().AddDate(0, 0, -3)
-	got := NewHolder(holdfast.Holder{Host: "h", PID: 1, Since: since}).String()
+	got := HeldBy(holdfast.Holder{Host: "h", PID: 1, Since: since}).String()
 	if want := "held by pid 1 on h since " + since.Format(time.DateTime); got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}

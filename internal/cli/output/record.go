@@ -27,17 +27,19 @@ type Record struct {
 	Unsure      bool       `json:"unsure,omitempty"`  // quorum only: too few servers replied
 	Store       string     `json:"store,omitempty"`   // show only: the kind of store
 	Scope       string     `json:"scope,omitempty"`   // show only: the user and directory, or the URL
+	Queue       []Waiter   `json:"queue,omitempty"`   // show only, in the first record: the waiters in order
+	Readers     int        `json:"readers,omitempty"` // unlock only: the readers that still hold the lock
 }
 
-func newRecord(h holdfast.Holder) Record {
+// NewRecord converts h for JSON.
+func NewRecord(h holdfast.Holder) Record {
 	r := Record{
 		Name: h.Name, Key: h.Key, Kind: h.Kind, State: holdState(h), Token: h.Token,
 		Holder: NewHolder(h), Fingerprint: h.Fingerprint, Foreign: h.Foreign, Votes: h.Votes, Unsure: h.Unsure,
 		Session: h.Session,
 	}
 	if !h.Until.IsZero() {
-		until := h.Until.UTC().Round(time.Millisecond)
-		r.Until, r.Left = &until, Seconds(timeLeft(h))
+		r.Until, r.Left = jsonTime(h.Until), Seconds(timeLeft(h))
 	}
 	if h.Waiters >= 0 {
 		r.Waiters = &h.Waiters
@@ -61,13 +63,19 @@ func holdState(h holdfast.Holder) string {
 	return "held"
 }
 
-// WriteRecords writes one Record per hold to standard output. It calls edit on
-// each record first.
-func WriteRecords(hs []holdfast.Holder, edit func(*Record)) error {
+// NewRecords converts hs for JSON.
+func NewRecords(hs []holdfast.Holder) []Record {
+	rs := make([]Record, len(hs))
+	for i, h := range hs {
+		rs[i] = NewRecord(h)
+	}
+	return rs
+}
+
+// WriteRecords writes each record as a line to standard output.
+func WriteRecords(rs ...Record) error {
 	var b strings.Builder
-	for _, h := range hs {
-		r := newRecord(h)
-		edit(&r)
+	for _, r := range rs {
 		line, err := r.jsonLine()
 		if err != nil {
 			return err
