@@ -80,6 +80,11 @@ func (h *helper) handle(args []string) string {
 		g, err := h.s.Try(ctx, h.request(args))
 		h.holds[args[1]] = g.Hold
 		return result(err)
+	case "share":
+		r := h.request(args)
+		r.Kind, r.Fair = driver.Read, true
+		_, err := h.s.Try(ctx, r)
+		return result(err)
 	case "lock":
 		g, err := acquire(ctx, h.s, h.request(args))
 		h.holds[args[1]] = g.Hold

@@ -199,11 +199,14 @@ func globPrefix(t testing.TB, dir, prefix string) []string {
 	return m
 }
 
-func TestChildKeepsLock(t *testing.T) {
+func TestChildKeepsLock(t *testing.T)     { testChildKeeps(t, "try") }
+func TestChildKeepsReadLock(t *testing.T) { testChildKeeps(t, "share") }
+
+func testChildKeeps(t *testing.T, command string) {
 	t.Parallel()
 	dir := tempDir(t)
 	a, b := start(t, dir), open(t, dir)
-	a.want("ok", "try n 1h")
+	a.want("ok", "%s n 1h", command)
 	pid, err := strconv.Atoi(a.call("spawn"))
 	if err != nil {
 		t.Fatal(err)

@@ -48,7 +48,12 @@ type queued struct {
 
 func enqueue(t testing.TB, s *Store, name string) *queued {
 	t.Helper()
-	q := &queued{t: t, s: s, r: newRequest(name, time.Hour)}
+	return enqueueRequest(t, s, newRequest(name, time.Hour))
+}
+
+func enqueueRequest(t testing.TB, s *Store, r driver.Request) *queued {
+	t.Helper()
+	q := &queued{t: t, s: s, r: r}
 	q.r.Queue = true
 	q.mustWait()
 	return q
@@ -76,7 +81,7 @@ func (q *queued) watch() (await func()) {
 	woken, wake := context.WithCancel(context.Background())
 	w := &waiter{
 		name: q.r.Name, owner: q.r.Owner, key: waiterKey(q.r.Name, q.r.Owner), wake: wake,
-		position: q.busy.Position, life: maxTicketLife, refreshAt: never,
+		position: q.busy.Position, life: maxTicketLife, refreshAt: never, reads: q.r.Kind == driver.Read,
 	}
 	q.s.current.Load().waits.add(w, q.busy.Seen.(*seen), q.busy.Left)
 	return func() {
