@@ -3,11 +3,10 @@ package etcdstore
 import (
 	"bytes"
 	"cmp"
-	"context"
 	"encoding/json"
 	"fmt"
-	"slices"
 	"strconv"
+	"strings"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
@@ -21,6 +20,11 @@ import (
 // since the last compaction, so a key per acquisition would make a lock ever slower.
 const firstLeaf = "holdfast"
 
+// readMark starts the leaf of a reader's key. It sorts after the other leaves, so that one
+// range has all the keys that a reader may have to wait for, and no other readers. A writer
+// keeps its key in a downgrade, so only a key's value tells its kind.
+const readMark = "~read-"
+
 func leaseLeaf(id int64) string { return strconv.FormatInt(id, 16) }
 
 // A record is the value of a key that Holdfast wrote.
@@ -33,6 +37,8 @@ type record struct {
 	PID     int    `json:"pid,omitempty"`
 	Program string `json:"program,omitempty"`
 	Label   string `json:"label,omitempty"`
+
+	Immediate bool `json:"immediate,omitempty"` // a reader that was granted when its key was written
 }
 
 // Values of record.State.
@@ -40,6 +46,17 @@ const (
 	revoked = "revoked"
 	resting = "resting"
 )
+
+// kind returns Mutex, which conflicts with everything, for a foreign or unknown kind.
+func (r record) kind() driver.Kind {
+	switch r.Kind {
+	case driver.Read.String():
+		return driver.Read
+	case driver.Write.String():
+		return driver.Write
+	}
+	return driver.Mutex
+}
 
 func (r record) encode() []byte {
 	value, _ := json.Marshal(r) // cannot fail
@@ -85,58 +102,35 @@ func (e entry) token() int64 {
 	return e.CreateRevision
 }
 
+func (e entry) conflictsWith(k driver.Kind) bool { return k != driver.Read || e.kind() != driver.Read }
+
+// immediate reports whether e was a hold from the start. A ticket becomes one without a write.
+func (e entry) immediate() bool {
+	_, leaf := splitKey(e.Key)
+	return leaf == firstLeaf || e.Immediate
+}
+
+func (e entry) client() driver.ClientInfo {
+	if e.foreign {
+		return driver.ClientInfo{}
+	}
+	id, _, _ := strings.Cut(e.Owner, ":")
+	return driver.ClientInfo{ID: id, Host: e.Host, PID: e.PID, Program: e.Program, Label: e.Label}
+}
+
 func byAge(a, b entry) int { return cmp.Compare(a.CreateRevision, b.CreateRevision) }
-
-// A queue is the state of one lock.
-type queue struct {
-	header  *pb.ResponseHeader
-	entries []entry          // the holder first
-	other   *mvccpb.KeyValue // a key under the name that belongs to no lock
-}
-
-// parseQueue skips the keys of other locks, such as those of "a/b" under "a/".
-func parseQueue(dir string, header *pb.ResponseHeader, kvs []*mvccpb.KeyValue) queue {
-	q := queue{header: header}
-	for _, kv := range kvs {
-		if e, ok := parseEntry(kv); !ok {
-			q.other = cmp.Or(q.other, kv)
-		} else if bytes.IndexByte(kv.Key[len(dir):], '/') < 0 {
-			q.entries = append(q.entries, e)
-		}
-	}
-	slices.SortFunc(q.entries, byAge)
-	return q
-}
-
-// index returns the position of owner, or -1.
-func (q queue) index(owner string) int {
-	return slices.IndexFunc(q.entries, func(e entry) bool { return e.ownedBy(owner) })
-}
-
-func (q queue) kindError() error {
-	if q.other == nil {
-		return nil
-	}
-	return fmt.Errorf("%w: the etcd key %.200q is not a lock; use another name or prefix", driver.ErrKind, q.other.Key)
-}
 
 // dir returns the prefix of a lock's keys.
 func (s *Store) dir(name string) string { return s.prefix + name + "/" }
 
+// leaseKey returns the key that the owner of r creates with a lease, unless it uses firstLeaf.
+func (s *Store) leaseKey(r driver.Request, l lease) []byte {
+	if r.Kind == driver.Read {
+		return []byte(s.dir(r.Name) + readMark + leaseLeaf(l.id))
+	}
+	return []byte(s.dir(r.Name) + leaseLeaf(l.id))
+}
+
 func prefixRange(prefix string) *pb.RangeRequest {
 	return &pb.RangeRequest{Key: []byte(cmp.Or(prefix, "\x00")), RangeEnd: []byte(clientv3.GetPrefixRangeEnd(prefix))}
-}
-
-// readQueue shares its result between concurrent calls, because one client may have
-// thousands of tickets, which all try again after a reconnect.
-func (s *Store) readQueue(ctx context.Context, name string) (queue, error) {
-	return s.queues.Do(ctx, name, func() (queue, error) { return s.readUpTo(ctx, name, 0) })
-}
-
-// readUpTo reads the keys that were created up to a revision, or all if that is 0.
-func (s *Store) readUpTo(ctx context.Context, name string, revision int64) (queue, error) {
-	keys := prefixRange(s.dir(name))
-	keys.MaxCreateRevision = revision
-	reply, err := s.etcd.Range(ctx, keys)
-	return parseQueue(s.dir(name), reply.GetHeader(), reply.GetKvs()), err
 }

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
 	"google.golang.org/grpc"
@@ -141,6 +142,7 @@ type fixture struct {
 	calls   map[string]int                        // by method; a stream counts once
 	faults  map[string][]func(func() error) error // for the next calls of a method
 	onReply func(any)                             // sees the replies of streams
+	onKeys  func(int)                             // sees the number of keys in each other reply
 }
 
 func newFixture(t *testing.T) *fixture {
@@ -175,6 +177,9 @@ func (f *fixture) record(method string) (fault func(func() error) error) {
 
 func (f *fixture) unary(ctx context.Context, method string, request, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, opts ...grpc.CallOption) error {
 	fault := f.record(method)
+	if f.onKeys != nil {
+		defer func() { f.onKeys(countKeys(reply)) }()
+	}
 	if fault == nil {
 		return invoke(ctx, method, request, reply, conn, opts...)
 	}
@@ -184,6 +189,18 @@ func (f *fixture) unary(ctx context.Context, method string, request, reply any, 
 		}
 	}
 	return fault(func() error { return invoke(context.WithoutCancel(ctx), method, request, reply, conn) })
+}
+
+func countKeys(reply any) (n int) {
+	switch r := reply.(type) {
+	case *pb.RangeResponse:
+		return len(r.GetKvs())
+	case *pb.TxnResponse:
+		for _, op := range r.Responses {
+			n += countKeys(op.GetResponseRange())
+		}
+	}
+	return n
 }
 
 func (f *fixture) stream(ctx context.Context, desc *grpc.StreamDesc, conn *grpc.ClientConn, method string, open grpc.Streamer, opts ...grpc.CallOption) (grpc.ClientStream, error) {

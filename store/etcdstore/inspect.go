@@ -27,28 +27,7 @@ func (s *Store) Inspect(ctx context.Context, name string) ([]driver.Holding, err
 	if len(q.entries) == 0 {
 		return nil, cmp.Or(err, q.kindError())
 	}
-	h, err := s.describe(ctx, name, q.entries)
-	if err != nil {
-		return nil, err
-	}
-	return []driver.Holding{h}, nil
-}
-
-func (s *Store) describe(ctx context.Context, name string, entries []entry) (h driver.Holding, err error) {
-	e := slices.MinFunc(entries, byAge)
-	h = driver.Holding{
-		Name: name, Key: s.prefix + name, Kind: driver.Mutex, Owner: e.Owner, Token: e.token(),
-		Resting: e.State == resting, Revoked: e.State == revoked, Foreign: e.foreign, Waiters: len(entries) - 1,
-	}
-	if !e.foreign {
-		id, _, _ := strings.Cut(e.Owner, ":")
-		h.Client = driver.ClientInfo{ID: id, Host: e.Host, PID: e.PID, Program: e.Program, Label: e.Label}
-	}
-	if _, leaf := splitKey(e.Key); leaf == firstLeaf { // A ticket becomes a hold without a write.
-		h.Since = time.UnixMilli(e.Created)
-	}
-	h.Left, err = s.etcd.TimeToLive(ctx, e.Lease)
-	return h, err
+	return s.describe(ctx, s.timeout, map[string][]entry{name: q.entries})
 }
 
 // List implements driver.Lister.
@@ -57,24 +36,66 @@ func (s *Store) List(ctx context.Context, timeout time.Duration) (driver.Listing
 	if err != nil {
 		return driver.Listing{}, err
 	}
-	names := slices.Sorted(maps.Keys(queues))
-	holdings := make([]driver.Holding, len(names))
+	holdings, err := s.describe(ctx, timeout, queues)
+	return driver.Listing{Holdings: holdings}, err
+}
+
+// describe returns the holds of the queues, sorted by name and token.
+func (s *Store) describe(ctx context.Context, timeout time.Duration, queues map[string][]entry) ([]driver.Holding, error) {
+	var holdings []driver.Holding
+	var leases []int64
+	for _, name := range slices.Sorted(maps.Keys(queues)) {
+		q := queue{entries: queues[name]}
+		holders := q.entries[:q.holders()]
+		for _, e := range holders {
+			h := driver.Holding{
+				Name: name, Key: s.prefix + name, Kind: e.kind(), Owner: e.Owner, Client: e.client(), Token: e.token(),
+				Resting: e.State == resting, Revoked: e.State == revoked, Foreign: e.foreign, Waiters: len(q.entries) - len(holders),
+			}
+			if e.immediate() {
+				h.Since = time.UnixMilli(e.Created)
+			}
+			holdings, leases = append(holdings, h), append(leases, e.Lease)
+		}
+	}
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
-	rpc.InChunks(len(names), func(from, to int) {
+	rpc.InChunks(len(holdings), func(from, to int) {
 		for i := from; i < to; i++ {
 			ctx, cancel := context.WithTimeout(ctx, timeout)
-			h, err := s.describe(ctx, names[i], queues[names[i]])
+			left, err := s.etcd.TimeToLive(ctx, leases[i])
 			cancel()
-			if holdings[i] = h; err != nil {
+			if holdings[i].Left = left; err != nil {
 				fail(err)
 			}
 		}
 	})
-	return driver.Listing{Holdings: holdings}, context.Cause(ctx)
+	if err := context.Cause(ctx); err != nil {
+		return nil, err
+	}
+	return holdings, nil
 }
 
-// scan returns the entries of all locks by name. It reads only the names of other keys.
+// Tickets implements driver.QueueInspector.
+func (s *Store) Tickets(ctx context.Context, name string) ([]driver.Ticket, error) {
+	q, err := s.readQueue(ctx, name)
+	if len(q.entries) == 0 {
+		return nil, cmp.Or(err, q.kindError())
+	}
+	waiting := q.entries[q.holders():]
+	var tickets []driver.Ticket
+	for _, e := range waiting[:min(len(waiting), driver.MaxTickets)] {
+		t := driver.Ticket{Kind: e.kind(), Owner: e.Owner, Client: e.client(), Foreign: e.foreign}
+		if !e.foreign {
+			t.Since = time.UnixMilli(e.Created)
+		}
+		tickets = append(tickets, t)
+	}
+	return tickets, nil
+}
+
+// scan returns the entries of all locks by name, oldest first. It reads only the names of
+// other keys.
 func (s *Store) scan(ctx context.Context, timeout time.Duration) (map[string][]entry, error) {
 	queues := map[string][]entry{}
 	request := prefixRange(s.prefix)
@@ -108,6 +129,9 @@ func (s *Store) scan(ctx context.Context, timeout time.Duration) (map[string][]e
 			}
 		}
 		if !page.More || len(page.Kvs) == 0 {
+			for _, entries := range queues {
+				slices.SortFunc(entries, byAge)
+			}
 			return queues, nil
 		}
 		request.Key = append(page.Kvs[len(page.Kvs)-1].Key, 0)
@@ -118,6 +142,7 @@ func (s *Store) scan(ctx context.Context, timeout time.Duration) (map[string][]e
 // keys. The lease IDs that etcd generates are long.
 func (s *Store) mayBeLock(kv *mvccpb.KeyValue) bool {
 	dir, leaf := splitKey(kv.Key)
+	leaf = strings.TrimPrefix(leaf, readMark)
 	isID := (len(leaf) >= 8 || kv.Lease != 0) && len(leaf) <= 16 && strings.Trim(leaf, "0123456789abcdef") == ""
 	return len(dir) > len(s.prefix)+1 && (isID || leaf == firstLeaf)
 }

@@ -3,6 +3,10 @@ package etcdstore
 import (
 	"context"
 	"fmt"
+	"slices"
+	"strings"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/etcdstore/internal/rpc"
@@ -23,7 +27,7 @@ func (s *Store) Release(ctx context.Context, h driver.Hold) (driver.Released, er
 
 func (s *Store) release(ctx context.Context, h driver.Hold, c claim) (freed bool, err error) {
 	if c.key != nil && c.settled() && h.Rest == 0 {
-		reply, err := s.etcd.Write(ctx, h.Name, rpc.If(rpc.Delete(c.key), rpc.HasValue(c.key, c.value)))
+		reply, err := s.change(ctx, h.Name, c.key, rpc.If(rpc.Delete(c.key), rpc.HasValue(c.key, c.value)))
 		if reply.GetSucceeded() {
 			s.claims.putIdle(c.lease)
 			return true, nil
@@ -76,8 +80,17 @@ func (s *Store) end(ctx context.Context, h driver.Hold, e entry) (bool, error) {
 		e.State = resting
 		op = rpc.Put(e.Key, e.encode(), l.id)
 	}
-	reply, err := s.etcd.Write(ctx, h.Name, rpc.If(op, rpc.HasValue(e.Key, e.Value)))
+	reply, err := s.change(ctx, h.Name, e.Key, rpc.If(op, rpc.HasValue(e.Key, e.Value)))
 	return reply.GetSucceeded(), err
+}
+
+// change runs a transaction that concerns only an existing key. Those of different readers
+// may share a request, because many readers often leave at once.
+func (s *Store) change(ctx context.Context, name string, key []byte, txn *pb.TxnRequest) (*pb.TxnResponse, error) {
+	if _, leaf := splitKey(key); strings.HasPrefix(leaf, readMark) {
+		return s.etcd.Write(ctx, string(key), txn)
+	}
+	return s.etcd.Write(ctx, name, txn)
 }
 
 // Break implements driver.Breaker. It never revokes the etcd lease, which may have other
@@ -88,10 +101,11 @@ func (s *Store) Break(ctx context.Context, name, owner string, token int64, now 
 		if err != nil {
 			return err
 		}
-		if len(q.entries) == 0 || q.entries[0].Owner != owner || q.entries[0].token() != token {
+		i := slices.IndexFunc(q.entries[:q.holders()], func(e entry) bool { return e.Owner == owner && e.token() == token })
+		if i < 0 {
 			return driver.ErrGone
 		}
-		e := q.entries[0]
+		e := q.entries[i]
 		op := rpc.Delete(e.Key)
 		switch {
 		case now:
@@ -103,7 +117,7 @@ func (s *Store) Break(ctx context.Context, name, owner string, token int64, now 
 			e.State = revoked
 			op = rpc.Put(e.Key, e.encode(), e.Lease)
 		}
-		if reply, err := s.etcd.Write(ctx, name, rpc.If(op, rpc.Unchanged(e.KeyValue)...)); err != nil || reply.Succeeded {
+		if reply, err := s.change(ctx, name, e.Key, rpc.If(op, rpc.Unchanged(e.KeyValue)...)); err != nil || reply.Succeeded {
 			return err
 		}
 	}

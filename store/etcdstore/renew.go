@@ -27,14 +27,17 @@ var errUnconfirmed = fmt.Errorf("%w: etcd's current leader did not confirm the l
 func (s *Store) Renew(ctx context.Context, hs []driver.Hold, done func(int, driver.Validity, error)) {
 	sent, start := time.Now(), s.clock.Now()
 	rpc.InChunks(len(hs), func(from, to int) {
-		for i, n := range s.renew(ctx, start, hs[from:to]) {
+		all, live, term := s.readOwn(ctx, hs[from:to])
+		s.prolong(ctx, start, term, live)
+		for i, n := range all {
 			done(from+i, driver.Validity{Sent: sent, TTL: n.left}, n.err)
 		}
 	})
 }
 
-// renew reads the keys first, because a keep-alive also succeeds for a deleted key.
-func (s *Store) renew(ctx context.Context, start time.Time, hs []driver.Hold) []renewal {
+// readOwn reads the keys of hs, because a keep-alive also succeeds for a deleted key. It
+// returns a renewal for each, those of them that have no error yet, and the Raft term.
+func (s *Store) readOwn(ctx context.Context, hs []driver.Hold) (all []renewal, live []*renewal, term uint64) {
 	all, keys := make([]renewal, len(hs)), make([][]byte, len(hs))
 	for i, h := range hs {
 		all[i] = renewal{id: claimID{h.Name, h.Owner}, ttl: h.TTL, need: h.TTL}
@@ -44,7 +47,6 @@ func (s *Store) renew(ctx context.Context, start time.Time, hs []driver.Hold) []
 		}
 	}
 	kvs, term, err := s.etcd.Read(ctx, keys)
-	var live []*renewal
 	for i := range all {
 		n := &all[i]
 		switch e, ok := parseEntry(kvs[i]); {
@@ -58,8 +60,7 @@ func (s *Store) renew(ctx context.Context, start time.Time, hs []driver.Hold) []
 			n.entry, live = e, append(live, n)
 		}
 	}
-	s.prolong(ctx, start, term, live)
-	return all
+	return all, live, term
 }
 
 // prolong sets the result of each renewal, counted from start. The entries must come from
@@ -70,7 +71,6 @@ func (s *Store) renew(ctx context.Context, start time.Time, hs []driver.Hold) []
 // then gives each lease its full TTL.
 func (s *Store) prolong(ctx context.Context, start time.Time, term uint64, all []*renewal) {
 	var due []*renewal
-	var ids []int64
 	for _, n := range all {
 		c, ok := s.claims.update(n.id, func(c *claim) {
 			c.key, c.value, c.created, c.woken = n.entry.Key, n.entry.Value, n.entry.CreateRevision, false
@@ -85,8 +85,18 @@ func (s *Store) prolong(ctx context.Context, start time.Time, term uint64, all [
 		case c.lease.seconds != seconds(n.ttl):
 			n.err = s.move(ctx, start, n)
 		default:
-			due, ids = append(due, n), append(ids, c.lease.id)
+			due = append(due, n)
 		}
+	}
+	s.keepAlive(ctx, start, term, due)
+}
+
+// keepAlive is the part of prolong that restarts leases. It writes no key and shortens
+// nothing, so it may overlap the owners' other calls.
+func (s *Store) keepAlive(ctx context.Context, start time.Time, term uint64, due []*renewal) {
+	var ids []int64
+	for _, n := range due {
+		ids = append(ids, n.entry.Lease)
 	}
 	replies, err := s.etcd.KeepAlive(ctx, ids, term)
 	for i, n := range due {
@@ -117,7 +127,7 @@ func (s *Store) move(ctx context.Context, start time.Time, n *renewal) error {
 	}
 	old, _ := s.claims.update(n.id, func(c *claim) { c.moving = true })
 	e := n.entry
-	reply, err := s.etcd.Write(ctx, n.id.name, rpc.If(rpc.Put(e.Key, e.Value, l.id), rpc.Unchanged(e.KeyValue)...))
+	reply, err := s.change(ctx, n.id.name, e.Key, rpc.If(rpc.Put(e.Key, e.Value, l.id), rpc.Unchanged(e.KeyValue)...))
 	if err != nil {
 		return err
 	}

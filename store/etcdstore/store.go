@@ -7,6 +7,7 @@
 //
 // Without a path, a name means the same lock as in "etcdctl lock" and
 // concurrency.NewMutex. With the path /locks, the name "a" means their "/locks/a".
+// Those mutexes also exclude the readers and writers of a [holdfast.RWMutex].
 // Waiting clients are served in order of arrival, and tokens are etcd revisions.
 package etcdstore
 
@@ -92,7 +93,8 @@ func NewStore(cli *clientv3.Client, o *Options) (*Store, error) {
 }
 
 // Store implements driver.Store. The keys under PREFIX + NAME + "/" are the queue of a
-// lock, and the oldest one holds it. Each key has an etcd lease of its own.
+// lock. A key holds the lock if it conflicts with no older one. Each key has an etcd lease
+// of its own.
 type Store struct {
 	etcd    *rpc.Client
 	prefix  string
@@ -101,7 +103,9 @@ type Store struct {
 	clock   clock.Clock
 	info    driver.ClientInfo
 	claims  claimTable
-	queues  sharedread.Group[queue]
+	waiters waiterTable
+
+	queues, oldestReaders sharedread.Group[queue] // by lock name
 }
 
 func newStore(etcd *rpc.Client, prefix string, timeout time.Duration) *Store {
@@ -115,7 +119,8 @@ func newStore(etcd *rpc.Client, prefix string, timeout time.Duration) *Store {
 func (s *Store) Profile() driver.Profile {
 	return driver.Profile{
 		Name: "etcd", MinTTL: time.Second, Unit: time.Second, Signals: true, Queue: true,
-		Weak: []driver.Weakness{driver.LateDuplicates, driver.TokensRestart, driver.ForeignHasNoToken},
+		Kinds: []driver.Kind{driver.Read, driver.Write},
+		Weak:  []driver.Weakness{driver.LateDuplicates, driver.TokensRestart, driver.ForeignHasNoToken},
 	}
 }
 

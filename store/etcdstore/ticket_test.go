@@ -17,8 +17,8 @@ func TestTicketHasShortLease(t *testing.T) {
 	left := func(i int) time.Duration {
 		return must(f.other.etcd.TimeToLive(t.Context(), f.entries("a")[i].Lease))(t)
 	}
-	b := wantBusy(t, f.s, r)
-	wantEqual(t, "still waiting", f.s.stillWaiting(t.Context(), r, b.Seen.(seen), true), true)
+	wantBusy(t, f.s, r)
+	wantBusy(t, f.s, r)
 	if d := left(1); d > time.Minute {
 		t.Errorf("the ticket lasts for %v", d)
 	}
@@ -70,6 +70,6 @@ func TestWokenWaiterReadsOnlyTheKeysAhead(t *testing.T) {
 	wantBusy(t, f.other, queued("a"))
 	release(t, f.other, driver.Hold{Name: "a", Owner: canceled.Owner})
 	c, _ := f.s.claims.update(claimID{r.Name, r.Owner}, func(c *claim) { c.woken = true })
-	wantEqual(t, "keys read", len(must(f.s.reread(t.Context(), "a", c))(t).entries), 2)
+	wantEqual(t, "keys read", len(must(f.s.reread(t.Context(), r, c))(t).entries), 2)
 	wantEqual(t, "position", wantBusy(t, f.s, r).Position, 1)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -16,7 +17,7 @@ import (
 
 // Try implements driver.Store.
 func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error) {
-	if r.Kind != driver.Mutex {
+	if r.Kind != driver.Mutex && r.Kind != driver.Read && r.Kind != driver.Write {
 		return driver.Grant{}, fmt.Errorf("%w: the etcd store has no %v locks", driver.ErrRefused, r.Kind)
 	}
 	sent, start := time.Now(), s.clock.Now()
@@ -25,14 +26,15 @@ func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 		return driver.Grant{}, err
 	}
 	id, i := claimID{r.Name, r.Owner}, q.index(r.Owner)
-	if q.other != nil || i < 0 || i > 0 && !r.Queue {
-		return driver.Grant{}, s.withdraw(ctx, id, q)
+	waits := q.blocker(r.Kind, i) >= 0
+	if q.other != nil || i < 0 || waits && !r.Queue {
+		return driver.Grant{}, s.withdraw(ctx, r, q)
 	}
 	own := q.entries[i]
 	if own.State == revoked {
-		return driver.Grant{}, s.busy(ctx, q, i+1)
+		return driver.Grant{}, s.busy(ctx, r, q, true)
 	}
-	if i > 0 {
+	if waits {
 		r = forTicket(r)
 	}
 	// A lease that was prolonged a moment ago needs no keep-alive.
@@ -42,8 +44,8 @@ func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 	if n.err != nil {
 		return driver.Grant{}, keyRemains(n.err)
 	}
-	if i > 0 {
-		return driver.Grant{}, s.busy(ctx, q, i)
+	if waits {
+		return driver.Grant{}, s.busy(ctx, r, q, true)
 	}
 	return driver.Grant{
 		Hold:  driver.Hold{Name: r.Name, Kind: r.Kind, Owner: r.Owner, Token: own.token(), TTL: r.TTL, NotAfter: r.NotAfter},
@@ -74,7 +76,7 @@ func keyRemains(err error) error {
 func (s *Store) enter(ctx context.Context, r driver.Request) (queue, error) {
 	id := claimID{r.Name, r.Owner}
 	if c, ok := s.claims.get(id); ok {
-		q, err := s.reread(ctx, r.Name, c)
+		q, err := s.reread(ctx, r, c)
 		if err != nil || q.index(r.Owner) >= 0 && !c.ending {
 			return q, err
 		}
@@ -92,11 +94,14 @@ func (s *Store) enter(ctx context.Context, r driver.Request) (queue, error) {
 
 // reread returns the queue at least up to the key of c. A waiter that was woken is
 // usually first, and leaves out the keys behind it.
-func (s *Store) reread(ctx context.Context, name string, c claim) (queue, error) {
-	if c.woken {
-		return s.readUpTo(ctx, name, c.created)
+func (s *Store) reread(ctx context.Context, r driver.Request, c claim) (queue, error) {
+	switch {
+	case r.Kind == driver.Read:
+		return s.readForReader(ctx, r, c)
+	case c.woken:
+		return s.readUpTo(ctx, r.Name, c.created)
 	}
-	return s.readQueue(ctx, name)
+	return s.readQueue(ctx, r.Name)
 }
 
 // create writes a key for an owner that has none, as far as r allows.
@@ -104,24 +109,33 @@ func (s *Store) create(ctx context.Context, r driver.Request) (queue, error) {
 	// The first write takes no ticket. That is faster for a free lock, and writes nothing
 	// among ordinary keys.
 	q, err := s.createFirst(ctx, r)
-	// A lock without entries needs a ticket too if it has the keys of longer names under it.
-	if err == nil && q.other == nil && q.index(r.Owner) < 0 && (r.Queue || len(q.entries) == 0) {
+	// The keys of longer names, or that of a downgraded writer, also make that write fail.
+	if err == nil && q.other == nil && q.index(r.Owner) < 0 && (r.Queue || q.blocker(r.Kind, len(q.entries)) < 0) {
 		return s.createTicket(ctx, forTicket(r))
 	}
 	return q, err
 }
 
-// createFirst writes the owner's key if the lock has no keys.
+// createFirst writes the owner's key if the lock has no keys. For a reader, the keys with
+// readMark do not count.
 func (s *Store) createFirst(ctx context.Context, r driver.Request) (queue, error) {
 	id, dir := claimID{r.Name, r.Owner}, s.dir(r.Name)
 	c, err := s.beginClaim(ctx, id, r.TTL)
 	if err != nil {
 		return queue{}, err
 	}
-	rec, all := s.newRecord(r), prefixRange(dir)
-	kv := &mvccpb.KeyValue{Key: []byte(dir + firstLeaf), Value: rec.encode(), Lease: c.lease.id}
-	txn := rpc.If(rpc.Put(kv.Key, kv.Value, kv.Lease), rpc.Absent(all.Key, all.RangeEnd))
-	txn.Failure = []*pb.RequestOp{rpc.Get(all)}
+	rec, key := s.newRecord(r), []byte(dir+firstLeaf)
+	mustBeEmpty := []*pb.RangeRequest{prefixRange(dir)}
+	if r.Kind == driver.Read {
+		rec.Immediate, key = true, s.leaseKey(r, c.lease)
+		mustBeEmpty = []*pb.RangeRequest{exclusiveRange(dir), {Key: key}}
+	}
+	kv := &mvccpb.KeyValue{Key: key, Value: rec.encode(), Lease: c.lease.id}
+	txn := rpc.If(rpc.Put(kv.Key, kv.Value, kv.Lease))
+	for _, keys := range mustBeEmpty {
+		txn.Compare = append(txn.Compare, rpc.Absent(keys.Key, keys.RangeEnd))
+		txn.Failure = append(txn.Failure, rpc.Get(keys))
+	}
 	reply, err := s.writeClaim(ctx, id, txn)
 	if err != nil {
 		return queue{}, err
@@ -130,7 +144,7 @@ func (s *Store) createFirst(ctx context.Context, r driver.Request) (queue, error
 		kv.CreateRevision, kv.ModRevision = reply.Header.GetRevision(), reply.Header.GetRevision()
 		return queue{header: reply.Header, entries: []entry{{KeyValue: kv, record: rec}}}, nil
 	}
-	q := parseQueue(dir, reply.Header, reply.Responses[0].GetResponseRange().GetKvs())
+	q := parseReads(dir, reply)
 	if q.index(r.Owner) < 0 {
 		s.dropClaim(id)
 	}
@@ -145,11 +159,11 @@ func (s *Store) createTicket(ctx context.Context, r driver.Request) (queue, erro
 	if err != nil {
 		return queue{}, err
 	}
-	key := []byte(s.dir(r.Name) + leaseLeaf(c.lease.id))
+	key := s.leaseKey(r, c.lease)
 	if _, err := s.writeClaim(ctx, id, rpc.If(rpc.Put(key, s.newRecord(r).encode(), c.lease.id), rpc.Absent(key, nil))); err != nil {
 		return queue{}, err
 	}
-	q, err := s.readQueue(ctx, r.Name)
+	q, err := s.reread(ctx, r, c)
 	if err == nil && q.index(r.Owner) < 0 {
 		err = errors.New("the new key was deleted")
 	}
@@ -206,29 +220,43 @@ func (s *Store) beginClaim(ctx context.Context, id claimID, ttl time.Duration) (
 }
 
 // withdraw removes the owner's key, if q has one, and returns why it cannot hold the lock.
-func (s *Store) withdraw(ctx context.Context, id claimID, q queue) error {
-	if q.index(id.owner) >= 0 {
-		if err := s.discard(ctx, id); err != nil {
+func (s *Store) withdraw(ctx context.Context, r driver.Request, q queue) error {
+	if q.index(r.Owner) >= 0 {
+		if err := s.discard(ctx, claimID{r.Name, r.Owner}); err != nil {
 			return keyRemains(err)
 		}
 	}
 	if err := q.kindError(); err != nil {
 		return err
 	}
-	return s.busy(ctx, q, 0)
+	return s.busy(ctx, r, q, false)
 }
 
-// busy returns the Busy for an owner at a position of q, or outside it if that is 0.
-func (s *Store) busy(ctx context.Context, q queue, position int) error {
+// busy returns the Busy for r, whose key in q is still there if queued is set. A reader's
+// position does not count the readers that wait before it.
+func (s *Store) busy(ctx context.Context, r driver.Request, q queue, queued bool) error {
+	var err error
+	if r.Kind == driver.Read {
+		q, err = s.withHolder(ctx, r.Name, q)
+	}
 	holder := q.entries[0]
-	left, err := s.etcd.TimeToLive(ctx, holder.Lease)
-	if err != nil && position > 0 {
+	b := &driver.Busy{Owner: holder.Owner, Kind: holder.kind(), Resting: holder.State == resting}
+	if err == nil {
+		b.Left, err = s.etcd.TimeToLive(ctx, holder.Lease)
+	}
+	if err != nil && queued {
 		return keyRemains(err)
 	} else if err != nil {
 		return err
 	}
-	return &driver.Busy{
-		Owner: holder.Owner, Kind: driver.Mutex, Left: left, Resting: holder.State == resting, Position: position,
-		Seen: seen{q.entries[max(position-1, 0)].KeyValue, q.header.GetRevision()},
+	awaited := slices.IndexFunc(q.entries, func(e entry) bool { return e.conflictsWith(r.Kind) })
+	if queued {
+		i := q.index(r.Owner)
+		b.Position = max(i-q.holders(), 0) + 1
+		if awaited = q.blocker(r.Kind, i); awaited < 0 { // The owner waits for its revoked hold to end.
+			awaited = i
+		}
 	}
+	b.Seen = seen{q.entries[awaited].KeyValue, q.header.GetRevision()}
+	return b
 }

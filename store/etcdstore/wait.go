@@ -3,11 +3,15 @@ package etcdstore
 import (
 	"cmp"
 	"context"
+	"maps"
+	"slices"
+	"sync"
 	"time"
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/etcdstore/internal/rpc"
 )
 
 // pollInterval limits the delay that a watch on a silent member can cause.
@@ -19,44 +23,182 @@ type seen struct {
 	revision int64
 }
 
-// Wait implements driver.Store. It watches only the owner's predecessor.
+// A waiter is one call of Watch.
+type waiter struct {
+	hold   driver.Hold // identifies the owner
+	queued bool
+	retry  time.Time // when to wake it although nothing has changed; zero means never
+	wake   func()
+}
+
+// A group is the waiters for one version of a key, such as the readers behind a writer.
+// They share a goroutine, a watch and their polls.
+type group struct {
+	id      groupID
+	waiters map[*waiter]bool // guarded by waiterTable.mu
+	ctx     context.Context  // ends with the last waiter
+	cancel  context.CancelFunc
+}
+
+type groupID struct {
+	key         string
+	modRevision int64
+	ttl         time.Duration // decides how often the tickets are renewed
+}
+
+// A waiterTable holds the groups that have waiters.
+type waiterTable struct {
+	mu     sync.Mutex
+	groups map[groupID]*group
+}
+
+// join adds w to a group, and reports whether that group is new.
+func (t *waiterTable) join(id groupID, w *waiter) (g *group, created bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if g = t.groups[id]; g == nil {
+		if t.groups == nil {
+			t.groups = map[groupID]*group{}
+		}
+		g, created = &group{id: id, waiters: map[*waiter]bool{}}, true
+		g.ctx, g.cancel = context.WithCancel(context.Background())
+		t.groups[id] = g
+	}
+	g.waiters[w] = true
+	return g, created
+}
+
+func (t *waiterTable) leave(g *group, w *waiter) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if delete(g.waiters, w); len(g.waiters) == 0 {
+		t.closeLocked(g)
+	}
+}
+
+// close lets no more waiters join g.
+func (t *waiterTable) close(g *group) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.closeLocked(g)
+}
+
+func (t *waiterTable) closeLocked(g *group) {
+	if g.cancel(); t.groups[g.id] == g {
+		delete(t.groups, g.id)
+	}
+}
+
+func (t *waiterTable) members(g *group) []*waiter {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return slices.Collect(maps.Keys(g.waiters))
+}
+
+// Wait implements driver.Store.
+func (s *Store) Wait(ctx context.Context, r driver.Request, b *driver.Busy) error {
+	if err := cmp.Or(s.etcd.Err(), ctx.Err()); err != nil {
+		return err
+	}
+	waiting, wake := context.WithCancel(ctx)
+	defer wake()
+	defer s.Watch(r, b, wake)()
+	<-waiting.Done()
+	return cmp.Or(s.etcd.Err(), ctx.Err())
+}
+
+// Watch implements driver.Watcher. It watches only the nearest earlier key that conflicts
+// with the owner's.
+func (s *Store) Watch(r driver.Request, b *driver.Busy, wake func()) (stop func()) {
+	last, ok := b.Seen.(seen)
+	if !ok {
+		wake()
+		return func() {}
+	}
+	w := &waiter{hold: driver.Hold{Name: r.Name, Owner: r.Owner}, queued: b.Position > 0, wake: wake}
+	// An expiry deletes the key, so a retry only updates the caller's view of the holder.
+	// That is not worth a request for each of many readers.
+	if r.Kind != driver.Read {
+		w.retry = time.Now().Add(b.Left)
+	}
+	g, created := s.waiters.join(groupID{string(last.kv.Key), last.kv.ModRevision, r.TTL}, w)
+	if created && !s.etcd.Go(func(ctx context.Context) { s.wakeAll(g, s.await(ctx, g, last)) }) {
+		s.wakeAll(g, false)
+	}
+	return func() { s.waiters.leave(g, w) }
+}
+
+// await returns when the key of g may have changed, and reports whether it is known to have.
 //
 // The watch starts at the present, and a read covers the time since Try. A past revision
 // may have been compacted, and etcd serves watches of the past only every 100 ms.
-func (s *Store) Wait(ctx context.Context, r driver.Request, b *driver.Busy) error {
-	last, ok := b.Seen.(seen)
-	if err := cmp.Or(s.etcd.Err(), ctx.Err()); err != nil || !ok {
-		return err
-	}
-	interval := min(r.TTL/3, s.poll)
-	ticker, end := time.NewTicker(interval), time.Now().Add(b.Left)
+func (s *Store) await(open context.Context, g *group, last seen) (changed bool) {
+	ticker := time.NewTicker(min(g.id.ttl/3, s.poll))
 	defer ticker.Stop()
 	w := s.etcd.Watch(last.kv.Key)
 	defer w.Stop()
 	for waiting := true; waiting; {
 		select {
-		case <-ctx.Done():
-			return ctx.Err()
+		case <-open.Done():
+			return false
+		case <-g.ctx.Done():
+			return false
 		case <-w.Done:
-			waiting = false
-			s.claims.update(claimID{r.Name, r.Owner}, func(c *claim) { c.woken = w.Changed })
+			return w.Changed
 		case revision := <-w.Started:
-			waiting = revision <= last.revision || s.stillWaiting(ctx, r, last, false)
+			waiting = revision <= last.revision || s.unchanged(g)
 		case now := <-ticker.C:
-			waiting = now.Before(end) && s.stillWaiting(ctx, r, last, b.Position > 0) && w.Current()
+			if waiting = s.unchanged(g) && w.Current(); waiting {
+				s.refresh(g, now)
+			}
 		}
 	}
-	return cmp.Or(s.etcd.Err(), ctx.Err())
+	return false
 }
 
-// stillWaiting reports whether the predecessor is known to be unchanged. If renew is set,
-// it also renews the owner's ticket. The next Try reports any error.
-func (s *Store) stillWaiting(ctx context.Context, r driver.Request, last seen, renew bool) bool {
-	ctx, cancel := context.WithTimeout(ctx, min(r.TTL/3, s.timeout))
-	defer cancel()
-	kvs, _, err := s.etcd.Read(ctx, [][]byte{last.kv.Key})
-	if err != nil || kvs[0].GetModRevision() != last.kv.ModRevision {
-		return false
+func (s *Store) wakeAll(g *group, changed bool) {
+	s.waiters.close(g)
+	for _, w := range s.waiters.members(g) {
+		s.claims.update(claimID{w.hold.Name, w.hold.Owner}, func(c *claim) { c.woken = changed })
+		w.wake()
 	}
-	return !renew || s.renew(ctx, s.clock.Now(), []driver.Hold{{Name: r.Name, Owner: r.Owner, TTL: forTicket(r).TTL}})[0].err == nil
+}
+
+func (s *Store) pollContext(g *group) (context.Context, context.CancelFunc) {
+	return context.WithTimeout(g.ctx, min(g.id.ttl/3, s.timeout))
+}
+
+// unchanged reports whether the key of g is known to be unchanged. The next Try reports
+// any error.
+func (s *Store) unchanged(g *group) bool {
+	ctx, cancel := s.pollContext(g)
+	defer cancel()
+	kvs, _, err := s.etcd.Read(ctx, [][]byte{[]byte(g.id.key)})
+	return err == nil && kvs[0].GetModRevision() == g.id.modRevision
+}
+
+// refresh renews the tickets of g. It wakes the waiters for which that fails, and those
+// whose retry is due.
+func (s *Store) refresh(g *group, now time.Time) {
+	var queued []*waiter
+	var tickets []driver.Hold
+	for _, w := range s.waiters.members(g) {
+		if !w.retry.IsZero() && !now.Before(w.retry) {
+			w.wake()
+		} else if w.queued {
+			queued, tickets = append(queued, w), append(tickets, w.hold)
+		}
+	}
+	ctx, cancel := s.pollContext(g)
+	defer cancel()
+	start := s.clock.Now()
+	rpc.InChunks(len(tickets), func(from, to int) {
+		all, live, term := s.readOwn(ctx, tickets[from:to])
+		s.keepAlive(ctx, start, term, live)
+		for i, n := range all {
+			if n.err != nil {
+				queued[from+i].wake()
+			}
+		}
+	})
 }

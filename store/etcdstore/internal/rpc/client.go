@@ -97,6 +97,10 @@ func (c *Client) start(f func()) bool {
 	return true
 }
 
+// Go runs f in a goroutine that Close cancels and waits for. It reports false if c is
+// already closed.
+func (c *Client) Go(f func(context.Context)) bool { return c.start(func() { f(c.ctx) }) }
+
 func (c *Client) conn(turn uint32) *grpc.ClientConn { return c.conns[turn%uint32(len(c.conns))] }
 
 // An attempt sends a request once. One that is not repeatable must pass on the option.

@@ -54,16 +54,21 @@ func (c *Client) Range(ctx context.Context, r *pb.RangeRequest) (*pb.RangeRespon
 	return unary[pb.RangeResponse](ctx, c, true, pb.KV_Range_FullMethodName, r)
 }
 
+// Get runs a transaction that only reads.
+func (c *Client) Get(ctx context.Context, reads []*pb.RequestOp) (*pb.TxnResponse, error) {
+	return unary[pb.TxnResponse](ctx, c, true, pb.KV_Txn_FullMethodName, &pb.TxnRequest{Success: reads})
+}
+
 // Read reads up to ChunkSize keys, and returns the Raft term of the reply. Even after an
 // error, kvs has one element per key, which is nil if the key was not found.
 func (c *Client) Read(ctx context.Context, keys [][]byte) (kvs []*mvccpb.KeyValue, term uint64, err error) {
 	kvs = make([]*mvccpb.KeyValue, len(keys))
 	if len(keys) > 1 {
-		txn := &pb.TxnRequest{}
+		var reads []*pb.RequestOp
 		for _, key := range keys {
-			txn.Success = append(txn.Success, Get(&pb.RangeRequest{Key: key}))
+			reads = append(reads, Get(&pb.RangeRequest{Key: key}))
 		}
-		reply, err := unary[pb.TxnResponse](ctx, c, true, pb.KV_Txn_FullMethodName, txn)
+		reply, err := c.Get(ctx, reads)
 		for i, r := range reply.GetResponses() {
 			copy(kvs[i:], r.GetResponseRange().GetKvs())
 		}

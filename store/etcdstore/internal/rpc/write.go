@@ -24,19 +24,19 @@ type batcher struct {
 
 // A write is a transaction that waits for a batch.
 type write struct {
-	ctx  context.Context
-	lock string
-	txn  *pb.TxnRequest
-	sent bool
+	ctx   context.Context
+	scope string
+	txn   *pb.TxnRequest
+	sent  bool
 
 	done  chan struct{} // closed when the result is set
 	reply *pb.TxnResponse
 	err   error
 }
 
-// Write runs a transaction on the keys of one lock. Concurrent calls may share a request,
-// and so a revision.
-func (c *Client) Write(ctx context.Context, lock string, txn *pb.TxnRequest) (*pb.TxnResponse, error) {
+// Write runs a transaction. Concurrent calls with different scopes may share a request, and
+// so a revision. Writes that must see each other's effects need the same scope.
+func (c *Client) Write(ctx context.Context, scope string, txn *pb.TxnRequest) (*pb.TxnResponse, error) {
 	b := &c.writes
 	b.mu.Lock()
 	if b.inFlight < maxWrites {
@@ -52,7 +52,7 @@ func (c *Client) Write(ctx context.Context, lock string, txn *pb.TxnRequest) (*p
 		}
 		return reply, err
 	}
-	w := &write{ctx: ctx, lock: lock, txn: txn, done: make(chan struct{})}
+	w := &write{ctx: ctx, scope: scope, txn: txn, done: make(chan struct{})}
 	b.pending = append(b.pending, w)
 	b.mu.Unlock()
 	select {
@@ -76,7 +76,7 @@ func (c *Client) txn(ctx context.Context, txn *pb.TxnRequest) (*pb.TxnResponse, 
 
 // next returns a batch to send in place of a finished request, or nil.
 //
-// A batch has at most one write per lock. etcd evaluates all nested conditions before the
+// A batch has at most one write per scope. etcd evaluates all nested conditions before the
 // first write, so two owners would both find the lock free.
 func (b *batcher) next() (batch []*write) {
 	b.mu.Lock()
@@ -86,7 +86,7 @@ func (b *batcher) next() (batch []*write) {
 	for ; n < len(b.pending) && len(batch) < ChunkSize && len(deferred) < ChunkSize; n++ {
 		switch w := b.pending[n]; {
 		case w.ctx.Err() != nil:
-		case slices.ContainsFunc(batch, func(x *write) bool { return x.lock == w.lock }):
+		case slices.ContainsFunc(batch, func(x *write) bool { return x.scope == w.scope }):
 			deferred = append(deferred, w)
 		default:
 			w.sent, batch = true, append(batch, w)

@@ -16,7 +16,7 @@ import (
 
 // create returns a write that creates a key if the lock has none.
 func create(ctx context.Context, lock, leaf string, lease int64) *write {
-	return &write{ctx: ctx, lock: lock, txn: If(Put([]byte(lock+"/"+leaf), nil, lease), Absent([]byte(lock+"/"), []byte(lock+"0")))}
+	return &write{ctx: ctx, scope: lock, txn: If(Put([]byte(lock+"/"+leaf), nil, lease), Absent([]byte(lock+"/"), []byte(lock+"0")))}
 }
 
 // together runs writes as if they had arrived, in order, while c was busy.
@@ -24,7 +24,7 @@ func together(t *testing.T, c *Client, writes ...*write) {
 	c.writes.inFlight = maxWrites
 	var wg sync.WaitGroup
 	for i, w := range writes {
-		wg.Go(func() { w.reply, w.err = c.Write(w.ctx, w.lock, w.txn) })
+		wg.Go(func() { w.reply, w.err = c.Write(w.ctx, w.scope, w.txn) })
 		testutil.Eventually(t, "the write is pending", func() bool {
 			c.writes.mu.Lock()
 			defer c.writes.mu.Unlock()
