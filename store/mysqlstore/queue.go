@@ -1,12 +1,15 @@
 package mysqlstore
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
 )
 
@@ -23,12 +26,12 @@ func (b *backend) writeTickets(ctx context.Context, c call) (int, error) {
 	return int(affected), err
 }
 
-func (b *backend) Enqueue(ctx context.Context, tickets []sqlstore.Ticket) error {
+func (b *backend) Enqueue(ctx context.Context, client string, tickets []sqlstore.Ticket) error {
 	rows := make([]string, len(tickets))
 	for i, t := range tickets {
-		rows[i] = fmt.Sprintf("SELECT %d i, X'%x' n, X'%x' o, %d t", t.ID, t.Name, t.Owner, t.Left.Microseconds())
+		rows[i] = fmt.Sprintf("SELECT %d i, X'%x' n, X'%x' o, %d t, '%v' k", t.ID, t.Name, t.Owner, t.Left.Microseconds(), t.Kind)
 	}
-	_, err := b.writeTickets(ctx, plain("queue_insert", macros{"batch": strings.Join(rows, " UNION ALL ")}))
+	_, err := b.writeTickets(ctx, plain("queue_insert", macros{"batch": strings.Join(rows, " UNION ALL ")}, toHex(client)))
 	return err
 }
 
@@ -50,19 +53,38 @@ func (b *backend) Dequeue(ctx context.Context, ids []int64) error {
 }
 
 func (b *backend) Front(ctx context.Context, names []string) (tickets []sqlstore.Ticket, err error) {
-	c := single("queue_front", toHex(names[0]))
+	c := single("queue_front", toHex(names[0]), toHex(names[0]))
 	if len(names) > 1 {
 		fronts := make([]string, len(names))
 		for i, name := range names {
-			fronts[i] = "(" + macros{"name": string(appendLiteral(nil, name))}.expand(b.statements["queue_front"]) + ")"
+			fronts[i] = macros{"name": string(appendLiteral(nil, name)), "end": ""}.expand(b.statements["queue_front"])
 		}
 		c = plain("queue_fronts", macros{"fronts": strings.Join(fronts, " UNION ALL ")})
 	}
 	var t sqlstore.Ticket
+	var kind string
 	err = b.query(ctx, c, func() {
-		t.Left *= time.Microsecond
+		t.Left, t.Kind = t.Left*time.Microsecond, sqlstore.ParseKind(kind)
 		tickets = append(tickets, t)
-	}, &t.Name, &t.ID, &t.Owner, &t.Left, new(int64))
+	}, &t.Name, &t.ID, &t.Owner, &t.Left, &kind, &t.Arrival)
+	// The server would need a temporary table to sort a union.
+	slices.SortFunc(tickets, func(a, b sqlstore.Ticket) int { return cmp.Compare(a.Arrival, b.Arrival) })
+	return tickets, err
+}
+
+func (b *backend) Arrivals(ctx context.Context, ids []int64) (map[int64]int64, error) {
+	arrivals := make(map[int64]int64)
+	var id, arrival int64
+	return arrivals, b.query(ctx, plain("queue_arrivals", idList(ids)), func() { arrivals[id] = arrival }, &id, &arrival)
+}
+
+func (b *backend) ListTickets(ctx context.Context, name string) (tickets []sqlstore.Ticket, err error) {
+	var t sqlstore.Ticket
+	var kind string
+	err = b.query(ctx, plain("queue_list", nil, toHex(name), int64(driver.MaxTickets)), func() {
+		t.Age, t.Kind = t.Age*time.Microsecond, sqlstore.ParseKind(kind)
+		tickets = append(tickets, t)
+	}, &t.Owner, &kind, &t.Age, &t.Client)
 	return tickets, err
 }
 

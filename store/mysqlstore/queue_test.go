@@ -17,8 +17,8 @@ func TestTicketFormat(t *testing.T) {
 	mysqltest.Exec(t, url, "DROP TABLE holdfast_locks_queue") // A fair request creates it.
 	r.Owner = "c:1"
 	f.Try(t.Context(), r)
-	const want = "1258613504894522363 a 1 c:1 1700000004000000"
-	if got := mysqltest.Exec(t, url, "SELECT CONCAT_WS(' ', id, name, arrival, owner, expires_at) FROM holdfast_locks_queue"); got != want {
+	const want = "1258613504894522363 a 1 c:1 1700000004000000 mutex 0 1700000000000000 1"
+	if got := mysqltest.Exec(t, url, "SELECT CONCAT_WS(' ', id, name, arrival, owner, expires_at, kind, shared, arrived_at, client LIKE '%pid=1&%') FROM holdfast_locks_queue"); got != want {
 		t.Errorf("stored %s, want %s", got, want)
 	}
 	if hs, err := f.Inspect(t.Context(), "a"); len(hs) != 1 || hs[0].Waiters != 1 {
@@ -29,7 +29,7 @@ func TestTicketFormat(t *testing.T) {
 func TestTicketCleanup(t *testing.T) {
 	url := newURL(t)
 	f := openDSN(t, url, "timestamp=100&sql_safe_updates=1").init()
-	mysqltest.Exec(t, url, "INSERT INTO holdfast_locks_queue VALUES (1, 'a', 1, 'old', 39e6), (2, 'a', 2, 'recent', 41e6)")
+	mysqltest.Exec(t, url, "INSERT INTO holdfast_locks_queue VALUES (1, 'a', 1, 'old', 39e6, 'read', 1, 0, ''), (2, 'a', 2, 'recent', 41e6, 'read', 1, 0, '')")
 	_, err := f.backend.Sweep(t.Context(), "")
 	check(t, err)
 	if got := mysqltest.Exec(t, url, "SELECT GROUP_CONCAT(owner) FROM holdfast_locks_queue"); got != "recent" {

@@ -37,7 +37,7 @@ var commonMacros = macros{
 
 // singleMacros turn a statement for a batch into one with parameters for a single lock.
 var singleMacros = macros{
-	"name": "UNHEX(?)", "names": "UNHEX(?)", "owner": "UNHEX(?)", "ttl": "?", "batch": "",
+	"name": "UNHEX(?)", "names": "UNHEX(?)", "owner": "UNHEX(?)", "ttl": "?", "batch": "", "end": commonMacros["unlimited"],
 	"holds": "name = UNHEX(?) AND owner = UNHEX(?)",
 }
 

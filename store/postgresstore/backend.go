@@ -102,12 +102,13 @@ func (b *backend) readUnapplied(ctx context.Context, ops []*sqlstore.Op) error {
 		}
 		op := ops[r.index()]
 		op.Row = r.row()
-		op.Row.Owner = r[4]
+		op.Row.Owner, op.Row.Write = r[4], r.bool(5)
 	}
 	return err
 }
 
-func (b *backend) Acquire(ctx context.Context, client string, ops []*sqlstore.Op) error {
+// acquireArgs returns the arguments of acquire.sql.
+func (b *backend) acquireArgs(client string, ops []*sqlstore.Op) []string {
 	floor, spare, deadline := int64(0), int64(0), ops[0].NotAfter
 	for _, op := range ops {
 		floor, spare = max(floor, op.Floor), max(spare, op.Spare)
@@ -115,8 +116,11 @@ func (b *backend) Acquire(ctx context.Context, client string, ops []*sqlstore.Op
 			deadline = op.NotAfter
 		}
 	}
-	grants, err := b.query(ctx, b.statements.Load().acquire, names(ops), owners(ops), ttls(ops),
-		strconv.FormatInt(floor, 10), b.serverTime(deadline), client, strconv.FormatInt(spare, 10))
+	return []string{names(ops), owners(ops), ttls(ops), strconv.FormatInt(floor, 10), b.serverTime(deadline), client, strconv.FormatInt(spare, 10)}
+}
+
+func (b *backend) Acquire(ctx context.Context, client string, ops []*sqlstore.Op) error {
+	grants, err := b.query(ctx, b.statements.Load().acquire, b.acquireArgs(client, ops)...)
 	if err != nil {
 		return err
 	}
@@ -174,7 +178,7 @@ func (b *backend) Poll(ctx context.Context, names []string) ([]sqlstore.Row, err
 	rows := make([]sqlstore.Row, len(records))
 	for i, r := range records {
 		rows[i] = r.row()
-		rows[i].Name, rows[i].Watched, rows[i].Owner = r.fromHex(0), r.bool(4), r[5]
+		rows[i].Name, rows[i].Watched, rows[i].Owner, rows[i].Write = r.fromHex(0), r.bool(4), r[5], r.bool(6)
 	}
 	return rows, err
 }
@@ -185,7 +189,11 @@ func nameRange(name string) []string {
 }
 
 func (b *backend) Inspect(ctx context.Context, name string) ([]sqlstore.Row, error) {
-	records, err := b.query(ctx, b.statements.Load().load("inspect"), nameRange(name)...)
+	return b.inspect(ctx, "inspect", name)
+}
+
+func (b *backend) inspect(ctx context.Context, file, name string) ([]sqlstore.Row, error) {
+	records, err := b.query(ctx, b.statements.Load().load(file), nameRange(name)...)
 	rows := make([]sqlstore.Row, len(records))
 	for i, r := range records {
 		row := r.row()
@@ -210,7 +218,9 @@ func (b *backend) Sweep(ctx context.Context, after string) (string, error) {
 		if len(claimed) == 0 || !claimed[0].bool(0) {
 			return "", err
 		}
-		_, _ = b.query(ctx, t.load("queue_sweep"), interval(sqlstore.Retention)) // That table is optional.
+		for _, file := range []string{"queue_sweep", "shared_sweep"} {
+			_, _ = b.query(ctx, t.load(file), interval(sqlstore.Retention)) // Those tables are optional.
+		}
 	}
 	last, err := b.query(ctx, t.load("sweep"), toHex(after), interval(sqlstore.Retention))
 	if len(last) == 0 {

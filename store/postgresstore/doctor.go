@@ -85,12 +85,12 @@ func (b *backend) checkTables(ctx context.Context, fs *findings) error {
 		Found: "several schemas have a table " + t.name, Risk: "Clients with different search paths do not exclude each other.",
 		Remedy: "Name the schema with " + b.tableOption() + ".",
 	})
-	health, err := b.query(ctx, load("table_health"), t.locks(), t.meta())
+	health, err := b.query(ctx, load("table_health"), t.locks(), t.meta(), t.shared())
 	if err != nil {
 		return err
 	}
 	fs.check("logging", health[0].bool(0), "the tables are in the write-ahead log", driver.Finding{
-		Found: "a table is unlogged", Risk: "A crash or a failover loses all locks.", Remedy: "Run ALTER TABLE with SET LOGGED on the lock and meta tables.",
+		Found: "a table is unlogged", Risk: "A crash or a failover loses all locks.", Remedy: "Run ALTER TABLE with SET LOGGED on Holdfast's tables.",
 	})
 	fs.check("cleanup", health[0].bool(1), "the user may delete idle rows", driver.Finding{
 		Found: "the user may not delete idle rows", Risk: "The table keeps a row for every name that was ever locked.",

@@ -5,23 +5,25 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
 )
 
 func (b *backend) CreateQueue(ctx context.Context) error {
 	t := b.statements.Load().table
-	t.qualified = true // It belongs in the lock table's schema.
-	return b.create(ctx, t, t.name+sqlstore.QueueSuffix, t.load("queue_schema").text)
+	t.qualified = true // They belong in the lock table's schema.
+	return b.create(ctx, t, "tables "+t.name+sqlstore.QueueSuffix+" and "+t.name+sqlstore.SharedSuffix, t.optionalDDL())
 }
 
 func appendInt(b []byte, n int64) []byte { return strconv.AppendInt(b, n, 10) }
 
-func (b *backend) Enqueue(ctx context.Context, tickets []sqlstore.Ticket) error {
+func (b *backend) Enqueue(ctx context.Context, client string, tickets []sqlstore.Ticket) error {
 	_, err := b.query(ctx, b.statements.Load().enqueue,
 		array(tickets, func(b []byte, t sqlstore.Ticket) []byte { return appendInt(b, t.ID) }),
 		array(tickets, func(b []byte, t sqlstore.Ticket) []byte { return appendBytes(b, t.Name) }),
 		array(tickets, func(b []byte, t sqlstore.Ticket) []byte { return appendText(b, t.Owner) }),
-		array(tickets, func(b []byte, t sqlstore.Ticket) []byte { return append(b, interval(t.Left)...) }))
+		array(tickets, func(b []byte, t sqlstore.Ticket) []byte { return append(b, interval(t.Left)...) }),
+		array(tickets, func(b []byte, t sqlstore.Ticket) []byte { return append(b, t.Kind.String()...) }), client)
 	return err
 }
 
@@ -39,7 +41,27 @@ func (b *backend) Front(ctx context.Context, names []string) ([]sqlstore.Ticket,
 	records, err := b.query(ctx, b.statements.Load().front, array(names, appendBytes))
 	tickets := make([]sqlstore.Ticket, len(records))
 	for i, r := range records {
-		tickets[i] = sqlstore.Ticket{Name: names[r.index()], ID: r.int(1), Owner: r[2], Left: r.duration(3)}
+		tickets[i] = sqlstore.Ticket{
+			Name: names[r.index()], ID: r.int(1), Owner: r[2], Left: r.duration(3), Kind: sqlstore.ParseKind(r[4]), Arrival: r.int(5),
+		}
+	}
+	return tickets, err
+}
+
+func (b *backend) Arrivals(ctx context.Context, ids []int64) (map[int64]int64, error) {
+	records, err := b.query(ctx, b.statements.Load().arrivals, array(ids, appendInt))
+	arrivals := make(map[int64]int64, len(records))
+	for _, r := range records {
+		arrivals[r.int(0)] = r.int(1)
+	}
+	return arrivals, err
+}
+
+func (b *backend) ListTickets(ctx context.Context, name string) ([]sqlstore.Ticket, error) {
+	records, err := b.query(ctx, b.statements.Load().load("queue_list", "{size}", strconv.Itoa(driver.MaxTickets)), toHex(name))
+	tickets := make([]sqlstore.Ticket, len(records))
+	for i, r := range records {
+		tickets[i] = sqlstore.Ticket{Owner: r[0], Kind: sqlstore.ParseKind(r[1]), Age: r.duration(2), Client: r[3]}
 	}
 	return tickets, err
 }

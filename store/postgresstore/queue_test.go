@@ -15,7 +15,8 @@ func TestTicketStatements(t *testing.T) {
 	b := p.backend()
 	backendtest.Tickets(t, b)
 	p.exec(`UPDATE holdfast_locks_meta SET swept_at = now() - interval '1 hour';
-		INSERT INTO holdfast_locks_queue (id, name, owner, expires_at) VALUES (1, 'a', 'old', now() - interval '61 s'), (2, 'a', 'recent', now())`)
+		INSERT INTO holdfast_locks_queue (id, name, owner, expires_at, kind, shared, arrived_at, client)
+		VALUES (1, 'a', 'old', now() - interval '61 s', 'read', true, now(), ''), (2, 'a', 'recent', now(), 'read', true, now(), '')`)
 	_, err := b.Sweep(t.Context(), "")
 	check(t, err)
 	if got := p.exec("SELECT string_agg(owner, ' ') FROM holdfast_locks_queue"); got != "recent" {
@@ -29,8 +30,8 @@ func TestTicketFormat(t *testing.T) {
 	s.acquire("a")
 	r.Owner = "c:1"
 	s.Try(t.Context(), r)
-	const want = `{"id": 1258613504894522363, "name": "\\x61", "owner": "c:1", "arrival": 1}`
-	if got := p.exec("SELECT (to_jsonb(q) - 'expires_at')::text FROM holdfast_locks_queue q"); got != want {
+	const want = `{"id": 1258613504894522363, "kind": "mutex", "name": "\\x61", "owner": "c:1", "client": "", "shared": false, "arrival": 1}`
+	if got := p.exec("SELECT (to_jsonb(q) - 'expires_at' - 'arrived_at')::text FROM holdfast_locks_queue q"); got != want {
 		t.Errorf("stored %s, want %s", got, want)
 	}
 	if hs, err := s.Inspect(t.Context(), "a"); len(hs) != 1 || hs[0].Waiters != 1 {

@@ -32,6 +32,9 @@ var fragments = []string{
 	"{durable}", durable,
 	"{asynchronous}", asynchronous,
 	"{live}", `(l.state <> 'free' AND l.expires_at > now())`,
+	"{write}", `starts_with(client, '` + sqlstore.WritePrefix + `')`,
+	// For a shared hold that is found by its ID. The planner cannot use it for an index scan.
+	"{unexpired}", `(s.expires_at - now() > '0')`,
 	"{clock}", `(date_part('epoch', now()) * 1e6)::bigint`,
 	"{left}", `(date_part('epoch', expires_at - clock_timestamp()) * 1e6)::bigint`,
 	// A binary search for the row's position in the batch. Unlike a join, it leaves the
@@ -62,7 +65,9 @@ func load(file string, pairs ...string) statement {
 type statements struct {
 	table
 	acquire, read, renew, release, minimumHold, poll statement
-	enqueue, refresh, dequeue, front                 statement
+	enqueue, refresh, dequeue, front, arrivals       statement
+
+	share, renewShared, releaseShared, findShared, downgrade, covers, shorten statement
 }
 
 func newStatements(t table) *statements {
@@ -70,7 +75,9 @@ func newStatements(t table) *statements {
 		table: t, acquire: t.load("acquire"), read: t.load("read"), renew: t.load("renew"), poll: t.load("poll"),
 		release: t.load("release"), minimumHold: t.load("minimum_hold"),
 		enqueue: t.load("queue_insert"), refresh: t.load("queue_refresh"), dequeue: t.load("queue_delete"),
-		front: t.load("queue_front", "{size}", strconv.Itoa(sqlstore.FrontSize)),
+		front: t.load("queue_front", "{size}", strconv.Itoa(sqlstore.FrontSize)), arrivals: t.load("queue_arrivals"),
+		share: t.load("shared_acquire"), renewShared: t.load("shared_renew"), releaseShared: t.load("shared_release"),
+		findShared: t.load("shared_find"), downgrade: t.load("downgrade"), covers: t.load("cover_read"), shorten: t.load("cover_shorten"),
 	}
 }
 

@@ -54,13 +54,25 @@ func (t table) queue() string {
 	return t.locks()
 }
 
+func (t table) shared() string {
+	t.name += sqlstore.SharedSuffix
+	return t.locks()
+}
+
 func (t table) load(file string, pairs ...string) statement {
 	return load(file, append(pairs, "{locks}", t.locks(), "{meta}", t.meta(), "{queue}", t.queue(), "{table}", t.name,
+		"{shared}", t.shared(),
+		"{covered}", `s.token >= (SELECT shared_from FROM `+t.locks()+` WHERE name = s.name AND state = 'shared')`,
 		"{notify}", `CASE WHEN waiters IS NOT NULL THEN pg_notify('`+t.name+`', encode(name, 'hex'))::text END`)...)
 }
 
 func (t table) ddl() string {
-	return t.load("schema").text + "\n" + t.load("queue_schema").text + "\n" + t.load("meta_row").text
+	return t.load("schema").text + "\n" + t.optionalDDL() + "\n" + t.load("meta_row").text
+}
+
+// optionalDDL creates the tables that an ordinary mutex does not need.
+func (t table) optionalDDL() string {
+	return t.load("queue_schema").text + "\n" + t.load("shared_schema").text
 }
 
 // Schema returns the SQL that creates the tables for url and grants the URL's user the
@@ -161,15 +173,15 @@ func (b *backend) Create(ctx context.Context) error {
 		}
 		t.schema, t.qualified = found.schema, true
 	}
-	return b.create(ctx, t, t.name, t.ddl())
+	return b.create(ctx, t, "table "+t.name, t.ddl())
 }
 
-// create runs ddl, which creates the named table for t.
+// create runs ddl, which creates the named tables for t.
 func (b *backend) create(ctx context.Context, t table, name, ddl string) error {
 	script := t.load("before_create", "{qualified}", strconv.FormatBool(t.qualified)).text + ddl
 	_, err := b.query(ctx, statement{text: script})
 	if code := sqlState(err); code == insufficientPrivilege || code == invalidSchema {
-		return fmt.Errorf("%w: cannot create the table %s: %s; %s", driver.ErrRefused, name, describe(err), createRemedy(code))
+		return fmt.Errorf("%w: cannot create the %s: %s; %s", driver.ErrRefused, name, describe(err), createRemedy(code))
 	}
 	return err
 }

@@ -1,8 +1,9 @@
 // Package sqlstore implements a lock store on a SQL table with one row per lock name.
 //
 // It batches concurrent requests, polls for waiters, queues fair requests, creates the
-// tables on first use and schedules the cleanup of idle rows. A [Backend] supplies the
-// statements for one kind of server. This package imports no SQL driver.
+// tables on first use and schedules the cleanup of idle rows. [Sharing] describes how it
+// stores readers. A [Backend] supplies the statements for one kind of server. This package
+// imports no SQL driver.
 package sqlstore
 
 import (
@@ -20,7 +21,7 @@ const (
 	MaxBatch = 500
 	// MaxCalls is the maximum number of concurrent calls of a Backend, besides Listen.
 	MaxCalls = 3
-	// FrontSize is the number of tickets that Queue.Front returns for a name.
+	// FrontSize limits the tickets that Queue.Front returns for a name.
 	FrontSize = 32
 	// Retention is how long a row is kept after its last hold has ended.
 	Retention = time.Minute
@@ -75,7 +76,8 @@ type Backend interface {
 
 	// Poll returns the rows of any number of sorted names that this client waits for.
 	// It may omit rows that are not live, and needs to set only Name, State, Owner, Token,
-	// Left and Watched. It may record that the client waits, but must not wait for a row lock.
+	// Left, Write and Watched. It may record that the client waits, but must not wait
+	// for a row lock.
 	Poll(ctx context.Context, names []string) ([]Row, error)
 
 	// Inspect returns the live row of name, or all live rows if name is empty.
@@ -90,14 +92,14 @@ type Backend interface {
 	// It returns the name to continue after, or "" at the end. Every client starts a
 	// pass after its first grant, so a call with an empty name should do nothing if any
 	// client has started one within SweepInterval. Otherwise that call also deletes the
-	// tickets that expired at least Retention ago, if it can.
+	// tickets and shared holds that expired at least Retention ago, if it can.
 	Sweep(ctx context.Context, after string) (next string, err error)
 
 	// Ping checks that the server replies and accepts writes. It needs no table.
 	Ping(ctx context.Context) error
 
 	// Diagnose checks the server's settings. The tables may be missing. The Store adds
-	// the findings "schema" and "queue".
+	// the findings "schema", "queue" and "readers".
 	Diagnose(ctx context.Context) ([]driver.Finding, error)
 
 	// Close frees the backend's own resources. It is called once, after all other calls
@@ -109,12 +111,13 @@ type Backend interface {
 // Check ignores that table, and these methods return ErrNoTable if it is missing. A slice
 // has 1 to MaxBatch elements. Writes need not be durable.
 type Queue interface {
-	// CreateQueue creates the table. Many processes may call it at once.
+	// CreateQueue creates the table, and that of shared holds. Many processes may call it
+	// at once.
 	CreateQueue(ctx context.Context) error
 
 	// Enqueue appends distinct tickets. One that exists, even if it has expired, keeps its
 	// place and gets the new expiry.
-	Enqueue(ctx context.Context, tickets []Ticket) error
+	Enqueue(ctx context.Context, client string, tickets []Ticket) error
 
 	// Refresh sets the expiry of the tickets that exist, and returns their number.
 	Refresh(ctx context.Context, ids []int64, ttl time.Duration) (found int, err error)
@@ -122,8 +125,16 @@ type Queue interface {
 	// Dequeue deletes tickets.
 	Dequeue(ctx context.Context, ids []int64) error
 
-	// Front returns the first FrontSize unexpired tickets of each name, in order of arrival.
+	// Front returns the first FrontSize unexpired tickets of readers and the first
+	// FrontSize of other owners for each name, in order of arrival. It omits Age and Client.
 	Front(ctx context.Context, names []string) ([]Ticket, error)
+
+	// Arrivals returns the Arrival of each ticket that exists, even if it has expired.
+	Arrivals(ctx context.Context, ids []int64) (map[int64]int64, error)
+
+	// ListTickets returns the first driver.MaxTickets unexpired tickets of name, in order
+	// of arrival. It needs to set only Owner, Kind, Age and Client.
+	ListTickets(ctx context.Context, name string) ([]Ticket, error)
 
 	// CountTickets counts the unexpired tickets of name, or of each name if it is empty.
 	CountTickets(ctx context.Context, name string) (map[string]int, error)
@@ -134,7 +145,23 @@ type Ticket struct {
 	ID    int64
 	Name  string
 	Owner string
+	Kind  driver.Kind
 	Left  time.Duration // until the expiry, by the server's clock
+
+	// Enqueue ignores these.
+	Arrival int64         // positive, and greater than that of earlier tickets
+	Age     time.Duration // since the arrival
+	Client  string        // as passed to Enqueue
+}
+
+// ParseKind returns the kind of a stored ticket. One of a later release counts as a mutex.
+func ParseKind(s string) driver.Kind {
+	for _, k := range []driver.Kind{driver.Read, driver.Write} {
+		if s == k.String() {
+			return k
+		}
+	}
+	return driver.Mutex
 }
 
 // A Listener is a Backend that can be notified of releases.
@@ -149,18 +176,19 @@ type Listener interface {
 type Op struct {
 	Name     string
 	Owner    string
+	ID       int64         // of the owner's ticket or shared hold; 0 for Acquire, Renew and Release
 	TTL      time.Duration // a whole number of microseconds; for Release, the remaining minimum hold
 	Token    int64         // Renew and Release only; 0 if unknown
-	Floor    int64         // Acquire only
-	Spare    int64         // Acquire only; the size of the token block minus one
-	NotAfter time.Time     // Acquire only; on the client's clock, and never zero
+	Floor    int64         // Acquire and Share only
+	Spare    int64         // Acquire: the size of the token block minus one; Share: see there
+	NotAfter time.Time     // Acquire and Share only; on the client's clock, and never zero
 
 	Applied bool
 	Row     Row // Name, Age and Client are not needed
 	Waiters int // see driver.Released
 
-	ticket *Ticket  // to enqueue or dequeue
-	front  []Ticket // the result of readQueues
+	ticket *Ticket // to enqueue or dequeue
+	place  *place  // for readQueues
 }
 
 // State is the stored state of a row. An expired row is free in any state.
@@ -172,7 +200,12 @@ const (
 	Held    State = "held"
 	Revoked State = "revoked"
 	Resting State = "resting" // released, but within its minimum hold
+	Shared  State = "shared"  // covers readers; see Sharing
 )
+
+// WritePrefix starts the client's description in the row of a Write hold. A writer can
+// therefore use the statements of a mutex.
+const WritePrefix = "kind=write&"
 
 // A Row is the stored record of a lock name.
 type Row struct {
@@ -183,12 +216,27 @@ type Row struct {
 	Left    time.Duration // until the expiry, by the server's clock
 	Age     time.Duration // since the grant
 	Client  string        // as passed to Acquire
+	Write   bool          // Client starts with WritePrefix
 	Watched bool          // the release of this hold will notify listeners
 }
 
 // live reports whether the row keeps other owners out.
 func (r Row) live() bool { return r.State != Free && r.Left > 0 }
 
+// heldBy reports whether owner has a hold that it may renew.
+func (r Row) heldBy(owner string) bool { return r.live() && r.State == Held && r.Owner == owner }
+
+// kind returns the way in which a row of the lock table is held.
+func (r Row) kind() driver.Kind {
+	switch {
+	case r.State == Shared:
+		return driver.Read
+	case r.Write:
+		return driver.Write
+	}
+	return driver.Mutex
+}
+
 func (r Row) busy(seen any) *driver.Busy {
-	return &driver.Busy{Owner: r.Owner, Kind: driver.Mutex, Left: r.Left, Resting: r.State == Resting, Seen: seen}
+	return &driver.Busy{Owner: r.Owner, Kind: r.kind(), Left: r.Left, Resting: r.State == Resting, Seen: seen}
 }

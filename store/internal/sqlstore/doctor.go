@@ -29,7 +29,11 @@ func (s *Store) Diagnose(ctx context.Context) (findings []driver.Finding, err er
 			if err != nil {
 				return err
 			}
-			findings = append(findings, queue)
+			readers, err := s.diagnoseShared(ctx)
+			if err != nil {
+				return err
+			}
+			findings = append(findings, queue, readers)
 		}
 		settings, err := s.backend.Diagnose(ctx)
 		findings = append(append(settings, schema), findings...)
@@ -51,17 +55,34 @@ func (s *Store) diagnoseQueue(ctx context.Context) (driver.Finding, error) {
 	if err == nil {
 		err = s.backend.Dequeue(ctx, []int64{-1})
 	}
+	return tableFinding("queue", "fair locks", "Fair locks and read-write locks may be refused. Other locks are not affected.", err)
+}
+
+// diagnoseShared is like diagnoseQueue for the table of shared holds.
+func (s *Store) diagnoseShared(ctx context.Context) (driver.Finding, error) {
+	err := s.checkShared(ctx)
+	if err == nil && s.sharing != nil {
+		_, err = s.sharing.BreakShared(ctx, &Op{ID: -1}, false)
+	}
+	if err == nil && s.sharing != nil {
+		_, err = s.sharing.BreakShared(ctx, &Op{ID: -1}, true)
+	}
+	return tableFinding("readers", "read locks", "Read locks may be refused. Other locks are not affected.", err)
+}
+
+// tableFinding judges a table that only some locks need, by the error of its test.
+func tableFinding(check, locks, risk string, err error) (driver.Finding, error) {
+	table := "the table for " + locks
 	switch {
 	case errors.Is(err, driver.ErrTemporary), errors.Is(err, ErrConflict):
-		return UncheckedFinding("queue", "the table for fair locks cannot be written at present"), nil
+		return UncheckedFinding(check, table+" cannot be written at present"), nil
 	case errors.Is(err, driver.ErrRefused):
 		return driver.Finding{
-			Check: "queue", Severity: driver.Warning, Found: "the table for fair locks is missing, or the user cannot use it",
-			Risk:   "Fair locks may be refused. Other locks are not affected.",
-			Remedy: "Have an administrator run the output of holdfast init --print.",
+			Check: check, Severity: driver.Warning, Found: table + " is missing, or the user cannot use it",
+			Risk: risk, Remedy: "Have an administrator run the output of holdfast init --print.",
 		}, nil
 	}
-	return driver.Finding{Check: "queue", Severity: driver.Fine, Found: "the table for fair locks is usable"}, err
+	return driver.Finding{Check: check, Severity: driver.Fine, Found: table + " is usable"}, err
 }
 
 // UncheckedFinding reports a check that could not run.

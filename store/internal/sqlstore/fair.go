@@ -1,9 +1,9 @@
 package sqlstore
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
@@ -17,8 +17,10 @@ func (s *Store) tryFair(ctx context.Context, r driver.Request, sent time.Time) (
 		g, _, err := s.tryIfFirst(ctx, r, sent)
 		return g, err
 	}
-	t, enqueueFirst := s.tickets.open(r)
-	if enqueueFirst { // Otherwise a burst of callers would all find the queue empty.
+	t, follows := s.tickets.open(r)
+	// Otherwise a burst of callers would all find the queue empty, which only readers may.
+	enqueueFirst := follows && r.Kind != driver.Read
+	if enqueueFirst {
 		if err := s.enqueue(ctx, t, r.NotAfter); err != nil {
 			return driver.Grant{}, err
 		}
@@ -29,9 +31,8 @@ func (s *Store) tryFair(ctx context.Context, r driver.Request, sent time.Time) (
 		if stored := s.tickets.retire(t.ID); stored && err == nil {
 			_ = s.dequeue(ctx, t.ID) // Release tries again.
 		}
-		if err != nil && enqueueFirst && !errors.Is(err, driver.ErrUnknown) {
-			// Only this error makes the engine release the new ticket.
-			err = s.orClosed(fmt.Errorf("%w: %v", driver.ErrUnknown, err))
+		if enqueueFirst {
+			err = s.afterWrite(err) // Only ErrUnknown makes the engine release the new ticket.
 		}
 		return g, err
 	}
@@ -48,46 +49,107 @@ func (s *Store) tryFair(ctx context.Context, r driver.Request, sent time.Time) (
 	return driver.Grant{}, busy
 }
 
-// behindTicket is the value of driver.Busy.Seen if another owner's ticket is first.
-type behindTicket struct{}
+// behindTicket is the value of driver.Busy.Seen if another owner's ticket is in the way.
+type behindTicket struct {
+	arrival int64 // see place
+}
 
-// tryIfFirst tries to acquire the lock unless another owner's ticket is first. It also
-// returns the front of the queue.
+// A place is the position of a request in its lock's queue.
+type place struct {
+	reader, queued bool // describe the request
+
+	front   []Ticket
+	arrival int64 // of a reader's ticket; without one, that of the ticket that is in the way
+	behind  bool  // an earlier ticket conflicts with the request
+}
+
+// tryIfFirst tries to acquire the lock unless an earlier ticket conflicts with the request.
+// It also returns the front of the queue.
 func (s *Store) tryIfFirst(ctx context.Context, r driver.Request, sent time.Time) (driver.Grant, []Ticket, error) {
-	c := &call{Op: Op{Name: r.Name, Owner: r.Owner, NotAfter: r.NotAfter}}
+	p := &place{reader: r.Kind == driver.Read, queued: r.Queue}
+	c := &call{Op: Op{Name: r.Name, Owner: r.Owner, ID: ticketID(r.Name, r.Owner), NotAfter: r.NotAfter, place: p}}
 	if err := s.queueReads.do(ctx, c); err != nil {
 		return driver.Grant{}, nil, beforeRequest(err)
 	}
-	row := c.Row
-	if resent := row.live() && row.State == Held && row.Owner == r.Owner; resent || c.first() {
+	if resent := c.Row.heldBy(r.Owner); resent || !p.behind {
 		g, err := s.try(ctx, r, sent)
-		return g, c.front, err
+		return g, p.front, err
 	}
-	if !row.live() {
-		row = Row{Owner: c.front[0].Owner, Left: c.front[0].Left}
+	seen := behindTicket{p.arrival}
+	if row := s.holder(ctx, r.Name, c.Row); row.live() {
+		return driver.Grant{}, p.front, row.busy(seen)
 	}
-	return driver.Grant{}, c.front, row.busy(behindTicket{})
+	first := p.front[0]
+	return driver.Grant{}, p.front, &driver.Busy{Owner: first.Owner, Kind: first.Kind, Left: first.Left, Seen: seen}
 }
 
-func (op *Op) first() bool { return len(op.front) == 0 || op.front[0].Owner == op.Owner }
+// firstExclusive returns the arrival of the first ticket that holds back readers, or 0.
+func firstExclusive(front []Ticket) int64 {
+	if i := slices.IndexFunc(front, func(t Ticket) bool { return t.Kind != driver.Read }); i >= 0 {
+		return front[i].Arrival
+	}
+	return 0
+}
 
-// readQueues sets the front of each operation, and the row of those that are not first.
+// readQueues sets the place of each operation, and the row of those that are behind.
 func (s *Store) readQueues(ctx context.Context, ops []*Op) error {
 	return s.withQueue(ctx, func() error {
-		fronts, err := s.fronts(ctx, distinctNames(ops))
-		for _, op := range ops {
-			op.front = fronts[op.Name]
-		}
-		behind := slices.DeleteFunc(slices.Clone(ops), (*Op).first)
-		if err != nil || len(behind) == 0 {
+		if err := s.findPlaces(ctx, ops); err != nil {
 			return err
 		}
-		rows, err := s.pollRows(ctx, distinctNames(behind))
-		for _, op := range behind {
+		behind := slices.DeleteFunc(slices.Clone(ops), func(op *Op) bool { return !op.place.behind })
+		if len(behind) == 0 {
+			return nil
+		}
+		return s.findHolders(ctx, behind)
+	})
+}
+
+// findPlaces sets the place of each operation.
+func (s *Store) findPlaces(ctx context.Context, ops []*Op) error {
+	fronts, err := s.fronts(ctx, distinctNames(ops))
+	if err != nil {
+		return err
+	}
+	var ids []int64
+	for _, op := range ops {
+		p := op.place
+		if p.front = fronts[op.Name]; p.reader && p.queued && firstExclusive(p.front) > 0 {
+			ids = append(ids, op.ID)
+		}
+	}
+	var arrivals map[int64]int64
+	if ids != nil {
+		if arrivals, err = s.backend.Arrivals(ctx, ids); err != nil {
+			return err
+		}
+	}
+	for _, op := range ops {
+		if p := op.place; p.reader {
+			exclusive := firstExclusive(p.front)
+			p.arrival = cmp.Or(arrivals[op.ID], exclusive)
+			p.behind = exclusive > 0 && exclusive <= p.arrival
+		} else {
+			p.behind = len(p.front) > 0 && p.front[0].Owner != op.Owner
+		}
+	}
+	return nil
+}
+
+// findHolders sets the row of each operation to the owner's shared hold, if that is Held,
+// and otherwise to the lock's row.
+func (s *Store) findHolders(ctx context.Context, ops []*Op) error {
+	rows, err := s.pollRows(ctx, distinctNames(ops))
+	readers := slices.DeleteFunc(slices.Clone(ops), func(op *Op) bool { return !op.place.reader || rows[op.Name].State != Shared })
+	if err == nil && len(readers) > 0 {
+		err = s.sharing.FindShared(ctx, readers)
+	}
+	for _, op := range ops {
+		if !op.Row.heldBy(op.Owner) {
 			op.Row = rows[op.Name]
 		}
-		return err
-	})
+	}
+	return err
 }
 
 func distinctNames(sorted []*Op) []string {
@@ -128,7 +190,7 @@ func (s *Store) enqueueBatch(ctx context.Context, ops []*Op) error {
 			tickets, seen[t.ID] = append(tickets, t), true
 		}
 	}
-	return s.withQueue(ctx, func() error { return s.backend.Enqueue(ctx, tickets) })
+	return s.withQueue(ctx, func() error { return s.backend.Enqueue(ctx, s.client, tickets) })
 }
 
 // dequeue deletes a retired ticket.

@@ -19,12 +19,13 @@ type oneLock struct {
 	Backend
 	t *testing.T
 
-	mu      sync.Mutex
-	row     Row
-	tickets []Ticket
-	expiry  map[int64]time.Time
-	calls   map[string]int
-	failing string // the statement whose replies are lost
+	mu       sync.Mutex
+	row      Row
+	tickets  []Ticket
+	arrivals int64
+	expiry   map[int64]time.Time
+	calls    map[string]int
+	failing  string // the statement whose replies are lost
 }
 
 func (l *oneLock) do(statement string, f func()) error {
@@ -65,10 +66,12 @@ func (l *oneLock) Poll(context.Context, []string) (rows []Row, err error) {
 	return rows, err
 }
 
-func (l *oneLock) Enqueue(_ context.Context, tickets []Ticket) error {
+func (l *oneLock) Enqueue(_ context.Context, _ string, tickets []Ticket) error {
 	return l.do("enqueue", func() {
 		for _, t := range tickets {
 			if l.expiry[t.ID].IsZero() {
+				l.arrivals++
+				t.Arrival = l.arrivals
 				l.tickets = append(l.tickets, t)
 			}
 			l.expiry[t.ID] = time.Now().Add(t.Left)
@@ -258,7 +261,7 @@ func TestLateTicketIsDeleted(t *testing.T) {
 		for range 2 {
 			l.unlock(s, "late")
 			l.wantTickets(0)
-			l.Enqueue(t.Context(), duplicate)
+			l.Enqueue(t.Context(), "", duplicate)
 		}
 	})
 }

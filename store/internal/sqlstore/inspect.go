@@ -23,13 +23,13 @@ func (s *Store) Attach(info driver.ClientInfo, _ func(driver.Event)) {
 	}.Encode()
 }
 
-// clientInfo returns as much of the holder's description as is readable.
-func (r Row) clientInfo() (info driver.ClientInfo) {
-	v, _ := url.ParseQuery(r.Client)
+// clientInfo returns as much of a stored description as is readable.
+func clientInfo(owner, description string) (info driver.ClientInfo) {
+	v, _ := url.ParseQuery(description)
 	if !v.Has("pid") {
 		return info
 	}
-	info.ID, _, _ = strings.Cut(r.Owner, ":")
+	info.ID, _, _ = strings.Cut(owner, ":")
 	info.Host, info.Program, info.Label = v.Get("host"), v.Get("program"), v.Get("label")
 	info.PID, _ = strconv.Atoi(v.Get("pid"))
 	if ms, err := strconv.ParseInt(v.Get("started"), 10, 64); err == nil {
@@ -56,10 +56,10 @@ func (s *Store) requestRows(ctx context.Context, f func(context.Context) error) 
 // Inspect implements driver.Inspector. The list of all holds is complete. Only fair
 // waiters can be counted, so the number of waiters is unknown if there is no ticket.
 func (s *Store) Inspect(ctx context.Context, name string) ([]driver.Holding, error) {
-	var rows []Row
+	var holdings []driver.Holding
 	var tickets map[string]int
 	err := s.requestRows(ctx, func(ctx context.Context) (err error) {
-		if rows, err = s.backend.Inspect(ctx, name); err == nil && len(rows) > 0 {
+		if holdings, err = s.holdings(ctx, name); len(holdings) > 0 {
 			tickets, _ = s.backend.CountTickets(ctx, name) // The number may stay unknown.
 		}
 		return err
@@ -67,19 +67,76 @@ func (s *Store) Inspect(ctx context.Context, name string) ([]driver.Holding, err
 	if err != nil {
 		return nil, err
 	}
-	now := time.Now()
-	slices.SortFunc(rows, func(a, b Row) int { return strings.Compare(a.Name, b.Name) })
-	var holdings []driver.Holding
+	slices.SortFunc(holdings, func(a, b driver.Holding) int {
+		return cmp.Or(strings.Compare(a.Name, b.Name), cmp.Compare(a.Token, b.Token))
+	})
+	for i, h := range holdings {
+		holdings[i].Waiters = cmp.Or(tickets[h.Name], -1)
+	}
+	return holdings, nil
+}
+
+// holdings returns the holds of name, with the readers in place of each cover.
+func (s *Store) holdings(ctx context.Context, name string) (holdings []driver.Holding, err error) {
+	rows, err := s.backend.Inspect(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	now, covered := time.Now(), make(map[string]bool)
 	for _, r := range rows {
-		if r.live() {
-			holdings = append(holdings, driver.Holding{
-				Name: r.Name, Kind: driver.Mutex, Owner: r.Owner, Client: r.clientInfo(), Token: r.Token,
-				Since: now.Add(-r.Age), Left: r.Left, Resting: r.State == Resting, Revoked: r.State == Revoked,
-				Waiters: cmp.Or(tickets[r.Name], -1),
-			})
+		if r.State == Shared {
+			covered[r.Name] = true
+		} else if r.live() {
+			r.Write = strings.HasPrefix(r.Client, WritePrefix)
+			holdings = append(holdings, r.holding(r.kind(), now))
+		}
+	}
+	if len(covered) == 0 {
+		return holdings, nil
+	}
+	if rows, err = s.sharing.InspectShared(ctx, name); ignoreNoTable(err) != nil {
+		return nil, err
+	}
+	now = time.Now()
+	for _, r := range rows {
+		if covered[r.Name] && r.live() {
+			holdings = append(holdings, r.holding(driver.Read, now))
 		}
 	}
 	return holdings, nil
+}
+
+func (r Row) holding(kind driver.Kind, now time.Time) driver.Holding {
+	return driver.Holding{
+		Name: r.Name, Kind: kind, Owner: r.Owner, Client: clientInfo(r.Owner, r.Client), Token: r.Token,
+		Since: now.Add(-r.Age), Left: r.Left, Resting: r.State == Resting, Revoked: r.State == Revoked,
+	}
+}
+
+// Tickets implements driver.QueueInspector.
+func (s *Store) Tickets(ctx context.Context, name string) ([]driver.Ticket, error) {
+	var queue []Ticket
+	var holdings []driver.Holding
+	err := s.requestRows(ctx, func(ctx context.Context) (err error) {
+		if queue, err = s.backend.ListTickets(ctx, name); err == nil && len(queue) > 0 {
+			holdings, err = s.holdings(ctx, name)
+		}
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	now, granted := time.Now(), make(map[string]bool)
+	for _, h := range holdings { // A ticket is deleted only after its grant.
+		granted[h.Owner] = true
+	}
+	var tickets []driver.Ticket
+	for _, t := range queue {
+		if !granted[t.Owner] {
+			tickets = append(tickets, driver.Ticket{Kind: t.Kind, Owner: t.Owner, Client: clientInfo(t.Owner, t.Client), Since: now.Add(-t.Age)})
+		}
+	}
+	return tickets, nil
 }
 
 // Break implements driver.Breaker. The holder finds out at its next renewal.
@@ -89,6 +146,9 @@ func (s *Store) Break(ctx context.Context, name, owner string, token int64, now 
 		found, err = s.backend.Break(ctx, name, owner, token, now)
 		return err
 	})
+	if err == nil && !found && s.sharing != nil {
+		found, err = s.breakReader(ctx, driver.Hold{Name: name, Owner: owner, Token: token}, now)
+	}
 	if err == nil && !found {
 		return driver.ErrGone
 	}

@@ -12,8 +12,9 @@ import (
 // pollPerTicket is the least time between two polls for each ticket that is ahead.
 const pollPerTicket = time.Millisecond
 
-// A queuePoller wakes a fair waiter when its ticket becomes the first. From then on, the
-// waiter uses the poller like any other, so a release wakes only one fair waiter.
+// A queuePoller wakes a fair waiter when no earlier ticket conflicts with it. From then on,
+// the waiter uses the poller like any other, so a release wakes only the first waiter, or
+// the readers at the front.
 type queuePoller struct {
 	store   *Store
 	changed chan struct{} // a queue is due earlier
@@ -25,22 +26,27 @@ type queuePoller struct {
 
 // A watchedQueue has this client's waiters for one name.
 type watchedQueue struct {
-	waiters map[string]func() // by owner
-	first   int64             // the ID of the first ticket
-	moved   time.Time         // when first changed
-	due     time.Time         // zero for at once
+	waiters map[string]queueWaiter // by owner
+	first   int64                  // the ID of the first ticket
+	moved   time.Time              // when first changed
+	due     time.Time              // zero for at once
 }
 
-func (p *queuePoller) watch(name, owner string, wake func()) (stop func()) {
+type queueWaiter struct {
+	wake    func()
+	arrival int64 // for a reader, at most that of its ticket; otherwise 0
+}
+
+func (p *queuePoller) watch(name, owner string, w queueWaiter) (stop func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	q := p.queues[name]
 	if q == nil {
-		q = &watchedQueue{waiters: make(map[string]func())}
+		q = &watchedQueue{waiters: make(map[string]queueWaiter)}
 		p.queues[name] = q
 		signal(p.changed)
 	}
-	q.waiters[owner] = wake
+	q.waiters[owner] = w
 	if !p.running {
 		p.running = true
 		p.store.start(p.run)
@@ -124,21 +130,24 @@ func (p *queuePoller) poll(names []string) {
 	}
 }
 
-// update wakes the waiter whose turn has come, and schedules the next poll. Polls are
+// update wakes the waiters whose turn has come, and schedules the next poll. Polls are
 // frequent only near the front of a queue that moves.
 func (q *watchedQueue) update(front []Ticket, now time.Time) {
-	if len(front) == 0 {
-		for _, wake := range q.waiters {
-			wake()
+	exclusive := firstExclusive(front)
+	for _, w := range q.waiters {
+		if len(front) == 0 || w.arrival > 0 && (exclusive == 0 || w.arrival < exclusive) {
+			w.wake()
 		}
+	}
+	if len(front) == 0 {
 		return
 	}
 	if q.first != front[0].ID {
 		q.first, q.moved = front[0].ID, now
 	}
-	ahead := slices.IndexFunc(front, func(t Ticket) bool { return q.waiters[t.Owner] != nil })
+	ahead := slices.IndexFunc(front, func(t Ticket) bool { return q.waiters[t.Owner].wake != nil })
 	if ahead == 0 {
-		q.waiters[front[0].Owner]()
+		q.waiters[front[0].Owner].wake()
 	}
 	if ahead >= 0 && !q.due.IsZero() {
 		q.due = now.Add(min(max(now.Sub(q.moved)/2, time.Duration(ahead)*pollPerTicket, minPoll), maxPoll))

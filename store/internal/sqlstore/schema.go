@@ -1,6 +1,7 @@
 package sqlstore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,7 +18,7 @@ func (s *Store) Init(ctx context.Context, o driver.InitOptions) error {
 	}
 	s.checked.Store(false)
 	return s.request(ctx, func(ctx context.Context) error {
-		return s.withQueue(ctx, func() error { return s.checkQueue(ctx) })
+		return s.withQueue(ctx, func() error { return cmp.Or(s.checkQueue(ctx), s.checkShared(ctx)) })
 	})
 }
 
@@ -45,7 +46,8 @@ func beforeRequest(err error) error {
 	return err
 }
 
-// withQueue is like withTables, but also creates the table of tickets if f misses it.
+// withQueue is like withTables, but also creates the tables of tickets and of shared holds
+// if f misses one.
 func (s *Store) withQueue(ctx context.Context, f func() error) error {
 	return s.withTables(ctx, true, func() error {
 		if err := f(); !errors.Is(err, ErrNoTable) {
@@ -62,6 +64,14 @@ func (s *Store) withQueue(ctx context.Context, f func() error) error {
 func (s *Store) checkQueue(ctx context.Context) error {
 	_, err := s.backend.Front(ctx, []string{"\x00"})
 	return err
+}
+
+// checkShared reads the table of shared holds.
+func (s *Store) checkShared(ctx context.Context) error {
+	if s.sharing == nil {
+		return nil
+	}
+	return s.sharing.FindShared(ctx, []*Op{{ID: -1}})
 }
 
 func (s *Store) checkTables(ctx context.Context, create bool) error {

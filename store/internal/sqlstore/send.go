@@ -1,6 +1,7 @@
 package sqlstore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -29,7 +30,7 @@ type call struct {
 type statement struct {
 	run         func(context.Context, []*Op) error
 	repeat      func(*Op) bool // if set, reports that an operation had no effect and no result
-	sharedNames bool           // a batch may have several operations for one name
+	sharedNames bool           // a batch may have several operations for one name and ID
 }
 
 const (
@@ -111,16 +112,16 @@ func (st statement) partition(calls []*call) (parts [][]*call) {
 	if len(calls) == 1 {
 		return [][]*call{calls}
 	}
-	byName := func(a, b *call) int { return strings.Compare(a.Name, b.Name) }
 	if st.sharedNames {
-		slices.SortStableFunc(calls, byName)
+		slices.SortStableFunc(calls, func(a, b *call) int { return strings.Compare(a.Name, b.Name) })
 		return slices.Collect(slices.Chunk(calls, MaxBatch))
 	}
-	slices.SortFunc(calls, byName)
-	var rounds [][]*call // round n has the nth call for each name
+	byRow := func(a, b *call) int { return cmp.Or(strings.Compare(a.Name, b.Name), cmp.Compare(a.ID, b.ID)) }
+	slices.SortFunc(calls, byRow)
+	var rounds [][]*call // round n has the nth call for each row
 	n := 0
 	for i, c := range calls {
-		if n++; i == 0 || c.Name != calls[i-1].Name {
+		if n++; i == 0 || byRow(c, calls[i-1]) != 0 {
 			n = 0
 		}
 		if n == len(rounds) {

@@ -14,6 +14,7 @@ import (
 // A Store implements driver.Store on a Backend.
 type Store struct {
 	backend Backend
+	sharing Sharing // nil if the backend has no read-write locks
 	profile driver.Profile
 	client  string // set by Attach
 
@@ -30,6 +31,9 @@ type Store struct {
 	tickets                        ticketSet
 	queuePoller                    queuePoller
 
+	// These serve read-write locks.
+	writes, shares, readerReleases, settles batcher
+
 	mu           sync.Mutex      // orders tasks.Add before the Wait in Close; acquired last
 	ctx          context.Context // canceled by Close
 	cancel       context.CancelFunc
@@ -38,14 +42,16 @@ type Store struct {
 }
 
 var (
-	_ driver.Store       = (*Store)(nil)
-	_ driver.Inspector   = (*Store)(nil)
-	_ driver.Breaker     = (*Store)(nil)
-	_ driver.Pinger      = (*Store)(nil)
-	_ driver.Doctor      = (*Store)(nil)
-	_ driver.Watcher     = (*Store)(nil)
-	_ driver.Host        = (*Store)(nil)
-	_ driver.Initializer = (*Store)(nil)
+	_ driver.Store          = (*Store)(nil)
+	_ driver.Inspector      = (*Store)(nil)
+	_ driver.Breaker        = (*Store)(nil)
+	_ driver.Pinger         = (*Store)(nil)
+	_ driver.Doctor         = (*Store)(nil)
+	_ driver.Watcher        = (*Store)(nil)
+	_ driver.Host           = (*Store)(nil)
+	_ driver.Initializer    = (*Store)(nil)
+	_ driver.Downgrader     = (*Store)(nil)
+	_ driver.QueueInspector = (*Store)(nil)
 )
 
 // New returns a Store that owns b. It sends no request.
@@ -53,7 +59,7 @@ func New(b Backend, p driver.Profile) *Store {
 	p.Fair, p.Blocks = true, true
 	s := &Store{backend: b, profile: p, slots: make(chan struct{}, MaxCalls), checking: make(chan struct{}, 1)}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
-	s.acquires = batcher{store: s, statement: statement{run: s.acquire, repeat: undecided}}
+	s.acquires = batcher{store: s, statement: s.acquire("")}
 	s.releases = batcher{store: s, statement: s.update(b.Release)}
 	s.poller = poller{store: s, waiters: make(map[string][]*waiter), added: make(chan struct{}, 1)}
 	s.sweeper.store = s
@@ -62,6 +68,14 @@ func New(b Backend, p driver.Profile) *Store {
 	s.dequeues = batcher{store: s, statement: statement{run: s.dequeueBatch, sharedNames: true}}
 	s.tickets = ticketSet{store: s, byID: make(map[int64]*ticketState), perName: make(map[string]int), shorter: make(chan struct{}, 1)}
 	s.queuePoller = queuePoller{store: s, queues: make(map[string]*watchedQueue), changed: make(chan struct{}, 1)}
+	if s.sharing, _ = b.(Sharing); s.sharing == nil {
+		return s
+	}
+	s.profile.Kinds = []driver.Kind{driver.Read, driver.Write}
+	s.writes = batcher{store: s, statement: s.acquire(WritePrefix)}
+	s.shares = batcher{store: s, statement: statement{run: s.share, repeat: undecidedReader}}
+	s.readerReleases = batcher{store: s, statement: s.update(s.sharing.ReleaseShared)}
+	s.settles = batcher{store: s, statement: statement{run: s.settleBatch, repeat: func(op *Op) bool { return !op.Applied }, sharedNames: true}}
 	return s
 }
 
@@ -147,7 +161,7 @@ func (s *Store) Ping(ctx context.Context) error {
 func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error) {
 	sent := time.Now()
 	switch {
-	case r.Kind != driver.Mutex:
+	case !s.profile.Supports(r.Kind):
 		return driver.Grant{}, fmt.Errorf("%w: the %s store does not support %v locks", driver.ErrRefused, s.profile.Name, r.Kind)
 	case r.Queue && !r.Fair:
 		return driver.Grant{}, fmt.Errorf("%w: the %s store queues only fair requests", driver.ErrRefused, s.profile.Name)
@@ -170,24 +184,38 @@ const maxBlock = 64
 // try acquires the lock regardless of tickets.
 func (s *Store) try(ctx context.Context, r driver.Request, sent time.Time) (driver.Grant, error) {
 	spare := int64(min(max(r.Block, 1), maxBlock) - 1)
-	c := &call{Op: Op{Name: r.Name, Owner: r.Owner, TTL: roundUp(r.TTL), Floor: r.Floor, Spare: spare, NotAfter: r.NotAfter}}
-	if err := s.acquires.do(ctx, c); err != nil {
-		return driver.Grant{}, err
+	op := Op{Name: r.Name, Owner: r.Owner, TTL: roundUp(r.TTL), Floor: r.Floor, Spare: spare, NotAfter: r.NotAfter}
+	requests := &s.acquires
+	switch r.Kind {
+	case driver.Read:
+		requests, spare, op.ID = &s.shares, 0, ticketID(r.Name, r.Owner)
+	case driver.Write:
+		requests = &s.writes
 	}
-	row := c.Row
-	if !c.Applied {
-		return driver.Grant{}, row.busy(observation{token: row.Token, state: row.State, at: time.Now()})
+	for {
+		c := &call{Op: op}
+		if err := requests.do(ctx, c); err != nil {
+			return driver.Grant{}, err
+		}
+		if row := c.Row; c.Applied {
+			s.sweeper.recordUse()
+			return driver.Grant{
+				Hold:  driver.Hold{Name: r.Name, Kind: r.Kind, Owner: r.Owner, Token: row.Token, TTL: r.TTL, NotAfter: r.NotAfter},
+				First: row.Token - spare, Last: row.Token,
+				Validity: driver.Validity{Sent: sent, TTL: max(row.Left, r.TTL)},
+			}, nil
+		}
+		if row := s.holder(ctx, r.Name, c.Row); row.live() {
+			return driver.Grant{}, row.busy(observation{token: row.Token, state: row.State, at: time.Now()})
+		}
 	}
-	s.sweeper.recordUse()
-	return driver.Grant{
-		Hold:  driver.Hold{Name: r.Name, Kind: r.Kind, Owner: r.Owner, Token: row.Token, TTL: r.TTL, NotAfter: r.NotAfter},
-		First: row.Token - spare, Last: row.Token,
-		Validity: driver.Validity{Sent: sent, TTL: max(row.Left, r.TTL)},
-	}, nil
 }
 
-func (s *Store) acquire(ctx context.Context, ops []*Op) error {
-	return s.withTables(ctx, true, func() error { return s.backend.Acquire(ctx, s.client, ops) })
+// acquire returns the statement that grants exclusive holds. The prefix tells their kind.
+func (s *Store) acquire(prefix string) statement {
+	return statement{repeat: undecided, run: func(ctx context.Context, ops []*Op) error {
+		return s.withTables(ctx, true, func() error { return s.backend.Acquire(ctx, prefix+s.client, ops) })
+	}}
 }
 
 // undecided reports whether an acquire found neither a free lock nor a holder, as when
@@ -211,28 +239,66 @@ func ignoreNoTable(err error) error {
 // Renew implements driver.Store.
 func (s *Store) Renew(ctx context.Context, hs []driver.Hold, done func(int, driver.Validity, error)) {
 	sent := time.Now()
-	calls := make([]*call, len(hs))
-	for i, h := range hs {
-		calls[i] = &call{Op: Op{Name: h.Name, Owner: h.Owner, Token: h.Token, TTL: roundUp(h.TTL)}, index: i}
-	}
-	s.send(ctx, s.update(s.backend.Renew), calls, false, func(c *call, err error) {
+	finish := func(c *call, err error) {
 		var v driver.Validity
 		switch {
 		case err != nil:
 		case c.Applied:
 			v = driver.Validity{Sent: sent, TTL: max(c.Row.Left, hs[c.index].TTL)}
-		case c.Row.live() && c.Row.Owner == c.Owner && c.Row.State == Revoked:
-			err = driver.ErrRevoked
 		default:
-			err = driver.ErrGone
+			err = c.loss()
 		}
 		done(c.index, v, err)
+	}
+	var readers []*call
+	exclusive := make([]*call, 0, len(hs))
+	for i, h := range hs {
+		if h.Kind == driver.Read {
+			readers = append(readers, &call{Op: readerOp(h), index: i})
+		} else {
+			exclusive = append(exclusive, &call{Op: Op{Name: h.Name, Owner: h.Owner, Token: h.Token, TTL: roundUp(h.TTL)}, index: i})
+		}
+	}
+	s.send(ctx, s.update(s.backend.Renew), exclusive, false, func(c *call, err error) {
+		if h := hs[c.index]; err == nil && !c.Applied && h.Kind == driver.Write && c.Row.Owner != h.Owner {
+			readers = append(readers, &call{Op: readerOp(h), index: c.index}) // It may have been downgraded.
+		} else {
+			finish(c, err)
+		}
 	})
+	if len(readers) > 0 {
+		s.send(ctx, s.update(s.sharing.RenewShared), readers, false, finish)
+	}
+}
+
+// loss returns the error for an operation that found no hold to change.
+func (op *Op) loss() error {
+	if op.Row.live() && op.Row.State == Revoked && op.Row.Owner == op.Owner {
+		return driver.ErrRevoked
+	}
+	return driver.ErrGone
 }
 
 // Release implements driver.Store.
-func (s *Store) Release(ctx context.Context, h driver.Hold) (driver.Released, error) {
+func (s *Store) Release(ctx context.Context, h driver.Hold) (released driver.Released, err error) {
 	queued := s.tickets.used.Load() && s.tickets.retire(ticketID(h.Name, h.Owner))
+	if h.Kind != driver.Read {
+		released, err = s.releaseExclusive(ctx, h)
+	}
+	// A writer can become a reader at any time, but not the reverse, so this order finds it.
+	if h.Kind == driver.Read || h.Kind == driver.Write && err == nil && !released.Freed {
+		released, err = s.releaseReader(ctx, h)
+	}
+	if err == nil && queued {
+		// A failure must not hide that the hold has ended. The ticket then expires.
+		if err := s.dequeue(ctx, ticketID(h.Name, h.Owner)); err != nil && !released.Freed {
+			return driver.Released{}, err
+		}
+	}
+	return released, err
+}
+
+func (s *Store) releaseExclusive(ctx context.Context, h driver.Hold) (driver.Released, error) {
 	c := &call{Op: Op{Name: h.Name, Owner: h.Owner, Token: h.Token, TTL: roundUp(max(h.Rest, 0))}}
 	if err := s.releases.do(ctx, c); err != nil {
 		return driver.Released{}, err
@@ -241,12 +307,6 @@ func (s *Store) Release(ctx context.Context, h driver.Hold) (driver.Released, er
 		c.Row.Token = max(c.Row.Token, h.Token)
 		s.poller.wake(h.Name)
 		s.sweeper.recordUse()
-	}
-	if queued {
-		// A failure must not hide that the hold has ended. The ticket then expires.
-		if err := s.dequeue(ctx, ticketID(h.Name, h.Owner)); err != nil && !c.Applied {
-			return driver.Released{}, err
-		}
 	}
 	return driver.Released{Freed: c.Applied, Token: c.Row.Token, Waiters: c.Waiters}, nil
 }

@@ -15,6 +15,8 @@ const (
 	MetaSuffix = "_meta"
 	// QueueSuffix is appended to it for the table of tickets.
 	QueueSuffix = "_queue"
+	// SharedSuffix is appended to it for the table of shared holds.
+	SharedSuffix = "_shared"
 )
 
 // Servers disagree on the meaning of upper case, and suffixes need room within 63 bytes.

@@ -20,6 +20,7 @@ const (
 	minRefresh      = 10 * time.Millisecond
 )
 
+// ticketID identifies an owner's ticket, and also its shared hold.
 func ticketID(name, owner string) int64 {
 	sum := sha256.Sum256([]byte(name + "\x00" + owner))
 	return int64(binary.BigEndian.Uint64(sum[:]) >> 1)
@@ -71,7 +72,7 @@ func (ts *ticketSet) open(r driver.Request) (_ Ticket, follows bool) {
 		ts.interval = interval
 		signal(ts.shorter)
 	}
-	return Ticket{ID: id, Name: r.Name, Owner: r.Owner, Left: t.ttl}, !t.stored && ts.perName[r.Name] > 1
+	return Ticket{ID: id, Name: r.Name, Owner: r.Owner, Kind: r.Kind, Left: t.ttl}, !t.stored && ts.perName[r.Name] > 1
 }
 
 func (t *ticketState) interval() time.Duration { return max(t.ttl/refreshesPerTTL, minRefresh) }

@@ -29,8 +29,8 @@ func (s *Store) Watch(r driver.Request, b *driver.Busy, wake func()) (stop func(
 		return func() {}
 	}
 	var stopPolls func()
-	if _, behind := b.Seen.(behindTicket); behind {
-		stopPolls = s.queuePoller.watch(r.Name, r.Owner, wake)
+	if behind, ok := b.Seen.(behindTicket); ok {
+		stopPolls = s.queuePoller.watch(r.Name, r.Owner, queueWaiter{wake, behind.arrival})
 	} else {
 		stopPolls = s.poller.watch(r.Name, b, wake)
 	}

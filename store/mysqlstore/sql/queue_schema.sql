@@ -4,6 +4,10 @@ CREATE TABLE IF NOT EXISTS $queue (
   arrival    BIGINT          NOT NULL AUTO_INCREMENT,
   owner      VARBINARY(255)  NOT NULL,
   expires_at BIGINT          NOT NULL,
+  kind       VARBINARY(16)   NOT NULL,
+  shared     TINYINT         NOT NULL,
+  arrived_at BIGINT          NOT NULL,
+  client     MEDIUMBLOB      NOT NULL,
   KEY by_arrival (arrival),
-  KEY by_name (name, arrival)
+  KEY by_name (name, shared, arrival)
 ) ENGINE = InnoDB ROW_FORMAT = DYNAMIC;

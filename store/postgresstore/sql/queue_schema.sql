@@ -4,5 +4,9 @@ CREATE TABLE IF NOT EXISTS {queue} (
     arrival    bigint GENERATED ALWAYS AS IDENTITY,
     owner      text NOT NULL,
     expires_at timestamptz NOT NULL,
-    UNIQUE (name, arrival)
+    kind       text NOT NULL,
+    shared     boolean NOT NULL,
+    arrived_at timestamptz NOT NULL,
+    client     text NOT NULL,
+    UNIQUE (name, shared, arrival)
 ) WITH (fillfactor = 50, vacuum_truncate = false);

@@ -1,12 +1,13 @@
 CREATE TABLE IF NOT EXISTS {locks} (
-    name       bytea PRIMARY KEY,
-    state      text NOT NULL,
-    owner      text NOT NULL,
-    token      bigint NOT NULL,
-    granted_at timestamptz NOT NULL,
-    expires_at timestamptz NOT NULL,
-    client     text NOT NULL,
-    waiters    bigint[]
+    name        bytea PRIMARY KEY,
+    state       text NOT NULL,
+    owner       text NOT NULL,
+    token       bigint NOT NULL,
+    granted_at  timestamptz NOT NULL,
+    expires_at  timestamptz NOT NULL,
+    client      text NOT NULL,
+    waiters     bigint[],
+    shared_from bigint
 ) WITH (fillfactor = 50, vacuum_truncate = false);
 
 CREATE TABLE IF NOT EXISTS {meta} (

@@ -34,7 +34,7 @@ func Tickets(t *testing.T, q sqlstore.Queue) {
 	var ids []int64
 	for id := int64(size + 2); id > 0; id-- {
 		ids = append(ids, id)
-		tickets = append(tickets, sqlstore.Ticket{ID: id, Name: name, Owner: fmt.Sprint("c:", id), Left: time.Hour})
+		tickets = append(tickets, sqlstore.Ticket{ID: id, Name: name, Owner: fmt.Sprint("c:", id), Kind: driver.Write, Left: time.Hour})
 	}
 	tickets[0].Name = "a"
 	wantFront := func(want []sqlstore.Ticket, names ...string) {
@@ -42,7 +42,7 @@ func Tickets(t *testing.T, q sqlstore.Queue) {
 		got, err := q.Front(ctx, names)
 		check(t, err)
 		for i := range got {
-			got[i].Left = got[i].Left.Round(10 * time.Minute)
+			got[i].Left, got[i].Arrival = got[i].Left.Round(10*time.Minute), 0
 		}
 		if !slices.Equal(got, want) {
 			t.Errorf("the front of %q is %v, want %v", names, got, want)
@@ -54,7 +54,7 @@ func Tickets(t *testing.T, q sqlstore.Queue) {
 			t.Errorf("Refresh returned %d, %v, want %d", got, err, want)
 		}
 	}
-	check(t, q.Enqueue(ctx, tickets))
+	check(t, q.Enqueue(ctx, "c", tickets))
 	wantFront(tickets[:size+1], "A", "a", name)
 
 	refresh(ids[1:2], 0, 1)
@@ -62,10 +62,21 @@ func Tickets(t *testing.T, q sqlstore.Queue) {
 	if got, err := q.CountTickets(ctx, ""); got["a"] != 1 || got[name] != size {
 		t.Errorf("CountTickets returned %v, %v", got, err)
 	}
-	check(t, q.Enqueue(ctx, tickets[1:2]))
+	check(t, q.Enqueue(ctx, "c", tickets[1:2]))
 	wantFront(tickets[1:size+1], name)
 
-	check(t, q.Dequeue(ctx, ids[1:]))
+	// A reader is found behind any number of other tickets.
+	reader := sqlstore.Ticket{ID: size + 3, Name: name, Owner: "c:reader", Kind: driver.Read, Left: time.Hour}
+	check(t, q.Enqueue(ctx, "pid=1", []sqlstore.Ticket{reader}))
+	wantFront(append(tickets[1:size+1:size+1], reader), name)
+	if got, err := q.Arrivals(ctx, []int64{ids[1], reader.ID, -1}); len(got) != 2 || got[ids[1]] >= got[reader.ID] {
+		t.Errorf("Arrivals returned %v, %v", got, err)
+	}
+	if got, err := q.ListTickets(ctx, name); len(got) != size+2 || got[size+1].Kind != driver.Read || got[size+1].Client != "pid=1" {
+		t.Errorf("ListTickets returned %v, %v", got, err)
+	}
+
+	check(t, q.Dequeue(ctx, append(ids[1:], reader.ID)))
 	refresh(ids, time.Hour, 1)
 	wantFront(tickets[:1], "a", name)
 	check(t, q.Dequeue(ctx, ids))

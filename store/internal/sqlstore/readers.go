@@ -1,0 +1,176 @@
+package sqlstore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+)
+
+// coverSlack is how long a cover may outlast its last reader. Readers with equal TTLs then
+// rarely compete to shorten it.
+const coverSlack = 100 * time.Millisecond
+
+// readerOp returns an operation on a shared hold.
+func readerOp(h driver.Hold) Op {
+	return Op{Name: h.Name, Owner: h.Owner, ID: ticketID(h.Name, h.Owner), Token: h.Token, TTL: roundUp(h.TTL)}
+}
+
+// share grants a batch of readers.
+func (s *Store) share(ctx context.Context, ops []*Op) error {
+	for readers := range ByName(ops) {
+		for i, op := range readers {
+			op.Spare = int64(len(readers) - 1 - i)
+		}
+	}
+	return s.withQueue(ctx, func() error { return s.sharing.Share(ctx, s.client, ops) })
+}
+
+// undecidedReader is like undecided. Other readers are no reason for a refusal.
+func undecidedReader(op *Op) bool { return undecided(op) || !op.Applied && op.Row.State == Shared }
+
+// releaseReader deletes a reader and then shortens its cover. It does the latter even if
+// it finds no reader, because an earlier attempt may have ended in between.
+func (s *Store) releaseReader(ctx context.Context, h driver.Hold) (driver.Released, error) {
+	c := &call{Op: readerOp(h)}
+	if err := s.readerReleases.do(ctx, c); err != nil {
+		return driver.Released{}, err
+	}
+	row, err := s.settle(ctx, h.Name)
+	if c.Applied {
+		s.sweeper.recordUse()
+		err = s.afterWrite(err)
+	}
+	if err := ignoreNoTable(err); err != nil {
+		return driver.Released{}, err
+	}
+	return driver.Released{Freed: c.Applied, Token: row.Token}, nil
+}
+
+// afterWrite returns the error of a step that follows a successful write.
+func (s *Store) afterWrite(err error) error {
+	if err == nil || errors.Is(err, driver.ErrUnknown) {
+		return err
+	}
+	return s.orClosed(fmt.Errorf("%w: %v", driver.ErrUnknown, err))
+}
+
+// settle makes the cover of name end with its last reader, and returns the lock's row. If
+// that is Shared, it has the owner and the remaining time of that reader.
+func (s *Store) settle(ctx context.Context, name string) (Row, error) {
+	c := &call{Op: Op{Name: name}}
+	if err := s.settles.do(ctx, c); err != nil {
+		return Row{}, err
+	}
+	return c.Row, nil
+}
+
+// settleBatch sets Op.Applied unless the operation must be repeated, because a row changed
+// after it was read.
+func (s *Store) settleBatch(ctx context.Context, ops []*Op) error {
+	var covers []Cover
+	err := s.withTables(ctx, false, func() (err error) {
+		covers, err = s.sharing.Covers(ctx, distinctNames(ops))
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	var excessive []Cover
+	rows, unsettled := make(map[string]Row, len(covers)), make(map[string]bool)
+	for _, c := range covers {
+		row := c.Row
+		if row.State == Shared && row.live() {
+			if c.Reader == "" || c.Excess > coverSlack {
+				excessive, unsettled[c.Name] = append(excessive, c), true
+			}
+			// A reader outlasts its cover while its renewal is incomplete.
+			if row.Owner, row.Left = c.Reader, row.Left-max(c.Excess, 0); c.Reader == "" {
+				row.State = Free
+			}
+		}
+		rows[c.Name] = row
+	}
+	changed := 0
+	if len(excessive) > 0 {
+		slices.SortFunc(excessive, func(a, b Cover) int { return strings.Compare(a.Name, b.Name) })
+		if changed, err = s.sharing.Shorten(ctx, excessive); err != nil {
+			return err
+		}
+	}
+	for _, c := range excessive {
+		if c.Reader == "" {
+			s.poller.wake(c.Name)
+		}
+	}
+	for _, op := range ops {
+		op.Row, op.Applied = rows[op.Name], changed == len(excessive) || !unsettled[op.Name]
+	}
+	return nil
+}
+
+// holder returns the hold that a refused caller is told about. A cover names no reader, and
+// has none left if a client died during a release. The result is then not live.
+func (s *Store) holder(ctx context.Context, name string, row Row) Row {
+	if row.State != Shared || !row.live() {
+		return row
+	}
+	if settled, err := s.settle(ctx, name); err == nil {
+		return settled
+	}
+	return row // It refused the caller in any case.
+}
+
+// breakReader is Break for a shared hold.
+func (s *Store) breakReader(ctx context.Context, h driver.Hold, now bool) (found bool, err error) {
+	op := readerOp(h)
+	err = s.requestRows(ctx, func(ctx context.Context) (err error) {
+		found, err = s.sharing.BreakShared(ctx, &op, now)
+		return err
+	})
+	if found && now && err == nil {
+		_, err = s.settle(ctx, h.Name)
+		err = s.afterWrite(err)
+	}
+	return found, err
+}
+
+// Downgrade implements driver.Downgrader.
+func (s *Store) Downgrade(ctx context.Context, h driver.Hold) error {
+	op := readerOp(h)
+	err := s.requestRows(ctx, func(ctx context.Context) error {
+		return s.withQueue(ctx, func() error { return s.downgrade(ctx, &op) })
+	})
+	switch {
+	case err != nil:
+		return err
+	case !op.Applied:
+		return op.loss()
+	}
+	s.poller.wake(h.Name)
+	return nil
+}
+
+// downgrade sets op.Applied if the owner is now a reader, and otherwise op.Row.
+func (s *Store) downgrade(ctx context.Context, op *Op) error {
+	if err := s.sharing.Downgrade(ctx, s.client, op); err != nil || op.Applied {
+		return err
+	}
+	rows, err := s.backend.Inspect(ctx, op.Name)
+	switch {
+	case err != nil || len(rows) == 0:
+		return err
+	case rows[0].heldBy(op.Owner): // It was renewed at the same time.
+		return fmt.Errorf("%w %w: %w", driver.ErrRefused, driver.ErrTemporary, ErrConflict)
+	case rows[0].State != Shared:
+		op.Row = rows[0]
+		return nil
+	}
+	err = s.sharing.FindShared(ctx, []*Op{op})
+	op.Applied = op.Row.heldBy(op.Owner)
+	return err
+}

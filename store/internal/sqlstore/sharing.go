@@ -1,0 +1,85 @@
+package sqlstore
+
+import (
+	"context"
+	"iter"
+	"time"
+)
+
+// Sharing runs the statements for the table of shared holds, which has a row for each reader.
+//
+// While there are readers, the lock's row is their cover: it is Shared, belongs to the owner
+// "readers", and expires no earlier than any reader's hold. An ordinary acquire therefore
+// needs no other table. A row of a reader is void unless the lock's row has that owner and
+// its column shared_from is at most the reader's token. So an exclusive grant voids all
+// earlier readers. The methods ignore void and expired rows.
+//
+// Only Shorten makes a cover end earlier, and only if the lock's row is unchanged since
+// Covers read it. A grant or renewal must therefore change that row together with the
+// reader's, or after it. The row then also orders requests on different nodes of a cluster.
+//
+// A batch has 1 to MaxBatch operations with distinct IDs, sorted by name and ID. The methods
+// return ErrNoTable if the table is missing.
+type Sharing interface {
+	// Share is like Backend.Acquire for readers, which may also join a Shared row. Op.Spare
+	// is the number of later operations with the same name: a new reader's token is that
+	// much below the lock's. A reader that exists keeps its token. If the operation is not
+	// applied, Op.Row is the reader's row if that is Revoked, and otherwise the lock's or zero.
+	Share(ctx context.Context, client string, ops []*Op) error
+
+	// RenewShared is like Backend.Renew for readers, and extends their covers.
+	RenewShared(ctx context.Context, ops []*Op) error
+
+	// ReleaseShared deletes the readers, and sets Op.Applied for those that it found. It
+	// leaves their covers unchanged.
+	ReleaseShared(ctx context.Context, ops []*Op) error
+
+	// FindShared sets Op.Row to the row of each reader that exists. IDs may be repeated,
+	// and in any order.
+	FindShared(ctx context.Context, ops []*Op) error
+
+	// InspectShared is like Backend.Inspect for readers.
+	InspectShared(ctx context.Context, name string) ([]Row, error)
+
+	// BreakShared is like Backend.Break for a reader, which it deletes if now is set. It
+	// leaves the cover unchanged.
+	BreakShared(ctx context.Context, op *Op, now bool) (found bool, err error)
+
+	// Downgrade durably turns the live row that is Held by Op.Owner into the cover of a
+	// reader with the same owner, token and expiry, notifies listeners, and sets Op.Applied.
+	// It may do nothing if the hold is renewed at the same time.
+	Downgrade(ctx context.Context, client string, op *Op) error
+
+	// Covers returns the rows of 1 to MaxBatch sorted names. It must not read a row later
+	// than that row's readers.
+	Covers(ctx context.Context, names []string) ([]Cover, error)
+
+	// Shorten makes each row that still has Cover.Version expire earlier by Cover.Excess.
+	// If that is 0, it makes the row Free and notifies listeners. The covers are sorted by
+	// name. It returns the number of changed rows, and need not be durable.
+	Shorten(ctx context.Context, covers []Cover) (changed int, err error)
+}
+
+// A Cover is a lock's row, together with the reader that expires last.
+type Cover struct {
+	Row                   // Age, Client and Watched are not needed
+	Version int64         // changes whenever a reader is granted or renewed
+	Reader  string        // the owner; "" if there is no reader
+	Excess  time.Duration // from the expiry of the reader to that of the row; 0 without a reader
+}
+
+// ByName yields the operations for each name of a sorted batch.
+func ByName(ops []*Op) iter.Seq[[]*Op] {
+	return func(yield func([]*Op) bool) {
+		for len(ops) > 0 {
+			n := 1
+			for n < len(ops) && ops[n].Name == ops[0].Name {
+				n++
+			}
+			if !yield(ops[:n]) {
+				return
+			}
+			ops = ops[n:]
+		}
+	}
+}

@@ -1,0 +1,1 @@
+SELECT id, arrival FROM $queue WHERE id IN ($ids) $unlimited

@@ -1,0 +1,130 @@
+package postgresstore
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strconv"
+
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
+)
+
+var _ sqlstore.Sharing = (*backend)(nil)
+
+func ids(ops []*sqlstore.Op) string {
+	return array(ops, func(b []byte, op *sqlstore.Op) []byte { return appendInt(b, op.ID) })
+}
+
+// byID indexes records by their first column.
+func byID(records []record) map[int64]record {
+	m := make(map[int64]record, len(records))
+	for _, r := range records {
+		m[r.int(0)] = r
+	}
+	return m
+}
+
+// setReaders sets the row of each operation that has a record. It returns the others.
+func setReaders(ops []*sqlstore.Op, records []record, written bool) (missing []*sqlstore.Op) {
+	found := byID(records)
+	for _, op := range ops {
+		if r := found[op.ID]; r != nil {
+			op.Row = r.row()
+			op.Row.Owner, op.Applied = r[4], written && op.Row.State == sqlstore.Held
+		} else {
+			missing = append(missing, op)
+		}
+	}
+	return missing
+}
+
+func (b *backend) Share(ctx context.Context, client string, ops []*sqlstore.Op) error {
+	spares := array(ops, func(b []byte, op *sqlstore.Op) []byte { return appendInt(b, op.Spare) })
+	grants, err := b.query(ctx, b.statements.Load().share, append(b.acquireArgs(client, ops), spares, ids(ops))...)
+	if err != nil {
+		return err
+	}
+	if len(grants) > 0 {
+		b.setClock(grants[0].int(5))
+	}
+	refused := slices.Collect(sqlstore.ByName(setReaders(ops, grants, true)))
+	firsts := make([]*sqlstore.Op, len(refused))
+	for i, readers := range refused {
+		firsts[i] = readers[0]
+	}
+	// As in Acquire, a failed read must not hide the grants.
+	if err := b.readUnapplied(ctx, firsts); len(grants) == 0 && err != nil {
+		return err
+	}
+	for _, readers := range refused {
+		for _, op := range readers[1:] {
+			op.Row = readers[0].Row
+		}
+	}
+	return nil
+}
+
+func (b *backend) RenewShared(ctx context.Context, ops []*sqlstore.Op) error {
+	sorted := slices.SortedFunc(slices.Values(ops), func(a, b *sqlstore.Op) int { return cmp.Compare(a.ID, b.ID) })
+	renewed, err := b.query(ctx, b.statements.Load().renewShared, ids(sorted), ttls(sorted), names(ops))
+	if err != nil {
+		return err
+	}
+	if lost := setReaders(ops, renewed, true); lost != nil {
+		_ = b.FindShared(ctx, lost) // The row only tells why.
+	}
+	return nil
+}
+
+func (b *backend) ReleaseShared(ctx context.Context, ops []*sqlstore.Op) error {
+	records, err := b.query(ctx, b.statements.Load().releaseShared, ids(ops))
+	deleted := byID(records)
+	for _, op := range ops {
+		op.Applied = deleted[op.ID] != nil && deleted[op.ID].bool(1)
+	}
+	return err
+}
+
+func (b *backend) FindShared(ctx context.Context, ops []*sqlstore.Op) error {
+	records, err := b.query(ctx, b.statements.Load().findShared, ids(ops))
+	setReaders(ops, records, false)
+	return err
+}
+
+func (b *backend) InspectShared(ctx context.Context, name string) ([]sqlstore.Row, error) {
+	return b.inspect(ctx, "shared_inspect", name)
+}
+
+func (b *backend) BreakShared(ctx context.Context, op *sqlstore.Op, now bool) (bool, error) {
+	file := "shared_revoke"
+	if now {
+		file = "shared_break"
+	}
+	found, err := b.query(ctx, b.statements.Load().load(file), strconv.FormatInt(op.ID, 10), strconv.FormatInt(op.Token, 10))
+	return len(found) > 0, err
+}
+
+func (b *backend) Downgrade(ctx context.Context, client string, op *sqlstore.Op) error {
+	found, err := b.query(ctx, b.statements.Load().downgrade, toHex(op.Name), op.Owner, strconv.FormatInt(op.ID, 10), client)
+	op.Applied = len(found) > 0
+	return err
+}
+
+func (b *backend) Covers(ctx context.Context, names []string) ([]sqlstore.Cover, error) {
+	records, err := b.query(ctx, b.statements.Load().covers, array(names, appendBytes))
+	covers := make([]sqlstore.Cover, len(records))
+	for i, r := range records {
+		c := sqlstore.Cover{Row: r.row(), Version: r.int(6), Reader: r[7], Excess: r.duration(8)}
+		c.Name, c.Owner, c.Write = names[r.index()], r[4], r.bool(5)
+		covers[i] = c
+	}
+	return covers, err
+}
+
+func (b *backend) Shorten(ctx context.Context, covers []sqlstore.Cover) (int, error) {
+	changed, err := b.query(ctx, b.statements.Load().shorten,
+		array(covers, func(b []byte, c sqlstore.Cover) []byte { return appendBytes(b, c.Name) }),
+		array(covers, func(b []byte, c sqlstore.Cover) []byte { return appendInt(b, c.Version) }),
+		array(covers, func(b []byte, c sqlstore.Cover) []byte { return append(b, interval(c.Excess)...) }))
+	return len(changed), err
+}

@@ -1,0 +1,2 @@
+UPDATE {shared} AS s SET state = 'revoked' WHERE {durable} AND id = $1 AND token = $2 AND {unexpired} AND {covered}
+RETURNING true
