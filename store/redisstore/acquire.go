@@ -36,7 +36,9 @@ const maxRouteAttempts = 5
 func (s *Store) acquire(ctx context.Context, r driver.Request, send sendFunc) (driver.Grant, error) {
 	sent := time.Now()
 	if r.Kind != driver.Mutex {
-		return driver.Grant{}, fmt.Errorf("%w: the Redis store supports only mutexes (requested: %s)", driver.ErrRefused, r.Kind)
+		if err := s.checkKind(r.Kind); err != nil {
+			return driver.Grant{}, err
+		}
 	}
 	keys := s.keys.All(r.Name)
 	for attempt := 1; ; attempt++ {
@@ -101,9 +103,12 @@ func (s *Store) acquireOn(ctx context.Context, n *transport.Node, keys keyspace.
 			g.Copies = reply.Resent
 			return g, nil
 		case "busy":
-			return driver.Grant{}, s.queued(r, sent, busyError(reply, cursor), reply.From(4))
+			return driver.Grant{}, s.queued(r, sent, busyError(reply, cursor), false, reply.From(4))
 		case "other":
-			return driver.Grant{}, s.queued(r, sent, s.notMutexError(r.Name, reply, cursor), reply.From(5))
+			_, redisson := rwLockKind(reply.Text(1))
+			return driver.Grant{}, s.queued(r, sent, s.notMutexError(r.Name, reply, cursor), redisson, reply.From(5))
+		case "denied":
+			return driver.Grant{}, timeoutKeyError(reply.Text(1))
 		case "corrupt":
 			return driver.Grant{}, s.corruptCounterError(r.Name, reply)
 		case "quarantine", "outdated", "corrupt-record":
@@ -123,13 +128,16 @@ func (s *Store) acquireOn(ctx context.Context, n *transport.Node, keys keyspace.
 func (s *Store) sendAcquire(ctx context.Context, n *transport.Node, keys keyspace.LockKeys, r driver.Request) (*script.Reply, error) {
 	op := transport.Op{LockKeys: keys, Owner: r.Owner, Publish: string(s.publishMode())}
 	op.Code, op.Millis, op.NotAfter, op.Floor = strconv.Itoa(s.blockSize(r)), script.Millis(r.TTL), notAfter(n, r), r.Floor
+	if op.ReadWrite = r.Kind != driver.Mutex; op.ReadWrite {
+		op.Code = acquireCode(r.Kind)
+	}
 	op.Ticket = s.queue.Prepare(r, keys.Channel)
 	return s.transport.Acquire(ctx, n, op, s.registry.Piggyback(n))
 }
 
 // blockSize returns the number of tokens that a grant for r reserves.
 func (s *Store) blockSize(r driver.Request) int {
-	if s.options.Tokens == RedissonTokens {
+	if s.options.Tokens == RedissonTokens || r.Kind != driver.Mutex {
 		return 1
 	}
 	return min(max(r.Block, 1), driver.MaxBlock)
@@ -177,14 +185,14 @@ func busyError(reply *script.Reply, cursor any) error {
 	return &driver.Busy{Owner: v.Owner, Kind: driver.Mutex, Left: script.TTL(pttl), Resting: v.Resting, Token: reply.OptionalInt(3), Seen: cursor}
 }
 
-// notMutexError decodes an "other" reply. A Redisson read-write lock counts as a holder.
+// notMutexError decodes an "other" reply. A read-write lock counts as a holder.
 // Any other content is an ErrKind.
 func (s *Store) notMutexError(name string, reply *script.Reply, cursor any) error {
 	content, pttl, owner := reply.Text(1), reply.Int(2), reply.Text(3)
 	if err := reply.Err(); err != nil {
 		return err
 	}
-	if kind := rwLockKind(content); kind != 0 {
+	if kind, _ := rwLockKind(content); kind != 0 {
 		return &driver.Busy{Owner: owner, Kind: kind, Left: script.TTL(pttl), Token: reply.OptionalInt(4), Seen: cursor}
 	}
 	return s.wrongKindError(name, content)

@@ -11,25 +11,10 @@ import (
 
 var errResent = fmt.Errorf("%w: the Redis client retried the request, and an earlier copy may still arrive", driver.ErrUnknown)
 
-// rwLockKind returns the mode of a Redisson read-write lock for a content code, or 0.
-// Scripts use these codes for keys that do not hold a mutex; see lua/lib/hash.lua in
-// package script.
-func rwLockKind(content string) driver.Kind {
-	switch content {
-	case "read":
-		return driver.Read
-	case "write":
-		return driver.Write
-	}
-	return 0
-}
-
 // wrongKindError reports that a lock's key does not hold a mutex of the store's layout.
 func (s *Store) wrongKindError(name, content string) error {
 	found, remedy := "a "+content+" that is not a lock", "choose another name or prefix"
 	switch code, fields, _ := strings.Cut(content, ":"); code {
-	case "read", "write":
-		found, remedy = "a Redisson read-write lock", "wait until it is released or expires"
 	case "no-ttl":
 		found, remedy = "an owner without a TTL", "delete the key if the lock is not in use, or "+remedy
 	case "no-owner":

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"math"
+	"slices"
 	"strconv"
 
 	"github.com/redis/go-redis/v9"
@@ -32,14 +33,24 @@ func (s *Store) Inspect(ctx context.Context, name string) ([]driver.Holding, err
 	if err != nil || len(holdings) == 0 {
 		return nil, err
 	}
-	if h := &holdings[0]; h.Waiters == 0 && s.hasTickets(ctx, n, name) {
-		h.Waiters = -1 // their clients may be dead, or not subscribed yet
+	if holdings[0].Waiters == 0 && s.hasTickets(ctx, n, name) {
+		for i := range holdings {
+			holdings[i].Waiters = -1 // their clients may be dead, or not subscribed yet
+		}
 	}
 	// The records are optional: the user may lack permission, or their node may be down.
-	if records, err := s.registry.ReadOwners(ctx, holdings); err == nil {
+	if records, err := s.registry.ReadOwners(ctx, owners(holdings)); err == nil {
 		records.Annotate(holdings)
 	}
 	return holdings, nil
+}
+
+func owners(holdings []driver.Holding) []string {
+	ids := make([]string, len(holdings))
+	for i, h := range holdings {
+		ids[i] = h.Owner
+	}
+	return ids
 }
 
 // hasTickets reports whether a lock is known to have a queue.
@@ -51,9 +62,10 @@ func (s *Store) hasTickets(ctx context.Context, n *transport.Node, name string) 
 	return exists == true
 }
 
-// readLocks reads locks on n in one round trip and then counts their waiters. It returns
-// the holds that it could read, and the first error. A key that does not contain a lock
-// is an error if strict is set, and is skipped otherwise.
+// readLocks reads locks on n in one round trip, and another if some are read-write locks.
+// It then counts their waiters. It returns the holds that it could read, and the first
+// error. A key that does not contain a lock is an error if strict is set, and is skipped
+// otherwise.
 //
 // Each lock gets its own call, because one address may hide several shards.
 func (s *Store) readLocks(ctx context.Context, n *transport.Node, names []string, strict bool) (holdings []driver.Holding, failure error) {
@@ -65,7 +77,7 @@ func (s *Store) readLocks(ctx context.Context, n *transport.Node, names []string
 		keys := []string{s.keys.Lock(name), s.keys.Counter(name)}
 		calls[i] = transport.Call{Script: s.scripts.Inspect, Keys: keys, Args: []any{n.Clock.Now()}}
 	}
-	var channels []string
+	var readWrite []string
 	for i, result := range s.transport.RunPipeline(ctx, n, calls) {
 		reply := script.NewReply(result.Value)
 		now, entry := reply.Int(0), reply.Field(1)
@@ -77,14 +89,25 @@ func (s *Store) readLocks(ctx context.Context, n *transport.Node, names []string
 			n.Clock.Update(now)
 		}
 		h, err := s.decodeHolding(n, names[i], entry)
-		if h != nil {
-			holdings, channels = append(holdings, *h), append(channels, s.keys.Channel(h.Name))
-		} else if strict {
+		switch {
+		case h != nil && h.Kind == driver.Mutex:
+			holdings = append(holdings, *h)
+		case h != nil:
+			readWrite = append(readWrite, h.Name)
+		case strict:
 			failure = cmp.Or(failure, err)
 		}
 	}
+	if len(readWrite) > 0 {
+		more, err := s.readRWLocks(ctx, n, readWrite)
+		holdings, failure = append(holdings, more...), cmp.Or(failure, err)
+	}
 	if len(holdings) > 0 {
-		counts := s.countWaiters(ctx, n, channels)
+		channels := make([]string, len(holdings))
+		for i, h := range holdings {
+			channels[i] = s.keys.Channel(h.Name)
+		}
+		counts := s.countWaiters(ctx, n, slices.Compact(slices.Clone(channels)))
 		for i, channel := range channels {
 			holdings[i].Waiters = counts[channel]
 		}
@@ -121,7 +144,7 @@ func (s *Store) countWaiters(ctx context.Context, n *transport.Node, channels []
 }
 
 // decodeHolding decodes the entry in a reply of inspect.lua. It returns nil for a free
-// lock.
+// lock, and only the name and kind for a read-write lock.
 func (s *Store) decodeHolding(n *transport.Node, name string, field any) (*driver.Holding, error) {
 	if field == int64(0) {
 		return nil, nil
@@ -133,10 +156,9 @@ func (s *Store) decodeHolding(n *transport.Node, name string, field any) (*drive
 	}
 	h := &driver.Holding{Name: name, Key: s.keys.Lock(name), Left: script.TTL(pttl)}
 	if content != "" {
-		if h.Kind = rwLockKind(content); h.Kind == 0 {
+		if h.Kind, _ = rwLockKind(content); h.Kind == 0 {
 			return nil, s.wrongKindError(name, content)
 		}
-		h.Owner, h.Foreign = stored, true
 		return h, nil
 	}
 	v := keyspace.ParseLockValue(stored)

@@ -54,7 +54,7 @@ func (s *Store) List(ctx context.Context, timeout time.Duration) (driver.Listing
 	if len(list.Failures) > 0 && !s.transport.IsCluster() {
 		return driver.Listing{}, list.Failures[0]
 	}
-	slices.SortFunc(list.Holdings, func(a, b driver.Holding) int { return cmp.Compare(a.Name, b.Name) })
+	slices.SortStableFunc(list.Holdings, func(a, b driver.Holding) int { return cmp.Compare(a.Name, b.Name) })
 	slices.SortFunc(list.Failures, func(a, b error) int { return cmp.Compare(a.Error(), b.Error()) })
 	records.Annotate(list.Holdings)
 	return list, nil

@@ -41,7 +41,9 @@ func (s *Store) release(ctx context.Context, keys keyspace.LockKeys, h driver.Ho
 	if h.Rest == 0 {
 		op.Millis = -int64(s.queue.HeadStart(h))
 	}
-	if h.TTL > script.LongTTL || time.Until(expires) > script.LongTTL { // Extend does not change h.TTL
+	if op.ReadWrite = s.isReadWrite(h); op.ReadWrite {
+		op.Code = "U"
+	} else if h.TTL > script.LongTTL || time.Until(expires) > script.LongTTL { // Extend does not change h.TTL
 		op.Code = "t"
 	}
 	reply, err := s.sendRelease(ctx, n, op)

@@ -69,9 +69,24 @@ func (r *renewal) renewOn(ctx context.Context, n *transport.Node, groups [][]int
 		r.fail(slices.Concat(groups...), err)
 		return
 	}
-	for _, pipeline := range transport.Pipelines(groups) {
+	for _, pipeline := range transport.Pipelines(r.splitByScript(groups)) {
 		r.runPipeline(ctx, n, pipeline, false)
 	}
+}
+
+// splitByScript separates the mutexes of each group from its read-write locks.
+func (r *renewal) splitByScript(groups [][]int) (split [][]int) {
+	readWrite := func(i int) bool { return r.s.isReadWrite(r.holds[i]) }
+	for _, g := range groups {
+		if slices.ContainsFunc(g, readWrite) {
+			split = append(split, slices.DeleteFunc(slices.Clone(g), func(i int) bool { return !readWrite(i) }))
+			g = slices.DeleteFunc(g, readWrite)
+		}
+		if len(g) > 0 {
+			split = append(split, g)
+		}
+	}
+	return split
 }
 
 // runPipeline renews groups of holds in one round trip. If a single key may have caused
@@ -118,6 +133,12 @@ func (r *renewal) newCall(n *transport.Node, indexes []int) transport.Call {
 		h := r.holds[i]
 		keys = append(keys, r.s.keys.Lock(h.Name))
 		args = append(args, h.Owner, script.Millis(h.TTL))
+	}
+	if r.s.isReadWrite(r.holds[indexes[0]]) {
+		for _, i := range indexes {
+			keys = append(keys, r.s.keys.Stem(r.holds[i].Name))
+		}
+		return transport.Call{Script: r.s.scripts.RenewRW, Keys: keys, Args: args}
 	}
 	// Counters on several shards last a day. A second key would also make a cluster refuse
 	// the renewal while the slot moves.

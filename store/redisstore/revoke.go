@@ -23,14 +23,18 @@ func (s *Store) Break(ctx context.Context, name, owner string, token int64, now 
 		wantToken, channel = strconv.FormatInt(token, 10), s.keys.Client(id)
 	}
 	// The handshake determines the publish mode.
-	if _, err := s.transport.Route(ctx, s.keys.Lock(name), transport.NeedHandshake); err != nil {
+	n, err := s.transport.Route(ctx, s.keys.Lock(name), transport.NeedHandshake)
+	if err != nil {
 		return err
 	}
-	reply, err := s.transport.Run(ctx, transport.Call{
-		Script: s.scripts.Revoke,
-		Keys:   []string{s.keys.Lock(name), s.keys.Counter(name)},
-		Args:   []any{owner, wantToken, mode, s.keys.Channel(name), channel, name, string(s.publishMode())},
-	})
+	args := []any{owner, wantToken, mode, s.keys.Channel(name), channel, name, string(s.publishMode())}
+	reply, err := s.transport.Run(ctx, transport.Call{Script: s.scripts.Revoke, Keys: []string{s.keys.Lock(name), s.keys.Counter(name)}, Args: args})
+	if err == nil && reply.Text(0) == "other" {
+		if kind, _ := rwLockKind(reply.Text(1)); kind != 0 {
+			args = append([]any{n.Clock.Now()}, args...)
+			reply, err = s.transport.Run(ctx, transport.Call{Script: s.scripts.RevokeRW, Keys: []string{s.keys.Lock(name), s.keys.Stem(name)}, Args: args})
+		}
+	}
 	if err != nil {
 		return err
 	}

@@ -24,8 +24,8 @@ import (
 )
 
 // Store is one client's access to a Redis deployment. It implements driver.Store, Host,
-// Pinger, Inspector, Breaker, Doctor and Proposer. Most programs call [New] or [Open]
-// instead; a Store is needed only to compose stores, as in a quorum.
+// Pinger, Inspector, QueueInspector, Breaker, Downgrader, Doctor and Proposer. Most programs
+// call [New] or [Open] instead; a Store is needed only to compose stores, as in a quorum.
 type Store struct {
 	rdb        redis.UniversalClient
 	source     rediserr.Source // the store closes rdb only if it came from a URL
@@ -54,6 +54,9 @@ var (
 	_ driver.Breaker   = (*Store)(nil)
 	_ driver.Doctor    = (*Store)(nil)
 	_ driver.Proposer  = (*Store)(nil)
+
+	_ driver.Downgrader     = (*Store)(nil)
+	_ driver.QueueInspector = (*Store)(nil)
 )
 
 // New returns a lock client that uses rdb. It sends no request, and closing the lock
@@ -162,6 +165,9 @@ func (s *Store) Profile() driver.Profile {
 		p.Weak = append(p.Weak, driver.TokensRestart)
 	} else {
 		p.Weak = append(p.Weak, driver.TokenNeedsClock)
+	}
+	if p.KindHint = s.kindHint(); p.KindHint == "" {
+		p.Kinds = []driver.Kind{driver.Read, driver.Write}
 	}
 	if s.timeDenied {
 		p.Weak = append(p.Weak, driver.LateDuplicates)

@@ -20,6 +20,9 @@ func (s *Store) Propose(ctx context.Context, p driver.Proposal) (driver.Grant, e
 	if p.Token < 1 || p.Token >= script.TokenLimit {
 		return driver.Grant{}, fmt.Errorf("%w: token %d is outside the range [1, %d)", driver.ErrRefused, p.Token, script.TokenLimit)
 	}
+	if p.Kind != driver.Mutex {
+		return driver.Grant{}, fmt.Errorf("%w: a quorum has no locks of kind %s", driver.ErrRefused, p.Kind)
+	}
 	if reason := s.configUnfitReason(); reason != "" {
 		return driver.Grant{}, fmt.Errorf("%w: %s", driver.ErrRefused, reason)
 	}

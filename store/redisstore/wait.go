@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/queue"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
 )
@@ -40,7 +41,7 @@ func (s *Store) notifiedGrant(ctx context.Context, r driver.Request) (driver.Gra
 }
 
 // queued completes err, if it is a Busy, with the fields that the queue has added to the reply.
-func (s *Store) queued(r driver.Request, sent time.Time, err error, fields script.Reply) error {
+func (s *Store) queued(r driver.Request, sent time.Time, err error, redisson bool, fields script.Reply) error {
 	b, ok := err.(*driver.Busy)
 	if !ok || !r.Queue {
 		return err
@@ -48,7 +49,11 @@ func (s *Store) queued(r driver.Request, sent time.Time, err error, fields scrip
 	if b.Position = int(fields.OptionalInt(0)); b.Position == 0 && r.Fair {
 		return s.noTicketError(r.Name, fields.Text(1))
 	}
-	s.queue.Busy(r, b, sent)
+	o := queue.Obstacle{Redisson: redisson}
+	if fields.Len() > 2 {
+		o.Ticket = script.TTL(max(fields.Int(2), 1))
+	}
+	s.queue.Busy(r, b, o, sent)
 	return b
 }
 
@@ -60,5 +65,5 @@ func (s *Store) noTicketError(name, reason string) error {
 	if temporaryReason.MatchString(reason) {
 		return fmt.Errorf("%w %w: cannot join the queue: %s", driver.ErrRefused, driver.ErrTemporary, reason)
 	}
-	return fmt.Errorf("%w: cannot join the queue: %s; a fair lock needs ZADD, ZRANGE and ZREMRANGEBYSCORE on %q", driver.ErrRefused, reason, s.keys.Queue(name))
+	return fmt.Errorf("%w: cannot join the queue: %s; a fair or read-write lock needs ZADD, ZRANGE and ZREMRANGEBYSCORE on %q", driver.ErrRefused, reason, s.keys.Queue(name))
 }

@@ -141,37 +141,6 @@ func (e *testEnv) checkRejected(v foreignValue, c *holdfast.Client, store *redis
 	}
 }
 
-// TestRedissonReadWriteLock checks that Redisson's read-write lock counts as held and is
-// never modified. A waiter must detect its release without a notification.
-func TestRedissonReadWriteLock(t *testing.T) {
-	t.Parallel()
-	e := newEnv(t, redistest.Shared(t), redisstore.HashLayout)
-	c, store := e.open(), e.newStore()
-	for mode, field := range map[string]string{"read": redissonOwner, "write": redissonOwner + ":write"} {
-		e.Do("HSET", e.key(mode), "mode", mode, field, "2")
-		e.Do("EXPIRE", e.key(mode), 3600)
-		e.checkUnchanged(mode, func() {
-			var held *holdfast.HeldError
-			_, err := c.Mutex(mode, nil).TryLock(e.Context())
-			if !errors.As(err, &held) || held.Kind != mode || held.Owner != redissonOwner[:8] || time.Until(held.Until) < time.Minute {
-				t.Errorf("TryLock: %v (%+v)", err, held)
-			}
-			if h := e.inspect(store, mode); h.Kind.String() != mode || h.Owner != field {
-				t.Errorf("Inspect: %+v", h)
-			}
-			for _, err := range []error{
-				store.Break(e.Context(), mode, field, 0, true),
-				c.Revoke(e.Context(), e.holder(c, mode), &holdfast.RevokeOptions{Now: true}),
-			} {
-				if !errors.Is(err, holdfast.ErrKind) || !strings.Contains(err.Error(), "a Redisson read-write lock") {
-					t.Errorf("Break or Revoke: %v, want ErrKind", err)
-				}
-			}
-		})
-		e.checkAcquireAfterDelete(c, mode)
-	}
-}
-
 // TestForeignOwners checks that the string layout treats any string as an owner ID.
 func TestForeignOwners(t *testing.T) {
 	t.Parallel()

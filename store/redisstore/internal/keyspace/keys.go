@@ -33,8 +33,20 @@ func (k Keys) Queue(name string) string {
 	return string(k.appendQueue(make([]byte, 0, bufferSize), name))
 }
 
+// Stem returns the start of the keys that Holdfast adds to a read-write lock. No key has
+// that name.
+func (k Keys) Stem(name string) string { return LockKeys{Queue: k.Queue(name)}.Stem() }
+
+// RWChannel returns the channel on which Redisson publishes the releases of a read-write lock.
+func (k Keys) RWChannel(name string) string {
+	return string(k.appendTagged(append(make([]byte, 0, bufferSize), "redisson_rwlock:"...), "", name))
+}
+
 // LockKeys are the keys and the channel of one lock.
 type LockKeys struct{ Lock, Counter, Queue, Channel string }
+
+// Stem is like [Keys.Stem].
+func (k LockKeys) Stem() string { return strings.TrimSuffix(k.Queue, "queue") }
 
 // bufferSize is enough to build the keys of a typical lock on the stack.
 const bufferSize = 384

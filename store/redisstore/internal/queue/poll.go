@@ -43,12 +43,12 @@ func expiryDelay(left time.Duration, position int) time.Duration {
 }
 
 // pollInterval returns how often a subscribed waiter polls, or 0 if it need not. previous
-// is the holder that the client found before b.
-func (c *Client) pollInterval(b *driver.Busy, previous string) time.Duration {
+// is the holder that the client found before b. Only a tracked waiter has a ticket.
+func (c *Client) pollInterval(b *driver.Busy, tracked bool, previous string) time.Duration {
 	switch {
 	case b.Position > 0 && !c.countable(): // the lock stays free until the first ticket polls
 		return min(pollUnpublished+stagger(b.Position)/4, pollUnsubscribed)
-	case c.config.PeersMayPoll, b.Kind != driver.Mutex: // Redisson's read-write locks use another channel
+	case c.config.PeersMayPoll, b.Kind != driver.Mutex && !tracked: // Redisson's read-write locks use another channel
 		return unpublishedInterval(b.Owner, previous) + stagger(b.Position)
 	case c.config.Transport.MayMissMessages():
 		return pollUnsubscribed
@@ -62,4 +62,16 @@ func unpublishedInterval(holder, previous string) time.Duration {
 		return pollUnpublished
 	}
 	return pollContended
+}
+
+// recheckDelay returns when a reader must try again although no message has arrived, or 0.
+// The first reader that succeeds calls the others.
+func (t *ticket) recheckDelay(b *driver.Busy) time.Duration {
+	switch o := t.obstacle; {
+	case o.Ticket > 0 && o.Ticket < t.life/2: // collect finds a later expiry
+		return o.Ticket + rand.N(expiryJitter) + stagger(b.Position-1)
+	case o.Redisson && t.kind == driver.Read && b.Kind == driver.Write && b.Position == 1:
+		return task.Jitter(pollUnsubscribed) // Redisson does not publish a downgrade
+	}
+	return 0
 }

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/keyspace"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/pubsub"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/task"
@@ -33,8 +34,8 @@ type Config struct {
 // A Client holds the tickets of one store.
 type Client struct {
 	config    Config
-	inbox     string // the suffix of this client's channels
-	firstText string // the ticket text of an untracked request
+	inbox     string                 // the suffix of this client's channels
+	firstText [len(kindFlags)]string // by kind: the ticket text of an untracked request
 
 	mu        sync.Mutex         // guards the fields below and those of all tickets
 	tickets   map[string]*ticket // by owner ID
@@ -46,7 +47,9 @@ type Client struct {
 // New returns a Client without tickets.
 func New(config Config) *Client {
 	c := &Client{config: config, inbox: rand.Text()[:16], tickets: make(map[string]*ticket)}
-	c.firstText = c.text(flags{polling, unset, unset}, 0)
+	for kind := range c.firstText {
+		c.firstText[kind] = c.text(driver.Kind(kind), flags{polling, unset, unset}, 0)
+	}
 	return c
 }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/task"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
@@ -41,6 +42,7 @@ func (c *Client) collect() (due []refresh) {
 	defer c.mu.Unlock()
 	now := time.Now()
 	c.refreshAt = time.Time{}
+	checked := make(map[string]bool) // the locks for which a reader was called
 	for _, t := range c.tickets {
 		next := now.Add(t.life / 3)
 		switch age := now.Sub(t.sent); {
@@ -52,9 +54,14 @@ func (c *Client) collect() (due []refresh) {
 		case t.watch == nil, t.called, !t.queued:
 		case t.flags.state == polling:
 			t.call()
+		case t.kind == driver.Read && !checked[t.name]:
+			// A refresh would not find that a writer before it has died. An acquire does, and
+			// then calls the other readers.
+			checked[t.name] = true
+			t.call()
 		default:
 			c.number(t, now)
-			due = append(due, refresh{t, t.request, t.life, fmt.Sprintf("%d %d %s %s", t.block, t.floor, t.owner, c.text(t.flags, t.request))})
+			due = append(due, refresh{t, t.request, t.life, fmt.Sprintf("%d %d %s %s", t.block, t.floor, t.owner, c.text(t.kind, t.flags, t.request))})
 		}
 		c.schedule(next)
 	}

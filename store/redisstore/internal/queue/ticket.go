@@ -23,12 +23,16 @@ const (
 	unset          = '-'
 )
 
+// kindFlags has the last flag of each kind of ticket.
+var kindFlags = [...]string{driver.Mutex: "", driver.Read: "r", driver.Write: "w"}
+
 // passText replaces the ticket of a waiter that races for the lock.
 const passText = "pass"
 
 // A ticket is the state of an owner that asked to be queued. The server may not have it.
 type ticket struct {
 	name, owner string
+	kind        driver.Kind
 	life        time.Duration
 	block       int
 	topic       *pubsub.Topic
@@ -40,11 +44,22 @@ type ticket struct {
 	flags   flags     // as sent with that request
 	queued  bool      // the latest reply had a position
 	waited  bool      // a reply was Busy
+	fair    bool      // the request is fair, or has met a read-write lock
+
+	obstacle Obstacle      // from the latest reply
+	redisson *pubsub.Topic // the channel of Redisson's read-write lock, once that was the obstacle
+	heard    uint64        // its cursor before the latest request
 
 	called    bool      // a message has arrived since the latest Try
 	token     int64     // of the grant that followed the latest request, or 0
 	grantedAt int64     // the time of that grant, in server milliseconds
 	notBefore time.Time // the end of a head start for waiters without tickets
+}
+
+// An Obstacle has the details of a Busy that decide when to try again.
+type Obstacle struct {
+	Redisson bool          // Redisson holds the read-write lock, and publishes on its own channel
+	Ticket   time.Duration // if only tickets are in the way of a reader, when the first one expires
 }
 
 // Prepare returns the ticket text for an acquire of r that is about to be sent.
@@ -63,12 +78,16 @@ func (c *Client) Prepare(r driver.Request, channel string) string {
 			t = c.add(r, topic, time.Now())
 		}
 	}
-	pass := !r.Fair && !c.countable()
+	fair := r.Fair || t != nil && t.fair
+	pass := !fair && !c.countable()
 	if t == nil {
 		if pass {
 			return passText
 		}
-		return c.firstText
+		return c.firstText[r.Kind]
+	}
+	if t.redisson != nil {
+		t.heard = c.config.Subscriber.Status(t.redisson).Cursor
 	}
 	sent := time.Now()
 	// A ticket that is gone before its time was skipped while the client reconnected.
@@ -77,7 +96,7 @@ func (c *Client) Prepare(r driver.Request, channel string) string {
 	t.floor = r.Floor
 	t.flags, t.called, t.life = flags{polling, unset, unset}, false, min(r.TTL, maxLife)
 	switch status := c.config.Subscriber.Status(t.topic); {
-	case pass, status.Refused && !r.Fair:
+	case pass, status.Refused && !fair:
 		return passText
 	case status.Inbox && r.Fair:
 		t.flags.state = subscribedFair
@@ -85,17 +104,17 @@ func (c *Client) Prepare(r driver.Request, channel string) string {
 		t.flags.state = subscribed
 	}
 	// A longer hold would let a frozen client block the lock for that long.
-	if c.config.Handoff && r.TTL <= maxLife {
+	if r.Kind == driver.Mutex && c.config.Handoff && r.TTL <= maxLife {
 		t.flags.grantable = grantable
 	}
 	if mayBeSkipped {
 		t.flags.returning = returning
 	}
-	return c.text(t.flags, t.request)
+	return c.text(t.kind, t.flags, t.request)
 }
 
 // Busy records that an acquire of r, sent after the given time, returned b.
-func (c *Client) Busy(r driver.Request, b *driver.Busy, sent time.Time) {
+func (c *Client) Busy(r driver.Request, b *driver.Busy, o Obstacle, sent time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	t := c.tickets[r.Owner]
@@ -106,7 +125,12 @@ func (c *Client) Busy(r driver.Request, b *driver.Busy, sent time.Time) {
 		}
 		t = c.add(r, topic, sent)
 	}
-	t.queued, t.waited = b.Position > 0, true
+	t.queued, t.waited, t.obstacle = b.Position > 0, true, o
+	// Overlapping readers would starve a mutex that races for the lock.
+	t.fair = t.fair || b.Kind != driver.Mutex
+	if o.Redisson && t.redisson == nil {
+		t.redisson, _ = c.config.Subscriber.Join(c.config.Keys.RWChannel(r.Name), c.config.Mode())
+	}
 }
 
 // Acquired forgets the ticket of an owner that got the lock. The result is for Hold.Proof.
@@ -119,6 +143,9 @@ func (c *Client) Acquired(owner string) (proof any) {
 	}
 	c.remove(t)
 	c.config.Subscriber.Acquired(t.topic.Channel())
+	if t.redisson != nil {
+		c.config.Subscriber.Acquired(t.redisson.Channel())
+	}
 	if !t.waited {
 		return nil
 	}
@@ -139,7 +166,7 @@ func (c *Client) Cancel(owner string) {
 // hold c.mu.
 func (c *Client) add(r driver.Request, topic *pubsub.Topic, sent time.Time) *ticket {
 	t := &ticket{
-		name: r.Name, owner: r.Owner, life: min(r.TTL, maxLife), block: max(r.Block, 1),
+		name: r.Name, owner: r.Owner, kind: r.Kind, life: min(r.TTL, maxLife), block: max(r.Block, 1),
 		topic: topic, flags: flags{polling, unset, unset},
 	}
 	c.number(t, sent)
@@ -152,6 +179,9 @@ func (c *Client) add(r driver.Request, topic *pubsub.Topic, sent time.Time) *tic
 func (c *Client) remove(t *ticket) {
 	delete(c.tickets, t.owner)
 	c.config.Subscriber.Leave(t.topic)
+	if t.redisson != nil {
+		c.config.Subscriber.Leave(t.redisson)
+	}
 }
 
 // number starts a new request for t. Grants that followed earlier requests no longer
@@ -162,8 +192,9 @@ func (c *Client) number(t *ticket, sent time.Time) {
 }
 
 // text returns the client's part of a ticket.
-func (c *Client) text(f flags, request uint64) string {
-	b := append(make([]byte, 0, 48), f.state, f.grantable, f.returning, ' ')
+func (c *Client) text(kind driver.Kind, f flags, request uint64) string {
+	b := append(make([]byte, 0, 48), f.state, f.grantable, f.returning)
+	b = append(append(b, kindFlags[kind]...), ' ')
 	b = append(append(b, c.inbox...), ' ')
 	return string(strconv.AppendUint(b, request, 10))
 }

@@ -20,6 +20,8 @@ type watch struct {
 	element *list.Element
 	wake    func()
 
+	redisson *redissonWatch // nil unless Redisson holds the read-write lock
+
 	mu        sync.Mutex // guards the fields below
 	seen      uint64     // the topic's cursor
 	timer     *time.Timer
@@ -77,20 +79,29 @@ func (c *Client) startWatch(r driver.Request, b *driver.Busy, wake func()) *watc
 		} else if t.queued && t.flags.state == polling {
 			w.due = now.Add(task.Jitter(pollUnsubscribed))
 		}
+		if d := t.recheckDelay(b); d > 0 {
+			w.dueIn(d)
+		}
 	} else if w.topic = c.join(r.Name, false); w.topic == nil {
 		return nil
 	}
-	if d := c.pollInterval(b, c.config.Subscriber.SwapHolder(w.topic, b.Owner)); d > 0 {
+	if d := c.pollInterval(b, w.ticket != nil, c.config.Subscriber.SwapHolder(w.topic, b.Owner)); d > 0 {
 		w.dueIn(task.Jitter(d))
 	}
 	c.config.AddWaiters(1)
 	w.element = c.config.Subscriber.Watch(w.topic, w)
+	if t := w.ticket; t != nil && t.obstacle.Redisson && t.redisson != nil {
+		w.redisson = watchRedisson(w, t.redisson, t.heard)
+	}
 	return w
 }
 
 func (w *watch) stop() {
 	c := w.client
 	c.config.Subscriber.Unwatch(w.topic, w.element)
+	if w.redisson != nil {
+		c.config.Subscriber.Unwatch(w.redisson.topic, w.redisson.element)
+	}
 	c.config.AddWaiters(-1)
 	if w.ticket == nil {
 		c.config.Subscriber.Leave(w.topic)
@@ -105,7 +116,10 @@ func (w *watch) stop() {
 }
 
 // Changed implements pubsub.Watcher.
-func (w *watch) Changed(s pubsub.Status) {
+func (w *watch) Changed(s pubsub.Status) { w.topicChanged(s, &w.seen) }
+
+// topicChanged handles the status of a topic whose cursor is in seen.
+func (w *watch) topicChanged(s pubsub.Status, seen *uint64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	switch {
@@ -113,12 +127,12 @@ func (w *watch) Changed(s pubsub.Status) {
 		w.dueIn(0)
 	case s.Cursor == 0:
 		w.dueIn(task.Jitter(pollUnsubscribed))
-	case s.Cursor == w.seen:
-	case s.Reconnected && w.seen != 0:
-		w.seen = s.Cursor
+	case s.Cursor == *seen:
+	case s.Reconnected && *seen != 0:
+		*seen = s.Cursor
 		w.dueIn(rand.N(reconnectJitter))
 	default:
-		w.seen = s.Cursor
+		*seen = s.Cursor
 		w.dueIn(0)
 	}
 	w.arm()

@@ -36,15 +36,15 @@ func (r *Registry) ReadAll(ctx context.Context) (Records, error) {
 	return r.read(ctx, n, ids.([]string))
 }
 
-// ReadOwners reads the records of the clients that own holdings.
-func (r *Registry) ReadOwners(ctx context.Context, holdings []driver.Holding) (Records, error) {
+// ReadOwners reads the records of the clients that have the given owner IDs.
+func (r *Registry) ReadOwners(ctx context.Context, owners []string) (Records, error) {
 	n, err := r.config.Transport.Route(ctx, r.config.Keys.ClientIndex(), transport.NeedHandshake)
 	if err != nil {
 		return Records{}, err
 	}
 	var ids []string
-	for _, h := range holdings {
-		if id := keyspace.ClientID(h.Owner); id != "" {
+	for _, owner := range owners {
+		if id := keyspace.ClientID(owner); id != "" {
 			ids = append(ids, id)
 		}
 	}
@@ -95,6 +95,15 @@ func (r *Registry) Omitted(rs Records) (n int) {
 		}
 	}
 	return n
+}
+
+// Client returns the client of an owner ID, or the zero value if it has no record.
+func (rs Records) Client(owner string) driver.ClientInfo {
+	id := keyspace.ClientID(owner)
+	if rec, ok := rs.byClient[id]; ok {
+		return rec.clientInfo(id)
+	}
+	return driver.ClientInfo{}
 }
 
 // Annotate sets Client and Since in the holdings that the records describe.

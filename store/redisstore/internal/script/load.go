@@ -65,6 +65,8 @@ func (c Config) source(file string) string {
 	switch {
 	case file == "config":
 		return c.constants()
+	case strings.HasPrefix(file, "rw/") && c.StringLayout:
+		return ""
 	case file == "layout" && c.StringLayout:
 		file = "lib/string"
 	case file == "layout":

@@ -4,6 +4,7 @@
 // The files in lua/lib are prepended to the operations that need them. The two layouts,
 // hash.lua and string.lua, define the same functions, so each operation is written once.
 // The files in lua/inline are statements that batch.lua includes in several places.
+// The files in lua/rw implement read-write locks, which only the hash layout has.
 package script
 
 import (
@@ -62,6 +63,9 @@ const LongTTL = 30 * time.Second
 // A Set holds the lock operations for one Config.
 type Set struct {
 	Batch, Propose, Renew, Revoke, Inspect Script
+
+	// The forms for read-write locks. Batch serves all kinds.
+	RenewRW, RevokeRW, InspectRW Script
 }
 
 // Scripts that do not depend on the layout.
@@ -88,14 +92,22 @@ func NewSet(c Config) Set {
 	batch := c.load("config", "batch").withSecondKey(Written)
 	batch.Pinned, batch.Grants = true, true
 	renew := c.load("lib/time", "lib/counter", "lib/probe", "layout", "renew")
-	renew.Grants = true
+	renewRW := c.loadRW("renew")
+	renew.Grants, renewRW.Grants = true, true
 	return Set{
 		Batch:   batch,
 		Propose: c.load("config", "lib/time", "lib/counter", "lib/node", "layout", "propose"),
 		Renew:   renew,
 		Revoke:  c.load("lib/publish", "lib/probe", "layout", "revoke").withSecondKey(Read),
 		Inspect: c.load("lib/time", "lib/probe", "layout", "inspect").withSecondKey(Read),
+
+		RenewRW: renewRW, RevokeRW: c.loadRW("revoke"), InspectRW: c.loadRW("inspect"),
 	}
+}
+
+// loadRW assembles an operation in lua/rw.
+func (c Config) loadRW(file string) Script {
+	return c.load("lib/time", "lib/counter", "lib/probe", "lib/publish", "layout", "rw/clock", "rw/holds", "rw/index", "rw/"+file)
 }
 
 // PinnedTo returns a pinned copy of s whose SHA is specific to a server ID.

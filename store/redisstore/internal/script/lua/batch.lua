@@ -13,6 +13,9 @@
 --        and for a release:
 --           "r", or "t" to also shorten the counter's TTL; owner ID, remaining minimum
 --           hold in ms or the negated head start (see lib/queue.lua), channel of the lock
+--        An operation on a read-write lock has the lock's stem (see rw/holds.lua) in place of
+--        its queue. Its first argument is "R" or "W" to acquire for reading or writing, "U"
+--        to release, or "D" to downgrade, which has the arguments of a release.
 -- Reply  {time or 0, result...}. A table is slow to build, so a single release returns an
 --        integer result by itself, and a single grant may return only the time if its last
 --        token follows from that and the epoch.
@@ -23,12 +26,15 @@
 --           {"other", content code, PTTL, owner of a read-write lock}
 --           {"late"} if the deadline has passed
 --           {"corrupt", value of the counter}
+--           {"denied", key} if a reader may not write the key that Redisson's readers need
 --        The result of a release is
 --           0 if nobody received it, or -1 if publishing was refused
 --           {receivers, those that take no tickets}
 --           -2 if the lock went to a ticket
 --           the value of the counter as a string, or "", if there was no hold
---        The queue extends "busy" and "other" by 0, the position, and why there is none.
+--        The result of a downgrade is "ok", "gone" or "revoked".
+--        The queue extends "busy" and "other" by 0, the position, and why there is none. If
+--        only tickets keep a reader from a held lock, the first one's remaining ms follow.
 --        One of several operations fails with {"error", text}.
 --
 -- This file and those in inline handle only the usual cases. They define no functions,
@@ -57,8 +63,9 @@ for k = 1, keyCount, 3 do
   local lock, counter = KEYS[k], KEYS[k + 1] or ARGV[#ARGV]
   local queue = KEYS[k + 2] or ARGV[#ARGV + keyCount - 2]
   local code, owner, ttl = ARGV[a], ARGV[a + 1], ARGV[a + 2]
-  local releases = code == 'r' or code == 't'
-  local queueTTL, result, freed = try('PTTL', queue), nil, false
+  local readWrite = code ~= '1' and code ~= 'r' and (code == 'R' or code == 'U' or code == 'W' or code == 'D')
+  local releases = code == 'r' or code == 't' or readWrite and (code == 'U' or code == 'D')
+  local queueTTL, result, freed = not readWrite and try('PTTL', queue), nil, false
 
   if releases then
     if code == 'r' and (ttl == '0' or ttl == '-1') and publishMode ~= 'SPUBLISH PUBLISH' then
@@ -98,7 +105,7 @@ for k = 1, keyCount, 3 do
       --include lib/operation
     end
     local fatal
-    result, fatal = runOperation(releases, a, lock, counter, queue, queueTTL, freed)
+    result, fatal = runOperation(releases, readWrite, a, lock, counter, queue, queueTTL, freed)
     if fatal then
       return fatal
     end

@@ -1,10 +1,10 @@
 -- The hash layout. A lock is a hash with a TTL and one field, the owner ID. The field's
--- value is ignored; Redisson uses it as a reentrancy count. A Redisson read-write lock has
--- more fields, including "mode". Any other content is user data and is never modified.
+-- value is ignored; Redisson uses it as a reentrancy count. A read-write lock has more
+-- fields; see rw/holds.lua. Any other content is user data and is never modified.
 --
 -- A content code describes a key that does not hold a mutex:
 --
---   read, write  a Redisson read-write lock
+--   read, write  a read-write lock; "own-" precedes it if Redisson is known not to hold it
 --   no-owner     a hash whose only field is not an owner ID
 --   no-ttl       a mutex without a TTL
 --   fields:N     any other hash, with N fields
@@ -17,6 +17,15 @@ local ownerPattern = '^%x%x%x%x%x%x%x%x%-%x%x%x%x%-%x%x%x%x%-%x%x%x%x%-%x%x%x%x%
 local function isOwner(field)
   local owner = string.match(field, '^rest:(.*)') or string.match(field, '^revoked:(.*)') or field
   return string.match(owner, ownerPattern .. '$')
+end
+
+-- readWriteOwner returns the owner ID in a field of a read-write lock and whether it is a
+-- writer's, or nil for any other field.
+local function readWriteOwner(field)
+  local owner, suffix = string.match(string.match(field, '^revoked:(.*)') or field, '^(' .. string.sub(ownerPattern, 2) .. ')(.*)')
+  if suffix == '' or suffix == ':write' then
+    return owner, suffix ~= ''
+  end
 end
 
 -- hashCall runs a hash command. It returns nil if the key has another type.
@@ -32,8 +41,9 @@ end
 
 -- readLock returns the stored owner, or nil if the key does not exist. For other
 -- content, it returns false, a content code, and the owner if it is a read-write lock.
--- It checks the size first, because the key may be a very large user hash.
-local function readLock(key)
+-- It checks the size first, because the key may be a very large user hash. With the key
+-- of the queue, it also looks at Holdfast's own keys of a read-write lock.
+local function readLock(key, queue)
   local n = hashCall('HLEN', key)
   if n == 0 then
     return nil
@@ -50,18 +60,28 @@ local function readLock(key)
     end
     return field
   end
-  local mode, owner = redis.call('HGET', key, 'mode'), ''
-  if noTTL or n > 1000 or mode ~= 'read' and mode ~= 'write' then
+  local mode = redis.call('HGET', key, 'mode')
+  if noTTL or mode ~= 'read' and mode ~= 'write' then
     return false, 'fields:' .. n
   end
+  local stem = queue and string.sub(queue, 1, -6)
+  local last = stem and redis.pcall('ZRANGE', stem .. 'holds', n - 2, n - 1) or {}
+  if #last == 1 and redis.call('HEXISTS', key, last[1]) == 1 then -- see rw/index.lua
+    return false, 'own-read', last[1]
+  end
+  local kind, holder, own = 'read', nil, stem and 'own-' or ''
   for _, field in ipairs(redis.call('HKEYS', key)) do
-    if string.match(field, ownerPattern .. '$') or string.match(field, ownerPattern .. ':write$') then
-      owner = field
+    local owner, writes = readWriteOwner(field)
+    if owner then
+      kind, holder = writes and 'write' or kind, kind == 'write' and holder or owner
+      if own ~= '' and (writes or mode == 'read') and redis.pcall('PTTL', stem .. 'hold:' .. owner) == -2 then
+        own = ''
+      end
     elseif field ~= 'mode' then
       return false, 'fields:' .. n
     end
   end
-  return false, mode, owner
+  return false, own .. kind, holder
 end
 
 local function isHeldBy(key, owner)

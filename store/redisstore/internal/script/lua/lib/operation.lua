@@ -8,7 +8,7 @@ local function acquire(op, deadline)
     return { 'late' }
   end
   local lock, counter = op.lock, op.counter
-  local current, content, rwOwner = readLock(lock)
+  local current, content, rwOwner = readLock(lock, op.queue)
   if (current ~= false or rwOwner) and (op.queued or op.ticket ~= '' and current ~= nil) then
     local result = queueAcquire(op, current)
     if result then
@@ -69,9 +69,21 @@ local function release(op, trim)
   return type(token) == 'string' and token or ''
 end
 
+-- loadReadWrite creates the functions of read-write locks, which a mutex does not need.
+local function loadReadWrite()
+  --include rw/operations
+end
+
+local readWriteOperations
+
 -- runOperation runs the operation whose arguments start at ARGV[i]. It returns the result,
 -- and an error reply if the whole call must fail.
-function runOperation(releases, i, lock, counter, queue, queueTTL, freed)
+function runOperation(releases, readWrite, i, lock, counter, queue, queueTTL, freed)
+  local stem = readWrite and queue
+  if readWrite then
+    queue = stem .. 'queue'
+    queueTTL = try('PTTL', queue)
+  end
   local queueErr = type(queueTTL) ~= 'number'
   local op = { lock = lock, counter = counter, queue = queue, owner = ARGV[i + 1], queued = not queueErr and queueTTL ~= -2, freed = freed }
   local run, argument
@@ -84,6 +96,14 @@ function runOperation(releases, i, lock, counter, queue, queueTTL, freed)
   else
     op.block, op.ttl, op.floor, op.ticket = tonumber(ARGV[i]), tonumber(ARGV[i + 2]), tonumber(ARGV[i + 4]), ARGV[i + 5]
     run, argument = acquire, tonumber(ARGV[i + 3])
+  end
+  if readWrite then
+    if queueErr and not releases then -- it must not pass tickets that it cannot see
+      return { 'error', queueTTL.err }
+    end
+    readWriteOperations = readWriteOperations or loadReadWrite()
+    op.stem, op.block, op.ttlText, op.kind = stem, 1, ARGV[i + 2], ARGV[i] == 'R' and 'read' or 'write'
+    run = readWriteOperations[ARGV[i]]
   end
   if single then
     local result = run(op, argument)

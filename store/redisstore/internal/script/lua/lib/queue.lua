@@ -28,12 +28,13 @@ local function ticketAt(queue, index)
   if not member[1] then
     return nil
   end
-  local expiry, life, block, floor, owner, state, grantable, inbox, request =
-    string.match(member[1], '^(%d+) (%d+) (%d+) (%d+) (%S+) (.)(.)%S* (%S+) (%d+)')
+  local expiry, life, block, floor, owner, state, grantable, kind, inbox, request =
+    string.match(member[1], '^(%d+) (%d+) (%d+) (%d+) (%S+) (.)(.).(%S?)%S* (%S+) (%d+)')
   return {
     score = member[2], text = member[1], left = expiry - math.floor(clock() / 1000),
     life = tonumber(life), block = tonumber(block), floor = tonumber(floor), owner = owner, state = state,
     grantable = grantable == 'g', inbox = queue .. ':' .. inbox, request = request,
+    kind = kind == '' and 'mutex' or (kind == 'r' or kind == 'c') and 'read' or 'write', called = kind == 'c',
   }
 end
 
@@ -51,8 +52,8 @@ local function suspectTickets(queue, t)
   local index = 0
   repeat
     t.left = math.min(t.left, pollingLife)
-    local text = string.gsub(t.text, '^%d+( %d+ %d+ %d+ %S+ )f', (math.floor(clock() / 1000) + t.left) .. '%1p')
-    rewriteTicket(queue, t.score, text)
+    t.text = string.gsub(t.text, '^%d+( %d+ %d+ %d+ %S+ )f', (math.floor(clock() / 1000) + t.left) .. '%1p')
+    rewriteTicket(queue, t.score, t.text)
     index = index + 2
     t = ticketAt(queue, index)
   until not t or t.state ~= 'f' or subscribers(t.inbox) ~= 0
@@ -88,6 +89,29 @@ local function reachableTicket(queue, index)
     t = ticketAt(queue, index)
   end
   return t
+end
+
+-- callFirst notifies the first ticket, and with a reader all readers before the next writer.
+-- They are marked, so that each is called once. If quick is set, it stops at a marked one.
+local function callFirst(queue, t, message, quick)
+  if t.kind ~= 'read' then
+    return notify(t, message)
+  end
+  local index = 0
+  while t and (t.kind == 'read' or t.left <= 0) and not (quick and t.called) do
+    if t.kind == 'read' and not t.called then
+      notify(t, message)
+      rewriteTicket(queue, t.score, (string.gsub(t.text, '^(%d+ %d+ %d+ %d+ %S+ ...)r', '%1c')))
+    end
+    index = index + 2
+    t = ticketAt(queue, index)
+  end
+end
+
+-- ticketResult returns the start of the result if a free lock is reserved for a ticket.
+local function ticketResult(t)
+  local left = math.min(t.left, 1000)
+  return t.kind == 'mutex' and { 'busy', t.owner, left } or { 'other', 'own-' .. t.kind, left, t.owner }
 end
 
 -- putTicket creates or extends the ticket of an acquire and returns its position.
@@ -146,8 +170,11 @@ local function admit(op, current)
     return nil
   end
   -- The first ticket's client may not know that the lock is free, or may die before it acts.
-  pcall(notify, first, ' try 0')
-  return { 'busy', first.owner, math.min(first.left, 1000), 0, place }
+  pcall(callFirst, op.queue, first, ' try 0', true)
+  local result = ticketResult(first)
+  table.insert(result, 0)
+  table.insert(result, place)
+  return result
 end
 
 -- queueAcquire adds the position to a "busy" result. If the queue is unusable, it adds 0 and
@@ -168,7 +195,7 @@ end
 
 -- hasUnqueued reports whether a client without tickets may be subscribed to the lock.
 local function hasUnqueued(op)
-  return (subscribers(op.channel) or 1) > (subscribers(op.queue) or 0)
+  return (op.redissonWaiters or 0) > 0 or (subscribers(op.channel) or 1) > (subscribers(op.queue) or 0)
 end
 
 -- passOn gives a released lock to the first ticket, or tells it to acquire. It reports
@@ -184,7 +211,7 @@ local function passOn(op)
     notify(first, ' try 0')
     return not hasUnqueued(op)
   elseif op.headStart == 2 or op.headStart == 1 and hasUnqueued(op) then
-    notify(first, op.headStart == 2 and ' try 50' or ' try 25')
+    callFirst(op.queue, first, op.headStart == 2 and ' try 50' or ' try 25')
     return not hasUnqueued(op)
   end
   -- A grantable ticket expects the default token options.
@@ -196,7 +223,7 @@ local function passOn(op)
     removeTicket(op.queue, first.score)
     notify(first, ' grant ' .. first.request .. ' ' .. formatToken(token) .. ' ' .. math.floor(clock() / 1000))
   else
-    notify(first, ' try 0')
+    callFirst(op.queue, first, ' try 0')
   end
   -- If the new hold may expire before the next waiter's refresh, that waiter must know.
   local second = 3 * first.life < maxLife and reachableTicket(op.queue, token and 0 or 2)
@@ -207,14 +234,23 @@ local function passOn(op)
 end
 
 -- withdraw removes the ticket of a waiter that gave up. If it was the first, its
--- successor takes over watching the lock.
+-- successor takes over watching the lock. Readers may have been waiting only for it.
 local function withdraw(op)
   local score = cancelTicket(op.queue, op.owner)
-  if not score or (scoreAt(op.queue, '0') or score) < score then
+  if not score then
     return
   end
-  local first = firstTicket(op.queue)
-  if first and first.reachable then
+  local wasFirst = (scoreAt(op.queue, '0') or score) >= score
+  local first = wasFirst and firstTicket(op.queue) or ticketAt(op.queue, '0')
+  if first and first.kind == 'read' then
+    local current, content = readLock(op.lock, op.queue)
+    if current == nil or content == 'read' or content == 'own-read' then
+      return callFirst(op.queue, first, ' try 0')
+    end
+  end
+  if not wasFirst then
+    return
+  elseif first and first.reachable then
     notify(first, ' try 0')
   elseif redis.call('PTTL', op.lock) == -2 then
     publish(publishMode, op.channel, '0')
