@@ -13,6 +13,9 @@ import (
 // request. A request that a [Handler] rejects as stale fails with [ErrStale]. The copy
 // shares base's connections, so make one for each lease. A nil base means
 // [http.DefaultClient].
+//
+// It serves readers and writers alike. The server chooses the form, with [Handler] or
+// [RHandler].
 func Client(base *http.Client, lease Lease) *http.Client {
 	c := *cmp.Or(base, http.DefaultClient)
 	if c.Transport == nil {

@@ -9,7 +9,9 @@ import (
 	"net/http"
 	"net/http/httptest"
 
+	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/fence"
+	_ "github.com/holdfast-go/holdfast/store/memstore"
 )
 
 func ExampleHandler() {
@@ -52,6 +54,49 @@ func ExampleLeaseHandler() {
 		return err
 	}
 	http.Handle("DELETE /accounts/{id}", fence.LeaseHandler(lockName, remove))
+}
+
+func ExampleMemory_RRun() {
+	ctx := context.Background()
+	locks, err := holdfast.Open(ctx, "memory:", nil)
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer locks.Close(ctx)
+	var guard fence.Memory
+	price, rw := 100, locks.RWMutex("price", nil)
+	show := func() error {
+		fmt.Println("price:", price)
+		return nil
+	}
+
+	// Two readers hold the lock, and reach the resource in the opposite order.
+	first, err := rw.RLock(ctx)
+	if err != nil {
+		log.Fatal(err)
+	}
+	err = rw.RDo(ctx, func(ctx context.Context, second *holdfast.Lease) error {
+		return guard.RRun(ctx, second, show)
+	})
+	if err := errors.Join(err, guard.RRun(ctx, first, show), first.Unlock()); err != nil {
+		log.Fatal(err)
+	}
+
+	// After a writer, the resource rejects them.
+	err = rw.Do(ctx, func(ctx context.Context, writer *holdfast.Lease) error {
+		return guard.Run(ctx, writer, func() error {
+			price = 120
+			return nil
+		})
+	})
+	if err != nil {
+		log.Fatal(err)
+	}
+	fmt.Println("stale:", errors.Is(guard.RRun(ctx, first, show), fence.ErrStale))
+	// Output:
+	// price: 100
+	// price: 100
+	// stale: true
 }
 
 func ExampleWithEpoch() {

@@ -16,6 +16,11 @@
 //   - [Handler] guards an HTTP handler, and [Client] sends it the token.
 //   - [Memory.Run] and [SQL.Run] guard any function.
 //
+// Those calls are the writer's form, for the lease of a mutex or of a write lock. With a
+// read lock, use the reader's form, whose name starts with R, such as [SQL.RDo]. It rejects
+// only a token below that of a writer, so concurrent readers pass in any order. A writer's
+// token must not be below that of any writer or reader.
+//
 // A guard accepts the same token any number of times, so it does not detect repeated
 // requests. An invalid argument is reported as holdfast.ErrInvalid. This package links
 // no database driver.
@@ -30,7 +35,8 @@ import (
 )
 
 // ErrStale means that the guard has seen a later holder of the lock, and did not run the
-// operation. Acquire the lock again and start over from the read.
+// operation. Only [SQL.RRun] may have run it. Acquire the lock again and start over from
+// the read.
 var ErrStale = token.ErrStale
 
 // A Lease is a fencing token with the name of its lock. *holdfast.Lease implements it.
@@ -46,6 +52,11 @@ type Guard interface {
 	// stale, it returns ErrStale instead. Calls for one lock name run one at a time, so
 	// they must not be nested. The context limits only the wait.
 	Run(ctx context.Context, lease Lease, fn func() error) error
+
+	// RRun is the reader's form of Run. Its calls run concurrently, and a token is stale
+	// only if it is below a writer's. If a call of Run with another token overlaps fn,
+	// RRun returns ErrStale after fn, so use what fn has read only if RRun returns nil.
+	RRun(ctx context.Context, lease Lease, fn func() error) error
 }
 
 // Token returns a Lease for a token that came from another process, as in a message.

@@ -1,6 +1,7 @@
 package fence
 
 import (
+	"context"
 	"errors"
 	"log"
 	"net/http"
@@ -33,24 +34,70 @@ const (
 // Authenticate requests first, because a made-up token can lock out every holder.
 func Handler(g Guard, lockName func(*http.Request) string, next http.Handler) http.Handler {
 	return LeaseHandler(lockName, func(w http.ResponseWriter, r *http.Request, lease Lease) error {
-		served := false
-		err := g.Run(r.Context(), lease, func() error {
-			served = true
-			next.ServeHTTP(w, r)
-			return nil
-		})
-		if err != nil && served {
-			logError(r, err)
-			panic(http.ErrAbortHandler) // it is too late to change the status
+		return serveUnder(g.Run, lease, next, w, r)
+	})
+}
+
+// RHandler is the reader's form of [Handler], for requests that change nothing, whether a
+// reader or a writer sends them. They run concurrently.
+//
+// If the guard finds afterwards that a later writer has overlapped next, the response is
+// aborted. Its last byte is held back until then, so next cannot flush it or hijack the
+// connection.
+func RHandler(g Guard, lockName func(*http.Request) string, next http.Handler) http.Handler {
+	return LeaseHandler(lockName, func(w http.ResponseWriter, r *http.Request, lease Lease) error {
+		held := &heldResponse{ResponseWriter: w}
+		err := serveUnder(g.RRun, lease, next, held, r)
+		if len(held.last) > 0 {
+			w.Write(held.last) // An error means that the client has gone.
 		}
 		return err
 	})
 }
 
+// serveUnder calls next under run, and returns an error only if it has not called it.
+func serveUnder(run func(context.Context, Lease, func() error) error, lease Lease, next http.Handler, w http.ResponseWriter, r *http.Request) error {
+	served := false
+	err := run(r.Context(), lease, func() error {
+		served = true
+		next.ServeHTTP(w, r)
+		return nil
+	})
+	if err != nil && served {
+		logError(r, err)
+		panic(http.ErrAbortHandler) // it is too late to change the status
+	}
+	return err
+}
+
+// A heldResponse keeps the last byte of a body. A client would otherwise accept a response
+// with a Content-Length before the handler has returned.
+type heldResponse struct {
+	http.ResponseWriter
+	last []byte
+}
+
+func (w *heldResponse) Write(p []byte) (int, error) {
+	if len(p) == 0 {
+		return w.ResponseWriter.Write(p)
+	}
+	if len(w.last) > 0 {
+		if _, err := w.ResponseWriter.Write(w.last); err != nil {
+			return 0, err
+		}
+	}
+	w.last = w.last[:0]
+	if n, err := w.ResponseWriter.Write(p[:len(p)-1]); err != nil {
+		return n, err
+	}
+	w.last = append(w.last, p[len(p)-1])
+	return len(p), nil
+}
+
 // LeaseHandler is like [Handler], but leaves the check to serve, which must pass the
-// lease to the guard of its data, such as [SQL.Do]. The check and the write are then
-// atomic, on any number of replicas. Serve either writes a response or returns an error,
-// which becomes a 412 if it matches [ErrStale] and a 500 otherwise.
+// lease to the guard of its data, such as [SQL.Do] or [SQL.RDo]. The check and the
+// access are then atomic, on any number of replicas. Serve either writes a response or
+// returns an error, which becomes a 412 if it matches [ErrStale] and a 500 otherwise.
 func LeaseHandler(lockName func(*http.Request) string, serve func(http.ResponseWriter, *http.Request, Lease) error) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Cache-Control", "no-store") // a cached read would not be fenced

@@ -33,58 +33,124 @@ type Memory struct {
 type entry struct {
 	name    string
 	newest  int64
+	written int64         // the greatest token of a writer
+	floor   int64         // Memory.floor when the entry was created; a forgotten writer may have had it
 	calls   int           // running or waiting
 	idle    *list.Element // set while calls is 0
-	running chan struct{} // a semaphore of size 1
+
+	// turn is a semaphore of size 1. A writer holds it until it has finished, and a reader
+	// only until it has started.
+	turn    chan struct{}
+	readers int           // running
+	drained chan struct{} // closed when readers returns to 0
 }
 
-// Run implements [Guard].
+// check reports whether the token is stale for a reader or a writer.
+func (e *entry) check(lease Lease, reader bool) error {
+	newest := e.newest
+	if reader {
+		newest = e.written
+	}
+	switch {
+	case lease.Token() < newest:
+		return token.Stale(lease, newest)
+	case lease.Token() < e.floor:
+		return fmt.Errorf("fence: token %d of lock %q is below one that the guard has forgotten; raise MaxNames", lease.Token(), lease.Name())
+	}
+	return nil
+}
+
+// Run implements [Guard]. It waits for the readers that are running.
 func (m *Memory) Run(ctx context.Context, lease Lease, fn func() error) error {
-	if m.MaxNames < 0 {
-		return lockerr.Invalid("MaxNames is negative; use 0 for the default")
-	}
-	if err := cmp.Or(token.Validate(lease), ctx.Err()); err != nil {
-		return err
-	}
-	e, err := m.enter(lease)
+	e, err := m.enter(ctx, lease, false)
 	if err != nil {
 		return err
 	}
 	defer m.leave(e)
 	select {
-	case e.running <- struct{}{}:
-		defer func() { <-e.running }()
+	case e.turn <- struct{}{}:
+		defer func() { <-e.turn }()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	for {
+		m.mu.Lock()
+		err, readers, drained := e.check(lease, false), e.readers, e.drained
+		m.mu.Unlock()
+		if err != nil {
+			return err
+		} else if readers == 0 {
+			return fn()
+		}
+		select {
+		case <-drained:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+}
+
+// RRun implements [Guard]. No call of Run overlaps fn.
+func (m *Memory) RRun(ctx context.Context, lease Lease, fn func() error) error {
+	e, err := m.enter(ctx, lease, true)
+	if err != nil {
+		return err
+	}
+	defer m.leave(e)
+	select {
+	case e.turn <- struct{}{}:
 	case <-ctx.Done():
 		return ctx.Err()
 	}
 	m.mu.Lock()
-	newest := e.newest
+	if e.readers++; e.readers == 1 {
+		e.drained = make(chan struct{})
+	}
+	err = e.check(lease, true)
 	m.mu.Unlock()
-	if lease.Token() < newest {
-		return token.Stale(lease, newest)
+	<-e.turn
+	defer func() {
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		if e.readers--; e.readers == 0 {
+			close(e.drained)
+		}
+	}()
+	if err != nil {
+		return err
 	}
 	return fn()
 }
 
 // enter records the token and returns the name's entry, which is kept until leave.
-func (m *Memory) enter(lease Lease) (*entry, error) {
+func (m *Memory) enter(ctx context.Context, lease Lease, reader bool) (*entry, error) {
+	if m.MaxNames < 0 {
+		return nil, lockerr.Invalid("MaxNames is negative; use 0 for the default")
+	}
+	if err := cmp.Or(token.Validate(lease), ctx.Err()); err != nil {
+		return nil, err
+	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	e := m.entries[lease.Name()]
-	switch {
-	case e == nil && lease.Token() < m.floor:
-		return nil, fmt.Errorf("fence: token %d of lock %q is below one that the guard has forgotten; raise MaxNames", lease.Token(), lease.Name())
-	case e == nil:
+	e, known := m.entries[lease.Name()]
+	if !known {
+		// The name may be part of a much longer string, such as a request line.
+		e = &entry{name: strings.Clone(lease.Name()), floor: m.floor, turn: make(chan struct{}, 1)}
+	}
+	if err := e.check(lease, reader); err != nil {
+		return nil, err
+	}
+	if !known {
 		if m.entries == nil {
 			m.entries = map[string]*entry{}
 		}
-		// The name may be part of a much longer string, such as a request line.
-		e = &entry{name: strings.Clone(lease.Name()), running: make(chan struct{}, 1)}
 		m.entries[e.name] = e
-	case e.calls == 0:
+	} else if e.calls == 0 {
 		m.idle.Remove(e.idle)
 	}
-	e.newest = max(e.newest, lease.Token())
+	if e.newest = max(e.newest, lease.Token()); !reader {
+		e.written = lease.Token()
+	}
 	e.calls++
 	return e, nil
 }

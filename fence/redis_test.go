@@ -26,7 +26,8 @@ func TestRedisKeys(t *testing.T) {
 			want(t, redisfence.Do(ctx, rdb, token(5), "DEL", key).Err(), nil)
 			want(t, redisfence.Do(ctx, rdb, token(4), "SET", key, 1).Err(), fence.ErrStale)
 			equal(t, "the token hash", fmt.Sprint(rdb.HGetAll(ctx, hash).Val()), "map[w:a:5]")
-			want(t, rdb.HSet(ctx, hash, "r:a", 7).Err(), nil)
+			want(t, redisfence.RDo(ctx, rdb, token(7), "HGET", key, "f").Err(), redis.Nil)
+			equal(t, "the reader's token", rdb.HGet(ctx, hash, "r:a").Val(), "7")
 			want(t, redisfence.Do(ctx, rdb, token(6), "SET", key, 1).Err(), fence.ErrStale)
 		}
 	})
@@ -41,6 +42,8 @@ func TestRedisScript(t *testing.T) {
 		for _, key := range keys {
 			want(t, echo.Run(ctx, rdb, token(1), []string{"{t}x", key, "{t}y"}).Err(), fence.ErrStale)
 		}
+		equal(t, "a reader's KEYS and ARGV", fmt.Sprint(must(echo.RRun(ctx, rdb, token(2), keys, "x", 1).Result())), fmt.Sprint(got))
+		want(t, echo.RRun(ctx, rdb, token(1), []string{"{t}x", keys[0]}).Err(), fence.ErrStale)
 		want(t, echo.Run(ctx, rdb, token(2), nil).Err(), holdfast.ErrInvalid)
 		wantText(t, redisfence.NewScript("\nerror('x')").Run(ctx, rdb, token(2), keys).Err(), "user_script:2:")
 	})

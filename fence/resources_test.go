@@ -36,11 +36,16 @@ type resource struct {
 	read   func(fence.Lease) (int, error)
 	write  func(fence.Lease, int) error
 	peek   func() int // reads without the guard
+
+	// view reads the number in the reader's form. Unless during is nil, it calls it first,
+	// inside the guard. A guard that runs no Go code ignores it.
+	view func(l fence.Lease, during func()) (int, error)
 }
 
-func newResource(peek func() int, update func(fence.Lease, func(int) int) (int, error)) resource {
+func newResource(peek func() int, view func(fence.Lease, func()) (int, error), update func(fence.Lease, func(int) int) (int, error)) resource {
 	return resource{
 		peek:   peek,
+		view:   view,
 		update: update,
 		read:   func(l fence.Lease) (int, error) { return update(l, nil) },
 		write: func(l fence.Lease, n int) error {
@@ -133,7 +138,14 @@ func sqlResource(t *testing.T, d database, level sql.IsolationLevel) resource {
 	must(d.Exec("CREATE TABLE " + table + " AS SELECT 0 AS n"))
 	g := d.guard(t, &fence.SQLOptions{Table: table + "_fence", Isolation: level})
 	peek := func() int { return d.number(t, "SELECT n FROM "+table) }
-	return newResource(peek, func(l fence.Lease, f func(int) int) (n int, err error) {
+	view := func(l fence.Lease, during func()) (n int, err error) {
+		err = g.RDo(t.Context(), l, func(tx *sql.Tx) error {
+			call(during)
+			return tx.QueryRow("SELECT n FROM " + table).Scan(&n)
+		})
+		return n, err
+	}
+	return newResource(peek, view, func(l fence.Lease, f func(int) int) (n int, err error) {
 		err = g.Do(t.Context(), l, func(tx *sql.Tx) error {
 			err := tx.QueryRow("SELECT n FROM " + table).Scan(&n)
 			if err == nil && f != nil {
@@ -155,7 +167,14 @@ func pgxResource(t *testing.T, level pgx.TxIsoLevel) resource {
 		want(t, pool.QueryRow(ctx, "SELECT n FROM data").Scan(&n), nil)
 		return n
 	}
-	return newResource(peek, func(l fence.Lease, f func(int) int) (n int, err error) {
+	view := func(l fence.Lease, during func()) (n int, err error) {
+		err = g.RDo(ctx, l, func(tx pgx.Tx) error {
+			call(during)
+			return tx.QueryRow(ctx, "SELECT n FROM data").Scan(&n)
+		})
+		return n, err
+	}
+	return newResource(peek, view, func(l fence.Lease, f func(int) int) (n int, err error) {
 		err = g.Do(ctx, l, func(tx pgx.Tx) error {
 			err := tx.QueryRow(ctx, "SELECT n FROM data WHERE current_setting('transaction_isolation') = $1", level).Scan(&n)
 			if err == nil && f != nil {
@@ -186,6 +205,7 @@ func redisResource(t *testing.T, rdb redis.UniversalClient) resource {
 	return resource{
 		read:  func(l fence.Lease) (int, error) { return redisfence.Do(ctx, rdb, l, "GET", key).Int() },
 		write: func(l fence.Lease, n int) error { return redisfence.Do(ctx, rdb, l, "SET", key, n).Err() },
+		view:  func(l fence.Lease, _ func()) (int, error) { return redisfence.RDo(ctx, rdb, l, "GET", key).Int() },
 		peek:  func() int { return must(rdb.Get(ctx, key).Int()) },
 	}
 }
@@ -193,7 +213,15 @@ func redisResource(t *testing.T, rdb redis.UniversalClient) resource {
 func guardResource(t *testing.T, g fence.Guard) resource {
 	var value atomic.Int64
 	peek := func() int { return int(value.Load()) }
-	return newResource(peek, func(l fence.Lease, f func(int) int) (n int, err error) {
+	view := func(l fence.Lease, during func()) (n int, err error) {
+		err = g.RRun(t.Context(), l, func() error {
+			call(during)
+			n = peek()
+			return nil
+		})
+		return n, err
+	}
+	return newResource(peek, view, func(l fence.Lease, f func(int) int) (n int, err error) {
 		err = g.Run(t.Context(), l, func() error {
 			if n = peek(); f != nil {
 				value.Store(int64(f(n)))
@@ -215,7 +243,10 @@ func httpResource(t *testing.T, guards ...fence.Guard) resource {
 	})
 	var replicas []string
 	for _, g := range guards {
-		s := httptest.NewServer(fence.Handler(g, func(r *http.Request) string { return r.FormValue("lock") }, app))
+		mux, lockName := http.NewServeMux(), func(r *http.Request) string { return r.FormValue("lock") }
+		mux.Handle("/", fence.Handler(g, lockName, app))
+		mux.Handle("REPORT /", fence.RHandler(g, lockName, app))
+		s := httptest.NewServer(mux)
 		t.Cleanup(s.Close)
 		replicas = append(replicas, s.URL)
 	}
@@ -234,11 +265,18 @@ func httpResource(t *testing.T, guards ...fence.Guard) resource {
 	}
 	return resource{
 		read: func(l fence.Lease) (int, error) { return send(l, http.MethodGet, 0) },
+		view: func(l fence.Lease, _ func()) (int, error) { return send(l, "REPORT", 0) },
 		write: func(l fence.Lease, n int) error {
 			_, err := send(l, http.MethodPut, n)
 			return err
 		},
 		peek: func() int { return int(value.Load()) },
+	}
+}
+
+func call(f func()) {
+	if f != nil {
+		f()
 	}
 }
 

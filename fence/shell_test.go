@@ -3,6 +3,7 @@
 package fence_test
 
 import (
+	"bytes"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -13,6 +14,25 @@ import (
 	"github.com/holdfast-go/holdfast/fence"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 )
+
+func TestShellReader(t *testing.T) {
+	testutil.NeedCommand(t, "psql")
+	script := regexp.MustCompile("(?m)^psql [^`]+READ ONLY[^`]+").Find(must(os.ReadFile("../docs/fencing.md")))
+	url := postgresURL(t)
+	d := openPostgres(t, url)
+	must(d.Exec("CREATE TABLE account AS SELECT 1000 AS balance"))
+	g := d.guard(t, nil)
+	want(t, pass(g, token(5)), nil)
+	for _, token := range []string{"7", "6", "5", "4"} {
+		cmd := exec.Command("sh", "-c", string(script))
+		cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + t.TempDir(), "DATABASE_URL=" + url, "HOLDFAST_NAME=a", "HOLDFAST_TOKEN=" + token}
+		out, err := cmd.CombinedOutput()
+		if valid := token != "4"; (err == nil) != valid || bytes.Contains(out, []byte("1000")) != valid {
+			t.Errorf("token %s: error %v, output %s", token, err, out)
+		}
+	}
+	want(t, pass(g, token(6)), fence.ErrStale)
+}
 
 // The manual's scripts share their tokens with a guard in Go.
 func TestShellJobs(t *testing.T) {

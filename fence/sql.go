@@ -29,8 +29,8 @@ type SQLOptions struct {
 	// the schema is required if another schema has a table of the same name.
 	Table string
 
-	// Isolation is the isolation level of the transactions that the guard begins.
-	// Fencing works at every level. The default is the database's.
+	// Isolation is the isolation level of the writers' transactions. Fencing works at
+	// every level. The default is the database's. Readers use REPEATABLE READ.
 	Isolation sql.IsolationLevel
 }
 
@@ -40,6 +40,7 @@ type SQL struct {
 	db        *sql.DB
 	table     *table.Table
 	txOptions sql.TxOptions
+	snapshot  sql.TxOptions // for readers
 }
 
 // NewSQL returns a guard for db, and creates its table if it is missing. Once the table
@@ -65,7 +66,11 @@ func NewSQL(ctx context.Context, db *sql.DB, d Dialect, o *SQLOptions) (*SQL, er
 	if err != nil {
 		return nil, err
 	}
-	return &SQL{db: db, table: t, txOptions: sql.TxOptions{Isolation: o.Isolation}}, nil
+	g := &SQL{db: db, table: t, txOptions: sql.TxOptions{Isolation: o.Isolation}, snapshot: sql.TxOptions{ReadOnly: true}}
+	if d != SQLite { // It has only one level, and some drivers refuse to set it.
+		g.snapshot.Isolation = sql.LevelRepeatableRead
+	}
+	return g, nil
 }
 
 // Schema returns the statement that creates a guard's table, for use in a migration.
@@ -90,6 +95,11 @@ func (g *SQL) Do(ctx context.Context, lease Lease, fn func(tx *sql.Tx) error) er
 	if err != nil {
 		return err
 	}
+	return finish(ctx, tx, fn)
+}
+
+// finish calls fn, and commits tx if that succeeds.
+func finish(ctx context.Context, tx *sql.Tx, fn func(tx *sql.Tx) error) error {
 	defer tx.Rollback()
 	if err := fn(tx); err != nil {
 		return err
@@ -125,7 +135,11 @@ func (g *SQL) begin(ctx context.Context, lease Lease) (*sql.Tx, error) {
 // ensures both, and which retries a check that meets a serialization failure.
 //
 // On any error, including [ErrStale], Check rolls tx back.
-func (g *SQL) Check(ctx context.Context, tx *sql.Tx, lease Lease) (err error) {
+func (g *SQL) Check(ctx context.Context, tx *sql.Tx, lease Lease) error {
+	return check(ctx, tx, g.table.Writer, lease)
+}
+
+func check(ctx context.Context, tx *sql.Tx, form table.Form, lease Lease) (err error) {
 	defer func() {
 		if err != nil {
 			tx.Rollback()
@@ -134,7 +148,7 @@ func (g *SQL) Check(ctx context.Context, tx *sql.Tx, lease Lease) (err error) {
 	if err := token.Validate(lease); err != nil {
 		return err
 	}
-	newest, err := g.record(ctx, tx, lease)
+	newest, err := record(ctx, tx, form, lease)
 	if err != nil {
 		return fmt.Errorf("fence: record the token of lock %q: %w", lease.Name(), cmp.Or(ctx.Err(), err))
 	}
@@ -144,11 +158,11 @@ func (g *SQL) Check(ctx context.Context, tx *sql.Tx, lease Lease) (err error) {
 	return nil
 }
 
-func (g *SQL) record(ctx context.Context, tx *sql.Tx, lease Lease) (newest int64, err error) {
-	if g.table.Newest == "" {
-		err = tx.QueryRowContext(ctx, g.table.Record, lease.Name(), lease.Token()).Scan(&newest)
-	} else if _, err = tx.ExecContext(ctx, g.table.Record, lease.Name(), lease.Token()); err == nil {
-		err = tx.QueryRowContext(ctx, g.table.Newest, lease.Name()).Scan(&newest)
+func record(ctx context.Context, tx *sql.Tx, form table.Form, lease Lease) (newest int64, err error) {
+	if form.Newest == "" {
+		err = tx.QueryRowContext(ctx, form.Record, lease.Name(), lease.Token()).Scan(&newest)
+	} else if _, err = tx.ExecContext(ctx, form.Record, lease.Name(), lease.Token()); err == nil {
+		err = tx.QueryRowContext(ctx, form.Newest, lease.Name()).Scan(&newest)
 	}
 	return newest, err
 }

@@ -15,6 +15,7 @@ func TestThroughPgbouncer(t *testing.T) {
 	d := openPostgres(t, b.URL(t)+"&default_query_exec_mode=exec")
 	testLostUpdate(t, sqlResource(t, d, sql.LevelDefault))
 	testConcurrentHolders(t, sqlResource(t, d, sql.LevelSerializable))
+	testReaders(t, sqlResource(t, d, sql.LevelReadCommitted))
 }
 
 // Snapshot isolation is the default in recent versions of MariaDB.
@@ -26,5 +27,6 @@ func TestSnapshotIsolation(t *testing.T) {
 	s.Exec(t, "SET GLOBAL innodb_snapshot_isolation = ON")
 	for _, level := range []sql.IsolationLevel{sql.LevelRepeatableRead, sql.LevelSerializable} {
 		testConcurrentHolders(t, sqlResource(t, openMySQL(t, s.URL(t)), level))
+		testConcurrentReaders(t, sqlResource(t, openMySQL(t, s.URL(t)), level))
 	}
 }

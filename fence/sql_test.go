@@ -53,6 +53,7 @@ func TestSQLWithoutDDLRights(t *testing.T) {
 		}
 		want(t, pass(app.guard(t, o), token(2)), nil)
 		want(t, pass(app.guard(t, o), token(1)), fence.ErrStale)
+		want(t, passReader(app.guard(t, o), token(3)), nil)
 	}
 	login := func(adminURL string) string {
 		u := must(url.Parse(adminURL))
@@ -77,7 +78,8 @@ func TestSQLTable(t *testing.T) {
 		g := d.guard(t, nil)
 		want(t, pass(g, token(5)), nil)
 		equal(t, "the stored token", d.number(t, "SELECT token FROM holdfast_fence WHERE name = 'a' AND read_token = 0"), 5)
-		must(d.Exec("UPDATE holdfast_fence SET read_token = 7"))
+		want(t, passReader(g, token(7)), nil)
+		equal(t, "the reader's token", d.number(t, "SELECT read_token FROM holdfast_fence WHERE token = 5"), 7)
 		want(t, pass(g, token(6)), fence.ErrStale)
 		want(t, pass(g, token(8)), nil)
 

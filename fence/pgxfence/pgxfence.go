@@ -65,7 +65,7 @@ func (g *Guard) Do(ctx context.Context, lease fence.Lease, fn func(tx pgx.Tx) er
 		called := false
 		err := pgx.BeginTxFunc(ctx, g.pool, g.txOptions, func(tx pgx.Tx) error {
 			var newest int64
-			if err := tx.QueryRow(ctx, g.table.Record, lease.Name(), lease.Token()).Scan(&newest); err != nil {
+			if err := tx.QueryRow(ctx, g.table.Writer.Record, lease.Name(), lease.Token()).Scan(&newest); err != nil {
 				return fmt.Errorf("fence: record the token of lock %q: %w", lease.Name(), err)
 			}
 			if lease.Token() < newest {
@@ -78,4 +78,22 @@ func (g *Guard) Do(ctx context.Context, lease fence.Lease, fn func(tx pgx.Tx) er
 			return err
 		}
 	}
+}
+
+// RDo is the reader's form of [Guard.Do]. It calls fn once in a read-only transaction,
+// concurrently with other readers. The rules of [fence.SQL.RDo] apply.
+func (g *Guard) RDo(ctx context.Context, lease fence.Lease, fn func(tx pgx.Tx) error) error {
+	return g.table.Read(lease, func() (passed bool, err error) {
+		err = pgx.BeginTxFunc(ctx, g.pool, pgx.TxOptions{IsoLevel: pgx.RepeatableRead, AccessMode: pgx.ReadOnly}, func(tx pgx.Tx) error {
+			if err := table.CheckSnapshot(lease, tx.QueryRow(ctx, g.table.Seen, lease.Name())); err != nil {
+				return err
+			}
+			passed = true
+			return fn(tx)
+		})
+		return passed, err
+	}, func(statement string, args ...any) error {
+		_, err := g.pool.Exec(ctx, statement, args...)
+		return err
+	})
 }

@@ -42,6 +42,13 @@ func Do(ctx context.Context, rdb redis.UniversalClient, lease fence.Lease, comma
 	return commandScript.Run(ctx, rdb, lease, []string{key}, append([]any{command}, flatten(args)...)...)
 }
 
+// RDo is the reader's form of [Do]. It fails with [fence.ErrStale] only if a later writer
+// has used the key. The command must not write. Redis does not enforce that, and the
+// request goes to the primary, which records the token.
+func RDo(ctx context.Context, rdb redis.UniversalClient, lease fence.Lease, command, key string, args ...any) *redis.Cmd {
+	return commandScript.RRun(ctx, rdb, lease, []string{key}, append([]any{command}, flatten(args)...)...)
+}
+
 // A Script is a fenced Lua script. It is safe for concurrent use.
 type Script struct{ script *redis.Script }
 
@@ -55,6 +62,15 @@ func NewScript(source string) *Script {
 // Run runs the script, or fails with [fence.ErrStale] if a later holder of the lock has
 // used any of the keys. In a cluster, the keys must be in one slot.
 func (s *Script) Run(ctx context.Context, rdb redis.UniversalClient, lease fence.Lease, keys []string, args ...any) *redis.Cmd {
+	return s.run(ctx, rdb, lease, "w", keys, args)
+}
+
+// RRun is the reader's form of [Script.Run]. The script must not write; see [RDo].
+func (s *Script) RRun(ctx context.Context, rdb redis.UniversalClient, lease fence.Lease, keys []string, args ...any) *redis.Cmd {
+	return s.run(ctx, rdb, lease, "r", keys, args)
+}
+
+func (s *Script) run(ctx context.Context, rdb redis.UniversalClient, lease fence.Lease, form string, keys []string, args []any) *redis.Cmd {
 	if err := token.Validate(lease); err != nil {
 		return redis.NewCmdResult(nil, err)
 	}
@@ -65,7 +81,7 @@ func (s *Script) Run(ctx context.Context, rdb redis.UniversalClient, lease fence
 	for _, key := range keys {
 		all = append(all, tokenKey(key))
 	}
-	cmd := s.script.Run(ctx, rdb, all, append(flatten(args), lease.Name(), lease.Token())...)
+	cmd := s.script.Run(ctx, rdb, all, append(flatten(args), lease.Name(), lease.Token(), form)...)
 	if err := cmd.Err(); err != nil {
 		if text, ok := strings.CutPrefix(err.Error(), "HFSTALE "); ok {
 			if newest, err := strconv.ParseInt(text, 10, 64); err == nil {

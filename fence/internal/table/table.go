@@ -1,9 +1,7 @@
 // Package table defines the SQL table in which guards keep tokens.
 //
 // The table is a stored format. It has a row for each lock name, in which token is the
-// greatest token of an exclusive holder. Column read_token is reserved for the greatest
-// token of a shared holder. Guards already compare with it, so that they stay correct
-// beside a version that writes it.
+// greatest token of a writer and read_token that of a reader. Either is 0 if there was none.
 package table
 
 import (
@@ -22,14 +20,22 @@ var files embed.FS
 
 var validName = regexp.MustCompile(`^([a-z_][a-z0-9_]{0,62}\.)?[a-z_][a-z0-9_]{0,62}$`)
 
-// A Table holds the statements for one table in one dialect.
-type Table struct {
-	Create string
-	// Record takes a name and a token, locks the row and raises its token. It returns
-	// the greatest token seen, unless the dialect needs Newest for that.
+// A Form holds the statements that record the token of a writer or of a reader.
+type Form struct {
+	// Record takes a name and a token, locks the row and raises its token. It returns the
+	// greatest token that the caller's must not be below, unless the dialect needs Newest
+	// for that.
 	Record string
 	// Newest takes a name. It is empty in dialects that have RETURNING.
 	Newest string
+}
+
+// A Table holds the statements for one table in one dialect.
+type Table struct {
+	Create         string
+	Writer, Reader Form
+	// Seen takes a name, and returns token and read_token without locking the row.
+	Seen string
 
 	name, probe string
 	// These queries return the text of a problem. They are empty where they do not apply.
@@ -58,8 +64,9 @@ func New(dialect, name string) (*Table, error) {
 	}
 	t := &Table{
 		Create: load(dialect + "/create.sql"),
-		Record: load(dialect + "/record.sql"),
-		Newest: load(dialect + "/newest.sql"),
+		Writer: Form{load(dialect + "/record.sql"), load(dialect + "/newest.sql")},
+		Reader: Form{load(dialect + "/record_read.sql"), load(dialect + "/newest_write.sql")},
+		Seen:   load(dialect + "/seen.sql"),
 		name:   name,
 		probe:  load("probe.sql"),
 		defect: load(dialect + "/defect.sql"),

@@ -1,0 +1,1 @@
+SELECT token, read_token FROM {table} WHERE name = ?
