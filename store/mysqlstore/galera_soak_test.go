@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/mysqltest"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore/backendtest"
 )
 
 // startGaleraNode starts an empty node that listens for its peers at addr.
@@ -51,8 +52,10 @@ func TestGaleraNodesExcludeEachOther(t *testing.T) {
 
 	var locks [4]struct{ holders, token atomic.Int64 }
 	var wg sync.WaitGroup
+	var clients []*holdfast.Client
 	for _, node := range []*mysqltest.Server{first, second, first, second} {
 		c := newClient(t, mysqltest.Open(t, servertest.WithAddr(t, url, node.Addr())))
+		clients = append(clients, c)
 		for i := range locks {
 			work := func(_ context.Context, lease *holdfast.Lease) error {
 				defer locks[i].holders.Add(-1)
@@ -74,4 +77,5 @@ func TestGaleraNodesExcludeEachOther(t *testing.T) {
 		}
 	}
 	wg.Wait()
+	backendtest.ReadersAndWriters(t, 30, clients...)
 }

@@ -33,19 +33,25 @@ func (b *backend) Acquire(ctx context.Context, client string, ops []*sqlstore.Op
 	if len(ops) > 1 {
 		c = plain("acquire", acquireMacros(ops), floor, spare, request, toHex(client), spare)
 	}
+	return b.grant(ctx, c, ops, request, sqlstore.Held)
+}
+
+// grant runs a statement that gives free rows a new state, and sets the results of ops.
+func (b *backend) grant(ctx context.Context, c call, ops []*sqlstore.Op, request int64, state sqlstore.State) error {
 	affected, token, err := b.exec(ctx, c)
 	if err != nil {
 		return err
 	}
+	op := ops[0]
 	if len(ops) == 1 && affected > 0 && token > 0 {
-		op.Applied, op.Row = true, sqlstore.Row{State: sqlstore.Held, Owner: op.Owner, Token: token}
+		op.Applied, op.Row = true, sqlstore.Row{State: state, Owner: op.Owner, Token: token}
 		return nil
 	}
 	if err := b.readBack(ctx, ops, request, affected); err != nil {
 		return err
 	}
 	for _, op := range ops {
-		op.Applied = op.Applied && op.Row.State == sqlstore.Held // An operator may have been faster.
+		op.Applied = op.Applied && op.Row.State == state // An operator may have been faster.
 	}
 	if affected == 0 && !isLive(op.Row) {
 		return b.checkVersionUnchanged(ctx)
@@ -102,9 +108,10 @@ func allApplied(ops []*sqlstore.Op, affected int64) bool {
 func settleReleases(ops []*sqlstore.Op, affected int64) error {
 	var taken []*sqlstore.Op
 	for _, op := range ops {
+		downgraded := op.Token > 0 && op.Token == op.Row.SharedFrom
 		if op.Applied {
 			affected--
-		} else if op.Row.Owner != op.Owner && op.Row.Owner != "" {
+		} else if op.Row.Owner != op.Owner && op.Row.Owner != "" && !downgraded {
 			taken = append(taken, op)
 		}
 	}
@@ -137,7 +144,7 @@ func (b *backend) readBack(ctx context.Context, ops []*sqlstore.Op, request, aff
 		if contended {
 			op.Waiters = -1
 		}
-	}, &row.Name, &row.State, &row.Owner, &row.Token, &row.Left, &writer, &contended)
+	}, &row.Name, &row.State, &row.Owner, &row.Token, &row.Left, &writer, &contended, &row.Write, &row.SharedFrom)
 	if err == nil && (!found || skipped) { // The statements do nothing unless the session is writable.
 		err = b.checkWritable(ctx)
 	}
@@ -165,7 +172,7 @@ func (b *backend) Poll(ctx context.Context, names []string) (rows []sqlstore.Row
 		err := b.query(ctx, forNames("poll", chunk), func() {
 			row.Left *= time.Microsecond
 			rows = append(rows, row)
-		}, &row.Name, &row.State, &row.Owner, &row.Token, &row.Left)
+		}, &row.Name, &row.State, &row.Owner, &row.Token, &row.Left, &row.Write)
 		if err != nil {
 			return nil, err
 		}
@@ -178,9 +185,13 @@ func nameRange(name string) []any {
 	return []any{toHex(cmp.Or(name, "\x00")), toHex(cmp.Or(name, "\xff"))}
 }
 
-func (b *backend) Inspect(ctx context.Context, name string) (rows []sqlstore.Row, err error) {
+func (b *backend) Inspect(ctx context.Context, name string) ([]sqlstore.Row, error) {
+	return b.inspect(ctx, "inspect", name)
+}
+
+func (b *backend) inspect(ctx context.Context, file, name string) (rows []sqlstore.Row, err error) {
 	var row sqlstore.Row
-	err = b.query(ctx, plain("inspect", nil, nameRange(name)...), func() {
+	err = b.query(ctx, plain(file, nil, nameRange(name)...), func() {
 		row.Left, row.Age = row.Left*time.Microsecond, row.Age*time.Microsecond
 		rows = append(rows, row)
 	}, &row.Name, &row.State, &row.Owner, &row.Token, &row.Left, &row.Age, &row.Client)
@@ -204,7 +215,8 @@ func (b *backend) Sweep(ctx context.Context, after string) (next string, err err
 		if claimed, _, err := b.exec(ctx, plain("sweep_claim", nil, sqlstore.SweepInterval.Microseconds())); claimed == 0 {
 			return "", err
 		}
-		_, _, _ = b.exec(ctx, plain("queue_sweep", nil, sqlstore.Retention.Microseconds())) // That table is optional.
+		_, _, _ = b.exec(ctx, plain("queue_sweep", nil, sqlstore.Retention.Microseconds())) // These tables are optional.
+		_ = b.sweepShared(ctx)
 	}
 	var (
 		names        []string

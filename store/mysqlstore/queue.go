@@ -14,16 +14,7 @@ import (
 )
 
 func (b *backend) CreateQueue(ctx context.Context) error {
-	return b.create(ctx, b.statements["queue_schema"])
-}
-
-// writeTickets returns the number of affected rows.
-func (b *backend) writeTickets(ctx context.Context, c call) (int, error) {
-	affected, _, err := b.exec(ctx, c)
-	if err == nil && affected == 0 {
-		err = b.checkWritable(ctx)
-	}
-	return int(affected), err
+	return b.create(ctx, b.statements["queue_schema"]+b.statements["shared_schema"])
 }
 
 func (b *backend) Enqueue(ctx context.Context, client string, tickets []sqlstore.Ticket) error {
@@ -31,7 +22,7 @@ func (b *backend) Enqueue(ctx context.Context, client string, tickets []sqlstore
 	for i, t := range tickets {
 		rows[i] = fmt.Sprintf("SELECT %d i, X'%x' n, X'%x' o, %d t, '%v' k", t.ID, t.Name, t.Owner, t.Left.Microseconds(), t.Kind)
 	}
-	_, err := b.writeTickets(ctx, plain("queue_insert", macros{"batch": strings.Join(rows, " UNION ALL ")}, toHex(client)))
+	_, err := b.write(ctx, plain("queue_insert", macros{"batch": strings.Join(rows, " UNION ALL ")}, toHex(client)))
 	return err
 }
 
@@ -44,11 +35,11 @@ func idList(ids []int64) macros {
 }
 
 func (b *backend) Refresh(ctx context.Context, ids []int64, ttl time.Duration) (int, error) {
-	return b.writeTickets(ctx, plain("queue_refresh", idList(ids), ttl.Microseconds()))
+	return b.write(ctx, plain("queue_refresh", idList(ids), ttl.Microseconds()))
 }
 
 func (b *backend) Dequeue(ctx context.Context, ids []int64) error {
-	_, err := b.writeTickets(ctx, plain("queue_delete", idList(ids)))
+	_, err := b.write(ctx, plain("queue_delete", idList(ids)))
 	return err
 }
 

@@ -21,15 +21,15 @@ func Schema(url string) (string, error) {
 	}
 	s := loadStatements(c.table)
 	account := macros{"account": quoteName(cmp.Or(c.driver.User, "holdfast")) + "@'%'"}
-	return fmt.Sprintf("USE %s;\n\n%s\n\n%s\n\n-- Replace %% if the account has another host.\n%s\n",
-		quoteName(c.driver.DBName), s["schema"], s["queue_schema"], account.expand(s["grants"])), nil
+	return fmt.Sprintf("USE %s;\n\n%s\n\n%s\n\n%s\n\n-- Replace %% if the account has another host.\n%s\n",
+		quoteName(c.driver.DBName), s["schema"], s["queue_schema"], s["shared_schema"], account.expand(s["grants"])), nil
 }
 
 // requiredShape is what shape.sql must return. The statements would run on many other
 // tables too, but confuse names, truncate tokens or forget grants.
 var requiredShape = []string{
 	"name varbinary(1024) primary key", "state varbinary(16)", "owner varbinary(255)", "token bigint", "granted_at bigint",
-	"expires_at bigint", "wanted_at bigint", "request bigint", "client mediumblob", "engine innodb",
+	"expires_at bigint", "wanted_at bigint", "request bigint", "client mediumblob", "shared_from bigint", "engine innodb",
 }
 
 func (b *backend) Check(ctx context.Context) (version int, err error) {
@@ -78,7 +78,7 @@ func (b *backend) checkShape(ctx context.Context) error {
 }
 
 func (b *backend) Create(ctx context.Context) error {
-	return b.create(ctx, b.statements["schema"]+b.statements["queue_schema"])
+	return b.create(ctx, b.statements["schema"]+b.statements["queue_schema"]+b.statements["shared_schema"])
 }
 
 func (b *backend) create(ctx context.Context, script string) error {

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/testutil/mysqltest"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore/backendtest"
 )
 
 // TestStoredFormat pins schema version 1, which clients of all releases must share.
@@ -34,7 +35,7 @@ func TestStoredFormat(t *testing.T) {
 	want(row, "ä free o:1 1700000000000000 1700000000000000 1700000000000000 1700000000000000 1 pid=1")
 
 	// Later releases can add columns, and states that exclude this one.
-	mysqltest.Exec(t, url, "ALTER TABLE holdfast_locks ADD extra INT; UPDATE holdfast_locks SET state = 'shared', expires_at = 2 * expires_at")
+	mysqltest.Exec(t, url, "ALTER TABLE holdfast_locks ADD extra INT; UPDATE holdfast_locks SET state = 'later', expires_at = 2 * expires_at")
 	open(t, url).wantHeld("ä", "o:1")
 }
 
@@ -78,10 +79,14 @@ func TestUserWithoutDDLRights(t *testing.T) {
 	s.Exec(t, script+script)
 	f := open(t, url).init()
 	checkLifeCycle(t, f, f, "a", "b")
+	backendtest.SharedBatch(t, f, f.backend)
 	s.Exec(t, fmt.Sprintf("UPDATE `%s`.`order` SET expires_at = 1", db))
 	_, err = f.backend.Sweep(t.Context(), "")
 	check(t, err)
 	f.wantFinding("schema", driver.Fine)
+	f.wantFinding("readers", driver.Fine)
+	s.Exec(t, fmt.Sprintf("REVOKE DELETE ON `%s`.order_shared FROM %s", db, user))
+	f.wantFinding("readers", driver.Warning)
 }
 
 func TestTableOfAnotherShape(t *testing.T) {

@@ -30,6 +30,9 @@ var commonMacros = macros{
 	"ours":     "(state = 'held' AND owner = VALUES(owner))",
 	// Somebody was refused during this hold, or in the second before it.
 	"contended": "wanted_at > granted_at - 1000000",
+	"write":     "client LIKE '" + sqlstore.WritePrefix + "%'",
+	// The reader s is not void.
+	"covered": "s.token >= (SELECT l.shared_from FROM $locks l WHERE l.name = s.name AND l.owner = 'readers')",
 	// Overrides the session's sql_select_limit.
 	"unlimited":  "LIMIT 9223372036854775807",
 	"front_size": strconv.Itoa(sqlstore.FrontSize),
@@ -37,7 +40,7 @@ var commonMacros = macros{
 
 // singleMacros turn a statement for a batch into one with parameters for a single lock.
 var singleMacros = macros{
-	"name": "UNHEX(?)", "names": "UNHEX(?)", "owner": "UNHEX(?)", "ttl": "?", "batch": "", "end": commonMacros["unlimited"],
+	"name": "UNHEX(?)", "names": "UNHEX(?)", "owner": "UNHEX(?)", "ttl": "?", "token": "?", "batch": "", "end": commonMacros["unlimited"],
 	"holds": "name = UNHEX(?) AND owner = UNHEX(?)",
 }
 
@@ -56,6 +59,7 @@ func loadStatements(table string) map[string]string {
 	tables := macros{
 		"table": table, "locks": quoteName(table),
 		"meta": quoteName(table + sqlstore.MetaSuffix), "queue": quoteName(table + sqlstore.QueueSuffix),
+		"shared": quoteName(table + sqlstore.SharedSuffix),
 	}
 	statements := make(map[string]string)
 	files, _ := sqlFiles.ReadDir("sql") // Embedded files are always readable.
@@ -131,19 +135,32 @@ func acquireMacros(ops []*sqlstore.Op) macros {
 	return macros{"name": "n", "owner": "o", "ttl": "t", "batch": string(append(b, ") batch"...))}
 }
 
-// updateMacros returns the macros of renew.sql and release.sql for a batch.
-func updateMacros(ops []*sqlstore.Op) macros {
+// caseOf returns an expression for a number that depends on a column. The function returns
+// the column's value and the number for an element.
+func caseOf[T, K any](column string, appendKey func([]byte, K) []byte, elems []T, f func(T) (K, int64)) string {
 	var cases []byte
-	for _, op := range ops {
-		if op.TTL != ops[0].TTL {
-			cases = appendLiteral(append(cases, " WHEN "...), op.Name)
-			cases = strconv.AppendInt(append(cases, " THEN "...), op.TTL.Microseconds(), 10)
+	_, first := f(elems[0])
+	for _, e := range elems {
+		if key, n := f(e); n != first {
+			cases = appendKey(append(cases, " WHEN "...), key)
+			cases = appendInt(append(cases, " THEN "...), n)
 		}
 	}
-	ttl := strconv.FormatInt(ops[0].TTL.Microseconds(), 10)
-	if cases != nil {
-		ttl = "CASE name" + string(cases) + " ELSE " + ttl + " END"
+	if cases == nil {
+		return strconv.FormatInt(first, 10)
 	}
+	return "CASE " + column + string(cases) + " ELSE " + strconv.FormatInt(first, 10) + " END"
+}
+
+func byName[T any](elems []T, f func(T) (string, int64)) string {
+	return caseOf("name", appendLiteral, elems, f)
+}
+
+func appendInt(b []byte, n int64) []byte { return strconv.AppendInt(b, n, 10) }
+
+// updateMacros returns the macros of renew.sql and release.sql for a batch.
+func updateMacros(ops []*sqlstore.Op) macros {
+	ttl := byName(ops, func(op *sqlstore.Op) (string, int64) { return op.Name, op.TTL.Microseconds() })
 	names := literals(ops, func(op *sqlstore.Op) string { return op.Name })
 	pairs := literals(ops, func(op *sqlstore.Op) string { return op.Name + "\x00" + op.Owner })
 	return macros{"ttl": ttl, "holds": "name IN (" + names + ") AND CONCAT(name, X'00', owner) IN (" + pairs + ")"}

@@ -45,6 +45,15 @@ func (b *backend) checkWritable(ctx context.Context) error {
 	return nil
 }
 
+// write returns the number of affected rows, or the reason why no row could be affected.
+func (b *backend) write(ctx context.Context, c call) (int, error) {
+	affected, _, err := b.exec(ctx, c)
+	if err == nil && affected == 0 {
+		err = b.checkWritable(ctx)
+	}
+	return int(affected), err
+}
+
 func (b *backend) Ping(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, b.timeout)
 	defer cancel()

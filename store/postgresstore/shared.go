@@ -9,8 +9,6 @@ import (
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
 )
 
-var _ sqlstore.Sharing = (*backend)(nil)
-
 func ids(ops []*sqlstore.Op) string {
 	return array(ops, func(b []byte, op *sqlstore.Op) []byte { return appendInt(b, op.ID) })
 }

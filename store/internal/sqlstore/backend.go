@@ -46,6 +46,7 @@ var (
 // row lock should soon end with ErrConflict. An error applies to the whole batch.
 type Backend interface {
 	Queue
+	Sharing
 
 	// Check returns the stored schema version, or ErrNoTable. It writes nothing. Only
 	// Create, Ping, Diagnose and Close are called before it has returned Version.
@@ -218,6 +219,8 @@ type Row struct {
 	Client  string        // as passed to Acquire
 	Write   bool          // Client starts with WritePrefix
 	Watched bool          // the release of this hold will notify listeners
+
+	SharedFrom int64 // see Sharing; only for a backend's own use
 }
 
 // live reports whether the row keeps other owners out.

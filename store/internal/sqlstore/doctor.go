@@ -61,11 +61,11 @@ func (s *Store) diagnoseQueue(ctx context.Context) (driver.Finding, error) {
 // diagnoseShared is like diagnoseQueue for the table of shared holds.
 func (s *Store) diagnoseShared(ctx context.Context) (driver.Finding, error) {
 	err := s.checkShared(ctx)
-	if err == nil && s.sharing != nil {
-		_, err = s.sharing.BreakShared(ctx, &Op{ID: -1}, false)
+	if err == nil {
+		_, err = s.backend.BreakShared(ctx, &Op{ID: -1}, false)
 	}
-	if err == nil && s.sharing != nil {
-		_, err = s.sharing.BreakShared(ctx, &Op{ID: -1}, true)
+	if err == nil {
+		_, err = s.backend.BreakShared(ctx, &Op{ID: -1}, true)
 	}
 	return tableFinding("readers", "read locks", "Read locks may be refused. Other locks are not affected.", err)
 }

@@ -142,7 +142,7 @@ func (s *Store) findHolders(ctx context.Context, ops []*Op) error {
 	rows, err := s.pollRows(ctx, distinctNames(ops))
 	readers := slices.DeleteFunc(slices.Clone(ops), func(op *Op) bool { return !op.place.reader || rows[op.Name].State != Shared })
 	if err == nil && len(readers) > 0 {
-		err = s.sharing.FindShared(ctx, readers)
+		err = s.backend.FindShared(ctx, readers)
 	}
 	for _, op := range ops {
 		if !op.Row.heldBy(op.Owner) {

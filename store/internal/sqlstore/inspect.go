@@ -94,7 +94,7 @@ func (s *Store) holdings(ctx context.Context, name string) (holdings []driver.Ho
 	if len(covered) == 0 {
 		return holdings, nil
 	}
-	if rows, err = s.sharing.InspectShared(ctx, name); ignoreNoTable(err) != nil {
+	if rows, err = s.backend.InspectShared(ctx, name); ignoreNoTable(err) != nil {
 		return nil, err
 	}
 	now = time.Now()
@@ -146,7 +146,7 @@ func (s *Store) Break(ctx context.Context, name, owner string, token int64, now 
 		found, err = s.backend.Break(ctx, name, owner, token, now)
 		return err
 	})
-	if err == nil && !found && s.sharing != nil {
+	if err == nil && !found {
 		found, err = s.breakReader(ctx, driver.Hold{Name: name, Owner: owner, Token: token}, now)
 	}
 	if err == nil && !found {

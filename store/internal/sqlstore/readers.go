@@ -27,7 +27,7 @@ func (s *Store) share(ctx context.Context, ops []*Op) error {
 			op.Spare = int64(len(readers) - 1 - i)
 		}
 	}
-	return s.withQueue(ctx, func() error { return s.sharing.Share(ctx, s.client, ops) })
+	return s.withQueue(ctx, func() error { return s.backend.Share(ctx, s.client, ops) })
 }
 
 // undecidedReader is like undecided. Other readers are no reason for a refusal.
@@ -74,7 +74,7 @@ func (s *Store) settle(ctx context.Context, name string) (Row, error) {
 func (s *Store) settleBatch(ctx context.Context, ops []*Op) error {
 	var covers []Cover
 	err := s.withTables(ctx, false, func() (err error) {
-		covers, err = s.sharing.Covers(ctx, distinctNames(ops))
+		covers, err = s.backend.Covers(ctx, distinctNames(ops))
 		return err
 	})
 	if err != nil {
@@ -98,7 +98,7 @@ func (s *Store) settleBatch(ctx context.Context, ops []*Op) error {
 	changed := 0
 	if len(excessive) > 0 {
 		slices.SortFunc(excessive, func(a, b Cover) int { return strings.Compare(a.Name, b.Name) })
-		if changed, err = s.sharing.Shorten(ctx, excessive); err != nil {
+		if changed, err = s.backend.Shorten(ctx, excessive); err != nil {
 			return err
 		}
 	}
@@ -129,7 +129,7 @@ func (s *Store) holder(ctx context.Context, name string, row Row) Row {
 func (s *Store) breakReader(ctx context.Context, h driver.Hold, now bool) (found bool, err error) {
 	op := readerOp(h)
 	err = s.requestRows(ctx, func(ctx context.Context) (err error) {
-		found, err = s.sharing.BreakShared(ctx, &op, now)
+		found, err = s.backend.BreakShared(ctx, &op, now)
 		return err
 	})
 	if found && now && err == nil {
@@ -157,7 +157,7 @@ func (s *Store) Downgrade(ctx context.Context, h driver.Hold) error {
 
 // downgrade sets op.Applied if the owner is now a reader, and otherwise op.Row.
 func (s *Store) downgrade(ctx context.Context, op *Op) error {
-	if err := s.sharing.Downgrade(ctx, s.client, op); err != nil || op.Applied {
+	if err := s.backend.Downgrade(ctx, s.client, op); err != nil || op.Applied {
 		return err
 	}
 	rows, err := s.backend.Inspect(ctx, op.Name)
@@ -170,7 +170,7 @@ func (s *Store) downgrade(ctx context.Context, op *Op) error {
 		op.Row = rows[0]
 		return nil
 	}
-	err = s.sharing.FindShared(ctx, []*Op{op})
+	err = s.backend.FindShared(ctx, []*Op{op})
 	op.Applied = op.Row.heldBy(op.Owner)
 	return err
 }

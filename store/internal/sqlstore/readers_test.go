@@ -11,10 +11,7 @@ import (
 )
 
 // sharedLock adds readers to a oneLock. They never expire.
-type sharedLock struct {
-	*oneLock
-	Sharing
-}
+type sharedLock struct{ *oneLock }
 
 func (l sharedLock) open() *Store {
 	s := New(l, driver.Profile{})

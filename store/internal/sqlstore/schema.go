@@ -68,10 +68,7 @@ func (s *Store) checkQueue(ctx context.Context) error {
 
 // checkShared reads the table of shared holds.
 func (s *Store) checkShared(ctx context.Context) error {
-	if s.sharing == nil {
-		return nil
-	}
-	return s.sharing.FindShared(ctx, []*Op{{ID: -1}})
+	return s.backend.FindShared(ctx, []*Op{{ID: -1}})
 }
 
 func (s *Store) checkTables(ctx context.Context, create bool) error {

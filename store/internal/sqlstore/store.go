@@ -14,7 +14,6 @@ import (
 // A Store implements driver.Store on a Backend.
 type Store struct {
 	backend Backend
-	sharing Sharing // nil if the backend has no read-write locks
 	profile driver.Profile
 	client  string // set by Attach
 
@@ -23,8 +22,11 @@ type Store struct {
 	checked  atomic.Bool   // the tables exist and have the right version
 
 	acquires, releases batcher
-	poller             poller
-	sweeper            sweeper
+	// abandons has the releases of owners that got no grant. They rarely apply, and MySQL
+	// cannot always tell which operations of a mixed batch did.
+	abandons batcher
+	poller   poller
+	sweeper  sweeper
 
 	// These serve fair requests.
 	queueReads, enqueues, dequeues batcher
@@ -56,11 +58,12 @@ var (
 
 // New returns a Store that owns b. It sends no request.
 func New(b Backend, p driver.Profile) *Store {
-	p.Fair, p.Blocks = true, true
+	p.Fair, p.Blocks, p.Kinds = true, true, []driver.Kind{driver.Read, driver.Write}
 	s := &Store{backend: b, profile: p, slots: make(chan struct{}, MaxCalls), checking: make(chan struct{}, 1)}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.acquires = batcher{store: s, statement: s.acquire("")}
 	s.releases = batcher{store: s, statement: s.update(b.Release)}
+	s.abandons = batcher{store: s, statement: s.update(b.Release)}
 	s.poller = poller{store: s, waiters: make(map[string][]*waiter), added: make(chan struct{}, 1)}
 	s.sweeper.store = s
 	s.queueReads = batcher{store: s, statement: statement{run: s.readQueues, sharedNames: true}}
@@ -68,13 +71,9 @@ func New(b Backend, p driver.Profile) *Store {
 	s.dequeues = batcher{store: s, statement: statement{run: s.dequeueBatch, sharedNames: true}}
 	s.tickets = ticketSet{store: s, byID: make(map[int64]*ticketState), perName: make(map[string]int), shorter: make(chan struct{}, 1)}
 	s.queuePoller = queuePoller{store: s, queues: make(map[string]*watchedQueue), changed: make(chan struct{}, 1)}
-	if s.sharing, _ = b.(Sharing); s.sharing == nil {
-		return s
-	}
-	s.profile.Kinds = []driver.Kind{driver.Read, driver.Write}
 	s.writes = batcher{store: s, statement: s.acquire(WritePrefix)}
 	s.shares = batcher{store: s, statement: statement{run: s.share, repeat: undecidedReader}}
-	s.readerReleases = batcher{store: s, statement: s.update(s.sharing.ReleaseShared)}
+	s.readerReleases = batcher{store: s, statement: s.update(s.backend.ReleaseShared)}
 	s.settles = batcher{store: s, statement: statement{run: s.settleBatch, repeat: func(op *Op) bool { return !op.Applied }, sharedNames: true}}
 	return s
 }
@@ -267,7 +266,7 @@ func (s *Store) Renew(ctx context.Context, hs []driver.Hold, done func(int, driv
 		}
 	})
 	if len(readers) > 0 {
-		s.send(ctx, s.update(s.sharing.RenewShared), readers, false, finish)
+		s.send(ctx, s.update(s.backend.RenewShared), readers, false, finish)
 	}
 }
 
@@ -300,7 +299,11 @@ func (s *Store) Release(ctx context.Context, h driver.Hold) (released driver.Rel
 
 func (s *Store) releaseExclusive(ctx context.Context, h driver.Hold) (driver.Released, error) {
 	c := &call{Op: Op{Name: h.Name, Owner: h.Owner, Token: h.Token, TTL: roundUp(max(h.Rest, 0))}}
-	if err := s.releases.do(ctx, c); err != nil {
+	requests := &s.releases
+	if h.Token == 0 {
+		requests = &s.abandons
+	}
+	if err := requests.do(ctx, c); err != nil {
 		return driver.Released{}, err
 	}
 	if c.Applied {

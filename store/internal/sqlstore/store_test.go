@@ -154,6 +154,18 @@ func TestBatches(t *testing.T) {
 	})
 }
 
+func TestReleasesWithoutGrantsHaveOwnBatches(t *testing.T) {
+	run(t, func(t *testing.T, s *Store, f *fake) {
+		for i, token := range []int64{1, 0, 1, 0} {
+			start(t, time.Second, nil, func(ctx context.Context) error {
+				_, err := s.Release(ctx, driver.Hold{Name: fmt.Sprint(i), Token: token})
+				return err
+			})
+		}
+		f.want("write", time.Second, 1, 1, 1, 1)
+	})
+}
+
 func TestBadRowFailsAlone(t *testing.T) {
 	run(t, func(t *testing.T, s *Store, f *fake) {
 		for i := range 100 {

@@ -20,7 +20,7 @@ import (
 // A Place is a set of empty tables with the default names.
 type Place struct {
 	Store   *sqlstore.Store
-	Backend sqlstore.Backend
+	Backend sqlstore.Sharing
 	Exec    func(statement string) string // returns the first value of a query
 }
 
@@ -87,17 +87,17 @@ func (t sharingTest) batch() { SharedBatch(t.T, t.Store, t.Backend) }
 
 // SharedBatch runs each statement for readers with several names, readers and TTLs. Tokens
 // are ahead of the clock, which would otherwise hide an overlap.
-func SharedBatch(t *testing.T, s driver.Store, backend sqlstore.Backend) {
+func SharedBatch(t *testing.T, s driver.Store, b sqlstore.Sharing) {
 	const floor, odd = 1 << 52, `锁\'"?$name`
-	b := backend.(sqlstore.Sharing)
 	ctx, writer := t.Context(), Acquire(t, s, driver.Write, "written", time.Hour)
 	names, hours := []string{"read", "read", "read", "written", "written", odd}, []time.Duration{1, 3, 2, 1, 1, 4}
+	tokens := make(map[int64]int64)
 	step := func(f func(context.Context, []*sqlstore.Op) error, firstID int64, scale time.Duration, want string) (ops []*sqlstore.Op) {
 		t.Helper()
 		for i, name := range names {
 			id := firstID + int64(i)
 			ops = append(ops, &sqlstore.Op{
-				Name: name, Owner: fmt.Sprint("c:", id), ID: id, TTL: hours[i] * scale, Token: floor + 1000,
+				Name: name, Owner: fmt.Sprint("c:", id), ID: id, TTL: hours[i] * scale, Token: tokens[id],
 				Floor: floor, Spare: []int64{2, 1, 0, 1, 0, 0}[i], NotAfter: time.Now().Add(testutil.Timeout),
 			})
 		}
@@ -106,6 +106,7 @@ func SharedBatch(t *testing.T, s driver.Store, backend sqlstore.Backend) {
 			if op.Applied != (want[i] == '+') {
 				t.Fatalf("operation %d is %+v, want %c", i, *op, want[i])
 			}
+			tokens[op.ID] = op.Row.Token
 		}
 		return ops
 	}
@@ -157,7 +158,7 @@ func SharedBatch(t *testing.T, s driver.Store, backend sqlstore.Backend) {
 
 // A grant or renewal comes between the two steps of a release, and does not extend the cover.
 func (t sharingTest) staleCover() {
-	b := t.Backend.(sqlstore.Sharing)
+	b := t.Backend
 	long, short := t.acquire(driver.Read, 9*time.Hour), t.acquire(driver.Read, time.Hour)
 	t.Exec("DELETE FROM holdfast_locks_shared WHERE owner = '" + long.Owner + "'")
 	short.TTL = 2 * time.Hour

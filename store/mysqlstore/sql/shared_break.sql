@@ -1,0 +1,1 @@
+DELETE FROM $shared WHERE id = ? AND token = ? AND expires_at > $now AND $writable
