@@ -57,9 +57,8 @@ func (s *Store) replaceTicket(c *conn, e *entry) error {
 	if err != nil {
 		return err
 	}
-	dir, old := e.dir+"/", e.ticket
-	node, twin := nodePrefixes(e.owner, driver.Read)
-	next := ticket{e.owner, node + sequence(old.node), twin + sequence(old.twin)}
+	dir, prefix, old := e.dir+"/", nodePrefix+e.owner, e.ticket
+	next := ticket{e.owner, prefix + readSuffix + sequence(old.node), prefix + readTwinSuffix + sequence(old.twin)}
 	s.mu.Lock()
 	e.replaced, e.watched = dir+old.node, nil
 	s.mu.Unlock()

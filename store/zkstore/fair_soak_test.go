@@ -47,6 +47,34 @@ func TestManyFairCalls(t *testing.T) {
 	}
 }
 
+func TestManyReaders(t *testing.T) {
+	const readers = 1000
+	p := newPlace(t)
+	c, other := openClient(t, p.url), openClient(t, p.url)
+	writer, err := other.RWMutex("a", nil).Lock(t.Context())
+	check(t, err)
+	rw, leases := c.RWMutex("a", &holdfast.RWMutexOptions{Wait: testutil.Timeout}), make([]*holdfast.Lease, readers)
+	var wg sync.WaitGroup
+	for i := range leases {
+		wg.Go(func() {
+			var err error
+			if leases[i], err = rw.RLock(t.Context()); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+	p.awaitChildren("a", 2*(readers+1))
+	check(t, writer.Downgrade(t.Context()))
+	wg.Wait()
+	if hs, err := c.HoldersOf(t.Context(), "a"); len(hs) != readers+1 {
+		t.Fatalf("HoldersOf returned %d holders, %v", len(hs), err)
+	}
+	for _, l := range append(leases, writer) {
+		check(t, l.Unlock())
+	}
+	p.awaitChildren("a", 0)
+}
+
 func TestDeadWaitersExpireTogether(t *testing.T) {
 	const timeout = 4 * time.Second
 	p := newPlace(t)

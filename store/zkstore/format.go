@@ -111,16 +111,15 @@ func sequence(node string) string {
 	return node[i:]
 }
 
-// nodePrefixes returns the names of a ticket's nodes without their numbers.
-func nodePrefixes(owner string, kind driver.Kind) (node, twin string) {
-	prefix := nodePrefix + owner
+// suffixes returns what follows the owner in the names of a ticket's nodes.
+func suffixes(kind driver.Kind) (node, twin string) {
 	switch kind {
 	case driver.Read:
-		return prefix + readSuffix, prefix + readTwinSuffix
+		return readSuffix, readTwinSuffix
 	case driver.Write:
-		return prefix + writeSuffix, prefix + twinSuffix
+		return writeSuffix, twinSuffix
 	}
-	return prefix + mutexSuffix, prefix + twinSuffix
+	return mutexSuffix, twinSuffix
 }
 
 // unnumbered returns the name of a sequential node without its number.

@@ -163,6 +163,25 @@ func TestDowngradeDoesNotRestoreDeletedNode(t *testing.T) {
 	p.awaitChildren("k", 0)
 }
 
+// The event of the deletion arrives when the store expects one from its own downgrade.
+func TestRenewalDuringDowngradeSeesDeletion(t *testing.T) {
+	p := newPlace(t)
+	link, url := p.link()
+	s := openStore(t, url)
+	h := grant(t, s, requestAs(driver.Write, "k"))
+	check(t, renew(s, h))
+	link.HoldReplies()
+	link.ClearHistory()
+	p.deleteHolder("k")
+	renewal := start(t, func() error { return renew(s, h) })
+	link.WaitRequest(t, p.root)
+	downgrade := start(t, func() error { return s.Downgrade(t.Context(), h) })
+	link.WaitRequest(t, readTwinSuffix)
+	link.Resume()
+	wantError(t, renewal(), driver.ErrGone, "")
+	wantError(t, downgrade(), driver.ErrGone, "")
+}
+
 func TestDowngradeWithUnknownOutcome(t *testing.T) {
 	for _, applied := range []bool{false, true} {
 		for _, next := range []string{"renew", "downgrade", "release", "deletion"} {

@@ -120,7 +120,8 @@ func (s *Store) createTicket(c *conn, e *entry, kind driver.Kind) (alone bool, e
 	if err != nil {
 		return false, err
 	}
-	node, twin := nodePrefixes(e.owner, kind)
+	prefix := e.dir + "/" + nodePrefix + e.owner
+	node, twin := suffixes(kind)
 	var known bool
 	e.parent, known = s.parents.take(e.dir)
 	for {
@@ -130,8 +131,8 @@ func (s *Store) createTicket(c *conn, e *entry, kind driver.Kind) (alone bool, e
 			}
 		}
 		ops := []any{
-			&zk.CreateRequest{Path: e.dir + "/" + node, Data: []byte{}, Acl: acl, Flags: zk.FlagEphemeralSequential},
-			&zk.CreateRequest{Path: e.dir + "/" + twin, Data: s.record, Acl: acl, Flags: zk.FlagEphemeralSequential},
+			&zk.CreateRequest{Path: prefix + node, Data: []byte{}, Acl: acl, Flags: zk.FlagEphemeralSequential},
+			&zk.CreateRequest{Path: prefix + twin, Data: s.record, Acl: acl, Flags: zk.FlagEphemeralSequential},
 		}
 		if e.parent.quiet {
 			// The reply to this write has the zxid and the number of children, which saves
