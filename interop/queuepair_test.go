@@ -61,7 +61,9 @@ func zooKeeperStore(t *testing.T, server *zktest.Server) queueStore {
 			servertest.Check(t, err)
 		}
 		// Holdfast creates a second child for kazoo.
-		return len(slices.DeleteFunc(children, func(child string) bool { return strings.Contains(child, "-__lock__") }))
+		return len(slices.DeleteFunc(children, func(child string) bool {
+			return strings.Contains(child, "-__lock__") || strings.Contains(child, "-__rlock__")
+		}))
 	}}
 }
 

@@ -1,4 +1,4 @@
-"""Driver for kazoo's Lock with its default settings."""
+"""Driver for kazoo's locks with their default settings. An optional last argument names the class."""
 
 import sys
 from importlib.metadata import version
@@ -9,14 +9,15 @@ from kazoo.exceptions import LockTimeout
 
 import serve
 
-address, prefix, timeout = sys.argv[1:]
+address, prefix, timeout = sys.argv[1:4]
+recipe = sys.argv[4] if len(sys.argv) > 4 else "Lock"
 client = KazooClient(address, timeout=int(timeout) / 1000)
 client.start()
 
 
 class Lock:
     def __init__(self, name: str) -> None:
-        self.lock = client.Lock(prefix + name)
+        self.lock = getattr(client, recipe)(prefix + name)
 
     def try_(self, ttl: int) -> bool:
         return self.lock.acquire(blocking=False)

@@ -4,20 +4,26 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.CuratorFrameworkFactory;
 import org.apache.curator.framework.recipes.locks.InterProcessMutex;
+import org.apache.curator.framework.recipes.locks.InterProcessReadWriteLock;
 import org.apache.curator.retry.RetryOneTime;
 import serve.Library;
 import serve.Lock;
 import serve.Request;
 import serve.Server;
 
-/** Driver for Curator's InterProcessMutex. */
+/** Driver for Curator's InterProcessMutex and InterProcessReadWriteLock. */
 public record Driver(CuratorFramework client, String prefix) implements Library {
+    /** A thread can downgrade only if its read lock and its write lock come from one object. */
+    private static final ThreadLocal<Map<String, InterProcessReadWriteLock>> READ_WRITE_LOCKS =
+            ThreadLocal.withInitial(HashMap::new);
+
     public static void main(String[] args) throws Exception {
         int timeout = Integer.parseInt(args[2]);
         var client = CuratorFrameworkFactory.newClient(args[0], timeout, timeout, new RetryOneTime(100));
@@ -28,7 +34,16 @@ public record Driver(CuratorFramework client, String prefix) implements Library 
 
     @Override
     public Lock open(Request r) {
-        return new Mutex(new InterProcessMutex(client, prefix + r.name()));
+        var path = prefix + r.name();
+        return new Mutex(switch (String.valueOf(r.kind())) {
+            case "read" -> readWriteLock(path).readLock();
+            case "write" -> readWriteLock(path).writeLock();
+            default -> new InterProcessMutex(client, path);
+        });
+    }
+
+    private InterProcessReadWriteLock readWriteLock(String path) {
+        return READ_WRITE_LOCKS.get().computeIfAbsent(path, p -> new InterProcessReadWriteLock(client, p));
     }
 
     @Override
