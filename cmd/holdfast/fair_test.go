@@ -15,14 +15,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/cli/exit"
 	"github.com/holdfast-go/holdfast/internal/testutil"
-	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
-
-// handoffStores are the stores with direct and local hand-off.
-var handoffStores = storeURLs{
-	"sqlite": func(tb testing.TB) string { return "sqlite:" + tb.TempDir() },
-	"redis":  func(tb testing.TB) string { return redistest.Start(tb, redistest.Spec{}).URL() },
-}
 
 // eachFairStore runs a parallel subtest on each store that supports --fair.
 func eachFairStore(t *testing.T, test func(t *testing.T, store, url string)) {

@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/testutil/etcdtest"
 	"github.com/holdfast-go/holdfast/internal/testutil/mysqltest"
 	"github.com/holdfast-go/holdfast/internal/testutil/pgtest"
+	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 	"github.com/holdfast-go/holdfast/internal/testutil/zktest"
 )
 
@@ -23,20 +24,33 @@ var scriptStores = storeURLs{
 	"etcd":      func(tb testing.TB) string { return etcdtest.Shared(tb).URL(tb) },
 }
 
+// handoffStores are the stores with direct and local hand-off.
+var handoffStores = storeURLs{
+	"sqlite": func(tb testing.TB) string { return "sqlite:" + tb.TempDir() },
+	"redis":  func(tb testing.TB) string { return redistest.Start(tb, redistest.Spec{}).URL() },
+}
+
 // TestStoreScripts runs testdata/stores/*.txt on each store, with only the URL changed.
-// The store's name is in $STORE, and is also a condition.
+// The store's name is in $STORE, and is also a condition. SQLite and Redis have their own
+// scripts in testdata, and share only the one for read-write locks.
 func TestStoreScripts(t *testing.T) {
 	for name, newURL := range scriptStores {
-		t.Run(name, func(t *testing.T) {
-			params := scriptParams("testdata/stores")
-			setUp := params.Setup
-			params.Setup = func(e *testscript.Env) error {
-				e.Setenv("STORE", name)
-				e.Setenv("HOLDFAST_STORE", newURL(e.T().(testing.TB)))
-				return setUp(e)
-			}
-			params.Condition = func(cond string) (bool, error) { return cond == name, nil }
-			testscript.Run(t, params)
-		})
+		runOnStore(t, name, newURL, scriptParams("testdata/stores"))
 	}
+	for name, newURL := range handoffStores {
+		params := scriptParams("")
+		params.Files = []string{"testdata/stores/readwrite.txt"}
+		runOnStore(t, name, newURL, params)
+	}
+}
+
+func runOnStore(t *testing.T, name string, newURL func(testing.TB) string, params testscript.Params) {
+	setUp := params.Setup
+	params.Setup = func(e *testscript.Env) error {
+		e.Setenv("STORE", name)
+		e.Setenv("HOLDFAST_STORE", newURL(e.T().(testing.TB)))
+		return setUp(e)
+	}
+	params.Condition = func(cond string) (bool, error) { return cond == name, nil }
+	t.Run(name, func(t *testing.T) { testscript.Run(t, params) })
 }
