@@ -43,12 +43,12 @@ func expiryDelay(left time.Duration, position int) time.Duration {
 }
 
 // pollInterval returns how often a subscribed waiter polls, or 0 if it need not. previous
-// is the holder that the client found before b. Only a tracked waiter has a ticket.
-func (c *Client) pollInterval(b *driver.Busy, tracked bool, previous string) time.Duration {
+// is the holder that the client found before b.
+func (c *Client) pollInterval(b *driver.Busy, previous string) time.Duration {
 	switch {
 	case b.Position > 0 && !c.countable(): // the lock stays free until the first ticket polls
 		return min(pollUnpublished+stagger(b.Position)/4, pollUnsubscribed)
-	case c.config.PeersMayPoll, b.Kind != driver.Mutex && !tracked: // Redisson's read-write locks use another channel
+	case c.config.PeersMayPoll, b.Kind != driver.Mutex && b.Position == 0: // a read-write lock may notify only tickets
 		return unpublishedInterval(b.Owner, previous) + stagger(b.Position)
 	case c.config.Transport.MayMissMessages():
 		return pollUnsubscribed

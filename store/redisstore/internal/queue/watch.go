@@ -85,7 +85,7 @@ func (c *Client) startWatch(r driver.Request, b *driver.Busy, wake func()) *watc
 	} else if w.topic = c.join(r.Name, false); w.topic == nil {
 		return nil
 	}
-	if d := c.pollInterval(b, w.ticket != nil, c.config.Subscriber.SwapHolder(w.topic, b.Owner)); d > 0 {
+	if d := c.pollInterval(b, c.config.Subscriber.SwapHolder(w.topic, b.Owner)); d > 0 {
 		w.dueIn(task.Jitter(d))
 	}
 	c.config.AddWaiters(1)

@@ -37,9 +37,9 @@
 --        only tickets keep a reader from a held lock, the first one's remaining ms follow.
 --        One of several operations fails with {"error", text}.
 --
--- This file and those in inline handle only the usual cases. They define no functions,
--- because Lua would create them on every run. Anything else, including any failed command,
--- is left to lib/operation.lua, which starts the operation again.
+-- This file, those in inline and rw/usual.lua handle only the usual cases. They define no
+-- functions, because Lua would create them on every run. Anything else, including any failed
+-- command, is left to lib/operation.lua, which starts the operation again.
 
 local KEYS, ARGV, try, tonumber = KEYS, ARGV, redis.pcall, tonumber
 local keyCount, publishMode = #KEYS, ARGV[3]
@@ -56,6 +56,7 @@ if keyCount > 3 and keyCount % 3 == 1 then
 end
 local now, clockToken, nodeEpoch -- see inline/clock.lua
 local mark, base -- see inline/mark.lua
+local known -- see rw/usual.lua
 local baseText, runOperation
 local reply, n, a = nil, 1, 4
 
@@ -67,7 +68,11 @@ for k = 1, keyCount, 3 do
   local releases = code == 'r' or code == 't' or readWrite and (code == 'U' or code == 'D')
   local queueTTL, result, freed = not readWrite and try('PTTL', queue), nil, false
 
-  if releases then
+  if readWrite then
+    if code == 'R' or code == 'U' then
+      --include rw/usual
+    end
+  elseif releases then
     if code == 'r' and (ttl == '0' or ttl == '-1') and publishMode ~= 'SPUBLISH PUBLISH' then
       if queueTTL ~= -2 then
         if not counterTTL then
