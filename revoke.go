@@ -35,27 +35,84 @@ func (c *Client) Revoke(ctx context.Context, h Holder, o *RevokeOptions) error {
 }
 
 func (c *Client) revoke(ctx context.Context, h Holder, now bool) error {
+	if err := c.checkBreaker(); err != nil {
+		return err
+	}
+	held, err := c.findHold(ctx, h)
+	if err != nil {
+		return err
+	}
+	if err := c.breakHold(ctx, held, now); err != driver.ErrGone {
+		return err
+	}
+	return c.explainGone(ctx, h, now)
+}
+
+// RevokeAll is like [Client.Revoke] for many holds, such as the readers of a lock. It looks
+// up each name once, and sends one request for each hold. It skips holds that have ended,
+// and stops at the first error. It returns the holders that it revoked, even with an error.
+func (c *Client) RevokeAll(ctx context.Context, holders []Holder, o *RevokeOptions) (revoked []Holder, err error) {
+	if err := c.checkBreaker(); err != nil {
+		return nil, wrap("revoke", "", err)
+	}
+	current := make(map[string]map[holdID]driver.Holding) // by name
+	for _, h := range holders {
+		if current[h.Name] == nil {
+			hs, err := c.inspectName(ctx, h.Name)
+			if err != nil {
+				return revoked, wrap("revoke", h.Name, err)
+			}
+			current[h.Name] = make(map[holdID]driver.Holding, len(hs))
+			for _, x := range hs {
+				current[h.Name][idOf(x)] = x
+			}
+		}
+		held, ok := current[h.Name][holdID{h.Fingerprint, h.Token}]
+		if !ok {
+			continue
+		}
+		if err := c.breakHold(ctx, held, o != nil && o.Now); err == nil {
+			revoked = append(revoked, h)
+		} else if err != driver.ErrGone {
+			return revoked, wrap("revoke", h.Name, err)
+		}
+	}
+	return revoked, nil
+}
+
+// holdID identifies one of a lock's holds without its owner ID.
+type holdID struct {
+	fingerprint string
+	token       int64
+}
+
+func idOf(h driver.Holding) holdID { return holdID{ownerid.Fingerprint(h.Owner), h.Token} }
+
+func (c *Client) checkBreaker() error {
 	if err := c.checkOpened(); err != nil {
 		return err
 	}
-	breaker, ok := c.store.(driver.Breaker)
-	if !ok {
+	if _, ok := c.store.(driver.Breaker); !ok {
 		return fmt.Errorf("%w: this store cannot revoke locks; stop the holder's process", ErrRefused)
 	}
-	held, err := c.findHold(ctx, h)
-	if err != nil || held.Revoked && !now {
-		return err
+	return nil
+}
+
+// breakHold sends at most one request. It returns driver.ErrGone itself if h has ended.
+func (c *Client) breakHold(ctx context.Context, h driver.Holding, now bool) error {
+	if h.Revoked && !now {
+		return nil
 	}
 	reqCtx, cancel := context.WithTimeout(ctx, c.opts.Timeout)
 	defer cancel()
-	err = breaker.Break(reqCtx, h.Name, held.Owner, held.Token, now)
-	if errors.Is(err, driver.ErrGone) {
-		return c.explainGone(ctx, h, now)
-	}
-	if err != nil {
+	switch err := c.store.(driver.Breaker).Break(reqCtx, h.Name, h.Owner, h.Token, now); {
+	case err == nil:
+		return nil
+	case errors.Is(err, driver.ErrGone):
+		return driver.ErrGone
+	default:
 		return requestError(ctx, err)
 	}
-	return nil
 }
 
 // findHold returns the hold that h describes, including its full owner ID.
@@ -64,9 +121,7 @@ func (c *Client) findHold(ctx context.Context, h Holder) (driver.Holding, error)
 	if err != nil {
 		return driver.Holding{}, err
 	}
-	i := slices.IndexFunc(hs, func(x driver.Holding) bool {
-		return ownerid.Fingerprint(x.Owner) == h.Fingerprint && x.Token == h.Token
-	})
+	i := slices.IndexFunc(hs, func(x driver.Holding) bool { return idOf(x) == holdID{h.Fingerprint, h.Token} })
 	switch {
 	case len(hs) == 0:
 		return driver.Holding{}, errFree

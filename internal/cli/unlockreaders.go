@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -27,22 +26,14 @@ func (u *unlocker) unlockReaders(ctx context.Context, hs []holdfast.Holder) erro
 	case !u.yes && !u.selected && !u.confirmReaders(hs):
 		return exit.Errorf(exit.Held, "lock %q was not revoked", name)
 	}
-	var revoked []holdfast.Holder
-	var gone error
-	for _, h := range hs {
-		switch err := u.store.client.Revoke(ctx, h, &holdfast.RevokeOptions{Now: u.now}); {
-		case err == nil:
-			revoked = append(revoked, h)
-		case errors.Is(err, holdfast.ErrNotHeld):
-			gone = err
-		case len(revoked) > 0:
-			return fmt.Errorf("revoked only %d of %d readers: %w", len(revoked), len(hs), err)
-		default:
-			return err
-		}
-	}
-	if len(revoked) == 0 {
-		return u.holdGoneError(ctx, name, gone)
+	revoked, err := u.store.client.RevokeAll(ctx, hs, &holdfast.RevokeOptions{Now: u.now})
+	switch {
+	case err != nil && len(revoked) > 0:
+		return fmt.Errorf("revoked only %d of %d readers: %w", len(revoked), len(hs), err)
+	case err != nil:
+		return err
+	case len(revoked) == 0:
+		return u.holdGoneError(ctx, name, fmt.Errorf("lock %q: %w by those readers any more", name, holdfast.ErrNotHeld))
 	}
 	return u.reportReaders(ctx, revoked)
 }

@@ -292,3 +292,37 @@ func TestRevokeErrors(t *testing.T) {
 		}
 	}
 }
+
+func TestRevokeAll(t *testing.T) {
+	inBubble(t, func(e *env) {
+		a, operator := e.open(nil), e.open(nil)
+		var readers []*holdfast.Lease
+		for range 4 {
+			readers = append(readers, e.must(a.rw().RLock(e.Context())))
+		}
+		holders, err := operator.HoldersOf(e.Context(), "k")
+		e.noErr(err)
+		e.unlock(readers[0])
+		later := e.must(a.rw().RLock(e.Context()))
+		defer e.unlock(later)
+
+		operator.net.Forget()
+		gone, down := drivertest.Fault{LoseRequest: true, Err: driver.ErrGone}, drivertest.Fault{LoseRequest: true, Err: driver.ErrUnavailable}
+		operator.net.Next(drivertest.Break, gone, drivertest.Fault{}, down)
+		revoked, err := operator.RevokeAll(e.Context(), holders, nil)
+		if e.wantErr(err, holdfast.ErrUnavailable); len(revoked) != 1 || revoked[0] != holders[2] {
+			e.Errorf("revoked %+v, want the third reader", revoked)
+		}
+		if revoked, err = operator.RevokeAll(e.Context(), holders, nil); err != nil || len(revoked) != 3 {
+			e.Errorf("the second call revoked %+v, %v; want three readers", revoked, err)
+		}
+		if n := len(operator.calls(drivertest.Inspect)); n != 2 {
+			e.Errorf("two calls looked the lock up %d times", n)
+		}
+		e.noErr(later.Check())
+		for _, l := range readers[1:] {
+			e.wantErr(l.Check(), holdfast.ErrRevoked)
+			e.unlock(l)
+		}
+	})
+}
