@@ -176,14 +176,19 @@ func (d *database) commit() error {
 
 // read runs fn, which must not write.
 func (d *database) read(ctx context.Context, fn func(*queries) error) error {
-	if err := d.lockConn(ctx, d.done); err != nil {
+	return d.readUntil(ctx, d.done, fn)
+}
+
+// readUntil is like read, but stops waiting when done is closed, not the store.
+func (d *database) readUntil(ctx context.Context, done <-chan struct{}, fn func(*queries) error) error {
+	if err := d.lockConn(ctx, done); err != nil {
 		return err
 	}
 	defer d.unlockConn()
 	if d.replaced() {
 		return errReplaced
 	}
-	return d.retry(ctx, d.done, urgent, func() error { return fn(&d.q) })
+	return d.retry(ctx, done, urgent, func() error { return fn(&d.q) })
 }
 
 // retry calls fn until the database is no longer locked by another process. A routine

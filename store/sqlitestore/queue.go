@@ -113,14 +113,15 @@ func (c *change) prune(ts []ticket) (pruned bool, err error) {
 	return pruned, nil
 }
 
-// offer hands the free lock to the first of ts.
+// offer hands the lock to the first of ts, which must not conflict with a hold.
 func (c *change) offer(ts []ticket) error {
+	if ts[0].kind == driver.Read {
+		rest, _, err := c.admitReaders()
+		c.alert(rest)
+		return err
+	}
 	c.notify(ts[0], retryMessage)
-	return offerError(c.grantFirst(ts, c.offerTTL(ts[0])))
-}
-
-func (c *change) offerTTL(t ticket) time.Duration {
-	return min(c.sess.store.timing.claim, c.ticketLeft(t))
+	return offerError(c.grantFirst(ts, min(c.sess.store.timing.claim, c.ticketLeft(ts[0]))))
 }
 
 func offerError(err error) error {
@@ -142,27 +143,42 @@ func (c *change) grantFirst(ts []ticket, ttl time.Duration) error {
 	return err
 }
 
-// admitReaders offers a lock that has readers to the readers at the front of the queue.
-// It returns the new front, and whether there was such a reader.
+// admitReaders makes offers to the readers at the front of the queue. The lock must be free
+// or have readers. It returns the new front, and whether there was such a reader.
 func (c *change) admitReaders() (ts []ticket, admitted bool, err error) {
+	var ttl time.Duration
 	for {
 		if ts, err = c.front(); err != nil || len(ts) == 0 || ts[0].kind != driver.Read {
 			return ts, admitted, err
+		}
+		if !admitted {
+			if ttl, err = c.readersClaim(); err != nil {
+				return nil, false, err
+			}
+			admitted = true
 		}
 		for _, t := range ts {
 			if t.kind != driver.Read || c.ticketLeft(t) <= 0 {
 				break
 			}
-			admitted = true
 			c.notify(t, retryMessage)
 			if err := c.dequeue(t); err != nil {
 				return nil, false, err
 			}
-			if err := offerError(c.grant(t, c.offerTTL(t))); err != nil {
+			if err := offerError(c.grant(t, min(ttl, c.ticketLeft(t)))); err != nil {
 				return nil, false, err
 			}
 		}
 	}
+}
+
+// readersClaim returns how long the offers to the front readers last. They claim one at a
+// time, while the jobs of the earlier ones already load the machine.
+func (c *change) readersClaim() (time.Duration, error) {
+	var n int
+	_, err := c.q.row("count_front_readers", []any{c.name}, &n)
+	claim := c.sess.store.timing.claim
+	return claim + time.Duration(n-1)*claim/20, err
 }
 
 // alert tells the first of ts to watch the hold. A ticket of the holder's own client

@@ -11,7 +11,8 @@ import (
 // Release implements driver.Store.
 func (s *Store) Release(ctx context.Context, h driver.Hold) (driver.Released, error) {
 	p := urgent
-	if h.Token == 0 { // usually a waiter that gives up
+	// No token usually means a waiter that gives up. Readers often finish together.
+	if h.Token == 0 || h.Kind == driver.Read {
 		p = routine
 	}
 	var r driver.Released

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync/atomic"
 
 	"github.com/holdfast-go/holdfast/driver"
 )
@@ -18,8 +17,6 @@ type session struct {
 	notifier *notifier
 	waits    *waitSet
 	store    *Store
-
-	hasShared atomic.Bool // it has requested a read or write hold
 }
 
 // lockSession serializes opening and closing sessions.
@@ -188,10 +185,19 @@ func (sess *session) close(ctx context.Context) error {
 		}
 		return q.exec("delete_client_waiters", sess.liveness.id)
 	})
-	if err != nil && !errors.Is(err, errReplaced) && sess.hasShared.Load() {
+	if err != nil && sess.mayHaveShares(ctx) {
 		sess.liveness.keepUntilExit() // an older client's sweep would delete the shares
 	} else {
 		sess.liveness.discard()
 	}
 	return sess.db.close(ctx)
+}
+
+// mayHaveShares works after the store is closed, and while another process writes.
+func (sess *session) mayHaveShares(ctx context.Context) (found bool) {
+	err := sess.db.readUntil(ctx, nil, func(q *queries) (err error) {
+		found, err = q.row("client_shares", []any{sess.liveness.id}, new(int))
+		return err
+	})
+	return found || err != nil && !errors.Is(err, errReplaced)
 }

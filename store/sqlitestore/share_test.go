@@ -149,7 +149,9 @@ func TestReleaseOffersToAllFrontReaders(t *testing.T) {
 	w := enqueueAs(t, s, driver.Write)
 	enqueueAs(t, s, driver.Read)
 	execSQL(t, s, "UPDATE meta SET value = 8e15 WHERE key = 'floor'") // ahead of the clock
+	s.timing.claim = time.Second
 	mustRelease(t, s, h)
+	wantRows(t, s, "shares WHERE life = 1.8e9", readers) // more readers get more time
 	wantRows(t, s, "(SELECT DISTINCT token FROM shares)", readers)
 	wantRows(t, s, "tickets", 2)
 
@@ -179,10 +181,20 @@ func TestClosedReaderKeepsItsShare(t *testing.T) {
 
 func TestReaderThatCannotCloseStaysAlive(t *testing.T) {
 	t.Parallel()
-	ss, _ := newReaders(t, 2)
-	s, id := ss[0], clientID(ss[1])
-	if err := s.WhileWriting(func() { _ = ss[1].Close(t.Context()) }); err != nil {
+	ss, hs := newReaders(t, 3)
+	s, id, released := ss[0], clientID(ss[1]), clientID(ss[2])
+	mustRelease(t, ss[2], hs[2])
+	if err := s.WhileWriting(func() {
+		var wg sync.WaitGroup
+		for _, other := range ss[1:] {
+			wg.Go(func() { _ = other.Close(t.Context()) })
+		}
+		wg.Wait()
+	}); err != nil {
 		t.Fatal(err)
+	}
+	if len(s.dir.closedClients([]string{released})) == 0 {
+		t.Error("a client without shares left its liveness file")
 	}
 	runtime.GC()
 	if s.dir.isDead(id) || len(s.dir.closedClients([]string{id})) > 0 {

@@ -16,7 +16,8 @@
 // Clients get a lock in order of arrival. A release hands it to the first waiter and
 // notifies that waiter through a named pipe. On Linux, the next in line learns of the
 // holder's death through inotify. On other systems, or if inotify fails, it polls four
-// times a second.
+// times a second. Readers and writers share that queue, and the readers at its front get
+// the lock together.
 //
 // # Limitations
 //

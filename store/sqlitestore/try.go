@@ -40,11 +40,9 @@ func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 // that has died.
 func (sess *session) acquire(ctx context.Context, r driver.Request) (h hold, ttl time.Duration, err error) {
 	p := routine
-	if r.Handoff { // an offer may be running out
+	// An offer may be running out. Readers get theirs together, and must not all poll.
+	if r.Handoff && r.Kind != driver.Read {
 		p = urgent
-	}
-	if r.Kind != driver.Mutex {
-		sess.hasShared.Store(true)
 	}
 	for {
 		var busy *driver.Busy
