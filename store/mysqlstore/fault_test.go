@@ -59,6 +59,7 @@ func TestRefusedReadBackIsUnknown(t *testing.T) {
 	url, link := s.URL(t), servertest.NewLink(t, s.Addr())
 	f := open(t, link.URL(url)).init()
 	open(t, url).acquire("b")
+	link.ClearHistory() // Init has sent such a read too.
 	link.HoldRequests("FOR UPDATE")
 	result := background(t, func() error { return f.backend.Acquire(t.Context(), "c", newOps("a", "b")) })
 	link.WaitRequest(t, "FOR UPDATE")

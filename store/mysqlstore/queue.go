@@ -1,10 +1,8 @@
 package mysqlstore
 
 import (
-	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -43,12 +41,20 @@ func (b *backend) Dequeue(ctx context.Context, ids []int64) error {
 	return err
 }
 
-func (b *backend) Front(ctx context.Context, names []string) (tickets []sqlstore.Ticket, err error) {
-	c := single("queue_front", toHex(names[0]), toHex(names[0]))
+func (b *backend) Front(ctx context.Context, names []string) ([]sqlstore.Ticket, error) {
+	return b.front(ctx, "queue_front", names)
+}
+
+func (b *backend) FirstExclusive(ctx context.Context, names []string) ([]sqlstore.Ticket, error) {
+	return b.front(ctx, "queue_exclusive", names)
+}
+
+func (b *backend) front(ctx context.Context, file string, names []string) (tickets []sqlstore.Ticket, err error) {
+	c := single(file, toHex(names[0]))
 	if len(names) > 1 {
 		fronts := make([]string, len(names))
 		for i, name := range names {
-			fronts[i] = macros{"name": string(appendLiteral(nil, name)), "end": ""}.expand(b.statements["queue_front"])
+			fronts[i] = "(" + macros{"name": string(appendLiteral(nil, name))}.expand(b.statements[file]) + ")"
 		}
 		c = plain("queue_fronts", macros{"fronts": strings.Join(fronts, " UNION ALL ")})
 	}
@@ -58,8 +64,6 @@ func (b *backend) Front(ctx context.Context, names []string) (tickets []sqlstore
 		t.Left, t.Kind = t.Left*time.Microsecond, sqlstore.ParseKind(kind)
 		tickets = append(tickets, t)
 	}, &t.Name, &t.ID, &t.Owner, &t.Left, &kind, &t.Arrival)
-	// The server would need a temporary table to sort a union.
-	slices.SortFunc(tickets, func(a, b sqlstore.Ticket) int { return cmp.Compare(a.Arrival, b.Arrival) })
 	return tickets, err
 }
 

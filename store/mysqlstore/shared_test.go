@@ -1,6 +1,7 @@
 package mysqlstore
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"testing"
@@ -35,6 +36,8 @@ func TestReadersAndWriters(t *testing.T) {
 	backendtest.ReadersAndWriters(t, testutil.Rounds(t, 8, 100), clients...)
 }
 
+const stateAndReaders = "SELECT CONCAT(state, (SELECT COUNT(*) FROM holdfast_locks_shared)) FROM holdfast_locks"
+
 func TestSharedFormat(t *testing.T) {
 	url := newURL(t)
 	f := openDSN(t, url, "timestamp=1700000000")
@@ -56,7 +59,7 @@ func TestSharedFormat(t *testing.T) {
 	want("SELECT CONCAT_WS(' ', id, name, state, owner, token, granted_at, expires_at, client) FROM holdfast_locks_shared",
 		"1258613504894522363 a held c:1 2000000000000001 1700000000000000 1700000001000000 "+client)
 	f.release(g.Hold)
-	want("SELECT CONCAT(state, (SELECT COUNT(*) FROM holdfast_locks_shared)) FROM holdfast_locks", "free0")
+	want(stateAndReaders, "free0")
 }
 
 func TestReaderCleanup(t *testing.T) {
@@ -149,6 +152,30 @@ func TestPausedRelease(t *testing.T) {
 	check(t, errors.Join(grant(), release()))
 	if state := mysqltest.Exec(t, url, "SELECT state FROM holdfast_locks"); state != "shared" {
 		t.Errorf("the lock is %s", state)
+	}
+}
+
+// After a lost reply to any step, both a repeated Try and a Release leave nothing behind.
+func TestReaderLosesReply(t *testing.T) {
+	url := newURL(t)
+	slow := openPaused(t, url)
+	for _, step := range []string{"LOCK IN SHARE MODE", insertReader, extendCover} {
+		for _, repeat := range []bool{false, true} {
+			r := backendtest.Request(driver.Read, "a", time.Hour)
+			try := func(ctx context.Context) error { _, err := slow.Try(ctx, r); return err }
+			slow.link.ClearHistory()
+			slow.link.DropReplies(step)
+			interrupt(t, func() { slow.link.WaitDroppedReply(t, "") }, try)
+			slow.link.Heal()
+			if repeat {
+				check(t, try(t.Context()))
+				slow.wantHeld("a", r.Owner)
+			}
+			_, err := slow.Release(t.Context(), driver.Hold{Name: "a", Kind: r.Kind, Owner: r.Owner})
+			if got := mysqltest.Exec(t, url, stateAndReaders); got != "free0" || err != nil {
+				t.Errorf("after %s, the state and the number of readers are %s (%v)", step, got, err)
+			}
+		}
 	}
 }
 

@@ -40,7 +40,7 @@ var commonMacros = macros{
 
 // singleMacros turn a statement for a batch into one with parameters for a single lock.
 var singleMacros = macros{
-	"name": "UNHEX(?)", "names": "UNHEX(?)", "owner": "UNHEX(?)", "ttl": "?", "token": "?", "batch": "", "end": commonMacros["unlimited"],
+	"name": "UNHEX(?)", "names": "UNHEX(?)", "owner": "UNHEX(?)", "ttl": "?", "token": "?", "batch": "",
 	"holds": "name = UNHEX(?) AND owner = UNHEX(?)",
 }
 

@@ -38,7 +38,15 @@ func (b *backend) Dequeue(ctx context.Context, ids []int64) error {
 }
 
 func (b *backend) Front(ctx context.Context, names []string) ([]sqlstore.Ticket, error) {
-	records, err := b.query(ctx, b.statements.Load().front, array(names, appendBytes))
+	return b.front(ctx, b.statements.Load().front, names)
+}
+
+func (b *backend) FirstExclusive(ctx context.Context, names []string) ([]sqlstore.Ticket, error) {
+	return b.front(ctx, b.statements.Load().firstExclusive, names)
+}
+
+func (b *backend) front(ctx context.Context, st statement, names []string) ([]sqlstore.Ticket, error) {
+	records, err := b.query(ctx, st, array(names, appendBytes))
 	tickets := make([]sqlstore.Ticket, len(records))
 	for i, r := range records {
 		tickets[i] = sqlstore.Ticket{

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/pgtest"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore/backendtest"
 )
 
 func TestConformanceOnUserPools(t *testing.T) {
@@ -38,6 +39,7 @@ func TestB047TransactionPooler(t *testing.T) {
 	if got := pgtest.Exec(t, p.base, "SELECT count(*) || current_setting('enable_seqscan') FROM pg_prepared_statements"); got != "0on" {
 		t.Errorf("the pooled session was changed: %s", got)
 	}
+	backendtest.ReadersAndWriters(t, 30, p.client(), p.client())
 	conform(t, pooled, place.open)
 }
 

@@ -64,8 +64,8 @@ func load(file string, pairs ...string) statement {
 // statements are the frequent statements for one table.
 type statements struct {
 	table
-	acquire, read, renew, release, minimumHold, poll statement
-	enqueue, refresh, dequeue, front, arrivals       statement
+	acquire, read, renew, release, minimumHold, poll           statement
+	enqueue, refresh, dequeue, front, firstExclusive, arrivals statement
 
 	share, renewShared, releaseShared, findShared, downgrade, covers, shorten statement
 }
@@ -75,7 +75,8 @@ func newStatements(t table) *statements {
 		table: t, acquire: t.load("acquire"), read: t.load("read"), renew: t.load("renew"), poll: t.load("poll"),
 		release: t.load("release"), minimumHold: t.load("minimum_hold"),
 		enqueue: t.load("queue_insert"), refresh: t.load("queue_refresh"), dequeue: t.load("queue_delete"),
-		front: t.load("queue_front", "{size}", strconv.Itoa(sqlstore.FrontSize)), arrivals: t.load("queue_arrivals"),
+		front:          t.load("queue_front", "{filter}", "true", "{size}", strconv.Itoa(sqlstore.FrontSize)),
+		firstExclusive: t.load("queue_front", "{filter}", "shared = false", "{size}", "1"), arrivals: t.load("queue_arrivals"),
 		share: t.load("shared_acquire"), renewShared: t.load("shared_renew"), releaseShared: t.load("shared_release"),
 		findShared: t.load("shared_find"), downgrade: t.load("downgrade"), covers: t.load("cover_read"), shorten: t.load("cover_shorten"),
 	}

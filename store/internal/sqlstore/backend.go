@@ -21,7 +21,7 @@ const (
 	MaxBatch = 500
 	// MaxCalls is the maximum number of concurrent calls of a Backend, besides Listen.
 	MaxCalls = 3
-	// FrontSize limits the tickets that Queue.Front returns for a name.
+	// FrontSize is the number of tickets that Queue.Front returns for a name.
 	FrontSize = 32
 	// Retention is how long a row is kept after its last hold has ended.
 	Retention = time.Minute
@@ -126,9 +126,12 @@ type Queue interface {
 	// Dequeue deletes tickets.
 	Dequeue(ctx context.Context, ids []int64) error
 
-	// Front returns the first FrontSize unexpired tickets of readers and the first
-	// FrontSize of other owners for each name, in order of arrival. It omits Age and Client.
+	// Front returns the first FrontSize unexpired tickets of each name, in order of arrival.
+	// It omits Age and Client.
 	Front(ctx context.Context, names []string) ([]Ticket, error)
+
+	// FirstExclusive is like Front, but returns only the first ticket that is not a reader's.
+	FirstExclusive(ctx context.Context, names []string) ([]Ticket, error)
 
 	// Arrivals returns the Arrival of each ticket that exists, even if it has expired.
 	Arrivals(ctx context.Context, ids []int64) (map[int64]int64, error)

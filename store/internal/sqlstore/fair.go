@@ -160,15 +160,29 @@ func distinctNames(sorted []*Op) []string {
 	return slices.Compact(names)
 }
 
-// fronts returns the first tickets of each name.
+// fronts returns the first tickets of each name. They include the first one that holds back
+// readers, however many readers precede it.
 func (s *Store) fronts(ctx context.Context, names []string) (map[string][]Ticket, error) {
-	tickets, err := s.backend.Front(ctx, names)
-	if err != nil {
+	fronts := make(map[string][]Ticket)
+	add := func(tickets []Ticket, err error) error {
+		for _, t := range tickets {
+			fronts[t.Name] = append(fronts[t.Name], t)
+		}
+		return err
+	}
+	if err := add(s.backend.Front(ctx, names)); err != nil {
 		return nil, err
 	}
-	fronts := make(map[string][]Ticket)
-	for _, t := range tickets {
-		fronts[t.Name] = append(fronts[t.Name], t)
+	var long []string
+	for name, front := range fronts {
+		if len(front) == FrontSize && firstExclusive(front) == 0 {
+			long = append(long, name)
+		}
+	}
+	if long != nil {
+		if err := add(s.backend.FirstExclusive(ctx, long)); err != nil {
+			return nil, err
+		}
 	}
 	return fronts, nil
 }

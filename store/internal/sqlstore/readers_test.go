@@ -47,6 +47,11 @@ func (l sharedLock) Arrivals(_ context.Context, _ []int64) (map[int64]int64, err
 	})
 }
 
+// The tests have no writer behind a reader.
+func (l sharedLock) FirstExclusive(context.Context, []string) ([]Ticket, error) {
+	return nil, l.do("first exclusive", func() {})
+}
+
 // The readers wait behind two writers, and then for the holder.
 func TestWaitingReadersShareStatements(t *testing.T) {
 	withHeldLock(t, func(t *testing.T, l *oneLock, holder *Store) {
@@ -77,7 +82,7 @@ func TestWaitingReadersShareStatements(t *testing.T) {
 		if granted.Load() != MaxBatch || tries.Load() > 4*MaxBatch {
 			t.Errorf("%d readers were granted after %d tries, want %d after at most four each", granted.Load(), tries.Load(), MaxBatch)
 		}
-		for statement, limit := range map[string]int{"share": 20, "enqueue": 30, "dequeue": 20, "arrivals": 20, "front": 90, "poll": 70} {
+		for statement, limit := range map[string]int{"share": 20, "enqueue": 30, "dequeue": 20, "arrivals": 20, "first exclusive": 20, "front": 90, "poll": 70} {
 			l.wantAtMost(statement, limit)
 		}
 		l.wantTickets(0)

@@ -9,5 +9,6 @@ CREATE TABLE IF NOT EXISTS $queue (
   arrived_at BIGINT          NOT NULL,
   client     MEDIUMBLOB      NOT NULL,
   KEY by_arrival (arrival),
-  KEY by_name (name, shared, arrival)
+  KEY by_name (name, arrival),
+  KEY by_shared (shared, name, arrival)
 ) ENGINE = InnoDB ROW_FORMAT = DYNAMIC;

@@ -8,5 +8,6 @@ CREATE TABLE IF NOT EXISTS {queue} (
     shared     boolean NOT NULL,
     arrived_at timestamptz NOT NULL,
     client     text NOT NULL,
-    UNIQUE (name, shared, arrival)
+    UNIQUE (name, arrival),
+    UNIQUE (shared, name, arrival)
 ) WITH (fillfactor = 50, vacuum_truncate = false);

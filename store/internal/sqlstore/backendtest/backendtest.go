@@ -65,10 +65,11 @@ func Tickets(t *testing.T, q sqlstore.Queue) {
 	check(t, q.Enqueue(ctx, "c", tickets[1:2]))
 	wantFront(tickets[1:size+1], name)
 
-	// A reader is found behind any number of other tickets.
 	reader := sqlstore.Ticket{ID: size + 3, Name: name, Owner: "c:reader", Kind: driver.Read, Left: time.Hour}
 	check(t, q.Enqueue(ctx, "pid=1", []sqlstore.Ticket{reader}))
-	wantFront(append(tickets[1:size+1:size+1], reader), name)
+	if got, err := q.FirstExclusive(ctx, []string{"a", name}); len(got) != 2 || got[1].ID != ids[1] {
+		t.Errorf("FirstExclusive returned %v, %v", got, err)
+	}
 	if got, err := q.Arrivals(ctx, []int64{ids[1], reader.ID, -1}); len(got) != 2 || got[ids[1]] >= got[reader.ID] {
 		t.Errorf("Arrivals returned %v, %v", got, err)
 	}

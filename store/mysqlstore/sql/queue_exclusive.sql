@@ -1,0 +1,4 @@
+SELECT name, id, owner, expires_at - $now AS remaining, kind, arrival
+FROM $queue FORCE INDEX (by_shared)
+WHERE shared = 0 AND name = $name AND expires_at > $now
+ORDER BY arrival LIMIT 1
