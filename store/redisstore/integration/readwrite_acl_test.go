@@ -24,7 +24,7 @@ func newACLEnv(t *testing.T) *testEnv {
 // openAs opens a client whose user has the given permissions.
 func (e *testEnv) openAs(perms []string) *holdfast.Client {
 	user, _ := newUser(e, e.Server, perms)
-	return e.openAt(user + ":PASSWORD@" + e.Addr())
+	return openURL(e.T, e.url(user+":PASSWORD@"+e.Addr()))
 }
 
 func (e *testEnv) checkNothingDenied() {
@@ -39,7 +39,7 @@ func (e *testEnv) checkNothingDenied() {
 func TestReadWriteLocksWithMutexPermissions(t *testing.T) {
 	e := newACLEnv(t)
 	a, b := e.openAs(hashProfile.permissions(t)), e.openAs(hashProfile.permissions(t))
-	unrestricted := e.open()
+	unrestricted := openURL(t, e.url(e.Addr()))
 	checkMixedUse(t, a, b, unrestricted)
 
 	checkExcludesRedisson := func(name string) {

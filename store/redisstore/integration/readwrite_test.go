@@ -84,11 +84,9 @@ func checkMixedUse(t *testing.T, clients ...*holdfast.Client) {
 
 func TestReadersAndWritersExcludeEachOther(t *testing.T) {
 	withRWLocks(t, func(e *testEnv) {
-		clients := []*holdfast.Client{e.open(), e.open(), e.open()}
-		checkMixedUse(e.T, clients...)
-		for _, c := range clients {
-			e.noError(nil, c.Close(e.Context()))
-		}
+		url := e.url(e.Addr())
+		checkMixedUse(e.T, openURL(e.T, url), openURL(e.T, url), openURL(e.T, url))
+		testutil.Eventually(e, "the canceled calls have left", func() bool { return e.pttl(e.key("k")) == -2 && e.pttl(e.queueKey("k")) == -2 })
 		e.checkNoLockKeys()
 	})
 }
