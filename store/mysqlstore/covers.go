@@ -68,7 +68,8 @@ func (b *backend) extendCovers(ctx context.Context, readers []*sqlstore.Op) (all
 func (b *backend) Covers(ctx context.Context, names []string) (covers []sqlstore.Cover, err error) {
 	var c sqlstore.Cover
 	var last []byte // the excess and the reader, because a subquery has only one value
-	err = b.query(ctx, forNames("cover_read", names), func() {
+	// Without a snapshot, the scan can miss a reader whose renewal moves it in the index.
+	err = b.query(ctx, call{file: "cover_read", macros: nameList(names), snapshot: true}, func() {
 		excess, reader, _ := strings.Cut(string(last), " ")
 		micros, _ := strconv.ParseInt(excess, 10, 64)
 		c.Left, c.Excess, c.Reader = c.Left*time.Microsecond, time.Duration(micros)*time.Microsecond, reader

@@ -24,17 +24,20 @@ type pool struct {
 
 // A call is a statement with its arguments.
 type call struct {
-	file    string
-	macros  macros
-	args    []any
-	prepare bool
+	file     string
+	macros   macros
+	args     []any
+	prepare  bool
+	snapshot bool // the statement must not run at READ UNCOMMITTED; not with prepare
 }
 
 // single returns the call of a frequent statement for one lock.
-func single(file string, args ...any) call { return call{file, singleMacros, args, true} }
+func single(file string, args ...any) call {
+	return call{file: file, macros: singleMacros, args: args, prepare: true}
+}
 
 // plain returns a call that is sent as text, which takes one round trip with any DSN.
-func plain(file string, m macros, args ...any) call { return call{file, m, args, false} }
+func plain(file string, m macros, args ...any) call { return call{file: file, macros: m, args: args} }
 
 // A runner is a *sql.Stmt or a textRunner.
 type runner interface {
@@ -54,6 +57,20 @@ func (r textRunner) ExecContext(ctx context.Context, args ...any) (sql.Result, e
 func (r textRunner) QueryContext(ctx context.Context, args ...any) (*sql.Rows, error) {
 	return r.conn.QueryContext(ctx, interpolate(r.text, args))
 }
+
+// withSnapshot sets the isolation level for the one statement that f runs.
+func (r textRunner) withSnapshot(ctx context.Context, f func(runner) error) error {
+	_, err := r.conn.ExecContext(ctx, "SET TRANSACTION ISOLATION LEVEL READ COMMITTED")
+	if err == nil {
+		err = f(r)
+	}
+	if err != nil { // The level could otherwise apply to the application's next transaction.
+		discard(r.conn)
+	}
+	return err
+}
+
+func discard(conn *sql.Conn) { _ = conn.Raw(func(any) error { return sqldriver.ErrBadConn }) }
 
 // exec returns the number of affected rows and the value passed to LAST_INSERT_ID.
 func (p *pool) exec(ctx context.Context, c call) (affected, id int64, err error) {
@@ -98,7 +115,13 @@ func (p *pool) run(ctx context.Context, c call, f func(runner) error) error {
 		}
 		p.noPrepare.Store(true)
 	}
-	return p.classify(p.runText(ctx, c.macros.expand(p.statements[c.file]), f))
+	text := c.macros.expand(p.statements[c.file])
+	return p.classify(p.runText(ctx, text, func(r textRunner) error {
+		if c.snapshot {
+			return r.withSnapshot(ctx, f)
+		}
+		return f(r)
+	}))
 }
 
 func (p *pool) full() bool {
@@ -120,7 +143,7 @@ func (p *pool) runPrepared(ctx context.Context, c call, f func(runner) error) er
 	return f(stmt.(*sql.Stmt))
 }
 
-func (p *pool) runText(ctx context.Context, text string, f func(runner) error) error {
+func (p *pool) runText(ctx context.Context, text string, f func(textRunner) error) error {
 	conn, err := p.db.Conn(ctx)
 	if err != nil && ctx.Err() != nil && p.full() {
 		err = errPoolFull
@@ -146,7 +169,7 @@ func (p *pool) runText(ctx context.Context, text string, f func(runner) error) e
 // disableAutocommit restores the application's setting, or else discards the connection.
 func disableAutocommit(ctx context.Context, conn *sql.Conn) {
 	if _, err := conn.ExecContext(ctx, "SET autocommit = 0"); err != nil {
-		_ = conn.Raw(func(any) error { return sqldriver.ErrBadConn })
+		discard(conn)
 	}
 }
 

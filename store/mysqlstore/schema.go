@@ -86,7 +86,7 @@ func (b *backend) create(ctx context.Context, script string) error {
 		return err
 	}
 	for text := range strings.SplitSeq(strings.TrimSuffix(script, ";"), ";") {
-		err := b.runText(ctx, text, func(r runner) error {
+		err := b.runText(ctx, text, func(r textRunner) error {
 			_, err := r.ExecContext(ctx)
 			return err
 		})

@@ -255,6 +255,23 @@ func TestReaderTokensOfOverwrittenBatch(t *testing.T) {
 	wantAbove(t, ops[0].Row.Token, other.Token)
 }
 
+// A renewal moves its reader in the index, where a scan without a snapshot can miss it. An
+// uncommitted deletion has the same effect.
+func TestCoverIgnoresUncommittedChanges(t *testing.T) {
+	url := newURL(t)
+	f := open(t, url)
+	f.backend.db.SetMaxOpenConns(1)
+	_, err := f.backend.db.Exec("SET SESSION TRANSACTION ISOLATION LEVEL READ UNCOMMITTED")
+	check(t, err)
+	h := backendtest.Acquire(t, f, driver.Read, "a", time.Hour)
+	begin(t, url, "DELETE FROM holdfast_locks_shared")
+	f.wantHeld("a", h.Owner)
+	var n int
+	if err := f.backend.db.QueryRow("SELECT COUNT(*) FROM holdfast_locks_shared").Scan(&n); n != 0 || err != nil {
+		t.Errorf("the connection's isolation level has changed: it sees %d readers (%v)", n, err)
+	}
+}
+
 func TestCoverReadsOneReader(t *testing.T) {
 	f := openDSN(t, newURL(t), "").init()
 	f.backend.db.SetMaxOpenConns(1)

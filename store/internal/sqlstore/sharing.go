@@ -50,8 +50,8 @@ type Sharing interface {
 	// It may do nothing if the hold is renewed at the same time.
 	Downgrade(ctx context.Context, client string, op *Op) error
 
-	// Covers returns the rows of 1 to MaxBatch sorted names. It must not read a row later
-	// than that row's readers.
+	// Covers returns the rows of 1 to MaxBatch sorted names. It must read them and their
+	// readers from one snapshot.
 	Covers(ctx context.Context, names []string) ([]Cover, error)
 
 	// Shorten makes each row that still has Cover.Version expire earlier by Cover.Excess.
