@@ -20,14 +20,28 @@ type grant struct {
 	Returned  time.Duration // after the call of Lock
 	Until     time.Duration // the last time at which the lease was valid; zero if none is known
 	Lost      bool          // the lease ended before Unlock
+
+	Read       bool          // the lease was a reader from the start
+	Downgraded time.Duration // before the call of Downgrade; zero if there was none
+}
+
+// exclusiveUntil returns the last time at which the lease excluded readers, or zero.
+func (g grant) exclusiveUntil() time.Duration {
+	switch {
+	case g.Read:
+		return 0
+	case g.Downgraded != 0:
+		return min(g.Downgraded, g.Until)
+	}
+	return g.Until
 }
 
 func (g grant) String() string {
 	return fmt.Sprintf("grant %s of %q (token %d, requested at %v, valid from %v to %v)", g.ID, g.Lock, g.Token, g.Requested, g.Returned, g.Until)
 }
 
-// An access is a read or write that a counter executed. Each grant reads the counter
-// and then writes that value plus one.
+// An access is a read or write that a counter executed. A reader reads the counter
+// twice. Any other grant reads it and then writes that value plus one.
 type access struct {
 	Grant  string
 	Client int
@@ -49,8 +63,8 @@ func (h history) sortedGrants() []grant {
 
 // A verdict describes the violations in histories.
 type verdict struct {
-	overlaps, inversions, staleWrites []string
-	lostUpdates                       int
+	overlaps, inversions, staleWrites, staleReads []string
+	lostUpdates                                   int
 }
 
 // check returns the violations in all histories.
@@ -61,24 +75,49 @@ func check(histories ...history) verdict {
 		v.overlaps = append(v.overlaps, overlaps(grants)...)
 		v.inversions = append(v.inversions, inversions(grants)...)
 		v.staleWrites = append(v.staleWrites, staleWrites(h.accesses)...)
+		v.staleReads = append(v.staleReads, staleReads(h.accesses)...)
 		v.lostUpdates += lostUpdates(h.accesses)
 	}
 	return v
 }
 
-// overlaps describes the leases that began while another was valid. The grants are
-// sorted by Returned.
+// overlaps describes the leases that began while a conflicting one was valid. The grants
+// are sorted by Returned.
 func overlaps(grants []grant) (found []string) {
-	var longest grant
+	var longest, writer grant
 	for _, g := range grants {
-		if g.Until != 0 && g.Returned < longest.Until {
-			found = append(found, fmt.Sprintf("%v overlaps %v", g, longest))
+		other, until := longest, longest.Until
+		if g.Read {
+			other, until = writer, writer.exclusiveUntil()
+		}
+		if g.Until != 0 && g.Returned < until {
+			found = append(found, fmt.Sprintf("%v overlaps %v", g, other))
 		}
 		if g.Until > longest.Until {
 			longest = g
 		}
+		if g.exclusiveUntil() > writer.exclusiveUntil() {
+			writer = g
+		}
 	}
 	return found
+}
+
+// countSharedReads counts the read leases that began while another reader's was valid.
+func countSharedReads(histories ...history) (n int) {
+	for _, h := range histories {
+		var until time.Duration
+		for _, g := range h.sortedGrants() {
+			if !g.Read {
+				continue
+			}
+			if g.Returned < until {
+				n++
+			}
+			until = max(until, g.Until)
+		}
+	}
+	return n
 }
 
 // inversions describes the grants whose token repeats or is smaller than that of an
@@ -101,9 +140,10 @@ func inversions(grants []grant) (found []string) {
 }
 
 // precedes reports whether a was granted before b. The order of returning does not
-// show that, because a client can be paused inside Lock until its lease has ended.
+// show that, because a client can be paused inside Lock until its lease has ended. Two
+// readers that wait together have no order.
 func precedes(a, b grant) bool {
-	return a.Returned < b.Requested || b.Until != 0 && max(a.Returned, a.Until) < b.Returned
+	return a.Returned < b.Requested || b.Until != 0 && !(a.Read && b.Read) && max(a.Returned, a.Until) < b.Returned
 }
 
 // staleWrites describes the writes that were executed after an access by a newer
@@ -120,6 +160,19 @@ func staleWrites(accesses []access) (found []string) {
 		greatest = max(greatest, a.Token)
 		if a.Write && (a.Grant != newest || a.Token < greatest) {
 			found = append(found, fmt.Sprintf("grant %s wrote with token %d at %v, after grant %s and token %d", a.Grant, a.Token, a.At, newest, greatest))
+		}
+	}
+	return found
+}
+
+// staleReads describes the reads that were executed after a write with a greater token.
+func staleReads(accesses []access) (found []string) {
+	var written int64
+	for _, a := range accesses {
+		if a.Write {
+			written = max(written, a.Token)
+		} else if a.Token < written {
+			found = append(found, fmt.Sprintf("grant %s read with token %d at %v, after a write with token %d", a.Grant, a.Token, a.At, written))
 		}
 	}
 	return found
@@ -185,6 +238,7 @@ func (v verdict) failures(allowed exceptions) (found []string) {
 		report("token inversions", v.inversions)
 	}
 	report("stale writes", v.staleWrites)
+	report("stale reads", v.staleReads)
 	if v.lostUpdates != 0 {
 		found = append(found, fmt.Sprintf("%d lost updates", v.lostUpdates))
 	}

@@ -9,6 +9,8 @@ func TestCheckGrants(t *testing.T) {
 	g := func(token int64, requested, returned, until time.Duration) grant {
 		return grant{Token: token, Requested: requested, Returned: returned, Until: until}
 	}
+	read := func(g grant) grant { g.Read = true; return g }
+	downgraded := func(g grant, at time.Duration) grant { g.Downgraded = at; return g }
 	for _, tt := range []struct {
 		name                 string
 		grants               []grant
@@ -25,6 +27,12 @@ func TestCheckGrants(t *testing.T) {
 		{"tokens start again", []grant{g(9, 1, 2, 3), g(1, 4, 5, 6), g(2, 7, 8, 9)}, 0, 2},
 		{"concurrent grants have no order", []grant{g(2, 1, 2, 5), g(1, 1, 3, 4)}, 1, 0},
 		{"concurrent grants share a token", []grant{g(1, 1, 2, 5), g(1, 1, 3, 4)}, 1, 1},
+		{"readers together", []grant{read(g(1, 1, 2, 9)), read(g(2, 1, 3, 4))}, 0, 0},
+		{"a writer beside a reader", []grant{read(g(1, 1, 2, 9)), read(g(2, 1, 3, 4)), g(3, 1, 5, 6)}, 1, 0},
+		{"a reader beside a writer", []grant{g(1, 1, 2, 9), read(g(2, 1, 3, 4))}, 1, 0},
+		{"before and after a downgrade", []grant{downgraded(g(1, 1, 2, 9), 4), read(g(2, 1, 3, 4)), read(g(3, 1, 5, 6)), g(4, 1, 7, 8)}, 2, 0},
+		{"waiting readers have no order", []grant{read(g(2, 1, 2, 3)), read(g(1, 1, 4, 5))}, 0, 0},
+		{"smaller token for a later reader", []grant{read(g(2, 1, 2, 3)), read(g(1, 4, 5, 6))}, 0, 1},
 	} {
 		v := check(history{grants: tt.grants})
 		if len(v.overlaps) != tt.overlaps || len(v.inversions) != tt.inversions {
@@ -70,6 +78,16 @@ func TestCheckAccesses(t *testing.T) {
 	}
 }
 
+func TestReaders(t *testing.T) {
+	h := history{
+		grants:   []grant{{Read: true, Returned: 1, Until: 3}, {Read: true, Returned: 2, Until: 4}, {Returned: 5, Until: 7}, {Read: true, Returned: 6}},
+		accesses: []access{{Token: 2}, {Token: 1}, {Token: 3, Write: true}, {Token: 3}, {Token: 2}},
+	}
+	if shared, stale := countSharedReads(h), check(h).staleReads; shared != 1 || len(stale) != 1 {
+		t.Errorf("got %d shared reads and the stale reads %q, want one of each", shared, stale)
+	}
+}
+
 func TestLongestGap(t *testing.T) {
 	accesses := []access{{Write: true, At: 1}, {Write: true, At: 20}, {At: 23}, {Write: true, At: 27}, {Write: true, At: 28}}
 	for since, want := range map[time.Duration]time.Duration{10: 10, 19: 7} {
@@ -91,7 +109,7 @@ func TestExceptions(t *testing.T) {
 		{verdict{overlaps: one}, exceptions{inversions: true}, 1},
 		{verdict{inversions: one}, exceptions{inversions: true}, 0},
 		{verdict{inversions: one}, exceptions{overlaps: true}, 1},
-		{verdict{staleWrites: one, lostUpdates: 1}, exceptions{overlaps: true, inversions: true}, 2},
+		{verdict{staleWrites: one, staleReads: one, lostUpdates: 1}, exceptions{overlaps: true, inversions: true}, 3},
 	} {
 		if got := tt.verdict.failures(tt.allowed); len(got) != tt.want {
 			t.Errorf("%+v with %+v: got %q, want %d failures", tt.verdict, tt.allowed, got, tt.want)

@@ -9,11 +9,13 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
 
 	"github.com/holdfast-go/holdfast/fence"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
 // Each lock is in another state when the fault occurs.
@@ -22,11 +24,15 @@ const (
 	busyLock = "busy" // it passes from client to client
 	hotLock  = "hot"  // several goroutines of each client want it, and hold it briefly
 	idleLock = "idle" // it is free, and only new processes use it, which remember no token
+
+	readLock   = "read"   // a reader in the same client as heldLock's holder is between its two reads
+	sharedLock = "shared" // it passes between readers, writers and mutexes
 )
 
 var (
-	contendedLocks = []string{heldLock, busyLock, hotLock}
-	allLocks       = []string{heldLock, busyLock, hotLock, idleLock}
+	mutexLocks     = []string{heldLock, busyLock, hotLock} // without idleLock
+	readWriteLocks = []string{readLock, sharedLock}
+	allLocks       = slices.Concat(mutexLocks, readWriteLocks, []string{idleLock})
 )
 
 // Each lock protects two counters, which the same leases update.
@@ -37,24 +43,24 @@ const (
 
 // A resource is an HTTP server that keeps the counters and records the history.
 type resource struct {
-	url    string
-	stalls chan stall
+	url string
 
 	mu       sync.Mutex
+	stalls   []*stall                    // those that no grant has matched yet
 	grants   map[string]map[string]grant // by lock and ID
 	values   map[string]int              // by path
 	accesses map[string][]access         // by path
 }
 
-// A stall asks the next holder of heldLock to identify itself and wait.
+// A stall asks the next matching holder to identify itself and wait.
 type stall struct {
+	matches func(grant) bool
 	holder  chan grant
 	resumed chan struct{} // closed to end the wait
 }
 
 func startResource(t *testing.T) *resource {
 	r := &resource{
-		stalls:   make(chan stall, 1),
 		grants:   map[string]map[string]grant{},
 		values:   map[string]int{},
 		accesses: map[string][]access{},
@@ -65,14 +71,20 @@ func startResource(t *testing.T) *resource {
 	for _, lock := range allLocks {
 		r.grants[lock] = map[string]grant{}
 		lockName := func(*http.Request) string { return lock }
-		mux.Handle(counterPath(fenced, lock), fence.Handler(new(fence.Memory), lockName, handler(r.execute)))
-		mux.Handle(counterPath(control, lock), handler(r.execute))
+		guard, execute := new(fence.Memory), handler(r.execute)
+		mux.Handle(counterPath(fenced, lock), fence.Handler(guard, lockName, execute))
+		mux.Handle(counterPath(fenced, lock)+readerRoute, fence.RHandler(guard, lockName, execute))
+		mux.Handle(counterPath(control, lock), execute)
+		mux.Handle(counterPath(control, lock)+readerRoute, execute)
 	}
 	server := httptest.NewServer(mux)
 	t.Cleanup(server.Close)
 	r.url = server.URL
 	return r
 }
+
+// readerRoute follows a counter's path in the requests of readers.
+const readerRoute = "/reader"
 
 func counterPath(counter, lock string) string { return "/" + counter + "/" + lock }
 
@@ -94,27 +106,44 @@ func (r *resource) record(_ http.ResponseWriter, _ *http.Request, g grant) {
 	r.grants[g.Lock][g.ID] = g
 }
 
-// work delays a holder between its read and its write.
+// stall makes the next matching holder wait until resume is called.
+func (r *resource) stall(t *testing.T, matches func(grant) bool) (holder grant, resume func()) {
+	s := &stall{matches, make(chan grant, 1), make(chan struct{})}
+	r.mu.Lock()
+	r.stalls = append(r.stalls, s)
+	r.mu.Unlock()
+	return testutil.Receive(t, "a holder", s.holder), func() { close(s.resumed) }
+}
+
+// takeStall removes and returns the stall that g matches, or nil.
+func (r *resource) takeStall(g grant) *stall {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for i, s := range r.stalls {
+		if s.matches(g) {
+			r.stalls = slices.Delete(r.stalls, i, i+1)
+			return s
+		}
+	}
+	return nil
+}
+
+// work delays a holder between its two accesses.
 func (r *resource) work(_ http.ResponseWriter, req *http.Request, g grant) {
 	time.Sleep(workTime)
-	if g.Lock != heldLock {
-		return
-	}
-	select {
-	case s := <-r.stalls:
+	if s := r.takeStall(g); s != nil {
 		s.holder <- g
 		select {
 		case <-s.resumed:
 		case <-req.Context().Done():
 		}
-	default:
 	}
 }
 
 func (r *resource) execute(w http.ResponseWriter, req *http.Request, a access) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	path := req.URL.Path
+	path := strings.TrimSuffix(req.URL.Path, readerRoute)
 	a.At = now()
 	r.accesses[path] = append(r.accesses[path], a)
 	if a.Write {
@@ -139,10 +168,10 @@ func (r *resource) executed(counter, lock string) []access {
 }
 
 // histories returns the history of each lock with the given one of its counters.
-func (r *resource) histories(counter string) (all []history) {
+func (r *resource) histories(counter string, locks []string) (all []history) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for _, lock := range allLocks {
+	for _, lock := range locks {
 		all = append(all, history{slices.Collect(maps.Values(r.grants[lock])), r.accesses[counterPath(counter, lock)]})
 	}
 	return all

@@ -10,11 +10,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 )
 
-// clientCount is the number of processes that use contendedLocks.
+// clientCount is the number of processes that contend for the locks.
 const clientCount = 3
 
 // recoveryLimit is how long the run waits for the clients to make progress.
@@ -36,6 +35,9 @@ type run struct {
 	held   grant
 	resume func() // lets the holder write
 	began  time.Duration
+
+	reader       grant // the holder's stalled lease on readLock
+	resumeReader func()
 }
 
 // A client is a worker's process.
@@ -49,6 +51,7 @@ type client struct {
 type result struct {
 	grants          int
 	handoffs        handoffs
+	sharedReads     int
 	fenced, control verdict
 	takenOver       bool // another client wrote while the holder was stalled
 	recovery        time.Duration
@@ -58,7 +61,7 @@ type result struct {
 func execute(t *testing.T, d *deployment, f fault) result {
 	r := &run{deployment: d, t: t, resource: startResource(t)}
 	for range clientCount {
-		c := r.newClient(worker{Locks: contendedLocks})
+		c := r.newClient(worker{Locks: r.contendedLocks()})
 		servertest.Start(t, c.Process)
 		r.clients = append(r.clients, c)
 	}
@@ -68,6 +71,7 @@ func execute(t *testing.T, d *deployment, f fault) result {
 	r.awaitOutcome()
 	res := result{takenOver: r.wrote(heldLock, r.began)}
 	r.resume()
+	readerReplaced := r.finishReader()
 	r.awaitEveryClient()
 	r.awaitHandoffs()
 	r.useIdleLock()
@@ -75,12 +79,15 @@ func execute(t *testing.T, d *deployment, f fault) result {
 		c.Kill()
 	}
 
-	histories := r.resource.histories(fenced)
+	histories := r.resource.histories(fenced, allLocks)
 	for _, h := range histories {
 		res.grants += len(h.grants)
 	}
-	res.fenced, res.control = check(histories...), check(r.resource.histories(control)...)
-	res.handoffs = countHandoffs(histories...)
+	res.fenced, res.control = check(histories...), check(r.resource.histories(control, allLocks)...)
+	res.handoffs, res.sharedReads = r.countHandoffs(), r.countSharedReads()
+	if readerReplaced && slices.Contains(r.clients, r.holder) && len(res.control.staleReads) == 0 {
+		t.Error("the control does not show the former reader's read as stale")
+	}
 	res.recovery = r.outage
 	for _, lock := range []string{busyLock, hotLock} {
 		res.recovery = max(res.recovery, longestGap(r.resource.executed(fenced, lock), r.began))
@@ -92,6 +99,13 @@ func execute(t *testing.T, d *deployment, f fault) result {
 		}
 	}
 	return res
+}
+
+func (r *run) contendedLocks() []string {
+	if r.mutexOnly {
+		return mutexLocks
+	}
+	return slices.Concat(mutexLocks, readWriteLocks)
 }
 
 func (r *run) newClient(w worker) *client {
@@ -128,16 +142,41 @@ func (r *run) useIdleLock() {
 func (r *run) begin() {
 	r.useIdleLock()
 	r.stallHolder()
+	r.stallReader()
 	r.began = now()
 	r.t.Logf("%s: the fault begins; client %d holds the lock", time.Now().Format(time.StampMicro), r.holder.id)
 }
 
 func (r *run) stallHolder() {
-	s := stall{make(chan grant, 1), make(chan struct{})}
-	r.resource.stalls <- s
-	r.held = testutil.Receive(r.t, "a holder", s.holder)
+	r.held, r.resume = r.resource.stall(r.t, func(g grant) bool { return g.Lock == heldLock })
 	r.holder = r.clients[r.held.Client-1]
-	r.resume = func() { close(s.resumed) }
+}
+
+func (r *run) stallReader() {
+	if !r.mutexOnly {
+		r.reader, r.resumeReader = r.resource.stall(r.t, func(g grant) bool { return g.Lock == readLock && g.Read && g.Client == r.holder.id })
+	}
+}
+
+// finishReader lets the stalled reader continue once a writer has replaced it, which it
+// reports, or once its lease has been renewed after the fault.
+func (r *run) finishReader() (replaced bool) {
+	r.t.Helper()
+	if r.mutexOnly {
+		return false
+	}
+	defer r.resumeReader()
+	r.await("the reader renews or is replaced", func() bool {
+		replaced = r.wrote(readLock, r.began)
+		return replaced || r.renewed(r.reader)
+	})
+	return replaced
+}
+
+// renewed reports whether a lease has lasted for a whole TTL since the fault began.
+func (r *run) renewed(g grant) bool {
+	g = r.resource.latest(g)
+	return !g.Lost && g.Until > r.began+ttl
 }
 
 // await waits for a condition, and fails if a client exits.
@@ -165,7 +204,7 @@ func (r *run) awaitEveryClient() {
 	r.t.Helper()
 	const updates = 5
 	since := now()
-	for _, lock := range contendedLocks {
+	for _, lock := range r.contendedLocks() {
 		r.await("every client writes under the lock "+lock, func() bool {
 			writes := map[int]int{}
 			for _, a := range r.resource.executed(fenced, lock) {
@@ -178,12 +217,22 @@ func (r *run) awaitEveryClient() {
 	}
 }
 
-// awaitHandoffs waits for several more hand-offs of each kind that the store has.
+func (r *run) countHandoffs() handoffs {
+	return countHandoffs(r.resource.histories(fenced, mutexLocks)...)
+}
+
+func (r *run) countSharedReads() int {
+	return countSharedReads(r.resource.histories(fenced, readWriteLocks)...)
+}
+
+// awaitHandoffs waits for several more hand-offs of each kind that the store has, and for
+// as many readers that share a lock.
 func (r *run) awaitHandoffs() {
 	r.t.Helper()
 	const more = 10
-	count := func() handoffs { return countHandoffs(r.resource.histories(fenced)...) }
-	before := count()
+	count := r.countHandoffs
+	before, shared := count(), r.countSharedReads()
+	r.await("readers share locks", func() bool { return r.mutexOnly || r.countSharedReads() >= shared+more })
 	r.await("the store hands locks to waiters", func() bool { return !r.direct || count().direct >= before.direct+more })
 	r.await("goroutines pass locks on", func() bool { return !r.local || count().local >= before.local+more })
 }
@@ -204,8 +253,7 @@ func (r *run) awaitOutcome() {
 	r.t.Helper()
 	since := now()
 	r.await("the holder renews or is replaced", func() bool {
-		g := r.resource.latest(r.held)
-		return r.wrote(heldLock, r.began) || !g.Lost && g.Until > r.began+ttl
+		return r.wrote(heldLock, r.began) || r.renewed(r.held)
 	})
 	r.await("locking resumes", func() bool { return r.wrote(busyLock, since) })
 }

@@ -60,6 +60,8 @@ type deployment struct {
 	// ones, because the waiter confirms them with a request; pauseWaiters does.
 	direct, local bool
 
+	mutexOnly bool // the store has no read-write locks
+
 	blockWrites  func() (unblock func()) // keeps clients out of the store while one is being paused
 	tickets      func() int              // those of heldLock that a release can grant; nil if Waiters tells
 	startReplica func() replication
@@ -142,7 +144,7 @@ func startSentinel(t *testing.T) *deployment {
 }
 
 func startRedlock(t *testing.T) *deployment {
-	d := &deployment{}
+	d := &deployment{mutexOnly: true}
 	var addrs []string
 	for range 3 {
 		s := redistest.Start(t, redistest.Spec{AOF: true})

@@ -31,6 +31,7 @@ const (
 	validTime = ttl - ttl/10 - ttl/100 - 2*time.Millisecond
 
 	hotCallers = 4 // goroutines of each client that take hotLock
+	readers    = 2 // goroutines of each client that read a read-write lock
 )
 
 // workerEnv makes the test binary run as a client. Its value is a worker in JSON.
@@ -72,28 +73,35 @@ func (w worker) run() {
 	for _, name := range w.Locks {
 		// With unlimited patience, no fault of the run may make Lock fail.
 		m := locks.Mutex(name, &holdfast.MutexOptions{TTL: ttl, Patience: -1})
-		wg.Go(func() { w.contend(m, name) })
+		rw := locks.RWMutex(name, &holdfast.RWMutexOptions{TTL: ttl, Patience: -1})
+		switch name {
+		case hotLock:
+			wg.Go(func() { w.contend(name, "m", hotCallers, m.Lock) })
+		case readLock, sharedLock:
+			wg.Go(func() { w.contend(name, "r", readers, rw.RLock) })
+			wg.Go(func() { w.contend(name, "w", 1, rw.Lock, rw.Lock, m.Lock) })
+		default:
+			wg.Go(func() { w.contend(name, "m", 1, m.Lock) })
+		}
 	}
 	wg.Wait()
 	exitOn(locks.Close(ctx))
 }
 
-// contend takes a lock in rounds.
-func (w worker) contend(m *holdfast.Mutex, name string) {
-	callers := 1
-	if name == hotLock {
-		callers = hotCallers
-	}
+// contend takes a lock in rounds, with each of the methods in turn. Every other write
+// lease ends as a reader.
+func (w worker) contend(name, role string, callers int, methods ...func(context.Context) (*holdfast.Lease, error)) {
 	for round := 0; round == 0 || !w.Once; round++ {
 		var wg sync.WaitGroup
 		for i := range callers {
 			wg.Go(func() {
-				g := grant{ID: fmt.Sprintf("%d.%d.%d", w.ID, round, i), Lock: name, Client: w.ID, Requested: now()}
-				lease, err := m.Lock(context.Background())
+				g := grant{ID: fmt.Sprintf("%d.%s%d.%d", w.ID, role, i, round), Lock: name, Client: w.ID, Requested: now()}
+				lease, err := methods[round%len(methods)](context.Background())
 				exitOn(err)
 				g.Token, g.Returned, g.Hold = lease.Token(), now(), lease.Fingerprint()
 				g.Sent = time.Until(lease.Deadline()) + now() - validTime
-				w.hold(lease, g)
+				g.Read = lease.Kind() == "read"
+				w.hold(lease, g, lease.Kind() == "write" && round%2 == 0)
 			})
 		}
 		wg.Wait()
@@ -101,9 +109,9 @@ func (w worker) contend(m *holdfast.Mutex, name string) {
 	}
 }
 
-// hold updates the counters and unlocks. It keeps reporting the state of the lease,
+// hold uses the counters and unlocks. It keeps reporting the state of the lease,
 // because the process may be killed at any time.
-func (w worker) hold(lease *holdfast.Lease, g grant) {
+func (w worker) hold(lease *holdfast.Lease, g grant, downgrade bool) {
 	var deadline time.Duration
 	observe := func() {
 		switch at, left := now(), time.Until(lease.Deadline()); {
@@ -122,7 +130,11 @@ func (w worker) hold(lease *holdfast.Lease, g grant) {
 	done := make(chan struct{})
 	go func(g grant) {
 		defer close(done)
-		w.increment(lease, g)
+		if g.Read {
+			w.readTwice(lease, g)
+		} else {
+			w.increment(lease, g)
+		}
 	}(g)
 	for {
 		select {
@@ -130,6 +142,13 @@ func (w worker) hold(lease *holdfast.Lease, g grant) {
 			observe()
 			report()
 		case <-done:
+			if downgrade {
+				observe()
+				g.Downgraded = now()
+				report()
+				_ = lease.Downgrade(context.Background()) // a failure leaves it more exclusive, or lost
+				w.readTwice(lease, g)
+			}
 			observe()
 			_ = lease.Unlock() // the observer logs a failure
 			report()
@@ -154,6 +173,18 @@ func (w worker) increment(lease *holdfast.Lease, g grant) {
 	}
 	a.Value = controlValue + 1
 	w.post(lease, counterPath(control, g.Lock), a, nil)
+}
+
+// readTwice reads both counters before and after its work, even if the lease has ended.
+func (w worker) readTwice(lease *holdfast.Lease, g grant) {
+	read := func() {
+		for _, counter := range []string{fenced, control} {
+			w.post(lease, counterPath(counter, g.Lock)+readerRoute, access{Grant: g.ID, Client: w.ID, Token: g.Token}, nil)
+		}
+	}
+	read()
+	w.post(lease, "/work", g, nil)
+	read()
 }
 
 // post sends a request to the resource. It returns false if the fence rejects it.
