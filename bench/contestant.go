@@ -72,6 +72,7 @@ type settings struct {
 	Library string
 	URL     string
 	TTL     time.Duration
+	Read    bool   // take read locks, which only Holdfast and Redisson can
 	Profile string // the path of the profiles, less the extension
 }
 

@@ -18,12 +18,19 @@ type holdfastLocker struct {
 	options holdfast.MutexOptions
 }
 
+// holdfastReader takes read locks.
+type holdfastReader struct{ holdfastLocker }
+
 func openHoldfast(ctx context.Context, s settings) (locker, error) {
 	if strings.HasPrefix(s.URL, "zookeeper:") {
 		s.URL += "?session_timeout=" + s.TTL.String()
 	}
 	c, err := holdfast.Open(ctx, s.URL, nil)
-	return &holdfastLocker{c, holdfast.MutexOptions{TTL: s.TTL}}, err
+	l := holdfastLocker{c, holdfast.MutexOptions{TTL: s.TTL}}
+	if s.Read {
+		return &holdfastReader{l}, err
+	}
+	return &l, err
 }
 
 func openHoldfastNoHandoff(ctx context.Context, s settings) (locker, error) {
@@ -33,6 +40,14 @@ func openHoldfastNoHandoff(ctx context.Context, s settings) (locker, error) {
 
 func (h *holdfastLocker) Lock(ctx context.Context, name string) (func() error, error) {
 	lease, err := h.client.Mutex(name, &h.options).Lock(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return lease.Unlock, nil
+}
+
+func (h *holdfastReader) Lock(ctx context.Context, name string) (func() error, error) {
+	lease, err := h.client.RWMutex(name, &holdfast.RWMutexOptions{TTL: h.options.TTL}).RLock(ctx)
 	if err != nil {
 		return nil, err
 	}

@@ -86,6 +86,14 @@ func targetsSection(r *results, benchmarks []benchmark) string {
 	return text
 }
 
+func readersSection(r *results, _ []benchmark) string {
+	t := table{{"Workload", "Holdfast, cycles/s", "Redisson, cycles/s"}}
+	for _, b := range readBenchmarks()[:2] {
+		t = append(t, []string{b.title, r.cell(b.id(), "Holdfast", "rate", 1), r.cell(b.id(), redisson, "rate", 1)})
+	}
+	return t.markdown()
+}
+
 func renewalSection(r *results, benchmarks []benchmark) string {
 	return r.details(withID(benchmarks, "redis/renewal")).markdown()
 }

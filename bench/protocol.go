@@ -29,6 +29,8 @@ type request struct {
 	// Shared makes opCycle use one name. It is a file in whose first word the holders of
 	// all processes count themselves.
 	Shared string
+	// OneName makes the readers of opCycle and opLock use one name.
+	OneName bool
 }
 
 type reply struct {
@@ -38,12 +40,22 @@ type reply struct {
 	At     int64
 	Name   int
 
-	Samples  []time.Duration // of each cycle; with Shared, of each wait
+	Samples  []time.Duration // of each cycle; with Shared or OneName, of each call of Lock
 	Grants   []int           // for each goroutine, within Duration
 	Overlaps int             // grants while another goroutine held the lock
 	Stuck    int             // calls that still waited 2 s after Duration; Java waits for them
 
 	Heap, Stacks, Goroutines float64
 }
+
+// name returns the name for the request's goroutine or hold number i.
+func (r request) name(i int) string {
+	if r.oneName() {
+		return lockName(0)
+	}
+	return lockName(i)
+}
+
+func (r request) oneName() bool { return r.OneName || r.Shared != "" }
 
 func lockName(i int) string { return fmt.Sprintf("order:%08d", i) }

@@ -64,7 +64,7 @@ func (s *session) handle(r request) (result reply) {
 	case opCycle:
 		result, err = s.cycle(r)
 	case opLock:
-		err = s.lock(r.First, r.N)
+		err = s.lock(r)
 	case opUnlock:
 		time.Sleep(r.Duration)
 		result.At = time.Now().UnixNano()
@@ -96,15 +96,15 @@ func (s *session) handle(r request) (result reply) {
 	return result
 }
 
-func (s *session) lock(first, n int) error {
-	s.unlocks = make([]func() error, first+n)
-	return forEach(n, 64, func(i int) (err error) {
-		i += first
+func (s *session) lock(r request) error {
+	s.unlocks = make([]func() error, r.First+r.N)
+	return forEach(r.N, 64, func(i int) (err error) {
+		i += r.First
 		// A single lock is for a hand-off, which must not include stopping a goroutine.
-		if l, ok := s.locker.(manualRenewer); ok && n > 1 {
-			s.unlocks[i], err = l.LockAndRenew(s.ctx, lockName(i), s.TTL/3)
+		if l, ok := s.locker.(manualRenewer); ok && r.N > 1 {
+			s.unlocks[i], err = l.LockAndRenew(s.ctx, r.name(i), s.TTL/3)
 		} else {
-			s.unlocks[i], err = s.Lock(s.ctx, lockName(i))
+			s.unlocks[i], err = s.Lock(s.ctx, r.name(i))
 		}
 		return err
 	})

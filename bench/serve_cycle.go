@@ -14,6 +14,7 @@ import (
 type loop struct {
 	name                    string
 	holders                 *atomic.Int32 // nil unless the name is shared
+	onlyLock                bool          // samples do not include the unlock
 	samples                 []time.Duration
 	grants, overlaps, stuck int
 }
@@ -21,7 +22,7 @@ type loop struct {
 func (s *session) cycle(r request) (result reply, err error) {
 	loops := make([]loop, r.N)
 	for i := range loops {
-		loops[i].name = lockName(i)
+		loops[i].name, loops[i].onlyLock = r.name(i), r.oneName()
 	}
 	if r.Shared != "" {
 		word, err := mapWord(r.Shared)
@@ -30,7 +31,7 @@ func (s *session) cycle(r request) (result reply, err error) {
 		}
 		defer syscall.Munmap(word)
 		for i := range loops {
-			loops[i].name, loops[i].holders = lockName(0), (*atomic.Int32)(unsafe.Pointer(&word[0]))
+			loops[i].holders = (*atomic.Int32)(unsafe.Pointer(&word[0]))
 		}
 	}
 	var before, after runtime.MemStats
@@ -83,7 +84,7 @@ func (l *loop) run(ctx context.Context, library locker, end time.Time) error {
 		if err := unlock(); err != nil {
 			return err
 		}
-		if l.holders != nil {
+		if l.onlyLock {
 			l.samples = append(l.samples, locked.Sub(began))
 		} else {
 			l.samples = append(l.samples, time.Since(began))

@@ -14,10 +14,11 @@ type suite struct {
 // librarySuite compares Holdfast with other Redis libraries, and with itself at other sizes.
 func librarySuite(s sizes) suite {
 	return suite{
-		slices.Concat(peerBenchmarks(), growthBenchmarks(s), quorumBenchmarks()),
+		slices.Concat(peerBenchmarks(), readBenchmarks(), growthBenchmarks(s), quorumBenchmarks()),
 		[]section{
 			{page: performancePage, name: "libraries", render: librariesSection, chart: "performance.svg"},
 			{page: performancePage, name: "targets", render: targetsSection},
+			{page: performancePage, name: "readers", render: readersSection},
 			{page: performancePage, name: "renewal", render: renewalSection},
 			{page: performancePage, name: "quorum", render: quorumSection},
 		},
@@ -35,6 +36,15 @@ func peerBenchmarks() []benchmark {
 			atLeast("rate", 10, peers...), below("p99", 1, peers...), atLeast("share", 0.5),
 		}},
 		{redisStore, handOff(2 * retryDelay), all, []target{atMost("p50", 0.9, peers...)}},
+	}
+}
+
+func readBenchmarks() []benchmark {
+	both, holders := libraries("Holdfast", redisson), holdfastAt("readers", 1000, 100)
+	return []benchmark{
+		{redisStore, readParallel, both, []target{atLeast("rate", 3, redisson)}},
+		{redisStore, readOneName, both, []target{atLeast("rate", 3, redisson)}},
+		{redisStore, readAmongHolders, holders, []target{atMost("p50", 2, holders[1].name), atMost("scripts", 2)}},
 	}
 }
 

@@ -23,9 +23,9 @@ import org.redisson.config.Config;
 
 /** The worker for Redisson. See protocol.go for its operations, and serve.go for the Go worker. */
 public final class Worker {
-    record Settings(String URL, long TTL) {}
+    record Settings(String URL, long TTL, boolean Read) {}
 
-    record Request(String Op, int N, long At, long Duration, String Shared) {}
+    record Request(String Op, int N, long At, long Duration, String Shared, boolean OneName) {}
 
     static final class Reply {
         String Error;
@@ -41,6 +41,7 @@ public final class Worker {
 
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private final RedissonClient client;
+    private final boolean read;
     private final RLock first;
     private Future<Long> granted;
 
@@ -49,7 +50,12 @@ public final class Worker {
         config.setLockWatchdogTimeout(TimeUnit.NANOSECONDS.toMillis(settings.TTL));
         config.useSingleServer().setAddress(settings.URL);
         client = Redisson.create(config);
-        first = client.getLock(lockName(0));
+        read = settings.Read;
+        first = getLock(lockName(0));
+    }
+
+    private RLock getLock(String name) {
+        return read ? client.getReadWriteLock(name).readLock() : client.getLock(name);
     }
 
     public static void main(String[] args) throws Exception {
@@ -98,7 +104,7 @@ public final class Worker {
         ByteBuffer holders = request.Shared.isEmpty() ? null : mapWord(request.Shared);
         var loops = new ArrayList<Future<Reply>>();
         for (int i = 0; i < request.N; i++) {
-            String name = lockName(holders == null ? i : 0);
+            String name = lockName(holders != null || request.OneName ? 0 : i);
             loops.add(threads.submit(() -> loop(request, name, holders)));
         }
         for (var loop : loops) {
@@ -117,7 +123,7 @@ public final class Worker {
         int grants = 0;
         do {
             long began = System.nanoTime();
-            RLock lock = client.getLock(name);
+            RLock lock = getLock(name);
             lock.lock();
             long locked = System.nanoTime();
             if (locked < end) {
@@ -127,7 +133,7 @@ public final class Worker {
                 reply.Overlaps++;
             }
             lock.unlock();
-            reply.Samples.add((holders != null ? locked : System.nanoTime()) - began);
+            reply.Samples.add((holders != null || request.OneName ? locked : System.nanoTime()) - began);
         } while (System.nanoTime() < end);
         reply.Grants.add(grants);
         reply.At = now();
