@@ -1,4 +1,4 @@
-// Package holdfast provides distributed locks. A lock has one owner at a time across all
+// Package holdfast provides distributed locks. A mutex has one owner at a time across all
 // goroutines, processes and machines that share a store.
 //
 //	locks, err := sqlitestore.Open(ctx, "sqlite:", nil)
@@ -45,6 +45,11 @@
 // A lock does not make a job run only once. A short job that starts on three machines
 // runs three times in a row. [Mutex.TryDo] with MutexOptions.AtLeast prevents that for a
 // fixed time. For a lasting guarantee, record under the lock that the job is done.
+//
+// # Readers and writers
+//
+// A [Mutex] has one holder. An [RWMutex] has any number of readers or one writer, each
+// with a lease of its own. docs/kinds.md lists the kinds that each store supports.
 //
 // # Losing a lock
 //
@@ -119,10 +124,11 @@
 // # Operations
 //
 // [Client.Ping] is a health check. [Client.Holder] and [Client.Holders] show who holds
-// locks, and [Client.Revoke] revokes one. [Client.Diagnose] finds store settings that
-// could lose or refuse locks. Options.Observer receives events for logs and metrics.
+// locks, [Client.Waiters] shows who waits, and [Client.Revoke] revokes a hold.
+// [Client.Diagnose] finds store settings that could lose or refuse locks. Options.Observer
+// receives events for logs and metrics.
 //
 // A client uses three goroutines for timers and a few for requests in flight, however many
-// locks it holds. On ZooKeeper, etcd and a quorum, each awaited lock or fair call adds one.
-// [Client.Close] stops them all.
+// locks it holds. On ZooKeeper, etcd and a quorum, each awaited lock or fair call adds one,
+// as does each waiting reader on ZooKeeper. [Client.Close] stops them all.
 package holdfast

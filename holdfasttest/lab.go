@@ -98,8 +98,8 @@ func (l *Lab) setFrozen(frozen bool, set func(*drivertest.Faulty)) {
 	}
 }
 
-// Lose deletes the hold on name, as if the store had restarted without its data. Other
-// clients can acquire the lock immediately. The holder's lease ends with ErrLost at
+// Lose deletes the holds on name, as if the store had restarted without its data. Other
+// clients can acquire the lock immediately. Each holder's lease ends with ErrLost at
 // its next renewal. Lose reports whether the lock was held.
 func (l *Lab) Lose(name string) bool {
 	lost := false
@@ -110,7 +110,7 @@ func (l *Lab) Lose(name string) bool {
 	return lost
 }
 
-// Revoke revokes the hold on name, as an operator would. The lease ends immediately
+// Revoke revokes the holds on name, as an operator would. Each lease ends immediately
 // with ErrRevoked, unless its client is partitioned. The lock stays unavailable until
 // it is released or expires. Revoke reports whether the lock was held.
 func (l *Lab) Revoke(name string) bool {

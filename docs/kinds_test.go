@@ -1,0 +1,103 @@
+//go:build linux || darwin || freebsd
+
+package docs
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"net"
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-go/holdfast"
+	_ "github.com/holdfast-go/holdfast/store/etcdstore"
+	_ "github.com/holdfast-go/holdfast/store/memstore"
+	_ "github.com/holdfast-go/holdfast/store/mysqlstore"
+	_ "github.com/holdfast-go/holdfast/store/postgresstore"
+	_ "github.com/holdfast-go/holdfast/store/redisstore"
+	_ "github.com/holdfast-go/holdfast/store/sqlitestore"
+	_ "github.com/holdfast-go/holdfast/store/zkstore"
+)
+
+var update = flag.Bool("update", false, "rewrite the table of kinds in kinds.md")
+
+type tryLock func(context.Context) (*holdfast.Lease, error)
+
+// kinds are the columns of the table.
+var kinds = []struct {
+	title string
+	lock  func(*holdfast.Client) tryLock
+}{
+	{"`Mutex`", func(c *holdfast.Client) tryLock { return c.Mutex("k", nil).TryLock }},
+	{"`Mutex` with `Fair`", func(c *holdfast.Client) tryLock { return c.Mutex("k", &holdfast.MutexOptions{Fair: true}).TryLock }},
+	{"[`RWMutex`](#read-write-locks)", func(c *holdfast.Client) tryLock { return c.RWMutex("k", nil).TryRLock }},
+}
+
+func TestTableOfKinds(t *testing.T) {
+	table := "| Store |"
+	for _, k := range kinds {
+		table += " " + k.title + " |"
+	}
+	table += "\n|" + strings.Repeat(" --- |", 1+len(kinds)) + "\n"
+	a, b, c := silentAddr(t), silentAddr(t), silentAddr(t)
+	for _, s := range [][2]string{
+		{"Memory", "memory:"},
+		{"SQLite", "sqlite:" + t.TempDir()},
+		{"Redis", "redis://" + a},
+		{"Redis Sentinel", "redis+sentinel://" + a + "/main"},
+		{"Redis Cluster", "redis+cluster://" + a},
+		{"Redis with `layout=string`", "redis://" + a + "?layout=string"},
+		{"Redlock", "redlock://" + a + "," + b + "," + c},
+		{"PostgreSQL", "postgres://user@" + a + "/db"},
+		{"MySQL", "mysql://user@" + a + "/db"},
+		{"ZooKeeper", "zookeeper://" + a + "/locks"},
+		{"etcd", "etcd://" + a},
+	} {
+		table += "| " + s[0] + " | " + strings.Join(supportedKinds(t, s[1]), " | ") + " |\n"
+	}
+	page := read(t, "docs/kinds.md")
+	want := regexp.MustCompile(`(?s)(<!-- kinds: .*?-->).*(<!-- end of kinds -->)`).ReplaceAllString(page, "$1\n\n"+table+"\n$2")
+	if *update {
+		if err := os.WriteFile("kinds.md", []byte(want), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	} else if page != want {
+		t.Errorf("run go test ./docs -update; the table in kinds.md should be\n%s", table)
+	}
+}
+
+// supportedKinds returns a cell for each kind. A client checks the store's profile before
+// it checks the context, so no server is needed.
+func supportedKinds(t *testing.T, url string) (cells []string) {
+	client, err := holdfast.Open(t.Context(), url, &holdfast.Options{NoPing: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	defer client.Close(ctx)
+	for _, k := range kinds {
+		switch _, err := k.lock(client)(ctx); {
+		case errors.Is(err, context.Canceled):
+			cells = append(cells, "Yes")
+		case errors.Is(err, holdfast.ErrInvalid):
+			cells = append(cells, "No")
+		default:
+			t.Fatalf("%s, %s: %v", url, k.title, err)
+		}
+	}
+	return cells
+}
+
+// silentAddr returns the address of a listener that never replies.
+func silentAddr(t *testing.T) string {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { l.Close() })
+	return l.Addr().String()
+}
