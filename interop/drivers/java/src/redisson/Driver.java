@@ -70,6 +70,8 @@ public final class Driver implements Library {
         return switch (String.valueOf(r.kind())) {
             case "fenced" -> new Fenced(redisson.getFencedLock(r.name()));
             case "mapped" -> new Plain(mapped().getLock(r.name()));
+            case "read" -> new Plain(redisson.getReadWriteLock(r.name()).readLock());
+            case "write" -> new Plain(redisson.getReadWriteLock(r.name()).writeLock());
             default -> new Plain(redisson.getLock(r.name()));
         };
     }
