@@ -24,10 +24,12 @@ local function revokeForeign(field)
     return false
   elseif atOnce then
     redis.call('HDEL', l.lock, field)
+    ifAllowed('PEXPIRE', timeoutKey(l, field, 1), '0')
   elseif not string.find(field, '^revoked:') then
     if not h.writes and l.mode == 'read' then
       local left = h.left > 0 and h.left or math.max(redis.call('PTTL', l.lock), 1)
       redis.call('SET', timeoutKey(l, 'revoked:' .. field, 1), '1', 'PX', left)
+      deleteKey(timeoutKey(l, field, 1))
     end
     replaceOwner(l.lock, field, 'revoked:' .. field)
   end
