@@ -126,13 +126,8 @@ func (s *Store) move(ctx context.Context, start time.Time, n *renewal) error {
 		return err
 	}
 	old, _ := s.claims.update(n.id, func(c *claim) { c.moving = true })
-	e := n.entry
-	reply, err := s.change(ctx, n.id.name, e.Key, rpc.If(rpc.Put(e.Key, e.Value, l.id), rpc.Unchanged(e.KeyValue)...))
-	if err != nil {
+	if err := s.attach(ctx, n.id, n.entry, l); err != nil {
 		return err
-	}
-	if !reply.Succeeded {
-		return errUnconfirmed
 	}
 	s.claims.update(n.id, func(c *claim) { c.lease, c.moving = l, false })
 	n.left = l.expiry.Sub(start)
@@ -141,6 +136,21 @@ func (s *Store) move(ctx context.Context, start time.Time, n *renewal) error {
 		_ = s.etcd.Revoke(ctx, old.lease.id)
 	}
 	return nil
+}
+
+// attach writes e with the lease l, unless anything but a downgrade has changed its key.
+func (s *Store) attach(ctx context.Context, id claimID, e entry, l lease) error {
+	reply, err := s.change(ctx, id.name, e.Key, rpc.If(rpc.Put(e.Key, e.Value, l.id), rpc.Unchanged(e.KeyValue)...))
+	if err != nil || reply.Succeeded {
+		return err
+	}
+	if e.kind() == driver.Write {
+		_, live, _ := s.readOwn(ctx, []driver.Hold{{Name: id.name, Owner: id.owner, Token: e.token()}})
+		if len(live) == 1 && live[0].entry.kind() == driver.Read && live[0].entry.Lease == e.Lease {
+			return s.attach(ctx, id, live[0].entry, l)
+		}
+	}
+	return errUnconfirmed
 }
 
 func (s *Store) grant(ctx context.Context, ttl time.Duration) (lease, error) {

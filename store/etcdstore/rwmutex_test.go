@@ -231,6 +231,22 @@ func TestDowngradeFaults(t *testing.T) {
 	})
 }
 
+func TestDowngradeDuringExtension(t *testing.T) {
+	f := newFixture(t)
+	h := acquire(t, f.s, as(driver.Write))
+	f.inject("LeaseGrant", func(send func() error) error {
+		check(t, f.s.Downgrade(t.Context(), h))
+		return send()
+	})
+	longer := h
+	longer.TTL *= 2
+	check(t, renew(t.Context(), f.s, longer))
+	hs := must(f.s.Inspect(t.Context(), "a"))(t)
+	wantEqual(t, "a reader with the longer TTL", hs[0].Kind == driver.Read && hs[0].Left > h.TTL, true)
+	release(t, f.s, h)
+	wantEqual(t, "keys", len(f.entries("a")), 0)
+}
+
 func TestMixedHoldersExcludeEachOther(t *testing.T) {
 	f := newFixture(t)
 	const writing = 1 << 16
