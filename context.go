@@ -1,6 +1,10 @@
 package holdfast
 
-import "context"
+import (
+	"context"
+
+	"github.com/holdfast-go/holdfast/driver"
+)
 
 // leaseContext is a context that is canceled when its lease ends. It wraps a standard
 // context, so that children attach to it without a goroutine. Err and Value check the
@@ -32,14 +36,15 @@ func (c *leaseContext) checkHeld() bool {
 
 // leaseKey is the context key of a held lease. A nil client matches any client.
 type leaseKey struct {
-	client *Client
-	name   string
+	client    *Client
+	name      string
+	exclusive bool // skip readers
 }
 
 func (c *leaseContext) Value(key any) any {
 	held := c.checkHeld() // for every key, because context.Cause calls Value
 	if k, ok := key.(leaseKey); ok && held && k.name == c.lease.Name() {
-		if k.client == nil || k.client == c.lease.client {
+		if (k.client == nil || k.client == c.lease.client) && (!k.exclusive || c.lease.handle.Kind() != driver.Read) {
 			return c.lease
 		}
 	}
@@ -54,8 +59,15 @@ func FromContext(ctx context.Context, name string) (*Lease, bool) {
 	return l, ok
 }
 
-// leaseFrom is like FromContext, but finds only the leases of c.
+// leaseFrom is like FromContext, but finds only the leases of c. It prefers one that is not
+// a reader, because a reader may be nested in a writer.
 func (c *Client) leaseFrom(ctx context.Context, name string) *Lease {
-	l, _ := ctx.Value(leaseKey{c, name}).(*Lease)
+	l, _ := ctx.Value(leaseKey{client: c, name: name}).(*Lease)
+	if l == nil {
+		return nil
+	}
+	if writer, ok := ctx.Value(leaseKey{client: c, name: name, exclusive: true}).(*Lease); ok {
+		return writer
+	}
 	return l
 }

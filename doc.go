@@ -130,5 +130,5 @@
 //
 // A client uses three goroutines for timers and a few for requests in flight, however many
 // locks it holds. On ZooKeeper, etcd and a quorum, each awaited lock or fair call adds one,
-// as does each waiting reader on ZooKeeper. [Client.Close] stops them all.
+// as does each waiting call of an RWMutex on ZooKeeper. [Client.Close] stops them all.
 package holdfast

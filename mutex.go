@@ -124,11 +124,13 @@ func (m *Mutex) acquireOrReenter(ctx context.Context, acquire acquireFunc) (*Lea
 func (m *Mutex) reenter(ctx context.Context, outer *Lease) (*Lease, error) {
 	// A reader needs no option. It excludes no other reader, and a request of its own could
 	// queue behind a writer that waits for outer.
-	if m.kind != driver.Read && (!m.opts.Reentrant || outer.handle.Kind() == driver.Read) {
-		return nil, outer.handle.HeldError(ErrDeadlock)
-	}
-	if err := m.opts.checkReentry(outer.handle.Config()); err != nil {
-		return nil, err
+	if m.kind != driver.Read {
+		if !m.opts.Reentrant || outer.handle.Kind() == driver.Read {
+			return nil, outer.handle.HeldError(ErrDeadlock)
+		}
+		if err := m.opts.checkReentry(outer.handle.Config()); err != nil {
+			return nil, err
+		}
 	}
 	h, err := outer.handle.Reenter(m.kind)
 	if err != nil {

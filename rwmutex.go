@@ -11,9 +11,9 @@ import (
 // An RWMutex is a named lock that any number of readers or one writer can hold, among all
 // clients of a store. It has no state of its own and is safe for concurrent use.
 //
-// Readers and writers wait in one queue. A waiting writer holds back the readers that
-// arrive after it, and the readers that wait for a writer proceed together. Each reader
-// has its own [Lease], with its own token and expiry.
+// Readers and writers are served in order of arrival. A waiting writer holds back the
+// readers that arrive after it, and the readers that wait for a writer proceed together.
+// Each reader has its own [Lease], with its own token and expiry.
 //
 // A [Mutex] of the same name excludes readers and writers. Only an RWMutex excludes the
 // read-write locks of Redisson and Curator, because they ignore a mutex.
@@ -58,13 +58,14 @@ func (c *Client) RWMutex(name string, o *RWMutexOptions) *RWMutex {
 	if o == nil {
 		o = new(RWMutexOptions)
 	}
+	// Each call has its own ticket, so that all waiting readers can proceed together, and a
+	// writer holds back readers even while another goroutine of its client is writing.
 	write := Mutex{client: c, name: name, kind: driver.Write, opts: MutexOptions{
 		TTL: o.TTL, NoRenew: o.NoRenew, MaxHold: o.MaxHold, Margin: o.Margin, Wait: o.Wait,
-		Patience: o.Patience, MaxWaiters: o.MaxWaiters, Reentrant: o.Reentrant, NoHandoff: true,
+		Patience: o.Patience, MaxWaiters: o.MaxWaiters, Reentrant: o.Reentrant, Fair: true,
 	}}
-	// Each reader needs its own ticket, so that all waiting readers can proceed together.
 	read := write
-	read.kind, read.opts.Fair = driver.Read, true
+	read.kind = driver.Read
 	return &RWMutex{read: read, write: write}
 }
 
@@ -86,7 +87,7 @@ func (rw *RWMutex) writer() *Mutex {
 func (rw *RWMutex) Name() string { return rw.writer().Name() }
 
 // Lock acquires the lock for writing, waiting while a reader or another writer holds it.
-// The errors are those of [Mutex.Lock]. If ctx holds the lock for reading, Lock returns
+// The errors are those of [Mutex.Lock]. If ctx holds the lock only for reading, Lock returns
 // [ErrDeadlock] at once, because a read lock cannot be upgraded.
 func (rw *RWMutex) Lock(ctx context.Context) (*Lease, error) { return rw.writer().Lock(ctx) }
 
@@ -108,8 +109,8 @@ func (rw *RWMutex) TryDo(ctx context.Context, fn func(ctx context.Context, lease
 // The errors are those of [Mutex.Lock].
 //
 // If ctx already holds the lock in any way, RLock sends no request and does not wait. The
-// new lease shares that hold and its token. When only such read leases remain of a write
-// lock, it becomes a read lock, as after [Lease.Downgrade].
+// new lease shares that hold, with its token and options. When only such read leases remain
+// of a write lock, it becomes a read lock, as after [Lease.Downgrade].
 func (rw *RWMutex) RLock(ctx context.Context) (*Lease, error) { return rw.reader().Lock(ctx) }
 
 // TryRLock acquires the lock for reading if no writer holds it or waits for it. Otherwise

@@ -26,9 +26,9 @@ type Waiter struct {
 // order in which they will be served. It is limited by Options.Timeout. A store without a
 // queue returns [ErrRefused].
 //
-// Each waiting reader and fair call has its own place. The other goroutines of a client
-// share one. Waiters that poll have none, such as the clients of most other libraries and,
-// on memory and SQL servers, a [Mutex] that waits for another mutex without Fair.
+// Each call of an [RWMutex] or a fair [Mutex] has its own place. The other goroutines of a
+// client share one. Waiters that poll have none, such as the clients of most other libraries
+// and, on memory and SQL servers, a Mutex without Fair that has not met readers.
 func (c *Client) Waiters(ctx context.Context, name string) ([]Waiter, error) {
 	ws, err := c.waiters(ctx, name)
 	return ws, wrap("list the waiters of", name, err)

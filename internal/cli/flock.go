@@ -19,6 +19,8 @@ func flockAlias(_ *pflag.FlagSet, name string) pflag.NormalizedName {
 		return "no-wait"
 	case "conflict-exit-code":
 		return "held-exit"
+	case "read": // the usual guess beside --write
+		return "shared"
 	}
 	return pflag.NormalizedName(name)
 }

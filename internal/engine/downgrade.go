@@ -57,8 +57,6 @@ func (h *hold) sendDowngrade(ctx context.Context) error {
 	if !ok {
 		return fmt.Errorf("%w: the %s store cannot downgrade a lock", driver.ErrRefused, e.profile.Name)
 	}
-	// This client's next writer needs a ticket, or the readers could keep it out.
-	e.queues.clearHeld(h, driver.Released{}, false)
 	err := driver.ErrClosed
 	e.tasks.run(func() {
 		timeout := h.cfg.requestTimeout(e.timeout)

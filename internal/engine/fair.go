@@ -10,7 +10,8 @@ import (
 // and so its own ticket in the store. They send their first requests one at a time, which
 // keeps their order. A burst of requests for one lock could also time out in the store.
 //
-// Readers are fair calls too. Their order does not matter, so several send at once.
+// Readers and writers are fair calls too. Several readers send at once, because their order
+// does not matter.
 //
 // It is guarded by queueSet.mu.
 type fairGroup struct {

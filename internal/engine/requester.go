@@ -44,7 +44,7 @@ func (e *Engine) newRequester(key Key, cfg HoldConfig) *requester {
 		r = new(requester)
 	}
 	r.engine, r.key, r.cfg, r.block, r.owner = e, key, cfg, 1, ownerid.New(e.clientID)
-	r.fair = cfg.Fair || key.Kind != driver.Mutex
+	r.fair = cfg.Fair
 	return r
 }
 

@@ -38,7 +38,7 @@ func TestRWMutexMatchesModel(t *testing.T) {
 
 type rwModel struct {
 	*env
-	readers             [2]*client  // each serves many calls
+	clients             [2]*client  // each serves many calls
 	callers             []*rwCaller // in order of arrival
 	highest, lastWriter int64       // tokens
 }
@@ -51,7 +51,7 @@ type rwCaller struct {
 }
 
 func runRWSteps(e *env, steps []rwStep) error {
-	m := &rwModel{env: e, readers: [2]*client{e.open(nil), e.open(nil)}}
+	m := &rwModel{env: e, clients: [2]*client{e.open(nil), e.open(nil)}}
 	for i := 0; i < len(steps) || len(m.callers) > 0; i++ {
 		s := rwStep{Op: "leave"}
 		if i < len(steps) {
@@ -68,19 +68,20 @@ func runRWSteps(e *env, steps []rwStep) error {
 }
 
 func (m *rwModel) apply(s rwStep) error {
-	shared := m.readers[s.Pick%2]
+	shared := m.clients[s.Pick%2]
 	switch s.Op {
-	case "read":
-		c := &rwCaller{reads: true}
+	case "read", "write":
+		c := &rwCaller{reads: s.Op == "read"}
 		if s.Pick >= 6 {
 			c.own = m.open(nil)
 			shared = c.own
 		}
-		c.call = m.start(shared.rw().RLock)
+		lock := shared.rw().Lock
+		if c.reads {
+			lock = shared.rw().RLock
+		}
+		c.call = m.start(lock)
 		m.callers = append(m.callers, c)
-	case "write": // the writers of one client would share a ticket
-		own := m.open(nil)
-		m.callers = append(m.callers, &rwCaller{call: m.start(own.rw().Lock), own: own})
 	case "try read":
 		return wantHeld(shared.rw().TryRDo(m.Context(), noop), !onlyReaders(m.callers))
 	case "try write":

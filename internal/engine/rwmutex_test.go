@@ -123,7 +123,7 @@ func TestUpgradeIsDeadlock(t *testing.T) {
 		e.noErr(rw.RDo(e.Context(), refuse))
 		e.noErr(rw.Do(e.Context(), func(ctx context.Context, l *holdfast.Lease) error {
 			e.wantMessage(a.rw().Do(ctx, noop), "set Reentrant")
-			e.noErr(rw.Do(ctx, noop))
+			e.noErr(rw.RDo(ctx, func(ctx context.Context, _ *holdfast.Lease) error { return rw.Do(ctx, noop) }))
 			e.noErr(l.Downgrade(ctx))
 			return refuse(ctx, l)
 		}))
@@ -135,7 +135,7 @@ func TestNestedReaderPassesWaitingWriter(t *testing.T) {
 		a, b := e.open(nil), e.open(nil)
 		outer := e.must(a.rw().RLock(e.Context()))
 		writer := e.start(b.rw().Lock)
-		inner := e.must(a.rw().TryRLock(outer.Context()))
+		inner := e.must(a.RWMutex("k", &holdfast.RWMutexOptions{MaxHold: time.Minute}).TryRLock(outer.Context()))
 		e.unlock(outer)
 		if e.noErr(inner.Check()); len(writer.result) > 0 || inner.Token() != outer.Token() {
 			e.Error("the nested reader does not keep the outer hold")

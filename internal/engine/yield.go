@@ -130,10 +130,10 @@ func (f *fairness) delay(now time.Time) time.Duration {
 // recordHoldLocked accounts for a hold that has just ended, and reports whether the client
 // starts to yield. Only a contended lock gets the state, which saves memory.
 func (q *queue) recordHoldLocked(h *hold, r driver.Released) bool {
-	if q.key.fairCall != 0 || q.key.Kind == driver.Read { // the queue ends with this hold
+	if q.key.fairCall != 0 || q.key.Kind != driver.Mutex { // the store keeps their order
 		return false
 	}
-	if h.engine.profile.Queue || q.key.Kind == driver.Write { // waiters with tickets get their turns from the store
+	if h.engine.profile.Queue { // waiters with tickets get their turns from the store
 		r.Waiters = r.Unqueued
 	}
 	if q.fairness == nil {

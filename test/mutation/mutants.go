@@ -89,9 +89,6 @@ var mutants = []mutant{
 	{"a downgrade ignores a nested writer", []edit{
 		{engine + "downgrade.go", "slices.ContainsFunc(h.handles, writes)", "!slices.ContainsFunc(h.handles, func(hd *Handle) bool { return !writes(hd) })"},
 	}},
-	{"a downgrade leaves the client's next writer without a ticket", []edit{
-		{engine + "downgrade.go", "e.queues.clearHeld(h, driver.Released{}, false)", ""},
-	}},
 	{"a reader can be upgraded", []edit{
 		{"mutex.go", " || outer.handle.Kind() == driver.Read", ""},
 	}},
