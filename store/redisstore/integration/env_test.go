@@ -238,7 +238,7 @@ func (e *testEnv) pttl(key string) int64 {
 func (e *testEnv) waitSubscribed(channel string) {
 	e.Helper()
 	testutil.Eventually(e, "a client subscribes to "+channel, func() bool {
-		if e.clustered && e.Do("PUBSUB", "SHARDNUMSUB", channel).([]any)[1] == int64(1) {
+		if e.clustered && redistest.AtLeast(7) && e.Do("PUBSUB", "SHARDNUMSUB", channel).([]any)[1] == int64(1) {
 			return true
 		}
 		return e.Do("PUBSUB", "NUMSUB", channel).([]any)[1] == int64(1)

@@ -1,7 +1,6 @@
 package integration
 
 import (
-	"errors"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -183,26 +182,25 @@ func (e *testEnv) checkReaders(name string, readers []driver.Request) {
 	}
 }
 
-// The holds of one call of Renew may have different kinds.
+// The holds of one call of Renew need one script call for the mutexes and one for the rest.
 func TestRenewMixedKinds(t *testing.T) {
-	withRWLocks(t, func(e *testEnv) {
-		store := e.newStore()
-		var holds []driver.Hold
-		for i, kind := range []driver.Kind{driver.Read, driver.Mutex, driver.Write, driver.Mutex, driver.Read} {
-			w := e.newWaiterAs(kind, store, 10*time.Minute)
-			w.Name = fmt.Sprint("k", i)
-			holds = append(holds, w.acquire().Hold)
-			holds[i].TTL = time.Hour
-		}
-		e.Do("DEL", e.key("k4"))
-		errs := make([]error, len(holds))
-		store.Renew(e.Context(), holds, func(i int, _ driver.Validity, err error) { errs[i] = err })
-		for i, h := range holds[:4] {
-			e.noError(nil, errs[i])
-			e.checkTTL(e.key(h.Name), time.Hour)
-		}
-		if !errors.Is(errs[4], driver.ErrGone) {
-			e.Errorf("Renew of a deleted lock: %v, want ErrGone", errs[4])
-		}
-	})
+	t.Parallel()
+	e, m := newMonitoredEnv(t, redisstore.HashLayout)
+	store := e.newStore()
+	testhook.PauseRegistry(store)
+	var holds []driver.Hold
+	for i, kind := range []driver.Kind{driver.Read, driver.Mutex, driver.Write, driver.Mutex, driver.Read} {
+		w := e.newWaiterAs(kind, store, 10*time.Minute)
+		w.Name = fmt.Sprint("k", i)
+		holds = append(holds, w.acquire().Hold)
+		holds[i].TTL = time.Hour
+	}
+	sentCommands(m)
+	store.Renew(t.Context(), holds, func(_ int, _ driver.Validity, err error) { e.noError(nil, err) })
+	if got := slices.DeleteFunc(sentCommands(m), func(c string) bool { return c != "evalsha" }); len(got) != 2 {
+		t.Errorf("Renew made %d script calls, want 2", len(got))
+	}
+	for _, h := range holds {
+		e.checkTTL(e.key(h.Name), time.Hour)
+	}
 }

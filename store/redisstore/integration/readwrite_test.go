@@ -47,7 +47,7 @@ func checkMixedUse(t *testing.T, clients ...*holdfast.Client) {
 		c := clients[i%len(clients)]
 		rw := c.RWMutex("k", nil)
 		wg.Go(func() {
-			for round := range testutil.Rounds(t, 12, 300) {
+			for round := range testutil.Rounds(t, 16, 300) {
 				lock, weight, step := rw.RLock, int64(1), (i+round)%6
 				if step == 0 {
 					lock, weight = c.Mutex("k", nil).Lock, writer
@@ -76,6 +76,9 @@ func checkMixedUse(t *testing.T, clients ...*holdfast.Client) {
 					}
 				}
 				cancel()
+				if round%8 >= 4 { // lets the queue run empty
+					time.Sleep(rand.N(40 * time.Millisecond))
+				}
 			}
 		})
 	}
