@@ -5,6 +5,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -99,6 +100,34 @@ func TestReadersAreCalledOnce(t *testing.T) {
 	}
 	if calls != len(readers) {
 		t.Errorf("%d messages for %d readers", calls, len(readers))
+	}
+}
+
+// Readers that were called together acquire in any order, and none may scan the others.
+func TestCalledReadersDoNotScanTheQueue(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t, redistest.Start(t, redistest.Spec{}), redisstore.HashLayout)
+	store := e.newStore()
+	writer := e.newWaiterAs(driver.Write, store, time.Hour).acquire()
+	var readers []*waiter
+	for range 200 {
+		readers = append(readers, e.newWaiterAs(driver.Read, store, time.Hour).enqueue())
+	}
+	e.noError(store.Release(t.Context(), writer.Hold))
+	m := e.Monitor()
+	for _, r := range []*waiter{readers[199], readers[100], readers[150], e.newWaiterAs(driver.Read, store, time.Hour)} {
+		r.acquire()
+		members := 0
+		for _, c := range m.Commands() {
+			if c.Args[0] == "ZRANGE" {
+				from, _ := strconv.Atoi(c.Args[2])
+				to, _ := strconv.Atoi(c.Args[3])
+				members += max(to-from+1, 1)
+			}
+		}
+		if members > 30 {
+			t.Errorf("an acquire read %d members of sorted sets", members)
+		}
 	}
 }
 

@@ -1,5 +1,24 @@
 -- Acquires a read-write lock, for batch.lua. op is also the lock l of holds.lua.
 
+-- ticketOrLast returns the ticket of op, or the last one if op has none. The ACL need not
+-- allow a lookup by score, so it searches by index.
+local function ticketOrLast(op, first)
+  local score = findTicket(op.queue, op.owner)
+  if not score then
+    return ticketAt(op.queue, '-2')
+  end
+  local low, high = 0, (score - first.score) / 2
+  while low < high do
+    local middle = math.floor((low + high) / 2)
+    if (scoreAt(op.queue, 2 * middle) or score) < score then
+      low = middle + 1
+    else
+      high = middle
+    end
+  end
+  return ticketAt(op.queue, 2 * low)
+end
+
 -- blockingTicket returns the first ticket if any ticket conflicts with op and precedes it.
 local function blockingTicket(op)
   local first = firstTicket(op.queue, op.owner)
@@ -7,8 +26,11 @@ local function blockingTicket(op)
     return nil
   elseif op.kind == 'write' or first.kind ~= 'read' then
     return first
+  elseif ticketOrLast(op, first).called then -- no writer was before that reader
+    return nil
   end
-  -- Only readers that are about to acquire the lock can be before the first writer.
+  -- Only readers that are about to acquire the lock can be before the first writer. The pattern
+  -- matches the expiry of a ticket whose fourth flag is "w" or absent; see lib/ticket.lua.
   local now, index, members = clock() / 1000, 2, nil
   repeat
     members = redis.call('ZRANGE', op.queue, index, 2 * index + 31)

@@ -1,4 +1,4 @@
--- Is renew.lua for the holds of read-write locks.
+-- Like renew.lua, but for the holds of read-write locks.
 --
 -- KEYS   the locks and then their stems; see holds.lua
 

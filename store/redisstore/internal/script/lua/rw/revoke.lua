@@ -1,4 +1,4 @@
--- Is revoke.lua for one hold of a read-write lock.
+-- Like revoke.lua, but for one hold of a read-write lock.
 --
 -- KEYS   1  lock
 --        2  its stem; see holds.lua

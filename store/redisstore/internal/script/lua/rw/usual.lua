@@ -3,8 +3,12 @@
 -- index without expired readers. It sets result, or else sets freed if it has already
 -- deleted the reader's field.
 --
--- Consecutive operations on one lock share what is known about it: the number of readers,
--- and if the index is valid, its last member and that one's expiry.
+-- Its inputs are the variables of batch.lua's loop: lock, counter, queue (here the stem), owner,
+-- ttl and releases, and the indexes k and a of the operation's first key and argument.
+--
+-- Consecutive operations on one lock share the table known. It has the number of readers,
+-- and if the index is valid, its last member and that one's expiry. known.next is the k of
+-- the only operation that may rely on it.
 local stem = queue
 local index, record = stem .. 'holds', stem .. 'hold:' .. owner
 local tag = string.find(lock, '{', 1, true) and lock or '{' .. lock .. '}'
@@ -15,14 +19,17 @@ if not known then
   known.usable = known.usable and (not allows or allows('DEL', timeout) and allows(publishMode, 'redisson_rwlock:' .. tag, '0'))
 end
 
+-- Count the readers. The count stays nil if this is not a usual case.
 local again, readers = known.next == k and known.lock == lock, nil
 if again then
   readers = known.readers
 elseif known.usable and try('PTTL', stem .. 'queue') == -2 then
   local size = tonumber(try('HLEN', lock)) or 1
   known.last = nil
-  if size == 0 or size == 2 and releases then
-    readers = size / 2
+  if size == 0 then
+    readers = 0
+  elseif size == 2 and releases then -- "mode" and one hold
+    readers = 1
   elseif size > 1 then
     --include inline/clock
     local last = try('ZRANGE', index, size - 2, size - 1, 'WITHSCORES')
@@ -33,6 +40,7 @@ elseif known.usable and try('PTTL', stem .. 'queue') == -2 then
   end
 end
 
+-- Release the only reader, release one of several, or add a reader.
 if releases then
   freed = readers and try('HDEL', lock, owner) == 1
   if freed and readers == 1 then
@@ -61,6 +69,7 @@ elseif readers == 0 or readers and known.last then
       base, baseText = base + 1, nil
     end
     -- The record has the token, so the counter need not outlast the hold.
+    -- These are the inputs and the result of inline/grant.lua.
     local block, floor, ttl, result = '1', ARGV[a + 4], '30000', nil
     --include inline/grant
     granted = result
