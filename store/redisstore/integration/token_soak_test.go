@@ -79,6 +79,12 @@ func (e *testEnv) checkTokensUnderFaults(n int, counter func(string) string, ttl
 	}
 	flushes := 0
 	faults.Go(func() {
+		// Open does not retry, so no connection is killed before all processes have opened.
+		for i := 0; i < tokenProcesses && e.sleep(done, time.Millisecond); {
+			if _, err := os.Stat(fmt.Sprint(path, ".opened", i)); err == nil {
+				i++
+			}
+		}
 		for i := 1; e.sleep(done, 100*time.Millisecond); i++ {
 			e.checkCounterTTL(counter("k0"), ttl)
 			e.Do(half...)
@@ -130,6 +136,9 @@ func runTokenWorker(t *testing.T, args []string) {
 	c, log := openURL(t, args[0]), openLog(t, args[1])
 	n, err := strconv.Atoi(args[3])
 	if err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(args[1]+".opened"+args[2], nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	var work sync.WaitGroup

@@ -28,6 +28,10 @@ local function readWriteOwner(field)
   end
 end
 
+-- A larger hash is taken for user data unless it has a valid index, because a scan would
+-- block the server.
+local maxScannedFields = 100000
+
 -- hashCall runs a hash command. It returns nil if the key has another type.
 local function hashCall(command, ...)
   local n = redis.pcall(command, ...)
@@ -68,6 +72,8 @@ local function readLock(key, queue)
   local last = stem and redis.pcall('ZRANGE', stem .. 'holds', n - 2, n - 1) or {}
   if #last == 1 and redis.call('HEXISTS', key, last[1]) == 1 then -- see rw/index.lua
     return false, 'own-read', last[1]
+  elseif n > maxScannedFields then
+    return false, 'fields:' .. n
   end
   local kind, holder, own = 'read', nil, stem and 'own-' or ''
   for _, field in ipairs(redis.call('HKEYS', key)) do

@@ -24,7 +24,8 @@ local function replicaError(key)
   -- Prefer a write that succeeds, because the server's statistics count failed commands.
   -- Only a hash that may be a lock and the client index are probed often enough to matter.
   local kind, absent = keyType(key), '\0holdfast probe\0'
-  local lock = kind == 'hash' and (redis.pcall('HLEN', key) == 1 or redis.pcall('HEXISTS', key, 'mode') == 1)
+  local size = kind == 'hash' and tonumber(redis.pcall('HLEN', key))
+  local lock = size and (size == 1 or size <= 100000 and redis.pcall('HEXISTS', key, 'mode') == 1)
   if lock and redis.pcall('HDEL', key, absent) == 0 then
     return
   elseif kind == 'zset' and string.find(key, '{hf:clients}$') and redis.pcall('ZREM', key, absent) == 0 then

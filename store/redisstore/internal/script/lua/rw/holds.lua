@@ -110,6 +110,9 @@ end
 -- If only readers without any keys remain, Redisson's writers wait for the hash to expire.
 -- Such readers therefore count as live, except when another reader leaves.
 local function scanHolds(l, leaving)
+  if redis.call('HLEN', l.lock) > maxScannedFields then
+    return nil
+  end
   local live, expired, unknown = {}, {}, {}
   for _, field in ipairs(redis.call('HKEYS', l.lock)) do
     if field ~= 'mode' then
