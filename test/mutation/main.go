@@ -87,7 +87,7 @@ var errSurvived = errors.New("survived: no test failed")
 type verdict struct{ first, output string }
 
 // testTimeout is how long the tests may hang before the mutant counts as caught.
-const testTimeout = 45 * time.Second
+const testTimeout = 2 * time.Minute
 
 // packages returns the packages whose tests must catch m, or all of them if m has no edits.
 func (m mutant) packages() []string {
