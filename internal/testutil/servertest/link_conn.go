@@ -112,7 +112,7 @@ func (lc *linkConn) enqueue(text []byte, fromClient bool) {
 		lc.pending = nil
 	}
 	s.lost = s.lost || s.affected && s.fault.mode == modeDrop
-	if s.lost && !fromClient {
+	if s.lost && !fromClient && text != nil && !lc.closed { // the end of a reset connection is not a reply
 		lc.link.dropped = append(lc.link.dropped, string(text))
 	}
 	switch {
