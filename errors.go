@@ -35,7 +35,8 @@ var (
 	// ErrDeadlock means that the context already holds the lock, so the call would wait
 	// for itself. The returned error also matches ErrHeld.
 	ErrDeadlock = errors.New("this context already holds it")
-	// ErrKind means that the value stored under the name is not a lock of this kind.
+	// ErrKind means that the value stored under the name is not a lock of this kind, or
+	// is a semaphore with another limit. See [LimitError].
 	ErrKind = driver.ErrKind
 	// ErrUnavailable means that the store did not reply, or failed in a way that no
 	// other error describes.
@@ -70,7 +71,7 @@ var sentinels = []error{
 // [ErrDeadlock], [ErrTooManyWaiters] or the context error that ended the wait.
 type HeldError struct {
 	Name    string
-	Kind    string        // "mutex", "read" or "write"; empty if unknown
+	Kind    string        // as in Lease.Kind; empty if unknown
 	Owner   string        // an 8-character ID of the holding client; empty if unknown
 	Until   time.Time     // when the lock expires unless renewed; zero if never or unknown
 	Resting bool          // the lock was unlocked, but its AtLeast time has not passed
@@ -98,6 +99,8 @@ func (e *HeldError) Error() string {
 		b.WriteString("reserved by the last holder's AtLeast")
 	case e.WriterWaiting:
 		fmt.Fprintf(&b, "a writer is waiting for it, and it is held by reader %s", e.Owner)
+	case e.Kind == driver.Permit.String():
+		b.WriteString("not enough free permits")
 	case e.Owner == "":
 		b.WriteString("held")
 	case e.Kind == driver.Read.String():
@@ -107,7 +110,8 @@ func (e *HeldError) Error() string {
 	default:
 		fmt.Fprintf(&b, "held by %s", e.Owner)
 	}
-	if left := time.Until(e.Until).Round(time.Millisecond); left > 0 { // a past expiry may have been renewed
+	// A past expiry may have been renewed, and one holder's permits may not be enough.
+	if left := time.Until(e.Until).Round(time.Millisecond); left > 0 && e.Kind != driver.Permit.String() {
 		fmt.Fprintf(&b, " for up to %v", left)
 		if !e.Resting {
 			b.WriteString(" unless renewed")

@@ -16,7 +16,7 @@ import (
 type Holder struct {
 	Name        string
 	Key         string // the lock's name in the store, such as the full Redis key
-	Kind        string // "mutex", "read" or "write"
+	Kind        string // "mutex", "read", "write" or "permit"
 	Owner       string // an 8-character ID of the holding client
 	Fingerprint string // identifies the full owner ID without revealing it
 	Host        string
@@ -33,6 +33,8 @@ type Holder struct {
 	Waiters     int       // the number of waiting clients; -1 if unknown
 	Votes       string    // in a quorum, a comma-separated list of the servers that have the lock
 	Unsure      bool      // in a quorum, too few servers replied to tell whether it is still held
+	Permits     int       // in a semaphore, the number of permits held
+	Limit       int       // in a semaphore, its limit; 0 if unknown
 }
 
 // Holder returns the first holder of the named lock, or [ErrNotHeld] if it is free. It
@@ -50,7 +52,7 @@ func (c *Client) Holder(ctx context.Context, name string) (Holder, error) {
 }
 
 // HoldersOf is like [Client.Holder], but returns all holders of the named lock. A free
-// lock has none, and only readers share a lock.
+// lock has none, and only a read-write lock or a semaphore can have several.
 func (c *Client) HoldersOf(ctx context.Context, name string) ([]Holder, error) {
 	hs, err := c.inspectName(ctx, name)
 	return newHolders(hs), wrap("look up", name, err)
@@ -113,7 +115,7 @@ func newHolder(h driver.Holding) Holder {
 		Owner: ownerid.Short(h.Owner), Fingerprint: ownerid.Fingerprint(h.Owner),
 		Host: h.Client.Host, PID: h.Client.PID, Program: h.Client.Program, Label: h.Client.Label,
 		Token: h.Token, Since: h.Since, Session: h.Session, Resting: h.Resting, Revoked: h.Revoked, Foreign: h.Foreign,
-		Waiters: h.Waiters, Votes: h.Votes, Unsure: h.Unsure,
+		Waiters: h.Waiters, Votes: h.Votes, Unsure: h.Unsure, Permits: h.Permits, Limit: h.Capacity,
 	}
 	if h.Left >= 0 {
 		r.Until = time.Now().Add(h.Left)

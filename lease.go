@@ -52,7 +52,8 @@ func (l *Lease) Name() string {
 	return l.handle.Record().Name
 }
 
-// Kind returns the way in which the lease holds the lock: "mutex", "read" or "write".
+// Kind returns the way in which the lease holds the lock: "mutex", "read", "write" or
+// "permit".
 func (l *Lease) Kind() string {
 	if !l.acquired() {
 		return ""

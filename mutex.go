@@ -16,8 +16,10 @@ import (
 type Mutex struct {
 	client *Client
 	name   string
-	kind   driver.Kind // Read or Write for the two sides of an RWMutex
+	kind   driver.Kind // other than Mutex inside an RWMutex or a Semaphore
 	opts   MutexOptions
+
+	permits, limit int // for driver.Permit only
 }
 
 // Mutex returns the mutex with the given name. Nil options select the defaults. It sends
@@ -89,14 +91,7 @@ func (m *Mutex) lock(ctx context.Context, acquire acquireFunc) (*Lease, error) {
 
 func (m *Mutex) acquireOrReenter(ctx context.Context, acquire acquireFunc) (*Lease, error) {
 	c := m.client
-	if err := c.checkName(m.name); err != nil {
-		return nil, err
-	}
-	if !c.profile.Supports(m.kind) {
-		return nil, lockerr.Invalid("the %s store has no read-write locks; %s",
-			c.profile.Name, cmp.Or(c.profile.KindHint, "use a mutex or another store"))
-	}
-	cfg, err := m.opts.holdConfig(c.profile, c.opts.Drift)
+	cfg, err := m.holdConfig()
 	if err != nil {
 		return nil, err
 	}
@@ -106,7 +101,8 @@ func (m *Mutex) acquireOrReenter(ctx context.Context, acquire acquireFunc) (*Lea
 	if c.engine.Closing() {
 		return nil, ErrClosed
 	}
-	if outer := c.leaseFrom(ctx, m.name); outer != nil {
+	// Permits are never shared with a nested call. The store reports a mix of kinds.
+	if outer := c.leaseFrom(ctx, m.name); outer != nil && m.kind != driver.Permit && outer.Permits() == 0 {
 		l, err := m.reenter(ctx, outer)
 		if err == nil || outer.handle.Err() == nil {
 			return l, err
@@ -118,6 +114,30 @@ func (m *Mutex) acquireOrReenter(ctx context.Context, acquire acquireFunc) (*Lea
 		return nil, err
 	}
 	return c.newLease(h.Values(), h), nil
+}
+
+// holdConfig validates the lock's name, kind and options.
+func (m *Mutex) holdConfig() (cfg engine.HoldConfig, err error) {
+	c := m.client
+	if err := c.checkName(m.name); err != nil {
+		return cfg, err
+	}
+	if !c.profile.Supports(m.kind) {
+		missing := "read-write locks"
+		if m.kind == driver.Permit {
+			missing = "semaphores"
+		}
+		return cfg, lockerr.Invalid("the %s store has no %s; %s",
+			c.profile.Name, missing, cmp.Or(c.profile.KindHint, "use a mutex or another store"))
+	}
+	if m.kind == driver.Permit {
+		if err := driver.CheckPermits(m.permits, m.limit); err != nil {
+			return cfg, lockerr.Invalid("%w", err)
+		}
+	}
+	cfg, err = m.opts.holdConfig(c.profile, c.opts.Drift)
+	cfg.Permits, cfg.Capacity = m.permits, m.limit
+	return cfg, err
 }
 
 // reenter returns another lease on the hold of outer, if the options allow it.

@@ -134,13 +134,13 @@ func (rw *RWMutex) TryRDo(ctx context.Context, fn func(ctx context.Context, leas
 // The caller must stop writing before it calls Downgrade, whatever the result. After
 // [ErrUnavailable] or [ErrRefused] the lease is still held, but it may keep other readers
 // out until Downgrade is called again. Downgrade does nothing to any other read lease, and
-// returns [ErrInvalid] for the lease of a [Mutex].
+// returns [ErrInvalid] for the lease of any other kind of lock.
 func (l *Lease) Downgrade(ctx context.Context) error {
 	if !l.acquired() {
 		return wrap("downgrade", "", errNeverAcquired)
 	}
-	if l.handle.Kind() == driver.Mutex {
-		return wrap("downgrade", l.Name(), lockerr.Invalid("a mutex cannot become a read lock; acquire it with RWMutex.Lock"))
+	if kind := l.handle.Kind(); kind != driver.Read && kind != driver.Write {
+		return wrap("downgrade", l.Name(), lockerr.Invalid("a %v cannot become a read lock; acquire it with RWMutex.Lock", kind))
 	}
 	return wrapContext(ctx, "downgrade", l.Name(), l.handle.Downgrade(ctx))
 }

@@ -79,6 +79,28 @@
 //
 // A store may also support the kinds Read and Write. [Downgrader] gives their rules.
 //
+// # Semaphores
+//
+// A store may also support the kind Permit, and then sets Profile.Queue or Profile.Fair.
+// A hold of that kind has Request.Permits of the name's Request.Capacity permits. Each hold
+// has its own owner, token and expiry, and no request for one hold changes another. Its
+// permits are in use until it is released or expires, even if it was revoked. A name has
+// one sequence of tokens, whichever kinds it is used for.
+//
+// Requests always set Fair. They have no Block above 1 and no AtLeast, and their releases
+// have no Rest. All requests of one owner ID have the same Permits and Capacity.
+//
+// A request is granted, all at once, if its permits, those of the holds and those of all
+// earlier tickets together do not exceed Capacity. Wait returns for every ticket that can
+// be granted, also after a ticket before it was released or has expired. Busy describes one
+// of the holds, or the first ticket if there is none.
+//
+// The store keeps the capacity for as long as the name has holds or tickets, and no longer.
+// A request with another capacity gets a [*LimitError]. A Permit request gets a [*KindError]
+// while the name has a hold of another kind, and a request of another kind gets one while
+// the name has a Permit hold. Tickets alone may have the same effect. After either error
+// the owner has no hold, and any ticket that it has waits for the engine's Release.
+//
 // # Direct hand-off
 //
 // A release may grant the lock to the first ticket and notify only that ticket's client.
@@ -121,7 +143,8 @@ type Store interface {
 	//
 	// It returns a Grant or one of these errors:
 	//   - *Busy: another owner holds the lock, or the request was queued (r.Queue).
-	//   - ErrKind: the value stored under the name is not a lock of this kind.
+	//   - ErrKind: the value stored under the name is not a lock of this kind. This
+	//     includes *KindError and *LimitError.
 	//   - ErrCorrupt: Holdfast's own data is unreadable. Nothing was acquired.
 	//   - ErrRefused: the store rejected the request without running it.
 	//   - ErrUnavailable: the request was never sent.
@@ -190,7 +213,7 @@ const (
 	Mutex  Kind = iota + 1 // one owner
 	Read                   // many owners; see Downgrader
 	Write                  // one owner, who may become a reader
-	Permit                 // up to Capacity permits
+	Permit                 // many owners, who have up to Request.Capacity permits together
 )
 
 // String returns the kind in lower case.
@@ -226,7 +249,7 @@ type Request struct {
 	// end with a session needs it.
 	AtLeast time.Duration
 
-	Permits, Capacity int // for Kind Permit only
+	Permits, Capacity int // for Kind Permit only; see CheckPermits
 }
 
 // MaxBlock is the largest Request.Block.

@@ -23,6 +23,9 @@ type Holding struct {
 	Waiters int    // -1 if unknown
 	Votes   string // quorum only: comma-separated nodes that have the hold
 	Unsure  bool   // quorum only: too few nodes replied to determine whether the lock is still held
+
+	// For Kind Permit only. Capacity is 0 if it is unknown, as with another library's hold.
+	Permits, Capacity int
 }
 
 // Inspector is a Store that can list its holds.
@@ -40,6 +43,7 @@ type Ticket struct {
 	Client  ClientInfo // zero if the store does not know the owner's client
 	Since   time.Time  // time of arrival, on the inspecting machine's clock; zero if unknown
 	Foreign bool       // taken through another library
+	Permits int        // for Kind Permit only
 }
 
 // MaxTickets is the largest number of tickets that QueueInspector.Tickets returns.

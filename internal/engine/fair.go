@@ -10,8 +10,8 @@ import (
 // and so its own ticket in the store. They send their first requests one at a time, which
 // keeps their order. A burst of requests for one lock could also time out in the store.
 //
-// Readers and writers are fair calls too. Several readers send at once, because their order
-// does not matter.
+// Readers, writers and calls for permits are fair calls too. The kinds that share a lock send
+// several requests at once, because they can be granted together.
 //
 // It is guarded by queueSet.mu.
 type fairGroup struct {
@@ -23,12 +23,12 @@ type fairGroup struct {
 	busyAt time.Time
 }
 
-// maxReadersSending limits the first requests in flight for one read lock.
-const maxReadersSending = 64
+// maxSharedSending limits the first requests in flight for one read lock or semaphore.
+const maxSharedSending = 64
 
 // canSend reports whether another call of the given kind may send its first request.
 func (g *fairGroup) canSend(kind driver.Kind) bool {
-	return g.sending == 0 || kind == driver.Read && g.sending < maxReadersSending
+	return g.sending == 0 || (kind == driver.Read || kind == driver.Permit) && g.sending < maxSharedSending
 }
 
 // addFairQueueLocked returns a new queue for a fair call, which must later call endFairCall.

@@ -103,6 +103,7 @@ func (r *requester) try(values, caller context.Context, handoff bool) (driver.Gr
 		Name: r.key.Name, Kind: r.key.Kind, Owner: r.owner, TTL: r.cfg.TTL,
 		NotAfter: sent.Add(timeout), Floor: e.tokenFloor.Load(), Block: r.block,
 		Queue: r.queue, Fair: r.fair, Handoff: handoff, AtLeast: r.cfg.MinHold,
+		Permits: r.cfg.Permits, Capacity: r.cfg.Capacity,
 	}
 	g, err := e.store.Try(ctx, r.last)
 	r.latency = time.Since(sent)

@@ -45,6 +45,8 @@ type HoldConfig struct {
 	NoHandoff bool
 	MaxHold   time.Duration // 0 means no limit
 	MinHold   time.Duration // MutexOptions.AtLeast
+
+	Permits, Capacity int // for a semaphore only
 }
 
 // Drift returns the allowance for clock drift over ttl.

@@ -81,7 +81,7 @@ var mutants = []mutant{
 		{engine + "fair.go", "if g.canSend(key.Kind) {", "if true {"},
 	}},
 	{"readers send one at a time", []edit{
-		{engine + "fair.go", "g.sending < maxReadersSending", "false"},
+		{engine + "fair.go", "g.sending < maxSharedSending", "false"},
 	}},
 	{"readers keep a mutex out", []edit{
 		{engine + "acquisition.go", "if busy.Kind == driver.Read &&", "if false &&"},
