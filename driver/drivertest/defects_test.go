@@ -36,6 +36,7 @@ func allDefects() map[string]defect {
 	maps.Copy(all, watchDefects)
 	maps.Copy(all, votingDefects)
 	maps.Copy(all, sharingDefects)
+	maps.Copy(all, permitDefects)
 	return all
 }
 

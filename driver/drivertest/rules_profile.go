@@ -11,7 +11,7 @@ var profile = promise{"profile", []rule{
 	{"constant", "all clients of a backend have the same profile, and it never changes", profileConstant},
 	{"weaknesses", "Profile.Weak lists only weaknesses defined in package driver, each at most once", profileWeaknesses},
 	{"break", "a store either implements driver.Breaker or declares NoBreak", profileBreak},
-	{"kinds", "a store with read-write locks lists both kinds and has a queue", profileKinds},
+	{"kinds", "a store lists both kinds of a read-write lock or neither, and has a queue if it lists any kind", profileKinds},
 }}
 
 func profileComplete(e *env) {
@@ -58,10 +58,7 @@ func profileWeaknesses(e *env) {
 
 func profileKinds(e *env) {
 	p := e.profile
-	if !p.Supports(driver.Read) && !p.Supports(driver.Write) {
-		return
-	}
-	if !p.Supports(driver.Read) || !p.Supports(driver.Write) || !p.Queue && !p.Fair {
+	if p.Supports(driver.Read) != p.Supports(driver.Write) || len(p.Kinds) > 0 && !p.Queue && !p.Fair {
 		e.errorf("Kinds: %v, Queue: %v, Fair: %v", p.Kinds, p.Queue, p.Fair)
 	}
 }

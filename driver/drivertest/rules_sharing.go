@@ -272,6 +272,18 @@ func shareWriterLeaves(e *env) {
 	reader.mustBeServed(end)
 }
 
+// awaitListed waits until the list of all locks has n holds of name, and no others.
+func (e *env) awaitListed(name string, n int) {
+	e.Helper()
+	want := slices.Repeat([]string{name}, n)
+	for pause := e.unit / 20; !slices.Equal(e.listNames(), want); pause *= 2 {
+		if pause > 4*e.shortTTL {
+			e.fatalf("Inspect listed %q, want %q", e.listNames(), want)
+		}
+		e.sleep(pause) // a new hold may be listed after a short delay
+	}
+}
+
 func shareInspection(e *env) {
 	name, other := e.newReadWriteName(), e.newClient()
 	check := func(kind driver.Kind, grants ...*grant) {
@@ -281,13 +293,7 @@ func shareInspection(e *env) {
 		if hs := other.inspect(name); !slices.EqualFunc(hs, grants, matches) {
 			e.errorf("Inspect returned %+v, want %d holds of kind %v in order of their tokens", hs, len(grants), kind)
 		}
-		want := slices.Repeat([]string{name}, len(grants))
-		for pause := e.unit / 20; !slices.Equal(e.listNames(), want); pause *= 2 {
-			if pause > 4*e.shortTTL {
-				e.fatalf("Inspect listed %q, want %q", e.listNames(), want)
-			}
-			e.sleep(pause) // a new hold may be listed after a short delay
-		}
+		e.awaitListed(name, len(grants))
 	}
 	g := e.first.mustAcquireAs(driver.Write, name, e.longTTL)
 	check(driver.Write, g)

@@ -36,6 +36,7 @@ func (l *lock) holdings(name string, now time.Time) []driver.Holding {
 			Name: name, Kind: h.kind, Owner: h.owner, Client: h.client.info, Token: h.token,
 			Since: h.since, Left: h.expires.Sub(now),
 			Resting: h.tombstone, Revoked: h.revoked, Waiters: len(l.waiting),
+			Permits: h.permits, Capacity: h.capacity,
 		})
 	}
 	slices.SortFunc(hs, func(a, b driver.Holding) int { return cmp.Compare(a.Token, b.Token) })
@@ -53,7 +54,9 @@ func (c *store) Tickets(ctx context.Context, name string) ([]driver.Ticket, erro
 	var ts []driver.Ticket
 	for _, t := range s.lookup(name, now).queue.tickets {
 		if t.alive(now) && len(ts) < driver.MaxTickets {
-			ts = append(ts, driver.Ticket{Kind: t.request.Kind, Owner: t.request.Owner, Client: t.client.info, Since: t.since})
+			ts = append(ts, driver.Ticket{
+				Kind: t.request.Kind, Owner: t.request.Owner, Client: t.client.info, Since: t.since, Permits: t.request.Permits,
+			})
 		}
 	}
 	return ts, nil

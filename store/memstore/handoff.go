@@ -1,10 +1,6 @@
 package memstore
 
-import (
-	"time"
-
-	"github.com/holdfast-go/holdfast/driver"
-)
+import "time"
 
 // turnLength is how long a lock stays free for the waiters that have no ticket.
 const turnLength = 10 * time.Millisecond
@@ -26,10 +22,10 @@ func (s *Server) settle(l *lock, now time.Time) {
 	s.schedule(l, now)
 }
 
-// canServe reports whether the first ticket can be granted. A reader does not leave the
-// waiters without a ticket their turn, because they take tickets when they meet it.
+// canServe reports whether the first ticket can be granted. A shared kind does not leave the
+// waiters without a ticket their turn, because they take tickets or fail when they meet it.
 func (l *lock) canServe(t *ticket, now time.Time) bool {
-	return l.admits(t.request.Kind) && (t.request.Kind == driver.Read || !now.Before(l.turnEnds))
+	return l.admits(t.request) && (isShared(t.request.Kind) || !now.Before(l.turnEnds))
 }
 
 // schedule arranges for settle to run when a ticket may be granted without a request. The
@@ -43,11 +39,12 @@ func (s *Server) schedule(l *lock, now time.Time) {
 		return
 	}
 	due := l.turnEnds
-	if h := l.holds.first(); h != nil {
+	h := l.holds.first()
+	if h != nil {
 		due = h.expires
 	}
-	if end := l.queue.tickets[0].expires(); l.admits(driver.Read) && end.Before(due) {
-		due = end // readers may wait behind that ticket
+	if end := l.queue.tickets[0].expires(); (h == nil || isShared(h.kind)) && end.Before(due) {
+		due = end // the tickets behind that one may fit
 	}
 	if l.timer != nil {
 		l.timer.Reset(due.Sub(now))

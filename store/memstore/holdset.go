@@ -5,11 +5,12 @@ import (
 	"time"
 )
 
-// holdSet is the holds of one lock: any number of readers, or one hold of another kind.
-// Its zero value is empty.
+// holdSet is the holds of one lock: any number of readers or of permit holders, or one
+// hold of another kind. Its zero value is empty.
 type holdSet struct {
 	byExpiry expiryHeap
 	byOwner  map[string]*hold // nil until there are two holds, which a mutex never has
+	permits  int              // the sum over all holds
 }
 
 // first returns the hold that expires first, or nil.
@@ -36,11 +37,13 @@ func (s *holdSet) add(h *hold) {
 		s.byOwner[h.owner] = h
 	}
 	heap.Push(&s.byExpiry, h)
+	s.permits += h.permits
 }
 
 func (s *holdSet) remove(h *hold) {
 	heap.Remove(&s.byExpiry, h.index)
 	delete(s.byOwner, h.owner)
+	s.permits -= h.permits
 	if len(s.byExpiry) == 0 {
 		s.byOwner = nil
 	}

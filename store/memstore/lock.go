@@ -37,6 +37,8 @@ type hold struct {
 	queued    bool    // requested with Queue
 	handoff   *ticket // the ticket that was granted, until its owner's next Try
 	index     int     // in holdSet.byExpiry
+
+	permits, capacity int // for driver.Permit only
 }
 
 // expire removes expired holds.
@@ -57,10 +59,38 @@ func (l *lock) holdOf(owner string) *hold {
 	return nil
 }
 
-// admits reports whether a hold of kind k is compatible with the lock's holds.
-func (l *lock) admits(k driver.Kind) bool {
-	h := l.holds.first()
-	return h == nil || k == driver.Read && h.kind == driver.Read
+// isShared reports whether a lock can have several holds of kind k.
+func isShared(k driver.Kind) bool { return k == driver.Read || k == driver.Permit }
+
+// admits reports whether a hold for r is compatible with the lock's holds.
+func (l *lock) admits(r driver.Request) bool {
+	switch h := l.holds.first(); {
+	case h == nil:
+		return true
+	case h.kind != r.Kind:
+		return false
+	case r.Kind == driver.Permit:
+		return l.holds.permits+r.Permits <= r.Capacity
+	}
+	return r.Kind == driver.Read
+}
+
+// checkUse returns an error if the name is in use in a way that r cannot wait for. All holds
+// and live tickets have passed this check, so any one of them stands for the others.
+func (l *lock) checkUse(r driver.Request, now time.Time) error {
+	kind, capacity := r.Kind, r.Capacity
+	if h := l.holds.first(); h != nil {
+		kind, capacity = h.kind, h.capacity
+	} else if t := l.firstTicket(now); t != nil {
+		kind, capacity = t.request.Kind, t.request.Capacity
+	}
+	switch {
+	case (kind == driver.Permit) != (r.Kind == driver.Permit):
+		return &driver.KindError{InUse: kind, Wanted: r.Kind}
+	case kind == driver.Permit && capacity != r.Capacity:
+		return &driver.LimitError{InUse: capacity, Wanted: r.Capacity}
+	}
+	return nil
 }
 
 // remove deletes h.

@@ -86,7 +86,7 @@ func (c *store) Profile() driver.Profile {
 		Signals: true,
 		Fair:    true,
 		Blocks:  true,
-		Kinds:   []driver.Kind{driver.Read, driver.Write},
+		Kinds:   []driver.Kind{driver.Read, driver.Write, driver.Permit},
 		Weak:    []driver.Weakness{driver.LosesOnRestart},
 	}
 }

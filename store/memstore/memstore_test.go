@@ -21,7 +21,7 @@ func TestRefusals(t *testing.T) {
 		alter     func(r *driver.Request)
 		temporary bool
 	}{
-		"another kind":   {func(r *driver.Request) { r.Kind = driver.Permit }, false},
+		"no permits":     {func(r *driver.Request) { r.Kind = driver.Permit }, false},
 		"no kind":        {func(r *driver.Request) { r.Kind = 0 }, false},
 		"too short":      {func(r *driver.Request) { r.TTL = time.Millisecond - 1 }, false},
 		"no token left":  {func(r *driver.Request) { r.Floor = math.MaxInt64 }, false},

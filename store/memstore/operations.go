@@ -37,6 +37,9 @@ func (c *store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 	if h != nil && !h.revoked {
 		return l.regrant(r, h, sent, now), nil
 	}
+	if err := l.checkUse(r, now); err != nil {
+		return driver.Grant{}, err
+	}
 	if b := l.busyFor(r, now); b != nil {
 		if r.Queue {
 			b.Position = l.enqueue(c, r, now)
@@ -70,7 +73,7 @@ func (l *lock) busyFor(r driver.Request, now time.Time) *driver.Busy {
 	// A ticket that settle did not grant conflicts with every request. An owner that finds
 	// its own hold here was revoked.
 	t := l.firstTicket(now)
-	if h := l.holds.first(); h != nil && (!l.admits(r.Kind) || t != nil || l.holds.find(r.Owner) != nil) {
+	if h := l.holds.first(); h != nil && (!l.admits(r) || t != nil || l.holds.find(r.Owner) != nil) {
 		return busy(l, h, now)
 	}
 	// A free lock has tickets only during the turn of the waiters that have none.
@@ -83,8 +86,10 @@ func (l *lock) busyFor(r driver.Request, now time.Time) *driver.Busy {
 // checkRequest returns an error if r must be refused regardless of the lock's state.
 func checkRequest(r driver.Request, now time.Time) error {
 	switch {
-	case r.Kind != driver.Mutex && r.Kind != driver.Read && r.Kind != driver.Write:
+	case r.Kind < driver.Mutex || r.Kind > driver.Permit:
 		return fmt.Errorf("%w: the memory store does not support %v locks", driver.ErrRefused, r.Kind)
+	case r.Kind == driver.Permit && driver.CheckPermits(r.Permits, r.Capacity) != nil:
+		return fmt.Errorf("%w: %w", driver.ErrRefused, driver.CheckPermits(r.Permits, r.Capacity))
 	case r.TTL < time.Millisecond:
 		return fmt.Errorf("%w: TTL %v is below the minimum of 1ms", driver.ErrRefused, r.TTL)
 	case !r.NotAfter.IsZero() && now.After(r.NotAfter):
@@ -104,6 +109,7 @@ func (c *store) acquire(l *lock, r driver.Request, now time.Time) (*hold, error)
 	h := &hold{
 		kind: r.Kind, owner: r.Owner, first: last + 1, token: l.token,
 		since: now, expires: now.Add(r.TTL), client: c, queued: r.Queue,
+		permits: r.Permits, capacity: r.Capacity,
 	}
 	l.holds.add(h)
 	return h, nil
@@ -197,7 +203,7 @@ func (c *store) Release(ctx context.Context, x driver.Hold) (driver.Released, er
 	if h != nil {
 		s.endHold(l, h, now, x.Rest)
 	} else {
-		s.settle(l, now) // the ticket may have held back readers
+		s.settle(l, now) // the ticket may have held back others
 	}
 	return rel, nil
 }
