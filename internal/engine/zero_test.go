@@ -40,6 +40,10 @@ func TestNilClientAndMutex(t *testing.T) {
 		e.wantErr(m.Do(ctx, noop), holdfast.ErrInvalid)
 		e.wantErr(m.TryDo(ctx, noop), holdfast.ErrInvalid)
 	}
+	for _, s := range []*holdfast.Semaphore{nil, {}} {
+		e.wantErr(s.Do(ctx, 1, noop), holdfast.ErrInvalid)
+		e.wantErr(s.TryDo(ctx, 1, noop), holdfast.ErrInvalid)
+	}
 	for _, rw := range []*holdfast.RWMutex{nil, {}} {
 		for _, err := range []error{rw.Do(ctx, noop), rw.TryDo(ctx, noop), rw.RDo(ctx, noop), rw.TryRDo(ctx, noop)} {
 			e.wantErr(err, holdfast.ErrInvalid)

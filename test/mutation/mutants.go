@@ -92,6 +92,15 @@ var mutants = []mutant{
 	{"a reader can be upgraded", []edit{
 		{"mutex.go", " || outer.handle.Kind() == driver.Read", ""},
 	}},
+	{"a nested call shares a permit", []edit{
+		{"mutex.go", " && outer.Permits() == 0", ""},
+	}},
+	{"a permit shares an outer lock", []edit{
+		{"mutex.go", "outer != nil && m.kind != driver.Permit", "outer != nil"},
+	}},
+	{"permits are requested one at a time", []edit{
+		{engine + "fair.go", " || kind == driver.Permit", ""},
+	}},
 	{"each awaited name has a goroutine", []edit{
 		{engine + "pause.go", "e.watcher == nil", "true"},
 	}},
