@@ -23,7 +23,11 @@ type grant struct {
 
 	Read       bool          // the lease was a reader from the start
 	Downgraded time.Duration // before the call of Downgrade; zero if there was none
+	Permits    int           // zero unless the lock is a semaphore
 }
+
+// shared reports whether the lease may be valid beside others like it.
+func (g grant) shared() bool { return g.Read || g.Permits > 0 }
 
 // exclusiveUntil returns the last time at which the lease excluded readers, or zero.
 func (g grant) exclusiveUntil() time.Duration {
@@ -72,7 +76,7 @@ func check(histories ...history) verdict {
 	var v verdict
 	for _, h := range histories {
 		grants := h.sortedGrants()
-		v.overlaps = append(v.overlaps, overlaps(grants)...)
+		v.overlaps = slices.Concat(v.overlaps, overlaps(grants), excessPermits(grants))
 		v.inversions = append(v.inversions, inversions(grants)...)
 		v.staleWrites = append(v.staleWrites, staleWrites(h.accesses)...)
 		v.staleReads = append(v.staleReads, staleReads(h.accesses)...)
@@ -86,6 +90,9 @@ func check(histories ...history) verdict {
 func overlaps(grants []grant) (found []string) {
 	var longest, writer grant
 	for _, g := range grants {
+		if g.Permits > 0 {
+			continue
+		}
 		other, until := longest, longest.Until
 		if g.Read {
 			other, until = writer, writer.exclusiveUntil()
@@ -141,9 +148,9 @@ func inversions(grants []grant) (found []string) {
 
 // precedes reports whether a was granted before b. The order of returning does not
 // show that, because a client can be paused inside Lock until its lease has ended. Two
-// readers that wait together have no order.
+// shared leases that wait together have no order.
 func precedes(a, b grant) bool {
-	return a.Returned < b.Requested || b.Until != 0 && !(a.Read && b.Read) && max(a.Returned, a.Until) < b.Returned
+	return a.Returned < b.Requested || b.Until != 0 && !(a.shared() && b.shared()) && max(a.Returned, a.Until) < b.Returned
 }
 
 // staleWrites describes the writes that were executed after an access by a newer

@@ -10,6 +10,7 @@ func TestCheckGrants(t *testing.T) {
 		return grant{Token: token, Requested: requested, Returned: returned, Until: until}
 	}
 	read := func(g grant) grant { g.Read = true; return g }
+	permits := func(n int, g grant) grant { g.Permits = n; return g }
 	downgraded := func(g grant, at time.Duration) grant { g.Downgraded = at; return g }
 	for _, tt := range []struct {
 		name                 string
@@ -32,6 +33,9 @@ func TestCheckGrants(t *testing.T) {
 		{"a reader beside a writer", []grant{g(1, 1, 2, 9), read(g(2, 1, 3, 4))}, 1, 0},
 		{"before and after a downgrade", []grant{downgraded(g(1, 1, 2, 9), 4), read(g(2, 1, 3, 4)), read(g(3, 1, 5, 6)), g(4, 1, 7, 8)}, 2, 0},
 		{"waiting readers have no order", []grant{read(g(2, 1, 2, 3)), read(g(1, 1, 4, 5))}, 0, 0},
+		{"permits up to the limit", []grant{permits(1, g(1, 1, 2, 9)), permits(2, g(3, 1, 3, 4)), permits(2, g(2, 1, 5, 6))}, 0, 0},
+		{"permits beyond the limit", []grant{permits(1, g(1, 1, 2, 9)), permits(2, g(2, 1, 3, 6)), permits(1, g(3, 1, 5, 6))}, 1, 0},
+		{"permits that were never valid", []grant{permits(3, g(1, 1, 2, 9)), permits(1, g(2, 1, 3, 0))}, 0, 0},
 		{"smaller token for a later reader", []grant{read(g(2, 1, 2, 3)), read(g(1, 4, 5, 6))}, 0, 1},
 	} {
 		v := check(history{grants: tt.grants})
@@ -85,6 +89,13 @@ func TestReaders(t *testing.T) {
 	}
 	if shared, stale := countSharedReads(h), check(h).staleReads; shared != 1 || len(stale) != 1 {
 		t.Errorf("got %d shared reads and the stale reads %q, want one of each", shared, stale)
+	}
+}
+
+func TestCountFull(t *testing.T) {
+	h := history{grants: []grant{{Permits: 2, Returned: 1, Until: 3}, {Permits: 1, Returned: 2, Until: 6}, {Permits: 1, Returned: 4, Until: 5}}}
+	if n := countFull(h); n != 1 {
+		t.Errorf("the semaphore was full %d times, want once", n)
 	}
 }
 

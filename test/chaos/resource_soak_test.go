@@ -27,12 +27,14 @@ const (
 
 	readLock   = "read"   // a reader in the same client as heldLock's holder is between its two reads
 	sharedLock = "shared" // it passes between readers, writers and mutexes
+
+	poolLock = "pool" // a semaphore without a counter; the same client as heldLock's holder keeps one permit
 )
 
 var (
 	mutexLocks     = []string{heldLock, busyLock, hotLock} // without idleLock
 	readWriteLocks = []string{readLock, sharedLock}
-	allLocks       = slices.Concat(mutexLocks, readWriteLocks, []string{idleLock})
+	allLocks       = slices.Concat(mutexLocks, readWriteLocks, []string{poolLock, idleLock})
 )
 
 // Each lock protects two counters, which the same leases update.

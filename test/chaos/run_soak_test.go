@@ -38,6 +38,7 @@ type run struct {
 
 	reader       grant // the holder's stalled lease on readLock
 	resumeReader func()
+	resumePermit func() // ends the holder's stalled lease on poolLock
 }
 
 // A client is a worker's process.
@@ -52,6 +53,7 @@ type result struct {
 	grants          int
 	handoffs        handoffs
 	sharedReads     int
+	full            int // see countFull
 	fenced, control verdict
 	takenOver       bool // another client wrote while the holder was stalled
 	recovery        time.Duration
@@ -61,7 +63,11 @@ type result struct {
 func execute(t *testing.T, d *deployment, f fault) result {
 	r := &run{deployment: d, t: t, resource: startResource(t)}
 	for range clientCount {
-		c := r.newClient(worker{Locks: r.contendedLocks()})
+		locks := r.contendedLocks()
+		if !r.mutexOnly {
+			locks = append(locks, poolLock)
+		}
+		c := r.newClient(worker{Locks: locks})
 		servertest.Start(t, c.Process)
 		r.clients = append(r.clients, c)
 	}
@@ -71,7 +77,7 @@ func execute(t *testing.T, d *deployment, f fault) result {
 	r.awaitOutcome()
 	res := result{takenOver: r.wrote(heldLock, r.began)}
 	r.resume()
-	readerReplaced := r.finishReader()
+	readerReplaced := r.finishShared()
 	r.awaitEveryClient()
 	r.awaitHandoffs()
 	r.useIdleLock()
@@ -84,7 +90,7 @@ func execute(t *testing.T, d *deployment, f fault) result {
 		res.grants += len(h.grants)
 	}
 	res.fenced, res.control = check(histories...), check(r.resource.histories(control, allLocks)...)
-	res.handoffs, res.sharedReads = r.countHandoffs(), r.countSharedReads()
+	res.handoffs, res.sharedReads, res.full = r.countHandoffs(), r.countSharedReads(), r.countFull()
 	if readerReplaced && slices.Contains(r.clients, r.holder) && len(res.control.staleReads) == 0 {
 		t.Error("the control does not show the former reader's read as stale")
 	}
@@ -101,6 +107,7 @@ func execute(t *testing.T, d *deployment, f fault) result {
 	return res
 }
 
+// contendedLocks returns the locks whose counters all clients update.
 func (r *run) contendedLocks() []string {
 	if r.mutexOnly {
 		return mutexLocks
@@ -142,7 +149,7 @@ func (r *run) useIdleLock() {
 func (r *run) begin() {
 	r.useIdleLock()
 	r.stallHolder()
-	r.stallReader()
+	r.stallShared()
 	r.began = now()
 	r.t.Logf("%s: the fault begins; client %d holds the lock", time.Now().Format(time.StampMicro), r.holder.id)
 }
@@ -152,20 +159,23 @@ func (r *run) stallHolder() {
 	r.holder = r.clients[r.held.Client-1]
 }
 
-func (r *run) stallReader() {
+// stallShared stalls a reader and a permit in the holder's client.
+func (r *run) stallShared() {
 	if !r.mutexOnly {
 		r.reader, r.resumeReader = r.resource.stall(r.t, func(g grant) bool { return g.Lock == readLock && g.Read && g.Client == r.holder.id })
+		_, r.resumePermit = r.resource.stall(r.t, func(g grant) bool { return g.Permits == 1 && g.Client == r.holder.id })
 	}
 }
 
-// finishReader lets the stalled reader continue once a writer has replaced it, which it
-// reports, or once its lease has been renewed after the fault.
-func (r *run) finishReader() (replaced bool) {
+// finishShared lets the stalled reader and permit continue once a writer has replaced the
+// reader, which it reports, or once the reader has renewed its lease after the fault.
+func (r *run) finishShared() (replaced bool) {
 	r.t.Helper()
 	if r.mutexOnly {
 		return false
 	}
 	defer r.resumeReader()
+	defer r.resumePermit()
 	r.await("the reader renews or is replaced", func() bool {
 		replaced = r.wrote(readLock, r.began)
 		return replaced || r.renewed(r.reader)
@@ -225,13 +235,19 @@ func (r *run) countSharedReads() int {
 	return countSharedReads(r.resource.histories(fenced, readWriteLocks)...)
 }
 
-// awaitHandoffs waits for several more hand-offs of each kind that the store has, and for
-// as many readers that share a lock.
+func (r *run) countFull() int {
+	return countFull(r.resource.histories(fenced, []string{poolLock})...)
+}
+
+// awaitHandoffs waits for several more hand-offs of each kind that the store has, for as
+// many readers that share a lock, and for as many times that all permits are in use. The
+// latter shows that the permits of a dead holder have returned.
 func (r *run) awaitHandoffs() {
 	r.t.Helper()
 	const more = 10
 	count := r.countHandoffs
-	before, shared := count(), r.countSharedReads()
+	before, shared, full := count(), r.countSharedReads(), r.countFull()
+	r.await("all permits are in use", func() bool { return r.mutexOnly || r.countFull() >= full+more })
 	r.await("readers share locks", func() bool { return r.mutexOnly || r.countSharedReads() >= shared+more })
 	r.await("the store hands locks to waiters", func() bool { return !r.direct || count().direct >= before.direct+more })
 	r.await("goroutines pass locks on", func() bool { return !r.local || count().local >= before.local+more })

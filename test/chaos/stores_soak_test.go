@@ -60,7 +60,7 @@ type deployment struct {
 	// ones, because the waiter confirms them with a request; pauseWaiters does.
 	direct, local bool
 
-	mutexOnly bool // the store has no read-write locks
+	mutexOnly bool // the store has no read-write locks and no semaphores
 
 	blockWrites  func() (unblock func()) // keeps clients out of the store while one is being paused
 	tickets      func() int              // those of heldLock that a release can grant; nil if Waiters tells

@@ -30,8 +30,9 @@ const (
 	// validTime is the TTL without the default margin and drift allowance.
 	validTime = ttl - ttl/10 - ttl/100 - 2*time.Millisecond
 
-	hotCallers = 4 // goroutines of each client that take hotLock
-	readers    = 2 // goroutines of each client that read a read-write lock
+	hotCallers  = 4 // goroutines of each client that take hotLock
+	readers     = 2 // goroutines of each client that read a read-write lock
+	poolCallers = 2 // goroutines of each client that take permits
 )
 
 // workerEnv makes the test binary run as a client. Its value is a worker in JSON.
@@ -80,6 +81,11 @@ func (w worker) run() {
 		case readLock, sharedLock:
 			wg.Go(func() { w.contend(name, "r", readers, rw.RLock) })
 			wg.Go(func() { w.contend(name, "w", 1, rw.Lock, rw.Lock, m.Lock) })
+		case poolLock:
+			s := locks.Semaphore(name, permitLimit, &holdfast.SemaphoreOptions{TTL: ttl, Patience: -1})
+			one := func(ctx context.Context) (*holdfast.Lease, error) { return s.Acquire(ctx, 1) }
+			two := func(ctx context.Context) (*holdfast.Lease, error) { return s.Acquire(ctx, 2) }
+			wg.Go(func() { w.contend(name, "p", poolCallers, one, two, one) })
 		default:
 			wg.Go(func() { w.contend(name, "m", 1, m.Lock) })
 		}
@@ -100,7 +106,7 @@ func (w worker) contend(name, role string, callers int, methods ...func(context.
 				exitOn(err)
 				g.Token, g.Returned, g.Hold = lease.Token(), now(), lease.Fingerprint()
 				g.Sent = time.Until(lease.Deadline()) + now() - validTime
-				g.Read = lease.Kind() == "read"
+				g.Read, g.Permits = lease.Kind() == "read", lease.Permits()
 				w.hold(lease, g, lease.Kind() == "write" && round%2 == 0)
 			})
 		}
@@ -130,9 +136,12 @@ func (w worker) hold(lease *holdfast.Lease, g grant, downgrade bool) {
 	done := make(chan struct{})
 	go func(g grant) {
 		defer close(done)
-		if g.Read {
+		switch {
+		case g.Permits > 0:
+			w.post(lease, "/work", g, nil)
+		case g.Read:
 			w.readTwice(lease, g)
-		} else {
+		default:
 			w.increment(lease, g)
 		}
 	}(g)
