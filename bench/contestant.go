@@ -72,7 +72,7 @@ type settings struct {
 	Library string
 	URL     string
 	TTL     time.Duration
-	Read    bool   // take read locks, which only Holdfast and Redisson can
+	Kind    kind
 	Profile string // the path of the profiles, less the extension
 }
 
@@ -82,3 +82,15 @@ func hosts(storeURL string) []string {
 	list, _, _ := strings.Cut(rest, "?")
 	return strings.Split(list, ",")
 }
+
+// A kind is a kind of lock that many can hold, or "" for a mutex. Only Holdfast and
+// Redisson have them.
+type kind string
+
+const (
+	readKind   kind = "read"
+	permitKind kind = "permit"
+)
+
+// semaphoreLimit is high enough that no workload waits for a permit. Worker.java has it too.
+const semaphoreLimit = 2000

@@ -16,42 +16,38 @@ import (
 type holdfastLocker struct {
 	client  *holdfast.Client
 	options holdfast.MutexOptions
+	kind    kind
 }
-
-// holdfastReader takes read locks.
-type holdfastReader struct{ holdfastLocker }
 
 func openHoldfast(ctx context.Context, s settings) (locker, error) {
 	if strings.HasPrefix(s.URL, "zookeeper:") {
 		s.URL += "?session_timeout=" + s.TTL.String()
 	}
 	c, err := holdfast.Open(ctx, s.URL, nil)
-	l := holdfastLocker{c, holdfast.MutexOptions{TTL: s.TTL}}
-	if s.Read {
-		return &holdfastReader{l}, err
-	}
-	return &l, err
+	return &holdfastLocker{c, holdfast.MutexOptions{TTL: s.TTL}, s.Kind}, err
 }
 
 func openHoldfastNoHandoff(ctx context.Context, s settings) (locker, error) {
 	c, err := holdfast.Open(ctx, s.URL, nil)
-	return &holdfastLocker{c, holdfast.MutexOptions{TTL: s.TTL, NoHandoff: true}}, err
+	return &holdfastLocker{client: c, options: holdfast.MutexOptions{TTL: s.TTL, NoHandoff: true}}, err
 }
 
 func (h *holdfastLocker) Lock(ctx context.Context, name string) (func() error, error) {
-	lease, err := h.client.Mutex(name, &h.options).Lock(ctx)
+	lease, err := h.acquire(ctx, name)
 	if err != nil {
 		return nil, err
 	}
 	return lease.Unlock, nil
 }
 
-func (h *holdfastReader) Lock(ctx context.Context, name string) (func() error, error) {
-	lease, err := h.client.RWMutex(name, &holdfast.RWMutexOptions{TTL: h.options.TTL}).RLock(ctx)
-	if err != nil {
-		return nil, err
+func (h *holdfastLocker) acquire(ctx context.Context, name string) (*holdfast.Lease, error) {
+	switch h.kind {
+	case readKind:
+		return h.client.RWMutex(name, &holdfast.RWMutexOptions{TTL: h.options.TTL}).RLock(ctx)
+	case permitKind:
+		return h.client.Semaphore(name, semaphoreLimit, &holdfast.SemaphoreOptions{TTL: h.options.TTL}).Acquire(ctx, 1)
 	}
-	return lease.Unlock, nil
+	return h.client.Mutex(name, &h.options).Lock(ctx)
 }
 
 func (h *holdfastLocker) Close() error { return h.client.Close(context.Background()) }

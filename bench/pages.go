@@ -86,9 +86,12 @@ func targetsSection(r *results, benchmarks []benchmark) string {
 	return text
 }
 
-func readersSection(r *results, _ []benchmark) string {
+func sharedSection(r *results, _ []benchmark) string {
 	t := table{{"Workload", "Holdfast, cycles/s", "Redisson, cycles/s"}}
-	for _, b := range readBenchmarks()[:2] {
+	for _, b := range sharedBenchmarks() {
+		if b.contestants[1].name != redisson {
+			continue
+		}
 		t = append(t, []string{b.title, r.cell(b.id(), "Holdfast", "rate", 1), r.cell(b.id(), redisson, "rate", 1)})
 	}
 	return t.markdown()

@@ -29,7 +29,7 @@ type request struct {
 	// Shared makes opCycle use one name. It is a file in whose first word the holders of
 	// all processes count themselves.
 	Shared string
-	// OneName makes the readers of opCycle and opLock use one name.
+	// OneName makes opCycle and opLock use one name, for kinds that many can hold.
 	OneName bool
 }
 

@@ -14,11 +14,11 @@ type suite struct {
 // librarySuite compares Holdfast with other Redis libraries, and with itself at other sizes.
 func librarySuite(s sizes) suite {
 	return suite{
-		slices.Concat(peerBenchmarks(), readBenchmarks(), growthBenchmarks(s), quorumBenchmarks()),
+		slices.Concat(peerBenchmarks(), sharedBenchmarks(), growthBenchmarks(s), quorumBenchmarks()),
 		[]section{
 			{page: performancePage, name: "libraries", render: librariesSection, chart: "performance.svg"},
 			{page: performancePage, name: "targets", render: targetsSection},
-			{page: performancePage, name: "readers", render: readersSection},
+			{page: performancePage, name: "shared", render: sharedSection},
 			{page: performancePage, name: "renewal", render: renewalSection},
 			{page: performancePage, name: "quorum", render: quorumSection},
 		},
@@ -39,13 +39,17 @@ func peerBenchmarks() []benchmark {
 	}
 }
 
-func readBenchmarks() []benchmark {
-	both, holders := libraries("Holdfast", redisson), holdfastAt("readers", 1000, 100)
-	return []benchmark{
-		{redisStore, readParallel, both, []target{atLeast("rate", 3, redisson)}},
-		{redisStore, readOneName, both, []target{atLeast("rate", 3, redisson)}},
-		{redisStore, readAmongHolders, holders, []target{atMost("p50", 2, holders[1].name), atMost("scripts", 2)}},
+func sharedBenchmarks() (all []benchmark) {
+	both := libraries("Holdfast", redisson)
+	for _, k := range []sharedKind{readLocks, permits} {
+		holders := holdfastAt(k.holders, 1000, 100)
+		all = append(all,
+			benchmark{redisStore, k.parallel(), both, []target{atLeast("rate", 3, redisson)}},
+			benchmark{redisStore, k.oneName(), both, []target{atLeast("rate", 3, redisson)}},
+			benchmark{redisStore, k.amongHolders(), holders, []target{atMost("p50", 2, holders[1].name), atMost("scripts", 2)}},
+		)
 	}
+	return all
 }
 
 func growthBenchmarks(s sizes) []benchmark {

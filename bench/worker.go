@@ -26,7 +26,7 @@ type worker struct {
 
 // startWorker starts a worker for the trial's library, and waits until it has a client.
 func (t *trial) startWorker(ttl time.Duration) *worker {
-	s := settings{Library: t.contestant.library, URL: t.url, TTL: ttl, Read: t.benchmark.read}
+	s := settings{Library: t.contestant.library, URL: t.url, TTL: ttl, Kind: t.benchmark.kind}
 	if t.profiles != "" {
 		name := fmt.Sprint(t.benchmark.id(), "-", t.contestant.name, "-", len(t.workers)+1)
 		s.Profile = filepath.Join(t.profiles, strings.NewReplacer("/", "-", " ", "-").Replace(name))

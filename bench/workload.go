@@ -31,7 +31,7 @@ type workload struct {
 	// afterIdle measures again after sizes.idle. Later benchmarks run in the meantime.
 	afterIdle func(*trial, values) values
 	once      bool // there is only one round
-	read      bool // see settings.Read
+	kind      kind
 }
 
 // values are the results of one round, by column key.

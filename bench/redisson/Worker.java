@@ -12,18 +12,21 @@ import java.nio.channels.FileChannel;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.redisson.Redisson;
 import org.redisson.api.RLock;
+import org.redisson.api.RPermitExpirableSemaphore;
 import org.redisson.api.RedissonClient;
 import org.redisson.config.Config;
 
 /** The worker for Redisson. See protocol.go for its operations, and serve.go for the Go worker. */
 public final class Worker {
-    record Settings(String URL, long TTL, boolean Read) {}
+    record Settings(String URL, long TTL, String Kind) {}
 
     record Request(String Op, int N, long At, long Duration, String Shared, boolean OneName) {}
 
@@ -36,12 +39,14 @@ public final class Worker {
         int Overlaps;
     }
 
+    private static final int SEMAPHORE_LIMIT = 2000;
     private static final VarHandle WORD = MethodHandles.byteBufferViewVarHandle(int[].class, ByteOrder.nativeOrder());
     private static final OperatingSystemMXBean OS = ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
 
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private final RedissonClient client;
-    private final boolean read;
+    private final Settings settings;
+    private final Map<String, RPermitExpirableSemaphore> semaphores = new ConcurrentHashMap<>();
     private final RLock first;
     private Future<Long> granted;
 
@@ -50,12 +55,31 @@ public final class Worker {
         config.setLockWatchdogTimeout(TimeUnit.NANOSECONDS.toMillis(settings.TTL));
         config.useSingleServer().setAddress(settings.URL);
         client = Redisson.create(config);
-        read = settings.Read;
+        this.settings = settings;
         first = getLock(lockName(0));
     }
 
     private RLock getLock(String name) {
-        return read ? client.getReadWriteLock(name).readLock() : client.getLock(name);
+        return settings.Kind.equals("read") ? client.getReadWriteLock(name).readLock() : client.getLock(name);
+    }
+
+    /** Acquires a lock or a permit, and returns the call that releases it. */
+    private Runnable acquire(String name) throws InterruptedException {
+        if (!settings.Kind.equals("permit")) {
+            RLock lock = getLock(name);
+            lock.lock();
+            return lock::unlock;
+        }
+        var semaphore = semaphores.computeIfAbsent(name, this::createSemaphore);
+        String permit = semaphore.acquire(settings.TTL, TimeUnit.NANOSECONDS);
+        return () -> semaphore.release(permit);
+    }
+
+    /** Sets the limit, which Redisson needs once. That happens during the warm-up. */
+    private RPermitExpirableSemaphore createSemaphore(String name) {
+        var semaphore = client.getPermitExpirableSemaphore(name);
+        semaphore.trySetPermits(SEMAPHORE_LIMIT);
+        return semaphore;
     }
 
     public static void main(String[] args) throws Exception {
@@ -123,8 +147,7 @@ public final class Worker {
         int grants = 0;
         do {
             long began = System.nanoTime();
-            RLock lock = getLock(name);
-            lock.lock();
+            Runnable release = acquire(name);
             long locked = System.nanoTime();
             if (locked < end) {
                 grants++;
@@ -132,7 +155,7 @@ public final class Worker {
             if (holders != null && !holdAlone(holders, locked)) {
                 reply.Overlaps++;
             }
-            lock.unlock();
+            release.run();
             reply.Samples.add((holders != null || request.OneName ? locked : System.nanoTime()) - began);
         } while (System.nanoTime() < end);
         reply.Grants.add(grants);
