@@ -9,6 +9,10 @@ import (
 const (
 	maxInFlight   = 2
 	maxBatchBytes = maxRequest / 8
+
+	// Upper estimates of the encoded size of an operation, without its lock's path and its
+	// data, and of an entry in its ACL.
+	opBytes, aclBytes = 128, 64
 )
 
 // A batcher combines concurrent writes into one transaction.
@@ -30,7 +34,8 @@ type write struct {
 }
 
 // write runs operations on the lock at dir atomically. If the connection is idle, it
-// sends them at once.
+// sends them at once. A write that creates no token may give the path of its own node as
+// dir, and can then share a transaction with other writes for its lock.
 func (c *conn) write(dir string, ops ...any) ([]zk.MultiResponse, error) {
 	b := &c.batcher
 	b.mu.Lock()
@@ -90,11 +95,11 @@ func (b *batcher) startNext() {
 
 // size estimates the encoded size of the operations.
 func (w *write) size() int {
-	n := len(w.ops) * (len(w.dir) + 128)
+	n := len(w.ops) * (len(w.dir) + opBytes)
 	for _, op := range w.ops {
 		switch op := op.(type) {
 		case *zk.CreateRequest:
-			n += len(op.Data) + 64*len(op.Acl)
+			n += len(op.Data) + aclBytes*len(op.Acl)
 		case *zk.SetDataRequest:
 			n += len(op.Data)
 		}

@@ -33,7 +33,8 @@ func (c *conn) revoke(l lockState, owner string, token int64, now bool) error {
 	var ops []any
 	if i := slices.IndexFunc(l.holders, func(t ticket) bool { return t.owner == owner }); i >= 0 {
 		t := l.holders[i]
-		switch h, err := c.describeHolder(l, t); {
+		h, err := c.describeHolder(l, t)
+		switch {
 		case err != nil:
 			return err
 		case h.Token != token:
@@ -41,9 +42,13 @@ func (c *conn) revoke(l lockState, owner string, token int64, now bool) error {
 		case h.Foreign && !h.Session:
 			return fmt.Errorf("%w: the node %q is persistent, so it may not be a lock; delete it with zkCli.sh", driver.ErrRefused, l.dir+"/"+owner)
 		}
-		ops = append(ops, &zk.SetDataRequest{Path: l.dir + "/" + t.node, Data: []byte(revokeMessage), Version: -1})
+		data, nodes := []byte(revokeMessage), []ticket{t}
+		if t.capacity > 0 { // a permit has no twin to keep its record
+			data, nodes = append(data, encodeRecord(h.Client, 0, 0)...), ownedBy(owner, l.permits)
+		}
+		ops = append(ops, &zk.SetDataRequest{Path: l.dir + "/" + t.node, Data: data, Version: -1})
 		if now {
-			ops = append(ops, t.deletion(l.dir)...)
+			ops = append(ops, deletionOf(l.dir, nodes)...)
 		}
 	} else if m := l.resting; m == nil || m.owner != owner || m.Token != token {
 		return driver.ErrGone

@@ -65,7 +65,7 @@ func TestB033ReleaseBetweenWatchAndWait(t *testing.T) {
 	a, b, r := openStore(t, p.url), openStore(t, p.url), request("k")
 	held := grant(t, a, request("k"))
 	seen := busy(t, b, r)
-	fired := b.watch(current(b), seen.Seen.(obstacle).path)
+	fired := b.watch(current(b), target{path: seen.Seen.(obstacle).path}).Done()
 	release(t, a, held)
 	testutil.Receive(t, "the event", fired)
 	check(t, start(t, func() error { return b.Wait(t.Context(), r, seen) })())

@@ -50,10 +50,11 @@ type conn struct {
 	lifetime lifetime
 	batcher  batcher
 	queues   sharedread.Group[queue]
+	claims   sharedread.Group[[]ticket]
 
 	mu      sync.Mutex
-	watches map[string]chan struct{} // of waiters, by path
-	acl     []zk.ACL                 // for new nodes; nil until it is read
+	watches map[string]*watch // of waiters, by path
+	acl     []zk.ACL          // for new nodes; nil until it is read
 }
 
 func (c *conn) alive() bool { return c.ctx.Err() == nil }
@@ -69,7 +70,7 @@ func (s *Store) dial(ctx context.Context, addr string, resume session) (*conn, e
 	if err != nil {
 		return nil, err
 	}
-	c := &conn{addr: addr, root: s.root, clock: s.clock, watches: map[string]chan struct{}{}}
+	c := &conn{addr: addr, root: s.root, clock: s.clock, watches: map[string]*watch{}}
 	c.ctx, c.fail = context.WithCancelCause(context.Background())
 	stop := context.AfterFunc(ctx, func() { raw.Close() })
 	reply, err := c.handshake(raw, resume, s.sessionTimeout)
@@ -86,9 +87,12 @@ func (s *Store) dial(ctx context.Context, addr string, resume session) (*conn, e
 		zk.WithHostProvider(host), zk.WithMaxConnBufferSize(maxRequest),
 		zk.WithLogger(log.New(io.Discard, "", 0)),
 		zk.WithEventCallback(func(ev zk.Event) {
-			if ev.Type == zk.EventNodeDeleted || ev.Type == zk.EventNodeDataChanged {
+			switch ev.Type {
+			case zk.EventNodeDeleted, zk.EventNodeDataChanged:
 				c.fireWatch(ev.Path)
 				s.nodeChanged(ev)
+			case zk.EventNodeChildrenChanged:
+				c.fireWatch(ev.Path)
 			}
 		}))
 	if err != nil {

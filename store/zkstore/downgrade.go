@@ -58,7 +58,7 @@ func (s *Store) replaceTicket(c *conn, e *entry) error {
 		return err
 	}
 	dir, prefix, old := e.dir+"/", nodePrefix+e.owner, e.ticket
-	next := ticket{e.owner, prefix + readSuffix + sequence(old.node), prefix + readTwinSuffix + sequence(old.twin)}
+	next := ticket{owner: e.owner, node: prefix + readSuffix + sequence(old.node), twin: prefix + readTwinSuffix + sequence(old.twin)}
 	s.mu.Lock()
 	e.replaced, e.watched = dir+old.node, nil
 	s.mu.Unlock()

@@ -20,19 +20,22 @@ type entryKey struct{ dir, owner string }
 // current session may have nodes for that owner.
 type entry struct {
 	entryKey
-	name string
+	name    string
+	permits int // 0 unless the lock is a semaphore
 
 	// turn is held during the entry's requests, even after their caller has given up. It
 	// guards the fields up to the next blank line.
-	turn      chan struct{}
-	ticket    ticket
-	token     int64      // the zxid that created the ticket; 0 until it is known
-	created   serverTime // set together with token
-	parent    parent
-	unsure    bool // a write had no reply, so the entry's nodes must be looked up
-	marked    bool // the entry has a marker, or may have one if unsure is set
-	waited    bool // the twin's mtime is not yet the time of the grant
-	restUntil time.Time
+	turn        chan struct{}
+	ticket      ticket
+	token       int64      // the zxid that created the ticket or the permits; 0 until it is known
+	created     serverTime // set together with token
+	parent      parent
+	unsure      bool // a write had no reply, so the entry's nodes must be looked up
+	marked      bool // the entry has a marker, or may have one if unsure is set
+	waited      bool // the twin's mtime is not yet the time of the grant
+	kindChecked bool // see checkNoLock
+	first       bool // a semaphore's ticket has none before it
+	restUntil   time.Time
 
 	// Store.mu guards the other fields.
 	timer    *time.Timer
@@ -102,11 +105,11 @@ func (s *Store) entryFor(ctx context.Context, c *conn, r driver.Request) (e *ent
 		return nil, false, err // the owner's next request may already have run
 	}
 	if e = s.entries[key]; e == nil {
-		if s.size > 0 && s.size+key.size() > maxSessionBytes {
+		e = &entry{entryKey: key, name: r.Name, permits: r.Permits, turn: make(chan struct{}, 1)}
+		if s.size > 0 && s.size+e.size() > maxSessionBytes {
 			return nil, false, errSessionFull
 		}
-		s.size += key.size()
-		e = &entry{entryKey: key, name: r.Name, turn: make(chan struct{}, 1)}
+		s.size += e.size()
 		e.prolongLocked(r.TTL)
 		e.timer = time.AfterFunc(r.TTL, func() { s.onTimer(e) })
 		s.entries[key] = e

@@ -46,7 +46,7 @@ func (s *Store) classify(c *conn, err error) error {
 	if _, busy := err.(*driver.Busy); busy || err == nil {
 		return err
 	}
-	for _, known := range [...]error{driver.ErrGone, driver.ErrRevoked, driver.ErrRefused, driver.ErrCorrupt, errSessionFull} {
+	for _, known := range [...]error{driver.ErrGone, driver.ErrRevoked, driver.ErrRefused, driver.ErrCorrupt, driver.ErrKind, errSessionFull} {
 		if errors.Is(err, known) {
 			return err
 		}

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 	"unicode"
@@ -38,7 +39,7 @@ const (
 	revokeMessage = "__REVOKE__"
 )
 
-// A record is the data of a twin or a marker.
+// A record is the data of a twin, a marker or a claim.
 type record struct {
 	Host    string `json:"host,omitempty"`
 	PID     int    `json:"pid,omitempty"`
@@ -57,8 +58,8 @@ func encodeRecord(c driver.ClientInfo, token int64, rest time.Duration) []byte {
 	return data
 }
 
-// decodeTwin ignores malformed data, because a ticket is valid without a description.
-func decodeTwin(data []byte) (r record) {
+// decodeRecord ignores malformed data, because a ticket is valid without a description.
+func decodeRecord(data []byte) (r record) {
 	_ = json.Unmarshal(data, &r)
 	return r
 }
@@ -111,6 +112,13 @@ func sequence(node string) string {
 	return node[i:]
 }
 
+// sortSequential drops the nodes that have no number, and sorts the others by it.
+func sortSequential(nodes []string) []string {
+	nodes = slices.DeleteFunc(nodes, func(node string) bool { return sequence(node) == "" })
+	slices.SortFunc(nodes, func(a, b string) int { return strings.Compare(a[len(a)-digits:], b[len(b)-digits:]) })
+	return nodes
+}
+
 // suffixes returns what follows the owner in the names of a ticket's nodes.
 func suffixes(kind driver.Kind) (node, twin string) {
 	switch kind {
@@ -157,15 +165,24 @@ func kindOf(node string) driver.Kind {
 	return driver.Mutex
 }
 
-// A ticket is one place in a lock's queue.
+// A ticket is one place in a lock's queue. For a semaphore it is a claim: either such a
+// place or one permit in use.
 type ticket struct {
-	owner      string // for another library, the node's name
-	node, twin string // twin is empty for another library
+	owner      string // for another library, the same as node
+	node, twin string // relative to the lock; twin is empty for another library and in a claim
+
+	// For a claim only. The capacity is 0 for another library.
+	permits, capacity int
 }
 
 func (t ticket) foreign() bool { return t.owner == t.node }
 
-func (t ticket) kind() driver.Kind { return kindOf(t.node) }
+func (t ticket) kind() driver.Kind {
+	if t.permits > 0 {
+		return driver.Permit
+	}
+	return kindOf(t.node)
+}
 
 // deletion returns the operations that delete the ticket.
 func (t ticket) deletion(dir string) []any {

@@ -1,6 +1,7 @@
 package zkstore
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"fmt"
@@ -83,7 +84,8 @@ type lockState struct {
 	queue
 	name, dir        string
 	holders, waiters []ticket
-	resting          *marker // set only if there are no holders
+	resting          *marker  // set only if there are no holders
+	permits          []ticket // of a semaphore's holders
 }
 
 // readState reads a lock. Only a write could reveal the leader's time, so it compares the
@@ -92,6 +94,11 @@ func (s *Store) readState(c *conn, name string) (l lockState, err error) {
 	l.name, l.dir = name, s.lockPath(name)
 	if l.queue, err = c.readQueue(l.dir); err != nil {
 		return l, err
+	}
+	if l.semaphore {
+		if err := c.readSemaphoreState(&l); err != nil || len(l.holders)+len(l.waiters) > 0 {
+			return l, err
+		}
 	}
 	if l.resting, err = c.findMarker(l.dir, l.formerHolders(), time.Now(), false); err != nil {
 		return l, err
@@ -107,6 +114,48 @@ func (s *Store) readState(c *conn, name string) (l lockState, err error) {
 		l.resting = nil
 	}
 	return l, nil
+}
+
+// readSemaphoreState fills in l for a semaphore. A holder is represented by its first
+// permit. A lock's holder hides tickets, which are about to be refused.
+func (c *conn) readSemaphoreState(l *lockState) error {
+	tickets, permits, err := c.readSemaphore(l.dir)
+	if err != nil || len(permits) == 0 && len(l.tickets)+len(l.markers) > 0 {
+		return err
+	}
+	pending, err := c.findPendingPermit(l.dir, tickets, permits)
+	holds := map[string]bool{}
+	for _, p := range permits {
+		if !holds[p.owner] && p != pending {
+			holds[p.owner], l.holders = true, append(l.holders, p)
+		}
+	}
+	l.permits = permits
+	l.waiters = slices.DeleteFunc(slices.Clone(tickets), func(t ticket) bool { return holds[t.owner] })
+	return err
+}
+
+// findPendingPermit returns the permit, if any, that Curator has added for the first ticket
+// and may not use yet.
+func (c *conn) findPendingPermit(dir string, tickets, permits []ticket) (none ticket, _ error) {
+	if len(tickets) == 0 || !tickets[0].foreign() {
+		return none, nil
+	}
+	for _, p := range slices.Backward(permits) {
+		if !p.foreign() {
+			continue
+		}
+		_, waiter, err := c.Exists(dir + "/" + tickets[0].node)
+		if err != nil {
+			return none, err
+		}
+		found, permit, err := c.Exists(dir + "/" + p.node)
+		if err != nil || !found || permit.EphemeralOwner != waiter.EphemeralOwner || permit.Czxid < waiter.Czxid {
+			return none, err
+		}
+		return p, nil
+	}
+	return none, nil
 }
 
 // readHoldings returns the holds of a lock, sorted by token.
@@ -166,14 +215,18 @@ func (c *conn) describeHolder(l lockState, t ticket) (driver.Holding, error) {
 	}
 	h := driver.Holding{
 		Name: l.name, Key: l.dir, Kind: t.kind(), Owner: t.owner, Left: -1, Session: stat.EphemeralOwner != 0,
-		Foreign: t.foreign(), Revoked: string(data) == revokeMessage, Waiters: len(l.waiters),
+		Foreign: t.foreign(), Waiters: len(l.waiters), Permits: t.permits, Capacity: t.capacity,
 	}
-	if t.twin != "" {
+	data, h.Revoked = bytes.CutPrefix(data, []byte(revokeMessage))
+	switch {
+	case t.twin != "":
 		if data, stat, err = c.Get(l.dir + "/" + t.twin); err != nil {
 			return driver.Holding{}, err
 		}
-		r := decodeTwin(data)
+		r := decodeRecord(data)
 		h.Client, h.Token, h.Since = r.client(t.owner), cmp.Or(r.Token, stat.Czxid), time.UnixMilli(stat.Mtime)
+	case t.capacity > 0:
+		h.Client, h.Token, h.Since = decodeRecord(data).client(t.owner), stat.Czxid, time.UnixMilli(stat.Ctime)
 	}
 	return h, nil
 }
@@ -183,9 +236,9 @@ func (c *conn) describeWaiter(l lockState, t ticket) (driver.Ticket, error) {
 	if err != nil {
 		return driver.Ticket{}, err
 	}
-	w := driver.Ticket{Kind: t.kind(), Owner: t.owner, Since: time.UnixMilli(stat.Ctime), Foreign: t.foreign()}
-	if t.twin != "" {
-		w.Client = decodeTwin(data).client(t.owner)
+	w := driver.Ticket{Kind: t.kind(), Owner: t.owner, Since: time.UnixMilli(stat.Ctime), Foreign: t.foreign(), Permits: t.permits}
+	if t.twin != "" || t.capacity > 0 {
+		w.Client = decodeRecord(data).client(t.owner)
 	}
 	return w, nil
 }

@@ -12,9 +12,13 @@ const maxSessionBytes = maxRequest * 7 / 8
 
 var errSessionFull = errors.New("the session has too many nodes")
 
-// size returns what a ticket adds to that transaction: two paths, each with its length.
-func (k entryKey) size() int {
-	return 2 * (4 + len(k.dir) + len("/"+nodePrefix) + len(k.owner) + len(readTwinSuffix) + digits)
+// size returns what an entry adds to that transaction: its paths, each with its length.
+func (e *entry) size() int {
+	common := 4 + len(e.dir) + len("/"+nodePrefix) + len(e.owner) + digits
+	if e.permits > 0 {
+		return e.permits * (common + len("/"+permitsNode+"-1000of10000"+permitSuffix))
+	}
+	return 2 * (common + len(readTwinSuffix))
 }
 
 // overflow returns the Store for the tickets that s has no room for.

@@ -21,6 +21,8 @@ type parent struct {
 	quiet   bool // at that version, it had neither data nor other owners' children
 	created bool // by this client
 	used    time.Time
+
+	semaphore bool // this client has used it as one
 }
 
 // observe records the state of the node, at a time when the client had own children.
@@ -56,17 +58,25 @@ func (pc *parentCache) put(dir string, p parent) {
 // for them. The servers also delete empty containers, but only 10,000 a minute.
 func (s *Store) deleteIdleParents(c *conn, now time.Time) {
 	var ops []*zk.DeleteRequest
+	var semaphores []string
 	s.parents.mu.Lock()
 	for dir, p := range s.parents.idle {
 		if now.Sub(p.used) >= parentIdleTime {
 			delete(s.parents.idle, dir)
-			if p.created && p.quiet {
+			if p.created && p.semaphore {
+				semaphores = append(semaphores, dir)
+			}
+			if p.created && (p.quiet || p.semaphore) {
 				ops = append(ops, &zk.DeleteRequest{Path: dir, Version: p.version})
 			}
 		}
 	}
 	s.parents.mu.Unlock()
 	// Deleting a lock that is in use again fails, so these requests stay out of batches.
+	forEach(len(semaphores), func(i int) {
+		_ = c.Delete(semaphores[i]+"/"+permitsNode, -1)
+		_ = c.Delete(semaphores[i]+"/"+ticketsNode, -1)
+	})
 	forEach(len(ops), func(i int) { _ = c.Delete(ops[i].Path, ops[i].Version) })
 }
 
@@ -85,6 +95,12 @@ func (s *Store) prepareParent(c *conn, dir string, acl []zk.ACL) (p parent, err 
 		return p, s.createRoot(c) // the caller's create then fails, and it starts again
 	}
 	return parent{quiet: err == nil, created: err == nil}, ignore(err, zk.ErrNodeExists)
+}
+
+// createContainer creates a container unless it exists.
+func (c *conn) createContainer(node string, acl []zk.ACL) error {
+	_, err := c.CreateContainer(node, []byte{}, zk.FlagContainer, acl)
+	return ignore(err, zk.ErrNodeExists)
 }
 
 // createRoot creates the missing nodes of the store's path. If the client has a user,

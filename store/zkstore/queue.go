@@ -16,11 +16,13 @@ type queue struct {
 	front   int      // the number of tickets that conflict with no earlier one
 	markers []string // their owners
 	parent  *zk.Stat // of the lock's node
+
+	semaphore bool // the lock's node has children of a semaphore, which may be empty
 }
 
 func parseQueue(children []string) (q queue) {
-	children = slices.DeleteFunc(children, func(node string) bool { return sequence(node) == "" })
-	slices.SortFunc(children, func(a, b string) int { return strings.Compare(a[len(a)-digits:], b[len(b)-digits:]) })
+	q.semaphore = slices.Contains(children, ticketsNode) || slices.Contains(children, permitsNode)
+	children = sortSequential(children)
 	q.tickets = make([]ticket, 0, len(children)/2)
 	for _, node := range children {
 		t, last := ticket{owner: cmp.Or(ownerOf(node), node), node: node}, len(q.tickets)-1

@@ -274,7 +274,7 @@ func TestWaitingReadersShareOneWatch(t *testing.T) {
 		results = append(results, start(t, func() error {
 			return errors.Join(b.Wait(t.Context(), r, seen), errOf(b.Try(t.Context(), r)))
 		}))
-		b.watch(current(b), seen.Seen.(obstacle).path) // Wait may not have started yet
+		b.watch(current(b), target{path: seen.Seen.(obstacle).path}) // Wait may not have started yet
 	}
 	link.WaitRequest(t, held.Owner)
 	check(t, b.Ping(t.Context()))

@@ -34,12 +34,32 @@ func (s *Store) Release(ctx context.Context, h driver.Hold) (driver.Released, er
 	})
 }
 
-// deleteEntry deletes an entry's ticket, and leaves a marker only if its minimum hold
-// has not passed. It reports whether there was a ticket. The caller has the entry's turn.
+// deleteEntry deletes an entry's nodes, and reports whether there were any. The caller has
+// the entry's turn.
 func (s *Store) deleteEntry(c *conn, e *entry) (found bool, err error) {
 	s.mu.Lock()
 	e.released = true
 	s.mu.Unlock()
+	if e.permits > 0 {
+		found, err = c.deleteClaim(e)
+	} else {
+		found, err = s.leaveQueue(c, e)
+	}
+	if err != nil {
+		return false, err
+	}
+	if found {
+		s.parents.put(e.dir, e.parent)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.removeLocked(e)
+	return found, nil
+}
+
+// leaveQueue deletes an entry's ticket, and leaves a marker only if its minimum hold has
+// not passed. It reports whether there was a ticket.
+func (s *Store) leaveQueue(c *conn, e *entry) (found bool, err error) {
 	if !e.unsure && e.ticket.node != "" {
 		err = s.deleteTicket(c, e, e.ticket)
 		found, e.unsure = err == nil, err != nil
@@ -57,16 +77,7 @@ func (s *Store) deleteEntry(c *conn, e *entry) (found bool, err error) {
 			found = found || err == nil && sequence(q.tickets[i].node) == sequence(e.ticket.node) // a downgrade keeps the number
 		}
 	}
-	if err != nil {
-		return false, err
-	}
-	if found {
-		s.parents.put(e.dir, e.parent)
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.removeLocked(e)
-	return found, nil
+	return found, err
 }
 
 func (s *Store) deleteTicket(c *conn, e *entry, t ticket) error {

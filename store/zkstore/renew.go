@@ -3,6 +3,7 @@ package zkstore
 import (
 	"context"
 	"path"
+	"strings"
 	"sync"
 	"time"
 
@@ -118,7 +119,11 @@ func (s *Store) watchHold(c *conn, e *entry) error {
 // nodeChanged ends the hold that a changed node belongs to, if any. It runs in the
 // goroutine that reads replies, so it must not block.
 func (s *Store) nodeChanged(ev zk.Event) {
-	key := entryKey{path.Dir(ev.Path), ownerOf(path.Base(ev.Path))}
+	dir, node := path.Dir(ev.Path), path.Base(ev.Path)
+	key := entryKey{dir, ownerOf(node)}
+	if strings.HasSuffix(unnumbered(node), permitSuffix) {
+		key = entryKey{path.Dir(dir), parseClaim(permitsNode, node).owner}
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	e := s.entries[key]

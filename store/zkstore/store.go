@@ -1,5 +1,6 @@
 // Package zkstore keeps locks in ZooKeeper 3.6 or later. It shares them with Curator's
-// InterProcessMutex and InterProcessReadWriteLock, kazoo's locks and go-zookeeper's Lock.
+// InterProcessMutex, InterProcessReadWriteLock and InterProcessSemaphoreV2, kazoo's locks
+// and go-zookeeper's Lock.
 //
 // Importing the package registers the schemes zookeeper and zk with [holdfast.Open]:
 //
@@ -131,7 +132,7 @@ func (s *Store) Attach(info driver.ClientInfo, notify func(driver.Event)) {
 func (s *Store) Profile() driver.Profile {
 	return driver.Profile{
 		Name: "zookeeper", MinTTL: 100 * time.Millisecond, Unit: time.Millisecond,
-		Clock: driver.SessionClock, Signals: true, Queue: true, Kinds: []driver.Kind{driver.Read, driver.Write},
+		Clock: driver.SessionClock, Signals: true, Queue: true, Kinds: []driver.Kind{driver.Read, driver.Write, driver.Permit},
 		Weak: []driver.Weakness{driver.SessionTTL, driver.LateDuplicates, driver.TokensRestart, driver.ForeignHasNoToken},
 	}
 }

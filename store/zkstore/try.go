@@ -20,7 +20,14 @@ const lastSequence = "2000000000"
 // Try implements [driver.Store].
 func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error) {
 	sent := time.Now()
-	if r.Kind != driver.Mutex && r.Kind != driver.Read && r.Kind != driver.Write {
+	switch r.Kind {
+	case driver.Mutex, driver.Read, driver.Write:
+		r.Permits = 0
+	case driver.Permit:
+		if err := driver.CheckPermits(r.Permits, r.Capacity); err != nil {
+			return driver.Grant{}, fmt.Errorf("%w: %w", driver.ErrRefused, err)
+		}
+	default:
 		return driver.Grant{}, fmt.Errorf("%w: the zookeeper store has no %v locks", driver.ErrRefused, r.Kind)
 	}
 	for s = s.storeOf(r.Name, r.Owner); ; s = s.overflow() {
@@ -70,27 +77,13 @@ func (s *Store) settle(c *conn, e *entry, r driver.Request, err error) error {
 	return cmp.Or(deleteErr, err)
 }
 
-// acquire takes a ticket unless the owner has one, and grants the lock if no earlier
-// ticket conflicts with it. It returns driver.ErrGone if the ticket has been deleted.
+// acquire makes one attempt, and records the grant. It returns driver.ErrGone if the
+// owner's nodes have been deleted.
 func (s *Store) acquire(c *conn, e *entry, r driver.Request, sent time.Time) (g driver.Grant, err error) {
-	alone, again := false, e.waited
-	if e.unsure {
-		err = c.recoverTicket(e)
-	}
-	if err == nil && e.ticket.node == "" {
-		alone, err = s.createTicket(c, e, r.Kind)
-	}
-	if err == nil && !alone {
-		err = c.checkFront(e, r.Queue)
-	}
-	if _, busy := err.(*driver.Busy); busy && again {
-		// No write preceded that read, so a follower may not have seen a release yet.
-		if err = c.barrier(); err == nil {
-			err = c.checkFront(e, r.Queue)
-		}
-	}
-	if err == nil && r.AtLeast > 0 {
-		err = s.mark(c, e, r.AtLeast)
+	if e.permits > 0 {
+		err = s.takePermits(c, e, r)
+	} else {
+		err = s.takeLock(c, e, r)
 	}
 	if err == nil && c.lifetime.left(c.clock.Now()) < c.timeout*3/5 {
 		err = c.barrier() // a long wait has no writes that confirm the heartbeats
@@ -111,6 +104,32 @@ func (s *Store) acquire(c *conn, e *entry, r driver.Request, sent time.Time) (g 
 	g.Hold = driver.Hold{Name: r.Name, Kind: r.Kind, Owner: r.Owner, Token: e.token, TTL: r.TTL, NotAfter: r.NotAfter}
 	g.First, g.Last = e.token, e.token
 	return g, nil
+}
+
+// takeLock takes a ticket unless the owner has one, and succeeds if no earlier ticket
+// conflicts with it.
+func (s *Store) takeLock(c *conn, e *entry, r driver.Request) (err error) {
+	alone, again := false, e.waited
+	if e.unsure {
+		err = c.recoverTicket(e)
+	}
+	if err == nil && e.ticket.node == "" {
+		alone, err = s.createTicket(c, e, r.Kind)
+		e.kindChecked = alone
+	}
+	if err == nil && !alone {
+		err = c.checkFront(e, r.Queue)
+	}
+	if _, busy := err.(*driver.Busy); busy && again {
+		// No write preceded that read, so a follower may not have seen a release yet.
+		if err = c.barrier(); err == nil {
+			err = c.checkFront(e, r.Queue)
+		}
+	}
+	if err == nil && r.AtLeast > 0 {
+		err = s.mark(c, e, r.AtLeast)
+	}
+	return err
 }
 
 // createTicket joins the queue. It reports whether the lock is known to have no other
@@ -150,7 +169,7 @@ func (s *Store) createTicket(c *conn, e *entry, kind driver.Kind) (alone bool, e
 			e.unsure = !isRejection(err)
 			return false, err
 		}
-		e.ticket = ticket{e.owner, path.Base(results[0].String), path.Base(results[1].String)}
+		e.ticket = ticket{owner: e.owner, node: path.Base(results[0].String), twin: path.Base(results[1].String)}
 		if e.parent.quiet {
 			stat := results[2].Stat
 			e.token, e.created = stat.Mzxid, serverTime{stat.Mtime, time.Now()}
@@ -187,8 +206,8 @@ func (c *conn) recoverTicket(e *entry) error {
 // otherwise a *driver.Busy. A stale list is safe: it has the ticket, and so all earlier ones
 // that still exist, or the writers that they were before a downgrade.
 func (c *conn) checkFront(e *entry, queued bool) error {
-	if sequence(e.ticket.twin) > lastSequence {
-		return fmt.Errorf("%w: the sequence numbers of %q are used up; delete that node once it is empty", driver.ErrRefused, e.dir)
+	if err := checkSequence(e.dir, e.ticket.twin); err != nil {
+		return err
 	}
 	q, err := c.readQueue(e.dir)
 	if err != nil {
@@ -197,6 +216,9 @@ func (c *conn) checkFront(e *entry, queued bool) error {
 	position := slices.Index(q.tickets, e.ticket)
 	if position < 0 {
 		return driver.ErrGone
+	}
+	if err := c.checkNoSemaphore(e, q); err != nil {
+		return err
 	}
 	e.parent.observe(q.parent, 2)
 	e.parent.quiet = e.parent.quiet && !e.waited
@@ -226,6 +248,14 @@ func (c *conn) checkFront(e *entry, queued bool) error {
 		busy.Position, e.waited = position-holders+1, true
 	}
 	return busy
+}
+
+// checkSequence refuses a child of dir whose number is too high.
+func checkSequence(dir, node string) error {
+	if sequence(node) > lastSequence {
+		return fmt.Errorf("%w: the sequence numbers of %q are used up; delete that node once it is empty", driver.ErrRefused, dir)
+	}
+	return nil
 }
 
 func (c *conn) readToken(e *entry) error {

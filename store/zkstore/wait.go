@@ -2,23 +2,47 @@ package zkstore
 
 import (
 	"context"
+	"slices"
 	"time"
-
-	"github.com/go-zookeeper/zk"
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/backoff"
-	"github.com/holdfast-go/holdfast/internal/stack"
 )
 
-// pollInterval applies if a node cannot be watched.
-const pollInterval = time.Second
+const (
+	// pollInterval applies if a node cannot be watched.
+	pollInterval = time.Second
+
+	// lookAhead is the most tickets that a semaphore's waiter watches.
+	lookAhead = 8
+
+	// passDelay is how long such a waiter leaves it to the ticket before it to react to a
+	// change. That ticket then wakes it anyway.
+	passDelay = 50 * time.Millisecond
+)
 
 // An obstacle is the node that a waiter waits for: the last conflicting ticket before its
 // own, or a marker.
 type obstacle struct {
 	path  string
 	until time.Time // the end of a marker
+}
+
+// A shortage is what a semaphore's waiter waits for. The first waiter watches the permits,
+// and each other one the ticket before its own, so a release wakes them one after the
+// other. To pass waiters that do not react, it also watches a few more of the nodes that
+// leave it no room.
+type shortage []target // nearest first
+
+func newShortage(dir string, t ticket, u usage) (s shortage) {
+	room := t.capacity - t.permits
+	for _, other := range slices.Backward(u.earlier) {
+		s = append(s, target{path: dir + "/" + other.node})
+		if room -= other.permits; room < 0 || t.conflicts(other) || len(s) == lookAhead {
+			return s
+		}
+	}
+	return append(s, target{dir + "/" + permitsNode, u.pzxid})
 }
 
 // Wait implements [driver.Store].
@@ -29,16 +53,9 @@ func (s *Store) Wait(ctx context.Context, r driver.Request, b *driver.Busy) erro
 	c := s.conn
 	s.mu.Unlock()
 	if o, ok := b.Seen.(obstacle); ok && c != nil {
-		var elapsed <-chan time.Time
-		if !o.until.IsZero() {
-			elapsed = time.After(time.Until(o.until))
-		}
-		select {
-		case <-s.watch(c, o.path):
-		case <-elapsed:
-		case <-c.ctx.Done():
-		case <-ctx.Done():
-		}
+		s.awaitObstacle(ctx, c, o)
+	} else if targets, ok := b.Seen.(shortage); ok && c != nil {
+		s.awaitShortage(ctx, c, targets)
 	} else {
 		backoff.Sleep(ctx, pollInterval)
 	}
@@ -46,6 +63,33 @@ func (s *Store) Wait(ctx context.Context, r driver.Request, b *driver.Busy) erro
 		return driver.ErrClosed
 	}
 	return ctx.Err()
+}
+
+func (s *Store) awaitObstacle(ctx context.Context, c *conn, o obstacle) {
+	var elapsed <-chan time.Time
+	if !o.until.IsZero() {
+		elapsed = time.After(time.Until(o.until))
+	}
+	select {
+	case <-s.watch(c, target{path: o.path}).Done():
+	case <-elapsed:
+	case <-c.ctx.Done():
+	case <-ctx.Done():
+	}
+}
+
+func (s *Store) awaitShortage(ctx context.Context, c *conn, targets shortage) {
+	ctx, wake := context.WithCancel(ctx)
+	defer wake()
+	nearest := s.watch(c, targets[0])
+	for _, t := range targets[1:] {
+		defer context.AfterFunc(s.watch(c, t), func() { time.AfterFunc(passDelay, wake) })()
+	}
+	select {
+	case <-nearest.Done():
+	case <-c.ctx.Done():
+	case <-ctx.Done():
+	}
 }
 
 // keepTicket keeps the owner's ticket from expiring until one TTL after stop is called.
@@ -63,39 +107,5 @@ func (s *Store) keepTicket(r driver.Request) (stop func()) {
 		e.waiting--
 		e.prolongLocked(r.TTL)
 		e.scheduleLocked()
-	}
-}
-
-// watch returns a channel that is closed when a node changes or does not exist. The
-// library cannot remove a watch, so all waits for a node share one, which ends with it.
-func (s *Store) watch(c *conn, path string) <-chan struct{} {
-	c.mu.Lock()
-	changed, ok := c.watches[path]
-	if !ok {
-		changed = make(chan struct{})
-		c.watches[path] = changed
-	}
-	c.mu.Unlock()
-	if !ok {
-		s.spawn(func() {
-			stack.Grow()
-			// Unlike ExistsW, GetW leaves no watch on a missing node.
-			if _, _, _, err := c.GetW(path); err != nil {
-				if err != zk.ErrNoNode {
-					backoff.Sleep(c.ctx, pollInterval)
-				}
-				c.fireWatch(path)
-			}
-		})
-	}
-	return changed
-}
-
-func (c *conn) fireWatch(path string) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if changed, ok := c.watches[path]; ok {
-		close(changed)
-		delete(c.watches, path)
 	}
 }

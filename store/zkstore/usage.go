@@ -1,0 +1,118 @@
+package zkstore
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/go-zookeeper/zk"
+
+	"github.com/holdfast-go/holdfast/driver"
+)
+
+// A usage is what a semaphore's ticket must leave room for.
+type usage struct {
+	earlier []ticket
+	held    int    // the number of permits in use
+	latest  ticket // the first permit of the latest grant, which may have been released
+	pzxid   int64  // of the latest change to the permits; 0 if they have no container
+}
+
+// conflicts reports whether other is a ticket with another capacity than t. One of the two
+// requests will fail, so t must not be granted before that.
+func (t ticket) conflicts(other ticket) bool {
+	return other.capacity != 0 && other.capacity != t.capacity
+}
+
+func (u usage) fits(t ticket) bool {
+	return u.held+sumPermits(u.earlier)+t.permits <= t.capacity && !slices.ContainsFunc(u.earlier, t.conflicts)
+}
+
+// readUsage returns the usage before the entry's ticket, or a *driver.LimitError. It
+// usually does not list the permits, so its cost does not depend on their number.
+//
+// A ticket that is granted between the two reads is counted twice. That is safe, but could
+// turn away a request that fits, so readUsage then reads the tickets again.
+func (c *conn) readUsage(e *entry) (u usage, err error) {
+	if u.earlier, err = c.readEarlier(e); err != nil {
+		return u, err
+	}
+	for {
+		data, stat, err := c.Get(e.dir + "/" + permitsNode)
+		if ignore(err, zk.ErrNoNode) != nil {
+			return u, err
+		}
+		u.held, u.pzxid, u.latest = int(stat.NumChildren), stat.Pzxid, parseClaim(permitsNode, string(data))
+		if err := c.checkCapacity(e, u); err != nil {
+			return u, err
+		}
+		tickets, permits := usage{earlier: u.earlier}, usage{held: u.held}
+		if u.fits(e.ticket) || !tickets.fits(e.ticket) || !permits.fits(e.ticket) {
+			return u, nil // counting twice made no difference
+		}
+		if u.earlier, err = c.readEarlier(e); err != nil || !u.fits(e.ticket) {
+			return u, err
+		}
+	}
+}
+
+// readEarlier returns the tickets before the entry's. None is ever added.
+func (c *conn) readEarlier(e *entry) ([]ticket, error) {
+	if e.first {
+		return nil, nil
+	}
+	tickets, err := c.readClaims(e.dir, ticketsNode)
+	position := slices.Index(tickets, e.ticket)
+	if position < 0 {
+		return nil, cmp.Or(err, driver.ErrGone)
+	}
+	e.first = position == 0
+	return tickets[:position], nil
+}
+
+// checkCapacity compares the entry's capacity with that of the holds, or else with that of
+// the first ticket. All holds have the capacity of the latest grant.
+func (c *conn) checkCapacity(e *entry, u usage) (err error) {
+	var permits []ticket
+	if u.held > 0 && (u.latest.capacity != e.ticket.capacity || slices.ContainsFunc(u.earlier, e.ticket.conflicts)) {
+		if permits, err = c.readClaims(e.dir, permitsNode); err != nil { // they may all be Curator's
+			return err
+		}
+	}
+	if inUse := cmp.Or(capacityOf(permits), capacityOf(u.earlier)); inUse != 0 && inUse != e.ticket.capacity {
+		return &driver.LimitError{InUse: inUse, Wanted: e.ticket.capacity}
+	}
+	return nil
+}
+
+// describeShortage returns the *driver.Busy for a ticket that does not fit.
+func (c *conn) describeShortage(e *entry, u usage, queued bool) error {
+	holder, err := c.findHolder(e.dir, u)
+	if err != nil {
+		return err
+	}
+	busy := &driver.Busy{Owner: holder.owner, Kind: driver.Permit, Left: -1, Seen: newShortage(e.dir, e.ticket, u)}
+	if queued {
+		busy.Position = len(u.earlier) + 1
+	}
+	return busy
+}
+
+// findHolder returns one of the holds, or else the first ticket. If there is neither, the
+// last holder has just left, and it returns that of the latest grant.
+func (c *conn) findHolder(dir string, u usage) (_ ticket, err error) {
+	var permits []ticket
+	if u.held > 0 {
+		if !u.latest.foreign() {
+			if found, _, err := c.Exists(dir + "/" + u.latest.node); found || err != nil {
+				return u.latest, err
+			}
+		}
+		permits, err = c.readClaims(dir, permitsNode)
+	}
+	for _, claims := range [...][]ticket{permits, u.earlier} {
+		if len(claims) > 0 {
+			return claims[0], err
+		}
+	}
+	return u.latest, err
+}
