@@ -14,12 +14,13 @@ type lockRecord struct {
 	oldestUse int64 // the least value of names.used; far in the future if there is none
 	queued    bool  // there are tickets
 	unqueued  bool  // there are waiters without tickets
+	sem       semaphore
 	hold      hold
 }
 
 func (q *queries) lookup(name string) (lockRecord, error) {
 	var n lockRecord
-	dest := append([]any{&n.counter, &n.floor, &n.oldestUse, &n.queued, &n.unqueued}, n.hold.columns()...)
+	dest := append([]any{&n.counter, &n.floor, &n.oldestUse, &n.queued, &n.unqueued, &n.sem.capacity, &n.sem.used}, n.hold.columns()...)
 	_, err := q.row("lookup", []any{name}, dest...)
 	return n, err
 }
@@ -33,8 +34,10 @@ type change struct {
 	name string
 	now  int64
 
-	notices []notice
-	touch   bool // touch the lock's wake file
+	dequeued bool     // a ticket has left the queue
+	dead     []string // clients whose rows were deleted
+	notices  []notice
+	touch    bool // touch the lock's wake file
 }
 
 // A notice is a message and the client to send it to.
@@ -65,6 +68,9 @@ func (sess *session) change(ctx context.Context, p priority, name string, fn fun
 	if c.touch {
 		sess.store.dir.touch(wakeFile(name))
 	}
+	for _, id := range c.dead {
+		sess.removeIfDead(ctx, id) // for its files
+	}
 	return nil
 }
 
@@ -73,6 +79,28 @@ func (c *change) load(q *queries) (err error) {
 	c.lockRecord, err = q.lookup(c.name)
 	c.q, c.now = q, c.sess.clock.now()
 	return err
+}
+
+// removeDead deletes the rows of those clients that have died, and reports whether there
+// were any.
+func (c *change) removeDead(clients ...string) (removed bool, err error) {
+	for _, id := range clients {
+		if !c.sess.isDead(id) {
+			continue
+		}
+		n, err := c.q.execCount("delete_client", id)
+		if err != nil {
+			return false, err
+		}
+		if n > 0 {
+			c.dead, removed = append(c.dead, id), true
+		}
+	}
+	if !removed {
+		return false, nil
+	}
+	c.dequeued = true // their tickets are gone too
+	return true, c.load(c.q)
 }
 
 func (c *change) notify(t ticket, kind message) {
@@ -104,7 +132,7 @@ func (c *change) grant(t ticket, ttl time.Duration) error {
 		boot: c.sess.clock.boot, expires: addSaturating(c.now, ttl), ttl: int64(ttl),
 	}
 	if t.kind != driver.Mutex {
-		err = c.addShare(h)
+		err = c.addShare(h, t)
 	} else if err = c.deleteHold(); err == nil {
 		c.hold, err = h, c.insert("insert_hold", h)
 	}
@@ -112,13 +140,14 @@ func (c *change) grant(t ticket, ttl time.Duration) error {
 		return err
 	}
 	err = c.q.saveToken(c.name, c.lockRecord, token)
-	c.counter, c.floor = 0, token // for the next reader
+	c.counter, c.floor = 0, token // for the next share
 	return err
 }
 
 // insert runs a statement that adds h to the holds or the shares.
-func (c *change) insert(statement string, h hold) error {
-	return c.q.exec(statement, c.name, h.owner, h.kind, h.token, h.client, h.boot, c.now, h.expires, h.ttl)
+func (c *change) insert(statement string, h hold, more ...any) error {
+	args := []any{c.name, h.owner, h.kind, h.token, h.client, h.boot, c.now, h.expires, h.ttl}
+	return c.q.exec(statement, append(args, more...)...)
 }
 
 // deleteHold deletes the lock's hold, or its cover and all its shares.
@@ -127,7 +156,7 @@ func (c *change) deleteHold() error {
 	if h.owner == "" {
 		return nil
 	}
-	c.hold = hold{}
+	c.hold, c.sem = hold{}, semaphore{}
 	c.sess.store.otherBoot.forget(c.name)
 	if err := c.q.exec("delete_hold", c.name); err != nil || !h.isCover() {
 		return err

@@ -14,6 +14,9 @@ const (
 	checkBatchSize = 64
 	// watchPositions is the number of tickets of a lock that may use inotify.
 	watchPositions = 3
+	// maxWatchedClients limits a waiter's inotify watches, which all of a user's programs
+	// share. If a semaphore's holders are more clients than that, the first waiter polls.
+	maxWatchedClients = 64
 )
 
 // A check looks for what no message announces: an expiry, the holder's death, or a
@@ -21,9 +24,12 @@ const (
 type check struct {
 	*waiter
 	wantsFiles bool
-	holder     string        // client ID
+	blockers   []string      // the clients whose death may let the waiter proceed
 	left       time.Duration // not positive if the waiter should call Try
 }
+
+// nearFront reports whether the waiter should notice a death at once.
+func (c *check) nearFront() bool { return c.wantsFiles || c.position <= watchPositions }
 
 // runChecks checks waiters as they become due, until ctx is done.
 func (s *waitSet) runChecks(ctx context.Context) {
@@ -69,10 +75,11 @@ func (s *waitSet) checkBatch(ctx context.Context, batch []check) {
 		}
 		return nil
 	})
-	holder, dead := "", false
+	var blockers []string
+	dead := false
 	for _, c := range batch {
-		if c.holder != holder {
-			holder, dead = c.holder, s.sess.isDead(c.holder)
+		if !slices.Equal(c.blockers, blockers) {
+			blockers, dead = c.blockers, slices.ContainsFunc(c.blockers, s.sess.isDead)
 		}
 		if dead || err != nil { // Try reports the error
 			c.left = 0
@@ -98,12 +105,16 @@ func (s *waitSet) query(q *queries, c *check, now int64) error {
 	}
 	var h hold
 	_, err := q.row("check_waiter", []any{c.name, row}, h.columns()...)
-	c.holder, c.left = h.client, s.sess.remaining(c.name, h)
-	if err == nil && c.reads && h.owner == readersOwner {
-		err = s.queryFirstTicket(q, c)
-	}
+	c.blockers, c.left = []string{h.client}, s.sess.remaining(c.name, h)
 	if err == nil && c.position > 1 {
 		c.position, err = q.position(client, c.name, c.owner)
+	}
+	switch {
+	case err != nil, c.left <= 0:
+	case c.kind == driver.Read && h.owner == readersOwner:
+		err = s.queryFirstTicket(q, c)
+	case c.kind == driver.Permit:
+		err = s.queryPermits(q, c)
 	}
 	if err == nil && c.needsRefresh(now) {
 		now = s.sess.clock.now()
@@ -118,18 +129,49 @@ func (s *waitSet) query(q *queries, c *check, now int64) error {
 func (s *waitSet) queryFirstTicket(q *queries, c *check) error {
 	var t ticket
 	found, err := q.row("list_tickets", []any{c.name}, t.columns()...)
-	c.holder, c.left = t.client, min(c.left, t.left(s.sess.clock.boot, s.sess.clock.now()))
+	c.blockers, c.left = []string{t.client}, min(c.left, t.left(s.sess.clock.boot, s.sess.clock.now()))
 	if !found || t.kind == driver.Read {
 		c.left = 0
 	}
 	return err
 }
 
+// queryPermits continues the check of a waiter for permits. Any holder can be in its way, and
+// so can the first ticket.
+func (s *waitSet) queryPermits(q *queries, c *check) error {
+	n, err := q.lookup(c.name)
+	if err != nil {
+		return err
+	}
+	boot, now := s.sess.clock.boot, s.sess.clock.now()
+	first := ticket{owner: c.owner, permits: c.permits, capacity: n.sem.capacity} // if there is no ticket
+	if _, err := q.row("list_tickets", []any{c.name}, first.columns()...); err != nil {
+		return err
+	}
+	if !n.sem.exists() || n.sem.fits(first) {
+		c.left = 0
+		return nil
+	}
+	if c.nearFront() {
+		if c.blockers, err = q.strings("list_permit_clients", c.name); err != nil {
+			return err
+		}
+	}
+	if first.owner != c.owner {
+		c.blockers, c.left = append(c.blockers, first.client), min(c.left, first.left(boot, now))
+	}
+	share, err := q.firstShare(c.name, boot)
+	if share.owner != "" {
+		c.left = min(c.left, time.Duration(share.expires-now))
+	}
+	return err
+}
+
 // finish wakes the waiter or schedules its next check.
 func (s *waitSet) finish(c check) {
-	var files [2]string
-	if c.left > 0 && (c.wantsFiles || c.position <= watchPositions) {
-		files = s.sess.notifier.watchLock(c.name, c.holder)
+	var files []string
+	if c.left > 0 && c.nearFront() && len(c.blockers) <= maxWatchedClients {
+		files = s.sess.notifier.watchLock(c.name, c.blockers...)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -138,9 +180,11 @@ func (s *waitSet) finish(c check) {
 	case s.byKey[w.key] != w:
 	case c.left <= 0:
 		s.wakeLocked(w)
-	case files != w.files:
+	case !slices.Equal(files, w.files):
 		s.setFilesLocked(w, files)
-		w.exitDelay = 0
+		if !slices.Contains(files, w.exiting) {
+			w.exitDelay = 0
+		}
 		s.planLocked(w, now, min(c.left, s.sess.store.timing.first)) // file events since the query were missed
 	default:
 		s.planLocked(w, now, c.left)
@@ -157,7 +201,7 @@ func (s *waitSet) planLocked(w *waiter, from int64, limit time.Duration) {
 		d += time.Duration(w.position) * time.Millisecond
 		d = min(d, time.Duration(max(w.position, len(s.byKey)))*t.step)
 	}
-	if w.position <= 1 && w.files[0] == "" || w.hasTicket() && s.pipe == nil {
+	if w.position <= 1 && w.files == nil || w.hasTicket() && s.pipe == nil {
 		d = min(d, pollInterval)
 	}
 	if w.exitDelay > 0 && w.exitDelay < d {

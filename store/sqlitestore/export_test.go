@@ -20,7 +20,7 @@ func (s *Store) WatchesHolder() bool {
 	sess.waits.mu.Lock()
 	defer sess.waits.mu.Unlock()
 	for _, w := range sess.waits.byKey {
-		if w.due != never && w.due > sess.clock.now()+int64(2*s.timing.first) && (w.files[1] != "" || !canWatch) {
+		if w.due != never && w.due > sess.clock.now()+int64(2*s.timing.first) && (len(w.files) > 1 || !canWatch) {
 			return true
 		}
 	}

@@ -129,6 +129,9 @@ func (in inspection) appendShares(all []driver.Holding, cover driver.Holding) ([
 		if s.boot == in.clock.boot {
 			x.Left = time.Duration(s.expires - in.clock.now())
 		}
+		if err == nil && x.Kind == driver.Permit {
+			_, err = in.q.row("inspect_share_permits", []any{x.Name, x.Owner}, &x.Permits, &x.Capacity)
+		}
 		if x.Left > 0 && !in.isDead(s.client) {
 			all = append(all, x)
 		}
@@ -157,7 +160,7 @@ func (in inspection) scanHolding(row *sql.Rows) (x driver.Holding, h hold, err e
 }
 
 func (in inspection) tickets(name string) (all []driver.Ticket, err error) {
-	if ok, err := in.q.hasShares(); !ok {
+	if ok, err := in.q.hasTable("shares"); !ok {
 		return nil, err
 	}
 	err = in.q.each("inspect_tickets", []any{name, in.clock.boot, in.clock.now()}, func(row *sql.Rows) error {
@@ -165,9 +168,14 @@ func (in inspection) tickets(name string) (all []driver.Ticket, err error) {
 		var since int64
 		var c clientRow
 		err := row.Scan(append([]any{&t.owner, &t.kind, &t.client, &t.boot, &since}, c.columns()...)...)
-		if len(all) < driver.MaxTickets && !in.isDead(t.client) {
-			all = append(all, driver.Ticket{Kind: t.kind, Owner: t.owner, Client: c.info(), Since: in.wallTime(t.boot, since)})
+		if err != nil || len(all) == driver.MaxTickets || in.isDead(t.client) {
+			return err
 		}
+		x := driver.Ticket{Kind: t.kind, Owner: t.owner, Client: c.info(), Since: in.wallTime(t.boot, since)}
+		if t.kind == driver.Permit {
+			_, err = in.q.row("inspect_ticket_permits", []any{t.client, name, t.owner}, &x.Permits)
+		}
+		all = append(all, x)
 		return err
 	})
 	return all, err

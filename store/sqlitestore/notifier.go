@@ -121,30 +121,33 @@ func (n *notifier) run(w *watcher) {
 	n.notify(driver.Event{Kind: driver.SubscriptionDown, Err: err})
 }
 
-// watchLock watches a lock's wake file and its holder's liveness file, and returns their
-// names. The names are empty if it fails.
-func (n *notifier) watchLock(name, holder string) (files [2]string) {
+// watchLock watches a lock's wake file and the liveness files of the given clients, and
+// returns their names. It returns nil if it fails.
+func (n *notifier) watchLock(name string, clients ...string) []string {
 	n.start()
 	n.mu.Lock()
 	w := n.watcher
 	n.mu.Unlock()
 	if w == nil {
-		return files
+		return nil
 	}
-	files[0] = wakeFile(name)
+	files := append(make([]string, 0, 1+len(clients)), wakeFile(name))
 	err := w.add(files[0])
 	if errors.Is(err, fs.ErrNotExist) {
 		n.dir.touch(files[0])
 		err = w.add(files[0])
 	}
-	if err == nil && holder != "" {
-		files[1] = livenessFile(holder)
-		if err = w.add(files[1]); errors.Is(err, fs.ErrNotExist) {
+	for _, id := range clients {
+		if err != nil || id == "" {
+			continue
+		}
+		files = append(files, livenessFile(id))
+		if err = w.add(livenessFile(id)); errors.Is(err, fs.ErrNotExist) {
 			err = nil // the hold of a closed client can only expire
 		}
 	}
 	if err != nil {
-		return [2]string{}
+		return nil
 	}
 	return files
 }

@@ -38,7 +38,7 @@ func watchLock(t *testing.T, d stateDir, holder string) <-chan string {
 		dispatch: func(file string) { events <- file }, notify: func(driver.Event) {},
 	}
 	t.Cleanup(n.close)
-	if n.watchLock("n", holder)[0] == "" {
+	if n.watchLock("n", holder) == nil {
 		t.Fatal("cannot watch the lock")
 	}
 	return events

@@ -12,7 +12,8 @@ import (
 // A free lock goes to the first ticket as an offer: an ordinary hold with a short TTL,
 // which the owner claims with its next Try. A stopped waiter therefore cannot keep the
 // lock for long. The next ticket is told to watch the new holder, and the others sleep.
-// All readers at the front of the queue get their offers together.
+// All readers at the front of the queue get their offers together, as do all tickets there
+// whose permits fit.
 
 const (
 	// maxTicketLife limits how long a ticket lasts without a refresh.
@@ -30,27 +31,35 @@ type ticket struct {
 	floor, block    int64
 	boot            string
 	expires, yields int64
+
+	permits, capacity int // for Kind Permit only
 }
 
 func ticketLife(r driver.Request) time.Duration { return min(r.TTL, maxTicketLife) }
 
 func (c *change) newTicket(r driver.Request) ticket {
-	return ticket{
+	t := ticket{
 		owner: r.Owner, client: c.sess.liveness.id, kind: r.Kind, floor: r.Floor, block: blockSize(r),
 		boot: c.sess.clock.boot, expires: c.now + int64(ticketLife(r)),
 	}
+	if r.Kind == driver.Permit {
+		t.permits, t.capacity = r.Permits, r.Capacity
+	}
+	return t
 }
 
 // enqueue appends t to the queue, or refreshes it.
 func (c *change) enqueue(t ticket) error {
 	c.sess.waits.openPipe() // before others can see the ticket
-	if err := c.q.exec("save_ticket", t.client, c.name, t.owner, t.kind, t.floor, t.block, t.boot, t.expires, c.now); err != nil {
+	err := c.q.exec("save_ticket", t.client, c.name, t.owner, t.kind, t.floor, t.block, t.boot, t.expires, c.now, t.permits, t.capacity)
+	if err != nil {
 		return err
 	}
 	return c.q.exec("insert_waiter", c.name, ticketPrefix+t.owner, t.client)
 }
 
 func (c *change) dequeue(t ticket) error {
+	c.dequeued = true
 	return c.q.exec("delete_ticket", t.client, c.name, t.owner)
 }
 
@@ -73,7 +82,7 @@ func (t ticket) left(boot string, now int64) time.Duration {
 
 // columns returns the destinations for scanning a row of list_tickets.sql.
 func (t *ticket) columns() []any {
-	return []any{&t.owner, &t.client, &t.kind, &t.floor, &t.block, &t.boot, &t.expires, &t.yields}
+	return []any{&t.owner, &t.client, &t.kind, &t.floor, &t.block, &t.boot, &t.expires, &t.yields, &t.permits, &t.capacity}
 }
 
 // front returns the first tickets. It deletes expired tickets and those of dead clients
@@ -115,8 +124,8 @@ func (c *change) prune(ts []ticket) (pruned bool, err error) {
 
 // offer hands the lock to the first of ts, which must not conflict with a hold.
 func (c *change) offer(ts []ticket) error {
-	if ts[0].kind == driver.Read {
-		rest, _, err := c.admitReaders()
+	if c.canShare(ts[0]) {
+		rest, _, err := c.admit()
 		c.alert(rest)
 		return err
 	}
@@ -137,28 +146,28 @@ func (c *change) grantFirst(ts []ticket, ttl time.Duration) error {
 	}
 	rest, err := ts[1:], c.grant(ts[0], ttl)
 	if err == nil && ts[0].kind == driver.Read {
-		rest, _, err = c.admitReaders()
+		rest, _, err = c.admit()
 	}
 	c.alert(rest)
 	return err
 }
 
-// admitReaders makes offers to the readers at the front of the queue. The lock must be free
-// or have readers. It returns the new front, and whether there was such a reader.
-func (c *change) admitReaders() (ts []ticket, admitted bool, err error) {
+// admit makes offers to the tickets at the front of the queue that can share the lock. It
+// returns the new front, and whether there was such a ticket.
+func (c *change) admit() (ts []ticket, admitted bool, err error) {
 	var ttl time.Duration
 	for {
-		if ts, err = c.front(); err != nil || len(ts) == 0 || ts[0].kind != driver.Read {
+		if ts, err = c.front(); err != nil || len(ts) == 0 || !c.canShare(ts[0]) {
 			return ts, admitted, err
 		}
 		if !admitted {
-			if ttl, err = c.readersClaim(); err != nil {
+			if ttl, err = c.groupClaim(ts[0]); err != nil {
 				return nil, false, err
 			}
 			admitted = true
 		}
 		for _, t := range ts {
-			if t.kind != driver.Read || c.ticketLeft(t) <= 0 {
+			if !c.canShare(t) || c.ticketLeft(t) <= 0 {
 				break
 			}
 			c.notify(t, retryMessage)
@@ -172,11 +181,15 @@ func (c *change) admitReaders() (ts []ticket, admitted bool, err error) {
 	}
 }
 
-// readersClaim returns how long the offers to the front readers last. They claim one at a
-// time, while the jobs of the earlier ones already load the machine.
-func (c *change) readersClaim() (time.Duration, error) {
-	var n int
-	_, err := c.q.row("count_front_readers", []any{c.name}, &n)
+// groupClaim returns how long the offers to first and the tickets admitted with it last. They
+// claim one at a time, while the jobs of the earlier ones already load the machine.
+func (c *change) groupClaim(first ticket) (_ time.Duration, err error) {
+	n := 1
+	if first.kind == driver.Read {
+		_, err = c.q.row("count_front_readers", []any{c.name}, &n)
+	} else if room := (first.capacity - c.sem.used) / max(first.permits, 1); room > 1 { // an estimate
+		_, err = c.q.row("count_tickets", []any{c.name, room}, &n)
+	}
 	claim := c.sess.store.timing.claim
 	return claim + time.Duration(n-1)*claim/20, err
 }
@@ -184,14 +197,19 @@ func (c *change) readersClaim() (time.Duration, error) {
 // alert tells the first of ts to watch the hold. A ticket of the holder's own client
 // would die with the holder, so the first ticket of another client is told too. So
 // is the first reader that waits only for tickets, because their clients may die.
+// On a semaphore, the death of the first ticket's client may let the next client proceed.
 func (c *change) alert(ts []ticket) {
+	blocker := c.hold.client
+	if c.sem.exists() && len(ts) > 0 {
+		blocker = ts[0].client
+	}
 	if c.hold.owner == readersOwner {
 		if i := slices.IndexFunc(ts, func(t ticket) bool { return t.kind == driver.Read }); i > 0 {
 			c.notify(ts[i], watchMessage)
 		}
 	}
 	for i, t := range ts {
-		if t.client != c.hold.client {
+		if t.client != blocker {
 			c.notify(t, watchMessage)
 			return
 		}

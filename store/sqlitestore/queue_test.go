@@ -79,10 +79,8 @@ func (q *queued) mustClaim() driver.Hold {
 // ticket is not refreshed, because that check would hide a lost notification.
 func (q *queued) watch() (await func()) {
 	woken, wake := context.WithCancel(context.Background())
-	w := &waiter{
-		name: q.r.Name, owner: q.r.Owner, key: waiterKey(q.r.Name, q.r.Owner), wake: wake,
-		position: q.busy.Position, life: maxTicketLife, refreshAt: never, reads: q.r.Kind == driver.Read,
-	}
+	w := newWaiter(q.r, q.busy, wake)
+	w.life, w.refreshAt = maxTicketLife, never
 	q.s.current.Load().waits.add(w, q.busy.Seen.(*seen), q.busy.Left)
 	return func() {
 		q.t.Helper()

@@ -69,7 +69,7 @@ func (c *change) free(minHold time.Duration) error {
 }
 
 // passOn serves the waiters after the lock's last hold has ended (freed), or after a
-// ticket or one of several readers has left. It returns the counts for driver.Released.
+// ticket or one of several shares has left. It returns the counts for driver.Released.
 func (c *change) passOn(freed bool) (waiters, unqueued int, err error) {
 	clients, err := c.unqueuedClients(freed)
 	if err != nil {
@@ -79,6 +79,8 @@ func (c *change) passOn(freed bool) (waiters, unqueued int, err error) {
 	switch {
 	case err != nil, len(ts) == 0:
 	case ts[0].kind == driver.Read && c.hasReaders():
+		err = c.offer(ts)
+	case ts[0].kind == driver.Permit && c.canShare(ts[0]): // after a yield it would get a KindError
 		err = c.offer(ts)
 	case !freed, c.hold.state == tombstone:
 		c.alert(ts)

@@ -76,7 +76,7 @@ func (sess *session) renew(ctx context.Context, hs []driver.Hold, results []rene
 // renewOne renews h. It returns database failures as its error, and ErrGone or
 // ErrRevoked in the result.
 func (sess *session) renewOne(q *queries, h driver.Hold) (renewResult, error) {
-	if h.Kind == driver.Read || h.Kind == driver.Write {
+	if h.Kind == driver.Read || h.Kind == driver.Write || h.Kind == driver.Permit {
 		return sess.renewShare(q, h)
 	}
 	now := sess.clock.now()

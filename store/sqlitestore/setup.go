@@ -103,11 +103,25 @@ func (d *database) create() (err error) {
 
 // extendSchema adds the optional tables if they are missing. It needs a write transaction.
 func (q *queries) extendSchema() error {
-	if done, err := q.hasShares(); done || err != nil {
+	if done, err := q.hasTable("semaphores"); done || err != nil {
 		return err
 	}
-	if err := q.script("schema_queue"); err != nil {
+	missing := []string{"schema_queue", "schema_shares", "schema_permits"}
+	if ok, err := q.hasTable("shares"); err != nil {
 		return err
+	} else if ok {
+		missing = missing[2:]
 	}
-	return q.script("schema_shares")
+	for _, name := range missing {
+		if err := q.script(name); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// hasTable reports whether an optional table exists. It does not in a database that only
+// older clients have used.
+func (q *queries) hasTable(name string) (bool, error) {
+	return q.row("has_table", []any{name}, new(int))
 }

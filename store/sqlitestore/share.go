@@ -7,26 +7,28 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 )
 
-// Read and write holds are shares. The lock's row in the holds table is then their cover,
-// which is all that waiters and older clients look at. See sql/schema_shares.sql.
+// Read, write and permit holds are shares. The lock's row in the holds table is then their
+// cover, which is all that older clients look at. See sql/schema_shares.sql.
 
 // The owners of covers.
 const (
 	readersOwner = "readers"
-	writerOwner  = "writer"
+	writerOwner  = "writer" // also covers permits
 )
 
 func (h hold) isCover() bool { return h.owner == readersOwner || h.owner == writerOwner }
 
 // mode returns the way in which the lock is held. A cover's own kind is always Mutex.
-func (h hold) mode() driver.Kind {
-	switch h.owner {
-	case readersOwner:
+func (n *lockRecord) mode() driver.Kind {
+	switch {
+	case n.sem.exists():
+		return driver.Permit
+	case n.hold.owner == readersOwner:
 		return driver.Read
-	case writerOwner:
+	case n.hold.owner == writerOwner:
 		return driver.Write
 	}
-	return h.kind
+	return n.hold.kind
 }
 
 func coverOwner(k driver.Kind) string {
@@ -36,12 +38,19 @@ func coverOwner(k driver.Kind) string {
 	return writerOwner
 }
 
-// hasShares reports whether the database has the tables for tickets and shares. One that
-// only older clients have used does not.
-func (q *queries) hasShares() (bool, error) { return q.row("has_shares", nil, new(int)) }
-
 // hasReaders reports whether the lock is held for reading.
 func (c *change) hasReaders() bool { return c.hold.owner == readersOwner && c.left() > 0 }
+
+// canShare reports whether t is for reading or for permits, and conflicts with no hold.
+func (c *change) canShare(t ticket) bool {
+	switch t.kind {
+	case driver.Read:
+		return c.hold.owner == readersOwner || c.left() <= 0
+	case driver.Permit:
+		return c.sem.fits(t) || c.left() <= 0
+	}
+	return false
+}
 
 // findShare returns the owner's unexpired share, or the zero hold. A share from another
 // boot lasts as long as its cover.
@@ -56,9 +65,10 @@ func (c *change) findShare(owner string) (s hold, err error) {
 	return s, err
 }
 
-// addShare stores a new share. Unless it joins other readers, it replaces the lock's hold.
-func (c *change) addShare(s hold) error {
-	if s.kind != driver.Read || !c.hasReaders() {
+// addShare stores s, the new share of t. Unless it joins other shares, it replaces the
+// lock's hold.
+func (c *change) addShare(s hold, t ticket) error {
+	if s.kind == driver.Write || s.kind != c.mode() || c.left() <= 0 {
 		if err := c.deleteHold(); err != nil {
 			return err
 		}
@@ -71,15 +81,25 @@ func (c *change) addShare(s hold) error {
 		if err := c.insert("insert_hold", c.hold); err != nil {
 			return err
 		}
-		return c.insert("save_share", s)
+		c.sem = semaphore{capacity: t.capacity, used: t.permits}
+		return c.saveShare(s, t)
 	}
-	if err := c.insert("save_share", s); err != nil {
+	if err := c.saveShare(s, t); err != nil {
 		return err
 	}
 	if err := c.extendCover(s); err != nil {
 		return err
 	}
 	return c.pruneShares()
+}
+
+func (c *change) saveShare(s hold, t ticket) error {
+	if s.kind == driver.Permit {
+		if err := c.q.exec("add_permits", c.name, s.owner, t.permits, t.capacity); err != nil {
+			return err
+		}
+	}
+	return c.insert("save_share", s, t.permits)
 }
 
 func (c *change) updateShare(s hold) error {
@@ -116,7 +136,7 @@ func (c *change) pruneShares() error {
 		return err
 	}
 	n, err := c.q.lookup(c.name)
-	c.hold = n.hold
+	c.hold, c.sem = n.hold, n.sem
 	return err
 }
 
@@ -132,8 +152,8 @@ func (c *change) deleteShare(owner string) (freed bool, err error) {
 	if freed = before.isCover() && !c.hold.isCover(); freed {
 		c.sess.store.otherBoot.forget(c.name)
 	}
-	// Waiters without tickets must watch the cover's new client.
-	c.touch = c.touch || c.unqueued && c.hold.client != before.client
+	// Waiters without tickets must watch the cover's new client, or may fit now.
+	c.touch = c.touch || c.unqueued && (c.hold.client != before.client || c.sem.exists())
 	return freed, nil
 }
 
@@ -177,6 +197,8 @@ func (c *change) downgrade(owner string) error {
 		return err
 	case lost != nil, s.kind == driver.Read:
 		return lost
+	case s.kind != driver.Write:
+		return driver.ErrGone
 	}
 	s.kind = driver.Read
 	if err := c.updateShare(s); err != nil {
@@ -186,7 +208,7 @@ func (c *change) downgrade(owner string) error {
 		return err
 	}
 	c.hold.owner, c.touch = readersOwner, c.unqueued
-	ts, _, err := c.admitReaders()
+	ts, _, err := c.admit()
 	c.alert(ts)
 	return err
 }

@@ -272,7 +272,7 @@ func TestDatabaseWithoutShares(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			old := quietStore(t, privateDir(t))
 			mustTry(t, old, "n", time.Hour)
-			execSQL(t, old, "DROP TRIGGER clients_delete; DROP TRIGGER cover_revoke; DROP TABLE shares;"+drop)
+			execSQL(t, old, dropSemaphores+"DROP TRIGGER clients_delete; DROP TRIGGER cover_revoke; DROP TABLE shares;"+drop)
 			s := quietStore(t, old.dir)
 			wantHolders(t, s, 1)
 			if ts, err := s.Tickets(t.Context(), "n"); err != nil || len(ts) > 0 {

@@ -17,7 +17,7 @@
 // notifies that waiter through a named pipe. On Linux, the next in line learns of the
 // holder's death through inotify. On other systems, or if inotify fails, it polls four
 // times a second. Readers and writers share that queue, and the readers at its front get
-// the lock together.
+// the lock together. So do the waiters for a semaphore whose permits fit.
 //
 // # Limitations
 //
@@ -113,7 +113,7 @@ func (s *Store) Profile() driver.Profile {
 		Queue:   true,
 		Fair:    true,
 		Blocks:  true,
-		Kinds:   []driver.Kind{driver.Read, driver.Write},
+		Kinds:   []driver.Kind{driver.Read, driver.Write, driver.Permit},
 		Weak:    []driver.Weakness{driver.TokenNeedsClock},
 	}
 }

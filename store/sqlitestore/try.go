@@ -15,6 +15,11 @@ func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 	if !s.Profile().Supports(r.Kind) {
 		return driver.Grant{}, fmt.Errorf("%w: the sqlite store does not support %v locks", driver.ErrRefused, r.Kind)
 	}
+	if r.Kind == driver.Permit {
+		if err := driver.CheckPermits(r.Permits, r.Capacity); err != nil {
+			return driver.Grant{}, fmt.Errorf("%w: %w", driver.ErrRefused, err)
+		}
+	}
 	var h hold
 	var ttl time.Duration
 	err := s.withSession(ctx, func(sess *session) (err error) {
@@ -68,6 +73,9 @@ func (c *change) try(r driver.Request) (*driver.Busy, error) {
 	if !r.NotAfter.IsZero() && time.Now().After(r.NotAfter) {
 		return nil, fmt.Errorf("%w %w: the request's deadline has passed", driver.ErrRefused, driver.ErrTemporary)
 	}
+	if err := c.checkHolders(r); err != nil {
+		return nil, err
+	}
 	own, left := c.newTicket(r), c.left()
 	switch {
 	case left <= 0 && !c.queued:
@@ -81,9 +89,11 @@ func (c *change) try(r driver.Request) (*driver.Busy, error) {
 		return nil, err
 	case h.state == held:
 		return nil, c.reacquire(h, own, r.TTL)
-	case h.state == revoked && joins: // a ticket would replace the share at once
+	case h.state == revoked && (joins || r.Kind == driver.Permit): // a ticket would replace the share at once
 		r.Queue = false
 		return c.busy(r, c.hold.owner, c.hold.kind, left)
+	case r.Kind == driver.Permit:
+		return c.tryPermits(r, own)
 	case joins && !c.queued:
 		return nil, c.grant(own, r.TTL)
 	}
@@ -115,6 +125,9 @@ func (c *change) tryQueued(r driver.Request, own ticket) (*driver.Busy, error) {
 	if len(ts) == 0 {
 		return nil, c.grant(own, r.TTL)
 	}
+	if err := mismatch(r, ts[0].kind, ts[0].capacity); err != nil {
+		return nil, err
+	}
 	switch left := c.yieldLeft(ts[0]); {
 	case left > 0 && (r.Queue || r.Fair):
 		return c.busy(r, ts[0].owner, ts[0].kind, left)
@@ -134,7 +147,7 @@ func (c *change) tryQueued(r driver.Request, own ticket) (*driver.Busy, error) {
 
 // tryJoin continues a reader's attempt on a lock that has readers and tickets.
 func (c *change) tryJoin(r driver.Request, own ticket) (*driver.Busy, error) {
-	ts, admitted, err := c.admitReaders()
+	ts, admitted, err := c.admit()
 	if err != nil {
 		return nil, err
 	}
@@ -173,8 +186,7 @@ func (c *change) busy(r driver.Request, owner string, kind driver.Kind, left tim
 		messages: c.sess.waits.messageCounts(waiterKey(c.name, r.Owner)),
 	}}
 	if c.hold.isCover() && (owner == c.hold.owner || c.left() > 0) {
-		b.Kind = c.hold.mode()
-		if _, err := c.q.row("last_share", []any{c.name}, &b.Owner); err != nil {
+		if err := c.describeShare(b); err != nil {
 			return nil, err
 		}
 	}
@@ -185,4 +197,17 @@ func (c *change) busy(r driver.Request, owner string, kind driver.Kind, left tim
 		b.Position = 1
 	}
 	return b, err
+}
+
+// describeShare makes b describe the share whose expiry would help a waiter: the first of a
+// semaphore, and otherwise the last.
+func (c *change) describeShare(b *driver.Busy) error {
+	if b.Kind = c.mode(); b.Kind == driver.Permit {
+		if s, err := c.q.firstShare(c.name, c.sess.clock.boot); err != nil || s.owner != "" {
+			b.Owner, b.Left = s.owner, max(time.Duration(s.expires-c.now), 0)
+			return err
+		}
+	}
+	_, err := c.q.row("last_share", []any{c.name}, &b.Owner)
+	return err
 }

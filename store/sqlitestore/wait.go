@@ -43,10 +43,7 @@ func (s *Store) Watch(r driver.Request, b *driver.Busy, wake func()) (stop func(
 		return func() {}
 	}
 	sess := last.sess
-	w := &waiter{
-		name: r.Name, owner: r.Owner, key: waiterKey(r.Name, r.Owner), reads: r.Kind == driver.Read,
-		wake: wake, position: b.Position,
-	}
+	w := newWaiter(r, b, wake)
 	if w.position > 0 {
 		w.life = ticketLife(r)
 		w.refreshAt = sess.waits.nextRefresh(last.at, w.life)

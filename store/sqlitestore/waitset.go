@@ -7,13 +7,16 @@ import (
 	"os"
 	"sync"
 	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
 )
 
 // waiter is the state of one call to Watch.
 type waiter struct {
 	name, owner string
 	key         message
-	reads       bool          // it wants a read hold
+	kind        driver.Kind
+	permits     int
 	life        time.Duration // of the ticket; 0 if there is none
 	wake        func()
 
@@ -24,9 +27,17 @@ type waiter struct {
 	// waitSet.mu guards these fields.
 	due       int64         // instant of the next check
 	index     int           // in waitSet.schedule
-	files     [2]string     // the wake file and the holder's liveness file, if watched
+	files     []string      // the wake file and then liveness files, if watched
 	alerted   bool          // it received a watchMessage
-	exitDelay time.Duration // see flockReleaseDelay; 0 unless the holder may be exiting
+	exiting   string        // the liveness file with the latest event
+	exitDelay time.Duration // see flockReleaseDelay; 0 unless a holder may be exiting
+}
+
+func newWaiter(r driver.Request, b *driver.Busy, wake func()) *waiter {
+	return &waiter{
+		name: r.Name, owner: r.Owner, key: waiterKey(r.Name, r.Owner), kind: r.Kind, permits: r.Permits,
+		wake: wake, position: b.Position,
+	}
 }
 
 func (w *waiter) hasTicket() bool { return w.life > 0 }
@@ -93,7 +104,7 @@ func (s *waitSet) counter(m message) *uint32 { return &s.received[m%message(len(
 
 // add starts the wait of w, whose Try saw a hold with the given time left.
 func (s *waitSet) add(w *waiter, last *seen, left time.Duration) {
-	var files [2]string
+	var files []string
 	if w.position <= 1 {
 		files = s.sess.notifier.watchLock(w.name, last.holder)
 	}
@@ -118,8 +129,8 @@ func (s *waitSet) add(w *waiter, last *seen, left time.Duration) {
 	if w.position <= 1 || w.alerted {
 		left = min(left, s.sess.store.timing.first) // file events since Try were missed
 	}
-	if w.reads && last.hold.owner == readersOwner {
-		left = min(left, s.sess.store.timing.first) // the check finds the ticket to watch
+	if w.kind == driver.Permit || w.kind == driver.Read && last.hold.owner == readersOwner {
+		left = min(left, s.sess.store.timing.first) // the check finds the clients to watch
 	}
 	s.planLocked(w, last.at, left)
 }
@@ -134,7 +145,7 @@ func (s *waitSet) removeLocked(w *waiter) {
 	if s.byKey[w.key] == w {
 		delete(s.byKey, w.key)
 		heap.Remove(&s.schedule, w.index)
-		s.setFilesLocked(w, [2]string{})
+		s.setFilesLocked(w, nil)
 	}
 }
 
@@ -143,7 +154,7 @@ func (s *waitSet) wakeLocked(w *waiter) {
 	w.wake()
 }
 
-func (s *waitSet) setFilesLocked(w *waiter, files [2]string) {
+func (s *waitSet) setFilesLocked(w *waiter, files []string) {
 	for _, file := range w.files {
 		if delete(s.byFile[file], w); len(s.byFile[file]) == 0 {
 			delete(s.byFile, file)
@@ -151,9 +162,6 @@ func (s *waitSet) setFilesLocked(w *waiter, files [2]string) {
 	}
 	w.files = files
 	for _, file := range files {
-		if file == "" {
-			continue
-		}
 		if s.byFile[file] == nil {
 			s.byFile[file] = map[*waiter]struct{}{}
 		}
@@ -192,8 +200,8 @@ func (s *waitSet) onFile(file string) {
 	defer s.mu.Unlock()
 	now := s.sess.clock.now()
 	for w := range s.byFile[file] {
-		if file == w.files[1] {
-			w.exitDelay = flockReleaseDelay
+		if file != w.files[0] {
+			w.exiting, w.exitDelay = file, flockReleaseDelay
 		}
 		s.checkByLocked(w, now)
 	}

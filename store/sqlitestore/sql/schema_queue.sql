@@ -5,7 +5,7 @@ CREATE TABLE IF NOT EXISTS tickets (
     seq     INTEGER NOT NULL, -- order of arrival
     owner   TEXT NOT NULL,
     client  TEXT NOT NULL REFERENCES clients ON DELETE CASCADE,
-    kind    INTEGER NOT NULL, -- 1 mutex, 2 read, 3 write
+    kind    INTEGER NOT NULL, -- 1 mutex, 2 read, 3 write, 4 permit
     floor   INTEGER NOT NULL, -- the tokens must be greater
     block   INTEGER NOT NULL, -- number of tokens to reserve
     boot    TEXT NOT NULL,

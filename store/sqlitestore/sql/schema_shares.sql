@@ -14,7 +14,7 @@ ALTER TABLE tickets ADD COLUMN since INTEGER NOT NULL DEFAULT 0; -- instant of a
 CREATE TABLE shares (
     name    TEXT NOT NULL,
     owner   TEXT NOT NULL,
-    kind    INTEGER NOT NULL, -- 2 read, 3 write
+    kind    INTEGER NOT NULL, -- 2 read, 3 write, 4 permit
     state   INTEGER NOT NULL, -- 1 held, 2 revoked
     token   INTEGER NOT NULL,
     client  TEXT NOT NULL,    -- has no row in clients if it closed and an older client swept it
@@ -51,11 +51,11 @@ CREATE TRIGGER shares_delete AFTER DELETE ON shares BEGIN
 END;
 
 -- Only older clients revoke a cover. They notify one client, and may then delete the cover,
--- so this must fail if there are other readers. They would mistake RAISE for a replaced
+-- so this must fail if there are other shares. They would mistake RAISE for a replaced
 -- database, but report an invalid JSON path as a refusal, with its text.
 CREATE TRIGGER cover_revoke BEFORE UPDATE OF state ON holds
 WHEN new.state = 2 AND old.owner IN ('readers', 'writer') BEGIN
-    SELECT json_extract('{}', 'the lock has several readers; upgrade Holdfast to revoke them')
+    SELECT json_extract('{}', 'the lock has several holders; upgrade Holdfast to revoke them')
     WHERE (SELECT count(*) FROM shares WHERE name = old.name) > 1;
     UPDATE shares SET state = 2 WHERE name = old.name;
     INSERT OR IGNORE INTO breaks (client, name, owner)
