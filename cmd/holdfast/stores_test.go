@@ -32,14 +32,14 @@ var handoffStores = storeURLs{
 
 // TestStoreScripts runs testdata/stores/*.txt on each store, with only the URL changed.
 // The store's name is in $STORE, and is also a condition. SQLite and Redis have their own
-// scripts in testdata, and share only the one for read-write locks.
+// scripts in testdata, and share only those for read-write locks and semaphores.
 func TestStoreScripts(t *testing.T) {
 	for name, newURL := range scriptStores {
 		runOnStore(t, name, newURL, scriptParams("testdata/stores"))
 	}
 	for name, newURL := range handoffStores {
 		params := scriptParams("")
-		params.Files = []string{"testdata/stores/readwrite.txt"}
+		params.Files = []string{"testdata/stores/readwrite.txt", "testdata/stores/semaphore.txt"}
 		runOnStore(t, name, newURL, params)
 	}
 }

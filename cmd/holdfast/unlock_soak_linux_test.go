@@ -135,7 +135,7 @@ func TestUnlockRevokesOnlyConfirmedReaders(t *testing.T) {
 	brief.wantExit(0)
 	r.sendKeys("y\n")
 	r.wantExit(0)
-	e.awaitOutput(r, `revoked 2 readers of lock "job", which is also held by 1 other reader`)
+	e.awaitOutput(r, `revoked 2 readers of lock "job", which has 1 other reader`)
 	first.wantExit(exit.Lost)
 	second.wantExit(exit.Lost)
 	e.write("stop-late", "now")

@@ -78,7 +78,7 @@ func (r *runner) attempt(ctx context.Context, timeout time.Duration) (g grant, e
 			return g, err
 		}
 	}
-	if g.nest, err = resolveNesting(ctx, r.store.client, r.held, r.name, r.flags.shared); err != nil || g.nest.same != nil {
+	if g.nest, err = resolveNesting(ctx, r.store.client, r.held, r.name, r.flags.kindFlags); err != nil || g.nest.same != nil {
 		return g, err
 	}
 	r.store.printWarnings(r.out)
@@ -98,7 +98,10 @@ func (r *runner) label() string {
 func (r *runner) lock(ctx context.Context) (*holdfast.Lease, error) {
 	lease, err := r.tryOrWait(ctx)
 	if err == nil {
-		r.out.Emit(output.Event{Event: "acquired", Name: r.name, Token: lease.Token(), Kind: lease.Kind(), Waited: output.Seconds(time.Since(r.start))})
+		r.out.Emit(output.Event{
+			Event: "acquired", Name: r.name, Token: lease.Token(), Kind: lease.Kind(), Waited: output.Seconds(time.Since(r.start)),
+			Permits: lease.Permits(), Usage: output.Usage{Limit: r.flags.limit},
+		})
 		return lease, nil
 	}
 	switch {
@@ -107,16 +110,11 @@ func (r *runner) lock(ctx context.Context) (*holdfast.Lease, error) {
 	case errors.Is(err, holdfast.ErrMaxHold):
 		return nil, r.lostBeforeStart(err)
 	case errors.Is(err, holdfast.ErrInvalid):
-		return nil, r.usageError(err)
+		return nil, r.flags.usageError(err)
+	case errors.Is(err, holdfast.ErrKind):
+		return nil, r.flags.kindError(r.name, err)
 	}
 	return nil, err
-}
-
-// usageError restates the library's error about an option or a lock kind.
-func (r *runner) usageError(err error) error {
-	flag := r.flags.kindFlag()
-	kinds := strings.NewReplacer("has no read-write locks", "does not support "+flag, "use a mutex or ", "remove "+flag+" or use ")
-	return exit.Usagef("%s", kinds.Replace(optionFlags.Replace(err.Error())))
 }
 
 // optionFlags names the flags in the library's errors about options.
@@ -130,18 +128,26 @@ type lockFunc func(context.Context) (*holdfast.Lease, error)
 // lockFuncs returns the calls that acquire the kind of lock that the flags select.
 func (r *runner) lockFuncs() (wait, try lockFunc) {
 	f := &r.flags
-	limit, patience := time.Duration(0), f.effectiveTTL()
+	maxWait, patience := time.Duration(0), f.effectiveTTL()
 	if f.wait > 0 {
-		limit, patience = max(r.waitLeft(), 1), -1 // The first request always completes.
+		maxWait, patience = max(r.waitLeft(), 1), -1 // The first request always completes.
 	}
 	if f.kindFlag() == "" {
 		m := r.store.client.Mutex(r.name, &holdfast.MutexOptions{
-			TTL: f.ttl, MaxHold: f.maxHold, Margin: f.killGrace, Wait: limit, Patience: patience, AtLeast: f.atLeast, Fair: f.fair,
+			TTL: f.ttl, MaxHold: f.maxHold, Margin: f.killGrace, Wait: maxWait, Patience: patience, AtLeast: f.atLeast, Fair: f.fair,
 		})
 		return m.Lock, m.TryLock
 	}
+	if f.limit > 0 {
+		s := r.store.client.Semaphore(r.name, f.limit, &holdfast.SemaphoreOptions{
+			TTL: f.ttl, MaxHold: f.maxHold, Margin: f.killGrace, Wait: maxWait, Patience: patience,
+		})
+		wait = func(ctx context.Context) (*holdfast.Lease, error) { return s.Acquire(ctx, f.permits) }
+		try = func(ctx context.Context) (*holdfast.Lease, error) { return s.TryAcquire(ctx, f.permits) }
+		return wait, try
+	}
 	rw := r.store.client.RWMutex(r.name, &holdfast.RWMutexOptions{
-		TTL: f.ttl, MaxHold: f.maxHold, Margin: f.killGrace, Wait: limit, Patience: patience,
+		TTL: f.ttl, MaxHold: f.maxHold, Margin: f.killGrace, Wait: maxWait, Patience: patience,
 	})
 	if f.shared {
 		return rw.RLock, rw.TryRLock
@@ -154,7 +160,7 @@ func (r *runner) tryOrWait(ctx context.Context) (*holdfast.Lease, error) {
 	if r.flags.noWait {
 		return try(ctx)
 	}
-	stop := startProgress(ctx, &progress{out: r.out, client: r.store.client, name: r.name, shared: r.flags.shared, scope: r.store.scope})
+	stop := startProgress(ctx, &progress{out: r.out, client: r.store.client, name: r.name, kind: r.flags.kindFlags, scope: r.store.scope})
 	defer stop()
 	return wait(ctx)
 }
@@ -167,7 +173,7 @@ func (r *runner) reportHeld(ctx context.Context, err error, waited time.Duration
 	e.Waited, e.Code = output.Seconds(waited), &code
 	r.out.Emit(e)
 	if !r.out.JSON {
-		r.out.Infof("held", "lock %q is %s; %s did not run (%s)", r.name, b.ForWaiter(), r.argv[0], r.describeWait(waited))
+		r.out.Infof("held", "lock %q %s %s; %s did not run (%s)", r.name, b.Verb(), b.ForWaiter(), r.argv[0], r.describeWait(waited))
 	}
 	return exit.Silent(code)
 }

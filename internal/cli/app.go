@@ -61,6 +61,7 @@ at a time. It also lists held locks, revokes stuck ones, and checks a store for
 problems that could lose locks.`,
 		Example: `  holdfast run backup -- ./backup.sh               wait for the lock, then run
   holdfast run --no-wait backup -- ./backup.sh     run only if the lock is free
+  holdfast run --limit 4 builds -- make            run at most four at a time
   holdfast run --store redis://HOST job -- ./job   lock across machines
   holdfast ls                                      list held locks
   holdfast unlock backup                           revoke a stuck lock

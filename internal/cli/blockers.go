@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 
@@ -13,14 +14,20 @@ func shortID(client *holdfast.Client) string { return client.ID()[:8] }
 
 // blockersOf describes the holders hs, of which there is at least one, to a run that did
 // not get their lock.
-func blockersOf(ctx context.Context, client *holdfast.Client, hs []holdfast.Holder, shared bool) output.Blockers {
+func blockersOf(ctx context.Context, client *holdfast.Client, hs []holdfast.Holder, k kindFlags) output.Blockers {
 	b := output.HeldBy(hs...)
-	b.WriterWaiting = shared && b.Readers > 0 && writerAhead(ctx, client, hs[0].Name)
+	fits := k.shared && b.Kind == output.KindRead
+	if b.Kind == output.KindPermit {
+		b.Wanted, b.Usage.Limit = k.permits, cmp.Or(b.Usage.Limit, k.limit)
+		fits = b.Usage.InUse+k.permits <= b.Usage.Limit
+	}
+	b.Behind = fits && b.Shared > 0 && waiterAhead(ctx, client, hs[0].Name)
 	return b
 }
 
-// writerAhead reports whether a client that is not a reader waits before this one.
-func writerAhead(ctx context.Context, client *holdfast.Client, name string) bool {
+// waiterAhead reports whether a client waits before this one. Readers do not count,
+// because they hold nobody back who could join the holders.
+func waiterAhead(ctx context.Context, client *holdfast.Client, name string) bool {
 	ws, _ := client.Waiters(ctx, name) // After an error, the message only lacks this detail.
 	for _, w := range ws {
 		if w.Owner == shortID(client) {
@@ -45,8 +52,8 @@ func (r *runner) currentBlockers(ctx context.Context, err error) output.Blockers
 	}
 	hs, err := client.HoldersOf(ctx, r.name)
 	if len(hs) > 0 {
-		b := blockersOf(ctx, client, hs, r.flags.shared)
-		b.WriterWaiting = b.WriterWaiting || held.WriterWaiting && b.Readers > 0
+		b := blockersOf(ctx, client, hs, r.flags.kindFlags)
+		b.Behind = b.Behind || held.WriterWaiting && b.Kind == output.KindRead
 		return b
 	}
 	if err == nil {
@@ -54,5 +61,5 @@ func (r *runner) currentBlockers(ctx context.Context, err error) output.Blockers
 			return output.ReservedFor(ws[0])
 		}
 	}
-	return output.Blockers{Holder: &output.Holder{Owner: held.Owner, Resting: held.Resting}, Kind: held.Kind, WriterWaiting: held.WriterWaiting}
+	return output.Blockers{Holder: &output.Holder{Owner: held.Owner, Resting: held.Resting}, Kind: held.Kind, Behind: held.WriterWaiting}
 }

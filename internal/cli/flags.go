@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/cli/exit"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
 )
@@ -52,9 +53,9 @@ func (s *storeFlags) resolve(c *cobra.Command) error {
 // runFlags are the flags of "holdfast run".
 type runFlags struct {
 	storeFlags
+	kindFlags
 	wait, ttl, maxHold, atLeast, killGrace time.Duration
 	noWait, fair, signalCommand            bool
-	shared, write                          bool
 	label, command                         string
 	onLost                                 string
 	heldExit                               int // -1 if not set
@@ -70,6 +71,8 @@ func (r *runFlags) register(c *cobra.Command) {
 	f.BoolVarP(&r.noWait, "no-wait", "n", false, "fail immediately if the lock is held")
 	f.BoolVarP(&r.shared, "shared", "s", false, "hold the lock for reading, together with other shared runs")
 	f.BoolVar(&r.write, "write", false, "hold the lock for writing, which also excludes other libraries' read-write locks")
+	f.Var(&countValue{&r.limit, holdfast.MaxLimit, "N"}, "limit", "let up to N runs hold the lock at once, as a semaphore with N permits")
+	f.Var(&countValue{&r.permits, holdfast.MaxPermits, "K"}, "permits", "count this run as K of the --limit (default 1)")
 	f.BoolVar(&r.fair, "fair", false, "acquire the lock strictly in order of arrival")
 	f.Var((*durationValue)(&r.ttl), "ttl", "time until the lock expires if renewals stop (default 30s)")
 	f.Var((*durationValue)(&r.maxHold), "max-hold", "terminate the command after this long")
@@ -105,28 +108,7 @@ func (r *runFlags) resolve(c *cobra.Command) error {
 		return exit.Usagef("--wait and --no-wait cannot be used together")
 	}
 	r.sessionTimeout = r.ttl
-	return cmp.Or(r.storeFlags.resolve(c), r.checkLabel(), r.checkGrace(), r.checkKind(), r.checkFair())
-}
-
-// kindFlag returns the flag that selects a read-write lock, or "" for a mutex.
-func (r *runFlags) kindFlag() string {
-	switch {
-	case r.shared:
-		return "--shared"
-	case r.write:
-		return "--write"
-	}
-	return ""
-}
-
-func (r *runFlags) checkKind() error {
-	switch {
-	case r.shared && r.write:
-		return exit.Usagef("--shared and --write cannot be used together")
-	case r.atLeast > 0 && r.kindFlag() != "":
-		return exit.Usagef("--at-least and %s cannot be used together", r.kindFlag())
-	}
-	return nil
+	return cmp.Or(r.storeFlags.resolve(c), r.checkLabel(), r.checkGrace(), r.resolveKind(c.Flags().Changed("exclusive")), r.checkFair())
 }
 
 // checkFair reports what the library would report only once the quorum has replied.

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"errors"
+	"fmt"
 	"strconv"
 	"strings"
 	"time"
@@ -102,6 +103,26 @@ func (c *exitCodeValue) Set(s string) error {
 		return errors.New("expected a number from 0 to 255")
 	}
 	*c = exitCodeValue(n)
+	return nil
+}
+
+// countValue is a flag for a number from 1 to max. It is 0 if not set.
+type countValue struct {
+	value       *int
+	max         int
+	placeholder string
+}
+
+func (c *countValue) Type() string { return c.placeholder }
+
+func (c *countValue) String() string { return strconv.Itoa(*c.value) }
+
+func (c *countValue) Set(s string) error {
+	n, err := strconv.Atoi(strings.TrimSpace(s)) // wc pads its numbers on BSD.
+	if err != nil || n < 1 || n > c.max {
+		return fmt.Errorf("expected a number from 1 to %d", c.max)
+	}
+	*c.value = n
 	return nil
 }
 

@@ -11,6 +11,11 @@ after it. --write is like a plain run, but also excludes the read-write locks of
 Redisson and Curator. Both flags imply --fair, and neither works with
 --at-least, on a redlock:// store or in Redis's string layout.
 
+With --limit N, the lock is a semaphore: up to N runs hold it at once, and the
+rest wait in order of arrival. A run with --permits K counts as K of them. All
+runs of the NAME must give the same N. --limit does not work with --shared,
+--write or --at-least, on a redlock:// store or in Redis's string layout.
+
 As in flock(1), the -- is optional if the line is unambiguous, and -n, -w, -E,
 -c, -s and -x work. NAME is not a file, and does not exclude flock itself.
 Durations look like 500ms, 30s, 5min, 1h30m or 1d.
@@ -51,14 +56,15 @@ Environment of COMMAND:
                   outer lock and ignores lock flags such as --max-hold. The lock
                   lasts until all such runs end. They do not take turns.
                   Inside a run with --shared, they must use --shared too.
+                  With --limit, each nested run acquires its own permits.
 
 Run exits with the code of COMMAND (128+n if signal n killed it), or with:
-   64  invalid flag, value or lock name, or an upgrade of a shared lock
+   64  invalid flag, value or lock name, or a nested run would wait for itself
    69  the store is unreachable
    74  the lock is held and --wait expired
    75  the lock is held and --no-wait was given
    76  the lock was lost or --max-hold expired; COMMAND may be incomplete
-   77  the store refused the request
+   77  the store refused the request, or NAME has another kind or --limit
   126  COMMAND cannot be executed
   127  COMMAND was not found
 128+n  signal n canceled the wait; COMMAND did not start
@@ -67,10 +73,10 @@ Run exits with the code of COMMAND (128+n if signal n killed it), or with:
 With --json, each message on standard error is an object with time, event and,
 where they apply, name, token, holder {host, pid, program, label, owner, since,
 resting}, pid, signal, code, waited and held (both in seconds), kind, readers,
-writer_waiting, reserved and message. The events are waiting, acquire_failed,
-acquired, nested, started, signal, renewed_late, renewal_failed,
-subscription_down, subscription_up, given_back, lost, exited, released, held,
-warning and error.`
+writer_waiting, reserved, permits, permits_in_use, limit, holders, waiters_ahead
+and message. The events are waiting, acquire_failed, acquired, nested, started,
+signal, renewed_late, renewal_failed, subscription_down, subscription_up,
+given_back, lost, exited, released, held, warning and error.`
 
 const runExamples = `  # Run one backup at a time; a second run waits for the first.
   holdfast run backup -- ./backup.sh
@@ -88,6 +94,10 @@ const runExamples = `  # Run one backup at a time; a second run waits for the fi
   holdfast run --shared cache -- ./build
   holdfast run cache -- ./clean-cache
 
+  # Run at most four encoders at once. A large file counts as two.
+  holdfast run --limit 4 encoders -- ./encode small.mov
+  holdfast run --limit 4 --permits 2 encoders -- ./encode large.mov
+
   # Use a shell for shell syntax.
   holdfast run nightly -- sh -c 'make clean && make all'
 
@@ -101,10 +111,11 @@ const runExamples = `  # Run one backup at a time; a second run waits for the fi
 
 const lsHelp = `Ls lists the held locks in a store, sorted by name. Each row shows the holder's
 host, pid and label or program, the time of the acquire, the remaining TTL, the
-number of waiting clients, the kind (mutex, read or write) and the fencing
-token. The readers of a lock share one row, which gives their number. Rows are
+number of waiting clients, the kind (mutex, read, write or permit) and the
+fencing token. The readers of a lock share one row, which gives their number.
+A semaphore has one row, which gives the permits in use and the limit. Rows are
 truncated to fit the terminal; holdfast show NAME prints all fields and all
-readers. In PATTERN, * matches any text and ? matches one character.
+holders. In PATTERN, * matches any text and ? matches one character.
 
 On Redis, a lock is listed one second after it is acquired, and only if its
 holder uses Holdfast. A PATTERN without * and ? finds any lock. If a server of a
@@ -118,7 +129,8 @@ States:
 With --json, each hold is one line on standard output: an object with name,
 kind, state, token, holder (see holdfast help run), fingerprint, until, left (in
 seconds), waiters, key, foreign, session (on ZooKeeper) and, in a quorum, votes
-and unsure. Unknown or unlimited fields are omitted.
+and unsure. A semaphore's holds also have permits, permits_in_use and limit.
+Unknown or unlimited fields are omitted.
 
 Exit codes:
     0  success, even if no lock is held
@@ -135,12 +147,13 @@ const showHelp = `Show prints the state of the lock NAME, its holders, and then 
 waiters in order. Waiters that have no place in the store's queue are not
 listed. A lock that nobody holds can be reserved for a waiter that is stopped or
 has just died. Show then names that waiter, lists the queue and exits with 66.
+For a semaphore, it prints the limit and the permits of each holder and waiter.
 
 With --json, it prints the same objects as ls, with two more fields: store (the
 kind of store) and scope (its URL, or an embedded store's user and directory).
 If there are waiters, the first object has queue, a list of {kind, client,
-foreign}, where client is like holder. For a reserved lock, the error event on
-standard error has that list.
+foreign, permits}, where client is like holder. For a reserved lock, the error
+event on standard error has that list.
 
 Exit codes:
     0  the lock is held
@@ -164,15 +177,16 @@ code 76, and a program that uses the library sees its lease end. The lock stays
 held until the holder releases it or the TTL expires, so the holder has time to
 stop. A holder that does not use Holdfast is not notified and keeps running.
 
-If readers hold the lock, unlock revokes all that it finds, or the one that
---owner or --token selects. Readers that arrive later are not affected.
+If the lock has readers or is a semaphore, unlock revokes all holders that it
+finds, or the one that --owner or --token selects. Later ones are not affected.
 
 With --now, the lock is freed immediately. Another process may acquire it while
 the old holder is still running, so use --now only if that holder has stopped.
 
 With --json, each revoked hold is printed to standard output as by ls. Its state
 is "revoked" while the hold lasts, and "free" otherwise. For a reader, the field
-readers is the number of readers that still hold the lock.
+readers is the number of readers that still hold the lock. For a semaphore,
+permits_in_use is the number of permits that are still held.
 
 Exit codes:
     0  the lock was revoked

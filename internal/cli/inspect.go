@@ -117,7 +117,7 @@ func (in *inspector) complete(c *cobra.Command, args []string, prefix string) (n
 	defer cancel()
 	err := in.withStore(ctx, func() error {
 		list, err := in.store.client.List(ctx)
-		for _, hs := range output.GroupReaders(list.Holders) {
+		for _, hs := range output.GroupShared(list.Holders) {
 			if name := hs[0].Name; strings.HasPrefix(name, prefix) && !strings.ContainsFunc(name, output.Unprintable) {
 				names = append(names, cobra.CompletionWithDesc(name, in.out.Sanitize(output.HeldBy(hs...).String())))
 			}

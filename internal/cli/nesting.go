@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/cli/borrow"
 	"github.com/holdfast-go/holdfast/internal/cli/exit"
+	"github.com/holdfast-go/holdfast/internal/cli/output"
 )
 
 // Environment variables that are set for the command.
@@ -32,18 +33,34 @@ type outerLock struct {
 	Owner string `json:"owner"` // a fingerprint, because the owner ID would allow a release
 }
 
-// sharedPrefix comes before the fingerprint if the command may only read. A separate field
-// would not do: a version without shared runs would ignore it, and use the hold to write.
-const sharedPrefix = "read:"
+// One of these prefixes comes before the fingerprint if the command does not have the lock
+// to itself. A separate field would not do: an older version would ignore it, and use the
+// hold as a mutex.
+const (
+	readPrefix   = "read:"
+	permitPrefix = "permit:"
+)
 
-func (o outerLock) shared() bool { return strings.HasPrefix(o.Owner, sharedPrefix) }
+func (o outerLock) readOnly() bool { return strings.HasPrefix(o.Owner, readPrefix) }
 
-func (o outerLock) fingerprint() string { return strings.TrimPrefix(o.Owner, sharedPrefix) }
+func (o outerLock) permit() bool { return strings.HasPrefix(o.Owner, permitPrefix) }
 
-// asShared returns the entry that a shared run passes to its command.
-func (o outerLock) asShared() outerLock {
-	o.Owner = sharedPrefix + o.fingerprint()
+func (o outerLock) fingerprint() string { return o.Owner[strings.Index(o.Owner, ":")+1:] }
+
+// passedBy returns the entry that a run of kind k passes to its command.
+func (o outerLock) passedBy(k kindFlags) outerLock {
+	switch {
+	case k.shared:
+		o.Owner = readPrefix + o.fingerprint()
+	case k.limit > 0:
+		o.Owner = permitPrefix + o.fingerprint()
+	}
 	return o
+}
+
+// describes reports whether o is the entry of the hold h.
+func (o outerLock) describes(h holdfast.Holder) bool {
+	return h.Token == o.Token && h.Fingerprint == o.fingerprint() && o.permit() == (h.Kind == output.KindPermit)
 }
 
 func outerLocks() ([]outerLock, error) {
@@ -76,7 +93,7 @@ func (o outerLock) verify(ctx context.Context, client *holdfast.Client) (until t
 		return until, false, fmt.Errorf("cannot verify that an outer run holds lock %q: %w", o.Name, holdfast.ErrNoQuorum)
 	}
 	for _, h := range hs {
-		if h.Token == o.Token && h.Fingerprint == o.fingerprint() {
+		if o.describes(h) {
 			left := time.Until(h.Until)
 			if h.Session {
 				left = assumedSessionLeft
@@ -96,13 +113,17 @@ type nesting struct {
 }
 
 // resolveNesting verifies the enclosing locks and borrows the requested one if it is
-// among them. Only a shared run can borrow from a shared run.
-func resolveNesting(ctx context.Context, client *holdfast.Client, held []outerLock, name string, shared bool) (nesting, error) {
+// among them. Only a shared run can borrow from a shared run. Permits are neither lent nor
+// borrowed, so the store refuses a mix of permits and another kind.
+func resolveNesting(ctx context.Context, client *holdfast.Client, held []outerLock, name string, k kindFlags) (nesting, error) {
 	n, err := verifyNesting(ctx, client, held, name)
 	if n.same == nil {
 		return n, err
 	}
-	if n.same.shared() && !shared {
+	if n.same.permit() || k.limit > 0 {
+		return nesting{inside: true}, checkOuterPermits(ctx, client, held, name, k)
+	}
+	if n.same.readOnly() && !k.shared {
 		// This is not exit.Held, which --held-exit and --quiet would hide.
 		return nesting{}, exit.Usagef("an outer run holds lock %q with --shared, which cannot be upgraded; add --shared to this run or remove it from the outer one", name)
 	}
@@ -110,6 +131,20 @@ func resolveNesting(ctx context.Context, client *holdfast.Client, held []outerLo
 		return n, nil
 	}
 	return verifyNesting(ctx, client, held, name) // The outer run may have just released the lock.
+}
+
+// checkOuterPermits returns an error if a run would wait for permits of its outer runs.
+// It leaves another limit or kind for the store to report.
+func checkOuterPermits(ctx context.Context, client *holdfast.Client, held []outerLock, name string, k kindFlags) error {
+	hs, err := client.HoldersOf(ctx, name)
+	outer := output.UsageOf(slices.DeleteFunc(hs, func(h holdfast.Holder) bool {
+		return !slices.ContainsFunc(held, func(o outerLock) bool { return o.describes(h) })
+	}))
+	if outer.Limit == k.limit && outer.InUse+k.permits > k.limit {
+		return exit.Usagef("lock %q has %s by outer runs, so this run would wait forever for %d more; raise --limit or choose another name",
+			name, outer.Phrase(), k.permits)
+	}
+	return err
 }
 
 // verifyNesting checks the entries of held until the store confirms one. It starts

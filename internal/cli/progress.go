@@ -22,8 +22,8 @@ type progress struct {
 	out    *output.Printer
 	client *holdfast.Client
 	name   string
-	shared bool   // the run is a reader
-	scope  string // see store.scope
+	kind   kindFlags // of the run
+	scope  string    // see store.scope
 	start  time.Time
 	last   output.Blockers // in the latest event
 	detail string          // the latest poll's part of the status line
@@ -83,7 +83,7 @@ func (p *progress) poll(ctx context.Context) bool {
 		p.show(nil, "")
 	case slices.ContainsFunc(hs, p.isOwn): // This run has just acquired the lock.
 	default:
-		if b := blockersOf(pollCtx, p.client, hs, p.shared); ctx.Err() == nil {
+		if b := blockersOf(pollCtx, p.client, hs, p.kind); ctx.Err() == nil {
 			p.show(&b, ", "+b.ForWaiter())
 		}
 	}

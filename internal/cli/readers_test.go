@@ -95,7 +95,7 @@ func TestReservedLock(t *testing.T) {
 			}
 		}
 
-		r := &runner{out: in.out, store: in.store, name: "k", argv: []string{"job"}, flags: runFlags{shared: true, noWait: true, heldExit: -1}}
+		r := &runner{out: in.out, store: in.store, name: "k", argv: []string{"job"}, flags: runFlags{kindFlags: kindFlags{shared: true}, noWait: true, heldExit: -1}}
 		_, err := r.lock(t.Context())
 		check("run", err, exit.Held, stderr.String())
 
@@ -159,7 +159,7 @@ func TestProgressIgnoresOwnSharedHold(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer l.Unlock()
-	(&progress{out: in.out, client: in.store.client, name: "k", shared: true}).poll(t.Context())
+	(&progress{out: in.out, client: in.store.client, name: "k", kind: kindFlags{shared: true}}).poll(t.Context())
 	if stderr.Len() > 0 {
 		t.Errorf("output = %q, want none", stderr)
 	}

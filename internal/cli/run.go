@@ -58,11 +58,9 @@ func (r *runner) runNested(n nesting) error {
 	if len(r.flags.lockFlags) > 0 {
 		r.out.Warnf("an outer run already holds lock %q; ignoring %s", r.name, strings.Join(r.flags.lockFlags, ", "))
 	}
-	if r.flags.shared {
-		for i := range r.held {
-			if r.held[i] == o {
-				r.held[i] = o.asShared()
-			}
+	for i := range r.held {
+		if r.held[i] == o {
+			r.held[i] = o.passedBy(r.flags.kindFlags)
 		}
 	}
 	spec := r.spec(r.held, o.Token)
@@ -104,10 +102,7 @@ func (r *runner) runCommand(g grant) error {
 		return r.lostBeforeStart(err)
 	}
 	r.warnAboutSession(g.lease)
-	own := outerLock{Name: r.name, Token: g.lease.Token(), Owner: g.lease.Fingerprint()}
-	if r.flags.shared {
-		own = own.asShared()
-	}
+	own := outerLock{Name: r.name, Token: g.lease.Token(), Owner: g.lease.Fingerprint()}.passedBy(r.flags.kindFlags)
 	spec := r.spec(append(r.held, own), g.lease.Token())
 	spec.Inherit, spec.Nested = r.store.client.Inherit(), g.nest.inside
 	borrows, stop := borrow.Listen(g.lease.Fingerprint())

@@ -33,6 +33,8 @@ func newRunCmd(out *output.Printer) *cobra.Command {
 	}
 	r.flags.register(c)
 	c.RegisterFlagCompletionFunc("on-lost", cobra.FixedCompletions([]string{"kill", "warn"}, cobra.ShellCompDirectiveNoFileComp))
+	c.RegisterFlagCompletionFunc("limit", cobra.NoFileCompletions)
+	c.RegisterFlagCompletionFunc("permits", cobra.NoFileCompletions)
 	return c
 }
 

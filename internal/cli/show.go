@@ -60,12 +60,8 @@ func (in *inspector) showLock(ctx context.Context, name string) error {
 func (in *inspector) showText(hs []holdfast.Holder, ws []holdfast.Waiter) error {
 	store := in.store.client.Store() + ": " + in.location()
 	var parts []string
-	for _, group := range output.GroupReaders(hs) {
-		if len(group) > 1 {
-			parts = append(parts, output.ReaderDetails(group, store, in.out.Sanitize))
-		} else {
-			parts = append(parts, output.Details(group[0], store, in.out.Sanitize))
-		}
+	for _, group := range output.GroupShared(hs) {
+		parts = append(parts, output.Details(group, store, in.out.Sanitize))
 	}
 	if len(ws) > 0 {
 		parts = append(parts, output.QueueTable(ws))

@@ -77,8 +77,8 @@ func (u *unlocker) unlock(ctx context.Context, name string) error {
 	switch {
 	case err != nil:
 		return err
-	case output.AllReaders(hs):
-		return u.unlockReaders(ctx, hs)
+	case output.AllShared(hs):
+		return u.unlockShared(ctx, hs)
 	}
 	return u.unlockExclusive(ctx, hs[0])
 }
@@ -131,7 +131,7 @@ func (u *unlocker) revoke(ctx context.Context, h holdfast.Holder) (holdfast.Hold
 }
 
 // selectHolds returns the one hold that matches --owner and --token or, without these
-// flags, all readers.
+// flags, all shared holds.
 func (u *unlocker) selectHolds(ctx context.Context, name string) ([]holdfast.Holder, error) {
 	all, err := u.holders(ctx, name)
 	if err != nil {
@@ -150,7 +150,7 @@ func (u *unlocker) selectHolds(ctx context.Context, name string) ([]holdfast.Hol
 		return nil, exit.Usagef("--owner %s identifies a client, not its hold of %q; use %s", u.owner, name, flagsFor(all[i]))
 	case len(matches) == 0:
 		return nil, holderChangedError(all)
-	case len(matches) > 1 && (u.selected || !output.AllReaders(matches)):
+	case len(matches) > 1 && (u.selected || !output.AllShared(matches)):
 		return nil, exit.Usagef("lock %q has %d holders; select one from holdfast show with --owner", name, len(matches))
 	}
 	return matches, nil
@@ -251,9 +251,12 @@ func (u *unlocker) holdGoneError(ctx context.Context, name string, revokeErr err
 }
 
 func holderChangedError(hs []holdfast.Holder) error {
-	h := hs[0]
-	return exit.Errorf(exit.Held, "lock %q was not revoked: the holder has changed; it is %s, owner %s%s",
-		h.Name, output.HeldBy(hs...), h.Fingerprint, tokenSuffix(h))
+	h, b := hs[0], output.HeldBy(hs...)
+	text := fmt.Sprintf("%s %s", b.Verb(), b)
+	if h.Kind != output.KindPermit { // Otherwise b names several holders.
+		text += ", owner " + h.Fingerprint + tokenSuffix(h)
+	}
+	return exit.Errorf(exit.Held, "lock %q was not revoked: the holder has changed; it %s", h.Name, text)
 }
 
 // flagsFor returns the flags that select only h.

@@ -2,6 +2,7 @@ package output
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -9,8 +10,16 @@ import (
 	"github.com/holdfast-go/holdfast"
 )
 
-// Details formats a hold for "holdfast show", one field per line.
-func Details(h holdfast.Holder, store string, sanitize func(string) string) string {
+// Details formats a group from [GroupShared] for "holdfast show".
+func Details(group []holdfast.Holder, store string, sanitize func(string) string) string {
+	if len(group) > 1 || group[0].Kind == KindPermit {
+		return sharedDetails(group, store, sanitize)
+	}
+	return holdDetails(group[0], store, sanitize)
+}
+
+// holdDetails formats one hold, one field per line.
+func holdDetails(h holdfast.Holder, store string, sanitize func(string) string) string {
 	return formatFields(sanitize, [][2]string{
 		{"name", quoteField(h.Name)},
 		{"key", describeKey(h)},
@@ -27,25 +36,39 @@ func Details(h holdfast.Holder, store string, sanitize func(string) string) stri
 	})
 }
 
-// ReaderDetails is like Details for a lock with several readers, which it lists in a table.
-func ReaderDetails(readers []holdfast.Holder, store string, sanitize func(string) string) string {
-	now, sum := time.Now(), summarize(readers)
-	rows := [][]string{{"READER", "STATE", "HOST", "PID", "WHAT", "SINCE", "LEFT", "TOKEN", "OWNER"}}
-	for i, h := range readers {
+// sharedDetails is like holdDetails for a lock with shared holds, which it lists in a table.
+func sharedDetails(hs []holdfast.Holder, store string, sanitize func(string) string) string {
+	now, sum := time.Now(), summarize(hs)
+	noun, usage := HolderNoun(sum.Kind), ""
+	rows := [][]string{{strings.ToUpper(noun), "STATE", "HOST", "PID", "WHAT", "SINCE", "LEFT", "TOKEN", "OWNER"}}
+	for i, h := range hs {
 		rows = append(rows, []string{
 			strconv.Itoa(i + 1), holdState(h), quoteField(h.Host), formatInt(h.PID, 0), NewHolder(h).what(),
 			formatSince(h.Since, now), FormatTimeLeft(h), formatToken(h), h.Fingerprint,
 		})
+	}
+	if sum.Kind == KindPermit {
+		usage = UsageOf(hs).Phrase()
+		insertPermits(rows, func(i int) int { return hs[i].Permits })
 	}
 	return formatFields(sanitize, [][2]string{
 		{"name", quoteField(sum.Name)},
 		{"key", describeKey(sum)},
 		{"state", holdState(sum)},
 		{"kind", sum.Kind},
-		{"readers", strconv.Itoa(len(readers))},
+		{"usage", usage},
+		{noun + "s", strconv.Itoa(len(hs))},
 		{"waiters", describeWaiters(sum)},
 		{"store", store},
 	}) + "\n" + table(rows, 0)
+}
+
+// insertPermits inserts PERMITS as the third column of a table of holders or waiters.
+func insertPermits(rows [][]string, permits func(i int) int) {
+	rows[0] = slices.Insert(rows[0], 2, "PERMITS")
+	for i, row := range rows[1:] {
+		rows[i+1] = slices.Insert(row, 2, formatInt(permits(i), 0))
+	}
 }
 
 // formatFields omits the fields that have no value.

@@ -22,6 +22,12 @@ type Event struct {
 	WriterWaiting bool   `json:"writer_waiting,omitempty"`
 	Reserved      bool   `json:"reserved,omitempty"`
 
+	// These fields are for a semaphore.
+	Permits int `json:"permits,omitempty"` // of the run
+	Usage
+	Holders      int  `json:"holders,omitempty"`
+	WaitersAhead bool `json:"waiters_ahead,omitempty"`
+
 	Queue   []Waiter `json:"queue,omitempty"`   // the waiters of a lock that show found reserved
 	Message string   `json:"message,omitempty"` // human-readable text
 }

@@ -22,12 +22,6 @@ type Holder struct {
 	noTTL   bool       // the hold never expires, as after a plain SET NX
 }
 
-// The kinds of a read-write lock's holders and waiters.
-const (
-	KindRead  = "read"
-	KindWrite = "write"
-)
-
 // NewHolder converts hold for output.
 func NewHolder(hold holdfast.Holder) *Holder {
 	return &Holder{

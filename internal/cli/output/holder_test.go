@@ -25,9 +25,9 @@ func TestHostileHolder(t *testing.T) {
 	}
 	for format, shown := range map[string]string{
 		"ls":      table(listRows([]holdfast.Holder{hostile}, time.Now()), 0),
-		"show":    Details(hostile, "memory: memory:", p.Sanitize),
+		"show":    Details([]holdfast.Holder{hostile}, "memory: memory:", p.Sanitize),
 		"json":    line,
-		"readers": ReaderDetails([]holdfast.Holder{hostile, hostile}, "memory: memory:", p.Sanitize),
+		"readers": Details([]holdfast.Holder{hostile, hostile}, "memory: memory:", p.Sanitize),
 		"waiters": QueueTable([]holdfast.Waiter{{Kind: KindRead, Host: hostile.Host, Program: hostile.Program, Label: hostile.Label}}),
 	} {
 		for text := range strings.Lines(shown) {

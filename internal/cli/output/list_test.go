@@ -35,3 +35,21 @@ func TestListGroupsReaders(t *testing.T) {
 		}
 	})
 }
+
+// Each semaphore has its own total, in its row and in the records of all its holds.
+func TestListAddsUpPermits(t *testing.T) {
+	hold := func(name string, permits, limit int) holdfast.Holder {
+		return holdfast.Holder{Name: name, Kind: KindPermit, Token: 7, Permits: permits, Limit: limit}
+	}
+	hs := []holdfast.Holder{hold("a", 2, 5), hold("a", 1, 0), hold("b", 4, 4), hold("c", 1, 0)}
+	var got []string
+	for _, row := range listRows(hs, time.Now())[1:] {
+		got = append(got, row[4]+" "+row[9])
+	}
+	if want := []string{"permits:3/5 -", "permits:4/4 7", "permits:1/- 7"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+	if rs, want := NewRecords(hs), []Usage{{3, 5}, {3, 5}, {4, 4}, {1, 0}}; !slices.EqualFunc(rs, want, func(r Record, u Usage) bool { return r.Usage == u }) {
+		t.Errorf("records = %+v, want the usages %v", rs, want)
+	}
+}

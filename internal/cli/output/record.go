@@ -29,6 +29,8 @@ type Record struct {
 	Scope       string     `json:"scope,omitempty"`   // show only: the user and directory, or the URL
 	Queue       []Waiter   `json:"queue,omitempty"`   // show only, in the first record: the waiters in order
 	Readers     int        `json:"readers,omitempty"` // unlock only: the readers that still hold the lock
+	Permits     int        `json:"permits,omitempty"` // the permits of this hold
+	Usage                  // of the whole semaphore
 }
 
 // NewRecord converts h for JSON.
@@ -36,7 +38,7 @@ func NewRecord(h holdfast.Holder) Record {
 	r := Record{
 		Name: h.Name, Key: h.Key, Kind: h.Kind, State: holdState(h), Token: h.Token,
 		Holder: NewHolder(h), Fingerprint: h.Fingerprint, Foreign: h.Foreign, Votes: h.Votes, Unsure: h.Unsure,
-		Session: h.Session,
+		Session: h.Session, Permits: h.Permits, Usage: Usage{Limit: h.Limit},
 	}
 	if !h.Until.IsZero() {
 		r.Until, r.Left = jsonTime(h.Until), Seconds(timeLeft(h))
@@ -63,11 +65,16 @@ func holdState(h holdfast.Holder) string {
 	return "held"
 }
 
-// NewRecords converts hs for JSON.
+// NewRecords converts hs, which is sorted by name, for JSON.
 func NewRecords(hs []holdfast.Holder) []Record {
-	rs := make([]Record, len(hs))
-	for i, h := range hs {
-		rs[i] = NewRecord(h)
+	rs := make([]Record, 0, len(hs))
+	for _, group := range GroupShared(hs) {
+		usage := UsageOf(group)
+		for _, h := range group {
+			r := NewRecord(h)
+			r.Usage = usage
+			rs = append(rs, r)
+		}
 	}
 	return rs
 }
