@@ -26,6 +26,10 @@ type claim struct {
 	lease      lease
 	woken      bool // the preceding key has changed since the latest Try
 
+	// admitted is the create revision of a semaphore's ticket that is known to fit. That
+	// stays true, because no key is ever added before it.
+	admitted int64
+
 	// unanswered counts the requests to create the key that may still arrive. The lease
 	// is then revoked instead of reused, which makes the server refuse them.
 	unanswered int

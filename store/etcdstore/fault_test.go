@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -140,13 +139,7 @@ func TestWaitPollsIfWatchFails(t *testing.T) {
 
 func TestReleaseWakesOneWaiter(t *testing.T) {
 	f := newFixture(t)
-	var started, events atomic.Int32
-	f.onReply = func(reply any) {
-		w, _ := reply.(*pb.WatchResponse)
-		if events.Add(int32(len(w.GetEvents()))); w.GetCreated() {
-			started.Add(1)
-		}
-	}
+	started, events := f.countWatches()
 	h := acquire(t, f.other, request("a"))
 	var waiters []<-chan error
 	for range 5 {

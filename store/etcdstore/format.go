@@ -25,6 +25,26 @@ const firstLeaf = "holdfast"
 // keeps its key in a downgrade, so only a key's value tells its kind.
 const readMark = "~read-"
 
+// permitMark starts the leaf of a semaphore's key. It sorts before readMark, so that readers
+// notice it. The capacity and the number of permits follow, so that the server can count
+// the keys of each size without reading them.
+const permitMark = "~permit-"
+
+// permitPrefix starts the keys of a semaphore with the given capacity.
+func permitPrefix(dir string, capacity int) string {
+	return dir + permitMark + strconv.Itoa(capacity) + "-"
+}
+
+// sizePrefix starts the keys that have the given number of permits. They sort by that number.
+func sizePrefix(dir string, capacity, permits int) string {
+	return fmt.Sprintf("%s%04d-", permitPrefix(dir, capacity), permits)
+}
+
+// isShared reports whether leaf ends a key of a reader or a semaphore.
+func isShared(leaf string) bool {
+	return strings.HasPrefix(leaf, readMark) || strings.HasPrefix(leaf, permitMark)
+}
+
 func leaseLeaf(id int64) string { return strconv.FormatInt(id, 16) }
 
 // A record is the value of a key that Holdfast wrote.
@@ -38,7 +58,10 @@ type record struct {
 	Program string `json:"program,omitempty"`
 	Label   string `json:"label,omitempty"`
 
-	Immediate bool `json:"immediate,omitempty"` // a reader that was granted when its key was written
+	Permits  int `json:"permits,omitempty"`
+	Capacity int `json:"limit,omitempty"`
+
+	Immediate bool `json:"immediate,omitempty"` // a read or permit key that was not written as a ticket
 }
 
 // Values of record.State.
@@ -54,6 +77,8 @@ func (r record) kind() driver.Kind {
 		return driver.Read
 	case driver.Write.String():
 		return driver.Write
+	case driver.Permit.String():
+		return driver.Permit
 	}
 	return driver.Mutex
 }
@@ -110,12 +135,16 @@ func (e entry) immediate() bool {
 	return leaf == firstLeaf || e.Immediate
 }
 
+func clientID(owner string) string {
+	id, _, _ := strings.Cut(owner, ":")
+	return id
+}
+
 func (e entry) client() driver.ClientInfo {
 	if e.foreign {
 		return driver.ClientInfo{}
 	}
-	id, _, _ := strings.Cut(e.Owner, ":")
-	return driver.ClientInfo{ID: id, Host: e.Host, PID: e.PID, Program: e.Program, Label: e.Label}
+	return driver.ClientInfo{ID: clientID(e.Owner), Host: e.Host, PID: e.PID, Program: e.Program, Label: e.Label}
 }
 
 func byAge(a, b entry) int { return cmp.Compare(a.CreateRevision, b.CreateRevision) }
@@ -125,8 +154,11 @@ func (s *Store) dir(name string) string { return s.prefix + name + "/" }
 
 // leaseKey returns the key that the owner of r creates with a lease, unless it uses firstLeaf.
 func (s *Store) leaseKey(r driver.Request, l lease) []byte {
-	if r.Kind == driver.Read {
+	switch r.Kind {
+	case driver.Read:
 		return []byte(s.dir(r.Name) + readMark + leaseLeaf(l.id))
+	case driver.Permit:
+		return []byte(sizePrefix(s.dir(r.Name), r.Capacity, r.Permits) + leaseLeaf(l.id))
 	}
 	return []byte(s.dir(r.Name) + leaseLeaf(l.id))
 }

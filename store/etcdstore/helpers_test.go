@@ -8,6 +8,7 @@ import (
 	"path"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -137,6 +138,7 @@ type fixture struct {
 	t        *testing.T
 	s, other *Store
 	raw      *clientv3.Client
+	observed *clientv3.Client // the client of s
 
 	mu      sync.Mutex
 	calls   map[string]int                        // by method; a stream counts once
@@ -157,6 +159,7 @@ func fixtureOn(t *testing.T, server *etcdtest.Server) *fixture {
 		DialOptions: []grpc.DialOption{grpc.WithChainUnaryInterceptor(f.unary), grpc.WithChainStreamInterceptor(f.stream)},
 	}))(t)
 	t.Cleanup(func() { cli.Close() })
+	f.observed = cli
 	o := &Options{Prefix: rand.Text() + "/", Client: *patient}
 	f.s, f.other = must(NewStore(cli, o))(t), must(NewStore(f.raw, o))(t)
 	t.Cleanup(f.s.etcd.Close)
@@ -228,6 +231,18 @@ func (f *fixture) count(method string) int {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.calls[method]
+}
+
+// countWatches counts the watches that have started and the events that they have received.
+func (f *fixture) countWatches() (started, events *atomic.Int32) {
+	started, events = new(atomic.Int32), new(atomic.Int32)
+	f.onReply = func(reply any) {
+		w, _ := reply.(*pb.WatchResponse)
+		if events.Add(int32(len(w.GetEvents()))); w.GetCreated() {
+			started.Add(1)
+		}
+	}
+	return started, events
 }
 
 func (f *fixture) inject(method string, fault func(send func() error) error) {

@@ -51,6 +51,7 @@ func (s *Store) describe(ctx context.Context, timeout time.Duration, queues map[
 			h := driver.Holding{
 				Name: name, Key: s.prefix + name, Kind: e.kind(), Owner: e.Owner, Client: e.client(), Token: e.token(),
 				Resting: e.State == resting, Revoked: e.State == revoked, Foreign: e.foreign, Waiters: len(q.entries) - len(holders),
+				Permits: e.Permits, Capacity: e.Capacity,
 			}
 			if e.immediate() {
 				h.Since = time.UnixMilli(e.Created)
@@ -85,7 +86,7 @@ func (s *Store) Tickets(ctx context.Context, name string) ([]driver.Ticket, erro
 	waiting := q.entries[q.holders():]
 	var tickets []driver.Ticket
 	for _, e := range waiting[:min(len(waiting), driver.MaxTickets)] {
-		t := driver.Ticket{Kind: e.kind(), Owner: e.Owner, Client: e.client(), Foreign: e.foreign}
+		t := driver.Ticket{Kind: e.kind(), Owner: e.Owner, Client: e.client(), Foreign: e.foreign, Permits: e.Permits}
 		if !e.foreign {
 			t.Since = time.UnixMilli(e.Created)
 		}
@@ -142,7 +143,9 @@ func (s *Store) scan(ctx context.Context, timeout time.Duration) (map[string][]e
 // keys. The lease IDs that etcd generates are long.
 func (s *Store) mayBeLock(kv *mvccpb.KeyValue) bool {
 	dir, leaf := splitKey(kv.Key)
-	leaf = strings.TrimPrefix(leaf, readMark)
+	if isShared(leaf) {
+		leaf = leaf[strings.LastIndexByte(leaf, '-')+1:]
+	}
 	isID := (len(leaf) >= 8 || kv.Lease != 0) && len(leaf) <= 16 && strings.Trim(leaf, "0123456789abcdef") == ""
 	return len(dir) > len(s.prefix)+1 && (isID || leaf == firstLeaf)
 }

@@ -15,7 +15,7 @@ import (
 )
 
 // A queue is the state of one lock. In one that was read for a reader, the other keys with
-// readMark are missing.
+// readMark are missing. A semaphore's key that is known to fit may be the only entry.
 type queue struct {
 	header  *pb.ResponseHeader
 	entries []entry          // oldest first
@@ -43,10 +43,52 @@ func (q queue) index(owner string) int {
 
 // holders returns the number of entries that hold the lock. The rest are tickets.
 func (q queue) holders() int {
+	if len(q.entries) > 0 && q.entries[0].kind() == driver.Permit {
+		return q.permitHolders()
+	}
 	if i := slices.IndexFunc(q.entries, func(e entry) bool { return e.conflictsWith(driver.Read) }); i >= 0 {
 		return max(i, 1)
 	}
 	return len(q.entries)
+}
+
+// permitHolders is holders for a semaphore.
+func (q queue) permitHolders() int {
+	capacity, used := q.entries[0].Capacity, 0
+	for i, e := range q.entries {
+		if used += e.Permits; used > capacity || e.Capacity != capacity {
+			return max(i, 1)
+		}
+	}
+	return len(q.entries)
+}
+
+// ahead returns the entries before that of owner, or all if it has none.
+func (q queue) ahead(owner string) []entry {
+	if i := q.index(owner); i >= 0 {
+		return q.entries[:i]
+	}
+	return q.entries
+}
+
+// blocks reports whether r has to wait for the entries ahead of it.
+func (q queue) blocks(r driver.Request) bool {
+	ahead := q.ahead(r.Owner)
+	if r.Kind == driver.Permit {
+		return blockers(ahead, r.Capacity-r.Permits) != nil
+	}
+	return q.blocker(r.Kind, len(ahead)) >= 0
+}
+
+// blockers returns the last entries of ahead that together have more than room permits, or
+// nil if all of them have no more.
+func blockers(ahead []entry, room int) []entry {
+	for i := len(ahead) - 1; i >= 0; i-- {
+		if room -= ahead[i].Permits; room < 0 {
+			return ahead[i:]
+		}
+	}
+	return nil
 }
 
 // blocker returns the index of the last entry before end that conflicts with k, or -1.
@@ -56,6 +98,19 @@ func (q queue) blocker(k driver.Kind, end int) int {
 		i--
 	}
 	return i
+}
+
+// mismatch returns an error if r cannot wait behind the entries ahead of it.
+func (q queue) mismatch(r driver.Request) error {
+	for _, e := range q.ahead(r.Owner) {
+		switch {
+		case (e.kind() == driver.Permit) != (r.Kind == driver.Permit):
+			return &driver.KindError{InUse: e.kind(), Wanted: r.Kind}
+		case r.Kind == driver.Permit && e.Capacity != r.Capacity:
+			return &driver.LimitError{InUse: e.Capacity, Wanted: r.Capacity}
+		}
+	}
+	return q.kindError()
 }
 
 func (q queue) kindError() error {
@@ -84,6 +139,10 @@ func (s *Store) readQueue(ctx context.Context, name string) (queue, error) {
 func (s *Store) readUpTo(ctx context.Context, name string, revision int64) (queue, error) {
 	keys := prefixRange(s.dir(name))
 	keys.MaxCreateRevision = revision
+	return s.readRange(ctx, name, keys)
+}
+
+func (s *Store) readRange(ctx context.Context, name string, keys *pb.RangeRequest) (queue, error) {
 	reply, err := s.etcd.Range(ctx, keys)
 	return parseQueue(s.dir(name), reply.GetHeader(), reply.GetKvs()), err
 }
@@ -114,8 +173,7 @@ func (s *Store) withHolder(ctx context.Context, name string, q queue) (queue, er
 	oldest, err := s.oldestReaders.Do(ctx, name, func() (queue, error) {
 		keys := prefixRange(s.dir(name) + readMark)
 		keys.SortTarget, keys.SortOrder, keys.Limit = pb.RangeRequest_CREATE, pb.RangeRequest_ASCEND, 1
-		reply, err := s.etcd.Range(ctx, keys)
-		return parseQueue(s.dir(name), reply.GetHeader(), reply.GetKvs()), err
+		return s.readRange(ctx, name, keys)
 	})
 	if len(oldest.entries) > 0 && byAge(oldest.entries[0], q.entries[0]) < 0 {
 		q.entries = slices.Concat(oldest.entries, q.entries)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
@@ -85,9 +84,9 @@ func (s *Store) end(ctx context.Context, h driver.Hold, e entry) (bool, error) {
 }
 
 // change runs a transaction that concerns only an existing key. Those of different readers
-// may share a request, because many readers often leave at once.
+// or permit holders may share a request, because many of them often leave at once.
 func (s *Store) change(ctx context.Context, name string, key []byte, txn *pb.TxnRequest) (*pb.TxnResponse, error) {
-	if _, leaf := splitKey(key); strings.HasPrefix(leaf, readMark) {
+	if _, leaf := splitKey(key); isShared(leaf) {
 		return s.etcd.Write(ctx, string(key), txn)
 	}
 	return s.etcd.Write(ctx, name, txn)

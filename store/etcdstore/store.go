@@ -7,7 +7,8 @@
 //
 // Without a path, a name means the same lock as in "etcdctl lock" and
 // concurrency.NewMutex. With the path /locks, the name "a" means their "/locks/a".
-// Those mutexes also exclude the readers and writers of a [holdfast.RWMutex].
+// Those mutexes also exclude the readers and writers of a [holdfast.RWMutex], and
+// the holders of a [holdfast.Semaphore].
 // Waiting clients are served in order of arrival, and tokens are etcd revisions.
 package etcdstore
 
@@ -93,8 +94,8 @@ func NewStore(cli *clientv3.Client, o *Options) (*Store, error) {
 }
 
 // Store implements driver.Store. The keys under PREFIX + NAME + "/" are the queue of a
-// lock. A key holds the lock if it conflicts with no older one. Each key has an etcd lease
-// of its own.
+// lock. A key holds the lock if it conflicts with no older one, or if the older ones leave
+// enough permits. Each key has an etcd lease of its own.
 type Store struct {
 	etcd    *rpc.Client
 	prefix  string
@@ -119,7 +120,7 @@ func newStore(etcd *rpc.Client, prefix string, timeout time.Duration) *Store {
 func (s *Store) Profile() driver.Profile {
 	return driver.Profile{
 		Name: "etcd", MinTTL: time.Second, Unit: time.Second, Signals: true, Queue: true,
-		Kinds: []driver.Kind{driver.Read, driver.Write},
+		Kinds: []driver.Kind{driver.Read, driver.Write, driver.Permit},
 		Weak:  []driver.Weakness{driver.LateDuplicates, driver.TokensRestart, driver.ForeignHasNoToken},
 	}
 }

@@ -17,8 +17,8 @@ import (
 
 // Try implements driver.Store.
 func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error) {
-	if r.Kind != driver.Mutex && r.Kind != driver.Read && r.Kind != driver.Write {
-		return driver.Grant{}, fmt.Errorf("%w: the etcd store has no %v locks", driver.ErrRefused, r.Kind)
+	if err := checkKind(r); err != nil {
+		return driver.Grant{}, fmt.Errorf("%w: %v", driver.ErrRefused, err)
 	}
 	sent, start := time.Now(), s.clock.Now()
 	q, err := s.enter(ctx, r)
@@ -26,8 +26,8 @@ func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 		return driver.Grant{}, err
 	}
 	id, i := claimID{r.Name, r.Owner}, q.index(r.Owner)
-	waits := q.blocker(r.Kind, i) >= 0
-	if q.other != nil || i < 0 || waits && !r.Queue {
+	waits := q.blocks(r)
+	if q.mismatch(r) != nil || i < 0 || waits && !r.Queue {
 		return driver.Grant{}, s.withdraw(ctx, r, q)
 	}
 	own := q.entries[i]
@@ -54,6 +54,16 @@ func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 	}, nil
 }
 
+func checkKind(r driver.Request) error {
+	switch r.Kind {
+	case driver.Mutex, driver.Read, driver.Write:
+		return nil
+	case driver.Permit:
+		return driver.CheckPermits(r.Permits, r.Capacity)
+	}
+	return fmt.Errorf("the etcd store has no %v locks", r.Kind)
+}
+
 // maxTicketTTL limits how long a dead waiter delays the queue.
 const maxTicketTTL = 30 * time.Second
 
@@ -77,7 +87,7 @@ func (s *Store) enter(ctx context.Context, r driver.Request) (queue, error) {
 	id := claimID{r.Name, r.Owner}
 	if c, ok := s.claims.get(id); ok {
 		q, err := s.reread(ctx, r, c)
-		if err != nil || q.index(r.Owner) >= 0 && !c.ending {
+		if err != nil || q.index(r.Owner) >= 0 && !c.ending && !q.overtaken(r) {
 			return q, err
 		}
 		if err := s.discard(ctx, id); err != nil {
@@ -98,6 +108,8 @@ func (s *Store) reread(ctx context.Context, r driver.Request, c claim) (queue, e
 	switch {
 	case r.Kind == driver.Read:
 		return s.readForReader(ctx, r, c)
+	case c.admitted != 0:
+		return s.readAdmitted(ctx, r.Name, c)
 	case c.woken:
 		return s.readUpTo(ctx, r.Name, c.created)
 	}
@@ -106,11 +118,14 @@ func (s *Store) reread(ctx context.Context, r driver.Request, c claim) (queue, e
 
 // create writes a key for an owner that has none, as far as r allows.
 func (s *Store) create(ctx context.Context, r driver.Request) (queue, error) {
+	if r.Kind == driver.Permit {
+		return s.createPermit(ctx, r)
+	}
 	// The first write takes no ticket. That is faster for a free lock, and writes nothing
 	// among ordinary keys.
 	q, err := s.createFirst(ctx, r)
 	// The keys of longer names, or that of a downgraded writer, also make that write fail.
-	if err == nil && q.other == nil && q.index(r.Owner) < 0 && (r.Queue || q.blocker(r.Kind, len(q.entries)) < 0) {
+	if err == nil && q.mismatch(r) == nil && q.index(r.Owner) < 0 && (r.Queue || !q.blocks(r)) {
 		return s.createTicket(ctx, forTicket(r))
 	}
 	return q, err
@@ -130,25 +145,36 @@ func (s *Store) createFirst(ctx context.Context, r driver.Request) (queue, error
 		rec.Immediate, key = true, s.leaseKey(r, c.lease)
 		mustBeEmpty = []*pb.RangeRequest{exclusiveRange(dir), {Key: key}}
 	}
-	kv := &mvccpb.KeyValue{Key: key, Value: rec.encode(), Lease: c.lease.id}
-	txn := rpc.If(rpc.Put(kv.Key, kv.Value, kv.Lease))
+	q, _, err := s.putIfEmpty(ctx, id, newEntry(key, rec, c.lease), mustBeEmpty)
+	return q, err
+}
+
+func newEntry(key []byte, rec record, l lease) entry {
+	return entry{KeyValue: &mvccpb.KeyValue{Key: key, Value: rec.encode(), Lease: l.id}, record: rec}
+}
+
+// putIfEmpty writes e and runs the reads, unless one of the ranges has a key. The queue has
+// only e, or else the keys of those ranges.
+func (s *Store) putIfEmpty(ctx context.Context, id claimID, e entry, mustBeEmpty []*pb.RangeRequest, reads ...*pb.RequestOp) (queue, *pb.TxnResponse, error) {
+	txn := rpc.If(rpc.Put(e.Key, e.Value, e.Lease))
+	txn.Success = append(txn.Success, reads...)
 	for _, keys := range mustBeEmpty {
 		txn.Compare = append(txn.Compare, rpc.Absent(keys.Key, keys.RangeEnd))
 		txn.Failure = append(txn.Failure, rpc.Get(keys))
 	}
 	reply, err := s.writeClaim(ctx, id, txn)
 	if err != nil {
-		return queue{}, err
+		return queue{}, nil, err
 	}
 	if reply.Succeeded {
-		kv.CreateRevision, kv.ModRevision = reply.Header.GetRevision(), reply.Header.GetRevision()
-		return queue{header: reply.Header, entries: []entry{{KeyValue: kv, record: rec}}}, nil
+		e.CreateRevision, e.ModRevision = reply.Header.GetRevision(), reply.Header.GetRevision()
+		return queue{header: reply.Header, entries: []entry{e}}, reply, nil
 	}
-	q := parseReads(dir, reply)
-	if q.index(r.Owner) < 0 {
+	q := parseReads(s.dir(id.name), reply)
+	if q.index(id.owner) < 0 {
 		s.dropClaim(id)
 	}
-	return q, nil
+	return q, reply, nil
 }
 
 // createTicket writes the owner's key at the end of the queue. It reads the queue
@@ -163,6 +189,11 @@ func (s *Store) createTicket(ctx context.Context, r driver.Request) (queue, erro
 	if _, err := s.writeClaim(ctx, id, rpc.If(rpc.Put(key, s.newRecord(r).encode(), c.lease.id), rpc.Absent(key, nil))); err != nil {
 		return queue{}, err
 	}
+	return s.readCreated(ctx, r, c)
+}
+
+// readCreated returns the queue after the key of c was written.
+func (s *Store) readCreated(ctx context.Context, r driver.Request, c claim) (queue, error) {
 	q, err := s.reread(ctx, r, c)
 	if err == nil && q.index(r.Owner) < 0 {
 		err = errors.New("the new key was deleted")
@@ -175,7 +206,7 @@ func (s *Store) createTicket(ctx context.Context, r driver.Request) (queue, erro
 
 func (s *Store) newRecord(r driver.Request) record {
 	return record{
-		Kind: r.Kind.String(), Owner: r.Owner, Created: time.Now().UnixMilli(),
+		Kind: r.Kind.String(), Owner: r.Owner, Created: time.Now().UnixMilli(), Permits: r.Permits, Capacity: r.Capacity,
 		Host: s.info.Host, PID: s.info.PID, Program: s.info.Program, Label: s.info.Label,
 	}
 }
@@ -226,7 +257,7 @@ func (s *Store) withdraw(ctx context.Context, r driver.Request, q queue) error {
 			return keyRemains(err)
 		}
 	}
-	if err := q.kindError(); err != nil {
+	if err := q.mismatch(r); err != nil {
 		return err
 	}
 	return s.busy(ctx, r, q, false)
@@ -249,14 +280,25 @@ func (s *Store) busy(ctx context.Context, r driver.Request, q queue, queued bool
 	} else if err != nil {
 		return err
 	}
-	awaited := slices.IndexFunc(q.entries, func(e entry) bool { return e.conflictsWith(r.Kind) })
 	if queued {
-		i := q.index(r.Owner)
-		b.Position = max(i-q.holders(), 0) + 1
-		if awaited = q.blocker(r.Kind, i); awaited < 0 { // The owner waits for its revoked hold to end.
-			awaited = i
-		}
+		b.Position = max(q.index(r.Owner)-q.holders(), 0) + 1
 	}
-	b.Seen = seen{q.entries[awaited].KeyValue, q.header.GetRevision()}
+	if r.Kind == driver.Permit && q.blocks(r) {
+		b.Seen = s.permitPlace(r, q, queued)
+	} else {
+		b.Seen = seen{q.awaited(r, queued).KeyValue, q.header.GetRevision()}
+	}
 	return b
+}
+
+// awaited returns the one entry whose change may let r proceed.
+func (q queue) awaited(r driver.Request, queued bool) entry {
+	if !queued {
+		return q.entries[slices.IndexFunc(q.entries, func(e entry) bool { return e.conflictsWith(r.Kind) })]
+	}
+	i := q.index(r.Owner)
+	if !q.blocks(r) { // The owner waits for its revoked hold to end.
+		return q.entries[i]
+	}
+	return q.entries[q.blocker(r.Kind, i)]
 }

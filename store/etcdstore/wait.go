@@ -29,19 +29,21 @@ type waiter struct {
 	queued bool
 	retry  time.Time // when to wake it although nothing has changed; zero means never
 	wake   func()
+	place  place // for a semaphore only
 }
 
-// A group is the waiters for one version of a key, such as the readers behind a writer.
-// They share a goroutine, a watch and their polls.
+// A group is the waiters for one version of a key, such as the readers behind a writer, or
+// for one range of a semaphore's keys. They share a goroutine, a watch and their polls.
 type group struct {
 	id      groupID
 	waiters map[*waiter]bool // guarded by waiterTable.mu
+	joined  chan struct{}    // signals that there are new waiters
 	ctx     context.Context  // ends with the last waiter
 	cancel  context.CancelFunc
 }
 
 type groupID struct {
-	key         string
+	key, end    string // end is empty for a single key
 	modRevision int64
 	ttl         time.Duration // decides how often the tickets are renewed
 }
@@ -60,11 +62,15 @@ func (t *waiterTable) join(id groupID, w *waiter) (g *group, created bool) {
 		if t.groups == nil {
 			t.groups = map[groupID]*group{}
 		}
-		g, created = &group{id: id, waiters: map[*waiter]bool{}}, true
+		g, created = &group{id: id, waiters: map[*waiter]bool{}, joined: make(chan struct{}, 1)}, true
 		g.ctx, g.cancel = context.WithCancel(context.Background())
 		t.groups[id] = g
 	}
 	g.waiters[w] = true
+	select {
+	case g.joined <- struct{}{}:
+	default:
+	}
 	return g, created
 }
 
@@ -107,22 +113,34 @@ func (s *Store) Wait(ctx context.Context, r driver.Request, b *driver.Busy) erro
 	return cmp.Or(s.etcd.Err(), ctx.Err())
 }
 
-// Watch implements driver.Watcher. It watches only the nearest earlier key that conflicts
-// with the owner's.
+// Watch implements driver.Watcher. Except for a semaphore, it watches only the nearest
+// earlier key that conflicts with the owner's.
 func (s *Store) Watch(r driver.Request, b *driver.Busy, wake func()) (stop func()) {
-	last, ok := b.Seen.(seen)
-	if !ok {
-		wake()
-		return func() {}
-	}
 	w := &waiter{hold: driver.Hold{Name: r.Name, Owner: r.Owner}, queued: b.Position > 0, wake: wake}
 	// An expiry deletes the key, so a retry only updates the caller's view of the holder.
-	// That is not worth a request for each of many readers.
-	if r.Kind != driver.Read {
+	// That is not worth a request for each of the many waiters of a shared lock.
+	if r.Kind == driver.Mutex || r.Kind == driver.Write {
 		w.retry = time.Now().Add(b.Left)
 	}
-	g, created := s.waiters.join(groupID{string(last.kv.Key), last.kv.ModRevision, r.TTL}, w)
-	if created && !s.etcd.Go(func(ctx context.Context) { s.wakeAll(g, s.await(ctx, g, last)) }) {
+	switch last := b.Seen.(type) {
+	case seen:
+		id := groupID{key: string(last.kv.Key), modRevision: last.kv.ModRevision, ttl: r.TTL}
+		return s.join(id, w, func(ctx context.Context, g *group) { s.wakeAll(g, s.await(ctx, g, last)) })
+	case place:
+		w.place = last
+		return s.join(groupID{key: last.from, end: last.to, ttl: r.TTL}, w, func(ctx context.Context, g *group) {
+			s.awaitPermits(ctx, g, r.Name)
+			s.wakeAll(g, false)
+		})
+	}
+	wake()
+	return func() {}
+}
+
+// join adds w to a group. If that group is new, it calls serve in the background.
+func (s *Store) join(id groupID, w *waiter, serve func(context.Context, *group)) (leave func()) {
+	g, created := s.waiters.join(id, w)
+	if created && !s.etcd.Go(func(ctx context.Context) { serve(ctx, g) }) {
 		s.wakeAll(g, false)
 	}
 	return func() { s.waiters.leave(g, w) }

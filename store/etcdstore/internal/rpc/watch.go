@@ -6,6 +6,7 @@ import (
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/mvccpb"
 	"google.golang.org/grpc"
 
 	"github.com/holdfast-go/holdfast/internal/backoff"
@@ -29,22 +30,32 @@ type watchStream struct {
 	wake    chan struct{} // signals that outbox has requests
 }
 
-// A Watch waits for the next change of a key.
+// A Watch waits for the next change of a key, or collects the deletions in a range.
 type Watch struct {
 	Started chan int64    // receives the revision after which changes are seen
 	Done    chan struct{} // closed when the key has changed or the watch has failed
 	Changed bool          // the key has changed; valid once Done is closed
+	Deleted chan struct{} // signals that Deletions has keys; nil for a single key
 
 	client  *Client
 	stream  *watchStream
 	id      int64
 	started bool
+	deleted []*mvccpb.KeyValue
 }
 
 // Watch starts a watch without blocking. The caller must stop it.
-func (c *Client) Watch(key []byte) *Watch {
+func (c *Client) Watch(key []byte) *Watch { return c.watch(&pb.WatchCreateRequest{Key: key}, nil) }
+
+// WatchDeletions is like Watch for a range. The watch ends only if it fails or is stopped.
+func (c *Client) WatchDeletions(key, end []byte) *Watch {
+	filters := []pb.WatchCreateRequest_FilterType{pb.WatchCreateRequest_NOPUT}
+	return c.watch(&pb.WatchCreateRequest{Key: key, RangeEnd: end, Filters: filters}, make(chan struct{}, 1))
+}
+
+func (c *Client) watch(r *pb.WatchCreateRequest, deleted chan struct{}) *Watch {
 	all, conn := &c.watches, c.conn(c.turn.Load())
-	w := &Watch{Started: make(chan int64, 1), Done: make(chan struct{}), client: c}
+	w := &Watch{Started: make(chan int64, 1), Done: make(chan struct{}), Deleted: deleted, client: c}
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	if all.stream != nil && all.stream.conn != conn {
@@ -61,10 +72,19 @@ func (c *Client) Watch(key []byte) *Watch {
 		all.stream = s
 	}
 	all.lastID++
-	w.stream, w.id = all.stream, all.lastID
+	w.stream, w.id, r.WatchId = all.stream, all.lastID, all.lastID
 	w.stream.watches[w.id] = w
-	w.stream.post(&pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{CreateRequest: &pb.WatchCreateRequest{Key: key, WatchId: w.id}}})
+	w.stream.post(&pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{CreateRequest: r}})
 	return w
+}
+
+// Deletions returns the keys that were deleted since the last call. The ModRevision of each
+// is the revision of its deletion.
+func (w *Watch) Deletions() (kvs []*mvccpb.KeyValue) {
+	w.client.watches.mu.Lock()
+	defer w.client.watches.mu.Unlock()
+	kvs, w.deleted = w.deleted, nil
+	return kvs
 }
 
 // Current reports whether w has started on the connection in use. If not, it ends the
@@ -90,8 +110,12 @@ func (w *Watch) Stop() {
 
 func (s *watchStream) post(r *pb.WatchRequest) {
 	s.outbox = append(s.outbox, r)
+	signal(s.wake)
+}
+
+func signal(c chan<- struct{}) {
 	select {
-	case s.wake <- struct{}{}:
+	case c <- struct{}{}:
 	default:
 	}
 }
@@ -146,6 +170,11 @@ func (all *watcher) receive(s *watchStream, stream pb.Watch_WatchClient) {
 		case reply.Created && !w.started:
 			w.started = true
 			w.Started <- reply.Header.GetRevision()
+		case w.Deleted != nil && !reply.Canceled:
+			for _, event := range reply.Events {
+				w.deleted = append(w.deleted, event.Kv)
+			}
+			signal(w.Deleted)
 		case reply.Canceled || len(reply.Events) > 0:
 			delete(s.watches, w.id)
 			w.Changed = len(reply.Events) > 0
