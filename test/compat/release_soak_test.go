@@ -23,10 +23,16 @@ func buildRelease(t *testing.T) string {
 // releaseTree returns a directory with the source of the latest release.
 func releaseTree(t *testing.T) string {
 	t.Helper()
+	return sourceTree(t, releaseCommit(t))
+}
+
+// sourceTree returns a directory with the source of a commit.
+func sourceTree(t *testing.T, commit string) string {
+	t.Helper()
 	testutil.NeedCommand(t, "git")
-	commit, tree := releaseCommit(t), t.TempDir()
+	tree := t.TempDir()
 	if exec.Command("git", "cat-file", "-e", commit+"^{commit}").Run() != nil {
-		testutil.Missing(t, "release commit; run: git fetch origin "+commit)
+		testutil.Missing(t, "commit; run: git fetch origin "+commit)
 	}
 	archive := filepath.Join(tree, "source.tar")
 	runTool(t, "git", "-C", moduleRoot, "archive", "-o", archive, commit)
