@@ -10,13 +10,14 @@ import (
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
 )
 
-// coverOps returns one operation for each name, with the longest TTL, the lowest token and
-// the highest floor of its readers.
+// coverOps returns one operation for each name, with the longest TTL, the lowest token, the
+// highest floor and the total permits of its holds.
 func coverOps(readers []*sqlstore.Op) (covers []*sqlstore.Op) {
 	for ops := range sqlstore.ByName(readers) {
-		c := &sqlstore.Op{Name: ops[0].Name, Token: ops[0].Token, Spare: ops[0].Spare}
+		c := &sqlstore.Op{Name: ops[0].Name, Owner: sqlstore.CoverOwner(ops[0].Capacity), Token: ops[0].Token, Spare: ops[0].Spare, Room: ops[0].Room}
 		for _, op := range ops {
 			c.TTL, c.Token, c.Floor = max(c.TTL, op.TTL), min(c.Token, op.Token), max(c.Floor, op.Floor)
+			c.Permits += op.Permits
 		}
 		covers = append(covers, c)
 	}
@@ -31,7 +32,7 @@ func (b *backend) acquireCovers(ctx context.Context, ops []*sqlstore.Op) error {
 		floor, spare = max(floor, op.Floor), max(spare, op.Spare)
 	}
 	op := ops[0]
-	c := single("cover_acquire", toHex(op.Name), op.TTL.Microseconds(), floor, spare, floor, request, spare)
+	c := single("cover_acquire", toHex(op.Name), toHex(op.Owner), op.TTL.Microseconds(), floor, spare, floor, request, spare)
 	if len(ops) > 1 {
 		c = plain("cover_acquire", acquireMacros(ops), floor, spare, floor, request, spare)
 	}
@@ -40,13 +41,33 @@ func (b *backend) acquireCovers(ctx context.Context, ops []*sqlstore.Op) error {
 	}
 	for _, op := range ops {
 		// Another reader wrote the row before it was read back. One name needs no such read.
-		if !op.Applied && op.Row.State == sqlstore.Shared {
+		if !op.Applied && op.Row.State == sqlstore.Shared && op.Row.Owner == op.Owner {
 			if err := b.acquireCovers(ctx, []*sqlstore.Op{op}); err != nil {
 				return err
 			}
 		}
 	}
 	return nil
+}
+
+// takeTokens acquires the covers of ops, and returns the operations that got an Op.Token. It
+// sets Op.Row of the others.
+func (b *backend) takeTokens(ctx context.Context, ops []*sqlstore.Op) (admitted []*sqlstore.Op, err error) {
+	covers := coverOps(ops)
+	if err := b.acquireCovers(ctx, covers); err != nil {
+		return nil, err
+	}
+	for holds := range sqlstore.ByName(ops) {
+		for _, op := range holds {
+			if covers[0].Applied {
+				op.Token, admitted = covers[0].Row.Token-op.Spare, append(admitted, op)
+			} else {
+				op.Row = covers[0].Row
+			}
+		}
+		covers = covers[1:]
+	}
+	return admitted, nil
 }
 
 // extendCovers makes the covers outlast the readers. It reports whether it changed them
@@ -65,14 +86,20 @@ func (b *backend) extendCovers(ctx context.Context, readers []*sqlstore.Op) (all
 	return affected == len(ops), err
 }
 
+// timeAndOwner splits the result of a subquery, which can have only one value.
+func timeAndOwner(value []byte) (time.Duration, string) {
+	number, owner, _ := strings.Cut(string(value), " ")
+	micros, _ := strconv.ParseInt(number, 10, 64)
+	return time.Duration(micros) * time.Microsecond, owner
+}
+
 func (b *backend) Covers(ctx context.Context, names []string) (covers []sqlstore.Cover, err error) {
 	var c sqlstore.Cover
-	var last []byte // the excess and the reader, because a subquery has only one value
+	var last []byte
 	// Without a snapshot, the scan can miss a reader whose renewal moves it in the index.
 	err = b.query(ctx, call{file: "cover_read", macros: nameList(names), snapshot: true}, func() {
-		excess, reader, _ := strings.Cut(string(last), " ")
-		micros, _ := strconv.ParseInt(excess, 10, 64)
-		c.Left, c.Excess, c.Reader = c.Left*time.Microsecond, time.Duration(micros)*time.Microsecond, reader
+		c.Left *= time.Microsecond
+		c.Excess, c.Reader = timeAndOwner(last)
 		covers = append(covers, c)
 	}, &c.Name, &c.State, &c.Owner, &c.Token, &c.Left, &c.Write, &c.Version, &last)
 	return covers, err

@@ -172,7 +172,7 @@ func (b *backend) Poll(ctx context.Context, names []string) (rows []sqlstore.Row
 		err := b.query(ctx, forNames("poll", chunk), func() {
 			row.Left *= time.Microsecond
 			rows = append(rows, row)
-		}, &row.Name, &row.State, &row.Owner, &row.Token, &row.Left, &row.Write)
+		}, &row.Name, &row.State, &row.Owner, &row.Token, &row.Left, &row.Write, &row.Permits)
 		if err != nil {
 			return nil, err
 		}
@@ -194,7 +194,7 @@ func (b *backend) inspect(ctx context.Context, file, name string) (rows []sqlsto
 	err = b.query(ctx, plain(file, nil, nameRange(name)...), func() {
 		row.Left, row.Age = row.Left*time.Microsecond, row.Age*time.Microsecond
 		rows = append(rows, row)
-	}, &row.Name, &row.State, &row.Owner, &row.Token, &row.Left, &row.Age, &row.Client)
+	}, &row.Name, &row.State, &row.Owner, &row.Token, &row.Left, &row.Age, &row.Client, &row.Permits)
 	return rows, err
 }
 

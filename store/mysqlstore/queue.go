@@ -18,7 +18,8 @@ func (b *backend) CreateQueue(ctx context.Context) error {
 func (b *backend) Enqueue(ctx context.Context, client string, tickets []sqlstore.Ticket) error {
 	rows := make([]string, len(tickets))
 	for i, t := range tickets {
-		rows[i] = fmt.Sprintf("SELECT %d i, X'%x' n, X'%x' o, %d t, '%v' k", t.ID, t.Name, t.Owner, t.Left.Microseconds(), t.Kind)
+		rows[i] = fmt.Sprintf("SELECT %d i, X'%x' n, X'%x' o, %d t, '%v' k, %d p, %d c",
+			t.ID, t.Name, t.Owner, t.Left.Microseconds(), t.Kind, t.Permits, t.Capacity)
 	}
 	_, err := b.write(ctx, plain("queue_insert", macros{"batch": strings.Join(rows, " UNION ALL ")}, toHex(client)))
 	return err
@@ -49,12 +50,13 @@ func (b *backend) FirstExclusive(ctx context.Context, names []string) ([]sqlstor
 	return b.front(ctx, "queue_exclusive", names)
 }
 
-func (b *backend) front(ctx context.Context, file string, names []string) (tickets []sqlstore.Ticket, err error) {
-	c := single(file, toHex(names[0]))
+// front runs a query for each name. The arguments follow the name.
+func (b *backend) front(ctx context.Context, file string, names []string, args ...any) (tickets []sqlstore.Ticket, err error) {
+	c := single(file, append([]any{toHex(names[0])}, args...)...)
 	if len(names) > 1 {
 		fronts := make([]string, len(names))
 		for i, name := range names {
-			fronts[i] = "(" + macros{"name": string(appendLiteral(nil, name))}.expand(b.statements[file]) + ")"
+			fronts[i] = "(" + macros{"name": string(appendLiteral(nil, name))}.expand(interpolate(b.statements[file], args)) + ")"
 		}
 		c = plain("queue_fronts", macros{"fronts": strings.Join(fronts, " UNION ALL ")})
 	}
@@ -63,7 +65,7 @@ func (b *backend) front(ctx context.Context, file string, names []string) (ticke
 	err = b.query(ctx, c, func() {
 		t.Left, t.Kind = t.Left*time.Microsecond, sqlstore.ParseKind(kind)
 		tickets = append(tickets, t)
-	}, &t.Name, &t.ID, &t.Owner, &t.Left, &kind, &t.Arrival)
+	}, &t.Name, &t.ID, &t.Owner, &t.Left, &kind, &t.Arrival, &t.Permits, &t.Capacity)
 	return tickets, err
 }
 
@@ -79,7 +81,7 @@ func (b *backend) ListTickets(ctx context.Context, name string) (tickets []sqlst
 	err = b.query(ctx, plain("queue_list", nil, toHex(name), int64(driver.MaxTickets)), func() {
 		t.Age, t.Kind = t.Age*time.Microsecond, sqlstore.ParseKind(kind)
 		tickets = append(tickets, t)
-	}, &t.Owner, &kind, &t.Age, &t.Client)
+	}, &t.Owner, &kind, &t.Age, &t.Client, &t.Permits)
 	return tickets, err
 }
 

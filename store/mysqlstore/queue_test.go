@@ -29,7 +29,7 @@ func TestTicketFormat(t *testing.T) {
 func TestTicketCleanup(t *testing.T) {
 	url := newURL(t)
 	f := openDSN(t, url, "timestamp=100&sql_safe_updates=1").init()
-	mysqltest.Exec(t, url, "INSERT INTO holdfast_locks_queue VALUES (1, 'a', 1, 'old', 39e6, 'read', 1, 0, ''), (2, 'a', 2, 'recent', 41e6, 'read', 1, 0, '')")
+	mysqltest.Exec(t, url, "INSERT INTO holdfast_locks_queue VALUES (1, 'a', 1, 'old', 39e6, 'read', 1, 0, '', 0, 0), (2, 'a', 2, 'recent', 41e6, 'read', 1, 0, '', 0, 0)")
 	_, err := f.backend.Sweep(t.Context(), "")
 	check(t, err)
 	if got := mysqltest.Exec(t, url, "SELECT GROUP_CONCAT(owner) FROM holdfast_locks_queue"); got != "recent" {

@@ -29,8 +29,11 @@ func Schema(url string) (string, error) {
 // tables too, but confuse names, truncate tokens or forget grants.
 var requiredShape = []string{
 	"name varbinary(1024) primary key", "state varbinary(16)", "owner varbinary(255)", "token bigint", "granted_at bigint",
-	"expires_at bigint", "wanted_at bigint", "request bigint", "client mediumblob", "shared_from bigint", "engine innodb",
+	"expires_at bigint", "wanted_at bigint", "request bigint", "client mediumblob", "shared_from bigint", "permits int",
+	"engine innodb",
 }
+
+func (b *backend) Table() string { return b.table }
 
 func (b *backend) Check(ctx context.Context) (version int, err error) {
 	if _, err := b.status(ctx); err != nil {

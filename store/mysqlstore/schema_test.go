@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore/backendtest"
 )
 
-// TestStoredFormat pins schema version 1, which clients of all releases must share.
+// TestStoredFormat pins schema version 2, which clients of all releases must share.
 func TestStoredFormat(t *testing.T) {
 	url := newURL(t)
 	f := openDSN(t, url, "timestamp=1700000000").init()
@@ -26,7 +26,7 @@ func TestStoredFormat(t *testing.T) {
 		}
 	}
 	const row = "SELECT CONCAT_WS(' ', name, state, owner, token, granted_at, expires_at, wanted_at, request > 0, client) FROM holdfast_locks"
-	want("SELECT CONCAT_WS(' ', id, version, token_floor, swept_at) FROM holdfast_locks_meta", "1 1 0 0")
+	want("SELECT CONCAT_WS(' ', id, version, token_floor, swept_at) FROM holdfast_locks_meta", "1 2 0 0")
 	ops := []*sqlstore.Op{{Name: "ä", Owner: "o:1", TTL: time.Second}}
 	check(t, f.backend.Acquire(t.Context(), "pid=1", ops))
 	want(row, "ä held o:1 1700000000000000 1700000000000000 1700000001000000 0 1 pid=1")
@@ -97,14 +97,15 @@ func TestTableOfAnotherShape(t *testing.T) {
 		"ALTER TABLE holdfast_locks ADD i INT NOT NULL, DROP PRIMARY KEY, ADD PRIMARY KEY (name, i)": "name alone",
 		"ALTER TABLE holdfast_locks MODIFY expires_at INT":                                           "expires_at bigint",
 		"DROP TABLE holdfast_locks, holdfast_locks_meta; CREATE TABLE holdfast_locks (id INT)":       "another shape",
+		"UPDATE holdfast_locks_meta SET version = 1; ALTER TABLE holdfast_locks DROP permits":        "drop the tables holdfast_locks, holdfast_locks_meta,",
 		"ALTER TABLE holdfast_locks_meta DROP version":                                               "another table",
-		"UPDATE holdfast_locks_meta SET version = 2":                                                 "upgrade Holdfast",
+		"UPDATE holdfast_locks_meta SET version = 3":                                                 "upgrade Holdfast",
 	} {
 		url := newURL(t)
 		running := open(t, url).init()
 		mysqltest.Exec(t, url, change)
 		wantError(t, open(t, url).try("a"), driver.ErrRefused, want)
-		if strings.Contains(change, "version") {
+		if strings.Contains(change, "version") && !strings.Contains(change, "permits") {
 			wantError(t, running.try("a"), driver.ErrRefused, want)
 		}
 	}

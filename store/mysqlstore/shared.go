@@ -27,23 +27,9 @@ func readerIDs(ops []*sqlstore.Op) macros {
 // tokens and the second inserts the readers. A release may shorten the cover in between, so
 // only the third, which extends it again, grants the lock.
 func (b *backend) Share(ctx context.Context, client string, ops []*sqlstore.Op) error {
-	covers := coverOps(ops)
-	if err := b.acquireCovers(ctx, covers); err != nil {
-		return err
-	}
-	var admitted []*sqlstore.Op
-	for readers := range sqlstore.ByName(ops) {
-		for _, op := range readers {
-			if covers[0].Applied {
-				op.Token, admitted = covers[0].Row.Token-op.Spare, append(admitted, op)
-			} else {
-				op.Row = covers[0].Row
-			}
-		}
-		covers = covers[1:]
-	}
+	admitted, err := b.takeTokens(ctx, ops)
 	if admitted == nil {
-		return nil
+		return err
 	}
 	request := rand.Int64()
 	allNew, err := b.insertReaders(ctx, client, admitted, request)
@@ -164,7 +150,7 @@ func (b *backend) FindShared(ctx context.Context, ops []*sqlstore.Op) error {
 	err := b.query(ctx, plain("shared_find", readerIDs(ops)), func() {
 		row.Left *= time.Microsecond
 		rows[id] = row
-	}, &id, &row.State, &row.Owner, &row.Token, &row.Left)
+	}, &id, &row.State, &row.Owner, &row.Token, &row.Left, &row.Permits)
 	if err == nil && len(rows) == 0 {
 		err = b.checkWritable(ctx)
 	}

@@ -65,7 +65,7 @@ func TestSharedFormat(t *testing.T) {
 func TestReaderCleanup(t *testing.T) {
 	url := newURL(t)
 	f := openDSN(t, url, "timestamp=100&sql_safe_updates=1").init()
-	mysqltest.Exec(t, url, "INSERT INTO holdfast_locks_shared VALUES (1, 'a', 'held', 'old', 1, 0, 39e6, 0, ''), (2, 'a', 'held', 'recent', 2, 0, 41e6, 0, '')")
+	mysqltest.Exec(t, url, "INSERT INTO holdfast_locks_shared VALUES (1, 'a', 'held', 'old', 1, 0, 39e6, 0, '', 0), (2, 'a', 'held', 'recent', 2, 0, 41e6, 0, '', 0)")
 	_, err := f.backend.Sweep(t.Context(), "")
 	check(t, err)
 	if got := mysqltest.Exec(t, url, "SELECT GROUP_CONCAT(owner) FROM holdfast_locks_shared"); got != "recent" {

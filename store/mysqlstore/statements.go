@@ -20,6 +20,9 @@ type macros map[string]string
 // read_only is a number in MySQL and a word since MariaDB 12.
 const isPrimary = "CONCAT(@@global.read_only) IN ('0', 'OFF')"
 
+// isCover matches the row of a cover, even after it was freed.
+const isCover = "(owner = '" + sqlstore.Readers + "' OR owner LIKE '" + sqlstore.LimitPrefix + "%')"
+
 var commonMacros = macros{
 	// The start of the statement, in Unix microseconds.
 	"now":     "TIMESTAMPDIFF(MICROSECOND, TIMESTAMP'1970-01-01 00:00:00', UTC_TIMESTAMP(6))",
@@ -28,11 +31,14 @@ var commonMacros = macros{
 	"writable": "@@autocommit AND " + isPrimary,
 	"free":     "(state = 'free' OR expires_at <= VALUES(granted_at))",
 	"ours":     "(state = 'held' AND owner = VALUES(owner))",
+	"joins":    "(state = 'shared' AND owner = VALUES(owner))",
 	// Somebody was refused during this hold, or in the second before it.
 	"contended": "wanted_at > granted_at - 1000000",
 	"write":     "client LIKE '" + sqlstore.WritePrefix + "%'",
-	// The reader s is not void.
-	"covered": "s.token >= (SELECT l.shared_from FROM $locks l WHERE l.name = s.name AND l.owner = 'readers')",
+	"cover":     isCover,
+	// The shared hold s is not void.
+	"covered":      "s.token >= (SELECT l.shared_from FROM $locks l WHERE l.name = s.name AND " + isCover + ")",
+	"limit_prefix": sqlstore.LimitPrefix,
 	// Overrides the session's sql_select_limit.
 	"unlimited":  "LIMIT 9223372036854775807",
 	"front_size": strconv.Itoa(sqlstore.FrontSize),

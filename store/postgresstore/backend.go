@@ -179,6 +179,7 @@ func (b *backend) Poll(ctx context.Context, names []string) ([]sqlstore.Row, err
 	for i, r := range records {
 		rows[i] = r.row()
 		rows[i].Name, rows[i].Watched, rows[i].Owner, rows[i].Write = r.fromHex(0), r.bool(4), r[5], r.bool(6)
+		rows[i].Permits = int(r.int(7))
 	}
 	return rows, err
 }
@@ -197,7 +198,7 @@ func (b *backend) inspect(ctx context.Context, file, name string) ([]sqlstore.Ro
 	rows := make([]sqlstore.Row, len(records))
 	for i, r := range records {
 		row := r.row()
-		row.Name, row.Owner, row.Age, row.Client = r.fromHex(0), r[4], r.duration(5), r[6]
+		row.Name, row.Owner, row.Age, row.Client, row.Permits = r.fromHex(0), r[4], r.duration(5), r[6], int(r.int(7))
 		rows[i] = row
 	}
 	return rows, err

@@ -16,6 +16,7 @@ import (
 
 // SQLSTATE codes that are used outside classify.
 const (
+	divisionByZero        = "22012"
 	noPreparedStatement   = "26000"
 	invalidSchema         = "3F000"
 	insufficientPrivilege = "42501"

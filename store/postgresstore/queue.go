@@ -23,7 +23,9 @@ func (b *backend) Enqueue(ctx context.Context, client string, tickets []sqlstore
 		array(tickets, func(b []byte, t sqlstore.Ticket) []byte { return appendBytes(b, t.Name) }),
 		array(tickets, func(b []byte, t sqlstore.Ticket) []byte { return appendText(b, t.Owner) }),
 		array(tickets, func(b []byte, t sqlstore.Ticket) []byte { return append(b, interval(t.Left)...) }),
-		array(tickets, func(b []byte, t sqlstore.Ticket) []byte { return append(b, t.Kind.String()...) }), client)
+		array(tickets, func(b []byte, t sqlstore.Ticket) []byte { return append(b, t.Kind.String()...) }), client,
+		integers(tickets, func(t sqlstore.Ticket) int { return t.Permits }),
+		integers(tickets, func(t sqlstore.Ticket) int { return t.Capacity }))
 	return err
 }
 
@@ -45,12 +47,13 @@ func (b *backend) FirstExclusive(ctx context.Context, names []string) ([]sqlstor
 	return b.front(ctx, b.statements.Load().firstExclusive, names)
 }
 
-func (b *backend) front(ctx context.Context, st statement, names []string) ([]sqlstore.Ticket, error) {
-	records, err := b.query(ctx, st, array(names, appendBytes))
+func (b *backend) front(ctx context.Context, st statement, names []string, args ...string) ([]sqlstore.Ticket, error) {
+	records, err := b.query(ctx, st, append([]string{array(names, appendBytes)}, args...)...)
 	tickets := make([]sqlstore.Ticket, len(records))
 	for i, r := range records {
 		tickets[i] = sqlstore.Ticket{
 			Name: names[r.index()], ID: r.int(1), Owner: r[2], Left: r.duration(3), Kind: sqlstore.ParseKind(r[4]), Arrival: r.int(5),
+			Permits: int(r.int(6)), Capacity: int(r.int(7)),
 		}
 	}
 	return tickets, err
@@ -69,7 +72,7 @@ func (b *backend) ListTickets(ctx context.Context, name string) ([]sqlstore.Tick
 	records, err := b.query(ctx, b.statements.Load().load("queue_list", "{size}", strconv.Itoa(driver.MaxTickets)), toHex(name))
 	tickets := make([]sqlstore.Ticket, len(records))
 	for i, r := range records {
-		tickets[i] = sqlstore.Ticket{Owner: r[0], Kind: sqlstore.ParseKind(r[1]), Age: r.duration(2), Client: r[3]}
+		tickets[i] = sqlstore.Ticket{Owner: r[0], Kind: sqlstore.ParseKind(r[1]), Age: r.duration(2), Client: r[3], Permits: int(r.int(4))}
 	}
 	return tickets, err
 }

@@ -30,7 +30,7 @@ func TestTicketFormat(t *testing.T) {
 	s.acquire("a")
 	r.Owner = "c:1"
 	s.Try(t.Context(), r)
-	const want = `{"id": 1258613504894522363, "kind": "mutex", "name": "\\x61", "owner": "c:1", "client": "", "shared": false, "arrival": 1}`
+	const want = `{"id": 1258613504894522363, "kind": "mutex", "name": "\\x61", "owner": "c:1", "client": "", "shared": false, "arrival": 1, "permits": 0, "capacity": 0}`
 	if got := p.exec("SELECT (to_jsonb(q) - 'expires_at' - 'arrived_at')::text FROM holdfast_locks_queue q"); got != want {
 		t.Errorf("stored %s, want %s", got, want)
 	}

@@ -28,7 +28,7 @@ func setReaders(ops []*sqlstore.Op, records []record, written bool) (missing []*
 	for _, op := range ops {
 		if r := found[op.ID]; r != nil {
 			op.Row = r.row()
-			op.Row.Owner, op.Applied = r[4], written && op.Row.State == sqlstore.Held
+			op.Row.Owner, op.Row.Permits, op.Applied = r[4], int(r.int(5)), written && op.Row.State == sqlstore.Held
 		} else {
 			missing = append(missing, op)
 		}
@@ -36,14 +36,19 @@ func setReaders(ops []*sqlstore.Op, records []record, written bool) (missing []*
 	return missing
 }
 
-func (b *backend) Share(ctx context.Context, client string, ops []*sqlstore.Op) error {
+// shareArgs returns the arguments of shared_acquire.sql.
+func (b *backend) shareArgs(client string, ops []*sqlstore.Op) []string {
 	spares := array(ops, func(b []byte, op *sqlstore.Op) []byte { return appendInt(b, op.Spare) })
-	grants, err := b.query(ctx, b.statements.Load().share, append(b.acquireArgs(client, ops), spares, ids(ops))...)
+	return append(b.acquireArgs(client, ops), spares, ids(ops))
+}
+
+func (b *backend) Share(ctx context.Context, client string, ops []*sqlstore.Op) error {
+	grants, err := b.query(ctx, b.statements.Load().share, b.shareArgs(client, ops)...)
 	if err != nil {
 		return err
 	}
 	if len(grants) > 0 {
-		b.setClock(grants[0].int(5))
+		b.setClock(grants[0].int(6))
 	}
 	refused := slices.Collect(sqlstore.ByName(setReaders(ops, grants, true)))
 	firsts := make([]*sqlstore.Op, len(refused))
@@ -75,7 +80,12 @@ func (b *backend) RenewShared(ctx context.Context, ops []*sqlstore.Op) error {
 }
 
 func (b *backend) ReleaseShared(ctx context.Context, ops []*sqlstore.Op) error {
-	records, err := b.query(ctx, b.statements.Load().releaseShared, ids(ops))
+	return b.releaseByID(ctx, b.statements.Load().releaseShared, ops)
+}
+
+// releaseByID runs a statement that returns each deleted ID, and whether its hold was live.
+func (b *backend) releaseByID(ctx context.Context, st statement, ops []*sqlstore.Op) error {
+	records, err := b.query(ctx, st, ids(ops))
 	deleted := byID(records)
 	for _, op := range ops {
 		op.Applied = deleted[op.ID] != nil && deleted[op.ID].bool(1)

@@ -136,6 +136,8 @@ func (b *backend) tableOption() string {
 	return fmt.Sprintf("Options.Table %q", "SCHEMA."+b.table.name)
 }
 
+func (b *backend) Table() string { return b.table.name }
+
 func (b *backend) Check(ctx context.Context) (int, error) {
 	t, _, err := b.locate(ctx)
 	if err != nil {

@@ -72,12 +72,13 @@ func TestUserWithoutDDLRights(t *testing.T) {
 
 func TestOtherTables(t *testing.T) {
 	for change, want := range map[string]string{
-		"UPDATE holdfast_locks_meta SET version = 2":                               "schema version 2",
-		"DROP TABLE holdfast_locks_meta; ALTER TABLE holdfast_locks DROP owner":    "another table name",
-		"DROP TABLE holdfast_locks; ALTER TABLE holdfast_locks_meta DROP swept_at": "another table name",
-		"DROP TABLE holdfast_locks; UPDATE holdfast_locks_meta SET version = 2":    "schema version 2",
-		"ALTER TABLE holdfast_locks ALTER expires_at TYPE timestamptz(0)":          "does not have Holdfast's columns",
-		"ALTER TABLE holdfast_locks DROP CONSTRAINT holdfast_locks_pkey":           "another table name",
+		"UPDATE holdfast_locks_meta SET version = 3":                                          "schema version 3",
+		"UPDATE holdfast_locks_meta SET version = 1; ALTER TABLE holdfast_locks DROP permits": "drop the tables holdfast_locks, holdfast_locks_meta,",
+		"DROP TABLE holdfast_locks_meta; ALTER TABLE holdfast_locks DROP owner":               "another table name",
+		"DROP TABLE holdfast_locks; ALTER TABLE holdfast_locks_meta DROP swept_at":            "another table name",
+		"DROP TABLE holdfast_locks; UPDATE holdfast_locks_meta SET version = 3":               "schema version 3",
+		"ALTER TABLE holdfast_locks ALTER expires_at TYPE timestamptz(0)":                     "does not have Holdfast's columns",
+		"ALTER TABLE holdfast_locks DROP CONSTRAINT holdfast_locks_pkey":                      "another table name",
 	} {
 		p := shared(t)
 		check(t, p.open().Init(t.Context(), driver.InitOptions{}))
@@ -123,8 +124,8 @@ func TestSweepRecreatesMetaRow(t *testing.T) {
 	p.exec("TRUNCATE " + b.table.meta())
 	_, err = b.Sweep(t.Context(), "")
 	check(t, err)
-	if got := p.exec("SELECT version FROM " + b.table.meta()); got != "1" {
-		t.Errorf("the version is %q, want 1", got)
+	if got := p.exec("SELECT version FROM " + b.table.meta()); got != "2" {
+		t.Errorf("the version is %q, want 2", got)
 	}
 }
 

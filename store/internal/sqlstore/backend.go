@@ -2,8 +2,8 @@
 //
 // It batches concurrent requests, polls for waiters, queues fair requests, creates the
 // tables on first use and schedules the cleanup of idle rows. [Sharing] describes how it
-// stores readers. A [Backend] supplies the statements for one kind of server. This package
-// imports no SQL driver.
+// stores readers, and [Counting] how it stores semaphores. A [Backend] supplies the
+// statements for one kind of server. This package imports no SQL driver.
 package sqlstore
 
 import (
@@ -16,7 +16,7 @@ import (
 
 const (
 	// Version is the version of the schema.
-	Version = 1
+	Version = 2
 	// MaxBatch is the maximum number of operations in one call of a Backend.
 	MaxBatch = 500
 	// MaxCalls is the maximum number of concurrent calls of a Backend, besides Listen.
@@ -47,6 +47,10 @@ var (
 type Backend interface {
 	Queue
 	Sharing
+	Counting
+
+	// Table returns the unqualified name of the lock table.
+	Table() string
 
 	// Check returns the stored schema version, or ErrNoTable. It writes nothing. Only
 	// Create, Ping, Diagnose and Close are called before it has returned Version.
@@ -77,8 +81,8 @@ type Backend interface {
 
 	// Poll returns the rows of any number of sorted names that this client waits for.
 	// It may omit rows that are not live, and needs to set only Name, State, Owner, Token,
-	// Left, Write and Watched. It may record that the client waits, but must not wait
-	// for a row lock.
+	// Left, Write, Permits and Watched. It may record that the client waits, but must not
+	// wait for a row lock.
 	Poll(ctx context.Context, names []string) ([]Row, error)
 
 	// Inspect returns the live row of name, or all live rows if name is empty.
@@ -93,7 +97,8 @@ type Backend interface {
 	// It returns the name to continue after, or "" at the end. Every client starts a
 	// pass after its first grant, so a call with an empty name should do nothing if any
 	// client has started one within SweepInterval. Otherwise that call also deletes the
-	// tickets and shared holds that expired at least Retention ago, if it can.
+	// tickets and shared holds that expired at least Retention ago, if it can, except for
+	// holds that a cover still counts.
 	Sweep(ctx context.Context, after string) (next string, err error)
 
 	// Ping checks that the server replies and accepts writes. It needs no table.
@@ -137,7 +142,7 @@ type Queue interface {
 	Arrivals(ctx context.Context, ids []int64) (map[int64]int64, error)
 
 	// ListTickets returns the first driver.MaxTickets unexpired tickets of name, in order
-	// of arrival. It needs to set only Owner, Kind, Age and Client.
+	// of arrival. It needs to set only Owner, Kind, Permits, Age and Client.
 	ListTickets(ctx context.Context, name string) ([]Ticket, error)
 
 	// CountTickets counts the unexpired tickets of name, or of each name if it is empty.
@@ -152,6 +157,8 @@ type Ticket struct {
 	Kind  driver.Kind
 	Left  time.Duration // until the expiry, by the server's clock
 
+	Permits, Capacity int // 0 unless Kind is Permit
+
 	// Enqueue ignores these.
 	Arrival int64         // positive, and greater than that of earlier tickets
 	Age     time.Duration // since the arrival
@@ -160,7 +167,7 @@ type Ticket struct {
 
 // ParseKind returns the kind of a stored ticket. One of a later release counts as a mutex.
 func ParseKind(s string) driver.Kind {
-	for _, k := range []driver.Kind{driver.Read, driver.Write} {
+	for _, k := range []driver.Kind{driver.Read, driver.Write, driver.Permit} {
 		if s == k.String() {
 			return k
 		}
@@ -183,16 +190,19 @@ type Op struct {
 	ID       int64         // of the owner's ticket or shared hold; 0 for Acquire, Renew and Release
 	TTL      time.Duration // a whole number of microseconds; for Release, the remaining minimum hold
 	Token    int64         // Renew and Release only; 0 if unknown
-	Floor    int64         // Acquire and Share only
-	Spare    int64         // Acquire: the size of the token block minus one; Share: see there
-	NotAfter time.Time     // Acquire and Share only; on the client's clock, and never zero
+	Floor    int64         // for a grant only
+	Spare    int64         // Acquire: the size of the token block minus one; shared holds: see Share
+	NotAfter time.Time     // for a grant only; on the client's clock, and never zero
+
+	Permits, Capacity, Room int // GrantPermits only
 
 	Applied bool
 	Row     Row // Name, Age and Client are not needed
 	Waiters int // see driver.Released
 
-	ticket *Ticket // to enqueue or dequeue
-	place  *place  // for readQueues
+	ticket    *Ticket    // to enqueue or dequeue
+	place     *place     // for readQueues
+	admission *admission // for admitBatch
 }
 
 // State is the stored state of a row. An expired row is free in any state.
@@ -204,7 +214,7 @@ const (
 	Held    State = "held"
 	Revoked State = "revoked"
 	Resting State = "resting" // released, but within its minimum hold
-	Shared  State = "shared"  // covers readers; see Sharing
+	Shared  State = "shared"  // covers readers or permits; see Sharing
 )
 
 // WritePrefix starts the client's description in the row of a Write hold. A writer can
@@ -222,8 +232,11 @@ type Row struct {
 	Client  string        // as passed to Acquire
 	Write   bool          // Client starts with WritePrefix
 	Watched bool          // the release of this hold will notify listeners
+	Permits int           // of a shared hold, or the count of a semaphore's cover; otherwise meaningless
 
 	SharedFrom int64 // see Sharing; only for a backend's own use
+
+	semaphore bool // the row is a semaphore's cover, in which settle has replaced the owner
 }
 
 // live reports whether the row keeps other owners out.
@@ -235,6 +248,8 @@ func (r Row) heldBy(owner string) bool { return r.live() && r.State == Held && r
 // kind returns the way in which a row of the lock table is held.
 func (r Row) kind() driver.Kind {
 	switch {
+	case r.semaphore || r.capacity() > 0:
+		return driver.Permit
 	case r.State == Shared:
 		return driver.Read
 	case r.Write:
@@ -243,6 +258,10 @@ func (r Row) kind() driver.Kind {
 	return driver.Mutex
 }
 
-func (r Row) busy(seen any) *driver.Busy {
+// refusal returns the error for a request that a live row keeps out. The kind is not Permit.
+func (r Row) refusal(wanted driver.Kind, seen any) error {
+	if r.kind() == driver.Permit {
+		return &driver.KindError{InUse: driver.Permit, Wanted: wanted}
+	}
 	return &driver.Busy{Owner: r.Owner, Kind: r.kind(), Left: r.Left, Resting: r.State == Resting, Seen: seen}
 }

@@ -55,7 +55,7 @@ func (s *Store) diagnoseQueue(ctx context.Context) (driver.Finding, error) {
 	if err == nil {
 		err = s.backend.Dequeue(ctx, []int64{-1})
 	}
-	return tableFinding("queue", "fair locks", "Fair locks and read-write locks may be refused. Other locks are not affected.", err)
+	return tableFinding("queue", "fair locks", "Fair locks, read-write locks and semaphores may be refused. Other locks are not affected.", err)
 }
 
 // diagnoseShared is like diagnoseQueue for the table of shared holds.
@@ -67,7 +67,7 @@ func (s *Store) diagnoseShared(ctx context.Context) (driver.Finding, error) {
 	if err == nil {
 		_, err = s.backend.BreakShared(ctx, &Op{ID: -1}, true)
 	}
-	return tableFinding("readers", "read locks", "Read locks may be refused. Other locks are not affected.", err)
+	return tableFinding("readers", "read locks and semaphores", "Read locks and semaphores may be refused. Other locks are not affected.", err)
 }
 
 // tableFinding judges a table that only some locks need, by the error of its test.

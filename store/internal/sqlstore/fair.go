@@ -13,19 +13,23 @@ import (
 // tryFair is Try for a request that must not pass a ticket. Tickets only decide who may
 // send the ordinary acquire, so exclusion and tokens do not depend on them.
 func (s *Store) tryFair(ctx context.Context, r driver.Request, sent time.Time) (driver.Grant, error) {
+	try := s.tryIfFirst
+	if r.Kind == driver.Permit {
+		try = s.tryPermits
+	}
 	if !r.Queue {
-		g, _, err := s.tryIfFirst(ctx, r, sent)
+		g, _, err := try(ctx, r, sent)
 		return g, err
 	}
 	t, follows := s.tickets.open(r)
-	// Otherwise a burst of callers would all find the queue empty, which only readers may.
-	enqueueFirst := follows && r.Kind != driver.Read
+	// Otherwise a burst of callers would all find the queue empty, which only shared holds may.
+	enqueueFirst := follows && !isShared(r.Kind)
 	if enqueueFirst {
 		if err := s.enqueue(ctx, t, r.NotAfter); err != nil {
 			return driver.Grant{}, err
 		}
 	}
-	g, front, err := s.tryIfFirst(ctx, r, sent)
+	g, front, err := try(ctx, r, sent)
 	busy, isBusy := errors.AsType[*driver.Busy](err)
 	if !isBusy {
 		if stored := s.tickets.retire(t.ID); stored && err == nil {
@@ -77,9 +81,12 @@ func (s *Store) tryIfFirst(ctx context.Context, r driver.Request, sent time.Time
 	}
 	seen := behindTicket{p.arrival}
 	if row := s.holder(ctx, r.Name, c.Row); row.live() {
-		return driver.Grant{}, p.front, row.busy(seen)
+		return driver.Grant{}, p.front, row.refusal(r.Kind, seen)
 	}
 	first := p.front[0]
+	if first.Kind == driver.Permit {
+		return driver.Grant{}, nil, &driver.KindError{InUse: driver.Permit, Wanted: r.Kind}
+	}
 	return driver.Grant{}, p.front, &driver.Busy{Owner: first.Owner, Kind: first.Kind, Left: first.Left, Seen: seen}
 }
 

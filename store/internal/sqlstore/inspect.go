@@ -76,22 +76,22 @@ func (s *Store) Inspect(ctx context.Context, name string) ([]driver.Holding, err
 	return holdings, nil
 }
 
-// holdings returns the holds of name, with the readers in place of each cover.
+// holdings returns the holds of name, with the shared holds in place of each cover.
 func (s *Store) holdings(ctx context.Context, name string) (holdings []driver.Holding, err error) {
 	rows, err := s.backend.Inspect(ctx, name)
 	if err != nil {
 		return nil, err
 	}
-	now, covered := time.Now(), make(map[string]bool)
+	now, covers := time.Now(), make(map[string]Row)
 	for _, r := range rows {
 		if r.State == Shared {
-			covered[r.Name] = true
+			covers[r.Name] = r
 		} else if r.live() {
 			r.Write = strings.HasPrefix(r.Client, WritePrefix)
 			holdings = append(holdings, r.holding(r.kind(), now))
 		}
 	}
-	if len(covered) == 0 {
+	if len(covers) == 0 {
 		return holdings, nil
 	}
 	if rows, err = s.backend.InspectShared(ctx, name); ignoreNoTable(err) != nil {
@@ -99,8 +99,11 @@ func (s *Store) holdings(ctx context.Context, name string) (holdings []driver.Ho
 	}
 	now = time.Now()
 	for _, r := range rows {
-		if covered[r.Name] && r.live() {
-			holdings = append(holdings, r.holding(driver.Read, now))
+		// The name may have changed its kind between the two reads.
+		if cover, ok := covers[r.Name]; ok && r.live() && (r.Permits > 0) == (cover.capacity() > 0) {
+			h := r.holding(cover.kind(), now)
+			h.Permits, h.Capacity = r.Permits, cover.capacity()
+			holdings = append(holdings, h)
 		}
 	}
 	return holdings, nil
@@ -133,7 +136,9 @@ func (s *Store) Tickets(ctx context.Context, name string) ([]driver.Ticket, erro
 	var tickets []driver.Ticket
 	for _, t := range queue {
 		if !granted[t.Owner] {
-			tickets = append(tickets, driver.Ticket{Kind: t.Kind, Owner: t.Owner, Client: clientInfo(t.Owner, t.Client), Since: now.Add(-t.Age)})
+			tickets = append(tickets, driver.Ticket{
+				Kind: t.Kind, Owner: t.Owner, Client: clientInfo(t.Owner, t.Client), Since: now.Add(-t.Age), Permits: t.Permits,
+			})
 		}
 	}
 	return tickets, nil
@@ -147,7 +152,7 @@ func (s *Store) Break(ctx context.Context, name, owner string, token int64, now 
 		return err
 	})
 	if err == nil && !found {
-		found, err = s.breakReader(ctx, driver.Hold{Name: name, Owner: owner, Token: token}, now)
+		found, err = s.breakShared(ctx, driver.Hold{Name: name, Owner: owner, Token: token}, now)
 	}
 	if err == nil && !found {
 		return driver.ErrGone

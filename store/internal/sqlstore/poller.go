@@ -26,9 +26,10 @@ const (
 
 // An observation is the hold that a Try found. It is the value of driver.Busy.Seen.
 type observation struct {
-	token int64
-	state State
-	at    time.Time
+	token   int64
+	state   State
+	at      time.Time
+	permits int // the count of a semaphore's cover; otherwise 0
 }
 
 type waiter struct {
@@ -175,11 +176,14 @@ func (p *poller) poll(all bool) int {
 			continue
 		}
 		row := rows[w.name]
-		if !row.live() || row.Token != w.seen.token || row.State != w.seen.state {
+		semaphore := w.seen.permits > 0
+		if !row.live() || row.Token != w.seen.token || row.State != w.seen.state || semaphore && row.Permits != w.seen.permits {
 			w.wake()
 			continue
 		}
-		w.expiry.Reset(row.Left)
+		if !semaphore { // Its waiter needs the first expiry, and a cover has the last.
+			w.expiry.Reset(row.Left)
+		}
 		if w.watched = 0; row.Watched {
 			w.watched = listener
 		}

@@ -14,7 +14,7 @@ const pollPerTicket = time.Millisecond
 
 // A queuePoller wakes a fair waiter when no earlier ticket conflicts with it. From then on,
 // the waiter uses the poller like any other, so a release wakes only the first waiter, or
-// the readers at the front.
+// the readers at the front. It also wakes a semaphore's waiters once their permits are free.
 type queuePoller struct {
 	store   *Store
 	changed chan struct{} // a queue is due earlier
@@ -30,11 +30,15 @@ type watchedQueue struct {
 	first   int64                  // the ID of the first ticket
 	moved   time.Time              // when first changed
 	due     time.Time              // zero for at once
+
+	semaphore bool // a waiter has asked for permits
 }
 
 type queueWaiter struct {
 	wake    func()
 	arrival int64 // for a reader, at most that of its ticket; otherwise 0
+
+	permits, capacity int // as in driver.Request
 }
 
 func (p *queuePoller) watch(name, owner string, w queueWaiter) (stop func()) {
@@ -46,7 +50,7 @@ func (p *queuePoller) watch(name, owner string, w queueWaiter) (stop func()) {
 		p.queues[name] = q
 		signal(p.changed)
 	}
-	q.waiters[owner] = w
+	q.waiters[owner], q.semaphore = w, q.semaphore || w.permits > 0
 	if !p.running {
 		p.running = true
 		p.store.start(p.run)
@@ -72,11 +76,12 @@ func (p *queuePoller) pollNow(name string) {
 
 func (p *queuePoller) run() {
 	for ctx := p.store.ctx; ctx.Err() == nil; {
-		names, delay, ok := p.due()
+		locks, semaphores, delay, ok := p.due()
 		if !ok {
 			return
 		}
-		if len(names) == 0 {
+		n := len(locks) + len(semaphores)
+		if n == 0 {
 			select {
 			case <-p.changed:
 			case <-time.After(delay):
@@ -84,17 +89,21 @@ func (p *queuePoller) run() {
 			}
 			continue
 		}
-		slices.Sort(names)
-		for batch := range slices.Chunk(names, MaxBatch) {
-			p.poll(batch)
+		slices.Sort(locks)
+		for batch := range slices.Chunk(locks, MaxBatch) {
+			poll(p, batch, p.store.fronts, (*watchedQueue).update)
 		}
-		backoff.Sleep(ctx, time.Duration(len(names)-1)*pausePerName)
+		slices.Sort(semaphores)
+		for batch := range slices.Chunk(semaphores, MaxBatch) {
+			poll(p, batch, p.store.readSemaphores, (*watchedQueue).updateSemaphore)
+		}
+		backoff.Sleep(ctx, time.Duration(n-1)*pausePerName)
 	}
 }
 
 // due returns the names to poll, or else the time until there are some. It returns false
 // if the goroutine must end.
-func (p *queuePoller) due() (names []string, delay time.Duration, ok bool) {
+func (p *queuePoller) due() (locks, semaphores []string, delay time.Duration, ok bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	now, delay := time.Now(), maxPoll
@@ -103,18 +112,24 @@ func (p *queuePoller) due() (names []string, delay time.Duration, ok bool) {
 	}
 	for name, q := range p.queues {
 		// Names that are due soon join in, so that idle queues share their statements.
-		if delay <= 0 && q.due.Sub(now) <= maxPoll/2 {
-			names, q.due = append(names, name), now.Add(maxPoll)
+		if delay > 0 || q.due.Sub(now) > maxPoll/2 {
+			continue
+		}
+		if q.due = now.Add(maxPoll); q.semaphore {
+			semaphores = append(semaphores, name)
+		} else {
+			locks = append(locks, name)
 		}
 	}
 	p.running = len(p.queues) > 0
-	return names, delay, p.running
+	return locks, semaphores, delay, p.running
 }
 
-func (p *queuePoller) poll(names []string) {
-	var fronts map[string][]Ticket
+// poll reads the state of names and updates their queues. After a failure, each state is zero.
+func poll[T any](p *queuePoller, names []string, read func(context.Context, []string) (map[string]T, error), update func(*watchedQueue, T, time.Time)) {
+	var states map[string]T
 	err := p.store.background(func(ctx context.Context) (err error) {
-		fronts, err = p.store.fronts(ctx, names)
+		states, err = read(ctx, names)
 		return err
 	})
 	if err != nil { // As in poller.poll, the waiters' own requests will report it.
@@ -125,9 +140,22 @@ func (p *queuePoller) poll(names []string) {
 	now := time.Now()
 	for _, name := range names {
 		if q := p.queues[name]; q != nil {
-			q.update(fronts[name], now)
+			update(q, states[name], now)
 		}
 	}
+}
+
+// updateSemaphore is like update, and also wakes the waiters that need not be first.
+func (q *watchedQueue) updateSemaphore(m *semaphore, now time.Time) {
+	if m == nil {
+		m = new(semaphore)
+	}
+	for owner, w := range q.waiters {
+		if w.permits > 0 && (m.conflict(w.capacity) != nil || m.fits(owner, w.permits, w.capacity)) {
+			w.wake()
+		}
+	}
+	q.update(m.front, now)
 }
 
 // update wakes the waiters whose turn has come, and schedules the next poll. Polls are

@@ -15,8 +15,11 @@ import (
 // rarely compete to shorten it.
 const coverSlack = 100 * time.Millisecond
 
-// readerOp returns an operation on a shared hold.
-func readerOp(h driver.Hold) Op {
+// isShared reports whether holds of a kind are rows in the table of shared holds.
+func isShared(k driver.Kind) bool { return k == driver.Read || k == driver.Permit }
+
+// sharedOp returns an operation on a shared hold.
+func sharedOp(h driver.Hold) Op {
 	return Op{Name: h.Name, Owner: h.Owner, ID: ticketID(h.Name, h.Owner), Token: h.Token, TTL: roundUp(h.TTL)}
 }
 
@@ -31,14 +34,22 @@ func (s *Store) share(ctx context.Context, ops []*Op) error {
 }
 
 // undecidedReader is like undecided. Other readers are no reason for a refusal.
-func undecidedReader(op *Op) bool { return undecided(op) || !op.Applied && op.Row.State == Shared }
+func undecidedReader(op *Op) bool {
+	return undecided(op) || !op.Applied && op.Row.kind() == driver.Read
+}
 
-// releaseReader deletes a reader and then shortens its cover. It does the latter even if
-// it finds no reader, because an earlier attempt may have ended in between.
-func (s *Store) releaseReader(ctx context.Context, h driver.Hold) (driver.Released, error) {
-	c := &call{Op: readerOp(h)}
-	if err := s.readerReleases.do(ctx, c); err != nil {
+// releaseShared deletes a shared hold and then shortens its cover. It does the latter even
+// if it finds no hold, because an earlier attempt may have ended in between.
+func (s *Store) releaseShared(ctx context.Context, h driver.Hold) (driver.Released, error) {
+	c, requests := &call{Op: sharedOp(h)}, &s.readerReleases
+	if h.Kind == driver.Permit {
+		requests = &s.permitReleases
+	}
+	if err := requests.do(ctx, c); err != nil {
 		return driver.Released{}, err
+	}
+	if c.Applied && h.Kind == driver.Permit {
+		defer s.poller.wake(h.Name)
 	}
 	row, err := s.settle(ctx, h.Name)
 	if c.Applied {
@@ -88,6 +99,7 @@ func (s *Store) settleBatch(ctx context.Context, ops []*Op) error {
 			if c.Reader == "" || c.Excess > coverSlack {
 				excessive, unsettled[c.Name] = append(excessive, c), true
 			}
+			row.semaphore = row.capacity() > 0
 			// A reader outlasts its cover while its renewal is incomplete.
 			if row.Owner, row.Left = c.Reader, row.Left-max(c.Excess, 0); c.Reader == "" {
 				row.State = Free
@@ -125,11 +137,13 @@ func (s *Store) holder(ctx context.Context, name string, row Row) Row {
 	return row // It refused the caller in any case.
 }
 
-// breakReader is Break for a shared hold.
-func (s *Store) breakReader(ctx context.Context, h driver.Hold, now bool) (found bool, err error) {
-	op := readerOp(h)
+// breakShared is Break for a shared hold.
+func (s *Store) breakShared(ctx context.Context, h driver.Hold, now bool) (found bool, err error) {
+	op := sharedOp(h)
 	err = s.requestRows(ctx, func(ctx context.Context) (err error) {
-		found, err = s.backend.BreakShared(ctx, &op, now)
+		if found, err = s.backend.BreakShared(ctx, &op, now); now && !found && err == nil {
+			found, err = s.breakPermits(ctx, &op)
+		}
 		return err
 	})
 	if found && now && err == nil {
@@ -141,7 +155,7 @@ func (s *Store) breakReader(ctx context.Context, h driver.Hold, now bool) (found
 
 // Downgrade implements driver.Downgrader.
 func (s *Store) Downgrade(ctx context.Context, h driver.Hold) error {
-	op := readerOp(h)
+	op := sharedOp(h)
 	err := s.requestRows(ctx, func(ctx context.Context) error {
 		return s.withQueue(ctx, func() error { return s.downgrade(ctx, &op) })
 	})

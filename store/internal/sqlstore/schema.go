@@ -93,7 +93,12 @@ func (s *Store) checkTables(ctx context.Context, create bool) error {
 	if err != nil {
 		return err
 	}
-	if version != Version {
+	if version < Version {
+		t := s.backend.Table()
+		return fmt.Errorf("%w: the lock table has the outdated schema version %d; stop its clients, drop the tables %s, %s, %s and %s, and run holdfast init",
+			driver.ErrRefused, version, t, t+MetaSuffix, t+QueueSuffix, t+SharedSuffix)
+	}
+	if version > Version {
 		return fmt.Errorf("%w: the lock table has schema version %d, but this program supports version %d; upgrade Holdfast", driver.ErrRefused, version, Version)
 	}
 	s.checked.Store(true)

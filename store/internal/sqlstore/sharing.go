@@ -18,10 +18,13 @@ import (
 // Covers read it. A grant or renewal must therefore change that row together with the
 // reader's, or after it. The row then also orders requests on different nodes of a cluster.
 //
+// The holds of a semaphore are also rows of this table; see Counting. Except in Share,
+// ReleaseShared and Downgrade, "reader" includes them, and "readers" their cover's owner.
+//
 // A batch has 1 to MaxBatch operations with distinct IDs, sorted by name and ID. The methods
 // return ErrNoTable if the table is missing.
 type Sharing interface {
-	// Share is like Backend.Acquire for readers, which may also join a Shared row. Op.Spare
+	// Share is like Backend.Acquire for readers, which may also join their cover. Op.Spare
 	// is the number of later operations with the same name: a new reader's token is that
 	// much below the lock's. A reader that exists keeps its token. If the operation is not
 	// applied, Op.Row is the reader's row if that is Revoked, and otherwise the lock's or zero.
@@ -42,7 +45,7 @@ type Sharing interface {
 	InspectShared(ctx context.Context, name string) ([]Row, error)
 
 	// BreakShared is like Backend.Break for a reader, which it deletes if now is set. It
-	// leaves the cover unchanged.
+	// leaves the cover unchanged, and therefore does not delete a hold of permits.
 	BreakShared(ctx context.Context, op *Op, now bool) (found bool, err error)
 
 	// Downgrade durably turns the live row that is Held by Op.Owner into the cover of a

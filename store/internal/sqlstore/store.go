@@ -36,6 +36,9 @@ type Store struct {
 	// These serve read-write locks.
 	writes, shares, readerReleases, settles batcher
 
+	// These serve semaphores, which also use settles.
+	admissions, permitReleases batcher
+
 	mu           sync.Mutex      // orders tasks.Add before the Wait in Close; acquired last
 	ctx          context.Context // canceled by Close
 	cancel       context.CancelFunc
@@ -58,7 +61,7 @@ var (
 
 // New returns a Store that owns b. It sends no request.
 func New(b Backend, p driver.Profile) *Store {
-	p.Fair, p.Blocks, p.Kinds = true, true, []driver.Kind{driver.Read, driver.Write}
+	p.Fair, p.Blocks, p.Kinds = true, true, []driver.Kind{driver.Read, driver.Write, driver.Permit}
 	s := &Store{backend: b, profile: p, slots: make(chan struct{}, MaxCalls), checking: make(chan struct{}, 1)}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.acquires = batcher{store: s, statement: s.acquire("")}
@@ -75,6 +78,8 @@ func New(b Backend, p driver.Profile) *Store {
 	s.shares = batcher{store: s, statement: statement{run: s.share, repeat: undecidedReader}}
 	s.readerReleases = batcher{store: s, statement: s.update(s.backend.ReleaseShared)}
 	s.settles = batcher{store: s, statement: statement{run: s.settleBatch, repeat: func(op *Op) bool { return !op.Applied }, sharedNames: true}}
+	s.admissions = batcher{store: s, statement: statement{run: s.admitBatch, repeat: undecidedPermits}}
+	s.permitReleases = batcher{store: s, statement: s.update(s.backend.ReleasePermits)}
 	return s
 }
 
@@ -167,10 +172,15 @@ func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 	case r.TTL < s.profile.MinTTL:
 		return driver.Grant{}, fmt.Errorf("%w: TTL %v is below the minimum of %v", driver.ErrRefused, r.TTL, s.profile.MinTTL)
 	}
+	if r.Kind == driver.Permit {
+		if err := driver.CheckPermits(r.Permits, r.Capacity); err != nil {
+			return driver.Grant{}, fmt.Errorf("%w: %w", driver.ErrRefused, err)
+		}
+	}
 	if r.NotAfter.IsZero() {
 		r.NotAfter = sent.Add(Retention)
 	}
-	if r.Fair {
+	if r.Fair || r.Kind == driver.Permit {
 		return s.tryFair(ctx, r, sent)
 	}
 	return s.try(ctx, r, sent)
@@ -196,17 +206,22 @@ func (s *Store) try(ctx context.Context, r driver.Request, sent time.Time) (driv
 		if err := requests.do(ctx, c); err != nil {
 			return driver.Grant{}, err
 		}
-		if row := c.Row; c.Applied {
-			s.sweeper.recordUse()
-			return driver.Grant{
-				Hold:  driver.Hold{Name: r.Name, Kind: r.Kind, Owner: r.Owner, Token: row.Token, TTL: r.TTL, NotAfter: r.NotAfter},
-				First: row.Token - spare, Last: row.Token,
-				Validity: driver.Validity{Sent: sent, TTL: max(row.Left, r.TTL)},
-			}, nil
+		if c.Applied {
+			return s.granted(r, c.Row, spare, sent), nil
 		}
 		if row := s.holder(ctx, r.Name, c.Row); row.live() {
-			return driver.Grant{}, row.busy(observation{token: row.Token, state: row.State, at: time.Now()})
+			return driver.Grant{}, row.refusal(r.Kind, observation{token: row.Token, state: row.State, at: time.Now()})
 		}
+	}
+}
+
+// granted records and returns the grant of the hold in row.
+func (s *Store) granted(r driver.Request, row Row, spare int64, sent time.Time) driver.Grant {
+	s.sweeper.recordUse()
+	return driver.Grant{
+		Hold:  driver.Hold{Name: r.Name, Kind: r.Kind, Owner: r.Owner, Token: row.Token, TTL: r.TTL, NotAfter: r.NotAfter},
+		First: row.Token - spare, Last: row.Token,
+		Validity: driver.Validity{Sent: sent, TTL: max(row.Left, r.TTL)},
 	}
 }
 
@@ -249,24 +264,24 @@ func (s *Store) Renew(ctx context.Context, hs []driver.Hold, done func(int, driv
 		}
 		done(c.index, v, err)
 	}
-	var readers []*call
+	var shared []*call
 	exclusive := make([]*call, 0, len(hs))
 	for i, h := range hs {
-		if h.Kind == driver.Read {
-			readers = append(readers, &call{Op: readerOp(h), index: i})
+		if isShared(h.Kind) {
+			shared = append(shared, &call{Op: sharedOp(h), index: i})
 		} else {
 			exclusive = append(exclusive, &call{Op: Op{Name: h.Name, Owner: h.Owner, Token: h.Token, TTL: roundUp(h.TTL)}, index: i})
 		}
 	}
 	s.send(ctx, s.update(s.backend.Renew), exclusive, false, func(c *call, err error) {
 		if h := hs[c.index]; err == nil && !c.Applied && h.Kind == driver.Write && c.Row.Owner != h.Owner {
-			readers = append(readers, &call{Op: readerOp(h), index: c.index}) // It may have been downgraded.
+			shared = append(shared, &call{Op: sharedOp(h), index: c.index}) // It may have been downgraded.
 		} else {
 			finish(c, err)
 		}
 	})
-	if len(readers) > 0 {
-		s.send(ctx, s.update(s.backend.RenewShared), readers, false, finish)
+	if len(shared) > 0 {
+		s.send(ctx, s.update(s.backend.RenewShared), shared, false, finish)
 	}
 }
 
@@ -281,12 +296,12 @@ func (op *Op) loss() error {
 // Release implements driver.Store.
 func (s *Store) Release(ctx context.Context, h driver.Hold) (released driver.Released, err error) {
 	queued := s.tickets.used.Load() && s.tickets.retire(ticketID(h.Name, h.Owner))
-	if h.Kind != driver.Read {
+	if !isShared(h.Kind) {
 		released, err = s.releaseExclusive(ctx, h)
 	}
 	// A writer can become a reader at any time, but not the reverse, so this order finds it.
-	if h.Kind == driver.Read || h.Kind == driver.Write && err == nil && !released.Freed {
-		released, err = s.releaseReader(ctx, h)
+	if isShared(h.Kind) || h.Kind == driver.Write && err == nil && !released.Freed {
+		released, err = s.releaseShared(ctx, h)
 	}
 	if err == nil && queued {
 		// A failure must not hide that the hold has ended. The ticket then expires.

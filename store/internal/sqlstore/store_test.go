@@ -139,7 +139,7 @@ func try(s *Store, name string) func(context.Context) error {
 
 func wait(s *Store, name string, token int64) func(context.Context) error {
 	return func(ctx context.Context) error {
-		return s.Wait(ctx, driver.Request{Name: name}, &driver.Busy{Left: time.Second, Seen: observation{token, Held, time.Now()}})
+		return s.Wait(ctx, driver.Request{Name: name}, &driver.Busy{Left: time.Second, Seen: observation{token: token, state: Held, at: time.Now()}})
 	}
 }
 

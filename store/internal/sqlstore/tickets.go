@@ -72,7 +72,8 @@ func (ts *ticketSet) open(r driver.Request) (_ Ticket, follows bool) {
 		ts.interval = interval
 		signal(ts.shorter)
 	}
-	return Ticket{ID: id, Name: r.Name, Owner: r.Owner, Kind: r.Kind, Left: t.ttl}, !t.stored && ts.perName[r.Name] > 1
+	ticket := Ticket{ID: id, Name: r.Name, Owner: r.Owner, Kind: r.Kind, Left: t.ttl, Permits: r.Permits, Capacity: r.Capacity}
+	return ticket, !t.stored && ts.perName[r.Name] > 1
 }
 
 func (t *ticketState) interval() time.Duration { return max(t.ttl/refreshesPerTTL, minRefresh) }

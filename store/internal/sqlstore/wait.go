@@ -30,7 +30,7 @@ func (s *Store) Watch(r driver.Request, b *driver.Busy, wake func()) (stop func(
 	}
 	var stopPolls func()
 	if behind, ok := b.Seen.(behindTicket); ok {
-		stopPolls = s.queuePoller.watch(r.Name, r.Owner, queueWaiter{wake, behind.arrival})
+		stopPolls = s.queuePoller.watch(r.Name, r.Owner, queueWaiter{wake, behind.arrival, r.Permits, r.Capacity})
 	} else {
 		stopPolls = s.poller.watch(r.Name, b, wake)
 	}

@@ -3,4 +3,4 @@
 -- new token makes waiters check the row again.
 UPDATE $locks FORCE INDEX (PRIMARY)
 SET request = ?, token = token + (state = 'free'), expires_at = GREATEST(expires_at, $now + $ttl), state = 'shared'
-WHERE name IN ($names) AND owner = 'readers' AND shared_from <= $token AND $writable
+WHERE name IN ($names) AND $cover AND shared_from <= $token AND $writable

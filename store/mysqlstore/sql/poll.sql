@@ -1,1 +1,1 @@
-SELECT name, state, owner, token, expires_at - $now, $write FROM $locks WHERE name IN ($names) $unlimited
+SELECT name, state, owner, token, expires_at - $now, $write, permits FROM $locks WHERE name IN ($names) $unlimited

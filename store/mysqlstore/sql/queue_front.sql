@@ -1,4 +1,4 @@
-SELECT name, id, owner, expires_at - $now AS remaining, kind, arrival
+SELECT name, id, owner, expires_at - $now AS remaining, kind, arrival, permits, capacity
 FROM $queue FORCE INDEX (by_name)
 WHERE name = $name AND expires_at > $now
 ORDER BY arrival LIMIT $front_size

@@ -8,6 +8,8 @@ CREATE TABLE IF NOT EXISTS $queue (
   shared     TINYINT         NOT NULL,
   arrived_at BIGINT          NOT NULL,
   client     MEDIUMBLOB      NOT NULL,
+  permits    INT             NOT NULL DEFAULT 0,
+  capacity   INT             NOT NULL DEFAULT 0,
   KEY by_arrival (arrival),
   KEY by_name (name, arrival),
   KEY by_shared (shared, name, arrival)

@@ -8,7 +8,8 @@ CREATE TABLE IF NOT EXISTS $locks (
   wanted_at   BIGINT          NOT NULL DEFAULT 0,
   request     BIGINT          NOT NULL,
   client      MEDIUMBLOB      NOT NULL,
-  shared_from BIGINT          NOT NULL DEFAULT 0
+  shared_from BIGINT          NOT NULL DEFAULT 0,
+  permits     INT             NOT NULL DEFAULT 0
 ) ENGINE = InnoDB ROW_FORMAT = DYNAMIC;
 
 CREATE TABLE IF NOT EXISTS $meta (
@@ -18,4 +19,4 @@ CREATE TABLE IF NOT EXISTS $meta (
   swept_at    BIGINT NOT NULL
 ) ENGINE = InnoDB;
 
-INSERT IGNORE INTO $meta (id, version, token_floor, swept_at) VALUES (1, 1, 0, 0);
+INSERT IGNORE INTO $meta (id, version, token_floor, swept_at) VALUES (1, 2, 0, 0);

@@ -8,5 +8,6 @@ CREATE TABLE IF NOT EXISTS $shared (
   expires_at BIGINT          NOT NULL,
   request    BIGINT          NOT NULL,
   client     MEDIUMBLOB      NOT NULL,
+  permits    INT             NOT NULL DEFAULT 0,
   KEY by_expiry (name, expires_at)
 ) ENGINE = InnoDB ROW_FORMAT = DYNAMIC;

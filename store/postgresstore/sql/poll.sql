@@ -9,7 +9,7 @@ WITH marked AS (
             AND ($2::bigint = ANY (waiters) OR cardinality(waiters) >= 16) IS NOT TRUE
         FOR NO KEY UPDATE SKIP LOCKED))
     RETURNING *)
-SELECT encode(name, 'hex'), state, token, {left}, true, owner, {write} FROM marked
+SELECT encode(name, 'hex'), state, token, {left}, true, owner, {write}, permits FROM marked
 UNION ALL
-SELECT encode(name, 'hex'), state, token, {left}, waiters IS NOT NULL, owner, {write} FROM {locks}
+SELECT encode(name, 'hex'), state, token, {left}, waiters IS NOT NULL, owner, {write}, permits FROM {locks}
 WHERE name = ANY ($1::bytea[]) AND name NOT IN (SELECT name FROM marked)

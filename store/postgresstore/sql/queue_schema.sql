@@ -8,6 +8,8 @@ CREATE TABLE IF NOT EXISTS {queue} (
     shared     boolean NOT NULL,
     arrived_at timestamptz NOT NULL,
     client     text NOT NULL,
+    permits    integer NOT NULL DEFAULT 0,
+    capacity   integer NOT NULL DEFAULT 0,
     UNIQUE (name, arrival),
     UNIQUE (shared, name, arrival)
 ) WITH (fillfactor = 50, vacuum_truncate = false);

@@ -7,7 +7,8 @@ CREATE TABLE IF NOT EXISTS {locks} (
     expires_at  timestamptz NOT NULL,
     client      text NOT NULL,
     waiters     bigint[],
-    shared_from bigint
+    shared_from bigint,
+    permits     integer
 ) WITH (fillfactor = 50, vacuum_truncate = false);
 
 CREATE TABLE IF NOT EXISTS {meta} (

@@ -12,7 +12,7 @@ WITH r AS (
         LEFT JOIN LATERAL (SELECT * FROM {locks} WHERE name = r.name OFFSET 0) AS seen ON true,
         LATERAL (SELECT greatest(coalesce(seen.token, (SELECT token_floor FROM {meta} WHERE id = 1)) + 1, $4::bigint + 1, {clock})) AS t (first)
     WHERE {durable} AND clock_timestamp() <= $5::timestamptz
-        AND (seen.state IN ('free', 'shared') OR seen.expires_at <= now()) IS NOT FALSE
+        AND (seen.state = 'free' OR seen.state = 'shared' AND seen.owner = 'readers' OR seen.expires_at <= now()) IS NOT FALSE
     ON CONFLICT (name) DO UPDATE SET
         state = 'shared', owner = 'readers', client = '',
         token = greatest(l.token + 1 + $7, excluded.token),
@@ -20,7 +20,7 @@ WITH r AS (
         granted_at = CASE WHEN {live} THEN l.granted_at ELSE now() END,
         expires_at = greatest(CASE WHEN l.state <> 'free' THEN l.expires_at END, excluded.expires_at),
         waiters = CASE WHEN {live} THEN l.waiters END
-    WHERE (NOT {live} OR l.state = 'shared') AND clock_timestamp() <= $5
+    WHERE (NOT {live} OR l.state = 'shared' AND l.owner = 'readers') AND clock_timestamp() <= $5
     RETURNING name, token * 1024 / 1024 AS token, shared_from
 )
 INSERT INTO {shared} AS s (id, name, state, owner, token, granted_at, expires_at, client)
@@ -31,4 +31,4 @@ ON CONFLICT (id) DO UPDATE SET (state, token, granted_at, expires_at) = (
         CASE WHEN found THEN s.granted_at ELSE now() END,
         CASE WHEN NOT found OR s.state = 'held' AND s.expires_at < excluded.expires_at THEN excluded.expires_at ELSE s.expires_at END
     FROM (SELECT s.expires_at > now() AND s.token >= shared_from FROM covers WHERE name = s.name) AS t (found))
-RETURNING id, state, token, {left}, owner, {clock}
+RETURNING id, state, token, {left}, owner, permits, {clock}

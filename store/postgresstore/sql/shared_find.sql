@@ -1,1 +1,1 @@
-SELECT id, state, token, {left}, owner FROM {shared} AS s WHERE id = ANY ($1::bigint[]) AND {unexpired} AND {covered}
+SELECT id, state, token, {left}, owner, permits FROM {shared} AS s WHERE id = ANY ($1::bigint[]) AND {unexpired} AND {covered}

@@ -15,4 +15,4 @@ WITH covers AS (
     UPDATE {locks} AS l SET expires_at = greatest(expires_at, (SELECT max(expires_at) FROM renewed WHERE name = l.name))
     WHERE name = ANY (ARRAY(SELECT name FROM renewed))
 )
-SELECT id, state, token, {left}, owner FROM renewed
+SELECT id, state, token, {left}, owner, permits FROM renewed

@@ -7,5 +7,6 @@ CREATE TABLE IF NOT EXISTS {shared} (
     granted_at timestamptz NOT NULL,
     expires_at timestamptz NOT NULL,
     client     text NOT NULL,
+    permits    integer NOT NULL DEFAULT 0,
     UNIQUE (name, expires_at, id)
 ) WITH (vacuum_truncate = false);

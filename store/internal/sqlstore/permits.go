@@ -1,0 +1,157 @@
+package sqlstore
+
+import (
+	"context"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+)
+
+// An admission has the result of a request for permits, unless that is a grant.
+type admission struct {
+	abandoned *atomic.Bool // the caller has left
+
+	refusal error // nil if the operation was applied or must be repeated
+	front   []Ticket
+}
+
+// tryPermits is like tryIfFirst for a semaphore.
+func (s *Store) tryPermits(ctx context.Context, r driver.Request, sent time.Time) (driver.Grant, []Ticket, error) {
+	c := &call{Op: Op{
+		Name: r.Name, Owner: r.Owner, ID: ticketID(r.Name, r.Owner), TTL: roundUp(r.TTL), Floor: r.Floor, NotAfter: r.NotAfter,
+		Permits: r.Permits, Capacity: r.Capacity,
+	}}
+	c.admission = &admission{abandoned: &c.abandoned}
+	if err := s.admissions.do(ctx, c); err != nil {
+		return driver.Grant{}, nil, err
+	}
+	if !c.Applied {
+		return driver.Grant{}, c.admission.front, c.admission.refusal
+	}
+	return s.granted(r, c.Row, 0, sent), nil, nil
+}
+
+// undecidedPermits reports whether a request for permits was neither granted nor refused.
+func undecidedPermits(op *Op) bool { return !op.Applied && op.admission.refusal == nil }
+
+func (s *Store) admitBatch(ctx context.Context, ops []*Op) error {
+	return s.withQueue(ctx, func() error {
+		admitted, unsure, err := s.decide(ctx, ops)
+		if err != nil {
+			return beforeRequest(err)
+		}
+		if len(admitted) > 0 {
+			if err := s.backend.GrantPermits(ctx, s.client, admitted); err != nil {
+				return err
+			}
+		}
+		unsure = slices.DeleteFunc(unsure, func(op *Op) bool { return op.Applied })
+		err = s.findResent(ctx, unsure)
+		if err == nil || !slices.ContainsFunc(admitted, func(op *Op) bool { return op.Applied }) {
+			return err
+		}
+		for _, op := range unsure { // The failure must not hide the grants.
+			op.Applied, op.admission.refusal = false, nil
+		}
+		return nil
+	})
+}
+
+// decide returns the operations that fit, and sets the refusals of the others. It also
+// returns those whose owners may have a hold already.
+func (s *Store) decide(ctx context.Context, ops []*Op) (admitted, unsure []*Op, err error) {
+	semaphores, err := s.readSemaphores(ctx, distinctNames(ops))
+	if err != nil {
+		return nil, nil, err
+	}
+	var leftovers []*Op
+	for requests := range ByName(ops) {
+		m := semaphores[requests[0].Name]
+		fitting := m.admit(requests)
+		if len(fitting) > 0 && m.isLeftover(fitting[0].Capacity) {
+			leftovers = append(leftovers, &Op{Name: requests[0].Name})
+		}
+		admitted, unsure = append(admitted, fitting...), append(unsure, fitting...)
+		for _, op := range requests {
+			*op.admission = admission{abandoned: op.admission.abandoned, front: m.front}
+			if len(fitting) > 0 {
+				continue // The others are repeated, so that their replies reflect these grants.
+			}
+			if op.admission.refusal = m.conflict(op.Capacity); op.admission.refusal == nil && !m.fits(op.Owner, op.Permits, op.Capacity) {
+				op.admission.refusal, unsure = m.busy(op.Owner), append(unsure, op)
+			}
+		}
+	}
+	if leftovers != nil {
+		err = s.settleBatch(ctx, leftovers)
+	}
+	return admitted, unsure, err
+}
+
+// admit returns the requests that fit together, with their Spare and Room.
+func (m *semaphore) admit(requests []*Op) (fitting []*Op) {
+	passing, reserved := 0, m.queued // the permits of requests without tickets, and of the tickets that they pass
+	for _, op := range requests {
+		_, hasTicket := m.ahead[op.Owner]
+		permits := op.Permits
+		if !hasTicket {
+			permits += passing
+		}
+		if op.admission.abandoned.Load() || m.conflict(op.Capacity) != nil || !m.fits(op.Owner, permits, op.Capacity) ||
+			len(fitting) > 0 && op.Capacity != fitting[0].Capacity {
+			continue
+		}
+		if fitting = append(fitting, op); hasTicket {
+			reserved -= op.Permits
+		} else {
+			passing = permits
+		}
+	}
+	for i, op := range fitting {
+		// Other clients leave room for a ticket, but know nothing of a request without one.
+		if op.Spare, op.Room = int64(len(fitting)-1-i), op.Capacity; passing > 0 {
+			op.Room -= max(reserved, 0)
+		}
+	}
+	return fitting
+}
+
+// isLeftover reports whether the row is a cover without holds that would refuse a grant. One
+// that would not is kept, because it may belong to a grant in progress.
+func (m *semaphore) isLeftover(capacity int) bool {
+	u := m.usage
+	return u.State == Shared && u.First.Owner == "" && (u.capacity() != capacity || u.Permits != 0)
+}
+
+// findResent completes the operations whose owners got their holds from an earlier request.
+func (s *Store) findResent(ctx context.Context, ops []*Op) error {
+	if len(ops) == 0 {
+		return nil
+	}
+	if err := s.backend.FindShared(ctx, ops); err != nil {
+		return beforeRequest(err)
+	}
+	var held []*Op
+	for _, op := range ops {
+		if row := op.Row; row.heldBy(op.Owner) {
+			op.Token, op.admission.refusal, held = row.Token, nil, append(held, op)
+		} else if row.live() { // It was revoked.
+			op.admission.refusal = &driver.Busy{Owner: row.Owner, Kind: driver.Permit, Left: row.Left, Seen: observation{at: time.Now()}}
+		}
+	}
+	if held == nil {
+		return nil
+	}
+	return s.backend.RenewShared(ctx, held)
+}
+
+// breakPermits is Break with now set, for a hold of permits.
+func (s *Store) breakPermits(ctx context.Context, op *Op) (found bool, err error) {
+	if err := s.backend.FindShared(ctx, []*Op{op}); err != nil || op.Row.Permits == 0 || op.Row.Token != op.Token {
+		return false, err
+	}
+	err = s.backend.ReleasePermits(ctx, []*Op{op})
+	return op.Applied, err
+}

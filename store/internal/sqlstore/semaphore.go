@@ -1,0 +1,138 @@
+package sqlstore
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+)
+
+// A semaphore is what a client has read about a name. It decides the order of requests, but
+// may be out of date, so the backend checks the limit again.
+type semaphore struct {
+	usage Usage // zero unless the row is live
+	read  time.Time
+	front []Ticket // the whole queue, or more of it than the free permits can serve
+
+	// These describe the holds, or else the first ticket. They are 0 if there is neither.
+	kind     driver.Kind
+	capacity int
+
+	used   int            // permits of the holds
+	queued int            // permits of front
+	ahead  map[string]int // for the owner of each ticket, the permits of the earlier ones
+}
+
+func newSemaphore(u Usage, read time.Time, front []Ticket) *semaphore {
+	m := &semaphore{usage: u, read: read, front: front, ahead: make(map[string]int, len(front))}
+	switch {
+	case u.live() && (u.State != Shared || u.First.Owner != ""):
+		m.kind, m.capacity, m.used = u.kind(), u.capacity(), u.Permits
+	case len(front) > 0:
+		m.kind, m.capacity = front[0].Kind, front[0].Capacity
+	}
+	for _, t := range front {
+		if t.Capacity == m.capacity { // The owner of any other ticket will get an error.
+			m.ahead[t.Owner] = m.queued
+			m.queued += t.Permits
+		}
+	}
+	return m
+}
+
+// conflict returns an error if the name is in use as another kind or with another capacity.
+func (m *semaphore) conflict(capacity int) error {
+	switch {
+	case m.kind == 0:
+		return nil
+	case m.kind != driver.Permit:
+		return &driver.KindError{InUse: m.kind, Wanted: driver.Permit}
+	case m.capacity != capacity:
+		return &driver.LimitError{InUse: m.capacity, Wanted: capacity}
+	}
+	return nil
+}
+
+// before returns the permits of the tickets that owner must not pass.
+func (m *semaphore) before(owner string) int {
+	if n, ok := m.ahead[owner]; ok {
+		return n
+	}
+	return m.queued
+}
+
+// fits reports whether there are permits for owner beside the holds and the earlier tickets.
+func (m *semaphore) fits(owner string, permits, capacity int) bool {
+	return m.used+m.before(owner)+permits <= capacity
+}
+
+// busy returns the reply to a request that does not fit. As with a fair mutex, only the
+// first waiter watches the lock's row.
+func (m *semaphore) busy(owner string) *driver.Busy {
+	u := m.usage
+	b := &driver.Busy{Owner: u.First.Owner, Kind: driver.Permit, Left: u.First.Left, Seen: behindTicket{}}
+	if b.Owner == "" {
+		b.Owner, b.Left = m.front[0].Owner, m.front[0].Left
+	} else if m.before(owner) == 0 {
+		b.Seen = observation{token: u.Token, state: u.State, permits: u.Permits, at: m.read}
+	}
+	return b
+}
+
+// readSemaphores reads the tickets after the holds. A ticket that is granted in between then
+// counts as neither, which GrantPermits corrects. Counting it as both would refuse a request
+// that fits.
+func (s *Store) readSemaphores(ctx context.Context, names []string) (map[string]*semaphore, error) {
+	usages, err := s.readUsage(ctx, names)
+	if err != nil {
+		return nil, err
+	}
+	read, semaphores := time.Now(), make(map[string]*semaphore, len(names))
+	for limit := FrontSize; len(names) > 0; limit *= 8 {
+		tickets, err := s.backend.Waiting(ctx, names, limit)
+		if err != nil {
+			return nil, err
+		}
+		fronts := make(map[string][]Ticket)
+		for _, t := range tickets {
+			fronts[t.Name] = append(fronts[t.Name], t)
+		}
+		var long []string
+		for _, name := range names {
+			m := newSemaphore(usages[name], read, fronts[name])
+			if semaphores[name] = m; len(m.front) == limit && m.used+m.queued < m.capacity {
+				long = append(long, name)
+			}
+		}
+		names = long
+	}
+	return semaphores, nil
+}
+
+// readUsage returns the live rows of names, after it has removed their expired holds.
+func (s *Store) readUsage(ctx context.Context, names []string) (map[string]Usage, error) {
+	for {
+		found, err := s.backend.Usage(ctx, names)
+		if err != nil {
+			return nil, err
+		}
+		var expired []string
+		usages := make(map[string]Usage, len(found))
+		for _, u := range found {
+			if !u.live() {
+				continue
+			}
+			if usages[u.Name] = u; u.Expired {
+				expired = append(expired, u.Name)
+			}
+		}
+		if expired == nil {
+			return usages, nil
+		}
+		slices.Sort(expired)
+		if err := s.backend.ReclaimPermits(ctx, expired); err != nil {
+			return nil, err
+		}
+	}
+}
