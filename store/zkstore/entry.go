@@ -30,11 +30,11 @@ type entry struct {
 	token       int64      // the zxid that created the ticket or the permits; 0 until it is known
 	created     serverTime // set together with token
 	parent      parent
-	unsure      bool // a write had no reply, so the entry's nodes must be looked up
-	marked      bool // the entry has a marker, or may have one if unsure is set
-	waited      bool // the twin's mtime is not yet the time of the grant
-	kindChecked bool // see checkNoLock
-	first       bool // a semaphore's ticket has none before it
+	unsure      bool     // a write had no reply, so the entry's nodes must be looked up
+	marked      bool     // the entry has a marker, or may have one if unsure is set
+	waited      bool     // the twin's mtime is not yet the time of the grant
+	kindChecked bool     // see checkNoLock
+	standing    standing // of a semaphore's ticket
 	restUntil   time.Time
 
 	// Store.mu guards the other fields.

@@ -16,7 +16,7 @@ import (
 //	leases/_c_OWNER-3of10-lease-I   one of those permits; I counts from 0
 //
 // The ticket and the first permit hold a record. The data of the node leases is the name
-// of the first permit of the latest grant.
+// of the first permit of the latest grant, followed by firstMark if its ticket was first.
 //
 // Curator cannot read a list of more than 1 MB, so with the largest limit a permit's name
 // must stay below 100 bytes.
@@ -24,6 +24,7 @@ const (
 	ticketsNode  = "locks"
 	permitsNode  = "leases"
 	permitSuffix = "-lease-"
+	firstMark    = " first"
 )
 
 // claimPrefix returns the start of the names of an owner's ticket and permits.

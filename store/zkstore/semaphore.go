@@ -56,7 +56,7 @@ func (s *Store) takePermits(c *conn, e *entry, r driver.Request) (err error) {
 			if err != zk.ErrNoNode {
 				return err
 			}
-			e.first = false // the ticket or the container is gone; the next read shows which
+			e.standing = standing{} // the ticket or the container is gone; the next read shows which
 		case fresh:
 			return c.describeShortage(e, u, r.Queue)
 		default:
@@ -101,7 +101,11 @@ func (s *Store) joinSemaphore(c *conn, e *entry, r driver.Request, acl []zk.ACL)
 // is the token.
 func (s *Store) exchangeTicket(c *conn, e *entry, acl []zk.ACL) error {
 	permits := permitsFor(e.ticket)
-	ops := []any{&zk.SetDataRequest{Path: e.dir + "/" + permitsNode, Data: []byte(path.Base(permits[0].node)), Version: -1}}
+	latest := path.Base(permits[0].node)
+	if e.standing.first {
+		latest += firstMark
+	}
+	ops := []any{&zk.SetDataRequest{Path: e.dir + "/" + permitsNode, Data: []byte(latest), Version: -1}}
 	ops = append(ops, e.ticket.deletion(e.dir)...)
 	data := s.record
 	for _, p := range permits {

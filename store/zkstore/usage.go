@@ -3,6 +3,7 @@ package zkstore
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/go-zookeeper/zk"
 
@@ -12,9 +13,33 @@ import (
 // A usage is what a semaphore's ticket must leave room for.
 type usage struct {
 	earlier []ticket
-	held    int    // the number of permits in use
-	latest  ticket // the first permit of the latest grant, which may have been released
-	pzxid   int64  // of the latest change to the permits; 0 if they have no container
+	permitState
+}
+
+// A permitState is what one read of permitsNode shows.
+type permitState struct {
+	held      int    // the number of permits in use
+	pzxid     int64  // of the latest change to the permits; 0 if they have no container
+	latest    ticket // the first permit of the latest grant, which may have been released
+	grantZxid int64  // of that grant
+	wasFirst  bool   // no ticket preceded that grant's
+}
+
+func (c *conn) readPermitState(dir string) (permitState, error) {
+	data, stat, err := c.Get(dir + "/" + permitsNode)
+	if err != nil {
+		return permitState{}, ignore(err, zk.ErrNoNode)
+	}
+	name, first := strings.CutSuffix(string(data), firstMark)
+	return permitState{int(stat.NumChildren), stat.Pzxid, parseClaim(permitsNode, name), stat.Mzxid, first}, nil
+}
+
+// A standing is what a ticket's latest attempt has learned about the queue. It saves
+// reading a long queue for each grant.
+type standing struct {
+	first    bool
+	previous string // the owner of the ticket before it
+	zxid     int64  // a grant to that owner with a higher zxid used that ticket
 }
 
 // conflicts reports whether other is a ticket with another capacity than t. One of the two
@@ -37,15 +62,16 @@ func (c *conn) readUsage(e *entry) (u usage, err error) {
 		return u, err
 	}
 	for {
-		data, stat, err := c.Get(e.dir + "/" + permitsNode)
-		if ignore(err, zk.ErrNoNode) != nil {
+		if u.permitState, err = c.readPermitState(e.dir); err != nil {
 			return u, err
 		}
-		u.held, u.pzxid, u.latest = int(stat.NumChildren), stat.Pzxid, parseClaim(permitsNode, string(data))
+		if n := len(u.earlier); n > 0 {
+			e.standing = standing{previous: u.earlier[n-1].owner, zxid: u.pzxid}
+		}
 		if err := c.checkCapacity(e, u); err != nil {
 			return u, err
 		}
-		tickets, permits := usage{earlier: u.earlier}, usage{held: u.held}
+		tickets, permits := usage{earlier: u.earlier}, usage{permitState: u.permitState}
 		if u.fits(e.ticket) || !tickets.fits(e.ticket) || !permits.fits(e.ticket) {
 			return u, nil // counting twice made no difference
 		}
@@ -57,7 +83,14 @@ func (c *conn) readUsage(e *entry) (u usage, err error) {
 
 // readEarlier returns the tickets before the entry's. None is ever added.
 func (c *conn) readEarlier(e *entry) ([]ticket, error) {
-	if e.first {
+	if s := e.standing; !s.first && s.previous != "" {
+		p, err := c.readPermitState(e.dir)
+		if err != nil {
+			return nil, err
+		}
+		e.standing.first = p.wasFirst && p.latest.owner == s.previous && p.grantZxid > s.zxid
+	}
+	if e.standing.first {
 		return nil, nil
 	}
 	tickets, err := c.readClaims(e.dir, ticketsNode)
@@ -65,7 +98,7 @@ func (c *conn) readEarlier(e *entry) ([]ticket, error) {
 	if position < 0 {
 		return nil, cmp.Or(err, driver.ErrGone)
 	}
-	e.first = position == 0
+	e.standing.first = position == 0
 	return tickets[:position], nil
 }
 

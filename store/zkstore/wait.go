@@ -18,7 +18,7 @@ const (
 
 	// passDelay is how long such a waiter leaves it to the ticket before it to react to a
 	// change. That ticket then wakes it anyway.
-	passDelay = 50 * time.Millisecond
+	passDelay = 200 * time.Millisecond
 )
 
 // An obstacle is the node that a waiter waits for: the last conflicting ticket before its
