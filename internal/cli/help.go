@@ -14,7 +14,7 @@ Redisson and Curator. Both flags imply --fair, and neither works with
 With --limit N, the lock is a semaphore: up to N runs hold it at once, and the
 rest wait in order of arrival. A run with --permits K counts as K of them. All
 runs of the NAME must give the same N. --limit does not work with --shared,
---write or --at-least, on a redlock:// store or in Redis's string layout.
+--write or --at-least, or on a redlock:// store.
 
 As in flock(1), the -- is optional if the line is unambiguous, and -n, -w, -E,
 -c, -s and -x work. NAME is not a file, and does not exclude flock itself.
