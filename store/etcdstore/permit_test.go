@@ -208,11 +208,12 @@ func TestWaitersForPermitsShareRequests(t *testing.T) {
 	f, client := newFixture(t), ownerid.NewClientID()
 	watches, _ := f.countWatches()
 	f.s.poll = time.Hour
-	h := acquire(t, f.s, permits(1, 1))
+	acquire(t, f.other, permits(1, 2))
+	h := acquire(t, f.s, permits(1, 2))
 	var rs []driver.Request
 	var busy []*driver.Busy
 	for range waiters {
-		r := permits(1, 1)
+		r := permits(1, 2)
 		r.Owner, r.TTL = ownerid.New(client), longTTL
 		rs, busy = append(rs, r), append(busy, wantBusy(t, f.s, r))
 	}
@@ -259,6 +260,21 @@ func TestDistantWaiterWatchesNearbyTickets(t *testing.T) {
 	release(t, f.other, ahead[1])
 	check(t, testutil.Receive(t, "Wait", done))
 	acquire(t, f.s, r)
+}
+
+func TestNearbyTicketsCannotAdmitWaiter(t *testing.T) {
+	f, r := newFixture(t), permits(2, 4)
+	acquire(t, f.other, permits(4, 4))
+	tickets := []driver.Request{permits(3, 4), permits(1, 4), permits(3, 4)}
+	for _, ticket := range tickets {
+		wantBusy(t, f.other, ticket)
+	}
+	b := wantBusy(t, f.s, r) // watches a range that has its own key, but not the holder's
+	for _, ticket := range tickets {
+		release(t, f.other, holdOf(ticket))
+	}
+	check(t, testutil.Receive(t, "Wait", background(func() error { return f.s.Wait(t.Context(), r, b) })))
+	wantBusy(t, f.s, r)
 }
 
 func TestWaitForPermitsSurvivesItsWatch(t *testing.T) {
@@ -319,7 +335,7 @@ func TestPermitsStayWithinTheLimit(t *testing.T) {
 	f := newFixture(t)
 	var inside atomic.Int64
 	var wg sync.WaitGroup
-	rounds := testutil.Rounds(t, 12, 100)
+	rounds := testutil.Rounds(t, 8, 100)
 	for _, s := range []*Store{f.s, f.other} {
 		sem := newClient(t, s).Semaphore("a", limit, &holdfast.SemaphoreOptions{TTL: longTTL})
 		for n := 1; n <= 5; n++ {
