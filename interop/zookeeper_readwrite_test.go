@@ -24,7 +24,8 @@ type zkLocker interface {
 	downgrade() error
 }
 
-// A zkSide returns a new locker of the kind "mutex", "read" or "write".
+// A zkSide returns a new locker of the kind "mutex", "read" or "write", or one from
+// permitsOf.
 type zkSide func(kind string) zkLocker
 
 type holdfastLocker struct {
@@ -35,6 +36,11 @@ type holdfastLocker struct {
 }
 
 func (l *holdfastLocker) lock() (err error) {
+	var permits, limit int
+	if _, err := fmt.Sscanf(l.kind, "%dof%d", &permits, &limit); err == nil {
+		l.lease, err = l.client.Semaphore(l.p.name, limit, nil).Acquire(l.p.Context(), permits)
+		return err
+	}
 	lock := l.client.Mutex(l.p.name, &holdfast.MutexOptions{Fair: true}).Lock
 	switch rw := l.client.RWMutex(l.p.name, nil); l.kind {
 	case "read":
@@ -114,11 +120,16 @@ type zkCall struct {
 	done chan error
 }
 
+func startLocking(l zkLocker) zkCall {
+	c := zkCall{l, make(chan error, 1)}
+	go func() { c.done <- l.lock() }()
+	return c
+}
+
 // join starts to lock l, and returns when it is in the queue.
 func (p *zkPair) join(l zkLocker) zkCall {
 	p.Helper()
-	n, c := p.length(p.name), zkCall{l, make(chan error, 1)}
-	go func() { c.done <- l.lock() }()
+	n, c := p.length(p.name), startLocking(l)
 	p.awaitLength(n + 1)
 	return c
 }
