@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/zktest"
 )
 
@@ -52,13 +53,27 @@ func TestManyPermitHolders(t *testing.T) {
 	}
 }
 
+func countWaiting(stores []*Store) (n int) {
+	for _, s := range stores {
+		s.mu.Lock()
+		for _, e := range s.entries {
+			n += e.waiting
+		}
+		s.mu.Unlock()
+	}
+	return n
+}
+
 func TestManyPermitWaiters(t *testing.T) {
 	for _, limit := range []int{4, 1000} {
 		for _, waiters := range []int{250, 500, 1000} {
 			p := newPlace(t)
+			link, url := p.link()
+			var stores []*Store
 			var sems []*holdfast.Semaphore
 			for range 10 {
-				sems = append(sems, openClient(t, p.url).Semaphore("k", limit, &holdfast.SemaphoreOptions{Wait: time.Minute}))
+				c := openClient(t, url)
+				stores, sems = append(stores, c.store), append(sems, c.Semaphore("k", limit, &holdfast.SemaphoreOptions{Wait: time.Minute}))
 			}
 			first, err := sems[0].Acquire(t.Context(), limit)
 			check(t, err)
@@ -74,11 +89,15 @@ func TestManyPermitWaiters(t *testing.T) {
 					}
 				})
 			}
-			p.awaitChildren("k/locks", waiters)
+			testutil.Eventually(t, "all calls wait", func() bool { return countWaiting(stores) == waiters })
+			link.ClearHistory()
 			begin := time.Now()
 			check(t, first.Unlock())
 			wg.Wait()
 			t.Logf("with a limit of %d, %d waiters took %v", limit, waiters, time.Since(begin))
+			if n := p.countLists(link, ticketsNode); n > waiters/2 {
+				t.Errorf("they read the queue %d times", n)
+			}
 			p.wantClaims(0, 0)
 		}
 	}

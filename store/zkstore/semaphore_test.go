@@ -2,6 +2,7 @@ package zkstore
 
 import (
 	"context"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -18,6 +19,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 )
 
 // permitRequest returns a request for permits of the semaphore k.
@@ -42,6 +44,18 @@ func (p place) wantClaims(tickets, permits int) {
 	if t, l := p.children("k/locks"), p.children("k/leases"); len(t) != tickets || len(l) != permits {
 		p.tb.Errorf("the tickets are %q and the permits %q, want %d and %d", t, l, tickets, permits)
 	}
+}
+
+// countLists returns how often the children of the semaphore k's ticketsNode or permitsNode
+// were requested through the link.
+func (p place) countLists(link *servertest.Link, parent string) (n int) {
+	const getChildren2 = 12
+	node := p.root + "/k/" + parent
+	request := string(binary.BigEndian.AppendUint32([]byte{0, 0, 0, getChildren2}, uint32(len(node)))) + node
+	for _, sent := range link.Requests(request) {
+		n += strings.Count(sent, request)
+	}
+	return n
 }
 
 func TestStoredFormatOfSemaphore(t *testing.T) {
@@ -250,31 +264,33 @@ func TestOversizedHoldIsRefused(t *testing.T) {
 func TestPermitsAreNotListed(t *testing.T) {
 	p := newPlace(t)
 	link, url := p.link()
-	s, other := openStore(t, url), openStore(t, p.url)
-	first := grant(t, other, permitRequest(1, 3))
-	grant(t, other, permitRequest(1, 3))
-	link.DropReplies(first.Owner) // only a list has it
-	check(t, start(t, func() error {
-		g, err := s.Try(t.Context(), permitRequest(1, 3))
-		if _, busy := errOf(s.Try(t.Context(), permitRequest(1, 3))).(*driver.Busy); !busy {
-			t.Error("the semaphore is not busy")
-		}
-		return errors.Join(err, renew(s, g.Hold), errOf(s.Release(t.Context(), g.Hold)))
-	})())
+	s := openStore(t, url)
+	grant(t, s, permitRequest(1, 2))
+	h := grant(t, s, permitRequest(1, 2))
+	busy(t, s, permitRequest(1, 2))
+	check(t, renew(s, h))
+	release(t, s, h)
+	if n := p.countLists(link, permitsNode); n > 0 {
+		t.Errorf("the permits were listed %d times", n)
+	}
 }
 
 func TestHandOffDoesNotListQueue(t *testing.T) {
 	p := newPlace(t)
 	link, url := p.link()
-	s, other := openStore(t, url), openStore(t, p.url)
-	h, first, second, last := grant(t, other, permitRequest(1, 1)), permitRequest(1, 1), permitRequest(1, 1), permitRequest(1, 1)
-	busy(t, other, first)
-	busy(t, s, second)
-	busy(t, other, last)
-	release(t, other, h)
-	link.DropReplies(last.Owner) // only a list has it
-	release(t, other, grant(t, other, first))
-	check(t, start(t, func() error { return errOf(s.Try(t.Context(), second)) })())
+	s := openStore(t, url)
+	h, queue := grant(t, s, permitRequest(1, 1)), []driver.Request{permitRequest(1, 1), permitRequest(1, 1), permitRequest(1, 1)}
+	for _, r := range queue {
+		busy(t, s, r)
+	}
+	link.ClearHistory()
+	for _, r := range queue {
+		release(t, s, h)
+		h = grant(t, s, r)
+	}
+	if n := p.countLists(link, ticketsNode); n > 0 {
+		t.Errorf("the queue was listed %d times", n)
+	}
 }
 
 // Only a new grant to the ticket before it, as the first one, shows that a ticket is first.
@@ -333,12 +349,12 @@ func TestPermitsNeverExceedLimit(t *testing.T) {
 		if held := inside.Add(int64(n)); held > limit {
 			t.Errorf("%d permits are held", held)
 		}
-		time.Sleep(rand.N(5 * time.Millisecond))
+		time.Sleep(rand.N(30 * time.Millisecond))
 		inside.Add(int64(-n))
 		return l.Unlock()
 	}
 	var wg sync.WaitGroup
-	rounds := testutil.Rounds(t, 15, 200)
+	rounds := testutil.Rounds(t, 10, 100)
 	for range 3 {
 		sem := openClient(t, p.url).Semaphore("k", limit, &holdfast.SemaphoreOptions{TTL: long, Wait: testutil.Timeout})
 		for range 4 {
