@@ -40,6 +40,11 @@ func (s *Store) acquire(ctx context.Context, r driver.Request, send sendFunc) (d
 			return driver.Grant{}, err
 		}
 	}
+	if r.Kind == driver.Permit {
+		if err := driver.CheckPermits(r.Permits, r.Capacity); err != nil {
+			return driver.Grant{}, fmt.Errorf("%w: %v", driver.ErrRefused, err)
+		}
+	}
 	keys := s.keys.All(r.Name)
 	for attempt := 1; ; attempt++ {
 		need := transport.NeedHandshake
@@ -105,8 +110,10 @@ func (s *Store) acquireOn(ctx context.Context, n *transport.Node, keys keyspace.
 		case "busy":
 			return driver.Grant{}, s.queued(r, sent, busyError(reply, cursor), false, reply.From(4))
 		case "other":
-			_, redisson := rwLockKind(reply.Text(1))
-			return driver.Grant{}, s.queued(r, sent, s.notMutexError(r.Name, reply, cursor), redisson, reply.From(5))
+			_, redisson := contentKind(reply.Text(1))
+			return driver.Grant{}, s.queued(r, sent, s.otherContentError(r, reply, cursor), redisson, reply.From(5))
+		case "limit":
+			return driver.Grant{}, &driver.LimitError{InUse: int(reply.Int(1)), Wanted: r.Capacity}
 		case "denied":
 			return driver.Grant{}, timeoutKeyError(reply.Text(1))
 		case "corrupt":
@@ -128,8 +135,8 @@ func (s *Store) acquireOn(ctx context.Context, n *transport.Node, keys keyspace.
 func (s *Store) sendAcquire(ctx context.Context, n *transport.Node, keys keyspace.LockKeys, r driver.Request) (*script.Reply, error) {
 	op := transport.Op{LockKeys: keys, Owner: r.Owner, Publish: string(s.publishMode())}
 	op.Code, op.Millis, op.NotAfter, op.Floor = strconv.Itoa(s.blockSize(r)), script.Millis(r.TTL), notAfter(n, r), r.Floor
-	if op.ReadWrite = r.Kind != driver.Mutex; op.ReadWrite {
-		op.Code = acquireCode(r.Kind)
+	if op.Shared = r.Kind != driver.Mutex; op.Shared {
+		op.Code = acquireCode(r)
 	}
 	op.Ticket = s.queue.Prepare(r, keys.Channel)
 	return s.transport.Acquire(ctx, n, op, s.registry.Piggyback(n))
@@ -185,15 +192,21 @@ func busyError(reply *script.Reply, cursor any) error {
 	return &driver.Busy{Owner: v.Owner, Kind: driver.Mutex, Left: script.TTL(pttl), Resting: v.Resting, Token: reply.OptionalInt(3), Seen: cursor}
 }
 
-// notMutexError decodes an "other" reply. A read-write lock counts as a holder.
+// otherContentError decodes an "other" reply. A lock that r can wait for counts as a holder.
 // Any other content is an ErrKind.
-func (s *Store) notMutexError(name string, reply *script.Reply, cursor any) error {
+func (s *Store) otherContentError(r driver.Request, reply *script.Reply, cursor any) error {
 	content, pttl, owner := reply.Text(1), reply.Int(2), reply.Text(3)
 	if err := reply.Err(); err != nil {
 		return err
 	}
-	if kind, _ := rwLockKind(content); kind != 0 {
+	switch kind, _ := contentKind(content); {
+	case kind == 0 && r.Kind == driver.Permit:
+		return s.notSemaphoreError(r.Name, content)
+	case kind == 0:
+		return s.wrongKindError(r.Name, content)
+	case (kind == driver.Permit) != (r.Kind == driver.Permit):
+		return &driver.KindError{InUse: kind, Wanted: r.Kind}
+	default:
 		return &driver.Busy{Owner: owner, Kind: kind, Left: script.TTL(pttl), Token: reply.OptionalInt(4), Seen: cursor}
 	}
-	return s.wrongKindError(name, content)
 }

@@ -31,6 +31,19 @@ func (s *Store) wrongKindError(name, content string) error {
 	return fmt.Errorf("%w: key %q holds %s; %s", driver.ErrKind, s.keys.Lock(name), found, remedy)
 }
 
+// notSemaphoreError is like wrongKindError, for a semaphore. Another layout would not help.
+func (s *Store) notSemaphoreError(name, content string) error {
+	found := "a hash that is not a semaphore"
+	switch content {
+	case "string":
+		found = "a string, such as a semaphore of Redisson, which Holdfast cannot share"
+	case "hash":
+	default:
+		return s.wrongKindError(name, content)
+	}
+	return fmt.Errorf("%w: key %q holds %s; choose another name or prefix", driver.ErrKind, s.keys.Lock(name), found)
+}
+
 func (s *Store) corruptCounterError(name string, reply *script.Reply) error {
 	value := reply.Text(1)
 	if err := reply.Err(); err != nil {

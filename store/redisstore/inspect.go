@@ -62,7 +62,7 @@ func (s *Store) hasTickets(ctx context.Context, n *transport.Node, name string) 
 	return exists == true
 }
 
-// readLocks reads locks on n in one round trip, and another if some are read-write locks.
+// readLocks reads locks on n in one round trip, and another if some can have several holds.
 // It then counts their waiters. It returns the holds that it could read, and the first
 // error. A key that does not contain a lock is an error if strict is set, and is skipped
 // otherwise.
@@ -77,7 +77,7 @@ func (s *Store) readLocks(ctx context.Context, n *transport.Node, names []string
 		keys := []string{s.keys.Lock(name), s.keys.Counter(name)}
 		calls[i] = transport.Call{Script: s.scripts.Inspect, Keys: keys, Args: []any{n.Clock.Now()}}
 	}
-	var readWrite []string
+	var shared []driver.Holding
 	for i, result := range s.transport.RunPipeline(ctx, n, calls) {
 		reply := script.NewReply(result.Value)
 		now, entry := reply.Int(0), reply.Field(1)
@@ -93,13 +93,13 @@ func (s *Store) readLocks(ctx context.Context, n *transport.Node, names []string
 		case h != nil && h.Kind == driver.Mutex:
 			holdings = append(holdings, *h)
 		case h != nil:
-			readWrite = append(readWrite, h.Name)
+			shared = append(shared, *h)
 		case strict:
 			failure = cmp.Or(failure, err)
 		}
 	}
-	if len(readWrite) > 0 {
-		more, err := s.readRWLocks(ctx, n, readWrite)
+	if len(shared) > 0 {
+		more, err := s.readShared(ctx, n, shared)
 		holdings, failure = append(holdings, more...), cmp.Or(failure, err)
 	}
 	if len(holdings) > 0 {
@@ -113,6 +113,46 @@ func (s *Store) readLocks(ctx context.Context, n *transport.Node, names []string
 		}
 	}
 	return holdings, failure
+}
+
+// readShared reads the holds of read-write locks and semaphores on n in one round trip. locks
+// has their names and kinds. It returns the holds that it could read, by lock and then by token,
+// and the first error.
+func (s *Store) readShared(ctx context.Context, n *transport.Node, locks []driver.Holding) (all []driver.Holding, failure error) {
+	calls := make([]transport.Call, len(locks))
+	for i, l := range locks {
+		calls[i] = transport.Call{Script: s.sharedScripts(l.Kind).Inspect, Keys: []string{l.Key, s.keys.Stem(l.Name)}, Args: []any{n.Clock.Now()}}
+	}
+	for i, result := range s.transport.RunPipeline(ctx, n, calls) {
+		holdings, err := s.decodeShared(n, locks[i].Name, result.Value)
+		all, failure = append(all, holdings...), cmp.Or(failure, result.Err, err)
+	}
+	return all, failure
+}
+
+// decodeShared decodes a reply of rw/inspect.lua or sem/inspect.lua.
+func (s *Store) decodeShared(n *transport.Node, name string, value any) (holdings []driver.Holding, err error) {
+	entries, _ := value.([]any) // otherwise the lock was released since its kind was read
+	for _, entry := range entries {
+		reply := script.NewReply(entry)
+		h := driver.Holding{
+			Name: name, Key: s.keys.Lock(name), Owner: reply.Text(0), Left: script.TTL(reply.Int(2)), Revoked: reply.Int(4) != 0,
+			Permits: int(reply.OptionalInt(5)), Capacity: int(reply.OptionalInt(6)),
+		}
+		h.Kind, _ = contentKind(reply.Text(1))
+		h.Token, _ = strconv.ParseInt(reply.Text(3), 10, 64)
+		if err := reply.Err(); err != nil {
+			return nil, err
+		}
+		if h.Foreign = h.Token == 0; !h.Foreign && s.options.Tokens == OwnTokens {
+			h.Since = n.GrantTime(h.Token)
+		}
+		holdings = append(holdings, h)
+	}
+	slices.SortFunc(holdings, func(a, b driver.Holding) int {
+		return cmp.Or(cmp.Compare(a.Token, b.Token), cmp.Compare(a.Owner, b.Owner), cmp.Compare(b.Kind, a.Kind))
+	})
+	return holdings, nil
 }
 
 // countWaiters returns the number of subscribers per channel. The count is -1 if the
@@ -144,7 +184,7 @@ func (s *Store) countWaiters(ctx context.Context, n *transport.Node, channels []
 }
 
 // decodeHolding decodes the entry in a reply of inspect.lua. It returns nil for a free
-// lock, and only the name and kind for a read-write lock.
+// lock, and only the name and kind for a read-write lock or a semaphore.
 func (s *Store) decodeHolding(n *transport.Node, name string, field any) (*driver.Holding, error) {
 	if field == int64(0) {
 		return nil, nil
@@ -156,7 +196,7 @@ func (s *Store) decodeHolding(n *transport.Node, name string, field any) (*drive
 	}
 	h := &driver.Holding{Name: name, Key: s.keys.Lock(name), Left: script.TTL(pttl)}
 	if content != "" {
-		if h.Kind, _ = rwLockKind(content); h.Kind == 0 {
+		if h.Kind, _ = contentKind(content); h.Kind == 0 {
 			return nil, s.wrongKindError(name, content)
 		}
 		return h, nil

@@ -17,7 +17,7 @@ import (
 func (s *Store) Release(ctx context.Context, h driver.Hold) (driver.Released, error) {
 	keys := s.keys.All(h.Name)
 	r, err := s.release(ctx, keys, h)
-	if r.Freed && h.Rest == 0 {
+	if r.Freed && h.Rest == 0 && h.Kind != driver.Permit {
 		s.wakePeers(ctx, keys.Lock)
 	}
 	return r, err
@@ -41,8 +41,8 @@ func (s *Store) release(ctx context.Context, keys keyspace.LockKeys, h driver.Ho
 	if h.Rest == 0 {
 		op.Millis = -int64(s.queue.HeadStart(h))
 	}
-	if op.ReadWrite = s.isReadWrite(h); op.ReadWrite {
-		op.Code = "U"
+	if op.Shared = s.sharedScripts(h.Kind) != nil; op.Shared {
+		op.Code = releaseCode(h.Kind)
 	} else if h.TTL > script.LongTTL || time.Until(expires) > script.LongTTL { // Extend does not change h.TTL
 		op.Code = "t"
 	}

@@ -74,16 +74,18 @@ func (r *renewal) renewOn(ctx context.Context, n *transport.Node, groups [][]int
 	}
 }
 
-// splitByScript separates the mutexes of each group from its read-write locks.
+// splitByScript divides each group into the holds that one script can renew.
 func (r *renewal) splitByScript(groups [][]int) (split [][]int) {
-	readWrite := func(i int) bool { return r.s.isReadWrite(r.holds[i]) }
 	for _, g := range groups {
-		if slices.ContainsFunc(g, readWrite) {
-			split = append(split, slices.DeleteFunc(slices.Clone(g), func(i int) bool { return !readWrite(i) }))
-			g = slices.DeleteFunc(g, readWrite)
-		}
-		if len(g) > 0 {
-			split = append(split, g)
+		for len(g) > 0 {
+			scripts := r.s.sharedScripts(r.holds[g[0]].Kind)
+			same := func(i int) bool { return r.s.sharedScripts(r.holds[i].Kind) == scripts }
+			other := func(i int) bool { return !same(i) }
+			var rest []int
+			if slices.ContainsFunc(g, other) {
+				rest = slices.DeleteFunc(slices.Clone(g), same)
+			}
+			split, g = append(split, slices.DeleteFunc(g, other)), rest
 		}
 	}
 	return split
@@ -134,11 +136,11 @@ func (r *renewal) newCall(n *transport.Node, indexes []int) transport.Call {
 		keys = append(keys, r.s.keys.Lock(h.Name))
 		args = append(args, h.Owner, script.Millis(h.TTL))
 	}
-	if r.s.isReadWrite(r.holds[indexes[0]]) {
+	if shared := r.s.sharedScripts(r.holds[indexes[0]].Kind); shared != nil {
 		for _, i := range indexes {
 			keys = append(keys, r.s.keys.Stem(r.holds[i].Name))
 		}
-		return transport.Call{Script: r.s.scripts.RenewRW, Keys: keys, Args: args}
+		return transport.Call{Script: shared.Renew, Keys: keys, Args: args}
 	}
 	// Counters on several shards last a day. A second key would also make a cluster refuse
 	// the renewal while the slot moves.

@@ -30,9 +30,9 @@ func (s *Store) Break(ctx context.Context, name, owner string, token int64, now 
 	args := []any{owner, wantToken, mode, s.keys.Channel(name), channel, name, string(s.publishMode())}
 	reply, err := s.transport.Run(ctx, transport.Call{Script: s.scripts.Revoke, Keys: []string{s.keys.Lock(name), s.keys.Counter(name)}, Args: args})
 	if err == nil && reply.Text(0) == "other" {
-		if kind, _ := rwLockKind(reply.Text(1)); kind != 0 {
+		if kind, _ := contentKind(reply.Text(1)); kind != 0 {
 			args = append([]any{n.Clock.Now()}, args...)
-			reply, err = s.transport.Run(ctx, transport.Call{Script: s.scripts.RevokeRW, Keys: []string{s.keys.Lock(name), s.keys.Stem(name)}, Args: args})
+			reply, err = s.transport.Run(ctx, transport.Call{Script: s.sharedScripts(kind).Revoke, Keys: []string{s.keys.Lock(name), s.keys.Stem(name)}, Args: args})
 		}
 	}
 	if err != nil {

@@ -166,9 +166,7 @@ func (s *Store) Profile() driver.Profile {
 	} else {
 		p.Weak = append(p.Weak, driver.TokenNeedsClock)
 	}
-	if p.KindHint = s.kindHint(); p.KindHint == "" {
-		p.Kinds = []driver.Kind{driver.Read, driver.Write}
-	}
+	p.Kinds, p.KindHint = s.kinds()
 	if s.timeDenied {
 		p.Weak = append(p.Weak, driver.LateDuplicates)
 	}

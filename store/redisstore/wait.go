@@ -65,5 +65,5 @@ func (s *Store) noTicketError(name, reason string) error {
 	if temporaryReason.MatchString(reason) {
 		return fmt.Errorf("%w %w: cannot join the queue: %s", driver.ErrRefused, driver.ErrTemporary, reason)
 	}
-	return fmt.Errorf("%w: cannot join the queue: %s; a fair or read-write lock needs ZADD, ZRANGE and ZREMRANGEBYSCORE on %q", driver.ErrRefused, reason, s.keys.Queue(name))
+	return fmt.Errorf("%w: cannot join the queue: %s; a fair lock, read-write lock or semaphore needs ZADD, ZRANGE and ZREMRANGEBYSCORE on %q", driver.ErrRefused, reason, s.keys.Queue(name))
 }

@@ -33,8 +33,8 @@ func (k Keys) Queue(name string) string {
 	return string(k.appendQueue(make([]byte, 0, bufferSize), name))
 }
 
-// Stem returns the start of the keys that Holdfast adds to a read-write lock. No key has
-// that name.
+// Stem returns the start of the keys that Holdfast adds to a read-write lock or a
+// semaphore. No key has that name.
 func (k Keys) Stem(name string) string { return LockKeys{Queue: k.Queue(name)}.Stem() }
 
 // RWChannel returns the channel on which Redisson publishes the releases of a read-write lock.

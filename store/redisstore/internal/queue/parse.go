@@ -15,11 +15,15 @@ func ParseTicket(member string, now int64) (driver.Ticket, bool) {
 		return driver.Ticket{}, false
 	}
 	t := driver.Ticket{Kind: driver.Mutex, Owner: fields[4]}
-	switch fields[5][3:] {
-	case kindFlags[driver.Read], "c":
+	switch flag := fields[5][3:]; {
+	case flag == "r", flag == "c":
 		t.Kind = driver.Read
-	case kindFlags[driver.Write]:
+	case flag == "w":
 		t.Kind = driver.Write
+	case strings.HasPrefix(flag, "p"):
+		permits, _, _ := strings.Cut(flag[1:], "/")
+		t.Kind = driver.Permit
+		t.Permits, _ = strconv.Atoi(permits)
 	}
 	expiry, err := strconv.ParseInt(fields[0], 10, 64)
 	return t, err == nil && expiry > now/1000

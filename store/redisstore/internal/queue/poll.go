@@ -48,7 +48,7 @@ func (c *Client) pollInterval(b *driver.Busy, previous string) time.Duration {
 	switch {
 	case b.Position > 0 && !c.countable(): // the lock stays free until the first ticket polls
 		return min(pollUnpublished+stagger(b.Position)/4, pollUnsubscribed)
-	case c.config.PeersMayPoll, b.Kind != driver.Mutex && b.Position == 0: // a read-write lock may notify only tickets
+	case c.config.PeersMayPoll && b.Kind == driver.Mutex, b.Kind != driver.Mutex && b.Position == 0: // other kinds may notify only tickets
 		return unpublishedInterval(b.Owner, previous) + stagger(b.Position)
 	case c.config.Transport.MayMissMessages():
 		return pollUnsubscribed
@@ -64,8 +64,8 @@ func unpublishedInterval(holder, previous string) time.Duration {
 	return pollContended
 }
 
-// recheckDelay returns when a reader must try again although no message has arrived, or 0.
-// The first reader that succeeds calls the others.
+// recheckDelay returns when a waiter for a shared kind must try again although no message has
+// arrived, or 0. The first one that succeeds calls the others.
 func (t *ticket) recheckDelay(b *driver.Busy) time.Duration {
 	switch o := t.obstacle; {
 	case o.Ticket > 0 && o.Ticket < t.life/2: // collect finds a later expiry

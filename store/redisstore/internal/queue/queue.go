@@ -11,7 +11,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/keyspace"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/pubsub"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/task"
@@ -34,8 +33,8 @@ type Config struct {
 // A Client holds the tickets of one store.
 type Client struct {
 	config    Config
-	inbox     string                 // the suffix of this client's channels
-	firstText [len(kindFlags)]string // by kind: the ticket text of an untracked request
+	inbox     string // the suffix of this client's channels
+	firstText string // the ticket text of an untracked request for a mutex
 
 	mu        sync.Mutex         // guards the fields below and those of all tickets
 	tickets   map[string]*ticket // by owner ID
@@ -47,9 +46,7 @@ type Client struct {
 // New returns a Client without tickets.
 func New(config Config) *Client {
 	c := &Client{config: config, inbox: rand.Text()[:16], tickets: make(map[string]*ticket)}
-	for kind := range c.firstText {
-		c.firstText[kind] = c.text(driver.Kind(kind), flags{polling, unset, unset}, 0)
-	}
+	c.firstText = c.text("", flags{polling, unset, unset}, 0)
 	return c
 }
 

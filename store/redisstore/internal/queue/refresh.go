@@ -42,7 +42,7 @@ func (c *Client) collect() (due []refresh) {
 	defer c.mu.Unlock()
 	now := time.Now()
 	c.refreshAt = time.Time{}
-	checked := make(map[string]bool) // the locks for which a reader was called
+	checked := make(map[string]bool) // the locks for which a ticket was called
 	for _, t := range c.tickets {
 		next := now.Add(t.life / 3)
 		switch age := now.Sub(t.sent); {
@@ -54,14 +54,14 @@ func (c *Client) collect() (due []refresh) {
 		case t.watch == nil, t.called, !t.queued:
 		case t.flags.state == polling:
 			t.call()
-		case t.kind == driver.Read && !checked[t.name]:
-			// A refresh would not find that a writer before it has died. An acquire does, and
-			// then calls the other readers.
+		case (t.kind == driver.Read || t.kind == driver.Permit) && !checked[t.name]:
+			// A refresh would not find that a waiter before it has died. An acquire does, and
+			// then calls the others that can proceed.
 			checked[t.name] = true
 			t.call()
 		default:
 			c.number(t, now)
-			due = append(due, refresh{t, t.request, t.life, fmt.Sprintf("%d %d %s %s", t.block, t.floor, t.owner, c.text(t.kind, t.flags, t.request))})
+			due = append(due, refresh{t, t.request, t.life, fmt.Sprintf("%d %d %s %s", t.block, t.floor, t.owner, c.text(t.kindFlag, t.flags, t.request))})
 		}
 		c.schedule(next)
 	}
@@ -123,6 +123,8 @@ func (c *Client) refreshed(r refresh, position int, pttl int64) {
 	switch t := r.ticket; {
 	case t.request != r.request:
 	case position == 0 || pttl < 0:
+		t.call()
+	case position == 1 && t.kind == driver.Permit: // pttl is that of the last hold, not the first
 		t.call()
 	case t.watch != nil:
 		t.watch.setExpiry(expiryDelay(script.TTL(pttl), position))

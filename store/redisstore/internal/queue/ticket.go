@@ -23,8 +23,18 @@ const (
 	unset          = '-'
 )
 
-// kindFlags has the last flag of each kind of ticket.
-var kindFlags = [...]string{driver.Mutex: "", driver.Read: "r", driver.Write: "w"}
+// kindFlag returns the last flag of the ticket for r.
+func kindFlag(r driver.Request) string {
+	switch r.Kind {
+	case driver.Read:
+		return "r"
+	case driver.Write:
+		return "w"
+	case driver.Permit:
+		return "p" + strconv.Itoa(r.Permits) + "/" + strconv.Itoa(r.Capacity)
+	}
+	return ""
+}
 
 // passText replaces the ticket of a waiter that races for the lock.
 const passText = "pass"
@@ -33,6 +43,7 @@ const passText = "pass"
 type ticket struct {
 	name, owner string
 	kind        driver.Kind
+	kindFlag    string
 	life        time.Duration
 	block       int
 	topic       *pubsub.Topic
@@ -59,7 +70,7 @@ type ticket struct {
 // An Obstacle has the details of a Busy that decide when to try again.
 type Obstacle struct {
 	Redisson bool          // Redisson holds the read-write lock, and publishes on its own channel
-	Ticket   time.Duration // if only tickets are in the way of a reader, when the first one expires
+	Ticket   time.Duration // if only tickets are in the way of a held lock, when the first one expires
 }
 
 // Prepare returns the ticket text for an acquire of r that is about to be sent.
@@ -84,7 +95,10 @@ func (c *Client) Prepare(r driver.Request, channel string) string {
 		if pass {
 			return passText
 		}
-		return c.firstText[r.Kind]
+		if r.Kind == driver.Mutex {
+			return c.firstText
+		}
+		return c.text(kindFlag(r), flags{polling, unset, unset}, 0)
 	}
 	if t.redisson != nil {
 		t.heard = c.config.Subscriber.Status(t.redisson).Cursor
@@ -104,13 +118,13 @@ func (c *Client) Prepare(r driver.Request, channel string) string {
 		t.flags.state = subscribed
 	}
 	// A longer hold would let a frozen client block the lock for that long.
-	if r.Kind == driver.Mutex && c.config.Handoff && r.TTL <= maxLife {
+	if (r.Kind == driver.Mutex || r.Kind == driver.Permit) && c.config.Handoff && r.TTL <= maxLife {
 		t.flags.grantable = grantable
 	}
 	if mayBeSkipped {
 		t.flags.returning = returning
 	}
-	return c.text(t.kind, t.flags, t.request)
+	return c.text(t.kindFlag, t.flags, t.request)
 }
 
 // Busy records that an acquire of r, sent after the given time, returned b.
@@ -166,7 +180,7 @@ func (c *Client) Cancel(owner string) {
 // hold c.mu.
 func (c *Client) add(r driver.Request, topic *pubsub.Topic, sent time.Time) *ticket {
 	t := &ticket{
-		name: r.Name, owner: r.Owner, kind: r.Kind, life: min(r.TTL, maxLife), block: max(r.Block, 1),
+		name: r.Name, owner: r.Owner, kind: r.Kind, kindFlag: kindFlag(r), life: min(r.TTL, maxLife), block: max(r.Block, 1),
 		topic: topic, flags: flags{polling, unset, unset},
 	}
 	c.number(t, sent)
@@ -192,9 +206,9 @@ func (c *Client) number(t *ticket, sent time.Time) {
 }
 
 // text returns the client's part of a ticket.
-func (c *Client) text(kind driver.Kind, f flags, request uint64) string {
+func (c *Client) text(kindFlag string, f flags, request uint64) string {
 	b := append(make([]byte, 0, 48), f.state, f.grantable, f.returning)
-	b = append(append(b, kindFlags[kind]...), ' ')
+	b = append(append(b, kindFlag...), ' ')
 	b = append(append(b, c.inbox...), ' ')
 	return string(strconv.AppendUint(b, request, 10))
 }

@@ -5,12 +5,14 @@
 // hash.lua and string.lua, define the same functions, so each operation is written once.
 // The files in lua/inline are statements that batch.lua includes in several places.
 // The files in lua/rw implement read-write locks, which only the hash layout has.
+// Those in lua/sem implement semaphores.
 package script
 
 import (
 	"crypto/sha1"
 	"encoding/hex"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 )
@@ -64,9 +66,13 @@ const LongTTL = 30 * time.Second
 type Set struct {
 	Batch, Propose, Renew, Revoke, Inspect Script
 
-	// The forms for read-write locks. Batch serves all kinds.
-	RenewRW, RevokeRW, InspectRW Script
+	// The forms for kinds with several holders. Batch serves all kinds.
+	ReadWrite, Semaphore Shared
 }
+
+// Shared holds the operations for a kind with several holders. Their keys are the lock and
+// its stem.
+type Shared struct{ Renew, Revoke, Inspect Script }
 
 // Scripts that do not depend on the layout.
 var (
@@ -92,8 +98,7 @@ func NewSet(c Config) Set {
 	batch := c.load("config", "batch").withSecondKey(Written)
 	batch.Pinned, batch.Grants = true, true
 	renew := c.load("lib/time", "lib/counter", "lib/probe", "layout", "renew")
-	renewRW := c.loadRW("renew")
-	renew.Grants, renewRW.Grants = true, true
+	renew.Grants = true
 	return Set{
 		Batch:   batch,
 		Propose: c.load("config", "lib/time", "lib/counter", "lib/node", "layout", "propose"),
@@ -101,13 +106,19 @@ func NewSet(c Config) Set {
 		Revoke:  c.load("lib/publish", "lib/probe", "layout", "revoke").withSecondKey(Read),
 		Inspect: c.load("lib/time", "lib/probe", "layout", "inspect").withSecondKey(Read),
 
-		RenewRW: renewRW, RevokeRW: c.loadRW("revoke"), InspectRW: c.loadRW("inspect"),
+		ReadWrite: c.loadShared("rw/", "layout", "rw/clock", "rw/holds", "rw/index"),
+		Semaphore: c.loadShared("sem/", "sem/holds"),
 	}
 }
 
-// loadRW assembles an operation in lua/rw.
-func (c Config) loadRW(file string) Script {
-	return c.load("lib/time", "lib/counter", "lib/probe", "lib/publish", "layout", "rw/clock", "rw/holds", "rw/index", "rw/"+file)
+// loadShared assembles the operations in dir, which need the given files.
+func (c Config) loadShared(dir string, files ...string) Shared {
+	load := func(operation string) Script {
+		return c.load(slices.Concat([]string{"lib/time", "lib/counter", "lib/probe", "lib/publish"}, files, []string{dir + operation})...)
+	}
+	s := Shared{Renew: load("renew"), Revoke: load("revoke"), Inspect: load("inspect")}
+	s.Renew.Grants = true
+	return s
 }
 
 // PinnedTo returns a pinned copy of s whose SHA is specific to a server ID.

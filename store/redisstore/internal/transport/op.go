@@ -19,8 +19,8 @@ type Op struct {
 	Millis  int64 // the TTL for an acquire, or the minimum hold for a release
 	Publish string
 
-	// ReadWrite is set for an operation on a read-write lock.
-	ReadWrite bool
+	// Shared is set for an operation on a read-write lock or a semaphore.
+	Shared bool
 
 	// For an acquire only.
 	NotAfter, Floor int64
@@ -86,7 +86,7 @@ func (t *Transport) Release(ctx context.Context, n *Node, op Op) (*script.Reply,
 func newOpState(n *Node, m *masterState, op *Op) *opState {
 	s := opStates.Get().(*opState)
 	s.Op, s.master, s.mark, s.now = *op, m, n.UsesMark(), n.Clock.Now()
-	if op.ReadWrite {
+	if op.Shared {
 		s.Queue = op.Stem()
 	}
 	return s
@@ -112,7 +112,7 @@ func (t *Transport) opCall(op *opState, lastArgs ...any) Call {
 	switch {
 	case op.mark:
 		c.Keys = append(c.Keys, op.Queue, t.config.MarkKey)
-	case !op.ReadWrite && (t.cluster != nil || t.hidesServers): // the queue is usually missing; see afterRedirect
+	case !op.Shared && (t.cluster != nil || t.hidesServers): // the queue is usually missing; see afterRedirect
 		c.Args = append(c.Args, &op.Queue)
 	default:
 		c.Keys = append(c.Keys, op.Queue)

@@ -15,7 +15,8 @@
 --           hold in ms or the negated head start (see lib/queue.lua), channel of the lock
 --        An operation on a read-write lock has the lock's stem (see rw/holds.lua) in place of
 --        its queue. Its first argument is "R" or "W" to acquire for reading or writing, "U"
---        to release, or "D" to downgrade, which has the arguments of a release.
+--        to release, or "D" to downgrade, which has the arguments of a release. So does an operation
+--        on a semaphore, with "PN/LIMIT" to acquire N permits and "V" to release them.
 -- Reply  {time or 0, result...}. A table is slow to build, so a single release returns an
 --        integer result by itself, and a single grant may return only the time if its last
 --        token follows from that and the epoch.
@@ -23,21 +24,22 @@
 --           the last token, if the lock was granted for the requested TTL
 --           {"ok", last token, PTTL} if the owner already holds the lock
 --           {"busy", owner ID, PTTL}
---           {"other", content code, PTTL, owner of a read-write lock}
+--           {"other", content code, PTTL, owner of a read-write lock or semaphore}
+--           {"limit", limit} if the semaphore is in use with another limit
 --           {"late"} if the deadline has passed
 --           {"corrupt", value of the counter}
 --           {"denied", key} if a reader may not write the key that Redisson's readers need
 --        The result of a release is
 --           0 if nobody received it, or -1 if publishing was refused
 --           {receivers, those that take no tickets}
---           -2 if the lock went to a ticket
+--           -2 if only tickets had to be notified
 --           the value of the counter as a string, or "", if there was no hold
 --        The result of a downgrade is "ok", "gone" or "revoked".
 --        The queue extends "busy" and "other" by 0, the position, and why there is none. If
---        only tickets keep a reader from a held lock, the first one's remaining ms follow.
+--        only tickets keep a request from a held lock, the first one's remaining ms follow.
 --        One of several operations fails with {"error", text}.
 --
--- This file, those in inline and rw/usual.lua handle only the usual cases. They define no
+-- This file, those in inline and each usual.lua handle only the usual cases. They define no
 -- functions, because Lua would create them on every run. Anything else, including any failed
 -- command, is left to lib/operation.lua, which starts the operation again.
 
@@ -57,6 +59,7 @@ end
 local now, clockToken, nodeEpoch -- see inline/clock.lua
 local mark, base -- see inline/mark.lua
 local known -- see rw/usual.lua
+local semaphores -- see sem/operations.lua
 local baseText, runOperation
 local reply, n, a = nil, 1, 4
 
@@ -64,13 +67,15 @@ for k = 1, keyCount, 3 do
   local lock, counter = KEYS[k], KEYS[k + 1] or ARGV[#ARGV]
   local queue = KEYS[k + 2] or ARGV[#ARGV + keyCount - 2]
   local code, owner, ttl = ARGV[a], ARGV[a + 1], ARGV[a + 2]
-  local readWrite = code ~= '1' and code ~= 'r' and (code == 'R' or code == 'U' or code == 'W' or code == 'D')
-  local releases = code == 'r' or code == 't' or readWrite and (code == 'U' or code == 'D')
-  local queueTTL, result, freed = not readWrite and try('PTTL', queue), nil, false
+  local shared = code ~= '1' and code ~= 'r' and string.find(code, '^[RWUDPV]')
+  local releases = code == 'r' or code == 't' or shared and (code == 'U' or code == 'V' or code == 'D')
+  local queueTTL, result, freed = not shared and try('PTTL', queue), nil, false
 
-  if readWrite then
+  if shared then
     if code == 'R' or code == 'U' then
       --include rw/usual
+    elseif code ~= 'W' and code ~= 'D' and not (semaphores and semaphores[lock]) then
+      --include sem/usual
     end
   elseif releases then
     if code == 'r' and (ttl == '0' or ttl == '-1') and publishMode ~= 'SPUBLISH PUBLISH' then
@@ -110,7 +115,7 @@ for k = 1, keyCount, 3 do
       --include lib/operation
     end
     local fatal
-    result, fatal = runOperation(releases, readWrite, a, lock, counter, queue, queueTTL, freed)
+    result, fatal = runOperation(releases, shared, a, lock, counter, queue, queueTTL, freed)
     if fatal then
       return fatal
     end

@@ -1,6 +1,6 @@
 -- The usual case of grant in lib/grant.lua. It gives the free lock to owner for ttl, with
 -- block tokens above floor. On success, result and text are the last token. For a
--- read-write lock, it only reserves the token.
+-- shared kind, it only reserves the token.
 --include inline/mark
 baseText = baseText or string.format('%d', base)
 if #baseText ~= 16 then -- %d is faster, but overflows on a 32-bit server
@@ -19,7 +19,7 @@ if previous and previous >= 0 and previous < base and floor + 0 < base and base 
   end
   local keep = counterTTL or not mark and '86400000' or (ttl == '30000' or ttl + 0 < 30000) and '90000' or ttl + 60000
   if try('SET', counter, text, 'PX', keep).ok then
-    if readWrite then
+    if shared then
       result = token
     elseif not hashLayout then
       result = try('SET', lock, owner, 'PX', ttl).ok and token

@@ -1,8 +1,8 @@
--- The usual case of passOn in lib/queue.lua: a plain hold goes to a live, grantable ticket.
+-- The usual case of passOn in lib/queue.lua: a plain hold goes to a live, grantable mutex ticket.
 -- It sets result, or else sets freed if it has already deleted the hold.
 local first = try('ZRANGE', queue, '0', '0', 'WITHSCORES')
 local expiry, life, block, floor, successor, inbox, request =
-  string.match(first[1] or '', '^(%d+) (%d%d%d%d%d) (%d+) (%d+) (%S+) .g%S* (%S+) (%d+)')
+  string.match(first[1] or '', '^(%d+) (%d%d%d%d%d) (%d+) (%d+) (%S+) .g%S (%S+) (%d+)')
 if expiry then
   --include inline/clock
   inbox = queue .. ':' .. inbox

@@ -5,10 +5,13 @@
 -- A content code describes a key that does not hold a mutex:
 --
 --   read, write  a read-write lock; "own-" precedes it if Redisson is known not to hold it
+--   permit       a semaphore
 --   no-owner     a hash whose only field is not an owner ID
 --   no-ttl       a mutex without a TTL
 --   fields:N     any other hash, with N fields
 --   otherwise    the result of TYPE
+
+--include lib/content
 
 -- Holdfast and Redisson owner IDs consist of a client UUID and a number.
 local ownerPattern = '^%x%x%x%x%x%x%x%x%-%x%x%x%x%-%x%x%x%x%-%x%x%x%x%-%x%x%x%x%x%x%x%x%x%x%x%x:%-?%d+'
@@ -52,7 +55,7 @@ local function readLock(key, queue)
   if n == 0 then
     return nil
   elseif not n then
-    return false, redis.call('TYPE', key).ok
+    return false, contentType(key)
   end
   local noTTL = redis.call('PTTL', key) == -1
   if n == 1 then

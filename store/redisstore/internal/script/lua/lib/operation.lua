@@ -74,15 +74,20 @@ local function loadReadWrite()
   --include rw/operations
 end
 
-local readWriteOperations
+-- loadSemaphore does the same for semaphores.
+local function loadSemaphore()
+  --include sem/operations
+end
+
+local readWriteOperations, semaphoreOperation
 
 -- runOperation runs the operation whose arguments start at ARGV[i]. It returns the result,
 -- and an error reply if the whole call must fail.
-function runOperation(releases, readWrite, i, lock, counter, queue, queueTTL, freed)
-  local stem = readWrite and queue
-  if readWrite then
+function runOperation(releases, shared, i, lock, counter, queue, queueTTL, freed)
+  local stem = shared and queue
+  if shared then
     queue = stem .. 'queue'
-    queueTTL = try('PTTL', queue)
+    queueTTL = queueTTL or try('PTTL', queue)
   end
   local queueErr = type(queueTTL) ~= 'number'
   local op = { lock = lock, counter = counter, queue = queue, owner = ARGV[i + 1], queued = not queueErr and queueTTL ~= -2, freed = freed }
@@ -97,13 +102,19 @@ function runOperation(releases, readWrite, i, lock, counter, queue, queueTTL, fr
     op.block, op.ttl, op.floor, op.ticket = tonumber(ARGV[i]), tonumber(ARGV[i + 2]), tonumber(ARGV[i + 4]), ARGV[i + 5]
     run, argument = acquire, tonumber(ARGV[i + 3])
   end
-  if readWrite then
+  if shared then
     if queueErr and not releases then -- it must not pass tickets that it cannot see
       return { 'error', queueTTL.err }
     end
-    readWriteOperations = readWriteOperations or loadReadWrite()
-    op.stem, op.block, op.ttlText, op.kind = stem, 1, ARGV[i + 2], ARGV[i] == 'R' and 'read' or 'write'
-    run = readWriteOperations[ARGV[i]]
+    local code = ARGV[i]
+    op.stem, op.block, op.ttlText = stem, 1, ARGV[i + 2]
+    if string.find(code, '^[PV]') then
+      semaphoreOperation = semaphoreOperation or loadSemaphore()
+      run, op.code = semaphoreOperation, code
+    else
+      readWriteOperations = readWriteOperations or loadReadWrite()
+      run, op.kind = readWriteOperations[code], code == 'R' and 'read' or 'write'
+    end
   end
   if single then
     local result = run(op, argument)

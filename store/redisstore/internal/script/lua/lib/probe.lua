@@ -22,13 +22,13 @@ local function replicaError(key)
     return
   end
   -- Prefer a write that succeeds, because the server's statistics count failed commands.
-  -- Only a hash that may be a lock and the client index are probed often enough to matter.
+  -- Only locks and the client index are probed often enough to matter.
   local kind, absent = keyType(key), '\0holdfast probe\0'
   local size = kind == 'hash' and tonumber(redis.pcall('HLEN', key))
   local lock = size and (size == 1 or size <= 100000 and redis.pcall('HEXISTS', key, 'mode') == 1)
-  if lock and redis.pcall('HDEL', key, absent) == 0 then
-    return
-  elseif kind == 'zset' and string.find(key, '{hf:clients}$') and redis.pcall('ZREM', key, absent) == 0 then
+  local ownSet = kind == 'zset'
+    and (string.find(key, '{hf:clients}$') or string.find(redis.pcall('ZRANGE', key, '0', '0')[1] or '', '^semaphore:%d+$'))
+  if lock and redis.pcall('HDEL', key, absent) == 0 or ownSet and redis.pcall('ZREM', key, absent) == 0 then
     return
   end
   if string.find(probeWrite(key, kind), 'READONLY ', 1, true) then

@@ -34,7 +34,7 @@ local function ticketAt(queue, index)
     score = member[2], text = member[1], left = expiry - math.floor(clock() / 1000),
     life = tonumber(life), block = tonumber(block), floor = tonumber(floor), owner = owner, state = state,
     grantable = grantable == 'g', inbox = queue .. ':' .. inbox, request = request,
-    kind = kind == '' and 'mutex' or (kind == 'r' or kind == 'c') and 'read' or 'write', called = kind == 'c',
+    kind = kind == '' and 'mutex' or kind == 'p' and 'permit' or kind == 'w' and 'write' or 'read', called = kind == 'c',
   }
 end
 
@@ -135,6 +135,19 @@ local function putTicket(op)
   return score and position(queue, score) or 1
 end
 
+-- joinQueue completes a "busy" or "other" result with the position of op's ticket.
+local function joinQueue(op, result)
+  checkRole(op.lock)
+  local ok, place = true, 0
+  if op.ticket ~= '' then
+    ok, place = pcall(putTicket, op)
+  end
+  table.insert(result, 0)
+  table.insert(result, ok and place or 0)
+  table.insert(result, ok and '' or type(place) == 'table' and place.err or place)
+  return result
+end
+
 -- cancelTicket removes the ticket of an owner and reports whether it existed.
 local function cancelTicket(queue, owner)
   local score = findTicket(queue, owner)
@@ -217,7 +230,7 @@ local function passOn(op)
   -- A grantable ticket expects the default token options.
   -- Another program's field may have kept the key. A grant is never undone, because a
   -- message can reach a client that the server does not count.
-  local token = first.grantable and not counterTTL and redis.call('PTTL', op.lock) == -2
+  local token = first.grantable and first.kind == 'mutex' and not counterTTL and redis.call('PTTL', op.lock) == -2
     and grant(op.lock, op.counter, first.owner, first.life, first.block, first.floor)
   if token then
     removeTicket(op.queue, first.score)

@@ -1,6 +1,8 @@
 -- The string layout. A lock is a string whose value is the owner ID. Values written by
 -- other libraries are opaque and are only compared. See hash.lua for the content codes.
 
+--include lib/content
+
 -- ownerID returns the form of a value that replies use. Long values are hashed.
 local function ownerID(value)
   if #value <= 512 then
@@ -18,7 +20,7 @@ local function readLock(key)
       -- Repeat the command to raise its error.
       redis.call('GET', key)
     end
-    return false, redis.call('TYPE', key).ok
+    return false, contentType(key)
   end
   if not value then
     return nil

@@ -10,7 +10,8 @@
 --   1  "s" if the client is subscribed, "f" if it is and the ticket is fair, "p" if it polls
 --   2  "g" if a release may grant it the lock, otherwise "-"
 --   3  "r" if the ticket returns to the front after it was skipped, otherwise "-"
---   4  "w" for a writer, "r" for a reader, "c" for a reader that was called; none for a mutex
+--   4  "w" for a writer, "r" for a reader, "c" for a reader that was called, "pN/LIMIT" for N
+--      permits of a semaphore; none for a mutex
 --
 -- The queue uses only commands that the client registry needs too, so that it works under
 -- the same ACL. That excludes ZSCORE, ZRANK and ZCARD.

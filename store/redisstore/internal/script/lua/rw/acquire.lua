@@ -45,19 +45,6 @@ local function blockingTicket(op)
   until #members == 0
 end
 
--- joinQueue completes a "busy" or "other" result with the position of op's ticket.
-local function joinQueue(op, result)
-  checkRole(op.lock)
-  local ok, place = true, 0
-  if op.ticket ~= '' then
-    ok, place = pcall(putTicket, op)
-  end
-  table.insert(result, 0)
-  table.insert(result, ok and place or 0)
-  table.insert(result, ok and '' or type(place) == 'table' and place.err or place)
-  return result
-end
-
 local function heldResult(op)
   local content = (op.holder.foreign and '' or 'own-') .. (op.holder.writes and 'write' or 'read')
   return joinQueue(op, { 'other', content, op.left, op.holder.owner })

@@ -1,0 +1,101 @@
+-- The body of loadSemaphore in lib/operation.lua. It returns the operation for batch.lua.
+
+--include sem/holds
+--include sem/queue
+
+-- otherResult is the result of an acquire on a name that is not a semaphore.
+local function otherResult(op, content)
+  checkRole(op.lock)
+  return { 'other', content, 0, '' }
+end
+
+-- heldResult describes the hold that expires first. If a ticket keeps op from permits that are
+-- free, its remaining time follows.
+local function heldResult(s, op, first)
+  local owner, _, left = firstHold(s)
+  local result = joinQueue(op, { 'other', 'permit', left, owner })
+  if first and first.owner ~= op.owner and s.used < s.limit then
+    table.insert(result, first.left)
+  end
+  return result
+end
+
+-- A repeated request finds its own hold, as does a waiter whose ticket was promoted.
+local function acquirePermits(s, op, deadline)
+  if clock() > deadline then
+    return { 'late' }
+  elseif not s then
+    local current, content = readLock(op.lock)
+    return otherResult(op, current and 'mutex' or content ~= 'permit' and content or 'zset')
+  end
+  local permits, limit = string.match(op.code, '(%d+)/(%d+)')
+  local first = op.queued and serve(s, op)
+  if first and not s.limit then
+    return otherResult(op, first.kind)
+  elseif s.limit and s.limit ~= limit + 0 then
+    checkRole(op.lock)
+    return { 'limit', s.limit }
+  end
+  local token, held, revoked
+  if s.limit then
+    token, held, revoked = readRecord(s, op.owner)
+  end
+  local left = token and (revoked and timeLeft(s, op.owner .. ' ' .. held) or extendPermits(s, op.owner, held, op.ttl))
+  if left and revoked then
+    -- It waits for its own hold to expire. With a ticket, it could get that hold again.
+    return { 'other', 'permit', left, op.owner, 0, op.ticket ~= '' and 1 or 0 }
+  elseif left and token ~= '0' then
+    return { 'ok', tonumber(token), left }
+  elseif not left and (first or s.used + permits > limit + 0) then
+    return heldResult(s, op, first)
+  end
+  -- Each hold has its own copy of its token, so the counter need not outlast it.
+  local token, reason = mint(op.counter, 0, 1, op.floor)
+  if not token then
+    return { 'corrupt', reason }
+  elseif left then
+    redis.call('SET', recordKey(s, op.owner), formatToken(token) .. ' ' .. held, 'KEEPTTL')
+  else
+    addHold(s, op.owner, formatToken(token), permits, op.ttlText, limit)
+  end
+  return token
+end
+
+-- withdrawAndServe removes the ticket of an owner without a hold, and serves the others.
+local function withdrawAndServe(s, op, freed)
+  serve(s, op, freed or cancelTicket(op.queue, op.owner))
+end
+
+-- A repeated or delayed release finds no hold. Only tickets wait for a semaphore, so nothing is
+-- published on the lock's channel. The release stands even if the queue is unusable.
+local function releasePermits(s, op)
+  local freed
+  if s then
+    local token, permits = readRecord(s, op.owner)
+    freed = token and redis.call('DEL', recordKey(s, op.owner)) and removeMember(s, op.owner, permits)
+    s.stale = op.queued and not pcall(withdrawAndServe, s, op, freed)
+  elseif op.queued then
+    queueRelease(op, false)
+  end
+  if freed then
+    return -2
+  end
+  checkRole(op.lock)
+  local token = try('GET', op.counter)
+  return type(token) == 'string' and token or ''
+end
+
+-- The semaphores with holds, by key, as earlier operations have left them. No other
+-- kind of operation changes their keys.
+semaphores = {}
+
+return function(op, deadline)
+  local s = semaphores[op.lock] or readSemaphore(op.lock, op.stem)
+  semaphores[op.lock] = nil -- in case the operation fails
+  if s then
+    removeExpired(s)
+  end
+  local result = (op.code == 'V' and releasePermits or acquirePermits)(s, op, deadline)
+  semaphores[op.lock] = s and s.limit and not s.stale and s or nil
+  return result
+end
