@@ -63,7 +63,7 @@ run_area() {
     cli) try_install_servers && try_install "${STORE_SERVERS[@]}" && gotest "${flags[@]}" ./cmd/... ./internal/cli/... ./test/pause/... ;;
     cases) try_install_servers && gotest "${flags[@]}" ./test/cases/... ;;
     compat) try_install git redis-server && gotest "${flags[@]}" ./test/compat/... ;;
-    interop) try_install redis-server zookeeper etcd etcdctl python3 node npm javac mvn && (cd interop && gotest "${flags[@]}" -parallel 8 ./...) ;;
+    interop) try_install redis-server zookeeper etcd etcdctl python3 node npm javac mvn faketime && (cd interop && gotest "${flags[@]}" -parallel 8 ./...) ;;
     bench) try_install "${STORE_SERVERS[@]}" javac mvn && (cd bench && gotest "${flags[@]}" ./...) ;;
     mutants) RAPID_SEED=1 RAPID_NOFAILFILE=1 go run ./test/mutation ;;
     model) scripts/model.sh ;;

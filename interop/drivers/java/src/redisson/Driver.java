@@ -1,5 +1,6 @@
 package redisson;
 
+import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
@@ -72,6 +73,8 @@ public final class Driver implements Library {
             case "mapped" -> new Plain(mapped().getLock(r.name()));
             case "read" -> new Plain(redisson.getReadWriteLock(r.name()).readLock());
             case "write" -> new Plain(redisson.getReadWriteLock(r.name()).writeLock());
+            case "semaphore" -> new Permit(redisson.getSemaphore(r.name()));
+            case "expirable" -> new ExpirablePermit(redisson.getPermitExpirableSemaphore(r.name()));
             default -> new Plain(redisson.getLock(r.name()));
         };
     }
@@ -120,6 +123,45 @@ public final class Driver implements Library {
                     "holdcount", lock::getHoldCount,
                     "remaining", lock::remainTimeToLive,
                     "force", lock::forceUnlock);
+        }
+    }
+
+    /** The only permit of an RSemaphore. The limit is set unless the key exists. */
+    private record Permit(RSemaphore semaphore) implements Lock {
+        @Override
+        public boolean acquire(long ttl, long wait) throws Exception {
+            semaphore.trySetPermits(1);
+            return semaphore.tryAcquire(Duration.ofMillis(wait));
+        }
+
+        @Override
+        public void unlock() {
+            semaphore.release();
+        }
+    }
+
+    /** Like Permit, for an RPermitExpirableSemaphore. */
+    private static final class ExpirablePermit implements Lock {
+        private final RPermitExpirableSemaphore semaphore;
+        private String id = "00".repeat(16);
+
+        ExpirablePermit(RPermitExpirableSemaphore semaphore) {
+            this.semaphore = semaphore;
+        }
+
+        @Override
+        public boolean acquire(long ttl, long wait) throws Exception {
+            semaphore.trySetPermits(1);
+            var got = semaphore.tryAcquire(wait, lease(ttl), TimeUnit.MILLISECONDS);
+            if (got != null) {
+                id = got;
+            }
+            return got != null;
+        }
+
+        @Override
+        public void unlock() {
+            semaphore.release(id);
         }
     }
 
