@@ -53,9 +53,10 @@ func TestGaleraNodesExcludeEachOther(t *testing.T) {
 	var locks [4]struct{ holders, token atomic.Int64 }
 	var wg sync.WaitGroup
 	var clients []*holdfast.Client
+	var stores []driver.Store
 	for _, node := range []*mysqltest.Server{first, second, first, second} {
 		c := newClient(t, mysqltest.Open(t, servertest.WithAddr(t, url, node.Addr())))
-		clients = append(clients, c)
+		clients, stores = append(clients, c), append(stores, open(t, servertest.WithAddr(t, url, node.Addr())).Store)
 		for i := range locks {
 			work := func(_ context.Context, lease *holdfast.Lease) error {
 				defer locks[i].holders.Add(-1)
@@ -78,4 +79,6 @@ func TestGaleraNodesExcludeEachOther(t *testing.T) {
 	}
 	wg.Wait()
 	backendtest.ReadersAndWriters(t, 30, clients...)
+	backendtest.PermitHolders(t, 30, clients...)
+	backendtest.ExpiringPermits(t, placeAt(t, url), stores...)
 }

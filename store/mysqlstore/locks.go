@@ -47,7 +47,11 @@ func (b *backend) grant(ctx context.Context, c call, ops []*sqlstore.Op, request
 		op.Applied, op.Row = true, sqlstore.Row{State: state, Owner: op.Owner, Token: token}
 		return nil
 	}
-	if err := b.readBack(ctx, ops, request, affected); err != nil {
+	granted := affected
+	if state == sqlstore.Shared { // A cover alone grants nothing, so the call may be repeated if the read fails.
+		granted = 0
+	}
+	if err := b.readBack(ctx, ops, request, granted); err != nil {
 		return err
 	}
 	for _, op := range ops {

@@ -44,6 +44,7 @@ func TestAnyDSN(t *testing.T) {
 			checkLifeCycle(t, f, other, "A", "a", "a ", strings.Repeat("z", driver.MaxNameBytes), "ä", `锁🔒\'?$ttl`)
 			backendtest.Tickets(t, f.backend)
 			backendtest.SharedBatch(t, f, f.backend)
+			backendtest.PermitBatch(t, f, f.backend)
 			f.wantFinding("clock", driver.Fine)
 			sweepAll(t, url, f)
 			var autocommit bool

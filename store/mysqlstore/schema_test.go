@@ -80,6 +80,7 @@ func TestUserWithoutDDLRights(t *testing.T) {
 	f := open(t, url).init()
 	checkLifeCycle(t, f, f, "a", "b")
 	backendtest.SharedBatch(t, f, f.backend)
+	backendtest.PermitBatch(t, f, f.backend)
 	s.Exec(t, fmt.Sprintf("UPDATE `%s`.`order` SET expires_at = 1", db))
 	_, err = f.backend.Sweep(t.Context(), "")
 	check(t, err)

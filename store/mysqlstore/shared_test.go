@@ -16,24 +16,36 @@ import (
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore/backendtest"
 )
 
-func TestSharing(t *testing.T) {
-	backendtest.Sharing(t, func(t *testing.T) backendtest.Place {
-		url := newURL(t)
-		f := open(t, url).init()
-		return backendtest.Place{Store: f.Store, Backend: f.backend, Exec: func(s string) string { return mysqltest.Exec(t, url, s) }}
-	})
+func placeAt(t *testing.T, url string) backendtest.Place {
+	f, exec := open(t, url).init(), func(s string) string { return mysqltest.Exec(t, url, s) }
+	return backendtest.Place{Store: f.Store, Backend: f.backend, Exec: exec, LongAgo: "1"}
 }
 
-func TestReadersAndWriters(t *testing.T) {
-	url, isolation := newURL(t), "transaction_isolation"
+func TestSharing(t *testing.T) {
+	backendtest.Sharing(t, func(t *testing.T) backendtest.Place { return placeAt(t, newURL(t)) })
+}
+
+// fixturePerLevel returns a store for each isolation level.
+func fixturePerLevel(t *testing.T, url string) (fixtures []*fixture) {
+	isolation := "transaction_isolation"
 	if mysqltest.Shared(t).MariaDB() {
 		isolation = "tx_isolation"
 	}
-	var clients []*holdfast.Client
 	for _, level := range []string{"READ-UNCOMMITTED", "READ-COMMITTED", "REPEATABLE-READ", "SERIALIZABLE"} {
-		clients = append(clients, newClient(t, openDSN(t, url, isolation+"='"+level+"'").init().backend.db))
+		fixtures = append(fixtures, openDSN(t, url, isolation+"='"+level+"'").init())
 	}
-	backendtest.ReadersAndWriters(t, testutil.Rounds(t, 8, 100), clients...)
+	return fixtures
+}
+
+func clientPerLevel(t *testing.T) (clients []*holdfast.Client) {
+	for _, f := range fixturePerLevel(t, newURL(t)) {
+		clients = append(clients, newClient(t, f.backend.db))
+	}
+	return clients
+}
+
+func TestReadersAndWriters(t *testing.T) {
+	backendtest.ReadersAndWriters(t, testutil.Rounds(t, 8, 100), clientPerLevel(t)...)
 }
 
 const stateAndReaders = "SELECT CONCAT(state, (SELECT COUNT(*) FROM holdfast_locks_shared)) FROM holdfast_locks"
@@ -291,8 +303,10 @@ func TestCoverReadsOneReader(t *testing.T) {
 	for _, names := range [][]string{{"0"}, {"0", "1"}} {
 		before := reads()
 		_, err := f.backend.Covers(t.Context(), names)
+		check(t, err)
+		_, err = f.backend.Usage(t.Context(), names)
 		if n := reads() - before; n > 10 || err != nil {
-			t.Errorf("Covers(%q) read %d rows (%v)", names, n, err)
+			t.Errorf("Covers and Usage of %q read %d rows (%v)", names, n, err)
 		}
 	}
 }

@@ -40,6 +40,7 @@ func TestB047TransactionPooler(t *testing.T) {
 		t.Errorf("the pooled session was changed: %s", got)
 	}
 	backendtest.ReadersAndWriters(t, 30, p.client(), p.client())
+	backendtest.PermitHolders(t, 30, p.client(), p.client())
 	conform(t, pooled, place.open)
 }
 

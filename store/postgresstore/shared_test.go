@@ -17,17 +17,21 @@ func TestSharing(t *testing.T) {
 	})
 }
 
-func TestReadersAndWriters(t *testing.T) {
+// serializableClients returns a client of each opener, whose sessions default to that level.
+func serializableClients(t *testing.T) (clients []*holdfast.Client) {
 	p := shared(t)
 	p.base += "&default_transaction_isolation=serializable"
-	var clients []*holdfast.Client
 	for _, open := range openers {
 		c, err := holdfast.New(open(p).Store, &p.options().Client)
 		check(t, err)
-		defer c.Close(t.Context())
+		t.Cleanup(func() { c.Close(t.Context()) })
 		clients = append(clients, c)
 	}
-	backendtest.ReadersAndWriters(t, testutil.Rounds(t, 8, 100), clients...)
+	return clients
+}
+
+func TestReadersAndWriters(t *testing.T) {
+	backendtest.ReadersAndWriters(t, testutil.Rounds(t, 8, 100), serializableClients(t)...)
 }
 
 func TestSharedFormat(t *testing.T) {
@@ -89,16 +93,22 @@ func TestReleaseDuringGrant(t *testing.T) {
 	}
 }
 
-func TestLastReaderAndDowngradeNotify(t *testing.T) {
-	p := shared(t)
-	s, b := p.open(), p.backend()
+// listen returns the notifications for the lock that is named after the role.
+func (p place) listen(b *backend) <-chan string {
 	events := make(chan string, 1)
-	go b.Listen(t.Context(), func() { events <- p.role }, func(name string) {
+	go b.Listen(p.Context(), func() { events <- p.role }, func(name string) {
 		if name == p.role { // Other tests use the same channel.
 			events <- name
 		}
 	})
-	testutil.Receive(t, "the listener", events)
+	testutil.Receive(p, "the listener", events)
+	return events
+}
+
+func TestLastReaderAndDowngradeNotify(t *testing.T) {
+	p := shared(t)
+	s, b := p.open(), p.backend()
+	events := p.listen(b)
 	h := backendtest.Acquire(t, s, driver.Write, p.role, time.Hour)
 	_, err := b.Poll(t.Context(), []string{p.role})
 	check(t, err)

@@ -20,8 +20,9 @@ import (
 // A Place is a set of empty tables with the default names.
 type Place struct {
 	Store   *sqlstore.Store
-	Backend sqlstore.Sharing
+	Backend sqlstore.Backend
 	Exec    func(statement string) string // returns the first value of a query
+	LongAgo string                        // a SQL expression for a time; only Counting needs it
 }
 
 // Sharing checks what the conformance suite cannot see of shared holds.
@@ -286,6 +287,11 @@ func ReadersAndWriters(t *testing.T, rounds int, clients ...*holdfast.Client) {
 		l.inside.Add(-weight)
 		return errors.Join(err, lease.Unlock())
 	}
+	takeTurns(t, rounds, clients, use)
+}
+
+// takeTurns calls use repeatedly in four goroutines for each client, with distinct turns.
+func takeTurns(t *testing.T, rounds int, clients []*holdfast.Client, use func(c *holdfast.Client, turn int) error) {
 	var turns atomic.Int64
 	var wg sync.WaitGroup
 	for _, c := range slices.Repeat(clients, 4) {
