@@ -46,10 +46,11 @@
 // runs three times in a row. [Mutex.TryDo] with MutexOptions.AtLeast prevents that for a
 // fixed time. For a lasting guarantee, record under the lock that the job is done.
 //
-// # Readers and writers
+// # Kinds of locks
 //
-// A [Mutex] has one holder. An [RWMutex] has any number of readers or one writer, each
-// with a lease of its own. docs/kinds.md lists the kinds that each store supports.
+// A [Mutex] has one holder. An [RWMutex] has any number of readers or one writer. A
+// [Semaphore] has holders up to a limit. Each holder has a lease of its own. docs/kinds.md
+// lists the kinds that each store supports.
 //
 // # Losing a lock
 //
