@@ -134,3 +134,46 @@ func TestStoppedProcessesDelayBriefly(t *testing.T) {
 		}
 	}
 }
+
+func TestPermitsThroughLongQueue(t *testing.T) {
+	perWaiter := func(n int) time.Duration {
+		const limit = 10
+		dir := tempDir(t)
+		all, err := newClient(t, dir).Semaphore("n", limit, nil).Acquire(t.Context(), limit)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var wg sync.WaitGroup
+		for range 10 {
+			sem := newClient(t, dir).Semaphore("n", limit, nil)
+			for i := range n / 10 {
+				wg.Go(func() {
+					l, err := sem.Acquire(t.Context(), 1+i%3)
+					if err == nil {
+						err = l.Unlock()
+					}
+					if err != nil {
+						t.Error(err)
+					}
+				})
+			}
+		}
+		s := open(t, dir)
+		testutil.Eventually(t, "all waiters have tickets", func() bool {
+			time.Sleep(200 * time.Millisecond) // listing is expensive
+			ts, err := s.Tickets(t.Context(), "n")
+			return err == nil && len(ts) == n
+		})
+		before := ownCPU()
+		if err := all.Unlock(); err != nil {
+			t.Error(err)
+		}
+		wg.Wait()
+		cost := (ownCPU() - before) / time.Duration(n)
+		t.Logf("%d waiters: %v of CPU time for each", n, cost)
+		return cost
+	}
+	if few, many := perWaiter(100), perWaiter(1000); many > 3*few {
+		t.Error("the cost for each waiter grows with the queue")
+	}
+}

@@ -85,6 +85,9 @@ func (h *helper) handle(args []string) string {
 		r.Kind, r.Fair = driver.Read, true
 		_, err := h.s.Try(ctx, r)
 		return result(err)
+	case "permit":
+		_, err := h.s.Try(ctx, onePermit(h.request(args)))
+		return result(err)
 	case "lock":
 		g, err := acquire(ctx, h.s, h.request(args))
 		h.holds[args[1]] = g.Hold
@@ -234,6 +237,12 @@ func result(err error) string {
 
 func request(name string, ttl time.Duration) driver.Request {
 	return driver.Request{Name: name, Kind: driver.Mutex, Owner: newOwner(), TTL: ttl}
+}
+
+// onePermit turns r into a request for one of two permits.
+func onePermit(r driver.Request) driver.Request {
+	r.Kind, r.Fair, r.Permits, r.Capacity = driver.Permit, true, 1, 2
+	return r
 }
 
 // acquire blocks until it acquires the lock.

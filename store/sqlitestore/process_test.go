@@ -202,6 +202,38 @@ func globPrefix(t testing.TB, dir, prefix string) []string {
 func TestChildKeepsLock(t *testing.T)     { testChildKeeps(t, "try") }
 func TestChildKeepsReadLock(t *testing.T) { testChildKeeps(t, "share") }
 
+func TestChildKeepsPermits(t *testing.T) {
+	t.Parallel()
+	dir := tempDir(t)
+	a, b := start(t, dir), open(t, dir)
+	a.want("ok", "permit n 1h")
+	pid, err := strconv.Atoi(a.call("spawn"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer syscall.Kill(pid, syscall.SIGKILL)
+	a.kill()
+	b.DisableRecheck()
+	if _, err := b.Try(t.Context(), onePermit(request("n", 2*time.Hour))); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := b.Try(t.Context(), onePermit(request("n", time.Hour))); !errors.As(err, new(*driver.Busy)) {
+		t.Fatalf("Try = %v, want Busy", err)
+	}
+	done := make(chan error)
+	go func() {
+		_, err := acquire(timeoutContext(t), b, onePermit(request("n", time.Minute)))
+		done <- err
+	}()
+	testutil.Eventually(t, "the waiter watches the holders", b.WatchesHolder)
+	if err := syscall.Kill(pid, syscall.SIGKILL); err != nil {
+		t.Fatal(err)
+	}
+	if err := <-done; err != nil {
+		t.Fatalf("the waiter failed: %v", err)
+	}
+}
+
 func testChildKeeps(t *testing.T, command string) {
 	t.Parallel()
 	dir := tempDir(t)

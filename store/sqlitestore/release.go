@@ -11,8 +11,8 @@ import (
 // Release implements driver.Store.
 func (s *Store) Release(ctx context.Context, h driver.Hold) (driver.Released, error) {
 	p := urgent
-	// No token usually means a waiter that gives up. Readers often finish together.
-	if h.Token == 0 || h.Kind == driver.Read {
+	capacity, _ := h.Proof.(int)
+	if h.Token == 0 || manyHolders(h.Kind, capacity) { // no token usually means a waiter that gives up
 		p = routine
 	}
 	var r driver.Released

@@ -38,6 +38,12 @@ func coverOwner(k driver.Kind) string {
 	return writerOwner
 }
 
+// manyHolders reports whether many processes may claim or release a lock at once. Their calls
+// must not be urgent, because their polling would starve the one that is writing.
+func manyHolders(kind driver.Kind, capacity int) bool {
+	return kind == driver.Read || kind == driver.Permit && capacity > 32
+}
+
 // hasReaders reports whether the lock is held for reading.
 func (c *change) hasReaders() bool { return c.hold.owner == readersOwner && c.left() > 0 }
 

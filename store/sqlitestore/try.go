@@ -34,19 +34,26 @@ func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 	return driver.Grant{
 		Hold: driver.Hold{
 			Name: r.Name, Kind: r.Kind, Owner: r.Owner, Token: h.token,
-			TTL: r.TTL, NotAfter: r.NotAfter,
+			TTL: r.TTL, NotAfter: r.NotAfter, Proof: proof(r),
 		},
 		First: h.token - blockSize(r) + 1, Last: h.token,
 		Validity: driver.Validity{Sent: sent, TTL: ttl},
 	}, nil
 }
 
+// proof returns the value of Hold.Proof: the capacity of a semaphore, or nil.
+func proof(r driver.Request) any {
+	if r.Kind == driver.Permit {
+		return r.Capacity
+	}
+	return nil
+}
+
 // acquire returns the hold and its remaining time. It retries after removing a holder
 // that has died.
 func (sess *session) acquire(ctx context.Context, r driver.Request) (h hold, ttl time.Duration, err error) {
 	p := routine
-	// An offer may be running out. Readers get theirs together, and must not all poll.
-	if r.Handoff && r.Kind != driver.Read {
+	if r.Handoff && !manyHolders(r.Kind, r.Capacity) { // an offer may be running out
 		p = urgent
 	}
 	for {
