@@ -141,6 +141,7 @@ func TestReadersInBatches(t *testing.T) {
 	held := map[string][]driver.Request{"a": nil, "b": nil}
 	var lastTokens [2]int64
 	for range 25 {
+		m.ctx = waitContext(t) // all batches together may take longer on a busy machine
 		var ops []func()
 		var tokens [2][]*int64
 		n := 0

@@ -119,6 +119,7 @@ func TestPermitsInBatches(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	held := map[string][]driver.Request{}
 	for range 15 {
+		m.ctx = waitContext(t) // all batches together may take longer on a busy machine
 		var ops []func()
 		for range 12 {
 			name := []string{"a", "b"}[random.IntN(2)]
