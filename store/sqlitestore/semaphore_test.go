@@ -66,6 +66,7 @@ func wantUsed(t *testing.T, s *Store, want int64) {
 }
 
 func TestCoverOutlastsPermits(t *testing.T) {
+	t.Parallel()
 	ss, hs := newHolders(t, 3, 3)
 	s := ss[0]
 	wantHolder := func(i int) {
@@ -92,6 +93,7 @@ func TestCoverOutlastsPermits(t *testing.T) {
 }
 
 func TestPermitsEndWithTheirCover(t *testing.T) {
+	t.Parallel()
 	ss, hs := newHolders(t, 2, 2)
 	s := ss[0]
 	execSQL(t, s, "DELETE FROM holds") // as an older client does
@@ -107,6 +109,7 @@ func TestPermitsEndWithTheirCover(t *testing.T) {
 }
 
 func TestTryTakesPermitsOfDeadHolders(t *testing.T) {
+	t.Parallel()
 	ss, _ := newHolders(t, 3, 3)
 	crash(t, ss[0])
 	crash(t, ss[1])
@@ -118,6 +121,7 @@ func TestTryTakesPermitsOfDeadHolders(t *testing.T) {
 }
 
 func TestDeadClientsCauseNoMismatch(t *testing.T) {
+	t.Parallel()
 	ss, _ := newHolders(t, 2, 2)
 	waiter := enqueuePermits(t, ss[0], 1, 2)
 	crash(t, ss[1])
@@ -140,6 +144,7 @@ func TestDeadClientsCauseNoMismatch(t *testing.T) {
 }
 
 func TestWaiterWatchesEveryHolder(t *testing.T) {
+	t.Parallel()
 	ss, hs := newHolders(t, 3, 3)
 	var qs []*queued
 	for range watchPositions + 1 {
@@ -159,6 +164,7 @@ func TestWaiterWatchesEveryHolder(t *testing.T) {
 }
 
 func TestPermitsPassDeadWaiter(t *testing.T) {
+	t.Parallel()
 	if !canWatch {
 		t.Skip("not applicable: this system has no inotify: waiters poll")
 	}
@@ -177,6 +183,7 @@ func TestPermitsPassDeadWaiter(t *testing.T) {
 }
 
 func TestReleaseOffersOnlyPermitsThatFit(t *testing.T) {
+	t.Parallel()
 	const fit = 2*frontSize + 1
 	s := quietStore(t, privateDir(t))
 	mustPermit(t, s, 1, 2*fit+2, time.Hour)
@@ -200,6 +207,7 @@ func TestReleaseOffersOnlyPermitsThatFit(t *testing.T) {
 }
 
 func TestMissedPermitsProbeTickets(t *testing.T) {
+	t.Parallel()
 	ss, hs := newHolders(t, 2, 2)
 	s := ss[0]
 	var qs []*queued
@@ -216,6 +224,7 @@ func TestMissedPermitsProbeTickets(t *testing.T) {
 }
 
 func TestPermitsDoNotYieldToOlderClients(t *testing.T) {
+	t.Parallel()
 	ss, hs := newHolders(t, 1, 1)
 	q := enqueuePermits(t, ss[0], 1, 1)
 	execSQL(t, ss[0], `INSERT INTO clients VALUES ('old', '', '', 0, '', '', 0);
@@ -227,6 +236,7 @@ func TestPermitsDoNotYieldToOlderClients(t *testing.T) {
 
 // A container may have its own boot ID.
 func TestPermitOfferFromOtherBoot(t *testing.T) {
+	t.Parallel()
 	ss, hs := newHolders(t, 2, 2)
 	q := enqueuePermits(t, ss[0], 1, 2)
 	mustRelease(t, ss[0], hs[0])
@@ -236,6 +246,7 @@ func TestPermitOfferFromOtherBoot(t *testing.T) {
 }
 
 func TestRevokedPermitsCannotRejoin(t *testing.T) {
+	t.Parallel()
 	s := quietStore(t, privateDir(t))
 	r := permitRequest(1, 2, time.Hour)
 	r.Queue = true
@@ -255,6 +266,7 @@ func TestRevokedPermitsCannotRejoin(t *testing.T) {
 }
 
 func TestDatabaseWithoutSemaphores(t *testing.T) {
+	t.Parallel()
 	ss, hs := newReaders(t, 1)
 	old := ss[0]
 	writer := enqueueAs(t, old, driver.Write)
