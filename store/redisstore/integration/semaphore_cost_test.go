@@ -117,17 +117,17 @@ func TestPermitsInBatches(t *testing.T) {
 	e := newEnv(t, redistest.Shared(t), redisstore.HashLayout)
 	m := newMergeEnv(t, e.url(e.Addr()))
 	random := rand.New(rand.NewPCG(1, 2))
-	held := map[string][]driver.Request{}
-	for range 15 {
+	held, tokens := map[string][]driver.Request{}, map[string][]*int64{}
+	for batch := range 16 {
 		m.ctx = waitContext(t) // all batches together may take longer on a busy machine
 		var ops []func()
 		for range 12 {
-			name := []string{"a", "b"}[random.IntN(2)]
+			name := []string{"a", "a", "a", "b"}[random.IntN(4)]
 			holds, choice := held[name], random.IntN(10)
 			if choice == 0 && len(holds) > 0 {
 				ops = append(ops, m.try(holds[0], nil)) // a duplicate
 				continue
-			} else if choice < 5 && len(holds) > 0 {
+			} else if choice < 4 && len(holds) > 0 {
 				i := random.IntN(len(holds))
 				h := driver.Hold{Name: name, Kind: driver.Permit, Owner: holds[i].Owner}
 				held[name] = slices.Delete(holds, i, i+1)
@@ -141,15 +141,19 @@ func TestPermitsInBatches(t *testing.T) {
 			r := m.request(name)
 			r.Kind, r.Fair, r.TTL = driver.Permit, true, time.Duration(1+random.IntN(4))*time.Hour
 			r.Permits, r.Capacity = 1+random.IntN(3), limit
-			used := r.Permits
+			if batch%4 > 1 { // similar requests take a shorter path
+				r.Permits, r.TTL = 1, time.Duration(1+random.IntN(4)/3)*time.Hour
+			}
+			used, token := r.Permits, new(int64)
 			for _, h := range holds {
 				used += h.Permits
 			}
 			if used <= limit {
-				held[name] = append(holds, r)
+				held[name], tokens[name] = append(holds, r), append(tokens[name], token)
 			}
 			ops = append(ops, func() {
-				_, err := m.store.Try(m.ctx, r)
+				g, err := m.store.Try(m.ctx, r)
+				*token = g.Last
 				if _, busy := err.(*driver.Busy); busy != (used > limit) || !busy && err != nil {
 					t.Errorf("Try for a total of %d permits: %v", used, err)
 				}
@@ -158,6 +162,11 @@ func TestPermitsInBatches(t *testing.T) {
 		m.together(ops...)
 		for name, holds := range held {
 			e.checkPermits(name, holds...)
+		}
+	}
+	for _, granted := range tokens {
+		for i := range granted[1:] {
+			e.checkIncreasing(*granted[i], *granted[i+1])
 		}
 	}
 }

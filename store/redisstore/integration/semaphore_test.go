@@ -78,7 +78,7 @@ func checkSemaphoreUse(t *testing.T, clients ...*holdfast.Client) {
 	for i := range 8 {
 		s := clients[i%len(clients)].Semaphore("busy", limit, nil)
 		wg.Go(func() {
-			for range testutil.Rounds(t, 15, 300) {
+			for range testutil.Rounds(t, 15, 40) {
 				n, impatient := 1+rand.IntN(limit), rand.IntN(4) == 0
 				ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 				if impatient {

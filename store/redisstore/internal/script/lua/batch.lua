@@ -39,9 +39,9 @@
 --        only tickets keep a request from a held lock, the first one's remaining ms follow.
 --        One of several operations fails with {"error", text}.
 --
--- This file, those in inline and each usual.lua handle only the usual cases. They define no
--- functions, because Lua would create them on every run. Anything else, including any failed
--- command, is left to lib/operation.lua, which starts the operation again.
+-- This file, those in inline, each usual.lua and sem/repeated.lua handle only the usual cases. They
+-- define no functions, because Lua would create them on every run. Anything else, including any
+-- failed command, is left to lib/operation.lua, which starts the operation again.
 
 local KEYS, ARGV, try, tonumber = KEYS, ARGV, redis.pcall, tonumber
 local keyCount, publishMode = #KEYS, ARGV[3]
@@ -74,8 +74,13 @@ for k = 1, keyCount, 3 do
   if shared then
     if code == 'R' or code == 'U' then
       --include rw/usual
-    elseif code ~= 'W' and code ~= 'D' and not (semaphores and semaphores[lock]) then
-      --include sem/usual
+    elseif code ~= 'W' and code ~= 'D' then
+      local s = semaphores and semaphores[lock]
+      if s then
+        --include sem/repeated
+      else
+        --include sem/usual
+      end
     end
   elseif releases then
     if code == 'r' and (ttl == '0' or ttl == '-1') and publishMode ~= 'SPUBLISH PUBLISH' then
@@ -131,6 +136,11 @@ for k = 1, keyCount, 3 do
   n, a = n + 1, a + (releases and 4 or 6)
   reply = reply or { 0, 0 }
   reply[n] = result
+end
+if semaphores then
+  for _, s in pairs(semaphores) do
+    --include sem/recount
+  end
 end
 reply[1] = now or 0
 return reply

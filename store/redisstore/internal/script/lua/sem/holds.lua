@@ -53,8 +53,11 @@ end
 -- readRecord returns an owner's token as a string, its permits, and whether its hold is
 -- revoked. It returns nil if there is no record.
 local function readRecord(s, owner)
-  local state, token, permits = string.match(redis.call('GET', recordKey(s, owner)) or '', '^(%D*)(%d+) (%d+)$')
-  return token, permits, state ~= ''
+  local record = redis.call('GET', recordKey(s, owner))
+  if record then
+    local state, token, permits = string.match(record, '^(%D*)(%d+) (%d+)$')
+    return token, permits, state ~= ''
+  end
 end
 
 -- timeLeft returns the remaining ms of a hold, or nil if it has no member. The ACL need not

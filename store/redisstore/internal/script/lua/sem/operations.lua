@@ -49,14 +49,14 @@ local function acquirePermits(s, op, deadline)
   elseif not left and (first or s.used + permits > limit + 0) then
     return heldResult(s, op, first)
   end
-  -- Each hold has its own copy of its token, so the counter need not outlast it.
-  local token, reason = mint(op.counter, 0, 1, op.floor)
+  local token, reason = nextToken(s, op, op.floor)
   if not token then
     return { 'corrupt', reason }
   elseif left then
     redis.call('SET', recordKey(s, op.owner), formatToken(token) .. ' ' .. held, 'KEEPTTL')
   else
     addHold(s, op.owner, formatToken(token), permits, op.ttlText, limit)
+    s.code, s.permits = op.code, permits -- for repeated.lua
   end
   return token
 end
@@ -73,6 +73,9 @@ local function releasePermits(s, op)
   if s then
     local token, permits = readRecord(s, op.owner)
     freed = token and redis.call('DEL', recordKey(s, op.owner)) and removeMember(s, op.owner, permits)
+    if freed and permits ~= s.permits then -- for repeated.lua
+      s.code, s.permits = nil, permits
+    end
     s.stale = op.queued and not pcall(withdrawAndServe, s, op, freed)
   elseif op.queued then
     queueRelease(op, false)
@@ -96,6 +99,9 @@ return function(op, deadline)
     removeExpired(s)
   end
   local result = (op.code == 'V' and releasePermits or acquirePermits)(s, op, deadline)
-  semaphores[op.lock] = s and s.limit and not s.stale and s or nil
+  if s and s.limit and not s.stale then
+    -- Only a request that has to wait creates the queue.
+    semaphores[op.lock], s.unqueued = s, not op.queued and type(result) ~= 'table'
+  end
   return result
 end

@@ -8,10 +8,26 @@
 -- How many tickets remind looks at. The others find out at their next refresh.
 local maxReminded = 32
 
+-- nextToken returns a token, or nil and the reason. It reserves one
+-- for each operation of the call at once. Each hold has its own copy of its token, so the
+-- counter need not outlast it.
+local function nextToken(s, op, floor)
+  if not s.token or s.token == s.lastToken or s.token < floor then
+    local block = (single or plusOne) and 1 or keyCount / 3
+    local last, reason = mint(op.counter, 0, block, floor)
+    if not last then
+      return nil, reason
+    end
+    s.token, s.lastToken = last - block, last
+  end
+  s.token = s.token + 1
+  return s.token
+end
+
 -- promote turns a ticket into a hold.
 local function promote(s, op, t, permits, limit)
   -- A grantable ticket expects the default token options.
-  local token = t.grantable and t.reachable and not counterTTL and mint(op.counter, 0, 1, t.floor)
+  local token = t.grantable and t.reachable and not counterTTL and nextToken(s, op, t.floor)
   token = token and formatToken(token)
   addHold(s, t.owner, token or '0', permits, token and t.life or t.owner == op.owner and op.ttl or t.left, limit)
   removeTicket(op.queue, t.score)
