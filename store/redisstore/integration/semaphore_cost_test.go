@@ -170,3 +170,22 @@ func TestPermitsInBatches(t *testing.T) {
 		}
 	}
 }
+
+// The shorter path for similar requests in a batch must respect how they differ.
+func TestSimilarPermitsInOneBatch(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t, redistest.Shared(t), redisstore.HashLayout)
+	m := newMergeEnv(t, e.url(e.Addr()))
+	rs := m.requests("", 7)
+	for i := range rs {
+		rs[i].Name, rs[i].Kind, rs[i].Fair, rs[i].Permits, rs[i].Capacity = "k", driver.Permit, true, 1, 10
+	}
+	rs[3].TTL, rs[4].NotAfter, rs[5].Capacity, rs[6].Floor = 2*time.Hour, time.Now().Add(-time.Minute), 11, 5e15
+	ops := []func(){m.try(rs[0], nil), m.try(rs[1], nil), m.try(rs[2], nil), m.try(rs[3], nil), m.try(rs[5], driver.ErrKind)}
+	m.together(append(ops, m.try(rs[4], driver.ErrUnavailable), func() {
+		if g, err := m.store.Try(m.ctx, rs[6]); err != nil || g.Last <= rs[6].Floor {
+			t.Errorf("Try = %d, %v; want a token above %d", g.Last, err, rs[6].Floor)
+		}
+	})...)
+	e.checkPermits("k", rs[0], rs[1], rs[2], rs[3], rs[6])
+}
