@@ -189,13 +189,22 @@ func TestClusterRenewalCost(t *testing.T) { // not parallel: a moving slot would
 	rdb := redis.NewClusterClient(&redis.ClusterOptions{Addrs: c.Addrs()})
 	var trips roundTripCounter
 	rdb.OnNewNode(func(node *redis.Client) { node.AddHook(&trips) })
-	store := storeFactory(t, rdb, &redisstore.Options{Prefix: rand.Text() + ":"})()
+	prefix := rand.Text() + ":"
+	store := storeFactory(t, rdb, &redisstore.Options{Prefix: prefix})()
 	const holds = 3000
-	hs := make([]driver.Hold, holds)
-	for i := range hs {
-		hs[i] = driver.Hold{Name: fmt.Sprint(i), Kind: driver.Mutex, Owner: holdfastOwner, TTL: time.Minute}
+	var hs []driver.Hold
+	// Missing holds that share a slot would be checked again in another round trip.
+	for i, used := 0, map[int64]bool{}; len(hs) < holds; i++ {
+		slot, err := rdb.ClusterKeySlot(t.Context(), fmt.Sprint(prefix, i)).Result()
+		if err != nil {
+			t.Fatal(err)
+		}
+		if !used[slot] {
+			used[slot] = true
+			hs = append(hs, driver.Hold{Name: fmt.Sprint(i), Kind: driver.Mutex, Owner: holdfastOwner, TTL: time.Minute})
+		}
 	}
-	g, err := store.Try(t.Context(), driver.Request{Name: "7", Kind: driver.Mutex, Owner: holdfastOwner, TTL: waitTimeout / 2, NotAfter: time.Now().Add(time.Minute)})
+	g, err := store.Try(t.Context(), driver.Request{Name: hs[7].Name, Kind: driver.Mutex, Owner: holdfastOwner, TTL: waitTimeout / 2, NotAfter: time.Now().Add(time.Minute)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -215,7 +224,7 @@ func TestClusterRenewalCost(t *testing.T) { // not parallel: a moving slot would
 	if n := renew(); n != 1 {
 		t.Errorf("%d holds were renewed, want 1", n)
 	}
-	if n, limit := trips.n.Load(), int32(holds/500+2*3); n > limit { // each of the three masters may get partial batches
+	if n, limit := trips.n.Load(), int32(holds/500+3); n > limit { // each of the three masters may get a partial batch
 		t.Errorf("%d round trips for %d holds, want at most %d", n, holds, limit)
 	}
 }
