@@ -24,7 +24,7 @@ for server in $servers; do
 done
 envoy='envoy-1.40.0'
 proxy_tests='^Test(Real|Imitated)Proxy'
-many_names_tests='^Test(U9|U10|CostOfManyNames|NamesDoNotStay)'
+many_names_tests='^Test(U9|U10|CostOfManyNames|NamesDoNotStay|PermitsThroughLongQueue)'
 
 # try_install_servers installs what the tests on real servers and broken networks need.
 try_install_servers() {
@@ -37,7 +37,7 @@ run_area() {
   case $1 in
     core) try_install gcc && gotest_race "${flags[@]}" . ./internal/{engine,clock,lockerr,storeurl} ./driver/... ./holdfasttest/... ./store/memstore/... ;;
     sqlite)
-      # Under the race detector, SQLite is too slow to renew so many locks.
+      # Under the race detector, SQLite is too slow for so many locks and waiters.
       try_install gcc unshare && gotest_race "${flags[@]}" -skip "$many_names_tests" ./store/sqlitestore/... &&
         gotest "${flags[@]}" -run "$many_names_tests" ./store/sqlitestore/...
       ;;
