@@ -28,14 +28,17 @@ const (
 	// These limits apply instead behind others in the writerQueue.
 	minQueuedBackoff = 50 * time.Millisecond
 	maxQueuedBackoff = time.Second
+	// maxOpeningBackoff applies while a connection is set up.
+	maxOpeningBackoff = 250 * time.Millisecond
 )
 
 // A priority says how a call waits while the database is locked.
-type priority bool
+type priority uint8
 
 const (
-	routine priority = false // in the writerQueue
-	urgent  priority = true  // by polling, because a hold depends on the call
+	routine priority = iota // in the writerQueue
+	urgent                  // by polling, because a hold depends on the call
+	opening                 // by polling less often, because costly attempts starve the lock's holder
 )
 
 // errReplaced means that the path no longer refers to the open database.
@@ -81,7 +84,7 @@ func openDatabase(ctx context.Context, dir stateDir, done <-chan struct{}) (*dat
 	if err := d.connect(ctx); err != nil {
 		return nil, d.guard.release(func() error { return err })
 	}
-	if err := d.retry(ctx, done, urgent, d.setUp); err != nil {
+	if err := d.retry(ctx, done, opening, d.setUp); err != nil {
 		_ = d.close(ctx)
 		return nil, err
 	}
@@ -203,8 +206,11 @@ func (d *database) retry(ctx context.Context, done <-chan struct{}, p priority, 
 	var first <-chan struct{}
 	blocker := -1 // not looked up until the wait outlasts a short write
 	delay, limit := minBackoff, maxBackoff
-	if p == routine {
+	switch p {
+	case routine:
 		first, delay, limit = d.writers.join(), minQueuedBackoff, maxQueuedBackoff
+	case opening:
+		delay, limit = timerResolution, maxOpeningBackoff
 	}
 	for ; isBusy(err); delay = min(2*delay, limit) {
 		if delay < timerResolution/2 {
