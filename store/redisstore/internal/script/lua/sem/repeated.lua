@@ -13,10 +13,15 @@ if s.unqueued and s.permits then
       result = try('DEL', record) == 1 and -2
     end
   elseif code == s.code and s.token < s.lastToken and s.token >= ARGV[a + 4] + 0 and now <= ARGV[a + 3] + 0 then
-    local used, expiry = s.used + s.permits, s.now + ttl
-    local recorded = used <= s.limit and expiry <= s.last
-      and try('SET', record, string.format('%.0f %s', s.token + 1, s.permits), 'PX', ttl, 'NX')
-    local added = recorded and recorded.ok and tonumber(try('ZADD', lock, -used, s.header, expiry, member))
+    local used, expiry, token = s.used + s.permits, s.now + ttl, string.format('%d', s.token + 1)
+    if #token ~= 16 then -- as in inline/grant.lua
+      token = string.format('%.0f', s.token + 1)
+    end
+    if s.expiry ~= expiry then -- Redis is slow to turn a number into an argument
+      s.expiry, s.expiryText = expiry, string.format('%.0f', expiry)
+    end
+    local recorded = used <= s.limit and expiry <= s.last and try('SET', record, token .. ' ' .. s.permits, 'PX', ttl, 'NX')
+    local added = recorded and recorded.ok and tonumber(try('ZADD', lock, string.format('-%d', used), s.header, s.expiryText, member))
     if added then -- 0 if the member has outlasted its record, as in addHold
       s.used, s.overcounted, s.token = added == 1 and used or s.used, added == 0, s.token + 1
       result = s.token
