@@ -94,20 +94,10 @@ func (r *requester) try(values, caller context.Context, handoff bool) (driver.Gr
 			r.aborting.Wait() // otherwise Leave could abort this owner's next request
 		}()
 	}
-	r.values = values
-	suspended, sent := e.clock.Suspended(), time.Now()
-	// A notified grant counts from an earlier request, so it would ignore a suspend since then.
-	handoff = handoff && suspended == r.suspended
-	r.suspended, r.ticket = suspended, false
-	r.last = driver.Request{
-		Name: r.key.Name, Kind: r.key.Kind, Owner: r.owner, TTL: r.cfg.TTL,
-		NotAfter: sent.Add(timeout), Floor: e.tokenFloor.Load(), Block: r.block,
-		Queue: r.queue, Fair: r.fair, Handoff: handoff, AtLeast: r.cfg.MinHold,
-		Permits: r.cfg.Permits, Capacity: r.cfg.Capacity,
-	}
+	sent := r.prepare(values, timeout, handoff)
 	g, err := e.store.Try(ctx, r.last)
 	r.latency = time.Since(sent)
-	if !handoff { // otherwise there may have been no request
+	if !r.last.Handoff { // otherwise there may have been no request
 		e.fast.Store(ctx.Err() == nil && r.latency < fastReply)
 	}
 	if err != nil {
@@ -122,6 +112,24 @@ func (r *requester) try(values, caller context.Context, handoff bool) (driver.Gr
 		r.strayUntil = r.last.NotAfter
 	}
 	return g, nil
+}
+
+// prepare sets r.last to the next request, and returns the time. It is separate from try to
+// keep that frame small: a few more bytes double the stack of every waiting caller.
+func (r *requester) prepare(values context.Context, timeout time.Duration, handoff bool) time.Time {
+	e := r.engine
+	r.values = values
+	suspended, sent := e.clock.Suspended(), time.Now()
+	// A notified grant counts from an earlier request, so it would ignore a suspend since then.
+	handoff = handoff && suspended == r.suspended
+	r.suspended, r.ticket = suspended, false
+	r.last = driver.Request{
+		Name: r.key.Name, Kind: r.key.Kind, Owner: r.owner, TTL: r.cfg.TTL,
+		NotAfter: sent.Add(timeout), Floor: e.tokenFloor.Load(), Block: r.block,
+		Queue: r.queue, Fair: r.fair, Handoff: handoff, AtLeast: r.cfg.MinHold,
+		Permits: r.cfg.Permits, Capacity: r.cfg.Capacity,
+	}
+	return sent
 }
 
 func (r *requester) newHold(g driver.Grant) *hold {

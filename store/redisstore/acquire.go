@@ -36,13 +36,8 @@ const maxRouteAttempts = 5
 func (s *Store) acquire(ctx context.Context, r driver.Request, send sendFunc) (driver.Grant, error) {
 	sent := time.Now()
 	if r.Kind != driver.Mutex {
-		if err := s.checkKind(r.Kind); err != nil {
+		if err := s.checkShared(&r); err != nil {
 			return driver.Grant{}, err
-		}
-	}
-	if r.Kind == driver.Permit {
-		if err := driver.CheckPermits(r.Permits, r.Capacity); err != nil {
-			return driver.Grant{}, fmt.Errorf("%w: %v", driver.ErrRefused, err)
 		}
 	}
 	keys := s.keys.All(r.Name)
@@ -107,29 +102,37 @@ func (s *Store) acquireOn(ctx context.Context, n *transport.Node, keys keyspace.
 			g := s.grant(n, r, token, sent, ttl)
 			g.Copies = reply.Resent
 			return g, nil
-		case "busy":
-			return driver.Grant{}, s.queued(r, sent, busyError(reply, cursor), false, reply.From(4))
-		case "other":
-			_, redisson := contentKind(reply.Text(1))
-			return driver.Grant{}, s.queued(r, sent, s.otherContentError(r, reply, cursor), redisson, reply.From(5))
-		case "limit":
-			return driver.Grant{}, &driver.LimitError{InUse: int(reply.Int(1)), Wanted: r.Capacity}
-		case "denied":
-			return driver.Grant{}, timeoutKeyError(reply.Text(1))
-		case "corrupt":
-			return driver.Grant{}, s.corruptCounterError(r.Name, reply)
-		case "quarantine", "outdated", "corrupt-record":
-			return driver.Grant{}, s.proposalError(reply)
 		case "late":
 			// Nothing was written. The clock estimate may have been wrong and is now
 			// corrected, so retry once.
-			if retried {
-				return driver.Grant{}, lateError(r, reply)
+			if !retried {
+				continue
 			}
-		default:
-			return driver.Grant{}, reply.Unexpected()
 		}
+		return driver.Grant{}, s.refusal(r, sent, reply, cursor)
 	}
+}
+
+// refusal returns the error for a reply that is not a grant.
+func (s *Store) refusal(r driver.Request, sent time.Time, reply *script.Reply, cursor any) error {
+	switch reply.Text(0) {
+	case "busy":
+		return s.queued(r, sent, busyError(reply, cursor), false, reply.From(4))
+	case "other":
+		_, redisson := contentKind(reply.Text(1))
+		return s.queued(r, sent, s.otherContentError(r, reply, cursor), redisson, reply.From(5))
+	case "limit":
+		return &driver.LimitError{InUse: int(reply.Int(1)), Wanted: r.Capacity}
+	case "denied":
+		return timeoutKeyError(reply.Text(1))
+	case "corrupt":
+		return s.corruptCounterError(r.Name, reply)
+	case "quarantine", "outdated", "corrupt-record":
+		return s.proposalError(reply)
+	case "late":
+		return lateError(r, reply)
+	}
+	return reply.Unexpected()
 }
 
 func (s *Store) sendAcquire(ctx context.Context, n *transport.Node, keys keyspace.LockKeys, r driver.Request) (*script.Reply, error) {

@@ -21,6 +21,16 @@ func (s *Store) kinds() (kinds []driver.Kind, hint string) {
 	return []driver.Kind{driver.Read, driver.Write, driver.Permit}, ""
 }
 
+// checkShared returns an error unless the store can serve r, which is not for a mutex.
+func (s *Store) checkShared(r *driver.Request) error {
+	if r.Kind == driver.Permit {
+		if err := driver.CheckPermits(r.Permits, r.Capacity); err != nil {
+			return fmt.Errorf("%w: %v", driver.ErrRefused, err)
+		}
+	}
+	return s.checkKind(r.Kind)
+}
+
 // checkKind returns an error unless the store has locks of kind k, which is not Mutex.
 func (s *Store) checkKind(k driver.Kind) error {
 	if s.source != rediserr.FromQuorumURL && s.sharedScripts(k) != nil {
