@@ -33,21 +33,25 @@ func openHoldfastNoHandoff(ctx context.Context, s settings) (locker, error) {
 }
 
 func (h *holdfastLocker) Lock(ctx context.Context, name string) (func() error, error) {
-	lease, err := h.acquire(ctx, name)
+	if h.kind != "" {
+		return h.lockShared(ctx, name)
+	}
+	return unlockFunc(h.client.Mutex(name, &h.options).Lock(ctx))
+}
+
+// lockShared is separate so that its frame does not count as a mutex waiter's stack.
+func (h *holdfastLocker) lockShared(ctx context.Context, name string) (func() error, error) {
+	if h.kind == readKind {
+		return unlockFunc(h.client.RWMutex(name, &holdfast.RWMutexOptions{TTL: h.options.TTL}).RLock(ctx))
+	}
+	return unlockFunc(h.client.Semaphore(name, semaphoreLimit, &holdfast.SemaphoreOptions{TTL: h.options.TTL}).Acquire(ctx, 1))
+}
+
+func unlockFunc(lease *holdfast.Lease, err error) (func() error, error) {
 	if err != nil {
 		return nil, err
 	}
 	return lease.Unlock, nil
-}
-
-func (h *holdfastLocker) acquire(ctx context.Context, name string) (*holdfast.Lease, error) {
-	switch h.kind {
-	case readKind:
-		return h.client.RWMutex(name, &holdfast.RWMutexOptions{TTL: h.options.TTL}).RLock(ctx)
-	case permitKind:
-		return h.client.Semaphore(name, semaphoreLimit, &holdfast.SemaphoreOptions{TTL: h.options.TTL}).Acquire(ctx, 1)
-	}
-	return h.client.Mutex(name, &h.options).Lock(ctx)
 }
 
 func (h *holdfastLocker) Close() error { return h.client.Close(context.Background()) }
