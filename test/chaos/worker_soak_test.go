@@ -33,6 +33,9 @@ const (
 	hotCallers  = 4 // goroutines of each client that take hotLock
 	readers     = 2 // goroutines of each client that read a read-write lock
 	poolCallers = 2 // goroutines of each client that take permits
+
+	// permitTime is longer than an acquire on any store, so that the semaphore fills up.
+	permitTime = 20 * time.Millisecond
 )
 
 // workerEnv makes the test binary run as a client. Its value is a worker in JSON.
@@ -139,6 +142,7 @@ func (w worker) hold(lease *holdfast.Lease, g grant, downgrade bool) {
 		switch {
 		case g.Permits > 0:
 			w.post(lease, "/work", g, nil)
+			time.Sleep(permitTime)
 		case g.Read:
 			w.readTwice(lease, g)
 		default:
