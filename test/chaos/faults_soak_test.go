@@ -5,6 +5,7 @@ package chaos
 import (
 	"errors"
 	"slices"
+	"strings"
 	"syscall"
 	"time"
 
@@ -139,15 +140,28 @@ var splitBrain = fault{name: "split-brain", allowed: exceptions{overlaps: true, 
 	r.awaitLoss()
 }}
 
-var killMinority = fault{name: "kill-minority", inject: func(r *run) {
+// beginWithAllVotes is like begin, but waits until every server of a quorum has the holder's
+// lock. A contended lock may be granted by a bare majority, and its first renewal adds the rest.
+func (r *run) beginWithAllVotes() {
 	r.begin()
+	observer := open(r.t, r.url)
+	r.await("every server has the lock", func() bool {
+		h, err := observer.Holder(r.t.Context(), heldLock)
+		servertest.Check(r.t, err)
+		return strings.Count(h.Votes, ",") == len(r.servers)-1
+	})
+	r.began = now()
+}
+
+var killMinority = fault{name: "kill-minority", inject: func(r *run) {
+	r.beginWithAllVotes()
 	r.kill(r.servers[:len(r.servers)/2]...)
 	r.awaitRenewal()
 }}
 
 // Each client reaches another majority.
 var partition = fault{name: "partition", inject: func(r *run) {
-	r.begin()
+	r.beginWithAllVotes()
 	for i, c := range r.clients {
 		link := c.links[r.servers[i]]
 		link.HoldRequests()
