@@ -16,7 +16,8 @@ type leaseContext struct {
 }
 
 func (l *Lease) newContext(parent context.Context) *leaseContext {
-	ctx, cancel := l.handle.Bind(parent)
+	ctx, cancel := context.WithCancelCause(parent)
+	l.handle.CancelAtEnd(ctx, cancel)
 	return &leaseContext{Context: ctx, cancel: cancel, lease: l}
 }
 
@@ -41,12 +42,14 @@ type leaseKey struct {
 	exclusive bool // skip readers
 }
 
+func (k leaseKey) matches(l *Lease) bool {
+	return k.name == l.Name() && (k.client == nil || k.client == l.client) && (!k.exclusive || l.handle.Kind() != driver.Read)
+}
+
 func (c *leaseContext) Value(key any) any {
 	held := c.checkHeld() // for every key, because context.Cause calls Value
-	if k, ok := key.(leaseKey); ok && held && k.name == c.lease.Name() {
-		if (k.client == nil || k.client == c.lease.client) && (!k.exclusive || c.lease.handle.Kind() != driver.Read) {
-			return c.lease
-		}
+	if k, ok := key.(leaseKey); ok && held && k.matches(c.lease) {
+		return c.lease
 	}
 	return c.Context.Value(key)
 }

@@ -42,20 +42,38 @@ func (c *Client) Do(ctx context.Context, name string, fn func(ctx context.Contex
 }
 
 func (l *Lease) do(ctx context.Context, fn func(context.Context, *Lease) error) error {
+	return runLocked(ctx, l, func(ctx context.Context) error { return fn(ctx, l) })
+}
+
+// A holding is a Lease or a MultiLease.
+type holding interface {
+	Bind(parent context.Context) context.Context
+
+	// finish unlocks. It also returns the lock that had ended before, and why, unless the
+	// caller had unlocked it.
+	finish() (name string, cause, unlockErr error)
+}
+
+func (l *Lease) finish() (name string, cause, unlockErr error) {
+	if cause = l.handle.Err(); errors.Is(cause, ErrNotHeld) {
+		cause = nil
+	}
+	return l.Name(), cause, l.unlock()
+}
+
+// runLocked runs fn, unlocks l and returns the result of Do.
+func runLocked(ctx context.Context, l holding, fn func(context.Context) error) error {
 	returned := false
 	defer func() {
 		if !returned { // fn panicked or called runtime.Goexit
-			l.Unlock()
+			l.finish()
 		}
 	}()
-	err := fn(l.Bind(ctx), l)
+	err := fn(l.Bind(ctx))
 	returned = true
-	cause := l.handle.Err()
-	if errors.Is(cause, ErrNotHeld) { // fn called Unlock
-		cause = nil
-	}
+	name, cause, unlockErr := l.finish()
 	var loss error
-	if unlockErr := l.unlock(); errors.Is(unlockErr, ErrLost) && !errors.Is(cause, ErrLost) {
+	if errors.Is(unlockErr, ErrLost) && !errors.Is(cause, ErrLost) {
 		loss = unlockErr
 	}
 	if cause == nil {
@@ -70,7 +88,7 @@ func (l *Lease) do(ctx context.Context, fn func(context.Context, *Lease) error) 
 	if errors.Is(err, cause) {
 		cause, err = err, nil
 	}
-	return lockerr.Join(wrap("hold", l.Name(), lockerr.Join(cause, loss)), err)
+	return lockerr.Join(wrap("hold", name, lockerr.Join(cause, loss)), err)
 }
 
 // withoutCanceled removes context.Canceled from err and keeps the errors joined to it.

@@ -67,10 +67,12 @@ func (m *Mutex) TryLock(ctx context.Context) (*Lease, error) {
 
 type acquireFunc func(engine.Key, engine.HoldConfig) (*engine.Handle, error)
 
+var errNoClient = lockerr.Invalid("the lock has no client; get it from a client that Open or New returned")
+
 // lock obtains a lease and reports the outcome to the observer.
 func (m *Mutex) lock(ctx context.Context, acquire acquireFunc) (*Lease, error) {
 	if m == nil || m.client.checkOpened() != nil {
-		return nil, wrap("lock", m.Name(), lockerr.Invalid("the lock has no client; get it from a client that Open or New returned"))
+		return nil, wrap("lock", m.Name(), errNoClient)
 	}
 	if m.client.opts.Observer == nil {
 		l, err := m.acquireOrReenter(ctx, acquire)
@@ -101,8 +103,7 @@ func (m *Mutex) acquireOrReenter(ctx context.Context, acquire acquireFunc) (*Lea
 	if c.engine.Closing() {
 		return nil, ErrClosed
 	}
-	// Permits are never shared with a nested call. The store reports a mix of kinds.
-	if outer := c.leaseFrom(ctx, m.name); outer != nil && m.kind != driver.Permit && outer.Permits() == 0 {
+	if outer := m.outerLease(ctx); outer != nil {
 		l, err := m.reenter(ctx, outer)
 		if err == nil || outer.handle.Err() == nil {
 			return l, err
@@ -140,17 +141,32 @@ func (m *Mutex) holdConfig() (cfg engine.HoldConfig, err error) {
 	return cfg, err
 }
 
+// outerLease returns the lease in ctx that a call must share or fail on, or nil.
+func (m *Mutex) outerLease(ctx context.Context) *Lease {
+	// Permits are never shared with a nested call. The store reports a mix of kinds.
+	if outer := m.client.leaseFrom(ctx, m.name); outer != nil && m.kind != driver.Permit && outer.Permits() == 0 {
+		return outer
+	}
+	return nil
+}
+
+// checkReentry returns an error unless a call may share the hold of outer.
+func (m *Mutex) checkReentry(outer *Lease) error {
+	switch {
+	case m.kind == driver.Read:
+		// A reader needs no option. It excludes no other reader, and a request of its own
+		// could queue behind a writer that waits for outer.
+		return nil
+	case !m.opts.Reentrant || outer.handle.Kind() == driver.Read:
+		return outer.handle.HeldError(ErrDeadlock)
+	}
+	return m.opts.checkReentry(outer.handle.Config())
+}
+
 // reenter returns another lease on the hold of outer, if the options allow it.
 func (m *Mutex) reenter(ctx context.Context, outer *Lease) (*Lease, error) {
-	// A reader needs no option. It excludes no other reader, and a request of its own could
-	// queue behind a writer that waits for outer.
-	if m.kind != driver.Read {
-		if !m.opts.Reentrant || outer.handle.Kind() == driver.Read {
-			return nil, outer.handle.HeldError(ErrDeadlock)
-		}
-		if err := m.opts.checkReentry(outer.handle.Config()); err != nil {
-			return nil, err
-		}
+	if err := m.checkReentry(outer); err != nil {
+		return nil, err
 	}
 	h, err := outer.handle.Reenter(m.kind)
 	if err != nil {

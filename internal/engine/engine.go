@@ -85,6 +85,9 @@ func New(s driver.Store, cfg Config) *Engine {
 // error, because a wrong address is more likely than an outage.
 func (e *Engine) MarkContacted() { e.contacted.Store(true) }
 
+// Go runs f in a goroutine that Close waits for. It does nothing once the store is closed.
+func (e *Engine) Go(f func()) { e.tasks.start(func(context.Context) { f() }) }
+
 // sharedConfig returns a read-only copy of cfg. Consecutive holds with equal options share
 // one, which saves memory.
 func (e *Engine) sharedConfig(cfg HoldConfig) *HoldConfig {

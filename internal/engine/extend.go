@@ -43,8 +43,8 @@ func (h *hold) addExtension(d time.Duration) (*extension, error) {
 	now := h.engine.clock.Now()
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.cfg.MaxHold > 0 {
-		d = min(d, h.granted.Add(h.cfg.MaxHold).Sub(now))
+	if limit, ok := h.maxHoldEndLocked(); ok {
+		d = min(d, limit.Sub(now))
 	}
 	ttl := h.cfg.ttlFor(d, h.validity.skew)
 	if limit := MaxTTL(h.engine.profile); d > limit || ttl > limit {

@@ -138,9 +138,22 @@ func (hd *Handle) Deadline() time.Time {
 	return h.engine.clock.ToSystem(at)
 }
 
-// Bind returns a child of parent that is canceled when the handle ends.
-func (hd *Handle) Bind(parent context.Context) (context.Context, context.CancelCauseFunc) {
-	ctx, cancel := context.WithCancelCause(parent)
+// StartMaxHold starts the time limit of a hold with HoldConfig.DeferMaxHold, unless it has
+// started already.
+func (hd *Handle) StartMaxHold() {
+	h := hd.hold
+	now := h.engine.clock.Now()
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.cfg.DeferMaxHold && h.cfg.MaxHold > 0 && !h.turn.limited {
+		h.turn.start, h.turn.limited = now.Sub(h.granted), true
+		h.scheduleLocked(now)
+	}
+}
+
+// CancelAtEnd calls cancel, which must cancel ctx, when the handle ends. It may forget the
+// call once ctx is done.
+func (hd *Handle) CancelAtEnd(ctx context.Context, cancel context.CancelCauseFunc) {
 	hd.hold.mu.Lock()
 	cause := hd.cause
 	if cause == nil {
@@ -153,7 +166,6 @@ func (hd *Handle) Bind(parent context.Context) (context.Context, context.CancelC
 	if cause != nil {
 		cancel(cause)
 	}
-	return ctx, cancel
 }
 
 // addContextLocked adds c. Before the slice grows, it removes canceled contexts, because

@@ -19,10 +19,11 @@ const handoffWindow = 10 * time.Millisecond
 
 // turn is the current caller's use of a hold. It is guarded by hold.mu.
 type turn struct {
-	token int64
-	start time.Duration // since the grant
-	spare int32         // tokens left for later callers
-	brief bool          // the caller unlocked within handoffWindow
+	token   int64
+	start   time.Duration // since the grant
+	spare   int32         // tokens left for later callers
+	limited bool          // see Handle.StartMaxHold
+	brief   bool          // the caller unlocked within handoffWindow
 }
 
 // allowsLocalHandoff reports whether holds may be passed on. The limits of NoRenew,

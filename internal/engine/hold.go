@@ -74,12 +74,18 @@ func (h *hold) err(now time.Time) error {
 
 // endsAtLocked returns when the hold ends unless it is renewed, and with which cause.
 func (h *hold) endsAtLocked() (time.Time, error) {
-	if h.cfg.MaxHold > 0 {
-		if limit := h.granted.Add(h.cfg.MaxHold); limit.Before(h.validity.deadline) {
-			return limit, lockerr.ErrMaxHold
-		}
+	if limit, ok := h.maxHoldEndLocked(); ok && limit.Before(h.validity.deadline) {
+		return limit, lockerr.ErrMaxHold
 	}
 	return h.validity.deadline, lockerr.ErrLost
+}
+
+// maxHoldEndLocked returns when the hold reaches MaxHold, if that limit applies.
+func (h *hold) maxHoldEndLocked() (time.Time, bool) {
+	if h.cfg.MaxHold == 0 || h.cfg.DeferMaxHold && !h.turn.limited {
+		return time.Time{}, false
+	}
+	return h.granted.Add(h.turn.start).Add(h.cfg.MaxHold), true
 }
 
 func (h *hold) endIfDueLocked(now time.Time) callbacks {

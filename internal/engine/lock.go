@@ -25,7 +25,8 @@ type WaitLimits struct {
 	MaxWaiters int           // 0 means no limit
 }
 
-func (l WaitLimits) expired() bool { return !l.Deadline.IsZero() && !time.Now().Before(l.Deadline) }
+// Expired reports whether the deadline has passed.
+func (l WaitLimits) Expired() bool { return !l.Deadline.IsZero() && !time.Now().Before(l.Deadline) }
 
 // Lock waits in the lock's local queue until it acquires the lock, ctx is done or a
 // limit is reached.
@@ -33,7 +34,7 @@ func (e *Engine) Lock(ctx context.Context, key Key, cfg HoldConfig, limits WaitL
 	var firstUnusable time.Time
 	for {
 		h, err := e.acquire(ctx, key, cfg, limits)
-		if errors.Is(err, driver.ErrUnavailable) && ctx.Err() == nil && limits.expired() {
+		if errors.Is(err, driver.ErrUnavailable) && ctx.Err() == nil && limits.Expired() {
 			err = lockerr.Matching(err, context.DeadlineExceeded)
 		}
 		if err != nil {
@@ -45,7 +46,7 @@ func (e *Engine) Lock(ctx context.Context, key Key, cfg HoldConfig, limits WaitL
 		}
 		// The grant arrived too late to use, which counts as an unavailable store.
 		switch {
-		case limits.expired():
+		case limits.Expired():
 			return nil, lockerr.Matching(err, context.DeadlineExceeded)
 		case firstUnusable.IsZero():
 			firstUnusable = time.Now()

@@ -35,16 +35,17 @@ func MaxTTL(p driver.Profile) time.Duration {
 // HoldConfig holds the validated options of a hold. A grant can go to any waiter with
 // an equal HoldConfig.
 type HoldConfig struct {
-	TTL       time.Duration // at least MinHold
-	BaseTTL   time.Duration // the TTL before it was raised to MinHold; sets the pace of renewals
-	StopTime  time.Duration // MutexOptions.Margin
-	DriftRate float64       // a fraction of the TTL
-	FixedStop bool          // the caller chose StopTime, so it must not be lowered
-	NoRenew   bool
-	Fair      bool
-	NoHandoff bool
-	MaxHold   time.Duration // 0 means no limit
-	MinHold   time.Duration // MutexOptions.AtLeast
+	TTL          time.Duration // at least MinHold
+	BaseTTL      time.Duration // the TTL before it was raised to MinHold; sets the pace of renewals
+	StopTime     time.Duration // MutexOptions.Margin
+	DriftRate    float64       // a fraction of the TTL
+	FixedStop    bool          // the caller chose StopTime, so it must not be lowered
+	NoRenew      bool
+	Fair         bool
+	NoHandoff    bool
+	DeferMaxHold bool          // MaxHold counts from Handle.StartMaxHold, not from the grant
+	MaxHold      time.Duration // 0 means no limit
+	MinHold      time.Duration // MutexOptions.AtLeast
 
 	Permits, Capacity int // for a semaphore only
 }
