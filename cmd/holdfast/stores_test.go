@@ -3,10 +3,12 @@
 package main
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
 
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/etcdtest"
 	"github.com/holdfast-go/holdfast/internal/testutil/mysqltest"
 	"github.com/holdfast-go/holdfast/internal/testutil/pgtest"
@@ -32,16 +34,35 @@ var handoffStores = storeURLs{
 
 // TestStoreScripts runs testdata/stores/*.txt on each store, with only the URL changed.
 // The store's name is in $STORE, and is also a condition. SQLite and Redis have their own
-// scripts in testdata, and share only those for read-write locks and semaphores.
+// scripts in testdata, and share only those for read-write locks, semaphores and --also.
+// The last also runs on a quorum and, in the soak, on a cluster, which is slow to start.
 func TestStoreScripts(t *testing.T) {
+	const also = "testdata/stores/also.txt"
 	for name, newURL := range scriptStores {
 		runOnStore(t, name, newURL, scriptParams("testdata/stores"))
 	}
 	for name, newURL := range handoffStores {
 		params := scriptParams("")
-		params.Files = []string{"testdata/stores/readwrite.txt", "testdata/stores/semaphore.txt"}
+		params.Files = []string{"testdata/stores/readwrite.txt", "testdata/stores/semaphore.txt", also}
 		runOnStore(t, name, newURL, params)
 	}
+	params := scriptParams("")
+	params.Files = []string{also}
+	runOnStore(t, "redlock", majorityURL, params)
+	if testutil.Soak {
+		runOnStore(t, "cluster", clusterURL, params)
+	}
+}
+
+// majorityURL returns a quorum with one of three servers down, so that no result depends on
+// which server replies first.
+func majorityURL(tb testing.TB) string {
+	a, b := redistest.Start(tb, redistest.Spec{}), redistest.Start(tb, redistest.Spec{})
+	return "redlock://" + a.Addr() + "," + b.Addr() + "," + closedAddr(tb) + "?quarantine=off"
+}
+
+func clusterURL(tb testing.TB) string {
+	return "redis+cluster://" + strings.Join(redistest.StartCluster(tb, redistest.Spec{}).Addrs(), ",")
 }
 
 func runOnStore(t *testing.T, name string, newURL func(testing.TB) string, params testscript.Params) {

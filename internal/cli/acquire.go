@@ -17,21 +17,27 @@ import (
 	"github.com/holdfast-go/holdfast/store/sqlitestore"
 )
 
-// grant permits the command to run. Either lease is set, or an outer run holds the
-// same lock.
+// grant permits the command to run. Either leases is set, or outer runs hold the same
+// locks. Both lists are in the order of [runner.names].
 type grant struct {
-	lease *holdfast.Lease
-	nest  nesting
+	leases   []*holdfast.Lease
+	borrowed []nesting
+	inside   bool // an outer run holds some lock
 }
 
-// acquire opens the store and acquires the lock, unless an outer run holds it. The
+// acquire opens the store and acquires the locks, unless outer runs hold them. The
 // library does not retry a store that has never replied, so acquire does that for the
 // duration of --wait, or for busyTimeout if a SQLite store is only busy.
 func (r *runner) acquire(ctx context.Context) (g grant, err error) {
 	if r.held, err = outerLocks(); err != nil {
 		r.out.Warnf("%v", err)
 	}
-	r.start, r.observe = time.Now(), newObserver(r.out)
+	r.start, r.cursor.names = time.Now(), slices.Sorted(slices.Values(r.names()))
+	report := newObserver(r.out)
+	r.observe = func(ctx context.Context, e holdfast.Event) {
+		r.cursor.observe(e)
+		report(ctx, e)
+	}
 	timeout := openTimeout
 	for failures := 1; ; failures++ {
 		g, err = r.attempt(ctx, timeout)
@@ -41,7 +47,7 @@ func (r *runner) acquire(ctx context.Context) (g grant, err error) {
 		if !isOutage(err) || r.waitLeft() <= 0 || ctx.Err() != nil {
 			return g, err
 		}
-		r.observe(ctx, holdfast.Event{Kind: holdfast.AcquireFailed, Name: r.name, Err: err})
+		r.observe(ctx, holdfast.Event{Kind: holdfast.AcquireFailed, Name: r.cursor.name(), Err: err})
 		backoff.Sleep(ctx, min(backoff.Delay(failures), r.waitLeft()))
 		if r.waitLeft() <= 0 {
 			return g, err
@@ -72,17 +78,17 @@ func (r *runner) attempt(ctx context.Context, timeout time.Duration) (g grant, e
 		ctx, cancel := context.WithTimeout(ctx, timeout)
 		defer cancel()
 		// A nested run may only read, which a store that cannot grant locks still allows.
-		mayBorrow := slices.ContainsFunc(r.held, func(o outerLock) bool { return o.Name == r.name })
+		mayBorrow := slices.ContainsFunc(r.held, func(o outerLock) bool { return slices.Contains(r.cursor.names, o.Name) })
 		o := holdfast.Options{Label: r.label(), Observer: r.observe, NoPing: mayBorrow}
 		if r.store, err = openStore(ctx, &r.flags.storeFlags, r.out, o); err != nil {
 			return g, err
 		}
 	}
-	if g.nest, err = resolveNesting(ctx, r.store.client, r.held, r.name, r.flags.kindFlags); err != nil || g.nest.same != nil {
+	if g, err = r.borrowAll(ctx); err != nil || g.borrowed != nil {
 		return g, err
 	}
 	r.store.printWarnings(r.out)
-	g.lease, err = r.lock(ctx)
+	g.leases, err = r.lock(ctx)
 	return g, err
 }
 
@@ -95,26 +101,28 @@ func (r *runner) label() string {
 	return filepath.Base(r.argv[0])
 }
 
-func (r *runner) lock(ctx context.Context) (*holdfast.Lease, error) {
-	lease, err := r.tryOrWait(ctx)
-	if err == nil {
+func (r *runner) lock(ctx context.Context) ([]*holdfast.Lease, error) {
+	r.cursor.index.Store(0)
+	leases, err := r.tryOrWait(ctx)
+	for _, lease := range leases {
 		r.out.Emit(output.Event{
-			Event: "acquired", Name: r.name, Token: lease.Token(), Kind: lease.Kind(), Waited: output.Seconds(time.Since(r.start)),
+			Event: "acquired", Name: lease.Name(), Token: lease.Token(), Kind: lease.Kind(), Waited: output.Seconds(time.Since(r.start)),
 			Permits: lease.Permits(), Usage: output.Usage{Limit: r.flags.limit},
 		})
-		return lease, nil
 	}
 	switch {
 	case ctx.Err() == nil && errors.Is(err, holdfast.ErrHeld):
 		return nil, r.reportHeld(ctx, err, time.Since(r.start))
 	case errors.Is(err, holdfast.ErrMaxHold):
-		return nil, r.lostBeforeStart(err)
+		return nil, r.lostBeforeStart(r.name, err)
+	case errors.Is(err, holdfast.ErrRevoked): // during the wait for a later name
+		return nil, exit.Errorf(exit.Lost, "%w; %s did not run", err, r.argv[0])
 	case errors.Is(err, holdfast.ErrInvalid):
 		return nil, r.flags.usageError(err)
 	case errors.Is(err, holdfast.ErrKind):
-		return nil, r.flags.kindError(r.name, err)
+		return nil, r.flags.kindError(r.cursor.name(), err)
 	}
-	return nil, err
+	return leases, err
 }
 
 // optionFlags names the flags in the library's errors about options.
@@ -123,7 +131,19 @@ var optionFlags = strings.NewReplacer(
 	"; free it immediately instead", "; use --now to free it",
 )
 
-type lockFunc func(context.Context) (*holdfast.Lease, error)
+// A lockFunc returns a lease for each of [runner.names], or none and an error.
+type lockFunc func(context.Context) ([]*holdfast.Lease, error)
+
+// single adapts a call that acquires one lock.
+func single(lock func(context.Context) (*holdfast.Lease, error)) lockFunc {
+	return func(ctx context.Context) ([]*holdfast.Lease, error) {
+		lease, err := lock(ctx)
+		if err != nil {
+			return nil, err
+		}
+		return []*holdfast.Lease{lease}, nil
+	}
+}
 
 // lockFuncs returns the calls that acquire the kind of lock that the flags select.
 func (r *runner) lockFuncs() (wait, try lockFunc) {
@@ -132,35 +152,41 @@ func (r *runner) lockFuncs() (wait, try lockFunc) {
 	if f.wait > 0 {
 		maxWait, patience = max(r.waitLeft(), 1), -1 // The first request always completes.
 	}
+	if len(f.also) > 0 {
+		m := r.store.client.Multi(r.names(), &holdfast.MultiOptions{
+			TTL: f.ttl, MaxHold: f.maxHold, Margin: f.killGrace, Wait: maxWait, Patience: patience, Fair: f.fair,
+		})
+		return r.multiLockFunc(m.Lock), r.multiLockFunc(m.TryLock)
+	}
 	if f.kindFlag() == "" {
 		m := r.store.client.Mutex(r.name, &holdfast.MutexOptions{
 			TTL: f.ttl, MaxHold: f.maxHold, Margin: f.killGrace, Wait: maxWait, Patience: patience, AtLeast: f.atLeast, Fair: f.fair,
 		})
-		return m.Lock, m.TryLock
+		return single(m.Lock), single(m.TryLock)
 	}
 	if f.limit > 0 {
 		s := r.store.client.Semaphore(r.name, f.limit, &holdfast.SemaphoreOptions{
 			TTL: f.ttl, MaxHold: f.maxHold, Margin: f.killGrace, Wait: maxWait, Patience: patience,
 		})
-		wait = func(ctx context.Context) (*holdfast.Lease, error) { return s.Acquire(ctx, f.permits) }
-		try = func(ctx context.Context) (*holdfast.Lease, error) { return s.TryAcquire(ctx, f.permits) }
+		wait = single(func(ctx context.Context) (*holdfast.Lease, error) { return s.Acquire(ctx, f.permits) })
+		try = single(func(ctx context.Context) (*holdfast.Lease, error) { return s.TryAcquire(ctx, f.permits) })
 		return wait, try
 	}
 	rw := r.store.client.RWMutex(r.name, &holdfast.RWMutexOptions{
 		TTL: f.ttl, MaxHold: f.maxHold, Margin: f.killGrace, Wait: maxWait, Patience: patience,
 	})
 	if f.shared {
-		return rw.RLock, rw.TryRLock
+		return single(rw.RLock), single(rw.TryRLock)
 	}
-	return rw.Lock, rw.TryLock
+	return single(rw.Lock), single(rw.TryLock)
 }
 
-func (r *runner) tryOrWait(ctx context.Context) (*holdfast.Lease, error) {
+func (r *runner) tryOrWait(ctx context.Context) ([]*holdfast.Lease, error) {
 	wait, try := r.lockFuncs()
 	if r.flags.noWait {
 		return try(ctx)
 	}
-	stop := startProgress(ctx, &progress{out: r.out, client: r.store.client, name: r.name, kind: r.flags.kindFlags, scope: r.store.scope})
+	stop := startProgress(ctx, &progress{out: r.out, client: r.store.client, current: r.cursor.name, kind: r.flags.kindFlags, scope: r.store.scope})
 	defer stop()
 	return wait(ctx)
 }
@@ -168,12 +194,16 @@ func (r *runner) tryOrWait(ctx context.Context) (*holdfast.Lease, error) {
 // reportHeld prints the holder and returns the exit code for a held lock.
 func (r *runner) reportHeld(ctx context.Context, err error, waited time.Duration) error {
 	code := r.flags.heldCode(exit.Code(err))
-	b := r.currentBlockers(ctx, err)
-	e := b.Event("held", r.name)
+	held, ok := errors.AsType[*holdfast.HeldError](err)
+	if !ok {
+		held = &holdfast.HeldError{Name: r.name}
+	}
+	b := r.currentBlockers(ctx, held)
+	e := b.Event("held", held.Name)
 	e.Waited, e.Code = output.Seconds(waited), &code
 	r.out.Emit(e)
 	if !r.out.JSON {
-		r.out.Infof("held", "lock %q %s %s; %s did not run (%s)", r.name, b.Verb(), b.ForWaiter(), r.argv[0], r.describeWait(waited))
+		r.out.Infof("held", "lock %q %s %s; %s did not run (%s)", held.Name, b.Verb(), b.ForWaiter(), r.argv[0], r.describeWait(waited))
 	}
 	return exit.Silent(code)
 }

@@ -71,7 +71,7 @@ problems that could lose locks.`,
 		SilenceUsage:  true,
 
 		SuggestionsMinimumDistance: 2,
-		PersistentPreRunE:          func(c *cobra.Command, args []string) error { return screenName(c, args, out) },
+		PersistentPreRunE:          func(c *cobra.Command, args []string) error { return screenNames(c, args, out) },
 		RunE:                       func(c *cobra.Command, _ []string) error { return c.Help() },
 	}
 	root.SetErr(os.Stderr)

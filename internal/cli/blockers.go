@@ -3,7 +3,6 @@ package cli
 import (
 	"cmp"
 	"context"
-	"errors"
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/cli/output"
@@ -40,24 +39,20 @@ func waiterAhead(ctx context.Context, client *holdfast.Client, name string) bool
 	return false
 }
 
-// currentBlockers looks up the hosts and pids that err lacks. The holders may have
-// changed since err was returned.
-func (r *runner) currentBlockers(ctx context.Context, err error) output.Blockers {
+// currentBlockers looks up the hosts and pids that held lacks. The holders may have
+// changed since it was returned.
+func (r *runner) currentBlockers(ctx context.Context, held *holdfast.HeldError) output.Blockers {
 	ctx, cancel := context.WithTimeout(ctx, closeTimeout)
 	defer cancel()
 	client := r.store.client
-	held, ok := errors.AsType[*holdfast.HeldError](err)
-	if !ok {
-		held = new(holdfast.HeldError)
-	}
-	hs, err := client.HoldersOf(ctx, r.name)
+	hs, err := client.HoldersOf(ctx, held.Name)
 	if len(hs) > 0 {
 		b := blockersOf(ctx, client, hs, r.flags.kindFlags)
 		b.Behind = b.Behind || held.WriterWaiting && b.Kind == output.KindRead
 		return b
 	}
 	if err == nil {
-		if ws, _ := client.Waiters(ctx, r.name); len(ws) > 0 && ws[0].Owner == held.Owner {
+		if ws, _ := client.Waiters(ctx, held.Name); len(ws) > 0 && ws[0].Owner == held.Owner {
 			return output.ReservedFor(ws[0])
 		}
 	}

@@ -93,6 +93,9 @@ func (l *commandLine) readFlags() error {
 			if n++; len(l.rest) < n {
 				return missingValue(last)
 			}
+			if last.Name == "also" && strings.HasPrefix(l.rest[1], "-") { // as after an unset variable
+				return exit.Usagef("--also needs a lock name; if the name starts with a hyphen, use --also=NAME")
+			}
 		}
 		for _, f := range flags {
 			l.names = append(l.names, f.Name)

@@ -56,6 +56,7 @@ type runFlags struct {
 	kindFlags
 	wait, ttl, maxHold, atLeast, killGrace time.Duration
 	noWait, fair, signalCommand            bool
+	also                                   []string
 	label, command                         string
 	onLost                                 string
 	heldExit                               int // -1 if not set
@@ -69,6 +70,7 @@ func (r *runFlags) register(c *cobra.Command) {
 	f.SetNormalizeFunc(flockAlias)
 	f.Var(waitValue{(*durationValue)(&r.wait), false}, "wait", "maximum time to wait for the lock (default unlimited)")
 	f.BoolVarP(&r.noWait, "no-wait", "n", false, "fail immediately if the lock is held")
+	f.StringArrayVar(&r.also, "also", nil, "hold the lock `NAME` too; repeat the flag for more names")
 	f.BoolVarP(&r.shared, "shared", "s", false, "hold the lock for reading, together with other shared runs")
 	f.BoolVar(&r.write, "write", false, "hold the lock for writing, which also excludes other libraries' read-write locks")
 	f.Var(&countValue{&r.limit, holdfast.MaxLimit, "N"}, "limit", "let up to N runs hold the lock at once, as a semaphore with N permits")
@@ -108,7 +110,7 @@ func (r *runFlags) resolve(c *cobra.Command) error {
 		return exit.Usagef("--wait and --no-wait cannot be used together")
 	}
 	r.sessionTimeout = r.ttl
-	return cmp.Or(r.storeFlags.resolve(c), r.checkLabel(), r.checkGrace(), r.resolveKind(c.Flags().Changed("exclusive")), r.checkFair())
+	return cmp.Or(r.storeFlags.resolve(c), r.checkLabel(), r.checkGrace(), r.checkAlso(), r.resolveKind(c.Flags().Changed("exclusive")), r.checkFair())
 }
 
 // checkFair reports what the library would report only once the quorum has replied.

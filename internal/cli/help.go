@@ -16,6 +16,11 @@ rest wait in order of arrival. A run with --permits K counts as K of them. All
 runs of the NAME must give the same N. --limit does not work with --shared,
 --write or --at-least, or on a redlock:// store.
 
+With --also, run holds up to 100 locks together, and starts COMMAND only when it
+has all. It acquires them in byte order, so such runs cannot deadlock each
+other, and holds the earlier ones while it waits. The loss of any one counts as
+a lost lock. --also does not work with --shared, --write, --limit or --at-least.
+
 As in flock(1), the -- is optional if the line is unambiguous, and -n, -w, -E,
 -c, -s and -x work. NAME is not a file, and does not exclude flock itself.
 Durations look like 500ms, 30s, 5min, 1h30m or 1d.
@@ -49,17 +54,21 @@ The default store is embedded and local to this user and machine. In a container
 it prints a warning; pass --store sqlite: to use it without the warning.
 
 Environment of COMMAND:
-  HOLDFAST_NAME   The lock name.
-  HOLDFAST_TOKEN  The fencing token. Send it with each read and write, so that
-                  the resource can reject tokens below the highest it has seen.
-  HOLDFAST_HELD   All enclosing locks. A nested run of the same NAME uses the
-                  outer lock and ignores lock flags such as --max-hold. The lock
-                  lasts until all such runs end. They do not take turns.
-                  Inside a run with --shared, they must use --shared too.
-                  With --limit, each nested run acquires its own permits.
+  HOLDFAST_NAME    The lock name.
+  HOLDFAST_TOKEN   The fencing token of NAME. Send it with each read and write,
+                   so that the resource can reject tokens below the highest it
+                   has seen.
+  HOLDFAST_TOKENS  The tokens of NAME and of each --also, in the order given and
+                   separated by spaces. In a script: set -- $HOLDFAST_TOKENS
+  HOLDFAST_HELD    All enclosing locks. A nested run of the same NAME uses the
+                   outer lock and ignores lock flags such as --max-hold. The
+                   lock lasts until all such runs end. They do not take turns.
+                   Inside a run with --shared, they must use --shared too.
+                   With --limit, each nested run acquires its own permits.
+                   With --also, outer runs must hold all of its names or none.
 
 Run exits with the code of COMMAND (128+n if signal n killed it), or with:
-   64  invalid flag, value or lock name, or a nested run would wait for itself
+   64  invalid flag, value or lock name, or a nested run could deadlock
    69  the store is unreachable
    74  the lock is held and --wait expired
    75  the lock is held and --no-wait was given
@@ -76,7 +85,8 @@ resting}, pid, signal, code, waited and held (both in seconds), kind, readers,
 writer_waiting, reserved, permits, permits_in_use, limit, holders, waiters_ahead
 and message. The events are waiting, acquire_failed, acquired, nested, started,
 signal, renewed_late, renewal_failed, subscription_down, subscription_up,
-given_back, lost, exited, released, held, warning and error.`
+given_back, lost, exited, released, held, warning and error. With --also, each
+lock has its own acquired, nested and released events.`
 
 const runExamples = `  # Run one backup at a time; a second run waits for the first.
   holdfast run backup -- ./backup.sh
@@ -97,6 +107,9 @@ const runExamples = `  # Run one backup at a time; a second run waits for the fi
   # Run at most four encoders at once. A large file counts as two.
   holdfast run --limit 4 encoders -- ./encode small.mov
   holdfast run --limit 4 --permits 2 encoders -- ./encode large.mov
+
+  # Hold two locks together.
+  holdfast run db:orders --also db:archive -- ./move-old-orders
 
   # Use a shell for shell syntax.
   holdfast run nightly -- sh -c 'make clean && make all'

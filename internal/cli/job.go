@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/holdfast-go/holdfast"
@@ -22,10 +23,10 @@ type lease interface {
 	Check() error
 }
 
-// job is a command that runs under a lease. It is not safe for concurrent use.
+// job is a command that runs under leases. It is not safe for concurrent use.
 type job struct {
 	out      *output.Printer
-	lease    lease
+	leases   []lease // the first one names the job in events
 	sigs     chan os.Signal
 	borrows  <-chan borrow.Request
 	grace    time.Duration
@@ -41,7 +42,7 @@ type job struct {
 
 	exited     bool
 	code       int  // the command's exit code, once it has exited
-	terminated bool // the job was ended because the lease ended
+	terminated bool // the job was ended because a lease ended
 	unkillable bool // a process survived SIGKILL
 }
 
@@ -53,12 +54,12 @@ func (j *job) run(s proc.Spec) (err error) {
 		return err
 	}
 	j.statuses, j.nested = j.child.Statuses(), s.Nested
-	j.out.Emit(output.Event{Event: "started", Name: j.lease.Name(), Token: j.lease.Token(), PID: j.child.PID()})
+	j.out.Emit(output.Event{Event: "started", Name: j.leases[0].Name(), Token: j.leases[0].Token(), PID: j.child.PID()})
 	start := time.Now()
 	j.supervise()
 	j.child.Close(j.code > exit.SignalBase || j.terminated)
 	if j.exited {
-		j.out.Emit(output.Event{Event: "exited", Name: j.lease.Name(), Code: &j.code, Held: output.Seconds(time.Since(start))})
+		j.out.Emit(output.Event{Event: "exited", Name: j.leases[0].Name(), Code: &j.code, Held: output.Seconds(time.Since(start))})
 	}
 	return nil
 }
@@ -71,19 +72,36 @@ func (j *job) exitCode() int {
 	return j.code
 }
 
+// firstEnded returns a lease that has ended, or nil.
+func (j *job) firstEnded() lease {
+	for _, l := range j.leases {
+		if l.Check() != nil {
+			return l
+		}
+	}
+	return nil
+}
+
+// firstToEnd returns the lease with the earliest deadline.
+func (j *job) firstToEnd() lease {
+	return slices.MinFunc(j.leases, func(a, b lease) int { return a.Deadline().Compare(b.Deadline()) })
+}
+
 // supervise returns when the job is over.
 func (j *job) supervise() {
-	lost := j.lease.Context().Done()
+	lost := make(chan lease, len(j.leases))
+	for _, l := range j.leases {
+		defer context.AfterFunc(l.Context(), func() { lost <- l })()
+	}
 	renewal := j.followRenewals()
 	var maxHold, poll <-chan time.Time
 	for !j.terminated {
 		select {
-		case <-lost:
-			lost = nil
-			j.handleLoss(context.Cause(j.lease.Context()))
+		case l := <-lost:
+			j.handleLoss(l, context.Cause(l.Context()))
 			maxHold = j.maxHold // A lost lease no longer enforces --max-hold.
 		case <-maxHold:
-			j.handleLoss(holdfast.ErrMaxHold)
+			j.handleLoss(j.leases[0], holdfast.ErrMaxHold)
 		case <-renewal:
 			renewal = j.followRenewals()
 		case status := <-j.statuses:
@@ -121,7 +139,8 @@ func (j *job) handleStatus(s proc.Status) (over bool) {
 	j.record(s)
 	switch {
 	case s.Expired:
-		j.handleLoss(cmp.Or(context.Cause(j.lease.Context()), errStalled))
+		l := cmp.Or(j.firstEnded(), j.firstToEnd())
+		j.handleLoss(l, cmp.Or(context.Cause(l.Context()), errStalled))
 		return true
 	case s.Signaled:
 		j.rest.signaled = true
@@ -173,7 +192,7 @@ func (j *job) handleSignal(s os.Signal) {
 }
 
 func (j *job) emitSignal(s os.Signal) {
-	j.out.Emit(output.Event{Event: "signal", Name: j.lease.Name(), Signal: proc.SignalName(s)})
+	j.out.Emit(output.Event{Event: "signal", Name: j.leases[0].Name(), Signal: proc.SignalName(s)})
 }
 
 // countInterrupt kills the command on the second interrupt and reports whether it
@@ -189,10 +208,10 @@ func (j *job) countInterrupt() bool {
 	return true
 }
 
-// resume continues a stopped command. If the lease ended during the stop, the
+// resume continues a stopped command. If a lease ended during the stop, the
 // command must not run again, except with --on-lost warn.
 func (j *job) resume() {
-	if j.warnOnly || j.lease.Check() == nil {
+	if j.warnOnly || j.firstEnded() == nil {
 		j.child.Resume()
 	}
 }

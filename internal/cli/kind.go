@@ -63,7 +63,7 @@ func (k *kindFlags) usageError(err error) error {
 }
 
 // kindError restates the library's error about a name that has another limit or kind.
-func (k *kindFlags) kindError(name string, err error) error {
+func (r *runFlags) kindError(name string, err error) error {
 	if e, ok := errors.AsType[*holdfast.LimitError](err); ok {
 		return exit.Errorf(exit.Refused, "lock %q is in use with --limit %d, not %d; use the same limit, or change it while nobody holds or waits",
 			name, e.InUse, e.Wanted)
@@ -73,10 +73,12 @@ func (k *kindFlags) kindError(name string, err error) error {
 		return err
 	}
 	remedy := "add --limit"
-	if k.limit > 0 {
+	if r.limit > 0 {
 		remedy = "remove --limit"
-	} else if flag := k.kindFlag(); flag != "" {
+	} else if flag := r.kindFlag(); flag != "" {
 		remedy = "replace " + flag + " with --limit"
+	} else if len(r.also) > 0 {
+		remedy = "lock it in a separate run with --limit"
 	}
 	return exit.Errorf(exit.Refused, "lock %q is in use as a %s, not as a %s; %s or choose another name",
 		name, lockTypes[e.InUse], lockTypes[e.Wanted], remedy)

@@ -21,12 +21,15 @@ func TestRunWaitsForPermits(t *testing.T) {
 		newRunner := func(f runFlags) (*runner, *strings.Builder) {
 			in, stderr := newTestInspector(t, server.Store())
 			f.kindFlags, f.heldExit = kindFlags{limit: 3, permits: 2}, -1
-			return &runner{out: in.out, store: in.store, name: "k", argv: []string{"job"}, flags: f, start: time.Now()}, stderr
+			return &runner{out: in.out, store: in.store, name: "k", cursor: cursor{names: []string{"k"}}, argv: []string{"job"}, flags: f, start: time.Now()}, stderr
 		}
 		first, _ := newRunner(runFlags{maxHold: time.Hour, killGrace: 7 * time.Second})
 		l, err := first.lock(t.Context())
-		if err != nil || l.Permits() != 2 || l.Margin() != 7*time.Second {
-			t.Fatalf("lock = %v with %d permits and a margin of %v, want nil, 2 and 7s", err, l.Permits(), l.Margin())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if l[0].Permits() != 2 || l[0].Margin() != 7*time.Second {
+			t.Fatalf("got %d permits and a margin of %v, want 2 and 7s", l[0].Permits(), l[0].Margin())
 		}
 
 		second, stderr := newRunner(runFlags{wait: time.Minute})
@@ -39,7 +42,7 @@ func TestRunWaitsForPermits(t *testing.T) {
 		}
 
 		time.Sleep(time.Hour)
-		if err := context.Cause(l.Context()); !errors.Is(err, holdfast.ErrMaxHold) {
+		if err := context.Cause(l[0].Context()); !errors.Is(err, holdfast.ErrMaxHold) {
 			t.Errorf("the lease ended with %v, want ErrMaxHold", err)
 		}
 	})

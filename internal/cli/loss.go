@@ -22,21 +22,23 @@ const (
 // errStalled is the cause of a loss that only the watchdog noticed.
 var errStalled = fmt.Errorf("%w: the process was paused or stalled", holdfast.ErrLost)
 
-// handleLoss reacts to the end of the lease.
-func (j *job) handleLoss(cause error) {
-	if j.warnOnly && !errors.Is(cause, holdfast.ErrMaxHold) {
-		j.reportLoss(cause, "the command keeps running (--on-lost warn)")
+// handleLoss reacts to the end of a lease.
+func (j *job) handleLoss(l lease, cause error) {
+	if errors.Is(cause, holdfast.ErrMaxHold) {
+		l = j.leases[0] // All reach it together.
+	} else if j.warnOnly {
+		j.reportLoss(l, cause, "the command keeps running (--on-lost warn)")
 		return
 	}
-	j.reportLoss(cause, "terminating the command")
+	j.reportLoss(l, cause, "terminating the command")
 	j.terminate()
 	j.terminated = true
 }
 
-func (j *job) reportLoss(cause error, action string) {
-	text := describeLoss(j.lease.Name(), cause) + "; " + action
+func (j *job) reportLoss(l lease, cause error, action string) {
+	text := describeLoss(l.Name(), cause) + "; " + action
 	if j.out.JSON {
-		j.out.Emit(output.Event{Event: "lost", Name: j.lease.Name(), Token: j.lease.Token(), Message: text})
+		j.out.Emit(output.Event{Event: "lost", Name: l.Name(), Token: l.Token(), Message: text})
 		return
 	}
 	j.out.Printf("lost", "%s", text)
@@ -113,7 +115,7 @@ func (j *job) awaitGone(scope proc.Scope, timeout time.Duration) bool {
 // after the lease's deadline, so the period starts at the deadline. It starts now if
 // the deadline is still ahead, or with --on-lost warn.
 func (j *job) killAt() time.Time {
-	at := j.lease.Deadline()
+	at := j.firstToEnd().Deadline()
 	if now := time.Now(); now.Before(at) || j.warnOnly {
 		at = now
 	}
@@ -132,7 +134,7 @@ func (j *job) watchdogDeadline() time.Time {
 	if j.warnOnly {
 		return time.Time{}
 	}
-	return j.lease.Deadline().Add(j.grace - j.reserve()*3/4)
+	return j.firstToEnd().Deadline().Add(j.grace - j.reserve()*3/4)
 }
 
 // followRenewals passes a new deadline to the watchdog. It returns when to call it

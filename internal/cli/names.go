@@ -7,6 +7,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/cli/exit"
@@ -14,17 +15,32 @@ import (
 	"github.com/holdfast-go/holdfast/internal/storeurl"
 )
 
-// screenName checks the lock name or pattern of any subcommand for text that the
+// screenNames checks the lock names or pattern of any subcommand for text that the
 // library accepts, but that the user probably did not intend.
-func screenName(c *cobra.Command, args []string, out *output.Printer) error {
+func screenNames(c *cobra.Command, args []string, out *output.Printer) error {
 	what := map[string]string{"run": "lock name", "show": "lock name", "unlock": "lock name", "ls": "pattern"}[c.Name()]
 	if what == "" || len(args) == 0 {
 		return nil
 	}
 	out.Quiet, _ = c.Flags().GetBool("quiet")
 	out.JSON, _ = c.Flags().GetBool("json")
-	name := args[0]
-	if isStoreURL(name) && !isResourceURL(name) || c.Name() != "run" && slices.ContainsFunc(args[1:], isStoreURL) {
+	names := []string{args[0]}
+	if also := c.Flags().Lookup("also"); also != nil {
+		names = append(names, also.Value.(pflag.SliceValue).GetSlice()...)
+	}
+	if c.Name() != "run" && slices.ContainsFunc(args[1:], isStoreURL) {
+		return misplacedURL(what)
+	}
+	for _, name := range names {
+		if err := screenName(c, what, name, out); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func screenName(c *cobra.Command, what, name string, out *output.Printer) error {
+	if isStoreURL(name) && !isResourceURL(name) {
 		return misplacedURL(what)
 	}
 	valid := driver.CheckName(name) == nil

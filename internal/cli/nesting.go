@@ -20,9 +20,10 @@ import (
 
 // Environment variables that are set for the command.
 const (
-	envHeld  = "HOLDFAST_HELD"  // JSON list of all enclosing locks, outermost first
-	envName  = "HOLDFAST_NAME"  // name of the innermost lock
-	envToken = "HOLDFAST_TOKEN" // fencing token of the innermost lock
+	envHeld   = "HOLDFAST_HELD"   // JSON list of all enclosing locks, outermost first
+	envName   = "HOLDFAST_NAME"   // NAME of the innermost run
+	envToken  = "HOLDFAST_TOKEN"  // its fencing token
+	envTokens = "HOLDFAST_TOKENS" // that token and one for each --also, separated by spaces
 )
 
 // outerLock is an entry of HOLDFAST_HELD. A daemon can keep the variable long after
@@ -112,6 +113,29 @@ type nesting struct {
 	lent   bool       // the outer run keeps that lock until this process exits
 }
 
+// borrowAll borrows the run's locks if outer runs hold them. It refuses to borrow only some,
+// because the rest would be acquired out of order, which can deadlock with other runs.
+func (r *runner) borrowAll(ctx context.Context) (g grant, err error) {
+	var missing string
+	for _, name := range r.names() {
+		n, err := resolveNesting(ctx, r.store.client, r.held, name, r.flags.kindFlags)
+		if err != nil {
+			return grant{}, err
+		}
+		g.inside = g.inside || n.inside
+		if n.same != nil {
+			g.borrowed = append(g.borrowed, n)
+		} else {
+			missing = name
+		}
+		if g.borrowed != nil && missing != "" {
+			return grant{}, exit.Usagef("an outer run holds lock %q but not %q, so this run could deadlock; give all names to the outer run with --also",
+				g.borrowed[0].same.Name, missing)
+		}
+	}
+	return g, nil
+}
+
 // resolveNesting verifies the enclosing locks and borrows the requested one if it is
 // among them. Only a shared run can borrow from a shared run. Permits are neither lent nor
 // borrowed, so the store refuses a mix of permits and another kind.
@@ -181,15 +205,21 @@ func rank(o outerLock, name string) int {
 	return 1
 }
 
-// commandEnv returns this process's environment with the lock variables replaced.
-func commandEnv(held []outerLock, name string, token int64) []string {
+// commandEnv returns this process's environment with the lock variables replaced. The run
+// was given names, and own has their locks.
+func commandEnv(held, own []outerLock, names []string) []string {
 	env := slices.DeleteFunc(os.Environ(), func(kv string) bool {
 		key, _, _ := strings.Cut(kv, "=")
-		return key == envHeld || key == envName || key == envToken
+		return key == envHeld || key == envName || key == envToken || key == envTokens
 	})
 	list, err := json.Marshal(held)
 	if err != nil {
 		list = []byte("[]") // Encoding strings and numbers cannot fail.
 	}
-	return append(env, envHeld+"="+string(list), envName+"="+name, envToken+"="+strconv.FormatInt(token, 10))
+	var tokens []string
+	for _, name := range names {
+		i := slices.IndexFunc(own, func(o outerLock) bool { return o.Name == name })
+		tokens = append(tokens, strconv.FormatInt(own[i].Token, 10))
+	}
+	return append(env, envHeld+"="+string(list), envName+"="+names[0], envToken+"="+tokens[0], envTokens+"="+strings.Join(tokens, " "))
 }

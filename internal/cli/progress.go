@@ -19,14 +19,15 @@ const (
 
 // progress reports the current holders while a run waits for a lock.
 type progress struct {
-	out    *output.Printer
-	client *holdfast.Client
-	name   string
-	kind   kindFlags // of the run
-	scope  string    // see store.scope
-	start  time.Time
-	last   output.Blockers // in the latest event
-	detail string          // the latest poll's part of the status line
+	out     *output.Printer
+	client  *holdfast.Client
+	current func() string // returns the lock that the run waits for
+	name    string        // the latest result of current
+	kind    kindFlags     // of the run
+	scope   string        // see store.scope
+	start   time.Time
+	last    output.Blockers // in the latest event
+	detail  string          // the latest poll's part of the status line
 }
 
 // startProgress polls the store in a goroutine if progress is shown. The stop
@@ -59,6 +60,9 @@ func (p *progress) run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-t.C:
+		}
+		if name := p.current(); name != p.name {
+			p.name, p.last, due = name, output.Blockers{}, tick
 		}
 		if tick < due {
 			p.show(nil, p.detail)

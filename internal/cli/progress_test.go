@@ -52,7 +52,7 @@ func TestProgressPollsLessOften(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
 		buf := new(strings.Builder)
-		(&progress{out: output.NewPrinter(buf), client: c, name: "k", start: time.Now()}).run(ctx)
+		(&progress{out: output.NewPrinter(buf), client: c, current: func() string { return "k" }, start: time.Now()}).run(ctx)
 		if updates := strings.Count(buf.String(), "held by"); updates != 60 || store.inspections != 8 {
 			t.Errorf("%d updates and %d inspections in a minute, want 60 and 8", updates, store.inspections)
 		}

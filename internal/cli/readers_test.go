@@ -95,7 +95,7 @@ func TestReservedLock(t *testing.T) {
 			}
 		}
 
-		r := &runner{out: in.out, store: in.store, name: "k", argv: []string{"job"}, flags: runFlags{kindFlags: kindFlags{shared: true}, noWait: true, heldExit: -1}}
+		r := &runner{out: in.out, store: in.store, name: "k", cursor: cursor{names: []string{"k"}}, argv: []string{"job"}, flags: runFlags{kindFlags: kindFlags{shared: true}, noWait: true, heldExit: -1}}
 		_, err := r.lock(t.Context())
 		check("run", err, exit.Held, stderr.String())
 

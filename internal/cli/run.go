@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"os"
+	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/holdfast-go/holdfast"
@@ -18,7 +20,7 @@ import (
 type runner struct {
 	flags runFlags
 	out   *output.Printer
-	name  string
+	name  string // the first; see names
 	argv  []string
 	path  string // the command's executable
 	sigs  chan os.Signal
@@ -27,9 +29,10 @@ type runner struct {
 
 	observe func(context.Context, holdfast.Event)
 	start   time.Time // of the wait
+	cursor  cursor
 }
 
-// run acquires the lock, runs the command and releases the lock.
+// run acquires the locks, runs the command and releases the locks.
 func (r *runner) run() error {
 	r.sigs = proc.CatchSignals()
 	ctx, stop := proc.CancelOnSignal(r.sigs)
@@ -39,46 +42,52 @@ func (r *runner) run() error {
 		defer r.store.close()
 	}
 	if sig, ok := proc.CanceledBy(ctx); ok {
-		r.releaseUnused(g.lease) // The lease may be nil.
+		r.releaseUnused(g.leases)
 		return exit.Silent(exit.SignalBase + int(sig))
 	}
 	switch {
 	case err != nil:
 		return err
-	case g.nest.same != nil:
-		return r.runNested(g.nest)
+	case g.borrowed != nil:
+		return r.runNested(g.borrowed)
 	}
 	return r.runCommand(g)
 }
 
-// runNested runs the command under an outer run's lock.
-func (r *runner) runNested(n nesting) error {
-	o := *n.same
-	r.out.Emit(output.Event{Event: "nested", Name: r.name, Token: o.Token})
+// runNested runs the command under the locks of outer runs.
+func (r *runner) runNested(borrowed []nesting) error {
+	var own []outerLock
+	for _, n := range borrowed {
+		own = append(own, *n.same)
+		r.out.Emit(output.Event{Event: "nested", Name: n.same.Name, Token: n.same.Token})
+	}
 	if len(r.flags.lockFlags) > 0 {
 		r.out.Warnf("an outer run already holds lock %q; ignoring %s", r.name, strings.Join(r.flags.lockFlags, ", "))
 	}
-	for i := range r.held {
-		if r.held[i] == o {
+	for i, o := range r.held {
+		if slices.Contains(own, o) {
 			r.held[i] = o.passedBy(r.flags.kindFlags)
 		}
 	}
-	spec := r.spec(r.held, o.Token)
-	if n.lent {
+	spec := r.spec(r.held, own)
+	if !slices.ContainsFunc(borrowed, func(n nesting) bool { return !n.lent }) {
 		return r.exec(spec)
 	}
-	lease, stop := followOuter(r.store.client, o, n.until)
-	defer stop()
 	spec.Nested = true
-	j := &job{out: r.out, lease: lease, sigs: r.sigs, grace: lease.grace}
+	j := &job{out: r.out, sigs: r.sigs, grace: defaultTTL}
+	for _, n := range borrowed {
+		lease, stop := followOuter(r.store.client, *n.same, n.until)
+		defer stop()
+		j.leases, j.grace = append(j.leases, lease), min(j.grace, lease.grace)
+	}
 	if err := j.run(spec); err != nil {
 		return err
 	}
 	return exit.Silent(j.exitCode())
 }
 
-func (r *runner) spec(held []outerLock, token int64) proc.Spec {
-	return proc.Spec{Path: r.path, Args: r.argv, Env: commandEnv(held, r.name, token), NoGroupSignals: r.flags.signalCommand}
+func (r *runner) spec(held, own []outerLock) proc.Spec {
+	return proc.Spec{Path: r.path, Args: r.argv, Env: commandEnv(held, own, r.givenNames()), NoGroupSignals: r.flags.signalCommand}
 }
 
 // exec replaces this process with the command, which the outer run supervises.
@@ -95,41 +104,58 @@ func (r *runner) exec(spec proc.Spec) error {
 	return proc.Exec(spec)
 }
 
-// runCommand runs the command under the lease and reports the result.
+// runCommand runs the command under the leases and reports the result.
 func (r *runner) runCommand(g grant) error {
-	if err := g.lease.Check(); err != nil {
-		g.lease.Unlock()
-		return r.lostBeforeStart(err)
+	j := &job{out: r.out, sigs: r.sigs, grace: g.leases[0].Margin(), warnOnly: r.flags.onLost == "warn"}
+	var own []outerLock
+	var fingerprints []string
+	for _, l := range g.leases {
+		if err := l.Check(); err != nil {
+			unlockAll(g.leases)
+			return r.lostBeforeStart(l.Name(), err)
+		}
+		own = append(own, outerLock{Name: l.Name(), Token: l.Token(), Owner: l.Fingerprint()}.passedBy(r.flags.kindFlags))
+		j.leases, fingerprints = append(j.leases, l), append(fingerprints, l.Fingerprint())
 	}
-	r.warnAboutSession(g.lease)
-	own := outerLock{Name: r.name, Token: g.lease.Token(), Owner: g.lease.Fingerprint()}.passedBy(r.flags.kindFlags)
-	spec := r.spec(append(r.held, own), g.lease.Token())
-	spec.Inherit, spec.Nested = r.store.client.Inherit(), g.nest.inside
-	borrows, stop := borrow.Listen(g.lease.Fingerprint())
+	r.warnAboutSession(g.leases[0])
+	spec := r.spec(append(r.held, own...), own)
+	spec.Inherit, spec.Nested = r.store.client.Inherit(), g.inside
+	borrows, stop := borrow.Listen(fingerprints...)
 	defer stop()
-	j := &job{out: r.out, lease: g.lease, sigs: r.sigs, borrows: borrows, grace: g.lease.Margin(), warnOnly: r.flags.onLost == "warn"}
+	j.borrows = borrows
 	if r.flags.maxHold > 0 {
 		j.maxHold = time.After(r.flags.maxHold)
 	}
 	if err := j.run(spec); err != nil {
-		r.releaseUnused(g.lease)
+		r.releaseUnused(g.leases)
 		return err
 	}
 	if j.unkillable {
 		return exit.Silent(exit.Lost)
 	}
-	return r.finish(g.lease, j.exitCode(), j.terminated)
+	return r.finish(g.leases, j.exitCode(), j.terminated)
 }
 
 // lostBeforeStart returns the error for a lease that ended before the command started.
-func (r *runner) lostBeforeStart(cause error) error {
-	return exit.Errorf(exit.Code(cause), "%s; %s did not run", describeLoss(r.name, cause), r.argv[0])
+func (r *runner) lostBeforeStart(name string, cause error) error {
+	return exit.Errorf(exit.Code(cause), "%s; %s did not run", describeLoss(name, cause), r.argv[0])
 }
 
-// releaseUnused releases a lock whose command never started. It also cancels the
+// unlockAll releases the locks at the same time, and returns the result for each.
+func unlockAll(leases []*holdfast.Lease) []error {
+	errs := make([]error, len(leases))
+	var wg sync.WaitGroup
+	for i, l := range leases {
+		wg.Go(func() { errs[i] = l.Unlock() })
+	}
+	wg.Wait()
+	return errs
+}
+
+// releaseUnused releases locks whose command never started. It also cancels the
 // minimum hold (--at-least), which would block other runs from doing the work.
-func (r *runner) releaseUnused(l *holdfast.Lease) {
-	if l.Unlock() != nil || r.flags.atLeast == 0 {
+func (r *runner) releaseUnused(leases []*holdfast.Lease) {
+	if errs := unlockAll(leases); len(errs) == 0 || errs[0] != nil || r.flags.atLeast == 0 {
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
@@ -140,19 +166,21 @@ func (r *runner) releaseUnused(l *holdfast.Lease) {
 	}
 }
 
-// finish releases the lock and determines the exit code. If the lock was lost before
+// finish releases the locks and determines the exit code. If a lock was lost before
 // the command exited, the command ran unprotected. That takes precedence over its
 // own exit code, except with --on-lost warn.
-func (r *runner) finish(l *holdfast.Lease, code int, terminated bool) error {
-	err := l.Unlock()
-	switch {
-	case err == nil:
-		r.out.Emit(output.Event{Event: "released", Name: r.name, Token: l.Token()})
-	case terminated || r.flags.onLost == "warn" && errors.Is(err, holdfast.ErrLost):
-	case errors.Is(err, holdfast.ErrLost):
-		return exit.Errorf(exit.Lost, "lock %q was lost before %s exited with code %d; another process may have held the lock meanwhile", r.name, r.argv[0], code)
-	default:
-		r.out.Warnf("lock %q may stay held for up to %s: %v", r.name, r.flags.effectiveTTL(), err)
+func (r *runner) finish(leases []*holdfast.Lease, code int, terminated bool) error {
+	result := exit.Silent(code)
+	for i, err := range unlockAll(leases) {
+		switch l := leases[i]; {
+		case err == nil:
+			r.out.Emit(output.Event{Event: "released", Name: l.Name(), Token: l.Token()})
+		case terminated || r.flags.onLost == "warn" && errors.Is(err, holdfast.ErrLost):
+		case errors.Is(err, holdfast.ErrLost):
+			result = exit.Errorf(exit.Lost, "lock %q was lost before %s exited with code %d; another process may have held the lock meanwhile", l.Name(), r.argv[0], code)
+		default:
+			r.out.Warnf("lock %q may stay held for up to %s: %v", l.Name(), r.flags.effectiveTTL(), err)
+		}
 	}
-	return exit.Silent(code)
+	return result
 }

@@ -33,6 +33,7 @@ func newRunCmd(out *output.Printer) *cobra.Command {
 	}
 	r.flags.register(c)
 	c.RegisterFlagCompletionFunc("on-lost", cobra.FixedCompletions([]string{"kill", "warn"}, cobra.ShellCompDirectiveNoFileComp))
+	c.RegisterFlagCompletionFunc("also", cobra.NoFileCompletions)
 	c.RegisterFlagCompletionFunc("limit", cobra.NoFileCompletions)
 	c.RegisterFlagCompletionFunc("permits", cobra.NoFileCompletions)
 	return c
@@ -136,6 +137,9 @@ func (l *commandLine) checkWithoutDashes(flagsAfterName []string) error {
 	case isStoreURL(l.rest[0]):
 		return misplacedURL("command")
 	case dashes > 0 && !isProgram(l.rest[0]) && !slices.ContainsFunc(l.rest[:dashes], isFlag):
+		if l.has("also") {
+			return exit.Usagef("unexpected %s before --; give each further lock name its own --also", quoteArg(l.rest[0]))
+		}
 		return exit.Usagef("expected one lock name before --, got %d words; quote a name that contains spaces", dashes+1)
 	case isProgram(name) && filepath.Base(name) != filepath.Base(l.rest[0]):
 		return exit.Usagef("%s could be the lock name or the command; use holdfast run NAME -- COMMAND", quoteArg(name))

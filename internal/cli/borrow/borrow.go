@@ -51,31 +51,37 @@ type Request struct {
 	Reply chan<- bool
 }
 
-// Listen delivers the requests for a hold until stop is called, which must be after the
-// release. If the socket cannot be created, there are no requests and Ask returns false.
-func Listen(fingerprint string) (_ <-chan Request, stop func()) {
+// Listen delivers the requests for some holds until stop is called, which must be after the
+// release. If a hold's socket cannot be created, it has no requests and Ask returns false.
+func Listen(fingerprints ...string) (_ <-chan Request, stop func()) {
 	if runtime.GOOS == "windows" {
-		return nil, func() {}
-	}
-	l, err := net.Listen("unix", address(fingerprint))
-	if err != nil {
 		return nil, func() {}
 	}
 	requests := make(chan Request)
 	ctx, cancel := context.WithCancel(context.Background())
+	var listeners []net.Listener
 	var wg sync.WaitGroup
-	wg.Go(func() {
-		defer l.Close()
-		for {
-			conn, err := l.Accept()
-			if err != nil {
-				return
-			}
-			serve(ctx, conn, fingerprint, requests)
+	for _, fingerprint := range fingerprints {
+		l, err := net.Listen("unix", address(fingerprint))
+		if err != nil {
+			continue
 		}
-	})
+		listeners = append(listeners, l)
+		wg.Go(func() {
+			defer l.Close()
+			for {
+				conn, err := l.Accept()
+				if err != nil {
+					return
+				}
+				serve(ctx, conn, fingerprint, requests)
+			}
+		})
+	}
 	return requests, func() {
-		l.Close()
+		for _, l := range listeners {
+			l.Close()
+		}
 		cancel()
 		wg.Wait()
 	}

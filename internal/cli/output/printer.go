@@ -24,8 +24,8 @@ type Printer struct {
 	JSON, Quiet bool
 	tty         bool
 
-	name, shortName string   // see Abbreviate
-	warned          sync.Map // the texts that WarnOnce has printed
+	shortNames map[string]string // see Abbreviate
+	warned     sync.Map          // the texts that WarnOnce has printed
 
 	mu          sync.Mutex // guards the fields below
 	w           io.Writer
@@ -65,7 +65,12 @@ func (p *Printer) Flush() {
 // Abbreviate replaces a lock name that contains a password wherever later messages
 // quote it, as the library's errors do. It replaces only the whole name: masking a
 // password such as "lock" in all text would reveal it.
-func (p *Printer) Abbreviate(name, short string) { p.name, p.shortName = name, short }
+func (p *Printer) Abbreviate(name, short string) {
+	if p.shortNames == nil {
+		p.shortNames = map[string]string{}
+	}
+	p.shortNames[name] = short
+}
 
 // Warnf prints a warning unless Quiet is set.
 func (p *Printer) Warnf(format string, args ...any) { p.Infof("warning", format, args...) }
@@ -119,8 +124,8 @@ func (p *Printer) Emit(e Event) {
 	e.Time = time.Now().UTC()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if e.Name == p.name {
-		e.Name = p.shortName
+	if short, ok := p.shortNames[e.Name]; ok {
+		e.Name = short
 	}
 	e.Message = p.Sanitize(e.Message)
 	line, err := json.Marshal(e)
@@ -172,5 +177,8 @@ func (p *Printer) clearStatusLocked() {
 // Sanitize applies Abbreviate and removes control characters, which labels and errors
 // from the store may contain.
 func (p *Printer) Sanitize(text string) string {
-	return strings.Map(sanitizeRune, strings.ReplaceAll(text, strconv.Quote(p.name), strconv.Quote(p.shortName)))
+	for name, short := range p.shortNames {
+		text = strings.ReplaceAll(text, strconv.Quote(name), strconv.Quote(short))
+	}
+	return strings.Map(sanitizeRune, text)
 }
