@@ -1,0 +1,63 @@
+//go:build soak && unix
+
+package cases_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"testing"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/testutil/etcdtest"
+	"github.com/holdfast-go/holdfast/internal/testutil/mysqltest"
+	"github.com/holdfast-go/holdfast/internal/testutil/pgtest"
+	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
+	"github.com/holdfast-go/holdfast/internal/testutil/zktest"
+	_ "github.com/holdfast-go/holdfast/store/etcdstore"
+	_ "github.com/holdfast-go/holdfast/store/mysqlstore"
+	_ "github.com/holdfast-go/holdfast/store/postgresstore"
+	_ "github.com/holdfast-go/holdfast/store/zkstore"
+)
+
+// The stores take turns, because their load would disturb the cases that measure time.
+func TestB039NamesInAnyOrderOnServers(t *testing.T) {
+	for name, newURL := range map[string]func(testing.TB) string{
+		"postgres":  func(tb testing.TB) string { return pgtest.Start(tb, pgtest.Options{}).DatabaseURL(tb) },
+		"mysql":     func(tb testing.TB) string { return mysqltest.Start(tb, mysqltest.Options{}).URL(tb) },
+		"zookeeper": func(tb testing.TB) string { return zktest.Start(tb, zktest.Options{}).URL(tb) },
+		"etcd":      func(tb testing.TB) string { return etcdtest.Start(tb, etcdtest.Options{}).URL(tb) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			e, url := &env{TB: t}, newURL(t)
+			lockInAnyOrder(t, func() *holdfast.Client { return e.openURL(url) })
+		})
+	}
+}
+
+func TestB099MultiAcrossSlots(t *testing.T) {
+	inCluster(t, func(e *env, c *redistest.Cluster) {
+		a, b, ctx := e.client(), e.client(), context.Background()
+		masters := map[string]bool{}
+		var names []string
+		for i := range 20 {
+			names = append(names, fmt.Sprint("multi", i))
+			masters[c.Master(e.redis.key(names[i])).Addr()] = true
+		}
+		if len(masters) != 3 {
+			e.Fatalf("the names are on %d masters, want 3", len(masters))
+		}
+		blocker := b.lock("multi9", e.ttl(60)) // the last in order
+		_, err := a.Multi(names, nil).TryLock(ctx)
+		if held, ok := errors.AsType[*holdfast.HeldError](err); !ok || held.Name != "multi9" {
+			e.Errorf("got %v, want that multi9 is held", err)
+		}
+		e.unlock(blocker)
+		all, err := b.Multi(names, nil).TryLock(ctx)
+		e.noErr(err)
+		for _, name := range names {
+			a.wantErrHeld(name)
+		}
+		e.noErr(all.Unlock())
+	})
+}
