@@ -49,8 +49,8 @@
 // # Kinds of locks
 //
 // A [Mutex] has one holder. An [RWMutex] has any number of readers or one writer. A
-// [Semaphore] has holders up to a limit. Each holder has a lease of its own. docs/kinds.md
-// lists the kinds that each store supports.
+// [Semaphore] has holders up to a limit. Each holder has a lease of its own. A [Multi] locks
+// several names together. docs/kinds.md lists the kinds that each store supports.
 //
 // # Losing a lock
 //

@@ -33,6 +33,12 @@ var kinds = []struct {
 }{
 	{"`Mutex`", func(c *holdfast.Client) tryLock { return c.Mutex("k", nil).TryLock }},
 	{"`Mutex` with `Fair`", func(c *holdfast.Client) tryLock { return c.Mutex("k", &holdfast.MutexOptions{Fair: true}).TryLock }},
+	{"[`Multi`](#several-locks-together)", func(c *holdfast.Client) tryLock {
+		return func(ctx context.Context) (*holdfast.Lease, error) {
+			held, err := c.Multi([]string{"j", "k"}, nil).TryLock(ctx)
+			return held.Lease("k"), err
+		}
+	}},
 	{"[`RWMutex`](#read-write-locks)", func(c *holdfast.Client) tryLock { return c.RWMutex("k", nil).TryRLock }},
 	{"[`Semaphore`](#semaphores)", func(c *holdfast.Client) tryLock {
 		return func(ctx context.Context) (*holdfast.Lease, error) { return c.Semaphore("k", 1, nil).TryAcquire(ctx, 1) }

@@ -40,10 +40,9 @@ func TestCasesAreListed(t *testing.T) {
 			t.Errorf("the row of %s does not list %s", m[2], m[1])
 		}
 	}
-	replayed, _, _ := strings.Cut(string(doc), "## Not yet covered")
-	for number, row := range rows {
-		if strings.Contains(replayed, row) != tested[number] {
-			t.Errorf("%s is in the wrong table (has a test: %v)", number, tested[number])
+	for number := range rows {
+		if !tested[number] {
+			t.Errorf("%s has no test", number)
 		}
 	}
 }

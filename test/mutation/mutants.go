@@ -101,6 +101,18 @@ var mutants = []mutant{
 	{"permits are requested one at a time", []edit{
 		{engine + "fair.go", " || kind == driver.Permit", ""},
 	}},
+	{"a Multi keeps the caller's order", []edit{
+		{"multi.go", "slices.Sorted(slices.Values(names))", "slices.Clone(names)"},
+	}},
+	{"a failed Multi keeps its names", []edit{
+		{"multilease.go", "case len(l.leases) == 0:", "case true:"},
+	}},
+	{"a Multi waits on after a loss", []edit{
+		{"multi.go", "lease.handle.CancelAtEnd(wait, stop)", ""},
+	}},
+	{"MaxHold runs while a Multi waits", []edit{
+		{"multi.go", "cfg.DeferMaxHold = true", ""},
+	}},
 	{"each awaited name has a goroutine", []edit{
 		{engine + "pause.go", "e.watcher == nil", "true"},
 	}},
@@ -137,7 +149,7 @@ var mutants = []mutant{
 		{engine + "hold.go", "after := h.endIfDueLocked(now)", "var after callbacks\n_ = now"},
 	}},
 	{"MaxHold is ignored", []edit{
-		{engine + "hold.go", "if h.cfg.MaxHold > 0 {", "if false {"},
+		{engine + "hold.go", "if h.cfg.MaxHold == 0 ||", "if true ||"},
 	}},
 	{"AtLeast is ignored", []edit{
 		{engine + "release.go", "max(0, h.cfg.MinHold-now.Sub(h.granted))", "0"},
