@@ -101,6 +101,11 @@
 // the name has a Permit hold. Tickets alone may have the same effect. After either error
 // the owner has no hold, and any ticket that it has waits for the engine's Release.
 //
+// # Values, latches and transfers
+//
+// Elections, runs per period and latches need a [ValueStore]. A [Latcher] has latches of its
+// own instead. A mutex can be detached and adopted in a [Transferer].
+//
 // # Direct hand-off
 //
 // A release may grant the lock to the first ticket and notify only that ticket's client.

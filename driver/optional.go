@@ -24,6 +24,8 @@ type Holding struct {
 	Votes   string // quorum only: comma-separated nodes that have the hold
 	Unsure  bool   // quorum only: too few nodes replied to determine whether the lock is still held
 
+	Detached bool // the hold belongs to no client; Client may describe the one that detached it
+
 	// For Kind Permit only. Capacity is 0 if it is unknown, as with another library's hold.
 	Permits, Capacity int
 }

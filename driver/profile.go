@@ -49,6 +49,10 @@ type Profile struct {
 
 	Kinds    []Kind // the supported kinds other than Mutex
 	KindHint string // what users can do about a missing kind, such as "use the hash layout"; may be empty
+
+	Values    ValueSupport // see ValueStore
+	Latches   bool         // the store is a Latcher
+	Transfers bool         // the store is a Transferer
 }
 
 // Supports reports whether the store has locks of kind k.
