@@ -9,6 +9,7 @@ import (
 const (
 	MaxValueBytes = 32 << 10 // the longest Put.Data
 	MinValueTTL   = time.Minute
+	MaxValueTTL   = 2 * 365 * 24 * time.Hour
 )
 
 // ValueSupport says which rules a store's values follow.
@@ -47,8 +48,8 @@ type Put struct {
 	Version  int64  // the new version: positive, at least IfAtMost, and any size up to the largest int64
 	Data     []byte // 1 to MaxValueBytes bytes
 
-	// TTL is how long the store must keep the value, from MinValueTTL to the longest TTL of a
-	// hold. The store deletes the value at some time after that. Zero means forever.
+	// TTL is how long the store must keep the value, from MinValueTTL to MaxValueTTL, whatever
+	// Profile.MaxTTL is. The store deletes the value at some time after that. Zero means forever.
 	TTL time.Duration
 }
 
@@ -64,17 +65,17 @@ type ValueStore interface {
 	// errors are those of Try.
 	Get(ctx context.Context, name string) (Value, error)
 
-	// Put writes the value if its condition holds, and wakes WaitValue. Either way it returns
-	// the value that is stored afterwards, or a later one. A duplicate that finds a version
-	// above IfAtMost changes nothing, not even the age. The errors are those of Try.
+	// Put writes the value if its condition holds, and wakes WaitValue. It then returns
+	// the value that it wrote, even if that has been replaced since. Otherwise it changes
+	// nothing, not even the age, and returns the stored value. The errors are those of Try.
 	Put(ctx context.Context, p Put) (Value, error)
 
 	// WaitValue returns nil once the name's version may differ from the given one, and at once
 	// if it already does. It returns ctx.Err() when ctx is done and ErrClosed when the store is
 	// closed. Spurious wake-ups are allowed, but after a failure it must not return at once.
 	//
-	// A client has one call at a time for a name, and ends it after a few seconds to read the
-	// value again. A lost notification or a deletion therefore needs no handling.
+	// A client has few calls at a time for a name, and ends each after a few seconds to read
+	// the value again. A lost notification or a deletion therefore needs no handling.
 	WaitValue(ctx context.Context, name string, version int64) error
 
 	// Values returns all values, sorted by name. It may omit very recent ones.
