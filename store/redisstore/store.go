@@ -156,6 +156,7 @@ func (s *Store) Profile() driver.Profile {
 		Queue:   true,
 		Signals: true,
 		Blocks:  s.options.Tokens != RedissonTokens,
+		Values:  driver.AtomicValues,
 		Weak: []driver.Weakness{
 			driver.LosesOnRestart, driver.LosesOnFailover, driver.LosesOnEviction,
 			driver.ClockStep, driver.ForeignHasNoToken,

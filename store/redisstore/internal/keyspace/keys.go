@@ -70,6 +70,27 @@ func (k Keys) ClientIndex() string { return k.Prefix + "{hf:clients}" }
 // the client of revocations.
 func (k Keys) Client(id string) string { return k.ClientIndex() + ":" + id }
 
+// Value returns the key of a name's value. Writes are published on the channel of the
+// same name.
+func (k Keys) Value(name string) string { return k.private(name, "value") }
+
+// ValueIndex returns the key of the sorted set of names that have values.
+func (k Keys) ValueIndex() string { return k.Prefix + "{hf:values}" }
+
+// private returns a key in the slot of a name that no other name shares. The names "a" and
+// "{a}" have the same stem.
+func (k Keys) private(name, suffix string) string {
+	if k.Tagged(name) {
+		suffix = "tagged:" + suffix
+	}
+	return k.Stem(name) + suffix
+}
+
+// Tagged reports whether the key of a lock has a hash tag.
+func (k Keys) Tagged(name string) bool {
+	return strings.Contains(k.Prefix, "{") || strings.Contains(name, "{")
+}
+
 // NodeRecord returns the key of a quorum node's voting state.
 func (k Keys) NodeRecord() string { return k.Prefix + "{hf:node}" }
 
@@ -108,7 +129,7 @@ func (k Keys) appendQueue(b []byte, name string) []byte {
 // appendTagged appends text that selects the slot of a lock: its key if that has a hash
 // tag, and otherwise prefix and the key in braces.
 func (k Keys) appendTagged(b []byte, prefix, name string) []byte {
-	if strings.Contains(k.Prefix, "{") || strings.Contains(name, "{") {
+	if k.Tagged(name) {
 		return k.appendLock(b, name)
 	}
 	b = append(append(b, prefix...), '{')

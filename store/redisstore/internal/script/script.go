@@ -5,7 +5,7 @@
 // hash.lua and string.lua, define the same functions, so each operation is written once.
 // The files in lua/inline are statements that batch.lua includes in several places.
 // The files in lua/rw implement read-write locks, which only the hash layout has.
-// Those in lua/sem implement semaphores.
+// Those in lua/sem, lua/value and lua/latch implement semaphores, values and latches.
 package script
 
 import (
@@ -24,8 +24,8 @@ type Script struct {
 	// Pinned scripts are loaded into one server in advance and then sent only by SHA.
 	// NOSCRIPT therefore signals that another server may be at the address.
 	Pinned bool
-	// Grants is set if the script creates or extends holds. Its result must wait for
-	// replicas if the store requires any.
+	// Grants is set if the script creates or extends holds, or changes a value or a latch.
+	// Its result must wait for replicas if the store requires any.
 	Grants bool
 }
 
@@ -76,7 +76,7 @@ type Shared struct{ Renew, Revoke, Inspect Script }
 
 // Scripts that do not depend on the layout.
 var (
-	Record     = load("lib/time", "record").withSecondKey(Written)
+	Record     = load("lib/time", "lib/index", "record").withSecondKey(Written)
 	Unregister = load("unregister")
 	RunID      = load("runid")
 	Refresh    = load("lib/time", "lib/ticket", "refresh")
@@ -86,6 +86,10 @@ var (
 	Clock      = load("lib/time", "clock")
 	Standing   = load("lib/time", "lib/node", "standing")
 	Admit      = load("lib/node", "admit")
+
+	Index    = load("lib/time", "lib/index", "index")
+	GetValue = load("lib/probe", "value/read", "value/get")
+	PutValue = load("lib/probe", "lib/publish", "value/read", "value/put").replicated()
 
 	guard = load("lib/guard")
 )
@@ -97,12 +101,10 @@ const TokenLimit int64 = 9007199254739000
 func NewSet(c Config) Set {
 	batch := c.load("config", "batch").withSecondKey(Written)
 	batch.Pinned, batch.Grants = true, true
-	renew := c.load("lib/time", "lib/counter", "lib/probe", "layout", "renew")
-	renew.Grants = true
 	return Set{
 		Batch:   batch,
 		Propose: c.load("config", "lib/time", "lib/counter", "lib/node", "layout", "propose"),
-		Renew:   renew,
+		Renew:   c.load("lib/time", "lib/counter", "lib/probe", "layout", "renew").replicated(),
 		Revoke:  c.load("lib/publish", "lib/probe", "layout", "revoke").withSecondKey(Read),
 		Inspect: c.load("lib/time", "lib/probe", "layout", "inspect").withSecondKey(Read),
 
@@ -116,9 +118,7 @@ func (c Config) loadShared(dir string, files ...string) Shared {
 	load := func(operation string) Script {
 		return c.load(slices.Concat([]string{"lib/time", "lib/counter", "lib/probe", "lib/publish"}, files, []string{dir + operation})...)
 	}
-	s := Shared{Renew: load("renew"), Revoke: load("revoke"), Inspect: load("inspect")}
-	s.Renew.Grants = true
-	return s
+	return Shared{Renew: load("renew").replicated(), Revoke: load("revoke"), Inspect: load("inspect")}
 }
 
 // PinnedTo returns a pinned copy of s whose SHA is specific to a server ID.
@@ -144,6 +144,11 @@ func (s Script) WithoutGuard() Script {
 func (s Script) withText(text string) Script {
 	sum := sha1.Sum([]byte(text))
 	s.Text, s.SHA = text, hex.EncodeToString(sum[:])
+	return s
+}
+
+func (s Script) replicated() Script {
+	s.Grants = true
 	return s
 }
 

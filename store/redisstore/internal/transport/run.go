@@ -19,13 +19,14 @@ func (t *Transport) Run(ctx context.Context, c Call) (*script.Reply, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !n.batcher.reserve(ctx) {
+	b := n.batcherFor(c)
+	if !b.reserve(ctx) {
 		return nil, rediserr.Queued(ctx.Err())
 	}
-	defer n.batcher.release()
+	defer b.release()
 	c = t.countSends(c)
 	return t.newReply(ctx, n, c, t.detach(ctx, func() Result {
-		return t.follow(ctx, n, c, func() Result { return c.Exec(ctx, n.rdb) })
+		return t.follow(ctx, n, c, func() Result { return execAll(ctx, n.rdb, []Call{c}, b.replication)[0] })
 	}))
 }
 

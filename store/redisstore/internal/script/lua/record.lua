@@ -1,7 +1,7 @@
 -- Writes a client's registry record and removes expired clients from the index.
 --
 -- KEYS   1  record
---        2  index, a sorted set of client IDs scored by expiry in server ms
+--        2  index of client IDs
 -- ARGV   1  client ID
 --        2  record
 --        3  TTL in ms
@@ -10,13 +10,6 @@
 --
 -- A repeated request writes the same record.
 
-local record, index = KEYS[1], KEYS[2] or ARGV[#ARGV]
-local now = math.floor(serverTime(ARGV[4]) / 1000)
-local ttl = tonumber(ARGV[3])
-redis.call('SET', record, ARGV[2], 'PX', ttl)
-redis.call('ZREMRANGEBYSCORE', index, '-inf', '(' .. string.format('%.0f', now))
-redis.call('ZADD', index, string.format('%.0f', now + ttl), ARGV[1])
-if redis.call('PTTL', index) < ttl then
-  redis.call('PEXPIRE', index, ttl)
-end
+redis.call('SET', KEYS[1], ARGV[2], 'PX', ARGV[3])
+addToIndex(KEYS[2] or ARGV[#ARGV], ARGV[1], ARGV[3], ARGV[4])
 return 1
