@@ -91,7 +91,7 @@ func (s *Store) dial(ctx context.Context, addr string, resume session) (*conn, e
 			case zk.EventNodeDeleted, zk.EventNodeDataChanged:
 				c.fireWatch(ev.Path)
 				s.nodeChanged(ev)
-			case zk.EventNodeChildrenChanged:
+			case zk.EventNodeCreated, zk.EventNodeChildrenChanged:
 				c.fireWatch(ev.Path)
 			}
 		}))

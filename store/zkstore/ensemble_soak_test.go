@@ -101,8 +101,11 @@ func TestEnsemble(t *testing.T) {
 		follower := e.Follower()
 		s := openStore(t, servertest.WithAddr(t, e.URL(t), follower.Addr()))
 		grant(t, s, request("k"))
+		put(t, s, "k", 1, 0)
 		e.Isolate(follower)
+		read := start(t, func() error { return errOf(s.Get(t.Context(), "k")) })
 		wantError(t, errOf(s.Inspect(t.Context(), "k")), driver.ErrUnknown, "")
+		wantError(t, read(), driver.ErrUnknown, "")
 		wantError(t, s.Ping(t.Context()), driver.ErrUnavailable, "quorum")
 	})
 }

@@ -40,7 +40,7 @@ func (s *Store) List(ctx context.Context, timeout time.Duration) (l driver.Listi
 	var names []string
 	if err := step(func(c *conn) (err error) {
 		if err = c.barrier(); err == nil {
-			names, err = c.readNames()
+			names, err = c.readNames(s.root)
 		}
 		return err
 	}); err != nil {
@@ -68,9 +68,9 @@ func (s *Store) List(ctx context.Context, timeout time.Duration) (l driver.Listi
 	return l, nil
 }
 
-// readNames returns the names of all locks that have a node.
-func (c *conn) readNames() (names []string, err error) {
-	children, _, err := c.Children(c.root)
+// readNames returns the names that have a node in dir.
+func (c *conn) readNames(dir string) (names []string, err error) {
+	children, _, err := c.Children(dir)
 	for _, node := range children {
 		if name, ok := unescape(node); ok {
 			names = append(names, name)

@@ -1,11 +1,8 @@
 package zkstore
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
-	"math/rand/v2"
-	"sync"
 	"time"
 
 	"github.com/go-zookeeper/zk"
@@ -33,7 +30,8 @@ func (s *Store) mark(c *conn, e *entry, atLeast time.Duration) error {
 	} else if err != nil {
 		return err
 	}
-	s.startSweep(c, e.created)
+	created := e.created
+	s.markerSweeper.start(s, func(limit int) { s.sweepMarkers(c, created, limit) })
 	return nil
 }
 
@@ -72,55 +70,4 @@ func (c *conn) findMarker(dir string, owners []string, now time.Time, clean bool
 		}
 	}
 	return nil, nil
-}
-
-const (
-	sweepInterval  = time.Minute
-	sweepPerMarker = 8
-)
-
-// A sweeper deletes the expired markers of names that are not locked again. It examines
-// a few random locks for each marker that the client writes, so that expired markers stay
-// a fraction of all locks even if every process writes only one.
-type sweeper struct {
-	mu      sync.Mutex
-	written int // since the latest sweep
-	next    time.Time
-	done    chan struct{} // closed after the latest sweep
-}
-
-func (s *Store) startSweep(c *conn, t serverTime) {
-	w := &s.sweeper
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if w.written++; time.Now().Before(w.next) {
-		return
-	}
-	limit, done := w.written*sweepPerMarker, make(chan struct{})
-	w.written, w.next, w.done = 0, time.Now().Add(sweepInterval), done
-	s.spawn(func() {
-		defer close(done)
-		names, _ := c.readNames() // errors leave the work to a later sweep
-		order := rand.Perm(len(names))
-		forEach(min(limit, len(names)), func(i int) {
-			dir := s.lockPath(names[order[i]])
-			if q, err := c.readQueue(dir); err == nil {
-				_, _ = c.findMarker(dir, q.formerHolders(), t.now(), true)
-			}
-		})
-	})
-}
-
-// wait gives a running sweep a moment to finish.
-func (w *sweeper) wait(ctx context.Context) {
-	w.mu.Lock()
-	done := w.done
-	w.mu.Unlock()
-	if done != nil {
-		select {
-		case <-done:
-		case <-ctx.Done():
-		case <-time.After(time.Second):
-		}
-	}
 }

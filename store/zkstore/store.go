@@ -62,8 +62,9 @@ type Store struct {
 	cancel  context.CancelFunc
 	tasks   sync.WaitGroup
 	parents parentCache
-	sweeper sweeper
 	next    atomic.Pointer[Store] // see overflow
+
+	markerSweeper, valueSweeper sweeper
 
 	mu      sync.Mutex
 	conn    *conn    // the latest connection, which may have failed since
@@ -133,7 +134,8 @@ func (s *Store) Profile() driver.Profile {
 	return driver.Profile{
 		Name: "zookeeper", MinTTL: 100 * time.Millisecond, Unit: time.Millisecond,
 		Clock: driver.SessionClock, Signals: true, Queue: true, Kinds: []driver.Kind{driver.Read, driver.Write, driver.Permit},
-		Weak: []driver.Weakness{driver.SessionTTL, driver.LateDuplicates, driver.TokensRestart, driver.ForeignHasNoToken},
+		Values: driver.AtomicValues,
+		Weak:   []driver.Weakness{driver.SessionTTL, driver.LateDuplicates, driver.TokensRestart, driver.ForeignHasNoToken},
 	}
 }
 
@@ -156,7 +158,8 @@ func (s *Store) Leave(string) {}
 // Close implements [driver.Store]. It ends the session, unless a lock is still held:
 // its holder may be working, so the session is then left to expire.
 func (s *Store) Close(ctx context.Context) error {
-	s.sweeper.wait(ctx)
+	s.markerSweeper.wait(ctx)
+	s.valueSweeper.wait(ctx)
 	s.mu.Lock()
 	s.cancel()
 	c, held := s.conn, false

@@ -203,6 +203,11 @@ func TestACL(t *testing.T) {
 	busy(t, alice, request("shared"))
 	check(t, errOf(as("reader").Inspect(t.Context(), "shared")))
 	wantError(t, errOf(as("reader").Try(t.Context(), request("new"))), driver.ErrRefused, "cdrwa")
+	put(t, as("bob"), "shared", 1, long)
+	if v := get(t, as("reader"), "shared"); v.Version != 1 {
+		t.Errorf("a reader got the value %+v", v)
+	}
+	wantError(t, errOf(as("reader").Put(t.Context(), overwrite("shared", 2, 0))), driver.ErrRefused, "cdrwa")
 	setACL(openACL)
 	wantFinding(t, alice, "acl", driver.Warning)
 	setACL(allow(zk.PermAll&^zk.PermAdmin, "bob"))

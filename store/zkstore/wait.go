@@ -42,7 +42,7 @@ func newShortage(dir string, t ticket, u usage) (s shortage) {
 			return s
 		}
 	}
-	return append(s, target{dir + "/" + permitsNode, u.pzxid})
+	return append(s, target{path: dir + "/" + permitsNode, pzxid: u.pzxid})
 }
 
 // Wait implements [driver.Store].

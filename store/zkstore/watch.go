@@ -13,20 +13,27 @@ import (
 type target struct {
 	path  string
 	pzxid int64 // if not 0, watch the node's children, which were last changed at this zxid
+
+	value bool  // the node is a value's, and may not exist yet
+	mzxid int64 // of that node's last write; 0 if it did not exist
 }
+
+// zxid returns the latest change that the waiter has seen, or 0.
+func (t target) zxid() int64 { return max(t.pzxid, t.mzxid) }
 
 // A watch is shared by all waits for a node, because the library cannot remove one.
 type watch struct {
-	pzxid   int64
+	zxid    int64
 	changed context.Context
 	fire    context.CancelFunc
 }
 
-// watch returns a context that is done when the target has changed or does not exist.
+// watch returns a context that is done when the target has changed. A missing node counts
+// as changed, unless it is a value's.
 func (s *Store) watch(c *conn, t target) context.Context {
 	c.mu.Lock()
 	shared := c.watches[t.path]
-	if shared != nil && shared.pzxid <= t.pzxid {
+	if shared != nil && shared.zxid <= t.zxid() {
 		c.mu.Unlock()
 		return shared.changed
 	}
@@ -36,7 +43,7 @@ func (s *Store) watch(c *conn, t target) context.Context {
 		fire()
 		return changed
 	}
-	c.watches[t.path] = &watch{t.pzxid, changed, fire}
+	c.watches[t.path] = &watch{t.zxid(), changed, fire}
 	c.mu.Unlock()
 	s.spawn(func() {
 		stack.Grow()
@@ -48,15 +55,18 @@ func (s *Store) watch(c *conn, t target) context.Context {
 func (c *conn) setWatch(t target) {
 	var stat *zk.Stat
 	var err error
-	if t.pzxid == 0 {
+	switch {
+	case t.value:
+		_, stat, _, err = c.ExistsW(t.path)
+	case t.pzxid == 0:
 		_, _, _, err = c.GetW(t.path) // unlike ExistsW, it leaves no watch on a missing node
-	} else {
+	default:
 		_, stat, _, err = c.ChildrenW(t.path)
 	}
 	if ignore(err, zk.ErrNoNode) != nil {
 		backoff.Sleep(c.ctx, pollInterval)
 	}
-	if err != nil || t.pzxid != 0 && stat.Pzxid != t.pzxid {
+	if err != nil || t.pzxid != 0 && stat.Pzxid != t.pzxid || t.value && stat.Mzxid != t.mzxid {
 		c.fireWatch(t.path)
 	}
 }
