@@ -62,6 +62,7 @@ type record struct {
 	Capacity int `json:"limit,omitempty"`
 
 	Immediate bool `json:"immediate,omitempty"` // a read or permit key that was not written as a ticket
+	Detached  bool `json:"detached,omitempty"`  // any client may renew the hold
 }
 
 // Values of record.State.

@@ -145,6 +145,7 @@ type fixture struct {
 	faults  map[string][]func(func() error) error // for the next calls of a method
 	onReply func(any)                             // sees the replies of streams
 	onKeys  func(int)                             // sees the number of keys in each other reply
+	onUnary func(any)                             // sees each other reply
 }
 
 func newFixture(t *testing.T) *fixture {
@@ -182,6 +183,9 @@ func (f *fixture) unary(ctx context.Context, method string, request, reply any, 
 	fault := f.record(method)
 	if f.onKeys != nil {
 		defer func() { f.onKeys(countKeys(reply)) }()
+	}
+	if f.onUnary != nil {
+		defer f.onUnary(reply)
 	}
 	if fault == nil {
 		return invoke(ctx, method, request, reply, conn, opts...)

@@ -59,22 +59,32 @@ func (s *Store) describe(ctx context.Context, timeout time.Duration, queues map[
 			holdings, leases = append(holdings, h), append(leases, e.Lease)
 		}
 	}
+	err := forEach(ctx, len(holdings), timeout, func(ctx context.Context, i int) (err error) {
+		holdings[i].Left, err = s.etcd.TimeToLive(ctx, leases[i])
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	return holdings, nil
+}
+
+// forEach calls f for 0 to n-1, partly concurrently and each with the timeout. The first
+// error cancels the other calls.
+func forEach(ctx context.Context, n int, timeout time.Duration, f func(context.Context, int) error) error {
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
-	rpc.InChunks(len(holdings), func(from, to int) {
+	rpc.InChunks(n, func(from, to int) {
 		for i := from; i < to; i++ {
 			ctx, cancel := context.WithTimeout(ctx, timeout)
-			left, err := s.etcd.TimeToLive(ctx, leases[i])
+			err := f(ctx, i)
 			cancel()
-			if holdings[i].Left = left; err != nil {
+			if err != nil {
 				fail(err)
 			}
 		}
 	})
-	if err := context.Cause(ctx); err != nil {
-		return nil, err
-	}
-	return holdings, nil
+	return context.Cause(ctx)
 }
 
 // Tickets implements driver.QueueInspector.

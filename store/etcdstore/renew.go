@@ -30,6 +30,11 @@ func (s *Store) Renew(ctx context.Context, hs []driver.Hold, done func(int, driv
 		all, live, term := s.readOwn(ctx, hs[from:to])
 		s.prolong(ctx, start, term, live)
 		for i, n := range all {
+			if n.err == driver.ErrGone {
+				if _, claimed := s.claims.get(n.id); !claimed {
+					n.left, n.err = s.renewDetached(ctx, start, hs[from+i])
+				}
+			}
 			done(from+i, driver.Validity{Sent: sent, TTL: n.left}, n.err)
 		}
 	})

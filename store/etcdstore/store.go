@@ -120,8 +120,9 @@ func newStore(etcd *rpc.Client, prefix string, timeout time.Duration) *Store {
 func (s *Store) Profile() driver.Profile {
 	return driver.Profile{
 		Name: "etcd", MinTTL: time.Second, Unit: time.Second, Signals: true, Queue: true,
-		Kinds: []driver.Kind{driver.Read, driver.Write, driver.Permit},
-		Weak:  []driver.Weakness{driver.LateDuplicates, driver.TokensRestart, driver.ForeignHasNoToken},
+		Kinds:  []driver.Kind{driver.Read, driver.Write, driver.Permit},
+		Values: driver.AtomicValues, Transfers: true,
+		Weak: []driver.Weakness{driver.LateDuplicates, driver.TokensRestart, driver.ForeignHasNoToken},
 	}
 }
 

@@ -24,9 +24,24 @@ func (c *Client) Revoke(ctx context.Context, id int64) error {
 	return err
 }
 
+func (c *Client) readLease(ctx context.Context, id int64) (*pb.LeaseTimeToLiveResponse, error) {
+	return unary[pb.LeaseTimeToLiveResponse](ctx, c, true, pb.Lease_LeaseTimeToLive_FullMethodName, &pb.LeaseTimeToLiveRequest{ID: id})
+}
+
+// Elapsed returns a lower bound of the time since a lease was granted or restarted, or 0 if
+// it does not exist. A new leader restarts all leases, or resumes them from a checkpoint.
+func (c *Client) Elapsed(ctx context.Context, id int64) (time.Duration, error) {
+	reply, err := c.readLease(ctx, id)
+	if err != nil || reply.GrantedTTL == 0 {
+		return 0, err
+	}
+	// etcd rounds the remaining time down, and a new leader may raise it above the granted TTL.
+	return time.Duration(max(reply.GrantedTTL-reply.TTL-1, 0)) * time.Second, nil
+}
+
 // TimeToLive returns the remaining time of a lease, to within half a second.
 func (c *Client) TimeToLive(ctx context.Context, id int64) (time.Duration, error) {
-	reply, err := unary[pb.LeaseTimeToLiveResponse](ctx, c, true, pb.Lease_LeaseTimeToLive_FullMethodName, &pb.LeaseTimeToLiveRequest{ID: id})
+	reply, err := c.readLease(ctx, id)
 	if err != nil || reply.TTL < 0 {
 		return 0, err
 	}

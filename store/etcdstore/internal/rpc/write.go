@@ -42,7 +42,7 @@ func (c *Client) Write(ctx context.Context, scope string, txn *pb.TxnRequest) (*
 	if b.inFlight < maxWrites {
 		b.inFlight++
 		b.mu.Unlock()
-		reply, err := c.txn(ctx, txn)
+		reply, err := c.Txn(ctx, txn)
 		if batch := b.next(); batch != nil {
 			c.start(func() {
 				for ; batch != nil; batch = b.next() {
@@ -58,7 +58,7 @@ func (c *Client) Write(ctx context.Context, scope string, txn *pb.TxnRequest) (*
 	select {
 	case <-w.done:
 		if errors.Is(w.err, driver.ErrRefused) { // The cause may be another write of the batch.
-			return c.txn(ctx, txn)
+			return c.Txn(ctx, txn)
 		}
 		return w.reply, w.err
 	case <-c.ctx.Done():
@@ -70,7 +70,8 @@ func (c *Client) Write(ctx context.Context, scope string, txn *pb.TxnRequest) (*
 	}
 }
 
-func (c *Client) txn(ctx context.Context, txn *pb.TxnRequest) (*pb.TxnResponse, error) {
+// Txn runs a transaction in a request of its own.
+func (c *Client) Txn(ctx context.Context, txn *pb.TxnRequest) (*pb.TxnResponse, error) {
 	return unary[pb.TxnResponse](ctx, c, false, pb.KV_Txn_FullMethodName, txn)
 }
 
@@ -119,7 +120,7 @@ func (c *Client) sendBatch(batch []*write) {
 	}
 	ctx, cancel := context.WithDeadline(context.Background(), latest)
 	defer cancel()
-	reply, err := c.txn(ctx, txn)
+	reply, err := c.Txn(ctx, txn)
 	for i, w := range batch {
 		if w.err = err; err == nil {
 			w.reply = reply.Responses[i].GetResponseTxn()
