@@ -99,6 +99,20 @@ func (b *backend) Release(ctx context.Context, ops []*sqlstore.Op) error {
 	return nil
 }
 
+func (b *backend) Transfer(ctx context.Context, client string, op *sqlstore.Op, to string) error {
+	request := rand.Int64()
+	affected, token, err := b.exec(ctx, plain("transfer", nil,
+		request, toHex(to), toHex(client), op.TTL.Microseconds(), toHex(op.Name), toHex(op.Owner), toHex(to)))
+	if err != nil {
+		return err
+	}
+	if affected > 0 && token > 0 {
+		op.Applied, op.Row.Token = true, token
+		return nil
+	}
+	return b.readBack(ctx, []*sqlstore.Op{op}, request, affected)
+}
+
 // allApplied marks the operations as applied if an update has changed all their rows.
 func allApplied(ops []*sqlstore.Op, affected int64) bool {
 	for _, op := range ops {
@@ -221,6 +235,7 @@ func (b *backend) Sweep(ctx context.Context, after string) (next string, err err
 		}
 		_, _, _ = b.exec(ctx, plain("queue_sweep", nil, sqlstore.Retention.Microseconds())) // These tables are optional.
 		_ = b.sweepShared(ctx)
+		_, _, _ = b.exec(ctx, plain("values_sweep", nil))
 	}
 	var (
 		names        []string

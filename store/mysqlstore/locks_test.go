@@ -45,6 +45,7 @@ func TestAnyDSN(t *testing.T) {
 			backendtest.Tickets(t, f.backend)
 			backendtest.SharedBatch(t, f, f.backend)
 			backendtest.PermitBatch(t, f, f.backend)
+			backendtest.ValueStatements(t, f.Store, f.backend)
 			f.wantFinding("clock", driver.Fine)
 			sweepAll(t, url, f)
 			var autocommit bool

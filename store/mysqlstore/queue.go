@@ -12,7 +12,7 @@ import (
 )
 
 func (b *backend) CreateQueue(ctx context.Context) error {
-	return b.create(ctx, b.statements["queue_schema"]+b.statements["shared_schema"])
+	return b.create(ctx, optionalSchema(b.statements))
 }
 
 func (b *backend) Enqueue(ctx context.Context, client string, tickets []sqlstore.Ticket) error {

@@ -21,8 +21,13 @@ func Schema(url string) (string, error) {
 	}
 	s := loadStatements(c.table)
 	account := macros{"account": quoteName(cmp.Or(c.driver.User, "holdfast")) + "@'%'"}
-	return fmt.Sprintf("USE %s;\n\n%s\n\n%s\n\n%s\n\n-- Replace %% if the account has another host.\n%s\n",
-		quoteName(c.driver.DBName), s["schema"], s["queue_schema"], s["shared_schema"], account.expand(s["grants"])), nil
+	return fmt.Sprintf("USE %s;\n\n%s\n\n%s\n\n-- Replace %% if the account has another host.\n%s\n",
+		quoteName(c.driver.DBName), s["schema"], optionalSchema(s), account.expand(s["grants"])), nil
+}
+
+// optionalSchema creates the tables that an ordinary mutex does not need.
+func optionalSchema(statements map[string]string) string {
+	return statements["queue_schema"] + "\n\n" + statements["shared_schema"] + "\n\n" + statements["values_schema"]
 }
 
 // requiredShape is what shape.sql must return. The statements would run on many other
@@ -81,7 +86,7 @@ func (b *backend) checkShape(ctx context.Context) error {
 }
 
 func (b *backend) Create(ctx context.Context) error {
-	return b.create(ctx, b.statements["schema"]+b.statements["queue_schema"]+b.statements["shared_schema"])
+	return b.create(ctx, b.statements["schema"]+optionalSchema(b.statements))
 }
 
 func (b *backend) create(ctx context.Context, script string) error {

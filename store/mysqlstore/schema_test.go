@@ -81,6 +81,7 @@ func TestUserWithoutDDLRights(t *testing.T) {
 	checkLifeCycle(t, f, f, "a", "b")
 	backendtest.SharedBatch(t, f, f.backend)
 	backendtest.PermitBatch(t, f, f.backend)
+	backendtest.ValueStatements(t, f.Store, f.backend)
 	s.Exec(t, fmt.Sprintf("UPDATE `%s`.`order` SET expires_at = 1", db))
 	_, err = f.backend.Sweep(t.Context(), "")
 	check(t, err)
@@ -88,6 +89,9 @@ func TestUserWithoutDDLRights(t *testing.T) {
 	f.wantFinding("readers", driver.Fine)
 	s.Exec(t, fmt.Sprintf("REVOKE DELETE ON `%s`.order_shared FROM %s", db, user))
 	f.wantFinding("readers", driver.Warning)
+	f.wantFinding("values", driver.Fine)
+	s.Exec(t, fmt.Sprintf("REVOKE UPDATE ON `%s`.order_values FROM %s", db, user))
+	f.wantFinding("values", driver.Warning)
 }
 
 func TestTableOfAnotherShape(t *testing.T) {

@@ -56,6 +56,8 @@ func TestAsynchronousFailover(t *testing.T) {
 		f.wantFinding("replication", driver.Unchecked)
 	}
 	wantError(t, onReplica.try("a"), driver.ErrRefused, "read-only")
+	_, err := onReplica.Get(t.Context(), "a")
+	wantError(t, err, driver.ErrRefused, "read-only")
 	replica.Exec(t, "SET GLOBAL read_only = OFF")
 	onReplica.wantFinding("role", driver.Critical)
 

@@ -23,15 +23,22 @@ const isPrimary = "CONCAT(@@global.read_only) IN ('0', 'OFF')"
 // isCover matches the row of a cover, even after it was freed.
 const isCover = "(owner = '" + sqlstore.Readers + "' OR owner LIKE '" + sqlstore.LimitPrefix + "%')"
 
+// startTime is the start of the statement, in Unix microseconds.
+const startTime = "TIMESTAMPDIFF(MICROSECOND, TIMESTAMP'1970-01-01 00:00:00', UTC_TIMESTAMP(6))"
+
 var commonMacros = macros{
-	// The start of the statement, in Unix microseconds.
-	"now":     "TIMESTAMPDIFF(MICROSECOND, TIMESTAMP'1970-01-01 00:00:00', UTC_TIMESTAMP(6))",
+	"now": startTime,
+	// The present time. Only SYSDATE advances while a statement waits for a lock. It is in the
+	// session's time zone, so MOD removes a change to or from daylight saving time during the wait.
+	"clock":   startTime + " + MOD(TIMESTAMPDIFF(MICROSECOND, NOW(6), SYSDATE(6)) + 7260000000, 1800000000) - 60000000",
 	"primary": isPrimary,
 	// A replica lets privileged users write, and without autocommit a grant could be rolled back.
 	"writable": "@@autocommit AND " + isPrimary,
 	"free":     "(state = 'free' OR expires_at <= VALUES(granted_at))",
 	"ours":     "(state = 'held' AND owner = VALUES(owner))",
 	"joins":    "(state = 'shared' AND owner = VALUES(owner))",
+	// The condition of a Put holds.
+	"replaceable": "(version <= $at_most OR expires_at <= " + startTime + ")",
 	// Somebody was refused during this hold, or in the second before it.
 	"contended": "wanted_at > granted_at - 1000000",
 	"write":     "client LIKE '" + sqlstore.WritePrefix + "%'",
@@ -65,7 +72,7 @@ func loadStatements(table string) map[string]string {
 	tables := macros{
 		"table": table, "locks": quoteName(table),
 		"meta": quoteName(table + sqlstore.MetaSuffix), "queue": quoteName(table + sqlstore.QueueSuffix),
-		"shared": quoteName(table + sqlstore.SharedSuffix),
+		"shared": quoteName(table + sqlstore.SharedSuffix), "values": quoteName(table + sqlstore.ValuesSuffix),
 	}
 	statements := make(map[string]string)
 	files, _ := sqlFiles.ReadDir("sql") // Embedded files are always readable.

@@ -173,6 +173,18 @@ func (b *backend) Release(ctx context.Context, ops []*sqlstore.Op) error {
 	return nil
 }
 
+func (b *backend) Transfer(ctx context.Context, client string, op *sqlstore.Op, to string) error {
+	moved, err := b.query(ctx, b.statements.Load().load("transfer"), toHex(op.Name), op.Owner, to, interval(op.TTL), client)
+	if err != nil {
+		return err
+	}
+	for _, r := range moved {
+		op.Applied, op.Row.Token, op.Row.Left = true, r.int(0), r.duration(1)
+	}
+	_ = b.readUnapplied(ctx, []*sqlstore.Op{op}) // As in Renew, the row only tells why.
+	return nil
+}
+
 func (b *backend) Poll(ctx context.Context, names []string) ([]sqlstore.Row, error) {
 	records, err := b.query(ctx, b.statements.Load().poll, array(names, appendBytes), b.id)
 	rows := make([]sqlstore.Row, len(records))
@@ -222,6 +234,7 @@ func (b *backend) Sweep(ctx context.Context, after string) (string, error) {
 		for _, file := range []string{"queue_sweep", "shared_sweep"} {
 			_, _ = b.query(ctx, t.load(file), interval(sqlstore.Retention)) // Those tables are optional.
 		}
+		_, _ = b.query(ctx, t.load("values_sweep"))
 	}
 	last, err := b.query(ctx, t.load("sweep"), toHex(after), interval(sqlstore.Retention))
 	if len(last) == 0 {

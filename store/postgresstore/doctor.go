@@ -43,7 +43,7 @@ func (b *backend) Diagnose(ctx context.Context) ([]driver.Finding, error) {
 	waiting := "waiters are notified of releases"
 	listen, stop := context.WithCancel(ctx)
 	defer stop()
-	if _ = b.Listen(listen, stop, func(string) {}); listen.Err() == nil {
+	if _ = b.Listen(listen, stop, func(string) {}, func(string, int64) {}); listen.Err() == nil {
 		waiting = "waiters poll, as is usual behind a pooler or when connections are scarce"
 	}
 	return append(fs, driver.Finding{Check: "notifications", Severity: driver.Fine, Found: waiting}), classify(ctx.Err(), false)
@@ -85,7 +85,7 @@ func (b *backend) checkTables(ctx context.Context, fs *findings) error {
 		Found: "several schemas have a table " + t.name, Risk: "Clients with different search paths do not exclude each other.",
 		Remedy: "Name the schema with " + b.tableOption() + ".",
 	})
-	health, err := b.query(ctx, load("table_health"), t.locks(), t.meta(), t.shared())
+	health, err := b.query(ctx, load("table_health"), t.locks(), t.meta(), t.shared(), t.values())
 	if err != nil {
 		return err
 	}

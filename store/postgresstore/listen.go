@@ -3,6 +3,7 @@ package postgresstore
 import (
 	"context"
 	"errors"
+	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
@@ -12,14 +13,20 @@ import (
 const listenTimeout = 10 * time.Second
 
 // Listen uses a connection outside the pool, so that it cannot starve a small one.
-func (b *backend) Listen(ctx context.Context, ready func(), released func(name string)) error {
+func (b *backend) Listen(ctx context.Context, ready func(), released func(name string), written func(name string, version int64)) error {
 	setup, cancel := context.WithTimeout(ctx, listenTimeout)
 	defer cancel()
 	config, err := b.listenConfig(setup)
 	if err != nil {
 		return err
 	}
-	config.OnNotification = func(_ *pgconn.PgConn, n *pgconn.Notification) { released(record{n.Payload}.fromHex(0)) }
+	config.OnNotification = func(_ *pgconn.PgConn, n *pgconn.Notification) {
+		if r := record(strings.Split(n.Payload, ":")); len(r) == 1 {
+			released(r.fromHex(0))
+		} else {
+			written(r.fromHex(0), r.int(1))
+		}
+	}
 	conn, err := pgconn.ConnectConfig(setup, &config.Config)
 	if err != nil {
 		return err

@@ -12,7 +12,8 @@ import (
 func (b *backend) CreateQueue(ctx context.Context) error {
 	t := b.statements.Load().table
 	t.qualified = true // They belong in the lock table's schema.
-	return b.create(ctx, t, "tables "+t.name+sqlstore.QueueSuffix+" and "+t.name+sqlstore.SharedSuffix, t.optionalDDL())
+	names := "tables " + t.name + sqlstore.QueueSuffix + ", " + t.name + sqlstore.SharedSuffix + " and " + t.name + sqlstore.ValuesSuffix
+	return b.create(ctx, t, names, t.optionalDDL())
 }
 
 func appendInt(b []byte, n int64) []byte { return strconv.AppendInt(b, n, 10) }

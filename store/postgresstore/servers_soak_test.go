@@ -59,6 +59,8 @@ func TestAsynchronousFailover(t *testing.T) {
 		link := servertest.NewLink(t, replica.Addr())
 		s := open(p.via(link.Addr()))
 		wantError(t, s.try("kept"), driver.ErrTemporary, "connect to the primary")
+		_, err := s.Get(t.Context(), "kept")
+		wantError(t, err, driver.ErrTemporary, "connect to the primary")
 		link.Redirect(primary.Addr())
 		s.busy("kept")
 	}

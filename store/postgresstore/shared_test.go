@@ -100,7 +100,7 @@ func (p place) listen(b *backend) <-chan string {
 		if name == p.role { // Other tests use the same channel.
 			events <- name
 		}
-	})
+	}, func(string, int64) {})
 	testutil.Receive(p, "the listener", events)
 	return events
 }

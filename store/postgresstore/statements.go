@@ -27,6 +27,9 @@ const (
 	asynchronous = `(SELECT ` + lockTimeout + ` || set_config('synchronous_commit', 'off', true) IS NOT NULL)`
 )
 
+// onPrimary is true, or else fails with the error of a write on a replica.
+const onPrimary = `(SELECT CASE WHEN pg_is_in_recovery() THEN txid_current() > 0 ELSE true END)`
+
 // fragments are the placeholders that the SQL files share. Times are in microseconds.
 var fragments = []string{
 	"{durable}", durable,
@@ -35,6 +38,8 @@ var fragments = []string{
 	"{write}", `starts_with(client, '` + sqlstore.WritePrefix + `')`,
 	// For a shared hold that is found by its ID. The planner cannot use it for an index scan.
 	"{unexpired}", `(s.expires_at - now() > '0')`,
+	// The same for a value, which may have no expiry.
+	"{kept}", `((v.expires_at <= now()) IS NOT TRUE)`,
 	"{clock}", `(date_part('epoch', now()) * 1e6)::bigint`,
 	"{left}", `(date_part('epoch', expires_at - clock_timestamp()) * 1e6)::bigint`,
 	// A binary search for the row's position in the batch. Unlike a join, it leaves the
@@ -69,6 +74,7 @@ type statements struct {
 
 	share, renewShared, releaseShared, findShared, downgrade, covers, shorten statement
 	usage, waiting, grantPermits, releasePermits, reclaimPermits              statement
+	getValues, putValues, pollValues                                          statement
 }
 
 func newStatements(t table) *statements {
@@ -84,6 +90,9 @@ func newStatements(t table) *statements {
 		waiting:        t.load("queue_front", "{filter}", `(SELECT expires_at > now() FROM `+t.shared()+` WHERE id = q.id) IS NOT TRUE`, "{size}", "$2::bigint"),
 		releasePermits: t.load("permit_release", "{find}", "id = ANY ($1::bigint[])", "{recheck}", "true"),
 		reclaimPermits: t.load("permit_release", "{find}", "name = ANY ($1::bytea[]) AND expires_at <= now()", "{recheck}", "expires_at - now() <= '0'"),
+
+		getValues: t.load("values_read", "{filter}", onPrimary+" AND name = ANY ($1::bytea[])"),
+		putValues: t.load("values_put"), pollValues: t.load("values_poll"),
 	}
 }
 

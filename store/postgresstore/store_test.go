@@ -225,7 +225,9 @@ func TestNotifiesOnlyWaiters(t *testing.T) {
 	p := newPlace(t, pgtest.Start(t, pgtest.Options{})) // The channel is shared by a database.
 	s, b := p.open(), p.backend()
 	events := make(chan string, 3)
-	go b.Listen(t.Context(), func() { events <- "" }, func(name string) { events <- name })
+	go b.Listen(t.Context(), func() { events <- "" }, func(name string) { events <- name }, func(name string, version int64) {
+		events <- fmt.Sprint(name, " ", version)
+	})
 	testutil.Receive(t, "the listener", events)
 	s.release(s.acquire("nobody waits"))
 	h := s.acquire(strings.Repeat("é", 512))
@@ -235,6 +237,16 @@ func TestNotifiesOnlyWaiters(t *testing.T) {
 	s.release(h)
 	if got := testutil.Receive(t, "a notification", events); got != h.Name {
 		t.Errorf("notified of %q", got)
+	}
+	for _, put := range []driver.Put{{Version: 7}, {Version: 8}, {IfAtMost: 7, Version: 9}} {
+		put.Name, put.Data = h.Name, []byte("x")
+		_, err := s.Put(t.Context(), put)
+		check(t, err)
+	}
+	for _, want := range []string{" 7", " 9"} {
+		if got := testutil.Receive(t, "a notification", events); got != h.Name+want {
+			t.Errorf("notified of %q, want version%s", got, want)
+		}
 	}
 }
 
@@ -246,7 +258,7 @@ func TestListenerSparesConnections(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	wantError(t, b.Listen(ctx, cancel, nil), errors.ErrUnsupported, "")
+	wantError(t, b.Listen(ctx, cancel, nil, nil), errors.ErrUnsupported, "")
 }
 
 func TestUserPool(t *testing.T) {

@@ -59,9 +59,14 @@ func (t table) shared() string {
 	return t.locks()
 }
 
+func (t table) values() string {
+	t.name += sqlstore.ValuesSuffix
+	return t.locks()
+}
+
 func (t table) load(file string, pairs ...string) statement {
 	return load(file, append(pairs, "{locks}", t.locks(), "{meta}", t.meta(), "{queue}", t.queue(), "{table}", t.name,
-		"{shared}", t.shared(),
+		"{shared}", t.shared(), "{values}", t.values(),
 		"{covered}", `s.token >= (SELECT shared_from FROM `+t.locks()+` WHERE name = s.name AND state = 'shared')`,
 		"{notify}", `CASE WHEN waiters IS NOT NULL THEN pg_notify('`+t.name+`', encode(name, 'hex'))::text END`)...)
 }
@@ -72,7 +77,7 @@ func (t table) ddl() string {
 
 // optionalDDL creates the tables that an ordinary mutex does not need.
 func (t table) optionalDDL() string {
-	return t.load("queue_schema").text + "\n" + t.load("shared_schema").text
+	return t.load("queue_schema").text + "\n" + t.load("shared_schema").text + "\n" + t.load("values_schema").text
 }
 
 // Schema returns the SQL that creates the tables for url and grants the URL's user the

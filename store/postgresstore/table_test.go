@@ -63,7 +63,9 @@ func TestUserWithoutDDLRights(t *testing.T) {
 	server.Exec(t, "TRUNCATE "+schema+".locks_meta")
 	check(t, s.Init(t.Context(), driver.InitOptions{}))
 	s.release(s.acquire("a"))
-	wantFindings(t, s, driver.Fine, "schema", "cleanup", "logging", "role", "replication")
+	wantFindings(t, s, driver.Fine, "schema", "cleanup", "logging", "role", "replication", "values")
+	server.Exec(t, "REVOKE UPDATE ON "+schema+".locks_values FROM "+p.role)
+	wantFindings(t, s, driver.Warning, "values")
 
 	server.Exec(t, strings.ReplaceAll("ALTER TABLE @.locks SET UNLOGGED; REVOKE INSERT, DELETE ON @.locks FROM "+p.role, "@", schema))
 	wantError(t, s.try("a"), driver.ErrRefused, "permission denied for table locks; have an administrator")

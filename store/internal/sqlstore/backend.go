@@ -2,7 +2,7 @@
 //
 // It batches concurrent requests, polls for waiters, queues fair requests, creates the
 // tables on first use and schedules the cleanup of idle rows. [Sharing] describes how it
-// stores readers, and [Counting] how it stores semaphores. A [Backend] supplies the
+// stores readers, [Counting] semaphores, and [ValueTable] values. A [Backend] supplies the
 // statements for one kind of server. This package imports no SQL driver.
 package sqlstore
 
@@ -48,6 +48,7 @@ type Backend interface {
 	Queue
 	Sharing
 	Counting
+	ValueTable
 
 	// Table returns the unqualified name of the lock table.
 	Table() string
@@ -79,6 +80,10 @@ type Backend interface {
 	// even if it changes nothing; if Op.Applied is set, the default is Op.Token.
 	Release(ctx context.Context, ops []*Op) error
 
+	// Transfer is like Renew for a row that is Held by Op.Owner or by to. It also stores to
+	// and client in the row, and sets Op.Row.Token. It may leave Op.Row.Left 0.
+	Transfer(ctx context.Context, client string, op *Op, to string) error
+
 	// Poll returns the rows of any number of sorted names that this client waits for.
 	// It may omit rows that are not live, and needs to set only Name, State, Owner, Token,
 	// Left, Write, Permits and Watched. It may record that the client waits, but must not
@@ -97,15 +102,15 @@ type Backend interface {
 	// It returns the name to continue after, or "" at the end. Every client starts a
 	// pass after its first grant, so a call with an empty name should do nothing if any
 	// client has started one within SweepInterval. Otherwise that call also deletes the
-	// tickets and shared holds that expired at least Retention ago, if it can, except for
-	// holds that a cover still counts.
+	// expired values, and the tickets and shared holds that expired at least Retention ago,
+	// if it can, except for holds that a cover still counts.
 	Sweep(ctx context.Context, after string) (next string, err error)
 
 	// Ping checks that the server replies and accepts writes. It needs no table.
 	Ping(ctx context.Context) error
 
 	// Diagnose checks the server's settings. The tables may be missing. The Store adds
-	// the findings "schema", "queue" and "readers".
+	// the findings "schema", "queue", "readers" and "values".
 	Diagnose(ctx context.Context) ([]driver.Finding, error)
 
 	// Close frees the backend's own resources. It is called once, after all other calls
@@ -117,8 +122,8 @@ type Backend interface {
 // Check ignores that table, and these methods return ErrNoTable if it is missing. A slice
 // has 1 to MaxBatch elements. Writes need not be durable.
 type Queue interface {
-	// CreateQueue creates the table, and that of shared holds. Many processes may call it
-	// at once.
+	// CreateQueue creates the table, and those of shared holds and values. Many processes
+	// may call it at once.
 	CreateQueue(ctx context.Context) error
 
 	// Enqueue appends distinct tickets. One that exists, even if it has expired, keeps its
@@ -175,12 +180,13 @@ func ParseKind(s string) driver.Kind {
 	return driver.Mutex
 }
 
-// A Listener is a Backend that can be notified of releases.
+// A Listener is a Backend that can be notified of releases and of new values.
 type Listener interface {
 	// Listen calls ready once notifications arrive, and then released for each release
-	// of a Watched row, until ctx is done or the connection fails. It returns
-	// errors.ErrUnsupported if the present waiters should do without notifications.
-	Listen(ctx context.Context, ready func(), released func(name string)) error
+	// of a Watched row and written for each applied Put, until ctx is done or the connection
+	// fails. It returns errors.ErrUnsupported if the present waiters should do without
+	// notifications.
+	Listen(ctx context.Context, ready func(), released func(name string), written func(name string, version int64)) error
 }
 
 // An Op is one operation of a batch, with its result.
@@ -196,13 +202,16 @@ type Op struct {
 
 	Permits, Capacity, Room int // GrantPermits only
 
+	Put *driver.Put // PutValues only
+
 	Applied bool
 	Row     Row // Name, Age and Client are not needed
 	Waiters int // see driver.Released
 
-	ticket    *Ticket    // to enqueue or dequeue
-	place     *place     // for readQueues
-	admission *admission // for admitBatch
+	ticket    *Ticket       // to enqueue or dequeue
+	place     *place        // for readQueues
+	admission *admission    // for admitBatch
+	value     *driver.Value // for getBatch
 }
 
 // State is the stored state of a row. An expired row is free in any state.

@@ -33,7 +33,11 @@ func (s *Store) Diagnose(ctx context.Context) (findings []driver.Finding, err er
 			if err != nil {
 				return err
 			}
-			findings = append(findings, queue, readers)
+			values, err := s.diagnoseValues(ctx)
+			if err != nil {
+				return err
+			}
+			findings = append(findings, queue, readers, values)
 		}
 		settings, err := s.backend.Diagnose(ctx)
 		findings = append(append(settings, schema), findings...)
@@ -68,6 +72,16 @@ func (s *Store) diagnoseShared(ctx context.Context) (driver.Finding, error) {
 		_, err = s.backend.BreakShared(ctx, &Op{ID: -1}, true)
 	}
 	return tableFinding("readers", "read locks and semaphores", "Read locks and semaphores may be refused. Other locks are not affected.", err)
+}
+
+// diagnoseValues is like diagnoseQueue for the table of values. It tests the rights to insert
+// and update with a condition that never holds.
+func (s *Store) diagnoseValues(ctx context.Context) (driver.Finding, error) {
+	err := s.checkValues(ctx)
+	if err == nil {
+		err = s.backend.PutValues(ctx, []*Op{{Name: "\x00", Put: &driver.Put{Name: "\x00", IfAtMost: -1, Data: []byte{0}}}})
+	}
+	return tableFinding("values", "elections, runs per period and latches", "Elections, runs per period and latches may be refused, and so may holdfast ls and show.", err)
 }
 
 // tableFinding judges a table that only some locks need, by the error of its test.

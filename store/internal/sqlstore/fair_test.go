@@ -40,6 +40,7 @@ func (l *oneLock) do(statement string, f func()) error {
 }
 
 func (l *oneLock) Check(context.Context) (int, error)            { return Version, nil }
+func (l *oneLock) MaxPuts() int                                  { return MaxBatch }
 func (l *oneLock) Close()                                        {}
 func (l *oneLock) Sweep(context.Context, string) (string, error) { return "", nil }
 

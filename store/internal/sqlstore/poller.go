@@ -20,7 +20,7 @@ const (
 	watchedPoll = time.Second
 	// pausePerName is the pause after a poll for each of its names.
 	pausePerName = 50 * time.Microsecond
-	// linger is how long the poller and its listener outlast the start of the last wait.
+	// linger is how long the poller and its listener outlast poller.used.
 	linger = 4 * time.Second
 )
 
@@ -57,7 +57,9 @@ type poller struct {
 
 	mu        sync.Mutex // guards the fields below and each waiter
 	waiters   map[string][]*waiter
-	newest    time.Time // when the latest wait began
+	values    map[string][]*valueWaiter
+	newest    time.Time // when the latest wait for a lock began
+	used      time.Time // when a wait last began, or one for a value ended
 	running   bool
 	listener  int // identifies the working listener; 0 if there is none
 	listeners int // the number of listeners so far
@@ -76,6 +78,12 @@ func (p *poller) add(w *waiter) {
 	p.waiters[w.name] = append(p.waiters[w.name], w)
 	p.newest = time.Now()
 	signal(p.added)
+	p.keepRunning()
+}
+
+// keepRunning starts the goroutine if necessary. The caller holds p.mu.
+func (p *poller) keepRunning() {
+	p.used = time.Now()
 	if !p.running {
 		p.running = true
 		p.store.start(p.run)
@@ -107,6 +115,7 @@ func (p *poller) run() {
 	if l, ok := p.store.backend.(Listener); ok {
 		p.store.start(func() { p.listen(ctx, l) })
 	}
+	var polledValues time.Time
 	for polledAll := time.Now(); ; {
 		delay, ok := p.nextPoll()
 		if !ok {
@@ -123,8 +132,13 @@ func (p *poller) run() {
 		if all {
 			polledAll = start
 		}
+		n := p.poll(all)
+		if start.Sub(polledValues) >= maxPoll {
+			polledValues = start
+			n += p.pollValues()
+		}
 		// Many names, or a stream of new waits, must not keep a connection busy.
-		if n := p.poll(all); n > 0 {
+		if n > 0 {
 			backoff.Sleep(ctx, max(time.Millisecond, time.Duration(n)*pausePerName))
 		}
 	}
@@ -134,9 +148,8 @@ func (p *poller) run() {
 func (p *poller) nextPoll() (time.Duration, bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	age := time.Since(p.newest)
-	p.running = len(p.waiters) > 0 || age < linger
-	return min(max(age/2, minPoll), maxPoll), p.running
+	p.running = len(p.waiters) > 0 || len(p.values) > 0 || time.Since(p.used) < linger
+	return min(max(time.Since(p.newest)/2, minPoll), maxPoll), p.running
 }
 
 // poll checks the waiters that expect no notification, or all of them. It returns the
@@ -211,7 +224,7 @@ func (p *poller) listen(ctx context.Context, l Listener) {
 			p.listeners++
 			id, p.listener, failures = p.listeners, p.listeners, 1
 			signal(p.added)
-		}, p.wake)
+		}, p.wake, p.wakeValue)
 		p.mu.Lock()
 		if p.listener == id {
 			p.listener = 0

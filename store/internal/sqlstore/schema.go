@@ -18,7 +18,7 @@ func (s *Store) Init(ctx context.Context, o driver.InitOptions) error {
 	}
 	s.checked.Store(false)
 	return s.request(ctx, func(ctx context.Context) error {
-		return s.withQueue(ctx, func() error { return cmp.Or(s.checkQueue(ctx), s.checkShared(ctx)) })
+		return s.withQueue(ctx, func() error { return cmp.Or(s.checkQueue(ctx), s.checkShared(ctx), s.checkValues(ctx)) })
 	})
 }
 
@@ -46,8 +46,8 @@ func beforeRequest(err error) error {
 	return err
 }
 
-// withQueue is like withTables, but also creates the tables of tickets and of shared holds
-// if f misses one.
+// withQueue is like withTables, but also creates the tables of tickets, shared holds and
+// values if f misses one.
 func (s *Store) withQueue(ctx context.Context, f func() error) error {
 	return s.withTables(ctx, true, func() error {
 		if err := f(); !errors.Is(err, ErrNoTable) {
@@ -69,6 +69,12 @@ func (s *Store) checkQueue(ctx context.Context) error {
 // checkShared reads the table of shared holds.
 func (s *Store) checkShared(ctx context.Context) error {
 	return s.backend.FindShared(ctx, []*Op{{ID: -1}})
+}
+
+// checkValues reads the table of values.
+func (s *Store) checkValues(ctx context.Context) error {
+	_, err := s.backend.GetValues(ctx, []string{"\x00"})
+	return err
 }
 
 func (s *Store) checkTables(ctx context.Context, create bool) error {

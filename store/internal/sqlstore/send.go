@@ -31,6 +31,7 @@ type statement struct {
 	run         func(context.Context, []*Op) error
 	repeat      func(*Op) bool // if set, reports that an operation had no effect and no result
 	sharedNames bool           // a batch may have several operations for one name and ID
+	size        int            // without sharedNames, the size of a batch; 0 means MaxBatch
 }
 
 const (
@@ -130,7 +131,7 @@ func (st statement) partition(calls []*call) (parts [][]*call) {
 		rounds[n] = append(rounds[n], c)
 	}
 	for _, round := range rounds {
-		parts = slices.AppendSeq(parts, slices.Chunk(round, MaxBatch))
+		parts = slices.AppendSeq(parts, slices.Chunk(round, cmp.Or(st.size, MaxBatch)))
 	}
 	return parts
 }

@@ -39,6 +39,9 @@ type Store struct {
 	// These serve semaphores, which also use settles.
 	admissions, permitReleases batcher
 
+	// These serve values.
+	gets, puts batcher
+
 	mu           sync.Mutex      // orders tasks.Add before the Wait in Close; acquired last
 	ctx          context.Context // canceled by Close
 	cancel       context.CancelFunc
@@ -57,17 +60,20 @@ var (
 	_ driver.Initializer    = (*Store)(nil)
 	_ driver.Downgrader     = (*Store)(nil)
 	_ driver.QueueInspector = (*Store)(nil)
+	_ driver.ValueStore     = (*Store)(nil)
+	_ driver.Transferer     = (*Store)(nil)
 )
 
 // New returns a Store that owns b. It sends no request.
 func New(b Backend, p driver.Profile) *Store {
 	p.Fair, p.Blocks, p.Kinds = true, true, []driver.Kind{driver.Read, driver.Write, driver.Permit}
+	p.Values, p.Transfers = driver.AtomicValues, true
 	s := &Store{backend: b, profile: p, slots: make(chan struct{}, MaxCalls), checking: make(chan struct{}, 1)}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.acquires = batcher{store: s, statement: s.acquire("")}
 	s.releases = batcher{store: s, statement: s.update(b.Release)}
 	s.abandons = batcher{store: s, statement: s.update(b.Release)}
-	s.poller = poller{store: s, waiters: make(map[string][]*waiter), added: make(chan struct{}, 1)}
+	s.poller = poller{store: s, waiters: make(map[string][]*waiter), values: make(map[string][]*valueWaiter), added: make(chan struct{}, 1)}
 	s.sweeper.store = s
 	s.queueReads = batcher{store: s, statement: statement{run: s.readQueues, sharedNames: true}}
 	s.enqueues = batcher{store: s, statement: statement{run: s.enqueueBatch, sharedNames: true}}
@@ -80,6 +86,8 @@ func New(b Backend, p driver.Profile) *Store {
 	s.settles = batcher{store: s, statement: statement{run: s.settleBatch, repeat: func(op *Op) bool { return !op.Applied }, sharedNames: true}}
 	s.admissions = batcher{store: s, statement: statement{run: s.admitBatch, repeat: undecidedPermits}}
 	s.permitReleases = batcher{store: s, statement: s.update(s.backend.ReleasePermits)}
+	s.gets = batcher{store: s, statement: statement{run: s.getBatch, sharedNames: true}}
+	s.puts = batcher{store: s, statement: statement{run: s.putBatch, size: b.MaxPuts()}}
 	return s
 }
 

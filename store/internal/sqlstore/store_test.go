@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -20,7 +22,7 @@ const latency = 10 * time.Millisecond
 type fake struct {
 	Backend
 	t             *testing.T
-	notifications chan string // nil if there are none; "" breaks the listener
+	notifications chan string // nil if there are none; "" breaks the listener, and NAME:VERSION is a value
 
 	mu    sync.Mutex
 	sizes map[string][]int // of the calls of each kind
@@ -50,6 +52,7 @@ func (f *fake) drain(kind string, d time.Duration) []int {
 }
 
 func (f *fake) Check(context.Context) (int, error)                     { return Version, nil }
+func (f *fake) MaxPuts() int                                           { return MaxBatch }
 func (f *fake) Close()                                                 {}
 func (f *fake) Acquire(ctx context.Context, _ string, ops []*Op) error { return f.Renew(ctx, ops) }
 func (f *fake) Release(ctx context.Context, ops []*Op) error           { return f.Renew(ctx, ops) }
@@ -90,7 +93,7 @@ func (f *fake) Poll(_ context.Context, names []string) (rows []Row, _ error) {
 	return rows, nil
 }
 
-func (f *fake) Listen(ctx context.Context, ready func(), released func(string)) error {
+func (f *fake) Listen(ctx context.Context, ready func(), released func(string), written func(string, int64)) error {
 	if f.notifications == nil {
 		return errors.ErrUnsupported
 	}
@@ -100,6 +103,11 @@ func (f *fake) Listen(ctx context.Context, ready func(), released func(string)) 
 		case name := <-f.notifications:
 			if name == "" {
 				return driver.ErrUnavailable
+			}
+			if name, version, ok := strings.Cut(name, ":"); ok {
+				n, _ := strconv.ParseInt(version, 10, 64)
+				written(name, n)
+				continue
 			}
 			released(name)
 		case <-ctx.Done():

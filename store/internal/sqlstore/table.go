@@ -17,6 +17,8 @@ const (
 	QueueSuffix = "_queue"
 	// SharedSuffix is appended to it for the table of shared holds.
 	SharedSuffix = "_shared"
+	// ValuesSuffix is appended to it for the table of values.
+	ValuesSuffix = "_values"
 )
 
 // Servers disagree on the meaning of upper case, and suffixes need room within 63 bytes.

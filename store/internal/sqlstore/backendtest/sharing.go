@@ -22,7 +22,7 @@ type Place struct {
 	Store   *sqlstore.Store
 	Backend sqlstore.Backend
 	Exec    func(statement string) string // returns the first value of a query
-	LongAgo string                        // a SQL expression for a time; only Counting needs it
+	LongAgo string                        // a SQL expression for a time; only Counting and Values need it
 }
 
 // Sharing checks what the conformance suite cannot see of shared holds.

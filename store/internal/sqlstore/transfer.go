@@ -1,0 +1,34 @@
+package sqlstore
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+)
+
+// Transfer implements driver.Transferer. No hold depends on its client, so a detached one
+// is stored like any other.
+func (s *Store) Transfer(ctx context.Context, t driver.Transfer) (driver.Grant, error) {
+	sent := time.Now()
+	if t.From.Kind != driver.Mutex {
+		return driver.Grant{}, fmt.Errorf("%w: a %v lock cannot change its owner", driver.ErrRefused, t.From.Kind)
+	}
+	st := s.update(func(ctx context.Context, ops []*Op) error { return s.backend.Transfer(ctx, s.client, ops[0], t.To) })
+	// A duplicate may apply between the write and the read of the row.
+	st.repeat = func(op *Op) bool { return !op.Applied && op.Row.heldBy(t.To) }
+	c := &call{Op: Op{Name: t.From.Name, Owner: t.From.Owner, TTL: roundUp(t.TTL)}}
+	var err error
+	s.send(ctx, st, []*call{c}, false, func(_ *call, e error) { err = e })
+	if err != nil {
+		return driver.Grant{}, err
+	}
+	if !c.Applied {
+		if c.Row.Owner == t.To {
+			c.Owner = t.To
+		}
+		return driver.Grant{}, c.loss()
+	}
+	return s.granted(driver.Request{Name: t.From.Name, Kind: driver.Mutex, Owner: t.To, TTL: t.TTL}, c.Row, 0, sent), nil
+}

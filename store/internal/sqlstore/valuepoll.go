@@ -1,0 +1,81 @@
+package sqlstore
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+)
+
+// A valueWaiter is a call of WaitValue. The engine repeats that call every few seconds, so
+// it does not make polls more frequent, and needs none while it can rely on the listener.
+type valueWaiter struct {
+	version int64
+	woken   chan struct{}
+	watched int // the value of poller.listener at the last poll
+}
+
+func (w *valueWaiter) see(version int64) {
+	if version != w.version {
+		signal(w.woken)
+	}
+}
+
+func (p *poller) watchValue(name string, w *valueWaiter) (stop func()) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.values[name] = append(p.values[name], w)
+	p.keepRunning()
+	return func() {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		p.used = time.Now()
+		p.values[name] = slices.DeleteFunc(p.values[name], func(x *valueWaiter) bool { return x == w })
+		if len(p.values[name]) == 0 {
+			delete(p.values, name)
+		}
+	}
+}
+
+// wakeValue wakes the waiters that have seen another version.
+func (p *poller) wakeValue(name string, version int64) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, w := range p.values[name] {
+		w.see(version)
+	}
+}
+
+// pollValues checks the value waiters that expect no notification. It returns the number
+// of names.
+func (p *poller) pollValues() int {
+	due := make(map[string][]*valueWaiter)
+	p.mu.Lock()
+	listener := p.listener
+	for name, ws := range p.values {
+		if listener == 0 || slices.ContainsFunc(ws, func(w *valueWaiter) bool { return w.watched != listener }) {
+			due[name] = slices.Clone(ws)
+		}
+	}
+	p.mu.Unlock()
+	if len(due) == 0 {
+		return 0
+	}
+	var versions map[string]int64
+	err := p.store.background(func(ctx context.Context) (err error) {
+		versions, err = p.store.backend.PollValues(ctx, slices.Sorted(maps.Keys(due)))
+		return ignoreNoTable(err) // This table is optional, so the others need no new check.
+	})
+	if err != nil {
+		return 0 // The engine's next Get reports the failure.
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for name, ws := range due {
+		for _, w := range ws {
+			w.watched = listener
+			w.see(versions[name])
+		}
+	}
+	return len(due)
+}

@@ -1,0 +1,114 @@
+package sqlstore
+
+import (
+	"bytes"
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-go/holdfast/driver"
+)
+
+// ValueTable runs the statements for the table of values, which has a row for each name.
+// The methods ignore expired rows, and return ErrNoTable if the table is missing.
+type ValueTable interface {
+	// GetValues returns the committed values of 1 to MaxBatch sorted names. It fails on a
+	// replica, where they may be outdated.
+	GetValues(ctx context.Context, names []string) ([]driver.Value, error)
+
+	// PutValues durably applies each Op.Put whose condition holds, notifies listeners, and
+	// sets Op.Applied. If it omits such a Put, the Store sends it again.
+	PutValues(ctx context.Context, ops []*Op) error
+
+	// MaxPuts returns the maximum size of a batch for PutValues.
+	MaxPuts() int
+
+	// PollValues returns the versions of any number of sorted names. It must not wait for
+	// a row lock.
+	PollValues(ctx context.Context, names []string) (map[string]int64, error)
+
+	// ListValues returns all values.
+	ListValues(ctx context.Context) ([]driver.Value, error)
+}
+
+// Get implements driver.ValueStore.
+func (s *Store) Get(ctx context.Context, name string) (driver.Value, error) {
+	v := &driver.Value{Name: name}
+	if err := s.gets.do(ctx, &call{Op: Op{Name: name, value: v}}); err != nil {
+		return driver.Value{}, err
+	}
+	return *v, nil
+}
+
+func (s *Store) getBatch(ctx context.Context, ops []*Op) error {
+	return ignoreNoTable(s.withTables(ctx, false, func() error {
+		values, err := s.backend.GetValues(ctx, distinctNames(ops))
+		if err != nil {
+			return err
+		}
+		byName := make(map[string]driver.Value, len(values))
+		for _, v := range values {
+			byName[v.Name] = v
+		}
+		for _, op := range ops {
+			if v, ok := byName[op.Name]; ok {
+				v.Data = bytes.Clone(v.Data) // Several callers may read one name.
+				*op.value = v
+			}
+		}
+		return nil
+	}))
+}
+
+// Put implements driver.ValueStore.
+func (s *Store) Put(ctx context.Context, p driver.Put) (driver.Value, error) {
+	p.Data, p.TTL = bytes.Clone(p.Data), roundUp(p.TTL) // A batch can outlast its caller.
+	for {
+		c := &call{Op: Op{Name: p.Name, Put: &p}}
+		if err := s.puts.do(ctx, c); err != nil {
+			return driver.Value{}, err
+		}
+		if c.Applied {
+			s.sweeper.recordUse()
+			s.poller.wakeValue(p.Name, p.Version)
+			return driver.Value{Name: p.Name, Version: p.Version, Data: p.Data}, nil
+		}
+		// The value that was in the way may have expired since.
+		if v, err := s.Get(ctx, p.Name); err != nil || v.Version > p.IfAtMost {
+			return v, err
+		}
+	}
+}
+
+func (s *Store) putBatch(ctx context.Context, ops []*Op) error {
+	return s.withQueue(ctx, func() error { return s.backend.PutValues(ctx, ops) })
+}
+
+// WaitValue implements driver.ValueStore. It finds a change that preceded the call with the
+// next poll.
+func (s *Store) WaitValue(ctx context.Context, name string, version int64) error {
+	w := &valueWaiter{version: version, woken: make(chan struct{}, 1)}
+	defer s.poller.watchValue(name, w)()
+	select {
+	case <-w.woken:
+	case <-ctx.Done():
+	case <-s.ctx.Done():
+	}
+	if s.ctx.Err() != nil {
+		return driver.ErrClosed
+	}
+	return ctx.Err()
+}
+
+// Values implements driver.ValueStore.
+func (s *Store) Values(ctx context.Context) (values []driver.Value, err error) {
+	err = s.requestRows(ctx, func(ctx context.Context) (err error) {
+		values, err = s.backend.ListValues(ctx)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	slices.SortFunc(values, func(a, b driver.Value) int { return strings.Compare(a.Name, b.Name) })
+	return values, nil
+}
