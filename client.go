@@ -1,6 +1,7 @@
 package holdfast
 
 import (
+	"cmp"
 	"context"
 	"os"
 	"path/filepath"
@@ -10,12 +11,14 @@ import (
 	"github.com/holdfast-go/holdfast/internal/engine"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/ownerid"
+	"github.com/holdfast-go/holdfast/internal/record"
 )
 
 // A Client acquires locks in one store. It is safe for concurrent use. Open one client
 // per store, share it, and close it when done.
 type Client struct {
 	engine  *engine.Engine
+	records *record.Store
 	store   driver.Store
 	profile driver.Profile
 	id      string
@@ -35,6 +38,7 @@ func New(s driver.Store, o *Options) (*Client, error) {
 		cfg.Observer = c.emitEngineEvent
 	}
 	c.engine = engine.New(s, cfg)
+	c.records = record.NewStore(c.engine, s)
 	if host, ok := s.(driver.Host); ok {
 		host.Attach(c.info(), c.engine.Notify)
 	}
@@ -49,10 +53,31 @@ func (c *Client) checkOpened() error {
 	return nil
 }
 
-func (c *Client) info() driver.ClientInfo {
+// checkActive returns an error if ctx is done or the client is closed.
+func (c *Client) checkActive(ctx context.Context) error {
+	switch {
+	case ctx.Err() != nil:
+		return lockerr.FromContext(ctx)
+	case c.engine.Closing():
+		return ErrClosed
+	}
+	return nil
+}
+
+// unsupported returns the error for kinds that the store lacks.
+func (c *Client) unsupported(kinds string) error {
+	return lockerr.Invalid("the %s store has no %s; %s", c.profile.Name, kinds, cmp.Or(c.profile.KindHint, "use a mutex or another store"))
+}
+
+func (c *Client) hostAndPID() (string, int) {
 	host, _ := os.Hostname() // only displayed, so it may be empty
+	return host, os.Getpid()
+}
+
+func (c *Client) info() driver.ClientInfo {
+	host, pid := c.hostAndPID()
 	return driver.ClientInfo{
-		ID: c.id, Host: host, PID: os.Getpid(), Program: filepath.Base(os.Args[0]),
+		ID: c.id, Host: host, PID: pid, Program: filepath.Base(os.Args[0]),
 		Label: c.opts.Label, Started: time.Now(),
 	}
 }

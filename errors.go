@@ -35,6 +35,8 @@ var (
 	// ErrDeadlock means that the context already holds the lock, so the call would wait
 	// for itself. The returned error also matches ErrHeld.
 	ErrDeadlock = errors.New("this context already holds it")
+	// ErrNotDue means that a Once skipped a run. See [NotDueError].
+	ErrNotDue = errors.New("not due")
 	// ErrKind means that the value stored under the name is not a lock of this kind, or
 	// is a semaphore with another limit. See [LimitError].
 	ErrKind = driver.ErrKind
@@ -50,7 +52,8 @@ var (
 	// was not acquired.
 	ErrNotReplicated = driver.ErrNotReplicated
 	// ErrUnknown means that the lock was either released or lost, and another owner
-	// may have acquired it since. Only Unlock returns it.
+	// may have acquired it since. From a Latch, it means that the update may or may
+	// not have been applied. No other call but Unlock and Release returns it.
 	ErrUnknown = driver.ErrUnknown
 	// ErrCorrupt means that the stored lock data is unreadable.
 	ErrCorrupt = driver.ErrCorrupt
@@ -62,7 +65,7 @@ var (
 
 // sentinels lists the errors above.
 var sentinels = []error{
-	ErrHeld, ErrTooManyWaiters, ErrLost, ErrMaxHold, ErrRevoked, ErrNotHeld, ErrDeadlock, ErrKind,
+	ErrHeld, ErrTooManyWaiters, ErrLost, ErrMaxHold, ErrRevoked, ErrNotHeld, ErrDeadlock, ErrNotDue, ErrKind,
 	ErrUnavailable, ErrRefused, ErrNoQuorum, ErrNotReplicated, ErrUnknown, ErrCorrupt, ErrInvalid, ErrClosed,
 }
 
@@ -71,11 +74,12 @@ var sentinels = []error{
 // [ErrDeadlock], [ErrTooManyWaiters] or the context error that ended the wait.
 type HeldError struct {
 	Name    string
-	Kind    string        // as in Lease.Kind; empty if unknown
+	Kind    string        // as in Lease.Kind, or "latch"; empty if unknown
 	Owner   string        // an 8-character ID of the holding client; empty if unknown
 	Until   time.Time     // when the lock expires unless renewed; zero if never or unknown
 	Resting bool          // the lock was unlocked, but its AtLeast time has not passed
 	Waited  time.Duration // how long this call waited
+	Count   int           // for a latch, the count-downs that remain
 
 	// WriterWaiting means that only readers hold the lock, and that this call, also a
 	// reader, had to queue behind a writer.
@@ -95,6 +99,8 @@ func (e *HeldError) Error() string {
 		return b.String() + "this context already holds it; set Reentrant to lock it again"
 	case errors.Is(e.cause, ErrTooManyWaiters):
 		return b.String() + "too many waiters; raise MaxWaiters"
+	case e.Count > 0:
+		fmt.Fprintf(&b, "the latch is closed with a count of %d", e.Count)
 	case e.Resting:
 		b.WriteString("reserved by the last holder's AtLeast")
 	case e.WriterWaiting:

@@ -30,6 +30,7 @@ type Holder struct {
 	Resting     bool      // the lock was unlocked, but its AtLeast time has not passed
 	Revoked     bool      // the lock was revoked, and the holder has not released it yet
 	Foreign     bool      // another library holds it, so it has no token and Revoke cannot notify it
+	Detached    bool      // the lock was detached; Host, PID, Program and Label may describe who did that
 	Waiters     int       // the number of waiting clients; -1 if unknown
 	Votes       string    // in a quorum, a comma-separated list of the servers that have the lock
 	Unsure      bool      // in a quorum, too few servers replied to tell whether it is still held
@@ -65,11 +66,13 @@ func (c *Client) inspectName(ctx context.Context, name string) ([]driver.Holding
 	return c.inspect(ctx, name)
 }
 
+var errNoInspector = fmt.Errorf("%w: this store cannot show who holds a lock", ErrRefused)
+
 // inspect returns the holds of the named lock, or of all locks if name is empty.
 func (c *Client) inspect(ctx context.Context, name string) ([]driver.Holding, error) {
 	inspector, ok := c.store.(driver.Inspector)
 	if !ok {
-		return nil, fmt.Errorf("%w: this store cannot show who holds a lock", ErrRefused)
+		return nil, errNoInspector
 	}
 	return query(ctx, c, func(ctx context.Context) ([]driver.Holding, error) {
 		return inspector.Inspect(ctx, name)
@@ -115,7 +118,7 @@ func newHolder(h driver.Holding) Holder {
 		Owner: ownerid.Short(h.Owner), Fingerprint: ownerid.Fingerprint(h.Owner),
 		Host: h.Client.Host, PID: h.Client.PID, Program: h.Client.Program, Label: h.Client.Label,
 		Token: h.Token, Since: h.Since, Session: h.Session, Resting: h.Resting, Revoked: h.Revoked, Foreign: h.Foreign,
-		Waiters: h.Waiters, Votes: h.Votes, Unsure: h.Unsure, Permits: h.Permits, Limit: h.Capacity,
+		Detached: h.Detached, Waiters: h.Waiters, Votes: h.Votes, Unsure: h.Unsure, Permits: h.Permits, Limit: h.Capacity,
 	}
 	if h.Left >= 0 {
 		r.Until = time.Now().Add(h.Left)

@@ -1,7 +1,6 @@
 package holdfast
 
 import (
-	"cmp"
 	"context"
 	"time"
 
@@ -97,11 +96,8 @@ func (m *Mutex) acquireOrReenter(ctx context.Context, acquire acquireFunc) (*Lea
 	if err != nil {
 		return nil, err
 	}
-	if ctx.Err() != nil {
-		return nil, lockerr.FromContext(ctx)
-	}
-	if c.engine.Closing() {
-		return nil, ErrClosed
+	if err := c.checkActive(ctx); err != nil {
+		return nil, err
 	}
 	if outer := m.outerLease(ctx); outer != nil {
 		l, err := m.reenter(ctx, outer)
@@ -124,12 +120,10 @@ func (m *Mutex) holdConfig() (cfg engine.HoldConfig, err error) {
 		return cfg, err
 	}
 	if !c.profile.Supports(m.kind) {
-		missing := "read-write locks"
 		if m.kind == driver.Permit {
-			missing = "semaphores"
+			return cfg, c.unsupported("semaphores")
 		}
-		return cfg, lockerr.Invalid("the %s store has no %s; %s",
-			c.profile.Name, missing, cmp.Or(c.profile.KindHint, "use a mutex or another store"))
+		return cfg, c.unsupported("read-write locks")
 	}
 	if m.kind == driver.Permit {
 		if err := driver.CheckPermits(m.permits, m.limit); err != nil {

@@ -21,6 +21,19 @@ const (
 
 	Downgrade Method = "Downgrade"
 	Tickets   Method = "Tickets"
+	Transfer  Method = "Transfer"
+
+	// Methods of [driver.ValueStore].
+	Get       Method = "Get"
+	Put       Method = "Put"
+	WaitValue Method = "WaitValue"
+	Values    Method = "Values"
+
+	// Methods of [driver.Latcher].
+	UpdateLatch Method = "UpdateLatch"
+	Latch       Method = "Latch"
+	WaitLatch   Method = "WaitLatch"
+	Latches     Method = "Latches"
 
 	// Methods of [driver.Proposer].
 	Propose    Method = "Propose"
@@ -38,7 +51,7 @@ type Call struct {
 	Owner   string
 	At      time.Time
 	Request driver.Request // set for Try, Wait and Propose
-	Hold    driver.Hold    // set for Renew, Release and Downgrade
+	Hold    driver.Hold    // set for Renew, Release, Downgrade and Transfer
 }
 
 // A Fault describes how the network treats one request and its reply. The zero

@@ -3,6 +3,7 @@ package drivertest
 import (
 	"context"
 	"fmt"
+	"reflect"
 	"sync"
 	"time"
 
@@ -119,52 +120,54 @@ func (f *Faulty) Release(ctx context.Context, h driver.Hold) (driver.Released, e
 
 // Downgrade implements [driver.Downgrader].
 func (f *Faulty) Downgrade(ctx context.Context, h driver.Hold) error {
-	c := Call{N: f.nextSeq(), Method: Downgrade, Name: h.Name, Owner: h.Owner, Hold: h}
-	_, err := roundTrip(ctx, f, f.record(c), func(ctx context.Context) (struct{}, error) {
-		d, ok := f.inner.(driver.Downgrader)
-		if !ok {
-			return struct{}{}, fmt.Errorf("%w: %T does not implement driver.Downgrader", driver.ErrRefused, f.inner)
-		}
-		return struct{}{}, d.Downgrade(ctx, h)
+	c := Call{Method: Downgrade, Name: h.Name, Owner: h.Owner, Hold: h}
+	_, err := forward(ctx, f, c, func(ctx context.Context, s driver.Downgrader) (struct{}, error) {
+		return struct{}{}, s.Downgrade(ctx, h)
 	})
 	return err
 }
 
 // Break implements [driver.Breaker].
 func (f *Faulty) Break(ctx context.Context, name, owner string, token int64, now bool) error {
-	c := Call{N: f.nextSeq(), Method: Break, Name: name, Owner: owner}
-	_, err := roundTrip(ctx, f, f.record(c), func(ctx context.Context) (struct{}, error) {
-		b, ok := f.inner.(driver.Breaker)
-		if !ok {
-			return struct{}{}, fmt.Errorf("%w: %T does not implement driver.Breaker", driver.ErrRefused, f.inner)
-		}
-		return struct{}{}, b.Break(ctx, name, owner, token, now)
+	c := Call{Method: Break, Name: name, Owner: owner}
+	_, err := forward(ctx, f, c, func(ctx context.Context, s driver.Breaker) (struct{}, error) {
+		return struct{}{}, s.Break(ctx, name, owner, token, now)
 	})
 	return err
 }
 
 // Inspect implements [driver.Inspector].
 func (f *Faulty) Inspect(ctx context.Context, name string) ([]driver.Holding, error) {
-	c := Call{N: f.nextSeq(), Method: Inspect, Name: name}
-	return roundTrip(ctx, f, f.record(c), func(ctx context.Context) ([]driver.Holding, error) {
-		i, ok := f.inner.(driver.Inspector)
-		if !ok {
-			return nil, fmt.Errorf("%w: %T does not implement driver.Inspector", driver.ErrRefused, f.inner)
-		}
-		return i.Inspect(ctx, name)
+	return forward(ctx, f, Call{Method: Inspect, Name: name}, func(ctx context.Context, s driver.Inspector) ([]driver.Holding, error) {
+		return s.Inspect(ctx, name)
 	})
 }
 
 // Tickets implements [driver.QueueInspector].
 func (f *Faulty) Tickets(ctx context.Context, name string) ([]driver.Ticket, error) {
-	c := Call{N: f.nextSeq(), Method: Tickets, Name: name}
-	return roundTrip(ctx, f, f.record(c), func(ctx context.Context) ([]driver.Ticket, error) {
-		i, ok := f.inner.(driver.QueueInspector)
-		if !ok {
-			return nil, fmt.Errorf("%w: %T does not implement driver.QueueInspector", driver.ErrRefused, f.inner)
-		}
-		return i.Tickets(ctx, name)
+	return forward(ctx, f, Call{Method: Tickets, Name: name}, func(ctx context.Context, s driver.QueueInspector) ([]driver.Ticket, error) {
+		return s.Tickets(ctx, name)
 	})
+}
+
+// forward sends a request that needs the optional interface S to the wrapped store.
+func forward[S, R any](ctx context.Context, f *Faulty, c Call, call func(context.Context, S) (R, error)) (R, error) {
+	c.N = f.nextSeq()
+	return roundTrip(ctx, f, f.record(c), func(ctx context.Context) (reply R, err error) {
+		s, err := innerAs[S](f)
+		if err != nil {
+			return reply, err
+		}
+		return call(ctx, s)
+	})
+}
+
+func innerAs[S any](f *Faulty) (S, error) {
+	s, ok := f.inner.(S)
+	if !ok {
+		return s, fmt.Errorf("%w: %T does not implement %v", driver.ErrRefused, f.inner, reflect.TypeFor[S]())
+	}
+	return s, nil
 }
 
 // Close makes pending calls return [driver.ErrClosed], aborts the messages in

@@ -88,6 +88,12 @@ func (e *Engine) MarkContacted() { e.contacted.Store(true) }
 // Go runs f in a goroutine that Close waits for. It does nothing once the store is closed.
 func (e *Engine) Go(f func()) { e.tasks.start(func(context.Context) { f() }) }
 
+// GoUntilClose runs f in a goroutine, and keeps the store open until f returns. It returns
+// false without running f once Close has been called, which cancels f's context.
+func (e *Engine) GoUntilClose(f func(ctx context.Context)) bool {
+	return e.tasks.startAcquisition(func(context.Context) { f(e.tasks.open) })
+}
+
 // sharedConfig returns a read-only copy of cfg. Consecutive holds with equal options share
 // one, which saves memory.
 func (e *Engine) sharedConfig(cfg HoldConfig) *HoldConfig {

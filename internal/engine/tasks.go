@@ -13,6 +13,8 @@ import (
 type taskGroup struct {
 	ctx          context.Context // canceled by stop
 	cancel       context.CancelFunc
+	open         context.Context // canceled by beginClose
+	cancelOpen   context.CancelFunc
 	all          sync.WaitGroup
 	acquisitions counter // counted separately, because each may leave a grant to release
 
@@ -24,6 +26,7 @@ type taskGroup struct {
 func newTaskGroup() *taskGroup {
 	g := &taskGroup{}
 	g.ctx, g.cancel = context.WithCancel(context.Background())
+	g.open, g.cancelOpen = context.WithCancel(g.ctx)
 	return g
 }
 
@@ -103,6 +106,7 @@ func (g *taskGroup) runAdmitted(f func(context.Context)) {
 
 // beginClose refuses new acquisitions and reports whether this is the first call.
 func (g *taskGroup) beginClose() bool {
+	defer g.cancelOpen()
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	first := !g.closing

@@ -35,7 +35,7 @@ func (l *lock) holdings(name string, now time.Time) []driver.Holding {
 		hs = append(hs, driver.Holding{
 			Name: name, Kind: h.kind, Owner: h.owner, Client: h.client.info, Token: h.token,
 			Since: h.since, Left: h.expires.Sub(now),
-			Resting: h.tombstone, Revoked: h.revoked, Waiters: len(l.waiting),
+			Resting: h.tombstone, Revoked: h.revoked, Detached: h.detached, Waiters: len(l.waiting),
 			Permits: h.permits, Capacity: h.capacity,
 		})
 	}

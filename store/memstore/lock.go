@@ -33,6 +33,7 @@ type hold struct {
 	expires   time.Time // the hold has expired at or after this time
 	tombstone bool      // already released; its owner's requests no longer match it
 	revoked   bool
+	detached  bool
 	client    *store  // the client that acquired it
 	queued    bool    // requested with Queue
 	handoff   *ticket // the ticket that was granted, until its owner's next Try

@@ -34,16 +34,17 @@ type Server struct {
 	purgedToken int64  // the highest token of any purged name
 	sweepAt     int    // the number of locks that triggers the next sweep
 	node        node   // quorum state
+	values      valueSet
 }
 
 // NewServer returns an empty Server.
 func NewServer() *Server {
-	return &Server{locks: map[string]*lock{}, sweepAt: minSweep, node: newNode()}
+	return &Server{locks: map[string]*lock{}, sweepAt: minSweep, node: newNode(), values: newValueSet()}
 }
 
 // Store returns a new connection to s for one client. The result also implements
-// driver.Inspector, QueueInspector, Breaker, Doctor, Downgrader, Host, Leaver, Watcher
-// and Proposer.
+// driver.Inspector, QueueInspector, Breaker, Doctor, Downgrader, Host, Leaver, Watcher,
+// Proposer, ValueStore and Transferer.
 func (s *Server) Store() driver.Store {
 	return &store{server: s, closed: make(chan struct{})}
 }
@@ -71,6 +72,8 @@ var (
 	_ driver.Leaver         = (*store)(nil)
 	_ driver.Watcher        = (*store)(nil)
 	_ driver.Proposer       = (*store)(nil)
+	_ driver.ValueStore     = (*store)(nil)
+	_ driver.Transferer     = (*store)(nil)
 )
 
 func (c *store) Attach(info driver.ClientInfo, notify func(driver.Event)) {
@@ -88,6 +91,9 @@ func (c *store) Profile() driver.Profile {
 		Blocks:  true,
 		Kinds:   []driver.Kind{driver.Read, driver.Write, driver.Permit},
 		Weak:    []driver.Weakness{driver.LosesOnRestart},
+
+		Values:    driver.AtomicValues,
+		Transfers: true,
 	}
 }
 

@@ -33,7 +33,7 @@ func (s *Server) Restart() {
 	s.node.Voting, s.node.Due = false, time.Time{}
 }
 
-// Forget simulates a restart that loses all holds, tickets and tokens, for tests.
+// Forget simulates a restart that loses all holds, tickets, tokens and values, for tests.
 func (s *Server) Forget() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -44,6 +44,7 @@ func (s *Server) Forget() {
 		}
 	}
 	clear(s.locks)
+	clear(s.values.all)
 	s.purgedToken = 0
 	s.node = newNode()
 	s.node.Voting = false

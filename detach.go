@@ -1,0 +1,129 @@
+package holdfast
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/engine"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
+)
+
+// Detach ends the lease but keeps the lock, and returns a handle with which any process can
+// adopt, renew or release it. The lock then lasts for at least one TTL. Nothing renews it, and
+// it outlives this client and process.
+//
+// Only the lease of a [Mutex] can be detached, and not if it has AtLeast or shares its lock
+// through Reentrant. That, and a store that cannot detach locks, is reported as [ErrInvalid],
+// and the lease continues. After any other error the lock is released.
+func (l *Lease) Detach(ctx context.Context) (Handle, error) {
+	if !l.acquired() {
+		return "", wrap("detach", "", errNeverAcquired)
+	}
+	if err := l.client.checkTransfers(); err != nil {
+		return "", wrap("detach", l.Name(), err)
+	}
+	hold, err := l.handle.Detach(ctx)
+	if err != nil {
+		return "", wrapContext(ctx, "detach", l.Name(), err)
+	}
+	l.cleanup.Stop()
+	return newHandle(hold, l.Token()), nil
+}
+
+// AdoptOptions configures [Client.Adopt]. A nil *AdoptOptions selects the defaults. The fields
+// have the same meaning as in [MutexOptions].
+type AdoptOptions struct {
+	// TTL is how long the store keeps the lock after each renewal. The default is the TTL of
+	// the lease that was detached. A shorter one applies once the remaining time has passed.
+	TTL time.Duration
+
+	// NoRenew disables renewal.
+	NoRenew bool
+
+	// MaxHold ends the lease this long after the adoption.
+	MaxHold time.Duration
+
+	// Margin is how long before the lock expires the lease ends if renewals fail.
+	Margin time.Duration
+}
+
+// Adopt takes over a detached lock and returns a lease with its token. The handle then no longer
+// works, so of several callers only one succeeds. The others get [ErrLost], as does a caller
+// whose lock has expired or was released.
+//
+// If the store fails, Adopt retries for up to 30 seconds. After such an error the lock is either
+// still detached or released, which another call tells apart.
+func (c *Client) Adopt(ctx context.Context, h Handle, o *AdoptOptions) (*Lease, error) {
+	if o == nil {
+		o = new(AdoptOptions)
+	}
+	start := time.Now()
+	d, cfg, err := c.openHandle(ctx, h, MutexOptions{TTL: o.TTL, NoRenew: o.NoRenew, MaxHold: o.MaxHold, Margin: o.Margin})
+	var handle *engine.Handle
+	if err == nil {
+		handle, err = c.engine.Adopt(ctx, d.hold, d.token, cfg, defaultTTL)
+	}
+	if err != nil {
+		return nil, wrapContext(ctx, "adopt", d.hold.Name, err)
+	}
+	l := c.newLease(handle.Values(), handle)
+	if c.opts.Observer != nil {
+		c.emit(ctx, Event{Kind: Acquired, Name: l.Name(), Owner: handle.Record().Owner, Token: l.Token(), Waited: time.Since(start)})
+	}
+	return l, nil
+}
+
+// Renew makes a detached lock last at least ttl from now, and returns the time until which it is
+// certainly held. A ttl of zero means that of the lease that was detached. The handle stays
+// valid. Renew returns [ErrLost] if the handle no longer holds the lock, and [ErrRevoked] if an
+// operator has revoked it. It retries as [Client.Adopt] does.
+func (c *Client) Renew(ctx context.Context, h Handle, ttl time.Duration) (until time.Time, err error) {
+	d, cfg, err := c.openHandle(ctx, h, MutexOptions{TTL: ttl})
+	if err == nil {
+		d.hold.TTL = cfg.TTL
+		until, err = c.engine.RenewDetached(ctx, d.hold, cfg, defaultTTL)
+	}
+	return until, wrapContext(ctx, "renew", d.hold.Name, err)
+}
+
+// Release releases a detached lock. It returns [ErrLost] if the handle no longer holds the lock,
+// and then changes nothing. It retries as [Client.Adopt] does, and returns [ErrUnknown] if a
+// repeated request cannot tell a release from a loss.
+func (c *Client) Release(ctx context.Context, h Handle) error {
+	d, _, err := c.openHandle(ctx, h, MutexOptions{})
+	if err == nil {
+		err = c.engine.ReleaseDetached(ctx, d.hold, defaultTTL)
+	}
+	return wrapContext(ctx, "release", d.hold.Name, err)
+}
+
+// openHandle validates a call with a handle. The TTL defaults to the handle's.
+func (c *Client) openHandle(ctx context.Context, h Handle, o MutexOptions) (d detached, cfg engine.HoldConfig, err error) {
+	if d, err = h.parse(); err != nil {
+		return d, cfg, err
+	}
+	if err := c.checkName(d.hold.Name); err != nil {
+		return d, cfg, err
+	}
+	o.TTL, o.NoHandoff = cmp.Or(o.TTL, d.hold.TTL), true
+	cfg, err = o.holdConfig(c.profile, c.opts.Drift)
+	return d, cfg, cmp.Or(c.checkTransfers(), err, c.checkActive(ctx))
+}
+
+// CanDetach reports whether the store supports [Lease.Detach]. ZooKeeper and Redlock do not.
+func (c *Client) CanDetach() bool {
+	if c.checkOpened() != nil {
+		return false
+	}
+	_, ok := c.store.(driver.Transferer)
+	return ok && c.profile.Transfers
+}
+
+func (c *Client) checkTransfers() error {
+	if !c.CanDetach() {
+		return lockerr.Invalid("the %s store cannot detach locks; keep one process running, or use another store", c.profile.Name)
+	}
+	return nil
+}

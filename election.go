@@ -1,0 +1,270 @@
+package holdfast
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"math"
+	"time"
+	"unicode/utf8"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/backoff"
+	"github.com/holdfast-go/holdfast/internal/engine"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/internal/record"
+)
+
+// MaxValueBytes is the length limit of a leader's value and of the details of a run's outcome.
+const MaxValueBytes = 4096
+
+// An Election chooses one leader among all clients of a store, and tells the others who it is.
+// It has no state of its own and is safe for concurrent use.
+//
+// The leader holds the [Mutex] of the same name, so its [Lease] has a fencing token and a
+// context that ends if it is deposed. It resigns with [Lease.Unlock].
+type Election struct {
+	lock Mutex
+}
+
+// ElectionOptions configures an [Election]. A nil *ElectionOptions selects the defaults. The
+// fields have the same meaning and defaults as in [MutexOptions].
+type ElectionOptions struct {
+	// TTL is how long a leader that has crashed keeps others from being elected.
+	TTL time.Duration
+
+	// MaxHold ends a leader's lease this long after it was elected.
+	MaxHold time.Duration
+
+	// Margin is how long before the lock expires a leader's lease ends if renewals fail.
+	Margin time.Duration
+
+	// Wait limits how long Campaign waits.
+	Wait time.Duration
+
+	// Patience is how long Campaign and Observe keep retrying while the store is unavailable.
+	// Unless Wait is set, the default is no limit, because both usually run for as long as the
+	// program.
+	Patience time.Duration
+}
+
+// A Leader describes the leader of an [Election]. The zero Leader means that there is none.
+// Anyone who can write to the store controls its strings.
+type Leader struct {
+	Value string // what the leader published, such as its address
+	Token int64  // the fencing token of its lease; a later leader has a greater one
+	Host  string
+	PID   int
+}
+
+// Election returns the election with the given name. Nil options select the defaults. It sends
+// no request. An invalid argument, or a store without elections, is reported as [ErrInvalid] by
+// the election's methods.
+func (c *Client) Election(name string, o *ElectionOptions) *Election {
+	if o == nil {
+		o = new(ElectionOptions)
+	}
+	// Observers match the lease's token with the lock's, so a grant must have only one.
+	return &Election{Mutex{client: c, name: name, kind: driver.Mutex, opts: MutexOptions{
+		TTL: o.TTL, MaxHold: o.MaxHold, Margin: o.Margin, Wait: o.Wait, Patience: electionPatience(o), NoHandoff: true,
+	}}}
+}
+
+func electionPatience(o *ElectionOptions) time.Duration {
+	if o.Wait == 0 {
+		return cmp.Or(o.Patience, -1)
+	}
+	return o.Patience
+}
+
+// Name returns the election's name.
+func (e *Election) Name() string {
+	if e == nil {
+		return ""
+	}
+	return e.lock.name
+}
+
+// Campaign waits until the caller is elected, publishes value and returns the leader's lease.
+// The value is UTF-8 text of at most [MaxValueBytes], and may be empty. The errors are those of
+// [Mutex.Lock].
+func (e *Election) Campaign(ctx context.Context, value string) (*Lease, error) {
+	return e.campaign(ctx, value, true)
+}
+
+// TryCampaign is like [Election.Campaign], but returns a [*HeldError] if there is a leader.
+func (e *Election) TryCampaign(ctx context.Context, value string) (*Lease, error) {
+	return e.campaign(ctx, value, false)
+}
+
+// Do campaigns, runs fn as the leader and resigns. See [Mutex.Do]. To campaign again after a
+// loss, call Do in a loop.
+func (e *Election) Do(ctx context.Context, value string, fn func(ctx context.Context, lease *Lease) error) error {
+	l, err := e.Campaign(ctx, value)
+	if err != nil {
+		return err
+	}
+	return l.do(ctx, fn)
+}
+
+// TryDo is like [Election.Do], but does not wait.
+func (e *Election) TryDo(ctx context.Context, value string, fn func(ctx context.Context, lease *Lease) error) error {
+	l, err := e.TryCampaign(ctx, value)
+	if err != nil {
+		return err
+	}
+	return l.do(ctx, fn)
+}
+
+func (e *Election) campaign(ctx context.Context, value string, wait bool) (*Lease, error) {
+	if err := cmp.Or(checkText("value", value), e.check(ctx)); err != nil {
+		return nil, wrapContext(ctx, "campaign for", e.Name(), err)
+	}
+	lock := e.lock.TryLock
+	if wait {
+		lock = e.lock.Lock
+	}
+	for {
+		l, err := lock(ctx)
+		if err != nil {
+			return nil, err
+		}
+		if err = e.publish(ctx, l, value); err == nil {
+			return l, nil
+		}
+		_ = l.unlock() // a failed release continues in the background
+		// A campaign without limits also outlasts an outage that begins right after the grant.
+		endless := wait && e.lock.opts.Wait == 0 && e.lock.opts.Patience < 0
+		if !endless || !errors.Is(err, ErrUnavailable) || ctx.Err() != nil {
+			return nil, wrapContext(ctx, "campaign for", e.Name(), err)
+		}
+	}
+}
+
+// publish writes the leader's record, and keeps it in the store until the lease ends. Each
+// leader has two versions that follow from its token, for its start and its end, so no write of
+// an earlier leader can replace the record.
+func (e *Election) publish(ctx context.Context, l *Lease, value string) error {
+	c, h := e.lock.client, l.handle
+	if l.Token() >= math.MaxInt64/2 {
+		return fmt.Errorf("%w: token %d is too large for an election", ErrRefused, l.Token())
+	}
+	r := record.Record{Name: e.lock.name, Version: 2 * l.Token(), Kind: record.Election, Token: l.Token(), Text: value}
+	r.Host, r.PID = c.hostAndPID()
+	patience := func() time.Duration { return max(time.Until(l.Deadline()), 0) }
+	old, err := c.records.Get(ctx, r.Name, patience())
+	if err = cmp.Or(err, old.Check(record.Election)); err != nil {
+		return err
+	}
+	res, err := c.records.Put(ctx, r, r.Version, record.IdleTTL, patience())
+	switch {
+	case err != nil:
+		return err
+	case h.Err() != nil:
+		return fmt.Errorf("%w: the lease ended before its value was published: %v", ErrUnavailable, h.Err())
+	case !res.Written:
+		return fmt.Errorf("%w: the store has a later leader, with token %d; if its tokens have started again, "+
+			"use another name for an hour", ErrLost, res.Stored.Version/2)
+	}
+	if !c.engine.GoUntilClose(func(context.Context) { keepPublished(c.records, h, r) }) {
+		return ErrClosed
+	}
+	return nil
+}
+
+// republishInterval is how often a leader rewrites its record, which renews it and restores it
+// if the store has lost it.
+const republishInterval = 30 * time.Second
+
+// keepPublished takes the handle rather than the lease, so that a leaked lease is collected.
+func keepPublished(records *record.Store, h *engine.Handle, r record.Record) {
+	leading, cancel := context.WithCancelCause(context.Background())
+	h.CancelAtEnd(leading, cancel)
+	for backoff.Sleep(leading, republishInterval); leading.Err() == nil; backoff.Sleep(leading, republishInterval) {
+		_, _ = records.Put(leading, r, r.Version, record.IdleTTL, republishInterval)
+	}
+	// This only wakes the observers. Without it they notice at their next poll.
+	end := record.Record{Name: r.Name, Version: r.Version + 1, Kind: record.Election}
+	_, _ = records.Put(context.Background(), end, end.Version, record.IdleTTL, 0)
+}
+
+// Leader returns the current leader, or [ErrNotHeld] if there is none. The leader may change at
+// any time, so send its token with a request that only it may serve.
+func (e *Election) Leader(ctx context.Context) (Leader, error) {
+	var r record.Record
+	err := e.check(ctx)
+	if err == nil {
+		r, _, err = e.read(ctx)
+	}
+	if err == nil && r.Token == 0 {
+		err = notHeldError("there is no leader")
+	}
+	return newLeader(r), wrapContext(ctx, "look up the leader of", e.Name(), err)
+}
+
+// Observe yields the current leader and then each change, with the zero Leader while there is
+// none. It may skip a leader whose term was brief. The iteration ends with an error when ctx is
+// done, the client is closed, or ElectionOptions.Patience runs out.
+//
+// The observers of one client share their requests.
+func (e *Election) Observe(ctx context.Context) iter.Seq2[Leader, error] {
+	return func(yield func(Leader, error) bool) {
+		if err := e.check(ctx); err != nil {
+			yield(Leader{}, wrapContext(ctx, "observe", e.Name(), err))
+			return
+		}
+		records := e.lock.client.records
+		src := record.Source{Kind: record.Election, Name: e.lock.name, Read: e.read, Wait: records.WaitValue}
+		last := int64(-1)
+		for r, err := range records.Follow(ctx, src, cmp.Or(e.lock.opts.Patience, -1)) {
+			if err == nil && r.Token == last {
+				continue
+			}
+			if last = r.Token; !yield(newLeader(r), wrapContext(ctx, "observe", e.Name(), err)) {
+				return
+			}
+		}
+	}
+}
+
+// read returns the election's record, and the time until the leader's lock expires.
+func (e *Election) read(ctx context.Context) (record.Record, time.Duration, error) {
+	r, err := e.lock.client.records.Get(ctx, e.lock.name, 0)
+	if err = cmp.Or(err, r.Check(record.Election)); err != nil {
+		return record.Record{}, 0, err
+	}
+	return e.lock.client.confirmLeader(ctx, r)
+}
+
+// confirmLeader removes the leader from r unless it still holds the lock, because a leader that
+// has crashed leaves its record behind.
+func (c *Client) confirmLeader(ctx context.Context, r record.Record) (record.Record, time.Duration, error) {
+	h, held, err := c.holdOf(ctx, r)
+	if !held || h.Revoked {
+		r = record.Record{Name: r.Name, Version: r.Version, Kind: r.Kind}
+	}
+	return r, h.Left, err
+}
+
+func newLeader(r record.Record) Leader {
+	return Leader{Value: r.Text, Token: r.Token, Host: r.Host, PID: r.PID}
+}
+
+func (e *Election) check(ctx context.Context) error {
+	if e == nil {
+		return errNoClient
+	}
+	return e.lock.checkWithRecord(ctx, record.Election)
+}
+
+func checkText(what, s string) error {
+	switch {
+	case len(s) > MaxValueBytes:
+		return lockerr.Invalid("the %s has %d bytes; use at most %d", what, len(s), MaxValueBytes)
+	case !utf8.ValidString(s):
+		return lockerr.Invalid("the %s is not UTF-8; encode it first, for example in hex", what)
+	}
+	return nil
+}

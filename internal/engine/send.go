@@ -1,0 +1,87 @@
+package engine
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/backoff"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
+)
+
+// Send makes a request that is safe to repeat, and repeats it for up to patience while the
+// store fails in a way that may pass. A negative patience means forever. Send returns as soon
+// as ctx is done.
+//
+// Unconfirmed reports that an attempt failed although it may have run, or may still run.
+func Send[T any](ctx context.Context, e *Engine, patience time.Duration, request func(context.Context) (T, error)) (reply T, unconfirmed bool, err error) {
+	start := time.Now()
+	for failures := 1; ctx.Err() == nil; failures++ {
+		if reply, err = sendOnce(ctx, e, request); err == nil || isHoldReply(err) {
+			e.MarkContacted()
+			return reply, unconfirmed, err
+		}
+		unconfirmed = unconfirmed || mayHaveRun(err)
+		if err == ctx.Err() {
+			return reply, unconfirmed, lockerr.FromContext(ctx)
+		}
+		err = lockerr.FromStore(err)
+		if !e.ShouldRetry(err, start, patience) && ctx.Err() == nil {
+			return reply, unconfirmed, err
+		}
+		backoff.Sleep(ctx, backoff.Delay(failures))
+	}
+	if err == nil {
+		return reply, false, lockerr.FromContext(ctx)
+	}
+	return reply, unconfirmed, lockerr.WithContextError(err, ctx.Err())
+}
+
+// ShouldRetry reports whether to repeat a request that has been failing since start.
+func (e *Engine) ShouldRetry(err error, start time.Time, patience time.Duration) bool {
+	return !isPermanent(err) && e.contacted.Load() && !e.Closing() && (patience < 0 || time.Since(start) < patience)
+}
+
+// sendOnce makes the request in another goroutine, because a store may be slow to notice that
+// ctx is done. It then returns ctx.Err().
+func sendOnce[T any](ctx context.Context, e *Engine, request func(context.Context) (T, error)) (T, error) {
+	var reply, zero T
+	done := make(chan error, 1)
+	started := e.tasks.start(func(context.Context) {
+		reqCtx, cancel := context.WithTimeout(ctx, e.timeout)
+		defer cancel()
+		var err error
+		if reply, err = request(reqCtx); ctx.Err() == nil {
+			err = explainTimeout(err, reqCtx.Err(), e.timeout, "")
+		}
+		done <- err
+	})
+	if !started {
+		return zero, driver.ErrClosed
+	}
+	select {
+	case err := <-done:
+		return reply, err
+	case <-ctx.Done():
+		return zero, ctx.Err()
+	}
+}
+
+// isHoldReply reports whether err is the store's answer that a hold has ended.
+func isHoldReply(err error) bool {
+	return errors.Is(err, driver.ErrGone) || errors.Is(err, driver.ErrRevoked)
+}
+
+// mayHaveRun reports whether a request that failed with err may have had an effect.
+func mayHaveRun(err error) bool {
+	if errors.Is(err, driver.ErrUnknown) || errors.Is(err, driver.ErrNotReplicated) {
+		return true
+	}
+	for _, certain := range []error{driver.ErrUnavailable, driver.ErrKind, driver.ErrCorrupt, driver.ErrRefused} {
+		if errors.Is(err, certain) {
+			return false
+		}
+	}
+	return true
+}

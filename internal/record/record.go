@@ -1,0 +1,107 @@
+// Package record reads, writes and watches the state that elections, runs per period and
+// latches keep in a store's values. The root package builds those kinds from it.
+package record
+
+import (
+	"encoding/json"
+	"fmt"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+)
+
+// Kind is the use of a name.
+type Kind string
+
+// The kinds that have a record.
+const (
+	Election Kind = "election"
+	Once     Kind = "once"
+	Latch    Kind = "latch"
+)
+
+// Record is the decoded form of a driver.Value. It is stored as JSON, and readers ignore the
+// fields that they do not know.
+type Record struct {
+	Name    string        `json:"-"`
+	Version int64         `json:"-"` // 0 if the name has no record
+	Age     time.Duration `json:"-"`
+
+	Kind Kind `json:"kind"`
+
+	// The leader or the last run. Token is 0 if there is none.
+	Token int64  `json:"token,omitempty"`
+	Text  string `json:"text,omitempty"` // the leader's value, or the details of a run's outcome
+	Host  string `json:"host,omitempty"`
+	PID   int    `json:"pid,omitempty"`
+
+	// The last run only.
+	Period  time.Duration `json:"period_ns,omitempty"`
+	Outcome string        `json:"outcome,omitempty"` // empty until it has finished
+	Took    time.Duration `json:"took_ns,omitempty"` // from its first record to this one
+
+	// A latch only.
+	Count   int64  `json:"count,omitempty"`
+	Round   int64  `json:"round,omitempty"`
+	Updates []byte `json:"updates,omitempty"` // the IDs of the latest updates, 8 bytes each
+}
+
+// IdleTTL is how long the record of an open latch or an election without a leader is kept. It
+// makes the store reject a late copy of an earlier write.
+const IdleTTL = time.Hour
+
+func decode(v driver.Value) (Record, error) {
+	r := Record{Name: v.Name, Version: v.Version, Age: v.Age}
+	if v.Version == 0 {
+		return r, nil
+	}
+	if err := json.Unmarshal(v.Data, &r); err != nil || r.Kind == "" || r.Count < 0 {
+		return r, fmt.Errorf("%w: the value of %q is not a Holdfast record; delete it from the store", driver.ErrCorrupt, v.Name)
+	}
+	return r, nil
+}
+
+func (r Record) encode() []byte {
+	data, _ := json.Marshal(r) // cannot fail for these types
+	return data
+}
+
+// Check returns an error unless the name is unused or has the wanted kind.
+func (r Record) Check(wanted Kind) error {
+	if r.Version == 0 || r.Kind == wanted {
+		return nil
+	}
+	return KindError(r.Kind.String(), wanted)
+}
+
+// NextVersion returns the version of the record that replaces r. A first version comes from
+// the clock, so that it is above those of an earlier record that has expired.
+func (r Record) NextVersion() int64 {
+	if r.Version == 0 {
+		return max(time.Now().UnixMicro(), 1)
+	}
+	return r.Version + 1
+}
+
+// String returns the kind with an article, for messages.
+func (k Kind) String() string {
+	switch k {
+	case Election:
+		return "an election"
+	case Once:
+		return "a run per period"
+	case Latch:
+		return "a latch"
+	}
+	return fmt.Sprintf("a %q", string(k))
+}
+
+// KindError returns an ErrKind that names both kinds.
+func KindError(inUse string, wanted Kind) error {
+	return kindError(fmt.Sprintf("the name is in use as %s, not as %v; choose another name", inUse, wanted))
+}
+
+type kindError string
+
+func (e kindError) Error() string { return string(e) }
+func (e kindError) Unwrap() error { return driver.ErrKind }

@@ -1,0 +1,114 @@
+package record
+
+import (
+	"bytes"
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/engine"
+)
+
+// Store is one client's access to records. Callers check the store's profile first.
+type Store struct {
+	engine  *engine.Engine
+	values  driver.ValueStore // nil if the store has none
+	latcher driver.Latcher    // nil unless the store has latches of its own
+
+	watches watchSet
+	turns   turnSet
+}
+
+// NewStore returns a Store for the client that has the given engine. It sends no request.
+func NewStore(e *engine.Engine, s driver.Store) *Store {
+	r := &Store{engine: e}
+	p := s.Profile()
+	if p.Values != driver.NoValues {
+		r.values, _ = s.(driver.ValueStore)
+	}
+	if p.Latches {
+		r.latcher, _ = s.(driver.Latcher)
+	}
+	return r
+}
+
+// Get returns the record that is stored in the name's value. See engine.Send for patience.
+func (s *Store) Get(ctx context.Context, name string, patience time.Duration) (Record, error) {
+	v, _, err := engine.Send(ctx, s.engine, patience, func(ctx context.Context) (driver.Value, error) {
+		return s.values.Get(ctx, name)
+	})
+	if err != nil {
+		return Record{}, err
+	}
+	v.Name = name
+	return decode(v)
+}
+
+// Result is the outcome of Put.
+type Result struct {
+	Stored      Record
+	Written     bool // the store has r, or had it when it replied
+	Unconfirmed bool // see engine.Send
+}
+
+// Put writes r unless the stored version is above ifAtMost.
+func (s *Store) Put(ctx context.Context, r Record, ifAtMost int64, ttl, patience time.Duration) (res Result, err error) {
+	p := driver.Put{Name: r.Name, IfAtMost: ifAtMost, Version: r.Version, Data: r.encode(), TTL: ttl}
+	v, unconfirmed, err := engine.Send(ctx, s.engine, patience, func(ctx context.Context) (driver.Value, error) {
+		return s.values.Put(ctx, p)
+	})
+	res.Unconfirmed = unconfirmed
+	if err != nil {
+		return res, err
+	}
+	v.Name = r.Name
+	res.Written = v.Version == p.Version && bytes.Equal(v.Data, p.Data)
+	res.Stored, err = decode(v)
+	return res, err
+}
+
+// Find returns the name's record of any kind, with one attempt for each request.
+func (s *Store) Find(ctx context.Context, name string) (r Record, err error) {
+	if s.values != nil {
+		r, err = s.Get(ctx, name, 0)
+	}
+	if err != nil || r.Version != 0 || s.latcher == nil {
+		return r, err
+	}
+	if r, err = s.ReadLatch(ctx, name, 0); isKindError(err) {
+		return Record{}, nil // the key is a lock
+	}
+	return r, err
+}
+
+// List returns the readable records, sorted by name.
+func (s *Store) List(ctx context.Context) (all []Record, err error) {
+	var values []driver.Value
+	var latches []driver.Latch
+	if s.values != nil {
+		values, _, err = engine.Send(ctx, s.engine, 0, s.values.Values)
+	}
+	if err == nil && s.latcher != nil {
+		latches, _, err = engine.Send(ctx, s.engine, 0, s.latcher.Latches)
+	}
+	if err != nil {
+		return nil, err
+	}
+	for _, v := range values {
+		if r, err := decode(v); err == nil {
+			all = append(all, r)
+		}
+	}
+	for _, l := range latches {
+		all = append(all, latchRecord(l))
+	}
+	slices.SortStableFunc(all, func(a, b Record) int { return strings.Compare(a.Name, b.Name) })
+	return all, nil
+}
+
+// WaitValue returns once the value that was read as r may have changed.
+func (s *Store) WaitValue(ctx context.Context, r Record) error {
+	return s.values.WaitValue(ctx, r.Name, r.Version)
+}

@@ -1,0 +1,189 @@
+package holdfast
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/internal/record"
+)
+
+// MaxCount is the largest count of a [Latch].
+const MaxCount = driver.MaxLatchCount
+
+// A Latch makes callers wait until a number of events have happened, on any machine. It has no
+// state of its own and is safe for concurrent use.
+//
+// [Latch.Set] closes the latch with a count, and it opens when [Latch.CountDown] has brought
+// that to zero. It can then be set again. A latch that was never set is open. A closed latch
+// does not expire, so limit the wait for events that may never happen.
+type Latch struct {
+	client *Client
+	name   string
+	opts   LatchOptions
+}
+
+// LatchOptions configures a [Latch]. A nil *LatchOptions selects the defaults.
+type LatchOptions struct {
+	// Wait limits how long Latch.Wait waits. Zero means until the context is done.
+	Wait time.Duration
+
+	// Patience is how long a call keeps retrying while the store is unavailable; -1 means no
+	// limit. The default is 30 s, or the whole of Wait for a call of Latch.Wait. If the store
+	// has never replied to this client, a call fails at the first error.
+	Patience time.Duration
+}
+
+// Latch returns the latch with the given name. Nil options select the defaults. It sends no
+// request. An invalid argument, or a store without latches, is reported as [ErrInvalid] by the
+// latch's methods.
+func (c *Client) Latch(name string, o *LatchOptions) *Latch {
+	l := &Latch{client: c, name: name}
+	if o != nil {
+		l.opts = *o
+	}
+	return l
+}
+
+// Name returns the latch's name.
+func (l *Latch) Name() string {
+	if l == nil {
+		return ""
+	}
+	return l.name
+}
+
+// Set closes the latch with a count of 1 to [MaxCount], and reports whether it did. A latch
+// that is closed already stays as it is. Set returns [ErrKind] if the name is in use as
+// another kind, and otherwise the errors of [Latch.CountDown].
+func (l *Latch) Set(ctx context.Context, count int) (bool, error) {
+	before, err := l.update(ctx, driver.SetLatch, count)
+	return before == 0 && err == nil, wrapContext(ctx, "set latch", l.Name(), err)
+}
+
+// CountDown subtracts one from the count and returns what remains. It does nothing to an open
+// latch. One call counts once, however often its request is resent. If the error matches
+// [ErrUnknown], the call may have counted, so do not simply repeat it.
+func (l *Latch) CountDown(ctx context.Context) (remaining int, err error) {
+	before, err := l.update(ctx, driver.CountDown, 0)
+	return int(max(before-1, 0)), wrapContext(ctx, "count down latch", l.Name(), err)
+}
+
+// Clear opens the latch whatever its count, so that its waiters proceed.
+func (l *Latch) Clear(ctx context.Context) error {
+	_, err := l.update(ctx, driver.ClearLatch, 0)
+	return wrapContext(ctx, "clear latch", l.Name(), err)
+}
+
+// Count returns the number of count-downs that remain, which is 0 if the latch is open.
+func (l *Latch) Count(ctx context.Context) (int, error) {
+	var r record.Record
+	err := l.check(ctx)
+	if err == nil {
+		r, err = l.client.records.ReadLatch(ctx, l.name, l.patience())
+	}
+	return int(r.Count), wrapContext(ctx, "read latch", l.Name(), err)
+}
+
+// Wait waits until the latch is open, or has opened and was set again. It also returns if the
+// latch is deleted from the store. When ctx is done or LatchOptions.Wait has passed, it returns
+// a [*HeldError] that has the count and matches the context's error.
+func (l *Latch) Wait(ctx context.Context) error {
+	err := l.check(ctx)
+	if err == nil {
+		err = l.wait(ctx)
+	}
+	if held, ok := err.(*HeldError); ok {
+		return held
+	}
+	return wrapContext(ctx, "wait for latch", l.Name(), err)
+}
+
+func (l *Latch) wait(ctx context.Context) error {
+	start, records, patience := time.Now(), l.client.records, l.patience()
+	// As with a lock, LatchOptions.Wait does not interrupt the first attempt.
+	first, err := records.ReadLatch(ctx, l.name, cmp.Or(l.opts.Patience, l.opts.Wait, patience))
+	if err != nil || first.Count == 0 {
+		return err
+	}
+	if l.opts.Wait > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithDeadline(ctx, start.Add(l.opts.Wait))
+		defer cancel()
+		patience = cmp.Or(l.opts.Patience, -1)
+	}
+	count := first.Count
+	for r, err := range records.Follow(ctx, records.LatchSource(l.name), patience) {
+		switch {
+		case err != nil && ctx.Err() != nil && !isStoreError(err):
+			return &HeldError{Name: l.name, Kind: string(record.Latch), Count: int(count), Waited: time.Since(start), cause: err}
+		case err != nil:
+			return err
+		case r.Count == 0 || r.Round != 0 && r.Round != first.Round:
+			return nil
+		}
+		count = r.Count
+	}
+	panic("unreachable: Follow ends with an error")
+}
+
+func (l *Latch) update(ctx context.Context, op driver.LatchOp, count int) (before int64, err error) {
+	if err := l.check(ctx); err != nil {
+		return 0, err
+	}
+	if op == driver.SetLatch {
+		if count < 1 || count > MaxCount {
+			return 0, lockerr.Invalid("count %d is out of range; use 1 to %d", count, MaxCount)
+		}
+		if err := l.checkUnused(ctx); err != nil {
+			return 0, err
+		}
+	}
+	return l.client.records.UpdateLatch(ctx, l.name, op, int64(count), l.patience())
+}
+
+// checkUnused returns ErrKind if the name is in use as another kind.
+func (l *Latch) checkUnused(ctx context.Context) error {
+	c := l.client
+	if c.profile.Values != driver.NoValues {
+		r, err := c.records.Get(ctx, l.name, l.patience())
+		if err = cmp.Or(err, r.Check(record.Latch)); err != nil {
+			return err
+		}
+	}
+	if c.profile.Latches {
+		return nil // such a latch and a lock share one key, so the store checks
+	}
+	holds, err := c.holdsOf(ctx, l.name, l.patience())
+	if err != nil || len(holds) == 0 {
+		return err
+	}
+	return record.KindError(describeKind(holds[0].Kind), record.Latch)
+}
+
+func describeKind(k driver.Kind) string {
+	switch k {
+	case driver.Read, driver.Write:
+		return "a read-write lock"
+	case driver.Permit:
+		return "a semaphore"
+	}
+	return "a mutex"
+}
+
+func (l *Latch) check(ctx context.Context) error {
+	if l == nil {
+		return errNoClient
+	}
+	if err := l.client.checkRecordCall(l.name, record.Latch); err != nil {
+		return err
+	}
+	if err := (MutexOptions{Wait: l.opts.Wait, Patience: l.opts.Patience}).checkNotNegative(); err != nil {
+		return err
+	}
+	return l.client.checkActive(ctx)
+}
+
+func (l *Latch) patience() time.Duration { return cmp.Or(l.opts.Patience, defaultTTL) }

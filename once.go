@@ -1,0 +1,255 @@
+package holdfast
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/internal/record"
+)
+
+// Limits of the period of a [Once].
+const (
+	MinPeriod = time.Second
+	MaxPeriod = 366 * 24 * time.Hour
+)
+
+const (
+	// runRetention is how long after its period the record of a run is kept for operators.
+	runRetention = 7 * 24 * time.Hour
+
+	// startWindow is how long a call that does not wait gives the lock's holder to record its
+	// run. Callers that start together then skip the run instead of finding the lock held.
+	startWindow = time.Second
+)
+
+// A Once runs a job at most once per period among all clients of a store. It has no state of
+// its own and is safe for concurrent use.
+//
+// A run is due unless another one started less than a period ago on the store's clock. A tenth
+// of the period, up to a minute, is subtracted, so that a scheduler with the same period misses
+// no run. A run counts whether it succeeds, fails or crashes.
+//
+// A run holds the [Mutex] of the same name, so runs never overlap.
+type Once struct {
+	lock   Mutex
+	period time.Duration
+}
+
+// OnceOptions configures a [Once]. A nil *OnceOptions selects the defaults. The fields have the
+// same meaning and defaults as in [MutexOptions].
+type OnceOptions struct {
+	// TTL is how long the store keeps a run's lock after its last renewal.
+	TTL time.Duration
+
+	// NoRenew disables renewal, so a run's lease ends within one TTL.
+	NoRenew bool
+
+	// MaxHold ends a run's lease this long after the grant.
+	MaxHold time.Duration
+
+	// Margin is how long before the lock expires a run's lease ends if renewals fail.
+	Margin time.Duration
+
+	// Wait limits how long a run that is due waits for the previous one to end.
+	Wait time.Duration
+
+	// Patience is how long a call keeps retrying while the store is unavailable.
+	Patience time.Duration
+}
+
+// Once returns the job with the given name and a period of [MinPeriod] to [MaxPeriod]. Nil
+// options select the defaults. It sends no request. An invalid argument, or a store that lacks
+// this kind, is reported as [ErrInvalid] by the methods.
+func (c *Client) Once(name string, period time.Duration, o *OnceOptions) *Once {
+	if o == nil {
+		o = new(OnceOptions)
+	}
+	return &Once{period: period, lock: Mutex{client: c, name: name, kind: driver.Mutex, opts: MutexOptions{
+		TTL: o.TTL, NoRenew: o.NoRenew, MaxHold: o.MaxHold, Margin: o.Margin, Wait: o.Wait, Patience: o.Patience,
+		NoHandoff: true,
+	}}}
+}
+
+// Name returns the job's name.
+func (o *Once) Name() string {
+	if o == nil {
+		return ""
+	}
+	return o.lock.name
+}
+
+// Do runs fn if a run is due, records whether it failed, and reports whether it ran. Skipping
+// is not an error. If the previous run is still going after its period, Do waits for it to end.
+// The errors are those of [Mutex.Do].
+func (o *Once) Do(ctx context.Context, fn func(ctx context.Context, lease *Lease) error) (ran bool, err error) {
+	return doRun(ctx, o.Start, fn)
+}
+
+// TryDo is like [Once.Do], but returns a [*HeldError] if the lock stays held for a second
+// although a run is due.
+func (o *Once) TryDo(ctx context.Context, fn func(ctx context.Context, lease *Lease) error) (ran bool, err error) {
+	return doRun(ctx, o.TryStart, fn)
+}
+
+func doRun(ctx context.Context, start func(context.Context) (*Run, error), fn func(context.Context, *Lease) error) (bool, error) {
+	run, err := start(ctx)
+	if errors.Is(err, ErrNotDue) {
+		return false, nil
+	}
+	if err != nil {
+		return false, err
+	}
+	return true, run.do(ctx, func(ctx context.Context, l *Lease) error {
+		outcome := RunFailed // also if fn panics
+		defer func() { _ = run.Report(outcome, "") }()
+		err := fn(ctx, l)
+		if err == nil {
+			outcome = RunSucceeded
+		}
+		return err
+	})
+}
+
+// Start is like [Once.Do], but returns the run to the caller, who must unlock it. If no run is
+// due, it returns a [*NotDueError].
+func (o *Once) Start(ctx context.Context) (*Run, error) {
+	run, err := o.start(ctx, true)
+	return run, o.wrap(ctx, err)
+}
+
+// TryStart is like [Once.Start], but waits only as long as [Once.TryDo].
+func (o *Once) TryStart(ctx context.Context) (*Run, error) {
+	run, err := o.start(ctx, false)
+	if held, ok := err.(*HeldError); ok && ctx.Err() == nil && held.cause == context.DeadlineExceeded {
+		held.cause = nil // the caller set no limit
+	}
+	return run, o.wrap(ctx, err)
+}
+
+func (o *Once) wrap(ctx context.Context, err error) error {
+	switch err.(type) {
+	case *NotDueError, *HeldError, *opError:
+		return err
+	}
+	return wrapContext(ctx, "start", o.Name(), err)
+}
+
+func (o *Once) start(ctx context.Context, wait bool) (*Run, error) {
+	if err := o.check(ctx); err != nil {
+		return nil, err
+	}
+	lock, records := o.lock, o.lock.client.records
+	patience := cmp.Or(lock.opts.Patience, lock.opts.Wait, lock.opts.effectiveTTL())
+	if !wait {
+		lock.opts.Wait, patience = startWindow, 0
+	}
+	last, err := records.Get(ctx, lock.name, patience)
+	if err = cmp.Or(err, o.checkDue(last)); err != nil {
+		return nil, err
+	}
+	l, err := o.lockWhileDue(ctx, &lock)
+	if err != nil {
+		return nil, err
+	}
+	run, err := o.recordStart(ctx, l, last)
+	if err != nil {
+		_ = l.unlock() // a failed release continues in the background
+	}
+	return run, err
+}
+
+// lockWhileDue acquires the lock, but stops waiting as soon as its holder records a run.
+func (o *Once) lockWhileDue(ctx context.Context, lock *Mutex) (*Lease, error) {
+	c := lock.client
+	due, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	src := record.Source{Kind: record.Once, Name: lock.name, Wait: c.records.WaitValue}
+	src.Read = func(ctx context.Context) (record.Record, time.Duration, error) {
+		r, err := c.records.Get(ctx, lock.name, 0)
+		return r, 0, err
+	}
+	c.engine.Go(func() {
+		for r := range c.records.Follow(due, src, -1) { // Lock reports a failing store
+			if err := o.checkDue(r); errors.Is(err, ErrNotDue) {
+				cancel(err)
+				return
+			}
+		}
+	})
+	l, err := lock.Lock(due)
+	if skip, ok := context.Cause(due).(*NotDueError); ok && err != nil {
+		return nil, skip
+	}
+	return l, err
+}
+
+// recordStart replaces last with the record of a new run. The compare-and-set, not the lock, is
+// what allows only one run, so that also holds for a caller that has lost its lock.
+func (o *Once) recordStart(ctx context.Context, l *Lease, last record.Record) (*Run, error) {
+	c := o.lock.client
+	r := record.Record{Name: o.lock.name, Kind: record.Once, Token: l.Token(), Period: o.period}
+	r.Host, r.PID = c.hostAndPID()
+	for {
+		r.Version = last.NextVersion()
+		res, err := c.records.Put(ctx, r, last.Version, o.period+runRetention, max(time.Until(l.Deadline()), 0))
+		if res.Written {
+			return &Run{Lease: l, record: r, started: time.Now()}, nil
+		}
+		last = res.Stored
+		if err = cmp.Or(err, o.checkDue(last), l.handle.Err()); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// checkDue returns an error unless a run may follow the one in r.
+func (o *Once) checkDue(r record.Record) error {
+	if err := r.Check(record.Once); err != nil || r.Token == 0 {
+		return err
+	}
+	if left := minInterval(o.period) - r.Age - r.Took; left > 0 {
+		return &NotDueError{Name: r.Name, Last: newRunInfo(r), Due: time.Now().Add(left)}
+	}
+	return nil
+}
+
+// minInterval returns the shortest time between the starts of two runs.
+func minInterval(period time.Duration) time.Duration { return period - min(period/10, time.Minute) }
+
+// Reset forgets the last run, so that the next one is due at once. It does not stop a run.
+func (o *Once) Reset(ctx context.Context) error {
+	err := o.check(ctx)
+	if err == nil {
+		err = o.reset(ctx)
+	}
+	return wrapContext(ctx, "reset", o.Name(), err)
+}
+
+func (o *Once) reset(ctx context.Context) error {
+	records, patience := o.lock.client.records, cmp.Or(o.lock.opts.Patience, defaultTTL)
+	last, err := records.Get(ctx, o.lock.name, patience)
+	if err = cmp.Or(err, last.Check(record.Once)); err != nil || last.Token == 0 {
+		return err
+	}
+	// The next version belongs to the last run's outcome if it has none yet. A later run stays.
+	version := last.Version
+	if last.Outcome == "" {
+		version++
+	}
+	_, err = records.Put(ctx, record.Record{Name: last.Name, Version: version + 1, Kind: record.Once}, version, record.IdleTTL, patience)
+	return err
+}
+
+func (o *Once) check(ctx context.Context) error {
+	if o == nil {
+		return errNoClient
+	}
+	if o.period < MinPeriod || o.period > MaxPeriod {
+		return lockerr.Invalid("period %v is out of range; use %v to 366 days", o.period, MinPeriod)
+	}
+	return o.lock.checkWithRecord(ctx, record.Once)
+}

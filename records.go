@@ -1,0 +1,151 @@
+package holdfast
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/engine"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/internal/record"
+)
+
+// A Record describes an [Election] that has a leader, a [Once] that has run, or a [Latch] that
+// is closed. The lock of a leader or of a run in progress also appears as a [Holder].
+type Record struct {
+	Name    string
+	Kind    string  // "election", "once" or "latch"
+	Leader  Leader  // for an election
+	LastRun RunInfo // for a Once
+	Count   int     // for a latch
+}
+
+// Record returns the record with the given name, or [ErrNotHeld] if there is none.
+func (c *Client) Record(ctx context.Context, name string) (Record, error) {
+	found, err := c.findRecord(ctx, name)
+	if err == nil && found.Kind == "" {
+		err = notHeldError("it has no leader, no last run and no closed latch")
+	}
+	return found, wrapContext(ctx, "look up", name, err)
+}
+
+func (c *Client) findRecord(ctx context.Context, name string) (Record, error) {
+	if err := c.checkName(name); err != nil {
+		return Record{}, err
+	}
+	r, err := c.records.Find(ctx, name)
+	if err != nil {
+		return Record{}, err
+	}
+	return c.describeRecord(ctx, r)
+}
+
+// Records returns all records, sorted by name. It may omit very recent ones, and latches that
+// another library has set. Options.Timeout limits each request.
+func (c *Client) Records(ctx context.Context) ([]Record, error) {
+	all, err := c.listRecords(ctx)
+	return all, wrapContext(ctx, "list records", "", err)
+}
+
+func (c *Client) listRecords(ctx context.Context) (all []Record, err error) {
+	if err := c.checkOpened(); err != nil {
+		return nil, err
+	}
+	stored, err := c.records.List(ctx)
+	for _, r := range stored {
+		found, err := c.describeRecord(ctx, r)
+		if err != nil {
+			return nil, err
+		}
+		if found.Kind != "" {
+			all = append(all, found)
+		}
+	}
+	return all, err
+}
+
+// describeRecord returns the zero Record if r has nothing to show.
+func (c *Client) describeRecord(ctx context.Context, r record.Record) (Record, error) {
+	found := Record{Name: r.Name, Kind: string(r.Kind), Count: int(r.Count)}
+	var err error
+	switch r.Kind {
+	case record.Election:
+		r, _, err = c.confirmLeader(ctx, r)
+		found.Leader = newLeader(r)
+	case record.Once:
+		found.LastRun = newRunInfo(r)
+		if r.Outcome == "" {
+			var held bool
+			if _, held, err = c.holdOf(ctx, r); !held {
+				found.LastRun.Outcome = RunInterrupted
+			}
+		}
+	}
+	if err != nil || r.Token == 0 && r.Count == 0 {
+		return Record{}, err
+	}
+	return found, nil
+}
+
+// holdOf returns the hold of the leader or the run in r, if it still exists.
+func (c *Client) holdOf(ctx context.Context, r record.Record) (h driver.Holding, held bool, err error) {
+	if r.Token == 0 {
+		return h, false, nil
+	}
+	if _, ok := c.store.(driver.Inspector); !ok {
+		return h, false, errNoInspector
+	}
+	holds, err := c.holdsOf(ctx, r.Name, 0)
+	for _, h := range holds {
+		if h.Token == r.Token {
+			return h, true, nil
+		}
+	}
+	return h, false, err
+}
+
+// holdsOf returns the holds of the named lock, or none if the store cannot be inspected.
+func (c *Client) holdsOf(ctx context.Context, name string, patience time.Duration) ([]driver.Holding, error) {
+	inspector, ok := c.store.(driver.Inspector)
+	if !ok {
+		return nil, nil
+	}
+	holds, _, err := engine.Send(ctx, c.engine, patience, func(ctx context.Context) ([]driver.Holding, error) {
+		return inspector.Inspect(ctx, name)
+	})
+	return holds, err
+}
+
+// checkRecordCall returns an error unless the store can keep a record of that kind and name.
+func (c *Client) checkRecordCall(name string, kind record.Kind) error {
+	if err := c.checkName(name); err != nil {
+		return err
+	}
+	p := c.profile
+	switch atomic := p.Values == driver.AtomicValues; {
+	case kind == record.Election && p.Values == driver.NoValues:
+		return c.unsupported("elections")
+	case kind == record.Once && !atomic:
+		return c.unsupported("runs per period")
+	case kind == record.Latch && !atomic && !p.Latches:
+		return c.unsupported("latches")
+	}
+	return nil
+}
+
+// checkWithRecord validates a mutex that has a record of the given kind.
+func (m *Mutex) checkWithRecord(ctx context.Context, kind record.Kind) error {
+	if err := m.client.checkRecordCall(m.name, kind); err != nil {
+		return err
+	}
+	_, err := m.holdConfig()
+	return cmp.Or(err, m.client.checkActive(ctx))
+}
+
+// isStoreError reports whether err includes a failure of the store.
+func isStoreError(err error) bool {
+	_, fromStore := errors.AsType[*lockerr.StoreError](err)
+	return fromStore || errors.Is(err, ErrUnavailable)
+}
