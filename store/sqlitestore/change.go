@@ -158,6 +158,9 @@ func (c *change) deleteHold() error {
 	}
 	c.hold, c.sem = hold{}, semaphore{}
 	c.sess.store.otherBoot.forget(c.name)
+	if h.isDetached() {
+		return c.q.exec("delete_client", h.client) // cascades to the hold
+	}
 	if err := c.q.exec("delete_hold", c.name); err != nil || !h.isCover() {
 		return err
 	}

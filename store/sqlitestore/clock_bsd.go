@@ -24,10 +24,7 @@ func newClock() (clock, error) {
 }
 
 // now returns the current time in nanoseconds.
-func (c clock) now() int64 {
-	var ts unix.Timespec
-	if err := unix.ClockGettime(monotonic, &ts); err != nil {
-		panic(err) // macOS and FreeBSD always have this clock
-	}
-	return ts.Nano()
-}
+func (clock) now() int64 { return readClock(monotonic) }
+
+// uptime is like now, but includes suspended time if the system has such a clock.
+func (clock) uptime() int64 { return readClock(continuous) }

@@ -13,8 +13,9 @@ import (
 // clock is a monotonic clock shared by all processes on the machine: CLOCK_MONOTONIC
 // minus the offset of the process's time namespace.
 type clock struct {
-	boot   string
-	offset int64
+	boot         string
+	offset       int64
+	uptimeOffset int64 // of CLOCK_BOOTTIME
 }
 
 func newClock() (clock, error) {
@@ -22,49 +23,52 @@ func newClock() (clock, error) {
 	if err != nil {
 		return clock{}, fmt.Errorf("cannot read the boot ID: %w; mount /proc", err)
 	}
-	offset, err := namespaceOffset()
-	return clock{boot: strings.TrimSpace(string(boot)), offset: offset}, err
+	offsets, err := namespaceOffsets()
+	if err != nil {
+		return clock{}, err
+	}
+	c := clock{boot: strings.TrimSpace(string(boot))}
+	if c.offset, err = parseOffset(offsets, "monotonic"); err == nil {
+		c.uptimeOffset, err = parseOffset(offsets, "boottime")
+	}
+	return c, err
 }
 
 // now returns the current time in nanoseconds.
-func (c clock) now() int64 {
-	var ts unix.Timespec
-	if err := unix.ClockGettime(unix.CLOCK_MONOTONIC, &ts); err != nil {
-		panic(err) // Linux always has this clock
-	}
-	return ts.Nano() - c.offset
-}
+func (c clock) now() int64 { return readClock(unix.CLOCK_MONOTONIC) - c.offset }
 
-// namespaceOffset returns the monotonic clock offset of this process's time namespace,
-// or 0 if the kernel has no time namespaces. timens_offsets describes the namespace of
-// child processes, which differs from the process's own only after unshare(2) without
-// a fork.
-func namespaceOffset() (int64, error) {
+// uptime is like now, but includes the time for which the machine was suspended.
+func (c clock) uptime() int64 { return readClock(unix.CLOCK_BOOTTIME) - c.uptimeOffset }
+
+// namespaceOffsets returns the clock offsets of this process's time namespace, or "" if
+// the kernel has no time namespaces. timens_offsets describes the namespace of child
+// processes, which differs from the process's own only after unshare(2) without a fork.
+func namespaceOffsets() (string, error) {
 	b, err := os.ReadFile("/proc/self/timens_offsets")
 	if errors.Is(err, os.ErrNotExist) {
-		return 0, nil
+		return "", nil
 	}
 	if err != nil {
-		return 0, fmt.Errorf("cannot read the time namespace offset: %w", err)
+		return "", fmt.Errorf("cannot read the time namespace offset: %w", err)
 	}
 	own, _ := os.Readlink("/proc/self/ns/time")
 	children, _ := os.Readlink("/proc/self/ns/time_for_children")
 	if own != children {
-		return 0, errors.New("this process and its children are in different time namespaces; start it with unshare --fork")
+		return "", errors.New("this process and its children are in different time namespaces; start it with unshare --fork")
 	}
-	return parseOffset(string(b))
+	return string(b), nil
 }
 
-// parseOffset parses lines of a clock name, seconds and nanoseconds, such as
+// parseOffset finds a clock's offset in lines of a name, seconds and nanoseconds, such as
 // "monotonic 100 0".
-func parseOffset(s string) (int64, error) {
+func parseOffset(s, clockName string) (int64, error) {
 	for line := range strings.Lines(s) {
 		var name string
 		var sec, nsec int64
 		if _, err := fmt.Sscan(line, &name, &sec, &nsec); err != nil {
 			return 0, fmt.Errorf("invalid time namespace offset %q: %w", line, err)
 		}
-		if name == "monotonic" {
+		if name == clockName {
 			return sec*int64(time.Second) + nsec, nil
 		}
 	}

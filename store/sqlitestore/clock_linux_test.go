@@ -13,12 +13,12 @@ func TestParseOffset(t *testing.T) {
 		"something           1         2\n":                                  0,
 		"":                                                                   0,
 	} {
-		if got, err := parseOffset(text); err != nil || got != want {
+		if got, err := parseOffset(text, "monotonic"); err != nil || got != want {
 			t.Errorf("parseOffset(%q) = %d, %v; want %d", text, got, err, want)
 		}
 	}
 	for _, text := range []string{"monotonic", "monotonic x 0", "monotonic 1"} {
-		if got, err := parseOffset(text); err == nil {
+		if got, err := parseOffset(text, "monotonic"); err == nil {
 			t.Errorf("parseOffset(%q) = %d, want an error", text, got)
 		}
 	}

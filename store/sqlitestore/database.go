@@ -177,6 +177,20 @@ func (d *database) commit() error {
 	return wrapCommitError(d.path, err)
 }
 
+// flush writes all commits to the disk, so that they survive a power failure. Unlike SQLite's
+// own synchronous mode, it does not block other writers. SQLite holds no locks on the log, so
+// it is safe to open.
+func (d *database) flush() error {
+	f, err := os.OpenFile(d.path+"-wal", os.O_RDWR|noFollow, 0)
+	if err == nil {
+		err = errors.Join(f.Sync(), f.Close())
+	}
+	if err != nil {
+		return fmt.Errorf("%w: %w", driver.ErrUnknown, err)
+	}
+	return nil
+}
+
 // read runs fn, which must not write.
 func (d *database) read(ctx context.Context, fn func(*queries) error) error {
 	return d.readUntil(ctx, d.done, fn)

@@ -56,6 +56,8 @@ func (s *Store) remaining(c clock, name string, h hold) time.Duration {
 		return 0
 	case h.boot == c.boot:
 		return time.Duration(h.expires - now)
+	case h.isDetached():
+		return min(time.Until(h.wallExpiry()), time.Duration(h.ttl))
 	case h.client == "" || len(s.dir.closedClients([]string{h.client})) > 0:
 		return time.Duration(h.ttl - now) // no client renews it, and it predates this boot
 	}

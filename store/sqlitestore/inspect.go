@@ -154,7 +154,7 @@ func (in inspection) scanHolding(row *sql.Rows) (x driver.Holding, h hold, err e
 		}
 	}
 	x.Kind, x.Owner, x.Token = h.kind, h.owner, h.token
-	x.Resting, x.Revoked = h.state == tombstone, h.state == revoked
+	x.Resting, x.Revoked, x.Detached = h.state == tombstone, h.state == revoked, h.isDetached()
 	x.Client, x.Since = c.info(), in.wallTime(h.boot, since)
 	return x, h, nil
 }

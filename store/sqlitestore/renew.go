@@ -38,8 +38,9 @@ func (s *Store) Renew(ctx context.Context, hs []driver.Hold, done func(int, driv
 
 // renewResult is the outcome of renewing one hold.
 type renewResult struct {
-	ttl time.Duration
-	err error
+	ttl      time.Duration
+	detached bool
+	err      error
 }
 
 func (s *Store) renew(ctx context.Context, hs []driver.Hold) []renewResult {
@@ -62,7 +63,7 @@ func (s *Store) renew(ctx context.Context, hs []driver.Hold) []renewResult {
 }
 
 func (sess *session) renew(ctx context.Context, hs []driver.Hold, results []renewResult) error {
-	return sess.db.writeAs(ctx, urgent, func(q *queries) error {
+	err := sess.db.writeAs(ctx, urgent, func(q *queries) error {
 		for i, h := range hs {
 			var err error
 			if results[i], err = sess.renewOne(q, h); err != nil {
@@ -71,6 +72,10 @@ func (sess *session) renew(ctx context.Context, hs []driver.Hold, results []rene
 		}
 		return nil
 	})
+	if err == nil && slices.ContainsFunc(results, func(r renewResult) bool { return r.detached }) {
+		err = sess.db.flush()
+	}
+	return err
 }
 
 // renewOne renews h. It returns database failures as its error, and ErrGone or
@@ -96,6 +101,8 @@ func (sess *session) renewOne(q *queries, h driver.Hold) (renewResult, error) {
 	case n.hold.owner != h.Owner, sess.remaining(h.Name, n.hold) <= 0:
 	case n.hold.state == revoked:
 		return renewResult{err: driver.ErrRevoked}, nil
+	case n.hold.isDetached():
+		return sess.renewDetached(q, n, h)
 	case n.hold.state == held && n.hold.boot == sess.clock.boot: // it already lasts longer
 		return renewResult{ttl: time.Duration(n.hold.expires - now)}, nil
 	}

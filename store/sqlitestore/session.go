@@ -16,6 +16,7 @@ type session struct {
 	liveness *liveness
 	notifier *notifier
 	waits    *waitSet
+	touches  fileSignals
 	store    *Store
 }
 
@@ -148,6 +149,7 @@ func (sess *session) onFile(file string) {
 		sess.notifyRevoked()
 	}
 	sess.waits.onFile(file)
+	sess.touches.signal(file)
 }
 
 // isDead reports whether id names another client that is known to be dead.
@@ -168,6 +170,7 @@ func (sess *session) abandon() {
 // owner may still be working. close therefore keeps their rows and removes the
 // liveness file, without which other clients cannot declare this one dead.
 func (sess *session) close(ctx context.Context) error {
+	defer sess.touches.signal("") // WaitValue continues in the next session
 	sess.waits.close()
 	sess.notifier.close()
 	cleanupCtx, cancel := context.WithTimeout(ctx, cleanupTimeout)

@@ -101,19 +101,22 @@ func (d *database) create() (err error) {
 	return d.q.exec("commit")
 }
 
+// extensions lists the optional parts of the schema in order, each with a table that it adds.
+var extensions = []struct{ table, script string }{
+	{"tickets", "schema_queue"},
+	{"shares", "schema_shares"},
+	{"semaphores", "schema_permits"},
+	{"name_values", "schema_values"},
+}
+
 // extendSchema adds the optional tables if they are missing. It needs a write transaction.
 func (q *queries) extendSchema() error {
-	if done, err := q.hasTable("semaphores"); done || err != nil {
-		return err
-	}
-	missing := []string{"schema_queue", "schema_shares", "schema_permits"}
-	if ok, err := q.hasTable("shares"); err != nil {
-		return err
-	} else if ok {
-		missing = missing[2:]
-	}
-	for _, name := range missing {
-		if err := q.script(name); err != nil {
+	for _, e := range extensions {
+		ok, err := q.hasTable(e.table)
+		if err == nil && !ok {
+			err = q.script(e.script)
+		}
+		if err != nil {
 			return err
 		}
 	}

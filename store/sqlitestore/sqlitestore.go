@@ -19,6 +19,9 @@
 // times a second. Readers and writers share that queue, and the readers at its front get
 // the lock together. So do the waiters for a semaphore whose permits fit.
 //
+// Detached locks and the state of elections, runs per period and latches outlive their
+// process and survive a reboot. Across a reboot, their time is measured on the wall clock.
+//
 // # Limitations
 //
 // A write to the database takes a fraction of a millisecond. A process that is stopped
@@ -53,8 +56,9 @@ import (
 )
 
 // Store is one client's connection to a state directory. It implements driver.Store,
-// Downgrader, Host, Watcher, Pinger, Inspector, QueueInspector, Breaker, Inheritor and
-// Doctor. Most programs should call New instead; Store is for composing stores.
+// Downgrader, Host, Watcher, Pinger, Inspector, QueueInspector, Breaker, Inheritor,
+// ValueStore, Transferer and Doctor. Most programs should call New instead; Store is for
+// composing stores.
 type Store struct {
 	dir    stateDir
 	timing timing
@@ -78,6 +82,8 @@ var (
 	_ driver.Inspector      = (*Store)(nil)
 	_ driver.Breaker        = (*Store)(nil)
 	_ driver.Inheritor      = (*Store)(nil)
+	_ driver.ValueStore     = (*Store)(nil)
+	_ driver.Transferer     = (*Store)(nil)
 	_ driver.Doctor         = (*Store)(nil)
 )
 
@@ -115,6 +121,9 @@ func (s *Store) Profile() driver.Profile {
 		Blocks:  true,
 		Kinds:   []driver.Kind{driver.Read, driver.Write, driver.Permit},
 		Weak:    []driver.Weakness{driver.TokenNeedsClock},
+
+		Values:    driver.AtomicValues,
+		Transfers: true,
 	}
 }
 

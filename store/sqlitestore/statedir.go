@@ -18,7 +18,7 @@ import (
 //	locks.db, locks.db-wal, locks.db-shm   the database
 //	client-ID                              liveness file, locked while the client is alive
 //	pipe-ID                                named pipe for messages to the client's waiters
-//	wake-XX                                wake file, touched for waiters without tickets
+//	wake-XX                                wake file, touched for waiters without tickets and for values
 //	other-default                          the path of a second default directory
 type stateDir struct {
 	path      string // absolute
@@ -206,7 +206,8 @@ func (d stateDir) create(name string) (*os.File, error) {
 // waiters spuriously, which costs each waiter one query.
 const numWakeFiles = 64
 
-// wakeFile returns the file that is touched when the named lock may be free.
+// wakeFile returns the file that is touched when the named lock may be free, or its value
+// has changed.
 func wakeFile(name string) string {
 	h := fnv.New32a()
 	_, _ = h.Write([]byte(name))

@@ -48,14 +48,18 @@ func (q *queries) claimSweep() (bool, error) {
 	return claimed > 0, err
 }
 
-// sweep removes dead clients, closed clients and expired holds. Errors are ignored.
+// sweep removes dead clients, closed clients, and expired holds and values. Errors are
+// ignored.
 func (sess *session) sweep(ctx context.Context) {
 	var idle []string
 	err := sess.db.write(ctx, func(q *queries) (err error) {
-		if err := q.exec("purge_holds", sess.clock.boot, sess.clock.now()); err != nil {
+		if err := q.exec("purge_holds", sess.clock.boot, sess.clock.now(), time.Now().UnixMilli()); err != nil {
 			return err
 		}
 		if err := q.exec("purge_shares", sess.clock.boot, sess.clock.now()); err != nil {
+			return err
+		}
+		if err := q.purgeValues(sess.clock.stamp(), purgePerSweep); err != nil {
 			return err
 		}
 		idle, err = q.strings("list_idle_clients")

@@ -45,6 +45,15 @@ func unlockAndClose(f *os.File) {
 	_ = f.Close()
 }
 
+// readClock returns a clock's time in nanoseconds.
+func readClock(id int32) int64 {
+	var ts unix.Timespec
+	if err := unix.ClockGettime(id, &ts); err != nil {
+		panic(err) // the callers use only clocks that the system always has
+	}
+	return ts.Nano()
+}
+
 // sleepThread blocks the calling thread for d, or until a signal arrives.
 func sleepThread(d time.Duration) {
 	timeout := unix.NsecToTimeval(int64(d))

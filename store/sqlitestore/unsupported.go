@@ -26,6 +26,7 @@ func checkPlatform() error {
 
 func newClock() (clock, error)             { return clock{}, checkPlatform() }
 func (clock) now() int64                   { return 0 }
+func (clock) uptime() int64                { return 0 }
 func remoteFSType(string) (string, error)  { return "", checkPlatform() }
 func lockShared(*os.File) (bool, error)    { return false, errors.ErrUnsupported }
 func lockExclusive(*os.File) (bool, error) { return false, errors.ErrUnsupported }

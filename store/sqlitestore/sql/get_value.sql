@@ -1,0 +1,2 @@
+-- ?1 name
+SELECT name, version, boot, uptime, written, life, data FROM name_values WHERE name = ?1;

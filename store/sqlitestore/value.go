@@ -1,0 +1,159 @@
+package sqlitestore
+
+import (
+	"context"
+	"database/sql"
+	"slices"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+)
+
+// The most expired values that one transaction deletes. A Put deletes more than it adds, so
+// they do not accumulate between sweeps.
+const (
+	purgePerPut   = 4
+	purgePerSweep = 1000
+)
+
+// A stamp is a moment on the clocks that values use.
+type stamp struct {
+	boot   string
+	uptime int64 // nanoseconds, including suspended time
+	wall   int64 // Unix nanoseconds
+}
+
+func (c clock) stamp() stamp { return stamp{c.boot, c.uptime(), time.Now().UnixNano()} }
+
+// since returns the time from then to s. Only the wall clock spans a reboot. The uptime is
+// not a general lower bound, because a container may have a boot ID of its own.
+func (s stamp) since(then stamp) time.Duration {
+	switch {
+	case s.boot == then.boot:
+		return time.Duration(s.uptime - then.uptime)
+	case s.wall < then.wall: // the wall clock is or was wrong, perhaps by years
+		return time.Duration(s.uptime)
+	}
+	return time.Duration(s.wall - then.wall)
+}
+
+// valueRow is a row of the name_values table. The zero valueRow means no value.
+type valueRow struct {
+	driver.Value
+	written stamp
+	ttl     time.Duration
+}
+
+func (r *valueRow) columns() []any {
+	return []any{&r.Name, &r.Version, &r.written.boot, &r.written.uptime, &r.written.wall, &r.ttl, &r.Data}
+}
+
+// at returns the value with its age. An expired value is absent even before it is purged.
+func (r *valueRow) at(now stamp) driver.Value {
+	v := r.Value
+	v.Age = now.since(r.written)
+	if v.Version == 0 || r.ttl > 0 && v.Age >= r.ttl {
+		return driver.Value{Name: v.Name}
+	}
+	return v
+}
+
+func (q *queries) value(c clock, name string) (driver.Value, error) {
+	r := valueRow{Value: driver.Value{Name: name}}
+	_, err := q.row("get_value", []any{name}, r.columns()...)
+	return r.at(c.stamp()), err
+}
+
+func (q *queries) purgeValues(now stamp, limit int) error {
+	return q.exec("purge_values", now.boot, now.uptime, now.wall, limit)
+}
+
+// Get implements driver.ValueStore. It does not create a missing store.
+func (s *Store) Get(ctx context.Context, name string) (v driver.Value, err error) {
+	v.Name = name
+	if s.current.Load() == nil {
+		err = s.inspectValues(ctx, func(in inspection) (err error) {
+			v, err = in.q.value(in.clock, name)
+			return err
+		})
+		return v, err
+	}
+	err = s.withSession(ctx, func(sess *session) (err error) {
+		v, err = sess.value(ctx, name)
+		return err
+	})
+	return v, err
+}
+
+func (sess *session) value(ctx context.Context, name string) (v driver.Value, err error) {
+	err = sess.db.read(ctx, func(q *queries) (err error) {
+		v, err = q.value(sess.clock, name)
+		return err
+	})
+	return v, err
+}
+
+// Values implements driver.ValueStore. Like Inspect, it neither waits for writers nor creates
+// a missing store.
+func (s *Store) Values(ctx context.Context) (all []driver.Value, err error) {
+	err = s.inspectValues(ctx, func(in inspection) error {
+		all = nil // from an earlier attempt
+		return in.q.each("list_values", nil, func(row *sql.Rows) error {
+			var r valueRow
+			err := row.Scan(r.columns()...)
+			if v := r.at(in.clock.stamp()); v.Version != 0 {
+				all = append(all, v)
+			}
+			return err
+		})
+	})
+	return all, err
+}
+
+// inspectValues runs fn unless the database has no table for values.
+func (s *Store) inspectValues(ctx context.Context, fn func(inspection) error) error {
+	return s.inspect(ctx, func(in inspection) error {
+		if ok, err := in.q.hasTable("name_values"); !ok {
+			return err
+		}
+		return fn(in)
+	})
+}
+
+// Put implements driver.ValueStore. The value is on the disk when it returns.
+func (s *Store) Put(ctx context.Context, p driver.Put) (v driver.Value, err error) {
+	err = s.withSession(ctx, func(sess *session) (err error) {
+		v, err = sess.put(ctx, p)
+		return err
+	})
+	if err != nil {
+		return driver.Value{}, err
+	}
+	return v, nil
+}
+
+func (sess *session) put(ctx context.Context, p driver.Put) (v driver.Value, err error) {
+	changed := false
+	err = sess.db.write(ctx, func(q *queries) (err error) {
+		if v, err = q.value(sess.clock, p.Name); err != nil || v.Version > p.IfAtMost {
+			return err
+		}
+		changed = v.Version != p.Version
+		v = driver.Value{Name: p.Name, Version: p.Version, Data: slices.Clone(p.Data)}
+		now := sess.clock.stamp()
+		if err := q.exec("save_value", p.Name, p.Version, now.boot, now.uptime, now.wall, int64(p.TTL), p.Data); err != nil {
+			return err
+		}
+		return q.purgeValues(now, purgePerPut)
+	})
+	if err != nil {
+		return v, err
+	}
+	if changed {
+		sess.store.dir.touch(wakeFile(p.Name))
+	}
+	if v.Version != p.Version { // a duplicate flushes too, because the original may have failed to
+		return v, nil
+	}
+	return v, sess.db.flush()
+}
