@@ -23,8 +23,9 @@ type voter interface {
 // node is one store of the quorum, with this client's view of its health.
 type node struct {
 	voter
-	s    *Store
-	name string
+	values driver.ValueStore // the voter, or nil if it keeps no values
+	s      *Store
+	name   string
 
 	lastReplied atomic.Int64 // send time of the last request that got a reply, in Unix ns
 	failedAt    atomic.Int64 // when a request last got no reply, in Unix ns; 0 after a reply
@@ -89,6 +90,11 @@ const queryGrace = 250 * time.Millisecond
 // queryAll runs query on all nodes concurrently and returns the results by node. A
 // node that did not reply in time has the error protocol.ErrPending.
 func queryAll[T any](ctx context.Context, s *Store, query func(ctx context.Context, n *node) (T, error)) ([]T, []error) {
+	return queryWithGrace(ctx, s, queryGrace, query)
+}
+
+// queryWithGrace is like queryAll, with the given grace.
+func queryWithGrace[T any](ctx context.Context, s *Store, grace time.Duration, query func(ctx context.Context, n *node) (T, error)) ([]T, []error) {
 	type reply struct {
 		i     int
 		value T
@@ -125,7 +131,7 @@ func queryAll[T any](ctx context.Context, s *Store, query func(ctx context.Conte
 			return values, errs
 		}
 		if good > len(s.nodes)/2 && late == nil {
-			timer := time.NewTimer(queryGrace)
+			timer := time.NewTimer(grace)
 			defer timer.Stop()
 			late = timer.C
 		}

@@ -30,7 +30,9 @@
 // docs/stores/redlock.md compares a quorum with a single server.
 //
 // Semaphores and read-write locks are not supported. Different holders can have
-// different majorities, so the counts on the nodes do not bound the total.
+// different majorities, so the counts on the nodes do not bound the total. Elections
+// are supported if all nodes keep values. Runs per period, latches and detached leases
+// are not, because they need an atomic update.
 package quorum
 
 import (
@@ -64,8 +66,8 @@ type Options struct {
 }
 
 // Store is one client's connection to a quorum. It implements driver.Store, Host,
-// Leaver, Pinger, Inspector, Breaker, Doctor and Initializer. Most programs use [New]
-// instead.
+// Leaver, Pinger, Inspector, Breaker, Doctor, Initializer and ValueStore. Most programs
+// use [New] instead.
 type Store struct {
 	nodes   []*node
 	options Options
@@ -125,7 +127,8 @@ func NewStore(stores []driver.Store, o *Options) (*Store, error) {
 		if !ok {
 			return nil, invalid("%s cannot be a quorum node: the %s store does not support voting", opts.Names[i], x.Profile().Name)
 		}
-		s.nodes = append(s.nodes, &node{voter: v, s: s, name: opts.Names[i]})
+		values, _ := x.(driver.ValueStore)
+		s.nodes = append(s.nodes, &node{voter: v, values: values, s: s, name: opts.Names[i]})
 	}
 	s.profile = s.combineProfiles()
 	s.ctx, s.cancel = context.WithCancel(context.Background())
@@ -179,7 +182,10 @@ func (s *Store) Profile() driver.Profile { return s.profile }
 // combineProfiles derives the quorum's profile from those of the nodes. It keeps the
 // strictest limits and the weaknesses that a healthy majority does not mask.
 func (s *Store) combineProfiles() driver.Profile {
-	p := driver.Profile{Name: "quorum", MaxTTL: s.options.MaxTTL, Unit: time.Microsecond, Clock: driver.SharedClock}
+	p := driver.Profile{
+		Name: "quorum", MaxTTL: s.options.MaxTTL, Unit: time.Microsecond, Clock: driver.SharedClock,
+		Values: driver.OrderedValues, KindHint: "use another store, such as a single Redis server",
+	}
 	weak := map[driver.Weakness]bool{driver.TokenNeedsClock: true, driver.LosesOnRestart: s.options.NoQuarantine}
 	for _, n := range s.nodes {
 		x := n.Profile()
@@ -191,6 +197,9 @@ func (s *Store) combineProfiles() driver.Profile {
 			p.Clock = x.Clock
 		}
 		p.Signals = p.Signals || x.Signals
+		if n.values == nil || x.Values == driver.NoValues {
+			p.Values = driver.NoValues
+		}
 		for _, w := range []driver.Weakness{driver.ClockStep, driver.LateDuplicates, driver.ForeignHasNoToken} {
 			weak[w] = weak[w] || x.Has(w)
 		}

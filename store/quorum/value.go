@@ -1,0 +1,86 @@
+package quorum
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-go/holdfast/driver"
+)
+
+var _ driver.ValueStore = (*Store)(nil)
+
+// Get implements driver.ValueStore. It returns the latest value of the fastest majority, which
+// shares a node with the majority of every successful Put.
+func (s *Store) Get(ctx context.Context, name string) (driver.Value, error) {
+	values, err := queryValues(ctx, s, func(ctx context.Context, n *node) (driver.Value, error) { return n.values.Get(ctx, name) })
+	if err != nil {
+		return driver.Value{}, err
+	}
+	return slices.MinFunc(values, latestFirst), nil
+}
+
+// Put implements driver.ValueStore. It succeeds if all nodes of the fastest majority accept
+// the value. Otherwise it returns a value that refused it, and other nodes may have accepted it.
+func (s *Store) Put(ctx context.Context, p driver.Put) (driver.Value, error) {
+	p.Data = bytes.Clone(p.Data) // requests to slow nodes outlast the call
+	values, err := queryValues(ctx, s, func(ctx context.Context, n *node) (driver.Value, error) { return n.values.Put(ctx, p) })
+	if e, ok := err.(*nodesError); ok {
+		e.kinds = append(e.kinds, driver.ErrUnknown) // a minority may have the value
+	}
+	if err != nil {
+		return driver.Value{}, err
+	}
+	slices.SortFunc(values, latestFirst)
+	other := slices.IndexFunc(values, func(v driver.Value) bool { return v.Version != p.Version })
+	return values[max(other, 0)], nil
+}
+
+// Values implements driver.ValueStore.
+func (s *Store) Values(ctx context.Context) ([]driver.Value, error) {
+	lists, err := queryValues(ctx, s, func(ctx context.Context, n *node) ([]driver.Value, error) { return n.values.Values(ctx) })
+	values := slices.Concat(lists...)
+	slices.SortFunc(values, func(a, b driver.Value) int { return cmp.Or(strings.Compare(a.Name, b.Name), latestFirst(a, b)) })
+	return slices.CompactFunc(values, func(a, b driver.Value) bool { return a.Name == b.Name }), err
+}
+
+// latestFirst orders the nodes' copies of a value. A version can be written again, and a node
+// that has missed that has an older copy.
+func latestFirst(a, b driver.Value) int {
+	return cmp.Or(cmp.Compare(b.Version, a.Version), cmp.Compare(a.Age, b.Age))
+}
+
+// queryValues runs query on all nodes, and returns the results of the fastest majority.
+func queryValues[T any](ctx context.Context, s *Store, query func(context.Context, *node) (T, error)) (good []T, _ error) {
+	if err := s.beginValueCall(); err != nil {
+		return nil, err
+	}
+	defer s.endCall()
+	if err := ctx.Err(); err != nil {
+		return nil, fmt.Errorf("%w: %w", driver.ErrUnavailable, err)
+	}
+	results, errs := queryWithGrace(ctx, s, 0, query)
+	for i, err := range errs {
+		if err == nil {
+			good = append(good, results[i])
+		}
+	}
+	switch {
+	case len(good) > len(s.nodes)/2:
+		return good, nil
+	case s.isClosed():
+		return nil, driver.ErrClosed
+	}
+	return nil, s.noMajority("reply", errs)
+}
+
+// beginValueCall is like beginCall, but fails if the quorum has no values.
+func (s *Store) beginValueCall() error {
+	if s.profile.Values == driver.NoValues {
+		return fmt.Errorf("%w: not all nodes of the quorum keep values", driver.ErrRefused)
+	}
+	return s.beginCall()
+}
