@@ -1,8 +1,8 @@
 package zkstore
 
 import (
-	"cmp"
 	"context"
+	"errors"
 	"slices"
 
 	"github.com/go-zookeeper/zk"
@@ -107,7 +107,7 @@ func (s *Store) WaitValue(ctx context.Context, name string, version int64) error
 	return ctx.Err()
 }
 
-// Values implements [driver.ValueStore].
+// Values implements [driver.ValueStore]. It skips malformed nodes.
 func (s *Store) Values(ctx context.Context) ([]driver.Value, error) {
 	return call(ctx, s, func(c *conn) (values []driver.Value, _ error) {
 		now, err := s.readClock(c)
@@ -121,11 +121,14 @@ func (s *Store) Values(ctx context.Context) ([]driver.Value, error) {
 		slices.Sort(names)
 		nodes, errs := make([]valueNode, len(names)), make([]error, len(names))
 		forEach(len(names), func(i int) { nodes[i], errs[i] = s.readValue(c, names[i]) })
-		for _, n := range nodes {
+		for i, n := range nodes {
+			if errs[i] != nil && !errors.Is(errs[i], driver.ErrCorrupt) {
+				return nil, errs[i]
+			}
 			if n.version != 0 {
 				values = append(values, n.at(now))
 			}
 		}
-		return values, cmp.Or(errs...)
+		return values, nil
 	})
 }

@@ -46,11 +46,11 @@ func TestStoredFormatOfValue(t *testing.T) {
 	if hs, err := s.Inspect(t.Context(), ""); err != nil || len(hs) != 1 {
 		t.Errorf("Inspect returned %+v, %v; want one hold", hs, err)
 	}
-	if vs, err := s.Values(t.Context()); err != nil || len(vs) != 2 {
-		t.Errorf("Values returned %+v, %v; want two", vs, err)
-	}
 	check(t, errOf(p.Set(s.valuePath("a/b"), []byte("other"), -1)))
 	wantError(t, errOf(s.Get(t.Context(), "a/b")), driver.ErrCorrupt, "/%values/a%2Fb")
+	if vs, err := s.Values(t.Context()); err != nil || len(vs) != 1 || vs[0].Name != generationNode {
+		t.Errorf("Values returned %+v, %v; want only the readable one", vs, err)
+	}
 }
 
 func TestExpiredValuesAreSwept(t *testing.T) {
