@@ -147,14 +147,8 @@ func (l *Latch) update(ctx context.Context, op driver.LatchOp, count int) (befor
 // checkUnused returns ErrKind if the name is in use as another kind.
 func (l *Latch) checkUnused(ctx context.Context) error {
 	c := l.client
-	if c.profile.Values != driver.NoValues {
-		r, err := c.records.Get(ctx, l.name, l.patience())
-		if err = cmp.Or(err, r.Check(record.Latch)); err != nil {
-			return err
-		}
-	}
-	if c.profile.Latches {
-		return nil // such a latch and a lock share one key, so the store checks
+	if noticesLocks, err := c.records.CheckLatchName(ctx, l.name, l.patience()); noticesLocks || err != nil {
+		return err
 	}
 	holds, err := c.holdsOf(ctx, l.name, l.patience())
 	if err != nil || len(holds) == 0 {

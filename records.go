@@ -123,16 +123,15 @@ func (c *Client) checkRecordCall(name string, kind record.Kind) error {
 	if err := c.checkName(name); err != nil {
 		return err
 	}
-	p := c.profile
-	switch atomic := p.Values == driver.AtomicValues; {
-	case kind == record.Election && p.Values == driver.NoValues:
+	switch {
+	case c.records.Supports(kind):
+		return nil
+	case kind == record.Election:
 		return c.unsupported("elections")
-	case kind == record.Once && !atomic:
+	case kind == record.Once:
 		return c.unsupported("runs per period")
-	case kind == record.Latch && !atomic && !p.Latches:
-		return c.unsupported("latches")
 	}
-	return nil
+	return c.unsupported("latches")
 }
 
 // checkWithRecord validates a mutex that has a record of the given kind.

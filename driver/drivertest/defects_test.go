@@ -37,6 +37,7 @@ func allDefects() map[string]defect {
 	maps.Copy(all, votingDefects)
 	maps.Copy(all, sharingDefects)
 	maps.Copy(all, permitDefects)
+	maps.Copy(all, valueDefects)
 	return all
 }
 

@@ -100,7 +100,7 @@ type rule struct {
 var promises = []promise{
 	profile, names, exclusion, expiry, ownership, fencing, blocks, waiting, watching, queueing, handoff,
 	cancelling, closing, renewal, retries, resting, breaking, inspection, tickets, sharing, downgrading,
-	permits, permitQueue,
+	permits, permitQueue, values, latches, transfers,
 	diagnosis, voting,
 }
 

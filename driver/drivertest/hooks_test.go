@@ -19,6 +19,8 @@ type fullStore interface {
 	driver.Watcher
 	driver.Downgrader
 	driver.QueueInspector
+	driver.ValueStore
+	driver.Transferer
 }
 
 // A hookedStore wraps a correct store. Each non-nil hook replaces a method or
@@ -36,6 +38,11 @@ type hookedStore struct {
 	inspect       func(ctx context.Context, name string) ([]driver.Holding, error)
 	tickets       func(ctx context.Context, name string) ([]driver.Ticket, error)
 	downgrade     func(ctx context.Context, h driver.Hold) error
+	put           func(ctx context.Context, p driver.Put) (driver.Value, error)
+	waitValue     func(ctx context.Context) error
+	transfer      func(ctx context.Context, t driver.Transfer) (driver.Grant, error)
+	alterUpdate   func(u *driver.LatchUpdate)
+	alterLatches  func(all []driver.Latch)
 	propose       func(ctx context.Context, p driver.Proposal) (driver.Grant, error)
 	alterStanding func(s *driver.Standing)
 	admit         func(ctx context.Context, run string, floor int64) error
@@ -114,6 +121,27 @@ func (s *hookedStore) Downgrade(ctx context.Context, h driver.Hold) error {
 	return s.fullStore.Downgrade(ctx, h)
 }
 
+func (s *hookedStore) Put(ctx context.Context, p driver.Put) (driver.Value, error) {
+	if s.put != nil {
+		return s.put(ctx, p)
+	}
+	return s.fullStore.Put(ctx, p)
+}
+
+func (s *hookedStore) WaitValue(ctx context.Context, name string, version int64) error {
+	if s.waitValue != nil {
+		return s.waitValue(ctx)
+	}
+	return s.fullStore.WaitValue(ctx, name, version)
+}
+
+func (s *hookedStore) Transfer(ctx context.Context, t driver.Transfer) (driver.Grant, error) {
+	if s.transfer != nil {
+		return s.transfer(ctx, t)
+	}
+	return s.fullStore.Transfer(ctx, t)
+}
+
 func (s *hookedStore) Propose(ctx context.Context, p driver.Proposal) (driver.Grant, error) {
 	if s.propose != nil {
 		return s.propose(ctx, p)
@@ -150,7 +178,9 @@ func (s *hookedStore) Profile() driver.Profile {
 	if s.profile != nil {
 		return s.profile()
 	}
-	return s.fullStore.Profile()
+	p := s.fullStore.Profile()
+	p.Latches = true // see latcher_test.go
+	return p
 }
 
 func (s *hookedStore) Close(ctx context.Context) error {

@@ -1,6 +1,7 @@
 package record
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -83,6 +84,16 @@ func (s *Store) UpdateLatch(ctx context.Context, name string, op driver.LatchOp,
 		err = unknownOutcome(err)
 	}
 	return before, err
+}
+
+// CheckLatchName returns ErrKind if the name's value has another kind. It also reports whether
+// the store would notice a lock of that name, because its own latches share a key with it.
+func (s *Store) CheckLatchName(ctx context.Context, name string, patience time.Duration) (noticesLocks bool, err error) {
+	if s.values == nil {
+		return true, nil
+	}
+	r, err := s.Get(ctx, name, patience)
+	return s.latcher != nil, cmp.Or(err, r.Check(Latch))
 }
 
 // updateRecord is UpdateLatch for a latch that is stored in a value.

@@ -11,10 +11,11 @@ import (
 	"github.com/holdfast-go/holdfast/internal/engine"
 )
 
-// Store is one client's access to records. Callers check the store's profile first.
+// Store is one client's access to records. Callers check Supports first.
 type Store struct {
 	engine  *engine.Engine
 	values  driver.ValueStore // nil if the store has none
+	atomic  bool              // the values are driver.AtomicValues
 	latcher driver.Latcher    // nil unless the store has latches of its own
 
 	watches watchSet
@@ -27,11 +28,17 @@ func NewStore(e *engine.Engine, s driver.Store) *Store {
 	p := s.Profile()
 	if p.Values != driver.NoValues {
 		r.values, _ = s.(driver.ValueStore)
+		r.atomic = r.values != nil && p.Values == driver.AtomicValues
 	}
 	if p.Latches {
 		r.latcher, _ = s.(driver.Latcher)
 	}
 	return r
+}
+
+// Supports reports whether the store can keep records of that kind.
+func (s *Store) Supports(k Kind) bool {
+	return s.atomic || k == Election && s.values != nil || k == Latch && s.latcher != nil
 }
 
 // Get returns the record that is stored in the name's value. See engine.Send for patience.
