@@ -25,19 +25,25 @@ type grant struct {
 	inside   bool // an outer run holds some lock
 }
 
-// acquire opens the store and acquires the locks, unless outer runs hold them. The
-// library does not retry a store that has never replied, so acquire does that for the
-// duration of --wait, or for busyTimeout if a SQLite store is only busy.
-func (r *runner) acquire(ctx context.Context) (g grant, err error) {
+// prepare reads the enclosing locks and sets up the client's observer.
+func (r *runner) prepare() {
+	var err error
 	if r.held, err = outerLocks(); err != nil {
 		r.out.Warnf("%v", err)
 	}
-	r.start, r.cursor.names = time.Now(), slices.Sorted(slices.Values(r.names()))
+	r.cursor.names = slices.Sorted(slices.Values(r.names()))
 	report := newObserver(r.out)
 	r.observe = func(ctx context.Context, e holdfast.Event) {
 		r.cursor.observe(e)
 		report(ctx, e)
 	}
+}
+
+// acquire opens the store and acquires the locks, unless outer runs hold them. The
+// library does not retry a store that has never replied, so acquire does that for the
+// duration of --wait, or for busyTimeout if a SQLite store is only busy.
+func (r *runner) acquire(ctx context.Context) (g grant, err error) {
+	r.start = time.Now()
 	timeout := openTimeout
 	for failures := 1; ; failures++ {
 		g, err = r.attempt(ctx, timeout)
@@ -110,6 +116,9 @@ func (r *runner) lock(ctx context.Context) ([]*holdfast.Lease, error) {
 			Permits: lease.Permits(), Usage: output.Usage{Limit: r.flags.limit},
 		})
 	}
+	if skip, ok := errors.AsType[*holdfast.NotDueError](err); ok {
+		return nil, r.reportSkipped(skip)
+	}
 	switch {
 	case ctx.Err() == nil && errors.Is(err, holdfast.ErrHeld):
 		return nil, r.reportHeld(ctx, err, time.Since(r.start))
@@ -151,6 +160,16 @@ func (r *runner) lockFuncs() (wait, try lockFunc) {
 	maxWait, patience := time.Duration(0), f.effectiveTTL()
 	if f.wait > 0 {
 		maxWait, patience = max(r.waitLeft(), 1), -1 // The first request always completes.
+	}
+	if f.elect {
+		e := r.store.client.Election(r.name, &holdfast.ElectionOptions{TTL: f.ttl, Margin: f.killGrace})
+		return single(func(ctx context.Context) (*holdfast.Lease, error) { return e.Campaign(ctx, f.value) }), nil // no --no-wait
+	}
+	if f.every > 0 {
+		o := r.store.client.Once(r.name, f.every, &holdfast.OnceOptions{
+			TTL: f.ttl, MaxHold: f.maxHold, Margin: f.killGrace, Wait: maxWait, Patience: patience,
+		})
+		return r.startFunc(o.Start), r.startFunc(o.TryStart)
 	}
 	if len(f.also) > 0 {
 		m := r.store.client.Multi(r.names(), &holdfast.MultiOptions{

@@ -62,6 +62,8 @@ problems that could lose locks.`,
 		Example: `  holdfast run backup -- ./backup.sh               wait for the lock, then run
   holdfast run --no-wait backup -- ./backup.sh     run only if the lock is free
   holdfast run --limit 4 builds -- make            run at most four at a time
+  holdfast run --every 1h report -- ./report       run at most once an hour
+  holdfast elect scheduler -- ./scheduler          run while elected leader
   holdfast run --store redis://HOST job -- ./job   lock across machines
   holdfast ls                                      list held locks
   holdfast unlock backup                           revoke a stuck lock
@@ -79,7 +81,7 @@ problems that could lose locks.`,
 	root.SetFlagErrorFunc(flagError)
 	root.Version = version()
 	root.SetVersionTemplate(versionLine())
-	root.AddCommand(newRunCmd(out), newLsCmd(out), newShowCmd(out), newUnlockCmd(out), newDoctorCmd(out), newInitCmd(out), newVersionCmd())
+	root.AddCommand(newRunCmd(out), newElectCmd(out), newLeaderCmd(out), newLsCmd(out), newShowCmd(out), newUnlockCmd(out), newDoctorCmd(out), newInitCmd(out), newVersionCmd())
 	root.SetHelpCommand(newHelpCmd())
 	root.InitDefaultHelpCmd()
 	root.InitDefaultCompletionCmd()

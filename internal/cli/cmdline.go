@@ -33,7 +33,7 @@ func arrangeArgs(root *cobra.Command, args []string) (arranged []string, json bo
 	path := strings.Fields(l.cmd.CommandPath())[1:]
 	// After an error, some flags may be unread.
 	unread := l.rest[:max(slices.Index(l.rest, "--"), 0)]
-	if l.cmd != root && l.cmd.Name() != "run" && !slices.Contains(l.rest, "--") {
+	if l.cmd != root && !runsCommand(l.cmd) && !slices.Contains(l.rest, "--") {
 		unread = l.rest
 	}
 	json = slices.Contains(l.flags, "--json") || slices.Contains(unread, "--json")
@@ -44,7 +44,7 @@ func (l *commandLine) read() error {
 	if err := l.readSubcommand(); err != nil {
 		return err
 	}
-	if l.cmd.Name() == "run" {
+	if runsCommand(l.cmd) {
 		return l.readRun()
 	}
 	for {

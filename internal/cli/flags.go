@@ -50,7 +50,7 @@ func (s *storeFlags) resolve(c *cobra.Command) error {
 	return nil
 }
 
-// runFlags are the flags of "holdfast run".
+// runFlags are the flags of "holdfast run" and "holdfast elect".
 type runFlags struct {
 	storeFlags
 	kindFlags
@@ -58,6 +58,7 @@ type runFlags struct {
 	noWait, fair, signalCommand            bool
 	also                                   []string
 	label, command                         string
+	value                                  string // what a leader publishes
 	onLost                                 string
 	heldExit                               int // -1 if not set
 	quiet, json                            bool
@@ -75,6 +76,7 @@ func (r *runFlags) register(c *cobra.Command) {
 	f.BoolVar(&r.write, "write", false, "hold the lock for writing, which also excludes other libraries' read-write locks")
 	f.Var(&countValue{&r.limit, holdfast.MaxLimit, "N"}, "limit", "let up to N runs hold the lock at once, as a semaphore with N permits")
 	f.Var(&countValue{&r.permits, holdfast.MaxPermits, "K"}, "permits", "count this run as K of the --limit (default 1)")
+	f.Var((*durationValue)(&r.every), "every", "run at most once per this period, and otherwise exit with 0")
 	f.BoolVar(&r.fair, "fair", false, "acquire the lock strictly in order of arrival")
 	f.Var((*durationValue)(&r.ttl), "ttl", "time until the lock expires if renewals stop (default 30s)")
 	f.Var((*durationValue)(&r.maxHold), "max-hold", "terminate the command after this long")
@@ -110,7 +112,8 @@ func (r *runFlags) resolve(c *cobra.Command) error {
 		return exit.Usagef("--wait and --no-wait cannot be used together")
 	}
 	r.sessionTimeout = r.ttl
-	return cmp.Or(r.storeFlags.resolve(c), r.checkLabel(), r.checkGrace(), r.checkAlso(), r.resolveKind(c.Flags().Changed("exclusive")), r.checkFair())
+	return cmp.Or(r.storeFlags.resolve(c), r.checkLabel(), r.checkGrace(), r.checkEvery(c), r.checkAlso(),
+		r.resolveKind(c.Flags().Changed("exclusive")), r.checkFair())
 }
 
 // checkFair reports what the library would report only once the quorum has replied.

@@ -42,7 +42,11 @@ loses the lock, as in a failover, another holder may start first. With
 still applies. A suspended run loses its lock after the TTL.
 
 A lock alone does not make a job run only once: a short job started on three
-machines runs three times in turn. To run it once, use --no-wait and --at-least.
+machines runs three times in turn. With --every, run skips COMMAND and exits
+with 0 if a run of NAME started within that period, less a tenth (at most 1m).
+It says so only on a terminal or with --json. A run counts even if it fails.
+holdfast show NAME prints the last run. --every does not work with --shared,
+--write, --limit, --also, --at-least or --fair, or on a redlock:// store.
 
 Runs with --fair get the lock in their order of arrival. Use it for all runs of
 a NAME, because others may pass them. A redlock:// store does not support it.
@@ -82,16 +86,20 @@ Run exits with the code of COMMAND (128+n if signal n killed it), or with:
 With --json, each message on standard error is an object with time, event and,
 where they apply, name, token, holder {host, pid, program, label, owner, since,
 resting}, pid, signal, code, waited and held (both in seconds), kind, readers,
-writer_waiting, reserved, permits, permits_in_use, limit, holders, waiters_ahead
-and message. The events are waiting, acquire_failed, acquired, nested, started,
-signal, renewed_late, renewal_failed, subscription_down, subscription_up,
-given_back, lost, exited, released, held, warning and error. With --also, each
-lock has its own acquired, nested and released events.`
+writer_waiting, reserved, permits, permits_in_use, limit, holders,
+waiters_ahead, due and message. The events are waiting, acquire_failed,
+acquired, nested, started, signal, renewed_late, renewal_failed,
+subscription_down, subscription_up, given_back, lost, exited, released, held,
+skipped, warning and error. With --also, each lock has its own acquired, nested
+and released events.`
 
 const runExamples = `  # Run one backup at a time; a second run waits for the first.
   holdfast run backup -- ./backup.sh
 
-  # Run a job from only one of several crontabs.
+  # Run a job from only one of several hourly crontabs.
+  holdfast run --every 1h report -- ./report
+
+  # The same on a redlock:// store, which does not support --every.
   holdfast run --no-wait --at-least 1m --held-exit 0 --quiet report -- ./report
 
   # Wait up to ten minutes, and terminate a hung migration after an hour.

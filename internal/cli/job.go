@@ -5,6 +5,7 @@ import (
 	"context"
 	"os"
 	"slices"
+	"syscall"
 	"time"
 
 	"github.com/holdfast-go/holdfast"
@@ -44,6 +45,7 @@ type job struct {
 	code       int  // the command's exit code, once it has exited
 	terminated bool // the job was ended because a lease ended
 	unkillable bool // a process survived SIGKILL
+	stopping   bool // a signal has asked this process to exit, not to reload
 }
 
 // run runs the job to its end. It fails only if the command does not start.
@@ -181,6 +183,7 @@ func (j *job) handleSignal(s os.Signal) {
 	if _, ok := proc.Terminating(s); ok {
 		j.rest.signaled = true
 	}
+	j.stopping = j.stopping || isStopSignal(s)
 	switch {
 	case s == proc.SigCont:
 		j.resume()
@@ -191,6 +194,11 @@ func (j *job) handleSignal(s os.Signal) {
 	}
 }
 
+// isStopSignal reports whether s asks for an exit. Servers often reload on the other signals.
+func isStopSignal(s os.Signal) bool {
+	return s == os.Interrupt || s == syscall.SIGTERM || s == syscall.SIGQUIT
+}
+
 func (j *job) emitSignal(s os.Signal) {
 	j.out.Emit(output.Event{Event: "signal", Name: j.leases[0].Name(), Signal: proc.SignalName(s)})
 }
@@ -198,7 +206,7 @@ func (j *job) emitSignal(s os.Signal) {
 // countInterrupt kills the command on the second interrupt and reports whether it
 // did.
 func (j *job) countInterrupt() bool {
-	j.rest.signaled = true
+	j.rest.signaled, j.stopping = true, true
 	j.interrupts++
 	if j.interrupts < 2 {
 		return false

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"strings"
+	"time"
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
@@ -14,6 +15,8 @@ import (
 type kindFlags struct {
 	shared, write  bool
 	limit, permits int // 0 unless the lock is a semaphore
+	every          time.Duration
+	elect          bool // set by "holdfast elect"
 }
 
 // kindFlag returns the flag that selects the kind, or "" for a mutex.
@@ -25,9 +28,14 @@ func (k *kindFlags) kindFlag() string {
 		return "--write"
 	case k.limit > 0:
 		return "--limit"
+	case k.every > 0:
+		return "--every"
 	}
 	return ""
 }
+
+// hasRecord reports whether the store keeps a last run or a leader beside the lock.
+func (k *kindFlags) hasRecord() bool { return k.every > 0 || k.elect }
 
 // resolveKind validates the kind and applies the default of --permits. The argument
 // reports whether --exclusive was given.
@@ -57,7 +65,7 @@ func (k *kindFlags) usageError(err error) error {
 	flag := k.kindFlag()
 	kinds := strings.NewReplacer(
 		"has no read-write locks", "does not support "+flag, "has no semaphores", "does not support "+flag,
-		"use a mutex or ", "remove "+flag+" or use ",
+		"has no runs per period", "does not support "+flag, "use a mutex or ", "remove "+flag+" or use ",
 	)
 	return exit.Usagef("%s", kinds.Replace(optionFlags.Replace(err.Error())))
 }
@@ -71,6 +79,9 @@ func (r *runFlags) kindError(name string, err error) error {
 	e, ok := errors.AsType[*driver.KindError](err)
 	if !ok {
 		return err
+	}
+	if r.hasRecord() {
+		return exit.Errorf(exit.Refused, "lock %q is in use as a %s; choose another name", name, lockTypes[e.InUse])
 	}
 	remedy := "add --limit"
 	if r.limit > 0 {

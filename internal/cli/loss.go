@@ -103,6 +103,7 @@ func (j *job) awaitGone(scope proc.Scope, timeout time.Duration) bool {
 		case <-expired:
 			return false
 		case s := <-j.sigs:
+			j.stopping = j.stopping || isStopSignal(s)
 			if s == os.Interrupt {
 				return false
 			}

@@ -18,7 +18,7 @@ import (
 // screenNames checks the lock names or pattern of any subcommand for text that the
 // library accepts, but that the user probably did not intend.
 func screenNames(c *cobra.Command, args []string, out *output.Printer) error {
-	what := map[string]string{"run": "lock name", "show": "lock name", "unlock": "lock name", "ls": "pattern"}[c.Name()]
+	what := map[string]string{"run": "lock name", "elect": "lock name", "leader": "lock name", "show": "lock name", "unlock": "lock name", "ls": "pattern"}[c.Name()]
 	if what == "" || len(args) == 0 {
 		return nil
 	}
@@ -28,7 +28,7 @@ func screenNames(c *cobra.Command, args []string, out *output.Printer) error {
 	if also := c.Flags().Lookup("also"); also != nil {
 		names = append(names, also.Value.(pflag.SliceValue).GetSlice()...)
 	}
-	if c.Name() != "run" && slices.ContainsFunc(args[1:], isStoreURL) {
+	if !runsCommand(c) && slices.ContainsFunc(args[1:], isStoreURL) {
 		return misplacedURL(what)
 	}
 	for _, name := range names {
@@ -49,7 +49,7 @@ func screenName(c *cobra.Command, what, name string, out *output.Printer) error 
 			return exit.Usagef("the %s is invalid and appears to contain a password; choose another", what)
 		}
 		out.Abbreviate(name, safeArg(name))
-		if c.Name() == "run" {
+		if runsCommand(c) {
 			out.Warnf("the lock name appears to contain a password, which holdfast ls will show; choose another name")
 		}
 	}

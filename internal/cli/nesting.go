@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -146,6 +147,9 @@ func resolveNesting(ctx context.Context, client *holdfast.Client, held []outerLo
 	}
 	if n.same.permit() || k.limit > 0 {
 		return nesting{inside: true}, checkOuterPermits(ctx, client, held, name, k)
+	}
+	if k.hasRecord() { // A borrowed lock would bypass the period or the election.
+		return nesting{}, exit.Usagef("an outer run holds lock %q, which %s cannot share; choose another name", name, cmp.Or(k.kindFlag(), "elect"))
 	}
 	if n.same.readOnly() && !k.shared {
 		// This is not exit.Held, which --held-exit and --quiet would hide.

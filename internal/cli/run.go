@@ -10,13 +10,14 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/backoff"
 	"github.com/holdfast-go/holdfast/internal/cli/borrow"
 	"github.com/holdfast-go/holdfast/internal/cli/exit"
 	"github.com/holdfast-go/holdfast/internal/cli/output"
 	"github.com/holdfast-go/holdfast/internal/cli/proc"
 )
 
-// runner implements "holdfast run".
+// runner implements "holdfast run" and "holdfast elect".
 type runner struct {
 	flags runFlags
 	out   *output.Printer
@@ -30,17 +31,32 @@ type runner struct {
 	observe func(context.Context, holdfast.Event)
 	start   time.Time // of the wait
 	cursor  cursor
+
+	periodic *holdfast.Run // with --every, once the run has started
+	job      *job          // set once the command has run under the runner's own locks
 }
 
-// run acquires the locks, runs the command and releases the locks.
+// run does the subcommand's work and closes the store.
 func (r *runner) run() error {
 	r.sigs = proc.CatchSignals()
+	r.prepare()
+	err := r.lockAndRun(0)
+	for r.flags.elect && r.campaignsAgain(err) {
+		err = r.lockAndRun(campaignPause)
+	}
+	if r.store != nil {
+		r.store.close()
+	}
+	return err
+}
+
+// lockAndRun acquires the locks after a delay, runs the command and releases the locks.
+func (r *runner) lockAndRun(delay time.Duration) error {
+	r.job = nil
 	ctx, stop := proc.CancelOnSignal(r.sigs)
+	backoff.Sleep(ctx, delay)
 	g, err := r.acquire(ctx)
 	stop()
-	if r.store != nil {
-		defer r.store.close()
-	}
 	if sig, ok := proc.CanceledBy(ctx); ok {
 		r.releaseUnused(g.leases)
 		return exit.Silent(exit.SignalBase + int(sig))
@@ -111,6 +127,7 @@ func (r *runner) runCommand(g grant) error {
 	var fingerprints []string
 	for _, l := range g.leases {
 		if err := l.Check(); err != nil {
+			r.recordOutcome(nil)
 			unlockAll(g.leases)
 			return r.lostBeforeStart(l.Name(), err)
 		}
@@ -130,6 +147,8 @@ func (r *runner) runCommand(g grant) error {
 		r.releaseUnused(g.leases)
 		return err
 	}
+	r.job = j
+	r.recordOutcome(j)
 	if j.unkillable {
 		return exit.Silent(exit.Lost)
 	}
@@ -155,6 +174,7 @@ func unlockAll(leases []*holdfast.Lease) []error {
 // releaseUnused releases locks whose command never started. It also cancels the
 // minimum hold (--at-least), which would block other runs from doing the work.
 func (r *runner) releaseUnused(leases []*holdfast.Lease) {
+	r.recordOutcome(nil)
 	if errs := unlockAll(leases); len(errs) == 0 || errs[0] != nil || r.flags.atLeast == 0 {
 		return
 	}

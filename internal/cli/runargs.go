@@ -34,6 +34,7 @@ func newRunCmd(out *output.Printer) *cobra.Command {
 	r.flags.register(c)
 	c.RegisterFlagCompletionFunc("on-lost", cobra.FixedCompletions([]string{"kill", "warn"}, cobra.ShellCompDirectiveNoFileComp))
 	c.RegisterFlagCompletionFunc("also", cobra.NoFileCompletions)
+	c.RegisterFlagCompletionFunc("every", cobra.NoFileCompletions)
 	c.RegisterFlagCompletionFunc("limit", cobra.NoFileCompletions)
 	c.RegisterFlagCompletionFunc("permits", cobra.NoFileCompletions)
 	return c
@@ -51,7 +52,7 @@ func completeRun(_ *cobra.Command, args []string, _ string) ([]string, cobra.She
 // operands from readRun: the lock name and, unless -c was given, the command.
 func (r *runner) parse(c *cobra.Command, args []string) (err error) {
 	if len(args) == 0 {
-		return exit.Usagef("missing lock name and command; use holdfast run NAME -- COMMAND")
+		return exit.Usagef("missing lock name and command; use %s NAME -- COMMAND", c.CommandPath())
 	}
 	r.name, r.argv = args[0], args[1:]
 	if c.Flags().Changed("command") {
@@ -60,7 +61,7 @@ func (r *runner) parse(c *cobra.Command, args []string) (err error) {
 		}
 	}
 	if len(r.argv) == 0 {
-		return exit.Usagef("missing command; use holdfast run NAME -- COMMAND")
+		return exit.Usagef("missing command; use %s NAME -- COMMAND", c.CommandPath())
 	}
 	if err := driver.CheckName(r.name); err != nil {
 		return &exit.Error{Code: exit.Usage, Err: err}
@@ -78,7 +79,10 @@ func (r *runner) parse(c *cobra.Command, args []string) (err error) {
 	return err
 }
 
-// readRun reads the arguments of "holdfast run", which have one of these forms:
+// runsCommand reports whether the subcommand takes a command after the lock name.
+func runsCommand(c *cobra.Command) bool { return c.Name() == "run" || c.Name() == "elect" }
+
+// readRun reads the arguments of such a subcommand, which have one of these forms:
 //
 //	[flags] NAME [flags] -- COMMAND [ARG...]
 //	[flags] -- -NAME -- COMMAND [ARG...]
@@ -127,7 +131,7 @@ func (l *commandLine) checkWithoutDashes(flagsAfterName []string) error {
 	case len(l.rest) == 0 && !l.has("command") && slices.Contains(l.flags, "--help"):
 		return nil
 	case l.has("help"):
-		return exit.Usagef("missing lock name or command; use holdfast run NAME -- COMMAND")
+		return exit.Usagef("missing lock name or command; use %s NAME -- COMMAND", l.cmd.CommandPath())
 	case l.has("command") && len(l.rest) > 0:
 		return errWordsAfterString
 	case l.has("command") && len(flagsAfterName) > 0 && isProgram(name):
@@ -142,7 +146,7 @@ func (l *commandLine) checkWithoutDashes(flagsAfterName []string) error {
 		}
 		return exit.Usagef("expected one lock name before --, got %d words; quote a name that contains spaces", dashes+1)
 	case isProgram(name) && filepath.Base(name) != filepath.Base(l.rest[0]):
-		return exit.Usagef("%s could be the lock name or the command; use holdfast run NAME -- COMMAND", quoteArg(name))
+		return exit.Usagef("%s could be the lock name or the command; use %s NAME -- COMMAND", quoteArg(name), l.cmd.CommandPath())
 	case dashes > 0 || len(flagsAfterName) > 0:
 		return exit.Usagef(`missing "--" before the command; if the command is %s, put -- before it`, quoteArg(l.rest[0]))
 	}

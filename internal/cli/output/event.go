@@ -28,6 +28,10 @@ type Event struct {
 	Holders      int  `json:"holders,omitempty"`
 	WaitersAhead bool `json:"waiters_ahead,omitempty"`
 
+	Due *time.Time `json:"due,omitempty"` // when the next run with --every may start
+
+	Stored // the last run or the latch of a name that is not held
+
 	Queue   []Waiter `json:"queue,omitempty"`   // the waiters of a lock that show found reserved
 	Message string   `json:"message,omitempty"` // human-readable text
 }
