@@ -1,0 +1,163 @@
+package holdfast_test
+
+import (
+	"context"
+	"fmt"
+	"log"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/store/memstore"
+)
+
+// The leader publishes its address, and others look it up.
+func ExampleElection() {
+	ctx := context.Background()
+	locks, err := memstore.New(nil, nil)
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer locks.Close(ctx)
+	schedule := func(ctx context.Context, _ int64) error {
+		leader, err := locks.Election("scheduler", nil).Leader(ctx) // any process can ask
+		fmt.Println("the leader is at", leader.Value)
+		return err
+	}
+
+	election := locks.Election("scheduler", nil)
+	err = election.Do(ctx, "10.0.0.7:8080", func(ctx context.Context, lease *holdfast.Lease) error {
+		return schedule(ctx, lease.Token()) // ctx is canceled if the leader is deposed
+	})
+	if err != nil {
+		log.Fatal(err)
+	}
+	// Output: the leader is at 10.0.0.7:8080
+}
+
+// A follower sends its requests to whoever leads.
+func ExampleElection_Observe() {
+	ctx, cancel := context.WithCancel(context.Background())
+	defer cancel()
+	locks, err := memstore.New(nil, nil)
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer locks.Close(context.Background())
+	election := locks.Election("scheduler", nil)
+	lease, err := election.Campaign(ctx, "10.0.0.7:8080")
+	if err != nil {
+		log.Fatal(err)
+	}
+	route := func(address string) {
+		fmt.Printf("sending to %q\n", address)
+		if address == "" {
+			cancel()
+		} else if err := lease.Unlock(); err != nil { // the leader resigns
+			log.Fatal(err)
+		}
+	}
+
+	follow := func() error {
+		for leader, err := range election.Observe(ctx) {
+			if err != nil {
+				return err // for example, ctx is done
+			}
+			route(leader.Value) // leader.Token is 0 while there is no leader
+		}
+		return nil
+	}
+	fmt.Println(follow())
+	// Output:
+	// sending to "10.0.0.7:8080"
+	// sending to ""
+	// observe "scheduler": context canceled
+}
+
+// Every server calls Do from its own scheduler, and one of them sends the report.
+func ExampleOnce() {
+	ctx := context.Background()
+	locks, err := memstore.New(nil, nil)
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer locks.Close(ctx)
+	sendReport := func(context.Context) error { return nil }
+
+	for range 2 {
+		report := locks.Once("report", time.Hour, nil)
+		ran, err := report.Do(ctx, func(ctx context.Context, lease *holdfast.Lease) error {
+			return sendReport(ctx)
+		})
+		fmt.Println(ran, err)
+	}
+	// Output:
+	// true <nil>
+	// false <nil>
+}
+
+// A coordinator waits for three workers, which may run on other machines.
+func ExampleLatch() {
+	ctx := context.Background()
+	locks, err := memstore.New(nil, nil)
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer locks.Close(ctx)
+	startWorkers := func() {
+		for range 3 {
+			go func() {
+				if _, err := locks.Latch("import:42", nil).CountDown(ctx); err != nil {
+					log.Fatal(err)
+				}
+			}()
+		}
+	}
+
+	coordinate := func() error {
+		done := locks.Latch("import:42", &holdfast.LatchOptions{Wait: time.Hour})
+		if _, err := done.Set(ctx, 3); err != nil {
+			return err
+		}
+		startWorkers() // each calls CountDown
+		return done.Wait(ctx)
+	}
+	fmt.Println(coordinate())
+	// Output: <nil>
+}
+
+// One process acquires a lock, and another continues with the same token.
+func ExampleLease_Detach() {
+	ctx := context.Background()
+	locks, err := memstore.New(nil, nil)
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer locks.Close(ctx)
+	var job struct{ Lock holdfast.Handle }
+	deploy := func(_ context.Context, token int64) error {
+		fmt.Println("deploying with token", token)
+		return nil
+	}
+
+	produce := func() error {
+		lease, err := locks.Mutex("deploy", &holdfast.MutexOptions{TTL: 10 * time.Minute}).Lock(ctx)
+		if err != nil {
+			return err
+		}
+		defer lease.Unlock() // does nothing once the lease is detached
+		job.Lock, err = lease.Detach(ctx)
+		return err
+	}
+	consume := func() error {
+		lease, err := locks.Adopt(ctx, job.Lock, nil)
+		if err != nil {
+			return err // ErrLost if the lock has expired, or another worker adopted it
+		}
+		defer lease.Unlock()
+		return deploy(lease.Context(), lease.Token())
+	}
+	fmt.Println(produce(), consume())
+	// Output:
+	// deploying with token 1
+	// <nil> <nil>
+}
