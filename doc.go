@@ -43,14 +43,18 @@
 // any goroutine, and check its error: a deferred Unlock discards the report of a loss.
 //
 // A lock does not make a job run only once. A short job that starts on three machines
-// runs three times in a row. [Mutex.TryDo] with MutexOptions.AtLeast prevents that for a
-// fixed time. For a lasting guarantee, record under the lock that the job is done.
+// runs three times in a row. [Once] prevents that for a period. For a lasting guarantee,
+// record under the lock that the job is done.
 //
 // # Kinds of locks
 //
 // A [Mutex] has one holder. An [RWMutex] has any number of readers or one writer. A
 // [Semaphore] has holders up to a limit. Each holder has a lease of its own. A [Multi] locks
-// several names together. docs/kinds.md lists the kinds that each store supports.
+// several names together.
+//
+// An [Election] chooses a leader and publishes its address. A [Once] runs a job at most once
+// per period. A [Latch] waits for a number of events. [Lease.Detach] and [Client.Adopt] hand
+// a mutex to another process. docs/kinds.md lists the kinds that each store supports.
 //
 // # Losing a lock
 //
@@ -111,11 +115,12 @@
 // Use [errors.Is] to tell errors apart:
 //
 //	the lock is held           ErrHeld (see HeldError), ErrDeadlock, ErrTooManyWaiters
+//	the run was skipped        ErrNotDue (see NotDueError)
 //	the lease has ended        ErrLost, ErrMaxHold, ErrRevoked, ErrNotHeld
 //	the store did not reply    ErrUnavailable
 //	the store refused          ErrRefused, ErrKind, ErrCorrupt
 //	too few servers confirmed  ErrNoQuorum, ErrNotReplicated
-//	the release is in doubt    ErrUnknown
+//	the outcome is in doubt    ErrUnknown
 //	the call is not valid      ErrInvalid, ErrClosed
 //
 // Every error matches one of these, unless it reports that the caller's context is done.
@@ -126,10 +131,12 @@
 //
 // [Client.Ping] is a health check. [Client.Holder] and [Client.Holders] show who holds
 // locks, [Client.Waiters] shows who waits, and [Client.Revoke] revokes a hold.
-// [Client.Diagnose] finds store settings that could lose or refuse locks. Options.Observer
-// receives events for logs and metrics.
+// [Client.Records] lists leaders, last runs and latches. [Client.Diagnose] finds store
+// settings that could lose or refuse locks. Options.Observer receives events for logs and
+// metrics.
 //
 // A client uses three goroutines for timers and a few for requests in flight, however many
 // locks it holds. On ZooKeeper, etcd and a quorum, each awaited lock or fair call adds one,
-// as does each waiting call of an RWMutex on ZooKeeper. [Client.Close] stops them all.
+// as does each waiting call of an RWMutex on ZooKeeper. So does each election that it leads
+// or observes, and each latch that it awaits. [Client.Close] stops them all.
 package holdfast

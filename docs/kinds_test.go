@@ -11,6 +11,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/holdfast-go/holdfast"
 	_ "github.com/holdfast-go/holdfast/store/etcdstore"
@@ -24,24 +25,27 @@ import (
 
 var update = flag.Bool("update", false, "rewrite the table of kinds in kinds.md")
 
-type tryLock func(context.Context) (*holdfast.Lease, error)
-
-// kinds are the columns of the table.
+// kinds are the columns of the table. Each uses its kind with a context that is done.
 var kinds = []struct {
 	title string
-	lock  func(*holdfast.Client) tryLock
+	use   func(context.Context, *holdfast.Client) error
 }{
-	{"`Mutex`", func(c *holdfast.Client) tryLock { return c.Mutex("k", nil).TryLock }},
-	{"`Mutex` with `Fair`", func(c *holdfast.Client) tryLock { return c.Mutex("k", &holdfast.MutexOptions{Fair: true}).TryLock }},
-	{"[`Multi`](#several-locks-together)", func(c *holdfast.Client) tryLock {
-		return func(ctx context.Context) (*holdfast.Lease, error) {
-			held, err := c.Multi([]string{"j", "k"}, nil).TryLock(ctx)
-			return held.Lease("k"), err
-		}
+	{"`Mutex`, [`Multi`](#several-locks-together)", func(ctx context.Context, c *holdfast.Client) error {
+		return errors.Join(c.Mutex("k", nil).TryDo(ctx, nil), c.Multi([]string{"j", "k"}, nil).TryDo(ctx, nil))
 	}},
-	{"[`RWMutex`](#read-write-locks)", func(c *holdfast.Client) tryLock { return c.RWMutex("k", nil).TryRLock }},
-	{"[`Semaphore`](#semaphores)", func(c *holdfast.Client) tryLock {
-		return func(ctx context.Context) (*holdfast.Lease, error) { return c.Semaphore("k", 1, nil).TryAcquire(ctx, 1) }
+	{"`Fair`", func(ctx context.Context, c *holdfast.Client) error {
+		return c.Mutex("k", &holdfast.MutexOptions{Fair: true}).TryDo(ctx, nil)
+	}},
+	{"[`RWMutex`](#read-write-locks)", func(ctx context.Context, c *holdfast.Client) error { return c.RWMutex("k", nil).TryRDo(ctx, nil) }},
+	{"[`Semaphore`](#semaphores)", func(ctx context.Context, c *holdfast.Client) error { return c.Semaphore("k", 1, nil).TryDo(ctx, 1, nil) }},
+	{"[`Election`](#elections)", func(ctx context.Context, c *holdfast.Client) error { return c.Election("k", nil).TryDo(ctx, "", nil) }},
+	{"[`Once`](#once-per-period)", func(ctx context.Context, c *holdfast.Client) error { return c.Once("k", time.Hour, nil).Reset(ctx) }},
+	{"[`Latch`](#latches)", func(ctx context.Context, c *holdfast.Client) error { return c.Latch("k", nil).Wait(ctx) }},
+	{"[`Detach`](#hand-a-lock-to-another-process)", func(ctx context.Context, c *holdfast.Client) error {
+		if !c.CanDetach() {
+			return holdfast.ErrInvalid
+		}
+		return ctx.Err()
 	}},
 }
 
@@ -89,11 +93,11 @@ func supportedKinds(t *testing.T, url string) (cells []string) {
 	cancel()
 	defer client.Close(ctx)
 	for _, k := range kinds {
-		switch _, err := k.lock(client)(ctx); {
-		case errors.Is(err, context.Canceled):
-			cells = append(cells, "Yes")
+		switch err := k.use(ctx, client); {
 		case errors.Is(err, holdfast.ErrInvalid):
 			cells = append(cells, "No")
+		case errors.Is(err, context.Canceled):
+			cells = append(cells, "Yes")
 		default:
 			t.Fatalf("%s, %s: %v", url, k.title, err)
 		}
