@@ -113,6 +113,7 @@ func (r Row) holding(kind driver.Kind, now time.Time) driver.Holding {
 	return driver.Holding{
 		Name: r.Name, Kind: kind, Owner: r.Owner, Client: clientInfo(r.Owner, r.Client), Token: r.Token,
 		Since: now.Add(-r.Age), Left: r.Left, Resting: r.State == Resting, Revoked: r.State == Revoked,
+		Detached: strings.HasPrefix(r.Client, detachedPrefix),
 	}
 }
 

@@ -8,14 +8,21 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 )
 
-// Transfer implements driver.Transferer. No hold depends on its client, so a detached one
-// is stored like any other.
+// detachedPrefix starts the client's description in the row of a detached hold. No hold
+// depends on its client, so only Inspect needs it.
+const detachedPrefix = "detached=true&"
+
+// Transfer implements driver.Transferer.
 func (s *Store) Transfer(ctx context.Context, t driver.Transfer) (driver.Grant, error) {
 	sent := time.Now()
 	if t.From.Kind != driver.Mutex {
 		return driver.Grant{}, fmt.Errorf("%w: a %v lock cannot change its owner", driver.ErrRefused, t.From.Kind)
 	}
-	st := s.update(func(ctx context.Context, ops []*Op) error { return s.backend.Transfer(ctx, s.client, ops[0], t.To) })
+	client := s.client
+	if t.Detached {
+		client = detachedPrefix + client
+	}
+	st := s.update(func(ctx context.Context, ops []*Op) error { return s.backend.Transfer(ctx, client, ops[0], t.To) })
 	// A duplicate may apply between the write and the read of the row.
 	st.repeat = func(op *Op) bool { return !op.Applied && op.Row.heldBy(t.To) }
 	c := &call{Op: Op{Name: t.From.Name, Owner: t.From.Owner, TTL: roundUp(t.TTL)}}

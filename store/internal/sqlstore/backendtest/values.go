@@ -99,4 +99,9 @@ func Values(t *testing.T, p Place) {
 		return err == nil && p.Exec("SELECT COUNT(*) FROM holdfast_locks_values WHERE version = 5") == "0"
 	})
 	wantCount(2)
+
+	wantPut(t, s, "replaced", 2, 3, 0, 3)
+	if n := p.Exec("SELECT COUNT(*) FROM (SELECT DISTINCT expires_at FROM holdfast_locks_values) e"); n != "1" {
+		t.Error("a Put without a TTL has kept the earlier expiry")
+	}
 }
