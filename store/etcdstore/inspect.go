@@ -51,7 +51,7 @@ func (s *Store) describe(ctx context.Context, timeout time.Duration, queues map[
 			h := driver.Holding{
 				Name: name, Key: s.prefix + name, Kind: e.kind(), Owner: e.Owner, Client: e.client(), Token: e.token(),
 				Resting: e.State == resting, Revoked: e.State == revoked, Foreign: e.foreign, Waiters: len(q.entries) - len(holders),
-				Permits: e.Permits, Capacity: e.Capacity,
+				Permits: e.Permits, Capacity: e.Capacity, Detached: e.Detached,
 			}
 			if e.immediate() {
 				h.Since = time.UnixMilli(e.Created)
