@@ -39,24 +39,33 @@ func (r *runner) prepare() {
 	}
 }
 
-// acquire opens the store and acquires the locks, unless outer runs hold them. The
-// library does not retry a store that has never replied, so acquire does that for the
-// duration of --wait, or for busyTimeout if a SQLite store is only busy.
+// acquire opens the store and acquires the locks, unless outer runs hold them.
 func (r *runner) acquire(ctx context.Context) (g grant, err error) {
+	err = r.retry(ctx, func(timeout time.Duration) (err error) {
+		g, err = r.attempt(ctx, timeout)
+		return err
+	})
+	return g, err
+}
+
+// retry starts the wait and calls attempt with a timeout for opening the store. The
+// library does not retry a store that has never replied, so retry does that for the
+// duration of --wait, or for busyTimeout if a SQLite store is only busy.
+func (r *runner) retry(ctx context.Context, attempt func(timeout time.Duration) error) error {
 	r.start = time.Now()
 	timeout := openTimeout
 	for failures := 1; ; failures++ {
-		g, err = r.attempt(ctx, timeout)
+		err := attempt(timeout)
 		if errors.Is(err, sqlitestore.ErrBusy) && r.mayReopen() && ctx.Err() == nil {
 			continue // each such attempt has waited for its whole timeout
 		}
 		if !isOutage(err) || r.waitLeft() <= 0 || ctx.Err() != nil {
-			return g, err
+			return err
 		}
 		r.observe(ctx, holdfast.Event{Kind: holdfast.AcquireFailed, Name: r.cursor.name(), Err: err})
 		backoff.Sleep(ctx, min(backoff.Delay(failures), r.waitLeft()))
 		if r.waitLeft() <= 0 {
-			return g, err
+			return err
 		}
 		timeout = max(r.waitLeft(), time.Second)
 	}
@@ -80,15 +89,8 @@ func isOutage(err error) bool {
 
 // attempt tries to acquire the lock. The timeout applies only to opening the store.
 func (r *runner) attempt(ctx context.Context, timeout time.Duration) (g grant, err error) {
-	if r.store == nil {
-		ctx, cancel := context.WithTimeout(ctx, timeout)
-		defer cancel()
-		// A nested run may only read, which a store that cannot grant locks still allows.
-		mayBorrow := slices.ContainsFunc(r.held, func(o outerLock) bool { return slices.Contains(r.cursor.names, o.Name) })
-		o := holdfast.Options{Label: r.label(), Observer: r.observe, NoPing: mayBorrow}
-		if r.store, err = openStore(ctx, &r.flags.storeFlags, r.out, o); err != nil {
-			return g, err
-		}
+	if err := r.open(ctx, timeout); err != nil {
+		return g, err
 	}
 	if g, err = r.borrowAll(ctx); err != nil || g.borrowed != nil {
 		return g, err
@@ -98,10 +100,31 @@ func (r *runner) attempt(ctx context.Context, timeout time.Duration) (g grant, e
 	return g, err
 }
 
+// open opens the store unless it is open.
+func (r *runner) open(ctx context.Context, timeout time.Duration) (err error) {
+	if r.store != nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	// A nested run may only read, which a store that cannot grant locks still allows.
+	mayBorrow := slices.ContainsFunc(r.held, func(o outerLock) bool { return slices.Contains(r.cursor.names, o.Name) })
+	r.store, err = openStore(ctx, &r.flags.storeFlags, r.out, holdfast.Options{Label: r.label(), Observer: r.observe, NoPing: mayBorrow})
+	return err
+}
+
+// notRun returns the end of a message about a lock that was not acquired.
+func (r *runner) notRun() string {
+	if len(r.argv) == 0 {
+		return ""
+	}
+	return "; " + r.argv[0] + " did not run"
+}
+
 // label returns --label or the command's name. It omits the arguments, which may
 // contain secrets.
 func (r *runner) label() string {
-	if r.flags.label != "" {
+	if r.flags.label != "" || len(r.argv) == 0 {
 		return r.flags.label
 	}
 	return filepath.Base(r.argv[0])
@@ -125,11 +148,11 @@ func (r *runner) lock(ctx context.Context) ([]*holdfast.Lease, error) {
 	case errors.Is(err, holdfast.ErrMaxHold):
 		return nil, r.lostBeforeStart(r.name, err)
 	case errors.Is(err, holdfast.ErrRevoked): // during the wait for a later name
-		return nil, exit.Errorf(exit.Lost, "%w; %s did not run", err, r.argv[0])
+		return nil, exit.Errorf(exit.Lost, "%w%s", err, r.notRun())
 	case errors.Is(err, holdfast.ErrInvalid):
 		return nil, r.flags.usageError(err)
 	case errors.Is(err, holdfast.ErrKind):
-		return nil, r.flags.kindError(r.cursor.name(), err)
+		return nil, r.kindError(r.cursor.name(), err)
 	}
 	return leases, err
 }
@@ -222,7 +245,7 @@ func (r *runner) reportHeld(ctx context.Context, err error, waited time.Duration
 	e.Waited, e.Code = output.Seconds(waited), &code
 	r.out.Emit(e)
 	if !r.out.JSON {
-		r.out.Infof("held", "lock %q %s %s; %s did not run (%s)", held.Name, b.Verb(), b.ForWaiter(), r.argv[0], r.describeWait(waited))
+		r.out.Infof("held", "lock %q %s %s%s (%s)", held.Name, b.Verb(), b.ForWaiter(), r.notRun(), r.describeWait(waited))
 	}
 	return exit.Silent(code)
 }

@@ -65,6 +65,8 @@ problems that could lose locks.`,
   holdfast run --every 1h report -- ./report       run at most once an hour
   holdfast elect scheduler -- ./scheduler          run while elected leader
   holdfast run --store redis://HOST job -- ./job   lock across machines
+  holdfast acquire --ttl 10m deploy                hold a lock until release
+  holdfast latch wait shards                       wait for other processes
   holdfast ls                                      list held locks
   holdfast unlock backup                           revoke a stuck lock
   holdfast doctor                                  check the store
@@ -82,6 +84,7 @@ problems that could lose locks.`,
 	root.Version = version()
 	root.SetVersionTemplate(versionLine())
 	root.AddCommand(newRunCmd(out), newElectCmd(out), newLeaderCmd(out), newLsCmd(out), newShowCmd(out), newUnlockCmd(out), newDoctorCmd(out), newInitCmd(out), newVersionCmd())
+	root.AddCommand(newAcquireCmd(out), newRenewCmd(out), newReleaseCmd(out), newLatchCmd(out))
 	root.SetHelpCommand(newHelpCmd())
 	root.InitDefaultHelpCmd()
 	root.InitDefaultCompletionCmd()

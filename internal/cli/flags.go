@@ -95,6 +95,24 @@ func (r *runFlags) register(c *cobra.Command) {
 	f.VarPF(exclusiveValue{&r.shared}, "exclusive", "x", "cancel an earlier --shared, as in flock").NoOptDefVal = "true"
 }
 
+// waitFlags are the flags of run that limit a wait.
+var waitFlags = []string{"wait", "no-wait", "held-exit", "timeout"}
+
+// registerSome gives a subcommand that runs no command the named flags of run, and those for
+// the store and the output.
+func (r *runFlags) registerSome(c *cobra.Command, names ...string) {
+	var run cobra.Command
+	r.register(&run)
+	r.storeFlags.register(c)
+	f := c.Flags()
+	f.SetNormalizeFunc(flockAlias)
+	for _, name := range names {
+		f.AddFlag(run.Flags().Lookup(name))
+	}
+	f.BoolVar(&r.quiet, "quiet", false, "print only errors")
+	f.BoolVar(&r.json, "json", false, "print the result to standard output as JSON, and events to standard error")
+}
+
 // resolve applies the environment and validates the combination of flags.
 func (r *runFlags) resolve(c *cobra.Command) error {
 	for _, name := range []string{"fair", "ttl", "max-hold", "at-least", "on-lost", "kill-grace"} {

@@ -138,6 +138,11 @@ A semaphore has one row, which gives the permits in use and the limit. Rows are
 truncated to fit the terminal; holdfast show NAME prints all fields and all
 holders. In PATTERN, * matches any text and ? matches one character.
 
+The column NOTE appears if a lock is detached (see holdfast help acquire), or is
+that of a leader or of run --every. With --all, ls also lists what is not held:
+each closed latch with its count, and the last run of each run --every. For a
+run, STATE is its outcome and LEFT is the time until the next one is due.
+
 On Redis, a lock is listed one second after it is acquired, and only if its
 holder uses Holdfast. A PATTERN without * and ? finds any lock. If a server of a
 cluster is down, ls lists the locks on the others and exits with 69.
@@ -151,6 +156,10 @@ With --json, each hold is one line on standard output: an object with name,
 kind, state, token, holder (see holdfast help run), fingerprint, until, left (in
 seconds), waiters, key, foreign, session (on ZooKeeper) and, in a quorum, votes
 and unsure. A semaphore's holds also have permits, permits_in_use and limit.
+A leader's hold has leader {value, token, host, pid}, and that of run --every
+has last_run {outcome, details, started, took, period, due, token, host, pid}.
+The holder of a detached lock has detached. The lines that --all adds have name,
+kind (latch, once or election), state, and count, last_run or leader.
 Unknown or unlimited fields are omitted.
 
 Exit codes:
@@ -161,6 +170,7 @@ Exit codes:
 
 const lsExamples = `  holdfast ls
   holdfast ls 'invoice:*'
+  holdfast ls --all
   holdfast ls --store redis://redis.example
   holdfast ls --json | jq -r 'select(.holder.host == "web-1").name'`
 
@@ -170,11 +180,16 @@ listed. A lock that nobody holds can be reserved for a waiter that is stopped or
 has just died. Show then names that waiter, lists the queue and exits with 66.
 For a semaphore, it prints the limit and the permits of each holder and waiter.
 
+Show also prints a leader's value, the count of a closed latch, and the last run
+of run --every with its outcome and when the next is due. A latch or a finished
+run is not a held lock, so the exit code is then 66.
+
 With --json, it prints the same objects as ls, with two more fields: store (the
 kind of store) and scope (its URL, or an embedded store's user and directory).
 If there are waiters, the first object has queue, a list of {kind, client,
 foreign, permits}, where client is like holder. For a reserved lock, the error
-event on standard error has that list.
+event on standard error has that list. It also has the last_run or the count of
+a name that is not held.
 
 Exit codes:
     0  the lock is held
@@ -204,15 +219,20 @@ finds, or the one that --owner or --token selects. Later ones are not affected.
 With --now, the lock is freed immediately. Another process may acquire it while
 the old holder is still running, so use --now only if that holder has stopped.
 
+If NAME is a closed latch, unlock opens it, and its waiters proceed. With
+--reset, it forgets the last run of run --every, so that the next one is due,
+and revokes nothing. Both need confirmation; --token can select the run.
+
 With --json, each revoked hold is printed to standard output as by ls. Its state
 is "revoked" while the hold lasts, and "free" otherwise. For a reader, the field
 readers is the number of readers that still hold the lock. For a semaphore,
-permits_in_use is the number of permits that are still held.
+permits_in_use is the number of permits that are still held. A latch or a run
+is printed as by ls --all, with the state "open" or "forgotten".
 
 Exit codes:
-    0  the lock was revoked
+    0  the lock was revoked, the latch opened or the run forgotten
    64  invalid flag, value or lock name, or no terminal for confirmation
-   66  the lock is not held
+   66  the lock is not held, or --reset found no run
    69  the store is unreachable
    75  not revoked: the holder has changed, or you declined
    77  the store refused the request`
@@ -220,7 +240,8 @@ Exit codes:
 const unlockExamples = `  holdfast unlock backup
   holdfast unlock --yes backup
   holdfast unlock --owner 9f86d081884c7d65 --token 1764543210 backup
-  holdfast unlock --now backup      # the holder's machine is known to be down`
+  holdfast unlock --now backup      # the holder's machine is known to be down
+  holdfast unlock --reset report    # let run --every run again in this period`
 
 const doctorHelp = `Doctor checks a store's settings and state for problems that could lose or
 refuse locks. It explains each risk and prints the setting to change. Its only

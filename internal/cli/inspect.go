@@ -68,6 +68,33 @@ func (in *inspector) holders(ctx context.Context, name string) ([]holdfast.Holde
 	return hs, err
 }
 
+// record returns the leader, last run or latch of a name, or the zero Record.
+func (in *inspector) record(ctx context.Context, name string) (holdfast.Record, error) {
+	r, err := in.store.client.Record(ctx, name)
+	if errors.Is(err, holdfast.ErrNotHeld) {
+		err = nil
+	}
+	return r, err
+}
+
+// recordList returns a list of r, or none for the zero Record.
+func recordList(r holdfast.Record) []holdfast.Record {
+	if r.Kind == "" {
+		return nil
+	}
+	return []holdfast.Record{r}
+}
+
+// optionalRecord is like record, but only warns about a failure, which must not hide the
+// state of the lock.
+func (in *inspector) optionalRecord(ctx context.Context, name string) holdfast.Record {
+	r, err := in.record(ctx, name)
+	if err != nil {
+		in.out.Warnf("a leader, last run or latch may be missing: %v", err)
+	}
+	return r
+}
+
 // waiters returns a lock's queue. A store that has none, or fails, gives no list.
 func (in *inspector) waiters(ctx context.Context, name string) []holdfast.Waiter {
 	ws, err := in.store.client.Waiters(ctx, name)
@@ -105,8 +132,8 @@ func lockNameArg(c *cobra.Command, args []string) (string, error) {
 	return args[0], nil
 }
 
-// complete returns the names of held locks for shell completion, each described by
-// its holders.
+// complete returns the names of held locks and of records for shell completion, each with a
+// description.
 func (in *inspector) complete(c *cobra.Command, args []string, prefix string) (names []cobra.Completion, _ cobra.ShellCompDirective) {
 	const noFiles = cobra.ShellCompDirectiveNoFileComp
 	in.quiet = true
@@ -117,9 +144,11 @@ func (in *inspector) complete(c *cobra.Command, args []string, prefix string) (n
 	defer cancel()
 	err := in.withStore(ctx, func() error {
 		list, err := in.store.client.List(ctx)
-		for _, hs := range output.GroupShared(list.Holders) {
-			if name := hs[0].Name; strings.HasPrefix(name, prefix) && !strings.ContainsFunc(name, output.Unprintable) {
-				names = append(names, cobra.CompletionWithDesc(name, in.out.Sanitize(output.HeldBy(hs...).String())))
+		records, _ := in.store.client.Records(ctx) // The locks are still useful.
+		for _, e := range output.NewEntries(list.Holders, records) {
+			fits := c.Parent().Name() != "latch" || e.Record.Kind == output.KindLatch
+			if name := e.Name(); fits && strings.HasPrefix(name, prefix) && !strings.ContainsFunc(name, output.Unprintable) {
+				names = append(names, cobra.CompletionWithDesc(name, in.out.Sanitize(e.Summary())))
 			}
 		}
 		return err

@@ -71,7 +71,7 @@ func (k *kindFlags) usageError(err error) error {
 }
 
 // kindError restates the library's error about a name that has another limit or kind.
-func (r *runFlags) kindError(name string, err error) error {
+func (r *runner) kindError(name string, err error) error {
 	if e, ok := errors.AsType[*holdfast.LimitError](err); ok {
 		return exit.Errorf(exit.Refused, "lock %q is in use with --limit %d, not %d; use the same limit, or change it while nobody holds or waits",
 			name, e.InUse, e.Wanted)
@@ -80,15 +80,15 @@ func (r *runFlags) kindError(name string, err error) error {
 	if !ok {
 		return err
 	}
-	if r.hasRecord() {
+	if r.flags.hasRecord() || len(r.argv) == 0 {
 		return exit.Errorf(exit.Refused, "lock %q is in use as a %s; choose another name", name, lockTypes[e.InUse])
 	}
 	remedy := "add --limit"
-	if r.limit > 0 {
+	if r.flags.limit > 0 {
 		remedy = "remove --limit"
-	} else if flag := r.kindFlag(); flag != "" {
+	} else if flag := r.flags.kindFlag(); flag != "" {
 		remedy = "replace " + flag + " with --limit"
-	} else if len(r.also) > 0 {
+	} else if len(r.flags.also) > 0 {
 		remedy = "lock it in a separate run with --limit"
 	}
 	return exit.Errorf(exit.Refused, "lock %q is in use as a %s, not as a %s; %s or choose another name",

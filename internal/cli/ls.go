@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"regexp"
 	"slices"
 	"strings"
@@ -14,8 +15,14 @@ import (
 	"github.com/holdfast-go/holdfast/internal/cli/output"
 )
 
+// lister implements "holdfast ls".
+type lister struct {
+	inspector
+	all bool
+}
+
 func newLsCmd(out *output.Printer) *cobra.Command {
-	in := &inspector{out: out}
+	in := &lister{inspector: inspector{out: out}}
 	c := &cobra.Command{
 		Use:                   "ls [flags] [PATTERN]",
 		Short:                 "List held locks",
@@ -29,10 +36,11 @@ func newLsCmd(out *output.Printer) *cobra.Command {
 	}
 	in.register(c)
 	in.registerJSON(c)
+	c.Flags().BoolVarP(&in.all, "all", "a", false, "also list closed latches and the last runs of run --every")
 	return c
 }
 
-func (in *inspector) list(c *cobra.Command, args []string) error {
+func (in *lister) list(c *cobra.Command, args []string) error {
 	if err := in.resolve(c); err != nil {
 		return err
 	}
@@ -47,10 +55,15 @@ func (in *inspector) list(c *cobra.Command, args []string) error {
 		if err != nil {
 			return err
 		}
-		if len(list.Holders) > 0 || len(list.Failures) == 0 {
-			if err := in.printList(list.Holders, args); err != nil {
-				return err
-			}
+		records, err := in.findRecords(c.Context(), args)
+		switch {
+		case err != nil && in.all:
+			list.Failures = append(list.Failures, err)
+		case err != nil && len(list.Failures) == 0:
+			in.out.Warnf("leaders, runs per period and latches are not shown: %v", err)
+		}
+		if err := in.printList(list, records, args); err != nil {
+			return err
 		}
 		return in.reportMissing(list)
 	})
@@ -58,7 +71,7 @@ func (in *inspector) list(c *cobra.Command, args []string) error {
 
 // find returns the locks that match the optional PATTERN argument.
 func (in *inspector) find(ctx context.Context, args []string) (holdfast.Listing, error) {
-	if len(args) == 1 && !strings.ContainsAny(args[0], "*?") {
+	if isLiteral(args) {
 		// A lookup also finds locks that are not listed. It fails for a pattern that
 		// cannot name a lock, which is not an error for ls.
 		hs, err := in.holders(ctx, args[0])
@@ -71,6 +84,23 @@ func (in *inspector) find(ctx context.Context, args []string) (holdfast.Listing,
 	list.Holders = slices.DeleteFunc(list.Holders, func(h holdfast.Holder) bool { return !matches(h.Name) })
 	return list, err
 }
+
+// findRecords returns the records that match the optional PATTERN argument.
+func (in *inspector) findRecords(ctx context.Context, args []string) ([]holdfast.Record, error) {
+	if isLiteral(args) {
+		r, err := in.record(ctx, args[0])
+		if errors.Is(err, holdfast.ErrInvalid) { // as in find
+			err = nil
+		}
+		return recordList(r), err
+	}
+	records, err := in.store.client.Records(ctx)
+	matches := nameMatcher(args)
+	return slices.DeleteFunc(records, func(r holdfast.Record) bool { return !matches(r.Name) }), err
+}
+
+// isLiteral reports whether there is a PATTERN argument, and it has no wildcards.
+func isLiteral(args []string) bool { return len(args) == 1 && !strings.ContainsAny(args[0], "*?") }
 
 // reportMissing says what list leaves out. It returns an error if a server failed.
 func (in *inspector) reportMissing(list holdfast.Listing) error {
@@ -86,24 +116,36 @@ func (in *inspector) reportMissing(list holdfast.Listing) error {
 	return nil
 }
 
-func (in *inspector) printList(hs []holdfast.Holder, args []string) error {
-	if slices.ContainsFunc(hs, func(h holdfast.Holder) bool { return h.Unsure }) {
+// printList prints records without a hold only with --all, because programs take each line
+// for a held lock.
+func (in *lister) printList(list holdfast.Listing, records []holdfast.Record, args []string) error {
+	entries := output.NewEntries(list.Holders, records)
+	if total := len(entries); !in.all {
+		entries = slices.DeleteFunc(entries, func(e output.Entry) bool { return len(e.Holds) == 0 })
+		if len(entries) < total && !in.json {
+			defer in.out.Infof("unlisted", "add --all to list closed latches and past runs (%d)", total-len(entries))
+		}
+	}
+	if len(entries) == 0 && len(list.Failures) > 0 {
+		return nil
+	}
+	if slices.ContainsFunc(list.Holders, func(h holdfast.Holder) bool { return h.Unsure }) {
 		in.out.Warnf("too few servers replied; the list may be stale or incomplete%s", in.locationSuffix())
 	}
 	switch {
 	case in.json:
-		return output.WriteRecords(output.NewRecords(hs)...)
-	case len(hs) == 0 && len(args) > 0:
+		return output.WriteRecords(output.ListJSON(entries)...)
+	case len(entries) == 0 && len(args) > 0:
 		in.out.Infof("empty", "no listed lock matches %q%s", args[0], in.locationSuffix())
 		return nil
-	case len(hs) == 0 && in.store.listsPartially():
+	case len(entries) == 0 && in.store.listsPartially():
 		in.out.Infof("empty", "no lock is listed%s; use holdfast show NAME for a lock acquired in the last second or by another library", in.locationSuffix())
 		return nil
-	case len(hs) == 0:
+	case len(entries) == 0:
 		in.out.Infof("empty", "no lock is held%s", in.locationSuffix())
 		return nil
 	}
-	return output.Write(output.List(hs, output.StdoutWidth()))
+	return output.Write(output.List(entries, output.StdoutWidth()))
 }
 
 // nameMatcher compiles the optional PATTERN argument, in which * matches any text

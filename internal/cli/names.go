@@ -15,10 +15,16 @@ import (
 	"github.com/holdfast-go/holdfast/internal/storeurl"
 )
 
+// firstOperand says, by subcommand, what its first argument is, unless that is a handle.
+var firstOperand = map[string]string{
+	"run": "lock name", "elect": "lock name", "leader": "lock name", "acquire": "lock name", "show": "lock name", "unlock": "lock name",
+	"set": "latch name", "down": "latch name", "wait": "latch name", "ls": "pattern",
+}
+
 // screenNames checks the lock names or pattern of any subcommand for text that the
 // library accepts, but that the user probably did not intend.
 func screenNames(c *cobra.Command, args []string, out *output.Printer) error {
-	what := map[string]string{"run": "lock name", "elect": "lock name", "leader": "lock name", "show": "lock name", "unlock": "lock name", "ls": "pattern"}[c.Name()]
+	what := firstOperand[c.Name()]
 	if what == "" || len(args) == 0 {
 		return nil
 	}
@@ -42,6 +48,9 @@ func screenNames(c *cobra.Command, args []string, out *output.Printer) error {
 func screenName(c *cobra.Command, what, name string, out *output.Printer) error {
 	if isStoreURL(name) && !isResourceURL(name) {
 		return misplacedURL(what)
+	}
+	if isHandle(name) {
+		return exit.Usagef("expected a %s, got a handle; pass it to holdfast renew or holdfast release", what)
 	}
 	valid := driver.CheckName(name) == nil
 	if hasPassword(name) {

@@ -9,9 +9,16 @@ import (
 // plainPrefix matches the first word of a text, or a number with units.
 var plainPrefix = regexp.MustCompile(`^(?:(?:\d[\d.,]* ?\pL* ?){1,2}$|[\pL\pN._/+-]*)`)
 
+// handleForm matches a text that has a handle or a damaged one in it.
+var handleForm = regexp.MustCompile(`hf1_[\w-]{16}`)
+
 // safeArg shortens an argument that was not understood to a part that a message can
-// repeat. The argument may be a misplaced URL, connection string or shell command.
+// repeat. The argument may be a misplaced URL, connection string, handle or shell
+// command.
 func safeArg(s string) string {
+	if handleForm.MatchString(s) {
+		return "hf1_…"
+	}
 	prefix := plainPrefix.FindString(s)
 	switch rest := s[len(prefix):]; {
 	case isBlank(rest):

@@ -47,21 +47,21 @@ func (in *inspector) showLock(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	ws := in.waiters(ctx, name)
+	ws, r := in.waiters(ctx, name), in.optionalRecord(ctx, name)
 	switch {
 	case len(hs) == 0:
-		return in.showNotHeld(name, ws)
+		return in.showNotHeld(name, r, ws)
 	case in.json:
-		return in.showJSON(hs, ws)
+		return in.showJSON(hs, r, ws)
 	}
-	return in.showText(hs, ws)
+	return in.showText(hs, r, ws)
 }
 
-func (in *inspector) showText(hs []holdfast.Holder, ws []holdfast.Waiter) error {
+func (in *inspector) showText(hs []holdfast.Holder, r holdfast.Record, ws []holdfast.Waiter) error {
 	store := in.store.client.Store() + ": " + in.location()
 	var parts []string
-	for _, group := range output.GroupShared(hs) {
-		parts = append(parts, output.Details(group, store, in.out.Sanitize))
+	for _, e := range output.NewEntries(hs, recordList(r)) {
+		parts = append(parts, output.Details(e, store, in.out.Sanitize))
 	}
 	if len(ws) > 0 {
 		parts = append(parts, output.QueueTable(ws))
@@ -70,25 +70,31 @@ func (in *inspector) showText(hs []holdfast.Holder, ws []holdfast.Waiter) error 
 }
 
 // showJSON prints the queue only once, because both lists can be long.
-func (in *inspector) showJSON(hs []holdfast.Holder, ws []holdfast.Waiter) error {
+func (in *inspector) showJSON(hs []holdfast.Holder, r holdfast.Record, ws []holdfast.Waiter) error {
 	records := output.NewRecords(hs)
 	for i := range records {
 		records[i].Store, records[i].Scope = in.store.client.Store(), in.location()
 	}
-	records[0].Queue = output.NewQueue(ws)
+	records[0].Queue, records[0].Stored = output.NewQueue(ws), output.NewStored(r)
 	return output.WriteRecords(records...)
 }
 
-// showNotHeld lists the waiters of a lock without holders. In JSON they are part of the
-// error, because each line of standard output stands for a hold.
-func (in *inspector) showNotHeld(name string, ws []holdfast.Waiter) error {
+// showNotHeld prints the record and the waiters of a lock without holders. In JSON they are
+// part of the error, because each line of standard output stands for a hold.
+func (in *inspector) showNotHeld(name string, r holdfast.Record, ws []holdfast.Waiter) error {
 	notHeld := in.notHeldError(name, ws)
+	if r.Kind == output.KindLatch {
+		notHeld = exit.Errorf(exit.NotHeld, "%q is a closed latch, not a held lock%s", name, in.locationSuffix())
+	}
 	switch {
-	case len(ws) == 0:
+	case len(ws) == 0 && r.Kind == "":
 		return notHeld
 	case in.json:
-		in.out.Emit(output.Event{Event: "error", Code: new(exit.NotHeld), Reserved: true, Queue: output.NewQueue(ws), Message: notHeld.Error()})
+		in.out.Emit(output.Event{
+			Event: "error", Code: new(exit.NotHeld), Reserved: len(ws) > 0, Queue: output.NewQueue(ws), Stored: output.NewStored(r),
+			Message: notHeld.Error(),
+		})
 		return exit.Silent(exit.NotHeld)
 	}
-	return cmp.Or(output.Write(output.QueueTable(ws)), notHeld)
+	return cmp.Or(in.showText(nil, r, ws), notHeld)
 }

@@ -22,18 +22,18 @@ const followTime = time.Second
 // unlocker implements "holdfast unlock".
 type unlocker struct {
 	inspector
-	now, yes bool
-	owner    string
-	token    tokenValue
-	selected bool // --owner or --token was given
+	now, yes, reset bool
+	owner           string
+	token           tokenValue
+	selected        bool // --owner or --token was given
 }
 
 func newUnlockCmd(out *output.Printer) *cobra.Command {
 	u := &unlocker{inspector: inspector{out: out}}
 	c := &cobra.Command{
 		Use:                   "unlock [flags] NAME",
-		Short:                 "Revoke a lock",
-		SuggestFor:            []string{"release", "free"},
+		Short:                 "Revoke a lock, open a latch, or forget a last run",
+		SuggestFor:            []string{"free"},
 		Long:                  unlockHelp,
 		Example:               unlockExamples,
 		DisableFlagsInUseLine: true,
@@ -47,6 +47,7 @@ func newUnlockCmd(out *output.Printer) *cobra.Command {
 	f := c.Flags()
 	f.BoolVar(&u.now, "now", false, "free the lock immediately, even if the holder is still running")
 	f.BoolVar(&u.yes, "yes", false, "do not ask for confirmation")
+	f.BoolVar(&u.reset, "reset", false, "forget the last run of run --every, so that the next one is due")
 	f.Var(&stringValue{&u.owner, "FINGERPRINT"}, "owner", "revoke only this owner's hold, as printed by show (implies --yes)")
 	f.Var(&u.token, "token", "revoke only the hold with this fencing token (implies --yes)")
 	return c
@@ -64,6 +65,9 @@ func (u *unlocker) run(c *cobra.Command, args []string) error {
 	if !u.selected && c.Flags().Changed("owner") { // with --yes, it would revoke any holder
 		return exit.Usagef("--owner is empty; is a variable unset?")
 	}
+	if u.reset && (u.now || u.owner != "") {
+		return exit.Usagef("--reset revokes no lock, so it cannot be used with --now or --owner")
+	}
 	return u.withStore(c.Context(), func() error { return u.unlock(c.Context(), name) })
 }
 
@@ -73,10 +77,15 @@ func isInteractive() bool {
 }
 
 func (u *unlocker) unlock(ctx context.Context, name string) error {
+	if u.reset {
+		return u.forgetRun(ctx, name)
+	}
 	hs, err := u.selectHolds(ctx, name)
 	switch {
 	case err != nil:
 		return err
+	case len(hs) == 0:
+		return u.unlockUnheld(ctx, name)
 	case output.AllShared(hs):
 		return u.unlockShared(ctx, hs)
 	}
@@ -131,7 +140,7 @@ func (u *unlocker) revoke(ctx context.Context, h holdfast.Holder) (holdfast.Hold
 }
 
 // selectHolds returns the one hold that matches --owner and --token or, without these
-// flags, all shared holds.
+// flags, all shared holds. It returns none if the lock is free.
 func (u *unlocker) selectHolds(ctx context.Context, name string) ([]holdfast.Holder, error) {
 	all, err := u.holders(ctx, name)
 	if err != nil {
@@ -145,7 +154,7 @@ func (u *unlocker) selectHolds(ctx context.Context, name string) ([]holdfast.Hol
 	}
 	switch i := slices.IndexFunc(all, func(h holdfast.Holder) bool { return h.Owner == u.owner }); {
 	case len(all) == 0:
-		return nil, u.notHeldError(name, u.waiters(ctx, name))
+		return nil, nil
 	case len(matches) == 0 && i >= 0:
 		return nil, exit.Usagef("--owner %s identifies a client, not its hold of %q; use %s", u.owner, name, flagsFor(all[i]))
 	case len(matches) == 0:
@@ -217,7 +226,7 @@ func (u *unlocker) outcome(h holdfast.Holder, stillHeld bool) string {
 		return fmt.Sprintf("lock %q was revoked and its holder has released it", h.Name)
 	case h.Resting:
 		return fmt.Sprintf("lock %q is free", h.Name)
-	case h.Foreign:
+	case h.Foreign || h.Detached:
 		return fmt.Sprintf("lock %q is free; its last holder cannot be notified and may still be running: %s", h.Name, output.NewHolder(h).Identity())
 	}
 	return fmt.Sprintf("lock %q is free; its last holder was asked to stop but may still be running: %s", h.Name, output.NewHolder(h).Identity())
@@ -227,6 +236,8 @@ func (u *unlocker) outcome(h holdfast.Holder, stillHeld bool) string {
 // becomes free.
 func describeRevocation(h holdfast.Holder) string {
 	switch {
+	case h.Detached:
+		return "its handle can no longer renew it, but its user is not notified; the lock is free once released, or in at most " + output.FormatTimeLeft(h)
 	case h.Foreign && h.Session:
 		return "the holder does not use Holdfast and may keep running; the lock lasts as long as its session"
 	case h.Session:

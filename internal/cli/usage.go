@@ -20,6 +20,8 @@ func unknownCommand(c *cobra.Command, word string, args []string) error {
 	switch {
 	case c.Name() == "completion":
 		return exit.Usagef("unsupported shell %s; use bash, fish, powershell or zsh", quoteArg(word))
+	case c.Name() == "latch":
+		return exit.Usagef("unknown command %s; use holdfast latch set, down or wait", quoteArg(word))
 	case isStoreURL(word):
 		return misplacedURL("command")
 	case len(similar) > 0 && !isName:

@@ -17,8 +17,9 @@ const (
 	Usage         = 64  // invalid flag, value or lock name
 	NotHeld       = 66  // show, unlock: the lock is not held
 	Unavailable   = 69  // the store is unreachable
+	Unknown       = 70  // latch set, latch down, release: the outcome is unknown
 	Timeout       = 74  // --wait expired while the lock was held
-	Held          = 75  // run: held with --no-wait; unlock: holder changed or user declined
+	Held          = 75  // held with --no-wait; unlock: holder changed or user declined; latch set: closed
 	Lost          = 76  // the lock was lost, was revoked or reached --max-hold
 	Refused       = 77  // the store refused the request
 	NotExecutable = 126 // the command cannot be executed

@@ -10,17 +10,20 @@ import (
 	"github.com/holdfast-go/holdfast"
 )
 
-// Details formats a group from [GroupShared] for "holdfast show".
-func Details(group []holdfast.Holder, store string, sanitize func(string) string) string {
-	if len(group) > 1 || group[0].Kind == KindPermit {
-		return sharedDetails(group, store, sanitize)
+// Details formats an entry for "holdfast show".
+func Details(e Entry, store string, sanitize func(string) string) string {
+	switch {
+	case len(e.Holds) == 0:
+		return recordDetails(e.Record, store, sanitize)
+	case len(e.Holds) > 1 || e.Holds[0].Kind == KindPermit:
+		return sharedDetails(e.Holds, store, sanitize)
 	}
-	return holdDetails(group[0], store, sanitize)
+	return holdDetails(e.Holds[0], e.Record, store, sanitize)
 }
 
-// holdDetails formats one hold, one field per line.
-func holdDetails(h holdfast.Holder, store string, sanitize func(string) string) string {
-	return formatFields(sanitize, [][2]string{
+// holdDetails formats one hold and its record, one field per line.
+func holdDetails(h holdfast.Holder, r holdfast.Record, store string, sanitize func(string) string) string {
+	fields := [][2]string{
 		{"name", quoteField(h.Name)},
 		{"key", describeKey(h)},
 		{"state", describeState(h)},
@@ -32,8 +35,8 @@ func holdDetails(h holdfast.Holder, store string, sanitize func(string) string) 
 		{"votes", h.Votes},
 		{"token", describeToken(h)},
 		{"owner", h.Fingerprint},
-		{"store", store},
-	})
+	}
+	return formatFields(sanitize, slices.Concat(fields, recordFields(r), [][2]string{{"store", store}}))
 }
 
 // sharedDetails is like holdDetails for a lock with shared holds, which it lists in a table.
@@ -102,12 +105,16 @@ func describeState(h holdfast.Holder) string {
 		return "revoked: released, but reserved until --at-least has passed"
 	case h.Revoked && h.Foreign:
 		return "revoked: the holder cannot be notified and may still be running"
+	case h.Revoked && h.Detached:
+		return "revoked: detached, and its handle can no longer renew it"
 	case h.Revoked:
 		return "revoked: the holder was asked to stop and has not released the lock yet"
 	case h.Resting:
 		return "resting: released, but reserved until --at-least has passed"
 	case h.Unsure:
 		return "recently held: too few servers replied to confirm it"
+	case h.Detached:
+		return "held: detached, so no process renews it"
 	}
 	return "held"
 }

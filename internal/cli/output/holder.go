@@ -12,21 +12,22 @@ import (
 
 // Holder describes the holder of a lock in messages and in JSON.
 type Holder struct {
-	Host    string     `json:"host,omitempty"`
-	PID     int        `json:"pid,omitempty"`
-	Program string     `json:"program,omitempty"`
-	Label   string     `json:"label,omitempty"`
-	Owner   string     `json:"owner,omitempty"` // short form of the owner ID
-	Since   *time.Time `json:"since,omitempty"`
-	Resting bool       `json:"resting,omitempty"` // released, but --at-least has not passed
-	noTTL   bool       // the hold never expires, as after a plain SET NX
+	Host     string     `json:"host,omitempty"`
+	PID      int        `json:"pid,omitempty"`
+	Program  string     `json:"program,omitempty"`
+	Label    string     `json:"label,omitempty"`
+	Owner    string     `json:"owner,omitempty"` // short form of the owner ID
+	Since    *time.Time `json:"since,omitempty"`
+	Resting  bool       `json:"resting,omitempty"`  // released, but --at-least has not passed
+	Detached bool       `json:"detached,omitempty"` // the other fields describe the client that detached the lock
+	noTTL    bool       // the hold never expires, as after a plain SET NX
 }
 
 // NewHolder converts hold for output.
 func NewHolder(hold holdfast.Holder) *Holder {
 	return &Holder{
 		Host: hold.Host, PID: hold.PID, Program: hold.Program, Label: hold.Label, Owner: hold.Owner,
-		Since: jsonTime(hold.Since), Resting: hold.Resting, noTTL: hold.Until.IsZero() && !hold.Session,
+		Since: jsonTime(hold.Since), Resting: hold.Resting, Detached: hold.Detached, noTTL: hold.Until.IsZero() && !hold.Session,
 	}
 }
 
@@ -37,10 +38,14 @@ func (h *Holder) Summary() string { return h.process() + h.sinceSuffix() + h.pro
 func (h *Holder) Identity() string { return h.process() + h.programSuffix() }
 
 func (h *Holder) process() string {
+	text := fmt.Sprintf("pid %d on %s", h.PID, h.Host)
 	if h.Host == "" && h.PID == 0 {
-		return "owner " + h.Owner
+		text = "owner " + h.Owner
 	}
-	return fmt.Sprintf("pid %d on %s", h.PID, h.Host)
+	if h.Detached {
+		return "a handle from " + text
+	}
+	return text
 }
 
 // what fills the column WHAT. It prefers the label, which the holder chose for display.

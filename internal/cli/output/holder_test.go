@@ -19,15 +19,20 @@ var hostile = holdfast.Holder{
 // Text from the store cannot control the terminal or forge a message.
 func TestHostileHolder(t *testing.T) {
 	p, _ := newTestPrinter()
-	line, err := NewRecord(hostile).jsonLine()
+	line, err := jsonLine(NewRecord(hostile))
 	if err != nil {
 		t.Fatal(err)
 	}
+	text := hostile.Label
+	leader := holdfast.Record{Name: hostile.Name, Kind: KindElection, Leader: holdfast.Leader{Value: text, Host: text, Token: 7}}
+	run := holdfast.Record{Name: text, Kind: KindOnce, LastRun: holdfast.RunInfo{Host: text, Outcome: holdfast.Outcome(text), Details: text}}
+	entries := []Entry{{Holds: []holdfast.Holder{hostile}, Record: leader}, {Record: leader}, {Record: run}}
 	for format, shown := range map[string]string{
-		"ls":      table(listRows([]holdfast.Holder{hostile}, time.Now()), 0),
-		"show":    Details([]holdfast.Holder{hostile}, "memory: memory:", p.Sanitize),
+		"ls":      table(listRows(entries, time.Now()), 0),
+		"show":    Details(entries[0], "memory: memory:", p.Sanitize),
+		"run":     Details(entries[2], "memory: memory:", p.Sanitize),
 		"json":    line,
-		"readers": Details([]holdfast.Holder{hostile, hostile}, "memory: memory:", p.Sanitize),
+		"readers": Details(Entry{Holds: []holdfast.Holder{hostile, hostile}}, "memory: memory:", p.Sanitize),
 		"waiters": QueueTable([]holdfast.Waiter{{Kind: KindRead, Host: hostile.Host, Program: hostile.Program, Label: hostile.Label}}),
 	} {
 		for text := range strings.Lines(shown) {
@@ -51,10 +56,10 @@ func TestHostileHolder(t *testing.T) {
 func TestUnknownHolder(t *testing.T) {
 	h := holdfast.Holder{Name: "k", Kind: "mutex", Owner: "12345678", Fingerprint: "0123456789abcdef", Waiters: -1}
 	want := "k  held  -  -  owner:12345678  -  forever  -  mutex  -\n"
-	if got := table(listRows([]holdfast.Holder{h}, time.Now())[1:], 0); got != want {
+	if got := table(listRows([]Entry{{Holds: []holdfast.Holder{h}}}, time.Now())[1:], 0); got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
-	line, err := NewRecord(h).jsonLine()
+	line, err := jsonLine(NewRecord(h))
 	want = `{"name":"k","kind":"mutex","state":"held","holder":{"owner":"12345678"},"fingerprint":"0123456789abcdef"}` + "\n"
 	if err != nil || line != want {
 		t.Errorf("got %s, %v, want %s", line, err, want)

@@ -1,32 +1,109 @@
 package output
 
 import (
+	"cmp"
+	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/holdfast-go/holdfast"
 )
 
-// List formats holds as the table of "holdfast ls", with one row for all shared holds
-// of a lock. A positive width limits the length of the lines.
-func List(hs []holdfast.Holder, width int) string { return table(listRows(hs, time.Now()), width) }
+// An Entry is one row of "holdfast ls". It has holds, a record, or both.
+type Entry struct {
+	Holds  []holdfast.Holder // a group from [GroupShared]
+	Record holdfast.Record
+}
 
-func listRows(hs []holdfast.Holder, now time.Time) [][]string {
-	rows := [][]string{{"NAME", "STATE", "HOST", "PID", "WHAT", "SINCE", "LEFT", "WAITERS", "KIND", "TOKEN"}}
+// Name returns the name of the lock or the record.
+func (e Entry) Name() string {
+	if len(e.Holds) > 0 {
+		return e.Holds[0].Name
+	}
+	return e.Record.Name
+}
+
+// Summary describes e in a few words.
+func (e Entry) Summary() string {
+	if len(e.Holds) > 0 {
+		return HeldBy(e.Holds...).String()
+	}
+	return recordState(e.Record) + ", " + recordNote(e.Record)
+}
+
+// NewEntries joins each hold with its record. The arguments and the result are sorted by name.
+func NewEntries(hs []holdfast.Holder, rs []holdfast.Record) (entries []Entry) {
+	joined := make([]bool, len(rs))
 	for _, group := range GroupShared(hs) {
-		h, what := group[0], NewHolder(group[0]).what()
-		switch {
-		case h.Kind == KindPermit:
-			h, what = summarize(group), "permits:"+UsageOf(group).ratio()
-		case len(group) > 1:
-			h, what = summarize(group), "readers:"+strconv.Itoa(len(group))
+		e := Entry{Holds: group}
+		i, found := slices.BinarySearchFunc(rs, e.Name(), func(r holdfast.Record, name string) int { return strings.Compare(r.Name, name) })
+		if found && describes(rs[i], group[0]) {
+			e.Record, joined[i] = rs[i], true
 		}
-		rows = append(rows, []string{
-			quoteField(h.Name), holdState(h), quoteField(h.Host), formatInt(h.PID, 0), what, formatSince(h.Since, now),
-			FormatTimeLeft(h), formatInt(h.Waiters, -1), h.Kind, formatToken(h),
-		})
+		entries = append(entries, e)
+	}
+	for i, r := range rs {
+		if !joined[i] {
+			entries = append(entries, Entry{Record: r})
+		}
+	}
+	slices.SortStableFunc(entries, func(a, b Entry) int { return strings.Compare(a.Name(), b.Name()) })
+	return entries
+}
+
+// ListJSON returns one object for each hold, and one for each record without a hold.
+func ListJSON(entries []Entry) (objects []any) {
+	for _, e := range entries {
+		if len(e.Holds) == 0 {
+			objects = append(objects, NewUnheld(e.Record))
+		}
+		for _, r := range NewRecords(e.Holds) {
+			r.Stored = NewStored(e.Record)
+			objects = append(objects, r)
+		}
+	}
+	return objects
+}
+
+// List formats the table of "holdfast ls". A positive width limits the length of the lines.
+func List(entries []Entry, width int) string { return table(listRows(entries, time.Now()), width) }
+
+// listRows has the column NOTE only if a row needs it.
+func listRows(entries []Entry, now time.Time) [][]string {
+	rows := [][]string{{"NAME", "STATE", "HOST", "PID", "WHAT", "SINCE", "LEFT", "WAITERS", "KIND", "TOKEN", "NOTE"}}
+	for _, e := range entries {
+		if len(e.Holds) == 0 {
+			rows = append(rows, recordRow(e.Record, now))
+		} else {
+			rows = append(rows, holdRow(e, now))
+		}
+	}
+	note := len(rows[0]) - 1
+	noted := slices.ContainsFunc(rows[1:], func(row []string) bool { return row[note] != "" })
+	for i, row := range rows {
+		if row[note] = cmp.Or(row[note], "-"); !noted {
+			rows[i] = row[:note]
+		}
 	}
 	return rows
+}
+
+func holdRow(e Entry, now time.Time) []string {
+	group := e.Holds
+	h, what, note := group[0], NewHolder(group[0]).what(), recordNote(e.Record)
+	switch {
+	case h.Kind == KindPermit:
+		h, what = summarize(group), "permits:"+UsageOf(group).ratio()
+	case len(group) > 1:
+		h, what = summarize(group), "readers:"+strconv.Itoa(len(group))
+	case h.Detached:
+		note = "detached"
+	}
+	return []string{
+		quoteField(h.Name), holdState(h), quoteField(h.Host), formatInt(h.PID, 0), what, formatSince(h.Since, now),
+		FormatTimeLeft(h), formatInt(h.Waiters, -1), h.Kind, formatToken(h), note,
+	}
 }
 
 // formatInt formats n, or a dash if n equals unknown.

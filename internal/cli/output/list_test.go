@@ -21,7 +21,7 @@ func TestListGroupsReaders(t *testing.T) {
 		hs[0].Revoked, hs[500].Since, hs[600].Since, hs[700].Until = true, now, now.AddDate(0, 0, -3), now.Add(time.Hour)
 		hs = append(hs, reader("b", "web", 1), reader("b", "db", 1), reader("c", "web", 1), reader("c", "web", 2), reader("d", "web", 1))
 		var got []string
-		for _, row := range listRows(hs, now)[1:] {
+		for _, row := range listRows(NewEntries(hs, nil), now)[1:] {
 			got = append(got, strings.Join(row, " "))
 		}
 		want := []string{
@@ -43,7 +43,7 @@ func TestListAddsUpPermits(t *testing.T) {
 	}
 	hs := []holdfast.Holder{hold("a", 2, 5), hold("a", 1, 0), hold("b", 4, 4), hold("c", 1, 0)}
 	var got []string
-	for _, row := range listRows(hs, time.Now())[1:] {
+	for _, row := range listRows(NewEntries(hs, nil), time.Now())[1:] {
 		got = append(got, row[4]+" "+row[9])
 	}
 	if want := []string{"permits:3/5 -", "permits:4/4 7", "permits:1/- 7"}; !slices.Equal(got, want) {

@@ -31,6 +31,7 @@ type Record struct {
 	Readers     int        `json:"readers,omitempty"` // unlock only: the readers that still hold the lock
 	Permits     int        `json:"permits,omitempty"` // the permits of this hold
 	Usage                  // of the whole semaphore
+	Stored                 // of a leader or a run per period
 }
 
 // NewRecord converts h for JSON.
@@ -47,12 +48,6 @@ func NewRecord(h holdfast.Holder) Record {
 		r.Waiters = &h.Waiters
 	}
 	return r
-}
-
-// jsonLine encodes r as one line that is safe to print on a terminal.
-func (r Record) jsonLine() (string, error) {
-	b, err := json.Marshal(r)
-	return string(escapeJSON(b)) + "\n", err
 }
 
 func holdState(h holdfast.Holder) string {
@@ -79,15 +74,21 @@ func NewRecords(hs []holdfast.Holder) []Record {
 	return rs
 }
 
-// WriteRecords writes each record as a line to standard output.
-func WriteRecords(rs ...Record) error {
+// WriteRecords writes each record as a line of JSON to standard output.
+func WriteRecords[T any](rs ...T) error {
 	var b strings.Builder
 	for _, r := range rs {
-		line, err := r.jsonLine()
+		line, err := jsonLine(r)
 		if err != nil {
 			return err
 		}
 		b.WriteString(line)
 	}
 	return Write(b.String())
+}
+
+// jsonLine encodes v as one line that is safe to print on a terminal.
+func jsonLine(v any) (string, error) {
+	b, err := json.Marshal(v)
+	return string(escapeJSON(b)) + "\n", err
 }
