@@ -9,16 +9,19 @@ formatted() {
   [ -z "$files" ] || die "not formatted; run: go run $GOFUMPT -w ." "$files"
 }
 
-# analyze FOLDER [FLAG]... type-checks and analyzes a module, tests included.
+# analyze FOLDER ARGUMENT... type-checks and analyzes packages of a module, tests included.
 analyze() (
-  cd "$1" && shift && go vet "$@" ./... && go run "$STATICCHECK" "$@" ./...
+  cd "$1" && shift && go vet "$@" && go run "$STATICCHECK" "$@"
 )
 
+# The tag soak adds files, and only these packages have one that it removes.
+mapfile -t gate_only < <(git grep -lE '^//go:build.*!soak' -- '*.go' | sed -E 's|^|./|; s|/[^/]*$||' | sort -u)
+
 stage gofumpt formatted
-stage "vet and staticcheck" analyze .
-stage "vet and staticcheck: soak" analyze . -tags soak
-stage "vet and staticcheck: bench" analyze bench
-stage "vet and staticcheck: interop" analyze interop
+stage "vet and staticcheck" analyze . -tags soak ./...
+stage "vet and staticcheck: without soak" analyze . "${gate_only[@]}"
+stage "vet and staticcheck: bench" analyze bench ./...
+stage "vet and staticcheck: interop" analyze interop ./...
 stage apidiff scripts/apidiff.sh
 scripts/install.sh shellcheck
 stage shellcheck shellcheck -x -P SCRIPTDIR .ci/run scripts/*.sh
