@@ -187,7 +187,10 @@ func TestLeaderOutlastsItsRecordsTTL(t *testing.T) {
 	inBubble(t, func(e *env) {
 		c := e.open()
 		l := e.campaign(c, "a")
-		time.Sleep(2 * time.Hour)
+		o := e.observe(e.open())
+		time.Sleep(61 * time.Minute)
+		e.wantSeen(o, "a")
+		o.cancel()
 		if got, err := c.Election("k", nil).Leader(e.Context()); got.Value != "a" || got.Token != l.Token() || got.PID == 0 {
 			e.Errorf("Leader = %+v, %v", got, err)
 		}

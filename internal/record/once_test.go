@@ -177,12 +177,18 @@ func TestLastRun(t *testing.T) {
 	})
 }
 
-func TestReportAfterResetChangesNothing(t *testing.T) {
-	inBubble(t, func(e *env) {
-		c := e.open()
-		run, err := c.hourly().Start(e.Context())
-		e.must(err)
-		e.must(errors.Join(c.hourly().Reset(e.Context()), run.Report(holdfast.RunSucceeded, ""), run.Unlock()))
-		e.wantErr(errorOf(c.Record(e.Context(), "k")), holdfast.ErrNotHeld)
-	})
+// The run reports its outcome after the reset, or between the reset's read and its write.
+func TestResetDuringRun(t *testing.T) {
+	for _, delay := range []time.Duration{0, time.Second} {
+		inBubble(t, func(e *env) {
+			run, err := e.open().hourly().Start(e.Context())
+			e.must(err)
+			operator := e.open()
+			operator.always(drivertest.Put, drivertest.Fault{Before: delay})
+			reset := e.start(operator.hourly().Reset)
+			settle()
+			e.must(errors.Join(run.Report(holdfast.RunSucceeded, ""), run.Unlock(), reset.wait()))
+			e.wantErr(errorOf(operator.Record(e.Context(), "k")), holdfast.ErrNotHeld)
+		})
+	}
 }
