@@ -23,7 +23,8 @@ const (
 
 	// startWindow is how long a call that does not wait gives the lock's holder to record its
 	// run. Callers that start together then skip the run instead of finding the lock held.
-	startWindow = time.Second
+	// The holder's write competes with their requests, so it gets the time of any request.
+	startWindow = defaultTimeout
 )
 
 // A Once runs a job at most once per period among all clients of a store. It has no state of
@@ -89,8 +90,8 @@ func (o *Once) Do(ctx context.Context, fn func(ctx context.Context, lease *Lease
 	return doRun(ctx, o.Start, fn)
 }
 
-// TryDo is like [Once.Do], but returns a [*HeldError] if the lock stays held for a second
-// although a run is due.
+// TryDo is like [Once.Do], but returns a [*HeldError] if the lock stays held for three
+// seconds although a run is due.
 func (o *Once) TryDo(ctx context.Context, fn func(ctx context.Context, lease *Lease) error) (ran bool, err error) {
 	return doRun(ctx, o.TryStart, fn)
 }
@@ -144,6 +145,9 @@ func (o *Once) start(ctx context.Context, wait bool) (*Run, error) {
 	}
 	lock, records := o.lock, o.lock.client.records
 	patience := cmp.Or(lock.opts.Patience, lock.opts.Wait, lock.opts.effectiveTTL())
+	if limit := lock.opts.Wait; limit > 0 && (patience < 0 || patience > limit) {
+		patience = limit
+	}
 	if !wait {
 		lock.opts.Wait, patience = startWindow, 0
 	}
@@ -152,6 +156,12 @@ func (o *Once) start(ctx context.Context, wait bool) (*Run, error) {
 		return nil, err
 	}
 	l, err := o.lockWhileDue(ctx, &lock)
+	if (errors.Is(err, ErrHeld) || errors.Is(err, ErrUnavailable)) && ctx.Err() == nil {
+		// On a busy machine the wait can end before this client has seen the holder's run.
+		if r, readErr := records.Get(ctx, lock.name, 0); readErr == nil {
+			err = cmp.Or(o.checkDue(r), err)
+		}
+	}
 	if err != nil {
 		return nil, err
 	}

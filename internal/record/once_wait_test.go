@@ -1,0 +1,44 @@
+package record_test
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/driver/drivertest"
+)
+
+// A caller that does not wait skips a run whose record is slow, even if no notification arrives.
+func TestTryStartSkipsASlowStart(t *testing.T) {
+	inBubble(t, func(e *env) {
+		first, second := e.open(), e.open()
+		first.always(drivertest.Put, drivertest.Fault{Before: 2900 * time.Millisecond})
+		second.always(drivertest.WaitValue, drivertest.Fault{LoseReply: true})
+		run := e.start(func(ctx context.Context) error {
+			return errorOf(first.hourly().Do(ctx, func(context.Context, *holdfast.Lease) error {
+				time.Sleep(time.Minute)
+				return nil
+			}))
+		})
+		time.Sleep(time.Millisecond)
+		e.wantErr(errorOf(second.hourly().TryStart(e.Context())), holdfast.ErrNotDue)
+		e.must(run.wait())
+	})
+}
+
+func TestWaitLimitsAStartDuringAnOutage(t *testing.T) {
+	inBubble(t, func(e *env) {
+		c := e.open()
+		c.net.Partition(driver.ErrUnavailable)
+		start := e.start(func(ctx context.Context) error {
+			return errorOf(c.Once("k", time.Hour, &holdfast.OnceOptions{Wait: time.Minute, Patience: -1}).Start(ctx))
+		})
+		if time.Sleep(2 * time.Minute); !start.returned() {
+			e.Error("Start outlasted its Wait")
+			start.cancel()
+		}
+		e.wantErr(start.wait(), holdfast.ErrUnavailable)
+	})
+}
