@@ -34,20 +34,22 @@ var handoffStores = storeURLs{
 
 // TestStoreScripts runs testdata/stores/*.txt on each store, with only the URL changed.
 // The store's name is in $STORE, and is also a condition. SQLite and Redis have their own
-// scripts in testdata, and share only those for read-write locks, semaphores and --also.
-// The last also runs on a quorum and, in the soak, on a cluster, which is slow to start.
+// scripts in testdata, and share only those for the kinds other than the mutex. Those for
+// --also, elect and latch also run on a quorum and, in the soak, on a cluster, which is slow
+// to start.
 func TestStoreScripts(t *testing.T) {
-	const also = "testdata/stores/also.txt"
+	const also, elect = "testdata/stores/also.txt", "testdata/stores/elect_every.txt"
+	const latch = "testdata/stores/latch_handle.txt"
 	for name, newURL := range scriptStores {
 		runOnStore(t, name, newURL, scriptParams("testdata/stores"))
 	}
 	for name, newURL := range handoffStores {
 		params := scriptParams("")
-		params.Files = []string{"testdata/stores/readwrite.txt", "testdata/stores/semaphore.txt", also}
+		params.Files = []string{"testdata/stores/readwrite.txt", "testdata/stores/semaphore.txt", also, elect, latch}
 		runOnStore(t, name, newURL, params)
 	}
 	params := scriptParams("")
-	params.Files = []string{also}
+	params.Files = []string{also, elect, latch}
 	runOnStore(t, "redlock", majorityURL, params)
 	if testutil.Soak {
 		runOnStore(t, "cluster", clusterURL, params)
