@@ -130,14 +130,14 @@ func (s *Store) refusal(r driver.Request, sent time.Time, reply *script.Reply, c
 	case "quarantine", "outdated", "corrupt-record":
 		return s.proposalError(reply)
 	case "late":
-		return lateError(r, reply)
+		return lateError(r.NotAfter, reply)
 	}
 	return reply.Unexpected()
 }
 
 func (s *Store) sendAcquire(ctx context.Context, n *transport.Node, keys keyspace.LockKeys, r driver.Request) (*script.Reply, error) {
 	op := transport.Op{LockKeys: keys, Owner: r.Owner, Publish: string(s.publishMode())}
-	op.Code, op.Millis, op.NotAfter, op.Floor = strconv.Itoa(s.blockSize(r)), script.Millis(r.TTL), notAfter(n, r), r.Floor
+	op.Code, op.Millis, op.NotAfter, op.Floor = strconv.Itoa(s.blockSize(r)), script.Millis(r.TTL), notAfter(n, r.NotAfter), r.Floor
 	if op.Shared = r.Kind != driver.Mutex; op.Shared {
 		op.Code = acquireCode(r)
 	}
@@ -153,12 +153,12 @@ func (s *Store) blockSize(r driver.Request) int {
 	return min(max(r.Block, 1), driver.MaxBlock)
 }
 
-// notAfter returns the deadline of r on the clock of n.
-func notAfter(n *transport.Node, r driver.Request) int64 {
-	if r.NotAfter.IsZero() {
+// notAfter returns a request's deadline on the clock of n.
+func notAfter(n *transport.Node, deadline time.Time) int64 {
+	if deadline.IsZero() {
 		return 1 << 53
 	}
-	return n.Clock.At(r.NotAfter)
+	return n.Clock.At(deadline)
 }
 
 // confirmGrant checks a grant that followed an ASK redirect. A node that imports a slot

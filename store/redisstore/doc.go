@@ -11,8 +11,9 @@
 // # Other libraries
 //
 // The default hash layout shares locks with Redisson, without configuration on either
-// side. That includes read-write locks, which only this layout has. The string layout shares
-// locks with clients that use SET key value NX PX, such as redsync, bsm/redislock and redis-py.
+// side. That includes read-write locks, which only this layout has, and latches. The string
+// layout shares locks with clients that use SET key value NX PX, such as redsync,
+// bsm/redislock and redis-py.
 //
 // # URLs
 //

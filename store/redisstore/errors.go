@@ -17,6 +17,8 @@ func (s *Store) wrongKindError(name, content string) error {
 	switch code, fields, _ := strings.Cut(content, ":"); code {
 	case "no-ttl":
 		found, remedy = "an owner without a TTL", "delete the key if the lock is not in use, or "+remedy
+	case "latch":
+		found = "a latch or another number, not a lock"
 	case "no-owner":
 		found = "a hash that is not a lock"
 	case "fields":
@@ -37,11 +39,27 @@ func (s *Store) notSemaphoreError(name, content string) error {
 	switch content {
 	case "string":
 		found = "a string, such as a semaphore of Redisson, which Holdfast cannot share"
+	case "latch":
+		found = "a latch or another number, such as a semaphore of Redisson, which Holdfast cannot share"
 	case "hash":
 	default:
 		return s.wrongKindError(name, content)
 	}
 	return fmt.Errorf("%w: key %q holds %s; choose another name or prefix", driver.ErrKind, s.keys.Lock(name), found)
+}
+
+// notLatchError is like wrongKindError, for a latch.
+func (s *Store) notLatchError(name, content string) error {
+	found := content
+	switch kind, _ := contentKind(content); {
+	case kind == driver.Read, kind == driver.Write:
+		found = "read-write lock"
+	case kind == driver.Permit:
+		found = "semaphore"
+	case strings.HasPrefix(content, "no-"), strings.HasPrefix(content, "fields:"):
+		found = "hash"
+	}
+	return fmt.Errorf("%w: key %q holds a %s, not a latch; choose another name or prefix", driver.ErrKind, s.keys.Lock(name), found)
 }
 
 func (s *Store) corruptCounterError(name string, reply *script.Reply) error {
@@ -58,10 +76,10 @@ func (s *Store) corruptRecordError(value string) error {
 		driver.ErrCorrupt, s.keys.NodeRecord(), value)
 }
 
-// lateError reports that the server received an acquire after r.NotAfter.
-func lateError(r driver.Request, reply *script.Reply) error {
+// lateError reports that the server received a request after its deadline.
+func lateError(deadline time.Time, reply *script.Reply) error {
 	serverTime := time.UnixMicro(reply.Time)
 	const layout = "15:04:05.000"
 	return fmt.Errorf("%w: the request arrived after its deadline (server clock %s, local deadline %s); check for network delays or a clock change",
-		driver.ErrUnavailable, serverTime.UTC().Format(layout), r.NotAfter.UTC().Format(layout))
+		driver.ErrUnavailable, serverTime.UTC().Format(layout), deadline.UTC().Format(layout))
 }

@@ -36,6 +36,15 @@ func (s *Store) addToIndex(ctx context.Context, index, member string, ttl time.D
 	}
 }
 
+// removeFromIndex removes members. Those that it does not reach are left to a later listing.
+func (s *Store) removeFromIndex(ctx context.Context, index string, members ...string) {
+	ctx, cancel := context.WithTimeout(ctx, task.Timeout)
+	defer cancel()
+	for chunk := range slices.Chunk(members, transport.MaxKeys) {
+		_, _ = s.transport.Do(ctx, func(ctx context.Context) (any, error) { return s.rdb.ZRem(ctx, index, chunk).Result() })
+	}
+}
+
 // readIndexed runs a call for each member of an index, and returns the replies by member.
 func (s *Store) readIndexed(ctx context.Context, index string, call func(member string) transport.Call) (map[string]*script.Reply, error) {
 	n, err := s.transport.Route(ctx, index, transport.NeedHandshake)

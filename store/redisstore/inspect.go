@@ -30,7 +30,7 @@ func (s *Store) Inspect(ctx context.Context, name string) ([]driver.Holding, err
 		return nil, err
 	}
 	holdings, err := s.readLocks(ctx, n, []string{name}, true)
-	if err != nil || len(holdings) == 0 {
+	if err != nil || len(holdings) == 0 || s.isLatch(ctx, holdings[0]) {
 		return nil, err
 	}
 	if holdings[0].Waiters == 0 && s.hasTickets(ctx, n, name) {
@@ -43,6 +43,16 @@ func (s *Store) Inspect(ctx context.Context, name string) ([]driver.Holding, err
 		records.Annotate(holdings)
 	}
 	return holdings, nil
+}
+
+// isLatch reports whether a hold is really a latch. In the string layout, a count looks like
+// another library's lock without a TTL.
+func (s *Store) isLatch(ctx context.Context, h driver.Holding) bool {
+	if s.options.Layout != StringLayout || !h.Foreign || h.Left >= 0 {
+		return false
+	}
+	l, err := s.Latch(ctx, h.Name)
+	return err == nil && l.Round != 0
 }
 
 func owners(holdings []driver.Holding) []string {
@@ -184,14 +194,14 @@ func (s *Store) countWaiters(ctx context.Context, n *transport.Node, channels []
 }
 
 // decodeHolding decodes the entry in a reply of inspect.lua. It returns nil for a free
-// lock, and only the name and kind for a read-write lock or a semaphore.
+// lock or a latch, and only the name and kind for a read-write lock or a semaphore.
 func (s *Store) decodeHolding(n *transport.Node, name string, field any) (*driver.Holding, error) {
 	if field == int64(0) {
 		return nil, nil
 	}
 	reply := script.NewReply(field)
 	stored, pttl, counter, content := reply.Text(0), reply.Int(1), reply.Text(2), reply.Text(3)
-	if err := reply.Err(); err != nil {
+	if err := reply.Err(); err != nil || content == "latch" {
 		return nil, err
 	}
 	h := &driver.Holding{Name: name, Key: s.keys.Lock(name), Left: script.TTL(pttl)}

@@ -16,9 +16,13 @@ import (
 // Release implements driver.Store.
 func (s *Store) Release(ctx context.Context, h driver.Hold) (driver.Released, error) {
 	keys := s.keys.All(h.Name)
+	detached := s.registry.MayBeDetached(h)
 	r, err := s.release(ctx, keys, h)
 	if r.Freed && h.Rest == 0 && h.Kind != driver.Permit {
 		s.wakePeers(ctx, keys.Lock)
+	}
+	if r.Freed && h.Rest == 0 && detached {
+		s.registry.DetachedEnded(ctx, h.Owner)
 	}
 	return r, err
 }

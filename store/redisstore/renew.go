@@ -106,7 +106,7 @@ func (r *renewal) runPipeline(ctx context.Context, n *transport.Node, groups [][
 		indexes := groups[g]
 		switch {
 		case res.Err == nil:
-			missing = slices.AppendSeq(missing, slices.Chunk(r.handleReply(n, indexes, script.NewReply(res.Value), recheck), 1))
+			missing = slices.AppendSeq(missing, slices.Chunk(r.handleReply(ctx, n, indexes, script.NewReply(res.Value), recheck), 1))
 		case len(indexes) > 1 && mayAffectOneKey(res.Err):
 			retry = slices.AppendSeq(retry, slices.Chunk(indexes, 1))
 		default:
@@ -142,9 +142,7 @@ func (r *renewal) newCall(n *transport.Node, indexes []int) transport.Call {
 		}
 		return transport.Call{Script: shared.Renew, Keys: keys, Args: args}
 	}
-	// Counters on several shards last a day. A second key would also make a cluster refuse
-	// the renewal while the slot moves.
-	if r.s.options.shortCounters() && !r.s.transport.IsCluster() && !n.Sharded() {
+	if r.s.renewsCounters(n) {
 		for _, i := range indexes {
 			keys = append(keys, r.s.keys.Counter(r.holds[i].Name))
 		}
@@ -152,9 +150,16 @@ func (r *renewal) newCall(n *transport.Node, indexes []int) transport.Call {
 	return transport.Call{Script: r.s.scripts.Renew, Keys: keys, Args: args}
 }
 
+// renewsCounters reports whether extending a mutex on n must extend its counter too. Counters
+// on several shards last a day. A second key would also make a cluster refuse the request
+// while the slot moves.
+func (s *Store) renewsCounters(n *transport.Node) bool {
+	return s.options.shortCounters() && !s.transport.IsCluster() && !n.Sharded()
+}
+
 // handleReply reports the result for each hold of a group, except for the missing holds
 // that need a recheck, which it returns.
-func (r *renewal) handleReply(n *transport.Node, indexes []int, reply *script.Reply, recheck bool) (missing []int) {
+func (r *renewal) handleReply(ctx context.Context, n *transport.Node, indexes []int, reply *script.Reply, recheck bool) (missing []int) {
 	serverTime := reply.Int(0)
 	if err := reply.Err(); err != nil {
 		r.fail(indexes, err)
@@ -171,6 +176,9 @@ func (r *renewal) handleReply(n *transport.Node, indexes []int, reply *script.Re
 		default:
 			if recheck {
 				n.MarkSharded()
+			}
+			if r.s.registry.MayBeDetached(r.holds[i]) {
+				r.s.registry.DetachedRenewed(ctx, r.holds[i].Owner, ttl)
 			}
 			ttl = r.s.registry.Renewed(r.holds[i], r.sent, ttl)
 			r.done(i, driver.Validity{Sent: r.sent, TTL: ttl, Early: r.s.transport.EarlyExpiry(n)}, nil)

@@ -24,8 +24,9 @@ import (
 )
 
 // Store is one client's access to a Redis deployment. It implements driver.Store, Host,
-// Pinger, Inspector, QueueInspector, Breaker, Downgrader, Doctor and Proposer. Most programs
-// call [New] or [Open] instead; a Store is needed only to compose stores, as in a quorum.
+// Pinger, Inspector, QueueInspector, Breaker, Downgrader, ValueStore, Latcher, Transferer,
+// Doctor and Proposer. Most programs call [New] or [Open] instead; a Store is needed only to
+// compose stores, as in a quorum.
 type Store struct {
 	rdb        redis.UniversalClient
 	source     rediserr.Source // the store closes rdb only if it came from a URL
@@ -149,14 +150,16 @@ func (s *Store) Attach(info driver.ClientInfo, notify func(driver.Event)) {
 // Profile implements driver.Store.
 func (s *Store) Profile() driver.Profile {
 	p := driver.Profile{
-		Name:    "redis",
-		MinTTL:  100 * time.Millisecond,
-		Unit:    time.Millisecond,
-		Clock:   driver.WallClock,
-		Queue:   true,
-		Signals: true,
-		Blocks:  s.options.Tokens != RedissonTokens,
-		Values:  driver.AtomicValues,
+		Name:      "redis",
+		MinTTL:    100 * time.Millisecond,
+		Unit:      time.Millisecond,
+		Clock:     driver.WallClock,
+		Queue:     true,
+		Signals:   true,
+		Blocks:    s.options.Tokens != RedissonTokens,
+		Values:    driver.AtomicValues,
+		Latches:   true,
+		Transfers: true,
 		Weak: []driver.Weakness{
 			driver.LosesOnRestart, driver.LosesOnFailover, driver.LosesOnEviction,
 			driver.ClockStep, driver.ForeignHasNoToken,

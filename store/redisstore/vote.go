@@ -53,7 +53,7 @@ func (s *Store) runPropose(ctx context.Context, n *transport.Node, keys keyspace
 	reply, err := s.transport.RunBatched(ctx, n, transport.Call{
 		Script: sc,
 		Keys:   []string{keys.Lock, keys.Counter, s.keys.NodeRecord(), s.keys.GroupMarks()},
-		Args:   append([]any{r.Owner, script.Millis(r.TTL), notAfter(n, r), token, keyspace.Group(r.Name), n.Clock.Now()}, extraArgs...),
+		Args:   append([]any{r.Owner, script.Millis(r.TTL), notAfter(n, r.NotAfter), token, keyspace.Group(r.Name), n.Clock.Now()}, extraArgs...),
 	}, s.registry.Piggyback(n))
 	if err != nil {
 		return nil, err

@@ -192,6 +192,8 @@ func (r *aclRun) exercise() {
 			if r.exerciseHold(ctx, name) {
 				r.exerciseEndings(ctx, name)
 				r.exerciseForeignKeys(ctx, name)
+				// Only denials matter here. The conformance suite checks the results.
+				_, _ = r.a.UpdateLatch(ctx, driver.LatchUpdate{Name: name + "latch", Op: driver.SetLatch, ID: 1, Count: 1})
 			}
 			if ttl := r.server.Do("PTTL", r.prefix+name).(int64); ttl == -1 {
 				r.Errorf("%q is left without a TTL", name)

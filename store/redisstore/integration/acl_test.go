@@ -118,6 +118,9 @@ const (
 	noFailure       = "" // no result shows the denial
 )
 
+// latchChannelRule is the only rule that the first release does not list.
+const latchChannelRule = "&redisson_countdownlatch__channel__{app:*"
+
 // fatalFailures are the failures that make locks unusable.
 var fatalFailures = []string{failOpen, failLock, failBusy, failRenew, failRelease, failMinimumHold}
 
@@ -128,6 +131,7 @@ var failuresWithout = map[aclProfile]map[string][]string{
 		"&redisson_lock__channel:{app:*": {failSubscribe},
 		"&redisson_lock__channel:app:*":  {failSubscribe},
 		"&app:*":                         {failSubscribe},
+		latchChannelRule:                 {noFailure},
 		"+time":                          {failOpen},
 		"+eval":                          {failOpen},
 		"+evalsha":                       {failLock},

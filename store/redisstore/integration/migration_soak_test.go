@@ -14,6 +14,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
@@ -201,4 +202,44 @@ func TestCancelRedirectedAcquire(t *testing.T) {
 		t.Errorf("Lock: %v, want %v", err, context.DeadlineExceeded)
 	}
 	to.Do("CLIENT", "UNPAUSE")
+}
+
+// TestSlotMigrationOfValuesAndLatches checks that values and transfers follow a moving slot, and
+// that a latch is refused instead of appearing to be open.
+func TestSlotMigrationOfValuesAndLatches(t *testing.T) {
+	onCluster(t, redistest.SharedCluster(t), func(ce *clusterEnv) {
+		ce.prefix = "{" + ce.prefix + "}:"
+		c, store := openStore(ce.T, ce.url(ce.Addr(), "replicas=1", "replicas_timeout=15s"), *longTimeout)
+		ctx, latch := ce.Context(), c.Latch("latch", nil)
+		lease, version := ce.lock(c, "k", longTTL), int64(0)
+		check := func(stage string) {
+			ce.Helper()
+			v, err := store.Put(ctx, driver.Put{Name: "k", IfAtMost: version, Version: version + 1, Data: []byte(stage)})
+			if version++; err != nil || string(v.Data) != stage {
+				ce.Errorf("%s: Put = %+v, %v", stage, v, err)
+			}
+			h, err := lease.Detach(ctx)
+			if err == nil {
+				lease, err = c.Adopt(ctx, h, nil)
+			}
+			if err != nil {
+				ce.Fatalf("%s: %v", stage, err)
+			}
+			if l, err := store.Latch(ctx, "latch"); !errors.Is(err, driver.ErrTemporary) && (l.Count != 1 || l.Round == 0) {
+				ce.Errorf("%s: Latch = %+v, %v; want a closed latch or a temporary refusal", stage, l, err)
+			}
+		}
+		ce.noError(latch.Set(ctx, 1))
+		opened := async(func() error { return latch.Wait(ctx) })
+		check("before")
+		m := ce.cluster.StartMove(ce.prefix, ce.otherMaster(ce.prefix))
+		check("started")
+		m.MigrateKeys()
+		check("moved")
+		m.Finish()
+		check("finished")
+		ce.noError(latch.CountDown(ctx))
+		ce.noError(nil, testutil.Receive(ce, "the end of the wait", opened))
+		ce.unlock(lease)
+	})
 }

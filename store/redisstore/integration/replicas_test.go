@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 	"github.com/holdfast-go/holdfast/store/redisstore"
@@ -41,4 +42,24 @@ func TestUnconfirmedGrant(t *testing.T) {
 		checkNotReplicated(e.T, e.open("replicas=1", "replicas_timeout=10ms"), "0 of 1 replicas")
 		testutil.Eventually(e, "the lock is released", func() bool { return e.pttl(e.key("k")) == -2 })
 	})
+}
+
+// TestUnconfirmedWrites checks that values, latches and transfers wait for replicas, in a
+// repeated request too.
+func TestUnconfirmedWrites(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t, redistest.Shared(t), redisstore.HashLayout)
+	_, store := openStore(t, e.url(e.Addr(), "replicas=1", "replicas_timeout=1ms"), *longTimeout)
+	e.putLock("k", holdfastOwner, longTTL.TTL)
+	from := driver.Hold{Name: "k", Kind: driver.Mutex, Owner: holdfastOwner, Token: 1}
+	for range 2 {
+		_, putErr := store.Put(t.Context(), driver.Put{Name: "k", Version: 1, Data: []byte("x")})
+		_, latchErr := store.UpdateLatch(t.Context(), driver.LatchUpdate{Name: "latch", Op: driver.SetLatch, ID: 1, Count: 1})
+		_, transferErr := store.Transfer(t.Context(), driver.Transfer{From: from, To: redissonOwner, TTL: longTTL.TTL})
+		for call, err := range map[string]error{"Put": putErr, "UpdateLatch": latchErr, "Transfer": transferErr} {
+			if !errors.Is(err, driver.ErrNotReplicated) {
+				t.Errorf("%s: %v, want ErrNotReplicated", call, err)
+			}
+		}
+	}
 }

@@ -52,7 +52,7 @@ func (d *Doctor) checkPermissions(ctx context.Context, s *snapshot) []driver.Fin
 			return append(findings, driver.Finding{Check: "rights", Severity: driver.Unchecked, Found: "cannot check the permissions of user " + user + ": " + err.Error()})
 		}
 		if all := slices.Concat(missing.rules, missing.commands); g.severity == driver.Fine && len(all) > 0 {
-			note = "; for semaphores, holdfast ls and show it lacks " + strings.Join(all, " ")
+			note = "; for semaphores, latches, holdfast ls and show it lacks " + strings.Join(all, " ")
 			continue
 		}
 		if len(missing.rules) > 0 {

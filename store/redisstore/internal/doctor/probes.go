@@ -68,6 +68,10 @@ func (d *Doctor) probeGroups(s *snapshot) []probeGroup {
 	if d.Transport.IsCluster() && !strings.HasPrefix(s.info["redis_version"], "6.") { // the handshake uses this command to detect SPUBLISH
 		publish = append(publish, needs("+pubsub|shardnumsub", channels, "pubsub", "shardnumsub", channel))
 	}
+	if d.Keys.RedissonChannel {
+		latches := d.Keys.LatchChannel(probeName, d.Transport.IsCluster())
+		inspect = append(inspect, needs("+publish", "&"+before(latches, probeName)+"*", "publish", latches, ""))
+	}
 	if d.HashLayout {
 		locks = append(locks, needs("+hlen", keys, "hlen", key), needs("+hkeys", keys, "hkeys", key),
 			needs("+hexists", keys, "hexists", key, "x"), needs("+hdel", keys, "hdel", key, "x"))

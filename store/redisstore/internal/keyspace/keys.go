@@ -4,6 +4,7 @@ package keyspace
 
 import (
 	"hash/crc32"
+	"strconv"
 	"strings"
 )
 
@@ -77,17 +78,37 @@ func (k Keys) Value(name string) string { return k.private(name, "value") }
 // ValueIndex returns the key of the sorted set of names that have values.
 func (k Keys) ValueIndex() string { return k.Prefix + "{hf:values}" }
 
+// LatchRound returns the key of a latch's round. The latch itself is at the key of the lock.
+func (k Keys) LatchRound(name string) string { return k.private(name, "round") }
+
+// LatchUpdate returns the key that records one update of a latch.
+func (k Keys) LatchUpdate(name string, id int64) string {
+	return k.private(name, "update:"+strconv.FormatInt(id, 10))
+}
+
+// LatchChannel returns the channel on which a latch's opening and closing are published.
+// Redisson's always adds braces, so with a hash tag it is in another slot of a cluster.
+func (k Keys) LatchChannel(name string, cluster bool) string {
+	if !k.RedissonChannel || cluster && k.tagged(name) {
+		return k.LatchRound(name)
+	}
+	return "redisson_countdownlatch__channel__{" + k.Lock(name) + "}"
+}
+
+// LatchIndex returns the key of the sorted set of closed latches.
+func (k Keys) LatchIndex() string { return k.Prefix + "{hf:latches}" }
+
 // private returns a key in the slot of a name that no other name shares. The names "a" and
 // "{a}" have the same stem.
 func (k Keys) private(name, suffix string) string {
-	if k.Tagged(name) {
+	if k.tagged(name) {
 		suffix = "tagged:" + suffix
 	}
 	return k.Stem(name) + suffix
 }
 
-// Tagged reports whether the key of a lock has a hash tag.
-func (k Keys) Tagged(name string) bool {
+// tagged reports whether the key of a lock has a hash tag.
+func (k Keys) tagged(name string) bool {
 	return strings.Contains(k.Prefix, "{") || strings.Contains(name, "{")
 }
 
@@ -129,7 +150,7 @@ func (k Keys) appendQueue(b []byte, name string) []byte {
 // appendTagged appends text that selects the slot of a lock: its key if that has a hash
 // tag, and otherwise prefix and the key in braces.
 func (k Keys) appendTagged(b []byte, prefix, name string) []byte {
-	if k.Tagged(name) {
+	if k.tagged(name) {
 		return k.appendLock(b, name)
 	}
 	b = append(append(b, prefix...), '{')

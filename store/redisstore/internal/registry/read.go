@@ -36,7 +36,8 @@ func (r *Registry) ReadAll(ctx context.Context) (Records, error) {
 	return r.read(ctx, n, ids.([]string))
 }
 
-// ReadOwners reads the records of the clients that have the given owner IDs.
+// ReadOwners reads the records of the clients that have the given owner IDs, and those of
+// their holds that are detached.
 func (r *Registry) ReadOwners(ctx context.Context, owners []string) (Records, error) {
 	n, err := r.config.Transport.Route(ctx, r.config.Keys.ClientIndex(), transport.NeedHandshake)
 	if err != nil {
@@ -45,7 +46,7 @@ func (r *Registry) ReadOwners(ctx context.Context, owners []string) (Records, er
 	var ids []string
 	for _, owner := range owners {
 		if id := keyspace.ClientID(owner); id != "" {
-			ids = append(ids, id)
+			ids = append(ids, id, owner)
 		}
 	}
 	return r.read(ctx, n, ids)
@@ -106,7 +107,7 @@ func (rs Records) Client(owner string) driver.ClientInfo {
 	return driver.ClientInfo{}
 }
 
-// Annotate sets Client and Since in the holdings that the records describe.
+// Annotate sets Client, Since and Detached in the holdings that the records describe.
 func (rs Records) Annotate(holdings []driver.Holding) {
 	type key struct {
 		client, name string
@@ -116,7 +117,10 @@ func (rs Records) Annotate(holdings []driver.Holding) {
 	for i := range holdings {
 		h := &holdings[i]
 		id := keyspace.ClientID(h.Owner)
-		if rec, ok := rs.byClient[id]; ok {
+		if rec, ok := rs.byClient[h.Owner]; ok && id != "" {
+			h.Client, h.Detached = rec.clientInfo(id), true
+			described[key{h.Owner, h.Name, h.Token}] = h
+		} else if rec, ok := rs.byClient[id]; ok {
 			h.Client = rec.clientInfo(id)
 			described[key{id, h.Name, h.Token}] = h
 		}

@@ -37,14 +37,19 @@ const (
 	holdOverhead = 62
 )
 
-// record returns the current record. The caller must hold r.mu.
-func (r *Registry) record(clock *transport.ServerClock) clientRecord {
+// emptyRecord returns this client's record without holds.
+func (r *Registry) emptyRecord() clientRecord {
 	c := r.client
-	rec := clientRecord{
+	return clientRecord{
 		Format: recordFormat,
 		Host:   c.Host, PID: c.PID, Program: c.Program, Label: c.Label, Started: c.Started,
 		Holds: []holdRecord{},
 	}
+}
+
+// record returns the current record. The caller must hold r.mu.
+func (r *Registry) record(clock *transport.ServerClock) clientRecord {
+	rec := r.emptyRecord()
 	for _, h := range r.holds {
 		if h.listed {
 			since := clock.At(h.since)

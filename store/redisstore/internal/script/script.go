@@ -64,7 +64,9 @@ const LongTTL = 30 * time.Second
 
 // A Set holds the lock operations for one Config.
 type Set struct {
-	Batch, Propose, Renew, Revoke, Inspect Script
+	Batch, Propose, Renew, Revoke, Inspect, Transfer Script
+
+	GetLatch, UpdateLatch Script
 
 	// The forms for kinds with several holders. Batch serves all kinds.
 	ReadWrite, Semaphore Shared
@@ -77,6 +79,7 @@ type Shared struct{ Renew, Revoke, Inspect Script }
 // Scripts that do not depend on the layout.
 var (
 	Record     = load("lib/time", "lib/index", "record").withSecondKey(Written)
+	KeepRecord = load("lib/time", "lib/index", "keep_record")
 	Unregister = load("unregister")
 	RunID      = load("runid")
 	Refresh    = load("lib/time", "lib/ticket", "refresh")
@@ -102,11 +105,15 @@ func NewSet(c Config) Set {
 	batch := c.load("config", "batch").withSecondKey(Written)
 	batch.Pinned, batch.Grants = true, true
 	return Set{
-		Batch:   batch,
-		Propose: c.load("config", "lib/time", "lib/counter", "lib/node", "layout", "propose"),
-		Renew:   c.load("lib/time", "lib/counter", "lib/probe", "layout", "renew").replicated(),
-		Revoke:  c.load("lib/publish", "lib/probe", "layout", "revoke").withSecondKey(Read),
-		Inspect: c.load("lib/time", "lib/probe", "layout", "inspect").withSecondKey(Read),
+		Batch:    batch,
+		Propose:  c.load("config", "lib/time", "lib/counter", "lib/node", "layout", "propose"),
+		Renew:    c.load("lib/time", "lib/counter", "lib/probe", "layout", "renew").replicated(),
+		Revoke:   c.load("lib/publish", "lib/probe", "layout", "revoke").withSecondKey(Read),
+		Inspect:  c.load("lib/time", "lib/probe", "layout", "inspect").withSecondKey(Read),
+		Transfer: c.load("lib/counter", "lib/probe", "layout", "transfer").replicated(),
+
+		GetLatch:    c.load("config", "lib/probe", "layout", "latch/read", "latch/get"),
+		UpdateLatch: c.load("config", "lib/time", "lib/probe", "lib/publish", "layout", "latch/read", "latch/update").replicated(),
 
 		ReadWrite: c.loadShared("rw/", "layout", "rw/clock", "rw/holds", "rw/index"),
 		Semaphore: c.loadShared("sem/", "sem/holds"),

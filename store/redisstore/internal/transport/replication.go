@@ -84,7 +84,7 @@ func (res Result) granted() bool {
 type unreplicatedError struct{ got, want int }
 
 func (e *unreplicatedError) Error() string {
-	return fmt.Sprintf("%v: %d of %d replicas acknowledged the lock; check the other replicas",
+	return fmt.Sprintf("%v: %d of %d replicas acknowledged the write; check the other replicas",
 		driver.ErrNotReplicated, e.got, e.want)
 }
 

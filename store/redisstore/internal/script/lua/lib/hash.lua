@@ -6,6 +6,7 @@
 --
 --   read, write  a read-write lock; "own-" precedes it if Redisson is known not to hold it
 --   permit       a semaphore
+--   latch        a latch, or other data that looks like one
 --   no-owner     a hash whose only field is not an owner ID
 --   no-ttl       a mutex without a TTL
 --   fields:N     any other hash, with N fields

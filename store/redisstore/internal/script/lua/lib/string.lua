@@ -12,8 +12,9 @@ local function ownerID(value)
 end
 
 -- readLock returns the stored owner, or nil if the key does not exist. For other
--- content, it returns false and a content code.
-local function readLock(key)
+-- content, it returns false and a content code. With the key of the queue, it tells a latch
+-- from another library's lock by its round key; see latch/read.lua.
+local function readLock(key, queue)
   local value = redis.pcall('GET', key)
   if type(value) == 'table' then
     if string.sub(value.err, 1, 9) ~= 'WRONGTYPE' then
@@ -24,6 +25,11 @@ local function readLock(key)
   end
   if not value then
     return nil
+  elseif queue and isCount(value) and redis.call('PTTL', key) == -1 then
+    local round = string.sub(queue, 1, -6) .. (string.find(key, '{', 1, true) and 'tagged:round' or 'round')
+    if redis.pcall('PTTL', round) == -1 then
+      return false, 'latch'
+    end
   end
   return ownerID(value)
 end

@@ -25,7 +25,7 @@ local function acquirePermits(s, op, deadline)
   if clock() > deadline then
     return { 'late' }
   elseif not s then
-    local current, content = readLock(op.lock)
+    local current, content = readLock(op.lock, op.queue)
     return otherResult(op, current and 'mutex' or content ~= 'permit' and content or 'zset')
   end
   local permits, limit = string.match(op.code, '(%d+)/(%d+)')

@@ -1,0 +1,151 @@
+package integration
+
+import (
+	"errors"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
+	"github.com/holdfast-go/holdfast/store/redisstore"
+)
+
+// updateLatch sends an update, whose count is 2, and returns its ID.
+func (e *testEnv) updateLatch(store *redisstore.Store, name string, op driver.LatchOp) int64 {
+	e.Helper()
+	id := 1 + rand.Int64N(1<<53-1)
+	e.noError(store.UpdateLatch(e.Context(), driver.LatchUpdate{Name: name, Op: op, ID: id, Count: 2}))
+	return id
+}
+
+func (e *testEnv) checkLatch(store *redisstore.Store, want driver.Latch) {
+	e.Helper()
+	if got, err := store.Latch(e.Context(), want.Name); got != want || err != nil {
+		e.Errorf("Latch = %+v, %v; want %+v", got, err, want)
+	}
+}
+
+// checkAllExpire checks that each key of the test expires within the memory of updates.
+func (e *testEnv) checkAllExpire() {
+	e.Helper()
+	for _, key := range e.Do("KEYS", e.prefix+"*").([]any) {
+		if ttl := e.pttl(key.(string)); !strings.HasSuffix(key.(string), "{hf:epoch}") && (ttl == -1 || ttl > driver.LatchMemory.Milliseconds()) {
+			e.Errorf("%s remains, with a PTTL of %d", key, ttl)
+		}
+	}
+}
+
+// TestOpenLatchLeavesNothing checks the cleanup after each way in which a latch opens.
+func TestOpenLatchLeavesNothing(t *testing.T) {
+	onServerAndCluster(t, func(e *testEnv) {
+		store := e.newStore()
+		for _, open := range []func(){
+			func() { e.updateLatch(store, "k", driver.CountDown); e.updateLatch(store, "k", driver.CountDown) },
+			func() { e.updateLatch(store, "k", driver.ClearLatch) },
+			func() { e.Do("DEL", e.key("k")); e.checkLatch(store, driver.Latch{Name: "k"}) },
+			func() { e.Do("DEL", e.key("k")); e.noError(store.Latches(e.Context())) },
+		} {
+			e.updateLatch(store, "k", driver.SetLatch)
+			open()
+			e.checkAllExpire()
+		}
+	})
+}
+
+// TestRoundOfForeignLatch checks that a round cannot change while a latch that another library
+// has set stays closed.
+func TestRoundOfForeignLatch(t *testing.T) {
+	onSharedServer(t, func(e *testEnv) {
+		store := e.newStore()
+		round := e.updateLatch(store, "k", driver.SetLatch)
+		e.Do("SET", e.key("k"), 5) // it has opened the latch and set it again
+		e.updateLatch(store, "k", driver.SetLatch)
+		e.checkLatch(store, driver.Latch{Name: "k", Count: 5, Round: round})
+		if ttl := e.pttl(e.slotPrefix("k") + ":hf:round"); ttl != -1 {
+			e.Errorf("the round has a PTTL of %d", ttl)
+		}
+		e.updateLatch(store, "k", driver.ClearLatch)
+		e.Do("SET", e.key("k"), 5)
+		e.checkLatch(store, driver.Latch{Name: "k", Count: 5})
+	})
+}
+
+// TestNamesWithOneStem checks names that share their token counter and their queue.
+func TestNamesWithOneStem(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t, redistest.Shared(t), redisstore.HashLayout)
+	store, tagged := e.newStore(), "{"+e.key("k")+"}"
+	round := e.updateLatch(store, "k", driver.SetLatch)
+	e.updateLatch(store, tagged, driver.SetLatch)
+	e.checkLatch(store, driver.Latch{Name: "k", Count: 2, Round: round})
+	e.noError(store.Put(e.Context(), driver.Put{Name: "k", Version: 1, Data: []byte("x")}))
+	if v, err := store.Get(e.Context(), tagged); v.Version != 0 || err != nil {
+		t.Errorf("Get of %s = %+v, %v; want no value", tagged, v, err)
+	}
+}
+
+func (e *testEnv) checkKindError(err error, text string) {
+	e.Helper()
+	if !errors.Is(err, holdfast.ErrKind) || !strings.Contains(err.Error(), text) {
+		e.Errorf("got %v, want ErrKind with %q", err, text)
+	}
+}
+
+// TestLatchAndOtherKinds checks that a latch and other keys refuse each other's names.
+func TestLatchAndOtherKinds(t *testing.T) {
+	onSharedServer(t, func(e *testEnv) {
+		c, store, ctx := e.open(), e.newStore(), waitContext(e)
+		defer e.unlock(e.lock(c, "mutex", longTTL))
+		permit, err := c.Semaphore("semaphore", 2, &holdfast.SemaphoreOptions{TTL: longTTL.TTL}).Acquire(ctx, 1)
+		if err != nil {
+			e.Fatal(err)
+		}
+		defer e.unlock(permit)
+		e.Do("RPUSH", e.key("list"), 1)
+		found := map[string]string{"mutex": "mutex", "semaphore": "semaphore", "list": "list", "set-nx": "mutex"}
+		if e.layout == redisstore.StringLayout {
+			e.putLock("set-nx", "1", longTTL.TTL)
+		} else {
+			e.putLock("set-nx", redissonOwner, longTTL.TTL)
+		}
+		for name, kind := range found {
+			e.checkUnchanged(name, func() {
+				_, err := c.Latch(name, nil).Count(ctx)
+				e.checkKindError(err, "holds a "+kind+", not a latch")
+				e.checkKindError(c.Latch(name, nil).Clear(ctx), "holds a "+kind+", not a latch")
+			})
+		}
+		for _, name := range []string{"latch", "{latch}"} {
+			e.updateLatch(store, name, driver.SetLatch)
+			e.checkUnchanged(name, func() {
+				_, err := c.Mutex(name, nil).Lock(ctx)
+				e.checkKindError(err, "holds a latch")
+				_, err = c.Semaphore(name, 2, nil).Acquire(ctx, 1)
+				e.checkKindError(err, "holds a latch")
+				if holds, err := store.Inspect(ctx, name); len(holds) > 0 || err != nil {
+					e.Errorf("Inspect of a latch = %v, %v; want no holds", holds, err)
+				}
+			})
+		}
+	})
+}
+
+// TestLatchWithoutRedissonChannel checks that a waiter polls if its ACL is that of the first
+// release.
+func TestLatchWithoutRedissonChannel(t *testing.T) {
+	if !redistest.AtLeast(6, 2) {
+		t.Skip("not applicable: the server has no channel permissions")
+	}
+	e := newACLEnv(t)
+	latch := e.openAs(slices.DeleteFunc(hashProfile.permissions(t), func(r string) bool { return r == latchChannelRule })).Latch("k", nil)
+	e.noError(latch.Set(t.Context(), 1))
+	e.Do("ACL", "LOG", "RESET")
+	opened := async(func() error { return latch.Wait(waitContext(t)) })
+	testutil.Eventually(t, "the subscription is denied", func() bool { return len(e.Do("ACL", "LOG").([]any)) > 0 })
+	e.noError(latch.CountDown(t.Context()))
+	e.noError(nil, <-opened)
+}

@@ -1,0 +1,27 @@
+-- Gives a mutex to another owner and extends it to at least a TTL.
+--
+-- KEYS   1  lock
+--        2  optionally, its token counter, which must outlast the hold
+-- ARGV   1  old owner ID
+--        2  new owner ID
+--        3  TTL in ms
+-- Reply  {"ok", remaining TTL in ms}, "gone" or "revoked"
+--
+-- A repeated request finds the new owner. A delayed one finds neither, or only extends the hold.
+
+local lock, from, to = KEYS[1], ARGV[1], ARGV[2]
+local first = isHeldBy(lock, from)
+if not first and not isHeldBy(lock, to) then
+  local revoked = isHeldBy(lock, 'revoked:' .. from) or isHeldBy(lock, 'revoked:' .. to)
+  return replicaError(lock) or revoked and 'revoked' or 'gone'
+end
+-- A repeated request writes too, so that WAIT covers the first copy.
+local ttl = math.max(redis.call('PTTL', lock), tonumber(ARGV[3]))
+redis.call('PEXPIRE', lock, ttl)
+if first then
+  replaceOwner(lock, from, to)
+end
+if KEYS[2] then
+  keepCounter(KEYS[2], ttl)
+end
+return { 'ok', ttl }

@@ -1,0 +1,63 @@
+package redisstore
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
+)
+
+var _ driver.Transferer = (*Store)(nil)
+
+// Transfer implements driver.Transferer.
+func (s *Store) Transfer(ctx context.Context, t driver.Transfer) (driver.Grant, error) {
+	sent, from := time.Now(), t.From
+	if from.Kind != driver.Mutex {
+		return driver.Grant{}, fmt.Errorf("%w: a hold of kind %s cannot change its owner", driver.ErrRefused, from.Kind)
+	}
+	keys := []string{s.keys.Lock(from.Name)}
+	n, err := s.transport.Route(ctx, keys[0], transport.NeedHandshake)
+	if err != nil {
+		return driver.Grant{}, err
+	}
+	if s.renewsCounters(n) {
+		keys = append(keys, s.keys.Counter(from.Name))
+	}
+	reply, err := s.transport.Run(ctx, transport.Call{Script: s.scripts.Transfer, Keys: keys, Args: []any{from.Owner, t.To, script.Millis(t.TTL)}})
+	if err != nil {
+		return driver.Grant{}, err
+	}
+	switch reply.Text(0) {
+	case "gone":
+		return driver.Grant{}, driver.ErrGone
+	case "revoked":
+		return driver.Grant{}, driver.ErrRevoked
+	}
+	ttl := script.TTL(reply.Int(1))
+	if err := reply.Err(); err != nil {
+		return driver.Grant{}, err
+	}
+	to := driver.Hold{Name: from.Name, Kind: driver.Mutex, Owner: t.To, Token: from.Token, TTL: t.TTL}
+	s.registerTransfer(ctx, t, to, sent, ttl)
+	return driver.Grant{
+		Hold: to, First: to.Token, Last: to.Token,
+		Validity: driver.Validity{Sent: sent, TTL: ttl, Early: s.transport.EarlyExpiry(n)},
+	}, nil
+}
+
+// registerTransfer replaces the old hold by the new one in the client registry.
+func (s *Store) registerTransfer(ctx context.Context, t driver.Transfer, to driver.Hold, sent time.Time, ttl time.Duration) {
+	wasDetached := s.registry.MayBeDetached(t.From)
+	s.registry.Released(t.From.Owner, 0)
+	if t.Detached {
+		s.registry.Detached(ctx, to, ttl)
+	} else {
+		s.registry.Acquired(driver.Request{Name: to.Name, Kind: to.Kind, Owner: to.Owner}, to.Token, sent.Add(ttl))
+	}
+	if wasDetached {
+		s.registry.DetachedEnded(ctx, t.From.Owner)
+	}
+}
