@@ -75,6 +75,7 @@ public final class Driver implements Library {
             case "write" -> new Plain(redisson.getReadWriteLock(r.name()).writeLock());
             case "semaphore" -> new Permit(redisson.getSemaphore(r.name()));
             case "expirable" -> new ExpirablePermit(redisson.getPermitExpirableSemaphore(r.name()));
+            case "latch" -> new Latch(redisson.getCountDownLatch(r.name()));
             default -> new Plain(redisson.getLock(r.name()));
         };
     }
@@ -162,6 +163,24 @@ public final class Driver implements Library {
         @Override
         public void unlock() {
             semaphore.release(id);
+        }
+    }
+
+    /** An RCountDownLatch. Acquiring waits until it is open, and unlocking counts it down. */
+    private record Latch(RCountDownLatch latch) implements Lock {
+        @Override
+        public boolean acquire(long ttl, long wait) throws Exception {
+            return latch.await(wait, TimeUnit.MILLISECONDS);
+        }
+
+        @Override
+        public void unlock() {
+            latch.countDown();
+        }
+
+        @Override
+        public Map<String, Callable<?>> extraOps(Request r) {
+            return Map.of("setcount", () -> latch.trySetCount(r.total()), "getcount", latch::getCount, "delete", latch::delete);
         }
     }
 
