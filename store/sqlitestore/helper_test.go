@@ -103,6 +103,9 @@ func (h *helper) handle(args []string) string {
 		x.Rest = h.request(args).TTL
 		_, err := h.s.Release(ctx, x)
 		return result(err)
+	case "put":
+		_, err := h.s.Put(ctx, driver.Put{Name: args[1], Version: 1, Data: []byte("x")})
+		return result(err)
 	case "remove":
 		return result(os.Remove(filepath.Join(h.dir, args[1])))
 	case "read":

@@ -44,6 +44,15 @@ func TestTimeNamespace(t *testing.T) {
 	}
 }
 
+// Values use another clock than holds, which has an offset of its own.
+func TestTimeNamespaceAge(t *testing.T) {
+	dir := tempDir(t)
+	start(t, dir, unshare(t, "--time", "--monotonic", "200000", "--boottime", "100000")...).want("ok", "put n")
+	if v, err := open(t, dir).Get(t.Context(), "n"); err != nil || v.Version != 1 || v.Age < 0 || v.Age > time.Hour {
+		t.Errorf("Get = %+v, %v; want a fresh value", v, err)
+	}
+}
+
 // Processes in different time namespaces agree that a hold has expired.
 func TestTimeNamespaceExpiry(t *testing.T) {
 	dir := tempDir(t)
