@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-const tableHeader = `| Store | Fault | Grants | Hand-offs: direct, local | Shared reads, full semaphore | Overlaps | Inversions | Stale writes, reads | Lost updates | Unfenced: stale writes, reads, lost | Holder | Recovery |
-| --- | --- | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: | --- | ---: |`
+const tableHeader = `| Store | Fault | Grants | Hand-offs: direct, local | Shared reads, full semaphore | Leaders observed, wrongly | Overlaps | Inversions | Stale writes, reads | Lost updates | Unfenced: stale writes, reads, lost | Holder | Recovery |
+| --- | --- | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: | --- | ---: |`
 
 // TestChaos runs each fault on each store, and prints the table of docs/guarantees.md.
 func TestChaos(t *testing.T) {
@@ -75,9 +75,10 @@ func (r result) cells(d *deployment) string {
 	if r.takenOver {
 		holder = "replaced"
 	}
-	return fmt.Sprintf("%d | %s, %s | %s, %s | %d | %d | %d, %d | %d | %d, %d, %d | %s | %.1f s",
+	return fmt.Sprintf("%d | %s, %s | %s, %s | %d, %d | %d | %d | %d, %d | %d | %d, %d, %d | %s | %.1f s",
 		r.grants, countCell(r.handoffs.direct, d.direct), countCell(r.handoffs.local, d.local),
 		countCell(r.sharedReads, !d.mutexOnly), countCell(r.full, !d.mutexOnly),
+		r.sightings, len(r.fenced.regressions)+len(r.fenced.wrongValues),
 		len(r.fenced.overlaps), len(r.fenced.inversions), len(r.fenced.staleWrites), len(r.fenced.staleReads), r.fenced.lostUpdates,
 		len(r.control.staleWrites), len(r.control.staleReads), r.control.lostUpdates, holder, r.recovery.Seconds())
 }

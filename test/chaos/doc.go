@@ -1,6 +1,6 @@
-// Package chaos is the fault run: client processes update counters under locks while
-// the test kills, pauses and partitions them and their servers. The run records a
-// history, which [check] judges without relying on the store or on package fence.
+// Package chaos is the fault run: client processes update counters under locks and as
+// leaders while the test kills, pauses and partitions them and their servers. The run records
+// a history, which [check] judges without relying on the store or on package fence.
 //
 // Run it with "make chaos". STORE and FAULT select rows by comma-separated names.
 // docs/guarantees.md describes the faults and the columns.

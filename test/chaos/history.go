@@ -57,8 +57,9 @@ type access struct {
 
 // A history is the record of one lock and the counter that it protects.
 type history struct {
-	grants   []grant
-	accesses []access // in the order of execution
+	grants    []grant
+	accesses  []access   // in the order of execution
+	sightings []sighting // of an election; in each observer's order
 }
 
 func (h history) sortedGrants() []grant {
@@ -69,6 +70,7 @@ func (h history) sortedGrants() []grant {
 type verdict struct {
 	overlaps, inversions, staleWrites, staleReads []string
 	lostUpdates                                   int
+	regressions, wrongValues                      []string // of observers
 }
 
 // check returns the violations in all histories.
@@ -81,6 +83,8 @@ func check(histories ...history) verdict {
 		v.staleWrites = append(v.staleWrites, staleWrites(h.accesses)...)
 		v.staleReads = append(v.staleReads, staleReads(h.accesses)...)
 		v.lostUpdates += lostUpdates(h.accesses)
+		v.regressions = append(v.regressions, regressions(h.sightings)...)
+		v.wrongValues = append(v.wrongValues, wrongValues(grants, h.sightings)...)
 	}
 	return v
 }
@@ -243,7 +247,9 @@ func (v verdict) failures(allowed exceptions) (found []string) {
 	}
 	if !allowed.inversions {
 		report("token inversions", v.inversions)
+		report("observed leaders out of order", v.regressions)
 	}
+	report("observed leaders with a wrong value", v.wrongValues)
 	report("stale writes", v.staleWrites)
 	report("stale reads", v.staleReads)
 	if v.lostUpdates != 0 {

@@ -99,6 +99,28 @@ func TestCountFull(t *testing.T) {
 	}
 }
 
+func TestCheckSightings(t *testing.T) {
+	grants := []grant{{ID: "a", Token: 1}, {ID: "b", Token: 3}}
+	for _, tt := range []struct {
+		name               string
+		sightings          []sighting
+		regressions, wrong int
+	}{
+		{"in order, one twice", []sighting{{1, 1, "a"}, {1, 1, "a"}, {1, 3, "b"}}, 0, 0},
+		{"another observer lags", []sighting{{1, 3, "b"}, {2, 1, "a"}}, 0, 0},
+		{"back to a former leader", []sighting{{1, 3, "b"}, {1, 1, "a"}}, 1, 0},
+		{"swapped values", []sighting{{1, 1, "b"}, {1, 3, "a"}}, 0, 2},
+		{"no value", []sighting{{1, 1, ""}}, 0, 1},
+		{"lost or killed inside Campaign", []sighting{{1, 2, "b"}, {1, 4, "c"}}, 0, 0},
+		{"an earlier value for an unknown token", []sighting{{1, 2, "a"}}, 0, 1},
+	} {
+		v := check(history{grants: grants, sightings: tt.sightings})
+		if len(v.regressions) != tt.regressions || len(v.wrongValues) != tt.wrong {
+			t.Errorf("%s: got %+v, want %d regressions and %d wrong values", tt.name, v, tt.regressions, tt.wrong)
+		}
+	}
+}
+
 func TestLongestGap(t *testing.T) {
 	accesses := []access{{Write: true, At: 1}, {Write: true, At: 20}, {At: 23}, {Write: true, At: 27}, {Write: true, At: 28}}
 	for since, want := range map[time.Duration]time.Duration{10: 10, 19: 7} {
@@ -120,6 +142,8 @@ func TestExceptions(t *testing.T) {
 		{verdict{overlaps: one}, exceptions{inversions: true}, 1},
 		{verdict{inversions: one}, exceptions{inversions: true}, 0},
 		{verdict{inversions: one}, exceptions{overlaps: true}, 1},
+		{verdict{regressions: one, wrongValues: one}, exceptions{overlaps: true}, 2},
+		{verdict{regressions: one, wrongValues: one}, exceptions{inversions: true}, 1},
 		{verdict{staleWrites: one, staleReads: one, lostUpdates: 1}, exceptions{overlaps: true, inversions: true}, 3},
 	} {
 		if got := tt.verdict.failures(tt.allowed); len(got) != tt.want {

@@ -29,12 +29,14 @@ const (
 	sharedLock = "shared" // it passes between readers, writers and mutexes
 
 	poolLock = "pool" // a semaphore without a counter; the same client as heldLock's holder keeps one permit
+
+	leaderLock = "leader" // an election; its leader is in that client too, between the read and the write
 )
 
 var (
 	mutexLocks     = []string{heldLock, busyLock, hotLock} // without idleLock
 	readWriteLocks = []string{readLock, sharedLock}
-	allLocks       = slices.Concat(mutexLocks, readWriteLocks, []string{poolLock, idleLock})
+	allLocks       = slices.Concat(mutexLocks, readWriteLocks, []string{poolLock, leaderLock, idleLock})
 )
 
 // Each lock protects two counters, which the same leases update.
@@ -47,11 +49,12 @@ const (
 type resource struct {
 	url string
 
-	mu       sync.Mutex
-	stalls   []*stall                    // those that no grant has matched yet
-	grants   map[string]map[string]grant // by lock and ID
-	values   map[string]int              // by path
-	accesses map[string][]access         // by path
+	mu        sync.Mutex
+	stalls    []*stall                    // those that no grant has matched yet
+	grants    map[string]map[string]grant // by lock and ID
+	values    map[string]int              // by path
+	accesses  map[string][]access         // by path
+	sightings []sighting                  // of leaderLock
 }
 
 // A stall asks the next matching holder to identify itself and wait.
@@ -70,6 +73,7 @@ func startResource(t *testing.T) *resource {
 	mux := http.NewServeMux()
 	mux.Handle("/grant", handler(r.record))
 	mux.Handle("/work", handler(r.work))
+	mux.Handle("/sighting", handler(r.recordSighting))
 	for _, lock := range allLocks {
 		r.grants[lock] = map[string]grant{}
 		lockName := func(*http.Request) string { return lock }
@@ -106,6 +110,19 @@ func (r *resource) record(_ http.ResponseWriter, _ *http.Request, g grant) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.grants[g.Lock][g.ID] = g
+}
+
+func (r *resource) recordSighting(_ http.ResponseWriter, _ *http.Request, s sighting) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.sightings = append(r.sightings, s)
+}
+
+// sighted returns the sightings so far. The caller must not change them.
+func (r *resource) sighted() []sighting {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.sightings
 }
 
 // stall makes the next matching holder wait until resume is called.
@@ -174,7 +191,11 @@ func (r *resource) histories(counter string, locks []string) (all []history) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, lock := range locks {
-		all = append(all, history{slices.Collect(maps.Values(r.grants[lock])), r.accesses[counterPath(counter, lock)]})
+		h := history{grants: slices.Collect(maps.Values(r.grants[lock])), accesses: r.accesses[counterPath(counter, lock)]}
+		if lock == leaderLock {
+			h.sightings = r.sightings
+		}
+		all = append(all, h)
 	}
 	return all
 }

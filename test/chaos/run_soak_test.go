@@ -39,6 +39,9 @@ type run struct {
 	reader       grant // the holder's stalled lease on readLock
 	resumeReader func()
 	resumePermit func() // ends the holder's stalled lease on poolLock
+
+	leader       grant // the holder's stalled lease on leaderLock
+	resumeLeader func()
 }
 
 // A client is a worker's process.
@@ -54,6 +57,7 @@ type result struct {
 	handoffs        handoffs
 	sharedReads     int
 	full            int // see countFull
+	sightings       int
 	fenced, control verdict
 	takenOver       bool // another client wrote while the holder was stalled
 	recovery        time.Duration
@@ -73,13 +77,16 @@ func execute(t *testing.T, d *deployment, f fault) result {
 	}
 	r.awaitEveryClient()
 	r.awaitHandoffs()
+	r.awaitObservers()
 	f.inject(r)
 	r.awaitOutcome()
 	res := result{takenOver: r.wrote(heldLock, r.began)}
 	r.resume()
 	readerReplaced := r.finishShared()
+	deposed := r.finishLeader()
 	r.awaitEveryClient()
 	r.awaitHandoffs()
+	r.awaitObservers()
 	r.useIdleLock()
 	for _, c := range r.clients {
 		c.Kill()
@@ -94,25 +101,34 @@ func execute(t *testing.T, d *deployment, f fault) result {
 	if readerReplaced && slices.Contains(r.clients, r.holder) && len(res.control.staleReads) == 0 {
 		t.Error("the control does not show the former reader's read as stale")
 	}
+	res.sightings = len(r.resource.sighted())
+	if deposed {
+		r.wantStaleWrite(leaderLock)
+	}
 	res.recovery = r.outage
 	for _, lock := range []string{busyLock, hotLock} {
 		res.recovery = max(res.recovery, longestGap(r.resource.executed(fenced, lock), r.began))
 	}
 	if res.takenOver {
 		res.recovery = max(res.recovery, longestGap(r.resource.executed(fenced, heldLock), r.began))
-		if slices.Contains(r.clients, r.holder) && len(res.control.staleWrites) == 0 {
-			t.Error("the control does not show the former holder's write as stale")
-		}
+		r.wantStaleWrite(heldLock)
 	}
 	return res
+}
+
+// wantStaleWrite checks that the replaced holder of a lock did write, unless it was killed.
+func (r *run) wantStaleWrite(lock string) {
+	if slices.Contains(r.clients, r.holder) && len(staleWrites(r.resource.executed(control, lock))) == 0 {
+		r.t.Errorf("the control of %q does not show the former holder's write as stale", lock)
+	}
 }
 
 // contendedLocks returns the locks whose counters all clients update.
 func (r *run) contendedLocks() []string {
 	if r.mutexOnly {
-		return mutexLocks
+		return slices.Concat(mutexLocks, []string{leaderLock})
 	}
-	return slices.Concat(mutexLocks, readWriteLocks)
+	return slices.Concat(mutexLocks, readWriteLocks, []string{leaderLock})
 }
 
 func (r *run) newClient(w worker) *client {
@@ -150,6 +166,7 @@ func (r *run) begin() {
 	r.useIdleLock()
 	r.stallHolder()
 	r.stallShared()
+	r.stallLeader()
 	r.began = now()
 	r.t.Logf("%s: the fault begins; client %d holds the lock", time.Now().Format(time.StampMicro), r.holder.id)
 }

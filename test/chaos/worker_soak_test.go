@@ -89,6 +89,10 @@ func (w worker) run() {
 			one := func(ctx context.Context) (*holdfast.Lease, error) { return s.Acquire(ctx, 1) }
 			two := func(ctx context.Context) (*holdfast.Lease, error) { return s.Acquire(ctx, 2) }
 			wg.Go(func() { w.contend(name, "p", poolCallers, one, two, one) })
+		case leaderLock:
+			e := locks.Election(name, &holdfast.ElectionOptions{TTL: ttl})
+			wg.Go(func() { w.campaign(e) })
+			wg.Go(func() { w.observe(e) })
 		default:
 			wg.Go(func() { w.contend(name, "m", 1, m.Lock) })
 		}
@@ -107,15 +111,20 @@ func (w worker) contend(name, role string, callers int, methods ...func(context.
 				g := grant{ID: fmt.Sprintf("%d.%s%d.%d", w.ID, role, i, round), Lock: name, Client: w.ID, Requested: now()}
 				lease, err := methods[round%len(methods)](context.Background())
 				exitOn(err)
-				g.Token, g.Returned, g.Hold = lease.Token(), now(), lease.Fingerprint()
-				g.Sent = time.Until(lease.Deadline()) + now() - validTime
-				g.Read, g.Permits = lease.Kind() == "read", lease.Permits()
-				w.hold(lease, g, lease.Kind() == "write" && round%2 == 0)
+				w.hold(lease, g.granted(lease), lease.Kind() == "write" && round%2 == 0)
 			})
 		}
 		wg.Wait()
 		time.Sleep(thinkTime)
 	}
+}
+
+// granted returns g with the details of a lease that has just been returned.
+func (g grant) granted(lease *holdfast.Lease) grant {
+	g.Token, g.Returned, g.Hold = lease.Token(), now(), lease.Fingerprint()
+	g.Sent = time.Until(lease.Deadline()) + now() - validTime
+	g.Read, g.Permits = lease.Kind() == "read", lease.Permits()
+	return g
 }
 
 // hold uses the counters and unlocks. It keeps reporting the state of the lease,
@@ -202,9 +211,13 @@ func (w worker) readTwice(lease *holdfast.Lease, g grant) {
 
 // post sends a request to the resource. It returns false if the fence rejects it.
 func (w worker) post(lease *holdfast.Lease, path string, in, out any) bool {
+	return w.send(fence.Client(nil, lease), path, in, out)
+}
+
+func (w worker) send(client *http.Client, path string, in, out any) bool {
 	body, err := json.Marshal(in)
 	exitOn(err)
-	resp, err := fence.Client(nil, lease).Post(w.Resource+path, "application/json", bytes.NewReader(body))
+	resp, err := client.Post(w.Resource+path, "application/json", bytes.NewReader(body))
 	if errors.Is(err, fence.ErrStale) {
 		return false
 	}
