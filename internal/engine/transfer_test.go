@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
 	"pgregory.net/rapid"
 )
@@ -227,6 +228,19 @@ func TestDetachRefusals(t *testing.T) {
 			if e.wantErr(err, holdfast.ErrInvalid); strings.Contains(err.Error(), "hf1_") || bad.Name() != "" {
 				e.Errorf("the handle %q has the name %q and the error %q", bad, bad.Name(), err)
 			}
+		}
+	})
+}
+
+// Users store handles, so their format must not change.
+func TestHandleFormat(t *testing.T) {
+	const h holdfast.Handle = "hf1_NDEgNTAgNjAwMDAwMDAwMDAwIDBmOGZhZDViLWQ5Y2ItNDY5Zi1hMTY1LTcwODY3NzI4OTUwZTo3CmRlcGxveSBwcm9kOvFrVw"
+	inBubble(t, func(e *env) {
+		c := e.open(nil)
+		e.wantErr(errorOf(c.Renew(e.Context(), h, 0)), holdfast.ErrLost)
+		want := driver.Hold{Name: "deploy prod", Kind: driver.Mutex, Owner: "0f8fad5b-d9cb-469f-a165-70867728950e:7", Token: 50, TTL: 10 * time.Minute}
+		if got := c.calls(drivertest.Renew)[0].Hold; got != want || h.Token() != 41 {
+			e.Errorf("the handle has token %d and the hold %+v", h.Token(), got)
 		}
 	})
 }

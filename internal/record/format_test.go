@@ -1,0 +1,36 @@
+package record_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/driver"
+)
+
+// Stores keep these records, so their fields must keep their names and meanings.
+func TestStoredFormat(t *testing.T) {
+	inBubble(t, func(e *env) {
+		c, now := e.open(), time.Now()
+		leader := e.campaign(c, "")
+		defer leader.Unlock()
+		for data, want := range map[string]holdfast.Record{
+			`{"kind":"latch","count":2,"round":7,"updates":"AAAAAAAAAAc=","added_later":1}`: {Kind: "latch", Count: 2},
+			`{"kind":"election","token":1,"text":"address","host":"h","pid":9}`: {
+				Kind: "election", Leader: holdfast.Leader{Value: "address", Token: 1, Host: "h", PID: 9},
+			},
+			`{"kind":"once","token":4,"text":"exit 3","host":"h","pid":9,"period_ns":3600000000000,"outcome":"failed","took_ns":1000000000}`: {
+				Kind: "once", LastRun: holdfast.RunInfo{
+					Token: 4, Host: "h", PID: 9, Period: time.Hour, Outcome: holdfast.RunFailed, Took: time.Second, Details: "exit 3",
+					Started: now.Add(-time.Second), Due: now.Add(59*time.Minute - time.Second),
+				},
+			},
+		} {
+			e.must(errorOf(c.net.Put(e.Context(), driver.Put{Name: "k", IfAtMost: 2, Version: 2, Data: []byte(data)})))
+			want.Name = "k"
+			if got, err := c.Record(e.Context(), "k"); got != want {
+				e.Errorf("%s was read as %+v, %v", data, got, err)
+			}
+		}
+	})
+}
