@@ -5,8 +5,14 @@ package main
 import (
 	"bytes"
 	"crypto/rand"
+	"os"
 	"strings"
 	"testing"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-go/holdfast/internal/cli/exit"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
 // Binary data passes through standard input and output unchanged.
@@ -47,4 +53,35 @@ func TestClosedStandardError(t *testing.T) {
 	e.awaitFile("up")
 	e.write("stop", "now")
 	r.wantExit(4)
+}
+
+// A signal ends acquire while it is blocked on a full pipe, and the lock is released.
+func TestAcquireInterruptedWhileWriting(t *testing.T) {
+	t.Parallel()
+	e := newTestEnv(t)
+	pr, pw, err := os.Pipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer pr.Close()
+	defer pw.Close()
+	size, err := unix.FcntlInt(pw.Fd(), unix.F_GETPIPE_SZ, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := pw.Write(make([]byte, size)); err != nil {
+		t.Fatal(err)
+	}
+	r := e.command("holdfast", "acquire", "--ttl", "1h", "job")
+	r.Stdout = pw
+	r.start()
+	if !testutil.Poll(func() bool {
+		show := e.command("holdfast", "show", "job").start()
+		return show.awaitExit() == 0 && strings.Contains(show.out.String(), "detached")
+	}) {
+		t.Fatal("the lock was not detached")
+	}
+	r.signal(unix.SIGTERM)
+	r.wantExit(exit.SignalBase + int(unix.SIGTERM))
+	e.command("holdfast", "show", "job").start().wantExit(exit.NotHeld)
 }

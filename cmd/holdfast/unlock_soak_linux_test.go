@@ -171,3 +171,25 @@ func TestListFitsTerminal(t *testing.T) {
 	}
 	e.write("stop", "now")
 }
+
+// A latch opens only if the user confirms, and its count has not changed during the prompt.
+func TestUnlockOpensOnlyConfirmedLatch(t *testing.T) {
+	t.Parallel()
+	e := newTestEnv(t)
+	e.command("holdfast", "latch", "set", "shards", "3").start().wantExit(0)
+	for _, c := range []struct {
+		answer    string
+		countDown bool
+		code      int
+	}{{"n\n", false, exit.Held}, {"y\n", true, exit.Held}, {"y\n", false, 0}} {
+		r := e.command("holdfast", "unlock", "shards")
+		r.startOnTerminal()
+		e.awaitOutput(r, "its waiters proceed? [y/N] ")
+		if c.countDown {
+			e.command("holdfast", "latch", "down", "shards").start().wantExit(0)
+		}
+		r.sendKeys(c.answer)
+		r.wantExit(c.code)
+		e.command("holdfast", "latch", "wait", "--no-wait", "shards").start().wantExit(c.code)
+	}
+}

@@ -24,7 +24,7 @@ type latcher struct {
 
 func newLatchCmd(out *output.Printer) *cobra.Command {
 	c := &cobra.Command{
-		Use:                   "latch COMMAND",
+		Use:                   "latch",
 		Short:                 "Wait until a number of events have happened",
 		Long:                  latchHelp,
 		Example:               latchExamples,
@@ -242,5 +242,5 @@ Exit codes:
 In wait, --held-exit replaces 74 and 75.`
 
 const latchExamples = `  holdfast latch set shards 3
-  ./import-shard && holdfast latch down shards        # on each of three machines
+  ./import-shard && holdfast latch down shards   # on each of three machines
   holdfast latch wait --wait 1h shards && ./build-index`

@@ -52,6 +52,9 @@ func screenName(c *cobra.Command, what, name string, out *output.Printer) error 
 	if isHandle(name) {
 		return exit.Usagef("expected a %s, got a handle; pass it to holdfast renew or holdfast release", what)
 	}
+	if handleForm.MatchString(name) {
+		out.Abbreviate(name, safeArg(name))
+	}
 	valid := driver.CheckName(name) == nil
 	if hasPassword(name) {
 		if !valid { // The error from CheckName quotes a part of the name.

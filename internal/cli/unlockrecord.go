@@ -13,11 +13,16 @@ import (
 // unlockUnheld opens the latch of a name that nobody holds. It never forgets a last run,
 // because an operator who is late to revoke a job must not cause a second one.
 func (u *unlocker) unlockUnheld(ctx context.Context, name string) error {
-	r := u.optionalRecord(ctx, name)
-	if r.Kind == output.KindLatch && !u.selected {
+	r, err := u.record(ctx, name)
+	switch {
+	case exit.Code(err) == exit.Unavailable:
+		return err
+	case err != nil: // as for a user who may only access locks
+		u.out.Warnf("cannot check for a latch: %v", err)
+	case r.Kind == output.KindLatch && !u.selected:
 		return u.openLatch(ctx, r)
 	}
-	err := u.notHeldError(name, u.waiters(ctx, name))
+	err = u.notHeldError(name, u.waiters(ctx, name))
 	if r.Kind == output.KindOnce {
 		return fmt.Errorf("%w; use --reset to forget its last run", err)
 	}
