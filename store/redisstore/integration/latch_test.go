@@ -2,6 +2,7 @@ package integration
 
 import (
 	"errors"
+	"fmt"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -135,17 +136,21 @@ func TestLatchAndOtherKinds(t *testing.T) {
 }
 
 // TestLatchWithoutRedissonChannel checks that a waiter polls if its ACL is that of the first
-// release.
+// release, and that the doctor names the missing rule.
 func TestLatchWithoutRedissonChannel(t *testing.T) {
 	if !redistest.AtLeast(6, 2) {
 		t.Skip("not applicable: the server has no channel permissions")
 	}
 	e := newACLEnv(t)
-	latch := e.openAs(slices.DeleteFunc(hashProfile.permissions(t), func(r string) bool { return r == latchChannelRule })).Latch("k", nil)
+	c := e.openAs(slices.DeleteFunc(hashProfile.permissions(t), func(r string) bool { return r == latchChannelRule }))
+	latch := c.Latch("k", nil)
 	e.noError(latch.Set(t.Context(), 1))
 	e.Do("ACL", "LOG", "RESET")
 	opened := async(func() error { return latch.Wait(waitContext(t)) })
 	testutil.Eventually(t, "the subscription is denied", func() bool { return len(e.Do("ACL", "LOG").([]any)) > 0 })
 	e.noError(latch.CountDown(t.Context()))
 	e.noError(nil, <-opened)
+	if findings, err := c.Diagnose(t.Context()); !strings.Contains(fmt.Sprint(findings), "lacks "+latchChannelRule) {
+		t.Errorf("Diagnose = %v, %v; want the missing rule", findings, err)
+	}
 }

@@ -49,6 +49,9 @@ func (r *Registry) DetachedEnded(ctx context.Context, owner string) {
 func (r *Registry) runOnRecord(ctx context.Context, id string, sc script.Script, args func(now int64) []any) {
 	ctx, cancel := context.WithTimeout(ctx, task.Timeout)
 	defer cancel()
+	// Redis 6 redirects if one key is missing. Following that would copy the index to the slot's
+	// new node, which stops the move.
+	sc.SecondKey = script.Required
 	t, keys := r.config.Transport, r.config.Keys
 	if n, err := t.Route(ctx, keys.ClientIndex(), transport.NeedClock); err == nil {
 		_, _ = t.Run(ctx, transport.Call{Script: sc, Keys: []string{keys.Client(id), keys.ClientIndex()}, Args: args(n.Clock.Now())})
