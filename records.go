@@ -22,7 +22,8 @@ type Record struct {
 	Count   int     // for a latch
 }
 
-// Record returns the record with the given name, or [ErrNotHeld] if there is none.
+// Record returns the record with the given name, or [ErrNotHeld] if there is none. A latch that
+// another library has set has none, because it cannot be told from any other number.
 func (c *Client) Record(ctx context.Context, name string) (Record, error) {
 	found, err := c.findRecord(ctx, name)
 	if err == nil && found.Kind == "" {
@@ -42,8 +43,8 @@ func (c *Client) findRecord(ctx context.Context, name string) (Record, error) {
 	return c.describeRecord(ctx, r)
 }
 
-// Records returns all records, sorted by name. It may omit very recent ones, and latches that
-// another library has set. Options.Timeout limits each request.
+// Records returns all records, sorted by name. It may omit very recent ones. Options.Timeout
+// limits each request.
 func (c *Client) Records(ctx context.Context) ([]Record, error) {
 	all, err := c.listRecords(ctx)
 	return all, wrapContext(ctx, "list records", "", err)

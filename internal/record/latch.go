@@ -28,8 +28,6 @@ func latchRecord(l driver.Latch) Record {
 	return Record{Name: l.Name, Kind: Latch, Count: l.Count, Round: l.Round}
 }
 
-func isKindError(err error) bool { return errors.Is(err, driver.ErrKind) }
-
 // ReadLatch returns the state of the named latch.
 func (s *Store) ReadLatch(ctx context.Context, name string, patience time.Duration) (Record, error) {
 	if s.latcher == nil {

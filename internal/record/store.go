@@ -3,6 +3,7 @@ package record
 import (
 	"bytes"
 	"context"
+	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -84,8 +85,9 @@ func (s *Store) Find(ctx context.Context, name string) (r Record, err error) {
 	if err != nil || r.Version != 0 || s.latcher == nil {
 		return r, err
 	}
-	if r, err = s.ReadLatch(ctx, name, 0); isKindError(err) {
-		return Record{}, nil // the key is a lock
+	// A count without a round may be any number, which an operator must not be offered to clear.
+	if r, err = s.ReadLatch(ctx, name, 0); errors.Is(err, driver.ErrKind) || err == nil && r.Round == 0 {
+		return Record{}, nil
 	}
 	return r, err
 }

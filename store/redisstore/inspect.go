@@ -3,6 +3,7 @@ package redisstore
 import (
 	"cmp"
 	"context"
+	"errors"
 	"math"
 	"slices"
 	"strconv"
@@ -30,7 +31,12 @@ func (s *Store) Inspect(ctx context.Context, name string) ([]driver.Holding, err
 		return nil, err
 	}
 	holdings, err := s.readLocks(ctx, n, []string{name}, true)
-	if err != nil || len(holdings) == 0 || s.isLatch(ctx, holdings[0]) {
+	// In the string layout, a count looks like another library's lock without a TTL.
+	mayBeLatch := errors.Is(err, driver.ErrKind) || len(holdings) == 1 && holdings[0].Foreign && holdings[0].Left < 0
+	if mayBeLatch && s.isOwnLatch(ctx, name) {
+		return nil, nil
+	}
+	if err != nil || len(holdings) == 0 {
 		return nil, err
 	}
 	if holdings[0].Waiters == 0 && s.hasTickets(ctx, n, name) {
@@ -45,13 +51,10 @@ func (s *Store) Inspect(ctx context.Context, name string) ([]driver.Holding, err
 	return holdings, nil
 }
 
-// isLatch reports whether a hold is really a latch. In the string layout, a count looks like
-// another library's lock without a TTL.
-func (s *Store) isLatch(ctx context.Context, h driver.Holding) bool {
-	if s.options.Layout != StringLayout || !h.Foreign || h.Left >= 0 {
-		return false
-	}
-	l, err := s.Latch(ctx, h.Name)
+// isOwnLatch reports whether Holdfast has set a latch of that name. Any other number may be
+// the application's data.
+func (s *Store) isOwnLatch(ctx context.Context, name string) bool {
+	l, err := s.Latch(ctx, name)
 	return err == nil && l.Round != 0
 }
 
@@ -194,14 +197,14 @@ func (s *Store) countWaiters(ctx context.Context, n *transport.Node, channels []
 }
 
 // decodeHolding decodes the entry in a reply of inspect.lua. It returns nil for a free
-// lock or a latch, and only the name and kind for a read-write lock or a semaphore.
+// lock, and only the name and kind for a read-write lock or a semaphore.
 func (s *Store) decodeHolding(n *transport.Node, name string, field any) (*driver.Holding, error) {
 	if field == int64(0) {
 		return nil, nil
 	}
 	reply := script.NewReply(field)
 	stored, pttl, counter, content := reply.Text(0), reply.Int(1), reply.Text(2), reply.Text(3)
-	if err := reply.Err(); err != nil || content == "latch" {
+	if err := reply.Err(); err != nil {
 		return nil, err
 	}
 	h := &driver.Holding{Name: name, Key: s.keys.Lock(name), Left: script.TTL(pttl)}
