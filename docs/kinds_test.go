@@ -37,7 +37,9 @@ var kinds = []struct {
 		return c.Mutex("k", &holdfast.MutexOptions{Fair: true}).TryDo(ctx, nil)
 	}},
 	{"[`RWMutex`](#read-write-locks)", func(ctx context.Context, c *holdfast.Client) error { return c.RWMutex("k", nil).TryRDo(ctx, nil) }},
-	{"[`Semaphore`](#semaphores)", func(ctx context.Context, c *holdfast.Client) error { return c.Semaphore("k", 1, nil).TryDo(ctx, 1, nil) }},
+	{"[`Semaphore`](#semaphores)", func(ctx context.Context, c *holdfast.Client) error {
+		return c.Semaphore("k", 1, nil).TryDo(ctx, 1, nil)
+	}},
 	{"[`Election`](#elections)", func(ctx context.Context, c *holdfast.Client) error { return c.Election("k", nil).TryDo(ctx, "", nil) }},
 	{"[`Once`](#once-per-period)", func(ctx context.Context, c *holdfast.Client) error { return c.Once("k", time.Hour, nil).Reset(ctx) }},
 	{"[`Latch`](#latches)", func(ctx context.Context, c *holdfast.Client) error { return c.Latch("k", nil).Wait(ctx) }},
