@@ -36,6 +36,9 @@ const (
 
 	// permitTime is longer than an acquire on any store, so that the semaphore fills up.
 	permitTime = 20 * time.Millisecond
+
+	// termTime lets observers see most leaders, and keeps the load of their reads low.
+	termTime = 40 * time.Millisecond
 )
 
 // workerEnv makes the test binary run as a client. Its value is a worker in JSON.
@@ -152,6 +155,9 @@ func (w worker) hold(lease *holdfast.Lease, g grant, downgrade bool) {
 		case g.Permits > 0:
 			w.post(lease, "/work", g, nil)
 			time.Sleep(permitTime)
+		case g.Lock == leaderLock:
+			w.increment(lease, g)
+			time.Sleep(termTime)
 		case g.Read:
 			w.readTwice(lease, g)
 		default:
