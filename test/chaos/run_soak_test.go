@@ -229,9 +229,12 @@ func (r *run) wrote(lock string, since time.Duration) bool {
 // awaitEveryClient waits until each client has updated each counter several times more.
 func (r *run) awaitEveryClient() {
 	r.t.Helper()
-	const updates = 5
 	since := now()
 	for _, lock := range r.contendedLocks() {
+		updates := 5
+		if lock == leaderLock { // a term is longer than the other holds
+			updates = 2
+		}
 		r.await("every client writes under the lock "+lock, func() bool {
 			writes := map[int]int{}
 			for _, a := range r.resource.executed(fenced, lock) {
