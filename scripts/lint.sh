@@ -15,11 +15,12 @@ analyze() (
 )
 
 # The tag soak adds files, and only these packages have one that it removes.
-mapfile -t gate_only < <(git grep -lE '^//go:build.*!soak' -- '*.go' | sed -E 's|^|./|; s|/[^/]*$||' | sort -u)
+gate_only=$(git grep -lE '^//go:build.*!soak' -- '*.go' | sed -E 's|^|./|; s|/[^/]*$||' | sort -u)
 
 stage gofumpt formatted
 stage "vet and staticcheck" analyze . -tags soak ./...
-stage "vet and staticcheck: without soak" analyze . "${gate_only[@]}"
+# shellcheck disable=SC2086 # one word for each package
+stage "vet and staticcheck: without soak" analyze . $gate_only
 stage "vet and staticcheck: bench" analyze bench ./...
 stage "vet and staticcheck: interop" analyze interop ./...
 stage apidiff scripts/apidiff.sh

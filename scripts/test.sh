@@ -11,14 +11,18 @@ export RAPID_SEED=${RAPID_SEED:-1}
 # By default a process built with -race sleeps for a second before it exits.
 export GORACE=${GORACE:-atexit_sleep_ms=0}
 
-# The other packages drive whole processes or check files, where the race detector
-# has little to find.
-race=(. ./driver/... ./fence/... ./holdfasttest/... ./internal/... ./store/...)
-plain=$(go list ./... | grep -vxF "$(go list "${race[@]}")")
+# The other packages drive whole processes, check files or, as the quorum's protocol
+# does, start no goroutine. The race detector has little to find there.
+race=$(go list . ./driver/... ./fence/... ./holdfasttest/... ./internal/... ./store/... | grep -v /quorum/internal/protocol)
+plain=$(go list ./... | grep -vxF "$race")
+
+# The tests of a store spend much of their time waiting for a TTL or a server.
+parallel=(-p "$(($(getconf _NPROCESSORS_ONLN) + 1))")
 
 status=0
-gotest_race "$@" "${race[@]}" || status=1
 # shellcheck disable=SC2086 # one word for each package
+gotest_race "${parallel[@]}" "$@" $race || status=1
+# shellcheck disable=SC2086
 gotest "$@" $plain || status=1
 (cd bench && gotest "$@" ./internal/page) || status=1
 exit $status
