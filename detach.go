@@ -16,7 +16,8 @@ import (
 //
 // Only the lease of a [Mutex] can be detached, and not if it has AtLeast or shares its lock
 // through Reentrant. That, and a store that cannot detach locks, is reported as [ErrInvalid],
-// and the lease continues. After any other error the lock is released.
+// and the lease continues. After any other error the lock is released. The context may be the
+// lease's own.
 func (l *Lease) Detach(ctx context.Context) (Handle, error) {
 	if !l.acquired() {
 		return "", wrap("detach", "", errNeverAcquired)
@@ -24,7 +25,10 @@ func (l *Lease) Detach(ctx context.Context) (Handle, error) {
 	if err := l.client.checkTransfers(); err != nil {
 		return "", wrap("detach", l.Name(), err)
 	}
-	hold, err := l.handle.Detach(ctx)
+	if l.inseparable {
+		return "", wrap("detach", l.Name(), lockerr.Invalid("a lease of a Multi, an Election or a Once cannot be detached; use a mutex"))
+	}
+	hold, err := l.handle.Detach(ctx, defaultTTL)
 	if err != nil {
 		return "", wrapContext(ctx, "detach", l.Name(), err)
 	}
@@ -53,8 +57,8 @@ type AdoptOptions struct {
 // works, so of several callers only one succeeds. The others get [ErrLost], as does a caller
 // whose lock has expired or was released.
 //
-// If the store fails, Adopt retries for up to 30 seconds. After such an error the lock is either
-// still detached or released, which another call tells apart.
+// If the store fails, Adopt retries for up to 30 seconds. If it then fails, or if ctx ends
+// during the request, the lock is either still detached or released. Another call tells which.
 func (c *Client) Adopt(ctx context.Context, h Handle, o *AdoptOptions) (*Lease, error) {
 	if o == nil {
 		o = new(AdoptOptions)

@@ -132,6 +132,7 @@ func (e *Election) campaign(ctx context.Context, value string, wait bool) (*Leas
 			return nil, err
 		}
 		if err = e.publish(ctx, l, value); err == nil {
+			l.inseparable = true
 			return l, nil
 		}
 		_ = l.unlock() // a failed release continues in the background

@@ -91,7 +91,11 @@ type HeldError struct {
 // Error names the lock and its holder.
 func (e *HeldError) Error() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "lock %q: ", e.Name)
+	noun := "lock"
+	if e.Count > 0 {
+		noun = "latch"
+	}
+	fmt.Fprintf(&b, "%s %q: ", noun, e.Name)
 	switch {
 	case errors.Is(e.cause, ErrDeadlock) && e.Kind == driver.Read.String():
 		return b.String() + "this context holds it for reading, and a read lock cannot be upgraded; unlock it first"
@@ -100,7 +104,7 @@ func (e *HeldError) Error() string {
 	case errors.Is(e.cause, ErrTooManyWaiters):
 		return b.String() + "too many waiters; raise MaxWaiters"
 	case e.Count > 0:
-		fmt.Fprintf(&b, "the latch is closed with a count of %d", e.Count)
+		fmt.Fprintf(&b, "closed with a count of %d", e.Count)
 	case e.Resting:
 		b.WriteString("reserved by the last holder's AtLeast")
 	case e.WriterWaiting:

@@ -63,12 +63,15 @@ func (l *Latch) Set(ctx context.Context, count int) (bool, error) {
 	return before == 0 && err == nil, wrapContext(ctx, "set latch", l.Name(), err)
 }
 
-// CountDown subtracts one from the count and returns what remains. It does nothing to an open
-// latch. One call counts once, however often its request is resent. If the error matches
-// [ErrUnknown], the call may have counted, so do not simply repeat it.
+// CountDown subtracts one from the count and returns what remains, so only the call that opens
+// the latch returns 0. If the latch is open already, it does nothing and returns -1, as it does
+// with an error.
+//
+// One call counts once, however often its request is resent. After [ErrUnknown] it may have
+// counted, and after any other error it has not.
 func (l *Latch) CountDown(ctx context.Context) (remaining int, err error) {
 	before, err := l.update(ctx, driver.CountDown, 0)
-	return int(max(before-1, 0)), wrapContext(ctx, "count down latch", l.Name(), err)
+	return int(before - 1), wrapContext(ctx, "count down latch", l.Name(), err)
 }
 
 // Clear opens the latch whatever its count, so that its waiters proceed.

@@ -30,6 +30,8 @@ type Lease struct {
 	cleanup runtime.Cleanup
 	values  context.Context
 	ctx     atomic.Pointer[leaseContext] // created on first use
+
+	inseparable bool // it belongs to a Multi, an Election or a Once, and cannot be detached
 }
 
 // newLease wraps h. The lease's context inherits from values, which is never canceled.

@@ -162,6 +162,7 @@ func (m *Multi) acquireAll(
 		if err != nil {
 			break
 		}
+		lease.inseparable = true
 		l.leases = append(l.leases, lease)
 		lease.handle.CancelAtEnd(wait, stop)
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
@@ -31,8 +32,9 @@ const (
 // its own and is safe for concurrent use.
 //
 // A run is due unless another one started less than a period ago on the store's clock. A tenth
-// of the period, up to a minute, is subtracted, so that a scheduler with the same period misses
-// no run. A run counts whether it succeeds, fails or crashes.
+// of the period, up to a minute, is subtracted, to allow for a scheduler's jitter. A daily job
+// on local time needs a period such as 20 hours, because a day can have 23. A run counts whether
+// it succeeds, fails or crashes.
 //
 // A run holds the [Mutex] of the same name, so runs never overlap.
 type Once struct {
@@ -207,7 +209,12 @@ func (o *Once) recordStart(ctx context.Context, l *Lease, last record.Record) (*
 		r.Version = last.NextVersion()
 		res, err := c.records.Put(ctx, r, last.Version, o.period+runRetention, max(time.Until(l.Deadline()), 0))
 		if res.Written {
+			l.inseparable = true
 			return &Run{Lease: l, record: r, started: time.Now()}, nil
+		}
+		if err != nil && res.Unconfirmed {
+			return nil, fmt.Errorf("%w; the run did not start, but may count for this period, "+
+				"so reset it if it must not be skipped", err)
 		}
 		last = res.Stored
 		if err = cmp.Or(err, o.checkDue(last), l.handle.Err()); err != nil {
@@ -242,15 +249,14 @@ func (o *Once) Reset(ctx context.Context) error {
 func (o *Once) reset(ctx context.Context) error {
 	records, patience := o.lock.client.records, cmp.Or(o.lock.opts.Patience, defaultTTL)
 	last, err := records.Get(ctx, o.lock.name, patience)
-	if err = cmp.Or(err, last.Check(record.Once)); err != nil || last.Token == 0 {
-		return err
+	err = cmp.Or(err, last.Check(record.Once))
+	// The write is repeated if the run has reported its outcome meanwhile. A later run stays.
+	for token := last.Token; err == nil && token != 0 && last.Token == token; {
+		var res record.Result
+		none := record.Record{Name: last.Name, Version: last.NextVersion(), Kind: record.Once}
+		res, err = records.Put(ctx, none, last.Version, record.IdleTTL, patience)
+		last = res.Stored
 	}
-	// The next version belongs to the last run's outcome if it has none yet. A later run stays.
-	version := last.Version
-	if last.Outcome == "" {
-		version++
-	}
-	_, err = records.Put(ctx, record.Record{Name: last.Name, Version: version + 1, Kind: record.Once}, version, record.IdleTTL, patience)
 	return err
 }
 

@@ -113,10 +113,9 @@ func (c *Client) holdsOf(ctx context.Context, name string, patience time.Duratio
 	if !ok {
 		return nil, nil
 	}
-	holds, _, err := engine.Send(ctx, c.engine, patience, func(ctx context.Context) ([]driver.Holding, error) {
+	return engine.Read(ctx, c.engine, patience, func(ctx context.Context) ([]driver.Holding, error) {
 		return inspector.Inspect(ctx, name)
 	})
-	return holds, err
 }
 
 // checkRecordCall returns an error unless the store can keep a record of that kind and name.

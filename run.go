@@ -83,7 +83,7 @@ func (r *Run) report(outcome Outcome, details string) error {
 	r.reported = true
 	// The store restarts the record's age, so it must say how long ago the run started.
 	next := r.record
-	next.Version, next.Outcome, next.Text, next.Took = next.Version+1, string(outcome), details, time.Since(r.started)
+	next.Version, next.Outcome, next.Text, next.Took = next.NextVersion(), string(outcome), details, time.Since(r.started)
 	_, err := r.client.records.Put(context.Background(), next, r.record.Version, next.Period+runRetention, 0)
 	return err
 }

@@ -100,9 +100,10 @@ func (l *Lab) setFrozen(frozen bool, set func(*drivertest.Faulty)) {
 
 // Lose deletes the holds on name, as if the store had restarted without its data. Other
 // clients can acquire the lock immediately. Each holder's lease ends with ErrLost at
-// its next renewal. Lose reports whether the lock was held.
+// its next renewal. A latch of that name opens, and a Once forgets its last run. Lose
+// reports whether there was anything to delete.
 func (l *Lab) Lose(name string) bool {
-	lost := false
+	lost := l.server.ForgetValue(name)
 	for _, h := range l.holdings(name) {
 		r, err := l.operator.Release(context.Background(), driver.Hold{Name: h.Name, Kind: h.Kind, Owner: h.Owner})
 		lost = lost || err == nil && r.Freed

@@ -72,6 +72,7 @@ func (r *runner) campaignsAgain(err error) bool {
 	text := fmt.Sprintf("campaigning for %q again", r.name)
 	switch j := r.job; {
 	case j != nil && j.terminated && !j.unkillable && !j.stopping:
+		// The job was stopped after a loss and is gone, and no signal has asked elect to end.
 	case j == nil && r.store != nil && (exit.Code(err) == exit.Lost || isOutage(err)):
 		text = fmt.Sprintf("%v; campaigning again", err)
 	default:

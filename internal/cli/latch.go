@@ -59,7 +59,7 @@ func newLatchSubcommand(out *output.Printer, use, short string, do func(*latcher
 	}
 	if c.Name() == "wait" {
 		l.flags.registerSome(c, waitFlags...)
-		c.Flags().Lookup("wait").Usage = "maximum time to wait (default unlimited)"
+		c.Flags().Lookup("wait").Usage = "maximum time to wait (default unlimited, but 30s for a store that is unreachable)"
 		c.Flags().Lookup("no-wait").Usage = "fail immediately if the latch is closed"
 		c.Flags().Lookup("held-exit").Usage = "exit code if the latch is closed, instead of 74 and 75"
 	} else {
@@ -124,7 +124,10 @@ func (l *latcher) down(ctx context.Context) error {
 	if err != nil {
 		return markUnknown(err)
 	}
-	return l.report(remaining)
+	if remaining < 0 { // The name may be mistyped, or the store another one.
+		l.out.Warnf("latch %q is open already, or was never set, so nothing was counted", l.name)
+	}
+	return l.report(max(remaining, 0))
 }
 
 // markUnknown gives an update that may have been applied its own exit code.
@@ -223,8 +226,8 @@ A latch that was never set is open, so set it before any other process starts.
 Set does not change a closed latch, and down does not change an open one.
 
 A closed latch never expires. Use --wait if an event may never happen, and
-holdfast unlock NAME to open the latch by hand. A redlock:// store has no
-latches.
+holdfast unlock NAME to open the latch by hand. A latch that the store loses, as
+Redis can in a restart, is open. A redlock:// store has no latches.
 
 With --json, the result is an object on standard output with name, kind, state
 (open or closed) and, if closed, count. Wait also prints the events waiting and

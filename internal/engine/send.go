@@ -38,6 +38,18 @@ func Send[T any](ctx context.Context, e *Engine, patience time.Duration, request
 	return reply, unconfirmed, lockerr.WithContextError(err, ctx.Err())
 }
 
+// Read is Send for a request that changes nothing, and so has no outcome to be unsure of.
+func Read[T any](ctx context.Context, e *Engine, patience time.Duration, request func(context.Context) (T, error)) (T, error) {
+	reply, _, err := Send(ctx, e, patience, func(ctx context.Context) (T, error) {
+		reply, err := request(ctx)
+		if ctx.Err() != nil && errors.Is(err, driver.ErrUnknown) {
+			err = driver.ErrUnavailable
+		}
+		return reply, err
+	})
+	return reply, err
+}
+
 // ShouldRetry reports whether to repeat a request that has been failing since start.
 func (e *Engine) ShouldRetry(err error, start time.Time, patience time.Duration) bool {
 	return !isPermanent(err) && e.contacted.Load() && !e.Closing() && (patience < 0 || time.Since(start) < patience)

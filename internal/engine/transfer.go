@@ -14,7 +14,7 @@ import (
 // to a new owner ID, so no late request of an earlier owner can touch it.
 
 var (
-	errDetached = lockerr.Matching(errors.New("the lease was detached; use its handle"), lockerr.ErrNotHeld)
+	errDetached = lockerr.Matching(errors.New("Detach has ended the lease"), lockerr.ErrNotHeld)
 
 	errStaleHandle = &LostError{errors.New("the handle no longer holds the lock, which has expired or was " +
 		"released or adopted; check that this is the store that it came from")}
@@ -22,7 +22,7 @@ var (
 
 // Detach ends the handle and returns the detached hold. After any error except ErrInvalid, the
 // lock is released.
-func (hd *Handle) Detach(ctx context.Context) (driver.Hold, error) {
+func (hd *Handle) Detach(ctx context.Context, patience time.Duration) (driver.Hold, error) {
 	h, e := hd.hold, hd.hold.engine
 	if err := hd.beginDetach(); err != nil {
 		if !errors.Is(err, lockerr.ErrInvalid) {
@@ -31,7 +31,9 @@ func (hd *Handle) Detach(ctx context.Context) (driver.Hold, error) {
 		return driver.Hold{}, err
 	}
 	t := driver.Transfer{From: h.record, To: ownerid.New(e.clientID), TTL: h.cfg.TTL, Detached: true}
-	g, err := e.transfer(ctx, t, max(h.remaining(e.clock.Now()), 0))
+	ctx, cancel := despiteDetach(ctx)
+	defer cancel()
+	g, err := e.transfer(ctx, t, min(max(h.remaining(e.clock.Now()), 0), patience))
 	if cause := endCause(err); cause != nil {
 		err = cause
 	}
@@ -41,6 +43,18 @@ func (hd *Handle) Detach(ctx context.Context) (driver.Hold, error) {
 	h.emit(Released, err)
 	h.untrack(driver.Released{})
 	return driver.Hold{Name: h.record.Name, Kind: driver.Mutex, Owner: t.To, Token: g.Hold.Token, TTL: t.TTL}, err
+}
+
+// despiteDetach returns a context like ctx that stays alive if ctx belongs to the lease that
+// Detach has ended, as it does inside Do.
+func despiteDetach(ctx context.Context) (context.Context, context.CancelFunc) {
+	if ctx.Err() == nil || !errors.Is(context.Cause(ctx), errDetached) {
+		return ctx, func() {}
+	}
+	if deadline, ok := ctx.Deadline(); ok {
+		return context.WithDeadline(valuesOf(ctx), deadline)
+	}
+	return valuesOf(ctx), func() {}
 }
 
 // beginDetach ends the handle and its hold, without a release.

@@ -244,3 +244,33 @@ func TestHandleFormat(t *testing.T) {
 		}
 	})
 }
+
+func TestDetachWithTheLeasesOwnContext(t *testing.T) {
+	inBubble(t, func(e *env) {
+		c := e.open(nil)
+		var h holdfast.Handle
+		e.noErr(c.Do(e.Context(), "k", func(ctx context.Context, l *holdfast.Lease) (err error) {
+			ctx, cancel := context.WithTimeout(ctx, time.Minute)
+			defer cancel()
+			h, err = l.Detach(ctx)
+			return err
+		}))
+		l, err := c.Adopt(e.Context(), h, nil)
+		e.noErr(err)
+		h, err = l.Detach(l.Context())
+		e.noErr(errors.Join(err, c.Release(e.Context(), h)))
+	})
+}
+
+func TestOnlyAMutexCanBeDetached(t *testing.T) {
+	inBubble(t, func(e *env) {
+		c, ctx := e.open(nil), e.Context()
+		detach := func(ctx context.Context, l *holdfast.Lease) error { return errorOf(l.Detach(ctx)) }
+		for _, err := range []error{
+			c.Election("election", nil).Do(ctx, "", detach), errorOf(c.Once("once", time.Hour, nil).Do(ctx, detach)),
+			c.Multi([]string{"a"}, nil).Do(ctx, func(ctx context.Context, l *holdfast.MultiLease) error { return detach(ctx, l.Lease("a")) }),
+		} {
+			e.wantErr(err, holdfast.ErrInvalid)
+		}
+	})
+}

@@ -37,7 +37,7 @@ func (s *Store) ReadLatch(ctx context.Context, name string, patience time.Durati
 		}
 		return r, r.Check(Latch)
 	}
-	l, _, err := engine.Send(ctx, s.engine, patience, func(ctx context.Context) (driver.Latch, error) {
+	l, err := engine.Read(ctx, s.engine, patience, func(ctx context.Context) (driver.Latch, error) {
 		return s.latcher.Latch(ctx, name)
 	})
 	l.Name = name
@@ -79,7 +79,7 @@ func (s *Store) UpdateLatch(ctx context.Context, name string, op driver.LatchOp,
 		return s.latcher.UpdateLatch(ctx, u)
 	})
 	if err != nil && unconfirmed {
-		err = unknownOutcome(err)
+		err = unknownOutcome(ctx, err)
 	}
 	return before, err
 }
@@ -114,13 +114,13 @@ func (s *Store) updateRecord(ctx context.Context, u driver.LatchUpdate, patience
 		res, err := s.Put(ctx, next, old.Version, ttl, patience)
 		switch {
 		case err != nil && res.Unconfirmed:
-			return 0, unknownOutcome(err)
+			return 0, unknownOutcome(ctx, err)
 		case err != nil:
 			return 0, err
 		case res.Written || res.Stored.lists(u.ID):
 			return old.Count, nil
 		case res.Unconfirmed && !res.Stored.listsAllSince(old.Version):
-			return 0, unknownOutcome(errors.New("a reply was lost, and too many updates have followed"))
+			return 0, unknownOutcome(ctx, errors.New("a reply was lost, and too many updates have followed"))
 		}
 		backoff.Sleep(ctx, rand.N(min(2*time.Millisecond<<min(conflicts, 10), maxConflictDelay)))
 	}
@@ -161,6 +161,11 @@ func (r Record) listsAllSince(version int64) bool {
 	return len(r.Updates) < maxUpdates*idBytes || r.Version-version <= maxUpdates
 }
 
-func unknownOutcome(cause error) error {
-	return lockerr.Matching(fmt.Errorf("the latch may or may not have changed: %w; check its count before you try again", cause), driver.ErrUnknown)
+// unknownOutcome only quotes the cause, because a caller may repeat a call after ErrUnavailable.
+func unknownOutcome(ctx context.Context, cause error) error {
+	err := lockerr.Matching(fmt.Errorf("the latch may or may not have changed: %v; check its count before you try again", cause), driver.ErrUnknown)
+	if ctx.Err() != nil {
+		return lockerr.Matching(err, ctx.Err())
+	}
+	return err
 }

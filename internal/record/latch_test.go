@@ -58,8 +58,7 @@ func TestLatchMatchesModel(t *testing.T) {
 					count = 1 + s.Pick%5
 				}
 			case "down":
-				count = max(count-1, 0)
-				want = count
+				want, count = count-1, max(count-1, 0)
 				got, err = l.CountDown(ctx)
 			case "clear":
 				count, err = 0, l.Clear(ctx)
@@ -135,7 +134,7 @@ func TestCountDownSaysWhetherItMayHaveCounted(t *testing.T) {
 			c := e.open()
 			l := e.setLatch(c, 2)
 			c.always(drivertest.Put, *fault)
-			if _, err := l.CountDown(e.Context()); errors.Is(err, holdfast.ErrUnknown) != unknown || !errors.Is(err, holdfast.ErrUnavailable) {
+			if _, err := l.CountDown(e.Context()); errors.Is(err, holdfast.ErrUnknown) != unknown || errors.Is(err, holdfast.ErrUnavailable) == unknown {
 				e.Errorf("with %+v, CountDown returned %v", *fault, err)
 			}
 		})
@@ -213,7 +212,7 @@ func TestLatchWaitEnds(t *testing.T) {
 		l := e.setLatch(c, 3)
 		err := c.Latch("k", &holdfast.LatchOptions{Wait: time.Minute}).Wait(e.Context())
 		e.wantErr(err, holdfast.ErrHeld, context.DeadlineExceeded)
-		if want := `lock "k": the latch is closed with a count of 3, waited 1m0s`; err.Error() != want {
+		if want := `latch "k": closed with a count of 3, waited 1m0s`; err.Error() != want {
 			e.Errorf("error = %q, want %q", err, want)
 		}
 

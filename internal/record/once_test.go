@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -191,4 +192,33 @@ func TestResetDuringRun(t *testing.T) {
 			e.wantErr(errorOf(operator.Record(e.Context(), "k")), holdfast.ErrNotHeld)
 		})
 	}
+}
+
+// The last run was interrupted, and another starts between the reset's read and its write.
+func TestResetSparesALaterRun(t *testing.T) {
+	inBubble(t, func(e *env) {
+		c, operator := e.open(), e.open()
+		first, err := c.hourly().Start(e.Context())
+		e.must(errors.Join(err, first.Unlock()))
+		time.Sleep(time.Hour)
+		operator.always(drivertest.Put, drivertest.Fault{Before: time.Second})
+		reset := e.start(operator.hourly().Reset)
+		settle()
+		second, err := c.hourly().Start(e.Context())
+		e.must(errors.Join(err, reset.wait(), second.Unlock()))
+		e.wantErr(errorOf(c.hourly().Start(e.Context())), holdfast.ErrNotDue)
+	})
+}
+
+func TestCanceledStartSaysThatItMayCount(t *testing.T) {
+	inBubble(t, func(e *env) {
+		c := e.open()
+		c.always(drivertest.Put, drivertest.Fault{After: time.Second})
+		start := e.start(func(ctx context.Context) error { return errorOf(c.hourly().Start(ctx)) })
+		settle()
+		start.cancel()
+		if err := start.wait(); !errors.Is(err, context.Canceled) || !strings.Contains(err.Error(), "may count for this period") {
+			e.Errorf("error = %v", err)
+		}
+	})
 }

@@ -68,14 +68,18 @@ func (r Record) encode() []byte {
 
 // Check returns an error unless the name is unused or has the wanted kind.
 func (r Record) Check(wanted Kind) error {
-	if r.Version == 0 || r.Kind == wanted {
+	switch {
+	case r.Version == 0 || r.Kind == wanted:
 		return nil
+	case r.Token == 0 && r.Count == 0:
+		return fmt.Errorf("%w, or wait until an hour after its last use", KindError(r.Kind.String(), wanted))
 	}
 	return KindError(r.Kind.String(), wanted)
 }
 
-// NextVersion returns the version of the record that replaces r. A first version comes from
-// the clock, so that it is above those of an earlier record that has expired.
+// NextVersion returns the version of the record that replaces r by compare-and-set, as those
+// of runs and latches do. A first version comes from the clock, so that it is above those of an
+// earlier record that has expired. A leader's versions follow from its token instead.
 func (r Record) NextVersion() int64 {
 	if r.Version == 0 {
 		return max(time.Now().UnixMicro(), 1)

@@ -44,7 +44,7 @@ func (s *Store) Supports(k Kind) bool {
 
 // Get returns the record that is stored in the name's value. See engine.Send for patience.
 func (s *Store) Get(ctx context.Context, name string, patience time.Duration) (Record, error) {
-	v, _, err := engine.Send(ctx, s.engine, patience, func(ctx context.Context) (driver.Value, error) {
+	v, err := engine.Read(ctx, s.engine, patience, func(ctx context.Context) (driver.Value, error) {
 		return s.values.Get(ctx, name)
 	})
 	if err != nil {
@@ -97,10 +97,10 @@ func (s *Store) List(ctx context.Context) (all []Record, err error) {
 	var values []driver.Value
 	var latches []driver.Latch
 	if s.values != nil {
-		values, _, err = engine.Send(ctx, s.engine, 0, s.values.Values)
+		values, err = engine.Read(ctx, s.engine, 0, s.values.Values)
 	}
 	if err == nil && s.latcher != nil {
-		latches, _, err = engine.Send(ctx, s.engine, 0, s.latcher.Latches)
+		latches, err = engine.Read(ctx, s.engine, 0, s.latcher.Latches)
 	}
 	if err != nil {
 		return nil, err

@@ -57,6 +57,14 @@ func (vs *valueSet) put(p driver.Put, now time.Time) {
 	}
 }
 
+// ForgetValue simulates the loss of a name's value, for tests. It reports whether there was one.
+func (s *Server) ForgetValue(name string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	defer delete(s.values.all, name)
+	return s.values.get(name, time.Now()).Version != 0
+}
+
 func (c *store) Get(ctx context.Context, name string) (driver.Value, error) {
 	if err := c.ready(ctx); err != nil {
 		return driver.Value{}, err
