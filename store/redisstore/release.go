@@ -60,6 +60,9 @@ func (s *Store) release(ctx context.Context, keys keyspace.LockKeys, h driver.Ho
 		if reply.Importing && s.publishMode().UsesSharded() {
 			s.publishOnOldNode(ctx, n, channel)
 		}
+		if !subscribed && reply.Int(0) > 0 { // this client may have subscribed during the request
+			subscribed, member = s.subscriber.MayBeSubscribed(channel)
+		}
 		r.Waiters = s.otherWaiters(reply.Int(0), subscribed)
 		if reply.Len() > 1 {
 			r.Unqueued = s.otherWaiters(max(reply.Int(1), 0), subscribed && !member)
