@@ -97,8 +97,10 @@ func TestFullDisk(t *testing.T) {
 	p.want("ok", "remove other")
 	p.want("ok", "release %01000d", 0)
 	p.want(full, "fill 1000")
-	// The grant that failed may have needed more pages than a ping. The first ping uses up those.
-	p.call("ping")
+	// A grant that splits pages needs several times the space of a ping, so use up what it left.
+	for range 5 {
+		p.call("ping")
+	}
 	p.want(full, "ping")
 
 	// An existing database with no space for its WAL index is reported the same way.
