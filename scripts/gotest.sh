@@ -34,10 +34,9 @@ gotest() {
 }
 
 # gotest_race ARGUMENT... is gotest with the race detector, which needs a C compiler.
-# SQLite itself is not instrumented, because that makes its tests five times as costly.
 gotest_race() {
   if installed gcc; then
-    CGO_ENABLED=1 gotest -race -gcflags='modernc.org/...=-race=false' "$@"
+    CGO_ENABLED=1 gotest -race "$@"
   else
     echo "SKIP the race detector: missing gcc"
     CGO_ENABLED=0 gotest "$@"
