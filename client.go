@@ -34,7 +34,7 @@ func New(s driver.Store, o *Options) (*Client, error) {
 	}
 	c := &Client{store: s, profile: s.Profile(), id: ownerid.NewClientID(), opts: opts}
 	cfg := engine.Config{ClientID: c.id, Timeout: opts.Timeout}
-	if opts.Observer != nil {
+	if c.observed() {
 		cfg.Observer = c.emitEngineEvent
 	}
 	c.engine = engine.New(s, cfg)

@@ -73,8 +73,9 @@ func (c *Client) Adopt(ctx context.Context, h Handle, o *AdoptOptions) (*Lease, 
 		return nil, wrapContext(ctx, "adopt", d.hold.Name, err)
 	}
 	l := c.newLease(handle.Values(), handle)
-	if c.opts.Observer != nil {
-		c.emit(ctx, Event{Kind: Acquired, Name: l.Name(), Owner: handle.Record().Owner, Token: l.Token(), Waited: time.Since(start)})
+	if c.observed() {
+		c.emit(ctx, Event{Kind: Requested, Name: l.Name(), LockKind: l.Kind()})
+		c.emit(ctx, Event{Kind: Acquired, Name: l.Name(), LockKind: l.Kind(), Owner: handle.Record().Owner, Token: l.Token(), Waited: time.Since(start)})
 	}
 	return l, nil
 }

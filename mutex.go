@@ -73,44 +73,47 @@ func (m *Mutex) lock(ctx context.Context, acquire acquireFunc) (*Lease, error) {
 	if m == nil || m.client.checkOpened() != nil {
 		return nil, wrap("lock", m.Name(), errNoClient)
 	}
-	if m.client.opts.Observer == nil {
-		l, err := m.acquireOrReenter(ctx, acquire)
+	if !m.client.observed() {
+		l, _, err := m.acquireOrReenter(ctx, acquire)
 		return l, wrapContext(ctx, "lock", m.name, err)
 	}
 	start := time.Now()
-	l, err := m.acquireOrReenter(ctx, acquire)
+	kind := m.kind.String()
+	m.client.emit(ctx, Event{Kind: Requested, Name: m.name, LockKind: kind})
+	l, nested, err := m.acquireOrReenter(ctx, acquire)
 	if err != nil {
 		err = wrapContext(ctx, "lock", m.name, err)
-		m.client.emit(ctx, Event{Kind: Waited, Name: m.name, Err: err, Waited: time.Since(start)})
+		m.client.emit(ctx, Event{Kind: Waited, Name: m.name, LockKind: kind, Err: err, Waited: time.Since(start)})
 		return nil, err
 	}
 	m.client.emit(ctx, Event{
 		Kind: Acquired, Name: m.name, Owner: l.handle.Record().Owner, Token: l.Token(), Waited: time.Since(start),
+		LockKind: kind, Nested: nested,
 	})
 	return l, nil
 }
 
-func (m *Mutex) acquireOrReenter(ctx context.Context, acquire acquireFunc) (*Lease, error) {
+func (m *Mutex) acquireOrReenter(ctx context.Context, acquire acquireFunc) (_ *Lease, nested bool, err error) {
 	c := m.client
 	cfg, err := m.holdConfig()
 	if err != nil {
-		return nil, err
+		return nil, false, err
 	}
 	if err := c.checkActive(ctx); err != nil {
-		return nil, err
+		return nil, false, err
 	}
 	if outer := m.outerLease(ctx); outer != nil {
 		l, err := m.reenter(ctx, outer)
 		if err == nil || outer.handle.Err() == nil {
-			return l, err
+			return l, true, err
 		}
 		// The outer lease has just ended, so this is an ordinary acquisition.
 	}
 	h, err := acquire(engine.Key{Name: m.name, Kind: m.kind}, cfg)
 	if err != nil {
-		return nil, err
+		return nil, false, err
 	}
-	return c.newLease(h.Values(), h), nil
+	return c.newLease(h.Values(), h), false, nil
 }
 
 // holdConfig validates the lock's name, kind and options.

@@ -17,12 +17,34 @@ type Event struct {
 	Err    error         // the cause of a failure
 	Waited time.Duration // the time since the call, for Acquired and Waited
 	Held   time.Duration // the time since the grant
+
+	// LockKind is the way in which the lock is held or wanted, as in Lease.Kind. All events
+	// of one hold have the same, even after a downgrade.
+	LockKind string
+
+	// Nested marks an Acquired whose lease shares the hold of an outer lease.
+	Nested bool
+
+	// Ends marks the event that ends a hold: the first of Released, Lost and Leaked. Each
+	// Acquired that is not Nested has exactly one.
+	Ends bool
+
+	// Deadlock is the cycle that a Deadlocked event reports. It must not be modified.
+	Deadlock *Deadlock
+}
+
+// A Monitor turns a client's events into metrics, traces or logs. The packages in the folder
+// monitor provide them for Prometheus, OpenTelemetry and log/slog.
+type Monitor interface {
+	// Observe is called like Options.Observer, and also receives [Requested]. If the event
+	// belongs to a call or its lease, ctx has the values of that call's context.
+	Observe(ctx context.Context, e Event)
 }
 
 // EventKind is the type of an [Event].
 type EventKind uint8
 
-// The events that Options.Observer receives.
+// The events that Options.Observer and Options.Monitors receive.
 const (
 	Acquired         EventKind = iota + 1 // a lease was granted
 	AcquireFailed                         // a request of a waiting Lock failed; it is retried while a caller waits
@@ -36,11 +58,13 @@ const (
 	StoodBack                             // this client delays its requests so that others get a turn
 	SubscriptionUp                        // notifications from the store work again
 	SubscriptionDown                      // notifications from the store failed; waiters poll
+	Deadlocked                            // a waiting call is a member of a deadlock
+	Requested                             // for monitors only: a call began; one Acquired or Waited follows
 )
 
 var eventNames = [...]string{
 	"unknown", "acquired", "acquire failed", "waited", "released", "renewed late", "renewal failed",
-	"lost", "given back", "leaked", "stood back", "subscription up", "subscription down",
+	"lost", "given back", "leaked", "stood back", "subscription up", "subscription down", "deadlocked", "requested",
 }
 
 // String returns the event's name in lower case.
@@ -51,15 +75,21 @@ func (k EventKind) String() string {
 	return eventNames[k]
 }
 
-// emit shortens e's owner ID and calls the observer, if there is one.
+// observed reports whether anything receives the client's events.
+func (c *Client) observed() bool { return c.opts.Observer != nil || len(c.opts.Monitors) > 0 }
+
+// emit shortens e's owner ID and passes e to the observer and the monitors.
 func (c *Client) emit(ctx context.Context, e Event) {
-	if c.opts.Observer == nil {
-		return
-	}
 	if e.Owner != "" {
 		e.Owner = ownerid.Short(e.Owner)
 	}
-	c.opts.Observer(ctx, e)
+	// An observer may treat every event that it does not know as a problem.
+	if c.opts.Observer != nil && e.Kind != Requested {
+		c.opts.Observer(ctx, e)
+	}
+	for _, m := range c.opts.Monitors {
+		m.Observe(ctx, e)
+	}
 }
 
 var engineEventKinds = [...]EventKind{
@@ -76,5 +106,9 @@ var engineEventKinds = [...]EventKind{
 }
 
 func (c *Client) emitEngineEvent(ctx context.Context, e engine.Event) {
-	c.emit(ctx, Event{Kind: engineEventKinds[e.Kind], Name: e.Name, Owner: e.Owner, Token: e.Token, Err: e.Err, Held: e.Held})
+	event := Event{Kind: engineEventKinds[e.Kind], Name: e.Name, Owner: e.Owner, Token: e.Token, Err: e.Err, Held: e.Held, Ends: e.Ends}
+	if e.Name != "" {
+		event.LockKind = e.LockKind.String()
+	}
+	c.emit(ctx, event)
 }

@@ -3,6 +3,7 @@ package holdfast
 import (
 	"cmp"
 	"context"
+	"slices"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
@@ -31,6 +32,13 @@ type Options struct {
 	// Observer receives the client's events. It is called synchronously from several
 	// goroutines. It must not block or call the client.
 	Observer func(context.Context, Event)
+
+	// Monitors receive the events after Observer, in order and under the same rules.
+	Monitors []Monitor
+
+	// Deadlocks says what the client does about calls that wait for each other's locks. The
+	// default is ReportDeadlocks.
+	Deadlocks DeadlockPolicy
 }
 
 // MutexOptions configures a [Mutex]. A nil *MutexOptions selects the defaults.
@@ -115,6 +123,13 @@ func (o *Options) withDefaults() (Options, error) {
 	}
 	if !(r.Drift > 0 && r.Drift <= maxDrift) { // also rejects NaN
 		return r, lockerr.Invalid("Drift %v is out of range; use a fraction above 0 and up to %v", r.Drift, maxDrift)
+	}
+	if i := slices.Index(r.Monitors, nil); i >= 0 {
+		return r, lockerr.Invalid("Monitors[%d] is nil; remove it", i)
+	}
+	r.Monitors = slices.Clone(r.Monitors)
+	if r.Deadlocks > IgnoreDeadlocks {
+		return r, lockerr.Invalid("Deadlocks %d is unknown; use ReportDeadlocks, BreakDeadlocks or IgnoreDeadlocks", r.Deadlocks)
 	}
 	return r, nil
 }

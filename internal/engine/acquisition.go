@@ -123,7 +123,7 @@ func (a *acquisition) request(w *waiter) pause {
 	default:
 		a.failures++
 		queues.recordFailure(q, err)
-		a.engine.emit(w.values, Event{Kind: AcquireFailed, Name: q.key.Name, Err: err})
+		a.engine.emit(w.values, Event{Kind: AcquireFailed, Name: q.key.Name, LockKind: q.key.Kind, Err: err})
 		return pause{delay: backoff.Delay(a.failures)}
 	}
 	return pause{}

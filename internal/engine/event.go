@@ -15,6 +15,9 @@ type Event struct {
 	Token int64
 	Err   error
 	Held  time.Duration
+
+	LockKind driver.Kind
+	Ends     bool
 }
 
 // EventKind is the type of an Event.
@@ -47,10 +50,12 @@ func (h *hold) emit(kind EventKind, err error) {
 	}
 	h.mu.Lock()
 	values, turn := h.values, h.turn
+	ends := !turn.reportedEnd && (kind == Released || kind == Lost || kind == Leaked)
+	h.turn.reportedEnd = turn.reportedEnd || ends
 	h.mu.Unlock()
 	h.engine.emit(values, Event{
 		Kind: kind, Name: h.record.Name, Owner: h.record.Owner, Token: turn.token,
-		Err: err, Held: h.engine.clock.Now().Sub(h.granted) - turn.start,
+		Err: err, Held: h.engine.clock.Now().Sub(h.granted) - turn.start, LockKind: h.record.Kind, Ends: ends,
 	})
 }
 

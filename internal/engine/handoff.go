@@ -24,6 +24,8 @@ type turn struct {
 	spare   int32         // tokens left for later callers
 	limited bool          // see Handle.StartMaxHold
 	brief   bool          // the caller unlocked within handoffWindow
+
+	reportedEnd bool // see Event.Ends
 }
 
 // allowsLocalHandoff reports whether holds may be passed on. The limits of NoRenew,

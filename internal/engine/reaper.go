@@ -141,7 +141,7 @@ func (r *reaper) report(p *pendingRelease, reply driver.Released) {
 		return
 	}
 	if reply.Freed {
-		r.emit(p.values, Event{Kind: ReleasedInBackground, Name: p.record.Name, Owner: p.record.Owner, Token: p.record.Token})
+		r.emit(p.values, Event{Kind: ReleasedInBackground, Name: p.record.Name, Owner: p.record.Owner, Token: p.record.Token, LockKind: p.record.Kind})
 	}
 }
 
