@@ -30,6 +30,9 @@ func Main(argv []string) int {
 	return execute(newRootCmd(out), argv[1:], out)
 }
 
+// Commands returns the root of the command tree, for generating its manual.
+func Commands() *cobra.Command { return newRootCmd(output.NewStderrPrinter()) }
+
 // execute runs the subcommand that args select and prints its error.
 func execute(root *cobra.Command, args []string, out *output.Printer) int {
 	args, json, err := arrangeArgs(root, args)
@@ -69,6 +72,7 @@ problems that could lose locks.`,
   holdfast latch wait shards                       wait for other processes
   holdfast ls                                      list held locks
   holdfast unlock backup                           revoke a stuck lock
+  holdfast serve                                   see the locks in a browser
   holdfast doctor                                  check the store
   holdfast help run                                flags, exit codes, examples`,
 		SilenceErrors: true,
@@ -84,7 +88,7 @@ problems that could lose locks.`,
 	root.Version = version()
 	root.SetVersionTemplate(versionLine())
 	root.AddCommand(newRunCmd(out), newElectCmd(out), newLeaderCmd(out), newLsCmd(out), newShowCmd(out), newUnlockCmd(out), newDoctorCmd(out), newInitCmd(out), newVersionCmd())
-	root.AddCommand(newAcquireCmd(out), newRenewCmd(out), newReleaseCmd(out), newLatchCmd(out))
+	root.AddCommand(newAcquireCmd(out), newRenewCmd(out), newReleaseCmd(out), newLatchCmd(out), newServeCmd(out))
 	root.SetHelpCommand(newHelpCmd())
 	root.InitDefaultHelpCmd()
 	root.InitDefaultCompletionCmd()

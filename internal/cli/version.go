@@ -24,8 +24,15 @@ func versionLine() string {
 	return fmt.Sprintf("holdfast %s %s %s/%s\n", version(), runtime.Version(), runtime.GOOS, runtime.GOARCH)
 }
 
-// version returns the module version that go build recorded in the binary.
+// releaseVersion is set by scripts/release.sh, through the linker.
+var releaseVersion string
+
+// version returns the version of a release, or else the module version that go build
+// recorded in the binary.
 func version() string {
+	if releaseVersion != "" {
+		return releaseVersion
+	}
 	if b, ok := debug.ReadBuildInfo(); ok && b.Main.Version != "" {
 		return b.Main.Version
 	}
