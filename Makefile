@@ -41,7 +41,7 @@ bench-stores: servers ## compare the stores
 servers:
 	-@bash -c 'source scripts/common.sh && scripts/install.sh "$${STORE_SERVERS[@]}"' >&2
 
-release: ## build the command for all systems into build/
+release: ## build archives and packages into build/release; SYSTEMS=linux/amd64 selects systems
 	@scripts/release.sh
 
 clean: ## remove build/ and this module's test results

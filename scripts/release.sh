@@ -1,18 +1,102 @@
 #!/usr/bin/env bash
-# Builds the command for every system that it runs on, without cgo.
+# Builds an archive of the command for each system, deb and rpm packages for Linux, and
+# their checksums. docs/install.md describes the variables.
+#
+#   SYSTEMS=linux/amd64 scripts/release.sh
 set -euo pipefail
 source "$(dirname "$0")/common.sh"
 
-build() {
-  local os=$1 arch=$2 out=build/holdfast-$1-$2
-  [ "$os" != windows ] || out+=.exe
-  CGO_ENABLED=0 GOOS=$os GOARCH=$arch go build -trimpath -ldflags '-s -w' -o "$out" ./cmd/holdfast
+NFPM=github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.48.0
+supported=(linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 freebsd/amd64 windows/amd64)
+
+# git_version prints the tag of this commit, or else the last tag with the commit's time and
+# hash, which package managers sort after that tag.
+git_version() {
+  local tags=(git describe --tags --match 'v[0-9]*') dirty='' commit
+  git diff --quiet HEAD -- || dirty=.dirty
+  if [ -z "$dirty" ] && "${tags[@]}" --exact-match 2>/dev/null; then return; fi
+  commit=$(TZ=UTC git log -1 --abbrev=7 --format=%cd.g%h --date=format-local:%Y%m%d%H%M%S)
+  echo "$("${tags[@]}" --abbrev=0 2>/dev/null || echo v0.0.0)+$commit$dirty"
 }
 
-rm -rf build
-mkdir build
-for system in linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 freebsd/amd64 windows/amd64; do
-  stage "build for $system" build "${system%/*}" "${system#*/}"
+# documents writes the files that are the same for all systems.
+documents() {
+  local dir=$work/documents
+  mkdir -p "$dir"/{man,completions} && cp LICENSE README.md "$dir" &&
+    go run -trimpath ./scripts/manpages "$dir/man" "${VERSION%%+*}" && gzip -9n "$dir"/man/*.1 &&
+    go build -trimpath -o "$work/holdfast" ./cmd/holdfast &&
+    "$work/holdfast" completion bash >"$dir/completions/holdfast.bash" &&
+    "$work/holdfast" completion fish >"$dir/completions/holdfast.fish" &&
+    "$work/holdfast" completion zsh >"$dir/completions/_holdfast"
+}
+
+# licenses prints the license texts of Go and of the modules that are linked for GOOS.
+licenses() {
+  local modules module dir file found
+  modules=$(go list -deps -f '{{with .Module}}{{if not .Main}}{{.Path}}@{{.Version}} {{.Dir}}{{end}}{{end}}' ./cmd/holdfast | sort -u) || return
+  echo "The holdfast command contains the following software. The source of each module is"
+  echo "available with: go mod download MODULE@VERSION"
+  # Some distributions move Go's license out of GOROOT. golang.org/x/sys has the same text.
+  while read -r module dir; do
+    found=
+    for file in "$dir"/{LICEN[CS]E,COPYING,NOTICE,PATENTS}*; do
+      [ -f "$file" ] || continue
+      printf '\n==== %s: %s ====\n\n' "$module" "${file##*/}"
+      cat "$file"
+      found=1
+    done
+    [[ -n $found || $module == go1* ]] || die "$module has no license file in $dir"
+  done <<<"$(go env GOVERSION) $(go env GOROOT)"$'\n'"$modules"
+}
+
+# build OS ARCH writes the archive and the packages of one system.
+build() (
+  local name=holdfast_${VERSION#v}_$1_$2 format
+  export GOOS=$1 GOARCH=$2
+  cp -R "$work/documents" "$work/$name" && licenses >"$work/$name/THIRD_PARTY_LICENSES" &&
+    go build -trimpath -buildvcs=false -o "$work/$name/" \
+      -ldflags "-s -w -X $(go list -m)/internal/cli.releaseVersion=$VERSION" ./cmd/holdfast &&
+    cd "$work" && chmod -R u=rwX,go=rX "$name" && find "$name" -exec touch -d "@$SOURCE_DATE_EPOCH" {} + || exit
+  if [ "$1" = windows ]; then
+    find "$name" | sort | TZ=UTC zip -qX "out/$name.zip" -@
+  else
+    tar -c --sort=name --owner=0 --group=0 --numeric-owner "$name" | gzip -n >"out/$name.tar.gz"
+  fi || exit
+  [ "$1" = linux ] || exit 0
+  cd "$name" || exit
+  for format in deb rpm; do
+    ARCH=$2 "$nfpm" package --config "$config" --packager "$format" --target "$work/out" >/dev/null || exit
+  done
+)
+
+read -ra systems <<<"${SYSTEMS:-${supported[*]}}"
+for system in "${systems[@]}"; do
+  [[ " ${supported[*]} " == *" $system "* ]] || die "unknown system \"$system\" in SYSTEMS: expected some of ${supported[*]}"
 done
-cd build
-sha256sum holdfast-* | tee SHA256SUMS
+if git rev-parse -q --verify HEAD >/dev/null 2>&1; then
+  VERSION=${VERSION:-$(git_version)}
+  SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct)}
+fi
+[[ ${VERSION:-} =~ ^v[0-9]+\.[0-9]+\.[0-9]+(-[0-9A-Za-z.-]+)?(\+[0-9A-Za-z.]+)?$ ]] ||
+  die "the version \"${VERSION:-}\" is missing or invalid; set VERSION to one like v1.2.3"
+[[ $(tar --version) == *GNU* ]] || die "tar is not GNU tar; build the release on Linux"
+[[ ${systems[*]} != *windows* ]] || scripts/install.sh zip
+
+export VERSION SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(date +%s)} MAINTAINER=${MAINTAINER:-Holdfast maintainers} LC_ALL=C
+out=${RELEASE_DIR:-build/release} config=$PWD/scripts/nfpm.yaml nfpm=$PWD/build/${NFPM##*/}/nfpm
+work=$(mktemp -d "${TMPDIR:-/tmp}/holdfast-release.XXXXXX")
+trap 'rm -rf "$work"' EXIT
+mkdir -p "$work/out" "$out"
+
+unset GOOS GOARCH
+[[ ${systems[*]} != *linux* || -x $nfpm ]] || GOBIN=${nfpm%/*} stage "install nfpm" go install "$NFPM"
+export CGO_ENABLED=0
+stage "man pages and completions" documents
+for system in "${systems[@]}"; do
+  stage "build $VERSION for $system" build "${system%/*}" "${system#*/}"
+done
+
+# The last release is replaced only by a complete one.
+rm -f "$out"/holdfast[_-]*.{tar.gz,zip,deb,rpm}
+(cd "$work/out" && sha256sum holdfast*) | tee "$out/SHA256SUMS"
+mv "$work"/out/* "$out"

@@ -1,0 +1,28 @@
+# The deb and rpm packages. scripts/release.sh runs nfpm in the folder of an archive's files.
+name: holdfast
+arch: ${ARCH}
+version: ${VERSION}
+section: utils
+priority: optional
+maintainer: ${MAINTAINER}
+homepage: https://github.com/holdfast-go/holdfast
+license: Apache-2.0
+description: |-
+  Run commands under a distributed lock
+  Holdfast runs a command while it holds a lock in an embedded store, or in
+  Redis, PostgreSQL, MySQL, ZooKeeper or etcd. It also lists and revokes locks,
+  and serves a web console for them.
+umask: 0o022
+rpm:
+  buildhost: localhost # The default is the name of the machine.
+contents:
+  - {src: holdfast, dst: /usr/bin/holdfast}
+  - {src: man/*.1.gz, dst: /usr/share/man/man1/}
+  - {src: completions/holdfast.bash, dst: /usr/share/bash-completion/completions/holdfast}
+  - {src: completions/holdfast.fish, dst: /usr/share/fish/vendor_completions.d/holdfast.fish}
+  - {src: completions/_holdfast, dst: /usr/share/zsh/vendor-completions/_holdfast, packager: deb}
+  - {src: completions/_holdfast, dst: /usr/share/zsh/site-functions/_holdfast, packager: rpm}
+  - {dst: /usr/share/doc/holdfast, type: dir}
+  - {src: README.md, dst: /usr/share/doc/holdfast/README.md}
+  - {src: LICENSE, dst: /usr/share/doc/holdfast/copyright}
+  - {src: THIRD_PARTY_LICENSES, dst: /usr/share/doc/holdfast/THIRD_PARTY_LICENSES}
