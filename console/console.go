@@ -1,46 +1,126 @@
-// Package console serves a web console for the locks in a store.
+// Package console serves a web console for the locks in a store: who holds them, who waits,
+// deadlocks and the doctor's findings. It has the same data as JSON and as Prometheus metrics.
+//
+// A [Console] is an [http.Handler]. To mount it below the root, wrap it in [http.StripPrefix].
+// Its routes are:
+//
+//	/               the list of locks, with links to the other pages
+//	/api/v1/locks   the list as JSON
+//	/api/v1/lock    the holders, the queue and the timeline of the lock ?name=NAME
+//	/api/v1/doctor  the findings of holdfast.Client.Diagnose
+//	/metrics        gauges for the whole store
+//	/healthz        "ok" while the console runs
+//
+// Every route but /healthz and the login needs Options.Token, as a bearer token or through a
+// browser's session.
 package console
 
 import (
+	"cmp"
 	"crypto/rand"
 	"errors"
+	"fmt"
 	"log/slog"
 	"net/http"
 	"net/url"
+	"regexp"
+	"strings"
 	"time"
+	"unicode"
+	"unicode/utf8"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/console/internal/access"
+	"github.com/holdfast-go/holdfast/console/internal/snapshot"
 )
 
-// Options configure a Console.
+// Options configures a [Console].
 type Options struct {
-	Token       string
-	NoAuth      bool
+	// Token admits programs and browsers. It must have at least 16 characters, unless NoAuth
+	// is set. [NewToken] returns a suitable one.
+	Token string
+
+	// NoAuth admits every request. It is for a service that mounts the console behind its own
+	// authentication. Token must then be empty.
+	NoAuth bool
+
+	// AllowRevoke lets visitors revoke holds. By default the console is read-only.
 	AllowRevoke bool
-	Store       string
-	Refresh     time.Duration
-	Logger      *slog.Logger
+
+	// Store describes the store in the header of each page, and must contain no secret. The
+	// default is the type of the store.
+	Store string
+
+	// Refresh is how often the store is read and open pages are updated. The default is 2 s,
+	// and the minimum is 100 ms.
+	Refresh time.Duration
+
+	// Logger records each attempt to revoke a hold. The default is slog.Default().
+	Logger *slog.Logger
 }
 
-// A Console is the http.Handler of the web console.
-type Console struct{ mux *http.ServeMux }
+const (
+	minToken       = 16
+	defaultRefresh = 2 * time.Second
+	minRefresh     = 100 * time.Millisecond
+)
 
-// New returns a console for the store of locks.
+// A Console is the handler of the web console. It is safe for concurrent use.
+type Console struct {
+	locks   *holdfast.Client
+	opts    Options
+	reader  *snapshot.Reader
+	guard   *access.Guard // nil with NoAuth
+	origins http.CrossOriginProtection
+}
+
+// New returns a console for the store of locks. It reads the store in the background until
+// [Console.Close], whether or not a page is open. An unreachable store is not an error; the
+// console shows it. Invalid options are reported as [holdfast.ErrInvalid].
 func New(locks *holdfast.Client, o *Options) (*Console, error) {
-	if o == nil || !o.NoAuth && len(o.Token) < 16 {
-		return nil, errors.New("console: the token has fewer than 16 characters; use NewToken")
+	c := &Console{locks: locks, opts: *cmp.Or(o, new(Options))}
+	if err := c.check(); err != nil {
+		return nil, fmt.Errorf("console: %w: %w", holdfast.ErrInvalid, err)
 	}
-	return &Console{mux: http.NewServeMux()}, nil
+	if !c.opts.NoAuth {
+		c.guard = access.NewGuard(c.opts.Token)
+	}
+	c.opts.Store = hidePasswords(cmp.Or(c.opts.Store, locks.Store()))
+	c.opts.Refresh = cmp.Or(c.opts.Refresh, defaultRefresh)
+	c.opts.Logger = cmp.Or(c.opts.Logger, slog.Default())
+	c.reader = snapshot.NewReader(locks, c.opts.Refresh)
+	return c, nil
 }
 
-// ServeHTTP serves the console.
-func (c *Console) ServeHTTP(w http.ResponseWriter, r *http.Request) { c.mux.ServeHTTP(w, r) }
+func (c *Console) check() error {
+	switch o := c.opts; {
+	case c.locks.Store() == "":
+		return errors.New("there is no client; pass the result of holdfast.Open")
+	case o.NoAuth && o.Token != "":
+		return errors.New("both Token and NoAuth are set; set one of them")
+	case !o.NoAuth && utf8.RuneCountInString(o.Token) < minToken:
+		return fmt.Errorf("the token has fewer than %d characters; use a longer, random one", minToken)
+	case o.Token != strings.TrimSpace(o.Token) || strings.ContainsFunc(o.Token, unicode.IsControl):
+		return errors.New("the token has a line break, a control character or a space at either end; remove it")
+	case o.Refresh != 0 && o.Refresh < minRefresh:
+		return fmt.Errorf("the refresh interval %v is too short; use at least %v", o.Refresh, minRefresh)
+	}
+	return nil
+}
 
-// Close stops reading the store. It does not close the client.
-func (c *Console) Close() {}
+// hidePasswords protects a caller who passes the store's URL as its description.
+func hidePasswords(store string) string {
+	store = regexp.MustCompile(`(://[^:/@]*:).*@`).ReplaceAllString(store, "$1***@")
+	return regexp.MustCompile(`(?i)(password=)[^&]*`).ReplaceAllString(store, "$1***")
+}
+
+// Close stops reading the store, and waits for its reads to end. Later requests get status
+// 503. It does not close the client, and may be called more than once.
+func (c *Console) Close() { c.reader.Close() }
 
 // NewToken returns a random value for Options.Token.
 func NewToken() string { return rand.Text() }
 
-// LoginPath returns the link that signs a browser in, relative to the mount point.
+// LoginPath returns the link that signs a browser in. It is relative to the console's root and
+// has no leading slash. It contains the token, so keep it out of logs.
 func LoginPath(token string) string { return "login?token=" + url.QueryEscape(token) }

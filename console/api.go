@@ -1,0 +1,56 @@
+package console
+
+import (
+	"cmp"
+	"net/http"
+
+	"github.com/holdfast-go/holdfast/console/internal/api"
+	"github.com/holdfast-go/holdfast/console/internal/snapshot"
+)
+
+func (x *exchange) listJSON() {
+	q, queryErr := snapshot.ParseQuery(x.r.Form)
+	offset, offsetErr := x.number("offset")
+	limit, limitErr := x.number("limit")
+	if err := cmp.Or(queryErr, offsetErr, limitErr); err != nil {
+		x.refuse(http.StatusBadRequest, err)
+		return
+	}
+	s := x.reader.Latest(x.r.Context())
+	if s.ReadAt.IsZero() {
+		x.refuse(http.StatusServiceUnavailable, s.Err)
+		return
+	}
+	found, err := x.reader.Search(x.r.Context(), s, q)
+	page := found[min(offset, len(found)):]
+	if limit > 0 {
+		page = page[:min(limit, len(page))]
+	}
+	x.sendJSON(http.StatusOK, api.NewLocks(s, page, len(found), err))
+}
+
+func (x *exchange) lockJSON() {
+	switch d := x.detail(x.reader.Latest(x.r.Context())); {
+	case d == nil:
+	case d.Err != nil && d.Kind() == "": // an empty reply would say that the lock is free
+		x.refuse(http.StatusServiceUnavailable, d.Err)
+	default:
+		x.sendJSON(http.StatusOK, api.NewLock(d))
+	}
+}
+
+func (x *exchange) doctorJSON() {
+	check := x.reader.Diagnose(x.r.Context())
+	if check.Err != nil {
+		x.refuse(http.StatusServiceUnavailable, check.Err)
+		return
+	}
+	x.sendJSON(http.StatusOK, api.NewFindings(check))
+}
+
+func (x *exchange) metrics() {
+	x.send(http.StatusOK, api.MetricsType, api.Metrics(x.reader.Latest(x.r.Context())))
+}
+
+// health ignores the store: restarting the console would not repair it.
+func (x *exchange) health() { x.send(http.StatusOK, "text/plain; charset=utf-8", []byte("ok\n")) }

@@ -1,0 +1,148 @@
+// Package api has the console's replies to programs: JSON and Prometheus metrics. Their field
+// and metric names are a compatibility promise.
+package api
+
+import (
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/console/internal/snapshot"
+)
+
+// An Error is the body of a reply that has no data.
+type Error struct {
+	Error string `json:"error"`
+}
+
+// freshness starts each reply that has data of the store.
+type freshness struct {
+	ReadAt time.Time `json:"read_at"`
+	Stale  bool      `json:"stale"`
+	Error  string    `json:"error,omitempty"` // why it is stale
+}
+
+func newFreshness(readAt time.Time, err error) freshness {
+	f := freshness{ReadAt: utc(readAt)}
+	if err != nil {
+		f.Stale, f.Error = true, err.Error()
+	}
+	return f
+}
+
+// Locks is the reply of /api/v1/locks.
+type Locks struct {
+	freshness
+	Total     int        `json:"total"` // the names that match, on all pages
+	Omitted   int        `json:"omitted"`
+	Failures  []string   `json:"failures"`
+	Locks     []entry    `json:"locks"`
+	Deadlocks []deadlock `json:"deadlocks"`
+}
+
+// NewLocks returns a page of the total results of a search in s, which may have failed.
+func NewLocks(s *snapshot.Snapshot, page []*snapshot.Lock, total int, searchErr error) Locks {
+	reply := Locks{
+		freshness: newFreshness(s.ReadAt, s.Err), Total: total, Omitted: s.Omitted,
+		Failures:  messages(append([]error{s.RecordsErr, s.DeadlocksErr, searchErr}, s.Failures...)...),
+		Locks:     make([]entry, 0, len(page)),
+		Deadlocks: newDeadlocks(s.Deadlocks),
+	}
+	for _, l := range page {
+		reply.Locks = appendEntries(reply.Locks, l)
+	}
+	return reply
+}
+
+// Lock is the reply of /api/v1/lock.
+type Lock struct {
+	freshness
+	Name      string     `json:"name"`
+	Failures  []string   `json:"failures"`
+	Locks     []entry    `json:"locks"`
+	Queue     []waiter   `json:"queue,omitzero"` // absent if it is unknown
+	Timeline  []span     `json:"timeline"`
+	Deadlocks []deadlock `json:"deadlocks"`
+}
+
+type waiter struct {
+	Kind    string  `json:"kind"`
+	Client  process `json:"client"`
+	Foreign bool    `json:"foreign,omitempty"`
+	Permits int     `json:"permits,omitempty"`
+}
+
+type span struct {
+	Kind        string    `json:"kind"`
+	Token       int64     `json:"token,omitempty"`
+	Holder      *process  `json:"holder"`
+	Fingerprint string    `json:"fingerprint"`
+	Start       time.Time `json:"start"`
+	LastSeen    time.Time `json:"last_seen"`
+	Ended       bool      `json:"ended"`
+}
+
+// NewLock converts d.
+func NewLock(d *snapshot.Detail) Lock {
+	reply := Lock{
+		freshness: newFreshness(d.ReadAt, d.Err), Name: d.Name, Failures: messages(d.QueueErr),
+		Locks: appendEntries([]entry{}, d.Lock), Timeline: []span{}, Deadlocks: newDeadlocks(d.Deadlocks),
+	}
+	if !d.NoQueue && d.QueueErr == nil {
+		reply.Queue = []waiter{}
+	}
+	for _, w := range d.Queue {
+		client := process{Host: w.Host, PID: w.PID, Program: w.Program, Label: w.Label, Owner: w.Owner, Since: utc(w.Since)}
+		reply.Queue = append(reply.Queue, waiter{Kind: w.Kind, Client: client, Foreign: w.Foreign, Permits: w.Permits})
+	}
+	for _, s := range d.Timeline.Spans {
+		reply.Timeline = append(reply.Timeline, span{
+			Kind: s.Holder.Kind, Token: s.Holder.Token, Holder: newProcess(s.Holder), Fingerprint: s.Holder.Fingerprint,
+			Start: utc(s.Start), LastSeen: utc(s.LastSeen), Ended: s.Ended,
+		})
+	}
+	return reply
+}
+
+// Findings is the reply of /api/v1/doctor.
+type Findings struct {
+	ReadAt   time.Time          `json:"read_at"`
+	Findings []holdfast.Finding `json:"findings"`
+}
+
+// NewFindings converts a successful check.
+func NewFindings(r snapshot.Result[[]holdfast.Finding]) Findings {
+	return Findings{ReadAt: utc(r.ReadAt), Findings: r.Value}
+}
+
+type deadlock struct {
+	Members []member `json:"members"`
+}
+
+type member struct {
+	Client      process `json:"client"` // its Since is the start of the wait
+	Holds       string  `json:"holds"`
+	Fingerprint string  `json:"fingerprint"`
+	WaitsFor    string  `json:"waits_for"`
+	Kind        string  `json:"kind"`
+}
+
+func newDeadlocks(cycles []holdfast.Deadlock) []deadlock {
+	all := make([]deadlock, len(cycles))
+	for i, cycle := range cycles {
+		for _, m := range cycle.Members {
+			client := process{Host: m.Host, PID: m.PID, Program: m.Program, Label: m.Label, Owner: m.Owner, Since: utc(m.Since)}
+			all[i].Members = append(all[i].Members, member{client, m.Holds, m.Fingerprint, m.WaitsFor, m.Kind})
+		}
+	}
+	return all
+}
+
+func messages(errs ...error) []string {
+	all := []string{}
+	for _, err := range errs {
+		if err != nil {
+			all = append(all, err.Error())
+		}
+	}
+	return all
+}

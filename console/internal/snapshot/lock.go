@@ -1,0 +1,89 @@
+package snapshot
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+)
+
+// A Lock is everything that the store has under one name.
+type Lock struct {
+	Name       string
+	Holds      []holdfast.Holder
+	Record     *holdfast.Record // nil unless the name has a leader, a last run or a closed latch
+	ReadAt     time.Time
+	Deadlocked bool
+
+	Since        time.Time // of the oldest hold; zero if unknown
+	Until        time.Time // of the last hold to expire; zero if one has no expiry
+	Waiters      int       // -1 if unknown
+	InUse, Limit int       // the permits of a semaphore
+}
+
+func newLock(name string, holds []holdfast.Holder, record *holdfast.Record, readAt time.Time) *Lock {
+	l := &Lock{Name: name, Holds: holds, Record: record, ReadAt: readAt, Waiters: -1}
+	for i, h := range holds {
+		if !h.Since.IsZero() && (l.Since.IsZero() || h.Since.Before(l.Since)) {
+			l.Since = h.Since
+		}
+		if i == 0 || h.Until.IsZero() || !l.Until.IsZero() && h.Until.After(l.Until) {
+			l.Until = h.Until
+		}
+		l.Waiters = max(l.Waiters, h.Waiters)
+		l.InUse, l.Limit = l.InUse+h.Permits, max(l.Limit, h.Limit)
+	}
+	return l
+}
+
+// HeldForRecord reports whether the lock is held by the leader or the run of its record.
+func (l *Lock) HeldForRecord() bool {
+	if l.Record == nil || len(l.Holds) == 0 {
+		return false
+	}
+	token := cmp.Or(l.Record.Leader.Token, l.Record.LastRun.Token)
+	return token != 0 && token == l.Holds[0].Token
+}
+
+// Kind returns the kind of the record or else of the holds, or "" if there is neither.
+func (l *Lock) Kind() string {
+	switch {
+	case l.HeldForRecord(), len(l.Holds) == 0 && l.Record != nil:
+		return l.Record.Kind
+	case len(l.Holds) > 0:
+		return l.Holds[0].Kind
+	}
+	return ""
+}
+
+// Hold returns the hold with the given fingerprint and token.
+func (l *Lock) Hold(fingerprint string, token int64) (holdfast.Holder, bool) {
+	for _, h := range l.Holds {
+		if h.Fingerprint == fingerprint && h.Token == token {
+			return h, true
+		}
+	}
+	return holdfast.Holder{}, false
+}
+
+// HoldState returns "held", "revoked" or "resting".
+func HoldState(h holdfast.Holder) string {
+	switch {
+	case h.Revoked:
+		return "revoked"
+	case h.Resting:
+		return "resting"
+	}
+	return "held"
+}
+
+// RecordState returns the state of a record that has no hold, such as "closed".
+func RecordState(r *holdfast.Record) string {
+	switch r.Kind {
+	case "election":
+		return "leading"
+	case "once":
+		return string(r.LastRun.Outcome)
+	}
+	return "closed"
+}

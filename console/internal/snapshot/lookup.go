@@ -1,0 +1,76 @@
+package snapshot
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+)
+
+// DiagnoseInterval is the least time between two checks of the store, which write test locks.
+const DiagnoseInterval = 30 * time.Second
+
+// maxLookups is the number of names that may be looked up in one interval.
+const maxLookups = 64
+
+// Diagnose returns the findings of a recent check of the store.
+func (r *Reader) Diagnose(ctx context.Context) Result[[]holdfast.Finding] {
+	return r.findings.get(ctx, "")
+}
+
+// Lock returns the named lock, which has no holds if it is free. It asks the store unless s
+// lists a hold. With an error, the result is what s has.
+func (r *Reader) Lock(ctx context.Context, s *Snapshot, name string) (*Lock, error) {
+	l := s.Find(name)
+	if l == nil {
+		l = newLock(name, nil, nil, s.ReadAt)
+	}
+	if s.Err != nil || len(l.Holds) > 0 {
+		return l, s.Err
+	}
+	found := r.holders.get(ctx, name)
+	if found.Err != nil {
+		if l.Record != nil { // on Redis, the key of a latch is not a lock
+			return l, nil
+		}
+		return l, found.Err
+	}
+	return newLock(name, found.Value, l.Record, found.ReadAt), nil
+}
+
+// A Detail is all that is known about one lock.
+type Detail struct {
+	*Lock
+	Err error // why the lock could not be read
+
+	Queue    []holdfast.Waiter
+	NoQueue  bool  // the store cannot show a queue
+	QueueErr error // why Queue is missing
+
+	Deadlocks []holdfast.Deadlock // those that include the lock
+	Timeline  Timeline
+}
+
+// Detail returns the named lock with its queue and its timeline.
+func (r *Reader) Detail(ctx context.Context, s *Snapshot, name string) *Detail {
+	d := new(Detail)
+	d.Lock, d.Err = r.Lock(ctx, s, name)
+	d.Timeline = r.history.timeline(d.Lock)
+	for _, cycle := range s.Deadlocks {
+		if slices.ContainsFunc(cycle.Members, func(m holdfast.DeadlockMember) bool { return m.Holds == name }) {
+			d.Deadlocks = append(d.Deadlocks, cycle)
+		}
+	}
+	switch {
+	case d.Err != nil:
+		d.QueueErr = d.Err
+	case d.Waiters != 0 && d.Kind() != "latch":
+		queue := r.queues.get(ctx, name)
+		if d.NoQueue = errors.Is(queue.Err, holdfast.ErrRefused); !d.NoQueue {
+			d.Queue, d.QueueErr = queue.Value, queue.Err
+		}
+	}
+	return d
+}

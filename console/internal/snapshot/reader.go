@@ -1,0 +1,156 @@
+package snapshot
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+)
+
+const (
+	// readLimit ends a read of many requests, each of which the client's timeout limits.
+	readLimit = time.Minute
+
+	// slowRead is how long a read may take before the previous one counts as stale.
+	slowRead = 10 * time.Second
+)
+
+// ErrClosed is the error of a Reader after Close.
+var ErrClosed = errors.New("the console was closed")
+
+// A Reader reads a store at a fixed interval. It is safe for concurrent use.
+type Reader struct {
+	client   *holdfast.Client
+	interval time.Duration
+
+	latest   atomic.Pointer[Snapshot]
+	ready    chan struct{}      // closed after the first read
+	requests chan chan struct{} // from Refresh; each is closed after a read
+	history  *history
+
+	holders  *cache[[]holdfast.Holder]
+	queues   *cache[[]holdfast.Waiter]
+	findings *cache[[]holdfast.Finding]
+
+	ctx    context.Context // ends at Close
+	cancel context.CancelFunc
+	mu     sync.Mutex // orders start and Close
+	tasks  sync.WaitGroup
+}
+
+// NewReader starts to read the store of client.
+func NewReader(client *holdfast.Client, interval time.Duration) *Reader {
+	r := &Reader{
+		client: client, interval: interval, ready: make(chan struct{}), requests: make(chan chan struct{}),
+		history: newHistory(time.Now(), historyBytes),
+	}
+	r.ctx, r.cancel = context.WithCancel(context.Background())
+	r.holders = newCache(r.start, interval, maxLookups, client.HoldersOf)
+	r.queues = newCache(r.start, interval, maxLookups, client.Waiters)
+	r.findings = newCache(r.start, DiagnoseInterval, 1, func(ctx context.Context, _ string) ([]holdfast.Finding, error) {
+		return client.Diagnose(ctx)
+	})
+	r.latest.Store(new(Snapshot))
+	r.start(r.run)
+	return r
+}
+
+// Close ends the requests in flight and waits for them.
+func (r *Reader) Close() {
+	r.mu.Lock()
+	r.cancel()
+	r.mu.Unlock()
+	r.tasks.Wait()
+}
+
+// Closed reports whether Close was called.
+func (r *Reader) Closed() bool { return r.ctx.Err() != nil }
+
+// start runs task in a goroutine, unless the reader is closed.
+func (r *Reader) start(task func(context.Context)) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.Closed() {
+		return false
+	}
+	r.tasks.Go(func() { task(r.ctx) })
+	return true
+}
+
+func (r *Reader) run(ctx context.Context) {
+	for done := r.ready; ; {
+		began := time.Now()
+		r.latest.Store(r.read(ctx))
+		if done != nil {
+			close(done)
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case done = <-r.requests:
+		case <-time.After(max(r.interval, min(time.Since(began), slowRead))): // a slow store gets longer pauses
+			done = nil
+		}
+	}
+}
+
+func (r *Reader) read(ctx context.Context) *Snapshot {
+	ctx, cancel := context.WithTimeout(ctx, readLimit)
+	defer cancel()
+	list, err := r.client.List(ctx)
+	if err != nil {
+		return r.latest.Load().failed(err)
+	}
+	s := &Snapshot{ReadAt: time.Now(), Omitted: list.Omitted, Failures: list.Failures}
+	var records []holdfast.Record
+	records, s.RecordsErr = r.client.Records(ctx)
+	s.Deadlocks, s.DeadlocksErr = r.client.Deadlocks(ctx)
+	s.index(list.Holders, records)
+	r.history.update(list.Holders, s.ReadAt)
+	return s
+}
+
+// failed returns a copy of s that is marked as stale.
+func (s *Snapshot) failed(err error) *Snapshot {
+	stale := *s
+	stale.Err = err
+	return &stale
+}
+
+// Latest returns the result of the last read. It sends no request, and waits only for the
+// first read.
+func (r *Reader) Latest(ctx context.Context) *Snapshot {
+	select {
+	case <-r.ready:
+	case <-ctx.Done():
+	case <-time.After(slowRead):
+	}
+	s := r.latest.Load()
+	if s.Err == nil && time.Since(s.ReadAt) > 2*(r.interval+slowRead) {
+		return s.failed(fmt.Errorf("%w: it is slow to reply", holdfast.ErrUnavailable))
+	}
+	return s
+}
+
+// Refresh reads the store now, so that the next page shows a change to the named lock.
+func (r *Reader) Refresh(ctx context.Context, name string) {
+	ctx, cancel := context.WithTimeout(ctx, slowRead)
+	defer cancel()
+	r.holders.forget(name)
+	r.queues.forget(name)
+	done := make(chan struct{})
+	select {
+	case r.requests <- done:
+	case <-r.ctx.Done():
+		return
+	case <-ctx.Done():
+	}
+	select {
+	case <-done:
+	case <-ctx.Done():
+	}
+}

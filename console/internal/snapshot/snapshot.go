@@ -1,0 +1,99 @@
+// Package snapshot reads a store on behalf of all visitors of a console, so that the load on
+// the store does not depend on their number.
+package snapshot
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+)
+
+// A Snapshot is the state of the store at one time. It is shared, and must not be modified.
+type Snapshot struct {
+	ReadAt time.Time // zero if no read has succeeded
+	Err    error     // if not nil, the other fields are those of the last successful read
+
+	Locks     []*Lock // sorted by name
+	Omitted   int     // as in holdfast.Listing
+	Failures  []error // as in holdfast.Listing
+	Deadlocks []holdfast.Deadlock
+	Totals    Totals
+
+	RecordsErr   error // why leaders, runs and latches are missing
+	DeadlocksErr error // why Deadlocks is missing
+}
+
+// Totals summarize the held locks.
+type Totals struct {
+	Held    int
+	ByKind  map[string]int // by holdfast.Holder.Kind
+	Waiters int
+	Oldest  *Lock // the lock that has been held longest, apart from leaders and minimum holds; may be nil
+}
+
+// Find returns the lock with the given name, or nil if it is not listed.
+func (s *Snapshot) Find(name string) *Lock {
+	i, ok := slices.BinarySearchFunc(s.Locks, name, func(l *Lock, name string) int { return strings.Compare(l.Name, name) })
+	if !ok {
+		return nil
+	}
+	return s.Locks[i]
+}
+
+// OldestHold returns the age of Totals.Oldest when the store was read.
+func (s *Snapshot) OldestHold() time.Duration {
+	if s.Totals.Oldest == nil {
+		return 0
+	}
+	return max(s.ReadAt.Sub(s.Totals.Oldest.Since), 0)
+}
+
+// index builds Locks and Totals. The holders are sorted by name.
+func (s *Snapshot) index(holders []holdfast.Holder, records []holdfast.Record) {
+	recordOf := make(map[string]*holdfast.Record, len(records))
+	for i, r := range records {
+		recordOf[r.Name] = &records[i]
+	}
+	for len(holders) > 0 {
+		name, n := holders[0].Name, 1
+		for n < len(holders) && holders[n].Name == name {
+			n++
+		}
+		s.Locks = append(s.Locks, newLock(name, holders[:n:n], recordOf[name], s.ReadAt))
+		delete(recordOf, name)
+		holders = holders[n:]
+	}
+	for name, r := range recordOf {
+		s.Locks = append(s.Locks, newLock(name, nil, r, s.ReadAt))
+	}
+	slices.SortFunc(s.Locks, byName)
+
+	for _, d := range s.Deadlocks {
+		for _, m := range d.Members {
+			if l := s.Find(m.Holds); l != nil {
+				l.Deadlocked = true
+			}
+		}
+	}
+	s.Totals.ByKind = make(map[string]int)
+	for _, l := range s.Locks {
+		s.Totals.add(l)
+	}
+}
+
+func (t *Totals) add(l *Lock) {
+	if len(l.Holds) == 0 {
+		return
+	}
+	t.Held++
+	t.ByKind[l.Holds[0].Kind]++
+	t.Waiters += max(l.Waiters, 0)
+	if l.Since.IsZero() || l.Holds[0].Resting || l.Kind() == "election" {
+		return
+	}
+	if t.Oldest == nil || l.Since.Before(t.Oldest.Since) {
+		t.Oldest = l
+	}
+}

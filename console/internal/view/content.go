@@ -1,0 +1,107 @@
+package view
+
+import (
+	"strconv"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/console/internal/snapshot"
+)
+
+// PageSize is the number of locks on a page of the list.
+const PageSize = 50
+
+// A List is the content of the template "list".
+type List struct {
+	Query     snapshot.Query
+	SearchErr error
+	Locks     []*snapshot.Lock // those on this page
+	Total     int
+	Page      int // from 1
+	Pages     int
+}
+
+// NewList returns the given page of the results of a search, or else the last page.
+func NewList(q snapshot.Query, found []*snapshot.Lock, searchErr error, page int) List {
+	l := List{Query: q, SearchErr: searchErr, Total: len(found), Pages: max((len(found)+PageSize-1)/PageSize, 1)}
+	l.Page = min(max(page, 1), l.Pages)
+	l.Locks = found[(l.Page-1)*PageSize : min(l.Page*PageSize, len(found))]
+	return l
+}
+
+// First returns the position of the page's first lock, from 1.
+func (l List) First() int { return (l.Page-1)*PageSize + 1 }
+
+// Last returns the position of the page's last lock.
+func (l List) Last() int { return l.First() + len(l.Locks) - 1 }
+
+// PageURL returns the link to the page that is step pages after this one.
+func (l List) PageURL(step int) string {
+	v := l.Query.Values()
+	v.Set("page", strconv.Itoa(l.Page+step))
+	return "?" + v.Encode()
+}
+
+// A Column is a heading of the list, with the link that sorts by it.
+type Column struct {
+	Key, Title, URL string
+	Order           string // the value of aria-sort, or empty
+}
+
+// Columns returns the headings of the list.
+func (l List) Columns() []Column {
+	columns := []Column{
+		{Key: "name", Title: "Lock"},
+		{Key: "kind", Title: "Kind"},
+		{Key: "holder", Title: "Holder"},
+		{Key: "age", Title: "Held for"},
+		{Key: "left", Title: "Time left"},
+		{Key: "waiters", Title: "Waiters"},
+	}
+	for i := range columns {
+		c := &columns[i]
+		// The oldest and the most contended locks are the interesting ones.
+		next := snapshot.Query{Text: l.Query.Text, Sort: c.Key, Descending: c.Key == "age" || c.Key == "waiters"}
+		if c.Key == l.Query.Sort {
+			next.Descending, c.Order = !l.Query.Descending, "ascending"
+			if l.Query.Descending {
+				c.Order = "descending"
+			}
+		}
+		c.URL = "./?" + next.Values().Encode()
+	}
+	return columns
+}
+
+// maxRows limits the tables of a lock's page.
+const maxRows = 200
+
+// A Lock is the content of the template "lock".
+type Lock struct {
+	*snapshot.Detail
+	AllowRevoke bool
+	Revoked     bool // the visitor has just revoked a hold
+}
+
+// ShownHolds returns the holds that fit on the page.
+func (l Lock) ShownHolds() []holdfast.Holder { return l.Holds[:min(len(l.Holds), maxRows)] }
+
+// ShownQueue returns the waiters that fit on the page.
+func (l Lock) ShownQueue() []holdfast.Waiter { return l.Queue[:min(len(l.Queue), maxRows)] }
+
+// A Revoke is the content of the template "revoke".
+type Revoke struct {
+	Lock *snapshot.Lock
+	Hold holdfast.Holder
+}
+
+// A Login is the content of the template "login".
+type Login struct {
+	Next   string // the page to show afterwards
+	Failed bool
+}
+
+// A Message is the content of the template "message".
+type Message struct {
+	Err  error
+	Lock string // the name of the lock to link to, if any
+}

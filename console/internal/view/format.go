@@ -1,0 +1,126 @@
+package view
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/holdfast-go/holdfast"
+)
+
+// Text spells out the characters of s that are invisible or would reorder other text, so that
+// one name cannot pass for another. The templates escape HTML.
+func Text(s string) string {
+	var b strings.Builder
+	for _, r := range s {
+		if unicode.IsGraphic(r) {
+			b.WriteRune(r)
+		} else {
+			b.WriteString(strings.Trim(strconv.QuoteRune(r), "'"))
+		}
+	}
+	return b.String()
+}
+
+// sentence formats an error for a paragraph.
+func sentence(err error) string {
+	s := Text(strings.TrimPrefix(err.Error(), "holdfast: "))
+	first, size := utf8.DecodeRuneInString(s)
+	return string(unicode.ToUpper(first)) + strings.TrimSuffix(s[size:], ".") + "."
+}
+
+func unreachable(err error) bool { return errors.Is(err, holdfast.ErrUnavailable) }
+
+func refused(err error) bool { return errors.Is(err, holdfast.ErrRefused) }
+
+// number formats n, which is not negative, as in 10,000.
+func number(n int) string {
+	if n < 1000 {
+		return strconv.Itoa(n)
+	}
+	return fmt.Sprintf("%s,%03d", number(n/1000), n%1000)
+}
+
+func count(n int, noun string) string {
+	if n == 1 {
+		return "1 " + noun
+	}
+	return number(n) + " " + noun + "s"
+}
+
+// duration formats d with at most two units.
+func duration(d time.Duration) string {
+	s := int64(d / time.Second)
+	pair := func(a int64, aUnit string, b int64, bUnit string) string {
+		return fmt.Sprintf("%d%s %02d%s", a, aUnit, b, bUnit)
+	}
+	switch {
+	case s < 1:
+		return "<1s"
+	case s < 60:
+		return fmt.Sprintf("%ds", s)
+	case s < 3600:
+		return pair(s/60, "m", s%60, "s")
+	case s < 86400:
+		return pair(s/3600, "h", s/60%60, "m")
+	}
+	return pair(s/86400, "d", s/3600%24, "h")
+}
+
+func age(since, now time.Time) string {
+	if since.IsZero() {
+		return "–"
+	}
+	return duration(now.Sub(since))
+}
+
+// left formats the time until a hold expires.
+func left(until time.Time, session bool, now time.Time) string {
+	switch {
+	case session:
+		return "session"
+	case until.IsZero():
+		return "no expiry"
+	}
+	return duration(until.Sub(now))
+}
+
+// clock formats t in UTC, with the date unless it is today's.
+func clock(t time.Time) string {
+	if t = t.UTC(); t.Format(time.DateOnly) == time.Now().UTC().Format(time.DateOnly) {
+		return t.Format("15:04:05 MST")
+	}
+	return t.Format("2006-01-02 15:04:05 MST")
+}
+
+func kindName(kind string) string {
+	switch kind {
+	case "permit":
+		return "semaphore"
+	case "election":
+		return "leader"
+	}
+	return kind
+}
+
+// An identity describes a client in two lines.
+type identity struct{ What, Where string }
+
+// who describes a holder, a waiter or a member of a deadlock.
+func who(host string, pid int, program, label, owner string) identity {
+	id := identity{What: Text(cmp.Or(label, program, "owner "+owner))}
+	var where []string
+	if host != "" {
+		where = append(where, Text(host))
+	}
+	if pid != 0 {
+		where = append(where, "pid "+strconv.Itoa(pid))
+	}
+	id.Where = strings.Join(where, " · ")
+	return id
+}

@@ -1,0 +1,70 @@
+package console
+
+import (
+	"cmp"
+	"errors"
+	"net/http"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/console/internal/snapshot"
+	"github.com/holdfast-go/holdfast/console/internal/view"
+)
+
+// sendLive sends a page that shows s and updates itself.
+func (x *exchange) sendLive(s *snapshot.Snapshot, p view.Page) {
+	p.Snapshot, p.Refresh = s, x.opts.Refresh
+	if s.ReadAt.IsZero() {
+		x.sendPage(http.StatusServiceUnavailable, p)
+		return
+	}
+	x.sendPage(http.StatusOK, p)
+}
+
+func (x *exchange) listPage() {
+	q, queryErr := snapshot.ParseQuery(x.r.Form)
+	page, pageErr := x.number("page")
+	if err := cmp.Or(queryErr, pageErr); err != nil {
+		x.refuse(http.StatusBadRequest, err)
+		return
+	}
+	s := x.reader.Latest(x.r.Context())
+	found, err := x.reader.Search(x.r.Context(), s, q)
+	x.sendLive(s, view.Page{Template: "list", Title: "Locks", Content: view.NewList(q, found, err, page)})
+}
+
+var errNoName = errors.New("no lock is named; add ?name=NAME")
+
+// detail returns the lock that the request names. If there can be none, it replies and returns nil.
+func (x *exchange) detail(s *snapshot.Snapshot) *snapshot.Detail {
+	name := x.r.Form.Get("name")
+	if name == "" {
+		x.refuse(http.StatusBadRequest, errNoName)
+		return nil
+	}
+	d := x.reader.Detail(x.r.Context(), s, name)
+	if s.Err == nil && errors.Is(d.Err, holdfast.ErrInvalid) {
+		x.refuse(http.StatusBadRequest, d.Err)
+		return nil
+	}
+	return d
+}
+
+func (x *exchange) lockPage() {
+	s := x.reader.Latest(x.r.Context())
+	if d := x.detail(s); d != nil {
+		content := view.Lock{Detail: d, AllowRevoke: x.opts.AllowRevoke, Revoked: x.r.Form.Has("revoked")}
+		x.sendLive(s, view.Page{Template: "lock", Title: d.Name, Content: content})
+	}
+}
+
+func (x *exchange) deadlocksPage() {
+	x.sendLive(x.reader.Latest(x.r.Context()), view.Page{Template: "deadlocks", Title: "Deadlocks"})
+}
+
+func (x *exchange) doctorPage() {
+	check, status := x.reader.Diagnose(x.r.Context()), http.StatusOK
+	if check.Err != nil {
+		status = http.StatusServiceUnavailable
+	}
+	x.sendPage(status, view.Page{Template: "doctor", Title: "Doctor", Content: check, Snapshot: x.reader.Latest(x.r.Context())})
+}

@@ -1,0 +1,141 @@
+package console
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/url"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdfast-go/holdfast/console/internal/snapshot"
+	"github.com/holdfast-go/holdfast/console/internal/view"
+)
+
+// The limits of one request. The longest name takes 5 KB in the login form.
+const (
+	maxQuery    = 8 << 10
+	maxBody     = 16 << 10
+	readTime    = 10 * time.Second // for the body
+	handlerTime = 25 * time.Second
+	writeTime   = handlerTime + 5*time.Second
+)
+
+// A route has the handlers of a path, by method.
+type route map[string]func(*exchange)
+
+// findRoute returns nil for an unknown path. All pages are directly below the root, so that
+// they can link to each other without knowing where the console is mounted.
+func findRoute(path string) route {
+	const get, post = http.MethodGet, http.MethodPost
+	switch path {
+	case "":
+		return route{get: (*exchange).listPage}
+	case "lock":
+		return route{get: (*exchange).lockPage}
+	case "deadlocks":
+		return route{get: (*exchange).deadlocksPage}
+	case "doctor":
+		return route{get: (*exchange).doctorPage}
+	case "revoke":
+		return route{get: (*exchange).revokePage, post: (*exchange).revoke}
+	case "login":
+		return route{get: (*exchange).login, post: (*exchange).login}
+	case "logout":
+		return route{post: (*exchange).logout}
+	case "api/v1/locks":
+		return route{get: (*exchange).listJSON}
+	case "api/v1/lock":
+		return route{get: (*exchange).lockJSON}
+	case "api/v1/doctor":
+		return route{get: (*exchange).doctorJSON}
+	case "metrics":
+		return route{get: (*exchange).metrics}
+	case "healthz":
+		return route{get: (*exchange).health}
+	}
+	return nil
+}
+
+// ServeHTTP serves the routes that the package comment lists.
+func (c *Console) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	h := w.Header()
+	h.Set("Content-Security-Policy", view.Policy())
+	h.Set("X-Content-Type-Options", "nosniff")
+	h.Set("Referrer-Policy", "no-referrer")
+	h.Set("Cross-Origin-Resource-Policy", "same-origin")
+	h.Set("Cache-Control", "no-store")
+
+	// These fail only behind a wrapper that hides the connection. The server's limits remain.
+	control := http.NewResponseController(w)
+	_ = control.SetWriteDeadline(time.Now().Add(writeTime))
+	if r.ContentLength != 0 {
+		_ = control.SetReadDeadline(time.Now().Add(readTime))
+	}
+	ctx, cancel := context.WithTimeout(r.Context(), handlerTime)
+	defer cancel()
+
+	x := &exchange{Console: c, w: w, r: r.WithContext(ctx), path: strings.TrimPrefix(r.URL.Path, "/")}
+	x.admitted = c.guard == nil || c.guard.Admits(r)
+	x.serve()
+}
+
+func (x *exchange) serve() {
+	route, method := findRoute(x.path), x.r.Method
+	if method == http.MethodHead {
+		method = http.MethodGet
+	}
+	switch mount := x.mountWithoutSlash(); {
+	case len(x.r.URL.RawQuery) > maxQuery:
+		x.refuse(http.StatusRequestURITooLong, fmt.Errorf("the query has more than %d bytes; shorten it", maxQuery))
+	case mount != "":
+		x.redirect(&url.URL{Path: mount + "/", RawQuery: x.r.URL.RawQuery})
+	case !x.admitted && x.path != "healthz" && x.path != "login":
+		x.askForToken(false)
+	case x.origins.Check(x.r) != nil:
+		x.refuse(http.StatusForbidden, errors.New("the request came from another site; use the console's own pages"))
+	case route == nil:
+		x.refuse(http.StatusNotFound, errors.New("the console has no such page"))
+	case route[method] == nil:
+		allowed := strings.Join(slices.Sorted(maps.Keys(route)), ", ")
+		x.w.Header().Set("Allow", allowed)
+		x.refuse(http.StatusMethodNotAllowed, fmt.Errorf("this method is not allowed here; use %s", allowed))
+	case x.reader.Closed():
+		x.refuse(http.StatusServiceUnavailable, snapshot.ErrClosed)
+	case x.parseForm():
+		route[method](x)
+	}
+}
+
+// mountWithoutSlash returns the last segment of the mount point if the request is for that
+// path without a trailing slash, where relative links would miss the console.
+func (x *exchange) mountWithoutSlash() string {
+	if x.r.URL.Path != "" {
+		return ""
+	}
+	original, err := url.ParseRequestURI(x.r.RequestURI)
+	if err != nil {
+		return ""
+	}
+	_, last := path.Split(original.Path)
+	return last
+}
+
+// parseForm reports whether the request's parameters are valid. Otherwise it replies.
+func (x *exchange) parseForm() bool {
+	x.r.Body = http.MaxBytesReader(x.w, x.r.Body, maxBody)
+	err := x.r.ParseForm()
+	if _, tooLarge := errors.AsType[*http.MaxBytesError](err); tooLarge || x.r.ContentLength > maxBody {
+		x.refuse(http.StatusRequestEntityTooLarge, fmt.Errorf("the body has more than %d bytes; shorten it", maxBody))
+		return false
+	}
+	if err != nil { // it may quote a part of the token
+		x.refuse(http.StatusBadRequest, errors.New("the parameters are incomplete or malformed; URL-encode them"))
+		return false
+	}
+	return true
+}
