@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/deadlock"
 	"github.com/holdfast-go/holdfast/internal/engine"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/ownerid"
@@ -19,6 +20,7 @@ import (
 type Client struct {
 	engine  *engine.Engine
 	records *record.Store
+	waits   *deadlock.Store // nil if the store cannot keep waits
 	store   driver.Store
 	profile driver.Profile
 	id      string
@@ -39,8 +41,10 @@ func New(s driver.Store, o *Options) (*Client, error) {
 	}
 	c.engine = engine.New(s, cfg)
 	c.records = record.NewStore(c.engine, s)
+	info := c.info()
+	c.setUpDeadlocks(info)
 	if host, ok := s.(driver.Host); ok {
-		host.Attach(c.info(), c.engine.Notify)
+		host.Attach(info, c.engine.Notify)
 	}
 	return c, nil
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/deadlock"
 )
 
 // leaseContext is a context that is canceled when its lease ends. It wraps a standard
@@ -50,6 +51,9 @@ func (c *leaseContext) Value(key any) any {
 	held := c.checkHeld() // for every key, because context.Cause calls Value
 	if k, ok := key.(leaseKey); ok && held && k.matches(c.lease) {
 		return c.lease
+	}
+	if collector, ok := key.(*deadlock.Collector); ok {
+		collector.Add(c.lease.client.id, c.lease.handle)
 	}
 	return c.Context.Value(key)
 }

@@ -2,7 +2,13 @@ package holdfast
 
 import (
 	"context"
+	"fmt"
+	"strings"
 	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/deadlock"
+	"github.com/holdfast-go/holdfast/internal/engine"
 )
 
 // DeadlockPolicy says what a client does about deadlocks. See [Client.Deadlocks].
@@ -44,7 +50,64 @@ type DeadlockMember struct {
 	Since    time.Time // when it began to wait, on its own clock
 }
 
-// Deadlocks returns the deadlocks among all clients of the store.
-func (c *Client) Deadlocks(ctx context.Context) ([]Deadlock, error) {
-	return nil, c.checkOpened()
+// String describes the cycle in one line that is safe to print.
+func (d Deadlock) String() string {
+	var parts []string
+	for _, m := range d.Members {
+		parts = append(parts, fmt.Sprintf("pid %d on %q holds %q and waits for %q", m.PID, m.Host, m.Holds, m.WaitsFor))
+	}
+	return strings.Join(parts, ", ")
 }
+
+// Deadlocks returns the cycles of waiting calls among all clients of the store. Options.Timeout
+// limits each request. Where cycles overlap, it returns one of them.
+//
+// A call counts as holding the same client's leases that its context carries, as the context of
+// [Mutex.Do] does, and the earlier names of its [Multi]. After such a call has waited for three
+// seconds, its client records it in the store. A cycle is reported once each member has found
+// it and a later check has found it again, usually 5 to 15 seconds after it has formed.
+func (c *Client) Deadlocks(ctx context.Context) ([]Deadlock, error) {
+	const op = "list deadlocks"
+	if err := c.checkOpened(); err != nil || c.waits == nil {
+		return nil, wrap(op, "", err)
+	}
+	cycles, err := c.waits.List(ctx)
+	var found []Deadlock
+	for _, cycle := range cycles {
+		found = append(found, newDeadlock(cycle))
+	}
+	return found, wrapContext(ctx, op, "", err)
+}
+
+func newDeadlock(cycle deadlock.Cycle) (d Deadlock) {
+	previous := cycle[len(cycle)-1]
+	for _, m := range cycle {
+		d.Members = append(d.Members, DeadlockMember{
+			Owner: m.Client, Host: m.Host, PID: m.PID, Program: m.Program, Label: m.Label,
+			Holds: previous.Name, Fingerprint: m.Fingerprint, WaitsFor: m.Name, Kind: m.Kind, Since: time.UnixMilli(m.Since),
+		})
+		previous = m
+	}
+	return d
+}
+
+func (c *Client) setUpDeadlocks(info driver.ClientInfo) {
+	c.waits = deadlock.NewStore(c.engine, c.records, c.store)
+	if c.waits != nil && c.opts.Deadlocks != IgnoreDeadlocks {
+		cfg := deadlock.Config{Client: info, Breakable: c.opts.Deadlocks == BreakDeadlocks, Report: c.reportDeadlock}
+		c.engine.SetWaitWatcher(deadlock.NewDetector(c.waits, cfg))
+	}
+}
+
+// reportDeadlock implements deadlock.Config.Report.
+func (c *Client) reportDeadlock(ctx context.Context, key engine.Key, waited time.Duration, cycle deadlock.Cycle) error {
+	err := deadlockError{new(newDeadlock(cycle))}
+	c.emit(ctx, Event{Kind: Deadlocked, Name: key.Name, LockKind: key.Kind.String(), Waited: waited, Deadlock: err.cycle, Err: err})
+	return err
+}
+
+// deadlockError is ErrDeadlock with its cycle.
+type deadlockError struct{ cycle *Deadlock }
+
+func (e deadlockError) Error() string { return "deadlock: " + e.cycle.String() }
+func (e deadlockError) Unwrap() error { return ErrDeadlock }

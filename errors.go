@@ -32,9 +32,10 @@ var (
 	ErrRevoked = driver.ErrRevoked
 	// ErrNotHeld means that the lock was never acquired or is already released.
 	ErrNotHeld = lockerr.ErrNotHeld
-	// ErrDeadlock means that the context already holds the lock, so the call would wait
-	// for itself. The returned error also matches ErrHeld.
-	ErrDeadlock = errors.New("this context already holds it")
+	// ErrDeadlock means that the call would wait forever: its context already holds the
+	// lock, or it was chosen to break a cycle under BreakDeadlocks. The returned error
+	// also matches ErrHeld.
+	ErrDeadlock = errors.New("deadlock")
 	// ErrNotDue means that a Once skipped a run. See [NotDueError].
 	ErrNotDue = errors.New("not due")
 	// ErrKind means that the value stored under the name is not a lock of this kind, or
@@ -85,6 +86,9 @@ type HeldError struct {
 	// reader, had to queue behind a writer.
 	WriterWaiting bool
 
+	// Deadlock is the cycle that this call was made to break, or nil.
+	Deadlock *Deadlock
+
 	cause error
 }
 
@@ -97,9 +101,11 @@ func (e *HeldError) Error() string {
 	}
 	fmt.Fprintf(&b, "%s %q: ", noun, e.Name)
 	switch {
-	case errors.Is(e.cause, ErrDeadlock) && e.Kind == driver.Read.String():
+	case e.Deadlock != nil:
+		return b.String() + "deadlock: " + e.Deadlock.String() + "; release the other locks before trying again"
+	case e.cause == ErrDeadlock && e.Kind == driver.Read.String():
 		return b.String() + "this context holds it for reading, and a read lock cannot be upgraded; unlock it first"
-	case errors.Is(e.cause, ErrDeadlock):
+	case e.cause == ErrDeadlock:
 		return b.String() + "this context already holds it; set Reentrant to lock it again"
 	case errors.Is(e.cause, ErrTooManyWaiters):
 		return b.String() + "too many waiters; raise MaxWaiters"
@@ -152,10 +158,14 @@ func wrap(op, name string, err error) error {
 		return nil
 	}
 	if e, ok := err.(*engine.HeldError); ok {
-		return &HeldError{
+		held := &HeldError{
 			Name: name, Kind: e.Kind, Owner: e.Owner, Until: e.Until, Resting: e.Resting, Waited: e.Waited,
 			WriterWaiting: e.WriterWaiting, cause: e.Cause,
 		}
+		if broken, ok := e.Cause.(deadlockError); ok {
+			held.Deadlock, held.cause = broken.cycle, ErrDeadlock
+		}
+		return held
 	}
 	_, isHeld := errors.AsType[*HeldError](err)
 	_, isWrapped := errors.AsType[*opError](err)

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/holdfast-go/holdfast/internal/deadlock"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
@@ -185,11 +186,17 @@ func (c *multiContext) checkHeld() {
 }
 
 func (c *multiContext) Value(key any) any {
-	k, ok := key.(leaseKey)
-	if !ok {
+	switch k := key.(type) {
+	case leaseKey:
+		if lease := c.lease.Lease(k.name); lease.Check() == nil && k.matches(lease) {
+			return lease
+		}
+	case *deadlock.Collector:
+		for _, lease := range c.lease.leases {
+			k.Add(lease.client.id, lease.handle)
+		}
+	default:
 		c.checkHeld() // context.Cause calls Value
-	} else if lease := c.lease.Lease(k.name); lease.Check() == nil && k.matches(lease) {
-		return lease
 	}
 	return c.Context.Value(key)
 }

@@ -15,7 +15,7 @@ type Event struct {
 	Owner  string // the first 8 characters of Client.ID
 	Token  int64
 	Err    error         // the cause of a failure
-	Waited time.Duration // the time since the call, for Acquired and Waited
+	Waited time.Duration // the time since the call, for Acquired, Waited and Deadlocked
 	Held   time.Duration // the time since the grant
 
 	// LockKind is the way in which the lock is held or wanted, as in Lease.Kind. All events

@@ -46,6 +46,8 @@ type Engine struct {
 	renewer *renewer
 	reaper  *reaper
 
+	waitWatcher WaitWatcher // may be nil
+
 	requesters sync.Pool
 	lastConfig atomic.Pointer[HoldConfig]
 

@@ -23,6 +23,7 @@ type WaitLimits struct {
 	Patience   time.Duration // how long the store may be unavailable; negative means forever
 	FailIfFull bool          // a full store is retried only for fullPatience
 	MaxWaiters int           // 0 means no limit
+	Holding    []*Handle     // the caller's holds that its context does not carry
 }
 
 // Expired reports whether the deadline has passed.
@@ -91,12 +92,23 @@ func (e *Engine) await(ctx context.Context, w *waiter, limits WaitLimits) (*hold
 		defer t.Stop()
 		deadline = t.Fired()
 	}
-	left := limits.Patience - time.Since(w.since)
-	if limits.Patience < 0 {
-		left = timerq.Never
+	// One timer serves the Patience and the WaitWatcher, so that short waits need no other.
+	left, untilLong := timerq.Never, timerq.Never
+	if limits.Patience >= 0 {
+		left = limits.Patience - time.Since(w.since)
 	}
-	patience := e.timers.After(left)
-	defer func() { patience.Stop() }()
+	if e.waitWatcher != nil {
+		untilLong = longWait - time.Since(w.since)
+	}
+	timer := e.timers.After(min(left, untilLong))
+	var abort <-chan error
+	var endWatch func()
+	defer func() {
+		timer.Stop()
+		if endWatch != nil {
+			endWatch()
+		}
+	}()
 	var err error
 	for err == nil {
 		select {
@@ -107,9 +119,19 @@ func (e *Engine) await(ctx context.Context, w *waiter, limits WaitLimits) (*hold
 		case <-deadline:
 			deadline = nil
 			e.queues.expire(w)
-		case <-patience.Fired():
-			left, err = e.queues.patienceLeft(w, limits.Patience)
-			patience = e.timers.After(max(left, minPatienceCheck))
+		case cause := <-abort:
+			err = e.queues.abortError(w, cause)
+		case <-timer.Fired():
+			if untilLong != timerq.Never {
+				if untilLong = longWait - time.Since(w.since); untilLong <= 0 {
+					abort, endWatch = e.watchLongWait(w, limits)
+					untilLong = timerq.Never
+				}
+			}
+			if limits.Patience >= 0 {
+				left, err = e.queues.patienceLeft(w, limits.Patience)
+			}
+			timer = e.timers.After(min(max(left, minPatienceCheck), untilLong))
 		}
 	}
 	e.queues.cancel(w)

@@ -18,6 +18,7 @@ const (
 	Election Kind = "election"
 	Once     Kind = "once"
 	Latch    Kind = "latch"
+	Waits    Kind = "waits" // see package deadlock
 )
 
 // Record is the decoded form of a driver.Value. It is stored as JSON, and readers ignore the
@@ -44,6 +45,9 @@ type Record struct {
 	Count   int64  `json:"count,omitempty"`
 	Round   int64  `json:"round,omitempty"`
 	Updates []byte `json:"updates,omitempty"` // the IDs of the latest updates, 8 bytes each
+
+	// A record of waits only.
+	Waits json.RawMessage `json:"waits,omitempty"`
 }
 
 // IdleTTL is how long the record of an open latch or an election without a leader is kept. It

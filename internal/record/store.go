@@ -39,7 +39,7 @@ func NewStore(e *engine.Engine, s driver.Store) *Store {
 
 // Supports reports whether the store can keep records of that kind.
 func (s *Store) Supports(k Kind) bool {
-	return s.atomic || k == Election && s.values != nil || k == Latch && s.latcher != nil
+	return s.atomic || (k == Election || k == Waits) && s.values != nil || k == Latch && s.latcher != nil
 }
 
 // Get returns the record that is stored in the name's value. See engine.Send for patience.
@@ -94,14 +94,26 @@ func (s *Store) Find(ctx context.Context, name string) (r Record, err error) {
 
 // List returns the readable records, sorted by name.
 func (s *Store) List(ctx context.Context) (all []Record, err error) {
-	var values []driver.Value
 	var latches []driver.Latch
 	if s.values != nil {
-		values, err = engine.Read(ctx, s.engine, 0, s.values.Values)
+		all, err = s.ListValues(ctx)
 	}
 	if err == nil && s.latcher != nil {
 		latches, err = engine.Read(ctx, s.engine, 0, s.latcher.Latches)
 	}
+	if err != nil {
+		return nil, err
+	}
+	for _, l := range latches {
+		all = append(all, latchRecord(l))
+	}
+	slices.SortStableFunc(all, func(a, b Record) int { return strings.Compare(a.Name, b.Name) })
+	return all, nil
+}
+
+// ListValues is like List, but omits the latches that a store keeps in its own way.
+func (s *Store) ListValues(ctx context.Context) (all []Record, err error) {
+	values, err := engine.Read(ctx, s.engine, 0, s.values.Values)
 	if err != nil {
 		return nil, err
 	}
@@ -110,10 +122,6 @@ func (s *Store) List(ctx context.Context) (all []Record, err error) {
 			all = append(all, r)
 		}
 	}
-	for _, l := range latches {
-		all = append(all, latchRecord(l))
-	}
-	slices.SortStableFunc(all, func(a, b Record) int { return strings.Compare(a.Name, b.Name) })
 	return all, nil
 }
 
