@@ -1,0 +1,37 @@
+//go:build soak
+
+package packages
+
+import (
+	"path/filepath"
+	"testing"
+
+	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
+)
+
+const module = "github.com/holdfast-go/holdfast"
+
+// TestGoInstall installs the checkout's last commit, without the changes since. It would fail
+// for a replace directive, or for an embedded file that git or a module's zip file leaves out.
+func TestGoInstall(t *testing.T) {
+	testutil.NeedCommand(t, "git")
+	repo, err := filepath.Abs(checkout)
+	servertest.Check(t, err)
+	dir := t.TempDir()
+	config := filepath.Join(dir, "gitconfig")
+	run(t, dir, nil, "git", "config", "--file", config, "url.file://"+repo+".insteadOf", "https://"+module)
+	run(t, dir, nil, "git", "config", "--file", config, "safe.directory", "*")
+
+	// The user's module cache serves the dependencies to an empty one. So the module does not
+	// stay in a cache, and the installation needs no network.
+	run(t, checkout, nil, "go", "mod", "download")
+	proxy := filepath.Join(run(t, checkout, nil, "go", "env", "GOMODCACHE"), "cache", "download")
+	run(t, dir, []string{
+		"GIT_CONFIG_GLOBAL=" + config, "GIT_CONFIG_NOSYSTEM=1", "GIT_ALLOW_PROTOCOL=file",
+		"GOPRIVATE=" + module, "GONOPROXY=" + module, "GOPROXY=file://" + proxy, "GOSUMDB=off",
+		"GOMODCACHE=" + filepath.Join(dir, "modules"), "GOBIN=" + dir,
+		"GOFLAGS=-modcacherw -trimpath", "CGO_ENABLED=0", // as in a release, to share its build cache
+	}, "go", "install", module+"/cmd/holdfast@"+run(t, checkout, nil, "git", "rev-parse", "HEAD"))
+	checkCommand(t, filepath.Join(dir, "holdfast"))
+}
