@@ -1,0 +1,86 @@
+// Package otelmonitor reports a client's locks as OpenTelemetry metrics and spans.
+//
+// Add the result of [New] to holdfast.Options.Monitors. docs/monitoring.md lists the metrics,
+// spans and attributes.
+package otelmonitor
+
+import (
+	"context"
+
+	"go.opentelemetry.io/otel"
+	"go.opentelemetry.io/otel/attribute"
+	"go.opentelemetry.io/otel/metric"
+	"go.opentelemetry.io/otel/trace"
+
+	"github.com/holdfast-go/holdfast"
+)
+
+// scope is the name of the instrumentation scope.
+const scope = "github.com/holdfast-go/holdfast/monitor/otelmonitor"
+
+const (
+	groupKey     = attribute.Key("holdfast.group")
+	outcomeKey   = attribute.Key("holdfast.outcome")
+	causeKey     = attribute.Key("holdfast.cause")
+	operationKey = attribute.Key("holdfast.operation")
+	nameKey      = attribute.Key("holdfast.lock.name")
+	kindKey      = attribute.Key("holdfast.lock.kind")
+	tokenKey     = attribute.Key("holdfast.token")
+	ownerKey     = attribute.Key("holdfast.owner")
+	errorTypeKey = attribute.Key("error.type")
+)
+
+// Options configures a Monitor. A nil *Options selects the defaults.
+type Options struct {
+	// MeterProvider receives the metrics, and TracerProvider the spans. The defaults are the
+	// global providers. Pass a provider from a noop package to turn either off.
+	MeterProvider  metric.MeterProvider
+	TracerProvider trace.TracerProvider
+
+	// Group maps a lock's name to the metrics' attribute "holdfast.group", which is absent by
+	// default. It is called concurrently for each event, and must always return the same
+	// result for a name. After 50 groups, further ones share the value "overflow".
+	Group func(name string) string
+}
+
+// A Monitor is a [holdfast.Monitor] that records OpenTelemetry metrics and spans. Any number
+// of clients may share one.
+type Monitor struct {
+	metrics *metrics
+	tracer  trace.Tracer
+}
+
+// New returns a monitor. Set the global MeterProvider first, because it does not receive
+// earlier measurements, such as the counters' initial zeros. If the provider rejects an
+// instrument, New passes the error to [otel.Handle].
+func New(o *Options) *Monitor {
+	if o == nil {
+		o = new(Options)
+	}
+	meters, tracers := o.MeterProvider, o.TracerProvider
+	if meters == nil {
+		meters = otel.GetMeterProvider()
+	}
+	if tracers == nil {
+		tracers = otel.GetTracerProvider()
+	}
+	return &Monitor{metrics: newMetrics(meters.Meter(scope), o.Group), tracer: tracers.Tracer(scope)}
+}
+
+// Observe implements [holdfast.Monitor].
+func (m *Monitor) Observe(ctx context.Context, e holdfast.Event) {
+	if e.LockKind == "" { // the event concerns no lock
+		return
+	}
+	m.metrics.record(ctx, e)
+	// Without a parent, each wait and each hold would be a trace of its own.
+	if !trace.SpanContextFromContext(ctx).IsValid() {
+		return
+	}
+	switch {
+	case e.Kind == holdfast.Acquired || e.Kind == holdfast.Waited:
+		m.traceWait(ctx, e)
+	case e.Ends:
+		m.traceHold(ctx, e)
+	}
+}

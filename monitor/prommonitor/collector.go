@@ -1,0 +1,88 @@
+package prommonitor
+
+import (
+	"slices"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/holdfast-go/holdfast/monitor/internal/classify"
+	"github.com/holdfast-go/holdfast/monitor/internal/group"
+)
+
+// series are the metrics of one group. They are created together, so that each exists at
+// zero and no event needs a lookup by labels.
+type series struct {
+	wait          [len(classify.Outcomes)]prometheus.Observer
+	hold          prometheus.Observer
+	held, waiting prometheus.Gauge
+	losses        [len(classify.Causes)]prometheus.Counter
+
+	acquireFailures, releaseFailures, renewalFailures, lateRenewals, deadlocks prometheus.Counter
+}
+
+// A collector has all metrics, so that they are registered in one step and the monitors of
+// a registry share one limit on groups.
+type collector struct {
+	vectors []prometheus.Collector
+	groups  *group.Table[*series]
+}
+
+func newCollector(buckets []float64) *collector {
+	if buckets = slices.Compact(slices.Sorted(slices.Values(buckets))); len(buckets) == 0 {
+		buckets = classify.Buckets()
+	}
+	histogram := func(name, help string, labels ...string) *prometheus.HistogramVec {
+		return prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: name, Help: help, Buckets: buckets}, append(labels, "group"))
+	}
+	gauge := func(name, help string) *prometheus.GaugeVec {
+		return prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: name, Help: help}, []string{"group"})
+	}
+	counter := func(name, help string, labels ...string) *prometheus.CounterVec {
+		return prometheus.NewCounterVec(prometheus.CounterOpts{Name: name, Help: help}, append(labels, "group"))
+	}
+	var (
+		wait      = histogram("holdfast_wait_duration_seconds", "Duration of calls to acquire a lock.", "outcome")
+		hold      = histogram("holdfast_hold_duration_seconds", "Time from the grant of a lock to its release or loss.")
+		held      = gauge("holdfast_locks_held", "Locks that are held.")
+		waiting   = gauge("holdfast_calls_waiting", "Calls that are waiting for a lock.")
+		losses    = counter("holdfast_losses_total", "Holds that ended other than by their release.", "cause")
+		requests  = counter("holdfast_request_failures_total", "Failed requests of waiting calls and of Unlock.", "operation")
+		renewals  = counter("holdfast_renewal_failures_total", "Renewals that failed.")
+		late      = counter("holdfast_late_renewals_total", "Renewals that were confirmed more than a third of the TTL late.")
+		deadlocks = counter("holdfast_deadlocks_total", "Waiting calls that were found in a deadlock.")
+	)
+	return &collector{
+		vectors: []prometheus.Collector{wait, hold, held, waiting, losses, requests, renewals, late, deadlocks},
+		groups: group.NewTable(func(label string) *series {
+			s := &series{
+				hold:            hold.WithLabelValues(label),
+				held:            held.WithLabelValues(label),
+				waiting:         waiting.WithLabelValues(label),
+				acquireFailures: requests.WithLabelValues("acquire", label),
+				releaseFailures: requests.WithLabelValues("release", label),
+				renewalFailures: renewals.WithLabelValues(label),
+				lateRenewals:    late.WithLabelValues(label),
+				deadlocks:       deadlocks.WithLabelValues(label),
+			}
+			for i, outcome := range classify.Outcomes {
+				s.wait[i] = wait.WithLabelValues(outcome, label)
+			}
+			for i, cause := range classify.Causes {
+				s.losses[i] = losses.WithLabelValues(cause, label)
+			}
+			return s
+		}),
+	}
+}
+
+func (c *collector) Describe(ch chan<- *prometheus.Desc) {
+	for _, v := range c.vectors {
+		v.Describe(ch)
+	}
+}
+
+func (c *collector) Collect(ch chan<- prometheus.Metric) {
+	for _, v := range c.vectors {
+		v.Collect(ch)
+	}
+}

@@ -1,0 +1,90 @@
+# Unit tests for promtool. Each series has one sample a minute, and each test lists all alerts
+# that fire.
+rule_files:
+  - ../alerts.yml
+
+tests:
+  - name: only unplanned losses alert
+    interval: 1m
+    input_series:
+      - {series: 'holdfast_losses_total{cause="expired"}', values: 0 0 1x30}
+      - {series: 'holdfast_losses_total{cause="gone"}', values: 0 0 1x30}
+      - {series: 'holdfast_losses_total{cause="leaked"}', values: 0 0 1x30}
+      - {series: 'holdfast_losses_total{cause="revoked"}', values: 0 0 1x30}
+      - {series: 'holdfast_losses_total{cause="max_hold"}', values: 0 0 1x30}
+      - {series: 'holdfast_losses_total{cause="closed"}', values: 0 0 1x30}
+      - {series: holdfast_deadlocks_total, values: 0 0 1x30}
+    promql_expr_test:
+      - expr: &firing count without (alertstate, severity) (ALERTS{alertstate="firing"})
+        eval_time: 3m
+        exp_samples:
+          - {labels: '{alertname="HoldfastLockLost", cause="expired"}', value: 1}
+          - {labels: '{alertname="HoldfastLockLost", cause="gone"}', value: 1}
+          - {labels: '{alertname="HoldfastLeaseLeaked", cause="leaked"}', value: 1}
+          - {labels: '{alertname="HoldfastDeadlock"}', value: 1}
+      - {expr: *firing, eval_time: 15m}
+
+  - name: a wait alerts if nothing is acquired
+    interval: 1m
+    input_series:
+      - {series: 'holdfast_calls_waiting{instance="stuck"}', values: 1x20}
+      - {series: 'holdfast_wait_duration_seconds_count{instance="stuck", outcome="acquired"}', values: 0x20}
+      - {series: 'holdfast_wait_duration_seconds_count{instance="stuck", outcome="timeout"}', values: 0+1x20}
+      - {series: 'holdfast_calls_waiting{instance="busy"}', values: 9x20}
+      - {series: 'holdfast_wait_duration_seconds_count{instance="busy", outcome="acquired"}', values: 0+1x20}
+      - {series: 'holdfast_calls_waiting{instance="idle"}', values: 0x20}
+      - {series: 'holdfast_calls_waiting{instance="standby", group="election"}', values: 1x20}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 9m}
+    alert_rule_test:
+      - alertname: HoldfastWaitStuck
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: {instance: stuck, severity: warning}
+            exp_annotations:
+              summary: stuck has waited for 10 minutes without getting a lock; find the holder with holdfast ls.
+
+  - name: failures alert if they continue
+    interval: 1m
+    input_series:
+      - {series: 'holdfast_renewal_failures_total{instance="failing"}', values: 0+1x10}
+      - {series: 'holdfast_late_renewals_total{instance="late"}', values: 0+1x10}
+      - {series: 'holdfast_request_failures_total{instance="lock", operation="acquire"}', values: 0+1x10}
+      - {series: 'holdfast_wait_duration_seconds_count{instance="lock", outcome="error"}', values: 0+1x10}
+      - {series: 'holdfast_wait_duration_seconds_count{instance="trylock", outcome="error"}', values: 0+1x10}
+      - {series: 'holdfast_request_failures_total{instance="unlock", operation="release"}', values: 0+1x10}
+      - {series: 'holdfast_wait_duration_seconds_count{instance="contended", outcome="busy"}', values: 0+1x10}
+      - {series: 'holdfast_renewal_failures_total{instance="once"}', values: 0 5x10}
+      - {series: 'holdfast_request_failures_total{instance="once", operation="acquire"}', values: 0 5x10}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 4m}
+      - expr: *firing
+        eval_time: 7m
+        exp_samples:
+          - {labels: '{alertname="HoldfastRenewalsFailing", instance="failing"}', value: 1}
+          - {labels: '{alertname="HoldfastRenewalsFailing", instance="late"}', value: 1}
+          - {labels: '{alertname="HoldfastRequestsFailing", instance="lock"}', value: 1}
+          - {labels: '{alertname="HoldfastRequestsFailing", instance="trylock"}', value: 1}
+          - {labels: '{alertname="HoldfastRequestsFailing", instance="unlock"}', value: 1}
+
+  - name: the store
+    interval: 1m
+    input_series:
+      - {series: 'holdfast_store_up{instance="down"}', values: 0x10}
+      - {series: 'holdfast_store_up{instance="restarted"}', values: 1 1 1 1 1 0 0 1}
+      - {series: 'holdfast_store_deadlocks{instance="deadlocked"}', values: 1x10}
+      - {series: 'holdfast_store_deadlocks{instance="busy"}', values: 0x10}
+      - {series: 'holdfast_store_oldest_hold_seconds{instance="hung"}', values: 3601+60x10}
+      - {series: 'holdfast_store_waiters{instance="hung"}', values: 2x10}
+      - {series: 'holdfast_store_oldest_hold_seconds{instance="alone"}', values: 3601+60x10}
+      - {series: 'holdfast_store_waiters{instance="alone"}', values: 0x10}
+      - {series: 'holdfast_store_oldest_hold_seconds{instance="busy"}', values: 60x10}
+      - {series: 'holdfast_store_waiters{instance="busy"}', values: 9x10}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 0m}
+      - expr: *firing
+        eval_time: 6m
+        exp_samples:
+          - {labels: '{alertname="HoldfastStoreDown", instance="down"}', value: 1}
+          - {labels: '{alertname="HoldfastStoreDeadlock", instance="deadlocked"}', value: 1}
+          - {labels: '{alertname="HoldfastLongHold", instance="hung"}', value: 1}

@@ -1,0 +1,104 @@
+// Package slogmonitor writes a client's events to a [slog.Logger].
+//
+// Add the result of [New] to holdfast.Options.Monitors. Routine events have the level Debug,
+// so a healthy program logs nothing by default. docs/monitoring.md lists the levels.
+package slogmonitor
+
+import (
+	"context"
+	"log/slog"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/monitor/internal/classify"
+)
+
+// A Monitor is a [holdfast.Monitor] that logs. Any number of clients may share one.
+type Monitor struct {
+	logger *slog.Logger
+}
+
+// New returns a monitor that writes to logger, or to the current default logger if it is nil.
+// The handler receives the context of the call that caused an event. It runs synchronously,
+// so a handler that blocks delays renewals.
+func New(logger *slog.Logger) *Monitor { return &Monitor{logger} }
+
+// Observe implements [holdfast.Monitor].
+func (m *Monitor) Observe(ctx context.Context, e holdfast.Event) {
+	logger := m.logger
+	if logger == nil {
+		logger = slog.Default()
+	}
+	if level, message := describe(e); logger.Enabled(ctx, level) {
+		logger.LogAttrs(ctx, level, "holdfast: "+message, attributes(e)...)
+	}
+}
+
+var (
+	outcomeLevels = [len(classify.Outcomes)]slog.Level{
+		classify.Acquired: slog.LevelDebug,
+		classify.Busy:     slog.LevelDebug,
+		classify.Canceled: slog.LevelDebug,
+		classify.Timeout:  slog.LevelInfo,
+		classify.Error:    slog.LevelWarn,
+		classify.Deadlock: slog.LevelError,
+	}
+	causeLevels = [len(classify.Causes)]slog.Level{
+		classify.Closed:  slog.LevelInfo,
+		classify.MaxHold: slog.LevelWarn,
+		classify.Revoked: slog.LevelWarn,
+		classify.Expired: slog.LevelError,
+		classify.Gone:    slog.LevelError,
+		classify.Leaked:  slog.LevelError,
+	}
+)
+
+func describe(e holdfast.Event) (slog.Level, string) {
+	if cause, lost := classify.Loss(e); lost {
+		return causeLevels[cause], "lost"
+	}
+	if classify.ReleaseFailed(e) {
+		return slog.LevelWarn, "release failed"
+	}
+	level := slog.LevelDebug
+	switch e.Kind {
+	case holdfast.Waited:
+		return outcomeLevels[classify.OutcomeOf(e.Err)], "not acquired"
+	case holdfast.SubscriptionUp:
+		level = slog.LevelInfo
+	case holdfast.AcquireFailed, holdfast.RenewalFailed, holdfast.RenewedLate, holdfast.SubscriptionDown:
+		level = slog.LevelWarn
+	case holdfast.Deadlocked:
+		level = slog.LevelError
+	}
+	return level, e.Kind.String()
+}
+
+// attributes returns the fields of e that apply.
+func attributes(e holdfast.Event) []slog.Attr {
+	attrs := make([]slog.Attr, 0, 8)
+	if e.LockKind != "" {
+		attrs = append(attrs, slog.String("lock", e.Name), slog.String("kind", e.LockKind))
+	}
+	if e.Owner != "" {
+		attrs = append(attrs, slog.String("owner", e.Owner))
+	}
+	if e.Token != 0 {
+		attrs = append(attrs, slog.Int64("fencing_token", e.Token))
+	}
+	if e.Kind == holdfast.Waited {
+		attrs = append(attrs, slog.String("outcome", classify.OutcomeOf(e.Err).String()))
+	}
+	if cause, lost := classify.Loss(e); lost {
+		attrs = append(attrs, slog.String("cause", cause.String()))
+	}
+	if e.Waited > 0 {
+		attrs = append(attrs, slog.Duration("waited", e.Waited))
+	}
+	if e.Held > 0 {
+		attrs = append(attrs, slog.Duration("held", e.Held))
+	}
+	if e.Err != nil {
+		attrs = append(attrs, slog.Any("error", e.Err))
+	}
+	return attrs
+}
