@@ -31,6 +31,7 @@ func peerBenchmarks() []benchmark {
 	return []benchmark{
 		{redisStore, renewal, libraries("Holdfast", "redislock", "redsync", "rueidislock"), nil},
 		{redisStore, serial, all, []target{atMost("p50", 1.1, peers...), atMost("allocs", 45)}},
+		{redisStore, metricsCost, all[:1], []target{atMost("ratio", 1.05), {key: "control"}}},
 		{redisStore, parallel, all, []target{atLeast("rate", 2, peers...)}},
 		{redisStore, contended(2, 16), slices.Concat(all[:1], libraries("Holdfast NoHandoff"), all[1:]), []target{
 			atLeast("rate", 10, peers...), below("p99", 1, peers...), atLeast("share", 0.5),
