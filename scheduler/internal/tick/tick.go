@@ -1,0 +1,133 @@
+// Package tick decides which machine runs a tick of a scheduled job.
+//
+// A job's mutex alone does not do that, because a short job releases it before a machine with a
+// slower clock tries. No fixed minimum hold suits every schedule either. But each machine starts
+// a tick when its own clock shows the scheduled time, so all of them derive the same name from
+// their clocks, however those differ. The first to lock that name has claimed the tick.
+package tick
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+)
+
+const (
+	// claimTime is how long a tick stays claimed. The names repeat every minute, which bounds
+	// their number, so this plus the difference between the clocks must be less than a minute.
+	claimTime = 30 * time.Second
+
+	// early is how long before its second a tick may start, as after a correction of the clock.
+	early = 100 * time.Millisecond
+
+	// sameTick is the time within which two calls mean one tick, as when schedulers share a Guard.
+	sameTick = 50 * time.Millisecond
+)
+
+// A Guard acquires the locks of one scheduler's jobs. It is safe for concurrent use.
+type Guard struct {
+	Locks   *holdfast.Client
+	Options holdfast.MutexOptions // for the jobs' locks; AtLeast replaces the claims
+	Now     func() time.Time      // the scheduler's clock
+
+	mu      sync.Mutex
+	running map[string]*holdfast.Lease // nil while Acquire is in progress
+	second  int64                      // the Unix time that ticks refers to
+	ticks   map[string]count
+}
+
+// A count is the number of a job's ticks in one second.
+type count struct {
+	n    int
+	last time.Time
+}
+
+// Acquire returns a lease if the caller is to run the named job now and then call Release. Its error
+// matches [holdfast.ErrHeld] if the tick is skipped because of another run.
+func (g *Guard) Acquire(ctx context.Context, name string) (*holdfast.Lease, error) {
+	g.mu.Lock()
+	claim := g.claimName(name)
+	// The store would admit a second run here if the first has lost its lock.
+	if _, ok := g.running[name]; ok {
+		g.mu.Unlock()
+		return nil, fmt.Errorf("this process is already running the job: %w", &holdfast.HeldError{Name: name})
+	}
+	if g.running == nil {
+		g.running = map[string]*holdfast.Lease{}
+	}
+	g.running[name] = nil
+	g.mu.Unlock()
+
+	lease, err := g.lock(ctx, name, claim)
+
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if err != nil {
+		delete(g.running, name)
+		return nil, err
+	}
+	g.running[name] = lease
+	return lease, nil
+}
+
+// claimName names the current tick by its second of the minute, and numbers any further ticks in
+// that second. The caller holds g.mu.
+func (g *Guard) claimName(name string) string {
+	now := g.Now().Add(early)
+	if g.ticks == nil || g.second != now.Unix() {
+		g.second, g.ticks = now.Unix(), map[string]count{}
+	}
+	c := g.ticks[name]
+	if now.Sub(c.last) >= sameTick {
+		c = count{c.n + 1, now}
+		g.ticks[name] = c
+	}
+	if c.n > 1 {
+		return fmt.Sprintf("%s@%02d.%d", name, g.second%60, c.n)
+	}
+	return fmt.Sprintf("%s@%02d", name, g.second%60)
+}
+
+// lock claims the tick first. In the other order, a machine that is late for one tick could hold
+// the job's lock just when another needs it for the next.
+func (g *Guard) lock(ctx context.Context, name, claim string) (*holdfast.Lease, error) {
+	if g.Options.AtLeast == 0 {
+		d := min(cmp.Or(g.Options.TTL, claimTime), claimTime) // a quorum may allow no more than the TTL
+		claimed, err := g.Locks.Mutex(claim, &holdfast.MutexOptions{TTL: d, AtLeast: d}).TryLock(ctx)
+		if errors.Is(err, holdfast.ErrHeld) {
+			return nil, fmt.Errorf("the tick is already claimed: %w", err)
+		}
+		if err != nil {
+			return nil, err
+		}
+		defer claimed.Unlock() // if this fails, the claim expires at the same time
+	}
+	return g.Locks.Mutex(name, &g.Options).TryLock(ctx)
+}
+
+// Lease returns the lease of the named job between Acquire and Release, and otherwise nil.
+func (g *Guard) Lease(name string) *holdfast.Lease {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.running[name]
+}
+
+// Release unlocks a lease that Acquire returned. It returns the reason if the lease had ended
+// early, or else the error of the release.
+func (g *Guard) Release(lease *holdfast.Lease) error {
+	err := cmp.Or(lease.Check(), lease.Unlock())
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.running[lease.Name()] == lease {
+		delete(g.running, lease.Name())
+	}
+	if errors.Is(err, holdfast.ErrNotHeld) { // the job has unlocked it
+		return nil
+	}
+	return err
+}
