@@ -33,14 +33,17 @@ func run(t *testing.T, dir string, env []string, args ...string) string {
 	return strings.TrimSpace(string(out))
 }
 
+// lastCommit returns the hash of the checkout's last commit.
+func lastCommit(t *testing.T) string { return run(t, checkout, nil, "git", "rev-parse", "HEAD") }
+
 // checkCommand uses an installed command as a new user would, in an empty home directory.
-// Its version must contain the hash of the checkout's commit, or be a tag of that commit.
-func checkCommand(t *testing.T, program string) {
+// Its version must contain the hash of commit, or be one of its tags.
+func checkCommand(t *testing.T, program, commit string) {
 	home := t.TempDir()
 	env := []string{"HOME=" + home, "XDG_STATE_HOME=" + home, "HOLDFAST_STORE=sqlite:"}
 
 	version := strings.Fields(run(t, home, env, program, "version"))[1]
-	commit, tags := run(t, checkout, nil, "git", "rev-parse", "HEAD"), run(t, checkout, nil, "git", "tag", "--points-at", "HEAD")
+	tags := run(t, checkout, nil, "git", "tag", "--points-at", commit)
 	if !strings.Contains(version, commit[:7]) && !strings.Contains(tags, version) {
 		t.Errorf("version = %s, want that of commit %s", version, commit)
 	}

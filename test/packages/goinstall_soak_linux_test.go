@@ -18,7 +18,7 @@ func TestGoInstall(t *testing.T) {
 	testutil.NeedCommand(t, "git")
 	repo, err := filepath.Abs(checkout)
 	servertest.Check(t, err)
-	dir := t.TempDir()
+	dir, commit := t.TempDir(), lastCommit(t)
 	config := filepath.Join(dir, "gitconfig")
 	run(t, dir, nil, "git", "config", "--file", config, "url.file://"+repo+".insteadOf", "https://"+module)
 	run(t, dir, nil, "git", "config", "--file", config, "safe.directory", "*")
@@ -32,6 +32,6 @@ func TestGoInstall(t *testing.T) {
 		"GOPRIVATE=" + module, "GONOPROXY=" + module, "GOPROXY=file://" + proxy, "GOSUMDB=off",
 		"GOMODCACHE=" + filepath.Join(dir, "modules"), "GOBIN=" + dir,
 		"GOFLAGS=-modcacherw -trimpath", "CGO_ENABLED=0", // as in a release, to share its build cache
-	}, "go", "install", module+"/cmd/holdfast@"+run(t, checkout, nil, "git", "rev-parse", "HEAD"))
-	checkCommand(t, filepath.Join(dir, "holdfast"))
+	}, "go", "install", module+"/cmd/holdfast@"+commit)
+	checkCommand(t, filepath.Join(dir, "holdfast"), commit)
 }

@@ -20,7 +20,7 @@ func TestRelease(t *testing.T) {
 	for _, tool := range []string{"git", "make", "dpkg", "rpm", "man"} {
 		testutil.NeedCommand(t, tool)
 	}
-	dir := t.TempDir()
+	dir, commit := t.TempDir(), lastCommit(t)
 	run(t, checkout, []string{"RELEASE_DIR=" + dir, "VERSION="}, "make", "release", "SYSTEMS=linux/"+runtime.GOARCH)
 	if got := run(t, dir, []string{"LC_ALL=C"}, "sha256sum", "--check", "SHA256SUMS"); strings.Count(got, ": OK") != 3 {
 		t.Errorf("checksums:\n%s\nwant those of an archive and two packages", got)
@@ -44,11 +44,11 @@ func TestRelease(t *testing.T) {
 				t.Error("the command links the generator of the man pages")
 			}
 		}
-		checkCommand(t, program)
+		checkCommand(t, program, commit)
 	})
 	t.Run("deb", func(t *testing.T) {
 		root := installDeb(t, deb)
-		checkCommand(t, filepath.Join(root, "usr/bin/holdfast"))
+		checkCommand(t, filepath.Join(root, "usr/bin/holdfast"), commit)
 		share := filepath.Join(root, "usr/share")
 		if page := run(t, root, nil, "man", "-M", filepath.Join(share, "man"), "holdfast", "serve"); !strings.Contains(page, "--allow-revoke") {
 			t.Errorf("man holdfast serve:\n%s", page)
