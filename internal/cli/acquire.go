@@ -109,7 +109,11 @@ func (r *runner) open(ctx context.Context, timeout time.Duration) (err error) {
 	defer cancel()
 	// A nested run may only read, which a store that cannot grant locks still allows.
 	mayBorrow := slices.ContainsFunc(r.held, func(o outerLock) bool { return slices.Contains(r.cursor.names, o.Name) })
-	r.store, err = openStore(ctx, &r.flags.storeFlags, r.out, holdfast.Options{Label: r.label(), Observer: r.observe, NoPing: mayBorrow})
+	o := holdfast.Options{Label: r.label(), Observer: r.observe, NoPing: mayBorrow}
+	if r.flags.breakDeadlock {
+		o.Deadlocks = holdfast.BreakDeadlocks
+	}
+	r.store, err = openStore(ctx, &r.flags.storeFlags, r.out, o)
 	return err
 }
 
@@ -132,7 +136,7 @@ func (r *runner) label() string {
 
 func (r *runner) lock(ctx context.Context) ([]*holdfast.Lease, error) {
 	r.cursor.index.Store(0)
-	leases, err := r.tryOrWait(ctx)
+	leases, err := r.tryOrWait(withOuterLocks(ctx, r.held))
 	for _, lease := range leases {
 		r.out.Emit(output.Event{
 			Event: "acquired", Name: lease.Name(), Token: lease.Token(), Kind: lease.Kind(), Waited: output.Seconds(time.Since(r.start)),
@@ -143,6 +147,8 @@ func (r *runner) lock(ctx context.Context) ([]*holdfast.Lease, error) {
 		return nil, r.reportSkipped(skip)
 	}
 	switch {
+	case errors.Is(err, holdfast.ErrDeadlock):
+		return nil, exit.Errorf(exit.Deadlock, "stopped waiting for lock %q to end a deadlock%s", r.cursor.name(), r.notRun())
 	case ctx.Err() == nil && errors.Is(err, holdfast.ErrHeld):
 		return nil, r.reportHeld(ctx, err, time.Since(r.start))
 	case errors.Is(err, holdfast.ErrMaxHold):

@@ -54,15 +54,15 @@ func (s *storeFlags) resolve(c *cobra.Command) error {
 type runFlags struct {
 	storeFlags
 	kindFlags
-	wait, ttl, maxHold, atLeast, killGrace time.Duration
-	noWait, fair, signalCommand            bool
-	also                                   []string
-	label, command                         string
-	value                                  string // what a leader publishes
-	onLost                                 string
-	heldExit                               int // -1 if not set
-	quiet, json                            bool
-	lockFlags                              []string // the given flags that a nested run of the same lock ignores
+	wait, ttl, maxHold, atLeast, killGrace     time.Duration
+	noWait, fair, signalCommand, breakDeadlock bool
+	also                                       []string
+	label, command                             string
+	value                                      string // what a leader publishes
+	onLost                                     string
+	heldExit                                   int // -1 if not set
+	quiet, json                                bool
+	lockFlags                                  []string // the given flags that a nested run of the same lock ignores
 }
 
 func (r *runFlags) register(c *cobra.Command) {
@@ -78,6 +78,7 @@ func (r *runFlags) register(c *cobra.Command) {
 	f.Var(&countValue{&r.permits, holdfast.MaxPermits, "K"}, "permits", "count this run as K of the --limit (default 1)")
 	f.Var((*durationValue)(&r.every), "every", "run at most once per this period, and otherwise exit with 0")
 	f.BoolVar(&r.fair, "fair", false, "acquire the lock strictly in order of arrival")
+	f.BoolVar(&r.breakDeadlock, "break-deadlock", false, "exit with 71 if that ends a deadlock that this run is in")
 	f.Var((*durationValue)(&r.ttl), "ttl", "time until the lock expires if renewals stop (default 30s)")
 	f.Var((*durationValue)(&r.maxHold), "max-hold", "terminate the command after this long")
 	f.Var((*durationValue)(&r.atLeast), "at-least", "keep the lock at least this long, even if the command exits sooner")

@@ -51,6 +51,10 @@ holdfast show NAME prints the last run. --every does not work with --shared,
 Runs with --fair get the lock in their order of arrival. Use it for all runs of
 a NAME, because others may pass them. A redlock:// store does not support it.
 
+Nested runs that wait for each other's locks are in a deadlock. After about ten
+seconds, they and holdfast ls report it. Of the waiting runs that have
+--break-deadlock, the last to arrive then exits with 71.
+
 --wait also waits for a store that is unreachable or full. Without it, run fails
 immediately if the store is in that state at the start.
 
@@ -74,6 +78,7 @@ Environment of COMMAND:
 Run exits with the code of COMMAND (128+n if signal n killed it), or with:
    64  invalid flag, value or lock name, or a nested run could deadlock
    69  the store is unreachable
+   71  --break-deadlock ended the wait; COMMAND did not start
    74  the lock is held and --wait expired
    75  the lock is held and --no-wait was given
    76  the lock was lost or --max-hold expired; COMMAND may be incomplete
@@ -87,11 +92,11 @@ With --json, each message on standard error is an object with time, event and,
 where they apply, name, token, holder {host, pid, program, label, owner, since,
 resting}, pid, signal, code, waited and held (both in seconds), kind, readers,
 writer_waiting, reserved, permits, permits_in_use, limit, holders,
-waiters_ahead, due and message. The events are waiting, acquire_failed,
-acquired, nested, started, signal, renewed_late, renewal_failed,
-subscription_down, subscription_up, given_back, lost, exited, released, held,
-skipped, warning and error. With --also, each lock has its own acquired, nested
-and released events.`
+waiters_ahead, due, deadlock (see holdfast help ls) and message. The events are
+waiting, acquire_failed, deadlocked, acquired, nested, started, signal,
+renewed_late, renewal_failed, subscription_down, subscription_up, given_back,
+lost, exited, released, held, skipped, warning and error. With --also, each lock
+has its own acquired, nested and released events.`
 
 const runExamples = `  # Run one backup at a time; a second run waits for the first.
   holdfast run backup -- ./backup.sh
@@ -143,6 +148,9 @@ that of a leader or of run --every. With --all, ls also lists what is not held:
 each closed latch with its count, and the last run of each run --every. For a
 run, STATE is its outcome and LEFT is the time until the next one is due.
 
+NOTE says "deadlock" if the holder waits for a lock whose holder in turn waits
+for this one. A warning then names all processes in the cycle.
+
 On Redis, a lock is listed one second after it is acquired, and only if its
 holder uses Holdfast. A PATTERN without * and ? finds any lock. If a server of a
 cluster is down, ls lists the locks on the others and exits with 69.
@@ -158,6 +166,8 @@ seconds), waiters, key, foreign, session (on ZooKeeper) and, in a quorum, votes
 and unsure. A semaphore's holds also have permits, permits_in_use and limit.
 A leader's hold has leader {value, token, host, pid}, and that of run --every
 has last_run {outcome, details, started, took, period, due, token, host, pid}.
+A hold in a deadlock has deadlock, a list of {host, pid, program, label, owner,
+holds, waits_for, kind, since}.
 The holder of a detached lock has detached. The lines that --all adds have name,
 kind (latch, once or election), state, and count, last_run or leader.
 Unknown or unlimited fields are omitted.

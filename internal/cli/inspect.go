@@ -104,6 +104,29 @@ func (in *inspector) waiters(ctx context.Context, name string) []holdfast.Waiter
 	return ws
 }
 
+// deadlocks returns the store's deadlocks if there are holds that could be in one. A failure
+// must not hide the state of the locks.
+func (in *inspector) deadlocks(ctx context.Context, hs []holdfast.Holder) output.Deadlocks {
+	if len(hs) == 0 {
+		return nil
+	}
+	ds, err := in.store.client.Deadlocks(ctx)
+	if err != nil && !errors.Is(err, holdfast.ErrRefused) {
+		in.out.Warnf("deadlocks are not shown: %v", err)
+	}
+	return output.NewDeadlocks(ds)
+}
+
+// explainDeadlocks names the members of each deadlock that one of the holds is in. In JSON they
+// are part of the holds.
+func (in *inspector) explainDeadlocks(all output.Deadlocks, hs []holdfast.Holder) {
+	for _, d := range all.Of(hs) {
+		if !in.json {
+			in.out.Warnf("%s; stop one of these processes, or revoke one of the locks with holdfast unlock", output.DescribeDeadlock(*d))
+		}
+	}
+}
+
 // notHeldError returns the error for a lock without holders whose queue is ws.
 func (in *inspector) notHeldError(name string, ws []holdfast.Waiter) error {
 	if len(ws) > 0 {

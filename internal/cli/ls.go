@@ -62,9 +62,14 @@ func (in *lister) list(c *cobra.Command, args []string) error {
 		case err != nil && len(list.Failures) == 0:
 			in.out.Warnf("leaders, runs per period and latches are not shown: %v", err)
 		}
-		if err := in.printList(list, records, args); err != nil {
+		var deadlocks output.Deadlocks
+		if err == nil { // They are read in the same way as the records.
+			deadlocks = in.deadlocks(c.Context(), list.Holders)
+		}
+		if err := in.printList(list, records, deadlocks, args); err != nil {
 			return err
 		}
+		in.explainDeadlocks(deadlocks, list.Holders)
 		return in.reportMissing(list)
 	})
 }
@@ -118,8 +123,11 @@ func (in *inspector) reportMissing(list holdfast.Listing) error {
 
 // printList prints records without a hold only with --all, because programs take each line
 // for a held lock.
-func (in *lister) printList(list holdfast.Listing, records []holdfast.Record, args []string) error {
+func (in *lister) printList(list holdfast.Listing, records []holdfast.Record, deadlocks output.Deadlocks, args []string) error {
 	entries := output.NewEntries(list.Holders, records)
+	for i := range entries {
+		entries[i].Deadlocks = deadlocks
+	}
 	if total := len(entries); !in.all {
 		entries = slices.DeleteFunc(entries, func(e output.Entry) bool { return len(e.Holds) == 0 })
 		if len(entries) < total && !in.json {

@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/cli/borrow"
 	"github.com/holdfast-go/holdfast/internal/cli/exit"
 	"github.com/holdfast-go/holdfast/internal/cli/output"
+	"github.com/holdfast-go/holdfast/internal/deadlock"
 )
 
 // Environment variables that are set for the command.
@@ -75,6 +76,16 @@ func outerLocks() ([]outerLock, error) {
 		return nil, fmt.Errorf("ignoring %s: not a JSON list of locks", envHeld)
 	}
 	return held, nil
+}
+
+// withOuterLocks makes a wait under the returned context count as holding the enclosing locks,
+// so that deadlocks between nested runs are found.
+func withOuterLocks(ctx context.Context, held []outerLock) context.Context {
+	var holds []deadlock.Hold
+	for _, o := range held {
+		holds = append(holds, deadlock.Hold{Name: o.Name, Fingerprint: o.fingerprint()})
+	}
+	return deadlock.WithHolds(ctx, holds)
 }
 
 // assumedSessionLeft stands in for the rest of another client's session, which ZooKeeper

@@ -10,7 +10,7 @@ import (
 )
 
 // newObserver reports the client's events. JSON mode prints each one. Text mode
-// prints only the first failed acquire and the first failed renewal.
+// prints only deadlocks, the first failed acquire and the first failed renewal.
 func newObserver(out *output.Printer) func(context.Context, holdfast.Event) {
 	var acquire, renewal sync.Once
 	warnOnce := func(once *sync.Once, format string, e holdfast.Event) {
@@ -24,11 +24,22 @@ func newObserver(out *output.Printer) func(context.Context, holdfast.Event) {
 			warnOnce(&acquire, "lock %q cannot be acquired (retrying): %v", e)
 		case holdfast.RenewalFailed:
 			warnOnce(&renewal, "lock %q cannot be renewed (retrying): %v", e)
+		case holdfast.Deadlocked:
+			reportDeadlock(out, e)
+			return
 		case holdfast.RenewedLate, holdfast.GivenBack, holdfast.SubscriptionUp, holdfast.SubscriptionDown:
 		default:
 			return // The runner reports the other events in more detail.
 		}
 		out.Emit(output.Event{Event: strings.ReplaceAll(e.Kind.String(), " ", "_"), Name: e.Name, Token: e.Token, Message: errorText(e.Err)})
+	}
+}
+
+func reportDeadlock(out *output.Printer, e holdfast.Event) {
+	text := output.DescribeDeadlock(*e.Deadlock)
+	out.Emit(output.Event{Event: "deadlocked", Name: e.Name, Deadlock: output.NewDeadlock(*e.Deadlock), Message: text})
+	if !out.JSON {
+		out.Warnf("%s", text)
 	}
 }
 

@@ -48,12 +48,14 @@ func (in *inspector) showLock(ctx context.Context, name string) error {
 		return err
 	}
 	ws, r := in.waiters(ctx, name), in.optionalRecord(ctx, name)
+	deadlocks := in.deadlocks(ctx, hs)
 	switch {
 	case len(hs) == 0:
 		return in.showNotHeld(name, r, ws)
 	case in.json:
-		return in.showJSON(hs, r, ws)
+		return in.showJSON(hs, r, ws, deadlocks)
 	}
+	defer in.explainDeadlocks(deadlocks, hs)
 	return in.showText(hs, r, ws)
 }
 
@@ -70,10 +72,11 @@ func (in *inspector) showText(hs []holdfast.Holder, r holdfast.Record, ws []hold
 }
 
 // showJSON prints the queue only once, because both lists can be long.
-func (in *inspector) showJSON(hs []holdfast.Holder, r holdfast.Record, ws []holdfast.Waiter) error {
+func (in *inspector) showJSON(hs []holdfast.Holder, r holdfast.Record, ws []holdfast.Waiter, deadlocks output.Deadlocks) error {
 	records := output.NewRecords(hs)
 	for i := range records {
 		records[i].Store, records[i].Scope = in.store.client.Store(), in.location()
+		deadlocks.Annotate(&records[i])
 	}
 	records[0].Queue, records[0].Stored = output.NewQueue(ws), output.NewStored(r)
 	return output.WriteRecords(records...)

@@ -88,6 +88,8 @@ func TestClientOptions(t *testing.T) {
 		{"negative Timeout", &holdfast.Options{Timeout: -time.Second}, []string{"Timeout -1s", "negative", "3s"}},
 		{"negative Drift", &holdfast.Options{Drift: -0.01}, []string{"Drift -0.01", "range", "0.25"}},
 		{"large Drift", &holdfast.Options{Drift: 0.26}, []string{"Drift 0.26", "range"}},
+		{"nil monitor", &holdfast.Options{Monitors: make([]holdfast.Monitor, 1)}, []string{"Monitors[0]", "nil"}},
+		{"unknown policy", &holdfast.Options{Deadlocks: 3}, []string{"Deadlocks 3", "BreakDeadlocks"}},
 		{"NaN Drift", &holdfast.Options{Drift: math.NaN()}, []string{"Drift NaN", "range"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {

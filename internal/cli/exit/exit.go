@@ -18,6 +18,7 @@ const (
 	NotHeld       = 66  // show, unlock: the lock is not held
 	Unavailable   = 69  // the store is unreachable
 	Unknown       = 70  // latch set, latch down, release: the outcome is unknown
+	Deadlock      = 71  // --break-deadlock ended the wait
 	Timeout       = 74  // --wait expired while the lock was held
 	Held          = 75  // held with --no-wait; unlock: holder changed or user declined; latch set: closed
 	Lost          = 76  // the lock was lost, was revoked or reached --max-hold

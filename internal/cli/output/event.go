@@ -32,6 +32,8 @@ type Event struct {
 
 	Stored // the last run or the latch of a name that is not held
 
+	Deadlock []DeadlockMember `json:"deadlock,omitempty"`
+
 	Queue   []Waiter `json:"queue,omitempty"`   // the waiters of a lock that show found reserved
 	Message string   `json:"message,omitempty"` // human-readable text
 }

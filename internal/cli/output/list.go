@@ -14,6 +14,8 @@ import (
 type Entry struct {
 	Holds  []holdfast.Holder // a group from [GroupShared]
 	Record holdfast.Record
+
+	Deadlocks Deadlocks // may include those of other entries
 }
 
 // Name returns the name of the lock or the record.
@@ -60,6 +62,7 @@ func ListJSON(entries []Entry) (objects []any) {
 		}
 		for _, r := range NewRecords(e.Holds) {
 			r.Stored = NewStored(e.Record)
+			e.Deadlocks.Annotate(&r)
 			objects = append(objects, r)
 		}
 	}
@@ -99,6 +102,9 @@ func holdRow(e Entry, now time.Time) []string {
 		h, what = summarize(group), "readers:"+strconv.Itoa(len(group))
 	case h.Detached:
 		note = "detached"
+	}
+	if e.Deadlocks.Of(group) != nil {
+		note = "deadlock"
 	}
 	return []string{
 		quoteField(h.Name), holdState(h), quoteField(h.Host), formatInt(h.PID, 0), what, formatSince(h.Since, now),

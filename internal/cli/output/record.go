@@ -32,6 +32,8 @@ type Record struct {
 	Permits     int        `json:"permits,omitempty"` // the permits of this hold
 	Usage                  // of the whole semaphore
 	Stored                 // of a leader or a run per period
+
+	Deadlock []DeadlockMember `json:"deadlock,omitempty"` // ls and show only
 }
 
 // NewRecord converts h for JSON.

@@ -1,0 +1,78 @@
+package output
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+)
+
+// DeadlockMember is one waiting process of a deadlock in JSON.
+type DeadlockMember struct {
+	Host     string     `json:"host,omitempty"`
+	PID      int        `json:"pid,omitempty"`
+	Program  string     `json:"program,omitempty"`
+	Label    string     `json:"label,omitempty"`
+	Owner    string     `json:"owner"`
+	Holds    string     `json:"holds"`
+	WaitsFor string     `json:"waits_for"`
+	Kind     string     `json:"kind"`
+	Since    *time.Time `json:"since,omitempty"`
+}
+
+// NewDeadlock converts d for JSON.
+func NewDeadlock(d holdfast.Deadlock) (members []DeadlockMember) {
+	for _, m := range d.Members {
+		members = append(members, DeadlockMember{
+			Host: m.Host, PID: m.PID, Program: m.Program, Label: m.Label, Owner: m.Owner,
+			Holds: m.Holds, WaitsFor: m.WaitsFor, Kind: m.Kind, Since: jsonTime(m.Since),
+		})
+	}
+	return members
+}
+
+// DescribeDeadlock returns one sentence that names all members of d.
+func DescribeDeadlock(d holdfast.Deadlock) string {
+	var parts []string
+	for _, m := range d.Members {
+		who := fmt.Sprintf("pid %d on %s", m.PID, quoteField(m.Host))
+		if m.Label != "" {
+			who += " (" + quoteField(m.Label) + ")"
+		}
+		parts = append(parts, fmt.Sprintf("%s holds %q and waits for %q", who, m.Holds, m.WaitsFor))
+	}
+	return "deadlock: " + strings.Join(parts, ", ")
+}
+
+// Deadlocks maps the fingerprint of each hold in a deadlock to that deadlock.
+type Deadlocks map[string]*holdfast.Deadlock
+
+// NewDeadlocks indexes ds.
+func NewDeadlocks(ds []holdfast.Deadlock) Deadlocks {
+	index := make(Deadlocks)
+	for i, d := range ds {
+		for _, m := range d.Members {
+			index[m.Fingerprint] = &ds[i]
+		}
+	}
+	return index
+}
+
+// Of returns the deadlocks that any of the holds is in.
+func (index Deadlocks) Of(hs []holdfast.Holder) (ds []*holdfast.Deadlock) {
+	for _, h := range hs {
+		if d := index[h.Fingerprint]; d != nil && !slices.Contains(ds, d) {
+			ds = append(ds, d)
+		}
+	}
+	return ds
+}
+
+// Annotate adds its deadlock to r, if it is in one.
+func (index Deadlocks) Annotate(r *Record) {
+	if d := index[r.Fingerprint]; d != nil {
+		r.Deadlock = NewDeadlock(*d)
+	}
+}
