@@ -108,7 +108,8 @@
 //
 // Locking the same name again with such a context returns [ErrDeadlock] instead of
 // waiting forever. MutexOptions.Reentrant allows the nested call. Goroutines that share
-// the context then share the lock and no longer exclude each other.
+// the context then share the lock and no longer exclude each other. Calls that wait for
+// each other's locks under such contexts are reported; see [Client.Deadlocks].
 //
 // # Errors
 //
@@ -132,11 +133,13 @@
 // [Client.Ping] is a health check. [Client.Holder] and [Client.Holders] show who holds
 // locks, [Client.Waiters] shows who waits, and [Client.Revoke] revokes a hold.
 // [Client.Records] lists leaders, last runs and latches. [Client.Diagnose] finds store
-// settings that could lose or refuse locks. Options.Observer receives events for logs and
-// metrics.
+// settings that could lose or refuse locks. Options.Observer receives events, and
+// Options.Monitors turns them into metrics, traces and logs. Package console shows the
+// locks in a browser.
 //
 // A client uses three goroutines for timers and a few for requests in flight, however many
 // locks it holds. On ZooKeeper, etcd and a quorum, each awaited lock or fair call adds one,
 // as does each waiting call of an RWMutex on ZooKeeper. So does each election that it leads
-// or observes, and each latch that it awaits. [Client.Close] stops them all.
+// or observes, and each latch that it awaits. One more looks for deadlocks while nested
+// calls wait. [Client.Close] stops them all.
 package holdfast

@@ -35,7 +35,7 @@ try_install_servers() {
 # run_area AREA chains its steps with &&, because set -e has no effect in a condition.
 run_area() {
   case $1 in
-    core) try_install gcc && gotest_race "${flags[@]}" . ./internal/{engine,clock,lockerr,storeurl} ./driver/... ./holdfasttest/... ./store/memstore/... ;;
+    core) try_install gcc && gotest_race "${flags[@]}" . ./internal/{engine,deadlock,clock,lockerr,storeurl} ./driver/... ./holdfasttest/... ./store/memstore/... ;;
     sqlite)
       # Under the race detector, SQLite is too slow for so many locks and waiters.
       try_install gcc unshare && gotest_race "${flags[@]}" -skip "$many_names_tests" ./store/sqlitestore/... &&

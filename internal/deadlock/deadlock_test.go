@@ -321,6 +321,23 @@ func TestManyWaitsDoNotHideACycle(t *testing.T) {
 	})
 }
 
+// Clients of later versions must be able to read this.
+func TestStoredFormat(t *testing.T) {
+	inBubble(t, func(e *env) {
+		c := e.open("job", brk)
+		e.hold(c.permits("y", 2, 2))
+		e.nest(c.mutex("x"), 0, c.permits("y", 1, 2))
+		time.Sleep(4 * time.Second)
+		h, err := c.Holder(e.ctx, "x")
+		want := fmt.Sprintf(`{"kind":"waits","waits":[{"id":"%s-1","client":%q,"host":%q,"pid":%d,"program":%q,"label":"job","name":"y",`+
+			`"kind":"permit","permits":1,"limit":2,"since_ms":946684800000,"written_ms":946684803000,"holds":[%q],"breakable":true}]}`,
+			c.ID()[:13], h.Owner, h.Host, h.PID, h.Program, h.Fingerprint)
+		if got := e.storedWaits(); got != want || err != nil {
+			t.Errorf("stored %s, want %s (%v)", got, want, err)
+		}
+	})
+}
+
 func TestUnreadableRecords(t *testing.T) {
 	for _, data := range []string{"?", `{"kind":"waits","waits":7}`, `{"kind":"waits","waits":[null,{"seen":"x"}]}`} {
 		inBubble(t, func(e *env) {
