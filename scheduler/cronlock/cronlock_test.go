@@ -43,8 +43,10 @@ func (s *site) update(fn func()) {
 	fn()
 }
 
-func (s *site) Info(string, ...any)                 { s.update(func() { s.skips++ }) }
-func (s *site) Error(err error, _ string, _ ...any) { s.update(func() { s.errs = append(s.errs, err) }) }
+func (s *site) Info(string, ...any) { s.update(func() { s.skips++ }) }
+func (s *site) Error(err error, _ string, _ ...any) {
+	s.update(func() { s.errs = append(s.errs, err) })
+}
 
 // lagging is a schedule on a machine with a slow clock.
 type lagging struct {
