@@ -50,6 +50,7 @@ func NewLocks(s *snapshot.Snapshot, page []*snapshot.Lock, total int, searchErr 
 	for _, l := range page {
 		reply.Locks = appendEntries(reply.Locks, l)
 	}
+	annotate(reply.Locks, reply.Deadlocks)
 	return reply
 }
 
@@ -87,6 +88,7 @@ func NewLock(d *snapshot.Detail) Lock {
 		freshness: newFreshness(d.ReadAt, d.Err), Name: d.Name, Failures: messages(d.QueueErr),
 		Locks: appendEntries([]entry{}, d.Lock), Timeline: []span{}, Deadlocks: newDeadlocks(d.Deadlocks),
 	}
+	annotate(reply.Locks, reply.Deadlocks)
 	if !d.NoQueue && d.QueueErr == nil {
 		reply.Queue = []waiter{}
 	}
@@ -112,29 +114,6 @@ type Findings struct {
 // NewFindings converts a successful check.
 func NewFindings(r snapshot.Result[[]holdfast.Finding]) Findings {
 	return Findings{ReadAt: utc(r.ReadAt), Findings: r.Value}
-}
-
-type deadlock struct {
-	Members []member `json:"members"`
-}
-
-type member struct {
-	Client      process `json:"client"` // its Since is the start of the wait
-	Holds       string  `json:"holds"`
-	Fingerprint string  `json:"fingerprint"`
-	WaitsFor    string  `json:"waits_for"`
-	Kind        string  `json:"kind"`
-}
-
-func newDeadlocks(cycles []holdfast.Deadlock) []deadlock {
-	all := make([]deadlock, len(cycles))
-	for i, cycle := range cycles {
-		for _, m := range cycle.Members {
-			client := process{Host: m.Host, PID: m.PID, Program: m.Program, Label: m.Label, Owner: m.Owner, Since: utc(m.Since)}
-			all[i].Members = append(all[i].Members, member{client, m.Holds, m.Fingerprint, m.WaitsFor, m.Kind})
-		}
-	}
-	return all
 }
 
 func messages(errs ...error) []string {

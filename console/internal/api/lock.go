@@ -29,6 +29,7 @@ type entry struct {
 	Leader      *leader   `json:"leader,omitempty"`
 	LastRun     *run      `json:"last_run,omitempty"`
 	Count       int       `json:"count,omitempty"`
+	Deadlock    []member  `json:"deadlock,omitempty"`
 }
 
 type process struct {

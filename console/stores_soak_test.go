@@ -1,0 +1,137 @@
+//go:build soak && unix
+
+package console_test
+
+import (
+	"errors"
+	"fmt"
+	"net/url"
+	"os/exec"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/console"
+	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil/etcdtest"
+	"github.com/holdfast-go/holdfast/internal/testutil/mysqltest"
+	"github.com/holdfast-go/holdfast/internal/testutil/pgtest"
+	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
+	"github.com/holdfast-go/holdfast/internal/testutil/zktest"
+	_ "github.com/holdfast-go/holdfast/store/etcdstore"
+	_ "github.com/holdfast-go/holdfast/store/mysqlstore"
+	_ "github.com/holdfast-go/holdfast/store/postgresstore"
+	_ "github.com/holdfast-go/holdfast/store/redisstore"
+	_ "github.com/holdfast-go/holdfast/store/sqlitestore"
+	_ "github.com/holdfast-go/holdfast/store/zkstore"
+)
+
+const password = "hunter2-hunter2"
+
+// Each function starts a store, and returns its URL and, if it has servers, a way to stop them.
+var stores = map[string]func(*testing.T) (url string, kill func()){
+	"sqlite": func(t *testing.T) (string, func()) { return "sqlite:" + t.TempDir(), nil },
+	"redis": func(t *testing.T) (string, func()) {
+		s := redistest.Start(t, redistest.Spec{})
+		s.Do("CONFIG", "SET", "requirepass", password)
+		return "redis://:" + password + "@" + s.Addr(), s.Kill
+	},
+	"redlock": func(t *testing.T) (string, func()) {
+		a, b, c := redistest.Start(t, redistest.Spec{}), redistest.Start(t, redistest.Spec{}), redistest.Start(t, redistest.Spec{})
+		return fmt.Sprintf("redlock://%s,%s,%s?quarantine=off", a.Addr(), b.Addr(), c.Addr()), func() { a.Kill(); b.Kill(); c.Kill() }
+	},
+	"postgres": func(t *testing.T) (string, func()) {
+		s := pgtest.Start(t, pgtest.Options{})
+		return s.URL(t), s.Kill
+	},
+	"mysql": func(t *testing.T) (string, func()) {
+		s := mysqltest.Start(t, mysqltest.Options{})
+		return s.URL(t), s.Kill
+	},
+	"zookeeper": func(t *testing.T) (string, func()) {
+		s := zktest.Start(t, zktest.Options{})
+		return s.URL(t), s.Kill
+	},
+	"etcd": func(t *testing.T) (string, func()) {
+		s := etcdtest.Start(t, etcdtest.Options{})
+		return s.URL(t), s.Kill
+	},
+}
+
+func (e *env) connect(url, label string) *holdfast.Client {
+	return e.own(holdfast.Open(e.Context(), url, &holdfast.Options{Label: label}))
+}
+
+func (e *env) await(target, text string) {
+	e.Helper()
+	if !testutil.Poll(func() bool { return strings.Contains(e.get(target).text(), text) }) {
+		e.get(target).shows(text)
+		e.FailNow()
+	}
+}
+
+func TestEveryStore(t *testing.T) {
+	const name = "订单/<b> 1"
+	page := "/lock?name=" + url.QueryEscape(name)
+	for store, start := range stores {
+		t.Run(store, func(t *testing.T) {
+			e, ctx := &env{T: t}, t.Context()
+			url, kill := start(t)
+			e.startOn(e.connect(url, ""), console.Options{AllowRevoke: true, Refresh: 200 * time.Millisecond, Store: url})
+			e.get("/").status(200).shows("No locks are held")
+
+			holder := e.connect(url, "the-holder")
+			lease := e.keep(holder.Mutex(name, nil).Lock(ctx))
+			e.await("/", "the-holder")
+			if store != "redlock" { // which has only mutexes, and no queue
+				go e.connect(url, "the-waiter").Mutex(name, &holdfast.MutexOptions{Fair: true}).Lock(ctx)
+				e.await(page, "1 the-waiter")
+				e.keep(holder.Election("scheduler", nil).Campaign(ctx, "app-2"))
+				e.await("/", "scheduler leader")
+				_, err := holder.Latch("migrations", nil).Set(ctx, 2)
+				e.check(err)
+				e.await("/", "migrations closed")
+				e.get("/lock?name=migrations").status(200).shows("Count 2").omits("could not")
+			}
+			for _, target := range append(routes, page) {
+				e.get(target).status(200).omits(password, holder.ID(), "Could not", "are missing")
+			}
+			testutil.NeedCommand(t, "promtool")
+			lint := exec.Command("promtool", "check", "metrics")
+			lint.Stdin = e.get("/metrics").Body
+			if out, err := lint.CombinedOutput(); err != nil {
+				t.Errorf("promtool: %v: %s", err, out)
+			}
+
+			confirmation, _ := strings.CutPrefix(e.get(page).link("revoke?"), "/revoke")
+			e.get("/revoke" + confirmation).status(200).shows("the-holder")
+			e.post("/revoke"+confirmation, nil).status(303)
+			testutil.Receive(t, "the lease's end", lease.Context().Done())
+			if err := lease.Check(); !errors.Is(err, holdfast.ErrRevoked) {
+				t.Errorf("Check() = %v, want ErrRevoked", err)
+			}
+			_ = lease.Unlock()
+			e.await("/api/v1"+page, `"ended":true`)
+
+			if kill != nil {
+				kill()
+				e.await("/", "The store is unreachable")
+				for _, target := range routes {
+					e.get(target).omits(password)
+				}
+			}
+		})
+	}
+}
+
+func TestRedisWith10000LocksAndAForeignOne(t *testing.T) {
+	e, s := &env{T: t}, redistest.Start(t, redistest.Spec{})
+	e.holdOrders(e.connect(s.URL(), ""), 10000)
+	s.Do("SET", "legacy", "another-library's-secret", "PX", 3600000)
+	e.startOn(e.connect(s.URL(), ""), console.Options{})
+	e.await("/", "of 10,000 locks")
+	e.get("/api/v1/locks?q=order-9999").lists("order-9999")
+	e.get("/?q=legacy").shows("legacy foreign").omits("secret")
+	e.get("/lock?name=legacy").shows("mutex foreign").omits("secret")
+}
