@@ -49,14 +49,29 @@ func (h *hold) emit(kind EventKind, err error) {
 		return
 	}
 	h.mu.Lock()
-	values, turn := h.values, h.turn
-	ends := !turn.reportedEnd && (kind == Released || kind == Lost || kind == Leaked)
-	h.turn.reportedEnd = turn.reportedEnd || ends
+	values, ev := h.values, h.eventLocked(kind, err)
 	h.mu.Unlock()
-	h.engine.emit(values, Event{
-		Kind: kind, Name: h.record.Name, Owner: h.record.Owner, Token: turn.token,
-		Err: err, Held: h.engine.clock.Now().Sub(h.granted) - turn.start, LockKind: h.record.Kind, Ends: ends,
-	})
+	h.engine.emit(values, ev)
+}
+
+// emitLaterLocked returns the callback that emits an event as of now.
+func (h *hold) emitLaterLocked(kind EventKind, err error) callbacks {
+	values, ev := h.values, h.eventLocked(kind, err)
+	return callbacks{func() { h.engine.emit(values, ev) }}
+}
+
+// eventLocked returns an event that the caller must emit.
+func (h *hold) eventLocked(kind EventKind, err error) Event {
+	ends := !h.turn.reportedEnd && (kind == Released || kind == Lost || kind == Leaked)
+	h.turn.reportedEnd = h.turn.reportedEnd || ends
+	held := h.engine.clock.Now().Sub(h.granted)
+	if !h.turn.limited { // otherwise this is the only turn, and start is that of MaxHold
+		held -= h.turn.start
+	}
+	return Event{
+		Kind: kind, Name: h.record.Name, Owner: h.record.Owner, Token: h.turn.token,
+		Err: err, Held: held, LockKind: h.record.Kind, Ends: ends,
+	}
 }
 
 // Notify handles an event that the store pushed.

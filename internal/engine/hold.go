@@ -128,8 +128,7 @@ func (h *hold) reportLossLocked() callbacks {
 		return nil
 	}
 	h.lossUnreported = false
-	cause := h.cause
-	return callbacks{func() { h.emit(Lost, cause) }}
+	return h.emitLaterLocked(Lost, h.cause)
 }
 
 // checkLeaksLocked ends the handles whose leases were garbage collected. A goroutine
@@ -146,7 +145,7 @@ func (h *hold) checkLeaksLocked() (after callbacks) {
 	}
 	if all && !h.leaked {
 		h.leaked = true
-		after = append(after, func() { h.emit(Leaked, nil) })
+		after = append(after, h.emitLaterLocked(Leaked, nil)...)
 	}
 	return after
 }

@@ -160,7 +160,7 @@ func (h *hold) renewedLocked(now time.Time, v validity) callbacks {
 	if !late || h.cfg.NoRenew {
 		return nil
 	}
-	return callbacks{func() { h.emit(RenewedLate, nil) }}
+	return h.emitLaterLocked(RenewedLate, nil)
 }
 
 // retryRenewalLocked plans a retry after an error that does not prove a loss.
@@ -175,5 +175,5 @@ func (h *hold) retryRenewalLocked(now time.Time, err error) callbacks {
 	delay := min(backoff.Delay(failures), h.timing().maxRetryDelay())
 	h.renewal.retry = &renewalRetry{at: now.Add(delay), failures: failures, err: err}
 	h.renewal.failExtensions(err)
-	return callbacks{func() { h.emit(RenewalFailed, err) }}
+	return h.emitLaterLocked(RenewalFailed, err)
 }

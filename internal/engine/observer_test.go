@@ -325,3 +325,53 @@ func TestObserverValues(t *testing.T) {
 		}
 	})
 }
+
+// The loss ends a hold even if the holder notices it and unlocks before the event is sent.
+func TestLossEndsHold(t *testing.T) {
+	inBubble(t, func(e *env) {
+		a := e.open(nil)
+		l, err := a.Mutex("x", nil).Lock(e.Context())
+		e.must(err)
+		l.Bind(unlockOnCancel(e.Context(), l))
+		owner := a.net.Calls(drivertest.Try)[0].Owner
+		a.net.Tell(driver.Event{Kind: driver.Revoked, Name: "x", Owner: owner})
+		es := e.wantEvents(a, holdfast.Acquired, holdfast.Released, holdfast.Lost)
+		if es[0].Ends || es[1].Ends || !es[2].Ends {
+			e.Errorf("events = %+v, want Ends for the loss only", es)
+		}
+	})
+}
+
+// unlockOnCancel returns a context that unlocks l while one of its children is being canceled.
+func unlockOnCancel(parent context.Context, l *holdfast.Lease) context.Context {
+	return &unlockingContext{Context: parent, done: make(chan struct{}), lease: l}
+}
+
+type unlockingContext struct {
+	context.Context
+	done  chan struct{}
+	lease *holdfast.Lease
+}
+
+func (c *unlockingContext) Done() <-chan struct{} { return c.done }
+
+// AfterFunc registers a child, which calls stop when it is canceled.
+func (c *unlockingContext) AfterFunc(func()) (stop func() bool) {
+	return func() bool { return c.lease.Unlock() == nil }
+}
+
+func TestHeldTimeOfMulti(t *testing.T) {
+	inBubble(t, func(e *env) {
+		a, b := e.open(nil), e.open(nil)
+		y, err := b.Mutex("y", nil).Lock(e.Context())
+		e.must(err)
+		time.AfterFunc(2*time.Second, func() { y.Unlock() })
+		l, err := a.Multi([]string{"x", "y"}, &holdfast.MultiOptions{MaxHold: time.Hour}).Lock(e.Context())
+		e.must(err)
+		e.must(l.Lease("x").Unlock())
+		if es := e.wantEvents(a, holdfast.Acquired, holdfast.Acquired, holdfast.Released); es[2].Held < 2*time.Second {
+			e.Errorf("Held = %v, want the time since the grant", es[2].Held)
+		}
+		e.must(l.Unlock())
+	})
+}
