@@ -15,11 +15,16 @@ import (
 
 // Markdown and roff give a meaning to many characters of a help text. None may get lost.
 func TestPagesHaveTheWholeHelp(t *testing.T) {
+	commands := func() *cobra.Command {
+		root := cli.Commands()
+		root.Long += "\n\nUse *a* or _b_, `c`, <FILE>, [d](e) and &amp; as they are."
+		return root
+	}
 	dir := t.TempDir()
-	if err := writePages(cli.Commands(), dir, "v1.2.3"); err != nil {
+	if err := writePages(commands(), dir, "v1.2.3"); err != nil {
 		t.Fatal(err)
 	}
-	checkPages(t, cli.Commands(), dir)
+	checkPages(t, commands(), dir)
 }
 
 func checkPages(t *testing.T, c *cobra.Command, dir string) {
