@@ -26,7 +26,8 @@ func (x *exchange) listJSON() {
 	if limit > 0 {
 		page = page[:min(limit, len(page))]
 	}
-	x.sendJSON(http.StatusOK, api.NewLocks(s, page, len(found), err))
+	x.w.Header().Set("Content-Type", jsonType)
+	_ = api.WriteLocks(x.w, s, page, len(found), err) // the client notices that the JSON is incomplete
 }
 
 func (x *exchange) lockJSON() {

@@ -12,6 +12,8 @@ import (
 	"github.com/holdfast-go/holdfast/console/internal/view"
 )
 
+const jsonType = "application/json"
+
 // An exchange is one request and its reply.
 type exchange struct {
 	*Console
@@ -48,7 +50,7 @@ func (x *exchange) sendJSON(status int, v any) {
 		x.fail(err)
 		return
 	}
-	x.send(status, "application/json", append(body, '\n'))
+	x.send(status, jsonType, append(body, '\n'))
 }
 
 func (x *exchange) sendPage(status int, p view.Page) {

@@ -42,11 +42,15 @@ func (x *exchange) detail(s *snapshot.Snapshot) *snapshot.Detail {
 		return nil
 	}
 	d := x.reader.Detail(x.r.Context(), s, name)
-	if s.Err == nil && errors.Is(d.Err, holdfast.ErrInvalid) {
+	switch {
+	case s.Err == nil && errors.Is(d.Err, holdfast.ErrInvalid):
 		x.refuse(http.StatusBadRequest, d.Err)
-		return nil
+	case s.Err == nil && errors.Is(d.Err, holdfast.ErrKind):
+		x.explain(http.StatusConflict, "That name is not a lock", view.Message{Err: d.Err})
+	default:
+		return d
 	}
-	return d
+	return nil
 }
 
 func (x *exchange) lockPage() {

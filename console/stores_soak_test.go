@@ -128,10 +128,15 @@ func TestEveryStore(t *testing.T) {
 func TestRedisWith10000LocksAndAForeignOne(t *testing.T) {
 	e, s := &env{T: t}, redistest.Start(t, redistest.Spec{})
 	e.holdOrders(e.connect(s.URL(), ""), 10000)
-	s.Do("SET", "legacy", "another-library's-secret", "PX", 3600000)
+	const owner = "0b0e8f52-7c1d-4c7e-9d55-3a6f1c2e4b90:1" // as Redisson writes it
+	s.Do("HSET", "legacy", owner, 1)
+	s.Do("PEXPIRE", "legacy", 3600000)
+	s.Do("SET", "order", "not a lock")
 	e.startOn(e.connect(s.URL(), ""), console.Options{})
 	e.await("/", "of 10,000 locks")
 	e.get("/api/v1/locks?q=order-9999").lists("order-9999")
-	e.get("/?q=legacy").shows("legacy foreign").omits("secret")
-	e.get("/lock?name=legacy").shows("mutex foreign").omits("secret")
+	e.get("/?q=order").shows("of 10,000 locks").omits("could not")
+	e.get("/api/v1/lock?name=order").status(409)
+	e.get("/?q=legacy").shows("legacy foreign").omits(owner)
+	e.get("/lock?name=legacy").shows("mutex foreign").omits(owner)
 }

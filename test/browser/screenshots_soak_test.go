@@ -26,7 +26,7 @@ var screenshots = flag.String("screenshots", "", "write a screenshot of each pag
 func (b *tab) shoot(name string) {
 	b.t.Helper()
 	for size, width := range map[string]int64{"wide": 1100, "narrow": 360} {
-		b.do(chromedp.EmulateViewport(width, 560))
+		b.do(chromedp.EmulateViewport(width, 560, chromedp.EmulateScale(1.5)))
 		if b.eval("document.documentElement.scrollWidth > innerWidth") == "true" {
 			b.t.Errorf("%s is wider than %d pixels", name, width)
 		}

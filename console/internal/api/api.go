@@ -3,6 +3,10 @@
 package api
 
 import (
+	"bufio"
+	"bytes"
+	"encoding/json"
+	"io"
 	"time"
 
 	"github.com/holdfast-go/holdfast"
@@ -29,29 +33,37 @@ func newFreshness(readAt time.Time, err error) freshness {
 	return f
 }
 
-// Locks is the reply of /api/v1/locks.
-type Locks struct {
-	freshness
-	Total     int        `json:"total"` // the names that match, on all pages
-	Omitted   int        `json:"omitted"`
-	Failures  []string   `json:"failures"`
-	Locks     []entry    `json:"locks"`
-	Deadlocks []deadlock `json:"deadlocks"`
-}
-
-// NewLocks returns a page of the total results of a search in s, which may have failed.
-func NewLocks(s *snapshot.Snapshot, page []*snapshot.Lock, total int, searchErr error) Locks {
-	reply := Locks{
-		freshness: newFreshness(s.ReadAt, s.Err), Total: total, Omitted: s.Omitted,
-		Failures:  messages(append([]error{s.RecordsErr, s.DeadlocksErr, searchErr}, s.Failures...)...),
-		Locks:     make([]entry, 0, len(page)),
-		Deadlocks: newDeadlocks(s.Deadlocks),
+// WriteLocks writes the reply of /api/v1/locks: a page of the total results of a search in s,
+// which may have failed. It encodes one lock at a time, because a page may have all of them.
+func WriteLocks(w io.Writer, s *snapshot.Snapshot, page []*snapshot.Lock, total int, searchErr error) error {
+	head, err := json.Marshal(struct {
+		freshness
+		Total     int        `json:"total"` // the names that match, on all pages
+		Omitted   int        `json:"omitted"`
+		Failures  []string   `json:"failures"`
+		Deadlocks []deadlock `json:"deadlocks"`
+	}{
+		newFreshness(s.ReadAt, s.Err), total, s.Omitted,
+		messages(append([]error{s.RecordsErr, s.DeadlocksErr, searchErr}, s.Failures...)...), newDeadlocks(s.Deadlocks),
+	})
+	if err != nil {
+		return err
 	}
+	out := bufio.NewWriterSize(w, 32<<10) // it keeps the first error
+	out.Write(bytes.TrimSuffix(head, []byte("}")))
+	out.WriteString(`,"locks":[`)
+	encoder, cycles, separator := json.NewEncoder(out), indexDeadlocks(s.Deadlocks), ""
 	for _, l := range page {
-		reply.Locks = appendEntries(reply.Locks, l)
+		for _, e := range newEntries(l, cycles) {
+			out.WriteString(separator)
+			if err := encoder.Encode(e); err != nil {
+				return err
+			}
+			separator = ","
+		}
 	}
-	annotate(reply.Locks, reply.Deadlocks)
-	return reply
+	out.WriteString("]}\n")
+	return out.Flush()
 }
 
 // Lock is the reply of /api/v1/lock.
@@ -86,9 +98,8 @@ type span struct {
 func NewLock(d *snapshot.Detail) Lock {
 	reply := Lock{
 		freshness: newFreshness(d.ReadAt, d.Err), Name: d.Name, Failures: messages(d.QueueErr),
-		Locks: appendEntries([]entry{}, d.Lock), Timeline: []span{}, Deadlocks: newDeadlocks(d.Deadlocks),
+		Locks: newEntries(d.Lock, indexDeadlocks(d.Deadlocks)), Timeline: []span{}, Deadlocks: newDeadlocks(d.Deadlocks),
 	}
-	annotate(reply.Locks, reply.Deadlocks)
 	if !d.NoQueue && d.QueueErr == nil {
 		reply.Queue = []waiter{}
 	}

@@ -7,11 +7,10 @@ type deadlock struct {
 }
 
 type member struct {
-	process            // its Since is the start of the wait
-	Holds       string `json:"holds"`
-	WaitsFor    string `json:"waits_for"`
-	Kind        string `json:"kind"`
-	fingerprint string
+	process         // its Since is the start of the wait
+	Holds    string `json:"holds"`
+	WaitsFor string `json:"waits_for"`
+	Kind     string `json:"kind"`
 }
 
 func newDeadlocks(cycles []holdfast.Deadlock) []deadlock {
@@ -19,21 +18,19 @@ func newDeadlocks(cycles []holdfast.Deadlock) []deadlock {
 	for i, cycle := range cycles {
 		for _, m := range cycle.Members {
 			client := process{Host: m.Host, PID: m.PID, Program: m.Program, Label: m.Label, Owner: m.Owner, Since: utc(m.Since)}
-			all[i].Members = append(all[i].Members, member{client, m.Holds, m.WaitsFor, m.Kind, m.Fingerprint})
+			all[i].Members = append(all[i].Members, member{client, m.Holds, m.WaitsFor, m.Kind})
 		}
 	}
 	return all
 }
 
-// annotate adds its cycle to each hold that is part of one.
-func annotate(entries []entry, cycles []deadlock) {
-	cycleOf := make(map[string][]member)
-	for _, cycle := range cycles {
-		for _, m := range cycle.Members {
-			cycleOf[m.fingerprint] = cycle.Members
+// indexDeadlocks maps the fingerprint of each hold in a cycle to that cycle.
+func indexDeadlocks(cycles []holdfast.Deadlock) map[string][]member {
+	index := make(map[string][]member)
+	for i, d := range newDeadlocks(cycles) {
+		for _, m := range cycles[i].Members {
+			index[m.Fingerprint] = d.Members
 		}
 	}
-	for i := range entries {
-		entries[i].Deadlock = cycleOf[entries[i].Fingerprint]
-	}
+	return index
 }

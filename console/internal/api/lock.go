@@ -62,12 +62,13 @@ type run struct {
 	PID     int              `json:"pid,omitempty"`
 }
 
-func appendEntries(entries []entry, l *snapshot.Lock) []entry {
+func newEntries(l *snapshot.Lock, cycles map[string][]member) []entry {
+	entries := make([]entry, 0, len(l.Holds))
 	for _, h := range l.Holds {
 		e := entry{
 			Name: h.Name, Key: h.Key, Kind: h.Kind, State: snapshot.HoldState(h), Token: h.Token, Holder: newProcess(h),
 			Fingerprint: h.Fingerprint, Foreign: h.Foreign, Until: utc(h.Until), Session: h.Session, Votes: h.Votes,
-			Unsure: h.Unsure, Permits: h.Permits, InUse: l.InUse, Limit: l.Limit,
+			Unsure: h.Unsure, Permits: h.Permits, InUse: l.InUse, Limit: l.Limit, Deadlock: cycles[h.Fingerprint],
 		}
 		if !h.Until.IsZero() {
 			e.Left = new(seconds(max(h.Until.Sub(l.ReadAt), 0)))

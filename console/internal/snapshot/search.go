@@ -77,7 +77,8 @@ func (r *Reader) Search(ctx context.Context, s *Snapshot, q Query) (found []*Loc
 	if exact.Kind() != "" {
 		found = slices.Insert(found, 0, exact)
 	}
-	if s.Err != nil || errors.Is(err, holdfast.ErrInvalid) { // reported with s, or not a lock's name
+	notALock := errors.Is(err, holdfast.ErrInvalid) || errors.Is(err, holdfast.ErrKind) && len(found) > 0
+	if notALock || s.Err != nil { // the latter is reported with s
 		err = nil
 	}
 	return found, err
