@@ -330,8 +330,7 @@ func TestObserverValues(t *testing.T) {
 func TestLossEndsHold(t *testing.T) {
 	inBubble(t, func(e *env) {
 		a := e.open(nil)
-		l, err := a.Mutex("x", nil).Lock(e.Context())
-		e.must(err)
+		l := e.must(a.Mutex("x", nil).Lock(e.Context()))
 		l.Bind(unlockOnCancel(e.Context(), l))
 		owner := a.net.Calls(drivertest.Try)[0].Owner
 		a.net.Tell(driver.Event{Kind: driver.Revoked, Name: "x", Owner: owner})
@@ -363,15 +362,13 @@ func (c *unlockingContext) AfterFunc(func()) (stop func() bool) {
 func TestHeldTimeOfMulti(t *testing.T) {
 	inBubble(t, func(e *env) {
 		a, b := e.open(nil), e.open(nil)
-		y, err := b.Mutex("y", nil).Lock(e.Context())
-		e.must(err)
+		y := e.must(b.Mutex("y", nil).Lock(e.Context()))
 		time.AfterFunc(2*time.Second, func() { y.Unlock() })
 		l, err := a.Multi([]string{"x", "y"}, &holdfast.MultiOptions{MaxHold: time.Hour}).Lock(e.Context())
-		e.must(err)
-		e.must(l.Lease("x").Unlock())
+		e.must(l.Lease("x"), err).Unlock()
 		if es := e.wantEvents(a, holdfast.Acquired, holdfast.Acquired, holdfast.Released); es[2].Held < 2*time.Second {
 			e.Errorf("Held = %v, want the time since the grant", es[2].Held)
 		}
-		e.must(l.Unlock())
+		l.Unlock()
 	})
 }
