@@ -100,7 +100,7 @@ func TestLookupsAreLimited(t *testing.T) {
 		if n := len(e.network.Calls(drivertest.Inspect)); n != 1+64 {
 			e.Errorf("the list and 100 searches sent %d requests, want 65", n)
 		}
-		e.get("/lock?name=job").shows("Too many different locks").omits("Nobody")
+		e.get("/lock?name=job").shows("too many different locks").omits("Nobody")
 		e.get("/?q=job").shows("The exact name could not be looked up")
 		e.pass(refresh)
 		e.get("/lock?name=job").shows("Nobody holds this lock")

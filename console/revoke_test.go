@@ -141,7 +141,7 @@ func TestStoreWithoutQueueOrRevocation(t *testing.T) {
 		lease := e.hold("payroll", "")
 		e.queue("payroll", "")
 		e.startOn(e.open(plainStore{e.network, e.network}, ""), console.Options{AllowRevoke: true})
-		e.get("/lock?name=payroll").status(200).shows("This store does not show who waits").omits("Could not")
+		e.get("/lock?name=payroll").status(200).shows("This store does not show who waits").omits("could not")
 		e.get("/api/v1/lock?name=payroll").status(200).shows(`"failures":[]`).omits(`"queue"`)
 		e.post("/revoke", revokeForm(lease)).status(409).shows("This store does not allow revocation")
 	})

@@ -95,7 +95,7 @@ func TestEveryStore(t *testing.T) {
 				e.get("/lock?name=migrations").status(200).shows("Count 2").omits("could not")
 			}
 			for _, target := range append(routes, page) {
-				e.get(target).status(200).omits(password, holder.ID(), "Could not", "are missing")
+				e.get(target).status(200).omits(password, holder.ID(), "could not", "are missing")
 			}
 			testutil.NeedCommand(t, "promtool")
 			lint := exec.Command("promtool", "check", "metrics")

@@ -30,9 +30,6 @@ func Text(s string) string {
 // sentence formats an error for a paragraph.
 func sentence(err error) string {
 	s := Text(err.Error())
-	if operation, ok := strings.CutPrefix(s, "holdfast: "); ok {
-		s = "could not " + operation
-	}
 	first, size := utf8.DecodeRuneInString(s)
 	return string(unicode.ToUpper(first)) + strings.TrimSuffix(s[size:], ".") + "."
 }
