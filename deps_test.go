@@ -22,11 +22,16 @@ func TestImports(t *testing.T) {
 	}
 }
 
-// A program that imports one store links no other store's client.
+// A program that imports one store or adapter links no other's library.
 func TestStoresLinkOnlyTheirClient(t *testing.T) {
 	clients := map[string][]string{
+		"console":             nil,
 		"fence":               nil,
 		"holdfasttest":        nil,
+		"monitor/otelmonitor": {"go.opentelemetry.io/"},
+		"monitor/prommonitor": {"github.com/prometheus/"},
+		"monitor/slogmonitor": nil,
+		"scheduler/cronlock":  {"github.com/robfig/"},
 		"store/memstore":      nil,
 		"store/quorum":        nil,
 		"store/etcdstore":     {"go.etcd.io/", "google.golang.org/grpc"},

@@ -11,7 +11,7 @@ GOTESTSUM=gotest.tools/gotestsum@v1.13.0
 
 # The servers of all stores, as scripts/install.sh names them.
 STORE_SERVERS=(redis-server postgres mariadbd zookeeper etcd)
-GATE_TOOLS=(gcc curl psql "${STORE_SERVERS[@]}")
+GATE_TOOLS=(gcc curl psql promtool "${STORE_SERVERS[@]}")
 
 # installed TOOL reports whether a tool is usable.
 installed() {

@@ -14,11 +14,13 @@ packages_of() {
     gcc) echo gcc libc6-dev ;;
     ip) echo iproute2 ;;
     javac) echo default-jdk-headless ;;
+    man) echo man-db ;;
     mariadbd) echo mariadb-server-core mariadb-client-core ;; # these have no service
     mvn) echo maven ;;
     node) echo nodejs ;;
     pip3) echo python3-pip ;;
     postgres) echo postgresql ;;
+    promtool) echo prometheus ;;
     psql) echo postgresql-client ;;
     python3) echo python3 python3-venv ;;
     unshare) echo util-linux ;;
@@ -46,7 +48,7 @@ apt=("${as_root[@]}" apt-get -qq -y -o Acquire::Retries=3)
 
 # services prints the servers' systemd units that exist.
 services() {
-  systemctl list-unit-files --no-legend {etcd,haproxy,pgbouncer,postgresql,redis-server}.service 2>/dev/null |
+  systemctl list-unit-files --no-legend {etcd,haproxy,pgbouncer,postgresql,prometheus,redis-server}.service 2>/dev/null |
     cut -d ' ' -f 1 || true
 }
 

@@ -6,7 +6,7 @@
 set -euo pipefail
 source "$(dirname "$0")/common.sh"
 
-areas=(core sqlite redis servers quorum postgres mysql zookeeper etcd fence chaos cli cases compat interop bench mutants model platforms)
+areas=(core sqlite redis servers quorum postgres mysql zookeeper etcd fence chaos cli console schedulers packages cases compat interop bench mutants model platforms)
 [ $# -gt 0 ] || set -- "${areas[@]}"
 for area in "$@"; do
   [[ " ${areas[*]} " == *" $area "* ]] || die "unknown area \"$area\": expected one of ${areas[*]}"
@@ -61,6 +61,11 @@ run_area() {
     fence) try_install "${GATE_TOOLS[@]}" pgbouncer && gotest_race "${flags[@]}" ./fence/... && gotest "${flags[@]}" ./examples/... ;;
     chaos) try_install "${STORE_SERVERS[@]}" && gotest "${flags[@]}" ./test/chaos/... ;;
     cli) try_install_servers && try_install "${STORE_SERVERS[@]}" && gotest "${flags[@]}" ./cmd/... ./internal/cli/... ./test/pause/... ;;
+    console)
+      try_install "${STORE_SERVERS[@]}" chromium promtool && gotest "${flags[@]}" ./console/... && (cd test/browser && gotest "${flags[@]}" ./...)
+      ;;
+    schedulers) try_install "${STORE_SERVERS[@]}" && gotest "${flags[@]}" ./scheduler/... ;;
+    packages) try_install git make dpkg rpm man && gotest "${flags[@]}" ./test/packages ;;
     cases) try_install_servers && gotest "${flags[@]}" ./test/cases/... ;;
     compat) try_install git redis-server && gotest "${flags[@]}" ./test/compat/... ;;
     interop) try_install redis-server zookeeper etcd etcdctl python3 node npm javac mvn faketime && (cd interop && gotest "${flags[@]}" -parallel 8 ./...) ;;
