@@ -33,10 +33,10 @@ type Deadlock struct {
 	Members []DeadlockMember
 }
 
-// A DeadlockMember is one waiting call of a [Deadlock]. As with a [Holder], quote its strings
-// before printing them.
+// A DeadlockMember is a holder in a [Deadlock], and the call with which it waits. As with a
+// [Holder], quote its strings before printing them.
 type DeadlockMember struct {
-	Owner   string // an 8-character ID of the waiting client
+	Owner   string // an 8-character ID of the holding client
 	Host    string
 	PID     int
 	Program string
@@ -48,6 +48,9 @@ type DeadlockMember struct {
 	WaitsFor string    // the name of the lock that this member waits for
 	Kind     string    // the way in which it wants that lock, as in Lease.Kind
 	Since    time.Time // when it began to wait, on its own clock
+
+	// NestedPID is the process that waits for the holder, as a nested "holdfast run" does, or 0.
+	NestedPID int
 }
 
 // String describes the cycle in one line that is safe to print.
@@ -82,11 +85,15 @@ func (c *Client) Deadlocks(ctx context.Context) ([]Deadlock, error) {
 func newDeadlock(cycle deadlock.Cycle) (d Deadlock) {
 	previous := cycle[len(cycle)-1]
 	for _, m := range cycle {
-		d.Members = append(d.Members, DeadlockMember{
+		member := DeadlockMember{
 			Owner: m.Client, Host: m.Host, PID: m.PID, Program: m.Program, Label: m.Label,
 			Holds: previous.Name, Fingerprint: m.Fingerprint, WaitsFor: m.Name, Kind: m.Kind, Since: time.UnixMilli(m.Since),
-		})
-		previous = m
+		}
+		if h := m.Holder; h.PID != 0 && !strings.HasPrefix(h.ID, m.Client) {
+			member.Owner, member.Host, member.PID, member.NestedPID = h.ID[:min(len(h.ID), 8)], h.Host, h.PID, m.PID
+			member.Program, member.Label = h.Program, h.Label
+		}
+		d.Members, previous = append(d.Members, member), m
 	}
 	return d
 }

@@ -16,7 +16,7 @@ func (x *exchange) listJSON() {
 		x.refuse(http.StatusBadRequest, err)
 		return
 	}
-	s := x.reader.Latest(x.r.Context())
+	s := x.reader.Visit(x.r.Context())
 	if s.ReadAt.IsZero() {
 		x.refuse(http.StatusServiceUnavailable, s.Err)
 		return
@@ -31,7 +31,7 @@ func (x *exchange) listJSON() {
 }
 
 func (x *exchange) lockJSON() {
-	switch d := x.detail(x.reader.Latest(x.r.Context())); {
+	switch d := x.detail(x.reader.Visit(x.r.Context())); {
 	case d == nil:
 	case d.Err != nil && d.Kind() == "": // an empty reply would say that the lock is free
 		x.refuse(http.StatusServiceUnavailable, d.Err)

@@ -52,10 +52,11 @@ type Options struct {
 	Store string
 
 	// Refresh is how often the store is read and open pages are updated. The default is 2 s,
-	// and the minimum is 100 ms.
+	// and the minimum is 100 ms. While no page is open, a store with many locks is read less often.
 	Refresh time.Duration
 
-	// Logger records each attempt to revoke a hold. The default is slog.Default().
+	// Logger records each attempt to revoke a hold, and when the store fails or recovers. The
+	// default is slog.Default().
 	Logger *slog.Logger
 }
 
@@ -88,7 +89,7 @@ func New(locks *holdfast.Client, o *Options) (*Console, error) {
 	c.opts.Store = hidePasswords(cmp.Or(c.opts.Store, locks.Store()))
 	c.opts.Refresh = cmp.Or(c.opts.Refresh, defaultRefresh)
 	c.opts.Logger = cmp.Or(c.opts.Logger, slog.Default())
-	c.reader = snapshot.NewReader(locks, c.opts.Refresh)
+	c.reader = snapshot.NewReader(locks, c.opts.Refresh, c.opts.Logger)
 	return c, nil
 }
 

@@ -154,3 +154,26 @@ func TestCloseStopsReading(t *testing.T) {
 		e.keep(locks.Mutex("job", nil).TryLock(e.Context()))
 	})
 }
+
+func TestIdleConsoleReadsALargeStoreRarely(t *testing.T) {
+	inBubble(t, func(e *env) {
+		e.holdOrders(e.client(""), 3000)
+		e.start(console.Options{})
+		reads := func(target string) int {
+			e.network.Forget()
+			for range 8 {
+				e.get(target).status(200).omits("store_up 0", `"stale":true`)
+				e.pass(5 * time.Second)
+			}
+			return len(e.network.Calls(drivertest.Inspect))
+		}
+		if n := reads("/metrics"); n != 2 {
+			t.Errorf("read %d times in 40 s without a visitor, want 2", n)
+		}
+		e.hold("new", "")
+		e.get("/api/v1/locks?q=ne").lists("new")
+		if n := reads("/api/v1/locks?limit=1"); n != 20 {
+			t.Errorf("read %d times in 40 s with a visitor, want 20", n)
+		}
+	})
+}

@@ -27,7 +27,7 @@ func (x *exchange) listPage() {
 		x.refuse(http.StatusBadRequest, err)
 		return
 	}
-	s := x.reader.Latest(x.r.Context())
+	s := x.reader.Visit(x.r.Context())
 	found, err := x.reader.Search(x.r.Context(), s, q)
 	x.sendLive(s, view.Page{Template: "list", Title: "Locks", Content: view.NewList(q, found, err, page)})
 }
@@ -54,7 +54,7 @@ func (x *exchange) detail(s *snapshot.Snapshot) *snapshot.Detail {
 }
 
 func (x *exchange) lockPage() {
-	s := x.reader.Latest(x.r.Context())
+	s := x.reader.Visit(x.r.Context())
 	if d := x.detail(s); d != nil {
 		content := view.Lock{Detail: d, AllowRevoke: x.opts.AllowRevoke, Revoked: x.r.Form.Has("revoked")}
 		x.sendLive(s, view.Page{Template: "lock", Title: d.Name, Content: content})
@@ -62,7 +62,7 @@ func (x *exchange) lockPage() {
 }
 
 func (x *exchange) deadlocksPage() {
-	x.sendLive(x.reader.Latest(x.r.Context()), view.Page{Template: "deadlocks", Title: "Deadlocks"})
+	x.sendLive(x.reader.Visit(x.r.Context()), view.Page{Template: "deadlocks", Title: "Deadlocks"})
 }
 
 func (x *exchange) doctorPage() {
@@ -70,5 +70,5 @@ func (x *exchange) doctorPage() {
 	if check.Err != nil {
 		status = http.StatusServiceUnavailable
 	}
-	x.sendPage(status, view.Page{Template: "doctor", Title: "Doctor", Content: check, Snapshot: x.reader.Latest(x.r.Context())})
+	x.sendPage(status, view.Page{Template: "doctor", Title: "Doctor", Content: check, Snapshot: x.reader.Visit(x.r.Context())})
 }

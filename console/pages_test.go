@@ -45,7 +45,7 @@ func TestEveryKind(t *testing.T) {
 		e.holdEveryKind()
 		e.start(console.Options{})
 		e.get("/").status(200).shows(
-			"Held locks 5 Waiters 2 Oldest hold 1m 30s Deadlocks 0", "payroll mutex monthly", "digest resting", "prices read 2 readers",
+			"Held locks 4 Waiters 2 Oldest hold 1m 30s Deadlocks 0", "payroll mutex monthly", "digest resting", "prices read 2 readers",
 			"encoders semaphore 4 of 5 permits", "scheduler leader", "migrations closed latch Opens after 3", "report succeeded once",
 		)
 		e.get("/lock?name=payroll").shows("monthly", "2 waiting clients", "1 first-in-line", "2 second-in-line")
@@ -248,5 +248,28 @@ func TestSlowReadMakesDataStale(t *testing.T) {
 		e.get("/api/v1/locks").shows(`"stale":false`)
 		e.pass(5 * time.Second)
 		e.get("/api/v1/locks").shows(`"stale":true`, "slow to reply")
+	})
+}
+
+func TestOutageIsLoggedOnce(t *testing.T) {
+	inBubble(t, func(e *env) {
+		e.network.Partition(holdfast.ErrUnavailable)
+		e.start(console.Options{})
+		e.pass(time.Minute)
+		e.logged("level=WARN", "cannot read the store", "unreachable")
+		e.network.Heal()
+		e.pass(time.Minute)
+		e.logged("level=INFO", "can be read again")
+	})
+}
+
+func TestMinimumHoldIsListedButNotCounted(t *testing.T) {
+	inBubble(t, func(e *env) {
+		e.check(e.keep(e.client("").Mutex("done", &holdfast.MutexOptions{AtLeast: time.Hour}).Lock(e.Context())).Unlock())
+		busy := e.hold("busy", "")
+		e.start(console.Options{})
+		e.get("/").shows("Held locks 1", "done resting")
+		e.get("/metrics").shows(`holdfast_store_locks{kind="mutex"} 1`)
+		e.get("/api/v1/locks?q=" + busy.Fingerprint()).lists("busy")
 	})
 }

@@ -38,7 +38,7 @@ func (x *exchange) revokePage() {
 	if !ok {
 		return
 	}
-	s := x.reader.Latest(x.r.Context())
+	s := x.reader.Visit(x.r.Context())
 	l, err := x.reader.Lock(x.r.Context(), s, want.Name)
 	h, held := l.Hold(want.Fingerprint, want.Token)
 	switch {

@@ -99,7 +99,7 @@ func (x *exchange) serve() {
 	case x.origins.Check(x.r) != nil:
 		x.refuse(http.StatusForbidden, errors.New("the request came from another site; use the console's own pages"))
 	case route == nil:
-		x.refuse(http.StatusNotFound, errors.New("the console has no such page"))
+		x.refuse(http.StatusNotFound, errors.New("the console has no such page; below a prefix, it needs http.StripPrefix"))
 	case route[method] == nil:
 		allowed := strings.Join(slices.Sorted(maps.Keys(route)), ", ")
 		x.w.Header().Set("Allow", allowed)

@@ -132,11 +132,12 @@ func TestRedisWith10000LocksAndAForeignOne(t *testing.T) {
 	s.Do("HSET", "legacy", owner, 1)
 	s.Do("PEXPIRE", "legacy", 3600000)
 	s.Do("SET", "order", "not a lock")
-	e.startOn(e.connect(s.URL(), ""), console.Options{})
+	e.startOn(e.connect(s.URL(), ""), console.Options{AllowRevoke: true})
 	e.await("/", "of 10,000 locks")
 	e.get("/api/v1/locks?q=order-9999").lists("order-9999")
 	e.get("/?q=order").shows("of 10,000 locks").omits("could not")
 	e.get("/api/v1/lock?name=order").status(409)
 	e.get("/?q=legacy").shows("legacy foreign").omits(owner)
 	e.get("/lock?name=legacy").shows("mutex foreign").omits(owner)
+	e.get(e.get("/lock?name=legacy").link("revoke?")).shows("Make sure that it is a lock")
 }

@@ -44,8 +44,10 @@ func Example() {
 
 func Example_groups() {
 	metrics := prommonitor.New(&prommonitor.Options{Group: func(name string) string {
-		prefix, _, _ := strings.Cut(name, ":") // "order:1042" is in the group "order"
-		return prefix
+		if prefix, _, _ := strings.Cut(name, ":"); prefix == "order" || prefix == "invoice" {
+			return prefix // "order:1042" is in the group "order"
+		}
+		return "other"
 	}})
 	locks, err := holdfast.Open(context.Background(), "memory:", &holdfast.Options{Monitors: []holdfast.Monitor{metrics}})
 	if err != nil {

@@ -78,7 +78,7 @@ func (r *runFlags) register(c *cobra.Command) {
 	f.Var(&countValue{&r.permits, holdfast.MaxPermits, "K"}, "permits", "count this run as K of the --limit (default 1)")
 	f.Var((*durationValue)(&r.every), "every", "run at most once per this period, and otherwise exit with 0")
 	f.BoolVar(&r.fair, "fair", false, "acquire the lock strictly in order of arrival")
-	f.BoolVar(&r.breakDeadlock, "break-deadlock", false, "exit with 71 if that ends a deadlock that this run is in")
+	f.BoolVar(&r.breakDeadlock, "break-deadlock", false, "in a nested run, exit with 71 if waiting for the lock is a deadlock")
 	f.Var((*durationValue)(&r.ttl), "ttl", "time until the lock expires if renewals stop (default 30s)")
 	f.Var((*durationValue)(&r.maxHold), "max-hold", "terminate the command after this long")
 	f.Var((*durationValue)(&r.atLeast), "at-least", "keep the lock at least this long, even if the command exits sooner")

@@ -53,7 +53,8 @@ a NAME, because others may pass them. A redlock:// store does not support it.
 
 Nested runs that wait for each other's locks are in a deadlock. After about ten
 seconds, they and holdfast ls report it. Of the waiting runs that have
---break-deadlock, the last to arrive then exits with 71.
+--break-deadlock, the last to arrive then exits with 71. The flag has no effect
+on an outer run, which does not wait.
 
 --wait also waits for a store that is unreachable or full. Without it, run fails
 immediately if the store is in that state at the start.
@@ -167,7 +168,7 @@ and unsure. A semaphore's holds also have permits, permits_in_use and limit.
 A leader's hold has leader {value, token, host, pid}, and that of run --every
 has last_run {outcome, details, started, took, period, due, token, host, pid}.
 A hold in a deadlock has deadlock, a list of {host, pid, program, label, owner,
-holds, waits_for, kind, since}.
+holds, waits_for, kind, since, nested_pid}.
 The holder of a detached lock has detached. The lines that --all adds have name,
 kind (latch, once or election), state, and count, last_run or leader.
 Unknown or unlimited fields are omitted.
@@ -280,7 +281,7 @@ const doctorExamples = `  holdfast doctor --store redis://redis.example
 
 const serveHelp = `Serve runs a web console for a store. It shows the locks with their holders and
 waiters, deadlocks, and the findings of holdfast doctor. It starts even if the
-store is unreachable, and runs until it gets SIGINT or SIGTERM.
+store is unreachable, which it logs, and runs until it gets SIGINT or SIGTERM.
 
 Access needs a token. Serve prints a login link with a random one to standard
 output. To choose the token, set HOLDFAST_CONSOLE_TOKEN to at least 16

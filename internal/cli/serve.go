@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"os"
 	"os/signal"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -24,6 +25,7 @@ type consoleServer struct {
 	inspector
 	config            serve.Config
 	allowRevoke, demo bool
+	refresh           time.Duration
 	token             string
 	randomToken       bool
 }
@@ -44,6 +46,7 @@ func newServeCmd(out *output.Printer) *cobra.Command {
 	f := c.Flags()
 	f.StringVar(&s.config.Addr, "listen", defaultListen, "listen on `HOST:PORT`; port 0 selects a free one")
 	f.BoolVar(&s.allowRevoke, "allow-revoke", false, "let users of the console revoke locks")
+	f.Var((*durationValue)(&s.refresh), "refresh", "time between two reads of the store (default 2s)")
 	f.StringVar(&s.config.CertFile, "tls-cert", "", "serve HTTPS with the certificate chain in this PEM `FILE`")
 	f.StringVar(&s.config.KeyFile, "tls-key", "", "the PEM `FILE` with the certificate's private key")
 	f.BoolVar(&s.demo, "demo", false, "show example workers on a memory store")
@@ -95,7 +98,7 @@ func (s *consoleServer) run(c *cobra.Command) error {
 // serve prints the link and serves the console until ctx is done.
 func (s *consoleServer) serve(ctx context.Context, server *serve.Server, locks *holdfast.Client, location string) error {
 	log := slog.New(slog.NewTextHandler(os.Stderr, nil)) // It escapes unprintable characters.
-	handler, err := console.New(locks, &console.Options{Token: s.token, AllowRevoke: s.allowRevoke, Store: location, Logger: log})
+	handler, err := console.New(locks, &console.Options{Token: s.token, AllowRevoke: s.allowRevoke, Store: location, Refresh: s.refresh, Logger: log})
 	if err != nil {
 		return &exit.Error{Code: exit.Usage, Err: err}
 	}

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+
+	"github.com/holdfast-go/holdfast/driver"
 )
 
 // A Cycle is a list of waits in which each waits for a hold of the next, and the last for one
@@ -17,6 +19,7 @@ type Cycle []Member
 type Member struct {
 	*Wait
 	Fingerprint string
+	Holder      driver.ClientInfo // differs from the waiting client in a nested run; zero if unknown
 }
 
 // id identifies the cycle among all clients.
@@ -43,6 +46,7 @@ type node struct {
 // A blocker is a hold on the lock that a node waits for.
 type blocker struct {
 	fingerprint string
+	holder      driver.ClientInfo
 	permits     int
 	waits       []*node // the calls that wait while they have this hold
 }
@@ -116,7 +120,7 @@ func shortestCycle(first *node, among nodeSet) (cycle Cycle, reached []*node) {
 		from := reached[i]
 		for _, b := range from.blockers {
 			for _, to := range b.waits {
-				s := &step{Member{to.Wait, b.fingerprint}, paths[from]}
+				s := &step{Member{to.Wait, b.fingerprint, b.holder}, paths[from]}
 				switch _, known := paths[to]; {
 				case to == first && from == first:
 					own = cmp.Or(own, s)

@@ -184,7 +184,7 @@ func TestShapes(t *testing.T) {
 			holds := []deadlock.Hold{{Name: "x", Fingerprint: outer.Fingerprint()}, {Name: "gone", Fingerprint: "00"}, {}}
 			e.start(func(ctx context.Context) error { return a.Do(deadlock.WithHolds(ctx, holds), "y", noop) })
 			e.start(func(ctx context.Context) error { return c.Do(deadlock.WithHolds(ctx, holds), "z", noop) })
-		}, "b y>x, a x>y"},
+		}, "b y>x, outer x>y"},
 		"a member that opts out": {func(e *env, _, _, _ *client) { e.ring(report, holdfast.IgnoreDeadlocks) }, ""},
 	} {
 		t.Run(name, func(t *testing.T) {

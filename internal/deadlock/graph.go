@@ -62,7 +62,7 @@ func (g *graph) blockersOf(ctx context.Context, name string) ([]blocker, error) 
 		if err != nil {
 			return nil, err
 		}
-		b := blocker{fingerprint: ownerid.Fingerprint(h.Owner), permits: h.Permits}
+		b := blocker{fingerprint: ownerid.Fingerprint(h.Owner), holder: h.Client, permits: h.Permits}
 		for _, w := range waits {
 			if slices.Contains(w.Holds, b.fingerprint) {
 				b.waits = append(b.waits, g.add(w))

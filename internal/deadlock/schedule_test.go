@@ -45,7 +45,14 @@ func TestSchedules(t *testing.T) {
 }
 
 var scheduleFaults = []drivertest.Fault{
-	{}, {}, {}, {}, {LoseRequest: true}, {LoseReply: true}, {Before: 5 * time.Second}, {After: 2 * time.Second},
+	{},
+	{},
+	{},
+	{},
+	{LoseRequest: true},
+	{LoseReply: true},
+	{Before: 5 * time.Second},
+	{After: 2 * time.Second},
 	{Again: []time.Duration{time.Second, 10 * time.Second}},
 }
 

@@ -11,6 +11,8 @@ type member struct {
 	Holds    string `json:"holds"`
 	WaitsFor string `json:"waits_for"`
 	Kind     string `json:"kind"`
+
+	NestedPID int `json:"nested_pid,omitempty"`
 }
 
 func newDeadlocks(cycles []holdfast.Deadlock) []deadlock {
@@ -18,7 +20,7 @@ func newDeadlocks(cycles []holdfast.Deadlock) []deadlock {
 	for i, cycle := range cycles {
 		for _, m := range cycle.Members {
 			client := process{Host: m.Host, PID: m.PID, Program: m.Program, Label: m.Label, Owner: m.Owner, Since: utc(m.Since)}
-			all[i].Members = append(all[i].Members, member{client, m.Holds, m.WaitsFor, m.Kind})
+			all[i].Members = append(all[i].Members, member{client, m.Holds, m.WaitsFor, m.Kind, m.NestedPID})
 		}
 	}
 	return all

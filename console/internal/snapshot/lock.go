@@ -87,3 +87,14 @@ func RecordState(r *holdfast.Record) string {
 	}
 	return "closed"
 }
+
+// KindName returns the word that pages use for a kind.
+func KindName(kind string) string {
+	switch kind {
+	case "permit":
+		return "semaphore"
+	case "election":
+		return "leader"
+	}
+	return kind
+}

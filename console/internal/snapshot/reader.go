@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -17,16 +18,24 @@ const (
 
 	// slowRead is how long a read may take before the previous one counts as stale.
 	slowRead = 10 * time.Second
+
+	// A listing can cost the store a request for each lock. Without a visitor for idleAfter,
+	// the pause between reads is therefore at least idlePerLock for each, up to maxIdlePause.
+	idleAfter    = 30 * time.Second
+	idlePerLock  = 10 * time.Millisecond
+	maxIdlePause = time.Minute
 )
 
 // ErrClosed is the error of a Reader after Close.
 var ErrClosed = errors.New("the console was closed")
 
-// A Reader reads a store at a fixed interval. It is safe for concurrent use.
+// A Reader reads a store at intervals. It is safe for concurrent use.
 type Reader struct {
 	client   *holdfast.Client
 	interval time.Duration
+	log      *slog.Logger
 
+	visited  atomic.Pointer[time.Time] // the last call of Visit; nil before the first
 	latest   atomic.Pointer[Snapshot]
 	ready    chan struct{}      // closed after the first read
 	requests chan chan struct{} // from Refresh; each is closed after a read
@@ -43,9 +52,9 @@ type Reader struct {
 }
 
 // NewReader starts to read the store of client.
-func NewReader(client *holdfast.Client, interval time.Duration) *Reader {
+func NewReader(client *holdfast.Client, interval time.Duration, log *slog.Logger) *Reader {
 	r := &Reader{
-		client: client, interval: interval, ready: make(chan struct{}), requests: make(chan chan struct{}),
+		client: client, interval: interval, log: log, ready: make(chan struct{}), requests: make(chan chan struct{}),
 		history: newHistory(time.Now(), historyBytes),
 	}
 	r.ctx, r.cancel = context.WithCancel(context.Background())
@@ -84,18 +93,65 @@ func (r *Reader) start(task func(context.Context)) bool {
 func (r *Reader) run(ctx context.Context) {
 	for done := r.ready; ; {
 		began := time.Now()
-		r.latest.Store(r.read(ctx))
+		r.update(ctx)
 		if done != nil {
 			close(done)
 		}
-		select {
-		case <-ctx.Done():
+		// A slow store gets longer pauses.
+		if done = r.pause(ctx, max(r.interval, min(time.Since(began), slowRead))); ctx.Err() != nil {
 			return
-		case done = <-r.requests:
-		case <-time.After(max(r.interval, min(time.Since(began), slowRead))): // a slow store gets longer pauses
-			done = nil
 		}
 	}
+}
+
+// pause waits until the next read is due. If Refresh asks for it, pause returns that request.
+func (r *Reader) pause(ctx context.Context, least time.Duration) (request chan struct{}) {
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case request = <-r.requests:
+			return request
+		case <-time.After(least):
+		}
+		if s := r.latest.Load(); !r.idle() || time.Since(s.ReadAt) >= s.idlePause() {
+			return nil
+		}
+	}
+}
+
+// update reads the store, and logs when that begins to fail or works again.
+func (r *Reader) update(ctx context.Context) {
+	s := r.read(ctx)
+	switch before := r.latest.Swap(s); {
+	case ctx.Err() != nil:
+	case s.Err != nil && before.Err == nil:
+		r.log.WarnContext(ctx, "cannot read the store", "error", s.Err)
+	case s.Err == nil && before.Err != nil:
+		r.log.InfoContext(ctx, "the store can be read again")
+	}
+}
+
+// idlePause returns how old s may become while nobody visits.
+func (s *Snapshot) idlePause() time.Duration {
+	return min(time.Duration(len(s.Locks))*idlePerLock, maxIdlePause)
+}
+
+// idle reports whether nobody has visited lately.
+func (r *Reader) idle() bool {
+	last := r.visited.Load()
+	return last == nil || time.Since(*last) > idleAfter
+}
+
+// Visit is like Latest, and makes the reader keep to its interval for a while. The first visitor
+// after an idle time waits for a read.
+func (r *Reader) Visit(ctx context.Context) *Snapshot {
+	wasIdle := r.idle()
+	r.visited.Store(new(time.Now()))
+	if s := r.latest.Load(); wasIdle && s.Err == nil && s.idlePause() > r.interval && time.Since(s.ReadAt) > r.interval {
+		r.Refresh(ctx, "")
+	}
+	return r.Latest(ctx)
 }
 
 func (r *Reader) read(ctx context.Context) *Snapshot {
@@ -130,7 +186,7 @@ func (r *Reader) Latest(ctx context.Context) *Snapshot {
 	case <-time.After(slowRead):
 	}
 	s := r.latest.Load()
-	if s.Err == nil && time.Since(s.ReadAt) > 2*(r.interval+slowRead) {
+	if s.Err == nil && time.Since(s.ReadAt) > 2*(r.interval+slowRead)+s.idlePause() {
 		return s.failed(fmt.Errorf("%w: it is slow to reply", holdfast.ErrUnavailable))
 	}
 	return s

@@ -16,14 +16,14 @@ import (
 
 // A Query selects and orders locks.
 type Query struct {
-	Text       string // part of a name, or of a holder's host, program, label or owner
+	Text       string // part of a name, or of a holder's host, program, label, owner or fingerprint
 	Sort       string // a key of orders
 	Descending bool
 }
 
 var orders = map[string]func(a, b *Lock) int{
 	"name":    byName,
-	"kind":    func(a, b *Lock) int { return strings.Compare(a.Kind(), b.Kind()) },
+	"kind":    func(a, b *Lock) int { return strings.Compare(KindName(a.Kind()), KindName(b.Kind())) },
 	"holder":  func(a, b *Lock) int { return strings.Compare(a.holderName(), b.holderName()) },
 	"age":     func(a, b *Lock) int { return cmp.Compare(a.age(), b.age()) },
 	"left":    func(a, b *Lock) int { return cmp.Compare(a.left(), b.left()) },
@@ -77,7 +77,7 @@ func (r *Reader) Search(ctx context.Context, s *Snapshot, q Query) (found []*Loc
 	if exact.Kind() != "" {
 		found = slices.Insert(found, 0, exact)
 	}
-	notALock := errors.Is(err, holdfast.ErrInvalid) || errors.Is(err, holdfast.ErrKind) && len(found) > 0
+	notALock := errors.Is(err, holdfast.ErrInvalid) || errors.Is(err, holdfast.ErrKind)
 	if notALock || s.Err != nil { // the latter is reported with s
 		err = nil
 	}
@@ -87,7 +87,7 @@ func (r *Reader) Search(ctx context.Context, s *Snapshot, q Query) (found []*Loc
 func (l *Lock) matches(lower string) bool {
 	has := func(s string) bool { return strings.Contains(strings.ToLower(s), lower) }
 	return lower == "" || has(l.Name) || slices.ContainsFunc(l.Holds, func(h holdfast.Holder) bool {
-		return has(h.Host) || has(h.Program) || has(h.Label) || h.Owner == lower
+		return has(h.Host) || has(h.Program) || has(h.Label) || h.Owner == lower || h.Fingerprint == lower
 	})
 }
 

@@ -87,10 +87,13 @@ func (t *Totals) add(l *Lock) {
 	if len(l.Holds) == 0 {
 		return
 	}
+	t.Waiters += max(l.Waiters, 0)
+	if l.Holds[0].Resting { // nobody works under it
+		return
+	}
 	t.Held++
 	t.ByKind[l.Holds[0].Kind]++
-	t.Waiters += max(l.Waiters, 0)
-	if l.Since.IsZero() || l.Holds[0].Resting || l.Kind() == "election" {
+	if l.Since.IsZero() || l.Kind() == "election" {
 		return
 	}
 	if t.Oldest == nil || l.Since.Before(t.Oldest.Since) {

@@ -98,16 +98,6 @@ func clock(t time.Time) string {
 	return t.Format("2006-01-02 15:04:05 MST")
 }
 
-func kindName(kind string) string {
-	switch kind {
-	case "permit":
-		return "semaphore"
-	case "election":
-		return "leader"
-	}
-	return kind
-}
-
 // An identity describes a client in two lines.
 type identity struct{ What, Where string }
 

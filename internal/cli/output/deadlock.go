@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 )
 
-// DeadlockMember is one waiting process of a deadlock in JSON.
+// DeadlockMember is one holder in a deadlock in JSON.
 type DeadlockMember struct {
 	Host     string     `json:"host,omitempty"`
 	PID      int        `json:"pid,omitempty"`
@@ -20,6 +20,8 @@ type DeadlockMember struct {
 	WaitsFor string     `json:"waits_for"`
 	Kind     string     `json:"kind"`
 	Since    *time.Time `json:"since,omitempty"`
+
+	NestedPID int `json:"nested_pid,omitempty"` // the nested run that waits
 }
 
 // NewDeadlock converts d for JSON.
@@ -27,7 +29,7 @@ func NewDeadlock(d holdfast.Deadlock) (members []DeadlockMember) {
 	for _, m := range d.Members {
 		members = append(members, DeadlockMember{
 			Host: m.Host, PID: m.PID, Program: m.Program, Label: m.Label, Owner: m.Owner,
-			Holds: m.Holds, WaitsFor: m.WaitsFor, Kind: m.Kind, Since: jsonTime(m.Since),
+			Holds: m.Holds, WaitsFor: m.WaitsFor, Kind: m.Kind, Since: jsonTime(m.Since), NestedPID: m.NestedPID,
 		})
 	}
 	return members
