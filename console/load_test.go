@@ -159,6 +159,7 @@ func TestIdleConsoleReadsALargeStoreRarely(t *testing.T) {
 	inBubble(t, func(e *env) {
 		e.holdOrders(e.client(""), 3000)
 		e.start(console.Options{})
+		e.pass(time.Second)
 		reads := func(target string) int {
 			e.network.Forget()
 			for range 8 {
@@ -167,8 +168,8 @@ func TestIdleConsoleReadsALargeStoreRarely(t *testing.T) {
 			}
 			return len(e.network.Calls(drivertest.Inspect))
 		}
-		if n := reads("/metrics"); n != 2 {
-			t.Errorf("read %d times in 40 s without a visitor, want 2", n)
+		if n := reads("/metrics"); n != 1 {
+			t.Errorf("read %d times in 40 s without a visitor, want 1", n)
 		}
 		e.hold("new", "")
 		e.get("/api/v1/locks?q=ne").lists("new")

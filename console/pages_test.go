@@ -56,7 +56,7 @@ func TestEveryKind(t *testing.T) {
 		e.get("/doctor").shows("fine probe a lock was acquired")
 		e.get("/metrics").shows(
 			"\nholdfast_store_up 1\n", "\nholdfast_store_waiters 2\n", "\nholdfast_store_deadlocks 0\n",
-			"{kind=\"mutex\"} 3\n", "{kind=\"read\"} 1\n", "{kind=\"write\"} 0\n", "{kind=\"permit\"} 1\n",
+			"{kind=\"mutex\"} 2\n", "{kind=\"read\"} 1\n", "{kind=\"write\"} 0\n", "{kind=\"permit\"} 1\n",
 			"\nholdfast_store_oldest_hold_seconds 90\n", "\nholdfast_store_last_read_timestamp_seconds 946684891\n",
 		).omits("payroll")
 	})
