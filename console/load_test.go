@@ -85,7 +85,8 @@ func TestFiftyPagesCostWhatOneDoes(t *testing.T) {
 		"metrics":          same("/metrics"),
 	} {
 		one, fifty := requests(t, locks, 1, page), requests(t, locks, 50, page)
-		if one[drivertest.Inspect] < 2 || !maps.Equal(one, fifty) {
+		refreshed := one[drivertest.Inspect] >= 2 || name == "metrics" // a scrape is not a visit
+		if !refreshed || !maps.Equal(one, fifty) {
 			t.Errorf("%s: one page cost %v, and fifty cost %v", name, one, fifty)
 		}
 	}
