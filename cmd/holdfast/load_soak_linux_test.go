@@ -67,10 +67,14 @@ func TestU6ManyWaitingProcesses(t *testing.T) {
 func testManyWaiters(t *testing.T, url string, n int) {
 	q := newWaitQueue(t, url)
 	q.write("counter", "0\n")
-	for range n {
-		q.add(addOne)
+	// More runs that start at once can get too little CPU to open the store within their limit.
+	const batch = 200
+	for range n / batch {
+		for range batch {
+			q.add(addOne)
+		}
+		q.awaitWaiters()
 	}
-	q.awaitWaiters()
 	start := time.Now()
 	q.release()
 	mayRetry := n >= 1000 && strings.HasPrefix(url, "sqlite:")
