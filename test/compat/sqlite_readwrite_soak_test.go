@@ -5,6 +5,7 @@ package compat
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -56,18 +57,20 @@ func (m sqliteMix) take(flags string) *process {
 // kill ends a run together with its job, and waits until its lock counts as free.
 func (m sqliteMix) kill(p *process) {
 	m.Helper()
-	before := m.holders()
+	token := p.token(m.T)
 	must(m.T, p.cmd.Process.Kill())
 	p.exitCode(m.T)
-	testutil.Eventually(m.T, "the holder is dead", func() bool { return m.holders() < before })
+	testutil.Eventually(m.T, "the holder is dead", func() bool { // waiters may hold the lock by then
+		return !slices.ContainsFunc(m.holders(), func(h driver.Holding) bool { return h.Token == token })
+	})
 }
 
-func (m sqliteMix) holders() int {
+func (m sqliteMix) holders() []driver.Holding {
 	s := m.newStore()
 	defer s.Close(m.Context())
 	hs, err := s.Inspect(m.Context(), "job")
 	must(m.T, err)
-	return len(hs)
+	return hs
 }
 
 func (m sqliteMix) newStore() *sqlitestore.Store {
@@ -116,7 +119,7 @@ func (m sqliteMix) expiredAndLive() {
 	first := m.read(s, "0:0", time.Second)
 	live := m.take("--shared --ttl 3s")
 	last := m.read(s, "z:0", time.Second)
-	testutil.Eventually(m.T, "two readers expire", func() bool { return m.holders() == 1 })
+	testutil.Eventually(m.T, "two readers expire", func() bool { return len(m.holders()) == 1 })
 	m.refused()
 	m.release.run(m.T, 74, "run --wait 4s job -- true") // longer than the live reader's TTL
 	waiter := m.wait()

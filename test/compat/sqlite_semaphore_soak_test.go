@@ -96,7 +96,7 @@ func (m sqliteMix) expiredAndLivePermit() {
 	first := m.permit(s, "0:0", time.Second)
 	live := m.take("--limit 3 --ttl 3s")
 	last := m.permit(s, "z:0", time.Second)
-	testutil.Eventually(m.T, "two permits expire", func() bool { return m.holders() == 1 })
+	testutil.Eventually(m.T, "two permits expire", func() bool { return len(m.holders()) == 1 })
 	m.excluded()
 	m.release.run(m.T, 74, "run --wait 4s job -- true") // longer than the live permit's TTL
 	m.current.run(m.T, 75, "run --no-wait --limit 3 --permits 3 job -- true")
