@@ -1,28 +1,37 @@
 #!/usr/bin/env bash
-# Fails if the exported Go API is incompatible with that of the latest release.
+# Fails if the exported Go API is incompatible with that of any release.
 set -euo pipefail
 source "$(dirname "$0")/common.sh"
 
 APIDIFF=golang.org/x/exp/cmd/apidiff@v0.0.0-20261121134650-e1094eeca1b5
 
-release=$(<test/compat/RELEASE)
-git cat-file -e "$release^{commit}" 2>/dev/null ||
-  die "release commit $release is not in this clone; run: git fetch origin $release"
-
 module=$(go list -m)
-baseline=build/apidiff/$release-${APIDIFF##*-}-$(go env GOOS)-$(go env GOARCH)
-if [ ! -f "$baseline" ]; then
-  tree=$(mktemp -d)
-  trap 'rm -rf "$tree"' EXIT
-  git archive "$release" | tar -x -C "$tree"
-  # These folders have no public packages. apidiff skips internal ones itself.
-  rm -rf "${tree:?}"/{cmd,docs,scripts,test}
-  go -C "$tree" run "$APIDIFF" -m -w api "$module"
-  mkdir -p build/apidiff
-  mv "$tree/api" "$baseline"
-fi
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+mkdir -p build/apidiff
 
-# apidiff exits with 0 even if it finds changes.
-log=build/apidiff/log
-changes=$(go run "$APIDIFF" -m -incompatible "$baseline" "$module" 2>"$log") || die "$(<"$log")"
-[ -z "$changes" ] || die "incompatible API changes since release ${release:0:7} (see docs/compatibility.md):" "$changes"
+# apidiff DIRECTORY ARGUMENT... prints the tool's notes only if it fails.
+apidiff() {
+  go -C "$1" run "$APIDIFF" -m "${@:2}" 2>"$work/log" || die "$(<"$work/log")"
+}
+
+# write_baseline COMMIT FILE
+write_baseline() {
+  local tree=$work/$1
+  git cat-file -e "$1^{commit}" 2>/dev/null || die "release commit $1 is not in this clone; run: git fetch origin $1"
+  mkdir "$tree"
+  git archive "$1" | tar -x -C "$tree"
+  # These folders have no public packages. apidiff skips internal ones itself.
+  rm -rf "${tree:?}"/{cmd,docs,examples,scripts,test}
+  apidiff "$tree" -w api "$module"
+  mv "$tree/api" "$2"
+}
+
+apidiff . -w "$work/current" "$module"
+while read -r version commit <&3; do
+  baseline=build/apidiff/$commit-${APIDIFF##*-}-$(go env GOOS)-$(go env GOARCH)
+  [ -f "$baseline" ] || write_baseline "$commit" "$baseline"
+  # apidiff exits with 0 even if it finds changes.
+  changes=$(apidiff . -incompatible "$baseline" "$work/current")
+  [ -z "$changes" ] || die "incompatible API changes since $version (see docs/compatibility.md):" "$changes"
+done 3<test/compat/RELEASES

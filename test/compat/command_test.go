@@ -4,31 +4,48 @@ package compat
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
 
 func TestCommand(t *testing.T) {
 	t.Parallel()
-	testCommand(t, build(t, moduleRoot))
+	testCommand(t, current, currentCommand(t))
 }
 
-// testCommand pins the command's interface. The soak runs it against the release
-// too, so it cannot drift along with the code.
-func testCommand(t *testing.T, bin string) {
-	for name, test := range map[string]func(*testing.T, cli){
+// commandTests pin what each release added to the command's interface. The soak runs them
+// against the releases too, so they cannot drift along with the code.
+var commandTests = map[version]map[string]func(*testing.T, cli){
+	v010: {
 		"flags": testFlags, "exit-codes": testExitCodes, "run-json": testRunJSON,
-		"lock-json": testLockJSON, "redis-json": testRedisJSON, "doctor": testDoctor,
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			test(t, cli{bin, sqliteKind.start(t).url})
-		})
+		"lock-json": testLockJSON, "redis-json": testRedisJSON, "doctor": testDoctor, "urls": testRedisURLs,
+	},
+	v020: {
+		"flags": testKindFlags, "flock": testFlockSyntax, "exit-codes": testKindExitCodes,
+		"shared-json": testSharedJSON, "permit-json": testPermitJSON, "reserved-json": testReservedJSON, "also": testAlso,
+		"leader-json": testLeaderJSON, "every-json": testEveryJSON, "latch-json": testLatchJSON, "handle-json": testHandleJSON,
+		"init-json": testInitJSON, "deadlock-json": testDeadlockJSON, "break-deadlock": testBreakDeadlock,
+		"console-routes": testConsoleRoutes, "console-json": testConsoleJSON,
+		"redis-urls": testOtherClientsURLs, "postgres-urls": testPostgresURLs, "mysql-urls": testMySQLURLs,
+		"zookeeper-urls": testZooKeeperURLs, "etcd-urls": testEtcdURLs,
+	},
+}
+
+// testCommand runs the tests of all releases up to v, each on a new SQLite store.
+func testCommand(t *testing.T, v version, bin string) {
+	for _, added := range releases {
+		if !v.has(added) {
+			break
+		}
+		for name, test := range commandTests[added] {
+			t.Run(string(added)+"/"+name, func(t *testing.T) {
+				t.Parallel()
+				test(t, cli{bin, sqliteKind.start(t).url})
+			})
+		}
 	}
 }
 
@@ -66,7 +83,7 @@ func testExitCodes(t *testing.T, c cli) {
 		"run --wait 3s held -- true":  74,
 		"run --no-wait held -- true":  75,
 		"unlock --token 1 held":       75,
-		"run free -- ./RELEASE":       126,
+		"run free -- ./RELEASES":      126,
 		"run free -- ./missing":       127,
 	} {
 		c.run(t, code, line)
@@ -196,17 +213,4 @@ func testDoctor(t *testing.T, c cli) {
 		t.Fatalf("no settings in %v", eviction)
 	}
 	checkFields(t, settings[0], "where:string line:string")
-}
-
-// run --json derives event names from EventKind.String, so it cannot be reworded.
-func TestEventNames(t *testing.T) {
-	var names []string
-	for kind := range holdfast.EventKind(64) {
-		names = append(names, strings.ReplaceAll(kind.String(), " ", "_"))
-	}
-	for name := range strings.FieldsSeq("acquire_failed renewed_late renewal_failed subscription_down subscription_up given_back") {
-		if !slices.Contains(names, name) {
-			t.Errorf("no event is named %s", name)
-		}
-	}
 }

@@ -16,33 +16,56 @@ import (
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
 
-const (
-	contenderDir = "./test/compat/contender"
-	goroutines   = 4 // in each contender
-)
+const goroutines = 4 // in each contender
 
-// A fleet is the number of contenders of each version.
-type fleet struct{ release, current int }
+// A fleet has the version of each contender.
+type fleet []version
 
-// contenders has the contender's binary for each version.
-type contenders struct{ release, current string }
-
-func buildContenders(t *testing.T) contenders {
-	tree := releaseTree(t)
-	must(t, os.CopyFS(filepath.Join(tree, "contender"), os.DirFS(filepath.Join(moduleRoot, contenderDir))))
-	return contenders{buildProgram(t, tree, "./contender"), buildProgram(t, moduleRoot, contenderDir)}
+// mixedFleet has two contenders of the current code and of each release since the given one.
+func mixedFleet(since version) fleet {
+	return slices.Repeat(append(fleet{current}, releases[slices.Index(releases, since):]...), 2)
 }
 
-// Current clients take tickets and pass the lock between their goroutines. Those of the
-// release do neither, and must still get turns.
+// fleets returns the mixed fleet, and for each of its releases one in which a single
+// contender of the release faces four current ones, and the reverse.
+func fleets(since version) map[string]fleet {
+	all := map[string]fleet{"all": mixedFleet(since)}
+	for _, v := range releases[slices.Index(releases, since):] {
+		all["one-"+string(v)] = fleet{v, current, current, current, current}
+		all["four-"+string(v)] = fleet{current, v, v, v, v}
+	}
+	return all
+}
+
+// Clients take tickets and pass the lock between their goroutines. Those of v0.1.0 do
+// neither, and must still get turns.
 func TestMixedContention(t *testing.T) {
-	bins := buildContenders(t)
 	for _, kind := range storeKinds {
-		for _, f := range []fleet{{3, 3}, {1, 4}, {4, 1}} {
-			t.Run(fmt.Sprintf("%s/%d-release-%d-current", kind.name, f.release, f.current), func(t *testing.T) {
-				holds := bins.contend(t, kind.start(t).url, f)
-				if kind != quorumKind {
-					checkLocalHandoff(t, holds)
+		for name, f := range fleets(kind.added) {
+			// With the default TTL, a release on Redis grants the lock to the next waiter. The long
+			// one outlasts the test, so expiry cannot hide a missed release.
+			for _, ttl := range []string{"30s", "1h"} {
+				t.Run(kind.name+"/"+name+"/"+ttl, func(t *testing.T) {
+					holds := f.contend(t, kind.start(t).url, "mutex", ttl)
+					if kind.has(localHandoff) {
+						checkLocalHandoff(t, holds)
+					}
+				})
+			}
+		}
+	}
+}
+
+func TestMixedContentionOfKinds(t *testing.T) {
+	for _, kind := range storeKinds {
+		for workload, needs := range map[string]feature{"fair": queues, "read-write": readWrite, "permits": semaphores} {
+			if !kind.has(needs) {
+				continue
+			}
+			t.Run(kind.name+"/"+workload, func(t *testing.T) {
+				holds := mixedFleet(v020).contend(t, kind.start(t).url, workload, "30s")
+				if needs != queues && !slices.ContainsFunc(holds, func(h hold) bool { return h.besideOtherVersion }) {
+					t.Error("the versions never held the lock together")
 				}
 			})
 		}
@@ -51,17 +74,16 @@ func TestMixedContention(t *testing.T) {
 
 // The clock would hide a counter that lacks the end of a token block.
 func TestMixedContentionAheadOfClock(t *testing.T) {
-	bins, command := buildContenders(t), buildRelease(t)
 	for _, kind := range storeKinds {
 		t.Run(kind.name, func(t *testing.T) {
 			s := kind.start(t)
-			seedCounter(t, cli{command, s.url}, s, "job", tokenBase)
-			checkGrowing(t, []int64{bins.contend(t, s.url, fleet{2, 2})[0].token})
+			seedCounter(t, cli{kind.added.command(t), s.url}, s, "job", tokenBase)
+			checkGrowing(t, s.base, []int64{mixedFleet(kind.added).contend(t, s.url, "mutex", "1h")[0].token})
 		})
 	}
 }
 
-// releaseACL has the rules that the release documents for each layout, with prefix=app:.
+// releaseACL has the rules that v0.1.0 documents for each layout, with prefix=app:.
 var releaseACL = map[string]string{
 	"hash": `~app:* &app:* &redisson_lock__channel:{app:* &redisson_lock__channel:app:*
 		+time +eval +evalsha +hlen +hkeys +hexists +hset +hdel +get +set +pttl +pexpire
@@ -75,7 +97,6 @@ var releaseACL = map[string]string{
 
 // The soak repeats this test on each version of the server.
 func TestVersionReleaseACL(t *testing.T) {
-	bins := buildContenders(t)
 	for layout, rules := range releaseACL {
 		t.Run(layout, func(t *testing.T) {
 			server := redistest.Start(t, redistest.Spec{})
@@ -88,10 +109,12 @@ func TestVersionReleaseACL(t *testing.T) {
 			}
 			server.Do(setUser...)
 			url := "redis://app:secret@" + server.Addr() + "?prefix=app:&layout=" + layout
-			checkLocalHandoff(t, bins.contend(t, url, fleet{0, 3}))
-			if redistest.AtLeast(6, 2) { // The release refuses older servers.
-				checkLocalHandoff(t, bins.contend(t, url, fleet{2, 2}))
+			checkLocalHandoff(t, fleet{current, current, current}.contend(t, url, "mutex", "1h"))
+			since := v010
+			if !redistest.AtLeast(6, 2) { // v0.1.0 refuses older servers.
+				since = v020
 			}
+			checkLocalHandoff(t, mixedFleet(since).contend(t, url, "mutex", "30s"))
 			if denied := server.Do("ACL", "LOG").([]any); len(denied) > 0 {
 				t.Errorf("the server denied requests: %v", denied)
 			}
@@ -99,30 +122,20 @@ func TestVersionReleaseACL(t *testing.T) {
 	}
 }
 
-// A hold is an entry in the contenders' log.
-type hold struct {
-	client      string
-	goroutine   int
-	token, time int64
-	fingerprint string
-}
-
 // contend runs a fleet until each goroutine has had the lock several times while all
 // others wanted it too. It returns all holds in order.
-func (c contenders) contend(t *testing.T, url string, f fleet) []hold {
+func (f fleet) contend(t *testing.T, url, workload, ttl string) []hold {
 	t.Helper()
 	log := filepath.Join(t.TempDir(), "log")
 	must(t, os.WriteFile(log, nil, 0o600))
-	var ids []string
-	var running []*process
-	start := func(version, bin string, n int) {
-		for i := range n {
-			id := fmt.Sprint(version, "-", i)
-			ids, running = append(ids, id), append(running, cli{bin, url}.start(t, "", log, id, strconv.Itoa(goroutines)))
-		}
+	var ids, bins []string
+	for i, v := range f {
+		ids, bins = append(ids, fmt.Sprint(v, "-", i)), append(bins, v.program(t, "./test/compat/contender"))
 	}
-	start("release", c.release, f.release)
-	start("current", c.current, f.current)
+	var running []*process
+	for i, bin := range bins {
+		running = append(running, cli{bin, url}.start(t, "", log, ids[i], strconv.Itoa(goroutines), workload, ttl))
+	}
 
 	var holds []hold
 	for _, turns := range []int{1, testutil.Rounds(t, 0, 5)} {
@@ -154,26 +167,6 @@ func checkRunning(t *testing.T, processes []*process) {
 		default:
 		}
 	}
-}
-
-// readHolds returns the finished holds. It checks that they are disjoint and that their
-// tokens grow.
-func readHolds(t *testing.T, log string) (holds []hold) {
-	t.Helper()
-	var last hold
-	for lines := strings.Split(readFile(t, log), "\n"); len(lines) > 2; lines = lines[2:] {
-		if lines[0] != lines[1] {
-			t.Fatalf("holds %q and %q overlap", lines[0], lines[1])
-		}
-		var h hold
-		_, err := fmt.Sscan(lines[0], &h.client, &h.goroutine, &h.token, &h.fingerprint, &h.time)
-		must(t, err)
-		if h.token <= last.token {
-			t.Fatalf("the token does not grow from %+v to %+v", last, h)
-		}
-		holds, last = append(holds, h), h
-	}
-	return holds
 }
 
 // fewestTurns returns the smallest number of holds among a client's goroutines.

@@ -5,123 +5,251 @@ package compat
 import (
 	"encoding/json"
 	"flag"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
 
-	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
-var write = flag.Bool("write", false, "write the release's fixtures to testdata")
+var write = flag.Bool("write", false, "write the latest release's fixtures to testdata")
 
-// TestWriteFixtures writes fixtures with the release's command and checks them.
+// TestWriteFixtures writes fixtures with the latest release's code and checks them.
 // They are kept only with -write.
 func TestWriteFixtures(t *testing.T) {
-	bin, dir := buildRelease(t), t.TempDir()
-	for _, kind := range storeKinds {
-		t.Run("write-"+kind.name, func(t *testing.T) { writeFixture(t, bin, dir, kind) })
+	v, dir := releases[len(releases)-1], t.TempDir()
+	bin, fencer := v.command(t), v.program(t, "./test/compat/fencer")
+	for _, kind := range kindsOf(v) {
+		t.Run("write-"+kind.name, func(t *testing.T) {
+			s := kind.start(t)
+			f := fixture{version: v, path: filepath.Join(dir, kind.name), Tokens: map[string]int64{}}
+			(&fixtureWriter{t, kind, s, cli{bin, s.url}, f, map[string]int{}}).write(fencer)
+		})
 	}
-	testFixtures(t, dir)
-	if *write && !t.Failed() {
+	if t.Failed() {
+		return
+	}
+	if t.Run("check", func(t *testing.T) { testFixtures(t, v, dir) }) && *write {
 		// CopyFS does not overwrite, which protects existing fixtures.
-		must(t, os.CopyFS(filepath.Join("testdata", releaseCommit(t)[:7]), os.DirFS(dir)))
+		must(t, os.CopyFS(v.fixtures(), os.DirFS(dir)))
 	}
 }
 
-func writeFixture(t *testing.T, bin, dir string, kind storeKind) {
-	s := kind.start(t)
-	c := cli{bin, s.url}
-	const tagged = "{user:42}:café"
-	// purgedName gets the lowest counter, so SQLite's floor cannot stand in for another.
-	for i, name := range []string{purgedName, "released", "resting", "held", tagged, "revoked"} {
-		seedCounter(t, c, s, name, tokenBase+int64(i)*1e9)
+// A fixtureWriter fills one store. The processes that it starts run until the test ends.
+type fixtureWriter struct {
+	*testing.T
+	kind  storeKind
+	store store
+	cli   cli
+	fixture
+	holds map[string]int // the number that ls must list for each name and state
+}
+
+func (w *fixtureWriter) write(fencer string) {
+	// purgedName gets the lowest token, so the floor cannot stand in for another name's.
+	w.cli.run(w.T, 0, "run", purgedName, "--", "true")
+	w.store.raiseFloor(w.T)
+	w.Tokens[purgedName] = w.store.base
+	w.mutexes()
+	w.leader()
+	if w.kind.has(readWrite) {
+		w.readersAndWriters()
 	}
-	processes := map[string]*process{
-		purgedName: c.run(t, 0, "run --json "+purgedName+" -- true"),
-		"released": c.run(t, 0, "run --json released -- true"),
-		"resting":  c.run(t, 0, "run --json --label nightly --at-least "+longTTL.String()+" resting -- true"),
-		"held":     c.hold(t, "held"),
-		tagged:     c.hold(t, tagged),
-		"revoked":  c.hold(t, "revoked"),
+	if w.kind.has(semaphores) {
+		w.permits()
 	}
-	f := fixture{Written: time.Now().UTC(), Tokens: map[string]int64{}}
-	for name, p := range processes {
-		f.Tokens[name] = p.token(t)
+	if w.kind.has(records) {
+		w.runsAndLatches()
 	}
-	states := map[string]string{"held": "held", "resting": "resting", "revoked": "revoked", tagged: "held"}
-	for name := range states {
-		c.listed(t, name)
+	if w.kind.has(handles) {
+		w.detachedLocks()
 	}
-	// A stopped holder cannot release its lock, so the lock stays revoked.
-	must(t, processes["revoked"].cmd.Process.Signal(syscall.SIGSTOP))
-	c.run(t, 0, "unlock --yes revoked")
-	for line := range strings.Lines(readFile(t, c.run(t, 0, "ls --quiet --json").output)) {
+	if w.store.fence != (resource{}) {
+		w.fenceTokens(fencer)
+	}
+	w.deadlock()
+	w.list()
+	if _, ok := w.store.format.(sqlFormat); ok {
+		w.schema = readFile(w.T, w.cli.run(w.T, 0, "init --print").output) + w.schema
+	}
+	w.Written = time.Now().UTC()
+	w.store.dump(w.T, &w.fixture)
+	text, err := json.MarshalIndent(w.fixture, "", "  ")
+	must(w, err)
+	must(w, os.WriteFile(w.path+".json", append(text, '\n'), 0o644))
+}
+
+// seed gives a name a counter that is far above the floor and all earlier counters.
+func (w *fixtureWriter) seed(name string) {
+	if _, ok := w.Tokens[name]; !ok {
+		seedCounter(w.T, w.cli, w.store, name, tokenBase+int64(len(w.Tokens))*1e9)
+	}
+}
+
+// hold adds a hold that the fixture's test revokes.
+func (w *fixtureWriter) hold(name string, flags ...string) *process {
+	w.seed(name)
+	p := w.cli.hold(w.T, name, flags...)
+	w.Tokens[name] = p.token(w.T)
+	w.holds[name+" held"]++
+	return p
+}
+
+// finish runs a job to its end.
+func (w *fixtureWriter) finish(name, flags, job string, code int) {
+	w.seed(name)
+	w.Tokens[name] = w.cli.run(w.T, code, "run --json "+flags, name, "--", job).token(w.T)
+}
+
+// revoke stops a holder first, so that it cannot release its lock.
+func (w *fixtureWriter) revoke(name string, p *process) {
+	w.awaitListing()
+	must(w, p.cmd.Process.Signal(syscall.SIGSTOP))
+	w.cli.run(w.T, 0, fmt.Sprint("unlock --token ", p.token(w.T)), name)
+	w.holds[name+" held"]--
+	w.holds[name+" revoked"]++
+}
+
+// queue adds a holder with the first flags, and a waiter with each of the others.
+func (w *fixtureWriter) queue(name string, flags ...string) {
+	w.cli.hold(w.T, name, flags[0])
+	w.holds[name+" held"]++
+	for _, f := range flags[1:] {
+		w.cli.enqueue(w.T, name, f)
+	}
+	if w.Queues == nil {
+		w.Queues = map[string][]listedWaiter{}
+	}
+	w.Queues[name] = make([]listedWaiter, len(flags)-1)
+}
+
+func (w *fixtureWriter) mutexes() {
+	w.finish("released", "", "true", 0)
+	w.finish("resting", "--label nightly --at-least "+longTTL.String(), "true", 0)
+	w.holds["resting resting"]++
+	w.hold("held")
+	w.hold("{user:42}:café")
+	w.hold("jobs/100%")
+	w.revoke("revoked", w.hold("revoked"))
+	if w.kind.has(queues) {
+		// With this TTL, a release on Redis grants the lock instead of reserving it.
+		w.queue("mutex-queue", "", "--fair", "--fair --ttl 30s")
+	}
+}
+
+func (w *fixtureWriter) leader() {
+	w.seed("leader")
+	p := w.cli.start(w.T, "elect --json --value 10.0.0.7:8080 --ttl "+longTTL.String()+" leader -- cat")
+	p.event(w.T, "started")
+	w.Tokens["leader"] = p.token(w.T)
+	w.holds["leader held"]++
+}
+
+func (w *fixtureWriter) readersAndWriters() {
+	w.hold("writer", "--write")
+	w.hold("readers", "--shared")
+	w.hold("readers", "--shared")
+	w.revoke("readers", w.hold("readers", "--shared"))
+	w.queue("read-queue", "--shared", "--write", "--shared")
+}
+
+func (w *fixtureWriter) permits() {
+	w.hold("permits", "--limit 6")
+	w.hold("permits", "--limit 6 --permits 2")
+	w.revoke("permits", w.hold("permits", "--limit 6"))
+	w.queue("permit-queue", "--limit 3", "--limit 3 --permits 3", "--limit 3")
+}
+
+func (w *fixtureWriter) runsAndLatches() {
+	w.finish("succeeded-run", "--every 366d", "true", 0)
+	w.finish("failed-run", "--every 1d", "false", 1)
+	w.hold("running-run", "--every 1d")
+	w.cli.run(w.T, 0, "latch set latch 3")
+	w.cli.run(w.T, 0, "latch down latch")
+}
+
+func (w *fixtureWriter) detachedLocks() {
+	w.Handles = map[string]holdfast.Handle{}
+	for _, name := range []string{"detached", adoptedName} {
+		w.seed(name)
+		p := w.cli.run(w.T, 0, "acquire --quiet --json --label deploy --ttl "+longTTL.String(), name)
+		result := p.withField(w.T, "handle")
+		w.Handles[name], w.Tokens[name] = holdfast.Handle(result["handle"].(string)), int64(result["token"].(float64))
+		w.holds[name+" held"]++
+	}
+}
+
+func (w *fixtureWriter) fenceTokens(fencer string) {
+	r := w.store.fence
+	for _, name := range fencedNames {
+		cli{bin: fencer}.run(w.T, 0, r.server, r.source, name, fmt.Sprint(writerToken), "writer")
+		w.schema = readFile(w.T, cli{bin: fencer}.run(w.T, 0, r.server, r.source, name, fmt.Sprint(readerToken), "reader").output)
+	}
+}
+
+func (w *fixtureWriter) deadlock() {
+	startDeadlock(w.T, w.cli, "")
+	w.holds["left held"]++
+	w.holds["right held"]++
+	testutil.Eventually(w, "the deadlock is reported", func() bool {
+		decode(w.T, w.cli.show(w.T, "left")["deadlock"], &w.Deadlock)
+		return len(w.Deadlock) == 2
+	})
+}
+
+// awaitListing returns the output of ls once it has all holds with their holders.
+func (w *fixtureWriter) awaitListing() (lines []object) {
+	if !testutil.Poll(func() bool {
+		lines = w.cli.run(w.T, 0, "ls --all --quiet --json").objects(w.T)
+		listed := map[string]int{}
+		for _, l := range lines {
+			listed[fmt.Sprint(l["name"], " ", l["state"])]++
+		}
+		for key, n := range w.holds {
+			if listed[key] != n {
+				return false
+			}
+		}
+		return true
+	}) {
+		w.Fatalf("the release lists %v, want %v", lines, w.holds)
+	}
+	return lines
+}
+
+// list records what the release says about the store.
+func (w *fixtureWriter) list() {
+	for _, line := range w.awaitListing() {
 		var lock listedLock
-		must(t, json.Unmarshal([]byte(line), &lock))
-		f.Locks = append(f.Locks, lock)
+		if decode(w.T, line, &lock); lock.Fingerprint != "" {
+			w.Locks = append(w.Locks, lock)
+		}
+		var record listedRecord
+		if decode(w.T, line, &record); record != (listedRecord{Name: record.Name}) {
+			w.Records = append(w.Records, record)
+		}
 	}
-	if len(f.Locks) != len(states) || slices.ContainsFunc(f.Locks, func(l listedLock) bool { return l.State != states[l.Name] }) {
-		t.Fatalf("the release lists %+v, want %v", f.Locks, states)
+	slices.SortFunc(w.Records, func(a, b listedRecord) int { return strings.Compare(a.Name, b.Name) })
+	for name, want := range w.Queues {
+		var queue []listedWaiter
+		testutil.Eventually(w, "the waiters are registered", func() bool {
+			decode(w.T, w.cli.show(w.T, name)["queue"], &queue)
+			return len(queue) == len(want) && !slices.ContainsFunc(queue, func(q listedWaiter) bool { return q.Client.PID == 0 })
+		})
+		w.Queues[name] = queue
 	}
-
-	if s.dir != "" {
-		// Granting a new name purges old ones.
-		s.execSQL(t, "UPDATE names SET used = 0 WHERE name = ?", purgedName)
-		c.run(t, 0, "run new -- true")
-		s.execSQL(t, "PRAGMA wal_checkpoint(TRUNCATE)")
-		folder := filepath.Join(dir, kind.name)
-		must(t, os.CopyFS(folder, os.DirFS(s.dir)))
-		must(t, os.Remove(filepath.Join(folder, "locks.db-shm")))
-	}
-	for _, server := range s.servers {
-		f.Nodes = append(f.Nodes, dump(t, server))
-	}
-	text, err := json.MarshalIndent(f, "", "  ")
-	must(t, err)
-	must(t, os.WriteFile(filepath.Join(dir, kind.name+".json"), append(text, '\n'), 0o644))
 }
 
-// seedCounter lets c create the token counter of a name, and then raises it.
-func seedCounter(t *testing.T, c cli, s store, name string, token int64) {
+// decode converts decoded JSON to another type.
+func decode(t *testing.T, from, to any) {
 	t.Helper()
-	c.run(t, 0, "run", name, "--", "true")
-	if s.dir != "" {
-		s.execSQL(t, "UPDATE names SET token = ? WHERE name = ?", token, name)
-	}
-	for _, server := range s.servers {
-		for _, key := range server.Do("KEYS", "*"+name+"*:hf:token").([]any) {
-			server.Do("SET", key, token)
-		}
-	}
-}
-
-// dump reads all keys. It avoids DUMP, whose format depends on the Redis version.
-func dump(t *testing.T, s *redistest.Server) redisNode {
-	node := redisNode{runID(s), map[string]redisKey{}}
-	for _, name := range s.Do("KEYS", "*").([]any) {
-		key := redisKey{PTTL: s.Do("PTTL", name).(int64), Hash: map[string]string{}, ZSet: map[string]int64{}}
-		switch kind := s.Do("TYPE", name); kind {
-		case "string":
-			key.String = s.Do("GET", name).(string)
-		case "hash":
-			for pair := range slices.Chunk(s.Do("HGETALL", name).([]any), 2) {
-				key.Hash[pair[0].(string)] = pair[1].(string)
-			}
-		case "zset":
-			for pair := range slices.Chunk(s.Do("ZRANGE", name, 0, -1, "WITHSCORES").([]any), 2) {
-				score, err := strconv.ParseInt(pair[1].(string), 10, 64)
-				must(t, err)
-				key.ZSet[pair[0].(string)] = score
-			}
-		default:
-			t.Fatalf("key %s has unexpected type %s", name, kind)
-		}
-		node.Keys[name.(string)] = key
-	}
-	return node
+	text, err := json.Marshal(from)
+	must(t, err)
+	must(t, json.Unmarshal(text, to))
 }

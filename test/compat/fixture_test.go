@@ -4,213 +4,152 @@ package compat
 
 import (
 	"encoding/json"
-	"errors"
 	"maps"
-	"os"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/testutil"
-	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
 
-// A fixture describes a store as a release left it. A SQLite directory lies beside
-// its fixture.
+// A fixture describes a store as a release left it.
 type fixture struct {
+	version version
+	path    string // without an extension
+	schema  string // while it is written, the release's SQL for its tables
+
 	Written time.Time
-	Tokens  map[string]int64 // the latest token of each name
-	Locks   []listedLock     // the output of the release's ls --json
-	Nodes   []redisNode      `json:",omitempty"`
+	Tokens  map[string]int64 // the latest token of each name that has no waiters
+
+	// What the release's command printed.
+	Locks    []listedLock
+	Records  []listedRecord             `json:",omitempty"`
+	Queues   map[string][]listedWaiter  `json:",omitempty"`
+	Deadlock []listedMember             `json:",omitempty"`
+	Handles  map[string]holdfast.Handle `json:",omitempty"`
+
+	// The data, unless it is in files beside the fixture.
+	Nodes    []redisNode `json:",omitempty"`
+	Znodes   []znode     `json:",omitempty"`
+	EtcdKeys []etcdKey   `json:",omitempty"`
+	Revision int64       `json:",omitempty"` // of ZooKeeper or etcd
 }
+
+func (f fixture) age() time.Duration { return time.Since(f.Written) }
 
 type listedLock struct {
 	Name, Key, Kind, State, Fingerprint string
 	Token                               int64
 	Holder                              listedHolder
+	Permits, Limit                      int `json:",omitempty"`
 }
 
 type listedHolder struct {
 	Host, Program, Label, Owner string
 	PID                         int
+	Detached                    bool `json:",omitempty"`
 }
 
-type redisNode struct {
-	RunID string
-	Keys  map[string]redisKey
+type listedRecord struct {
+	Name    string
+	Leader  holdfast.Leader `json:",omitzero"`
+	LastRun listedRun       `json:"last_run,omitzero"`
+	Count   int             `json:",omitempty"`
 }
 
-// A redisKey has one of String, Hash and ZSet.
-type redisKey struct {
-	PTTL   int64
-	String string            `json:",omitempty"`
-	Hash   map[string]string `json:",omitempty"`
-	ZSet   map[string]int64  `json:",omitempty"`
+type listedRun struct {
+	Outcome, Details, Host string
+	Token                  int64
+	PID                    int
+	Period                 float64
 }
 
-// tokenBase is the year 2223 in microseconds. The fixtures' tokens are above it,
-// so a token that is derived from the clock alone is too small.
-const tokenBase int64 = 8e15
-
-func releaseCommit(t *testing.T) string {
-	return strings.TrimSpace(readFile(t, "RELEASE"))
+type listedWaiter struct {
+	Kind    string
+	Client  listedHolder
+	Permits int `json:",omitempty"`
 }
+
+type listedMember struct {
+	listedHolder
+	Holds, Kind string
+	WaitsFor    string `json:"waits_for"`
+	NestedPID   int    `json:"nested_pid"`
+}
+
+// Names with a special role in the fixtures.
+const (
+	purgedName  = "idle" // a released lock whose latest token is only in the store's floor or mark
+	adoptedName = "adopted"
+)
+
+// ticketLife is how long the tickets of a loaded fixture last. Its records of waits count for
+// as long.
+const ticketLife = 30 * time.Second
 
 func TestFixtures(t *testing.T) {
 	t.Parallel()
 	dirs, err := filepath.Glob("testdata/*")
 	must(t, err)
-	if latest := filepath.Join("testdata", releaseCommit(t)[:7]); !slices.Contains(dirs, latest) {
-		t.Fatalf("%s does not exist: see docs/compatibility.md", latest)
+	if len(dirs) != len(releases) {
+		t.Errorf("the fixtures are %v, want one directory for each of %v: see docs/compatibility.md", dirs, releases)
 	}
-	for _, dir := range dirs {
-		t.Run(filepath.Base(dir), func(t *testing.T) { testFixtures(t, dir) })
+	for _, v := range releases {
+		t.Run(string(v), func(t *testing.T) { testFixtures(t, v, v.fixtures()) })
 	}
 }
 
-func testFixtures(t *testing.T, dir string) {
+func testFixtures(t *testing.T, v version, dir string) {
 	options := holdfast.Options{Timeout: testutil.Timeout}
-	for _, kind := range storeKinds {
+	for _, kind := range kindsOf(v) {
 		t.Run(kind.name, func(t *testing.T) {
-			_, err := os.Stat(filepath.Join(dir, kind.name+".json"))
-			if os.IsNotExist(err) && !strings.HasPrefix(releaseCommit(t), filepath.Base(dir)) {
-				t.Skip("not applicable: the store was added after this release")
-			}
-			s, f := load(t, dir, kind)
-			resume(t, s, f)
+			t.Parallel()
+			s, f := load(t, v, dir, kind)
+			s.resume(t, f)
 			// With quarantine on, nodes vote only if their records are understood.
-			checkStore(t, open(t, strings.TrimSuffix(s.url, noQuarantine), options), f)
+			checkStore(t, open(t, strings.TrimSuffix(s.url, noQuarantine), options), kind, s, f)
+			if v.has(v020) && s.fence != (resource{}) {
+				checkFence(t, s.fence)
+			}
 		})
 	}
 	t.Run("sqlite-rebooted", func(t *testing.T) {
-		s, f := load(t, dir, sqliteKind)
-		s.execSQL(t, "UPDATE holds SET boot = 'earlier'")
-		// Only a lock in its minimum hold outlives its holder.
-		f.Locks = slices.DeleteFunc(f.Locks, func(l listedLock) bool { return l.State != "resting" })
-		checkStore(t, open(t, s.url, options), f)
+		t.Parallel()
+		s, f := load(t, v, dir, sqliteKind)
+		checkStore(t, open(t, s.url, options), sqliteKind, s, f.withoutClients())
 	})
 	t.Run("quorum-restarted", func(t *testing.T) {
-		s, f := load(t, dir, quorumKind)
+		t.Parallel()
+		s, f := load(t, v, dir, quorumKind)
 		c := open(t, s.url, options)
 		// A restarted node may have lost counters, so it continues above its highest token.
 		checkGrant(t, c, "unused", slices.Max(slices.Collect(maps.Values(f.Tokens))))
-		checkStore(t, c, f)
+		checkStore(t, c, quorumKind, s, f)
 	})
 }
 
 // load copies a fixture into a new store.
-func load(t *testing.T, dir string, kind storeKind) (s store, f fixture) {
+func load(t *testing.T, v version, dir string, kind storeKind) (store, fixture) {
 	t.Helper()
-	must(t, json.Unmarshal([]byte(readFile(t, filepath.Join(dir, kind.name+".json"))), &f))
-	s = kind.start(t)
-	if s.dir != "" {
-		must(t, os.Mkdir(s.dir, 0o700))
-		must(t, os.CopyFS(s.dir, os.DirFS(filepath.Join(dir, kind.name))))
-	}
-	for i, server := range s.servers {
-		for name, key := range f.Nodes[i].Keys {
-			if key.String != "" {
-				server.Do("SET", name, key.String)
-			}
-			for field, value := range key.Hash {
-				server.Do("HSET", name, field, value)
-			}
-			for client, expiry := range key.ZSet {
-				server.Do("ZADD", name, expiry+time.Since(f.Written).Milliseconds(), client)
-			}
-			if key.PTTL > 0 {
-				server.Do("PEXPIRE", name, key.PTTL)
-			}
-		}
-	}
+	f := fixture{version: v, path: filepath.Join(dir, kind.name)}
+	must(t, json.Unmarshal([]byte(readFile(t, f.path+".json")), &f))
+	s := kind.start(t)
+	s.restore(t, f)
 	return s, f
 }
 
-// resume makes a loaded store look as if its machine, servers and holders had
-// never stopped.
-func resume(t *testing.T, s store, f fixture) {
-	t.Helper()
-	for i, server := range s.servers {
-		const name = "app:{hf:node}"
-		if key, ok := f.Nodes[i].Keys[name]; ok {
-			server.Do("SET", name, strings.ReplaceAll(key.String, f.Nodes[i].RunID, runID(server)))
+// withoutClients returns what remains of f on SQLite when all processes have ended.
+func (f fixture) withoutClients() fixture {
+	f.Locks = slices.DeleteFunc(f.Locks, func(l listedLock) bool { return l.State != "resting" && !l.Holder.Detached })
+	f.Records = slices.DeleteFunc(f.Records, func(r listedRecord) bool { return r.Leader.Token != 0 })
+	for i, r := range f.Records {
+		if r.LastRun.Outcome == "running" {
+			f.Records[i].LastRun.Outcome = "interrupted"
 		}
 	}
-	if s.dir == "" {
-		return
-	}
-	if runtime.GOOS == "linux" { // elsewhere the file locks alone keep the holders alive
-		s.execSQL(t, "UPDATE holds SET boot = ?", strings.TrimSpace(readFile(t, "/proc/sys/kernel/random/boot_id")))
-	}
-	clients, err := filepath.Glob(filepath.Join(s.dir, "client-*"))
-	must(t, err)
-	for _, name := range clients {
-		file, err := os.Open(name)
-		must(t, err)
-		t.Cleanup(func() { file.Close() })
-		must(t, syscall.Flock(int(file.Fd()), syscall.LOCK_EX))
-	}
-}
-
-func runID(s *redistest.Server) string {
-	_, rest, _ := strings.Cut(s.Do("INFO", "server").(string), "run_id:")
-	return strings.Fields(rest)[0]
-}
-
-// checkStore checks that c lists the fixture's locks, is excluded by them, can
-// revoke them, and continues every token counter.
-func checkStore(t *testing.T, c *holdfast.Client, f fixture) {
-	holders, err := c.Holders(t.Context())
-	must(t, err)
-	var got []listedLock
-	for _, h := range holders {
-		state := "held"
-		if h.Resting {
-			state = "resting"
-		} else if h.Revoked {
-			state = "revoked"
-		}
-		holder := listedHolder{h.Host, h.Program, h.Label, h.Owner, h.PID}
-		got = append(got, listedLock{h.Name, h.Key, h.Kind, state, h.Fingerprint, h.Token, holder})
-	}
-	if !slices.Equal(got, f.Locks) {
-		t.Fatalf("Holders:\n got %+v\nwant %+v", got, f.Locks)
-	}
-	for _, h := range holders {
-		if time.Until(h.Until).Round(longTTL) != longTTL {
-			t.Errorf("%q expires at %v, want in about %v", h.Name, h.Until, longTTL)
-		}
-		if _, err := c.Mutex(h.Name, nil).TryLock(t.Context()); !errors.Is(err, holdfast.ErrHeld) {
-			t.Fatalf("TryLock(%q) = %v, want ErrHeld", h.Name, err)
-		}
-		must(t, c.Revoke(t.Context(), h, &holdfast.RevokeOptions{Now: true}))
-	}
-	// purgedName comes last because granting it makes SQLite purge other old counters.
-	for _, name := range slices.Sorted(maps.Keys(f.Tokens)) {
-		if name != purgedName {
-			checkGrant(t, c, name, f.Tokens[name])
-		}
-	}
-	checkGrant(t, c, purgedName, f.Tokens[purgedName])
-}
-
-// purgedName is a released lock whose counter SQLite has merged into its floor.
-const purgedName = "idle"
-
-func checkGrant(t *testing.T, c *holdfast.Client, name string, stored int64) {
-	t.Helper()
-	if stored < tokenBase {
-		t.Fatalf("stored token %d of %q is not far ahead of the clock", stored, name)
-	}
-	lease, err := c.Mutex(name, &holdfast.MutexOptions{Wait: testutil.Timeout}).Lock(t.Context())
-	must(t, err)
-	if lease.Token() <= stored {
-		t.Errorf("token of %q = %d, want more than %d", name, lease.Token(), stored)
-	}
-	must(t, lease.Unlock())
+	f.Queues, f.Deadlock = nil, nil
+	return f
 }

@@ -3,124 +3,44 @@
 package compat
 
 import (
-	"context"
-	"database/sql"
 	"encoding/json"
 	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
-	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/testutil"
-	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
-	_ "github.com/holdfast-go/holdfast/store/memstore"
-	_ "github.com/holdfast-go/holdfast/store/redisstore"
-	_ "github.com/holdfast-go/holdfast/store/sqlitestore"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 )
 
-// A storeKind is a store configuration with a stored format of its own.
-type storeKind struct {
-	name    string
-	servers int // Redis servers; 0 for SQLite
-	query   string
-}
-
-// longTTL is the longest TTL allowed. It outlasts any machine's uptime, against
-// which SQLite measures expiry.
-const longTTL = 10 * 365 * 24 * time.Hour
-
-var (
-	sqliteKind = storeKind{"sqlite", 0, ""}
-	hashKind   = storeKind{"redis-hash", 1, ""}
-	// Once counters may have expired, a node falls back on its highest token, which
-	// would hide an ignored counter. token_ttl=0 prevents that.
-	quorumKind = storeKind{"quorum", 3, "&token_ttl=0&max_ttl=" + longTTL.String()}
-	storeKinds = []storeKind{
-		sqliteKind,
-		hashKind,
-		// Without peers=none, waiters poll and would not depend on the channel's name.
-		{"redis-string", 1, "&layout=string&peers=none"},
-		quorumKind,
-	}
-)
-
-const noQuarantine = "&quarantine=off"
-
-// A store is a SQLite directory or a set of Redis servers for one test.
-type store struct {
-	url     string
-	dir     string
-	servers []*redistest.Server
-}
-
-func (k storeKind) start(t *testing.T) (s store) {
-	t.Helper()
-	if k.servers == 0 {
-		s.dir = filepath.Join(t.TempDir(), "state")
-		s.url = "sqlite:" + s.dir
-		return s
-	}
-	var addrs []string
-	for range k.servers {
-		server := redistest.Start(t, redistest.Spec{})
-		s.servers, addrs = append(s.servers, server), append(addrs, server.Addr())
-	}
-	rest := strings.Join(addrs, ",") + "?prefix=app:&timeout=1m" + k.query
-	s.url = "redis://" + rest
-	if k.servers > 1 {
-		s.url = "redlock://" + rest + noQuarantine
-	}
-	return s
-}
-
-func (s store) execSQL(t *testing.T, query string, args ...any) {
-	t.Helper()
-	db, err := sql.Open("sqlite", filepath.Join(s.dir, "locks.db")+"?_pragma=busy_timeout(60000)")
-	must(t, err)
-	defer db.Close()
-	_, err = db.Exec(query, args...)
-	must(t, err)
-}
-
-func must(t *testing.T, err error) {
+func must(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
 	}
 }
 
-func open(t *testing.T, url string, o holdfast.Options) *holdfast.Client {
-	t.Helper()
-	c, err := holdfast.Open(t.Context(), url, &o)
-	must(t, err)
-	t.Cleanup(func() { must(t, c.Close(context.Background())) })
-	return c
-}
-
 const moduleRoot = "../.."
 
-// build compiles the command in a source tree and returns the binary's path.
-func build(t *testing.T, tree string) string {
-	t.Helper()
-	return buildProgram(t, tree, "./cmd/holdfast")
-}
+// currentCommand returns the path of the command, which is built once.
+var currentCommand = servertest.Once(func(tb testing.TB) string { return build(tb, moduleRoot, "./cmd/holdfast") })
 
-func buildProgram(t *testing.T, tree, dir string) string {
-	t.Helper()
-	bin := filepath.Join(t.TempDir(), filepath.Base(dir))
-	runTool(t, "go", "-C", tree, "build", "-buildvcs=false", "-ldflags=-s -w", "-o", bin, dir)
+// build compiles a program in a source tree and returns the binary's path.
+func build(tb testing.TB, tree, dir string, flags ...string) string {
+	tb.Helper()
+	bin := filepath.Join(tb.TempDir(), filepath.Base(dir))
+	runTool(tb, "go", slices.Concat([]string{"-C", tree, "build", "-buildvcs=false", "-ldflags=-s -w", "-o", bin}, flags, []string{dir})...)
 	return bin
 }
 
-func runTool(t *testing.T, name string, args ...string) {
-	t.Helper()
+func runTool(tb testing.TB, name string, args ...string) {
+	tb.Helper()
 	if out, err := exec.Command(name, args...).CombinedOutput(); err != nil {
-		t.Fatalf("%s %q: %v\n%s", name, args, err, out)
+		tb.Fatalf("%s %q: %v\n%s", name, args, err, out)
 	}
 }
 
@@ -165,11 +85,27 @@ func (c cli) run(t *testing.T, code int, line string, args ...string) *process {
 	return p
 }
 
-// hold acquires a lock, which is held until release.
-func (c cli) hold(t *testing.T, name string) *process {
+// request starts a run that holds the lock until release, once it has acquired it.
+func (c cli) request(t *testing.T, name string, flags ...string) *process {
 	t.Helper()
-	p := c.start(t, "run --json --ttl "+longTTL.String(), "--label", "label-"+name, name, "--", "cat")
+	return c.start(t, "run --json --ttl "+longTTL.String()+" "+strings.Join(flags, " "), "--label", "label-"+name, name, "--", "cat")
+}
+
+// hold is like request, and waits until the run has the lock.
+func (c cli) hold(t *testing.T, name string, flags ...string) *process {
+	t.Helper()
+	p := c.request(t, name, flags...)
 	p.event(t, "started")
+	return p
+}
+
+// enqueue is like request, and waits until the run is the last in the lock's queue.
+func (c cli) enqueue(t *testing.T, name string, flags ...string) *process {
+	t.Helper()
+	queue := func() []any { q, _ := c.show(t, name)["queue"].([]any); return q }
+	before := len(queue())
+	p := c.request(t, name, flags...)
+	testutil.Eventually(t, "the run has a ticket", func() bool { return len(queue()) > before })
 	return p
 }
 
@@ -228,6 +164,18 @@ func (p *process) event(t *testing.T, name string) (found object) {
 	return found
 }
 
+// withField returns the first JSON line that has the given field.
+func (p *process) withField(t *testing.T, field string) object {
+	t.Helper()
+	for _, o := range p.objects(t) {
+		if _, ok := o[field]; ok {
+			return o
+		}
+	}
+	t.Fatalf("%s: no field %q in:\n%s", p.cmd, field, readFile(t, p.output))
+	return nil
+}
+
 // An object is decoded JSON. Tokens are below 2^53, so float64 is exact.
 type object = map[string]any
 
@@ -245,4 +193,9 @@ func readFile(t *testing.T, name string) string {
 	b, err := os.ReadFile(name)
 	must(t, err)
 	return string(b)
+}
+
+func (p *process) token(t *testing.T) int64 {
+	t.Helper()
+	return int64(p.event(t, "acquired")["token"].(float64))
 }

@@ -12,10 +12,10 @@ import (
 	"github.com/holdfast-go/holdfast"
 )
 
-// The release takes a read-write lock on Redis for Redisson's. It waits for it, and neither
+// v0.1.0 takes a read-write lock on Redis for Redisson's. It waits for it, and neither
 // its unlock nor the late requests of its former hold change it.
 func TestRedisReleaseAndReadWriteLocks(t *testing.T) {
-	releaseBin := buildRelease(t)
+	releaseBin := v010.command(t)
 	for _, name := range []string{"readers", "revoked-reader", "writer", "downgraded"} {
 		t.Run(name, func(t *testing.T) {
 			s := hashKind.start(t)
@@ -24,7 +24,7 @@ func TestRedisReleaseAndReadWriteLocks(t *testing.T) {
 			c := open(t, s.url, holdfast.Options{})
 			rw := c.RWMutex("job", &holdfast.RWMutexOptions{TTL: time.Hour})
 
-			// The release loses its hold unawares, and goes on to renew and release it.
+			// v0.1.0 loses its hold unawares, and goes on to renew and release it.
 			stale := release.start(t, "run --json --ttl 9s job -- cat")
 			stale.event(t, "started")
 			for _, lock := range []func(context.Context) (*holdfast.Lease, error){rw.TryRLock, rw.TryLock} {
@@ -76,7 +76,7 @@ func TestRedisReleaseAndReadWriteLocks(t *testing.T) {
 				}
 			}
 			waiter.wait(t, 0)
-			checkGrowing(t, append(tokens, waiter.token(t)))
+			checkGrowing(t, tokenBase, append(tokens, waiter.token(t)))
 		})
 	}
 }

@@ -12,21 +12,18 @@ import (
 	"github.com/holdfast-go/holdfast"
 )
 
-// The release takes a semaphore on Redis for someone's data. Neither its commands nor the late
+// v0.1.0 takes a semaphore on Redis for someone's data. Neither its commands nor the late
 // requests of its former hold change it.
 func TestRedisReleaseAndSemaphores(t *testing.T) {
-	releaseBin := buildRelease(t)
-	for _, kind := range storeKinds {
-		if !strings.HasPrefix(kind.name, "redis-") {
-			continue
-		}
+	releaseBin := v010.command(t)
+	for _, kind := range []storeKind{hashKind, stringKind} {
 		t.Run(kind.name, func(t *testing.T) {
 			s := kind.start(t)
 			release, server := cli{releaseBin, s.url}, s.servers[0]
 			seedCounter(t, release, s, "job", tokenBase)
 			semaphore := open(t, s.url, holdfast.Options{}).Semaphore("job", 3, &holdfast.SemaphoreOptions{TTL: time.Hour})
 
-			// The release loses its hold unawares, and goes on to renew and release it.
+			// v0.1.0 loses its hold unawares, and goes on to renew and release it.
 			stale := release.start(t, "run --json --ttl 9s job -- cat")
 			stale.event(t, "started")
 			if _, err := semaphore.TryAcquire(t.Context(), 1); !errors.Is(err, holdfast.ErrKind) || !strings.Contains(err.Error(), "in use as a mutex") {
@@ -53,7 +50,7 @@ func TestRedisReleaseAndSemaphores(t *testing.T) {
 			}
 			must(t, lease.Unlock())
 			next := release.run(t, 0, "run --json --no-wait job -- true")
-			checkGrowing(t, []int64{stale.token(t), lease.Token(), next.token(t)})
+			checkGrowing(t, tokenBase, []int64{stale.token(t), lease.Token(), next.token(t)})
 		})
 	}
 }

@@ -13,9 +13,9 @@ import (
 	"github.com/holdfast-go/holdfast/store/sqlitestore"
 )
 
-// The release knows neither detached holds nor values. Its cleanup must leave both alone.
+// v0.1.0 knows neither detached holds nor values. Its cleanup must leave both alone.
 func TestSQLiteReleaseAndDetachedHolds(t *testing.T) {
-	releaseBin, currentBin := buildRelease(t), build(t, moduleRoot)
+	releaseBin, currentBin := v010.command(t), currentCommand(t)
 	for name, test := range map[string]func(sqliteMix){
 		"released":     sqliteMix.detachedAndReleased,
 		"expires":      sqliteMix.detachedExpires,
@@ -108,7 +108,7 @@ func (m sqliteMix) detachedAndRevoked() {
 	}
 	m.refused()
 	next.release(m.T)
-	checkGrowing(m.T, []int64{h.Token, next.token(m.T)})
+	checkGrowing(m.T, tokenBase, []int64{h.Token, next.token(m.T)})
 }
 
 func (m sqliteMix) adopterDies() {

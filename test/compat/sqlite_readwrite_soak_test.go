@@ -15,17 +15,17 @@ import (
 	"github.com/holdfast-go/holdfast/store/sqlitestore"
 )
 
-// sqliteMix is a SQLite directory that the release created, with both commands.
+// sqliteMix is a SQLite directory that v0.1.0 created, with both commands.
 type sqliteMix struct {
 	*testing.T
 	store
 	release, current cli
 }
 
-// The release knows only mutexes. It deletes all of a name's holds if the one that it
+// v0.1.0 knows only mutexes. It deletes all of a name's holds if the one that it
 // reads has expired, or if its client has died.
 func TestSQLiteReleaseAndReadWriteLocks(t *testing.T) {
-	releaseBin, currentBin := buildRelease(t), build(t, moduleRoot)
+	releaseBin, currentBin := v010.command(t), currentCommand(t)
 	for name, test := range map[string]func(sqliteMix){
 		"expired-and-live-reader": sqliteMix.expiredAndLive,
 		"dead-and-live-reader":    sqliteMix.deadAndLive,
@@ -87,7 +87,7 @@ func (m sqliteMix) read(s *sqlitestore.Store, owner string, ttl time.Duration) d
 	return g.Hold
 }
 
-// refused checks that the release does not get the lock, even after its cleanup.
+// refused checks that v0.1.0 does not get the lock, even after its cleanup.
 func (m sqliteMix) refused() {
 	m.Helper()
 	m.release.run(m.T, 75, "run --no-wait job -- true")
@@ -96,7 +96,7 @@ func (m sqliteMix) refused() {
 	checkFields(m.T, m.release.listed(m.T, "job"), "state=held")
 }
 
-// wait starts a run of the release that waits for the lock. Its limit is shorter than the
+// wait starts a run of v0.1.0 that waits for the lock. Its limit is shorter than that
 // release's periodic check, so only a notification can succeed.
 func (m sqliteMix) wait() *process {
 	m.Helper()
@@ -110,7 +110,7 @@ func (m sqliteMix) finish(waiter *process, earlier ...int64) {
 	m.Helper()
 	waiter.wait(m.T, 0)
 	last := m.current.run(m.T, 0, "run --json --shared --no-wait job -- true")
-	checkGrowing(m.T, append(earlier, waiter.token(m.T), last.token(m.T)))
+	checkGrowing(m.T, tokenBase, append(earlier, waiter.token(m.T), last.token(m.T)))
 }
 
 func (m sqliteMix) expiredAndLive() {
@@ -150,7 +150,7 @@ func (m sqliteMix) readersDie() {
 	m.finish(waiter, a.token(m.T), b.token(m.T), c.token(m.T))
 }
 
-// The release's sweep removes a closed client that has no row in holds.
+// v0.1.0's sweep removes a closed client that has no row in holds.
 func (m sqliteMix) closedReader() {
 	s := m.newStore()
 	m.read(s, "closed:0", time.Hour)
@@ -192,11 +192,11 @@ func (m sqliteMix) releaseHolds() {
 		for _, p := range waiters {
 			p.release(m.T)
 		}
-		checkGrowing(m.T, append(tokens, waiters[2].token(m.T)))
+		checkGrowing(m.T, tokenBase, append(tokens, waiters[2].token(m.T)))
 	}
 }
 
-// The release would notify only one of the readers.
+// v0.1.0 would notify only one of the readers.
 func (m sqliteMix) revokeReaders() {
 	a, b := m.take("--shared --ttl 1h"), m.take("--shared --ttl 1h")
 	for _, line := range []string{"unlock --yes job", "unlock --yes --now job"} {

@@ -18,10 +18,10 @@ const beforeSemaphores = "10ef599d0367147a42f1d39f8cd0f967af6f4628"
 
 // Both older commands must take a semaphore for one held lock.
 func TestSQLiteOlderClientsAndSemaphores(t *testing.T) {
-	currentBin := build(t, moduleRoot)
-	for version, bin := range map[string]string{
-		"release":           buildRelease(t),
-		"before-semaphores": build(t, sourceTree(t, beforeSemaphores)),
+	currentBin := currentCommand(t)
+	for name, bin := range map[string]string{
+		"v0.1.0":            v010.command(t),
+		"before-semaphores": build(t, sourceTree(t, beforeSemaphores), "./cmd/holdfast"),
 	} {
 		tests := map[string]func(sqliteMix){
 			"expired-and-live-permit": sqliteMix.expiredAndLivePermit,
@@ -30,19 +30,16 @@ func TestSQLiteOlderClientsAndSemaphores(t *testing.T) {
 			"closed-permit-holder":    sqliteMix.closedPermitHolder,
 			"older-client-holds":      sqliteMix.olderClientHolds,
 		}
-		if version == "release" {
+		if name == "v0.1.0" {
 			tests["revoke-permits"] = sqliteMix.revokePermits
 		} else {
 			tests["upgrade-in-use"] = sqliteMix.upgradeInUse
 		}
-		for name, test := range tests {
-			t.Run(version+"/"+name, func(t *testing.T) {
+		for testName, test := range tests {
+			t.Run(name+"/"+testName, func(t *testing.T) {
 				s := sqliteKind.start(t)
 				m := sqliteMix{t, s, cli{bin, s.url}, cli{currentBin, s.url}}
 				seedCounter(t, m.release, s, "job", tokenBase)
-				if version != "release" { // it keeps no counter for a name
-					s.execSQL(t, "UPDATE meta SET value = ? WHERE key = 'floor'", tokenBase)
-				}
 				test(m)
 			})
 		}
@@ -63,7 +60,7 @@ func (m sqliteMix) finishPermits(waiter *process, earlier ...int64) {
 	m.Helper()
 	waiter.wait(m.T, 0)
 	last := m.current.run(m.T, 0, "run --json --limit 5 --permits 5 --no-wait job -- true")
-	checkGrowing(m.T, append(earlier, waiter.token(m.T), last.token(m.T)))
+	checkGrowing(m.T, tokenBase, append(earlier, waiter.token(m.T), last.token(m.T)))
 }
 
 // excluded checks that the older command does not get the lock, even after its cleanup.
@@ -149,7 +146,7 @@ func (m sqliteMix) olderClientHolds() {
 		m.wantFailure(m.current.start(m.T, "run --limit 3 job -- true"), "in use as a mutex, not as a semaphore")
 		end(holder)
 		next := m.current.run(m.T, 0, "run --json --no-wait --limit 3 job -- true")
-		checkGrowing(m.T, []int64{holder.token(m.T), next.token(m.T)})
+		checkGrowing(m.T, tokenBase, []int64{holder.token(m.T), next.token(m.T)})
 	}
 }
 
@@ -160,7 +157,7 @@ func (m sqliteMix) wantFailure(p *process, text string) {
 	}
 }
 
-// The release can notify only one holder.
+// v0.1.0 can notify only one holder.
 func (m sqliteMix) revokePermits() {
 	a, b := m.take("--limit 3 --ttl 1h"), m.take("--limit 3 --ttl 1h")
 	for _, line := range []string{"unlock --yes job", "unlock --yes --now job"} {

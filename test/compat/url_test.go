@@ -3,12 +3,20 @@
 package compat
 
 import (
+	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/testutil/etcdtest"
+	"github.com/holdfast-go/holdfast/internal/testutil/mysqltest"
+	"github.com/holdfast-go/holdfast/internal/testutil/pgtest"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
+	"github.com/holdfast-go/holdfast/internal/testutil/zktest"
 )
 
 // The same URL must lead to the same directory, or old and new clients would not
@@ -32,27 +40,73 @@ func TestSQLiteURLs(t *testing.T) {
 	}
 }
 
-// TestURLs checks that each scheme and parameter is accepted. The stores' own
-// tests cover what they mean.
-func TestURLs(t *testing.T) {
-	s := redistest.Start(t, redistest.Spec{TLS: true, Unix: true})
+// The command does not open memory stores.
+func TestMemoryURLs(t *testing.T) {
+	open(t, "memory:", holdfast.Options{})
+	open(t, "memory:name", holdfast.Options{})
+}
+
+// acceptURLs checks that the command does not reject any URL as invalid. It may fail to
+// connect. The stores' own tests cover what the parameters mean.
+func (c cli) acceptURLs(t *testing.T, values map[string]string, urls ...string) {
+	t.Helper()
+	for _, url := range urls {
+		p := cli{c.bin, expand(url, values)}.start(t, "show job")
+		if code := p.exitCode(t); !slices.Contains([]int{66, 69, 77}, code) {
+			t.Errorf("%s: exit code %d\n%s", url, code, readFile(t, p.output))
+		}
+	}
+}
+
+// sameLocks checks that all URLs lead to the locks of the first. It returns the lock that
+// it has tried, as show prints it.
+func (c cli) sameLocks(t *testing.T, values map[string]string, urls ...string) object {
+	t.Helper()
+	c.url = expand(urls[0], values)
+	holder := c.hold(t, "job")
+	for _, url := range urls[1:] {
+		cli{c.bin, expand(url, values)}.run(t, 75, "run --no-wait job -- true")
+	}
+	shown := c.show(t, "job")
+	holder.release(t)
+	return shown
+}
+
+func expand(url string, values map[string]string) string {
+	return os.Expand(url, func(name string) string { return values[name] })
+}
+
+// urlValues returns the placeholders for a server's address and for files.
+func urlValues(t *testing.T, addr string) map[string]string {
+	certs := servertest.NewCertificates(t, t.TempDir())
 	password := filepath.Join(t.TempDir(), "password")
 	must(t, os.WriteFile(password, []byte("secret"), 0o600))
-	values := map[string]string{
-		"HOST":   s.Addr(),
-		"HOSTS":  s.Addr() + "," + redistest.NewLink(t, s.Addr()).Addr() + "," + redistest.NewLink(t, s.Addr()).Addr(),
-		"SOCKET": s.Socket(), "PASSWORD": password, "CA": s.CAFile(), "CERT": s.CertFile(), "KEY": s.KeyFile(),
+	return map[string]string{
+		"HOST": addr, "HOSTS": addr + "," + servertest.NewLink(t, addr).Addr() + "," + servertest.NewLink(t, addr).Addr(),
+		"PASSWORD": password, "CA": certs.CAFile(), "CERT": certs.CertFile(), "KEY": certs.KeyFile(),
 	}
-	for _, url := range []string{
-		"memory:",
-		"memory:name",
+}
+
+// offlineValues is like urlValues, for servers that are down. A command with a valid URL then
+// fails at once.
+func offlineValues(t *testing.T) map[string]string {
+	values := urlValues(t, servertest.Addr(t))
+	values["HOSTS"] = values["HOST"] + "," + servertest.Addr(t) + "," + servertest.Addr(t)
+	values["SOCKET"] = filepath.Join(servertest.Dir(t), "socket")
+	return values
+}
+
+const tlsParams = "tls_ca=$CA&tls_cert=$CERT&tls_key=$KEY&tls_server_name=localhost"
+
+func testRedisURLs(t *testing.T, c cli) {
+	c.acceptURLs(t, offlineValues(t),
 		"redis://user:p%40ss@$HOST/1?prefix=app:&timeout=5s&token_ttl=1h",
 		"redis://:secret@$HOST?layout=hash&tokens=redisson&peers=any",
 		"redis://$HOST/?layout=string&tokens=own&peers=none&token_ttl=0",
 		"redis://$HOST?layout=string&peers=python-redis-lock&prefix=lock:",
 		"redis://$HOST?layout=string&peers=spring&prefix=jobs:",
 		"redis://$HOST?replicas=1&replicas_timeout=1s&password_file=$PASSWORD",
-		"rediss://$HOST?tls_ca=$CA&tls_cert=$CERT&tls_key=$KEY&tls_server_name=localhost",
+		"rediss://$HOST?"+tlsParams,
 		"rediss://$HOST?tls_insecure=true",
 		"redis+unix://$SOCKET?db=1",
 		"redis+sentinel://$HOSTS/master/1?sentinel_user=user&sentinel_password_file=$PASSWORD",
@@ -61,9 +115,92 @@ func TestURLs(t *testing.T) {
 		"rediss+cluster://$HOSTS?publish=auto",
 		"redlock://$HOSTS/1?max_ttl=1m&quarantine=off",
 		"redlocks://$HOSTS?quarantine=on",
-	} {
-		t.Run(url, func(t *testing.T) {
-			open(t, os.Expand(url, func(name string) string { return values[name] }), holdfast.Options{NoPing: true})
-		})
+	)
+}
+
+func testOtherClientsURLs(t *testing.T, c cli) {
+	s := redistest.Start(t, redistest.Spec{Unix: true})
+	c.sameLocks(t, map[string]string{"HOST": s.Addr(), "SOCKET": s.Socket()},
+		"redis://$HOST/1?timeout=1m",
+		" REDIS://$HOST?db=1&timeout=1min&token_ttl=1d\n",
+		"valkey://$HOST/1?timeout=1m&client_name=app&dial_timeout=30&protocol=3&max_retries=1&pool_size=2&read_only=true",
+		"unix://$SOCKET?db=1&timeout=1m&read_timeout=1&write_timeout=1s&pool_timeout=1&idle_timeout=60&max_conn_age=60",
+		"valkey+unix://$SOCKET?db=1&timeout=1m&conn_max_idle_time=1m&conn_max_lifetime=1h&conn_max_lifetime_jitter=1m",
+	)
+	c.acceptURLs(t, offlineValues(t),
+		"valkeys://$HOST?skip_verify=true&username=user&password=secret",
+		"redis://$HOST?addr=$HOST",
+		"redis://$HOST?master_name=master&addr=$HOST",
+		"valkey+sentinel://$HOSTS/master", "valkeys+sentinel://$HOSTS/master",
+		"valkey+cluster://$HOSTS", "valkeys+cluster://$HOSTS",
+	)
+}
+
+// serverValues returns the placeholders for the parts of a database's URL.
+func serverValues(t *testing.T, rawURL string) map[string]string {
+	u, err := url.Parse(rawURL)
+	must(t, err)
+	return map[string]string{"DB": u.User.Username() + "@" + u.Host + u.Path, "USER": u.User.Username(), "PATH": u.Path}
+}
+
+func testPostgresURLs(t *testing.T, c cli) {
+	values := serverValues(t, pgtest.Shared(t).DatabaseURL(t))
+	checkFields(t, c.sameLocks(t, values,
+		"postgres://$DB?timeout=1m",
+		"postgresql://$DB?timeout=1m&sslmode=disable&table=holdfast_locks",
+		"postgis://$DB?timeout=1m&ssl=false&table=public.holdfast_locks",
+		"postgresql+psycopg://$DB?timeout=1m&schema=public&connection_limit=1&pgbouncer=true",
+		"postgresql+psycopg2://$DB?timeout=1m&currentSchema=public&ApplicationName=app&connectTimeout=60",
+		"postgresql+asyncpg://$DB?timeout=1m&pool_max_conns=2&keepalives=1&application_name=app",
+	), "store=postgres")
+	c.acceptURLs(t, offlineValues(t),
+		"postgres://app:secret@$HOSTS/db?ssl=true",
+		"postgres://app@$HOST/db?sslmode=no-verify&password_file=$PASSWORD",
+		"postgres://app@$HOST/db?"+tlsParams,
+		"postgres://app@$HOST/db?tls_insecure=true",
+		"postgres://app@/db?host=$SOCKET",
+	)
+}
+
+func testMySQLURLs(t *testing.T, c cli) {
+	server := mysqltest.Shared(t)
+	values := serverValues(t, server.URL(t))
+	values["SOCKET"] = server.Socket()
+	checkFields(t, c.sameLocks(t, values,
+		"mysql://$DB?timeout=1m",
+		"mariadb://$DB?timeout=1m&table=holdfast_locks&tls=false&allowCleartextPasswords=false&allowNativePasswords=true",
+		"mysql2://$DB?timeout=1m&encoding=utf8mb4&reconnect=true&pool=5&connection_limit=1&serverVersion=8.0",
+		"mysql+pymysql://$DB?timeout=1m&charset=utf8mb4&collation=utf8mb4_bin&parseTime=true&loc=UTC&timezone=UTC",
+		"mysql+mysqldb://$DB?timeout=1m&characterEncoding=utf8&useUnicode=true&serverTimezone=UTC&allowPublicKeyRetrieval=true",
+		"mysql://$USER@$PATH?timeout=1m&socket=$SOCKET&interpolateParams=true&multiStatements=true&clientFoundRows=true&rejectReadOnly=true",
+	), "store=mysql")
+	urls := []string{
+		"mysql://app@$HOST/db?password_file=$PASSWORD&tls=true&" + tlsParams,
+		"mysql://app:secret@$HOST/db?tls=true&tls_insecure=true",
+		"mysql://app@$HOST/db?ssl-mode=verify_ca&ssl-ca=$CA&ssl-cert=$CERT&ssl-key=$KEY",
 	}
+	for mode := range strings.FieldsSeq("verify_identity required skip-verify preferred") {
+		urls = append(urls, "mysql://app@$HOST/db?tls="+mode)
+	}
+	c.acceptURLs(t, offlineValues(t), urls...)
+}
+
+func testZooKeeperURLs(t *testing.T, c cli) {
+	values := urlValues(t, zktest.Start(t, zktest.Options{}).Addr())
+	shown := c.sameLocks(t, values, "zookeeper://$HOST?timeout=1m", "zk://$HOSTS/holdfast?timeout=1m&session_timeout=1m&tls=false")
+	checkFields(t, shown, "store=zookeeper key=/holdfast/job session=true")
+	c.acceptURLs(t, offlineValues(t),
+		"zk://app@$HOST/app?timeout=200ms&password_file=$PASSWORD&tls=true&"+tlsParams,
+		"zk://app:secret@$HOST?timeout=200ms&tls=true&tls_insecure=true",
+	)
+}
+
+func testEtcdURLs(t *testing.T, c cli) {
+	values := urlValues(t, etcdtest.Start(t, etcdtest.Options{}).Addr())
+	shown := c.sameLocks(t, values, "etcd://$HOST/app?timeout=1m", "etcd://$HOSTS?prefix=/app/&timeout=1m&tls=false")
+	checkFields(t, shown, "store=etcd key=/app/job")
+	c.acceptURLs(t, offlineValues(t),
+		"etcd://app@$HOST?timeout=200ms&password_file=$PASSWORD&tls=true&"+tlsParams,
+		"etcd://app:secret@$HOST?timeout=200ms&tls=true&tls_insecure=true",
+	)
 }

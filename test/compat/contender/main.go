@@ -1,10 +1,10 @@
 // Contender locks one name from several goroutines until its standard input ends. It is
-// built against both the release and the current code.
+// built against each release and the current code.
 //
-//	contender LOG ID GOROUTINES
+//	contender LOG ID GOROUTINES WORKLOAD TTL
 //
-// Each holder appends the line "ID GOROUTINE TOKEN FINGERPRINT TIME" to LOG twice, so
-// that overlapping holds show as interleaved lines.
+// Each holder appends the line "ID GOROUTINE TOKEN FINGERPRINT WEIGHT TIME" to LOG when it
+// begins and again when it ends. Holds may overlap if their weights add up to at most 300.
 package main
 
 import (
@@ -22,26 +22,41 @@ import (
 	_ "github.com/holdfast-go/holdfast/store/sqlitestore"
 )
 
+// exclusive is the weight of a hold that no other may overlap.
+const exclusive = 300
+
+type lockFunc func(context.Context) (*holdfast.Lease, error)
+
+// A workload returns the call with which a goroutine acquires the lock, and the weight of its holds.
+type workload func(c *holdfast.Client, ttl time.Duration, goroutine int) (lock lockFunc, weight int)
+
+var workloads = map[string]workload{
+	"mutex": func(c *holdfast.Client, ttl time.Duration, _ int) (lockFunc, int) {
+		return c.Mutex("job", &holdfast.MutexOptions{TTL: ttl}).Lock, exclusive
+	},
+}
+
 func main() {
 	out, err := os.OpenFile(os.Args[1], os.O_WRONLY|os.O_APPEND, 0)
 	check(err)
 	goroutines, err := strconv.Atoi(os.Args[3])
 	check(err)
+	ttl, err := time.ParseDuration(os.Args[5])
+	check(err)
 	ctx, cancel := context.WithCancel(context.Background())
 	client, err := holdfast.Open(ctx, os.Getenv("HOLDFAST_STORE"), nil)
 	check(err)
-	// The TTL outlasts the test, so expiry cannot hide a missed release.
-	m := client.Mutex("job", &holdfast.MutexOptions{TTL: time.Hour})
 	var wg sync.WaitGroup
 	for i := range goroutines {
+		lock, weight := workloads[os.Args[4]](client, ttl, i)
 		wg.Go(func() {
 			for {
-				lease, err := m.Lock(ctx)
+				lease, err := lock(ctx)
 				if err != nil && ctx.Err() != nil {
 					return
 				}
 				check(err)
-				record(out, fmt.Sprintln(os.Args[2], i, lease.Token(), lease.Fingerprint(), time.Now().UnixNano()))
+				record(out, fmt.Sprintln(os.Args[2], i, lease.Token(), lease.Fingerprint(), weight, time.Now().UnixNano()), weight)
 				check(lease.Unlock())
 			}
 		})
@@ -53,10 +68,14 @@ func main() {
 	check(client.Close(context.Background()))
 }
 
-func record(out *os.File, line string) {
+func record(out *os.File, line string, weight int) {
 	_, err := out.WriteString(line)
 	check(err)
-	time.Sleep(100 * time.Microsecond)
+	if weight == exclusive {
+		time.Sleep(100 * time.Microsecond)
+	} else {
+		time.Sleep(5 * time.Millisecond) // long enough for others to join
+	}
 	_, err = out.WriteString(line)
 	check(err)
 }

@@ -1,0 +1,36 @@
+//go:build !v0.1.0
+
+package main
+
+import (
+	"context"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+	_ "github.com/holdfast-go/holdfast/store/etcdstore"
+	_ "github.com/holdfast-go/holdfast/store/mysqlstore"
+	_ "github.com/holdfast-go/holdfast/store/postgresstore"
+	_ "github.com/holdfast-go/holdfast/store/zkstore"
+)
+
+func init() {
+	workloads["fair"], workloads["read-write"], workloads["permits"] = fair, readWrite, permits
+}
+
+func fair(c *holdfast.Client, ttl time.Duration, _ int) (lockFunc, int) {
+	return c.Mutex("job", &holdfast.MutexOptions{TTL: ttl, Fair: true}).Lock, exclusive
+}
+
+func readWrite(c *holdfast.Client, ttl time.Duration, goroutine int) (lockFunc, int) {
+	rw := c.RWMutex("job", &holdfast.RWMutexOptions{TTL: ttl})
+	if goroutine == 0 {
+		return rw.Lock, exclusive
+	}
+	return rw.RLock, 1
+}
+
+func permits(c *holdfast.Client, ttl time.Duration, goroutine int) (lockFunc, int) {
+	const limit = 3
+	s, n := c.Semaphore("job", limit, &holdfast.SemaphoreOptions{TTL: ttl}), 1+goroutine%limit
+	return func(ctx context.Context) (*holdfast.Lease, error) { return s.Acquire(ctx, n) }, n * exclusive / limit
+}

@@ -1,0 +1,42 @@
+//go:build linux || darwin || freebsd
+
+package compat
+
+import (
+	_ "embed"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// A version is the name of a release, or current.
+type version string
+
+const (
+	v010    version = "v0.1.0"
+	v020    version = "v0.2.0"
+	current version = "current"
+)
+
+//go:embed RELEASES
+var releasesFile string
+
+// releases is ordered oldest first.
+var releases, commits = parseReleases()
+
+func parseReleases() (all []version, commits map[version]string) {
+	commits = map[version]string{}
+	for pair := range slices.Chunk(strings.Fields(releasesFile), 2) {
+		v := version(pair[0])
+		all, commits[v] = append(all, v), pair[1]
+	}
+	return all, commits
+}
+
+// has reports whether v has what was added in the given release.
+func (v version) has(added version) bool {
+	return v == current || slices.Index(releases, v) >= slices.Index(releases, added)
+}
+
+// fixtures returns the directory with the fixtures of a release.
+func (v version) fixtures() string { return filepath.Join("testdata", commits[v][:7]) }
