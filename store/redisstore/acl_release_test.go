@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
 
-// Users have copied the ACL rules that the first release documents, so they must remain
+// Users have copied the ACL rules that v0.1.0 documents, so they must remain
 // sufficient whatever the documents say later.
 func TestReleasedPermissionsSuffice(t *testing.T) {
 	t.Parallel()

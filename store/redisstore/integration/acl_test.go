@@ -118,7 +118,7 @@ const (
 	noFailure       = "" // no result shows the denial
 )
 
-// latchChannelRule is the only rule that the first release does not list.
+// latchChannelRule is the only rule that v0.1.0 does not list.
 const latchChannelRule = "&redisson_countdownlatch__channel__{app:*"
 
 // fatalFailures are the failures that make locks unusable.

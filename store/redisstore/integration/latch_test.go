@@ -135,8 +135,8 @@ func TestLatchAndOtherKinds(t *testing.T) {
 	})
 }
 
-// TestLatchWithoutRedissonChannel checks that a waiter polls if its ACL is that of the first
-// release, and that the doctor names the missing rule.
+// TestLatchWithoutRedissonChannel checks that a waiter polls if its ACL is that of v0.1.0,
+// and that the doctor names the missing rule.
 func TestLatchWithoutRedissonChannel(t *testing.T) {
 	if !redistest.AtLeast(6, 2) {
 		t.Skip("not applicable: the server has no channel permissions")

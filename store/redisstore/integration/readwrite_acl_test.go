@@ -34,7 +34,7 @@ func (e *testEnv) checkNothingDenied() {
 	}
 }
 
-// The mutex's rule, which is that of the first release, denies Redisson's timeout keys. Redisson's
+// The mutex's rule, which is that of v0.1.0, denies Redisson's timeout keys. Redisson's
 // readers would then delete the hash, so they must be kept out.
 func TestReadWriteLocksWithMutexPermissions(t *testing.T) {
 	e := newACLEnv(t)
