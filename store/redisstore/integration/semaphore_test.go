@@ -315,3 +315,19 @@ func TestSemaphoreAcrossLayouts(t *testing.T) {
 	}
 	e.checkPermits("k", a.Request, b.Request)
 }
+
+// A request that finds an expired hold serves the only ticket, and must then start a new queue.
+func TestRequestThatEmptiesTheQueueJoinsIt(t *testing.T) {
+	onSharedServer(t, func(e *testEnv) {
+		store := e.newStore()
+		e.newPermitWaiter(store, 1, 2, time.Hour).acquire()
+		holder := e.newPermitWaiter(store, 1, 2, time.Minute)
+		holder.acquire()
+		e.newPermitWaiter(store, 1, 2, ticketTTL).enqueue()
+		e.advance(2*time.Minute, holder)
+		last := e.newPermitWaiter(store, 1, 2, ticketTTL)
+		if last.try(); last.busy == nil || last.busy.Position != 1 {
+			e.Errorf("Try = %+v, want the first place in the queue", last.busy)
+		}
+	})
+}

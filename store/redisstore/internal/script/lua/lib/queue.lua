@@ -120,10 +120,11 @@ local function putTicket(op)
   local left = string.sub(op.ticket, 1, 1) == 'p' and math.min(life, pollingLife) or life
   local text = (math.floor(clock() / 1000) + left) .. string.format(' %d %d %.0f ', life, op.block, op.floor) .. op.owner .. ' ' .. op.ticket
   local score = op.queued and findTicket(queue, op.owner)
+  local last = op.queued and not score and scoreAt(queue, '-1') -- nil if op has just emptied the queue
   if score then
     rewriteTicket(queue, score, text)
-  elseif op.queued then
-    score = string.sub(op.ticket, 3, 3) == 'r' and scoreAt(queue, '0') - 2 or scoreAt(queue, '-1') + 1
+  elseif last then
+    score = string.sub(op.ticket, 3, 3) == 'r' and scoreAt(queue, '0') - 2 or last + 1
     redis.call('ZADD', queue, score, text, score + 1, op.owner)
   elseif #KEYS == 1 then
     -- The slot's old node may still have the queue, and could not move it onto another.
