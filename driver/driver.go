@@ -64,9 +64,10 @@
 // If Profile.Queue is set, the engine sets Request.Queue for callers that will wait. A
 // Try that returns Busy then leaves a ticket for the owner, and tickets are granted in
 // order of arrival. The engine alternates Wait and Try with the same owner ID, and calls
-// Release if it gives up. A ticket expires after at most one TTL without Try or Wait. A
-// request without Queue leaves no ticket and passes none. A client may have many tickets
-// for one lock.
+// Release if it gives up. Without Try or Wait, a ticket expires after at most one TTL or three
+// seconds, whichever is longer. It should last only a few seconds however long the TTL is,
+// because its client may have failed. A request without Queue leaves no ticket and passes
+// none. A client may have many tickets for one lock.
 //
 // Other libraries and older clients may take no tickets. A store may give them turns
 // between tickets. If it cannot keep a ticket, it returns Busy without a Position, or
@@ -113,6 +114,7 @@
 // Request.Handoff is set, Try may return the notified grant once without a request.
 // Validity.Sent is then the time at which the client sent the request that last refreshed
 // the ticket before the grant. It is never the time of the notification, which may be late.
+// Validity.TTL is the time for which the release granted the lock; see Profile.FirstTerm.
 //
 // # Token blocks
 //

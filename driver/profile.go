@@ -47,6 +47,11 @@ type Profile struct {
 	Blocks         bool // may reserve token blocks
 	Weak           []Weakness
 
+	// FirstTerm is the longest validity of a grant that Try takes from a notification, or 0
+	// if the store sets no such limit. The engine accepts a first term that is shorter than the
+	// TTL only if it expects a brief hold, and renews it early.
+	FirstTerm time.Duration
+
 	Kinds    []Kind // the supported kinds other than Mutex
 	KindHint string // what users can do about a missing kind, such as "use the hash layout"; may be empty
 

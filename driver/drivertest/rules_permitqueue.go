@@ -59,7 +59,7 @@ func permitTicketLeaves(e *env) {
 	large := other.enqueueFor(s, 4, e.longTTL)
 	e.mustWakeAll(large.cancel, e.first.enqueueFor(s, 1, e.longTTL), other.enqueueFor(s, 1, e.longTTL))
 
-	end := timed(func() { other.enqueueFor(s, 2, e.unit) }).add(e.unit)
+	end := timed(func() { other.enqueueFor(s, 2, e.unit) }).add(e.ticketLife())
 	e.first.newPermitTicket(s, 1, e.longTTL).mustBeServed(end)
 }
 

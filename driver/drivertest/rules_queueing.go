@@ -10,7 +10,7 @@ import (
 var queueing = promise{"queueing", []rule{
 	{"order", "tickets are granted in order of arrival, and a repeated Try keeps its place", queueOrder},
 	{"cancel", "Release removes a ticket without letting the next one pass the holder", queueCancel},
-	{"expiry", "a ticket expires after one TTL without Try or Wait", queueExpiry},
+	{"expiry", "a ticket expires without Try or Wait", queueExpiry},
 	{"kept", "a ticket keeps its place while its owner waits for longer than the TTL", queueKept},
 	{"one-client", "each of a client's tickets has its own place and is woken in its turn", queueOneClient},
 	{"fair-try", "a fair request without Queue passes no ticket and leaves none", queueFairTry},
@@ -52,7 +52,7 @@ func queueCancel(e *env) {
 
 func queueExpiry(e *env) {
 	g := e.holdForQueue()
-	end := timed(func() { e.enqueue(g, e.unit) }).add(e.unit)
+	end := timed(func() { e.enqueue(g, e.unit) }).add(e.ticketLife())
 	e.first.mustRelease(g.Hold)
 	e.first.newTicket(g.Hold.Name, e.longTTL).mustBeServed(end)
 }

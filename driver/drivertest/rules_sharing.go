@@ -266,7 +266,7 @@ func shareWriterLeaves(e *env) {
 	writer := other.enqueueAs(driver.Write, name, e.longTTL)
 	e.mustWakeAll(writer.cancel, e.first.enqueueAs(driver.Read, name, e.longTTL), other.enqueueAs(driver.Read, name, e.longTTL))
 
-	end := timed(func() { other.enqueueAs(driver.Write, name, e.unit) }).add(e.unit)
+	end := timed(func() { other.enqueueAs(driver.Write, name, e.unit) }).add(e.ticketLife())
 	reader := ticket{e.first, e.first.newFairRequest(driver.Read, name, e.longTTL)}
 	reader.request.Queue = true
 	reader.mustBeServed(end)

@@ -57,13 +57,13 @@ func ticketsOrder(e *env) {
 func ticketsExpiry(e *env) {
 	g := e.holdForQueue()
 	e.first.tickets(g.Hold.Name)
-	end := timed(func() { e.enqueue(g, e.unit) }).add(e.unit)
-	e.enqueue(g, e.longTTL)
-	e.sleepPast(end)
-	for len(e.first.tickets(g.Hold.Name)) != 1 {
+	end := timed(func() { e.enqueue(g, e.unit) }).add(e.ticketLife())
+	live := e.enqueue(g, e.longTTL)
+	e.sleep(e.unit)
+	for live.mustBeQueued(); len(e.first.tickets(g.Hold.Name)) != 1; live.mustBeQueued() {
 		if time.Now().After(e.deadlineFor(end)) {
 			e.fatalf("Tickets returned %+v, want one ticket", e.first.tickets(g.Hold.Name))
 		}
-		e.sleep(e.unit / 10)
+		e.sleep(e.unit / 2)
 	}
 }

@@ -15,6 +15,9 @@ func (e *env) holdForQueue() *grant {
 	return e.first.mustAcquire(e.newName(), e.longTTL)
 }
 
+// ticketLife returns the longest time that a ticket with a TTL of one unit may last.
+func (e *env) ticketLife() time.Duration { return max(e.unit, 3*time.Second) }
+
 // A ticket is a client's place in a queue.
 type ticket struct {
 	*client

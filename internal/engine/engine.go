@@ -53,6 +53,7 @@ type Engine struct {
 
 	contacted  atomic.Bool  // the store has replied at least once
 	fast       atomic.Bool  // the last acquire request took less than fastReply
+	briefHolds atomic.Bool  // the last hold ended within briefHold
 	tokenFloor atomic.Int64 // the highest token seen
 
 	closed   chan struct{} // closed when Close has finished

@@ -60,10 +60,8 @@ func (r *requester) hasTicket() bool { return r != nil && r.ticket }
 // send makes one attempt. If caller is not nil, the attempt is aborted when it is done.
 // If handoff is set, the store may answer with a grant that it was notified of.
 func (r *requester) send(values, caller context.Context, handoff bool) (*hold, error) {
-	// Such a grant has used up a part of its TTL, which NoRenew and MinHold need in full.
-	handoff = handoff && r.ticket && !r.cfg.NoRenew && r.cfg.MinHold == 0
-	g, err := r.try(values, caller, handoff)
-	if err == nil && r.last.Handoff && r.cfg.needsConfirmation(g.Validity) {
+	g, err := r.try(values, caller, handoff && r.ticket && r.engine.acceptsNotified(r.cfg))
+	if err == nil && r.last.Handoff && r.cfg.needsConfirmation(g.Validity, r.gotFirstTerm(g.Validity)) {
 		g, err = r.try(values, caller, false)
 	}
 	if err != nil {
@@ -72,6 +70,11 @@ func (r *requester) send(values, caller context.Context, handoff bool) (*hold, e
 	h := r.newHold(g)
 	r.engine.raiseTokenFloor(h.turn.token+int64(h.turn.spare), h.granted)
 	return h, nil
+}
+
+// gotFirstTerm reports whether v, the reply to the latest request, is only a first term.
+func (r *requester) gotFirstTerm(v driver.Validity) bool {
+	return r.last.Handoff && v.TTL < r.cfg.TTL && r.engine.hasFirstTerm(r.cfg)
 }
 
 // try calls Store.Try once.
@@ -147,6 +150,9 @@ func (r *requester) newHold(g driver.Grant) *hold {
 		strayUntil: r.strayUntil,
 		validity:   r.cfg.validity(g.Validity, r.suspended),
 		turn:       turn{token: g.First},
+	}
+	if r.gotFirstTerm(g.Validity) {
+		h.startFirstTerm()
 	}
 	if r.block > 1 && g.Last > g.First {
 		h.record.Token = cmp.Or(g.Hold.Token, g.Last)

@@ -72,12 +72,15 @@ func (c HoldConfig) minUsable() time.Duration { return (c.TTL - c.margin(c.TTL, 
 
 // needsConfirmation reports whether a notified grant is too short for the full margin, or
 // too old to be usable when it reaches its caller.
-func (c HoldConfig) needsConfirmation(v driver.Validity) bool {
+func (c HoldConfig) needsConfirmation(v driver.Validity, firstTerm bool) bool {
 	if v.Session > 0 { // another request would confirm no more
 		return false
 	}
 	margin := c.margin(c.TTL, v.Early)
 	left := v.TTL - margin - time.Since(v.Sent)
+	if firstTerm {
+		return left < minFirstTerm+briefHold
+	}
 	return v.TTL/2 < margin || left < c.minUsable()+c.TTL/20
 }
 

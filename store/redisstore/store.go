@@ -155,6 +155,7 @@ func (s *Store) Profile() driver.Profile {
 		Unit:      time.Millisecond,
 		Clock:     driver.WallClock,
 		Queue:     true,
+		FirstTerm: queue.FirstTerm,
 		Signals:   true,
 		Blocks:    s.options.Tokens != RedissonTokens,
 		Values:    driver.AtomicValues,

@@ -37,7 +37,7 @@ func (s *Store) notifiedGrant(ctx context.Context, r driver.Request) (driver.Gra
 	if age := time.Duration(n.Clock.Now()-notified.ServerTime) * time.Microsecond; age > r.TTL/10 {
 		return driver.Grant{}, false
 	}
-	return s.grant(n, r, notified.Token, notified.Sent, r.TTL), true
+	return s.grant(n, r, notified.Token, notified.Sent, notified.Life), true
 }
 
 // queued completes err, if it is a Busy, with the fields that the queue has added to the reply.

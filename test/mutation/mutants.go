@@ -270,12 +270,24 @@ var mutants = []mutant{
 		{"store/redisstore/wait.go", "age > r.TTL/10", "age > r.TTL"},
 	}},
 	{"the Redis queue grants a long TTL", []edit{
-		{redisQueue + "ticket.go", " && r.TTL <= maxLife", ""},
+		{redisScripts + "lua/lib/queue.lua", "math.min(op.ttl, firstTerm)", "math.min(op.ttl, maxLife)"},
+	}},
+	{"a Redis waiter counts on more than its first term", []edit{
+		{"store/redisstore/wait.go", "notified.Sent, notified.Life)", "notified.Sent, r.TTL)"},
+	}},
+	{"a first term has a shorter margin", []edit{
+		{engine + "firstterm.go", "v.expiry.Add(-h.cfg.margin(h.cfg.TTL, v.skew))", "v.deadline"},
+	}},
+	{"a Redis reader does not look past a failed waiter", []edit{
+		{redisQueue + "poll.go", "left = max(p.ticketLeft, 0)", ""},
+	}},
+	{"an expiry grants permits for a first term", []edit{
+		{redisScripts + "lua/sem/queue.lua", "op.freed and ", ""},
 	}},
 	{"the Redis queue grants without replicas", []edit{
 		{"store/redisstore/store.go", "o.Replicas == 0 && o.Tokens", "o.Tokens"},
 	}},
-	{"the Redis queue grants less than the TTL", []edit{
+	{"the Redis queue grants less than the stated life", []edit{
 		{redisScripts + "lua/inline/handoff.lua", "successor, life", "successor, life - 2000"},
 	}},
 	{"the Redis queue grants to a dead client", []edit{
@@ -285,7 +297,7 @@ var mutants = []mutant{
 		{redisScripts + "lua/lib/queue.lua", "elseif t.state == 'f' then", "elseif false then"},
 	}},
 	{"the Redis queue misses a lost notification", []edit{
-		{redisQueue + "refresh.go", "position == 0 || pttl < 0", "pttl < 0"},
+		{redisQueue + "refresh.go", "p.position == 0 || p.holdLeft < 0", "p.holdLeft < 0"},
 	}},
 	{"a script ignores the token mark", []edit{
 		{redisScripts + "lua/inline/mark.lua", "mark >= clockToken and mark + 1", "false"},

@@ -29,8 +29,10 @@ type waiter struct {
 	busy *driver.Busy // the result of the latest Try
 }
 
-// ticketTTL is the longest TTL with which a release grants the lock.
-const ticketTTL = 30 * time.Second
+const (
+	ticketTTL = 30 * time.Second // the default TTL
+	firstTerm = 5 * time.Second  // for which a release grants the lock
+)
 
 func (e *testEnv) newWaiter(store *redisstore.Store, ttl time.Duration) *waiter {
 	owner := fmt.Sprint("00000000-0000-4000-8000-000000000000:", rand.Int64())
@@ -136,18 +138,21 @@ func TestQueueCostPerGrant(t *testing.T) {
 	})
 }
 
-// A waiting call gets the lock although none of its requests reach the server any more.
+// A waiter gets the lock although none of its requests reach the server any more. It counts on
+// no more than the first term, from its last request.
 func TestHandoffNeedsNoRequest(t *testing.T) {
 	t.Parallel()
 	e := newFaultEnv(t, faultConfig{})
-	e.nextToken(e.client, "k") // later requests have a floor
 	l := e.lock(e.other, "k", longTTL)
-	e.link.ClearHistory()
-	got := async(func() error { _, err := e.client.Mutex("k", nil).Lock(waitContext(t)); return err })
-	testutil.Eventually(e, "the ticket is subscribed", func() bool { return e.hasSubscribedTicket("k") })
+	w := e.newWaiter(e.store, ticketTTL).enqueue()
+	queued := time.Now()
 	e.link.HoldRequests()
 	e.unlock(l)
-	e.must(<-got)
+	w.wait()
+	w.Handoff = true
+	if v := w.acquire().Validity; v.TTL != firstTerm || v.Sent.After(queued) {
+		t.Errorf("Validity = %+v, want %v from before %v", v, firstTerm, queued)
+	}
 }
 
 // A notification that arrives after a later request must not count from that request.
@@ -198,7 +203,7 @@ func TestOldGrantNotification(t *testing.T) {
 func TestShortHoldIsAnnounced(t *testing.T) {
 	onSharedServer(t, func(e *testEnv) {
 		l, dead := e.lock(e.open("peers=none"), "k", nil), e.newStore()
-		e.newWaiter(e.newStore(), 9*time.Second).enqueue()
+		e.newWaiter(e.newStore(), time.Second).enqueue()
 		e.newWaiter(dead, ticketTTL).enqueue()
 		last := e.newWaiter(e.newStore(), ticketTTL).enqueue()
 		e.noError(nil, dead.Close(e.Context()))
@@ -211,7 +216,7 @@ func TestShortHoldIsAnnounced(t *testing.T) {
 	})
 }
 
-// A release grants a whole TTL, but leaves other cases to the ticket's own request.
+// A release grants a first term, but leaves other cases to the ticket's own request.
 func TestWhichTicketsAreGranted(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
@@ -220,8 +225,8 @@ func TestWhichTicketsAreGranted(t *testing.T) {
 		granted bool
 	}{
 		{"peers=none", ticketTTL, true},
-		{"peers=none", 9 * time.Second, true},
-		{"peers=none", time.Hour, false},
+		{"peers=none", 4 * time.Second, true},
+		{"peers=none", time.Hour, true},
 		{"peers=none&replicas=1", ticketTTL, false},
 		{"peers=none&token_ttl=24h", ticketTTL, false},
 	} {
@@ -232,9 +237,10 @@ func TestWhichTicketsAreGranted(t *testing.T) {
 		w := e.newWaiter(store, c.ttl).enqueue()
 		released := time.Now()
 		e.unlock(l)
-		left := time.Duration(e.pttl(e.key("k"))+2) * time.Millisecond
-		if granted := e.owner("k") == w.Owner; granted != c.granted || granted && left < c.ttl-time.Since(released) {
-			t.Errorf("%+v: granted = %t, for %v", c, granted, left)
+		if granted := e.owner("k") == w.Owner; granted != c.granted {
+			t.Errorf("%+v: granted = %t", c, granted)
+		} else if granted {
+			e.checkGrantedFor(min(c.ttl, firstTerm), released)
 		}
 		if _, err := holder.Mutex("k", nil).TryLock(t.Context()); !errors.Is(err, holdfast.ErrHeld) {
 			t.Errorf("%+v: TryLock: %v, want ErrHeld", c, err)
@@ -340,20 +346,6 @@ func (e *testEnv) watchNames(store *redisstore.Store, n int, ttl time.Duration) 
 		e.putLock(w.Name, holdfastOwner, time.Hour)
 		store.Watch(w.Request, w.enqueue().busy, func() {})
 	}
-}
-
-func TestRefreshesShareRequests(t *testing.T) {
-	t.Parallel()
-	e, m := newMonitoredEnv(t, redisstore.HashLayout)
-	e.watchNames(e.newStore(), 20, 4*time.Second)
-	testutil.Eventually(e, "one request refreshes all tickets", func() bool {
-		for _, c := range m.Commands() {
-			if c.Args[0] == "evalsha" && c.Args[2] == "40" {
-				return true
-			}
-		}
-		return false
-	})
 }
 
 // The test is not parallel, because it measures the whole process.

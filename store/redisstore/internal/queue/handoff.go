@@ -49,9 +49,10 @@ func (t *ticket) call() {
 
 // A Notification describes a grant that a release has made to a ticket.
 type Notification struct {
-	Token      int64     // the last of its block
-	Sent       time.Time // the hold lasts at least until Sent plus the TTL
-	ServerTime int64     // of the grant, in microseconds
+	Token      int64 // the last of its block
+	Sent       time.Time
+	Life       time.Duration // the hold lasts at least until Sent plus Life
+	ServerTime int64         // of the grant, in microseconds
 }
 
 // Notified returns the grant to r.Owner, or false if the caller must ask the server.
@@ -59,10 +60,10 @@ func (c *Client) Notified(r driver.Request) (Notification, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	t := c.tickets[r.Owner]
-	if t == nil || t.token == 0 || t.life != r.TTL || time.Since(t.sent) > t.life/2 {
+	if t == nil || t.token == 0 || time.Since(t.sent) > t.life {
 		return Notification{}, false
 	}
-	return Notification{t.token, t.sent, t.grantedAt * 1000}, true
+	return Notification{t.token, t.sent, t.life, t.grantedAt * 1000}, true
 }
 
 // A HeadStart says which waiters without tickets a release lets go first. Its value is passed

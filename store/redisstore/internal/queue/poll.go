@@ -34,12 +34,26 @@ func stagger(position int) time.Duration {
 	return time.Duration(max(position-1, 0)) * 100 * time.Millisecond
 }
 
-// expiryDelay returns when to try for a lock whose hold has the given time left.
+// maxStagger limits the stagger after an expiry, because all earlier tickets may have failed.
+const maxStagger = 300 * time.Millisecond
+
+// expiryDelay returns when to try for a lock whose hold, or first ticket, has the given time left.
 func expiryDelay(left time.Duration, position int) time.Duration {
 	if left < 0 { // the hold has no TTL
 		return task.Jitter(pollUnpublished) + stagger(position)
 	}
-	return min(left, task.Jitter(pollFallback)) + rand.N(expiryJitter) + stagger(position)
+	return min(left, task.Jitter(pollFallback)) + rand.N(expiryJitter) + min(stagger(position), maxStagger)
+}
+
+// delayAt returns when t should try for a held lock unless a message arrives. While the first
+// ticket lives, the next refresh comes sooner for all but the first few.
+func (t *ticket) delayAt(p place) time.Duration {
+	left := max(p.holdLeft, p.ticketLeft)
+	// A shared kind may wait only for the first ticket. One acquire after its expiry tells.
+	if (t.kind == driver.Read || t.kind == driver.Permit) && t.tried.Before(time.Now().Add(p.ticketLeft)) && p.position > 1 {
+		left = max(p.ticketLeft, 0)
+	}
+	return min(expiryDelay(left, p.position), expiryDelay(p.holdLeft, 1)+stagger(p.position))
 }
 
 // pollInterval returns how often a subscribed waiter polls, or 0 if it need not. previous
@@ -68,8 +82,8 @@ func unpublishedInterval(holder, previous string) time.Duration {
 // arrived, or 0. The first one that succeeds calls the others.
 func (t *ticket) recheckDelay(b *driver.Busy) time.Duration {
 	switch o := t.obstacle; {
-	case o.Ticket > 0 && o.Ticket < t.life/2: // collect finds a later expiry
-		return o.Ticket + rand.N(expiryJitter) + stagger(b.Position-1)
+	case o.Ticket > 0 && o.Ticket < 2*refreshInterval: // a refresh finds a later expiry
+		return expiryDelay(o.Ticket, b.Position-1)
 	case o.Redisson && t.kind == driver.Read && b.Kind == driver.Write && b.Position == 1:
 		return task.Jitter(pollUnsubscribed) // Redisson does not publish a downgrade
 	}

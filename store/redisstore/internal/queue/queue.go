@@ -9,7 +9,6 @@ package queue
 import (
 	"crypto/rand"
 	"sync"
-	"time"
 
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/keyspace"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/pubsub"
@@ -39,8 +38,7 @@ type Client struct {
 	mu        sync.Mutex         // guards the fields below and those of all tickets
 	tickets   map[string]*ticket // by owner ID
 	requests  uint64             // the latest request number
-	timer     *time.Timer        // starts refreshDue
-	refreshAt time.Time          // when timer fires; zero if it is stopped
+	scheduled bool               // a timer will start refreshDue
 }
 
 // New returns a Client without tickets.

@@ -5,14 +5,21 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/task"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
 )
 
+const (
+	// refreshInterval is the time between two batches of refreshes.
+	refreshInterval = time.Second
+
+	// abandonAge is the age at which a ticket that nobody watches is forgotten.
+	abandonAge = 30 * time.Second
+)
+
 // A refresh is one request for a ticket. It also finds a grant or a release whose message
-// was lost.
+// was lost, and waiters before it that have failed.
 type refresh struct {
 	ticket  *ticket
 	request uint64
@@ -20,50 +27,42 @@ type refresh struct {
 	text    string
 }
 
-func (t *ticket) refreshAt() time.Time { return t.sent.Add(t.life / 3) }
+// A place is the reply to a refresh; see refresh.lua. It is zero after an error.
+type place struct {
+	position   int
+	holdLeft   time.Duration // until the lock has room; negative if it has room or no TTL
+	ticketLeft time.Duration // until the first ticket expires
+}
 
-// schedule makes refreshDue run no later than at. The caller must hold c.mu.
-func (c *Client) schedule(at time.Time) {
-	if !c.refreshAt.IsZero() && !at.Before(c.refreshAt) {
-		return
-	}
-	c.refreshAt = at
-	if c.timer == nil {
-		c.timer = time.AfterFunc(time.Until(at), func() { c.config.Tasks.Go(c.refreshDue) })
-	} else {
-		c.timer.Reset(time.Until(at))
+// schedule makes refreshDue run within refreshInterval. The caller must hold c.mu.
+func (c *Client) schedule() {
+	if !c.scheduled {
+		c.scheduled = true
+		time.AfterFunc(refreshInterval, func() { c.config.Tasks.Go(c.refreshDue) })
 	}
 }
 
-// collect returns the refreshes that are at least half due, so that tickets of different
-// ages come to share a request. It also forgets abandoned tickets.
+// collect returns the refreshes of all tickets that have not just had a request. It also
+// forgets abandoned tickets.
 func (c *Client) collect() (due []refresh) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	now := time.Now()
-	c.refreshAt = time.Time{}
-	checked := make(map[string]bool) // the locks for which a ticket was called
 	for _, t := range c.tickets {
-		next := now.Add(t.life / 3)
 		switch age := now.Sub(t.sent); {
-		case age < t.life/6:
-			next = t.refreshAt()
-		case t.watch == nil && age > maxLife:
+		case t.watch == nil && age > abandonAge:
 			c.remove(t)
-			continue
-		case t.watch == nil, t.called, !t.queued:
+		case t.watch == nil, t.called, t.pending, !t.queued, age < refreshInterval/4:
 		case t.flags.state == polling:
-			t.call()
-		case (t.kind == driver.Read || t.kind == driver.Permit) && !checked[t.name]:
-			// A refresh would not find that a waiter before it has died. An acquire does, and
-			// then calls the others that can proceed.
-			checked[t.name] = true
 			t.call()
 		default:
 			c.number(t, now)
+			t.pending = true
 			due = append(due, refresh{t, t.request, t.life, fmt.Sprintf("%d %d %s %s", t.block, t.floor, t.owner, c.text(t.kindFlag, t.flags, t.request))})
 		}
-		c.schedule(next)
+	}
+	if c.scheduled = false; len(c.tickets) > 0 {
+		c.schedule()
 	}
 	return due
 }
@@ -81,7 +80,7 @@ func (c *Client) refreshDue() {
 	byNode, err := c.config.Transport.Partition(ctx, locks)
 	if err != nil {
 		for _, r := range due {
-			c.refreshed(r, 0, 0)
+			c.refreshed(r, place{})
 		}
 	}
 	for n, groups := range byNode {
@@ -110,23 +109,27 @@ func (c *Client) refreshOn(n *transport.Node, due []refresh, groups [][]int) {
 	for g, result := range c.config.Transport.RunPipeline(ctx, n, calls) {
 		reply := script.NewReply(result.Value) // after an error, all fields are 0
 		for j, i := range groups[g] {
-			c.refreshed(due[i], int(reply.Int(2*j)), reply.Int(2*j+1))
+			c.refreshed(due[i], place{
+				position:   int(reply.Int(3 * j)),
+				holdLeft:   time.Duration(reply.Int(3*j+1)) * time.Millisecond,
+				ticketLeft: time.Duration(reply.Int(3*j+2)) * time.Millisecond,
+			})
 		}
 	}
 }
 
 // refreshed records the result of r. Unless the ticket still waits behind a holder, its
 // owner is woken, and its Try finds out what has happened.
-func (c *Client) refreshed(r refresh, position int, pttl int64) {
+func (c *Client) refreshed(r refresh, p place) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	switch t := r.ticket; {
+	t := r.ticket
+	t.pending = false
+	switch {
 	case t.request != r.request:
-	case position == 0 || pttl < 0:
-		t.call()
-	case position == 1 && t.kind == driver.Permit: // pttl is that of the last hold, not the first
+	case p.position == 0 || p.holdLeft < 0:
 		t.call()
 	case t.watch != nil:
-		t.watch.setExpiry(expiryDelay(script.TTL(pttl), position))
+		t.watch.setExpiry(t.delayAt(p))
 	}
 }

@@ -8,8 +8,15 @@ import (
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/pubsub"
 )
 
-// maxLife is the longest time that a ticket lasts without a request, as in queue.lua.
-const maxLife = 30 * time.Second
+// These times are repeated in ticket.lua.
+const (
+	// FirstTerm is the longest time for which a ticket lasts without a request, and for which
+	// a release grants it the lock. A waiter that has failed delays the others that long.
+	FirstTerm = 5 * time.Second
+
+	// minLife lets a ticket with a short TTL outlast several refreshes.
+	minLife = 3 * time.Second
+)
 
 // The flags of a ticket; see ticket.lua.
 type flags struct{ state, grantable, returning byte }
@@ -44,16 +51,18 @@ type ticket struct {
 	name, owner string
 	kind        driver.Kind
 	kindFlag    string
-	life        time.Duration
+	life        time.Duration // of a hold that a release grants to it
 	block       int
 	topic       *pubsub.Topic
 	watch       *watch // nil unless the owner is waiting
 
 	request uint64    // the number of the latest request
 	sent    time.Time // when that request was sent
+	tried   time.Time // when the latest acquire was sent
 	floor   int64     // as sent with that request
 	flags   flags     // as sent with that request
 	queued  bool      // the latest reply had a position
+	pending bool      // a refresh is in flight
 	waited  bool      // a reply was Busy
 	fair    bool      // the request is fair, or has met a read-write lock
 
@@ -105,10 +114,10 @@ func (c *Client) Prepare(r driver.Request, channel string) string {
 	}
 	sent := time.Now()
 	// A ticket that is gone before its time was skipped while the client reconnected.
-	mayBeSkipped := t.queued && t.flags.state == subscribed && sent.Sub(t.sent) < t.life
+	mayBeSkipped := t.queued && t.flags.state == subscribed && sent.Sub(t.sent) < max(t.life, minLife)
 	c.number(t, sent)
-	t.floor = r.Floor
-	t.flags, t.called, t.life = flags{polling, unset, unset}, false, min(r.TTL, maxLife)
+	t.tried, t.floor = sent, r.Floor
+	t.flags, t.called, t.life = flags{polling, unset, unset}, false, min(r.TTL, FirstTerm)
 	switch status := c.config.Subscriber.Status(t.topic); {
 	case pass, status.Refused && !fair:
 		return passText
@@ -117,8 +126,7 @@ func (c *Client) Prepare(r driver.Request, channel string) string {
 	case status.Inbox:
 		t.flags.state = subscribed
 	}
-	// A longer hold would let a frozen client block the lock for that long.
-	if (r.Kind == driver.Mutex || r.Kind == driver.Permit) && c.config.Handoff && r.TTL <= maxLife {
+	if (r.Kind == driver.Mutex || r.Kind == driver.Permit) && c.config.Handoff {
 		t.flags.grantable = grantable
 	}
 	if mayBeSkipped {
@@ -180,12 +188,12 @@ func (c *Client) Cancel(owner string) {
 // hold c.mu.
 func (c *Client) add(r driver.Request, topic *pubsub.Topic, sent time.Time) *ticket {
 	t := &ticket{
-		name: r.Name, owner: r.Owner, kind: r.Kind, kindFlag: kindFlag(r), life: min(r.TTL, maxLife), block: max(r.Block, 1),
+		name: r.Name, owner: r.Owner, kind: r.Kind, kindFlag: kindFlag(r), life: min(r.TTL, FirstTerm), block: max(r.Block, 1),
 		topic: topic, flags: flags{polling, unset, unset},
 	}
 	c.number(t, sent)
 	c.tickets[r.Owner] = t
-	c.schedule(t.refreshAt())
+	c.schedule()
 	return t
 }
 
@@ -199,7 +207,7 @@ func (c *Client) remove(t *ticket) {
 }
 
 // number starts a new request for t. Grants that followed earlier requests no longer
-// count, because they may expire before sent plus the TTL. The caller must hold c.mu.
+// count, because they may expire before sent plus the life. The caller must hold c.mu.
 func (c *Client) number(t *ticket, sent time.Time) {
 	c.requests++
 	t.request, t.sent, t.token = c.requests, sent, 0

@@ -2,8 +2,8 @@
 -- It sets result, or else sets freed if it has already deleted the hold.
 local first = try('ZRANGE', queue, '0', '0', 'WITHSCORES')
 local expiry, life, block, floor, successor, inbox, request =
-  string.match(first[1] or '', '^(%d+) (%d%d%d%d%d) (%d+) (%d+) (%S+) .g%S (%S+) (%d+)')
-if expiry then
+  string.match(first[1] or '', '^(%d+) (%d+) (%d+) (%d+) (%S+) .g%S (%S+) (%d+)')
+if expiry and life + 0 >= 3000 then
   --include inline/clock
   inbox = queue .. ':' .. inbox
   local left, numSub = expiry - now / 1000, publishMode == 'PUBLISH' and 'NUMSUB' or 'SHARDNUMSUB'

@@ -9,8 +9,8 @@
 -- A client with tickets also subscribes to the lock's channel, and to a channel with the
 -- queue's name. The difference between their subscribers is the waiters without tickets.
 
--- The longest life in ms of a ticket, and of one whose client is not subscribed.
-local maxLife, pollingLife = 30000, 3000
+-- The longest life in ms of any client's ticket.
+local maxLife = 30000
 
 -- subscribers returns the number of subscribers of a channel, or nil if it is unknown.
 local function subscribers(channel)
@@ -51,7 +51,7 @@ end
 local function suspectTickets(queue, t)
   local index = 0
   repeat
-    t.left = math.min(t.left, pollingLife)
+    t.left = math.min(t.left, minLife)
     t.text = string.gsub(t.text, '^%d+( %d+ %d+ %d+ %S+ )f', (math.floor(clock() / 1000) + t.left) .. '%1p')
     rewriteTicket(queue, t.score, t.text)
     index = index + 2
@@ -116,8 +116,8 @@ end
 
 -- putTicket creates or extends the ticket of an acquire and returns its position.
 local function putTicket(op)
-  local queue, life = op.queue, math.min(op.ttl, maxLife)
-  local left = string.sub(op.ticket, 1, 1) == 'p' and math.min(life, pollingLife) or life
+  local queue, life = op.queue, math.min(op.ttl, firstTerm)
+  local left = string.sub(op.ticket, 1, 1) == 'p' and minLife or math.max(life, minLife)
   local text = (math.floor(clock() / 1000) + left) .. string.format(' %d %d %.0f ', life, op.block, op.floor) .. op.owner .. ' ' .. op.ticket
   local score = op.queued and findTicket(queue, op.owner)
   local last = op.queued and not score and scoreAt(queue, '-1') -- nil if op has just emptied the queue
@@ -240,7 +240,7 @@ local function passOn(op)
     callFirst(op.queue, first, ' try 0')
   end
   -- If the new hold may expire before the next waiter's refresh, that waiter must know.
-  local second = 3 * first.life < maxLife and reachableTicket(op.queue, token and 0 or 2)
+  local second = first.life < minLife and reachableTicket(op.queue, token and 0 or 2)
   if second and 3 * first.life < second.life then
     notify(second, ' try 0')
   end

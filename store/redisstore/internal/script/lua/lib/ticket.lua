@@ -3,9 +3,11 @@
 --   score N      "EXPIRY LIFE BLOCK FLOOR OWNER FLAGS INBOX REQUEST"
 --   score N + 1  the owner ID, by which the ticket is found
 --
--- N is even and grows in order of arrival. EXPIRY is in server ms, and LIFE is the time in
--- ms that each request adds. The client supplies the last three fields. It subscribes to
--- the channel "QUEUE:INBOX", and REQUEST numbers its requests. The flags are:
+-- N is even and grows in order of arrival. EXPIRY is in server ms. LIFE is the time in ms for
+-- which a release may grant the lock. It must grant exactly that, because the waiter counts on
+-- it: clients of v0.2.0 state their whole TTL, up to 30 s. The client supplies the last three
+-- fields. It subscribes to the channel "QUEUE:INBOX", and REQUEST numbers its requests. The
+-- flags are:
 --
 --   1  "s" if the client is subscribed, "f" if it is and the ticket is fair, "p" if it polls
 --   2  "g" if a release may grant it the lock, otherwise "-"
@@ -15,6 +17,11 @@
 --
 -- The queue uses only commands that the client registry needs too, so that it works under
 -- the same ACL. That excludes ZSCORE, ZRANK and ZCARD.
+
+-- A ticket of this client states its TTL as its life, up to firstTerm. It lasts that long without
+-- a request, but at least for minLife, which is also all that a polling client gets. The times
+-- are in ms, and are repeated in inline and in package queue.
+local minLife, firstTerm = 3000, 5000
 
 -- findTicket returns the score of an owner's ticket, or false.
 local function findTicket(queue, owner)

@@ -62,8 +62,8 @@ local function acquirePermits(s, op, deadline)
 end
 
 -- withdrawAndServe removes the ticket of an owner without a hold, and serves the others.
-local function withdrawAndServe(s, op, freed)
-  serve(s, op, freed or cancelTicket(op.queue, op.owner))
+local function withdrawAndServe(s, op)
+  serve(s, op, op.freed or cancelTicket(op.queue, op.owner))
 end
 
 -- A repeated or delayed release finds no hold. Only tickets wait for a semaphore, so nothing is
@@ -76,7 +76,8 @@ local function releasePermits(s, op)
     if freed and permits ~= s.permits then -- for repeated.lua
       s.code, s.permits = nil, permits
     end
-    s.stale = op.queued and not pcall(withdrawAndServe, s, op, freed)
+    op.freed = freed
+    s.stale = op.queued and not pcall(withdrawAndServe, s, op)
   elseif op.queued then
     queueRelease(op, false)
   end

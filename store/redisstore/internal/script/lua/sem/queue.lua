@@ -2,8 +2,10 @@
 --
 -- Every operation first turns the tickets that fit into holds. The first of the remaining
 -- tickets does not fit, so no later request does, and the tickets never have to be added up.
--- A ticket that may not be granted gets a reservation, which lasts as long as the ticket would
--- have. Its owner's next acquire adds the token.
+--
+-- Only the release of a hold grants a ticket its life. Otherwise the ticket gets a reservation,
+-- which lasts as long as the ticket would have, so that the delays of failed waiters do not add
+-- up. Its owner's next acquire adds the token.
 
 -- How many tickets remind looks at. The others find out at their next refresh.
 local maxReminded = 32
@@ -27,7 +29,7 @@ end
 -- promote turns a ticket into a hold.
 local function promote(s, op, t, permits, limit)
   -- A grantable ticket expects the default token options.
-  local token = t.grantable and t.reachable and not counterTTL and nextToken(s, op, t.floor)
+  local token = op.freed and t.grantable and t.reachable and not counterTTL and nextToken(s, op, t.floor)
   token = token and formatToken(token)
   addHold(s, t.owner, token or '0', permits, token and t.life or t.owner == op.owner and op.ttl or t.left, limit)
   removeTicket(op.queue, t.score)
@@ -39,7 +41,7 @@ end
 -- remind tells the first reachable ticket from an index on to look at the semaphore, if
 -- something expires in left ms and that may be before the ticket's next refresh.
 local function remind(op, index, left)
-  for i = index, 3 * left < maxLife and index + 2 * maxReminded or -1, 2 do
+  for i = index, left < minLife and index + 2 * maxReminded or -1, 2 do
     local t = ticketAt(op.queue, i)
     if not t or t.owner == op.owner then
       return

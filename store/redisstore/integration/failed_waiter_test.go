@@ -1,0 +1,173 @@
+package integration
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
+	"github.com/holdfast-go/holdfast/store/redisstore"
+)
+
+// In these tests, a waiter that does not call Wait stands for a frozen one: its client stays
+// subscribed, and does not refresh its ticket.
+
+// checkGrantedFor checks that the lock "k" was granted for exactly life, after the given time.
+func (e *testEnv) checkGrantedFor(life time.Duration, after time.Time) {
+	e.Helper()
+	left := time.Duration(e.pttl(e.key("k"))) * time.Millisecond
+	if left > life || left < life-time.Since(after)-2*time.Millisecond {
+		e.Errorf("the hold has %v left, want %v from the release", left, life)
+	}
+}
+
+// setFirstTicket gives the first ticket of "k" a life, and the time that it has left.
+func (e *testEnv) setFirstTicket(life, left time.Duration) {
+	first := e.Do("ZRANGE", e.queueKey("k"), 0, 0, "WITHSCORES").([]any)
+	rest := strings.SplitN(first[0].(string), " ", 3)[2]
+	e.Do("ZADD", e.queueKey("k"), first[1], fmt.Sprint(time.Now().Add(left).UnixMilli(), " ", life.Milliseconds(), " ", rest))
+	e.Do("ZREM", e.queueKey("k"), first[0])
+}
+
+// soleWaiter returns a waiter that needs the lock "k" to itself.
+func (e *testEnv) soleWaiter(kind driver.Kind, store *redisstore.Store, ttl time.Duration) *waiter {
+	if kind == driver.Permit {
+		return e.newPermitWaiter(store, 1, 1, ttl)
+	}
+	return e.newWaiterAs(kind, store, ttl)
+}
+
+func TestTicketLastsSecondsWhateverTheTTL(t *testing.T) {
+	onSharedServer(t, func(e *testEnv) {
+		e.lock(e.open(), "k", longTTL)
+		store := e.newStore()
+		for i, ttl := range []time.Duration{time.Hour, time.Second, ticketTTL} {
+			before := time.Now().Truncate(time.Millisecond)
+			e.newWaiter(store, ttl).enqueue()
+			ms, _ := strconv.ParseInt(strings.Fields(e.tickets("k")[i])[0], 10, 64)
+			if expiry := time.UnixMilli(ms); expiry.Sub(before) < 3*time.Second || time.Until(expiry) > firstTerm {
+				e.Errorf("TTL %v: the ticket lasts for %v, want 3 to 5 s", ttl, time.Until(expiry))
+			}
+		}
+	})
+}
+
+// A waiter of v0.2.0 states its whole TTL, and counts on it even if it is cut off.
+func TestReleaseGrantsTheStatedLife(t *testing.T) {
+	onSharedServer(t, func(e *testEnv) {
+		for _, kind := range []driver.Kind{driver.Mutex, driver.Permit} {
+			// The holder's TTL selects the script's usual or general path.
+			for _, holderTTL := range []time.Duration{ticketTTL, time.Hour} {
+				for _, life := range []time.Duration{firstTerm, ticketTTL} {
+					store := e.newStore()
+					g := e.soleWaiter(kind, store, holderTTL).acquire()
+					w := e.soleWaiter(kind, store, ticketTTL).enqueue()
+					e.setFirstTicket(life, life/2+2*time.Second)
+					released := time.Now()
+					e.noError(store.Release(e.Context(), g.Hold))
+					e.checkGrantedFor(life, released)
+					e.release(w)
+				}
+			}
+		}
+	})
+}
+
+// If an expiry granted the next ticket a first term, the delays of failed waiters would add up.
+func TestExpiryOnlyReservesPermits(t *testing.T) {
+	onSharedServer(t, func(e *testEnv) {
+		store := e.newStore()
+		holder := e.newPermitWaiter(store, 1, 1, time.Minute)
+		holder.acquire()
+		frozen := e.newPermitWaiter(store, 1, 1, ticketTTL).enqueue()
+		e.setFirstTicket(ticketTTL, 10*time.Second)
+		e.advance(2*time.Minute, holder)
+		e.newPermitWaiter(store, 1, 1, ticketTTL).try()
+		if left := e.pttl(e.permitRecord(frozen)); left <= 0 || left > 10_000 {
+			e.Errorf("the permit is kept for %d ms, want no longer than its ticket", left)
+		}
+	})
+}
+
+// No message tells a waiter that the one before it has failed. Its refresh must.
+func TestRefreshFindsFailedWaiter(t *testing.T) {
+	t.Parallel()
+	for name, start := range map[string]func(*testEnv, *redisstore.Store) (live *waiter){
+		"reader behind a writer": func(e *testEnv, store *redisstore.Store) *waiter {
+			e.newWaiterAs(driver.Read, store, time.Hour).acquire()
+			e.newWaiterAs(driver.Write, store, time.Hour).enqueue()
+			return e.newWaiterAs(driver.Read, store, time.Hour).enqueue()
+		},
+		"one permit behind two": func(e *testEnv, store *redisstore.Store) *waiter {
+			e.newPermitWaiter(store, 1, 2, time.Hour).acquire()
+			e.newPermitWaiter(store, 2, 2, time.Hour).enqueue()
+			return e.newPermitWaiter(store, 1, 2, time.Hour).enqueue()
+		},
+		"permit granted beside a long hold": func(e *testEnv, store *redisstore.Store) *waiter {
+			e.newPermitWaiter(store, 1, 2, time.Hour).acquire()
+			holder := e.newPermitWaiter(store, 1, 2, time.Hour)
+			holder.acquire()
+			e.newPermitWaiter(store, 1, 2, time.Hour).enqueue()
+			live := e.newPermitWaiter(store, 1, 2, time.Hour).enqueue()
+			e.release(holder)
+			return live
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			e := newEnv(t, redistest.Shared(t), redisstore.HashLayout)
+			live := start(e, e.newStore())
+			for tries := 1; live.busy != nil; tries++ {
+				if tries > 3 {
+					t.Fatal("the waiter polls")
+				}
+				live.wait()
+				live.try()
+			}
+		})
+	}
+}
+
+// A client's refreshes cost one request per second, whatever it waits for.
+func TestOneRefreshPerSecond(t *testing.T) {
+	t.Parallel()
+	e, m := newMonitoredEnv(t, redisstore.HashLayout)
+	store := e.newStore()
+	var waiters []*waiter
+	for i := range 8 {
+		kind := []driver.Kind{driver.Mutex, driver.Read, driver.Write, driver.Permit}[i%4]
+		holder, w := e.soleWaiter(kind, store, time.Hour), e.soleWaiter(kind, store, []time.Duration{time.Second, time.Hour}[i/4])
+		if kind == driver.Read {
+			holder.Kind = driver.Write
+		}
+		holder.Name, w.Name = fmt.Sprint(i), fmt.Sprint(i)
+		holder.acquire()
+		waiters = append(waiters, w.enqueue())
+	}
+	for _, w := range waiters {
+		w.try()
+		defer store.Watch(w.Request, w.busy, func() { t.Errorf("the waiter for a %v was woken", w.Kind) })()
+	}
+	m.Commands()
+	start, batches, complete := time.Now(), 0, 0
+	testutil.Eventually(t, "two requests have refreshed all tickets", func() bool {
+		for _, c := range m.Commands() {
+			if strings.HasPrefix(c.Args[0], "eval") && strings.HasSuffix(c.Args[min(4, len(c.Args)-1)], ":hf:queue") {
+				if c.Args[0] == "evalsha" { // eval repeats one for which the server had no script
+					batches++
+				}
+				if c.Args[0] == "evalsha" && c.Args[2] == "16" {
+					complete++
+				}
+			}
+		}
+		return complete >= 2
+	})
+	if took := time.Since(start); batches > int(took/time.Second)+1 {
+		t.Errorf("%d requests in %v", batches, took)
+	}
+}
