@@ -121,7 +121,9 @@
 // If Profile.Blocks is set, the engine may ask for several tokens with one grant, so that
 // it can pass the lock between its callers. All requests of one owner ID have the same
 // Block, and a duplicate returns the same block. The last token of the block identifies
-// the hold: it is the token in Hold, Holding, Released and Break.
+// the hold: it is the token in Hold, Holding, Released and Break. A store that declares
+// TokenNeedsClock must reserve fewer tokens if blocks would put them more than 100 ms ahead of
+// its clock.
 //
 // # Sessions
 //

@@ -34,6 +34,22 @@ func (c HoldConfig) allowsLocalHandoff() bool {
 	return !c.NoHandoff && !c.Fair && !c.NoRenew && c.MaxHold == 0 && c.MinHold == 0
 }
 
+// minBlockLimit is the size up to which a block covers all waiters. Unused tokens bring a store
+// ahead of its clock, so a block is larger only after earlier ones were used up.
+const minBlockLimit = 64
+
+// nextBlockLimit returns the limit that follows a hold with the given last turn, or 0 if that
+// turn was too long for a block to be of use.
+func nextBlockLimit(limit int16, last turn) int16 {
+	switch {
+	case !last.brief:
+		return 0
+	case last.spare == 0:
+		return min(max(2*limit, minBlockLimit), driver.MaxBlock)
+	}
+	return max(limit/2, minBlockLimit)
+}
+
 // planBlock returns the number of tokens to request, and the number of the last waiter
 // that may use one. A block is useless if the first caller outlasts handoffWindow, so it
 // is requested only after a brief turn.
@@ -43,10 +59,7 @@ func (s *queueSet) planBlock(q *queue, cfg HoldConfig) (size int, lastWaiter uin
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if !q.briefTurn {
-		return 1, 0
-	}
-	for e := q.waiters.Front(); e != nil && size < driver.MaxBlock; e = e.Next() {
+	for e := q.waiters.Front(); e != nil && size < int(q.blockLimit); e = e.Next() {
 		w := e.Value.(*waiter)
 		if w.cfg != cfg {
 			break

@@ -2,6 +2,7 @@ package engine_test
 
 import (
 	"context"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -113,6 +114,29 @@ func TestLocalHandoffKeepsOptionsApart(t *testing.T) {
 	inBubble(t, func(e *env) {
 		e.wantGrants(e.startBlock(e.open(nil), nil, nil, ttlOptions, nil), 0, 3)
 	})
+}
+
+func TestBlockSizeFollowsItsUse(t *testing.T) {
+	for work, want := range map[time.Duration][]int{
+		0:                    {1, 64, 128, 256, 52},
+		4 * time.Millisecond: {1, 64, 64, 64, 64},
+	} {
+		inBubble(t, func(e *env) {
+			a := e.open(nil)
+			for _, c := range e.startBlock(a, make([]*holdfast.MutexOptions, 500)...) {
+				l := c.lease()
+				time.Sleep(work)
+				e.unlock(l)
+			}
+			var got []int
+			for _, try := range a.calls(drivertest.Try)[:len(want)] {
+				got = append(got, try.Request.Block)
+			}
+			if !slices.Equal(got, want) {
+				e.Errorf("turns of %v: blocks of %v, want %v", work, got, want)
+			}
+		})
+	}
 }
 
 // smallBlocks reserves at most two tokens.

@@ -170,12 +170,12 @@ func (h *hold) untrack(r driver.Released) {
 	h.mu.Lock()
 	first := !h.untracked
 	h.untracked = true
-	brief := h.turn.brief
+	last := h.turn
 	h.engine.renewer.timers.Remove(&h.timer)
 	h.mu.Unlock()
 	if first {
 		h.engine.recordHoldTime(h)
 		h.engine.holds.remove(h)
-		h.engine.queues.clearHeld(h, r, brief)
+		h.engine.queues.clearHeld(h, r, last)
 	}
 }

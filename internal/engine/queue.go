@@ -43,7 +43,7 @@ type queue struct {
 	acquiring  bool   // an acquisition is running
 	sending    bool   // counted in fairGroup.sending
 	overdue    bool   // some waiter may be overdue
-	briefTurn  bool   // the latest caller held the lock for less than handoffWindow
+	blockLimit int16  // see nextBlockLimit
 }
 
 const minQueueSweep = 64
@@ -124,7 +124,7 @@ func (s *queueSet) setHeldLocked(q *queue, h *hold) {
 }
 
 // clearHeld lets the next waiter proceed after h was released or passed its deadline.
-func (s *queueSet) clearHeld(h *hold, r driver.Released, briefTurn bool) {
+func (s *queueSet) clearHeld(h *hold, r driver.Released, last turn) {
 	q := h.queue
 	if q == nil {
 		return
@@ -132,7 +132,7 @@ func (s *queueSet) clearHeld(h *hold, r driver.Released, briefTurn bool) {
 	s.mu.Lock()
 	yielded := false
 	if q.held == h {
-		q.held, q.briefTurn = nil, briefTurn
+		q.held, q.blockLimit = nil, nextBlockLimit(q.blockLimit, last)
 		yielded = q.recordHoldLocked(h, r)
 		if q.waiters.Len() > 0 {
 			// A waiter that gives up before the next reply reports h as the holder.

@@ -145,7 +145,7 @@ func (s *Store) sendAcquire(ctx context.Context, n *transport.Node, keys keyspac
 	return s.transport.Acquire(ctx, n, op, s.registry.Piggyback(n))
 }
 
-// blockSize returns the number of tokens that a grant for r reserves.
+// blockSize returns the number of tokens to request for r.
 func (s *Store) blockSize(r driver.Request) int {
 	if s.options.Tokens == RedissonTokens || r.Kind != driver.Mutex {
 		return 1
@@ -177,9 +177,13 @@ func (s *Store) confirmGrant(ctx context.Context, r driver.Request) (err error) 
 // grant adds a hold to the client registry and returns it. token is the last of its block.
 func (s *Store) grant(n *transport.Node, r driver.Request, token int64, sent time.Time, ttl time.Duration) driver.Grant {
 	s.registry.Acquired(r, token, sent.Add(ttl))
+	first := token
+	if token%2 == 0 { // an odd token stands alone; see mint in grant.lua
+		first -= int64(s.blockSize(r)) - 1
+	}
 	return driver.Grant{
 		Hold:     driver.Hold{Name: r.Name, Kind: r.Kind, Owner: r.Owner, Token: token, TTL: r.TTL, NotAfter: r.NotAfter, Proof: s.queue.Acquired(r.Owner)},
-		First:    token - int64(s.blockSize(r)) + 1,
+		First:    first,
 		Last:     token,
 		Validity: driver.Validity{Sent: sent, TTL: ttl, Early: s.transport.EarlyExpiry(n)},
 	}

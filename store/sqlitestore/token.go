@@ -18,8 +18,13 @@ const maxToken = 1<<53 - 1
 // idleRetention is how long older clients keep the counter of a free name.
 const idleRetention = 24 * time.Hour
 
+// maxBlock keeps tokens from running ahead of the clock, on which they rely after a loss of
+// data. The transactions of a grant and its release take more than this many microseconds,
+// and all names share one writer.
+const maxBlock = 64
+
 // blockSize returns the number of tokens to reserve for r.
-func blockSize(r driver.Request) int64 { return int64(min(max(r.Block, 1), driver.MaxBlock)) }
+func blockSize(r driver.Request) int64 { return int64(min(max(r.Block, 1), maxBlock)) }
 
 // nextToken returns the last of the next block of tokens. Tokens are at least the Unix
 // time in microseconds, so that they keep increasing after the database is deleted.

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"testing"
 	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
 )
 
 // futureToken is far ahead of the clock, like a token from before the clock was set back.
@@ -45,5 +47,15 @@ func TestIdleNamesArePurged(t *testing.T) {
 	wantRows(t, s, "names", 0)
 	if g := mustTry(t, s, "old9", time.Hour); g.First <= futureToken+900 {
 		t.Errorf("a purged name got token %d, want more than %d", g.First, futureToken+900)
+	}
+}
+
+// All names share one counter, so large blocks would bring it ahead of the clock.
+func TestBlocksDoNotOutrunTheClock(t *testing.T) {
+	r := newRequest("n", time.Hour)
+	r.Block = driver.MaxBlock
+	g, err := testStore(t, privateDir(t).path).Try(t.Context(), r)
+	if n := g.Last - g.First + 1; err != nil || n != 64 {
+		t.Errorf("Try reserved %d tokens, %v; want 64", n, err)
 	}
 }

@@ -299,6 +299,12 @@ var mutants = []mutant{
 	{"the Redis queue misses a lost notification", []edit{
 		{redisQueue + "refresh.go", "p.position == 0 || p.holdLeft < 0", "p.holdLeft < 0"},
 	}},
+	{"token blocks run ahead of the Redis clock", []edit{
+		{redisScripts + "lua/batch.lua", "maxBlockLead = 50000", "maxBlockLead = 1e12"},
+	}},
+	{"a shrunk token block counts as whole", []edit{
+		{"store/redisstore/acquire.go", "token%2 == 0", "true"},
+	}},
 	{"a script ignores the token mark", []edit{
 		{redisScripts + "lua/inline/mark.lua", "mark >= clockToken and mark + 1", "false"},
 	}},

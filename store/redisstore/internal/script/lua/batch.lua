@@ -58,6 +58,7 @@ if keyCount > 3 and keyCount % 3 == 1 then
 end
 local now, clockToken, nodeEpoch -- see inline/clock.lua
 local mark, base -- see inline/mark.lua
+local maxBlockLead = 50000 -- in µs; see mint in lib/grant.lua
 local known -- see rw/usual.lua
 local semaphores -- see sem/operations.lua
 local baseText, runOperation

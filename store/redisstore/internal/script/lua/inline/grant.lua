@@ -6,14 +6,15 @@ baseText = baseText or string.format('%d', base)
 if #baseText ~= 16 then -- %d is faster, but overflows on a 32-bit server
   baseText = string.format('%.0f', base)
 end
-local token, text = base, baseText
+local token, text, maxLead = base, baseText, 1000000
 if block ~= '1' then
-  token = base + block - 1
+  token, maxLead = base + block - 1, maxBlockLead
+  token = token + token % 2
   text = string.format('%.0f', token)
 end
 local last = try('GET', counter)
 local previous = not last and 0 or #last == 16 and tonumber(last)
-if previous and previous >= 0 and previous < base and floor + 0 < base and base < clockToken + 1000000 and counterTTL ~= '0' then
+if previous and previous >= 0 and previous < base and floor + 0 < base and token < clockToken + maxLead and counterTTL ~= '0' then
   if mark and token > mark then
     mark = try('SET', markKey, text).ok and token
   end

@@ -29,7 +29,12 @@ local function counterLifetime(token, ttl)
 end
 
 -- mint reserves a block of tokens. It returns the last one, or nil and the reason.
-local function mint(counter, ttl, block, floor)
+--
+-- After a loss of data, tokens continue from the clock. So a mutex gets its block only if that
+-- ends within maxBlockLead of the clock. Otherwise it gets one token if fit is "shrink", and none
+-- if fit is "whole". A whole block ends on an even token and a shrunk one on an odd token, so the
+-- counter alone answers a repeated request.
+local function mint(counter, ttl, block, floor, fit)
   if not readBase() then
     return nil, 'unknown epoch'
   end
@@ -38,6 +43,16 @@ local function mint(counter, ttl, block, floor)
     return nil, badValue
   end
   local token = (plusOne and last or math.max(last or 0, floor, base - 1)) + block
+  if fit and block > 1 then
+    if token <= clockToken + maxBlockLead then
+      token = token + token % 2
+    elseif fit == 'whole' then
+      return nil
+    else
+      token = token - block + 1
+      token = token + 1 - token % 2
+    end
+  end
   if token >= tokenLimit then
     return nil, 'floor ' .. formatToken(floor)
   end
@@ -51,8 +66,8 @@ local function mint(counter, ttl, block, floor)
 end
 
 -- grant creates a hold on a free lock. Its results are those of mint.
-local function grant(lock, counter, owner, ttl, block, floor)
-  local token, reason = mint(counter, ttl, block, floor)
+local function grant(lock, counter, owner, ttl, block, floor, fit)
+  local token, reason = mint(counter, ttl, block, floor, fit)
   if token then
     createLock(lock, owner, ttl)
   end

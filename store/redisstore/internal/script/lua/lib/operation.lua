@@ -16,7 +16,7 @@ local function acquire(op, deadline)
     end
   end
   if current == nil then
-    local token, reason = grant(lock, counter, op.owner, op.ttl, op.block, op.floor)
+    local token, reason = grant(lock, counter, op.owner, op.ttl, op.block, op.floor, 'shrink')
     return token or { 'corrupt', reason }
   end
   checkRole(lock)
@@ -28,7 +28,7 @@ local function acquire(op, deadline)
   local token, reason = readCounter(counter)
   if token == nil then
     -- The counter was lost. New tokens are safe, because the caller never used the first.
-    token, reason = mint(counter, op.ttl, op.block, op.floor)
+    token, reason = mint(counter, op.ttl, op.block, op.floor, 'shrink')
   end
   return token and { 'ok', token, extendHold(lock, counter, op.ttl) } or { 'corrupt', reason }
 end

@@ -228,11 +228,11 @@ local function passOn(op)
     callFirst(op.queue, first, op.headStart == 2 and ' try 50' or ' try 25')
     return not hasUnqueued(op)
   end
-  -- A grantable ticket expects the default token options.
+  -- A grantable ticket expects the default token options, and one of v0.2.0 its whole block.
   -- Another program's field may have kept the key. A grant is never undone, because a
   -- message can reach a client that the server does not count.
   local token = first.grantable and first.kind == 'mutex' and not counterTTL and redis.call('PTTL', op.lock) == -2
-    and grant(op.lock, op.counter, first.owner, first.life, first.block, first.floor)
+    and grant(op.lock, op.counter, first.owner, first.life, first.block, first.floor, 'whole')
   if token then
     removeTicket(op.queue, first.score)
     notify(first, ' grant ' .. first.request .. ' ' .. formatToken(token) .. ' ' .. math.floor(clock() / 1000))
