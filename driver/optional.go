@@ -158,3 +158,15 @@ type Watcher interface {
 	// whether or not wake was called.
 	Watch(r Request, b *Busy, wake func()) (stop func())
 }
+
+// Sharder is implemented by a store whose servers derive tokens from different clocks. The
+// engine then takes Request.Floor only from grants in the same shard. A floor from another
+// server could put tokens ahead of their own server's clock, from which they continue after a
+// loss of data.
+type Sharder interface {
+	// Shards returns the number of shards. The result never changes.
+	Shards() int
+
+	// Shard returns a number below Shards. The names of one shard are on the same server.
+	Shard(name string) int
+}

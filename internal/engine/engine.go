@@ -51,10 +51,11 @@ type Engine struct {
 	requesters sync.Pool
 	lastConfig atomic.Pointer[HoldConfig]
 
-	contacted  atomic.Bool  // the store has replied at least once
-	fast       atomic.Bool  // the last acquire request took less than fastReply
-	briefHolds atomic.Bool  // the last hold ended within briefHold
-	tokenFloor atomic.Int64 // the highest token seen
+	contacted  atomic.Bool // the store has replied at least once
+	fast       atomic.Bool // the last acquire request took less than fastReply
+	briefHolds atomic.Bool // the last hold ended within briefHold
+
+	floors tokenFloors
 
 	closed   chan struct{} // closed when Close has finished
 	closeErr error         // for later calls of Close
@@ -70,6 +71,7 @@ func New(s driver.Store, cfg Config) *Engine {
 		observer: cfg.Observer,
 		tasks:    newTaskGroup(),
 		holds:    holdSet{all: make(map[string]*hold)},
+		floors:   newTokenFloors(s),
 		closed:   make(chan struct{}),
 	}
 	e.leaver, _ = s.(driver.Leaver)
@@ -118,22 +120,5 @@ func (e *Engine) track(h *hold) {
 	h.mu.Unlock()
 	if closing {
 		h.end(driver.ErrClosed) // runs no callback, because h has no handle yet
-	}
-}
-
-// maxTokenLead is how far ahead of the clock a token may be and still raise the floor.
-// One corrupt counter must not raise the tokens of every lock.
-const maxTokenLead = 10 * 365 * 24 * time.Hour
-
-// raiseTokenFloor makes later requests ask for a token greater than token.
-func (e *Engine) raiseTokenFloor(token int64, now time.Time) {
-	if token > now.Add(maxTokenLead).UnixMicro() {
-		return
-	}
-	for {
-		old := e.tokenFloor.Load()
-		if token <= old || e.tokenFloor.CompareAndSwap(old, token) {
-			return
-		}
 	}
 }

@@ -68,7 +68,7 @@ func (r *requester) send(values, caller context.Context, handoff bool) (*hold, e
 		return nil, err
 	}
 	h := r.newHold(g)
-	r.engine.raiseTokenFloor(h.turn.token+int64(h.turn.spare), h.granted)
+	r.engine.floors.raise(r.key.Name, h.turn.token+int64(h.turn.spare), h.granted)
 	return h, nil
 }
 
@@ -128,7 +128,7 @@ func (r *requester) prepare(values context.Context, timeout time.Duration, hando
 	r.suspended, r.ticket = suspended, false
 	r.last = driver.Request{
 		Name: r.key.Name, Kind: r.key.Kind, Owner: r.owner, TTL: r.cfg.TTL,
-		NotAfter: sent.Add(timeout), Floor: e.tokenFloor.Load(), Block: r.block,
+		NotAfter: sent.Add(timeout), Floor: e.floors.of(r.key.Name).Load(), Block: r.block,
 		Queue: r.queue, Fair: r.fair, Handoff: handoff, AtLeast: r.cfg.MinHold,
 		Permits: r.cfg.Permits, Capacity: r.cfg.Capacity,
 	}

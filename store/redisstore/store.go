@@ -55,6 +55,7 @@ var (
 	_ driver.Breaker   = (*Store)(nil)
 	_ driver.Doctor    = (*Store)(nil)
 	_ driver.Proposer  = (*Store)(nil)
+	_ driver.Sharder   = (*Store)(nil)
 
 	_ driver.Downgrader     = (*Store)(nil)
 	_ driver.QueueInspector = (*Store)(nil)

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
 
 // Tokens that are ahead of the clock get no blocks, which would add to their lead.
@@ -40,6 +41,26 @@ func TestNoBlocksAheadOfTheClock(t *testing.T) {
 			if i%2 == 1 {
 				e.release(w)
 			}
+		}
+	})
+}
+
+// Each node of a cluster has its own epoch. A client must not carry the tokens of one node to
+// another, whose clock could not continue them.
+func TestTokensGrowAfterFlushOfClusterNode(t *testing.T) {
+	onCluster(t, redistest.SharedCluster(t), func(ce *clusterEnv) {
+		c := ce.open()
+		var names []string
+		for _, node := range ce.cluster.Nodes {
+			if node.Do("ROLE").([]any)[0] == "master" {
+				names = append(names, ce.nameOnNode("k", node))
+				ce.nextToken(c, names[len(names)-1])
+			}
+		}
+		for _, name := range names {
+			before := ce.nextToken(c, name)
+			ce.cluster.Master(ce.counterKey(name)).Do("DEL", ce.counterKey(name))
+			ce.checkIncreasing(before, ce.nextToken(ce.open(), name))
 		}
 	})
 }

@@ -13,6 +13,9 @@ func HashTag(key string) string {
 	return key
 }
 
+// Slots is the number of slots in a cluster.
+const Slots = 16384
+
 // Slot returns the Redis Cluster slot of key, which is derived from the CRC16 of its hash tag.
 func Slot(key string) uint16 {
 	var crc uint16
@@ -26,5 +29,5 @@ func Slot(key string) uint16 {
 			}
 		}
 	}
-	return crc % 16384
+	return crc % Slots
 }
