@@ -1,0 +1,185 @@
+//go:build soak && unix
+
+package stall
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
+)
+
+// waiterEnv makes the test binary run as a waiter. Its value is "STORE NUMBER URL".
+const waiterEnv = "HOLDFAST_STALL_WAITER"
+
+func TestMain(m *testing.M) {
+	if args := strings.SplitN(os.Getenv(waiterEnv), " ", 3); len(args) == 3 {
+		number, _ := strconv.Atoi(args[1])
+		s := stores[slices.IndexFunc(stores, func(s store) bool { return s.name == args[0] })]
+		fmt.Println(runWaiter(s, number, args[2]))
+		os.Exit(1)
+	}
+	os.Exit(m.Run())
+}
+
+// runWaiter waits in each row that has more waiters than number. It should never return.
+func runWaiter(s store, number int, url string) error {
+	c, err := holdfast.Open(context.Background(), url, &holdfast.Options{Timeout: testutil.Timeout})
+	if err != nil {
+		return err
+	}
+	ended := make(chan error)
+	for _, r := range rowsOf(s) {
+		if number < r.waiters {
+			go func() {
+				_, err := r.acquire(context.Background(), c, r.failing, false)
+				ended <- fmt.Errorf("%s: the wait ended: %v", r.name(), err)
+			}()
+		}
+	}
+	return <-ended
+}
+
+// A free lock reaches a live waiter within the store's bound, counted from the release, which
+// follows the last failure.
+func TestFailedWaiters(t *testing.T) {
+	for _, s := range stores {
+		t.Run(s.name, func(t *testing.T) {
+			t.Run("frozen", func(t *testing.T) { run(t, s, freeze) })
+			t.Run("killed", func(t *testing.T) { run(t, s, kill) })
+		})
+	}
+}
+
+func freeze(t *testing.T, url string, waiters []*servertest.Process) {
+	stop := func() {
+		for _, p := range waiters {
+			servertest.Check(t, p.Freeze())
+		}
+		for _, p := range waiters {
+			_, err := syscall.Wait4(p.Pid(), nil, syscall.WUNTRACED, nil)
+			servertest.Check(t, err)
+		}
+	}
+	if dir, ok := strings.CutPrefix(url, "sqlite:"); ok {
+		outsideWrites(t, dir, stop)
+	} else {
+		stop()
+	}
+}
+
+func kill(_ *testing.T, _ string, waiters []*servertest.Process) {
+	var wg sync.WaitGroup
+	for _, p := range waiters {
+		wg.Go(p.Kill)
+	}
+	wg.Wait()
+}
+
+func run(t *testing.T, s store, fail func(*testing.T, string, []*servertest.Process)) {
+	url, rows := s.start(t), rowsOf(s)
+	holder, live := open(t, url), open(t, url)
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+
+	held := make([]lease, len(rows))
+	for i, r := range rows {
+		var err error
+		held[i], err = r.acquire(ctx, holder, r.failing.holder(), false)
+		servertest.Check(t, err)
+	}
+	waiters := startWaiters(t, s, url)
+	awaitTickets := func(r row, n int) {
+		if s.fairOnly && !r.failing.isFair() {
+			return
+		}
+		testutil.Eventually(t, fmt.Sprintf("%s has %d tickets", r.name(), n), func() bool {
+			for _, p := range waiters {
+				if !p.Running() {
+					t.Fatalf("a waiter has exited: %s", p.Log())
+				}
+			}
+			ws, _ := holder.Waiters(ctx, r.name())
+			return len(ws) >= n
+		})
+	}
+	granted := make([]chan time.Time, len(rows))
+	arrive := func(i int) {
+		wg.Go(func() {
+			if err := rows[i].await(ctx, live); err == nil {
+				granted[i] <- time.Now()
+			} else if ctx.Err() == nil {
+				t.Errorf("%s: %v", rows[i].name(), err)
+			}
+		})
+	}
+	for i, r := range rows {
+		granted[i] = make(chan time.Time, 1)
+		if awaitTickets(r, r.waiters); r.arrival == early {
+			arrive(i)
+			awaitTickets(r, r.waiters+1)
+		}
+	}
+
+	fail(t, url, waiters)
+	results := make([]string, len(rows))
+	var measuring sync.WaitGroup
+	for i, r := range rows {
+		measuring.Go(func() {
+			time.Sleep(r.hold)
+			if err := held[i].Unlock(); err != nil {
+				t.Errorf("%s: %v", r.name(), err)
+			}
+			released := time.Now()
+			if r.arrival != early {
+				arrive(i)
+			}
+			select {
+			case at := <-granted[i]:
+				stall := max(at.Sub(released), 0)
+				if results[i] = fmt.Sprintf("%5.2fs %s", stall.Seconds(), r.name()); stall <= s.bound {
+					return
+				}
+			case <-time.After(2 * s.bound):
+				results[i] = fmt.Sprintf(" >%v %s", 2*s.bound, r.name())
+			}
+			t.Errorf("%s: the free lock stayed unused for more than %v", r.name(), s.bound)
+		})
+	}
+	measuring.Wait()
+	t.Logf("stalls:\n%s", strings.Join(results, "\n"))
+}
+
+func startWaiters(t *testing.T, s store, url string) (waiters []*servertest.Process) {
+	program, err := os.Executable()
+	servertest.Check(t, err)
+	for i := range maxWaiters {
+		env := fmt.Sprintf("%s=%s %d %s", waiterEnv, s.name, i, url)
+		waiters = append(waiters, servertest.Start(t, &servertest.Process{Path: program, Dir: t.TempDir(), Env: []string{env, "GOMAXPROCS=1"}}))
+	}
+	return waiters
+}
+
+// await is the live waiter.
+func (r row) await(ctx context.Context, c *holdfast.Client) error {
+	for {
+		_, err := r.acquire(ctx, c, r.live, r.arrival == polling)
+		if r.arrival != polling || !errors.Is(err, holdfast.ErrHeld) {
+			return err
+		}
+		time.Sleep(100 * time.Millisecond)
+	}
+}
