@@ -3,7 +3,6 @@
 package stall
 
 import (
-	"context"
 	"os"
 	"path/filepath"
 	"syscall"
@@ -54,7 +53,7 @@ func startRedis(t *testing.T) string { return redistest.Start(t, redistest.Spec{
 func open(t *testing.T, url string) *holdfast.Client {
 	c, err := holdfast.Open(t.Context(), url, nil)
 	servertest.Check(t, err)
-	t.Cleanup(func() { c.Close(context.Background()) })
+	t.Cleanup(func() { c.Close(t.Context()) }) // canceled by then, so it does not wait for leases
 	return c
 }
 
