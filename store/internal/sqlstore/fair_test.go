@@ -226,6 +226,22 @@ func TestTicketsShareStatements(t *testing.T) {
 	})
 }
 
+func TestShortTTLsCostNoMoreRefreshes(t *testing.T) {
+	withHeldLock(t, func(t *testing.T, l *oneLock, s *Store) {
+		for i := range FrontSize {
+			r := fair(i)
+			r.TTL = time.Duration(i+1) * 50 * time.Millisecond
+			_, err := s.Try(t.Context(), r)
+			s.Watch(r, err.(*driver.Busy), func() {})
+		}
+		time.Sleep(10 * time.Second)
+		l.wantAtMost("refresh", 10)
+		if front, _ := l.Front(t.Context(), nil); len(front) != FrontSize {
+			t.Errorf("only %d tickets were kept", len(front))
+		}
+	})
+}
+
 func TestDeadWaitersExpireTogether(t *testing.T) {
 	withHeldLock(t, func(t *testing.T, l *oneLock, s *Store) {
 		for i := range 10 {

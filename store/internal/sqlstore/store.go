@@ -78,7 +78,7 @@ func New(b Backend, p driver.Profile) *Store {
 	s.queueReads = batcher{store: s, statement: statement{run: s.readQueues, sharedNames: true}}
 	s.enqueues = batcher{store: s, statement: statement{run: s.enqueueBatch, sharedNames: true}}
 	s.dequeues = batcher{store: s, statement: statement{run: s.dequeueBatch, sharedNames: true}}
-	s.tickets = ticketSet{store: s, byID: make(map[int64]*ticketState), perName: make(map[string]int), shorter: make(chan struct{}, 1)}
+	s.tickets = ticketSet{store: s, byID: make(map[int64]*ticketState), perName: make(map[string]int)}
 	s.queuePoller = queuePoller{store: s, queues: make(map[string]*watchedQueue), changed: make(chan struct{}, 1)}
 	s.writes = batcher{store: s, statement: s.acquire(WritePrefix)}
 	s.shares = batcher{store: s, statement: statement{run: s.share, repeat: undecidedReader}}

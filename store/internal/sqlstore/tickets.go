@@ -16,8 +16,8 @@ import (
 const (
 	// maxTicketTTL limits how long a dead waiter delays the others.
 	maxTicketTTL    = 4 * time.Second
-	refreshesPerTTL = 4
-	minRefresh      = 10 * time.Millisecond
+	minTicketTTL    = 3 * time.Second
+	refreshInterval = time.Second
 )
 
 // ticketID identifies an owner's ticket, and also its shared hold.
@@ -33,21 +33,19 @@ type ticketState struct {
 	stored     bool      // an enqueue has succeeded
 	retired    bool      // the owner may have stopped waiting
 	strayUntil time.Time // the deadline of the latest enqueue that got no reply
-	refreshed  time.Time
 	end        time.Time // one lock TTL after the latest Try or Watch
 	wake       func()    // set during a Watch
 }
 
 // A ticketSet has the client's tickets. One goroutine refreshes them in batches.
 type ticketSet struct {
-	store   *Store
-	used    atomic.Bool   // there has been a ticket
-	shorter chan struct{} // the interval has decreased
+	store *Store
+	used  atomic.Bool // there has been a ticket
 
-	mu       sync.Mutex // guards the fields below and each ticketState
-	byID     map[int64]*ticketState
-	perName  map[string]int
-	interval time.Duration // between refreshes; 0 if the goroutine is not running
+	mu      sync.Mutex // guards the fields below and each ticketState
+	byID    map[int64]*ticketState
+	perName map[string]int
+	running bool
 }
 
 // open registers a Try. It reports whether the ticket is new while the client has another
@@ -63,20 +61,15 @@ func (ts *ticketSet) open(r driver.Request) (_ Ticket, follows bool) {
 		ts.byID[id] = t
 		ts.perName[r.Name]++
 	}
-	t.ttl, t.end, t.retired = min(roundUp(r.TTL), maxTicketTTL), time.Now().Add(r.TTL), false
-	switch interval := t.interval(); {
-	case ts.interval == 0:
-		ts.interval = interval
+	// Each TTL needs a statement of its own in a refresh, so there are only two.
+	t.ttl, t.end, t.retired = min(max(r.TTL.Truncate(time.Second), minTicketTTL), maxTicketTTL), time.Now().Add(r.TTL), false
+	if !ts.running {
+		ts.running = true
 		ts.store.start(ts.run)
-	case interval < ts.interval:
-		ts.interval = interval
-		signal(ts.shorter)
 	}
 	ticket := Ticket{ID: id, Name: r.Name, Owner: r.Owner, Kind: r.Kind, Left: t.ttl, Permits: r.Permits, Capacity: r.Capacity}
 	return ticket, !t.stored && ts.perName[r.Name] > 1
 }
-
-func (t *ticketState) interval() time.Duration { return max(t.ttl/refreshesPerTTL, minRefresh) }
 
 // update calls f with the mutex held, if the ticket is registered.
 func (ts *ticketSet) update(id int64, f func(*ticketState)) {
@@ -138,47 +131,42 @@ func (ts *ticketSet) watch(r driver.Request, wake func()) (stop func()) {
 }
 
 func (ts *ticketSet) run() {
-	for {
-		due, interval := ts.due()
-		if interval == 0 {
+	ticker := time.NewTicker(refreshInterval)
+	defer ticker.Stop()
+	for running := true; running; {
+		select {
+		case <-ticker.C:
+		case <-ts.store.ctx.Done():
 			return
 		}
-		next := time.After(interval)
+		var due map[time.Duration][]int64
+		due, running = ts.due()
 		for ttl, ids := range due {
 			slices.Sort(ids)
 			for batch := range slices.Chunk(ids, MaxBatch) {
 				ts.refresh(batch, ttl)
 			}
 		}
-		select {
-		case <-next:
-		case <-ts.shorter:
-		case <-ts.store.ctx.Done():
-			return
-		}
 	}
 }
 
-// due returns the tickets to refresh by their TTLs, and the new interval.
-func (ts *ticketSet) due() (map[time.Duration][]int64, time.Duration) {
+// due returns the tickets to refresh by their TTLs. It returns false if the goroutine must end.
+func (ts *ticketSet) due() (map[time.Duration][]int64, bool) {
 	ts.mu.Lock()
 	defer ts.mu.Unlock()
 	now, due := time.Now(), make(map[time.Duration][]int64)
-	ts.interval = 0
 	for id, t := range ts.byID {
 		if t.wake == nil && now.Sub(t.end) > Retention {
 			ts.removeLocked(id)
 			continue
 		}
-		if ts.interval == 0 || t.interval() < ts.interval {
-			ts.interval = t.interval()
-		}
 		wanted := t.wake != nil || t.end.Sub(now) >= t.ttl
-		if wanted && t.stored && !t.retired && now.Sub(t.refreshed) >= t.interval()/2 {
-			due[t.ttl], t.refreshed = append(due[t.ttl], id), now
+		if wanted && t.stored && !t.retired {
+			due[t.ttl] = append(due[t.ttl], id)
 		}
 	}
-	return due, ts.interval
+	ts.running = len(ts.byID) > 0
+	return due, ts.running
 }
 
 // refresh extends tickets. If any is missing, their waiters enqueue them again.
