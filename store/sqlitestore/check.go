@@ -20,7 +20,7 @@ const (
 )
 
 // A check looks for what no message announces: an expiry, the holder's death, or a
-// release by an older client. It also refreshes the waiter's ticket.
+// release by an older client.
 type check struct {
 	*waiter
 	wantsFiles bool
@@ -31,12 +31,14 @@ type check struct {
 // nearFront reports whether the waiter should notice a death at once.
 func (c *check) nearFront() bool { return c.wantsFiles || c.position <= watchPositions }
 
-// runChecks checks waiters as they become due, until ctx is done.
+// runChecks checks waiters and refreshes tickets as they become due, until ctx is done.
 func (s *waitSet) runChecks(ctx context.Context) {
 	for {
 		select {
 		case <-ctx.Done():
 			return
+		case <-s.refreshTimer.C:
+			s.refreshTickets(ctx, s.sess.clock.now())
 		case <-s.timer.C:
 		}
 		if batch := s.takeDue(); len(batch) > 0 {
@@ -63,13 +65,9 @@ func (s *waitSet) takeDue() (batch []check) {
 }
 
 func (s *waitSet) checkBatch(ctx context.Context, batch []check) {
-	now, run := s.sess.clock.now(), s.sess.db.read
-	if slices.ContainsFunc(batch, func(c check) bool { return c.needsRefresh(now) }) {
-		run = s.sess.db.write
-	}
-	err := run(ctx, func(q *queries) error {
+	err := s.sess.db.read(ctx, func(q *queries) error {
 		for i := range batch {
-			if err := s.query(q, &batch[i], now); err != nil {
+			if err := s.query(q, &batch[i]); err != nil {
 				return err
 			}
 		}
@@ -88,17 +86,8 @@ func (s *waitSet) checkBatch(ctx context.Context, batch []check) {
 	}
 }
 
-func (w *waiter) needsRefresh(now int64) bool { return w.hasTicket() && w.refreshAt <= now }
-
-// nextRefresh returns when to refresh a ticket that was saved at the given instant. A
-// client's tickets become due together, so that they share transactions.
-func (s *waitSet) nextRefresh(saved int64, life time.Duration) int64 {
-	period := max(int64(life/3), 1)
-	return saved + period - (saved-s.epoch)%period
-}
-
 // query fills in c from the database.
-func (s *waitSet) query(q *queries, c *check, now int64) error {
+func (s *waitSet) query(q *queries, c *check) error {
 	client, row := s.sess.liveness.id, c.owner
 	if c.hasTicket() {
 		row = ticketPrefix + c.owner
@@ -116,11 +105,6 @@ func (s *waitSet) query(q *queries, c *check, now int64) error {
 	case c.kind == driver.Permit:
 		err = s.queryPermits(q, c)
 	}
-	if err == nil && c.needsRefresh(now) {
-		now = s.sess.clock.now()
-		c.refreshAt = s.nextRefresh(now, c.life)
-		err = q.exec("refresh_ticket", client, c.name, c.owner, now+int64(c.life))
-	}
 	return err
 }
 
@@ -129,7 +113,7 @@ func (s *waitSet) query(q *queries, c *check, now int64) error {
 func (s *waitSet) queryFirstTicket(q *queries, c *check) error {
 	var t ticket
 	found, err := q.row("list_tickets", []any{c.name}, t.columns()...)
-	c.blockers, c.left = []string{t.client}, min(c.left, t.left(s.sess.clock.boot, s.sess.clock.now()))
+	c.blockers, c.left = []string{t.client}, min(c.left, t.left(s.sess, s.sess.clock.now()))
 	if !found || t.kind == driver.Read {
 		c.left = 0
 	}
@@ -158,7 +142,7 @@ func (s *waitSet) queryPermits(q *queries, c *check) error {
 		}
 	}
 	if first.owner != c.owner {
-		c.blockers, c.left = append(c.blockers, first.client), min(c.left, first.left(boot, now))
+		c.blockers, c.left = append(c.blockers, first.client), min(c.left, first.left(s.sess, now))
 	}
 	share, err := q.firstShare(c.name, boot)
 	if share.owner != "" {
@@ -198,7 +182,7 @@ func (s *waitSet) planLocked(w *waiter, from int64, limit time.Duration) {
 	if w.position > 1 {
 		// At an expiry, the first ticket goes first. Checks are rarer with more waiters, so
 		// that their total rate stays low for each lock and for each client.
-		d += time.Duration(w.position) * time.Millisecond
+		d += min(time.Duration(w.position)*time.Millisecond, time.Second)
 		d = min(d, time.Duration(max(w.position, len(s.byKey)))*t.step)
 	}
 	if w.position <= 1 && w.files == nil || w.hasTicket() && s.pipe == nil {
@@ -208,8 +192,9 @@ func (s *waitSet) planLocked(w *waiter, from int64, limit time.Duration) {
 		d = w.exitDelay
 		w.exitDelay *= 2
 	}
-	if w.hasTicket() {
-		d = min(d, time.Duration(w.refreshAt-from))
+	due := from + int64(d)
+	if d >= t.later { // idle waiters share their batches
+		due -= due % int64(t.later/10)
 	}
-	s.checkByLocked(w, from+int64(d))
+	s.checkByLocked(w, due)
 }

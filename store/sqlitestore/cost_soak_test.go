@@ -107,7 +107,7 @@ func TestU9ManyAwaitedNames(t *testing.T) {
 }
 
 func TestStoppedProcessesDelayBriefly(t *testing.T) {
-	for stopped, limit := range map[int]time.Duration{1: 3 * time.Second, 10: 9 * time.Second} {
+	for stopped, limit := range map[int]time.Duration{1: 3 * time.Second, 10: 8 * time.Second} {
 		dir := tempDir(t)
 		s := open(t, dir)
 		g := mustTry(t, s, "n", time.Hour)

@@ -8,10 +8,12 @@ import (
 )
 
 // DisableRecheck stops periodic checks, so that only a notification wakes a waiter.
-func (s *Store) DisableRecheck() { s.timing.step, s.timing.later = time.Hour, time.Hour }
+func (s *Store) DisableRecheck() {
+	s.timing.step, s.timing.later, s.timing.ticket = time.Hour, time.Hour, 10*time.Minute
+}
 
-// KeepOffers makes offers last as long as their tickets, however busy the machine is.
-func (s *Store) KeepOffers() { s.timing.claim = maxTicketLife }
+// KeepOffers makes offers last long enough, however busy the machine is.
+func (s *Store) KeepOffers() { s.timing.claim = 30 * time.Second }
 
 // WatchesHolder reports whether a waiter of s has had its first check and relies on
 // notifications about the holder.

@@ -9,15 +9,13 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 )
 
-// A free lock goes to the first ticket as an offer: an ordinary hold with a short TTL,
-// which the owner claims with its next Try. A stopped waiter therefore cannot keep the
-// lock for long. The next ticket is told to watch the new holder, and the others sleep.
-// All readers at the front of the queue get their offers together, as do all tickets there
-// whose permits fit.
+// A free lock goes to the first ticket as an offer: an ordinary hold with a short TTL, which
+// the owner claims with its next Try. No offer outlasts its ticket, so stopped waiters delay
+// the others by at most one ticket life. The next ticket is told to watch the new holder, and
+// the others sleep. All readers at the front of the queue get their offers together, as do all
+// tickets there whose permits fit.
 
 const (
-	// maxTicketLife limits how long a ticket lasts without a refresh.
-	maxTicketLife = 30 * time.Second
 	// frontSize is the number of tickets that sql/list_tickets.sql returns.
 	frontSize = 8
 	// ticketPrefix precedes the owner in a ticket's row of the waiters table.
@@ -35,12 +33,10 @@ type ticket struct {
 	permits, capacity int // for Kind Permit only
 }
 
-func ticketLife(r driver.Request) time.Duration { return min(r.TTL, maxTicketLife) }
-
 func (c *change) newTicket(r driver.Request) ticket {
 	t := ticket{
 		owner: r.Owner, client: c.sess.liveness.id, kind: r.Kind, floor: r.Floor, block: blockSize(r),
-		boot: c.sess.clock.boot, expires: c.now + int64(ticketLife(r)),
+		boot: c.sess.clock.boot, expires: c.now + int64(c.sess.store.timing.ticketLife(r.TTL)),
 	}
 	if r.Kind == driver.Permit {
 		t.permits, t.capacity = r.Permits, r.Capacity
@@ -71,11 +67,11 @@ func (q *queries) position(client, name, owner string) (n int, err error) {
 
 // ticketLeft returns the time until t expires. Instants from another boot cannot be
 // compared, so such a ticket lasts until its client dies or misses an offer.
-func (c *change) ticketLeft(t ticket) time.Duration { return t.left(c.sess.clock.boot, c.now) }
+func (c *change) ticketLeft(t ticket) time.Duration { return t.left(c.sess, c.now) }
 
-func (t ticket) left(boot string, now int64) time.Duration {
-	if t.boot != boot {
-		return maxTicketLife
+func (t ticket) left(sess *session, now int64) time.Duration {
+	if t.boot != sess.clock.boot {
+		return sess.store.timing.ticket
 	}
 	return time.Duration(t.expires - now)
 }
@@ -234,21 +230,4 @@ func (c *change) yieldLeft(t ticket) time.Duration {
 		return 0
 	}
 	return left
-}
-
-// missedOffer reports whether the hold, which has expired, looks like an offer.
-func (c *change) missedOffer() bool {
-	return c.hold.state == held && time.Duration(c.hold.ttl) <= c.sess.store.timing.claim
-}
-
-// probe makes the tickets ahead of own expire soon unless their owners respond. Processes
-// are often stopped as a group, and each would otherwise miss an offer of its own.
-func (c *change) probe(own ticket) error {
-	args := []any{own.client, c.name, own.owner, own.boot, c.now + int64(c.sess.store.timing.claim)}
-	return c.q.each("shorten_tickets", args, func(row *sql.Rows) error {
-		var t ticket
-		err := row.Scan(&t.client, &t.owner)
-		c.notify(t, retryMessage)
-		return err
-	})
 }

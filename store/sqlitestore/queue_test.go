@@ -75,12 +75,10 @@ func (q *queued) mustClaim() driver.Hold {
 	return g.Hold
 }
 
-// watch starts to wait, and returns a function that blocks until the waiter is woken. The
-// ticket is not refreshed, because that check would hide a lost notification.
+// watch starts to wait, and returns a function that blocks until the waiter is woken.
 func (q *queued) watch() (await func()) {
 	woken, wake := context.WithCancel(context.Background())
 	w := newWaiter(q.r, q.busy, wake)
-	w.life, w.refreshAt = maxTicketLife, never
 	q.s.current.Load().waits.add(w, q.busy.Seen.(*seen), q.busy.Left)
 	return func() {
 		q.t.Helper()
@@ -146,25 +144,6 @@ func TestNextWaiterWatchesNewHolder(t *testing.T) {
 	crash(t, qs[0].s)
 	await()
 	next.mustClaim()
-}
-
-// Stopped waiters lose their places together, and a running one among them keeps its own.
-func TestStoppedWaitersAreSkipped(t *testing.T) {
-	s, h, qs := newQueue(t, 5)
-	running, last := qs[3], qs[4]
-	await := running.watch()
-	s.timing.claim = time.Nanosecond
-	execSQL(t, s, "UPDATE tickets SET expires = expires + 3600000000000")
-	mustRelease(t, s, h)
-	last.s.timing.claim = 10 * time.Second
-	last.mustWait()
-	await()
-	running.mustWait()
-	execSQL(t, s, "UPDATE tickets SET expires = expires - 10000000000; UPDATE holds SET expires = 0")
-	running.mustClaim()
-	if qs[0].mustWait(); qs[0].busy.Position != 2 {
-		t.Errorf("a resumed waiter has position %d, want 2", qs[0].busy.Position)
-	}
 }
 
 func TestExpiredOfferIsNotClaimed(t *testing.T) {

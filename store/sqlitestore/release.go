@@ -18,6 +18,7 @@ func (s *Store) Release(ctx context.Context, h driver.Hold) (driver.Released, er
 	var r driver.Released
 	err := s.withSession(ctx, func(sess *session) error {
 		sess.notifier.cancelStart(h.Owner)
+		sess.waits.forgetTicket(h.Name, h.Owner)
 		return sess.change(ctx, p, h.Name, func(c *change) (err error) {
 			r, err = c.release(h)
 			return err

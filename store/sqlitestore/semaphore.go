@@ -2,7 +2,6 @@ package sqlitestore
 
 import (
 	"slices"
-	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
 )
@@ -59,7 +58,7 @@ func (c *change) tryPermits(r driver.Request, own ticket) (*driver.Busy, error) 
 			return nil, err
 		}
 	}
-	if err := c.expirePermits(own); err != nil {
+	if err := c.expirePermits(); err != nil {
 		return nil, err
 	}
 	for {
@@ -118,24 +117,18 @@ func (c *change) takePermits(r driver.Request, own ticket) (ts []ticket, granted
 	return nil, true, c.grant(own, r.TTL)
 }
 
-// firstShare returns the owner, expiry and TTL of the share that expires first. The owner is
+// firstShare returns the owner and expiry of the share that expires first. The owner is
 // empty if all shares are from another boot.
 func (q *queries) firstShare(name, boot string) (s hold, err error) {
-	_, err = q.row("first_share", []any{name, boot}, &s.owner, &s.expires, &s.ttl)
+	_, err = q.row("first_share", []any{name, boot}, &s.owner, &s.expires)
 	return s, err
 }
 
-// expirePermits deletes the expired shares. If one looks like a missed offer, it probes the
-// tickets ahead of own.
-func (c *change) expirePermits(own ticket) error {
-	s, err := c.q.firstShare(c.name, own.boot)
+// expirePermits deletes the expired shares.
+func (c *change) expirePermits() error {
+	s, err := c.q.firstShare(c.name, c.sess.clock.boot)
 	if err != nil || s.owner == "" || s.expires > c.now {
 		return err
-	}
-	if time.Duration(s.ttl) <= 2*c.sess.store.timing.claim { // offers to a group last longer
-		if err := c.probe(own); err != nil {
-			return err
-		}
 	}
 	return c.pruneShares()
 }

@@ -206,23 +206,6 @@ func TestReleaseOffersOnlyPermitsThatFit(t *testing.T) {
 	wantUsed(t, s, 6)
 }
 
-func TestMissedPermitsProbeTickets(t *testing.T) {
-	t.Parallel()
-	ss, hs := newHolders(t, 2, 2)
-	s := ss[0]
-	var qs []*queued
-	for range 4 {
-		qs = append(qs, enqueuePermits(t, s, 1, 2))
-	}
-	await := qs[2].watch()
-	execSQL(t, s, "UPDATE tickets SET expires = expires + 3600000000000")
-	mustRelease(t, s, hs[0])
-	execSQL(t, s, fmt.Sprintf("UPDATE shares SET expires = 0 WHERE owner = '%s'", qs[0].r.Owner))
-	qs[3].mustWait()
-	await()
-	wantRows(t, s, fmt.Sprint("tickets WHERE expires > ", s.current.Load().clock.now()+int64(time.Minute)), 0)
-}
-
 func TestPermitsDoNotYieldToOlderClients(t *testing.T) {
 	t.Parallel()
 	ss, hs := newHolders(t, 1, 1)

@@ -13,19 +13,21 @@ const (
 
 // timing holds the intervals that tests change.
 type timing struct {
-	claim time.Duration // how long an offer lasts
-	yield time.Duration // how long a ticket leaves a free lock to waiters without tickets
+	ticket time.Duration // how long a ticket lasts without a refresh, at most
+	claim  time.Duration // how long an offer lasts
+	yield  time.Duration // how long a ticket leaves a free lock to waiters without tickets
 
 	// The others set when a waiter checks the lock although no notification has arrived.
 	first time.Duration // after it becomes the next in line; a shorter hold costs no check
-	step  time.Duration // further back, for each position; those ahead may be dead or stopped
+	step  time.Duration // further back, for each position; those ahead may have died
 	later time.Duration // at the latest
 }
 
 var defaultTiming = timing{
-	claim: 2 * time.Second,
-	yield: 50 * time.Millisecond,
-	first: 25 * time.Millisecond,
-	step:  500 * time.Millisecond,
-	later: 10 * time.Second,
+	ticket: 6 * time.Second,
+	claim:  2 * time.Second,
+	yield:  50 * time.Millisecond,
+	first:  25 * time.Millisecond,
+	step:   500 * time.Millisecond,
+	later:  10 * time.Second,
 }

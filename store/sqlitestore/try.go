@@ -24,6 +24,7 @@ func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 	var ttl time.Duration
 	err := s.withSession(ctx, func(sess *session) (err error) {
 		if h, ttl, err = sess.acquire(ctx, r); err == nil {
+			sess.waits.forgetTicket(r.Name, r.Owner)
 			sess.notifier.scheduleStart(r.Owner)
 		}
 		return err
@@ -68,6 +69,9 @@ func (sess *session) acquire(ctx context.Context, r driver.Request) (h hold, ttl
 		})
 		if err != nil || busy == nil {
 			return h, ttl, err
+		}
+		if busy.Position > 0 {
+			sess.waits.keepTicket(r, busy.Seen.(*seen).at)
 		}
 		if !sess.removeIfDead(ctx, h.client) {
 			return hold{}, 0, busy
@@ -120,11 +124,6 @@ func (c *change) try(r driver.Request) (*driver.Busy, error) {
 
 // tryQueued continues an attempt on a lock that is free but has tickets.
 func (c *change) tryQueued(r driver.Request, own ticket) (*driver.Busy, error) {
-	if c.missedOffer() {
-		if err := c.probe(own); err != nil {
-			return nil, err
-		}
-	}
 	ts, err := c.front()
 	if err != nil {
 		return nil, err
@@ -177,6 +176,9 @@ func (c *change) reacquire(h hold, own ticket, ttl time.Duration) error {
 	if h.boot != own.boot { // an offer that this client could not renew
 		return c.grant(own, ttl)
 	}
+	if time.Duration(h.expires-c.now) > ttl && c.sess.waits.hasTicket(c.name, own.owner) {
+		return c.shortenOffer(own, ttl)
+	}
 	if c.hold.isCover() {
 		_, err := c.extendShare(h, ttl)
 		return err
@@ -184,6 +186,21 @@ func (c *change) reacquire(h hold, own ticket, ttl time.Duration) error {
 	expires := addSaturating(c.now, ttl)
 	c.hold.expires = max(c.hold.expires, expires)
 	return c.q.exec("renew_hold", c.name, own.owner, own.boot, c.now, expires, int64(ttl))
+}
+
+// shortenOffer replaces an offer that would outlast the TTL. Nobody has counted on it yet.
+func (c *change) shortenOffer(own ticket, ttl time.Duration) error {
+	if c.hold.isCover() {
+		if _, err := c.deleteShare(own.owner); err != nil {
+			return err
+		}
+	}
+	if err := c.grant(own, ttl); err != nil {
+		return err
+	}
+	ts, err := c.front()
+	c.alert(ts)
+	return err
 }
 
 // busy describes one of the lock's shares, or else the given owner.

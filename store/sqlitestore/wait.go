@@ -44,15 +44,14 @@ func (s *Store) Watch(r driver.Request, b *driver.Busy, wake func()) (stop func(
 	}
 	sess := last.sess
 	w := newWaiter(r, b, wake)
-	if w.position > 0 {
-		w.life = ticketLife(r)
-		w.refreshAt = sess.waits.nextRefresh(last.at, w.life)
-	} else if err := sess.insertWaiter(w, last.hold); errors.Is(err, errChanged) || errors.Is(err, errReplaced) {
-		wake()
-		return func() {}
-	} else if err != nil {
-		t := time.AfterFunc(pollInterval, wake)
-		return func() { t.Stop() }
+	if !w.hasTicket() {
+		if err := sess.insertWaiter(w, last.hold); errors.Is(err, errChanged) || errors.Is(err, errReplaced) {
+			wake()
+			return func() {}
+		} else if err != nil {
+			t := time.AfterFunc(pollInterval, wake)
+			return func() { t.Stop() }
+		}
 	}
 	sess.waits.add(w, last, b.Left)
 	return func() {

@@ -17,12 +17,11 @@ type waiter struct {
 	key         message
 	kind        driver.Kind
 	permits     int
-	life        time.Duration // of the ticket; 0 if there is none
+	queued      bool
 	wake        func()
 
-	// After waitSet.add, only the goroutine that runs the checks uses these fields.
-	position  int
-	refreshAt int64
+	// After waitSet.add, only the goroutine that runs the checks uses this field.
+	position int
 
 	// waitSet.mu guards these fields.
 	due       int64         // instant of the next check
@@ -36,21 +35,20 @@ type waiter struct {
 func newWaiter(r driver.Request, b *driver.Busy, wake func()) *waiter {
 	return &waiter{
 		name: r.Name, owner: r.Owner, key: waiterKey(r.Name, r.Owner), kind: r.Kind, permits: r.Permits,
-		wake: wake, position: b.Position,
+		wake: wake, queued: b.Position > 0, position: b.Position,
 	}
 }
 
-func (w *waiter) hasTicket() bool { return w.life > 0 }
+func (w *waiter) hasTicket() bool { return w.queued }
 
 // never is the due time of a waiter that has no check scheduled.
 const never = math.MaxInt64
 
 // waitSet holds a session's waiters and delivers notifications to them. It starts one
-// goroutine that reads the pipe and one that runs checks, each on first use.
+// goroutine that reads the pipe and one for checks and refreshes, each on first use.
 type waitSet struct {
-	sess  *session
-	epoch int64 // instant of its creation
-	wg    sync.WaitGroup
+	sess *session
+	wg   sync.WaitGroup
 
 	mu       sync.Mutex // guards the following
 	closed   bool
@@ -58,15 +56,28 @@ type waitSet struct {
 	byKey    map[message]*waiter
 	byFile   map[string]map[*waiter]struct{}
 	schedule waiterHeap
-	timer    *time.Timer        // fires when a check is due; nil before the first waiter
+	timer    *time.Timer        // fires when a check is due; nil before the first ticket or waiter
 	cancel   context.CancelFunc // stops the checks
 	received [1024]uint32       // number of messages, by their low bits
+
+	tickets      map[message]ownTicket
+	refreshAt    int64       // instant of the next refresh
+	refreshTimer *time.Timer // fires then
 }
 
 func newWaitSet(sess *session) *waitSet {
 	return &waitSet{
-		sess: sess, epoch: sess.clock.now(),
+		sess: sess, tickets: map[message]ownTicket{}, refreshAt: never,
 		byKey: map[message]*waiter{}, byFile: map[string]map[*waiter]struct{}{},
+	}
+}
+
+// startLocked starts the checks and refreshes if necessary.
+func (s *waitSet) startLocked() {
+	if s.timer == nil {
+		ctx, cancel := context.WithCancel(context.Background())
+		s.timer, s.refreshTimer, s.cancel = time.NewTimer(never), time.NewTimer(never), cancel
+		s.wg.Go(func() { s.runChecks(ctx) })
 	}
 }
 
@@ -114,11 +125,7 @@ func (s *waitSet) add(w *waiter, last *seen, left time.Duration) {
 		w.wake()
 		return
 	}
-	if s.timer == nil {
-		ctx, cancel := context.WithCancel(context.Background())
-		s.timer, s.cancel = time.NewTimer(never), cancel
-		s.wg.Go(func() { s.runChecks(ctx) })
-	}
+	s.startLocked()
 	if other := s.byKey[w.key]; other != nil {
 		s.wakeLocked(other)
 	}
@@ -139,6 +146,10 @@ func (s *waitSet) remove(w *waiter) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.removeLocked(w)
+	if t, ok := s.tickets[w.key]; ok {
+		t.used = s.sess.clock.now()
+		s.tickets[w.key] = t
+	}
 }
 
 func (s *waitSet) removeLocked(w *waiter) {
