@@ -1,6 +1,7 @@
 package etcdstore
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"sync"
@@ -23,8 +24,14 @@ type claimID struct{ name, owner string }
 type claim struct {
 	key, value []byte // nil until the server has confirmed the key
 	created    int64  // the key's create revision
+	modified   int64  // the key's revision when it was last read
 	lease      lease
 	woken      bool // the preceding key has changed since the latest Try
+	cleared    bool // that change was its deletion
+
+	// first is the lease that the key had before it was moved, if it was. The key may be named
+	// after it, so it is not reused before the key is deleted.
+	first lease
 
 	// admitted is the create revision of a semaphore's ticket that is known to fit. That
 	// stays true, because no key is ever added before it.
@@ -45,6 +52,11 @@ type claim struct {
 
 // settled reports whether the lease can be reused once the key is deleted.
 func (c claim) settled() bool { return c.unanswered == 0 && !c.ending }
+
+// moveTo records that the key is now attached to l.
+func (c *claim) moveTo(l lease) {
+	c.first, c.lease, c.moving = cmp.Or(c.first, c.lease), l, false
+}
 
 // A claimTable holds the client's claims and idle leases. Reusing a lease saves two of
 // the four writes of an acquisition: the lease's grant and its expiry.
@@ -106,14 +118,21 @@ func (t *claimTable) putIdle(l lease) {
 	t.idle[l.seconds] = append(t.idle[l.seconds], l)
 }
 
-// takeIdle returns an idle lease that will outlast a request.
-func (t *claimTable) takeIdle(ttl time.Duration, now time.Time) (lease, bool) {
+// recycle offers the leases of a settled claim whose key has been deleted.
+func (t *claimTable) recycle(c claim) {
+	if t.putIdle(c.lease); c.first.id != 0 {
+		t.putIdle(c.first)
+	}
+}
+
+// takeIdle returns an idle lease that will outlast a request, and ends no earlier than until.
+func (t *claimTable) takeIdle(ttl time.Duration, now, until time.Time) (lease, bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	secs := seconds(ttl)
 	for i, l := range slices.Backward(t.idle[secs]) {
 		t.idle[secs] = t.idle[secs][:i]
-		if l.expiry.Sub(now) > ttl/3 {
+		if l.expiry.Sub(now) > ttl/3 && !l.expiry.Before(until) {
 			return l, true
 		}
 	}

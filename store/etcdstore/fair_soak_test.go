@@ -12,6 +12,8 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil/etcdtest"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 )
 
 func TestManyFairCalls(t *testing.T) {
@@ -19,7 +21,7 @@ func TestManyFairCalls(t *testing.T) {
 	if testutil.Race { // each call reads the whole queue, which is slow under the detector
 		calls = 250
 	}
-	f := newFixture(t)
+	f := newFixture(t).withRealTickets()
 	c := must(holdfast.New(f.s, nil))(t)
 	defer c.Close(t.Context())
 	tickets := func() int64 {
@@ -55,18 +57,43 @@ func TestManyFairCalls(t *testing.T) {
 }
 
 func TestDeadWaitersExpireTogether(t *testing.T) {
-	const ttl = 3 * time.Second
-	f := newFixture(t)
+	f := newFixture(t).withRealTickets()
 	h := acquire(t, f.other, request("a"))
 	for range 5 {
-		r := queued("a")
-		r.TTL = ttl
-		wantBusy(t, f.s, r)
+		wantBusy(t, f.s, queued("a"))
 	}
+	f.s.etcd.Close()
 	died := time.Now()
 	release(t, f.other, h)
 	check(t, must(mutex(newClient(t, f.other), "a").Lock(t.Context()))(t).Unlock())
-	if d := time.Since(died); d > 2*ttl {
-		t.Errorf("the waiters kept the lock for %v, want about %v", d, ttl)
+	if d := time.Since(died); d > maxTicketTTL+time.Second {
+		t.Errorf("the waiters kept the lock for %v, want about %v", d, maxTicketTTL)
 	}
+}
+
+// A waiter keeps its place on a slow link, and loses it once it gets no replies.
+func TestWaiterOnBadLink(t *testing.T) {
+	t.Parallel()
+	server := etcdtest.Start(t, etcdtest.Options{})
+	link, url := servertest.NewLink(t, server.Addr()), server.URL(t)
+	slow, other := openClient(t, link.URL(url)), openStore(t, url)
+	acquire(t, other, request("a"))
+	tickets := func() []entry { return must(other.readQueue(t.Context(), "a"))(t).entries[1:] }
+	link.Delay(400 * time.Millisecond)
+	done := background(func() error { return errorOf(mutex(slow, "a").Lock(t.Context())) })
+	testutil.Eventually(t, "the waiter has a ticket", func() bool { return len(tickets()) == 1 })
+	place := tickets()[0].CreateRevision
+	time.Sleep(2 * maxTicketTTL)
+	if ts := tickets(); len(ts) != 1 || ts[0].CreateRevision != place {
+		t.Fatal("the waiter has lost its place")
+	}
+
+	link.Delay(0)
+	link.DropReplies()
+	time.Sleep(maxTicketTTL + 2*time.Second)
+	wantEqual(t, "tickets of a waiter that gets no replies", len(tickets()), 0)
+	link.Heal()
+	link.Reset()
+	testutil.Eventually(t, "the waiter queues again", func() bool { return len(tickets()) == 1 })
+	wantEqual(t, "ended waits", len(done), 0)
 }

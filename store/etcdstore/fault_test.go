@@ -143,7 +143,7 @@ func TestReleaseWakesOneWaiter(t *testing.T) {
 	h := acquire(t, f.other, request("a"))
 	var waiters []<-chan error
 	for range 5 {
-		r := forTicket(queued("a")) // with a longer TTL, the grant changes the key too
+		r := f.s.forTicket(queued("a")) // with a longer TTL, the grant changes the key too
 		b := wantBusy(t, f.s, r)
 		waiters = append(waiters, background(func() error {
 			if err := f.s.Wait(context.Background(), r, b); err != nil {

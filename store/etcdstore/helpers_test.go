@@ -28,7 +28,10 @@ import (
 	"github.com/holdfast-go/holdfast/store/etcdstore/internal/rpc"
 )
 
-const longTTL = 10 * time.Minute
+const (
+	longTTL       = 10 * time.Minute
+	longTicketTTL = 30 * time.Second
+)
 
 var (
 	check   = servertest.Check
@@ -163,8 +166,20 @@ func fixtureOn(t *testing.T, server *etcdtest.Server) *fixture {
 	f.observed = cli
 	o := &Options{Prefix: rand.Text() + "/", Client: *patient}
 	f.s, f.other = must(NewStore(cli, o))(t), must(NewStore(f.raw, o))(t)
+	// No ticket expires on a busy machine, and no refresh is counted as a request.
+	for _, s := range []*Store{f.s, f.other} {
+		s.tickets.maxTTL, s.tickets.interval = longTicketTTL, time.Hour
+	}
 	t.Cleanup(f.s.etcd.Close)
 	t.Cleanup(f.other.etcd.Close)
+	return f
+}
+
+// withRealTickets gives the stores of f the usual tickets.
+func (f *fixture) withRealTickets() *fixture {
+	for _, s := range []*Store{f.s, f.other} {
+		s.tickets.maxTTL, s.tickets.interval = maxTicketTTL, refreshInterval
+	}
 	return f
 }
 
@@ -272,6 +287,12 @@ func (f *fixture) delay(method string) (deliver func()) {
 		return errReset
 	})
 	return func() { _ = testutil.Receive(f.t, "the delayed request", late)() }
+}
+
+// refresh runs the refresh of f.s that would be due in a second.
+func (f *fixture) refresh() {
+	due, _ := f.s.dueTickets(f.s.clock.Now().Add(refreshInterval))
+	f.s.refresh(f.t.Context(), due)
 }
 
 func (f *fixture) keys() int64 {

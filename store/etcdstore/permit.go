@@ -20,7 +20,7 @@ func (s *Store) createPermit(ctx context.Context, r driver.Request) (queue, erro
 	}
 	if count.atMost(reply.Responses)+r.Permits > r.Capacity {
 		if r.Queue {
-			return s.putPermit(ctx, forTicket(r), nil)
+			return s.putPermit(ctx, s.forTicket(r), nil)
 		}
 		if q, err := s.readQueue(ctx, r.Name); err != nil || q.mismatch(r) != nil || q.blocks(r) {
 			return q, err
@@ -33,7 +33,7 @@ func (s *Store) createPermit(ctx context.Context, r driver.Request) (queue, erro
 	if err := s.discard(ctx, claimID{r.Name, r.Owner}); err != nil {
 		return q, keyRemains(err)
 	}
-	return s.putPermit(ctx, forTicket(r), nil)
+	return s.putPermit(ctx, s.forTicket(r), nil)
 }
 
 // overtaken reports whether the owner's key was written as a hold, but others took the
@@ -70,7 +70,7 @@ func (s *Store) putPermit(ctx context.Context, r driver.Request, count *permitCo
 		return q, nil
 	}
 	// The write failed because of the keys of longer names.
-	return s.createTicket(ctx, forTicket(r))
+	return s.createTicket(ctx, s.forTicket(r))
 }
 
 // readAdmitted reads only the key of c, if that is still the ticket that is known to fit.

@@ -104,7 +104,7 @@ func drainPermitQueue(t *testing.T, waiters, clients int) {
 	before := requests()
 	time.Sleep(pollInterval)
 	idle := requests() - before
-	if idle > 5*clients+waiters/20 {
+	if idle > 10*clients+waiters/20 {
 		t.Errorf("the waiters sent %d requests in %v", idle, pollInterval)
 	}
 	start, before := time.Now(), requests()

@@ -24,7 +24,7 @@ import (
 // permits returns a queued request of a new client for n permits of the semaphore "a".
 func permits(n, capacity int) driver.Request {
 	r := as(driver.Permit)
-	r.Permits, r.Capacity, r.TTL = n, capacity, maxTicketTTL
+	r.Permits, r.Capacity, r.TTL = n, capacity, longTicketTTL
 	return r
 }
 

@@ -100,11 +100,10 @@ func (s *Store) awaitPermits(open context.Context, g *group, name string) {
 		case <-g.joined:
 		case <-w.Deleted:
 			v, heard = v.without(w.Deletions()), true
-		case now := <-ticker.C:
+		case <-ticker.C:
 			if !w.Current() || !heard && !s.stillBlocked(g, v) {
 				return
 			}
-			s.refresh(g, now)
 			heard = false
 		}
 		if started { // An earlier read could miss a deletion.

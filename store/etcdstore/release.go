@@ -28,7 +28,7 @@ func (s *Store) release(ctx context.Context, h driver.Hold, c claim) (freed bool
 	if c.key != nil && c.settled() && h.Rest == 0 {
 		reply, err := s.change(ctx, h.Name, c.key, rpc.If(rpc.Delete(c.key), rpc.HasValue(c.key, c.value)))
 		if reply.GetSucceeded() {
-			s.claims.putIdle(c.lease)
+			s.claims.recycle(c)
 			return true, nil
 		}
 		if err != nil {

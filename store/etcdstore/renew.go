@@ -2,8 +2,11 @@ package etcdstore
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
+
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/clock"
@@ -17,8 +20,9 @@ type renewal struct {
 	ttl   time.Duration
 	need  time.Duration // a key with this much time left is not prolonged
 
-	left time.Duration
-	err  error
+	lease int64 // the one to restart
+	left  time.Duration
+	err   error
 }
 
 var errUnconfirmed = fmt.Errorf("%w: etcd's current leader did not confirm the lease", driver.ErrUnknown)
@@ -78,18 +82,17 @@ func (s *Store) prolong(ctx context.Context, start time.Time, term uint64, all [
 	var due []*renewal
 	for _, n := range all {
 		c, ok := s.claims.update(n.id, func(c *claim) {
-			c.key, c.value, c.created, c.woken = n.entry.Key, n.entry.Value, n.entry.CreateRevision, false
+			c.key, c.value, c.created, c.modified = n.entry.Key, n.entry.Value, n.entry.CreateRevision, n.entry.ModRevision
+			c.woken, c.cleared = false, false
 		})
-		n.left = c.lease.expiry.Sub(start)
+		n.lease, n.left = c.lease.id, c.lease.expiry.Sub(start)
 		switch {
 		case !ok:
 			n.err = driver.ErrGone
-		case c.moving || n.entry.Lease != c.lease.id:
+		case c.moving, n.entry.Lease != c.lease.id, n.left < n.need && c.lease.seconds != seconds(n.ttl):
 			n.err = s.move(ctx, start, n)
-		case n.left >= n.need:
-		case c.lease.seconds != seconds(n.ttl):
-			n.err = s.move(ctx, start, n)
-		default:
+		}
+		if n.err == nil && n.left < n.need {
 			due = append(due, n)
 		}
 	}
@@ -101,7 +104,7 @@ func (s *Store) prolong(ctx context.Context, start time.Time, term uint64, all [
 func (s *Store) keepAlive(ctx context.Context, start time.Time, term uint64, due []*renewal) {
 	var ids []int64
 	for _, n := range due {
-		ids = append(ids, n.entry.Lease)
+		ids = append(ids, n.lease)
 	}
 	replies, err := s.etcd.KeepAlive(ctx, ids, term)
 	for i, n := range due {
@@ -123,19 +126,24 @@ func (s *Store) keepAlive(ctx context.Context, start time.Time, term uint64, due
 	}
 }
 
-// move attaches a key to a new lease, because the TTL of a lease is fixed. The key keeps
+// move attaches a key to another lease, because the TTL of a lease is fixed. The key keeps
 // its create revision, and so its token. The write makes earlier, delayed moves fail.
-func (s *Store) move(ctx context.Context, start time.Time, n *renewal) error {
-	l, err := s.grant(ctx, max(n.ttl, n.left))
-	if err != nil {
-		return err
+func (s *Store) move(ctx context.Context, start time.Time, n *renewal) (err error) {
+	l, reused := s.claims.takeIdle(n.ttl, s.clock.Now(), start.Add(n.left))
+	if !reused {
+		if l, err = s.grant(ctx, max(n.ttl, n.left)); err != nil {
+			return err
+		}
 	}
 	old, _ := s.claims.update(n.id, func(c *claim) { c.moving = true })
-	if err := s.attach(ctx, n.id, n.entry, l); err != nil {
+	if err := s.attach(ctx, n.id, n.entry, l); reused && errors.Is(err, rpctypes.ErrLeaseNotFound) {
+		s.claims.clearIdle()
+		return s.move(ctx, start, n)
+	} else if err != nil {
 		return err
 	}
-	s.claims.update(n.id, func(c *claim) { c.lease, c.moving = l, false })
-	n.left = l.expiry.Sub(start)
+	s.claims.update(n.id, func(c *claim) { c.moveTo(l) })
+	n.lease, n.left = l.id, l.expiry.Sub(start)
 	if old.unanswered > 0 {
 		// A stray request may use the old lease. If this fails, its key expires with it.
 		_ = s.etcd.Revoke(ctx, old.lease.id)

@@ -18,7 +18,7 @@ import (
 
 func TestManyWaitingReaders(t *testing.T) {
 	const readers = 1000
-	f := newFixture(t)
+	f := newFixture(t).withRealTickets()
 	c := must(holdfast.New(f.s, nil))(t)
 	defer c.Close(t.Context())
 	rw := c.RWMutex("a", &holdfast.RWMutexOptions{Wait: time.Minute})

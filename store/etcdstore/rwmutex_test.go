@@ -146,14 +146,11 @@ func TestWaitingReadersShareRequests(t *testing.T) {
 	stops[0]()
 	must(f.raw.Revoke(t.Context(), clientv3.LeaseID(f.entries("a")[4].Lease)))(t)
 
-	reads, renewed := f.count("Txn"), keepAlives.Load()
+	renewed := keepAlives.Load()
 	wantEqual(t, "groups", len(f.s.waiters.groups), 1)
-	for _, g := range f.s.waiters.groups {
-		f.s.refresh(g, time.Now().Add(2*longTTL))
-	}
-	wantEqual(t, "reads", f.count("Txn")-reads, 1)
-	wantEqual(t, "keep-alives", keepAlives.Load()-renewed, 8)
-	wantEqual(t, "waiters woken by the poll", len(woken), 1)
+	f.refresh()
+	wantEqual(t, "keep-alives", keepAlives.Load()-renewed, 9)
+	wantEqual(t, "waiters woken by the refresh", len(woken), 1)
 	wantEqual(t, "the one that lost its ticket", <-woken, 3)
 	stops[3]()
 

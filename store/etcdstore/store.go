@@ -104,6 +104,7 @@ type Store struct {
 	clock   clock.Clock
 	info    driver.ClientInfo
 	claims  claimTable
+	tickets ticketSet
 	waiters waiterTable
 
 	queues, oldestReaders sharedread.Group[queue] // by lock name
@@ -113,6 +114,7 @@ func newStore(etcd *rpc.Client, prefix string, timeout time.Duration) *Store {
 	return &Store{
 		etcd: etcd, prefix: prefix, poll: pollInterval, timeout: cmp.Or(timeout, 3*time.Second),
 		clock: clock.SuspendAware(), claims: newClaimTable(),
+		tickets: ticketSet{maxTTL: maxTicketTTL, interval: refreshInterval, byID: map[claimID]*ticket{}},
 	}
 }
 

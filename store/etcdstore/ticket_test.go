@@ -1,32 +1,166 @@
 package etcdstore
 
 import (
+	"fmt"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
 // A waiter that dies must not block the lock for a long TTL or minimum hold.
 func TestTicketHasShortLease(t *testing.T) {
+	for ttl, want := range map[time.Duration]int64{time.Second: 3, 12 * time.Hour: 5} {
+		t.Run(ttl.String(), func(t *testing.T) {
+			f := newFixture(t).withRealTickets()
+			h, r := acquire(t, f.other, request("a")), queued("a")
+			r.TTL, r.AtLeast = ttl, ttl
+			granted := func(i int) int64 {
+				return must(f.raw.TimeToLive(t.Context(), clientv3.LeaseID(f.entries("a")[i].Lease)))(t).GrantedTTL
+			}
+			wantBusy(t, f.s, r)
+			if got := granted(1); got < 3 || got > max(want, serverMinimum(t, f)) {
+				t.Errorf("the ticket lasts for %d s, want %d", got, want)
+			}
+			release(t, f.other, h)
+			acquire(t, f.s, r)
+			if got := granted(0); got < seconds(ttl) {
+				t.Errorf("the hold lasts for %d s, want %v", got, ttl)
+			}
+		})
+	}
+}
+
+func serverMinimum(t *testing.T, f *fixture) int64 { return must(f.raw.Grant(t.Context(), 1))(t).TTL }
+
+func TestTicketsAreRefreshedTogether(t *testing.T) {
 	f := newFixture(t)
-	h, r := acquire(t, f.other, request("a")), queued("a")
-	r.TTL = 12 * time.Hour
-	left := func(i int) time.Duration {
-		return must(f.other.etcd.TimeToLive(t.Context(), f.entries("a")[i].Lease))(t)
+	f.s.tickets.maxTTL = longTicketTTL / 2 // leaves time in which a ticket needs no Watch
+	var keepAlives atomic.Int32
+	f.onReply = func(any) { keepAlives.Add(1) }
+	var rs []driver.Request
+	var hs []driver.Hold
+	for i := range 6 {
+		r := queued(fmt.Sprint(i))
+		rs, hs = append(rs, r), append(hs, acquire(t, f.other, request(r.Name)))
+		wantBusy(t, f.s, r)
 	}
-	wantBusy(t, f.s, r)
-	wantBusy(t, f.s, r)
-	if d := left(1); d > time.Minute {
-		t.Errorf("the ticket lasts for %v", d)
+	release(t, f.s, driver.Hold{Name: rs[0].Name, Owner: rs[0].Owner})
+	release(t, f.other, hs[1])
+	acquire(t, f.s, rs[1])
+	f.s.tickets.byID[claimID{rs[2].Name, rs[2].Owner}].until = time.Now()
+
+	reads, renewed := f.count("Range")+f.count("Txn"), keepAlives.Load()
+	f.refresh()
+	wantEqual(t, "reads", f.count("Range")+f.count("Txn")-reads, 1)
+	wantEqual(t, "keep-alives", keepAlives.Load()-renewed, 3)
+
+	f.loseReply("Range")
+	f.refresh()
+	wantEqual(t, "keep-alives after a lost reply", keepAlives.Load()-renewed, 3)
+}
+
+// awaitTurn queues r, deletes the key of ahead, and returns when r has been woken by that.
+func awaitTurn(t *testing.T, f *fixture, r driver.Request, ahead driver.Hold) {
+	started, _ := f.countWatches()
+	woken := make(chan bool, 10)
+	defer f.s.Watch(r, wantBusy(t, f.s, r), func() { woken <- true })()
+	testutil.Eventually(t, "the watch has started", func() bool { return started.Load() > 0 })
+	release(t, f.other, ahead)
+	testutil.Receive(t, "the wake-up", woken)
+	// A read at the start of the watch may have noticed the deletion first.
+	f.s.claims.update(claimID{r.Name, r.Owner}, func(c *claim) { c.woken, c.cleared = true, true })
+}
+
+func TestTurnTakesOneWrite(t *testing.T) {
+	f := newFixture(t)
+	for round := range 2 {
+		r := queued("a")
+		if round == 0 {
+			awaitTurn(t, f, r, acquire(t, f.other, request("a")))
+		} else {
+			h := acquire(t, f.other, request("a"))
+			wantBusy(t, f.s, r)
+			release(t, f.other, h)
+		}
+		writes, reads := f.count("Txn"), f.count("Range")
+		g := must(f.s.Try(t.Context(), r))(t)
+		wantEqual(t, "writes and reads", [2]int{f.count("Txn") - writes, f.count("Range") - reads}, [2]int{1, round})
+		if left := must(f.other.etcd.TimeToLive(t.Context(), f.entries("a")[0].Lease))(t); min(left, g.Validity.TTL) < longTTL/2 {
+			t.Errorf("the hold lasts for %v and is valid for %v, want %v", left, g.Validity.TTL, longTTL)
+		}
+		release(t, f.s, g.Hold)
 	}
-	release(t, f.other, h)
+	wantEqual(t, "leases, one for the tickets and one for the holds", f.count("LeaseGrant"), 2)
+}
+
+func TestTurnIsNotTakenBehindAnOlderKey(t *testing.T) {
+	f, canceled, r := newFixture(t), queued("a"), queued("a")
+	acquire(t, f.other, request("a"))
+	wantBusy(t, f.other, canceled)
+	awaitTurn(t, f, r, driver.Hold{Name: "a", Owner: canceled.Owner})
+	lease := f.entries("a")[1].Lease
+	wantEqual(t, "position", wantBusy(t, f.s, r).Position, 1)
+	wantEqual(t, "the ticket's lease", f.entries("a")[1].Lease, lease)
+}
+
+func TestLateTurnCannotChangeTheHold(t *testing.T) {
+	f, r := newFixture(t), queued("a")
+	awaitTurn(t, f, r, acquire(t, f.other, request("a")))
+	deliver := f.delay("Txn")
+	wantError(t, errorOf(f.s.Try(t.Context(), r)), driver.ErrUnknown, "")
+	h := acquire(t, f.s, r)
+	confirmed := f.entries("a")[0].Lease
+	deliver()
+	wantEqual(t, "lease", f.entries("a")[0].Lease, confirmed)
+	release(t, f.s, h)
+}
+
+func TestLostReplyToTurn(t *testing.T) {
+	f, r := newFixture(t), queued("a")
+	awaitTurn(t, f, r, acquire(t, f.other, request("a")))
+	token := f.entries("a")[0].CreateRevision
+	f.loseReply("Txn")
+	wantError(t, errorOf(f.s.Try(t.Context(), r)), driver.ErrUnknown, "")
+	h := acquire(t, f.s, r)
+	wantEqual(t, "token", h.Token, token)
+	check(t, renew(t.Context(), f.s, h))
+}
+
+// A key is named after its first lease, which the client's next ticket must not get.
+func TestMovedKeyKeepsItsName(t *testing.T) {
+	f, r := newFixture(t), queued("a")
+	awaitTurn(t, f, r, acquire(t, f.other, request("a")))
 	acquire(t, f.s, r)
-	if d := left(0); d < 11*time.Hour {
-		t.Errorf("the hold lasts for %v, want %v", d, r.TTL)
-	}
+	wantEqual(t, "position", wantBusy(t, f.s, queued("a")).Position, 1)
+}
+
+func TestMoveReplacesRevokedLease(t *testing.T) {
+	f, r := newFixture(t), queued("a")
+	h := acquire(t, f.other, request("a"))
+	wantBusy(t, f.s, r)
+	release(t, f.other, h)
+	must(f.raw.Revoke(t.Context(), clientv3.LeaseID(f.s.claims.idle[seconds(longTTL)][0].id)))(t)
+	check(t, renew(t.Context(), f.s, acquire(t, f.s, r)))
+}
+
+func TestMoveWakesNobody(t *testing.T) {
+	f, r := newFixture(t), queued("a")
+	started, events := f.countWatches()
+	h := acquire(t, f.other, request("a"))
+	woken := make(chan bool, 10)
+	defer f.s.Watch(r, wantBusy(t, f.s, r), func() { woken <- len(f.entries("a")) == 1 })()
+	testutil.Eventually(t, "the watch has started", func() bool { return started.Load() > 0 })
+	h.TTL *= 2
+	check(t, renew(t.Context(), f.other, h))
+	testutil.Eventually(t, "the move is reported", func() bool { return events.Load() > 0 })
+	check(t, renew(t.Context(), f.other, h))
+	release(t, f.other, h)
+	wantEqual(t, "the first wake-up follows the release", testutil.Receive(t, "the wake-up", woken), true)
 }
 
 func TestFailedReadAfterTicket(t *testing.T) {
@@ -54,7 +188,7 @@ func TestTicketDeletedBeforeRead(t *testing.T) {
 
 func TestTicketReplacesRevokedLease(t *testing.T) {
 	f, r := newFixture(t), queued("a")
-	h := acquire(t, f.s, forTicket(request("a")))
+	h := acquire(t, f.s, f.s.forTicket(request("a")))
 	idle := clientv3.LeaseID(f.entries("a")[0].Lease)
 	release(t, f.s, h)
 	must(f.raw.Revoke(t.Context(), idle))(t)

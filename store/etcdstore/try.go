@@ -31,15 +31,20 @@ func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 		return driver.Grant{}, s.withdraw(ctx, r, q)
 	}
 	own := q.entries[i]
+	if !waits || own.State == revoked {
+		s.tickets.remove(id)
+	}
 	if own.State == revoked {
 		return driver.Grant{}, s.busy(ctx, r, q, true)
 	}
+	term := r
 	if waits {
-		r = forTicket(r)
+		s.keepTicket(r)
+		term = s.forTicket(r)
 	}
 	// A lease that was prolonged a moment ago needs no keep-alive.
-	slack := min(r.TTL/20, 400*time.Millisecond)
-	n := renewal{id: id, entry: own, ttl: r.TTL, need: max(r.TTL-slack, r.AtLeast)}
+	slack := min(term.TTL/20, 400*time.Millisecond)
+	n := renewal{id: id, entry: own, ttl: term.TTL, need: max(term.TTL-slack, term.AtLeast)}
 	s.prolong(ctx, start, q.header.GetRaftTerm(), []*renewal{&n})
 	if n.err != nil {
 		return driver.Grant{}, keyRemains(n.err)
@@ -50,7 +55,7 @@ func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 	return driver.Grant{
 		Hold:  driver.Hold{Name: r.Name, Kind: r.Kind, Owner: r.Owner, Token: own.token(), TTL: r.TTL, NotAfter: r.NotAfter},
 		First: own.token(), Last: own.token(),
-		Validity: driver.Validity{Sent: sent, TTL: min(n.left, r.TTL)},
+		Validity: driver.Validity{Sent: sent, TTL: min(n.left, term.TTL)},
 	}, nil
 }
 
@@ -62,15 +67,6 @@ func checkKind(r driver.Request) error {
 		return driver.CheckPermits(r.Permits, r.Capacity)
 	}
 	return fmt.Errorf("the etcd store has no %v locks", r.Kind)
-}
-
-// maxTicketTTL limits how long a dead waiter delays the queue.
-const maxTicketTTL = 30 * time.Second
-
-// forTicket returns r with the TTL that its key has until the grant.
-func forTicket(r driver.Request) driver.Request {
-	r.TTL, r.AtLeast = min(r.TTL, maxTicketTTL), 0
-	return r
 }
 
 // keyRemains converts an error that came after the owner's key was written, so that the
@@ -86,6 +82,9 @@ func keyRemains(err error) error {
 func (s *Store) enter(ctx context.Context, r driver.Request) (queue, error) {
 	id := claimID{r.Name, r.Owner}
 	if c, ok := s.claims.get(id); ok {
+		if q, taken, err := s.takeTurn(ctx, r, c); taken || err != nil {
+			return q, err
+		}
 		q, err := s.reread(ctx, r, c)
 		if err != nil || q.index(r.Owner) >= 0 && !c.ending && !q.overtaken(r) {
 			return q, err
@@ -100,6 +99,40 @@ func (s *Store) enter(ctx context.Context, r driver.Request) (queue, error) {
 		q, err = s.create(ctx, r)
 	}
 	return q, err
+}
+
+// takeTurn saves the read before a move, if the ticket of c probably holds the lock and a lease
+// is at hand. The write itself checks that no older key is left.
+func (s *Store) takeTurn(ctx context.Context, r driver.Request, c claim) (q queue, taken bool, err error) {
+	e, ok := parseEntry(&mvccpb.KeyValue{Key: c.key, Value: c.value, CreateRevision: c.created, ModRevision: c.modified, Lease: c.lease.id})
+	if !ok || !c.settled() || c.moving || c.lease.seconds >= seconds(r.TTL) {
+		return q, false, nil
+	}
+	conditions := rpc.Unchanged(e.KeyValue)
+	switch keys := prefixRange(s.dir(r.Name)); {
+	case c.admitted == c.created:
+	case c.cleared && (r.Kind == driver.Mutex || r.Kind == driver.Write):
+		conditions = append(conditions, rpc.NoneBefore(keys.Key, keys.RangeEnd, c.created))
+	default:
+		return q, false, nil
+	}
+	id := claimID{r.Name, r.Owner}
+	l, ok := s.claims.takeIdle(r.TTL, s.clock.Now(), c.lease.expiry)
+	if !ok {
+		return q, false, nil
+	}
+	s.claims.update(id, func(c *claim) { c.moving = true })
+	reply, err := s.change(ctx, r.Name, c.key, rpc.If(rpc.Put(c.key, c.value, l.id), conditions...))
+	switch {
+	case reply.GetSucceeded():
+		s.claims.update(id, func(c *claim) { c.moveTo(l) })
+		e.Lease, e.ModRevision = l.id, reply.Header.GetRevision()
+		return queue{header: reply.Header, entries: []entry{e}}, true, nil
+	case errors.Is(err, driver.ErrUnknown), errors.Is(err, driver.ErrFull): // see writeClaim
+		return q, false, keyRemains(err)
+	}
+	s.claims.update(id, func(c *claim) { c.moving = false })
+	return q, false, nil
 }
 
 // reread returns the queue at least up to the key of c. A waiter that was woken is
@@ -126,7 +159,7 @@ func (s *Store) create(ctx context.Context, r driver.Request) (queue, error) {
 	q, err := s.createFirst(ctx, r)
 	// The keys of longer names, or that of a downgraded writer, also make that write fail.
 	if err == nil && q.mismatch(r) == nil && q.index(r.Owner) < 0 && (r.Queue || !q.blocks(r)) {
-		return s.createTicket(ctx, forTicket(r))
+		return s.createTicket(ctx, s.forTicket(r))
 	}
 	return q, err
 }
@@ -237,7 +270,7 @@ func (s *Store) dropClaim(id claimID) {
 // beginClaim finds a lease for id and counts a request that is about to use it.
 func (s *Store) beginClaim(ctx context.Context, id claimID, ttl time.Duration) (c claim, err error) {
 	now := s.clock.Now()
-	l, ok := s.claims.takeIdle(ttl, now)
+	l, ok := s.claims.takeIdle(ttl, now, now)
 	if !ok {
 		if l, err = s.grant(ctx, ttl); err != nil {
 			return c, err

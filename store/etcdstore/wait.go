@@ -25,11 +25,10 @@ type seen struct {
 
 // A waiter is one call of Watch.
 type waiter struct {
-	hold   driver.Hold // identifies the owner
-	queued bool
-	retry  time.Time // when to wake it although nothing has changed; zero means never
-	wake   func()
-	place  place // for a semaphore only
+	hold  driver.Hold // identifies the owner
+	retry time.Time   // when to wake it although nothing has changed; zero means never
+	wake  func()
+	place place // for a semaphore only
 }
 
 // A group is the waiters for one version of a key, such as the readers behind a writer, or
@@ -45,7 +44,7 @@ type group struct {
 type groupID struct {
 	key, end    string // end is empty for a single key
 	modRevision int64
-	ttl         time.Duration // decides how often the tickets are renewed
+	ttl         time.Duration // decides how often the group polls
 }
 
 // A waiterTable holds the groups that have waiters.
@@ -116,11 +115,20 @@ func (s *Store) Wait(ctx context.Context, r driver.Request, b *driver.Busy) erro
 // Watch implements driver.Watcher. Except for a semaphore, it watches only the nearest
 // earlier key that conflicts with the owner's.
 func (s *Store) Watch(r driver.Request, b *driver.Busy, wake func()) (stop func()) {
-	w := &waiter{hold: driver.Hold{Name: r.Name, Owner: r.Owner}, queued: b.Position > 0, wake: wake}
+	stopTicket, stopKeys := s.watchTicket(r, wake), s.watchKeys(r, b, wake)
+	return func() {
+		stopKeys()
+		stopTicket()
+	}
+}
+
+func (s *Store) watchKeys(r driver.Request, b *driver.Busy, wake func()) (stop func()) {
+	w := &waiter{hold: driver.Hold{Name: r.Name, Owner: r.Owner}, wake: wake}
 	// An expiry deletes the key, so a retry only updates the caller's view of the holder.
-	// That is not worth a request for each of the many waiters of a shared lock.
+	// That is not worth a request for each of the many waiters of a shared lock. Nor is
+	// the short lease of a holder that has just left the queue.
 	if r.Kind == driver.Mutex || r.Kind == driver.Write {
-		w.retry = time.Now().Add(b.Left)
+		w.retry = time.Now().Add(max(b.Left, min(r.TTL, maxUnwatched)))
 	}
 	switch last := b.Seen.(type) {
 	case seen:
@@ -130,7 +138,7 @@ func (s *Store) Watch(r driver.Request, b *driver.Busy, wake func()) (stop func(
 		w.place = last
 		return s.join(groupID{key: last.from, end: last.to, ttl: r.TTL}, w, func(ctx context.Context, g *group) {
 			s.awaitPermits(ctx, g, r.Name)
-			s.wakeAll(g, false)
+			s.wakeAll(g, nil)
 		})
 	}
 	wake()
@@ -141,43 +149,45 @@ func (s *Store) Watch(r driver.Request, b *driver.Busy, wake func()) (stop func(
 func (s *Store) join(id groupID, w *waiter, serve func(context.Context, *group)) (leave func()) {
 	g, created := s.waiters.join(id, w)
 	if created && !s.etcd.Go(func(ctx context.Context) { serve(ctx, g) }) {
-		s.wakeAll(g, false)
+		s.wakeAll(g, nil)
 	}
 	return func() { s.waiters.leave(g, w) }
 }
 
-// await returns when the key of g may have changed, and reports whether it is known to have.
+// await returns when the key of g may have changed, and returns the change if it is known.
 //
 // The watch starts at the present, and a read covers the time since Try. A past revision
 // may have been compacted, and etcd serves watches of the past only every 100 ms.
-func (s *Store) await(open context.Context, g *group, last seen) (changed bool) {
+func (s *Store) await(open context.Context, g *group, last seen) *mvccpb.Event {
 	ticker := time.NewTicker(min(g.id.ttl/3, s.poll))
 	defer ticker.Stop()
-	w := s.etcd.Watch(last.kv.Key)
+	w := s.etcd.WatchValue(last.kv)
 	defer w.Stop()
 	for waiting := true; waiting; {
 		select {
 		case <-open.Done():
-			return false
+			return nil
 		case <-g.ctx.Done():
-			return false
+			return nil
 		case <-w.Done:
-			return w.Changed
+			return w.Change
 		case revision := <-w.Started:
-			waiting = revision <= last.revision || s.unchanged(g)
+			waiting = revision <= last.revision || s.unchanged(g, last.kv)
 		case now := <-ticker.C:
-			if waiting = s.unchanged(g) && w.Current(); waiting {
-				s.refresh(g, now)
+			if waiting = s.unchanged(g, last.kv) && w.Current(); waiting {
+				s.wakeDue(g, now)
 			}
 		}
 	}
-	return false
+	return nil
 }
 
-func (s *Store) wakeAll(g *group, changed bool) {
+func (s *Store) wakeAll(g *group, change *mvccpb.Event) {
 	s.waiters.close(g)
 	for _, w := range s.waiters.members(g) {
-		s.claims.update(claimID{w.hold.Name, w.hold.Owner}, func(c *claim) { c.woken = changed })
+		s.claims.update(claimID{w.hold.Name, w.hold.Owner}, func(c *claim) {
+			c.woken, c.cleared = change != nil, change.GetType() == mvccpb.DELETE
+		})
 		w.wake()
 	}
 }
@@ -186,37 +196,20 @@ func (s *Store) pollContext(g *group) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(g.ctx, min(g.id.ttl/3, s.timeout))
 }
 
-// unchanged reports whether the key of g is known to be unchanged. The next Try reports
-// any error.
-func (s *Store) unchanged(g *group) bool {
+// unchanged reports whether kv is known to be unchanged, except for its lease. The next Try
+// reports any error.
+func (s *Store) unchanged(g *group, kv *mvccpb.KeyValue) bool {
 	ctx, cancel := s.pollContext(g)
 	defer cancel()
-	kvs, _, err := s.etcd.Read(ctx, [][]byte{[]byte(g.id.key)})
-	return err == nil && kvs[0].GetModRevision() == g.id.modRevision
+	kvs, _, err := s.etcd.Read(ctx, [][]byte{kv.Key})
+	return err == nil && rpc.Same(kvs[0], kv)
 }
 
-// refresh renews the tickets of g. It wakes the waiters for which that fails, and those
-// whose retry is due.
-func (s *Store) refresh(g *group, now time.Time) {
-	var queued []*waiter
-	var tickets []driver.Hold
+// wakeDue wakes the waiters of g whose retry is due.
+func (s *Store) wakeDue(g *group, now time.Time) {
 	for _, w := range s.waiters.members(g) {
 		if !w.retry.IsZero() && !now.Before(w.retry) {
 			w.wake()
-		} else if w.queued {
-			queued, tickets = append(queued, w), append(tickets, w.hold)
 		}
 	}
-	ctx, cancel := s.pollContext(g)
-	defer cancel()
-	start := s.clock.Now()
-	rpc.InChunks(len(tickets), func(from, to int) {
-		all, live, term := s.readOwn(ctx, tickets[from:to])
-		s.keepAlive(ctx, start, term, live)
-		for i, n := range all {
-			if n.err != nil {
-				queued[from+i].wake()
-			}
-		}
-	})
 }

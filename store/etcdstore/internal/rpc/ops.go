@@ -1,6 +1,8 @@
 package rpc
 
 import (
+	"bytes"
+
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 )
@@ -13,6 +15,19 @@ func If(op *pb.RequestOp, conditions ...*pb.Compare) *pb.TxnRequest {
 // Absent holds if the range has no key. A nil end selects a single key.
 func Absent(key, end []byte) *pb.Compare {
 	return &pb.Compare{Key: key, RangeEnd: end, Target: pb.Compare_CREATE, TargetUnion: &pb.Compare_CreateRevision{}}
+}
+
+// NoneBefore holds if the range has keys, and none of them was created before the revision.
+func NoneBefore(key, end []byte, revision int64) *pb.Compare {
+	return &pb.Compare{
+		Key: key, RangeEnd: end, Target: pb.Compare_CREATE, Result: pb.Compare_GREATER,
+		TargetUnion: &pb.Compare_CreateRevision{CreateRevision: revision - 1},
+	}
+}
+
+// Same reports whether a and b are one key with one value. Their leases may differ.
+func Same(a, b *mvccpb.KeyValue) bool {
+	return a.GetCreateRevision() == b.GetCreateRevision() && bytes.Equal(a.GetValue(), b.GetValue())
 }
 
 // HasValue holds if key exists with that value.

@@ -34,28 +34,34 @@ type watchStream struct {
 type Watch struct {
 	Started chan int64    // receives the revision after which changes are seen
 	Done    chan struct{} // closed when the key has changed or the watch has failed
-	Changed bool          // the key has changed; valid once Done is closed
+	Change  *mvccpb.Event // the change, or nil after a failure; valid once Done is closed
 	Deleted chan struct{} // signals that Deletions has keys; nil for a single key
 
 	client  *Client
 	stream  *watchStream
+	last    *mvccpb.KeyValue // a write that only gives it another lease is no change; may be nil
 	id      int64
 	started bool
 	deleted []*mvccpb.KeyValue
 }
 
 // Watch starts a watch without blocking. The caller must stop it.
-func (c *Client) Watch(key []byte) *Watch { return c.watch(&pb.WatchCreateRequest{Key: key}, nil) }
+func (c *Client) Watch(key []byte) *Watch { return c.watch(&pb.WatchCreateRequest{Key: key}, nil, nil) }
+
+// WatchValue is like Watch, but ignores writes that leave kv the Same.
+func (c *Client) WatchValue(kv *mvccpb.KeyValue) *Watch {
+	return c.watch(&pb.WatchCreateRequest{Key: kv.Key}, kv, nil)
+}
 
 // WatchDeletions is like Watch for a range. The watch ends only if it fails or is stopped.
 func (c *Client) WatchDeletions(key, end []byte) *Watch {
 	filters := []pb.WatchCreateRequest_FilterType{pb.WatchCreateRequest_NOPUT}
-	return c.watch(&pb.WatchCreateRequest{Key: key, RangeEnd: end, Filters: filters}, make(chan struct{}, 1))
+	return c.watch(&pb.WatchCreateRequest{Key: key, RangeEnd: end, Filters: filters}, nil, make(chan struct{}, 1))
 }
 
-func (c *Client) watch(r *pb.WatchCreateRequest, deleted chan struct{}) *Watch {
+func (c *Client) watch(r *pb.WatchCreateRequest, last *mvccpb.KeyValue, deleted chan struct{}) *Watch {
 	all, conn := &c.watches, c.conn(c.turn.Load())
-	w := &Watch{Started: make(chan int64, 1), Done: make(chan struct{}), Deleted: deleted, client: c}
+	w := &Watch{Started: make(chan int64, 1), Done: make(chan struct{}), Deleted: deleted, client: c, last: last}
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	if all.stream != nil && all.stream.conn != conn {
@@ -175,10 +181,16 @@ func (all *watcher) receive(s *watchStream, stream pb.Watch_WatchClient) {
 				w.deleted = append(w.deleted, event.Kv)
 			}
 			signal(w.Deleted)
-		case reply.Canceled || len(reply.Events) > 0:
-			delete(s.watches, w.id)
-			w.Changed = len(reply.Events) > 0
-			close(w.Done)
+		default:
+			for _, event := range reply.Events {
+				if w.last == nil || !Same(event.Kv, w.last) {
+					w.Change = event
+				}
+			}
+			if reply.Canceled || w.Change != nil {
+				delete(s.watches, w.id)
+				close(w.Done)
+			}
 		}
 		all.mu.Unlock()
 	}
