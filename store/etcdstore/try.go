@@ -38,9 +38,12 @@ func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 		return driver.Grant{}, s.busy(ctx, r, q, true)
 	}
 	term := r
-	if waits {
+	switch {
+	case waits:
 		s.keepTicket(r)
 		term = s.forTicket(r)
+	case r.Handoff: // A brief hold stays on the ticket's lease, which saves a write.
+		term.TTL = min(r.TTL, s.tickets.maxTTL)
 	}
 	// A lease that was prolonged a moment ago needs no keep-alive.
 	slack := min(term.TTL/20, 400*time.Millisecond)
@@ -105,7 +108,7 @@ func (s *Store) enter(ctx context.Context, r driver.Request) (queue, error) {
 // is at hand. The write itself checks that no older key is left.
 func (s *Store) takeTurn(ctx context.Context, r driver.Request, c claim) (q queue, taken bool, err error) {
 	e, ok := parseEntry(&mvccpb.KeyValue{Key: c.key, Value: c.value, CreateRevision: c.created, ModRevision: c.modified, Lease: c.lease.id})
-	if !ok || !c.settled() || c.moving || c.lease.seconds >= seconds(r.TTL) {
+	if !ok || r.Handoff || !c.settled() || c.moving || c.lease.seconds >= seconds(r.TTL) {
 		return q, false, nil
 	}
 	conditions := rpc.Unchanged(e.KeyValue)
