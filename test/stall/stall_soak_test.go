@@ -101,7 +101,7 @@ func run(t *testing.T, s store, fail func(*testing.T, string, []*servertest.Proc
 		held[i], err = r.acquire(ctx, holder, r.failing.holder(), false)
 		servertest.Check(t, err)
 	}
-	waiters := startWaiters(t, s, url)
+	var waiters []*servertest.Process
 	awaitTickets := func(r row, n int) {
 		if s.fairOnly && !r.failing.isFair() {
 			return
@@ -112,9 +112,20 @@ func run(t *testing.T, s store, fail func(*testing.T, string, []*servertest.Proc
 					t.Fatalf("a waiter has exited: %s", p.Log())
 				}
 			}
+			time.Sleep(10 * time.Millisecond) // listing is expensive
 			ws, _ := holder.Waiters(ctx, r.name())
 			return len(ws) >= n
 		})
+	}
+	for len(waiters) < maxWaiters { // in groups, so that their start does not overload the store
+		for range 5 {
+			waiters = append(waiters, startWaiter(t, s, len(waiters), url))
+		}
+		for _, r := range rows {
+			if r.waiters >= len(waiters)-5 {
+				awaitTickets(r, min(r.waiters, len(waiters)))
+			}
+		}
 	}
 	granted := make([]chan time.Time, len(rows))
 	arrive := func(i int) {
@@ -128,7 +139,7 @@ func run(t *testing.T, s store, fail func(*testing.T, string, []*servertest.Proc
 	}
 	for i, r := range rows {
 		granted[i] = make(chan time.Time, 1)
-		if awaitTickets(r, r.waiters); r.arrival == early {
+		if r.arrival == early {
 			arrive(i)
 			awaitTickets(r, r.waiters+1)
 		}
@@ -163,14 +174,11 @@ func run(t *testing.T, s store, fail func(*testing.T, string, []*servertest.Proc
 	t.Logf("stalls:\n%s", strings.Join(results, "\n"))
 }
 
-func startWaiters(t *testing.T, s store, url string) (waiters []*servertest.Process) {
+func startWaiter(t *testing.T, s store, number int, url string) *servertest.Process {
 	program, err := os.Executable()
 	servertest.Check(t, err)
-	for i := range maxWaiters {
-		env := fmt.Sprintf("%s=%s %d %s", waiterEnv, s.name, i, url)
-		waiters = append(waiters, servertest.Start(t, &servertest.Process{Path: program, Dir: t.TempDir(), Env: []string{env, "GOMAXPROCS=1"}}))
-	}
-	return waiters
+	env := []string{fmt.Sprintf("%s=%s %d %s", waiterEnv, s.name, number, url), "GOMAXPROCS=1"}
+	return servertest.Start(t, &servertest.Process{Path: program, Dir: t.TempDir(), Env: env})
 }
 
 // await is the live waiter.
