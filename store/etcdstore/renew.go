@@ -15,10 +15,11 @@ import (
 
 // A renewal is a request to prolong one key, and its result.
 type renewal struct {
-	id    claimID
-	entry entry
-	ttl   time.Duration
-	need  time.Duration // a key with this much time left is not prolonged
+	id     claimID
+	entry  entry
+	ttl    time.Duration
+	need   time.Duration // a key with this much time left is not prolonged
+	ticket bool          // the key has not been granted yet, so it may be shortened to ttl
 
 	lease int64 // the one to restart
 	left  time.Duration
@@ -89,6 +90,9 @@ func (s *Store) prolong(ctx context.Context, start time.Time, term uint64, all [
 		switch {
 		case !ok:
 			n.err = driver.ErrGone
+		case n.ticket && c.lease.seconds > seconds(n.ttl):
+			n.left = 0
+			n.err = s.move(ctx, start, n)
 		case c.moving, n.entry.Lease != c.lease.id, n.left < n.need && c.lease.seconds != seconds(n.ttl):
 			n.err = s.move(ctx, start, n)
 		}

@@ -14,28 +14,26 @@ import (
 
 // A waiter that dies must not block the lock for a long TTL or minimum hold.
 func TestTicketHasShortLease(t *testing.T) {
-	for ttl, want := range map[time.Duration]int64{time.Second: 3, 12 * time.Hour: 5} {
-		t.Run(ttl.String(), func(t *testing.T) {
-			f := newFixture(t).withRealTickets()
-			h, r := acquire(t, f.other, request("a")), queued("a")
-			r.TTL, r.AtLeast = ttl, ttl
-			granted := func(i int) int64 {
-				return must(f.raw.TimeToLive(t.Context(), clientv3.LeaseID(f.entries("a")[i].Lease)))(t).GrantedTTL
-			}
-			wantBusy(t, f.s, r)
-			if got := granted(1); got < 3 || got > max(want, serverMinimum(t, f)) {
-				t.Errorf("the ticket lasts for %d s, want %d", got, want)
-			}
-			release(t, f.other, h)
-			acquire(t, f.s, r)
-			if got := granted(0); got < seconds(ttl) {
-				t.Errorf("the hold lasts for %d s, want %v", got, ttl)
-			}
-		})
+	f := newFixture(t)
+	s, r := must(NewStore(f.raw, nil))(t), queued("a")
+	defer s.etcd.Close()
+	for ttl, want := range map[time.Duration]time.Duration{time.Second: 3 * time.Second, 12 * time.Hour: 5 * time.Second} {
+		r.TTL = ttl
+		wantEqual(t, "the ticket's TTL", s.forTicket(r).TTL, want)
 	}
-}
 
-func serverMinimum(t *testing.T, f *fixture) int64 { return must(f.raw.Grant(t.Context(), 1))(t).TTL }
+	h := acquire(t, f.other, request("a"))
+	r.TTL, r.AtLeast = 12*time.Hour, 12*time.Hour
+	granted := func(i int) int64 {
+		return must(f.raw.TimeToLive(t.Context(), clientv3.LeaseID(f.entries("a")[i].Lease)))(t).GrantedTTL
+	}
+	wantBusy(t, f.s, r)
+	wantBusy(t, f.s, r)
+	wantEqual(t, "the ticket's lease", granted(1), seconds(longTicketTTL))
+	release(t, f.other, h)
+	acquire(t, f.s, r)
+	wantEqual(t, "the hold's lease", granted(0), seconds(r.TTL))
+}
 
 func TestTicketsAreRefreshedTogether(t *testing.T) {
 	f := newFixture(t)

@@ -71,6 +71,13 @@ func (s *Store) watchTicket(r driver.Request, wake func()) (stop func()) {
 	}
 }
 
+// has reports whether the owner has waited, and has had no grant since.
+func (ts *ticketSet) has(id claimID) bool {
+	ts.mu.Lock()
+	defer ts.mu.Unlock()
+	return ts.byID[id] != nil
+}
+
 func (ts *ticketSet) remove(id claimID) {
 	ts.mu.Lock()
 	defer ts.mu.Unlock()

@@ -31,6 +31,7 @@ func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 		return driver.Grant{}, s.withdraw(ctx, r, q)
 	}
 	own := q.entries[i]
+	waited := s.tickets.has(id)
 	if !waits || own.State == revoked {
 		s.tickets.remove(id)
 	}
@@ -38,16 +39,13 @@ func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 		return driver.Grant{}, s.busy(ctx, r, q, true)
 	}
 	term := r
-	switch {
-	case waits:
+	if term.TTL = s.grantTTL(r); waits {
 		s.keepTicket(r)
 		term = s.forTicket(r)
-	case r.Handoff: // A brief hold stays on the ticket's lease, which saves a write.
-		term.TTL = min(r.TTL, s.tickets.maxTTL)
 	}
 	// A lease that was prolonged a moment ago needs no keep-alive.
 	slack := min(term.TTL/20, 400*time.Millisecond)
-	n := renewal{id: id, entry: own, ttl: term.TTL, need: max(term.TTL-slack, term.AtLeast)}
+	n := renewal{id: id, entry: own, ttl: term.TTL, need: max(term.TTL-slack, term.AtLeast), ticket: waited}
 	s.prolong(ctx, start, q.header.GetRaftTerm(), []*renewal{&n})
 	if n.err != nil {
 		return driver.Grant{}, keyRemains(n.err)
@@ -60,6 +58,15 @@ func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 		First: own.token(), Last: own.token(),
 		Validity: driver.Validity{Sent: sent, TTL: min(n.left, term.TTL)},
 	}, nil
+}
+
+// grantTTL returns how long a grant for r lasts. A first term stays on the ticket's lease, which
+// saves a write.
+func (s *Store) grantTTL(r driver.Request) time.Duration {
+	if r.Handoff {
+		return min(r.TTL, s.tickets.maxTTL)
+	}
+	return r.TTL
 }
 
 func checkKind(r driver.Request) error {
@@ -108,7 +115,8 @@ func (s *Store) enter(ctx context.Context, r driver.Request) (queue, error) {
 // is at hand. The write itself checks that no older key is left.
 func (s *Store) takeTurn(ctx context.Context, r driver.Request, c claim) (q queue, taken bool, err error) {
 	e, ok := parseEntry(&mvccpb.KeyValue{Key: c.key, Value: c.value, CreateRevision: c.created, ModRevision: c.modified, Lease: c.lease.id})
-	if !ok || r.Handoff || !c.settled() || c.moving || c.lease.seconds >= seconds(r.TTL) {
+	id := claimID{r.Name, r.Owner}
+	if !ok || !c.settled() || c.moving || c.lease.seconds == seconds(s.grantTTL(r)) || !s.tickets.has(id) {
 		return q, false, nil
 	}
 	conditions := rpc.Unchanged(e.KeyValue)
@@ -119,8 +127,8 @@ func (s *Store) takeTurn(ctx context.Context, r driver.Request, c claim) (q queu
 	default:
 		return q, false, nil
 	}
-	id := claimID{r.Name, r.Owner}
-	l, ok := s.claims.takeIdle(r.TTL, s.clock.Now(), c.lease.expiry)
+	now := s.clock.Now()
+	l, ok := s.claims.takeIdle(s.grantTTL(r), now, now)
 	if !ok {
 		return q, false, nil
 	}
