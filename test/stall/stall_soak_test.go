@@ -33,7 +33,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// runWaiter waits in each row that has more waiters than number. It should never return.
+// runWaiter is the process with the given number, which waits in many rows. It should never return.
 func runWaiter(s store, number int, url string) error {
 	c, err := holdfast.Open(context.Background(), url, &holdfast.Options{Timeout: testutil.Timeout})
 	if err != nil {
@@ -41,7 +41,8 @@ func runWaiter(s store, number int, url string) error {
 	}
 	ended := make(chan error)
 	for _, r := range rowsOf(s) {
-		if number < r.waiters {
+		first := number * s.waitersPerProcess()
+		for range min(r.waiters-first, s.waitersPerProcess()) {
 			go func() {
 				_, err := r.acquire(context.Background(), c, r.failing, false)
 				ended <- fmt.Errorf("%s: the wait ended: %v", r.name(), err)
@@ -103,7 +104,7 @@ func run(t *testing.T, s store, fail func(*testing.T, string, []*servertest.Proc
 	}
 	var waiters []*servertest.Process
 	awaitTickets := func(r row, n int) {
-		if s.fairOnly && !r.failing.isFair() {
+		if s.polls && !r.failing.isFair() {
 			return
 		}
 		testutil.Eventually(t, fmt.Sprintf("%s has %d tickets", r.name(), n), func() bool {
@@ -117,13 +118,14 @@ func run(t *testing.T, s store, fail func(*testing.T, string, []*servertest.Proc
 			return len(ws) >= n
 		})
 	}
-	for len(waiters) < maxWaiters { // in groups, so that their start does not overload the store
-		for range 5 {
+	const group = 10 // more at once could overload the store
+	for started := 0; started < maxWaiters; started += group {
+		for range group / s.waitersPerProcess() {
 			waiters = append(waiters, startWaiter(t, s, len(waiters), url))
 		}
 		for _, r := range rows {
-			if r.waiters >= len(waiters)-5 {
-				awaitTickets(r, min(r.waiters, len(waiters)))
+			if r.waiters > started {
+				awaitTickets(r, min(r.waiters, started+group))
 			}
 		}
 	}

@@ -28,7 +28,15 @@ type store struct {
 	start func(*testing.T) (url string)
 
 	mutexOnly bool // it has no read-write locks and no semaphores
-	fairOnly  bool // only fair calls take tickets
+	polls     bool // its clients poll, and only fair calls take tickets
+}
+
+// waitersPerProcess is more than one where a hundred clients would overload a small machine.
+func (s store) waitersPerProcess() int {
+	if s.polls {
+		return 10
+	}
+	return 1
 }
 
 var stores = []store{
@@ -40,11 +48,11 @@ var stores = []store{
 	{name: "etcd", bound: 6 * time.Second, start: func(t *testing.T) string {
 		return etcdtest.Start(t, etcdtest.Options{}).URL(t)
 	}},
-	{name: "postgres", bound: 6 * time.Second, fairOnly: true, start: func(t *testing.T) string {
-		return pgtest.Start(t, pgtest.Options{Settings: []string{"max_connections=1000"}}).URL(t)
+	{name: "postgres", bound: 6 * time.Second, polls: true, start: func(t *testing.T) string {
+		return pgtest.Start(t, pgtest.Options{}).URL(t)
 	}},
-	{name: "mysql", bound: 6 * time.Second, fairOnly: true, start: func(t *testing.T) string {
-		return mysqltest.Start(t, mysqltest.Options{Settings: []string{"max_connections=1000"}}).URL(t)
+	{name: "mysql", bound: 6 * time.Second, polls: true, start: func(t *testing.T) string {
+		return mysqltest.Start(t, mysqltest.Options{}).URL(t)
 	}},
 }
 
