@@ -86,7 +86,10 @@ func (k kind) holder() kind {
 	return writer
 }
 
-type lease interface{ Unlock() error }
+type lease interface {
+	Check() error
+	Unlock() error
+}
 
 // acquire waits for the row's lock, or asks once if try is set.
 func (r row) acquire(ctx context.Context, c *holdfast.Client, k kind, try bool) (lease, error) {

@@ -108,6 +108,11 @@ func run(t *testing.T, s store, fail func(*testing.T, string, []*servertest.Proc
 			return
 		}
 		testutil.Eventually(t, fmt.Sprintf("%s has %d tickets", r.name(), n), func() bool {
+			for i, l := range held {
+				if err := l.Check(); err != nil {
+					t.Fatalf("the holder of %s: %v", rows[i].name(), err)
+				}
+			}
 			for _, p := range waiters {
 				if !p.Running() {
 					t.Fatalf("a waiter has exited: %s", p.Log())
