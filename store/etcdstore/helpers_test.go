@@ -289,9 +289,9 @@ func (f *fixture) delay(method string) (deliver func()) {
 	return func() { _ = testutil.Receive(f.t, "the delayed request", late)() }
 }
 
-// refresh runs the refresh of f.s that would be due in a second.
+// refresh runs the refresh of f.s as if all tickets were due.
 func (f *fixture) refresh() {
-	due, _ := f.s.dueTickets(f.s.clock.Now().Add(refreshInterval))
+	due, _ := f.s.dueTickets(f.s.clock.Now().Add(longTicketTTL))
 	f.s.refresh(f.t.Context(), due)
 }
 

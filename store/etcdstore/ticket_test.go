@@ -106,7 +106,7 @@ func TestFirstTermTakesNoWrite(t *testing.T) {
 	if g.Validity.TTL > f.s.Profile().FirstTerm {
 		t.Errorf("the grant is valid for %v, longer than the ticket", g.Validity.TTL)
 	}
-	due, _ := f.s.dueTickets(f.s.clock.Now().Add(refreshInterval))
+	due, _ := f.s.dueTickets(f.s.clock.Now().Add(longTicketTTL))
 	wantEqual(t, "tickets to refresh", len(due), 0)
 	check(t, renew(t.Context(), f.s, g.Hold))
 	if left := must(f.other.etcd.TimeToLive(t.Context(), f.entries("a")[0].Lease))(t); left < longTTL/2 {

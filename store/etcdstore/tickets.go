@@ -16,6 +16,9 @@ const (
 	maxTicketTTL    = 5 * time.Second
 	refreshInterval = time.Second
 
+	// refreshBelow lets a ticket with maxTicketTTL skip every other refresh.
+	refreshBelow = maxTicketTTL - refreshInterval*5/4
+
 	// maxUnwatched limits how long a ticket lasts in a running client without Try or Watch.
 	maxUnwatched = 30 * time.Second
 )
@@ -107,11 +110,10 @@ func (s *Store) dueTickets(now time.Time) (due []*renewal, more bool) {
 	defer ts.mu.Unlock()
 	for id, t := range ts.byID {
 		c, ok := s.claims.get(id)
-		age := time.Duration(c.lease.seconds)*time.Second - c.lease.expiry.Sub(now)
 		switch {
 		case !ok, c.ending, t.wake == nil && time.Since(t.until) > sweepInterval:
 			delete(ts.byID, id)
-		case t.wake == nil && time.Now().After(t.until), age >= 0 && age < refreshInterval/4:
+		case t.wake == nil && time.Now().After(t.until), c.lease.expiry.Sub(now) > refreshBelow:
 		default:
 			due = append(due, &renewal{id: id, lease: c.lease.id})
 		}
