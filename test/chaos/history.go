@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"sort"
 	"time"
 )
 
@@ -133,28 +134,47 @@ func countSharedReads(histories ...history) (n int) {
 
 // inversions describes the grants whose token repeats or is smaller than that of an
 // earlier grant. The grants are sorted by Returned.
+//
+// The order of returning does not show which grant is earlier, because a client can be paused
+// inside Lock until its lease has ended. A grant is earlier if it returned before the other was
+// requested, or if it ended before the other returned with a valid lease. The second rule does
+// not apply to two shared leases, which have no order if they wait together.
 func inversions(grants []grant) (found []string) {
-	var greatest int64
-	for i, g := range grants {
-		if g.Token > greatest {
-			greatest = g.Token
-			continue
+	greater := func(a, b grant) grant {
+		if b.Token > a.Token {
+			return b
 		}
-		for _, other := range slices.Backward(grants[:i]) {
-			if other.Token == g.Token || other.Token > g.Token && precedes(other, g) {
-				found = append(found, fmt.Sprintf("%v follows %v", g, other))
-				break
+		return a
+	}
+	end := func(g grant) time.Duration { return max(g.Returned, g.Until) }
+	byEnd := slices.SortedFunc(slices.Values(grants), func(a, b grant) int { return cmp.Compare(end(a), end(b)) })
+	var ended, endedExclusive grant          // with the greatest tokens
+	greatest := make([]grant, len(grants)+1) // of the first i grants
+	byToken := map[int64]grant{}
+	for i, g := range grants {
+		greatest[i+1] = greater(greatest[i], g)
+		for ; end(byEnd[0]) < g.Returned; byEnd = byEnd[1:] {
+			if ended = greater(ended, byEnd[0]); !byEnd[0].shared() {
+				endedExclusive = greater(endedExclusive, byEnd[0])
 			}
 		}
+		earlier := greatest[sort.Search(i, func(j int) bool { return grants[j].Returned >= g.Requested })]
+		switch {
+		case g.Until == 0:
+		case g.shared():
+			earlier = greater(earlier, endedExclusive)
+		default:
+			earlier = greater(earlier, ended)
+		}
+		if same, repeats := byToken[g.Token]; repeats {
+			earlier = same
+		}
+		if earlier.Token >= g.Token && earlier.Token != 0 {
+			found = append(found, fmt.Sprintf("%v follows %v", g, earlier))
+		}
+		byToken[g.Token] = g
 	}
 	return found
-}
-
-// precedes reports whether a was granted before b. The order of returning does not
-// show that, because a client can be paused inside Lock until its lease has ended. Two
-// shared leases that wait together have no order.
-func precedes(a, b grant) bool {
-	return a.Returned < b.Requested || b.Until != 0 && !(a.shared() && b.shared()) && max(a.Returned, a.Until) < b.Returned
 }
 
 // staleWrites describes the writes that were executed after an access by a newer
