@@ -15,8 +15,12 @@ test: ## run the gate: the deterministic tests, real servers included
 soak: ## run the slow and real-time tests; AREA=redis runs one area
 	@scripts/soak.sh $(AREA)
 
-chaos: servers ## run faults on all stores and print a table; STORE= and FAULT= select a part
+chaos: servers ## run faults and print a table; STORE= and FAULT= select a part; SEED=random DURATION=10m overlaps them
+ifeq ($(SEED)$(DURATION),)
 	cd test/chaos && go test -tags soak -count 1 -timeout 30m -run '^TestChaos$$'
+else
+	cd test/chaos && go test -tags soak -count 1 -timeout 0 -run '^TestSeededChaos$$'
+endif
 
 lint: ## run gofumpt, vet, staticcheck, shellcheck and apidiff
 	@scripts/lint.sh

@@ -10,17 +10,13 @@ import (
 	"testing"
 )
 
-const tableHeader = `| Store | Fault | Grants | Hand-offs: direct, local | Shared reads, full semaphore | Leaders observed, wrongly | Overlaps | Inversions | Stale writes, reads | Lost updates | Unfenced: stale writes, reads, lost | Holder | Recovery |
-| --- | --- | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: | --- | ---: |`
+const tableHeader = `| Store | Fault | Grants | Hand-offs: direct, local | Shared reads, full semaphore | Leaders observed, wrongly | Overlaps | Inversions | Stale writes, reads | Lost updates | Unfenced: stale writes, reads, lost | Holder | Recovery | Free but unused |
+| --- | --- | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: | --- | ---: | ---: |`
 
 // TestChaos runs each fault on each store, and prints the table of docs/guarantees.md.
 func TestChaos(t *testing.T) {
-	var storeNames, faultNames []string
-	for _, s := range stores {
-		storeNames = append(storeNames, s.name)
-	}
-	storeNames = selected(t, "STORE", storeNames)
-	chosen := slices.DeleteFunc(slices.Clone(stores), func(s store) bool { return !slices.Contains(storeNames, s.name) })
+	chosen := selectedStores(t)
+	var faultNames []string
 	for _, s := range chosen {
 		for _, f := range s.faults {
 			faultNames = append(faultNames, f.name)
@@ -37,7 +33,7 @@ func TestChaos(t *testing.T) {
 			t.Run(s.name+"/"+f.name, func(t *testing.T) {
 				cells := "did not finish"
 				defer func() { fmt.Printf("| %s | %s | %s |\n", s.name, f.name, cells) }()
-				d := s.start(t)
+				d := s.start(t, f.maxTTL())
 				res := execute(t, d, f)
 				cells = res.cells(d)
 				for _, failure := range res.fenced.failures(f.allowed) {
@@ -46,6 +42,15 @@ func TestChaos(t *testing.T) {
 			})
 		}
 	}
+}
+
+func selectedStores(t *testing.T) []store {
+	var names []string
+	for _, s := range stores {
+		names = append(names, s.name)
+	}
+	names = selected(t, "STORE", names)
+	return slices.DeleteFunc(slices.Clone(stores), func(s store) bool { return !slices.Contains(names, s.name) })
 }
 
 // selected returns the names in an environment variable, or all if it is empty.
@@ -75,10 +80,10 @@ func (r result) cells(d *deployment) string {
 	if r.takenOver {
 		holder = "replaced"
 	}
-	return fmt.Sprintf("%d | %s, %s | %s, %s | %d, %d | %d | %d | %d, %d | %d | %d, %d, %d | %s | %.1f s",
+	return fmt.Sprintf("%d | %s, %s | %s, %s | %d, %d | %d | %d | %d, %d | %d | %d, %d, %d | %s | %.1f s | %.1f s",
 		r.grants, countCell(r.handoffs.direct, d.direct), countCell(r.handoffs.local, d.local),
 		countCell(r.sharedReads, !d.mutexOnly), countCell(r.full, !d.mutexOnly),
 		r.sightings, len(r.fenced.regressions)+len(r.fenced.wrongValues),
 		len(r.fenced.overlaps), len(r.fenced.inversions), len(r.fenced.staleWrites), len(r.fenced.staleReads), r.fenced.lostUpdates,
-		len(r.control.staleWrites), len(r.control.staleReads), r.control.lostUpdates, holder, r.recovery.Seconds())
+		len(r.control.staleWrites), len(r.control.staleReads), r.control.lostUpdates, holder, r.recovery.Seconds(), r.idle.Seconds())
 }

@@ -5,8 +5,6 @@ package chaos
 import (
 	"context"
 	"errors"
-	"fmt"
-	"log"
 	"net/http"
 	"slices"
 	"time"
@@ -17,10 +15,10 @@ import (
 // campaign updates the counters as the leader, resigns and campaigns again.
 func (w worker) campaign(e *holdfast.Election) {
 	for round := 0; ; round++ {
-		g := grant{ID: fmt.Sprintf("%d.e.%d", w.ID, round), Lock: e.Name(), Client: w.ID, Requested: now()}
+		g := w.announce(w.newCall(e.Name(), "e", round))
 		lease, err := e.Campaign(context.Background(), g.ID)
 		if errors.Is(err, holdfast.ErrLost) { // the store has lost the grant and elected another
-			log.Println(err)
+			w.reportFailure(g, err)
 		} else {
 			exitOn(err)
 			w.hold(lease, g.granted(lease), false)

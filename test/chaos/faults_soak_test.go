@@ -19,6 +19,16 @@ type fault struct {
 	// inject calls run.begin, causes the fault, checks that it took effect, and ends it.
 	inject  func(*run)
 	allowed exceptions
+
+	ofClients bool // inject records its outages; any other fault counts as an outage of all clients
+	long      bool // the clients also take longLocks
+}
+
+func (f fault) maxTTL() time.Duration {
+	if f.long {
+		return longTTL
+	}
+	return ttl
 }
 
 func (f fault) allowing(e exceptions) fault {
@@ -26,24 +36,23 @@ func (f fault) allowing(e exceptions) fault {
 	return f
 }
 
-var killHolder = fault{name: "kill-holder", inject: func(r *run) {
+var killHolder = fault{name: "kill-holder", ofClients: true, inject: func(r *run) {
 	r.begin()
-	r.holder.Kill()
-	r.clients = slices.DeleteFunc(r.clients, func(c *client) bool { return c == r.holder })
+	r.killClient(r.holder)
 	r.awaitTakeOver()
 }}
 
-var pauseHolder = fault{name: "pause-holder", inject: func(r *run) {
+var pauseHolder = fault{name: "pause-holder", ofClients: true, inject: func(r *run) {
 	r.begin()
-	r.pause(r.holder)
+	thaw := r.pause(r.holder)
 	r.awaitOutcome()
-	servertest.Check(r.t, r.holder.Thaw())
+	thaw()
 	r.awaitLoss()
 }}
 
 // The lock is handed to a paused waiter. That waiter learns of its grant only when the
 // grant has expired and another client holds the lock.
-var pauseWaiters = fault{name: "pause-waiters", inject: func(r *run) {
+var pauseWaiters = fault{name: "pause-waiters", ofClients: true, inject: func(r *run) {
 	observer := open(r.t, r.url)
 	current := func() holdfast.Holder {
 		h, err := observer.Holder(r.t.Context(), heldLock)
@@ -60,7 +69,7 @@ var pauseWaiters = fault{name: "pause-waiters", inject: func(r *run) {
 		}
 		return current().Waiters >= len(waiters)
 	})
-	r.pause(waiters...)
+	thaw := r.pause(waiters...)
 	paused, running := now(), current().Owner
 	r.resume()
 	r.await("a paused client is granted the lock", func() bool {
@@ -69,15 +78,28 @@ var pauseWaiters = fault{name: "pause-waiters", inject: func(r *run) {
 	})
 	r.begin()
 	r.outage = r.began - paused
-	for _, c := range waiters {
-		servertest.Check(r.t, c.Thaw())
-	}
+	thaw()
+	r.awaitRenewal()
+}}
+
+// A client is paused while it waits for the locks with a long TTL, which are then released.
+var pauseQueue = fault{name: "pause-queue", ofClients: true, long: true, inject: func(r *run) {
+	holder, waiter := r.clients[0], r.clients[1]
+	release := r.keepLongLocks(holder)
+	time.Sleep(leadTime)
+	thaw := r.pause(waiter)
+	time.Sleep(releaseDelay)
+	release()
+	time.Sleep(calmTime)
+	thaw()
+	r.begin()
 	r.awaitRenewal()
 }}
 
 // The traffic arrives when the partition ends, as it does when TCP retransmits it.
-var isolateHolder = fault{name: "isolate-holder", inject: func(r *run) {
+var isolateHolder = fault{name: "isolate-holder", ofClients: true, inject: func(r *run) {
 	r.begin()
+	defer r.beginOutage(r.holder, true)()
 	for _, link := range r.holder.links {
 		link.HoldRequests()
 		link.HoldReplies()
@@ -186,14 +208,32 @@ var isolateLeader = fault{name: "isolate-leader", inject: func(r *run) { r.isola
 
 var isolateFollower = fault{name: "isolate-follower", inject: func(r *run) { r.isolate(r.ensemble.follower()) }}
 
-func (r *run) pause(clients ...*client) {
+func (r *run) killClient(c *client) {
+	r.beginOutage(c, false)
+	c.Kill()
+	r.clients = slices.DeleteFunc(r.clients, func(other *client) bool { return other == c })
+}
+
+func (r *run) pause(clients ...*client) (thaw func()) {
 	if r.blockWrites != nil {
 		defer r.blockWrites()()
 	}
+	var ends []func()
 	for _, c := range clients {
-		servertest.Check(r.t, c.Freeze())
-		_, err := syscall.Wait4(c.Pid(), nil, syscall.WUNTRACED, nil)
-		servertest.Check(r.t, err)
+		ends = append(ends, r.beginOutage(c, false))
+		if c.pauses++; c.pauses == 1 {
+			servertest.Check(r.t, c.Freeze())
+			_, err := syscall.Wait4(c.Pid(), nil, syscall.WUNTRACED, nil)
+			servertest.Check(r.t, err)
+		}
+	}
+	return func() {
+		for i, c := range clients {
+			if c.pauses--; c.pauses == 0 && c.Running() {
+				servertest.Check(r.t, c.Thaw())
+			}
+			ends[i]()
+		}
 	}
 }
 

@@ -22,6 +22,14 @@ type grant struct {
 	Until     time.Duration // the last time at which the lease was valid; zero if none is known
 	Lost      bool          // the lease ended before Unlock
 
+	TTL     time.Duration
+	Checked time.Duration // the last time at which the client found the lease valid
+	Ended   time.Duration // after the call of Unlock or Detach, or after a call of Lock that failed
+	Freed   bool          // Unlock returned nil
+
+	Indirect bool   // the call also waits for something else, such as the other names of a Multi
+	Adopts   string // the ID of the detached grant that this one continues
+
 	Read       bool          // the lease was a reader from the start
 	Downgraded time.Duration // before the call of Downgrade; zero if there was none
 	Permits    int           // zero unless the lock is a semaphore
@@ -58,9 +66,15 @@ type access struct {
 
 // A history is the record of one lock and the counter that it protects.
 type history struct {
+	lock      string
 	grants    []grant
+	calls     []grant    // those that returned no lease
 	accesses  []access   // in the order of execution
 	sightings []sighting // of an election; in each observer's order
+
+	period     time.Duration // of a Once
+	releases   []string      // the IDs of detached grants, one for each Release that returned nil
+	latchCalls []latchCall
 }
 
 func (h history) sortedGrants() []grant {
@@ -72,6 +86,10 @@ type verdict struct {
 	overlaps, inversions, staleWrites, staleReads []string
 	lostUpdates                                   int
 	regressions, wrongValues                      []string // of observers
+	earlyRuns                                     []string
+	wrongCounts, earlyOpenings                    []string // of latches
+	doubleClaims, changedTokens                   []string // of handles
+	stalls, starved                               []string // see timeline
 }
 
 // check returns the violations in all histories.
@@ -80,12 +98,17 @@ func check(histories ...history) verdict {
 	for _, h := range histories {
 		grants := h.sortedGrants()
 		v.overlaps = slices.Concat(v.overlaps, overlaps(grants), excessPermits(grants))
-		v.inversions = append(v.inversions, inversions(grants)...)
+		v.inversions = append(v.inversions, inversions(withoutAdopted(grants))...)
 		v.staleWrites = append(v.staleWrites, staleWrites(h.accesses)...)
 		v.staleReads = append(v.staleReads, staleReads(h.accesses)...)
 		v.lostUpdates += lostUpdates(h.accesses)
 		v.regressions = append(v.regressions, regressions(h.sightings)...)
 		v.wrongValues = append(v.wrongValues, wrongValues(grants, h.sightings)...)
+		v.earlyRuns = append(v.earlyRuns, earlyRuns(grants, h.period)...)
+		v.wrongCounts = append(v.wrongCounts, wrongCounts(h.latchCalls)...)
+		v.earlyOpenings = append(v.earlyOpenings, earlyOpenings(h.latchCalls)...)
+		v.doubleClaims = append(v.doubleClaims, doubleClaims(grants, h.releases)...)
+		v.changedTokens = append(v.changedTokens, changedTokens(grants)...)
 	}
 	return v
 }
@@ -272,6 +295,13 @@ func (v verdict) failures(allowed exceptions) (found []string) {
 	report("observed leaders with a wrong value", v.wrongValues)
 	report("stale writes", v.staleWrites)
 	report("stale reads", v.staleReads)
+	report("runs within a period", v.earlyRuns)
+	report("wrong latch counts", v.wrongCounts)
+	report("latches that opened early", v.earlyOpenings)
+	report("handles that worked twice", v.doubleClaims)
+	report("adoptions with another token", v.changedTokens)
+	report("free locks that stayed unused", v.stalls)
+	report("clients without progress", v.starved)
 	if v.lostUpdates != 0 {
 		found = append(found, fmt.Sprintf("%d lost updates", v.lostUpdates))
 	}

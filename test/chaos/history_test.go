@@ -151,3 +151,70 @@ func TestExceptions(t *testing.T) {
 		}
 	}
 }
+
+func TestCheckRuns(t *testing.T) {
+	run := func(requested, returned time.Duration) grant {
+		return grant{Token: int64(returned), Requested: requested * time.Second, Returned: returned * time.Second}
+	}
+	for _, tt := range []struct {
+		name string
+		runs []grant
+		want int
+	}{
+		{"within the tolerance", []grant{run(1, 2), run(9, 10)}, 0},
+		{"too soon", []grant{run(1, 2), run(8, 9)}, 1},
+		{"the reply to an earlier start is late", []grant{run(20, 21), run(1, 22)}, 0},
+		{"too soon, around a late reply", []grant{run(20, 21), run(1, 22), run(23, 24)}, 1},
+	} {
+		if got := check(history{grants: tt.runs, period: 10 * time.Second}).earlyRuns; len(got) != tt.want {
+			t.Errorf("%s: got %q, want %d early runs", tt.name, got, tt.want)
+		}
+	}
+}
+
+func TestCheckLatchCalls(t *testing.T) {
+	count := func(at time.Duration, remaining int) latchCall {
+		return latchCall{Op: countLatch, Requested: at, Returned: at + 1, Succeeded: true, Remaining: remaining}
+	}
+	wait := func(until time.Duration) latchCall {
+		return latchCall{Op: awaitLatch, Returned: until, Succeeded: true}
+	}
+	unknown, refused := latchCall{Op: countLatch, Requested: 1}, latchCall{Op: countLatch, Requested: 1, Refused: true}
+	for _, tt := range []struct {
+		name         string
+		calls        []latchCall
+		wrong, early int
+	}{
+		{"in turn", []latchCall{count(1, 1), count(3, 0), count(5, -1), count(7, -1), wait(4)}, 0, 0},
+		{"one has an unknown outcome", []latchCall{unknown, count(3, 0), wait(4)}, 0, 0},
+		{"a refused one counts", []latchCall{refused, count(3, 0), wait(4)}, 1, 1},
+		{"one is lost", []latchCall{count(1, 1), count(3, 1)}, 1, 0},
+		{"one counts twice", []latchCall{count(1, 0), count(1, -1)}, 2, 0},
+		{"the wait ends early", []latchCall{count(1, 1), wait(2), count(3, 0)}, 0, 1},
+		{"Set meets its own request", []latchCall{{Op: setLatch, Succeeded: true, Remaining: -1}}, 1, 0},
+	} {
+		if v := check(history{latchCalls: tt.calls}); len(v.wrongCounts) != tt.wrong || len(v.earlyOpenings) != tt.early {
+			t.Errorf("%s: got %+v, want %d wrong counts and %d early openings", tt.name, v, tt.wrong, tt.early)
+		}
+	}
+}
+
+func TestCheckHandles(t *testing.T) {
+	detached := grant{ID: "d", Token: 5, Returned: 1}
+	adopted := func(token int64) grant { return grant{Adopts: "d", Token: token, Requested: 2, Returned: 3} }
+	for _, tt := range []struct {
+		name           string
+		history        history
+		twice, changed int
+	}{
+		{"adopted", history{grants: []grant{detached, adopted(5)}}, 0, 0},
+		{"released", history{grants: []grant{detached}, releases: []string{"d"}}, 0, 0},
+		{"adopted twice", history{grants: []grant{detached, adopted(5), adopted(5)}}, 1, 0},
+		{"adopted and released", history{grants: []grant{detached, adopted(5)}, releases: []string{"d"}}, 1, 0},
+		{"another token", history{grants: []grant{detached, adopted(6)}}, 0, 1},
+	} {
+		if v := check(tt.history); len(v.doubleClaims) != tt.twice || len(v.changedTokens) != tt.changed || len(v.inversions) > 0 {
+			t.Errorf("%s: got %+v, want %d double claims and %d changed tokens", tt.name, v, tt.twice, tt.changed)
+		}
+	}
+}

@@ -33,10 +33,29 @@ const (
 	leaderLock = "leader" // an election; its leader is in that client too, between the read and the write
 )
 
+// These locks have longTTL, so that a failed waiter could keep them from the others for long.
+const (
+	longMutex  = "long-mutex"
+	longShared = "long-shared" // it passes between readers and writers
+	longPool   = "long-pool"   // each call takes most of the permits
+)
+
+// Only the seeded run has these.
+const (
+	fairLock   = "fair"
+	firstLock  = "multi-1" // the first name of a Multi
+	secondLock = "multi-2" // its second name, which mutexes take too
+	onceLock   = "once"
+	handedLock = "handed" // each holder detaches it, and all clients try to adopt or release it
+	latches    = "latch"  // the prefix of their names
+)
+
 var (
 	mutexLocks     = []string{heldLock, busyLock, hotLock} // without idleLock
 	readWriteLocks = []string{readLock, sharedLock}
-	allLocks       = slices.Concat(mutexLocks, readWriteLocks, []string{poolLock, leaderLock, idleLock})
+	longLocks      = []string{longMutex, longShared, longPool}
+	allLocks       = slices.Concat(mutexLocks, readWriteLocks, longLocks,
+		[]string{poolLock, leaderLock, idleLock, fairLock, firstLock, secondLock, onceLock, handedLock, latches})
 )
 
 // Each lock protects two counters, which the same leases update.
@@ -49,12 +68,15 @@ const (
 type resource struct {
 	url string
 
-	mu        sync.Mutex
-	stalls    []*stall                    // those that no grant has matched yet
-	grants    map[string]map[string]grant // by lock and ID
-	values    map[string]int              // by path
-	accesses  map[string][]access         // by path
-	sightings []sighting                  // of leaderLock
+	mu         sync.Mutex
+	stalls     []*stall                    // those that no grant has matched yet
+	grants     map[string]map[string]grant // by lock and ID
+	values     map[string]int              // by path
+	accesses   map[string][]access         // by path
+	sightings  []sighting                  // of leaderLock
+	releases   []string                    // of handedLock
+	latchCalls map[string]latchCall        // by ID
+	boards     map[string]*board           // by lock; the map does not change
 }
 
 // A stall asks the next matching holder to identify itself and wait.
@@ -66,14 +88,22 @@ type stall struct {
 
 func startResource(t *testing.T) *resource {
 	r := &resource{
-		grants:   map[string]map[string]grant{},
-		values:   map[string]int{},
-		accesses: map[string][]access{},
+		grants:     map[string]map[string]grant{},
+		values:     map[string]int{},
+		accesses:   map[string][]access{},
+		latchCalls: map[string]latchCall{},
+		boards:     map[string]*board{handedLock: newBoard(), latches: newBoard()},
 	}
 	mux := http.NewServeMux()
 	mux.Handle("/grant", handler(r.record))
 	mux.Handle("/work", handler(r.work))
 	mux.Handle("/sighting", handler(r.recordSighting))
+	mux.Handle("/release", handler(r.recordRelease))
+	mux.Handle("/latch", handler(r.recordLatchCall))
+	for lock, b := range r.boards {
+		mux.Handle("/offer/"+lock, handler(b.put))
+		mux.Handle("/next/"+lock, handler(b.next))
+	}
 	for _, lock := range allLocks {
 		r.grants[lock] = map[string]grant{}
 		lockName := func(*http.Request) string { return lock }
@@ -118,6 +148,18 @@ func (r *resource) recordSighting(_ http.ResponseWriter, _ *http.Request, s sigh
 	r.sightings = append(r.sightings, s)
 }
 
+func (r *resource) recordRelease(_ http.ResponseWriter, _ *http.Request, id string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.releases = append(r.releases, id)
+}
+
+func (r *resource) recordLatchCall(_ http.ResponseWriter, _ *http.Request, c latchCall) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.latchCalls[c.ID] = c
+}
+
 // sighted returns the sightings so far. The caller must not change them.
 func (r *resource) sighted() []sighting {
 	r.mu.Lock()
@@ -127,11 +169,24 @@ func (r *resource) sighted() []sighting {
 
 // stall makes the next matching holder wait until resume is called.
 func (r *resource) stall(t *testing.T, matches func(grant) bool) (holder grant, resume func()) {
+	s := r.addStall(matches)
+	return testutil.Receive(t, "a holder", s.holder), func() { r.endStall(s) }
+}
+
+func (r *resource) addStall(matches func(grant) bool) *stall {
 	s := &stall{matches, make(chan grant, 1), make(chan struct{})}
 	r.mu.Lock()
+	defer r.mu.Unlock()
 	r.stalls = append(r.stalls, s)
-	r.mu.Unlock()
-	return testutil.Receive(t, "a holder", s.holder), func() { close(s.resumed) }
+	return s
+}
+
+// endStall lets the holder continue, if there is one.
+func (r *resource) endStall(s *stall) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.stalls = slices.DeleteFunc(r.stalls, func(other *stall) bool { return other == s })
+	close(s.resumed)
 }
 
 // takeStall removes and returns the stall that g matches, or nil.
@@ -191,9 +246,23 @@ func (r *resource) histories(counter string, locks []string) (all []history) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, lock := range locks {
-		h := history{grants: slices.Collect(maps.Values(r.grants[lock])), accesses: r.accesses[counterPath(counter, lock)]}
-		if lock == leaderLock {
+		h := history{lock: lock, accesses: r.accesses[counterPath(counter, lock)]}
+		for _, g := range r.grants[lock] {
+			if g.Returned == 0 {
+				h.calls = append(h.calls, g)
+			} else {
+				h.grants = append(h.grants, g)
+			}
+		}
+		switch lock {
+		case leaderLock:
 			h.sightings = r.sightings
+		case onceLock:
+			h.period = period
+		case handedLock:
+			h.releases = r.releases
+		case latches:
+			h.latchCalls = slices.Collect(maps.Values(r.latchCalls))
 		}
 		all = append(all, h)
 	}

@@ -3,7 +3,9 @@
 package chaos
 
 import (
+	"cmp"
 	"encoding/json"
+	"fmt"
 	"os"
 	"slices"
 	"strings"
@@ -25,7 +27,8 @@ type run struct {
 	t        *testing.T
 	resource *resource
 	clients  []*client // without those that were killed
-	started  int       // the number of processes so far
+	all      []*client
+	timeline timeline
 
 	replication replication   // set by beginUnreplicated
 	outage      time.Duration // a time without writes that the fault caused before begin
@@ -49,6 +52,9 @@ type client struct {
 	*servertest.Process
 	id    int
 	links map[server]*servertest.Link // to each server in the URL
+
+	pauses     int     // the number of faults that keep it paused
+	linkFaults []event // those in effect, in a seeded run
 }
 
 // A result is a row of the table.
@@ -61,24 +67,42 @@ type result struct {
 	fenced, control verdict
 	takenOver       bool // another client wrote while the holder was stalled
 	recovery        time.Duration
+	idle            time.Duration // see timeline.longestIdle
+}
+
+func newRun(t *testing.T, d *deployment) *run {
+	return &run{deployment: d, t: t, resource: startResource(t), timeline: timeline{session: d.session, started: map[int]time.Duration{}}}
 }
 
 // execute runs the workload before, during and after a fault.
 func execute(t *testing.T, d *deployment, f fault) result {
-	r := &run{deployment: d, t: t, resource: startResource(t)}
+	r := newRun(t, d)
+	defer func() {
+		for _, c := range r.all {
+			if log := c.Log(); log != "" {
+				t.Logf("client %d:\n%s", c.id, log)
+			}
+		}
+	}()
 	for range clientCount {
 		locks := r.contendedLocks()
 		if !r.mutexOnly {
 			locks = append(locks, poolLock)
 		}
-		c := r.newClient(worker{Locks: locks})
-		servertest.Start(t, c.Process)
-		r.clients = append(r.clients, c)
+		if f.long {
+			locks = append(locks, r.longLocks()...)
+		}
+		r.startClient(worker{Locks: locks})
 	}
 	r.awaitEveryClient()
 	r.awaitHandoffs()
 	r.awaitObservers()
 	f.inject(r)
+	if !f.ofClients {
+		for _, c := range r.clients {
+			r.timeline.outages = append(r.timeline.outages, outage{Client: c.id, From: r.began, To: now(), Sends: true})
+		}
+	}
 	r.awaitOutcome()
 	res := result{takenOver: r.wrote(heldLock, r.began)}
 	r.resume()
@@ -88,15 +112,14 @@ func execute(t *testing.T, d *deployment, f fault) result {
 	r.awaitHandoffs()
 	r.awaitObservers()
 	r.useIdleLock()
-	for _, c := range r.clients {
-		c.Kill()
-	}
+	r.stop()
 
 	histories := r.resource.histories(fenced, allLocks)
 	for _, h := range histories {
 		res.grants += len(h.grants)
 	}
 	res.fenced, res.control = check(histories...), check(r.resource.histories(control, allLocks)...)
+	res.idle, res.fenced.stalls = r.timeline.stalls(r.idleLimit(), histories...)
 	res.handoffs, res.sharedReads, res.full = r.countHandoffs(), r.countSharedReads(), r.countFull()
 	if readerReplaced && slices.Contains(r.clients, r.holder) && len(res.control.staleReads) == 0 {
 		t.Error("the control does not show the former reader's read as stale")
@@ -131,9 +154,59 @@ func (r *run) contendedLocks() []string {
 	return slices.Concat(mutexLocks, readWriteLocks, []string{leaderLock})
 }
 
+// longLocks returns those that the store supports.
+func (r *run) longLocks() []string {
+	if r.mutexOnly {
+		return []string{longMutex}
+	}
+	return longLocks
+}
+
+// keepLongLocks stalls a holder of each of longLocks in c, so that the other clients wait.
+func (r *run) keepLongLocks(c *client) (release func()) {
+	r.t.Helper()
+	var stalls []*stall
+	for _, lock := range r.longLocks() {
+		stalls = append(stalls, r.resource.addStall(func(g grant) bool {
+			return g.Lock == lock && g.Client == c.id && !g.Read && g.Downgraded == 0
+		}))
+	}
+	r.await(fmt.Sprintf("client %d holds the locks with a long TTL", c.id), func() bool {
+		return !slices.ContainsFunc(stalls, func(s *stall) bool { return len(s.holder) == 0 })
+	})
+	return func() {
+		for _, s := range stalls {
+			r.resource.endStall(s)
+		}
+	}
+}
+
+func (r *run) idleLimit() time.Duration { return cmp.Or(r.deployment.idleLimit, defaultIdleLimit) }
+
+// beginOutage records that c is not live until end is called.
+func (r *run) beginOutage(c *client, sends bool) (end func()) {
+	i := len(r.timeline.outages)
+	r.timeline.outages = append(r.timeline.outages, outage{Client: c.id, From: now(), To: never, Sends: sends})
+	return func() { r.timeline.outages[i].To = now() }
+}
+
+// stop ends the history.
+func (r *run) stop() {
+	r.timeline.end = now()
+	for _, c := range r.clients {
+		c.Kill()
+	}
+}
+
+func (r *run) startClient(w worker) *client {
+	c := r.newClient(w)
+	servertest.Start(r.t, c.Process)
+	r.clients, r.timeline.started[c.id] = append(r.clients, c), now()
+	return c
+}
+
 func (r *run) newClient(w worker) *client {
-	r.started++
-	c := &client{id: r.started, links: map[server]*servertest.Link{}}
+	c := &client{id: len(r.all) + 1, links: map[server]*servertest.Link{}}
 	var replace []string
 	for _, s := range r.servers {
 		c.links[s] = servertest.NewLink(r.t, s.Addr())
@@ -145,11 +218,7 @@ func (r *run) newClient(w worker) *client {
 	program, err := os.Executable()
 	servertest.Check(r.t, err)
 	c.Process = &servertest.Process{Path: program, Dir: r.t.TempDir(), Env: []string{workerEnv + "=" + string(config)}}
-	r.t.Cleanup(func() {
-		if log := c.Log(); log != "" {
-			r.t.Logf("client %d:\n%s", c.id, log)
-		}
-	})
+	r.all = append(r.all, c)
 	return c
 }
 
@@ -210,13 +279,18 @@ func (r *run) renewed(g grant) bool {
 func (r *run) await(what string, cond func() bool) {
 	r.t.Helper()
 	for limit := now() + recoveryLimit; !cond(); time.Sleep(checkTime) {
-		for _, c := range r.clients {
-			if !c.Running() {
-				r.t.Fatalf("client %d exited", c.id)
-			}
-		}
+		r.wantRunning()
 		if now() > limit {
 			r.t.Fatalf("timed out after %v waiting until %s", recoveryLimit, what)
+		}
+	}
+}
+
+func (r *run) wantRunning() {
+	r.t.Helper()
+	for _, c := range r.clients {
+		if !c.Running() {
+			r.t.Fatalf("client %d exited:\n%s", c.id, c.Log())
 		}
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/testutil/etcdtest"
@@ -31,12 +32,12 @@ import (
 // A store is a kind of deployment with the faults that apply to it.
 type store struct {
 	name   string
-	start  func(*testing.T) *deployment
+	start  func(t *testing.T, maxTTL time.Duration) *deployment
 	faults []fault
 }
 
 var stores = []store{
-	{"sqlite", startSQLite, []fault{killHolder, pauseHolder, pauseWaiters}},
+	{"sqlite", startSQLite, []fault{killHolder, pauseHolder, pauseWaiters, pauseQueue}},
 	{"redis", startRedis, networked(restartEmpty.allowing(exceptions{overlaps: true}), pauseWaiters)},
 	{"sentinel", startSentinel, []fault{failover, splitBrain}},
 	{"redlock", startRedlock, networked(restartEmpty, killMinority, partition)},
@@ -48,8 +49,11 @@ var stores = []store{
 
 // networked returns the faults of every store that has servers, and more.
 func networked(more ...fault) []fault {
-	return append([]fault{killHolder, pauseHolder, isolateHolder, restart, freeze}, more...)
+	return append([]fault{killHolder, pauseHolder, pauseQueue, isolateHolder, restart, freeze}, more...)
 }
+
+// defaultIdleLimit is how long a free lock may stay unused while a live client waits.
+const defaultIdleLimit = 6 * time.Second
 
 // A deployment is a running store. It sets the fields that its faults use.
 type deployment struct {
@@ -61,6 +65,9 @@ type deployment struct {
 	direct, local bool
 
 	mutexOnly bool // the store has no read-write locks and no semaphores
+
+	idleLimit time.Duration // replaces defaultIdleLimit
+	session   time.Duration // the timeout of the session that holds end with, if any
 
 	blockWrites  func() (unblock func()) // keeps clients out of the store while one is being paused
 	tickets      func() int              // those of heldLock that a release can grant; nil if Waiters tells
@@ -92,7 +99,7 @@ type ensemble struct {
 	heal, wait       func()
 }
 
-func startSQLite(t *testing.T) *deployment {
+func startSQLite(t *testing.T, _ time.Duration) *deployment {
 	dir := t.TempDir()
 	// A process that is paused in a write blocks all others, which is a documented limit.
 	blockWrites := func() func() {
@@ -110,10 +117,10 @@ func startSQLite(t *testing.T) *deployment {
 		servertest.Check(t, setLock(syscall.F_WRLCK))
 		return func() { servertest.Check(t, errors.Join(tx.Rollback(), db.Close(), setLock(syscall.F_UNLCK))) }
 	}
-	return &deployment{url: "sqlite:" + dir, local: true, blockWrites: blockWrites}
+	return &deployment{url: "sqlite:" + dir, local: true, idleLimit: 8 * time.Second, blockWrites: blockWrites}
 }
 
-func startRedis(t *testing.T) *deployment {
+func startRedis(t *testing.T, _ time.Duration) *deployment {
 	s := redistest.Start(t, redistest.Spec{AOF: true})
 	// Redis counts subscribers as waiters, and a client stays subscribed between two waits.
 	tickets := func() int {
@@ -122,7 +129,7 @@ func startRedis(t *testing.T) *deployment {
 	return &deployment{url: s.URL(), direct: true, local: true, servers: []server{s}, tickets: tickets}
 }
 
-func startSentinel(t *testing.T) *deployment {
+func startSentinel(t *testing.T, _ time.Duration) *deployment {
 	g := redistest.StartGroup(t, redistest.Spec{})
 	master := g.Master()
 	held := func(i int) bool { return g.Servers[i].Do("EXISTS", heldLock) == int64(1) }
@@ -143,19 +150,19 @@ func startSentinel(t *testing.T) *deployment {
 	}}
 }
 
-func startRedlock(t *testing.T) *deployment {
+func startRedlock(t *testing.T, maxTTL time.Duration) *deployment {
 	d := &deployment{mutexOnly: true}
 	var addrs []string
 	for range 3 {
 		s := redistest.Start(t, redistest.Spec{AOF: true})
 		d.servers, addrs = append(d.servers, s), append(addrs, s.Addr())
 	}
-	d.url = fmt.Sprintf("redlock://%s?max_ttl=%v", strings.Join(addrs, ","), ttl)
+	d.url = fmt.Sprintf("redlock://%s?max_ttl=%v", strings.Join(addrs, ","), maxTTL)
 	servertest.Check(t, open(t, d.url).Init(t.Context(), &holdfast.InitOptions{NewQuorum: true}))
 	return d
 }
 
-func startPostgres(t *testing.T) *deployment {
+func startPostgres(t *testing.T, _ time.Duration) *deployment {
 	s := pgtest.Start(t, pgtest.Options{})
 	url := s.URL(t)
 	return &deployment{url: url, local: true, servers: []server{s}, startReplica: func() replication {
@@ -164,7 +171,7 @@ func startPostgres(t *testing.T) *deployment {
 	}}
 }
 
-func startMySQL(t *testing.T) *deployment {
+func startMySQL(t *testing.T, _ time.Duration) *deployment {
 	s := mysqltest.Start(t, mysqltest.Options{Binlog: true, Durable: true})
 	url := s.URL(t)
 	return &deployment{url: url, local: true, servers: []server{s}, startReplica: func() replication {
@@ -196,12 +203,14 @@ func sqlReplication(t *testing.T, url string, primary server, replica sqlReplica
 	}
 }
 
-func startZooKeeper(t *testing.T) *deployment {
+func startZooKeeper(t *testing.T, _ time.Duration) *deployment {
 	e := zktest.StartEnsemble(t, zktest.Options{})
-	return deployEnsemble(fmt.Sprintf("%s?session_timeout=%v", e.URL(t), ttl), e.Servers, e)
+	d := deployEnsemble(fmt.Sprintf("%s?session_timeout=%v", e.URL(t), ttl), e.Servers, e)
+	d.session, d.idleLimit = ttl, ttl+3*time.Second // a failed waiter keeps its place for the session
+	return d
 }
 
-func startEtcd(t *testing.T) *deployment {
+func startEtcd(t *testing.T, _ time.Duration) *deployment {
 	e := etcdtest.StartEnsemble(t, etcdtest.Options{})
 	return deployEnsemble(e.URL(t), e.Servers, e)
 }

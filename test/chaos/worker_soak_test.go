@@ -9,8 +9,10 @@ import (
 	"errors"
 	"fmt"
 	"log"
+	"math/rand/v2"
 	"net/http"
 	"os"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -23,6 +25,7 @@ import (
 
 const (
 	ttl       = 3 * time.Second
+	longTTL   = 20 * time.Second      // of longLocks
 	workTime  = 5 * time.Millisecond  // between a holder's read and write
 	thinkTime = 20 * time.Millisecond // between Unlock and the next Lock
 	checkTime = 20 * time.Millisecond // between two checks of a lease
@@ -39,6 +42,10 @@ const (
 
 	// termTime lets observers see most leaders, and keeps the load of their reads low.
 	termTime = 40 * time.Millisecond
+
+	// These are the mean times of a paced worker.
+	pacedHoldTime  = 400 * time.Millisecond
+	pacedCheckTime = 200 * time.Millisecond
 )
 
 // workerEnv makes the test binary run as a client. Its value is a worker in JSON.
@@ -61,6 +68,44 @@ type worker struct {
 	Resource string // URL
 	Locks    []string
 	Once     bool // exit after one update of each counter
+	Paced    bool // hold each lock for longer, which needs less CPU time
+	Buggy    bool // use a buggyStore
+}
+
+// paced returns d, or in a paced worker a random time with the given mean.
+func (w worker) paced(d, mean time.Duration) time.Duration {
+	if w.Paced {
+		return mean/2 + rand.N(mean)
+	}
+	return d
+}
+
+func ttlOf(lock string) time.Duration {
+	if slices.Contains(longLocks, lock) {
+		return longTTL
+	}
+	return ttl
+}
+
+// open retries, because a client can start during a fault.
+func (w worker) open(ctx context.Context) *holdfast.Client {
+	options := &holdfast.Options{Observer: func(_ context.Context, e holdfast.Event) {
+		if e.Err != nil {
+			log.Println(e.Name, e.Kind, e.Err)
+		}
+	}}
+	open := holdfast.Open
+	if w.Buggy {
+		open = w.openBuggy
+	}
+	for ; ; time.Sleep(thinkTime) {
+		locks, err := open(ctx, w.Store, options)
+		if err == nil || errors.Is(err, holdfast.ErrInvalid) {
+			exitOn(err)
+			return locks
+		}
+		log.Println(err)
+	}
 }
 
 func (w worker) run() {
@@ -69,18 +114,19 @@ func (w worker) run() {
 	if w.Once {
 		time.AfterFunc(recoveryLimit, func() { log.Fatalf("not finished after %v", recoveryLimit) })
 	}
-	options := &holdfast.Options{Observer: func(_ context.Context, e holdfast.Event) {
-		if e.Err != nil {
-			log.Println(e.Name, e.Kind, e.Err)
-		}
-	}}
-	locks, err := holdfast.Open(ctx, w.Store, options)
-	exitOn(err)
+	http.DefaultTransport.(*http.Transport).MaxIdleConnsPerHost = 100
+	locks := w.open(ctx)
 	var wg sync.WaitGroup
 	for _, name := range w.Locks {
+		ttl := ttlOf(name)
+		// On SQL servers, only Fair gives the others a turn beside a client that keeps detaching.
+		fair := name == fairLock || name == handedLock
 		// With unlimited patience, no fault of the run may make Lock fail.
-		m := locks.Mutex(name, &holdfast.MutexOptions{TTL: ttl, Patience: -1})
+		m := locks.Mutex(name, &holdfast.MutexOptions{TTL: ttl, Patience: -1, Fair: fair})
 		rw := locks.RWMutex(name, &holdfast.RWMutexOptions{TTL: ttl, Patience: -1})
+		s := locks.Semaphore(name, permitLimit, &holdfast.SemaphoreOptions{TTL: ttl, Patience: -1})
+		one := func(ctx context.Context) (*holdfast.Lease, error) { return s.Acquire(ctx, 1) }
+		two := func(ctx context.Context) (*holdfast.Lease, error) { return s.Acquire(ctx, 2) }
 		switch name {
 		case hotLock:
 			wg.Go(func() { w.contend(name, "m", hotCallers, m.Lock) })
@@ -88,10 +134,22 @@ func (w worker) run() {
 			wg.Go(func() { w.contend(name, "r", readers, rw.RLock) })
 			wg.Go(func() { w.contend(name, "w", 1, rw.Lock, rw.Lock, m.Lock) })
 		case poolLock:
-			s := locks.Semaphore(name, permitLimit, &holdfast.SemaphoreOptions{TTL: ttl, Patience: -1})
-			one := func(ctx context.Context) (*holdfast.Lease, error) { return s.Acquire(ctx, 1) }
-			two := func(ctx context.Context) (*holdfast.Lease, error) { return s.Acquire(ctx, 2) }
 			wg.Go(func() { w.contend(name, "p", poolCallers, one, two, one) })
+		case longShared:
+			wg.Go(func() { w.contend(name, "w", 1, rw.Lock, rw.Lock, rw.RLock) })
+		case longPool:
+			wg.Go(func() { w.contend(name, "p", 1, two) })
+		case firstLock:
+			multi := locks.Multi([]string{firstLock, secondLock}, &holdfast.MultiOptions{TTL: ttl, Patience: -1})
+			wg.Go(func() { w.lockTogether(multi) })
+		case onceLock:
+			wg.Go(func() { w.runOnce(locks.Once(name, period, &holdfast.OnceOptions{TTL: ttl, Patience: -1})) })
+		case handedLock:
+			wg.Go(func() { w.detach(m) })
+			wg.Go(func() { w.claim(locks) })
+		case latches:
+			wg.Go(func() { w.setLatches(locks) })
+			wg.Go(func() { w.countDown(locks) })
 		case leaderLock:
 			e := locks.Election(name, &holdfast.ElectionOptions{TTL: ttl})
 			wg.Go(func() { w.campaign(e) })
@@ -111,15 +169,42 @@ func (w worker) contend(name, role string, callers int, methods ...func(context.
 		var wg sync.WaitGroup
 		for i := range callers {
 			wg.Go(func() {
-				g := grant{ID: fmt.Sprintf("%d.%s%d.%d", w.ID, role, i, round), Lock: name, Client: w.ID, Requested: now()}
+				g := w.announce(w.newCall(name, fmt.Sprint(role, i), round))
 				lease, err := methods[round%len(methods)](context.Background())
 				exitOn(err)
 				w.hold(lease, g.granted(lease), lease.Kind() == "write" && round%2 == 0)
 			})
 		}
 		wg.Wait()
+		switch name {
+		case hotLock:
+			time.Sleep(w.paced(0, 2*time.Second))
+		case secondLock: // leave most turns to the Multi
+			time.Sleep(w.paced(0, 4*time.Second))
+		}
 		time.Sleep(thinkTime)
 	}
+}
+
+// newCall returns the record of a call that is about to begin.
+func (w worker) newCall(lock, role string, round int) grant {
+	return grant{ID: fmt.Sprintf("%d.%s.%d", w.ID, role, round), Lock: lock, Client: w.ID, TTL: ttlOf(lock), Requested: now()}
+}
+
+// announce reports a call before it begins, because the process may be killed while it waits.
+func (w worker) announce(g grant) grant {
+	w.report(g)
+	g.Requested = now()
+	return g
+}
+
+func (w worker) report(g grant) { w.send(http.DefaultClient, "/grant", g, nil) }
+
+// reportFailure reports a call that returned no lease.
+func (w worker) reportFailure(g grant, err error) {
+	logFault(err)
+	g.Ended = now()
+	w.report(g)
 }
 
 // granted returns g with the details of a lease that has just been returned.
@@ -130,22 +215,33 @@ func (g grant) granted(lease *holdfast.Lease) grant {
 	return g
 }
 
-// hold uses the counters and unlocks. It keeps reporting the state of the lease,
-// because the process may be killed at any time.
+// hold uses the counters and unlocks.
 func (w worker) hold(lease *holdfast.Lease, g grant, downgrade bool) {
+	w.unlock(lease, w.use(lease, g, downgrade))
+}
+
+func (w worker) unlock(lease *holdfast.Lease, g grant) {
+	g.Freed = lease.Unlock() == nil // the observer logs a failure
+	g.Ended = now()
+	w.report(g)
+}
+
+// use uses the counters. It keeps reporting the state of the lease, because the process may be
+// killed at any time.
+func (w worker) use(lease *holdfast.Lease, g grant, downgrade bool) grant {
 	var deadline time.Duration
 	observe := func() {
 		switch at, left := now(), time.Until(lease.Deadline()); {
 		case g.Lost:
 		case lease.Check() == nil:
-			g.Until, deadline = at, at+left
+			g.Until, g.Checked, deadline = at, at, at+left
 		case at >= deadline: // the lease was valid until then, even if the process was paused
 			g.Until, g.Lost = deadline, true
 		default:
 			g.Lost = true
 		}
 	}
-	report := func() { w.post(lease, "/grant", g, nil) }
+	report := func() { w.report(g) }
 	observe()
 	report()
 	done := make(chan struct{})
@@ -153,7 +249,7 @@ func (w worker) hold(lease *holdfast.Lease, g grant, downgrade bool) {
 		defer close(done)
 		switch {
 		case g.Permits > 0:
-			w.post(lease, "/work", g, nil)
+			w.work(lease, g)
 			time.Sleep(permitTime)
 		case g.Lock == leaderLock:
 			w.increment(lease, g)
@@ -166,7 +262,7 @@ func (w worker) hold(lease *holdfast.Lease, g grant, downgrade bool) {
 	}(g)
 	for {
 		select {
-		case <-time.After(checkTime):
+		case <-time.After(w.paced(checkTime, pacedCheckTime)):
 			observe()
 			report()
 		case <-done:
@@ -178,10 +274,17 @@ func (w worker) hold(lease *holdfast.Lease, g grant, downgrade bool) {
 				w.readTwice(lease, g)
 			}
 			observe()
-			_ = lease.Unlock() // the observer logs a failure
-			report()
-			return
+			return g
 		}
+	}
+}
+
+// work takes the time between a holder's two accesses.
+func (w worker) work(lease *holdfast.Lease, g grant) {
+	w.post(lease, "/work", g, nil)
+	time.Sleep(w.paced(0, pacedHoldTime))
+	if w.Paced && rand.N(25) == 0 { // some leases must be renewed
+		time.Sleep(rand.N(ttl + time.Second))
 	}
 }
 
@@ -193,7 +296,7 @@ func (w worker) increment(lease *holdfast.Lease, g grant) {
 	admitted := w.post(lease, counterPath(fenced, g.Lock), a, &fencedValue)
 	w.post(lease, counterPath(control, g.Lock), a, &controlValue)
 	if g.Lock != hotLock {
-		w.post(lease, "/work", g, nil)
+		w.work(lease, g)
 	}
 	a.Write, a.Value = true, fencedValue+1
 	if admitted {
@@ -211,7 +314,7 @@ func (w worker) readTwice(lease *holdfast.Lease, g grant) {
 		}
 	}
 	read()
-	w.post(lease, "/work", g, nil)
+	w.work(lease, g)
 	read()
 }
 
