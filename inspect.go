@@ -36,6 +36,10 @@ type Holder struct {
 	Unsure      bool      // in a quorum, too few servers replied to tell whether it is still held
 	Permits     int       // in a semaphore, the number of permits held
 	Limit       int       // in a semaphore, its limit; 0 if unknown
+
+	// Unrecognized means that what is stored under the name has the format of no known lock
+	// library, so it may be other data. Foreign is set too. See [RevokeOptions].
+	Unrecognized bool
 }
 
 // Holder returns the first holder of the named lock, or [ErrNotHeld] if it is free. It
@@ -119,6 +123,7 @@ func newHolder(h driver.Holding) Holder {
 		Host: h.Client.Host, PID: h.Client.PID, Program: h.Client.Program, Label: h.Client.Label,
 		Token: h.Token, Since: h.Since, Session: h.Session, Resting: h.Resting, Revoked: h.Revoked, Foreign: h.Foreign,
 		Detached: h.Detached, Waiters: h.Waiters, Votes: h.Votes, Unsure: h.Unsure, Permits: h.Permits, Limit: h.Capacity,
+		Unrecognized: h.Unrecognized,
 	}
 	if h.Left >= 0 {
 		r.Until = time.Now().Add(h.Left)

@@ -1,12 +1,14 @@
 package holdfast
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/ownerid"
 )
 
@@ -16,7 +18,18 @@ type RevokeOptions struct {
 	// holder is still working. By default the lock stays held until the holder releases
 	// it or it expires.
 	Now bool
+
+	// Unrecognized also revokes what may not be a lock at all; see Holder.Unrecognized. If it
+	// is other data, that data is overwritten or deleted.
+	Unrecognized bool
 }
+
+// ErrUnrecognized means that a revocation changed nothing, because the name may hold other
+// data than a lock. The returned error also matches [ErrRefused].
+var ErrUnrecognized = errors.New("it is not in the format of any known lock library and may be other data")
+
+var errUnrecognized = lockerr.Matching(
+	fmt.Errorf("%w; set RevokeOptions.Unrecognized to overwrite or delete it", ErrUnrecognized), ErrRefused)
 
 // Revoke revokes the hold that h describes, where h comes from [Client.Holder] or
 // [Client.Holders]. If that hold has ended, Revoke changes nothing and returns an
@@ -26,15 +39,16 @@ type RevokeOptions struct {
 // next renewal. A holder that cannot reach the store loses its lease at the deadline.
 // Holders that use another library may not notice. A lock that only AtLeast keeps held
 // (Holder.Resting) has no holder to notify, and only RevokeOptions.Now frees it.
+// What may not be a lock is left alone, with [ErrUnrecognized].
 //
 // Revoke sends up to three requests, each limited by Options.Timeout. A store that does
 // not support it returns [ErrRefused]. After [ErrUnavailable] the outcome is unknown,
 // and it is safe to call Revoke again.
 func (c *Client) Revoke(ctx context.Context, h Holder, o *RevokeOptions) error {
-	return wrap("revoke", h.Name, c.revoke(ctx, h, o != nil && o.Now))
+	return wrap("revoke", h.Name, c.revoke(ctx, h, cmp.Or(o, new(RevokeOptions))))
 }
 
-func (c *Client) revoke(ctx context.Context, h Holder, now bool) error {
+func (c *Client) revoke(ctx context.Context, h Holder, o *RevokeOptions) error {
 	if err := c.checkBreaker(); err != nil {
 		return err
 	}
@@ -42,10 +56,10 @@ func (c *Client) revoke(ctx context.Context, h Holder, now bool) error {
 	if err != nil {
 		return err
 	}
-	if err := c.breakHold(ctx, held, now); err != driver.ErrGone {
+	if err := c.breakHold(ctx, held, o); err != driver.ErrGone {
 		return err
 	}
-	return c.explainGone(ctx, h, now)
+	return c.explainGone(ctx, h, o.Now)
 }
 
 // RevokeAll is like [Client.Revoke] for many holds, such as the readers of a lock. It looks
@@ -55,6 +69,7 @@ func (c *Client) RevokeAll(ctx context.Context, holders []Holder, o *RevokeOptio
 	if err := c.checkBreaker(); err != nil {
 		return nil, wrap("revoke", "", err)
 	}
+	o = cmp.Or(o, new(RevokeOptions))
 	current := make(map[string]map[holdID]driver.Holding) // by name
 	for _, h := range holders {
 		if current[h.Name] == nil {
@@ -71,7 +86,7 @@ func (c *Client) RevokeAll(ctx context.Context, holders []Holder, o *RevokeOptio
 		if !ok {
 			continue
 		}
-		if err := c.breakHold(ctx, held, o != nil && o.Now); err == nil {
+		if err := c.breakHold(ctx, held, o); err == nil {
 			revoked = append(revoked, h)
 		} else if err != driver.ErrGone {
 			return revoked, wrap("revoke", h.Name, err)
@@ -99,13 +114,16 @@ func (c *Client) checkBreaker() error {
 }
 
 // breakHold sends at most one request. It returns driver.ErrGone itself if h has ended.
-func (c *Client) breakHold(ctx context.Context, h driver.Holding, now bool) error {
-	if h.Revoked && !now {
+func (c *Client) breakHold(ctx context.Context, h driver.Holding, o *RevokeOptions) error {
+	switch {
+	case h.Unrecognized && !o.Unrecognized:
+		return errUnrecognized
+	case h.Revoked && !o.Now:
 		return nil
 	}
 	reqCtx, cancel := context.WithTimeout(ctx, c.opts.Timeout)
 	defer cancel()
-	switch err := c.store.(driver.Breaker).Break(reqCtx, h.Name, h.Owner, h.Token, now); {
+	switch err := c.store.(driver.Breaker).Break(reqCtx, h.Name, h.Owner, h.Token, o.Now); {
 	case err == nil:
 		return nil
 	case errors.Is(err, driver.ErrGone):

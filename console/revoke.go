@@ -26,6 +26,8 @@ func (x *exchange) holdToRevoke() (h holdfast.Holder, ok bool) {
 		x.refuse(http.StatusBadRequest, errors.New("the hold's name, fingerprint or token is missing; start from the lock's page"))
 	case form.Has("now") && form.Get("now") != "1":
 		x.refuse(http.StatusBadRequest, errors.New("now has an unknown value; use now=1 or leave it out"))
+	case form.Has("unrecognized") && form.Get("unrecognized") != "1":
+		x.refuse(http.StatusBadRequest, errors.New("unrecognized has an unknown value; use unrecognized=1 or leave it out"))
 	default:
 		ok = true
 	}
@@ -60,7 +62,7 @@ func (x *exchange) revoke() {
 	// A visitor who leaves must not make the outcome, and so the log, uncertain.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(x.r.Context()), handlerTime)
 	defer cancel()
-	err := x.locks.Revoke(ctx, h, &holdfast.RevokeOptions{Now: x.r.Form.Has("now")})
+	err := x.locks.Revoke(ctx, h, &holdfast.RevokeOptions{Now: x.r.Form.Has("now"), Unrecognized: x.r.Form.Has("unrecognized")})
 	m := view.Message{Err: err, Lock: h.Name}
 	switch {
 	case err == nil:
@@ -71,6 +73,11 @@ func (x *exchange) revoke() {
 		x.explain(http.StatusConflict, "That hold has ended, so nothing was revoked", m)
 	case errors.Is(err, holdfast.ErrInvalid):
 		x.refuse(http.StatusBadRequest, err)
+	case errors.Is(err, holdfast.ErrUnrecognized):
+		m.Err = fmt.Errorf(`%w; check the name, or select "Overwrite or delete it anyway"`, holdfast.ErrUnrecognized)
+		x.explain(http.StatusConflict, "This may not be a lock, so nothing was revoked", m)
+	case errors.Is(err, holdfast.ErrKind):
+		x.explain(http.StatusConflict, "This is not a lock, so nothing was revoked", m)
 	case errors.Is(err, holdfast.ErrRefused):
 		x.explain(http.StatusConflict, "This store does not allow revocation", m)
 	default:
@@ -87,6 +94,9 @@ func (x *exchange) logRevoke(err error) {
 	attrs := []slog.Attr{slog.String("remote", x.r.RemoteAddr)}
 	if form := x.r.Form; x.admitted && form.Has("name") {
 		attrs = append(attrs, slog.String("lock", form.Get("name")), slog.String("fingerprint", form.Get("fingerprint")), slog.Bool("now", form.Has("now")))
+		if form.Has("unrecognized") {
+			attrs = append(attrs, slog.Bool("unrecognized", true))
+		}
 		if token, err := strconv.ParseInt(form.Get("token"), 10, 64); err == nil { // never the console's token, sent by mistake
 			attrs = append(attrs, slog.Int64("token", token))
 		}

@@ -1,6 +1,7 @@
 package console_test
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"strings"
@@ -91,7 +92,7 @@ func TestRevokeRefusals(t *testing.T) {
 		e.start(console.Options{AllowRevoke: true})
 		e.do(request("POST", "/revoke", revokeForm(lease))).status(401)
 		e.logged("token is missing")
-		for _, change := range [][2]string{{"name", ""}, {"name", "a\nb"}, {"fingerprint", ""}, {"token", token}, {"now", "false"}} {
+		for _, change := range [][2]string{{"name", ""}, {"name", "a\nb"}, {"fingerprint", ""}, {"token", token}, {"now", "false"}, {"unrecognized", "0"}} {
 			form := revokeForm(lease)
 			form.Set(change[0], change[1])
 			e.post("/revoke", form).status(400)
@@ -144,5 +145,42 @@ func TestStoreWithoutQueueOrRevocation(t *testing.T) {
 		e.get("/lock?name=payroll").status(200).shows("This store does not show who waits").omits("could not")
 		e.get("/api/v1/lock?name=payroll").status(200).shows(`"failures":[]`).omits(`"queue"`)
 		e.post("/revoke", revokeForm(lease)).status(409).shows("This store does not allow revocation")
+	})
+}
+
+// A dataStore reports each hold as possibly other data.
+type dataStore struct{ *drivertest.Faulty }
+
+func (s dataStore) Inspect(ctx context.Context, name string) ([]driver.Holding, error) {
+	hs, err := s.Faulty.Inspect(ctx, name)
+	for i := range hs {
+		hs[i].Foreign, hs[i].Unrecognized = true, true
+	}
+	return hs, err
+}
+
+func TestRevokingOtherDataNeedsTheCheckbox(t *testing.T) {
+	inBubble(t, func(e *env) {
+		const checkbox = "Overwrite or delete it anyway"
+		lease := e.hold("cart", "")
+		form := revokeForm(lease)
+		e.start(console.Options{AllowRevoke: true})
+		e.get("/revoke?" + form.Encode()).status(200).omits(checkbox)
+
+		e.startOn(e.open(dataStore{e.network}, ""), console.Options{AllowRevoke: true})
+		e.get("/revoke?"+form.Encode()).status(200).shows("may be other data", checkbox)
+		e.get("/api/v1/lock?name=cart").shows(`"unrecognized":true`)
+		e.post("/revoke", form).status(409).shows("nothing was revoked", checkbox).omits("RevokeOptions")
+		e.logged("revoke failed")
+		form.Set("now", "1")
+		e.post("/revoke", form).status(409)
+		e.logged("revoke failed")
+		e.check(lease.Check())
+
+		form.Del("now")
+		form.Set("unrecognized", "1")
+		e.post("/revoke", form).status(303)
+		e.logged("hold revoked", "unrecognized=true")
+		e.wantRevoked(lease)
 	})
 }

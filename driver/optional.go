@@ -26,6 +26,10 @@ type Holding struct {
 
 	Detached bool // the hold belongs to no client; Client may describe the one that detached it
 
+	// Unrecognized means that a Foreign hold has the format of no known library. It blocks the
+	// lock, but may be other data, which Break would destroy.
+	Unrecognized bool
+
 	// For Kind Permit only. Capacity is 0 if it is unknown, as with another library's hold.
 	Permits, Capacity int
 }
@@ -82,7 +86,8 @@ type Breaker interface {
 	// and renewals fail with ErrGone or ErrRevoked.
 	//
 	// Break returns ErrGone if there is no such hold. For a hold that is already
-	// revoked, it may return nil or ErrGone.
+	// revoked, it may return nil or ErrGone. It does not check Holding.Unrecognized; its
+	// caller does.
 	Break(ctx context.Context, name, owner string, token int64, now bool) error
 }
 

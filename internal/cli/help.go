@@ -230,6 +230,9 @@ finds, or the one that --owner or --token selects. Later ones are not affected.
 With --now, the lock is freed immediately. Another process may acquire it while
 the old holder is still running, so use --now only if that holder has stopped.
 
+Unlock changes nothing that has the format of no known lock library, such as an
+application's string in Redis. If it is a lock, add --unrecognized.
+
 If NAME is a closed latch, unlock opens it, and its waiters proceed. With
 --reset, it forgets the last run of run --every, so that the next one is due,
 and revokes nothing. Both need confirmation; --token can select the run.
@@ -246,7 +249,7 @@ Exit codes:
    66  the lock is not held, or --reset found no run
    69  the store is unreachable
    75  not revoked: the holder has changed, or you declined
-   77  the store refused the request`
+   77  the store refused the request, or NAME may hold other data than a lock`
 
 const unlockExamples = `  holdfast unlock backup
   holdfast unlock --yes backup

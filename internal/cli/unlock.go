@@ -23,6 +23,7 @@ const followTime = time.Second
 type unlocker struct {
 	inspector
 	now, yes, reset bool
+	unrecognized    bool
 	owner           string
 	token           tokenValue
 	selected        bool // --owner or --token was given
@@ -47,6 +48,7 @@ func newUnlockCmd(out *output.Printer) *cobra.Command {
 	f := c.Flags()
 	f.BoolVar(&u.now, "now", false, "free the lock immediately, even if the holder is still running")
 	f.BoolVar(&u.yes, "yes", false, "do not ask for confirmation")
+	f.BoolVar(&u.unrecognized, "unrecognized", false, "also overwrite or delete what may be other data than a lock")
 	f.BoolVar(&u.reset, "reset", false, "forget the last run of run --every, so that the next one is due")
 	f.Var(&stringValue{&u.owner, "FINGERPRINT"}, "owner", "revoke only this owner's hold, as printed by show (implies --yes)")
 	f.Var(&u.token, "token", "revoke only the hold with this fencing token (implies --yes)")
@@ -68,6 +70,9 @@ func (u *unlocker) run(c *cobra.Command, args []string) error {
 	if u.reset && (u.now || u.owner != "") {
 		return exit.Usagef("--reset revokes no lock, so it cannot be used with --now or --owner")
 	}
+	if u.reset && u.unrecognized {
+		return exit.Usagef("--reset revokes no lock, so it cannot be used with --unrecognized")
+	}
 	return u.withStore(c.Context(), func() error { return u.unlock(c.Context(), name) })
 }
 
@@ -86,10 +91,19 @@ func (u *unlocker) unlock(ctx context.Context, name string) error {
 		return err
 	case len(hs) == 0:
 		return u.unlockUnheld(ctx, name)
+	case !u.unrecognized && slices.ContainsFunc(hs, isUnrecognized):
+		return exit.Errorf(exit.Refused, "%q was left as it is: %w; check the name, or use --unrecognized to overwrite or delete it%s",
+			name, holdfast.ErrUnrecognized, u.locationSuffix())
 	case output.AllShared(hs):
 		return u.unlockShared(ctx, hs)
 	}
 	return u.unlockExclusive(ctx, hs[0])
+}
+
+func isUnrecognized(h holdfast.Holder) bool { return h.Unrecognized }
+
+func (u *unlocker) options() *holdfast.RevokeOptions {
+	return &holdfast.RevokeOptions{Now: u.now, Unrecognized: u.unrecognized}
 }
 
 func neverExpires(h holdfast.Holder) bool { return h.Until.IsZero() && !h.Session }
@@ -125,7 +139,7 @@ func (u *unlocker) unlockExclusive(ctx context.Context, h holdfast.Holder) error
 // revoke revokes h and returns it. If h ends first and the user did not choose it, a later
 // hold of the same client takes its place. Another client's job is never revoked instead.
 func (u *unlocker) revoke(ctx context.Context, h holdfast.Holder) (holdfast.Holder, error) {
-	client, o := u.store.client, &holdfast.RevokeOptions{Now: u.now}
+	client, o := u.store.client, u.options()
 	err := client.Revoke(ctx, h, o)
 	if !u.yes || u.selected || h.Foreign {
 		return h, err
@@ -168,6 +182,9 @@ func (u *unlocker) selectHolds(ctx context.Context, name string) ([]holdfast.Hol
 // confirm describes the hold and asks the user whether to revoke it.
 func (u *unlocker) confirm(h holdfast.Holder) bool {
 	u.out.Printf("holder", "lock %q is %s%s%s", h.Name, output.HeldBy(h), tokenSuffix(h), u.locationSuffix())
+	if h.Unrecognized {
+		u.out.Printf("holder", "%v, which would be lost", holdfast.ErrUnrecognized)
+	}
 	switch {
 	case h.Resting:
 		return u.out.Confirm("free it before its --at-least has passed?", os.Stdin)

@@ -27,7 +27,7 @@ func (u *unlocker) unlockShared(ctx context.Context, hs []holdfast.Holder) error
 	case !u.yes && !u.selected && !u.confirmShared(hs):
 		return exit.Errorf(exit.Held, "lock %q was not revoked", name)
 	}
-	revoked, err := u.store.client.RevokeAll(ctx, hs, &holdfast.RevokeOptions{Now: u.now})
+	revoked, err := u.store.client.RevokeAll(ctx, hs, u.options())
 	switch {
 	case err != nil && len(revoked) > 0:
 		return fmt.Errorf("revoked only %d of %s: %w", len(revoked), countHolders(hs), err)

@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
+	"github.com/holdfast-go/holdfast/store/redisstore"
 )
 
 // A node counts as unused across restarts and admissions until it stores a hold, and
@@ -100,4 +101,33 @@ func TestRedisPingWithFullNodes(t *testing.T) {
 			t.Errorf("%s = %v, want ErrNoQuorum and ErrFull", call, err)
 		}
 	}
+}
+
+func TestRedisRevokeLeavesOtherDataAlone(t *testing.T) {
+	t.Parallel()
+	q := newRedisQuorum(t, 3, time.Hour, redistest.Spec{})
+	q.options.Layout = redisstore.StringLayout
+	c, ctx := q.client(clientConfig{}), t.Context()
+	for _, s := range q.servers {
+		s.Do("SET", "cart", "[1,2]", "EX", 3600)
+		s.Do("SET", "redsync", "k3JxP9vQ2mZt7RbW4nYc8A==", "EX", 3600)
+	}
+	revoke := func(name string, o holdfast.RevokeOptions) error {
+		h, err := c.Holder(ctx, name)
+		q.must(err)
+		return c.Revoke(ctx, h, &o)
+	}
+	for _, now := range []bool{false, true} {
+		if err := revoke("cart", holdfast.RevokeOptions{Now: now}); !errors.Is(err, holdfast.ErrUnrecognized) {
+			t.Fatalf("Revoke with Now %v = %v, want ErrUnrecognized", now, err)
+		}
+		q.must(revoke("redsync", holdfast.RevokeOptions{Now: now}))
+	}
+	for i, s := range q.servers {
+		if got := s.Do("GET", "cart"); got != "[1,2]" {
+			t.Errorf("server %d has %q", i, got)
+		}
+	}
+	q.must(revoke("cart", holdfast.RevokeOptions{Now: true, Unrecognized: true}))
+	q.unlock(q.lock(c, "cart", nil))
 }

@@ -9,27 +9,28 @@ import (
 
 // An entry is a hold or a record without a hold, as in the output of "holdfast ls --json".
 type entry struct {
-	Name        string    `json:"name"`
-	Key         string    `json:"key,omitempty"`
-	Kind        string    `json:"kind"`
-	State       string    `json:"state"`
-	Token       int64     `json:"token,omitempty"`
-	Holder      *process  `json:"holder,omitempty"`
-	Fingerprint string    `json:"fingerprint,omitempty"`
-	Foreign     bool      `json:"foreign,omitempty"`
-	Until       time.Time `json:"until,omitzero"`
-	Left        *float64  `json:"left,omitempty"`
-	Session     bool      `json:"session,omitempty"`
-	Waiters     *int      `json:"waiters,omitempty"`
-	Votes       string    `json:"votes,omitempty"`
-	Unsure      bool      `json:"unsure,omitempty"`
-	Permits     int       `json:"permits,omitempty"`
-	InUse       int       `json:"permits_in_use,omitempty"`
-	Limit       int       `json:"limit,omitempty"`
-	Leader      *leader   `json:"leader,omitempty"`
-	LastRun     *run      `json:"last_run,omitempty"`
-	Count       int       `json:"count,omitempty"`
-	Deadlock    []member  `json:"deadlock,omitempty"`
+	Name         string    `json:"name"`
+	Key          string    `json:"key,omitempty"`
+	Kind         string    `json:"kind"`
+	State        string    `json:"state"`
+	Token        int64     `json:"token,omitempty"`
+	Holder       *process  `json:"holder,omitempty"`
+	Fingerprint  string    `json:"fingerprint,omitempty"`
+	Foreign      bool      `json:"foreign,omitempty"`
+	Unrecognized bool      `json:"unrecognized,omitempty"`
+	Until        time.Time `json:"until,omitzero"`
+	Left         *float64  `json:"left,omitempty"`
+	Session      bool      `json:"session,omitempty"`
+	Waiters      *int      `json:"waiters,omitempty"`
+	Votes        string    `json:"votes,omitempty"`
+	Unsure       bool      `json:"unsure,omitempty"`
+	Permits      int       `json:"permits,omitempty"`
+	InUse        int       `json:"permits_in_use,omitempty"`
+	Limit        int       `json:"limit,omitempty"`
+	Leader       *leader   `json:"leader,omitempty"`
+	LastRun      *run      `json:"last_run,omitempty"`
+	Count        int       `json:"count,omitempty"`
+	Deadlock     []member  `json:"deadlock,omitempty"`
 }
 
 type process struct {
@@ -69,6 +70,7 @@ func newEntries(l *snapshot.Lock, cycles map[string][]member) []entry {
 			Name: h.Name, Key: h.Key, Kind: h.Kind, State: snapshot.HoldState(h), Token: h.Token, Holder: newProcess(h),
 			Fingerprint: h.Fingerprint, Foreign: h.Foreign, Until: utc(h.Until), Session: h.Session, Votes: h.Votes,
 			Unsure: h.Unsure, Permits: h.Permits, InUse: l.InUse, Limit: l.Limit, Deadlock: cycles[h.Fingerprint],
+			Unrecognized: h.Unrecognized,
 		}
 		if !h.Until.IsZero() {
 			e.Left = new(seconds(max(h.Until.Sub(l.ReadAt), 0)))

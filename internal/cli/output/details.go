@@ -101,6 +101,8 @@ func describeWaiters(h holdfast.Holder) string {
 
 func describeState(h holdfast.Holder) string {
 	switch {
+	case h.Unrecognized && !h.Revoked:
+		return "held: in the format of no known lock library, so it may be other data"
 	case h.Revoked && h.Resting:
 		return "revoked: released, but reserved until --at-least has passed"
 	case h.Revoked && h.Foreign:

@@ -34,6 +34,8 @@ type Record struct {
 	Stored                 // of a leader or a run per period
 
 	Deadlock []DeadlockMember `json:"deadlock,omitempty"` // ls and show only
+
+	Unrecognized bool `json:"unrecognized,omitempty"` // it may be other data than a lock
 }
 
 // NewRecord converts h for JSON.
@@ -41,7 +43,7 @@ func NewRecord(h holdfast.Holder) Record {
 	r := Record{
 		Name: h.Name, Key: h.Key, Kind: h.Kind, State: holdState(h), Token: h.Token,
 		Holder: NewHolder(h), Fingerprint: h.Fingerprint, Foreign: h.Foreign, Votes: h.Votes, Unsure: h.Unsure,
-		Session: h.Session, Permits: h.Permits, Usage: Usage{Limit: h.Limit},
+		Session: h.Session, Permits: h.Permits, Usage: Usage{Limit: h.Limit}, Unrecognized: h.Unrecognized,
 	}
 	if !h.Until.IsZero() {
 		r.Until, r.Left = jsonTime(h.Until), Seconds(timeLeft(h))

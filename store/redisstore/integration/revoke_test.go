@@ -233,7 +233,7 @@ func TestRevokeWithoutTTL(t *testing.T) {
 				t.Errorf("Revoke of %s: %v, want ErrRefused", name, err)
 			}
 		})
-		if err := c.Revoke(e.Context(), e.holder(c, name), &holdfast.RevokeOptions{Now: true}); err != nil {
+		if err := c.Revoke(e.Context(), e.holder(c, name), &holdfast.RevokeOptions{Now: true, Unrecognized: name != "ours"}); err != nil {
 			t.Error(err)
 		}
 		e.unlock(e.tryLock(c, name))
@@ -267,4 +267,43 @@ func TestRevokeWhileUnsubscribed(t *testing.T) {
 			e.waitLeaseEnd(l, holdfast.ErrLost)
 		})
 	})
+}
+
+// TestRevokeLeavesOtherDataAlone checks that a string that no known library would write is
+// changed only on request.
+func TestRevokeLeavesOtherDataAlone(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t, redistest.Shared(t), redisstore.StringLayout)
+	c, ctx := e.open(), t.Context()
+	for _, value := range []string{"", "42", "ann@example.com", "revoked:yesterday", "rest:day", `{"items":"` + strings.Repeat("x", 1000) + `"}`} {
+		for _, ttl := range []time.Duration{0, time.Hour} {
+			e.putLock("cart", value, ttl)
+			h := e.holder(c, "cart")
+			if !h.Unrecognized {
+				t.Errorf("%.20q is recognized as a lock", value)
+			}
+			h.Unrecognized = false // the stored value decides
+			e.checkUnchanged("cart", func() {
+				for _, o := range []*holdfast.RevokeOptions{nil, {Now: true}} {
+					revoked, allErr := c.RevokeAll(ctx, []holdfast.Holder{h}, o)
+					for _, err := range []error{c.Revoke(ctx, h, o), allErr} {
+						if !errors.Is(err, holdfast.ErrUnrecognized) || !errors.Is(err, holdfast.ErrRefused) ||
+							!strings.Contains(err.Error(), "RevokeOptions.Unrecognized") || revoked != nil {
+							t.Errorf("revoking %.20q with %+v: %v, want ErrUnrecognized with a remedy", value, o, err)
+						}
+					}
+				}
+			})
+			if ttl > 0 {
+				if e.noError(nil, c.Revoke(ctx, h, &holdfast.RevokeOptions{Unrecognized: true})); !e.holder(c, "cart").Revoked {
+					t.Errorf("%.20q was not revoked", value)
+				}
+			}
+			e.noError(c.RevokeAll(ctx, []holdfast.Holder{e.holder(c, "cart")}, &holdfast.RevokeOptions{Now: true, Unrecognized: true}))
+			e.unlock(e.tryLock(c, "cart"))
+		}
+	}
+	e.putLock("redsync", "k3JxP9vQ2mZt7RbW4nYc8A==", time.Hour)
+	e.noError(nil, c.Revoke(ctx, e.holder(c, "redsync"), nil))
+	e.noError(nil, c.Revoke(ctx, e.holder(c, "redsync"), &holdfast.RevokeOptions{Now: true}))
 }
