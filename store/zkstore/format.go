@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -164,6 +165,10 @@ func kindOf(node string) driver.Kind {
 	}
 	return driver.Mutex
 }
+
+// lockNode matches the names of the nodes of known lock libraries. Other sequential nodes,
+// such as the members of a group, block the lock but may have data.
+var lockNode = regexp.MustCompile(`(?:(?:^|[/-])(?:lock|lease)-|__(?:r?lock|READ|WRIT)__)[0-9]{10}$`)
 
 // A ticket is one place in a lock's queue. For a semaphore it is a claim: either such a
 // place or one permit in use.
