@@ -129,9 +129,13 @@ func (o *Options) withDefaults() Options {
 // shortCounters reports whether token counters may expire soon after their holds.
 func (o Options) shortCounters() bool { return o.TokenTTL == 0 && o.Tokens == OwnTokens }
 
+// sharesWithRedisson reports whether Redisson may use the same names.
+func (o Options) sharesWithRedisson() bool { return o.Layout == HashLayout && o.Peers != NoPeers }
+
 // scripts assembles the scripts for o.
 func (o Options) scripts() *script.Set {
 	c := script.Config{StringLayout: o.Layout == StringLayout, PlusOne: o.Tokens == RedissonTokens, CounterTTL: -1}
+	c.OwnLatches = !o.sharesWithRedisson()
 	if o.TokenTTL >= 0 {
 		c.CounterTTL = script.Millis(o.TokenTTL)
 	}

@@ -98,7 +98,7 @@ func newStore(rdb redis.UniversalClient, o Options, source rediserr.Source) *Sto
 		keys: keyspace.Keys{
 			Prefix:          o.Prefix,
 			RedissonCounter: o.Tokens == RedissonTokens,
-			RedissonChannel: o.Layout == HashLayout && o.Peers != NoPeers,
+			RedissonChannel: o.sharesWithRedisson(),
 		},
 		scripts: o.scripts(),
 		notify:  func(driver.Event) {},

@@ -70,8 +70,35 @@ func TestRoundOfForeignLatch(t *testing.T) {
 			e.Errorf("the round has a PTTL of %d", ttl)
 		}
 		e.updateLatch(store, "k", driver.ClearLatch)
-		e.Do("SET", e.key("k"), 5)
-		e.checkLatch(store, driver.Latch{Name: "k", Count: 5})
+		if e.layout == redisstore.HashLayout {
+			e.Do("SET", e.key("k"), 5)
+			e.checkLatch(store, driver.Latch{Name: "k", Count: 5})
+		}
+	})
+}
+
+// TestLatchLeavesCountersAlone checks that a number is changed only if Holdfast or Redisson may
+// have set it as a latch.
+func TestLatchLeavesCountersAlone(t *testing.T) {
+	onSharedServer(t, func(e *testEnv) {
+		check := func(c *holdfast.Client, command string) {
+			e.Do(commandArgs(command, e.key("stock"))...)
+			e.checkUnchanged("stock", func() {
+				latch := c.Latch("stock", nil)
+				_, setErr := latch.Set(e.Context(), 2)
+				_, downErr := latch.CountDown(e.Context())
+				for _, err := range []error{setErr, downErr, latch.Clear(e.Context())} {
+					e.checkKindError(err, "not a latch")
+				}
+			})
+		}
+		c, alone := e.open(), e.open("peers=none")
+		check(c, "SET KEY 7 EX 3600")
+		if e.layout == redisstore.StringLayout {
+			check(c, "SET KEY 7")
+		}
+		check(alone, "SET KEY 7")
+		check(alone, "SET KEY 0")
 	})
 }
 

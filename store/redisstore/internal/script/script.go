@@ -43,6 +43,7 @@ const (
 // costs server time.
 type Config struct {
 	StringLayout bool
+	OwnLatches   bool  // no other library sets latches
 	PlusOne      bool  // increment another library's counter, which never expires
 	CounterTTL   int64 // in ms; -1 for no expiry, or 0 for as long as lua/lib/grant.lua needs
 }
@@ -104,6 +105,10 @@ const TokenLimit int64 = 9007199254739000
 func NewSet(c Config) Set {
 	batch := c.load("config", "batch").withSecondKey(Written)
 	batch.Pinned, batch.Grants = true, true
+	latch := func(operation string) Script {
+		s := c.load("config", "lib/time", "lib/probe", "lib/publish", "layout", "latch/read", operation)
+		return s.withText(fmt.Sprintf("local ownLatches = %t\n", c.OwnLatches) + s.Text)
+	}
 	return Set{
 		Batch:    batch,
 		Propose:  c.load("config", "lib/time", "lib/counter", "lib/node", "layout", "propose"),
@@ -112,8 +117,8 @@ func NewSet(c Config) Set {
 		Inspect:  c.load("lib/time", "lib/probe", "layout", "inspect").withSecondKey(Read),
 		Transfer: c.load("lib/counter", "lib/probe", "layout", "transfer").replicated(),
 
-		GetLatch:    c.load("config", "lib/probe", "layout", "latch/read", "latch/get"),
-		UpdateLatch: c.load("config", "lib/time", "lib/probe", "lib/publish", "layout", "latch/read", "latch/update").replicated(),
+		GetLatch:    latch("latch/get"),
+		UpdateLatch: latch("latch/update").replicated(),
 
 		ReadWrite: c.loadShared("rw/", "layout", "rw/clock", "rw/holds", "rw/index"),
 		Semaphore: c.loadShared("sem/", "sem/holds"),

@@ -8,7 +8,7 @@
 -- KEYS   1  latch
 --        2  round
 -- Reply  {"ok", count, round, a round that the call has deleted}, where "0" is no round
---        {"other", content code or "mutex"}
+--        {"other", content code, "mutex" or "number"}
 
 local latch, roundKey = KEYS[1], KEYS[2]
 local stored = redis.pcall('GET', latch)
@@ -19,6 +19,10 @@ if not count or not hashLayout and redis.call('PTTL', latch) >= 0 then
   return replicaError(latch) or { 'other', content or 'mutex' }
 end
 local round, ended = redis.call('GET', roundKey) or '0', '0'
+-- Only Redisson sets a latch without a round, and gives it no TTL. Any other number is data.
+if stored and round == '0' and (ownLatches or redis.call('PTTL', latch) >= 0) then
+  return replicaError(latch) or { 'other', 'number' }
+end
 
 local function endRound()
   if round ~= '0' then
