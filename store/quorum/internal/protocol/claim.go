@@ -1,6 +1,7 @@
 package protocol
 
 import (
+	"errors"
 	"slices"
 	"time"
 
@@ -37,7 +38,7 @@ type Claim struct {
 
 // nodeState is the state of a claim on one node, as far as replies show it.
 type nodeState struct {
-	holds            bool      // the node granted the hold and has not reported it lost
+	holds            bool      // the node granted the hold and has not reported it gone
 	countsFrom       int       // first round in which the node counts toward a majority; 0: it does not count
 	expiry           time.Time // the node keeps the hold until then
 	sent             time.Time // send time of the request that set expiry
@@ -171,7 +172,8 @@ func (c *Claim) record(state *nodeState, reply Reply) {
 		state.recordRelease(reply, c.token)
 		return
 	case reply.Op == OpRenew && isLost(reply.Err):
-		state.holds, state.countsFrom = false, 0
+		// A revoked hold still blocks the node until it is released.
+		state.holds, state.countsFrom = errors.Is(reply.Err, driver.ErrRevoked), 0
 		return
 	case reply.Op != OpRenew:
 		state.pendingProposals--
