@@ -331,3 +331,31 @@ func TestRequestThatEmptiesTheQueueJoinsIt(t *testing.T) {
 		}
 	})
 }
+
+// TestRenewalThatChangesNothingOnAFullServer covers the renewals after an extension, and the
+// check after a notification, whose TTL is 0.
+func TestRenewalThatChangesNothingOnAFullServer(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t, redistest.Start(t, redistest.Spec{}), redisstore.HashLayout)
+	store := e.newStore()
+	var holds []driver.Hold
+	for _, kind := range []driver.Kind{driver.Mutex, driver.Read, driver.Write, driver.Permit} {
+		r := driver.Request{Name: kind.String(), Kind: kind, Owner: holdfastOwner, TTL: time.Hour}
+		if kind == driver.Permit {
+			r.Permits, r.Capacity = 1, 2
+		}
+		g, err := store.Try(t.Context(), r)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, g.Hold.TTL = range []time.Duration{0, time.Minute} {
+			holds = append(holds, g.Hold)
+		}
+	}
+	e.Do("CONFIG", "SET", "maxmemory", 1)
+	store.Renew(t.Context(), holds, func(i int, v driver.Validity, err error) {
+		if err != nil || v.TTL < time.Minute {
+			t.Errorf("renewing %s for %v: %+v, %v", holds[i].Kind, holds[i].TTL, v, err)
+		}
+	})
+}

@@ -6,6 +6,10 @@
 // The files in lua/inline are statements that batch.lua includes in several places.
 // The files in lua/rw implement read-write locks, which only the hash layout has.
 // Those in lua/sem, lua/value and lua/latch implement semaphores, values and latches.
+//
+// A server at maxmemory refuses a command that can add data, such as SET, HSET or ZADD, unless
+// the script has already called a write command, even one without effect. Whatever renews,
+// revokes or ends a hold therefore begins with a write such as PEXPIRE or HDEL.
 package script
 
 import (

@@ -16,6 +16,9 @@ local earlier = tonumber(redis.call('GET', KEYS[3]) or '')
 if not earlier and now > tonumber(ARGV[2]) then
   return replicaError(latch) or { 'late', now }
 end
+if count > 0 or earlier then -- a closed latch must be able to open on a full server
+  redis.call('PEXPIRE', KEYS[3], ARGV[6])
+end
 -- A repeated request writes too, so that WAIT covers the first copy.
 redis.call('SET', KEYS[3], string.format('%.0f', earlier or count), 'PX', ARGV[6])
 if earlier then

@@ -112,6 +112,7 @@ end
 -- replaceOwner adds the new field first. Otherwise Redis would delete the empty hash,
 -- and the TTL would be lost.
 local function replaceOwner(key, from, to)
+  redis.call('HDEL', key, to) -- has no effect, but lets a full server accept HSET
   redis.call('HSET', key, to, '1')
   redis.call('HDEL', key, from)
 end

@@ -43,8 +43,16 @@ local function createLock(key, owner, ttl)
   redis.call('SET', key, owner, 'PX', ttl)
 end
 
+-- replaceOwner keeps the TTL. It sets that first, so that a full server accepts SET, and then
+-- again, because PEXPIRE deletes a key whose time is up.
 local function replaceOwner(key, _, to)
-  redis.call('SET', key, to, 'KEEPTTL')
+  local left = redis.call('PTTL', key)
+  if left > 0 then
+    redis.call('PEXPIRE', key, left)
+    redis.call('SET', key, to, 'PX', left)
+  else
+    redis.call('SET', key, to, 'KEEPTTL')
+  end
 end
 
 -- deleteLock removes the owner's hold and reports whether it existed.

@@ -113,6 +113,7 @@ end
 -- repairs the TTLs that Redisson's renewals shorten.
 local function extendOwnHold(l, owner, field, ttl)
   local left = math.max(redis.call('PTTL', recordKey(l, owner)), ttl)
+  redis.call('PEXPIRE', recordKey(l, owner), left) -- first, so that a full server accepts the rest
   if field == owner then
     if redis.call('HGET', l.lock, 'mode') == 'read' then
       redis.call('SET', timeoutKey(l, owner, 1), ownTimeout, 'PX', left)
@@ -122,5 +123,5 @@ local function extendOwnHold(l, owner, field, ttl)
     end
   end
   extendTTL(l.lock, left)
-  return extendTTL(recordKey(l, owner), ttl)
+  return left
 end

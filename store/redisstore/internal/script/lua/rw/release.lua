@@ -75,6 +75,7 @@ local function downgrade(op)
     return not field and 'gone' or revoked and 'revoked' or 'ok'
   end
   local left = math.max(redis.call('PTTL', recordKey(op, op.owner)), 1)
+  redis.call('HDEL', op.lock, op.owner) -- has no effect, but lets a full server accept the rest
   local open = ifAllowed('SET', timeoutKey(op, op.owner, 1), ownTimeout, 'PX', left)
   redis.call('HSET', op.lock, 'mode', open and 'read' or 'write', op.owner, '1')
   redis.call('HDEL', op.lock, field)

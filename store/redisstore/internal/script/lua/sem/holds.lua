@@ -112,7 +112,11 @@ end
 -- the hold has no member. A server that is out of memory allows ZADD only after another write.
 local function extendPermits(s, owner, permits, ttl)
   local member = owner .. ' ' .. permits
-  extendTTL(recordKey(s, owner), ttl)
+  if redis.call('PTTL', recordKey(s, owner)) < ttl then
+    redis.call('PEXPIRE', recordKey(s, owner), ttl)
+  else
+    redis.call('ZREM', s.lock, '') -- has no effect
+  end
   local left = timeLeft(s, member)
   if not left or left >= ttl then
     return left

@@ -6,10 +6,18 @@
 --        3  TTL in ms, or 0 for none
 --        4  publish mode
 
+-- A full server accepts SET only after another write. It may replace a value, which ends or
+-- prolongs a run or a term, but not add one.
+local left = stored and redis.call('PTTL', key) or -2
+if left > 0 then
+  redis.call('PEXPIRE', key, left)
+end
 if stored and string.sub(stored, 1, 19) > ARGV[1] then
   -- This may be a repeated request whose first copy was not replicated. WAIT covers that
   -- copy only if this one writes too.
-  redis.call('SET', key, stored, 'KEEPTTL')
+  if left <= 0 then
+    redis.call('SET', key, stored, 'KEEPTTL')
+  end
   return { 'ok', stored, redis.call('PTTL', key) }
 elseif ARGV[3] == '0' then
   redis.call('SET', key, ARGV[2])
