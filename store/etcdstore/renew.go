@@ -95,6 +95,10 @@ func (s *Store) prolong(ctx context.Context, start time.Time, term uint64, all [
 			n.err = s.move(ctx, start, n)
 		case c.moving, n.entry.Lease != c.lease.id, n.left < n.need && c.lease.seconds != seconds(n.ttl):
 			n.err = s.move(ctx, start, n)
+			// A full cluster grants no lease, but restarts the longer one of an extension.
+			if errors.Is(n.err, driver.ErrFull) && c.lease.seconds > seconds(n.ttl) {
+				n.err = nil
+			}
 		}
 		if n.err == nil && n.left < n.need {
 			due = append(due, n)

@@ -1,0 +1,48 @@
+package etcdstore
+
+import (
+	"testing"
+	"time"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/testutil/etcdtest"
+)
+
+func TestEveryKindOnAFullCluster(t *testing.T) {
+	t.Parallel()
+	server := etcdtest.Start(t, etcdtest.Options{})
+	s, ctx := openStore(t, server.URL(t)), t.Context()
+	var holds []driver.Hold
+	for _, kind := range []driver.Kind{driver.Mutex, driver.Read, driver.Write, driver.Permit} {
+		r := queued(kind.String())
+		if r.Kind = kind; kind == driver.Permit {
+			r.Permits, r.Capacity = 1, 2
+		}
+		holds = append(holds, acquire(t, s, r))
+	}
+	waiter := queued("mutex")
+	wantBusy(t, s, waiter)
+
+	// After an extension, the key's lease is longer than its TTL. It is due again.
+	extended := acquire(t, s, request("extended"))
+	longer := extended
+	longer.TTL += time.Hour
+	check(t, renew(ctx, s, longer))
+	s.claims.update(claimID{extended.Name, extended.Owner}, func(c *claim) { c.lease.expiry = s.clock.Now().Add(time.Minute) })
+	holds = append(holds, extended)
+
+	alarm := &pb.AlarmRequest{Action: pb.AlarmRequest_ACTIVATE, Alarm: pb.AlarmType_NOSPACE}
+	must(pb.NewMaintenanceClient(server.Client(t).ActiveConnection()).Alarm(ctx, alarm))(t)
+	for _, h := range holds {
+		check(t, renew(ctx, s, h))
+		longer := h
+		longer.TTL += 2 * time.Hour
+		wantError(t, renew(ctx, s, longer), driver.ErrFull, "alarm disarm")
+		check(t, renew(ctx, s, h))
+		release(t, s, h)
+	}
+	release(t, s, driver.Hold{Name: waiter.Name, Kind: waiter.Kind, Owner: waiter.Owner})
+	wantEqual(t, "holds", len(must(s.Inspect(ctx, ""))(t)), 0)
+}
