@@ -3,6 +3,8 @@ package sqlitestore_test
 import (
 	"context"
 	"errors"
+	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -28,4 +30,49 @@ func TestBusyStore(t *testing.T) {
 		}
 		return errors.Is(err, sqlitestore.ErrBusy)
 	})
+}
+
+func TestSlowWriterIsNotCalledStopped(t *testing.T) {
+	t.Parallel()
+	dir := tempDir(t)
+	s, writer := open(t, dir), start(t, dir)
+	defer writer.kill()
+	mustTry(t, s, "n", time.Hour)
+	writer.want("ok", "ping")
+	writer.want("ok", "stall")
+	ping := func() error {
+		ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
+		defer cancel()
+		return s.Ping(ctx)
+	}
+	testutil.Eventually(t, "the error names the writer", func() bool {
+		err := ping()
+		if !errors.Is(err, sqlitestore.ErrBusy) || strings.Contains(err.Error(), "is stopped") {
+			t.Fatalf("Ping = %v, want ErrBusy", err)
+		}
+		return strings.Contains(err.Error(), "locked by pid")
+	})
+	if err := writer.cmd.Process.Signal(syscall.SIGSTOP); err != nil {
+		t.Fatal(err)
+	}
+	testutil.Eventually(t, "the error says that the writer is stopped", func() bool {
+		err := ping()
+		return errors.Is(err, driver.ErrUnavailable) && !errors.Is(err, sqlitestore.ErrBusy) && strings.Contains(err.Error(), "which is stopped")
+	})
+}
+
+// A process that gets no CPU time can miss its deadline before it has tried.
+func TestLateRequestIsBusy(t *testing.T) {
+	t.Parallel()
+	s := open(t, tempDir(t))
+	mustTry(t, s, "n", time.Hour)
+	ctx, cancel := context.WithTimeout(t.Context(), 0)
+	defer cancel()
+	if err := s.Ping(ctx); !errors.Is(err, sqlitestore.ErrBusy) {
+		t.Errorf("Ping = %v, want ErrBusy", err)
+	}
+	late := driver.Request{Name: "late", Kind: driver.Mutex, Owner: "client:1", TTL: time.Hour, NotAfter: time.Now().Add(-time.Second)}
+	if _, err := s.Try(t.Context(), late); !errors.Is(err, sqlitestore.ErrBusy) {
+		t.Errorf("Try = %v, want ErrBusy", err)
+	}
 }

@@ -1,10 +1,12 @@
 package sqlitestore
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
 	"syscall"
 
 	"github.com/holdfast-go/holdfast/driver"
@@ -12,9 +14,12 @@ import (
 	codes "modernc.org/sqlite/lib"
 )
 
-// ErrBusy is matched, together with holdfast.ErrUnavailable, by the error of a call that timed
-// out behind other writers, unless one known process blocked it throughout. A retry may succeed.
+// ErrBusy is matched by the error of a call that timed out waiting for the database, unless a
+// stopped process blocks that. The request has not run, and a retry may succeed. The error also
+// matches holdfast.ErrUnavailable, or ErrRefused if the call got its turn just too late.
 var ErrBusy = errors.New("the database is busy")
+
+var errLate = fmt.Errorf("%w %w: %w, and the request's deadline has passed", driver.ErrRefused, driver.ErrTemporary, ErrBusy)
 
 // resultCode returns the primary SQLite result code of err, or 0.
 func resultCode(err error) int {
@@ -101,8 +106,19 @@ func replacedWhileOpening(path string) error {
 }
 
 // lockedError returns the error for a wait for the process pid whose context ended with err.
+// On an overloaded machine, a running process can keep the lock for seconds.
 func lockedError(path string, pid int, err error) error {
-	return &contextError{fmt.Sprintf("%s is locked by pid %d; check whether that process is stopped", path, pid), err}
+	if isStopped(pid) {
+		return &contextError{fmt.Sprintf("%s is locked by pid %d, which is stopped; resume or end that process", path, pid), err}
+	}
+	return &contextError{fmt.Sprintf("%s is locked by pid %d; try again when its write has ended", path, pid), errors.Join(ErrBusy, err)}
+}
+
+// isStopped reports whether a signal or a debugger is known to have stopped a process. Only
+// Linux tells.
+func isStopped(pid int) bool {
+	status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
+	return bytes.Contains(status, []byte("\nState:\tT")) || bytes.Contains(status, []byte("\nState:\tt"))
 }
 
 // busyError returns the error for a wait whose context ended with err, if no single known
@@ -126,5 +142,5 @@ func interrupted(path, action string, err error) error {
 	if errors.Is(err, context.Canceled) {
 		return &contextError{path + ": canceled while " + action, err}
 	}
-	return &contextError{path + ": timed out while " + action, err}
+	return &contextError{path + ": timed out while " + action, errors.Join(ErrBusy, err)}
 }

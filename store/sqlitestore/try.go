@@ -82,7 +82,7 @@ func (sess *session) acquire(ctx context.Context, r driver.Request) (h hold, ttl
 // try makes one attempt. A Busy is not an error here, because its ticket is committed.
 func (c *change) try(r driver.Request) (*driver.Busy, error) {
 	if !r.NotAfter.IsZero() && time.Now().After(r.NotAfter) {
-		return nil, fmt.Errorf("%w %w: the request's deadline has passed", driver.ErrRefused, driver.ErrTemporary)
+		return nil, errLate
 	}
 	if err := c.checkHolders(r); err != nil {
 		return nil, err
