@@ -67,14 +67,10 @@ func TestU6ManyWaitingProcesses(t *testing.T) {
 func testManyWaiters(t *testing.T, url string, n int) {
 	q := newWaitQueue(t, url)
 	q.write("counter", "0\n")
-	// More runs that start at once can get too little CPU to open the store within their limit.
-	const batch = 200
-	for range n / batch {
-		for range batch {
-			q.add(addOne)
-		}
-		q.awaitWaiters()
+	for range n {
+		q.add(addOne)
 	}
+	q.awaitWaiters()
 	start := time.Now()
 	q.release()
 	mayRetry := n >= 1000 && strings.HasPrefix(url, "sqlite:")
@@ -93,15 +89,59 @@ func testManyWaiters(t *testing.T, url string, n int) {
 	}
 }
 
-// A run outwaits a SQLite store that stays busy for longer than the timeout for opening it.
+// A command outwaits a SQLite store that stays busy for longer than the timeout for opening it,
+// and for a request.
 func TestRunWaitsForBusyStore(t *testing.T) {
 	dir := t.TempDir()
 	openClient(t, "sqlite:"+dir)
+	e := newTestEnv(t)
+	start := func(line string) *process {
+		return e.command("env", append([]string{"HOLDFAST_STORE=sqlite:" + dir}, strings.Fields(line)...)...).start()
+	}
+	releasing := start("holdfast run --no-wait releasing -- hold up stop")
+	e.awaitFile("up")
 	stop := testutil.ImitateSQLiteWriters(t, dir)
-	run := newTestEnv(t).holdfast("--store", "sqlite:"+dir, "job", "--", "true").start()
+	e.write("stop", "now")
+	runs := []*process{releasing}
+	for _, line := range []string{
+		"run a -- true", "run --no-wait b -- true", "run --no-wait --shared c -- true", "run --no-wait --limit 2 d -- true",
+		"run --no-wait --every 1h e -- true", "run --no-wait --also f g -- true", "elect h -- true",
+		"acquire --no-wait --ttl 1m i", "latch wait --no-wait j",
+	} {
+		runs = append(runs, start("holdfast "+line))
+	}
 	time.Sleep(7 * time.Second)
 	stop()
-	run.wantExit(0)
+	for _, r := range runs {
+		r.wantExit(0)
+	}
+	if text := releasing.err.String(); text != "" {
+		t.Errorf("the run whose release was delayed printed %q", text)
+	}
+}
+
+// --no-wait is about holders, so runs on different free names all succeed and release them.
+func TestManyRunsWithoutWaiting(t *testing.T) {
+	for _, n := range []int{200, 1000} {
+		t.Run(fmt.Sprint(n), func(t *testing.T) { testManyFreeNames(t, n) })
+	}
+}
+
+func testManyFreeNames(t *testing.T, n int) {
+	e := newTestEnv(t)
+	runs := make([]*process, n)
+	for i := range runs {
+		runs[i] = e.holdfast("--no-wait", fmt.Sprint("job-", i), "--", "true").start()
+	}
+	for _, r := range runs {
+		r.wantExit(0)
+		if text := r.err.String(); text != "" && !strings.Contains(text, "(retrying)") && !t.Failed() {
+			t.Errorf("a run printed %q", text)
+		}
+	}
+	if hs, err := openClient(t, "sqlite:"+e.storeDir()).Holders(t.Context()); len(hs) > 0 || err != nil {
+		t.Errorf("%d locks are still held: %v", len(hs), err)
+	}
 }
 
 // Without the lock updates are lost, which shows that TestCounterUnderTheLock can fail.

@@ -50,14 +50,15 @@ func (r *runner) acquire(ctx context.Context) (g grant, err error) {
 
 // retry starts the wait and calls attempt with a timeout for opening the store. The
 // library does not retry a store that has never replied, so retry does that for the
-// duration of --wait, or for busyTimeout if a SQLite store is only busy.
+// duration of --wait. It also retries a SQLite store that is only busy.
 func (r *runner) retry(ctx context.Context, attempt func(timeout time.Duration) error) error {
 	r.start = time.Now()
 	timeout := openTimeout
 	for failures := 1; ; failures++ {
 		err := attempt(timeout)
-		if errors.Is(err, sqlitestore.ErrBusy) && r.mayReopen() && ctx.Err() == nil {
-			continue // each such attempt has waited for its whole timeout
+		if errors.Is(err, sqlitestore.ErrBusy) && r.outwaitsBusyStore() && ctx.Err() == nil {
+			backoff.Sleep(ctx, backoff.Delay(failures))
+			continue
 		}
 		if !isOutage(err) || r.waitLeft() <= 0 || ctx.Err() != nil {
 			return err
@@ -71,9 +72,11 @@ func (r *runner) retry(ctx context.Context, attempt func(timeout time.Duration) 
 	}
 }
 
-// mayReopen reports whether a run without a limit on its wait may try again to open the store.
-func (r *runner) mayReopen() bool {
-	return r.store == nil && r.flags.wait == 0 && !r.flags.noWait && time.Since(r.start) < busyTimeout
+// outwaitsBusyStore reports whether a run without --wait tries a busy store again. One that
+// is waiting for the lock has no limit, because it may have been doing so for long already.
+func (r *runner) outwaitsBusyStore() bool {
+	waiting := r.store != nil && !r.flags.noWait
+	return r.flags.wait == 0 && (waiting || time.Since(r.start) < busyTimeout)
 }
 
 // waitLeft returns the rest of --wait. It is not positive without the flag.
@@ -146,7 +149,10 @@ func (r *runner) lock(ctx context.Context) ([]*holdfast.Lease, error) {
 	if skip, ok := errors.AsType[*holdfast.NotDueError](err); ok {
 		return nil, r.reportSkipped(skip)
 	}
-	switch {
+	switch held, _ := errors.AsType[*holdfast.HeldError](err); {
+	case held != nil && r.flags.noWait && held.Owner == shortID(r.store.client):
+		// An earlier attempt met a busy database, and is still giving this name back.
+		return nil, fmt.Errorf("lock %q: %w: %w", held.Name, holdfast.ErrUnavailable, sqlitestore.ErrBusy)
 	case errors.Is(err, holdfast.ErrDeadlock):
 		return nil, exit.Errorf(exit.Deadlock, "stopped waiting for lock %q to end a deadlock%s", r.cursor.name(), r.notRun())
 	case ctx.Err() == nil && errors.Is(err, holdfast.ErrHeld):

@@ -15,6 +15,8 @@ import (
 	"github.com/holdfast-go/holdfast/internal/cli/exit"
 	"github.com/holdfast-go/holdfast/internal/cli/output"
 	"github.com/holdfast-go/holdfast/internal/cli/proc"
+	"github.com/holdfast-go/holdfast/internal/clock"
+	"github.com/holdfast-go/holdfast/store/sqlitestore"
 )
 
 // runner implements "holdfast run" and "holdfast elect".
@@ -186,12 +188,42 @@ func (r *runner) releaseUnused(leases []*holdfast.Lease) {
 	}
 }
 
+// release is like unlockAll, but waits for the releases that met a busy database. The client
+// repeats them in the background, which would end with the process.
+func (r *runner) release(leases []*holdfast.Lease) []error {
+	end := time.Now().Add(busyTimeout)
+	for _, l := range leases {
+		end = clock.Earlier(end, l.Deadline())
+	}
+	errs := unlockAll(leases)
+	if !errors.Is(errors.Join(errs...), sqlitestore.ErrBusy) {
+		return errs
+	}
+	ctx, stop := proc.CancelOnSignal(r.sigs)
+	defer stop()
+	ctx, cancel := context.WithDeadline(ctx, end)
+	defer cancel()
+	for i, l := range leases {
+		isOwn := func(h holdfast.Holder) bool { return h.Fingerprint == l.Fingerprint() && !h.Resting }
+		for polls := 1; errors.Is(errs[i], sqlitestore.ErrBusy) && ctx.Err() == nil; polls++ {
+			backoff.Sleep(ctx, backoff.Delay(polls))
+			if hs, err := r.store.client.HoldersOf(ctx, l.Name()); err == nil && !slices.ContainsFunc(hs, isOwn) {
+				errs[i] = nil
+			}
+		}
+	}
+	if _, signaled := proc.CanceledBy(ctx); signaled {
+		r.job.stopping = true // elect must not campaign again
+	}
+	return errs
+}
+
 // finish releases the locks and determines the exit code. If a lock was lost before
 // the command exited, the command ran unprotected. That takes precedence over its
 // own exit code, except with --on-lost warn.
 func (r *runner) finish(leases []*holdfast.Lease, code int, terminated bool) error {
 	result := exit.Silent(code)
-	for i, err := range unlockAll(leases) {
+	for i, err := range r.release(leases) {
 		switch l := leases[i]; {
 		case err == nil:
 			r.out.Emit(output.Event{Event: "released", Name: l.Name(), Token: l.Token()})
