@@ -7,11 +7,13 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
 	"github.com/holdfast-go/holdfast/internal/cli/exit"
 	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
 
 const numWaiters = 50
@@ -118,6 +120,21 @@ func TestRunWaitsForBusyStore(t *testing.T) {
 	if text := releasing.err.String(); text != "" {
 		t.Errorf("the run whose release was delayed printed %q", text)
 	}
+}
+
+// A run that gets no CPU time while it opens the store does not blame the store.
+func TestStarvedRunOpensStoreAgain(t *testing.T) {
+	server := redistest.Start(t, redistest.Spec{})
+	link := redistest.NewLink(t, server.Addr())
+	link.HoldReplies()
+	run := newTestEnv(t).holdfast("--store", "redis://"+link.Addr(), "--no-wait", "job", "--", "true").start()
+	testutil.Eventually(t, "the run has connected", func() bool { return link.Connections() > 0 })
+	run.signal(syscall.SIGSTOP)
+	time.Sleep(6 * time.Second)
+	run.signal(syscall.SIGCONT)
+	time.Sleep(time.Second)
+	link.Resume()
+	run.wantExit(0)
 }
 
 // --no-wait is about holders, so runs on different free names all succeed and release them.

@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/backoff"
 	"github.com/holdfast-go/holdfast/internal/cli/exit"
 	"github.com/holdfast-go/holdfast/internal/cli/output"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/store/sqlitestore"
 )
 
@@ -50,13 +51,13 @@ func (r *runner) acquire(ctx context.Context) (g grant, err error) {
 
 // retry starts the wait and calls attempt with a timeout for opening the store. The
 // library does not retry a store that has never replied, so retry does that for the
-// duration of --wait. It also retries a SQLite store that is only busy.
+// duration of --wait. It also retries if only a SQLite store or this machine is busy.
 func (r *runner) retry(ctx context.Context, attempt func(timeout time.Duration) error) error {
 	r.start = time.Now()
 	timeout := openTimeout
 	for failures := 1; ; failures++ {
 		err := attempt(timeout)
-		if errors.Is(err, sqlitestore.ErrBusy) && r.outwaitsBusyStore() && ctx.Err() == nil {
+		if (errors.Is(err, sqlitestore.ErrBusy) || errors.Is(err, errStarved)) && r.outwaitsBusyStore() && ctx.Err() == nil {
 			backoff.Sleep(ctx, backoff.Delay(failures))
 			continue
 		}
@@ -116,7 +117,10 @@ func (r *runner) open(ctx context.Context, timeout time.Duration) (err error) {
 	if r.flags.breakDeadlock {
 		o.Deadlocks = holdfast.BreakDeadlocks
 	}
-	r.store, err = openStore(ctx, &r.flags.storeFlags, r.out, o)
+	starved := isStarvedDuring(func() { r.store, err = openStore(ctx, &r.flags.storeFlags, r.out, o) })
+	if starved && errors.Is(err, holdfast.ErrUnavailable) {
+		return lockerr.Matching(err, errStarved)
+	}
 	return err
 }
 

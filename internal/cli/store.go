@@ -22,7 +22,7 @@ const (
 	systemStore  = "sqlite:?system=true"
 
 	openTimeout  = 5 * time.Second // for the store's first reply
-	busyTimeout  = time.Minute     // instead, for a run whose SQLite store is busy
+	busyTimeout  = time.Minute     // instead, for a run whose SQLite store or machine is busy
 	closeTimeout = 3 * time.Second // for closing, and for other requests just before exit
 )
 
