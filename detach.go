@@ -95,7 +95,8 @@ func (c *Client) Renew(ctx context.Context, h Handle, ttl time.Duration) (until 
 
 // Release releases a detached lock. It returns [ErrLost] if the handle no longer holds the lock,
 // and then changes nothing. It retries as [Client.Adopt] does, and returns [ErrUnknown] if a
-// repeated request cannot tell a release from a loss.
+// reply was lost and the repeated request finds nothing to release: another client may have
+// adopted or released the lock first.
 func (c *Client) Release(ctx context.Context, h Handle) error {
 	d, _, err := c.openHandle(ctx, h, MutexOptions{})
 	if err == nil {

@@ -3,6 +3,7 @@ package engine
 import (
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
@@ -18,6 +19,9 @@ var (
 
 	errStaleHandle = &LostError{errors.New("the handle no longer holds the lock, which has expired or was " +
 		"released or adopted; check that this is the store that it came from")}
+
+	errReleaseUnknown = fmt.Errorf("%w: a reply was lost, and the handle no longer holds the lock; either this call "+
+		"released it, or it had expired or was released or adopted before", driver.ErrUnknown)
 )
 
 // Detach ends the handle and returns the detached hold. After any error except ErrInvalid, the
@@ -132,7 +136,8 @@ func (e *Engine) RenewDetached(ctx context.Context, h driver.Hold, cfg HoldConfi
 	return v.Sent.Add(v.TTL - cfg.Drift(v.TTL) - v.Early), nil
 }
 
-// ReleaseDetached releases a detached hold. See unlockError for the results.
+// ReleaseDetached releases a detached hold. Only the reply to the request that freed it proves
+// the release, because anyone who has the handle can end the hold without changing its token.
 func (e *Engine) ReleaseDetached(ctx context.Context, h driver.Hold, patience time.Duration) error {
 	reply, unconfirmed, err := Send(ctx, e, patience, func(ctx context.Context) (driver.Released, error) {
 		return e.store.Release(ctx, h)
@@ -142,10 +147,8 @@ func (e *Engine) ReleaseDetached(ctx context.Context, h driver.Hold, patience ti
 		return err
 	case !unconfirmed:
 		return errStaleHandle
-	case reply.Token != h.Token:
-		return driver.ErrUnknown
 	}
-	return nil
+	return errReleaseUnknown
 }
 
 // handleError converts the error of a request for a detached hold.

@@ -175,9 +175,25 @@ func TestTransferAfterLostReply(t *testing.T) {
 		e.noErr(err)
 		h := e.detach(l)
 		c.net.Next(drivertest.Release, drivertest.Fault{LoseReply: true})
-		if e.noErr(c.Release(e.Context(), h)); !e.free("k") {
+		if e.wantErr(c.Release(e.Context(), h), holdfast.ErrUnknown); !e.free("k") {
 			e.Error("the lock is still held")
 		}
+	})
+}
+
+// Adopt and Release keep the token, so an unchanged token does not show who ended the hold.
+func TestResentReleaseOfAUsedHandle(t *testing.T) {
+	inBubble(t, func(e *env) {
+		a, b := e.open(nil), e.open(nil)
+		adopted, released := e.detach(e.lock(a, "adopted", nil)), e.detach(e.lock(a, "released", nil))
+		l, err := b.Adopt(e.Context(), adopted, nil)
+		e.noErr(err)
+		e.noErr(b.Release(e.Context(), released))
+		for _, h := range []holdfast.Handle{adopted, released} {
+			a.net.Next(drivertest.Release, lostReply())
+			e.wantErr(a.Release(e.Context(), h), holdfast.ErrUnknown)
+		}
+		e.unlock(l)
 	})
 }
 

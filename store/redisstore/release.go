@@ -17,7 +17,7 @@ import (
 func (s *Store) Release(ctx context.Context, h driver.Hold) (driver.Released, error) {
 	keys := s.keys.All(h.Name)
 	detached := s.registry.MayBeDetached(h)
-	r, err := s.release(ctx, keys, h)
+	r, err := s.release(ctx, keys, h, detached)
 	if r.Freed && h.Rest == 0 && h.Kind != driver.Permit {
 		s.wakePeers(ctx, keys.Lock)
 	}
@@ -32,7 +32,7 @@ const passedToTicket = -2
 
 // release runs the release script. It sets Released.Token only if the hold was not
 // found, the one case in which the engine needs it.
-func (s *Store) release(ctx context.Context, keys keyspace.LockKeys, h driver.Hold) (driver.Released, error) {
+func (s *Store) release(ctx context.Context, keys keyspace.LockKeys, h driver.Hold, detached bool) (driver.Released, error) {
 	expires := s.registry.Released(h.Owner, h.Rest)
 	channel := keys.Channel
 	s.queue.Cancel(h.Owner)
@@ -80,8 +80,9 @@ func (s *Store) release(ctx context.Context, keys keyspace.LockKeys, h driver.Ho
 		return r, err
 	}
 	// An earlier copy of the request may have released the hold. If the counter still has
-	// the hold's token, no client that uses tokens has acquired the lock since.
-	if r.Token != h.Token {
+	// the hold's token, no client that uses tokens has acquired the lock since. That proves
+	// nothing for a detached hold, which keeps its token when another client adopts it.
+	if detached || r.Token != h.Token {
 		return driver.Released{}, errResent
 	}
 	return driver.Released{Freed: true, Waiters: -1, Unqueued: -1}, nil

@@ -89,6 +89,25 @@ func (e *faultEnv) resetAt(step string, delay delayMode) {
 	e.checkNoLeftovers()
 }
 
+// A user's client resends a request by itself, which the engine cannot see.
+func TestResentReleaseOfAnAdoptedHandle(t *testing.T) {
+	t.Parallel()
+	e := newFaultEnv(t, faultConfig{userClient: &redis.Options{ReadTimeout: waitTimeout}})
+	h, err := e.acquire("k", time.Minute).Detach(t.Context())
+	e.must(err)
+	adopted, err := e.other.Adopt(t.Context(), h, nil)
+	e.must(err)
+	e.link.HoldReplies(e.releaseSHA)
+	release := async(func() error { return e.client.Release(t.Context(), h) })
+	e.link.WaitReply(t, e.releaseSHA)
+	e.link.Reset()
+	e.link.Resume()
+	if err := testutil.Receive(e, "Release", release); !errors.Is(err, holdfast.ErrUnknown) {
+		t.Errorf("Release: %v, want %v", err, holdfast.ErrUnknown)
+	}
+	e.unlock(adopted)
+}
+
 // TestFaultRetryRefused loses the reply to an acquire and refuses the connections on
 // which a user-supplied client retries it. The hold must be released in the background.
 func TestFaultRetryRefused(t *testing.T) {
