@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/clock"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/ownerid"
 )
@@ -37,7 +38,7 @@ func (hd *Handle) Detach(ctx context.Context, patience time.Duration) (driver.Ho
 	t := driver.Transfer{From: h.record, To: ownerid.New(e.clientID), TTL: h.cfg.TTL, Detached: true}
 	ctx, cancel := despiteDetach(ctx)
 	defer cancel()
-	g, err := e.transfer(ctx, t, min(max(h.remaining(e.clock.Now()), 0), patience))
+	g, err := e.transfer(ctx, t, *h.cfg, min(max(h.remaining(e.clock.Now()), 0), patience))
 	if cause := endCause(err); cause != nil {
 		err = cause
 	}
@@ -96,7 +97,7 @@ func (e *Engine) Adopt(ctx context.Context, from driver.Hold, token int64, cfg H
 	err := driver.ErrClosed
 	e.tasks.runAcquisition(func(context.Context) {
 		var g driver.Grant
-		if g, err = e.transfer(ctx, driver.Transfer{From: from, To: r.owner, TTL: cfg.TTL}, patience); err == nil {
+		if g, err = e.transfer(ctx, driver.Transfer{From: from, To: r.owner, TTL: cfg.TTL}, cfg, patience); err == nil {
 			h = r.newHold(g)
 			h.turn.token = min(token, g.Hold.Token)
 			e.queues.setHeld(r.key, h)
@@ -109,9 +110,14 @@ func (e *Engine) Adopt(ctx context.Context, from driver.Hold, token int64, cfg H
 }
 
 // transfer sends t. If it fails but may have run, the reaper releases the new owner.
-func (e *Engine) transfer(ctx context.Context, t driver.Transfer, patience time.Duration) (driver.Grant, error) {
+func (e *Engine) transfer(ctx context.Context, t driver.Transfer, cfg HoldConfig, patience time.Duration) (driver.Grant, error) {
 	g, unconfirmed, err := Send(ctx, e, patience, func(ctx context.Context) (driver.Grant, error) {
-		return e.store.(driver.Transferer).Transfer(ctx, t)
+		suspended := e.clock.Suspended()
+		g, err := e.store.(driver.Transferer).Transfer(ctx, t)
+		if err == nil && t.Detached {
+			_, err = e.keptUntil(g.Validity, suspended, cfg)
+		}
+		return g, err
 	})
 	if err != nil && unconfirmed {
 		now := time.Now()
@@ -126,14 +132,27 @@ func (e *Engine) transfer(ctx context.Context, t driver.Transfer, patience time.
 // RenewDetached raises the remaining time of a detached hold to h.TTL, and returns the time
 // until which the store certainly keeps it.
 func (e *Engine) RenewDetached(ctx context.Context, h driver.Hold, cfg HoldConfig, patience time.Duration) (time.Time, error) {
-	v, _, err := Send(ctx, e, patience, func(ctx context.Context) (v driver.Validity, err error) {
-		e.store.Renew(ctx, []driver.Hold{h}, func(_ int, got driver.Validity, gotErr error) { v, err = got, gotErr })
-		return v, err
+	until, _, err := Send(ctx, e, patience, func(ctx context.Context) (until time.Time, err error) {
+		suspended := e.clock.Suspended()
+		e.store.Renew(ctx, []driver.Hold{h}, func(_ int, v driver.Validity, renewErr error) {
+			if err = renewErr; err == nil {
+				until, err = e.keptUntil(v, suspended, cfg)
+			}
+		})
+		return until, err
 	})
-	if err != nil {
-		return time.Time{}, handleError(err)
+	return until, handleError(err)
+}
+
+// keptUntil returns the system time until which the store certainly keeps a detached hold. A
+// reply that arrives after the TTL confirms nothing, so it counts as missing.
+func (e *Engine) keptUntil(v driver.Validity, suspended time.Duration, cfg HoldConfig) (time.Time, error) {
+	sent := clock.FromSystem(v.Sent, suspended)
+	until := sent.Add(v.TTL - cfg.Drift(v.TTL) - v.Early)
+	if !e.clock.Now().Before(sent.Add(v.TTL)) {
+		return time.Time{}, fmt.Errorf("%w: the reply came too late for a TTL of %v; raise the TTL", driver.ErrUnknown, cfg.TTL)
 	}
-	return v.Sent.Add(v.TTL - cfg.Drift(v.TTL) - v.Early), nil
+	return e.clock.ToSystem(until), nil
 }
 
 // ReleaseDetached releases a detached hold. Only the reply to the request that freed it proves

@@ -197,6 +197,19 @@ func TestResentReleaseOfAUsedHandle(t *testing.T) {
 	})
 }
 
+func TestReplyAfterTheTTLConfirmsNoHandle(t *testing.T) {
+	inBubble(t, func(e *env) {
+		c, short := e.open(nil), &holdfast.MutexOptions{TTL: time.Second}
+		late := drivertest.Fault{After: 2 * time.Second}
+		h := e.detach(e.lock(c, "renewed", short))
+		c.net.Next(drivertest.Renew, late)
+		e.wantErr(errorOf(c.Renew(e.Context(), h, 0)), holdfast.ErrLost)
+
+		c.net.Next(drivertest.Transfer, late)
+		e.wantErr(errorOf(e.lock(c, "detached", short).Detach(e.Context())), holdfast.ErrUnavailable)
+	})
+}
+
 // Nobody has a handle after a failed call, so the lock must not stay held for its TTL.
 func TestFailedTransferReleasesTheLock(t *testing.T) {
 	for _, fault := range []drivertest.Fault{{LoseReply: true}, {LoseRequest: true}, {Before: 2 * time.Second}} {
