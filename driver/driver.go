@@ -202,7 +202,8 @@ type Store interface {
 	// that long to enforce a minimum hold (AtLeast). Renew does not match a tombstone,
 	// and a later Release does not change it.
 	//
-	// The errors are those of Try. A nil error with Freed false means that the owner had
+	// The errors are those of Try, so a release that may have had an effect, or may still
+	// have one, returns ErrUnknown. A nil error with Freed false means that the owner had
 	// nothing to release.
 	Release(ctx context.Context, h Hold) (Released, error)
 

@@ -159,8 +159,7 @@ func TestAcquireArrivesBeforeReleaseReply(t *testing.T) {
 	})
 }
 
-// An Unlock that got no reply can be retried. The retry uses the token to
-// distinguish a completed release from a possible loss.
+// An Unlock that got no reply can be retried. It succeeds whoever has acquired the lock since.
 func TestUnlockAgain(t *testing.T) {
 	otherAcquires := func(release bool) func(*env) {
 		return func(e *env) {
@@ -175,12 +174,11 @@ func TestUnlockAgain(t *testing.T) {
 		first   drivertest.Fault
 		between func(*env) // runs before any release gets a reply
 		after   func(*env) // runs after the background release gets a reply
-		want    error
 	}{
 		{name: "reply lost", first: lostReply()},
 		{name: "request lost", first: lostRequest},
-		{name: "reply lost, another client holds", first: lostReply(), between: otherAcquires(false), want: holdfast.ErrUnknown},
-		{name: "reply lost, another client acquired and released", first: lostReply(), between: otherAcquires(true), want: holdfast.ErrUnknown},
+		{name: "reply lost, another client holds", first: lostReply(), between: otherAcquires(false)},
+		{name: "reply lost, another client acquired and released", first: lostReply(), between: otherAcquires(true)},
 		{name: "confirmed in the background", first: lostReply(), after: otherAcquires(false)},
 		{name: "confirmed after expiry", first: lostRequest, between: func(*env) { time.Sleep(time.Minute) }},
 	} {
@@ -206,11 +204,7 @@ func TestUnlockAgain(t *testing.T) {
 					time.Sleep(2 * time.Second)
 					c.after(e)
 				}
-				if err := l.Unlock(); c.want == nil && err != nil {
-					t.Errorf("second Unlock: %v", err)
-				} else if c.want != nil {
-					e.wantErr(err, c.want)
-				}
+				e.unlock(l)
 				e.wantErr(l.Unlock(), holdfast.ErrNotHeld)
 			})
 		})

@@ -145,10 +145,10 @@ func TestErrors(t *testing.T) {
 		}, []string{"ErrUnavailable"}, []string{"not confirmed"}},
 		{"release unknown", func(e *env, a, b *client) error {
 			l := e.lock(a, "k", nil)
-			a.net.Next(drivertest.Release, lostReply(), lostRequest)
+			a.net.Partition(driver.ErrUnavailable)
 			l.Unlock()
-			synctest.Wait() // let the reaper make its attempt
-			e.lock(b, "k", nil)
+			e.lock(b, "k", nil) // after the expiry
+			a.net.Heal()
 			return l.Unlock()
 		}, []string{"ErrUnknown"}, []string{"fencing token"}},
 		{"invalid", func(e *env, a, b *client) error {

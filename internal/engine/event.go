@@ -88,6 +88,7 @@ func (e *Engine) Notify(ev driver.Event) {
 		}
 		if h := e.holds.find(ev.Name, ev.Owner); h != nil {
 			h.end(cause)
+			h.noteReport()
 		}
 	}
 }

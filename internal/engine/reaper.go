@@ -38,6 +38,8 @@ type pendingRelease struct {
 	minHoldEnd time.Time             // the lock stays held until then
 	onReply    func(driver.Released) // if set, gets the first reply instead of the observer
 
+	release func(context.Context, driver.Hold) (driver.Released, error) // if set, replaces Store.Release
+
 	timer        timerq.Entry[*pendingRelease]
 	failures     int
 	recheckDelay time.Duration
@@ -109,7 +111,11 @@ func (r *reaper) send(p *pendingRelease) {
 	ctx, cancel := context.WithTimeout(p.values, min(r.timeout, max(p.record.TTL/3, time.Millisecond)))
 	request := p.record
 	request.Rest = max(0, p.minHoldEnd.Sub(sent))
-	reply, err := r.store.Release(ctx, request)
+	release := p.release
+	if release == nil {
+		release = r.store.Release
+	}
+	reply, err := release(ctx, request)
 	cancel()
 	now := time.Now()
 	switch {

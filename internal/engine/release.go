@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -12,9 +13,10 @@ import (
 
 // releaseState is the progress of one hold's release. It is guarded by hold.mu.
 type releaseState struct {
-	phase       releasePhase
-	by          *Handle          // the handle whose Unlock sent the release
-	reaperReply *driver.Released // the reply that the reaper got after Unlock failed
+	phase    releasePhase
+	reported bool       // see noteReport
+	by       *Handle    // the handle whose Unlock sent the release
+	again    *rerelease // nil unless the first request has failed
 }
 
 type releasePhase uint8
@@ -26,7 +28,7 @@ const (
 	releaseDone        // confirmed, or left to the reaper
 )
 
-const unlockTimeout = 3 * time.Second
+var unlockLimit = lockerr.Limit{Duration: 3 * time.Second, Setting: "the fixed limit of Unlock"}
 
 // Unlock ends the handle. Unlocking the last handle releases the hold in the store, or
 // passes it to a waiter. Unlocking the last writer of a Write hold downgrades it.
@@ -35,8 +37,12 @@ func (hd *Handle) Unlock() error {
 	hasSuccessor := h.engine.queues.hasSuccessor(h)
 	now := h.engine.clock.Now()
 	h.mu.Lock()
-	retry := hd == h.release.by && h.release.phase == releaseUnconfirmed
-	if hd.unlocked && !retry {
+	if again := h.release.again; hd == h.release.by && h.release.phase == releaseUnconfirmed {
+		h.release.phase = releaseInFlight
+		h.mu.Unlock()
+		return h.releaseAgain(now, again)
+	}
+	if hd.unlocked {
 		h.mu.Unlock()
 		return lockerr.ErrNotHeld
 	}
@@ -63,10 +69,10 @@ func (hd *Handle) Unlock() error {
 		if !h.engine.queues.pass(h, now) {
 			h.discard()
 		}
-	case last && loss != nil && !retry:
+	case last && loss != nil:
 		h.releaseLost(loss)
 	case last:
-		return h.releaseNow(retry)
+		return h.releaseNow(now)
 	case downgrade:
 		return h.downgradeOnUnlock()
 	}
@@ -84,72 +90,89 @@ func (h *hold) removeHandleLocked(hd *Handle) callbacks {
 
 // releaseNow releases the hold and returns Unlock's result. The reaper takes over if
 // the release fails, or if a stray request can still acquire the lock again.
-func (h *hold) releaseNow(retry bool) error {
+func (h *hold) releaseNow(now time.Time) error {
 	mayStray := !h.strayUntil.IsZero() && h.strayUntil.After(time.Now())
-	reply, err := h.sendRelease(retry)
+	limit := unlockLimit
+	if left := h.remaining(now); left < limit.Duration {
+		limit = lockerr.Limit{Duration: left, Setting: "the time until the lease's deadline"}
+	}
+	var reply driver.Released
+	err := h.sendRelease(now, limit, func(ctx context.Context, request driver.Hold) (err error) {
+		reply, err = h.engine.store.Release(ctx, request)
+		return err
+	})
 	if err != nil {
-		h.setPhase(releaseUnconfirmed)
+		err = h.releaseFailed(now, err)
 	} else {
 		h.setPhase(releaseDone)
+		if mayStray {
+			h.engine.reaper.add(time.Now().Add(minRecheckDelay), h.newPendingRelease(nil))
+		}
+		if !reply.Freed {
+			err = errGone
+		}
 	}
-	switch {
-	case err != nil && !retry:
-		h.engine.reaper.add(time.Now(), h.newPendingRelease(h.saveReaperReply))
-	case mayStray:
-		h.engine.reaper.add(time.Now().Add(minRecheckDelay), h.newPendingRelease(nil))
-	}
-	err = h.unlockError(reply, err, retry)
 	h.emit(Released, err)
 	h.untrack(reply)
 	return err
 }
 
-// sendRelease sends one release request, even if the caller's context is done. The
-// first one does not wait past the hold's deadline.
-func (h *hold) sendRelease(retry bool) (reply driver.Released, err error) {
-	e := h.engine
+// releaseFailed passes the hold to the reaper, lets Unlock be called again, and returns its error.
+func (h *hold) releaseFailed(unlocked time.Time, err error) error {
+	again := &rerelease{hold: h, unlocked: unlocked, mayHaveRun: mayHaveRun(err)}
 	h.mu.Lock()
-	saved, deadline := h.release.reaperReply, h.validity.deadline
+	h.release.phase, h.release.again = releaseUnconfirmed, again
 	h.mu.Unlock()
-	if saved != nil {
-		return *saved, nil
-	}
-	now := e.clock.Now()
-	request := h.record
-	request.Rest = max(0, h.cfg.MinHold-now.Sub(h.granted))
-	timeout := unlockTimeout
-	if !retry {
-		timeout = min(timeout, deadline.Sub(now))
-	}
-	ran := e.tasks.run(func() {
-		ctx := e.timers.WithTimeout(h.values, timeout)
-		defer ctx.Stop()
-		reply, err = e.store.Release(ctx, request)
-		err = explainTimeout(err, ctx.Err(), timeout, "")
-	})
-	if !ran {
-		err = driver.ErrClosed
-	}
-	return reply, err
+	p := h.newPendingRelease(func(driver.Released) {})
+	p.release = again.send
+	h.engine.reaper.add(time.Now(), p)
+	return releaseError(err)
 }
 
-// unlockError interprets the outcome of a release request.
-//
-// If the first release finds no hold, the lock was lost. If a retry finds none, the
-// first release may have succeeded. An unchanged token then shows that no other owner
-// with a token has acquired the lock since.
-func (h *hold) unlockError(reply driver.Released, err error, retry bool) error {
-	switch {
-	case errors.Is(err, driver.ErrUnknown):
-		return fmt.Errorf("%w: the release was not confirmed, so the lock may stay held until it expires: %v", driver.ErrUnavailable, err)
-	case err != nil:
-		return lockerr.FromStore(err)
-	case !reply.Freed && !retry:
-		return errGone
-	case !reply.Freed && reply.Token != h.record.Token:
-		return driver.ErrUnknown
+// releaseAgain returns the result of an Unlock that follows a failed one.
+func (h *hold) releaseAgain(now time.Time, again *rerelease) error {
+	err := h.sendRelease(now, unlockLimit, again.confirm)
+	if replied, _ := again.progress(); replied && err == driver.ErrClosed {
+		err = nil // the reaper got the reply before Close ended
 	}
-	return nil
+	if err != nil {
+		h.setPhase(releaseUnconfirmed)
+		err = releaseError(err)
+	} else {
+		h.setPhase(releaseDone)
+		err = again.result()
+	}
+	h.emit(Released, err)
+	return err
+}
+
+// sendRelease calls send with a release request, even if the caller's context is done.
+func (h *hold) sendRelease(now time.Time, limit lockerr.Limit, send func(context.Context, driver.Hold) error) error {
+	request := h.record
+	request.Rest = max(0, h.cfg.MinHold-now.Sub(h.granted))
+	err := driver.ErrClosed
+	h.engine.tasks.run(func() {
+		ctx := h.engine.timers.WithTimeout(h.values, limit.Duration)
+		defer ctx.Stop()
+		err = limit.Explain(ctx, send(ctx, request))
+	})
+	return err
+}
+
+// releaseError returns Unlock's error for a release request that failed.
+func releaseError(err error) error {
+	if errors.Is(err, driver.ErrUnknown) {
+		return fmt.Errorf("%w: the release was not confirmed, so the lock may stay held until it expires: %w",
+			driver.ErrUnavailable, &undecidedError{lockerr.StoreError{Err: err}})
+	}
+	return lockerr.FromStore(err)
+}
+
+// undecidedError does not match ErrUnknown, which tells the caller that a retry cannot help.
+type undecidedError struct{ lockerr.StoreError }
+
+func (e *undecidedError) Is(target error) bool {
+	return target != driver.ErrUnknown && e.StoreError.Is(target)
 }
 
 // releaseLost passes a lost hold to the reaper, because the store may still have it.
@@ -185,17 +208,16 @@ func (h *hold) newPendingRelease(onReply func(driver.Released)) *pendingRelease 
 	}
 }
 
+// noteReport records that the store has reported a loss or a revocation. The hold's cause
+// omits one that comes during the release.
+func (h *hold) noteReport() {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.release.reported = true
+}
+
 func (h *hold) setPhase(p releasePhase) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.release.phase = p
-}
-
-// saveReaperReply keeps the reaper's reply for a repeated Unlock.
-func (h *hold) saveReaperReply(r driver.Released) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	if h.release.reaperReply == nil {
-		h.release.reaperReply = &r
-	}
 }

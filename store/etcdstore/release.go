@@ -49,7 +49,9 @@ func (s *Store) release(ctx context.Context, h driver.Hold, c claim) (freed bool
 		}
 	}
 	if c.unanswered > 0 {
-		err = s.etcd.Revoke(ctx, c.lease.id)
+		if err = s.etcd.Revoke(ctx, c.lease.id); err != nil && freed {
+			err = fmt.Errorf("%w: %v", driver.ErrUnknown, err) // no other error allows for the deletion
+		}
 	}
 	return freed, err
 }

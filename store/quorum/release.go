@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/store/quorum/internal/protocol"
 )
 
@@ -24,10 +25,11 @@ func (s *Store) Release(ctx context.Context, h driver.Hold) (driver.Released, er
 	}))
 	select {
 	case v := <-results:
-		if v.Err == nil {
-			s.holds.remove(d)
+		if v.Err != nil { // some nodes may have released the hold, and the others will in the background
+			return v.Released, lockerr.Matching(s.driverError(v.Err), driver.ErrUnknown)
 		}
-		return v.Released, s.driverError(v.Err)
+		s.holds.remove(d)
+		return v.Released, nil
 	case <-ctx.Done():
 		return driver.Released{}, fmt.Errorf("%w: %w", driver.ErrUnknown, ctx.Err())
 	case <-s.closed:

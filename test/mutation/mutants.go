@@ -177,13 +177,13 @@ var mutants = []mutant{
 		{engine + "waiter.go", "valuesOf(ctx)", "ctx"},
 	}},
 	{"an unconfirmed release is not retried", []edit{
-		{engine + "release.go", "h.engine.reaper.add(time.Now(), h.newPendingRelease(h.saveReaperReply))", ""},
+		{engine + "release.go", "p.release = again.send\n\th.engine.reaper.add(time.Now(), p)", "_ = p"},
 	}},
 	{"a repeated Unlock ignores a newer token", []edit{
-		{engine + "release.go", "case !reply.Freed && reply.Token != h.record.Token:", "case false:"},
+		{engine + "rerelease.go", "case !mayHaveRun, h.tokenShowsFaultLocked(reply.Token, r.unlocked):", "case false:"},
 	}},
 	{"a release that found no hold succeeds", []edit{
-		{engine + "release.go", "case !reply.Freed && !retry:", "case false:"},
+		{engine + "release.go", "if !reply.Freed {", "if false {"},
 	}},
 	{"locks are reentrant by default", []edit{
 		{"mutex.go", "!m.opts.Reentrant || ", ""},
@@ -258,7 +258,7 @@ var mutants = []mutant{
 		{"internal/timerq/timer.go", "t.fire()\n", "_ = t\n"},
 	}},
 	{"Unlock does not time out", []edit{
-		{engine + "release.go", "WithTimeout(h.values, timeout)", "WithTimeout(h.values, timeout+time.Hour)"},
+		{engine + "release.go", "WithTimeout(h.values, limit.Duration)", "WithTimeout(h.values, limit.Duration+time.Hour)"},
 	}},
 	{"renewals are not batched", []edit{
 		{engine + "validity.go", "return c.BaseTTL / 6", "return 0"},
