@@ -131,8 +131,9 @@ func (c *Client) Ping(ctx context.Context) error {
 	if !ok {
 		return nil
 	}
+	start := time.Now()
 	if err := s.Ping(ctx); err != nil {
-		return wrap(op, "", requestError(ctx, err))
+		return wrap(op, "", requestError(ctx, lockerr.Explain(ctx, start, err)))
 	}
 	c.engine.MarkContacted()
 	return nil

@@ -5,8 +5,10 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
 // A Finding is the result of one check of a store. It has the name of the Check, a
@@ -39,8 +41,9 @@ func (c *Client) Diagnose(ctx context.Context) ([]Finding, error) {
 	findings := []Finding{{Check: "settings", Severity: Fine, Found: "the " + c.profile.Name + " store has no settings that could lose locks"}}
 	if doctor, ok := c.store.(driver.Doctor); ok {
 		var err error
+		start := time.Now()
 		if findings, err = doctor.Diagnose(ctx); err != nil {
-			return nil, wrapContext(ctx, op, "", requestError(ctx, err))
+			return nil, wrapContext(ctx, op, "", requestError(ctx, lockerr.Explain(ctx, start, err)))
 		}
 	}
 	if !slices.ContainsFunc(findings, func(f Finding) bool { return f.Check == driver.ProbeCheck }) {

@@ -156,13 +156,13 @@ func (e *Election) publish(ctx context.Context, l *Lease, value string) error {
 	r.Host, r.PID = c.hostAndPID()
 	patience := func() time.Duration { return max(time.Until(l.Deadline()), 0) }
 	old, err := c.records.Get(ctx, r.Name, patience())
-	if err = cmp.Or(err, old.Check(record.Election)); err != nil {
+	if err = cmp.Or(lockerr.Attribute(err, lockerr.DeadlineSetting), old.Check(record.Election)); err != nil {
 		return err
 	}
 	res, err := c.records.Put(ctx, r, r.Version, record.IdleTTL, patience())
 	switch {
 	case err != nil:
-		return err
+		return lockerr.Attribute(err, lockerr.DeadlineSetting)
 	case h.Err() != nil:
 		return fmt.Errorf("%w: the lease ended before its value was published: %v", ErrUnavailable, h.Err())
 	case !res.Written:

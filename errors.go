@@ -90,6 +90,7 @@ type HeldError struct {
 	Deadlock *Deadlock
 
 	cause error
+	limit string // the setting that ended the wait, if any
 }
 
 // Error names the lock and its holder.
@@ -136,6 +137,9 @@ func (e *HeldError) Error() string {
 	if e.Waited > 0 {
 		fmt.Fprintf(&b, ", waited %v", e.Waited.Round(time.Millisecond))
 	}
+	if e.limit != "" {
+		fmt.Fprintf(&b, " (%s)", e.limit)
+	}
 	if e.cause != nil && e.cause != context.DeadlineExceeded { // Wait may have passed, not a context
 		fmt.Fprintf(&b, ": %v", e.cause)
 	}
@@ -180,15 +184,39 @@ func wrap(op, name string, err error) error {
 
 // wrapContext is like wrap, but an error that reports the end of ctx needs no sentinel.
 func wrapContext(ctx context.Context, op, name string, err error) error {
-	if err != nil && errors.Is(err, ctx.Err()) {
-		return &opError{op: op, name: name, err: err}
+	if _, held := err.(*HeldError); held || err == nil || !errors.Is(err, ctx.Err()) {
+		return wrap(op, name, err)
 	}
-	return wrap(op, name, err)
+	if limit := lockerr.LimitOf(ctx); ctx.Err() == context.DeadlineExceeded && !strings.Contains(err.Error(), limit.Setting) {
+		err = limit.GaveUp(err)
+	}
+	return &opError{op: op, name: name, err: err}
+}
+
+// explainWait names the limit in the error of a wait that ctx or wait has ended. It leaves a
+// store's error at the deadline of ctx to wrapContext.
+func explainWait(ctx context.Context, name string, wait lockerr.Limit, err error) error {
+	if ctx.Err() != nil {
+		wait = lockerr.LimitOf(ctx)
+	}
+	if e, ok := err.(*engine.HeldError); ok && e.Cause == context.DeadlineExceeded {
+		held := wrap("", name, err).(*HeldError)
+		held.limit = wait.Setting
+		return held
+	}
+	if ctx.Err() == nil && errors.Is(err, context.DeadlineExceeded) {
+		return wait.GaveUp(err)
+	}
+	return err
 }
 
 // requestError converts the error of a store request that ran under the caller's ctx.
 func requestError(ctx context.Context, err error) error {
-	return lockerr.WithContextError(lockerr.FromStore(err), ctx.Err())
+	ctxErr := ctx.Err()
+	if deadline, ok := ctx.Deadline(); ok && ctxErr == nil && !time.Now().Before(deadline) {
+		ctxErr = context.DeadlineExceeded // a socket has noticed first
+	}
+	return lockerr.WithContextError(lockerr.FromStore(err), ctxErr)
 }
 
 type opError struct {

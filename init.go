@@ -3,6 +3,7 @@ package holdfast
 import (
 	"context"
 	"errors"
+	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
@@ -45,8 +46,9 @@ func (c *Client) initStore(ctx context.Context, o InitOptions) error {
 		return lockerr.Invalid("InitOptions.NewQuorum applies only to a quorum; leave it unset")
 	}
 	if prepares {
+		start := time.Now()
 		if err := s.Init(ctx, o); err != nil {
-			return requestError(ctx, err)
+			return requestError(ctx, lockerr.Explain(ctx, start, err))
 		}
 	}
 	if quorum {

@@ -2,11 +2,11 @@ package holdfast
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/ownerid"
 )
 
@@ -85,16 +85,13 @@ func (c *Client) inspect(ctx context.Context, name string) ([]driver.Holding, er
 
 // query runs a request that only reads, within the client's timeout.
 func query[T any](ctx context.Context, c *Client, request func(context.Context) ([]T, error)) ([]T, error) {
-	reqCtx, cancel := context.WithTimeout(ctx, c.opts.Timeout)
-	defer cancel()
-	start := time.Now()
-	found, err := request(reqCtx)
-	if reqCtx.Err() != nil && errors.Is(err, ErrUnknown) { // a read has no outcome to be unsure of
-		waited := min(time.Since(start), c.opts.Timeout)
-		err = fmt.Errorf("%w: no reply within %v", ErrUnavailable, waited.Round(time.Millisecond))
-	}
+	var found []T
+	err := c.engine.RequestLimit().Do(ctx, func(ctx context.Context) (err error) {
+		found, err = request(ctx)
+		return err
+	})
 	if err != nil {
-		return nil, requestError(ctx, err)
+		return nil, requestError(ctx, lockerr.ForRead(err))
 	}
 	c.engine.MarkContacted()
 	return found, nil

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/engine"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/record"
 )
@@ -108,9 +109,13 @@ func (l *Latch) wait(ctx context.Context) error {
 	start, records, patience := time.Now(), l.client.records, l.patience()
 	// As with a lock, LatchOptions.Wait does not interrupt the first attempt.
 	first, err := records.ReadLatch(ctx, l.name, cmp.Or(l.opts.Patience, l.opts.Wait, patience))
+	if l.opts.Patience == 0 && l.opts.Wait > 0 {
+		err = lockerr.Attribute(err, lockerr.WaitSetting)
+	}
 	if err != nil || first.Count == 0 {
 		return err
 	}
+	caller, wait := ctx, lockerr.Limit{Duration: l.opts.Wait, Setting: lockerr.WaitSetting}
 	if l.opts.Wait > 0 {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithDeadline(ctx, start.Add(l.opts.Wait))
@@ -121,9 +126,12 @@ func (l *Latch) wait(ctx context.Context) error {
 	for r, err := range records.Follow(ctx, records.LatchSource(l.name), patience) {
 		switch {
 		case err != nil && ctx.Err() != nil && !isStoreError(err):
-			return &HeldError{Name: l.name, Kind: string(record.Latch), Count: int(count), Waited: time.Since(start), cause: err}
+			held := explainWait(caller, l.name, wait, &engine.HeldError{Kind: string(record.Latch), Waited: time.Since(start), Cause: err})
+			closed := wrap("", l.name, held).(*HeldError)
+			closed.Count = int(count)
+			return closed
 		case err != nil:
-			return err
+			return explainWait(caller, l.name, wait, err)
 		case r.Count == 0 || r.Round != 0 && r.Round != first.Round:
 			return nil
 		}

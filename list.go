@@ -2,8 +2,10 @@ package holdfast
 
 import (
 	"context"
+	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
 // A Listing is the result of [Client.List].
@@ -32,9 +34,10 @@ func (c *Client) List(ctx context.Context) (Listing, error) {
 		hs, err := c.inspect(ctx, "")
 		return Listing{Holders: newHolders(hs)}, wrap(op, "", err)
 	}
+	start := time.Now()
 	found, err := lister.List(ctx, c.opts.Timeout)
 	if err != nil {
-		return Listing{}, wrap(op, "", requestError(ctx, err))
+		return Listing{}, wrap(op, "", requestError(ctx, lockerr.Explain(ctx, start, err)))
 	}
 	c.engine.MarkContacted()
 	list := Listing{Holders: newHolders(found.Holdings), Omitted: found.Omitted}

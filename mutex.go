@@ -1,6 +1,7 @@
 package holdfast
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -18,7 +19,8 @@ type Mutex struct {
 	kind   driver.Kind // other than Mutex inside an RWMutex or a Semaphore
 	opts   MutexOptions
 
-	permits, limit int // for driver.Permit only
+	permits, limit int    // for driver.Permit only
+	waitSetting    string // what opts.Wait comes from, unless the caller has set it
 }
 
 // Mutex returns the mutex with the given name. Nil options select the defaults. It sends
@@ -111,7 +113,7 @@ func (m *Mutex) acquireOrReenter(ctx context.Context, acquire acquireFunc) (_ *L
 	}
 	h, err := acquire(engine.Key{Name: m.name, Kind: m.kind}, cfg)
 	if err != nil {
-		return nil, false, err
+		return nil, false, explainWait(ctx, m.name, lockerr.Limit{Duration: m.opts.Wait, Setting: cmp.Or(m.waitSetting, lockerr.WaitSetting)}, err)
 	}
 	return c.newLease(h.Values(), h), false, nil
 }

@@ -128,7 +128,7 @@ func (o *Once) Start(ctx context.Context) (*Run, error) {
 func (o *Once) TryStart(ctx context.Context) (*Run, error) {
 	run, err := o.start(ctx, false)
 	if held, ok := err.(*HeldError); ok && ctx.Err() == nil && held.cause == context.DeadlineExceeded {
-		held.cause = nil // the caller set no limit
+		held.cause, held.limit = nil, "" // the caller set no limit
 	}
 	return run, o.wrap(ctx, err)
 }
@@ -146,15 +146,15 @@ func (o *Once) start(ctx context.Context, wait bool) (*Run, error) {
 		return nil, err
 	}
 	lock, records := o.lock, o.lock.client.records
-	patience := cmp.Or(lock.opts.Patience, lock.opts.Wait, lock.opts.effectiveTTL())
-	if limit := lock.opts.Wait; limit > 0 && (patience < 0 || patience > limit) {
-		patience = limit
+	patience, setting := cmp.Or(lock.opts.Patience, lock.opts.Wait, lock.opts.effectiveTTL()), lockerr.PatienceSetting
+	if limit := lock.opts.Wait; limit > 0 && (patience < 0 || patience >= limit) {
+		patience, setting = limit, lockerr.WaitSetting
 	}
 	if !wait {
-		lock.opts.Wait, patience = startWindow, 0
+		lock.opts.Wait, lock.waitSetting, patience = startWindow, "the fixed limit for a run that does not wait", 0
 	}
 	last, err := records.Get(ctx, lock.name, patience)
-	if err = cmp.Or(err, o.checkDue(last)); err != nil {
+	if err = cmp.Or(lockerr.Attribute(err, setting), o.checkDue(last)); err != nil {
 		return nil, err
 	}
 	l, err := o.lockWhileDue(ctx, &lock)
@@ -208,7 +208,7 @@ func (o *Once) recordStart(ctx context.Context, l *Lease, last record.Record) (*
 	for {
 		r.Version = last.NextVersion()
 		res, err := c.records.Put(ctx, r, last.Version, o.period+runRetention, max(time.Until(l.Deadline()), 0))
-		if res.Written {
+		if err = lockerr.Attribute(err, lockerr.DeadlineSetting); res.Written {
 			l.inseparable = true
 			return &Run{Lease: l, record: r, started: time.Now()}, nil
 		}

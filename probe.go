@@ -95,11 +95,12 @@ func (c *Client) renewOnce(ctx context.Context, leases []*Lease) error {
 	for i, l := range leases {
 		holds[i] = *l.handle.Record()
 	}
-	reqCtx, cancel := context.WithTimeout(ctx, c.opts.Timeout)
+	start := time.Now()
+	reqCtx, cancel := c.engine.RequestLimit().Context(ctx)
 	defer cancel()
 	c.store.Renew(reqCtx, holds, func(i int, _ driver.Validity, err error) {
 		if err != nil {
-			errs[i] = wrap("renew", holds[i].Name, requestError(ctx, err))
+			errs[i] = wrap("renew", holds[i].Name, requestError(ctx, lockerr.Explain(reqCtx, start, err)))
 		}
 	})
 	return cmp.Or(errs...)

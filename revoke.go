@@ -121,9 +121,10 @@ func (c *Client) breakHold(ctx context.Context, h driver.Holding, o *RevokeOptio
 	case h.Revoked && !o.Now:
 		return nil
 	}
-	reqCtx, cancel := context.WithTimeout(ctx, c.opts.Timeout)
-	defer cancel()
-	switch err := c.store.(driver.Breaker).Break(reqCtx, h.Name, h.Owner, h.Token, o.Now); {
+	err := c.engine.RequestLimit().Do(ctx, func(ctx context.Context) error {
+		return c.store.(driver.Breaker).Break(ctx, h.Name, h.Owner, h.Token, o.Now)
+	})
+	switch {
 	case err == nil:
 		return nil
 	case errors.Is(err, driver.ErrGone):

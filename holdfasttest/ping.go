@@ -2,13 +2,12 @@ package holdfasttest
 
 import (
 	"context"
-	"fmt"
 	"time"
 
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
 	"github.com/holdfast-go/holdfast/internal/engine"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
 // pinger sends Ping through the simulated network, so that a health check sees faults.
@@ -26,11 +25,9 @@ func newPinger(net *drivertest.Faulty, o *holdfast.Options) pinger {
 
 // Ping implements driver.Pinger. A memory store that replies can always grant locks.
 func (p pinger) Ping(ctx context.Context) error {
-	reqCtx, cancel := context.WithTimeout(ctx, p.timeout)
-	defer cancel()
-	_, err := p.Inspect(reqCtx, "ping")
-	if err != nil && reqCtx.Err() != nil && ctx.Err() == nil {
-		return fmt.Errorf("%w: no reply within %v", driver.ErrUnavailable, p.timeout)
-	}
-	return err
+	limit := lockerr.Limit{Duration: p.timeout, Setting: lockerr.LocalRequestSetting}
+	return lockerr.ForRead(limit.Do(ctx, func(ctx context.Context) error {
+		_, err := p.Inspect(ctx, "ping")
+		return err
+	}))
 }

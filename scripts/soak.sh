@@ -6,7 +6,7 @@
 set -euo pipefail
 source "$(dirname "$0")/common.sh"
 
-areas=(core sqlite redis servers quorum postgres mysql zookeeper etcd fence chaos cli console schedulers packages cases compat interop bench mutants model platforms)
+areas=(core sqlite redis servers quorum postgres mysql zookeeper etcd fence chaos cli console schedulers packages cases network compat interop bench mutants model platforms)
 [ $# -gt 0 ] || set -- "${areas[@]}"
 for area in "$@"; do
   [[ " ${areas[*]} " == *" $area "* ]] || die "unknown area \"$area\": expected one of ${areas[*]}"
@@ -67,6 +67,7 @@ run_area() {
     schedulers) try_install "${STORE_SERVERS[@]}" && gotest "${flags[@]}" ./scheduler/... ;;
     packages) try_install git make dpkg rpm man && gotest "${flags[@]}" ./test/packages ;;
     cases) try_install_servers && gotest "${flags[@]}" ./test/cases/... ;;
+    network) try_install "${STORE_SERVERS[@]}" && gotest "${flags[@]}" ./test/network ;;
     compat) try_install git "${STORE_SERVERS[@]}" && gotest "${flags[@]}" -parallel 8 ./test/compat/... ;;
     interop) try_install redis-server zookeeper etcd etcdctl python3 node npm javac mvn faketime && (cd interop && gotest "${flags[@]}" -parallel 8 ./...) ;;
     bench) try_install "${STORE_SERVERS[@]}" javac mvn && (cd bench && gotest "${flags[@]}" ./...) ;;

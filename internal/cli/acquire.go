@@ -109,7 +109,7 @@ func (r *runner) open(ctx context.Context, timeout time.Duration) (err error) {
 	if r.store != nil {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, timeout)
+	ctx, cancel := openLimit(timeout).Context(ctx)
 	defer cancel()
 	// A nested run may only read, which a store that cannot grant locks still allows.
 	mayBorrow := slices.ContainsFunc(r.held, func(o outerLock) bool { return slices.Contains(r.cursor.names, o.Name) })
@@ -170,7 +170,16 @@ func (r *runner) lock(ctx context.Context) ([]*holdfast.Lease, error) {
 	case errors.Is(err, holdfast.ErrKind):
 		return nil, r.kindError(r.cursor.name(), err)
 	}
-	return leases, err
+	return leases, withFlagLimits(err, "one --ttl")
+}
+
+// withFlagLimits names the limits in a library error by their flags.
+func withFlagLimits(err error, patience string) error {
+	if err == nil {
+		return nil
+	}
+	text := strings.NewReplacer(lockerr.WaitSetting, "the rest of --wait", lockerr.PatienceSetting, patience).Replace(err.Error())
+	return lockerr.Matching(errors.New(text), err)
 }
 
 // optionFlags names the flags in the library's errors about options.

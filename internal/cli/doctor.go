@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/cli/exit"
 	"github.com/holdfast-go/holdfast/internal/cli/output"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
 )
 
@@ -76,7 +77,7 @@ func (in *inspector) printFindings(findings []holdfast.Finding) error {
 }
 
 func (in *inspector) runChecks(ctx context.Context) (findings []holdfast.Finding, err error) {
-	ctx, cancel := context.WithTimeout(ctx, diagnoseTimeout)
+	ctx, cancel := lockerr.Limit{Duration: diagnoseTimeout, Setting: "the fixed limit of doctor"}.Context(ctx)
 	defer cancel()
 	err = in.withStore(ctx, func() error {
 		findings, err = in.store.client.Diagnose(ctx)

@@ -182,7 +182,7 @@ func (l *latcher) awaitOpen(ctx context.Context) (count int, err error) {
 	if held, ok := errors.AsType[*holdfast.HeldError](err); ok && ctx.Err() == nil {
 		return held.Count, nil
 	}
-	return 0, err
+	return 0, withFlagLimits(err, "the fixed limit for retries")
 }
 
 // showProgress is like startProgress, but reports the count.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/cli/output"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
 	_ "github.com/holdfast-go/holdfast/store/etcdstore"     // etcd:
 	_ "github.com/holdfast-go/holdfast/store/memstore"      // memory:
@@ -26,6 +27,10 @@ const (
 	closeTimeout = 3 * time.Second // for closing, and for other requests just before exit
 )
 
+func openLimit(d time.Duration) lockerr.Limit {
+	return lockerr.Limit{Duration: d, Setting: "the command's limit for opening the store"}
+}
+
 // store is an open store and its description for messages.
 type store struct {
 	client     *holdfast.Client
@@ -43,7 +48,7 @@ func openStore(ctx context.Context, f *storeFlags, out *output.Printer, o holdfa
 	if storeurl.HasPassword(url) {
 		f.warnAboutPassword(out)
 	}
-	ctx, cancel := context.WithTimeout(ctx, openTimeout)
+	ctx, cancel := openLimit(openTimeout).Context(ctx)
 	defer cancel()
 	if o.Observer == nil {
 		o.Observer = newObserver(out)

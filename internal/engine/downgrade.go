@@ -59,12 +59,9 @@ func (h *hold) sendDowngrade(ctx context.Context) error {
 	}
 	err := driver.ErrClosed
 	e.tasks.run(func() {
-		timeout := h.cfg.requestTimeout(e.timeout)
-		reqCtx, cancel := context.WithTimeout(ctx, timeout)
-		defer cancel()
-		if err = store.Downgrade(reqCtx, h.record); ctx.Err() == nil {
-			err = explainTimeout(err, reqCtx.Err(), timeout, "")
-		}
+		err = e.holdLimit(h.cfg.requestTimeout(e.timeout)).Do(ctx, func(ctx context.Context) error {
+			return store.Downgrade(ctx, h.record)
+		})
 	})
 	if cause := endCause(err); cause != nil {
 		h.end(cause)

@@ -2,8 +2,6 @@ package engine
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
@@ -42,20 +40,24 @@ func (h *hold) heldError(cause error) *HeldError {
 	return &HeldError{Kind: h.record.Kind.String(), Owner: ownerid.Short(h.record.Owner), Until: h.expiry(), Cause: cause}
 }
 
-// explainTimeout adds the limit to the error of a request whose context timed out. It
-// returns the store's replies unchanged, however late they are.
-func explainTimeout(err, ctxErr error, limit time.Duration, note string) error {
-	if err == nil || ctxErr != context.DeadlineExceeded ||
-		!errors.Is(err, driver.ErrUnknown) && !errors.Is(err, driver.ErrUnavailable) {
-		return err
+// RequestLimit returns the limit of a request that does not concern a lease.
+func (e *Engine) RequestLimit() lockerr.Limit {
+	if e.profile.Clock == driver.SharedClock { // the URLs of local stores have no timeout
+		return lockerr.Limit{Duration: e.timeout, Setting: lockerr.LocalRequestSetting}
 	}
-	return fmt.Errorf("no reply within %v%s: %w", round(limit), note, err)
+	return lockerr.Request(e.timeout)
 }
 
-// round shortens a duration for a message.
-func round(d time.Duration) time.Duration {
-	if d < time.Millisecond {
-		return d
+// explainTimeout adds the limit to the error of a request that timed out. The timeout is a
+// result of requestTimeout, and the only deadline of ctx.
+func (e *Engine) explainTimeout(ctx context.Context, timeout time.Duration, err error) error {
+	return e.holdLimit(timeout).Explain(ctx, err)
+}
+
+// holdLimit names a result of requestTimeout.
+func (e *Engine) holdLimit(timeout time.Duration) lockerr.Limit {
+	if timeout < e.timeout {
+		return lockerr.Limit{Duration: timeout, Setting: "a third of the TTL"}
 	}
-	return d.Round(time.Millisecond)
+	return e.RequestLimit()
 }

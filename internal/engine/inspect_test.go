@@ -58,14 +58,14 @@ func TestInspectUnresponsiveStore(t *testing.T) {
 		a.net.Partition(nil)
 		_, err := a.Holder(e.Context(), "k")
 		e.wantErr(err, holdfast.ErrUnavailable)
-		if want := `look up "k": store unreachable: no reply within 2s`; err.Error() != want {
+		if want := `look up "k": store unreachable: no reply within 2s, the request timeout (Options.Timeout)`; err.Error() != want {
 			t.Errorf("Holder error = %v, want %s", err, want)
 		}
 		ctx, cancel := context.WithTimeout(e.Context(), time.Second)
 		defer cancel()
 		_, err = a.Holder(ctx, "k")
 		e.wantErr(err, context.DeadlineExceeded)
-		if want := `look up "k": store unreachable: no reply within 1s`; err.Error() != want {
+		if want := `look up "k": store unreachable: no reply within 1s, the deadline of the caller's context`; err.Error() != want {
 			t.Errorf("Holder error = %v, want %s", err, want)
 		}
 		a.net.Heal()

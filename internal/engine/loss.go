@@ -75,9 +75,9 @@ func (h *hold) describePauseLocked(now time.Time) string {
 	case max(suspended, paused) < h.timing().TTL/10:
 		return ""
 	case suspended >= paused:
-		return clock.DescribeSuspend(round(suspended))
+		return clock.DescribeSuspend(lockerr.Round(suspended))
 	}
-	return fmt.Sprintf("the process was paused or stalled for at least %v", round(paused))
+	return fmt.Sprintf("the process was paused or stalled for at least %v", lockerr.Round(paused))
 }
 
 // lossLocked returns an ErrLost if another owner may have acquired the lock by now. A
@@ -90,7 +90,7 @@ func (h *hold) lossLocked(now time.Time) error {
 	case late < 0:
 		return nil
 	}
-	return &LostError{fmt.Errorf("renewal had stopped (%v), and the release came %v too late", h.cause, round(late))}
+	return &LostError{fmt.Errorf("renewal had stopped (%v), and the release came %v too late", h.cause, lockerr.Round(late))}
 }
 
 // timerLag measures how late a hold's timer is served. Its times count from the grant.

@@ -94,7 +94,7 @@ func (h *hold) releaseNow(now time.Time) error {
 	mayStray := !h.strayUntil.IsZero() && h.strayUntil.After(time.Now())
 	limit := unlockLimit
 	if left := h.remaining(now); left < limit.Duration {
-		limit = lockerr.Limit{Duration: left, Setting: "the time until the lease's deadline"}
+		limit = lockerr.Limit{Duration: left, Setting: lockerr.DeadlineSetting}
 	}
 	var reply driver.Released
 	err := h.sendRelease(now, limit, func(ctx context.Context, request driver.Hold) (err error) {

@@ -93,7 +93,7 @@ func (r *renewer) send(ctx context.Context, batch []*hold, timeout time.Duration
 		}
 	}
 	r.store.Renew(ctx, requests, func(i int, v driver.Validity, err error) {
-		live[i].onRenewReply(v, suspended, explainTimeout(err, ctx.Err(), timeout, ""))
+		live[i].onRenewReply(v, suspended, live[i].engine.explainTimeout(ctx, timeout, err))
 	})
 	r.mu.Lock()
 	r.inFlight--

@@ -104,11 +104,7 @@ func (r *requester) try(values, caller context.Context, handoff bool) (driver.Gr
 		e.fast.Store(ctx.Err() == nil && r.latency < fastReply)
 	}
 	if err != nil {
-		note := ""
-		if timeout < e.timeout {
-			note = ", a third of the TTL"
-		}
-		return driver.Grant{}, r.recordError(explainTimeout(err, ctx.Err(), timeout, note))
+		return driver.Grant{}, r.recordError(e.explainTimeout(ctx, timeout, err))
 	}
 	e.MarkContacted()
 	if g.Copies {

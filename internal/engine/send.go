@@ -27,8 +27,8 @@ func Send[T any](ctx context.Context, e *Engine, patience time.Duration, request
 			return reply, unconfirmed, lockerr.FromContext(ctx)
 		}
 		err = lockerr.FromStore(err)
-		if !e.ShouldRetry(err, start, patience) && ctx.Err() == nil {
-			return reply, unconfirmed, err
+		if final := e.GiveUp(err, start, patience); final != nil && ctx.Err() == nil {
+			return reply, unconfirmed, final
 		}
 		backoff.Sleep(ctx, backoff.Delay(failures))
 	}
@@ -41,18 +41,23 @@ func Send[T any](ctx context.Context, e *Engine, patience time.Duration, request
 // Read is Send for a request that changes nothing, and so has no outcome to be unsure of.
 func Read[T any](ctx context.Context, e *Engine, patience time.Duration, request func(context.Context) (T, error)) (T, error) {
 	reply, _, err := Send(ctx, e, patience, func(ctx context.Context) (T, error) {
+		start := time.Now()
 		reply, err := request(ctx)
-		if ctx.Err() != nil && errors.Is(err, driver.ErrUnknown) {
-			err = driver.ErrUnavailable
-		}
-		return reply, err
+		return reply, lockerr.ForRead(lockerr.Explain(ctx, start, err))
 	})
 	return reply, err
 }
 
-// ShouldRetry reports whether to repeat a request that has been failing since start.
-func (e *Engine) ShouldRetry(err error, start time.Time, patience time.Duration) bool {
-	return !isPermanent(err) && e.contacted.Load() && !e.Closing() && (patience < 0 || time.Since(start) < patience)
+// GiveUp returns nil if a request that has been failing since start is to be repeated, and
+// otherwise the error for the caller. That names Patience; see lockerr.Attribute.
+func (e *Engine) GiveUp(err error, start time.Time, patience time.Duration) error {
+	switch {
+	case isPermanent(err), !e.contacted.Load(), e.Closing(), patience == 0:
+		return err
+	case patience > 0 && time.Since(start) >= patience:
+		return lockerr.Limit{Duration: patience, Setting: lockerr.PatienceSetting}.GaveUp(err)
+	}
+	return nil
 }
 
 // sendOnce makes the request in another goroutine, because a store may be slow to notice that
@@ -61,13 +66,10 @@ func sendOnce[T any](ctx context.Context, e *Engine, request func(context.Contex
 	var reply, zero T
 	done := make(chan error, 1)
 	started := e.tasks.start(func(context.Context) {
-		reqCtx, cancel := context.WithTimeout(ctx, e.timeout)
-		defer cancel()
-		var err error
-		if reply, err = request(reqCtx); ctx.Err() == nil {
-			err = explainTimeout(err, reqCtx.Err(), e.timeout, "")
-		}
-		done <- err
+		done <- e.RequestLimit().Do(ctx, func(ctx context.Context) (err error) {
+			reply, err = request(ctx)
+			return err
+		})
 	})
 	if !started {
 		return zero, driver.ErrClosed

@@ -3,7 +3,6 @@ package engine
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
@@ -117,10 +116,11 @@ func (s *queueSet) patienceLeft(w *waiter, patience time.Duration) (time.Duratio
 	if left := patience - time.Since(clock.Later(status.pendingSince, w.since)); left > 0 {
 		return left, nil
 	}
+	limit := lockerr.Limit{Duration: patience, Setting: lockerr.PatienceSetting}
 	if status.err != nil {
-		return 0, status.err
+		return 0, limit.GaveUp(status.err)
 	}
-	return 0, fmt.Errorf("%w: no reply within %v", driver.ErrUnavailable, patience)
+	return 0, &lockerr.NoReplyError{Limit: limit, Err: driver.ErrUnavailable}
 }
 
 // cancelError returns the error for a waiter whose context ended with ctxErr.

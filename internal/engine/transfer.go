@@ -25,6 +25,8 @@ var (
 		"released it, or it had expired or was released or adopted before", driver.ErrUnknown)
 )
 
+const handleSetting = "the fixed limit for retries with a handle"
+
 // Detach ends the handle and returns the detached hold. After any error except ErrInvalid, the
 // lock is released.
 func (hd *Handle) Detach(ctx context.Context, patience time.Duration) (driver.Hold, error) {
@@ -38,9 +40,15 @@ func (hd *Handle) Detach(ctx context.Context, patience time.Duration) (driver.Ho
 	t := driver.Transfer{From: h.record, To: ownerid.New(e.clientID), TTL: h.cfg.TTL, Detached: true}
 	ctx, cancel := despiteDetach(ctx)
 	defer cancel()
-	g, err := e.transfer(ctx, t, *h.cfg, min(max(h.remaining(e.clock.Now()), 0), patience))
+	left := max(h.remaining(e.clock.Now()), 0)
+	g, err := e.transfer(ctx, t, *h.cfg, min(left, patience))
 	if cause := endCause(err); cause != nil {
 		err = cause
+	}
+	if left < patience {
+		err = lockerr.Attribute(err, lockerr.DeadlineSetting)
+	} else {
+		err = lockerr.Attribute(err, handleSetting)
 	}
 	if err != nil || !h.strayUntil.IsZero() {
 		e.reaper.add(time.Now(), h.newPendingRelease(func(driver.Released) {}))
@@ -163,7 +171,7 @@ func (e *Engine) ReleaseDetached(ctx context.Context, h driver.Hold, patience ti
 	})
 	switch {
 	case err != nil || reply.Freed:
-		return err
+		return lockerr.Attribute(err, handleSetting)
 	case !unconfirmed:
 		return errStaleHandle
 	}
@@ -175,5 +183,5 @@ func handleError(err error) error {
 	if errors.Is(err, driver.ErrGone) {
 		return errStaleHandle
 	}
-	return err
+	return lockerr.Attribute(err, handleSetting)
 }

@@ -19,9 +19,11 @@ type Limit struct {
 
 // Settings that several packages name.
 const (
-	RequestSetting  = "the request timeout (Options.Timeout, or timeout in the URL)"
-	WaitSetting     = "the limit of Wait"
-	PatienceSetting = "the limit of Patience"
+	RequestSetting      = "the request timeout (Options.Timeout, or timeout in the URL)"
+	LocalRequestSetting = "the request timeout (Options.Timeout)"
+	DeadlineSetting     = "the time until the lease's deadline"
+	WaitSetting         = "the limit of Wait"
+	PatienceSetting     = "the limit of Patience"
 )
 
 // Request returns the limit of one request to a server.
@@ -100,7 +102,7 @@ func (l Limit) explain(ctx context.Context, start time.Time, err error) error {
 		}
 	}
 	switch {
-	case !timedOut:
+	case !timedOut, ctx.Err() == context.Canceled:
 		return err
 	case setting == "":
 		setting = "a timeout of the connection or the server"
@@ -148,10 +150,11 @@ func WithSetting(err error, setting string) error {
 	return &settingError{err, setting}
 }
 
-// SettingOf returns the setting that WithSetting has given to err, or "".
+// SettingOf returns the setting that WithSetting or a method TimeoutSetting gives to err, or "".
 func SettingOf(err error) string {
-	if e, ok := errors.AsType[*settingError](err); ok {
-		return e.setting
+	var e interface{ TimeoutSetting() string }
+	if errors.As(err, &e) {
+		return e.TimeoutSetting()
 	}
 	return ""
 }
@@ -161,7 +164,8 @@ type settingError struct {
 	setting string
 }
 
-func (e *settingError) Unwrap() error { return e.error }
+func (e *settingError) Unwrap() error          { return e.error }
+func (e *settingError) TimeoutSetting() string { return e.setting }
 
 // GaveUp returns the error of a call that stopped waiting or retrying at the limit. Err is
 // what kept it from succeeding.

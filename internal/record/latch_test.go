@@ -212,7 +212,7 @@ func TestLatchWaitEnds(t *testing.T) {
 		l := e.setLatch(c, 3)
 		err := c.Latch("k", &holdfast.LatchOptions{Wait: time.Minute}).Wait(e.Context())
 		e.wantErr(err, holdfast.ErrHeld, context.DeadlineExceeded)
-		if want := `latch "k": closed with a count of 3, waited 1m0s`; err.Error() != want {
+		if want := `latch "k": closed with a count of 3, waited 1m0s (the limit of Wait)`; err.Error() != want {
 			e.Errorf("error = %q, want %q", err, want)
 		}
 

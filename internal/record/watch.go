@@ -100,11 +100,12 @@ func (s *Store) Follow(ctx context.Context, src Source, patience time.Duration) 
 			if failure == nil {
 				failingSince = time.Now()
 			}
-			switch failure = r.err; {
-			case failure == nil && !yield(r.record, nil):
-				return
-			case failure != nil && !s.engine.ShouldRetry(failure, failingSince, patience):
-				yield(Record{}, failure)
+			if failure = r.err; failure == nil {
+				if !yield(r.record, nil) {
+					return
+				}
+			} else if err := s.engine.GiveUp(failure, failingSince, patience); err != nil {
+				yield(Record{}, err)
 				return
 			}
 		}

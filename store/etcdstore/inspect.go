@@ -8,9 +8,11 @@ import (
 	"strings"
 	"time"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/store/etcdstore/internal/rpc"
 )
 
@@ -76,10 +78,7 @@ func forEach(ctx context.Context, n int, timeout time.Duration, f func(context.C
 	defer fail(nil)
 	rpc.InChunks(n, func(from, to int) {
 		for i := from; i < to; i++ {
-			ctx, cancel := context.WithTimeout(ctx, timeout)
-			err := f(ctx, i)
-			cancel()
-			if err != nil {
+			if err := lockerr.Request(timeout).Do(ctx, func(ctx context.Context) error { return f(ctx, i) }); err != nil {
 				fail(err)
 			}
 		}
@@ -112,9 +111,11 @@ func (s *Store) scan(ctx context.Context, timeout time.Duration) (map[string][]e
 	request := prefixRange(s.prefix)
 	request.KeysOnly, request.Limit = true, pageSize
 	for {
-		pageCtx, cancel := context.WithTimeout(ctx, timeout)
-		page, err := s.etcd.Range(pageCtx, request)
-		cancel()
+		var page *pb.RangeResponse
+		err := lockerr.Request(timeout).Do(ctx, func(ctx context.Context) (err error) {
+			page, err = s.etcd.Range(ctx, request)
+			return err
+		})
 		if err != nil {
 			return nil, err
 		}
@@ -125,9 +126,11 @@ func (s *Store) scan(ctx context.Context, timeout time.Duration) (map[string][]e
 			}
 		}
 		for chunk := range slices.Chunk(keys, rpc.ChunkSize) {
-			readCtx, cancel := context.WithTimeout(ctx, timeout)
-			kvs, _, err := s.etcd.Read(readCtx, chunk)
-			cancel()
+			var kvs []*mvccpb.KeyValue
+			err := lockerr.Request(timeout).Do(ctx, func(ctx context.Context) (err error) {
+				kvs, _, err = s.etcd.Read(ctx, chunk)
+				return err
+			})
 			if err != nil {
 				return nil, err
 			}

@@ -143,16 +143,16 @@ func (s *Store) Ping(ctx context.Context) error {
 	if _, err := s.probe(ctx, 0); err != nil || ctx.Value(opening{}) != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, s.timeout)
-	defer cancel()
-	return s.etcd.CheckSpace(ctx)
+	return lockerr.Request(s.timeout).Do(ctx, s.etcd.CheckSpace)
 }
 
 // probe reads an unused key, which needs a quorum and access to the prefix.
-func (s *Store) probe(ctx context.Context, revision int64) (*pb.RangeResponse, error) {
-	ctx, cancel := context.WithTimeout(ctx, s.timeout)
-	defer cancel()
-	return s.etcd.Range(ctx, &pb.RangeRequest{Key: []byte(s.prefix + "holdfast:ping"), Revision: revision, CountOnly: true})
+func (s *Store) probe(ctx context.Context, revision int64) (reply *pb.RangeResponse, err error) {
+	err = lockerr.Request(s.timeout).Do(ctx, func(ctx context.Context) (err error) {
+		reply, err = s.etcd.Range(ctx, &pb.RangeRequest{Key: []byte(s.prefix + "holdfast:ping"), Revision: revision, CountOnly: true})
+		return err
+	})
+	return reply, err
 }
 
 // Close implements driver.Store. Idle leases have no keys, and are left to expire.

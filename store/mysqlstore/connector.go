@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	sqldriver "database/sql/driver"
+	"errors"
 	"os"
 
 	"github.com/go-sql-driver/mysql"
@@ -71,6 +72,9 @@ func (c *connector) login(ctx context.Context, password string) (sqldriver.Conn,
 		return nil, notSentError{err}
 	}
 	conn, err := inner.Connect(ctx)
+	if errors.Is(err, context.DeadlineExceeded) {
+		err = lockerr.WithSetting(err, lockerr.RequestSetting)
+	}
 	if err != nil {
 		return nil, notSentError{err}
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
 type status struct {
@@ -55,11 +56,11 @@ func (b *backend) write(ctx context.Context, c call) (int, error) {
 }
 
 func (b *backend) Ping(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, b.timeout)
-	defer cancel()
-	s, err := b.status(ctx)
-	if err == nil && !s.primary {
-		return errReadOnly
-	}
-	return err
+	return lockerr.Request(b.timeout).Do(ctx, func(ctx context.Context) error {
+		s, err := b.status(ctx)
+		if err == nil && !s.primary {
+			return errReadOnly
+		}
+		return err
+	})
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/engine"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
 )
 
@@ -52,9 +53,11 @@ func (b *backend) serverTime(t time.Time) string {
 }
 
 func (b *backend) Ping(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, b.timeout)
-	defer cancel()
-	status, err := b.query(ctx, load("status"))
+	var status []record
+	err := lockerr.Request(b.timeout).Do(ctx, func(ctx context.Context) (err error) {
+		status, err = b.query(ctx, load("status"))
+		return err
+	})
 	if err != nil {
 		return err
 	}

@@ -1,6 +1,7 @@
 package postgresstore
 
 import (
+	"context"
 	"crypto/tls"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
 )
 
@@ -132,6 +134,9 @@ func classify(err error, sent bool) error {
 	}
 	if remedy != "" {
 		remedy = "; " + remedy
+	}
+	if _, connecting := errors.AsType[*pgconn.ConnectError](err); connecting && (pgconn.Timeout(err) || errors.Is(err, context.DeadlineExceeded)) {
+		return lockerr.WithSetting(fmt.Errorf("%w: %w%s", kind, cause{err}, remedy), "the limit for connecting (connect_timeout)")
 	}
 	return fmt.Errorf("%w: %w%s", kind, cause{err}, remedy)
 }

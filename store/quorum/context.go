@@ -3,6 +3,8 @@ package quorum
 import (
 	"context"
 	"time"
+
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
 // defaultTimeout bounds requests whose context has no deadline.
@@ -13,6 +15,15 @@ func deadline(ctx context.Context) time.Time {
 		return end
 	}
 	return time.Now().Add(defaultTimeout)
+}
+
+// withinLimit calls f with the deadline that its requests get, and names it after a timeout.
+func withinLimit(ctx context.Context, f func(context.Context) error) error {
+	if _, ok := ctx.Deadline(); ok {
+		start := time.Now()
+		return lockerr.Explain(ctx, start, f(ctx))
+	}
+	return lockerr.Limit{Duration: defaultTimeout, Setting: "the fixed limit for the nodes of a quorum"}.Do(ctx, f)
 }
 
 // requestContext returns a context for requests to nodes. It has the caller's values

@@ -1,6 +1,7 @@
 package quorum
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/store/quorum/internal/protocol"
 )
 
@@ -17,22 +19,27 @@ import (
 type nodesError struct {
 	text  string
 	kinds []error
+
+	setting string // behind a node's timeout; see lockerr.SettingOf
 }
 
-func (e *nodesError) Error() string        { return e.text }
-func (e *nodesError) Is(target error) bool { return slices.Contains(e.kinds, target) }
+func (e *nodesError) Error() string          { return e.text }
+func (e *nodesError) TimeoutSetting() string { return e.setting }
+func (e *nodesError) Is(target error) bool   { return slices.Contains(e.kinds, target) }
 
 // nodesError returns an error that appends each node's error to text. Nodes with the
 // same error are listed together. It also matches ErrRefused or ErrFull if that cause
 // alone leaves fewer nodes than needed.
 func (s *Store) nodesError(text string, needed int, errs []error) *nodesError {
 	var reasons []string
+	var setting string
 	names := map[string][]string{}
 	for i, err := range errs {
 		if err == nil {
 			continue
 		}
 		reason := err.Error()
+		setting = cmp.Or(setting, lockerr.SettingOf(err))
 		if names[reason] == nil {
 			reasons = append(reasons, reason)
 		}
@@ -41,7 +48,7 @@ func (s *Store) nodesError(text string, needed int, errs []error) *nodesError {
 	for _, reason := range reasons {
 		text += "; " + strings.Join(names[reason], ", ") + ": " + reason
 	}
-	e := &nodesError{text, []error{driver.ErrUnavailable}}
+	e := &nodesError{text: text, kinds: []error{driver.ErrUnavailable}, setting: setting}
 	switch spare := len(errs) - needed; {
 	case count(errs, isPermanentRefusal) > spare:
 		e.kinds = append(e.kinds, driver.ErrRefused)

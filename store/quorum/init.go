@@ -45,7 +45,7 @@ func (s *Store) survey(ctx context.Context) ([]protocol.NodeStatus, error) {
 	case s.isClosed():
 		return nil, driver.ErrClosed
 	case ctx.Err() != nil:
-		return nil, &nodesError{"the nodes were not confirmed to vote", []error{driver.ErrUnavailable}}
+		return nil, &nodesError{text: "the nodes were not confirmed to vote", kinds: []error{driver.ErrUnavailable}}
 	}
 	return statuses, s.monitor.checkIndependent(statuses)
 }
@@ -93,7 +93,7 @@ func (s *Store) quarantineProgress(statuses []protocol.NodeStatus) driver.InitPr
 
 // quarantineError reports that the wait ended before the quarantine.
 func (s *Store) quarantineError(statuses []protocol.NodeStatus) error {
-	return &nodesError{"the quarantine of " + s.namesOf(statuses, inQuarantine) + " has not ended", []error{driver.ErrUnavailable}}
+	return &nodesError{text: "the quarantine of " + s.namesOf(statuses, inQuarantine) + " has not ended", kinds: []error{driver.ErrUnavailable}}
 }
 
 // namesOf lists the nodes whose status matches.

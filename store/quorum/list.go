@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
 var _ driver.Lister = (*Store)(nil)
@@ -18,7 +19,7 @@ func (s *Store) List(ctx context.Context, timeout time.Duration) (list driver.Li
 		return list, err
 	}
 	defer s.endCall()
-	ctx, cancel := context.WithTimeout(ctx, max(timeout, maxListTime))
+	ctx, cancel := lockerr.Limit{Duration: max(timeout, maxListTime), Setting: "the limit for a whole list"}.Context(ctx)
 	defer cancel()
 	lists, errs := queryAll(ctx, s, func(ctx context.Context, n *node) (driver.Listing, error) { return n.list(ctx, timeout) })
 	holdings := make([][]driver.Holding, len(lists))
@@ -38,8 +39,10 @@ func (n *node) list(ctx context.Context, timeout time.Duration) (driver.Listing,
 		}
 		return list, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
-	holdings, err := n.Inspect(ctx, "")
-	return driver.Listing{Holdings: holdings}, err
+	var list driver.Listing
+	err := lockerr.Request(timeout).Do(ctx, func(ctx context.Context) (err error) {
+		list.Holdings, err = n.Inspect(ctx, "")
+		return err
+	})
+	return list, err
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/store/quorum/internal/protocol"
 )
 
@@ -221,9 +222,9 @@ func (s *Store) Ping(ctx context.Context) error {
 		return err
 	}
 	defer s.endCall()
-	err := s.monitor.check(ctx, (*node).ping)
-	if err != nil && ctx.Err() != nil && !errors.Is(err, driver.ErrRefused) {
-		return fmt.Errorf("%w: %w", ctx.Err(), err)
+	err := withinLimit(ctx, func(ctx context.Context) error { return s.monitor.check(ctx, (*node).ping) })
+	if err != nil && !errors.Is(err, driver.ErrRefused) {
+		return lockerr.WithContextError(err, ctx.Err())
 	}
 	return err
 }

@@ -3,7 +3,6 @@ package redisstore
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -12,6 +11,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/registry"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
 )
@@ -100,13 +100,5 @@ func (s *Store) nodeFailure(n *transport.Node, err error) error {
 // readWithin calls read with a timeout. A read has no outcome to be unsure of, so a
 // missing reply is reported as ErrUnavailable.
 func readWithin(ctx context.Context, timeout time.Duration, read func(context.Context) error) error {
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
-	start := time.Now()
-	err := read(ctx)
-	waited := min(time.Since(start), timeout)
-	if errors.Is(err, driver.ErrUnknown) && (ctx.Err() != nil || waited == timeout) {
-		return fmt.Errorf("%w: no reply within %v", driver.ErrUnavailable, waited.Round(time.Millisecond))
-	}
-	return err
+	return lockerr.ForRead(lockerr.Request(timeout).Do(ctx, read))
 }

@@ -3,11 +3,12 @@ package redisstore
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"os"
+	"time"
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/store/quorum"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/doctor"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
@@ -79,13 +80,10 @@ func newURLStore(config redisurl.Config, o Options) *Store {
 // connect returns a lock client for s. It contacts the server first, because
 // holdfast.New reads the profile, which depends on the server.
 func (s *Store) connect(ctx context.Context) (*holdfast.Client, error) {
+	start := time.Now()
 	health, err := s.ping(ctx)
 	if err != nil {
-		err = rediserr.NotSent(err)
-		if ctx.Err() != nil {
-			err = fmt.Errorf("%w: %w", ctx.Err(), err)
-		}
-		return nil, err
+		return nil, lockerr.WithContextError(lockerr.Explain(ctx, start, rediserr.NotSent(err)), ctx.Err())
 	}
 	s.timeDenied = health.TimeDenied
 	c, err := holdfast.New(interruptibleStore{s}, &s.options.Client)

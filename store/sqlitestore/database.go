@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	_ "modernc.org/sqlite" // registers the database/sql driver "sqlite"
 )
 
@@ -249,9 +250,9 @@ func (d *database) retry(ctx context.Context, done <-chan struct{}, p priority, 
 		case <-ctx.Done():
 			t.Stop()
 			if blocker == 0 || d.guard.blocker() != blocker {
-				return busyError(d.path, ctx.Err())
+				return lockerr.WithSetting(busyError(d.path, ctx.Err()), busyLimit.Setting)
 			}
-			return lockedError(d.path, blocker, ctx.Err())
+			return lockerr.WithSetting(lockedError(d.path, blocker, ctx.Err()), busyLimit.Setting)
 		}
 	}
 	return wrapSQLiteError(d.path, err)

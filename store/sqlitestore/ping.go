@@ -5,7 +5,10 @@ import (
 	"strings"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
+
+var busyLimit = lockerr.Limit{Duration: busyTimeout, Setting: "the fixed limit for a busy database"}
 
 // pingName is longer than any lock's name, so it needs at least as much space.
 var pingName = strings.Repeat("-", driver.MaxNameBytes+1)
@@ -13,14 +16,14 @@ var pingName = strings.Repeat("-", driver.MaxNameBytes+1)
 // Ping implements driver.Pinger. It opens the directory, and commits a transaction that
 // inserts and deletes a hold.
 func (s *Store) Ping(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, busyTimeout)
-	defer cancel()
 	before := s.current.Load()
-	return s.withSession(ctx, func(sess *session) error {
-		if sess != before {
-			return nil // opening a session includes the test
-		}
-		return sess.db.write(ctx, sess.testWrite)
+	return busyLimit.Do(ctx, func(ctx context.Context) error {
+		return s.withSession(ctx, func(sess *session) error {
+			if sess != before {
+				return nil // opening a session includes the test
+			}
+			return sess.db.write(ctx, sess.testWrite)
+		})
 	})
 }
 

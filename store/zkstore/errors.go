@@ -5,11 +5,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 
 	"github.com/go-zookeeper/zk"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
 var (
@@ -69,5 +71,10 @@ func (s *Store) classify(c *conn, err error) error {
 	case isRejection(err):
 		return fmt.Errorf("%w: %w", driver.ErrRefused, err)
 	}
-	return fmt.Errorf("%w: %s: %v", driver.ErrUnknown, c.addr, cmp.Or(context.Cause(c.ctx), err))
+	cause := cmp.Or(context.Cause(c.ctx), err)
+	err = fmt.Errorf("%w: %s: %v", driver.ErrUnknown, c.addr, cause)
+	if errors.Is(cause, os.ErrDeadlineExceeded) { // see socket.Read
+		return lockerr.WithSetting(err, "the limit for a silent server (a quarter of session_timeout)")
+	}
+	return err
 }

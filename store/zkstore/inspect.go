@@ -11,6 +11,7 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
 // listChunk is the number of locks that List reads within one timeout.
@@ -33,9 +34,7 @@ func (s *Store) Inspect(ctx context.Context, name string) ([]driver.Holding, err
 // List implements [driver.Lister].
 func (s *Store) List(ctx context.Context, timeout time.Duration) (l driver.Listing, err error) {
 	step := func(f func(*conn) error) error {
-		ctx, cancel := context.WithTimeout(ctx, timeout)
-		defer cancel()
-		return s.do(ctx, f)
+		return lockerr.Request(timeout).Do(ctx, func(ctx context.Context) error { return s.do(ctx, f) })
 	}
 	var names []string
 	if err := step(func(c *conn) (err error) {

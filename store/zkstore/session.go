@@ -15,6 +15,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/backoff"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
 const (
@@ -83,6 +84,8 @@ func (s *Store) startAttemptLocked() *attempt {
 	return a
 }
 
+const connectSetting = "the limit for connecting, which follows from " + lockerr.RequestSetting
+
 // connect tries each server, that of the old connection last. The first gets a part of
 // the timeout, so that a silent server does not fail the call. The limit doubles each
 // time it is reached, in case the ensemble is merely slow.
@@ -116,6 +119,9 @@ func (s *Store) connect(old *conn) (*conn, error) {
 	}
 	if n := len(s.servers); n > 1 {
 		last = fmt.Errorf("all %d servers failed, such as %w", n, last)
+	}
+	if errors.Is(last, errNoReply) {
+		last = lockerr.WithSetting(last, connectSetting)
 	}
 	return nil, fmt.Errorf("%w: %w", driver.ErrUnavailable, last)
 }

@@ -222,10 +222,10 @@ func (s *Store) do(ctx context.Context, f func(*conn) error) error {
 	if _, err := s.connection(ctx); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, s.timeout())
-	defer cancel()
-	_, err := call(ctx, s, func(c *conn) (struct{}, error) { return struct{}{}, f(c) })
-	return err
+	return lockerr.Request(s.timeout()).Do(ctx, func(ctx context.Context) error {
+		_, err := call(ctx, s, func(c *conn) (struct{}, error) { return struct{}{}, f(c) })
+		return err
+	})
 }
 
 // forEach calls f for the indexes below n, with enough concurrency to hide the latency

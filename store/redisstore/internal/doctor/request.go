@@ -5,13 +5,17 @@ import (
 	"errors"
 
 	"github.com/redis/go-redis/v9"
+
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
 // request calls f through the transport, within d.Timeout.
 func request[T any](ctx context.Context, d *Doctor, f func(context.Context) (T, error)) (T, error) {
-	ctx, cancel := context.WithTimeout(ctx, d.Timeout)
-	defer cancel()
-	value, err := d.Transport.Do(ctx, func(ctx context.Context) (any, error) { return f(ctx) })
+	var value any
+	err := lockerr.Request(d.Timeout).Do(ctx, func(ctx context.Context) (err error) {
+		value, err = d.Transport.Do(ctx, func(ctx context.Context) (any, error) { return f(ctx) })
+		return err
+	})
 	result, _ := value.(T)
 	return result, err
 }

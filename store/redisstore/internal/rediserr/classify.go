@@ -12,12 +12,44 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
 // Classify converts a go-redis error to a driver error. A request that was never sent
 // gives ErrUnavailable, and one that the server rejected gives ErrRefused. Anything else
 // gives ErrUnknown, because the request may have run.
 func Classify(err error, src Source) error {
+	return lockerr.WithSetting(classify(err, src), timeoutSetting(err, src))
+}
+
+// timeoutSetting returns the setting of the Redis client that limits the step in which err
+// occurred, or "" if err is not a timeout.
+func timeoutSetting(err error, src Source) string {
+	if hello, ok := errors.AsType[*HelloError](err); ok {
+		err = hello.Err
+	}
+	op, _ := errors.AsType[*net.OpError](err)
+	_, inHandshake := errors.AsType[*TLSError](err)
+	var forURL, forClient string
+	switch {
+	case errors.Is(err, redis.ErrPoolTimeout):
+		forURL, forClient = "half of "+lockerr.RequestSetting, "PoolTimeout"
+	case !IsTimeout(err):
+		return ""
+	case inHandshake, op != nil && op.Op == "dial":
+		forURL, forClient = "dial_timeout or half of "+lockerr.RequestSetting, "DialTimeout"
+	case op == nil: // a context has ended
+		return ""
+	default:
+		forURL, forClient = lockerr.RequestSetting, "ReadTimeout or WriteTimeout"
+	}
+	if src == FromClient {
+		return "the Redis client's " + forClient
+	}
+	return forURL
+}
+
+func classify(err error, src Source) error {
 	var hello *HelloError
 	duringHello := errors.As(err, &hello)
 	if duringHello {

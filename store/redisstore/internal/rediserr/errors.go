@@ -13,6 +13,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
 // Invalid returns a holdfast.ErrInvalid for a bad URL or option.
@@ -62,7 +63,7 @@ func NotSent(err error) error {
 	if err == nil || errors.Is(err, driver.ErrRefused) || errors.Is(err, driver.ErrClosed) || errors.Is(err, driver.ErrUnavailable) {
 		return err
 	}
-	return fmt.Errorf("%w: %w", driver.ErrUnavailable, Opaque(err))
+	return lockerr.WithSetting(fmt.Errorf("%w: %w", driver.ErrUnavailable, Opaque(err)), lockerr.SettingOf(err))
 }
 
 // IsRedirect reports whether a cluster node redirected a request, or asked for a retry

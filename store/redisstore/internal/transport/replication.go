@@ -52,7 +52,7 @@ func (r replication) waitError(wait *redis.Cmd) error {
 	case err != nil: // the master failed or was demoted, but its grants may survive
 		return fmt.Errorf("%w: while waiting for replicas: %w", driver.ErrNotReplicated, rediserr.Opaque(err))
 	case n < r.replicas:
-		return &unreplicatedError{n, r.replicas}
+		return &unreplicatedError{n, r.replicas, r.timeout}
 	}
 	return nil
 }
@@ -81,11 +81,14 @@ func (res Result) granted() bool {
 }
 
 // An unreplicatedError reports that too few replicas acknowledged a grant.
-type unreplicatedError struct{ got, want int }
+type unreplicatedError struct {
+	got, want int
+	timeout   time.Duration
+}
 
 func (e *unreplicatedError) Error() string {
-	return fmt.Sprintf("%v: %d of %d replicas acknowledged the write; check the other replicas",
-		driver.ErrNotReplicated, e.got, e.want)
+	return fmt.Sprintf("%v: %d of %d replicas acknowledged the write within %v (replicas_timeout, or ReplicasTimeout); check the other replicas",
+		driver.ErrNotReplicated, e.got, e.want, e.timeout)
 }
 
 func (e *unreplicatedError) Is(target error) bool { return target == driver.ErrNotReplicated }

@@ -11,6 +11,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
 )
 
@@ -106,9 +107,11 @@ func (t *Transport) Masters(ctx context.Context, timeout time.Duration) (masters
 }
 
 func (t *Transport) clusterMasters(ctx context.Context, timeout time.Duration) ([]*redis.Client, error) {
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
-	value, err := t.Do(ctx, func(ctx context.Context) (any, error) { return listMasters(ctx, t.cluster.client) })
+	var value any
+	err := lockerr.Request(timeout).Do(ctx, func(ctx context.Context) (err error) {
+		value, err = t.Do(ctx, func(ctx context.Context) (any, error) { return listMasters(ctx, t.cluster.client) })
+		return err
+	})
 	masters, _ := value.([]*redis.Client)
 	return masters, err
 }
