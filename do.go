@@ -3,6 +3,7 @@ package holdfast
 import (
 	"context"
 	"errors"
+	"fmt"
 
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
@@ -13,8 +14,9 @@ import (
 //
 // Do returns fn's error. If the lease ended before fn returned, Do returns the reason
 // ([ErrLost], [ErrMaxHold], [ErrRevoked] or [ErrClosed]) joined with fn's error, but
-// without the context.Canceled that this caused. An unconfirmed release is reported only
-// to the observer, because an error might make the caller repeat finished work.
+// without the context.Canceled that this caused. It does not call fn if the lease has
+// ended already. An unconfirmed release is reported only to the observer, because an error
+// might make the caller repeat finished work.
 //
 // Whatever the reason, the error also matches ErrLost if fn ran past the time for which
 // the store had confirmed the lock, or if the release finds the lock gone.
@@ -48,6 +50,7 @@ func (l *Lease) do(ctx context.Context, fn func(context.Context, *Lease) error) 
 // A holding is a Lease or a MultiLease.
 type holding interface {
 	Bind(parent context.Context) context.Context
+	Check() error
 
 	// finish unlocks. It also returns the lock that had ended before, and why, unless the
 	// caller had unlocked it.
@@ -61,8 +64,12 @@ func (l *Lease) finish() (name string, cause, unlockErr error) {
 	return l.Name(), cause, l.unlock()
 }
 
-// runLocked runs fn, unlocks l and returns the result of Do.
+// runLocked runs fn unless l has ended, unlocks l and returns the result of Do.
 func runLocked(ctx context.Context, l holding, fn func(context.Context) error) error {
+	if l.Check() != nil {
+		name, cause, _ := l.finish() // a failed release continues in the background
+		return wrap("hold", name, fmt.Errorf("the lease ended before the function was called: %w", cause))
+	}
 	returned := false
 	defer func() {
 		if !returned { // fn panicked or called runtime.Goexit

@@ -106,7 +106,9 @@ func doRun(ctx context.Context, start func(context.Context) (*Run, error), fn fu
 	if err != nil {
 		return false, err
 	}
-	return true, run.do(ctx, func(ctx context.Context, l *Lease) error {
+	ran := false
+	err = run.do(ctx, func(ctx context.Context, l *Lease) error {
+		ran = true
 		outcome := RunFailed // also if fn panics
 		defer func() { _ = run.Report(outcome, "") }()
 		err := fn(ctx, l)
@@ -115,6 +117,15 @@ func doRun(ctx context.Context, start func(context.Context) (*Run, error), fn fu
 		}
 		return err
 	})
+	if !ran {
+		err = mayCount(err)
+	}
+	return ran, err
+}
+
+// mayCount returns the error of a run that did not start although its record may be stored.
+func mayCount(err error) error {
+	return fmt.Errorf("%w; the run did not start, but may count for this period, so reset it if it must not be skipped", err)
 }
 
 // Start is like [Once.Do], but returns the run to the caller, who must unlock it. If no run is
@@ -206,18 +217,23 @@ func (o *Once) recordStart(ctx context.Context, l *Lease, last record.Record) (*
 	r := record.Record{Name: o.lock.name, Kind: record.Once, Token: l.Token(), Period: o.period}
 	r.Host, r.PID = c.hostAndPID()
 	for {
+		if err := l.handle.Err(); err != nil {
+			return nil, err
+		}
 		r.Version = last.NextVersion()
 		res, err := c.records.Put(ctx, r, last.Version, o.period+runRetention, max(time.Until(l.Deadline()), 0))
 		if err = lockerr.Attribute(err, lockerr.DeadlineSetting); res.Written {
+			if err := l.handle.Err(); err != nil { // the next run may have started by now
+				return nil, mayCount(err)
+			}
 			l.inseparable = true
 			return &Run{Lease: l, record: r, started: time.Now()}, nil
 		}
 		if err != nil && res.Unconfirmed {
-			return nil, fmt.Errorf("%w; the run did not start, but may count for this period, "+
-				"so reset it if it must not be skipped", err)
+			return nil, mayCount(err)
 		}
 		last = res.Stored
-		if err = cmp.Or(err, o.checkDue(last), l.handle.Err()); err != nil {
+		if err = cmp.Or(err, o.checkDue(last)); err != nil {
 			return nil, err
 		}
 	}

@@ -320,3 +320,31 @@ func TestTryDo(t *testing.T) {
 		}
 	})
 }
+
+// An observer stands in for a pause of the process between the grant and the call.
+func TestDoCallsNoFunctionWithAnEndedLease(t *testing.T) {
+	inBubble(t, func(e *env) {
+		c, err := holdfast.New(e.srv.Store(), &holdfast.Options{Observer: func(_ context.Context, ev holdfast.Event) {
+			if ev.Kind == holdfast.Acquired {
+				time.Sleep(2 * time.Second)
+			}
+		}})
+		e.noErr(err)
+		defer c.Close(e.Context())
+		fn := func(context.Context, *holdfast.Lease) error {
+			e.Error("the function was called")
+			return nil
+		}
+		ctx := e.Context()
+		e.wantErr(c.Mutex("k", &holdfast.MutexOptions{TTL: time.Second, NoRenew: true}).Do(ctx, fn), holdfast.ErrLost)
+		e.wantErr(c.RWMutex("k", &holdfast.RWMutexOptions{MaxHold: time.Second}).RDo(ctx, fn), holdfast.ErrMaxHold)
+		e.wantErr(c.Semaphore("k", 1, &holdfast.SemaphoreOptions{MaxHold: time.Second}).TryDo(ctx, 1, fn), holdfast.ErrMaxHold)
+		e.wantErr(errorOf(c.Once("k", time.Hour, &holdfast.OnceOptions{MaxHold: time.Second}).Do(ctx, fn)), holdfast.ErrMaxHold)
+		if !e.free("k") {
+			e.Error("the lock is still held")
+		}
+		if _, err := c.Record(ctx, "k"); err == nil {
+			e.Error("the run was recorded")
+		}
+	})
+}

@@ -222,3 +222,20 @@ func TestCanceledStartSaysThatItMayCount(t *testing.T) {
 		}
 	})
 }
+
+func TestRunDoesNotStartAfterItsLeaseHasEnded(t *testing.T) {
+	inBubble(t, func(e *env) {
+		c := e.open()
+		c.always(drivertest.Put, drivertest.Fault{After: 2700 * time.Millisecond})
+		once := c.Once("k", time.Second, &holdfast.OnceOptions{TTL: 2 * time.Second, NoRenew: true})
+		ran, err := once.Do(e.Context(), func(context.Context, *holdfast.Lease) error {
+			e.Error("the function was called")
+			return nil
+		})
+		for _, err := range []error{err, errorOf(once.Start(e.Context()))} {
+			if ran || !errors.Is(err, holdfast.ErrLost) || !strings.Contains(err.Error(), "may count for this period") {
+				e.Errorf("ran = %v, error = %v", ran, err)
+			}
+		}
+	})
+}

@@ -199,3 +199,13 @@ func TestFailingJobs(t *testing.T) {
 		s.expectFree()
 	})
 }
+
+// The tick's claim is released after the job's lock was granted.
+func TestJobDoesNotStartWithAnEndedLease(t *testing.T) {
+	onSite(t, func(_ *testing.T, s *site) {
+		job, c := s.job(cronlock.Options{MaxHold: time.Second / 2}, 0)
+		c.Delay(time.Second)
+		job.Run()
+		s.expect(10, nil, holdfast.ErrMaxHold)
+	})
+}

@@ -96,7 +96,8 @@ func (k *lock) Unlock(ctx context.Context) error {
 
 // Task returns a task that gives fn the lease of its run, which gocron itself does not pass on.
 // The job must use l, and have the given name. The context is canceled if the lease ends or gocron
-// stops the job. The task returns fn's error, joined with the reason if the lease has ended.
+// stops the job. The task returns fn's error, joined with the reason if the lease has ended. It
+// does not call fn with a lease that has ended already.
 func (l *Locker) Task(job string, fn func(ctx context.Context, lease *holdfast.Lease) error) gocron.Task {
 	return gocron.NewTask(func(ctx context.Context) error {
 		lease := l.guard.Lease(l.prefix + job)
@@ -111,6 +112,9 @@ func (l *Locker) Task(job string, fn func(ctx context.Context, lease *holdfast.L
 }
 
 func runTask(ctx context.Context, lease *holdfast.Lease, fn func(context.Context, *holdfast.Lease) error) error {
+	if err := lease.Check(); err != nil { // gocron's listeners run between Lock and the task
+		return err
+	}
 	// A leader's lease and gocron's context both outlast the run, and would keep its context.
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

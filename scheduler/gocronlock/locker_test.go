@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/go-co-op/gocron/v2"
+	"github.com/google/uuid"
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/holdfasttest"
@@ -189,5 +190,16 @@ func TestLockerReportsMistakes(t *testing.T) {
 		f.runUntil(70 * time.Second)
 		f.wantStarts()
 		f.wantErrors("log", &f.logged, holdfast.ErrInvalid, holdfast.ErrInvalid)
+	})
+}
+
+func TestTaskDoesNotStartWithAnEndedLease(t *testing.T) {
+	withFleet(t, func(f *fleet) {
+		l, _ := f.locker(gocronlock.LockerOptions{MaxHold: time.Second})
+		stall := gocron.BeforeJobRuns(func(uuid.UUID, string) { time.Sleep(2 * time.Second) })
+		f.schedule(gocron.WithDistributedLocker(l), everyMinute, l.Task("report", f.work(0, 0)), gocron.WithEventListeners(stall))
+		f.runUntil(70 * time.Second)
+		f.wantStarts()
+		f.wantErrors("log", &f.logged, holdfast.ErrMaxHold)
 	})
 }

@@ -64,6 +64,12 @@ func (g *Guard) Acquire(ctx context.Context, name string) (*holdfast.Lease, erro
 	g.mu.Unlock()
 
 	lease, err := g.lock(ctx, name, claim)
+	if err == nil {
+		// The lease can end while the claim is released.
+		if err = lease.Check(); err != nil {
+			_ = lease.Unlock() // a failed release continues in the background
+		}
+	}
 
 	g.mu.Lock()
 	defer g.mu.Unlock()
