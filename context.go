@@ -2,6 +2,7 @@ package holdfast
 
 import (
 	"context"
+	"slices"
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/deadlock"
@@ -47,10 +48,19 @@ func (k leaseKey) matches(l *Lease) bool {
 	return k.name == l.Name() && (k.client == nil || k.client == l.client) && (!k.exclusive || l.handle.Kind() != driver.Read)
 }
 
+// permitsKey is a context key that collects a client's held leases on one semaphore.
+type permitsKey struct {
+	leaseKey
+	leases []*Lease
+}
+
 func (c *leaseContext) Value(key any) any {
 	held := c.checkHeld() // for every key, because context.Cause calls Value
 	if k, ok := key.(leaseKey); ok && held && k.matches(c.lease) {
 		return c.lease
+	}
+	if k, ok := key.(*permitsKey); ok && held && k.matches(c.lease) && !slices.Contains(k.leases, c.lease) {
+		k.leases = append(k.leases, c.lease)
 	}
 	if collector, ok := key.(*deadlock.Collector); ok {
 		collector.Add(c.lease.client.id, c.lease.handle)

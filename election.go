@@ -67,7 +67,7 @@ func (c *Client) Election(name string, o *ElectionOptions) *Election {
 		o = new(ElectionOptions)
 	}
 	// Observers match the lease's token with the lock's, so a grant must have only one.
-	return &Election{Mutex{client: c, name: name, kind: driver.Mutex, opts: MutexOptions{
+	return &Election{Mutex{client: c, name: name, kind: driver.Mutex, neverReentrant: true, opts: MutexOptions{
 		TTL: o.TTL, MaxHold: o.MaxHold, Margin: o.Margin, Wait: o.Wait, Patience: electionPatience(o), NoHandoff: true,
 	}}}
 }

@@ -33,8 +33,8 @@ var (
 	// ErrNotHeld means that the lock was never acquired or is already released.
 	ErrNotHeld = lockerr.ErrNotHeld
 	// ErrDeadlock means that the call would wait forever: its context already holds the
-	// lock, or it was chosen to break a cycle under BreakDeadlocks. The returned error
-	// also matches ErrHeld.
+	// lock or too many of its permits, or it was chosen to break a cycle under
+	// BreakDeadlocks. The returned error also matches ErrHeld.
 	ErrDeadlock = errors.New("deadlock")
 	// ErrNotDue means that a Once skipped a run. See [NotDueError].
 	ErrNotDue = errors.New("not due")
@@ -89,8 +89,9 @@ type HeldError struct {
 	// Deadlock is the cycle that this call was made to break, or nil.
 	Deadlock *Deadlock
 
-	cause error
-	limit string // the setting that ended the wait, if any
+	cause  error
+	reason string // why the call would wait for its own context, if it would
+	limit  string // the setting that ended the wait, if any
 }
 
 // Error names the lock and its holder.
@@ -104,10 +105,8 @@ func (e *HeldError) Error() string {
 	switch {
 	case e.Deadlock != nil:
 		return b.String() + "deadlock: " + e.Deadlock.String() + "; release the other locks before trying again"
-	case e.cause == ErrDeadlock && e.Kind == driver.Read.String():
-		return b.String() + "this context holds it for reading, and a read lock cannot be upgraded; unlock it first"
-	case e.cause == ErrDeadlock:
-		return b.String() + "this context already holds it; set Reentrant to lock it again"
+	case e.reason != "":
+		return b.String() + e.reason
 	case errors.Is(e.cause, ErrTooManyWaiters):
 		return b.String() + "too many waiters; raise MaxWaiters"
 	case e.Count > 0:

@@ -20,6 +20,7 @@ type Mutex struct {
 	opts   MutexOptions
 
 	permits, limit int    // for driver.Permit only
+	neverReentrant bool   // the caller's options have no Reentrant
 	waitSetting    string // what opts.Wait comes from, unless the caller has set it
 }
 
@@ -104,7 +105,11 @@ func (m *Mutex) acquireOrReenter(ctx context.Context, acquire acquireFunc) (_ *L
 	if err := c.checkActive(ctx); err != nil {
 		return nil, false, err
 	}
-	if outer := m.outerLease(ctx); outer != nil {
+	if m.kind == driver.Permit {
+		if err := m.checkPermits(ctx); err != nil {
+			return nil, false, err
+		}
+	} else if outer := m.outerLease(ctx); outer != nil {
 		l, err := m.reenter(ctx, outer)
 		if err == nil || outer.handle.Err() == nil {
 			return l, true, err
@@ -142,8 +147,8 @@ func (m *Mutex) holdConfig() (cfg engine.HoldConfig, err error) {
 
 // outerLease returns the lease in ctx that a call must share or fail on, or nil.
 func (m *Mutex) outerLease(ctx context.Context) *Lease {
-	// Permits are never shared with a nested call. The store reports a mix of kinds.
-	if outer := m.client.leaseFrom(ctx, m.name); outer != nil && m.kind != driver.Permit && outer.Permits() == 0 {
+	// The store reports a mix of a semaphore and another kind.
+	if outer := m.client.leaseFrom(ctx, m.name); outer != nil && outer.Permits() == 0 {
 		return outer
 	}
 	return nil
@@ -156,10 +161,21 @@ func (m *Mutex) checkReentry(outer *Lease) error {
 		// A reader needs no option. It excludes no other reader, and a request of its own
 		// could queue behind a writer that waits for outer.
 		return nil
-	case !m.opts.Reentrant || outer.handle.Kind() == driver.Read:
-		return outer.handle.HeldError(ErrDeadlock)
+	case outer.handle.Kind() == driver.Read:
+		return selfDeadlock(outer, "this context holds it for reading, and a read lock cannot be upgraded; unlock it first")
+	case m.neverReentrant:
+		return selfDeadlock(outer, "this context already holds it; unlock it first, or use another name")
+	case !m.opts.Reentrant:
+		return selfDeadlock(outer, "this context already holds it; set Reentrant to lock it again")
 	}
 	return m.opts.checkReentry(outer.handle.Config())
+}
+
+// selfDeadlock returns the error of a call that would wait for a lease of its own context.
+func selfDeadlock(outer *Lease, reason string) error {
+	held := wrap("", outer.Name(), outer.handle.HeldError(ErrDeadlock)).(*HeldError)
+	held.reason = reason
+	return held
 }
 
 // reenter returns another lease on the hold of outer, if the options allow it.

@@ -71,7 +71,7 @@ func (c *Client) Once(name string, period time.Duration, o *OnceOptions) *Once {
 	if o == nil {
 		o = new(OnceOptions)
 	}
-	return &Once{period: period, lock: Mutex{client: c, name: name, kind: driver.Mutex, opts: MutexOptions{
+	return &Once{period: period, lock: Mutex{client: c, name: name, kind: driver.Mutex, neverReentrant: true, opts: MutexOptions{
 		TTL: o.TTL, NoRenew: o.NoRenew, MaxHold: o.MaxHold, Margin: o.Margin, Wait: o.Wait, Patience: o.Patience,
 		NoHandoff: true,
 	}}}

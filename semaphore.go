@@ -2,6 +2,7 @@ package holdfast
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
@@ -77,6 +78,27 @@ func (s *Semaphore) permits(n int) *Mutex {
 	return &m
 }
 
+// checkPermits returns an error if the permits that ctx holds leave too few for the call.
+func (m *Mutex) checkPermits(ctx context.Context) error {
+	// Work that was detached with context.WithoutCancel may outlast the leases, and get their permits.
+	if ctx.Done() == nil || m.client.leaseFrom(ctx, m.name) == nil {
+		return nil
+	}
+	own := &permitsKey{leaseKey: leaseKey{client: m.client, name: m.name}}
+	ctx.Value(own)
+	held := 0
+	for _, l := range own.leases {
+		if l.handle.Config().Capacity == m.limit { // otherwise the store reports the mismatch
+			held += l.Permits()
+		}
+	}
+	if held+m.permits <= m.limit {
+		return nil
+	}
+	return selfDeadlock(own.leases[0], fmt.Sprintf("this context already holds %d of %d permits, which leaves too few for %d more; "+
+		"ask for all of them in one call, or raise the limit", held, m.limit, m.permits))
+}
+
 // Name returns the semaphore's name.
 func (s *Semaphore) Name() string { return s.permits(0).name }
 
@@ -89,10 +111,11 @@ func (s *Semaphore) Limit() int { return s.permits(0).limit }
 //
 //   - a [*LimitError] if the semaphore is in use with another limit;
 //   - [ErrKind] if the name is in use as another kind of lock;
-//   - [ErrInvalid] if n is less than 1, or exceeds the limit or [MaxPermits].
+//   - [ErrInvalid] if n is less than 1, or exceeds the limit or [MaxPermits];
+//   - [ErrDeadlock], at once, if n and the permits that ctx holds exceed the limit.
 //
-// A context that already holds permits acquires more, like any other. Holders that all wait
-// for more can wait forever, so ask for everything in one call.
+// Otherwise a context that already holds permits acquires more, like any other. Holders that
+// all wait for more can wait forever, so ask for everything in one call.
 func (s *Semaphore) Acquire(ctx context.Context, n int) (*Lease, error) {
 	return s.permits(n).Lock(ctx)
 }

@@ -123,6 +123,30 @@ func TestNestedCallsNeverSharePermits(t *testing.T) {
 	})
 }
 
+func TestCallForPermitsDoesNotWaitForItself(t *testing.T) {
+	inBubble(t, func(e *env) {
+		a, b := e.open(nil), e.open(nil)
+		s := a.Semaphore("k", 4, &holdfast.SemaphoreOptions{Wait: time.Minute})
+		outer := e.must(s.Acquire(e.Context(), 1))
+		inner := e.must(s.Acquire(outer.Context(), 2))
+		ctx := outer.Bind(inner.Context()) // carries outer twice
+		e.wantErr(s.Do(ctx, 2, noop), holdfast.ErrDeadlock, holdfast.ErrHeld)
+		e.wantErr(s.TryDo(ctx, 2, noop), holdfast.ErrDeadlock)
+		e.noErr(s.Do(ctx, 1, noop))
+		e.wantErr(a.semaphore(2).Do(ctx, 2, noop), holdfast.ErrKind)
+
+		// Another holder's permits, and those of an unlocked lease, can become free.
+		other := e.must(b.semaphore(4).Acquire(e.Context(), 1))
+		e.unlock(outer)
+		time.AfterFunc(time.Second, func() { e.unlock(other) })
+		e.noErr(s.Do(inner.Context(), 2, noop))
+
+		// So can those of a lease that the caller outlasts.
+		time.AfterFunc(time.Second, func() { e.unlock(inner) })
+		e.noErr(s.Do(context.WithoutCancel(inner.Context()), 4, noop))
+	})
+}
+
 func TestPermitsSurviveLostAndRepeatedRequests(t *testing.T) {
 	inBubble(t, func(e *env) {
 		a, b := e.open(nil), e.open(nil)

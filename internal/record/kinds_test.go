@@ -1,6 +1,7 @@
 package record_test
 
 import (
+	"context"
 	"errors"
 	"strings"
 	"testing"
@@ -97,5 +98,20 @@ func TestLongestValueFitsTheStore(t *testing.T) {
 		if got, err := c.Election("k", nil).Leader(e.Context()); got.Value != value || len(stored.Data) > driver.MaxValueBytes {
 			e.Errorf("read %d bytes from a record of %d: %v", len(got.Value), len(stored.Data), err)
 		}
+	})
+}
+
+// Neither kind has the option Reentrant, so the error must not suggest it.
+func TestNestedCampaignsAndRunsDoNotWaitForThemselves(t *testing.T) {
+	inBubble(t, func(e *env) {
+		c := e.open()
+		e.must(c.Do(e.Context(), "k", func(ctx context.Context, _ *holdfast.Lease) error {
+			for _, err := range []error{c.Election("k", nil).Do(ctx, "", noop), errorOf(c.hourly().Do(ctx, noop))} {
+				if e.wantErr(err, holdfast.ErrDeadlock); err != nil && strings.Contains(err.Error(), "Reentrant") {
+					e.Errorf("error = %v", err)
+				}
+			}
+			return nil
+		}))
 	})
 }

@@ -90,13 +90,13 @@ var mutants = []mutant{
 		{engine + "downgrade.go", "slices.ContainsFunc(h.handles, writes)", "!slices.ContainsFunc(h.handles, func(hd *Handle) bool { return !writes(hd) })"},
 	}},
 	{"a reader can be upgraded", []edit{
-		{"mutex.go", " || outer.handle.Kind() == driver.Read", ""},
+		{"mutex.go", "case outer.handle.Kind() == driver.Read:", "case false:"},
 	}},
 	{"a nested call shares a permit", []edit{
 		{"mutex.go", " && outer.Permits() == 0", ""},
 	}},
 	{"a permit shares an outer lock", []edit{
-		{"mutex.go", "outer != nil && m.kind != driver.Permit", "outer != nil"},
+		{"mutex.go", "m.kind == driver.Permit {\n\t\tif err := m.checkPermits", "false {\n\t\tif err := m.checkPermits"},
 	}},
 	{"permits are requested one at a time", []edit{
 		{engine + "fair.go", " || kind == driver.Permit", ""},
@@ -186,7 +186,7 @@ var mutants = []mutant{
 		{engine + "release.go", "if !reply.Freed {", "if false {"},
 	}},
 	{"locks are reentrant by default", []edit{
-		{"mutex.go", "!m.opts.Reentrant || ", ""},
+		{"mutex.go", "case !m.opts.Reentrant:", "case false:"},
 	}},
 	{"the first of several unlocks releases", []edit{
 		{engine + "release.go", "last := len(h.handles) == 0", "last := true"},
