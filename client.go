@@ -30,11 +30,12 @@ type Client struct {
 // New returns a client for s. It sends no request, and returns [ErrInvalid] for invalid
 // options. New is for store packages; programs call a store package's New or Open.
 func New(s driver.Store, o *Options) (*Client, error) {
-	opts, err := o.withDefaults()
+	profile := s.Profile()
+	opts, err := o.withDefaults(profile)
 	if err != nil {
 		return nil, wrap("new client", "", err)
 	}
-	c := &Client{store: s, profile: s.Profile(), id: ownerid.NewClientID(), opts: opts}
+	c := &Client{store: s, profile: profile, id: ownerid.NewClientID(), opts: opts}
 	cfg := engine.Config{ClientID: c.id, Timeout: opts.Timeout}
 	if c.observed() {
 		cfg.Observer = c.emitEngineEvent

@@ -17,7 +17,8 @@ type Options struct {
 	Label string
 
 	// Timeout limits one request to the store. A third of the TTL is used if that is
-	// shorter. The default is 3 s. Lease.Unlock has its own limit.
+	// shorter. The default is 3 s. Lease.Unlock has its own limit. A Timeout that no
+	// request can meet, below 20 µs or in memory and SQLite 1 µs, is invalid.
 	Timeout time.Duration
 
 	// Drift is the largest assumed difference between the clock rates of this machine
@@ -53,7 +54,7 @@ type MutexOptions struct {
 	NoRenew bool
 
 	// MaxHold ends the lease this long after the grant, so that a hung job cannot keep
-	// the lock. Zero means no limit.
+	// the lock. Zero means no limit. Less than 1 µs is invalid.
 	MaxHold time.Duration
 
 	// AtLeast keeps the lock held for at least this long after the grant, even after
@@ -112,7 +113,7 @@ const (
 	maxDrift       = 0.25
 )
 
-func (o *Options) withDefaults() (Options, error) {
+func (o *Options) withDefaults(p driver.Profile) (Options, error) {
 	var r Options
 	if o != nil {
 		r = *o
@@ -121,6 +122,13 @@ func (o *Options) withDefaults() (Options, error) {
 	r.Drift = cmp.Or(r.Drift, defaultDrift)
 	if r.Timeout < 0 {
 		return r, lockerr.Invalid("Timeout %v is negative; use 0 for the default of %v", r.Timeout, defaultTimeout)
+	}
+	least := lockerr.MinTimeout
+	if p.Clock == driver.SharedClock {
+		least = lockerr.MinLocalTimeout
+	}
+	if err := lockerr.CheckTimeout("Timeout", r.Timeout, least); err != nil {
+		return r, err
 	}
 	if !(r.Drift > 0 && r.Drift <= maxDrift) { // also rejects NaN
 		return r, lockerr.Invalid("Drift %v is out of range; use a fraction above 0 and up to %v", r.Drift, maxDrift)
@@ -158,6 +166,9 @@ func (o MutexOptions) holdConfig(p driver.Profile, drift float64) (engine.HoldCo
 		Fair: o.Fair, NoHandoff: o.NoHandoff,
 	}
 	if err := o.checkNotNegative(); err != nil {
+		return cfg, err
+	}
+	if err := lockerr.CheckTimeout("MaxHold", o.MaxHold, lockerr.MinLocalTimeout); err != nil {
 		return cfg, err
 	}
 	if o.Fair && !p.Fair && !p.Queue {

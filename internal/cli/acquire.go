@@ -184,7 +184,7 @@ func withFlagLimits(err error, patience string) error {
 
 // optionFlags names the flags in the library's errors about options.
 var optionFlags = strings.NewReplacer(
-	": AtLeast ", ": --at-least ", ": Margin ", ": --kill-grace ", "the Margin", "--kill-grace",
+	": AtLeast ", ": --at-least ", ": MaxHold ", ": --max-hold ", ": Margin ", ": --kill-grace ", "the Margin", "--kill-grace",
 	"; free it immediately instead", "; use --now to free it",
 )
 

@@ -35,6 +35,7 @@ func TestMutexOptions(t *testing.T) {
 
 		{"negative TTL", holdfast.MutexOptions{TTL: -1}, []string{"TTL -1ns", "negative", "default"}},
 		{"negative MaxHold", holdfast.MutexOptions{MaxHold: -time.Second}, []string{"MaxHold -1s", "negative", "default"}},
+		{"short MaxHold", holdfast.MutexOptions{MaxHold: 60}, []string{"MaxHold 60ns", "too short"}},
 		{"negative AtLeast", holdfast.MutexOptions{AtLeast: -time.Second}, []string{"AtLeast -1s", "negative", "default"}},
 		{"negative Margin", holdfast.MutexOptions{Margin: -time.Second}, []string{"Margin -1s", "negative", "default"}},
 		{"negative Wait", holdfast.MutexOptions{Wait: -time.Second}, []string{"Wait -1s", "negative", "default"}},
@@ -86,6 +87,7 @@ func TestClientOptions(t *testing.T) {
 		{"all defaults", &holdfast.Options{}, nil},
 		{"largest", &holdfast.Options{Timeout: math.MaxInt64, Drift: 0.25}, nil},
 		{"negative Timeout", &holdfast.Options{Timeout: -time.Second}, []string{"Timeout -1s", "negative", "3s"}},
+		{"short Timeout", &holdfast.Options{Timeout: 1}, []string{"Timeout 1ns", "too short"}},
 		{"negative Drift", &holdfast.Options{Drift: -0.01}, []string{"Drift -0.01", "range", "0.25"}},
 		{"large Drift", &holdfast.Options{Drift: 0.26}, []string{"Drift 0.26", "range"}},
 		{"nil monitor", &holdfast.Options{Monitors: make([]holdfast.Monitor, 1)}, []string{"Monitors[0]", "nil"}},
@@ -157,7 +159,7 @@ func TestTimeout(t *testing.T) {
 		{0, 6 * time.Second, 2 * time.Second},
 		{time.Second, 0, time.Second},
 		{time.Hour, 30 * time.Second, 10 * time.Second},
-		{time.Nanosecond, 0, time.Nanosecond},
+		{time.Microsecond, 0, time.Microsecond},
 	} {
 		inBubble(t, func(e *env) {
 			a := e.open(&holdfast.Options{Timeout: c.timeout})

@@ -26,6 +26,21 @@ const (
 	PatienceSetting     = "the limit of Patience"
 )
 
+// No request can be answered within less than these times, so a shorter timeout would only
+// make every call fail. A number without a unit is the usual cause.
+const (
+	MinLocalTimeout = time.Microsecond
+	MinTimeout      = 20 * time.Microsecond // for a server
+)
+
+// CheckTimeout returns ErrInvalid if d is above zero but below least.
+func CheckTimeout(setting string, d, least time.Duration) error {
+	if d > 0 && d < least {
+		return Invalid("%s %v is too short for any lock; use a duration such as 3s", setting, d)
+	}
+	return nil
+}
+
 // Request returns the limit of one request to a server.
 func Request(timeout time.Duration) Limit { return Limit{timeout, RequestSetting} }
 

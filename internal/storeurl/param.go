@@ -106,7 +106,7 @@ func (p Param) Bool() (bool, error) {
 	return b, nil
 }
 
-// Timeout is like Duration, but the value must be positive. The zero Param gives 0.
+// Timeout is like Duration, but the value must be long enough for a request. The zero Param gives 0.
 func (p Param) Timeout() (time.Duration, error) {
 	if p.Name == "" {
 		return 0, nil
@@ -115,7 +115,18 @@ func (p Param) Timeout() (time.Duration, error) {
 	if err == nil && d <= 0 {
 		err = lockerr.Invalid("parameter %s must be positive; use a duration such as 10s", p.Name)
 	}
+	if err == nil {
+		err = p.CheckTimeout(d)
+	}
 	return d, err
+}
+
+// CheckTimeout returns an error if p's duration d is positive, but too short for any request.
+func (p Param) CheckTimeout(d time.Duration) error {
+	if d > 0 && d < lockerr.MinTimeout {
+		return lockerr.Invalid("parameter %s is too short for any lock; use a duration such as 3s", p.Name)
+	}
+	return nil
 }
 
 // Duration returns the value of a known parameter as a duration, which may be negative.

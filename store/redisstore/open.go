@@ -33,6 +33,10 @@ func Open(ctx context.Context, url string, o *holdfast.Options) (*holdfast.Clien
 		opts.Client = *o
 		opts.Client.Timeout = cmp.Or(o.Timeout, config.Params.Timeout)
 	}
+	// holdfast.New checks it too, but only after the first request.
+	if err := lockerr.CheckTimeout("Timeout", opts.Client.Timeout, lockerr.MinTimeout); err != nil {
+		return nil, err
+	}
 	if config.IsQuorum() {
 		return openQuorum(ctx, config, opts)
 	}

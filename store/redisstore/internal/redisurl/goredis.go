@@ -45,7 +45,7 @@ func (p *parser) goRedisOptional() map[string]setter {
 		"username":                 credential(&p.serverParams.user),
 		"password":                 credential(&p.serverParams.password),
 		"client_name":              p.setClientName,
-		"dial_timeout":             goRedisDuration(&p.dialTimeout),
+		"dial_timeout":             timeout(&p.dialTimeout, goRedisDuration),
 		"conn_max_idle_time":       goRedisDuration(&p.Redis.ConnMaxIdleTime),
 		"idle_timeout":             goRedisDuration(&p.Redis.ConnMaxIdleTime),
 		"conn_max_lifetime":        goRedisDuration(&p.Redis.ConnMaxLifetime),

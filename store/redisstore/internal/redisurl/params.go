@@ -23,7 +23,7 @@ func (p *parser) ownParams() map[string]setter {
 		"peers":            literal(&p.Params.Peers),
 		"publish":          literal(&p.Params.Publish),
 		"token_ttl":        p.setTokenTTL,
-		"timeout":          positive(&p.Params.Timeout),
+		"timeout":          timeout(&p.Params.Timeout, positive),
 		"replicas":         p.setReplicas,
 		"replicas_timeout": positive(&p.Params.ReplicasTimeout),
 		"db":               func(v storeurl.Param) error { return p.setDB(v.Value) },
@@ -127,6 +127,16 @@ func credential(s *string) setter {
 		}
 		*s = v.Value
 		return nil
+	}
+}
+
+// timeout is like parse, but rejects a duration that no request can meet.
+func timeout(d *time.Duration, parse func(*time.Duration) setter) setter {
+	return func(v storeurl.Param) error {
+		if err := parse(d)(v); err != nil {
+			return err
+		}
+		return v.CheckTimeout(*d)
 	}
 }
 
