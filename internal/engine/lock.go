@@ -96,6 +96,9 @@ func (e *Engine) await(ctx context.Context, w *waiter, limits WaitLimits) (*hold
 	left, untilLong := timerq.Never, timerq.Never
 	if limits.Patience >= 0 {
 		left = limits.Patience - time.Since(w.since)
+		if limits.Patience < time.Millisecond { // it would end every first request
+			left = minPatienceCheck
+		}
 	}
 	if e.waitWatcher != nil {
 		untilLong = longWait - time.Since(w.since)

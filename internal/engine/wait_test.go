@@ -335,6 +335,14 @@ func TestShortPatienceDoesNotSpin(t *testing.T) {
 	})
 }
 
+func TestShortPatienceAcquiresAFreeLock(t *testing.T) {
+	inBubble(t, func(e *env) {
+		a := e.open(nil)
+		a.net.Next(drivertest.Try, drivertest.Fault{After: time.Millisecond})
+		e.unlock(e.lock(a, "k", &holdfast.MutexOptions{Patience: 1}))
+	})
+}
+
 // A store error seen by earlier waiters is not reported to later ones.
 func TestOldErrorIsForgotten(t *testing.T) {
 	inBubble(t, func(e *env) {
