@@ -11,7 +11,7 @@ import (
 
 // Diagnose implements driver.Doctor.
 func (s *Store) Diagnose(ctx context.Context) (findings []driver.Finding, err error) {
-	err = s.request(ctx, func(ctx context.Context) error {
+	err = s.administer(ctx, func(ctx context.Context) error {
 		s.checked.Store(false)
 		schema := driver.Finding{Check: "schema", Severity: driver.Fine, Found: fmt.Sprintf("the tables have schema version %d", Version)}
 		switch err := s.checkTables(ctx, false); {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
@@ -17,9 +18,15 @@ func (s *Store) Init(ctx context.Context, o driver.InitOptions) error {
 		return lockerr.Invalid("the %s store is not a quorum; initialize it without that option", s.profile.Name)
 	}
 	s.checked.Store(false)
-	return s.request(ctx, func(ctx context.Context) error {
+	return s.administer(ctx, func(ctx context.Context) error {
 		return s.withQueue(ctx, func() error { return cmp.Or(s.checkQueue(ctx), s.checkShared(ctx), s.checkValues(ctx)) })
 	})
+}
+
+// administer is like request, for work of many statements whose context may have no deadline.
+func (s *Store) administer(ctx context.Context, f func(context.Context) error) error {
+	limit := lockerr.Limit{Duration: time.Minute, Setting: "the fixed limit for creating or checking the tables"}
+	return limit.Do(ctx, func(ctx context.Context) error { return s.request(ctx, f) })
 }
 
 // withTables calls f once the tables are known to exist, and once more if they have been
