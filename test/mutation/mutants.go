@@ -72,7 +72,7 @@ var mutants = []mutant{
 		{engine + "acquisition.go", "w.number <= a.arrivals", "true"},
 	}},
 	{"a notified grant is never confirmed", []edit{
-		{engine + "requester.go", "r.cfg.needsConfirmation(g.Validity)", "false"},
+		{engine + "requester.go", "r.cfg.needsConfirmation(g.Validity, r.gotFirstTerm(g.Validity))", "false"},
 	}},
 	{"a notified grant cuts the margin", []edit{
 		{engine + "validity.go", "v.TTL/2 < margin || ", ""},
@@ -155,7 +155,7 @@ var mutants = []mutant{
 		{engine + "release.go", "max(0, h.cfg.MinHold-now.Sub(h.granted))", "0"},
 	}},
 	{"a grant with no time left reaches the caller", []edit{
-		{engine + "handle.go", "left < h.timing().minUsable()", "false"},
+		{engine + "handle.go", "left < h.minUsable()", "false"},
 	}},
 	{"a grant for a canceled TryLock is kept", []edit{
 		{engine + "lock.go", "if !decided.CompareAndSwap(false, true) && h != nil {", "if false {"},
