@@ -171,3 +171,21 @@ func TestOneRefreshPerSecond(t *testing.T) {
 		t.Errorf("%d requests in %v", batches, took)
 	}
 }
+
+// A waiter that gives up must not leave a ticket for the next release to grant.
+func TestTicketIsWithdrawnOnAFullServer(t *testing.T) {
+	onNewServer(t, redistest.Spec{}, func(e *testEnv) {
+		store := e.newStore()
+		for _, kind := range []driver.Kind{driver.Mutex, driver.Permit} {
+			holder := e.soleWaiter(kind, store, time.Hour)
+			holder.acquire()
+			w := e.soleWaiter(kind, store, time.Hour).enqueue()
+			e.Do("CONFIG", "SET", "maxmemory", 1)
+			if e.release(w); len(e.tickets("k")) > 0 {
+				e.Errorf("the ticket for a %v is still there", kind)
+			}
+			e.Do("CONFIG", "SET", "maxmemory", 0)
+			e.Do("FLUSHALL")
+		}
+	})
+}
