@@ -177,11 +177,8 @@ func (l *Lease) Extend(ctx context.Context, d time.Duration) error {
 //   - [ErrNotHeld] if the lease is nil or already unlocked;
 //   - [ErrUnavailable] or [ErrRefused] if the store did not confirm the release. The
 //     client retries in the background, and the caller may call Unlock again;
-//   - [ErrUnknown] if such a repeated call finds signs that the lock was lost instead.
-//
-// A repeated call returns nil once the lock is released, even if another owner has acquired it
-// since. The lost reply may have been the only sign that the store had lost the lock, or that
-// an operator had freed it.
+//   - [ErrUnknown] if such a repeated call finds the lock gone, and another owner may have
+//     acquired it. The client cannot tell whether that was after the release.
 func (l *Lease) Unlock() error {
 	if !l.acquired() {
 		return wrap("unlock", "", errNeverAcquired)

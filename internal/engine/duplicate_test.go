@@ -159,7 +159,8 @@ func TestAcquireArrivesBeforeReleaseReply(t *testing.T) {
 	})
 }
 
-// An Unlock that got no reply can be retried. It succeeds whoever has acquired the lock since.
+// An Unlock that got no reply can be retried. The retry uses the token to
+// distinguish a completed release from a possible loss.
 func TestUnlockAgain(t *testing.T) {
 	otherAcquires := func(release bool) func(*env) {
 		return func(e *env) {
@@ -174,11 +175,12 @@ func TestUnlockAgain(t *testing.T) {
 		first   drivertest.Fault
 		between func(*env) // runs before any release gets a reply
 		after   func(*env) // runs after the background release gets a reply
+		want    error
 	}{
 		{name: "reply lost", first: lostReply()},
 		{name: "request lost", first: lostRequest},
-		{name: "reply lost, another client holds", first: lostReply(), between: otherAcquires(false)},
-		{name: "reply lost, another client acquired and released", first: lostReply(), between: otherAcquires(true)},
+		{name: "reply lost, another client holds", first: lostReply(), between: otherAcquires(false), want: holdfast.ErrUnknown},
+		{name: "reply lost, another client acquired and released", first: lostReply(), between: otherAcquires(true), want: holdfast.ErrUnknown},
 		{name: "confirmed in the background", first: lostReply(), after: otherAcquires(false)},
 		{name: "confirmed after expiry", first: lostRequest, between: func(*env) { time.Sleep(time.Minute) }},
 	} {
@@ -204,7 +206,11 @@ func TestUnlockAgain(t *testing.T) {
 					time.Sleep(2 * time.Second)
 					c.after(e)
 				}
-				e.unlock(l)
+				if err := l.Unlock(); c.want == nil && err != nil {
+					t.Errorf("second Unlock: %v", err)
+				} else if c.want != nil {
+					e.wantErr(err, c.want)
+				}
 				e.wantErr(l.Unlock(), holdfast.ErrNotHeld)
 			})
 		})

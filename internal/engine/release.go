@@ -102,7 +102,7 @@ func (h *hold) releaseNow(now time.Time) error {
 		return err
 	})
 	if err != nil {
-		err = h.releaseFailed(now, err)
+		err = h.releaseFailed(err)
 	} else {
 		h.setPhase(releaseDone)
 		if mayStray {
@@ -118,8 +118,8 @@ func (h *hold) releaseNow(now time.Time) error {
 }
 
 // releaseFailed passes the hold to the reaper, lets Unlock be called again, and returns its error.
-func (h *hold) releaseFailed(unlocked time.Time, err error) error {
-	again := &rerelease{hold: h, unlocked: unlocked, mayHaveRun: mayHaveRun(err)}
+func (h *hold) releaseFailed(err error) error {
+	again := &rerelease{hold: h, mayHaveRun: mayHaveRun(err)}
 	h.mu.Lock()
 	h.release.phase, h.release.again = releaseUnconfirmed, again
 	h.mu.Unlock()

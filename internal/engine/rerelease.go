@@ -2,6 +2,7 @@ package engine
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -11,21 +12,20 @@ import (
 // A failed release is repeated by the reaper, and by Unlock if it is called again. A repeated
 // request may find no hold, and Unlock must then say whether the work was protected.
 //
-// The work ended at the first Unlock, which was before the hold's deadline. So it was protected
-// unless the store had lost the hold or an operator had freed it, whoever has the lock now. If
-// an earlier request may have run, that explains the missing hold without such a fault, and
-// Unlock succeeds unless there is a sign of one.
+// An earlier request may have released the hold, or the store may have lost it during the work.
+// The difference matters only if another owner has acquired the lock, so Unlock succeeds if the
+// store shows that none has.
 
 // rerelease is the state of a release whose first request has failed.
 type rerelease struct {
 	hold     *hold
-	unlocked time.Time // when Unlock was first called, on the engine's clock
 	inFlight counter
 
-	mu         sync.Mutex // guards the fields below
-	mayHaveRun bool       // a request failed with an unknown outcome
-	reply      driver.Released
-	repliedAt  time.Time // zero until there is a reply
+	mu          sync.Mutex // guards the fields below
+	mayHaveRun  bool       // a request failed with an unknown outcome
+	reply       driver.Released
+	repliedAt   time.Time // zero until there is a reply
+	noSuccessor bool      // see findSuccessor
 }
 
 // send repeats the release. It keeps the first reply, or the one that freed the hold.
@@ -57,7 +57,25 @@ func (r *rerelease) confirm(ctx context.Context, request driver.Hold) error {
 	if _, explained := r.progress(); !explained && r.inFlight.wait(ctx) != nil {
 		return driver.ErrUnknown
 	}
-	return nil
+	return r.findSuccessor(ctx)
+}
+
+// findSuccessor looks for a later holder in a store that keeps no token for a free lock, and
+// that does not lose holds, such as ZooKeeper and etcd.
+func (r *rerelease) findSuccessor(ctx context.Context) error {
+	e, own := r.hold.engine, r.hold.record
+	r.mu.Lock()
+	reply := r.reply
+	r.mu.Unlock()
+	inspector, ok := e.store.(driver.Inspector)
+	if !ok || reply.Freed || reply.Token != 0 || !e.profile.Has(driver.TokensRestart) || e.profile.Has(driver.LosesOnFailover) {
+		return nil
+	}
+	holders, err := inspector.Inspect(ctx, own.Name)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.noSuccessor = err == nil && !slices.ContainsFunc(holders, func(h driver.Holding) bool { return h.Foreign || h.Token > own.Token })
+	return err
 }
 
 func (r *rerelease) progress() (replied, explained bool) {
@@ -66,10 +84,10 @@ func (r *rerelease) progress() (replied, explained bool) {
 	return !r.repliedAt.IsZero(), r.reply.Freed || r.mayHaveRun
 }
 
-// result returns the result of a repeated Unlock, after confirm has succeeded.
+// result returns the result of a repeated Unlock, after a request has got a reply.
 func (r *rerelease) result() error {
 	r.mu.Lock()
-	reply, repliedAt, mayHaveRun := r.reply, r.repliedAt, r.mayHaveRun
+	reply, repliedAt, mayHaveRun, noSuccessor := r.reply, r.repliedAt, r.mayHaveRun, r.noSuccessor
 	r.mu.Unlock()
 	h := r.hold
 	h.mu.Lock()
@@ -81,28 +99,8 @@ func (r *rerelease) result() error {
 		return errGone // as for a first release
 	case reply.Token == h.record.Token: // nobody has acquired the lock since
 		return nil
-	case h.release.reported, h.cause == driver.ErrRevoked: // an operator may have freed it
-		return driver.ErrUnknown
-	case !mayHaveRun, h.tokenShowsFaultLocked(reply.Token, r.unlocked):
-		return driver.ErrUnknown
+	case noSuccessor && mayHaveRun && !h.release.reported && h.cause != driver.ErrRevoked:
+		return nil
 	}
-	return nil
-}
-
-// tokenShowsFaultLocked reports whether the lock's latest token suggests that the store lost
-// its data, or granted the lock to another owner before the given time.
-func (h *hold) tokenShowsFaultLocked(latest int64, unlocked time.Time) bool {
-	profile := h.engine.profile
-	shared := h.record.Kind == driver.Read || h.record.Kind == driver.Permit || h.downgrade != downgradeNotSent
-	switch {
-	case latest == 0: // other stores need not report a token
-		return profile.Has(driver.LosesOnEviction)
-	case latest < h.record.Token:
-		return true
-	case shared || !profile.Has(driver.TokenNeedsClock):
-		return false
-	}
-	// Such tokens are at least the store's time in microseconds.
-	held := unlocked.Sub(h.granted) - h.turn.start
-	return float64(latest-h.turn.token) < float64(held.Microseconds())*(1-h.cfg.DriftRate)
+	return driver.ErrUnknown
 }

@@ -2,6 +2,7 @@ package engine_test
 
 import (
 	"context"
+	"errors"
 	"testing"
 	"time"
 
@@ -51,58 +52,52 @@ func TestUnlockAgainAfterARevocation(t *testing.T) {
 	})
 }
 
-// clockTokens is a store whose tokens follow its clock, and that may lose its counters.
-type clockTokens struct {
+// noCounters is a store that reports no token for a missing hold.
+type noCounters struct {
 	driver.Store
-	flushed bool
+	weak []driver.Weakness
 }
 
-func (s clockTokens) Profile() driver.Profile {
+func (s noCounters) Profile() driver.Profile {
 	p := s.Store.Profile()
-	p.Weak = []driver.Weakness{driver.TokenNeedsClock, driver.LosesOnEviction}
+	p.Weak = s.weak
 	return p
 }
 
-func (s clockTokens) Try(ctx context.Context, r driver.Request) (driver.Grant, error) {
-	r.Floor = time.Now().UnixMicro()
-	return s.Store.Try(ctx, r)
-}
-
-func (s clockTokens) Release(ctx context.Context, h driver.Hold) (driver.Released, error) {
+func (s noCounters) Release(ctx context.Context, h driver.Hold) (driver.Released, error) {
 	r, err := s.Store.Release(ctx, h)
-	if s.flushed {
-		r.Token = 0
-	}
+	r.Token = 0
 	return r, err
 }
 
-func TestUnlockAgainReadsTheLatestToken(t *testing.T) {
+func (s noCounters) Inspect(ctx context.Context, name string) ([]driver.Holding, error) {
+	return s.Store.(driver.Inspector).Inspect(ctx, name)
+}
+
+func TestUnlockAgainWithoutALatestToken(t *testing.T) {
+	etcd := []driver.Weakness{driver.TokensRestart}
 	for _, c := range []struct {
-		name                 string
-		flushed, takenBefore bool
+		name  string
+		weak  []driver.Weakness
+		taken bool
+		want  error
 	}{
-		{name: "acquired after the release"},
-		{name: "acquired during the work", takenBefore: true},
-		{name: "counter lost", flushed: true},
+		{name: "free", weak: etcd},
+		{name: "acquired during the work", weak: etcd, taken: true, want: holdfast.ErrUnknown},
+		{name: "counter lost", weak: []driver.Weakness{driver.TokensRestart, driver.LosesOnFailover}, want: holdfast.ErrUnknown},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			inBubble(t, func(e *env) {
-				a, b := e.openOn(clockTokens{e.srv.Store(), c.flushed}, nil), e.openOn(clockTokens{Store: e.srv.Store()}, nil)
+				a := e.openOn(noCounters{e.srv.Store(), c.weak}, nil)
 				l := e.lock(a, "k", nil)
-				time.Sleep(time.Second)
-				if c.takenBefore {
+				if c.taken {
 					e.dropHold(a, "k")
-					e.unlock(e.lock(b, "k", nil))
-				} else {
-					time.AfterFunc(2*time.Second, func() { e.unlock(e.lock(b, "k", nil)) })
+					defer e.unlock(e.lock(e.open(nil), "k", nil))
 				}
-				time.Sleep(time.Second / 2)
 				a.net.Next(drivertest.Release, drivertest.Fault{LoseReply: true})
 				e.wantErr(l.Unlock(), holdfast.ErrUnavailable)
-				if err := l.Unlock(); c.flushed || c.takenBefore {
-					e.wantErr(err, holdfast.ErrUnknown)
-				} else {
-					e.noErr(err)
+				if err := l.Unlock(); !errors.Is(err, c.want) {
+					e.Errorf("the second Unlock returned %v, want %v", err, c.want)
 				}
 			})
 		})

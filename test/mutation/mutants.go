@@ -180,7 +180,7 @@ var mutants = []mutant{
 		{engine + "release.go", "p.release = again.send\n\th.engine.reaper.add(time.Now(), p)", "_ = p"},
 	}},
 	{"a repeated Unlock ignores a newer token", []edit{
-		{engine + "rerelease.go", "case !mayHaveRun, h.tokenShowsFaultLocked(reply.Token, r.unlocked):", "case false:"},
+		{engine + "rerelease.go", "case reply.Token == h.record.Token:", "case true:"},
 	}},
 	{"a release that found no hold succeeds", []edit{
 		{engine + "release.go", "if !reply.Freed {", "if false {"},

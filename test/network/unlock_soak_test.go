@@ -69,7 +69,8 @@ func TestUnlockAfterALostReply(t *testing.T) {
 					err = l.Unlock()
 					return !errors.Is(err, holdfast.ErrUnavailable)
 				})
-				if err != nil {
+				// The waiter may have got the lock through the release, or before it.
+				if err != nil && !(awaited && errors.Is(err, holdfast.ErrUnknown)) {
 					t.Errorf("%s: the repeated Unlock returned %v", name, err)
 				}
 				if awaited {

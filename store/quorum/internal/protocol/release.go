@@ -73,9 +73,12 @@ func (c *Claim) maybeFinishRelease() {
 		c.maybeFinishRefusal()
 		return
 	}
-	var freed, pending, failed int
+	var freed, pending, failed, latest int
 	waiters := -1
 	for i := range c.nodes {
+		if c.nodes[i].tokenIsLatest {
+			latest++
+		}
 		switch state := &c.nodes[i]; {
 		case state.pendingProposals > 0:
 			pending++
@@ -94,6 +97,8 @@ func (c *Claim) maybeFinishRelease() {
 	case freed+pending >= c.majority:
 	case freed+pending+failed >= c.majority:
 		c.finish(Result{Err: &NoQuorumError{c.releaseErrors()}})
+	case latest >= c.majority: // a later grant would have changed the token on one of them
+		c.finish(Result{Released: driver.Released{Token: c.token, Waiters: waiters}})
 	default:
 		c.finish(Result{Released: driver.Released{Waiters: waiters}})
 	}
