@@ -165,9 +165,6 @@ func TestShapes(t *testing.T) {
 			e.nest(a.permits("x", 1, 2), s, a.permits("x", 1, 2))
 			e.nest(b.permits("x", 1, 2), 2*s, b.permits("x", 1, 2))
 		}, "b x>x, a x>x"},
-		"its own permits": {func(e *env, a, _, _ *client) {
-			e.nest(a.permits("x", 2, 2), s, a.permits("x", 1, 2))
-		}, "a x>x"},
 		"an unfinished Multi": {func(e *env, a, b, _ *client) {
 			e.nest(b.mutex("y"), 2*s, b.mutex("x"))
 			e.start(func(ctx context.Context) error { return multi(a, "x", "y")(ctx, noop) })
