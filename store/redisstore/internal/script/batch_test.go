@@ -150,8 +150,8 @@ func TestTokensGrowAfterCounterExpires(t *testing.T) {
 		for range 2 {
 			e.Do("DEL", "k:token")
 			token := e.cycle("k", 5)
-			if token-5 < last {
-				e.Errorf("the block that ends at %d follows token %d", token, last)
+			if token <= last || token%2 == 0 {
+				e.Errorf("token %d follows %d; want a greater one, and no block while they are ahead of the clock", token, last)
 			}
 			last = token
 			e.checkCounterTTL("k", time.Hour+time.Minute) // for clients that do not read the mark
