@@ -25,12 +25,12 @@ func (e *testEnv) checkGrantedFor(life time.Duration, after time.Time) {
 	}
 }
 
-// setFirstTicket gives the first ticket of "k" a life, and the time that it has left.
-func (e *testEnv) setFirstTicket(life, left time.Duration) {
-	first := e.Do("ZRANGE", e.queueKey("k"), 0, 0, "WITHSCORES").([]any)
-	rest := strings.SplitN(first[0].(string), " ", 3)[2]
-	e.Do("ZADD", e.queueKey("k"), first[1], fmt.Sprint(time.Now().Add(left).UnixMilli(), " ", life.Milliseconds(), " ", rest))
-	e.Do("ZREM", e.queueKey("k"), first[0])
+// setTicket gives ticket i of "k" a life, and the time that it has left.
+func (e *testEnv) setTicket(i int, life, left time.Duration) {
+	old := e.Do("ZRANGE", e.queueKey("k"), 2*i, 2*i, "WITHSCORES").([]any)
+	rest := strings.SplitN(old[0].(string), " ", 3)[2]
+	e.Do("ZADD", e.queueKey("k"), old[1], fmt.Sprint(time.Now().Add(left).UnixMilli(), " ", life.Milliseconds(), " ", rest))
+	e.Do("ZREM", e.queueKey("k"), old[0])
 }
 
 // soleWaiter returns a waiter that needs the lock "k" to itself.
@@ -66,7 +66,7 @@ func TestReleaseGrantsTheStatedLife(t *testing.T) {
 					store := e.newStore()
 					g := e.soleWaiter(kind, store, holderTTL).acquire()
 					w := e.soleWaiter(kind, store, ticketTTL).enqueue()
-					e.setFirstTicket(life, life/2+2*time.Second)
+					e.setTicket(0, life, life/2+2*time.Second)
 					released := time.Now()
 					e.noError(store.Release(e.Context(), g.Hold))
 					e.checkGrantedFor(life, released)
@@ -84,7 +84,7 @@ func TestExpiryOnlyReservesPermits(t *testing.T) {
 		holder := e.newPermitWaiter(store, 1, 1, time.Minute)
 		holder.acquire()
 		frozen := e.newPermitWaiter(store, 1, 1, ticketTTL).enqueue()
-		e.setFirstTicket(ticketTTL, 10*time.Second)
+		e.setTicket(0, ticketTTL, 10*time.Second)
 		e.advance(2*time.Minute, holder)
 		e.newPermitWaiter(store, 1, 1, ticketTTL).try()
 		if left := e.pttl(e.permitRecord(frozen)); left <= 0 || left > 10_000 {

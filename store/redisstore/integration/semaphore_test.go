@@ -237,7 +237,7 @@ func TestWaiterLearnsOfShortPermits(t *testing.T) {
 	store := e.newStore()
 	holder := e.newPermitWaiter(store, 1, 1, time.Hour)
 	holder.acquire()
-	e.newPermitWaiter(store, 1, 1, 9*time.Second).enqueue()
+	e.newPermitWaiter(store, 1, 1, time.Second).enqueue()
 	patient := e.newPermitWaiter(store, 1, 1, time.Hour).enqueue()
 	m := e.Monitor()
 	e.release(holder)
@@ -246,7 +246,8 @@ func TestWaiterLearnsOfShortPermits(t *testing.T) {
 	}
 }
 
-// The waiters behind a killed one learn that its ticket is about to expire.
+// A waiter of v0.2.0, which refreshes its ticket rarely, learns that the ticket of a killed one
+// before it is about to expire.
 func TestWaiterLearnsOfDeadPermitTicket(t *testing.T) {
 	t.Parallel()
 	e := newEnv(t, redistest.Start(t, redistest.Spec{}), redisstore.HashLayout)
@@ -256,6 +257,7 @@ func TestWaiterLearnsOfDeadPermitTicket(t *testing.T) {
 	e.newPermitWaiter(store, 1, 2, time.Hour).acquire()
 	e.newPermitWaiter(doomed, 2, 2, time.Hour).enqueue()
 	next := e.newPermitWaiter(store, 1, 2, time.Hour).enqueue()
+	e.setTicket(1, ticketTTL, ticketTTL-time.Second)
 	e.noError(nil, doomed.Close(t.Context()))
 	e.waitMembers(1)
 	m := e.Monitor()

@@ -41,7 +41,7 @@ end
 -- remind tells the first reachable ticket from an index on to look at the semaphore, if
 -- something expires in left ms and that may be before the ticket's next refresh.
 local function remind(op, index, left)
-  for i = index, left < minLife and index + 2 * maxReminded or -1, 2 do
+  for i = index, left <= minLife and index + 2 * maxReminded or -1, 2 do
     local t = ticketAt(op.queue, i)
     if not t or t.owner == op.owner then
       return
