@@ -128,7 +128,7 @@ func (l *Lease) Check() error {
 // Deadline returns when the lease ends unless it is renewed. Each confirmed renewal
 // moves it forward.
 //
-// On Redis, a lease that had to wait can start with a first term of one to a few seconds,
+// On Redis and etcd, a lease that had to wait can start with a first term of one to a few seconds,
 // whatever its TTL, and is then renewed after 100 ms. That happens only if the client's
 // previous hold was briefer than 100 ms, and never with MutexOptions.NoHandoff.
 func (l *Lease) Deadline() time.Time {
