@@ -101,8 +101,7 @@ type MutexOptions struct {
 	// after a grant, Unlock may pass the lock to a goroutine of the same client that was
 	// already waiting. That goroutine gets a greater token. No request is sent, so such an
 	// Unlock cannot notice that the store has just lost the lock. Fair, NoRenew, MaxHold and
-	// AtLeast imply that. With NoHandoff, a lease also never starts with the near deadline of
-	// a first term; see Lease.Deadline.
+	// AtLeast imply NoHandoff.
 	NoHandoff bool
 }
 

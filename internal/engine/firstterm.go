@@ -26,8 +26,7 @@ func (e *Engine) acceptsNotified(c HoldConfig) bool {
 	if c.NoRenew || c.MinHold > 0 { // they need their TTL in full
 		return false
 	}
-	return !e.hasFirstTerm(c) ||
-		!c.NoHandoff && e.briefHolds.Load() && e.profile.FirstTerm-c.margin(c.TTL, 0) > minFirstTerm+briefHold
+	return !e.hasFirstTerm(c) || e.briefHolds.Load() && e.profile.FirstTerm-c.margin(c.TTL, 0) > minFirstTerm+briefHold
 }
 
 // recordHoldTime notes how long a hold has lasted, as a forecast for the next one.

@@ -72,7 +72,7 @@ func TestOnlyBriefHoldsStartWithFirstTerm(t *testing.T) {
 		"after a long hold":      {earlier: time.Second, confirm: true},
 		"old request":            {earlier: brief, wait: time.Second, confirm: true},
 		"long margin":            {options: holdfast.MutexOptions{Margin: 4 * time.Second}, earlier: brief, confirm: true},
-		"NoHandoff":              {options: holdfast.MutexOptions{NoHandoff: true}, earlier: brief, confirm: true},
+		"NoRenew":                {options: holdfast.MutexOptions{NoRenew: true, TTL: 2 * time.Hour, Margin: time.Second}, earlier: brief, confirm: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, func(e *env) {
@@ -105,6 +105,18 @@ func TestBriefHoldOnFirstTermNeedsNoRenewal(t *testing.T) {
 		if n := len(b.calls(drivertest.Renew)); n > 0 || b.confirmed() {
 			e.Errorf("%d renewals, confirmed = %v; want no request", n, b.confirmed())
 		}
+	})
+}
+
+func TestExtendEndsFirstTerm(t *testing.T) {
+	inBubble(t, func(e *env) {
+		b := e.openOn(firstTermStore{Store: e.srv.Store()}, nil)
+		e.holdOnce(b, 0)
+		l := e.handOff(b, nil, 0)
+		if e.noErr(l.Extend(e.Context(), 10*time.Second)); time.Until(l.Deadline()) < 10*time.Second {
+			e.Errorf("%v left after Extend", time.Until(l.Deadline()))
+		}
+		e.unlock(l)
 	})
 }
 
