@@ -5,6 +5,7 @@ import (
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil/etcdtest"
@@ -33,8 +34,19 @@ func TestEveryKindOnAFullCluster(t *testing.T) {
 	s.claims.update(claimID{extended.Name, extended.Owner}, func(c *claim) { c.lease.expiry = s.clock.Now().Add(time.Minute) })
 	holds = append(holds, extended)
 
+	// This key's move back to a shorter lease has run, but its reply was lost.
+	moved := acquire(t, s, request("moved"))
+	longer = moved
+	longer.TTL += time.Hour
+	check(t, renew(ctx, s, longer))
+	c, _ := s.claims.update(claimID{moved.Name, moved.Owner}, func(c *claim) { c.moving = true })
+	raw := server.Client(t)
+	must(raw.Put(ctx, string(c.key), string(c.value), clientv3.WithLease(must(raw.Grant(ctx, 600))(t).ID)))(t)
+
 	alarm := &pb.AlarmRequest{Action: pb.AlarmRequest_ACTIVATE, Alarm: pb.AlarmType_NOSPACE}
 	must(pb.NewMaintenanceClient(server.Client(t).ActiveConnection()).Alarm(ctx, alarm))(t)
+	wantError(t, renew(ctx, s, moved), driver.ErrFull, "")
+	release(t, s, moved)
 	for _, h := range holds {
 		check(t, renew(ctx, s, h))
 		longer := h

@@ -95,8 +95,9 @@ func (s *Store) prolong(ctx context.Context, start time.Time, term uint64, all [
 			n.err = s.move(ctx, start, n)
 		case c.moving, n.entry.Lease != c.lease.id, n.left < n.need && c.lease.seconds != seconds(n.ttl):
 			n.err = s.move(ctx, start, n)
-			// A full cluster grants no lease, but restarts the longer one of an extension.
-			if errors.Is(n.err, driver.ErrFull) && c.lease.seconds > seconds(n.ttl) {
+			// A full cluster grants no lease, but restarts the longer one of an extension. That
+			// counts only if the key is on that lease, and no request can still move it.
+			if errors.Is(n.err, driver.ErrFull) && c.lease.seconds > seconds(n.ttl) && !c.moving && n.entry.Lease == c.lease.id {
 				n.err = nil
 			}
 		}
@@ -147,6 +148,9 @@ func (s *Store) move(ctx context.Context, start time.Time, n *renewal) (err erro
 	if err := s.attach(ctx, n.id, n.entry, l); reused && errors.Is(err, rpctypes.ErrLeaseNotFound) {
 		s.claims.clearIdle()
 		return s.move(ctx, start, n)
+	} else if errors.Is(err, driver.ErrFull) { // etcd may apply the write that fills it; the next read tells
+		s.claims.update(n.id, func(c *claim) { c.moving = old.moving })
+		return fmt.Errorf("%w: %v", driver.ErrUnknown, err)
 	} else if err != nil {
 		return err
 	}
