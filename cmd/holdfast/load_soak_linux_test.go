@@ -3,7 +3,10 @@
 package main
 
 import (
+	"database/sql"
+	"errors"
 	"fmt"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"sync"
@@ -168,4 +171,26 @@ func TestCounterWithoutTheLock(t *testing.T) {
 	if sum, err := strconv.Atoi(got); err != nil || sum >= numWorkers*n {
 		t.Errorf("counter = %q, want a number below %d", got, numWorkers*n)
 	}
+}
+
+// A release that has waited for the database still reports that the lock was lost.
+func TestDelayedReleaseReportsLoss(t *testing.T) {
+	dir := t.TempDir()
+	openClient(t, "sqlite:"+dir)
+	e := newTestEnv(t)
+	run := e.holdfast("--store", "sqlite:"+dir, "job", "--", "hold", "up", "stop").start()
+	e.awaitFile("up")
+	db, err := sql.Open("sqlite", filepath.Join(dir, "locks.db")+"?_pragma=busy_timeout(60000)")
+	if err == nil {
+		_, err = db.Exec("DELETE FROM holds")
+		err = errors.Join(err, db.Close())
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	stop := testutil.ImitateSQLiteWriters(t, dir)
+	e.write("stop", "now")
+	time.Sleep(5 * time.Second)
+	stop()
+	run.wantExit(76)
 }

@@ -208,7 +208,7 @@ func (r *runner) release(leases []*holdfast.Lease) []error {
 		for polls := 1; errors.Is(errs[i], sqlitestore.ErrBusy) && ctx.Err() == nil; polls++ {
 			backoff.Sleep(ctx, backoff.Delay(polls))
 			if hs, err := r.store.client.HoldersOf(ctx, l.Name()); err == nil && !slices.ContainsFunc(hs, isOwn) {
-				errs[i] = nil
+				errs[i] = l.Unlock() // the hold is gone, but only this tells whether it was lost
 			}
 		}
 	}
