@@ -80,8 +80,7 @@ func (s *Semaphore) permits(n int) *Mutex {
 
 // checkPermits returns an error if the permits that ctx holds leave too few for the call.
 func (m *Mutex) checkPermits(ctx context.Context) error {
-	// Work that was detached with context.WithoutCancel may outlast the leases, and get their permits.
-	if ctx.Done() == nil || m.client.leaseFrom(ctx, m.name) == nil {
+	if m.client.leaseFrom(ctx, m.name) == nil || outlastsLease(ctx) {
 		return nil
 	}
 	own := &permitsKey{leaseKey: leaseKey{client: m.client, name: m.name}}

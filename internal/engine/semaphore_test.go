@@ -143,7 +143,14 @@ func TestCallForPermitsDoesNotWaitForItself(t *testing.T) {
 
 		// So can those of a lease that the caller outlasts.
 		time.AfterFunc(time.Second, func() { e.unlock(inner) })
-		e.noErr(s.Do(context.WithoutCancel(inner.Context()), 4, noop))
+		background, cancel := context.WithTimeout(context.WithoutCancel(inner.Context()), time.Minute)
+		defer cancel()
+		e.noErr(s.Do(background, 4, func(ctx context.Context, _ *holdfast.Lease) error {
+			ctx, cancel := context.WithTimeout(ctx, time.Minute)
+			defer cancel()
+			e.wantErr(s.Do(ctx, 1, noop), holdfast.ErrDeadlock)
+			return nil
+		}))
 	})
 }
 
