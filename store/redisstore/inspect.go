@@ -217,7 +217,7 @@ func (s *Store) decodeHolding(n *transport.Node, name string, field any) (*drive
 	v := keyspace.ParseLockValue(stored)
 	h.Kind, h.Owner, h.Resting, h.Revoked = driver.Mutex, v.Owner, v.Resting, v.Revoked
 	if h.Foreign = keyspace.ClientID(v.Owner) == ""; h.Foreign {
-		h.Unrecognized = !keyspace.IsOwnerID(v.Owner)
+		h.Unrecognized = !keyspace.IsOwnerID(v.Owner, pttl >= 0)
 		return h, nil
 	}
 	h.Token, _ = strconv.ParseInt(counter, 10, 64)

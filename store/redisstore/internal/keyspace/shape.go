@@ -35,7 +35,7 @@ var (
 //
 // Some libraries write nothing but random characters. Up to one in 30,000 of those IDs
 // looks like text, and is not recognized.
-func IsOwnerID(value string) bool {
+func IsOwnerID(value string, expires bool) bool {
 	switch {
 	case hashedShape.MatchString(value):
 		return false
@@ -46,8 +46,9 @@ func IsOwnerID(value string) bool {
 	case base64Shape.MatchString(value):
 		return !isText(value)
 	}
-	// If the random characters go on, the value is a longer secret and not metadata.
-	if m := redislockShape.FindStringSubmatch(value); m != nil && !isText(m[1]) && isText(m[2]) {
+	// If the random characters go on, the value is a longer secret and not metadata. Metadata
+	// can be any text, but redislock always sets a TTL.
+	if m := redislockShape.FindStringSubmatch(value); m != nil && (expires || value == m[1]) && !isText(m[1]) && isText(m[2]) {
 		return true
 	}
 	return len(value) == 24 && isRandomBytes(value) // rueidislock

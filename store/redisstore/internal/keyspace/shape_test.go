@@ -40,7 +40,7 @@ func TestOwnerIDsOfKnownLibrariesAreRecognized(t *testing.T) {
 		source.Seed([32]byte{}) // the same IDs in any order of the libraries
 		n, missed := testutil.Rounds(t, 500, 50_000), 0
 		for range n {
-			if !IsOwnerID(newID()) {
+			if !IsOwnerID(newID(), true) {
 				missed++
 			}
 		}
@@ -63,8 +63,15 @@ func TestOrdinaryDataIsNoOwnerID(t *testing.T) {
 		"k3JxP9vQ2mZt7RbW4nYc8A" + strings.Repeat("-", 42) + "#2fd4e1c67a2d28fced849ee1bb76e7391b93eb12",
 		"购物车里有三件货", "Caf\xe9 de la Gare, Orl\xe9ans", "\xff\x01" + strings.Repeat("\x00", 22),
 	} {
-		if IsOwnerID(value) {
+		if IsOwnerID(value, true) {
 			t.Errorf("%q is taken for an owner ID", value)
 		}
+	}
+}
+
+func TestIDWithMetadataNeedsATTL(t *testing.T) {
+	const value = "ORD20241226A7F3K9x2mQw,paid,42.50"
+	if !IsOwnerID(value, true) || IsOwnerID(value, false) {
+		t.Errorf("%q must count as an owner ID only while it has a TTL", value)
 	}
 }
