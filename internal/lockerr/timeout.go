@@ -122,6 +122,9 @@ func (l Limit) explain(ctx context.Context, start time.Time, err error) error {
 	case setting == "":
 		setting = "a timeout of the connection or the server"
 	}
+	if elapsed > time.Second { // the limit itself is unknown here, and is usually a round number
+		elapsed = elapsed.Truncate(100 * time.Millisecond)
+	}
 	return &NoReplyError{Limit{elapsed, setting}, err}
 }
 
