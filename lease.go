@@ -177,8 +177,9 @@ func (l *Lease) Extend(ctx context.Context, d time.Duration) error {
 //   - [ErrNotHeld] if the lease is nil or already unlocked;
 //   - [ErrUnavailable] or [ErrRefused] if the store did not confirm the release. The
 //     client retries in the background, and the caller may call Unlock again;
-//   - [ErrUnknown] if such a repeated call finds the lock gone, and another owner may have
-//     acquired it. The client cannot tell whether that was after the release.
+//   - [ErrUnknown] if such a repeated call finds the lock gone, and the store does not rule
+//     out a later owner, who may have had it during the work. ZooKeeper and etcd show
+//     only one that still holds it.
 func (l *Lease) Unlock() error {
 	if !l.acquired() {
 		return wrap("unlock", "", errNeverAcquired)
