@@ -144,13 +144,19 @@ func (s *Store) move(ctx context.Context, start time.Time, n *renewal) (err erro
 			return err
 		}
 	}
-	old, _ := s.claims.update(n.id, func(c *claim) { c.moving = true })
+	var wasMoving bool
+	old, _ := s.claims.update(n.id, func(c *claim) { wasMoving, c.moving = c.moving, true })
 	if err := s.attach(ctx, n.id, n.entry, l); reused && errors.Is(err, rpctypes.ErrLeaseNotFound) {
 		s.claims.clearIdle()
 		return s.move(ctx, start, n)
-	} else if errors.Is(err, driver.ErrFull) { // etcd may apply the write that fills it; the next read tells
-		s.claims.update(n.id, func(c *claim) { c.moving = old.moving })
-		return fmt.Errorf("%w: %v", driver.ErrUnknown, err)
+	} else if errors.Is(err, driver.ErrFull) {
+		// etcd applies the write that fills it, although it replies with an error.
+		_, live, _ := s.readOwn(ctx, []driver.Hold{{Name: n.id.name, Owner: n.id.owner, Token: n.entry.token()}})
+		if len(live) == 0 || live[0].entry.Lease != n.entry.Lease {
+			return fmt.Errorf("%w: %v", driver.ErrUnknown, err)
+		}
+		s.claims.update(n.id, func(c *claim) { c.moving = wasMoving })
+		return err
 	} else if err != nil {
 		return err
 	}
