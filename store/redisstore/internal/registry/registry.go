@@ -42,7 +42,7 @@ type Registry struct {
 	holds       map[string]*hold // by owner ID
 	waiters     int
 	started     bool // flushLoop is running
-	active      bool // flushLoop's timer is running
+	active      bool // flushLoop runs every flushInterval
 	dirty       bool // the listed holds have changed since writtenAt
 	writtenAt   time.Time
 	drainedAt   time.Time     // when the writes so far would be complete at writeRate

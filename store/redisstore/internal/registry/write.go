@@ -69,7 +69,7 @@ func (r *Registry) flushLoop() {
 		case <-r.wakeup:
 		case <-timer.C:
 			r.config.Transport.WatchMaster()
-			if !r.write(ctx, r.update) && r.deactivateIfIdle() {
+			if !r.write(ctx, r.update) && r.deactivateIfIdle(timer) {
 				continue
 			}
 		}
@@ -77,10 +77,15 @@ func (r *Registry) flushLoop() {
 	}
 }
 
-func (r *Registry) deactivateIfIdle() (idle bool) {
+// deactivateIfIdle ends the periodic flushes unless they have work. For a client that only
+// waits, it sets the timer to the next refresh, because a machine may run thousands of those.
+func (r *Registry) deactivateIfIdle(timer *time.Timer) (idle bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.active = len(r.holds) > 0 || r.waiters > 0 || r.dirty
+	r.active = len(r.holds) > 0 || r.dirty || r.waiters > 0 && r.config.Transport.MayFailOver()
+	if !r.active && r.waiters > 0 {
+		timer.Reset(refreshInterval - time.Since(r.writtenAt))
+	}
 	return !r.active
 }
 

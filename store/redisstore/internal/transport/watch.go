@@ -10,6 +10,9 @@ import (
 // watchInterval is how long WatchMaster trusts a master after its last verified reply.
 const watchInterval = time.Second
 
+// MayFailOver reports whether WatchMaster has a master to watch.
+func (t *Transport) MayFailOver() bool { return t.single != nil && t.single.mayFailOver.Load() }
+
 // WatchMaster checks in the background that the master is still the same, unless that is
 // known or it cannot fail over. It must be called regularly while the store depends on
 // messages, because a former master keeps its subscribers without telling them.
@@ -17,7 +20,7 @@ const watchInterval = time.Second
 // A cluster needs no such check: its nodes end the subscriptions of slots that they lose.
 func (t *Transport) WatchMaster() {
 	n := t.single
-	if n == nil || !n.mayFailOver.Load() || n.master.Load() != nil && n.Clock.verifiedWithin(watchInterval) || !n.watching.CompareAndSwap(false, true) {
+	if !t.MayFailOver() || n.master.Load() != nil && n.Clock.verifiedWithin(watchInterval) || !n.watching.CompareAndSwap(false, true) {
 		return
 	}
 	t.tasks.Go(func() {
