@@ -6,6 +6,7 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -60,7 +61,7 @@ func (e *testEnv) cpuTime(code int, flags ...string) time.Duration {
 }
 
 // All of many waiting runs finish. None reports a failed request, except that a thousand
-// starts at once can delay a write on SQLite past its timeout.
+// starts at once leave the store so little CPU time that a request can time out.
 func TestU6ManyWaitingProcesses(t *testing.T) {
 	for name, newURL := range handoffStores {
 		for _, n := range []int{200, 1000} {
@@ -71,6 +72,7 @@ func TestU6ManyWaitingProcesses(t *testing.T) {
 
 func testManyWaiters(t *testing.T, url string, n int) {
 	q := newWaitQueue(t, url)
+	q.showLoad("/proc/stat")
 	q.write("counter", "0\n")
 	for range n {
 		q.add(addOne)
@@ -78,7 +80,7 @@ func testManyWaiters(t *testing.T, url string, n int) {
 	q.awaitWaiters()
 	start := time.Now()
 	q.release()
-	mayRetry := n >= 1000 && strings.HasPrefix(url, "sqlite:")
+	mayRetry := n >= 1000
 	var cpu time.Duration
 	for _, r := range q.runs {
 		r.wantExit(0)
@@ -140,6 +142,32 @@ func TestStarvedRunOpensStoreAgain(t *testing.T) {
 	run.wantExit(0)
 }
 
+// showLoad makes a file the /proc/stat of the runs, which otherwise have none.
+func (e *testEnv) showLoad(stat string) {
+	e.t.Helper()
+	if err := errors.Join(os.Mkdir(e.path("root/proc"), 0o755), os.Symlink(stat, e.path("root/proc/stat"))); err != nil {
+		e.t.Fatal(err)
+	}
+}
+
+// A run that is on time itself outwaits a silent server only if the machine is overloaded.
+func TestRunOutwaitsServerOnOverloadedMachine(t *testing.T) {
+	for running, code := range map[int]int{16: exit.Unavailable, 17: 0} {
+		t.Run(fmt.Sprint(running, " threads"), func(t *testing.T) {
+			t.Parallel()
+			link := redistest.NewLink(t, redistest.Start(t, redistest.Spec{}).Addr())
+			link.HoldReplies()
+			e := newTestEnv(t)
+			e.write("stat", fmt.Sprintf("cpu  2 0\ncpu0 1 0\ncpu1 1 0\nprocs_running %d\n", running))
+			e.showLoad(e.path("stat"))
+			run := e.holdfast("--store", "redis://"+link.Addr(), "--no-wait", "job", "--", "true").start()
+			time.Sleep(7 * time.Second)
+			link.Resume()
+			run.wantExit(code)
+		})
+	}
+}
+
 // --no-wait is about holders, so runs on different free names all succeed and release them.
 func TestManyRunsWithoutWaiting(t *testing.T) {
 	for _, n := range []int{200, 1000} {
@@ -149,6 +177,7 @@ func TestManyRunsWithoutWaiting(t *testing.T) {
 
 func testManyFreeNames(t *testing.T, n int) {
 	e := newTestEnv(t)
+	e.showLoad("/proc/stat")
 	runs := make([]*process, n)
 	for i := range runs {
 		runs[i] = e.holdfast("--no-wait", fmt.Sprint("job-", i), "--", "true").start()

@@ -105,7 +105,7 @@ func (r *runner) attempt(ctx context.Context, timeout time.Duration) (g grant, e
 }
 
 // open opens the store unless it is open.
-func (r *runner) open(ctx context.Context, timeout time.Duration) (err error) {
+func (r *runner) open(ctx context.Context, timeout time.Duration) error {
 	if r.store != nil {
 		return nil
 	}
@@ -117,11 +117,10 @@ func (r *runner) open(ctx context.Context, timeout time.Duration) (err error) {
 	if r.flags.breakDeadlock {
 		o.Deadlocks = holdfast.BreakDeadlocks
 	}
-	starved := isStarvedDuring(func() { r.store, err = openStore(ctx, &r.flags.storeFlags, r.out, o) })
-	if starved && errors.Is(err, holdfast.ErrUnavailable) {
-		return lockerr.Matching(err, errStarved)
-	}
-	return err
+	return markStarved(func() (err error) {
+		r.store, err = openStore(ctx, &r.flags.storeFlags, r.out, o)
+		return err
+	})
 }
 
 // notRun returns the end of a message about a lock that was not acquired.
@@ -248,10 +247,14 @@ func (r *runner) lockFuncs() (wait, try lockFunc) {
 	return single(rw.Lock), single(rw.TryLock)
 }
 
-func (r *runner) tryOrWait(ctx context.Context) ([]*holdfast.Lease, error) {
+func (r *runner) tryOrWait(ctx context.Context) (leases []*holdfast.Lease, err error) {
 	wait, try := r.lockFuncs()
 	if r.flags.noWait {
-		return try(ctx)
+		err = markStarved(func() (err error) {
+			leases, err = try(ctx)
+			return err
+		})
+		return leases, err
 	}
 	stop := startProgress(ctx, &progress{out: r.out, client: r.store.client, current: r.cursor.name, kind: r.flags.kindFlags, scope: r.store.scope})
 	defer stop()

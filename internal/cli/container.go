@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// HostRoot is the file system that is searched for signs of a container. The
+// HostRoot is the file system that shows the machine's load and signs of a container. The
 // command's tests replace it.
 var HostRoot fs.FS = os.DirFS("/")
 
