@@ -73,8 +73,11 @@ func (s *Store) UpdateLatch(ctx context.Context, name string, op driver.LatchOp,
 	forgotten := time.Now().Add(driver.LatchMemory * 3 / 4).Round(0)
 	before, unconfirmed, err := engine.Send(ctx, s.engine, patience, func(ctx context.Context) (int64, error) {
 		u := u
-		if u.NotAfter, _ = ctx.Deadline(); u.NotAfter.After(forgotten) {
+		if time.Now().After(forgotten) {
 			return 0, fmt.Errorf("%w: it is too late to send the request again", driver.ErrRefused)
+		}
+		if u.NotAfter, _ = ctx.Deadline(); u.NotAfter.After(forgotten) {
+			u.NotAfter = forgotten
 		}
 		return s.latcher.UpdateLatch(ctx, u)
 	})

@@ -40,6 +40,15 @@ func (e *testEnv) checkAllExpire() {
 	}
 }
 
+// A request may take longer than the server remembers an update, but then it is not applied.
+func TestLatchWithLongTimeout(t *testing.T) {
+	onServerAndCluster(t, func(e *testEnv) {
+		if set, err := e.open("timeout=10m").Latch("k", nil).Set(e.Context(), 2); !set || err != nil {
+			e.Errorf("Set = %v, %v", set, err)
+		}
+	})
+}
+
 // TestOpenLatchLeavesNothing checks the cleanup after each way in which a latch opens.
 func TestOpenLatchLeavesNothing(t *testing.T) {
 	onServerAndCluster(t, func(e *testEnv) {
