@@ -260,6 +260,45 @@ func TestFairShare(t *testing.T) {
 	})
 }
 
+// Detached holds end without their client, so it cannot know its share. It still lets slower
+// clients in, whoever releases the handle.
+func TestDetachingClientsLetOthersIn(t *testing.T) {
+	for _, ownRelease := range []bool{true, false} {
+		inBubble(t, func(e *env) {
+			ctx, cancel := context.WithCancel(e.Context())
+			var wg sync.WaitGroup
+			defer wg.Wait()
+			defer cancel()
+			for range 2 {
+				c, releaser := e.open(nil), e.open(nil)
+				if ownRelease {
+					releaser = c
+				}
+				wg.Go(func() {
+					for {
+						l, err := c.Mutex("k", nil).Lock(ctx)
+						if err != nil {
+							return
+						}
+						h := e.detach(l)
+						time.Sleep(300 * time.Millisecond)
+						e.noErr(releaser.Release(e.Context(), h))
+					}
+				})
+			}
+			synctest.Wait()
+			slow := e.open(nil)
+			slow.net.Plan(func(c drivertest.Call) drivertest.Fault {
+				if c.Method == drivertest.Try {
+					return drivertest.Fault{Before: time.Millisecond}
+				}
+				return drivertest.Fault{}
+			})
+			e.unlock(e.lock(slow, "k", &holdfast.MutexOptions{Wait: 10 * time.Second}))
+		})
+	}
+}
+
 // Yielding is limited in time, so a foreign client that never yields cannot starve a
 // client that once had many competitors.
 func TestYieldIsBounded(t *testing.T) {

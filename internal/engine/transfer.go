@@ -55,6 +55,7 @@ func (hd *Handle) Detach(ctx context.Context, patience time.Duration) (driver.Ho
 	}
 	h.emit(Released, err)
 	h.untrack(driver.Released{})
+	e.queues.recordDetach(Key{Name: h.record.Name, Kind: driver.Mutex})
 	return driver.Hold{Name: h.record.Name, Kind: driver.Mutex, Owner: t.To, Token: g.Hold.Token, TTL: t.TTL}, err
 }
 

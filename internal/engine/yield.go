@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"math/rand/v2"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
@@ -20,6 +21,7 @@ type fairness struct {
 	contenders  int       // including this client
 	turnsKnown  bool      // the store counts the holds of other clients
 	yielding    bool
+	detached    bool      // the client's latest hold was detached; see recordDetach
 	uncontended int       // consecutive signs that no other client wants the lock
 	notBefore   time.Time // the earliest time for the next request
 }
@@ -88,8 +90,11 @@ func (f *fairness) recordHold(start, now time.Time, r driver.Released) bool {
 // recordFree records that the lock may have become free.
 func (f *fairness) recordFree(now time.Time) {
 	f.freedAt = now
-	if f.yielding {
+	switch {
+	case f.yielding:
 		f.notBefore = now.Add(yieldDelay)
+	case f.detached:
+		f.notBefore = time.Time{} // delay draws again
 	}
 }
 
@@ -97,7 +102,7 @@ func (f *fairness) recordGrant() {
 	if f == nil {
 		return
 	}
-	if f.yielding {
+	if f.detached = false; f.yielding {
 		f.uncontended++
 	}
 	if f.uncontended >= uncontendedLimit {
@@ -123,6 +128,9 @@ func (f *fairness) delay(now time.Time) time.Duration {
 		if theirs/time.Duration(f.contenders) >= f.lead || elapsed >= maxYield {
 			f.yielding, f.lead, f.updated, f.notBefore = false, 0, now, time.Time{}
 		}
+	}
+	if f.detached && f.notBefore.IsZero() { // short enough not to slow a lock that nobody else wants
+		f.notBefore = now.Add(rand.N(1 + min(yieldDelay, now.Sub(f.updated)/10)))
 	}
 	return max(0, f.notBefore.Sub(now))
 }
@@ -171,4 +179,16 @@ func (s *queueSet) recordWake(q *queue) {
 		q.fairness = new(fairness)
 	}
 	q.fairness.recordFree(time.Now())
+}
+
+// recordDetach makes the client race at random until its next grant. It cannot track its lead,
+// because it does not learn how long a detached hold lasts.
+func (s *queueSet) recordDetach(key Key) {
+	if s.engine.profile.Queue {
+		return
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	q := s.getLocked(queueKey{Key: key})
+	q.fairness = &fairness{detached: true, updated: time.Now()}
 }

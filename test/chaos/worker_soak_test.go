@@ -119,10 +119,8 @@ func (w worker) run() {
 	var wg sync.WaitGroup
 	for _, name := range w.Locks {
 		ttl := ttlOf(name)
-		// On SQL servers, only Fair gives the others a turn beside a client that keeps detaching.
-		fair := name == fairLock || name == handedLock
 		// With unlimited patience, no fault of the run may make Lock fail.
-		m := locks.Mutex(name, &holdfast.MutexOptions{TTL: ttl, Patience: -1, Fair: fair})
+		m := locks.Mutex(name, &holdfast.MutexOptions{TTL: ttl, Patience: -1, Fair: name == fairLock})
 		rw := locks.RWMutex(name, &holdfast.RWMutexOptions{TTL: ttl, Patience: -1})
 		s := locks.Semaphore(name, permitLimit, &holdfast.SemaphoreOptions{TTL: ttl, Patience: -1})
 		one := func(ctx context.Context) (*holdfast.Lease, error) { return s.Acquire(ctx, 1) }
