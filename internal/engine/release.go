@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/clock"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
@@ -197,12 +198,14 @@ func (h *hold) discard() {
 	h.engine.reaper.add(time.Now(), p)
 }
 
+// newPendingRelease lasts for a whole TTL. The store can keep the hold beyond its known expiry,
+// because a session has survived or a renewal has got no reply.
 func (h *hold) newPendingRelease(onReply func(driver.Released)) *pendingRelease {
 	return &pendingRelease{
 		record:     h.record,
 		values:     h.values,
 		strayUntil: h.strayUntil,
-		expiry:     h.expiry(),
+		expiry:     clock.Later(h.expiry(), time.Now().Add(h.cfg.TTL)),
 		minHoldEnd: h.engine.clock.ToSystem(h.granted.Add(h.cfg.MinHold)),
 		onReply:    onReply,
 	}

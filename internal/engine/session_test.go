@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/driver/drivertest"
 )
 
 const (
@@ -60,6 +61,20 @@ func TestSessionShorterThanTTL(t *testing.T) {
 			e.unlock(l)
 		})
 	}
+}
+
+// A session can outlast the validity that the client knows of, and keeps the hold for its TTL.
+func TestReleaseIsRepeatedBeyondTheValidity(t *testing.T) {
+	inBubble(t, func(e *env) {
+		c := e.openSession()
+		l := e.lock(c, "k", &holdfast.MutexOptions{TTL: time.Hour})
+		healed := time.Now().Add(sessionTimeout)
+		c.net.Plan(func(drivertest.Call) drivertest.Fault {
+			return drivertest.Fault{LoseRequest: time.Now().Before(healed)}
+		})
+		e.wantErr(l.Unlock(), holdfast.ErrUnavailable)
+		e.unlock(e.lock(e.open(nil), "k", &holdfast.MutexOptions{Wait: 2 * sessionTimeout}))
+	})
 }
 
 func TestSessionRefusesLongMargin(t *testing.T) {
