@@ -51,6 +51,11 @@ func (b *backend) PutValues(ctx context.Context, ops []*sqlstore.Op) error {
 	return err
 }
 
+func (b *backend) ConfirmValue(ctx context.Context, name string) error {
+	_, err := b.write(ctx, plain("values_confirm", nil, rand.Int64()|1, toHex(name)))
+	return err
+}
+
 func (b *backend) PollValues(ctx context.Context, names []string) (map[string]int64, error) {
 	versions := make(map[string]int64)
 	var v driver.Value

@@ -19,8 +19,8 @@ type session struct {
 	// server process. Nothing may then be left in the process: no prepared statement, no
 	// setting and no LISTEN.
 	direct bool
-	// prepared has nil for a statement that has run once. It is nil if none may be prepared.
-	prepared map[string]*pgconn.StatementDescription
+	// prepared has false for a statement that has run once. It is nil if none may be prepared.
+	prepared map[string]bool
 
 	// These say what each transaction must set first.
 	setPlanner, setIsolation bool
@@ -50,7 +50,7 @@ func sessionOf(ctx context.Context, c *pgx.Conn, owned bool) (*session, error) {
 		}
 	}
 	if prepare {
-		s.prepared = make(map[string]*pgconn.StatementDescription)
+		s.prepared = make(map[string]bool)
 	}
 	s.setPlanner, s.setIsolation = !(owned && prepare), info[0][1] != "read committed"
 	conn.CustomData()[sessionKey] = s
@@ -62,63 +62,45 @@ func (s *session) query(ctx context.Context, st statement, args []string) ([]rec
 	if st.name == "" {
 		return nil, s.conn.Exec(ctx, st.text).Close()
 	}
-	var batch pgconn.Batch
+	executions := make([]execution, 0, 3)
 	if s.setIsolation { // At a stricter level, requests for different names would conflict.
-		batch.ExecParams("SET transaction_isolation = 'read committed'", nil, nil, nil, nil)
+		executions = append(executions, execution{text: "SET transaction_isolation = 'read committed'"})
 	}
 	if s.setPlanner {
-		if err := s.queue(ctx, &batch, planner(), []string{"true"}); err != nil {
+		e, err := s.prepare(ctx, planner(), []string{"true"})
+		if err != nil {
 			return nil, err
 		}
+		executions = append(executions, e)
 	}
-	if err := s.queue(ctx, &batch, st, args); err != nil {
+	e, err := s.prepare(ctx, st, args)
+	if err != nil {
 		return nil, err
 	}
-	var records []record
-	results := s.conn.ExecBatch(ctx, &batch)
-	for results.NextResult() {
-		records = records[:0]
-		for rows := results.ResultReader(); rows.NextRow(); {
-			r := make(record, len(rows.Values()))
-			for i, v := range rows.Values() {
-				r[i] = string(v)
-			}
-			records = append(records, r)
-		}
-	}
-	// Rows arrive before the commit, so they count only if the whole reply has arrived.
-	err := results.Close()
+	records, err := exchange(ctx, s.conn, append(executions, e))
 	if sqlState(err) == noPreparedStatement && s.prepared != nil { // after DISCARD ALL, for example
 		s.prepared, s.setPlanner = nil, true
 		return s.query(ctx, st, args)
 	}
-	if err != nil {
-		return nil, err
-	}
-	return records, nil
+	return records, err
 }
 
-func (s *session) queue(ctx context.Context, batch *pgconn.Batch, st statement, args []string) (err error) {
-	values := make([][]byte, len(args))
-	for i, arg := range args {
-		values[i] = []byte(arg)
-	}
-	// Preparing takes a round trip, which a statement that runs only once does not repay.
-	description, used := s.prepared[st.name]
-	if used && description == nil {
-		if description, err = s.conn.Prepare(ctx, st.name, st.text, nil); err != nil {
-			return err
+// prepare prepares st on its second use. That takes a round trip, which a statement that runs
+// only once does not repay.
+func (s *session) prepare(ctx context.Context, st statement, args []string) (execution, error) {
+	prepared, used := s.prepared[st.name]
+	if used && !prepared {
+		if _, err := s.conn.Prepare(ctx, st.name, st.text, nil); err != nil {
+			return execution{}, err
 		}
 	}
 	if s.prepared != nil {
-		s.prepared[st.name] = description
+		s.prepared[st.name] = used
 	}
 	if used {
-		batch.ExecStatement(description, values, nil, nil)
-	} else {
-		batch.ExecParams(st.text, values, nil, nil, nil)
+		return execution{prepared: st.name, args: args}, nil
 	}
-	return nil
+	return execution{text: st.text, args: args}, nil
 }
 
 // sessions runs statements on the pgx connections of one pool.

@@ -35,7 +35,7 @@ func (d *sqlDatabase) query(ctx context.Context, st statement, args ...string) (
 	}()
 	select {
 	case err := <-done:
-		if err == nil || ctx.Err() == nil {
+		if ctx.Err() == nil { // Otherwise the driver may have canceled the wait for a standby.
 			return records, err
 		}
 	case <-ctx.Done():

@@ -23,7 +23,8 @@ const lockTimeout = `set_config('lock_timeout', '100ms', true)`
 // These conditions are always true. They run before the first row is locked, and change
 // settings for one transaction, so they are safe on a shared or pooled connection.
 const (
-	durable      = `(SELECT ` + lockTimeout + ` || CASE current_setting('synchronous_commit') WHEN 'off' THEN set_config('synchronous_commit', 'on', true) ELSE '' END IS NOT NULL)`
+	durable = `(SELECT ` + lockTimeout + ` || CASE current_setting('synchronous_commit') WHEN 'off' THEN set_config('synchronous_commit', 'on', true) ELSE '' END` +
+		` || CASE current_setting('client_min_messages') WHEN 'error' THEN set_config('client_min_messages', 'warning', true) ELSE '' END IS NOT NULL)`
 	asynchronous = `(SELECT ` + lockTimeout + ` || set_config('synchronous_commit', 'off', true) IS NOT NULL)`
 )
 

@@ -39,6 +39,11 @@ func (b *backend) PutValues(ctx context.Context, ops []*sqlstore.Op) error {
 	return err
 }
 
+func (b *backend) ConfirmValue(ctx context.Context, name string) error {
+	_, err := b.query(ctx, b.statements.Load().load("values_confirm"), toHex(name))
+	return err
+}
+
 func (b *backend) PollValues(ctx context.Context, names []string) (map[string]int64, error) {
 	records, err := b.query(ctx, b.statements.Load().pollValues, array(names, appendBytes))
 	versions := make(map[string]int64, len(records))

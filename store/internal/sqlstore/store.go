@@ -40,7 +40,8 @@ type Store struct {
 	admissions, permitReleases batcher
 
 	// These serve values.
-	gets, puts batcher
+	gets, puts  batcher
+	putsInDoubt atomic.Bool // see confirmed
 
 	mu           sync.Mutex      // orders tasks.Add before the Wait in Close; acquired last
 	ctx          context.Context // canceled by Close

@@ -3,6 +3,7 @@ package sqlstore
 import (
 	"bytes"
 	"context"
+	"errors"
 	"slices"
 	"strings"
 
@@ -19,6 +20,10 @@ type ValueTable interface {
 	// PutValues durably applies each Op.Put whose condition holds, notifies listeners, and
 	// sets Op.Applied. If it omits such a Put, the Store sends it again.
 	PutValues(ctx context.Context, ops []*Op) error
+
+	// ConfirmValue durably writes the row of name again, without changing the value. Once that
+	// is confirmed, so are the earlier writes.
+	ConfirmValue(ctx context.Context, name string) error
 
 	// MaxPuts returns the maximum size of a batch for PutValues.
 	MaxPuts() int
@@ -66,6 +71,9 @@ func (s *Store) Put(ctx context.Context, p driver.Put) (driver.Value, error) {
 	for {
 		c := &call{Op: Op{Name: p.Name, Put: &p}}
 		if err := s.puts.do(ctx, c); err != nil {
+			if errors.Is(err, driver.ErrUnknown) {
+				s.putsInDoubt.Store(true)
+			}
 			return driver.Value{}, err
 		}
 		if c.Applied {
@@ -74,10 +82,25 @@ func (s *Store) Put(ctx context.Context, p driver.Put) (driver.Value, error) {
 			return driver.Value{Name: p.Name, Version: p.Version, Data: p.Data}, nil
 		}
 		// The value that was in the way may have expired since.
-		if v, err := s.Get(ctx, p.Name); err != nil || v.Version > p.IfAtMost {
-			return v, err
+		if v, err := s.Get(ctx, p.Name); err != nil {
+			return driver.Value{}, err
+		} else if v.Version > p.IfAtMost {
+			return s.confirmed(ctx, v)
 		}
 	}
+}
+
+// confirmed returns the value that refused a Put. The caller may find its own earlier write in
+// it, which can be visible although no standby has it. So once a Put has had an unknown
+// outcome, the client confirms each such value.
+func (s *Store) confirmed(ctx context.Context, v driver.Value) (driver.Value, error) {
+	if !s.putsInDoubt.Load() {
+		return v, nil
+	}
+	if err := s.requestRows(ctx, func(ctx context.Context) error { return s.backend.ConfirmValue(ctx, v.Name) }); err != nil {
+		return driver.Value{}, err
+	}
+	return v, nil
 }
 
 func (s *Store) putBatch(ctx context.Context, ops []*Op) error {

@@ -1,0 +1,2 @@
+-- An unchanged row would not reach the binary log.
+UPDATE $values SET request = ? WHERE name = UNHEX(?) AND $writable
