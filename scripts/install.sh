@@ -18,6 +18,7 @@ packages_of() {
     mariadbd) echo mariadb-server-core mariadb-client-core ;; # these have no service
     mvn) echo maven ;;
     node) echo nodejs ;;
+    pgpool) echo pgpool2 ;;
     pip3) echo python3-pip ;;
     postgres) echo postgresql ;;
     promtool) echo prometheus ;;
@@ -48,7 +49,7 @@ apt=("${as_root[@]}" apt-get -qq -y -o Acquire::Retries=3)
 
 # services prints the servers' systemd units that exist.
 services() {
-  systemctl list-unit-files --no-legend {etcd,haproxy,pgbouncer,postgresql,prometheus,redis-server}.service 2>/dev/null |
+  systemctl list-unit-files --no-legend {etcd,haproxy,pgbouncer,pgpool2,postgresql,prometheus,redis-server}.service 2>/dev/null |
     cut -d ' ' -f 1 || true
 }
 

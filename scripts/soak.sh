@@ -49,7 +49,7 @@ run_area() {
         gotest "${flags[@]}" -run '^TestSimulation' ./store/quorum/...
       ;;
     postgres)
-      try_install "${GATE_TOOLS[@]}" pgbouncer &&
+      try_install "${GATE_TOOLS[@]}" pgbouncer pgpool &&
         test_store postgres HOLDFAST_POSTGRES_SERVER ./internal/testutil/pgtest ./store/{internal/sqlstore,postgresstore}/... ./fence/...
       ;;
     mysql)

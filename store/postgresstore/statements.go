@@ -28,6 +28,9 @@ const (
 	asynchronous = `(SELECT ` + lockTimeout + ` || set_config('synchronous_commit', 'off', true) IS NOT NULL)`
 )
 
+// noLoadBalance makes Pgpool-II send a query to the primary.
+const noLoadBalance = "/*NO LOAD BALANCE*/ "
+
 // onPrimary is true, or else fails with the error of a write on a replica.
 const onPrimary = `(SELECT CASE WHEN pg_is_in_recovery() THEN txid_current() > 0 ELSE true END)`
 
@@ -63,6 +66,9 @@ func load(file string, pairs ...string) statement {
 		_, text, _ = strings.Cut(text, "\n")
 	}
 	text = strings.NewReplacer(append(pairs, fragments...)...).Replace(text)
+	if strings.HasPrefix(text, "SELECT") || strings.HasPrefix(text, "WITH") {
+		text = noLoadBalance + text
+	}
 	sum := sha256.Sum256([]byte(text))
 	return statement{name: fmt.Sprintf("holdfast_%s_%x", file, sum[:8]), text: text}
 }
