@@ -6,7 +6,12 @@ import (
 	"crypto/x509"
 	sqldriver "database/sql/driver"
 	"errors"
+	"fmt"
+	"io"
+	"net"
 	"os"
+	"slices"
+	"sync/atomic"
 
 	"github.com/go-sql-driver/mysql"
 
@@ -20,10 +25,14 @@ type connector struct {
 	*config
 	password *urlfile.Password // nil if there is none
 	tls      *urlfile.TLS      // nil without TLS
+
+	nodeQuery string // node.sql
+	lookup    func(ctx context.Context, host string) ([]string, error)
+	first     atomic.Pointer[string] // the address after the latest that failed
 }
 
 func newConnector(cfg *config) (c *connector, err error) {
-	c = &connector{config: cfg}
+	c = &connector{config: cfg, lookup: net.DefaultResolver.LookupHost}
 	switch {
 	case cfg.driver.User == "":
 		err = lockerr.Invalid("the URL has no user, and %s is empty; use the form %s", userEnv, urlForm)
@@ -42,12 +51,103 @@ func newConnector(cfg *config) (c *connector, err error) {
 
 func (c *connector) Driver() sqldriver.Driver { return &mysql.MySQLDriver{} }
 
-func (c *connector) Connect(ctx context.Context) (conn sqldriver.Conn, err error) {
+// Connect tries each address of the host until one accepts writes. If none does, it returns a
+// connection to the last read-only server, which can still be inspected.
+func (c *connector) Connect(ctx context.Context) (readOnly sqldriver.Conn, err error) {
+	addrs, err := c.addresses(ctx)
+	if err != nil {
+		return nil, notSentError{err}
+	}
+	limit := lockerr.Request(c.timeout) // Not every caller has a deadline.
+	if len(addrs) > 1 {
+		limit = lockerr.Limit{Duration: c.timeout / 3 * 2, Setting: "for each address, two thirds of " + lockerr.RequestSetting}
+	}
+	for i, addr := range addrs {
+		var conn sqldriver.Conn
+		var writable bool
+		conn, writable, err = c.connect(ctx, addr, limit)
+		if err == nil && readOnly != nil {
+			readOnly.Close()
+		}
+		if writable {
+			return conn, nil
+		}
+		if err == nil {
+			readOnly = conn
+		}
+		c.first.Store(&addrs[(i+1)%len(addrs)]) // The request may have no time left for it.
+		if ctx.Err() != nil {
+			break
+		}
+	}
+	if readOnly != nil {
+		return readOnly, nil
+	}
+	return nil, notSentError{err}
+}
+
+// addresses returns the addresses of the host in the order in which to try them.
+func (c *connector) addresses(ctx context.Context) ([]string, error) {
+	host, port, err := net.SplitHostPort(c.driver.Addr)
+	if c.driver.Net != "tcp" || err != nil {
+		return []string{c.driver.Addr}, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, c.timeout)
+	defer cancel()
+	addrs, err := c.lookup(ctx, host)
+	if err != nil {
+		return nil, &net.OpError{Op: "dial", Net: "tcp", Err: err}
+	}
+	for i, ip := range addrs {
+		addrs[i] = net.JoinHostPort(ip, port)
+	}
+	if first := c.first.Load(); first != nil {
+		i := max(slices.Index(addrs, *first), 0)
+		addrs = slices.Concat(addrs[i:], addrs[:i])
+	}
+	return addrs, nil
+}
+
+// connect logs in to one address and sets up the session.
+func (c *connector) connect(ctx context.Context, addr string, limit lockerr.Limit) (conn sqldriver.Conn, writable bool, err error) {
+	ctx, cancel := context.WithTimeout(ctx, limit.Duration)
+	defer cancel()
+	if conn, err = c.loginWithAnyPassword(ctx, addr); err == nil {
+		if writable, err = c.setUp(ctx, conn); err != nil {
+			conn.Close()
+		}
+	}
+	if errors.Is(err, context.DeadlineExceeded) {
+		err = lockerr.WithSetting(err, limit.Setting)
+	}
+	return conn, writable && err == nil, err
+}
+
+// setUp makes the reads of a new connection current, and reports whether it accepts writes.
+func (c *connector) setUp(ctx context.Context, conn sqldriver.Conn) (writable bool, err error) {
+	rows, err := conn.(sqldriver.QueryerContext).QueryContext(ctx, c.nodeQuery, nil)
+	if err != nil {
+		return false, err
+	}
+	v, row := make(variables), make([]sqldriver.Value, 2)
+	for err = rows.Next(row); err == nil; err = rows.Next(row) {
+		v[fmt.Sprintf("%s", row[0])] = fmt.Sprintf("%s", row[1])
+	}
+	if rows.Close(); err != io.EOF {
+		return false, err
+	}
+	if err = nil; v.lags() {
+		_, err = conn.(sqldriver.ExecerContext).ExecContext(ctx, syncWait, nil)
+	}
+	return v["read_only"] == "OFF" && v["innodb_read_only"] == "OFF", err
+}
+
+func (c *connector) loginWithAnyPassword(ctx context.Context, addr string) (conn sqldriver.Conn, err error) {
 	if c.password == nil {
-		return c.login(ctx, "")
+		return c.login(ctx, addr, "")
 	}
 	for _, password := range c.password.Candidates() {
-		if conn, err = c.login(ctx, password); err == nil {
+		if conn, err = c.login(ctx, addr, password); err == nil {
 			c.password.Accepted(password)
 		}
 		if errorNumber(err) != erAccessDenied {
@@ -57,28 +157,22 @@ func (c *connector) Connect(ctx context.Context) (conn sqldriver.Conn, err error
 	return conn, err
 }
 
-func (c *connector) login(ctx context.Context, password string) (sqldriver.Conn, error) {
-	// Not every caller has a deadline.
-	ctx, cancel := context.WithTimeout(ctx, c.timeout)
-	defer cancel()
+func (c *connector) login(ctx context.Context, addr, password string) (sqldriver.Conn, error) {
 	d := c.driver.Clone()
 	d.Passwd, d.Logger = password, &mysql.NopLogger{}
 	// The server does not notice that the client of a waiting statement has left.
 	d.Params = map[string]string{"autocommit": "1", "innodb_lock_wait_timeout": "1", "lock_wait_timeout": "2"}
 	d.ConnectionAttributes = "program_name:holdfast"
 	d.TLS, d.AllowFallbackToPlaintext = c.tlsConfig(), c.tlsMode == tlsPreferred
+	// The driver keeps the host's name for TLS.
+	d.DialFunc = func(ctx context.Context, network, _ string) (net.Conn, error) {
+		return new(net.Dialer).DialContext(ctx, network, addr)
+	}
 	inner, err := mysql.NewConnector(d)
 	if err != nil {
-		return nil, notSentError{err}
+		return nil, err
 	}
-	conn, err := inner.Connect(ctx)
-	if errors.Is(err, context.DeadlineExceeded) {
-		err = lockerr.WithSetting(err, lockerr.RequestSetting)
-	}
-	if err != nil {
-		return nil, notSentError{err}
-	}
-	return conn, nil
+	return inner.Connect(ctx)
 }
 
 func (c *connector) tlsConfig() *tls.Config {

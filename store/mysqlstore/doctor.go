@@ -1,6 +1,7 @@
 package mysqlstore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"strconv"
@@ -19,13 +20,22 @@ func (v variables) number(name string) int {
 	return n
 }
 
-func (b *backend) Diagnose(ctx context.Context) ([]driver.Finding, error) {
+// variables runs statements that return names and values.
+func (p *pool) variables(ctx context.Context, files ...string) (variables, error) {
 	v := make(variables)
 	var name, value string
-	for _, file := range []string{"settings", "counters"} {
-		if err := b.query(ctx, plain(file, nil), func() { v[strings.ToLower(name)] = value }, &name, &value); err != nil {
+	for _, file := range files {
+		if err := p.query(ctx, plain(file, nil), func() { v[strings.ToLower(name)] = value }, &name, &value); err != nil {
 			return nil, err
 		}
+	}
+	return v, nil
+}
+
+func (b *backend) Diagnose(ctx context.Context) ([]driver.Finding, error) {
+	v, err := b.variables(ctx, "settings", "counters")
+	if err != nil {
+		return nil, err
 	}
 	if v["slaves_connected"] == "" {
 		var replicas, sources string
@@ -42,7 +52,7 @@ func (b *backend) Diagnose(ctx context.Context) ([]driver.Finding, error) {
 	}
 	now := time.UnixMicro(s.now)
 	return []driver.Finding{
-		v.role(s.primary), v.durability(), v.replication(), v.binlog(),
+		v.role(s.primary), v.durability(), v.replication(), v.binlog(), v.reads(),
 		sqlstore.ClockFinding(max(0, sent.Sub(now), time.Until(now))),
 		sqlstore.ConnectionsFinding(v.number("threads_connected"), v.number("max_connections")),
 	}, nil
@@ -56,7 +66,7 @@ func (v variables) role(primary bool) driver.Finding {
 		f.Risk, f.Remedy = "No lock can be acquired.", "Connect to the primary."
 	case v["wsrep_on"] == "ON", v["group_replication_single_primary_mode"] == "OFF":
 		f.Found = "the server is one of several primaries in a cluster"
-		f.Risk = "Each node judges expiry by its own clock and its own copy of the table. A node whose clock is ahead grants a held lock early."
+		f.Risk = "Each node judges expiry by its own clock. A node whose clock is ahead grants a held lock early."
 	case v.number("slaves_running") > 0:
 		f.Severity, f.Found = driver.Critical, "the server replicates from another one, but accepts writes"
 		f.Risk = "Both servers can grant the same lock."
@@ -90,10 +100,43 @@ func (v variables) durability() driver.Finding {
 	return f
 }
 
+// endlessTimeout is a wait for a replica, in milliseconds, that no outage outlasts. It is a week.
+const endlessTimeout = 7 * 24 * 3600 * 1000
+
+// semiSynchronous judges the settings that start with prefix. Replica is their word for one.
+func (v variables) semiSynchronous(prefix, replica string) driver.Finding {
+	f := driver.Finding{
+		Check: "replication", Severity: driver.Warning,
+		Risk:   "A failover can then lose the latest grants, so that a lock gets a second holder.",
+		Remedy: "Check fencing tokens at the protected resource, or make commits wait for a replica without a limit:",
+	}
+	timeout, waitAlone := prefix+"timeout", prefix+"wait_no_"+replica
+	if ms, _ := strconv.ParseFloat(v[timeout], 64); ms < endlessTimeout {
+		f.Found = "semi-synchronous replication becomes asynchronous after " + v[timeout] + " ms without a reply (" + timeout + ")"
+		f.Settings = settings(timeout, "4294967295")
+	}
+	if v[waitAlone] == "OFF" {
+		f.Found = cmp.Or(f.Found, "semi-synchronous replication becomes asynchronous when the replicas disconnect ("+waitAlone+")")
+		f.Settings = append(f.Settings, settings(waitAlone, "ON")...)
+	}
+	if v[prefix+"status"] != "ON" {
+		f.Found = "semi-synchronous replication has become asynchronous"
+		if f.Settings == nil {
+			f.Remedy = "Let a replica catch up, or check fencing tokens at the protected resource."
+		}
+	}
+	if f.Found == "" {
+		return fine("replication", "commits wait for a semi-synchronous replica without a limit")
+	}
+	return f
+}
+
 func (v variables) replication() driver.Finding {
 	switch {
-	case v["rpl_semi_sync_master_status"] == "ON", v["rpl_semi_sync_source_status"] == "ON":
-		return fine("replication", "semi-synchronous replication is on")
+	case v["rpl_semi_sync_source_enabled"] == "ON":
+		return v.semiSynchronous("rpl_semi_sync_source_", "replica")
+	case v["rpl_semi_sync_master_enabled"] == "ON":
+		return v.semiSynchronous("rpl_semi_sync_master_", "slave")
 	case v["log_bin"] != "ON", v["slaves_connected"] == "0":
 		return fine("replication", "no replica is connected")
 	case v["slaves_connected"] == "":
@@ -102,7 +145,25 @@ func (v variables) replication() driver.Finding {
 	return driver.Finding{
 		Check: "replication", Severity: driver.Warning, Found: "replication is asynchronous",
 		Risk:   "A failover can lose the latest grants, so that a lock gets a second holder.",
-		Remedy: "Use semi-synchronous replication, or check fencing tokens at the protected resource.",
+		Remedy: "Check fencing tokens at the protected resource, or use semi-synchronous replication with a timeout that never ends (rpl_semi_sync_source_timeout or rpl_semi_sync_master_timeout).",
+	}
+}
+
+// reads judges Group Replication. On Galera, the store sets wsrep_sync_wait itself.
+func (v variables) reads() driver.Finding {
+	const name = "group_replication_consistency"
+	want := "BEFORE_ON_PRIMARY_FAILOVER"
+	ok := v[name] != "EVENTUAL"
+	if v["group_replication_single_primary_mode"] == "OFF" {
+		want, ok = "BEFORE", ok && v[name] != want
+	}
+	if ok || v["group_replication_group_name"] == "" {
+		return fine("reads", "reads include all confirmed writes")
+	}
+	return driver.Finding{
+		Check: "reads", Severity: driver.Warning, Found: name + " is " + v[name],
+		Risk:   "A member can answer before it has applied the writes of another, so that a closed latch seems open or a job runs twice in its period.",
+		Remedy: "Make members catch up first:", Settings: settings(name, want),
 	}
 }
 

@@ -72,7 +72,7 @@ func classifyReply(number uint16) (remedy string, class error) {
 		return "", errConflict
 	case 1146:
 		return "", errNoTable
-	case 1290, 1792, 1836, 1874:
+	case 1015, 1036, 1290, 1792, 1836, 1874:
 		return "", errReadOnly
 	case erAccessDenied, 1698:
 		return "check the user and password, and whether the account requires TLS", driver.ErrRefused
@@ -92,6 +92,8 @@ func classifyReply(number uint16) (remedy string, class error) {
 		return "", driver.ErrRefused
 	case 1040, 1203, 1226:
 		return "raise the limit or close other connections", errTemporary
+	case 9001, 9002, 9005, 9006: // ProxySQL
+		return "a proxy reports this, so check its servers and settings", driver.ErrUnknown
 	case 1047: // a Galera node without a quorum
 		return "connect to a node that has joined its cluster", errTemporary
 	case 1021, 1114:
@@ -117,6 +119,8 @@ func classifyFailure(err error) (remedy string, class error) {
 		return "", driver.ErrRefused
 	case netErr != nil && netErr.Op == "dial":
 		return "check the address and that the server is running", driver.ErrUnavailable
+	case notSent && errors.Is(err, mysql.ErrInvalidConn):
+		return "the connection was closed during the login; if this address is a proxy or a tunnel, check that it reaches the server", driver.ErrUnavailable
 	case notSent && errors.Is(err, context.DeadlineExceeded):
 		return "check that MySQL answers at this address", driver.ErrUnavailable
 	case notSent, errors.Is(err, sqldriver.ErrBadConn):

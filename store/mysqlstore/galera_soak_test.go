@@ -32,12 +32,12 @@ func startGaleraNode(t *testing.T, addr, peer string, settings ...string) *mysql
 	)})
 }
 
-func TestGaleraNodesExcludeEachOther(t *testing.T) {
+func startGalera(t *testing.T) (first, second *mysqltest.Server) {
 	if !mysqltest.Shared(t).MariaDB() {
 		t.Skip("not applicable: MySQL does not include Galera")
 	}
 	addr := servertest.Addr(t)
-	first := startGaleraNode(t, addr, "")
+	first = startGaleraNode(t, addr, "")
 	first.Exec(t, "DROP USER app") // The second node creates it again, on both.
 	status := func(name string) string {
 		return first.Exec(t, "SELECT variable_value FROM information_schema.global_status WHERE variable_name = '"+name+"'")
@@ -45,7 +45,55 @@ func TestGaleraNodesExcludeEachOther(t *testing.T) {
 	// Both nodes are empty, so the second can claim the state of the first without a copy.
 	dir, uuid, seqno := t.TempDir(), status("wsrep_local_state_uuid"), status("wsrep_last_committed")
 	servertest.WriteFile(t, dir, "grastate.dat", "version: 2.1", "uuid: "+uuid, "seqno: "+seqno)
-	second := startGaleraNode(t, servertest.Addr(t), addr, "wsrep-data-home-dir="+dir, "wsrep-start-position="+uuid+":"+seqno)
+	second = startGaleraNode(t, servertest.Addr(t), addr, "wsrep-data-home-dir="+dir, "wsrep-start-position="+uuid+":"+seqno)
+	return first, second
+}
+
+// The clients of each case alternate between the nodes.
+func TestConformanceAcrossGaleraNodes(t *testing.T) {
+	first, second := startGalera(t)
+	var opened atomic.Int64
+	conform(t, first, func(tb testing.TB, url string) *fixture {
+		if opened.Add(1)%2 == 0 {
+			second.Exec(tb, "SET wsrep_sync_wait = 1; SELECT COUNT(*) FROM mysql.user") // It must have the database.
+			url = servertest.WithAddr(tb, url, second.Addr())
+		}
+		return open(tb, url)
+	})
+}
+
+// A latch that has been set on one node is closed on the other, although that lags.
+func TestGaleraReadsAreCurrent(t *testing.T) {
+	first, second := startGalera(t)
+	url := first.URL(t)
+	open(t, url).init()
+	mysqltest.Exec(t, url, "CREATE TABLE ballast (id INT PRIMARY KEY, n INT); INSERT INTO ballast SELECT seq, 0 FROM seq_1_to_20000")
+	other := servertest.WithAddr(t, url, second.Addr())
+	pool := mysqltest.Open(t, other)
+	pool.SetMaxOpenConns(1)
+	opened, err := holdfast.Open(t.Context(), other, nil)
+	check(t, err)
+	defer opened.Close(t.Context())
+	setter := newClient(t, mysqltest.Open(t, url))
+	for name, c := range map[string]*holdfast.Client{"Open": opened, "New": newClient(t, pool)} {
+		for i := range 10 {
+			mysqltest.Exec(t, url, "UPDATE ballast SET n = n + 1")
+			latch := fmt.Sprint(name, i)
+			_, err := setter.Latch(latch, nil).Set(t.Context(), 1)
+			check(t, err)
+			if n, err := c.Latch(latch, nil).Count(t.Context()); n != 1 {
+				t.Errorf("with %s, Count = %d, %v; want 1", name, n, err)
+			}
+		}
+	}
+	var setting int
+	if err := pool.QueryRow("SELECT @@wsrep_sync_wait").Scan(&setting); setting != 0 || err != nil {
+		t.Errorf("the application's wsrep_sync_wait is %d, %v", setting, err)
+	}
+}
+
+func TestGaleraNodesExcludeEachOther(t *testing.T) {
+	first, second := startGalera(t)
 	url := first.URL(t)
 	open(t, url).init().wantFinding("role", driver.Warning)
 	second.Exec(t, "SET wsrep_sync_wait = 1; SELECT COUNT(*) FROM mysql.user")

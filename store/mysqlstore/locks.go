@@ -21,6 +21,8 @@ type backend struct {
 	pool
 	table   string
 	timeout time.Duration
+
+	connector *connector // nil for an application's pool
 }
 
 func (b *backend) Acquire(ctx context.Context, client string, ops []*sqlstore.Op) error {
@@ -252,5 +254,5 @@ func (b *backend) Sweep(ctx context.Context, after string) (next string, err err
 		return "", err
 	}
 	_, _, err = b.exec(ctx, plain("sweep_delete", nameList(names), retention))
-	return next, err
+	return slices.Max(names), err
 }

@@ -103,7 +103,7 @@ func openBackend(url string, timeout time.Duration) (*backend, error) {
 		return nil, err
 	}
 	b := newBackend(sql.OpenDB(c), cfg.table, cfg.timeout)
-	b.owned = true
+	b.connector, b.owned, c.nodeQuery = c, true, b.statements["node"]
 	b.db.SetMaxIdleConns(sqlstore.MaxCalls)
 	b.db.SetConnMaxIdleTime(maxIdleTime)
 	return b, nil

@@ -20,6 +20,8 @@ type pool struct {
 	prepared     sync.Map    // file name to *sql.Stmt
 	noPrepare    atomic.Bool // the server has reached max_prepared_stmt_count
 	noAutocommit atomic.Bool // some connections have autocommit off
+
+	syncWaitBefore atomic.Pointer[string] // the application's wsrep_sync_wait, if that is too low
 }
 
 // A call is a statement with its arguments.
@@ -29,6 +31,15 @@ type call struct {
 	args     []any
 	prepare  bool
 	snapshot bool // the statement must not run at READ UNCOMMITTED; not with prepare
+	read     bool // set by query
+}
+
+func (p *pool) text(c call) string {
+	text := c.macros.expand(p.statements[c.file])
+	if c.read {
+		return forPrimary(text)
+	}
+	return text
 }
 
 // single returns the call of a frequent statement for one lock.
@@ -89,6 +100,7 @@ func (p *pool) exec(ctx context.Context, c call) (affected, id int64, err error)
 
 // query scans each row into dest and then calls each, unless that is nil.
 func (p *pool) query(ctx context.Context, c call, each func(), dest ...any) error {
+	c.read = true
 	return p.run(ctx, c, func(r runner) error {
 		rows, err := r.QueryContext(ctx, c.args...)
 		if err != nil {
@@ -109,14 +121,13 @@ func (p *pool) query(ctx context.Context, c call, each func(), dest ...any) erro
 
 func (p *pool) run(ctx context.Context, c call, f func(runner) error) error {
 	// A sql.Stmt cannot tell a wait for a connection from a wait for the reply.
-	if c.prepare && !p.noPrepare.Load() && !p.noAutocommit.Load() && !p.full() {
+	if c.prepare && !p.noPrepare.Load() && !p.noAutocommit.Load() && p.syncWaitBefore.Load() == nil && !p.full() {
 		if err := p.runPrepared(ctx, c, f); errorNumber(err) != erTooManyPrepared {
 			return p.classify(err)
 		}
 		p.noPrepare.Store(true)
 	}
-	text := c.macros.expand(p.statements[c.file])
-	return p.classify(p.runText(ctx, text, func(r textRunner) error {
+	return p.classify(p.runText(ctx, p.text(c), func(r textRunner) error {
 		if c.snapshot {
 			return r.withSnapshot(ctx, f)
 		}
@@ -132,7 +143,7 @@ func (p *pool) full() bool {
 func (p *pool) runPrepared(ctx context.Context, c call, f func(runner) error) error {
 	stmt, ok := p.prepared.Load(c.file)
 	if !ok {
-		fresh, err := p.db.PrepareContext(ctx, c.macros.expand(p.statements[c.file]))
+		fresh, err := p.db.PrepareContext(ctx, p.text(c))
 		if err != nil {
 			return notSentError{err}
 		}
@@ -157,20 +168,17 @@ func (p *pool) runText(ctx context.Context, text string, f func(textRunner) erro
 		err = conn.QueryRowContext(ctx, "SELECT @@autocommit").Scan(&autocommit)
 	}
 	if err == nil && !autocommit {
-		defer disableAutocommit(ctx, conn)
+		defer restore(ctx, conn, "SET autocommit = 0")
 		_, err = conn.ExecContext(ctx, "SET autocommit = 1")
+	}
+	if before := p.syncWaitBefore.Load(); err == nil && before != nil {
+		defer restore(ctx, conn, "SET wsrep_sync_wait = "+*before)
+		_, err = conn.ExecContext(ctx, syncWait)
 	}
 	if err != nil {
 		return notSentError{err}
 	}
 	return f(textRunner{conn, text})
-}
-
-// disableAutocommit restores the application's setting, or else discards the connection.
-func disableAutocommit(ctx context.Context, conn *sql.Conn) {
-	if _, err := conn.ExecContext(ctx, "SET autocommit = 0"); err != nil {
-		discard(conn)
-	}
 }
 
 // reconnect closes the idle connections of a URL. After a failover, they still lead to

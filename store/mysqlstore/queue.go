@@ -1,8 +1,10 @@
 package mysqlstore
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -66,7 +68,12 @@ func (b *backend) front(ctx context.Context, file string, names []string, args .
 		t.Left, t.Kind = t.Left*time.Microsecond, sqlstore.ParseKind(kind)
 		tickets = append(tickets, t)
 	}, &t.Name, &t.ID, &t.Owner, &t.Left, &kind, &t.Arrival, &t.Permits, &t.Capacity)
-	return tickets, err
+	return byArrival(tickets), err
+}
+
+func byArrival(tickets []sqlstore.Ticket) []sqlstore.Ticket {
+	slices.SortFunc(tickets, func(a, b sqlstore.Ticket) int { return cmp.Compare(a.Arrival, b.Arrival) })
+	return tickets
 }
 
 func (b *backend) Arrivals(ctx context.Context, ids []int64) (map[int64]int64, error) {
@@ -81,8 +88,8 @@ func (b *backend) ListTickets(ctx context.Context, name string) (tickets []sqlst
 	err = b.query(ctx, plain("queue_list", nil, toHex(name), int64(driver.MaxTickets)), func() {
 		t.Age, t.Kind = t.Age*time.Microsecond, sqlstore.ParseKind(kind)
 		tickets = append(tickets, t)
-	}, &t.Owner, &kind, &t.Age, &t.Client, &t.Permits)
-	return tickets, err
+	}, &t.Owner, &kind, &t.Age, &t.Client, &t.Permits, &t.Arrival)
+	return byArrival(tickets), err
 }
 
 func (b *backend) CountTickets(ctx context.Context, name string) (map[string]int, error) {

@@ -44,6 +44,9 @@ func (b *backend) Check(ctx context.Context) (version int, err error) {
 	if _, err := b.status(ctx); err != nil {
 		return 0, err
 	}
+	if err := b.checkLag(ctx); err != nil {
+		return 0, err
+	}
 	version, err = b.version(ctx)
 	if version != sqlstore.Version && !errors.Is(err, sqlstore.ErrNoTable) {
 		return version, err

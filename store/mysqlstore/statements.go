@@ -17,8 +17,12 @@ var sqlFiles embed.FS
 // macros maps the $names in a SQL file to their text.
 type macros map[string]string
 
-// read_only is a number in MySQL and a word since MariaDB 12.
-const isPrimary = "CONCAT(@@global.read_only) IN ('0', 'OFF')"
+// read_only is a number in MySQL and a word since MariaDB 12. Aurora marks a reader with
+// innodb_read_only alone.
+const isPrimary = "(CONCAT(@@global.read_only) IN ('0', 'OFF') AND NOT @@global.innodb_read_only)"
+
+// unlimited overrides the session's sql_select_limit.
+const unlimited = "LIMIT 9223372036854775807"
 
 // isCover matches the row of a cover, even after it was freed.
 const isCover = "(owner = '" + sqlstore.Readers + "' OR owner LIKE '" + sqlstore.LimitPrefix + "%')"
@@ -46,9 +50,8 @@ var commonMacros = macros{
 	// The shared hold s is not void.
 	"covered":      "s.token >= (SELECT l.shared_from FROM $locks l WHERE l.name = s.name AND " + isCover + ")",
 	"limit_prefix": sqlstore.LimitPrefix,
-	// Overrides the session's sql_select_limit.
-	"unlimited":  "LIMIT 9223372036854775807",
-	"front_size": strconv.Itoa(sqlstore.FrontSize),
+	"unlimited":    unlimited,
+	"front_size":   strconv.Itoa(sqlstore.FrontSize),
 }
 
 // singleMacros turn a statement for a batch into one with parameters for a single lock.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
@@ -56,6 +57,14 @@ func (b *backend) write(ctx context.Context, c call) (int, error) {
 }
 
 func (b *backend) Ping(ctx context.Context) error {
+	if b.owned { // The connector has a limit for each address.
+		start := time.Now()
+		conn, err := b.db.Conn(ctx)
+		if err != nil {
+			return lockerr.Explain(ctx, start, b.classify(notSentError{err}))
+		}
+		conn.Close()
+	}
 	return lockerr.Request(b.timeout).Do(ctx, func(ctx context.Context) error {
 		s, err := b.status(ctx)
 		if err == nil && !s.primary {

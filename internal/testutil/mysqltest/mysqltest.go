@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 )
 
@@ -64,6 +65,19 @@ func (s *Server) MariaDB() bool { return s.mariaDB }
 // Socket returns the path of the server's Unix socket.
 func (s *Server) Socket() string { return filepath.Join(s.dir, "socket") }
 
+// RestartWith shuts the server down cleanly, and starts it with further settings.
+func (s *Server) RestartWith(tb testing.TB, settings ...string) {
+	tb.Helper()
+	s.Exec(tb, "SHUTDOWN")
+	testutil.Eventually(tb, "the server has stopped", func() bool {
+		_, err := os.Stat(filepath.Join(s.dir, "pid"))
+		return err != nil
+	})
+	s.Kill()
+	s.opts.Settings = append(s.opts.Settings, settings...)
+	s.run(tb, s.Addr(), installed(tb).args(s.dir))
+}
+
 func (s *Server) start(tb testing.TB) {
 	tb.Helper()
 	in := installed(tb)
@@ -73,12 +87,16 @@ func (s *Server) start(tb testing.TB) {
 	// MySQL starts with a root user for the Unix socket only.
 	setup := servertest.WriteFile(tb, s.dir, "init.sql", "SET sql_log_bin = 0;",
 		"CREATE USER IF NOT EXISTS root@'127.0.0.1';", "GRANT ALL ON *.* TO root@'127.0.0.1' WITH GRANT OPTION;")
-	args := append(in.args(s.dir), "--init-file="+setup)
+	s.run(tb, addr, append(in.args(s.dir), "--init-file="+setup))
+}
+
+func (s *Server) run(tb testing.TB, addr string, args []string) {
+	tb.Helper()
 	for _, setting := range s.settings(servertest.Port(addr)) {
 		args = append(args, "--"+strings.TrimPrefix(setting, "--"))
 	}
 	s.Node = servertest.StartNode(tb, addr, &servertest.Process{
-		Path: in.program, Args: args, Dir: s.dir,
+		Path: installed(tb).program, Args: args, Dir: s.dir,
 		Ready: func() error {
 			_, err := query(adminURL(addr), "SELECT COUNT(*) FROM mysql.db") // Galera refuses this until it has joined
 			return err

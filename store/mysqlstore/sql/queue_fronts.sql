@@ -1,2 +1,2 @@
 -- $fronts is the union of a query for each name. MariaDB has no lateral join.
-$fronts ORDER BY arrival $unlimited
+$fronts $unlimited

@@ -1,0 +1,30 @@
+package mysqlstore
+
+import (
+	"context"
+	"net"
+	"testing"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/testutil/mysqltest"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
+)
+
+func TestEveryAddressOfANameIsTried(t *testing.T) {
+	t.Parallel()
+	port := servertest.Port(mysqltest.Shared(t).Addr())
+	silent := servertest.Silent(t, "127.0.0.2:"+port)
+	b, err := openBackend(servertest.WithAddr(t, newURL(t), "db.invalid:"+port), 3*time.Second)
+	check(t, err)
+	b.connector.lookup = func(context.Context, string) ([]string, error) {
+		host, _, _ := net.SplitHostPort(silent)
+		return []string{host, "127.0.0.3", "127.0.0.1"}, nil
+	}
+	check(t, newFixture(t, b).Ping(t.Context()))
+}
+
+func TestProxyWithoutServerIsNamed(t *testing.T) {
+	link := servertest.NewLink(t, servertest.Addr(t))
+	wantError(t, open(t, link.URL(newURL(t))).Ping(t.Context()), driver.ErrUnavailable, "proxy")
+}
