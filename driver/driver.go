@@ -324,4 +324,7 @@ type Released struct {
 	// Unqueued is the number of waiting clients that have no ticket, or -1 if there may be
 	// any. If Profile.Queue is set, the engine pauses only for them.
 	Unqueued int
+
+	// Cause says why the hold had already ended, if Freed is false and the store knows.
+	Cause error
 }

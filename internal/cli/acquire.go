@@ -51,13 +51,13 @@ func (r *runner) acquire(ctx context.Context) (g grant, err error) {
 
 // retry starts the wait and calls attempt with a timeout for opening the store. The
 // library does not retry a store that has never replied, so retry does that for the
-// duration of --wait. It also retries if only a SQLite store or this machine is busy.
+// duration of --wait. It also retries if the store or this machine is only busy.
 func (r *runner) retry(ctx context.Context, attempt func(timeout time.Duration) error) error {
 	r.start = time.Now()
 	timeout := openTimeout
 	for failures := 1; ; failures++ {
 		err := attempt(timeout)
-		if (errors.Is(err, sqlitestore.ErrBusy) || errors.Is(err, errStarved)) && r.outwaitsBusyStore() && ctx.Err() == nil {
+		if isBusy(err) && r.outwaitsBusyStore() && ctx.Err() == nil {
 			backoff.Sleep(ctx, backoff.Delay(failures))
 			continue
 		}
@@ -71,6 +71,11 @@ func (r *runner) retry(ctx context.Context, attempt func(timeout time.Duration) 
 		}
 		timeout = max(r.waitLeft(), time.Second)
 	}
+}
+
+// isBusy reports whether err comes from other work, and says nothing against the store or the lock.
+func isBusy(err error) bool {
+	return errors.Is(err, sqlitestore.ErrBusy) || errors.Is(err, lockerr.ErrNoConnection) || errors.Is(err, errStarved)
 }
 
 // outwaitsBusyStore reports whether a run without --wait tries a busy store again. One that

@@ -52,11 +52,15 @@ func describeLoss(name string, cause error) string {
 	case errors.Is(cause, holdfast.ErrRevoked):
 		return fmt.Sprintf("lock %q was revoked", name)
 	}
-	text := fmt.Sprintf("lock %q was lost and another process may acquire it", name)
-	if _, why, ok := strings.Cut(cause.Error(), holdfast.ErrLost.Error()+": "); ok {
-		text += " (" + why + ")"
+	return fmt.Sprintf("lock %q was lost and another process may acquire it%s", name, lossReason(cause))
+}
+
+// lossReason returns the reason in an error that matches ErrLost, for the end of a message.
+func lossReason(err error) string {
+	if _, why, ok := strings.Cut(err.Error(), holdfast.ErrLost.Error()+": "); ok {
+		return " (" + why + ")"
 	}
-	return text
+	return ""
 }
 
 // terminate sends SIGTERM and later SIGKILL to the command and its descendants, and

@@ -229,7 +229,8 @@ func (r *runner) finish(leases []*holdfast.Lease, code int, terminated bool) err
 			r.out.Emit(output.Event{Event: "released", Name: l.Name(), Token: l.Token()})
 		case terminated || r.flags.onLost == "warn" && errors.Is(err, holdfast.ErrLost):
 		case errors.Is(err, holdfast.ErrLost):
-			result = exit.Errorf(exit.Lost, "lock %q was lost before %s exited with code %d; another process may have held the lock meanwhile", l.Name(), r.argv[0], code)
+			result = exit.Errorf(exit.Lost, "lock %q was lost before %s exited with code %d; another process may have held the lock meanwhile%s",
+				l.Name(), r.argv[0], code, lossReason(err))
 		default:
 			r.out.Warnf("lock %q may stay held for up to %s: %v", l.Name(), r.flags.effectiveTTL(), err)
 		}

@@ -30,6 +30,14 @@ func lostInStore(report error) error {
 	return &LostError{&lockerr.StoreError{Err: report}}
 }
 
+// goneBecause returns the error for a release that found no hold. The cause may be nil.
+func goneBecause(cause error) error {
+	if cause == nil {
+		return errGone
+	}
+	return &LostError{lockerr.Matching(cause, driver.ErrGone)}
+}
+
 // endCause returns why a hold ends after the store replied with err, or nil if err does not
 // prove that it has ended.
 func endCause(err error) error {

@@ -110,7 +110,7 @@ func (h *hold) releaseNow(now time.Time) error {
 			h.engine.reaper.add(time.Now().Add(minRecheckDelay), h.newPendingRelease(nil))
 		}
 		if !reply.Freed {
-			err = errGone
+			err = goneBecause(reply.Cause)
 		}
 	}
 	h.emit(Released, err)

@@ -20,6 +20,9 @@ var (
 	ErrInvalid        = errors.New("invalid")
 )
 
+// ErrNoConnection marks a refusal by a server, or an account, that has no connection left.
+var ErrNoConnection = errors.New("no connection is left")
+
 // Invalid returns an error that matches ErrInvalid.
 func Invalid(format string, args ...any) error {
 	return fmt.Errorf("%w: "+format, append([]any{ErrInvalid}, args...)...)

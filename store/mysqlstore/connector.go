@@ -159,6 +159,9 @@ func (c *connector) loginWithAnyPassword(ctx context.Context, addr string) (conn
 
 func (c *connector) login(ctx context.Context, addr, password string) (sqldriver.Conn, error) {
 	d := c.driver.Clone()
+	if c.table.database != "" { // The application's database may be dropped.
+		d.DBName = ""
+	}
 	d.Passwd, d.Logger = password, &mysql.NopLogger{}
 	// The server does not notice that the client of a waiting statement has left.
 	d.Params = map[string]string{"autocommit": "1", "innodb_lock_wait_timeout": "1", "lock_wait_timeout": "2"}

@@ -42,7 +42,7 @@ func (b *backend) updateCounts(ctx context.Context, u countUpdate, ops []*sqlsto
 // joinMacros returns the macros of permit_update.sql.
 func (b *backend) joinMacros(u countUpdate, ops []*sqlstore.Op) macros {
 	var rows, assignments, conditions []string
-	add := func(table, part, parent string, op *sqlstore.Op) (alias string) {
+	add := func(suffix, part, parent string, op *sqlstore.Op) (alias string) {
 		alias = "r" + strconv.Itoa(len(rows))
 		set, where, _ := strings.Cut(macros{
 			"row": alias, "parent": parent, "request": strconv.FormatInt(u.request, 10), "only_expired": strconv.FormatBool(u.onlyExpired),
@@ -50,13 +50,13 @@ func (b *backend) joinMacros(u countUpdate, ops []*sqlstore.Op) macros {
 			"id": strconv.FormatInt(op.ID, 10), "token": strconv.FormatInt(op.Token, 10), "ttl": strconv.FormatInt(op.TTL.Microseconds(), 10),
 			"permits": strconv.Itoa(op.Permits), "room": strconv.Itoa(op.Room),
 		}.expand(b.statements[u.file+part]), "\nWHERE ")
-		rows, assignments, conditions = append(rows, quoteName(table)+" "+alias), append(assignments, set), append(conditions, where)
+		rows, assignments, conditions = append(rows, b.table.quoted(suffix)+" "+alias), append(assignments, set), append(conditions, where)
 		return alias
 	}
 	for holds := range sqlstore.ByName(ops) {
-		parent := add(b.table, "_cover", "", coverOps(holds)[0])
+		parent := add("", "_cover", "", coverOps(holds)[0])
 		for _, op := range holds {
-			add(b.table+sqlstore.SharedSuffix, "_hold", parent, op)
+			add(sqlstore.SharedSuffix, "_hold", parent, op)
 		}
 	}
 	return macros{"rows": strings.Join(rows, ", "), "assignments": strings.Join(assignments, ", "), "conditions": strings.Join(conditions, " AND ")}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -45,6 +46,14 @@ func (b *backend) Diagnose(ctx context.Context) ([]driver.Finding, error) {
 		}
 		v["slaves_connected"], v["slaves_running"] = replicas, sources
 	}
+	connections, err := b.countConnections(ctx)
+	if err != nil {
+		return nil, err
+	}
+	writers, err := b.writers(ctx)
+	if err != nil {
+		return nil, err
+	}
 	sent := time.Now()
 	s, err := b.status(ctx)
 	if err != nil {
@@ -54,8 +63,20 @@ func (b *backend) Diagnose(ctx context.Context) ([]driver.Finding, error) {
 	return []driver.Finding{
 		v.role(s.primary), v.durability(), v.replication(), v.binlog(), v.reads(),
 		sqlstore.ClockFinding(max(0, sent.Sub(now), time.Until(now))),
-		sqlstore.ConnectionsFinding(v.number("threads_connected"), v.number("max_connections")),
+		sqlstore.ConnectionsFinding(connections), writers,
 	}, nil
+}
+
+// writers warns of anonymous accounts and of MariaDB's role for everybody.
+func (b *backend) writers(ctx context.Context) (driver.Finding, error) {
+	var others []string
+	var account string
+	err := b.query(ctx, plain("writers", nil), func() { others = append(others, account) }, &account)
+	slices.Sort(others)
+	exposed := slices.DeleteFunc(slices.Clone(others), func(s string) bool {
+		return !strings.HasPrefix(s, "''@") && !strings.HasPrefix(s, "'PUBLIC'")
+	})
+	return sqlstore.WritersFinding(others, exposed, "Revoke those rights."), err
 }
 
 func (v variables) role(primary bool) driver.Finding {

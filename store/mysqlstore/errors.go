@@ -11,23 +11,26 @@ import (
 	"github.com/go-sql-driver/mysql"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
 )
 
 const (
 	erAccessDenied    = 1045
+	erNoDatabase      = 1049
 	erTooManyPrepared = 1461
 
 	otherTable = "choose another table name, or create the tables as holdfast init --print shows"
 )
 
 var (
-	errTemporary = fmt.Errorf("%w %w", driver.ErrRefused, driver.ErrTemporary)
-	errFull      = fmt.Errorf("%w %w", driver.ErrRefused, driver.ErrFull)
-	errConflict  = fmt.Errorf("%w: %w", driver.ErrRefused, sqlstore.ErrConflict)
-	errNoTable   = fmt.Errorf("%w: %w", driver.ErrRefused, sqlstore.ErrNoTable)
-	errPoolFull  = errors.New("all connections of the sql.DB are in use; raise SetMaxOpenConns or give locks their own pool")
-	errReadOnly  = fmt.Errorf("%w: the server is read-only; connect to the primary", errTemporary)
+	errTemporary    = fmt.Errorf("%w %w", driver.ErrRefused, driver.ErrTemporary)
+	errNoConnection = lockerr.Matching(errTemporary, lockerr.ErrNoConnection)
+	errFull         = fmt.Errorf("%w %w", driver.ErrRefused, driver.ErrFull)
+	errConflict     = fmt.Errorf("%w: %w", driver.ErrRefused, sqlstore.ErrConflict)
+	errNoTable      = fmt.Errorf("%w: %w", driver.ErrRefused, sqlstore.ErrNoTable)
+	errPoolFull     = errors.New("all connections of the sql.DB are in use; raise SetMaxOpenConns or give locks their own pool")
+	errReadOnly     = fmt.Errorf("%w: the server is read-only; connect to the primary", errTemporary)
 )
 
 // A notSentError proves that a statement did not run.
@@ -58,6 +61,8 @@ func (p *pool) classify(err error) error {
 		return class
 	case class == errNoTable:
 		return class
+	case errorNumber(err) == erNoDatabase && !errors.As(err, new(notSentError)): // It was dropped.
+		return lockerr.Matching(fmt.Errorf("%w: %w; %s", class, err, remedy), sqlstore.ErrNoTable)
 	case remedy == "":
 		return fmt.Errorf("%w: %w", class, err)
 	}
@@ -82,7 +87,7 @@ func classifyReply(number uint16) (remedy string, class error) {
 		return "have an administrator run the output of holdfast init --print", driver.ErrRefused
 	case 1046:
 		return "name a database in the DSN", driver.ErrRefused
-	case 1049:
+	case erNoDatabase:
 		return "create the database or correct its name", driver.ErrRefused
 	case 3159:
 		return "set tls=true", driver.ErrRefused
@@ -91,7 +96,7 @@ func classifyReply(number uint16) (remedy string, class error) {
 	case 1064, 1235, 1406, 1665, 1820: // syntax, feature, long value, binlog format, expired password
 		return "", driver.ErrRefused
 	case 1040, 1203, 1226:
-		return "raise the limit or close other connections", errTemporary
+		return "raise the limit or close other connections", errNoConnection
 	case 9001, 9002, 9005, 9006: // ProxySQL
 		return "a proxy reports this, so check its servers and settings", driver.ErrUnknown
 	case 1047: // a Galera node without a quorum

@@ -49,7 +49,7 @@ func openDSN(tb testing.TB, url, params string) *fixture {
 	db, err := sql.Open("mysql", fmt.Sprintf("%s:%s@tcp(%s)/%s?%s", c.User, c.Passwd, c.Addr, c.DBName, params))
 	check(tb, err)
 	tb.Cleanup(func() { db.Close() })
-	return newFixture(tb, newBackend(db, sqlstore.DefaultTable, testutil.Timeout))
+	return newFixture(tb, newBackend(db, table{name: sqlstore.DefaultTable}, testutil.Timeout))
 }
 
 func newClient(tb testing.TB, db *sql.DB) *holdfast.Client {

@@ -19,7 +19,7 @@ import (
 // The ID also makes every matched row a changed row, so clientFoundRows has no effect.
 type backend struct {
 	pool
-	table   string
+	table   table
 	timeout time.Duration
 
 	connector *connector // nil for an application's pool

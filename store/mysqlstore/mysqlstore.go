@@ -5,7 +5,7 @@
 //	mysql://USER:PASSWORD@HOST:PORT/DATABASE?table=holdfast_locks&tls=true
 //	mysql://USER@/DATABASE?socket=/run/mysqld/mysqld.sock
 //
-// A lock is a row that expires by the server's clock, so a held lock occupies no
+// A lock is a row that expires by the server's clock, so it survives a broken
 // connection. The first lock creates the tables; [Schema] returns the SQL for creating
 // them in advance. See docs/stores/mysql.md for all parameters and the server's settings.
 package mysqlstore
@@ -33,8 +33,8 @@ const (
 
 // Options configure New. The zero value and nil select the defaults.
 type Options struct {
-	// Table is the lock table in the connection's database. The default is
-	// "holdfast_locks". Clients exclude each other only if they use the same table.
+	// Table is the lock table, as NAME or DATABASE.NAME. The default is holdfast_locks in
+	// the connection's database. Clients exclude each other only if they use the same table.
 	Table string
 
 	// Client holds the options that all stores have.
@@ -61,11 +61,11 @@ func NewStore(db *sql.DB, o *Options) (driver.Store, error) {
 		return nil, lockerr.Invalid("the database is nil")
 	}
 	o = cmp.Or(o, &Options{})
-	table := cmp.Or(o.Table, sqlstore.DefaultTable)
-	if err := sqlstore.CheckTable(table); err != nil {
+	t, err := parseTable(o.Table)
+	if err != nil {
 		return nil, err
 	}
-	return newBackend(db, table, o.Client.Timeout).store(), nil
+	return newBackend(db, t, o.Client.Timeout).store(), nil
 }
 
 // Open returns a client with its own connections to the database at url. Unless o.NoPing
@@ -109,8 +109,8 @@ func openBackend(url string, timeout time.Duration) (*backend, error) {
 	return b, nil
 }
 
-func newBackend(db *sql.DB, table string, timeout time.Duration) *backend {
-	return &backend{pool: pool{db: db, statements: loadStatements(table)}, table: table, timeout: cmp.Or(timeout, defaultTimeout)}
+func newBackend(db *sql.DB, t table, timeout time.Duration) *backend {
+	return &backend{pool: pool{db: db, statements: loadStatements(t)}, table: t, timeout: cmp.Or(timeout, defaultTimeout)}
 }
 
 func (b *backend) store() *sqlstore.Store {

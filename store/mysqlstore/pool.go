@@ -185,9 +185,32 @@ func (p *pool) runText(ctx context.Context, text string, f func(textRunner) erro
 // the old primary.
 func (p *pool) reconnect() {
 	if p.owned {
-		p.db.SetMaxIdleConns(0)
-		p.db.SetMaxIdleConns(sqlstore.MaxCalls)
+		p.CloseIdle(0)
 	}
+}
+
+func (p *pool) OwnsPool() bool { return p.owned }
+
+func (p *pool) CloseIdle(keep int) {
+	p.db.SetMaxIdleConns(keep)
+	p.db.SetMaxIdleConns(sqlstore.MaxCalls)
+}
+
+// Connections returns zero for the application's pool, which a waiter cannot make smaller.
+func (p *pool) Connections(ctx context.Context) (sqlstore.Connections, error) {
+	if !p.owned {
+		return sqlstore.Connections{}, nil
+	}
+	return p.countConnections(ctx)
+}
+
+func (p *pool) countConnections(ctx context.Context) (sqlstore.Connections, error) {
+	server, account := sqlstore.Connections{Setting: "max_connections"}, sqlstore.Connections{Setting: "max_user_connections"}
+	v, err := p.variables(ctx, "threads")
+	if server.Used = v.number("threads_connected"); err == nil {
+		err = p.query(ctx, plain("connections", nil), nil, &server.Limit, &account.Limit, &account.Used)
+	}
+	return sqlstore.Tightest(server, account), err
 }
 
 // Close implements sqlstore.Backend.

@@ -21,8 +21,12 @@ func Schema(url string) (string, error) {
 	}
 	s := loadStatements(c.table)
 	account := macros{"account": quoteName(cmp.Or(c.driver.User, "holdfast")) + "@'%'"}
-	return fmt.Sprintf("USE %s;\n\n%s\n\n%s\n\n-- Replace %% if the account has another host.\n%s\n",
-		quoteName(c.driver.DBName), s["schema"], optionalSchema(s), account.expand(s["grants"])), nil
+	first := "USE " + quoteName(c.driver.DBName)
+	if c.table.database != "" {
+		first = c.table.createDatabase()
+	}
+	return fmt.Sprintf("%s;\n\n%s\n\n%s\n\n-- Replace %% if the account has another host.\n%s\n",
+		first, s["schema"], optionalSchema(s), account.expand(s["grants"])), nil
 }
 
 // optionalSchema creates the tables that an ordinary mutex does not need.
@@ -38,7 +42,7 @@ var requiredShape = []string{
 	"engine innodb",
 }
 
-func (b *backend) Table() string { return b.table }
+func (b *backend) Table() string { return b.table.name }
 
 func (b *backend) Check(ctx context.Context) (version int, err error) {
 	if _, err := b.status(ctx); err != nil {
@@ -79,17 +83,31 @@ func (b *backend) checkShape(ctx context.Context) error {
 	}
 	for _, want := range requiredShape {
 		if !slices.Contains(shape, want) {
-			return fmt.Errorf("%w: table %s has another shape: it lacks %q; %s", driver.ErrRefused, b.table, want, otherTable)
+			return fmt.Errorf("%w: table %s has another shape: it lacks %q; %s", driver.ErrRefused, b.table.name, want, otherTable)
 		}
 	}
 	if strings.Count(strings.Join(shape, ","), " primary key") > 1 {
-		return fmt.Errorf("%w: table %s has another shape: its primary key is not the name alone; %s", driver.ErrRefused, b.table, otherTable)
+		return fmt.Errorf("%w: table %s has another shape: its primary key is not the name alone; %s", driver.ErrRefused, b.table.name, otherTable)
 	}
 	return nil
 }
 
-func (b *backend) Create(ctx context.Context) error {
-	return b.create(ctx, b.statements["schema"]+optionalSchema(b.statements))
+func (b *backend) Create(ctx context.Context, explicit bool) error {
+	script := b.statements["schema"] + optionalSchema(b.statements)
+	if b.table.database != "" {
+		var exists bool
+		var other string
+		if err := b.query(ctx, plain("databases", nil), nil, &exists, &other); err != nil {
+			return err
+		}
+		if !exists && other != "" && !explicit {
+			return sqlstore.NewSchemaError("database", b.table.database, other)
+		}
+		if !exists {
+			script = b.table.createDatabase() + ";" + script
+		}
+	}
+	return b.create(ctx, script)
 }
 
 func (b *backend) create(ctx context.Context, script string) error {

@@ -71,11 +71,11 @@ func (m macros) expand(text string) string {
 }
 
 // loadStatements returns the SQL files for a table by their base names, without comments.
-func loadStatements(table string) map[string]string {
+func loadStatements(t table) map[string]string {
 	tables := macros{
-		"table": table, "locks": quoteName(table),
-		"meta": quoteName(table + sqlstore.MetaSuffix), "queue": quoteName(table + sqlstore.QueueSuffix),
-		"shared": quoteName(table + sqlstore.SharedSuffix), "values": quoteName(table + sqlstore.ValuesSuffix),
+		"table": t.name, "database": t.schema(), "locks": t.quoted(""),
+		"meta": t.quoted(sqlstore.MetaSuffix), "queue": t.quoted(sqlstore.QueueSuffix),
+		"shared": t.quoted(sqlstore.SharedSuffix), "values": t.quoted(sqlstore.ValuesSuffix),
 	}
 	statements := make(map[string]string)
 	files, _ := sqlFiles.ReadDir("sql") // Embedded files are always readable.

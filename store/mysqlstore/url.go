@@ -25,7 +25,7 @@ const (
 // A config is a parsed URL. The files that it names have not been read.
 type config struct {
 	driver       *mysql.Config
-	table        string
+	table        table
 	timeout      time.Duration
 	passwordFile storeurl.Param
 	tlsMode      tlsMode
@@ -82,7 +82,7 @@ func parseURL(raw string) (*config, error) {
 	d := mysql.NewConfig()
 	d.User = cmp.Or(u.User, urlfile.Unquote(storeurl.Clean(os.Getenv(userEnv))))
 	d.Passwd, d.DBName = u.Password, strings.Trim(u.Path, "/")
-	c := &config{driver: d, table: sqlstore.DefaultTable}
+	c := &config{driver: d, table: table{name: sqlstore.DefaultTable}}
 	for _, p := range u.Params {
 		if err := c.set(p); err != nil {
 			return nil, err
@@ -97,7 +97,7 @@ func parseURL(raw string) (*config, error) {
 func (c *config) set(p storeurl.Param) (err error) {
 	switch p.Name {
 	case "table":
-		c.table, err = p.Value, sqlstore.CheckTable(p.Value)
+		c.table, err = parseTable(p.Value)
 	case "socket":
 		c.driver.Net, c.driver.Addr = "unix", p.Value
 	case "timeout":

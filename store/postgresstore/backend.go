@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strconv"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -52,7 +53,40 @@ func (b *backend) serverTime(t time.Time) string {
 	return c.server.Add(t.Sub(c.local)).UTC().Format(time.RFC3339Nano)
 }
 
+// query runs st. If the server's queue of notifications is full, as when another application's
+// listener stays in a transaction, it runs st without its notifications. Waiters also poll.
+func (b *backend) query(ctx context.Context, st statement, args ...string) ([]record, error) {
+	records, err := b.database.query(ctx, st, args...)
+	if err != nil && sqlState(err) == limitExceeded && strings.Contains(st.text, "pg_notify(") {
+		return b.database.query(ctx, statement{st.name + "_q", strings.ReplaceAll(st.text, "pg_notify(", "concat(")}, args...)
+	}
+	return records, err
+}
+
+// Connections returns zero behind a pooler, which shares its connections to the server.
+func (b *backend) Connections(ctx context.Context) (sqlstore.Connections, error) {
+	if !b.isDirect() {
+		return sqlstore.Connections{}, nil
+	}
+	return b.countConnections(ctx)
+}
+
+func (b *backend) countConnections(ctx context.Context) (sqlstore.Connections, error) {
+	rows, err := b.query(ctx, load("connections"))
+	if err != nil {
+		return sqlstore.Connections{}, err
+	}
+	var limits []sqlstore.Connections
+	for i, setting := range []string{"max_connections", "the database's CONNECTION LIMIT", "the role's CONNECTION LIMIT"} {
+		limits = append(limits, sqlstore.Connections{Used: int(rows[0].int(2 * i)), Limit: int(rows[0].int(2*i + 1)), Setting: setting})
+	}
+	return sqlstore.Tightest(limits...), nil
+}
+
 func (b *backend) Ping(ctx context.Context) error {
+	if err := b.connect(ctx); err != nil {
+		return err
+	}
 	var status []record
 	err := lockerr.Request(b.timeout).Do(ctx, func(ctx context.Context) (err error) {
 		status, err = b.query(ctx, load("status"))
@@ -194,7 +228,7 @@ func (b *backend) Poll(ctx context.Context, names []string) ([]sqlstore.Row, err
 	for i, r := range records {
 		rows[i] = r.row()
 		rows[i].Name, rows[i].Watched, rows[i].Owner, rows[i].Write = r.fromHex(0), r.bool(4), r[5], r.bool(6)
-		rows[i].Permits = int(r.int(7))
+		rows[i].Permits, rows[i].Table = int(r.int(7)), r.int(8)
 	}
 	return rows, err
 }

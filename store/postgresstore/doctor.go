@@ -3,6 +3,7 @@ package postgresstore
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
@@ -43,7 +44,10 @@ func (b *backend) Diagnose(ctx context.Context) ([]driver.Finding, error) {
 	waiting := "waiters are notified of releases"
 	listen, stop := context.WithCancel(ctx)
 	defer stop()
-	if _ = b.Listen(listen, stop, func(string) {}, func(string, int64) {}); listen.Err() == nil {
+	if n, _ := b.Connections(ctx); !n.Crowded() {
+		_ = b.Listen(listen, stop, func(string) {}, func(string, int64) {})
+	}
+	if listen.Err() == nil {
 		waiting = "waiters poll, as is usual behind a pooler or when connections are scarce"
 	}
 	return append(fs, driver.Finding{Check: "notifications", Severity: driver.Fine, Found: waiting}), classify(ctx.Err(), false)
@@ -72,8 +76,48 @@ func (b *backend) checkSettings(ctx context.Context, fs *findings) error {
 		Found: "replication is asynchronous", Risk: "After a failover, a held lock can be granted again.",
 		Remedy: "Check fencing tokens at the resource, or set synchronous_standby_names with synchronous_commit = on.",
 	})
-	*fs = append(*fs, sqlstore.ConnectionsFinding(int(r.int(4)), int(r.int(5))))
+	fs.check("notify-queue", !r.bool(4), "the server's queue of notifications has room", driver.Finding{
+		Found: "the server's queue of notifications is at least half full", Risk: "Once it is full, waiters find out about a release only when they poll.",
+		Remedy: "End the transaction of the session that has run LISTEN and stays in it; the server's log names that session.",
+	})
+	connections, err := b.countConnections(ctx)
+	if err != nil {
+		return err
+	}
+	*fs = append(*fs, sqlstore.ConnectionsFinding(connections))
+	return b.checkSnapshot(ctx, fs)
+}
+
+// oldSnapshot is the age in transactions at which a snapshot can double the cost of a busy lock.
+const oldSnapshot = 1000
+
+func (b *backend) checkSnapshot(ctx context.Context, fs *findings) error {
+	rows, err := b.query(ctx, load("snapshot"))
+	if err != nil {
+		return err
+	}
+	oldest := append(rows, record{"", ""})[0]
+	fs.check("snapshot", oldest.int(1) < oldSnapshot, "no old snapshot keeps dead rows", driver.Finding{
+		Found:  oldest[0] + " keeps the dead rows of " + oldest[1] + " transactions",
+		Risk:   "A busy lock gets slower for as long as that lasts.",
+		Remedy: "End it. If long transactions are usual here, keep the locks in a database of their own.",
+	})
 	return nil
+}
+
+// checkWriters warns of the roles that Supabase and PostgREST give to anybody.
+func (b *backend) checkWriters(ctx context.Context, t table, fs *findings) error {
+	rows, err := b.query(ctx, load("writers"), array([]string{t.locks(), t.meta(), t.queue(), t.shared(), t.values()}, appendText))
+	var others, exposed []string
+	for _, r := range rows {
+		if others = append(others, r[0]); r.bool(1) && slices.Contains([]string{"PUBLIC", "anon", "authenticated"}, r[0]) {
+			exposed = append(exposed, r[0])
+		}
+	}
+	if err == nil {
+		*fs = append(*fs, sqlstore.WritersFinding(others, exposed, "Revoke those rights, or stop all clients and move the locks to a private schema with "+b.tableOption()+"."))
+	}
+	return err
 }
 
 func (b *backend) checkTables(ctx context.Context, fs *findings) error {
@@ -96,5 +140,5 @@ func (b *backend) checkTables(ctx context.Context, fs *findings) error {
 		Found: "the user may not delete idle rows", Risk: "The table keeps a row for every name that was ever locked.",
 		Remedy: "Run the grants from holdfast init --print.",
 	})
-	return nil
+	return b.checkWriters(ctx, t, fs)
 }

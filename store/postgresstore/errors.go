@@ -5,9 +5,11 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"io"
 	"regexp"
 	"slices"
 	"strings"
+	"syscall"
 
 	"github.com/jackc/pgx/v5/pgconn"
 
@@ -22,14 +24,19 @@ const (
 	noPreparedStatement   = "26000"
 	invalidSchema         = "3F000"
 	insufficientPrivilege = "42501"
+	limitExceeded         = "54000"
 )
 
-const shapeRemedy = "choose another table name"
+const (
+	shapeRemedy    = "choose another table name"
+	connectSetting = "the limit for connecting to each address (connect_timeout, or else timeout)"
+)
 
 var (
-	errTemporary = fmt.Errorf("%w %w", driver.ErrRefused, driver.ErrTemporary)
-	errNoTable   = fmt.Errorf("%w: %w", driver.ErrRefused, sqlstore.ErrNoTable)
-	errReadOnly  = fmt.Errorf("%w: the server is a replica, or the session is read-only; connect to the primary", errTemporary)
+	errTemporary    = fmt.Errorf("%w %w", driver.ErrRefused, driver.ErrTemporary)
+	errNoConnection = lockerr.Matching(errTemporary, lockerr.ErrNoConnection)
+	errNoTable      = fmt.Errorf("%w: %w", driver.ErrRefused, sqlstore.ErrNoTable)
+	errReadOnly     = fmt.Errorf("%w: the server is a replica, or the session is read-only; connect to the primary", errTemporary)
 )
 
 // otherProtocol matches the errors of pgx for a greeting such as MySQL's.
@@ -83,6 +90,12 @@ func wrongPassword(err error) bool {
 	return sqlState(err) == "28P01" || sqlState(err) == "08P01" && strings.Contains(err.Error(), "authentication failed")
 }
 
+// fromPooler recognizes an error of PgBouncer or Pgpool-II. PostgreSQL names the function that raised it.
+func fromPooler(err error) bool {
+	e, ok := errors.AsType[*pgconn.PgError](err)
+	return ok && e.Routine == ""
+}
+
 // classify returns err as an error of package driver. A statement that was sent counts
 // as refused only if the reply proves that it was rolled back.
 func classify(err error, sent bool) error {
@@ -118,7 +131,9 @@ func classify(err error, sent bool) error {
 	case is("53100"):
 		kind, remedy = fmt.Errorf("%w %w", driver.ErrRefused, driver.ErrFull), "free disk space on the server"
 	case is("53300"):
-		kind, remedy = errTemporary, "raise the connection limit, or connect through a pooler"
+		kind, remedy = errNoConnection, "raise the connection limit, or connect through a pooler"
+	case fromPooler(err) && strings.HasPrefix(describe(err), "no more connections"):
+		kind, remedy = errNoConnection, "raise the pooler's limit"
 	case is("53", "57014", "57P03"): // short of resources, statement timeout, starting or stopping
 		kind = errTemporary
 	case badCertificate:
@@ -127,16 +142,21 @@ func classify(err error, sent bool) error {
 		remedy = "enable TLS on the server, or change sslmode"
 	case code == "" && !sent && otherProtocol.MatchString(err.Error()):
 		return fmt.Errorf("%w: the server's reply is not PostgreSQL's protocol; check the port and the URL's scheme", driver.ErrUnavailable)
+	case code == "" && !sent && (errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, syscall.ECONNRESET)):
+		kind, remedy = driver.ErrUnavailable, "the connection was closed during the login; if this address is a proxy or a tunnel, check that it reaches the server"
 	case code == "", is("08", "40", "57", "58", "XX"): // The connection or the server failed.
 		if kind = driver.ErrUnavailable; sent {
 			kind = driver.ErrUnknown
 		}
 	}
+	if remedy == "" && fromPooler(err) {
+		remedy = "a pooler reports this, so check its settings and its connection to the server"
+	}
 	if remedy != "" {
 		remedy = "; " + remedy
 	}
 	if _, connecting := errors.AsType[*pgconn.ConnectError](err); connecting && (pgconn.Timeout(err) || errors.Is(err, context.DeadlineExceeded)) {
-		return lockerr.WithSetting(fmt.Errorf("%w: %w%s", kind, cause{err}, remedy), "the limit for connecting (connect_timeout)")
+		return lockerr.WithSetting(fmt.Errorf("%w: %w%s", kind, cause{err}, remedy), connectSetting)
 	}
 	return fmt.Errorf("%w: %w%s", kind, cause{err}, remedy)
 }

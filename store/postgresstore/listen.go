@@ -2,7 +2,6 @@ package postgresstore
 
 import (
 	"context"
-	"errors"
 	"strings"
 	"time"
 
@@ -32,10 +31,6 @@ func (b *backend) Listen(ctx context.Context, ready func(), released func(name s
 		return err
 	}
 	defer conn.Close(context.Background()) // It only writes a few bytes.
-	// The application needs the last connections more than a waiter, which can poll.
-	if crowded, _ := (&session{conn: conn}).query(setup, load("crowded"), nil); len(crowded) > 0 {
-		return errors.ErrUnsupported
-	}
 	if err = conn.Exec(setup, "LISTEN "+quote(b.table.name)).Close(); err != nil {
 		return err
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
 )
 
@@ -23,6 +24,12 @@ type database interface {
 	// listenConfig returns the settings for a connection outside the pool, or
 	// errors.ErrUnsupported if notifications would not arrive on it.
 	listenConfig(ctx context.Context) (*pgx.ConnConfig, error)
+	isDirect() bool
+	// connect opens a connection within the limits of the URL, which can exceed that of a
+	// request. It does nothing for the application's pool.
+	connect(ctx context.Context) error
+	OwnsPool() bool
+	CloseIdle(keep int)
 	// Close closes the pool if the store has created it.
 	Close()
 }
@@ -40,6 +47,7 @@ func openPool(config *pgxpool.Config) (*poolDatabase, error) {
 	// takes up to 15 seconds to close.
 	config.MaxConns, config.MinConns, config.MinIdleConns = 4*sqlstore.MaxCalls, 0, 0
 	config.MaxConnIdleTime = min(config.MaxConnIdleTime, time.Minute)
+	config.MaxConnLifetime = 100 * 365 * 24 * time.Hour // A holder might not get another connection.
 	config.PingTimeout = cmp.Or(config.PingTimeout, time.Second)
 
 	open, disconnect := context.WithCancel(context.Background())
@@ -73,30 +81,58 @@ func (s socket) Close() error {
 	return s.Conn.Close()
 }
 
-func (d *poolDatabase) owned() bool { return d.disconnect != nil }
+func (d *poolDatabase) OwnsPool() bool { return d.disconnect != nil }
 
 func (d *poolDatabase) Close() {
-	if d.owned() {
+	if d.OwnsPool() {
 		defer time.AfterFunc(100*time.Millisecond, d.disconnect).Stop() // for a silent server
 		d.pool.Close()
 		d.disconnect()
 	}
 }
 
+func (d *poolDatabase) connect(ctx context.Context) error {
+	if !d.OwnsPool() || d.pool.Stat().TotalConns() > d.pool.Stat().ConstructingConns() {
+		return nil
+	}
+	start := time.Now()
+	c, err := d.pool.Acquire(ctx)
+	if err == nil {
+		c.Release()
+		return nil
+	}
+	if err = classify(err, false); ctx.Err() == nil && lockerr.SettingOf(err) != "" {
+		return &lockerr.NoReplyError{Limit: lockerr.Limit{Duration: d.pool.Config().ConnConfig.ConnectTimeout, Setting: connectSetting}, Err: err}
+	}
+	return lockerr.Explain(ctx, start, err)
+}
+
+func (d *poolDatabase) CloseIdle(keep int) {
+	if int(d.pool.Stat().IdleConns()) <= keep {
+		return
+	}
+	for i, c := range d.pool.AcquireAllIdle(context.Background()) {
+		if i >= keep {
+			c.Conn().Close(context.Background()) // It only writes a few bytes.
+		}
+		c.Release()
+	}
+}
+
 func (d *poolDatabase) query(ctx context.Context, st statement, args ...string) ([]record, error) {
 	c, err := d.pool.Acquire(ctx)
 	if err != nil {
-		if stat := d.pool.Stat(); ctx.Err() != nil && !d.owned() && stat.AcquiredConns() == stat.MaxConns() {
+		if stat := d.pool.Stat(); ctx.Err() != nil && !d.OwnsPool() && stat.AcquiredConns() == stat.MaxConns() {
 			return nil, exhausted(int(stat.MaxConns()), err)
 		}
 		return nil, classify(err, false)
 	}
 	defer c.Release()
-	records, err := d.queryConn(ctx, c.Conn(), d.owned(), st, args)
+	records, err := d.queryConn(ctx, c.Conn(), d.OwnsPool(), st, args)
 	if errors.Is(err, errReadOnly) || c.Conn().IsClosed() {
 		// A new connection may reach a new primary. The others probably share this one's fate.
 		c.Conn().Close(ctx)
-		if d.owned() {
+		if d.OwnsPool() {
 			d.pool.Reset()
 		}
 	}

@@ -16,11 +16,13 @@ import (
 	"context"
 	"database/sql"
 	"errors"
+	"time"
 
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/engine"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
@@ -105,6 +107,14 @@ func openStore(url string, o *holdfast.Options) (driver.Store, error) {
 		return nil, err
 	}
 	o.Timeout = cmp.Or(o.Timeout, config.timeout)
+	conn, limit := config.ConnConfig, cmp.Or(o.Timeout, engine.DefaultTimeout)
+	switch {
+	case hasSeveralHosts(conn):
+		limit = limit / 3 * 2 // leaves a request time for the next host
+	case o.NoPing:
+		limit = max(limit, 10*time.Second) // A connection that comes late serves the next request.
+	}
+	conn.ConnectTimeout = cmp.Or(conn.ConnectTimeout, limit)
 	db, err := openPool(config.Config)
 	if err != nil {
 		return nil, err

@@ -3,6 +3,7 @@ package postgresstore
 import (
 	"context"
 	"errors"
+	"fmt"
 	"sync"
 	"sync/atomic"
 
@@ -114,14 +115,23 @@ func (ss *sessions) queryConn(ctx context.Context, c *pgx.Conn, owned bool, st s
 	}
 	ss.latest.Store(s)
 	records, err := s.query(ctx, st, args)
+	if !s.direct && errors.Is(err, context.DeadlineExceeded) {
+		err = fmt.Errorf("%w; the pooler at this address may have no free connection to the server", err)
+	}
 	return records, classify(err, true)
 }
 
 // listenConfig returns the settings of the latest connection, unless it leads to a pooler.
 // LISTEN would succeed there, but the notifications would go to the pooler's other clients.
 func (ss *sessions) listenConfig(context.Context) (*pgx.ConnConfig, error) {
-	if s := ss.latest.Load(); s != nil && s.direct {
-		return s.config.Copy(), nil
+	if !ss.isDirect() {
+		return nil, errors.ErrUnsupported
 	}
-	return nil, errors.ErrUnsupported
+	return ss.latest.Load().config.Copy(), nil
+}
+
+// isDirect reports whether the latest connection is known to lead to the server itself.
+func (ss *sessions) isDirect() bool {
+	s := ss.latest.Load()
+	return s != nil && s.direct
 }

@@ -15,7 +15,10 @@ type sqlDatabase struct {
 	db *sql.DB
 }
 
-func (*sqlDatabase) Close() {}
+func (*sqlDatabase) connect(context.Context) error { return nil }
+func (*sqlDatabase) OwnsPool() bool                { return false }
+func (*sqlDatabase) CloseIdle(int)                 {}
+func (*sqlDatabase) Close()                        {}
 
 // query uses a goroutine, because lib/pq outlasts its context if the server is silent.
 func (d *sqlDatabase) query(ctx context.Context, st statement, args ...string) ([]record, error) {

@@ -250,15 +250,14 @@ func TestNotifiesOnlyWaiters(t *testing.T) {
 	}
 }
 
-func TestListenerSparesConnections(t *testing.T) {
-	p := newPlace(t, pgtest.Start(t, pgtest.Options{Settings: []string{"max_connections=12"}}))
+func TestConnectionsCountAgainstTheTightestLimit(t *testing.T) {
+	p := shared(t)
+	pgtest.Shared(t).Exec(t, "ALTER ROLE "+p.role+" CONNECTION LIMIT 3")
 	b := p.backend()
-	for range 5 {
-		p.begin("")
+	p.begin("")
+	if got, err := b.Connections(t.Context()); got.Used < 2 || got.Limit != 3 || !got.Crowded() {
+		t.Errorf("Connections = %+v, %v; want 2 of 3", got, err)
 	}
-	ctx, cancel := context.WithCancel(t.Context())
-	defer cancel()
-	wantError(t, b.Listen(ctx, cancel, nil, nil), errors.ErrUnsupported, "")
 }
 
 func TestUserPool(t *testing.T) {

@@ -75,6 +75,11 @@ func (t table) ddl() string {
 	return t.load("schema").text + "\n" + t.optionalDDL() + "\n" + t.load("meta_row").text
 }
 
+// createSchema needs no right to create schemas if the schema exists, unlike IF NOT EXISTS.
+func (t table) createSchema() string {
+	return load("create_schema", "{schema}", toHex(t.schema)).text
+}
+
 // optionalDDL creates the tables that an ordinary mutex does not need.
 func (t table) optionalDDL() string {
 	return t.load("queue_schema").text + "\n" + t.load("shared_schema").text + "\n" + t.load("values_schema").text
@@ -96,6 +101,9 @@ func Schema(url string) (string, error) {
 	}
 	if t.schema == "" {
 		script += t.load("before_script").text + "\n"
+	}
+	if t.qualified {
+		script += t.createSchema() + "\n"
 	}
 	script += t.ddl() + "\n"
 	if t.schema != "" {
@@ -171,8 +179,20 @@ func (b *backend) Check(ctx context.Context) (int, error) {
 }
 
 // Create adds what is missing. If the token floor was lost, the clock keeps tokens growing.
-func (b *backend) Create(ctx context.Context) error {
-	t := b.table
+func (b *backend) Create(ctx context.Context, explicit bool) error {
+	t, ddl := b.table, ""
+	if t.qualified {
+		ddl = t.createSchema()
+	}
+	if t.qualified && !explicit {
+		schemas, err := b.query(ctx, load("schemas"), t.schema)
+		if err != nil {
+			return err
+		}
+		if exists, other := schemas[0].bool(0), schemas[0][1]; !exists && other != "" {
+			return sqlstore.NewSchemaError("schema", t.schema, other)
+		}
+	}
 	if found, _, err := b.locate(ctx); err == nil {
 		// The row alone needs no right to create tables.
 		if _, err := b.query(ctx, found.load("meta_row")); !errors.Is(err, sqlstore.ErrNoTable) {
@@ -180,7 +200,7 @@ func (b *backend) Create(ctx context.Context) error {
 		}
 		t.schema, t.qualified = found.schema, true
 	}
-	return b.create(ctx, t, "table "+t.name, t.ddl())
+	return b.create(ctx, t, "table "+t.name, ddl+t.ddl())
 }
 
 // create runs ddl, which creates the named tables for t.

@@ -43,7 +43,7 @@ func TestSearchPaths(t *testing.T) {
 		wantError(t, openURL(t, admin+param+b.role).try("a"), driver.ErrRefused, "table=SCHEMA.")
 	}
 	late := &backend{database: &poolDatabase{pool: b.pool()}, table: table{name: a.role}}
-	wantError(t, late.Create(t.Context()), driver.ErrRefused, "another client has created")
+	wantError(t, late.Create(t.Context(), false), driver.ErrRefused, "another client has created")
 
 	openURL(t, b.base+"&table="+b.role+"."+a.role).acquire("a")
 	wantError(t, openURL(t, admin+"&search_path="+a.role+","+b.role).try("a"), driver.ErrRefused, "both have a table")
@@ -120,7 +120,7 @@ func TestMissingPartsAreRecreated(t *testing.T) {
 func TestSweepRecreatesMetaRow(t *testing.T) {
 	p := shared(t)
 	b := &backend{database: &poolDatabase{pool: p.pool()}, table: table{name: p.role}}
-	check(t, b.Create(t.Context()))
+	check(t, b.Create(t.Context(), false))
 	_, err := b.Check(t.Context())
 	check(t, err)
 	p.exec("TRUNCATE " + b.table.meta())

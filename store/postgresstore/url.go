@@ -148,14 +148,13 @@ func isSchemaList(p storeurl.Param) bool {
 
 func setDefaults(c *pgx.ConnConfig) {
 	c.RuntimeParams["application_name"] = cmp.Or(c.RuntimeParams["application_name"], "holdfast")
-	timeout := 10 * time.Second
-	if slices.ContainsFunc(c.Fallbacks, func(f *pgconn.FallbackConfig) bool { return f.Host != c.Host || f.Port != c.Port }) {
-		timeout = 2 * time.Second // leaves a request time for the next host
-		if c.ValidateConnect == nil {
-			c.ValidateConnect = pgconn.ValidateConnectTargetSessionAttrsReadWrite
-		}
+	if hasSeveralHosts(c) && c.ValidateConnect == nil {
+		c.ValidateConnect = pgconn.ValidateConnectTargetSessionAttrsReadWrite
 	}
-	c.ConnectTimeout = cmp.Or(c.ConnectTimeout, timeout)
+}
+
+func hasSeveralHosts(c *pgx.ConnConfig) bool {
+	return slices.ContainsFunc(c.Fallbacks, func(f *pgconn.FallbackConfig) bool { return f.Host != c.Host || f.Port != c.Port })
 }
 
 // configError returns the reason for which pgx rejected a URL, without the URL or a value.

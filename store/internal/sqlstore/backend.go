@@ -45,6 +45,7 @@ var (
 // Rows must be locked in that order, so that batches cannot deadlock, and a wait for a
 // row lock should soon end with ErrConflict. An error applies to the whole batch.
 type Backend interface {
+	Pool
 	Queue
 	Sharing
 	Counting
@@ -58,8 +59,9 @@ type Backend interface {
 	Check(ctx context.Context) (version int, err error)
 
 	// Create creates the tables after Check has returned ErrNoTable. Many processes may
-	// call it at once.
-	Create(ctx context.Context) error
+	// call it at once. It also creates a schema that the table's name includes. If another
+	// schema has lock tables, that name may be a slip, so it does that only if explicit is set.
+	Create(ctx context.Context, explicit bool) error
 
 	// Acquire durably grants each lock that is free or expired, with a token above the
 	// row's, the table's floor and Op.Floor, and not below the server's clock in
@@ -85,9 +87,9 @@ type Backend interface {
 	Transfer(ctx context.Context, client string, op *Op, to string) error
 
 	// Poll returns the rows of any number of sorted names that this client waits for.
-	// It may omit rows that are not live, and needs to set only Name, State, Owner, Token,
-	// Left, Write, Permits and Watched. It may record that the client waits, but must not
-	// wait for a row lock.
+	// It includes those that are not live, and needs to set only Name, State, Owner, Token,
+	// Left, Write, Permits, Watched and Table. It may record that the client waits, but must
+	// not wait for a row lock.
 	Poll(ctx context.Context, names []string) ([]Row, error)
 
 	// Inspect returns the live row of name, or all live rows if name is empty.
@@ -184,8 +186,7 @@ func ParseKind(s string) driver.Kind {
 type Listener interface {
 	// Listen calls ready once notifications arrive, and then released for each release
 	// of a Watched row and written for each applied Put, until ctx is done or the connection
-	// fails. It returns errors.ErrUnsupported if the present waiters should do without
-	// notifications.
+	// fails. It returns errors.ErrUnsupported if notifications would not arrive.
 	Listen(ctx context.Context, ready func(), released func(name string), written func(name string, version int64)) error
 }
 
@@ -242,6 +243,7 @@ type Row struct {
 	Write   bool          // Client starts with WritePrefix
 	Watched bool          // the release of this hold will notify listeners
 	Permits int           // of a shared hold, or the count of a semaphore's cover; otherwise meaningless
+	Table   int64         // changes when the table is replaced; 0 if the server cannot tell
 
 	SharedFrom int64 // see Sharing; only for a backend's own use
 

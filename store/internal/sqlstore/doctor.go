@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
@@ -14,7 +15,7 @@ func (s *Store) Diagnose(ctx context.Context) (findings []driver.Finding, err er
 	err = s.administer(ctx, func(ctx context.Context) error {
 		s.checked.Store(false)
 		schema := driver.Finding{Check: "schema", Severity: driver.Fine, Found: fmt.Sprintf("the tables have schema version %d", Version)}
-		switch err := s.checkTables(ctx, false); {
+		switch err := s.checkTables(ctx, createNothing); {
 		case errors.Is(err, ErrNoTable):
 			schema.Found = "the tables do not exist yet; the first lock or holdfast init creates them"
 			findings = append(findings, UncheckedFinding(driver.ProbeCheck, "no lock was tested, because that would create the tables"))
@@ -117,13 +118,27 @@ func ClockFinding(skew time.Duration) driver.Finding {
 	}
 }
 
-// ConnectionsFinding judges how many of the server's connections are in use.
-func ConnectionsFinding(used, limit int) driver.Finding {
-	f := driver.Finding{Check: "connections", Severity: driver.Fine, Found: fmt.Sprintf("%d of %d connections are in use", used, limit)}
-	if used*10 >= limit*9 {
+// ConnectionsFinding judges how many connections are in use.
+func ConnectionsFinding(c Connections) driver.Finding {
+	f := driver.Finding{Check: "connections", Severity: driver.Fine, Found: fmt.Sprintf("%d of %d connections are in use", c.Used, c.Limit)}
+	if c.Used*10 >= c.Limit*9 {
 		f.Severity = driver.Warning
 		f.Risk = "A client that cannot connect can neither acquire nor renew its locks."
-		f.Remedy = "Raise max_connections, or connect through a pooler."
+		f.Remedy = "Raise " + c.Setting + ", or connect through a pooler."
+	}
+	return f
+}
+
+// WritersFinding names the other roles that can write the tables. Exposed are those among them
+// that anybody can use.
+func WritersFinding(others, exposed []string, remedy string) driver.Finding {
+	f := driver.Finding{Check: "writers", Severity: driver.Fine, Found: "no other role is known to have the right to write the tables"}
+	if len(others) > 0 {
+		f.Found = "these roles can also write the tables: " + strings.Join(others, ", ")
+	}
+	if len(exposed) > 0 {
+		f.Severity, f.Remedy = driver.Warning, remedy
+		f.Risk = "Anybody who can act as " + strings.Join(exposed, " or ") + " can delete a lock, which gives it a second holder."
 	}
 	return f
 }

@@ -56,6 +56,7 @@ func (s *Store) tryFair(ctx context.Context, r driver.Request, sent time.Time) (
 // behindTicket is the value of driver.Busy.Seen if another owner's ticket is in the way.
 type behindTicket struct {
 	arrival int64 // see place
+	token   int64 // of the lock's row, if that is live
 }
 
 // A place is the position of a request in its lock's queue.
@@ -79,8 +80,9 @@ func (s *Store) tryIfFirst(ctx context.Context, r driver.Request, sent time.Time
 		g, err := s.try(ctx, r, sent)
 		return g, p.front, err
 	}
-	seen := behindTicket{p.arrival}
+	seen := behindTicket{arrival: p.arrival}
 	if row := s.holder(ctx, r.Name, c.Row); row.live() {
+		seen.token = row.Token
 		return driver.Grant{}, p.front, row.refusal(r.Kind, seen)
 	}
 	first := p.front[0]
@@ -229,5 +231,5 @@ func (s *Store) dequeueBatch(ctx context.Context, ops []*Op) error {
 	for i, op := range ops {
 		ids[i] = op.ticket.ID
 	}
-	return ignoreNoTable(s.withTables(ctx, false, func() error { return s.backend.Dequeue(ctx, ids) }))
+	return ignoreNoTable(s.withTables(ctx, createNothing, func() error { return s.backend.Dequeue(ctx, ids) }))
 }

@@ -308,3 +308,5 @@ func TestBlockLimit(t *testing.T) {
 		}
 	})
 }
+
+func (*oneLock) Connections(context.Context) (Connections, error) { return Connections{}, nil }

@@ -42,7 +42,7 @@ func clientInfo(owner, description string) (info driver.ClientInfo) {
 func (s *Store) requestRows(ctx context.Context, f func(context.Context) error) error {
 	for failures := 1; ; failures++ {
 		err := s.request(ctx, func(ctx context.Context) error {
-			return ignoreNoTable(s.withTables(ctx, false, func() error { return f(ctx) }))
+			return ignoreNoTable(s.withTables(ctx, createNothing, func() error { return f(ctx) }))
 		})
 		if !errors.Is(err, ErrConflict) {
 			return err

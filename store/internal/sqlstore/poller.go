@@ -101,7 +101,9 @@ func (p *poller) remove(w *waiter) {
 	}
 }
 
+// wake is called after a release.
 func (p *poller) wake(name string) {
+	p.store.sightings.confirm(name)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, w := range p.waiters[name] {
@@ -110,10 +112,12 @@ func (p *poller) wake(name string) {
 }
 
 func (p *poller) run() {
-	ctx, cancel := context.WithCancel(p.store.ctx)
-	defer cancel()
-	if l, ok := p.store.backend.(Listener); ok {
-		p.store.start(func() { p.listen(ctx, l) })
+	ctx := p.store.ctx
+	listening, stopListening := context.WithCancel(ctx)
+	defer stopListening()
+	if l, ok := p.store.backend.(Listener); ok && !p.store.scarcity.isScarce() {
+		p.store.scarcity.crowded.Store(false) // until the next count
+		p.store.start(func() { p.listen(listening, l) })
 	}
 	var polledValues time.Time
 	for polledAll := time.Now(); ; {
@@ -127,6 +131,10 @@ func (p *poller) run() {
 		case <-ctx.Done():
 			return
 		}
+		if p.store.scarcity.crowded.Load() {
+			stopListening()
+		}
+		p.store.scarcity.pace(true)
 		start := time.Now()
 		all := start.Sub(polledAll) >= watchedPoll
 		if all {
@@ -206,10 +214,14 @@ func (p *poller) poll(all bool) int {
 
 // pollRows returns the result of Backend.Poll by name.
 func (s *Store) pollRows(ctx context.Context, names []string) (map[string]Row, error) {
+	tokens := s.sightings.tokens(names)
 	found, err := s.backend.Poll(ctx, names)
 	rows := make(map[string]Row, len(found))
 	for _, row := range found {
 		rows[row.Name] = row
+	}
+	if err == nil {
+		s.sightings.observe(tokens, rows)
 	}
 	return rows, err
 }
@@ -217,6 +229,10 @@ func (s *Store) pollRows(ctx context.Context, names []string) (map[string]Row, e
 // listen keeps a listener connected until ctx is done.
 func (p *poller) listen(ctx context.Context, l Listener) {
 	for failures := 1; ctx.Err() == nil; failures++ {
+		// The application needs the last connections more than a waiter, which can poll.
+		if p.store.scarcity.count(); p.store.scarcity.crowded.Load() {
+			return
+		}
 		id := 0
 		err := l.Listen(ctx, func() {
 			p.mu.Lock()
@@ -233,7 +249,6 @@ func (p *poller) listen(ctx context.Context, l Listener) {
 		if errors.Is(err, errors.ErrUnsupported) {
 			return
 		}
-		// Polls cover the gap, and the server may be short of connections.
-		backoff.Sleep(ctx, 10*backoff.Delay(failures))
+		backoff.Sleep(ctx, 10*backoff.Delay(failures)) // Polls cover the gap.
 	}
 }

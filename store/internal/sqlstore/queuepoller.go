@@ -2,6 +2,7 @@ package sqlstore
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -32,6 +33,7 @@ type watchedQueue struct {
 	due     time.Time              // zero for at once
 
 	semaphore bool // a waiter has asked for permits
+	intact    bool // the latest poll has found a ticket of this client
 }
 
 type queueWaiter struct {
@@ -75,6 +77,7 @@ func (p *queuePoller) pollNow(name string) {
 }
 
 func (p *queuePoller) run() {
+	lookedAt := time.Now()
 	for ctx := p.store.ctx; ctx.Err() == nil; {
 		locks, semaphores, delay, ok := p.due()
 		if !ok {
@@ -89,6 +92,11 @@ func (p *queuePoller) run() {
 			}
 			continue
 		}
+		p.store.scarcity.pace(true)
+		if time.Since(lookedAt) >= watchedPoll { // These waiters must also know the holders.
+			lookedAt = time.Now()
+			_ = p.store.background(p.store.lookAt(p.names()))
+		}
 		slices.Sort(locks)
 		for batch := range slices.Chunk(locks, MaxBatch) {
 			poll(p, batch, p.store.fronts, (*watchedQueue).update)
@@ -99,6 +107,12 @@ func (p *queuePoller) run() {
 		}
 		backoff.Sleep(ctx, time.Duration(n-1)*pausePerName)
 	}
+}
+
+func (p *queuePoller) names() []string {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return slices.Sorted(maps.Keys(p.queues))
 }
 
 // due returns the names to poll, or else the time until there are some. It returns false
@@ -140,7 +154,9 @@ func poll[T any](p *queuePoller, names []string, read func(context.Context, []st
 	now := time.Now()
 	for _, name := range names {
 		if q := p.queues[name]; q != nil {
-			update(q, states[name], now)
+			if update(q, states[name], now); q.intact {
+				p.store.sightings.confirm(name)
+			}
 		}
 	}
 }
@@ -167,13 +183,13 @@ func (q *watchedQueue) update(front []Ticket, now time.Time) {
 			w.wake()
 		}
 	}
-	if len(front) == 0 {
+	ahead := slices.IndexFunc(front, func(t Ticket) bool { return q.waiters[t.Owner].wake != nil })
+	if q.intact = ahead >= 0; len(front) == 0 {
 		return
 	}
 	if q.first != front[0].ID {
 		q.first, q.moved = front[0].ID, now
 	}
-	ahead := slices.IndexFunc(front, func(t Ticket) bool { return q.waiters[t.Owner].wake != nil })
 	if ahead == 0 {
 		q.waiters[front[0].Owner].wake()
 	}

@@ -84,7 +84,7 @@ func (s *Store) settle(ctx context.Context, name string) (Row, error) {
 // after it was read.
 func (s *Store) settleBatch(ctx context.Context, ops []*Op) error {
 	var covers []Cover
-	err := s.withTables(ctx, false, func() (err error) {
+	err := s.withTables(ctx, createNothing, func() (err error) {
 		covers, err = s.backend.Covers(ctx, distinctNames(ops))
 		return err
 	})

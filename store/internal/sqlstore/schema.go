@@ -19,6 +19,9 @@ func (s *Store) Init(ctx context.Context, o driver.InitOptions) error {
 	}
 	s.checked.Store(false)
 	return s.administer(ctx, func(ctx context.Context) error {
+		if err := s.checkTables(ctx, createAll); err != nil {
+			return beforeRequest(err)
+		}
 		return s.withQueue(ctx, func() error { return cmp.Or(s.checkQueue(ctx), s.checkShared(ctx), s.checkValues(ctx)) })
 	})
 }
@@ -29,9 +32,18 @@ func (s *Store) administer(ctx context.Context, f func(context.Context) error) e
 	return limit.Do(ctx, func(ctx context.Context) error { return s.request(ctx, f) })
 }
 
+// A creation says what to do about missing tables.
+type creation int
+
+const (
+	createNothing creation = iota
+	createTables
+	createAll // see Backend.Create
+)
+
 // withTables calls f once the tables are known to exist, and once more if they have been
 // dropped or moved since. The caller has a slot.
-func (s *Store) withTables(ctx context.Context, create bool, f func() error) (err error) {
+func (s *Store) withTables(ctx context.Context, create creation, f func() error) (err error) {
 	for range 2 {
 		if err := s.checkTables(ctx, create); err != nil {
 			return beforeRequest(err)
@@ -56,7 +68,7 @@ func beforeRequest(err error) error {
 // withQueue is like withTables, but also creates the tables of tickets, shared holds and
 // values if f misses one.
 func (s *Store) withQueue(ctx context.Context, f func() error) error {
-	return s.withTables(ctx, true, func() error {
+	return s.withTables(ctx, createTables, func() error {
 		if err := f(); !errors.Is(err, ErrNoTable) {
 			return err
 		}
@@ -84,7 +96,7 @@ func (s *Store) checkValues(ctx context.Context) error {
 	return err
 }
 
-func (s *Store) checkTables(ctx context.Context, create bool) error {
+func (s *Store) checkTables(ctx context.Context, create creation) error {
 	if s.checked.Load() {
 		return nil
 	}
@@ -96,9 +108,12 @@ func (s *Store) checkTables(ctx context.Context, create bool) error {
 		return nil
 	}
 	version, err := s.backend.Check(ctx)
-	if create && errors.Is(err, ErrNoTable) {
+	if errors.Is(err, ErrNoTable) {
+		s.sightings.holdOffAll()
+	}
+	if create != createNothing && errors.Is(err, ErrNoTable) {
 		// A failure does not matter if another process has created the tables.
-		createErr := s.backend.Create(ctx)
+		createErr := s.backend.Create(ctx, create == createAll)
 		if version, err = s.backend.Check(ctx); createErr != nil && errors.Is(err, ErrNoTable) {
 			return createErr
 		}

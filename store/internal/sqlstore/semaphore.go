@@ -71,7 +71,7 @@ func (m *semaphore) fits(owner string, permits, capacity int) bool {
 // first waiter watches the lock's row.
 func (m *semaphore) busy(owner string) *driver.Busy {
 	u := m.usage
-	b := &driver.Busy{Owner: u.First.Owner, Kind: driver.Permit, Left: u.First.Left, Seen: behindTicket{}}
+	b := &driver.Busy{Owner: u.First.Owner, Kind: driver.Permit, Left: u.First.Left, Seen: behindTicket{token: u.Token}}
 	if b.Owner == "" {
 		b.Owner, b.Left = m.front[0].Owner, m.front[0].Left
 	} else if m.before(owner) == 0 {

@@ -84,7 +84,7 @@ func (s *Store) send(ctx context.Context, st statement, calls []*call, hasSlot b
 				err = st.run(ctx, resetOps(part))
 			}
 			hasSlot = false
-			<-s.slots
+			s.freeSlot(err)
 		}
 		conflict := errors.Is(err, ErrConflict)
 		split := conflict || len(part) > 1 && errors.Is(err, driver.ErrCorrupt)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
 // A Store implements driver.Store on a Backend.
@@ -27,6 +28,10 @@ type Store struct {
 	abandons batcher
 	poller   poller
 	sweeper  sweeper
+
+	holds     holdSet
+	sightings sightings
+	scarcity  scarcity
 
 	// These serve fair requests.
 	queueReads, enqueues, dequeues batcher
@@ -75,7 +80,8 @@ func New(b Backend, p driver.Profile) *Store {
 	s.releases = batcher{store: s, statement: s.update(b.Release)}
 	s.abandons = batcher{store: s, statement: s.update(b.Release)}
 	s.poller = poller{store: s, waiters: make(map[string][]*waiter), values: make(map[string][]*valueWaiter), added: make(chan struct{}, 1)}
-	s.sweeper.store = s
+	s.sweeper.store, s.scarcity.store = s, s
+	s.holds.expiries, s.sightings.byName = make(map[holdKey]time.Time), make(map[string]*sighting)
 	s.queueReads = batcher{store: s, statement: statement{run: s.readQueues, sharedNames: true}}
 	s.enqueues = batcher{store: s, statement: statement{run: s.enqueueBatch, sharedNames: true}}
 	s.dequeues = batcher{store: s, statement: statement{run: s.dequeueBatch, sharedNames: true}}
@@ -138,8 +144,15 @@ func (s *Store) request(ctx context.Context, f func(context.Context) error) erro
 	if err := take(ctx, s.slots); err != nil {
 		return s.orClosed(err)
 	}
-	defer func() { <-s.slots }()
-	return s.orClosed(f(ctx))
+	err = f(ctx)
+	s.freeSlot(err)
+	return s.orClosed(err)
+}
+
+// freeSlot ends a call of the backend that has returned err.
+func (s *Store) freeSlot(err error) {
+	<-s.slots
+	s.scarcity.recordRequest(err)
 }
 
 // take acquires a semaphore.
@@ -189,10 +202,12 @@ func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 	if r.NotAfter.IsZero() {
 		r.NotAfter = sent.Add(Retention)
 	}
-	if r.Fair || r.Kind == driver.Permit {
-		return s.tryFair(ctx, r, sent)
-	}
-	return s.try(ctx, r, sent)
+	return s.tryUnlessVanished(ctx, r, func() (driver.Grant, error) {
+		if r.Fair || r.Kind == driver.Permit {
+			return s.tryFair(ctx, r, sent)
+		}
+		return s.try(ctx, r, sent)
+	})
 }
 
 // maxBlock keeps tokens from running ahead of the clock, on which they rely after a loss
@@ -226,6 +241,7 @@ func (s *Store) try(ctx context.Context, r driver.Request, sent time.Time) (driv
 
 // granted records and returns the grant of the hold in row.
 func (s *Store) granted(r driver.Request, row Row, spare int64, sent time.Time) driver.Grant {
+	s.holds.record(r.Name, r.Owner, sent.Add(max(row.Left, r.TTL)))
 	s.sweeper.recordUse()
 	return driver.Grant{
 		Hold:  driver.Hold{Name: r.Name, Kind: r.Kind, Owner: r.Owner, Token: row.Token, TTL: r.TTL, NotAfter: r.NotAfter},
@@ -237,7 +253,7 @@ func (s *Store) granted(r driver.Request, row Row, spare int64, sent time.Time) 
 // acquire returns the statement that grants exclusive holds. The prefix tells their kind.
 func (s *Store) acquire(prefix string) statement {
 	return statement{repeat: undecided, run: func(ctx context.Context, ops []*Op) error {
-		return s.withTables(ctx, true, func() error { return s.backend.Acquire(ctx, prefix+s.client, ops) })
+		return s.withTables(ctx, createTables, func() error { return s.backend.Acquire(ctx, prefix+s.client, ops) })
 	}}
 }
 
@@ -248,7 +264,7 @@ func undecided(op *Op) bool { return !op.Applied && !op.Row.live() }
 // update returns a statement that finds no rows if the tables are missing.
 func (s *Store) update(f func(context.Context, []*Op) error) statement {
 	return statement{run: func(ctx context.Context, ops []*Op) error {
-		return ignoreNoTable(s.withTables(ctx, false, func() error { return f(ctx, ops) }))
+		return ignoreNoTable(s.withTables(ctx, createNothing, func() error { return f(ctx, ops) }))
 	}}
 }
 
@@ -262,14 +278,17 @@ func ignoreNoTable(err error) error {
 // Renew implements driver.Store.
 func (s *Store) Renew(ctx context.Context, hs []driver.Hold, done func(int, driver.Validity, error)) {
 	sent := time.Now()
+	var lost []*call
 	finish := func(c *call, err error) {
 		var v driver.Validity
 		switch {
 		case err != nil:
 		case c.Applied:
 			v = driver.Validity{Sent: sent, TTL: max(c.Row.Left, hs[c.index].TTL)}
+			s.holds.record(c.Name, c.Owner, sent.Add(v.TTL))
 		default:
-			err = c.loss()
+			lost = append(lost, c)
+			return
 		}
 		done(c.index, v, err)
 	}
@@ -292,6 +311,15 @@ func (s *Store) Renew(ctx context.Context, hs []driver.Hold, done func(int, driv
 	if len(shared) > 0 {
 		s.send(ctx, s.update(s.backend.RenewShared), shared, false, finish)
 	}
+	vanished := s.vanished(ctx, lost)
+	for _, c := range lost {
+		s.holds.remove(c.Name, c.Owner)
+		if err := c.loss(); err == driver.ErrGone && vanished[c.Name] {
+			done(c.index, driver.Validity{}, lockerr.Matching(errVanished, err))
+		} else {
+			done(c.index, driver.Validity{}, err)
+		}
+	}
 }
 
 // loss returns the error for an operation that found no hold to change.
@@ -311,6 +339,12 @@ func (s *Store) Release(ctx context.Context, h driver.Hold) (released driver.Rel
 	// A writer can become a reader at any time, but not the reverse, so this order finds it.
 	if isShared(h.Kind) || h.Kind == driver.Write && err == nil && !released.Freed {
 		released, err = s.releaseShared(ctx, h)
+	}
+	if err == nil {
+		s.holds.remove(h.Name, h.Owner)
+	}
+	if err == nil && !released.Freed && h.Token != 0 && released.Token == 0 && s.vanished(ctx, []*call{{Op: Op{Name: h.Name}}})[h.Name] {
+		released.Cause = errVanished
 	}
 	if err == nil && queued {
 		// A failure must not hide that the hold has ended. The ticket then expires.

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -23,6 +24,8 @@ type fake struct {
 	Backend
 	t             *testing.T
 	notifications chan string // nil if there are none; "" breaks the listener, and NAME:VERSION is a value
+
+	used atomic.Int64 // of 100 connections
 
 	mu    sync.Mutex
 	sizes map[string][]int // of the calls of each kind

@@ -20,7 +20,7 @@ const (
 )
 
 // A sweeper deletes idle rows. It stops while the client is idle, so that a server that
-// scales to zero can do so.
+// scales to zero can do so. While the client holds a lock, its requests keep a connection open.
 type sweeper struct {
 	store *Store
 
@@ -50,7 +50,9 @@ func (w *sweeper) recordUse() {
 func (w *sweeper) more() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.passes--
+	if !w.store.holds.any() {
+		w.passes--
+	}
 	return w.passes > 0 && w.store.ctx.Err() == nil
 }
 

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"regexp"
 
+	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
@@ -23,6 +24,12 @@ const (
 
 // Servers disagree on the meaning of upper case, and suffixes need room within 63 bytes.
 var tableName = regexp.MustCompile(`^[a-z_][a-z0-9_]{0,47}$`)
+
+// NewSchemaError refuses to create a schema, or a database, beside another that has lock tables.
+func NewSchemaError(word, missing, other string) error {
+	return fmt.Errorf("%w: the %s %q does not exist, and %q already has lock tables; clients of different tables do not exclude each other, so correct the name, or run holdfast init to start separate locks",
+		driver.ErrRefused, word, missing, other)
+}
 
 // CheckTable returns an error unless name is a valid, unqualified name for the lock table.
 func CheckTable(name string) error {

@@ -139,6 +139,7 @@ func (ts *ticketSet) run() {
 		case <-ts.store.ctx.Done():
 			return
 		}
+		ts.store.scarcity.pace(false)
 		var due map[time.Duration][]int64
 		due, running = ts.due()
 		for ttl, ids := range due {

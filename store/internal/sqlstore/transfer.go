@@ -37,5 +37,9 @@ func (s *Store) Transfer(ctx context.Context, t driver.Transfer) (driver.Grant, 
 		}
 		return driver.Grant{}, c.loss()
 	}
-	return s.granted(driver.Request{Name: t.From.Name, Kind: driver.Mutex, Owner: t.To, TTL: t.TTL}, c.Row, 0, sent), nil
+	g := s.granted(driver.Request{Name: t.From.Name, Kind: driver.Mutex, Owner: t.To, TTL: t.TTL}, c.Row, 0, sent)
+	if s.holds.remove(c.Name, t.From.Owner); t.Detached {
+		s.holds.remove(c.Name, t.To)
+	}
+	return g, nil
 }

@@ -46,7 +46,7 @@ func (s *Store) Get(ctx context.Context, name string) (driver.Value, error) {
 }
 
 func (s *Store) getBatch(ctx context.Context, ops []*Op) error {
-	return ignoreNoTable(s.withTables(ctx, false, func() error {
+	return ignoreNoTable(s.withTables(ctx, createNothing, func() error {
 		values, err := s.backend.GetValues(ctx, distinctNames(ops))
 		if err != nil {
 			return err
@@ -112,6 +112,7 @@ func (s *Store) putBatch(ctx context.Context, ops []*Op) error {
 func (s *Store) WaitValue(ctx context.Context, name string, version int64) error {
 	w := &valueWaiter{version: version, woken: make(chan struct{}, 1)}
 	defer s.poller.watchValue(name, w)()
+	defer s.scarcity.wait()()
 	select {
 	case <-w.woken:
 	case <-ctx.Done():

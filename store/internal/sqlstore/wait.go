@@ -2,6 +2,8 @@ package sqlstore
 
 import (
 	"context"
+	"sync/atomic"
+	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
 )
@@ -28,6 +30,20 @@ func (s *Store) Watch(r driver.Request, b *driver.Busy, wake func()) (stop func(
 		wake()
 		return func() {}
 	}
+	if b.Seen == (heldOff{}) {
+		timer, stopClose := time.AfterFunc(b.Left, wake), context.AfterFunc(s.ctx, wake)
+		return func() {
+			timer.Stop()
+			stopClose()
+		}
+	}
+	stopSighting, stopCounting := s.sightings.watch(r.Name, b), s.scarcity.wait()
+	var woken atomic.Bool
+	wakeCaller := wake
+	wake = func() {
+		woken.Store(true)
+		wakeCaller()
+	}
 	var stopPolls func()
 	if behind, ok := b.Seen.(behindTicket); ok {
 		stopPolls = s.queuePoller.watch(r.Name, r.Owner, queueWaiter{wake, behind.arrival, r.Permits, r.Capacity})
@@ -43,5 +59,7 @@ func (s *Store) Watch(r driver.Request, b *driver.Busy, wake func()) (stop func(
 		stopPolls()
 		stopTicket()
 		stopClose()
+		stopCounting()
+		stopSighting(woken.Load())
 	}
 }

@@ -1,2 +1,2 @@
-SHOW GLOBAL STATUS WHERE Variable_name IN ('Threads_connected', 'Slaves_connected', 'Slaves_running',
+SHOW GLOBAL STATUS WHERE Variable_name IN ('Slaves_connected', 'Slaves_running',
   'Rpl_semi_sync_master_status', 'Rpl_semi_sync_source_status')

@@ -8,8 +8,8 @@ WITH marked AS (
         WHERE name = ANY ($1::bytea[]) AND {live}
             AND ($2::bigint = ANY (waiters) OR cardinality(waiters) >= 16) IS NOT TRUE
         FOR NO KEY UPDATE SKIP LOCKED))
-    RETURNING *)
-SELECT encode(name, 'hex'), state, token, {left}, true, owner, {write}, permits FROM marked
+    RETURNING *, tableoid AS oid)
+SELECT encode(name, 'hex'), state, token, {left}, true, owner, {write}, permits, oid FROM marked
 UNION ALL
-SELECT encode(name, 'hex'), state, token, {left}, waiters IS NOT NULL, owner, {write}, permits FROM {locks}
+SELECT encode(name, 'hex'), state, token, {left}, waiters IS NOT NULL, owner, {write}, permits, tableoid FROM {locks}
 WHERE name = ANY ($1::bytea[]) AND name NOT IN (SELECT name FROM marked)

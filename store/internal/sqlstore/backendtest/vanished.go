@@ -1,0 +1,71 @@
+package backendtest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/testutil"
+)
+
+// VanishedTables checks the holders and waiters of each kind when reset removes their rows. Open
+// returns a new client of the tables.
+func VanishedTables(t *testing.T, open func() driver.Store, reset func()) {
+	holder, waiter := open(), open()
+	ctx, cancel := context.WithTimeout(t.Context(), testutil.Timeout)
+	defer cancel()
+	var holds []driver.Hold
+	var waits []driver.Request
+	woken := make(chan struct{}, 10)
+	wait := func(r driver.Request) {
+		_, err := waiter.Try(ctx, r)
+		b, ok := errors.AsType[*driver.Busy](err)
+		if !ok {
+			t.Fatalf("Try(%q) = %v, want Busy", r.Name, err)
+		}
+		waits = append(waits, r)
+		go func() {
+			_ = waiter.Wait(ctx, r, b)
+			woken <- struct{}{}
+		}()
+	}
+	for _, kind := range []driver.Kind{driver.Mutex, driver.Read, driver.Write} {
+		holds = append(holds, Acquire(t, holder, kind, fmt.Sprint(kind), time.Hour))
+		wait(Request(driver.Mutex, fmt.Sprint(kind), time.Second))
+	}
+	holds = append(holds, Take(t, holder, "permit", 1, 1), Acquire(t, holder, driver.Mutex, "queue", time.Hour))
+	wait(PermitRequest("permit", 1, 1))
+	_ = TryFair(t, holder, "queue") // The waiter is second.
+	wait(FairRequest("queue"))
+	time.Sleep(100 * time.Millisecond) // for the first poll, without which a table has no identity
+
+	reset()
+	for range waits {
+		<-woken
+	}
+	for _, r := range waits {
+		_, err := waiter.Try(ctx, r)
+		if b, ok := errors.AsType[*driver.Busy](err); !ok || b.Left < time.Hour {
+			t.Errorf("after the reset, Try(%q) = %v, want Busy for the holder's TTL", r.Name, err)
+		}
+	}
+	wantCause := func(h driver.Hold, err error) {
+		if !strings.Contains(fmt.Sprint(err), "tables were dropped") {
+			t.Errorf("the holder of %q is told %v", h.Name, err)
+		}
+	}
+	holder.Renew(ctx, holds, func(i int, _ driver.Validity, err error) {
+		if wantCause(holds[i], err); !errors.Is(err, driver.ErrGone) {
+			t.Errorf("Renew(%q) = %v, want ErrGone", holds[i].Name, err)
+		}
+	})
+	for _, h := range holds {
+		r, err := holder.Release(ctx, h)
+		check(t, err)
+		wantCause(h, r.Cause)
+	}
+}

@@ -1,0 +1,192 @@
+package sqlstore
+
+import (
+	"context"
+	"errors"
+	"math/rand/v2"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/holdfast-go/holdfast/internal/backoff"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
+)
+
+// Connections is the use of the limit that has the fewest connections left: that of the server,
+// the database or the account.
+type Connections struct {
+	Used, Limit int    // both 0 if unknown, as behind a pooler
+	Setting     string // that has the limit
+}
+
+// Tightest returns the limit that has the fewest connections left. It ignores those below 1.
+func Tightest(limits ...Connections) (tightest Connections) {
+	for _, c := range limits {
+		if c.Limit > 0 && (tightest.Limit == 0 || c.Limit-c.Used < tightest.Limit-tightest.Used) {
+			tightest = c
+		}
+	}
+	return tightest
+}
+
+// Crowded reports whether a waiter should do without a listener.
+func (c Connections) Crowded() bool { return 2*c.Used > c.Limit }
+
+// scarce reports whether a waiter should also do without its other connections.
+func (c Connections) scarce() bool { return c.Crowded() && c.Limit-c.Used < max(20, c.Limit/10) }
+
+// A Pool has the connections of a backend.
+type Pool interface {
+	// Connections counts the connections that are in use on the server. It may return zero if
+	// the backend has none that it could give up.
+	Connections(ctx context.Context) (Connections, error)
+
+	// OwnsPool reports whether the connections are the backend's, and not the application's.
+	OwnsPool() bool
+
+	// CloseIdle closes all but keep of the idle connections of the backend's own pool.
+	CloseIdle(keep int)
+}
+
+const (
+	// firstCount is the time for which a client waits before it counts connections. Most waits
+	// for a contended lock are shorter.
+	firstCount    = 150 * time.Millisecond
+	countInterval = 2 * time.Second
+
+	// minScarcity is how long connections count as scarce. Waiters leave room by disconnecting,
+	// so they would all return if they counted again at once.
+	minScarcity = time.Minute
+	// A client without a connection polls at the ticks of scarcePoll, and skips some after refusals.
+	scarcePoll = time.Second
+	maxSkipped = 7
+	// idleDelay lets a connection serve the statements that follow each other.
+	idleDelay = 20 * time.Millisecond
+)
+
+// scarcity makes a client that only waits leave the last connections to holders and to the
+// application. It then connects for each poll.
+type scarcity struct {
+	store    *Store
+	declared atomic.Bool // until has been set
+	crowded  atomic.Bool
+
+	mu       sync.Mutex // guards the fields below
+	waits    int
+	counting bool // the goroutine is running
+	until    time.Time
+	origin   time.Time // of the ticks, which differs between clients
+	skipped  int
+	idle     *time.Timer
+}
+
+// wait counts connections now and then until stop is called.
+func (c *scarcity) wait() (stop func()) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.waits++; !c.counting {
+		c.counting = true
+		c.store.start(c.run)
+	}
+	return func() {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.waits--
+	}
+}
+
+func (c *scarcity) run() {
+	ctx := c.store.ctx
+	for backoff.Sleep(ctx, firstCount); ctx.Err() == nil && c.keepCounting(); backoff.Sleep(ctx, countInterval) {
+		if !c.isScarce() {
+			c.count()
+		}
+	}
+}
+
+func (c *scarcity) keepCounting() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.counting = c.waits > 0
+	return c.counting
+}
+
+func (c *scarcity) count() {
+	_ = c.store.background(func(ctx context.Context) error { // A failure leaves all as it is.
+		n, err := c.store.backend.Connections(ctx)
+		if err == nil {
+			c.crowded.Store(n.Crowded())
+		}
+		if n.scarce() {
+			c.declare()
+		}
+		return err
+	})
+}
+
+func (c *scarcity) declare() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	now := time.Now()
+	if c.origin.IsZero() {
+		c.origin = now.Add(-rand.N(scarcePoll))
+	}
+	c.until = now.Add(minScarcity + rand.N(minScarcity))
+	c.crowded.Store(true)
+	c.declared.Store(true)
+}
+
+func (c *scarcity) isScarce() bool {
+	if !c.declared.Load() {
+		return false
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return time.Now().Before(c.until)
+}
+
+// recordRequest notes the result of a request, and closes its connection unless another follows.
+func (c *scarcity) recordRequest(err error) {
+	refused := err != nil && errors.Is(err, lockerr.ErrNoConnection)
+	if refused {
+		c.declare()
+	}
+	if !c.isScarce() || !c.store.backend.OwnsPool() {
+		return
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.skipped /= 2; refused {
+		c.skipped = min(4*c.skipped+1+rand.N(2), maxSkipped)
+	}
+	if c.idle == nil {
+		c.idle = time.AfterFunc(idleDelay, func() { c.store.start(c.disconnect) })
+	}
+	c.idle.Reset(idleDelay)
+}
+
+func (c *scarcity) disconnect() {
+	if len(c.store.slots) > 0 { // That request starts the timer again.
+		return
+	}
+	keep := 0
+	if c.store.holds.any() {
+		keep = 1
+	}
+	c.store.backend.CloseIdle(keep)
+}
+
+// pace delays a periodic request until the next tick, if it would need a new connection. One
+// that is optional also skips ticks after a refusal.
+func (c *scarcity) pace(optional bool) {
+	if !c.isScarce() || !c.store.backend.OwnsPool() || c.store.holds.any() {
+		return
+	}
+	c.mu.Lock()
+	delay := scarcePoll - time.Since(c.origin)%scarcePoll
+	if optional {
+		delay += time.Duration(c.skipped) * scarcePoll
+	}
+	c.mu.Unlock()
+	backoff.Sleep(c.store.ctx, delay)
+}
