@@ -27,6 +27,8 @@ type backend struct {
 
 	statements atomic.Pointer[statements]   // set by Check
 	clock      atomic.Pointer[clockReading] // set by Check
+
+	queues, semaphores bookmarks
 }
 
 var _ sqlstore.Listener = (*backend)(nil)

@@ -3,6 +3,7 @@ package postgresstore
 import (
 	"context"
 	"strconv"
+	"time"
 
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
 )
@@ -13,7 +14,15 @@ func integers[T any](items []T, number func(T) int) string {
 }
 
 func (b *backend) Usage(ctx context.Context, names []string) ([]sqlstore.Usage, error) {
-	records, err := b.query(ctx, b.statements.Load().usage, array(names, appendBytes))
+	lookBack, full := 2*scanInterval, false
+	b.semaphores.update(names, func(_ int, m *bookmark, now time.Time) {
+		frequent, overdue := m.recordRead(now)
+		full = full || !frequent || overdue
+	})
+	if full {
+		lookBack = 100 * 365 * 24 * time.Hour
+	}
+	records, err := b.query(ctx, b.statements.Load().usage, array(names, appendBytes), interval(lookBack))
 	if err != nil {
 		return nil, err
 	}
@@ -22,7 +31,10 @@ func (b *backend) Usage(ctx context.Context, names []string) ([]sqlstore.Usage, 
 	for i, r := range records {
 		u := sqlstore.Usage{Row: r.row(), First: sqlstore.Row{Owner: r[7], Left: max(r.duration(8), 1)}, Expired: r.bool(9)}
 		u.Name, u.Owner, u.Write, u.Permits = names[r.index()], r[4], r.bool(5), int(r.int(6))
-		usages[i] = u
+		usages[i], full = u, full && !u.Expired
+	}
+	if full {
+		b.semaphores.update(names, func(_ int, m *bookmark, now time.Time) { m.scanned = now })
 	}
 	return usages, nil
 }

@@ -1,6 +1,7 @@
 package postgresstore
 
 import (
+	"cmp"
 	"context"
 	"strconv"
 	"time"
@@ -49,7 +50,11 @@ func (b *backend) FirstExclusive(ctx context.Context, names []string) ([]sqlstor
 }
 
 func (b *backend) front(ctx context.Context, st statement, names []string, args ...string) ([]sqlstore.Ticket, error) {
-	records, err := b.query(ctx, st, append([]string{array(names, appendBytes)}, args...)...)
+	starts, err := b.queueStarts(ctx, names)
+	if err != nil {
+		return nil, err
+	}
+	records, err := b.query(ctx, st, append([]string{array(names, appendBytes), array(starts, appendInt)}, args...)...)
 	tickets := make([]sqlstore.Ticket, len(records))
 	for i, r := range records {
 		tickets[i] = sqlstore.Ticket{
@@ -57,7 +62,33 @@ func (b *backend) front(ctx context.Context, st statement, names []string, args 
 			Permits: int(r.int(6)), Capacity: int(r.int(7)),
 		}
 	}
+	if len(tickets) > 0 {
+		b.queues.update(names, func(_ int, m *bookmark, _ time.Time) { m.seen = tickets[len(tickets)-1].Arrival })
+	}
 	return tickets, err
+}
+
+// queueStarts returns the arrival from which to read each queue.
+func (b *backend) queueStarts(ctx context.Context, names []string) ([]int64, error) {
+	starts, due := make([]int64, len(names)), false
+	b.queues.update(names, func(i int, m *bookmark, now time.Time) {
+		frequent, overdue := m.recordRead(now)
+		starts[i], due = m.from, due || frequent && overdue && m.seen+m.from > 0
+	})
+	if !due {
+		return starts, nil
+	}
+	firsts, err := b.query(ctx, b.statements.Load().load("queue_first"), array(names, appendBytes))
+	if err != nil {
+		return nil, err
+	}
+	b.queues.update(names, func(i int, m *bookmark, now time.Time) {
+		// An empty queue continues after the arrivals seen since the last scan. Earlier ones
+		// could be from a table that has been replaced.
+		starts[i] = max(cmp.Or(firsts[i].int(0), m.seen)-arrivalMargin, 0)
+		m.scanned, m.from, m.seen = now, starts[i], 0
+	})
+	return starts, nil
 }
 
 func (b *backend) Arrivals(ctx context.Context, ids []int64) (map[int64]int64, error) {
