@@ -108,8 +108,8 @@ const runExamples = `  # Run one backup at a time; a second run waits for the fi
   # The same on a redlock:// store, which does not support --every.
   holdfast run --no-wait --at-least 1m --held-exit 0 --quiet report -- ./report
 
-  # Wait up to ten minutes, and terminate a hung migration after an hour.
-  holdfast run --wait 10m --max-hold 1h migrate -- ./migrate up
+  # Wait up to ten minutes, and terminate a hung import after an hour.
+  holdfast run --wait 10m --max-hold 1h import -- ./import.sh
 
   # Deploy in the order in which the runs began to wait.
   holdfast run --fair deploy -- ./deploy
