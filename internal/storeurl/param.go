@@ -93,9 +93,14 @@ func isTypo(s, name string) bool {
 	return max(len(s), len(name)) <= limit
 }
 
-// Literal returns a value that selects a set of locks, such as a key prefix. Stray white
-// space, quotes and unexpanded variables are errors unless they are percent-encoded.
-func (p Param) Literal() (string, error) { return p.Value, checkLiteral(p.label, p.rawValue) }
+// Literal returns a value that selects a set of locks, such as a key prefix. White space,
+// separators, quotes and unexpanded variables are errors unless they are percent-encoded.
+func (p Param) Literal() (string, error) {
+	return p.Value, checkLeftover(p.label, p.rawValue, leftInKey)
+}
+
+// CheckPath returns the slip, if any, that explains why the file in the value is missing.
+func (p Param) CheckPath() error { return checkLeftover(p.label, p.rawValue, leftInDirectory) }
 
 // Bool returns the value of a known parameter as a boolean.
 func (p Param) Bool() (bool, error) {

@@ -40,10 +40,12 @@ func checkLiteral(what, s string) error {
 	case variable.MatchString(s):
 		return errVariable(what)
 	case quoted.MatchString(s):
-		return lockerr.Invalid("%s contains quotes; remove them", what)
+		return errQuotes(what)
 	}
 	return nil
 }
+
+func errQuotes(what string) error { return lockerr.Invalid("%s contains quotes; remove them", what) }
 
 func errVariable(what string) error {
 	return lockerr.Invalid("%s contains an unexpanded variable; replace it with its value", what)

@@ -22,6 +22,7 @@ type URL struct {
 	User, Password string
 	Hosts          []Host // empty if the path follows "//" or "@" directly, as for a socket
 	Path           string
+	RawPath        string  // Path as it is written
 	Params         []Param // in the order of the URL
 }
 
@@ -67,7 +68,7 @@ func ParseLocal(raw, scheme string) (*URL, error) {
 	case IsStoreURL(p.path):
 		return nil, lockerr.Invalid("the URL has two schemes; remove the first")
 	}
-	if err := checkLiteral("the path", p.path); err != nil {
+	if err := checkLeftover("the path", p.path, leftInDirectory); err != nil {
 		return nil, err
 	}
 	u := &URL{Scheme: scheme}
@@ -99,11 +100,13 @@ func ParseServer(raw string) (*URL, error) {
 	if u.Password, err = unescape("the password", password); err != nil {
 		return nil, err
 	}
-	if p.hosts != "" { // A slip in the path of a socket cannot go unnoticed.
+	if p.hosts != "" {
 		if u.Hosts, err = ParseHosts(p.hosts); err != nil {
 			return nil, err
 		}
-		if err := checkLiteral("the path", p.path); err != nil {
+	}
+	if p.hosts != "" || Package(u.Scheme) != "redisstore" { // A slip in the path of a socket cannot go unnoticed.
+		if err := checkServerPath(p.path); err != nil {
 			return nil, err
 		}
 	}
@@ -151,6 +154,7 @@ func (u *URL) parsePathAndQuery(p parts) (err error) {
 	if hasSetting(p.path) || strings.HasPrefix(p.path, "system=") {
 		return lockerr.Invalid("the path contains a parameter; put ? before the first parameter")
 	}
+	u.RawPath = p.path
 	if u.Path, err = unescape("the path", p.path); err != nil {
 		return err
 	}

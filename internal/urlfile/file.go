@@ -43,7 +43,7 @@ func open(param storeurl.Param) (*file, error) {
 	info, err := os.Stat(path)
 	switch {
 	case err != nil:
-		if _, slip := param.Literal(); slip != nil {
+		if slip := param.CheckPath(); slip != nil {
 			return nil, slip
 		}
 	case info.Mode().IsRegular():

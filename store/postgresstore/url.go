@@ -56,6 +56,9 @@ func parseURL(raw string) (*urlConfig, table, error) {
 	if !slices.Contains(schemes, u.Scheme) {
 		return nil, table{}, lockerr.Invalid("the URL must start with postgres://")
 	}
+	if err := checkLocation(u); err != nil {
+		return nil, table{}, err
+	}
 	_, rest, _ := strings.Cut(raw, ":")
 	if rest, err = appendEquivalents(rest, u); err != nil {
 		return nil, table{}, err
@@ -109,6 +112,22 @@ func parseURL(raw string) (*urlConfig, table, error) {
 	setDefaults(conn)
 	t, err := parseTable(name, schema)
 	return &urlConfig{config, timeout}, t, cmp.Or(err, useTLSFiles(config, u, tls), usePassword(config, u, passwordFile))
+}
+
+// checkLocation rejects slips in those parameters of libpq that select the locks.
+func checkLocation(u *storeurl.URL) (err error) {
+	for _, p := range u.Params {
+		switch p.Name {
+		case "dbname", "database":
+			_, err = p.Literal()
+		case "host", "options", "search_path", "currentSchema":
+			err = p.CheckList()
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // appendEquivalents appends libpq's form of the parameters of JDBC and node-postgres to

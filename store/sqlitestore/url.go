@@ -1,7 +1,10 @@
 package sqlitestore
 
 import (
+	"net/url"
+	"os"
 	"strings"
+	"unicode"
 
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
@@ -14,6 +17,9 @@ func parseURL(s string) (*Options, error) {
 		return nil, err
 	}
 	if err := checkURLPath(u.Path); err != nil {
+		return nil, err
+	}
+	if err := checkLeftover(u.RawPath); err != nil {
 		return nil, err
 	}
 	if err := u.CheckRepeats(); err != nil {
@@ -43,6 +49,22 @@ func checkURLPath(path string) error {
 		return lockerr.Invalid("the path starts with a second scheme or colon; use the form sqlite:/DIRECTORY")
 	case strings.ContainsRune(path, 0):
 		return lockerr.Invalid("the path contains a zero byte; remove it")
+	}
+	return nil
+}
+
+// checkLeftover rejects a new directory whose path is that of an existing store and then
+// a comma or white space. The URL alone cannot tell that from a name such as "My Locks".
+func checkLeftover(rawPath string) error {
+	exists := func(raw string) bool {
+		dir, _ := url.PathUnescape(raw)
+		_, err := os.Stat(stateDir{path: dir}.databasePath())
+		return err == nil
+	}
+	for i, c := range rawPath {
+		if i > 0 && (c == ',' || unicode.IsSpace(c)) && exists(rawPath[:i]) && !exists(rawPath) {
+			return storeurl.ErrLeftover("the path starts with that of an existing store, but", rawPath[i:])
+		}
 	}
 	return nil
 }
