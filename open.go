@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
+	"github.com/holdfast-go/holdfast/internal/usertext"
 )
 
 // An Opener opens a client for a store URL. Store packages pass one to [Register].
@@ -58,7 +59,7 @@ func findOpener(url string) (Opener, string, error) {
 	openersMu.Lock()
 	defer openersMu.Unlock()
 	scheme := storeurl.Scheme(url)
-	if written, rest, ok := strings.Cut(storeurl.Clean(url), ":"); ok {
+	if written, rest, ok := strings.Cut(usertext.Clean(url), ":"); ok {
 		for _, name := range []string{written, strings.ToLower(written), scheme} {
 			if open := openers[name]; open != nil && name != "" {
 				return open, name + ":" + rest, nil

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/cli/exit"
 	"github.com/holdfast-go/holdfast/internal/cli/output"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
+	"github.com/holdfast-go/holdfast/internal/usertext"
 )
 
 // firstOperand says, by subcommand, what its first argument is, unless that is a handle.
@@ -89,7 +90,7 @@ func isBlank(s string) bool { return strings.TrimFunc(s, isInvisible) == "" }
 // isStoreURL reports whether s is evidently meant as the URL of a store. Lock names
 // often contain colons, so redis:migrate and sqlite:vacuum are not.
 func isStoreURL(s string) bool {
-	_, rest, _ := strings.Cut(storeurl.Clean(s), ":")
+	_, rest, _ := strings.Cut(usertext.Clean(s), ":")
 	if storeurl.Scheme(s) == "sqlite" && (rest == "" || strings.HasPrefix(strings.TrimLeft(rest, ".~"), "/")) {
 		return true
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
+	"github.com/holdfast-go/holdfast/internal/usertext"
 )
 
 // withSessionTimeout adds a session timeout to a ZooKeeper URL that has none. The session
@@ -18,7 +19,7 @@ func withSessionTimeout(raw string, timeout time.Duration) string {
 	if u, err := storeurl.ParseServer(raw); err != nil || u.Has("session_timeout") {
 		return raw
 	}
-	base, query, _ := strings.Cut(storeurl.Clean(raw), "?")
+	base, query, _ := strings.Cut(usertext.Clean(raw), "?")
 	return base + "?" + strings.TrimSuffix("session_timeout="+url.QueryEscape(timeout.String())+"&"+query, "&")
 }
 

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/internal/usertext"
 )
 
 // A Host is one server in a URL.
@@ -36,7 +37,7 @@ var hostName = regexp.MustCompile(`^[\w.-]+$`)
 func ParseHosts(list string) ([]Host, error) {
 	var hosts []Host
 	for s := range strings.SplitSeq(list, ",") {
-		if s = Clean(s); s == "" && strings.Contains(list, ",") {
+		if s = usertext.Clean(s); s == "" && strings.Contains(list, ",") {
 			return nil, lockerr.Invalid("the URL has no host on one side of a comma; is a variable unset?")
 		}
 		h, err := parseHost(s)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/internal/duration"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/internal/usertext"
 )
 
 // A Param is one parameter of a URL. The errors of its methods never show the value.
@@ -36,7 +37,7 @@ func parseQuery(query string) (params []Param, err error) {
 	for field := range strings.FieldsFuncSeq(query, func(c rune) bool { return c == '&' }) {
 		name, value, _ := strings.Cut(field, "=")
 		p := Param{rawValue: value, label: fmt.Sprintf("parameter number %d", len(params)+1)}
-		if p.Name, err = unescape(p.label, Clean(name)); err != nil {
+		if p.Name, err = unescape(p.label, usertext.Clean(name)); err != nil {
 			return nil, err
 		}
 		if isPublicParam(p.Name) || !afterSecret && plainName.MatchString(p.Name) && strings.Trim(value, "=") != "" {
@@ -104,7 +105,7 @@ func (p Param) CheckPath() error { return checkLeftover(p.label, p.rawValue, lef
 
 // Bool returns the value of a known parameter as a boolean.
 func (p Param) Bool() (bool, error) {
-	b, err := strconv.ParseBool(Clean(p.Value))
+	b, err := strconv.ParseBool(usertext.Clean(p.Value))
 	if err != nil {
 		return false, lockerr.Invalid("parameter %s must be true or false", p.Name)
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/internal/usertext"
 )
 
 // packages maps the schemes of this module's stores to the packages that register them.
@@ -57,10 +58,10 @@ var schemeSyntax = regexp.MustCompile(`^[a-z][a-z0-9+.-]*$`)
 // cutScheme returns the lower-case scheme and the text after its colon. An unknown word
 // counts as a scheme only before "://", because it could be a host, user or password.
 func cutScheme(raw string) (scheme, rest string) {
-	scheme, rest, found := strings.Cut(Clean(raw), ":")
+	scheme, rest, found := strings.Cut(usertext.Clean(raw), ":")
 	scheme = strings.ToLower(scheme)
 	if !found || Package(scheme) == "" && !(schemeSyntax.MatchString(scheme) && strings.HasPrefix(rest, "//")) {
-		return "", Clean(raw)
+		return "", usertext.Clean(raw)
 	}
 	return scheme, rest
 }
@@ -75,7 +76,7 @@ func Scheme(raw string) string {
 // IsStoreURL reports whether s starts like the URL of one of this module's stores, and
 // unlike a lock name such as "redis:cleanup".
 func IsStoreURL(s string) bool {
-	scheme, rest := cutScheme(strings.TrimLeft(Clean(s), quotes))
+	scheme, rest := cutScheme(strings.TrimLeft(usertext.Clean(s), quotes))
 	return Package(scheme) != "" && strings.HasPrefix(rest, "/")
 }
 

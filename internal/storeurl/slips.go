@@ -6,6 +6,7 @@ import (
 	"unicode"
 
 	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/internal/usertext"
 )
 
 const quotes = "\"'`‘’“”„"
@@ -23,17 +24,11 @@ var (
 	passwordFlag = regexp.MustCompile(`\s(-a|--pass|--password)[\s=]`)
 )
 
-// Clean removes the white space and invisible characters, such as a byte order mark,
-// that files and the clipboard leave around a value.
-func Clean(s string) string {
-	return strings.TrimFunc(s, func(c rune) bool { return unicode.IsSpace(c) || unicode.Is(unicode.Cf, c) })
-}
-
 // checkLiteral rejects likely slips in text that selects a set of locks. It takes the
 // text before decoding, so that percent-encoding can still express every value.
 func checkLiteral(what, s string) error {
 	switch {
-	case s != Clean(s):
+	case s != usertext.Clean(s):
 		return lockerr.Invalid("%s starts or ends with white space or an invisible character; remove it", what)
 	case strings.ContainsFunc(s, unicode.IsControl):
 		return lockerr.Invalid("%s contains a line break or another control character; remove it", what)

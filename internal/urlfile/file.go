@@ -8,7 +8,6 @@ package urlfile
 import (
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -18,12 +17,8 @@ import (
 
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
+	"github.com/holdfast-go/holdfast/internal/usertext"
 )
-
-// maxSize is several times the size of a system's CA bundle.
-const maxSize = 4 << 20
-
-var errTooLarge = fmt.Errorf("larger than %d MiB", maxSize>>20)
 
 // A file is the file that a parameter names.
 type file struct {
@@ -108,11 +103,7 @@ func read(path string) (string, error) {
 		return "", err
 	}
 	defer f.Close()
-	b, err := io.ReadAll(io.LimitReader(f, maxSize+1))
-	if len(b) > maxSize {
-		return "", errTooLarge
-	}
-	return string(b), err
+	return usertext.ReadAll(f)
 }
 
 // pipes maps a path to the pipe that was last read there. A pipe gives its content only

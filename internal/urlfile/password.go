@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
+	"github.com/holdfast-go/holdfast/internal/usertext"
 )
 
 // A Password supplies the password for new connections. Only the server can tell whether
@@ -52,12 +53,12 @@ func OpenPassword(param storeurl.Param) (*Password, error) {
 
 // readings returns the passwords that content can stand for, or nil if it is blank.
 func readings(content string) []string {
-	text := decode(content)
-	clean := storeurl.Clean(text)
-	if Unquote(clean) == "" {
+	text := usertext.Decode(content)
+	clean := usertext.Clean(text)
+	if usertext.Unquote(clean) == "" {
 		return nil
 	}
-	return []string{Unquote(clean), clean, strings.TrimRight(text, "\r\n"), strings.TrimRight(content, "\r\n")}
+	return []string{usertext.Unquote(clean), clean, strings.TrimRight(text, "\r\n"), strings.TrimRight(content, "\r\n")}
 }
 
 // Candidates returns the passwords to try, in order: the readings of what the file holds

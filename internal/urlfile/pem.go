@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-go/holdfast/internal/lockerr"
-	"github.com/holdfast-go/holdfast/internal/storeurl"
+	"github.com/holdfast-go/holdfast/internal/usertext"
 )
 
 // toPEM returns the content of a PEM or DER file in the strict form that package pem reads.
@@ -16,11 +16,12 @@ func toPEM(content string) string {
 		return string(pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: []byte(content)}))
 	}
 	// Files that are joined with cat may have byte order marks and lack final newlines.
-	text := strings.ReplaceAll(decode(content), "\ufeff", "")
-	text = strings.ReplaceAll(text, "----------BEGIN ", "-----\n-----BEGIN ")
 	var b strings.Builder
-	for line := range strings.FieldsFuncSeq(text, func(c rune) bool { return c == '\r' || c == '\n' }) {
-		b.WriteString(storeurl.Clean(line) + "\n")
+	for _, line := range usertext.Lines(content) {
+		line = usertext.Clean(strings.ReplaceAll(line, "\ufeff", ""))
+		if line != "" {
+			b.WriteString(strings.ReplaceAll(line, "----------BEGIN ", "-----\n-----BEGIN ") + "\n")
+		}
 	}
 	return b.String()
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
 	"github.com/holdfast-go/holdfast/internal/urlfile"
+	"github.com/holdfast-go/holdfast/internal/usertext"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
 )
 
@@ -80,7 +81,7 @@ func parseURL(raw string) (*config, error) {
 		return nil, err
 	}
 	d := mysql.NewConfig()
-	d.User = cmp.Or(u.User, urlfile.Unquote(storeurl.Clean(os.Getenv(userEnv))))
+	d.User = cmp.Or(u.User, usertext.Value(os.Getenv(userEnv)))
 	d.Passwd, d.DBName = u.Password, strings.Trim(u.Path, "/")
 	c := &config{driver: d, table: table{name: sqlstore.DefaultTable}}
 	for _, p := range u.Params {

@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
 	"github.com/holdfast-go/holdfast/internal/urlfile"
+	"github.com/holdfast-go/holdfast/internal/usertext"
 )
 
 // tuningParams tune the pools and sockets of other clients. They have no effect here,
@@ -45,7 +46,7 @@ type urlConfig struct {
 // parseURL returns the settings of a URL. The meaning is that of pgx. Package storeurl
 // first rejects slips that could put a part of the password into an error.
 func parseURL(raw string) (*urlConfig, table, error) {
-	raw = storeurl.Clean(raw)
+	raw = usertext.Clean(raw)
 	if at := strings.IndexByte(raw, '@'); at >= 0 { // libpq has no fragments
 		raw = strings.ReplaceAll(raw[:at], "#", "%23") + raw[at:]
 	}

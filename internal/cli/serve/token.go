@@ -6,7 +6,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/console"
 	"github.com/holdfast-go/holdfast/internal/cli/exit"
-	"github.com/holdfast-go/holdfast/internal/storeurl"
+	"github.com/holdfast-go/holdfast/internal/usertext"
 )
 
 // EnvToken is the environment variable that sets the console's token.
@@ -21,7 +21,7 @@ func Token() (token string, random bool, err error) {
 	if !set {
 		return console.NewToken(), true, nil
 	}
-	token = storeurl.Clean(token) // A value from a file often ends in a newline.
+	token = usertext.Clean(token) // A value from a file often ends in a newline.
 	if utf8.RuneCountInString(token) < minTokenLength {
 		return "", false, exit.Usagef("%s has fewer than %d characters; use a longer token, or unset it for a random one", EnvToken, minTokenLength)
 	}

@@ -3,6 +3,7 @@ package redisurl
 import (
 	"github.com/holdfast-go/holdfast/internal/storeurl"
 	"github.com/holdfast-go/holdfast/internal/urlfile"
+	"github.com/holdfast-go/holdfast/internal/usertext"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
 )
 
@@ -47,7 +48,7 @@ func (p *parser) resolve(c credentialParams, userEnv, passwordEnv string) (l log
 		return l, nil
 	}
 	if l.user == "" {
-		l.user = urlfile.Unquote(storeurl.Clean(p.getenv(userEnv)))
+		l.user = usertext.Value(p.getenv(userEnv))
 	}
 	switch l.password = urlfile.EnvPassword(p.getenv(passwordEnv)); {
 	case l.password != nil || l.user == "":

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/internal/storeurl"
+	"github.com/holdfast-go/holdfast/internal/usertext"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
 )
 
@@ -177,7 +178,7 @@ func (p *parser) setQuarantine(v storeurl.Param) error {
 }
 
 func (p *parser) setReplicas(v storeurl.Param) error {
-	n, err := strconv.ParseUint(storeurl.Clean(v.Value), 10, 8)
+	n, err := strconv.ParseUint(usertext.Clean(v.Value), 10, 8)
 	if err != nil {
 		return rediserr.Invalid("parameter replicas is not a number from 0 to 255")
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/internal/storeurl"
 	"github.com/holdfast-go/holdfast/internal/urlfile"
+	"github.com/holdfast-go/holdfast/internal/usertext"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
 )
 
@@ -103,7 +104,7 @@ func (p *parser) parsePath() error {
 
 // setDB parses a database number. Only the server knows the upper limit.
 func (p *parser) setDB(s string) error {
-	n, err := strconv.ParseUint(storeurl.Clean(s), 10, 31)
+	n, err := strconv.ParseUint(usertext.Clean(s), 10, 31)
 	switch {
 	case err != nil:
 		return rediserr.Invalid("the database is not a number from 0 up; use a number, as in redis://HOST/1")

@@ -1,4 +1,4 @@
-package urlfile
+package usertext
 
 import (
 	"encoding/binary"
@@ -7,9 +7,9 @@ import (
 	"unicode/utf8"
 )
 
-// decode converts a text file to UTF-8 without a byte order mark. UTF-16 that lacks the
+// Decode converts a text file to UTF-8 without a byte order mark. UTF-16 that lacks the
 // mark is recognized by the zero byte in its first character.
-func decode(s string) string {
+func Decode(s string) string {
 	even := len(s) >= 2 && len(s)%2 == 0
 	switch {
 	case even && (s[:2] == "\xff\xfe" || s[1] == 0):
@@ -41,13 +41,4 @@ func decodeWindows1252(b []byte) string {
 		}
 	}
 	return string(runes)
-}
-
-// Unquote removes a pair of quotes around s. Docker's --env-file and the echo of cmd.exe
-// keep them in a value.
-func Unquote(s string) string {
-	if len(s) >= 2 && (s[0] == '"' || s[0] == '\'') && s[len(s)-1] == s[0] {
-		return s[1 : len(s)-1]
-	}
-	return s
 }
