@@ -1,6 +1,6 @@
-// Package urlfile reads the password, certificate and key files that a store URL names.
-// It accepts them as editors save them, and reads them again for each new connection, so
-// that they can be replaced while a program runs.
+// Package urlfile reads the password, certificate and key files that a store URL, a flag
+// or a variable names. It accepts them as editors save them, and reads them again
+// for each new connection, so that they can be replaced while a program runs.
 //
 // Errors match holdfast.ErrInvalid and never show a file's content.
 package urlfile

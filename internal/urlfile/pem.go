@@ -61,7 +61,7 @@ func parseKeyPair(cert, key *file) ([]tls.Certificate, error) {
 	case err == nil:
 		return []tls.Certificate{pair}, nil
 	case !strings.Contains(certPEM, "BEGIN CERTIFICATE-"):
-		return nil, lockerr.Invalid("%v contains no PEM or DER certificate; specify the client's certificate in PEM format", cert)
+		return nil, lockerr.Invalid("%v contains no PEM or DER certificate; specify a certificate in PEM format", cert)
 	case strings.Contains(keyPEM, "BEGIN ENCRYPTED"), strings.Contains(keyPEM, "Proc-Type: 4,ENCRYPTED"):
 		return nil, lockerr.Invalid("%v is encrypted; remove its passphrase with openssl pkey -in FILE -out NEWFILE", key)
 	case !strings.Contains(keyPEM, "PRIVATE KEY-"):

@@ -3,7 +3,6 @@
 package urls
 
 import (
-	"encoding/binary"
 	"encoding/pem"
 	"errors"
 	"fmt"
@@ -11,34 +10,11 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"unicode/utf16"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
-
-func encodeUTF16(s string, order binary.ByteOrder) string {
-	b, _ := binary.Append(nil, order, utf16.Encode([]rune(s)))
-	return string(b)
-}
-
-// savedForms returns a text as various editors save it.
-func savedForms(text string) map[string]string {
-	endings := func(s string) string { return strings.ReplaceAll(text, "\n", s) }
-	return map[string]string{
-		"crlf":           endings("\r\n"),
-		"cr":             endings("\r"),
-		"bom":            "\ufeff" + text,
-		"utf16le":        encodeUTF16("\ufeff"+endings("\r\n"), binary.LittleEndian),
-		"utf16be":        encodeUTF16("\ufeff"+text, binary.BigEndian),
-		"utf16-no-bom":   encodeUTF16(text, binary.LittleEndian),
-		"ansi":           strings.NewReplacer("é", "\xe9", "€", "\x80").Replace(text),
-		"no-newline":     strings.TrimSpace(text),
-		"trailing-space": endings(" \t\n"),
-		"indented":       "  " + endings("\n  "),
-		"blank-lines":    "\n" + text + "  \n\n",
-	}
-}
 
 func tlsURL(s *redistest.Server, ca, cert, key string) string {
 	return "rediss://" + s.Addr() + "?tls_ca=" + ca + "&tls_cert=" + cert + "&tls_key=" + key
@@ -47,12 +23,12 @@ func tlsURL(s *redistest.Server, ca, cert, key string) string {
 func TestU19FilesAsEditorsSaveThem(t *testing.T) {
 	s := redistest.Start(t, redistest.Spec{TLS: true, Password: "pé€w"})
 	ca, cert, key := readFile(t, s.CAFile()), readFile(t, s.CertFile()), readFile(t, s.KeyFile())
-	for form := range savedForms("") {
+	for form := range testutil.SavedForms("") {
 		t.Run(form, func(t *testing.T) {
-			save := func(text string) string { return tempFile(t, savedForms(text)[form]) }
+			save := func(text string) string { return tempFile(t, testutil.SavedForms(text)[form]) }
 			password := "&password_file=" + save("pé€w\n")
 			open(t, tlsURL(s, save(ca), save(cert), save(key))+password)
-			joined := tempFile(t, savedForms(cert)[form]+savedForms(key)[form])
+			joined := tempFile(t, testutil.SavedForms(cert)[form]+testutil.SavedForms(key)[form])
 			open(t, tlsURL(s, s.CAFile(), joined, joined)+password)
 		})
 	}

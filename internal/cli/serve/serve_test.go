@@ -160,9 +160,10 @@ func TestListenErrors(t *testing.T) {
 		{Config{Addr: "PRIVATE@127.0.0.1:0"}, exit.Usage, "invalid --listen"},
 		{Config{freePort, certs.CertFile(), ""}, exit.Usage, "must be used together"},
 		{Config{freePort, "", certs.KeyFile()}, exit.Usage, "must be used together"},
-		{Config{freePort, certs.CertFile() + ".missing", certs.KeyFile()}, exit.Usage, "cannot read the --tls-cert file"},
-		{Config{freePort, certs.CertFile(), string(key)}, exit.Usage, "cannot read the --tls-key file"},
-		{Config{freePort, certs.KeyFile(), certs.CertFile()}, exit.Usage, "failed to find certificate"},
+		{Config{freePort, certs.CertFile() + ".missing", certs.KeyFile()}, exit.Usage, `.missing": no such file`},
+		{Config{freePort, certs.CertFile(), string(key)}, exit.Usage, "--tls-key: "},
+		{Config{freePort, certs.KeyFile(), certs.CertFile()}, exit.Usage, "no PEM or DER certificate"},
+		{Config{freePort, servertest.WriteFile(t, t.TempDir(), "large", strings.Repeat("x", 5<<20)), certs.KeyFile()}, exit.Usage, "larger than 4 MiB"},
 		{Config{freePort, certs.CertFile(), other.KeyFile()}, exit.Usage, "does not match"},
 	} {
 		_, err := Listen(tt.config)

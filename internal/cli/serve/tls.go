@@ -2,11 +2,11 @@ package serve
 
 import (
 	"crypto/tls"
-	"errors"
-	"os"
 	"strings"
 
 	"github.com/holdfast-go/holdfast/internal/cli/exit"
+	"github.com/holdfast-go/holdfast/internal/storeurl"
+	"github.com/holdfast-go/holdfast/internal/urlfile"
 )
 
 // loadTLS returns the configuration for a certificate and its key, or nil if neither is given.
@@ -17,27 +17,14 @@ func loadTLS(certFile, keyFile string) (*tls.Config, error) {
 	case certFile == "" || keyFile == "":
 		return nil, exit.Usagef("--tls-cert and --tls-key must be used together")
 	}
-	cert, err := readFile("--tls-cert", certFile)
+	files, err := urlfile.OpenTLS(urlfile.TLSParams{
+		Cert: storeurl.Param{Name: "--tls-cert", Value: certFile},
+		Key:  storeurl.Param{Name: "--tls-key", Value: keyFile},
+	})
 	if err != nil {
-		return nil, err
+		return nil, exit.Usagef("%s", strings.TrimPrefix(err.Error(), "invalid: "))
 	}
-	key, err := readFile("--tls-key", keyFile)
-	if err != nil {
-		return nil, err
-	}
-	pair, err := tls.X509KeyPair(cert, key)
-	if err != nil {
-		cause, _, _ := strings.Cut(strings.TrimPrefix(err.Error(), "tls: "), ";")
-		return nil, exit.Usagef("invalid --tls-cert or --tls-key: %s; use a certificate and its unencrypted key, both in PEM format", cause)
-	}
-	return &tls.Config{Certificates: []tls.Certificate{pair}}, nil
-}
-
-// readFile leaves the name out of its error, because the user may have passed the key itself.
-func readFile(flag, name string) ([]byte, error) {
-	data, err := os.ReadFile(name)
-	if err != nil {
-		return nil, exit.Usagef("cannot read the %s file: %w; give the path of a readable PEM file", flag, errors.Unwrap(err))
-	}
-	return data, nil
+	return &tls.Config{GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
+		return &files.Config().Certificates[0], nil
+	}}, nil
 }

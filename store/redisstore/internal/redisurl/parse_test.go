@@ -207,7 +207,7 @@ func TestTLS(t *testing.T) {
 	junk := tempFile(t, "-----BEGIN NOTHING-----\ns3cr3t\n")
 	for query, want := range map[string]string{
 		"tls_ca=" + url.QueryEscape(junk):                                         "contains no PEM or DER certificate",
-		"tls_cert=" + url.QueryEscape(junk) + "&tls_key=" + url.QueryEscape(junk): "specify the client's certificate",
+		"tls_cert=" + url.QueryEscape(junk) + "&tls_key=" + url.QueryEscape(junk): "specify a certificate",
 	} {
 		_, err := Parse("rediss://host?"+query, noEnv)
 		if !errors.Is(err, holdfast.ErrInvalid) || !strings.Contains(err.Error(), want) ||
