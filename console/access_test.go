@@ -3,6 +3,7 @@ package console_test
 import (
 	"errors"
 	"net/http"
+	"net/http/httptest"
 	"net/url"
 	"strings"
 	"testing"
@@ -43,6 +44,27 @@ func TestInvalidOptions(t *testing.T) {
 		}
 		if _, err := console.New(nil, &console.Options{Token: token}); !errors.Is(err, holdfast.ErrInvalid) {
 			e.Errorf("New(nil) = %v, want ErrInvalid", err)
+		}
+	})
+}
+
+func TestTokenWithQuotes(t *testing.T) {
+	inBubble(t, func(e *env) {
+		for _, set := range []string{token, `"` + token + `"`, "'" + token + "'"} {
+			c, err := console.New(e.client(""), &console.Options{Token: set})
+			e.check(err)
+			defer c.Close()
+			for sent, want := range map[string]bool{token: true, set: true, "\ufeff" + token: true, `"` + token: false, `""`: false} {
+				for _, r := range []*http.Request{
+					with(request("GET", "/api/v1/locks", nil), "Authorization", "Bearer "+sent),
+					request("GET", "/"+console.LoginPath(sent), nil),
+				} {
+					w := httptest.NewRecorder()
+					if c.ServeHTTP(w, r); (w.Code != http.StatusUnauthorized) != want {
+						e.Errorf("token %s: %s with %q has status %d", set, r.URL.Path, sent, w.Code)
+					}
+				}
+			}
 		}
 	})
 }

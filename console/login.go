@@ -38,7 +38,7 @@ func (x *exchange) login() {
 		x.redirect(next)
 	case !hasToken:
 		x.sendLogin(http.StatusOK, view.Login{Next: next.String()})
-	case x.guard.IsToken(strings.TrimSpace(x.r.Form.Get("token"))):
+	case x.guard.IsToken(x.r.Form.Get("token")):
 		x.guard.SignIn(x.w, x.r)
 		x.redirect(next)
 	default:

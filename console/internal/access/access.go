@@ -13,6 +13,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/holdfast-go/holdfast/internal/usertext"
 )
 
 const (
@@ -34,14 +36,19 @@ type Guard struct {
 
 // NewGuard returns a guard for the given token.
 func NewGuard(token string) *Guard {
-	g := &Guard{key: sha256.Sum256([]byte(token))}
+	g := &Guard{key: sha256.Sum256([]byte(usertext.Unquote(token)))}
 	// Browsers share cookies among the ports of a host, so each token needs its own name.
 	g.cookie = "holdfast_" + g.sign("cookie name")[:8]
 	return g
 }
 
-// IsToken reports whether s is the token. Its timing reveals nothing about the token.
+// IsToken reports whether s is the token. Either may have the quotes of an environment
+// file around it. The timing reveals nothing about the token.
 func (g *Guard) IsToken(s string) bool {
+	return g.matches(strings.TrimSpace(s)) || g.matches(usertext.Value(s))
+}
+
+func (g *Guard) matches(s string) bool {
 	sum := sha256.Sum256([]byte(s))
 	return subtle.ConstantTimeCompare(sum[:], g.key[:]) == 1
 }
@@ -49,7 +56,7 @@ func (g *Guard) IsToken(s string) bool {
 // Admits reports whether r has the token as a bearer token, or a valid session.
 func (g *Guard) Admits(r *http.Request) bool {
 	scheme, token, _ := strings.Cut(r.Header.Get("Authorization"), " ")
-	if strings.EqualFold(scheme, "Bearer") && g.IsToken(strings.TrimSpace(token)) {
+	if strings.EqualFold(scheme, "Bearer") && g.IsToken(token) {
 		return true
 	}
 	return len(g.sessions(r)) > 0
