@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/internal/usertext"
 )
 
 // A Handle stands for a lock that was detached with [Lease.Detach]. It is one word of ASCII,
@@ -52,7 +53,7 @@ func newHandle(h driver.Hold, token int64) Handle {
 }
 
 func (h Handle) parse() (detached, error) {
-	text, ok := strings.CutPrefix(strings.TrimSpace(string(h)), handlePrefix)
+	text, ok := strings.CutPrefix(usertext.Value(string(h)), handlePrefix)
 	if !ok || len(text) > maxHandleBytes {
 		return detached{}, errBadHandle
 	}

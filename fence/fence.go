@@ -32,6 +32,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/fence/internal/token"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/internal/usertext"
 )
 
 // ErrStale means that the guard has seen a later holder of the lock, and did not run the
@@ -65,6 +66,10 @@ func Token(name string, value int64) Lease { return token.New(name, value) }
 // FromEnv returns the lease of the innermost "holdfast run" that started this process.
 func FromEnv() (Lease, error) {
 	name, text := os.Getenv("HOLDFAST_NAME"), os.Getenv("HOLDFAST_TOKEN")
+	// A name may have quotes of its own, so only the token shows that a file has added some.
+	if clean := usertext.Value(text); clean != text {
+		name, text = usertext.Value(name), clean
+	}
 	if name == "" || text == "" {
 		return nil, lockerr.Invalid("HOLDFAST_NAME or HOLDFAST_TOKEN is not set; start this program with holdfast run")
 	}

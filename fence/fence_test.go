@@ -2,6 +2,7 @@ package fence_test
 
 import (
 	"errors"
+	"fmt"
 	"math"
 	"os/exec"
 	"runtime"
@@ -113,6 +114,11 @@ func TestFromEnv(t *testing.T) {
 	t.Setenv("HOLDFAST_NAME", "a")
 	t.Setenv("HOLDFAST_TOKEN", "42")
 	equal(t, "the lease", must(fence.FromEnv()), token(42))
+	for _, form := range []string{`"%s"`, "%s\r"} { // as passed on through a file
+		t.Setenv("HOLDFAST_NAME", fmt.Sprintf(form, "a"))
+		t.Setenv("HOLDFAST_TOKEN", fmt.Sprintf(form, "42"))
+		equal(t, "the lease", must(fence.FromEnv()), token(42))
+	}
 	for _, text := range []string{"", "0", "-1", "1e3", "9223372036854775808"} {
 		t.Setenv("HOLDFAST_TOKEN", text)
 		_, err := fence.FromEnv()

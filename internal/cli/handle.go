@@ -1,11 +1,9 @@
 package cli
 
 import (
-	"bufio"
 	"cmp"
 	"context"
 	"errors"
-	"io"
 	"os"
 	"time"
 
@@ -15,10 +13,8 @@ import (
 	"github.com/holdfast-go/holdfast/internal/cli/exit"
 	"github.com/holdfast-go/holdfast/internal/cli/output"
 	"github.com/holdfast-go/holdfast/internal/cli/proc"
+	"github.com/holdfast-go/holdfast/internal/usertext"
 )
-
-// maxHandleInput limits how much of standard input is read. Any handle is shorter.
-const maxHandleInput = 64 << 10
 
 // detacher implements "holdfast acquire". It waits as a run does, but has no command.
 type detacher struct{ runner }
@@ -212,7 +208,7 @@ func handleArg(c *cobra.Command, args []string) (holdfast.Handle, error) {
 	text := args[0]
 	if text == "-" {
 		var err error
-		if text, err = bufio.NewReader(io.LimitReader(os.Stdin, maxHandleInput)).ReadString('\n'); err != nil && err != io.EOF {
+		if text, err = usertext.ReadLine(os.Stdin); err != nil {
 			return "", exit.Usagef("cannot read the handle: %w", err)
 		}
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/cli/exit"
 	"github.com/holdfast-go/holdfast/internal/cli/output"
 	"github.com/holdfast-go/holdfast/internal/deadlock"
+	"github.com/holdfast-go/holdfast/internal/usertext"
 )
 
 // Environment variables that are set for the command.
@@ -67,7 +68,7 @@ func (o outerLock) describes(h holdfast.Holder) bool {
 }
 
 func outerLocks() ([]outerLock, error) {
-	text := os.Getenv(envHeld)
+	text := usertext.Value(os.Getenv(envHeld))
 	if text == "" {
 		return nil, nil
 	}

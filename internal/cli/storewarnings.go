@@ -2,8 +2,10 @@ package cli
 
 import (
 	"os"
+	"path/filepath"
 	"strings"
 
+	"github.com/holdfast-go/holdfast/internal/usertext"
 	"github.com/holdfast-go/holdfast/store/sqlitestore"
 )
 
@@ -28,6 +30,9 @@ func (f *storeFlags) warnings(url string) (list []storeWarning) {
 		list = append(list, storeWarning{always: true, text: "processes with a different XDG_STATE_HOME, such as cron jobs, use the store in " +
 			other + " and do not exclude this one; give all of them the same --store sqlite:/DIR"})
 	}
+	if name := damagedDirVariable(); name != "" && url == defaultStore {
+		list = append(list, storeWarning{always: true, text: name + " has quotes, white space or an invisible character around it, which selects other locks; remove them"})
+	}
 	if f.store == "" && inContainer(HostRoot) {
 		warn("the embedded store does not exclude processes outside this container; use --store sqlite:/DIR on a shared volume")
 	}
@@ -38,6 +43,20 @@ func (f *storeFlags) warnings(url string) (list []storeWarning) {
 		warn("the store's path is relative, so it does not exclude runs in other directories; use an absolute path")
 	}
 	return list
+}
+
+// damagedDirVariable returns the name of a variable that selects the default directory and
+// has a slip, or "". The store uses it as it is, because older clients do.
+func damagedDirVariable() string {
+	for _, name := range []string{"XDG_STATE_HOME", "HOME"} {
+		switch dir := os.Getenv(name); {
+		case dir != usertext.Value(dir):
+			return name
+		case filepath.IsAbs(dir):
+			return ""
+		}
+	}
+	return ""
 }
 
 // otherStoreVariable returns the name of a variable that suggests that the user meant
