@@ -2,6 +2,7 @@ package storeurl
 
 import (
 	"fmt"
+	"net/url"
 	"regexp"
 	"slices"
 	"strconv"
@@ -102,6 +103,12 @@ func (p Param) Literal() (string, error) {
 
 // CheckPath returns the slip, if any, that explains why the file in the value is missing.
 func (p Param) CheckPath() error { return checkLeftover(p.label, p.rawValue, leftInDirectory) }
+
+// WithPlus returns p as libpq reads it, to which a + is not a space.
+func (p Param) WithPlus() Param {
+	p.Value, _ = url.PathUnescape(strings.Trim(p.rawValue, " ")) // parseQuery has checked the escapes.
+	return p
+}
 
 // Bool returns the value of a known parameter as a boolean.
 func (p Param) Bool() (bool, error) {

@@ -30,32 +30,54 @@ type file struct {
 
 // open reads a file for the first time.
 func open(param storeurl.Param) (*file, error) {
-	path, err := absolute(param.Value)
-	if err != nil {
-		return nil, lockerr.Invalid("%s: %w; use an absolute path", param.Name, err)
+	f := &file{param: param}
+	err := f.load()
+	if err == nil {
+		return f, nil
 	}
-	f := &file{param: param, path: path}
-	info, err := os.Stat(path)
+	if slip := param.CheckPath(); slip != nil && errors.Is(err, fs.ErrNotExist) {
+		return nil, slip
+	}
+	return nil, lockerr.Invalid("%v: %w; specify the path of a readable file", f, err)
+}
+
+// load sets the path and the content. Its error does not show the path.
+func (f *file) load() (err error) {
+	if f.path, err = absolute(f.param.Value); err != nil {
+		return err
+	}
+	info, err := os.Stat(f.path)
 	switch {
+	case f.param.Value == "":
+		return errors.New("no path is set")
 	case err != nil:
-		if slip := param.CheckPath(); slip != nil {
-			return nil, slip
-		}
 	case info.Mode().IsRegular():
 		// The number of a descriptor may later belong to an unrelated file.
-		f.once = path == "/dev/stdin" || strings.HasPrefix(path, "/dev/fd/") || strings.HasPrefix(path, "/proc/self/fd/")
-		f.content, err = read(path)
+		f.once = f.path == "/dev/stdin" || strings.HasPrefix(f.path, "/dev/fd/") || strings.HasPrefix(f.path, "/proc/self/fd/")
+		f.content, err = read(f.path)
 	default:
 		f.once = true
-		f.content, err = readPipe(path, info)
+		f.content, err = readPipe(f.path, info)
 	}
 	if pathErr, ok := errors.AsType[*fs.PathError](err); ok {
-		return nil, lockerr.Invalid("%v: %w; specify the path of a readable file", f, pathErr.Err)
+		return pathErr.Err
 	}
-	if err != nil {
-		return nil, lockerr.Invalid("%v: %w; check the path", f, err)
-	}
-	return f, nil
+	return err
+}
+
+// A Text is the content of a text file.
+type Text struct {
+	Name    string // for errors
+	Raw     string
+	Decoded string // UTF-8 with Unix line endings
+}
+
+// ReadText reads a file that has a format of its own, once. Its error is only the cause,
+// and comes with the file's Name.
+func ReadText(param storeurl.Param) (Text, error) {
+	f := &file{param: param}
+	err := f.load()
+	return Text{f.String(), f.content, strings.Join(usertext.Lines(f.content), "\n")}, err
 }
 
 // String names the file for an error. It shows the value only if that is evidently a

@@ -20,12 +20,13 @@ type Password struct {
 	accepted [2]string  // newest first; the servers of one store do not all change at once
 }
 
-// ExactPassword returns the Password s, or nil if s is empty.
-func ExactPassword(s string) *Password {
-	if s == "" {
+// ExactPassword returns the Password that is one of the given strings, most likely
+// first. It returns nil if all are empty.
+func ExactPassword(readings ...string) *Password {
+	if strings.Join(readings, "") == "" {
 		return nil
 	}
-	return &Password{readings: []string{s}}
+	return &Password{readings: readings}
 }
 
 // EnvPassword returns the Password in the value of an environment variable, or nil if
@@ -73,7 +74,7 @@ func (p *Password) Candidates() []string {
 		}
 	}
 	var list []string
-	if slices.Contains(p.readings, p.accepted[0]) {
+	if p.accepted[0] != "" && slices.Contains(p.readings, p.accepted[0]) {
 		list = append(list, p.accepted[0])
 	}
 	for _, s := range slices.Concat(p.readings, p.accepted[:]) {

@@ -54,8 +54,16 @@ func parseRoots(ca *file) (*x509.CertPool, error) {
 	return pool, nil
 }
 
-func parseKeyPair(cert, key *file) ([]tls.Certificate, error) {
+func parseKeyPair(cert, key *file, passphrase string) ([]tls.Certificate, error) {
 	certPEM, keyPEM := toPEM(cert.content), toPEM(key.content)
+	if block, _ := pem.Decode([]byte(keyPEM)); block != nil && block.Headers["DEK-Info"] != "" && passphrase != "" {
+		//lint:ignore SA1019 The file is the user's own, and libpq reads this format.
+		der, err := x509.DecryptPEMBlock(block, []byte(passphrase))
+		if err != nil || derType(der) == "" {
+			return nil, lockerr.Invalid("%v cannot be decrypted; check sslpassword", key)
+		}
+		keyPEM = toPEM(string(der))
+	}
 	pair, err := tls.X509KeyPair([]byte(certPEM), []byte(keyPEM))
 	switch {
 	case err == nil:

@@ -14,6 +14,7 @@ type TLSParams struct {
 	CA, Cert, Key storeurl.Param
 	ServerName    storeurl.Param
 	Insecure      storeurl.Param
+	Passphrase    string // of Key; only libpq's sslpassword sets one
 }
 
 // TLS supplies the TLS configuration for new connections. It is safe for concurrent use.
@@ -24,13 +25,14 @@ type TLS struct {
 
 	mu            sync.Mutex // guards the fields below
 	ca, cert, key *file      // nil if not set
+	passphrase    string
 	roots         *x509.CertPool
 	pair          []tls.Certificate
 }
 
 // OpenTLS checks the parameters and reads their files.
 func OpenTLS(p TLSParams) (t *TLS, err error) {
-	t = &TLS{Base: &tls.Config{MinVersion: tls.VersionTLS12, ServerName: p.ServerName.Value}}
+	t = &TLS{Base: &tls.Config{MinVersion: tls.VersionTLS12, ServerName: p.ServerName.Value}, passphrase: p.Passphrase}
 	if p.Insecure.Value != "" {
 		if t.Base.InsecureSkipVerify, err = p.Insecure.Bool(); err != nil {
 			return nil, err
@@ -57,7 +59,7 @@ func OpenTLS(p TLSParams) (t *TLS, err error) {
 		if t.key, err = open(p.Key); err != nil {
 			return nil, err
 		}
-		if t.pair, err = parseKeyPair(t.cert, t.key); err != nil {
+		if t.pair, err = parseKeyPair(t.cert, t.key, t.passphrase); err != nil {
 			return nil, err
 		}
 	}
@@ -78,7 +80,7 @@ func (t *TLS) Config() *tls.Config {
 	}
 	if t.cert != nil {
 		if newCert, newKey := t.cert.reload(), t.key.reload(); (newCert || newKey) && !truncated(t.cert) {
-			if pair, err := parseKeyPair(t.cert, t.key); err == nil {
+			if pair, err := parseKeyPair(t.cert, t.key, t.passphrase); err == nil {
 				t.pair = pair
 			}
 		}
@@ -86,4 +88,19 @@ func (t *TLS) Config() *tls.Config {
 	c := t.Base.Clone()
 	c.RootCAs, c.Certificates = t.roots, t.pair
 	return c
+}
+
+// VerifyChain returns a tls.Config.VerifyConnection that checks the server's certificate,
+// but not its name.
+func VerifyChain(roots *x509.CertPool) func(tls.ConnectionState) error {
+	return func(s tls.ConnectionState) error {
+		o := x509.VerifyOptions{Roots: roots, Intermediates: x509.NewCertPool()}
+		for _, cert := range s.PeerCertificates[1:] {
+			o.Intermediates.AddCert(cert)
+		}
+		if _, err := s.PeerCertificates[0].Verify(o); err != nil {
+			return &tls.CertificateVerificationError{UnverifiedCertificates: s.PeerCertificates, Err: err}
+		}
+		return nil
+	}
 }

@@ -3,7 +3,6 @@ package mysqlstore
 import (
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	sqldriver "database/sql/driver"
 	"errors"
 	"fmt"
@@ -185,16 +184,7 @@ func (c *connector) tlsConfig() *tls.Config {
 	t := c.tls.Config()
 	t.InsecureSkipVerify = t.InsecureSkipVerify || c.tlsMode != tlsVerifyIdentity
 	if c.tlsMode == tlsVerifyCA { // The certificates that MySQL generates have no host name.
-		t.VerifyConnection = func(s tls.ConnectionState) error {
-			o := x509.VerifyOptions{Roots: t.RootCAs, Intermediates: x509.NewCertPool()}
-			for _, cert := range s.PeerCertificates[1:] {
-				o.Intermediates.AddCert(cert)
-			}
-			if _, err := s.PeerCertificates[0].Verify(o); err != nil {
-				return &tls.CertificateVerificationError{UnverifiedCertificates: s.PeerCertificates, Err: err}
-			}
-			return nil
-		}
+		t.VerifyConnection = urlfile.VerifyChain(t.RootCAs)
 	}
 	return t
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"net/url"
 	"os"
 	"regexp"
 	"slices"
@@ -21,6 +20,8 @@ import (
 	"github.com/holdfast-go/holdfast/internal/usertext"
 )
 
+const passwordEnv = "HOLDFAST_POSTGRES_PASSWORD"
+
 // tuningParams tune the pools and sockets of other clients. They have no effect here,
 // but pgx would send them to the server, which rejects them.
 var tuningParams = []string{
@@ -34,8 +35,8 @@ var tuningParams = []string{
 // or only a port in place of the host, and an @ in the parameter user.
 var libpqOnly = regexp.MustCompile(`^(\w+://(?:[^@/?]*@)?)(?:%2[Ff][^@/?]*|:\d+)([/?]|$)|([?&]user=[^&@]*)@`)
 
-// fileParam matches a file parameter of Holdfast. Its path may have spaces, which pgx rejects.
-var fileParam = regexp.MustCompile(`[?&](password_file|tls_ca|tls_cert|tls_key)=[^&]*`)
+// fileParam matches a file parameter. Its path may have spaces, which pgx rejects.
+var fileParam = regexp.MustCompile(`[?&](password_file|tls_ca|tls_cert|tls_key|passfile|servicefile|sslrootcert|sslcert|sslkey)=[^&]*`)
 
 // urlConfig holds the settings of a URL.
 type urlConfig struct {
@@ -65,9 +66,9 @@ func parseURL(raw string) (*urlConfig, table, error) {
 		return nil, table{}, err
 	}
 	rest = fileParam.ReplaceAllStringFunc(rest, strings.NewReplacer(" ", "%20").Replace)
-	config, err := pgxpool.ParseConfig("postgres:" + rest)
+	config, libpq, err := parseConfig(rest, u)
 	if err != nil {
-		return nil, table{}, configError(err)
+		return nil, table{}, err
 	}
 	conn := config.ConnConfig
 	var name, schema string
@@ -112,7 +113,7 @@ func parseURL(raw string) (*urlConfig, table, error) {
 	}
 	setDefaults(conn)
 	t, err := parseTable(name, schema)
-	return &urlConfig{config, timeout}, t, cmp.Or(err, useTLSFiles(config, u, tls), usePassword(config, u, passwordFile))
+	return &urlConfig{config, timeout}, t, cmp.Or(err, useTLSFiles(config, u, tls, libpq), usePassword(config, u, passwordFile, libpq))
 }
 
 // checkLocation rejects slips in those parameters of libpq that select the locks.
@@ -157,7 +158,7 @@ func appendEquivalents(raw string, u *storeurl.URL) (string, error) {
 		if slices.ContainsFunc(u.Params, func(q storeurl.Param) bool { return q.Name == name && q.Value != value && q != p }) {
 			return "", lockerr.Invalid("the URL has both %s and %s; remove one", p.Name, name)
 		}
-		raw = strings.TrimSuffix(raw, "&") + "&" + name + "=" + strings.ReplaceAll(url.QueryEscape(value), "+", "%20")
+		raw = strings.TrimSuffix(raw, "&") + "&" + name + "=" + escape(value)
 	}
 	return raw, nil
 }
@@ -190,9 +191,9 @@ func configError(err error) error {
 }
 
 // useTLSFiles makes each connection use TLS with the current content of the files.
-func useTLSFiles(config *pgxpool.Config, u *storeurl.URL, params urlfile.TLSParams) error {
+func useTLSFiles(config *pgxpool.Config, u *storeurl.URL, params urlfile.TLSParams, libpq settings) error {
 	if params == (urlfile.TLSParams{}) {
-		return nil
+		return libpq.useSSLFiles(config)
 	}
 	files, err := urlfile.OpenTLS(params)
 	if err != nil {
@@ -218,8 +219,8 @@ func useTLSFiles(config *pgxpool.Config, u *storeurl.URL, params urlfile.TLSPara
 	return nil
 }
 
-// usePassword makes each connection use the password from the file or Holdfast's variable.
-func usePassword(config *pgxpool.Config, u *storeurl.URL, file storeurl.Param) (err error) {
+// usePassword makes each connection use the password from a file or variable.
+func usePassword(config *pgxpool.Config, u *storeurl.URL, file storeurl.Param, libpq settings) (err error) {
 	var password *urlfile.Password
 	switch inURL := u.Password != "" || u.Has("password"); {
 	case inURL && file.Value != "":
@@ -227,7 +228,10 @@ func usePassword(config *pgxpool.Config, u *storeurl.URL, file storeurl.Param) (
 	case file.Value != "":
 		password, err = urlfile.OpenPassword(file)
 	case !inURL:
-		password = urlfile.EnvPassword(os.Getenv("HOLDFAST_POSTGRES_PASSWORD"))
+		password = urlfile.EnvPassword(os.Getenv(passwordEnv))
+	}
+	if password == nil && err == nil && u.Password == "" {
+		password = libpq.password(config.ConnConfig)
 	}
 	if password == nil {
 		return err

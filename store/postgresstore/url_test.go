@@ -64,7 +64,7 @@ func TestInvalidURL(t *testing.T) {
 		"target_session_attrs=" + secret:    "target_session_attrs",
 		"pool_max_conns=" + secret:          "pool_max_conns",
 		"default_query_exec_mode=" + secret: "default_query_exec_mode",
-		"sslrootcert=" + secret:             "CA file",
+		"sslrootcert=" + secret:             "sslrootcert: no such file",
 		secret:                              "URL",
 	} {
 		_, err := Schema("postgres://u:" + secret + "@127.0.0.1:1/d?" + query)
