@@ -58,22 +58,24 @@ func Open(ctx context.Context, url string, o *Options) (*Client, error) {
 func findOpener(url string) (Opener, string, error) {
 	openersMu.Lock()
 	defer openersMu.Unlock()
-	scheme := storeurl.Scheme(url)
 	if written, rest, ok := strings.Cut(usertext.Clean(url), ":"); ok {
-		for _, name := range []string{written, strings.ToLower(written), scheme} {
+		for _, name := range []string{written, strings.ToLower(written)} {
 			if open := openers[name]; open != nil && name != "" {
 				return open, name + ":" + rest, nil
 			}
 		}
 	}
+	scheme, rest := storeurl.Cut(url)
 	const stores = "github.com/holdfast-go/holdfast/store"
 	switch pkg := storeurl.Package(scheme); {
 	case scheme == "":
 		return nil, "", storeurl.CheckScheme(url)
+	case openers[scheme] != nil:
+		return openers[scheme], scheme + ":" + rest, nil
 	case pkg != "":
 		return nil, "", lockerr.Invalid("URL scheme %q is not registered; import _ %q", scheme, stores+"/"+pkg)
-	case scheme == "etcds", scheme == "http", scheme == "https":
-		return nil, "", lockerr.Invalid("unknown URL scheme %q; for etcd, use etcd://HOST:PORT, with ?tls=true for TLS", scheme)
+	case storeurl.Advice(scheme) != "":
+		return nil, "", lockerr.Invalid("unknown URL scheme %q; %s", scheme, storeurl.Advice(scheme))
 	case len(openers) == 0:
 		return nil, "", lockerr.Invalid("unknown URL scheme %q; import a package from %s", scheme, stores)
 	}

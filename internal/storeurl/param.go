@@ -23,7 +23,7 @@ type Param struct {
 }
 
 var (
-	plainName   = regexp.MustCompile(`^[a-z_]{1,32}$`)
+	plainName   = regexp.MustCompile(`^[a-z_][A-Za-z_-]{0,31}$`)
 	secondQuery = regexp.MustCompile(`\?\w+=`)
 )
 
@@ -71,28 +71,6 @@ func (u *URL) CheckRepeats(except ...string) error {
 		seen[p.Name] = true
 	}
 	return nil
-}
-
-// Unknown returns the error for a parameter that is none of the known ones.
-func (p Param) Unknown(known ...string) error {
-	for _, name := range known {
-		if isTypo(strings.ToLower(p.Name), name) {
-			return lockerr.Invalid("%s is unknown; did you mean %s?", p.label, name)
-		}
-	}
-	return lockerr.Invalid("%s is unknown; remove it", p.label)
-}
-
-// isTypo reports whether s differs from name in at most two adjacent bytes.
-func isTypo(s, name string) bool {
-	limit := min(2, len(name)/3)
-	for s != "" && name != "" && s[0] == name[0] {
-		s, name = s[1:], name[1:]
-	}
-	for s != "" && name != "" && s[len(s)-1] == name[len(name)-1] {
-		s, name = s[:len(s)-1], name[:len(name)-1]
-	}
-	return max(len(s), len(name)) <= limit
 }
 
 // Literal returns a value that selects a set of locks, such as a key prefix. White space,

@@ -5,7 +5,6 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/usertext"
 )
 
@@ -32,45 +31,73 @@ var packages = map[string]string{
 
 // aliases are not registered, so a program remains free to register them for its own store.
 var aliases = map[string]string{
-	"mariadb":             "mysql",
-	"mysql+mysqldb":       "mysql",
-	"mysql+pymysql":       "mysql",
-	"mysql2":              "mysql",
-	"postgis":             "postgres",
-	"postgresql+asyncpg":  "postgres",
-	"postgresql+psycopg":  "postgres",
-	"postgresql+psycopg2": "postgres",
-	"unix":                "redis+unix",
-	"valkey":              "redis",
-	"valkey+cluster":      "redis+cluster",
-	"valkey+sentinel":     "redis+sentinel",
-	"valkey+unix":         "redis+unix",
-	"valkeys":             "rediss",
-	"valkeys+cluster":     "rediss+cluster",
-	"valkeys+sentinel":    "rediss+sentinel",
+	"mariadb":          "mysql",
+	"mysql2":           "mysql",
+	"trilogy":          "mysql",
+	"pgsql":            "postgres",
+	"pgx":              "postgres",
+	"pgx5":             "postgres",
+	"postgis":          "postgres",
+	"unix":             "redis+unix",
+	"valkey":           "redis",
+	"valkey+cluster":   "redis+cluster",
+	"valkey+sentinel":  "redis+sentinel",
+	"valkey+unix":      "redis+unix",
+	"valkeys":          "rediss",
+	"valkeys+cluster":  "rediss+cluster",
+	"valkeys+sentinel": "rediss+sentinel",
+}
+
+// withDriver matches SQLAlchemy's DIALECT+DRIVER. A suffix that asks for another way to
+// connect is not a driver.
+var (
+	withDriver = regexp.MustCompile(`^(?:(postgres)(?:ql)?|(mysql|mariadb))\+\w+$`)
+	transport  = regexp.MustCompile(`\+(ssl|tls|ssh|srv|unix|socket)$`)
+)
+
+// resolve returns the registered scheme for an alias, and any other scheme as it is.
+func resolve(scheme string) string {
+	if m := withDriver.FindStringSubmatch(scheme); m != nil && !transport.MatchString(scheme) {
+		scheme = m[1] + m[2]
+	}
+	return cmp.Or(aliases[scheme], scheme)
 }
 
 // Package returns the name of this module's package for a scheme, or "".
-func Package(scheme string) string { return packages[cmp.Or(aliases[scheme], scheme)] }
+func Package(scheme string) string { return packages[resolve(scheme)] }
+
+func isSQLServer(scheme string) bool {
+	return Package(scheme) == "postgresstore" || Package(scheme) == "mysqlstore"
+}
 
 var schemeSyntax = regexp.MustCompile(`^[a-z][a-z0-9+.-]*$`)
 
 // cutScheme returns the lower-case scheme and the text after its colon. An unknown word
 // counts as a scheme only before "://", because it could be a host, user or password.
 func cutScheme(raw string) (scheme, rest string) {
-	scheme, rest, found := strings.Cut(usertext.Clean(raw), ":")
+	raw = usertext.Clean(raw)
+	scheme, rest, found := strings.Cut(raw, ":")
 	scheme = strings.ToLower(scheme)
+	if inner, after, _ := strings.Cut(rest, ":"); (scheme == "jdbc" || scheme == "r2dbc") && isSQLServer(strings.ToLower(inner)) {
+		return strings.ToLower(inner), after
+	}
 	if !found || Package(scheme) == "" && !(schemeSyntax.MatchString(scheme) && strings.HasPrefix(rest, "//")) {
-		return "", usertext.Clean(raw)
+		return "", raw
 	}
 	return scheme, rest
 }
 
-// Scheme returns the scheme of a URL in lower case and with an alias resolved. It
-// returns "" if raw has none.
+// Cut returns the [Scheme] of a URL and the text after its colon.
+func Cut(raw string) (scheme, rest string) {
+	scheme, rest = cutScheme(raw)
+	return resolve(scheme), rest
+}
+
+// Scheme returns the scheme of a URL in lower case, without a prefix such as jdbc: and
+// with an alias resolved. It returns "" if raw has none.
 func Scheme(raw string) string {
-	scheme, _ := cutScheme(raw)
-	return cmp.Or(aliases[scheme], scheme)
+	scheme, _ := Cut(raw)
+	return scheme
 }
 
 // IsStoreURL reports whether s starts like the URL of one of this module's stores, and
@@ -78,41 +105,4 @@ func Scheme(raw string) string {
 func IsStoreURL(s string) bool {
 	scheme, rest := cutScheme(strings.TrimLeft(usertext.Clean(s), quotes))
 	return Package(scheme) != "" && strings.HasPrefix(rest, "/")
-}
-
-var (
-	errNoScheme = lockerr.Invalid("the store URL is missing its scheme; for Redis, put redis:// before the address")
-
-	mysqlDSN     = regexp.MustCompile(`(^|@|//)(tcp|unix)\(`)
-	libpqSetting = regexp.MustCompile(`(^|\s)(dbname|sslmode|user)=`)
-	assignment   = regexp.MustCompile(`^(export )?[\w-]*=["']?[A-Za-z+]+:(/|$)`)
-	bareAddress  = regexp.MustCompile(`^(\S*@)?(localhost|\d+(\.\d+){3}|\[[\w:.%]+\]|[\w.-]+:\d+)([:/?,]|$)`)
-)
-
-// CheckScheme returns an error that says what raw looks like, unless it has a scheme.
-func CheckScheme(raw string) error {
-	scheme, s := cutScheme(raw)
-	switch {
-	case (scheme == "" || Package(scheme) == "mysqlstore") && mysqlDSN.MatchString(s):
-		return lockerr.Invalid("a go-sql-driver DSN is not a store URL; use the form mysql://USER:PASSWORD@HOST:PORT/DATABASE")
-	case scheme != "":
-		return nil
-	case strings.HasPrefix(s, "jdbc:"):
-		return lockerr.Invalid("the store URL starts with jdbc:; remove that prefix")
-	case libpqSetting.MatchString(s):
-		return lockerr.Invalid("a list of settings is not a store URL; use the form postgres://USER:PASSWORD@HOST:PORT/DATABASE")
-	case s == "":
-		return lockerr.Invalid("the store URL is empty; use a form such as redis://HOST:PORT or sqlite:/DIRECTORY")
-	case strings.IndexAny(s, quotes) == 0:
-		return lockerr.Invalid("the store URL is in quotes; remove them")
-	case strings.IndexAny(s, "$%{") == 0 && variable.MatchString(s):
-		return errVariable("the store URL")
-	case assignment.MatchString(s):
-		return lockerr.Invalid("the store URL starts with an assignment; remove the text before the scheme")
-	case hasSetting(s):
-		return lockerr.Invalid("a list of settings is not a store URL; use the form redis://USER:PASSWORD@HOST:PORT")
-	case bareAddress.MatchString(s):
-		return errNoScheme
-	}
-	return lockerr.Invalid("not a store URL; use a form such as redis://HOST:PORT or sqlite:/DIRECTORY")
 }

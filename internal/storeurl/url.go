@@ -128,13 +128,13 @@ var (
 func (p parts) checkDelimiters() error {
 	switch {
 	case !p.slashes && bareAddress.MatchString(p.scheme+":"+p.path): // a host named redis
-		return errNoScheme
+		return errNoScheme(p.scheme + ":" + p.path)
 	case !p.slashes:
-		return lockerr.Invalid("the URL has no // after its scheme; use the form %s://HOST:PORT", p.exampleScheme())
+		return lockerr.Invalid("the URL has no // after its scheme; use the form %s", p.form())
 	case strings.HasPrefix(p.path, "//") && innerScheme.MatchString(p.hosts):
 		return lockerr.Invalid("the URL has a scheme before a host; leave out the inner schemes")
 	case hasSetting(p.userinfo), strings.Contains(p.hosts, "=") && !strings.Contains(p.path+p.query, "@"), hasSetting(p.hosts + p.path):
-		return lockerr.Invalid("the URL has settings outside its parameters; use the form %s://USER:PASSWORD@HOST:PORT?NAME=VALUE&NAME=VALUE", p.exampleScheme())
+		return lockerr.Invalid("the URL has settings outside its parameters; use the form %s?NAME=VALUE&NAME=VALUE", p.form())
 	case strings.Contains(p.userinfo, "@") && strings.Count(p.userinfo, "@") == strings.Count(p.userinfo, ",") && strings.Count(p.userinfo, ":") > 1:
 		return lockerr.Invalid("the URL has several @ signs; give one percent-encoded USER:PASSWORD@ for all hosts")
 	case strings.Contains(p.userinfo+p.path+p.query, "@"):
@@ -143,11 +143,17 @@ func (p parts) checkDelimiters() error {
 	return nil
 }
 
-func (p parts) exampleScheme() string {
-	if Package(p.scheme) == "" {
-		return "SCHEME"
+// form returns the form of a URL with the scheme of p.
+func (p parts) form() string {
+	switch Package(p.scheme) {
+	case "":
+		return "SCHEME://USER:PASSWORD@HOST:PORT"
+	case "postgresstore":
+		return postgres.form
+	case "mysqlstore":
+		return mysql.form
 	}
-	return p.scheme
+	return p.scheme + "://USER:PASSWORD@HOST:PORT"
 }
 
 func (u *URL) parsePathAndQuery(p parts) (err error) {

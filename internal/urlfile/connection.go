@@ -30,14 +30,20 @@ func ParseConnection(u *storeurl.URL, passwordEnv string, getenv func(string) st
 		"tls_server_name": &tls.ServerName, "tls_insecure": &tls.Insecure,
 	}
 	maps.Copy(known, own)
-	for _, p := range u.Params {
+	err = u.EachParam(func(p storeurl.Param) error {
 		switch {
+		case p.Name == "user", p.Name == "username", p.Name == "password":
+			return lockerr.Invalid("parameter %s belongs to another client; put USER:PASSWORD@ before the hosts", p.Name)
 		case known[p.Name] == nil:
-			return c, p.Unknown(slices.Sorted(maps.Keys(known))...)
+			return p.Unknown(slices.Sorted(maps.Keys(known))...)
 		case p.Value == "":
-			return c, lockerr.Invalid("parameter %s is empty; is a variable unset?", p.Name)
+			return lockerr.Invalid("parameter %s is empty; is a variable unset?", p.Name)
 		}
 		*known[p.Name] = p
+		return nil
+	})
+	if err != nil {
+		return c, err
 	}
 	if c.Timeout, err = timeout.Timeout(); err != nil {
 		return c, err

@@ -44,26 +44,19 @@ const (
 	tlsVerifyIdentity
 )
 
-// tlsModes has the spellings of go-sql-driver and of MySQL.
+// tlsModes has the spellings of go-sql-driver, MySQL and MariaDB.
 var tlsModes = map[string]tlsMode{
-	"false": tlsDisabled, "0": tlsDisabled, "disabled": tlsDisabled,
+	"false": tlsDisabled, "0": tlsDisabled, "disabled": tlsDisabled, "disable": tlsDisabled,
 	"preferred":   tlsPreferred,
-	"skip-verify": tlsRequired, "required": tlsRequired,
-	"verify_ca": tlsVerifyCA,
-	"true":      tlsVerifyIdentity, "1": tlsVerifyIdentity, "verify_identity": tlsVerifyIdentity,
+	"skip-verify": tlsRequired, "required": tlsRequired, "trust": tlsRequired,
+	"verify_ca": tlsVerifyCA, "verify-ca": tlsVerifyCA,
+	"true": tlsVerifyIdentity, "1": tlsVerifyIdentity, "verify_identity": tlsVerifyIdentity, "verify-full": tlsVerifyIdentity,
 }
 
-// synonyms maps the parameters of MySQL's own URLs to Holdfast's.
-var synonyms = map[string]string{"ssl-mode": "tls", "ssl-ca": "tls_ca", "ssl-cert": "tls_cert", "ssl-key": "tls_key"}
-
-// equivalents says what replaces a parameter of another client. The keys are in lower
-// case and have no underscores.
-var equivalents = map[string]string{
-	"ssl": "tls=true or tls=false", "usessl": "tls=true or tls=false", "sslaccept": "tls=true", "sslmode": "ssl-mode",
-	"sslca": "tls_ca", "sslcert": "tls_cert", "sslkey": "tls_key",
-	"unixsocket": "socket", "socketpath": "socket",
-	"connecttimeout": "timeout", "sockettimeout": "timeout", "readtimeout": "timeout", "writetimeout": "timeout",
-	"user": "the form " + urlForm, "password": "the form " + urlForm, "prefix": "table",
+// synonyms maps the parameters of MySQL's own URLs and of JDBC to Holdfast's.
+var synonyms = map[string]string{
+	"ssl-mode": "tls", "ssl_mode": "tls", "sslMode": "tls", "sslmode": "tls",
+	"ssl-ca": "tls_ca", "ssl-cert": "tls_cert", "ssl-key": "tls_key", "username": "user",
 }
 
 func parseURL(raw string) (*config, error) {
@@ -81,17 +74,19 @@ func parseURL(raw string) (*config, error) {
 		return nil, err
 	}
 	d := mysql.NewConfig()
-	d.User = cmp.Or(u.User, usertext.Value(os.Getenv(userEnv)))
-	d.Passwd, d.DBName = u.Password, strings.Trim(u.Path, "/")
+	d.User, d.Passwd, d.DBName = u.User, u.Password, strings.Trim(u.Path, "/")
 	c := &config{driver: d, table: table{name: sqlstore.DefaultTable}}
+	var errs []error
 	for _, p := range u.Params {
-		if err := c.set(p); err != nil {
-			return nil, err
-		}
+		errs = append(errs, c.set(p))
 	}
-	if err := c.setAddress(u.Hosts); err != nil {
+	if len(u.Hosts) > 0 || cmp.Or(errs...) == nil { // A refused parameter may be the socket.
+		errs = append(errs, c.setAddress(u.Hosts))
+	}
+	if err := storeurl.Join(errs...); err != nil {
 		return nil, err
 	}
+	d.User = cmp.Or(d.User, usertext.Value(os.Getenv(userEnv)))
 	return c, c.validate()
 }
 
@@ -99,6 +94,10 @@ func (c *config) set(p storeurl.Param) (err error) {
 	switch p.Name {
 	case "table":
 		c.table, err = parseTable(p.Value)
+	case "user":
+		err = setCredential(&c.driver.User, p)
+	case "password": // JDBC URLs have an empty one for an account without a password.
+		return setCredential(&c.driver.Passwd, p)
 	case "socket":
 		c.driver.Net, c.driver.Addr = "unix", p.Value
 	case "timeout":
@@ -128,19 +127,21 @@ func (c *config) set(p storeurl.Param) (err error) {
 		if allow, _ := p.Bool(); !allow {
 			err = lockerr.Invalid("parameter %s can only be true; use tls=true instead", p.Name)
 		}
-	case "charset", "collation", "encoding", "characterEncoding", "useUnicode", "parseTime", "loc", "timezone", "serverTimezone",
-		"interpolateParams", "multiStatements", "clientFoundRows", "reconnect", "rejectReadOnly", "connection_limit", "pool", "serverVersion":
-		// These concern the application's own queries. Locks behave the same with any value.
 	default:
-		if use, ok := equivalents[strings.ToLower(strings.ReplaceAll(p.Name, "_", ""))]; ok {
-			return lockerr.Invalid("parameter %s belongs to another client; use %s", p.Name, use)
-		}
-		return p.Unknown("table", "socket", "timeout", "password_file", "tls", "tls_ca", "tls_cert", "tls_key", "tls_server_name", "tls_insecure")
+		return checkForeign(p)
 	}
 	if p.Value == "" {
 		return lockerr.Invalid("parameter %s is empty; is a variable unset?", p.Name)
 	}
 	return err
+}
+
+func setCredential(s *string, p storeurl.Param) error {
+	if *s != "" {
+		return lockerr.Invalid("parameter %s is also set before the host; give it once, as in %s", p.Name, urlForm)
+	}
+	*s = p.Value
+	return nil
 }
 
 func (c *config) setAddress(hosts []storeurl.Host) error {

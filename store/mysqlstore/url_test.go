@@ -40,6 +40,23 @@ func TestInvalidURL(t *testing.T) {
 	}
 }
 
+func TestParametersOfOtherClients(t *testing.T) {
+	for url, same := range map[string]string{
+		"jdbc:mysql://h/db?user=u&password=a%26b&useSSL=false": "mysql://u:a%26b@h/db",
+		"mariadb+pymysql://u@h/db?ssl_disabled=True":           "mysql://u@h/db",
+		"mysql://u@h/db?useSSL=false&sslMode=VERIFY_IDENTITY":  "mysql://u@h/db?tls=true",
+		"mysql://u@h/db?sslMode=verify-full":                   "mysql://u@h/db?tls=true",
+	} {
+		got, err := parseURL(url)
+		check(t, err)
+		want, err := parseURL(same)
+		check(t, err)
+		if got.driver.FormatDSN() != want.driver.FormatDSN() || got.tlsMode != want.tlsMode {
+			t.Errorf("%s differs from %s", url, same)
+		}
+	}
+}
+
 func ping(t *testing.T, url string) error {
 	c, err := holdfast.Open(t.Context(), url, &holdfast.Options{Timeout: testutil.Timeout})
 	if err != nil {

@@ -29,6 +29,9 @@ var tuningParams = []string{
 	"connection_limit", "pool_timeout", "socket_timeout", "statement_cache_size", "pgbouncer", // Prisma
 	"pool", "encoding", "prepared_statements", "checkout_timeout", "reconnect", "pool_size", // Rails, Ecto
 	"serverVersion", "charset", "prepareThreshold", "binary_parameters", "uselibpqcompat", "supa", // Doctrine, JDBC, lib/pq, Node, Supabase
+	"reWriteBatchedInserts", "tcpKeepAlive", "stringtype", "targetServerType", "loadBalanceHosts", "preferQueryMode", "binaryTransfer", "autosave", // JDBC
+	"defaultRowFetchSize", "preparedStatementCacheQueries", "assumeMinServerVersion", "useUnicode", "characterEncoding", "autoReconnect",
+	"prepared_statement_cache_size", "max_cached_statement_lifetime", "min_size", "max_size", // asyncpg
 }
 
 // libpqOnly matches what libpq accepts and package storeurl does not: a socket directory
@@ -51,6 +54,10 @@ func parseURL(raw string) (*urlConfig, table, error) {
 	if at := strings.IndexByte(raw, '@'); at >= 0 { // libpq has no fragments
 		raw = strings.ReplaceAll(raw[:at], "#", "%23") + raw[at:]
 	}
+	scheme, rest := storeurl.Cut(raw)
+	if scheme != "" {
+		raw = scheme + ":" + rest
+	}
 	u, err := storeurl.ParseServer(libpqOnly.ReplaceAllString(raw, "$1$2$3"))
 	if err != nil {
 		return nil, table{}, err
@@ -58,10 +65,9 @@ func parseURL(raw string) (*urlConfig, table, error) {
 	if !slices.Contains(schemes, u.Scheme) {
 		return nil, table{}, lockerr.Invalid("the URL must start with postgres://")
 	}
-	if err := checkLocation(u); err != nil {
+	if err := u.EachParam(checkParam); err != nil {
 		return nil, table{}, err
 	}
-	_, rest, _ := strings.Cut(raw, ":")
 	if rest, err = appendEquivalents(rest, u); err != nil {
 		return nil, table{}, err
 	}
@@ -88,16 +94,12 @@ func parseURL(raw string) (*urlConfig, table, error) {
 		case p.Name == "timeout":
 			timeout, err = p.Timeout()
 		case p.Name == "ApplicationName", p.Name == "connectTimeout", isSchemaList(p): // see appendEquivalents
-		case p.Name == "hostaddr":
-			err = lockerr.Invalid("parameter hostaddr is not supported; use host, and tls_server_name if the certificate has another name")
 		case p.Name == "table":
 			name, err = p.Literal()
 		case p.Name == "schema", p.Name == "currentSchema":
 			schema, err = p.Literal()
 		case files[p.Name] != nil:
 			*files[p.Name] = p
-		case p.Name == "tls", p.Name == "sslaccept":
-			err = lockerr.Invalid("parameter %s is not supported; use sslmode", p.Name)
 		default:
 			continue
 		}
@@ -116,32 +118,14 @@ func parseURL(raw string) (*urlConfig, table, error) {
 	return &urlConfig{config, timeout}, t, cmp.Or(err, useTLSFiles(config, u, tls, libpq), usePassword(config, u, passwordFile, libpq))
 }
 
-// checkLocation rejects slips in those parameters of libpq that select the locks.
-func checkLocation(u *storeurl.URL) (err error) {
-	for _, p := range u.Params {
-		switch p.Name {
-		case "dbname", "database":
-			_, err = p.Literal()
-		case "host", "options", "search_path", "currentSchema":
-			err = p.CheckList()
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// appendEquivalents appends libpq's form of the parameters of JDBC and node-postgres to
+// appendEquivalents appends libpq's form of the parameters of JDBC, Node and asyncpg to
 // raw. Of a repeated parameter, pgx uses the last.
 func appendEquivalents(raw string, u *storeurl.URL) (string, error) {
 	for _, p := range u.Params {
 		name, value := "sslmode", p.Value
 		switch {
-		case p.Name == "ssl" && value == "false":
-			value = "disable"
 		case p.Name == "ssl" && value != "true":
-			return "", lockerr.Invalid("parameter ssl is neither true nor false; use sslmode")
+			value = sslMode(value)
 		case p.Name == "sslmode" && value == "no-verify":
 			value = "require"
 		case p.Name == "sslmode" && strings.HasPrefix(value, "verify-") && u.Has("ssl"):
@@ -200,7 +184,7 @@ func useTLSFiles(config *pgxpool.Config, u *storeurl.URL, params urlfile.TLSPara
 		return err
 	}
 	for _, p := range u.Params {
-		compatible := p.Name == "ssl" && p.Value == "true" ||
+		compatible := p.Name == "ssl" && sslMode(p.Value) == "require" ||
 			p.Name == "sslmode" && (p.Value == "require" || p.Value == "verify-full" && !files.Base.InsecureSkipVerify)
 		if strings.HasPrefix(p.Name, "ssl") && !compatible {
 			return lockerr.Invalid("the URL has both ssl and tls_ parameters; use only one kind")

@@ -88,6 +88,10 @@ func TestParametersOfOtherClients(t *testing.T) {
 	}
 	for query, same := range map[string]string{
 		"ssl=false&":             "sslmode=disable",
+		"ssl=disable":            "sslmode=disable",
+		"ssl=prefer":             "sslmode=prefer",
+		"ssl=verify-full":        "sslmode=verify-full",
+		"ssl=True":               "sslmode=require",
 		"ssl=true":               "sslmode=require",
 		"sslmode=no-verify":      "sslmode=require",
 		"ApplicationName=a%20b":  "application_name=a%20b",

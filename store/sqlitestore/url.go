@@ -26,13 +26,15 @@ func parseURL(s string) (*Options, error) {
 		return nil, err
 	}
 	o := &Options{Dir: u.Path}
-	for _, p := range u.Params {
+	err = u.EachParam(func(p storeurl.Param) (err error) {
 		if p.Name != "system" {
-			return nil, p.Unknown("system")
+			return p.Unknown("system")
 		}
-		if o.System, err = p.Bool(); err != nil {
-			return nil, err
-		}
+		o.System, err = p.Bool()
+		return err
+	})
+	if err != nil {
+		return nil, err
 	}
 	return o, nil
 }

@@ -52,8 +52,7 @@ func (p *parser) parseParams() error {
 	maps.Copy(setters, p.goRedisParams())
 	optional := p.goRedisOptional()
 	maps.Copy(setters, optional)
-	for _, v := range p.url.Params {
-		var err error
+	return p.url.EachParam(func(v storeurl.Param) (err error) {
 		switch set := setters[v.Name]; {
 		case set == nil:
 			err = p.scheme.checkForeign(v, slices.Sorted(maps.Keys(setters)))
@@ -64,11 +63,8 @@ func (p *parser) parseParams() error {
 		case optional[v.Name] == nil:
 			err = rediserr.Invalid("parameter %s is empty; is a variable unset?", v.Name)
 		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
+		return err
+	})
 }
 
 // checkApplies returns an error if a known parameter does not apply to the scheme.

@@ -1,0 +1,56 @@
+package mysqlstore
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/internal/storeurl"
+)
+
+// The names in this file are in lower case and have no underscores or hyphens.
+
+// harmless parameters concern the application's own queries and pool. Locks behave the
+// same with any value.
+var harmless = strings.Fields(`
+	charset collation encoding characterencoding charactersetresults connectioncollation useunicode
+	parsetime loc timezone servertimezone connectiontimezone usetimezone uselegacydatetimecode usejdbccomplianttimezoneshift
+	forceconnectiontimezonetosession zerodatetimebehavior tinyint1isbit yearisdatetype nullcatalogmeanscurrent
+	interpolateparams multistatements allowmultiqueries clientfoundrows useaffectedrows columnswithalias maxallowedpacket
+	rewritebatchedstatements useserverprepstmts cacheprepstmts prepstmtcachesize prepstmtcachesqllimit usecursorfetch
+	uselocalsessionstate cacheresultsetmetadata cacheserverconfiguration elidesetautocommits maintaintimestats
+	reconnect autoreconnect autoreconnectforpools maxreconnects failoverreadonly rejectreadonly checkconnliveness tcpkeepalive
+	compress usecompression autocommit pool poolsize pooltimeout poolrecycle connectionlimit serverversion`)
+
+// equivalents says what replaces a parameter of another client.
+var equivalents = map[string]string{
+	"ssl": useTLS, "usessl": useTLS, "requiressl": useTLS, "verifyservercertificate": useTLS, "sslaccept": useTLS,
+	"ssldisabled": useTLS, "sslverifycert": useTLS, "sslverifyidentity": useTLS,
+	"sslca": "tls_ca with tls=true", "serversslcert": "tls_ca with tls=true", "sslcert": "tls_cert with tls=true", "sslkey": "tls_key with tls=true",
+	"unixsocket": "socket", "socketpath": "socket",
+	"connecttimeout": useTimeout, "sockettimeout": useTimeout, "readtimeout": useTimeout, "writetimeout": useTimeout,
+	"prefix": "table",
+}
+
+const (
+	useTLS     = "tls=true, or tls=required to accept any certificate"
+	useTimeout = "one timeout with a unit, as in timeout=5s"
+)
+
+// checkForeign handles a parameter that is none of the known ones. Clients disagree on
+// whether their switches for TLS verify the server, so only turning it off is accepted.
+func checkForeign(p storeurl.Param) error {
+	name := strings.ToLower(strings.NewReplacer("_", "", "-", "").Replace(p.Name))
+	on, notBool := p.Bool()
+	switch {
+	case slices.Contains(harmless, name):
+		return nil
+	case name == "ssldisabled" && on:
+		return nil
+	case slices.Contains([]string{"ssl", "usessl", "requiressl", "verifyservercertificate"}, name) && !on && notBool == nil:
+		return nil
+	case equivalents[name] != "":
+		return lockerr.Invalid("parameter %s belongs to another client; use %s", p.Name, equivalents[name])
+	}
+	return p.Unknown("table", "socket", "timeout", "user", "password", "password_file", "tls", "tls_ca", "tls_cert", "tls_key", "tls_server_name", "tls_insecure")
+}
