@@ -69,7 +69,7 @@ func screenName(c *cobra.Command, what, name string, out *output.Printer) error 
 	first, _ := utf8.DecodeRuneInString(name)
 	last, _ := utf8.DecodeLastRuneInString(name)
 	const warning = "%s %q %s with the invisible character %U, which selects a different lock; remove it"
-	switch {
+	switch slip, remedy := storeurl.NameSlip(name); {
 	case !valid && c.Name() != "ls": // The subcommand reports it.
 	case isResourceURL(name):
 		out.Warnf("the URL is used as a %s; use --store URL to select the store", what)
@@ -77,6 +77,8 @@ func screenName(c *cobra.Command, what, name string, out *output.Printer) error 
 		out.Warnf(warning, what, name, "starts", first)
 	case isInvisible(last):
 		out.Warnf(warning, what, name, "ends", last)
+	case slip != "":
+		out.Warnf("%s %q %s, which selects a different lock; %s", what, name, slip, remedy)
 	}
 	return nil
 }

@@ -4,6 +4,7 @@ import (
 	"regexp"
 	"strings"
 	"unicode"
+	"unicode/utf8"
 
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/usertext"
@@ -55,4 +56,22 @@ func hasSetting(s string) bool {
 		}
 	}
 	return passwordFlag.MatchString(s)
+}
+
+var leftInName = regexp.MustCompile(`([,;，；]|\\[rn]?)$`)
+
+// NameSlip describes the likely slip in a lock name, and its remedy. Both are empty if there
+// is none. A name cannot be escaped, so only the evident slips of a URL count.
+func NameSlip(name string) (slip, remedy string) {
+	first, _ := utf8.DecodeRuneInString(name)
+	last, _ := utf8.DecodeLastRuneInString(name)
+	switch left := leftInName.FindString(name); {
+	case variable.MatchString(name):
+		return "contains an unexpanded variable", "replace it with its value"
+	case strings.ContainsRune(quotes, first), strings.ContainsRune(quotes, last) && strings.Count(name, string(last))%2 == 1:
+		return "contains quotes", "remove them"
+	case left != "":
+		return "ends with " + markNames[[]rune(left)[0]], "remove it"
+	}
+	return "", ""
 }
