@@ -21,7 +21,8 @@ to interrupt, and to run while locks are held.
 
 It creates the files, tables or nodes that the first lock would create. If your
 PostgreSQL or MySQL user may not create tables, --print writes the statements
-and grants for an administrator. It does not connect to the server.
+and grants for an administrator. It does not connect to the server. MySQL's
+grants are for USER@'%'; replace the % if the account has another host.
 
 The servers of a new quorum (redlock://) look like servers that lost their data,
 so they start in quarantine. Init waits until that ends, 5m30s by default.

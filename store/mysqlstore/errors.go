@@ -82,9 +82,9 @@ func classifyReply(number uint16) (remedy string, class error) {
 	case erAccessDenied, 1698:
 		return "check the user and password, and whether the account requires TLS", driver.ErrRefused
 	case 1044:
-		return "check the database's name and the user's grants", driver.ErrRefused
+		return "check the database's name and the user's grants, which must be for the account's host", driver.ErrRefused
 	case 1142, 1143, 1227:
-		return "have an administrator run the output of holdfast init --print", driver.ErrRefused
+		return "have an administrator run the output of holdfast init --print, with the account's host in place of % in its grants", driver.ErrRefused
 	case 1046:
 		return "name a database in the DSN", driver.ErrRefused
 	case erNoDatabase:

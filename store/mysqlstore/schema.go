@@ -25,7 +25,7 @@ func Schema(url string) (string, error) {
 	if c.table.database != "" {
 		first = c.table.createDatabase()
 	}
-	return fmt.Sprintf("%s;\n\n%s\n\n%s\n\n-- Replace %% if the account has another host.\n%s\n",
+	return fmt.Sprintf("%s;\n\n%s\n\n%s\n\n-- Replace %% if the account has another host. SELECT CURRENT_USER() shows it to the user.\n%s\n",
 		first, s["schema"], optionalSchema(s), account.expand(s["grants"])), nil
 }
 

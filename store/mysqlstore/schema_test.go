@@ -94,6 +94,21 @@ func TestUserWithoutDDLRights(t *testing.T) {
 	f.wantFinding("values", driver.Warning)
 }
 
+func TestAccountWithAHost(t *testing.T) {
+	s := mysqltest.Shared(t)
+	user, db := servertest.Name(), mysqltest.Config(t, s.URL(t)).DBName
+	s.Exec(t, fmt.Sprintf("CREATE USER %s@'127.0.0.1'", user))
+	url := fmt.Sprintf("mysql://%s@%s/%s", user, s.Addr(), db)
+	wantError(t, open(t, url).try("a"), driver.ErrRefused, "the account's host")
+	s.Exec(t, fmt.Sprintf("GRANT SELECT ON %s.* TO %s@'127.0.0.1'", db, user))
+	wantError(t, open(t, url).try("a"), driver.ErrRefused, "the account's host")
+
+	script, err := Schema(url)
+	check(t, err)
+	s.Exec(t, strings.ReplaceAll(script, "@'%'", "@'127.0.0.1'"))
+	check(t, open(t, url).try("a"))
+}
+
 func TestTableOfAnotherShape(t *testing.T) {
 	for change, want := range map[string]string{
 		"ALTER TABLE holdfast_locks MODIFY name VARCHAR(255) NOT NULL":                               "name varbinary(1024)",
