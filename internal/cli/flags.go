@@ -76,7 +76,7 @@ func (r *runFlags) register(c *cobra.Command) {
 	f.BoolVar(&r.write, "write", false, "hold the lock for writing, which also excludes other libraries' read-write locks")
 	f.Var(&countValue{&r.limit, holdfast.MaxLimit, "N"}, "limit", "let up to N runs hold the lock at once, as a semaphore with N permits")
 	f.Var(&countValue{&r.permits, holdfast.MaxPermits, "K"}, "permits", "count this run as K of the --limit (default 1)")
-	f.Var((*durationValue)(&r.every), "every", "run at most once per this period, and otherwise exit with 0")
+	f.Var(periodValue{(*durationValue)(&r.every)}, "every", "run at most once per this period, and otherwise exit with 0")
 	f.BoolVar(&r.fair, "fair", false, "acquire the lock strictly in order of arrival")
 	f.BoolVar(&r.breakDeadlock, "break-deadlock", false, "in a nested run, exit with 71 if waiting for the lock is a deadlock")
 	f.Var((*durationValue)(&r.ttl), "ttl", "time until the lock expires if renewals stop (default 30s)")
@@ -148,7 +148,7 @@ func (r *runFlags) checkLabel() error {
 		return exit.Usagef("--label is too long (%d bytes); use at most %d", len(r.label), maxLabelBytes)
 	}
 	if i := strings.IndexFunc(r.label, unicode.IsControl); i >= 0 {
-		return exit.Usagef("invalid --label %s: control character at byte %d", quoteArg(r.label), i)
+		return exit.Usagef("invalid --label %s: control character at byte %d", quoteValue(r.label), i)
 	}
 	return nil
 }

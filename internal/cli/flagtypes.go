@@ -3,6 +3,7 @@ package cli
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -47,6 +48,19 @@ func (d *durationValue) Set(s string) error {
 	}
 	*d = durationValue(v)
 	return nil
+}
+
+// periodValue is the value of --every.
+type periodValue struct{ *durationValue }
+
+// schedule matches the schedules of cron and systemd, and a time of day.
+var schedule = regexp.MustCompile(`(?i)[@*:]|^\s*[a-z]+ly\s*$|^\s*[\d,/-]+(\s+[\d,/-]+){2}`)
+
+func (p periodValue) Set(s string) error {
+	if schedule.MatchString(s) {
+		return errors.New("expected a period such as 1h or 1d, not a schedule")
+	}
+	return p.durationValue.Set(s)
 }
 
 // waitValue is the value of --wait and -w. As in flock(1), a number means seconds.

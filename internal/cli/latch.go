@@ -74,7 +74,7 @@ func (l *latcher) parse(c *cobra.Command, args []string) (err error) {
 			return exit.Usagef("expected a name and a count; use holdfast latch set NAME COUNT")
 		}
 		if err := (&countValue{value: &l.count, max: holdfast.MaxCount}).Set(args[1]); err != nil {
-			return exit.Usagef("invalid count %s: %w", quoteArg(args[1]), err)
+			return exit.Usagef("invalid count %s: %w", quoteValue(args[1]), err)
 		}
 		args = args[:1]
 	}

@@ -31,6 +31,19 @@ func safeArg(s string) string {
 
 func quoteArg(s string) string { return strconv.Quote(safeArg(s)) }
 
+// credentialSign matches what sets a secret apart in a URL, a setting or a command line. A
+// time of day and cron's @daily have no such sign.
+var credentialSign = regexp.MustCompile(`=|.@|^@.*[.:]|(^|\D):|:(\D|$)|\d{3}:|:\d{3}|\s-+\pL|\n`)
+
+// quoteValue is like quoteArg for a value that is not a command. It shortens only a text
+// that could contain a secret.
+func quoteValue(s string) string {
+	if credentialSign.MatchString(s) || handleForm.MatchString(s) {
+		return quoteArg(s)
+	}
+	return strconv.Quote(s)
+}
+
 // passwordForms matches the usual ways to write a password in a longer text.
 var passwordForms = regexp.MustCompile(`(?is)` + strings.Join([]string{
 	`://[^/]*:.*@`,                                 // SCHEME://USER:PASSWORD@HOST

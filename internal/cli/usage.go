@@ -117,7 +117,7 @@ func flagError(c *cobra.Command, err error) error {
 	if !ok { // arrangeArgs reports the other kinds of error first.
 		return exit.Usagef("invalid flags; see %s --help", c.CommandPath())
 	}
-	name, value := flagName(invalid.GetFlag()), quoteArg(invalid.GetValue())
+	name, value := flagName(invalid.GetFlag()), quoteValue(invalid.GetValue())
 	if invalid.GetFlag().Value.Type() == "bool" {
 		return exit.Usagef("invalid %s %s: expected true or false", name, value)
 	}

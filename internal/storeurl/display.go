@@ -57,10 +57,10 @@ func (u *URL) describeUser() string {
 		return url.UserPassword(u.User, mask).String() + "@"
 	case u.User == "":
 		return ""
-	case u.Has("password_file"):
+	case u.Has("password_file"), u.isKnownNotRedis():
 		return url.User(u.User).String() + "@"
 	}
-	return mask + "@" // A lone user can be a password without its colon.
+	return mask + "@" // To some Redis clients, a lone user is the password.
 }
 
 func (u *URL) describeLocation() string {
@@ -68,10 +68,14 @@ func (u *URL) describeLocation() string {
 	for _, h := range u.Hosts {
 		hosts = append(hosts, h.String())
 	}
-	if !plainPath.MatchString(u.Path) {
+	if !plainPath.MatchString(u.Path) && !u.isKnownNotRedis() {
 		return strings.Join(hosts, ",") + "/…"
 	}
-	return strings.Join(hosts, ",") + u.Path
+	return strings.Join(hosts, ",") + u.RawPath
+}
+
+func (u *URL) isKnownNotRedis() bool {
+	return Package(u.Scheme) != "" && Package(u.Scheme) != "redisstore"
 }
 
 // HasPassword reports whether a URL has a password, before its hosts or in a parameter.
