@@ -143,7 +143,10 @@ func (c *connector) setUp(ctx context.Context, conn sqldriver.Conn) (writable bo
 
 func (c *connector) loginWithAnyPassword(ctx context.Context, addr string) (conn sqldriver.Conn, err error) {
 	if c.password == nil {
-		return c.login(ctx, addr, "")
+		if conn, err = c.login(ctx, addr, ""); errorNumber(err) == erAccessDenied {
+			err = fmt.Errorf("%w: no password was found in the URL or %s", err, passwordEnv)
+		}
+		return conn, err
 	}
 	for _, password := range c.password.Candidates() {
 		if conn, err = c.login(ctx, addr, password); err == nil {

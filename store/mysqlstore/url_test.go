@@ -73,6 +73,7 @@ func TestConnect(t *testing.T) {
 	check(t, ping(t, login+location+"?charset=utf8mb4&parseTime=True&loc=Local&pool=5&serverVersion=8.0&allowPublicKeyRetrieval=true&tls=preferred"))
 	check(t, ping(t, login+"/"+db+"?socket="+s.Socket()))
 	wantError(t, ping(t, "mysql://"+user+":s3cret@"+location), holdfast.ErrRefused, "check the user and password")
+	wantError(t, ping(t, "mysql://"+user+"@"+location), holdfast.ErrRefused, "no password was found in the URL or "+passwordEnv)
 	wantError(t, ping(t, login+location+"?tls=true"), holdfast.ErrRefused, "")
 	wantError(t, ping(t, login+servertest.Addr(t)+"/db"), holdfast.ErrUnavailable, "refused")
 	wantError(t, ping(t, s.AdminURL()+"missing"), holdfast.ErrRefused, "create the database")
