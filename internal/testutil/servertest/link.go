@@ -3,9 +3,11 @@ package servertest
 import (
 	"bufio"
 	"bytes"
+	"errors"
 	"net"
 	"slices"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
@@ -94,13 +96,32 @@ func NewFramedLink(tb testing.TB, target string, framing Framing) *Link {
 		tb.Fatalf("servertest: no free port for a link")
 	}
 	tb.Cleanup(func() {
-		l.Refuse()
-		l.update(func() { l.closed = true })
-		l.Reset()
-		l.wg.Wait()
+		l.close()
 		ReleaseAddr(l.addr)
 	})
 	return l
+}
+
+// NewLinkAt is like NewLink for a given loopback address. It skips the test on a system that
+// has only 127.0.0.1.
+func NewLinkAt(tb testing.TB, addr, target string) *Link {
+	tb.Helper()
+	l := &Link{tb: tb, target: target, addr: addr, conns: map[*linkConn]bool{}}
+	l.changed = sync.NewCond(&l.mu)
+	err := l.listen()
+	if errors.Is(err, syscall.EADDRNOTAVAIL) {
+		tb.Skip(err)
+	}
+	Check(tb, err)
+	tb.Cleanup(l.close)
+	return l
+}
+
+func (l *Link) close() {
+	l.Refuse()
+	l.update(func() { l.closed = true })
+	l.Reset()
+	l.wg.Wait()
 }
 
 // Addr returns the address that clients dial.

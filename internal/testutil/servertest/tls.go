@@ -17,7 +17,7 @@ import (
 )
 
 // Certificates are the PEM files of a CA and of one certificate for both servers
-// and clients. It is valid for localhost and 127.0.0.1.
+// and clients. It is valid for localhost, 127.0.0.1 and the names of package dnstest.
 type Certificates struct{ Dir string }
 
 // NewCertificates creates certificates in dir.
@@ -64,7 +64,7 @@ func (c Certificates) Write() error {
 	leaf := &x509.Certificate{
 		SerialNumber: big.NewInt(2), Subject: pkix.Name{CommonName: "localhost"},
 		NotBefore: ca.NotBefore, NotAfter: ca.NotAfter, KeyUsage: x509.KeyUsageDigitalSignature,
-		DNSNames: []string{"localhost"}, IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)},
+		DNSNames: []string{"localhost", "*.holdfast.test"}, IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)},
 		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
 	}
 	caKey, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
