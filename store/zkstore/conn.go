@@ -7,7 +7,6 @@ import (
 	"context"
 	"crypto/tls"
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"io"
 	"log"
@@ -19,6 +18,7 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/holdfast-go/holdfast/internal/clock"
+	"github.com/holdfast-go/holdfast/store/internal/hosts"
 	"github.com/holdfast-go/holdfast/store/internal/sharedread"
 )
 
@@ -61,16 +61,18 @@ func (c *conn) alive() bool { return c.ctx.Err() == nil }
 
 // dial connects to one server and resumes the session. It returns zk.ErrSessionExpired
 // if the session has ended. The caller must make the connection fail when done with it.
-func (s *Store) dial(ctx context.Context, addr string, resume session) (*conn, error) {
+func (s *Store) dial(ctx context.Context, server hosts.Server, resume session) (*conn, error) {
 	dial := (&net.Dialer{}).DialContext
 	if s.tls != nil {
-		dial = (&tls.Dialer{Config: s.tls()}).DialContext
+		config := s.tls().Clone()
+		config.ServerName = cmp.Or(config.ServerName, server.Name())
+		dial = (&tls.Dialer{Config: config}).DialContext
 	}
-	raw, err := dial(ctx, "tcp", addr)
+	raw, err := dial(ctx, "tcp", server.Addr)
 	if err != nil {
 		return nil, err
 	}
-	c := &conn{addr: addr, root: s.root, clock: s.clock, watches: map[string]*watch{}}
+	c := &conn{addr: server.String(), root: s.root, clock: s.clock, watches: map[string]*watch{}}
 	c.ctx, c.fail = context.WithCancelCause(context.Background())
 	stop := context.AfterFunc(ctx, func() { raw.Close() })
 	reply, err := c.handshake(raw, resume, s.sessionTimeout)
@@ -82,7 +84,7 @@ func (s *Store) dial(ctx context.Context, addr string, resume session) (*conn, e
 	sock := &socket{Conn: raw, owner: c, reader: io.MultiReader(bytes.NewReader(reply), bufio.NewReader(raw))}
 	host := &oneHost{conn: c}
 	var events <-chan zk.Event
-	c.Conn, events, err = zk.Connect([]string{addr}, c.timeout,
+	c.Conn, events, err = zk.Connect([]string{server.Addr}, c.timeout,
 		zk.WithDialer(func(string, string, time.Duration) (net.Conn, error) { return sock, c.ctx.Err() }),
 		zk.WithHostProvider(host), zk.WithMaxConnBufferSize(maxRequest),
 		zk.WithLogger(log.New(io.Discard, "", 0)),
@@ -136,8 +138,8 @@ func (c *conn) handshake(raw net.Conn, resume session, timeout time.Duration) ([
 	sent := c.clock.Now()
 	var length uint32
 	if err := cmp.Or(binary.Write(raw, binary.BigEndian, request), binary.Read(raw, binary.BigEndian, &length)); err != nil {
-		if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "remote error" {
-			return nil, err // a TLS alert
+		if hosts.IsAlert(err) {
+			return nil, err
 		}
 		return nil, errHandshake
 	}

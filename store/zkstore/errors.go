@@ -17,7 +17,8 @@ import (
 var (
 	errSessionExpired = fmt.Errorf("%w: its ZooKeeper session expired", driver.ErrGone)
 	errNoReply        = errors.New("no reply")
-	errHandshake      = errors.New("the server closed the connection; check that it has a quorum, is below maxClientCnxns, and agrees with the client about TLS")
+	errHandshake      = errors.New("the connection was closed without a reply")
+	errNeedsTLS       = errors.New("the port serves TLS, so the client needs tls=true in the URL, or Options.TLS")
 	errNotZooKeeper   = errors.New("the reply is not a ZooKeeper handshake; check the port, and whether it needs TLS")
 )
 

@@ -22,6 +22,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 	"github.com/holdfast-go/holdfast/internal/testutil/zktest"
+	"github.com/holdfast-go/holdfast/store/internal/hosts"
 )
 
 // long is a TTL and a session timeout that no test reaches. It also keeps heartbeats out
@@ -132,7 +133,7 @@ func (p place) deleteHolder(name string) {
 // endSession ends the session of s from another connection.
 func (p place) endSession(s *Store) {
 	p.tb.Helper()
-	c, err := s.join(p.server.Addr(), current(s).session, testutil.Timeout)
+	c, err := s.join(hosts.Server{Host: p.server.Addr(), Addr: p.server.Addr()}, current(s).session, testutil.Timeout)
 	check(p.tb, err)
 	c.Close()
 	c.fail(nil)

@@ -34,6 +34,9 @@ func (s *Store) Inspect(ctx context.Context, name string) ([]driver.Holding, err
 // List implements [driver.Lister].
 func (s *Store) List(ctx context.Context, timeout time.Duration) (l driver.Listing, err error) {
 	step := func(f func(*conn) error) error {
+		if _, err := s.connection(ctx); err != nil { // Several silent servers can outlast the timeout.
+			return err
+		}
 		return lockerr.Request(timeout).Do(ctx, func(ctx context.Context) error { return s.do(ctx, f) })
 	}
 	var names []string

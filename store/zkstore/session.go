@@ -5,7 +5,6 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"slices"
 	"strings"
@@ -16,6 +15,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/backoff"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/store/internal/hosts"
 )
 
 const (
@@ -86,51 +86,90 @@ func (s *Store) startAttemptLocked() *attempt {
 
 const connectSetting = "the limit for connecting, which follows from " + lockerr.RequestSetting
 
-// connect tries each server, that of the old connection last. The first gets a part of
-// the timeout, so that a silent server does not fail the call. The limit doubles each
-// time it is reached, in case the ensemble is merely slow.
+// connect tries each address of each server, that of the old connection last. The first
+// gets a part of the timeout, so that a silent server does not fail the call. The limit
+// doubles each time it is reached, in case the ensemble is merely slow.
 func (s *Store) connect(old *conn) (*conn, error) {
-	var resume session
-	first, limit := 0, s.timeout()/time.Duration(min(len(s.servers), 3))
-	if old != nil {
-		resume, first = old.session, slices.Index(s.servers, old.addr)+1
+	servers, err := s.resolve()
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", driver.ErrUnavailable, err)
 	}
-	var last error
-	for i := range s.servers {
-		addr := s.servers[(first+i)%len(s.servers)]
-		c, err := s.join(addr, resume, limit)
+	var resume session
+	n := len(servers)
+	limit := s.timeout() / time.Duration(min(n, 3))
+	if old != nil {
+		first := 1 + slices.IndexFunc(servers, func(x hosts.Server) bool { return x.String() == old.addr })
+		resume, servers = old.session, slices.Concat(servers[first:], servers[:first])
+	}
+	var failed hosts.Server
+	var cause error
+	var rushed []hosts.Server // silent, but for less than the timeout
+	for len(servers) > 0 {
+		server := servers[0]
+		c, err := s.join(server, resume, limit)
 		if err == zk.ErrSessionExpired {
 			s.sessionExpired()
 			resume = session{}
-			c, err = s.join(addr, resume, limit)
+			c, err = s.join(server, resume, limit)
 		}
 		if err == nil || errors.Is(err, driver.ErrRefused) {
 			return c, err
 		}
 		if errors.Is(err, errNoReply) {
+			if rushed = append(rushed, server); limit == s.timeout() {
+				rushed = nil
+			}
 			limit = min(2*limit, s.timeout())
 		}
-		if op, ok := err.(*net.OpError); ok {
-			err = op.Err // without the address
+		if cause != errHandshake { // a running server says more than a dead one
+			failed, cause = server, err
 		}
-		if !errors.Is(last, errHandshake) { // a running server says more than a dead one
-			last = fmt.Errorf("%s: %w", addr, err)
+		// A session cannot afford this: the other servers may be about to end an election.
+		if servers = servers[1:]; len(servers) == 0 && old == nil {
+			servers, rushed, limit = rushed, nil, s.timeout()
 		}
 	}
-	if n := len(s.servers); n > 1 {
-		last = fmt.Errorf("all %d servers failed, such as %w", n, last)
+	return nil, s.connectError(n, failed, cause, old == nil)
+}
+
+func (s *Store) resolve() ([]hosts.Server, error) {
+	ctx, cancel := context.WithTimeout(s.ctx, s.timeout())
+	defer cancel()
+	servers, err := hosts.Resolve(ctx, s.servers)
+	if err != nil && ctx.Err() != nil {
+		err = lockerr.WithSetting(err, connectSetting)
 	}
-	if errors.Is(last, errNoReply) {
-		last = lockerr.WithSetting(last, connectSetting)
+	return servers, err
+}
+
+// connectError reports that none of n servers gave a connection, with one as an example.
+func (s *Store) connectError(n int, server hosts.Server, err error, neverConnected bool) error {
+	switch op, ok := err.(*net.OpError); {
+	case ok:
+		err = op.Err // without the address
+	case err != errHandshake:
+	case s.tls != nil:
+		err = fmt.Errorf("%w; check that the port serves TLS, and that the server has a quorum and is below maxClientCnxns; %s", err, hosts.ProxyHint)
+	case neverConnected && hosts.ServesTLS(s.ctx, new(net.Dialer).DialContext, server):
+		err = errNeedsTLS
+	default:
+		err = fmt.Errorf("%w; check that the server has a quorum and is below maxClientCnxns; %s", err, hosts.ProxyHint)
 	}
-	return nil, fmt.Errorf("%w: %w", driver.ErrUnavailable, last)
+	err = fmt.Errorf("%s: %w", server, err)
+	if n > 1 {
+		err = fmt.Errorf("all %d servers failed, such as %w", n, err)
+	}
+	if errors.Is(err, errNoReply) {
+		err = lockerr.WithSetting(err, connectSetting)
+	}
+	return fmt.Errorf("%w: %w", driver.ErrUnavailable, err)
 }
 
 // join returns an authenticated connection to one server.
-func (s *Store) join(addr string, resume session, limit time.Duration) (*conn, error) {
+func (s *Store) join(server hosts.Server, resume session, limit time.Duration) (*conn, error) {
 	ctx, cancel := context.WithTimeout(s.ctx, limit)
 	defer cancel()
-	c, err := s.dial(ctx, addr, resume)
+	c, err := s.dial(ctx, server, resume)
 	if err == nil {
 		defer context.AfterFunc(ctx, func() { c.fail(ctx.Err()) })()
 		if err = s.login(c); err == nil {
@@ -150,7 +189,7 @@ func (s *Store) join(addr string, resume session, limit time.Duration) (*conn, e
 	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
 		return nil, fmt.Errorf("%w; check the trusted authorities (tls_ca) and the server's name", err)
 	}
-	if errors.Is(err, io.EOF) {
+	if hosts.IsClosed(err) {
 		return nil, errHandshake
 	}
 	return nil, err
