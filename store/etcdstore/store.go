@@ -50,6 +50,7 @@ func Open(ctx context.Context, url string, o *holdfast.Options) (*holdfast.Clien
 	}
 	opts := *cmp.Or(o, &holdfast.Options{})
 	opts.Timeout = cmp.Or(opts.Timeout, cfg.timeout)
+	cfg.RequestTimeout = opts.Timeout
 	etcd, err := rpc.Dial(cfg.Config)
 	if err != nil {
 		return nil, err

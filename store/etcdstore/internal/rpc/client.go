@@ -33,9 +33,8 @@ type Client struct {
 	config   Config
 	borrowed *clientv3.Client // nil if the Client owns its connections
 
-	// Each connection prefers another member, and connects on first use.
-	conns []*grpc.ClientConn
-	turn  atomic.Uint32 // selects the connection in use
+	members memberSet
+	turn    atomic.Uint32 // selects the connection in use
 
 	ctx     context.Context // ends with Close; makes a member without a leader refuse requests
 	cancel  context.CancelFunc
@@ -54,6 +53,8 @@ func newClient() *Client {
 	c := &Client{login: make(chan struct{}, 1), keepAlives: make(chan *keepAliveStream, maxChunks)}
 	c.ctx, c.cancel = context.WithCancel(clientv3.WithRequireLeader(context.Background()))
 	c.session.Store(&c.ctx)
+	c.members.conns.Store(new([]*grpc.ClientConn))
+	c.members.extraOf = map[string]int{}
 	return c
 }
 
@@ -61,7 +62,8 @@ func newClient() *Client {
 // sends each request to the next member.
 func Borrow(cli *clientv3.Client) *Client {
 	c := newClient()
-	c.borrowed, c.conns, c.config.Addrs = cli, []*grpc.ClientConn{cli.ActiveConnection()}, cli.Endpoints()
+	c.borrowed, c.config.Addrs = cli, cli.Endpoints()
+	c.members.conns.Store(&[]*grpc.ClientConn{cli.ActiveConnection()})
 	return c
 }
 
@@ -72,7 +74,10 @@ func (c *Client) Close() {
 	c.taskMu.Unlock()
 	c.tasks.Wait()
 	if c.borrowed == nil {
-		for _, conn := range c.conns {
+		c.members.mu.Lock() // No connection is added after this.
+		conns := *c.members.conns.Load()
+		c.members.mu.Unlock()
+		for _, conn := range conns {
 			_ = conn.Close()
 		}
 	}
@@ -101,8 +106,6 @@ func (c *Client) start(f func()) bool {
 // already closed.
 func (c *Client) Go(f func(context.Context)) bool { return c.start(func() { f(c.ctx) }) }
 
-func (c *Client) conn(turn uint32) *grpc.ClientConn { return c.conns[turn%uint32(len(c.conns))] }
-
 // An attempt sends a request once. One that is not repeatable must pass on the option.
 type attempt func(context.Context, *grpc.ClientConn, grpc.CallOption) error
 
@@ -116,11 +119,11 @@ func (c *Client) call(ctx context.Context, repeatable bool, send attempt) error 
 		}
 	}
 	var err error
-	spare, logins, polls := len(c.config.Addrs)-1, 0, 0
+	var failed, logins, polls int
 	for ctx.Err() == nil {
 		turn, session := c.turn.Load(), c.session.Load()
 		var limit time.Duration
-		if deadline, ok := ctx.Deadline(); ok && repeatable && spare > 0 {
+		if deadline, ok := ctx.Deadline(); ok && repeatable && failed < c.otherMembers() {
 			limit = time.Until(deadline) / 3 // leaves time to ask another member
 		}
 		var sent bool
@@ -129,8 +132,11 @@ func (c *Client) call(ctx context.Context, repeatable bool, send attempt) error 
 		}
 		if isMemberFailure(err) && ctx.Err() != context.Canceled {
 			c.turn.CompareAndSwap(turn, turn+1)
+			if err == errNoReply {
+				c.seekMembers()
+			}
 		}
-		switch {
+		switch spare := c.otherMembers() - failed; {
 		case needsLogin(err) && logins < 2:
 			logins++
 			if err := c.logIn(ctx, session); err != nil {
@@ -141,7 +147,7 @@ func (c *Client) call(ctx context.Context, repeatable bool, send attempt) error 
 				backoff.Sleep(ctx, electionPause)
 			}
 		case isMemberFailure(err) && (repeatable || !sent) && spare > 0:
-			spare--
+			failed++
 		default:
 			return c.classify(err, sent && !repeatable)
 		}

@@ -1,26 +1,23 @@
 package rpc
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"math"
-	"net"
-	"slices"
+	"net/http"
+	"net/url"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
-	"google.golang.org/grpc/credentials"
-	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/keepalive"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/resolver"
-	"google.golang.org/grpc/resolver/manual"
 
 	"github.com/holdfast-go/holdfast/internal/urlfile"
+	"github.com/holdfast-go/holdfast/store/internal/hosts"
 )
 
 // Config describes a cluster.
@@ -29,46 +26,40 @@ type Config struct {
 	TLS      *urlfile.TLS // nil without TLS
 	User     string
 	Password *urlfile.Password // nil without a user
+
+	RequestTimeout time.Duration                         // a connection may be silent for at least this long
+	Proxy          func(*http.Request) (*url.URL, error) // nil means http.ProxyFromEnvironment
 }
+
+// patience returns how long a connection may leave a handshake or a ping unanswered.
+func (c Config) patience() time.Duration { return max(5*time.Second, c.RequestTimeout) }
 
 // Dial returns a Client with its own connections. It sends no request.
 func Dial(config Config) (*Client, error) {
 	c := newClient()
 	c.config = config
-	for i := range config.Addrs {
-		conn, err := c.dial(slices.Concat(config.Addrs[i:], config.Addrs[:i])...)
-		if err != nil {
+	for _, host := range config.Addrs {
+		if err := c.addMembers(host, []hosts.Server{{Host: host, Addr: host}}); err != nil {
 			c.Close()
 			return nil, err
 		}
-		c.conns = append(c.conns, conn)
 	}
 	return c, nil
 }
 
-// dial returns a connection to the first of addrs that replies.
-func (c *Client) dial(addrs ...string) (*grpc.ClientConn, error) {
-	if c.borrowed != nil {
-		return c.borrowed.Dial(addrs[0])
-	}
-	var state resolver.State
-	for _, addr := range addrs {
-		state.Addresses = append(state.Addresses, resolver.Address{Addr: addr, ServerName: addr})
-	}
-	members := manual.NewBuilderWithScheme("holdfast")
-	members.InitialState(state)
-	creds := insecure.NewCredentials()
-	if c.config.TLS != nil {
-		creds = reloadingTLS{credentials.NewTLS(nil), c.config.TLS}
-	}
-	return grpc.NewClient("holdfast:///etcd",
+const scheme = "holdfast"
+
+// newConn returns a connection to the first of the members that replies.
+func (c *Client) newConn(members resolver.Builder) (*grpc.ClientConn, error) {
+	return grpc.NewClient(scheme+":///etcd",
 		grpc.WithResolvers(members),
-		grpc.WithTransportCredentials(creds),
-		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 10 * time.Second, Timeout: 5 * time.Second}),
+		grpc.WithContextDialer(c.dialMember),
+		grpc.WithTransportCredentials(c.credentials()),
+		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 10 * time.Second, Timeout: c.config.patience()}),
 		// The default delay grows to two minutes, in which every lock would be lost.
 		grpc.WithConnectParams(grpc.ConnectParams{
 			Backoff:           backoff.Config{BaseDelay: 50 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: time.Second},
-			MinConnectTimeout: 5 * time.Second,
+			MinConnectTimeout: c.config.patience(),
 		}),
 		// With fixed windows, gRPC sends no ping after each reply to measure the bandwidth.
 		grpc.WithStaticStreamWindowSize(4<<20), grpc.WithStaticConnWindowSize(4<<20),
@@ -76,19 +67,6 @@ func (c *Client) dial(addrs ...string) (*grpc.ClientConn, error) {
 }
 
 var anySize = grpc.MaxCallRecvMsgSize(math.MaxInt32)
-
-// reloadingTLS reads the certificate files for each connection.
-type reloadingTLS struct {
-	credentials.TransportCredentials
-	files *urlfile.TLS
-}
-
-func (r reloadingTLS) Clone() credentials.TransportCredentials { return r }
-
-func (r reloadingTLS) ClientHandshake(ctx context.Context, authority string, conn net.Conn) (net.Conn, credentials.AuthInfo, error) {
-	config := r.files.Config()
-	return credentials.NewTLS(config).ClientHandshake(ctx, cmp.Or(config.ServerName, authority), conn)
-}
 
 // PasswordUnused reports whether c has a password but the cluster gave it no token.
 func (c *Client) PasswordUnused() bool {

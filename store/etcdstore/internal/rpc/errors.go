@@ -3,6 +3,7 @@ package rpc
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
@@ -10,6 +11,8 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/store/internal/hosts"
 )
 
 var (
@@ -70,20 +73,37 @@ func (c *Client) explain(err error) string {
 	if _, desc, ok := strings.Cut(text, `desc = "`); ok {
 		text = strings.TrimPrefix(strings.TrimSuffix(desc, `"`), "transport: ")
 	}
-	// A server that rejects the protocol or the certificate closes the new connection.
-	rejected := strings.Contains(text, "preface") || strings.Contains(text, "write tcp") || strings.Contains(text, "remote error: tls")
-	switch cause, dialing := strings.CutPrefix(text, "Error while dialing: "); {
+	has := func(phrases ...string) bool {
+		return slices.ContainsFunc(phrases, func(p string) bool { return strings.Contains(text, p) })
+	}
+	cause, dialing := strings.CutPrefix(text, "Error while dialing: ")
+	switch {
+	case dialing && strings.HasPrefix(cause, proxyFailed):
+		return cause
 	case dialing:
 		return cause + "; check that etcd is running at that address"
 	case c.borrowed != nil:
-	case strings.Contains(text, "x509:"):
-		return text + "; check tls_ca and tls_server_name"
-	case strings.Contains(text, "handshake failed"):
-		return text + "; check that the port serves TLS"
-	case rejected && c.config.TLS != nil:
-		return text + "; check tls_cert and tls_key"
-	case rejected:
-		return text + "; check that this is etcd's client port, and whether it needs tls=true"
+		return text
+	case has(errNeedsTLS.Error()):
+		return errNeedsTLS.Error()
+	case has("x509:"):
+		text += "; check tls_ca and tls_server_name"
+	case has("remote error: tls") && !has("handshake failed"):
+		text += "; check tls_cert and tls_key"
+	case has(errHungUp.Error()):
+		text = errHungUp.Error()
+	case has("preface", "handshake failed") && has("use of closed", "i/o timeout", "deadline exceeded"):
+		text = fmt.Sprintf("a new connection got no reply within %v, the longer of 5s and %s", c.config.patience(), lockerr.RequestSetting)
+	case has("handshake failed"):
+		text += "; check that the port serves TLS; " + hosts.ProxyHint
+	case has("preface", "write tcp") && c.config.TLS != nil: // The close can overtake the alert.
+		text += "; check tls_cert and tls_key; " + hosts.ProxyHint
+	case has("preface"):
+		text += "; check that this is etcd's client port, and whether it needs tls=true"
+	case err == errNoReply && c.proxyNote() != "":
+		text = "no reply"
+	default:
+		return text
 	}
-	return text
+	return text + c.proxyNote()
 }

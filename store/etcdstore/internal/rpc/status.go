@@ -3,14 +3,18 @@ package rpc
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"sync"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/resolver"
+	"google.golang.org/grpc/resolver/manual"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/internal/hosts"
 )
 
 // A Member is the state of one address.
@@ -21,26 +25,68 @@ type Member struct {
 	Err         error
 }
 
-// Members asks each of the client's addresses for its status.
+// Members asks each address of each host for its status.
 func (c *Client) Members(ctx context.Context) []Member {
-	members := make([]Member, len(c.config.Addrs))
+	members := make([][]Member, len(c.config.Addrs))
 	var wg sync.WaitGroup
-	for i, addr := range c.config.Addrs {
-		m := &members[i]
-		m.Addr = addr
-		wg.Go(func() {
-			conn, err := c.dial(addr)
-			if err == nil {
-				defer conn.Close()
-				_, err = sendOnce(ctx, *c.session.Load(), 0, conn, m.read)
-			}
-			if err != nil {
-				m.Err = c.classify(err, false)
-			}
-		})
+	for i, host := range c.config.Addrs {
+		wg.Go(func() { members[i] = c.membersOf(ctx, host) })
 	}
 	wg.Wait()
-	return members
+	return slices.Concat(members...)
+}
+
+func (c *Client) membersOf(ctx context.Context, host string) []Member {
+	var servers []hosts.Server
+	if c.borrowed == nil {
+		servers, _ = c.lookUp(ctx, host) // The dial reports a failure.
+	}
+	members := make([]Member, max(len(servers), 1))
+	var wg sync.WaitGroup
+	for i := range members {
+		wg.Go(func() { members[i] = c.member(ctx, host, i) })
+	}
+	wg.Wait()
+	// Many names have addresses of a family that the members or this machine do not use.
+	works := map[bool]bool{}
+	for i, s := range servers {
+		works[isIPv6(s)] = works[isIPv6(s)] || !errors.Is(members[i].Err, driver.ErrUnavailable)
+	}
+	var used []Member
+	for i, s := range servers {
+		if works[isIPv6(s)] || !works[!isIPv6(s)] {
+			used = append(used, members[i])
+			used[len(used)-1].Addr = s.String()
+		}
+	}
+	if len(used) == 1 {
+		used[0].Addr = host
+	} else if len(used) == 0 {
+		return members
+	}
+	return used
+}
+
+// member returns the state of a host's address with the given index.
+func (c *Client) member(ctx context.Context, host string, index int) Member {
+	m := Member{Addr: host}
+	var conn *grpc.ClientConn
+	var err error
+	if c.borrowed != nil {
+		conn, err = c.borrowed.Dial(host)
+	} else {
+		r := manual.NewBuilderWithScheme(scheme)
+		r.InitialState(resolver.State{Addresses: []resolver.Address{memberAddress(host, index)}})
+		conn, err = c.newConn(r)
+	}
+	if err == nil {
+		defer conn.Close()
+		_, err = sendOnce(ctx, *c.session.Load(), 0, conn, m.read)
+	}
+	if err != nil {
+		m.Err = c.classify(err, false)
+	}
+	return m
 }
 
 func (m *Member) read(ctx context.Context, conn *grpc.ClientConn, _ grpc.CallOption) (err error) {
