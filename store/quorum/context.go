@@ -7,23 +7,37 @@ import (
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
-// defaultTimeout bounds requests whose context has no deadline.
-const defaultTimeout = 3 * time.Second
+// minTimeout is the least limit for the nodes. A status or a vote can take several requests.
+const minTimeout = 3 * time.Second
 
-func deadline(ctx context.Context) time.Time {
+// nodeLimit returns how long a node has to connect and reply if the caller sets no deadline.
+func (s *Store) nodeLimit() lockerr.Limit {
+	o := s.options
+	limit := lockerr.Request(max(o.Client.Timeout, minTimeout))
+	if o.Client.Timeout > 0 && o.Client.Timeout < minTimeout {
+		limit.Setting = "the fixed limit for the nodes of a quorum"
+	}
+	if o.DialTimeout > 0 {
+		limit.Duration += o.DialTimeout
+		limit.Setting = "the dial timeout (Options.DialTimeout, or dial_timeout in the URL) plus " + limit.Setting
+	}
+	return limit
+}
+
+func (s *Store) deadline(ctx context.Context) time.Time {
 	if end, ok := ctx.Deadline(); ok {
 		return end
 	}
-	return time.Now().Add(defaultTimeout)
+	return time.Now().Add(s.nodeLimit().Duration)
 }
 
 // withinLimit calls f with the deadline that its requests get, and names it after a timeout.
-func withinLimit(ctx context.Context, f func(context.Context) error) error {
+func (s *Store) withinLimit(ctx context.Context, f func(context.Context) error) error {
 	if _, ok := ctx.Deadline(); ok {
 		start := time.Now()
 		return lockerr.Explain(ctx, start, f(ctx))
 	}
-	return lockerr.Limit{Duration: defaultTimeout, Setting: "the fixed limit for the nodes of a quorum"}.Do(ctx, f)
+	return s.nodeLimit().Do(ctx, f)
 }
 
 // requestContext returns a context for requests to nodes. It has the caller's values

@@ -19,7 +19,7 @@ func (s *Store) Diagnose(ctx context.Context) ([]driver.Finding, error) {
 		return nil, err
 	}
 	defer s.endCall()
-	bounded, cancel := context.WithTimeout(ctx, diagnoseTimeout)
+	bounded, cancel := context.WithTimeout(ctx, s.nodeLimit().Duration+diagnoseTime)
 	defer cancel()
 	_ = s.monitor.check(bounded, (*node).status) // sets the end of each quarantine; failures show in the findings
 	reports, errs := queryAll(bounded, s, diagnoseNode)
@@ -61,8 +61,8 @@ func diagnoseNode(ctx context.Context, n *node) (r nodeReport, err error) {
 	return r, nil
 }
 
-// diagnoseTimeout bounds the node queries, to leave time for the probe lock that follows.
-const diagnoseTimeout = 5 * time.Second
+// diagnoseTime is added to the limit of the nodes, whose diagnosis takes many requests.
+const diagnoseTime = 2 * time.Second
 
 // nodeFindings adds the vote check to a node's own findings. It also rewrites the
 // persistence warning, because the quarantine makes a restart safe.

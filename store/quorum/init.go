@@ -128,7 +128,7 @@ func (s *Store) admitNew(ctx context.Context) error {
 	errs := make([]error, len(s.nodes))
 	actions, _ := (&protocol.Admission{NoQuarantine: true}).Plan(statuses)
 	for _, x := range actions {
-		ctx, cancel := context.WithTimeout(ctx, statusTimeout)
+		ctx, cancel := context.WithTimeout(ctx, s.nodeLimit().Duration)
 		errs[x.Node] = s.nodes[x.Node].Admit(ctx, first[x.Node].Run, x.Floor)
 		cancel()
 	}

@@ -112,8 +112,8 @@ func (m *nodeMonitor) run() {
 	}
 }
 
-// statusTimeout bounds Standing, Quarantine and Admit requests.
-const statusTimeout = 3 * time.Second
+// admissionRetry is the pause after a failed Quarantine or Admit request.
+const admissionRetry = 3 * time.Second
 
 func waitForAll([]protocol.NodeStatus) bool { return false }
 
@@ -121,7 +121,7 @@ func waitForAll([]protocol.NodeStatus) bool { return false }
 // after enough reports true. It returns ahead of the deadline of ctx, so that the
 // caller has time to act on the result.
 func (m *nodeMonitor) queryStatus(ctx context.Context, query statusQuery, enough func([]protocol.NodeStatus) bool) []protocol.NodeStatus {
-	ctx, cancel := context.WithTimeout(ctx, time.Until(deadline(ctx))/10*9)
+	ctx, cancel := context.WithTimeout(ctx, time.Until(m.s.deadline(ctx))/10*9)
 	defer cancel()
 	type reply struct {
 		i int
@@ -135,7 +135,7 @@ func (m *nodeMonitor) queryStatus(ctx context.Context, query statusQuery, enough
 			statuses[i].Unfit = *reason // kept unless the node replies
 		}
 		s.requests.Go(func() {
-			ctx, cancel := s.requestContext(ctx, time.Now().Add(statusTimeout))
+			ctx, cancel := s.requestContext(ctx, time.Now().Add(s.nodeLimit().Duration))
 			defer cancel()
 			replies <- reply{i, query(n, ctx)}
 		})
@@ -181,7 +181,7 @@ func (m *nodeMonitor) advanceAdmission(ctx context.Context, statuses []protocol.
 	actions, recheck := m.admission.Plan(statuses)
 	var admitted, refused bool
 	for _, x := range actions {
-		ctx, cancel := m.s.requestContext(ctx, time.Now().Add(statusTimeout))
+		ctx, cancel := m.s.requestContext(ctx, time.Now().Add(m.s.nodeLimit().Duration))
 		n := m.s.nodes[x.Node]
 		if x.Admit {
 			err = n.Admit(ctx, x.Run, x.Floor)
@@ -193,14 +193,14 @@ func (m *nodeMonitor) advanceAdmission(ctx context.Context, statuses []protocol.
 		if errors.Is(err, driver.ErrRefused) {
 			statuses[x.Node].WriteErr, refused = err, true
 		} else if err != nil {
-			return statusTimeout, nil // the next query shows the outcome
+			return admissionRetry, nil // the next query shows the outcome
 		}
 	}
 	switch {
 	case admitted:
 		return 0, nil // confirm that the node votes
 	case refused:
-		return statusTimeout, nil
+		return admissionRetry, nil
 	}
 	return recheck, nil
 }
@@ -222,7 +222,7 @@ func (s *Store) Ping(ctx context.Context) error {
 		return err
 	}
 	defer s.endCall()
-	err := withinLimit(ctx, func(ctx context.Context) error { return s.monitor.check(ctx, (*node).ping) })
+	err := s.withinLimit(ctx, func(ctx context.Context) error { return s.monitor.check(ctx, (*node).ping) })
 	if err != nil && !errors.Is(err, driver.ErrRefused) {
 		return lockerr.WithContextError(err, ctx.Err())
 	}

@@ -101,7 +101,7 @@ func queryWithGrace[T any](ctx context.Context, s *Store, grace time.Duration, q
 		err   error
 	}
 	values, errs := make([]T, len(s.nodes)), make([]error, len(s.nodes))
-	replies, limit := make(chan reply, len(s.nodes)), deadline(ctx)
+	replies, limit := make(chan reply, len(s.nodes)), s.deadline(ctx)
 	for i, n := range s.nodes {
 		errs[i] = protocol.ErrPending
 		s.requests.Go(func() {

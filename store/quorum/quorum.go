@@ -61,6 +61,9 @@ type Options struct {
 	// Names identify the nodes in errors and findings, in the order of the stores.
 	// Defaults to "node 1", "node 2" and so on.
 	Names []string
+	// DialTimeout is how much longer than Client.Timeout a node may take to connect in Ping
+	// and other calls without a deadline. It does not configure the nodes. Defaults to 0.
+	DialTimeout time.Duration
 	// Client configures the client. Defaults to the zero holdfast.Options.
 	Client holdfast.Options
 }

@@ -20,7 +20,7 @@ func (s *Store) Release(ctx context.Context, h driver.Hold) (driver.Released, er
 		return driver.Released{}, fmt.Errorf("%w: %w", driver.ErrUnavailable, err)
 	}
 	d, results := s.dispatcherFor(h), make(chan protocol.Result, 1)
-	d.send(d.start(ctx, deadline(ctx), func(c *protocol.Claim) []protocol.Request {
+	d.send(d.start(ctx, s.deadline(ctx), func(c *protocol.Claim) []protocol.Request {
 		return c.Release(h.Rest, func(v protocol.Result) { results <- v })
 	}))
 	select {

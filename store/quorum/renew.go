@@ -36,7 +36,7 @@ func (s *Store) Renew(ctx context.Context, hs []driver.Hold, done func(int, driv
 		protocol.Result
 	}
 	outcomes := make(chan outcome, len(hs))
-	limit, batches := deadline(ctx), make([][]renewal, len(s.nodes))
+	limit, batches := s.deadline(ctx), make([][]renewal, len(s.nodes))
 	for i, h := range hs {
 		d := s.dispatcherFor(h)
 		for _, req := range d.start(ctx, limit, func(c *protocol.Claim) []protocol.Request {

@@ -81,7 +81,7 @@ func (v *splitVote) clears(ctx context.Context, attempts int) bool {
 
 // pause sleeps for up to d, but leaves time for another attempt.
 func (v *splitVote) pause(ctx context.Context, d time.Duration) bool {
-	return v.s.sleep(ctx, min(d, time.Until(deadline(ctx))/4))
+	return v.s.sleep(ctx, min(d, time.Until(v.s.deadline(ctx))/4))
 }
 
 // recheck reads the lock on the nodes that voted for other owners and, if askSilent is
@@ -130,7 +130,7 @@ func (v *splitVote) recheck(ctx context.Context, askSilent bool) bool {
 			return false
 		}
 	}
-	return time.Now().Before(deadline(ctx)) && (taken == 0 || free+unconfirmed >= majority)
+	return time.Now().Before(v.s.deadline(ctx)) && (taken == 0 || free+unconfirmed >= majority)
 }
 
 // reading is the state of a lock on one node after a split vote.
@@ -141,7 +141,7 @@ type reading struct {
 }
 
 func (v *splitVote) read(ctx context.Context, i int) reading {
-	ctx, cancel := v.s.requestContext(ctx, deadline(ctx))
+	ctx, cancel := v.s.requestContext(ctx, v.s.deadline(ctx))
 	defer cancel()
 	n, r := v.s.nodes[i], reading{node: i}
 	r.err = n.call(func() error {

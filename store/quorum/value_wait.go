@@ -57,7 +57,7 @@ func (s *Store) differs(versions map[*node]int64, version int64) bool {
 // until ctx is done.
 func (n *node) followValue(ctx context.Context, name string, version int64, report func(int64)) {
 	for ctx.Err() == nil && n.values.WaitValue(ctx, name, version) == nil {
-		read, cancel := context.WithTimeout(ctx, defaultTimeout)
+		read, cancel := context.WithTimeout(ctx, n.s.nodeLimit().Duration)
 		v, err := n.values.Get(read, name)
 		cancel()
 		if err != nil {
