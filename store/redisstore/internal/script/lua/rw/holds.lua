@@ -34,9 +34,10 @@ local function timeoutKey(l, field, n)
 end
 
 -- ifAllowed runs a command that the ACL may deny. It returns nil if the command fails. Asking
--- first, which needs Redis 7, keeps the denials out of the server's ACL log.
+-- first, which needs Redis 7, keeps the denials out of the server's ACL log. The question
+-- raises an error if the command has been renamed.
 local function ifAllowed(...)
-  if not redis.acl_check_cmd or redis.acl_check_cmd(...) then
+  if not redis.acl_check_cmd or select(2, pcall(redis.acl_check_cmd, ...)) == true then
     local reply = redis.pcall(...)
     if type(reply) ~= 'table' or not reply.err then
       return reply

@@ -16,7 +16,10 @@ local timeout = tag .. ':' .. owner .. ':rwlock_timeout:1'
 if not known then
   local allows = redis.acl_check_cmd
   known = { usable = publishMode ~= 'SPUBLISH PUBLISH' and not plusOne }
-  known.usable = known.usable and (not allows or allows('DEL', timeout) and allows(publishMode, 'redisson_rwlock:' .. tag, '0'))
+  if known.usable and allows then -- it raises an error for a renamed command
+    known.usable = select(2, pcall(allows, 'DEL', timeout)) == true
+      and select(2, pcall(allows, publishMode, 'redisson_rwlock:' .. tag, '0')) == true
+  end
 end
 
 -- Count the readers. The count stays nil if this is not a usual case.
