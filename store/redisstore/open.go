@@ -115,6 +115,7 @@ func openQuorum(ctx context.Context, config redisurl.Config, o Options) (*holdfa
 		Names:        config.Addrs,
 		MaxTTL:       config.Params.MaxTTL,
 		NoQuarantine: config.Params.NoQuarantine,
+		DialTimeout:  config.Redis.DialTimeout,
 		Client:       o.Client,
 	})
 	if err != nil {

@@ -4,10 +4,14 @@ package dial
 import (
 	"cmp"
 	"context"
+	"net"
+	"sync"
 	"time"
 
 	"github.com/redis/go-redis/v9"
 	"github.com/redis/go-redis/v9/maintnotifications"
+
+	"github.com/holdfast-go/holdfast/store/internal/hosts"
 )
 
 // DefaultTimeout is the default of holdfast.Options.Timeout.
@@ -26,7 +30,7 @@ const clusterReloadInterval = time.Second
 func NewClient(o *redis.Options, timeout time.Duration) *redis.Client {
 	ApplyDefaults(o, timeout)
 	c := redis.NewClient(o)
-	c.AddHook(helloHook{o.TLSConfig != nil})
+	c.AddHook(newHelloHook(c))
 	return c
 }
 
@@ -41,6 +45,10 @@ type Sentinels struct {
 // dial, and disconnects from a master that they have replaced.
 func NewFailoverClient(s Sentinels, o *redis.Options, timeout time.Duration) *redis.Client {
 	ApplyDefaults(o, timeout)
+	half := cmp.Or(timeout, DefaultTimeout) / 2
+	if o.DialTimeout > half && o.Dialer != nil {
+		o.Dialer = limitRedials(o.Dialer, half)
+	}
 	c := redis.NewFailoverClient(&redis.FailoverOptions{
 		MasterName: s.Master, SentinelAddrs: s.Addrs,
 		OnConnect: s.OnConnect,
@@ -51,13 +59,32 @@ func NewFailoverClient(s Sentinels, o *redis.Options, timeout time.Duration) *re
 		Protocol: o.Protocol, PipelinePoolSize: o.PipelinePoolSize, DisableIdentity: o.DisableIdentity,
 		DialTimeout: o.DialTimeout, PoolTimeout: o.PoolTimeout, WriteTimeout: o.WriteTimeout,
 		// go-redis tries an unresponsive sentinel twice before the next one. All attempts
-		// must fit in the dial timeout, or several requests in a row would fail.
-		ReadTimeout: o.DialTimeout / 4,
+		// must fit in half of the timeout, or several requests in a row would fail.
+		ReadTimeout: half / 4,
 	})
 	c.Options().ReadTimeout = o.ReadTimeout // for the master; safe because c is not in use yet
 	c.Options().OnConnect = o.OnConnect
-	c.AddHook(helloHook{o.TLSConfig != nil})
+	c.AddHook(newHelloHook(c))
 	return c
+}
+
+// limitRedials limits the dials to addresses that have been reached before. go-redis dials a
+// sentinel that has failed again before it asks the others, so a long dial_timeout would
+// delay a failover.
+func limitRedials(dial hosts.DialFunc, limit time.Duration) hosts.DialFunc {
+	var reached sync.Map
+	return func(ctx context.Context, network, addr string) (net.Conn, error) {
+		if _, ok := reached.Load(addr); ok {
+			var cancel context.CancelFunc
+			ctx, cancel = context.WithTimeout(ctx, limit)
+			defer cancel()
+		}
+		conn, err := dial(ctx, network, addr)
+		if err == nil {
+			reached.Store(addr, true)
+		}
+		return conn, err
+	}
 }
 
 // NewClusterClient returns a client for the Redis Cluster that includes addrs.
@@ -75,7 +102,7 @@ func NewClusterClient(addrs []string, o *redis.Options, timeout time.Duration) *
 		ClusterStateReloadInterval: clusterReloadInterval,
 		DisableRoutingPolicies:     true, // they would fetch the list of all commands
 	})
-	c.OnNewNode(func(node *redis.Client) { node.AddHook(helloHook{o.TLSConfig != nil}) })
+	c.OnNewNode(func(node *redis.Client) { node.AddHook(newHelloHook(node)) })
 	return c
 }
 
@@ -94,8 +121,9 @@ func ApplyDefaults(o *redis.Options, timeout time.Duration) {
 	o.MaintNotificationsConfig = &maintnotifications.Config{Mode: maintnotifications.ModeDisabled}
 
 	// The steps before sending get half of the timeout. They then fail before the
-	// context ends, so the caller learns that nothing was sent.
+	// context ends, so the caller learns that nothing was sent. A longer DialTimeout is
+	// kept: the dial then outlasts its request, and a later one gets the connection.
 	timeout = cmp.Or(timeout, DefaultTimeout)
-	o.DialTimeout, o.PoolTimeout = timeout/2, timeout/2
+	o.DialTimeout, o.PoolTimeout = max(o.DialTimeout, timeout/2), timeout/2
 	o.ReadTimeout, o.WriteTimeout = timeout+DeadlineSlack, timeout+DeadlineSlack
 }

@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"net"
+	"sync/atomic"
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/holdfast-go/holdfast/store/internal/hosts"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
 )
 
@@ -14,19 +16,30 @@ import (
 // error replies to HELLO, even those that explain why the server is closing the
 // connection. It also does not distinguish a failed HELLO from a failed request that may
 // have run.
-type helloHook struct{ tls bool }
+type helloHook struct {
+	options *redis.Options
+	greeted *atomic.Bool // a server has replied to HELLO
+}
+
+func newHelloHook(c *redis.Client) helloHook { return helloHook{c.Options(), new(atomic.Bool)} }
 
 func (h helloHook) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
 	return func(ctx context.Context, cmd redis.Cmder) error {
 		err := next(ctx, cmd)
-		if err == nil || cmd.Name() != "hello" {
+		if cmd.Name() != "hello" {
 			return err
 		}
-		var reply redis.Error
-		if errors.As(err, &reply) && !redis.HasErrorPrefix(err, "max number of clients") && !redis.HasErrorPrefix(err, "DENIED") {
-			return err // HELLO is unsupported or the password is wrong; go-redis falls back to AUTH
+		_, isReply := errors.AsType[redis.Error](err)
+		if err == nil || isReply && !redis.HasErrorPrefix(err, "max number of clients") && !redis.HasErrorPrefix(err, "DENIED") {
+			h.greeted.Store(true)
+			return err // If HELLO is unsupported or the password is wrong, go-redis falls back to AUTH.
 		}
-		return &rediserr.HelloError{Err: err, TLS: h.tls}
+		o := h.options
+		failure := &rediserr.HelloError{Err: err, TLS: o.TLSConfig != nil}
+		if !failure.TLS && !h.greeted.Load() && hosts.IsClosed(err) && o.Network != "unix" {
+			failure.NeedsTLS = hosts.ServesTLS(ctx, o.Dialer, hosts.Server{Host: o.Addr, Addr: o.Addr})
+		}
+		return failure
 	}
 }
 

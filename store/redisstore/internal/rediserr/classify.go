@@ -3,16 +3,15 @@ package rediserr
 import (
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"slices"
 	"strings"
-	"syscall"
 
 	"github.com/redis/go-redis/v9"
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/store/internal/hosts"
 )
 
 // Classify converts a go-redis error to a driver error. A request that was never sent
@@ -38,6 +37,8 @@ func timeoutSetting(err error, src Source) string {
 		return ""
 	case inHandshake, op != nil && op.Op == "dial":
 		forURL, forClient = "dial_timeout or half of "+lockerr.RequestSetting, "DialTimeout"
+	case isSentinelFailure(err):
+		forURL, forClient = "the limit for a sentinel, an eighth of "+lockerr.RequestSetting, "ReadTimeout"
 	case op == nil: // a context has ended
 		return ""
 	default:
@@ -63,8 +64,8 @@ func classify(err error, src Source) error {
 		return nil
 	case errors.Is(err, redis.ErrClosed):
 		return driver.ErrClosed
-	case strings.Contains(err.Error(), "all sentinels specified in configuration are unreachable"):
-		return classifySentinels(err, src) // go-redis uses this text for every sentinel failure
+	case isSentinelFailure(err):
+		return classifySentinels(err, src)
 	case errors.As(err, &reply):
 		return classifyReply(reply.Error(), src)
 	case errors.As(err, &op) && op.Op == "dial":
@@ -73,8 +74,8 @@ func classify(err error, src Source) error {
 		return src.wrap(driver.ErrUnavailable, err, remedy{"check the server's load", "use a Redis client with a larger PoolSize"})
 	}
 	r := tlsRemedy(err, src)
-	if duringHello && r.text == "" && (errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET)) {
-		err, r = closedError(err, hello.TLS), closedRemedy(hello.TLS, src)
+	if r.text == "" && hosts.IsClosed(err) && (duringHello || errors.As(err, &handshake)) {
+		err, r = fmt.Errorf("the new connection was closed: %w", err), closedRemedy(hello, src)
 	}
 	if duringHello || r.text != "" || errors.As(err, &handshake) {
 		return src.wrap(driver.ErrUnavailable, err, r)
@@ -82,16 +83,13 @@ func classify(err error, src Source) error {
 	return src.wrap(driver.ErrUnknown, err, remedy{})
 }
 
-// closedError describes a connection that was closed during HELLO.
-func closedError(err error, usedTLS bool) error {
-	if usedTLS {
-		return fmt.Errorf("the server closed the new connection: %w", err)
-	}
-	return fmt.Errorf("the server closed the new connection: %w (it may be a TLS port, or a proxy that has no server or rejects HELLO)", err)
-}
-
 // Is reports whether Classify converts err to the driver error kind.
 func Is(err, kind error) bool { return errors.Is(Classify(err, FromURL), kind) }
+
+// isSentinelFailure looks for the text that go-redis uses for every failure of the sentinels.
+func isSentinelFailure(err error) bool {
+	return strings.Contains(err.Error(), "all sentinels specified in configuration are unreachable")
+}
 
 // classifySentinels explains why no sentinel returned the master's address.
 func classifySentinels(err error, src Source) error {
@@ -113,6 +111,8 @@ func classifySentinels(err error, src Source) error {
 		})
 	case strings.Contains(text, "unknown command"):
 		return src.wrap(driver.ErrUnavailable, cause, remedy{text: "list the sentinels, not the servers that they monitor"})
+	case hosts.IsClosed(err):
+		return src.wrap(driver.ErrUnavailable, cause, remedy{text: "check that the sentinels and the client agree about TLS; " + hosts.ProxyHint})
 	}
 	return src.wrap(driver.ErrUnavailable, cause, remedy{text: "check that all sentinels are listed and running"})
 }

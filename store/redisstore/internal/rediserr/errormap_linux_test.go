@@ -87,8 +87,8 @@ var scenarios = map[string][]scenario{
 	"`connection refused` after the master fails": {masterDead},
 	"`connection pool timeout`":                   {exhaustedPool.wantRemedy("larger PoolSize")},
 	"`EOF` or `connection reset` on a new connection": {
-		closedDuringHello.wantRemedy("use rediss://"),
-		combine(resetDuringHello.wantRemedy("use rediss://"), resetAfterHandshake.wantRemedy("set tls_cert and tls_key")),
+		closedDuringHello.wantRemedy("a proxy or load balancer"),
+		combine(resetDuringHello.wantRemedy("a proxy or load balancer"), resetAfterHandshake.wantRemedy("set tls_cert and tls_key")),
 	},
 	"`i/o timeout` on a new connection": {stoppedServer},
 	"`TLS handshake: timed out`, `first record does not look like a TLS handshake`": {

@@ -24,8 +24,9 @@ func Invalid(format string, args ...any) error {
 // A HelloError reports that a new connection failed during HELLO, before any request
 // was sent. It has no Unwrap method because go-redis would strip the wrapper.
 type HelloError struct {
-	Err error
-	TLS bool // the connection used TLS
+	Err      error
+	TLS      bool // the connection used TLS
+	NeedsTLS bool // it did not, and the port has been found to serve TLS
 }
 
 func (e *HelloError) Error() string { return e.Err.Error() }

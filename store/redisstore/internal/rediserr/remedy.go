@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"strings"
 	"syscall"
+
+	"github.com/holdfast-go/holdfast/store/internal/hosts"
 )
 
 // A Source says how a store was configured. Remedies use the terms of that interface.
@@ -58,16 +60,22 @@ func dialRemedy(err error, src Source) remedy {
 	return remedy{text: "check that the server is up and reachable"}
 }
 
-// closedRemedy is for a connection that the server closed during HELLO.
-func closedRemedy(usedTLS bool, src Source) remedy {
-	if usedTLS { // the reset can arrive before the TLS alert that explains it
+// closedRemedy is for a connection that was closed during HELLO or, if hello is nil, during
+// the TLS handshake.
+func closedRemedy(hello *HelloError, src Source) remedy {
+	switch {
+	case hello == nil:
+		return remedy{text: "check that the port serves TLS; " + hosts.ProxyHint}
+	case hello.TLS: // the reset can arrive before the TLS alert that explains it
 		return remedy{
-			"if the server requires a client certificate, set tls_cert and tls_key",
-			"if the server requires a client certificate, set TLSConfig.Certificates",
+			"if the server requires a client certificate, set tls_cert and tls_key; " + hosts.ProxyHint,
+			"if the server requires a client certificate, set TLSConfig.Certificates; " + hosts.ProxyHint,
 		}
+	case hello.NeedsTLS:
+		_, secure := src.schemes()
+		return remedy{"the port serves TLS, so use " + secure, "the port serves TLS, so set TLSConfig"}
 	}
-	_, secure := src.schemes()
-	return remedy{"if the server requires TLS, use " + secure, "if the server requires TLS, set TLSConfig"}
+	return remedy{text: hosts.ProxyHint + " and accepts HELLO"}
 }
 
 // tlsRemedy returns the zero remedy if err is not a known TLS failure.
@@ -85,7 +93,11 @@ func tlsRemedy(err error, src Source) remedy {
 		// Without TLS, Redis reads the ClientHello as an incomplete command and waits.
 		errors.As(err, &handshake) && errors.Is(err, context.DeadlineExceeded):
 		plain, _ := src.schemes()
-		return remedy{"if the port does not serve TLS, use " + plain, "if the port does not serve TLS, remove TLSConfig"}
+		advice := "if the port does not serve TLS, "
+		if IsTimeout(err) {
+			advice = "check whether the server or a proxy hangs; " + advice
+		}
+		return remedy{advice + "use " + plain, advice + "remove TLSConfig"}
 	case errors.As(err, &authority):
 		return remedy{"set tls_ca to the server's CA certificate", "add the server's CA certificate to TLSConfig.RootCAs"}
 	case errors.As(err, &name):

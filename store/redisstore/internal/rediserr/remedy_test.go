@@ -11,7 +11,7 @@ import (
 )
 
 func TestRemedyDependsOnSource(t *testing.T) {
-	refused, closed := &net.OpError{Op: "dial", Err: syscall.ECONNREFUSED}, &HelloError{Err: io.EOF}
+	refused, closed := &net.OpError{Op: "dial", Err: syscall.ECONNREFUSED}, &HelloError{Err: io.EOF, NeedsTLS: true}
 	for _, c := range []struct {
 		err  error
 		src  Source
@@ -19,9 +19,9 @@ func TestRemedyDependsOnSource(t *testing.T) {
 	}{
 		{refused, FromURL, "check that the server is up and reachable"},
 		{refused, FromQuorumURL, ""},
-		{closed, FromURL, "if the server requires TLS, use rediss://"},
-		{closed, FromQuorumURL, "if the server requires TLS, use redlocks://"},
-		{closed, FromClient, "if the server requires TLS, set TLSConfig"},
+		{closed, FromURL, "the port serves TLS, so use rediss://"},
+		{closed, FromQuorumURL, "the port serves TLS, so use redlocks://"},
+		{closed, FromClient, "the port serves TLS, so set TLSConfig"},
 		{redis.ErrPoolTimeout, FromURL, "check the server's load"},
 	} {
 		if _, got, _ := strings.Cut(Classify(c.err, c.src).Error(), "; "); got != c.want {

@@ -71,7 +71,7 @@ func (c Config) SentinelOptions() (options []*redis.Options) {
 	}
 	for _, addr := range c.Addrs {
 		o := &redis.Options{
-			Addr: addr, TLSConfig: c.Redis.TLSConfig, Dialer: c.Redis.Dialer,
+			Addr: addr, TLSConfig: c.Redis.TLSConfig, Dialer: c.Redis.Dialer, DialTimeout: c.Redis.DialTimeout,
 			Username: c.sentinel.user, OnConnect: c.sentinel.onConnect,
 		}
 		dial.ApplyDefaults(o, c.Params.Timeout)

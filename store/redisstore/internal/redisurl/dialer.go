@@ -2,8 +2,6 @@ package redisurl
 
 import (
 	"cmp"
-	"context"
-	"net"
 
 	"github.com/holdfast-go/holdfast/internal/urlfile"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
@@ -11,7 +9,11 @@ import (
 
 // setDialer applies the TLS parameters and dial_timeout.
 func (p *parser) setDialer() error {
-	connect := new(net.Dialer).DialContext
+	d := &dial.Dialer{Timeout: p.dialTimeout}
+	// Sentinels and cluster nodes name the masters, and a replica can be a seed.
+	if p.scheme.topology == topologyServer || p.scheme.topology == topologyQuorum {
+		d.Login = p.server.current
+	}
 	if p.scheme.tls {
 		files, err := urlfile.OpenTLS(p.tls)
 		if err != nil {
@@ -20,18 +22,8 @@ func (p *parser) setDialer() error {
 		if p.scheme.topology == topologyServer { // With several hosts, the dialer sets the name.
 			files.Base.ServerName = cmp.Or(files.Base.ServerName, p.url.Hosts[0].Name)
 		}
-		connect = func(ctx context.Context, network, addr string) (net.Conn, error) {
-			return dial.TLSDialer(files.Config())(ctx, network, addr)
-		}
-		p.Redis.TLSConfig, p.Redis.Dialer = files.Base, connect
+		p.Redis.TLSConfig, d.TLS = files.Base, files.Config
 	}
-	// dial_timeout can only shorten a dial, which must fail before its request times out.
-	if timeout := p.dialTimeout; timeout > 0 {
-		p.Redis.Dialer = func(ctx context.Context, network, addr string) (net.Conn, error) {
-			ctx, cancel := context.WithTimeout(ctx, timeout)
-			defer cancel()
-			return connect(ctx, network, addr)
-		}
-	}
+	p.Redis.Dialer, p.Redis.DialTimeout = d.Dial, p.dialTimeout
 	return nil
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/store/internal/hosts"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
 )
 
@@ -74,13 +75,47 @@ func (t *Transport) locate(ctx context.Context, key string) (*Node, error) {
 		rdb, err = lookup(ctx)
 		err = t.handleError(err)
 	} else {
-		rdb, err = t.Do(ctx, lookup)
+		rdb, err = t.Do(ctx, t.hedged(lookup))
 	}
 	if err != nil {
 		return nil, rediserr.NotSent(err)
 	}
 	t.cluster.mapLoaded.Store(true)
 	return t.cluster.nodeFor(rdb.(*redis.Client)), nil
+}
+
+// maxHedges limits the concurrent loads of the slot map for one request.
+const maxHedges = 8
+
+// hedged repeats a request that loads the slot map while it has no reply. go-redis asks the
+// nodes one at a time in random order, so a silent one can take the request's whole time.
+func (t *Transport) hedged(load Request) Request {
+	if t.config.Source == rediserr.FromClient { // Close could not end the other loads.
+		return load
+	}
+	return func(ctx context.Context) (any, error) {
+		type result struct {
+			value any
+			err   error
+		}
+		results := make(chan result, maxHedges)
+		for range maxHedges {
+			started := t.tasks.Go(func() {
+				value, err := load(ctx)
+				results <- result{value, err}
+			})
+			if !started {
+				return nil, driver.ErrClosed
+			}
+			select {
+			case r := <-results:
+				return r.value, r.err
+			case <-time.After(hosts.Stagger):
+			}
+		}
+		r := <-results
+		return r.value, r.err
+	}
 }
 
 // A Master is a server as the doctor addresses it.
@@ -109,7 +144,7 @@ func (t *Transport) Masters(ctx context.Context, timeout time.Duration) (masters
 func (t *Transport) clusterMasters(ctx context.Context, timeout time.Duration) ([]*redis.Client, error) {
 	var value any
 	err := lockerr.Request(timeout).Do(ctx, func(ctx context.Context) (err error) {
-		value, err = t.Do(ctx, func(ctx context.Context) (any, error) { return listMasters(ctx, t.cluster.client) })
+		value, err = t.Do(ctx, t.hedged(func(ctx context.Context) (any, error) { return listMasters(ctx, t.cluster.client) }))
 		return err
 	})
 	masters, _ := value.([]*redis.Client)
