@@ -49,12 +49,15 @@ func (r *runner) acquire(ctx context.Context) (g grant, err error) {
 	return g, err
 }
 
-// retry starts the wait and calls attempt with a timeout for opening the store. The
-// library does not retry a store that has never replied, so retry does that for the
-// duration of --wait. It also retries if the store or this machine is only busy.
+// retry starts the wait and calls attempt with a timeout for opening the store, or 0
+// without --wait. The library does not retry a store that has never replied, so retry does
+// that for the duration of --wait. It also retries if the store or this machine is only busy.
 func (r *runner) retry(ctx context.Context, attempt func(timeout time.Duration) error) error {
 	r.start = time.Now()
-	timeout := openTimeout
+	var timeout time.Duration
+	if r.flags.wait > 0 {
+		timeout = max(r.flags.wait, minOpenTime)
+	}
 	for failures := 1; ; failures++ {
 		err := attempt(timeout)
 		if isBusy(err) && r.outwaitsBusyStore() && ctx.Err() == nil {
@@ -114,8 +117,11 @@ func (r *runner) open(ctx context.Context, timeout time.Duration) error {
 	if r.store != nil {
 		return nil
 	}
-	ctx, cancel := openLimit(timeout).Context(ctx)
-	defer cancel()
+	if timeout > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = lockerr.Limit{Duration: timeout, Setting: "the limit for opening the store, which follows from --wait"}.Context(ctx)
+		defer cancel()
+	}
 	// A nested run may only read, which a store that cannot grant locks still allows.
 	mayBorrow := slices.ContainsFunc(r.held, func(o outerLock) bool { return slices.Contains(r.cursor.names, o.Name) })
 	o := holdfast.Options{Label: r.label(), Observer: r.observe, NoPing: mayBorrow}

@@ -6,18 +6,14 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/cli/exit"
 	"github.com/holdfast-go/holdfast/internal/cli/output"
-	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
 )
-
-const diagnoseTimeout = 30 * time.Second
 
 func newDoctorCmd(out *output.Printer) *cobra.Command {
 	in := &inspector{out: out}
@@ -77,8 +73,6 @@ func (in *inspector) printFindings(findings []holdfast.Finding) error {
 }
 
 func (in *inspector) runChecks(ctx context.Context) (findings []holdfast.Finding, err error) {
-	ctx, cancel := lockerr.Limit{Duration: diagnoseTimeout, Setting: "the fixed limit of doctor"}.Context(ctx)
-	defer cancel()
 	err = in.withStore(ctx, func() error {
 		findings, err = in.store.client.Diagnose(ctx)
 		return err

@@ -2,11 +2,12 @@ package cli
 
 import (
 	"context"
+	"errors"
+	"strings"
 	"time"
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/cli/output"
-	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
 	_ "github.com/holdfast-go/holdfast/store/etcdstore"     // etcd:
 	_ "github.com/holdfast-go/holdfast/store/memstore"      // memory:
@@ -22,14 +23,10 @@ const (
 	defaultStore = "sqlite:"
 	systemStore  = "sqlite:?system=true"
 
-	openTimeout  = 5 * time.Second // for the store's first reply
-	busyTimeout  = time.Minute     // instead, for a run whose SQLite store or machine is busy
+	minOpenTime  = 5 * time.Second // for the store's first reply, however short --wait is
+	busyTimeout  = time.Minute     // for a run whose SQLite store or machine is busy
 	closeTimeout = 3 * time.Second // for closing, and for other requests just before exit
 )
-
-func openLimit(d time.Duration) lockerr.Limit {
-	return lockerr.Limit{Duration: d, Setting: "the command's limit for opening the store"}
-}
 
 // store is an open store and its description for messages.
 type store struct {
@@ -40,7 +37,8 @@ type store struct {
 }
 
 // openStore connects to the store. It leaves the warnings for the caller to print,
-// so that a nested run does not repeat those of the outer run.
+// so that a nested run does not repeat those of the outer run. It sets no time limit:
+// each store ends its Ping as the URL says.
 func openStore(ctx context.Context, f *storeFlags, out *output.Printer, o holdfast.Options) (*store, error) {
 	url := f.url()
 	s := &store{displayURL: storeurl.Display(url)}
@@ -48,8 +46,6 @@ func openStore(ctx context.Context, f *storeFlags, out *output.Printer, o holdfa
 	if storeurl.HasPassword(url) {
 		f.warnAboutPassword(out)
 	}
-	ctx, cancel := openLimit(openTimeout).Context(ctx)
-	defer cancel()
 	if o.Observer == nil {
 		o.Observer = newObserver(out)
 	}
@@ -58,7 +54,26 @@ func openStore(ctx context.Context, f *storeFlags, out *output.Printer, o holdfa
 		return nil, err
 	}
 	s.client, s.scope = client, embeddedScope(url)
+	if o.NoPing && mayConnectSlowly(url) {
+		// Only Ping waits for a connection beyond the timeout of a request. A store that replies
+		// but cannot grant locks can still be inspected.
+		if err := client.Ping(ctx); errors.Is(err, holdfast.ErrUnavailable) && !errors.Is(err, holdfast.ErrNoQuorum) {
+			s.close()
+			return nil, err
+		}
+	}
 	return s, nil
+}
+
+// mayConnectSlowly reports whether url lets connecting outlast a request: it has a limit of
+// its own for that, or several hosts to try in turn.
+func mayConnectSlowly(url string) bool {
+	u, err := storeurl.ParseServer(url)
+	if err != nil {
+		return false
+	}
+	inTurn := len(u.Hosts) > 1 && !strings.HasPrefix(u.Scheme, "redlock")
+	return inTurn || u.Has("connect_timeout") || u.Has("dial_timeout")
 }
 
 func (s *store) printWarnings(out *output.Printer) {
