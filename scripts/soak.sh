@@ -67,7 +67,7 @@ run_area() {
     schedulers) try_install "${STORE_SERVERS[@]}" && gotest "${flags[@]}" ./scheduler/... ;;
     packages) try_install git make dpkg rpm man && gotest "${flags[@]}" ./test/packages ;;
     cases) try_install_servers && gotest "${flags[@]}" ./test/cases/... ;;
-    network) try_install "${STORE_SERVERS[@]}" && gotest "${flags[@]}" ./test/network ;;
+    network) try_install "${STORE_SERVERS[@]}" && gotest "${flags[@]}" ./test/network ./test/connect ;;
     compat) try_install git "${STORE_SERVERS[@]}" && gotest "${flags[@]}" -parallel 8 ./test/compat/... ;;
     interop) try_install redis-server zookeeper etcd etcdctl python3 node npm javac mvn faketime && (cd interop && gotest "${flags[@]}" -parallel 8 ./...) ;;
     bench) try_install "${STORE_SERVERS[@]}" javac mvn && (cd bench && gotest "${flags[@]}" ./...) ;;

@@ -1,0 +1,130 @@
+//go:build unix
+
+package connect
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"net"
+	"net/url"
+	"strings"
+	"testing"
+	"time"
+
+	"go.uber.org/goleak"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/testutil/dnstest"
+	"github.com/holdfast-go/holdfast/internal/testutil/etcdtest"
+	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
+	_ "github.com/holdfast-go/holdfast/store/etcdstore"
+	_ "github.com/holdfast-go/holdfast/store/redisstore"
+	_ "github.com/holdfast-go/holdfast/store/zkstore"
+)
+
+func TestMain(m *testing.M) {
+	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction(servertest.ProcessGoroutine))
+}
+
+// A starter returns the URL of one server.
+type starter func(testing.TB) string
+
+// plainStores gains ZooKeeper, which is slow to start, in the soak.
+var plainStores = map[string]starter{
+	"etcd":  func(tb testing.TB) string { return etcdtest.Shared(tb).URL(tb) },
+	"redis": func(tb testing.TB) string { return redistest.Shared(tb).URL() },
+}
+
+// ensembles returns the plainStores whose URL can list several hosts.
+func ensembles() map[string]starter {
+	stores := maps.Clone(plainStores)
+	delete(stores, "redis")
+	return stores
+}
+
+func each(t *testing.T, stores map[string]starter, test func(t *testing.T, url string)) {
+	t.Parallel()
+	for name, start := range stores {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			test(t, start(t))
+		})
+	}
+}
+
+func addrOf(t *testing.T, raw string) string {
+	u, err := url.Parse(raw)
+	servertest.Check(t, err)
+	return u.Host
+}
+
+// byName returns the URL with a name that has n addresses for its server.
+func byName(t *testing.T, url string, n int) (string, []*servertest.Link) {
+	var targets []string
+	for range n {
+		targets = append(targets, addrOf(t, url))
+	}
+	host, links := dnstest.Host(t, targets...)
+	return servertest.WithAddr(t, url, host), links
+}
+
+func withParam(url, param string) string {
+	if strings.Contains(url, "?") {
+		return url + "&" + param
+	}
+	return url + "?" + param
+}
+
+func open(t *testing.T, url string, o *holdfast.Options) *holdfast.Client {
+	t.Helper()
+	c, err := holdfast.Open(t.Context(), url, o)
+	servertest.Check(t, err)
+	t.Cleanup(func() {
+		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+		defer cancel()
+		c.Close(ctx)
+	})
+	return c
+}
+
+func lockOnce(t *testing.T, c *holdfast.Client) error {
+	l, err := c.Mutex(servertest.Name(), nil).TryLock(t.Context())
+	if err != nil {
+		return err
+	}
+	return l.Unlock()
+}
+
+// wantFailure checks that Open fails, and that its error has one text and none of the others.
+func wantFailure(t *testing.T, url, want string, unwanted ...string) {
+	t.Helper()
+	_, err := holdfast.Open(t.Context(), url, nil)
+	t.Log(err)
+	if err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("got %v, want an error with %q", err, want)
+	}
+	for _, text := range unwanted {
+		if strings.Contains(fmt.Sprint(err), text) {
+			t.Errorf("got %v, want an error without %q", err, text)
+		}
+	}
+}
+
+// closingProxy returns the address of a TCP proxy that has no server.
+func closingProxy(t *testing.T) string {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	servertest.Check(t, err)
+	t.Cleanup(func() { l.Close() })
+	go func() {
+		for {
+			conn, err := l.Accept()
+			if err != nil {
+				return
+			}
+			conn.Close()
+		}
+	}()
+	return l.Addr().String()
+}
