@@ -12,6 +12,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/store/internal/hosts"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
 )
 
@@ -125,7 +126,7 @@ func classifyFailure(err error) (remedy string, class error) {
 	case netErr != nil && netErr.Op == "dial":
 		return "check the address and that the server is running", driver.ErrUnavailable
 	case notSent && errors.Is(err, mysql.ErrInvalidConn):
-		return "the connection was closed during the login; if this address is a proxy or a tunnel, check that it reaches the server", driver.ErrUnavailable
+		return "the connection was closed during the login; " + hosts.ProxyHint, driver.ErrUnavailable
 	case notSent && errors.Is(err, context.DeadlineExceeded):
 		return "check that MySQL answers at this address", driver.ErrUnavailable
 	case notSent, errors.Is(err, sqldriver.ErrBadConn):

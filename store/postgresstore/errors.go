@@ -9,12 +9,12 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"syscall"
 
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/store/internal/hosts"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
 )
 
@@ -142,8 +142,8 @@ func classify(err error, sent bool) error {
 		remedy = "enable TLS on the server, or change sslmode"
 	case code == "" && !sent && otherProtocol.MatchString(err.Error()):
 		return fmt.Errorf("%w: the server's reply is not PostgreSQL's protocol; check the port and the URL's scheme", driver.ErrUnavailable)
-	case code == "" && !sent && (errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, syscall.ECONNRESET)):
-		kind, remedy = driver.ErrUnavailable, "the connection was closed during the login; if this address is a proxy or a tunnel, check that it reaches the server"
+	case code == "" && !sent && (hosts.IsClosed(err) || errors.Is(err, io.ErrUnexpectedEOF)):
+		kind, remedy = driver.ErrUnavailable, "the connection was closed during the login; "+hosts.ProxyHint
 	case code == "", is("08", "40", "57", "58", "XX"): // The connection or the server failed.
 		if kind = driver.ErrUnavailable; sent {
 			kind = driver.ErrUnknown
