@@ -123,10 +123,10 @@ func classifyFailure(err error) (remedy string, class error) {
 		errors.Is(err, mysql.ErrOldPassword), errors.Is(err, mysql.ErrUnknownPlugin),
 		notSent && number != 0 && number != 1053 && number != 1927: // not a shutdown
 		return "", driver.ErrRefused
+	case notSent && (errors.Is(err, mysql.ErrInvalidConn) || hosts.IsClosed(err)):
+		return "the connection was closed during the login; " + hosts.ProxyHint, driver.ErrUnavailable
 	case netErr != nil && netErr.Op == "dial":
 		return "check the address and that the server is running", driver.ErrUnavailable
-	case notSent && errors.Is(err, mysql.ErrInvalidConn):
-		return "the connection was closed during the login; " + hosts.ProxyHint, driver.ErrUnavailable
 	case notSent && errors.Is(err, context.DeadlineExceeded):
 		return "check that MySQL answers at this address", driver.ErrUnavailable
 	case notSent, errors.Is(err, sqldriver.ErrBadConn):
