@@ -147,12 +147,12 @@ func startWaiters(t *testing.T, n, names int) *waiterGroup {
 	return g
 }
 
-// settle waits until no command has been sent for longer than the delay of a registry
-// write. It returns the commands sent in the meantime.
+// settle waits until only refreshes have been sent for longer than the delay of a registry
+// write. It returns the other commands sent in the meantime.
 func (g *waiterGroup) settle() (commands []string) {
 	testutil.Eventually(g, "the clients are idle", func() bool {
 		time.Sleep(1500 * time.Millisecond)
-		recent := sentCommands(g.m)
+		recent := slices.DeleteFunc(sentCommands(g.m), func(c string) bool { return c == "refresh" })
 		commands = append(commands, recent...)
 		return len(recent) == 0
 	})
@@ -173,16 +173,17 @@ func (g *waiterGroup) subscribers() int {
 }
 
 // checkIdle checks that for d each client sends only its periodic commands: a registry
-// write, a ticket refresh and a pub/sub ping every ten seconds.
+// write and a pub/sub ping every ten seconds. The one that waits also refreshes its tickets
+// each second.
 func (g *waiterGroup) checkIdle(d time.Duration, clients int) {
 	g.Helper()
 	start := time.Now()
 	time.Sleep(d)
 	got := sentCommands(g.m)
 	limit, counts := maxPeriodic(time.Since(start))*clients, countByName(got)
-	refreshes := counts["evalsha"] + counts["eval"]
-	if counts["record"] > limit || counts["ping"] > limit || refreshes > limit || counts["record"]+counts["ping"]+refreshes < len(got) {
-		g.Errorf("within %v, %d clients sent %q; want a registry write, a refresh and a ping every ten seconds", d, clients, got)
+	refreshes, maxRefreshes := counts["refresh"], min(clients, 1)*int(time.Since(start)/time.Second+1)
+	if counts["record"] > limit || counts["ping"] > limit || refreshes > maxRefreshes || counts["record"]+counts["ping"]+refreshes < len(got) {
+		g.Errorf("within %v, %d clients sent %q; want a refresh each second, and a registry write and a ping every ten", d, clients, got)
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 	"github.com/holdfast-go/holdfast/store/redisstore"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/testhook"
 )
 
@@ -31,10 +32,17 @@ func sentCommands(m *redistest.Monitor) (commands []string) {
 			continue
 		case strings.HasPrefix(name, "eval") && strings.Contains(strings.Join(c.Args, " "), "{hf:clients}:"):
 			name = "record"
+		case isRefresh(c):
+			name = "refresh"
 		}
 		commands = append(commands, name)
 	}
 	return commands
+}
+
+// isRefresh reports whether c is the request with which a client keeps its tickets each second.
+func isRefresh(c redistest.Command) bool {
+	return len(c.Args) > 1 && (c.Args[1] == script.Refresh.SHA || c.Args[1] == script.Refresh.Text)
 }
 
 // TestCommandsPerLock checks that Lock and Unlock send one command each. On a server that

@@ -64,13 +64,13 @@ func (e *testEnv) subscriberIDs() (ids string) {
 	return ids
 }
 
-// waitNoPolling waits for a second in which no script runs.
+// waitNoPolling waits for a second in which a waiter only refreshes its ticket.
 func (e *testEnv) waitNoPolling() {
 	e.Helper()
+	m := e.Monitor()
 	testutil.Eventually(e, "polling stops", func() bool {
-		e.ResetCommands()
 		time.Sleep(time.Second)
-		return e.Commands()["evalsha"] == 0
+		return !slices.Contains(sentCommands(m), "evalsha")
 	})
 }
 
@@ -112,7 +112,7 @@ func TestRevocationChannelDenied(t *testing.T) {
 	testutil.Eventually(e, "the client without channel permissions has polled six times", func() bool {
 		for _, command := range monitor.Commands() {
 			for _, client := range []*holdfast.Client{c, poller} {
-				if command.From != "lua" && slices.ContainsFunc(command.Args, func(arg string) bool { return strings.HasPrefix(arg, client.ID()+":") }) {
+				if command.From != "lua" && !isRefresh(command) && slices.ContainsFunc(command.Args, func(arg string) bool { return strings.HasPrefix(arg, client.ID()+":") }) {
 					attempts[client.ID()]++
 				}
 			}
