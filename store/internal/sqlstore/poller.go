@@ -214,14 +214,14 @@ func (p *poller) poll(all bool) int {
 
 // pollRows returns the result of Backend.Poll by name.
 func (s *Store) pollRows(ctx context.Context, names []string) (map[string]Row, error) {
-	tokens := s.sightings.tokens(names)
+	compare := s.sightings.beforeRead(names)
 	found, err := s.backend.Poll(ctx, names)
 	rows := make(map[string]Row, len(found))
 	for _, row := range found {
 		rows[row.Name] = row
 	}
 	if err == nil {
-		s.sightings.observe(tokens, rows)
+		compare(rows)
 	}
 	return rows, err
 }

@@ -33,7 +33,6 @@ type watchedQueue struct {
 	due     time.Time              // zero for at once
 
 	semaphore bool // a waiter has asked for permits
-	intact    bool // the latest poll has found a ticket of this client
 }
 
 type queueWaiter struct {
@@ -154,9 +153,7 @@ func poll[T any](p *queuePoller, names []string, read func(context.Context, []st
 	now := time.Now()
 	for _, name := range names {
 		if q := p.queues[name]; q != nil {
-			if update(q, states[name], now); q.intact {
-				p.store.sightings.confirm(name)
-			}
+			update(q, states[name], now)
 		}
 	}
 }
@@ -183,13 +180,13 @@ func (q *watchedQueue) update(front []Ticket, now time.Time) {
 			w.wake()
 		}
 	}
-	ahead := slices.IndexFunc(front, func(t Ticket) bool { return q.waiters[t.Owner].wake != nil })
-	if q.intact = ahead >= 0; len(front) == 0 {
+	if len(front) == 0 {
 		return
 	}
 	if q.first != front[0].ID {
 		q.first, q.moved = front[0].ID, now
 	}
+	ahead := slices.IndexFunc(front, func(t Ticket) bool { return q.waiters[t.Owner].wake != nil })
 	if ahead == 0 {
 		q.waiters[front[0].Owner].wake()
 	}

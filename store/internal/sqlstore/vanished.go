@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/clock"
 )
 
 // An application's tools can drop, empty or replace the lock tables while a lock is held. The
@@ -20,39 +21,62 @@ import (
 var errVanished = errors.New("the lock tables were dropped or emptied, as by a migration; keep them in a schema of their own")
 
 const (
-	// sightingLife is how long a lock's row must still exist after it was seen held.
-	sightingLife = Retention - 10*time.Second
-	// recentCheck is how long a waiter may rely on a sign that the tables are intact. It
+	// rowLife is how long a lock's row must still exist after it was seen.
+	rowLife = Retention - 10*time.Second
+	// recentCheck is how long a waiter may rely on a row or a release that it has seen. It
 	// saves a read in each hand-off.
 	recentCheck = 50 * time.Millisecond
+	// expirySlack allows for a server's clock that is being adjusted.
+	expirySlack = 100 * time.Millisecond
 )
+
+// A mark is what a lock's row has reached. None of it goes back in one table.
+type mark struct {
+	token  int64
+	table  int64     // Row.Table
+	expiry time.Time // at the earliest; zero unless the row was Held
+}
 
 // A sighting is what the client knows about a lock for which it waits.
 type sighting struct {
+	mark
 	watchers int
+	used     time.Time     // the latest request or end of a wait
 	holder   driver.Busy   // the latest
 	ttl      time.Duration // at least that of any holder so far
-	token    int64
-	table    int64     // Row.Table
-	checked  time.Time // the latest sign that the tables are intact
-	until    time.Time // the end of holding off; zero while nothing has vanished
+	checked  time.Time     // when the client last saw the lock's row or its release
+	until    time.Time     // the end of holding off; zero while nothing has vanished
+}
+
+func (g *sighting) raise(token int64) {
+	if token > g.token {
+		g.token, g.expiry = token, time.Time{}
+	}
 }
 
 // recordLeft raises the estimate of the TTL. A holder renews after a third of it.
 func (g *sighting) recordLeft(left time.Duration) { g.ttl = max(g.ttl, left, left+left/2) }
 
-func (g *sighting) holdOff(now time.Time) {
+func (g *sighting) holdOff(until time.Time) {
 	if g.until.IsZero() {
-		g.until = now.Add(g.ttl)
+		g.until = until
 	}
 }
 
-// outdated reports whether the client can conclude nothing from the lock's row any more.
-func (g *sighting) outdated(now time.Time) bool {
+// ended reports whether no caller needs the sighting any more.
+func (g *sighting) ended(now time.Time) bool {
 	if g.until.IsZero() {
-		return now.Sub(g.checked) > sightingLife
+		return g.watchers == 0 && now.Sub(g.used) > Retention
 	}
 	return !now.Before(g.until)
+}
+
+// precedes reports whether a row that was read by now is from before m, or from another table.
+func (r Row) precedes(m mark, now time.Time) bool {
+	// The wall clock must agree, because the other one stops while this machine is suspended.
+	expiry := now.Add(r.Left).Add(expirySlack)
+	earlier := r.State == Held && expiry.Before(m.expiry) && expiry.Round(0).Before(m.expiry)
+	return r.Token < m.token || r.Token == m.token && earlier || m.table != 0 && r.Table != m.table
 }
 
 // sightings has a sighting for each name that a caller waits for, also between two waits.
@@ -86,16 +110,17 @@ func (ss *sightings) watch(name string, b *driver.Busy) (stop func(woken bool)) 
 	}
 	switch seen := b.Seen.(type) {
 	case observation:
-		g.token = max(g.token, seen.token)
+		g.raise(seen.token)
 	case behindTicket:
-		g.token = max(g.token, seen.token)
+		g.raise(seen.token)
 	}
 	g.watchers, g.holder = g.watchers+1, *b
 	g.recordLeft(b.Left)
 	return func(woken bool) {
 		ss.mu.Lock()
 		defer ss.mu.Unlock()
-		if g.watchers--; g.watchers == 0 && !woken && g.until.IsZero() && ss.byName[name] == g {
+		g.watchers, g.used = g.watchers-1, time.Now()
+		if g.watchers == 0 && !woken && g.until.IsZero() && ss.byName[name] == g {
 			delete(ss.byName, name)
 		}
 	}
@@ -104,7 +129,7 @@ func (ss *sightings) watch(name string, b *driver.Busy) (stop func(woken bool)) 
 // current returns the sighting of name, or nil. The caller holds ss.mu.
 func (ss *sightings) current(name string, now time.Time) *sighting {
 	g := ss.byName[name]
-	if g != nil && g.outdated(now) {
+	if g != nil && g.ended(now) {
 		delete(ss.byName, name)
 		return nil
 	}
@@ -124,44 +149,53 @@ func (ss *sightings) update(name string, f func(g *sighting, now time.Time)) {
 	}
 }
 
-// confirm records a sign that the tables are intact, such as a release or a ticket of this client.
+// confirm records a release, which only an intact row can have.
 func (ss *sightings) confirm(name string) {
 	ss.update(name, func(g *sighting, now time.Time) { g.checked = now })
 }
 
-// tokens returns the tokens that the rows of names have reached, for observe.
-func (ss *sightings) tokens(names []string) map[string]int64 {
-	tokens := make(map[string]int64)
+// beforeRead returns a function that compares the rows of names with their present marks. A
+// concurrent read may raise those further.
+func (ss *sightings) beforeRead(names []string) (compare func(map[string]Row)) {
+	sent, marks := time.Now(), make(map[string]mark)
 	for _, name := range names {
-		ss.update(name, func(g *sighting, _ time.Time) { tokens[name] = g.token })
+		ss.update(name, func(g *sighting, _ time.Time) { marks[name] = g.mark })
 	}
-	return tokens
+	return func(rows map[string]Row) {
+		for name, before := range marks {
+			ss.update(name, func(g *sighting, now time.Time) { g.compare(before, rows[name], sent, now) })
+		}
+	}
 }
 
-// observe compares rows with the tokens from before they were read. A token never falls, and a
-// row is kept for a while after its hold.
-func (ss *sightings) observe(tokens map[string]int64, rows map[string]Row) {
-	for name, token := range tokens {
-		ss.update(name, func(g *sighting, now time.Time) {
-			row, found := rows[name]
-			if row.Token < token || found && g.table != 0 && g.table != row.Table {
-				g.holdOff(now)
-				return
-			}
-			if g.checked = now; row.live() {
-				g.token, g.table = max(g.token, row.Token), row.Table
-				g.recordLeft(row.Left)
-			}
-		})
+func (g *sighting) compare(before mark, row Row, sent, now time.Time) {
+	missing := row.State == ""
+	switch {
+	case missing && before.token == 0:
+	case missing && now.Sub(g.checked) > rowLife:
+		// During an outage, the row may have been cleaned up after a release.
+		g.holdOff(clock.Later(before.expiry, now))
+	case missing || row.precedes(before, now):
+		g.holdOff(now.Add(g.ttl))
+	case row.live():
+		g.raise(row.Token)
+		g.recordLeft(row.Left)
+		if g.table = row.Table; row.State == Held && row.Token == g.token {
+			g.expiry = sent.Add(row.Left)
+		}
 	}
+	g.checked = now
 }
 
 // holdOffAll is called when the tables are missing.
 func (ss *sightings) holdOffAll() {
 	ss.mu.Lock()
 	defer ss.mu.Unlock()
-	for _, g := range ss.byName {
-		g.holdOff(time.Now())
+	now := time.Now()
+	for name := range ss.byName {
+		if g := ss.current(name, now); g != nil {
+			g.holdOff(now.Add(g.ttl))
+		}
 	}
 }
 
@@ -189,7 +223,9 @@ func (s *Store) lookAt(names []string) func(context.Context) error {
 // tryUnlessVanished calls try, unless a hold that the client has waited for may have vanished.
 func (s *Store) tryUnlessVanished(ctx context.Context, r driver.Request, try func() (driver.Grant, error)) (driver.Grant, error) {
 	unsure := false
-	s.sightings.update(r.Name, func(g *sighting, now time.Time) { unsure = g.until.IsZero() && now.Sub(g.checked) > recentCheck })
+	s.sightings.update(r.Name, func(g *sighting, now time.Time) {
+		g.used, unsure = now, g.until.IsZero() && now.Sub(g.checked) > recentCheck
+	})
 	if unsure {
 		if err := s.requestRows(ctx, s.lookAt([]string{r.Name})); err != nil {
 			return driver.Grant{}, beforeRequest(err)

@@ -21,6 +21,9 @@ func TestHoldingOff(t *testing.T) {
 		"no row":                        {0, true, nil, true},
 		"an older row":                  {0, true, map[string]Row{"k": {State: Free, Token: 4, Table: 1}}, true},
 		"another table":                 {0, true, map[string]Row{"k": {State: Free, Token: 6, Table: 2}}, true},
+		"an earlier expiry":             {0, true, map[string]Row{"k": {State: Held, Token: 5, Left: time.Second, Table: 1}}, true},
+		"another table after an outage": {Retention, true, map[string]Row{"k": {State: Free, Token: 6, Table: 2}}, true},
+		"a renewal":                     {0, true, map[string]Row{"k": {State: Held, Token: 5, Left: time.Hour, Table: 1}}, false},
 		"a release":                     {0, true, map[string]Row{"k": {State: Free, Token: 5, Table: 1}}, false},
 		"a cleanup during an outage":    {Retention, true, nil, false},
 		"after the caller has given up": {0, false, nil, false},
@@ -29,12 +32,12 @@ func TestHoldingOff(t *testing.T) {
 			ss := &sightings{byName: make(map[string]*sighting)}
 			names := []string{"k"}
 			stop := ss.watch("k", &driver.Busy{Left: left, Seen: observation{token: held.Token}})
-			ss.observe(ss.tokens(names), map[string]Row{"k": held})
+			ss.beforeRead(names)(map[string]Row{"k": held})
 			stop(tt.woken)
 			time.Sleep(tt.gap)
-			ss.observe(ss.tokens(names), tt.rows)
+			ss.beforeRead(names)(tt.rows)
 			time.Sleep(ttl - 1)
-			ss.observe(ss.tokens(names), tt.rows)
+			ss.beforeRead(names)(tt.rows)
 			if got := errors.As(ss.refusal("k"), new(*driver.Busy)); got != tt.holdsOff {
 				t.Errorf("%s: holding off is %v", name, got)
 			}

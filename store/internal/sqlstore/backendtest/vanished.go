@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -39,6 +40,7 @@ func VanishedTables(t *testing.T, open func() driver.Store, reset func()) {
 	}
 	holds = append(holds, Take(t, holder, "permit", 1, 1), Acquire(t, holder, driver.Mutex, "queue", time.Hour))
 	wait(PermitRequest("permit", 1, 1))
+	wait(PermitRequest("permit", 1, 1))
 	_ = TryFair(t, holder, "queue") // The waiter is second.
 	wait(FairRequest("queue"))
 	time.Sleep(100 * time.Millisecond) // for the first poll, without which a table has no identity
@@ -47,6 +49,7 @@ func VanishedTables(t *testing.T, open func() driver.Store, reset func()) {
 	for range waits {
 		<-woken
 	}
+	slices.Reverse(waits) // A waiter further back must find out by itself.
 	for _, r := range waits {
 		_, err := waiter.Try(ctx, r)
 		if b, ok := errors.AsType[*driver.Busy](err); !ok || b.Left < time.Hour {
