@@ -3,6 +3,7 @@ package holdfast
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
@@ -132,6 +133,8 @@ func (l *Latch) wait(ctx context.Context) error {
 			return closed
 		case err != nil:
 			return explainWait(caller, l.name, wait, err)
+		case first.Version != 0 && r.Version == 0: // An open latch keeps its record for an hour.
+			return fmt.Errorf("%w: the latch has vanished from the store while it was closed, as when its tables are dropped", ErrUnknown)
 		case r.Count == 0 || r.Round != 0 && r.Round != first.Round:
 			return nil
 		}

@@ -4,7 +4,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/pgtest"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore/backendtest"
 )
@@ -24,6 +26,18 @@ func TestWaitersHoldOffWhenTablesVanish(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestVanishedLatchDoesNotOpen(t *testing.T) {
+	t.Parallel()
+	p := shared(t)
+	latch := p.client().Latch("k", nil)
+	_, err := latch.Set(t.Context(), 1)
+	check(t, err)
+	done := async(func() error { return latch.Wait(t.Context()) })
+	p.await("SELECT count(*) > 0 FROM pg_stat_activity WHERE usename = user AND query LIKE 'LISTEN%'")
+	p.exec("DROP TABLE holdfast_locks_values")
+	wantError(t, testutil.Receive(t, "the error", done), holdfast.ErrUnknown, "vanished")
 }
 
 func TestSchemaIsCreatedUnlessItMayBeASlip(t *testing.T) {
