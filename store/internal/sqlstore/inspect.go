@@ -12,6 +12,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/backoff"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
 // Attach implements driver.Host. Each grant stores the client's description as a query
@@ -38,13 +39,26 @@ func clientInfo(owner, description string) (info driver.ClientInfo) {
 	return info
 }
 
-// requestRows calls f unless the tables are missing, and again after a conflict.
+// requestRows calls f unless the tables are missing, and repeats it as requestPatiently does.
 func (s *Store) requestRows(ctx context.Context, f func(context.Context) error) error {
+	return s.requestPatiently(ctx, maxRefusals, s.ifTablesExist(f))
+}
+
+func (s *Store) ifTablesExist(f func(context.Context) error) func(context.Context) error {
+	return func(ctx context.Context) error {
+		return ignoreNoTable(s.withTables(ctx, createNothing, func() error { return f(ctx) }))
+	}
+}
+
+// maxRefusals lets an operator's request outlast a moment in which no connection is left.
+const maxRefusals = 4
+
+// requestPatiently is like request, but repeats f after a conflict, and after the given number
+// of refused connections.
+func (s *Store) requestPatiently(ctx context.Context, refusals int, f func(context.Context) error) error {
 	for failures := 1; ; failures++ {
-		err := s.request(ctx, func(ctx context.Context) error {
-			return ignoreNoTable(s.withTables(ctx, createNothing, func() error { return f(ctx) }))
-		})
-		if !errors.Is(err, ErrConflict) {
+		err := s.request(ctx, f)
+		if !errors.Is(err, ErrConflict) && (failures > refusals || !errors.Is(err, lockerr.ErrNoConnection)) {
 			return err
 		}
 		if backoff.Sleep(ctx, backoff.Delay(failures)); ctx.Err() != nil {

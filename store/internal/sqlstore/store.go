@@ -180,7 +180,7 @@ func (s *Store) orClosed(err error) error {
 
 // Ping implements driver.Pinger. It accepts a database without the tables.
 func (s *Store) Ping(ctx context.Context) error {
-	return s.request(ctx, s.backend.Ping)
+	return s.requestPatiently(ctx, maxRefusals, s.backend.Ping)
 }
 
 // Try implements driver.Store.

@@ -87,5 +87,5 @@ func (w *sweeper) finish(ctx context.Context) {
 func (s *Store) background(f func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(s.ctx, backgroundTimeout)
 	defer cancel()
-	return s.requestRows(ctx, f)
+	return s.requestPatiently(ctx, 0, s.ifTablesExist(f))
 }
