@@ -70,13 +70,14 @@ type scarcity struct {
 	store    *Store
 	declared atomic.Bool // until has been set
 	crowded  atomic.Bool
+	trying   atomic.Int32 // calls of Try, which may be about to record a hold
 
 	mu       sync.Mutex // guards the fields below
 	waits    int
 	counting bool // the goroutine is running
 	until    time.Time
 	origin   time.Time // of the ticks, which differs between clients
-	skipped  int
+	skipped  int       // ticks between two polls; doubled by a refusal, and halved by any other result
 	idle     *time.Timer
 }
 
@@ -156,8 +157,10 @@ func (c *scarcity) recordRequest(err error) {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.skipped /= 2; refused {
-		c.skipped = min(4*c.skipped+1+rand.N(2), maxSkipped)
+	if refused {
+		c.skipped = min(2*c.skipped+1+rand.N(2), maxSkipped)
+	} else {
+		c.skipped /= 2
 	}
 	if c.idle == nil {
 		c.idle = time.AfterFunc(idleDelay, func() { c.store.start(c.disconnect) })
@@ -167,6 +170,12 @@ func (c *scarcity) recordRequest(err error) {
 
 func (c *scarcity) disconnect() {
 	if len(c.store.slots) > 0 { // That request starts the timer again.
+		return
+	}
+	if c.trying.Load() > 0 {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.idle.Reset(idleDelay)
 		return
 	}
 	keep := 0

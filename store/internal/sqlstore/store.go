@@ -202,6 +202,8 @@ func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 	if r.NotAfter.IsZero() {
 		r.NotAfter = sent.Add(Retention)
 	}
+	s.scarcity.trying.Add(1)
+	defer s.scarcity.trying.Add(-1)
 	return s.tryUnlessVanished(ctx, r, func() (driver.Grant, error) {
 		if r.Fair || r.Kind == driver.Permit {
 			return s.tryFair(ctx, r, sent)
