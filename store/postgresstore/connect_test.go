@@ -1,6 +1,7 @@
 package postgresstore
 
 import (
+	"context"
 	"strings"
 	"testing"
 	"time"
@@ -15,9 +16,18 @@ func TestConnectTimeoutAppliesToEachHost(t *testing.T) {
 	t.Parallel()
 	addr, first, second := pgtest.Shared(t).Addr(), servertest.Silent(t, "127.0.0.1:0"), servertest.Silent(t, "127.0.0.1:0")
 	url := shared(t).url() + "&connect_timeout=2"
-	c, err := holdfast.Open(t.Context(), strings.Replace(url, addr, first+","+second+","+addr, 1), nil)
+	config, table, err := parseURL(strings.Replace(url, addr, first+","+second+","+addr, 1))
 	check(t, err)
-	check(t, c.Close(t.Context()))
+	db, err := openPool(config.Config)
+	check(t, err)
+	s := place{TB: t}.adopt(newStore(db, table, 3*time.Second, true), nil)
+	check(t, s.Ping(t.Context()))
+
+	db.CloseIdle(0)
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second) // less than the silent hosts take
+	defer cancel()
+	_, err = s.Inspect(ctx, "")
+	check(t, err)
 }
 
 func TestSilentHostNamesTheLimit(t *testing.T) {

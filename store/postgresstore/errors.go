@@ -24,6 +24,7 @@ const (
 	noPreparedStatement   = "26000"
 	invalidSchema         = "3F000"
 	insufficientPrivilege = "42501"
+	tooManyConnections    = "53300"
 	limitExceeded         = "54000"
 )
 
@@ -130,7 +131,7 @@ func classify(err error, sent bool) error {
 		kind, remedy = driver.ErrCorrupt, "lower the token that has reached 2^53"
 	case is("53100"):
 		kind, remedy = fmt.Errorf("%w %w", driver.ErrRefused, driver.ErrFull), "free disk space on the server"
-	case is("53300"):
+	case is(tooManyConnections):
 		kind, remedy = errNoConnection, "raise the connection limit, or connect through a pooler"
 	case fromPooler(err) && strings.HasPrefix(describe(err), "no more connections"):
 		kind, remedy = errNoConnection, "raise the pooler's limit"

@@ -38,6 +38,7 @@ type database interface {
 type poolDatabase struct {
 	sessions
 	pool       *pgxpool.Pool
+	silent     silentHosts
 	disconnect context.CancelFunc // closes all sockets; nil if the pool is the user's
 }
 
@@ -62,12 +63,19 @@ func openPool(config *pgxpool.Config) (*poolDatabase, error) {
 		}
 		return socket{c, context.AfterFunc(open, func() { c.Close() })}, nil
 	}
-	pool, err := pgxpool.NewWithConfig(open, config)
-	if err != nil {
+	d, before := &poolDatabase{disconnect: disconnect}, config.BeforeConnect
+	config.BeforeConnect = func(ctx context.Context, c *pgx.ConnConfig) error {
+		if d.silent.skip(&c.Config); before == nil {
+			return nil
+		}
+		return before(ctx, c)
+	}
+	var err error
+	if d.pool, err = pgxpool.NewWithConfig(open, config); err != nil {
 		disconnect()
 		return nil, err
 	}
-	return &poolDatabase{pool: pool, disconnect: disconnect}, nil
+	return d, nil
 }
 
 // A socket is a connection that poolDatabase.disconnect closes.
@@ -91,12 +99,21 @@ func (d *poolDatabase) Close() {
 	}
 }
 
+func (d *poolDatabase) acquire(ctx context.Context) (*pgxpool.Conn, error) {
+	c, err := d.pool.Acquire(ctx)
+	if errors.Is(err, errSkipped) && sqlState(err) != tooManyConnections {
+		d.silent.addrs.Clear()
+		return d.pool.Acquire(ctx)
+	}
+	return c, err
+}
+
 func (d *poolDatabase) connect(ctx context.Context) error {
 	if !d.OwnsPool() || d.pool.Stat().TotalConns() > d.pool.Stat().ConstructingConns() {
 		return nil
 	}
 	start := time.Now()
-	c, err := d.pool.Acquire(ctx)
+	c, err := d.acquire(ctx)
 	if err == nil {
 		c.Release()
 		return nil
@@ -120,7 +137,7 @@ func (d *poolDatabase) CloseIdle(keep int) {
 }
 
 func (d *poolDatabase) query(ctx context.Context, st statement, args ...string) ([]record, error) {
-	c, err := d.pool.Acquire(ctx)
+	c, err := d.acquire(ctx)
 	if err != nil {
 		if stat := d.pool.Stat(); ctx.Err() != nil && !d.OwnsPool() && stat.AcquiredConns() == stat.MaxConns() {
 			return nil, exhausted(int(stat.MaxConns()), err)
