@@ -92,9 +92,10 @@ func (l *Latch) Count(ctx context.Context) (int, error) {
 	return int(r.Count), wrapContext(ctx, "read latch", l.Name(), err)
 }
 
-// Wait waits until the latch is open, or has opened and was set again. It also returns if the
-// latch is deleted from the store. When ctx is done or LatchOptions.Wait has passed, it returns
-// a [*HeldError] that has the count and matches the context's error.
+// Wait waits until the latch is open, or has opened and was set again. If the store loses the
+// closed latch, Wait returns [ErrUnknown], except on Redis, where a lost latch looks open.
+// When ctx is done or LatchOptions.Wait has passed, it returns a [*HeldError] that has the
+// count and matches the context's error.
 func (l *Latch) Wait(ctx context.Context) error {
 	err := l.check(ctx)
 	if err == nil {

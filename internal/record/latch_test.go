@@ -155,8 +155,9 @@ func TestLatchWaiterNeedsNoNotification(t *testing.T) {
 			w := e.start(deaf.Latch("k", nil).Wait)
 			settle()
 			open(e, l)
-			if time.Sleep(record.PollInterval); !w.returned() || w.err != nil {
-				e.Errorf("%s: the waiter has not returned nil", name)
+			want := map[string]error{"deleted": holdfast.ErrUnknown}[name]
+			if time.Sleep(record.PollInterval); !w.returned() || !errors.Is(w.err, want) {
+				e.Errorf("%s: the waiter has not returned %v", name, want)
 			}
 		})
 	}
