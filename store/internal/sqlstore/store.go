@@ -31,6 +31,7 @@ type Store struct {
 
 	holds     holdSet
 	sightings sightings
+	looks     batcher // at the rows of sightings
 	scarcity  scarcity
 
 	// These serve fair requests.
@@ -82,6 +83,7 @@ func New(b Backend, p driver.Profile) *Store {
 	s.poller = poller{store: s, waiters: make(map[string][]*waiter), values: make(map[string][]*valueWaiter), added: make(chan struct{}, 1)}
 	s.sweeper.store, s.scarcity.store = s, s
 	s.holds.expiries, s.sightings.byName = make(map[holdKey]time.Time), make(map[string]*sighting)
+	s.looks = batcher{store: s, statement: statement{run: s.lookBatch, sharedNames: true}}
 	s.queueReads = batcher{store: s, statement: statement{run: s.readQueues, sharedNames: true}}
 	s.enqueues = batcher{store: s, statement: statement{run: s.enqueueBatch, sharedNames: true}}
 	s.dequeues = batcher{store: s, statement: statement{run: s.dequeueBatch, sharedNames: true}}

@@ -220,6 +220,10 @@ func (s *Store) lookAt(names []string) func(context.Context) error {
 	}
 }
 
+func (s *Store) lookBatch(ctx context.Context, ops []*Op) error {
+	return s.ifTablesExist(s.lookAt(distinctNames(ops)))(ctx)
+}
+
 // tryUnlessVanished calls try, unless a hold that the client has waited for may have vanished.
 func (s *Store) tryUnlessVanished(ctx context.Context, r driver.Request, try func() (driver.Grant, error)) (driver.Grant, error) {
 	unsure := false
@@ -227,7 +231,7 @@ func (s *Store) tryUnlessVanished(ctx context.Context, r driver.Request, try fun
 		g.used, unsure = now, g.until.IsZero() && now.Sub(g.checked) > recentCheck
 	})
 	if unsure {
-		if err := s.requestRows(ctx, s.lookAt([]string{r.Name})); err != nil {
+		if err := s.looks.do(ctx, &call{Op: Op{Name: r.Name}}); err != nil {
 			return driver.Grant{}, beforeRequest(err)
 		}
 	}
