@@ -70,8 +70,12 @@ func (b *backend) Diagnose(ctx context.Context) ([]driver.Finding, error) {
 // writers warns of anonymous accounts and of MariaDB's role for everybody.
 func (b *backend) writers(ctx context.Context) (driver.Finding, error) {
 	var others []string
-	var account string
-	err := b.query(ctx, plain("writers", nil), func() { others = append(others, account) }, &account)
+	var account, own string
+	err := b.query(ctx, plain("writers", nil), func() {
+		if strings.ReplaceAll(account, "'", "") != own {
+			others = append(others, account)
+		}
+	}, &account, &own)
 	slices.Sort(others)
 	exposed := slices.DeleteFunc(slices.Clone(others), func(s string) bool {
 		return !strings.HasPrefix(s, "''@") && !strings.HasPrefix(s, "'PUBLIC'")
