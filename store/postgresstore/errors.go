@@ -30,7 +30,7 @@ const (
 
 const (
 	shapeRemedy    = "choose another table name"
-	connectSetting = "the limit for connecting to each address (connect_timeout, or else timeout)"
+	connectSetting = "the limit for connecting to each address (connect_timeout, or else timeout or Options.Timeout)"
 )
 
 var (
