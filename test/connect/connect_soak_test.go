@@ -134,7 +134,7 @@ func stall(t *testing.T, links ...*servertest.Link) {
 
 func TestSilentNameServerDelaysOnlyItsHost(t *testing.T) {
 	each(t, ensembles(), func(t *testing.T, url string) {
-		open(t, servertest.WithAddr(t, url, dnstest.Silent+":1,"+addrOf(t, url)), nil)
+		open(t, servertest.WithAddr(t, url, dnstest.Silent(t)+":1,"+addrOf(t, url)), nil)
 	})
 }
 

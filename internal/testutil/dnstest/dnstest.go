@@ -17,10 +17,18 @@ import (
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 )
 
-// Silent is a name whose queries get no reply.
-const Silent = "silent.test"
+var (
+	records sync.Map // from a name with a final dot to a []netip.Addr
+	silent  sync.Map // from the first label of a name to a channel that ends its silence
+)
 
-var records sync.Map // from a name with a final dot to a []netip.Addr
+// Silent returns a new name whose queries get no reply until the test ends. Go's lookups
+// outlast their callers, and would otherwise outlast the test too.
+func Silent(tb testing.TB) string {
+	label := strings.ToLower(rand.Text())
+	silent.Store(label, tb.Context().Done())
+	return label + ".test"
+}
 
 func init() {
 	net.DefaultResolver.PreferGo = true
@@ -68,9 +76,9 @@ func serve(conn net.Conn) {
 	for ; query[end] != 0; end += 1 + int(query[end]) {
 		name += string(query[end+1:][:query[end]]) + "."
 	}
-	if strings.HasPrefix(name, Silent) {
-		_, _ = io.Copy(io.Discard, conn)
-		return
+	label, _, _ := strings.Cut(name, ".")
+	if done, ok := silent.Load(label); ok {
+		<-done.(<-chan struct{})
 	}
 	reply := query[:end+5]          // the header and the question
 	reply[2], reply[3] = 0x85, 0x80 // an authoritative answer
