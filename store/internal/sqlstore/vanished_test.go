@@ -36,12 +36,12 @@ func TestHoldingOff(t *testing.T) {
 			stop(tt.woken)
 			time.Sleep(tt.gap)
 			ss.beforeRead(names)(tt.rows)
-			time.Sleep(ttl - 1)
+			time.Sleep(ttl - time.Nanosecond)
 			ss.beforeRead(names)(tt.rows)
 			if got := errors.As(ss.refusal("k"), new(*driver.Busy)); got != tt.holdsOff {
 				t.Errorf("%s: holding off is %v", name, got)
 			}
-			time.Sleep(1)
+			time.Sleep(time.Nanosecond)
 			if err := ss.refusal("k"); err != nil {
 				t.Errorf("%s: still %v after the TTL", name, err)
 			}
