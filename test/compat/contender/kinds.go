@@ -4,6 +4,7 @@ package main
 
 import (
 	"context"
+	"math/rand/v2"
 	"time"
 
 	"github.com/holdfast-go/holdfast"
@@ -26,7 +27,12 @@ func readWrite(c *holdfast.Client, ttl time.Duration, goroutine int) (lockFunc, 
 	if goroutine == 0 {
 		return rw.Lock, exclusive
 	}
-	return rw.RLock, 1
+	// Without a pause, the queue keeps its first order, in which a writer may lie between the
+	// readers of any two processes.
+	return func(ctx context.Context) (*holdfast.Lease, error) {
+		time.Sleep(rand.N(20 * time.Millisecond))
+		return rw.RLock(ctx)
+	}, 1
 }
 
 func permits(c *holdfast.Client, ttl time.Duration, goroutine int) (lockFunc, int) {
