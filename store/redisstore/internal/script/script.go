@@ -18,6 +18,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 )
 
@@ -105,8 +106,19 @@ var (
 // TokenLimit is the exclusive upper bound of tokens, as in lua/lib/counter.lua.
 const TokenLimit int64 = 9007199254739000
 
-// NewSet assembles the lock operations.
+// sets caches a Set for each Config, because assembling one takes milliseconds.
+var sets sync.Map
+
+// NewSet returns the lock operations.
 func NewSet(c Config) Set {
+	set, ok := sets.Load(c)
+	if !ok {
+		set, _ = sets.LoadOrStore(c, c.assemble())
+	}
+	return set.(Set)
+}
+
+func (c Config) assemble() Set {
 	batch := c.load("config", "batch").withSecondKey(Written)
 	batch.Pinned, batch.Grants = true, true
 	latch := func(operation string) Script {
