@@ -125,7 +125,7 @@ func doRun(ctx context.Context, start func(context.Context) (*Run, error), fn fu
 
 // mayCount returns the error of a run that did not start although its record may be stored.
 func mayCount(err error) error {
-	return fmt.Errorf("%w; the run did not start, but may count for this period, so reset it if it must not be skipped", err)
+	return fmt.Errorf("%w; %w", err, lockerr.ErrMayCount)
 }
 
 // Start is like [Once.Do], but returns the run to the caller, who must unlock it. If no run is

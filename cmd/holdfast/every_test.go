@@ -4,9 +4,12 @@ package main
 
 import (
 	"maps"
+	"strings"
 	"testing"
 
+	"github.com/holdfast-go/holdfast/internal/cli/exit"
 	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
 
 // Forty processes start together, half of them with --no-wait. One runs the job, and the
@@ -44,5 +47,19 @@ func TestEveryRunsOnce(t *testing.T) {
 				t.Errorf("the job wrote %q, want one line", got)
 			}
 		})
+	}
+}
+
+// A second attempt would take the run's own record for that of another run, and exit with 0.
+func TestEveryFailsIfItsStartIsUnconfirmed(t *testing.T) {
+	t.Parallel()
+	link := redistest.NewLink(t, redistest.Start(t, redistest.Spec{}).Addr())
+	e, url := newTestEnv(t), "redis://"+link.Addr()
+	e.holdfast("--store", url, "--every", "1h", "loads-scripts", "--", "true").start().wantExit(0)
+	link.DropReplies(`"period_ns"`)
+	run := e.holdfast("--store", url, "--every", "1h", "--ttl", "2s", "--wait", "1m", "job", "--", "echo", "ran").start()
+	run.wantExit(exit.Unavailable)
+	if out, text := run.out.String(), run.err.String(); out != "" || !strings.Contains(text, "may count for this period") {
+		t.Errorf("the run printed %q and %q", out, text)
 	}
 }

@@ -60,6 +60,9 @@ func (r *runner) retry(ctx context.Context, attempt func(timeout time.Duration) 
 	}
 	for failures := 1; ; failures++ {
 		err := attempt(timeout)
+		if errors.Is(err, lockerr.ErrMayCount) {
+			return err
+		}
 		if isBusy(err) && r.outwaitsBusyStore() && ctx.Err() == nil {
 			if errors.Is(err, lockerr.ErrNoConnection) { // This may need an operator.
 				r.observe(ctx, holdfast.Event{Kind: holdfast.AcquireFailed, Name: r.cursor.name(), Err: err})
