@@ -150,20 +150,40 @@ func (e *testEnv) showLoad(stat string) {
 	}
 }
 
+// imitateLoad shows the runs two cores and the given number of threads that want to run.
+func (e *testEnv) imitateLoad(running int) {
+	e.write("stat", fmt.Sprintf("cpu  2 0\ncpu0 1 0\ncpu1 1 0\nprocs_running %d\n", running))
+	e.showLoad(e.path("stat"))
+}
+
 // A run that is on time itself outwaits a silent server only if the machine is overloaded.
 func TestRunOutwaitsServerOnOverloadedMachine(t *testing.T) {
 	for running, code := range map[int]int{16: exit.Unavailable, 17: 0} {
-		t.Run(fmt.Sprint(running, " threads"), func(t *testing.T) {
+		t.Run(fmt.Sprint(running, " threads/opening"), func(t *testing.T) {
 			t.Parallel()
 			link := redistest.NewLink(t, redistest.Start(t, redistest.Spec{}).Addr())
 			link.HoldReplies()
 			e := newTestEnv(t)
-			e.write("stat", fmt.Sprintf("cpu  2 0\ncpu0 1 0\ncpu1 1 0\nprocs_running %d\n", running))
-			e.showLoad(e.path("stat"))
+			e.imitateLoad(running)
 			run := e.holdfast("--store", "redis://"+link.Addr(), "--no-wait", "job", "--", "true").start()
 			time.Sleep(7 * time.Second)
 			link.Resume()
 			run.wantExit(code)
+		})
+		t.Run(fmt.Sprint(running, " threads/waiting"), func(t *testing.T) {
+			t.Parallel()
+			server := redistest.Start(t, redistest.Spec{})
+			link := redistest.NewLink(t, server.Addr())
+			q := newWaitQueue(t, server.URL())
+			q.imitateLoad(running)
+			q.url = "redis://" + link.Addr()
+			q.add("true", "--ttl", "2s")
+			q.awaitWaiters()
+			link.HoldReplies()
+			time.Sleep(9 * time.Second)
+			link.Resume()
+			q.release()
+			q.runs[0].wantExit(code)
 		})
 	}
 }

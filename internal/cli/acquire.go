@@ -36,6 +36,7 @@ func (r *runner) prepare() {
 	report := newObserver(r.out)
 	r.observe = func(ctx context.Context, e holdfast.Event) {
 		r.cursor.observe(e)
+		r.brake.observe(e)
 		report(ctx, e)
 	}
 }
@@ -67,14 +68,14 @@ func (r *runner) retry(ctx context.Context, attempt func(timeout time.Duration) 
 			if errors.Is(err, lockerr.ErrNoConnection) { // This may need an operator.
 				r.observe(ctx, holdfast.Event{Kind: holdfast.AcquireFailed, Name: r.cursor.name(), Err: err})
 			}
-			backoff.Sleep(ctx, backoff.Delay(failures))
+			backoff.Sleep(ctx, retryDelay(err, failures))
 			continue
 		}
 		if !isOutage(err) || r.waitLeft() <= 0 || ctx.Err() != nil {
 			return err
 		}
 		r.observe(ctx, holdfast.Event{Kind: holdfast.AcquireFailed, Name: r.cursor.name(), Err: err})
-		backoff.Sleep(ctx, min(backoff.Delay(failures), r.waitLeft()))
+		backoff.Sleep(ctx, min(retryDelay(err, failures), r.waitLeft()/2+backoff.Delay(1), r.waitLeft()))
 		if r.waitLeft() <= 0 {
 			return err
 		}
@@ -275,7 +276,7 @@ func (r *runner) tryOrWait(ctx context.Context) (leases []*holdfast.Lease, err e
 	}
 	stop := startProgress(ctx, &progress{out: r.out, client: r.store.client, current: r.cursor.name, kind: r.flags.kindFlags, scope: r.store.scope})
 	defer stop()
-	return wait(ctx)
+	return r.brake.wait(ctx, wait)
 }
 
 // reportHeld prints the holder and returns the exit code for a held lock.

@@ -33,6 +33,7 @@ type runner struct {
 	observe func(context.Context, holdfast.Event)
 	start   time.Time // of the wait
 	cursor  cursor
+	brake   brake
 
 	periodic *holdfast.Run // with --every, once the run has started
 	job      *job          // set once the command has run under the runner's own locks

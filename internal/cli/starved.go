@@ -1,12 +1,16 @@
 package cli
 
 import (
+	"context"
 	"errors"
 	"io/fs"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/backoff"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
@@ -49,6 +53,47 @@ func measureLag(start time.Time, done <-chan struct{}) (lag time.Duration) {
 		}
 		lag += time.Since(last)
 	}
+}
+
+// retryDelay returns the pause after a number of failures, the last of which was err.
+// Starved runs pause for seconds, because their retries would keep the machine overloaded.
+func retryDelay(err error, failures int) time.Duration {
+	if errors.Is(err, errStarved) {
+		return 10 * backoff.Delay(failures+3)
+	}
+	return backoff.Delay(failures)
+}
+
+// A brake ends a wait whose request times out on an overloaded machine, so that the run can
+// pause. Unlike markStarved it has no timer, because many runs may be waiting.
+type brake struct {
+	cancel atomic.Pointer[context.CancelCauseFunc]
+}
+
+func (b *brake) observe(e holdfast.Event) {
+	if cancel := b.cancel.Load(); cancel != nil && e.Kind == holdfast.AcquireFailed && isTimeoutUnderLoad(e.Err) {
+		(*cancel)(lockerr.Matching(e.Err, errStarved))
+	}
+}
+
+func (b *brake) wait(parent context.Context, wait lockFunc) ([]*holdfast.Lease, error) {
+	ctx, cancel := context.WithCancelCause(parent)
+	defer cancel(nil)
+	b.cancel.Store(&cancel)
+	leases, err := wait(ctx)
+	switch {
+	case errors.Is(err, lockerr.ErrMayCount): // It must reach the user.
+	case errors.Is(err, context.Canceled) && errors.Is(context.Cause(ctx), errStarved):
+		return nil, context.Cause(ctx)
+	case isOutage(err) && isTimeoutUnderLoad(err):
+		return nil, lockerr.Matching(err, errStarved)
+	}
+	return leases, err
+}
+
+func isTimeoutUnderLoad(err error) bool {
+	_, timeout := errors.AsType[*lockerr.NoReplyError](err)
+	return timeout && isOverloaded(HostRoot)
 }
 
 // isOverloaded reports whether far more threads want to run than the machine has cores.
