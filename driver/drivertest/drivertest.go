@@ -71,8 +71,8 @@ type Harness struct {
 	LazyExpiry bool
 
 	// Parallel runs several cases at once, regardless of the -parallel flag, because most
-	// of their time is spent waiting. Place must be safe for concurrent use, and Restart
-	// must be nil.
+	// of their time is spent waiting. Place must be safe for concurrent use. The cases
+	// that may call Restart run alone.
 	Parallel bool
 
 	// Restart simulates a crash and restart of the backend that Place created last,
@@ -107,19 +107,22 @@ var promises = []promise{
 // Run runs the suite against a store. Each case is a subtest named promise/rule,
 // such as "expiry/renewed".
 func Run(t *testing.T, h Harness) {
-	if h.Parallel && h.Restart != nil {
-		t.Fatal("a Harness cannot have both Parallel and Restart")
-	}
 	running := make(chan struct{}, maxParallel)
-	forEach(promises, h.Parallel, func(p promise) {
+	check := func(p promise, parallel bool) {
 		t.Run(p.name, func(t *testing.T) {
-			forEach(p.rules, h.Parallel, func(r rule) {
+			forEach(p.rules, parallel, func(r rule) {
 				running <- struct{}{}
 				defer func() { <-running }()
 				t.Run(r.name, func(t *testing.T) { h.run(t, p, r) })
 			})
 		})
+	}
+	forEach(promises, h.Parallel, func(p promise) {
+		if p.name != voting.name {
+			check(p, h.Parallel)
+		}
 	})
+	check(voting, h.Parallel && h.Restart == nil) // A restart would disturb other cases.
 }
 
 // maxParallel limits the cases that run at once, and so the backend's connections.

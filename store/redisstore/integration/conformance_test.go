@@ -40,7 +40,7 @@ func conformanceWithRestart(s *redistest.Server, place func(testing.TB) func() d
 		}
 	}
 	return func(t *testing.T) {
-		drivertest.Run(t, drivertest.Harness{Place: place, Unit: 100 * time.Millisecond, Restart: restart})
+		drivertest.Run(t, drivertest.Harness{Place: place, Unit: 100 * time.Millisecond, Parallel: true, Restart: restart})
 	}
 }
 
