@@ -23,9 +23,9 @@ var errVanished = errors.New("the lock tables were dropped or emptied, as by a m
 const (
 	// rowLife is how long a lock's row must still exist after it was seen.
 	rowLife = Retention - 10*time.Second
-	// recentCheck is how long a waiter may rely on a row or a release that it has seen. It
+	// RecentCheck is how long a waiter may rely on a row or a release that it has seen. It
 	// saves a read in each hand-off.
-	recentCheck = 50 * time.Millisecond
+	RecentCheck = 50 * time.Millisecond
 	// expirySlack allows for a server's clock that is being adjusted.
 	expirySlack = 100 * time.Millisecond
 )
@@ -228,7 +228,7 @@ func (s *Store) lookBatch(ctx context.Context, ops []*Op) error {
 func (s *Store) tryUnlessVanished(ctx context.Context, r driver.Request, try func() (driver.Grant, error)) (driver.Grant, error) {
 	unsure := false
 	s.sightings.update(r.Name, func(g *sighting, now time.Time) {
-		g.used, unsure = now, g.until.IsZero() && now.Sub(g.checked) > recentCheck
+		g.used, unsure = now, g.until.IsZero() && now.Sub(g.checked) > RecentCheck
 	})
 	if unsure {
 		if err := s.looks.do(ctx, &call{Op: Op{Name: r.Name}}); err != nil {

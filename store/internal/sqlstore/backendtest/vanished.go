@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
 )
 
 // VanishedTables checks the holders and waiters of each kind when reset removes their rows. Open
@@ -21,7 +22,7 @@ func VanishedTables(t *testing.T, open func() driver.Store, reset func()) {
 	defer cancel()
 	var holds []driver.Hold
 	var waits []driver.Request
-	woken := make(chan struct{}, 10)
+	var awaits []func()
 	wait := func(r driver.Request) {
 		_, err := waiter.Try(ctx, r)
 		b, ok := errors.AsType[*driver.Busy](err)
@@ -29,10 +30,9 @@ func VanishedTables(t *testing.T, open func() driver.Store, reset func()) {
 			t.Fatalf("Try(%q) = %v, want Busy", r.Name, err)
 		}
 		waits = append(waits, r)
-		go func() {
-			_ = waiter.Wait(ctx, r, b)
-			woken <- struct{}{}
-		}()
+		woken, wake := context.WithCancel(ctx)
+		stop := waiter.(driver.Watcher).Watch(r, b, wake)
+		awaits = append(awaits, func() { <-woken.Done(); stop() })
 	}
 	for _, kind := range []driver.Kind{driver.Mutex, driver.Read, driver.Write} {
 		holds = append(holds, Acquire(t, holder, kind, fmt.Sprint(kind), time.Hour))
@@ -43,11 +43,15 @@ func VanishedTables(t *testing.T, open func() driver.Store, reset func()) {
 	wait(PermitRequest("permit", 1, 1))
 	_ = TryFair(t, holder, "queue") // The waiter is second.
 	wait(FairRequest("queue"))
-	time.Sleep(100 * time.Millisecond) // for the first poll, without which a table has no identity
+	// A table has no identity before the first poll. A request polls if no other poll is recent.
+	time.Sleep(2 * sqlstore.RecentCheck)
+	for _, r := range waits {
+		_, _ = waiter.Try(ctx, Request(driver.Mutex, r.Name, time.Second))
+	}
 
 	reset()
-	for range waits {
-		<-woken
+	for _, await := range awaits {
+		await()
 	}
 	slices.Reverse(waits) // A waiter further back must find out by itself.
 	for _, r := range waits {
