@@ -24,19 +24,20 @@ try_install() {
 }
 
 # gotest ARGUMENT... runs go test once, uncached. It prints a line for each package,
-# the output of failed tests, and the tests that lacked something.
+# the output of failed tests, and the tests that lacked something. lint.sh runs vet.
 gotest() {
   local events=$TMPDIR/events.json status=0
   "$reporter" --format pkgname --format-icons text --format-hide-empty-pkg \
-    --hide-summary skipped --jsonfile "$events" -- -count=1 "$@" || status=1
+    --hide-summary skipped --jsonfile "$events" -- -count=1 -vet=off "$@" || status=1
   "$TMPDIR/skips" <"$events" || status=1
   return $status
 }
 
 # gotest_race ARGUMENT... is gotest with the race detector, which needs a C compiler.
+# It leaves out SQLite's translated C code, which it would make several times slower.
 gotest_race() {
   if installed gcc; then
-    CGO_ENABLED=1 gotest -race "$@"
+    CGO_ENABLED=1 gotest -race -gcflags=modernc.org/{sqlite/lib,libc/...,memory}=-race=false "$@"
   else
     echo "SKIP the race detector: missing gcc"
     CGO_ENABLED=0 gotest "$@"

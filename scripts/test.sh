@@ -18,12 +18,12 @@ race=$(go list ./store/sqlitestore . ./console/... ./driver/... ./fence/... ./ho
 plain=$(go list ./... | grep -vxF "$race")
 
 # The tests of a store spend much of their time waiting for a TTL or a server.
-parallel=(-p "$(($(getconf _NPROCESSORS_ONLN) + 1))")
+parallel=(-p "$(($(getconf _NPROCESSORS_ONLN) + 2))")
 
 status=0
 # shellcheck disable=SC2086 # one word for each package
 gotest_race "${parallel[@]}" "$@" $race || status=1
 # shellcheck disable=SC2086
-gotest "$@" $plain || status=1
+gotest "${parallel[@]}" "$@" $plain || status=1
 (cd bench && gotest "$@" ./internal/page) || status=1
 exit $status
