@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"strings"
 	"time"
 
@@ -67,6 +68,8 @@ const diagnoseTime = 2 * time.Second
 // nodeFindings adds the vote check to a node's own findings. It also rewrites the
 // persistence warning, because the quarantine makes a restart safe.
 func (s *Store) nodeFindings(n *node, x protocol.NodeStatus, found []driver.Finding) []driver.Finding {
+	// A promoted replica counts as a restarted node, so it need not confirm locks.
+	found = slices.DeleteFunc(found, func(f driver.Finding) bool { return f.Check == "confirmation" })
 	for i := range found {
 		if !s.options.NoQuarantine && found[i].Check == "persistence" && found[i].Severity == driver.Warning {
 			found[i].Risk = fmt.Sprintf("A restart erases the node's locks. No second holder can start: the node does not vote for %v, and renewals then restore the locks that are still held.", s.options.MaxTTL)

@@ -2,12 +2,14 @@ package quorum_test
 
 import (
 	"errors"
+	"net"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
 
@@ -68,5 +70,23 @@ func TestRedisPersistenceFinding(t *testing.T) {
 		if strings.Contains(found[i].Risk, "No second holder") == noQuarantine {
 			t.Errorf("NoQuarantine=%v: wrong risk: %s", noQuarantine, found[i].Risk)
 		}
+	}
+}
+
+// The doctor does not advise the parameter replicas, which a quorum refuses.
+func TestRedisReplicasNeedNotConfirm(t *testing.T) {
+	t.Parallel()
+	q := newRedisQuorum(t, 3, time.Hour, redistest.Spec{})
+	c := q.client(clientConfig{})
+	q.servers[1].Kill() // so that Diagnose waits for both others
+	host, port, _ := net.SplitHostPort(q.servers[0].Addr())
+	redistest.Start(t, redistest.Spec{}).Do("REPLICAOF", host, port)
+	testutil.Eventually(t, "the replica has connected", func() bool {
+		return strings.Contains(q.servers[0].Do("INFO", "replication").(string), "slave0:")
+	})
+	found, err := c.Diagnose(q.Context())
+	q.must(err)
+	if i := slices.IndexFunc(found, func(x holdfast.Finding) bool { return x.Check == "confirmation" }); i >= 0 {
+		t.Errorf("Diagnose reports %+v", found[i])
 	}
 }

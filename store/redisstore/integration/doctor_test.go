@@ -167,7 +167,7 @@ func TestDoctorReplicas(t *testing.T) {
 		t.Errorf("with no replica required: %+v, want a warning about an isolated master", f)
 	}
 	e.applyRemedy(f)
-	if f := e.finding(store, "replicas"); f.Severity != driver.Fine || !strings.HasPrefix(f.Found, "2 of 2 are healthy; ") {
+	if f := e.finding(store, "replicas"); f.Severity != driver.Fine || f.Found != "2 of 2 are healthy" {
 		t.Errorf("with one of two replicas required: %+v, want Fine", f)
 	}
 	e.Do("CONFIG", "SET", "min-replicas-to-write", 2)
@@ -209,6 +209,7 @@ func TestDoctorFailoverReadiness(t *testing.T) {
 	ahead := "warning: the clock of replica " + g.Servers[1].Addr() + " is 1m0s ahead of its master's"
 	behind := "warning: the clock of replica " + g.Servers[2].Addr() + " is 1h0m0s behind its master's"
 	for replicas, want := range map[string]string{
+		"replicas=0": "warning: locks are granted before they are replicated",
 		"replicas=1": "fine: 1 of 2 replicas must acknowledge each lock",
 		"replicas=2": "warning: the store requires replicas=2, and the master has no spare replica",
 		"replicas=3": "critical: the store requires replicas=3, but the master has 2 healthy replicas",

@@ -97,6 +97,7 @@ func TestLaggingReplicas(t *testing.T) {
 		"warning: replica 10.0.0.9:6379 has not finished its initial sync (wait_bgsave)",
 		"warning: replica 10.0.0.6:6379 is 9.5 MB behind",
 		"warning: min-replicas-to-write is 2, and the master has no spare replica",
+		"warning: locks are granted before they are replicated",
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("got\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))

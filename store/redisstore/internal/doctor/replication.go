@@ -74,13 +74,13 @@ func (s *snapshot) checkReplicas() []driver.Finding {
 	if len(all) > 0 {
 		findings = append(findings, s.checkReplicaClocks()...)
 	}
-	if s.requiredReplicas > 0 {
+	if s.requiredReplicas > 0 || len(all) > 0 {
 		findings = append(findings, s.checkRequiredReplicas(healthy))
 	}
 	return findings
 }
 
-// checkRequiredReplicas checks that there are enough replicas for Options.Replicas.
+// checkRequiredReplicas checks Options.Replicas on a master that has or needs replicas.
 func (s *snapshot) checkRequiredReplicas(healthy int) driver.Finding {
 	f := driver.Finding{
 		Check: "confirmation", Severity: driver.Fine,
@@ -88,6 +88,11 @@ func (s *snapshot) checkRequiredReplicas(healthy int) driver.Finding {
 	}
 	fewer := []driver.Setting{{Where: "--store", Line: fmt.Sprintf("…replicas=%d", max(healthy-1, 0))}}
 	switch {
+	case s.requiredReplicas == 0:
+		f.Severity, f.Found = driver.Warning, "locks are granted before they are replicated"
+		f.Risk = "After a failover, a held lock can be granted again."
+		f.Remedy = "Check fencing tokens at the resource, or let a replica confirm each lock:"
+		f.Settings = []driver.Setting{{Where: "--store", Line: "…replicas=1"}}
 	case s.requiredReplicas > healthy:
 		f.Severity, f.Settings = driver.Critical, fewer
 		f.Found = fmt.Sprintf("the store requires replicas=%d, but the master has %s", s.requiredReplicas, plural(int64(healthy), "healthy replica"))
@@ -114,9 +119,6 @@ func (s *snapshot) checkMinReplicas(all, healthy int) driver.Finding {
 	f := driver.Finding{Check: "replicas", Severity: driver.Fine, Found: "none connected, none required"}
 	if all > 0 {
 		f.Found = fmt.Sprintf("%d of %d are healthy", healthy, all)
-		if s.requiredReplicas == 0 {
-			f.Found += "; locks are granted before they are replicated (replicas=1 waits for one replica)"
-		}
 	}
 	minReplicas, known := s.config.Int("min-replicas-to-write"), s.config["min-replicas-to-write"] != ""
 	if good, ok := s.info["min_slaves_good_slaves"]; ok && !known { // INFO has this field only if the setting is positive
