@@ -130,7 +130,8 @@ func (l *Lease) Check() error {
 //
 // On Redis and etcd, a lease that had to wait can start with a first term of one to a few seconds,
 // whatever its TTL, and is then renewed after 100 ms. That happens only if the client's
-// previous hold was briefer than 100 ms. Call [Lease.Extend] first if a step needs a later deadline.
+// previous hold was briefer than 100 ms and ended within the last few seconds. Call
+// [Lease.Extend] first if a step needs a later deadline.
 func (l *Lease) Deadline() time.Time {
 	if !l.acquired() {
 		return time.Time{}

@@ -51,9 +51,9 @@ type Engine struct {
 	requesters sync.Pool
 	lastConfig atomic.Pointer[HoldConfig]
 
-	contacted  atomic.Bool // the store has replied at least once
-	fast       atomic.Bool // the last acquire request took less than fastReply
-	briefHolds atomic.Bool // the last hold ended within briefHold
+	contacted  atomic.Bool  // the store has replied at least once
+	fast       atomic.Bool  // the last acquire request took less than fastReply
+	briefUntil atomic.Int64 // see expectsBriefHold; in Unix nanoseconds
 
 	floors tokenFloors
 

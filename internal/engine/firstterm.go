@@ -26,7 +26,7 @@ func (e *Engine) acceptsNotified(c HoldConfig) bool {
 	if c.NoRenew || c.MinHold > 0 { // they need their TTL in full
 		return false
 	}
-	return !e.hasFirstTerm(c) || e.briefHolds.Load() && e.profile.FirstTerm-c.margin(c.TTL, 0) > minFirstTerm+briefHold
+	return !e.hasFirstTerm(c) || e.expectsBriefHold() && e.profile.FirstTerm-c.margin(c.TTL, 0) > minFirstTerm+briefHold
 }
 
 // recordHoldTime notes how long a hold has lasted, as a forecast for the next one.
@@ -34,10 +34,16 @@ func (e *Engine) recordHoldTime(h *hold) {
 	if e.profile.FirstTerm == 0 {
 		return
 	}
-	if brief := e.clock.Now().Sub(h.granted) < briefHold; brief != e.briefHolds.Load() {
-		e.briefHolds.Store(brief)
+	var until int64
+	if now := e.clock.Now(); now.Sub(h.granted) < briefHold {
+		until = now.Add(e.profile.FirstTerm).UnixNano()
 	}
+	e.briefUntil.Store(until)
 }
+
+// expectsBriefHold reports whether the last hold was brief and recent. A client that locks
+// less often gains nothing from one request less.
+func (e *Engine) expectsBriefHold() bool { return e.clock.Now().UnixNano() < e.briefUntil.Load() }
 
 // startFirstTerm gives a new hold the margin of its whole TTL, and an early renewal.
 func (h *hold) startFirstTerm() {

@@ -61,18 +61,19 @@ func (e *env) handOff(c *client, o *holdfast.MutexOptions, wait time.Duration) *
 func TestOnlyBriefHoldsStartWithFirstTerm(t *testing.T) {
 	const brief = time.Millisecond
 	for name, c := range map[string]struct {
-		options       holdfast.MutexOptions
-		earlier, wait time.Duration
-		confirm       bool
+		options             holdfast.MutexOptions
+		earlier, idle, wait time.Duration
+		confirm             bool
 	}{
-		"brief":                  {earlier: brief},
-		"long TTL, short margin": {options: holdfast.MutexOptions{TTL: time.Minute, Margin: time.Second}, earlier: brief},
-		"TTL within the term":    {options: holdfast.MutexOptions{TTL: firstTerm}},
-		"first lock":             {confirm: true},
-		"after a long hold":      {earlier: time.Second, confirm: true},
-		"old request":            {earlier: brief, wait: time.Second, confirm: true},
-		"long margin":            {options: holdfast.MutexOptions{Margin: 4 * time.Second}, earlier: brief, confirm: true},
-		"NoRenew":                {options: holdfast.MutexOptions{NoRenew: true, TTL: 2 * time.Hour, Margin: time.Second}, earlier: brief, confirm: true},
+		"brief":                   {earlier: brief},
+		"long TTL, short margin":  {options: holdfast.MutexOptions{TTL: time.Minute, Margin: time.Second}, earlier: brief},
+		"TTL within the term":     {options: holdfast.MutexOptions{TTL: firstTerm}},
+		"first lock":              {confirm: true},
+		"after a long hold":       {earlier: time.Second, confirm: true},
+		"long after a brief hold": {earlier: brief, idle: firstTerm, confirm: true},
+		"old request":             {earlier: brief, wait: time.Second, confirm: true},
+		"long margin":             {options: holdfast.MutexOptions{Margin: 4 * time.Second}, earlier: brief, confirm: true},
+		"NoRenew":                 {options: holdfast.MutexOptions{NoRenew: true, TTL: 2 * time.Hour, Margin: time.Second}, earlier: brief, confirm: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, func(e *env) {
@@ -80,6 +81,7 @@ func TestOnlyBriefHoldsStartWithFirstTerm(t *testing.T) {
 				if c.earlier > 0 {
 					e.holdOnce(b, c.earlier)
 				}
+				time.Sleep(c.idle)
 				l := e.handOff(b, &c.options, c.wait)
 				if left := time.Until(l.Deadline()); b.confirmed() != c.confirm || (left > firstTerm) != c.confirm {
 					e.Errorf("confirmed = %v with %v left, want %v", b.confirmed(), left, c.confirm)

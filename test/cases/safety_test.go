@@ -53,8 +53,7 @@ func TestB001RenewalNeverRecreates(t *testing.T) {
 	})
 }
 
-// A waiter's lease is measured from the attempt that acquired the lock. After a direct
-// hand-off on Redis, that is the latest refresh of its ticket, unless NoRenew is set.
+// A waiter's lease is measured from the attempt that acquired the lock.
 func TestB003ValidityFromTheWinningAttempt(t *testing.T) {
 	for name, noRenew := range map[string]bool{"renewed": false, "not renewed": true} {
 		t.Run(name, func(t *testing.T) {
@@ -71,11 +70,7 @@ func checkValidityAfterWait(e *env, noRenew bool) {
 	e.sleep(e.sec(20))
 	e.unlock(la)
 	lb := p.acquired(e.sec(1))
-	want := ttl - ttl/4
-	if e.redis != nil && !noRenew {
-		want -= ttl / 3
-	}
-	if left := lb.Deadline().Sub(p.returnedAt); left < want {
+	if left := lb.Deadline().Sub(p.returnedAt); left < ttl-ttl/4 {
 		e.Errorf("new lease has only %v of %v left", left, ttl)
 	}
 	if !noRenew {
