@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/keyspace"
 )
 
 // receive handles a message for a ticket; see queue.lua. Any message wakes the owner.
@@ -80,6 +81,9 @@ const (
 const (
 	subscribersPeriod = 10 * time.Millisecond
 	pollersPeriod     = 200 * time.Millisecond
+	seenPollersPeriod = 50 * time.Millisecond // for peerMemory after another library's hold
+
+	peerMemory = 2 * time.Second
 
 	// handoffTime is added to each hold, so that the shortest holds lead to head starts too.
 	handoffTime = 200 * time.Microsecond
@@ -96,10 +100,25 @@ func (c *Client) HeadStart(h driver.Hold) HeadStart {
 		return NoHeadStart
 	}
 	switch held := time.Since(time.Time(since)) + handoffTime; {
-	case c.config.PeersMayPoll && rand.N(pollersPeriod) < held:
+	case c.config.PeersMayPoll && rand.N(c.pollersPeriod()) < held:
 		return ForPollers
 	case rand.N(subscribersPeriod) < held:
 		return ForSubscribers
 	}
 	return NoHeadStart
+}
+
+// recordHolder notes whether a waiter has found a hold of another library.
+func (c *Client) recordHolder(owner string, now time.Time) {
+	if c.config.PeersMayPoll && keyspace.ClientID(owner) == "" {
+		c.peerSeen.Store(now.UnixNano())
+	}
+}
+
+// pollersPeriod is long unless peers exist, because their head starts leave the lock idle.
+func (c *Client) pollersPeriod() time.Duration {
+	if time.Since(time.Unix(0, c.peerSeen.Load())) < peerMemory {
+		return seenPollersPeriod
+	}
+	return pollersPeriod
 }

@@ -9,6 +9,7 @@ package queue
 import (
 	"crypto/rand"
 	"sync"
+	"sync/atomic"
 
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/keyspace"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/pubsub"
@@ -34,6 +35,8 @@ type Client struct {
 	config    Config
 	inbox     string // the suffix of this client's channels
 	firstText string // the ticket text of an untracked request for a mutex
+
+	peerSeen atomic.Int64 // see recordHolder; in Unix nanoseconds
 
 	mu        sync.Mutex         // guards the fields below and those of all tickets
 	tickets   map[string]*ticket // by owner ID

@@ -70,6 +70,7 @@ func (c *Client) startWatch(r driver.Request, b *driver.Busy, wake func()) *watc
 	now := time.Now()
 	w := &watch{client: c, wake: wake, expiry: now.Add(expiryDelay(b.Left, b.Position))}
 	w.seen, _ = b.Seen.(uint64)
+	c.recordHolder(b.Owner, now)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if t := c.tickets[r.Owner]; t != nil {
