@@ -145,15 +145,21 @@ func (p pair) awaitRequest(script bool, ms ...*redistest.Monitor) {
 	})
 }
 
-// countRequests counts the commands on the lock's key since m was last read.
+// countRequests counts the commands on the lock's key since m was last read. It omits the
+// refreshes of a ticket, which cannot acquire the lock.
 func (p pair) countRequests(script bool, m *redistest.Monitor) (n int) {
 	for _, c := range m.Commands() {
-		if c.From != "lua" && slices.Contains(c.Args, p.key) &&
+		if c.From != "lua" && slices.Contains(c.Args, p.key) && !isRefresh(c) &&
 			(!script || strings.HasPrefix(strings.ToLower(c.Args[0]), "eval")) {
 			n++
 		}
 	}
 	return n
+}
+
+// isRefresh reports whether c is a script whose second key is a queue.
+func isRefresh(c redistest.Command) bool {
+	return len(c.Args) > 4 && strings.HasSuffix(c.Args[4], ":hf:queue")
 }
 
 // awaitQuiet waits until waiter has sent no request for longer than any peer's poll

@@ -9,6 +9,11 @@ GOFUMPT=mvdan.cc/gofumpt@v0.12.0
 STATICCHECK=honnef.co/go/tools/cmd/staticcheck@v0.8.2
 GOTESTSUM=gotest.tools/gotestsum@v1.13.0
 
+# Without paths in the results, all clones and the trees of releases share Go's build cache.
+GOFLAGS=$(go env GOFLAGS 2>/dev/null || true)
+[[ $GOFLAGS == *-trimpath* ]] || GOFLAGS+=' -trimpath'
+export GOFLAGS
+
 # The servers of all stores, as scripts/install.sh names them.
 STORE_SERVERS=(redis-server postgres mariadbd zookeeper etcd)
 GATE_TOOLS=(gcc curl psql promtool "${STORE_SERVERS[@]}")
