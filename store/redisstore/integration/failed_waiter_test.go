@@ -137,6 +137,7 @@ func TestOneRefreshPerSecond(t *testing.T) {
 	t.Parallel()
 	e, m := newMonitoredEnv(t, redisstore.HashLayout)
 	store := e.newStore()
+	start := time.Now() // Any later moment may have a batch in flight.
 	var waiters []*waiter
 	for i := range 8 {
 		kind := []driver.Kind{driver.Mutex, driver.Read, driver.Write, driver.Permit}[i%4]
@@ -152,8 +153,7 @@ func TestOneRefreshPerSecond(t *testing.T) {
 		w.try()
 		defer store.Watch(w.Request, w.busy, func() { t.Errorf("the waiter for a %v was woken", w.Kind) })()
 	}
-	m.Commands()
-	start, batches, complete := time.Now(), 0, 0
+	batches, complete := 0, 0
 	testutil.Eventually(t, "two requests have refreshed all tickets", func() bool {
 		for _, c := range m.Commands() {
 			if strings.HasPrefix(c.Args[0], "eval") && strings.HasSuffix(c.Args[min(4, len(c.Args)-1)], ":hf:queue") {
@@ -167,7 +167,7 @@ func TestOneRefreshPerSecond(t *testing.T) {
 		}
 		return complete >= 2
 	})
-	if took := time.Since(start); batches > int(took/time.Second)+1 {
+	if took := time.Since(start); batches > int(took/time.Second) {
 		t.Errorf("%d requests in %v", batches, took)
 	}
 }
