@@ -272,16 +272,16 @@ var mutants = []mutant{
 	{"the Redis queue grants a long TTL", []edit{
 		{redisScripts + "lua/lib/queue.lua", "math.min(op.ttl, firstTerm)", "math.min(op.ttl, maxLife)"},
 	}},
-	{"a Redis waiter counts on more than its first term", []edit{
+	{"the Redis waiter counts on more than its first term", []edit{
 		{"store/redisstore/wait.go", "notified.Sent, notified.Life)", "notified.Sent, r.TTL)"},
 	}},
 	{"a first term has a shorter margin", []edit{
 		{engine + "firstterm.go", "v.expiry.Add(-h.cfg.margin(h.cfg.TTL, v.skew))", "v.deadline"},
 	}},
-	{"a Redis reader does not look past a failed waiter", []edit{
+	{"the Redis reader does not look past a failed waiter", []edit{
 		{redisQueue + "poll.go", "left = max(p.ticketLeft, 0)", ""},
 	}},
-	{"an expiry grants permits for a first term", []edit{
+	{"the Redis queue grants permits for a first term after an expiry", []edit{
 		{redisScripts + "lua/sem/queue.lua", "op.freed and ", ""},
 	}},
 	{"the Redis queue grants without replicas", []edit{
@@ -297,12 +297,12 @@ var mutants = []mutant{
 		{redisScripts + "lua/lib/queue.lua", "elseif t.state == 'f' then", "elseif false then"},
 	}},
 	{"the Redis queue misses a lost notification", []edit{
-		{redisQueue + "refresh.go", "p.position == 0 || p.holdLeft < 0", "p.holdLeft < 0"},
+		{redisQueue + "refresh.go", "p.position == 0 || p.holdLeft < 0", "p.position == 0:\ncase p.holdLeft < 0"},
 	}},
 	{"token blocks run ahead of the Redis clock", []edit{
 		{redisScripts + "lua/batch.lua", "maxBlockLead = 50000", "maxBlockLead = 1e12"},
 	}},
-	{"a shrunk token block counts as whole", []edit{
+	{"the Redis store counts a shrunk token block as whole", []edit{
 		{"store/redisstore/acquire.go", "token%2 == 0", "true"},
 	}},
 	{"a script ignores the token mark", []edit{
