@@ -75,7 +75,9 @@ func (r *runner) retry(ctx context.Context, attempt func(timeout time.Duration) 
 			return err
 		}
 		r.observe(ctx, holdfast.Event{Kind: holdfast.AcquireFailed, Name: r.cursor.name(), Err: err})
-		backoff.Sleep(ctx, min(retryDelay(err, failures), r.waitLeft()/2+backoff.Delay(1), r.waitLeft()))
+		// A long pause must leave part of --wait for another attempt.
+		longest := min(r.waitLeft()/2+backoff.Delay(1), r.waitLeft())
+		backoff.Sleep(ctx, min(retryDelay(err, failures), longest))
 		if r.waitLeft() <= 0 {
 			return err
 		}
