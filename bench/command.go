@@ -13,7 +13,7 @@ import (
 	"modernc.org/sqlite"
 	sqlite3 "modernc.org/sqlite/lib"
 
-	"github.com/holdfast-go/holdfast/internal/cli"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cli"
 )
 
 // commandVariable makes this program the holdfast command. It names the file to which the

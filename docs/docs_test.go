@@ -97,9 +97,9 @@ func TestOperatorFlags(t *testing.T) {
 	call := regexp.MustCompile(`holdfast (ls|show|unlock|doctor) ([^\n|` + "`" + `#]*)`)
 	flag := regexp.MustCompile(`(?:^| )--([a-z-]+)`)
 	seen := map[string]int{}
-	for _, name := range append(files(t, "*.md"), "internal/cli/help.go") {
+	for _, name := range append(files(t, "*.md"), "cmd/holdfast/internal/cli/help.go") {
 		for _, m := range call.FindAllStringSubmatch(read(t, name), -1) {
-			source := read(t, "internal/cli/inspect.go") + read(t, "internal/cli/flags.go") + read(t, "internal/cli/"+m[1]+".go")
+			source := read(t, "cmd/holdfast/internal/cli/inspect.go") + read(t, "cmd/holdfast/internal/cli/flags.go") + read(t, "cmd/holdfast/internal/cli/"+m[1]+".go")
 			for _, f := range flag.FindAllStringSubmatch(m[2], -1) {
 				seen[m[1]]++
 				if !strings.Contains(source, fmt.Sprintf("%q", f[1])) {
@@ -117,11 +117,11 @@ func TestOperatorFlags(t *testing.T) {
 
 // TestRunFlags checks the flags in examples of holdfast run.
 func TestRunFlags(t *testing.T) {
-	source := read(t, "internal/cli/flags.go")
+	source := read(t, "cmd/holdfast/internal/cli/flags.go")
 	call := regexp.MustCompile(`holdfast run ([^\n]*?) -- `)
 	flag := regexp.MustCompile(`(?:^| )--([a-z-]+)`)
 	n := 0
-	for _, name := range append(files(t, "*.md"), "internal/cli/help.go") {
+	for _, name := range append(files(t, "*.md"), "cmd/holdfast/internal/cli/help.go") {
 		for _, m := range call.FindAllStringSubmatch(read(t, name), -1) {
 			for _, f := range flag.FindAllStringSubmatch(m[1], -1) {
 				n++

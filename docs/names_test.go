@@ -121,7 +121,7 @@ func TestDoctorChecks(t *testing.T) {
 	check := regexp.MustCompile(`Check(?::| =) +"([a-z-]+)"`)
 	checks := map[string]bool{}
 	for _, name := range files(t, "*.go") {
-		if !strings.HasSuffix(name, "_test.go") && !strings.HasPrefix(name, "internal/cli/") {
+		if !strings.HasSuffix(name, "_test.go") && !strings.HasPrefix(name, "cmd/holdfast/internal/cli/") {
 			for _, m := range check.FindAllStringSubmatch(read(t, name), -1) {
 				pages := storePages[path.Dir(name)]
 				if pages == nil {

@@ -23,7 +23,7 @@ git_version() {
 documents() {
   local dir=$work/documents
   mkdir -p "$dir"/{man,completions} && cp LICENSE README.md "$dir" &&
-    go run -trimpath ./scripts/manpages "$dir/man" "${VERSION%%+*}" && gzip -9n "$dir"/man/*.1 &&
+    go run -trimpath ./cmd/holdfast/internal/manpages "$dir/man" "${VERSION%%+*}" && gzip -9n "$dir"/man/*.1 &&
     go build -trimpath -o "$work/holdfast" ./cmd/holdfast &&
     "$work/holdfast" completion bash >"$dir/completions/holdfast.bash" &&
     "$work/holdfast" completion fish >"$dir/completions/holdfast.fish" &&
@@ -55,7 +55,7 @@ build() (
   export GOOS=$1 GOARCH=$2
   cp -R "$work/documents" "$work/$name" && licenses >"$work/$name/THIRD_PARTY_LICENSES" &&
     go build -trimpath -buildvcs=false -o "$work/$name/" \
-      -ldflags "-s -w -X $(go list -m)/internal/cli.releaseVersion=$VERSION" ./cmd/holdfast &&
+      -ldflags "-s -w -X $(go list -m)/cmd/holdfast/internal/cli.releaseVersion=$VERSION" ./cmd/holdfast &&
     cd "$work" && chmod -R u=rwX,go=rX "$name" && find "$name" -exec touch -d "@$SOURCE_DATE_EPOCH" {} + || exit
   if [ "$1" = windows ]; then
     find "$name" | sort | TZ=UTC zip -qX "out/$name.zip" -@

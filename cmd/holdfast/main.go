@@ -8,7 +8,7 @@ package main
 import (
 	"os"
 
-	"github.com/holdfast-go/holdfast/internal/cli"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cli"
 )
 
 func main() {

@@ -5,7 +5,7 @@ package main
 import (
 	"testing"
 
-	"github.com/holdfast-go/holdfast/internal/cli/exit"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
 

@@ -1,0 +1,115 @@
+// Package cli implements the holdfast command.
+//
+// Each subcommand has its own file. Package [exit] defines the exit codes, package
+// [output] formats text and JSON, and package [proc] supervises the command that
+// runs under the lock.
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"os"
+
+	"github.com/redis/go-redis/v9/logging"
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/proc"
+)
+
+// Main runs holdfast and returns its exit code. As in os.Args, argv starts with the
+// program name.
+func Main(argv []string) int {
+	if proc.RunAsRelay(argv) {
+		return 0
+	}
+	logging.Disable() // go-redis would log failures that it also returns as errors.
+	out := output.NewStderrPrinter()
+	defer out.Flush()
+	return execute(newRootCmd(out), argv[1:], out)
+}
+
+// Commands returns the root of the command tree, for generating its manual.
+func Commands() *cobra.Command { return newRootCmd(output.NewStderrPrinter()) }
+
+// execute runs the subcommand that args select and prints its error.
+func execute(root *cobra.Command, args []string, out *output.Printer) int {
+	args, json, err := arrangeArgs(root, args)
+	out.JSON = json // Applies until the flags are parsed.
+	if err == nil {
+		root.SetArgs(args)
+		err = root.Execute()
+	}
+	out.ClearStatus()
+	if err == nil {
+		return 0
+	}
+	var coded *exit.Error
+	if !errors.As(err, &coded) { // The error is from cobra.
+		coded = &exit.Error{Code: exit.Usage, Err: fmt.Errorf("%w; see holdfast --help", err)}
+	}
+	if coded.Err != nil {
+		out.PrintError(coded)
+	}
+	return coded.Code
+}
+
+func newRootCmd(out *output.Printer) *cobra.Command {
+	root := &cobra.Command{
+		Use:   "holdfast",
+		Short: "Run commands under a distributed lock",
+		Long: `Holdfast runs a command while holding a lock, so that only one process runs it
+at a time. It also lists held locks, revokes stuck ones, and checks a store for
+problems that could lose locks.`,
+		Example: `  holdfast run backup -- ./backup.sh               wait for the lock, then run
+  holdfast run --no-wait backup -- ./backup.sh     run only if the lock is free
+  holdfast run --limit 4 builds -- make            run at most four at a time
+  holdfast run --every 1h report -- ./report       run at most once an hour
+  holdfast elect scheduler -- ./scheduler          run while elected leader
+  holdfast run --store redis://HOST job -- ./job   lock across machines
+  holdfast acquire --ttl 10m deploy                hold a lock until release
+  holdfast latch wait shards                       wait for other processes
+  holdfast ls                                      list held locks
+  holdfast unlock backup                           revoke a stuck lock
+  holdfast serve                                   see the locks in a browser
+  holdfast doctor                                  check the store
+  holdfast help run                                flags, exit codes, examples`,
+		SilenceErrors: true,
+		SilenceUsage:  true,
+
+		SuggestionsMinimumDistance: 2,
+		PersistentPreRunE:          func(c *cobra.Command, args []string) error { return screenNames(c, args, out) },
+		RunE:                       func(c *cobra.Command, _ []string) error { return c.Help() },
+	}
+	root.SetErr(os.Stderr)
+	root.SetOut(os.Stdout)
+	root.SetFlagErrorFunc(flagError)
+	root.Version = version()
+	root.SetVersionTemplate(versionLine())
+	root.AddCommand(newRunCmd(out), newElectCmd(out), newLeaderCmd(out), newLsCmd(out), newShowCmd(out), newUnlockCmd(out), newDoctorCmd(out), newInitCmd(out), newVersionCmd())
+	root.AddCommand(newAcquireCmd(out), newRenewCmd(out), newReleaseCmd(out), newLatchCmd(out), newServeCmd(out))
+	root.SetHelpCommand(newHelpCmd())
+	root.InitDefaultHelpCmd()
+	root.InitDefaultCompletionCmd()
+	if c, _, err := root.Find([]string{"completion"}); err == nil {
+		for _, shell := range c.Commands() {
+			shell.Args = rejectArgs
+		}
+	}
+	return root
+}
+
+func newHelpCmd() *cobra.Command {
+	return &cobra.Command{
+		Use:   "help [COMMAND]",
+		Short: "Show help for a command",
+		RunE: func(c *cobra.Command, args []string) error {
+			topic, rest, _ := c.Root().Find(args)
+			if len(rest) > 0 {
+				return exit.Usagef("unknown help topic %s; see holdfast help", quoteArg(rest[0]))
+			}
+			return topic.Help()
+		},
+	}
+}

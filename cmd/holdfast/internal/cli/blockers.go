@@ -1,0 +1,60 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+)
+
+// shortID returns the ID under which the store lists the client's holds and tickets.
+func shortID(client *holdfast.Client) string { return client.ID()[:8] }
+
+// blockersOf describes the holders hs, of which there is at least one, to a run that did
+// not get their lock.
+func blockersOf(ctx context.Context, client *holdfast.Client, hs []holdfast.Holder, k kindFlags) output.Blockers {
+	b := output.HeldBy(hs...)
+	fits := k.shared && b.Kind == output.KindRead
+	if b.Kind == output.KindPermit {
+		b.Wanted, b.Usage.Limit = k.permits, cmp.Or(b.Usage.Limit, k.limit)
+		fits = b.Usage.InUse+k.permits <= b.Usage.Limit
+	}
+	b.Behind = fits && b.Shared > 0 && waiterAhead(ctx, client, hs[0].Name)
+	return b
+}
+
+// waiterAhead reports whether a client waits before this one. Readers do not count,
+// because they hold nobody back who could join the holders.
+func waiterAhead(ctx context.Context, client *holdfast.Client, name string) bool {
+	ws, _ := client.Waiters(ctx, name) // After an error, the message only lacks this detail.
+	for _, w := range ws {
+		if w.Owner == shortID(client) {
+			break
+		}
+		if w.Kind != output.KindRead {
+			return true
+		}
+	}
+	return false
+}
+
+// currentBlockers looks up the hosts and pids that held lacks. The holders may have
+// changed since it was returned.
+func (r *runner) currentBlockers(ctx context.Context, held *holdfast.HeldError) output.Blockers {
+	ctx, cancel := context.WithTimeout(ctx, closeTimeout)
+	defer cancel()
+	client := r.store.client
+	hs, err := client.HoldersOf(ctx, held.Name)
+	if len(hs) > 0 {
+		b := blockersOf(ctx, client, hs, r.flags.kindFlags)
+		b.Behind = b.Behind || held.WriterWaiting && b.Kind == output.KindRead
+		return b
+	}
+	if err == nil {
+		if ws, _ := client.Waiters(ctx, held.Name); len(ws) > 0 && ws[0].Owner == held.Owner {
+			return output.ReservedFor(ws[0])
+		}
+	}
+	return output.Blockers{Holder: &output.Holder{Owner: held.Owner, Resting: held.Resting}, Kind: held.Kind, Behind: held.WriterWaiting}
+}

@@ -1,0 +1,50 @@
+package proc
+
+import (
+	"os"
+	"syscall"
+	"time"
+
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
+)
+
+// Spec describes a command. The command inherits the descriptors that this process
+// inherited.
+type Spec struct {
+	Path           string   // from LookPath
+	Args           []string // including the command name
+	Env            []string
+	Inherit        []*os.File // extra files that the command and its descendants keep open
+	Nested         bool       // keep the command in this process's group
+	NoGroupSignals bool       // forward signals to the command alone
+	Deadline       time.Time  // when to kill the command even if this process is stopped; zero for never
+}
+
+// Status is a change in the command's state. The zero value means no change.
+type Status struct {
+	Exited     bool
+	Code       int            // the exit code as a shell reports it, if Exited
+	StopSignal syscall.Signal // the signal that stopped the command, or 0
+	Expired    bool           // the deadline has passed, and the command is being killed
+	Signaled   bool           // the watchdog has received a signal for the command
+	Unguarded  bool           // the watchdog died, so the caller must kill the command; no status follows
+}
+
+// Scope selects among the command and its descendants.
+type Scope int
+
+const (
+	All           Scope = iota
+	ExceptDaemons       // omits processes that have left the session
+)
+
+const maxSignal = 64
+
+// Signaled reports whether an exit code stands for a signal.
+func Signaled(code int) bool { return code > exit.SignalBase && code <= exit.SignalBase+maxSignal }
+
+// PID returns the command's process ID.
+func (c *Child) PID() int { return c.pid }
+
+// Statuses returns a channel that receives the changes in the command's state.
+func (c *Child) Statuses() <-chan Status { return c.statuses }

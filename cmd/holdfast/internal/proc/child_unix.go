@@ -1,0 +1,253 @@
+//go:build unix
+
+package proc
+
+import (
+	"errors"
+	"os"
+	"os/exec"
+	"os/signal"
+	"syscall"
+	"time"
+
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/proc/tree"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/proc/watchdog"
+)
+
+const killedCode = exit.SignalBase + int(syscall.SIGKILL)
+
+// Child is a running command and its descendants. It is not safe for concurrent use.
+type Child struct {
+	pid         int
+	nested      bool // the command shares this process's group
+	signalGroup bool // Forward signals the command's group
+	groupTermed bool // Forward has sent SIGTERM to that group
+	exited      bool // set by WatchTerminal
+	watchdog    *watchdog.Watchdog
+	statuses    chan Status
+	changes     chan os.Signal   // receives SIGCHLD
+	sigs        chan os.Signal   // receives the signals sent to this process
+	tty         *terminal        // nil if nested or without a controlling terminal
+	relay       interruptRelay   // runs while the command has the terminal
+	preexisting []int            // children of a program that ran holdfast with exec
+	resumeTimer <-chan time.Time // see ResumeTimer
+	stopSignal  syscall.Signal   // stops this process's group, unless the group is orphaned
+}
+
+// Start starts the command under a watchdog; sigs is the channel from CatchSignals.
+// Its errors carry exit codes.
+func Start(s Spec, sigs chan os.Signal) (*Child, error) {
+	tree.AdoptOrphans() // The watchdog may die.
+	c := &Child{
+		nested: s.Nested, signalGroup: !s.Nested && !s.NoGroupSignals, sigs: sigs,
+		statuses: make(chan Status), changes: make(chan os.Signal, 1), preexisting: tree.Children(),
+	}
+	signal.Notify(c.changes, syscall.SIGCHLD)
+	if !s.Nested {
+		c.tty = openTerminal()
+	}
+	foreground := c.tty.startsInForeground()
+	err := execute(s, func(path string, args []string) (err error) {
+		c.watchdog, err = watchdog.Start(executable(), watchdog.Command{
+			Path: path, Args: args, Env: s.Env, Inherit: s.Inherit, Deadline: s.Deadline,
+			Options: watchdog.Options{OwnGroup: !s.Nested, Foreground: foreground, SignalGroup: c.signalGroup},
+		})
+		return err
+	})
+	if err != nil {
+		if foreground {
+			c.tty.cancelForeground()
+		}
+		return nil, c.failStart(s, err)
+	}
+	c.pid = c.watchdog.CommandPID
+	go c.readStatuses()
+	c.initJobControl(foreground)
+	c.relay = interruptRelay{tty: c.tty, group: c.pid, disabled: c.tty == nil}
+	if foreground {
+		c.relay.ensureRunning()
+	}
+	return c, nil
+}
+
+// executable returns this program's path. It prefers one that still works after the
+// file is replaced or removed.
+func executable() string {
+	if self := "/proc/self/exe"; isRegular(self) {
+		return self
+	}
+	path, err := os.Executable()
+	if err != nil {
+		path, _ = exec.LookPath(os.Args[0]) // Starting the watchdog reports a failure.
+	}
+	return path
+}
+
+func (c *Child) failStart(s Spec, err error) error {
+	switch {
+	case errors.Is(err, watchdog.ErrExpired):
+		return exit.Errorf(exit.Lost, "the lock was lost; %s did not run", s.Args[0])
+	case errors.Is(err, watchdog.ErrDied): // The command may have started.
+		tree.Tree{Unrelated: c.preexisting}.Kill()
+		return exit.Errorf(killedCode, "%v while it started %s", err, s.Args[0])
+	}
+	return startError(s, err)
+}
+
+// readStatuses runs until the watchdog dies or is dismissed.
+func (c *Child) readStatuses() {
+	defer close(c.statuses)
+	for {
+		ws, err := c.watchdog.Next()
+		switch {
+		case errors.Is(err, watchdog.ErrExpired):
+			c.statuses <- Status{Expired: true}
+		case errors.Is(err, watchdog.ErrSignaled):
+			c.statuses <- Status{Signaled: true}
+		case err != nil:
+			c.statuses <- Status{Unguarded: true, Exited: true, Code: killedCode}
+			return
+		default:
+			c.statuses <- statusOf(ws)
+		}
+	}
+}
+
+// SetDeadline replaces Spec.Deadline.
+func (c *Child) SetDeadline(t time.Time) { c.watchdog.SetDeadline(t) }
+
+// Changes returns a channel that is ready when Reap should be called.
+func (c *Child) Changes() <-chan os.Signal { return c.changes }
+
+// Reap collects exited helpers and adopted orphans. It does not block.
+func (c *Child) Reap() {
+	for {
+		var ws syscall.WaitStatus
+		pid, err := syscall.Wait4(-1, &ws, syscall.WNOHANG|syscall.WUNTRACED, nil)
+		switch {
+		case errors.Is(err, syscall.EINTR):
+		case err != nil || pid == 0:
+			return
+		case pid == c.watchdog.PID && ws.Stopped():
+			syscall.Kill(pid, syscall.SIGCONT)
+		case pid == c.relay.pid && ws.Stopped() && c.exited:
+			c.HandleStop(ws.StopSignal())
+		default:
+			c.relay.handleExit(pid, ws)
+		}
+	}
+}
+
+// awaitExit reaps a helper that was told to exit, and continues it if it is stopped.
+func awaitExit(pid int) (ws syscall.WaitStatus) {
+	for options := syscall.WNOHANG; ; options = syscall.WUNTRACED {
+		got, err := syscall.Wait4(pid, &ws, options, nil)
+		if err != nil && !errors.Is(err, syscall.EINTR) || got == pid && (ws.Exited() || ws.Signaled()) {
+			return ws
+		}
+		syscall.Kill(pid, syscall.SIGCONT)
+	}
+}
+
+func statusOf(ws syscall.WaitStatus) Status {
+	switch {
+	case ws.Exited():
+		return Status{Exited: true, Code: ws.ExitStatus()}
+	case ws.Signaled():
+		return Status{Exited: true, Code: exit.SignalBase + int(ws.Signal())}
+	case ws.Stopped():
+		return Status{StopSignal: ws.StopSignal()}
+	}
+	return Status{}
+}
+
+// Forward forwards a signal to the command. A nested command shares this process's
+// group, so it has already received any terminal signal. Other signals are sent to
+// its process only. It may then get an outer run's group signal twice, which is
+// better than losing a signal that was sent only to this process.
+func (c *Child) Forward(sig os.Signal) {
+	n, _ := sig.(syscall.Signal)
+	switch {
+	case c.signalGroup, n == syscall.SIGTSTP: // Renewals stop, so the whole group must.
+		c.forwardToGroup(n)
+	case !c.nested, n != syscall.SIGINT && n != syscall.SIGQUIT && n != syscall.SIGWINCH:
+		syscall.Kill(c.pid, n)
+	}
+}
+
+// forwardToGroup signals the command's group. It restarts the relay around a SIGINT,
+// which would otherwise be counted twice.
+func (c *Child) forwardToGroup(sig syscall.Signal) {
+	c.groupTermed = c.groupTermed || sig == syscall.SIGTERM
+	relaying := c.relay.pid != 0
+	if sig == syscall.SIGINT {
+		c.relay.stop()
+	}
+	syscall.Kill(-c.pid, sig)
+	if relaying {
+		c.relay.ensureRunning()
+	}
+}
+
+// Terminate sends SIGTERM. It also sends SIGCONT, because a stopped process cannot
+// handle a signal. With ExceptDaemons it does not repeat a forwarded SIGTERM, which
+// many programs take as an order to skip their cleanup.
+func (c *Child) Terminate(s Scope) {
+	t := c.tree(s)
+	if s == All {
+		c.relay.disable()
+	}
+	if s == ExceptDaemons && c.groupTermed {
+		t.SignalOutsideGroup(syscall.SIGTERM)
+	} else {
+		t.Signal(syscall.SIGTERM)
+	}
+	t.Signal(syscall.SIGCONT)
+}
+
+// Kill sends SIGKILL.
+func (c *Child) Kill(s Scope) {
+	c.relay.disable()
+	c.tree(s).Signal(syscall.SIGKILL)
+}
+
+// Gone reports whether the processes have exited.
+func (c *Child) Gone(s Scope) bool { return c.tree(s).Gone() }
+
+// Contains reports whether pid is a running process that Kill(All) would reach.
+func (c *Child) Contains(pid int) bool { return c.tree(All).Contains(pid) }
+
+func (c *Child) tree(s Scope) tree.Tree {
+	return tree.Tree{
+		Command: c.pid, OwnGroup: !c.nested, SkipDaemons: s == ExceptDaemons,
+		Helpers: []int{c.watchdog.PID, c.relay.pid}, Unrelated: c.preexisting,
+	}
+}
+
+// Close ends the helper processes and reclaims the terminal. If restore is set, it
+// also restores the terminal's modes, which a killed command cannot do.
+func (c *Child) Close(restore bool) {
+	signal.Stop(c.changes)
+	c.relay.disable()
+	c.tty.close(c.pid, restore)
+	c.watchdog.Dismiss()
+	for range c.statuses {
+	}
+	awaitExit(c.watchdog.PID) // Adds the command's CPU time to that of this process.
+}
+
+// Exec replaces this process with the command. It returns only on failure.
+func Exec(s Spec) error {
+	return startError(s, execute(s, func(path string, args []string) error { return syscall.Exec(path, args, s.Env) }))
+}
+
+// execute calls start for the command. Like execvp, it passes a script without a #!
+// line to the shell.
+func execute(s Spec, start func(path string, args []string) error) error {
+	err := start(s.Path, s.Args)
+	if errors.Is(err, syscall.ENOEXEC) && readFirstLine(s.Path).isShellScript() {
+		return start("/bin/sh", append([]string{"sh", "--", s.Path}, s.Args[1:]...))
+	}
+	return err
+}
