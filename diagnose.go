@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
@@ -55,4 +57,108 @@ func (c *Client) Diagnose(ctx context.Context) ([]Finding, error) {
 	}
 	slices.SortStableFunc(findings, func(a, b Finding) int { return cmp.Compare(b.Severity, a.Severity) })
 	return findings, nil
+}
+
+const (
+	probeName = "holdfast:doctor"
+	probeTTL  = 10 * time.Second
+	// A store with several shards may work for one name and fail for another, or for a
+	// batch. The probe therefore takes this many more locks.
+	extraProbes = 7
+)
+
+// probeFinding describes the result of runProbe.
+func (c *Client) probeFinding(slowest time.Duration, err error) Finding {
+	f := Finding{Check: driver.ProbeCheck}
+	switch {
+	case errors.Is(err, ErrHeld):
+		f.Severity, f.Found = Unchecked, "the test lock is in use: "+err.Error()
+	case err != nil:
+		f.Severity, f.Found = Critical, "the test lock failed: "+err.Error()
+		f.Risk = "Other locks are likely to fail in the same way."
+	case slowest > c.opts.Timeout/3:
+		f.Severity, f.Found = Warning, fmt.Sprintf("a request took %v", slowest.Round(time.Millisecond))
+		f.Risk = fmt.Sprintf("Requests time out after %v. A lock is lost if its renewals keep failing.", c.opts.Timeout)
+		f.Remedy = "Check the store, its machine and the network for delays. Until then, use a long TTL."
+	default:
+		const unit = 10 * time.Microsecond
+		f.Severity, f.Found = Fine, fmt.Sprintf("a lock was acquired, renewed and released, each within %v", slowest.Truncate(unit)+unit)
+	}
+	return f
+}
+
+// runProbe acquires, renews and releases the test locks, and times the slowest step.
+func (c *Client) runProbe(ctx context.Context) (slowest time.Duration, err error) {
+	timed := func(step func() error) error {
+		start := time.Now()
+		err := step()
+		slowest = max(slowest, time.Since(start))
+		return err
+	}
+	ttl := max(probeTTL, c.profile.MinTTL)
+	if c.profile.MaxTTL > 0 {
+		ttl = min(ttl, c.profile.MaxTTL)
+	}
+	m := c.Mutex(probeName, &MutexOptions{TTL: ttl, NoRenew: true, Wait: c.opts.Timeout, Patience: c.opts.Timeout})
+	var lease *Lease
+	err = timed(func() (err error) {
+		lease, err = m.TryLock(ctx) // Lock would retry and hide the store's error
+		return err
+	})
+	if errors.Is(err, ErrHeld) { // another probe is running
+		lease, err = m.Lock(ctx)
+	}
+	if err != nil {
+		return slowest, err
+	}
+	extra, err := c.lockExtraProbes(ctx, ttl)
+	if err == nil {
+		err = timed(func() error { return c.renewOnce(ctx, append([]*Lease{lease}, extra...)) })
+	}
+	unlockErr := timed(lease.Unlock)
+	extraErr := inParallel(len(extra), func(i int) error { return extra[i].Unlock() })
+	return slowest, lockerr.Join(err, cmp.Or(unlockErr, extraErr))
+}
+
+// lockExtraProbes returns the leases that it got, even if it fails. It skips locks that
+// another probe still holds.
+func (c *Client) lockExtraProbes(ctx context.Context, ttl time.Duration) ([]*Lease, error) {
+	leases := make([]*Lease, extraProbes)
+	err := inParallel(extraProbes, func(i int) (err error) {
+		m := c.Mutex(fmt.Sprint(probeName, ":", i+1), &MutexOptions{TTL: ttl, NoRenew: true})
+		if leases[i], err = m.TryLock(ctx); errors.Is(err, ErrHeld) {
+			return nil
+		}
+		return err
+	})
+	return slices.DeleteFunc(leases, func(l *Lease) bool { return l == nil }), err
+}
+
+// renewOnce renews NoRenew holds directly and in one batch, in order to see the store's
+// own error.
+func (c *Client) renewOnce(ctx context.Context, leases []*Lease) error {
+	holds, errs := make([]driver.Hold, len(leases)), make([]error, len(leases))
+	for i, l := range leases {
+		holds[i] = *l.handle.Record()
+	}
+	start := time.Now()
+	reqCtx, cancel := c.engine.RequestLimit().Context(ctx)
+	defer cancel()
+	c.store.Renew(reqCtx, holds, func(i int, _ driver.Validity, err error) {
+		if err != nil {
+			errs[i] = wrap("renew", holds[i].Name, requestError(ctx, lockerr.Explain(reqCtx, start, err)))
+		}
+	})
+	return cmp.Or(errs...)
+}
+
+// inParallel calls f for 0 to n-1 concurrently, and returns the error of the lowest index.
+func inParallel(n int, f func(int) error) error {
+	errs := make([]error, n)
+	var wg sync.WaitGroup
+	for i := range n {
+		wg.Go(func() { errs[i] = f(i) })
+	}
+	wg.Wait()
+	return cmp.Or(errs...)
 }

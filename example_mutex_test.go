@@ -8,9 +8,68 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/fence"
 	"github.com/holdfast-go/holdfast/holdfasttest"
 	"github.com/holdfast-go/holdfast/store/memstore"
 )
+
+// TryLock returns a HeldError instead of waiting. Client.Holder returns more details
+// about the holder.
+func ExampleMutex_TryLock() {
+	server := memstore.NewServer()
+	first, err := memstore.New(server, &memstore.Options{Client: holdfast.Options{Label: "worker 1"}})
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer first.Close(context.Background())
+	second, err := memstore.New(server, nil)
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer second.Close(context.Background())
+
+	lease, err := first.Mutex("import", nil).Lock(context.Background())
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer lease.Unlock()
+
+	_, err = second.Mutex("import", nil).TryLock(context.Background())
+	var held *holdfast.HeldError
+	if errors.As(err, &held) {
+		fmt.Println("held as a", held.Kind, "for at most 30 s:", time.Until(held.Until) <= 30*time.Second)
+	}
+	holder, err := second.Holder(context.Background(), "import")
+	if err != nil {
+		log.Fatal(err)
+	}
+	fmt.Println("held by", holder.Label)
+	// Output:
+	// held as a mutex for at most 30 s: true
+	// held by worker 1
+}
+
+// A wait that times out matches both ErrHeld and context.DeadlineExceeded.
+func ExampleHeldError() {
+	locks, err := memstore.New(memstore.NewServer(), nil)
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer locks.Close(context.Background())
+	lease, err := locks.Mutex("import", nil).Lock(context.Background())
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer lease.Unlock()
+
+	m := locks.Mutex("import", &holdfast.MutexOptions{Wait: 10 * time.Millisecond})
+	_, err = m.Lock(context.Background())
+	fmt.Println("held:", errors.Is(err, holdfast.ErrHeld))
+	fmt.Println("timed out:", errors.Is(err, context.DeadlineExceeded))
+	// Output:
+	// held: true
+	// timed out: true
+}
 
 // Use Lock for work that does not fit in one function. Its context limits only the
 // wait, not the lease.
@@ -111,4 +170,42 @@ func ExampleMutexOptions_reentrant() {
 	// withdraw 20
 	// withdraw 30
 	// <nil>
+}
+
+// A lock cannot stop a process that pauses between its last check and its write.
+// A resource that checks the token of each read and write rejects the late write.
+func ExampleLease_Token() {
+	ctx := context.Background()
+	lab := holdfasttest.New()
+	defer lab.Close()
+
+	var guard fence.Memory // compares lease.Token() with the greatest token so far
+	balance := 100
+	lockAndRead := func() (lease *holdfast.Lease, read int) {
+		lease, err := lab.Client(nil).Mutex("account", nil).Lock(ctx)
+		if err != nil {
+			log.Fatal(err)
+		}
+		if err := guard.Run(ctx, lease, func() error { read = balance; return nil }); err != nil {
+			log.Fatal(err)
+		}
+		return lease, read
+	}
+	write := func(lease *holdfast.Lease, n int) error {
+		return guard.Run(ctx, lease, func() error { balance = n; return nil })
+	}
+
+	paused, a := lockAndRead()
+	defer paused.Unlock()
+	lab.Lose("account") // as if the lock had expired
+	next, b := lockAndRead()
+	defer next.Unlock()
+
+	fmt.Println("paused holder rejected:", errors.Is(write(paused, a+1), fence.ErrStale))
+	fmt.Println("new holder:", write(next, b+10))
+	fmt.Println("balance:", balance)
+	// Output:
+	// paused holder rejected: true
+	// new holder: <nil>
+	// balance: 110
 }

@@ -2,6 +2,7 @@ package holdfast_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log"
 	"time"
@@ -9,6 +10,123 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/store/memstore"
 )
+
+// Readers share the lock, and a writer has it alone.
+func ExampleRWMutex() {
+	ctx := context.Background()
+	locks, err := memstore.New(nil, nil)
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer locks.Close(ctx)
+
+	catalog := locks.RWMutex("catalog", nil)
+	first, err := catalog.RLock(ctx)
+	if err != nil {
+		log.Fatal(err)
+	}
+	second, err := catalog.RLock(ctx)
+	if err != nil {
+		log.Fatal(err)
+	}
+	_, err = catalog.TryLock(ctx)
+	fmt.Println("a writer must wait:", errors.Is(err, holdfast.ErrHeld))
+
+	if err := errors.Join(first.Unlock(), second.Unlock()); err != nil {
+		log.Fatal(err)
+	}
+	err = catalog.Do(ctx, func(ctx context.Context, lease *holdfast.Lease) error {
+		fmt.Println("writing with token", lease.Token())
+		return nil
+	})
+	if err != nil {
+		log.Fatal(err)
+	}
+	// Output:
+	// a writer must wait: true
+	// writing with token 3
+}
+
+// A writer lets readers in while it reads what it has written.
+func ExampleLease_Downgrade() {
+	ctx := context.Background()
+	locks, err := memstore.New(nil, nil)
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer locks.Close(ctx)
+	rebuild := func(context.Context) error { fmt.Println("rebuilt"); return nil }
+	export := func(context.Context) error { fmt.Println("exported"); return nil }
+
+	catalog := locks.RWMutex("catalog", nil)
+	err = catalog.Do(ctx, func(ctx context.Context, lease *holdfast.Lease) error {
+		if err := rebuild(ctx); err != nil {
+			return err
+		}
+		if err := lease.Downgrade(ctx); err != nil {
+			return err
+		}
+		return export(ctx) // other readers may run now, but no writer
+	})
+	if err != nil {
+		log.Fatal(err)
+	}
+	// Output:
+	// rebuilt
+	// exported
+}
+
+// All clients together use at most four GPUs.
+func ExampleSemaphore() {
+	ctx := context.Background()
+	locks, err := memstore.New(nil, nil)
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer locks.Close(ctx)
+	train := func(context.Context) error {
+		_, err := locks.Semaphore("gpus", 4, nil).TryAcquire(ctx, 2)
+		fmt.Println("another job:", err)
+		return nil
+	}
+
+	gpus := locks.Semaphore("gpus", 4, nil)
+	err = gpus.Do(ctx, 3, func(ctx context.Context, lease *holdfast.Lease) error {
+		return train(ctx) // ctx is canceled if the permits are lost
+	})
+	if err != nil {
+		log.Fatal(err)
+	}
+	// Output:
+	// another job: lock "gpus": not enough free permits
+}
+
+// A transfer locks both accounts. One in the other direction cannot deadlock with it.
+func ExampleMulti() {
+	ctx := context.Background()
+	locks, err := memstore.New(nil, nil)
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer locks.Close(ctx)
+	from, to := "account:7", "account:3"
+	transfer := func(_ context.Context, from, to *holdfast.Lease) error {
+		fmt.Println("from", from.Name(), "with token", from.Token())
+		fmt.Println("to", to.Name(), "with token", to.Token())
+		return nil
+	}
+
+	accounts := locks.Multi([]string{from, to}, nil)
+	err = accounts.Do(ctx, func(ctx context.Context, held *holdfast.MultiLease) error {
+		return transfer(ctx, held.Lease(from), held.Lease(to))
+	})
+	if err != nil {
+		log.Fatal(err)
+	}
+	// Output:
+	// from account:7 with token 2
+	// to account:3 with token 1
+}
 
 // The leader publishes its address, and others look it up.
 func ExampleElection() {
