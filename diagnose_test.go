@@ -22,7 +22,7 @@ func (s firstKeyStore) Renew(ctx context.Context, holds []driver.Hold, done func
 	}
 }
 
-func TestX3ProbeRenewsSeveralLocksTogether(t *testing.T) {
+func TestProbeRenewsSeveralLocksTogether(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, err := holdfast.New(firstKeyStore{memstore.NewServer().Store()}, nil)
 		if err != nil {

@@ -24,7 +24,7 @@ for server in $servers; do
 done
 envoy='envoy-1.40.0'
 proxy_tests='^Test(Real|Imitated)Proxy'
-many_names_tests='^Test(U9|U10|CostOfManyNames|NamesDoNotStay|PermitsThroughLongQueue)'
+many_names_tests='^Test(ManyAwaitedNames|ManyHeldNames|CostOfManyNames|NamesDoNotStay|PermitsThroughLongQueue)'
 
 # try_install_servers installs what the tests on real servers and broken networks need.
 try_install_servers() {

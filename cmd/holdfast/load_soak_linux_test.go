@@ -62,7 +62,7 @@ func (e *testEnv) cpuTime(code int, flags ...string) time.Duration {
 
 // All of many waiting runs finish. None reports a failed request, except that a thousand
 // starts at once leave the store so little CPU time that a request can time out.
-func TestU6ManyWaitingProcesses(t *testing.T) {
+func TestManyWaitingProcesses(t *testing.T) {
 	for name, newURL := range handoffStores {
 		for _, n := range []int{200, 1000} {
 			t.Run(fmt.Sprint(name, "/", n), func(t *testing.T) { testManyWaiters(t, newURL(t), n) })

@@ -138,7 +138,7 @@ func TestNestedSameLockExecsCommand(t *testing.T) {
 }
 
 // The lock lasts until a nested run of the same name ends, even in the background.
-func TestC005BorrowedLockOutlastsTheOuterCommand(t *testing.T) {
+func TestBorrowedLockOutlastsTheOuterCommand(t *testing.T) {
 	t.Parallel()
 	for name, end := range map[string]func(*testEnv, *process){
 		"exit":   func(e *testEnv, r *process) { e.write("stop", "now"); r.wantExit(4) },
@@ -165,7 +165,7 @@ func TestC005BorrowedLockOutlastsTheOuterCommand(t *testing.T) {
 
 // A nested run that starts as the outer command exits either borrows the lock or
 // acquires it.
-func TestC005NestedRunRacesWithTheRelease(t *testing.T) {
+func TestNestedRunRacesWithTheRelease(t *testing.T) {
 	t.Parallel()
 	e := newTestEnv(t)
 	r := e.holdfast("job", "--", "sh", "-c", "holdfast run job -- hold inner stop & holdfast ls").start()
@@ -178,7 +178,7 @@ func TestC005NestedRunRacesWithTheRelease(t *testing.T) {
 }
 
 // A nested run that does not descend from the outer run ends its own command.
-func TestC005DistantNestedRunFollowsTheLock(t *testing.T) {
+func TestDistantNestedRunFollowsTheLock(t *testing.T) {
 	t.Parallel()
 	e := newTestEnv(t)
 	outer := e.revocable("job", "--", "sh", "-c", "printenv HOLDFAST_HELD >env; hold up stop").start()

@@ -10,7 +10,7 @@ import (
 )
 
 // An outage in the middle of the wait may last longer than the TTL.
-func TestU13OutageDuringTheWait(t *testing.T) {
+func TestOutageDuringTheWait(t *testing.T) {
 	t.Parallel()
 	e, s := newTestEnv(t), redistest.Start(t, redistest.Spec{})
 	e.revocable("--store", s.URL(), "job", "--", "hold", "up", "stop").start()

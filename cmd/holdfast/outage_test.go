@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
 
-func TestU13WaitCoversAStoreThatStartsLate(t *testing.T) {
+func TestWaitCoversAStoreThatStartsLate(t *testing.T) {
 	t.Parallel()
 	e, s := newTestEnv(t), redistest.Start(t, redistest.Spec{})
 	s.Kill()
@@ -25,7 +25,7 @@ func TestU13WaitCoversAStoreThatStartsLate(t *testing.T) {
 	r.wantExit(0)
 }
 
-func TestU13WaitExpiresWithOneWarning(t *testing.T) {
+func TestWaitExpiresWithOneWarning(t *testing.T) {
 	t.Parallel()
 	r := newTestEnv(t).holdfast("--store", "redis://:secret@"+closedAddr(t), "--wait", "5s", "--held-exit", "0", "job", "--", "true").start()
 	r.wantExit(exit.Unavailable)
@@ -37,7 +37,7 @@ func TestU13WaitExpiresWithOneWarning(t *testing.T) {
 }
 
 // The time for the first request does not count as waiting for a holder.
-func TestU13ShortWaitGetsAFreeLock(t *testing.T) {
+func TestShortWaitGetsAFreeLock(t *testing.T) {
 	t.Parallel()
 	e := newTestEnv(t)
 	run := "holdfast run --wait 1ns --store " + redistest.Start(t, redistest.Spec{}).URL() + " job -- "
@@ -45,7 +45,7 @@ func TestU13ShortWaitGetsAFreeLock(t *testing.T) {
 	e.command("sh", "-c", run+"env HOLDFAST_HELD= "+run+"true").start().wantExit(exit.Timeout)
 }
 
-func TestU16WaitCoversAFullStore(t *testing.T) {
+func TestWaitCoversAFullStore(t *testing.T) {
 	t.Parallel()
 	e, s := newTestEnv(t), redistest.Start(t, redistest.Spec{})
 	s.Do("CONFIG", "SET", "maxmemory", "1")

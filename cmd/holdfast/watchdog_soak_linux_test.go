@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
 
-func TestC003RunStoppedPastItsLease(t *testing.T) {
+func TestRunStoppedPastItsLease(t *testing.T) {
 	t.Parallel()
 	e, store := newTestEnv(t), "--store="+redistest.Start(t, redistest.Spec{}).URL()
 	r := e.holdfast(store, "--ttl", shortTTL, "--kill-grace", "2s", "job", "--", "sh", "-c", workerScript).start()
@@ -22,7 +22,7 @@ func TestC003RunStoppedPastItsLease(t *testing.T) {
 	r.wantExit(exit.Lost)
 }
 
-func TestC003OnATerminal(t *testing.T) {
+func TestWatchdogOnATerminal(t *testing.T) {
 	t.Parallel()
 	for name, end := range map[string]func(*process){
 		"kill":   func(r *process) { r.signal(syscall.SIGKILL) },
@@ -43,7 +43,7 @@ func TestC003OnATerminal(t *testing.T) {
 }
 
 // Without --mount-proc, /proc shows the processes of another namespace.
-func TestC003AsPID1(t *testing.T) {
+func TestAsPID1(t *testing.T) {
 	t.Parallel()
 	for _, flag := range []string{"--mount-proc", "--mount"} {
 		for _, sig := range []syscall.Signal{syscall.SIGKILL, syscall.SIGTERM} {
@@ -64,7 +64,7 @@ func TestC003AsPID1(t *testing.T) {
 }
 
 // Ctrl-Z and Ctrl-C work while only a nested run remains.
-func TestC005OnATerminal(t *testing.T) {
+func TestNestedRunOnATerminal(t *testing.T) {
 	t.Parallel()
 	e := newTestEnv(t)
 	r := e.shell()
@@ -85,7 +85,7 @@ func TestC005OnATerminal(t *testing.T) {
 }
 
 // A distant nested run outlasts the TTL, and ends its command when renewals stop.
-func TestC005DistantNestedRunFollowsRenewals(t *testing.T) {
+func TestDistantNestedRunFollowsRenewals(t *testing.T) {
 	t.Parallel()
 	e, store := newTestEnv(t), "--store="+redistest.Start(t, redistest.Spec{}).URL()
 	outer := e.holdfast(store, "--ttl", shortTTL, "job", "--", "sh", "-c", "printenv HOLDFAST_HELD >env; hold up stop").start()

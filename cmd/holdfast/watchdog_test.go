@@ -43,7 +43,7 @@ func (e *testEnv) wantHandOver(worker int, flags ...string) {
 	e.wantStoppedBefore("next", "beats")
 }
 
-func TestC003SignalToTheRunsGroup(t *testing.T) {
+func TestSignalToTheRunsGroup(t *testing.T) {
 	t.Parallel()
 	for _, sig := range []syscall.Signal{
 		syscall.SIGKILL, syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP, syscall.SIGQUIT, syscall.SIGUSR1,
@@ -64,7 +64,7 @@ func TestC003SignalToTheRunsGroup(t *testing.T) {
 }
 
 // The command is protected from its first instruction.
-func TestC003KillAtTheStart(t *testing.T) {
+func TestKillAtTheStart(t *testing.T) {
 	t.Parallel()
 	e := newTestEnv(t)
 	script := `exec holdfast run --ttl 1h job -- sh -c 'sleep 100 & echo $! >worker; kill -9 $0; wait' $$`
@@ -73,7 +73,7 @@ func TestC003KillAtTheStart(t *testing.T) {
 }
 
 // The program timeout moves the worker to another process group.
-func TestC003KillOnRedis(t *testing.T) {
+func TestKillOnRedis(t *testing.T) {
 	t.Parallel()
 	e, store := newTestEnv(t), "--store="+redistest.Start(t, redistest.Spec{}).URL()
 	r := e.revocable(store, "job", "--", "sh", "-c", "timeout 1h sh -c '"+workerScript+"'; true").start()
@@ -83,7 +83,7 @@ func TestC003KillOnRedis(t *testing.T) {
 	e.holdfast(store, "--no-wait", "job", "--", "true").start().wantExit(exit.Held)
 }
 
-func TestC003KillOfAnotherProcess(t *testing.T) {
+func TestKillOfAnotherProcess(t *testing.T) {
 	t.Parallel()
 	for _, victim := range []string{"shell", "watchdog", "watchdog of a stopped run"} {
 		t.Run(victim, func(t *testing.T) {
@@ -110,7 +110,7 @@ func TestC003KillOfAnotherProcess(t *testing.T) {
 }
 
 // The shell's exit code does not show the signal, and its worker is in another group.
-func TestC003SignalToTheWatchdog(t *testing.T) {
+func TestSignalToTheWatchdog(t *testing.T) {
 	t.Parallel()
 	e := newTestEnv(t)
 	r := e.revocable("job", "--", "sh", "-c", "trap 'exit 0' TERM; echo $PPID >parent; timeout 1h sh -c '"+workerScript+"' & wait").start()
@@ -125,7 +125,7 @@ func TestC003SignalToTheWatchdog(t *testing.T) {
 }
 
 // A pkill for holdfast or for the command must not match the watchdog.
-func TestC003WatchdogHasItsOwnName(t *testing.T) {
+func TestWatchdogHasItsOwnName(t *testing.T) {
 	t.Parallel()
 	e := newTestEnv(t)
 	r := e.holdfast("job", "--", "sh", "-c", "cat /proc/$PPID/comm /proc/$PPID/cmdline").start()
@@ -135,7 +135,7 @@ func TestC003WatchdogHasItsOwnName(t *testing.T) {
 	}
 }
 
-func TestC003NestedRun(t *testing.T) {
+func TestNestedRun(t *testing.T) {
 	t.Parallel()
 	for _, sig := range []syscall.Signal{syscall.SIGKILL, syscall.SIGTERM} {
 		for _, victim := range []string{"inner", "outer"} {
@@ -160,7 +160,7 @@ func TestC003NestedRun(t *testing.T) {
 }
 
 // A worker that outlives its shell keeps the lock while it cleans up.
-func TestC003WorkerGetsTheGracePeriod(t *testing.T) {
+func TestWorkerGetsTheGracePeriod(t *testing.T) {
 	t.Parallel()
 	e := newTestEnv(t)
 	r := e.holdfast("--ttl", "1h", "job", "--", "sh", "-c", "trap 'exit 3' TERM; catch up log & wait").start()
@@ -177,7 +177,7 @@ func TestC003WorkerGetsTheGracePeriod(t *testing.T) {
 	}
 }
 
-func TestC013NoGroupSignals(t *testing.T) {
+func TestNoGroupSignals(t *testing.T) {
 	t.Parallel()
 	for name, end := range map[string]func(*testEnv, *process){
 		"loss": func(e *testEnv, _ *process) { e.revoke("job") },

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-func TestU20Durations(t *testing.T) {
+func TestDurations(t *testing.T) {
 	const day = 24 * time.Hour
 	for in, want := range map[string]time.Duration{
 		"0": 0, "0d": 0, "1d": day, "1w": 7 * day, "1.5d": 36 * time.Hour, "-1d12h": -36 * time.Hour, "+2 Days": 2 * day,
@@ -18,7 +18,7 @@ func TestU20Durations(t *testing.T) {
 	}
 }
 
-func TestU20DurationErrors(t *testing.T) {
+func TestDurationErrors(t *testing.T) {
 	for want, inputs := range map[error][]string{
 		ErrMissingUnit: {"5", "1.5", "1h30", "-5"},
 		errSyntax:      {"", "-", "soon", "1:30", "1 5s", "1..5s", ".s", "1h-5m", "--1d", `"5s"`},

@@ -131,7 +131,7 @@ var (
 )
 
 // A full store is reported early, but only to callers that set no limit of their own.
-func TestU16FullStoreIsReportedEarly(t *testing.T) {
+func TestFullStoreIsReportedEarly(t *testing.T) {
 	inBubble(t, func(e *env) {
 		a := e.open(nil)
 		a.net.Partition(errFull)
@@ -148,7 +148,7 @@ func TestU16FullStoreIsReportedEarly(t *testing.T) {
 	})
 }
 
-func TestU16BriefRefusalIsRetried(t *testing.T) {
+func TestBriefRefusalIsRetried(t *testing.T) {
 	for err, lasts := range map[error]time.Duration{errFull: 400 * time.Millisecond, errLoading: 25 * time.Second} {
 		inBubble(t, func(e *env) {
 			a := e.open(nil)
@@ -159,7 +159,7 @@ func TestU16BriefRefusalIsRetried(t *testing.T) {
 	}
 }
 
-func TestU16ExplicitLimitsAreHonored(t *testing.T) {
+func TestExplicitLimitsAreHonored(t *testing.T) {
 	for _, err := range []error{errFull, errLoading, driver.ErrUnavailable} {
 		inBubble(t, func(e *env) {
 			a := e.open(nil)

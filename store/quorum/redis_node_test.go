@@ -37,7 +37,7 @@ func TestRedisNodeRemembersUse(t *testing.T) {
 	}
 }
 
-func TestX12InfoRefusedInScripts(t *testing.T) {
+func TestInfoRefusedInScripts(t *testing.T) {
 	t.Parallel()
 	for name, start := range map[string]func(*testing.T) string{
 		"ACL": func(t *testing.T) string {
@@ -65,7 +65,7 @@ func TestX12InfoRefusedInScripts(t *testing.T) {
 	}
 }
 
-func TestX2QuorumScriptsNameKeys(t *testing.T) {
+func TestQuorumScriptsNameKeys(t *testing.T) {
 	t.Parallel()
 	var proxies []*redistest.Proxy
 	var addrs []string

@@ -10,7 +10,7 @@ import (
 )
 
 // Processes that keep dropping SQLite's locks still exclude each other.
-func TestX7ExclusionDuringBackups(t *testing.T) {
+func TestExclusionDuringBackups(t *testing.T) {
 	const rounds, increments = 40, 20
 	dir, counter := tempDir(t), filepath.Join(t.TempDir(), "counter")
 	writeFile(t, counter, "0")

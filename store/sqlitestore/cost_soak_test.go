@@ -43,7 +43,7 @@ func ownCPU() time.Duration {
 
 // The limits in these tests leave room for noise. The benchmark measures the ratios.
 
-func TestU10ManyHeldNames(t *testing.T) {
+func TestManyHeldNames(t *testing.T) {
 	unlockAll := func(n int, hold time.Duration) time.Duration {
 		leases := lockMany(t, newClient(t, tempDir(t)), n)
 		before := ownCPU()
@@ -69,7 +69,7 @@ func TestU10ManyHeldNames(t *testing.T) {
 	}
 }
 
-func TestU9ManyAwaitedNames(t *testing.T) {
+func TestManyAwaitedNames(t *testing.T) {
 	handoff := func(n int) time.Duration {
 		dir := tempDir(t)
 		leases, waiter := lockMany(t, newClient(t, dir), n), newClient(t, dir)

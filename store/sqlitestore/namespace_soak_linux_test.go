@@ -67,7 +67,7 @@ func TestTimeNamespaceExpiry(t *testing.T) {
 }
 
 // Locks work between processes that cannot see each other's PIDs or have the same PID.
-func TestB015(t *testing.T) {
+func TestB015LivenessAcrossNamespaces(t *testing.T) {
 	dir := tempDir(t)
 	a := start(t, dir, unshare(t, "--pid")...)
 	b := start(t, dir, unshare(t, "--pid")...) // both are process 1

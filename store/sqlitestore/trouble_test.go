@@ -47,7 +47,7 @@ func mustBeBlockedBy(t *testing.T, s *sqlitestore.Store, p *process) {
 	})
 }
 
-func TestU12StoppedWriter(t *testing.T) {
+func TestStoppedWriter(t *testing.T) {
 	t.Parallel()
 	dir := tempDir(t)
 	holder, dead, writer := open(t, dir), start(t, dir), start(t, dir)
@@ -68,7 +68,7 @@ func TestU12StoppedWriter(t *testing.T) {
 	}
 }
 
-func TestX7HolderReadsDirectory(t *testing.T) {
+func TestHolderReadsDirectory(t *testing.T) {
 	t.Parallel()
 	if runtime.GOOS != "linux" {
 		t.Skip("not applicable: the guard's locks need Linux")
@@ -119,7 +119,7 @@ func diagnose(t *testing.T, o *sqlitestore.Options, check string) driver.Severit
 	return 0
 }
 
-func TestU15LookingLeavesNothing(t *testing.T) {
+func TestLookingLeavesNothing(t *testing.T) {
 	t.Parallel()
 	for _, path := range []string{".", "missing", "missing/too", "shared"} {
 		top := tempDir(t)
@@ -137,7 +137,7 @@ func TestU15LookingLeavesNothing(t *testing.T) {
 	}
 }
 
-func TestU15OtherUsersDirectoryIsUnchecked(t *testing.T) {
+func TestOtherUsersDirectoryIsUnchecked(t *testing.T) {
 	t.Parallel()
 	if os.Geteuid() != 0 {
 		t.Skip("not applicable: only root can create a directory for another user")
@@ -150,7 +150,7 @@ func TestU15OtherUsersDirectoryIsUnchecked(t *testing.T) {
 	}
 }
 
-func TestC012TwoDefaultDirectories(t *testing.T) {
+func TestTwoDefaultDirectories(t *testing.T) {
 	home, state := t.TempDir(), t.TempDir()
 	t.Setenv("HOME", home)
 	use := func(xdg, wantOther string) {

@@ -14,7 +14,7 @@ import (
 )
 
 // Lock reports a server at maxmemory without first retrying for a TTL.
-func TestU16RedisAtMaxmemory(t *testing.T) {
+func TestRedisAtMaxmemory(t *testing.T) {
 	server := redistest.Start(t, redistest.Spec{})
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute) // only detects a hang
 	defer cancel()

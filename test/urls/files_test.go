@@ -20,7 +20,7 @@ func tlsURL(s *redistest.Server, ca, cert, key string) string {
 	return "rediss://" + s.Addr() + "?tls_ca=" + ca + "&tls_cert=" + cert + "&tls_key=" + key
 }
 
-func TestU19FilesAsEditorsSaveThem(t *testing.T) {
+func TestFilesAsEditorsSaveThem(t *testing.T) {
 	s := redistest.Start(t, redistest.Spec{TLS: true, Password: "pé€w"})
 	ca, cert, key := readFile(t, s.CAFile()), readFile(t, s.CertFile()), readFile(t, s.KeyFile())
 	for form := range testutil.SavedForms("") {
@@ -56,7 +56,7 @@ func TestU19FilesAsEditorsSaveThem(t *testing.T) {
 	}
 }
 
-func TestU19PasswordVariable(t *testing.T) {
+func TestPasswordVariable(t *testing.T) {
 	s := redistest.Start(t, redistest.Spec{Password: "other", ACL: []string{"app on >pw ~* &* +@all"}})
 	for _, form := range []string{"%s\r", "%s\n", "%s ", `"%s"`, "'%s'\r"} {
 		t.Setenv("HOLDFAST_REDIS_USER", fmt.Sprintf(form, "app"))
@@ -69,7 +69,7 @@ func TestU19PasswordVariable(t *testing.T) {
 	}
 }
 
-func TestU19PasswordsThatOnlyLookLikeSlips(t *testing.T) {
+func TestPasswordsThatOnlyLookLikeSlips(t *testing.T) {
 	s := redistest.Start(t, redistest.Spec{Password: "other"})
 	for _, password := range []string{"pw ", " pw", `"pw"`, "\ufeffpw", "p\nw", "\xff\xfepw"} {
 		s.Do("ACL", "SETUSER", "app", "on", "resetpass", ">"+password, "~*", "&*", "+@all")
@@ -79,7 +79,7 @@ func TestU19PasswordsThatOnlyLookLikeSlips(t *testing.T) {
 	}
 }
 
-func TestU19PasswordFromAPipe(t *testing.T) {
+func TestPasswordFromAPipe(t *testing.T) {
 	s := redistest.Start(t, redistest.Spec{Password: "pw"})
 	r, w, err := os.Pipe()
 	must(t, err)

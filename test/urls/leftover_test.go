@@ -53,7 +53,7 @@ func wantInvalid(t *testing.T, url string) {
 	}
 }
 
-// White space alone is ignored; see TestU2WhiteSpaceNeverChangesTheStore.
+// White space alone is ignored; see TestWhiteSpaceNeverChangesTheStore.
 func TestTextAfterAURLNeverChangesTheStore(t *testing.T) {
 	marks := []string{",", ";", `\`, `"`, "'", "`", "”", "，", "；"}
 	spaces := []string{" ", "\t", "\r\n", "\u00a0"}

@@ -103,7 +103,7 @@ func TestNoPingContactsNoHost(t *testing.T) {
 	}
 }
 
-func TestU11NoErrorShowsASecret(t *testing.T) {
+func TestNoErrorShowsASecret(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		text := drawText(t) + secret + drawText(t)
 		for _, start := range starts {
@@ -113,7 +113,7 @@ func TestU11NoErrorShowsASecret(t *testing.T) {
 	})
 }
 
-func TestC011UnescapedPasswords(t *testing.T) {
+func TestUnescapedPasswords(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		password := drawText(t) + secret + drawText(t)
 		for _, form := range passwordForms {
@@ -122,7 +122,7 @@ func TestC011UnescapedPasswords(t *testing.T) {
 	})
 }
 
-func TestU2WhiteSpaceNeverChangesTheStore(t *testing.T) {
+func TestWhiteSpaceNeverChangesTheStore(t *testing.T) {
 	space := rapid.StringOf(rapid.RuneFrom([]rune(" \t\r\n\u00a0\u200b\ufeff")))
 	rapid.Check(t, func(t *rapid.T) {
 		text, before, after := drawText(t), space.Draw(t, "before"), space.Draw(t, "after")

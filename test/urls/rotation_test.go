@@ -36,7 +36,7 @@ func reconnect(t *testing.T, c *holdfast.Client) {
 	testutil.Eventually(t, "the client has reconnected", func() bool { return c.Ping(t.Context()) == nil })
 }
 
-func TestC009PasswordRotation(t *testing.T) {
+func TestPasswordRotation(t *testing.T) {
 	t.Run("server", func(t *testing.T) {
 		s := redistest.Start(t, redistest.Spec{})
 		rotatePassword(t, "redis://app@"+s.Addr()+"/1?", []*redistest.Server{s}, nil)
@@ -92,7 +92,7 @@ func rotatePassword(t *testing.T, url string, servers, sentinels []*redistest.Se
 	must(t, testutil.Receive(t, "the waiter's result", granted))
 }
 
-func TestX11PasswordFileIsBeingReplaced(t *testing.T) {
+func TestPasswordFileIsBeingReplaced(t *testing.T) {
 	s, file := redistest.Start(t, redistest.Spec{Password: "other"}), tempFile(t, "one")
 	setPassword("one", s)
 	t.Chdir(filepath.Dir(file))
@@ -108,7 +108,7 @@ func TestX11PasswordFileIsBeingReplaced(t *testing.T) {
 	}
 }
 
-func TestX11CertificateRotation(t *testing.T) {
+func TestCertificateRotation(t *testing.T) {
 	s, other := redistest.Start(t, redistest.Spec{TLS: true}), redistest.Start(t, redistest.Spec{TLS: true})
 	type files struct{ ca, cert, key string }
 	right := files{readFile(t, s.CAFile()), readFile(t, s.CertFile()), readFile(t, s.KeyFile())}

@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
 
-func TestU2StrayCharacters(t *testing.T) {
+func TestStrayCharacters(t *testing.T) {
 	dir := t.TempDir()
 	t.Setenv("XDG_STATE_HOME", t.TempDir())
 	sameLocks(t, "sqlite:"+dir, "sqlite:"+dir+"\r", "sqlite:"+dir+" ", "\ufeffSQLite:"+dir+"\u00a0\n")
@@ -37,7 +37,7 @@ func TestU2StrayCharacters(t *testing.T) {
 	rejected(t, "did you mean prefix?", "redis://h?perfix=a", "redis://h?Prefix=a")
 }
 
-func TestU2UnusualDirectoriesRemainReachable(t *testing.T) {
+func TestUnusualDirectoriesRemainReachable(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for path, dir := range map[string]string{
 		"a%0D": "a\r", "%20a%20": " a ", "%22a%22": `"a"`, "%24HOME": "$HOME", "./:memory:": ":memory:", "./~a": "~a",
@@ -49,12 +49,12 @@ func TestU2UnusualDirectoriesRemainReachable(t *testing.T) {
 	}
 }
 
-func TestU4AdviceKeepsARelativePath(t *testing.T) {
+func TestAdviceKeepsARelativePath(t *testing.T) {
 	rejected(t, "remove the //", "sqlite://./l", "sqlite://l", "sqlite://")
 	rejected(t, "a single /", "sqlite://var/locks")
 }
 
-func TestU11C011ConnectionStrings(t *testing.T) {
+func TestConnectionStrings(t *testing.T) {
 	rejected(t, "://USER:PASSWORD@HOST:PORT",
 		"redis://h:6379,password=s3cr3t,ssl=False", "rediss://h:6380,password=s3cr3t,ssl=True",
 		"redis://h:6379/0,password=s3cr3t", "localhost,password=s3cr3t", "h:6380,password=s3cr3t",
@@ -67,7 +67,7 @@ func TestU11C011ConnectionStrings(t *testing.T) {
 	rejected(t, "assignment", "REDIS_URL=redis://:s3cr3t@h")
 }
 
-func TestU18WhiteSpaceAndCase(t *testing.T) {
+func TestWhiteSpaceAndCase(t *testing.T) {
 	addr := redistest.Shared(t).Addr()
 	url := "redis://" + addr
 	sameLocks(t, url, url+"\r", url+" ", url+"\n", " "+url, "REDIS://"+addr)
@@ -79,13 +79,13 @@ func TestU18WhiteSpaceAndCase(t *testing.T) {
 	rejected(t, "variable", "$REDIS_URL", "redis://${HOST}:6379", "redis://h:$PORT", "redis://h/$DB")
 }
 
-func TestU20DurationParameters(t *testing.T) {
+func TestDurationParameters(t *testing.T) {
 	open(t, redistest.Shared(t).URL()+"?token_ttl=7d&timeout=1min")
 	rejected(t, "missing unit", "redis://h?timeout=5", "redlock://a,b,c?max_ttl=60")
 	rejected(t, "minutes or months", "redis://h?token_ttl=1M")
 }
 
-func TestU22ApplicationURLs(t *testing.T) {
+func TestApplicationURLs(t *testing.T) {
 	s := redistest.Start(t, redistest.Spec{Unix: true, ACL: []string{"app on >p@w ~* &* +@all -client"}})
 	url := "redis://" + s.Addr()
 	sameLocks(t, url+"/1", "valkey://"+s.Addr()+"/1", "unix://"+s.Socket()+"?db=1", url+"?db=1", url+"/1/?db=1&ssl=false",
@@ -112,6 +112,6 @@ func TestU22ApplicationURLs(t *testing.T) {
 	rejected(t, "for all hosts", "redlock://:s3cr3t@a,:s3cr3t@b,:s3cr3t@c")
 }
 
-func TestX13ClusterDatabases(t *testing.T) {
+func TestClusterDatabases(t *testing.T) {
 	rejected(t, "Holdfast does not support databases", "valkey+cluster://h/1", "redis+cluster://h?db=1", "redis://a/1?addr=b:1")
 }

@@ -42,7 +42,7 @@ func checkFinding(t *testing.T, found map[string]driver.Finding, check string, w
 	}
 }
 
-func TestC007DoctorBehindEnvoy(t *testing.T) {
+func TestDoctorBehindEnvoy(t *testing.T) {
 	t.Parallel()
 	p := redistest.StartProxy(t, redistest.ProxyRules{Envoy: true}, 1)
 	found := worstFindings(t, p.URL())
@@ -61,7 +61,7 @@ func TestC007DoctorBehindEnvoy(t *testing.T) {
 	}
 }
 
-func TestX3DoctorExaminesEachShard(t *testing.T) {
+func TestDoctorExaminesEachShard(t *testing.T) {
 	t.Parallel()
 	bad := redistest.Start(t, redistest.Spec{Clock: true, Args: strings.Fields("--maxmemory 100mb --maxmemory-policy allkeys-lru")})
 	bad.Skew(time.Hour)
@@ -73,7 +73,7 @@ func TestX3DoctorExaminesEachShard(t *testing.T) {
 	checkFinding(t, found, "settings", driver.Unchecked, "which shard")
 }
 
-func TestC007DoctorBehindProxyWithoutServerCommands(t *testing.T) {
+func TestDoctorBehindProxyWithoutServerCommands(t *testing.T) {
 	t.Parallel()
 	p := redistest.NewProxy(t, redistest.ProxyRules{Reject: func(command []string) redistest.Error {
 		switch command[0] {
@@ -89,7 +89,7 @@ func TestC007DoctorBehindProxyWithoutServerCommands(t *testing.T) {
 	}
 }
 
-func TestX8DoctorOnWrappedClients(t *testing.T) {
+func TestDoctorOnWrappedClients(t *testing.T) {
 	t.Parallel()
 	diagnose := func(rdb redis.UniversalClient) map[string]driver.Finding {
 		wrapper := struct{ redis.UniversalClient }{rdb}
@@ -105,7 +105,7 @@ func TestX8DoctorOnWrappedClients(t *testing.T) {
 	checkFinding(t, found, "cluster", driver.Fine, "all slots are served")
 }
 
-func TestX13DoctorNamesRenamedCommands(t *testing.T) {
+func TestDoctorNamesRenamedCommands(t *testing.T) {
 	t.Parallel()
 	s := redistest.Start(t, redistest.Spec{Args: []string{"--rename-command", "TIME", "", "--rename-command", "HDEL", ""}})
 	found := worstFindings(t, s.URL())

@@ -110,7 +110,7 @@ func forEachAddressClient(t *testing.T, f func(*addressEnv, *holdfast.Client)) {
 }
 
 // Each operation succeeds on the new master, even as the first one after a failover.
-func TestX1FirstOperationAfterFailover(t *testing.T) {
+func TestFirstOperationAfterFailover(t *testing.T) {
 	forEachAddressClient(t, func(e *addressEnv, c *holdfast.Client) {
 		before := e.nextToken(c, "free")
 		e.failOver()
@@ -134,7 +134,7 @@ func TestX1FirstOperationAfterFailover(t *testing.T) {
 }
 
 // A request that writes nothing must not take its result from the old master either.
-func TestX1NoStaleReplies(t *testing.T) {
+func TestNoStaleReplies(t *testing.T) {
 	const owner = "0b1d7a52-6f0e-4c58-9a44-5d3c2e1f0a9b:1"
 	forEachAddressClient(t, func(e *addressEnv, c *holdfast.Client) {
 		e.nextToken(c, "k")
@@ -157,7 +157,7 @@ func TestX1NoStaleReplies(t *testing.T) {
 }
 
 // A client that only waits moves its subscription to the new master.
-func TestC001WaiterFollowsFailover(t *testing.T) {
+func TestWaiterFollowsFailover(t *testing.T) {
 	forEachAddressClient(t, func(e *addressEnv, c *holdfast.Client) {
 		l := e.lock(e.openAt(e.address.Addr()), "k", longTTL)
 		next := async(func() error { return c.Do(waitContext(e), "k", noop) })
@@ -170,7 +170,7 @@ func TestC001WaiterFollowsFailover(t *testing.T) {
 }
 
 // Until the address moves, new connections reach the old master too.
-func TestC001AddressMovesLate(t *testing.T) {
+func TestAddressMovesLate(t *testing.T) {
 	forEachAddressClient(t, func(e *addressEnv, c *holdfast.Client) {
 		e.nextToken(c, "k")
 		e.promote()
@@ -187,7 +187,7 @@ func TestC001AddressMovesLate(t *testing.T) {
 
 // The old master stops replying and closes no connection. Neither an idle client nor a
 // waiter may wait for it until a request times out.
-func TestC001OldMasterIsSilent(t *testing.T) {
+func TestOldMasterIsSilent(t *testing.T) {
 	t.Parallel()
 	e := newAddressEnv(t, redisstore.HashLayout)
 	idle, store := openStore(t, e.url(e.address.Addr()), *longTimeout)

@@ -24,7 +24,7 @@ func (e *testEnv) waitListed(c *holdfast.Client, n int) {
 	})
 }
 
-func TestU8ListsManyLocks(t *testing.T) {
+func TestListsManyLocks(t *testing.T) {
 	t.Parallel()
 	e := newEnv(t, redistest.Start(t, redistest.Spec{}), redisstore.HashLayout)
 	holder, n := openURL(t, e.url(e.Addr())), 1200
@@ -37,7 +37,7 @@ func TestU8ListsManyLocks(t *testing.T) {
 	e.waitListed(e.open(), n)
 }
 
-func TestU14ListWithNodeDown(t *testing.T) {
+func TestListWithNodeDown(t *testing.T) {
 	t.Parallel()
 	c := redistest.StartCluster(t, redistest.Spec{})
 	ce := newClusterEnv(t, c)
@@ -70,7 +70,7 @@ func TestU14ListWithNodeDown(t *testing.T) {
 	}
 }
 
-func TestX3ListBehindShardingProxy(t *testing.T) {
+func TestListBehindShardingProxy(t *testing.T) {
 	t.Parallel()
 	for _, mode := range []string{"first-key", "crossslot"} {
 		t.Run(mode, func(t *testing.T) {

@@ -14,11 +14,11 @@ import (
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/testhook"
 )
 
-func TestX2EveryScriptNamesAKey(t *testing.T)       { testProxyMode(t, "keyless-refused") }
-func TestX3ShardsHaveOwnScriptCaches(t *testing.T)  { testProxyMode(t, "keyless-to-one") }
-func TestX3ScriptsAreRoutedByFirstKey(t *testing.T) { testProxyMode(t, "first-key") }
-func TestX3CrossSlotIsEnforced(t *testing.T)        { testProxyMode(t, "crossslot") }
-func TestC007LocksThroughEnvoy(t *testing.T)        { testProxyMode(t, "envoy") }
+func TestEveryScriptNamesAKey(t *testing.T)       { testProxyMode(t, "keyless-refused") }
+func TestShardsHaveOwnScriptCaches(t *testing.T)  { testProxyMode(t, "keyless-to-one") }
+func TestScriptsAreRoutedByFirstKey(t *testing.T) { testProxyMode(t, "first-key") }
+func TestCrossSlotIsEnforced(t *testing.T)        { testProxyMode(t, "crossslot") }
+func TestLocksThroughEnvoy(t *testing.T)        { testProxyMode(t, "envoy") }
 
 // testProxyMode uses three shards through a proxy. They lose their scripts halfway.
 func testProxyMode(t *testing.T, mode string) {

@@ -15,7 +15,7 @@ import (
 
 // Names that were used once leave only the mark, which keeps their tokens growing even if
 // the clock is then set back.
-func TestU7IdleNamesLeaveOneKey(t *testing.T) {
+func TestIdleNamesLeaveOneKey(t *testing.T) {
 	onNewServer(t, adjustableClock, func(e *testEnv) {
 		c := e.open()
 		var last int64

@@ -35,7 +35,7 @@ func (e *testEnv) over(rdb redis.UniversalClient) *holdfast.Client {
 
 // A wrapped client locks, lists and diagnoses, shares tokens with a client that was opened
 // by URL, and hands locks to it and back.
-func TestX8WrappedClients(t *testing.T) {
+func TestWrappedClients(t *testing.T) {
 	t.Parallel()
 	wrappers := map[string]func(redis.UniversalClient) (redis.UniversalClient, error){
 		"struct":       func(c redis.UniversalClient) (redis.UniversalClient, error) { return wrappedClient{c}, nil },
@@ -122,7 +122,7 @@ func (e *testEnv) waitSubscribedAnywhere(channel string) {
 }
 
 // Earlier versions keep an epoch record when a cluster client is wrapped.
-func TestX8WrappedClusterKeepsEpochRecord(t *testing.T) {
+func TestWrappedClusterKeepsEpochRecord(t *testing.T) {
 	t.Parallel()
 	cluster := redistest.SharedCluster(t)
 	e := newEnv(t, nil, redisstore.HashLayout)
@@ -132,7 +132,7 @@ func TestX8WrappedClusterKeepsEpochRecord(t *testing.T) {
 	e.checkIncreasing(floor, e.nextToken(c, "k"))
 }
 
-func TestX8UnsafeWrappedClients(t *testing.T) {
+func TestUnsafeWrappedClients(t *testing.T) {
 	t.Parallel()
 	ring := redis.NewRing(&redis.RingOptions{Addrs: map[string]string{"a": redistest.Shared(t).Addr()}})
 	defer ring.Close()
@@ -171,7 +171,7 @@ func (*tunnelHook) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.Pro
 	return next
 }
 
-func TestX9HandshakeUsesPoolAndHooks(t *testing.T) {
+func TestHandshakeUsesPoolAndHooks(t *testing.T) {
 	t.Parallel()
 	e := newEnv(t, redistest.Shared(t), redisstore.HashLayout)
 	closed := redistest.NewLink(t, e.Addr())

@@ -18,7 +18,7 @@ import (
 )
 
 // Whatever follows the command's name, the command gets exactly that or does not run.
-func TestU1CommandArgumentsAreNeverFlags(t *testing.T) {
+func TestCommandArgumentsAreNeverFlags(t *testing.T) {
 	t.Setenv("PATH", "")
 	flags := rapid.SliceOfN(rapid.SampledFrom([][]string{
 		{"-n"}, {"-xw", "5"}, {"-E0"}, {"--ttl=5s"}, {"--label", "--"}, {"--label", "-h"}, {"--label", "ls"},
@@ -51,7 +51,7 @@ func TestU1CommandArgumentsAreNeverFlags(t *testing.T) {
 
 // No command runs, because PATH is empty, and no connection is made, because the
 // port is invalid.
-func TestU11NoArgumentIsEchoedWithItsPassword(t *testing.T) {
+func TestNoArgumentIsEchoedWithItsPassword(t *testing.T) {
 	dir := t.TempDir()
 	t.Chdir(dir)
 	t.Setenv("PATH", "")

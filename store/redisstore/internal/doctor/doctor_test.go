@@ -135,7 +135,7 @@ func TestActiveActiveCheckDenied(t *testing.T) {
 	}
 }
 
-func TestX10ScriptsIgnoreMinReplicas(t *testing.T) {
+func TestScriptsIgnoreMinReplicas(t *testing.T) {
 	for version, want := range map[string]driver.Severity{
 		"6.0.16": driver.Warning, "6.2.6": driver.Warning, "6.2.7": driver.Critical, "6.2.16": driver.Critical, "7.0.0": driver.Critical,
 	} {
@@ -146,7 +146,7 @@ func TestX10ScriptsIgnoreMinReplicas(t *testing.T) {
 	}
 }
 
-func TestC007MissingFieldsAreUnchecked(t *testing.T) {
+func TestMissingFieldsAreUnchecked(t *testing.T) {
 	s := &snapshot{info: serverinfo.Fields{"cluster_enabled": "1"}, crdtErr: errNoCRDT}
 	for _, check := range []string{"server", "eviction", "memory", "persistence", "replicas"} {
 		if f := finding(s.findings(), check); f.Severity != driver.Unchecked {
@@ -158,7 +158,7 @@ func TestC007MissingFieldsAreUnchecked(t *testing.T) {
 	}
 }
 
-func TestU7MemoryFindingNamesTokenKeys(t *testing.T) {
+func TestMemoryFindingNamesTokenKeys(t *testing.T) {
 	s := &snapshot{info: serverinfo.Fields{"used_memory": "100", "maxmemory": "100", "maxmemory_policy": "noeviction"}}
 	if f := s.checkMemory()[0]; !strings.Contains(f.Remedy, ":hf:token") || !strings.Contains(f.Remedy, "token_ttl") {
 		t.Errorf("memory finding = %+v", f)

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-func TestU17FormerWaiterUnsubscribes(t *testing.T) {
+func TestFormerWaiterUnsubscribes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := New(nil, nil, nil)
 		s.started = true // the test acts as the writer

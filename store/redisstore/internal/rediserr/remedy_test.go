@@ -30,7 +30,7 @@ func TestRemedyDependsOnSource(t *testing.T) {
 	}
 }
 
-func TestX13ClosedConnectionNamesProxies(t *testing.T) {
+func TestClosedConnectionNamesProxies(t *testing.T) {
 	if err := Classify(&HelloError{Err: io.EOF}, FromURL); !strings.Contains(err.Error(), "proxy") {
 		t.Errorf("got %v, want a proxy as a possible cause", err)
 	}

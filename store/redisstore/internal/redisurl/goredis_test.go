@@ -8,7 +8,7 @@ import (
 )
 
 // A URL that go-redis accepts must lead to the same servers, with the same credentials.
-func TestU22SameMeaningAsGoRedis(t *testing.T) {
+func TestSameMeaningAsGoRedis(t *testing.T) {
 	const common = "protocol=3&client_name=a&max_retries=-1&min_retry_backoff=8ms&max_retry_backoff=1&dial_timeout=3" +
 		"&read_timeout=-1&write_timeout=&pool_fifo=true&pool_size=1&pool_timeout=0&min_idle_conns=1&max_idle_conns=1" +
 		"&max_active_conns=1&max_concurrent_dials=1&pipeline_pool_size=1&pipeline_read_buffer_size=1" +

@@ -29,7 +29,7 @@ func TestShortHoldsAreNotListed(t *testing.T) {
 	})
 }
 
-func TestU8RecordSizeIsBounded(t *testing.T) {
+func TestRecordSizeIsBounded(t *testing.T) {
 	const holds = 3000
 	var rec, stored clientRecord
 	for i := range int64(holds) {
@@ -44,7 +44,7 @@ func TestU8RecordSizeIsBounded(t *testing.T) {
 	}
 }
 
-func TestU8WriteRateIsBounded(t *testing.T) {
+func TestWriteRateIsBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const seconds = 600
 		r, written := New(Config{}), 0
