@@ -54,7 +54,7 @@
 //
 // An [Election] chooses a leader and publishes its address. A [Once] runs a job at most once
 // per period. A [Latch] waits for a number of events. [Lease.Detach] and [Client.Adopt] hand
-// a mutex to another process. docs/kinds.md lists the kinds that each store supports.
+// a mutex to another process. docs/guides/kinds.md lists the kinds that each store supports.
 //
 // # Losing a lock
 //
@@ -84,7 +84,7 @@
 // Package [github.com/holdfast-go/holdfast/fence] has guards for SQL, Redis and HTTP.
 //
 // Tokens of different locks are not comparable.
-// docs/guarantees.md lists the faults that each store's tokens survive.
+// docs/reference/guarantees.md lists the faults that each store's tokens survive.
 //
 // # Waiting
 //

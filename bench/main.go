@@ -1,6 +1,6 @@
 // Bench compares Holdfast with other lock libraries and with its targets. With -stores, it
 // compares Holdfast's stores instead. It starts its own servers on free loopback ports.
-// docs/performance.md describes the workloads.
+// docs/reference/performance.md describes the workloads.
 //
 //	go run . -quick
 //	go run . -quick -run redis/serial -without Redisson -profile p

@@ -73,10 +73,10 @@ func TestTableOfKinds(t *testing.T) {
 	} {
 		table += "| " + s[0] + " | " + strings.Join(supportedKinds(t, s[1]), " | ") + " |\n"
 	}
-	page := read(t, "docs/kinds.md")
+	page := read(t, "docs/guides/kinds.md")
 	want := regexp.MustCompile(`(?s)(<!-- kinds: .*?-->).*(<!-- end of kinds -->)`).ReplaceAllString(page, "$1\n\n"+table+"\n$2")
 	if *update {
-		if err := os.WriteFile("kinds.md", []byte(want), 0o644); err != nil {
+		if err := os.WriteFile("guides/kinds.md", []byte(want), 0o644); err != nil {
 			t.Fatal(err)
 		}
 	} else if page != want {

@@ -76,7 +76,7 @@ func suiteRules(t *testing.T) []string {
 // TestWeaknesses checks that guarantees.md lists each driver.Weakness with the
 // conformance rules that it skips.
 func TestWeaknesses(t *testing.T) {
-	doc, suite := read(t, "docs/guarantees.md"), read(t, "driver/drivertest/weak.go")
+	doc, suite := read(t, "docs/reference/guarantees.md"), read(t, "driver/drivertest/weak.go")
 	constant := regexp.MustCompile(`(?m)^\t([A-Z]\w+) +Weakness = "(.*)"`)
 	found := constant.FindAllStringSubmatch(read(t, "driver/profile.go"), -1)
 	if len(found) == 0 {
@@ -86,14 +86,14 @@ func TestWeaknesses(t *testing.T) {
 		start := "| `" + m[1] + "` | " + m[2] + " |"
 		_, rest, ok := strings.Cut(doc, start)
 		if !ok {
-			t.Errorf("docs/guarantees.md has no row that starts with %s", start)
+			t.Errorf("docs/reference/guarantees.md has no row that starts with %s", start)
 			continue
 		}
 		row, _, _ := strings.Cut(rest, "\n")
 		skipped := regexp.MustCompile(`driver\.` + m[1] + `:\s+(nil|\{[^}]*\})`).FindString(suite)
 		want, got := quoted(skipped, `"`), quoted(row, "`")
 		if !slices.Equal(want, got) {
-			t.Errorf("docs/guarantees.md: %s skips %v, want %v", m[1], got, want)
+			t.Errorf("docs/reference/guarantees.md: %s skips %v, want %v", m[1], got, want)
 		}
 	}
 }
@@ -135,7 +135,7 @@ func TestDoctorChecks(t *testing.T) {
 			}
 		}
 	}
-	_, guide, _ := strings.Cut(read(t, "docs/doctor.md"), "## Checks")
+	_, guide, _ := strings.Cut(read(t, "docs/guides/doctor.md"), "## Checks")
 	named := map[string]bool{}
 	for _, m := range regexp.MustCompile("(?m)^\\| ((?:`[a-z-]+`(?:, )?)+)").FindAllStringSubmatch(guide, -1) {
 		for name := range strings.SplitSeq(m[1], ", ") {
@@ -145,7 +145,7 @@ func TestDoctorChecks(t *testing.T) {
 		}
 	}
 	if len(checks) == 0 || !maps.Equal(checks, named) {
-		t.Errorf("docs/doctor.md lists %v, want %v", slices.Sorted(maps.Keys(named)), slices.Sorted(maps.Keys(checks)))
+		t.Errorf("docs/guides/doctor.md lists %v, want %v", slices.Sorted(maps.Keys(named)), slices.Sorted(maps.Keys(checks)))
 	}
 }
 
@@ -158,13 +158,13 @@ func TestDependencies(t *testing.T) {
 		required["| "+m[1]+" | "+m[2]+" |"] = true
 	}
 	row := regexp.MustCompile(`(?m)^\| [\w./-]+\.[\w./-]+ \| v\S+ \|`)
-	for _, r := range row.FindAllString(read(t, "docs/dependencies.md"), -1) {
+	for _, r := range row.FindAllString(read(t, "docs/reference/dependencies.md"), -1) {
 		if !required[r] {
-			t.Errorf("docs/dependencies.md: go.mod does not require %s directly", r)
+			t.Errorf("docs/reference/dependencies.md: go.mod does not require %s directly", r)
 		}
 		delete(required, r)
 	}
 	for r := range required {
-		t.Errorf("docs/dependencies.md has no row that starts with %s", r)
+		t.Errorf("docs/reference/dependencies.md has no row that starts with %s", r)
 	}
 }

@@ -17,7 +17,7 @@ import (
 
 func TestShellReader(t *testing.T) {
 	testutil.NeedCommand(t, "psql")
-	script := regexp.MustCompile("(?m)^psql [^`]+READ ONLY[^`]+").Find(must(os.ReadFile("../docs/fencing.md")))
+	script := regexp.MustCompile("(?m)^psql [^`]+READ ONLY[^`]+").Find(must(os.ReadFile("../docs/guides/fencing.md")))
 	url := postgresURL(t)
 	d := openPostgres(t, url)
 	must(d.Exec("CREATE TABLE account AS SELECT 1000 AS balance"))
@@ -39,7 +39,7 @@ func TestShellJobs(t *testing.T) {
 	for _, program := range []string{"curl", "psql"} {
 		t.Run(program, func(t *testing.T) {
 			testutil.NeedCommand(t, program)
-			script := regexp.MustCompile("(?m)^" + program + " [^`]+").Find(must(os.ReadFile("../docs/fencing.md")))
+			script := regexp.MustCompile("(?m)^" + program + " [^`]+").Find(must(os.ReadFile("../docs/guides/fencing.md")))
 			const name = "Zoë's 100%"
 			url := postgresURL(t)
 			d := openPostgres(t, url)

@@ -33,5 +33,5 @@ while read -r version commit <&3; do
   [ -f "$baseline" ] || write_baseline "$commit" "$baseline"
   # apidiff exits with 0 even if it finds changes.
   changes=$(apidiff . -incompatible "$baseline" "$work/current")
-  [ -z "$changes" ] || die "incompatible API changes since $version (see docs/compatibility.md):" "$changes"
+  [ -z "$changes" ] || die "incompatible API changes since $version (see docs/reference/compatibility.md):" "$changes"
 done 3<test/compat/RELEASES

@@ -15,7 +15,7 @@ const (
 	startSlack = 1500 * time.Millisecond
 )
 
-// The bounds are those of docs/guarantees.md.
+// The bounds are those of docs/reference/guarantees.md.
 func TestFairKilledWaiter(t *testing.T) {
 	eachFairStore(t, func(t *testing.T, store, url string) {
 		ttl, bound := waiterTTL, waiterTTL

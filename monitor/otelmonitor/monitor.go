@@ -1,6 +1,6 @@
 // Package otelmonitor reports a client's locks as OpenTelemetry metrics and spans.
 //
-// Add the result of [New] to holdfast.Options.Monitors. docs/monitoring.md lists the metrics,
+// Add the result of [New] to holdfast.Options.Monitors. docs/guides/monitoring.md lists the metrics,
 // spans and attributes.
 package otelmonitor
 

@@ -1,5 +1,5 @@
 # Alert rules for Holdfast. Add this file to rule_files in prometheus.yml, and adjust the
-# durations to your jobs. See docs/monitoring.md.
+# durations to your jobs. See docs/guides/monitoring.md.
 groups:
   # Metrics of package prommonitor.
   - name: holdfast-library

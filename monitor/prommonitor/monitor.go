@@ -1,6 +1,6 @@
 // Package prommonitor reports a client's locks as Prometheus metrics.
 //
-// Add the result of [New] to holdfast.Options.Monitors. docs/monitoring.md lists the metrics,
+// Add the result of [New] to holdfast.Options.Monitors. docs/guides/monitoring.md lists the metrics,
 // and alerts.yml in this directory has alert rules for them.
 package prommonitor
 

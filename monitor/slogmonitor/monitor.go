@@ -1,7 +1,7 @@
 // Package slogmonitor writes a client's events to a [slog.Logger].
 //
 // Add the result of [New] to holdfast.Options.Monitors. Routine events have the level Debug,
-// so a healthy program logs nothing by default. docs/monitoring.md lists the levels.
+// so a healthy program logs nothing by default. docs/guides/monitoring.md lists the levels.
 package slogmonitor
 
 import (

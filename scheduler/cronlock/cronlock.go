@@ -3,7 +3,7 @@
 //
 // The machines need the same cron expression, and clocks within 30 seconds of each other. An
 // "@every" schedule counts from the start of each process, so it needs [Options.AtLeast].
-// docs/schedulers.md has the details.
+// docs/guides/schedulers.md has the details.
 package cronlock
 
 import (

@@ -2,7 +2,7 @@
 // It works on every store.
 //
 // With a [Locker], the machines compete for each tick of each job. With an [Elector], one machine
-// runs all jobs until it stops or fails. docs/schedulers.md compares them.
+// runs all jobs until it stops or fails. docs/guides/schedulers.md compares them.
 package gocronlock
 
 import (

@@ -44,7 +44,7 @@ func (b *tab) shoot(name string) {
 	}
 }
 
-// The file list-wide-light.png is the source of docs/console.png.
+// The file list-wide-light.png is the source of docs/guides/console.png.
 func TestScreenshots(t *testing.T) {
 	s := newSite(t)
 	ctx := t.Context()

@@ -151,7 +151,7 @@ func TestB103TryDoReturnsDuringResharding(t *testing.T) {
 		var wg sync.WaitGroup
 		defer wg.Wait()
 		// An ASK redirect is only valid for the move that caused it (see
-		// docs/guarantees.md), so the next move starts when running calls have ended.
+		// docs/reference/guarantees.md), so the next move starts when running calls have ended.
 		var calls sync.RWMutex
 		for range 4 {
 			a := e.client()

@@ -275,7 +275,7 @@ func countHandoffs(histories ...history) (n handoffs) {
 	return n
 }
 
-// exceptions are the violations that docs/guarantees.md allows for a fault.
+// exceptions are the violations that docs/reference/guarantees.md allows for a fault.
 type exceptions struct{ overlaps, inversions bool }
 
 // failures describes each kind of violation in v that is not allowed.

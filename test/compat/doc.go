@@ -1,4 +1,4 @@
-// Package compat tests the promises in docs/compatibility.md. The file RELEASES has the
+// Package compat tests the promises in docs/reference/compatibility.md. The file RELEASES has the
 // version and the commit of each release, oldest first, and testdata has a directory of
 // fixtures for each.
 package compat

@@ -359,17 +359,17 @@ func TestDoctorClusterPermissions(t *testing.T) {
 	}
 }
 
-// doctorPermissions returns the extra permissions that docs/doctor.md lists for the
+// doctorPermissions returns the extra permissions that docs/guides/doctor.md lists for the
 // doctor command.
 func doctorPermissions(t *testing.T) []string {
 	t.Helper()
-	doc, err := os.ReadFile("../../../docs/doctor.md")
+	doc, err := os.ReadFile("../../../docs/guides/doctor.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	more := regexp.MustCompile("the same permissions plus `(.*?)`").FindSubmatch(doc)
 	if more == nil {
-		t.Fatal("docs/doctor.md does not list the permissions for doctor")
+		t.Fatal("docs/guides/doctor.md does not list the permissions for doctor")
 	}
 	return strings.Fields(string(more[1]))
 }
