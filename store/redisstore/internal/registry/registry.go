@@ -43,6 +43,7 @@ type Registry struct {
 	waiters     int
 	started     bool // flushLoop is running
 	active      bool // flushLoop runs every flushInterval
+	paused      bool // only in tests: the record never becomes due with time
 	dirty       bool // the listed holds have changed since writtenAt
 	writtenAt   time.Time
 	drainedAt   time.Time     // when the writes so far would be complete at writeRate

@@ -15,5 +15,5 @@ func (h TestHooks) MakeRecordDue() {
 func (h TestHooks) PauseRegistry() {
 	h.R.mu.Lock()
 	defer h.R.mu.Unlock()
-	h.R.active = true
+	h.R.active, h.R.paused = true, true
 }

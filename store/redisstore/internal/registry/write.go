@@ -30,7 +30,7 @@ const (
 func (r *Registry) Piggyback(n *transport.Node) *transport.Call {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if !r.writtenAt.IsZero() && time.Since(r.writtenAt) < 2*refreshInterval {
+	if !r.writtenAt.IsZero() && (time.Since(r.writtenAt) < 2*refreshInterval || r.paused) {
 		return nil
 	}
 	if r.config.Transport.CanPiggyback() && len(r.holds) <= maxPiggybackHolds {

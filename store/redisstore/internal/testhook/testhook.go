@@ -62,8 +62,8 @@ func AgeLastReply(s *redisstore.Store, d time.Duration) { transportHooks(s).AgeL
 // MakeRecordDue makes the next acquire write the client's record.
 func MakeRecordDue(s *redisstore.Store) { registryHooks(s).MakeRecordDue() }
 
-// PauseRegistry keeps the registry's goroutine from starting. Its requests depend on how
-// long a lock is held. Call PauseRegistry before the first acquire.
+// PauseRegistry stops the writes of the client's record that depend on time, and leaves
+// only the first. Call it before the first acquire.
 func PauseRegistry(s *redisstore.Store) { registryHooks(s).PauseRegistry() }
 
 // Subscribe subscribes s to the releases of a lock until s is closed.
