@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/queue"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/redisurl"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/registry"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/testhook/bridge"
@@ -16,9 +17,9 @@ func init() {
 		s := store.(*Store)
 		s.subscriber.Join(s.keys.Channel(name), s.publishMode())
 	}
-	bridge.Parts = func(store any) (*transport.Transport, *registry.Registry) {
+	bridge.Parts = func(store any) (*transport.Transport, *registry.Registry, *queue.Client) {
 		s := store.(*Store)
-		return s.transport, s.registry
+		return s.transport, s.registry, s.queue
 	}
 	bridge.ParseURL = func(url string) (redisurl.Config, any, error) {
 		config, opts, err := parseURL(url)

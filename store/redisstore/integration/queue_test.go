@@ -354,6 +354,9 @@ func TestMemoryPerAwaitedName(t *testing.T) {
 	e := newEnv(t, redistest.Shared(t), redisstore.HashLayout)
 	e.prefix = e.prefix[18:] // a usual length
 	store := e.newStore()
+	// The buffers of a request in flight are not memory that a waiter keeps.
+	testhook.PauseRegistry(store)
+	testhook.PauseRefreshes(store)
 	e.watchNames(store, 1, ticketTTL)
 	before, goroutines := liveHeap(), runtime.NumGoroutine()
 	e.watchNames(store, names, ticketTTL)

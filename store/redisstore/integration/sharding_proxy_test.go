@@ -18,7 +18,7 @@ func TestEveryScriptNamesAKey(t *testing.T)       { testProxyMode(t, "keyless-re
 func TestShardsHaveOwnScriptCaches(t *testing.T)  { testProxyMode(t, "keyless-to-one") }
 func TestScriptsAreRoutedByFirstKey(t *testing.T) { testProxyMode(t, "first-key") }
 func TestCrossSlotIsEnforced(t *testing.T)        { testProxyMode(t, "crossslot") }
-func TestLocksThroughEnvoy(t *testing.T)        { testProxyMode(t, "envoy") }
+func TestLocksThroughEnvoy(t *testing.T)          { testProxyMode(t, "envoy") }
 
 // testProxyMode uses three shards through a proxy. They lose their scripts halfway.
 func testProxyMode(t *testing.T, mode string) {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/store/redisstore"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/queue"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/registry"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/testhook/bridge"
@@ -66,15 +67,21 @@ func MakeRecordDue(s *redisstore.Store) { registryHooks(s).MakeRecordDue() }
 // only the first. Call it before the first acquire.
 func PauseRegistry(s *redisstore.Store) { registryHooks(s).PauseRegistry() }
 
+// PauseRefreshes keeps s from refreshing its tickets. Call it before the first wait.
+func PauseRefreshes(s *redisstore.Store) {
+	_, _, q := bridge.Parts(s)
+	queue.TestHooks{C: q}.PauseRefreshes()
+}
+
 // Subscribe subscribes s to the releases of a lock until s is closed.
 func Subscribe(s *redisstore.Store, name string) { bridge.Subscribe(s, name) }
 
 func transportHooks(s *redisstore.Store) transport.TestHooks {
-	t, _ := bridge.Parts(s)
+	t, _, _ := bridge.Parts(s)
 	return transport.TestHooks{T: t}
 }
 
 func registryHooks(s *redisstore.Store) registry.TestHooks {
-	_, r := bridge.Parts(s)
+	_, r, _ := bridge.Parts(s)
 	return registry.TestHooks{R: r}
 }

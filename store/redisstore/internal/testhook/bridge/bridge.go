@@ -6,6 +6,7 @@ import (
 	"context"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/queue"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/redisurl"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/registry"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
@@ -15,7 +16,7 @@ var (
 	// Subscribe subscribes a *redisstore.Store to the releases of a lock.
 	Subscribe func(store any, name string)
 	// Parts returns the components of a *redisstore.Store.
-	Parts func(store any) (*transport.Transport, *registry.Registry)
+	Parts func(store any) (*transport.Transport, *registry.Registry, *queue.Client)
 	// ParseURL returns a parsed URL and its *redisstore.Options.
 	ParseURL func(url string) (redisurl.Config, any, error)
 	// Open returns a connected client and its *redisstore.Store.
