@@ -33,9 +33,6 @@ func runIfChild() {
 	if config := os.Getenv(workerVariable); config != "" {
 		exit(serve(config, os.Stdin, os.Stdout))
 	}
-	if file := os.Getenv(commandVariable); file != "" {
-		os.Exit(runCommand(file))
-	}
 }
 
 func exit(err error) {

@@ -6,6 +6,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
@@ -49,9 +50,33 @@ func measureSQLiteProcesses(t *trial) values {
 	return v
 }
 
+// readTransactions adds up the counts of all processes.
+func readTransactions(file string) (writes, all float64, err error) {
+	text, err := os.ReadFile(file)
+	for line := range strings.Lines(string(text)) {
+		w, a, _ := strings.Cut(strings.TrimSpace(line), " ")
+		writes, all = writes+number(w), all+number(a)
+	}
+	return writes, all, err
+}
+
+// holdfastCommand builds the command with counters for SQLite, and returns its path.
+var holdfastCommand = sync.OnceValues(func() (string, error) {
+	cache, err := os.UserCacheDir()
+	if err != nil {
+		return "", err
+	}
+	path := filepath.Join(cache, "holdfast-bench", "holdfast")
+	build := exec.Command("go", "build", "-o", path, "./cmd/holdfast/internal/benchcmd")
+	build.Dir, build.Stderr = "..", os.Stderr
+	return path, build.Run()
+})
+
 // runJobs holds a lock until all jobs wait for it. Each job increments a number in a file,
 // which shows that all ran and that no update was lost.
 func runJobs(t *trial, url, transactions string) values {
+	command, err := holdfastCommand()
+	t.check(err)
 	holder, counter := t.startWorker(defaultTTL), filepath.Join(t.TempDir(), "counter")
 	t.check(os.WriteFile(counter, []byte("0\n"), 0o600))
 	holder.call(request{Op: opLock, N: 1})
@@ -59,7 +84,7 @@ func runJobs(t *trial, url, transactions string) values {
 	defer cancel()
 	began, jobs := time.Now(), make([]*exec.Cmd, t.contestant.size)
 	for i := range jobs {
-		jobs[i] = child(ctx, commandVariable+"="+transactions, t.executable(),
+		jobs[i] = child(ctx, "HOLDFAST_BENCH_TRANSACTIONS="+transactions, command,
 			"run", "--quiet", "--store", url, "--wait", patience.String(), lockName(0),
 			"--", "sh", "-c", `read n <"$0"; echo $((n+1)) >"$0"`, counter)
 		jobs[i].SysProcAttr.Setsid = true // without a terminal, as under cron

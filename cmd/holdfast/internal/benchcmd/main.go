@@ -1,3 +1,6 @@
+// Benchcmd is the holdfast command as package bench runs it. At its exit, it appends the
+// numbers of SQLite's write transactions and of all its transactions to the file that
+// HOLDFAST_BENCH_TRANSACTIONS names.
 package main
 
 import (
@@ -5,7 +8,6 @@ import (
 	"fmt"
 	"os"
 	"reflect"
-	"strings"
 	"sync/atomic"
 	"unsafe"
 
@@ -16,38 +18,25 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cli"
 )
 
-// commandVariable makes this program the holdfast command. It names the file to which the
-// process appends its counts of SQLite transactions.
-const commandVariable = "HOLDFAST_BENCH_COMMAND"
-
 // transactions are counted by SQLite, so the counts do not depend on the store's code.
 var transactions struct {
 	writes atomic.Int64 // those that took the write lock, even if they changed nothing
 	all    atomic.Int64 // also reads, pragmas and attempts that found the database locked
 }
 
-func runCommand(file string) int {
+func main() {
 	sqlite.RegisterConnectionHook(countTransactions)
 	status := cli.Main(os.Args)
-	f, err := os.OpenFile(file, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
+	f, err := os.OpenFile(os.Getenv("HOLDFAST_BENCH_TRANSACTIONS"), os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
 	if err == nil {
 		_, err = fmt.Fprintln(f, transactions.writes.Load(), transactions.all.Load())
 		err = errors.Join(err, f.Close())
 	}
 	if err != nil {
-		exit(err)
+		fmt.Fprintln(os.Stderr, "benchcmd:", err)
+		status = 1
 	}
-	return status
-}
-
-// readTransactions adds up the counts of all processes.
-func readTransactions(file string) (writes, all float64, err error) {
-	text, err := os.ReadFile(file)
-	for line := range strings.Lines(string(text)) {
-		w, a, _ := strings.Cut(strings.TrimSpace(line), " ")
-		writes, all = writes+number(w), all+number(a)
-	}
-	return writes, all, err
+	os.Exit(status)
 }
 
 func countTransactions(conn sqlite.ExecQuerierContext, _ string) error {
