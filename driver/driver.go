@@ -3,10 +3,10 @@
 //
 // # Responsibilities
 //
-// A store performs single atomic operations and notifies waiters of changes. It never
-// loops to acquire a lock, never renews on its own, and never retries a request that
-// may have run. It does not deal with leases, the application's contexts or safety
-// margins.
+// A store performs single atomic operations and notifies waiters of changes. Its Try
+// never waits for a holder. It never renews a hold on its own, and never retries a
+// request that may have run. It does not deal with leases, the application's contexts or
+// safety margins.
 //
 // The engine, which implements package holdfast, does the rest. It waits, retries,
 // tracks validity, renews, releases abandoned holds in the background, and adds
@@ -145,10 +145,10 @@ import (
 
 // Store is one client's connection to a lock store.
 type Store interface {
-	// Try makes one attempt to acquire the lock. It blocks for at most one request, and
-	// returns at the latest when ctx is done. The engine sets the deadline of ctx to
-	// r.NotAfter, and may cancel it earlier if the store is a Leaver. Try may resend
-	// once after a reply that proves that the request did not run.
+	// Try makes one attempt to acquire the lock. It never waits for a holder, and returns
+	// at the latest when ctx is done. The engine sets the deadline of ctx to r.NotAfter,
+	// and may cancel it earlier if the store is a Leaver. An attempt may take several
+	// requests, and Try may start again after a reply that proves that it got no hold.
 	//
 	// It returns a Grant or one of these errors:
 	//   - *Busy: another owner holds the lock, or the request was queued (r.Queue).

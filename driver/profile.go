@@ -41,7 +41,7 @@ type Profile struct {
 	Unit           time.Duration // the store's time resolution
 	MaxName        int           // maximum name length in bytes; 0 means MaxNameBytes
 	Clock          Clock
-	Signals        bool // a release wakes Wait without polling
+	Signals        bool // a release wakes Wait without polling; the engine ignores this field
 	Queue          bool // supports Request.Queue
 	Fair           bool // supports Request.Queue together with Request.Fair; Queue implies it
 	Blocks         bool // may reserve token blocks
