@@ -19,7 +19,7 @@ type requester struct {
 	key    Key
 	cfg    HoldConfig
 	owner  string
-	values context.Context // of the most recent caller
+	values context.Context // the latest caller's context; only its values are used
 	last   driver.Request
 	queue  bool // requests join the store's queue
 	fair   bool // requests pass no ticket
