@@ -73,10 +73,47 @@ func suiteRules(t *testing.T) []string {
 	return rules
 }
 
-// TestWeaknesses checks that guarantees.md lists each driver.Weakness with the
+// TestGuaranteesHaveTests checks that test/README.md has a row for each promise and
+// fault in guarantees.md, under the same heading, and none that has been removed.
+func TestGuaranteesHaveTests(t *testing.T) {
+	claims, tested := claimsIn(read(t, "docs/reference/guarantees.md")), claimsIn(read(t, "test/README.md"))
+	if len(claims) == 0 {
+		t.Fatal("no promises or faults were found; update claimsIn to match the tables")
+	}
+	for _, c := range claims {
+		if !slices.Contains(tested, c) {
+			t.Errorf("test/README.md has no row for %q", c)
+		}
+	}
+	for _, c := range tested {
+		if !slices.Contains(claims, c) {
+			t.Errorf("docs/reference/guarantees.md has no row for %q", c)
+		}
+	}
+}
+
+// claimsIn returns "HEADING: FIRST CELL" for each row in the tables of promises and faults.
+func claimsIn(doc string) []string {
+	link := regexp.MustCompile(`\[([^]]*)\]\([^)]*\)`)
+	var claims []string
+	var heading string
+	for block := range strings.SplitSeq(link.ReplaceAllString(doc, "$1"), "\n\n") {
+		switch {
+		case strings.HasPrefix(block, "#"):
+			heading = strings.TrimLeft(block, "# ")
+		case strings.HasPrefix(block, "| Promise |"), strings.HasPrefix(block, "| Fault |"):
+			for _, row := range strings.Split(strings.TrimSpace(block), "\n")[2:] {
+				claims = append(claims, heading+":"+strings.TrimRight(strings.Split(row, "|")[1], " "))
+			}
+		}
+	}
+	return claims
+}
+
+// TestWeaknesses checks that driver/README.md lists each driver.Weakness with the
 // conformance rules that it skips.
 func TestWeaknesses(t *testing.T) {
-	doc, suite := read(t, "docs/reference/guarantees.md"), read(t, "driver/drivertest/weak.go")
+	doc, suite := read(t, "driver/README.md"), read(t, "driver/drivertest/weak.go")
 	constant := regexp.MustCompile(`(?m)^\t([A-Z]\w+) +Weakness = "(.*)"`)
 	found := constant.FindAllStringSubmatch(read(t, "driver/profile.go"), -1)
 	if len(found) == 0 {
@@ -86,14 +123,14 @@ func TestWeaknesses(t *testing.T) {
 		start := "| `" + m[1] + "` | " + m[2] + " |"
 		_, rest, ok := strings.Cut(doc, start)
 		if !ok {
-			t.Errorf("docs/reference/guarantees.md has no row that starts with %s", start)
+			t.Errorf("driver/README.md has no row that starts with %s", start)
 			continue
 		}
 		row, _, _ := strings.Cut(rest, "\n")
 		skipped := regexp.MustCompile(`driver\.` + m[1] + `:\s+(nil|\{[^}]*\})`).FindString(suite)
 		want, got := quoted(skipped, `"`), quoted(row, "`")
 		if !slices.Equal(want, got) {
-			t.Errorf("docs/reference/guarantees.md: %s skips %v, want %v", m[1], got, want)
+			t.Errorf("driver/README.md: %s skips %v, want %v", m[1], got, want)
 		}
 	}
 }
