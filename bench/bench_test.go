@@ -73,13 +73,37 @@ func TestFailureKeepsOtherRows(t *testing.T) {
 	}
 }
 
-func TestPublishMergedResults(t *testing.T) {
+// copyPages returns a directory with copies of the pages that -into rewrites.
+func copyPages(t *testing.T) string {
 	dir := t.TempDir()
-	servertest.Check(t, os.CopyFS(dir, os.DirFS("../docs")))
+	for _, name := range []string{performancePage, storesPage, benchPage} {
+		text, err := os.ReadFile(filepath.Join("..", name))
+		servertest.Check(t, err)
+		servertest.Check(t, os.MkdirAll(filepath.Join(dir, filepath.Dir(name)), 0o755))
+		servertest.Check(t, os.WriteFile(filepath.Join(dir, name), text, 0o644))
+	}
+	return dir
+}
+
+func TestYardsticksCompareTheSameRound(t *testing.T) {
+	var r results
+	r.add("etcd/serial", "Holdfast", "rate", 10, 40, 30)
+	r.add("etcd/serial", "concurrency.Mutex", "rate", 20, 50, 10)
+	table := yardsticksSection(&r, storeSuite().benchmarks)
+	for _, want := range []string{"| etcd | 1 goroutine | concurrency.Mutex | 0.8 |", "| MySQL | 1 goroutine | bare MySQL | – |"} {
+		if !strings.Contains(table, want) {
+			t.Errorf("no row %s in:\n%s", want, table)
+		}
+	}
+}
+
+func TestPublishMergedResults(t *testing.T) {
+	dir := copyPages(t)
 	var first, loaded, second results
-	first.add("redis/serial", "Holdfast", "p50", 111)
-	first.add("redis/parallel", "redsync", "rate", 22_222)
-	second.add("redis/parallel", "Holdfast", "rate", 33_333)
+	first.add("redis/serial", "Holdfast", "p50", 200)
+	first.add("redis/serial", "redsync", "p50", 111)
+	first.add("redis/contended", "redsync", "rate", 22_222)
+	second.add("redis/contended", "Holdfast", "rate", 33_333)
 	servertest.Check(t, first.save(filepath.Join(dir, "first")))
 	servertest.Check(t, loaded.load(filepath.Join(dir, "first")))
 	second.merge(loaded)
@@ -88,10 +112,10 @@ func TestPublishMergedResults(t *testing.T) {
 
 	table, err := page.Section(filepath.Join(dir, performancePage), "libraries")
 	servertest.Check(t, err)
-	if !strings.Contains(table, "111") || !strings.Contains(table, "33,333") || strings.Contains(table, "22,222") {
-		t.Errorf("want the first run of serial and only the second of parallel:%s", table)
+	if !strings.Contains(table, "| 0.56 |") || !strings.Contains(table, "33,333") || strings.Contains(table, "22,222") {
+		t.Errorf("want the first run of serial and only the second of contended:%s", table)
 	}
-	if chart, err := os.ReadFile(filepath.Join(dir, "performance.svg")); err != nil || string(chart) != page.Chart(table) {
+	if chart, err := os.ReadFile(filepath.Join(dir, performanceChart)); err != nil || string(chart) != page.Chart(table) {
 		t.Errorf("the chart was not drawn from the table: %v", err)
 	}
 }
@@ -104,7 +128,7 @@ func TestInvalidFlags(t *testing.T) {
 		"-run serial,oracle":            `unknown benchmark "oracle"`,
 		"-run sqlite -without Redisson": "unknown contestant",
 		"-rounds -1":                    "must be positive",
-		"-run serial -into ../docs":     "add -merge",
+		"-run serial -into ..":          "add -merge",
 		"-merge go.mod":                 "add -run",
 		"-run serial -merge go.mod":     "has no results",
 		"-into sql":                     "no such file",

@@ -1,6 +1,6 @@
 // Bench compares Holdfast with other lock libraries and with its targets. With -stores, it
 // compares Holdfast's stores instead. It starts its own servers on free loopback ports.
-// docs/reference/performance.md describes the workloads.
+// README.md describes the workloads.
 //
 //	go run . -quick
 //	go run . -quick -run redis/serial -without Redisson -profile p
@@ -62,7 +62,7 @@ func parseOptions(args []string) (o options, err error) {
 	flags.StringVar(&o.profiles, "profile", "", "write the Go workers' CPU and memory profiles to this `directory`")
 	flags.StringVar(&o.json, "json", "", "write all measurements to this `file`")
 	flags.StringVar(&o.merge, "merge", "", "take the benchmarks that -run leaves out from this `file` of -json")
-	flags.StringVar(&o.into, "into", "", "rewrite the tables and the chart in this docs `directory`")
+	flags.StringVar(&o.into, "into", "", "rewrite the tables and the chart in the repository at this `directory`")
 	flags.DurationVar(&o.duration, "for", 0, "duration of a round (default 700ms, or 300ms with -quick)")
 	flags.IntVar(&o.rounds, "rounds", 0, "number of rounds (default depends on the workload)")
 	flags.Parse(args)

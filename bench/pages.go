@@ -6,12 +6,19 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/holdfast-go/holdfast/bench/internal/page"
 )
 
-const performancePage = "performance.md"
+// The files that -into rewrites, from the repository's root.
+const (
+	performancePage  = "docs/reference/performance.md"
+	performanceChart = "docs/reference/performance.svg"
+	storesPage       = "docs/stores/README.md"
+	benchPage        = "bench/README.md"
+)
 
 // A section is a part of the docs that -into rewrites.
 type section struct {
@@ -48,6 +55,17 @@ func (r *results) cell(benchmark, contestant, key string, unit float64) string {
 	return noValue
 }
 
+// ratioCell formats the ratio of two contestants' medians. It stands in for a figure that
+// storesPage gives from another run, so that the docs do not have two figures for one thing.
+func (r *results) ratioCell(benchmark, contestant, yardstick, key string) string {
+	own, other := r.rounds(benchmark, contestant).values(key), r.rounds(benchmark, yardstick).values(key)
+	if len(own) == 0 || len(other) == 0 {
+		return noValue
+	}
+	twoDigits := strconv.FormatFloat(median(own)/median(other), 'g', 2, 64)
+	return formatNumber(number(twoDigits))
+}
+
 func withID(benchmarks []benchmark, id string) benchmark {
 	return benchmarks[slices.IndexFunc(benchmarks, func(b benchmark) bool { return b.id() == id })]
 }
@@ -55,17 +73,24 @@ func withID(benchmarks []benchmark, id string) benchmark {
 func librariesSection(r *results, benchmarks []benchmark) string {
 	names := namesOf(withID(benchmarks, "redis/contended").contestants)
 	t := table{append([]string{""}, names...)}
-	for _, l := range []struct{ title, benchmark, key string }{
-		{"Lock and unlock, 1 goroutine (µs)", "redis/serial", "p50"},
-		{"64 goroutines, distinct names (cycles/s)", "redis/parallel", "rate"},
-		{"Hand-off to another process (µs)", "redis/handoff", "p50"},
-		{"One name, 2 × 16 goroutines (grants/s)", "redis/contended", "rate"},
-		{"One name, p99 wait (ms)", "redis/contended", "p99"},
-		{"One name, longest wait (ms)", "redis/contended", "longest"},
+	for _, l := range []struct {
+		title, benchmark, key string
+		relative              bool
+	}{
+		{"Lock and unlock, 1 goroutine (relative time)", "redis/serial", "p50", true},
+		{"64 goroutines, distinct names (relative cycles/s)", "redis/parallel", "rate", true},
+		{"Hand-off to another process (relative time)", "redis/handoff", "p50", true},
+		{"One name, 2 × 16 goroutines (grants/s)", "redis/contended", "rate", false},
+		{"One name, p99 wait (ms)", "redis/contended", "p99", false},
+		{"One name, longest wait (ms)", "redis/contended", "longest", false},
 	} {
 		line := []string{l.title}
 		for _, name := range names {
-			line = append(line, r.cell(l.benchmark, name, l.key, 1))
+			if l.relative {
+				line = append(line, r.ratioCell(l.benchmark, name, "Holdfast", l.key))
+			} else {
+				line = append(line, r.cell(l.benchmark, name, l.key, 1))
+			}
 		}
 		t = append(t, line)
 	}
@@ -102,9 +127,24 @@ func renewalSection(r *results, benchmarks []benchmark) string {
 }
 
 func quorumSection(r *results, _ []benchmark) string {
-	t := table{{"Servers", "Workload", "Holdfast, cycles/s", "redsync, cycles/s"}}
+	t := table{{"Servers", "Workload", "Holdfast's rate ÷ redsync's"}}
 	for _, b := range quorumBenchmarks() {
-		t = append(t, []string{b.store.title, b.title, r.cell(b.id(), "Holdfast", "rate", 1), r.cell(b.id(), "redsync", "rate", 1)})
+		t = append(t, []string{b.store.title, b.title, r.ratioCell(b.id(), "Holdfast", "redsync", "rate")})
+	}
+	return t.markdown()
+}
+
+// yardsticksSection compares each store with the usual way to lock on its server.
+func yardsticksSection(r *results, benchmarks []benchmark) string {
+	t := table{{"Store", "Workload", "Yardstick", "Holdfast's rate ÷ its rate"}}
+	for _, b := range benchmarks {
+		for _, yardstick := range namesOf(b.contestants[1:]) {
+			ratio := noValue
+			if all := r.rounds(b.id(), "Holdfast").ratios(r.rounds(b.id(), yardstick), "rate"); len(all) > 0 {
+				ratio = formatNumber(median(all))
+			}
+			t = append(t, []string{b.store.title, b.title, yardstick, ratio})
+		}
 	}
 	return t.markdown()
 }

@@ -16,11 +16,11 @@ func librarySuite(s sizes) suite {
 	return suite{
 		slices.Concat(peerBenchmarks(), sharedBenchmarks(), growthBenchmarks(s), quorumBenchmarks()),
 		[]section{
-			{page: performancePage, name: "libraries", render: librariesSection, chart: "performance.svg"},
-			{page: performancePage, name: "targets", render: targetsSection},
+			{page: performancePage, name: "libraries", render: librariesSection, chart: performanceChart},
 			{page: performancePage, name: "shared", render: sharedSection},
 			{page: performancePage, name: "renewal", render: renewalSection},
 			{page: performancePage, name: "quorum", render: quorumSection},
+			{page: benchPage, name: "targets", render: targetsSection},
 		},
 	}
 }
@@ -119,8 +119,9 @@ func storeSuite() suite {
 		all = append(all, benchmark{s, handOff(250 * time.Millisecond), alone, nil}, benchmark{s, takeOver, alone, nil})
 	}
 	return suite{all, []section{
-		{page: performancePage, name: "store targets", render: targetsSection},
-		{page: "stores/README.md", name: "comparison", render: storesSection},
+		{page: performancePage, name: "yardsticks", render: yardsticksSection},
+		{page: benchPage, name: "store targets", render: targetsSection},
+		{page: storesPage, name: "comparison", render: storesSection},
 	}}
 }
 

@@ -10,7 +10,7 @@ import (
 var update = flag.Bool("update", false, "redraw the chart from the table")
 
 func TestChartMatchesTable(t *testing.T) {
-	const docs = "../../../docs/"
+	const docs = "../../../docs/reference/"
 	table, err := Section(docs+"performance.md", "libraries")
 	if err == nil && *update {
 		err = os.WriteFile(docs+"performance.svg", []byte(Chart(table)), 0o644)
