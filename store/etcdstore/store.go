@@ -28,6 +28,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/store/etcdstore/internal/rpc"
 	"github.com/holdfast-go/holdfast/store/internal/sharedread"
+	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 )
 
 func init() { holdfast.Register("etcd", Open) }
@@ -55,18 +56,7 @@ func Open(ctx context.Context, url string, o *holdfast.Options) (*holdfast.Clien
 	if err != nil {
 		return nil, err
 	}
-	c, err := holdfast.New(newStore(etcd, cfg.prefix, opts.Timeout), &opts)
-	if err != nil {
-		etcd.Close()
-		return nil, err
-	}
-	if !opts.NoPing {
-		if err := c.Ping(context.WithValue(ctx, opening{}, true)); err != nil {
-			_ = c.Close(ctx)
-			return nil, err
-		}
-	}
-	return c, nil
+	return storeutil.Open(ctx, newStore(etcd, cfg.prefix, opts.Timeout), &opts)
 }
 
 // New returns a lock client that uses the connection and credentials of cli. It sends no
@@ -135,13 +125,10 @@ func (s *Store) Attach(info driver.ClientInfo, _ func(driver.Event)) { s.info = 
 // Leave implements driver.Leaver. The end of its context already interrupts a Try.
 func (s *Store) Leave(string) {}
 
-// opening marks the context of Open's ping.
-type opening struct{}
-
 // Ping implements driver.Pinger. A full cluster can be opened, so that operators can
 // inspect it.
 func (s *Store) Ping(ctx context.Context) error {
-	if _, err := s.probe(ctx, 0); err != nil || ctx.Value(opening{}) != nil {
+	if _, err := s.probe(ctx, 0); err != nil || storeutil.Opening(ctx) {
 		return err
 	}
 	return lockerr.Request(s.timeout).Do(ctx, s.etcd.CheckSpace)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
+	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 )
 
 // Options configures a client. A nil *Options selects the defaults.
@@ -40,9 +41,9 @@ func Open(ctx context.Context, rawURL string, o *holdfast.Options) (*holdfast.Cl
 		return nil, err
 	}
 	if name == "" {
-		return holdfast.New(NewServer().Store(), o)
+		return storeutil.Open(ctx, NewServer().Store(), o)
 	}
-	return holdfast.New(namedServer(name).Store(), o)
+	return storeutil.Open(ctx, namedServer(name).Store(), o)
 }
 
 func init() { holdfast.Register("memory", Open) }

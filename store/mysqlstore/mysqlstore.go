@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
+	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 )
 
 func init() { holdfast.Register("mysql", Open) }
@@ -78,18 +79,7 @@ func Open(ctx context.Context, url string, o *holdfast.Options) (*holdfast.Clien
 		return nil, err
 	}
 	opts.Timeout = b.timeout
-	c, err := holdfast.New(b.store(), &opts)
-	if err != nil {
-		b.Close()
-		return nil, err
-	}
-	if !opts.NoPing {
-		if err := c.Ping(ctx); err != nil {
-			_ = c.Close(ctx)
-			return nil, err
-		}
-	}
-	return c, nil
+	return storeutil.Open(ctx, b.store(), &opts)
 }
 
 func openBackend(url string, timeout time.Duration) (*backend, error) {

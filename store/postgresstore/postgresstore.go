@@ -15,7 +15,6 @@ import (
 	"cmp"
 	"context"
 	"database/sql"
-	"errors"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgxpool"
@@ -24,6 +23,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/engine"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 )
 
 var schemes = []string{"postgres", "postgresql"}
@@ -86,18 +86,7 @@ func Open(ctx context.Context, url string, o *holdfast.Options) (*holdfast.Clien
 	if err != nil {
 		return nil, err
 	}
-	c, err := holdfast.New(s, &opts)
-	if err != nil {
-		_ = s.Close(ctx)
-		return nil, err
-	}
-	if !opts.NoPing {
-		if err := c.Ping(ctx); err != nil {
-			_ = c.Close(ctx)
-			return nil, errors.Unwrap(err) // holdfast.Open names the operation
-		}
-	}
-	return c, nil
+	return storeutil.Open(ctx, s, &opts)
 }
 
 // openStore also sets o.Timeout from the URL, unless it is set.

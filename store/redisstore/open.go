@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 	"github.com/holdfast-go/holdfast/store/quorum"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/doctor"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
@@ -42,14 +43,9 @@ func Open(ctx context.Context, url string, o *holdfast.Options) (*holdfast.Clien
 	}
 	s := newURLStore(config, opts)
 	if opts.Client.NoPing {
-		return holdfast.New(interruptibleStore{s}, &s.options.Client)
+		return storeutil.Open(ctx, interruptibleStore{s}, &s.options.Client)
 	}
-	c, err := s.connect(ctx)
-	if err != nil {
-		_ = s.Close(ctx)
-		return nil, err
-	}
-	return c, nil
+	return s.connect(ctx)
 }
 
 // parseURL returns the connection settings and the validated options of a URL.
@@ -81,20 +77,18 @@ func newURLStore(config redisurl.Config, o Options) *Store {
 	return s
 }
 
-// connect returns a lock client for s. It contacts the server first, because
+// connect returns a lock client for s, or closes s. It contacts the server first, because
 // holdfast.New reads the profile, which depends on the server.
 func (s *Store) connect(ctx context.Context) (*holdfast.Client, error) {
 	start := time.Now()
 	health, err := s.ping(ctx)
 	if err != nil {
-		return nil, lockerr.WithContextError(lockerr.Explain(ctx, start, rediserr.NotSent(err)), ctx.Err())
-	}
-	s.timeDenied = health.TimeDenied
-	c, err := holdfast.New(interruptibleStore{s}, &s.options.Client)
-	if err != nil {
+		err = lockerr.WithContextError(lockerr.Explain(ctx, start, rediserr.NotSent(err)), ctx.Err())
+		_ = s.Close(ctx)
 		return nil, err
 	}
-	return c, c.Ping(context.WithValue(ctx, opening{}, true))
+	s.timeDenied = health.TimeDenied
+	return storeutil.Open(ctx, interruptibleStore{s}, &s.options.Client)
 }
 
 // interruptibleStore adds driver.Leaver to a Store from newURLStore.
@@ -111,7 +105,7 @@ func openQuorum(ctx context.Context, config redisurl.Config, o Options) (*holdfa
 		s.transport.EnableInterrupt() // its connections also make fewer system calls
 		stores[i] = s
 	}
-	c, err := quorum.New(stores, &quorum.Options{
+	q, err := quorum.NewStore(stores, &quorum.Options{
 		Names:        config.Addrs,
 		MaxTTL:       config.Params.MaxTTL,
 		NoQuarantine: config.Params.NoQuarantine,
@@ -124,12 +118,5 @@ func openQuorum(ctx context.Context, config redisurl.Config, o Options) (*holdfa
 		}
 		return nil, err
 	}
-	if o.Client.NoPing {
-		return c, nil
-	}
-	if err := c.Ping(context.WithValue(ctx, opening{}, true)); err != nil {
-		_ = c.Close(ctx)
-		return nil, err
-	}
-	return c, nil
+	return storeutil.Open(ctx, q, &o.Client)
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/doctor"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/keyspace"
@@ -182,17 +183,14 @@ func (s *Store) Profile() driver.Profile {
 // Ping implements driver.Pinger. It checks that the server responds, has a supported
 // version, accepts writes and has the required replicas. In a cluster, it checks one node.
 func (s *Store) Ping(ctx context.Context) error {
-	if ctx.Value(opening{}) != nil {
+	// Open has contacted the servers by other requests. It accepts a server that refuses
+	// writes, because locks can still be listed and released there.
+	if storeutil.Opening(ctx) {
 		return nil
 	}
 	health, err := s.ping(ctx)
 	return cmp.Or(err, health.CannotLock)
 }
-
-// opening is the context key that turns Ping off during Open, which contacts the servers
-// by other requests. Open accepts a server that refuses writes, because locks can still
-// be listed and released there.
-type opening struct{}
 
 func (s *Store) ping(ctx context.Context) (transport.Health, error) {
 	return s.transport.Ping(ctx, s.keys.ClientIndex(), s.options.timeout())

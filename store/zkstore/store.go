@@ -27,6 +27,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/clock"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/stack"
+	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 )
 
 // Options configures a Store. A nil *Options selects the defaults.
@@ -106,15 +107,7 @@ func Open(ctx context.Context, url string, o *holdfast.Options) (*holdfast.Clien
 	if err != nil {
 		return nil, err
 	}
-	c, err := holdfast.New(newStore(config), &config.client)
-	if err != nil || config.client.NoPing {
-		return c, err
-	}
-	if err := c.Ping(ctx); err != nil {
-		_ = c.Close(ctx)
-		return nil, err
-	}
-	return c, nil
+	return storeutil.Open(ctx, newStore(config), &config.client)
 }
 
 func newStore(c config) *Store {

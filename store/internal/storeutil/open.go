@@ -1,0 +1,36 @@
+// Package storeutil has the rules that all stores share: how a client is opened, which
+// requests are valid, and how a refusal is reported.
+package storeutil
+
+import (
+	"context"
+	"errors"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/driver"
+)
+
+// Open returns a client for s, and pings it unless o.NoPing is set. The options may be
+// nil. If Open fails, it closes s.
+func Open(ctx context.Context, s driver.Store, o *holdfast.Options) (*holdfast.Client, error) {
+	c, err := holdfast.New(s, o)
+	if err != nil {
+		_ = s.Close(ctx)
+		return nil, err
+	}
+	if o != nil && o.NoPing {
+		return c, nil
+	}
+	if err := c.Ping(context.WithValue(ctx, openingKey{}, true)); err != nil {
+		_ = c.Close(ctx)
+		// Drop the name of the operation, so that holdfast.Open adds its own and the URL.
+		return nil, errors.Unwrap(err)
+	}
+	return c, nil
+}
+
+type openingKey struct{}
+
+// Opening reports whether ctx is that of the ping that Open sends. A store may then
+// accept a server that cannot grant locks, so that operators can still inspect it.
+func Opening(ctx context.Context) bool { return ctx.Value(openingKey{}) != nil }
