@@ -24,11 +24,8 @@ func ParseConnection(u *storeurl.URL, passwordEnv string, getenv func(string) st
 	}
 	var timeout, passwordFile, useTLS storeurl.Param
 	var tls TLSParams
-	known := map[string]*storeurl.Param{
-		"timeout": &timeout, "password_file": &passwordFile, "tls": &useTLS,
-		"tls_ca": &tls.CA, "tls_cert": &tls.Cert, "tls_key": &tls.Key,
-		"tls_server_name": &tls.ServerName, "tls_insecure": &tls.Insecure,
-	}
+	known := map[string]*storeurl.Param{"timeout": &timeout, "password_file": &passwordFile, "tls": &useTLS}
+	maps.Copy(known, tls.ByName())
 	maps.Copy(known, own)
 	err = u.EachParam(func(p storeurl.Param) error {
 		switch {

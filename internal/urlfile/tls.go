@@ -17,6 +17,14 @@ type TLSParams struct {
 	Passphrase    string // of Key; only libpq's sslpassword sets one
 }
 
+// ByName maps the name of each tls_ parameter to its field in p.
+func (p *TLSParams) ByName() map[string]*storeurl.Param {
+	return map[string]*storeurl.Param{
+		"tls_ca": &p.CA, "tls_cert": &p.Cert, "tls_key": &p.Key,
+		"tls_server_name": &p.ServerName, "tls_insecure": &p.Insecure,
+	}
+}
+
 // TLS supplies the TLS configuration for new connections. It is safe for concurrent use.
 type TLS struct {
 	// Base is the configuration with the first content of the files. It must not

@@ -1,11 +1,13 @@
 package mysqlstore
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
+	"github.com/holdfast-go/holdfast/internal/urlfile"
 )
 
 // The names in this file are in lower case and have no underscores or hyphens.
@@ -52,5 +54,6 @@ func checkForeign(p storeurl.Param) error {
 	case equivalents[name] != "":
 		return lockerr.Invalid("parameter %s belongs to another client; use %s", p.Name, equivalents[name])
 	}
-	return p.Unknown("table", "socket", "timeout", "user", "password", "password_file", "tls", "tls_ca", "tls_cert", "tls_key", "tls_server_name", "tls_insecure")
+	known := []string{"table", "socket", "timeout", "user", "password", "password_file", "tls"}
+	return p.Unknown(append(known, slices.Sorted(maps.Keys(new(urlfile.TLSParams).ByName()))...)...)
 }

@@ -109,16 +109,6 @@ func (c *config) set(p storeurl.Param) (err error) {
 		if c.tlsMode, ok = tlsModes[strings.ToLower(p.Value)]; !ok {
 			err = lockerr.Invalid("the TLS mode is unknown; use true, false, preferred, required or verify_ca")
 		}
-	case "tls_ca":
-		c.tlsParams.CA = p
-	case "tls_cert":
-		c.tlsParams.Cert = p
-	case "tls_key":
-		c.tlsParams.Key = p
-	case "tls_server_name":
-		c.tlsParams.ServerName = p
-	case "tls_insecure":
-		c.tlsParams.Insecure = p
 	case "allowCleartextPasswords":
 		c.driver.AllowCleartextPasswords, err = p.Bool()
 	case "allowNativePasswords":
@@ -128,7 +118,11 @@ func (c *config) set(p storeurl.Param) (err error) {
 			err = lockerr.Invalid("parameter %s can only be true; use tls=true instead", p.Name)
 		}
 	default:
-		return checkForeign(p)
+		field := c.tlsParams.ByName()[p.Name]
+		if field == nil {
+			return checkForeign(p)
+		}
+		*field = p
 	}
 	if p.Value == "" {
 		return lockerr.Invalid("parameter %s is empty; is a variable unset?", p.Name)

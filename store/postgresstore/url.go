@@ -81,10 +81,8 @@ func parseURL(raw string) (*urlConfig, table, error) {
 	var timeout time.Duration
 	var passwordFile storeurl.Param
 	var tls urlfile.TLSParams
-	files := map[string]*storeurl.Param{
-		"password_file": &passwordFile, "tls_ca": &tls.CA, "tls_cert": &tls.Cert, "tls_key": &tls.Key,
-		"tls_server_name": &tls.ServerName, "tls_insecure": &tls.Insecure,
-	}
+	files := tls.ByName()
+	files["password_file"] = &passwordFile
 	for _, p := range u.Params {
 		_, first := conn.RuntimeParams[p.Name]
 		switch {

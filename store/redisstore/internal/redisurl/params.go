@@ -17,7 +17,7 @@ type setter func(storeurl.Param) error
 
 // ownParams returns the setters of Holdfast's own parameters.
 func (p *parser) ownParams() map[string]setter {
-	return map[string]setter{
+	setters := map[string]setter{
 		"layout":           literal(&p.Params.Layout),
 		"prefix":           literal(&p.Params.Prefix),
 		"tokens":           literal(&p.Params.Tokens),
@@ -35,13 +35,11 @@ func (p *parser) ownParams() map[string]setter {
 
 		"sentinel_user":          credential(&p.sentinelParams.user),
 		"sentinel_password_file": keep(&p.sentinelParams.file),
-
-		"tls_ca":          keep(&p.tls.CA),
-		"tls_cert":        keep(&p.tls.Cert),
-		"tls_key":         keep(&p.tls.Key),
-		"tls_server_name": keep(&p.tls.ServerName),
-		"tls_insecure":    keep(&p.tls.Insecure),
 	}
+	for name, field := range p.tls.ByName() {
+		setters[name] = keep(field)
+	}
+	return setters
 }
 
 func (p *parser) parseParams() error {
