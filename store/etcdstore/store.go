@@ -89,6 +89,7 @@ func NewStore(cli *clientv3.Client, o *Options) (*Store, error) {
 // enough permits. Each key has an etcd lease of its own.
 type Store struct {
 	etcd    *rpc.Client
+	profile driver.Profile // a copy for Try, because Profile allocates
 	prefix  string
 	poll    time.Duration
 	timeout time.Duration // of the requests that the engine does not limit
@@ -102,11 +103,13 @@ type Store struct {
 }
 
 func newStore(etcd *rpc.Client, prefix string, timeout time.Duration) *Store {
-	return &Store{
+	s := &Store{
 		etcd: etcd, prefix: prefix, poll: pollInterval, timeout: cmp.Or(timeout, 3*time.Second),
 		clock: clock.SuspendAware(), claims: newClaimTable(),
 		tickets: ticketSet{maxTTL: maxTicketTTL, interval: refreshInterval, byID: map[claimID]*ticket{}},
 	}
+	s.profile = s.Profile()
+	return s
 }
 
 // Profile implements driver.Store.

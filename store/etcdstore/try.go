@@ -13,12 +13,13 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/etcdstore/internal/rpc"
+	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 )
 
 // Try implements driver.Store.
 func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error) {
-	if err := checkKind(r); err != nil {
-		return driver.Grant{}, fmt.Errorf("%w: %v", driver.ErrRefused, err)
+	if err := storeutil.CheckKind(&s.profile, r); err != nil {
+		return driver.Grant{}, err
 	}
 	sent, start := time.Now(), s.clock.Now()
 	q, err := s.enter(ctx, r)
@@ -67,16 +68,6 @@ func (s *Store) grantTTL(r driver.Request) time.Duration {
 		return min(r.TTL, s.tickets.maxTTL)
 	}
 	return r.TTL
-}
-
-func checkKind(r driver.Request) error {
-	switch r.Kind {
-	case driver.Mutex, driver.Read, driver.Write:
-		return nil
-	case driver.Permit:
-		return driver.CheckPermits(r.Permits, r.Capacity)
-	}
-	return fmt.Errorf("the etcd store has no %v locks", r.Kind)
 }
 
 // keyRemains converts an error that came after the owner's key was written, so that the

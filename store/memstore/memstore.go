@@ -46,14 +46,17 @@ func NewServer() *Server {
 // driver.Inspector, QueueInspector, Breaker, Doctor, Downgrader, Host, Leaver, Watcher,
 // Proposer, ValueStore and Transferer.
 func (s *Server) Store() driver.Store {
-	return &store{server: s, closed: make(chan struct{})}
+	c := &store{server: s, closed: make(chan struct{})}
+	c.profile = c.Profile()
+	return c
 }
 
 // store is one client's connection to a Server.
 type store struct {
-	server *Server
-	info   driver.ClientInfo  // set by Attach, before any other method
-	notify func(driver.Event) // set by Attach; may be nil
+	server  *Server
+	profile driver.Profile     // a copy for Try, because Profile allocates
+	info    driver.ClientInfo  // set by Attach, before any other method
+	notify  func(driver.Event) // set by Attach; may be nil
 
 	watchers watchers // guarded by server.mu
 

@@ -59,7 +59,7 @@ func (c *store) Propose(ctx context.Context, p driver.Proposal) (driver.Grant, e
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := time.Now()
-	if err := s.node.checkProposal(p, now); err != nil {
+	if err := c.checkProposal(p, now); err != nil {
 		return driver.Grant{}, err
 	}
 	l := s.lookupOrCreate(p.Name, now)
@@ -84,9 +84,10 @@ func (c *store) Propose(ctx context.Context, p driver.Proposal) (driver.Grant, e
 	return grant(p.Request, h, sent, now), nil
 }
 
-// checkProposal returns an error if p must be refused regardless of the lock's state.
-func (n *node) checkProposal(p driver.Proposal, now time.Time) error {
-	if err := checkRequest(p.Request, now); err != nil {
+// checkProposal returns an error if p must be refused regardless of the lock's state. The
+// caller holds the server's mutex.
+func (c *store) checkProposal(p driver.Proposal, now time.Time) error {
+	if err := c.checkRequest(p.Request, now); err != nil {
 		return err
 	}
 	switch {
@@ -94,7 +95,7 @@ func (n *node) checkProposal(p driver.Proposal, now time.Time) error {
 		return fmt.Errorf("%w: a quorum node does not support %v locks", driver.ErrRefused, p.Kind)
 	case p.Token < 1 || p.Token >= 1<<53:
 		return fmt.Errorf("%w: token %d is out of range [1, 2^53)", driver.ErrRefused, p.Token)
-	case !n.Voting:
+	case !c.server.node.Voting:
 		return fmt.Errorf("%w %w: %w", driver.ErrRefused, driver.ErrTemporary, driver.ErrQuarantine)
 	}
 	return nil

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 )
 
 // ready returns an error if the client is closed or ctx is done.
@@ -29,7 +30,7 @@ func (c *store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := time.Now()
-	if err := checkRequest(r, now); err != nil {
+	if err := c.checkRequest(r, now); err != nil {
 		return driver.Grant{}, err
 	}
 	l := s.lookupOrCreate(r.Name, now)
@@ -84,15 +85,11 @@ func (l *lock) busyFor(r driver.Request, now time.Time) *driver.Busy {
 }
 
 // checkRequest returns an error if r must be refused regardless of the lock's state.
-func checkRequest(r driver.Request, now time.Time) error {
-	switch {
-	case r.Kind < driver.Mutex || r.Kind > driver.Permit:
-		return fmt.Errorf("%w: the memory store does not support %v locks", driver.ErrRefused, r.Kind)
-	case r.Kind == driver.Permit && driver.CheckPermits(r.Permits, r.Capacity) != nil:
-		return fmt.Errorf("%w: %w", driver.ErrRefused, driver.CheckPermits(r.Permits, r.Capacity))
-	case r.TTL < time.Millisecond:
-		return fmt.Errorf("%w: TTL %v is below the minimum of 1ms", driver.ErrRefused, r.TTL)
-	case !r.NotAfter.IsZero() && now.After(r.NotAfter):
+func (c *store) checkRequest(r driver.Request, now time.Time) error {
+	if err := storeutil.CheckRequest(&c.profile, r); err != nil {
+		return err
+	}
+	if !r.NotAfter.IsZero() && now.After(r.NotAfter) {
 		return fmt.Errorf("%w %w: the request arrived %v after its deadline", driver.ErrRefused, driver.ErrTemporary, now.Sub(r.NotAfter))
 	}
 	return nil

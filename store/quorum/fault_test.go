@@ -491,11 +491,11 @@ func TestKindsRefused(t *testing.T) {
 		}
 		defer s.Close(t.Context())
 		for want, req := range map[string]driver.Request{
-			"does not support semaphores":  {Kind: driver.Permit},
-			"does not support read locks":  {Kind: driver.Read},
-			"does not support write locks": {Kind: driver.Write},
-			"does not support fair locks":  {Kind: driver.Mutex, Queue: true},
-			"exceeds Options.MaxTTL":       {Kind: driver.Mutex, TTL: time.Hour},
+			"has no semaphores":                      {Kind: driver.Permit},
+			"has no read-write locks":                {Kind: driver.Read},
+			"no read-write locks; use another store": {Kind: driver.Write},
+			"does not support fair locks":            {Kind: driver.Mutex, Queue: true},
+			"exceeds Options.MaxTTL":                 {Kind: driver.Mutex, TTL: time.Hour},
 		} {
 			req.Name, req.Owner = "n", "client:1"
 			if _, err := s.Try(t.Context(), req); !errors.Is(err, driver.ErrRefused) || !strings.Contains(err.Error(), want) {

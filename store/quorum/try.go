@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 	"github.com/holdfast-go/holdfast/store/quorum/internal/protocol"
 )
 
@@ -34,13 +35,13 @@ func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 
 // checkRequest returns an error if r must be rejected without contacting the nodes.
 func (s *Store) checkRequest(ctx context.Context, r driver.Request) error {
+	if err := ctx.Err(); err != nil {
+		return fmt.Errorf("%w: %w", driver.ErrUnavailable, err)
+	}
+	if err := storeutil.CheckKind(&s.profile, r); err != nil {
+		return err
+	}
 	switch {
-	case ctx.Err() != nil:
-		return fmt.Errorf("%w: %w", driver.ErrUnavailable, ctx.Err())
-	case r.Kind == driver.Permit:
-		return fmt.Errorf("%w: a quorum does not support semaphores; use a single store", driver.ErrRefused)
-	case r.Kind != driver.Mutex:
-		return fmt.Errorf("%w: a quorum does not support %v locks; use a single store", driver.ErrRefused, r.Kind)
 	case r.Queue, r.Fair:
 		return fmt.Errorf("%w: a quorum does not support fair locks; use a single store", driver.ErrRefused)
 	case r.TTL > s.options.MaxTTL:

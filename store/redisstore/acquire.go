@@ -10,6 +10,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/keyspace"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/task"
@@ -35,10 +36,8 @@ const maxRouteAttempts = 5
 // acquire sends a request to the server that currently serves the lock.
 func (s *Store) acquire(ctx context.Context, r driver.Request, send sendFunc) (driver.Grant, error) {
 	sent := time.Now()
-	if r.Kind != driver.Mutex {
-		if err := s.checkShared(&r); err != nil {
-			return driver.Grant{}, err
-		}
+	if err := storeutil.CheckKind(&s.profile, r); err != nil {
+		return driver.Grant{}, err
 	}
 	keys := s.keys.All(r.Name)
 	for attempt := 1; ; attempt++ {

@@ -1,7 +1,6 @@
 package redisstore
 
 import (
-	"fmt"
 	"strconv"
 	"strings"
 
@@ -19,31 +18,6 @@ func (s *Store) kinds() (kinds []driver.Kind, hint string) {
 		return []driver.Kind{driver.Permit}, "use " + optLayout.setting(s.source, HashLayout)
 	}
 	return []driver.Kind{driver.Read, driver.Write, driver.Permit}, ""
-}
-
-// checkShared returns an error unless the store can serve r, which is not for a mutex.
-func (s *Store) checkShared(r *driver.Request) error {
-	if r.Kind == driver.Permit {
-		if err := driver.CheckPermits(r.Permits, r.Capacity); err != nil {
-			return fmt.Errorf("%w: %v", driver.ErrRefused, err)
-		}
-	}
-	return s.checkKind(r.Kind)
-}
-
-// checkKind returns an error unless the store has locks of kind k, which is not Mutex.
-func (s *Store) checkKind(k driver.Kind) error {
-	if s.source != rediserr.FromQuorumURL && s.sharedScripts(k) != nil {
-		return nil
-	}
-	_, hint := s.kinds()
-	switch k {
-	case driver.Read, driver.Write:
-		return fmt.Errorf("%w: this Redis store has no read-write locks; %s", driver.ErrRefused, hint)
-	case driver.Permit:
-		return fmt.Errorf("%w: this Redis store has no semaphores; %s", driver.ErrRefused, hint)
-	}
-	return fmt.Errorf("%w: the Redis store has no locks of kind %s", driver.ErrRefused, k)
 }
 
 // sharedScripts returns the scripts for holds of kind k, or nil if those of the mutex apply.

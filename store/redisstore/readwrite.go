@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
 )
 
@@ -17,7 +18,7 @@ func (s *Store) Downgrade(ctx context.Context, h driver.Hold) error {
 	if h.Kind != driver.Read && h.Kind != driver.Write {
 		return fmt.Errorf("%w: a hold of kind %s cannot be downgraded", driver.ErrRefused, h.Kind)
 	}
-	if err := s.checkKind(h.Kind); err != nil {
+	if err := storeutil.CheckKind(&s.profile, driver.Request{Kind: h.Kind}); err != nil {
 		return err
 	}
 	keys := s.keys.All(h.Name)

@@ -32,6 +32,7 @@ type Store struct {
 	rdb        redis.UniversalClient
 	source     rediserr.Source // the store closes rdb only if it came from a URL
 	options    Options
+	profile    driver.Profile // a copy for Try, because Profile allocates
 	keys       keyspace.Keys
 	scripts    *script.Set
 	sentinels  doctor.Sentinels
@@ -105,6 +106,7 @@ func newStore(rdb redis.UniversalClient, o Options, source rediserr.Source) *Sto
 		notify:  func(driver.Event) {},
 		tasks:   task.NewGroup(),
 	}
+	s.profile = s.Profile()
 	markKey := s.keys.Mark()
 	if o.Tokens == RedissonTokens || source == rediserr.FromQuorumURL {
 		markKey = ""

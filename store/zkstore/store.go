@@ -54,10 +54,11 @@ type Options struct {
 // Store is a [driver.Store] for ZooKeeper. Most programs use [New] or [Open] instead.
 type Store struct {
 	config
-	clock  clock.Clock
-	info   driver.ClientInfo
-	record []byte // info, as stored in a ticket
-	notify func(driver.Event)
+	profile driver.Profile // a copy for Try, because Profile allocates
+	clock   clock.Clock
+	info    driver.ClientInfo
+	record  []byte // info, as stored in a ticket
+	notify  func(driver.Event)
 
 	ctx     context.Context // canceled by Close
 	cancel  context.CancelFunc
@@ -113,6 +114,7 @@ func Open(ctx context.Context, url string, o *holdfast.Options) (*holdfast.Clien
 func newStore(c config) *Store {
 	s := &Store{config: c, clock: clock.SuspendAware(), entries: map[entryKey]*entry{}}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
+	s.profile = s.Profile()
 	s.Attach(driver.ClientInfo{}, func(driver.Event) {})
 	return s
 }

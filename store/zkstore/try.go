@@ -11,6 +11,7 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 )
 
 // lastSequence is the highest usable ticket number. ZooKeeper's counter has 31 bits, and
@@ -20,15 +21,11 @@ const lastSequence = "2000000000"
 // Try implements [driver.Store].
 func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error) {
 	sent := time.Now()
-	switch r.Kind {
-	case driver.Mutex, driver.Read, driver.Write:
+	if err := storeutil.CheckKind(&s.profile, r); err != nil {
+		return driver.Grant{}, err
+	}
+	if r.Kind != driver.Permit {
 		r.Permits = 0
-	case driver.Permit:
-		if err := driver.CheckPermits(r.Permits, r.Capacity); err != nil {
-			return driver.Grant{}, fmt.Errorf("%w: %w", driver.ErrRefused, err)
-		}
-	default:
-		return driver.Grant{}, fmt.Errorf("%w: the zookeeper store has no %v locks", driver.ErrRefused, r.Kind)
 	}
 	for s = s.storeOf(r.Name, r.Owner); ; s = s.overflow() {
 		if g, err := s.try(ctx, r, sent); err != errSessionFull {

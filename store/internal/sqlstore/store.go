@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 )
 
 // A Store implements driver.Store on a Backend.
@@ -188,18 +189,11 @@ func (s *Store) Ping(ctx context.Context) error {
 // Try implements driver.Store.
 func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error) {
 	sent := time.Now()
-	switch {
-	case !s.profile.Supports(r.Kind):
-		return driver.Grant{}, fmt.Errorf("%w: the %s store does not support %v locks", driver.ErrRefused, s.profile.Name, r.Kind)
-	case r.Queue && !r.Fair:
-		return driver.Grant{}, fmt.Errorf("%w: the %s store queues only fair requests", driver.ErrRefused, s.profile.Name)
-	case r.TTL < s.profile.MinTTL:
-		return driver.Grant{}, fmt.Errorf("%w: TTL %v is below the minimum of %v", driver.ErrRefused, r.TTL, s.profile.MinTTL)
+	if err := storeutil.CheckRequest(&s.profile, r); err != nil {
+		return driver.Grant{}, err
 	}
-	if r.Kind == driver.Permit {
-		if err := driver.CheckPermits(r.Permits, r.Capacity); err != nil {
-			return driver.Grant{}, fmt.Errorf("%w: %w", driver.ErrRefused, err)
-		}
+	if r.Queue && !r.Fair {
+		return driver.Grant{}, fmt.Errorf("%w: the %s store queues only fair requests", driver.ErrRefused, s.profile.Name)
 	}
 	if r.NotAfter.IsZero() {
 		r.NotAfter = sent.Add(Retention)
