@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 )
 
 // node is a Server's state as a quorum node; see driver.Proposer. A new node votes
@@ -96,7 +97,7 @@ func (c *store) checkProposal(p driver.Proposal, now time.Time) error {
 	case p.Token < 1 || p.Token >= 1<<53:
 		return fmt.Errorf("%w: token %d is out of range [1, 2^53)", driver.ErrRefused, p.Token)
 	case !c.server.node.Voting:
-		return fmt.Errorf("%w %w: %w", driver.ErrRefused, driver.ErrTemporary, driver.ErrQuarantine)
+		return storeutil.Temporary("%w", driver.ErrQuarantine)
 	}
 	return nil
 }

@@ -90,7 +90,7 @@ func (c *store) checkRequest(r driver.Request, now time.Time) error {
 		return err
 	}
 	if !r.NotAfter.IsZero() && now.After(r.NotAfter) {
-		return fmt.Errorf("%w %w: the request arrived %v after its deadline", driver.ErrRefused, driver.ErrTemporary, now.Sub(r.NotAfter))
+		return storeutil.Temporary("the request arrived %v after its deadline", now.Sub(r.NotAfter))
 	}
 	return nil
 }

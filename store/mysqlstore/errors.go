@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/store/internal/hosts"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
+	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 )
 
 const (
@@ -25,13 +26,11 @@ const (
 )
 
 var (
-	errTemporary    = fmt.Errorf("%w %w", driver.ErrRefused, driver.ErrTemporary)
-	errNoConnection = lockerr.Matching(errTemporary, lockerr.ErrNoConnection)
-	errFull         = fmt.Errorf("%w %w", driver.ErrRefused, driver.ErrFull)
+	errNoConnection = lockerr.Matching(storeutil.ErrRefusedForNow, lockerr.ErrNoConnection)
 	errConflict     = fmt.Errorf("%w: %w", driver.ErrRefused, sqlstore.ErrConflict)
 	errNoTable      = fmt.Errorf("%w: %w", driver.ErrRefused, sqlstore.ErrNoTable)
 	errPoolFull     = errors.New("all connections of the sql.DB are in use; raise SetMaxOpenConns or give locks their own pool")
-	errReadOnly     = fmt.Errorf("%w: the server is read-only; connect to the primary", errTemporary)
+	errReadOnly     = storeutil.Temporary("the server is read-only; connect to the primary")
 )
 
 // A notSentError proves that a statement did not run.
@@ -101,9 +100,9 @@ func classifyReply(number uint16) (remedy string, class error) {
 	case 9001, 9002, 9005, 9006: // ProxySQL
 		return "a proxy reports this, so check its servers and settings", driver.ErrUnknown
 	case 1047: // a Galera node without a quorum
-		return "connect to a node that has joined its cluster", errTemporary
+		return "connect to a node that has joined its cluster", storeutil.ErrRefusedForNow
 	case 1021, 1114:
-		return "free disk space on the server", errFull
+		return "free disk space on the server", storeutil.ErrRefusedAsFull
 	case 1690, 3819, 4025:
 		return "a token is too large, so correct the lock's row or token_floor", driver.ErrCorrupt
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/store/internal/hosts"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
+	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 )
 
 // SQLSTATE codes that are used outside classify.
@@ -34,10 +35,9 @@ const (
 )
 
 var (
-	errTemporary    = fmt.Errorf("%w %w", driver.ErrRefused, driver.ErrTemporary)
-	errNoConnection = lockerr.Matching(errTemporary, lockerr.ErrNoConnection)
+	errNoConnection = lockerr.Matching(storeutil.ErrRefusedForNow, lockerr.ErrNoConnection)
 	errNoTable      = fmt.Errorf("%w: %w", driver.ErrRefused, sqlstore.ErrNoTable)
-	errReadOnly     = fmt.Errorf("%w: the server is a replica, or the session is read-only; connect to the primary", errTemporary)
+	errReadOnly     = storeutil.Temporary("the server is a replica, or the session is read-only; connect to the primary")
 )
 
 // otherProtocol matches the errors of pgx for a greeting such as MySQL's.
@@ -110,7 +110,7 @@ func classify(err error, sent bool) error {
 	_, badCertificate := errors.AsType[*tls.CertificateVerificationError](err)
 	switch {
 	case is("40001", "40P01", "55P03"): // serialization failure, deadlock, lock timeout
-		return fmt.Errorf("%w: %w", errTemporary, sqlstore.ErrConflict)
+		return storeutil.Temporary("%w", sqlstore.ErrConflict)
 	case is("42P01"):
 		return errNoTable
 	case is("25006"), errors.Is(err, pgconn.ErrReadOnlyConnection), errors.Is(err, pgconn.ErrStandbyConnection):
@@ -130,13 +130,13 @@ func classify(err error, sent bool) error {
 	case is("22003"):
 		kind, remedy = driver.ErrCorrupt, "lower the token that has reached 2^53"
 	case is("53100"):
-		kind, remedy = fmt.Errorf("%w %w", driver.ErrRefused, driver.ErrFull), "free disk space on the server"
+		kind, remedy = storeutil.ErrRefusedAsFull, "free disk space on the server"
 	case is(tooManyConnections):
 		kind, remedy = errNoConnection, "raise the connection limit, or connect through a pooler"
 	case fromPooler(err) && strings.HasPrefix(describe(err), "no more connections"):
 		kind, remedy = errNoConnection, "raise the pooler's limit"
 	case is("53", "57014", "57P03"): // short of resources, statement timeout, starting or stopping
-		kind = errTemporary
+		kind = storeutil.ErrRefusedForNow
 	case badCertificate:
 		remedy = "check the host name, and set sslrootcert to the server's CA certificate"
 	case code == "" && !sent && strings.HasSuffix(err.Error(), "server refused TLS connection"):

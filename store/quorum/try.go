@@ -47,7 +47,7 @@ func (s *Store) checkRequest(ctx context.Context, r driver.Request) error {
 	case r.TTL > s.options.MaxTTL:
 		return fmt.Errorf("%w: TTL %v exceeds Options.MaxTTL (%v)", driver.ErrRefused, r.TTL, s.options.MaxTTL)
 	case !r.NotAfter.IsZero() && !time.Now().Before(r.NotAfter):
-		return fmt.Errorf("%w %w: the request expired before it was sent", driver.ErrRefused, driver.ErrTemporary)
+		return storeutil.Temporary("the request expired before it was sent")
 	}
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/keyspace"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
@@ -97,7 +98,7 @@ func (s *Store) pinPropose(ctx context.Context, conn dial.Commander, standing *s
 func (s *Store) proposalError(reply *script.Reply) error {
 	switch reply.Text(0) {
 	case "quarantine":
-		return fmt.Errorf("%w %w: %w", driver.ErrRefused, driver.ErrTemporary, driver.ErrQuarantine)
+		return storeutil.Temporary("%w", driver.ErrQuarantine)
 	case "outdated":
 		last := reply.Int(1)
 		if err := reply.Err(); err != nil {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/queue"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
@@ -63,7 +64,7 @@ var temporaryReason = regexp.MustCompile(`TRYAGAIN|non local key|migrat|OOM|NORE
 
 func (s *Store) noTicketError(name, reason string) error {
 	if temporaryReason.MatchString(reason) {
-		return fmt.Errorf("%w %w: cannot join the queue: %s", driver.ErrRefused, driver.ErrTemporary, reason)
+		return storeutil.Temporary("cannot join the queue: %s", reason)
 	}
 	return fmt.Errorf("%w: cannot join the queue: %s; a fair lock, read-write lock or semaphore needs ZADD, ZRANGE and ZREMRANGEBYSCORE on %q", driver.ErrRefused, reason, s.keys.Queue(name))
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 )
 
 var (
@@ -66,7 +67,7 @@ func (s *Store) classify(c *conn, err error) error {
 	case err == zk.ErrNoChildrenForEphemerals:
 		return fmt.Errorf("%w: its path has an ephemeral node; use another name or path", driver.ErrKind)
 	case isOverQuota(err):
-		return fmt.Errorf("%w %w: the quota of %q is exceeded; raise it with setquota", driver.ErrRefused, driver.ErrFull, s.root)
+		return storeutil.Full("the quota of %q is exceeded; raise it with setquota", s.root)
 	case isUnimplemented(err):
 		return fmt.Errorf("%w: the server has no container nodes; use ZooKeeper 3.6 or later", driver.ErrRefused)
 	case isRejection(err):

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 )
 
 // coverSlack is how long a cover may outlast its last reader. Readers with equal TTLs then
@@ -179,7 +180,7 @@ func (s *Store) downgrade(ctx context.Context, op *Op) error {
 	case err != nil || len(rows) == 0:
 		return err
 	case rows[0].heldBy(op.Owner): // It was renewed at the same time.
-		return fmt.Errorf("%w %w: %w", driver.ErrRefused, driver.ErrTemporary, ErrConflict)
+		return storeutil.Temporary("%w", ErrConflict)
 	case rows[0].State != Shared:
 		op.Row = rows[0]
 		return nil

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/backoff"
+	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 )
 
 // A call is an operation that a caller waits for.
@@ -42,7 +42,7 @@ const (
 	maxPause       = 100 * time.Millisecond
 )
 
-var errLate = fmt.Errorf("%w %w: the request did not reach the lock before its deadline", driver.ErrRefused, driver.ErrTemporary)
+var errLate = storeutil.Temporary("the request did not reach the lock before its deadline")
 
 // A blockedError replaces the text of a timeout that followed a conflict.
 type blockedError struct{ error }

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/store/internal/hosts"
+	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 )
 
 var (
@@ -48,7 +49,7 @@ func (c *Client) classify(err error, mayHaveRun bool) error {
 	case c.Err() != nil:
 		return driver.ErrClosed
 	case errors.Is(err, rpctypes.ErrNoSpace):
-		return fmt.Errorf("%w %w: %w; compact and defragment etcd, then run etcdctl alarm disarm", driver.ErrRefused, driver.ErrFull, err)
+		return storeutil.Full("%w; compact and defragment etcd, then run etcdctl alarm disarm", err)
 	case errors.Is(err, rpctypes.ErrNoLeader):
 		return fmt.Errorf("%w: %w; check that a majority of the members is running and connected", driver.ErrUnavailable, err)
 	case errors.Is(err, rpctypes.ErrAuthFailed):
@@ -58,7 +59,7 @@ func (c *Client) classify(err error, mayHaveRun bool) error {
 	case errors.Is(err, rpctypes.ErrPermissionDenied):
 		return fmt.Errorf("%w: %w; use a path or prefix on which the user has the readwrite permission", driver.ErrRefused, err)
 	case needsLogin(err), errors.Is(err, rpctypes.ErrLeaseNotFound), strings.HasSuffix(err.Error(), "too many requests"):
-		return fmt.Errorf("%w %w: %w", driver.ErrRefused, driver.ErrTemporary, err)
+		return storeutil.Temporary("%w", err)
 	case !isMemberFailure(err):
 		return fmt.Errorf("%w: %w", driver.ErrRefused, err)
 	case mayHaveRun:

@@ -2,11 +2,11 @@ package rediserr
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 )
 
 // A knownReply is an error reply that is recognized by its prefix.
@@ -16,25 +16,20 @@ type knownReply struct {
 	remedy remedy
 }
 
-var (
-	errTemporary = fmt.Errorf("%w %w", driver.ErrRefused, driver.ErrTemporary)
-	errFull      = fmt.Errorf("%w %w", driver.ErrRefused, driver.ErrFull)
-)
-
 // knownReplies lists the errors that mean that a request had no effect. Inside a script
 // they can only occur before the first write.
 var knownReplies = []knownReply{
-	{"LOADING ", errTemporary, remedy{text: "wait until the server has loaded its data"}},
-	{"READONLY ", errTemporary, remedy{text: "connect to its master"}},
-	{"MISCONF ", errFull, remedy{text: "check the server's log and disk space"}},
-	{"OOM ", errFull, remedy{text: "raise the server's maxmemory"}},
-	{"NOREPLICAS ", errTemporary, remedy{text: "start the replicas that min-replicas-to-write requires"}},
-	{"BUSY ", errTemporary, remedy{text: "stop the running script with SCRIPT KILL"}},
-	{"MASTERDOWN ", errTemporary, remedy{text: "connect to the master"}},
-	{"CLUSTERDOWN ", errTemporary, remedy{text: "start the missing nodes"}},
-	{"TRYAGAIN ", errTemporary, remedy{text: "wait until the cluster has moved the key"}},
-	{"Script killed by user", errTemporary, remedy{}},
-	{"ERR max number of clients reached", errTemporary, remedy{text: "raise the server's maxclients"}},
+	{"LOADING ", storeutil.ErrRefusedForNow, remedy{text: "wait until the server has loaded its data"}},
+	{"READONLY ", storeutil.ErrRefusedForNow, remedy{text: "connect to its master"}},
+	{"MISCONF ", storeutil.ErrRefusedAsFull, remedy{text: "check the server's log and disk space"}},
+	{"OOM ", storeutil.ErrRefusedAsFull, remedy{text: "raise the server's maxmemory"}},
+	{"NOREPLICAS ", storeutil.ErrRefusedForNow, remedy{text: "start the replicas that min-replicas-to-write requires"}},
+	{"BUSY ", storeutil.ErrRefusedForNow, remedy{text: "stop the running script with SCRIPT KILL"}},
+	{"MASTERDOWN ", storeutil.ErrRefusedForNow, remedy{text: "connect to the master"}},
+	{"CLUSTERDOWN ", storeutil.ErrRefusedForNow, remedy{text: "start the missing nodes"}},
+	{"TRYAGAIN ", storeutil.ErrRefusedForNow, remedy{text: "wait until the cluster has moved the key"}},
+	{"Script killed by user", storeutil.ErrRefusedForNow, remedy{}},
+	{"ERR max number of clients reached", storeutil.ErrRefusedForNow, remedy{text: "raise the server's maxclients"}},
 
 	{"NOAUTH ", driver.ErrRefused, remedy{"set HOLDFAST_REDIS_PASSWORD or password_file", "set the Redis client's Password"}},
 	{"WRONGPASS ", driver.ErrRefused, remedy{text: "check the user and the password"}},
@@ -50,7 +45,7 @@ var knownReplies = []knownReply{
 	{"CROSSSLOT ", driver.ErrRefused, slotRemedy},
 
 	// Replies of Envoy and of Alibaba Cloud's proxy.
-	{"no upstream host", errTemporary, upstreamRemedy},
+	{"no upstream host", storeutil.ErrRefusedForNow, upstreamRemedy},
 	{"unsupported command", driver.ErrRefused, commandRemedy},
 	{"ERR eval/evalsha command keys must", driver.ErrRefused, slotRemedy},
 	{"ERR bad lua script for redis cluster", driver.ErrRefused, remedy{text: "set the instance's parameter script_check_enable=0"}},

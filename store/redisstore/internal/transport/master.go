@@ -11,6 +11,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/serverinfo"
@@ -24,7 +25,7 @@ import (
 
 // ErrMasterChanged reports that a pinned script reached a server that does not have it.
 // The script did not run.
-var ErrMasterChanged = fmt.Errorf("%w %w: Redis master changed", driver.ErrRefused, driver.ErrTemporary)
+var ErrMasterChanged = storeutil.Temporary("Redis master changed")
 
 // An Epoch holds the arguments from which batch.lua computes the token epoch:
 // max(Min, days since epochOrigin) + Offset.

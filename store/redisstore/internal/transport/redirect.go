@@ -3,12 +3,11 @@ package transport
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 
 	"github.com/redis/go-redis/v9"
 
-	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
@@ -109,7 +108,7 @@ func (e *unstableError) Unwrap() error { return e.error }
 
 func newUnstableError(err error, src rediserr.Source) error {
 	if rediserr.IsRedirect(err) {
-		return &unstableError{fmt.Errorf("%w %w: %w; wait until the cluster has moved the key", driver.ErrRefused, driver.ErrTemporary, err)}
+		return &unstableError{storeutil.Temporary("%w; wait until the cluster has moved the key", err)}
 	}
 	return &unstableError{rediserr.Classify(err, src)}
 }

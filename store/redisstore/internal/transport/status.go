@@ -9,13 +9,14 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/serverinfo"
 )
 
 // ErrReplica reports that the server is a replica and cannot grant locks.
-var ErrReplica = fmt.Errorf("%w %w: the server is a replica; connect to its master", driver.ErrRefused, driver.ErrTemporary)
+var ErrReplica = storeutil.Temporary("the server is a replica; connect to its master")
 
 // serverStatus holds the facts that a handshake reads from a server.
 type serverStatus struct {
