@@ -8,9 +8,9 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/task"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/keyspace"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
-	"github.com/holdfast-go/holdfast/store/redisstore/internal/task"
 )
 
 // pingAfter is how long a connection may be silent before the reader sends PING.

@@ -9,8 +9,8 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/holdfast-go/holdfast/internal/task"
 	"github.com/holdfast-go/holdfast/internal/testutil"
-	"github.com/holdfast-go/holdfast/store/redisstore/internal/task"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
 )
 

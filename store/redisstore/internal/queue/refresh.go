@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/holdfast-go/holdfast/internal/task"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
-	"github.com/holdfast-go/holdfast/store/redisstore/internal/task"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
 )
 

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/task"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/pubsub"
-	"github.com/holdfast-go/holdfast/store/redisstore/internal/task"
 )
 
 // A watch is one wait between two acquires.

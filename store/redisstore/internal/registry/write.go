@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
+	"github.com/holdfast-go/holdfast/internal/task"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
-	"github.com/holdfast-go/holdfast/store/redisstore/internal/task"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
 )
 

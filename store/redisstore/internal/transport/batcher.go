@@ -8,8 +8,8 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/stack"
+	"github.com/holdfast-go/holdfast/internal/task"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
-	"github.com/holdfast-go/holdfast/store/redisstore/internal/task"
 )
 
 // A batcher limits the requests in flight to one server. Each request needs a permit.

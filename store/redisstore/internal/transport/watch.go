@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/holdfast-go/holdfast/store/redisstore/internal/task"
+	"github.com/holdfast-go/holdfast/internal/task"
 )
 
 // watchInterval is how long WatchMaster trusts a master after its last verified reply.
