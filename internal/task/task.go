@@ -13,11 +13,12 @@ import (
 // Timeout limits a request that is made in the background.
 const Timeout = 3 * time.Second
 
-// A Group is the set of goroutines that end when a store is closed.
+// A Group is the set of goroutines and calls that end when a store is closed. Its methods
+// acquire no mutex but its own, so callers other than that of Wait may hold theirs.
 type Group struct {
 	ctx    context.Context
 	cancel context.CancelFunc
-	mu     sync.Mutex // orders wg.Go before Stop, and therefore before Wait
+	mu     sync.Mutex // orders additions to wg before Stop, and therefore before Wait
 	wg     sync.WaitGroup
 }
 
@@ -44,14 +45,28 @@ func (g *Group) Go(f func()) bool {
 	return true
 }
 
-// Stop cancels the group's context and prevents new goroutines from starting.
+// Enter begins a call in the caller's goroutine. Stop cancels the returned context, and Wait
+// waits for leave to be called. After Stop, Enter returns driver.ErrClosed.
+func (g *Group) Enter(ctx context.Context) (_ context.Context, leave func(), err error) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.Stopped() {
+		return nil, nil, driver.ErrClosed
+	}
+	g.wg.Add(1)
+	ctx, cancel := context.WithCancel(ctx)
+	stop := context.AfterFunc(g.ctx, cancel)
+	return ctx, func() { stop(); cancel(); g.wg.Done() }, nil
+}
+
+// Stop cancels the group's context and prevents new goroutines and calls from starting.
 func (g *Group) Stop() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.cancel()
 }
 
-// Wait waits for all goroutines to return. Call Stop first.
+// Wait waits for all goroutines and calls to end. Call Stop first.
 func (g *Group) Wait() { g.wg.Wait() }
 
 // Sleep waits for d. It returns an error if ctx ends or the group stops first.

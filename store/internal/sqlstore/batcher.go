@@ -44,7 +44,7 @@ type batch struct {
 // do runs c. Its result may be read only if the error is nil.
 func (b *batcher) do(ctx context.Context, c *call) (err error) {
 	s := b.store
-	if err := ctx.Err(); err != nil || s.ctx.Err() != nil {
+	if err := ctx.Err(); err != nil || s.tasks.Stopped() {
 		return s.orClosed(notSent(err))
 	}
 	if t := b.enqueue(c); t != nil {
@@ -56,7 +56,7 @@ func (b *batcher) do(ctx context.Context, c *call) (err error) {
 	case err = <-c.reply:
 		b.leave(c)
 		return err
-	case <-s.ctx.Done():
+	case <-s.tasks.Context().Done():
 		return driver.ErrClosed
 	case <-ctx.Done():
 		if b.leave(c) {
@@ -80,7 +80,7 @@ func (b *batcher) enqueue(c *call) *turn {
 			default:
 			}
 		}
-		b.store.start(b.sendQueue)
+		b.store.tasks.Go(b.sendQueue)
 	} else if t.sending && t.limit == nil {
 		t.limit = time.AfterFunc(slowBatch, func() { b.end(t) })
 	}
@@ -107,7 +107,7 @@ func (b *batcher) leave(c *call) bool {
 func (b *batcher) sendQueue() {
 	stack.Grow()
 	runtime.Gosched() // lets callers that are ready to run join the batch
-	if take(b.store.ctx, b.store.slots) != nil {
+	if take(b.store.tasks.Context(), b.store.slots) != nil {
 		return
 	}
 	ctx, cancel := context.WithCancel(context.Background())
@@ -136,6 +136,6 @@ func (b *batcher) end(t *turn) {
 	}
 	if b.turn = nil; len(b.queue) > 0 {
 		b.turn = &turn{}
-		b.store.start(b.sendQueue)
+		b.store.tasks.Go(b.sendQueue)
 	}
 }

@@ -86,7 +86,7 @@ func (p *poller) keepRunning() {
 	p.used = time.Now()
 	if !p.running {
 		p.running = true
-		p.store.start(p.run)
+		p.store.tasks.Go(p.run)
 	}
 }
 
@@ -112,12 +112,12 @@ func (p *poller) wake(name string) {
 }
 
 func (p *poller) run() {
-	ctx := p.store.ctx
+	ctx := p.store.tasks.Context()
 	listening, stopListening := context.WithCancel(ctx)
 	defer stopListening()
 	if l, ok := p.store.backend.(Listener); ok && !p.store.scarcity.isScarce() {
 		p.store.scarcity.crowded.Store(false) // until the next count
-		p.store.start(func() { p.listen(listening, l) })
+		p.store.tasks.Go(func() { p.listen(listening, l) })
 	}
 	var polledValues time.Time
 	for polledAll := time.Now(); ; {
@@ -185,9 +185,9 @@ func (p *poller) poll(all bool) int {
 	if err != nil {
 		// The waiters' own requests will report the failure. The pause prevents a busy
 		// loop if only polls fail.
-		backoff.Sleep(p.store.ctx, maxPoll)
+		backoff.Sleep(p.store.tasks.Context(), maxPoll)
 	}
-	if p.store.ctx.Err() != nil {
+	if p.store.tasks.Stopped() {
 		return 0
 	}
 	p.mu.Lock()

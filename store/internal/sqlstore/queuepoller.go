@@ -54,7 +54,7 @@ func (p *queuePoller) watch(name, owner string, w queueWaiter) (stop func()) {
 	q.waiters[owner], q.semaphore = w, q.semaphore || w.permits > 0
 	if !p.running {
 		p.running = true
-		p.store.start(p.run)
+		p.store.tasks.Go(p.run)
 	}
 	return func() {
 		p.mu.Lock()
@@ -77,7 +77,7 @@ func (p *queuePoller) pollNow(name string) {
 
 func (p *queuePoller) run() {
 	lookedAt := time.Now()
-	for ctx := p.store.ctx; ctx.Err() == nil; {
+	for ctx := p.store.tasks.Context(); ctx.Err() == nil; {
 		locks, semaphores, delay, ok := p.due()
 		if !ok {
 			return
@@ -146,7 +146,7 @@ func poll[T any](p *queuePoller, names []string, read func(context.Context, []st
 		return err
 	})
 	if err != nil { // As in poller.poll, the waiters' own requests will report it.
-		backoff.Sleep(p.store.ctx, maxPoll)
+		backoff.Sleep(p.store.tasks.Context(), maxPoll)
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()

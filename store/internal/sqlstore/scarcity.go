@@ -87,7 +87,7 @@ func (c *scarcity) wait() (stop func()) {
 	defer c.mu.Unlock()
 	if c.waits++; !c.counting {
 		c.counting = true
-		c.store.start(c.run)
+		c.store.tasks.Go(c.run)
 	}
 	return func() {
 		c.mu.Lock()
@@ -97,7 +97,7 @@ func (c *scarcity) wait() (stop func()) {
 }
 
 func (c *scarcity) run() {
-	ctx := c.store.ctx
+	ctx := c.store.tasks.Context()
 	for backoff.Sleep(ctx, firstCount); ctx.Err() == nil && c.keepCounting(); backoff.Sleep(ctx, countInterval) {
 		if !c.isScarce() {
 			c.count()
@@ -163,7 +163,7 @@ func (c *scarcity) recordRequest(err error) {
 		c.skipped /= 2
 	}
 	if c.idle == nil {
-		c.idle = time.AfterFunc(idleDelay, func() { c.store.start(c.disconnect) })
+		c.idle = time.AfterFunc(idleDelay, func() { c.store.tasks.Go(c.disconnect) })
 	}
 	c.idle.Reset(idleDelay)
 }
@@ -197,5 +197,5 @@ func (c *scarcity) pace(optional bool) {
 		delay += time.Duration(c.skipped) * scarcePoll
 	}
 	c.mu.Unlock()
-	backoff.Sleep(c.store.ctx, delay)
+	backoff.Sleep(c.store.tasks.Context(), delay)
 }

@@ -61,7 +61,7 @@ func (s *Store) send(ctx context.Context, st statement, calls []*call, hasSlot b
 			<-s.slots
 		}
 	}()
-	ctx, leave, err := s.enter(ctx)
+	ctx, leave, err := s.tasks.Enter(ctx)
 	if err != nil {
 		for _, c := range calls {
 			done(c, err)

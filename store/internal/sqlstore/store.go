@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/internal/task"
 	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 )
 
@@ -50,10 +51,7 @@ type Store struct {
 	gets, puts  batcher
 	putsInDoubt atomic.Bool // see confirmed
 
-	mu           sync.Mutex      // orders tasks.Add before the Wait in Close; acquired last
-	ctx          context.Context // canceled by Close
-	cancel       context.CancelFunc
-	tasks        sync.WaitGroup
+	tasks        *task.Group
 	closeBackend sync.Once
 }
 
@@ -77,7 +75,7 @@ func New(b Backend, p driver.Profile) *Store {
 	p.Fair, p.Blocks, p.Kinds = true, true, []driver.Kind{driver.Read, driver.Write, driver.Permit}
 	p.Values, p.Transfers = driver.AtomicValues, true
 	s := &Store{backend: b, profile: p, slots: make(chan struct{}, MaxCalls), checking: make(chan struct{}, 1)}
-	s.ctx, s.cancel = context.WithCancel(context.Background())
+	s.tasks = task.NewGroup()
 	s.acquires = batcher{store: s, statement: s.acquire("")}
 	s.releases = batcher{store: s, statement: s.update(b.Release)}
 	s.abandons = batcher{store: s, statement: s.update(b.Release)}
@@ -107,39 +105,15 @@ func (s *Store) Profile() driver.Profile { return s.profile }
 // Close implements driver.Store.
 func (s *Store) Close(ctx context.Context) error {
 	s.sweeper.finish(ctx)
-	s.mu.Lock()
-	s.cancel()
-	s.mu.Unlock()
+	s.tasks.Stop()
 	s.tasks.Wait()
 	s.closeBackend.Do(s.backend.Close)
 	return nil
 }
 
-// start runs f in a goroutine that Close waits for, unless the store is closed.
-func (s *Store) start(f func()) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.ctx.Err() == nil {
-		s.tasks.Go(f)
-	}
-}
-
-// enter begins a call that Close cancels and waits for.
-func (s *Store) enter(ctx context.Context) (_ context.Context, leave func(), err error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.ctx.Err() != nil {
-		return nil, nil, driver.ErrClosed
-	}
-	s.tasks.Add(1)
-	ctx, cancel := context.WithCancel(ctx)
-	stop := context.AfterFunc(s.ctx, cancel)
-	return ctx, func() { stop(); cancel(); s.tasks.Done() }, nil
-}
-
 // request calls f with a slot.
 func (s *Store) request(ctx context.Context, f func(context.Context) error) error {
-	ctx, leave, err := s.enter(ctx)
+	ctx, leave, err := s.tasks.Enter(ctx)
 	if err != nil {
 		return err
 	}
@@ -175,7 +149,7 @@ func notSent(err error) error { return fmt.Errorf("%w: %w", driver.ErrUnavailabl
 
 // orClosed replaces the error of a call that Close interrupted.
 func (s *Store) orClosed(err error) error {
-	if err != nil && s.ctx.Err() != nil {
+	if err != nil && s.tasks.Stopped() {
 		return driver.ErrClosed
 	}
 	return err

@@ -35,11 +35,11 @@ func (w *sweeper) recordUse() {
 	if w.passes == 0 {
 		first := make(chan struct{})
 		w.firstPass = first
-		w.store.start(func() {
+		w.store.tasks.Go(func() {
 			w.pass()
 			close(first)
 			for w.more() {
-				backoff.Sleep(w.store.ctx, SweepInterval)
+				backoff.Sleep(w.store.tasks.Context(), SweepInterval)
 				w.pass()
 			}
 		})
@@ -53,7 +53,7 @@ func (w *sweeper) more() bool {
 	if !w.store.holds.any() {
 		w.passes--
 	}
-	return w.passes > 0 && w.store.ctx.Err() == nil
+	return w.passes > 0 && !w.store.tasks.Stopped()
 }
 
 // pass goes through the table once. After a failure, the next pass finds the same rows.
@@ -85,7 +85,7 @@ func (w *sweeper) finish(ctx context.Context) {
 
 // background sends a request that has no caller.
 func (s *Store) background(f func(context.Context) error) error {
-	ctx, cancel := context.WithTimeout(s.ctx, backgroundTimeout)
+	ctx, cancel := context.WithTimeout(s.tasks.Context(), backgroundTimeout)
 	defer cancel()
 	return s.requestPatiently(ctx, 0, s.ifTablesExist(f))
 }

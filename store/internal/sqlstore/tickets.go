@@ -65,7 +65,7 @@ func (ts *ticketSet) open(r driver.Request) (_ Ticket, follows bool) {
 	t.ttl, t.end, t.retired = min(max(r.TTL.Truncate(time.Second), minTicketTTL), maxTicketTTL), time.Now().Add(r.TTL), false
 	if !ts.running {
 		ts.running = true
-		ts.store.start(ts.run)
+		ts.store.tasks.Go(ts.run)
 	}
 	ticket := Ticket{ID: id, Name: r.Name, Owner: r.Owner, Kind: r.Kind, Left: t.ttl, Permits: r.Permits, Capacity: r.Capacity}
 	return ticket, !t.stored && ts.perName[r.Name] > 1
@@ -136,7 +136,7 @@ func (ts *ticketSet) run() {
 	for running := true; running; {
 		select {
 		case <-ticker.C:
-		case <-ts.store.ctx.Done():
+		case <-ts.store.tasks.Context().Done():
 			return
 		}
 		ts.store.scarcity.pace(false)

@@ -116,9 +116,9 @@ func (s *Store) WaitValue(ctx context.Context, name string, version int64) error
 	select {
 	case <-w.woken:
 	case <-ctx.Done():
-	case <-s.ctx.Done():
+	case <-s.tasks.Context().Done():
 	}
-	if s.ctx.Err() != nil {
+	if s.tasks.Stopped() {
 		return driver.ErrClosed
 	}
 	return ctx.Err()

@@ -18,7 +18,7 @@ func (s *Store) Wait(ctx context.Context, r driver.Request, b *driver.Busy) erro
 		case <-ctx.Done():
 		}
 	}
-	if s.ctx.Err() != nil {
+	if s.tasks.Stopped() {
 		return driver.ErrClosed
 	}
 	return ctx.Err()
@@ -26,12 +26,12 @@ func (s *Store) Wait(ctx context.Context, r driver.Request, b *driver.Busy) erro
 
 // Watch implements driver.Watcher.
 func (s *Store) Watch(r driver.Request, b *driver.Busy, wake func()) (stop func()) {
-	if b == nil || s.ctx.Err() != nil {
+	if b == nil || s.tasks.Stopped() {
 		wake()
 		return func() {}
 	}
 	if b.Seen == (heldOff{}) {
-		timer, stopClose := time.AfterFunc(b.Left, wake), context.AfterFunc(s.ctx, wake)
+		timer, stopClose := time.AfterFunc(b.Left, wake), context.AfterFunc(s.tasks.Context(), wake)
 		return func() {
 			timer.Stop()
 			stopClose()
@@ -54,7 +54,7 @@ func (s *Store) Watch(r driver.Request, b *driver.Busy, wake func()) (stop func(
 	if r.Queue {
 		stopTicket = s.tickets.watch(r, wake)
 	}
-	stopClose := context.AfterFunc(s.ctx, wake)
+	stopClose := context.AfterFunc(s.tasks.Context(), wake)
 	return func() {
 		stopPolls()
 		stopTicket()
