@@ -17,6 +17,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/clock"
 	"github.com/holdfast-go/holdfast/store/internal/hosts"
 	"github.com/holdfast-go/holdfast/store/internal/sharedread"
@@ -101,7 +102,7 @@ func (s *Store) dial(ctx context.Context, server hosts.Server, resume session) (
 		raw.Close()
 		return nil, err
 	}
-	s.tasks.Go(func() {
+	closeAfterFailure := func() {
 		<-c.ctx.Done()
 		raw.Close() // first, so that the session survives
 		// Close waits a second for a reply, unless the library has noticed the failure.
@@ -111,7 +112,12 @@ func (s *Store) dial(ctx context.Context, server hosts.Server, resume session) (
 		c.Close()
 		for range events {
 		}
-	})
+	}
+	if !s.tasks.Go(closeAfterFailure) { // The store was closed during the handshake.
+		c.fail(driver.ErrClosed)
+		closeAfterFailure()
+		return nil, driver.ErrClosed
+	}
 	return c, nil
 }
 

@@ -158,7 +158,7 @@ func (s *Store) withTurn(ctx context.Context, e *entry, f func() error) error {
 func (s *Store) onTimer(e *entry) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.ctx.Err() != nil || s.entries[e.entryKey] != e {
+	if s.tasks.Stopped() || s.entries[e.entryKey] != e {
 		return
 	}
 	e.scheduleLocked()

@@ -56,7 +56,7 @@ func (s *Store) classify(c *conn, err error) error {
 		}
 	}
 	switch {
-	case s.ctx.Err() != nil:
+	case s.tasks.Stopped():
 		return driver.ErrClosed
 	case err == zk.ErrNoAuth && s.user == "":
 		return fmt.Errorf("%w: an ACL denies this client access to the locks in %q; give a user and a password with the rights cdrwa", driver.ErrRefused, s.root)

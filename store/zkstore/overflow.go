@@ -25,7 +25,7 @@ func (e *entry) size() int {
 func (s *Store) overflow() *Store {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.ctx.Err() != nil {
+	if s.tasks.Stopped() {
 		return s // its calls return ErrClosed
 	}
 	if s.next.Load() == nil {

@@ -127,7 +127,7 @@ func (s *Store) nodeChanged(ev zk.Event) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	e := s.entries[key]
-	if e == nil || !e.granted || e.endedLocked() || s.ctx.Err() != nil {
+	if e == nil || !e.granted || e.endedLocked() || s.tasks.Stopped() {
 		return
 	}
 	event := driver.Event{Kind: driver.Revoked, Name: e.name, Owner: e.owner, Err: driver.ErrRevoked}

@@ -36,7 +36,7 @@ func (s *Store) connection(ctx context.Context) (*conn, error) {
 	s.mu.Lock()
 	c, a := s.conn, s.attempt
 	switch {
-	case s.ctx.Err() != nil:
+	case s.tasks.Stopped():
 		s.mu.Unlock()
 		return nil, driver.ErrClosed
 	case ctx.Err() != nil:
@@ -64,14 +64,14 @@ func (s *Store) startAttemptLocked() *attempt {
 	s.tasks.Go(func() {
 		defer close(a.done)
 		if previous != nil && previous.err != nil {
-			backoff.Sleep(s.ctx, redialDelay-time.Since(previous.ended))
+			backoff.Sleep(s.tasks.Context(), redialDelay-time.Since(previous.ended))
 		}
 		c, err := s.connect(old)
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		a.conn, a.err, a.ended = c, err, time.Now()
 		switch {
-		case s.ctx.Err() != nil:
+		case s.tasks.Stopped():
 			if a.err = driver.ErrClosed; c != nil {
 				c.fail(a.err)
 			}
@@ -133,7 +133,7 @@ func (s *Store) connect(old *conn) (*conn, error) {
 }
 
 func (s *Store) resolve() ([]hosts.Server, error) {
-	ctx, cancel := context.WithTimeout(s.ctx, s.timeout())
+	ctx, cancel := context.WithTimeout(s.tasks.Context(), s.timeout())
 	defer cancel()
 	servers, err := hosts.Resolve(ctx, s.servers)
 	if err != nil && ctx.Err() != nil {
@@ -150,7 +150,7 @@ func (s *Store) connectError(n int, server hosts.Server, err error, neverConnect
 	case err != errHandshake:
 	case s.tls != nil:
 		err = fmt.Errorf("%w; check that the port serves TLS, and that the server has a quorum and is below maxClientCnxns; %s", err, hosts.ProxyHint)
-	case neverConnected && hosts.ServesTLS(s.ctx, new(net.Dialer).DialContext, server):
+	case neverConnected && hosts.ServesTLS(s.tasks.Context(), new(net.Dialer).DialContext, server):
 		err = errNeedsTLS
 	default:
 		err = fmt.Errorf("%w; check that the server has a quorum and is below maxClientCnxns; %s", err, hosts.ProxyHint)
@@ -167,7 +167,7 @@ func (s *Store) connectError(n int, server hosts.Server, err error, neverConnect
 
 // join returns an authenticated connection to one server.
 func (s *Store) join(server hosts.Server, resume session, limit time.Duration) (*conn, error) {
-	ctx, cancel := context.WithTimeout(s.ctx, limit)
+	ctx, cancel := context.WithTimeout(s.tasks.Context(), limit)
 	defer cancel()
 	c, err := s.dial(ctx, server, resume)
 	if err == nil {
@@ -243,13 +243,13 @@ func (s *Store) maintain(c *conn) {
 	}
 	for failures := 1; ; failures++ {
 		s.mu.Lock()
-		needed := s.conn == c && len(s.entries) > 0 && s.ctx.Err() == nil
+		needed := s.conn == c && len(s.entries) > 0 && !s.tasks.Stopped()
 		s.mu.Unlock()
 		if !needed {
 			return
 		}
-		if _, err := s.connection(s.ctx); err != nil {
-			backoff.Sleep(s.ctx, min(backoff.Delay(failures), c.timeout/beatsPerTimeout))
+		if _, err := s.connection(s.tasks.Context()); err != nil {
+			backoff.Sleep(s.tasks.Context(), min(backoff.Delay(failures), c.timeout/beatsPerTimeout))
 		}
 	}
 }

@@ -27,6 +27,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/clock"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/stack"
+	"github.com/holdfast-go/holdfast/internal/task"
 	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 )
 
@@ -60,9 +61,7 @@ type Store struct {
 	record  []byte // info, as stored in a ticket
 	notify  func(driver.Event)
 
-	ctx     context.Context // canceled by Close
-	cancel  context.CancelFunc
-	tasks   sync.WaitGroup
+	tasks   *task.Group // Close holds mu while it stops the group
 	parents parentCache
 	next    atomic.Pointer[Store] // see overflow
 
@@ -112,8 +111,7 @@ func Open(ctx context.Context, url string, o *holdfast.Options) (*holdfast.Clien
 }
 
 func newStore(c config) *Store {
-	s := &Store{config: c, clock: clock.SuspendAware(), entries: map[entryKey]*entry{}}
-	s.ctx, s.cancel = context.WithCancel(context.Background())
+	s := &Store{config: c, clock: clock.SuspendAware(), tasks: task.NewGroup(), entries: map[entryKey]*entry{}}
 	s.profile = s.Profile()
 	s.Attach(driver.ClientInfo{}, func(driver.Event) {})
 	return s
@@ -156,7 +154,7 @@ func (s *Store) Close(ctx context.Context) error {
 	s.markerSweeper.wait(ctx)
 	s.valueSweeper.wait(ctx)
 	s.mu.Lock()
-	s.cancel()
+	s.tasks.Stop()
 	c, held := s.conn, false
 	for _, e := range s.entries {
 		e.timer.Stop()
@@ -178,15 +176,6 @@ func (s *Store) Close(ctx context.Context) error {
 	return nil
 }
 
-// spawn runs f in a goroutine that Close waits for. After Close it does nothing.
-func (s *Store) spawn(f func()) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.ctx.Err() == nil {
-		s.tasks.Go(f)
-	}
-}
-
 // call runs f on a connection and classifies its error. The client library has no
 // contexts, so f runs in another goroutine, which continues after ctx is done.
 func call[T any](ctx context.Context, s *Store, f func(*conn) (T, error)) (zero T, _ error) {
@@ -196,7 +185,7 @@ func call[T any](ctx context.Context, s *Store, f func(*conn) (T, error)) (zero 
 	}
 	var result T
 	done := make(chan struct{})
-	s.spawn(func() {
+	s.tasks.Go(func() {
 		stack.Grow()
 		result, err = f(c)
 		close(done)
@@ -206,7 +195,7 @@ func call[T any](ctx context.Context, s *Store, f func(*conn) (T, error)) (zero 
 		return result, s.classify(c, err)
 	case <-ctx.Done():
 		return zero, fmt.Errorf("%w: no reply from %s: %w", driver.ErrUnknown, c.addr, ctx.Err())
-	case <-s.ctx.Done():
+	case <-s.tasks.Context().Done():
 		return zero, driver.ErrClosed
 	}
 }

@@ -35,7 +35,7 @@ func (w *sweeper) start(s *Store, sweep func(limit int)) {
 	}
 	limit, done := w.written*sweepPerWrite, make(chan struct{})
 	w.written, w.next, w.done = 0, time.Now().Add(sweepInterval), done
-	s.spawn(func() {
+	s.tasks.Go(func() {
 		defer close(done)
 		sweep(limit)
 	})

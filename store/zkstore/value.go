@@ -86,7 +86,7 @@ func (s *Store) writeValue(c *conn, p driver.Put, data []byte) error {
 func (s *Store) WaitValue(ctx context.Context, name string, version int64) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	defer context.AfterFunc(s.ctx, cancel)()
+	defer context.AfterFunc(s.tasks.Context(), cancel)()
 	_, err := call(ctx, s, func(c *conn) (struct{}, error) {
 		n, err := s.readValue(c, name)
 		if err == nil && n.version == version {
@@ -101,7 +101,7 @@ func (s *Store) WaitValue(ctx context.Context, name string, version int64) error
 	if err != nil {
 		backoff.Sleep(ctx, pollInterval)
 	}
-	if s.ctx.Err() != nil {
+	if s.tasks.Stopped() {
 		return driver.ErrClosed
 	}
 	return ctx.Err()

@@ -59,7 +59,7 @@ func (s *Store) Wait(ctx context.Context, r driver.Request, b *driver.Busy) erro
 	} else {
 		backoff.Sleep(ctx, pollInterval)
 	}
-	if s.ctx.Err() != nil {
+	if s.tasks.Stopped() {
 		return driver.ErrClosed
 	}
 	return ctx.Err()

@@ -45,7 +45,7 @@ func (s *Store) watch(c *conn, t target) context.Context {
 	}
 	c.watches[t.path] = &watch{t.zxid(), changed, fire}
 	c.mu.Unlock()
-	s.spawn(func() {
+	s.tasks.Go(func() {
 		stack.Grow()
 		c.setWatch(t)
 	})
