@@ -9,7 +9,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -20,6 +19,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/backoff"
+	"github.com/holdfast-go/holdfast/internal/task"
 )
 
 const (
@@ -28,7 +28,7 @@ const (
 	electionPause = 50 * time.Millisecond
 )
 
-// A Client is safe for concurrent use. Only taskMu is locked while another mutex is held.
+// A Client is safe for concurrent use. Only the mutex of tasks is locked while another is held.
 type Client struct {
 	config   Config
 	borrowed *clientv3.Client // nil if the Client owns its connections
@@ -36,13 +36,10 @@ type Client struct {
 	members memberSet
 	turn    atomic.Uint32 // selects the connection in use
 
-	ctx     context.Context // ends with Close; makes a member without a leader refuse requests
-	cancel  context.CancelFunc
+	tasks   *task.Group
+	ctx     context.Context                 // ends with tasks; makes a member without a leader refuse requests
 	session atomic.Pointer[context.Context] // ctx with the latest auth token
 	login   chan struct{}                   // held during a login
-
-	taskMu sync.Mutex // orders tasks.Go before Close
-	tasks  sync.WaitGroup
 
 	writes     batcher
 	keepAlives chan *keepAliveStream // idle
@@ -50,8 +47,8 @@ type Client struct {
 }
 
 func newClient() *Client {
-	c := &Client{login: make(chan struct{}, 1), keepAlives: make(chan *keepAliveStream, maxChunks)}
-	c.ctx, c.cancel = context.WithCancel(clientv3.WithRequireLeader(context.Background()))
+	c := &Client{tasks: task.NewGroup(), login: make(chan struct{}, 1), keepAlives: make(chan *keepAliveStream, maxChunks)}
+	c.ctx = clientv3.WithRequireLeader(c.tasks.Context())
 	c.session.Store(&c.ctx)
 	c.members.conns.Store(new([]*grpc.ClientConn))
 	c.members.extraOf = map[string]int{}
@@ -69,9 +66,7 @@ func Borrow(cli *clientv3.Client) *Client {
 
 // Close ends all requests and goroutines.
 func (c *Client) Close() {
-	c.taskMu.Lock()
-	c.cancel()
-	c.taskMu.Unlock()
+	c.tasks.Stop()
 	c.tasks.Wait()
 	if c.borrowed == nil {
 		c.members.mu.Lock() // No connection is added after this.
@@ -91,20 +86,9 @@ func (c *Client) Err() error {
 	return nil
 }
 
-// start runs f in a goroutine unless c is closed.
-func (c *Client) start(f func()) bool {
-	c.taskMu.Lock()
-	defer c.taskMu.Unlock()
-	if c.ctx.Err() != nil {
-		return false
-	}
-	c.tasks.Go(f)
-	return true
-}
-
 // Go runs f in a goroutine that Close cancels and waits for. It reports false if c is
 // already closed.
-func (c *Client) Go(f func(context.Context)) bool { return c.start(func() { f(c.ctx) }) }
+func (c *Client) Go(f func(context.Context)) bool { return c.tasks.Go(func() { f(c.ctx) }) }
 
 // An attempt sends a request once. One that is not repeatable must pass on the option.
 type attempt func(context.Context, *grpc.ClientConn, grpc.CallOption) error

@@ -71,7 +71,7 @@ func (c *Client) watch(r *pb.WatchCreateRequest, last *mvccpb.KeyValue, deleted 
 	if all.stream == nil {
 		ctx, cancel := context.WithCancel(*c.session.Load())
 		s := &watchStream{conn: conn, cancel: cancel, watches: map[int64]*Watch{}, wake: make(chan struct{}, 1)}
-		if w.stream = s; !c.start(func() { c.runWatches(ctx, s) }) {
+		if w.stream = s; !c.tasks.Go(func() { c.runWatches(ctx, s) }) {
 			close(w.Done)
 			return w
 		}
@@ -130,7 +130,7 @@ func signal(c chan<- struct{}) {
 func (c *Client) runWatches(ctx context.Context, s *watchStream) {
 	all, earliestEnd := &c.watches, time.Now().Add(minStreamLife)
 	if stream, err := pb.NewWatchClient(s.conn).Watch(ctx); err == nil {
-		c.start(func() { all.send(ctx, s, stream) })
+		c.tasks.Go(func() { all.send(ctx, s, stream) })
 		all.receive(s, stream)
 	}
 	s.cancel()

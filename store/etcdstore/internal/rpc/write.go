@@ -44,7 +44,7 @@ func (c *Client) Write(ctx context.Context, scope string, txn *pb.TxnRequest) (*
 		b.mu.Unlock()
 		reply, err := c.Txn(ctx, txn)
 		if batch := b.next(); batch != nil {
-			c.start(func() {
+			c.tasks.Go(func() {
 				for ; batch != nil; batch = b.next() {
 					c.sendBatch(batch)
 				}
