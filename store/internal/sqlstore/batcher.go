@@ -21,21 +21,23 @@ type batcher struct {
 	store     *Store
 	statement statement
 
-	mu    sync.Mutex // guards the fields below
-	turn  *turn      // nil if the batcher is idle
-	queue []*call
+	mu     sync.Mutex // guards the fields below
+	flight *flight    // nil if the batcher is idle
+	queue  []*call
 	// concurrent is set if the last batch had several calls. Their callers return together,
 	// and the first would take a statement for itself while the others wait.
 	concurrent bool
 }
 
-// A turn is the time in which one sender holds back later calls. It is guarded by batcher.mu.
-type turn struct {
+// A flight is one batch being sent. Calls that arrive during it wait for the next batch.
+// It is guarded by batcher.mu.
+type flight struct {
 	sending bool        // the sender has a slot and its calls
 	limit   *time.Timer // set once a call is held back, because a timer costs a thread wake-up
 }
 
-// A batch is a set of queued calls in flight. It is canceled when no caller is left.
+// A batch is a set of queued calls that are sent together. It is canceled when no caller
+// is left, and may outlast its flight; see slowBatch.
 type batch struct {
 	callers int // guarded by batcher.mu
 	cancel  context.CancelFunc
@@ -47,8 +49,8 @@ func (b *batcher) do(ctx context.Context, c *call) (err error) {
 	if err := ctx.Err(); err != nil || s.tasks.Stopped() {
 		return s.orClosed(notSent(err))
 	}
-	if t := b.enqueue(c); t != nil {
-		defer b.end(t)
+	if f := b.enqueue(c); f != nil {
+		defer b.end(f)
 		s.send(ctx, b.statement, []*call{c}, true, func(_ *call, e error) { err = e })
 		return err
 	}
@@ -66,23 +68,23 @@ func (b *batcher) do(ctx context.Context, c *call) (err error) {
 	}
 }
 
-// enqueue adds c to the queue, or returns a turn if the caller has a slot to send it.
-func (b *batcher) enqueue(c *call) *turn {
+// enqueue adds c to the queue, or returns a flight if the caller has a slot to send it.
+func (b *batcher) enqueue(c *call) *flight {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if t := b.turn; t == nil {
-		b.turn = &turn{}
+	if f := b.flight; f == nil {
+		b.flight = &flight{}
 		if !b.concurrent {
 			select {
 			case b.store.slots <- struct{}{}:
-				b.turn.sending = true
-				return b.turn
+				b.flight.sending = true
+				return b.flight
 			default:
 			}
 		}
 		b.store.tasks.Go(b.sendQueue)
-	} else if t.sending && t.limit == nil {
-		t.limit = time.AfterFunc(slowBatch, func() { b.end(t) })
+	} else if f.sending && f.limit == nil {
+		f.limit = time.AfterFunc(slowBatch, func() { b.end(f) })
 	}
 	c.reply = make(chan error, 1)
 	b.queue = append(b.queue, c)
@@ -114,8 +116,8 @@ func (b *batcher) sendQueue() {
 	defer cancel()
 	b.mu.Lock()
 	calls := slices.DeleteFunc(b.queue, func(c *call) bool { return c.abandoned.Load() })
-	b.queue, b.turn.sending, b.concurrent = nil, true, len(calls) > 1
-	defer b.end(b.turn)
+	b.queue, b.flight.sending, b.concurrent = nil, true, len(calls) > 1
+	defer b.end(b.flight)
 	current := &batch{callers: len(calls), cancel: cancel}
 	for _, c := range calls {
 		c.batch = current
@@ -124,18 +126,18 @@ func (b *batcher) sendQueue() {
 	b.store.send(ctx, b.statement, calls, true, func(c *call, err error) { c.reply <- err })
 }
 
-// end lets the next batch start, unless t has already ended.
-func (b *batcher) end(t *turn) {
+// end lets the next batch start, unless f has already ended.
+func (b *batcher) end(f *flight) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.turn != t {
+	if b.flight != f {
 		return
 	}
-	if t.limit != nil {
-		t.limit.Stop()
+	if f.limit != nil {
+		f.limit.Stop()
 	}
-	if b.turn = nil; len(b.queue) > 0 {
-		b.turn = &turn{}
+	if b.flight = nil; len(b.queue) > 0 {
+		b.flight = &flight{}
 		b.store.tasks.Go(b.sendQueue)
 	}
 }

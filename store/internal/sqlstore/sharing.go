@@ -6,20 +6,20 @@ import (
 	"time"
 )
 
-// Sharing runs the statements for the table of shared holds, which has a row for each reader.
+// Sharing runs the statements for the table of shared holds, which has a row for each. A
+// shared hold is a read hold or a hold of permits; see Counting for the latter. Share,
+// ReleaseShared and Downgrade take only read holds.
 //
-// While there are readers, the lock's row is their cover: it is Shared, belongs to the owner
-// "readers", and expires no earlier than any reader's hold. An ordinary acquire therefore
-// needs no other table. A row of a reader is void unless the lock's row has that owner and
-// its column shared_from is at most the reader's token. So an exclusive grant voids all
-// earlier readers. The methods ignore void and expired rows.
+// While a lock has shared holds, its row is their cover: it is Shared and expires no earlier
+// than any of them. An ordinary acquire therefore needs no other table. The cover's owner is
+// "readers" for read holds, and the one that Counting describes for permits. A shared hold is
+// void unless the lock's row has that owner and its column shared_from is at most the hold's
+// token. So an exclusive grant voids all earlier shared holds. The methods ignore void and
+// expired rows.
 //
 // Only Shorten makes a cover end earlier, and only if the lock's row is unchanged since
-// Covers read it. A grant or renewal must therefore change that row together with the
-// reader's, or after it. The row then also orders requests on different nodes of a cluster.
-//
-// The holds of a semaphore are also rows of this table; see Counting. Except in Share,
-// ReleaseShared and Downgrade, "reader" includes them, and "readers" their cover's owner.
+// Covers read it. A grant or renewal must therefore change that row together with the shared
+// hold's, or after it. The row then also orders requests on different nodes of a cluster.
 //
 // A batch has 1 to MaxBatch operations with distinct IDs, sorted by name and ID. The methods
 // return ErrNoTable if the table is missing.
@@ -30,22 +30,22 @@ type Sharing interface {
 	// applied, Op.Row is the reader's row if that is Revoked, and otherwise the lock's or zero.
 	Share(ctx context.Context, client string, ops []*Op) error
 
-	// RenewShared is like Backend.Renew for readers, and extends their covers.
+	// RenewShared is like Backend.Renew for shared holds, and extends their covers.
 	RenewShared(ctx context.Context, ops []*Op) error
 
 	// ReleaseShared deletes the readers, and sets Op.Applied for those that it found. It
 	// leaves their covers unchanged.
 	ReleaseShared(ctx context.Context, ops []*Op) error
 
-	// FindShared sets Op.Row to the row of each reader that exists. IDs may be repeated,
-	// and in any order.
+	// FindShared sets Op.Row to the row of each shared hold that exists. IDs may be
+	// repeated, and in any order.
 	FindShared(ctx context.Context, ops []*Op) error
 
-	// InspectShared is like Backend.Inspect for readers.
+	// InspectShared is like Backend.Inspect for shared holds.
 	InspectShared(ctx context.Context, name string) ([]Row, error)
 
-	// BreakShared is like Backend.Break for a reader, which it deletes if now is set. It
-	// leaves the cover unchanged, and therefore does not delete a hold of permits.
+	// BreakShared is like Backend.Break for a shared hold, which it deletes if now is set.
+	// It leaves the cover unchanged, and therefore does not delete a hold of permits.
 	BreakShared(ctx context.Context, op *Op, now bool) (found bool, err error)
 
 	// Downgrade durably turns the live row that is Held by Op.Owner into the cover of a
@@ -54,7 +54,7 @@ type Sharing interface {
 	Downgrade(ctx context.Context, client string, op *Op) error
 
 	// Covers returns the rows of 1 to MaxBatch sorted names. It must read them and their
-	// readers from one snapshot.
+	// shared holds from one snapshot.
 	Covers(ctx context.Context, names []string) ([]Cover, error)
 
 	// Shorten makes each row that still has Cover.Version expire earlier by Cover.Excess.
@@ -63,12 +63,12 @@ type Sharing interface {
 	Shorten(ctx context.Context, covers []Cover) (changed int, err error)
 }
 
-// A Cover is a lock's row, together with the reader that expires last.
+// A Cover is a lock's row, together with the shared hold that expires last.
 type Cover struct {
 	Row                   // Age, Client and Watched are not needed
-	Version int64         // changes whenever a reader is granted or renewed
-	Reader  string        // the owner; "" if there is no reader
-	Excess  time.Duration // from the expiry of the reader to that of the row; 0 without a reader
+	Version int64         // changes whenever a shared hold is granted or renewed
+	Reader  string        // the owner of that hold; "" if there is none
+	Excess  time.Duration // from that hold's expiry to the row's; 0 if there is none
 }
 
 // ByName yields the operations for each name of a sorted batch.
