@@ -18,7 +18,7 @@ type Group[T any] struct {
 type state[T any] struct {
 	calls, returns uint64 // guarded by Group.mu
 
-	turn   chan struct{} // held during a read; guards the fields below
+	sem    chan struct{} // held during a read; guards the fields below
 	result T
 	covers uint64 // the number of calls that preceded the read of result
 }
@@ -30,8 +30,8 @@ func (g *Group[T]) Do(ctx context.Context, key string, read func() (T, error)) (
 	s, number := g.enter(key)
 	defer g.leave(key, s)
 	select {
-	case s.turn <- struct{}{}:
-		defer func() { <-s.turn }()
+	case s.sem <- struct{}{}:
+		defer func() { <-s.sem }()
 	case <-ctx.Done():
 		return read()
 	}
@@ -55,7 +55,7 @@ func (g *Group[T]) enter(key string) (s *state[T], number uint64) {
 		if g.byKey == nil {
 			g.byKey = map[string]*state[T]{}
 		}
-		s = &state[T]{turn: make(chan struct{}, 1)}
+		s = &state[T]{sem: make(chan struct{}, 1)}
 		g.byKey[key] = s
 	}
 	s.calls++
