@@ -36,7 +36,7 @@ type database interface {
 
 // poolDatabase is a database on a pgx pool.
 type poolDatabase struct {
-	sessions
+	connRunner
 	pool       *pgxpool.Pool
 	silent     silentHosts
 	disconnect context.CancelFunc // closes all sockets; nil if the pool is the user's
@@ -162,7 +162,7 @@ func exhausted(size int, err error) error {
 
 // listenConfig runs the pool's hook, which may supply a new password.
 func (d *poolDatabase) listenConfig(ctx context.Context) (*pgx.ConnConfig, error) {
-	_, err := d.sessions.listenConfig(ctx)
+	_, err := d.connRunner.listenConfig(ctx)
 	config := d.pool.Config()
 	if err == nil && config.BeforeConnect != nil {
 		err = config.BeforeConnect(ctx, config.ConnConfig)

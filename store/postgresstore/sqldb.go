@@ -11,7 +11,7 @@ import (
 
 // sqlDatabase is a database on the user's sql.DB.
 type sqlDatabase struct {
-	sessions
+	connRunner
 	db *sql.DB
 }
 

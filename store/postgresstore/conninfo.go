@@ -1,0 +1,137 @@
+package postgresstore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"sync/atomic"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
+)
+
+// A connInfo is what the store knows about one pgx connection.
+type connInfo struct {
+	conn   *pgconn.PgConn
+	config *pgx.ConnConfig
+
+	// direct is false behind a pooler, where the next transaction may run in another
+	// server process. Nothing may then be left in the process: no prepared statement, no
+	// setting and no LISTEN.
+	direct bool
+	// prepared has false for a statement that has run once. It is nil if none may be prepared.
+	prepared map[string]bool
+
+	// These say what each transaction must set first.
+	setPlanner, setIsolation bool
+}
+
+const connInfoKey = "holdfast.connInfo"
+
+var planner = sync.OnceValue(func() statement { return load("planner") })
+
+// connInfoOf examines a connection on its first use. An owned connection is one that the
+// application does not share.
+func connInfoOf(ctx context.Context, c *pgx.Conn, owned bool) (*connInfo, error) {
+	conn := c.PgConn()
+	if info, ok := conn.CustomData()[connInfoKey].(*connInfo); ok {
+		return info, nil
+	}
+	info := &connInfo{conn: conn, config: c.Config()}
+	rows, err := info.query(ctx, load("session"), nil)
+	if err != nil {
+		return nil, err
+	}
+	info.direct = rows[0].int(0) == int64(conn.PID()) // A pooler announces a process ID of its own.
+	prepare := info.direct && info.config.DefaultQueryExecMode == pgx.QueryExecModeCacheStatement
+	if owned && prepare {
+		if _, err := info.query(ctx, planner(), []string{"false"}); err != nil {
+			return nil, err
+		}
+	}
+	if prepare {
+		info.prepared = make(map[string]bool)
+	}
+	info.setPlanner, info.setIsolation = !(owned && prepare), rows[0][1] != "read committed"
+	conn.CustomData()[connInfoKey] = info
+	return info, nil
+}
+
+// query runs st as one transaction. Once st is prepared, that takes one round trip.
+func (info *connInfo) query(ctx context.Context, st statement, args []string) ([]record, error) {
+	if st.name == "" {
+		return nil, info.conn.Exec(ctx, st.text).Close()
+	}
+	executions := make([]execution, 0, 3)
+	if info.setIsolation { // At a stricter level, requests for different names would conflict.
+		executions = append(executions, execution{text: "SET transaction_isolation = 'read committed'"})
+	}
+	if info.setPlanner {
+		e, err := info.prepare(ctx, planner(), []string{"true"})
+		if err != nil {
+			return nil, err
+		}
+		executions = append(executions, e)
+	}
+	e, err := info.prepare(ctx, st, args)
+	if err != nil {
+		return nil, err
+	}
+	records, err := exchange(ctx, info.conn, append(executions, e))
+	if sqlState(err) == noPreparedStatement && info.prepared != nil { // after DISCARD ALL, for example
+		info.prepared, info.setPlanner = nil, true
+		return info.query(ctx, st, args)
+	}
+	return records, err
+}
+
+// prepare prepares st on its second use. That takes a round trip, which a statement that runs
+// only once does not repay.
+func (info *connInfo) prepare(ctx context.Context, st statement, args []string) (execution, error) {
+	prepared, used := info.prepared[st.name]
+	if used && !prepared {
+		if _, err := info.conn.Prepare(ctx, st.name, st.text, nil); err != nil {
+			return execution{}, err
+		}
+	}
+	if info.prepared != nil {
+		info.prepared[st.name] = used
+	}
+	if used {
+		return execution{prepared: st.name, args: args}, nil
+	}
+	return execution{text: st.text, args: args}, nil
+}
+
+// A connRunner runs statements on the pgx connections of one pool.
+type connRunner struct{ latest atomic.Pointer[connInfo] }
+
+// queryConn runs st on c, and returns an error of package driver.
+func (r *connRunner) queryConn(ctx context.Context, c *pgx.Conn, owned bool, st statement, args []string) ([]record, error) {
+	info, err := connInfoOf(ctx, c, owned)
+	if err != nil {
+		return nil, classify(err, false)
+	}
+	r.latest.Store(info)
+	records, err := info.query(ctx, st, args)
+	if !info.direct && errors.Is(err, context.DeadlineExceeded) {
+		err = fmt.Errorf("%w; the pooler at this address may have no free connection to the server", err)
+	}
+	return records, classify(err, true)
+}
+
+// listenConfig returns the settings of the latest connection, unless it leads to a pooler.
+// LISTEN would succeed there, but the notifications would go to the pooler's other clients.
+func (r *connRunner) listenConfig(context.Context) (*pgx.ConnConfig, error) {
+	if !r.isDirect() {
+		return nil, errors.ErrUnsupported
+	}
+	return r.latest.Load().config.Copy(), nil
+}
+
+// isDirect reports whether the latest connection is known to lead to the server itself.
+func (r *connRunner) isDirect() bool {
+	info := r.latest.Load()
+	return info != nil && info.direct
+}
