@@ -29,8 +29,8 @@ type write struct {
 	results []zk.MultiResponse
 	err     error
 
-	// turn receives a batch that this caller must send, or nil when it has its result.
-	turn chan []*write
+	// wake receives a batch that this caller must send, or nil when it has its result.
+	wake chan []*write
 }
 
 // write runs operations on the lock at dir atomically. If the connection is idle, it
@@ -45,10 +45,10 @@ func (c *conn) write(dir string, ops ...any) ([]zk.MultiResponse, error) {
 		defer b.startNext()
 		return c.multi(ops...)
 	}
-	w := &write{dir: dir, ops: ops, turn: make(chan []*write, 1)}
+	w := &write{dir: dir, ops: ops, wake: make(chan []*write, 1)}
 	b.pending = append(b.pending, w)
 	b.mu.Unlock()
-	batch := <-w.turn
+	batch := <-w.wake
 	if batch != nil {
 		c.send(batch)
 		b.startNext()
@@ -69,7 +69,7 @@ func (c *conn) send(batch []*write) {
 		if w.err = err; err == nil {
 			w.results, results = results[:len(w.ops)], results[len(w.ops):]
 		}
-		close(w.turn)
+		close(w.wake)
 	}
 }
 
@@ -90,7 +90,7 @@ func (b *batcher) startNext() {
 	}
 	batch := b.pending[:n]
 	b.pending = b.pending[n:]
-	batch[0].turn <- batch
+	batch[0].wake <- batch
 }
 
 // size estimates the encoded size of the operations.

@@ -48,10 +48,10 @@ type conn struct {
 	session session
 	timeout time.Duration // the negotiated session timeout
 
-	lifetime lifetime
-	batcher  batcher
-	queues   sharedread.Group[queue]
-	claims   sharedread.Group[[]ticket]
+	lifetime       lifetime
+	batcher        batcher
+	queues         sharedread.Group[queue]
+	semaphoreNodes sharedread.Group[[]ticket]
 
 	mu      sync.Mutex
 	watches map[string]*watch // of waiters, by path

@@ -19,7 +19,7 @@ func (s *Store) Downgrade(ctx context.Context, h driver.Hold) error {
 		if e == nil {
 			return struct{}{}, driver.ErrGone
 		}
-		return struct{}{}, s.withTurn(ctx, e, func() error { return s.downgrade(c, e) })
+		return struct{}{}, s.withSem(ctx, e, func() error { return s.downgrade(c, e) })
 	})
 	return err
 }

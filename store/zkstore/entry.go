@@ -23,18 +23,18 @@ type entry struct {
 	name    string
 	permits int // 0 unless the lock is a semaphore
 
-	// turn is held during the entry's requests, even after their caller has given up. It
+	// sem is held during the entry's requests, even after their caller has given up. It
 	// guards the fields up to the next blank line.
-	turn        chan struct{}
+	sem         chan struct{}
 	ticket      ticket
 	token       int64      // the zxid that created the ticket or the permits; 0 until it is known
 	created     serverTime // set together with token
 	parent      parent
-	unsure      bool     // a write had no reply, so the entry's nodes must be looked up
-	marked      bool     // the entry has a marker, or may have one if unsure is set
-	waited      bool     // the twin's mtime is not yet the time of the grant
-	kindChecked bool     // see checkNoLock
-	standing    standing // of a semaphore's ticket
+	unsure      bool          // a write had no reply, so the entry's nodes must be looked up
+	marked      bool          // the entry has a marker, or may have one if unsure is set
+	waited      bool          // the twin's mtime is not yet the time of the grant
+	kindChecked bool          // see checkNoLock
+	position    queuePosition // of a semaphore's ticket
 	restUntil   time.Time
 
 	// Store.mu guards the other fields.
@@ -105,7 +105,7 @@ func (s *Store) entryFor(ctx context.Context, c *conn, r driver.Request) (e *ent
 		return nil, false, err // the owner's next request may already have run
 	}
 	if e = s.entries[key]; e == nil {
-		e = &entry{entryKey: key, name: r.Name, permits: r.Permits, turn: make(chan struct{}, 1)}
+		e = &entry{entryKey: key, name: r.Name, permits: r.Permits, sem: make(chan struct{}, 1)}
 		if s.size > 0 && s.size+e.size() > maxSessionBytes {
 			return nil, false, errSessionFull
 		}
@@ -137,15 +137,15 @@ func (s *Store) removeLocked(e *entry) {
 	}
 }
 
-// withTurn runs f after the entry's earlier requests have ended. It returns
+// withSem runs f after the entry's earlier requests have ended. It returns
 // driver.ErrGone if the entry has been removed.
-func (s *Store) withTurn(ctx context.Context, e *entry, f func() error) error {
+func (s *Store) withSem(ctx context.Context, e *entry, f func() error) error {
 	select {
-	case e.turn <- struct{}{}:
+	case e.sem <- struct{}{}:
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	defer func() { <-e.turn }()
+	defer func() { <-e.sem }()
 	s.mu.Lock()
 	removed := s.entries[e.entryKey] != e
 	s.mu.Unlock()
@@ -185,7 +185,7 @@ func (s *Store) dueEntries(c *conn) (due []*entry) {
 // tend deletes the nodes of an expired entry, or watches a hold. After an error, the
 // entry is still due.
 func (s *Store) tend(c *conn, e *entry) {
-	_ = s.withTurn(c.ctx, e, func() error {
+	_ = s.withSem(c.ctx, e, func() error {
 		s.mu.Lock()
 		expired := e.expiredLocked()
 		s.mu.Unlock()

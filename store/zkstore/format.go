@@ -40,7 +40,7 @@ const (
 	revokeMessage = "__REVOKE__"
 )
 
-// A record is the data of a twin, a marker or a claim.
+// A record is the data of a twin, a marker or a semaphore node.
 type record struct {
 	Host    string `json:"host,omitempty"`
 	PID     int    `json:"pid,omitempty"`
@@ -170,13 +170,13 @@ func kindOf(node string) driver.Kind {
 // such as the members of a group, block the lock but may have data.
 var lockNode = regexp.MustCompile(`(?:(?:^|[/-])(?:lock|lease)-|__(?:r?lock|READ|WRIT)__)[0-9]{10}$`)
 
-// A ticket is one place in a lock's queue. For a semaphore it is a claim: either such a
-// place or one permit in use.
+// A ticket is one place in a lock's queue. The type also describes a semaphore node, which
+// is either such a place or one permit in use.
 type ticket struct {
 	owner      string // for another library, the same as node
-	node, twin string // relative to the lock; twin is empty for another library and in a claim
+	node, twin string // relative to the lock; twin is empty for another library and in a semaphore
 
-	// For a claim only. The capacity is 0 for another library.
+	// For a semaphore node only. The capacity is 0 for another library.
 	permits, capacity int
 }
 

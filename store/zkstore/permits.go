@@ -27,14 +27,14 @@ const (
 	firstMark    = " first"
 )
 
-// claimPrefix returns the start of the names of an owner's ticket and permits.
-func claimPrefix(owner string, permits, capacity int) string {
+// semaphoreNodePrefix returns the start of the names of an owner's ticket and permits.
+func semaphoreNodePrefix(owner string, permits, capacity int) string {
 	return fmt.Sprintf("%s%s-%dof%d", nodePrefix, owner, permits, capacity)
 }
 
-// parseClaim describes a child of ticketsNode or permitsNode. Another library's node stands
-// for one permit.
-func parseClaim(parent, child string) ticket {
+// parseSemaphoreNode describes a child of ticketsNode or permitsNode. Another library's node
+// stands for one permit.
+func parseSemaphoreNode(parent, child string) ticket {
 	node := parent + "/" + child
 	name := strings.TrimSuffix(strings.TrimSuffix(unnumbered(child), mutexSuffix), permitSuffix)
 	if i := strings.LastIndexByte(name, '-'); i > 0 && strings.HasPrefix(name, nodePrefix) && strings.Contains(name, ":") {
@@ -53,7 +53,7 @@ func (t ticket) isPermit() bool { return strings.HasPrefix(t.node, permitsNode+"
 // permitsFor returns the permits that one of Holdfast's tickets is exchanged for. Any of
 // them gives the same result.
 func permitsFor(t ticket) []ticket {
-	prefix := permitsNode + "/" + claimPrefix(t.owner, t.permits, t.capacity) + permitSuffix
+	prefix := permitsNode + "/" + semaphoreNodePrefix(t.owner, t.permits, t.capacity) + permitSuffix
 	permits := slices.Repeat([]ticket{t}, t.permits)
 	for i := range permits {
 		permits[i].node = fmt.Sprintf("%s%0*d", prefix, digits, i)
@@ -61,37 +61,37 @@ func permitsFor(t ticket) []ticket {
 	return permits
 }
 
-// readClaims returns the children of a semaphore's ticketsNode or permitsNode, sorted by
-// number. Concurrent calls share the result.
-func (c *conn) readClaims(dir, parent string) ([]ticket, error) {
-	return c.claims.Do(c.ctx, dir+"/"+parent, func() ([]ticket, error) {
+// readSemaphoreNodes returns the children of a semaphore's ticketsNode or permitsNode,
+// sorted by number. Concurrent calls share the result.
+func (c *conn) readSemaphoreNodes(dir, parent string) ([]ticket, error) {
+	return c.semaphoreNodes.Do(c.ctx, dir+"/"+parent, func() ([]ticket, error) {
 		children, _, err := c.Children(dir + "/" + parent)
 		children = sortSequential(children)
-		claims := make([]ticket, len(children))
+		nodes := make([]ticket, len(children))
 		for i, child := range children {
-			claims[i] = parseClaim(parent, child)
+			nodes[i] = parseSemaphoreNode(parent, child)
 		}
-		return claims, ignore(err, zk.ErrNoNode)
+		return nodes, ignore(err, zk.ErrNoNode)
 	})
 }
 
 // readSemaphore returns all tickets and permits of a semaphore. It reads the tickets first,
 // so that it cannot miss one that is granted meanwhile.
 func (c *conn) readSemaphore(dir string) (tickets, permits []ticket, err error) {
-	if tickets, err = c.readClaims(dir, ticketsNode); err == nil {
-		permits, err = c.readClaims(dir, permitsNode)
+	if tickets, err = c.readSemaphoreNodes(dir, ticketsNode); err == nil {
+		permits, err = c.readSemaphoreNodes(dir, permitsNode)
 	}
 	return tickets, permits, err
 }
 
-// ownedBy returns the claims of one owner.
-func ownedBy(owner string, claims ...[]ticket) []ticket {
-	return slices.DeleteFunc(slices.Concat(claims...), func(t ticket) bool { return t.owner != owner })
+// ownedBy returns the nodes of one owner.
+func ownedBy(owner string, nodes ...[]ticket) []ticket {
+	return slices.DeleteFunc(slices.Concat(nodes...), func(t ticket) bool { return t.owner != owner })
 }
 
-// deletionOf returns the operations that delete the node of each claim.
-func deletionOf(dir string, claims []ticket) (ops []any) {
-	for _, t := range claims {
+// deletionOf returns the operations that delete the nodes of a semaphore.
+func deletionOf(dir string, nodes []ticket) (ops []any) {
+	for _, t := range nodes {
 		ops = append(ops, t.deletion(dir)...)
 	}
 	return ops
@@ -104,10 +104,10 @@ func sumPermits(tickets []ticket) (n int) {
 	return n
 }
 
-// capacityOf returns the capacity of the first claim that has one, or 0.
-func capacityOf(claims []ticket) int {
-	if i := slices.IndexFunc(claims, func(t ticket) bool { return t.capacity > 0 }); i >= 0 {
-		return claims[i].capacity
+// capacityOf returns the capacity of the first node that has one, or 0.
+func capacityOf(nodes []ticket) int {
+	if i := slices.IndexFunc(nodes, func(t ticket) bool { return t.capacity > 0 }); i >= 0 {
+		return nodes[i].capacity
 	}
 	return 0
 }

@@ -19,7 +19,7 @@ func (s *Store) Release(ctx context.Context, h driver.Hold) (driver.Released, er
 		if e == nil {
 			return reply, nil
 		}
-		err := s.withTurn(c.ctx, e, func() error {
+		err := s.withSem(c.ctx, e, func() error {
 			s.mu.Lock()
 			held := e.granted && !e.expiredLocked()
 			s.mu.Unlock()
@@ -34,14 +34,14 @@ func (s *Store) Release(ctx context.Context, h driver.Hold) (driver.Released, er
 	})
 }
 
-// deleteEntry deletes an entry's nodes, and reports whether there were any. The caller has
-// the entry's turn.
+// deleteEntry deletes an entry's nodes, and reports whether there were any. The caller holds
+// the entry's sem.
 func (s *Store) deleteEntry(c *conn, e *entry) (found bool, err error) {
 	s.mu.Lock()
 	e.released = true
 	s.mu.Unlock()
 	if e.permits > 0 {
-		found, err = c.deleteClaim(e)
+		found, err = c.deleteSemaphoreNodes(e)
 	} else {
 		found, err = s.leaveQueue(c, e)
 	}

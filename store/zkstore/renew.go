@@ -50,7 +50,7 @@ func (s *Store) renew(ctx context.Context, sent time.Time, hs []driver.Hold, ind
 		s.mu.Unlock()
 		forEach(len(unwatched), func(n int) {
 			i := unwatched[n]
-			errs[i] = s.withTurn(ctx, entries[i], func() error { return s.watchHold(c, entries[i]) })
+			errs[i] = s.withSem(ctx, entries[i], func() error { return s.watchHold(c, entries[i]) })
 		})
 		return c, nil
 	})
@@ -78,7 +78,7 @@ func (s *Store) prolong(c *conn, e *entry, sent time.Time, ttl time.Duration) (d
 }
 
 // watchHold makes sure that c reports the deletion or revocation of a hold. The caller
-// has the entry's turn.
+// holds the entry's sem.
 func (s *Store) watchHold(c *conn, e *entry) error {
 	s.mu.Lock()
 	needed := e.needsWatchLocked(c)
@@ -122,7 +122,7 @@ func (s *Store) nodeChanged(ev zk.Event) {
 	dir, node := path.Dir(ev.Path), path.Base(ev.Path)
 	key := entryKey{dir, ownerOf(node)}
 	if strings.HasSuffix(unnumbered(node), permitSuffix) {
-		key = entryKey{path.Dir(dir), parseClaim(permitsNode, node).owner}
+		key = entryKey{path.Dir(dir), parseSemaphoreNode(permitsNode, node).owner}
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()

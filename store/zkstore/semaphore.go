@@ -21,7 +21,7 @@ import (
 // holders too. Waiters here have no permits, so they never keep it waiting.
 func (s *Store) takePermits(c *conn, e *entry, r driver.Request) (err error) {
 	if e.unsure {
-		if err := c.recoverClaim(e); err != nil {
+		if err := c.recoverSemaphoreNodes(e); err != nil {
 			return err
 		}
 	}
@@ -56,7 +56,7 @@ func (s *Store) takePermits(c *conn, e *entry, r driver.Request) (err error) {
 			if err != zk.ErrNoNode {
 				return err
 			}
-			e.standing = standing{} // the ticket or the container is gone; the next read shows which
+			e.position = queuePosition{} // the ticket or the container is gone; the next read shows which
 		case fresh:
 			return c.describeShortage(e, u, r.Queue)
 		default:
@@ -75,12 +75,12 @@ func (s *Store) joinSemaphore(c *conn, e *entry, r driver.Request, acl []zk.ACL)
 	}
 	e.parent, _ = s.parents.take(e.dir)
 	tickets := e.dir + "/" + ticketsNode
-	node := tickets + "/" + claimPrefix(e.owner, r.Permits, r.Capacity) + mutexSuffix
+	node := tickets + "/" + semaphoreNodePrefix(e.owner, r.Permits, r.Capacity) + mutexSuffix
 	for {
 		e.parent.quiet, e.parent.semaphore = false, true
 		results, err := c.write(node, &zk.CreateRequest{Path: node, Data: s.record, Acl: acl, Flags: zk.FlagEphemeralSequential})
 		if err == nil {
-			e.ticket = parseClaim(ticketsNode, path.Base(results[0].String))
+			e.ticket = parseSemaphoreNode(ticketsNode, path.Base(results[0].String))
 			return nil
 		} else if err != zk.ErrNoNode {
 			e.unsure = !isRejection(err)
@@ -102,7 +102,7 @@ func (s *Store) joinSemaphore(c *conn, e *entry, r driver.Request, acl []zk.ACL)
 func (s *Store) exchangeTicket(c *conn, e *entry, acl []zk.ACL) error {
 	permits := permitsFor(e.ticket)
 	latest := path.Base(permits[0].node)
-	if e.standing.first {
+	if e.position.first {
 		latest += firstMark
 	}
 	ops := []any{&zk.SetDataRequest{Path: e.dir + "/" + permitsNode, Data: []byte(latest), Version: -1}}
@@ -124,8 +124,8 @@ func (s *Store) exchangeTicket(c *conn, e *entry, acl []zk.ACL) error {
 	return err
 }
 
-// recoverClaim finds the entry's ticket or permits after a write whose reply was lost.
-func (c *conn) recoverClaim(e *entry) error {
+// recoverSemaphoreNodes finds the entry's ticket or permits after a write whose reply was lost.
+func (c *conn) recoverSemaphoreNodes(e *entry) error {
 	tickets, permits, err := c.readSemaphore(e.dir)
 	if err != nil {
 		return err
@@ -144,15 +144,15 @@ func (c *conn) recoverClaim(e *entry) error {
 	return nil
 }
 
-// deleteClaim deletes the entry's ticket or permits, and reports whether they existed.
-func (c *conn) deleteClaim(e *entry) (found bool, err error) {
+// deleteSemaphoreNodes deletes the entry's ticket or permits, and reports whether they existed.
+func (c *conn) deleteSemaphoreNodes(e *entry) (found bool, err error) {
 	key := e.dir + "/" + e.ticket.node
 	if !e.unsure && e.ticket.node != "" {
-		claims := []ticket{e.ticket}
+		nodes := []ticket{e.ticket}
 		if e.ticket.isPermit() {
-			claims = permitsFor(e.ticket)
+			nodes = permitsFor(e.ticket)
 		}
-		_, err = c.write(key, deletionOf(e.dir, claims)...)
+		_, err = c.write(key, deletionOf(e.dir, nodes)...)
 		found, e.unsure = err == nil, err != nil
 	}
 	// Look up the nodes if a reply was lost, or if someone else has deleted one.
@@ -161,10 +161,10 @@ func (c *conn) deleteClaim(e *entry) (found bool, err error) {
 		if tickets, permits, err = c.readSemaphore(e.dir); err != nil {
 			break
 		}
-		claims := ownedBy(e.owner, tickets, permits)
-		if e.unsure = len(claims) > 0; e.unsure {
-			_, err = c.write(key, deletionOf(e.dir, claims)...)
-			found = found || err == nil && slices.Contains(claims, e.ticket)
+		nodes := ownedBy(e.owner, tickets, permits)
+		if e.unsure = len(nodes) > 0; e.unsure {
+			_, err = c.write(key, deletionOf(e.dir, nodes)...)
+			found = found || err == nil && slices.Contains(nodes, e.ticket)
 		}
 	}
 	return found, err

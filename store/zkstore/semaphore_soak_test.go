@@ -98,7 +98,7 @@ func TestManyPermitWaiters(t *testing.T) {
 			if n := p.countLists(link, ticketsNode); n > waiters/2 {
 				t.Errorf("they read the queue %d times", n)
 			}
-			p.wantClaims(0, 0)
+			p.wantSemaphoreNodes(0, 0)
 		}
 	}
 }

@@ -29,9 +29,9 @@ func permitRequest(permits, capacity int) driver.Request {
 	return r
 }
 
-// addClaim creates a sequential child of the semaphore k's ticketsNode or permitsNode, and
+// addSemaphoreNode creates a sequential child of the semaphore k's ticketsNode or permitsNode, and
 // returns its path.
-func (p place) addClaim(parent, prefix string) string {
+func (p place) addSemaphoreNode(parent, prefix string) string {
 	p.tb.Helper()
 	if found, _, _ := p.Exists(p.root + "/k/" + parent); !found {
 		p.addForeign(parent, zk.FlagPersistent)
@@ -39,7 +39,7 @@ func (p place) addClaim(parent, prefix string) string {
 	return p.addForeign(parent+"/"+prefix, zk.FlagEphemeralSequential)
 }
 
-func (p place) wantClaims(tickets, permits int) {
+func (p place) wantSemaphoreNodes(tickets, permits int) {
 	p.tb.Helper()
 	if t, l := p.children("k/locks"), p.children("k/leases"); len(t) != tickets || len(l) != permits {
 		p.tb.Errorf("the tickets are %q and the permits %q, want %d and %d", t, l, tickets, permits)
@@ -99,10 +99,10 @@ func TestStoredFormatOfSemaphore(t *testing.T) {
 func TestCuratorWaitsWithItsPermit(t *testing.T) {
 	p := newPlace(t)
 	s, r := openStore(t, p.url), permitRequest(1, 2)
-	ours, theirs := grant(t, s, permitRequest(1, 2)), p.addClaim(permitsNode, "_c_1f-lease-")
-	ticket := p.addClaim(ticketsNode, "_c_2e-lock-")
+	ours, theirs := grant(t, s, permitRequest(1, 2)), p.addSemaphoreNode(permitsNode, "_c_1f-lease-")
+	ticket := p.addSemaphoreNode(ticketsNode, "_c_2e-lock-")
 	wantKinds(t, s, "[permit permit] [permit]")
-	p.addClaim(permitsNode, "_c_3d-lease-")
+	p.addSemaphoreNode(permitsNode, "_c_3d-lease-")
 	wantKinds(t, s, "[permit permit] [permit]")
 	busy(t, s, r)
 	release(t, s, ours)
@@ -117,7 +117,7 @@ func TestCuratorWaitsWithItsPermit(t *testing.T) {
 func TestCuratorPermitsDoNotKeepTheLimit(t *testing.T) {
 	p := newPlace(t)
 	s := openStore(t, p.url)
-	p.addClaim(permitsNode, "_c_1f-lease-")
+	p.addSemaphoreNode(permitsNode, "_c_1f-lease-")
 	release(t, s, grant(t, s, permitRequest(1, 2)))
 	grant(t, s, permitRequest(2, 3))
 	wantError(t, errOf(s.Try(t.Context(), permitRequest(1, 2))), driver.ErrKind, "limit of 3, not 2")
@@ -128,7 +128,7 @@ func TestMismatchedTicketsFailNoOtherWaiter(t *testing.T) {
 	p := newPlace(t)
 	s, r := openStore(t, p.url), permitRequest(1, 5)
 	h := grant(t, s, permitRequest(1, 5))
-	ticket := p.addClaim(ticketsNode, claimPrefix("other:1", 1, 9)+mutexSuffix)
+	ticket := p.addSemaphoreNode(ticketsNode, semaphoreNodePrefix("other:1", 1, 9)+mutexSuffix)
 	busy(t, s, r)
 	p.addForeign("_c_1f-lock-", zk.FlagEphemeralSequential)
 	check(t, p.Delete(ticket, -1))
@@ -139,7 +139,7 @@ func TestMismatchedTicketsFailNoOtherWaiter(t *testing.T) {
 	s, r = openStore(t, p.url), request("k")
 	h = grant(t, s, request("k"))
 	busy(t, s, r)
-	p.addClaim(ticketsNode, claimPrefix("other:1", 1, 9)+mutexSuffix)
+	p.addSemaphoreNode(ticketsNode, semaphoreNodePrefix("other:1", 1, 9)+mutexSuffix)
 	wantKinds(t, s, "[mutex] [mutex]")
 	release(t, s, h)
 	grant(t, s, r)
@@ -149,7 +149,7 @@ func TestMismatchedTicketsFailNoOtherWaiter(t *testing.T) {
 func TestTicketAloneSetsLimitAndKind(t *testing.T) {
 	p := newPlace(t)
 	s := openStore(t, p.url)
-	p.addClaim(ticketsNode, claimPrefix("other:1", 1, 9)+mutexSuffix)
+	p.addSemaphoreNode(ticketsNode, semaphoreNodePrefix("other:1", 1, 9)+mutexSuffix)
 	wantError(t, errOf(s.Try(t.Context(), permitRequest(1, 5))), driver.ErrKind, "limit of 9, not 5")
 	wantError(t, errOf(s.Try(t.Context(), request("k"))), driver.ErrKind, "in use as a semaphore")
 }
@@ -201,10 +201,10 @@ func TestSemaphoreWriteWithUnknownOutcome(t *testing.T) {
 						if len(before) > 0 && len(link.Requests(write)) > 0 {
 							t.Error("the permits were created again")
 						}
-						p.wantClaims(0, 2)
+						p.wantSemaphoreNodes(0, 2)
 					}
 					check(t, errOf(s.Release(t.Context(), driver.Hold{Name: r.Name, Owner: r.Owner})))
-					p.wantClaims(0, 0)
+					p.wantSemaphoreNodes(0, 0)
 				})
 			}
 		}
@@ -224,10 +224,10 @@ func TestReleaseFollowsLatePermits(t *testing.T) {
 	result = start(t, func() error { return errOf(s.Release(t.Context(), driver.Hold{Name: r.Name, Owner: r.Owner})) })
 	link.Resume()
 	check(t, result())
-	p.wantClaims(0, 0)
+	p.wantSemaphoreNodes(0, 0)
 }
 
-func TestDeletedClaims(t *testing.T) {
+func TestDeletedSemaphoreNodes(t *testing.T) {
 	p := newPlace(t)
 	s, r := openStore(t, p.url), permitRequest(3, 3)
 	h := grant(t, s, permitRequest(3, 3))
@@ -240,7 +240,7 @@ func TestDeletedClaims(t *testing.T) {
 	h = grant(t, s, r)
 	check(t, p.Delete(path.Join(p.root, "k/leases", p.children("k/leases")[1]), -1))
 	check(t, s.Break(t.Context(), "k", h.Owner, h.Token, true))
-	p.wantClaims(0, 0)
+	p.wantSemaphoreNodes(0, 0)
 }
 
 func TestIdleSemaphoreIsDeleted(t *testing.T) {
@@ -299,7 +299,7 @@ func TestWaiterDoesNotAssumeItIsFirst(t *testing.T) {
 	s, r := openStore(t, p.url), permitRequest(1, 2)
 	h := grant(t, s, permitRequest(2, 2))
 	check(t, s.Break(t.Context(), "k", h.Owner, h.Token, true))
-	p.addClaim(ticketsNode, claimPrefix(h.Owner, 2, 2)+mutexSuffix)
+	p.addSemaphoreNode(ticketsNode, semaphoreNodePrefix(h.Owner, 2, 2)+mutexSuffix)
 	busy(t, s, r)
 	busy(t, s, r)
 

@@ -41,7 +41,7 @@ func (s *Store) try(ctx context.Context, r driver.Request, sent time.Time) (driv
 			if err != nil {
 				return g, err
 			}
-			err = s.withTurn(ctx, e, func() (err error) {
+			err = s.withSem(ctx, e, func() (err error) {
 				// If the caller has given up, its Release may already have run.
 				if err = ctx.Err(); err != nil {
 					return err

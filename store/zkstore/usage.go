@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 )
 
-// A usage is what a semaphore's ticket must leave room for.
+// usage describes the permits that are held, or requested by earlier tickets.
 type usage struct {
 	earlier []ticket
 	permitState
@@ -31,12 +31,12 @@ func (c *conn) readPermitState(dir string) (permitState, error) {
 		return permitState{}, ignore(err, zk.ErrNoNode)
 	}
 	name, first := strings.CutSuffix(string(data), firstMark)
-	return permitState{int(stat.NumChildren), stat.Pzxid, parseClaim(permitsNode, name), stat.Mzxid, first}, nil
+	return permitState{int(stat.NumChildren), stat.Pzxid, parseSemaphoreNode(permitsNode, name), stat.Mzxid, first}, nil
 }
 
-// A standing is what a ticket's latest attempt has learned about the queue. It saves
-// reading a long queue for each grant.
-type standing struct {
+// A queuePosition is what a ticket's latest attempt has learned about the queue. It
+// saves reading a long queue for each grant.
+type queuePosition struct {
 	first    bool
 	previous string // the owner of the ticket before it
 	zxid     int64  // a grant to that owner with a higher zxid used that ticket
@@ -66,7 +66,7 @@ func (c *conn) readUsage(e *entry) (u usage, err error) {
 			return u, err
 		}
 		if n := len(u.earlier); n > 0 {
-			e.standing = standing{previous: u.earlier[n-1].owner, zxid: u.pzxid}
+			e.position = queuePosition{previous: u.earlier[n-1].owner, zxid: u.pzxid}
 		}
 		if err := c.checkCapacity(e, u); err != nil {
 			return u, err
@@ -83,23 +83,23 @@ func (c *conn) readUsage(e *entry) (u usage, err error) {
 
 // readEarlier returns the tickets before the entry's. None is ever added.
 func (c *conn) readEarlier(e *entry) ([]ticket, error) {
-	if s := e.standing; !s.first && s.previous != "" {
+	if pos := e.position; !pos.first && pos.previous != "" {
 		p, err := c.readPermitState(e.dir)
 		if err != nil {
 			return nil, err
 		}
-		e.standing.first = p.wasFirst && p.latest.owner == s.previous && p.grantZxid > s.zxid
+		e.position.first = p.wasFirst && p.latest.owner == pos.previous && p.grantZxid > pos.zxid
 	}
-	if e.standing.first {
+	if e.position.first {
 		return nil, nil
 	}
-	tickets, err := c.readClaims(e.dir, ticketsNode)
-	position := slices.Index(tickets, e.ticket)
-	if position < 0 {
+	tickets, err := c.readSemaphoreNodes(e.dir, ticketsNode)
+	i := slices.Index(tickets, e.ticket)
+	if i < 0 {
 		return nil, cmp.Or(err, driver.ErrGone)
 	}
-	e.standing.first = position == 0
-	return tickets[:position], nil
+	e.position.first = i == 0
+	return tickets[:i], nil
 }
 
 // checkCapacity compares the entry's capacity with that of the holds, or else with that of
@@ -107,7 +107,7 @@ func (c *conn) readEarlier(e *entry) ([]ticket, error) {
 func (c *conn) checkCapacity(e *entry, u usage) (err error) {
 	var permits []ticket
 	if u.held > 0 && (u.latest.capacity != e.ticket.capacity || slices.ContainsFunc(u.earlier, e.ticket.conflicts)) {
-		if permits, err = c.readClaims(e.dir, permitsNode); err != nil { // they may all be Curator's
+		if permits, err = c.readSemaphoreNodes(e.dir, permitsNode); err != nil { // they may all be Curator's
 			return err
 		}
 	}
@@ -140,11 +140,11 @@ func (c *conn) findHolder(dir string, u usage) (_ ticket, err error) {
 				return u.latest, err
 			}
 		}
-		permits, err = c.readClaims(dir, permitsNode)
+		permits, err = c.readSemaphoreNodes(dir, permitsNode)
 	}
-	for _, claims := range [...][]ticket{permits, u.earlier} {
-		if len(claims) > 0 {
-			return claims[0], err
+	for _, nodes := range [...][]ticket{permits, u.earlier} {
+		if len(nodes) > 0 {
+			return nodes[0], err
 		}
 	}
 	return u.latest, err
