@@ -23,7 +23,7 @@ func (s *Store) Downgrade(ctx context.Context, h driver.Hold) error {
 			return err
 		}
 		if reply.Succeeded {
-			s.claims.update(own[0].id, func(c *claim) { c.value = value })
+			s.keyStates.update(own[0].id, func(k *keyState) { k.value = value })
 			return nil
 		}
 	}

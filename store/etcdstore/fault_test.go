@@ -109,7 +109,7 @@ func TestLeaseReuse(t *testing.T) {
 	}
 	wantEqual(t, "grants, writes and reads", [3]int{f.count("LeaseGrant"), f.count("Txn"), f.count("Range")}, [3]int{1, 20, 0})
 
-	idle := &f.s.claims.idle[seconds(longTTL)][0]
+	idle := &f.s.keyStates.idle[seconds(longTTL)][0]
 	idle.expiry = idle.expiry.Add(-time.Minute)
 	g := must(f.s.Try(t.Context(), request("a")))(t)
 	wantEqual(t, "TTL on an old lease", g.Validity.TTL, longTTL)
@@ -120,13 +120,13 @@ func TestLeaseReuse(t *testing.T) {
 	acquire(t, f.s, request("a"))
 }
 
-func TestExpiredClaimsAreForgotten(t *testing.T) {
-	table, now := newClaimTable(), time.Now()
-	table.add(claimID{name: "expired"}, claim{lease: lease{expiry: now}}, now)
-	table.add(claimID{name: "live"}, claim{lease: lease{expiry: now.Add(2 * time.Hour)}}, now)
+func TestExpiredKeysAreForgotten(t *testing.T) {
+	table, now := newKeyTable(), time.Now()
+	table.add(keyID{name: "expired"}, keyState{lease: lease{expiry: now}}, now)
+	table.add(keyID{name: "live"}, keyState{lease: lease{expiry: now.Add(2 * time.Hour)}}, now)
 	table.putIdle(lease{expiry: now})
-	table.add(claimID{name: "new"}, claim{}, now.Add(time.Hour))
-	wantEqual(t, "claims and idle leases", [2]int{len(table.claims), len(table.idle)}, [2]int{2, 0})
+	table.add(keyID{name: "new"}, keyState{}, now.Add(time.Hour))
+	wantEqual(t, "keys and idle leases", [2]int{len(table.byID), len(table.idle)}, [2]int{2, 0})
 }
 
 func TestWaitPollsIfWatchFails(t *testing.T) {

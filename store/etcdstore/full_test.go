@@ -31,7 +31,7 @@ func TestEveryKindOnAFullCluster(t *testing.T) {
 	longer := extended
 	longer.TTL += time.Hour
 	check(t, renew(ctx, s, longer))
-	s.claims.update(claimID{extended.Name, extended.Owner}, func(c *claim) { c.lease.expiry = s.clock.Now().Add(time.Minute) })
+	s.keyStates.update(keyID{extended.Name, extended.Owner}, func(k *keyState) { k.lease.expiry = s.clock.Now().Add(time.Minute) })
 	holds = append(holds, extended)
 
 	// This key's move back to a shorter lease has run, but its reply was lost.
@@ -39,7 +39,7 @@ func TestEveryKindOnAFullCluster(t *testing.T) {
 	longer = moved
 	longer.TTL += time.Hour
 	check(t, renew(ctx, s, longer))
-	c, _ := s.claims.update(claimID{moved.Name, moved.Owner}, func(c *claim) { c.moving = true })
+	c, _ := s.keyStates.update(keyID{moved.Name, moved.Owner}, func(k *keyState) { k.moving = true })
 	raw := server.Client(t)
 	must(raw.Put(ctx, string(c.key), string(c.value), clientv3.WithLease(must(raw.Grant(ctx, 600))(t).ID)))(t)
 

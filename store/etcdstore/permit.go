@@ -30,7 +30,7 @@ func (s *Store) createPermit(ctx context.Context, r driver.Request) (queue, erro
 	if err != nil || !r.Queue || !q.overtaken(r) {
 		return q, err
 	}
-	if err := s.discard(ctx, claimID{r.Name, r.Owner}); err != nil {
+	if err := s.discard(ctx, keyID{r.Name, r.Owner}); err != nil {
 		return q, keyRemains(err)
 	}
 	return s.putPermit(ctx, s.forTicket(r), nil)
@@ -46,26 +46,26 @@ func (q queue) overtaken(r driver.Request) bool {
 // putPermit writes the owner's key, unless the name is in use with another kind or capacity.
 // The key is a ticket if count is nil.
 func (s *Store) putPermit(ctx context.Context, r driver.Request, count *permitCount) (queue, error) {
-	id, dir := claimID{r.Name, r.Owner}, s.dir(r.Name)
-	c, err := s.beginClaim(ctx, id, r.TTL)
+	id, dir := keyID{r.Name, r.Owner}, s.dir(r.Name)
+	k, err := s.prepareKey(ctx, id, r.TTL)
 	if err != nil {
 		return queue{}, err
 	}
-	rec, key := s.newRecord(r), s.leaseKey(r, c.lease)
+	rec, key := s.newRecord(r), s.leaseKey(r, k.lease)
 	var reads []*pb.RequestOp
 	if count != nil {
 		rec.Immediate, reads = true, count.reads
 	}
 	all, same := prefixRange(dir), prefixRange(permitPrefix(dir, r.Capacity))
 	mustBeEmpty := []*pb.RangeRequest{{Key: all.Key, RangeEnd: same.Key}, {Key: same.RangeEnd, RangeEnd: all.RangeEnd}, {Key: key}}
-	q, reply, err := s.putIfEmpty(ctx, id, newEntry(key, rec, c.lease), mustBeEmpty, reads...)
+	q, reply, err := s.putIfEmpty(ctx, id, newEntry(key, rec, k.lease), mustBeEmpty, reads...)
 	switch {
 	case err != nil:
 		return q, err
 	case reply.Succeeded && count != nil && count.atMost(reply.Responses[1:]) <= r.Capacity:
 		return q, nil
 	case q.index(r.Owner) >= 0:
-		return s.readCreated(ctx, r, c)
+		return s.readCreated(ctx, r, k)
 	case q.mismatch(r) != nil:
 		return q, nil
 	}
@@ -73,10 +73,10 @@ func (s *Store) putPermit(ctx context.Context, r driver.Request, count *permitCo
 	return s.createTicket(ctx, s.forTicket(r))
 }
 
-// readAdmitted reads only the key of c, if that is still the ticket that is known to fit.
-func (s *Store) readAdmitted(ctx context.Context, name string, c claim) (queue, error) {
-	q, err := s.readRange(ctx, name, &pb.RangeRequest{Key: c.key})
-	if err != nil || len(q.entries) == 1 && q.entries[0].CreateRevision == c.admitted {
+// readAdmitted reads only the key of k, if that is still the ticket that is known to fit.
+func (s *Store) readAdmitted(ctx context.Context, name string, k keyState) (queue, error) {
+	q, err := s.readRange(ctx, name, &pb.RangeRequest{Key: k.key})
+	if err != nil || len(q.entries) == 1 && q.entries[0].CreateRevision == k.admitted {
 		return q, err
 	}
 	return s.readQueue(ctx, name)

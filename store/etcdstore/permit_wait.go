@@ -128,9 +128,9 @@ func (s *Store) admit(g *group, name string, v view) (view, bool) {
 	}
 	for _, w := range ready {
 		_, found := v.find(w)
-		s.claims.update(claimID{w.hold.Name, w.hold.Owner}, func(c *claim) {
-			if c.woken = true; found && w.place.whole {
-				c.admitted = w.place.created
+		s.keyStates.update(keyID{w.hold.Name, w.hold.Owner}, func(k *keyState) {
+			if k.woken = true; found && w.place.whole {
+				k.admitted = w.place.created
 			}
 		})
 		s.waiters.leave(g, w)

@@ -152,14 +152,14 @@ func exclusiveRange(dir string) *pb.RangeRequest {
 	return &pb.RangeRequest{Key: []byte(dir), RangeEnd: []byte(dir + readMark)}
 }
 
-// readForReader reads the key of a reader's claim and the keys that it may have to wait for.
-func (s *Store) readForReader(ctx context.Context, r driver.Request, c claim) (queue, error) {
-	dir, own := s.dir(r.Name), c.key
+// readForReader reads a reader's key and the keys that it may have to wait for.
+func (s *Store) readForReader(ctx context.Context, r driver.Request, k keyState) (queue, error) {
+	dir, own := s.dir(r.Name), k.key
 	if own == nil {
-		own = s.leaseKey(r, c.lease)
+		own = s.leaseKey(r, k.lease)
 	}
 	ahead := exclusiveRange(dir)
-	ahead.MaxCreateRevision = c.created
+	ahead.MaxCreateRevision = k.created
 	reply, err := s.etcd.Get(ctx, []*pb.RequestOp{rpc.Get(ahead), rpc.Get(&pb.RangeRequest{Key: own})})
 	return parseReads(dir, reply), err
 }

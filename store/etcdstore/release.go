@@ -14,21 +14,21 @@ import (
 // Release implements driver.Store. Keys, leases and, after a loss of data, revisions are
 // used again, so each write compares the value, which contains the owner ID.
 func (s *Store) Release(ctx context.Context, h driver.Hold) (driver.Released, error) {
-	id := claimID{h.Name, h.Owner}
-	c, claimed := s.claims.remove(id)
-	freed, err := s.release(ctx, h, c)
-	if err != nil && claimed {
-		c.ending = true
-		s.claims.add(id, c, s.clock.Now())
+	id := keyID{h.Name, h.Owner}
+	k, known := s.keyStates.remove(id)
+	freed, err := s.release(ctx, h, k)
+	if err != nil && known {
+		k.ending = true
+		s.keyStates.add(id, k, s.clock.Now())
 	}
 	return driver.Released{Freed: freed, Waiters: -1}, err
 }
 
-func (s *Store) release(ctx context.Context, h driver.Hold, c claim) (freed bool, err error) {
-	if c.key != nil && c.settled() && h.Rest == 0 {
-		reply, err := s.change(ctx, h.Name, c.key, rpc.If(rpc.Delete(c.key), rpc.HasValue(c.key, c.value)))
+func (s *Store) release(ctx context.Context, h driver.Hold, k keyState) (freed bool, err error) {
+	if k.key != nil && k.settled() && h.Rest == 0 {
+		reply, err := s.change(ctx, h.Name, k.key, rpc.If(rpc.Delete(k.key), rpc.HasValue(k.key, k.value)))
 		if reply.GetSucceeded() {
-			s.claims.recycle(c)
+			s.keyStates.recycle(k)
 			return true, nil
 		}
 		if err != nil {
@@ -48,8 +48,8 @@ func (s *Store) release(ctx context.Context, h driver.Hold, c claim) (freed bool
 			return false, err
 		}
 	}
-	if c.unanswered > 0 {
-		if err = s.etcd.Revoke(ctx, c.lease.id); err != nil && freed {
+	if k.unanswered > 0 {
+		if err = s.etcd.Revoke(ctx, k.lease.id); err != nil && freed {
 			err = fmt.Errorf("%w: %v", driver.ErrUnknown, err) // no other error allows for the deletion
 		}
 	}
@@ -58,14 +58,14 @@ func (s *Store) release(ctx context.Context, h driver.Hold, c claim) (freed bool
 
 // discard removes the key of an owner that may try again. Unlike a deletion, a late
 // revocation cannot affect the owner's next key.
-func (s *Store) discard(ctx context.Context, id claimID) error {
-	c, ok := s.claims.update(id, func(c *claim) { c.ending = true })
+func (s *Store) discard(ctx context.Context, id keyID) error {
+	k, ok := s.keyStates.update(id, func(k *keyState) { k.ending = true })
 	if !ok {
 		return nil
 	}
-	err := s.etcd.Revoke(ctx, c.lease.id)
+	err := s.etcd.Revoke(ctx, k.lease.id)
 	if err == nil {
-		s.claims.remove(id)
+		s.keyStates.remove(id)
 	}
 	return err
 }

@@ -15,7 +15,7 @@ import (
 
 // A renewal is a request to prolong one key, and its result.
 type renewal struct {
-	id     claimID
+	id     keyID
 	entry  entry
 	ttl    time.Duration
 	need   time.Duration // a key with this much time left is not prolonged
@@ -36,7 +36,7 @@ func (s *Store) Renew(ctx context.Context, hs []driver.Hold, done func(int, driv
 		s.prolong(ctx, start, term, live)
 		for i, n := range all {
 			if n.err == driver.ErrGone {
-				if _, claimed := s.claims.get(n.id); !claimed {
+				if _, known := s.keyStates.get(n.id); !known {
 					n.left, n.err = s.renewDetached(ctx, start, hs[from+i])
 				}
 			}
@@ -50,9 +50,9 @@ func (s *Store) Renew(ctx context.Context, hs []driver.Hold, done func(int, driv
 func (s *Store) readOwn(ctx context.Context, hs []driver.Hold) (all []renewal, live []*renewal, term uint64) {
 	all, keys := make([]renewal, len(hs)), make([][]byte, len(hs))
 	for i, h := range hs {
-		all[i] = renewal{id: claimID{h.Name, h.Owner}, ttl: h.TTL, need: h.TTL}
-		c, _ := s.claims.get(all[i].id)
-		if keys[i] = c.key; c.key == nil {
+		all[i] = renewal{id: keyID{h.Name, h.Owner}, ttl: h.TTL, need: h.TTL}
+		k, _ := s.keyStates.get(all[i].id)
+		if keys[i] = k.key; k.key == nil {
 			keys[i] = []byte(s.dir(h.Name) + firstLeaf)
 		}
 	}
@@ -82,22 +82,22 @@ func (s *Store) readOwn(ctx context.Context, hs []driver.Hold) (all []renewal, l
 func (s *Store) prolong(ctx context.Context, start time.Time, term uint64, all []*renewal) {
 	var due []*renewal
 	for _, n := range all {
-		c, ok := s.claims.update(n.id, func(c *claim) {
-			c.key, c.value, c.created, c.modified = n.entry.Key, n.entry.Value, n.entry.CreateRevision, n.entry.ModRevision
-			c.woken, c.cleared = false, false
+		k, ok := s.keyStates.update(n.id, func(k *keyState) {
+			k.key, k.value, k.created, k.modified = n.entry.Key, n.entry.Value, n.entry.CreateRevision, n.entry.ModRevision
+			k.woken, k.cleared = false, false
 		})
-		n.lease, n.left = c.lease.id, c.lease.expiry.Sub(start)
+		n.lease, n.left = k.lease.id, k.lease.expiry.Sub(start)
 		switch {
 		case !ok:
 			n.err = driver.ErrGone
-		case n.ticket && c.lease.seconds > seconds(n.ttl):
+		case n.ticket && k.lease.seconds > seconds(n.ttl):
 			n.left = 0
 			n.err = s.move(ctx, start, n)
-		case c.moving, n.entry.Lease != c.lease.id, n.left < n.need && c.lease.seconds != seconds(n.ttl):
+		case k.moving, n.entry.Lease != k.lease.id, n.left < n.need && k.lease.seconds != seconds(n.ttl):
 			n.err = s.move(ctx, start, n)
 			// A full cluster grants no lease, but restarts the longer one of an extension. That
 			// counts only if the key is on that lease, and no request can still move it.
-			if errors.Is(n.err, driver.ErrFull) && c.lease.seconds > seconds(n.ttl) && !c.moving && n.entry.Lease == c.lease.id {
+			if errors.Is(n.err, driver.ErrFull) && k.lease.seconds > seconds(n.ttl) && !k.moving && n.entry.Lease == k.lease.id {
 				n.err = nil
 			}
 		}
@@ -126,9 +126,9 @@ func (s *Store) keepAlive(ctx context.Context, start time.Time, term uint64, due
 			n.err = errUnconfirmed
 		default:
 			n.left = replies[i]
-			s.claims.update(n.id, func(c *claim) {
-				if c.lease.id == ids[i] {
-					c.lease.expiry = clock.Later(c.lease.expiry, start.Add(n.left))
+			s.keyStates.update(n.id, func(k *keyState) {
+				if k.lease.id == ids[i] {
+					k.lease.expiry = clock.Later(k.lease.expiry, start.Add(n.left))
 				}
 			})
 		}
@@ -138,16 +138,16 @@ func (s *Store) keepAlive(ctx context.Context, start time.Time, term uint64, due
 // move attaches a key to another lease, because the TTL of a lease is fixed. The key keeps
 // its create revision, and so its token. The write makes earlier, delayed moves fail.
 func (s *Store) move(ctx context.Context, start time.Time, n *renewal) (err error) {
-	l, reused := s.claims.takeIdle(n.ttl, s.clock.Now(), start.Add(n.left))
+	l, reused := s.keyStates.takeIdle(n.ttl, s.clock.Now(), start.Add(n.left))
 	if !reused {
 		if l, err = s.grant(ctx, max(n.ttl, n.left)); err != nil {
 			return err
 		}
 	}
 	var wasMoving bool
-	old, _ := s.claims.update(n.id, func(c *claim) { wasMoving, c.moving = c.moving, true })
+	old, _ := s.keyStates.update(n.id, func(k *keyState) { wasMoving, k.moving = k.moving, true })
 	if err := s.attach(ctx, n.id, n.entry, l); reused && errors.Is(err, rpctypes.ErrLeaseNotFound) {
-		s.claims.clearIdle()
+		s.keyStates.clearIdle()
 		return s.move(ctx, start, n)
 	} else if errors.Is(err, driver.ErrFull) {
 		// etcd applies the write that fills it, although it replies with an error.
@@ -155,12 +155,12 @@ func (s *Store) move(ctx context.Context, start time.Time, n *renewal) (err erro
 		if len(live) == 0 || live[0].entry.Lease != n.entry.Lease {
 			return fmt.Errorf("%w: %v", driver.ErrUnknown, err)
 		}
-		s.claims.update(n.id, func(c *claim) { c.moving = wasMoving })
+		s.keyStates.update(n.id, func(k *keyState) { k.moving = wasMoving })
 		return err
 	} else if err != nil {
 		return err
 	}
-	s.claims.update(n.id, func(c *claim) { c.moveTo(l) })
+	s.keyStates.update(n.id, func(k *keyState) { k.moveTo(l) })
 	n.lease, n.left = l.id, l.expiry.Sub(start)
 	if old.unanswered > 0 {
 		// A stray request may use the old lease. If this fails, its key expires with it.
@@ -170,7 +170,7 @@ func (s *Store) move(ctx context.Context, start time.Time, n *renewal) (err erro
 }
 
 // attach writes e with the lease l, unless anything but a downgrade has changed its key.
-func (s *Store) attach(ctx context.Context, id claimID, e entry, l lease) error {
+func (s *Store) attach(ctx context.Context, id keyID, e entry, l lease) error {
 	reply, err := s.change(ctx, id.name, e.Key, rpc.If(rpc.Put(e.Key, e.Value, l.id), rpc.Unchanged(e.KeyValue)...))
 	if err != nil || reply.Succeeded {
 		return err

@@ -88,16 +88,16 @@ func NewStore(cli *clientv3.Client, o *Options) (*Store, error) {
 // lock. A key holds the lock if it conflicts with no older one, or if the older ones leave
 // enough permits. Each key has an etcd lease of its own.
 type Store struct {
-	etcd    *rpc.Client
-	profile driver.Profile // a copy for Try, because Profile allocates
-	prefix  string
-	poll    time.Duration
-	timeout time.Duration // of the requests that the engine does not limit
-	clock   clock.Clock
-	info    driver.ClientInfo
-	claims  claimTable
-	tickets ticketSet
-	waiters waiterTable
+	etcd      *rpc.Client
+	profile   driver.Profile // a copy for Try, because Profile allocates
+	prefix    string
+	poll      time.Duration
+	timeout   time.Duration // of the requests that the engine does not limit
+	clock     clock.Clock
+	info      driver.ClientInfo
+	keyStates keyTable
+	tickets   ticketSet
+	waiters   waiterTable
 
 	queues, oldestReaders sharedread.Group[queue] // by lock name
 }
@@ -105,8 +105,8 @@ type Store struct {
 func newStore(etcd *rpc.Client, prefix string, timeout time.Duration) *Store {
 	s := &Store{
 		etcd: etcd, prefix: prefix, poll: pollInterval, timeout: cmp.Or(timeout, 3*time.Second),
-		clock: clock.SuspendAware(), claims: newClaimTable(),
-		tickets: ticketSet{maxTTL: maxTicketTTL, interval: refreshInterval, byID: map[claimID]*ticket{}},
+		clock: clock.SuspendAware(), keyStates: newKeyTable(),
+		tickets: ticketSet{maxTTL: maxTicketTTL, interval: refreshInterval, byID: map[keyID]*ticket{}},
 	}
 	s.profile = s.Profile()
 	return s

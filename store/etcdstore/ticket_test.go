@@ -50,7 +50,7 @@ func TestTicketsAreRefreshedTogether(t *testing.T) {
 	release(t, f.s, driver.Hold{Name: rs[0].Name, Owner: rs[0].Owner})
 	release(t, f.other, hs[1])
 	acquire(t, f.s, rs[1])
-	f.s.tickets.byID[claimID{rs[2].Name, rs[2].Owner}].until = time.Now()
+	f.s.tickets.byID[keyID{rs[2].Name, rs[2].Owner}].until = time.Now()
 
 	reads, renewed := f.count("Range")+f.count("Txn"), keepAlives.Load()
 	f.refresh()
@@ -71,7 +71,7 @@ func awaitTurn(t *testing.T, f *fixture, r driver.Request, ahead driver.Hold) {
 	release(t, f.other, ahead)
 	testutil.Receive(t, "the wake-up", woken)
 	// A read at the start of the watch may have noticed the deletion first.
-	f.s.claims.update(claimID{r.Name, r.Owner}, func(c *claim) { c.woken, c.cleared = true, true })
+	f.s.keyStates.update(keyID{r.Name, r.Owner}, func(k *keyState) { k.woken, k.cleared = true, true })
 }
 
 func TestTurnTakesOneWrite(t *testing.T) {
@@ -160,7 +160,7 @@ func TestMoveReplacesRevokedLease(t *testing.T) {
 	h := acquire(t, f.other, request("a"))
 	wantBusy(t, f.s, r)
 	release(t, f.other, h)
-	must(f.raw.Revoke(t.Context(), clientv3.LeaseID(f.s.claims.idle[seconds(longTTL)][0].id)))(t)
+	must(f.raw.Revoke(t.Context(), clientv3.LeaseID(f.s.keyStates.idle[seconds(longTTL)][0].id)))(t)
 	check(t, renew(t.Context(), f.s, acquire(t, f.s, r)))
 }
 
@@ -219,7 +219,7 @@ func TestWokenWaiterReadsOnlyTheKeysAhead(t *testing.T) {
 	wantBusy(t, f.s, r)
 	wantBusy(t, f.other, queued("a"))
 	release(t, f.other, driver.Hold{Name: "a", Owner: canceled.Owner})
-	c, _ := f.s.claims.update(claimID{r.Name, r.Owner}, func(c *claim) { c.woken = true })
+	c, _ := f.s.keyStates.update(keyID{r.Name, r.Owner}, func(k *keyState) { k.woken = true })
 	wantEqual(t, "keys read", len(must(f.s.reread(t.Context(), r, c))(t).entries), 2)
 	wantEqual(t, "position", wantBusy(t, f.s, r).Position, 1)
 }

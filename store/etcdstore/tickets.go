@@ -27,8 +27,8 @@ const (
 type ticketSet struct {
 	maxTTL, interval time.Duration // tests change these
 
-	mu      sync.Mutex // guards the fields below and each ticket; comes before claimTable.mu
-	byID    map[claimID]*ticket
+	mu      sync.Mutex // guards the fields below and each ticket; comes before keyTable.mu
+	byID    map[keyID]*ticket
 	running bool
 }
 
@@ -53,7 +53,7 @@ func (s *Store) keepTicket(r driver.Request) {
 	ts := &s.tickets
 	ts.mu.Lock()
 	defer ts.mu.Unlock()
-	ts.byID[claimID{r.Name, r.Owner}] = &ticket{until: s.unwatchedUntil(r)}
+	ts.byID[keyID{r.Name, r.Owner}] = &ticket{until: s.unwatchedUntil(r)}
 	ts.running = ts.running || s.etcd.Go(s.runRefreshes)
 }
 
@@ -62,7 +62,7 @@ func (s *Store) watchTicket(r driver.Request, wake func()) (stop func()) {
 	ts := &s.tickets
 	ts.mu.Lock()
 	defer ts.mu.Unlock()
-	t := ts.byID[claimID{r.Name, r.Owner}]
+	t := ts.byID[keyID{r.Name, r.Owner}]
 	if t == nil {
 		return func() {}
 	}
@@ -75,13 +75,13 @@ func (s *Store) watchTicket(r driver.Request, wake func()) (stop func()) {
 }
 
 // has reports whether the owner has waited, and has had no grant since.
-func (ts *ticketSet) has(id claimID) bool {
+func (ts *ticketSet) has(id keyID) bool {
 	ts.mu.Lock()
 	defer ts.mu.Unlock()
 	return ts.byID[id] != nil
 }
 
-func (ts *ticketSet) remove(id claimID) {
+func (ts *ticketSet) remove(id keyID) {
 	ts.mu.Lock()
 	defer ts.mu.Unlock()
 	delete(ts.byID, id)
@@ -102,20 +102,20 @@ func (s *Store) runRefreshes(ctx context.Context) {
 	}
 }
 
-// dueTickets returns the tickets to refresh, and forgets those whose claims have ended. It
+// dueTickets returns the tickets to refresh, and forgets those whose keys have ended. It
 // returns false if the goroutine must end.
 func (s *Store) dueTickets(now time.Time) (due []*renewal, more bool) {
 	ts := &s.tickets
 	ts.mu.Lock()
 	defer ts.mu.Unlock()
 	for id, t := range ts.byID {
-		c, ok := s.claims.get(id)
+		k, ok := s.keyStates.get(id)
 		switch {
-		case !ok, c.ending, t.wake == nil && time.Since(t.until) > sweepInterval:
+		case !ok, k.ending, t.wake == nil && time.Since(t.until) > sweepInterval:
 			delete(ts.byID, id)
-		case t.wake == nil && time.Now().After(t.until), c.lease.expiry.Sub(now) > refreshBelow:
+		case t.wake == nil && time.Now().After(t.until), k.lease.expiry.Sub(now) > refreshBelow:
 		default:
-			due = append(due, &renewal{id: id, lease: c.lease.id})
+			due = append(due, &renewal{id: id, lease: k.lease.id})
 		}
 	}
 	ts.running = len(ts.byID) > 0

@@ -24,12 +24,12 @@ func (s *Store) Transfer(ctx context.Context, t driver.Transfer) (driver.Grant, 
 	if err != nil {
 		return driver.Grant{}, err
 	}
-	if id := (claimID{t.From.Name, t.To}); !t.Detached {
-		s.claims.remove(id) // that of an earlier copy of the request
-		s.claims.add(id, claim{key: e.Key, value: e.encode(), created: e.CreateRevision, lease: l}, start)
+	if id := (keyID{t.From.Name, t.To}); !t.Detached {
+		s.keyStates.remove(id) // that of an earlier copy of the request
+		s.keyStates.add(id, keyState{key: e.Key, value: e.encode(), created: e.CreateRevision, lease: l}, start)
 	}
 	// A stray request of the old owner may use its lease. If this fails, its key expires with it.
-	if old, _ := s.claims.remove(claimID{t.From.Name, t.From.Owner}); old.unanswered > 0 {
+	if old, _ := s.keyStates.remove(keyID{t.From.Name, t.From.Owner}); old.unanswered > 0 {
 		_ = s.etcd.Revoke(ctx, old.lease.id)
 	}
 	return driver.Grant{
@@ -39,7 +39,7 @@ func (s *Store) Transfer(ctx context.Context, t driver.Transfer) (driver.Grant, 
 	}, nil
 }
 
-// renewDetached renews a hold that has no claim, and returns its time left since start. It
+// renewDetached renews a hold that has no keyState, and returns its time left since start. It
 // writes the key, because another client's concurrent write could undo a keep-alive.
 func (s *Store) renewDetached(ctx context.Context, start time.Time, h driver.Hold) (time.Duration, error) {
 	_, l, err := s.rewriteHolder(ctx, h, h.TTL, func(r *record) bool { return r.Detached && r.Owner == h.Owner })
@@ -65,7 +65,7 @@ func (s *Store) rewriteHolder(ctx context.Context, h driver.Hold, ttl time.Durat
 			return entry{}, lease{}, driver.ErrGone
 		}
 		e := q.entries[0]
-		id := claimID{h.Name, e.Owner}
+		id := keyID{h.Name, e.Owner}
 		switch {
 		case e.foreign, e.kind() != driver.Mutex, e.State == resting, h.Token != 0 && h.Token != e.token(), !edit(&e.record):
 			return entry{}, lease{}, driver.ErrGone
@@ -80,7 +80,7 @@ func (s *Store) rewriteHolder(ctx context.Context, h driver.Hold, ttl time.Durat
 
 // replaceLease writes the record of e with a new lease, unless the key has changed. The key
 // belongs to id until then.
-func (s *Store) replaceLease(ctx context.Context, id claimID, e entry, ttl time.Duration) (l lease, ok bool, err error) {
+func (s *Store) replaceLease(ctx context.Context, id keyID, e entry, ttl time.Duration) (l lease, ok bool, err error) {
 	left, err := s.etcd.TimeToLive(ctx, e.Lease)
 	if err != nil {
 		return l, false, err
@@ -89,8 +89,8 @@ func (s *Store) replaceLease(ctx context.Context, id claimID, e entry, ttl time.
 		backoff.Sleep(ctx, expiryPause)
 		return l, false, nil
 	}
-	if c, ok := s.claims.update(id, func(c *claim) { c.moving = true }); ok {
-		left = max(left, c.lease.expiry.Sub(s.clock.Now()))
+	if k, ok := s.keyStates.update(id, func(k *keyState) { k.moving = true }); ok {
+		left = max(left, k.lease.expiry.Sub(s.clock.Now()))
 	}
 	if l, err = s.grant(ctx, max(ttl, left)); err != nil {
 		return l, false, err

@@ -18,7 +18,7 @@ func transfer(from driver.Hold, detached bool) driver.Transfer {
 
 func TestTransferExcludesForeignMutex(t *testing.T) {
 	f, ctx := newFixture(t), t.Context()
-	// A hold that had to wait has a key that only its claim names.
+	// A hold that had to wait has a key that only its keyState names.
 	first, r := acquire(t, f.other, request("a")), queued("a")
 	wantBusy(t, f.s, r)
 	release(t, f.other, first)

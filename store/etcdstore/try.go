@@ -26,7 +26,7 @@ func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 	if err != nil {
 		return driver.Grant{}, err
 	}
-	id, i := claimID{r.Name, r.Owner}, q.index(r.Owner)
+	id, i := keyID{r.Name, r.Owner}, q.index(r.Owner)
 	waits := q.blocks(r)
 	if q.mismatch(r) != nil || i < 0 || waits && !r.Queue {
 		return driver.Grant{}, s.withdraw(ctx, r, q)
@@ -81,13 +81,13 @@ func keyRemains(err error) error {
 
 // enter finds or creates the owner's key, as far as r allows, and returns the queue.
 func (s *Store) enter(ctx context.Context, r driver.Request) (queue, error) {
-	id := claimID{r.Name, r.Owner}
-	if c, ok := s.claims.get(id); ok {
-		if q, taken, err := s.takeTurn(ctx, r, c); taken || err != nil {
+	id := keyID{r.Name, r.Owner}
+	if k, ok := s.keyStates.get(id); ok {
+		if q, taken, err := s.takeTurn(ctx, r, k); taken || err != nil {
 			return q, err
 		}
-		q, err := s.reread(ctx, r, c)
-		if err != nil || q.index(r.Owner) >= 0 && !c.ending && !q.overtaken(r) {
+		q, err := s.reread(ctx, r, k)
+		if err != nil || q.index(r.Owner) >= 0 && !k.ending && !q.overtaken(r) {
 			return q, err
 		}
 		if err := s.discard(ctx, id); err != nil {
@@ -96,57 +96,57 @@ func (s *Store) enter(ctx context.Context, r driver.Request) (queue, error) {
 	}
 	q, err := s.create(ctx, r)
 	if errors.Is(err, rpctypes.ErrLeaseNotFound) { // revoked, or lost with the cluster's data
-		s.claims.clearIdle()
+		s.keyStates.clearIdle()
 		q, err = s.create(ctx, r)
 	}
 	return q, err
 }
 
-// takeTurn saves the read before a move, if the ticket of c probably holds the lock and a lease
+// takeTurn saves the read before a move, if the ticket of k probably holds the lock and a lease
 // is at hand. The write itself checks that no older key is left.
-func (s *Store) takeTurn(ctx context.Context, r driver.Request, c claim) (q queue, taken bool, err error) {
-	e, ok := parseEntry(&mvccpb.KeyValue{Key: c.key, Value: c.value, CreateRevision: c.created, ModRevision: c.modified, Lease: c.lease.id})
-	id := claimID{r.Name, r.Owner}
-	if !ok || !c.settled() || c.moving || c.lease.seconds == seconds(s.grantTTL(r)) || !s.tickets.has(id) {
+func (s *Store) takeTurn(ctx context.Context, r driver.Request, k keyState) (q queue, taken bool, err error) {
+	e, ok := parseEntry(&mvccpb.KeyValue{Key: k.key, Value: k.value, CreateRevision: k.created, ModRevision: k.modified, Lease: k.lease.id})
+	id := keyID{r.Name, r.Owner}
+	if !ok || !k.settled() || k.moving || k.lease.seconds == seconds(s.grantTTL(r)) || !s.tickets.has(id) {
 		return q, false, nil
 	}
 	conditions := rpc.Unchanged(e.KeyValue)
 	switch keys := prefixRange(s.dir(r.Name)); {
-	case c.admitted == c.created:
-	case c.cleared && (r.Kind == driver.Mutex || r.Kind == driver.Write):
-		conditions = append(conditions, rpc.NoneBefore(keys.Key, keys.RangeEnd, c.created))
+	case k.admitted == k.created:
+	case k.cleared && (r.Kind == driver.Mutex || r.Kind == driver.Write):
+		conditions = append(conditions, rpc.NoneBefore(keys.Key, keys.RangeEnd, k.created))
 	default:
 		return q, false, nil
 	}
 	now := s.clock.Now()
-	l, ok := s.claims.takeIdle(s.grantTTL(r), now, now)
+	l, ok := s.keyStates.takeIdle(s.grantTTL(r), now, now)
 	if !ok {
 		return q, false, nil
 	}
-	s.claims.update(id, func(c *claim) { c.moving = true })
-	reply, err := s.change(ctx, r.Name, c.key, rpc.If(rpc.Put(c.key, c.value, l.id), conditions...))
+	s.keyStates.update(id, func(k *keyState) { k.moving = true })
+	reply, err := s.change(ctx, r.Name, k.key, rpc.If(rpc.Put(k.key, k.value, l.id), conditions...))
 	switch {
 	case reply.GetSucceeded():
-		s.claims.update(id, func(c *claim) { c.moveTo(l) })
+		s.keyStates.update(id, func(k *keyState) { k.moveTo(l) })
 		e.Lease, e.ModRevision = l.id, reply.Header.GetRevision()
 		return queue{header: reply.Header, entries: []entry{e}}, true, nil
-	case errors.Is(err, driver.ErrUnknown), errors.Is(err, driver.ErrFull): // see writeClaim
+	case errors.Is(err, driver.ErrUnknown), errors.Is(err, driver.ErrFull): // see writeKey
 		return q, false, keyRemains(err)
 	}
-	s.claims.update(id, func(c *claim) { c.moving = false })
+	s.keyStates.update(id, func(k *keyState) { k.moving = false })
 	return q, false, nil
 }
 
-// reread returns the queue at least up to the key of c. A waiter that was woken is
+// reread returns the queue at least up to the key of k. A waiter that was woken is
 // usually first, and leaves out the keys behind it.
-func (s *Store) reread(ctx context.Context, r driver.Request, c claim) (queue, error) {
+func (s *Store) reread(ctx context.Context, r driver.Request, k keyState) (queue, error) {
 	switch {
 	case r.Kind == driver.Read:
-		return s.readForReader(ctx, r, c)
-	case c.admitted != 0:
-		return s.readAdmitted(ctx, r.Name, c)
-	case c.woken:
-		return s.readUpTo(ctx, r.Name, c.created)
+		return s.readForReader(ctx, r, k)
+	case k.admitted != 0:
+		return s.readAdmitted(ctx, r.Name, k)
+	case k.woken:
+		return s.readUpTo(ctx, r.Name, k.created)
 	}
 	return s.readQueue(ctx, r.Name)
 }
@@ -169,18 +169,18 @@ func (s *Store) create(ctx context.Context, r driver.Request) (queue, error) {
 // createFirst writes the owner's key if the lock has no keys. For a reader, the keys with
 // readMark do not count.
 func (s *Store) createFirst(ctx context.Context, r driver.Request) (queue, error) {
-	id, dir := claimID{r.Name, r.Owner}, s.dir(r.Name)
-	c, err := s.beginClaim(ctx, id, r.TTL)
+	id, dir := keyID{r.Name, r.Owner}, s.dir(r.Name)
+	k, err := s.prepareKey(ctx, id, r.TTL)
 	if err != nil {
 		return queue{}, err
 	}
 	rec, key := s.newRecord(r), []byte(dir+firstLeaf)
 	mustBeEmpty := []*pb.RangeRequest{prefixRange(dir)}
 	if r.Kind == driver.Read {
-		rec.Immediate, key = true, s.leaseKey(r, c.lease)
+		rec.Immediate, key = true, s.leaseKey(r, k.lease)
 		mustBeEmpty = []*pb.RangeRequest{exclusiveRange(dir), {Key: key}}
 	}
-	q, _, err := s.putIfEmpty(ctx, id, newEntry(key, rec, c.lease), mustBeEmpty)
+	q, _, err := s.putIfEmpty(ctx, id, newEntry(key, rec, k.lease), mustBeEmpty)
 	return q, err
 }
 
@@ -190,14 +190,14 @@ func newEntry(key []byte, rec record, l lease) entry {
 
 // putIfEmpty writes e and runs the reads, unless one of the ranges has a key. The queue has
 // only e, or else the keys of those ranges.
-func (s *Store) putIfEmpty(ctx context.Context, id claimID, e entry, mustBeEmpty []*pb.RangeRequest, reads ...*pb.RequestOp) (queue, *pb.TxnResponse, error) {
+func (s *Store) putIfEmpty(ctx context.Context, id keyID, e entry, mustBeEmpty []*pb.RangeRequest, reads ...*pb.RequestOp) (queue, *pb.TxnResponse, error) {
 	txn := rpc.If(rpc.Put(e.Key, e.Value, e.Lease))
 	txn.Success = append(txn.Success, reads...)
 	for _, keys := range mustBeEmpty {
 		txn.Compare = append(txn.Compare, rpc.Absent(keys.Key, keys.RangeEnd))
 		txn.Failure = append(txn.Failure, rpc.Get(keys))
 	}
-	reply, err := s.writeClaim(ctx, id, txn)
+	reply, err := s.writeKey(ctx, id, txn)
 	if err != nil {
 		return queue{}, nil, err
 	}
@@ -207,7 +207,7 @@ func (s *Store) putIfEmpty(ctx context.Context, id claimID, e entry, mustBeEmpty
 	}
 	q := parseReads(s.dir(id.name), reply)
 	if q.index(id.owner) < 0 {
-		s.dropClaim(id)
+		s.forgetKey(id)
 	}
 	return q, reply, nil
 }
@@ -215,21 +215,21 @@ func (s *Store) putIfEmpty(ctx context.Context, id claimID, e entry, mustBeEmpty
 // createTicket writes the owner's key at the end of the queue. It reads the queue
 // separately, because etcd applies no other write during a transaction.
 func (s *Store) createTicket(ctx context.Context, r driver.Request) (queue, error) {
-	id := claimID{r.Name, r.Owner}
-	c, err := s.beginClaim(ctx, id, r.TTL)
+	id := keyID{r.Name, r.Owner}
+	k, err := s.prepareKey(ctx, id, r.TTL)
 	if err != nil {
 		return queue{}, err
 	}
-	key := s.leaseKey(r, c.lease)
-	if _, err := s.writeClaim(ctx, id, rpc.If(rpc.Put(key, s.newRecord(r).encode(), c.lease.id), rpc.Absent(key, nil))); err != nil {
+	key := s.leaseKey(r, k.lease)
+	if _, err := s.writeKey(ctx, id, rpc.If(rpc.Put(key, s.newRecord(r).encode(), k.lease.id), rpc.Absent(key, nil))); err != nil {
 		return queue{}, err
 	}
-	return s.readCreated(ctx, r, c)
+	return s.readCreated(ctx, r, k)
 }
 
-// readCreated returns the queue after the key of c was written.
-func (s *Store) readCreated(ctx context.Context, r driver.Request, c claim) (queue, error) {
-	q, err := s.reread(ctx, r, c)
+// readCreated returns the queue after the key of k was written.
+func (s *Store) readCreated(ctx context.Context, r driver.Request, k keyState) (queue, error) {
+	q, err := s.reread(ctx, r, k)
 	if err == nil && q.index(r.Owner) < 0 {
 		err = errors.New("the new key was deleted")
 	}
@@ -246,49 +246,49 @@ func (s *Store) newRecord(r driver.Request) record {
 	}
 }
 
-// writeClaim sends the request that beginClaim has counted.
-func (s *Store) writeClaim(ctx context.Context, id claimID, txn *pb.TxnRequest) (*pb.TxnResponse, error) {
+// writeKey sends the request that prepareKey has counted.
+func (s *Store) writeKey(ctx context.Context, id keyID, txn *pb.TxnRequest) (*pb.TxnResponse, error) {
 	reply, err := s.etcd.Write(ctx, id.name, txn)
 	switch {
 	case errors.Is(err, driver.ErrUnknown):
 	case errors.Is(err, driver.ErrFull): // etcd applies the write that exceeds its quota
 		_ = s.discard(ctx, id)
 	default:
-		s.claims.update(id, func(c *claim) { c.unanswered-- })
+		s.keyStates.update(id, func(k *keyState) { k.unanswered-- })
 		if err != nil {
-			s.dropClaim(id)
+			s.forgetKey(id)
 		}
 	}
 	return reply, err
 }
 
-// dropClaim ends a claim that has no key.
-func (s *Store) dropClaim(id claimID) {
-	if c, ok := s.claims.remove(id); ok && c.settled() {
-		s.claims.putIdle(c.lease)
+// forgetKey forgets the state of a key that does not exist.
+func (s *Store) forgetKey(id keyID) {
+	if k, ok := s.keyStates.remove(id); ok && k.settled() {
+		s.keyStates.putIdle(k.lease)
 	}
 }
 
-// beginClaim finds a lease for id and counts a request that is about to use it.
-func (s *Store) beginClaim(ctx context.Context, id claimID, ttl time.Duration) (c claim, err error) {
+// prepareKey finds a lease for id and counts a request that is about to use it.
+func (s *Store) prepareKey(ctx context.Context, id keyID, ttl time.Duration) (k keyState, err error) {
 	now := s.clock.Now()
-	l, ok := s.claims.takeIdle(ttl, now, now)
+	l, ok := s.keyStates.takeIdle(ttl, now, now)
 	if !ok {
 		if l, err = s.grant(ctx, ttl); err != nil {
-			return c, err
+			return k, err
 		}
 	}
-	s.claims.add(id, claim{lease: l}, now)
-	if c, ok = s.claims.update(id, func(c *claim) { c.unanswered++ }); !ok {
-		return c, fmt.Errorf("%w: the owner was released during its request", driver.ErrRefused)
+	s.keyStates.add(id, keyState{lease: l}, now)
+	if k, ok = s.keyStates.update(id, func(k *keyState) { k.unanswered++ }); !ok {
+		return k, fmt.Errorf("%w: the owner was released during its request", driver.ErrRefused)
 	}
-	return c, nil
+	return k, nil
 }
 
 // withdraw removes the owner's key, if q has one, and returns why it cannot hold the lock.
 func (s *Store) withdraw(ctx context.Context, r driver.Request, q queue) error {
 	if q.index(r.Owner) >= 0 {
-		if err := s.discard(ctx, claimID{r.Name, r.Owner}); err != nil {
+		if err := s.discard(ctx, keyID{r.Name, r.Owner}); err != nil {
 			return keyRemains(err)
 		}
 	}

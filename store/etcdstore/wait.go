@@ -185,8 +185,8 @@ func (s *Store) await(open context.Context, g *group, last seen) *mvccpb.Event {
 func (s *Store) wakeAll(g *group, change *mvccpb.Event) {
 	s.waiters.close(g)
 	for _, w := range s.waiters.members(g) {
-		s.claims.update(claimID{w.hold.Name, w.hold.Owner}, func(c *claim) {
-			c.woken, c.cleared = change != nil, change.GetType() == mvccpb.DELETE
+		s.keyStates.update(keyID{w.hold.Name, w.hold.Owner}, func(k *keyState) {
+			k.woken, k.cleared = change != nil, change.GetType() == mvccpb.DELETE
 		})
 		w.wake()
 	}

@@ -33,12 +33,12 @@ type Client struct {
 	config   Config
 	borrowed *clientv3.Client // nil if the Client owns its connections
 
-	members memberSet
-	turn    atomic.Uint32 // selects the connection in use
+	members   memberSet
+	connIndex atomic.Uint32 // selects the connection in use
 
 	tasks   *task.Group
 	ctx     context.Context                 // ends with tasks; makes a member without a leader refuse requests
-	session atomic.Pointer[context.Context] // ctx with the latest auth token
+	authCtx atomic.Pointer[context.Context] // ctx with the latest auth token
 	login   chan struct{}                   // held during a login
 
 	writes     batcher
@@ -49,7 +49,7 @@ type Client struct {
 func newClient() *Client {
 	c := &Client{tasks: task.NewGroup(), login: make(chan struct{}, 1), keepAlives: make(chan *keepAliveStream, maxChunks)}
 	c.ctx = clientv3.WithRequireLeader(c.tasks.Context())
-	c.session.Store(&c.ctx)
+	c.authCtx.Store(&c.ctx)
 	c.members.conns.Store(new([]*grpc.ClientConn))
 	c.members.extraOf = map[string]int{}
 	return c
@@ -97,7 +97,7 @@ type attempt func(context.Context, *grpc.ClientConn, grpc.CallOption) error
 // it is sent again only if it certainly did not run.
 func (c *Client) call(ctx context.Context, repeatable bool, send attempt) error {
 	// Without a token, etcd would take the user from a client certificate.
-	if c.session.Load() == &c.ctx {
+	if c.authCtx.Load() == &c.ctx {
 		if err := c.logIn(ctx, &c.ctx); err != nil {
 			return err
 		}
@@ -105,17 +105,17 @@ func (c *Client) call(ctx context.Context, repeatable bool, send attempt) error 
 	var err error
 	var failed, logins, polls int
 	for ctx.Err() == nil {
-		turn, session := c.turn.Load(), c.session.Load()
+		connIndex, authCtx := c.connIndex.Load(), c.authCtx.Load()
 		var limit time.Duration
 		if deadline, ok := ctx.Deadline(); ok && repeatable && failed < c.otherMembers() {
 			limit = time.Until(deadline) / 3 // leaves time to ask another member
 		}
 		var sent bool
-		if sent, err = sendOnce(ctx, *session, limit, c.conn(turn), send); err == nil {
+		if sent, err = sendOnce(ctx, *authCtx, limit, c.conn(connIndex), send); err == nil {
 			return nil
 		}
 		if isMemberFailure(err) && ctx.Err() != context.Canceled {
-			c.turn.CompareAndSwap(turn, turn+1)
+			c.connIndex.CompareAndSwap(connIndex, connIndex+1)
 			if err == errNoReply {
 				c.seekMembers()
 			}
@@ -123,7 +123,7 @@ func (c *Client) call(ctx context.Context, repeatable bool, send attempt) error 
 		switch spare := c.otherMembers() - failed; {
 		case needsLogin(err) && logins < 2:
 			logins++
-			if err := c.logIn(ctx, session); err != nil {
+			if err := c.logIn(ctx, authCtx); err != nil {
 				return err
 			}
 		case errors.Is(err, rpctypes.ErrNoLeader) && polls < electionPolls:
@@ -139,17 +139,17 @@ func (c *Client) call(ctx context.Context, repeatable bool, send attempt) error 
 	return c.classify(cmp.Or(err, ctx.Err()), false)
 }
 
-// sendOnce runs send until ctx or session is done or limit, if positive, has passed.
-func sendOnce(ctx, session context.Context, limit time.Duration, conn *grpc.ClientConn, send attempt) (sent bool, err error) {
-	session, cancel := context.WithCancel(session)
+// sendOnce runs send until ctx or authCtx is done or limit, if positive, has passed.
+func sendOnce(ctx, authCtx context.Context, limit time.Duration, conn *grpc.ClientConn, send attempt) (sent bool, err error) {
+	authCtx, cancel := context.WithCancel(authCtx)
 	defer cancel()
 	defer context.AfterFunc(ctx, cancel)()
 	if limit > 0 {
 		defer time.AfterFunc(limit, cancel).Stop()
 	}
 	var to peer.Peer // gRPC sets it if the request got a stream
-	err = send(session, conn, grpc.Peer(&to))
-	if err != nil && session.Err() != nil {
+	err = send(authCtx, conn, grpc.Peer(&to))
+	if err != nil && authCtx.Err() != nil {
 		err = errNoReply
 	}
 	return to.Addr != nil, rpctypes.Error(err)

@@ -70,13 +70,13 @@ var anySize = grpc.MaxCallRecvMsgSize(math.MaxInt32)
 
 // PasswordUnused reports whether c has a password but the cluster gave it no token.
 func (c *Client) PasswordUnused() bool {
-	return c.config.Password != nil && *c.session.Load() == c.ctx
+	return c.config.Password != nil && *c.authCtx.Load() == c.ctx
 }
 
 // loggingIn marks the context of a login, which must not start another.
 type loggingIn struct{}
 
-// logIn replaces the initial session or one that was refused, unless another caller did.
+// logIn replaces the initial authCtx or one that was refused, unless another caller did.
 func (c *Client) logIn(ctx context.Context, refused *context.Context) (err error) {
 	if c.config.Password == nil || ctx.Value(loggingIn{}) != nil {
 		return nil
@@ -87,7 +87,7 @@ func (c *Client) logIn(ctx context.Context, refused *context.Context) (err error
 	case <-ctx.Done():
 		return c.classify(errNoReply, false)
 	}
-	if c.session.Load() != refused {
+	if c.authCtx.Load() != refused {
 		return nil
 	}
 	for _, password := range c.config.Password.Candidates() {
@@ -97,12 +97,12 @@ func (c *Client) logIn(ctx context.Context, refused *context.Context) (err error
 			request := &pb.AuthenticateRequest{Name: c.config.User, Password: password}
 			reply, err := pb.NewAuthClient(conn).Authenticate(metadata.NewOutgoingContext(ctx, plain), request)
 			if errors.Is(rpctypes.Error(err), rpctypes.ErrAuthNotEnabled) { // Clients get their passwords before it is enabled.
-				c.session.Store(new(c.ctx))
+				c.authCtx.Store(new(c.ctx))
 				return nil
 			}
 			if err == nil {
 				c.config.Password.Accepted(password)
-				c.session.Store(new(metadata.AppendToOutgoingContext(c.ctx, rpctypes.TokenFieldNameGRPC, reply.Token)))
+				c.authCtx.Store(new(metadata.AppendToOutgoingContext(c.ctx, rpctypes.TokenFieldNameGRPC, reply.Token)))
 			}
 			return err
 		})

@@ -99,7 +99,7 @@ func (c *Client) takeStream(conn *grpc.ClientConn) *keepAliveStream {
 			}
 			s.cancel()
 		default:
-			ctx, cancel := context.WithCancel(*c.session.Load())
+			ctx, cancel := context.WithCancel(*c.authCtx.Load())
 			return &keepAliveStream{conn: conn, ctx: ctx, cancel: cancel}
 		}
 	}

@@ -32,9 +32,9 @@ type memberSet struct {
 	resolvers []*manual.Resolver
 }
 
-func (c *Client) conn(turn uint32) *grpc.ClientConn {
+func (c *Client) conn(connIndex uint32) *grpc.ClientConn {
 	conns := *c.members.conns.Load()
-	return conns[turn%uint32(len(conns))]
+	return conns[connIndex%uint32(len(conns))]
 }
 
 // otherMembers returns how many members are known besides the one in use.

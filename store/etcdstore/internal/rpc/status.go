@@ -81,7 +81,7 @@ func (c *Client) member(ctx context.Context, host string, index int) Member {
 	}
 	if err == nil {
 		defer conn.Close()
-		_, err = sendOnce(ctx, *c.session.Load(), 0, conn, m.read)
+		_, err = sendOnce(ctx, *c.authCtx.Load(), 0, conn, m.read)
 	}
 	if err != nil {
 		m.Err = c.classify(err, false)

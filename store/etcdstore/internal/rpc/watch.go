@@ -60,7 +60,7 @@ func (c *Client) WatchDeletions(key, end []byte) *Watch {
 }
 
 func (c *Client) watch(r *pb.WatchCreateRequest, last *mvccpb.KeyValue, deleted chan struct{}) *Watch {
-	all, conn := &c.watches, c.conn(c.turn.Load())
+	all, conn := &c.watches, c.conn(c.connIndex.Load())
 	w := &Watch{Started: make(chan int64, 1), Done: make(chan struct{}), Deleted: deleted, client: c, last: last}
 	all.mu.Lock()
 	defer all.mu.Unlock()
@@ -69,7 +69,7 @@ func (c *Client) watch(r *pb.WatchCreateRequest, last *mvccpb.KeyValue, deleted 
 		all.stream = nil
 	}
 	if all.stream == nil {
-		ctx, cancel := context.WithCancel(*c.session.Load())
+		ctx, cancel := context.WithCancel(*c.authCtx.Load())
 		s := &watchStream{conn: conn, cancel: cancel, watches: map[int64]*Watch{}, wake: make(chan struct{}, 1)}
 		if w.stream = s; !c.tasks.Go(func() { c.runWatches(ctx, s) }) {
 			close(w.Done)
@@ -99,7 +99,7 @@ func (w *Watch) Current() bool {
 	c := w.client
 	c.watches.mu.Lock()
 	defer c.watches.mu.Unlock()
-	ok := w.started && w.stream.conn == c.conn(c.turn.Load())
+	ok := w.started && w.stream.conn == c.conn(c.connIndex.Load())
 	if !ok {
 		w.stream.cancel()
 	}

@@ -18,10 +18,10 @@ type lease struct {
 // seconds rounds d up to the unit of etcd's TTLs.
 func seconds(d time.Duration) int64 { return int64((d + time.Second - 1) / time.Second) }
 
-type claimID struct{ name, owner string }
+type keyID struct{ name, owner string }
 
-// A claim is what the client knows about the key of one of its holders or waiters.
-type claim struct {
+// A keyState is what the client knows about the key of one of its holders or waiters.
+type keyState struct {
 	key, value []byte // nil until the server has confirmed the key
 	created    int64  // the key's create revision
 	modified   int64  // the key's revision when it was last read
@@ -51,82 +51,82 @@ type claim struct {
 }
 
 // settled reports whether the lease can be reused once the key is deleted.
-func (c claim) settled() bool { return c.unanswered == 0 && !c.ending }
+func (k keyState) settled() bool { return k.unanswered == 0 && !k.ending }
 
 // moveTo records that the key is now attached to l.
-func (c *claim) moveTo(l lease) {
-	c.first, c.lease, c.moving = cmp.Or(c.first, c.lease), l, false
+func (k *keyState) moveTo(l lease) {
+	k.first, k.lease, k.moving = cmp.Or(k.first, k.lease), l, false
 }
 
-// A claimTable holds the client's claims and idle leases. Reusing a lease saves two of
-// the four writes of an acquisition: the lease's grant and its expiry.
-type claimTable struct {
+// A keyTable holds the state of the client's keys, and its idle leases. Reusing a lease saves
+// two of the four writes of an acquisition: the lease's grant and its expiry.
+type keyTable struct {
 	mu      sync.Mutex // guards the fields below
-	claims  map[claimID]*claim
+	byID    map[keyID]*keyState
 	idle    map[int64][]lease // by lease.seconds, most recently used last
 	sweepAt time.Time
 }
 
 const sweepInterval = time.Minute
 
-func newClaimTable() claimTable {
-	return claimTable{claims: map[claimID]*claim{}, idle: map[int64][]lease{}}
+func newKeyTable() keyTable {
+	return keyTable{byID: map[keyID]*keyState{}, idle: map[int64][]lease{}}
 }
 
-// add stores c unless id has a claim. It also forgets the claims that were never released.
-func (t *claimTable) add(id claimID, c claim, now time.Time) {
+// add stores k unless id has a state. It also forgets the keys that were never released.
+func (t *keyTable) add(id keyID, k keyState, now time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if now.After(t.sweepAt) {
 		t.sweepAt = now.Add(sweepInterval)
 		expired := func(l lease) bool { return now.Sub(l.expiry) > sweepInterval }
-		maps.DeleteFunc(t.claims, func(_ claimID, c *claim) bool { return expired(c.lease) })
+		maps.DeleteFunc(t.byID, func(_ keyID, k *keyState) bool { return expired(k.lease) })
 		for secs, idle := range t.idle {
 			if t.idle[secs] = slices.DeleteFunc(idle, expired); len(t.idle[secs]) == 0 {
 				delete(t.idle, secs)
 			}
 		}
 	}
-	if t.claims[id] == nil {
-		t.claims[id] = &c
+	if t.byID[id] == nil {
+		t.byID[id] = &k
 	}
 }
 
-// update calls f with the claim of id, if there is one, and returns a copy of the result.
-func (t *claimTable) update(id claimID, f func(*claim)) (claim, bool) {
+// update calls f with the state of id, if there is one, and returns a copy of the result.
+func (t *keyTable) update(id keyID, f func(*keyState)) (keyState, bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	c := t.claims[id]
-	if c == nil {
-		return claim{}, false
+	k := t.byID[id]
+	if k == nil {
+		return keyState{}, false
 	}
-	f(c)
-	return *c, true
+	f(k)
+	return *k, true
 }
 
-func (t *claimTable) get(id claimID) (claim, bool) { return t.update(id, func(*claim) {}) }
+func (t *keyTable) get(id keyID) (keyState, bool) { return t.update(id, func(*keyState) {}) }
 
-// remove makes the caller the only one that may reuse or revoke the claim's lease.
-func (t *claimTable) remove(id claimID) (claim, bool) {
-	return t.update(id, func(*claim) { delete(t.claims, id) })
+// remove makes the caller the only one that may reuse or revoke the key's lease.
+func (t *keyTable) remove(id keyID) (keyState, bool) {
+	return t.update(id, func(*keyState) { delete(t.byID, id) })
 }
 
 // putIdle offers a lease for reuse. The server must have confirmed that it has no key.
-func (t *claimTable) putIdle(l lease) {
+func (t *keyTable) putIdle(l lease) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.idle[l.seconds] = append(t.idle[l.seconds], l)
 }
 
-// recycle offers the leases of a settled claim whose key has been deleted.
-func (t *claimTable) recycle(c claim) {
-	if t.putIdle(c.lease); c.first.id != 0 {
-		t.putIdle(c.first)
+// recycle offers the leases of a key that is settled and has been deleted.
+func (t *keyTable) recycle(k keyState) {
+	if t.putIdle(k.lease); k.first.id != 0 {
+		t.putIdle(k.first)
 	}
 }
 
 // takeIdle returns an idle lease that will outlast a request, and ends no earlier than until.
-func (t *claimTable) takeIdle(ttl time.Duration, now, until time.Time) (lease, bool) {
+func (t *keyTable) takeIdle(ttl time.Duration, now, until time.Time) (lease, bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	secs := seconds(ttl)
@@ -139,7 +139,7 @@ func (t *claimTable) takeIdle(ttl time.Duration, now, until time.Time) (lease, b
 	return lease{}, false
 }
 
-func (t *claimTable) clearIdle() {
+func (t *keyTable) clearIdle() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	clear(t.idle)
