@@ -41,7 +41,7 @@ func (s *Store) withinLimit(ctx context.Context, f func(context.Context) error) 
 }
 
 // requestContext returns a context for requests to nodes. It has the caller's values
-// but ignores the caller's cancellation, because the claim needs the replies even
+// but ignores the caller's cancellation, because the attempt needs the replies even
 // after the caller has returned.
 func (s *Store) requestContext(values context.Context, limit time.Time) (context.Context, context.CancelFunc) {
 	return context.WithDeadline(valuesContext{s.ctx, values}, limit)

@@ -12,27 +12,27 @@ import (
 	"github.com/holdfast-go/holdfast/store/quorum/internal/protocol"
 )
 
-// dispatcher sends the requests of one claim to the nodes and feeds the replies back.
+// dispatcher sends the requests of one attempt to the nodes and feeds the replies back.
 // Each request has its own goroutine, so a slow node does not delay the others.
 type dispatcher struct {
 	s      *Store
 	name   string
 	owners []string // keys in the holdTable; guarded by holdTable.mu
 
-	mu     sync.Mutex // guards the following
-	claim  *protocol.Claim
-	values context.Context // the latest caller's context, used only for its values
-	limit  time.Time       // deadline for replies
-	gone   map[*node]bool  // nodes that reported the end of the hold
+	mu      sync.Mutex // guards the following
+	attempt *protocol.Attempt
+	values  context.Context // the latest caller's context, used only for its values
+	limit   time.Time       // deadline for replies
+	gone    map[*node]bool  // nodes that reported the end of the hold
 }
 
-// start begins an operation on the claim and returns its first requests. From now on,
+// start begins an operation on the attempt and returns its first requests. From now on,
 // requests carry the given context's values and have limit as their deadline.
-func (d *dispatcher) start(values context.Context, limit time.Time, step func(c *protocol.Claim) []protocol.Request) []protocol.Request {
+func (d *dispatcher) start(values context.Context, limit time.Time, step func(a *protocol.Attempt) []protocol.Request) []protocol.Request {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.values, d.limit = values, limit
-	return step(d.claim)
+	return step(d.attempt)
 }
 
 // send sends reqs, and any follow-up requests, in the background. The requests of one
@@ -73,7 +73,7 @@ func (d *dispatcher) handle(reply protocol.Reply) {
 	if reply.Err == nil && reply.Op != protocol.OpRelease && reply.Op != protocol.OpGrace {
 		delete(d.gone, d.s.nodes[reply.Node]) // the node has the hold again
 	}
-	reqs := d.claim.Handle(reply)
+	reqs := d.attempt.Handle(reply)
 	d.mu.Unlock()
 	d.send(reqs)
 }
@@ -89,7 +89,7 @@ func (d *dispatcher) roundTrip(ctx context.Context, req protocol.Request) protoc
 		d.s.sleep(d.s.ctx, voteGrace)
 		return protocol.Reply{Request: req}
 	}
-	owner, n := d.claim.Owner(), d.s.nodes[req.Node]
+	owner, n := d.attempt.Owner(), d.s.nodes[req.Node]
 	limit, _ := ctx.Deadline()
 	reply := protocol.Reply{Request: req, Sent: time.Now()}
 	if req.Op == protocol.OpRelease {

@@ -34,5 +34,5 @@ func (d *dispatcher) recordEnded(n *node) bool {
 		return false
 	}
 	d.gone[n] = true
-	return len(d.gone) == d.claim.Majority()
+	return len(d.gone) == d.attempt.Majority()
 }

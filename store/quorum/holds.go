@@ -54,7 +54,7 @@ func (h *holdTable) remove(d *dispatcher) {
 func (h *holdTable) sweep(t time.Time) {
 	for owner, d := range h.byOwner {
 		d.mu.Lock()
-		if d.claim.Deadline().Before(t) {
+		if d.attempt.Deadline().Before(t) {
 			delete(h.byOwner, owner)
 		}
 		d.mu.Unlock()
@@ -67,7 +67,7 @@ func (s *Store) dispatcherFor(h driver.Hold) *dispatcher {
 	if d := s.holds.find(h.Name, h.Owner); d != nil {
 		return d
 	}
-	c := protocol.NewClaim(len(s.nodes), h.Owner, h.TTL, s.tokens.next)
-	c.Adopt(h.Token)
-	return &dispatcher{s: s, name: h.Name, claim: c}
+	a := protocol.NewAttempt(len(s.nodes), h.Owner, h.TTL, s.tokens.next)
+	a.Adopt(h.Token)
+	return &dispatcher{s: s, name: h.Name, attempt: a}
 }

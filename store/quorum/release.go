@@ -20,8 +20,8 @@ func (s *Store) Release(ctx context.Context, h driver.Hold) (driver.Released, er
 		return driver.Released{}, fmt.Errorf("%w: %w", driver.ErrUnavailable, err)
 	}
 	d, results := s.dispatcherFor(h), make(chan protocol.Result, 1)
-	d.send(d.start(ctx, s.deadline(ctx), func(c *protocol.Claim) []protocol.Request {
-		return c.Release(h.Rest, func(v protocol.Result) { results <- v })
+	d.send(d.start(ctx, s.deadline(ctx), func(a *protocol.Attempt) []protocol.Request {
+		return a.Release(h.Rest, func(v protocol.Result) { results <- v })
 	}))
 	select {
 	case v := <-results:

@@ -39,8 +39,8 @@ func (s *Store) Renew(ctx context.Context, hs []driver.Hold, done func(int, driv
 	limit, batches := s.deadline(ctx), make([][]renewal, len(s.nodes))
 	for i, h := range hs {
 		d := s.dispatcherFor(h)
-		for _, req := range d.start(ctx, limit, func(c *protocol.Claim) []protocol.Request {
-			return c.Renew(h.TTL, func(v protocol.Result) { outcomes <- outcome{i, v} })
+		for _, req := range d.start(ctx, limit, func(a *protocol.Attempt) []protocol.Request {
+			return a.Renew(h.TTL, func(v protocol.Result) { outcomes <- outcome{i, v} })
 		}) {
 			batches[req.Node] = append(batches[req.Node], renewal{d, req})
 		}
@@ -80,7 +80,7 @@ func failPending(pending map[int]bool, done func(int, driver.Validity, error), e
 func (n *node) renew(ctx context.Context, batch []renewal) {
 	hs := make([]driver.Hold, len(batch))
 	for i, p := range batch {
-		hs[i] = driver.Hold{Name: p.name, Kind: driver.Mutex, Owner: p.claim.Owner(), Token: p.req.Token, TTL: p.req.TTL}
+		hs[i] = driver.Hold{Name: p.name, Kind: driver.Mutex, Owner: p.attempt.Owner(), Token: p.req.Token, TTL: p.req.TTL}
 	}
 	err := n.call(func() (worst error) {
 		n.Renew(ctx, hs, func(i int, v driver.Validity, err error) {

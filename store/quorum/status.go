@@ -30,7 +30,7 @@ func (n *node) ping(ctx context.Context) protocol.NodeStatus {
 	return x
 }
 
-// fault returns why a node is unusable, or nil if it votes or will after its quarantine.
+// fault returns the reason that a node cannot be used. A quarantine is not a fault.
 func fault(x protocol.NodeStatus) error {
 	switch {
 	case x.Err != nil:

@@ -33,7 +33,7 @@ func (t *tokenSource) next(above int64) int64 {
 }
 
 // observe records a token reported by a node, so that the node accepts later proposals
-// even if its reply came too late for the current claim.
+// even if its reply came too late for the current attempt.
 func (t *tokenSource) observe(token int64) {
 	for {
 		old := t.highest.Load()

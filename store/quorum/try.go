@@ -71,17 +71,17 @@ func (s *Store) regrant(ctx context.Context, r driver.Request) (g driver.Grant, 
 // its context is canceled.
 func (s *Store) Leave(string) {}
 
-// attempt runs one claim under a new owner ID. If the vote is split, it waits for the
-// awaited nodes but not for others.
+// attempt asks the nodes for their votes under a new owner ID. If the vote is split, it
+// waits for the awaited nodes but not for others.
 func (s *Store) attempt(ctx context.Context, r driver.Request, awaited []int) (driver.Grant, error) {
-	d := &dispatcher{s: s, name: r.Name, claim: protocol.NewClaim(len(s.nodes), freshOwner(r.Owner), r.TTL, s.tokens.next)}
-	d.claim.SetFloor(r.Floor)
+	d := &dispatcher{s: s, name: r.Name, attempt: protocol.NewAttempt(len(s.nodes), freshOwner(r.Owner), r.TTL, s.tokens.next)}
+	d.attempt.SetFloor(r.Floor)
 	for _, i := range awaited {
-		d.claim.Await(i)
+		d.attempt.Await(i)
 	}
 	results := make(chan protocol.Result, 1)
-	d.send(d.start(ctx, proposalDeadline(ctx, r), func(c *protocol.Claim) []protocol.Request {
-		return c.Propose(func(v protocol.Result) { results <- v })
+	d.send(d.start(ctx, proposalDeadline(ctx, r), func(a *protocol.Attempt) []protocol.Request {
+		return a.Propose(func(v protocol.Result) { results <- v })
 	}))
 	select {
 	case v := <-results:
@@ -119,8 +119,8 @@ func proposalDeadline(ctx context.Context, r driver.Request) time.Time {
 // with the current outcome on each node.
 func (d *dispatcher) abandon() error {
 	d.mu.Lock()
-	votes := &protocol.NoQuorumError{Errs: d.claim.Votes()}
-	reqs := d.claim.Abandon()
+	votes := &protocol.NoQuorumError{Errs: d.attempt.Votes()}
+	reqs := d.attempt.Abandon()
 	d.mu.Unlock()
 	d.send(reqs)
 	return votes
@@ -129,9 +129,9 @@ func (d *dispatcher) abandon() error {
 func (d *dispatcher) grant(r driver.Request, v driver.Validity) driver.Grant {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	token := d.claim.Token()
+	token := d.attempt.Token()
 	return driver.Grant{
-		Hold:  driver.Hold{Name: r.Name, Kind: r.Kind, Owner: d.claim.Owner(), Token: token, TTL: r.TTL, NotAfter: r.NotAfter},
+		Hold:  driver.Hold{Name: r.Name, Kind: r.Kind, Owner: d.attempt.Owner(), Token: token, TTL: r.TTL, NotAfter: r.NotAfter},
 		First: token, Last: token, Validity: v,
 	}
 }

@@ -1,4 +1,4 @@
-// Package protocol implements the quorum protocol as two state machines. [Claim]
+// Package protocol implements the quorum protocol as two state machines. [Attempt]
 // acquires, renews and releases one lock. [Admission] decides when a restarted node
 // may vote again.
 //

@@ -25,7 +25,7 @@ func (*NoQuorumError) Error() string { return holdfast.ErrNoQuorum.Error() }
 type SplitVoteError struct {
 	*driver.Busy         // describes the owner with the most votes
 	Majority     bool    // that owner has a majority
-	Votes        []error // the outcome on each node; see Claim.Votes
+	Votes        []error // the outcome on each node; see Attempt.Votes
 }
 
 func (e *SplitVoteError) Unwrap() error { return e.Busy }

@@ -8,20 +8,20 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 )
 
-// Propose starts acquiring the lock. The claim calls done once with the result.
-func (c *Claim) Propose(done func(Result)) []Request {
-	c.beginRound(done)
-	return c.proposals()
+// Propose starts acquiring the lock. The attempt calls done once with the result.
+func (a *Attempt) Propose(done func(Result)) []Request {
+	a.beginRound(done)
+	return a.proposals()
 }
 
 // proposals picks a new token and returns a proposal for each node. Votes for earlier
 // tokens no longer count.
-func (c *Claim) proposals() []Request {
-	c.token = c.nextToken(c.highestSeen)
-	reqs := make([]Request, len(c.nodes))
-	for i := range c.nodes {
-		c.nodes[i].countsFrom = 0
-		reqs[i] = c.newRequest(i, OpPropose)
+func (a *Attempt) proposals() []Request {
+	a.token = a.nextToken(a.highestSeen)
+	reqs := make([]Request, len(a.nodes))
+	for i := range a.nodes {
+		a.nodes[i].countsFrom = 0
+		reqs[i] = a.newRequest(i, OpPropose)
 	}
 	return reqs
 }
@@ -35,8 +35,8 @@ type tally struct {
 	busy         []*driver.Busy
 }
 
-func (c *Claim) tallyVotes() (t tally) {
-	for _, state := range c.nodes {
+func (a *Attempt) tallyVotes() (t tally) {
+	for _, state := range a.nodes {
 		busy, isBusy := errors.AsType[*driver.Busy](state.vote)
 		switch {
 		case state.vote == nil:
@@ -59,97 +59,97 @@ func (c *Claim) tallyVotes() (t tally) {
 
 // handleVote counts a reply to a proposal. It decides the round as soon as the outcome
 // is certain, or a grace period after a majority has replied.
-func (c *Claim) handleVote(state *nodeState) []Request {
+func (a *Attempt) handleVote(state *nodeState) []Request {
 	if state.vote == nil {
-		state.countsFrom = c.round
+		state.countsFrom = a.round
 	}
-	t := c.tallyVotes()
+	t := a.tallyVotes()
 	switch {
-	case t.yes >= c.majority:
-		c.phase = holding
-		c.succeed(c.validity(true))
+	case t.yes >= a.majority:
+		a.phase = holding
+		a.succeed(a.validity(true))
 		return nil
-	case t.yes+t.pending >= c.majority:
-		if t.yes+t.outdated+len(t.busy) >= c.majority { // a retry could win without the pending nodes
-			return []Request{{Op: OpGrace, round: c.round}}
+	case t.yes+t.pending >= a.majority:
+		if t.yes+t.outdated+len(t.busy) >= a.majority { // a retry could win without the pending nodes
+			return []Request{{Op: OpGrace, round: a.round}}
 		}
 		return nil
-	case t.yes+t.pending+t.outdated >= c.majority:
-		return c.raiseToken()
+	case t.yes+t.pending+t.outdated >= a.majority:
+		return a.raiseToken()
 	}
-	c.refused = true
-	reqs := c.releaseAll()
+	a.refused = true
+	reqs := a.releaseAll()
 	if t.pending > 0 {
-		reqs = append(reqs, Request{Op: OpGrace, round: c.round})
+		reqs = append(reqs, Request{Op: OpGrace, round: a.round})
 	}
 	return reqs
 }
 
 // raiseToken starts a new round with a token above all that the nodes reported.
-func (c *Claim) raiseToken() []Request {
-	done := c.done
-	c.done = nil
-	c.beginRound(done)
-	return c.proposals()
+func (a *Attempt) raiseToken() []Request {
+	done := a.done
+	a.done = nil
+	a.beginRound(done)
+	return a.proposals()
 }
 
 // handleGraceOver continues without the nodes that have not replied.
-func (c *Claim) handleGraceOver(reply Reply) []Request {
+func (a *Attempt) handleGraceOver(reply Reply) []Request {
 	switch {
-	case c.phase == releasing:
-		c.graceOver = true
-		c.maybeFinishRelease()
-	case c.phase == proposing && reply.round == c.round:
-		switch t := c.tallyVotes(); {
-		case t.yes+t.outdated >= c.majority:
-			return c.raiseToken()
+	case a.phase == releasing:
+		a.graceOver = true
+		a.maybeFinishRelease()
+	case a.phase == proposing && reply.round == a.round:
+		switch t := a.tallyVotes(); {
+		case t.yes+t.outdated >= a.majority:
+			return a.raiseToken()
 		case t.awaited == 0:
-			c.refused, c.graceOver = true, true
-			return c.releaseAll()
+			a.refused, a.graceOver = true, true
+			return a.releaseAll()
 		}
 	}
 	return nil
 }
 
 // succeed finishes the current operation, if any, with the confirmed validity.
-func (c *Claim) succeed(v driver.Validity) {
-	if c.done == nil {
+func (a *Attempt) succeed(v driver.Validity) {
+	if a.done == nil {
 		return
 	}
-	c.deadline = v.Sent.Add(v.TTL)
-	c.finish(Result{Validity: v})
+	a.deadline = v.Sent.Add(v.TTL)
+	a.finish(Result{Validity: v})
 }
 
 // Votes returns each node's outcome in the current round. Nil is a vote in favor.
-func (c *Claim) Votes() (all []error) {
-	for _, state := range c.nodes {
+func (a *Attempt) Votes() (all []error) {
+	for _, state := range a.nodes {
 		all = append(all, state.vote)
 	}
 	return all
 }
 
 // refusalError returns the reason why the proposals did not win a majority.
-func (c *Claim) refusalError(t tally) error {
-	if t.failed > len(c.nodes)-c.majority {
-		return &NoQuorumError{c.Votes()}
+func (a *Attempt) refusalError(t tally) error {
+	if t.failed > len(a.nodes)-a.majority {
+		return &NoQuorumError{a.Votes()}
 	}
 	top, votes := topOwner(t.busy)
 	b := &driver.Busy{
-		Owner: top.Owner, Kind: top.Kind, Resting: top.Resting, Token: c.highestSeen,
-		Left: c.busyFor(t, top), Seen: c.busyReplies(),
+		Owner: top.Owner, Kind: top.Kind, Resting: top.Resting, Token: a.highestSeen,
+		Left: a.busyFor(t, top), Seen: a.busyReplies(),
 	}
-	// Even an owner with a majority may have given up, if it met one of this claim's votes.
-	hadVotes := t.yes > 0 || slices.ContainsFunc(c.nodes, func(s nodeState) bool { return s.freed })
-	if votes < c.majority || hadVotes {
-		return &SplitVoteError{Busy: b, Majority: votes >= c.majority, Votes: c.Votes()}
+	// Even an owner with a majority may have given up, if it met one of this attempt's votes.
+	hadVotes := t.yes > 0 || slices.ContainsFunc(a.nodes, func(s nodeState) bool { return s.freed })
+	if votes < a.majority || hadVotes {
+		return &SplitVoteError{Busy: b, Majority: votes >= a.majority, Votes: a.Votes()}
 	}
 	return b
 }
 
 // busyReplies returns each node's Busy reply, or nil, for the store's Wait method.
-func (c *Claim) busyReplies() []*driver.Busy {
-	all := make([]*driver.Busy, len(c.nodes))
-	for i, state := range c.nodes {
+func (a *Attempt) busyReplies() []*driver.Busy {
+	all := make([]*driver.Busy, len(a.nodes))
+	for i, state := range a.nodes {
 		errors.As(state.vote, &all[i])
 	}
 	return all
@@ -175,7 +175,7 @@ func topOwner(busy []*driver.Busy) (top *driver.Busy, votes int) {
 
 // busyFor returns the time until the lock is free on a majority, or -1 if it does not
 // expire. A node that has not replied counts like the one with the longest hold.
-func (c *Claim) busyFor(t tally, top *driver.Busy) time.Duration {
+func (a *Attempt) busyFor(t tally, top *driver.Busy) time.Duration {
 	all := make([]time.Duration, t.yes+t.outdated) // these nodes are free now
 	for _, b := range t.busy {
 		left := b.Left
@@ -188,7 +188,7 @@ func (c *Claim) busyFor(t tally, top *driver.Busy) time.Duration {
 		all = append(all, left)
 	}
 	slices.Sort(all)
-	if left := all[min(c.majority, len(all))-1]; left < forever {
+	if left := all[min(a.majority, len(all))-1]; left < forever {
 		return left
 	}
 	return -1

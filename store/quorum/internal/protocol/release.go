@@ -6,37 +6,37 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 )
 
-// Release starts releasing the lock on all nodes. The claim calls done once with the
+// Release starts releasing the lock on all nodes. The attempt calls done once with the
 // result. A release that is already in progress gets the same result.
-func (c *Claim) Release(minHold time.Duration, done func(Result)) []Request {
-	if first := c.done; first != nil && c.phase == releasing && !c.refused {
-		c.done = nil
-		c.beginRound(func(v Result) {
+func (a *Attempt) Release(minHold time.Duration, done func(Result)) []Request {
+	if first := a.done; first != nil && a.phase == releasing && !a.refused {
+		a.done = nil
+		a.beginRound(func(v Result) {
 			first(v)
 			done(v)
 		})
 	} else {
-		c.beginRound(done)
+		a.beginRound(done)
 	}
-	c.minHold = minHold
-	return c.releaseAll()
+	a.minHold = minHold
+	return a.releaseAll()
 }
 
 // Abandon releases the lock and drops the current operation without a result.
-func (c *Claim) Abandon() []Request {
-	c.done = nil
-	return c.releaseAll()
+func (a *Attempt) Abandon() []Request {
+	a.done = nil
+	return a.releaseAll()
 }
 
-// releaseAll ends the claim and returns the releases that can be sent now.
-func (c *Claim) releaseAll() []Request {
-	c.phase = releasing
-	reqs := make([]Request, 0, len(c.nodes))
-	for i := range c.nodes {
-		c.nodes[i].releaseErr = ErrNotSent
-		reqs = c.appendRelease(i, reqs)
+// releaseAll ends the attempt and returns the releases that can be sent now.
+func (a *Attempt) releaseAll() []Request {
+	a.phase = releasing
+	reqs := make([]Request, 0, len(a.nodes))
+	for i := range a.nodes {
+		a.nodes[i].releaseErr = ErrNotSent
+		reqs = a.appendRelease(i, reqs)
 	}
-	c.maybeFinishRelease()
+	a.maybeFinishRelease()
 	return reqs
 }
 
@@ -45,12 +45,12 @@ func (c *Claim) releaseAll() []Request {
 // A proposal must not arrive after its release, so the release is deferred until a
 // pending proposal gets a reply or is too old for the node to accept. Nothing is sent
 // while another release is pending, because one of the two would find no hold.
-func (c *Claim) appendRelease(node int, reqs []Request) []Request {
-	state := &c.nodes[node]
+func (a *Attempt) appendRelease(node int, reqs []Request) []Request {
+	state := &a.nodes[node]
 	if state.pendingProposals > 0 || state.releaseErr == ErrPending || state.freed || !state.holds && state.inFlightUntil.IsZero() {
 		return reqs
 	}
-	return append(reqs, c.newRequest(node, OpRelease))
+	return append(reqs, a.newRequest(node, OpRelease))
 }
 
 func (s *nodeState) recordRelease(reply Reply, token int64) {
@@ -68,18 +68,18 @@ func (s *nodeState) recordRelease(reply Reply, token int64) {
 
 // maybeFinishRelease finishes the current operation if the replies to the releases
 // determine its result.
-func (c *Claim) maybeFinishRelease() {
-	if c.refused {
-		c.maybeFinishRefusal()
+func (a *Attempt) maybeFinishRelease() {
+	if a.refused {
+		a.maybeFinishRefusal()
 		return
 	}
 	var freed, pending, failed, latest int
 	waiters := -1
-	for i := range c.nodes {
-		if c.nodes[i].tokenIsLatest {
+	for i := range a.nodes {
+		if a.nodes[i].tokenIsLatest {
 			latest++
 		}
-		switch state := &c.nodes[i]; {
+		switch state := &a.nodes[i]; {
 		case state.pendingProposals > 0:
 			pending++
 		case state.freed:
@@ -92,20 +92,20 @@ func (c *Claim) maybeFinishRelease() {
 		}
 	}
 	switch {
-	case freed >= c.majority:
-		c.finish(Result{Released: driver.Released{Freed: true, Waiters: waiters}})
-	case freed+pending >= c.majority:
-	case freed+pending+failed >= c.majority:
-		c.finish(Result{Err: &NoQuorumError{c.releaseErrors()}})
-	case latest >= c.majority: // a later grant would have changed the token on one of them
-		c.finish(Result{Released: driver.Released{Token: c.token, Waiters: waiters}})
+	case freed >= a.majority:
+		a.finish(Result{Released: driver.Released{Freed: true, Waiters: waiters}})
+	case freed+pending >= a.majority:
+	case freed+pending+failed >= a.majority:
+		a.finish(Result{Err: &NoQuorumError{a.releaseErrors()}})
+	case latest >= a.majority: // a later grant would have changed the token on one of them
+		a.finish(Result{Released: driver.Released{Token: a.token, Waiters: waiters}})
 	default:
-		c.finish(Result{Released: driver.Released{Waiters: waiters}})
+		a.finish(Result{Released: driver.Released{Waiters: waiters}})
 	}
 }
 
-func (c *Claim) releaseErrors() (all []error) {
-	for _, state := range c.nodes {
+func (a *Attempt) releaseErrors() (all []error) {
+	for _, state := range a.nodes {
 		all = append(all, state.releaseErr)
 	}
 	return all
@@ -114,14 +114,14 @@ func (c *Claim) releaseErrors() (all []error) {
 // maybeFinishRefusal reports failed proposals once their votes are released, so that
 // an immediate retry does not conflict with them. Nodes that have not voted get a
 // grace period, because their replies make the error more precise.
-func (c *Claim) maybeFinishRefusal() {
-	t := c.tallyVotes()
-	for _, state := range c.nodes {
+func (a *Attempt) maybeFinishRefusal() {
+	t := a.tallyVotes()
+	for _, state := range a.nodes {
 		if state.releaseErr == ErrPending {
 			return
 		}
 	}
-	if t.pending == 0 || c.graceOver {
-		c.finish(Result{Err: c.refusalError(t)})
+	if t.pending == 0 || a.graceOver {
+		a.finish(Result{Err: a.refusalError(t)})
 	}
 }

@@ -8,22 +8,22 @@ import (
 )
 
 // Renew starts extending the hold to ttl from now, on the nodes that count toward a
-// majority. The claim calls done once with the result.
-func (c *Claim) Renew(ttl time.Duration, done func(Result)) []Request {
-	if c.phase == releasing { // do not disturb the release in progress
+// majority. The attempt calls done once with the result.
+func (a *Attempt) Renew(ttl time.Duration, done func(Result)) []Request {
+	if a.phase == releasing { // do not disturb the release in progress
 		done(Result{Err: driver.ErrGone})
 		return nil
 	}
-	c.beginRound(done)
-	c.ttl = ttl
-	reqs := make([]Request, 0, len(c.nodes))
-	for i := range c.nodes {
-		if c.counts(&c.nodes[i]) {
-			reqs = append(reqs, c.newRequest(i, OpRenew))
+	a.beginRound(done)
+	a.ttl = ttl
+	reqs := make([]Request, 0, len(a.nodes))
+	for i := range a.nodes {
+		if a.counts(&a.nodes[i]) {
+			reqs = append(reqs, a.newRequest(i, OpRenew))
 		}
 	}
-	if len(reqs) < c.majority {
-		c.finish(Result{Err: c.lossErr})
+	if len(reqs) < a.majority {
+		a.finish(Result{Err: a.lossErr})
 		return nil
 	}
 	return reqs
@@ -31,49 +31,49 @@ func (c *Claim) Renew(ttl time.Duration, done func(Result)) []Request {
 
 // handleLateVote processes a vote that arrives after the grant. It counts if it is for
 // the granted token. If a renewal has started since, the node is sent one too.
-func (c *Claim) handleLateVote(state *nodeState, reply Reply) []Request {
-	if reply.Err != nil || reply.Token != c.token {
+func (a *Attempt) handleLateVote(state *nodeState, reply Reply) []Request {
+	if reply.Err != nil || reply.Token != a.token {
 		return nil
 	}
-	state.countsFrom = c.round
-	if reply.round == c.round {
+	state.countsFrom = a.round
+	if reply.round == a.round {
 		return nil
 	}
-	return []Request{c.newRequest(reply.Node, OpRenew)}
+	return []Request{a.newRequest(reply.Node, OpRenew)}
 }
 
 // handleRenewal processes a reply to a renewal or repair. It finishes the renewal as
 // soon as the outcome is certain.
-func (c *Claim) handleRenewal(state *nodeState, reply Reply) []Request {
+func (a *Attempt) handleRenewal(state *nodeState, reply Reply) []Request {
 	if reply.Op == OpRepair {
 		if reply.Err == nil {
-			state.countsFrom = c.round + 1
+			state.countsFrom = a.round + 1
 		}
 		return nil
 	}
-	yes, pending, alive, revoked := c.tallyRenewal()
+	yes, pending, alive, revoked := a.tallyRenewal()
 	switch {
-	case yes >= c.majority:
-		c.succeed(c.validity(true))
-		return c.repairs()
-	case alive < c.majority:
+	case yes >= a.majority:
+		a.succeed(a.validity(true))
+		return a.repairs()
+	case alive < a.majority:
 		if revoked {
-			c.lossErr = driver.ErrRevoked
+			a.lossErr = driver.ErrRevoked
 		}
-		c.finish(Result{Err: c.lossErr})
-	case yes+pending < c.majority:
-		c.finishUnconfirmedRenewal()
+		a.finish(Result{Err: a.lossErr})
+	case yes+pending < a.majority:
+		a.finishUnconfirmedRenewal()
 	}
 	return nil
 }
 
 // tallyRenewal counts the replies to a renewal. A node is alive unless it is known to
 // lack the hold.
-func (c *Claim) tallyRenewal() (yes, pending, alive int, revoked bool) {
-	for i := range c.nodes {
-		state := &c.nodes[i]
+func (a *Attempt) tallyRenewal() (yes, pending, alive int, revoked bool) {
+	for i := range a.nodes {
+		state := &a.nodes[i]
 		revoked = revoked || errors.Is(state.vote, driver.ErrRevoked)
-		if !c.counts(state) {
+		if !a.counts(state) {
 			continue
 		}
 		alive++
@@ -91,24 +91,24 @@ func (c *Claim) tallyRenewal() (yes, pending, alive int, revoked bool) {
 // succeeds if, together with earlier confirmations, it moved the deadline. The
 // validity must have the full TTL, because an extension must not succeed with less
 // than was requested.
-func (c *Claim) finishUnconfirmedRenewal() {
-	if v := c.validity(false); v.TTL >= c.ttl && v.Sent.Add(v.TTL).After(c.deadline) {
-		c.succeed(v)
+func (a *Attempt) finishUnconfirmedRenewal() {
+	if v := a.validity(false); v.TTL >= a.ttl && v.Sent.Add(v.TTL).After(a.deadline) {
+		a.succeed(v)
 		return
 	}
-	c.finish(Result{Err: &NoQuorumError{c.Votes()}})
+	a.finish(Result{Err: &NoQuorumError{a.Votes()}})
 }
 
 // repairs returns requests that restore the hold on the nodes that lack it. A majority
 // must have confirmed the hold in this round. A repaired node counts from the next
 // round on.
-func (c *Claim) repairs() []Request {
+func (a *Attempt) repairs() []Request {
 	var reqs []Request
-	for i := range c.nodes {
-		state := &c.nodes[i]
-		if state.countsFrom == 0 && state.pendingProposals == 0 && state.repairRound < c.round {
-			state.repairRound = c.round
-			reqs = append(reqs, c.newRequest(i, OpRepair))
+	for i := range a.nodes {
+		state := &a.nodes[i]
+		if state.countsFrom == 0 && state.pendingProposals == 0 && state.repairRound < a.round {
+			state.repairRound = a.round
+			reqs = append(reqs, a.newRequest(i, OpRepair))
 		}
 	}
 	return reqs

@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-go/holdfast/store/memstore"
 )
 
-// simulation models clients, nodes and the network. It runs the real Claim and
+// simulation models clients, nodes and the network. It runs the real Attempt and
 // Admission against memory stores. It uses one goroutine in a synctest bubble, so a
 // seed reproduces a run exactly.
 type simulation struct {
@@ -178,7 +178,7 @@ type simClient struct {
 	admission  Admission
 	monitoring bool
 
-	claim      *Claim
+	attempt    *Attempt
 	deadline   time.Time // the client acts as the holder until then
 	generation int       // invalidates events scheduled for earlier leases
 }
@@ -213,18 +213,18 @@ func (client *simClient) acquire() {
 	if client.sim.chance(20) {
 		client.reset()
 	}
-	c := NewClaim(len(client.sim.nodes), client.newOwner(), ttl, client.nextToken)
-	client.claim, client.deadline = c, time.Time{}
-	client.send(c, c.Propose(func(v Result) { client.handleAcquire(c, v) }))
+	a := NewAttempt(len(client.sim.nodes), client.newOwner(), ttl, client.nextToken)
+	client.attempt, client.deadline = a, time.Time{}
+	client.send(a, a.Propose(func(v Result) { client.handleAcquire(a, v) }))
 }
 
-func (client *simClient) handleAcquire(c *Claim, v Result) {
+func (client *simClient) handleAcquire(a *Attempt, v Result) {
 	sim := client.sim
 	if v.Err != nil {
 		sim.after(sim.randDuration(sim.pause), client.acquire)
 		return
 	}
-	if c.round > 1 {
+	if a.round > 1 {
 		sim.stats.raises++
 	}
 	client.deadline = v.Validity.Sent.Add(v.Validity.TTL)
@@ -232,7 +232,7 @@ func (client *simClient) handleAcquire(c *Claim, v Result) {
 		sim.after(0, client.release)
 		return
 	}
-	sim.checkGrant(client, c.token)
+	sim.checkGrant(client, a.token)
 	client.scheduleNext()
 }
 
@@ -276,8 +276,8 @@ func (client *simClient) scheduleNext() {
 }
 
 func (client *simClient) renew() {
-	c := client.claim
-	client.send(c, c.Renew(ttl, func(v Result) {
+	a := client.attempt
+	client.send(a, a.Renew(ttl, func(v Result) {
 		switch end := v.Validity.Sent.Add(v.Validity.TTL); {
 		case v.Err == nil && time.Now().Before(client.deadline) && end.After(client.deadline):
 			client.sim.stats.renewals++
@@ -295,28 +295,28 @@ func (client *simClient) renew() {
 func (client *simClient) release() {
 	client.generation++
 	client.deadline = time.Time{}
-	c := client.claim
-	client.send(c, c.Release(0, func(Result) { client.sim.after(client.sim.randDuration(client.sim.pause), client.acquire) }))
+	a := client.attempt
+	client.send(a, a.Release(0, func(Result) { client.sim.after(client.sim.randDuration(client.sim.pause), client.acquire) }))
 }
 
 // send transmits requests. Each may be lost, duplicated or delayed, or lose its reply.
-func (client *simClient) send(c *Claim, reqs []Request) {
+func (client *simClient) send(a *Attempt, reqs []Request) {
 	for _, req := range reqs {
 		if req.Op == OpRepair {
 			client.sim.stats.repairs++
 		}
-		client.transmit(c, req)
+		client.transmit(a, req)
 	}
 }
 
-func (client *simClient) transmit(c *Claim, req Request) {
+func (client *simClient) transmit(a *Attempt, req Request) {
 	sim, sent, pending := client.sim, time.Now(), true
 	if req.Op == OpGrace {
-		sim.after(unit, func() { client.send(c, c.Handle(Reply{Request: req})) })
+		sim.after(unit, func() { client.send(a, a.Handle(Reply{Request: req})) })
 		return
 	}
-	if sim.config.oldVotes && req.Op == OpPropose && c.nodes[req.Node].holds {
-		sim.after(0, func() { client.send(c, c.Handle(Reply{Request: req, Sent: sent, ValidFor: req.TTL})) })
+	if sim.config.oldVotes && req.Op == OpPropose && a.nodes[req.Node].holds {
+		sim.after(0, func() { client.send(a, a.Handle(Reply{Request: req, Sent: sent, ValidFor: req.TTL})) })
 		return
 	}
 	notAfter := sent.Add(replyTimeout)
@@ -329,7 +329,7 @@ func (client *simClient) transmit(c *Claim, req Request) {
 		if errors.Is(reply.Err, driver.ErrQuarantine) {
 			client.monitor()
 		}
-		client.send(c, c.Handle(reply))
+		client.send(a, a.Handle(reply))
 	}
 	sim.after(replyTimeout, func() { deliver(Reply{Err: driver.ErrUnknown, InFlightUntil: notAfter}) })
 	for range 1 + sim.rng.IntN(10)/9 {
@@ -341,7 +341,7 @@ func (client *simClient) transmit(c *Claim, req Request) {
 			if node.down {
 				return
 			}
-			reply := node.serve(c, req, notAfter)
+			reply := node.serve(a, req, notAfter)
 			if !sim.chance(sim.loss) {
 				sim.after(sim.delay(), func() { deliver(reply) })
 			}
@@ -350,26 +350,26 @@ func (client *simClient) transmit(c *Claim, req Request) {
 	if req.Op == OpRelease && req.RepeatAt.After(sent) {
 		again := req
 		again.RepeatAt = time.Time{}
-		sim.after(req.RepeatAt.Sub(sent), func() { client.transmit(c, again) })
+		sim.after(req.RepeatAt.Sub(sent), func() { client.transmit(a, again) })
 	}
 }
 
 // serve executes a request on the node.
-func (node *simNode) serve(c *Claim, req Request, notAfter time.Time) (reply Reply) {
+func (node *simNode) serve(a *Attempt, req Request, notAfter time.Time) (reply Reply) {
 	ctx := context.Background()
 	switch req.Op {
 	case OpPropose, OpRepair:
 		_, reply.Err = node.store.(driver.Proposer).Propose(ctx, driver.Proposal{
-			Request: driver.Request{Name: "n", Kind: driver.Mutex, Owner: c.owner, TTL: req.TTL, NotAfter: notAfter},
+			Request: driver.Request{Name: "n", Kind: driver.Mutex, Owner: a.owner, TTL: req.TTL, NotAfter: notAfter},
 			Token:   req.Token, Repair: req.Op == OpRepair,
 		})
 		reply.ValidFor = req.TTL
 	case OpRenew:
-		node.store.Renew(ctx, []driver.Hold{{Name: "n", Owner: c.owner, TTL: req.TTL}}, func(_ int, _ driver.Validity, err error) {
+		node.store.Renew(ctx, []driver.Hold{{Name: "n", Owner: a.owner, TTL: req.TTL}}, func(_ int, _ driver.Validity, err error) {
 			reply.Err, reply.ValidFor = err, req.TTL
 		})
 	case OpRelease:
-		reply.Released, reply.Err = node.store.Release(ctx, driver.Hold{Name: "n", Owner: c.owner, Rest: req.MinHold})
+		reply.Released, reply.Err = node.store.Release(ctx, driver.Hold{Name: "n", Owner: a.owner, Rest: req.MinHold})
 	}
 	return reply
 }

@@ -10,15 +10,15 @@ import (
 
 // A renewal that starts after the release fails, and the release still finishes.
 func TestReleaseOvertakesRenewal(t *testing.T) {
-	c := NewClaim(3, "owner", time.Minute, func(above int64) int64 { return above + 1 })
-	c.Adopt(7)
+	a := NewAttempt(3, "owner", time.Minute, func(above int64) int64 { return above + 1 })
+	a.Adopt(7)
 	var released, renewed []Result
-	reqs := c.Release(0, func(v Result) { released = append(released, v) })
-	if more := c.Renew(time.Minute, func(v Result) { renewed = append(renewed, v) }); len(more) > 0 {
+	reqs := a.Release(0, func(v Result) { released = append(released, v) })
+	if more := a.Renew(time.Minute, func(v Result) { renewed = append(renewed, v) }); len(more) > 0 {
 		t.Errorf("Renew returned requests %+v, want none", more)
 	}
 	for _, req := range reqs {
-		c.Handle(Reply{Request: req, Released: driver.Released{Freed: true}})
+		a.Handle(Reply{Request: req, Released: driver.Released{Freed: true}})
 	}
 	if len(released) != 1 || released[0].Err != nil || !released[0].Released.Freed {
 		t.Errorf("release results = %+v, want one with Freed", released)
@@ -30,12 +30,12 @@ func TestReleaseOvertakesRenewal(t *testing.T) {
 
 // A repeated Unlock can overlap with a background release. Both get the result.
 func TestConcurrentReleases(t *testing.T) {
-	c := NewClaim(3, "owner", time.Minute, func(above int64) int64 { return above + 1 })
-	c.Adopt(7)
+	a := NewAttempt(3, "owner", time.Minute, func(above int64) int64 { return above + 1 })
+	a.Adopt(7)
 	var results []Result
 	done := func(v Result) { results = append(results, v) }
-	for _, req := range append(c.Release(0, done), c.Release(0, done)...) {
-		c.Handle(Reply{Request: req, Released: driver.Released{Freed: true}})
+	for _, req := range append(a.Release(0, done), a.Release(0, done)...) {
+		a.Handle(Reply{Request: req, Released: driver.Released{Freed: true}})
 	}
 	if len(results) != 2 {
 		t.Errorf("got %d release results, want 2", len(results))
@@ -50,18 +50,18 @@ func TestConcurrentReleases(t *testing.T) {
 // A renewal reply that arrives during the release must not trigger a second release.
 // That one would find no hold and report the lock as lost.
 func TestRenewalDuringRelease(t *testing.T) {
-	c := NewClaim(3, "owner", time.Minute, func(above int64) int64 { return above + 1 })
-	c.Adopt(7)
+	a := NewAttempt(3, "owner", time.Minute, func(above int64) int64 { return above + 1 })
+	a.Adopt(7)
 	var results []Result
-	renewals := c.Renew(time.Minute, func(Result) {})
-	releases := c.Release(0, func(v Result) { results = append(results, v) })
+	renewals := a.Renew(time.Minute, func(Result) {})
+	releases := a.Release(0, func(v Result) { results = append(results, v) })
 	for _, req := range renewals {
-		if more := c.Handle(Reply{Request: req}); len(more) > 0 {
+		if more := a.Handle(Reply{Request: req}); len(more) > 0 {
 			t.Errorf("Handle(renewal reply) returned requests %+v, want none", more)
 		}
 	}
 	for _, req := range releases {
-		c.Handle(Reply{Request: req, Released: driver.Released{Freed: true}})
+		a.Handle(Reply{Request: req, Released: driver.Released{Freed: true}})
 	}
 	if len(results) != 1 || results[0].Err != nil || !results[0].Released.Freed {
 		t.Errorf("release results = %+v, want one with Freed", results)
@@ -70,16 +70,16 @@ func TestRenewalDuringRelease(t *testing.T) {
 
 // The second of two releases executes first, and its reply arrives last.
 func TestReleasesOutOfOrder(t *testing.T) {
-	c := NewClaim(3, "owner", time.Minute, func(above int64) int64 { return above + 1 })
-	c.Adopt(7)
+	a := NewAttempt(3, "owner", time.Minute, func(above int64) int64 { return above + 1 })
+	a.Adopt(7)
 	var results []Result
 	done := func(v Result) { results = append(results, v) }
-	first, second := c.Release(0, done), c.Release(0, done)
+	first, second := a.Release(0, done), a.Release(0, done)
 	for _, req := range first {
-		c.Handle(Reply{Request: req})
+		a.Handle(Reply{Request: req})
 	}
 	for _, req := range second {
-		c.Handle(Reply{Request: req, Released: driver.Released{Freed: true}})
+		a.Handle(Reply{Request: req, Released: driver.Released{Freed: true}})
 	}
 	if len(results) != 2 || !results[0].Released.Freed || !results[1].Released.Freed {
 		t.Errorf("release results = %+v, want two with Freed", results)
@@ -89,28 +89,28 @@ func TestReleasesOutOfOrder(t *testing.T) {
 // The first release frees the lock, but its reply is lost. It times out only after the
 // second release has replied that it found no hold.
 func TestReleaseFailsLate(t *testing.T) {
-	c := NewClaim(3, "owner", time.Minute, func(above int64) int64 { return above + 1 })
-	c.Adopt(7)
+	a := NewAttempt(3, "owner", time.Minute, func(above int64) int64 { return above + 1 })
+	a.Adopt(7)
 	var results []Result
 	done := func(v Result) { results = append(results, v) }
-	first, second := c.Release(0, done), c.Release(0, done)
+	first, second := a.Release(0, done), a.Release(0, done)
 	for _, req := range second {
-		c.Handle(Reply{Request: req, Released: driver.Released{Token: 7}})
+		a.Handle(Reply{Request: req, Released: driver.Released{Token: 7}})
 	}
 	for _, req := range first {
-		c.Handle(Reply{Request: req, Err: driver.ErrUnknown})
+		a.Handle(Reply{Request: req, Err: driver.ErrUnknown})
 	}
 	if len(results) != 2 || !results[0].Released.Freed || !results[1].Released.Freed {
 		t.Errorf("release results = %+v, want two with Freed", results)
 	}
 }
 
-// If a majority would vote for a greater token, the claim raises the token without
+// If a majority would vote for a greater token, the attempt raises the token without
 // waiting for the other nodes.
 func TestRaiseTokenSkipsPendingNodes(t *testing.T) {
-	c := NewClaim(5, "owner", time.Minute, func(above int64) int64 { return above + 1 })
+	a := NewAttempt(5, "owner", time.Minute, func(above int64) int64 { return above + 1 })
 	var results []Result
-	reqs := c.Propose(func(v Result) { results = append(results, v) })
+	reqs := a.Propose(func(v Result) { results = append(results, v) })
 	for range 2 {
 		var more []Request
 		for i, req := range reqs[:3] {
@@ -118,16 +118,16 @@ func TestRaiseTokenSkipsPendingNodes(t *testing.T) {
 			if req.Token <= 7 && i == 2 {
 				reply.Err = &driver.Outdated{Last: 7}
 			}
-			more = append(more, c.Handle(reply)...)
+			more = append(more, a.Handle(reply)...)
 		}
 		if reqs = more; len(reqs) == 1 && reqs[0].Op == OpGrace {
-			reqs = c.Handle(Reply{Request: reqs[0]})
+			reqs = a.Handle(Reply{Request: reqs[0]})
 		}
 		if len(reqs) < 3 {
 			break
 		}
 	}
-	if len(results) != 1 || results[0].Err != nil || c.token != 8 {
-		t.Errorf("token = %d, results = %+v; want token 8 and one success", c.token, results)
+	if len(results) != 1 || results[0].Err != nil || a.token != 8 {
+		t.Errorf("token = %d, results = %+v; want token 8 and one success", a.token, results)
 	}
 }

@@ -8,16 +8,16 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 )
 
-// Claim is the state of one owner's lock on all nodes, from the first proposal to the
+// Attempt is the state of one owner's lock on all nodes, from the first proposal to the
 // last release. Propose, Renew and Release each start an operation and return the
 // requests to send. Handle takes the replies, in any order, and may return further
-// requests. A Claim is not safe for concurrent use.
+// requests. An Attempt is not safe for concurrent use.
 //
 // Safety depends on these rules, and the simulation fails without them:
 //   - A vote counts only in the round that requested it, and a round has one token.
 //   - A greater token starts a new round on all nodes. Validity counts from that round.
 //   - An owner never proposes again after it has sent a release.
-type Claim struct {
+type Attempt struct {
 	majority  int
 	owner     string
 	ttl       time.Duration
@@ -36,7 +36,7 @@ type Claim struct {
 	lossErr     error        // error for renewals once a majority has lost the hold
 }
 
-// nodeState is the state of a claim on one node, as far as replies show it.
+// nodeState is the state of an attempt on one node, as far as replies show it.
 type nodeState struct {
 	holds            bool      // the node granted the hold and has not reported it gone
 	countsFrom       int       // first round in which the node counts toward a majority; 0: it does not count
@@ -50,8 +50,8 @@ type nodeState struct {
 	awaited          bool // a split vote waits for this node's reply
 	repairRound      int  // latest round in which a repair was sent
 	releaseUnknown   bool // a release got no reply and may have executed
-	tokenIsLatest    bool // a release reply showed the claim's token as the node's latest
-	freed            bool // one of the claim's releases freed the lock
+	tokenIsLatest    bool // a release reply showed the attempt's token as the node's latest
+	freed            bool // one of the attempt's releases freed the lock
 
 	waiters int // waiters of other clients, from the release reply
 }
@@ -64,61 +64,61 @@ const (
 	releasing // no more proposals; late votes are released
 )
 
-// NewClaim returns a claim on the given number of nodes. To propose, it needs an owner
+// NewAttempt returns an attempt on the given number of nodes. To propose, it needs an owner
 // ID that no request has used.
-func NewClaim(nodes int, owner string, ttl time.Duration, nextToken func(int64) int64) *Claim {
-	return &Claim{majority: nodes/2 + 1, owner: owner, ttl: ttl, nextToken: nextToken, nodes: make([]nodeState, nodes), lossErr: driver.ErrGone}
+func NewAttempt(nodes int, owner string, ttl time.Duration, nextToken func(int64) int64) *Attempt {
+	return &Attempt{majority: nodes/2 + 1, owner: owner, ttl: ttl, nextToken: nextToken, nodes: make([]nodeState, nodes), lossErr: driver.ErrGone}
 }
 
 // Adopt assumes that the owner holds the lock on every node. It allows renewing or
-// releasing a hold that this claim did not acquire.
-func (c *Claim) Adopt(token int64) {
-	c.phase, c.round, c.token = holding, 1, token
-	for i := range c.nodes {
-		c.nodes[i].holds, c.nodes[i].countsFrom = true, 1
+// releasing a hold that this attempt did not acquire.
+func (a *Attempt) Adopt(token int64) {
+	a.phase, a.round, a.token = holding, 1, token
+	for i := range a.nodes {
+		a.nodes[i].holds, a.nodes[i].countsFrom = true, 1
 	}
 }
 
 // SetFloor makes the proposed tokens greater than floor. Call it before Propose.
-func (c *Claim) SetFloor(floor int64) { c.highestSeen = floor }
+func (a *Attempt) SetFloor(floor int64) { a.highestSeen = floor }
 
 // Await makes a split vote wait for a node that is known not to be silent. Call it
 // before Propose.
-func (c *Claim) Await(node int) { c.nodes[node].awaited = true }
+func (a *Attempt) Await(node int) { a.nodes[node].awaited = true }
 
 // Owner returns the owner ID. Unlike the other methods, it is safe for concurrent use.
-func (c *Claim) Owner() string { return c.owner }
+func (a *Attempt) Owner() string { return a.owner }
 
 // Token returns the token of the latest proposals.
-func (c *Claim) Token() int64 { return c.token }
+func (a *Attempt) Token() int64 { return a.token }
 
 // Deadline returns the end of the validity that was last reported in a Result.
-func (c *Claim) Deadline() time.Time { return c.deadline }
+func (a *Attempt) Deadline() time.Time { return a.deadline }
 
 // Majority returns the number of nodes that form a majority.
-func (c *Claim) Majority() int { return c.majority }
+func (a *Attempt) Majority() int { return a.majority }
 
 // beginRound starts a round for a new operation. An unfinished operation fails with
 // driver.ErrGone.
-func (c *Claim) beginRound(done func(Result)) {
-	c.finish(Result{Err: driver.ErrGone})
-	c.done = done
-	c.round++
-	for i := range c.nodes {
-		c.nodes[i].vote = ErrNotSent
+func (a *Attempt) beginRound(done func(Result)) {
+	a.finish(Result{Err: driver.ErrGone})
+	a.done = done
+	a.round++
+	for i := range a.nodes {
+		a.nodes[i].vote = ErrNotSent
 	}
 }
 
-func (c *Claim) finish(result Result) {
-	if done := c.done; done != nil {
-		c.done = nil
+func (a *Attempt) finish(result Result) {
+	if done := a.done; done != nil {
+		a.done = nil
 		done(result)
 	}
 }
 
 // newRequest returns a request of the current round and marks it as pending.
-func (c *Claim) newRequest(node int, op Op) Request {
-	state := &c.nodes[node]
+func (a *Attempt) newRequest(node int, op Op) Request {
+	state := &a.nodes[node]
 	switch op {
 	case OpRelease:
 		state.releaseErr = ErrPending
@@ -129,47 +129,47 @@ func (c *Claim) newRequest(node int, op Op) Request {
 	default:
 		state.vote = ErrPending
 	}
-	return Request{Node: node, Op: op, round: c.round, Token: c.token, TTL: c.ttl, MinHold: c.minHold, RepeatAt: state.inFlightUntil}
+	return Request{Node: node, Op: op, round: a.round, Token: a.token, TTL: a.ttl, MinHold: a.minHold, RepeatAt: state.inFlightUntil}
 }
 
 // Handle processes a reply and returns the requests to send next.
-func (c *Claim) Handle(reply Reply) []Request {
+func (a *Attempt) Handle(reply Reply) []Request {
 	if reply.Op == OpGrace {
-		return c.handleGraceOver(reply)
+		return a.handleGraceOver(reply)
 	}
-	state := &c.nodes[reply.Node]
-	c.record(state, reply)
+	state := &a.nodes[reply.Node]
+	a.record(state, reply)
 	switch {
 	case reply.Op == OpRelease:
 		if state.pendingReleases = max(0, state.pendingReleases-1); state.pendingReleases == 0 { // a pending release may have executed first
 			state.releaseErr = reply.Err
 		}
-		c.maybeFinishRelease()
+		a.maybeFinishRelease()
 		return nil
-	case reply.round == c.round:
+	case reply.round == a.round:
 		state.vote = reply.Err
 	}
 	switch {
-	case c.phase == releasing:
-		reqs := c.appendRelease(reply.Node, nil)
-		c.maybeFinishRelease()
+	case a.phase == releasing:
+		reqs := a.appendRelease(reply.Node, nil)
+		a.maybeFinishRelease()
 		return reqs
-	case c.phase == holding && reply.Op == OpPropose:
-		return c.handleLateVote(state, reply)
-	case reply.round != c.round:
+	case a.phase == holding && reply.Op == OpPropose:
+		return a.handleLateVote(state, reply)
+	case reply.round != a.round:
 		return nil
-	case c.phase == proposing:
-		return c.handleVote(state)
+	case a.phase == proposing:
+		return a.handleVote(state)
 	}
-	return c.handleRenewal(state, reply)
+	return a.handleRenewal(state, reply)
 }
 
 // record stores the facts in a reply that hold regardless of its round.
-func (c *Claim) record(state *nodeState, reply Reply) {
-	c.highestSeen = max(c.highestSeen, LatestToken(reply.Err))
+func (a *Attempt) record(state *nodeState, reply Reply) {
+	a.highestSeen = max(a.highestSeen, LatestToken(reply.Err))
 	switch {
 	case reply.Op == OpRelease:
-		state.recordRelease(reply, c.token)
+		state.recordRelease(reply, a.token)
 		return
 	case reply.Op == OpRenew && isLost(reply.Err):
 		// A revoked hold still blocks the node until it is released.
@@ -193,22 +193,22 @@ func (c *Claim) record(state *nodeState, reply Reply) {
 // validity returns the latest expiry that a majority of the nodes reaches. With
 // thisRoundOnly it uses only nodes that confirmed in this round, which gives a more
 // recent result that never ends later.
-func (c *Claim) validity(thisRoundOnly bool) driver.Validity {
-	counted := make([]*nodeState, 0, len(c.nodes))
-	for i := range c.nodes {
-		if state := &c.nodes[i]; c.counts(state) && (state.vote == nil || !thisRoundOnly) {
+func (a *Attempt) validity(thisRoundOnly bool) driver.Validity {
+	counted := make([]*nodeState, 0, len(a.nodes))
+	for i := range a.nodes {
+		if state := &a.nodes[i]; a.counts(state) && (state.vote == nil || !thisRoundOnly) {
 			counted = append(counted, state)
 		}
 	}
-	if len(counted) < c.majority {
+	if len(counted) < a.majority {
 		return driver.Validity{}
 	}
-	slices.SortFunc(counted, func(a, b *nodeState) int { return b.expiry.Compare(a.expiry) })
-	state := counted[c.majority-1]
+	slices.SortFunc(counted, func(x, y *nodeState) int { return y.expiry.Compare(x.expiry) })
+	state := counted[a.majority-1]
 	return driver.Validity{Sent: state.sent, TTL: state.expiry.Sub(state.sent)}
 }
 
 // counts reports whether a node counts toward a majority in this round.
-func (c *Claim) counts(state *nodeState) bool {
-	return state.countsFrom > 0 && state.countsFrom <= c.round
+func (a *Attempt) counts(state *nodeState) bool {
+	return state.countsFrom > 0 && state.countsFrom <= a.round
 }
