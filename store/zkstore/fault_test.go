@@ -116,6 +116,16 @@ func TestCloseEndsSessionUnlessHeld(t *testing.T) {
 	}
 }
 
+// No goroutine is left to close a connection whose handshake ends after Close.
+func TestLateConnectionIsClosed(t *testing.T) {
+	s := openStore(t, newPlace(t).url)
+	servers, err := s.resolve()
+	check(t, err)
+	check(t, s.Close(t.Context()))
+	_, err = s.dial(t.Context(), servers[0], session{})
+	wantError(t, err, driver.ErrClosed, "")
+}
+
 func TestLifetimeCountsOnlyReportedHeartbeats(t *testing.T) {
 	at := func(seconds int64) time.Time { return time.Unix(seconds, 0) }
 	var l lifetime
