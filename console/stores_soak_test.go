@@ -4,7 +4,6 @@ package console_test
 
 import (
 	"errors"
-	"fmt"
 	"net/url"
 	"os/exec"
 	"strings"
@@ -14,50 +13,12 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/console"
 	"github.com/holdfast-go/holdfast/internal/testutil"
-	"github.com/holdfast-go/holdfast/internal/testutil/etcdtest"
-	"github.com/holdfast-go/holdfast/internal/testutil/mysqltest"
-	"github.com/holdfast-go/holdfast/internal/testutil/pgtest"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
-	"github.com/holdfast-go/holdfast/internal/testutil/zktest"
-	_ "github.com/holdfast-go/holdfast/store/etcdstore"
-	_ "github.com/holdfast-go/holdfast/store/mysqlstore"
-	_ "github.com/holdfast-go/holdfast/store/postgresstore"
-	_ "github.com/holdfast-go/holdfast/store/redisstore"
-	_ "github.com/holdfast-go/holdfast/store/sqlitestore"
-	_ "github.com/holdfast-go/holdfast/store/zkstore"
+	"github.com/holdfast-go/holdfast/internal/testutil/stores"
+	_ "github.com/holdfast-go/holdfast/internal/testutil/stores/register"
 )
 
 const password = "hunter2-hunter2"
-
-// Each function starts a store, and returns its URL and, if it has servers, a way to stop them.
-var stores = map[string]func(*testing.T) (url string, kill func()){
-	"sqlite": func(t *testing.T) (string, func()) { return "sqlite:" + t.TempDir(), nil },
-	"redis": func(t *testing.T) (string, func()) {
-		s := redistest.Start(t, redistest.Spec{})
-		s.Do("CONFIG", "SET", "requirepass", password)
-		return "redis://:" + password + "@" + s.Addr(), s.Kill
-	},
-	"redlock": func(t *testing.T) (string, func()) {
-		a, b, c := redistest.Start(t, redistest.Spec{}), redistest.Start(t, redistest.Spec{}), redistest.Start(t, redistest.Spec{})
-		return fmt.Sprintf("redlock://%s,%s,%s?quarantine=off", a.Addr(), b.Addr(), c.Addr()), func() { a.Kill(); b.Kill(); c.Kill() }
-	},
-	"postgres": func(t *testing.T) (string, func()) {
-		s := pgtest.Start(t, pgtest.Options{})
-		return s.URL(t), s.Kill
-	},
-	"mysql": func(t *testing.T) (string, func()) {
-		s := mysqltest.Start(t, mysqltest.Options{})
-		return s.URL(t), s.Kill
-	},
-	"zookeeper": func(t *testing.T) (string, func()) {
-		s := zktest.Start(t, zktest.Options{})
-		return s.URL(t), s.Kill
-	},
-	"etcd": func(t *testing.T) (string, func()) {
-		s := etcdtest.Start(t, etcdtest.Options{})
-		return s.URL(t), s.Kill
-	},
-}
 
 func (e *env) connect(url, label string) *holdfast.Client {
 	return e.own(holdfast.Open(e.Context(), url, &holdfast.Options{Label: label}))
@@ -74,17 +35,18 @@ func (e *env) await(target, text string) {
 func TestEveryStore(t *testing.T) {
 	const name = "订单/<b> 1"
 	page := "/lock?name=" + url.QueryEscape(name)
-	for store, start := range stores {
-		t.Run(store, func(t *testing.T) {
+	for _, s := range stores.All() {
+		t.Run(s.Name, func(t *testing.T) {
 			e, ctx := &env{T: t}, t.Context()
-			url, kill := start(t)
+			d := s.StartWithPassword(t, password)
+			url := d.URL
 			e.startOn(e.connect(url, ""), console.Options{AllowRevoke: true, Refresh: 200 * time.Millisecond, Store: url})
 			e.get("/").status(200).shows("No locks are held")
 
 			holder := e.connect(url, "the-holder")
 			lease := e.keep(holder.Mutex(name, nil).Lock(ctx))
 			e.await("/", "the-holder")
-			if store != "redlock" { // which has only mutexes, and no queue
+			if !s.Has(stores.Quorum) {
 				go e.connect(url, "the-waiter").Mutex(name, &holdfast.MutexOptions{Fair: true}).Lock(ctx)
 				e.await(page, "1 the-waiter")
 				e.keep(holder.Election("scheduler", nil).Campaign(ctx, "app-2"))
@@ -114,8 +76,10 @@ func TestEveryStore(t *testing.T) {
 			_ = lease.Unlock()
 			e.await("/api/v1"+page, `"ended":true`)
 
-			if kill != nil {
-				kill()
+			if !s.Has(stores.Embedded) {
+				for _, server := range d.Servers {
+					server.Kill()
+				}
 				e.await("/", "The store is unreachable")
 				for _, target := range routes {
 					e.get(target).omits(password)

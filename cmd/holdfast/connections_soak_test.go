@@ -16,7 +16,7 @@ import (
 )
 
 // limitedStores have URLs that allow ten connections.
-var limitedStores = storeURLs{
+var limitedStores = map[string]func(testing.TB) string{
 	"postgres server": func(tb testing.TB) string {
 		return pgtest.Start(tb, pgtest.Options{Settings: []string{"max_connections=13"}}).DatabaseURL(tb) // three are reserved
 	},

@@ -3,17 +3,16 @@
 package main
 
 import (
-	"maps"
 	"testing"
+
+	"github.com/holdfast-go/holdfast/internal/testutil/stores"
 )
 
 // The gate runs this script on SQLite only, because it waits for several seconds.
 func TestDeadlockOnEachStore(t *testing.T) {
-	stores := storeURLs{"redis": handoffStores["redis"], "redlock": majorityURL, "cluster": clusterURL}
-	maps.Copy(stores, scriptStores)
-	for name, newURL := range stores {
-		params := scriptParams("")
-		params.Files = []string{"testdata/deadlock.txt"}
-		runOnStore(t, name, newURL, params)
+	for _, s := range append(stores.All(), stores.RedisCluster) {
+		if s.Name != "sqlite" {
+			runOnStore(t, s, scriptFiles("testdata/deadlock.txt"))
+		}
 	}
 }

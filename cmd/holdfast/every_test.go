@@ -3,28 +3,26 @@
 package main
 
 import (
-	"maps"
 	"strings"
 	"testing"
 
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
+	"github.com/holdfast-go/holdfast/internal/testutil/stores"
 )
 
 // Forty processes start together, half of them with --no-wait. One runs the job, and the
 // others exit with 0 and no output while it is still running.
 func TestEveryRunsOnce(t *testing.T) {
 	const processes = 40
-	stores := storeURLs{"sqlite": handoffStores["sqlite"]}
+	list := []stores.Store{stores.Named("sqlite")}
 	if testutil.Soak {
-		maps.Copy(stores, handoffStores)
-		maps.Copy(stores, scriptStores)
-		stores["cluster"] = clusterURL
+		list = append(stores.Without(stores.Quorum), stores.RedisCluster)
 	}
-	for name, newURL := range stores {
-		t.Run(name, func(t *testing.T) {
-			e, url := newTestEnv(t), newURL(t)
+	for _, s := range list {
+		t.Run(s.Name, func(t *testing.T) {
+			e, url := newTestEnv(t), s.URL(t)
 			e.command("holdfast", "init", "--store", url).start().wantExit(0)
 			exited := make(chan *process, processes)
 			for i := range processes {

@@ -5,7 +5,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,18 +14,17 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil/stores"
 )
 
 // eachFairStore runs a parallel subtest on each store that supports --fair.
 func eachFairStore(t *testing.T, test func(t *testing.T, store, url string)) {
-	stores := maps.Clone(scriptStores)
-	maps.Copy(stores, handoffStores)
 	// Without peers=none, the number of waiters is unknown.
-	stores["redis-string"] = func(tb testing.TB) string { return handoffStores["redis"](tb) + "?layout=string&peers=none" }
-	for name, newURL := range stores {
-		t.Run(name, func(t *testing.T) {
+	stringLayout := stores.Named("redis").Variant("redis-string", "layout=string&peers=none")
+	for _, s := range append(stores.Without(stores.Quorum), stringLayout) {
+		t.Run(s.Name, func(t *testing.T) {
 			t.Parallel()
-			test(t, name, newURL(t))
+			test(t, s.Name, s.URL(t))
 		})
 	}
 }

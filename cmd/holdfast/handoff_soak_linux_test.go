@@ -16,14 +16,15 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil/stores"
 )
 
 // Show and unlock work on a lock whose holder changes every few milliseconds.
 func TestCommandsDuringHandoff(t *testing.T) {
-	for name, newURL := range handoffStores {
+	for _, s := range stores.With(stores.Handoff) {
 		for _, clients := range []int{1, 3} {
-			t.Run(fmt.Sprint(name, "/", clients), func(t *testing.T) {
-				e, url := newTestEnv(t), newURL(t)
+			t.Run(fmt.Sprint(s.Name, "/", clients), func(t *testing.T) {
+				e, url := newTestEnv(t), s.URL(t)
 				passAround(t, url, clients, func(context.Context, *holdfast.Lease) { time.Sleep(time.Millisecond) })
 				for range 20 {
 					if h := e.show(url); h.Holder.PID != os.Getpid() {
@@ -38,9 +39,9 @@ func TestCommandsDuringHandoff(t *testing.T) {
 
 // A goroutine that got the lock from another one and then hangs can be found and revoked.
 func TestUnlockAfterLocalHandoff(t *testing.T) {
-	for name, newURL := range handoffStores {
-		t.Run(name, func(t *testing.T) {
-			e, url := newTestEnv(t), newURL(t)
+	for _, s := range stores.With(stores.Handoff) {
+		t.Run(s.Name, func(t *testing.T) {
+			e, url := newTestEnv(t), s.URL(t)
 			var previous atomic.Value
 			hung := make(chan *holdfast.Lease, 1)
 			passAround(t, url, 2, func(ctx context.Context, l *holdfast.Lease) {

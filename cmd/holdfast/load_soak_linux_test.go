@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
+	"github.com/holdfast-go/holdfast/internal/testutil/stores"
 )
 
 const numWaiters = 50
@@ -63,9 +64,9 @@ func (e *testEnv) cpuTime(code int, flags ...string) time.Duration {
 // All of many waiting runs finish. None reports a failed request, except that a thousand
 // starts at once leave the store so little CPU time that a request can time out.
 func TestManyWaitingProcesses(t *testing.T) {
-	for name, newURL := range handoffStores {
+	for _, s := range stores.With(stores.Handoff) {
 		for _, n := range []int{200, 1000} {
-			t.Run(fmt.Sprint(name, "/", n), func(t *testing.T) { testManyWaiters(t, newURL(t), n) })
+			t.Run(fmt.Sprint(s.Name, "/", n), func(t *testing.T) { testManyWaiters(t, s.URL(t), n) })
 		}
 	}
 }

@@ -3,57 +3,41 @@
 package main
 
 import (
-	"strings"
 	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/holdfast-go/holdfast/internal/testutil"
-	"github.com/holdfast-go/holdfast/internal/testutil/etcdtest"
-	"github.com/holdfast-go/holdfast/internal/testutil/mysqltest"
-	"github.com/holdfast-go/holdfast/internal/testutil/pgtest"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
-	"github.com/holdfast-go/holdfast/internal/testutil/zktest"
+	"github.com/holdfast-go/holdfast/internal/testutil/stores"
 )
 
-// storeURLs has, by name, functions that return the URL of an empty store.
-type storeURLs map[string]func(testing.TB) string
-
-var scriptStores = storeURLs{
-	"postgres":  func(tb testing.TB) string { return pgtest.Shared(tb).DatabaseURL(tb) },
-	"mysql":     func(tb testing.TB) string { return mysqltest.Shared(tb).URL(tb) },
-	"zookeeper": func(tb testing.TB) string { return zktest.Shared(tb).URL(tb) },
-	"etcd":      func(tb testing.TB) string { return etcdtest.Shared(tb).URL(tb) },
-}
-
-// handoffStores are the stores with direct and local hand-off.
-var handoffStores = storeURLs{
-	"sqlite": func(tb testing.TB) string { return "sqlite:" + tb.TempDir() },
-	"redis":  func(tb testing.TB) string { return redistest.Start(tb, redistest.Spec{}).URL() },
-}
-
 // TestStoreScripts runs testdata/stores/*.txt on each store, with only the URL changed.
-// The store's name is in $STORE, and is also a condition. SQLite and Redis have their own
-// scripts in testdata, and share only those for the kinds other than the mutex. Those for
-// --also, elect and latch also run on a quorum and, in the soak, on a cluster, which is slow
-// to start.
+// SQLite and Redis have their own scripts in testdata, and share only those for the kinds
+// other than the mutex. Those for --also, elect and latch also run on a quorum and, in the
+// soak, on a cluster, which is slow to start.
 func TestStoreScripts(t *testing.T) {
-	const also, elect = "testdata/stores/also.txt", "testdata/stores/elect_every.txt"
-	const latch = "testdata/stores/latch_handle.txt"
-	for name, newURL := range scriptStores {
-		runOnStore(t, name, newURL, scriptParams("testdata/stores"))
+	common := []string{"testdata/stores/also.txt", "testdata/stores/elect_every.txt", "testdata/stores/latch_handle.txt"}
+	kinds := append([]string{"testdata/stores/readwrite.txt", "testdata/stores/semaphore.txt"}, common...)
+	for _, s := range stores.All() {
+		switch {
+		case s.Name == "sqlite" || s.Name == "redis":
+			runOnStore(t, s, scriptFiles(kinds...))
+		case s.Has(stores.Quorum):
+			runOnStore(t, s, scriptFiles(common...))
+		default:
+			runOnStore(t, s, scriptParams("testdata/stores"))
+		}
 	}
-	for name, newURL := range handoffStores {
-		params := scriptParams("")
-		params.Files = []string{"testdata/stores/readwrite.txt", "testdata/stores/semaphore.txt", also, elect, latch}
-		runOnStore(t, name, newURL, params)
-	}
-	params := scriptParams("")
-	params.Files = []string{also, elect, latch}
-	runOnStore(t, "redlock", majorityURL, params)
 	if testutil.Soak {
-		runOnStore(t, "cluster", clusterURL, params)
+		runOnStore(t, stores.RedisCluster, scriptFiles(common...))
 	}
+}
+
+func scriptFiles(files ...string) testscript.Params {
+	params := scriptParams("")
+	params.Files = files
+	return params
 }
 
 // majorityURL returns a quorum with one of three servers down, so that no result depends on
@@ -63,17 +47,19 @@ func majorityURL(tb testing.TB) string {
 	return "redlock://" + a.Addr() + "," + b.Addr() + "," + closedAddr(tb) + "?quarantine=off"
 }
 
-func clusterURL(tb testing.TB) string {
-	return "redis+cluster://" + strings.Join(redistest.StartCluster(tb, redistest.Spec{}).Addrs(), ",")
-}
-
-func runOnStore(t *testing.T, name string, newURL func(testing.TB) string, params testscript.Params) {
+// runOnStore runs each script on an empty store. The store's name is in $STORE, and is also
+// a condition.
+func runOnStore(t *testing.T, s stores.Store, params testscript.Params) {
+	newURL := s.URL
+	if s.Name == "redlock" {
+		newURL = majorityURL
+	}
 	setUp := params.Setup
 	params.Setup = func(e *testscript.Env) error {
-		e.Setenv("STORE", name)
+		e.Setenv("STORE", s.Name)
 		e.Setenv("HOLDFAST_STORE", newURL(e.T().(testing.TB)))
 		return setUp(e)
 	}
-	params.Condition = func(cond string) (bool, error) { return cond == name, nil }
-	t.Run(name, func(t *testing.T) { testscript.Run(t, params) })
+	params.Condition = func(cond string) (bool, error) { return cond == s.Name, nil }
+	t.Run(s.Name, func(t *testing.T) { testscript.Run(t, params) })
 }

@@ -9,27 +9,19 @@ import (
 	"testing"
 
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/internal/testutil/etcdtest"
-	"github.com/holdfast-go/holdfast/internal/testutil/mysqltest"
-	"github.com/holdfast-go/holdfast/internal/testutil/pgtest"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
-	"github.com/holdfast-go/holdfast/internal/testutil/zktest"
-	_ "github.com/holdfast-go/holdfast/store/etcdstore"
-	_ "github.com/holdfast-go/holdfast/store/mysqlstore"
-	_ "github.com/holdfast-go/holdfast/store/postgresstore"
-	_ "github.com/holdfast-go/holdfast/store/zkstore"
+	"github.com/holdfast-go/holdfast/internal/testutil/stores"
+	_ "github.com/holdfast-go/holdfast/internal/testutil/stores/register"
 )
 
 // The stores take turns, because their load would disturb the cases that measure time.
 func TestB039NamesInAnyOrderOnServers(t *testing.T) {
-	for name, newURL := range map[string]func(testing.TB) string{
-		"postgres":  func(tb testing.TB) string { return pgtest.Start(tb, pgtest.Options{}).DatabaseURL(tb) },
-		"mysql":     func(tb testing.TB) string { return mysqltest.Start(tb, mysqltest.Options{}).URL(tb) },
-		"zookeeper": func(tb testing.TB) string { return zktest.Start(tb, zktest.Options{}).URL(tb) },
-		"etcd":      func(tb testing.TB) string { return etcdtest.Start(tb, etcdtest.Options{}).URL(tb) },
-	} {
-		t.Run(name, func(t *testing.T) {
-			e, url := &env{TB: t}, newURL(t)
+	for _, s := range stores.All() {
+		if s.Name == "sqlite" || s.Name == "redis" || s.Has(stores.Quorum) {
+			continue // TestB039NamesInAnyOrder has them
+		}
+		t.Run(s.Name, func(t *testing.T) {
+			e, url := &env{TB: t}, s.Start(t).URL
 			lockInAnyOrder(t, func() *holdfast.Client { return e.openURL(url) })
 		})
 	}

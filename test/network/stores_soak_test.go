@@ -9,17 +9,9 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/internal/testutil/etcdtest"
-	"github.com/holdfast-go/holdfast/internal/testutil/mysqltest"
-	"github.com/holdfast-go/holdfast/internal/testutil/pgtest"
-	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
-	"github.com/holdfast-go/holdfast/internal/testutil/zktest"
-	_ "github.com/holdfast-go/holdfast/store/etcdstore"
-	_ "github.com/holdfast-go/holdfast/store/mysqlstore"
-	_ "github.com/holdfast-go/holdfast/store/postgresstore"
-	_ "github.com/holdfast-go/holdfast/store/redisstore"
-	_ "github.com/holdfast-go/holdfast/store/zkstore"
+	"github.com/holdfast-go/holdfast/internal/testutil/stores"
+	_ "github.com/holdfast-go/holdfast/internal/testutil/stores/register"
 )
 
 // A deployment is a store that clients reach directly or through links.
@@ -28,14 +20,20 @@ type deployment struct {
 	links          []*servertest.Link
 }
 
-func deploy(t *testing.T, url string, addrs ...string) *deployment {
-	d := &deployment{direct: url, linked: url}
-	var pairs []string
-	for _, addr := range addrs {
-		link := servertest.NewLink(t, addr)
-		d.links, pairs = append(d.links, link), append(pairs, addr, link.Addr())
+func deploy(t *testing.T, s stores.Store) *deployment {
+	started := s.Start(t)
+	d := &deployment{direct: started.URL}
+	if url, cut := strings.CutSuffix(d.direct, "?quarantine=off"); cut {
+		// The quarantine is on, as in production, so the servers need Init.
+		d.direct = url
+		servertest.Check(t, open(t, url, &holdfast.Options{NoPing: true}).Init(t.Context(), &holdfast.InitOptions{NewQuorum: true}))
 	}
-	d.linked = strings.NewReplacer(pairs...).Replace(url)
+	var pairs []string
+	for _, server := range started.Servers {
+		link := servertest.NewLink(t, server.Addr())
+		d.links, pairs = append(d.links, link), append(pairs, server.Addr(), link.Addr())
+	}
+	d.linked = strings.NewReplacer(pairs...).Replace(d.direct)
 	return d
 }
 
@@ -46,35 +44,9 @@ func (d *deployment) eachLink(f func(*servertest.Link)) {
 }
 
 func eachStore(t *testing.T, f func(*testing.T, *deployment)) {
-	t.Run("redis", func(t *testing.T) {
-		s := redistest.Start(t, redistest.Spec{})
-		f(t, deploy(t, s.URL(), s.Addr()))
-	})
-	t.Run("redlock", func(t *testing.T) {
-		var addrs []string
-		for range 3 {
-			addrs = append(addrs, redistest.Start(t, redistest.Spec{}).Addr())
-		}
-		d := deploy(t, "redlock://"+strings.Join(addrs, ","), addrs...)
-		servertest.Check(t, open(t, d.direct, &holdfast.Options{NoPing: true}).Init(t.Context(), &holdfast.InitOptions{NewQuorum: true}))
-		f(t, d)
-	})
-	t.Run("postgres", func(t *testing.T) {
-		s := pgtest.Start(t, pgtest.Options{})
-		f(t, deploy(t, s.URL(t), s.Addr()))
-	})
-	t.Run("mysql", func(t *testing.T) {
-		s := mysqltest.Start(t, mysqltest.Options{})
-		f(t, deploy(t, s.URL(t), s.Addr()))
-	})
-	t.Run("zookeeper", func(t *testing.T) {
-		s := zktest.Start(t, zktest.Options{})
-		f(t, deploy(t, s.URL(t), s.Addr()))
-	})
-	t.Run("etcd", func(t *testing.T) {
-		s := etcdtest.Start(t, etcdtest.Options{})
-		f(t, deploy(t, s.URL(t), s.Addr()))
-	})
+	for _, s := range stores.Without(stores.Embedded) {
+		t.Run(s.Name, func(t *testing.T) { f(t, deploy(t, s)) })
+	}
 }
 
 func open(t *testing.T, url string, o *holdfast.Options) *holdfast.Client {

@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
+	"github.com/holdfast-go/holdfast/internal/testutil/stores"
 )
 
 // waiterEnv makes the test binary run as a waiter. Its value is "STORE NUMBER URL".
@@ -26,7 +27,8 @@ const waiterEnv = "HOLDFAST_STALL_WAITER"
 func TestMain(m *testing.M) {
 	if args := strings.SplitN(os.Getenv(waiterEnv), " ", 3); len(args) == 3 {
 		number, _ := strconv.Atoi(args[1])
-		s := stores[slices.IndexFunc(stores, func(s store) bool { return s.name == args[0] })]
+		list := boundedStores()
+		s := list[slices.IndexFunc(list, func(s store) bool { return s.Name == args[0] })]
 		fmt.Println(runWaiter(s, number, args[2]))
 		os.Exit(1)
 	}
@@ -55,8 +57,8 @@ func runWaiter(s store, number int, url string) error {
 // A free lock reaches a live waiter within the store's bound, counted from the release, which
 // follows the last failure.
 func TestFailedWaiters(t *testing.T) {
-	for _, s := range stores {
-		t.Run(s.name, func(t *testing.T) {
+	for _, s := range boundedStores() {
+		t.Run(s.Name, func(t *testing.T) {
 			t.Run("frozen", func(t *testing.T) { run(t, s, freeze) })
 			t.Run("killed", func(t *testing.T) { run(t, s, kill) })
 		})
@@ -89,7 +91,7 @@ func kill(_ *testing.T, _ string, waiters []*servertest.Process) {
 }
 
 func run(t *testing.T, s store, fail func(*testing.T, string, []*servertest.Process)) {
-	url, rows := s.start(t), rowsOf(s)
+	url, rows := s.Start(t).URL, rowsOf(s)
 	holder, live := open(t, url), open(t, url)
 	var wg sync.WaitGroup
 	defer wg.Wait()
@@ -104,7 +106,7 @@ func run(t *testing.T, s store, fail func(*testing.T, string, []*servertest.Proc
 	}
 	var waiters []*servertest.Process
 	awaitTickets := func(r row, n int) {
-		if s.polls && !r.failing.isFair() {
+		if s.Has(stores.Polling) && !r.failing.isFair() {
 			return
 		}
 		testutil.Eventually(t, fmt.Sprintf("%s has %d tickets", r.name(), n), func() bool {
@@ -184,7 +186,7 @@ func run(t *testing.T, s store, fail func(*testing.T, string, []*servertest.Proc
 func startWaiter(t *testing.T, s store, number int, url string) *servertest.Process {
 	program, err := os.Executable()
 	servertest.Check(t, err)
-	env := []string{fmt.Sprintf("%s=%s %d %s", waiterEnv, s.name, number, url), "GOMAXPROCS=1"}
+	env := []string{fmt.Sprintf("%s=%s %d %s", waiterEnv, s.Name, number, url), "GOMAXPROCS=1"}
 	return servertest.Start(t, &servertest.Process{Path: program, Dir: t.TempDir(), Env: env})
 }
 

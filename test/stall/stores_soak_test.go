@@ -10,53 +10,39 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/internal/testutil/etcdtest"
-	"github.com/holdfast-go/holdfast/internal/testutil/mysqltest"
-	"github.com/holdfast-go/holdfast/internal/testutil/pgtest"
-	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
-	_ "github.com/holdfast-go/holdfast/store/etcdstore"
-	_ "github.com/holdfast-go/holdfast/store/mysqlstore"
-	_ "github.com/holdfast-go/holdfast/store/postgresstore"
-	_ "github.com/holdfast-go/holdfast/store/redisstore"
-	_ "github.com/holdfast-go/holdfast/store/sqlitestore"
+	"github.com/holdfast-go/holdfast/internal/testutil/stores"
+	_ "github.com/holdfast-go/holdfast/internal/testutil/stores/register"
 )
 
 type store struct {
-	name  string
-	bound time.Duration
-	start func(*testing.T) (url string)
+	stores.Store
+	bound     time.Duration // the longest delay in docs/reference/guarantees.md
+	mutexOnly bool          // it has no read-write locks and no semaphores
+}
 
-	mutexOnly bool // it has no read-write locks and no semaphores
-	polls     bool // its clients poll, and only fair calls take tickets
+// boundedStores returns the stores that have a queue, and limit the delay to a fixed time.
+func boundedStores() (list []store) {
+	const bound = 6 * time.Second
+	for _, s := range stores.Without(stores.Quorum) {
+		switch s.Name {
+		case "zookeeper": // A failed waiter keeps its place until its session ends.
+		case "sqlite":
+			list = append(list, store{Store: s, bound: 8 * time.Second})
+		default:
+			list = append(list, store{Store: s, bound: bound})
+		}
+	}
+	return append(list, store{Store: stores.Named("redis").Variant("redis-string", "layout=string"), bound: bound, mutexOnly: true})
 }
 
 // waitersPerProcess is more than one where a hundred clients would overload a small machine.
 func (s store) waitersPerProcess() int {
-	if s.polls {
+	if s.Has(stores.Polling) {
 		return 10
 	}
 	return 1
 }
-
-var stores = []store{
-	{name: "sqlite", bound: 8 * time.Second, start: func(t *testing.T) string { return "sqlite:" + t.TempDir() }},
-	{name: "redis-hash", bound: 6 * time.Second, start: startRedis},
-	{name: "redis-string", bound: 6 * time.Second, mutexOnly: true, start: func(t *testing.T) string {
-		return startRedis(t) + "?layout=string"
-	}},
-	{name: "etcd", bound: 6 * time.Second, start: func(t *testing.T) string {
-		return etcdtest.Start(t, etcdtest.Options{}).URL(t)
-	}},
-	{name: "postgres", bound: 6 * time.Second, polls: true, start: func(t *testing.T) string {
-		return pgtest.Start(t, pgtest.Options{}).URL(t)
-	}},
-	{name: "mysql", bound: 6 * time.Second, polls: true, start: func(t *testing.T) string {
-		return mysqltest.Start(t, mysqltest.Options{}).URL(t)
-	}},
-}
-
-func startRedis(t *testing.T) string { return redistest.Start(t, redistest.Spec{}).URL() }
 
 func open(t *testing.T, url string) *holdfast.Client {
 	c, err := holdfast.Open(t.Context(), url, nil)
