@@ -45,12 +45,8 @@ func TestChaos(t *testing.T) {
 }
 
 func selectedStores(t *testing.T) []store {
-	var names []string
-	for _, s := range stores {
-		names = append(names, s.name)
-	}
-	names = selected(t, "STORE", names)
-	return slices.DeleteFunc(slices.Clone(stores), func(s store) bool { return !slices.Contains(names, s.name) })
+	names := selected(t, "STORE", storeNames())
+	return slices.DeleteFunc(slices.Clone(faultedStores), func(s store) bool { return !slices.Contains(names, s.name) })
 }
 
 // selected returns the names in an environment variable, or all if it is empty.

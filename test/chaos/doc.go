@@ -6,6 +6,6 @@
 // SEED and DURATION select a run in which faults overlap, as [schedule] plans them.
 // docs/reference/guarantees.md describes the faults and the columns.
 //
-// To add a store, give it an entry in stores. To add a kind of lock, give it a name
-// in the client's loop and in newSeededRun, a rule in [check], and a bug in buggyStore.
+// To add a store, give it an entry in faultedStores. To add a kind of lock, give it a
+// name in the client's loop and in newSeededRun, a rule in [check], and a bug in buggyStore.
 package chaos

@@ -20,13 +20,9 @@ import (
 	"github.com/holdfast-go/holdfast/internal/testutil/pgtest"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
+	"github.com/holdfast-go/holdfast/internal/testutil/stores"
+	_ "github.com/holdfast-go/holdfast/internal/testutil/stores/register"
 	"github.com/holdfast-go/holdfast/internal/testutil/zktest"
-	_ "github.com/holdfast-go/holdfast/store/etcdstore"
-	_ "github.com/holdfast-go/holdfast/store/mysqlstore"
-	_ "github.com/holdfast-go/holdfast/store/postgresstore"
-	_ "github.com/holdfast-go/holdfast/store/redisstore"
-	_ "github.com/holdfast-go/holdfast/store/sqlitestore"
-	_ "github.com/holdfast-go/holdfast/store/zkstore"
 )
 
 // A store is a kind of deployment with the faults that apply to it.
@@ -36,7 +32,7 @@ type store struct {
 	faults []fault
 }
 
-var stores = []store{
+var faultedStores = []store{
 	{"sqlite", startSQLite, []fault{killHolder, pauseHolder, pauseWaiters, pauseQueue}},
 	{"redis", startRedis, networked(restartEmpty.allowing(exceptions{overlaps: true}), pauseWaiters)},
 	{"sentinel", startSentinel, []fault{failover, splitBrain}},
@@ -45,6 +41,15 @@ var stores = []store{
 	{"mysql", startMySQL, networked(failover, splitBrain)},
 	{"zookeeper", startZooKeeper, networked(killLeader, isolateLeader, isolateFollower)},
 	{"etcd", startEtcd, networked(killLeader, isolateLeader, isolateFollower)},
+}
+
+func TestEveryStoreHasFaults(t *testing.T) { stores.CheckCovered(t, storeNames(), nil) }
+
+func storeNames() (names []string) {
+	for _, s := range faultedStores {
+		names = append(names, s.name)
+	}
+	return names
 }
 
 // networked returns the faults of every store that has servers, and more.

@@ -3,6 +3,7 @@
 package compat
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -11,13 +12,9 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
-	_ "github.com/holdfast-go/holdfast/store/etcdstore"
+	"github.com/holdfast-go/holdfast/internal/testutil/stores"
+	_ "github.com/holdfast-go/holdfast/internal/testutil/stores/register"
 	_ "github.com/holdfast-go/holdfast/store/memstore"
-	_ "github.com/holdfast-go/holdfast/store/mysqlstore"
-	_ "github.com/holdfast-go/holdfast/store/postgresstore"
-	_ "github.com/holdfast-go/holdfast/store/redisstore"
-	_ "github.com/holdfast-go/holdfast/store/sqlitestore"
-	_ "github.com/holdfast-go/holdfast/store/zkstore"
 )
 
 // A storeKind is a store configuration with a stored format of its own.
@@ -71,6 +68,15 @@ var (
 		etcdKind,
 	}
 )
+
+func TestEveryStoreHasAFormat(t *testing.T) {
+	storeOf := map[string]string{hashKind.name: "redis", quorumKind.name: "redlock"}
+	var names []string
+	for _, k := range storeKinds {
+		names = append(names, cmp.Or(storeOf[k.name], k.name))
+	}
+	stores.CheckCovered(t, names, nil)
+}
 
 // kindsOf returns the stores that v has.
 func kindsOf(v version) []storeKind {

@@ -3,6 +3,8 @@
 package connect
 
 import (
+	"maps"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -12,11 +14,22 @@ import (
 	"github.com/holdfast-go/holdfast/internal/testutil/etcdtest"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
+	"github.com/holdfast-go/holdfast/internal/testutil/stores"
 	"github.com/holdfast-go/holdfast/internal/testutil/zktest"
 )
 
 func init() {
 	plainStores["zookeeper"] = func(tb testing.TB) string { return zktest.Shared(tb).URL(tb) }
+}
+
+func TestEveryStoreIsCovered(t *testing.T) {
+	const ownTests = "it chooses among hosts in its own way, which its package tests"
+	stores.CheckCovered(t, slices.Collect(maps.Keys(plainStores)), map[string]string{
+		"sqlite":   "it has no server",
+		"redlock":  "it connects to each server as the Redis store does",
+		"postgres": ownTests,
+		"mysql":    ownTests,
+	})
 }
 
 var tlsStores = map[string]starter{
