@@ -3,8 +3,6 @@
 package etcdstore
 
 import (
-	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -14,46 +12,26 @@ import (
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/etcdtest"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
+	"github.com/holdfast-go/holdfast/store/internal/storetest"
 )
 
 func TestManyFairCalls(t *testing.T) {
-	calls := int64(1000)
+	calls := 1000
 	if testutil.Race { // each call reads the whole queue, which is slow under the detector
 		calls = 250
 	}
 	f := newFixture(t).withRealTickets()
 	c := must(holdfast.New(f.s, nil))(t)
 	defer c.Close(t.Context())
-	tickets := func() int64 {
+	storetest.ManyFairCalls(t, c, calls, func() int {
 		time.Sleep(200 * time.Millisecond) // each count scans the queue, which slows the calls
-		return must(f.raw.Get(t.Context(), f.s.prefix, clientv3.WithPrefix(), clientv3.WithCountOnly()))(t).Count
-	}
-	m := c.Mutex("a", &holdfast.MutexOptions{Fair: true, Wait: time.Minute})
-	first, err := m.Lock(t.Context())
-	check(t, err)
-	var latest atomic.Int64
-	var wg sync.WaitGroup
-	for range calls {
-		wg.Go(func() {
-			l, err := m.Lock(t.Context())
-			if err == nil {
-				// Tokens are assigned on arrival.
-				if previous := latest.Swap(l.Token()); previous >= l.Token() {
-					t.Errorf("token %d was granted after %d", l.Token(), previous)
-				}
-				err = l.Unlock()
-			}
-			if err != nil {
-				t.Error(err)
-			}
-		})
-	}
-	testutil.Eventually(t, "all calls have tickets", func() bool { return tickets() == calls+1 })
-	check(t, first.Unlock())
-	wg.Wait()
-	if n := tickets(); n > 0 {
-		t.Errorf("%d tickets were left behind", n)
-	}
+		return f.countKeysOnly()
+	})
+}
+
+// countKeysOnly is like keys, but does not fetch them.
+func (f *fixture) countKeysOnly() int {
+	return int(must(f.raw.Get(f.t.Context(), f.s.prefix, clientv3.WithPrefix(), clientv3.WithCountOnly()))(f.t).Count)
 }
 
 func TestDeadWaitersExpireTogether(t *testing.T) {

@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/etcdtest"
+	"github.com/holdfast-go/holdfast/store/internal/storetest"
 )
 
 func TestManyWaitingReaders(t *testing.T) {
@@ -21,40 +22,33 @@ func TestManyWaitingReaders(t *testing.T) {
 	f := newFixture(t).withRealTickets()
 	c := must(holdfast.New(f.s, nil))(t)
 	defer c.Close(t.Context())
-	rw := c.RWMutex("a", &holdfast.RWMutexOptions{Wait: time.Minute})
 	writer := acquire(t, f.other, as(driver.Write))
-	var wg, granted sync.WaitGroup
-	granted.Add(readers)
 	start := time.Now()
-	for range readers {
-		wg.Go(func() {
-			l, err := rw.RLock(t.Context())
-			granted.Done()
-			if granted.Wait(); err == nil {
-				err = l.Unlock()
-			}
-			if err != nil {
-				t.Error(err)
-			}
-		})
-	}
+	granted := storetest.StartReaders(t, c, "a", readers)
 	testutil.Eventually(t, "all readers have tickets", func() bool {
 		time.Sleep(100 * time.Millisecond)
 		return f.keys() == readers+1
 	})
 	queued := time.Since(start)
 	time.Sleep(time.Second)
-	requests := func() int { return f.count("Txn") + f.count("Range") + f.count("LeaseTimeToLive") }
-	before := requests()
+	before := f.requests()
 	time.Sleep(pollInterval)
-	idle := requests() - before
+	idle := f.requests() - before
 	if idle > readers/20 {
 		t.Errorf("the waiting readers sent %d requests in %v", idle, pollInterval)
 	}
 	start = time.Now()
 	release(t, f.other, writer)
-	granted.Wait()
+	leases := granted()
 	woken := time.Since(start)
+	var wg sync.WaitGroup
+	for _, l := range leases {
+		wg.Go(func() {
+			if err := l.Unlock(); err != nil {
+				t.Error(err)
+			}
+		})
+	}
 	wg.Wait()
 	t.Logf("queued in %v, %d requests per poll, granted in %v, released in %v", queued, idle, woken, time.Since(start)-woken)
 	wantEqual(t, "keys", f.keys(), 0)

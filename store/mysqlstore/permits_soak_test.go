@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore/backendtest"
+	"github.com/holdfast-go/holdfast/store/internal/storetest"
 )
 
 func TestManyHoldersOfPermits(t *testing.T) {
@@ -22,4 +23,4 @@ func TestExpiringPermits(t *testing.T) {
 	backendtest.ExpiringPermits(t, placeAt(t, url), stores...)
 }
 
-func TestManyWaitersForPermits(t *testing.T) { backendtest.ManyWaiters(t, clientPerLevel(t)...) }
+func TestManyWaitersForPermits(t *testing.T) { storetest.ManyPermitWaiters(t, clientPerLevel(t)...) }

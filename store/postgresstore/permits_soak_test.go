@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore/backendtest"
+	"github.com/holdfast-go/holdfast/store/internal/storetest"
 )
 
 func TestManyHoldersOfPermits(t *testing.T) {
@@ -22,5 +23,5 @@ func TestExpiringPermits(t *testing.T) {
 
 func TestManyWaitersForPermits(t *testing.T) {
 	p := shared(t)
-	backendtest.ManyWaiters(t, p.client(), p.client(), p.client(), p.client())
+	storetest.ManyPermitWaiters(t, p.client(), p.client(), p.client(), p.client())
 }

@@ -3,48 +3,19 @@
 package zkstore
 
 import (
-	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/store/internal/storetest"
 )
 
 func TestManyFairCalls(t *testing.T) {
-	const calls = 1000
 	p := newPlace(t)
 	c, err := holdfast.Open(t.Context(), p.url, nil)
 	check(t, err)
 	defer c.Close(t.Context())
-	tickets := func() int { return len(p.children("a")) / 2 }
-	m := c.Mutex("a", &holdfast.MutexOptions{Fair: true, Wait: time.Minute})
-	first, err := m.Lock(t.Context())
-	check(t, err)
-	var latest atomic.Int64
-	var wg sync.WaitGroup
-	for range calls {
-		wg.Go(func() {
-			l, err := m.Lock(t.Context())
-			if err == nil {
-				// Tokens are assigned on arrival.
-				if previous := latest.Swap(l.Token()); previous >= l.Token() {
-					t.Errorf("token %d was granted after %d", l.Token(), previous)
-				}
-				err = l.Unlock()
-			}
-			if err != nil {
-				t.Error(err)
-			}
-		})
-	}
-	testutil.Eventually(t, "all calls have tickets", func() bool { return tickets() == calls+1 })
-	check(t, first.Unlock())
-	wg.Wait()
-	if n := tickets(); n > 0 {
-		t.Errorf("%d tickets were left behind", n)
-	}
+	storetest.ManyFairCalls(t, c, 1000, func() int { return len(p.children("a")) / 2 })
 }
 
 func TestManyReaders(t *testing.T) {
@@ -53,19 +24,10 @@ func TestManyReaders(t *testing.T) {
 	c, other := openClient(t, p.url), openClient(t, p.url)
 	writer, err := other.RWMutex("a", nil).Lock(t.Context())
 	check(t, err)
-	rw, leases := c.RWMutex("a", &holdfast.RWMutexOptions{Wait: testutil.Timeout}), make([]*holdfast.Lease, readers)
-	var wg sync.WaitGroup
-	for i := range leases {
-		wg.Go(func() {
-			var err error
-			if leases[i], err = rw.RLock(t.Context()); err != nil {
-				t.Error(err)
-			}
-		})
-	}
+	granted := storetest.StartReaders(t, c.Client, "a", readers)
 	p.awaitChildren("a", 2*(readers+1))
 	check(t, writer.Downgrade(t.Context()))
-	wg.Wait()
+	leases := granted()
 	if hs, err := c.HoldersOf(t.Context(), "a"); len(hs) != readers+1 {
 		t.Fatalf("HoldersOf returned %d holders, %v", len(hs), err)
 	}

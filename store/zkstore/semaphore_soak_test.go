@@ -3,14 +3,13 @@
 package zkstore
 
 import (
-	"sync"
 	"testing"
 	"time"
 
-	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/zktest"
+	"github.com/holdfast-go/holdfast/store/internal/storetest"
 )
 
 // In one session, these permits would leave a log entry that the server cannot read.
@@ -29,28 +28,10 @@ func TestServerRestartsAfterLargestSemaphore(t *testing.T) {
 }
 
 func TestManyPermitHolders(t *testing.T) {
-	const rounds = 200
-	var stores []*Store
-	for _, holders := range []int{100, 1000} {
-		s := openStore(t, newPlace(t).url)
-		for range holders {
-			grant(t, s, permitRequest(1, 2000))
-		}
-		stores = append(stores, s)
+	fill := func(holders int) storetest.Semaphore {
+		return storetest.Fill(t, openStore(t, newPlace(t).url), holders, func() driver.Request { return permitRequest(1, 2000) })
 	}
-	least := []time.Duration{time.Hour, time.Hour}
-	for range rounds {
-		for i, s := range stores {
-			begin := time.Now()
-			h := grant(t, s, permitRequest(1, 2000))
-			check(t, renew(s, h))
-			release(t, s, h)
-			least[i] = min(least[i], time.Since(begin))
-		}
-	}
-	if t.Logf("a cycle takes %v among 100 holders and %v among 1,000", least[0], least[1]); least[1] > 2*least[0] {
-		t.Error("the cost depends on the number of holders")
-	}
+	storetest.ManyPermitHolders(t, 200, 2, fill(100), fill(1000))
 }
 
 func countWaiting(stores []*Store) (n int) {
@@ -70,31 +51,15 @@ func TestManyPermitWaiters(t *testing.T) {
 			p := newPlace(t)
 			link, url := p.link()
 			var stores []*Store
-			var sems []*holdfast.Semaphore
+			q := storetest.PermitQueue{Name: "k", Limit: limit, Waiters: waiters, Wait: time.Minute}
 			for range 10 {
 				c := openClient(t, url)
-				stores, sems = append(stores, c.store), append(sems, c.Semaphore("k", limit, &holdfast.SemaphoreOptions{Wait: time.Minute}))
+				stores, q.Clients = append(stores, c.store), append(q.Clients, c.Client)
 			}
-			first, err := sems[0].Acquire(t.Context(), limit)
-			check(t, err)
-			var wg sync.WaitGroup
-			for i := range waiters {
-				wg.Go(func() {
-					l, err := sems[i%len(sems)].Acquire(t.Context(), 1)
-					if err == nil {
-						err = l.Unlock()
-					}
-					if err != nil {
-						t.Error(err)
-					}
-				})
-			}
+			serve := q.Start(t, nil)
 			testutil.Eventually(t, "all calls wait", func() bool { return countWaiting(stores) == waiters })
 			link.ClearHistory()
-			begin := time.Now()
-			check(t, first.Unlock())
-			wg.Wait()
-			t.Logf("with a limit of %d, %d waiters took %v", limit, waiters, time.Since(begin))
+			t.Logf("with a limit of %d, %d waiters took %v", limit, waiters, serve())
 			if n := p.countLists(link, ticketsNode); n > waiters/2 {
 				t.Errorf("they read the queue %d times", n)
 			}

@@ -11,72 +11,24 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/internal/storetest"
 )
 
-// ManyHolders checks that a semaphore's requests take about as long among many holders as
-// among few. It alternates between the semaphores, so that a busy machine slows them alike.
+// ManyHolders runs [storetest.ManyPermitHolders] on semaphores with one free permit, up to the
+// largest. It fills them through the backend, which is faster than the store.
 func ManyHolders(t *testing.T, p Place) {
-	const rounds = 300
-	sizes := []int{100, 1000, driver.MaxCapacity - 1}
-	for _, n := range sizes {
+	var semaphores []storetest.Semaphore
+	for _, n := range []int{100, 1000, driver.MaxCapacity - 1} {
+		name := fmt.Sprint(n)
 		for held := 0; held < n; held += 100 {
-			check(t, p.Backend.GrantPermits(t.Context(), "c", PermitOps(fmt.Sprint(n), int64(n*100+held), min(100, n-held), n+1)))
+			check(t, p.Backend.GrantPermits(t.Context(), "c", PermitOps(name, int64(n*100+held), min(100, n-held), n+1)))
 		}
-		WantCount(t, p.Backend, fmt.Sprint(n), n)
+		WantCount(t, p.Backend, name, n)
+		request := func() driver.Request { return PermitRequest(name, 1, n+1) }
+		semaphores = append(semaphores, storetest.Semaphore{Store: p.Store, Holders: n, Request: request})
 	}
-	s, times := sharingTest{t, p}, make(map[string][]time.Duration)
-	for range rounds {
-		for _, n := range sizes {
-			measure := func(request string, f func()) {
-				start, key := time.Now(), fmt.Sprint(request, n)
-				f()
-				times[key] = append(times[key], time.Since(start))
-			}
-			var h driver.Hold
-			measure("acquire", func() { h = Take(t, p.Store, fmt.Sprint(n), 1, n+1) })
-			measure("refusal", func() { s.busy(PermitRequest(h.Name, 1, n+1)) })
-			measure("renewal", func() { check(t, s.renew(h)) })
-			measure("release", func() { s.release(h) })
-		}
-	}
-	for _, request := range []string{"acquire", "refusal", "renewal", "release"} {
-		var medians []time.Duration
-		for _, n := range sizes {
-			medians = append(medians, slices.Sorted(slices.Values(times[fmt.Sprint(request, n)]))[rounds/2])
-		}
-		if t.Logf("%s among %v holders: %v", request, sizes, medians); slices.Max(medians) > 2*medians[0] {
-			t.Errorf("the time of each %s grows with the number of holders", request)
-		}
-	}
-}
-
-// ManyWaiters checks that the time to serve a semaphore's queue grows about linearly.
-func ManyWaiters(t *testing.T, clients ...*holdfast.Client) {
-	const limit = 4
-	perWaiter := func(n int) time.Duration {
-		name := fmt.Sprint("queue of ", n)
-		all, err := clients[0].Semaphore(name, limit, nil).Acquire(t.Context(), limit)
-		check(t, err)
-		var wg sync.WaitGroup
-		for i := range n {
-			wg.Go(func() {
-				if err := clients[i%len(clients)].Semaphore(name, limit, nil).Do(t.Context(), 1, func(context.Context, *holdfast.Lease) error { return nil }); err != nil {
-					t.Error(err)
-				}
-			})
-		}
-		time.Sleep(3 * time.Second) // for the tickets
-		start := time.Now()
-		check(t, all.Unlock())
-		wg.Wait()
-		t.Logf("%d waiters were served in %v", n, time.Since(start))
-		return time.Since(start) / time.Duration(n)
-	}
-	if few, many := perWaiter(100), perWaiter(1000); many > 4*few {
-		t.Errorf("a turn takes %v among 100 waiters, but %v among 1000", few, many)
-	}
+	storetest.ManyPermitHolders(t, 300, 2, semaphores...)
 }
 
 // ExpiringPermits lets renewals, releases and repeated requests race with expiry in four
