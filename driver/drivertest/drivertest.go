@@ -150,11 +150,19 @@ func (h Harness) run(t *testing.T, p promise, r rule) {
 		}
 		r.check(e)
 	}
-	if h.Virtual {
-		synctest.Test(t, check)
+	if !h.Virtual {
+		check(t)
 		return
 	}
-	check(t)
+	var inBubble *testing.T
+	synctest.Test(t, func(t *testing.T) {
+		inBubble = t
+		check(t)
+	})
+	// synctest.Test passes on a failure, but not a skip. The reason is already in the log.
+	if inBubble.Skipped() {
+		t.SkipNow()
+	}
 }
 
 // newEnv creates the backend and the first client of a case.
