@@ -365,10 +365,11 @@ func TestHeldTimeOfMulti(t *testing.T) {
 		y := e.must(b.Mutex("y", nil).Lock(e.Context()))
 		time.AfterFunc(2*time.Second, func() { y.Unlock() })
 		l, err := a.Multi([]string{"x", "y"}, &holdfast.MultiOptions{MaxHold: time.Hour}).Lock(e.Context())
-		e.must(l.Lease("x"), err).Unlock()
+		e.noErr(err)
+		e.noErr(l.Lease("x").Unlock())
 		if es := e.wantEvents(a, holdfast.Acquired, holdfast.Acquired, holdfast.Released); es[2].Held < 2*time.Second {
 			e.Errorf("Held = %v, want the time since the grant", es[2].Held)
 		}
-		l.Unlock()
+		e.noErr(l.Unlock())
 	})
 }
