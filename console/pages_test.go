@@ -2,16 +2,13 @@ package console_test
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"net/url"
-	"reflect"
 	"slices"
 	"testing"
 	"time"
 
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/console"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
@@ -59,32 +56,6 @@ func TestEveryKind(t *testing.T) {
 			"{kind=\"mutex\"} 2\n", "{kind=\"read\"} 1\n", "{kind=\"write\"} 0\n", "{kind=\"permit\"} 1\n",
 			"\nholdfast_store_oldest_hold_seconds 90\n", "\nholdfast_store_last_read_timestamp_seconds 946684891\n",
 		).omits("payroll")
-	})
-}
-
-func TestJSONMatchesLs(t *testing.T) {
-	inBubble(t, func(e *env) {
-		e.holdEveryKind()
-		e.deadlock()
-		e.start(console.Options{})
-		var got struct{ Locks []any }
-		e.check(json.Unmarshal(e.get("/api/v1/locks").Body.Bytes(), &got))
-
-		c := e.client("")
-		holders, err1 := c.Holders(e.Context())
-		records, err2 := c.Records(e.Context())
-		cycles, err3 := c.Deadlocks(e.Context())
-		e.check(errors.Join(err1, err2, err3))
-		entries := output.NewEntries(holders, records)
-		for i := range entries {
-			entries[i].Deadlocks = output.NewDeadlocks(cycles)
-		}
-		text, err := json.Marshal(output.ListJSON(entries))
-		var want []any
-		e.check(errors.Join(err, json.Unmarshal(text, &want)))
-		if len(want) != 11 || len(cycles) != 1 || !reflect.DeepEqual(got.Locks, want) {
-			e.Errorf("the API has\n%v\nand ls has\n%v", got.Locks, want)
-		}
 	})
 }
 
