@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/console/internal/snapshot"
+	"github.com/holdfast-go/holdfast/internal/lockjson"
 )
 
 // An Error is the body of a reply that has no data.
@@ -26,7 +27,7 @@ type freshness struct {
 }
 
 func newFreshness(readAt time.Time, err error) freshness {
-	f := freshness{ReadAt: utc(readAt)}
+	f := freshness{ReadAt: lockjson.Time(readAt)}
 	if err != nil {
 		f.Stale, f.Error = true, err.Error()
 	}
@@ -69,29 +70,22 @@ func WriteLocks(w io.Writer, s *snapshot.Snapshot, page []*snapshot.Lock, total 
 // Lock is the reply of /api/v1/lock.
 type Lock struct {
 	freshness
-	Name      string     `json:"name"`
-	Failures  []string   `json:"failures"`
-	Locks     []entry    `json:"locks"`
-	Queue     []waiter   `json:"queue,omitzero"` // absent if it is unknown
-	Timeline  []span     `json:"timeline"`
-	Deadlocks []deadlock `json:"deadlocks"`
-}
-
-type waiter struct {
-	Kind    string  `json:"kind"`
-	Client  process `json:"client"`
-	Foreign bool    `json:"foreign,omitempty"`
-	Permits int     `json:"permits,omitempty"`
+	Name      string            `json:"name"`
+	Failures  []string          `json:"failures"`
+	Locks     []any             `json:"locks"`
+	Queue     []lockjson.Waiter `json:"queue,omitzero"` // absent if it is unknown
+	Timeline  []span            `json:"timeline"`
+	Deadlocks []deadlock        `json:"deadlocks"`
 }
 
 type span struct {
-	Kind        string    `json:"kind"`
-	Token       int64     `json:"token,omitempty"`
-	Holder      *process  `json:"holder"`
-	Fingerprint string    `json:"fingerprint"`
-	Start       time.Time `json:"start"`
-	LastSeen    time.Time `json:"last_seen"`
-	Ended       bool      `json:"ended"`
+	Kind        string           `json:"kind"`
+	Token       int64            `json:"token,omitempty"`
+	Holder      *lockjson.Client `json:"holder"`
+	Fingerprint string           `json:"fingerprint"`
+	Start       time.Time        `json:"start"`
+	LastSeen    time.Time        `json:"last_seen"`
+	Ended       bool             `json:"ended"`
 }
 
 // NewLock converts d.
@@ -100,17 +94,13 @@ func NewLock(d *snapshot.Detail) Lock {
 		freshness: newFreshness(d.ReadAt, d.Err), Name: d.Name, Failures: messages(d.QueueErr),
 		Locks: newEntries(d.Lock, indexDeadlocks(d.Deadlocks)), Timeline: []span{}, Deadlocks: newDeadlocks(d.Deadlocks),
 	}
-	if !d.NoQueue && d.QueueErr == nil {
-		reply.Queue = []waiter{}
-	}
-	for _, w := range d.Queue {
-		client := process{Host: w.Host, PID: w.PID, Program: w.Program, Label: w.Label, Owner: w.Owner, Since: utc(w.Since)}
-		reply.Queue = append(reply.Queue, waiter{Kind: w.Kind, Client: client, Foreign: w.Foreign, Permits: w.Permits})
+	if len(d.Queue) > 0 || !d.NoQueue && d.QueueErr == nil {
+		reply.Queue = lockjson.NewQueue(d.Queue)
 	}
 	for _, s := range d.Timeline.Spans {
 		reply.Timeline = append(reply.Timeline, span{
-			Kind: s.Holder.Kind, Token: s.Holder.Token, Holder: newProcess(s.Holder), Fingerprint: s.Holder.Fingerprint,
-			Start: utc(s.Start), LastSeen: utc(s.LastSeen), Ended: s.Ended,
+			Kind: s.Holder.Kind, Token: s.Holder.Token, Holder: lockjson.NewClient(s.Holder), Fingerprint: s.Holder.Fingerprint,
+			Start: lockjson.Time(s.Start), LastSeen: lockjson.Time(s.LastSeen), Ended: s.Ended,
 		})
 	}
 	return reply
@@ -124,7 +114,7 @@ type Findings struct {
 
 // NewFindings converts a successful check.
 func NewFindings(r snapshot.Result[[]holdfast.Finding]) Findings {
-	return Findings{ReadAt: utc(r.ReadAt), Findings: r.Value}
+	return Findings{ReadAt: lockjson.Time(r.ReadAt), Findings: r.Value}
 }
 
 func messages(errs ...error) []string {

@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"github.com/holdfast-go/holdfast/console/internal/snapshot"
+	"github.com/holdfast-go/holdfast/internal/lockjson"
 )
 
 // MetricsType is the content type of the result of Metrics.
@@ -41,7 +42,7 @@ func Metrics(s *snapshot.Snapshot) (text []byte) {
 		sample(`locks{kind="`+kind+`"}`, float64(s.Totals.ByKind[kind]))
 	}
 	gauge("waiters", "Clients that wait for a held lock, as far as the store knows them.", float64(s.Totals.Waiters))
-	gauge("oldest_hold_seconds", "Age of the oldest hold, apart from leaders and minimum holds.", seconds(s.OldestHold()))
+	gauge("oldest_hold_seconds", "Age of the oldest hold, apart from leaders and minimum holds.", *lockjson.Seconds(s.OldestHold()))
 	if s.DeadlocksErr == nil {
 		gauge("deadlocks", "Cycles of calls that wait for each other's locks.", float64(len(s.Deadlocks)))
 	}

@@ -66,28 +66,6 @@ func (l *Lock) Hold(fingerprint string, token int64) (holdfast.Holder, bool) {
 	return holdfast.Holder{}, false
 }
 
-// HoldState returns "held", "revoked" or "resting".
-func HoldState(h holdfast.Holder) string {
-	switch {
-	case h.Revoked:
-		return "revoked"
-	case h.Resting:
-		return "resting"
-	}
-	return "held"
-}
-
-// RecordState returns the state of a record that has no hold, such as "closed".
-func RecordState(r *holdfast.Record) string {
-	switch r.Kind {
-	case "election":
-		return "leading"
-	case "once":
-		return string(r.LastRun.Outcome)
-	}
-	return "closed"
-}
-
 // KindName returns the word that pages use for a kind.
 func KindName(kind string) string {
 	switch kind {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/console/internal/snapshot"
+	"github.com/holdfast-go/holdfast/internal/lockjson"
 )
 
 //go:embed templates assets
@@ -71,7 +72,7 @@ var templates = sync.OnceValue(func() map[string]*template.Template {
 
 		"text": Text, "number": number, "count": count, "duration": duration, "age": age, "left": left,
 		"clock": clock, "sentence": sentence, "unreachable": unreachable, "refused": refused,
-		"who": who, "kind": snapshot.KindName, "holdState": snapshot.HoldState, "recordState": snapshot.RecordState,
+		"who": who, "kind": snapshot.KindName, "holdState": lockjson.HoldState, "recordState": lockjson.RecordState,
 		"diagram": newDiagram, "bars": newBars, "inc": func(i int) int { return i + 1 },
 	}).ParseFS(files, "templates/layout.html", "templates/parts.html"))
 

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/lockjson"
 )
 
 // maxNamed is the number of a semaphore's holders that a message names.
@@ -19,7 +20,7 @@ type Blockers struct {
 	Reserved bool    // nobody holds the lock, but another client is next in the queue
 
 	// These fields are for a semaphore.
-	Usage  Usage
+	Usage  lockjson.Usage
 	Wanted int    // the permits that the run asks for
 	names  string // of the first holders
 }
@@ -31,7 +32,7 @@ func HeldBy(hs ...holdfast.Holder) Blockers {
 		b.Shared = len(hs)
 	}
 	if b.Kind == KindPermit {
-		b.Usage, b.names = UsageOf(hs), nameHolders(hs)
+		b.Usage, b.names = lockjson.UsageOf(hs), nameHolders(hs)
 	}
 	return b
 }
@@ -54,7 +55,7 @@ func nameHolders(hs []holdfast.Holder) string {
 
 // ReservedFor describes a free lock whose first waiter is w.
 func ReservedFor(w holdfast.Waiter) Blockers {
-	return Blockers{Holder: newWaiter(w).Client, Kind: w.Kind, Reserved: true}
+	return Blockers{Holder: newWaiter(w), Kind: w.Kind, Reserved: true}
 }
 
 // countsPermits reports whether b is described by the permits in use.
@@ -86,7 +87,7 @@ func (b Blockers) String() string {
 
 // permits describes a semaphore. If some permits are free, it says why they do not suffice.
 func (b Blockers) permits() string {
-	text := b.Usage.Phrase() + " by " + b.names
+	text := DescribeUsage(b.Usage) + " by " + b.names
 	switch free := b.Usage.Limit - b.Usage.InUse; {
 	case b.names == "":
 		return "too few free permits"

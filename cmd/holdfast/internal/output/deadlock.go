@@ -4,36 +4,10 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/lockjson"
 )
-
-// DeadlockMember is one holder in a deadlock in JSON.
-type DeadlockMember struct {
-	Host     string     `json:"host,omitempty"`
-	PID      int        `json:"pid,omitempty"`
-	Program  string     `json:"program,omitempty"`
-	Label    string     `json:"label,omitempty"`
-	Owner    string     `json:"owner"`
-	Holds    string     `json:"holds"`
-	WaitsFor string     `json:"waits_for"`
-	Kind     string     `json:"kind"`
-	Since    *time.Time `json:"since,omitempty"`
-
-	NestedPID int `json:"nested_pid,omitempty"` // the nested run that waits
-}
-
-// NewDeadlock converts d for JSON.
-func NewDeadlock(d holdfast.Deadlock) (members []DeadlockMember) {
-	for _, m := range d.Members {
-		members = append(members, DeadlockMember{
-			Host: m.Host, PID: m.PID, Program: m.Program, Label: m.Label, Owner: m.Owner,
-			Holds: m.Holds, WaitsFor: m.WaitsFor, Kind: m.Kind, Since: jsonTime(m.Since), NestedPID: m.NestedPID,
-		})
-	}
-	return members
-}
 
 // DescribeDeadlock returns one sentence that names all members of d.
 func DescribeDeadlock(d holdfast.Deadlock) string {
@@ -73,8 +47,8 @@ func (index Deadlocks) Of(hs []holdfast.Holder) (ds []*holdfast.Deadlock) {
 }
 
 // Annotate adds its deadlock to r, if it is in one.
-func (index Deadlocks) Annotate(r *Record) {
+func (index Deadlocks) Annotate(r *lockjson.Hold) {
 	if d := index[r.Fingerprint]; d != nil {
-		r.Deadlock = NewDeadlock(*d)
+		r.Deadlock = lockjson.NewDeadlock(*d)
 	}
 }

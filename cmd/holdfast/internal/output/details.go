@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/lockjson"
 )
 
 // Details formats an entry for "holdfast show".
@@ -46,18 +47,18 @@ func sharedDetails(hs []holdfast.Holder, store string, sanitize func(string) str
 	rows := [][]string{{strings.ToUpper(noun), "STATE", "HOST", "PID", "WHAT", "SINCE", "LEFT", "TOKEN", "OWNER"}}
 	for i, h := range hs {
 		rows = append(rows, []string{
-			strconv.Itoa(i + 1), holdState(h), quoteField(h.Host), formatInt(h.PID, 0), NewHolder(h).what(),
+			strconv.Itoa(i + 1), lockjson.HoldState(h), quoteField(h.Host), formatInt(h.PID, 0), NewHolder(h).what(),
 			formatSince(h.Since, now), FormatTimeLeft(h), formatToken(h), h.Fingerprint,
 		})
 	}
 	if sum.Kind == KindPermit {
-		usage = UsageOf(hs).Phrase()
+		usage = DescribeUsage(lockjson.UsageOf(hs))
 		insertPermits(rows, func(i int) int { return hs[i].Permits })
 	}
 	return formatFields(sanitize, [][2]string{
 		{"name", quoteField(sum.Name)},
 		{"key", describeKey(sum)},
-		{"state", holdState(sum)},
+		{"state", lockjson.HoldState(sum)},
 		{"kind", sum.Kind},
 		{"usage", usage},
 		{noun + "s", strconv.Itoa(len(hs))},

@@ -1,6 +1,10 @@
 package output
 
-import "time"
+import (
+	"time"
+
+	"github.com/holdfast-go/holdfast/internal/lockjson"
+)
 
 // Event is one line of --json on standard error. Fields that do not apply are
 // omitted.
@@ -24,22 +28,16 @@ type Event struct {
 
 	// These fields are for a semaphore.
 	Permits int `json:"permits,omitempty"` // of the run
-	Usage
+	lockjson.Usage
 	Holders      int  `json:"holders,omitempty"`
 	WaitersAhead bool `json:"waiters_ahead,omitempty"`
 
 	Due *time.Time `json:"due,omitempty"` // when the next run with --every may start
 
-	Stored // the last run or the latch of a name that is not held
+	lockjson.Stored // the last run or the latch of a name that is not held
 
-	Deadlock []DeadlockMember `json:"deadlock,omitempty"`
+	Deadlock []lockjson.DeadlockMember `json:"deadlock,omitempty"`
 
-	Queue   []Waiter `json:"queue,omitempty"`   // the waiters of a lock that show found reserved
-	Message string   `json:"message,omitempty"` // human-readable text
-}
-
-// Seconds converts d for a JSON field, with millisecond precision.
-func Seconds(d time.Duration) *float64 {
-	s := float64(d.Milliseconds()) / 1000
-	return &s
+	Queue   []lockjson.Waiter `json:"queue,omitempty"`   // the waiters of a lock that show found reserved
+	Message string            `json:"message,omitempty"` // human-readable text
 }

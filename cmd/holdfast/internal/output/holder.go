@@ -8,28 +8,21 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/lockjson"
 )
 
 // Holder describes the holder of a lock in messages and in JSON.
 type Holder struct {
-	Host     string     `json:"host,omitempty"`
-	PID      int        `json:"pid,omitempty"`
-	Program  string     `json:"program,omitempty"`
-	Label    string     `json:"label,omitempty"`
-	Owner    string     `json:"owner,omitempty"` // short form of the owner ID
-	Since    *time.Time `json:"since,omitempty"`
-	Resting  bool       `json:"resting,omitempty"`  // released, but --at-least has not passed
-	Detached bool       `json:"detached,omitempty"` // the other fields describe the client that detached the lock
-	noTTL    bool       // the hold never expires, as after a plain SET NX
+	lockjson.Client
+	noTTL bool // the hold never expires, as after a plain SET NX
 }
 
 // NewHolder converts hold for output.
 func NewHolder(hold holdfast.Holder) *Holder {
-	return &Holder{
-		Host: hold.Host, PID: hold.PID, Program: hold.Program, Label: hold.Label, Owner: hold.Owner,
-		Since: jsonTime(hold.Since), Resting: hold.Resting, Detached: hold.Detached, noTTL: hold.Until.IsZero() && !hold.Session,
-	}
+	return &Holder{*lockjson.NewClient(hold), hold.Until.IsZero() && !hold.Session}
 }
+
+func newWaiter(w holdfast.Waiter) *Holder { return &Holder{Client: *lockjson.NewWaiter(w).Client} }
 
 // Summary is like Identity, but includes the time of the acquire.
 func (h *Holder) Summary() string { return h.process() + h.sinceSuffix() + h.programSuffix() }
@@ -66,10 +59,10 @@ func (h *Holder) programSuffix() string {
 }
 
 func (h *Holder) sinceSuffix() string {
-	if h.Since == nil {
+	if h.Since.IsZero() {
 		return ""
 	}
-	return " since " + formatTime(time.DateTime, *h.Since, time.Now())
+	return " since " + formatTime(time.DateTime, h.Since, time.Now())
 }
 
 // formatToken returns a dash if the hold has no token, as with other libraries.

@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/lockjson"
 )
 
 // hostile has control characters in every field that a client can set.
@@ -19,7 +20,7 @@ var hostile = holdfast.Holder{
 // Text from the store cannot control the terminal or forge a message.
 func TestHostileHolder(t *testing.T) {
 	p, _ := newTestPrinter()
-	line, err := jsonLine(NewRecord(hostile))
+	line, err := jsonLine(lockjson.NewHold(hostile, time.Now()))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -45,7 +46,7 @@ func TestHostileHolder(t *testing.T) {
 			}
 		}
 	}
-	var decoded Record
+	var decoded lockjson.Hold
 	if err := json.Unmarshal([]byte(line), &decoded); err != nil || decoded.Name != hostile.Name || decoded.Holder.Label != hostile.Label {
 		t.Errorf("decoded record = %+v, %v; want the original name and label", decoded, err)
 	}
@@ -59,7 +60,7 @@ func TestUnknownHolder(t *testing.T) {
 	if got := table(listRows([]Entry{{Holds: []holdfast.Holder{h}}}, time.Now())[1:], 0); got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
-	line, err := jsonLine(NewRecord(h))
+	line, err := jsonLine(lockjson.NewHold(h, time.Now()))
 	want = `{"name":"k","kind":"mutex","state":"held","holder":{"owner":"12345678"},"fingerprint":"0123456789abcdef"}` + "\n"
 	if err != nil || line != want {
 		t.Errorf("got %s, %v, want %s", line, err, want)

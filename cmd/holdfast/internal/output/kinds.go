@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/lockjson"
 )
 
 // The kinds of a [holdfast.Record].
@@ -16,65 +17,6 @@ const (
 	KindOnce     = "once"
 	KindLatch    = "latch"
 )
-
-// Stored is the content of a [holdfast.Record] in JSON.
-type Stored struct {
-	Leader  *Leader    `json:"leader,omitempty"`
-	LastRun *storedRun `json:"last_run,omitempty"`
-	Count   int        `json:"count,omitempty"` // of a closed latch
-}
-
-type storedRun struct {
-	Outcome holdfast.Outcome `json:"outcome"`
-	Details string           `json:"details,omitempty"`
-	Started *time.Time       `json:"started"`
-	Took    *float64         `json:"took,omitempty"` // seconds
-	Period  *float64         `json:"period"`         // seconds
-	Due     *time.Time       `json:"due"`
-	Token   int64            `json:"token"`
-	Host    string           `json:"host,omitempty"`
-	PID     int              `json:"pid,omitempty"`
-}
-
-// NewStored converts r, which may be zero, for JSON.
-func NewStored(r holdfast.Record) Stored {
-	s := Stored{Leader: NewLeader(r.Leader), Count: r.Count}
-	if run := r.LastRun; r.Kind == KindOnce {
-		s.LastRun = &storedRun{
-			Outcome: run.Outcome, Details: run.Details, Started: jsonTime(run.Started), Period: Seconds(run.Period),
-			Due: jsonTime(run.Due), Token: run.Token, Host: run.Host, PID: run.PID,
-		}
-		if run.Took > 0 {
-			s.LastRun.Took = Seconds(run.Took)
-		}
-	}
-	return s
-}
-
-// Unheld is a record without a hold in JSON. Its kind is never that of a [Record].
-type Unheld struct {
-	Name  string `json:"name"`
-	Kind  string `json:"kind"`
-	State string `json:"state"`
-	Stored
-}
-
-// NewUnheld converts r for JSON.
-func NewUnheld(r holdfast.Record) Unheld {
-	return Unheld{Name: r.Name, Kind: r.Kind, State: recordState(r), Stored: NewStored(r)}
-}
-
-func recordState(r holdfast.Record) string {
-	switch {
-	case r.Kind == KindElection:
-		return "leading"
-	case r.Kind == KindOnce:
-		return string(r.LastRun.Outcome)
-	case r.Count == 0:
-		return "open"
-	}
-	return "closed"
-}
 
 // recordToken returns the token of the leader or the last run, or 0.
 func recordToken(r holdfast.Record) int64 { return cmp.Or(r.Leader.Token, r.LastRun.Token) }
@@ -104,7 +46,7 @@ func recordRow(r holdfast.Record, now time.Time) []string {
 	}
 	process.Token = recordToken(r)
 	return []string{
-		quoteField(r.Name), quoteField(recordState(r)), quoteField(process.Host), formatInt(process.PID, 0), what,
+		quoteField(r.Name), quoteField(lockjson.RecordState(r)), quoteField(process.Host), formatInt(process.PID, 0), what,
 		formatSince(process.Since, now), left, "-", quoteField(r.Kind), formatToken(process), note,
 	}
 }
@@ -126,10 +68,10 @@ func recordNote(r holdfast.Record) string {
 
 // recordDetails formats a record without a hold for "holdfast show".
 func recordDetails(r holdfast.Record, store string, sanitize func(string) string) string {
-	fields := [][2]string{{"name", quoteField(r.Name)}, {"state", quoteField(recordState(r))}, {"kind", r.Kind}}
+	fields := [][2]string{{"name", quoteField(r.Name)}, {"state", quoteField(lockjson.RecordState(r))}, {"kind", r.Kind}}
 	if run := r.LastRun; r.Kind == KindOnce {
 		fields = append(fields, [][2]string{
-			{"run by", (&Holder{Host: run.Host, PID: run.PID}).Identity()},
+			{"run by", NewHolder(holdfast.Holder{Host: run.Host, PID: run.PID}).Identity()},
 			{"started", formatSinceLong(run.Started)},
 			{"token", strconv.FormatInt(run.Token, 10)},
 		}...)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/lockjson"
 )
 
 // An Entry is one row of "holdfast ls". It has holds, a record, or both.
@@ -31,7 +32,7 @@ func (e Entry) Summary() string {
 	if len(e.Holds) > 0 {
 		return HeldBy(e.Holds...).String()
 	}
-	return recordState(e.Record) + ", " + recordNote(e.Record)
+	return lockjson.RecordState(e.Record) + ", " + recordNote(e.Record)
 }
 
 // NewEntries joins each hold with its record. The arguments and the result are sorted by name.
@@ -58,10 +59,10 @@ func NewEntries(hs []holdfast.Holder, rs []holdfast.Record) (entries []Entry) {
 func ListJSON(entries []Entry) (objects []any) {
 	for _, e := range entries {
 		if len(e.Holds) == 0 {
-			objects = append(objects, NewUnheld(e.Record))
+			objects = append(objects, lockjson.NewUnheld(e.Record))
 		}
-		for _, r := range NewRecords(e.Holds) {
-			r.Stored = NewStored(e.Record)
+		for _, r := range NewHolds(e.Holds) {
+			r.Stored = lockjson.NewStored(e.Record)
 			e.Deadlocks.Annotate(&r)
 			objects = append(objects, r)
 		}
@@ -97,7 +98,7 @@ func holdRow(e Entry, now time.Time) []string {
 	h, what, note := group[0], NewHolder(group[0]).what(), recordNote(e.Record)
 	switch {
 	case h.Kind == KindPermit:
-		h, what = summarize(group), "permits:"+UsageOf(group).ratio()
+		h, what = summarize(group), "permits:"+usageRatio(lockjson.UsageOf(group))
 	case len(group) > 1:
 		h, what = summarize(group), "readers:"+strconv.Itoa(len(group))
 	case h.Detached:
@@ -107,7 +108,7 @@ func holdRow(e Entry, now time.Time) []string {
 		note = "deadlock"
 	}
 	return []string{
-		quoteField(h.Name), holdState(h), quoteField(h.Host), formatInt(h.PID, 0), what, formatSince(h.Since, now),
+		quoteField(h.Name), lockjson.HoldState(h), quoteField(h.Host), formatInt(h.PID, 0), what, formatSince(h.Since, now),
 		FormatTimeLeft(h), formatInt(h.Waiters, -1), h.Kind, formatToken(h), note,
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/lockjson"
 )
 
 // The row of a lock's readers spans their holds and omits what they do not share.
@@ -49,7 +50,7 @@ func TestListAddsUpPermits(t *testing.T) {
 	if want := []string{"permits:3/5 -", "permits:4/4 7", "permits:1/- 7"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
-	if rs, want := NewRecords(hs), []Usage{{3, 5}, {3, 5}, {4, 4}, {1, 0}}; !slices.EqualFunc(rs, want, func(r Record, u Usage) bool { return r.Usage == u }) {
+	if rs, want := NewHolds(hs), []lockjson.Usage{{InUse: 3, Limit: 5}, {InUse: 3, Limit: 5}, {InUse: 4, Limit: 4}, {InUse: 1}}; !slices.EqualFunc(rs, want, func(r lockjson.Hold, u lockjson.Usage) bool { return r.Usage == u }) {
 		t.Errorf("records = %+v, want the usages %v", rs, want)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/lockjson"
 )
 
 // The kinds of holders and waiters that need their own output.
@@ -57,30 +58,16 @@ func summarize(hs []holdfast.Holder) holdfast.Holder {
 	return sum
 }
 
-// Usage is the state of a semaphore. It is zero for any other lock.
-type Usage struct {
-	InUse int `json:"permits_in_use,omitempty"`
-	Limit int `json:"limit,omitempty"` // 0 if only other libraries' clients hold permits
-}
-
-// UsageOf adds up the permits of a lock's holds.
-func UsageOf(hs []holdfast.Holder) (u Usage) {
-	for _, h := range hs {
-		u.InUse, u.Limit = u.InUse+h.Permits, max(u.Limit, h.Limit)
-	}
-	return u
-}
-
-// Phrase returns "2 of 3 permits in use".
-func (u Usage) Phrase() string {
+// DescribeUsage returns "2 of 3 permits in use".
+func DescribeUsage(u lockjson.Usage) string {
 	if u.Limit == 0 {
 		return Count(u.InUse, "permit") + " in use"
 	}
 	return fmt.Sprintf("%d of %s in use", u.InUse, Count(u.Limit, "permit"))
 }
 
-// ratio returns "2/3".
-func (u Usage) ratio() string { return fmt.Sprintf("%d/%s", u.InUse, formatInt(u.Limit, 0)) }
+// usageRatio returns "2/3".
+func usageRatio(u lockjson.Usage) string { return fmt.Sprintf("%d/%s", u.InUse, formatInt(u.Limit, 0)) }
 
 // HolderNoun returns the word for the owner of a shared hold.
 func HolderNoun(kind string) string {

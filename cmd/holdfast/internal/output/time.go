@@ -17,14 +17,6 @@ func RoundDuration(d time.Duration) time.Duration {
 
 func timeLeft(h holdfast.Holder) time.Duration { return max(time.Until(h.Until), 0) }
 
-// jsonTime converts t for a JSON field. It returns nil if t is zero.
-func jsonTime(t time.Time) *time.Time {
-	if t.IsZero() {
-		return nil
-	}
-	return new(t.UTC().Round(time.Millisecond))
-}
-
 // LastToExpire returns the hold that lasts longest unless it is renewed.
 func LastToExpire(hs []holdfast.Holder) holdfast.Holder {
 	last := hs[0]
