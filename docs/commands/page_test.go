@@ -34,7 +34,7 @@ func TestMain(m *testing.M) {
 func builder(pkg string) func(*testing.T) string {
 	build := sync.OnceValues(func() (string, error) {
 		path := filepath.Join(buildDir, filepath.Base(pkg))
-		out, err := exec.Command("go", "build", "-ldflags=-s -w", "-o", path, "../../"+pkg).CombinedOutput()
+		out, err := exec.Command("go", "build", "-ldflags=-s", "-o", path, "../../"+pkg).CombinedOutput()
 		if err != nil {
 			return "", fmt.Errorf("build %s: %w\n%s", pkg, err, out)
 		}

@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
@@ -167,6 +168,9 @@ func (p *page) await(text string) {
 	p.t.Helper()
 	testutil.Eventually(p.t, "the success of "+text, func() bool {
 		_, status := p.try(text)
+		if status != 0 {
+			time.Sleep(50 * time.Millisecond) // each attempt starts processes
+		}
 		return status == 0
 	})
 }
