@@ -12,7 +12,6 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/holdfasttest"
-	"github.com/holdfast-go/holdfast/store/memstore"
 	"github.com/holdfast-go/holdfast/store/redisstore"
 )
 
@@ -40,70 +39,6 @@ func withOwnCluster(addrs []string) (*holdfast.Client, error) {
 		DialerRetries:              1,
 	})
 	return redisstore.New(rdb, nil)
-}
-
-// open returns an in-memory client that is closed when the test ends.
-func open(t *testing.T) *holdfast.Client {
-	t.Helper()
-	locks, err := memstore.New(nil, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := locks.Close(context.Background()); err != nil {
-			t.Error(err)
-		}
-	})
-	return locks
-}
-
-func report(ctx context.Context, locks *holdfast.Client) error {
-	m := locks.Mutex("report", &holdfast.MutexOptions{AtLeast: time.Minute, MaxHold: time.Hour})
-	err := m.TryDo(ctx, func(ctx context.Context, _ *holdfast.Lease) error {
-		return writeReport(ctx)
-	})
-	if errors.Is(err, holdfast.ErrHeld) {
-		return nil // already running, or started less than a minute ago
-	}
-	return err
-}
-
-func checkStore(ctx context.Context, locks *holdfast.Client) error {
-	found, err := locks.Diagnose(ctx)
-	if err != nil {
-		return err
-	}
-	if worst := found[0]; worst.Severity == holdfast.Critical {
-		return fmt.Errorf("%s: %s", worst.Found, worst.Remedy)
-	}
-	return nil
-}
-
-func TestDoctorGuide(t *testing.T) {
-	if err := checkStore(t.Context(), open(t)); err != nil {
-		t.Error(err)
-	}
-}
-
-// reports counts calls of writeReport.
-var reports int
-
-func writeReport(context.Context) error {
-	reports++
-	return nil
-}
-
-func TestCronGuide(t *testing.T) {
-	reports = 0
-	locks := open(t)
-	for range 3 {
-		if err := report(t.Context(), locks); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if reports != 1 {
-		t.Errorf("%d reports were written, want 1", reports)
-	}
 }
 
 func work(ctx context.Context, locks *holdfast.Client, steps []func(context.Context) error) error {

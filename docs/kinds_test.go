@@ -52,12 +52,14 @@ var kinds = []struct {
 }
 
 func TestTableOfKinds(t *testing.T) {
-	table := "| Store |"
+	table := "| Stores |"
 	for _, k := range kinds {
 		table += " " + k.title + " |"
 	}
 	table += "\n|" + strings.Repeat(" --- |", 1+len(kinds)) + "\n"
 	a, b, c := silentAddr(t), silentAddr(t), silentAddr(t)
+	var rows []string
+	stores := map[string][]string{} // by row, because those with the same kinds share one
 	for _, s := range [][2]string{
 		{"Memory", "memory:"},
 		{"SQLite", "sqlite:" + t.TempDir()},
@@ -71,7 +73,14 @@ func TestTableOfKinds(t *testing.T) {
 		{"ZooKeeper", "zookeeper://" + a + "/locks"},
 		{"etcd", "etcd://" + a},
 	} {
-		table += "| " + s[0] + " | " + strings.Join(supportedKinds(t, s[1]), " | ") + " |\n"
+		row := strings.Join(supportedKinds(t, s[1]), " | ")
+		if stores[row] == nil {
+			rows = append(rows, row)
+		}
+		stores[row] = append(stores[row], s[0])
+	}
+	for _, row := range rows {
+		table += "| " + strings.Join(stores[row], ", ") + " | " + row + " |\n"
 	}
 	page := read(t, "docs/guides/kinds.md")
 	want := regexp.MustCompile(`(?s)(<!-- kinds: .*?-->).*(<!-- end of kinds -->)`).ReplaceAllString(page, "$1\n\n"+table+"\n$2")
