@@ -239,8 +239,12 @@ func ExampleLatch() {
 		startWorkers() // each calls CountDown
 		return done.Wait(ctx)
 	}
-	fmt.Println(coordinate())
-	// Output: <nil>
+	if err := coordinate(); err != nil {
+		log.Fatal(err)
+	}
+	remaining, err := locks.Latch("import:42", nil).Count(ctx)
+	fmt.Println("remaining:", remaining, err)
+	// Output: remaining: 0 <nil>
 }
 
 // One process acquires a lock, and another continues with the same token.

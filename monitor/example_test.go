@@ -28,18 +28,12 @@ func Example() {
 	defer locks.Close(ctx)
 
 	err = locks.Do(ctx, "report", func(context.Context, *holdfast.Lease) error {
-		families, err := prometheus.DefaultGatherer.Gather()
-		for _, f := range families {
-			if f.GetName() == "holdfast_locks_held" {
-				fmt.Println("held:", f.Metric[0].Gauge.GetValue())
-			}
-		}
-		return err
+		return printHeld()
 	})
 	if err != nil {
 		log.Fatal(err)
 	}
-	// Output: held: 1
+	// Output: group "" holds 1
 }
 
 func Example_groups() {
@@ -54,4 +48,29 @@ func Example_groups() {
 		log.Fatal(err)
 	}
 	defer locks.Close(context.Background())
+
+	names := []string{"order:1042", "order:1043", "invoice:7", "report"}
+	err = locks.Multi(names, nil).Do(context.Background(), func(context.Context, *holdfast.MultiLease) error {
+		return printHeld()
+	})
+	if err != nil {
+		log.Fatal(err)
+	}
+	// Output:
+	// group "invoice" holds 1
+	// group "order" holds 2
+	// group "other" holds 1
+}
+
+// printHeld prints the groups that hold locks, from the default registry.
+func printHeld() error {
+	families, err := prometheus.DefaultGatherer.Gather()
+	for _, f := range families {
+		for _, m := range f.Metric {
+			if held := m.GetGauge().GetValue(); f.GetName() == "holdfast_locks_held" && held > 0 {
+				fmt.Printf("group %q holds %v\n", m.Label[0].GetValue(), held)
+			}
+		}
+	}
+	return err
 }
