@@ -1,4 +1,4 @@
-// This is the example program in the READMEs. It is only compiled.
+// This is the example program in the READMEs. TestProgram runs it.
 package main
 
 import (

@@ -1,0 +1,22 @@
+//go:build soak && unix
+
+package commands
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestFencingGuide(t *testing.T) {
+	p := openPage(t, "guides/fencing.md")
+	p.replace("go run ./examples/flashsale", quote(builder("examples/flashsale")(t)))
+	p.varies(`no lock +\d{3,} +[1-9]\d*`)
+
+	// TestShellJobs and TestShellReader in package fence run these against a guard in Go.
+	var scripts []string
+	p.instead("$HOLDFAST_TOKEN", func(text string) { scripts = append(scripts, strings.Fields(text)[0]) })
+	p.run()
+	if got, want := strings.Join(scripts, ", "), "curl, psql, psql"; got != want {
+		t.Errorf("the page's scripts start with %s, but fence/shell_test.go runs %s", got, want)
+	}
+}
