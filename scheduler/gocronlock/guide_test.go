@@ -65,7 +65,6 @@ func TestGuideElectorRunsOneJobAtATime(t *testing.T) {
 				gocron.WithDistributedElector(elector),
 				gocron.WithGlobalJobOptions(gocron.WithSingletonMode(gocron.LimitModeReschedule)),
 			)
-
 			if err != nil {
 				log.Fatal(err)
 			}
