@@ -9,14 +9,14 @@ import (
 
 // Break implements driver.Breaker.
 func (s *Store) Break(ctx context.Context, name, owner string, token int64, now bool) error {
-	return s.withSession(ctx, func(sess *session) error {
-		return sess.breakHold(ctx, name, owner, token, now)
+	return s.withDB(ctx, func(odb *openDB) error {
+		return odb.breakHold(ctx, name, owner, token, now)
 	})
 }
 
-func (sess *session) breakHold(ctx context.Context, name, owner string, token int64, now bool) error {
+func (odb *openDB) breakHold(ctx context.Context, name, owner string, token int64, now bool) error {
 	var holder string
-	err := sess.change(ctx, urgent, name, func(c *change) error {
+	err := odb.change(ctx, urgent, name, func(c *change) error {
 		h, err := c.holdOf(owner)
 		if err != nil {
 			return err
@@ -28,7 +28,7 @@ func (sess *session) breakHold(ctx context.Context, name, owner string, token in
 		return c.revoke(h, now)
 	})
 	if err == nil && holder != "" {
-		sess.store.dir.touch(livenessFile(holder))
+		odb.store.dir.touch(livenessFile(holder))
 	}
 	return err
 }
@@ -62,12 +62,12 @@ func (c *change) revoke(h hold, now bool) (err error) {
 
 // notifyRevoked reports this client's revoked holds to the engine. Break triggers it
 // by touching the client's liveness file.
-func (sess *session) notifyRevoked() {
+func (odb *openDB) notifyRevoked() {
 	ctx, cancel := context.WithTimeout(context.Background(), busyTimeout)
 	defer cancel()
 	var events []driver.Event
-	err := sess.db.write(ctx, func(q *queries) error {
-		return q.each("pop_revocations", []any{sess.liveness.id}, func(row *sql.Rows) error {
+	err := odb.db.write(ctx, func(q *queries) error {
+		return q.each("pop_revocations", []any{odb.liveness.id}, func(row *sql.Rows) error {
 			e := driver.Event{Kind: driver.Revoked}
 			err := row.Scan(&e.Name, &e.Owner)
 			events = append(events, e)
@@ -78,6 +78,6 @@ func (sess *session) notifyRevoked() {
 		return
 	}
 	for _, e := range events {
-		sess.store.notify(e)
+		odb.store.notify(e)
 	}
 }

@@ -29,7 +29,7 @@ func (q *queries) lookup(name string) (lockRecord, error) {
 // due after the commit.
 type change struct {
 	lockRecord
-	sess *session
+	odb  *openDB
 	q    *queries
 	name string
 	now  int64
@@ -47,9 +47,9 @@ type notice struct {
 }
 
 // change runs fn in a transaction on the named lock.
-func (sess *session) change(ctx context.Context, p priority, name string, fn func(*change) error) error {
-	c := &change{sess: sess, name: name}
-	err := sess.db.writeAs(ctx, p, func(q *queries) error {
+func (odb *openDB) change(ctx context.Context, p priority, name string, fn func(*change) error) error {
+	c := &change{odb: odb, name: name}
+	err := odb.db.writeAs(ctx, p, func(q *queries) error {
 		if err := c.load(q); err != nil {
 			return err
 		}
@@ -59,17 +59,17 @@ func (sess *session) change(ctx context.Context, p priority, name string, fn fun
 		return err
 	}
 	for _, n := range c.notices {
-		if n.client == sess.liveness.id {
-			sess.waits.onMessage(n.message)
-		} else if sess.store.dir.send(n.client, n.message) != nil {
+		if n.client == odb.liveness.id {
+			odb.waits.onMessage(n.message)
+		} else if odb.store.dir.send(n.client, n.message) != nil {
 			c.touch = true // needs no file descriptor
 		}
 	}
 	if c.touch {
-		sess.store.dir.touch(wakeFile(name))
+		odb.store.dir.touch(wakeFile(name))
 	}
 	for _, id := range c.dead {
-		sess.removeIfDead(ctx, id) // for its files
+		odb.removeIfDead(ctx, id) // for its files
 	}
 	return nil
 }
@@ -77,7 +77,7 @@ func (sess *session) change(ctx context.Context, p priority, name string, fn fun
 // load reads the lock's state at the start of a transaction.
 func (c *change) load(q *queries) (err error) {
 	c.lockRecord, err = q.lookup(c.name)
-	c.q, c.now = q, c.sess.clock.now()
+	c.q, c.now = q, c.odb.clock.now()
 	return err
 }
 
@@ -85,7 +85,7 @@ func (c *change) load(q *queries) (err error) {
 // were any.
 func (c *change) removeDead(clients ...string) (removed bool, err error) {
 	for _, id := range clients {
-		if !c.sess.isDead(id) {
+		if !c.odb.isDead(id) {
 			continue
 		}
 		n, err := c.q.execCount("delete_client", id)
@@ -108,7 +108,7 @@ func (c *change) notify(t ticket, kind message) {
 }
 
 // left returns the hold's remaining time, which is not positive if the lock is free.
-func (c *change) left() time.Duration { return c.sess.remaining(c.name, c.hold) }
+func (c *change) left() time.Duration { return c.odb.remaining(c.name, c.hold) }
 
 // holdOf returns the owner's unexpired hold or share, or the zero hold.
 func (c *change) holdOf(owner string) (hold, error) {
@@ -129,7 +129,7 @@ func (c *change) grant(t ticket, ttl time.Duration) error {
 	}
 	h := hold{
 		owner: t.owner, kind: t.kind, state: held, token: token, client: t.client,
-		boot: c.sess.clock.boot, expires: addSaturating(c.now, ttl), ttl: int64(ttl),
+		boot: c.odb.clock.boot, expires: addSaturating(c.now, ttl), ttl: int64(ttl),
 	}
 	if t.kind != driver.Mutex {
 		err = c.addShare(h, t)
@@ -157,7 +157,7 @@ func (c *change) deleteHold() error {
 		return nil
 	}
 	c.hold, c.sem = hold{}, semaphore{}
-	c.sess.store.otherBoot.forget(c.name)
+	c.odb.store.otherBoot.forget(c.name)
 	if h.isDetached() {
 		return c.q.exec("delete_client", h.client) // cascades to the hold
 	}

@@ -38,7 +38,7 @@ func (s *waitSet) runChecks(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-s.refreshTimer.C:
-			s.refreshTickets(ctx, s.sess.clock.now())
+			s.refreshTickets(ctx, s.odb.clock.now())
 		case <-s.timer.C:
 		}
 		if batch := s.takeDue(); len(batch) > 0 {
@@ -50,7 +50,7 @@ func (s *waitSet) runChecks(ctx context.Context) {
 func (s *waitSet) takeDue() (batch []check) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	now := s.sess.clock.now()
+	now := s.odb.clock.now()
 	for len(s.schedule) > 0 {
 		w := s.schedule[0]
 		if w.due > now || len(batch) == checkBatchSize {
@@ -65,7 +65,7 @@ func (s *waitSet) takeDue() (batch []check) {
 }
 
 func (s *waitSet) checkBatch(ctx context.Context, batch []check) {
-	err := s.sess.db.read(ctx, func(q *queries) error {
+	err := s.odb.db.read(ctx, func(q *queries) error {
 		for i := range batch {
 			if err := s.query(q, &batch[i]); err != nil {
 				return err
@@ -77,7 +77,7 @@ func (s *waitSet) checkBatch(ctx context.Context, batch []check) {
 	dead := false
 	for _, c := range batch {
 		if !slices.Equal(c.blockers, blockers) {
-			blockers, dead = c.blockers, slices.ContainsFunc(c.blockers, s.sess.isDead)
+			blockers, dead = c.blockers, slices.ContainsFunc(c.blockers, s.odb.isDead)
 		}
 		if dead || err != nil { // Try reports the error
 			c.left = 0
@@ -88,13 +88,13 @@ func (s *waitSet) checkBatch(ctx context.Context, batch []check) {
 
 // query fills in c from the database.
 func (s *waitSet) query(q *queries, c *check) error {
-	client, row := s.sess.liveness.id, c.owner
+	client, row := s.odb.liveness.id, c.owner
 	if c.hasTicket() {
 		row = ticketPrefix + c.owner
 	}
 	var h hold
 	_, err := q.row("check_waiter", []any{c.name, row}, h.columns()...)
-	c.blockers, c.left = []string{h.client}, s.sess.remaining(c.name, h)
+	c.blockers, c.left = []string{h.client}, s.odb.remaining(c.name, h)
 	if err == nil && c.position > 1 {
 		c.position, err = q.position(client, c.name, c.owner)
 	}
@@ -113,7 +113,7 @@ func (s *waitSet) query(q *queries, c *check) error {
 func (s *waitSet) queryFirstTicket(q *queries, c *check) error {
 	var t ticket
 	found, err := q.row("list_tickets", []any{c.name}, t.columns()...)
-	c.blockers, c.left = []string{t.client}, min(c.left, t.left(s.sess, s.sess.clock.now()))
+	c.blockers, c.left = []string{t.client}, min(c.left, t.left(s.odb, s.odb.clock.now()))
 	if !found || t.kind == driver.Read {
 		c.left = 0
 	}
@@ -127,7 +127,7 @@ func (s *waitSet) queryPermits(q *queries, c *check) error {
 	if err != nil {
 		return err
 	}
-	boot, now := s.sess.clock.boot, s.sess.clock.now()
+	boot, now := s.odb.clock.boot, s.odb.clock.now()
 	first := ticket{owner: c.owner, permits: c.permits, capacity: n.sem.capacity} // if there is no ticket
 	if _, err := q.row("list_tickets", []any{c.name}, first.columns()...); err != nil {
 		return err
@@ -142,7 +142,7 @@ func (s *waitSet) queryPermits(q *queries, c *check) error {
 		}
 	}
 	if first.owner != c.owner {
-		c.blockers, c.left = append(c.blockers, first.client), min(c.left, first.left(s.sess, now))
+		c.blockers, c.left = append(c.blockers, first.client), min(c.left, first.left(s.odb, now))
 	}
 	share, err := q.firstShare(c.name, boot)
 	if share.owner != "" {
@@ -155,11 +155,11 @@ func (s *waitSet) queryPermits(q *queries, c *check) error {
 func (s *waitSet) finish(c check) {
 	var files []string
 	if c.left > 0 && c.nearFront() && len(c.blockers) <= maxWatchedClients {
-		files = s.sess.notifier.watchLock(c.name, c.blockers...)
+		files = s.odb.notifier.watchLock(c.name, c.blockers...)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	w, now := c.waiter, s.sess.clock.now()
+	w, now := c.waiter, s.odb.clock.now()
 	switch {
 	case s.byKey[w.key] != w:
 	case c.left <= 0:
@@ -169,7 +169,7 @@ func (s *waitSet) finish(c check) {
 		if !slices.Contains(files, w.exiting) {
 			w.exitDelay = 0
 		}
-		s.planLocked(w, now, min(c.left, s.sess.store.timing.first)) // file events since the query were missed
+		s.planLocked(w, now, min(c.left, s.odb.store.timing.first)) // file events since the query were missed
 	default:
 		s.planLocked(w, now, c.left)
 	}
@@ -177,7 +177,7 @@ func (s *waitSet) finish(c check) {
 
 // planLocked schedules the next check of w, at most about limit after the instant from.
 func (s *waitSet) planLocked(w *waiter, from int64, limit time.Duration) {
-	t := s.sess.store.timing
+	t := s.odb.store.timing
 	d := min(limit, t.later)
 	if w.position > 1 {
 		// At an expiry, the first ticket goes first. Checks are rarer with more waiters, so

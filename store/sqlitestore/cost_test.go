@@ -33,11 +33,11 @@ func TestCostOfHandoff(t *testing.T) {
 		mustRelease(t, q.s, q.mustClaim())
 	}
 	for i, q := range qs[1:] { // the first one also watches the holder's files
-		sess := q.s.current.Load()
+		odb := q.s.current.Load()
 		if n := requests(q.s); n != 4 {
 			t.Errorf("waiter %d made %d requests, want 4: register, queue, claim and release", i, n)
 		}
-		if n := sess.waits.messageCounts(waiterKey("n", q.r.Owner)); n != [2]uint32{1, 1} {
+		if n := odb.waits.messageCounts(waiterKey("n", q.r.Owner)); n != [2]uint32{1, 1} {
 			t.Errorf("waiter %d got %v messages, want one of each kind", i, n)
 		}
 	}

@@ -18,11 +18,11 @@ func (s *Store) KeepOffers() { s.timing.claim = 30 * time.Second }
 // WatchesHolder reports whether a waiter of s has had its first check and relies on
 // notifications about the holder.
 func (s *Store) WatchesHolder() bool {
-	sess := s.current.Load()
-	sess.waits.mu.Lock()
-	defer sess.waits.mu.Unlock()
-	for _, w := range sess.waits.byKey {
-		if w.due != never && w.due > sess.clock.now()+int64(2*s.timing.first) && (len(w.files) > 1 || !canWatch) {
+	odb := s.current.Load()
+	odb.waits.mu.Lock()
+	defer odb.waits.mu.Unlock()
+	for _, w := range odb.waits.byKey {
+		if w.due != never && w.due > odb.clock.now()+int64(2*s.timing.first) && (len(w.files) > 1 || !canWatch) {
 			return true
 		}
 	}

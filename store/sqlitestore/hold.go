@@ -45,8 +45,8 @@ func (h hold) version() holdVersion { return holdVersion{h.owner, h.state} }
 
 // remaining returns the time until h expires. It is zero or negative if the lock is
 // free.
-func (sess *session) remaining(name string, h hold) time.Duration {
-	return sess.store.remaining(sess.clock, name, h)
+func (odb *openDB) remaining(name string, h hold) time.Duration {
+	return odb.store.remaining(odb.clock, name, h)
 }
 
 func (s *Store) remaining(c clock, name string, h hold) time.Duration {

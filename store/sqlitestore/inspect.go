@@ -58,7 +58,7 @@ func (s *Store) inspect(ctx context.Context, fn func(inspection) error) error {
 // errNoStore means that the directory or its database does not exist yet.
 var errNoStore = errors.New("the store does not exist")
 
-// view runs fn, which must not write, on a connection of its own. A session would have
+// view runs fn, which must not write, on a connection of its own. An openDB would have
 // to wait for a stopped writer. It would also create files for the inspecting user,
 // often root, which the store's intended user could not open.
 func (s *Store) view(ctx context.Context, fn func(*queries) error) error {
@@ -75,8 +75,8 @@ func (s *Store) view(ctx context.Context, fn func(*queries) error) error {
 	if err != nil {
 		return wrapFileError(err)
 	}
-	if sess := s.current.Load(); sess != nil && sess.db.replaced() {
-		s.discardSession(ctx, sess) // a new connection would share its outdated index
+	if odb := s.current.Load(); odb != nil && odb.db.replaced() {
+		s.discardDB(ctx, odb) // a new connection would share its outdated index
 	}
 	db, err := openDatabase(ctx, s.dir, s.done)
 	if err != nil {

@@ -145,11 +145,11 @@ func TestPolling(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "locks")
 	a, b := testStore(t, dir), testStore(t, dir)
 	g := mustTry(t, a, "n", time.Hour)
-	sess, err := b.session(t.Context())
+	odb, err := b.currentDB(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
-	sess.notifier.close() // prevents the watcher from starting
+	odb.notifier.close() // prevents the watcher from starting
 	b.DisableRecheck()
 	busy := mustBeBusy(t, b, "n")
 	before := requests(b)

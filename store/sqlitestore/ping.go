@@ -18,17 +18,17 @@ var pingName = strings.Repeat("-", driver.MaxNameBytes+1)
 func (s *Store) Ping(ctx context.Context) error {
 	before := s.current.Load()
 	return busyLimit.Do(ctx, func(ctx context.Context) error {
-		return s.withSession(ctx, func(sess *session) error {
-			if sess != before {
-				return nil // opening a session includes the test
+		return s.withDB(ctx, func(odb *openDB) error {
+			if odb != before {
+				return nil // opening the database includes the test
 			}
-			return sess.db.write(ctx, sess.testWrite)
+			return odb.db.write(ctx, odb.testWrite)
 		})
 	})
 }
 
-func (sess *session) testWrite(q *queries) error {
-	if err := q.exec("insert_hold", pingName, "", driver.Mutex, 0, sess.liveness.id, "", 0, 0, 0); err != nil {
+func (odb *openDB) testWrite(q *queries) error {
+	if err := q.exec("insert_hold", pingName, "", driver.Mutex, 0, odb.liveness.id, "", 0, 0, 0); err != nil {
 		return err
 	}
 	return q.exec("delete_hold", pingName)

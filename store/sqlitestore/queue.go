@@ -35,8 +35,8 @@ type ticket struct {
 
 func (c *change) newTicket(r driver.Request) ticket {
 	t := ticket{
-		owner: r.Owner, client: c.sess.liveness.id, kind: r.Kind, floor: r.Floor, block: blockSize(r),
-		boot: c.sess.clock.boot, expires: c.now + int64(c.sess.store.timing.ticketLife(r.TTL)),
+		owner: r.Owner, client: c.odb.liveness.id, kind: r.Kind, floor: r.Floor, block: blockSize(r),
+		boot: c.odb.clock.boot, expires: c.now + int64(c.odb.store.timing.ticketLife(r.TTL)),
 	}
 	if r.Kind == driver.Permit {
 		t.permits, t.capacity = r.Permits, r.Capacity
@@ -46,7 +46,7 @@ func (c *change) newTicket(r driver.Request) ticket {
 
 // enqueue appends t to the queue, or refreshes it.
 func (c *change) enqueue(t ticket) error {
-	c.sess.waits.openPipe() // before others can see the ticket
+	c.odb.waits.openPipe() // before others can see the ticket
 	err := c.q.exec("save_ticket", t.client, c.name, t.owner, t.kind, t.floor, t.block, t.boot, t.expires, c.now, t.permits, t.capacity)
 	if err != nil {
 		return err
@@ -67,11 +67,11 @@ func (q *queries) position(client, name, owner string) (n int, err error) {
 
 // ticketLeft returns the time until t expires. Instants from another boot cannot be
 // compared, so such a ticket lasts until its client dies or misses an offer.
-func (c *change) ticketLeft(t ticket) time.Duration { return t.left(c.sess, c.now) }
+func (c *change) ticketLeft(t ticket) time.Duration { return t.left(c.odb, c.now) }
 
-func (t ticket) left(sess *session, now int64) time.Duration {
-	if t.boot != sess.clock.boot {
-		return sess.store.timing.ticket
+func (t ticket) left(odb *openDB, now int64) time.Duration {
+	if t.boot != odb.clock.boot {
+		return odb.store.timing.ticket
 	}
 	return time.Duration(t.expires - now)
 }
@@ -104,7 +104,7 @@ func (c *change) prune(ts []ticket) (pruned bool, err error) {
 	live := ""
 	for _, t := range ts {
 		switch {
-		case c.ticketLeft(t) <= 0, t.client != live && c.sess.isDead(t.client):
+		case c.ticketLeft(t) <= 0, t.client != live && c.odb.isDead(t.client):
 			if err := c.dequeue(t); err != nil {
 				return false, err
 			}
@@ -126,7 +126,7 @@ func (c *change) offer(ts []ticket) error {
 		return err
 	}
 	c.notify(ts[0], retryMessage)
-	return offerError(c.grantFirst(ts, min(c.sess.store.timing.claim, c.ticketLeft(ts[0]))))
+	return offerError(c.grantFirst(ts, min(c.odb.store.timing.claim, c.ticketLeft(ts[0]))))
 }
 
 func offerError(err error) error {
@@ -186,7 +186,7 @@ func (c *change) groupClaim(first ticket) (_ time.Duration, err error) {
 	} else if room := (first.capacity - c.sem.used) / max(first.permits, 1); room > 1 { // an estimate
 		_, err = c.q.row("count_tickets", []any{c.name, room}, &n)
 	}
-	claim := c.sess.store.timing.claim
+	claim := c.odb.store.timing.claim
 	return claim + time.Duration(n-1)*claim/20, err
 }
 
@@ -219,14 +219,14 @@ func (c *change) alert(ts []ticket) {
 // ticket.
 func (c *change) yield(t ticket) error {
 	c.notify(t, retryMessage)
-	return c.q.exec("yield_ticket", t.client, c.name, t.owner, c.now+int64(c.sess.store.timing.yield))
+	return c.q.exec("yield_ticket", t.client, c.name, t.owner, c.now+int64(c.odb.store.timing.yield))
 }
 
 // yieldLeft returns how much longer t yields. A counter shows that an older client has
 // had its turn.
 func (c *change) yieldLeft(t ticket) time.Duration {
 	left := time.Duration(t.yields - c.now)
-	if c.counter != 0 || left > c.sess.store.timing.yield { // the latter is from another boot
+	if c.counter != 0 || left > c.odb.store.timing.yield { // the latter is from another boot
 		return 0
 	}
 	return left

@@ -211,11 +211,11 @@ func TestFullPipe(t *testing.T) {
 	s, h, qs := newQueue(t, 2)
 	await := qs[1].watch()
 	crash(t, qs[0].s)
-	sess := qs[1].s.current.Load()
+	odb := qs[1].s.current.Load()
 	func() {
-		sess.waits.mu.Lock() // stops the reader after one read
-		defer sess.waits.mu.Unlock()
-		for s.dir.send(sess.liveness.id, 0) == nil {
+		odb.waits.mu.Lock() // stops the reader after one read
+		defer odb.waits.mu.Unlock()
+		for s.dir.send(odb.liveness.id, 0) == nil {
 		}
 		mustRelease(t, s, h)
 	}()

@@ -42,7 +42,7 @@ func (s *waitSet) keepTicket(r driver.Request, saved int64) {
 	}
 	s.startLocked()
 	s.tickets[waiterKey(r.Name, r.Owner)] = ownTicket{r.Owner, r.TTL, saved, saved}
-	s.refreshByLocked(saved + int64(s.sess.store.timing.ticketLife(r.TTL)/refreshesPerLife))
+	s.refreshByLocked(saved + int64(s.odb.store.timing.ticketLife(r.TTL)/refreshesPerLife))
 }
 
 // hasTicket reports whether the owner has taken a ticket, and has had no grant since.
@@ -62,7 +62,7 @@ func (s *waitSet) forgetTicket(name, owner string) {
 func (s *waitSet) refreshByLocked(due int64) {
 	if due < s.refreshAt {
 		s.refreshAt = due
-		s.refreshTimer.Reset(time.Duration(due - s.sess.clock.now()))
+		s.refreshTimer.Reset(time.Duration(due - s.odb.clock.now()))
 	}
 }
 
@@ -81,7 +81,7 @@ func (s *waitSet) planRefresh(now int64) *refresh {
 	defer s.mu.Unlock()
 	r := &refresh{owners: map[time.Duration][]string{}, missing: map[string]*waiter{}, next: never}
 	for key, t := range s.tickets {
-		w, unused, life := s.byKey[key], time.Duration(now-t.used), s.sess.store.timing.ticketLife(t.ttl)
+		w, unused, life := s.byKey[key], time.Duration(now-t.used), s.odb.store.timing.ticketLife(t.ttl)
 		if w == nil && unused > 2*maxUnwatched {
 			delete(s.tickets, key)
 			continue
@@ -110,7 +110,7 @@ func (s *waitSet) refreshTickets(ctx context.Context, now int64) {
 	if len(r.owners) == 0 {
 		return
 	}
-	err := s.sess.db.write(ctx, func(q *queries) error { return r.run(q, s.sess) })
+	err := s.odb.db.write(ctx, func(q *queries) error { return r.run(q, s.odb) })
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, w := range r.missing {
@@ -125,8 +125,8 @@ func (s *waitSet) refreshTickets(ctx context.Context, now int64) {
 	}
 }
 
-func (r *refresh) run(q *queries, sess *session) error {
-	client, now := sess.liveness.id, sess.clock.now()
+func (r *refresh) run(q *queries, odb *openDB) error {
+	client, now := odb.liveness.id, odb.clock.now()
 	for life, owners := range r.owners {
 		found, err := q.strings("refresh_tickets", client, jsonArray(owners), now+int64(life))
 		if err != nil {

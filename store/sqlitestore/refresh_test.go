@@ -20,7 +20,7 @@ func refreshNow(t *testing.T, s *Store) {
 		waits.tickets[key] = ticket
 	}
 	waits.mu.Unlock()
-	waits.refreshTickets(t.Context(), waits.sess.clock.now())
+	waits.refreshTickets(t.Context(), waits.odb.clock.now())
 }
 
 func TestTicketLifeIsShort(t *testing.T) {

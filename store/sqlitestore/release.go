@@ -16,10 +16,10 @@ func (s *Store) Release(ctx context.Context, h driver.Hold) (driver.Released, er
 		p = routine
 	}
 	var r driver.Released
-	err := s.withSession(ctx, func(sess *session) error {
-		sess.notifier.cancelStart(h.Owner)
-		sess.waits.forgetTicket(h.Name, h.Owner)
-		return sess.change(ctx, p, h.Name, func(c *change) (err error) {
+	err := s.withDB(ctx, func(odb *openDB) error {
+		odb.notifier.cancelStart(h.Owner)
+		odb.waits.forgetTicket(h.Name, h.Owner)
+		return odb.change(ctx, p, h.Name, func(c *change) (err error) {
 			r, err = c.release(h)
 			return err
 		})
@@ -36,7 +36,7 @@ func (c *change) release(h driver.Hold) (r driver.Released, err error) {
 		r.Token = h.Token
 	}
 	if c.queued {
-		if err := c.dequeue(ticket{client: c.sess.liveness.id, owner: h.Owner}); err != nil {
+		if err := c.dequeue(ticket{client: c.odb.liveness.id, owner: h.Owner}); err != nil {
 			return r, err
 		}
 	}
@@ -95,7 +95,7 @@ func (c *change) passOn(freed bool) (waiters, unqueued int, err error) {
 		return -1, unqueued, err
 	}
 	for _, t := range ts {
-		if t.client != c.sess.liveness.id && !slices.Contains(clients, t.client) {
+		if t.client != c.odb.liveness.id && !slices.Contains(clients, t.client) {
 			clients = append(clients, t.client)
 		}
 	}
@@ -115,6 +115,6 @@ func (c *change) unqueuedClients(wake bool) ([]string, error) {
 	}
 	slices.Sort(ids)
 	return slices.DeleteFunc(slices.Compact(ids), func(id string) bool {
-		return id == c.sess.liveness.id || c.sess.isDead(id)
+		return id == c.odb.liveness.id || c.odb.isDead(id)
 	}), err
 }

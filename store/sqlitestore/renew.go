@@ -45,14 +45,14 @@ type renewResult struct {
 
 func (s *Store) renew(ctx context.Context, hs []driver.Hold) []renewResult {
 	results := make([]renewResult, len(hs))
-	sess, err := s.session(ctx)
+	odb, err := s.currentDB(ctx)
 	if err == nil {
-		sess.notifier.start() // watch for revocations from now on
-		err = sess.renew(ctx, hs, results)
+		odb.notifier.start() // watch for revocations from now on
+		err = odb.renew(ctx, hs, results)
 	}
 	if errors.Is(err, errReplaced) {
-		s.discardSession(ctx, sess)
-		err = fmt.Errorf("%w: %s: %w", driver.ErrGone, sess.db.path, err)
+		s.discardDB(ctx, odb)
+		err = fmt.Errorf("%w: %s: %w", driver.ErrGone, odb.db.path, err)
 	}
 	if err != nil {
 		for i := range results {
@@ -62,31 +62,31 @@ func (s *Store) renew(ctx context.Context, hs []driver.Hold) []renewResult {
 	return results
 }
 
-func (sess *session) renew(ctx context.Context, hs []driver.Hold, results []renewResult) error {
-	err := sess.db.writeAs(ctx, urgent, func(q *queries) error {
+func (odb *openDB) renew(ctx context.Context, hs []driver.Hold, results []renewResult) error {
+	err := odb.db.writeAs(ctx, urgent, func(q *queries) error {
 		for i, h := range hs {
 			var err error
-			if results[i], err = sess.renewOne(q, h); err != nil {
+			if results[i], err = odb.renewOne(q, h); err != nil {
 				return err
 			}
 		}
 		return nil
 	})
 	if err == nil && slices.ContainsFunc(results, func(r renewResult) bool { return r.detached }) {
-		err = sess.db.flush()
+		err = odb.db.flush()
 	}
 	return err
 }
 
 // renewOne renews h. It returns database failures as its error, and ErrGone or
 // ErrRevoked in the result.
-func (sess *session) renewOne(q *queries, h driver.Hold) (renewResult, error) {
+func (odb *openDB) renewOne(q *queries, h driver.Hold) (renewResult, error) {
 	if h.Kind == driver.Read || h.Kind == driver.Write || h.Kind == driver.Permit {
-		return sess.renewShare(q, h)
+		return odb.renewShare(q, h)
 	}
-	now := sess.clock.now()
+	now := odb.clock.now()
 	expires := addSaturating(now, h.TTL)
-	renewed, err := q.execCount("renew_hold", h.Name, h.Owner, sess.clock.boot, now, expires, int64(h.TTL))
+	renewed, err := q.execCount("renew_hold", h.Name, h.Owner, odb.clock.boot, now, expires, int64(h.TTL))
 	if err != nil {
 		return renewResult{}, err
 	}
@@ -98,12 +98,12 @@ func (sess *session) renewOne(q *queries, h driver.Hold) (renewResult, error) {
 		return renewResult{}, err
 	}
 	switch {
-	case n.hold.owner != h.Owner, sess.remaining(h.Name, n.hold) <= 0:
+	case n.hold.owner != h.Owner, odb.remaining(h.Name, n.hold) <= 0:
 	case n.hold.state == revoked:
 		return renewResult{err: driver.ErrRevoked}, nil
 	case n.hold.isDetached():
-		return sess.renewDetached(q, n, h)
-	case n.hold.state == held && n.hold.boot == sess.clock.boot: // it already lasts longer
+		return odb.renewDetached(q, n, h)
+	case n.hold.state == held && n.hold.boot == odb.clock.boot: // it already lasts longer
 		return renewResult{ttl: time.Duration(n.hold.expires - now)}, nil
 	}
 	return renewResult{err: driver.ErrGone}, nil

@@ -65,7 +65,7 @@ func (c *change) findShare(owner string) (s hold, err error) {
 		return hold{}, nil
 	}
 	_, err = c.q.row("find_share", []any{c.name, owner}, s.columns()...)
-	if s.boot == c.sess.clock.boot && s.expires <= c.now {
+	if s.boot == c.odb.clock.boot && s.expires <= c.now {
 		return hold{}, err
 	}
 	return s, err
@@ -138,7 +138,7 @@ func (c *change) extendCover(s hold) error {
 
 // pruneShares deletes the expired shares, and reads the cover that the triggers have left.
 func (c *change) pruneShares() error {
-	if err := c.q.exec("delete_expired_shares", c.name, c.sess.clock.boot, c.now); err != nil {
+	if err := c.q.exec("delete_expired_shares", c.name, c.odb.clock.boot, c.now); err != nil {
 		return err
 	}
 	n, err := c.q.lookup(c.name)
@@ -156,7 +156,7 @@ func (c *change) deleteShare(owner string) (freed bool, err error) {
 		return false, err
 	}
 	if freed = before.isCover() && !c.hold.isCover(); freed {
-		c.sess.store.otherBoot.forget(c.name)
+		c.odb.store.otherBoot.forget(c.name)
 	}
 	// Waiters without tickets must watch the cover's new client, or may fit now.
 	c.touch = c.touch || c.unqueued && (c.hold.client != before.client || c.sem.exists())
@@ -169,15 +169,15 @@ func (c *change) ownShare(owner string) (s hold, lost, err error) {
 	switch s, err = c.findShare(owner); {
 	case s.state == revoked:
 		lost = driver.ErrRevoked
-	case s.boot != c.sess.clock.boot:
+	case s.boot != c.odb.clock.boot:
 		lost = driver.ErrGone
 	}
 	return s, lost, err
 }
 
 // renewShare is like renewOne.
-func (sess *session) renewShare(q *queries, h driver.Hold) (renewResult, error) {
-	c := &change{sess: sess, name: h.Name}
+func (odb *openDB) renewShare(q *queries, h driver.Hold) (renewResult, error) {
+	c := &change{odb: odb, name: h.Name}
 	if err := c.load(q); err != nil {
 		return renewResult{}, err
 	}
@@ -191,8 +191,8 @@ func (sess *session) renewShare(q *queries, h driver.Hold) (renewResult, error) 
 
 // Downgrade implements driver.Downgrader.
 func (s *Store) Downgrade(ctx context.Context, h driver.Hold) error {
-	return s.withSession(ctx, func(sess *session) error {
-		return sess.change(ctx, urgent, h.Name, func(c *change) error { return c.downgrade(h.Owner) })
+	return s.withDB(ctx, func(odb *openDB) error {
+		return odb.change(ctx, urgent, h.Name, func(c *change) error { return c.downgrade(h.Owner) })
 	})
 }
 

@@ -67,8 +67,8 @@ type Store struct {
 
 	done       chan struct{} // closed by Close
 	closeOnce  sync.Once
-	sessionSem chan struct{}           // semaphore that serializes changes to current
-	current    atomic.Pointer[session] // nil until first used
+	currentSem chan struct{}          // semaphore that serializes changes to current
+	current    atomic.Pointer[openDB] // nil until first used
 	otherBoot  otherBootHolds
 }
 
@@ -99,7 +99,7 @@ func NewStore(o *Options) (*Store, error) {
 		timing:     defaultTiming,
 		notify:     func(driver.Event) {},
 		done:       make(chan struct{}),
-		sessionSem: make(chan struct{}, 1),
+		currentSem: make(chan struct{}, 1),
 	}, nil
 }
 
@@ -129,8 +129,8 @@ func (s *Store) Profile() driver.Profile {
 
 // Inherit implements driver.Inheritor. It returns the client's liveness file.
 func (s *Store) Inherit() []*os.File {
-	if st := s.current.Load(); st != nil {
-		return []*os.File{st.liveness.file}
+	if odb := s.current.Load(); odb != nil {
+		return []*os.File{odb.liveness.file}
 	}
 	return nil
 }
@@ -141,15 +141,15 @@ func (s *Store) Close(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), busyTimeout)
 	defer cancel()
 	s.closeOnce.Do(func() { close(s.done) })
-	if err := s.lockSession(ctx); err != nil {
+	if err := s.lockCurrent(ctx); err != nil {
 		return err
 	}
-	defer s.unlockSession()
-	st := s.current.Swap(nil)
-	if st == nil {
+	defer s.unlockCurrent()
+	odb := s.current.Swap(nil)
+	if odb == nil {
 		return nil
 	}
-	return st.close(ctx)
+	return odb.close(ctx)
 }
 
 func (s *Store) isClosed() bool {

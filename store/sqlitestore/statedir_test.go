@@ -112,11 +112,11 @@ func TestPrivateModes(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "a", "locks")
 	s := testStore(t, dir)
 	mustTry(t, s, "n", time.Minute)
-	sess, err := s.session(t.Context())
+	odb, err := s.currentDB(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
-	sess.store.dir.touch(wakeFile("n"))
+	odb.store.dir.touch(wakeFile("n"))
 	checkMode(t, filepath.Dir(dir), fs.ModeDir|0o700)
 	checkMode(t, dir, fs.ModeDir|0o700)
 	checkFileModes(t, dir, 0o600)

@@ -52,11 +52,11 @@ func mustRelease(t testing.TB, s *Store, h driver.Hold) {
 // queryInt runs a single-value query on the store's own connection.
 func queryInt(t testing.TB, s *Store, query string) (n int64) {
 	t.Helper()
-	sess, err := s.session(t.Context())
+	odb, err := s.currentDB(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
-	err = sess.db.read(t.Context(), func(q *queries) error {
+	err = odb.db.read(t.Context(), func(q *queries) error {
 		return q.conn.QueryRowContext(t.Context(), query).Scan(&n)
 	})
 	if err != nil {
@@ -67,11 +67,11 @@ func queryInt(t testing.TB, s *Store, query string) (n int64) {
 
 func execSQL(t testing.TB, s *Store, script string) {
 	t.Helper()
-	sess, err := s.session(t.Context())
+	odb, err := s.currentDB(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
-	err = sess.db.write(t.Context(), func(q *queries) error {
+	err = odb.db.write(t.Context(), func(q *queries) error {
 		_, err := q.conn.ExecContext(t.Context(), script)
 		return err
 	})
@@ -125,13 +125,13 @@ func TestDatabaseLocked(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "locks")
 	s, other := testStore(t, dir), testStore(t, dir)
 	mustTry(t, s, "m", time.Minute)
-	sess, err := other.session(t.Context())
+	odb, err := other.currentDB(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
 	inside, resume, done := make(chan struct{}), make(chan struct{}), make(chan error)
 	go func() {
-		done <- sess.db.write(t.Context(), func(*queries) error {
+		done <- odb.db.write(t.Context(), func(*queries) error {
 			close(inside)
 			<-resume
 			return nil
@@ -192,14 +192,14 @@ func TestFailedOpenClosesDatabase(t *testing.T) {
 	}
 }
 
-// A call on a discarded session fails instead of blocking.
-func TestDiscardedSessionDoesNotBlock(t *testing.T) {
+// A call on a discarded database fails instead of blocking.
+func TestDiscardedDatabaseDoesNotBlock(t *testing.T) {
 	s := testStore(t, filepath.Join(t.TempDir(), "locks"))
-	old, err := s.session(t.Context())
+	old, err := s.currentDB(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.discardSession(t.Context(), old)
+	s.discardDB(t.Context(), old)
 	ctx, cancel := context.WithTimeout(t.Context(), testutil.Timeout)
 	defer cancel()
 	if err := old.db.write(ctx, func(*queries) error { return nil }); !errors.Is(err, errReplaced) {

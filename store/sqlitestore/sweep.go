@@ -12,25 +12,25 @@ const sweepInterval = time.Hour
 // removeIfDead deletes a dead client's rows and liveness file, and reports whether it
 // did. It does not wake waiters, because the kernel notified them when the client
 // died.
-func (sess *session) removeIfDead(ctx context.Context, id string) bool {
-	if id == "" || id == sess.liveness.id {
+func (odb *openDB) removeIfDead(ctx context.Context, id string) bool {
+	if id == "" || id == odb.liveness.id {
 		return false
 	}
-	c := sess.store.dir.lockIfDead(id)
+	c := odb.store.dir.lockIfDead(id)
 	if c == nil {
 		return false
 	}
-	if sess.unregister(ctx, id) != nil {
+	if odb.unregister(ctx, id) != nil {
 		_ = c.file.Close()
 		return false
 	}
-	sess.store.dir.removePipe(id)
+	odb.store.dir.removePipe(id)
 	c.remove()
 	return true
 }
 
-func (sess *session) unregister(ctx context.Context, ids ...string) error {
-	return sess.db.write(ctx, func(q *queries) error {
+func (odb *openDB) unregister(ctx context.Context, ids ...string) error {
+	return odb.db.write(ctx, func(q *queries) error {
 		for _, id := range ids {
 			if err := q.exec("delete_client", id); err != nil {
 				return err
@@ -50,16 +50,16 @@ func (q *queries) claimSweep() (bool, error) {
 
 // sweep removes dead clients, closed clients, and expired holds and values. Errors are
 // ignored.
-func (sess *session) sweep(ctx context.Context) {
+func (odb *openDB) sweep(ctx context.Context) {
 	var idle []string
-	err := sess.db.write(ctx, func(q *queries) (err error) {
-		if err := q.exec("purge_holds", sess.clock.boot, sess.clock.now(), time.Now().UnixMilli()); err != nil {
+	err := odb.db.write(ctx, func(q *queries) (err error) {
+		if err := q.exec("purge_holds", odb.clock.boot, odb.clock.now(), time.Now().UnixMilli()); err != nil {
 			return err
 		}
-		if err := q.exec("purge_shares", sess.clock.boot, sess.clock.now()); err != nil {
+		if err := q.exec("purge_shares", odb.clock.boot, odb.clock.now()); err != nil {
 			return err
 		}
-		if err := q.purgeValues(sess.clock.stamp(), purgePerSweep); err != nil {
+		if err := q.purgeValues(odb.clock.stamp(), purgePerSweep); err != nil {
 			return err
 		}
 		idle, err = q.strings("list_idle_clients")
@@ -68,9 +68,9 @@ func (sess *session) sweep(ctx context.Context) {
 	if err != nil {
 		return
 	}
-	dir := sess.store.dir
-	sess.removeDeadClients(ctx)
-	_ = sess.unregister(ctx, dir.closedClients(idle)...)
+	dir := odb.store.dir
+	odb.removeDeadClients(ctx)
+	_ = odb.unregister(ctx, dir.closedClients(idle)...)
 	pipes, _ := dir.clientIDs(pipePrefix) // older clients leave the pipes of the dead
 	for _, id := range dir.closedClients(pipes) {
 		dir.removePipe(id)
@@ -78,8 +78,8 @@ func (sess *session) sweep(ctx context.Context) {
 }
 
 // removeDeadClients calls removeIfDead for every liveness file.
-func (sess *session) removeDeadClients(ctx context.Context) {
-	ids, err := sess.store.dir.clientIDs(livenessPrefix)
+func (odb *openDB) removeDeadClients(ctx context.Context) {
+	ids, err := odb.store.dir.clientIDs(livenessPrefix)
 	if err != nil {
 		return
 	}
@@ -87,6 +87,6 @@ func (sess *session) removeDeadClients(ctx context.Context) {
 		if ctx.Err() != nil {
 			return
 		}
-		sess.removeIfDead(ctx, id)
+		odb.removeIfDead(ctx, id)
 	}
 }

@@ -39,8 +39,8 @@ func (s *Store) Transfer(ctx context.Context, t driver.Transfer) (driver.Grant, 
 		return driver.Grant{}, fmt.Errorf("%w: only a mutex can change its owner", driver.ErrRefused)
 	}
 	var h hold
-	err := s.withSession(ctx, func(sess *session) error {
-		err := sess.change(ctx, urgent, t.From.Name, func(c *change) error {
+	err := s.withDB(ctx, func(odb *openDB) error {
+		err := odb.change(ctx, urgent, t.From.Name, func(c *change) error {
 			err := c.transfer(t)
 			h = c.hold
 			return err
@@ -48,11 +48,11 @@ func (s *Store) Transfer(ctx context.Context, t driver.Transfer) (driver.Grant, 
 		if err != nil {
 			return err
 		}
-		sess.notifier.cancelStart(t.From.Owner)
+		odb.notifier.cancelStart(t.From.Owner)
 		if t.Detached {
-			return sess.db.flush()
+			return odb.db.flush()
 		}
-		sess.notifier.scheduleStart(t.To)
+		odb.notifier.scheduleStart(t.To)
 		return nil
 	})
 	if err != nil {
@@ -71,7 +71,7 @@ func (c *change) transfer(t driver.Transfer) error {
 		return driver.ErrGone
 	case h.state == revoked:
 		return driver.ErrRevoked
-	case h.boot != c.sess.clock.boot && !h.isDetached():
+	case h.boot != c.odb.clock.boot && !h.isDetached():
 		return driver.ErrGone
 	}
 	if err := c.reassign(t.To, t.TTL, t.Detached); err != nil {
@@ -91,8 +91,8 @@ func (c *change) transfer(t driver.Transfer) error {
 func (c *change) reassign(owner string, ttl time.Duration, detach bool) error {
 	old, h := c.hold, &c.hold
 	ttl = max(ttl, c.left())
-	h.owner, h.client, h.boot = owner, c.sess.liveness.id, c.sess.clock.boot
-	h.expires, h.ttl = addSaturating(c.sess.clock.now(), ttl), int64(ttl)
+	h.owner, h.client, h.boot = owner, c.odb.liveness.id, c.odb.clock.boot
+	h.expires, h.ttl = addSaturating(c.odb.clock.now(), ttl), int64(ttl)
 	if detach {
 		h.client = newDetachedID(time.Now().Add(ttl))
 		if err := c.q.exec("copy_client", old.client, h.client); err != nil {
@@ -107,8 +107,8 @@ func (c *change) reassign(owner string, ttl time.Duration, detach bool) error {
 }
 
 // renewDetached is like renewOne, for the detached hold of n.
-func (sess *session) renewDetached(q *queries, n lockRecord, h driver.Hold) (renewResult, error) {
-	c := &change{lockRecord: n, sess: sess, q: q, name: h.Name}
+func (odb *openDB) renewDetached(q *queries, n lockRecord, h driver.Hold) (renewResult, error) {
+	c := &change{lockRecord: n, odb: odb, q: q, name: h.Name}
 	err := c.reassign(h.Owner, h.TTL, true)
 	return renewResult{ttl: time.Duration(c.hold.ttl), detached: true}, err
 }

@@ -22,10 +22,10 @@ func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 	}
 	var h hold
 	var ttl time.Duration
-	err := s.withSession(ctx, func(sess *session) (err error) {
-		if h, ttl, err = sess.acquire(ctx, r); err == nil {
-			sess.waits.forgetTicket(r.Name, r.Owner)
-			sess.notifier.scheduleStart(r.Owner)
+	err := s.withDB(ctx, func(odb *openDB) (err error) {
+		if h, ttl, err = odb.acquire(ctx, r); err == nil {
+			odb.waits.forgetTicket(r.Name, r.Owner)
+			odb.notifier.scheduleStart(r.Owner)
 		}
 		return err
 	})
@@ -52,14 +52,14 @@ func proof(r driver.Request) any {
 
 // acquire returns the hold and its remaining time. It retries after removing a holder
 // that has died.
-func (sess *session) acquire(ctx context.Context, r driver.Request) (h hold, ttl time.Duration, err error) {
+func (odb *openDB) acquire(ctx context.Context, r driver.Request) (h hold, ttl time.Duration, err error) {
 	p := routine
 	if r.Handoff && !manyHolders(r.Kind, r.Capacity) { // an offer may be running out
 		p = urgent
 	}
 	for {
 		var busy *driver.Busy
-		err = sess.change(ctx, p, r.Name, func(c *change) (err error) {
+		err = odb.change(ctx, p, r.Name, func(c *change) (err error) {
 			busy, err = c.try(r)
 			if h = c.hold; err == nil && busy == nil && h.isCover() {
 				_, err = c.q.row("find_share", []any{r.Name, r.Owner}, h.columns()...)
@@ -71,9 +71,9 @@ func (sess *session) acquire(ctx context.Context, r driver.Request) (h hold, ttl
 			return h, ttl, err
 		}
 		if busy.Position > 0 {
-			sess.waits.keepTicket(r, busy.Seen.(*seen).at)
+			odb.waits.keepTicket(r, busy.Seen.(*seen).at)
 		}
-		if !sess.removeIfDead(ctx, h.client) {
+		if !odb.removeIfDead(ctx, h.client) {
 			return hold{}, 0, busy
 		}
 	}
@@ -176,7 +176,7 @@ func (c *change) reacquire(h hold, own ticket, ttl time.Duration) error {
 	if h.boot != own.boot { // an offer that this client could not renew
 		return c.grant(own, ttl)
 	}
-	if time.Duration(h.expires-c.now) > ttl && c.sess.waits.hasTicket(c.name, own.owner) {
+	if time.Duration(h.expires-c.now) > ttl && c.odb.waits.hasTicket(c.name, own.owner) {
 		return c.shortenOffer(own, ttl)
 	}
 	if c.hold.isCover() {
@@ -206,8 +206,8 @@ func (c *change) shortenOffer(own ticket, ttl time.Duration) error {
 // busy describes one of the lock's shares, or else the given owner.
 func (c *change) busy(r driver.Request, owner string, kind driver.Kind, left time.Duration) (b *driver.Busy, err error) {
 	b = &driver.Busy{Owner: owner, Kind: kind, Left: left, Resting: c.hold.state == tombstone, Seen: &seen{
-		sess: c.sess, at: c.now, hold: c.hold.version(), holder: c.hold.client,
-		messages: c.sess.waits.messageCounts(waiterKey(c.name, r.Owner)),
+		odb: c.odb, at: c.now, hold: c.hold.version(), holder: c.hold.client,
+		messages: c.odb.waits.messageCounts(waiterKey(c.name, r.Owner)),
 	}}
 	if c.hold.isCover() && (owner == c.hold.owner || c.left() > 0) {
 		if err := c.describeShare(b); err != nil {
@@ -216,7 +216,7 @@ func (c *change) busy(r driver.Request, owner string, kind driver.Kind, left tim
 	}
 	switch {
 	case r.Queue && c.queued:
-		b.Position, err = c.q.position(c.sess.liveness.id, c.name, r.Owner)
+		b.Position, err = c.q.position(c.odb.liveness.id, c.name, r.Owner)
 	case r.Queue:
 		b.Position = 1
 	}
@@ -227,7 +227,7 @@ func (c *change) busy(r driver.Request, owner string, kind driver.Kind, left tim
 // semaphore, and otherwise the last.
 func (c *change) describeShare(b *driver.Busy) error {
 	if b.Kind = c.mode(); b.Kind == driver.Permit {
-		if s, err := c.q.firstShare(c.name, c.sess.clock.boot); err != nil || s.owner != "" {
+		if s, err := c.q.firstShare(c.name, c.odb.clock.boot); err != nil || s.owner != "" {
 			b.Owner, b.Left = s.owner, max(time.Duration(s.expires-c.now), 0)
 			return err
 		}

@@ -78,16 +78,16 @@ func (s *Store) Get(ctx context.Context, name string) (v driver.Value, err error
 		})
 		return v, err
 	}
-	err = s.withSession(ctx, func(sess *session) (err error) {
-		v, err = sess.value(ctx, name)
+	err = s.withDB(ctx, func(odb *openDB) (err error) {
+		v, err = odb.value(ctx, name)
 		return err
 	})
 	return v, err
 }
 
-func (sess *session) value(ctx context.Context, name string) (v driver.Value, err error) {
-	err = sess.db.read(ctx, func(q *queries) (err error) {
-		v, err = q.value(sess.clock, name)
+func (odb *openDB) value(ctx context.Context, name string) (v driver.Value, err error) {
+	err = odb.db.read(ctx, func(q *queries) (err error) {
+		v, err = q.value(odb.clock, name)
 		return err
 	})
 	return v, err
@@ -122,8 +122,8 @@ func (s *Store) inspectValues(ctx context.Context, fn func(inspection) error) er
 
 // Put implements driver.ValueStore. The value is on the disk when it returns.
 func (s *Store) Put(ctx context.Context, p driver.Put) (v driver.Value, err error) {
-	err = s.withSession(ctx, func(sess *session) (err error) {
-		v, err = sess.put(ctx, p)
+	err = s.withDB(ctx, func(odb *openDB) (err error) {
+		v, err = odb.put(ctx, p)
 		return err
 	})
 	if err != nil {
@@ -132,15 +132,15 @@ func (s *Store) Put(ctx context.Context, p driver.Put) (v driver.Value, err erro
 	return v, nil
 }
 
-func (sess *session) put(ctx context.Context, p driver.Put) (v driver.Value, err error) {
+func (odb *openDB) put(ctx context.Context, p driver.Put) (v driver.Value, err error) {
 	changed := false
-	err = sess.db.write(ctx, func(q *queries) (err error) {
-		if v, err = q.value(sess.clock, p.Name); err != nil || v.Version > p.IfAtMost {
+	err = odb.db.write(ctx, func(q *queries) (err error) {
+		if v, err = q.value(odb.clock, p.Name); err != nil || v.Version > p.IfAtMost {
 			return err
 		}
 		changed = v.Version != p.Version
 		v = driver.Value{Name: p.Name, Version: p.Version, Data: slices.Clone(p.Data)}
-		now := sess.clock.stamp()
+		now := odb.clock.stamp()
 		if err := q.exec("save_value", p.Name, p.Version, now.boot, now.uptime, now.wall, int64(p.TTL), p.Data); err != nil {
 			return err
 		}
@@ -150,10 +150,10 @@ func (sess *session) put(ctx context.Context, p driver.Put) (v driver.Value, err
 		return v, err
 	}
 	if changed {
-		sess.store.dir.touch(wakeFile(p.Name))
+		odb.store.dir.touch(wakeFile(p.Name))
 	}
 	if v.Version != p.Version { // a duplicate flushes too, because the original may have failed to
 		return v, nil
 	}
-	return v, sess.db.flush()
+	return v, odb.db.flush()
 }

@@ -10,24 +10,24 @@ import (
 
 // WaitValue implements driver.ValueStore. It watches the name's wake file, or else polls.
 func (s *Store) WaitValue(ctx context.Context, name string, version int64) error {
-	err := s.withSession(ctx, func(sess *session) error { return sess.waitValue(ctx, name, version) })
+	err := s.withDB(ctx, func(odb *openDB) error { return odb.waitValue(ctx, name, version) })
 	if err != nil { // the caller's Get reports it
 		err = s.pause(ctx, nil, time.After(pollInterval))
 	}
 	return err
 }
 
-func (sess *session) waitValue(ctx context.Context, name string, version int64) error {
+func (odb *openDB) waitValue(ctx context.Context, name string, version int64) error {
 	for {
-		touched := sess.touches.next(wakeFile(name)) // before the read, so that no Put is missed
+		touched := odb.touches.next(wakeFile(name)) // before the read, so that no Put is missed
 		var poll <-chan time.Time
-		if sess.notifier.watchLock(name) == nil {
+		if odb.notifier.watchLock(name) == nil {
 			poll = time.After(pollInterval)
 		}
-		if v, err := sess.value(ctx, name); err != nil || v.Version != version {
+		if v, err := odb.value(ctx, name); err != nil || v.Version != version {
 			return err
 		}
-		if err := sess.store.pause(ctx, touched, poll); err != nil {
+		if err := odb.store.pause(ctx, touched, poll); err != nil {
 			return err
 		}
 	}

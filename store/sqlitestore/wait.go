@@ -10,7 +10,7 @@ import (
 
 // seen is the value of Busy.Seen.
 type seen struct {
-	sess     *session
+	odb      *openDB
 	at       int64 // instant of the Try
 	hold     holdVersion
 	holder   string    // client ID
@@ -38,14 +38,14 @@ func (s *Store) Wait(ctx context.Context, r driver.Request, b *driver.Busy) erro
 // write to the database.
 func (s *Store) Watch(r driver.Request, b *driver.Busy, wake func()) (stop func()) {
 	last, ok := b.Seen.(*seen)
-	if !ok || last.sess != s.current.Load() {
+	if !ok || last.odb != s.current.Load() {
 		wake()
 		return func() {}
 	}
-	sess := last.sess
+	odb := last.odb
 	w := newWaiter(r, b, wake)
 	if !w.hasTicket() {
-		if err := sess.insertWaiter(w, last.hold); errors.Is(err, errChanged) || errors.Is(err, errReplaced) {
+		if err := odb.insertWaiter(w, last.hold); errors.Is(err, errChanged) || errors.Is(err, errReplaced) {
 			wake()
 			return func() {}
 		} else if err != nil {
@@ -53,36 +53,36 @@ func (s *Store) Watch(r driver.Request, b *driver.Busy, wake func()) (stop func(
 			return func() { t.Stop() }
 		}
 	}
-	sess.waits.add(w, last, b.Left)
+	odb.waits.add(w, last, b.Left)
 	return func() {
-		sess.waits.remove(w)
+		odb.waits.remove(w)
 		if !w.hasTicket() {
-			sess.deleteWaiter(w)
+			odb.deleteWaiter(w)
 		}
 	}
 }
 
 // insertWaiter registers a waiter that has no ticket, or returns errChanged. Freeing the
 // lock deletes the row, so no release is missed.
-func (sess *session) insertWaiter(w *waiter, last holdVersion) error {
+func (odb *openDB) insertWaiter(w *waiter, last holdVersion) error {
 	ctx, cancel := context.WithTimeout(context.Background(), cleanupTimeout)
 	defer cancel()
-	err := sess.change(ctx, routine, w.name, func(c *change) error {
+	err := odb.change(ctx, routine, w.name, func(c *change) error {
 		if c.hold.version() != last {
 			return errChanged
 		}
-		return c.q.exec("insert_waiter", w.name, w.owner, sess.liveness.id)
+		return c.q.exec("insert_waiter", w.name, w.owner, odb.liveness.id)
 	})
 	if errors.Is(err, errReplaced) {
-		sess.store.discardSession(ctx, sess)
+		odb.store.discardDB(ctx, odb)
 	}
 	return err
 }
 
-func (sess *session) deleteWaiter(w *waiter) {
+func (odb *openDB) deleteWaiter(w *waiter) {
 	ctx, cancel := context.WithTimeout(context.Background(), cleanupTimeout)
 	defer cancel()
-	_ = sess.db.writeCleanup(ctx, func(q *queries) error {
+	_ = odb.db.writeCleanup(ctx, func(q *queries) error {
 		return q.exec("delete_waiter", w.name, w.owner)
 	})
 }

@@ -44,11 +44,11 @@ func (w *waiter) hasTicket() bool { return w.queued }
 // never is the due time of a waiter that has no check scheduled.
 const never = math.MaxInt64
 
-// waitSet holds a session's waiters and delivers notifications to them. It starts one
+// waitSet holds the waiters of an openDB and delivers notifications to them. It starts one
 // goroutine that reads the pipe and one for checks and refreshes, each on first use.
 type waitSet struct {
-	sess *session
-	wg   sync.WaitGroup
+	odb *openDB
+	wg  sync.WaitGroup
 
 	mu       sync.Mutex // guards the following
 	closed   bool
@@ -65,9 +65,9 @@ type waitSet struct {
 	refreshTimer *time.Timer // fires then
 }
 
-func newWaitSet(sess *session) *waitSet {
+func newWaitSet(odb *openDB) *waitSet {
 	return &waitSet{
-		sess: sess, tickets: map[message]ownTicket{}, refreshAt: never,
+		odb: odb, tickets: map[message]ownTicket{}, refreshAt: never,
 		byKey: map[message]*waiter{}, byFile: map[string]map[*waiter]struct{}{},
 	}
 }
@@ -88,7 +88,7 @@ func (s *waitSet) openPipe() {
 	if s.pipe != nil || s.closed {
 		return
 	}
-	pipe, err := s.sess.store.dir.createPipe(s.sess.liveness.id)
+	pipe, err := s.odb.store.dir.createPipe(s.odb.liveness.id)
 	if err != nil {
 		return
 	}
@@ -98,7 +98,7 @@ func (s *waitSet) openPipe() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		_ = pipe.Close()
-		s.sess.store.dir.removePipe(s.sess.liveness.id)
+		s.odb.store.dir.removePipe(s.odb.liveness.id)
 		s.pipe = nil
 	})
 }
@@ -117,7 +117,7 @@ func (s *waitSet) counter(m message) *uint32 { return &s.received[m%message(len(
 func (s *waitSet) add(w *waiter, last *seen, left time.Duration) {
 	var files []string
 	if w.position <= 1 {
-		files = s.sess.notifier.watchLock(w.name, last.holder)
+		files = s.odb.notifier.watchLock(w.name, last.holder)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -134,10 +134,10 @@ func (s *waitSet) add(w *waiter, last *seen, left time.Duration) {
 	s.setFilesLocked(w, files)
 	w.alerted = *s.counter(w.key | watchMessage) != last.messages[watchMessage]
 	if w.position <= 1 || w.alerted {
-		left = min(left, s.sess.store.timing.first) // file events since Try were missed
+		left = min(left, s.odb.store.timing.first) // file events since Try were missed
 	}
 	if w.kind == driver.Permit || w.kind == driver.Read && last.hold.owner == readersOwner {
-		left = min(left, s.sess.store.timing.first) // the check finds the clients to watch
+		left = min(left, s.odb.store.timing.first) // the check finds the clients to watch
 	}
 	s.planLocked(w, last.at, left)
 }
@@ -147,7 +147,7 @@ func (s *waitSet) remove(w *waiter) {
 	defer s.mu.Unlock()
 	s.removeLocked(w)
 	if t, ok := s.tickets[w.key]; ok {
-		t.used = s.sess.clock.now()
+		t.used = s.odb.clock.now()
 		s.tickets[w.key] = t
 	}
 }
@@ -187,7 +187,7 @@ func (s *waitSet) checkByLocked(w *waiter, due int64) {
 	}
 	w.due = due
 	if heap.Fix(&s.schedule, w.index); w.index == 0 {
-		s.timer.Reset(time.Duration(due - s.sess.clock.now()))
+		s.timer.Reset(time.Duration(due - s.odb.clock.now()))
 	}
 }
 
@@ -201,7 +201,7 @@ func (s *waitSet) onMessage(m message) {
 		s.wakeLocked(w)
 	default:
 		w.alerted = true
-		s.checkByLocked(w, s.sess.clock.now()+int64(s.sess.store.timing.first))
+		s.checkByLocked(w, s.odb.clock.now()+int64(s.odb.store.timing.first))
 	}
 }
 
@@ -209,7 +209,7 @@ func (s *waitSet) onMessage(m message) {
 func (s *waitSet) onFile(file string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	now := s.sess.clock.now()
+	now := s.odb.clock.now()
 	for w := range s.byFile[file] {
 		if file != w.files[0] {
 			w.exiting, w.exitDelay = file, flockReleaseDelay
@@ -222,7 +222,7 @@ func (s *waitSet) onFile(file string) {
 func (s *waitSet) checkAll() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	now := s.sess.clock.now()
+	now := s.odb.clock.now()
 	for _, w := range s.byKey {
 		s.checkByLocked(w, now)
 	}

@@ -30,24 +30,24 @@ func TestWriterQueue(t *testing.T) {
 
 func TestStoppedProcessInWriterQueue(t *testing.T) {
 	s := testStore(t, privateDir(t).path)
-	sess, err := s.session(t.Context())
+	odb, err := s.currentDB(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
 	stopped := &writerQueue{dir: s.dir.path}
 	<-stopped.join()
 	defer stopped.leave()
-	if err := sess.db.guard.lockWrites(); err != nil {
+	if err := odb.db.guard.lockWrites(); err != nil {
 		t.Fatal(err)
 	}
 	done := make(chan error)
 	go func() { done <- s.Ping(t.Context()) }()
 	testutil.Eventually(t, "the writer is queued", func() bool {
-		sess.db.writers.mu.Lock()
-		defer sess.db.writers.mu.Unlock()
-		return sess.db.writers.blocked
+		odb.db.writers.mu.Lock()
+		defer odb.db.writers.mu.Unlock()
+		return odb.db.writers.blocked
 	})
-	sess.db.guard.unlockWrites()
+	odb.db.guard.unlockWrites()
 	if err := testutil.Receive(t, "the result of Ping", done); err != nil {
 		t.Error(err)
 	}

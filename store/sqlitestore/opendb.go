@@ -1,0 +1,207 @@
+package sqlitestore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/holdfast-go/holdfast/driver"
+)
+
+// An openDB is an open database in which this client is registered, together with the
+// client's files and waiters. It is closed with the Store, or when the directory or database
+// is found to have been replaced.
+type openDB struct {
+	clock    clock
+	db       *database
+	liveness *liveness
+	notifier *notifier
+	waits    *waitSet
+	touches  fileSignals
+	store    *Store
+}
+
+// lockCurrent serializes changes to s.current.
+func (s *Store) lockCurrent(ctx context.Context) error {
+	select {
+	case s.currentSem <- struct{}{}:
+		return nil
+	case <-ctx.Done():
+		return interrupted(s.dir.path, "opening the store", ctx.Err())
+	}
+}
+
+func (s *Store) unlockCurrent() { <-s.currentSem }
+
+// currentDB returns the current database, opening it if necessary.
+func (s *Store) currentDB(ctx context.Context) (*openDB, error) {
+	if s.isClosed() {
+		return nil, driver.ErrClosed
+	}
+	if odb := s.current.Load(); odb != nil {
+		return odb, nil
+	}
+	if err := s.lockCurrent(ctx); err != nil {
+		return nil, err
+	}
+	defer s.unlockCurrent()
+	if odb := s.current.Load(); odb != nil || s.isClosed() {
+		return s.currentDB(ctx)
+	}
+	odb, err := s.open(ctx)
+	if err != nil {
+		return nil, err
+	}
+	s.current.Store(odb)
+	return odb, nil
+}
+
+// discardDB closes a database that was deleted or replaced.
+func (s *Store) discardDB(ctx context.Context, old *openDB) {
+	if s.lockCurrent(ctx) != nil {
+		return
+	}
+	defer s.unlockCurrent()
+	if s.current.CompareAndSwap(old, nil) {
+		_ = old.close(ctx)
+	}
+}
+
+// withDB runs fn on the current database. If that has been replaced, it opens the new
+// one and retries once.
+func (s *Store) withDB(ctx context.Context, fn func(*openDB) error) error {
+	for retry := true; ; retry = false {
+		odb, err := s.currentDB(ctx)
+		if err != nil {
+			return err
+		}
+		err = fn(odb)
+		if !errors.Is(err, errReplaced) {
+			return err
+		}
+		s.discardDB(ctx, odb)
+		if !retry {
+			return fmt.Errorf("%w: %w", driver.ErrUnavailable, err)
+		}
+	}
+}
+
+// open prepares the directory and registers this client. The liveness file must exist
+// before the client's row.
+func (s *Store) open(ctx context.Context) (odb *openDB, err error) {
+	odb = &openDB{store: s}
+	if odb.clock, err = newClock(); err != nil {
+		return nil, fmt.Errorf("%w: %w", driver.ErrRefused, err)
+	}
+	if err := s.dir.prepare(); err != nil {
+		return nil, wrapFileError(err)
+	}
+	if err := s.dir.createDatabase(); err != nil {
+		return nil, wrapFileError(err)
+	}
+	s.dir.recordDefault()
+	if odb.liveness, err = s.dir.createLiveness(); err != nil {
+		return nil, wrapFileError(err)
+	}
+	odb.notifier = &notifier{dir: s.dir, ownFile: livenessFile(odb.liveness.id), dispatch: odb.onFile, notify: s.notify}
+	odb.waits = newWaitSet(odb)
+	odb.db, err = openDatabase(ctx, s.dir, s.done)
+	if err == nil {
+		err = odb.register(ctx)
+	}
+	if err != nil {
+		odb.abandon()
+		return nil, err
+	}
+	return odb, nil
+}
+
+func (odb *openDB) register(ctx context.Context) error {
+	i := odb.store.info
+	var started int64
+	if !i.Started.IsZero() {
+		started = i.Started.UnixMilli()
+	}
+	var sweep bool
+	err := odb.db.write(ctx, func(q *queries) (err error) {
+		if err := q.extendSchema(); err != nil {
+			return err
+		}
+		if sweep, err = q.claimSweep(); err != nil {
+			return err
+		}
+		if err := q.exec("insert_client", odb.liveness.id, i.ID, i.Host, i.PID, i.Program, i.Label, started); err != nil {
+			return err
+		}
+		return odb.testWrite(q)
+	})
+	if err == nil && sweep {
+		odb.sweep(ctx)
+	}
+	return err
+}
+
+// onFile handles an event of the notifier.
+func (odb *openDB) onFile(file string) {
+	if file == "" {
+		odb.waits.checkAll()
+	}
+	if file == "" || file == odb.notifier.ownFile {
+		odb.notifyRevoked()
+	}
+	odb.waits.onFile(file)
+	odb.touches.signal(file)
+}
+
+// isDead reports whether id names another client that is known to be dead.
+func (odb *openDB) isDead(id string) bool {
+	return id != "" && id != odb.liveness.id && odb.store.dir.isDead(id)
+}
+
+// abandon undoes a failed open.
+func (odb *openDB) abandon() {
+	odb.liveness.discard()
+	odb.notifier.close()
+	if odb.db != nil {
+		_ = odb.db.close(context.Background())
+	}
+}
+
+// close closes the database. Unreleased holds must last until they expire, because their
+// owner may still be working. close therefore keeps their rows and removes the
+// liveness file, without which other clients cannot declare this one dead.
+func (odb *openDB) close(ctx context.Context) error {
+	defer odb.touches.signal("") // WaitValue continues in the next database
+	odb.waits.close()
+	odb.notifier.close()
+	cleanupCtx, cancel := context.WithTimeout(ctx, cleanupTimeout)
+	defer cancel()
+	err := odb.db.writeCleanup(cleanupCtx, func(q *queries) error {
+		deleted, err := q.execCount("delete_client_if_idle", odb.liveness.id, odb.clock.boot, odb.clock.now())
+		if err != nil || deleted > 0 {
+			return err
+		}
+		if err := q.exec("close_shares", odb.liveness.id); err != nil {
+			return err
+		}
+		if err := q.exec("delete_client_tickets", odb.liveness.id); err != nil {
+			return err
+		}
+		return q.exec("delete_client_waiters", odb.liveness.id)
+	})
+	if err != nil && odb.mayHaveShares(ctx) {
+		odb.liveness.keepUntilExit() // an older client's sweep would delete the shares
+	} else {
+		odb.liveness.discard()
+	}
+	return odb.db.close(ctx)
+}
+
+// mayHaveShares works after the store is closed, and while another process writes.
+func (odb *openDB) mayHaveShares(ctx context.Context) (found bool) {
+	err := odb.db.readUntil(ctx, nil, func(q *queries) (err error) {
+		found, err = q.row("client_shares", []any{odb.liveness.id}, new(int))
+		return err
+	})
+	return found || err != nil && !errors.Is(err, errReplaced)
+}
