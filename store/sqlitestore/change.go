@@ -77,7 +77,7 @@ func (odb *openDB) change(ctx context.Context, p priority, name string, fn func(
 // load reads the lock's state at the start of a transaction.
 func (c *change) load(q *queries) (err error) {
 	c.lockRecord, err = q.lookup(c.name)
-	c.q, c.now = q, c.odb.clock.now()
+	c.q, c.now = q, c.odb.clock.Now()
 	return err
 }
 
@@ -129,7 +129,7 @@ func (c *change) grant(t ticket, ttl time.Duration) error {
 	}
 	h := hold{
 		owner: t.owner, kind: t.kind, state: held, token: token, client: t.client,
-		boot: c.odb.clock.boot, expires: addSaturating(c.now, ttl), ttl: int64(ttl),
+		boot: c.odb.clock.Boot, expires: addSaturating(c.now, ttl), ttl: int64(ttl),
 	}
 	if t.kind != driver.Mutex {
 		err = c.addShare(h, t)

@@ -38,7 +38,7 @@ func (s *waitSet) runChecks(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-s.refreshTimer.C:
-			s.refreshTickets(ctx, s.odb.clock.now())
+			s.refreshTickets(ctx, s.odb.clock.Now())
 		case <-s.timer.C:
 		}
 		if batch := s.takeDue(); len(batch) > 0 {
@@ -50,7 +50,7 @@ func (s *waitSet) runChecks(ctx context.Context) {
 func (s *waitSet) takeDue() (batch []check) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	now := s.odb.clock.now()
+	now := s.odb.clock.Now()
 	for len(s.schedule) > 0 {
 		w := s.schedule[0]
 		if w.due > now || len(batch) == checkBatchSize {
@@ -113,7 +113,7 @@ func (s *waitSet) query(q *queries, c *check) error {
 func (s *waitSet) queryFirstTicket(q *queries, c *check) error {
 	var t ticket
 	found, err := q.row("list_tickets", []any{c.name}, t.columns()...)
-	c.blockers, c.left = []string{t.client}, min(c.left, t.left(s.odb, s.odb.clock.now()))
+	c.blockers, c.left = []string{t.client}, min(c.left, t.left(s.odb, s.odb.clock.Now()))
 	if !found || t.kind == driver.Read {
 		c.left = 0
 	}
@@ -127,7 +127,7 @@ func (s *waitSet) queryPermits(q *queries, c *check) error {
 	if err != nil {
 		return err
 	}
-	boot, now := s.odb.clock.boot, s.odb.clock.now()
+	boot, now := s.odb.clock.Boot, s.odb.clock.Now()
 	first := ticket{owner: c.owner, permits: c.permits, capacity: n.sem.capacity} // if there is no ticket
 	if _, err := q.row("list_tickets", []any{c.name}, first.columns()...); err != nil {
 		return err
@@ -159,7 +159,7 @@ func (s *waitSet) finish(c check) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	w, now := c.waiter, s.odb.clock.now()
+	w, now := c.waiter, s.odb.clock.Now()
 	switch {
 	case s.byKey[w.key] != w:
 	case c.left <= 0:

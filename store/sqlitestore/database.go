@@ -10,9 +10,11 @@ import (
 	"os"
 	"time"
 
+	_ "modernc.org/sqlite" // registers the database/sql driver "sqlite"
+
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
-	_ "modernc.org/sqlite" // registers the database/sql driver "sqlite"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/bootclock"
 )
 
 const (
@@ -229,7 +231,7 @@ func (d *database) retry(ctx context.Context, done <-chan struct{}, p priority, 
 	}
 	for ; isBusy(err); delay = min(2*delay, limit) {
 		if delay < timerResolution/2 {
-			sleepThread(delay)
+			bootclock.SleepThread(delay)
 			err = fn()
 			continue
 		}

@@ -22,7 +22,7 @@ func (s *Store) WatchesHolder() bool {
 	odb.waits.mu.Lock()
 	defer odb.waits.mu.Unlock()
 	for _, w := range odb.waits.byKey {
-		if w.due != never && w.due > odb.clock.now()+int64(2*s.timing.first) && (len(w.files) > 1 || !canWatch) {
+		if w.due != never && w.due > odb.clock.Now()+int64(2*s.timing.first) && (len(w.files) > 1 || !canWatch) {
 			return true
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/bootclock"
 )
 
 // state is the value of the holds.state column.
@@ -49,12 +50,12 @@ func (odb *openDB) remaining(name string, h hold) time.Duration {
 	return odb.store.remaining(odb.clock, name, h)
 }
 
-func (s *Store) remaining(c clock, name string, h hold) time.Duration {
-	now := c.now()
+func (s *Store) remaining(c bootclock.Clock, name string, h hold) time.Duration {
+	now := c.Now()
 	switch {
 	case h.owner == "":
 		return 0
-	case h.boot == c.boot:
+	case h.boot == c.Boot:
 		return time.Duration(h.expires - now)
 	case h.isDetached():
 		return min(time.Until(h.wallExpiry()), time.Duration(h.ttl))

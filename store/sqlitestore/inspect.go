@@ -4,7 +4,6 @@ import (
 	"context"
 	"database/sql"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"slices"
@@ -12,6 +11,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/bootclock"
 )
 
 // Inspect implements driver.Inspector. Dead clients appear neither as holders nor as
@@ -40,7 +40,7 @@ func (s *Store) Tickets(ctx context.Context, name string) ([]driver.Ticket, erro
 func (s *Store) inspect(ctx context.Context, fn func(inspection) error) error {
 	c, err := newClock()
 	if err != nil {
-		return fmt.Errorf("%w: %w", driver.ErrRefused, err)
+		return err
 	}
 	err = s.view(ctx, func(q *queries) error {
 		if err := q.exec("begin_read"); err != nil {
@@ -89,7 +89,7 @@ func (s *Store) view(ctx context.Context, fn func(*queries) error) error {
 // inspection is the state of one call to Inspect or Tickets.
 type inspection struct {
 	store *Store
-	clock clock
+	clock bootclock.Clock
 	q     *queries
 	dead  map[string]bool // by client ID
 }
@@ -126,8 +126,8 @@ func (in inspection) appendShares(all []driver.Holding, cover driver.Holding) ([
 	err := in.q.each("inspect_shares", []any{cover.Name}, func(row *sql.Rows) error {
 		x, s, err := in.scanHolding(row)
 		x.Waiters, x.Left = cover.Waiters, cover.Left
-		if s.boot == in.clock.boot {
-			x.Left = time.Duration(s.expires - in.clock.now())
+		if s.boot == in.clock.Boot {
+			x.Left = time.Duration(s.expires - in.clock.Now())
 		}
 		if err == nil && x.Kind == driver.Permit {
 			_, err = in.q.row("inspect_share_permits", []any{x.Name, x.Owner}, &x.Permits, &x.Capacity)
@@ -163,7 +163,7 @@ func (in inspection) tickets(name string) (all []driver.Ticket, err error) {
 	if ok, err := in.q.hasTable("shares"); !ok {
 		return nil, err
 	}
-	err = in.q.each("inspect_tickets", []any{name, in.clock.boot, in.clock.now()}, func(row *sql.Rows) error {
+	err = in.q.each("inspect_tickets", []any{name, in.clock.Boot, in.clock.Now()}, func(row *sql.Rows) error {
 		var t ticket
 		var since int64
 		var c clientRow
@@ -183,10 +183,10 @@ func (in inspection) tickets(name string) (all []driver.Ticket, err error) {
 
 // wallTime converts an instant. The result is zero if it is unknown or from another boot.
 func (in inspection) wallTime(boot string, instant int64) time.Time {
-	if boot != in.clock.boot || instant == 0 {
+	if boot != in.clock.Boot || instant == 0 {
 		return time.Time{}
 	}
-	return time.Now().Add(time.Duration(instant - in.clock.now()))
+	return time.Now().Add(time.Duration(instant - in.clock.Now()))
 }
 
 // clientRow is a row of the clients table, without its ID.

@@ -6,13 +6,14 @@ import (
 	"fmt"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/bootclock"
 )
 
 // An openDB is an open database in which this client is registered, together with the
 // client's files and waiters. It is closed with the Store, or when the directory or database
 // is found to have been replaced.
 type openDB struct {
-	clock    clock
+	clock    bootclock.Clock
 	db       *database
 	liveness *liveness
 	notifier *notifier
@@ -86,12 +87,24 @@ func (s *Store) withDB(ctx context.Context, fn func(*openDB) error) error {
 	}
 }
 
+// newClock returns the machine's clock, or the reason that the store cannot work here.
+func newClock() (bootclock.Clock, error) {
+	if err := checkPlatform(); err != nil {
+		return bootclock.Clock{}, err
+	}
+	c, err := bootclock.New()
+	if err != nil {
+		return c, fmt.Errorf("%w: %w", driver.ErrRefused, err)
+	}
+	return c, nil
+}
+
 // open prepares the directory and registers this client. The liveness file must exist
 // before the client's row.
 func (s *Store) open(ctx context.Context) (odb *openDB, err error) {
 	odb = &openDB{store: s}
 	if odb.clock, err = newClock(); err != nil {
-		return nil, fmt.Errorf("%w: %w", driver.ErrRefused, err)
+		return nil, err
 	}
 	if err := s.dir.prepare(); err != nil {
 		return nil, wrapFileError(err)
@@ -177,7 +190,7 @@ func (odb *openDB) close(ctx context.Context) error {
 	cleanupCtx, cancel := context.WithTimeout(ctx, cleanupTimeout)
 	defer cancel()
 	err := odb.db.writeCleanup(cleanupCtx, func(q *queries) error {
-		deleted, err := q.execCount("delete_client_if_idle", odb.liveness.id, odb.clock.boot, odb.clock.now())
+		deleted, err := q.execCount("delete_client_if_idle", odb.liveness.id, odb.clock.Boot, odb.clock.Now())
 		if err != nil || deleted > 0 {
 			return err
 		}

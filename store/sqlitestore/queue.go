@@ -36,7 +36,7 @@ type ticket struct {
 func (c *change) newTicket(r driver.Request) ticket {
 	t := ticket{
 		owner: r.Owner, client: c.odb.liveness.id, kind: r.Kind, floor: r.Floor, block: blockSize(r),
-		boot: c.odb.clock.boot, expires: c.now + int64(c.odb.store.timing.ticketLife(r.TTL)),
+		boot: c.odb.clock.Boot, expires: c.now + int64(c.odb.store.timing.ticketLife(r.TTL)),
 	}
 	if r.Kind == driver.Permit {
 		t.permits, t.capacity = r.Permits, r.Capacity
@@ -70,7 +70,7 @@ func (q *queries) position(client, name, owner string) (n int, err error) {
 func (c *change) ticketLeft(t ticket) time.Duration { return t.left(c.odb, c.now) }
 
 func (t ticket) left(odb *openDB, now int64) time.Duration {
-	if t.boot != odb.clock.boot {
+	if t.boot != odb.clock.Boot {
 		return odb.store.timing.ticket
 	}
 	return time.Duration(t.expires - now)

@@ -62,7 +62,7 @@ func (s *waitSet) forgetTicket(name, owner string) {
 func (s *waitSet) refreshByLocked(due int64) {
 	if due < s.refreshAt {
 		s.refreshAt = due
-		s.refreshTimer.Reset(time.Duration(due - s.odb.clock.now()))
+		s.refreshTimer.Reset(time.Duration(due - s.odb.clock.Now()))
 	}
 }
 
@@ -126,7 +126,7 @@ func (s *waitSet) refreshTickets(ctx context.Context, now int64) {
 }
 
 func (r *refresh) run(q *queries, odb *openDB) error {
-	client, now := odb.liveness.id, odb.clock.now()
+	client, now := odb.liveness.id, odb.clock.Now()
 	for life, owners := range r.owners {
 		found, err := q.strings("refresh_tickets", client, jsonArray(owners), now+int64(life))
 		if err != nil {

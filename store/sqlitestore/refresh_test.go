@@ -20,7 +20,7 @@ func refreshNow(t *testing.T, s *Store) {
 		waits.tickets[key] = ticket
 	}
 	waits.mu.Unlock()
-	waits.refreshTickets(t.Context(), waits.odb.clock.now())
+	waits.refreshTickets(t.Context(), waits.odb.clock.Now())
 }
 
 func TestTicketLifeIsShort(t *testing.T) {
@@ -114,7 +114,7 @@ func TestClaimHasNoMoreThanItsTTL(t *testing.T) {
 			mustRelease(t, s, g.Hold)
 			execSQL(t, s, "UPDATE shares SET expires = expires + 3600000000000; UPDATE holds SET expires = expires + 3600000000000")
 			h := q.mustClaim()
-			limit := fmt.Sprint(" WHERE expires > ", s.current.Load().clock.now()+int64(ttl))
+			limit := fmt.Sprint(" WHERE expires > ", s.current.Load().clock.Now()+int64(ttl))
 			wantRows(t, s, "holds"+limit, 0)
 			wantRows(t, s, "shares"+limit, 0)
 

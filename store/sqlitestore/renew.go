@@ -84,9 +84,9 @@ func (odb *openDB) renewOne(q *queries, h driver.Hold) (renewResult, error) {
 	if h.Kind == driver.Read || h.Kind == driver.Write || h.Kind == driver.Permit {
 		return odb.renewShare(q, h)
 	}
-	now := odb.clock.now()
+	now := odb.clock.Now()
 	expires := addSaturating(now, h.TTL)
-	renewed, err := q.execCount("renew_hold", h.Name, h.Owner, odb.clock.boot, now, expires, int64(h.TTL))
+	renewed, err := q.execCount("renew_hold", h.Name, h.Owner, odb.clock.Boot, now, expires, int64(h.TTL))
 	if err != nil {
 		return renewResult{}, err
 	}
@@ -103,7 +103,7 @@ func (odb *openDB) renewOne(q *queries, h driver.Hold) (renewResult, error) {
 		return renewResult{err: driver.ErrRevoked}, nil
 	case n.hold.isDetached():
 		return odb.renewDetached(q, n, h)
-	case n.hold.state == held && n.hold.boot == odb.clock.boot: // it already lasts longer
+	case n.hold.state == held && n.hold.boot == odb.clock.Boot: // it already lasts longer
 		return renewResult{ttl: time.Duration(n.hold.expires - now)}, nil
 	}
 	return renewResult{err: driver.ErrGone}, nil

@@ -126,7 +126,7 @@ func (q *queries) firstShare(name, boot string) (s hold, err error) {
 
 // expirePermits deletes the expired shares.
 func (c *change) expirePermits() error {
-	s, err := c.q.firstShare(c.name, c.odb.clock.boot)
+	s, err := c.q.firstShare(c.name, c.odb.clock.Boot)
 	if err != nil || s.owner == "" || s.expires > c.now {
 		return err
 	}

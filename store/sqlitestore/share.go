@@ -65,7 +65,7 @@ func (c *change) findShare(owner string) (s hold, err error) {
 		return hold{}, nil
 	}
 	_, err = c.q.row("find_share", []any{c.name, owner}, s.columns()...)
-	if s.boot == c.odb.clock.boot && s.expires <= c.now {
+	if s.boot == c.odb.clock.Boot && s.expires <= c.now {
 		return hold{}, err
 	}
 	return s, err
@@ -138,7 +138,7 @@ func (c *change) extendCover(s hold) error {
 
 // pruneShares deletes the expired shares, and reads the cover that the triggers have left.
 func (c *change) pruneShares() error {
-	if err := c.q.exec("delete_expired_shares", c.name, c.odb.clock.boot, c.now); err != nil {
+	if err := c.q.exec("delete_expired_shares", c.name, c.odb.clock.Boot, c.now); err != nil {
 		return err
 	}
 	n, err := c.q.lookup(c.name)
@@ -169,7 +169,7 @@ func (c *change) ownShare(owner string) (s hold, lost, err error) {
 	switch s, err = c.findShare(owner); {
 	case s.state == revoked:
 		lost = driver.ErrRevoked
-	case s.boot != c.odb.clock.boot:
+	case s.boot != c.odb.clock.Boot:
 		lost = driver.ErrGone
 	}
 	return s, lost, err

@@ -53,13 +53,13 @@ func (q *queries) claimSweep() (bool, error) {
 func (odb *openDB) sweep(ctx context.Context) {
 	var idle []string
 	err := odb.db.write(ctx, func(q *queries) (err error) {
-		if err := q.exec("purge_holds", odb.clock.boot, odb.clock.now(), time.Now().UnixMilli()); err != nil {
+		if err := q.exec("purge_holds", odb.clock.Boot, odb.clock.Now(), time.Now().UnixMilli()); err != nil {
 			return err
 		}
-		if err := q.exec("purge_shares", odb.clock.boot, odb.clock.now()); err != nil {
+		if err := q.exec("purge_shares", odb.clock.Boot, odb.clock.Now()); err != nil {
 			return err
 		}
-		if err := q.purgeValues(odb.clock.stamp(), purgePerSweep); err != nil {
+		if err := q.purgeValues(newStamp(odb.clock), purgePerSweep); err != nil {
 			return err
 		}
 		idle, err = q.strings("list_idle_clients")

@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"os"
 	"syscall"
-	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -43,21 +42,6 @@ func awaitExclusive(f *os.File) {
 func unlockAndClose(f *os.File) {
 	_ = unix.Flock(int(f.Fd()), unix.LOCK_UN) // a child between fork and exec would keep the lock
 	_ = f.Close()
-}
-
-// readClock returns a clock's time in nanoseconds.
-func readClock(id int32) int64 {
-	var ts unix.Timespec
-	if err := unix.ClockGettime(id, &ts); err != nil {
-		panic(err) // the callers use only clocks that the system always has
-	}
-	return ts.Nano()
-}
-
-// sleepThread blocks the calling thread for d, or until a signal arrives.
-func sleepThread(d time.Duration) {
-	timeout := unix.NsecToTimeval(int64(d))
-	_, _ = unix.Select(0, nil, nil, nil, &timeout)
 }
 
 // updateTimes sets a file's timestamps to the current time. This requires write

@@ -71,7 +71,7 @@ func (c *change) transfer(t driver.Transfer) error {
 		return driver.ErrGone
 	case h.state == revoked:
 		return driver.ErrRevoked
-	case h.boot != c.odb.clock.boot && !h.isDetached():
+	case h.boot != c.odb.clock.Boot && !h.isDetached():
 		return driver.ErrGone
 	}
 	if err := c.reassign(t.To, t.TTL, t.Detached); err != nil {
@@ -91,8 +91,8 @@ func (c *change) transfer(t driver.Transfer) error {
 func (c *change) reassign(owner string, ttl time.Duration, detach bool) error {
 	old, h := c.hold, &c.hold
 	ttl = max(ttl, c.left())
-	h.owner, h.client, h.boot = owner, c.odb.liveness.id, c.odb.clock.boot
-	h.expires, h.ttl = addSaturating(c.odb.clock.now(), ttl), int64(ttl)
+	h.owner, h.client, h.boot = owner, c.odb.liveness.id, c.odb.clock.Boot
+	h.expires, h.ttl = addSaturating(c.odb.clock.Now(), ttl), int64(ttl)
 	if detach {
 		h.client = newDetachedID(time.Now().Add(ttl))
 		if err := c.q.exec("copy_client", old.client, h.client); err != nil {

@@ -227,7 +227,7 @@ func (c *change) busy(r driver.Request, owner string, kind driver.Kind, left tim
 // semaphore, and otherwise the last.
 func (c *change) describeShare(b *driver.Busy) error {
 	if b.Kind = c.mode(); b.Kind == driver.Permit {
-		if s, err := c.q.firstShare(c.name, c.odb.clock.boot); err != nil || s.owner != "" {
+		if s, err := c.q.firstShare(c.name, c.odb.clock.Boot); err != nil || s.owner != "" {
 			b.Owner, b.Left = s.owner, max(time.Duration(s.expires-c.now), 0)
 			return err
 		}

@@ -8,7 +8,6 @@ import (
 	"io/fs"
 	"os"
 	"runtime"
-	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
 )
@@ -18,21 +17,15 @@ import (
 
 const noFollow = 0
 
-type clock struct{ boot string }
-
 func checkPlatform() error {
 	return fmt.Errorf("%w: the sqlite store supports Linux, macOS and FreeBSD, but not %s; use another store", driver.ErrRefused, runtime.GOOS)
 }
 
-func newClock() (clock, error)             { return clock{}, checkPlatform() }
-func (clock) now() int64                   { return 0 }
-func (clock) uptime() int64                { return 0 }
 func remoteFSType(string) (string, error)  { return "", checkPlatform() }
 func lockShared(*os.File) (bool, error)    { return false, errors.ErrUnsupported }
 func lockExclusive(*os.File) (bool, error) { return false, errors.ErrUnsupported }
 func awaitExclusive(*os.File)              {}
 func unlockAndClose(*os.File)              {}
-func sleepThread(d time.Duration)          { time.Sleep(d) }
 func updateTimes(string) error             { return errors.ErrUnsupported }
 func createFIFO(string) (*os.File, error)  { return nil, errors.ErrUnsupported }
 func writeFIFO(string, []byte) error       { return errors.ErrUnsupported }

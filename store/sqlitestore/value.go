@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/bootclock"
 )
 
 // The most expired values that one transaction deletes. A Put deletes more than it adds, so
@@ -23,7 +24,7 @@ type stamp struct {
 	wall   int64 // Unix nanoseconds
 }
 
-func (c clock) stamp() stamp { return stamp{c.boot, c.uptime(), time.Now().UnixNano()} }
+func newStamp(c bootclock.Clock) stamp { return stamp{c.Boot, c.Uptime(), time.Now().UnixNano()} }
 
 // since returns the time from then to s. Only the wall clock spans a reboot. The uptime is
 // not a general lower bound, because a container may have a boot ID of its own.
@@ -58,10 +59,10 @@ func (r *valueRow) at(now stamp) driver.Value {
 	return v
 }
 
-func (q *queries) value(c clock, name string) (driver.Value, error) {
+func (q *queries) value(c bootclock.Clock, name string) (driver.Value, error) {
 	r := valueRow{Value: driver.Value{Name: name}}
 	_, err := q.row("get_value", []any{name}, r.columns()...)
-	return r.at(c.stamp()), err
+	return r.at(newStamp(c)), err
 }
 
 func (q *queries) purgeValues(now stamp, limit int) error {
@@ -101,7 +102,7 @@ func (s *Store) Values(ctx context.Context) (all []driver.Value, err error) {
 		return in.q.each("list_values", nil, func(row *sql.Rows) error {
 			var r valueRow
 			err := row.Scan(r.columns()...)
-			if v := r.at(in.clock.stamp()); v.Version != 0 {
+			if v := r.at(newStamp(in.clock)); v.Version != 0 {
 				all = append(all, v)
 			}
 			return err
@@ -140,7 +141,7 @@ func (odb *openDB) put(ctx context.Context, p driver.Put) (v driver.Value, err e
 		}
 		changed = v.Version != p.Version
 		v = driver.Value{Name: p.Name, Version: p.Version, Data: slices.Clone(p.Data)}
-		now := odb.clock.stamp()
+		now := newStamp(odb.clock)
 		if err := q.exec("save_value", p.Name, p.Version, now.boot, now.uptime, now.wall, int64(p.TTL), p.Data); err != nil {
 			return err
 		}

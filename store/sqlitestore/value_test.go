@@ -45,7 +45,7 @@ func TestValueAge(t *testing.T) {
 	t.Parallel()
 	s := testStore(t, privateDir(t).path)
 	mustPut(t, s, "n", 1, 0)
-	uptime := time.Duration(s.current.Load().clock.uptime())
+	uptime := time.Duration(s.current.Load().clock.Uptime())
 	for i, c := range []struct {
 		name         string
 		uptime, wall time.Duration

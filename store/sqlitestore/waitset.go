@@ -147,7 +147,7 @@ func (s *waitSet) remove(w *waiter) {
 	defer s.mu.Unlock()
 	s.removeLocked(w)
 	if t, ok := s.tickets[w.key]; ok {
-		t.used = s.odb.clock.now()
+		t.used = s.odb.clock.Now()
 		s.tickets[w.key] = t
 	}
 }
@@ -187,7 +187,7 @@ func (s *waitSet) checkByLocked(w *waiter, due int64) {
 	}
 	w.due = due
 	if heap.Fix(&s.schedule, w.index); w.index == 0 {
-		s.timer.Reset(time.Duration(due - s.odb.clock.now()))
+		s.timer.Reset(time.Duration(due - s.odb.clock.Now()))
 	}
 }
 
@@ -201,7 +201,7 @@ func (s *waitSet) onMessage(m message) {
 		s.wakeLocked(w)
 	default:
 		w.alerted = true
-		s.checkByLocked(w, s.odb.clock.now()+int64(s.odb.store.timing.first))
+		s.checkByLocked(w, s.odb.clock.Now()+int64(s.odb.store.timing.first))
 	}
 }
 
@@ -209,7 +209,7 @@ func (s *waitSet) onMessage(m message) {
 func (s *waitSet) onFile(file string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	now := s.odb.clock.now()
+	now := s.odb.clock.Now()
 	for w := range s.byFile[file] {
 		if file != w.files[0] {
 			w.exiting, w.exitDelay = file, flockReleaseDelay
@@ -222,7 +222,7 @@ func (s *waitSet) onFile(file string) {
 func (s *waitSet) checkAll() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	now := s.odb.clock.now()
+	now := s.odb.clock.Now()
 	for _, w := range s.byKey {
 		s.checkByLocked(w, now)
 	}

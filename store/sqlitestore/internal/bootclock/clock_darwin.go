@@ -1,4 +1,4 @@
-package sqlitestore
+package bootclock
 
 const (
 	bootID     = "kern.bootsessionuuid"

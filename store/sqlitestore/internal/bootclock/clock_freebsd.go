@@ -1,4 +1,4 @@
-package sqlitestore
+package bootclock
 
 import "golang.org/x/sys/unix"
 

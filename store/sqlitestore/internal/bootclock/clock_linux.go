@@ -1,4 +1,4 @@
-package sqlitestore
+package bootclock
 
 import (
 	"errors"
@@ -10,35 +10,36 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// clock is a monotonic clock shared by all processes on the machine: CLOCK_MONOTONIC
-// minus the offset of the process's time namespace.
-type clock struct {
-	boot         string
+// A Clock reads CLOCK_MONOTONIC minus the offset of the process's time namespace.
+type Clock struct {
+	Boot string // the boot ID
+
 	offset       int64
 	uptimeOffset int64 // of CLOCK_BOOTTIME
 }
 
-func newClock() (clock, error) {
+// New returns the clock of the current boot.
+func New() (Clock, error) {
 	boot, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	if err != nil {
-		return clock{}, fmt.Errorf("cannot read the boot ID: %w; mount /proc", err)
+		return Clock{}, fmt.Errorf("cannot read the boot ID: %w; mount /proc", err)
 	}
 	offsets, err := namespaceOffsets()
 	if err != nil {
-		return clock{}, err
+		return Clock{}, err
 	}
-	c := clock{boot: strings.TrimSpace(string(boot))}
+	c := Clock{Boot: strings.TrimSpace(string(boot))}
 	if c.offset, err = parseOffset(offsets, "monotonic"); err == nil {
 		c.uptimeOffset, err = parseOffset(offsets, "boottime")
 	}
 	return c, err
 }
 
-// now returns the current time in nanoseconds.
-func (c clock) now() int64 { return readClock(unix.CLOCK_MONOTONIC) - c.offset }
+// Now returns the current time in nanoseconds.
+func (c Clock) Now() int64 { return readClock(unix.CLOCK_MONOTONIC) - c.offset }
 
-// uptime is like now, but includes the time for which the machine was suspended.
-func (c clock) uptime() int64 { return readClock(unix.CLOCK_BOOTTIME) - c.uptimeOffset }
+// Uptime is like Now, but includes the time for which the machine was suspended.
+func (c Clock) Uptime() int64 { return readClock(unix.CLOCK_BOOTTIME) - c.uptimeOffset }
 
 // namespaceOffsets returns the clock offsets of this process's time namespace, or "" if
 // the kernel has no time namespaces. timens_offsets describes the namespace of child

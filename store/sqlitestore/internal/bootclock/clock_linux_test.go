@@ -1,4 +1,4 @@
-package sqlitestore
+package bootclock
 
 import (
 	"testing"
@@ -26,16 +26,16 @@ func TestParseOffset(t *testing.T) {
 
 // The clock advances at the same rate as Go's monotonic clock.
 func TestClock(t *testing.T) {
-	c, err := newClock()
+	c, err := New()
 	if err != nil {
 		t.Fatal(err)
 	}
 	before := time.Now()
-	from := c.now()
+	from := c.Now()
 	began := time.Now()
 	<-time.After(20 * time.Millisecond)
 	ended := time.Now()
-	to := c.now()
+	to := c.Now()
 	after := time.Now()
 	if ran := time.Duration(to - from); ran < ended.Sub(began) || ran > after.Sub(before) {
 		t.Errorf("the clock advanced by %v, want between %v and %v", ran, ended.Sub(began), after.Sub(before))
