@@ -1,17 +1,17 @@
 package sqlitestore
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"syscall"
 
-	"github.com/holdfast-go/holdfast/driver"
 	"modernc.org/sqlite"
 	codes "modernc.org/sqlite/lib"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/filelock"
 )
 
 // ErrBusy is matched by the error of a call that timed out waiting for the database, unless a
@@ -108,17 +108,10 @@ func replacedWhileOpening(path string) error {
 // lockedError returns the error for a wait for the process pid whose context ended with err.
 // On an overloaded machine, a running process can keep the lock for seconds.
 func lockedError(path string, pid int, err error) error {
-	if isStopped(pid) {
+	if filelock.IsStopped(pid) {
 		return &contextError{fmt.Sprintf("%s is locked by pid %d, which is stopped; resume or end that process", path, pid), err}
 	}
 	return &contextError{fmt.Sprintf("%s is locked by pid %d; try again when its write has ended", path, pid), errors.Join(ErrBusy, err)}
-}
-
-// isStopped reports whether a signal or a debugger is known to have stopped a process. Only
-// Linux tells.
-func isStopped(pid int) bool {
-	status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
-	return bytes.Contains(status, []byte("\nState:\tT")) || bytes.Contains(status, []byte("\nState:\tt"))
 }
 
 // busyError returns the error for a wait whose context ended with err, if no single known

@@ -6,6 +6,8 @@ import (
 	"os"
 	"slices"
 	"sync"
+
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/filelock"
 )
 
 // A guard backs up the locks that SQLite holds on one database for this process.
@@ -33,30 +35,30 @@ var (
 	guards   []*guard
 )
 
-// A byteRange is the part of a file that a lock covers. A length of 0 has no end.
-type byteRange struct{ start, length int64 }
-
 // The ranges that SQLite locks. They are part of its file format.
 var (
-	mainInUse   = byteRange{1<<30 + 2, 510} // shared by all connections
-	indexInUse  = byteRange{128, 1}         // shared by all connections
-	indexWriter = byteRange{120, 1}         // exclusive during a write
+	mainInUse   = filelock.Range{Start: 1<<30 + 2, Length: 510} // shared by all connections
+	indexInUse  = filelock.Range{Start: 128, Length: 1}         // shared by all connections
+	indexWriter = filelock.Range{Start: 120, Length: 1}         // exclusive during a write
 )
 
 // guardWriter is the guard's write lock in the main file, beyond SQLite's ranges. Its
 // length is the process ID, which the kernel does not report for this type of lock.
-var guardWriter = byteRange{1<<30 + 512, int64(os.Getpid())}
-
-type lockMode int
-
-const (
-	unlocked lockMode = iota
-	shared
-	exclusive
-)
+var guardWriter = filelock.Range{Start: 1<<30 + 512, Length: int64(os.Getpid())}
 
 // errLocked is the guard's equivalent of SQLITE_BUSY.
 var errLocked = errors.New("the database is locked")
+
+// lockRange locks or unlocks a part of f, or returns errLocked.
+func lockRange(f *os.File, mode filelock.Mode, r filelock.Range) error {
+	switch ok, err := filelock.TryRange(f, mode, r); {
+	case err != nil:
+		return wrapFileError(err)
+	case !ok:
+		return errLocked
+	}
+	return nil
+}
 
 // acquireGuard returns the guard of the main file that info describes. The caller must
 // call it before it connects, and must disconnect through release.
@@ -92,16 +94,16 @@ func (g *guard) release(disconnect func() error) error {
 	// SQLite's last connection merges and deletes the log, which the pin would prevent.
 	// That is safe as long as no other process can write.
 	if g.lockWrites() == nil {
-		_ = lockRange(g.main, unlocked, mainInUse)
+		_ = lockRange(g.main, filelock.Unlocked, mainInUse)
 		if g.index != nil {
-			_ = lockRange(g.index, unlocked, indexInUse)
+			_ = lockRange(g.index, filelock.Unlocked, indexInUse)
 		}
 	}
 	err := disconnect()
 	guards = slices.DeleteFunc(guards, func(other *guard) bool { return other == g })
 	for _, f := range []*os.File{g.index, g.main} {
 		if f != nil {
-			_ = lockRange(f, unlocked, byteRange{}) // a child between fork and exec would keep the locks
+			_ = lockRange(f, filelock.Unlocked, filelock.Range{}) // a child between fork and exec would keep the locks
 			_ = f.Close()
 		}
 	}
@@ -113,7 +115,7 @@ func (g *guard) release(disconnect func() error) error {
 func (g *guard) pin(path string) error {
 	guardsMu.Lock()
 	defer guardsMu.Unlock()
-	if err := lockRange(g.main, shared, mainInUse); err != nil {
+	if err := lockRange(g.main, filelock.Shared, mainInUse); err != nil {
 		return err
 	}
 	if g.index == nil {
@@ -127,7 +129,7 @@ func (g *guard) pin(path string) error {
 	if !isFileAt(g.index, path+"-shm") {
 		return replacedWhileOpening(path)
 	}
-	return lockRange(g.index, shared, indexInUse)
+	return lockRange(g.index, filelock.Shared, indexInUse)
 }
 
 // lockWrites excludes other writers until unlockWrites, or returns errLocked.
@@ -135,7 +137,7 @@ func (g *guard) lockWrites() error {
 	if !g.writing.TryLock() {
 		return errLocked
 	}
-	err := lockRange(g.main, exclusive, guardWriter)
+	err := lockRange(g.main, filelock.Exclusive, guardWriter)
 	if err != nil {
 		g.writing.Unlock()
 	}
@@ -143,7 +145,7 @@ func (g *guard) lockWrites() error {
 }
 
 func (g *guard) unlockWrites() {
-	_ = lockRange(g.main, unlocked, guardWriter)
+	_ = lockRange(g.main, filelock.Unlocked, guardWriter)
 	g.writing.Unlock()
 }
 
@@ -152,12 +154,12 @@ func (g *guard) unlockWrites() {
 func (g *guard) blocker() (pid int) {
 	guardsMu.Lock()
 	defer guardsMu.Unlock()
-	if pid, _, ok := exclusiveLock(g.index, indexWriter); ok {
+	if pid, _, ok := filelock.FindExclusive(g.index, indexWriter); ok {
 		return max(pid, 0)
 	}
-	pid, r, _ := exclusiveLock(g.main, byteRange{})
-	if r.start == guardWriter.start && r != guardWriter {
-		return int(r.length)
+	pid, r, _ := filelock.FindExclusive(g.main, filelock.Range{})
+	if r.Start == guardWriter.Start && r != guardWriter {
+		return int(r.Length)
 	}
 	return max(pid, 0)
 }

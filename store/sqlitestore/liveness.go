@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
+
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/filelock"
 )
 
 // liveness is a file whose flock shows that a client is alive. It is locked before the
@@ -33,7 +35,7 @@ func (d stateDir) createLiveness() (*liveness, error) {
 		if err != nil {
 			return nil, err
 		}
-		ok, err := lockExclusive(f)
+		ok, err := filelock.TryExclusive(f)
 		if err == nil && ok && isLinked(f) {
 			return &liveness{id: id, file: f}, nil
 		}
@@ -84,7 +86,7 @@ func (d stateDir) lockIfDead(id string) *deadClient {
 	if err != nil {
 		return nil
 	}
-	ok, err := lockShared(f)
+	ok, err := filelock.TryShared(f)
 	if err != nil || !ok || !isLinked(f) {
 		_ = f.Close()
 		return nil

@@ -3,7 +3,6 @@
 package sqlitestore
 
 import (
-	"errors"
 	"io/fs"
 	"os"
 	"syscall"
@@ -13,36 +12,6 @@ import (
 
 // noFollow guards against symlinks in a directory that other users can write to.
 const noFollow = unix.O_NOFOLLOW
-
-// lockShared and lockExclusive try to acquire a flock without blocking. The lock
-// belongs to the open file and is shared with child processes that inherit it.
-func lockShared(f *os.File) (bool, error)    { return tryFlock(f, unix.LOCK_SH) }
-func lockExclusive(f *os.File) (bool, error) { return tryFlock(f, unix.LOCK_EX) }
-
-func tryFlock(f *os.File, how int) (bool, error) {
-	for {
-		err := unix.Flock(int(f.Fd()), how|unix.LOCK_NB)
-		switch {
-		case err == nil:
-			return true, nil
-		case errors.Is(err, unix.EWOULDBLOCK):
-			return false, nil
-		case !errors.Is(err, unix.EINTR):
-			return false, &os.PathError{Op: "flock", Path: f.Name(), Err: err}
-		}
-	}
-}
-
-// awaitExclusive blocks until it has acquired a flock or has failed.
-func awaitExclusive(f *os.File) {
-	for errors.Is(unix.Flock(int(f.Fd()), unix.LOCK_EX), unix.EINTR) {
-	}
-}
-
-func unlockAndClose(f *os.File) {
-	_ = unix.Flock(int(f.Fd()), unix.LOCK_UN) // a child between fork and exec would keep the lock
-	_ = f.Close()
-}
 
 // updateTimes sets a file's timestamps to the current time. This requires write
 // permission but not ownership.
@@ -63,16 +32,6 @@ func freeSpace(dir string) (int64, error) {
 		return 0, &fs.PathError{Op: "statfs", Path: dir, Err: err}
 	}
 	return int64(st.Bavail) * int64(st.Bsize), nil
-}
-
-// exclusiveLock returns the owner and the extent of an exclusive lock within r. It
-// ignores the POSIX locks of this process. f may be nil.
-func exclusiveLock(f *os.File, r byteRange) (pid int, extent byteRange, ok bool) {
-	lock := unix.Flock_t{Type: unix.F_RDLCK, Start: r.start, Len: r.length}
-	if f == nil || unix.FcntlFlock(f.Fd(), unix.F_GETLK, &lock) != nil || lock.Type == unix.F_UNLCK {
-		return 0, byteRange{}, false
-	}
-	return int(lock.Pid), byteRange{lock.Start, lock.Len}, true
 }
 
 // createFIFO creates and opens a named pipe. It is open for writing too, so that reads do

@@ -21,15 +21,9 @@ func checkPlatform() error {
 	return fmt.Errorf("%w: the sqlite store supports Linux, macOS and FreeBSD, but not %s; use another store", driver.ErrRefused, runtime.GOOS)
 }
 
-func remoteFSType(string) (string, error)  { return "", checkPlatform() }
-func lockShared(*os.File) (bool, error)    { return false, errors.ErrUnsupported }
-func lockExclusive(*os.File) (bool, error) { return false, errors.ErrUnsupported }
-func awaitExclusive(*os.File)              {}
-func unlockAndClose(*os.File)              {}
-func updateTimes(string) error             { return errors.ErrUnsupported }
-func createFIFO(string) (*os.File, error)  { return nil, errors.ErrUnsupported }
-func writeFIFO(string, []byte) error       { return errors.ErrUnsupported }
-func ownerOf(fs.FileInfo) int              { return -1 }
-func freeSpace(string) (int64, error)      { return 0, checkPlatform() }
-
-func exclusiveLock(*os.File, byteRange) (int, byteRange, bool) { return 0, byteRange{}, false }
+func remoteFSType(string) (string, error) { return "", checkPlatform() }
+func updateTimes(string) error            { return errors.ErrUnsupported }
+func createFIFO(string) (*os.File, error) { return nil, errors.ErrUnsupported }
+func writeFIFO(string, []byte) error      { return errors.ErrUnsupported }
+func ownerOf(fs.FileInfo) int             { return -1 }
+func freeSpace(string) (int64, error)     { return 0, checkPlatform() }

@@ -3,6 +3,8 @@ package sqlitestore
 import (
 	"os"
 	"sync"
+
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/filelock"
 )
 
 // writerQueue lets writers that find the database locked sleep in a flock of the
@@ -29,7 +31,7 @@ func (q *writerQueue) join() <-chan struct{} {
 	}
 	f, err := os.Open(q.dir)
 	if err == nil {
-		if ok, err := lockExclusive(f); !ok && err == nil {
+		if ok, err := filelock.TryExclusive(f); !ok && err == nil {
 			q.blocked = true
 			go q.wait(f)
 			return q.first
@@ -42,12 +44,12 @@ func (q *writerQueue) join() <-chan struct{} {
 
 // wait cannot be canceled. After leave, it serves the next join or passes the flock on.
 func (q *writerQueue) wait(f *os.File) {
-	awaitExclusive(f)
+	filelock.AwaitExclusive(f)
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.blocked = false
 	if q.first == nil {
-		unlockAndClose(f)
+		filelock.UnlockAndClose(f)
 		return
 	}
 	q.locked = f
@@ -59,7 +61,7 @@ func (q *writerQueue) leave() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if q.locked != nil {
-		unlockAndClose(q.locked)
+		filelock.UnlockAndClose(q.locked)
 	}
 	q.first, q.locked = nil, nil
 }

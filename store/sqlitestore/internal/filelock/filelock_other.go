@@ -1,0 +1,15 @@
+//go:build !linux && !darwin && !freebsd
+
+package filelock
+
+import (
+	"errors"
+	"os"
+)
+
+func TryShared(*os.File) (bool, error)    { return false, errors.ErrUnsupported }
+func TryExclusive(*os.File) (bool, error) { return false, errors.ErrUnsupported }
+func AwaitExclusive(*os.File)             {}
+func UnlockAndClose(*os.File)             {}
+
+func FindExclusive(*os.File, Range) (pid int, extent Range, ok bool) { return 0, Range{}, false }
