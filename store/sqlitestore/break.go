@@ -28,7 +28,7 @@ func (odb *openDB) breakHold(ctx context.Context, name, owner string, token int6
 		return c.revoke(h, now)
 	})
 	if err == nil && holder != "" {
-		odb.store.dir.touch(livenessFile(holder))
+		touch(odb.store.dir, livenessFile(holder))
 	}
 	return err
 }

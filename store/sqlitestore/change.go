@@ -61,12 +61,12 @@ func (odb *openDB) change(ctx context.Context, p priority, name string, fn func(
 	for _, n := range c.notices {
 		if n.client == odb.liveness.id {
 			odb.waits.onMessage(n.message)
-		} else if odb.store.dir.send(n.client, n.message) != nil {
+		} else if send(odb.store.dir, n.client, n.message) != nil {
 			c.touch = true // needs no file descriptor
 		}
 	}
 	if c.touch {
-		odb.store.dir.touch(wakeFile(name))
+		touch(odb.store.dir, wakeFile(name))
 	}
 	for _, id := range c.dead {
 		odb.removeIfDead(ctx, id) // for its files

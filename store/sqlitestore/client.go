@@ -1,18 +1,14 @@
 package sqlitestore
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"os"
 	"os/user"
-	"path/filepath"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/statedir"
 )
-
-// systemDir is the default directory for locks shared between users.
-const systemDir = "/var/lib/holdfast"
 
 // Options configures a client. A nil *Options selects the defaults.
 type Options struct {
@@ -66,7 +62,7 @@ func Open(ctx context.Context, url string, o *holdfast.Options) (*holdfast.Clien
 	if err != nil {
 		return nil, err
 	}
-	s.dir.fromURL = true
+	s.dir.FromURL = true
 	c, err := holdfast.New(s, o)
 	if err != nil {
 		return nil, err
@@ -92,10 +88,26 @@ func Describe(url string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if d.shared {
-		return "this machine, folder " + d.path, nil
+	if d.Shared {
+		return "this machine, folder " + d.Path, nil
 	}
-	return "user " + userName() + ", folder " + d.path, nil
+	return "user " + userName() + ", folder " + d.Path, nil
+}
+
+// OtherDefault returns the path of a second default store of this user. There are two if
+// only some processes have XDG_STATE_HOME, as is common with cron, and their locks do
+// not exclude each other. It returns "" if it knows of none, or if url does not select
+// the default directory.
+func OtherDefault(url string) string {
+	o, err := parseURL(url)
+	if err != nil {
+		return ""
+	}
+	d, err := o.stateDir()
+	if err != nil {
+		return ""
+	}
+	return d.OtherDefault()
 }
 
 func userName() string {
@@ -106,23 +118,9 @@ func userName() string {
 }
 
 // stateDir returns the directory that o selects.
-func (o *Options) stateDir() (stateDir, error) {
+func (o *Options) stateDir() (statedir.Dir, error) {
 	if o == nil {
 		o = &Options{}
 	}
-	dir := o.Dir
-	if o.System {
-		dir = cmp.Or(dir, systemDir)
-	}
-	if dir == "" {
-		var err error
-		if dir, err = userDir(); err != nil {
-			return stateDir{}, err
-		}
-	}
-	abs, err := filepath.Abs(dir)
-	if err != nil {
-		return stateDir{}, fmt.Errorf("%w: directory %q: %w; use an absolute path", holdfast.ErrInvalid, dir, err)
-	}
-	return stateDir{path: abs, shared: o.System, isDefault: o.Dir == "" && !o.System}, nil
+	return statedir.Select(o.Dir, o.System)
 }

@@ -101,7 +101,7 @@ func dirSize(t *testing.T, dir string) (size int64) {
 
 func TestNamesDoNotStay(t *testing.T) {
 	t.Parallel()
-	s := testStore(t, privateDir(t).path)
+	s := testStore(t, privateDir(t).Path)
 	pages := queryInt(t, s, "PRAGMA page_count")
 	for i := range 20 {
 		mustTry(t, s, fmt.Sprintf("%01000d", i), time.Hour)
@@ -113,14 +113,14 @@ func TestNamesDoNotStay(t *testing.T) {
 	if n := queryInt(t, s, "PRAGMA page_count"); n != pages {
 		t.Errorf("the database grew from %d to %d pages", pages, n)
 	}
-	size := dirSize(t, s.dir.path)
+	size := dirSize(t, s.dir.Path)
 	if t.Logf("the directory has %d bytes", size); size >= 2e6 {
 		t.Error("want less than 2 MB")
 	}
 }
 
 func BenchmarkHandoff(b *testing.B) {
-	dir := privateDir(b).path
+	dir := privateDir(b).Path
 	holder, waiter := testStore(b, dir), testStore(b, dir)
 	h := mustTry(b, holder, "n", time.Hour).Hold
 	for b.Loop() {

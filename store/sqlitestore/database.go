@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/bootclock"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/statedir"
 )
 
 const (
@@ -70,8 +71,8 @@ type database struct {
 var fileSuffixes = [3]string{"", "-wal", "-shm"}
 
 // openDatabase opens the existing database file in dir, and initializes it if it is empty.
-func openDatabase(ctx context.Context, dir stateDir, done <-chan struct{}) (*database, error) {
-	path := dir.databasePath()
+func openDatabase(ctx context.Context, dir statedir.Dir, done <-chan struct{}) (*database, error) {
+	path := dir.DatabasePath()
 	before, err := os.Lstat(path)
 	if err != nil {
 		return nil, wrapOpenError(path, err)
@@ -80,7 +81,7 @@ func openDatabase(ctx context.Context, dir stateDir, done <-chan struct{}) (*dat
 		return nil, fmt.Errorf("%w: %s is not a regular file; remove it", driver.ErrRefused, path)
 	}
 	d := &database{path: path, sem: make(chan struct{}, 1), closed: make(chan struct{}), done: done}
-	d.writers.dir = dir.path
+	d.writers.dir = dir.Path
 	if d.guard, err = acquireGuard(path, before); err != nil {
 		return nil, err
 	}
@@ -184,7 +185,7 @@ func (d *database) commit() error {
 // own synchronous mode, it does not block other writers. SQLite holds no locks on the log, so
 // it is safe to open.
 func (d *database) flush() error {
-	f, err := os.OpenFile(d.path+"-wal", os.O_RDWR|noFollow, 0)
+	f, err := statedir.Open(d.path+"-wal", os.O_RDWR)
 	if err == nil {
 		err = errors.Join(f.Sync(), f.Close())
 	}

@@ -5,13 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"syscall"
 
 	"modernc.org/sqlite"
 	codes "modernc.org/sqlite/lib"
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/filelock"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/statedir"
 )
 
 // ErrBusy is matched by the error of a call that timed out waiting for the database, unless a
@@ -74,23 +74,7 @@ func wrapCommitError(path string, err error) error {
 	return wrapSQLiteError(path, err)
 }
 
-// wrapFileError maps a file system error, which already includes the path, to an error
-// of package driver.
-func wrapFileError(err error) error {
-	switch {
-	case errors.Is(err, driver.ErrRefused), errors.Is(err, driver.ErrUnavailable):
-		return err
-	case errors.Is(err, fs.ErrPermission), errors.Is(err, syscall.EROFS):
-		return fmt.Errorf("%w: %w; choose a directory that this user can write to", driver.ErrRefused, err)
-	case errors.Is(err, syscall.ENOSPC):
-		return fmt.Errorf("%w %w: %w; free some space", driver.ErrRefused, driver.ErrFull, err)
-	case errors.Is(err, syscall.EMFILE), errors.Is(err, syscall.ENFILE):
-		return fmt.Errorf("%w: %w; raise the open file limit", driver.ErrUnavailable, err)
-	}
-	return fmt.Errorf("%w: %w; choose another directory", driver.ErrRefused, err)
-}
-
-// wrapOpenError is like wrapFileError, for a database file that existed a moment ago.
+// wrapOpenError is like statedir.WrapError, for a database file that existed a moment ago.
 func wrapOpenError(path string, err error) error {
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
@@ -98,7 +82,7 @@ func wrapOpenError(path string, err error) error {
 	case errors.Is(err, fs.ErrPermission):
 		return fmt.Errorf("%w: %s is not writable: %w; give this user write permission", driver.ErrRefused, path, fs.ErrPermission)
 	}
-	return wrapFileError(err)
+	return statedir.WrapError(err)
 }
 
 func replacedWhileOpening(path string) error {

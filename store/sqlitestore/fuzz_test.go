@@ -30,7 +30,7 @@ func FuzzURL(f *testing.F) {
 			return
 		}
 		d, err := o.stateDir()
-		if err != nil || !filepath.IsAbs(d.path) || strings.ContainsRune(d.path, 0) {
+		if err != nil || !filepath.IsAbs(d.Path) || strings.ContainsRune(d.Path, 0) {
 			t.Errorf("%q: stateDir = %+v, %v", url, d, err)
 		}
 	})

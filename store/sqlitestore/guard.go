@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/filelock"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/statedir"
 )
 
 // A guard backs up the locks that SQLite holds on one database for this process.
@@ -53,7 +54,7 @@ var errLocked = errors.New("the database is locked")
 func lockRange(f *os.File, mode filelock.Mode, r filelock.Range) error {
 	switch ok, err := filelock.TryRange(f, mode, r); {
 	case err != nil:
-		return wrapFileError(err)
+		return statedir.WrapError(err)
 	case !ok:
 		return errLocked
 	}
@@ -71,7 +72,7 @@ func acquireGuard(path string, info fs.FileInfo) (*guard, error) {
 			return g, nil
 		}
 	}
-	f, err := os.OpenFile(path, os.O_RDWR|noFollow, 0)
+	f, err := statedir.Open(path, os.O_RDWR)
 	if err != nil {
 		return nil, wrapOpenError(path, err)
 	}
@@ -119,14 +120,14 @@ func (g *guard) pin(path string) error {
 		return err
 	}
 	if g.index == nil {
-		f, err := os.OpenFile(path+"-shm", os.O_RDONLY|noFollow, 0)
+		f, err := statedir.Open(path+"-shm", os.O_RDONLY)
 		if err != nil {
 			return wrapOpenError(path+"-shm", err)
 		}
 		g.index = f
 	}
 	// The connections of a process share one index, even if it has been deleted.
-	if !isFileAt(g.index, path+"-shm") {
+	if !statedir.IsFileAt(g.index, path+"-shm") {
 		return replacedWhileOpening(path)
 	}
 	return lockRange(g.index, filelock.Shared, indexInUse)

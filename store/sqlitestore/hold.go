@@ -59,7 +59,7 @@ func (s *Store) remaining(c bootclock.Clock, name string, h hold) time.Duration 
 		return time.Duration(h.expires - now)
 	case h.isDetached():
 		return min(time.Until(h.wallExpiry()), time.Duration(h.ttl))
-	case h.client == "" || len(s.dir.closedClients([]string{h.client})) > 0:
+	case h.client == "" || len(closedClients(s.dir, []string{h.client})) > 0:
 		return time.Duration(h.ttl - now) // no client renews it, and it predates this boot
 	}
 	return s.otherBoot.remaining(name, h)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/bootclock"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/statedir"
 )
 
 // Inspect implements driver.Inspector. Dead clients appear neither as holders nor as
@@ -65,15 +66,15 @@ func (s *Store) view(ctx context.Context, fn func(*queries) error) error {
 	if s.isClosed() {
 		return driver.ErrClosed
 	}
-	err := s.dir.check()
+	err := s.dir.Check()
 	if err == nil {
-		_, err = os.Lstat(s.dir.databasePath())
+		_, err = os.Lstat(s.dir.DatabasePath())
 	}
 	if errors.Is(err, fs.ErrNotExist) {
 		return errNoStore
 	}
 	if err != nil {
-		return wrapFileError(err)
+		return statedir.WrapError(err)
 	}
 	if odb := s.current.Load(); odb != nil && odb.db.replaced() {
 		s.discardDB(ctx, odb) // a new connection would share its outdated index
@@ -97,7 +98,7 @@ type inspection struct {
 func (in inspection) isDead(id string) bool {
 	dead, known := in.dead[id]
 	if !known {
-		dead = in.store.dir.isDead(id)
+		dead = isDead(in.store.dir, id)
 		in.dead[id] = dead
 	}
 	return dead

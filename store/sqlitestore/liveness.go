@@ -5,12 +5,12 @@ import (
 	"errors"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
 
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/filelock"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/statedir"
 )
 
 // liveness is a file whose flock shows that a client is alive. It is locked before the
@@ -28,10 +28,10 @@ func livenessFile(id string) string { return livenessPrefix + id }
 // createLiveness creates and locks this client's liveness file. Until the file is
 // locked, another client may mistake it for a dead client's and remove it. In that
 // case createLiveness retries with a new ID.
-func (d stateDir) createLiveness() (*liveness, error) {
+func createLiveness(d statedir.Dir) (*liveness, error) {
 	for {
 		id := strings.ToLower(rand.Text())
-		f, err := d.create(livenessFile(id))
+		f, err := d.Create(livenessFile(id))
 		if err != nil {
 			return nil, err
 		}
@@ -59,16 +59,7 @@ var keptFiles sync.Map
 func (l *liveness) keepUntilExit() { keptFiles.Store(l.file, nil) }
 
 // isLinked reports whether f's path still refers to f.
-func isLinked(f *os.File) bool { return isFileAt(f, f.Name()) }
-
-func isFileAt(f *os.File, path string) bool {
-	a, err := f.Stat()
-	if err != nil {
-		return false
-	}
-	b, err := os.Lstat(path)
-	return err == nil && os.SameFile(a, b)
-}
+func isLinked(f *os.File) bool { return statedir.IsFileAt(f, f.Name()) }
 
 // deadClient is a dead client's liveness file. It is locked while the client's rows
 // are deleted, so that a client that has just created the file cannot start using it.
@@ -81,8 +72,8 @@ type deadClient struct {
 // lockIfDead locks the client's liveness file if the client is dead. It returns nil if
 // the client is alive or its state is unknown. A missing file does not prove death,
 // because a dead client's rows are always deleted before its file.
-func (d stateDir) lockIfDead(id string) *deadClient {
-	f, err := os.OpenFile(filepath.Join(d.path, livenessFile(id)), os.O_RDONLY|noFollow, 0)
+func lockIfDead(d statedir.Dir, id string) *deadClient {
+	f, err := statedir.Open(d.File(livenessFile(id)), os.O_RDONLY)
 	if err != nil {
 		return nil
 	}
@@ -95,8 +86,8 @@ func (d stateDir) lockIfDead(id string) *deadClient {
 }
 
 // isDead reports whether the client is known to be dead.
-func (d stateDir) isDead(id string) bool {
-	c := d.lockIfDead(id)
+func isDead(d statedir.Dir, id string) bool {
+	c := lockIfDead(d, id)
 	if c == nil {
 		return false
 	}
@@ -112,24 +103,9 @@ func (c *deadClient) remove() {
 
 // closedClients returns those ids that have no liveness file. These clients are not
 // just starting, because a client creates its file before its row.
-func (d stateDir) closedClients(ids []string) []string {
+func closedClients(d statedir.Dir, ids []string) []string {
 	return slices.DeleteFunc(ids, func(id string) bool {
-		_, err := os.Lstat(filepath.Join(d.path, livenessFile(id)))
+		_, err := os.Lstat(d.File(livenessFile(id)))
 		return !errors.Is(err, fs.ErrNotExist)
 	})
-}
-
-// clientIDs lists the clients that have a file with the given prefix.
-func (d stateDir) clientIDs(prefix string) ([]string, error) {
-	entries, err := os.ReadDir(d.path)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, err
-	}
-	var ids []string
-	for _, e := range entries {
-		if id, ok := strings.CutPrefix(e.Name(), prefix); ok {
-			ids = append(ids, id)
-		}
-	}
-	return ids, nil
 }

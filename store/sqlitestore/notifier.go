@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/statedir"
 )
 
 // watchDelay is how long a lock must be held before its client watches for
@@ -16,7 +17,7 @@ const watchDelay = 400 * time.Millisecond
 // notifier reports events on single files in the state directory. It starts its watcher
 // and one goroutine on first use, and runs until it is closed.
 type notifier struct {
-	dir      stateDir
+	dir      statedir.Dir
 	ownFile  string             // this client's liveness file, which is always watched
 	dispatch func(file string)  // called when file may have had an event; "" means any file
 	notify   func(driver.Event) // reports that the watcher failed or recovered
@@ -46,7 +47,7 @@ func (n *notifier) startLocked() (running bool, event *driver.Event) {
 	if n.watcher != nil || n.closed {
 		return n.watcher != nil, nil
 	}
-	w, err := newWatcher(n.dir.path)
+	w, err := newWatcher(n.dir.Path)
 	if err == nil {
 		if err = w.add(n.ownFile); err != nil {
 			w.close()
@@ -134,7 +135,7 @@ func (n *notifier) watchLock(name string, clients ...string) []string {
 	files := append(make([]string, 0, 1+len(clients)), wakeFile(name))
 	err := w.add(files[0])
 	if errors.Is(err, fs.ErrNotExist) {
-		n.dir.touch(files[0])
+		touch(n.dir, files[0])
 		err = w.add(files[0])
 	}
 	for _, id := range clients {

@@ -15,19 +15,20 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/statedir"
 )
 
-func privateDir(t testing.TB) stateDir {
+func privateDir(t testing.TB) statedir.Dir {
 	t.Helper()
-	d := stateDir{path: filepath.Join(t.TempDir(), "locks")}
-	if err := d.prepare(); err != nil {
+	d := statedir.Dir{Path: filepath.Join(t.TempDir(), "locks")}
+	if err := d.Prepare(); err != nil {
 		t.Fatal(err)
 	}
 	return d
 }
 
 // watchLock watches lock "n" and its holder, and returns the files of the events.
-func watchLock(t *testing.T, d stateDir, holder string) <-chan string {
+func watchLock(t *testing.T, d statedir.Dir, holder string) <-chan string {
 	t.Helper()
 	if !canWatch {
 		t.Skip("not applicable: this system has no inotify: waiters poll")
@@ -44,9 +45,9 @@ func watchLock(t *testing.T, d stateDir, holder string) <-chan string {
 	return events
 }
 
-func newLiveness(t *testing.T, d stateDir) *liveness {
+func newLiveness(t *testing.T, d statedir.Dir) *liveness {
 	t.Helper()
-	l, err := d.createLiveness()
+	l, err := createLiveness(d)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -65,9 +66,9 @@ func TestUnrelatedFilesCauseNoEvents(t *testing.T) {
 	d := privateDir(t)
 	events := watchLock(t, d, "")
 	for range 3 {
-		d.touch(wakeFile("m"))
+		touch(d, wakeFile("m"))
 		newLiveness(t, d).discard()
-		d.touch(wakeFile("n"))
+		touch(d, wakeFile("n"))
 		wantEvent(t, events, wakeFile("n"))
 	}
 }
@@ -77,9 +78,9 @@ func TestUnrelatedFilesCauseNoEvents(t *testing.T) {
 func TestReleaseWithoutDescriptors(t *testing.T) {
 	d := privateDir(t)
 	events := watchLock(t, d, "")
-	a := testStore(t, d.path)
+	a := testStore(t, d.Path)
 	g := mustTry(t, a, "n", time.Hour)
-	enqueue(t, testStore(t, d.path), "n")
+	enqueue(t, testStore(t, d.Path), "n")
 	var original unix.Rlimit
 	if err := unix.Getrlimit(unix.RLIMIT_NOFILE, &original); err != nil {
 		t.Fatal(err)
@@ -101,16 +102,16 @@ func TestDeathCausesEvent(t *testing.T) {
 	l := newLiveness(t, d)
 	events := watchLock(t, d, l.id)
 	// A liveness check must not generate an event.
-	if d.isDead(l.id) {
+	if isDead(d, l.id) {
 		t.Fatal("isDead = true for a live client")
 	}
-	d.touch(wakeFile("n"))
+	touch(d, wakeFile("n"))
 	wantEvent(t, events, wakeFile("n"))
 	if err := l.file.Close(); err != nil {
 		t.Fatal(err)
 	}
 	wantEvent(t, events, livenessFile(l.id))
-	if !d.isDead(l.id) {
+	if !isDead(d, l.id) {
 		t.Error("isDead = false for a dead client")
 	}
 }
@@ -118,12 +119,12 @@ func TestDeathCausesEvent(t *testing.T) {
 // The error is ErrUnavailable, because a retry recreates the directory.
 func TestDirectoryRemovedDuringOpen(t *testing.T) {
 	d := privateDir(t)
-	if err := os.RemoveAll(d.path); err != nil {
+	if err := os.RemoveAll(d.Path); err != nil {
 		t.Fatal(err)
 	}
-	_, live := d.createLiveness()
-	database := d.createDatabase()
-	for _, err := range []error{wrapFileError(live), wrapFileError(database)} {
+	_, live := createLiveness(d)
+	database := d.CreateDatabase()
+	for _, err := range []error{statedir.WrapError(live), statedir.WrapError(database)} {
 		if !errors.Is(err, driver.ErrUnavailable) || errors.Is(err, driver.ErrRefused) {
 			t.Errorf("error = %v, want %v", err, driver.ErrUnavailable)
 		}
@@ -133,7 +134,7 @@ func TestDirectoryRemovedDuringOpen(t *testing.T) {
 func TestDirectoryRemovalCausesEvent(t *testing.T) {
 	d := privateDir(t)
 	events := watchLock(t, d, "")
-	if err := os.RemoveAll(d.path); err != nil {
+	if err := os.RemoveAll(d.Path); err != nil {
 		t.Fatal(err)
 	}
 	for testutil.Receive(t, "the wake file's event", events) != wakeFile("n") {
@@ -215,7 +216,7 @@ func TestDelayedFlockRelease(t *testing.T) {
 	go func() { done <- b.Wait(t.Context(), newRequest("n", time.Minute), busy) }()
 	holder := a.current.Load().liveness
 	testutil.Eventually(t, "the waiter watches the holder", b.WatchesHolder)
-	a.dir.touch(livenessFile(holder.id))
+	touch(a.dir, livenessFile(holder.id))
 	select {
 	case err := <-done:
 		t.Fatalf("Wait returned %v while the holder's liveness file was locked", err)
@@ -271,9 +272,9 @@ func TestLivenessRace(t *testing.T) {
 	for range 4 {
 		sweepers.Go(func() {
 			for ctx.Err() == nil {
-				ids, _ := d.clientIDs(livenessPrefix)
+				ids, _ := d.ClientIDs(livenessPrefix)
 				for _, id := range ids {
-					if c := d.lockIfDead(id); c != nil {
+					if c := lockIfDead(d, id); c != nil {
 						c.remove()
 					}
 				}
@@ -282,7 +283,7 @@ func TestLivenessRace(t *testing.T) {
 	}
 	var alive []*liveness
 	for range testutil.Rounds(t, 50, 500) {
-		l, err := d.createLiveness()
+		l, err := createLiveness(d)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -291,7 +292,7 @@ func TestLivenessRace(t *testing.T) {
 			alive = alive[1:]
 		}
 		for _, l := range alive {
-			if !isLinked(l.file) || d.isDead(l.id) {
+			if !isLinked(l.file) || isDead(d, l.id) {
 				t.Fatal("a live client was treated as dead")
 			}
 		}

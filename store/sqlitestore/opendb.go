@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/bootclock"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/statedir"
 )
 
 // An openDB is an open database in which this client is registered, together with the
@@ -28,7 +29,7 @@ func (s *Store) lockCurrent(ctx context.Context) error {
 	case s.currentSem <- struct{}{}:
 		return nil
 	case <-ctx.Done():
-		return interrupted(s.dir.path, "opening the store", ctx.Err())
+		return interrupted(s.dir.Path, "opening the store", ctx.Err())
 	}
 }
 
@@ -89,7 +90,7 @@ func (s *Store) withDB(ctx context.Context, fn func(*openDB) error) error {
 
 // newClock returns the machine's clock, or the reason that the store cannot work here.
 func newClock() (bootclock.Clock, error) {
-	if err := checkPlatform(); err != nil {
+	if err := statedir.CheckPlatform(); err != nil {
 		return bootclock.Clock{}, err
 	}
 	c, err := bootclock.New()
@@ -106,15 +107,15 @@ func (s *Store) open(ctx context.Context) (odb *openDB, err error) {
 	if odb.clock, err = newClock(); err != nil {
 		return nil, err
 	}
-	if err := s.dir.prepare(); err != nil {
-		return nil, wrapFileError(err)
+	if err := s.dir.Prepare(); err != nil {
+		return nil, statedir.WrapError(err)
 	}
-	if err := s.dir.createDatabase(); err != nil {
-		return nil, wrapFileError(err)
+	if err := s.dir.CreateDatabase(); err != nil {
+		return nil, statedir.WrapError(err)
 	}
-	s.dir.recordDefault()
-	if odb.liveness, err = s.dir.createLiveness(); err != nil {
-		return nil, wrapFileError(err)
+	s.dir.RecordDefault()
+	if odb.liveness, err = createLiveness(s.dir); err != nil {
+		return nil, statedir.WrapError(err)
 	}
 	odb.notifier = &notifier{dir: s.dir, ownFile: livenessFile(odb.liveness.id), dispatch: odb.onFile, notify: s.notify}
 	odb.waits = newWaitSet(odb)
@@ -168,7 +169,7 @@ func (odb *openDB) onFile(file string) {
 
 // isDead reports whether id names another client that is known to be dead.
 func (odb *openDB) isDead(id string) bool {
-	return id != "" && id != odb.liveness.id && odb.store.dir.isDead(id)
+	return id != "" && id != odb.liveness.id && isDead(odb.store.dir, id)
 }
 
 // abandon undoes a failed open.

@@ -5,7 +5,8 @@ import (
 	"hash/fnv"
 	"io"
 	"os"
-	"path/filepath"
+
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/statedir"
 )
 
 // A client that has taken a ticket reads a named pipe. Unlike inotify instances, pipes
@@ -32,27 +33,27 @@ func waiterKey(name, owner string) message {
 	return message(h.Sum64() << 1)
 }
 
-func (d stateDir) pipePath(id string) string { return filepath.Join(d.path, pipePrefix+id) }
+func pipePath(d statedir.Dir, id string) string { return d.File(pipePrefix + id) }
 
 // createPipe creates and opens a client's pipe. The pipe then becomes write-only, because
 // a program that reads every file in the directory would block on it.
-func (d stateDir) createPipe(id string) (*os.File, error) {
-	f, err := createFIFO(d.pipePath(id))
+func createPipe(d statedir.Dir, id string) (*os.File, error) {
+	f, err := createFIFO(pipePath(d, id))
 	if err == nil {
-		if err = f.Chmod(d.fileMode() & 0o222); err == nil {
+		if err = f.Chmod(d.FileMode() & 0o222); err == nil {
 			return f, nil
 		}
 		_ = f.Close()
 	}
-	d.removePipe(id)
+	removePipe(d, id)
 	return nil, err
 }
 
-func (d stateDir) removePipe(id string) { _ = os.Remove(d.pipePath(id)) }
+func removePipe(d statedir.Dir, id string) { _ = os.Remove(pipePath(d, id)) }
 
 // send writes m to a client's pipe without blocking.
-func (d stateDir) send(id string, m message) error {
-	return writeFIFO(d.pipePath(id), binary.BigEndian.AppendUint64(nil, uint64(m)))
+func send(d statedir.Dir, id string, m message) error {
+	return writeFIFO(pipePath(d, id), binary.BigEndian.AppendUint64(nil, uint64(m)))
 }
 
 // readMessages calls handle for each message until reading fails. It calls overflow if

@@ -11,11 +11,12 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/statedir"
 )
 
 // quietStore returns a Store in which no short timer ends an offer or wakes a waiter.
-func quietStore(t *testing.T, d stateDir) *Store {
-	s := testStore(t, d.path)
+func quietStore(t *testing.T, d statedir.Dir) *Store {
+	s := testStore(t, d.Path)
 	s.DisableRecheck()
 	s.KeepOffers()
 	s.timing.yield = time.Hour
@@ -101,7 +102,7 @@ func newQueue(t *testing.T, n int) (*Store, driver.Hold, []*queued) {
 func crash(t *testing.T, s *Store) {
 	l := s.current.Load().liveness
 	_ = l.file.Close()
-	testutil.Eventually(t, "the flock is released", func() bool { return s.dir.isDead(l.id) })
+	testutil.Eventually(t, "the flock is released", func() bool { return isDead(s.dir, l.id) })
 }
 
 func TestClaimExtendsOffer(t *testing.T) {
@@ -187,7 +188,7 @@ func TestOlderClientWakesTicket(t *testing.T) {
 	testutil.Eventually(t, "the waiter watches the holder", qs[0].s.WatchesHolder)
 	wantRows(t, s, "waiters", 1) // or the older client would not touch the file
 	execSQL(t, s, "DELETE FROM holds; DELETE FROM waiters")
-	s.dir.touch(wakeFile("n"))
+	touch(s.dir, wakeFile("n"))
 	await()
 	qs[0].mustClaim()
 }
@@ -196,7 +197,7 @@ func TestTicketWithoutPipePolls(t *testing.T) {
 	s, h, qs := newQueue(t, 1)
 	other := quietStore(t, s.dir)
 	mustBeBusy(t, other, "n")
-	if err := os.MkdirAll(s.dir.pipePath(other.current.Load().liveness.id)+"/x", 0o700); err != nil {
+	if err := os.MkdirAll(pipePath(s.dir, other.current.Load().liveness.id)+"/x", 0o700); err != nil {
 		t.Fatal(err)
 	}
 	q := enqueue(t, other, "n")
@@ -215,7 +216,7 @@ func TestFullPipe(t *testing.T) {
 	func() {
 		odb.waits.mu.Lock() // stops the reader after one read
 		defer odb.waits.mu.Unlock()
-		for s.dir.send(odb.liveness.id, 0) == nil {
+		for send(s.dir, odb.liveness.id, 0) == nil {
 		}
 		mustRelease(t, s, h)
 	}()
@@ -228,7 +229,7 @@ func TestSweepRemovesPipes(t *testing.T) {
 	crash(t, qs[0].s)
 	qs[1].s.current.Load().liveness.discard() // as if an older client had found it dead
 	s.current.Load().sweep(t.Context())
-	if ids, err := s.dir.clientIDs(pipePrefix); err != nil || len(ids) != 1 {
+	if ids, err := s.dir.ClientIDs(pipePrefix); err != nil || len(ids) != 1 {
 		t.Errorf("pipes = %q, %v; want only the live client's", ids, err)
 	}
 	wantRows(t, s, "tickets", 1)

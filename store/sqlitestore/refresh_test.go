@@ -24,7 +24,7 @@ func refreshNow(t *testing.T, s *Store) {
 }
 
 func TestTicketLifeIsShort(t *testing.T) {
-	s := testStore(t, privateDir(t).path)
+	s := testStore(t, privateDir(t).Path)
 	mustTry(t, s, "n", time.Hour)
 	for ttl, want := range map[time.Duration]time.Duration{time.Second: 3 * time.Second, time.Hour: 6 * time.Second} {
 		err := s.current.Load().change(t.Context(), routine, "n", func(c *change) error {

@@ -115,7 +115,7 @@ func TestTryTakesPermitsOfDeadHolders(t *testing.T) {
 	crash(t, ss[1])
 	mustPermit(t, ss[2], 2, 3, time.Hour)
 	wantUsed(t, ss[2], 3)
-	if ids, err := ss[2].dir.clientIDs(livenessPrefix); err != nil || len(ids) != 1 {
+	if ids, err := ss[2].dir.ClientIDs(livenessPrefix); err != nil || len(ids) != 1 {
 		t.Errorf("liveness files = %q, %v; want only the live client's", ids, err)
 	}
 }
@@ -295,11 +295,11 @@ func usePermits(ctx context.Context, sem *holdfast.Semaphore, used *atomic.Int64
 
 func TestSemaphoreKeepsItsLimit(t *testing.T) {
 	t.Parallel()
-	s := testStore(t, privateDir(t).path)
+	s := testStore(t, privateDir(t).Path)
 	var used atomic.Int64
 	var wg sync.WaitGroup
 	for range 3 {
-		c, err := New(&Options{Dir: s.dir.path, Client: holdfast.Options{Timeout: testutil.Timeout}})
+		c, err := New(&Options{Dir: s.dir.Path, Client: holdfast.Options{Timeout: testutil.Timeout}})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -327,7 +327,7 @@ func TestSemaphoreKeepsItsLimit(t *testing.T) {
 func BenchmarkPermit(b *testing.B) {
 	for _, n := range []int{1, 100, 1000, 10_000} {
 		b.Run(fmt.Sprint(n), func(b *testing.B) {
-			s := testStore(b, privateDir(b).path)
+			s := testStore(b, privateDir(b).Path)
 			for range n - 1 {
 				mustPermit(b, s, 1, n, time.Hour)
 			}

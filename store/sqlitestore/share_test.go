@@ -193,11 +193,11 @@ func TestReaderThatCannotCloseStaysAlive(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
-	if len(s.dir.closedClients([]string{released})) == 0 {
+	if len(closedClients(s.dir, []string{released})) == 0 {
 		t.Error("a client without shares left its liveness file")
 	}
 	runtime.GC()
-	if s.dir.isDead(id) || len(s.dir.closedClients([]string{id})) > 0 {
+	if isDead(s.dir, id) || len(closedClients(s.dir, []string{id})) > 0 {
 		t.Error("an older client would remove the reader")
 	}
 }
@@ -348,10 +348,10 @@ func (s *section) visit(c *holdfast.Client) error {
 
 func TestReadersAndWriters(t *testing.T) {
 	t.Parallel()
-	s, sec := testStore(t, privateDir(t).path), &section{t: t}
+	s, sec := testStore(t, privateDir(t).Path), &section{t: t}
 	var wg sync.WaitGroup
 	for range 3 {
-		c, err := New(&Options{Dir: s.dir.path, Client: holdfast.Options{Timeout: testutil.Timeout}})
+		c, err := New(&Options{Dir: s.dir.Path, Client: holdfast.Options{Timeout: testutil.Timeout}})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -378,7 +378,7 @@ func TestReadersAndWriters(t *testing.T) {
 func BenchmarkReader(b *testing.B) {
 	for _, n := range []int{0, 100, 1000, 10_000} {
 		b.Run(fmt.Sprint(n), func(b *testing.B) {
-			s := testStore(b, privateDir(b).path)
+			s := testStore(b, privateDir(b).Path)
 			for range n {
 				mustShare(b, s, driver.Read, time.Hour)
 			}

@@ -53,6 +53,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/statedir"
 )
 
 // Store is one client's connection to a state directory. It implements driver.Store,
@@ -60,7 +61,7 @@ import (
 // ValueStore, Transferer and Doctor. Most programs should call New instead; Store is for
 // composing stores.
 type Store struct {
-	dir    stateDir
+	dir    statedir.Dir
 	timing timing
 	info   driver.ClientInfo  // set by Attach, before any other method
 	notify func(driver.Event) // set by Attach

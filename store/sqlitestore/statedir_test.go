@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/statedir"
 )
 
 func TestURL(t *testing.T) {
@@ -23,18 +23,18 @@ func TestURL(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for url, want := range map[string]stateDir{
-		"sqlite:":                       {path: "/state/holdfast", isDefault: true},
-		"sqlite:/a/b":                   {path: "/a/b"},
-		"sqlite:///a/b":                 {path: "/a/b"},
-		"sqlite:/a//b/../c/":            {path: "/a/c"},
-		"sqlite:a/b":                    {path: filepath.Join(wd, "a/b")},
-		"sqlite:.":                      {path: wd},
-		"sqlite:/a%20b/%3F%23%25":       {path: "/a b/?#%"},
-		"sqlite:system":                 {path: filepath.Join(wd, "system")},
-		"sqlite:?system=true":           {path: "/var/lib/holdfast", shared: true},
-		"sqlite:?system=false":          {path: "/state/holdfast", isDefault: true},
-		"sqlite:/srv/locks?system=true": {path: "/srv/locks", shared: true},
+	for url, want := range map[string]statedir.Dir{
+		"sqlite:":                       {Path: "/state/holdfast", IsDefault: true},
+		"sqlite:/a/b":                   {Path: "/a/b"},
+		"sqlite:///a/b":                 {Path: "/a/b"},
+		"sqlite:/a//b/../c/":            {Path: "/a/c"},
+		"sqlite:a/b":                    {Path: filepath.Join(wd, "a/b")},
+		"sqlite:.":                      {Path: wd},
+		"sqlite:/a%20b/%3F%23%25":       {Path: "/a b/?#%"},
+		"sqlite:system":                 {Path: filepath.Join(wd, "system")},
+		"sqlite:?system=true":           {Path: "/var/lib/holdfast", Shared: true},
+		"sqlite:?system=false":          {Path: "/state/holdfast", IsDefault: true},
+		"sqlite:/srv/locks?system=true": {Path: "/srv/locks", Shared: true},
 	} {
 		o, err := parseURL(url)
 		if err != nil {
@@ -72,27 +72,6 @@ func TestBadURL(t *testing.T) {
 	}
 }
 
-func TestUserDirectory(t *testing.T) {
-	for _, c := range []struct{ state, home, want string }{
-		{"/state", "/home/ann", "/state/holdfast"},
-		{"", "/home/ann", "/home/ann/.local/state/holdfast"},
-		{"relative", "/home/ann", "/home/ann/.local/state/holdfast"},
-		{"/state", "", "/state/holdfast"},
-		{"", "", ""},
-		{"", "relative", ""},
-	} {
-		t.Setenv("XDG_STATE_HOME", c.state)
-		t.Setenv("HOME", c.home)
-		d, err := (*Options)(nil).stateDir()
-		if d.path != c.want {
-			t.Errorf("%+v: path = %q, want %q", c, d.path, c.want)
-		}
-		if c.want == "" && (!errors.Is(err, holdfast.ErrInvalid) || !strings.HasSuffix(err.Error(), "neither $XDG_STATE_HOME nor $HOME is an absolute path; set one of them")) {
-			t.Errorf("%+v: error = %v, want ErrInvalid with a remedy", c, err)
-		}
-	}
-}
-
 func TestDescribe(t *testing.T) {
 	u, err := user.Current()
 	if err != nil {
@@ -116,7 +95,7 @@ func TestPrivateModes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	odb.store.dir.touch(wakeFile("n"))
+	touch(odb.store.dir, wakeFile("n"))
 	checkMode(t, filepath.Dir(dir), fs.ModeDir|0o700)
 	checkMode(t, dir, fs.ModeDir|0o700)
 	checkFileModes(t, dir, 0o600)
@@ -150,7 +129,7 @@ func checkFileModes(t *testing.T, dir string, want fs.FileMode) {
 
 // Every member of the directory's group can use every file, regardless of the umask.
 func TestSharedModes(t *testing.T) {
-	for dirMode, fileMode := range map[fs.FileMode]fs.FileMode{0: 0o660, 0o770 | fs.ModeSetgid: 0o660, 0o777: 0o666, 0o700: 0o600} {
+	for dirMode, FileMode := range map[fs.FileMode]fs.FileMode{0: 0o660, 0o770 | fs.ModeSetgid: 0o660, 0o777: 0o666, 0o700: 0o600} {
 		dir := filepath.Join(t.TempDir(), "locks")
 		if dirMode != 0 {
 			if err := errors.Join(os.Mkdir(dir, 0o700), os.Chmod(dir, dirMode)); err != nil {
@@ -162,43 +141,13 @@ func TestSharedModes(t *testing.T) {
 			t.Fatal(err)
 		}
 		mustTry(t, s, "n", time.Minute)
-		s.dir.touch(wakeFile("n"))
+		touch(s.dir, wakeFile("n"))
 		if dirMode == 0 {
-			checkMode(t, dir, fs.ModeDir|sharedMode)
+			checkMode(t, dir, fs.ModeDir|fs.ModeSetgid|0o770)
 		}
-		checkFileModes(t, dir, fileMode)
+		checkFileModes(t, dir, FileMode)
 		if err := s.Close(t.Context()); err != nil {
 			t.Error(err)
 		}
-	}
-}
-
-func TestSharedRefused(t *testing.T) {
-	for m, wantText := range map[fs.FileMode]string{
-		0o777 | fs.ModeSticky:                 "chmod -t on it",
-		0o770 | fs.ModeSticky | fs.ModeSetgid: "chmod -t on it",
-		0o770:                                 "chmod g+s on it",
-	} {
-		dir := t.TempDir()
-		if err := os.Chmod(dir, m); err != nil {
-			t.Fatal(err)
-		}
-		s, err := NewStore(&Options{Dir: dir, System: true})
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := s.Ping(t.Context()); !errors.Is(err, driver.ErrRefused) || !strings.Contains(err.Error(), wantText) {
-			t.Errorf("directory mode %v: Ping = %v, want %q", m, err, wantText)
-		}
-		if err := s.Close(t.Context()); err != nil {
-			t.Error(err)
-		}
-	}
-	s, err := NewStore(&Options{Dir: filepath.Join(t.TempDir(), "a", "locks"), System: true})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := s.Ping(t.Context()); !errors.Is(err, driver.ErrRefused) || !strings.Contains(err.Error(), "install -d -m 2770 -g GROUP") {
-		t.Errorf("Ping with a directory that cannot be created = %v", err)
 	}
 }

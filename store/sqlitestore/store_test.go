@@ -17,6 +17,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/statedir"
 )
 
 func newRequest(name string, ttl time.Duration) driver.Request {
@@ -166,10 +167,10 @@ func TestDatabaseLocked(t *testing.T) {
 // openDatabase closes the database if setup times out on another process's lock.
 func TestFailedOpenClosesDatabase(t *testing.T) {
 	p := privateDir(t)
-	if err := p.createDatabase(); err != nil {
+	if err := p.CreateDatabase(); err != nil {
 		t.Fatal(err)
 	}
-	db, err := sql.Open("sqlite", "file:"+p.databasePath()+"?_txlock=immediate")
+	db, err := sql.Open("sqlite", "file:"+p.DatabasePath()+"?_txlock=immediate")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -277,7 +278,7 @@ func TestSweep(t *testing.T) {
 		INSERT INTO waiters VALUES ('m', 'dead:2', 'dead');
 		-- A tombstone from before a reboot.
 		INSERT INTO holds VALUES ('r', 'gone:1', 1, 3, 1, NULL, 'another', 0, 0, 1)`)
-	f, err := stateDir{path: dir}.create("client-dead")
+	f, err := statedir.Dir{Path: dir}.Create("client-dead")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -16,7 +16,7 @@ func (odb *openDB) removeIfDead(ctx context.Context, id string) bool {
 	if id == "" || id == odb.liveness.id {
 		return false
 	}
-	c := odb.store.dir.lockIfDead(id)
+	c := lockIfDead(odb.store.dir, id)
 	if c == nil {
 		return false
 	}
@@ -24,7 +24,7 @@ func (odb *openDB) removeIfDead(ctx context.Context, id string) bool {
 		_ = c.file.Close()
 		return false
 	}
-	odb.store.dir.removePipe(id)
+	removePipe(odb.store.dir, id)
 	c.remove()
 	return true
 }
@@ -70,16 +70,16 @@ func (odb *openDB) sweep(ctx context.Context) {
 	}
 	dir := odb.store.dir
 	odb.removeDeadClients(ctx)
-	_ = odb.unregister(ctx, dir.closedClients(idle)...)
-	pipes, _ := dir.clientIDs(pipePrefix) // older clients leave the pipes of the dead
-	for _, id := range dir.closedClients(pipes) {
-		dir.removePipe(id)
+	_ = odb.unregister(ctx, closedClients(dir, idle)...)
+	pipes, _ := dir.ClientIDs(pipePrefix) // older clients leave the pipes of the dead
+	for _, id := range closedClients(dir, pipes) {
+		removePipe(dir, id)
 	}
 }
 
 // removeDeadClients calls removeIfDead for every liveness file.
 func (odb *openDB) removeDeadClients(ctx context.Context) {
-	ids, err := odb.store.dir.clientIDs(livenessPrefix)
+	ids, err := odb.store.dir.ClientIDs(livenessPrefix)
 	if err != nil {
 		return
 	}

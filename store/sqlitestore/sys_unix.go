@@ -5,33 +5,14 @@ package sqlitestore
 import (
 	"io/fs"
 	"os"
-	"syscall"
 
 	"golang.org/x/sys/unix"
 )
-
-// noFollow guards against symlinks in a directory that other users can write to.
-const noFollow = unix.O_NOFOLLOW
 
 // updateTimes sets a file's timestamps to the current time. This requires write
 // permission but not ownership.
 func updateTimes(path string) error {
 	return unix.UtimesNanoAt(unix.AT_FDCWD, path, nil, unix.AT_SYMLINK_NOFOLLOW)
-}
-
-// ownerOf returns the user ID of a file's owner.
-func ownerOf(i fs.FileInfo) int { return int(i.Sys().(*syscall.Stat_t).Uid) }
-
-// checkPlatform returns nil because this operating system is supported.
-func checkPlatform() error { return nil }
-
-// freeSpace returns the number of bytes available to this user in dir.
-func freeSpace(dir string) (int64, error) {
-	var st unix.Statfs_t
-	if err := unix.Statfs(dir, &st); err != nil {
-		return 0, &fs.PathError{Op: "statfs", Path: dir, Err: err}
-	}
-	return int64(st.Bavail) * int64(st.Bsize), nil
 }
 
 // createFIFO creates and opens a named pipe. It is open for writing too, so that reads do
@@ -47,7 +28,7 @@ func createFIFO(path string) (*os.File, error) {
 	return os.NewFile(uintptr(fd), path), nil
 }
 
-const fifoFlags = unix.O_NONBLOCK | unix.O_CLOEXEC | noFollow
+const fifoFlags = unix.O_NONBLOCK | unix.O_CLOEXEC | unix.O_NOFOLLOW
 
 // writeFIFO writes b to a named pipe. It fails if the pipe is full or has no reader.
 func writeFIFO(path string, b []byte) error {

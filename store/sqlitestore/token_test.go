@@ -15,7 +15,7 @@ const futureToken int64 = 8e15
 
 // An older client reads the name's counter, or the floor if there is none.
 func TestGrantMovesCounterToFloor(t *testing.T) {
-	s := testStore(t, privateDir(t).path)
+	s := testStore(t, privateDir(t).Path)
 	execSQL(t, s, fmt.Sprintf("INSERT INTO names VALUES ('n', %d, unixepoch() / 3600)", futureToken))
 	for i := range int64(2) {
 		r := newRequest("n", time.Hour)
@@ -37,7 +37,7 @@ func TestGrantMovesCounterToFloor(t *testing.T) {
 
 // The counters that older clients left are deleted, and their tokens keep increasing.
 func TestIdleNamesArePurged(t *testing.T) {
-	s := testStore(t, privateDir(t).path)
+	s := testStore(t, privateDir(t).Path)
 	for i := range int64(10) {
 		execSQL(t, s, fmt.Sprintf("INSERT INTO names VALUES ('old%d', %d, unixepoch() / 3600 - 25)", i, futureToken+100*i))
 	}
@@ -54,7 +54,7 @@ func TestIdleNamesArePurged(t *testing.T) {
 func TestBlocksDoNotOutrunTheClock(t *testing.T) {
 	r := newRequest("n", time.Hour)
 	r.Block = driver.MaxBlock
-	g, err := testStore(t, privateDir(t).path).Try(t.Context(), r)
+	g, err := testStore(t, privateDir(t).Path).Try(t.Context(), r)
 	if n := g.Last - g.First + 1; err != nil || n != 64 {
 		t.Errorf("Try reserved %d tokens, %v; want 64", n, err)
 	}

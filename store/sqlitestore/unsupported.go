@@ -4,26 +4,9 @@ package sqlitestore
 
 import (
 	"errors"
-	"fmt"
-	"io/fs"
 	"os"
-	"runtime"
-
-	"github.com/holdfast-go/holdfast/driver"
 )
 
-// The store needs a file lock that is released when its process dies and that child
-// processes inherit. It has none on these systems, so opening always fails.
-
-const noFollow = 0
-
-func checkPlatform() error {
-	return fmt.Errorf("%w: the sqlite store supports Linux, macOS and FreeBSD, but not %s; use another store", driver.ErrRefused, runtime.GOOS)
-}
-
-func remoteFSType(string) (string, error) { return "", checkPlatform() }
 func updateTimes(string) error            { return errors.ErrUnsupported }
 func createFIFO(string) (*os.File, error) { return nil, errors.ErrUnsupported }
 func writeFIFO(string, []byte) error      { return errors.ErrUnsupported }
-func ownerOf(fs.FileInfo) int             { return -1 }
-func freeSpace(string) (int64, error)     { return 0, checkPlatform() }

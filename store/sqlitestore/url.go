@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/statedir"
 )
 
 // parseURL parses a sqlite: URL.
@@ -60,7 +61,7 @@ func checkURLPath(path string) error {
 func checkLeftover(rawPath string) error {
 	exists := func(raw string) bool {
 		dir, _ := url.PathUnescape(raw)
-		_, err := os.Stat(stateDir{path: dir}.databasePath())
+		_, err := os.Stat(statedir.Dir{Path: dir}.DatabasePath())
 		return err == nil
 	}
 	for i, c := range rawPath {

@@ -151,7 +151,7 @@ func (odb *openDB) put(ctx context.Context, p driver.Put) (v driver.Value, err e
 		return v, err
 	}
 	if changed {
-		odb.store.dir.touch(wakeFile(p.Name))
+		touch(odb.store.dir, wakeFile(p.Name))
 	}
 	if v.Version != p.Version { // a duplicate flushes too, because the original may have failed to
 		return v, nil

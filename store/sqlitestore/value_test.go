@@ -43,7 +43,7 @@ func backdate(t *testing.T, s *Store, name string, uptime, wall time.Duration, r
 
 func TestValueAge(t *testing.T) {
 	t.Parallel()
-	s := testStore(t, privateDir(t).path)
+	s := testStore(t, privateDir(t).Path)
 	mustPut(t, s, "n", 1, 0)
 	uptime := time.Duration(s.current.Load().clock.Uptime())
 	for i, c := range []struct {
@@ -73,7 +73,7 @@ func TestExpiredValuesArePurged(t *testing.T) {
 		"sweep": func(t *testing.T, s *Store) { s.current.Load().sweep(t.Context()) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := testStore(t, privateDir(t).path)
+			s := testStore(t, privateDir(t).Path)
 			for _, name := range []string{"live", "live-clock-step", "live-reboot", "old", "old-reboot"} {
 				mustPut(t, s, name, 1, day)
 			}
@@ -127,13 +127,13 @@ func TestWaitValue(t *testing.T) {
 	t.Parallel()
 	for name, polls := range map[string]bool{"notified": false, "polling": true} {
 		t.Run(name, func(t *testing.T) {
-			s := testStore(t, privateDir(t).path)
+			s := testStore(t, privateDir(t).Path)
 			mustPut(t, s, "n", 1, 0)
 			if polls {
 				s.current.Load().notifier.close()
 			}
 			done := awaitValue(t, s)
-			mustPut(t, testStore(t, s.dir.path), "n", 2, 0)
+			mustPut(t, testStore(t, s.dir.Path), "n", 2, 0)
 			if err := testutil.Receive(t, "the end of WaitValue", done); err != nil {
 				t.Errorf("WaitValue = %v", err)
 			}
@@ -142,7 +142,7 @@ func TestWaitValue(t *testing.T) {
 }
 
 func BenchmarkPut(b *testing.B) {
-	s := testStore(b, privateDir(b).path)
+	s := testStore(b, privateDir(b).Path)
 	for version := int64(1); b.Loop(); version++ {
 		mustPut(b, s, "n", version, day)
 	}

@@ -88,7 +88,7 @@ func (s *waitSet) openPipe() {
 	if s.pipe != nil || s.closed {
 		return
 	}
-	pipe, err := s.odb.store.dir.createPipe(s.odb.liveness.id)
+	pipe, err := createPipe(s.odb.store.dir, s.odb.liveness.id)
 	if err != nil {
 		return
 	}
@@ -98,7 +98,7 @@ func (s *waitSet) openPipe() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		_ = pipe.Close()
-		s.odb.store.dir.removePipe(s.odb.liveness.id)
+		removePipe(s.odb.store.dir, s.odb.liveness.id)
 		s.pipe = nil
 	})
 }

@@ -29,12 +29,12 @@ func TestWriterQueue(t *testing.T) {
 }
 
 func TestStoppedProcessInWriterQueue(t *testing.T) {
-	s := testStore(t, privateDir(t).path)
+	s := testStore(t, privateDir(t).Path)
 	odb, err := s.currentDB(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
-	stopped := &writerQueue{dir: s.dir.path}
+	stopped := &writerQueue{dir: s.dir.Path}
 	<-stopped.join()
 	defer stopped.leave()
 	if err := odb.db.guard.lockWrites(); err != nil {

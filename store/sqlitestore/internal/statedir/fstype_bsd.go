@@ -1,6 +1,6 @@
 //go:build darwin || freebsd
 
-package sqlitestore
+package statedir
 
 import "golang.org/x/sys/unix"
 

@@ -1,4 +1,4 @@
-package sqlitestore
+package statedir
 
 import "golang.org/x/sys/unix"
 

@@ -1,0 +1,34 @@
+package statedir
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"syscall"
+
+	"github.com/holdfast-go/holdfast/driver"
+)
+
+// WrapError maps a file system error, which already includes the path, to an error
+// of package driver.
+func WrapError(err error) error {
+	switch {
+	case errors.Is(err, driver.ErrRefused), errors.Is(err, driver.ErrUnavailable):
+		return err
+	case errors.Is(err, fs.ErrPermission), errors.Is(err, syscall.EROFS):
+		return fmt.Errorf("%w: %w; choose a directory that this user can write to", driver.ErrRefused, err)
+	case errors.Is(err, syscall.ENOSPC):
+		return fmt.Errorf("%w %w: %w; free some space", driver.ErrRefused, driver.ErrFull, err)
+	case errors.Is(err, syscall.EMFILE), errors.Is(err, syscall.ENFILE):
+		return fmt.Errorf("%w: %w; raise the open file limit", driver.ErrUnavailable, err)
+	}
+	return fmt.Errorf("%w: %w; choose another directory", driver.ErrRefused, err)
+}
+
+// An OwnerError reports a private directory that belongs to another user.
+type OwnerError struct {
+	error
+	UID int // the owner
+}
+
+func (e *OwnerError) Unwrap() error { return e.error }

@@ -1,0 +1,103 @@
+package statedir
+
+import (
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/holdfast-go/holdfast/driver"
+)
+
+// File returns the path of the named file in the directory.
+func (d Dir) File(name string) string { return filepath.Join(d.Path, name) }
+
+// DatabasePath returns the path of the database's main file.
+func (d Dir) DatabasePath() string { return d.File("locks.db") }
+
+// FileMode returns the mode for new files in the directory.
+func (d Dir) FileMode() fs.FileMode {
+	if !d.Shared {
+		return 0o600
+	}
+	info, err := os.Stat(d.Path)
+	if err != nil {
+		return 0o660
+	}
+	return 0o600 | info.Mode()&0o066
+}
+
+// CreateDatabase creates an empty database file if there is none. A new file is linked
+// into place, so it appears with its final permissions and after its descriptor is
+// closed. Closing it later would drop SQLite's POSIX locks.
+func (d Dir) CreateDatabase() error {
+	path := d.DatabasePath()
+	if _, err := os.Lstat(path); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	f, err := d.Create("new-" + rand.Text())
+	if err != nil {
+		return err
+	}
+	defer os.Remove(f.Name())
+	if err := f.Close(); err != nil {
+		return err
+	}
+	if err := os.Link(f.Name(), path); !errors.Is(err, fs.ErrExist) {
+		return err
+	}
+	return nil
+}
+
+// Create creates a new file in the directory with the mode from FileMode.
+func (d Dir) Create(name string) (*os.File, error) {
+	mode := d.FileMode()
+	f, err := os.OpenFile(d.File(name), os.O_RDWR|os.O_CREATE|os.O_EXCL|noFollow, mode)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("%w: the directory was removed while being opened: %w; try again", driver.ErrUnavailable, err)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if d.Shared {
+		err = f.Chmod(mode) // override the umask
+	}
+	if err != nil {
+		_ = f.Close()
+		_ = os.Remove(f.Name())
+		return nil, err
+	}
+	return f, nil
+}
+
+// ClientIDs lists the clients that have a file whose name is prefix and their ID.
+func (d Dir) ClientIDs(prefix string) ([]string, error) {
+	entries, err := os.ReadDir(d.Path)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	var ids []string
+	for _, e := range entries {
+		if id, ok := strings.CutPrefix(e.Name(), prefix); ok {
+			ids = append(ids, id)
+		}
+	}
+	return ids, nil
+}
+
+// Open opens an existing file in a state directory. It does not follow a symbolic link, which
+// another user may have put there.
+func Open(path string, flag int) (*os.File, error) { return os.OpenFile(path, flag|noFollow, 0) }
+
+// IsFileAt reports whether path refers to f.
+func IsFileAt(f *os.File, path string) bool {
+	a, err := f.Stat()
+	if err != nil {
+		return false
+	}
+	b, err := os.Lstat(path)
+	return err == nil && os.SameFile(a, b)
+}

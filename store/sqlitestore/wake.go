@@ -1,0 +1,40 @@
+package sqlitestore
+
+import (
+	"errors"
+	"fmt"
+	"hash/fnv"
+	"io/fs"
+	"strings"
+
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/statedir"
+)
+
+// numWakeFiles is the number of wake files. Locks that share a file wake each other's
+// waiters spuriously, which costs each waiter one query.
+const numWakeFiles = 64
+
+// wakeFile returns the file that is touched when the named lock may be free, or its value
+// has changed.
+func wakeFile(name string) string {
+	h := fnv.New32a()
+	_, _ = h.Write([]byte(name))
+	return fmt.Sprintf("wake-%02x", h.Sum32()%numWakeFiles)
+}
+
+// touch notifies watchers by updating a file's timestamps, or by creating a missing
+// wake file. It does not open an existing file, so it works when the process has run
+// out of descriptors. Errors are ignored because notifications are only an
+// optimization.
+func touch(d statedir.Dir, name string) {
+	path := d.File(name)
+	if err := updateTimes(path); !errors.Is(err, fs.ErrNotExist) || !strings.HasPrefix(name, "wake-") {
+		return
+	}
+	f, err := d.Create(name)
+	if err != nil { // another client created it first
+		_ = updateTimes(path)
+		return
+	}
+	_ = f.Close()
+}
