@@ -5,6 +5,7 @@ import (
 	"database/sql"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/liveness"
 )
 
 // Break implements driver.Breaker.
@@ -28,7 +29,7 @@ func (odb *openDB) breakHold(ctx context.Context, name, owner string, token int6
 		return c.revoke(h, now)
 	})
 	if err == nil && holder != "" {
-		touch(odb.store.dir, livenessFile(holder))
+		touch(odb.store.dir, liveness.FileName(holder))
 	}
 	return err
 }
@@ -67,7 +68,7 @@ func (odb *openDB) notifyRevoked() {
 	defer cancel()
 	var events []driver.Event
 	err := odb.db.write(ctx, func(q *queries) error {
-		return q.each("pop_revocations", []any{odb.liveness.id}, func(row *sql.Rows) error {
+		return q.each("pop_revocations", []any{odb.liveness.ID}, func(row *sql.Rows) error {
 			e := driver.Event{Kind: driver.Revoked}
 			err := row.Scan(&e.Name, &e.Owner)
 			events = append(events, e)

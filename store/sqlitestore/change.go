@@ -59,7 +59,7 @@ func (odb *openDB) change(ctx context.Context, p priority, name string, fn func(
 		return err
 	}
 	for _, n := range c.notices {
-		if n.client == odb.liveness.id {
+		if n.client == odb.liveness.ID {
 			odb.waits.onMessage(n.message)
 		} else if send(odb.store.dir, n.client, n.message) != nil {
 			c.touch = true // needs no file descriptor

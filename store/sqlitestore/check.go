@@ -88,7 +88,7 @@ func (s *waitSet) checkBatch(ctx context.Context, batch []check) {
 
 // query fills in c from the database.
 func (s *waitSet) query(q *queries, c *check) error {
-	client, row := s.odb.liveness.id, c.owner
+	client, row := s.odb.liveness.ID, c.owner
 	if c.hasTicket() {
 		row = ticketPrefix + c.owner
 	}

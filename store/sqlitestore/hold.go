@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/bootclock"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/liveness"
 )
 
 // state is the value of the holds.state column.
@@ -59,7 +60,7 @@ func (s *Store) remaining(c bootclock.Clock, name string, h hold) time.Duration 
 		return time.Duration(h.expires - now)
 	case h.isDetached():
 		return min(time.Until(h.wallExpiry()), time.Duration(h.ttl))
-	case h.client == "" || len(closedClients(s.dir, []string{h.client})) > 0:
+	case h.client == "" || len(liveness.Closed(s.dir, []string{h.client})) > 0:
 		return time.Duration(h.ttl - now) // no client renews it, and it predates this boot
 	}
 	return s.otherBoot.remaining(name, h)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/bootclock"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/liveness"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/statedir"
 )
 
@@ -98,7 +99,7 @@ type inspection struct {
 func (in inspection) isDead(id string) bool {
 	dead, known := in.dead[id]
 	if !known {
-		dead = isDead(in.store.dir, id)
+		dead = liveness.IsDead(in.store.dir, id)
 		in.dead[id] = dead
 	}
 	return dead

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/liveness"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/statedir"
 )
 
@@ -142,8 +143,8 @@ func (n *notifier) watchLock(name string, clients ...string) []string {
 		if err != nil || id == "" {
 			continue
 		}
-		files = append(files, livenessFile(id))
-		if err = w.add(livenessFile(id)); errors.Is(err, fs.ErrNotExist) {
+		files = append(files, liveness.FileName(id))
+		if err = w.add(liveness.FileName(id)); errors.Is(err, fs.ErrNotExist) {
 			err = nil // the hold of a closed client can only expire
 		}
 	}

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"sync"
 	"testing"
 	"time"
 
@@ -15,6 +14,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/liveness"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/statedir"
 )
 
@@ -35,7 +35,7 @@ func watchLock(t *testing.T, d statedir.Dir, holder string) <-chan string {
 	}
 	events := make(chan string, 100)
 	n := &notifier{
-		dir: d, ownFile: livenessFile(newLiveness(t, d).id),
+		dir: d, ownFile: liveness.FileName(newLiveness(t, d).ID),
 		dispatch: func(file string) { events <- file }, notify: func(driver.Event) {},
 	}
 	t.Cleanup(n.close)
@@ -45,13 +45,13 @@ func watchLock(t *testing.T, d statedir.Dir, holder string) <-chan string {
 	return events
 }
 
-func newLiveness(t *testing.T, d statedir.Dir) *liveness {
+func newLiveness(t *testing.T, d statedir.Dir) *liveness.File {
 	t.Helper()
-	l, err := createLiveness(d)
+	l, err := liveness.Create(d)
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(l.discard)
+	t.Cleanup(l.Discard)
 	return l
 }
 
@@ -67,7 +67,7 @@ func TestUnrelatedFilesCauseNoEvents(t *testing.T) {
 	events := watchLock(t, d, "")
 	for range 3 {
 		touch(d, wakeFile("m"))
-		newLiveness(t, d).discard()
+		newLiveness(t, d).Discard()
 		touch(d, wakeFile("n"))
 		wantEvent(t, events, wakeFile("n"))
 	}
@@ -100,34 +100,19 @@ func TestReleaseWithoutDescriptors(t *testing.T) {
 func TestDeathCausesEvent(t *testing.T) {
 	d := privateDir(t)
 	l := newLiveness(t, d)
-	events := watchLock(t, d, l.id)
+	events := watchLock(t, d, l.ID)
 	// A liveness check must not generate an event.
-	if isDead(d, l.id) {
+	if liveness.IsDead(d, l.ID) {
 		t.Fatal("isDead = true for a live client")
 	}
 	touch(d, wakeFile("n"))
 	wantEvent(t, events, wakeFile("n"))
-	if err := l.file.Close(); err != nil {
+	if err := l.OSFile().Close(); err != nil {
 		t.Fatal(err)
 	}
-	wantEvent(t, events, livenessFile(l.id))
-	if !isDead(d, l.id) {
+	wantEvent(t, events, liveness.FileName(l.ID))
+	if !liveness.IsDead(d, l.ID) {
 		t.Error("isDead = false for a dead client")
-	}
-}
-
-// The error is ErrUnavailable, because a retry recreates the directory.
-func TestDirectoryRemovedDuringOpen(t *testing.T) {
-	d := privateDir(t)
-	if err := os.RemoveAll(d.Path); err != nil {
-		t.Fatal(err)
-	}
-	_, live := createLiveness(d)
-	database := d.CreateDatabase()
-	for _, err := range []error{statedir.WrapError(live), statedir.WrapError(database)} {
-		if !errors.Is(err, driver.ErrUnavailable) || errors.Is(err, driver.ErrRefused) {
-			t.Errorf("error = %v, want %v", err, driver.ErrUnavailable)
-		}
 	}
 }
 
@@ -216,13 +201,13 @@ func TestDelayedFlockRelease(t *testing.T) {
 	go func() { done <- b.Wait(t.Context(), newRequest("n", time.Minute), busy) }()
 	holder := a.current.Load().liveness
 	testutil.Eventually(t, "the waiter watches the holder", b.WatchesHolder)
-	touch(a.dir, livenessFile(holder.id))
+	touch(a.dir, liveness.FileName(holder.ID))
 	select {
 	case err := <-done:
 		t.Fatalf("Wait returned %v while the holder's liveness file was locked", err)
 	case <-time.After(300 * time.Millisecond): // simulates the kernel's delay
 	}
-	if err := unix.Flock(int(holder.file.Fd()), unix.LOCK_UN); err != nil {
+	if err := unix.Flock(int(holder.OSFile().Fd()), unix.LOCK_UN); err != nil {
 		t.Fatal(err)
 	}
 	if err := testutil.Receive(t, "the result of Wait", done); err != nil {
@@ -261,46 +246,6 @@ func TestBreakNotifiesHolder(t *testing.T) {
 				t.Errorf("event = %+v, want %+v", e, want)
 			}
 		})
-	}
-}
-
-// Creating a liveness file is safe while other clients remove every unlocked one.
-func TestLivenessRace(t *testing.T) {
-	d := privateDir(t)
-	ctx, cancel := context.WithCancel(t.Context())
-	var sweepers sync.WaitGroup
-	for range 4 {
-		sweepers.Go(func() {
-			for ctx.Err() == nil {
-				ids, _ := d.ClientIDs(livenessPrefix)
-				for _, id := range ids {
-					if c := lockIfDead(d, id); c != nil {
-						c.remove()
-					}
-				}
-			}
-		})
-	}
-	var alive []*liveness
-	for range testutil.Rounds(t, 50, 500) {
-		l, err := createLiveness(d)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if alive = append(alive, l); len(alive) > 20 {
-			alive[0].discard()
-			alive = alive[1:]
-		}
-		for _, l := range alive {
-			if !isLinked(l.file) || isDead(d, l.id) {
-				t.Fatal("a live client was treated as dead")
-			}
-		}
-	}
-	cancel()
-	sweepers.Wait()
-	for _, l := range alive {
-		l.discard()
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/bootclock"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/liveness"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/statedir"
 )
 
@@ -16,7 +17,7 @@ import (
 type openDB struct {
 	clock    bootclock.Clock
 	db       *database
-	liveness *liveness
+	liveness *liveness.File
 	notifier *notifier
 	waits    *waitSet
 	touches  fileSignals
@@ -114,10 +115,10 @@ func (s *Store) open(ctx context.Context) (odb *openDB, err error) {
 		return nil, statedir.WrapError(err)
 	}
 	s.dir.RecordDefault()
-	if odb.liveness, err = createLiveness(s.dir); err != nil {
+	if odb.liveness, err = liveness.Create(s.dir); err != nil {
 		return nil, statedir.WrapError(err)
 	}
-	odb.notifier = &notifier{dir: s.dir, ownFile: livenessFile(odb.liveness.id), dispatch: odb.onFile, notify: s.notify}
+	odb.notifier = &notifier{dir: s.dir, ownFile: liveness.FileName(odb.liveness.ID), dispatch: odb.onFile, notify: s.notify}
 	odb.waits = newWaitSet(odb)
 	odb.db, err = openDatabase(ctx, s.dir, s.done)
 	if err == nil {
@@ -144,7 +145,7 @@ func (odb *openDB) register(ctx context.Context) error {
 		if sweep, err = q.claimSweep(); err != nil {
 			return err
 		}
-		if err := q.exec("insert_client", odb.liveness.id, i.ID, i.Host, i.PID, i.Program, i.Label, started); err != nil {
+		if err := q.exec("insert_client", odb.liveness.ID, i.ID, i.Host, i.PID, i.Program, i.Label, started); err != nil {
 			return err
 		}
 		return odb.testWrite(q)
@@ -169,12 +170,12 @@ func (odb *openDB) onFile(file string) {
 
 // isDead reports whether id names another client that is known to be dead.
 func (odb *openDB) isDead(id string) bool {
-	return id != "" && id != odb.liveness.id && isDead(odb.store.dir, id)
+	return id != "" && id != odb.liveness.ID && liveness.IsDead(odb.store.dir, id)
 }
 
 // abandon undoes a failed open.
 func (odb *openDB) abandon() {
-	odb.liveness.discard()
+	odb.liveness.Discard()
 	odb.notifier.close()
 	if odb.db != nil {
 		_ = odb.db.close(context.Background())
@@ -191,22 +192,22 @@ func (odb *openDB) close(ctx context.Context) error {
 	cleanupCtx, cancel := context.WithTimeout(ctx, cleanupTimeout)
 	defer cancel()
 	err := odb.db.writeCleanup(cleanupCtx, func(q *queries) error {
-		deleted, err := q.execCount("delete_client_if_idle", odb.liveness.id, odb.clock.Boot, odb.clock.Now())
+		deleted, err := q.execCount("delete_client_if_idle", odb.liveness.ID, odb.clock.Boot, odb.clock.Now())
 		if err != nil || deleted > 0 {
 			return err
 		}
-		if err := q.exec("close_shares", odb.liveness.id); err != nil {
+		if err := q.exec("close_shares", odb.liveness.ID); err != nil {
 			return err
 		}
-		if err := q.exec("delete_client_tickets", odb.liveness.id); err != nil {
+		if err := q.exec("delete_client_tickets", odb.liveness.ID); err != nil {
 			return err
 		}
-		return q.exec("delete_client_waiters", odb.liveness.id)
+		return q.exec("delete_client_waiters", odb.liveness.ID)
 	})
 	if err != nil && odb.mayHaveShares(ctx) {
-		odb.liveness.keepUntilExit() // an older client's sweep would delete the shares
+		odb.liveness.KeepUntilExit() // an older client's sweep would delete the shares
 	} else {
-		odb.liveness.discard()
+		odb.liveness.Discard()
 	}
 	return odb.db.close(ctx)
 }
@@ -214,7 +215,7 @@ func (odb *openDB) close(ctx context.Context) error {
 // mayHaveShares works after the store is closed, and while another process writes.
 func (odb *openDB) mayHaveShares(ctx context.Context) (found bool) {
 	err := odb.db.readUntil(ctx, nil, func(q *queries) (err error) {
-		found, err = q.row("client_shares", []any{odb.liveness.id}, new(int))
+		found, err = q.row("client_shares", []any{odb.liveness.ID}, new(int))
 		return err
 	})
 	return found || err != nil && !errors.Is(err, errReplaced)

@@ -28,7 +28,7 @@ func (s *Store) Ping(ctx context.Context) error {
 }
 
 func (odb *openDB) testWrite(q *queries) error {
-	if err := q.exec("insert_hold", pingName, "", driver.Mutex, 0, odb.liveness.id, "", 0, 0, 0); err != nil {
+	if err := q.exec("insert_hold", pingName, "", driver.Mutex, 0, odb.liveness.ID, "", 0, 0, 0); err != nil {
 		return err
 	}
 	return q.exec("delete_hold", pingName)

@@ -35,7 +35,7 @@ type ticket struct {
 
 func (c *change) newTicket(r driver.Request) ticket {
 	t := ticket{
-		owner: r.Owner, client: c.odb.liveness.id, kind: r.Kind, floor: r.Floor, block: blockSize(r),
+		owner: r.Owner, client: c.odb.liveness.ID, kind: r.Kind, floor: r.Floor, block: blockSize(r),
 		boot: c.odb.clock.Boot, expires: c.now + int64(c.odb.store.timing.ticketLife(r.TTL)),
 	}
 	if r.Kind == driver.Permit {

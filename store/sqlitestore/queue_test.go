@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/liveness"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/statedir"
 )
 
@@ -101,8 +102,8 @@ func newQueue(t *testing.T, n int) (*Store, driver.Hold, []*queued) {
 // crash makes s look dead to other clients.
 func crash(t *testing.T, s *Store) {
 	l := s.current.Load().liveness
-	_ = l.file.Close()
-	testutil.Eventually(t, "the flock is released", func() bool { return isDead(s.dir, l.id) })
+	_ = l.OSFile().Close()
+	testutil.Eventually(t, "the flock is released", func() bool { return liveness.IsDead(s.dir, l.ID) })
 }
 
 func TestClaimExtendsOffer(t *testing.T) {
@@ -197,7 +198,7 @@ func TestTicketWithoutPipePolls(t *testing.T) {
 	s, h, qs := newQueue(t, 1)
 	other := quietStore(t, s.dir)
 	mustBeBusy(t, other, "n")
-	if err := os.MkdirAll(pipePath(s.dir, other.current.Load().liveness.id)+"/x", 0o700); err != nil {
+	if err := os.MkdirAll(pipePath(s.dir, other.current.Load().liveness.ID)+"/x", 0o700); err != nil {
 		t.Fatal(err)
 	}
 	q := enqueue(t, other, "n")
@@ -216,7 +217,7 @@ func TestFullPipe(t *testing.T) {
 	func() {
 		odb.waits.mu.Lock() // stops the reader after one read
 		defer odb.waits.mu.Unlock()
-		for send(s.dir, odb.liveness.id, 0) == nil {
+		for send(s.dir, odb.liveness.ID, 0) == nil {
 		}
 		mustRelease(t, s, h)
 	}()
@@ -227,7 +228,7 @@ func TestFullPipe(t *testing.T) {
 func TestSweepRemovesPipes(t *testing.T) {
 	s, _, qs := newQueue(t, 3)
 	crash(t, qs[0].s)
-	qs[1].s.current.Load().liveness.discard() // as if an older client had found it dead
+	qs[1].s.current.Load().liveness.Discard() // as if an older client had found it dead
 	s.current.Load().sweep(t.Context())
 	if ids, err := s.dir.ClientIDs(pipePrefix); err != nil || len(ids) != 1 {
 		t.Errorf("pipes = %q, %v; want only the live client's", ids, err)

@@ -126,7 +126,7 @@ func (s *waitSet) refreshTickets(ctx context.Context, now int64) {
 }
 
 func (r *refresh) run(q *queries, odb *openDB) error {
-	client, now := odb.liveness.id, odb.clock.Now()
+	client, now := odb.liveness.ID, odb.clock.Now()
 	for life, owners := range r.owners {
 		found, err := q.strings("refresh_tickets", client, jsonArray(owners), now+int64(life))
 		if err != nil {

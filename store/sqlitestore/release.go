@@ -36,7 +36,7 @@ func (c *change) release(h driver.Hold) (r driver.Released, err error) {
 		r.Token = h.Token
 	}
 	if c.queued {
-		if err := c.dequeue(ticket{client: c.odb.liveness.id, owner: h.Owner}); err != nil {
+		if err := c.dequeue(ticket{client: c.odb.liveness.ID, owner: h.Owner}); err != nil {
 			return r, err
 		}
 	}
@@ -95,7 +95,7 @@ func (c *change) passOn(freed bool) (waiters, unqueued int, err error) {
 		return -1, unqueued, err
 	}
 	for _, t := range ts {
-		if t.client != c.odb.liveness.id && !slices.Contains(clients, t.client) {
+		if t.client != c.odb.liveness.ID && !slices.Contains(clients, t.client) {
 			clients = append(clients, t.client)
 		}
 	}
@@ -115,6 +115,6 @@ func (c *change) unqueuedClients(wake bool) ([]string, error) {
 	}
 	slices.Sort(ids)
 	return slices.DeleteFunc(slices.Compact(ids), func(id string) bool {
-		return id == c.odb.liveness.id || c.odb.isDead(id)
+		return id == c.odb.liveness.ID || c.odb.isDead(id)
 	}), err
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/liveness"
 )
 
 // dropSemaphores undoes sql/schema_permits.sql.
@@ -115,7 +116,7 @@ func TestTryTakesPermitsOfDeadHolders(t *testing.T) {
 	crash(t, ss[1])
 	mustPermit(t, ss[2], 2, 3, time.Hour)
 	wantUsed(t, ss[2], 3)
-	if ids, err := ss[2].dir.ClientIDs(livenessPrefix); err != nil || len(ids) != 1 {
+	if ids, err := liveness.Clients(ss[2].dir); err != nil || len(ids) != 1 {
 		t.Errorf("liveness files = %q, %v; want only the live client's", ids, err)
 	}
 }

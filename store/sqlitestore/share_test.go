@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/liveness"
 )
 
 // shareRequest returns a request for lock "n".
@@ -50,7 +51,7 @@ func newReaders(t *testing.T, n int) (ss []*Store, hs []driver.Hold) {
 	return ss, hs
 }
 
-func clientID(s *Store) string { return s.current.Load().liveness.id }
+func clientID(s *Store) string { return s.current.Load().liveness.ID }
 
 // wantCover checks the row that older clients see: it is a mutex of holder that lasts for
 // about the given number of hours.
@@ -193,11 +194,11 @@ func TestReaderThatCannotCloseStaysAlive(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
-	if len(closedClients(s.dir, []string{released})) == 0 {
+	if len(liveness.Closed(s.dir, []string{released})) == 0 {
 		t.Error("a client without shares left its liveness file")
 	}
 	runtime.GC()
-	if isDead(s.dir, id) || len(closedClients(s.dir, []string{id})) > 0 {
+	if liveness.IsDead(s.dir, id) || len(liveness.Closed(s.dir, []string{id})) > 0 {
 		t.Error("an older client would remove the reader")
 	}
 }

@@ -131,7 +131,7 @@ func (s *Store) Profile() driver.Profile {
 // Inherit implements driver.Inheritor. It returns the client's liveness file.
 func (s *Store) Inherit() []*os.File {
 	if odb := s.current.Load(); odb != nil {
-		return []*os.File{odb.liveness.file}
+		return []*os.File{odb.liveness.OSFile()}
 	}
 	return nil
 }

@@ -3,6 +3,8 @@ package sqlitestore
 import (
 	"context"
 	"time"
+
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/liveness"
 )
 
 // sweepInterval is the minimum time between sweeps, across all clients. A sweep finds
@@ -13,19 +15,19 @@ const sweepInterval = time.Hour
 // did. It does not wake waiters, because the kernel notified them when the client
 // died.
 func (odb *openDB) removeIfDead(ctx context.Context, id string) bool {
-	if id == "" || id == odb.liveness.id {
+	if id == "" || id == odb.liveness.ID {
 		return false
 	}
-	c := lockIfDead(odb.store.dir, id)
+	c := liveness.LockIfDead(odb.store.dir, id)
 	if c == nil {
 		return false
 	}
 	if odb.unregister(ctx, id) != nil {
-		_ = c.file.Close()
+		c.Unlock()
 		return false
 	}
 	removePipe(odb.store.dir, id)
-	c.remove()
+	c.Remove()
 	return true
 }
 
@@ -70,16 +72,16 @@ func (odb *openDB) sweep(ctx context.Context) {
 	}
 	dir := odb.store.dir
 	odb.removeDeadClients(ctx)
-	_ = odb.unregister(ctx, closedClients(dir, idle)...)
+	_ = odb.unregister(ctx, liveness.Closed(dir, idle)...)
 	pipes, _ := dir.ClientIDs(pipePrefix) // older clients leave the pipes of the dead
-	for _, id := range closedClients(dir, pipes) {
+	for _, id := range liveness.Closed(dir, pipes) {
 		removePipe(dir, id)
 	}
 }
 
 // removeDeadClients calls removeIfDead for every liveness file.
 func (odb *openDB) removeDeadClients(ctx context.Context) {
-	ids, err := odb.store.dir.ClientIDs(livenessPrefix)
+	ids, err := liveness.Clients(odb.store.dir)
 	if err != nil {
 		return
 	}

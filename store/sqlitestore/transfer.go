@@ -91,7 +91,7 @@ func (c *change) transfer(t driver.Transfer) error {
 func (c *change) reassign(owner string, ttl time.Duration, detach bool) error {
 	old, h := c.hold, &c.hold
 	ttl = max(ttl, c.left())
-	h.owner, h.client, h.boot = owner, c.odb.liveness.id, c.odb.clock.Boot
+	h.owner, h.client, h.boot = owner, c.odb.liveness.ID, c.odb.clock.Boot
 	h.expires, h.ttl = addSaturating(c.odb.clock.Now(), ttl), int64(ttl)
 	if detach {
 		h.client = newDetachedID(time.Now().Add(ttl))

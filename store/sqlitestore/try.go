@@ -216,7 +216,7 @@ func (c *change) busy(r driver.Request, owner string, kind driver.Kind, left tim
 	}
 	switch {
 	case r.Queue && c.queued:
-		b.Position, err = c.q.position(c.odb.liveness.id, c.name, r.Owner)
+		b.Position, err = c.q.position(c.odb.liveness.ID, c.name, r.Owner)
 	case r.Queue:
 		b.Position = 1
 	}

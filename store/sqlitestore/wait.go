@@ -71,7 +71,7 @@ func (odb *openDB) insertWaiter(w *waiter, last holdVersion) error {
 		if c.hold.version() != last {
 			return errChanged
 		}
-		return c.q.exec("insert_waiter", w.name, w.owner, odb.liveness.id)
+		return c.q.exec("insert_waiter", w.name, w.owner, odb.liveness.ID)
 	})
 	if errors.Is(err, errReplaced) {
 		odb.store.discardDB(ctx, odb)

@@ -88,7 +88,7 @@ func (s *waitSet) openPipe() {
 	if s.pipe != nil || s.closed {
 		return
 	}
-	pipe, err := createPipe(s.odb.store.dir, s.odb.liveness.id)
+	pipe, err := createPipe(s.odb.store.dir, s.odb.liveness.ID)
 	if err != nil {
 		return
 	}
@@ -98,7 +98,7 @@ func (s *waitSet) openPipe() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		_ = pipe.Close()
-		removePipe(s.odb.store.dir, s.odb.liveness.id)
+		removePipe(s.odb.store.dir, s.odb.liveness.ID)
 		s.pipe = nil
 	})
 }

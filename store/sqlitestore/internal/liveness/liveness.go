@@ -1,0 +1,125 @@
+// Package liveness tells whether a client is alive, without relying on process IDs.
+//
+// Each client locks a file of its own in the state directory. A client whose file is not
+// locked is dead, and its locks are free. A client without a file has been closed, and its
+// locks last until they expire.
+package liveness
+
+import (
+	"crypto/rand"
+	"errors"
+	"io/fs"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/filelock"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/statedir"
+)
+
+// A File shows by its lock that a client is alive. It is locked before the
+// client writes its first row, and stays locked while any process has it open,
+// including a child that inherited it. IDs are never reused.
+type File struct {
+	ID string // the client's ID in the database
+
+	file *os.File
+}
+
+const filePrefix = "client-"
+
+// FileName returns the name of a client's liveness file.
+func FileName(id string) string { return filePrefix + id }
+
+// Create creates and locks this client's liveness file. Until the file is
+// locked, another client may mistake it for a dead client's and remove it. In that
+// case Create retries with a new ID.
+func Create(d statedir.Dir) (*File, error) {
+	for {
+		id := strings.ToLower(rand.Text())
+		f, err := d.Create(FileName(id))
+		if err != nil {
+			return nil, err
+		}
+		ok, err := filelock.TryExclusive(f)
+		if err == nil && ok && isLinked(f) {
+			return &File{ID: id, file: f}, nil
+		}
+		_ = f.Close()
+		if err != nil {
+			return nil, err
+		}
+	}
+}
+
+// OSFile returns the open file. The client looks alive while a child process has it open.
+func (l *File) OSFile() *os.File { return l.file }
+
+// Discard removes the file and releases its lock.
+func (l *File) Discard() {
+	_ = os.Remove(l.file.Name())
+	_ = l.file.Close()
+}
+
+// keptFiles prevents the garbage collector from closing the files of KeepUntilExit.
+var keptFiles sync.Map
+
+// KeepUntilExit makes the client look alive for as long as its process runs.
+func (l *File) KeepUntilExit() { keptFiles.Store(l.file, nil) }
+
+// isLinked reports whether f's path still refers to f.
+func isLinked(f *os.File) bool { return statedir.IsFileAt(f, f.Name()) }
+
+// A DeadClient is a dead client's liveness file. It is locked while the client's rows
+// are deleted, so that a client that has just created the file cannot start using it.
+// The lock is shared, so several clients can detect the death at once.
+type DeadClient struct{ file *os.File }
+
+// LockIfDead locks the client's liveness file if the client is dead. It returns nil if
+// the client is alive or its state is unknown. A missing file does not prove death,
+// because a dead client's rows are always deleted before its file. The caller must
+// call Remove or Unlock on the result.
+func LockIfDead(d statedir.Dir, id string) *DeadClient {
+	f, err := statedir.Open(d.File(FileName(id)), os.O_RDONLY)
+	if err != nil {
+		return nil
+	}
+	ok, err := filelock.TryShared(f)
+	if err != nil || !ok || !isLinked(f) {
+		_ = f.Close()
+		return nil
+	}
+	return &DeadClient{file: f}
+}
+
+// IsDead reports whether the client is known to be dead.
+func IsDead(d statedir.Dir, id string) bool {
+	c := LockIfDead(d, id)
+	if c == nil {
+		return false
+	}
+	c.Unlock()
+	return true
+}
+
+// Unlock leaves the file for another client to remove.
+func (c *DeadClient) Unlock() { _ = c.file.Close() }
+
+// Remove removes the file. The client's rows must be deleted first.
+func (c *DeadClient) Remove() {
+	_ = os.Remove(c.file.Name())
+	c.Unlock()
+}
+
+// Closed returns those ids that have no liveness file. These clients are not
+// just starting, because a client creates its file before its row. It modifies ids.
+func Closed(d statedir.Dir, ids []string) []string {
+	return slices.DeleteFunc(ids, func(id string) bool {
+		_, err := os.Lstat(d.File(FileName(id)))
+		return !errors.Is(err, fs.ErrNotExist)
+	})
+}
+
+// Clients lists the clients that have a liveness file, whether they are alive or dead.
+func Clients(d statedir.Dir) ([]string, error) { return d.ClientIDs(filePrefix) }
