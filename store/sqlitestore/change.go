@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/pipe"
 )
 
 // lockRecord is the stored state of one lock name.
@@ -43,7 +44,7 @@ type change struct {
 // A notice is a message and the client to send it to.
 type notice struct {
 	client  string
-	message message
+	message pipe.Message
 }
 
 // change runs fn in a transaction on the named lock.
@@ -61,7 +62,7 @@ func (odb *openDB) change(ctx context.Context, p priority, name string, fn func(
 	for _, n := range c.notices {
 		if n.client == odb.liveness.ID {
 			odb.waits.onMessage(n.message)
-		} else if send(odb.store.dir, n.client, n.message) != nil {
+		} else if pipe.Send(odb.store.dir, n.client, n.message) != nil {
 			c.touch = true // needs no file descriptor
 		}
 	}
@@ -103,8 +104,8 @@ func (c *change) removeDead(clients ...string) (removed bool, err error) {
 	return true, c.load(c.q)
 }
 
-func (c *change) notify(t ticket, kind message) {
-	c.notices = append(c.notices, notice{t.client, waiterKey(c.name, t.owner) | kind})
+func (c *change) notify(t ticket, kind pipe.Message) {
+	c.notices = append(c.notices, notice{t.client, pipe.Key(c.name, t.owner) | kind})
 }
 
 // left returns the hold's remaining time, which is not positive if the lock is free.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/pipe"
 )
 
 // However long the queue is, a release wakes one waiter and alerts the next.
@@ -37,7 +38,7 @@ func TestCostOfHandoff(t *testing.T) {
 		if n := requests(q.s); n != 4 {
 			t.Errorf("waiter %d made %d requests, want 4: register, queue, claim and release", i, n)
 		}
-		if n := odb.waits.messageCounts(waiterKey("n", q.r.Owner)); n != [2]uint32{1, 1} {
+		if n := odb.waits.messageCounts(pipe.Key("n", q.r.Owner)); n != [2]uint32{1, 1} {
 			t.Errorf("waiter %d got %v messages, want one of each kind", i, n)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/pipe"
 )
 
 // A free lock goes to the first ticket as an offer: an ordinary hold with a short TTL, which
@@ -125,7 +126,7 @@ func (c *change) offer(ts []ticket) error {
 		c.alert(rest)
 		return err
 	}
-	c.notify(ts[0], retryMessage)
+	c.notify(ts[0], pipe.Retry)
 	return offerError(c.grantFirst(ts, min(c.odb.store.timing.claim, c.ticketLeft(ts[0]))))
 }
 
@@ -166,7 +167,7 @@ func (c *change) admit() (ts []ticket, admitted bool, err error) {
 			if !c.canShare(t) || c.ticketLeft(t) <= 0 {
 				break
 			}
-			c.notify(t, retryMessage)
+			c.notify(t, pipe.Retry)
 			if err := c.dequeue(t); err != nil {
 				return nil, false, err
 			}
@@ -201,16 +202,16 @@ func (c *change) alert(ts []ticket) {
 	}
 	if c.hold.owner == readersOwner {
 		if i := slices.IndexFunc(ts, func(t ticket) bool { return t.kind == driver.Read }); i > 0 {
-			c.notify(ts[i], watchMessage)
+			c.notify(ts[i], pipe.Watch)
 		}
 	}
 	for i, t := range ts {
 		if t.client != blocker {
-			c.notify(t, watchMessage)
+			c.notify(t, pipe.Watch)
 			return
 		}
 		if i == 0 {
-			c.notify(t, watchMessage)
+			c.notify(t, pipe.Watch)
 		}
 	}
 }
@@ -218,7 +219,7 @@ func (c *change) alert(ts []ticket) {
 // yield leaves the free lock to waiters without tickets for a moment. t is the first
 // ticket.
 func (c *change) yield(t ticket) error {
-	c.notify(t, retryMessage)
+	c.notify(t, pipe.Retry)
 	return c.q.exec("yield_ticket", t.client, c.name, t.owner, c.now+int64(c.odb.store.timing.yield))
 }
 

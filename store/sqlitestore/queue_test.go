@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/liveness"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/pipe"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/statedir"
 )
 
@@ -198,7 +199,7 @@ func TestTicketWithoutPipePolls(t *testing.T) {
 	s, h, qs := newQueue(t, 1)
 	other := quietStore(t, s.dir)
 	mustBeBusy(t, other, "n")
-	if err := os.MkdirAll(pipePath(s.dir, other.current.Load().liveness.ID)+"/x", 0o700); err != nil {
+	if err := os.MkdirAll(s.dir.File("pipe-"+clientID(other))+"/x", 0o700); err != nil {
 		t.Fatal(err)
 	}
 	q := enqueue(t, other, "n")
@@ -217,7 +218,7 @@ func TestFullPipe(t *testing.T) {
 	func() {
 		odb.waits.mu.Lock() // stops the reader after one read
 		defer odb.waits.mu.Unlock()
-		for send(s.dir, odb.liveness.ID, 0) == nil {
+		for pipe.Send(s.dir, odb.liveness.ID, 0) == nil {
 		}
 		mustRelease(t, s, h)
 	}()
@@ -230,7 +231,7 @@ func TestSweepRemovesPipes(t *testing.T) {
 	crash(t, qs[0].s)
 	qs[1].s.current.Load().liveness.Discard() // as if an older client had found it dead
 	s.current.Load().sweep(t.Context())
-	if ids, err := s.dir.ClientIDs(pipePrefix); err != nil || len(ids) != 1 {
+	if ids, err := pipe.Clients(s.dir); err != nil || len(ids) != 1 {
 		t.Errorf("pipes = %q, %v; want only the live client's", ids, err)
 	}
 	wantRows(t, s, "tickets", 1)

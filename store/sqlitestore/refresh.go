@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/pipe"
 )
 
 // Tickets last only a few seconds, so those of stopped processes expire together. A client
@@ -41,7 +42,7 @@ func (s *waitSet) keepTicket(r driver.Request, saved int64) {
 		return
 	}
 	s.startLocked()
-	s.tickets[waiterKey(r.Name, r.Owner)] = ownTicket{r.Owner, r.TTL, saved, saved}
+	s.tickets[pipe.Key(r.Name, r.Owner)] = ownTicket{r.Owner, r.TTL, saved, saved}
 	s.refreshByLocked(saved + int64(s.odb.store.timing.ticketLife(r.TTL)/refreshesPerLife))
 }
 
@@ -49,14 +50,14 @@ func (s *waitSet) keepTicket(r driver.Request, saved int64) {
 func (s *waitSet) hasTicket(name, owner string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	_, ok := s.tickets[waiterKey(name, owner)]
+	_, ok := s.tickets[pipe.Key(name, owner)]
 	return ok
 }
 
 func (s *waitSet) forgetTicket(name, owner string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	delete(s.tickets, waiterKey(name, owner))
+	delete(s.tickets, pipe.Key(name, owner))
 }
 
 func (s *waitSet) refreshByLocked(due int64) {
@@ -71,7 +72,7 @@ type refresh struct {
 	owners  map[time.Duration][]string // by ticket life
 	behind  []string                   // the waiting owners that do not know that they are first
 	missing map[string]*waiter         // the waiters whose tickets have not been found, by owner
-	stalled []message                  // the waiters whose queues may have nobody else to serve them
+	stalled []pipe.Message             // the waiters whose queues may have nobody else to serve them
 	next    int64                      // instant of the next refresh
 }
 
@@ -142,7 +143,7 @@ func (r *refresh) run(q *queries, odb *openDB) error {
 	return q.each("list_stalled_tickets", []any{client, jsonArray(r.behind), max(r.next, now)}, func(row *sql.Rows) error {
 		var name, owner string
 		err := row.Scan(&name, &owner)
-		r.stalled = append(r.stalled, waiterKey(name, owner))
+		r.stalled = append(r.stalled, pipe.Key(name, owner))
 		return err
 	})
 }

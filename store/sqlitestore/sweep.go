@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/liveness"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/pipe"
 )
 
 // sweepInterval is the minimum time between sweeps, across all clients. A sweep finds
@@ -26,7 +27,7 @@ func (odb *openDB) removeIfDead(ctx context.Context, id string) bool {
 		c.Unlock()
 		return false
 	}
-	removePipe(odb.store.dir, id)
+	pipe.Remove(odb.store.dir, id)
 	c.Remove()
 	return true
 }
@@ -73,9 +74,9 @@ func (odb *openDB) sweep(ctx context.Context) {
 	dir := odb.store.dir
 	odb.removeDeadClients(ctx)
 	_ = odb.unregister(ctx, liveness.Closed(dir, idle)...)
-	pipes, _ := dir.ClientIDs(pipePrefix) // older clients leave the pipes of the dead
+	pipes, _ := pipe.Clients(dir) // older clients leave the pipes of the dead
 	for _, id := range liveness.Closed(dir, pipes) {
-		removePipe(dir, id)
+		pipe.Remove(dir, id)
 	}
 }
 

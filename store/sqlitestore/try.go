@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/pipe"
 )
 
 // Try implements driver.Store. It always writes to the database, even to claim a lock
@@ -207,7 +208,7 @@ func (c *change) shortenOffer(own ticket, ttl time.Duration) error {
 func (c *change) busy(r driver.Request, owner string, kind driver.Kind, left time.Duration) (b *driver.Busy, err error) {
 	b = &driver.Busy{Owner: owner, Kind: kind, Left: left, Resting: c.hold.state == tombstone, Seen: &seen{
 		odb: c.odb, at: c.now, hold: c.hold.version(), holder: c.hold.client,
-		messages: c.odb.waits.messageCounts(waiterKey(c.name, r.Owner)),
+		messages: c.odb.waits.messageCounts(pipe.Key(c.name, r.Owner)),
 	}}
 	if c.hold.isCover() && (owner == c.hold.owner || c.left() > 0) {
 		if err := c.describeShare(b); err != nil {

@@ -2,11 +2,6 @@
 
 package sqlitestore
 
-import (
-	"errors"
-	"os"
-)
+import "errors"
 
-func updateTimes(string) error            { return errors.ErrUnsupported }
-func createFIFO(string) (*os.File, error) { return nil, errors.ErrUnsupported }
-func writeFIFO(string, []byte) error      { return errors.ErrUnsupported }
+func updateTimes(string) error { return errors.ErrUnsupported }

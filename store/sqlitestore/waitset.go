@@ -4,17 +4,17 @@ import (
 	"container/heap"
 	"context"
 	"math"
-	"os"
 	"sync"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/pipe"
 )
 
 // waiter is the state of one call to Watch.
 type waiter struct {
 	name, owner string
-	key         message
+	key         pipe.Message
 	kind        driver.Kind
 	permits     int
 	queued      bool
@@ -27,14 +27,14 @@ type waiter struct {
 	due       int64         // instant of the next check
 	index     int           // in waitSet.schedule
 	files     []string      // the wake file and then liveness files, if watched
-	alerted   bool          // it received a watchMessage
+	alerted   bool          // it received a pipe.Watch message
 	exiting   string        // the liveness file with the latest event
 	exitDelay time.Duration // see flockReleaseDelay; 0 unless a holder may be exiting
 }
 
 func newWaiter(r driver.Request, b *driver.Busy, wake func()) *waiter {
 	return &waiter{
-		name: r.Name, owner: r.Owner, key: waiterKey(r.Name, r.Owner), kind: r.Kind, permits: r.Permits,
+		name: r.Name, owner: r.Owner, key: pipe.Key(r.Name, r.Owner), kind: r.Kind, permits: r.Permits,
 		wake: wake, queued: b.Position > 0, position: b.Position,
 	}
 }
@@ -52,23 +52,23 @@ type waitSet struct {
 
 	mu       sync.Mutex // guards the following
 	closed   bool
-	pipe     *os.File // nil if not open
-	byKey    map[message]*waiter
+	pipe     *pipe.Reader // nil if not open
+	byKey    map[pipe.Message]*waiter
 	byFile   map[string]map[*waiter]struct{}
 	schedule waiterHeap
 	timer    *time.Timer        // fires when a check is due; nil before the first ticket or waiter
 	cancel   context.CancelFunc // stops the checks
 	received [1024]uint32       // number of messages, by their low bits
 
-	tickets      map[message]ownTicket
+	tickets      map[pipe.Message]ownTicket
 	refreshAt    int64       // instant of the next refresh
 	refreshTimer *time.Timer // fires then
 }
 
 func newWaitSet(odb *openDB) *waitSet {
 	return &waitSet{
-		odb: odb, tickets: map[message]ownTicket{}, refreshAt: never,
-		byKey: map[message]*waiter{}, byFile: map[string]map[*waiter]struct{}{},
+		odb: odb, tickets: map[pipe.Message]ownTicket{}, refreshAt: never,
+		byKey: map[pipe.Message]*waiter{}, byFile: map[string]map[*waiter]struct{}{},
 	}
 }
 
@@ -88,30 +88,32 @@ func (s *waitSet) openPipe() {
 	if s.pipe != nil || s.closed {
 		return
 	}
-	pipe, err := createPipe(s.odb.store.dir, s.odb.liveness.ID)
+	r, err := pipe.Create(s.odb.store.dir, s.odb.liveness.ID)
 	if err != nil {
 		return
 	}
-	s.pipe = pipe
+	s.pipe = r
 	s.wg.Go(func() {
-		readMessages(pipe, s.onMessage, s.checkAll)
+		r.Receive(s.onMessage, s.checkAll)
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		_ = pipe.Close()
-		removePipe(s.odb.store.dir, s.odb.liveness.ID)
+		r.Close()
+		pipe.Remove(s.odb.store.dir, s.odb.liveness.ID)
 		s.pipe = nil
 	})
 }
 
 // messageCounts returns a counter for each kind of message to key, which shows whether one
 // arrived between Try and Watch. Keys share counters, which can cause a spurious wake-up.
-func (s *waitSet) messageCounts(key message) [2]uint32 {
+func (s *waitSet) messageCounts(key pipe.Message) [2]uint32 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return [2]uint32{*s.counter(key | retryMessage), *s.counter(key | watchMessage)}
+	return [2]uint32{*s.counter(key | pipe.Retry), *s.counter(key | pipe.Watch)}
 }
 
-func (s *waitSet) counter(m message) *uint32 { return &s.received[m%message(len(s.received))] }
+func (s *waitSet) counter(m pipe.Message) *uint32 {
+	return &s.received[m%pipe.Message(len(s.received))]
+}
 
 // add starts the wait of w, whose Try saw a hold with the given time left.
 func (s *waitSet) add(w *waiter, last *seen, left time.Duration) {
@@ -121,7 +123,7 @@ func (s *waitSet) add(w *waiter, last *seen, left time.Duration) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.closed || *s.counter(w.key | retryMessage) != last.messages[retryMessage] {
+	if s.closed || *s.counter(w.key | pipe.Retry) != last.messages[pipe.Retry] {
 		w.wake()
 		return
 	}
@@ -132,7 +134,7 @@ func (s *waitSet) add(w *waiter, last *seen, left time.Duration) {
 	s.byKey[w.key], w.due = w, never
 	heap.Push(&s.schedule, w)
 	s.setFilesLocked(w, files)
-	w.alerted = *s.counter(w.key | watchMessage) != last.messages[watchMessage]
+	w.alerted = *s.counter(w.key | pipe.Watch) != last.messages[pipe.Watch]
 	if w.position <= 1 || w.alerted {
 		left = min(left, s.odb.store.timing.first) // file events since Try were missed
 	}
@@ -191,13 +193,13 @@ func (s *waitSet) checkByLocked(w *waiter, due int64) {
 	}
 }
 
-func (s *waitSet) onMessage(m message) {
+func (s *waitSet) onMessage(m pipe.Message) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	*s.counter(m)++
-	switch w := s.byKey[m&^watchMessage]; {
+	switch w := s.byKey[m&^pipe.Watch]; {
 	case w == nil:
-	case m&watchMessage == 0:
+	case m&pipe.Watch == 0:
 		s.wakeLocked(w)
 	default:
 		w.alerted = true
@@ -239,7 +241,7 @@ func (s *waitSet) close() {
 		s.cancel()
 	}
 	if s.pipe != nil {
-		_ = s.pipe.Close()
+		s.pipe.Close()
 	}
 	s.mu.Unlock()
 	s.wg.Wait()
