@@ -5,6 +5,7 @@ import (
 	"database/sql"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/filewatch"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/liveness"
 )
 
@@ -29,7 +30,7 @@ func (odb *openDB) breakHold(ctx context.Context, name, owner string, token int6
 		return c.revoke(h, now)
 	})
 	if err == nil && holder != "" {
-		touch(odb.store.dir, liveness.FileName(holder))
+		filewatch.Touch(odb.store.dir, liveness.FileName(holder))
 	}
 	return err
 }

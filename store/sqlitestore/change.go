@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/filewatch"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/pipe"
 )
 
@@ -67,7 +68,7 @@ func (odb *openDB) change(ctx context.Context, p priority, name string, fn func(
 		}
 	}
 	if c.touch {
-		touch(odb.store.dir, wakeFile(name))
+		filewatch.Touch(odb.store.dir, filewatch.WakeFile(name))
 	}
 	for _, id := range c.dead {
 		odb.removeIfDead(ctx, id) // for its files

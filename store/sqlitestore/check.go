@@ -155,7 +155,7 @@ func (s *waitSet) queryPermits(q *queries, c *check) error {
 func (s *waitSet) finish(c check) {
 	var files []string
 	if c.left > 0 && c.nearFront() && len(c.blockers) <= maxWatchedClients {
-		files = s.odb.notifier.watchLock(c.name, c.blockers...)
+		files = s.odb.notifier.WatchLock(c.name, c.blockers...)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/filewatch"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/statedir"
 )
 
@@ -30,7 +31,7 @@ func (s *Store) Diagnose(ctx context.Context) (found []driver.Finding, err error
 	}
 	switch {
 	case err == nil:
-		found = []driver.Finding{s.dir.DiagnoseLocation(), s.dir.DiagnoseDisk(), diagnoseDatabase(damage), diagnoseWatch(s.dir)}
+		found = []driver.Finding{s.dir.DiagnoseLocation(), s.dir.DiagnoseDisk(), diagnoseDatabase(damage), filewatch.Diagnose(s.dir)}
 	case errors.Is(err, errNoStore):
 		found, err = diagnoseMissing(ctx, s.dir)
 	}
@@ -87,26 +88,4 @@ func diagnoseDatabase(damage []string) driver.Finding {
 		Risk:   "Any lock may be refused or wrongly appear free.",
 		Remedy: "Stop all clients, then move the state directory away. This discards all its locks.",
 	}
-}
-
-func diagnoseWatch(d statedir.Dir) driver.Finding {
-	f := driver.Finding{Check: "wake-ups", Severity: driver.Fine, Found: "the first waiter polls four times a second; inotify requires Linux"}
-	if !canWatch {
-		return f
-	}
-	w, err := newWatcher(d.Path)
-	if err == nil {
-		w.close()
-		f.Found = "waiters are notified immediately"
-		return f
-	}
-	const setting = "fs.inotify.max_user_instances"
-	f.Severity, f.Found = driver.Warning, "waiters cannot be notified of a holder's death: "+err.Error()
-	f.Risk = "The first waiter polls four times a second instead, and holders notice a revocation only when they renew."
-	f.Remedy = "Raise the per-user limit on inotify instances:"
-	f.Settings = []driver.Setting{
-		{Where: "sysctl.conf", Line: setting + " = 1024"},
-		{Where: "shell", Line: "sysctl -w " + setting + "=1024"},
-	}
-	return f
 }

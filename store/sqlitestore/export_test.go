@@ -5,6 +5,8 @@ package sqlitestore
 import (
 	"context"
 	"time"
+
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/filewatch"
 )
 
 // DisableRecheck stops periodic checks, so that only a notification wakes a waiter.
@@ -22,7 +24,7 @@ func (s *Store) WatchesHolder() bool {
 	odb.waits.mu.Lock()
 	defer odb.waits.mu.Unlock()
 	for _, w := range odb.waits.byKey {
-		if w.due != never && w.due > odb.clock.Now()+int64(2*s.timing.first) && (len(w.files) > 1 || !canWatch) {
+		if w.due != never && w.due > odb.clock.Now()+int64(2*s.timing.first) && (len(w.files) > 1 || !filewatch.Supported) {
 			return true
 		}
 	}

@@ -5,7 +5,6 @@ package sqlitestore
 import (
 	"context"
 	"errors"
-	"os"
 	"path/filepath"
 	"testing"
 	"time"
@@ -14,6 +13,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/filewatch"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/liveness"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/statedir"
 )
@@ -27,57 +27,18 @@ func privateDir(t testing.TB) statedir.Dir {
 	return d
 }
 
-// watchLock watches lock "n" and its holder, and returns the files of the events.
-func watchLock(t *testing.T, d statedir.Dir, holder string) <-chan string {
-	t.Helper()
-	if !canWatch {
-		t.Skip("not applicable: this system has no inotify: waiters poll")
-	}
-	events := make(chan string, 100)
-	n := &notifier{
-		dir: d, ownFile: liveness.FileName(newLiveness(t, d).ID),
-		dispatch: func(file string) { events <- file }, notify: func(driver.Event) {},
-	}
-	t.Cleanup(n.close)
-	if n.watchLock("n", holder) == nil {
-		t.Fatal("cannot watch the lock")
-	}
-	return events
-}
-
-func newLiveness(t *testing.T, d statedir.Dir) *liveness.File {
-	t.Helper()
-	l, err := liveness.Create(d)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(l.Discard)
-	return l
-}
-
-func wantEvent(t *testing.T, events <-chan string, file string) {
-	t.Helper()
-	if got := testutil.Receive(t, "a file event", events); got != file {
-		t.Fatalf("got an event for %q, want one for %q", got, file)
-	}
-}
-
-func TestUnrelatedFilesCauseNoEvents(t *testing.T) {
-	d := privateDir(t)
-	events := watchLock(t, d, "")
-	for range 3 {
-		touch(d, wakeFile("m"))
-		newLiveness(t, d).Discard()
-		touch(d, wakeFile("n"))
-		wantEvent(t, events, wakeFile("n"))
-	}
-}
-
 // A process that has run out of file descriptors can still release locks, so it must
 // still be able to wake waiters.
 func TestReleaseWithoutDescriptors(t *testing.T) {
-	d := privateDir(t)
-	events := watchLock(t, d, "")
+	if !filewatch.Supported {
+		t.Skip("not applicable: this system has no inotify: waiters poll")
+	}
+	d, events := privateDir(t), make(chan string, 100)
+	n := filewatch.NewNotifier(d, filewatch.WakeFile("n"), func(file string) { events <- file }, func(driver.Event) {})
+	defer n.Close()
+	if filewatch.Touch(d, filewatch.WakeFile("n")); !n.Start() {
+		t.Fatal("cannot watch the wake file")
+	}
 	a := testStore(t, d.Path)
 	g := mustTry(t, a, "n", time.Hour)
 	enqueue(t, testStore(t, d.Path), "n")
@@ -94,35 +55,8 @@ func TestReleaseWithoutDescriptors(t *testing.T) {
 	if err := errors.Join(err, unix.Setrlimit(unix.RLIMIT_NOFILE, &original)); err != nil {
 		t.Fatal(err)
 	}
-	wantEvent(t, events, wakeFile("n"))
-}
-
-func TestDeathCausesEvent(t *testing.T) {
-	d := privateDir(t)
-	l := newLiveness(t, d)
-	events := watchLock(t, d, l.ID)
-	// A liveness check must not generate an event.
-	if liveness.IsDead(d, l.ID) {
-		t.Fatal("isDead = true for a live client")
-	}
-	touch(d, wakeFile("n"))
-	wantEvent(t, events, wakeFile("n"))
-	if err := l.OSFile().Close(); err != nil {
-		t.Fatal(err)
-	}
-	wantEvent(t, events, liveness.FileName(l.ID))
-	if !liveness.IsDead(d, l.ID) {
-		t.Error("isDead = false for a dead client")
-	}
-}
-
-func TestDirectoryRemovalCausesEvent(t *testing.T) {
-	d := privateDir(t)
-	events := watchLock(t, d, "")
-	if err := os.RemoveAll(d.Path); err != nil {
-		t.Fatal(err)
-	}
-	for testutil.Receive(t, "the wake file's event", events) != wakeFile("n") {
+	if got := testutil.Receive(t, "a file event", events); got != filewatch.WakeFile("n") {
+		t.Errorf("got an event for %q, want one for the wake file", got)
 	}
 }
 
@@ -135,7 +69,7 @@ func TestPolling(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	odb.notifier.close() // prevents the watcher from starting
+	odb.notifier.Close() // prevents the watcher from starting
 	b.DisableRecheck()
 	busy := mustBeBusy(t, b, "n")
 	before := requests(b)
@@ -201,7 +135,7 @@ func TestDelayedFlockRelease(t *testing.T) {
 	go func() { done <- b.Wait(t.Context(), newRequest("n", time.Minute), busy) }()
 	holder := a.current.Load().liveness
 	testutil.Eventually(t, "the waiter watches the holder", b.WatchesHolder)
-	touch(a.dir, liveness.FileName(holder.ID))
+	filewatch.Touch(a.dir, liveness.FileName(holder.ID))
 	select {
 	case err := <-done:
 		t.Fatalf("Wait returned %v while the holder's liveness file was locked", err)
@@ -223,7 +157,7 @@ func TestBreakNotifiesHolder(t *testing.T) {
 		"revoke": {false, true}, "now": {true, true}, "revoke before a renewal": {false, false}, "now before a renewal": {true, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if !canWatch {
+			if !filewatch.Supported {
 				t.Skip("not applicable: without inotify, holders detect revocations only when they renew")
 			}
 			dir := filepath.Join(t.TempDir(), "locks")

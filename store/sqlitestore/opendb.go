@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/bootclock"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/filewatch"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/liveness"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/statedir"
 )
@@ -18,9 +19,9 @@ type openDB struct {
 	clock    bootclock.Clock
 	db       *database
 	liveness *liveness.File
-	notifier *notifier
+	notifier *filewatch.Notifier
 	waits    *waitSet
-	touches  fileSignals
+	touches  filewatch.Signals
 	store    *Store
 }
 
@@ -118,7 +119,7 @@ func (s *Store) open(ctx context.Context) (odb *openDB, err error) {
 	if odb.liveness, err = liveness.Create(s.dir); err != nil {
 		return nil, statedir.WrapError(err)
 	}
-	odb.notifier = &notifier{dir: s.dir, ownFile: liveness.FileName(odb.liveness.ID), dispatch: odb.onFile, notify: s.notify}
+	odb.notifier = filewatch.NewNotifier(s.dir, liveness.FileName(odb.liveness.ID), odb.onFile, s.notify)
 	odb.waits = newWaitSet(odb)
 	odb.db, err = openDatabase(ctx, s.dir, s.done)
 	if err == nil {
@@ -161,11 +162,11 @@ func (odb *openDB) onFile(file string) {
 	if file == "" {
 		odb.waits.checkAll()
 	}
-	if file == "" || file == odb.notifier.ownFile {
+	if file == "" || file == odb.notifier.OwnFile() {
 		odb.notifyRevoked()
 	}
 	odb.waits.onFile(file)
-	odb.touches.signal(file)
+	odb.touches.Signal(file)
 }
 
 // isDead reports whether id names another client that is known to be dead.
@@ -176,7 +177,7 @@ func (odb *openDB) isDead(id string) bool {
 // abandon undoes a failed open.
 func (odb *openDB) abandon() {
 	odb.liveness.Discard()
-	odb.notifier.close()
+	odb.notifier.Close()
 	if odb.db != nil {
 		_ = odb.db.close(context.Background())
 	}
@@ -186,9 +187,9 @@ func (odb *openDB) abandon() {
 // owner may still be working. close therefore keeps their rows and removes the
 // liveness file, without which other clients cannot declare this one dead.
 func (odb *openDB) close(ctx context.Context) error {
-	defer odb.touches.signal("") // WaitValue continues in the next database
+	defer odb.touches.Signal("") // WaitValue continues in the next database
 	odb.waits.close()
-	odb.notifier.close()
+	odb.notifier.Close()
 	cleanupCtx, cancel := context.WithTimeout(ctx, cleanupTimeout)
 	defer cancel()
 	err := odb.db.writeCleanup(cleanupCtx, func(q *queries) error {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/filewatch"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/liveness"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/pipe"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/statedir"
@@ -137,7 +138,7 @@ func TestNextWaiterWatchesNewHolder(t *testing.T) {
 	s, h, qs := newQueue(t, 1)
 	enqueue(t, qs[0].s, "n") // dies with the holder
 	next := enqueue(t, quietStore(t, s.dir), "n")
-	if !canWatch {
+	if !filewatch.Supported {
 		t.Skip("not applicable: this system has no inotify: waiters poll")
 	}
 	await := next.watch()
@@ -190,7 +191,7 @@ func TestOlderClientWakesTicket(t *testing.T) {
 	testutil.Eventually(t, "the waiter watches the holder", qs[0].s.WatchesHolder)
 	wantRows(t, s, "waiters", 1) // or the older client would not touch the file
 	execSQL(t, s, "DELETE FROM holds; DELETE FROM waiters")
-	touch(s.dir, wakeFile("n"))
+	filewatch.Touch(s.dir, filewatch.WakeFile("n"))
 	await()
 	qs[0].mustClaim()
 }

@@ -17,7 +17,7 @@ func (s *Store) Release(ctx context.Context, h driver.Hold) (driver.Released, er
 	}
 	var r driver.Released
 	err := s.withDB(ctx, func(odb *openDB) error {
-		odb.notifier.cancelStart(h.Owner)
+		odb.notifier.CancelStart(h.Owner)
 		odb.waits.forgetTicket(h.Name, h.Owner)
 		return odb.change(ctx, p, h.Name, func(c *change) (err error) {
 			r, err = c.release(h)

@@ -47,7 +47,7 @@ func (s *Store) renew(ctx context.Context, hs []driver.Hold) []renewResult {
 	results := make([]renewResult, len(hs))
 	odb, err := s.currentDB(ctx)
 	if err == nil {
-		odb.notifier.start() // watch for revocations from now on
+		odb.notifier.Start() // watch for revocations from now on
 		err = odb.renew(ctx, hs, results)
 	}
 	if errors.Is(err, errReplaced) {

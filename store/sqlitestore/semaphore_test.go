@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/filewatch"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/liveness"
 )
 
@@ -166,7 +167,7 @@ func TestWaiterWatchesEveryHolder(t *testing.T) {
 
 func TestPermitsPassDeadWaiter(t *testing.T) {
 	t.Parallel()
-	if !canWatch {
+	if !filewatch.Supported {
 		t.Skip("not applicable: this system has no inotify: waiters poll")
 	}
 	ss, hs := newHolders(t, 2, 2)

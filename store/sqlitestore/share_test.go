@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/filewatch"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/liveness"
 )
 
@@ -119,7 +120,7 @@ func TestWriterWatchesRemainingReader(t *testing.T) {
 }
 
 func TestReadersPassDeadWriter(t *testing.T) {
-	if !canWatch {
+	if !filewatch.Supported {
 		t.Skip("not applicable: this system has no inotify: waiters poll")
 	}
 	for _, first := range []driver.Kind{driver.Read, driver.Write} {

@@ -53,6 +53,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/filewatch"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/statedir"
 )
 
@@ -116,7 +117,7 @@ func (s *Store) Profile() driver.Profile {
 		MinTTL:  100 * time.Millisecond,
 		Unit:    time.Millisecond,
 		Clock:   driver.SharedClock,
-		Signals: canWatch,
+		Signals: filewatch.Supported,
 		Queue:   true,
 		Fair:    true,
 		Blocks:  true,

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/filewatch"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/statedir"
 )
 
@@ -95,7 +96,7 @@ func TestPrivateModes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	touch(odb.store.dir, wakeFile("n"))
+	filewatch.Touch(odb.store.dir, filewatch.WakeFile("n"))
 	checkMode(t, filepath.Dir(dir), fs.ModeDir|0o700)
 	checkMode(t, dir, fs.ModeDir|0o700)
 	checkFileModes(t, dir, 0o600)
@@ -141,7 +142,7 @@ func TestSharedModes(t *testing.T) {
 			t.Fatal(err)
 		}
 		mustTry(t, s, "n", time.Minute)
-		touch(s.dir, wakeFile("n"))
+		filewatch.Touch(s.dir, filewatch.WakeFile("n"))
 		if dirMode == 0 {
 			checkMode(t, dir, fs.ModeDir|fs.ModeSetgid|0o770)
 		}

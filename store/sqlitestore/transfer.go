@@ -48,11 +48,11 @@ func (s *Store) Transfer(ctx context.Context, t driver.Transfer) (driver.Grant, 
 		if err != nil {
 			return err
 		}
-		odb.notifier.cancelStart(t.From.Owner)
+		odb.notifier.CancelStart(t.From.Owner)
 		if t.Detached {
 			return odb.db.flush()
 		}
-		odb.notifier.scheduleStart(t.To)
+		odb.notifier.ScheduleStart(t.To)
 		return nil
 	})
 	if err != nil {

@@ -26,7 +26,7 @@ func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 	err := s.withDB(ctx, func(odb *openDB) (err error) {
 		if h, ttl, err = odb.acquire(ctx, r); err == nil {
 			odb.waits.forgetTicket(r.Name, r.Owner)
-			odb.notifier.scheduleStart(r.Owner)
+			odb.notifier.ScheduleStart(r.Owner)
 		}
 		return err
 	})

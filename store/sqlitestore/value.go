@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/bootclock"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/filewatch"
 )
 
 // The most expired values that one transaction deletes. A Put deletes more than it adds, so
@@ -151,7 +152,7 @@ func (odb *openDB) put(ctx context.Context, p driver.Put) (v driver.Value, err e
 		return v, err
 	}
 	if changed {
-		touch(odb.store.dir, wakeFile(p.Name))
+		filewatch.Touch(odb.store.dir, filewatch.WakeFile(p.Name))
 	}
 	if v.Version != p.Version { // a duplicate flushes too, because the original may have failed to
 		return v, nil

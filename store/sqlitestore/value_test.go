@@ -130,7 +130,7 @@ func TestWaitValue(t *testing.T) {
 			s := testStore(t, privateDir(t).Path)
 			mustPut(t, s, "n", 1, 0)
 			if polls {
-				s.current.Load().notifier.close()
+				s.current.Load().notifier.Close()
 			}
 			done := awaitValue(t, s)
 			mustPut(t, testStore(t, s.dir.Path), "n", 2, 0)

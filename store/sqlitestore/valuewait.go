@@ -2,10 +2,10 @@ package sqlitestore
 
 import (
 	"context"
-	"sync"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/filewatch"
 )
 
 // WaitValue implements driver.ValueStore. It watches the name's wake file, or else polls.
@@ -19,9 +19,9 @@ func (s *Store) WaitValue(ctx context.Context, name string, version int64) error
 
 func (odb *openDB) waitValue(ctx context.Context, name string, version int64) error {
 	for {
-		touched := odb.touches.next(wakeFile(name)) // before the read, so that no Put is missed
+		touched := odb.touches.Next(filewatch.WakeFile(name)) // before the read, so that no Put is missed
 		var poll <-chan time.Time
-		if odb.notifier.watchLock(name) == nil {
+		if odb.notifier.WatchLock(name) == nil {
 			poll = time.After(pollInterval)
 		}
 		if v, err := odb.value(ctx, name); err != nil || v.Version != version {
@@ -45,35 +45,4 @@ func (s *Store) pause(ctx context.Context, touched <-chan struct{}, poll <-chan 
 		return driver.ErrClosed
 	}
 	return ctx.Err()
-}
-
-// fileSignals passes events on wake files to the calls of WaitValue.
-type fileSignals struct {
-	mu     sync.Mutex // guards byFile
-	byFile map[string]chan struct{}
-}
-
-// next returns a channel that is closed at the file's next event.
-func (f *fileSignals) next(file string) <-chan struct{} {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if f.byFile == nil {
-		f.byFile = map[string]chan struct{}{}
-	}
-	if f.byFile[file] == nil {
-		f.byFile[file] = make(chan struct{})
-	}
-	return f.byFile[file]
-}
-
-// signal reports an event on file, or on all files if it is "".
-func (f *fileSignals) signal(file string) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	for name, c := range f.byFile {
-		if file == "" || file == name {
-			close(c)
-			delete(f.byFile, name)
-		}
-	}
 }

@@ -119,7 +119,7 @@ func (s *waitSet) counter(m pipe.Message) *uint32 {
 func (s *waitSet) add(w *waiter, last *seen, left time.Duration) {
 	var files []string
 	if w.position <= 1 {
-		files = s.odb.notifier.watchLock(w.name, last.holder)
+		files = s.odb.notifier.WatchLock(w.name, last.holder)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()

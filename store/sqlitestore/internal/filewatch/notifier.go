@@ -1,4 +1,9 @@
-package sqlitestore
+// Package filewatch notifies a client of events on files in the state directory.
+//
+// A client touches a lock's wake file when the lock may be free, and a holder's liveness file
+// when it has revoked the hold. The kernel reports that a client has died when it closes the
+// liveness file. Events are only hints, and callers must poll if files cannot be watched.
+package filewatch
 
 import (
 	"errors"
@@ -15,13 +20,13 @@ import (
 // revocations. Most holds end sooner and so need no inotify instance.
 const watchDelay = 400 * time.Millisecond
 
-// notifier reports events on single files in the state directory. It starts its watcher
-// and one goroutine on first use, and runs until it is closed.
-type notifier struct {
+// A Notifier reports events on single files in the state directory. It starts its watcher
+// and one goroutine on first use, and runs until it is closed. It is safe for concurrent use.
+type Notifier struct {
 	dir      statedir.Dir
-	ownFile  string             // this client's liveness file, which is always watched
-	dispatch func(file string)  // called when file may have had an event; "" means any file
-	notify   func(driver.Event) // reports that the watcher failed or recovered
+	ownFile  string
+	dispatch func(file string)
+	notify   func(driver.Event)
 
 	wg sync.WaitGroup // counts goroutines; incremented only under mu while not closed
 
@@ -33,8 +38,18 @@ type notifier struct {
 	timer   *time.Timer         // calls delayedStart
 }
 
-// start starts the watcher if necessary and reports whether it is running.
-func (n *notifier) start() bool {
+// NewNotifier returns a Notifier that always watches ownFile, the client's liveness file. It
+// calls dispatch when a file may have had an event, with "" for any file. It calls notify when
+// the watcher has failed or recovered.
+func NewNotifier(d statedir.Dir, ownFile string, dispatch func(file string), notify func(driver.Event)) *Notifier {
+	return &Notifier{dir: d, ownFile: ownFile, dispatch: dispatch, notify: notify}
+}
+
+// OwnFile returns the name of the file that n always watches.
+func (n *Notifier) OwnFile() string { return n.ownFile }
+
+// Start starts the watcher if necessary and reports whether it is running.
+func (n *Notifier) Start() bool {
 	n.mu.Lock()
 	running, event := n.startLocked()
 	n.mu.Unlock()
@@ -44,7 +59,7 @@ func (n *notifier) start() bool {
 	return running
 }
 
-func (n *notifier) startLocked() (running bool, event *driver.Event) {
+func (n *Notifier) startLocked() (running bool, event *driver.Event) {
 	if n.watcher != nil || n.closed {
 		return n.watcher != nil, nil
 	}
@@ -55,7 +70,7 @@ func (n *notifier) startLocked() (running bool, event *driver.Event) {
 		}
 	}
 	if err != nil {
-		if !n.down && canWatch {
+		if !n.down && Supported {
 			event = &driver.Event{Kind: driver.SubscriptionDown, Err: err}
 		}
 		n.down = true
@@ -69,9 +84,9 @@ func (n *notifier) startLocked() (running bool, event *driver.Event) {
 	return true, event
 }
 
-// scheduleStart starts the watcher after watchDelay, so that the owner of a longer
+// ScheduleStart starts the watcher after watchDelay, so that the owner of a longer
 // hold is notified of a revocation.
-func (n *notifier) scheduleStart(owner string) {
+func (n *Notifier) ScheduleStart(owner string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.watcher != nil || n.closed {
@@ -85,8 +100,8 @@ func (n *notifier) scheduleStart(owner string) {
 	n.owners[owner] = struct{}{}
 }
 
-// cancelStart undoes scheduleStart when the hold is released.
-func (n *notifier) cancelStart(owner string) {
+// CancelStart undoes ScheduleStart when the hold is released.
+func (n *Notifier) CancelStart(owner string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if delete(n.owners, owner); len(n.owners) == 0 && n.timer != nil {
@@ -95,7 +110,7 @@ func (n *notifier) cancelStart(owner string) {
 }
 
 // delayedStart starts the watcher and checks for earlier revocations.
-func (n *notifier) delayedStart() {
+func (n *Notifier) delayedStart() {
 	n.mu.Lock()
 	if n.closed {
 		n.mu.Unlock()
@@ -105,13 +120,13 @@ func (n *notifier) delayedStart() {
 	n.wg.Add(1)
 	n.mu.Unlock()
 	defer n.wg.Done()
-	if n.start() {
+	if n.Start() {
 		n.dispatch(n.ownFile)
 	}
 }
 
 // run dispatches events until w is closed or fails.
-func (n *notifier) run(w *watcher) {
+func (n *Notifier) run(w *watcher) {
 	err := w.read(n.dispatch)
 	if err == nil {
 		return
@@ -123,20 +138,20 @@ func (n *notifier) run(w *watcher) {
 	n.notify(driver.Event{Kind: driver.SubscriptionDown, Err: err})
 }
 
-// watchLock watches a lock's wake file and the liveness files of the given clients, and
+// WatchLock watches a lock's wake file and the liveness files of the given clients, and
 // returns their names. It returns nil if it fails.
-func (n *notifier) watchLock(name string, clients ...string) []string {
-	n.start()
+func (n *Notifier) WatchLock(name string, clients ...string) []string {
+	n.Start()
 	n.mu.Lock()
 	w := n.watcher
 	n.mu.Unlock()
 	if w == nil {
 		return nil
 	}
-	files := append(make([]string, 0, 1+len(clients)), wakeFile(name))
+	files := append(make([]string, 0, 1+len(clients)), WakeFile(name))
 	err := w.add(files[0])
 	if errors.Is(err, fs.ErrNotExist) {
-		touch(n.dir, files[0])
+		Touch(n.dir, files[0])
 		err = w.add(files[0])
 	}
 	for _, id := range clients {
@@ -154,8 +169,8 @@ func (n *notifier) watchLock(name string, clients ...string) []string {
 	return files
 }
 
-// close stops the watcher and waits for its goroutine.
-func (n *notifier) close() {
+// Close stops the watcher and waits for its goroutine.
+func (n *Notifier) Close() {
 	n.mu.Lock()
 	n.closed = true
 	if n.timer != nil {

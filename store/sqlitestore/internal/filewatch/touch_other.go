@@ -1,6 +1,6 @@
 //go:build !linux && !darwin && !freebsd
 
-package sqlitestore
+package filewatch
 
 import "errors"
 

@@ -1,4 +1,4 @@
-package sqlitestore
+package filewatch
 
 import (
 	"cmp"
@@ -11,8 +11,8 @@ import (
 	"unsafe"
 )
 
-// canWatch reports whether file notifications are supported on this system.
-const canWatch = true
+// Supported reports whether file notifications are supported on this system.
+const Supported = true
 
 // watcher reports when chosen files in a directory are touched, or closed after being
 // open for writing. Liveness checks and the exits of other clients generate no events.

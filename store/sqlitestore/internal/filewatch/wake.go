@@ -1,4 +1,4 @@
-package sqlitestore
+package filewatch
 
 import (
 	"errors"
@@ -14,19 +14,19 @@ import (
 // waiters spuriously, which costs each waiter one query.
 const numWakeFiles = 64
 
-// wakeFile returns the file that is touched when the named lock may be free, or its value
+// WakeFile returns the file that is touched when the named lock may be free, or its value
 // has changed.
-func wakeFile(name string) string {
+func WakeFile(name string) string {
 	h := fnv.New32a()
 	_, _ = h.Write([]byte(name))
 	return fmt.Sprintf("wake-%02x", h.Sum32()%numWakeFiles)
 }
 
-// touch notifies watchers by updating a file's timestamps, or by creating a missing
+// Touch notifies watchers by updating the named file's timestamps, or by creating a missing
 // wake file. It does not open an existing file, so it works when the process has run
 // out of descriptors. Errors are ignored because notifications are only an
 // optimization.
-func touch(d statedir.Dir, name string) {
+func Touch(d statedir.Dir, name string) {
 	path := d.File(name)
 	if err := updateTimes(path); !errors.Is(err, fs.ErrNotExist) || !strings.HasPrefix(name, "wake-") {
 		return

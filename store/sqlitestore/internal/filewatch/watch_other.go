@@ -1,10 +1,11 @@
 //go:build !linux
 
-package sqlitestore
+package filewatch
 
 import "errors"
 
-const canWatch = false
+// Supported reports whether file notifications are supported on this system.
+const Supported = false
 
 // watcher is a stub. Waiters poll on this system.
 type watcher struct{}
