@@ -5,6 +5,7 @@ import (
 	"database/sql"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/database"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/filewatch"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/liveness"
 )
@@ -18,7 +19,7 @@ func (s *Store) Break(ctx context.Context, name, owner string, token int64, now 
 
 func (odb *openDB) breakHold(ctx context.Context, name, owner string, token int64, now bool) error {
 	var holder string
-	err := odb.change(ctx, urgent, name, func(c *change) error {
+	err := odb.change(ctx, database.Urgent, name, func(c *change) error {
 		h, err := c.holdOf(owner)
 		if err != nil {
 			return err
@@ -39,7 +40,7 @@ func (odb *openDB) breakHold(ctx context.Context, name, owner string, token int6
 // holder and is left unchanged. If now is set, revoke also ends h.
 func (c *change) revoke(h hold, now bool) (err error) {
 	if h.client != "" {
-		if err := c.q.exec("insert_revocation", h.client, c.name, h.owner); err != nil {
+		if err := c.q.Exec("insert_revocation", h.client, c.name, h.owner); err != nil {
 			return err
 		}
 	}
@@ -54,7 +55,7 @@ func (c *change) revoke(h hold, now bool) (err error) {
 		h.state = revoked
 		err = c.updateShare(h)
 	default:
-		err = c.q.exec("revoke_hold", c.name, h.owner)
+		err = c.q.Exec("revoke_hold", c.name, h.owner)
 	}
 	if err == nil && now {
 		_, _, err = c.passOn(freed)
@@ -65,11 +66,11 @@ func (c *change) revoke(h hold, now bool) (err error) {
 // notifyRevoked reports this client's revoked holds to the engine. Break triggers it
 // by touching the client's liveness file.
 func (odb *openDB) notifyRevoked() {
-	ctx, cancel := context.WithTimeout(context.Background(), busyTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), database.BusyTimeout)
 	defer cancel()
 	var events []driver.Event
-	err := odb.db.write(ctx, func(q *queries) error {
-		return q.each("pop_revocations", []any{odb.liveness.ID}, func(row *sql.Rows) error {
+	err := odb.db.Write(ctx, func(q *database.Queries) error {
+		return q.Each("pop_revocations", []any{odb.liveness.ID}, func(row *sql.Rows) error {
 			e := driver.Event{Kind: driver.Revoked}
 			err := row.Scan(&e.Name, &e.Owner)
 			events = append(events, e)

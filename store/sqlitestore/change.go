@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/database"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/filewatch"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/pipe"
 )
@@ -20,10 +21,10 @@ type lockRecord struct {
 	hold      hold
 }
 
-func (q *queries) lookup(name string) (lockRecord, error) {
+func lookup(q *database.Queries, name string) (lockRecord, error) {
 	var n lockRecord
 	dest := append([]any{&n.counter, &n.floor, &n.oldestUse, &n.queued, &n.unqueued, &n.sem.capacity, &n.sem.used}, n.hold.columns()...)
-	_, err := q.row("lookup", []any{name}, dest...)
+	_, err := q.Row("lookup", []any{name}, dest...)
 	return n, err
 }
 
@@ -32,7 +33,7 @@ func (q *queries) lookup(name string) (lockRecord, error) {
 type change struct {
 	lockRecord
 	odb  *openDB
-	q    *queries
+	q    *database.Queries
 	name string
 	now  int64
 
@@ -49,9 +50,9 @@ type notice struct {
 }
 
 // change runs fn in a transaction on the named lock.
-func (odb *openDB) change(ctx context.Context, p priority, name string, fn func(*change) error) error {
+func (odb *openDB) change(ctx context.Context, p database.Priority, name string, fn func(*change) error) error {
 	c := &change{odb: odb, name: name}
-	err := odb.db.writeAs(ctx, p, func(q *queries) error {
+	err := odb.db.WriteAs(ctx, p, func(q *database.Queries) error {
 		if err := c.load(q); err != nil {
 			return err
 		}
@@ -77,8 +78,8 @@ func (odb *openDB) change(ctx context.Context, p priority, name string, fn func(
 }
 
 // load reads the lock's state at the start of a transaction.
-func (c *change) load(q *queries) (err error) {
-	c.lockRecord, err = q.lookup(c.name)
+func (c *change) load(q *database.Queries) (err error) {
+	c.lockRecord, err = lookup(q, c.name)
 	c.q, c.now = q, c.odb.clock.Now()
 	return err
 }
@@ -90,7 +91,7 @@ func (c *change) removeDead(clients ...string) (removed bool, err error) {
 		if !c.odb.isDead(id) {
 			continue
 		}
-		n, err := c.q.execCount("delete_client", id)
+		n, err := c.q.ExecCount("delete_client", id)
 		if err != nil {
 			return false, err
 		}
@@ -141,7 +142,7 @@ func (c *change) grant(t ticket, ttl time.Duration) error {
 	if err != nil {
 		return err
 	}
-	err = c.q.saveToken(c.name, c.lockRecord, token)
+	err = saveToken(c.q, c.name, c.lockRecord, token)
 	c.counter, c.floor = 0, token // for the next share
 	return err
 }
@@ -149,7 +150,7 @@ func (c *change) grant(t ticket, ttl time.Duration) error {
 // insert runs a statement that adds h to the holds or the shares.
 func (c *change) insert(statement string, h hold, more ...any) error {
 	args := []any{c.name, h.owner, h.kind, h.token, h.client, h.boot, c.now, h.expires, h.ttl}
-	return c.q.exec(statement, append(args, more...)...)
+	return c.q.Exec(statement, append(args, more...)...)
 }
 
 // deleteHold deletes the lock's hold, or its cover and all its shares.
@@ -161,10 +162,10 @@ func (c *change) deleteHold() error {
 	c.hold, c.sem = hold{}, semaphore{}
 	c.odb.store.otherBoot.forget(c.name)
 	if h.isDetached() {
-		return c.q.exec("delete_client", h.client) // cascades to the hold
+		return c.q.Exec("delete_client", h.client) // cascades to the hold
 	}
-	if err := c.q.exec("delete_hold", c.name); err != nil || !h.isCover() {
+	if err := c.q.Exec("delete_hold", c.name); err != nil || !h.isCover() {
 		return err
 	}
-	return c.q.exec("delete_lock_shares", c.name)
+	return c.q.Exec("delete_lock_shares", c.name)
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/database"
 )
 
 const (
@@ -65,7 +66,7 @@ func (s *waitSet) takeDue() (batch []check) {
 }
 
 func (s *waitSet) checkBatch(ctx context.Context, batch []check) {
-	err := s.odb.db.read(ctx, func(q *queries) error {
+	err := s.odb.db.Read(ctx, func(q *database.Queries) error {
 		for i := range batch {
 			if err := s.query(q, &batch[i]); err != nil {
 				return err
@@ -87,16 +88,16 @@ func (s *waitSet) checkBatch(ctx context.Context, batch []check) {
 }
 
 // query fills in c from the database.
-func (s *waitSet) query(q *queries, c *check) error {
+func (s *waitSet) query(q *database.Queries, c *check) error {
 	client, row := s.odb.liveness.ID, c.owner
 	if c.hasTicket() {
 		row = ticketPrefix + c.owner
 	}
 	var h hold
-	_, err := q.row("check_waiter", []any{c.name, row}, h.columns()...)
+	_, err := q.Row("check_waiter", []any{c.name, row}, h.columns()...)
 	c.blockers, c.left = []string{h.client}, s.odb.remaining(c.name, h)
 	if err == nil && c.position > 1 {
-		c.position, err = q.position(client, c.name, c.owner)
+		c.position, err = ticketPosition(q, client, c.name, c.owner)
 	}
 	switch {
 	case err != nil, c.left <= 0:
@@ -110,9 +111,9 @@ func (s *waitSet) query(q *queries, c *check) error {
 
 // queryFirstTicket continues the check of a reader on a lock that has readers. Only the
 // first ticket can be in its way, so it watches that ticket instead of the holder.
-func (s *waitSet) queryFirstTicket(q *queries, c *check) error {
+func (s *waitSet) queryFirstTicket(q *database.Queries, c *check) error {
 	var t ticket
-	found, err := q.row("list_tickets", []any{c.name}, t.columns()...)
+	found, err := q.Row("list_tickets", []any{c.name}, t.columns()...)
 	c.blockers, c.left = []string{t.client}, min(c.left, t.left(s.odb, s.odb.clock.Now()))
 	if !found || t.kind == driver.Read {
 		c.left = 0
@@ -122,14 +123,14 @@ func (s *waitSet) queryFirstTicket(q *queries, c *check) error {
 
 // queryPermits continues the check of a waiter for permits. Any holder can be in its way, and
 // so can the first ticket.
-func (s *waitSet) queryPermits(q *queries, c *check) error {
-	n, err := q.lookup(c.name)
+func (s *waitSet) queryPermits(q *database.Queries, c *check) error {
+	n, err := lookup(q, c.name)
 	if err != nil {
 		return err
 	}
 	boot, now := s.odb.clock.Boot, s.odb.clock.Now()
 	first := ticket{owner: c.owner, permits: c.permits, capacity: n.sem.capacity} // if there is no ticket
-	if _, err := q.row("list_tickets", []any{c.name}, first.columns()...); err != nil {
+	if _, err := q.Row("list_tickets", []any{c.name}, first.columns()...); err != nil {
 		return err
 	}
 	if !n.sem.exists() || n.sem.fits(first) {
@@ -137,14 +138,14 @@ func (s *waitSet) queryPermits(q *queries, c *check) error {
 		return nil
 	}
 	if c.nearFront() {
-		if c.blockers, err = q.strings("list_permit_clients", c.name); err != nil {
+		if c.blockers, err = q.Strings("list_permit_clients", c.name); err != nil {
 			return err
 		}
 	}
 	if first.owner != c.owner {
 		c.blockers, c.left = append(c.blockers, first.client), min(c.left, first.left(s.odb, now))
 	}
-	share, err := q.firstShare(c.name, boot)
+	share, err := firstShare(q, c.name, boot)
 	if share.owner != "" {
 		c.left = min(c.left, time.Duration(share.expires-now))
 	}

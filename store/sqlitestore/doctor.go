@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/database"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/filewatch"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/statedir"
 )
@@ -20,8 +21,8 @@ import (
 // It does not create a missing store, but tests a temporary one in the same place.
 func (s *Store) Diagnose(ctx context.Context) (found []driver.Finding, err error) {
 	var damage []string
-	err = s.view(ctx, func(q *queries) (err error) {
-		damage, err = q.strings("quick_check")
+	err = s.view(ctx, func(q *database.Queries) (err error) {
+		damage, err = q.Strings("quick_check")
 		return err
 	})
 	// Another user's directory may work for that user. One that belongs to root was more

@@ -1,123 +1,15 @@
 package sqlitestore
 
 import (
-	"context"
-	"errors"
 	"fmt"
-	"io/fs"
-
-	"modernc.org/sqlite"
-	codes "modernc.org/sqlite/lib"
 
 	"github.com/holdfast-go/holdfast/driver"
-	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/filelock"
-	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/statedir"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/database"
 )
 
 // ErrBusy is matched by the error of a call that timed out waiting for the database, unless a
 // stopped process blocks that. The request has not run, and a retry may succeed. The error also
 // matches holdfast.ErrUnavailable, or ErrRefused if the call got its turn just too late.
-var ErrBusy = errors.New("the database is busy")
+var ErrBusy = database.ErrBusy
 
 var errLate = fmt.Errorf("%w %w: %w, and the request's deadline has passed", driver.ErrRefused, driver.ErrTemporary, ErrBusy)
-
-// resultCode returns the primary SQLite result code of err, or 0.
-func resultCode(err error) int {
-	var e *sqlite.Error
-	if !errors.As(err, &e) {
-		return 0
-	}
-	return e.Code() & 0xff
-}
-
-// isFull reports whether the disk has no space for the database or its WAL index.
-// SQLite reports the latter as an I/O error.
-func isFull(err error) bool {
-	var e *sqlite.Error
-	return errors.As(err, &e) && (e.Code() == codes.SQLITE_FULL || e.Code() == codes.SQLITE_IOERR_SHMSIZE)
-}
-
-func isBusy(err error) bool {
-	c := resultCode(err)
-	return c == codes.SQLITE_BUSY || c == codes.SQLITE_LOCKED || errors.Is(err, errLocked)
-}
-
-// wrapSQLiteError maps a SQLite error from before a commit to an error of package
-// driver. Other errors are returned unchanged.
-func wrapSQLiteError(path string, err error) error {
-	if isFull(err) {
-		return fmt.Errorf("%w %w: %s: the disk is full: %w; free some space", driver.ErrRefused, driver.ErrFull, path, err)
-	}
-	switch resultCode(err) {
-	case 0:
-		return err
-	case codes.SQLITE_CORRUPT, codes.SQLITE_NOTADB:
-		return fmt.Errorf("%w: %s: %w; stop all clients and move the directory away, which discards its locks", driver.ErrCorrupt, path, err)
-	case codes.SQLITE_READONLY, codes.SQLITE_PERM, codes.SQLITE_AUTH:
-		return fmt.Errorf("%w: %s is not writable: %w; give this user write permission", driver.ErrRefused, path, err)
-	case codes.SQLITE_CANTOPEN:
-		return fmt.Errorf("%w: cannot open %s: %w; check the permissions of the file and its directory", driver.ErrRefused, path, err)
-	case codes.SQLITE_CONSTRAINT: // this client's row was deleted
-		return fmt.Errorf("%w: %s: this client's record was deleted: %w", errReplaced, path, err)
-	case codes.SQLITE_IOERR, codes.SQLITE_NOMEM, codes.SQLITE_BUSY, codes.SQLITE_LOCKED, codes.SQLITE_INTERRUPT:
-		return fmt.Errorf("%w: %s: %w", driver.ErrUnavailable, path, err)
-	}
-	return fmt.Errorf("%w: %s: %w", driver.ErrRefused, path, err)
-}
-
-// wrapCommitError is like wrapSQLiteError, but for a commit, whose outcome is unknown
-// after an I/O error.
-func wrapCommitError(path string, err error) error {
-	if resultCode(err) == codes.SQLITE_IOERR {
-		return fmt.Errorf("%w: %s: %w", driver.ErrUnknown, path, err)
-	}
-	return wrapSQLiteError(path, err)
-}
-
-// wrapOpenError is like statedir.WrapError, for a database file that existed a moment ago.
-func wrapOpenError(path string, err error) error {
-	switch {
-	case errors.Is(err, fs.ErrNotExist):
-		return replacedWhileOpening(path)
-	case errors.Is(err, fs.ErrPermission):
-		return fmt.Errorf("%w: %s is not writable: %w; give this user write permission", driver.ErrRefused, path, fs.ErrPermission)
-	}
-	return statedir.WrapError(err)
-}
-
-func replacedWhileOpening(path string) error {
-	return fmt.Errorf("%w: %s: %w while being opened; try again", driver.ErrUnavailable, path, errReplaced)
-}
-
-// lockedError returns the error for a wait for the process pid whose context ended with err.
-// On an overloaded machine, a running process can keep the lock for seconds.
-func lockedError(path string, pid int, err error) error {
-	if filelock.IsStopped(pid) {
-		return &contextError{fmt.Sprintf("%s is locked by pid %d, which is stopped; resume or end that process", path, pid), err}
-	}
-	return &contextError{fmt.Sprintf("%s is locked by pid %d; try again when its write has ended", path, pid), errors.Join(ErrBusy, err)}
-}
-
-// busyError returns the error for a wait whose context ended with err, if no single known
-// process has blocked it.
-func busyError(path string, err error) error {
-	return &contextError{path + " is busy with other writers", errors.Join(ErrBusy, err)}
-}
-
-// contextError is an ErrUnavailable caused by a context that is done. It wraps the
-// context's error but omits its text, because the engine reports that itself.
-type contextError struct {
-	msg string
-	err error
-}
-
-func (e *contextError) Error() string   { return driver.ErrUnavailable.Error() + ": " + e.msg }
-func (e *contextError) Unwrap() []error { return []error{driver.ErrUnavailable, e.err} }
-
-// interrupted returns the error for an action on path whose context ended with err.
-func interrupted(path, action string, err error) error {
-	if errors.Is(err, context.Canceled) {
-		return &contextError{path + ": canceled while " + action, err}
-	}
-	return &contextError{path + ": timed out while " + action, errors.Join(ErrBusy, err)}
-}

@@ -6,6 +6,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/database"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/filewatch"
 )
 
@@ -33,15 +34,12 @@ func (s *Store) WatchesHolder() bool {
 
 // WhileBlocked calls f while s cannot use its database.
 func (s *Store) WhileBlocked(f func() error) error {
-	db := s.current.Load().db
-	db.sem <- struct{}{}
-	defer db.unlockConn()
-	return f()
+	return database.TestHooks{DB: s.current.Load().db}.WhileBlocked(f)
 }
 
 // WhileWriting calls f in a write transaction.
 func (s *Store) WhileWriting(f func()) error {
-	return s.current.Load().db.write(context.Background(), func(*queries) error {
+	return s.current.Load().db.Write(context.Background(), func(*database.Queries) error {
 		f()
 		return nil
 	})

@@ -12,6 +12,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/bootclock"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/database"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/liveness"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/statedir"
 )
@@ -44,11 +45,11 @@ func (s *Store) inspect(ctx context.Context, fn func(inspection) error) error {
 	if err != nil {
 		return err
 	}
-	err = s.view(ctx, func(q *queries) error {
-		if err := q.exec("begin_read"); err != nil {
+	err = s.view(ctx, func(q *database.Queries) error {
+		if err := q.Exec("begin_read"); err != nil {
 			return err
 		}
-		defer func() { _ = q.exec("rollback") }()
+		defer func() { _ = q.Exec("rollback") }()
 		return fn(inspection{store: s, clock: c, q: q, dead: map[string]bool{"": false}}) // a tombstone has no client
 	})
 	if errors.Is(err, errNoStore) {
@@ -63,7 +64,7 @@ var errNoStore = errors.New("the store does not exist")
 // view runs fn, which must not write, on a connection of its own. An openDB would have
 // to wait for a stopped writer. It would also create files for the inspecting user,
 // often root, which the store's intended user could not open.
-func (s *Store) view(ctx context.Context, fn func(*queries) error) error {
+func (s *Store) view(ctx context.Context, fn func(*database.Queries) error) error {
 	if s.isClosed() {
 		return driver.ErrClosed
 	}
@@ -77,22 +78,17 @@ func (s *Store) view(ctx context.Context, fn func(*queries) error) error {
 	if err != nil {
 		return statedir.WrapError(err)
 	}
-	if odb := s.current.Load(); odb != nil && odb.db.replaced() {
+	if odb := s.current.Load(); odb != nil && odb.db.Replaced() {
 		s.discardDB(ctx, odb) // a new connection would share its outdated index
 	}
-	db, err := openDatabase(ctx, s.dir, s.done)
-	if err != nil {
-		return err
-	}
-	defer db.close(ctx)
-	return db.retry(ctx, s.done, urgent, func() error { return fn(&db.q) })
+	return database.View(ctx, s.dir, s.done, fn)
 }
 
 // inspection is the state of one call to Inspect or Tickets.
 type inspection struct {
 	store *Store
 	clock bootclock.Clock
-	q     *queries
+	q     *database.Queries
 	dead  map[string]bool // by client ID
 }
 
@@ -107,7 +103,7 @@ func (in inspection) isDead(id string) bool {
 
 // holdings returns the holds in force, with the shares in place of each cover.
 func (in inspection) holdings(name string) (all []driver.Holding, err error) {
-	err = in.q.each("inspect", []any{name}, func(row *sql.Rows) error {
+	err = in.q.Each("inspect", []any{name}, func(row *sql.Rows) error {
 		x, h, err := in.scanHolding(row)
 		if err != nil {
 			return err
@@ -125,14 +121,14 @@ func (in inspection) holdings(name string) (all []driver.Holding, err error) {
 }
 
 func (in inspection) appendShares(all []driver.Holding, cover driver.Holding) ([]driver.Holding, error) {
-	err := in.q.each("inspect_shares", []any{cover.Name}, func(row *sql.Rows) error {
+	err := in.q.Each("inspect_shares", []any{cover.Name}, func(row *sql.Rows) error {
 		x, s, err := in.scanHolding(row)
 		x.Waiters, x.Left = cover.Waiters, cover.Left
 		if s.boot == in.clock.Boot {
 			x.Left = time.Duration(s.expires - in.clock.Now())
 		}
 		if err == nil && x.Kind == driver.Permit {
-			_, err = in.q.row("inspect_share_permits", []any{x.Name, x.Owner}, &x.Permits, &x.Capacity)
+			_, err = in.q.Row("inspect_share_permits", []any{x.Name, x.Owner}, &x.Permits, &x.Capacity)
 		}
 		if x.Left > 0 && !in.isDead(s.client) {
 			all = append(all, x)
@@ -162,10 +158,10 @@ func (in inspection) scanHolding(row *sql.Rows) (x driver.Holding, h hold, err e
 }
 
 func (in inspection) tickets(name string) (all []driver.Ticket, err error) {
-	if ok, err := in.q.hasTable("shares"); !ok {
+	if ok, err := in.q.HasTable("shares"); !ok {
 		return nil, err
 	}
-	err = in.q.each("inspect_tickets", []any{name, in.clock.Boot, in.clock.Now()}, func(row *sql.Rows) error {
+	err = in.q.Each("inspect_tickets", []any{name, in.clock.Boot, in.clock.Now()}, func(row *sql.Rows) error {
 		var t ticket
 		var since int64
 		var c clientRow
@@ -175,7 +171,7 @@ func (in inspection) tickets(name string) (all []driver.Ticket, err error) {
 		}
 		x := driver.Ticket{Kind: t.kind, Owner: t.owner, Client: c.info(), Since: in.wallTime(t.boot, since)}
 		if t.kind == driver.Permit {
-			_, err = in.q.row("inspect_ticket_permits", []any{t.client, name, t.owner}, &x.Permits)
+			_, err = in.q.Row("inspect_ticket_permits", []any{t.client, name, t.owner}, &x.Permits)
 		}
 		all = append(all, x)
 		return err

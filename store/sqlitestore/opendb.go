@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/bootclock"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/database"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/filewatch"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/liveness"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/statedir"
@@ -17,7 +18,7 @@ import (
 // is found to have been replaced.
 type openDB struct {
 	clock    bootclock.Clock
-	db       *database
+	db       *database.DB
 	liveness *liveness.File
 	notifier *filewatch.Notifier
 	waits    *waitSet
@@ -31,7 +32,7 @@ func (s *Store) lockCurrent(ctx context.Context) error {
 	case s.currentSem <- struct{}{}:
 		return nil
 	case <-ctx.Done():
-		return interrupted(s.dir.Path, "opening the store", ctx.Err())
+		return database.Interrupted(s.dir.Path, "opening the store", ctx.Err())
 	}
 }
 
@@ -80,7 +81,7 @@ func (s *Store) withDB(ctx context.Context, fn func(*openDB) error) error {
 			return err
 		}
 		err = fn(odb)
-		if !errors.Is(err, errReplaced) {
+		if !errors.Is(err, database.ErrReplaced) {
 			return err
 		}
 		s.discardDB(ctx, odb)
@@ -121,7 +122,7 @@ func (s *Store) open(ctx context.Context) (odb *openDB, err error) {
 	}
 	odb.notifier = filewatch.NewNotifier(s.dir, liveness.FileName(odb.liveness.ID), odb.onFile, s.notify)
 	odb.waits = newWaitSet(odb)
-	odb.db, err = openDatabase(ctx, s.dir, s.done)
+	odb.db, err = database.Open(ctx, s.dir, s.done)
 	if err == nil {
 		err = odb.register(ctx)
 	}
@@ -139,14 +140,14 @@ func (odb *openDB) register(ctx context.Context) error {
 		started = i.Started.UnixMilli()
 	}
 	var sweep bool
-	err := odb.db.write(ctx, func(q *queries) (err error) {
-		if err := q.extendSchema(); err != nil {
+	err := odb.db.Write(ctx, func(q *database.Queries) (err error) {
+		if err := q.ExtendSchema(); err != nil {
 			return err
 		}
-		if sweep, err = q.claimSweep(); err != nil {
+		if sweep, err = claimSweep(q); err != nil {
 			return err
 		}
-		if err := q.exec("insert_client", odb.liveness.ID, i.ID, i.Host, i.PID, i.Program, i.Label, started); err != nil {
+		if err := q.Exec("insert_client", odb.liveness.ID, i.ID, i.Host, i.PID, i.Program, i.Label, started); err != nil {
 			return err
 		}
 		return odb.testWrite(q)
@@ -179,7 +180,7 @@ func (odb *openDB) abandon() {
 	odb.liveness.Discard()
 	odb.notifier.Close()
 	if odb.db != nil {
-		_ = odb.db.close(context.Background())
+		_ = odb.db.Close(context.Background())
 	}
 }
 
@@ -192,32 +193,32 @@ func (odb *openDB) close(ctx context.Context) error {
 	odb.notifier.Close()
 	cleanupCtx, cancel := context.WithTimeout(ctx, cleanupTimeout)
 	defer cancel()
-	err := odb.db.writeCleanup(cleanupCtx, func(q *queries) error {
-		deleted, err := q.execCount("delete_client_if_idle", odb.liveness.ID, odb.clock.Boot, odb.clock.Now())
+	err := odb.db.WriteCleanup(cleanupCtx, func(q *database.Queries) error {
+		deleted, err := q.ExecCount("delete_client_if_idle", odb.liveness.ID, odb.clock.Boot, odb.clock.Now())
 		if err != nil || deleted > 0 {
 			return err
 		}
-		if err := q.exec("close_shares", odb.liveness.ID); err != nil {
+		if err := q.Exec("close_shares", odb.liveness.ID); err != nil {
 			return err
 		}
-		if err := q.exec("delete_client_tickets", odb.liveness.ID); err != nil {
+		if err := q.Exec("delete_client_tickets", odb.liveness.ID); err != nil {
 			return err
 		}
-		return q.exec("delete_client_waiters", odb.liveness.ID)
+		return q.Exec("delete_client_waiters", odb.liveness.ID)
 	})
 	if err != nil && odb.mayHaveShares(ctx) {
 		odb.liveness.KeepUntilExit() // an older client's sweep would delete the shares
 	} else {
 		odb.liveness.Discard()
 	}
-	return odb.db.close(ctx)
+	return odb.db.Close(ctx)
 }
 
 // mayHaveShares works after the store is closed, and while another process writes.
 func (odb *openDB) mayHaveShares(ctx context.Context) (found bool) {
-	err := odb.db.readUntil(ctx, nil, func(q *queries) (err error) {
-		found, err = q.row("client_shares", []any{odb.liveness.ID}, new(int))
+	err := odb.db.ReadUntil(ctx, nil, func(q *database.Queries) (err error) {
+		found, err = q.Row("client_shares", []any{odb.liveness.ID}, new(int))
 		return err
 	})
-	return found || err != nil && !errors.Is(err, errReplaced)
+	return found || err != nil && !errors.Is(err, database.ErrReplaced)
 }

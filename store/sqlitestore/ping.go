@@ -5,10 +5,8 @@ import (
 	"strings"
 
 	"github.com/holdfast-go/holdfast/driver"
-	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/database"
 )
-
-var busyLimit = lockerr.Limit{Duration: busyTimeout, Setting: "the fixed limit for a busy database"}
 
 // pingName is longer than any lock's name, so it needs at least as much space.
 var pingName = strings.Repeat("-", driver.MaxNameBytes+1)
@@ -17,19 +15,19 @@ var pingName = strings.Repeat("-", driver.MaxNameBytes+1)
 // inserts and deletes a hold.
 func (s *Store) Ping(ctx context.Context) error {
 	before := s.current.Load()
-	return busyLimit.Do(ctx, func(ctx context.Context) error {
+	return database.BusyLimit.Do(ctx, func(ctx context.Context) error {
 		return s.withDB(ctx, func(odb *openDB) error {
 			if odb != before {
 				return nil // opening the database includes the test
 			}
-			return odb.db.write(ctx, odb.testWrite)
+			return odb.db.Write(ctx, odb.testWrite)
 		})
 	})
 }
 
-func (odb *openDB) testWrite(q *queries) error {
-	if err := q.exec("insert_hold", pingName, "", driver.Mutex, 0, odb.liveness.ID, "", 0, 0, 0); err != nil {
+func (odb *openDB) testWrite(q *database.Queries) error {
+	if err := q.Exec("insert_hold", pingName, "", driver.Mutex, 0, odb.liveness.ID, "", 0, 0, 0); err != nil {
 		return err
 	}
-	return q.exec("delete_hold", pingName)
+	return q.Exec("delete_hold", pingName)
 }

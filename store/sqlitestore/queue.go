@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/database"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/pipe"
 )
 
@@ -17,7 +18,7 @@ import (
 // tickets there whose permits fit.
 
 const (
-	// frontSize is the number of tickets that sql/list_tickets.sql returns.
+	// frontSize is the number of tickets that list_tickets.sql returns.
 	frontSize = 8
 	// ticketPrefix precedes the owner in a ticket's row of the waiters table.
 	ticketPrefix = "~"
@@ -48,21 +49,21 @@ func (c *change) newTicket(r driver.Request) ticket {
 // enqueue appends t to the queue, or refreshes it.
 func (c *change) enqueue(t ticket) error {
 	c.odb.waits.openPipe() // before others can see the ticket
-	err := c.q.exec("save_ticket", t.client, c.name, t.owner, t.kind, t.floor, t.block, t.boot, t.expires, c.now, t.permits, t.capacity)
+	err := c.q.Exec("save_ticket", t.client, c.name, t.owner, t.kind, t.floor, t.block, t.boot, t.expires, c.now, t.permits, t.capacity)
 	if err != nil {
 		return err
 	}
-	return c.q.exec("insert_waiter", c.name, ticketPrefix+t.owner, t.client)
+	return c.q.Exec("insert_waiter", c.name, ticketPrefix+t.owner, t.client)
 }
 
 func (c *change) dequeue(t ticket) error {
 	c.dequeued = true
-	return c.q.exec("delete_ticket", t.client, c.name, t.owner)
+	return c.q.Exec("delete_ticket", t.client, c.name, t.owner)
 }
 
-// position returns the position of a ticket, or 0 if there is no such ticket.
-func (q *queries) position(client, name, owner string) (n int, err error) {
-	_, err = q.row("ticket_position", []any{client, name, owner}, &n)
+// ticketPosition returns the position of a ticket, or 0 if there is no such ticket.
+func ticketPosition(q *database.Queries, client, name, owner string) (n int, err error) {
+	_, err = q.Row("ticket_position", []any{client, name, owner}, &n)
 	return n, err
 }
 
@@ -87,7 +88,7 @@ func (t *ticket) columns() []any {
 func (c *change) front() ([]ticket, error) {
 	for c.queued {
 		ts := make([]ticket, 0, frontSize)
-		err := c.q.each("list_tickets", []any{c.name}, func(row *sql.Rows) error {
+		err := c.q.Each("list_tickets", []any{c.name}, func(row *sql.Rows) error {
 			ts = append(ts, ticket{})
 			return row.Scan(ts[len(ts)-1].columns()...)
 		})
@@ -183,9 +184,9 @@ func (c *change) admit() (ts []ticket, admitted bool, err error) {
 func (c *change) groupClaim(first ticket) (_ time.Duration, err error) {
 	n := 1
 	if first.kind == driver.Read {
-		_, err = c.q.row("count_front_readers", []any{c.name}, &n)
+		_, err = c.q.Row("count_front_readers", []any{c.name}, &n)
 	} else if room := (first.capacity - c.sem.used) / max(first.permits, 1); room > 1 { // an estimate
-		_, err = c.q.row("count_tickets", []any{c.name, room}, &n)
+		_, err = c.q.Row("count_tickets", []any{c.name, room}, &n)
 	}
 	claim := c.odb.store.timing.claim
 	return claim + time.Duration(n-1)*claim/20, err
@@ -220,7 +221,7 @@ func (c *change) alert(ts []ticket) {
 // ticket.
 func (c *change) yield(t ticket) error {
 	c.notify(t, pipe.Retry)
-	return c.q.exec("yield_ticket", t.client, c.name, t.owner, c.now+int64(c.odb.store.timing.yield))
+	return c.q.Exec("yield_ticket", t.client, c.name, t.owner, c.now+int64(c.odb.store.timing.yield))
 }
 
 // yieldLeft returns how much longer t yields. A counter shows that an older client has

@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/database"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/filewatch"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/liveness"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/pipe"
@@ -27,13 +28,7 @@ func quietStore(t *testing.T, d statedir.Dir) *Store {
 }
 
 // requests returns the number of reads and transactions of s.
-func requests(s *Store) (n int) {
-	_ = s.WhileBlocked(func() error {
-		n = s.current.Load().db.uses
-		return nil
-	})
-	return n
-}
+func requests(s *Store) int { return database.TestHooks{DB: s.current.Load().db}.Uses() }
 
 func wantRows(t *testing.T, s *Store, from string, want int64) {
 	t.Helper()

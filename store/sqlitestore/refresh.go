@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/database"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/pipe"
 )
 
@@ -111,7 +112,7 @@ func (s *waitSet) refreshTickets(ctx context.Context, now int64) {
 	if len(r.owners) == 0 {
 		return
 	}
-	err := s.odb.db.write(ctx, func(q *queries) error { return r.run(q, s.odb) })
+	err := s.odb.db.Write(ctx, func(q *database.Queries) error { return r.run(q, s.odb) })
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, w := range r.missing {
@@ -126,10 +127,10 @@ func (s *waitSet) refreshTickets(ctx context.Context, now int64) {
 	}
 }
 
-func (r *refresh) run(q *queries, odb *openDB) error {
+func (r *refresh) run(q *database.Queries, odb *openDB) error {
 	client, now := odb.liveness.ID, odb.clock.Now()
 	for life, owners := range r.owners {
-		found, err := q.strings("refresh_tickets", client, jsonArray(owners), now+int64(life))
+		found, err := q.Strings("refresh_tickets", client, jsonArray(owners), now+int64(life))
 		if err != nil {
 			return err
 		}
@@ -140,7 +141,7 @@ func (r *refresh) run(q *queries, odb *openDB) error {
 	if len(r.behind) == 0 {
 		return nil
 	}
-	return q.each("list_stalled_tickets", []any{client, jsonArray(r.behind), max(r.next, now)}, func(row *sql.Rows) error {
+	return q.Each("list_stalled_tickets", []any{client, jsonArray(r.behind), max(r.next, now)}, func(row *sql.Rows) error {
 		var name, owner string
 		err := row.Scan(&name, &owner)
 		r.stalled = append(r.stalled, pipe.Key(name, owner))

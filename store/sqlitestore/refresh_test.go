@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/database"
 )
 
 // refreshNow runs a refresh of s as if its tickets were due.
@@ -27,7 +28,7 @@ func TestTicketLifeIsShort(t *testing.T) {
 	s := testStore(t, privateDir(t).Path)
 	mustTry(t, s, "n", time.Hour)
 	for ttl, want := range map[time.Duration]time.Duration{time.Second: 3 * time.Second, time.Hour: 6 * time.Second} {
-		err := s.current.Load().change(t.Context(), routine, "n", func(c *change) error {
+		err := s.current.Load().change(t.Context(), database.Routine, "n", func(c *change) error {
 			if got := c.ticketLeft(c.newTicket(newRequest("n", ttl))); got != want {
 				t.Errorf("a ticket with a TTL of %v lasts for %v, want %v", ttl, got, want)
 			}

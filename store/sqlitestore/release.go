@@ -6,14 +6,15 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/database"
 )
 
 // Release implements driver.Store.
 func (s *Store) Release(ctx context.Context, h driver.Hold) (driver.Released, error) {
-	p := urgent
+	p := database.Urgent
 	capacity, _ := h.Proof.(int)
 	if h.Token == 0 || manyHolders(h.Kind, capacity) { // no token usually means a waiter that gives up
-		p = routine
+		p = database.Routine
 	}
 	var r driver.Released
 	err := s.withDB(ctx, func(odb *openDB) error {
@@ -66,7 +67,7 @@ func (c *change) free(minHold time.Duration) error {
 	}
 	h := &c.hold
 	h.state, h.client, h.expires, h.ttl = tombstone, "", addSaturating(c.now, minHold), int64(minHold)
-	return c.q.exec("set_tombstone", c.name, h.owner, h.expires, h.ttl)
+	return c.q.Exec("set_tombstone", c.name, h.owner, h.expires, h.ttl)
 }
 
 // passOn serves the waiters after the lock's last hold has ended (freed), or after a
@@ -108,10 +109,10 @@ func (c *change) unqueuedClients(wake bool) ([]string, error) {
 	if !c.unqueued {
 		return nil, nil
 	}
-	ids, err := c.q.strings("list_waiting_clients", c.name)
+	ids, err := c.q.Strings("list_waiting_clients", c.name)
 	if err == nil && wake {
 		c.touch = true
-		err = c.q.exec("delete_lock_waiters", c.name)
+		err = c.q.Exec("delete_lock_waiters", c.name)
 	}
 	slices.Sort(ids)
 	return slices.DeleteFunc(slices.Compact(ids), func(id string) bool {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/database"
 )
 
 // renewBatchSize is the number of holds renewed in one transaction. It amortizes the
@@ -50,9 +51,9 @@ func (s *Store) renew(ctx context.Context, hs []driver.Hold) []renewResult {
 		odb.notifier.Start() // watch for revocations from now on
 		err = odb.renew(ctx, hs, results)
 	}
-	if errors.Is(err, errReplaced) {
+	if errors.Is(err, database.ErrReplaced) {
 		s.discardDB(ctx, odb)
-		err = fmt.Errorf("%w: %s: %w", driver.ErrGone, odb.db.path, err)
+		err = fmt.Errorf("%w: %s: %w", driver.ErrGone, s.dir.DatabasePath(), err)
 	}
 	if err != nil {
 		for i := range results {
@@ -63,7 +64,7 @@ func (s *Store) renew(ctx context.Context, hs []driver.Hold) []renewResult {
 }
 
 func (odb *openDB) renew(ctx context.Context, hs []driver.Hold, results []renewResult) error {
-	err := odb.db.writeAs(ctx, urgent, func(q *queries) error {
+	err := odb.db.WriteAs(ctx, database.Urgent, func(q *database.Queries) error {
 		for i, h := range hs {
 			var err error
 			if results[i], err = odb.renewOne(q, h); err != nil {
@@ -73,27 +74,27 @@ func (odb *openDB) renew(ctx context.Context, hs []driver.Hold, results []renewR
 		return nil
 	})
 	if err == nil && slices.ContainsFunc(results, func(r renewResult) bool { return r.detached }) {
-		err = odb.db.flush()
+		err = odb.db.Flush()
 	}
 	return err
 }
 
 // renewOne renews h. It returns database failures as its error, and ErrGone or
 // ErrRevoked in the result.
-func (odb *openDB) renewOne(q *queries, h driver.Hold) (renewResult, error) {
+func (odb *openDB) renewOne(q *database.Queries, h driver.Hold) (renewResult, error) {
 	if h.Kind == driver.Read || h.Kind == driver.Write || h.Kind == driver.Permit {
 		return odb.renewShare(q, h)
 	}
 	now := odb.clock.Now()
 	expires := addSaturating(now, h.TTL)
-	renewed, err := q.execCount("renew_hold", h.Name, h.Owner, odb.clock.Boot, now, expires, int64(h.TTL))
+	renewed, err := q.ExecCount("renew_hold", h.Name, h.Owner, odb.clock.Boot, now, expires, int64(h.TTL))
 	if err != nil {
 		return renewResult{}, err
 	}
 	if renewed > 0 {
 		return renewResult{ttl: time.Duration(expires - now)}, nil
 	}
-	n, err := q.lookup(h.Name)
+	n, err := lookup(q, h.Name)
 	if err != nil {
 		return renewResult{}, err
 	}

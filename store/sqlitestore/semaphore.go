@@ -4,11 +4,12 @@ import (
 	"slices"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/database"
 )
 
 // A hold of permits is a share, and the tickets that fit get offers like readers. Unlike a
 // writer, a waiter may proceed when any one holder expires or dies. See
-// sql/schema_permits.sql.
+// schema_permits.sql.
 
 // semaphore is a row of the semaphores table. It is zero unless the lock's cover stands for
 // permits.
@@ -70,7 +71,7 @@ func (c *change) tryPermits(r driver.Request, own ticket) (*driver.Busy, error) 
 		if r.Queue && len(ts) > 0 && !slices.ContainsFunc(ts, func(t ticket) bool { return t.owner == r.Owner }) {
 			break
 		}
-		holders, err := c.q.strings("list_permit_clients", c.name)
+		holders, err := c.q.Strings("list_permit_clients", c.name)
 		if err != nil {
 			return nil, err
 		}
@@ -119,14 +120,14 @@ func (c *change) takePermits(r driver.Request, own ticket) (ts []ticket, granted
 
 // firstShare returns the owner and expiry of the share that expires first. The owner is
 // empty if all shares are from another boot.
-func (q *queries) firstShare(name, boot string) (s hold, err error) {
-	_, err = q.row("first_share", []any{name, boot}, &s.owner, &s.expires)
+func firstShare(q *database.Queries, name, boot string) (s hold, err error) {
+	_, err = q.Row("first_share", []any{name, boot}, &s.owner, &s.expires)
 	return s, err
 }
 
 // expirePermits deletes the expired shares.
 func (c *change) expirePermits() error {
-	s, err := c.q.firstShare(c.name, c.odb.clock.Boot)
+	s, err := firstShare(c.q, c.name, c.odb.clock.Boot)
 	if err != nil || s.owner == "" || s.expires > c.now {
 		return err
 	}

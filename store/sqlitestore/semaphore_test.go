@@ -19,7 +19,7 @@ import (
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/liveness"
 )
 
-// dropSemaphores undoes sql/schema_permits.sql.
+// dropSemaphores undoes schema_permits.sql.
 const dropSemaphores = `DROP TRIGGER permits_delete; DROP TABLE semaphores; DROP INDEX shares_holders;
 	ALTER TABLE shares DROP COLUMN permits;
 	ALTER TABLE tickets DROP COLUMN permits; ALTER TABLE tickets DROP COLUMN capacity;`

@@ -5,10 +5,11 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/database"
 )
 
 // Read, write and permit holds are shares. The lock's row in the holds table is then their
-// cover, which is all that older clients look at. See sql/schema_shares.sql.
+// cover, which is all that older clients look at. See schema_shares.sql.
 
 // The owners of covers.
 const (
@@ -64,7 +65,7 @@ func (c *change) findShare(owner string) (s hold, err error) {
 	if !c.hold.isCover() || c.left() <= 0 {
 		return hold{}, nil
 	}
-	_, err = c.q.row("find_share", []any{c.name, owner}, s.columns()...)
+	_, err = c.q.Row("find_share", []any{c.name, owner}, s.columns()...)
 	if s.boot == c.odb.clock.Boot && s.expires <= c.now {
 		return hold{}, err
 	}
@@ -79,7 +80,7 @@ func (c *change) addShare(s hold, t ticket) error {
 			return err
 		}
 		// An older client deletes a cover without its shares.
-		if err := c.q.exec("delete_lock_shares", c.name); err != nil {
+		if err := c.q.Exec("delete_lock_shares", c.name); err != nil {
 			return err
 		}
 		c.hold = s
@@ -101,7 +102,7 @@ func (c *change) addShare(s hold, t ticket) error {
 
 func (c *change) saveShare(s hold, t ticket) error {
 	if s.kind == driver.Permit {
-		if err := c.q.exec("add_permits", c.name, s.owner, t.permits, t.capacity); err != nil {
+		if err := c.q.Exec("add_permits", c.name, s.owner, t.permits, t.capacity); err != nil {
 			return err
 		}
 	}
@@ -109,7 +110,7 @@ func (c *change) saveShare(s hold, t ticket) error {
 }
 
 func (c *change) updateShare(s hold) error {
-	return c.q.exec("update_share", c.name, s.owner, s.kind, s.state, s.expires, s.ttl)
+	return c.q.Exec("update_share", c.name, s.owner, s.kind, s.state, s.expires, s.ttl)
 }
 
 // extendShare makes s last for at least ttl, and returns the result.
@@ -133,15 +134,15 @@ func (c *change) extendCover(s hold) error {
 		expires = addSaturating(c.now, time.Duration(c.hold.ttl))
 	}
 	expires = max(expires, s.expires)
-	return c.q.exec("update_cover", c.name, coverOwner(s.kind), max(c.hold.token, s.token), s.boot, expires, expires-c.now)
+	return c.q.Exec("update_cover", c.name, coverOwner(s.kind), max(c.hold.token, s.token), s.boot, expires, expires-c.now)
 }
 
 // pruneShares deletes the expired shares, and reads the cover that the triggers have left.
 func (c *change) pruneShares() error {
-	if err := c.q.exec("delete_expired_shares", c.name, c.odb.clock.Boot, c.now); err != nil {
+	if err := c.q.Exec("delete_expired_shares", c.name, c.odb.clock.Boot, c.now); err != nil {
 		return err
 	}
-	n, err := c.q.lookup(c.name)
+	n, err := lookup(c.q, c.name)
 	c.hold, c.sem = n.hold, n.sem
 	return err
 }
@@ -149,7 +150,7 @@ func (c *change) pruneShares() error {
 // deleteShare deletes the owner's share, if any, and reports whether that freed the lock.
 func (c *change) deleteShare(owner string) (freed bool, err error) {
 	before := c.hold
-	if err := c.q.exec("delete_share", c.name, owner); err != nil {
+	if err := c.q.Exec("delete_share", c.name, owner); err != nil {
 		return false, err
 	}
 	if err := c.pruneShares(); err != nil {
@@ -176,7 +177,7 @@ func (c *change) ownShare(owner string) (s hold, lost, err error) {
 }
 
 // renewShare is like renewOne.
-func (odb *openDB) renewShare(q *queries, h driver.Hold) (renewResult, error) {
+func (odb *openDB) renewShare(q *database.Queries, h driver.Hold) (renewResult, error) {
 	c := &change{odb: odb, name: h.Name}
 	if err := c.load(q); err != nil {
 		return renewResult{}, err
@@ -192,7 +193,7 @@ func (odb *openDB) renewShare(q *queries, h driver.Hold) (renewResult, error) {
 // Downgrade implements driver.Downgrader.
 func (s *Store) Downgrade(ctx context.Context, h driver.Hold) error {
 	return s.withDB(ctx, func(odb *openDB) error {
-		return odb.change(ctx, urgent, h.Name, func(c *change) error { return c.downgrade(h.Owner) })
+		return odb.change(ctx, database.Urgent, h.Name, func(c *change) error { return c.downgrade(h.Owner) })
 	})
 }
 

@@ -53,6 +53,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/database"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/filewatch"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/statedir"
 )
@@ -140,7 +141,7 @@ func (s *Store) Inherit() []*os.File {
 // Close implements driver.Store. Unreleased holds remain until they expire. Cleanup is
 // brief and runs even if ctx is done.
 func (s *Store) Close(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), busyTimeout)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), database.BusyTimeout)
 	defer cancel()
 	s.closeOnce.Do(func() { close(s.done) })
 	if err := s.lockCurrent(ctx); err != nil {

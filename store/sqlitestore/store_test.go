@@ -4,7 +4,6 @@ package sqlitestore
 
 import (
 	"context"
-	"database/sql"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -13,10 +12,9 @@ import (
 	"testing"
 	"time"
 
-	"go.uber.org/goleak"
-
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/database"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/statedir"
 )
 
@@ -57,8 +55,8 @@ func queryInt(t testing.TB, s *Store, query string) (n int64) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	err = odb.db.read(t.Context(), func(q *queries) error {
-		return q.conn.QueryRowContext(t.Context(), query).Scan(&n)
+	err = odb.db.Read(t.Context(), func(*database.Queries) error {
+		return database.TestHooks{DB: odb.db}.Conn().QueryRowContext(t.Context(), query).Scan(&n)
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -72,8 +70,8 @@ func execSQL(t testing.TB, s *Store, script string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	err = odb.db.write(t.Context(), func(q *queries) error {
-		_, err := q.conn.ExecContext(t.Context(), script)
+	err = odb.db.Write(t.Context(), func(*database.Queries) error {
+		_, err := database.TestHooks{DB: odb.db}.Conn().ExecContext(t.Context(), script)
 		return err
 	})
 	if err != nil {
@@ -132,7 +130,7 @@ func TestDatabaseLocked(t *testing.T) {
 	}
 	inside, resume, done := make(chan struct{}), make(chan struct{}), make(chan error)
 	go func() {
-		done <- odb.db.write(t.Context(), func(*queries) error {
+		done <- odb.db.Write(t.Context(), func(*database.Queries) error {
 			close(inside)
 			<-resume
 			return nil
@@ -164,35 +162,6 @@ func TestDatabaseLocked(t *testing.T) {
 	mustTry(t, other, "n", time.Minute)
 }
 
-// openDatabase closes the database if setup times out on another process's lock.
-func TestFailedOpenClosesDatabase(t *testing.T) {
-	p := privateDir(t)
-	if err := p.CreateDatabase(); err != nil {
-		t.Fatal(err)
-	}
-	db, err := sql.Open("sqlite", "file:"+p.DatabasePath()+"?_txlock=immediate")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer db.Close()
-	tx, err := db.Begin()
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer tx.Rollback()
-	before := goleak.IgnoreCurrent()
-	for range 20 {
-		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Millisecond)
-		if _, err := openDatabase(ctx, p, nil); !errors.Is(err, driver.ErrUnavailable) {
-			t.Errorf("openDatabase = %v, want %v", err, driver.ErrUnavailable)
-		}
-		cancel()
-	}
-	if err := goleak.Find(before); err != nil {
-		t.Error(err)
-	}
-}
-
 // A call on a discarded database fails instead of blocking.
 func TestDiscardedDatabaseDoesNotBlock(t *testing.T) {
 	s := testStore(t, filepath.Join(t.TempDir(), "locks"))
@@ -203,8 +172,8 @@ func TestDiscardedDatabaseDoesNotBlock(t *testing.T) {
 	s.discardDB(t.Context(), old)
 	ctx, cancel := context.WithTimeout(t.Context(), testutil.Timeout)
 	defer cancel()
-	if err := old.db.write(ctx, func(*queries) error { return nil }); !errors.Is(err, errReplaced) {
-		t.Errorf("a write in a closed database = %v, want %v", err, errReplaced)
+	if err := old.db.Write(ctx, func(*database.Queries) error { return nil }); !errors.Is(err, database.ErrReplaced) {
+		t.Errorf("a write in a closed database = %v, want %v", err, database.ErrReplaced)
 	}
 	mustTry(t, s, "n", time.Minute)
 }

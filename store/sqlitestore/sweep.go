@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/database"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/liveness"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/pipe"
 )
@@ -33,9 +34,9 @@ func (odb *openDB) removeIfDead(ctx context.Context, id string) bool {
 }
 
 func (odb *openDB) unregister(ctx context.Context, ids ...string) error {
-	return odb.db.write(ctx, func(q *queries) error {
+	return odb.db.Write(ctx, func(q *database.Queries) error {
 		for _, id := range ids {
-			if err := q.exec("delete_client", id); err != nil {
+			if err := q.Exec("delete_client", id); err != nil {
 				return err
 			}
 		}
@@ -45,9 +46,9 @@ func (odb *openDB) unregister(ctx context.Context, ids ...string) error {
 
 // claimSweep reports whether this client should sweep, because none has within
 // sweepInterval.
-func (q *queries) claimSweep() (bool, error) {
+func claimSweep(q *database.Queries) (bool, error) {
 	now := time.Now()
-	claimed, err := q.execCount("claim_sweep", now.Add(-sweepInterval).Unix(), now.Unix())
+	claimed, err := q.ExecCount("claim_sweep", now.Add(-sweepInterval).Unix(), now.Unix())
 	return claimed > 0, err
 }
 
@@ -55,17 +56,17 @@ func (q *queries) claimSweep() (bool, error) {
 // ignored.
 func (odb *openDB) sweep(ctx context.Context) {
 	var idle []string
-	err := odb.db.write(ctx, func(q *queries) (err error) {
-		if err := q.exec("purge_holds", odb.clock.Boot, odb.clock.Now(), time.Now().UnixMilli()); err != nil {
+	err := odb.db.Write(ctx, func(q *database.Queries) (err error) {
+		if err := q.Exec("purge_holds", odb.clock.Boot, odb.clock.Now(), time.Now().UnixMilli()); err != nil {
 			return err
 		}
-		if err := q.exec("purge_shares", odb.clock.Boot, odb.clock.Now()); err != nil {
+		if err := q.Exec("purge_shares", odb.clock.Boot, odb.clock.Now()); err != nil {
 			return err
 		}
-		if err := q.purgeValues(newStamp(odb.clock), purgePerSweep); err != nil {
+		if err := purgeValues(q, newStamp(odb.clock), purgePerSweep); err != nil {
 			return err
 		}
-		idle, err = q.strings("list_idle_clients")
+		idle, err = q.Strings("list_idle_clients")
 		return err
 	})
 	if err != nil {

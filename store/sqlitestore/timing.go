@@ -3,6 +3,8 @@ package sqlitestore
 import "time"
 
 const (
+	// cleanupTimeout limits the wait for the database during best-effort cleanup.
+	cleanupTimeout = time.Second
 	// pollInterval applies when notifications are unavailable.
 	pollInterval = 250 * time.Millisecond
 	// flockReleaseDelay is the first recheck delay after a holder's liveness file is

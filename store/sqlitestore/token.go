@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/database"
 )
 
 // All names take their tokens from the floor, so a free name needs no row. Older clients
@@ -37,14 +38,14 @@ func (n lockRecord) nextToken(floor, block int64) (int64, error) {
 }
 
 // saveToken records a granted token. It also purges a few counters of idle names.
-func (q *queries) saveToken(name string, n lockRecord, token int64) error {
+func saveToken(q *database.Queries, name string, n lockRecord, token int64) error {
 	if n.counter != 0 {
-		if err := q.exec("delete_name", name); err != nil {
+		if err := q.Exec("delete_name", name); err != nil {
 			return err
 		}
 	}
 	if cutoff := time.Now().Add(-idleRetention).Unix() / 3600; n.oldestUse < cutoff {
-		err := q.each("purge_names", []any{cutoff}, func(row *sql.Rows) error {
+		err := q.Each("purge_names", []any{cutoff}, func(row *sql.Rows) error {
 			var purged int64
 			err := row.Scan(&purged)
 			token = max(token, purged)
@@ -54,5 +55,5 @@ func (q *queries) saveToken(name string, n lockRecord, token int64) error {
 			return err
 		}
 	}
-	return q.exec("raise_floor", token)
+	return q.Exec("raise_floor", token)
 }

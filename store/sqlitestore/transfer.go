@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/database"
 )
 
 // A detached hold has a row in clients of its own, which describes the client that detached
@@ -16,7 +17,7 @@ import (
 // holds last until they expire. Its ID is detachedPrefix, the hold's expiry on the wall clock in
 // Unix milliseconds, a hyphen and a random text. That expiry applies after a reboot.
 
-// detachedPrefix also appears in sql/renew_hold.sql and sql/purge_holds.sql.
+// detachedPrefix also appears in renew_hold.sql and purge_holds.sql.
 const detachedPrefix = "detached-"
 
 func newDetachedID(expires time.Time) string {
@@ -40,7 +41,7 @@ func (s *Store) Transfer(ctx context.Context, t driver.Transfer) (driver.Grant, 
 	}
 	var h hold
 	err := s.withDB(ctx, func(odb *openDB) error {
-		err := odb.change(ctx, urgent, t.From.Name, func(c *change) error {
+		err := odb.change(ctx, database.Urgent, t.From.Name, func(c *change) error {
 			err := c.transfer(t)
 			h = c.hold
 			return err
@@ -50,7 +51,7 @@ func (s *Store) Transfer(ctx context.Context, t driver.Transfer) (driver.Grant, 
 		}
 		odb.notifier.CancelStart(t.From.Owner)
 		if t.Detached {
-			return odb.db.flush()
+			return odb.db.Flush()
 		}
 		odb.notifier.ScheduleStart(t.To)
 		return nil
@@ -95,19 +96,19 @@ func (c *change) reassign(owner string, ttl time.Duration, detach bool) error {
 	h.expires, h.ttl = addSaturating(c.odb.clock.Now(), ttl), int64(ttl)
 	if detach {
 		h.client = newDetachedID(time.Now().Add(ttl))
-		if err := c.q.exec("copy_client", old.client, h.client); err != nil {
+		if err := c.q.Exec("copy_client", old.client, h.client); err != nil {
 			return err
 		}
 	}
-	err := c.q.exec("transfer_hold", c.name, h.owner, h.client, h.boot, h.expires, h.ttl)
+	err := c.q.Exec("transfer_hold", c.name, h.owner, h.client, h.boot, h.expires, h.ttl)
 	if err != nil || !old.isDetached() {
 		return err
 	}
-	return c.q.exec("delete_client", old.client)
+	return c.q.Exec("delete_client", old.client)
 }
 
 // renewDetached is like renewOne, for the detached hold of n.
-func (odb *openDB) renewDetached(q *queries, n lockRecord, h driver.Hold) (renewResult, error) {
+func (odb *openDB) renewDetached(q *database.Queries, n lockRecord, h driver.Hold) (renewResult, error) {
 	c := &change{lockRecord: n, odb: odb, q: q, name: h.Name}
 	err := c.reassign(h.Owner, h.TTL, true)
 	return renewResult{ttl: time.Duration(c.hold.ttl), detached: true}, err

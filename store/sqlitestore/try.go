@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/database"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/pipe"
 )
 
@@ -54,16 +55,16 @@ func proof(r driver.Request) any {
 // acquire returns the hold and its remaining time. It retries after removing a holder
 // that has died.
 func (odb *openDB) acquire(ctx context.Context, r driver.Request) (h hold, ttl time.Duration, err error) {
-	p := routine
+	p := database.Routine
 	if r.Handoff && !manyHolders(r.Kind, r.Capacity) { // an offer may be running out
-		p = urgent
+		p = database.Urgent
 	}
 	for {
 		var busy *driver.Busy
 		err = odb.change(ctx, p, r.Name, func(c *change) (err error) {
 			busy, err = c.try(r)
 			if h = c.hold; err == nil && busy == nil && h.isCover() {
-				_, err = c.q.row("find_share", []any{r.Name, r.Owner}, h.columns()...)
+				_, err = c.q.Row("find_share", []any{r.Name, r.Owner}, h.columns()...)
 			}
 			ttl = time.Duration(h.expires - c.now)
 			return err
@@ -186,7 +187,7 @@ func (c *change) reacquire(h hold, own ticket, ttl time.Duration) error {
 	}
 	expires := addSaturating(c.now, ttl)
 	c.hold.expires = max(c.hold.expires, expires)
-	return c.q.exec("renew_hold", c.name, own.owner, own.boot, c.now, expires, int64(ttl))
+	return c.q.Exec("renew_hold", c.name, own.owner, own.boot, c.now, expires, int64(ttl))
 }
 
 // shortenOffer replaces an offer that would outlast the TTL. Nobody has counted on it yet.
@@ -217,7 +218,7 @@ func (c *change) busy(r driver.Request, owner string, kind driver.Kind, left tim
 	}
 	switch {
 	case r.Queue && c.queued:
-		b.Position, err = c.q.position(c.odb.liveness.ID, c.name, r.Owner)
+		b.Position, err = ticketPosition(c.q, c.odb.liveness.ID, c.name, r.Owner)
 	case r.Queue:
 		b.Position = 1
 	}
@@ -228,11 +229,11 @@ func (c *change) busy(r driver.Request, owner string, kind driver.Kind, left tim
 // semaphore, and otherwise the last.
 func (c *change) describeShare(b *driver.Busy) error {
 	if b.Kind = c.mode(); b.Kind == driver.Permit {
-		if s, err := c.q.firstShare(c.name, c.odb.clock.Boot); err != nil || s.owner != "" {
+		if s, err := firstShare(c.q, c.name, c.odb.clock.Boot); err != nil || s.owner != "" {
 			b.Owner, b.Left = s.owner, max(time.Duration(s.expires-c.now), 0)
 			return err
 		}
 	}
-	_, err := c.q.row("last_share", []any{c.name}, &b.Owner)
+	_, err := c.q.Row("last_share", []any{c.name}, &b.Owner)
 	return err
 }

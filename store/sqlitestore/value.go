@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/bootclock"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/database"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/filewatch"
 )
 
@@ -60,14 +61,14 @@ func (r *valueRow) at(now stamp) driver.Value {
 	return v
 }
 
-func (q *queries) value(c bootclock.Clock, name string) (driver.Value, error) {
+func readValue(q *database.Queries, c bootclock.Clock, name string) (driver.Value, error) {
 	r := valueRow{Value: driver.Value{Name: name}}
-	_, err := q.row("get_value", []any{name}, r.columns()...)
+	_, err := q.Row("get_value", []any{name}, r.columns()...)
 	return r.at(newStamp(c)), err
 }
 
-func (q *queries) purgeValues(now stamp, limit int) error {
-	return q.exec("purge_values", now.boot, now.uptime, now.wall, limit)
+func purgeValues(q *database.Queries, now stamp, limit int) error {
+	return q.Exec("purge_values", now.boot, now.uptime, now.wall, limit)
 }
 
 // Get implements driver.ValueStore. It does not create a missing store.
@@ -75,7 +76,7 @@ func (s *Store) Get(ctx context.Context, name string) (v driver.Value, err error
 	v.Name = name
 	if s.current.Load() == nil {
 		err = s.inspectValues(ctx, func(in inspection) (err error) {
-			v, err = in.q.value(in.clock, name)
+			v, err = readValue(in.q, in.clock, name)
 			return err
 		})
 		return v, err
@@ -88,8 +89,8 @@ func (s *Store) Get(ctx context.Context, name string) (v driver.Value, err error
 }
 
 func (odb *openDB) value(ctx context.Context, name string) (v driver.Value, err error) {
-	err = odb.db.read(ctx, func(q *queries) (err error) {
-		v, err = q.value(odb.clock, name)
+	err = odb.db.Read(ctx, func(q *database.Queries) (err error) {
+		v, err = readValue(q, odb.clock, name)
 		return err
 	})
 	return v, err
@@ -100,7 +101,7 @@ func (odb *openDB) value(ctx context.Context, name string) (v driver.Value, err 
 func (s *Store) Values(ctx context.Context) (all []driver.Value, err error) {
 	err = s.inspectValues(ctx, func(in inspection) error {
 		all = nil // from an earlier attempt
-		return in.q.each("list_values", nil, func(row *sql.Rows) error {
+		return in.q.Each("list_values", nil, func(row *sql.Rows) error {
 			var r valueRow
 			err := row.Scan(r.columns()...)
 			if v := r.at(newStamp(in.clock)); v.Version != 0 {
@@ -115,7 +116,7 @@ func (s *Store) Values(ctx context.Context) (all []driver.Value, err error) {
 // inspectValues runs fn unless the database has no table for values.
 func (s *Store) inspectValues(ctx context.Context, fn func(inspection) error) error {
 	return s.inspect(ctx, func(in inspection) error {
-		if ok, err := in.q.hasTable("name_values"); !ok {
+		if ok, err := in.q.HasTable("name_values"); !ok {
 			return err
 		}
 		return fn(in)
@@ -136,17 +137,17 @@ func (s *Store) Put(ctx context.Context, p driver.Put) (v driver.Value, err erro
 
 func (odb *openDB) put(ctx context.Context, p driver.Put) (v driver.Value, err error) {
 	changed := false
-	err = odb.db.write(ctx, func(q *queries) (err error) {
-		if v, err = q.value(odb.clock, p.Name); err != nil || v.Version > p.IfAtMost {
+	err = odb.db.Write(ctx, func(q *database.Queries) (err error) {
+		if v, err = readValue(q, odb.clock, p.Name); err != nil || v.Version > p.IfAtMost {
 			return err
 		}
 		changed = v.Version != p.Version
 		v = driver.Value{Name: p.Name, Version: p.Version, Data: slices.Clone(p.Data)}
 		now := newStamp(odb.clock)
-		if err := q.exec("save_value", p.Name, p.Version, now.boot, now.uptime, now.wall, int64(p.TTL), p.Data); err != nil {
+		if err := q.Exec("save_value", p.Name, p.Version, now.boot, now.uptime, now.wall, int64(p.TTL), p.Data); err != nil {
 			return err
 		}
-		return q.purgeValues(now, purgePerPut)
+		return purgeValues(q, now, purgePerPut)
 	})
 	if err != nil {
 		return v, err
@@ -157,5 +158,5 @@ func (odb *openDB) put(ctx context.Context, p driver.Put) (v driver.Value, err e
 	if v.Version != p.Version { // a duplicate flushes too, because the original may have failed to
 		return v, nil
 	}
-	return v, odb.db.flush()
+	return v, odb.db.Flush()
 }

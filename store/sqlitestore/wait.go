@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/database"
 )
 
 // seen is the value of Busy.Seen.
@@ -45,7 +46,7 @@ func (s *Store) Watch(r driver.Request, b *driver.Busy, wake func()) (stop func(
 	odb := last.odb
 	w := newWaiter(r, b, wake)
 	if !w.hasTicket() {
-		if err := odb.insertWaiter(w, last.hold); errors.Is(err, errChanged) || errors.Is(err, errReplaced) {
+		if err := odb.insertWaiter(w, last.hold); errors.Is(err, errChanged) || errors.Is(err, database.ErrReplaced) {
 			wake()
 			return func() {}
 		} else if err != nil {
@@ -67,13 +68,13 @@ func (s *Store) Watch(r driver.Request, b *driver.Busy, wake func()) (stop func(
 func (odb *openDB) insertWaiter(w *waiter, last holdVersion) error {
 	ctx, cancel := context.WithTimeout(context.Background(), cleanupTimeout)
 	defer cancel()
-	err := odb.change(ctx, routine, w.name, func(c *change) error {
+	err := odb.change(ctx, database.Routine, w.name, func(c *change) error {
 		if c.hold.version() != last {
 			return errChanged
 		}
-		return c.q.exec("insert_waiter", w.name, w.owner, odb.liveness.ID)
+		return c.q.Exec("insert_waiter", w.name, w.owner, odb.liveness.ID)
 	})
-	if errors.Is(err, errReplaced) {
+	if errors.Is(err, database.ErrReplaced) {
 		odb.store.discardDB(ctx, odb)
 	}
 	return err
@@ -82,7 +83,7 @@ func (odb *openDB) insertWaiter(w *waiter, last holdVersion) error {
 func (odb *openDB) deleteWaiter(w *waiter) {
 	ctx, cancel := context.WithTimeout(context.Background(), cleanupTimeout)
 	defer cancel()
-	_ = odb.db.writeCleanup(ctx, func(q *queries) error {
-		return q.exec("delete_waiter", w.name, w.owner)
+	_ = odb.db.WriteCleanup(ctx, func(q *database.Queries) error {
+		return q.Exec("delete_waiter", w.name, w.owner)
 	})
 }

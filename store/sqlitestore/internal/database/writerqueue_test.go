@@ -1,6 +1,6 @@
 //go:build linux || darwin || freebsd
 
-package sqlitestore
+package database
 
 import (
 	"testing"
@@ -29,26 +29,27 @@ func TestWriterQueue(t *testing.T) {
 }
 
 func TestStoppedProcessInWriterQueue(t *testing.T) {
-	s := testStore(t, privateDir(t).Path)
-	odb, err := s.currentDB(t.Context())
+	dir := emptyDatabase(t)
+	d, err := Open(t.Context(), dir, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	stopped := &writerQueue{dir: s.dir.Path}
+	defer d.Close(t.Context())
+	stopped := &writerQueue{dir: dir.Path}
 	<-stopped.join()
 	defer stopped.leave()
-	if err := odb.db.guard.lockWrites(); err != nil {
+	if err := d.guard.lockWrites(); err != nil {
 		t.Fatal(err)
 	}
 	done := make(chan error)
-	go func() { done <- s.Ping(t.Context()) }()
+	go func() { done <- d.Write(t.Context(), func(*Queries) error { return nil }) }()
 	testutil.Eventually(t, "the writer is queued", func() bool {
-		odb.db.writers.mu.Lock()
-		defer odb.db.writers.mu.Unlock()
-		return odb.db.writers.blocked
+		d.writers.mu.Lock()
+		defer d.writers.mu.Unlock()
+		return d.writers.blocked
 	})
-	odb.db.guard.unlockWrites()
-	if err := testutil.Receive(t, "the result of Ping", done); err != nil {
+	d.guard.unlockWrites()
+	if err := testutil.Receive(t, "the result of Write", done); err != nil {
 		t.Error(err)
 	}
 }

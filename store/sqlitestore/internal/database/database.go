@@ -1,4 +1,9 @@
-package sqlitestore
+// Package database opens the store's SQLite database and runs transactions on it.
+//
+// It creates the schema, waits for the write lock, notices when the files are replaced, and
+// turns SQLite's errors into those of package driver. The statements are the files in the sql
+// directory, and callers run them by name.
+package database
 
 import (
 	"context"
@@ -18,11 +23,13 @@ import (
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/statedir"
 )
 
+// BusyTimeout is the longest wait for SQLite's write lock.
+const BusyTimeout = 10 * time.Second
+
+// BusyLimit is BusyTimeout with the name that errors give it.
+var BusyLimit = lockerr.Limit{Duration: BusyTimeout, Setting: "the fixed limit for a busy database"}
+
 const (
-	// busyTimeout is the longest wait for SQLite's write lock.
-	busyTimeout = 10 * time.Second
-	// cleanupTimeout limits that wait for best-effort cleanup.
-	cleanupTimeout = time.Second
 	// minBackoff and maxBackoff limit the delay between attempts. SQLite has no way to
 	// block on the lock, and its own busy handler cannot be canceled.
 	minBackoff = 50 * time.Microsecond
@@ -36,22 +43,19 @@ const (
 	maxOpeningBackoff = 250 * time.Millisecond
 )
 
-// A priority says how a call waits while the database is locked.
-type priority uint8
+// A Priority says how a call waits while the database is locked.
+type Priority uint8
 
 const (
-	routine priority = iota // in the writerQueue
-	urgent                  // by polling, because a hold depends on the call
+	Routine Priority = iota // in the writerQueue
+	Urgent                  // by polling, because a hold depends on the call
 	opening                 // by polling less often, because costly attempts starve the lock's holder
 )
 
-// errReplaced means that the path no longer refers to the open database.
-var errReplaced = errors.New("the database was deleted or replaced")
-
-// database is an open SQLite file. It uses a single connection, because SQLite allows
-// only one writer and goroutines queue more efficiently on a channel than on SQLite's
-// lock.
-type database struct {
+// A DB is an open SQLite file. It is safe for concurrent use. It has a single connection,
+// because SQLite allows only one writer and goroutines queue more efficiently on a channel
+// than on SQLite's lock.
+type DB struct {
 	path    string
 	guard   *guard
 	writers writerQueue
@@ -59,9 +63,9 @@ type database struct {
 	conn    *sql.Conn
 	files   [3]os.FileInfo  // the files that were opened, in the order of fileSuffixes
 	sem     chan struct{}   // semaphore that guards conn
-	closed  chan struct{}   // closed by close
+	closed  chan struct{}   // closed by Close
 	done    <-chan struct{} // closed when the Store is closed
-	q       queries
+	q       Queries
 	uses    int // number of reads and transactions, for tests; guarded by sem
 }
 
@@ -70,8 +74,9 @@ type database struct {
 // all three.
 var fileSuffixes = [3]string{"", "-wal", "-shm"}
 
-// openDatabase opens the existing database file in dir, and initializes it if it is empty.
-func openDatabase(ctx context.Context, dir statedir.Dir, done <-chan struct{}) (*database, error) {
+// Open opens the existing database file in dir, and initializes it if it is empty.
+// The store closes done when it is closed, which ends the waits of most calls.
+func Open(ctx context.Context, dir statedir.Dir, done <-chan struct{}) (*DB, error) {
 	path := dir.DatabasePath()
 	before, err := os.Lstat(path)
 	if err != nil {
@@ -80,7 +85,7 @@ func openDatabase(ctx context.Context, dir statedir.Dir, done <-chan struct{}) (
 	if !before.Mode().IsRegular() {
 		return nil, fmt.Errorf("%w: %s is not a regular file; remove it", driver.ErrRefused, path)
 	}
-	d := &database{path: path, sem: make(chan struct{}, 1), closed: make(chan struct{}), done: done}
+	d := &DB{path: path, sem: make(chan struct{}, 1), closed: make(chan struct{}), done: done}
 	d.writers.dir = dir.Path
 	if d.guard, err = acquireGuard(path, before); err != nil {
 		return nil, err
@@ -89,7 +94,7 @@ func openDatabase(ctx context.Context, dir statedir.Dir, done <-chan struct{}) (
 		return nil, d.guard.release(func() error { return err })
 	}
 	if err := d.retry(ctx, done, opening, d.setUp); err != nil {
-		_ = d.close(ctx)
+		_ = d.Close(ctx)
 		return nil, err
 	}
 	// If the path refers to the same file before and after, SQLite opened that file.
@@ -97,14 +102,24 @@ func openDatabase(ctx context.Context, dir statedir.Dir, done <-chan struct{}) (
 	for i := 1; i < len(fileSuffixes) && err == nil; i++ {
 		d.files[i], err = os.Lstat(path + fileSuffixes[i])
 	}
-	if err != nil || d.replaced() {
-		_ = d.close(ctx)
+	if err != nil || d.Replaced() {
+		_ = d.Close(ctx)
 		return nil, replacedWhileOpening(path)
 	}
 	return d, nil
 }
 
-func (d *database) connect(ctx context.Context) error {
+// View runs fn, which must not write, on a connection of its own. It does not wait for writers.
+func View(ctx context.Context, dir statedir.Dir, done <-chan struct{}, fn func(*Queries) error) error {
+	d, err := Open(ctx, dir, done)
+	if err != nil {
+		return err
+	}
+	defer d.Close(ctx)
+	return d.retry(ctx, done, Urgent, func() error { return fn(&d.q) })
+}
+
+func (d *DB) connect(ctx context.Context) error {
 	dsn := url.URL{Scheme: "file", Path: d.path, RawQuery: "mode=rw"}
 	pool, err := sql.Open("sqlite", dsn.String())
 	if err != nil {
@@ -114,32 +129,32 @@ func (d *database) connect(ctx context.Context) error {
 	if err != nil {
 		_ = pool.Close()
 		if ctx.Err() != nil {
-			return interrupted(d.path, "opening the database", err)
+			return Interrupted(d.path, "opening the database", err)
 		}
 		return wrapSQLiteError(d.path, err)
 	}
 	d.pool, d.conn = pool, conn
-	d.q = queries{conn: conn, stmts: map[string]*sql.Stmt{}}
+	d.q = Queries{conn: conn, stmts: map[string]*sql.Stmt{}}
 	return nil
 }
 
-// write runs fn in a transaction that holds the write lock from the start. It returns
+// Write runs fn in a transaction that holds the write lock from the start. It returns
 // driver.ErrClosed if the store is closed while it waits.
-func (d *database) write(ctx context.Context, fn func(*queries) error) error {
-	return d.transact(ctx, d.done, routine, fn)
+func (d *DB) Write(ctx context.Context, fn func(*Queries) error) error {
+	return d.transact(ctx, d.done, Routine, fn)
 }
 
-// writeAs is like write, with the given priority.
-func (d *database) writeAs(ctx context.Context, p priority, fn func(*queries) error) error {
+// WriteAs is like Write, with the given priority.
+func (d *DB) WriteAs(ctx context.Context, p Priority, fn func(*Queries) error) error {
 	return d.transact(ctx, d.done, p, fn)
 }
 
-// writeCleanup is like write, but also works after the store is closed.
-func (d *database) writeCleanup(ctx context.Context, fn func(*queries) error) error {
-	return d.transact(ctx, nil, routine, fn)
+// WriteCleanup is like Write, but also works after the store is closed.
+func (d *DB) WriteCleanup(ctx context.Context, fn func(*Queries) error) error {
+	return d.transact(ctx, nil, Routine, fn)
 }
 
-func (d *database) transact(ctx context.Context, done <-chan struct{}, p priority, fn func(*queries) error) error {
+func (d *DB) transact(ctx context.Context, done <-chan struct{}, p Priority, fn func(*Queries) error) error {
 	if err := d.lockConn(ctx, done); err != nil {
 		return err
 	}
@@ -150,21 +165,21 @@ func (d *database) transact(ctx context.Context, done <-chan struct{}, p priorit
 	}
 	defer d.guard.unlockWrites()
 	if err := fn(&d.q); err != nil {
-		_ = d.q.exec("rollback") // SQLite may have rolled back already
+		_ = d.q.Exec("rollback") // SQLite may have rolled back already
 		return wrapSQLiteError(d.path, err)
 	}
 	return d.commit()
 }
 
 // begin takes the guard's write lock and starts a transaction.
-func (d *database) begin() error {
-	if d.replaced() {
-		return errReplaced
+func (d *DB) begin() error {
+	if d.Replaced() {
+		return ErrReplaced
 	}
 	if err := d.guard.lockWrites(); err != nil {
 		return err
 	}
-	err := d.q.exec("begin")
+	err := d.q.Exec("begin")
 	if err != nil {
 		d.guard.unlockWrites()
 	}
@@ -172,19 +187,19 @@ func (d *database) begin() error {
 }
 
 // commit cannot be canceled, so its outcome is known unless the disk fails.
-func (d *database) commit() error {
-	err := d.q.exec("commit")
+func (d *DB) commit() error {
+	err := d.q.Exec("commit")
 	if err == nil {
 		return nil
 	}
-	_ = d.q.exec("rollback")
+	_ = d.q.Exec("rollback")
 	return wrapCommitError(d.path, err)
 }
 
-// flush writes all commits to the disk, so that they survive a power failure. Unlike SQLite's
+// Flush writes all commits to the disk, so that they survive a power failure. Unlike SQLite's
 // own synchronous mode, it does not block other writers. SQLite holds no locks on the log, so
 // it is safe to open.
-func (d *database) flush() error {
+func (d *DB) Flush() error {
 	f, err := statedir.Open(d.path+"-wal", os.O_RDWR)
 	if err == nil {
 		err = errors.Join(f.Sync(), f.Close())
@@ -195,37 +210,37 @@ func (d *database) flush() error {
 	return nil
 }
 
-// read runs fn, which must not write.
-func (d *database) read(ctx context.Context, fn func(*queries) error) error {
-	return d.readUntil(ctx, d.done, fn)
+// Read runs fn, which must not write.
+func (d *DB) Read(ctx context.Context, fn func(*Queries) error) error {
+	return d.ReadUntil(ctx, d.done, fn)
 }
 
-// readUntil is like read, but stops waiting when done is closed, not the store.
-func (d *database) readUntil(ctx context.Context, done <-chan struct{}, fn func(*queries) error) error {
+// ReadUntil is like Read, but stops waiting when done is closed, not the store.
+func (d *DB) ReadUntil(ctx context.Context, done <-chan struct{}, fn func(*Queries) error) error {
 	if err := d.lockConn(ctx, done); err != nil {
 		return err
 	}
 	defer d.unlockConn()
-	if d.replaced() {
-		return errReplaced
+	if d.Replaced() {
+		return ErrReplaced
 	}
-	return d.retry(ctx, done, urgent, func() error { return fn(&d.q) })
+	return d.retry(ctx, done, Urgent, func() error { return fn(&d.q) })
 }
 
-// retry calls fn until the database is no longer locked by another process. A routine
+// retry calls fn until the database is no longer locked by another process. A Routine
 // caller must leave d.writers afterwards.
-func (d *database) retry(ctx context.Context, done <-chan struct{}, p priority, fn func() error) error {
+func (d *DB) retry(ctx context.Context, done <-chan struct{}, p Priority, fn func() error) error {
 	err := fn()
 	if !isBusy(err) {
 		return wrapSQLiteError(d.path, err)
 	}
-	ctx, cancel := context.WithTimeout(ctx, busyTimeout)
+	ctx, cancel := context.WithTimeout(ctx, BusyTimeout)
 	defer cancel()
 	var first <-chan struct{}
 	blocker := -1 // not looked up until the wait outlasts a short write
 	delay, limit := minBackoff, maxBackoff
 	switch p {
-	case routine:
+	case Routine:
 		first, delay, limit = d.writers.join(), minQueuedBackoff, maxQueuedBackoff
 	case opening:
 		delay, limit = timerResolution, maxOpeningBackoff
@@ -253,17 +268,17 @@ func (d *database) retry(ctx context.Context, done <-chan struct{}, p priority, 
 		case <-ctx.Done():
 			t.Stop()
 			if blocker == 0 || d.guard.blocker() != blocker {
-				return lockerr.WithSetting(busyError(d.path, ctx.Err()), busyLimit.Setting)
+				return lockerr.WithSetting(busyError(d.path, ctx.Err()), BusyLimit.Setting)
 			}
-			return lockerr.WithSetting(lockedError(d.path, blocker, ctx.Err()), busyLimit.Setting)
+			return lockerr.WithSetting(lockedError(d.path, blocker, ctx.Err()), BusyLimit.Setting)
 		}
 	}
 	return wrapSQLiteError(d.path, err)
 }
 
-func (d *database) lockConn(ctx context.Context, done <-chan struct{}) error {
+func (d *DB) lockConn(ctx context.Context, done <-chan struct{}) error {
 	if err := ctx.Err(); err != nil {
-		return interrupted(d.path, "waiting for the database", err)
+		return Interrupted(d.path, "waiting for the database", err)
 	}
 	select {
 	case d.sem <- struct{}{}:
@@ -272,20 +287,20 @@ func (d *database) lockConn(ctx context.Context, done <-chan struct{}) error {
 	case <-done:
 		return driver.ErrClosed
 	case <-d.closed:
-		return errReplaced
+		return ErrReplaced
 	case <-ctx.Done():
 		if pid := d.guard.blocker(); pid != 0 { // the call ahead is waiting for that process
 			return lockedError(d.path, pid, ctx.Err())
 		}
-		return interrupted(d.path, "waiting for the database", ctx.Err())
+		return Interrupted(d.path, "waiting for the database", ctx.Err())
 	}
 }
 
-func (d *database) unlockConn() { <-d.sem }
+func (d *DB) unlockConn() { <-d.sem }
 
-// replaced reports whether any database file was deleted or replaced. It must not open
+// Replaced reports whether any database file was deleted or replaced. It must not open
 // the files, because closing them would drop SQLite's POSIX locks.
-func (d *database) replaced() bool {
+func (d *DB) Replaced() bool {
 	for i, suffix := range fileSuffixes {
 		now, err := os.Lstat(d.path + suffix)
 		if err != nil || !os.SameFile(d.files[i], now) {
@@ -295,9 +310,9 @@ func (d *database) replaced() bool {
 	return false
 }
 
-// close waits for any call in progress and closes the database. Later calls return
-// errReplaced or driver.ErrClosed.
-func (d *database) close(ctx context.Context) error {
+// Close waits for any call in progress and closes the database. Later calls return
+// ErrReplaced or driver.ErrClosed.
+func (d *DB) Close(ctx context.Context) error {
 	close(d.closed)
 	select {
 	case d.sem <- struct{}{}: // never released
@@ -305,7 +320,7 @@ func (d *database) close(ctx context.Context) error {
 		select {
 		case d.sem <- struct{}{}:
 		case <-ctx.Done():
-			return interrupted(d.path, "closing the database", ctx.Err())
+			return Interrupted(d.path, "closing the database", ctx.Err())
 		}
 	}
 	return d.guard.release(func() error {

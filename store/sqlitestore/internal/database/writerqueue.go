@@ -1,4 +1,4 @@
-package sqlitestore
+package database
 
 import (
 	"os"

@@ -1,4 +1,4 @@
-package sqlitestore
+package database
 
 import (
 	"fmt"
@@ -14,7 +14,7 @@ const (
 // setUp configures the connection and initializes an empty database. It is safe to run
 // in many processes at once and to retry after SQLITE_BUSY. It does not modify another
 // program's database.
-func (d *database) setUp() error {
+func (d *DB) setUp() error {
 	empty, err := d.identify()
 	if err != nil {
 		return err
@@ -25,7 +25,7 @@ func (d *database) setUp() error {
 		}
 	}
 	var mode string
-	if _, err := d.q.row("enable_wal", nil, &mode); err != nil {
+	if _, err := d.q.Row("enable_wal", nil, &mode); err != nil {
 		return err
 	}
 	if mode != "wal" {
@@ -46,10 +46,10 @@ func (d *database) setUp() error {
 }
 
 // limitLog keeps the write-ahead log small, whichever page size the database has.
-func (d *database) limitLog() error {
+func (d *DB) limitLog() error {
 	const size, slack = 1_650_000, 100_000
 	var pageSize int
-	if _, err := d.q.row("page_size", nil, &pageSize); err != nil {
+	if _, err := d.q.Row("page_size", nil, &pageSize); err != nil {
 		return err
 	}
 	_, err := d.conn.ExecContext(noCancel, fmt.Sprintf(sqlText("limit_log"), size/pageSize, size+slack))
@@ -58,9 +58,9 @@ func (d *database) limitLog() error {
 
 // identify reports whether the database is empty. It returns an error for another
 // program's database or an unsupported format.
-func (d *database) identify() (empty bool, err error) {
+func (d *DB) identify() (empty bool, err error) {
 	var app, version, tables int64
-	if _, err := d.q.row("identify", nil, &app, &version, &tables); err != nil {
+	if _, err := d.q.Row("identify", nil, &app, &version, &tables); err != nil {
 		return false, err
 	}
 	switch {
@@ -77,13 +77,13 @@ func (d *database) identify() (empty bool, err error) {
 }
 
 // create creates the tables unless another process already has.
-func (d *database) create() (err error) {
-	if err := d.q.exec("begin"); err != nil {
+func (d *DB) create() (err error) {
+	if err := d.q.Exec("begin"); err != nil {
 		return err
 	}
 	defer func() {
 		if err != nil {
-			_ = d.q.exec("rollback")
+			_ = d.q.Exec("rollback")
 		}
 	}()
 	empty, err := d.identify()
@@ -98,7 +98,7 @@ func (d *database) create() (err error) {
 			return err
 		}
 	}
-	return d.q.exec("commit")
+	return d.q.Exec("commit")
 }
 
 // extensions lists the optional parts of the schema in order, each with a table that it adds.
@@ -109,10 +109,10 @@ var extensions = []struct{ table, script string }{
 	{"name_values", "schema_values"},
 }
 
-// extendSchema adds the optional tables if they are missing. It needs a write transaction.
-func (q *queries) extendSchema() error {
+// ExtendSchema adds the optional tables if they are missing. It needs a write transaction.
+func (q *Queries) ExtendSchema() error {
 	for _, e := range extensions {
-		ok, err := q.hasTable(e.table)
+		ok, err := q.HasTable(e.table)
 		if err == nil && !ok {
 			err = q.script(e.script)
 		}
@@ -123,8 +123,8 @@ func (q *queries) extendSchema() error {
 	return nil
 }
 
-// hasTable reports whether an optional table exists. It does not in a database that only
+// HasTable reports whether an optional table exists. It does not in a database that only
 // older clients have used.
-func (q *queries) hasTable(name string) (bool, error) {
-	return q.row("has_table", []any{name}, new(int))
+func (q *Queries) HasTable(name string) (bool, error) {
+	return q.Row("has_table", []any{name}, new(int))
 }

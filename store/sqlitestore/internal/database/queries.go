@@ -1,4 +1,4 @@
-package sqlitestore
+package database
 
 import (
 	"context"
@@ -11,9 +11,9 @@ import (
 //go:embed sql
 var sqlFiles embed.FS
 
-// queries runs the statements in the sql directory by file name, and prepares each on
+// Queries runs the statements in the sql directory by file name, and prepares each on
 // first use. It is not safe for concurrent use.
-type queries struct {
+type Queries struct {
 	conn  *sql.Conn
 	stmts map[string]*sql.Stmt
 }
@@ -31,7 +31,7 @@ func sqlText(name string) string {
 	return strings.TrimRight(string(b), ";\n")
 }
 
-func (q *queries) prepare(name string) (*sql.Stmt, error) {
+func (q *Queries) prepare(name string) (*sql.Stmt, error) {
 	if s := q.stmts[name]; s != nil {
 		return s, nil
 	}
@@ -44,18 +44,19 @@ func (q *queries) prepare(name string) (*sql.Stmt, error) {
 }
 
 // script runs a file of several statements.
-func (q *queries) script(name string) error {
+func (q *Queries) script(name string) error {
 	_, err := q.conn.ExecContext(noCancel, sqlText(name))
 	return err
 }
 
-func (q *queries) exec(name string, args ...any) error {
-	_, err := q.execCount(name, args...)
+// Exec runs a statement.
+func (q *Queries) Exec(name string, args ...any) error {
+	_, err := q.ExecCount(name, args...)
 	return err
 }
 
-// execCount runs a statement and returns the number of rows affected.
-func (q *queries) execCount(name string, args ...any) (int64, error) {
+// ExecCount runs a statement and returns the number of rows affected.
+func (q *Queries) ExecCount(name string, args ...any) (int64, error) {
 	s, err := q.prepare(name)
 	if err != nil {
 		return 0, err
@@ -67,8 +68,8 @@ func (q *queries) execCount(name string, args ...any) (int64, error) {
 	return r.RowsAffected()
 }
 
-// row scans one row into dest and reports whether there was one.
-func (q *queries) row(name string, args []any, dest ...any) (bool, error) {
+// Row scans one row into dest and reports whether there was one.
+func (q *Queries) Row(name string, args []any, dest ...any) (bool, error) {
 	s, err := q.prepare(name)
 	if err != nil {
 		return false, err
@@ -80,8 +81,8 @@ func (q *queries) row(name string, args []any, dest ...any) (bool, error) {
 	return err == nil, err
 }
 
-// each calls scan for every row.
-func (q *queries) each(name string, args []any, scan func(row *sql.Rows) error) error {
+// Each calls scan for every row.
+func (q *Queries) Each(name string, args []any, scan func(row *sql.Rows) error) error {
 	s, err := q.prepare(name)
 	if err != nil {
 		return err
@@ -99,10 +100,10 @@ func (q *queries) each(name string, args []any, scan func(row *sql.Rows) error) 
 	return rows.Err()
 }
 
-// strings returns the values of a single text column.
-func (q *queries) strings(name string, args ...any) ([]string, error) {
+// Strings returns the values of a single text column.
+func (q *Queries) Strings(name string, args ...any) ([]string, error) {
 	var all []string
-	err := q.each(name, args, func(row *sql.Rows) error {
+	err := q.Each(name, args, func(row *sql.Rows) error {
 		var s string
 		err := row.Scan(&s)
 		all = append(all, s)
@@ -111,7 +112,7 @@ func (q *queries) strings(name string, args ...any) ([]string, error) {
 	return all, err
 }
 
-func (q *queries) close() {
+func (q *Queries) close() {
 	for _, s := range q.stmts {
 		_ = s.Close()
 	}
