@@ -7,6 +7,7 @@ import (
 	"os/user"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/statedir"
 )
 
@@ -63,18 +64,7 @@ func Open(ctx context.Context, url string, o *holdfast.Options) (*holdfast.Clien
 		return nil, err
 	}
 	s.dir.FromURL = true
-	c, err := holdfast.New(s, o)
-	if err != nil {
-		return nil, err
-	}
-	if o != nil && o.NoPing {
-		return c, nil
-	}
-	if err := c.Ping(ctx); err != nil {
-		_ = c.Close(ctx)
-		return nil, err
-	}
-	return c, nil
+	return storeutil.Open(ctx, s, o)
 }
 
 // Describe returns the scope of a URL's locks, such as "user ann, folder

@@ -1,9 +1,7 @@
 package sqlitestore
 
 import (
-	"fmt"
-
-	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/database"
 )
 
@@ -12,4 +10,4 @@ import (
 // matches holdfast.ErrUnavailable, or ErrRefused if the call got its turn just too late.
 var ErrBusy = database.ErrBusy
 
-var errLate = fmt.Errorf("%w %w: %w, and the request's deadline has passed", driver.ErrRefused, driver.ErrTemporary, ErrBusy)
+var errLate = storeutil.Temporary("%w, and the request's deadline has passed", ErrBusy)

@@ -63,10 +63,11 @@ import (
 // ValueStore, Transferer and Doctor. Most programs should call New instead; Store is for
 // composing stores.
 type Store struct {
-	dir    statedir.Dir
-	timing timing
-	info   driver.ClientInfo  // set by Attach, before any other method
-	notify func(driver.Event) // set by Attach
+	dir     statedir.Dir
+	profile driver.Profile
+	timing  timing
+	info    driver.ClientInfo  // set by Attach, before any other method
+	notify  func(driver.Event) // set by Attach
 
 	done       chan struct{} // closed by Close
 	closeOnce  sync.Once
@@ -97,13 +98,15 @@ func NewStore(o *Options) (*Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Store{
+	s := &Store{
 		dir:        d,
 		timing:     defaultTiming,
 		notify:     func(driver.Event) {},
 		done:       make(chan struct{}),
 		currentSem: make(chan struct{}, 1),
-	}, nil
+	}
+	s.profile = s.Profile()
+	return s, nil
 }
 
 // Attach implements driver.Host.

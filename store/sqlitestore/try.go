@@ -2,10 +2,10 @@ package sqlitestore
 
 import (
 	"context"
-	"fmt"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/database"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/pipe"
 )
@@ -14,13 +14,8 @@ import (
 // that was handed off.
 func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error) {
 	sent := time.Now()
-	if !s.Profile().Supports(r.Kind) {
-		return driver.Grant{}, fmt.Errorf("%w: the sqlite store does not support %v locks", driver.ErrRefused, r.Kind)
-	}
-	if r.Kind == driver.Permit {
-		if err := driver.CheckPermits(r.Permits, r.Capacity); err != nil {
-			return driver.Grant{}, fmt.Errorf("%w: %w", driver.ErrRefused, err)
-		}
+	if err := storeutil.CheckKind(&s.profile, r); err != nil {
+		return driver.Grant{}, err
 	}
 	var h hold
 	var ttl time.Duration

@@ -10,6 +10,7 @@ import (
 	codes "modernc.org/sqlite/lib"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/filelock"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/statedir"
 )
@@ -45,7 +46,7 @@ func isBusy(err error) bool {
 // driver. Other errors are returned unchanged.
 func wrapSQLiteError(path string, err error) error {
 	if isFull(err) {
-		return fmt.Errorf("%w %w: %s: the disk is full: %w; free some space", driver.ErrRefused, driver.ErrFull, path, err)
+		return storeutil.Full("%s: the disk is full: %w; free some space", path, err)
 	}
 	switch resultCode(err) {
 	case 0:

@@ -7,6 +7,7 @@ import (
 	"syscall"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 )
 
 // WrapError maps a file system error, which already includes the path, to an error
@@ -18,7 +19,7 @@ func WrapError(err error) error {
 	case errors.Is(err, fs.ErrPermission), errors.Is(err, syscall.EROFS):
 		return fmt.Errorf("%w: %w; choose a directory that this user can write to", driver.ErrRefused, err)
 	case errors.Is(err, syscall.ENOSPC):
-		return fmt.Errorf("%w %w: %w; free some space", driver.ErrRefused, driver.ErrFull, err)
+		return storeutil.Full("%w; free some space", err)
 	case errors.Is(err, syscall.EMFILE), errors.Is(err, syscall.ENFILE):
 		return fmt.Errorf("%w: %w; raise the open file limit", driver.ErrUnavailable, err)
 	}
