@@ -339,7 +339,7 @@ var mutants = []mutant{
 		{redisScripts + "lua/lib/grant.lua", "true, replicaError(lock)", "true, nil"},
 	}},
 	{"a SQLite grant does not raise the floor", []edit{
-		{sqlite + "token.go", "q.exec(\"raise_floor\", token)", "nil"},
+		{sqlite + "token.go", "q.Exec(\"raise_floor\", token)", "nil"},
 	}},
 	{"a SQLite grant keeps an older client's counter", []edit{
 		{sqlite + "token.go", "if n.counter != 0 {", "if false {"},
