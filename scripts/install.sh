@@ -24,6 +24,7 @@ packages_of() {
     promtool) echo prometheus ;;
     psql) echo postgresql-client ;;
     python3) echo python3 python3-venv ;;
+    systemd-analyze) echo systemd ;;
     unshare) echo util-linux ;;
     *) echo "$1" ;;
   esac

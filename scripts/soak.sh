@@ -6,7 +6,7 @@
 set -euo pipefail
 source "$(dirname "$0")/common.sh"
 
-areas=(core sqlite redis servers quorum postgres mysql zookeeper etcd fence chaos cli console schedulers packages cases network compat interop bench mutants model platforms)
+areas=(core sqlite redis servers quorum postgres mysql zookeeper etcd fence chaos cli console schedulers docs packages cases network compat interop bench mutants model platforms)
 [ $# -gt 0 ] || set -- "${areas[@]}"
 for area in "$@"; do
   [[ " ${areas[*]} " == *" $area "* ]] || die "unknown area \"$area\": expected one of ${areas[*]}"
@@ -35,7 +35,7 @@ try_install_servers() {
 # run_area AREA chains its steps with &&, because set -e has no effect in a condition.
 run_area() {
   case $1 in
-    core) try_install gcc && gotest_race "${flags[@]}" . ./internal/{engine,deadlock,clock,lockerr,storeurl} ./driver/... ./holdfasttest/... ./store/memstore/... ;;
+    core) try_install gcc && gotest_race "${flags[@]}" . ./internal/{engine,task,deadlock,clock,lockerr,storeurl} ./driver/... ./holdfasttest/... ./store/memstore/... ;;
     sqlite)
       # Under the race detector, SQLite is too slow for so many locks and waiters.
       try_install gcc unshare && gotest_race "${flags[@]}" -skip "$many_names_tests" ./store/sqlitestore/... &&
@@ -65,6 +65,7 @@ run_area() {
       try_install "${STORE_SERVERS[@]}" chromium promtool && gotest "${flags[@]}" ./console/... && (cd test/browser && gotest "${flags[@]}" ./...)
       ;;
     schedulers) try_install "${STORE_SERVERS[@]}" && gotest "${flags[@]}" ./scheduler/... ;;
+    docs) try_install "${GATE_TOOLS[@]}" systemd-analyze && gotest "${flags[@]}" ./docs/... ;;
     packages) try_install git make dpkg rpm man && gotest "${flags[@]}" ./test/packages ;;
     cases) try_install_servers && gotest "${flags[@]}" ./test/cases/... ;;
     network) try_install "${STORE_SERVERS[@]}" && gotest "${flags[@]}" ./test/network ./test/connect ;;
