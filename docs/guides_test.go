@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"testing"
 	"testing/synctest"
-	"time"
 
 	"github.com/redis/go-redis/v9"
 
@@ -17,8 +16,8 @@ import (
 
 // This file holds the manual's Go blocks and the tests that run them.
 
-// These need the reader's servers, so they are only compiled.
-var _, _ = withOwnClient, withOwnCluster
+// This one needs the reader's server, so it is only compiled.
+var _ = withOwnClient
 
 func withOwnClient(addr string) (*holdfast.Client, error) {
 	rdb := redis.NewClient(&redis.Options{
@@ -27,18 +26,6 @@ func withOwnClient(addr string) (*holdfast.Client, error) {
 		PipelinePoolSize:      -1,   // saves up to three extra connections
 	})
 	return redisstore.New(rdb, &redisstore.Options{Prefix: "app:"})
-}
-
-func withOwnCluster(addrs []string) (*holdfast.Client, error) {
-	rdb := redis.NewClusterClient(&redis.ClusterOptions{
-		Addrs:                      addrs,
-		ContextTimeoutEnabled:      true,
-		ClusterStateReloadInterval: time.Second, // the default is a minute
-		DialTimeout:                time.Second,
-		ReadTimeout:                time.Second,
-		DialerRetries:              1,
-	})
-	return redisstore.New(rdb, nil)
 }
 
 func work(ctx context.Context, locks *holdfast.Client, steps []func(context.Context) error) error {

@@ -17,7 +17,7 @@ const (
 
 // Weakness is a fault that a store does not tolerate. Stores must not define their
 // own. Some values skip conformance cases. Each has a row in
-// docs/reference/guarantees.md, so every skipped case is a documented weakness.
+// driver/README.md, so every skipped case is a documented weakness.
 type Weakness string
 
 // Known weaknesses.

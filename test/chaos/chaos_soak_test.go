@@ -13,7 +13,7 @@ import (
 const tableHeader = `| Store | Fault | Grants | Hand-offs: direct, local | Shared reads, full semaphore | Leaders observed, wrongly | Overlaps | Inversions | Stale writes, reads | Lost updates | Unfenced: stale writes, reads, lost | Holder | Recovery | Free but unused |
 | --- | --- | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: | --- | ---: | ---: |`
 
-// TestChaos runs each fault on each store, and prints the table of docs/reference/guarantees.md.
+// TestChaos runs each fault on each store, and prints the table of README.md.
 func TestChaos(t *testing.T) {
 	chosen := selectedStores(t)
 	var faultNames []string

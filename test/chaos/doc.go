@@ -4,7 +4,7 @@
 //
 // Run it with "make chaos". STORE and FAULT select rows by comma-separated names.
 // SEED and DURATION select a run in which faults overlap, as [schedule] plans them.
-// docs/reference/guarantees.md describes the faults and the columns.
+// README.md describes the faults and the columns.
 //
 // To add a store, give it an entry in faultedStores. To add a kind of lock, give it a
 // name in the client's loop and in newSeededRun, a rule in [check], and a bug in buggyStore.

@@ -112,7 +112,7 @@ func startSQLite(t *testing.T, _ time.Duration) *deployment {
 		servertest.Check(t, err)
 		tx, err := db.Begin()
 		servertest.Check(t, err)
-		// A client takes this lock just before SQLite's; see docs/reference/compatibility.md.
+		// A client takes this lock just before SQLite's; see docs/reference/formats.md.
 		file, err := os.OpenFile(filepath.Join(dir, "locks.db"), os.O_RDWR, 0)
 		servertest.Check(t, err)
 		t.Cleanup(func() { file.Close() }) // closing it earlier would drop this process's SQLite locks

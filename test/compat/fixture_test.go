@@ -95,7 +95,7 @@ func TestFixtures(t *testing.T) {
 	dirs, err := filepath.Glob("testdata/*")
 	must(t, err)
 	if len(dirs) != len(releases) {
-		t.Errorf("the fixtures are %v, want one directory for each of %v: see docs/reference/compatibility.md", dirs, releases)
+		t.Errorf("the fixtures are %v, want one directory for each of %v: see README.md", dirs, releases)
 	}
 	for _, v := range releases {
 		t.Run(string(v), func(t *testing.T) { testFixtures(t, v, v.fixtures()) })

@@ -52,7 +52,7 @@ func open(t *testing.T, url string) *holdfast.Client {
 }
 
 // outsideWrites calls f while no other process is inside a write to the SQLite store in dir.
-// A client takes this lock before each write; see docs/reference/compatibility.md.
+// A client takes this lock before each write; see docs/reference/formats.md.
 func outsideWrites(t *testing.T, dir string, f func()) {
 	file, err := os.OpenFile(filepath.Join(dir, "locks.db"), os.O_RDWR, 0)
 	servertest.Check(t, err)
