@@ -36,10 +36,10 @@ func Display(raw string) string {
 
 func describe(raw string) (string, []Param) {
 	p := split(raw)
-	switch p.scheme {
-	case "":
+	switch info := row(p.scheme); {
+	case p.scheme == "":
 		return "…", nil
-	case "sqlite", "memory":
+	case info.InProcess, info.Embedded:
 		if u, err := ParseLocal(raw, p.scheme); err == nil {
 			return p.scheme + ":" + p.path, u.Params
 		}
@@ -57,7 +57,7 @@ func (u *URL) describeUser() string {
 		return url.UserPassword(u.User, mask).String() + "@"
 	case u.User == "":
 		return ""
-	case u.Has("password_file"), u.isKnownNotRedis():
+	case u.Has("password_file"), row(u.Scheme).plainUser:
 		return url.User(u.User).String() + "@"
 	}
 	return mask + "@" // To some Redis clients, a lone user is the password.
@@ -68,14 +68,10 @@ func (u *URL) describeLocation() string {
 	for _, h := range u.Hosts {
 		hosts = append(hosts, h.String())
 	}
-	if !plainPath.MatchString(u.Path) && !u.isKnownNotRedis() {
+	if !plainPath.MatchString(u.Path) && !row(u.Scheme).plainUser {
 		return strings.Join(hosts, ",") + "/…"
 	}
 	return strings.Join(hosts, ",") + u.RawPath
-}
-
-func (u *URL) isKnownNotRedis() bool {
-	return Package(u.Scheme) != "" && Package(u.Scheme) != "redisstore"
 }
 
 // HasPassword reports whether a URL has a password, before its hosts or in a parameter.
@@ -88,16 +84,8 @@ func HasPassword(raw string) bool {
 
 // isPublicParam reports whether a valid value of the parameter may be shown.
 func isPublicParam(name string) bool {
-	switch name {
-	case "addr", "db", "layout", "master_name", "max_ttl", "password_file", "peers", "prefix", "publish",
-		"quarantine", "replicas", "replicas_timeout", "sentinel_password_file", "sentinel_user", "skip_verify", "system",
-		"timeout", "tls_ca", "tls_cert", "tls_insecure", "tls_key", "tls_server_name", "token_ttl", "tokens":
-		return true
-	case "allowCleartextPasswords", "allowNativePasswords", "currentSchema", "dbname", "host", "passfile", "port", "schema",
-		"search_path", "service", "session_timeout", "socket", "ssl-key", "ssl-mode", "sslkey", "sslmode", "table", "tls":
-		return true
-	}
-	return false
+	return slices.Contains(connectionParams, name) ||
+		slices.ContainsFunc(table, func(info *Info) bool { return slices.Contains(info.publicParams, name) })
 }
 
 var secretName = regexp.MustCompile(`(?i)pass|pwd|secret|token|auth$|key$`)

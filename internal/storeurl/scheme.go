@@ -1,52 +1,11 @@
 package storeurl
 
 import (
-	"cmp"
 	"regexp"
 	"strings"
 
 	"github.com/holdfast-go/holdfast/internal/usertext"
 )
-
-// packages maps the schemes of this module's stores to the packages that register them.
-var packages = map[string]string{
-	"etcd":            "etcdstore",
-	"memory":          "memstore",
-	"mysql":           "mysqlstore",
-	"postgres":        "postgresstore",
-	"postgresql":      "postgresstore",
-	"redis":           "redisstore",
-	"redis+cluster":   "redisstore",
-	"redis+sentinel":  "redisstore",
-	"redis+unix":      "redisstore",
-	"rediss":          "redisstore",
-	"rediss+cluster":  "redisstore",
-	"rediss+sentinel": "redisstore",
-	"redlock":         "redisstore",
-	"redlocks":        "redisstore",
-	"sqlite":          "sqlitestore",
-	"zk":              "zkstore",
-	"zookeeper":       "zkstore",
-}
-
-// aliases are not registered, so a program remains free to register them for its own store.
-var aliases = map[string]string{
-	"mariadb":          "mysql",
-	"mysql2":           "mysql",
-	"trilogy":          "mysql",
-	"pgsql":            "postgres",
-	"pgx":              "postgres",
-	"pgx5":             "postgres",
-	"postgis":          "postgres",
-	"unix":             "redis+unix",
-	"valkey":           "redis",
-	"valkey+cluster":   "redis+cluster",
-	"valkey+sentinel":  "redis+sentinel",
-	"valkey+unix":      "redis+unix",
-	"valkeys":          "rediss",
-	"valkeys+cluster":  "rediss+cluster",
-	"valkeys+sentinel": "rediss+sentinel",
-}
 
 // withDriver matches SQLAlchemy's DIALECT+DRIVER. A suffix that asks for another way to
 // connect is not a driver.
@@ -60,15 +19,16 @@ func resolve(scheme string) string {
 	if m := withDriver.FindStringSubmatch(scheme); m != nil && !transport.MatchString(scheme) {
 		scheme = m[1] + m[2]
 	}
-	return cmp.Or(aliases[scheme], scheme)
+	for _, info := range table {
+		if registered, ok := info.aliases[scheme]; ok {
+			return registered
+		}
+	}
+	return scheme
 }
 
 // Package returns the name of this module's package for a scheme, or "".
-func Package(scheme string) string { return packages[resolve(scheme)] }
-
-func isSQLServer(scheme string) bool {
-	return Package(scheme) == "postgresstore" || Package(scheme) == "mysqlstore"
-}
+func Package(scheme string) string { return row(resolve(scheme)).Package }
 
 var schemeSyntax = regexp.MustCompile(`^[a-z][a-z0-9+.-]*$`)
 
@@ -78,7 +38,7 @@ func cutScheme(raw string) (scheme, rest string) {
 	raw = usertext.Clean(raw)
 	scheme, rest, found := strings.Cut(raw, ":")
 	scheme = strings.ToLower(scheme)
-	if inner, after, _ := strings.Cut(rest, ":"); (scheme == "jdbc" || scheme == "r2dbc") && isSQLServer(strings.ToLower(inner)) {
+	if inner, after, _ := strings.Cut(rest, ":"); (scheme == "jdbc" || scheme == "r2dbc") && row(resolve(strings.ToLower(inner))).jdbc {
 		return strings.ToLower(inner), after
 	}
 	if !found || Package(scheme) == "" && !(schemeSyntax.MatchString(scheme) && strings.HasPrefix(rest, "//")) {

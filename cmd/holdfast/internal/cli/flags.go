@@ -137,7 +137,7 @@ func (r *runFlags) resolve(c *cobra.Command) error {
 
 // checkFair reports what the library would report only once the quorum has replied.
 func (r *runFlags) checkFair() error {
-	if r.fair && r.kindFlag() == "" && strings.HasPrefix(storeurl.Scheme(r.url()), "redlock") {
+	if r.fair && r.kindFlag() == "" && storeurl.Lookup(r.url()).Quorum {
 		return exit.Usagef("--fair does not work on a quorum, which keeps no queue; remove it or use another store")
 	}
 	return nil

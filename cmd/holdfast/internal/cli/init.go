@@ -11,8 +11,6 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
-	"github.com/holdfast-go/holdfast/store/mysqlstore"
-	"github.com/holdfast-go/holdfast/store/postgresstore"
 	"github.com/holdfast-go/holdfast/store/quorum"
 )
 
@@ -92,17 +90,11 @@ func (in *initializer) run(c *cobra.Command, args []string) (err error) {
 	return nil
 }
 
-// schemas has the function behind --print for each store package that has tables.
-var schemas = map[string]func(url string) (string, error){
-	"mysqlstore":    mysqlstore.Schema,
-	"postgresstore": postgresstore.Schema,
-}
-
 func (in *initializer) printSchema() error {
 	if err := storeurl.CheckScheme(in.url()); err != nil {
 		return err
 	}
-	schema := schemas[storePackage(in.url())]
+	schema := schemas[storeurl.Lookup(in.url())]
 	switch {
 	case in.json || in.newQuorum:
 		return exit.Usagef("--print cannot be used with --json or --new-quorum")
@@ -117,7 +109,7 @@ func (in *initializer) printSchema() error {
 }
 
 func (in *initializer) prepare(ctx context.Context) error {
-	if in.newQuorum && in.store.client.Store() != "quorum" {
+	if in.newQuorum && !storeurl.Lookup(in.url()).Quorum {
 		return exit.Usagef("--new-quorum applies only to a redlock:// store; select one with --store")
 	}
 	err := in.store.client.Init(ctx, &holdfast.InitOptions{NewQuorum: in.newQuorum, Progress: in.showProgress})

@@ -93,7 +93,7 @@ func isBlank(s string) bool { return strings.TrimFunc(s, isInvisible) == "" }
 // often contain colons, so redis:migrate and sqlite:vacuum are not.
 func isStoreURL(s string) bool {
 	_, rest, _ := strings.Cut(usertext.Clean(s), ":")
-	if storeurl.Scheme(s) == "sqlite" && (rest == "" || strings.HasPrefix(strings.TrimLeft(rest, ".~"), "/")) {
+	if storeurl.Lookup(s).Embedded && (rest == "" || strings.HasPrefix(strings.TrimLeft(rest, ".~"), "/")) {
 		return true
 	}
 	return storeurl.IsStoreURL(s)
@@ -102,7 +102,7 @@ func isStoreURL(s string) bool {
 // isResourceURL reports whether s is a store URL that is also a plausible lock name. Jobs
 // name a lock after the database or service that they change.
 func isResourceURL(s string) bool {
-	return isStoreURL(s) && slices.Contains([]string{"postgresstore", "mysqlstore", "zkstore", "etcdstore"}, storePackage(s))
+	return isStoreURL(s) && storeurl.Lookup(s).NamesResource
 }
 
 func misplacedURL(what string) error {

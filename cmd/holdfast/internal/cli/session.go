@@ -10,17 +10,18 @@ import (
 	"github.com/holdfast-go/holdfast/internal/usertext"
 )
 
-// withSessionTimeout adds a session timeout to a ZooKeeper URL that has none. The session
-// decides how long the lock of a dead run lasts, which is the purpose of --ttl.
+// withSessionTimeout adds a session timeout to a URL that can have one but has none. The
+// session decides how long the lock of a dead run lasts, which is the purpose of --ttl.
 func withSessionTimeout(raw string, timeout time.Duration) string {
-	if timeout == 0 || storePackage(raw) != "zkstore" {
+	param := storeurl.Lookup(raw).SessionParam
+	if timeout == 0 || param == "" {
 		return raw
 	}
-	if u, err := storeurl.ParseServer(raw); err != nil || u.Has("session_timeout") {
+	if u, err := storeurl.ParseServer(raw); err != nil || u.Has(param) {
 		return raw
 	}
 	base, query, _ := strings.Cut(usertext.Clean(raw), "?")
-	return base + "?" + strings.TrimSuffix("session_timeout="+url.QueryEscape(timeout.String())+"&"+query, "&")
+	return base + "?" + strings.TrimSuffix(param+"="+url.QueryEscape(timeout.String())+"&"+query, "&")
 }
 
 // warnAboutSession tells the user if the server or the URL overrode --ttl.

@@ -3,19 +3,12 @@ package cli
 import (
 	"context"
 	"errors"
-	"strings"
 	"time"
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
-	_ "github.com/holdfast-go/holdfast/store/etcdstore"     // etcd:
-	_ "github.com/holdfast-go/holdfast/store/memstore"      // memory:
-	_ "github.com/holdfast-go/holdfast/store/mysqlstore"    // mysql:
-	_ "github.com/holdfast-go/holdfast/store/postgresstore" // postgres:
-	_ "github.com/holdfast-go/holdfast/store/redisstore"    // redis:, redis+sentinel: …
 	"github.com/holdfast-go/holdfast/store/sqlitestore"
-	_ "github.com/holdfast-go/holdfast/store/zkstore" // zookeeper:
 )
 
 const (
@@ -72,7 +65,7 @@ func mayConnectSlowly(url string) bool {
 	if err != nil {
 		return false
 	}
-	inTurn := len(u.Hosts) > 1 && !strings.HasPrefix(u.Scheme, "redlock")
+	inTurn := len(u.Hosts) > 1 && !storeurl.Lookup(url).Quorum
 	return inTurn || u.Has("connect_timeout") || u.Has("dial_timeout")
 }
 
@@ -91,14 +84,8 @@ func (s *store) close() {
 	s.client.Close(ctx)
 }
 
-// listsPartially reports whether a listing can miss holds. Redis lists only the
-// holds of clients in the client registry.
-func (s *store) listsPartially() bool {
-	return storePackage(s.displayURL) == "redisstore"
-}
-
-// storePackage returns the name of the package that opens url, or "".
-func storePackage(url string) string { return storeurl.Package(storeurl.Scheme(url)) }
+// listsPartially reports whether a listing can miss holds.
+func (s *store) listsPartially() bool { return storeurl.Lookup(s.displayURL).PartialList }
 
 // url returns the URL of the selected store, including its secrets.
 func (f *storeFlags) url() string {
@@ -120,7 +107,7 @@ func (f *storeFlags) warnAboutPassword(out *output.Printer) {
 // embeddedScope describes the user and directory of an embedded store. It returns ""
 // for other stores.
 func embeddedScope(url string) string {
-	if storeurl.Scheme(url) != "sqlite" {
+	if !storeurl.Lookup(url).Embedded {
 		return ""
 	}
 	scope, err := sqlitestore.Describe(url)

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/holdfast-go/holdfast/internal/storeurl"
 	"github.com/holdfast-go/holdfast/internal/usertext"
 	"github.com/holdfast-go/holdfast/store/sqlitestore"
 )
@@ -36,10 +37,11 @@ func (f *storeFlags) warnings(url string) (list []storeWarning) {
 	if f.store == "" && inContainer(HostRoot) {
 		warn("the embedded store does not exclude processes outside this container; use --store sqlite:/DIR on a shared volume")
 	}
-	if strings.HasPrefix(url, "memory:") {
+	info := storeurl.Lookup(url)
+	if info.InProcess {
 		warn("the memory: store does not exclude other processes; use --store sqlite: instead")
 	}
-	if dir, ok := strings.CutPrefix(url, defaultStore); ok && dir != "" && !strings.ContainsAny(dir[:1], "/?~") {
+	if _, dir := storeurl.Cut(url); info.Embedded && dir != "" && !strings.ContainsAny(dir[:1], "/?~") {
 		warn("the store's path is relative, so it does not exclude runs in other directories; use an absolute path")
 	}
 	return list
