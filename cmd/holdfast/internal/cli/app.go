@@ -1,8 +1,7 @@
-// Package cli implements the holdfast command.
+// Package cli is the holdfast command: the table of its subcommands, and their dispatch.
 //
-// Each subcommand has its own file. Package [exit] defines the exit codes, package
-// [output] formats text and JSON, and package [proc] supervises the command that
-// runs under the lock.
+// The subcommands are in the packages below this one. Package [cmdline] reads the command
+// line, package [exit] defines the exit codes, and package [output] formats text and JSON.
 package cli
 
 import (
@@ -13,10 +12,35 @@ import (
 	"github.com/redis/go-redis/v9/logging"
 	"github.com/spf13/cobra"
 
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/argtext"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cli/handlecmd"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cli/inspectcmd"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cli/latchcmd"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cli/runcmd"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cli/servecmd"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cli/setupcmd"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cli/unlockcmd"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cmdline"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/machine"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/proc"
 )
+
+// subcommands has the constructor of each subcommand that uses a store.
+var subcommands = []func(*output.Printer) *cobra.Command{
+	runcmd.NewRun, runcmd.NewElect,
+	handlecmd.NewAcquire, handlecmd.NewRenew, handlecmd.NewRelease,
+	latchcmd.NewLatch,
+	inspectcmd.NewLs, inspectcmd.NewShow, inspectcmd.NewLeader,
+	unlockcmd.NewUnlock,
+	setupcmd.NewInit, setupcmd.NewDoctor,
+	servecmd.NewServe,
+}
+
+// HostRoot is the file system that Main gives to package [machine]. The command's tests
+// replace it.
+var HostRoot = machine.Root
 
 // Main runs holdfast and returns its exit code. As in os.Args, argv starts with the
 // program name.
@@ -24,6 +48,7 @@ func Main(argv []string) int {
 	if proc.RunAsRelay(argv) {
 		return 0
 	}
+	machine.Root = HostRoot
 	logging.Disable() // go-redis would log failures that it also returns as errors.
 	out := output.NewStderrPrinter()
 	defer out.Flush()
@@ -35,7 +60,7 @@ func Commands() *cobra.Command { return newRootCmd(output.NewStderrPrinter()) }
 
 // execute runs the subcommand that args select and prints its error.
 func execute(root *cobra.Command, args []string, out *output.Printer) int {
-	args, json, err := arrangeArgs(root, args)
+	args, json, err := cmdline.Arrange(root, args)
 	out.JSON = json // Applies until the flags are parsed.
 	if err == nil {
 		root.SetArgs(args)
@@ -79,22 +104,24 @@ problems that could lose locks.`,
 		SilenceUsage:  true,
 
 		SuggestionsMinimumDistance: 2,
-		PersistentPreRunE:          func(c *cobra.Command, args []string) error { return screenNames(c, args, out) },
+		PersistentPreRunE:          func(c *cobra.Command, args []string) error { return cmdline.ScreenNames(c, args, out) },
 		RunE:                       func(c *cobra.Command, _ []string) error { return c.Help() },
 	}
 	root.SetErr(os.Stderr)
 	root.SetOut(os.Stdout)
-	root.SetFlagErrorFunc(flagError)
+	root.SetFlagErrorFunc(cmdline.FlagError)
 	root.Version = version()
 	root.SetVersionTemplate(versionLine())
-	root.AddCommand(newRunCmd(out), newElectCmd(out), newLeaderCmd(out), newLsCmd(out), newShowCmd(out), newUnlockCmd(out), newDoctorCmd(out), newInitCmd(out), newVersionCmd())
-	root.AddCommand(newAcquireCmd(out), newRenewCmd(out), newReleaseCmd(out), newLatchCmd(out), newServeCmd(out))
+	for _, newCmd := range subcommands {
+		root.AddCommand(newCmd(out))
+	}
+	root.AddCommand(newVersionCmd())
 	root.SetHelpCommand(newHelpCmd())
 	root.InitDefaultHelpCmd()
 	root.InitDefaultCompletionCmd()
 	if c, _, err := root.Find([]string{"completion"}); err == nil {
 		for _, shell := range c.Commands() {
-			shell.Args = rejectArgs
+			shell.Args = cmdline.RejectArgs
 		}
 	}
 	return root
@@ -107,7 +134,7 @@ func newHelpCmd() *cobra.Command {
 		RunE: func(c *cobra.Command, args []string) error {
 			topic, rest, _ := c.Root().Find(args)
 			if len(rest) > 0 {
-				return exit.Usagef("unknown help topic %s; see holdfast help", quoteArg(rest[0]))
+				return exit.Usagef("unknown help topic %s; see holdfast help", argtext.Quote(rest[0]))
 			}
 			return topic.Help()
 		},

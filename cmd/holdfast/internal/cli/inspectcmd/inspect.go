@@ -1,0 +1,56 @@
+// Package inspectcmd implements "holdfast ls", "holdfast show" and "holdfast leader", which
+// only read the store.
+package inspectcmd
+
+import (
+	"context"
+	"errors"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/lookup"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+)
+
+// inspector has the lookups that ls, show and leader share.
+type inspector struct{ lookup.Command }
+
+// recordList returns a list of r, or none for the zero Record.
+func recordList(r holdfast.Record) []holdfast.Record {
+	if r.Kind == "" {
+		return nil
+	}
+	return []holdfast.Record{r}
+}
+
+// optionalRecord is like Record, but only warns about a failure, which must not hide the
+// state of the lock.
+func (in *inspector) optionalRecord(ctx context.Context, name string) holdfast.Record {
+	r, err := in.Record(ctx, name)
+	if err != nil {
+		in.Out.Warnf("a leader, last run or latch may be missing: %v", err)
+	}
+	return r
+}
+
+// deadlocks returns the store's deadlocks if there are holds that could be in one. A failure
+// must not hide the state of the locks.
+func (in *inspector) deadlocks(ctx context.Context, hs []holdfast.Holder) output.Deadlocks {
+	if len(hs) == 0 {
+		return nil
+	}
+	ds, err := in.Store.Client.Deadlocks(ctx)
+	if err != nil && !errors.Is(err, holdfast.ErrRefused) {
+		in.Out.Warnf("deadlocks are not shown: %v", err)
+	}
+	return output.NewDeadlocks(ds)
+}
+
+// explainDeadlocks names the members of each deadlock that one of the holds is in. In JSON they
+// are part of the holds.
+func (in *inspector) explainDeadlocks(all output.Deadlocks, hs []holdfast.Holder) {
+	for _, d := range all.Of(hs) {
+		if !in.JSON {
+			in.Out.Warnf("%s; stop one of these processes, or revoke one of the locks with holdfast unlock", output.DescribeDeadlock(*d))
+		}
+	}
+}

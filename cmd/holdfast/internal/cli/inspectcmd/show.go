@@ -1,0 +1,107 @@
+package inspectcmd
+
+import (
+	"cmp"
+	"context"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cmdline"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/lookup"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+)
+
+// NewShow returns the subcommand show.
+func NewShow(out *output.Printer) *cobra.Command {
+	in := &inspector{lookup.New(out)}
+	c := &cobra.Command{
+		Use:                   "show [flags] NAME",
+		Short:                 "Show a lock, its holders and its waiters",
+		SuggestFor:            []string{"status", "get", "describe"},
+		Long:                  showHelp,
+		Example:               showExamples,
+		Annotations:           map[string]string{cmdline.Operands: cmdline.LockName},
+		DisableFlagsInUseLine: true,
+		ValidArgsFunction:     in.Complete,
+		RunE: func(c *cobra.Command, args []string) error {
+			return exit.Wrap(in.show(c, args))
+		},
+	}
+	in.Register(c)
+	in.RegisterJSON(c)
+	return c
+}
+
+func (in *inspector) show(c *cobra.Command, args []string) error {
+	if err := in.Resolve(c); err != nil {
+		return err
+	}
+	name, err := cmdline.LockNameArg(c, args)
+	if err != nil {
+		return err
+	}
+	return in.WithStore(c.Context(), func() error { return in.showLock(c.Context(), name) })
+}
+
+func (in *inspector) showLock(ctx context.Context, name string) error {
+	hs, err := in.Holders(ctx, name)
+	if err != nil {
+		return err
+	}
+	ws, r := in.Waiters(ctx, name), in.optionalRecord(ctx, name)
+	deadlocks := in.deadlocks(ctx, hs)
+	switch {
+	case len(hs) == 0:
+		return in.showNotHeld(name, r, ws)
+	case in.JSON:
+		return in.showJSON(hs, r, ws, deadlocks)
+	}
+	defer in.explainDeadlocks(deadlocks, hs)
+	return in.showText(hs, r, ws)
+}
+
+func (in *inspector) showText(hs []holdfast.Holder, r holdfast.Record, ws []holdfast.Waiter) error {
+	store := in.Store.Client.Store() + ": " + in.Store.Location()
+	var parts []string
+	for _, e := range output.NewEntries(hs, recordList(r)) {
+		parts = append(parts, output.Details(e, store, in.Out.Sanitize))
+	}
+	if len(ws) > 0 {
+		parts = append(parts, output.QueueTable(ws))
+	}
+	return output.Write(strings.Join(parts, "\n"))
+}
+
+// showJSON prints the queue only once, because both lists can be long.
+func (in *inspector) showJSON(hs []holdfast.Holder, r holdfast.Record, ws []holdfast.Waiter, deadlocks output.Deadlocks) error {
+	records := output.NewRecords(hs)
+	for i := range records {
+		records[i].Store, records[i].Scope = in.Store.Client.Store(), in.Store.Location()
+		deadlocks.Annotate(&records[i])
+	}
+	records[0].Queue, records[0].Stored = output.NewQueue(ws), output.NewStored(r)
+	return output.WriteRecords(records...)
+}
+
+// showNotHeld prints the record and the waiters of a lock without holders. In JSON they are
+// part of the error, because each line of standard output stands for a hold.
+func (in *inspector) showNotHeld(name string, r holdfast.Record, ws []holdfast.Waiter) error {
+	notHeld := in.NotHeldError(name, ws)
+	if r.Kind == output.KindLatch {
+		notHeld = exit.Errorf(exit.NotHeld, "%q is a closed latch, not a held lock%s", name, in.Store.LocationSuffix())
+	}
+	switch {
+	case len(ws) == 0 && r.Kind == "":
+		return notHeld
+	case in.JSON:
+		in.Out.Emit(output.Event{
+			Event: "error", Code: new(exit.NotHeld), Reserved: len(ws) > 0, Queue: output.NewQueue(ws), Stored: output.NewStored(r),
+			Message: notHeld.Error(),
+		})
+		return exit.Silent(exit.NotHeld)
+	}
+	return cmp.Or(in.showText(nil, r, ws), notHeld)
+}

@@ -1,0 +1,237 @@
+// Package runcmd implements "holdfast run" and "holdfast elect", which run a command while
+// they hold a lock. Package [proc] starts and signals the command's processes.
+package runcmd
+
+import (
+	"context"
+	"errors"
+	"math"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/borrow"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/connect"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/locker"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/nesting"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/proc"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/wait"
+	"github.com/holdfast-go/holdfast/internal/backoff"
+	"github.com/holdfast-go/holdfast/internal/clock"
+	"github.com/holdfast-go/holdfast/store/sqlitestore"
+)
+
+// runner implements "holdfast run" and "holdfast elect".
+type runner struct {
+	*locker.Locker
+	onLost        onLostValue
+	signalCommand bool
+	script        string   // the value of -c
+	lockFlags     []string // the given flags that a nested run of the same lock ignores
+
+	argv []string
+	path string // the command's executable
+	sigs chan os.Signal
+	job  *job // set once the command has run under the runner's own locks
+}
+
+// run does the subcommand's work and closes the store.
+func (r *runner) run() error {
+	r.sigs = proc.CatchSignals()
+	r.Prepare()
+	err := r.lockAndRun(0)
+	for r.Flags.Elect && r.campaignsAgain(err) {
+		err = r.lockAndRun(campaignPause)
+	}
+	if r.Store != nil {
+		r.Store.Close()
+	}
+	return err
+}
+
+// lockAndRun acquires the locks after a delay, runs the command and releases the locks.
+func (r *runner) lockAndRun(delay time.Duration) error {
+	r.job = nil
+	ctx, stop := proc.CancelOnSignal(r.sigs)
+	backoff.Sleep(ctx, delay)
+	g, err := r.Acquire(ctx)
+	stop()
+	if sig, ok := proc.CanceledBy(ctx); ok {
+		r.releaseUnused(g.Leases)
+		return exit.Silent(exit.SignalBase + int(sig))
+	}
+	switch {
+	case err != nil:
+		return err
+	case g.Borrowed != nil:
+		return r.runNested(g.Borrowed)
+	}
+	return r.runCommand(g)
+}
+
+// runNested runs the command under the locks of outer runs.
+func (r *runner) runNested(borrowed []nesting.Loan) error {
+	var own []nesting.Lock
+	for _, n := range borrowed {
+		own = append(own, n.Lock)
+		r.Out.Emit(output.Event{Event: "nested", Name: n.Name, Token: n.Token})
+	}
+	if len(r.lockFlags) > 0 {
+		r.Out.Warnf("an outer run already holds lock %q; ignoring %s", r.Name, strings.Join(r.lockFlags, ", "))
+	}
+	for i, o := range r.Outer {
+		if slices.Contains(own, o) {
+			r.Outer[i] = o.PassedBy(r.Flags.Kind())
+		}
+	}
+	spec := r.spec(r.Outer, own)
+	if !slices.ContainsFunc(borrowed, func(n nesting.Loan) bool { return !n.Lent }) {
+		return r.exec(spec)
+	}
+	spec.Nested = true
+	j := &job{out: r.Out, sigs: r.sigs, grace: math.MaxInt64}
+	for _, n := range borrowed {
+		lease, stop := nesting.Follow(r.Store.Client, n)
+		defer stop()
+		j.leases, j.grace = append(j.leases, lease), min(j.grace, lease.Margin())
+	}
+	if err := j.run(spec); err != nil {
+		return err
+	}
+	return exit.Silent(j.exitCode())
+}
+
+func (r *runner) spec(held, own []nesting.Lock) proc.Spec {
+	return proc.Spec{Path: r.path, Args: r.argv, Env: nesting.CommandEnv(held, own, r.Names()), NoGroupSignals: r.signalCommand}
+}
+
+// exec replaces this process with the command, which the outer run supervises.
+func (r *runner) exec(spec proc.Spec) error {
+	r.Store.Close()
+	r.Out.Flush()
+	select {
+	case s := <-r.sigs: // A pending signal would be lost in exec.
+		if n, ok := proc.Terminating(s); ok {
+			return exit.Silent(exit.SignalBase + int(n))
+		}
+	default:
+	}
+	return proc.Exec(spec)
+}
+
+// runCommand runs the command under the leases and reports the result.
+func (r *runner) runCommand(g locker.Grant) error {
+	j := &job{out: r.Out, sigs: r.sigs, grace: g.Leases[0].Margin(), warnOnly: r.onLost == "warn"}
+	var own []nesting.Lock
+	var fingerprints []string
+	for _, l := range g.Leases {
+		if err := l.Check(); err != nil {
+			r.recordOutcome(nil)
+			locker.UnlockAll(g.Leases)
+			return r.lostBeforeStart(l.Name(), err)
+		}
+		own = append(own, nesting.Lock{Name: l.Name(), Token: l.Token(), Owner: l.Fingerprint()}.PassedBy(r.Flags.Kind()))
+		j.leases, fingerprints = append(j.leases, l), append(fingerprints, l.Fingerprint())
+	}
+	r.warnAboutSession(g.Leases[0])
+	spec := r.spec(append(r.Outer, own...), own)
+	spec.Inherit, spec.Nested = r.Store.Client.Inherit(), g.Inside
+	borrows, stop := borrow.Listen(fingerprints...)
+	defer stop()
+	j.borrows = borrows
+	if r.Flags.MaxHold > 0 {
+		j.maxHold = time.After(r.Flags.MaxHold)
+	}
+	if err := j.run(spec); err != nil {
+		r.releaseUnused(g.Leases)
+		return err
+	}
+	r.job = j
+	r.recordOutcome(j)
+	if j.unkillable {
+		return exit.Silent(exit.Lost)
+	}
+	return r.finish(g.Leases, j.exitCode(), j.terminated)
+}
+
+// lostBeforeStart returns the error for a lease that ended before the command started.
+func (r *runner) lostBeforeStart(name string, cause error) error {
+	return exit.Errorf(exit.Code(cause), "%s; %s did not run", describeLoss(name, cause), r.argv[0])
+}
+
+// releaseUnused releases locks whose command never started. It also cancels the
+// minimum hold (--at-least), which would block other runs from doing the work.
+func (r *runner) releaseUnused(leases []*holdfast.Lease) {
+	r.recordOutcome(nil)
+	if errs := locker.UnlockAll(leases); len(errs) == 0 || errs[0] != nil || r.Flags.AtLeast == 0 {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), connect.CloseTimeout)
+	defer cancel()
+	client := r.Store.Client
+	if h, err := client.Holder(ctx, r.Name); err == nil && h.Resting && h.Owner == locker.ShortID(client) {
+		client.Revoke(ctx, h, &holdfast.RevokeOptions{Now: true})
+	}
+}
+
+// release is like [locker.UnlockAll], but waits for the releases that met a busy database. The client
+// repeats them in the background, which would end with the process.
+func (r *runner) release(leases []*holdfast.Lease) []error {
+	end := time.Now().Add(wait.BusyTimeout)
+	for _, l := range leases {
+		end = clock.Earlier(end, l.Deadline())
+	}
+	errs := locker.UnlockAll(leases)
+	if !errors.Is(errors.Join(errs...), sqlitestore.ErrBusy) {
+		return errs
+	}
+	ctx, stop := proc.CancelOnSignal(r.sigs)
+	defer stop()
+	ctx, cancel := context.WithDeadline(ctx, end)
+	defer cancel()
+	for i, l := range leases {
+		isOwn := func(h holdfast.Holder) bool { return h.Fingerprint == l.Fingerprint() && !h.Resting }
+		for polls := 1; errors.Is(errs[i], sqlitestore.ErrBusy) && ctx.Err() == nil; polls++ {
+			backoff.Sleep(ctx, backoff.Delay(polls))
+			if hs, err := r.Store.Client.HoldersOf(ctx, l.Name()); err == nil && !slices.ContainsFunc(hs, isOwn) {
+				errs[i] = l.Unlock() // the hold is gone, but only this tells whether it was lost
+			}
+		}
+	}
+	if _, signaled := proc.CanceledBy(ctx); signaled {
+		r.job.stopping = true // elect must not campaign again
+	}
+	return errs
+}
+
+// finish releases the locks and determines the exit code. If a lock was lost before
+// the command exited, the command ran unprotected. That takes precedence over its
+// own exit code, except with --on-lost warn.
+func (r *runner) finish(leases []*holdfast.Lease, code int, terminated bool) error {
+	result := exit.Silent(code)
+	for i, err := range r.release(leases) {
+		switch l := leases[i]; {
+		case err == nil:
+			r.Out.Emit(output.Event{Event: "released", Name: l.Name(), Token: l.Token()})
+		case terminated || r.onLost == "warn" && errors.Is(err, holdfast.ErrLost):
+		case errors.Is(err, holdfast.ErrLost):
+			result = exit.Errorf(exit.Lost, "lock %q was lost before %s exited with code %d; another process may have held the lock meanwhile%s",
+				l.Name(), r.argv[0], code, lossReason(err))
+		default:
+			r.Out.Warnf("lock %q may stay held for up to %s: %v", l.Name(), r.Flags.EffectiveTTL(), err)
+		}
+	}
+	return result
+}
+
+// warnAboutSession tells the user if the server or the URL overrode --ttl.
+func (r *runner) warnAboutSession(l *holdfast.Lease) {
+	session, ttl := l.SessionTimeout(), r.Flags.TTL
+	if session > 0 && ttl > 0 && (session-ttl).Abs() >= time.Millisecond {
+		r.Out.Warnf("the ZooKeeper session timeout is %v, so a dead run's lock lasts that long instead of --ttl %v", session, ttl)
+	}
+}

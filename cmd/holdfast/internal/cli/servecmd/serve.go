@@ -1,0 +1,128 @@
+// Package servecmd implements "holdfast serve". Package [serve] is its HTTP server.
+package servecmd
+
+import (
+	"context"
+	"log/slog"
+	"os"
+	"os/signal"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cmdline"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/connect"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/demo"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/flagtype"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/proc"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/serve"
+	"github.com/holdfast-go/holdfast/console"
+)
+
+const defaultListen = "127.0.0.1:7420"
+
+// consoleServer implements "holdfast serve".
+type consoleServer struct {
+	connect.Command
+	config            serve.Config
+	allowRevoke, demo bool
+	refresh           time.Duration
+	token             string
+	randomToken       bool
+}
+
+// NewServe returns the subcommand serve.
+func NewServe(out *output.Printer) *cobra.Command {
+	s := &consoleServer{Command: connect.Command{Out: out}}
+	c := &cobra.Command{
+		Use:                   "serve [flags]",
+		Short:                 "Serve a web console that shows the locks",
+		Long:                  serveHelp,
+		Example:               serveExamples,
+		DisableFlagsInUseLine: true,
+		Args:                  cmdline.RejectArgs,
+		ValidArgsFunction:     cobra.NoFileCompletions,
+		RunE:                  func(c *cobra.Command, _ []string) error { return exit.Wrap(s.run(c)) },
+	}
+	s.Register(c)
+	f := c.Flags()
+	f.StringVar(&s.config.Addr, "listen", defaultListen, "listen on `HOST:PORT`; port 0 selects a free one")
+	f.BoolVar(&s.allowRevoke, "allow-revoke", false, "let users of the console revoke locks")
+	f.Var(flagtype.Duration(&s.refresh), "refresh", "time between two reads of the store (default 2s)")
+	f.StringVar(&s.config.CertFile, "tls-cert", "", "serve HTTPS with the certificate chain in this PEM `FILE`")
+	f.StringVar(&s.config.KeyFile, "tls-key", "", "the PEM `FILE` with the certificate's private key")
+	f.BoolVar(&s.demo, "demo", false, "show example workers on a memory store")
+	return c
+}
+
+func (s *consoleServer) validate(c *cobra.Command) (err error) {
+	f := c.Flags()
+	switch {
+	case s.demo && (f.Changed("store") || s.System):
+		return exit.Usagef("--demo has its own store; remove --store and --system")
+	case f.Changed("tls-cert") && s.config.CertFile == "", f.Changed("tls-key") && s.config.KeyFile == "":
+		// An unset variable must not turn TLS off.
+		return exit.Usagef("--tls-cert or --tls-key is empty; give the path of a PEM file")
+	case s.demo && !f.Changed("allow-revoke"):
+		s.allowRevoke = true
+	}
+	if s.token, s.randomToken, err = serve.Token(); err != nil {
+		return err
+	}
+	return s.Resolve(c)
+}
+
+func (s *consoleServer) run(c *cobra.Command) error {
+	if err := s.validate(c); err != nil {
+		return err
+	}
+	sigs := proc.CatchSignals()
+	ctx, stop := proc.CancelOnSignal(sigs)
+	defer stop()
+	context.AfterFunc(ctx, func() { signal.Stop(sigs) }) // A second signal does not wait for requests.
+
+	server, err := serve.Listen(s.config)
+	if err != nil {
+		return err
+	}
+	defer server.Close()
+	if !s.demo {
+		return s.WithStore(ctx, func() error { return s.serve(ctx, server, s.Store.Client, s.Store.Location()) })
+	}
+	workers, err := demo.Start()
+	if err != nil {
+		return err
+	}
+	defer workers.Close()
+	return s.serve(ctx, server, workers.Client, "demo, in memory")
+}
+
+// serve prints the link and serves the console until ctx is done.
+func (s *consoleServer) serve(ctx context.Context, server *serve.Server, locks *holdfast.Client, location string) error {
+	log := slog.New(slog.NewTextHandler(os.Stderr, nil)) // It escapes unprintable characters.
+	handler, err := console.New(locks, &console.Options{Token: s.token, AllowRevoke: s.allowRevoke, Store: location, Refresh: s.refresh, Logger: log})
+	if err != nil {
+		return &exit.Error{Code: exit.Usage, Err: err}
+	}
+	defer handler.Close()
+
+	if server.Exposed() {
+		s.Out.WarnOnce("other machines can connect, and the token crosses the network unencrypted; use --tls-cert and --tls-key, or a proxy with TLS")
+	}
+	mode, link, login := "read-only", server.URL(), "log in with the token in "+serve.EnvToken
+	if s.allowRevoke {
+		mode = "revoking allowed"
+	}
+	if s.randomToken {
+		link, login = link+console.LoginPath(s.token), "open this link to log in"
+	}
+	s.Out.Infof("serving", "listening on %s, %s [%s]", server.Addr(), mode, location)
+	s.Out.Infof("serving", "%s:", login)
+	if err := output.Write(link + "\n"); err != nil {
+		return err
+	}
+	return server.Serve(ctx, handler, log)
+}

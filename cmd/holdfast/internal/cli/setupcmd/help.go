@@ -1,0 +1,49 @@
+package setupcmd
+
+const doctorHelp = `Doctor checks a store's settings and state for problems that could lose or
+refuse locks. It explains each risk and prints the setting to change. Its only
+write is to acquire, renew and release a few locks named holdfast:doctor*.
+
+Severities:
+  CRITICAL   locks can be lost or refused in the current state
+  WARNING    a fault, such as a restart, would lose or refuse locks
+  unchecked  this user lacks the permission to run the check
+
+With --json, each finding is one line: an object with check, severity, node,
+found, risk, remedy and settings, a list of {where, line}.
+
+Exit codes (0 to 3 follow the convention of monitoring plugins):
+    0  all checks passed
+    1  at least one warning
+    2  at least one critical finding
+    3  some checks could not run
+   64  invalid flag or value
+   69  the store is unreachable
+   77  the store refused the request`
+
+const doctorExamples = `  holdfast doctor --store redis://redis.example
+  holdfast doctor --quiet           # for cron: no output if all checks pass
+  holdfast doctor --json | jq -r 'select(.severity == "critical").found'`
+
+const initHelp = `Init prepares a store and checks that it can grant locks. It is safe to repeat,
+to interrupt, and to run while locks are held.
+
+It creates the files, tables or nodes that the first lock would create. If your
+PostgreSQL or MySQL user may not create tables, --print writes the statements
+and grants for an administrator. It does not connect to the server. MySQL's
+grants are for USER@'%'; replace the % if the account has another host.
+
+The servers of a new quorum (redlock://) look like servers that lost their data,
+so they start in quarantine. Init waits until that ends, 5m30s by default.
+--new-quorum skips the wait. Use it only if you know that no lock is held. It
+fails if a server does not reply or has been in use.
+
+Exit codes:
+  0   the store is ready
+  64  usage error
+  69  the store is unreachable
+  77  the store refused, or the quorum is not new`
+
+const initExamples = `  holdfast init --store redis://redis.example
+  holdfast init --print --store postgres://app@db.example/shop >holdfast.sql
+  holdfast init --new-quorum --store redlock://r1.example,r2.example,r3.example`

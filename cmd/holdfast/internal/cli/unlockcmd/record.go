@@ -1,0 +1,104 @@
+package unlockcmd
+
+import (
+	"context"
+	"fmt"
+	"os"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+)
+
+// unlockUnheld opens the latch of a name that nobody holds. It never forgets a last run,
+// because an operator who is late to revoke a job must not cause a second one.
+func (u *unlocker) unlockUnheld(ctx context.Context, name string) error {
+	r, err := u.Record(ctx, name)
+	switch {
+	case exit.Code(err) == exit.Unavailable:
+		return err
+	case err != nil: // as for a user who may only access locks
+		u.Out.Warnf("cannot check for a latch: %v", err)
+	case r.Kind == output.KindLatch && !u.selected:
+		return u.openLatch(ctx, r)
+	}
+	err = u.NotHeldError(name, u.Waiters(ctx, name))
+	if r.Kind == output.KindOnce {
+		return fmt.Errorf("%w; use --reset to forget its last run", err)
+	}
+	return err
+}
+
+func (u *unlocker) openLatch(ctx context.Context, r holdfast.Record) error {
+	if err := u.confirmRecord(ctx, r, "--yes", "open it, so that its waiters proceed?"); err != nil {
+		return err
+	}
+	if err := u.Store.Client.Latch(r.Name, nil).Clear(ctx); err != nil {
+		return err
+	}
+	return u.reportRecord(r, "open", fmt.Sprintf("latch %q is open", r.Name))
+}
+
+// forgetRun implements --reset.
+func (u *unlocker) forgetRun(ctx context.Context, name string) error {
+	r, err := u.Record(ctx, name)
+	switch {
+	case err != nil:
+		return err
+	case r.Kind != output.KindOnce:
+		return exit.Errorf(exit.NotHeld, "%q has no last run%s", name, u.Store.LocationSuffix())
+	case u.token.given && u.token.value != r.LastRun.Token:
+		return recordChangedError(r)
+	}
+	flags := fmt.Sprintf("--yes, or --token %d for this run only", r.LastRun.Token)
+	if err := u.confirmRecord(ctx, r, flags, "forget it, so that the job may run again in this period?"); err != nil {
+		return err
+	}
+	if err := u.Store.Client.Once(name, holdfast.MinPeriod, nil).Reset(ctx); err != nil {
+		return err
+	}
+	text := fmt.Sprintf("the last run of %q was forgotten, so the next one is due", name)
+	if r.LastRun.Outcome == holdfast.RunInProgress {
+		text += " when it has ended"
+	}
+	return u.reportRecord(r, "forgotten", text)
+}
+
+// confirmRecord asks the question unless a flag has answered it. The record must be the same
+// afterwards.
+func (u *unlocker) confirmRecord(ctx context.Context, r holdfast.Record, flags, question string) error {
+	switch {
+	case u.yes || u.selected:
+		return nil
+	case !isInteractive():
+		return exit.Usagef("%s, and confirmation needs a terminal; use %s", output.DescribeRecord(r), flags)
+	}
+	u.Out.Printf("holder", "%s%s", output.DescribeRecord(r), u.Store.LocationSuffix())
+	if !u.Out.Confirm(question, os.Stdin) {
+		return exit.Errorf(exit.Held, "%q was left as it is", r.Name)
+	}
+	switch now, err := u.Record(ctx, r.Name); {
+	case err != nil:
+		return err
+	case now.Kind != r.Kind:
+		return exit.Errorf(exit.NotHeld, "%q no longer has a closed latch or a last run%s", r.Name, u.Store.LocationSuffix())
+	case now.Count != r.Count || now.LastRun.Token != r.LastRun.Token:
+		return recordChangedError(now)
+	}
+	return nil
+}
+
+func recordChangedError(now holdfast.Record) error {
+	return exit.Errorf(exit.Held, "%q has changed and was left as it is: %s", now.Name, output.DescribeRecord(now))
+}
+
+// reportRecord prints the new state of r. JSON also has what r contained.
+func (u *unlocker) reportRecord(r holdfast.Record, state, text string) error {
+	if !u.JSON {
+		u.Out.Infof(state, "%s", text)
+		return nil
+	}
+	object := output.NewUnheld(r)
+	object.State = state
+	return output.WriteRecords(object)
+}

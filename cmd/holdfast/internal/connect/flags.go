@@ -1,0 +1,76 @@
+package connect
+
+import (
+	"cmp"
+	"os"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/argtext"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/flagtype"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/internal/storeurl"
+)
+
+const (
+	envStore     = "HOLDFAST_STORE"
+	defaultStore = "sqlite:"
+	systemStore  = "sqlite:?system=true"
+)
+
+// Flags are the flags that select the store.
+type Flags struct {
+	Given          string // the URL in --store or HOLDFAST_STORE, or ""
+	System         bool
+	SessionTimeout time.Duration // for a store with sessions whose URL sets none; 0 for the default
+
+	storeFromFlag bool
+}
+
+// Register defines --store and --system.
+func (f *Flags) Register(c *cobra.Command) {
+	flags := c.Flags()
+	flags.SortFlags = false
+	flags.Var(flagtype.String(&f.Given, "URL"), "store", "store URL (default $HOLDFAST_STORE, or this user's embedded store)")
+	flags.BoolVar(&f.System, "system", false, "use the embedded store shared by all users of this machine")
+}
+
+// Resolve applies the environment and validates the flags.
+func (f *Flags) Resolve(c *cobra.Command) error {
+	f.storeFromFlag = c.Flags().Changed("store")
+	if !f.storeFromFlag && !f.System {
+		f.Given = os.Getenv(envStore)
+	}
+	if argtext.IsBlank(f.Given) {
+		f.Given = ""
+	}
+	switch {
+	case f.System && f.storeFromFlag:
+		return exit.Usagef("--system and --store cannot be used together")
+	case f.storeFromFlag && f.Given == "":
+		return exit.Usagef("--store is empty; use a URL such as sqlite:/var/lib/app/locks")
+	}
+	return nil
+}
+
+// URL returns the URL of the selected store, including its secrets.
+func (f *Flags) URL() string {
+	switch {
+	case f.System:
+		return systemStore
+	case f.Given == "":
+		return defaultStore
+	}
+	return f.Given
+}
+
+func (f *Flags) warnAboutPassword(out *output.Printer) {
+	if f.storeFromFlag && !out.Quiet {
+		out.WarnOnce("the password in --store is visible in the process list; set HOLDFAST_STORE instead")
+	}
+}
+
+// Location is like [Store.Location], but does not need the store to be open.
+func (f *Flags) Location() string { return cmp.Or(embeddedScope(f.URL()), storeurl.Display(f.URL())) }

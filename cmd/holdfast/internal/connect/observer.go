@@ -1,0 +1,51 @@
+package connect
+
+import (
+	"context"
+	"strings"
+	"sync"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+)
+
+// NewObserver returns an observer that prints a client's events. JSON mode prints each one.
+// Text mode prints only deadlocks, the first failed acquire and the first failed renewal.
+func NewObserver(out *output.Printer) func(context.Context, holdfast.Event) {
+	var acquire, renewal sync.Once
+	warnOnce := func(once *sync.Once, format string, e holdfast.Event) {
+		if !out.JSON {
+			once.Do(func() { out.Warnf(format, e.Name, e.Err) })
+		}
+	}
+	return func(_ context.Context, e holdfast.Event) {
+		switch e.Kind {
+		case holdfast.AcquireFailed:
+			warnOnce(&acquire, "lock %q cannot be acquired (retrying): %v", e)
+		case holdfast.RenewalFailed:
+			warnOnce(&renewal, "lock %q cannot be renewed (retrying): %v", e)
+		case holdfast.Deadlocked:
+			reportDeadlock(out, e)
+			return
+		case holdfast.RenewedLate, holdfast.GivenBack, holdfast.SubscriptionUp, holdfast.SubscriptionDown:
+		default:
+			return // The runner reports the other events in more detail.
+		}
+		out.Emit(output.Event{Event: strings.ReplaceAll(e.Kind.String(), " ", "_"), Name: e.Name, Token: e.Token, Message: errorText(e.Err)})
+	}
+}
+
+func reportDeadlock(out *output.Printer, e holdfast.Event) {
+	text := output.DescribeDeadlock(*e.Deadlock)
+	out.Emit(output.Event{Event: "deadlocked", Name: e.Name, Deadlock: output.NewDeadlock(*e.Deadlock), Message: text})
+	if !out.JSON {
+		out.Warnf("%s", text)
+	}
+}
+
+func errorText(err error) string {
+	if err == nil {
+		return ""
+	}
+	return err.Error()
+}

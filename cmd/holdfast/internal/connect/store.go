@@ -1,0 +1,113 @@
+// Package connect selects and opens the store of a subcommand.
+package connect
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/internal/storeurl"
+	"github.com/holdfast-go/holdfast/store/sqlitestore"
+)
+
+// CloseTimeout limits closing a store, and other requests just before the process exits.
+const CloseTimeout = 3 * time.Second
+
+// Store is an open store and its description for messages.
+type Store struct {
+	Client *holdfast.Client
+	Scope  string // the user and directory of an embedded store, or ""
+
+	displayURL string // without secrets
+	warnings   []storeWarning
+}
+
+// Open connects to the store. It leaves the warnings for the caller to print,
+// so that a nested run does not repeat those of the outer run. It sets no time limit:
+// each store ends its Ping as the URL says.
+func Open(ctx context.Context, f *Flags, out *output.Printer, o holdfast.Options) (*Store, error) {
+	url := f.URL()
+	s := &Store{displayURL: storeurl.Display(url)}
+	s.warnings = f.warnings(s.displayURL)
+	if storeurl.HasPassword(url) {
+		f.warnAboutPassword(out)
+	}
+	if o.Observer == nil {
+		o.Observer = NewObserver(out)
+	}
+	client, err := holdfast.Open(ctx, withSessionTimeout(url, f.SessionTimeout), &o)
+	if err != nil {
+		return nil, err
+	}
+	s.Client, s.Scope = client, embeddedScope(url)
+	if o.NoPing && mayConnectSlowly(url) {
+		// Only Ping waits for a connection beyond the timeout of a request. A store that replies
+		// but cannot grant locks can still be inspected.
+		if err := client.Ping(ctx); errors.Is(err, holdfast.ErrUnavailable) && !errors.Is(err, holdfast.ErrNoQuorum) {
+			s.Close()
+			return nil, err
+		}
+	}
+	return s, nil
+}
+
+// mayConnectSlowly reports whether url lets connecting outlast a request: it has a limit of
+// its own for that, or several hosts to try in turn.
+func mayConnectSlowly(url string) bool {
+	u, err := storeurl.ParseServer(url)
+	if err != nil {
+		return false
+	}
+	inTurn := len(u.Hosts) > 1 && !storeurl.Lookup(url).Quorum
+	return inTurn || u.Has("connect_timeout") || u.Has("dial_timeout")
+}
+
+// PrintWarnings says why the store may exclude fewer processes than the user expects.
+func (s *Store) PrintWarnings(out *output.Printer) {
+	for _, warning := range s.warnings {
+		if warning.always || !out.Quiet {
+			out.WarnOnce(warning.text)
+		}
+	}
+}
+
+// Close closes the client. The caller releases its lock first.
+func (s *Store) Close() {
+	ctx, cancel := context.WithTimeout(context.Background(), CloseTimeout)
+	defer cancel()
+	s.Client.Close(ctx)
+}
+
+// Location identifies the store in output.
+func (s *Store) Location() string { return cmp.Or(s.Scope, s.displayURL) }
+
+// LocationSuffix formats the location for the end of a message.
+func (s *Store) LocationSuffix() string { return " [" + s.Location() + "]" }
+
+// ListsPartially reports whether a listing can miss holds.
+func (s *Store) ListsPartially() bool { return storeurl.Lookup(s.displayURL).PartialList }
+
+// embeddedScope describes the user and directory of an embedded store. It returns ""
+// for other stores.
+func embeddedScope(url string) string {
+	if !storeurl.Lookup(url).Embedded {
+		return ""
+	}
+	scope, err := sqlitestore.Describe(url)
+	if err != nil {
+		return "" // Open reports the error.
+	}
+	return scope
+}
+
+// MarkUnknown gives an update that may have been applied its own exit code.
+func MarkUnknown(err error) error {
+	if errors.Is(err, holdfast.ErrUnknown) {
+		return &exit.Error{Code: exit.Unknown, Err: err}
+	}
+	return err
+}

@@ -1,0 +1,80 @@
+package connect
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/argtext"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/machine"
+	"github.com/holdfast-go/holdfast/internal/storeurl"
+	"github.com/holdfast-go/holdfast/internal/usertext"
+	"github.com/holdfast-go/holdfast/store/sqlitestore"
+)
+
+// A storeWarning says that a store excludes fewer processes than the user may expect.
+type storeWarning struct {
+	text   string
+	always bool // Print it even with --quiet, because it almost certainly shows a mistake.
+}
+
+// warnings returns the warnings for the selected store, given its normalized URL.
+func (f *Flags) warnings(url string) (list []storeWarning) {
+	warn := func(text string) { list = append(list, storeWarning{text: text}) }
+	if f.Given == "" && !f.System {
+		const local = ", so locks are local to this user and machine; set " + envStore + " to a store URL"
+		if _, set := os.LookupEnv(envStore); set {
+			list = append(list, storeWarning{text: envStore + " is empty" + local, always: true})
+		} else if name := otherStoreVariable(); name != "" {
+			warn(name + " does not select a store" + local)
+		}
+	}
+	if other := sqlitestore.OtherDefault(f.URL()); other != "" {
+		list = append(list, storeWarning{always: true, text: "processes with a different XDG_STATE_HOME, such as cron jobs, use the store in " +
+			other + " and do not exclude this one; give all of them the same --store sqlite:/DIR"})
+	}
+	if name := damagedDirVariable(); name != "" && url == defaultStore {
+		list = append(list, storeWarning{always: true, text: name + " has quotes, white space or an invisible character around it, which selects other locks; remove them"})
+	}
+	if f.Given == "" && machine.InContainer(machine.Root) {
+		warn("the embedded store does not exclude processes outside this container; use --store sqlite:/DIR on a shared volume")
+	}
+	info := storeurl.Lookup(url)
+	if info.InProcess {
+		warn("the memory: store does not exclude other processes; use --store sqlite: instead")
+	}
+	if _, dir := storeurl.Cut(url); info.Embedded && dir != "" && !strings.ContainsAny(dir[:1], "/?~") {
+		warn("the store's path is relative, so it does not exclude runs in other directories; use an absolute path")
+	}
+	return list
+}
+
+// damagedDirVariable returns the name of a variable that selects the default directory and
+// has a slip, or "". The store uses it as it is, because older clients do.
+func damagedDirVariable() string {
+	for _, name := range []string{"XDG_STATE_HOME", "HOME"} {
+		switch dir := os.Getenv(name); {
+		case dir != usertext.Value(dir):
+			return name
+		case filepath.IsAbs(dir):
+			return ""
+		}
+	}
+	return ""
+}
+
+// otherStoreVariable returns the name of a variable that suggests that the user meant
+// to select a store, such as HOLDFAST_URL, or "" if there is none.
+func otherStoreVariable() string {
+	for _, variable := range os.Environ() {
+		name, value, _ := strings.Cut(variable, "=")
+		if strings.HasPrefix(strings.ToUpper(name), "HOLDFAST_") && argtext.IsStoreURL(value) || isPasswordVariable(name) && value != "" {
+			return name
+		}
+	}
+	return ""
+}
+
+func isPasswordVariable(name string) bool {
+	return strings.HasPrefix(name, "HOLDFAST_") && strings.HasSuffix(name, "_PASSWORD")
+}

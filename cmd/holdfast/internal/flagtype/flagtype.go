@@ -1,0 +1,120 @@
+// Package flagtype has the types of flag values that several subcommands use.
+package flagtype
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/pflag"
+
+	"github.com/holdfast-go/holdfast/internal/duration"
+)
+
+// String returns a string flag whose value the help shows as placeholder.
+func String(p *string, placeholder string) pflag.Value { return &stringValue{p, placeholder} }
+
+type stringValue struct {
+	value       *string
+	placeholder string
+}
+
+func (t *stringValue) Type() string { return t.placeholder }
+
+func (t *stringValue) String() string { return *t.value }
+
+func (t *stringValue) Set(s string) error {
+	*t.value = s
+	return nil
+}
+
+// Duration returns a flag for a positive duration.
+func Duration(p *time.Duration) pflag.Value { return (*durationValue)(p) }
+
+type durationValue time.Duration
+
+func (d *durationValue) Type() string { return "DUR" }
+
+func (d *durationValue) String() string {
+	if *d == 0 {
+		return ""
+	}
+	return time.Duration(*d).String()
+}
+
+func (d *durationValue) Set(s string) error {
+	v, err := duration.Parse(s)
+	if err != nil {
+		return err
+	}
+	if v <= 0 {
+		return errors.New("must be positive")
+	}
+	*d = durationValue(v)
+	return nil
+}
+
+// Period is like Duration, but recognizes a schedule and says that it is not a period.
+func Period(p *time.Duration) pflag.Value { return periodValue{(*durationValue)(p)} }
+
+type periodValue struct{ *durationValue }
+
+// schedule matches the schedules of cron and systemd, and a time of day.
+var schedule = regexp.MustCompile(`(?i)[@*:]|^\s*[a-z]+ly\s*$|^\s*[\d,/-]+(\s+[\d,/-]+){2}`)
+
+func (p periodValue) Set(s string) error {
+	if schedule.MatchString(s) {
+		return errors.New("expected a period such as 1h or 1d, not a schedule")
+	}
+	return p.durationValue.Set(s)
+}
+
+// Wait returns a flag for the limit of a wait. As in flock(1), a number means seconds.
+func Wait(p *time.Duration, allowZero bool) pflag.Value {
+	return waitValue{(*durationValue)(p), allowZero}
+}
+
+type waitValue struct {
+	*durationValue
+	allowZero bool // In flock's -w, zero means no wait. Elsewhere it often means no limit.
+}
+
+func (w waitValue) Set(s string) error {
+	if s = strings.TrimSpace(s); strings.Trim(s, "-.0123456789") == "" {
+		s += "s"
+	}
+	v, err := duration.Parse(s)
+	if err != nil {
+		return err
+	}
+	if v < 0 || v == 0 && !w.allowZero {
+		return errors.New("must be positive; use --no-wait to fail immediately")
+	}
+	*w.durationValue = durationValue(v)
+	return nil
+}
+
+// Count returns a flag for a number from 1 to max.
+func Count(p *int, max int, placeholder string) pflag.Value { return &countValue{p, max, placeholder} }
+
+type countValue struct {
+	value       *int
+	max         int
+	placeholder string
+}
+
+func (c *countValue) Type() string { return c.placeholder }
+
+func (c *countValue) String() string { return strconv.Itoa(*c.value) }
+
+func (c *countValue) Set(s string) error {
+	n, err := strconv.Atoi(strings.TrimSpace(s)) // wc pads its numbers on BSD.
+	if err != nil || n < 1 || n > c.max {
+		return fmt.Errorf("expected a number from 1 to %d", c.max)
+	}
+	*c.value = n
+	return nil
+}

@@ -1,0 +1,123 @@
+package locker
+
+import (
+	"cmp"
+	"strconv"
+	"strings"
+	"time"
+	"unicode"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/argtext"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/flagtype"
+	"github.com/holdfast-go/holdfast/internal/storeurl"
+)
+
+const (
+	defaultTTL    = 30 * time.Second
+	maxLabelBytes = 256
+)
+
+// Flags select the kind of lock and how it is held. A zero value stands for a flag that was
+// not given.
+type Flags struct {
+	Shared, Write  bool
+	Limit, Permits int // of a semaphore
+	Every          time.Duration
+	Also           []string
+	Elect          bool   // set by "holdfast elect"
+	Value          string // what a leader publishes
+
+	TTL, MaxHold, AtLeast, KillGrace time.Duration
+	Fair, BreakDeadlock              bool
+	Label                            string
+}
+
+// Register defines all flags of a lock.
+func (f *Flags) Register(s *pflag.FlagSet) {
+	s.StringArrayVar(&f.Also, "also", nil, "hold the lock `NAME` too; repeat the flag for more names")
+	s.BoolVarP(&f.Shared, "shared", "s", false, "hold the lock for reading, together with other shared runs")
+	s.BoolVar(&f.Write, "write", false, "hold the lock for writing, which also excludes other libraries' read-write locks")
+	s.Var(flagtype.Count(&f.Limit, holdfast.MaxLimit, "N"), "limit", "let up to N runs hold the lock at once, as a semaphore with N permits")
+	s.Var(flagtype.Count(&f.Permits, holdfast.MaxPermits, "K"), "permits", "count this run as K of the --limit (default 1)")
+	s.Var(flagtype.Period(&f.Every), "every", "run at most once per this period, and otherwise exit with 0")
+	s.BoolVar(&f.Fair, "fair", false, "acquire the lock strictly in order of arrival")
+	s.BoolVar(&f.BreakDeadlock, "break-deadlock", false, "in a nested run, exit with 71 if waiting for the lock is a deadlock")
+	s.Var(flagtype.Duration(&f.TTL), "ttl", "time until the lock expires if renewals stop (default 30s)")
+	s.Var(flagtype.Duration(&f.MaxHold), "max-hold", "terminate the command after this long")
+	s.Var(flagtype.Duration(&f.AtLeast), "at-least", "keep the lock at least this long, even if the command exits sooner")
+	s.Var(flagtype.String(&f.Label, "TEXT"), "label", "description shown to other clients (default the command's name)")
+	s.Var(flagtype.Duration(&f.KillGrace), "kill-grace", "time for processes to exit before they are killed (default TTL/10)")
+	s.VarPF(exclusiveValue{&f.Shared}, "exclusive", "x", "cancel an earlier --shared, as in flock").NoOptDefVal = "true"
+}
+
+// RegisterSome is like Register, but defines only the named flags.
+func (f *Flags) RegisterSome(s *pflag.FlagSet, names ...string) {
+	var all pflag.FlagSet
+	f.Register(&all)
+	for _, name := range names {
+		s.AddFlag(all.Lookup(name))
+	}
+}
+
+// exclusiveValue is the value of -x. In flock(1), the last of -s and -x applies.
+type exclusiveValue struct{ shared *bool }
+
+func (exclusiveValue) Type() string { return "bool" }
+
+func (exclusiveValue) String() string { return "false" }
+
+func (e exclusiveValue) Set(s string) error {
+	exclusive, err := strconv.ParseBool(s)
+	if exclusive {
+		*e.shared = false
+	}
+	return err
+}
+
+// Resolve applies the environment and validates the combination of flags.
+func (l *Locker) Resolve(c *cobra.Command) error {
+	f := &l.Flags
+	l.StoreFlags.SessionTimeout = f.TTL
+	return cmp.Or(l.Waiter.Resolve(c), f.checkLabel(), f.checkGrace(), f.checkEvery(c), f.checkAlso(),
+		f.resolveKind(c.Flags().Changed("exclusive")), f.checkFair(l.StoreFlags.URL()))
+}
+
+// checkFair reports what the library would report only once the quorum has replied.
+func (f *Flags) checkFair(url string) error {
+	if f.Fair && f.kindFlag() == "" && storeurl.Lookup(url).Quorum {
+		return exit.Usagef("--fair does not work on a quorum, which keeps no queue; remove it or use another store")
+	}
+	return nil
+}
+
+func (f *Flags) checkLabel() error {
+	if len(f.Label) > maxLabelBytes {
+		return exit.Usagef("--label is too long (%d bytes); use at most %d", len(f.Label), maxLabelBytes)
+	}
+	if i := strings.IndexFunc(f.Label, unicode.IsControl); i >= 0 {
+		return exit.Usagef("invalid --label %s: control character at byte %d", argtext.QuoteValue(f.Label), i)
+	}
+	return nil
+}
+
+// checkGrace limits the grace period to 45% of the TTL. Together with the allowance
+// for clock drift, it must not exceed half of the TTL.
+func (f *Flags) checkGrace() error {
+	if limit := f.EffectiveTTL() / 20 * 9; f.KillGrace > limit {
+		return exit.Usagef("--kill-grace %v is too long for a TTL of %v; use at most %v", f.KillGrace, f.EffectiveTTL(), limit)
+	}
+	return nil
+}
+
+// EffectiveTTL returns how long the store keeps the lock after the last renewal.
+func (f *Flags) EffectiveTTL() time.Duration {
+	if f.TTL == 0 {
+		return max(defaultTTL, f.AtLeast)
+	}
+	return max(f.TTL, f.AtLeast)
+}

@@ -1,0 +1,37 @@
+// Package machine detects a container and an overloaded machine.
+package machine
+
+import (
+	"io/fs"
+	"os"
+	"strings"
+)
+
+// Root is the file system that shows the machine's load and signs of a container.
+var Root fs.FS = os.DirFS("/")
+
+// InContainer reports whether root looks like a container's file system. An embedded
+// store there is not shared with processes outside the container.
+func InContainer(root fs.FS) bool {
+	for _, marker := range []string{".dockerenv", "run/.containerenv"} {
+		if _, err := fs.Stat(root, marker); err == nil {
+			return true
+		}
+	}
+	if os.Getenv("container") != "" { // podman, systemd-nspawn, lxc
+		return true
+	}
+	if os.Getenv("KUBERNETES_SERVICE_HOST") != "" { // With cgroup v2, a pod cannot see its group's name.
+		return true
+	}
+	groups, err := fs.ReadFile(root, "proc/self/cgroup")
+	if err != nil {
+		return false
+	}
+	for _, runtime := range []string{"docker", "kubepods", "containerd", "libpod", "lxc"} {
+		if strings.Contains(string(groups), runtime) {
+			return true
+		}
+	}
+	return false
+}

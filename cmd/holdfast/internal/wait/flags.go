@@ -1,0 +1,88 @@
+package wait
+
+import (
+	"errors"
+	"strconv"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/flagtype"
+)
+
+// RegisterWait defines the flags that limit a wait, with their spellings from flock(1).
+func (w *Waiter) RegisterWait(c *cobra.Command) {
+	f := c.Flags()
+	f.SetNormalizeFunc(flockAlias)
+	f.Var(flagtype.Wait(&w.Wait, false), "wait", "maximum time to wait for the lock (default unlimited)")
+	f.BoolVarP(&w.NoWait, "no-wait", "n", false, "fail immediately if the lock is held")
+	f.VarP(&w.heldExit, "held-exit", "E", "exit code if the lock is held, instead of 74 and 75")
+	f.VarP(flagtype.Wait(&w.Wait, true), "timeout", "w", "like --wait, but 0 means --no-wait, as in flock")
+}
+
+// RegisterOutput defines --quiet and --json for a subcommand that prints a result. They reach
+// the printer through [cmdline.ScreenNames].
+func RegisterOutput(c *cobra.Command) {
+	c.Flags().Bool("quiet", false, "print only errors")
+	c.Flags().Bool("json", false, "print the result to standard output as JSON, and events to standard error")
+}
+
+// Resolve applies the environment and validates the flags for the wait and the store.
+func (w *Waiter) Resolve(c *cobra.Command) error {
+	if c.Flags().Changed("timeout") {
+		if w.NoWait && w.Wait > 0 {
+			return exit.Usagef("-w and -n cannot be used together")
+		}
+		w.NoWait = w.Wait == 0
+	}
+	if w.NoWait && w.Wait > 0 {
+		return exit.Usagef("--wait and --no-wait cannot be used together")
+	}
+	return w.StoreFlags.Resolve(c)
+}
+
+// HeldCode returns the exit code for a held lock or a closed latch.
+func (w *Waiter) HeldCode(defaultCode int) int {
+	if w.heldExit.given {
+		return w.heldExit.code
+	}
+	return defaultCode
+}
+
+// exitCodeValue is a flag for an exit code.
+type exitCodeValue struct {
+	code  int
+	given bool
+}
+
+func (c *exitCodeValue) Type() string { return "N" }
+
+func (c *exitCodeValue) String() string {
+	if !c.given {
+		return ""
+	}
+	return strconv.Itoa(c.code)
+}
+
+func (c *exitCodeValue) Set(s string) error {
+	n, err := strconv.Atoi(s)
+	if err != nil || n < 0 || n > 255 {
+		return errors.New("expected a number from 0 to 255")
+	}
+	c.code, c.given = n, true
+	return nil
+}
+
+// flockAlias maps the long flags of flock(1) to their equivalents in "holdfast run".
+func flockAlias(_ *pflag.FlagSet, name string) pflag.NormalizedName {
+	switch name {
+	case "nonblock", "nonblocking", "nb":
+		return "no-wait"
+	case "conflict-exit-code":
+		return "held-exit"
+	case "read": // the usual guess beside --write
+		return "shared"
+	}
+	return pflag.NormalizedName(name)
+}

@@ -1,0 +1,151 @@
+// Package wait implements --wait and --no-wait. It retries a store that is unreachable or busy,
+// and tells such a store from an overloaded machine.
+package wait
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/connect"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/nesting"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/backoff"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/store/sqlitestore"
+)
+
+// BusyTimeout limits the retries of a subcommand whose SQLite store or machine is busy.
+const BusyTimeout = time.Minute
+
+// minOpenTime is the time for the store's first reply, however short --wait is.
+const minOpenTime = 5 * time.Second
+
+// A Waiter is the base of a subcommand that waits for its store. Call Prepare before Retry
+// and Open.
+type Waiter struct {
+	StoreFlags connect.Flags
+	Wait       time.Duration // --wait; 0 without the flag
+	NoWait     bool
+	heldExit   exitCodeValue
+
+	Out   *output.Printer
+	Store *connect.Store // nil until Open succeeds
+	Outer []nesting.Lock // the enclosing locks
+	Start time.Time      // of the wait
+
+	names   []string
+	current func() string
+	options holdfast.Options
+}
+
+// Prepare reads the enclosing locks. The subcommand waits for names, and current returns the
+// one that it has reached. The client gets the options o, which must have an observer.
+func (w *Waiter) Prepare(names []string, current func() string, o holdfast.Options) {
+	w.names, w.current, w.options = names, current, o
+	var err error
+	if w.Outer, err = nesting.Outer(); err != nil {
+		w.Out.Warnf("%v", err)
+	}
+}
+
+// Retry starts the wait and calls attempt with a timeout for opening the store, or 0
+// without --wait. The library does not retry a store that has never replied, so Retry does
+// that for the duration of --wait. It also retries if the store or this machine is only busy.
+func (w *Waiter) Retry(ctx context.Context, attempt func(timeout time.Duration) error) error {
+	w.Start = time.Now()
+	var timeout time.Duration
+	if w.Wait > 0 {
+		timeout = max(w.Wait, minOpenTime)
+	}
+	for failures := 1; ; failures++ {
+		err := attempt(timeout)
+		if errors.Is(err, lockerr.ErrMayCount) {
+			return err
+		}
+		if isBusy(err) && w.outwaitsBusyStore() && ctx.Err() == nil {
+			if errors.Is(err, lockerr.ErrNoConnection) { // This may need an operator.
+				w.options.Observer(ctx, holdfast.Event{Kind: holdfast.AcquireFailed, Name: w.current(), Err: err})
+			}
+			backoff.Sleep(ctx, retryDelay(err, failures))
+			continue
+		}
+		if !IsOutage(err) || w.Left() <= 0 || ctx.Err() != nil {
+			return err
+		}
+		w.options.Observer(ctx, holdfast.Event{Kind: holdfast.AcquireFailed, Name: w.current(), Err: err})
+		// A long pause must leave part of --wait for another attempt.
+		longest := min(w.Left()/2+backoff.Delay(1), w.Left())
+		backoff.Sleep(ctx, min(retryDelay(err, failures), longest))
+		if w.Left() <= 0 {
+			return err
+		}
+		timeout = max(w.Left(), time.Second)
+	}
+}
+
+// isBusy reports whether err comes from other work, and says nothing against the store or the lock.
+func isBusy(err error) bool {
+	return errors.Is(err, sqlitestore.ErrBusy) || errors.Is(err, lockerr.ErrNoConnection) || errors.Is(err, errStarved)
+}
+
+// outwaitsBusyStore reports whether a run without --wait tries a busy store again. One that
+// is waiting for the lock has no limit, because it may have been doing so for long already.
+func (w *Waiter) outwaitsBusyStore() bool {
+	waiting := w.Store != nil && !w.NoWait
+	return w.Wait == 0 && (waiting || time.Since(w.Start) < BusyTimeout)
+}
+
+// Left returns the rest of --wait. It is not positive without the flag.
+func (w *Waiter) Left() time.Duration { return w.Wait - time.Since(w.Start) }
+
+// IsOutage reports whether err is a failure of the store that may pass.
+func IsOutage(err error) bool {
+	if _, final := errors.AsType[*exit.Error](err); final {
+		return false
+	}
+	return exit.Code(err) == exit.Unavailable || errors.Is(err, driver.ErrTemporary)
+}
+
+// Open opens the store unless it is open. A timeout of 0 sets no limit.
+func (w *Waiter) Open(ctx context.Context, timeout time.Duration) error {
+	if w.Store != nil {
+		return nil
+	}
+	if timeout > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = lockerr.Limit{Duration: timeout, Setting: "the limit for opening the store, which follows from --wait"}.Context(ctx)
+		defer cancel()
+	}
+	// A nested run may only read, which a store that cannot grant locks still allows.
+	o := w.options
+	o.NoPing = slices.ContainsFunc(w.Outer, func(o nesting.Lock) bool { return slices.Contains(w.names, o.Name) })
+	return MarkStarved(func() (err error) {
+		w.Store, err = connect.Open(ctx, &w.StoreFlags, w.Out, o)
+		return err
+	})
+}
+
+// WithFlagLimits names the limits in a library error by their flags. patience names the
+// limit for retries.
+func WithFlagLimits(err error, patience string) error {
+	if err == nil {
+		return nil
+	}
+	text := strings.NewReplacer(lockerr.WaitSetting, "the rest of --wait", lockerr.PatienceSetting, patience).Replace(err.Error())
+	return lockerr.Matching(errors.New(text), err)
+}
+
+// Describe says how long the subcommand has waited, for a message about a held lock.
+func (w *Waiter) Describe(waited time.Duration) string {
+	if w.NoWait {
+		return "--no-wait"
+	}
+	return fmt.Sprintf("waited %s", output.RoundDuration(waited))
+}
