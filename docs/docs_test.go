@@ -3,11 +3,13 @@
 package docs
 
 import (
-	"fmt"
 	"io/fs"
 	"os"
+	"os/exec"
 	"path"
+	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -92,48 +94,67 @@ func normalize(code string) string {
 	return b.String()
 }
 
-// TestOperatorFlags checks the flags in examples of ls, show, unlock and doctor.
-func TestOperatorFlags(t *testing.T) {
-	call := regexp.MustCompile(`holdfast (ls|show|unlock|doctor) ([^\n|` + "`" + `#]*)`)
-	flag := regexp.MustCompile(`(?:^| )--([a-z-]+)`)
-	seen := map[string]int{}
-	for _, name := range append(files(t, "*.md"), "cmd/holdfast/internal/cli/help.go") {
-		for _, m := range call.FindAllStringSubmatch(read(t, name), -1) {
-			source := read(t, "cmd/holdfast/internal/cli/inspect.go") + read(t, "cmd/holdfast/internal/cli/flags.go") + read(t, "cmd/holdfast/internal/cli/"+m[1]+".go")
-			for _, f := range flag.FindAllStringSubmatch(m[2], -1) {
-				seen[m[1]]++
-				if !strings.Contains(source, fmt.Sprintf("%q", f[1])) {
-					t.Errorf("%s: holdfast %s has no --%s", name, m[1], f[1])
+// TestCommandFlags checks the flags in the examples of the pages and of the help. It asks the
+// built command which subcommands and flags it has.
+func TestCommandFlags(t *testing.T) {
+	program := filepath.Join(t.TempDir(), "holdfast")
+	if out, err := exec.Command("go", "build", "-o", program, "../cmd/holdfast").CombinedOutput(); err != nil {
+		t.Fatalf("go build: %v\n%s", err, out)
+	}
+	texts := map[string]string{}
+	example := regexp.MustCompile("(?m)(^|`)  \\S.*") // The help indents them with two spaces.
+	for _, name := range files(t, "*.md", "*.go") {
+		if path.Ext(name) == ".md" {
+			texts[name] = read(t, name)
+		} else if strings.HasPrefix(name, "cmd/holdfast/") && !strings.HasSuffix(name, "_test.go") {
+			texts[name] = strings.Join(example.FindAllString(read(t, name), -1), "\n")
+		}
+	}
+	commands := completions(t, program, "")
+	for _, sub := range completions(t, program, "latch", "") {
+		commands = append(commands, "latch "+sub)
+	}
+	flag := regexp.MustCompile(`(?:^| )(--[a-z-]+)`)
+	seen := map[string]bool{}
+	for _, command := range commands {
+		if command == "help" || command == "completion" || command == "latch" { // A subcommand follows.
+			continue
+		}
+		defined := completions(t, program, append(strings.Fields(command), "--")...)
+		call := regexp.MustCompile("holdfast " + command + " ([^\n|`#&;)\"]*)")
+		if command == "run" || command == "elect" { // The flags after -- belong to the job.
+			call = regexp.MustCompile("holdfast " + command + " ([^\n]*?) -- ")
+		}
+		for name, text := range texts {
+			for _, m := range call.FindAllStringSubmatch(text, -1) {
+				for _, f := range flag.FindAllStringSubmatch(m[1], -1) {
+					seen[command+path.Ext(name)] = true
+					if !slices.Contains(defined, f[1]) {
+						t.Errorf("%s: holdfast %s has no %s", name, command, f[1])
+					}
 				}
 			}
 		}
 	}
-	for _, c := range []string{"ls", "show", "unlock", "doctor"} {
-		if seen[c] == 0 {
-			t.Errorf("no flags of holdfast %s were found", c)
+	for _, c := range []string{"run", "ls", "show", "unlock", "doctor"} {
+		if !seen[c+".go"] {
+			t.Errorf("no flags of holdfast %s were found in the help", c)
 		}
+	}
+	if !seen["run.md"] {
+		t.Error("no flags of holdfast run were found in the pages")
 	}
 }
 
-// TestRunFlags checks the flags in examples of holdfast run.
-func TestRunFlags(t *testing.T) {
-	source := read(t, "cmd/holdfast/internal/cli/flags.go")
-	call := regexp.MustCompile(`holdfast run ([^\n]*?) -- `)
-	flag := regexp.MustCompile(`(?:^| )--([a-z-]+)`)
-	n := 0
-	for _, name := range append(files(t, "*.md"), "cmd/holdfast/internal/cli/help.go") {
-		for _, m := range call.FindAllStringSubmatch(read(t, name), -1) {
-			for _, f := range flag.FindAllStringSubmatch(m[1], -1) {
-				n++
-				if !strings.Contains(source, fmt.Sprintf("%q", f[1])) {
-					t.Errorf("%s: holdfast run has no --%s", name, f[1])
-				}
-			}
-		}
+// completions returns the words that the command offers a shell for the last of args.
+func completions(t *testing.T, program string, args ...string) []string {
+	t.Helper()
+	out, err := exec.Command(program, append([]string{"__completeNoDesc"}, args...)...).Output()
+	if err != nil {
+		t.Fatal(err)
 	}
-	if n == 0 {
-		t.Error("no flags were found")
-	}
+	words := strings.Fields(string(out))
+	return words[:len(words)-1] // The last line is a directive for the shell.
 }
 
 // TestMakeTargets checks that the make targets in the pages exist.
