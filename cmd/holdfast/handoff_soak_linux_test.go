@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/internal/lockjson"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/stores"
 )
@@ -66,7 +66,7 @@ func TestUnlockAfterLocalHandoff(t *testing.T) {
 	}
 }
 
-func (e *testEnv) show(url string) (hold output.Record) {
+func (e *testEnv) show(url string) (hold lockjson.Hold) {
 	e.t.Helper()
 	r := e.command("holdfast", "show", "--store", url, "--json", "job").start()
 	r.wantExit(0)

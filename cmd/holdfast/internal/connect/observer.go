@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/internal/lockjson"
 )
 
 // NewObserver returns an observer that prints a client's events. JSON mode prints each one.
@@ -37,7 +38,7 @@ func NewObserver(out *output.Printer) func(context.Context, holdfast.Event) {
 
 func reportDeadlock(out *output.Printer, e holdfast.Event) {
 	text := output.DescribeDeadlock(*e.Deadlock)
-	out.Emit(output.Event{Event: "deadlocked", Name: e.Name, Deadlock: output.NewDeadlock(*e.Deadlock), Message: text})
+	out.Emit(output.Event{Event: "deadlocked", Name: e.Name, Deadlock: lockjson.NewDeadlock(*e.Deadlock), Message: text})
 	if !out.JSON {
 		out.Warnf("%s", text)
 	}

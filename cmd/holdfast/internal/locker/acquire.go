@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/nesting"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/wait"
+	"github.com/holdfast-go/holdfast/internal/lockjson"
 	"github.com/holdfast-go/holdfast/store/sqlitestore"
 )
 
@@ -50,8 +51,8 @@ func (l *Locker) lock(ctx context.Context) ([]*holdfast.Lease, error) {
 	leases, err := l.tryOrWait(nesting.WithHolds(ctx, l.Outer))
 	for _, lease := range leases {
 		l.Out.Emit(output.Event{
-			Event: "acquired", Name: lease.Name(), Token: lease.Token(), Kind: lease.Kind(), Waited: output.Seconds(time.Since(l.Start)),
-			Permits: lease.Permits(), Usage: output.Usage{Limit: l.Flags.Limit},
+			Event: "acquired", Name: lease.Name(), Token: lease.Token(), Kind: lease.Kind(), Waited: lockjson.Seconds(time.Since(l.Start)),
+			Permits: lease.Permits(), Usage: lockjson.Usage{Limit: l.Flags.Limit},
 		})
 	}
 	if skip, ok := errors.AsType[*holdfast.NotDueError](err); ok {
@@ -161,7 +162,7 @@ func (l *Locker) reportHeld(ctx context.Context, err error, waited time.Duration
 	}
 	b := l.currentBlockers(ctx, held)
 	e := b.Event("held", held.Name)
-	e.Waited, e.Code = output.Seconds(waited), &code
+	e.Waited, e.Code = lockjson.Seconds(waited), &code
 	l.Out.Emit(e)
 	if !l.Out.JSON {
 		l.Out.Infof("held", "lock %q %s %s%s (%s)", held.Name, b.Verb(), b.ForWaiter(), l.notRun(), l.Describe(waited))

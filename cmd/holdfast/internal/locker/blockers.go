@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/connect"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/nesting"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/internal/lockjson"
 )
 
 // ShortID returns the ID under which the store lists the client's holds and tickets.
@@ -58,5 +59,5 @@ func (l *Locker) currentBlockers(ctx context.Context, held *holdfast.HeldError) 
 			return output.ReservedFor(ws[0])
 		}
 	}
-	return output.Blockers{Holder: &output.Holder{Owner: held.Owner, Resting: held.Resting}, Kind: held.Kind, Behind: held.WriterWaiting}
+	return output.Blockers{Holder: &output.Holder{Client: lockjson.Client{Owner: held.Owner, Resting: held.Resting}}, Kind: held.Kind, Behind: held.WriterWaiting}
 }

@@ -3,13 +3,13 @@ package locker
 import (
 	"context"
 	"fmt"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/internal/lockjson"
 )
 
 // checkEvery validates --every and the flags beside it.
@@ -42,7 +42,7 @@ func (l *Locker) startFunc(start func(context.Context) (*holdfast.Run, error)) l
 // mails any output.
 func (l *Locker) reportSkipped(skip *holdfast.NotDueError) error {
 	text := fmt.Sprintf("%v; %s did not run", skip, l.Command)
-	l.Out.Emit(output.Event{Event: "skipped", Name: l.Name, Due: new(skip.Due.UTC().Round(time.Millisecond)), Message: text})
+	l.Out.Emit(output.Event{Event: "skipped", Name: l.Name, Due: new(lockjson.Time(skip.Due)), Message: text})
 	if !l.Out.JSON && l.Out.ShowsProgress() {
 		l.Out.Printf("skipped", "%s", text)
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/nesting"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/wait"
+	"github.com/holdfast-go/holdfast/internal/lockjson"
 )
 
 const (
@@ -99,6 +100,6 @@ func (p *progress) emit(b *output.Blockers, waited time.Duration) {
 	}
 	p.last = *b
 	e := b.Event("waiting", p.name)
-	e.Waited, e.Message = output.Seconds(waited), p.scope
+	e.Waited, e.Message = lockjson.Seconds(waited), p.scope
 	p.out.Emit(e)
 }

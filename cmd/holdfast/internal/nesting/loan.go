@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockjson"
 )
 
 // A Loan is a lock of an outer run that this run may use.
@@ -78,12 +79,12 @@ func resolveNesting(ctx context.Context, client *holdfast.Client, held []Lock, n
 // It leaves another limit or kind for the store to report.
 func checkOuterPermits(ctx context.Context, client *holdfast.Client, held []Lock, name string, k Kind) error {
 	hs, err := client.HoldersOf(ctx, name)
-	outer := output.UsageOf(slices.DeleteFunc(hs, func(h holdfast.Holder) bool {
+	outer := lockjson.UsageOf(slices.DeleteFunc(hs, func(h holdfast.Holder) bool {
 		return !slices.ContainsFunc(held, func(o Lock) bool { return o.describes(h) })
 	}))
 	if outer.Limit == k.Limit && outer.InUse+k.Permits > k.Limit {
 		return exit.Usagef("lock %q has %s by outer runs, so this run would wait forever for %d more; raise --limit or choose another name",
-			name, outer.Phrase(), k.Permits)
+			name, output.DescribeUsage(outer), k.Permits)
 	}
 	return err
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/lookup"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/internal/lockjson"
 )
 
 // NewShow returns the subcommand show.
@@ -77,12 +78,12 @@ func (in *inspector) showText(hs []holdfast.Holder, r holdfast.Record, ws []hold
 
 // showJSON prints the queue only once, because both lists can be long.
 func (in *inspector) showJSON(hs []holdfast.Holder, r holdfast.Record, ws []holdfast.Waiter, deadlocks output.Deadlocks) error {
-	records := output.NewRecords(hs)
+	records := output.NewHolds(hs)
 	for i := range records {
 		records[i].Store, records[i].Scope = in.Store.Client.Store(), in.Store.Location()
 		deadlocks.Annotate(&records[i])
 	}
-	records[0].Queue, records[0].Stored = output.NewQueue(ws), output.NewStored(r)
+	records[0].Queue, records[0].Stored = lockjson.NewQueue(ws), lockjson.NewStored(r)
 	return output.WriteRecords(records...)
 }
 
@@ -98,7 +99,7 @@ func (in *inspector) showNotHeld(name string, r holdfast.Record, ws []holdfast.W
 		return notHeld
 	case in.JSON:
 		in.Out.Emit(output.Event{
-			Event: "error", Code: new(exit.NotHeld), Reserved: len(ws) > 0, Queue: output.NewQueue(ws), Stored: output.NewStored(r),
+			Event: "error", Code: new(exit.NotHeld), Reserved: len(ws) > 0, Queue: lockjson.NewQueue(ws), Stored: lockjson.NewStored(r),
 			Message: notHeld.Error(),
 		})
 		return exit.Silent(exit.NotHeld)

@@ -21,6 +21,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/proc"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/wait"
 	"github.com/holdfast-go/holdfast/internal/backoff"
+	"github.com/holdfast-go/holdfast/internal/lockjson"
 )
 
 // latcher implements the subcommands of "holdfast latch". It opens the store as a run does.
@@ -152,7 +153,7 @@ func (l *latcher) report(count int) error {
 	if !l.Out.JSON {
 		return nil
 	}
-	return output.WriteRecords(output.NewUnheld(holdfast.Record{Name: l.name, Kind: output.KindLatch, Count: count}))
+	return output.WriteRecords(lockjson.NewUnheld(holdfast.Record{Name: l.name, Kind: output.KindLatch, Count: count}))
 }
 
 func (l *latcher) wait(ctx context.Context) error {
@@ -211,6 +212,6 @@ func (l *latcher) pollCount(ctx context.Context, latch *holdfast.Latch) {
 
 func (l *latcher) event(event string, count int) output.Event {
 	return output.Event{
-		Event: event, Name: l.name, Kind: output.KindLatch, Stored: output.Stored{Count: count}, Waited: output.Seconds(time.Since(l.Start)),
+		Event: event, Name: l.name, Kind: output.KindLatch, Stored: lockjson.Stored{Count: count}, Waited: lockjson.Seconds(time.Since(l.Start)),
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/proc"
+	"github.com/holdfast-go/holdfast/internal/lockjson"
 )
 
 // lease is the part of [holdfast.Lease] that a job needs.
@@ -61,7 +62,7 @@ func (j *job) run(s proc.Spec) (err error) {
 	j.supervise()
 	j.child.Close(j.code > exit.SignalBase || j.terminated)
 	if j.exited {
-		j.out.Emit(output.Event{Event: "exited", Name: j.leases[0].Name(), Code: &j.code, Held: output.Seconds(time.Since(start))})
+		j.out.Emit(output.Event{Event: "exited", Name: j.leases[0].Name(), Code: &j.code, Held: lockjson.Seconds(time.Since(start))})
 	}
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/internal/lockjson"
 )
 
 // unlockUnheld opens the latch of a name that nobody holds. It never forgets a last run,
@@ -98,7 +99,7 @@ func (u *unlocker) reportRecord(r holdfast.Record, state, text string) error {
 		u.Out.Infof(state, "%s", text)
 		return nil
 	}
-	object := output.NewUnheld(r)
+	object := lockjson.NewUnheld(r)
 	object.State = state
 	return output.WriteRecords(object)
 }

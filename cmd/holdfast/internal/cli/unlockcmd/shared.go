@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/internal/lockjson"
 )
 
 // unlockShared revokes hs, which are readers or holds of permits. It leaves alone the
@@ -49,7 +50,7 @@ func (u *unlocker) confirmShared(hs []holdfast.Holder) bool {
 	holders := countHolders(hs)
 	state, risk := "is held by "+holders, "a writer may acquire the lock while a reader"
 	if hs[0].Kind == output.KindPermit {
-		state, risk = "has "+output.UsageOf(hs).Phrase(), "another process may acquire the permits while their holder"
+		state, risk = "has "+output.DescribeUsage(lockjson.UsageOf(hs)), "another process may acquire the permits while their holder"
 	}
 	u.Out.Printf("holder", "lock %q %s%s", hs[0].Name, state, u.Store.LocationSuffix())
 	for _, h := range hs {
@@ -81,9 +82,9 @@ func (u *unlocker) reportShared(ctx context.Context, revoked []holdfast.Holder) 
 		}
 	}
 	current = slices.DeleteFunc(slices.Clone(current), func(h holdfast.Holder) bool { return h.Kind != kind })
-	inUse := output.UsageOf(current).InUse
+	inUse := lockjson.UsageOf(current).InUse
 	var stopping []holdfast.Holder
-	records := make([]output.Record, len(revoked))
+	records := make([]lockjson.Hold, len(revoked))
 	for i, h := range revoked {
 		j := slices.IndexFunc(current, sameHold(h))
 		if j >= 0 {

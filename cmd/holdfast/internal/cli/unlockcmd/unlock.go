@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/flagtype"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/lookup"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/internal/lockjson"
 )
 
 // followTime is how long --yes tries to revoke a hold of a client whose holds are brief.
@@ -233,11 +234,11 @@ func sameHold(h holdfast.Holder) func(holdfast.Holder) bool {
 	return func(x holdfast.Holder) bool { return x.Fingerprint == h.Fingerprint && x.Token == h.Token }
 }
 
-func revokedRecord(h holdfast.Holder, stillHeld bool) output.Record {
-	r := output.NewRecord(h)
+func revokedRecord(h holdfast.Holder, stillHeld bool) lockjson.Hold {
+	r := lockjson.NewHold(h, time.Now())
 	r.State = "revoked"
 	if !stillHeld {
-		r.State, r.Until, r.Left = "free", nil, nil
+		r.State, r.Until, r.Left = "free", time.Time{}, nil
 	}
 	return r
 }
