@@ -12,7 +12,6 @@ import (
 	"github.com/redis/go-redis/v9/logging"
 	"github.com/spf13/cobra"
 
-	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/argtext"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cli/handlecmd"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cli/inspectcmd"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cli/latchcmd"
@@ -22,6 +21,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cli/unlockcmd"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cmdline"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/help"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/machine"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/proc"
@@ -82,24 +82,10 @@ func execute(root *cobra.Command, args []string, out *output.Printer) int {
 
 func newRootCmd(out *output.Printer) *cobra.Command {
 	root := &cobra.Command{
-		Use:   "holdfast",
-		Short: "Run commands under a distributed lock",
-		Long: `Holdfast runs a command while holding a lock, so that only one process runs it
-at a time. It also lists held locks, revokes stuck ones, and checks a store for
-problems that could lose locks.`,
-		Example: `  holdfast run backup -- ./backup.sh               wait for the lock, then run
-  holdfast run --no-wait backup -- ./backup.sh     run only if the lock is free
-  holdfast run --limit 4 builds -- make            run at most four at a time
-  holdfast run --every 1h report -- ./report       run at most once an hour
-  holdfast elect scheduler -- ./scheduler          run while elected leader
-  holdfast run --store redis://HOST job -- ./job   lock across machines
-  holdfast acquire --ttl 10m deploy                hold a lock until release
-  holdfast latch wait shards                       wait for other processes
-  holdfast ls                                      list held locks
-  holdfast unlock backup                           revoke a stuck lock
-  holdfast serve                                   see the locks in a browser
-  holdfast doctor                                  check the store
-  holdfast help run                                flags, exit codes, examples`,
+		Use:           "holdfast",
+		Short:         "Run commands under a distributed lock",
+		Long:          rootHelp,
+		Example:       rootExamples,
 		SilenceErrors: true,
 		SilenceUsage:  true,
 
@@ -116,6 +102,7 @@ problems that could lose locks.`,
 		root.AddCommand(newCmd(out))
 	}
 	root.AddCommand(newVersionCmd())
+	root.SetHelpFunc(func(c *cobra.Command, _ []string) { c.Print(help.Text(c, Topics())) })
 	root.SetHelpCommand(newHelpCmd())
 	root.InitDefaultHelpCmd()
 	root.InitDefaultCompletionCmd()
@@ -125,18 +112,4 @@ problems that could lose locks.`,
 		}
 	}
 	return root
-}
-
-func newHelpCmd() *cobra.Command {
-	return &cobra.Command{
-		Use:   "help [COMMAND]",
-		Short: "Show help for a command",
-		RunE: func(c *cobra.Command, args []string) error {
-			topic, rest, _ := c.Root().Find(args)
-			if len(rest) > 0 {
-				return exit.Usagef("unknown help topic %s; see holdfast help", argtext.Quote(rest[0]))
-			}
-			return topic.Help()
-		},
-	}
 }

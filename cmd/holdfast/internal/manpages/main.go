@@ -14,7 +14,6 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -22,6 +21,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cli"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/help"
 )
 
 func main() {
@@ -34,14 +34,25 @@ func main() {
 	}
 }
 
-// writePages writes the pages of c and its subcommands into dir.
+// writePages writes the pages of c and its subcommands into dir. Each page has a section for
+// each topic that its command's help lists.
 func writePages(c *cobra.Command, dir, version string) error {
 	// The help of the shells' subcommands comes from cobra, and is Markdown already.
 	if !c.HasParent() || c.Parent().Name() != "completion" {
 		c.Long = markdown(cmp.Or(c.Long, c.Short+"."))
 	}
 	c.Long += options(c)
-	c.Example = strings.ReplaceAll("\n"+c.Example, "\n  ", "\n")[1:]
+	if notes := c.Annotations[help.Notes]; notes != "" {
+		c.Long += "\n\n# NOTES\n\n" + markdown(notes)
+	}
+	for _, t := range help.Related(c, cli.Topics()) {
+		text, examples, _ := strings.Cut(t.Text, "\n\nExamples:\n")
+		c.Long += "\n\n# " + strings.ToUpper(t.Name) + "\n\n" + markdown(text)
+		if examples != "" {
+			c.Long += "\n\nExamples:\n\n```\n" + unindent(examples) + "\n```"
+		}
+	}
+	c.Example = unindent(c.Example)
 	c.DisableAutoGenTag = true
 
 	name := strings.ReplaceAll(c.CommandPath(), " ", "-")
@@ -64,6 +75,8 @@ func writePages(c *cobra.Command, dir, version string) error {
 	return nil
 }
 
+func unindent(examples string) string { return strings.ReplaceAll("\n"+examples, "\n  ", "\n")[1:] }
+
 // noHyphenation keeps the names of flags and fields in one piece.
 const noHyphenation = ".nr HY 0\n"
 
@@ -74,27 +87,23 @@ var keepASCII = strings.NewReplacer(`\-`, `\-`, `-`, `\-`, `'`, `\(aq`).Replace
 // options returns the section that lists the flags of c, and hides them from cobra, which
 // would show each with its zero value in place of the argument's name.
 func options(c *cobra.Command) string {
-	c.InitDefaultHelpFlag()
-	c.InitDefaultVersionFlag()
-	text := "\n\n# OPTIONS"
-	c.Flags().VisitAll(func(f *pflag.Flag) {
-		if f.Hidden {
-			return
+	text, groups := "\n\n# OPTIONS", help.Flags(c)
+	for _, g := range groups {
+		if len(groups) > 1 {
+			text += "\n\n### " + g.Title
 		}
-		f.Hidden = true
-		term := "**--" + f.Name + "**"
-		if f.Shorthand != "" {
-			term = "**-" + f.Shorthand + "**, " + term
-		}
-		argument, usage := pflag.UnquoteUsage(f)
-		if f.NoOptDefVal == "" {
-			term += " *" + escape(argument) + "*"
-			if !slices.Contains([]string{"", "0", "[]"}, f.DefValue) {
-				usage += " (default " + f.DefValue + ")"
+		for _, f := range g.Flags {
+			term := "**--" + f.Name + "**"
+			if f.Shorthand != "" {
+				term = "**-" + f.Shorthand + "**, " + term
 			}
+			if f.Argument != "" {
+				term += " *" + escape(f.Argument) + "*"
+			}
+			text += fmt.Sprintf("\n\n%s\n: %s", term, escape(f.Usage))
 		}
-		text += fmt.Sprintf("\n\n%s\n: %s", term, escape(usage))
-	})
+	}
+	c.Flags().VisitAll(func(f *pflag.Flag) { f.Hidden = true })
 	return text
 }
 
@@ -102,10 +111,10 @@ func options(c *cobra.Command) string {
 var tableRow = regexp.MustCompile(`^ *(\S+)  +(\S.*)`)
 
 // markdown converts a help text. Its tables become definition lists, which fit any width.
-func markdown(help string) string {
+func markdown(text string) string {
 	var b strings.Builder
 	inTable := false
-	for line := range strings.SplitSeq(help, "\n") {
+	for line := range strings.SplitSeq(text, "\n") {
 		row := tableRow.FindStringSubmatch(line)
 		switch {
 		case row != nil:

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cli"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/help"
 )
 
 // Markdown and roff give a meaning to many characters of a help text. None may get lost.
@@ -27,6 +28,22 @@ func TestPagesHaveTheWholeHelp(t *testing.T) {
 	checkPages(t, commands(), dir)
 }
 
+func TestPageOfRunHasGroupsAndTopics(t *testing.T) {
+	dir := t.TempDir()
+	if err := writePages(cli.Commands(), dir, "v1.2.3"); err != nil {
+		t.Fatal(err)
+	}
+	roff, err := os.ReadFile(filepath.Join(dir, "holdfast-run.1"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, heading := range []string{".SS Waiting", ".SH NOTES", ".SH SIGNALS", ".SH EXAMPLE"} {
+		if !strings.Contains(string(roff), "\n"+heading+"\n") {
+			t.Errorf("the page lacks %q", heading)
+		}
+	}
+}
+
 func checkPages(t *testing.T, c *cobra.Command, dir string) {
 	name := strings.ReplaceAll(c.CommandPath(), " ", "-") + ".1"
 	roff, err := os.ReadFile(filepath.Join(dir, name))
@@ -34,7 +51,10 @@ func checkPages(t *testing.T, c *cobra.Command, dir string) {
 		t.Fatal(err)
 	}
 	page := plainText(string(roff))
-	parts := append(strings.Split(c.Long, "\n\n"), c.Example, c.UseLine())
+	parts := append(strings.Split(c.Long+"\n\n"+c.Annotations[help.Notes], "\n\n"), c.Example, c.UseLine())
+	for _, topic := range help.Related(c, cli.Topics()) {
+		parts = append(parts, strings.Split(topic.Text, "\n\n")...)
+	}
 	c.Flags().VisitAll(func(f *pflag.Flag) {
 		_, usage := pflag.UnquoteUsage(f)
 		parts = append(parts, "--"+f.Name, usage)

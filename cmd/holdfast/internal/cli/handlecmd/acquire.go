@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cmdline"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/connect"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/help"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/locker"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/proc"
@@ -24,11 +25,15 @@ type detacher struct{ *locker.Locker }
 func NewAcquire(out *output.Printer) *cobra.Command {
 	d := &detacher{locker.New(out)}
 	c := &cobra.Command{
-		Use:                   "acquire [flags] --ttl DUR NAME",
-		Short:                 "Acquire a lock, and print a handle to release it later",
-		Long:                  acquireHelp,
-		Example:               handleExamples,
-		Annotations:           map[string]string{cmdline.Operands: cmdline.LockName},
+		Use:     "acquire [flags] --ttl DUR NAME",
+		Short:   "Acquire a lock, and print a handle to release it later",
+		Long:    acquireHelp,
+		Example: acquireExamples,
+		Annotations: map[string]string{
+			cmdline.Operands: cmdline.LockName,
+			help.Notes:       acquireNotes,
+			help.SeeAlso:     "stores handles events",
+		},
 		DisableFlagsInUseLine: true,
 		ValidArgsFunction:     cobra.NoFileCompletions,
 		RunE: func(c *cobra.Command, args []string) error {

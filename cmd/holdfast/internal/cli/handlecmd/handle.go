@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/connect"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/flagtype"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/help"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/internal/usertext"
 )
@@ -34,6 +35,8 @@ func NewRenew(out *output.Printer) *cobra.Command {
 		return client.Renew(ctx, h, ttl)
 	})
 	c.Use, c.Short, c.Long = "renew [flags] HANDLE", "Extend a lock from acquire", renewHelp
+	c.Example = renewExamples
+	c.Annotations = map[string]string{help.Notes: renewNotes, help.SeeAlso: "stores handles"}
 	c.SuggestFor = []string{"extend", "refresh"}
 	c.Flags().Var(flagtype.Duration(&ttl), "ttl", "keep the lock at least this long from now (default the --ttl of acquire)")
 	return c
@@ -45,6 +48,8 @@ func NewRelease(out *output.Printer) *cobra.Command {
 		return time.Time{}, connect.MarkUnknown(client.Release(ctx, h))
 	})
 	c.Use, c.Short, c.Long = "release [flags] HANDLE", "Release a lock from acquire", releaseHelp
+	c.Example = releaseExamples
+	c.Annotations = map[string]string{help.Notes: releaseNotes, help.SeeAlso: "stores handles"}
 	return c
 }
 
@@ -77,7 +82,6 @@ func newHandleCmd(out *output.Printer, use func(context.Context, *holdfast.Clien
 		})
 	}
 	c := &cobra.Command{
-		Example:               handleExamples,
 		DisableFlagsInUseLine: true,
 		ValidArgsFunction:     cobra.NoFileCompletions,
 		RunE:                  func(c *cobra.Command, args []string) error { return exit.Wrap(run(c, args)) },

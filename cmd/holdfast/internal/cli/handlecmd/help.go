@@ -1,18 +1,21 @@
 package handlecmd
 
+import "github.com/holdfast-go/holdfast/cmd/holdfast/internal/help"
+
 const acquireHelp = `Acquire waits for the lock NAME as run does, prints a handle, and exits. The
 lock stays held until holdfast release HANDLE, or until --ttl has passed. Use it
 to hold a lock across several steps of a pipeline, on any machine with the same
-store. For a single command, prefer holdfast run.
+store. For a single command, prefer holdfast run.`
 
-Nothing renews the lock, and nothing stops your work when it expires. Choose a
-long enough --ttl, or call holdfast renew HANDLE. Anyone who has the handle can
-release the lock, so keep it out of logs.
+const acquireExamples = `  handle=$(holdfast acquire --ttl 10m deploy) || exit
+  ./upload && holdfast renew "$handle" && ./switch-over
+  holdfast release "$handle"
 
-If acquire gets a signal or cannot write the handle, it releases the lock. It
-does not work on a zookeeper:// or redlock:// store.
+  # Pass the handle in a file.
+  holdfast acquire --ttl 1h --wait 10m staging >staging.handle
+  holdfast release - <staging.handle`
 
-With --json, it prints an object with name, token (the fencing token) and
+const acquireNotes = `With --json, it prints an object with name, token (the fencing token) and
 handle. The events of run go to standard error.
 
 Exit codes:
@@ -28,9 +31,12 @@ Exit codes:
 --held-exit replaces 74 and 75. No handle is printed then.`
 
 const renewHelp = `Renew makes a lock from holdfast acquire last at least --ttl from now. It never
-shortens the lock, and the handle stays the same. If HANDLE is -, it is read
-from standard input, which keeps it out of the process list. A handle does not
-name its store, so select the same store as for acquire.
+shortens the lock, and the handle stays the same.`
+
+const renewExamples = `  holdfast renew "$handle"
+  holdfast renew --ttl 1h - <staging.handle`
+
+const renewNotes = handleArgument + `
 
 With --json, it prints an object with name, token and until.
 
@@ -42,9 +48,12 @@ Exit codes:
    77  the store refused the request`
 
 const releaseHelp = `Release releases a lock from holdfast acquire. It never frees a later holder's
-lock. If HANDLE is -, it is read from standard input, which keeps it out of the
-process list. A handle does not name its store, so select the same store as for
-acquire.
+lock.`
+
+const releaseExamples = `  holdfast release "$handle"
+  holdfast release - <staging.handle`
+
+const releaseNotes = handleArgument + `
 
 With --json, it prints an object with name and token.
 
@@ -56,10 +65,21 @@ Exit codes:
    76  the lock had expired or was freed; another process may have held it
    77  the store refused the request`
 
-const handleExamples = `  handle=$(holdfast acquire --ttl 10m deploy) || exit
-  ./upload && holdfast renew "$handle" && ./switch-over
-  holdfast release "$handle"
+const handleArgument = `If HANDLE is -, it is read from standard input, which keeps it out of the
+process list. A handle does not name its store, so select the same store as for
+acquire.`
 
-  # Pass the handle in a file.
-  holdfast acquire --ttl 1h --wait 10m staging >staging.handle
-  holdfast release - <staging.handle`
+// Topics are the help topics that this package explains.
+var Topics = []help.Topic{
+	{Name: "handles", Short: "Holding a lock across the steps of a pipeline", Text: handlesTopic},
+}
+
+const handlesTopic = `Holdfast acquire prints a handle and exits. The lock then belongs to no process,
+and lasts until holdfast release HANDLE or until it expires.
+
+Nothing renews the lock, and nothing stops your work when it expires. Choose a
+long enough --ttl, or call holdfast renew HANDLE. Anyone who has the handle can
+release the lock, so keep it out of logs.
+
+If acquire gets a signal or cannot write the handle, it releases the lock. It
+does not work on a zookeeper:// or redlock:// store.`

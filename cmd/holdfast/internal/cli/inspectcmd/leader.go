@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cmdline"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/help"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/lookup"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 )
@@ -18,12 +19,16 @@ func NewLeader(out *output.Printer) *cobra.Command {
 	in := &inspector{lookup.New(out)}
 	var watch bool
 	c := &cobra.Command{
-		Use:                   "leader [flags] NAME",
-		Short:                 "Print the value of an election's leader",
-		SuggestFor:            []string{"observe"},
-		Long:                  leaderHelp,
-		Example:               leaderExamples,
-		Annotations:           map[string]string{cmdline.Operands: cmdline.LockName},
+		Use:        "leader [flags] NAME",
+		Short:      "Print the value of an election's leader",
+		SuggestFor: []string{"observe"},
+		Long:       leaderHelp,
+		Example:    leaderExamples,
+		Annotations: map[string]string{
+			cmdline.Operands: cmdline.LockName,
+			help.Notes:       leaderNotes,
+			help.SeeAlso:     "stores elections",
+		},
 		DisableFlagsInUseLine: true,
 		ValidArgsFunction:     in.Complete,
 		RunE: func(c *cobra.Command, args []string) error {

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cmdline"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/help"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/lookup"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 )
@@ -27,11 +28,15 @@ type lister struct {
 func NewLs(out *output.Printer) *cobra.Command {
 	in := &lister{inspector: inspector{lookup.New(out)}}
 	c := &cobra.Command{
-		Use:                   "ls [flags] [PATTERN]",
-		Short:                 "List held locks",
-		Long:                  lsHelp,
-		Example:               lsExamples,
-		Annotations:           map[string]string{cmdline.Operands: cmdline.Pattern},
+		Use:     "ls [flags] [PATTERN]",
+		Short:   "List held locks",
+		Long:    lsHelp,
+		Example: lsExamples,
+		Annotations: map[string]string{
+			cmdline.Operands: cmdline.Pattern,
+			help.Notes:       lsNotes,
+			help.SeeAlso:     "stores listing json",
+		},
 		DisableFlagsInUseLine: true,
 		ValidArgsFunction:     cobra.NoFileCompletions,
 		RunE: func(c *cobra.Command, args []string) error {

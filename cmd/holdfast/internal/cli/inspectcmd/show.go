@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cmdline"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/help"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/lookup"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/internal/lockjson"
@@ -19,12 +20,16 @@ import (
 func NewShow(out *output.Printer) *cobra.Command {
 	in := &inspector{lookup.New(out)}
 	c := &cobra.Command{
-		Use:                   "show [flags] NAME",
-		Short:                 "Show a lock, its holders and its waiters",
-		SuggestFor:            []string{"status", "get", "describe"},
-		Long:                  showHelp,
-		Example:               showExamples,
-		Annotations:           map[string]string{cmdline.Operands: cmdline.LockName},
+		Use:        "show [flags] NAME",
+		Short:      "Show a lock, its holders and its waiters",
+		SuggestFor: []string{"status", "get", "describe"},
+		Long:       showHelp,
+		Example:    showExamples,
+		Annotations: map[string]string{
+			cmdline.Operands: cmdline.LockName,
+			help.Notes:       showNotes,
+			help.SeeAlso:     "stores listing json",
+		},
 		DisableFlagsInUseLine: true,
 		ValidArgsFunction:     in.Complete,
 		RunE: func(c *cobra.Command, args []string) error {

@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/connect"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/flagtype"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/help"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/lookup"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/proc"
@@ -38,25 +39,40 @@ func NewLatch(out *output.Printer) *cobra.Command {
 		Short:                 "Wait until a number of events have happened",
 		Long:                  latchHelp,
 		Example:               latchExamples,
+		Annotations:           map[string]string{help.SeeAlso: "latches"},
 		DisableFlagsInUseLine: true,
 		RunE:                  func(c *cobra.Command, _ []string) error { return c.Help() },
 	}
-	c.AddCommand(
-		newLatchSubcommand(out, "set [flags] NAME COUNT", "Close a latch with a count", (*latcher).set),
-		newLatchSubcommand(out, "down [flags] NAME", "Subtract one from a latch's count", (*latcher).down),
-		newLatchSubcommand(out, "wait [flags] NAME", "Wait until a latch is open", (*latcher).wait),
-	)
+	for _, s := range subcommands {
+		c.AddCommand(s.newCmd(out))
+	}
 	return c
 }
 
-func newLatchSubcommand(out *output.Printer, use, short string, do func(*latcher, context.Context) error) *cobra.Command {
+// A subcommand is one of those of "holdfast latch".
+type subcommand struct {
+	use, short, long, examples, notes string
+	do                                func(*latcher, context.Context) error
+}
+
+var subcommands = []subcommand{
+	{"set [flags] NAME COUNT", "Close a latch with a count", setHelp, setExamples, setNotes, (*latcher).set},
+	{"down [flags] NAME", "Subtract one from a latch's count", downHelp, downExamples, downNotes, (*latcher).down},
+	{"wait [flags] NAME", "Wait until a latch is open", waitHelp, waitExamples, waitNotes, (*latcher).wait},
+}
+
+func (s subcommand) newCmd(out *output.Printer) *cobra.Command {
 	l := &latcher{Waiter: wait.Waiter{Out: out}}
 	c := &cobra.Command{
-		Use:                   use,
-		Short:                 short,
-		Long:                  latchHelp,
-		Example:               latchExamples,
-		Annotations:           map[string]string{cmdline.Operands: cmdline.LatchName},
+		Use:     s.use,
+		Short:   s.short,
+		Long:    s.long,
+		Example: s.examples,
+		Annotations: map[string]string{
+			cmdline.Operands: cmdline.LatchName,
+			help.Notes:       s.notes,
+			help.SeeAlso:     "stores latches",
+		},
 		DisableFlagsInUseLine: true,
 		ValidArgsFunction: func(c *cobra.Command, args []string, prefix string) ([]cobra.Completion, cobra.ShellCompDirective) {
 			names := lookup.New(out)
@@ -67,7 +83,7 @@ func newLatchSubcommand(out *output.Printer, use, short string, do func(*latcher
 			if err := l.parse(c, args); err != nil {
 				return exit.Wrap(err)
 			}
-			return exit.Wrap(l.run(do))
+			return exit.Wrap(l.run(s.do))
 		},
 	}
 	l.StoreFlags.Register(c)

@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cmdline"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/flagtype"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/help"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/locker"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/proc"
@@ -24,12 +25,17 @@ import (
 func NewRun(out *output.Printer) *cobra.Command {
 	r := &runner{Locker: locker.New(out), onLost: "kill"}
 	c := &cobra.Command{
-		Use:                   "run [flags] NAME -- COMMAND [ARG...]",
-		Short:                 "Run a command while holding a lock",
-		SuggestFor:            []string{"lock", "exec"}, // Otherwise cobra suggests unlock for "lock".
-		Long:                  runHelp,
-		Example:               runExamples,
-		Annotations:           map[string]string{cmdline.Operands: cmdline.NameAndCommand},
+		Use:        "run [flags] NAME -- COMMAND [ARG...]",
+		Short:      "Run a command while holding a lock",
+		SuggestFor: []string{"lock", "exec"}, // Otherwise cobra suggests unlock for "lock".
+		Long:       runHelp,
+		Example:    runExamples,
+		Annotations: map[string]string{
+			cmdline.Operands: cmdline.NameAndCommand,
+			help.FlagGroups:  runFlagGroups,
+			help.Notes:       runNotes,
+			help.SeeAlso:     "stores kinds every signals lost-lock environment nesting events flock",
+		},
 		DisableFlagsInUseLine: true,
 		ValidArgsFunction:     completeRun,
 		RunE: func(c *cobra.Command, args []string) error {

@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cmdline"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/flagtype"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/help"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/locker"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/wait"
@@ -28,12 +29,16 @@ func NewElect(out *output.Printer) *cobra.Command {
 	r := &runner{Locker: locker.New(out)}
 	r.Flags.Elect = true
 	c := &cobra.Command{
-		Use:                   "elect [flags] NAME -- COMMAND [ARG...]",
-		Short:                 "Run a command while elected leader",
-		SuggestFor:            []string{"campaign"},
-		Long:                  electHelp,
-		Example:               electExamples,
-		Annotations:           map[string]string{cmdline.Operands: cmdline.NameAndCommand},
+		Use:        "elect [flags] NAME -- COMMAND [ARG...]",
+		Short:      "Run a command while elected leader",
+		SuggestFor: []string{"campaign"},
+		Long:       electHelp,
+		Example:    electExamples,
+		Annotations: map[string]string{
+			cmdline.Operands: cmdline.NameAndCommand,
+			help.Notes:       electNotes,
+			help.SeeAlso:     "stores elections signals environment events",
+		},
 		DisableFlagsInUseLine: true,
 		ValidArgsFunction:     completeRun,
 		RunE: func(c *cobra.Command, args []string) error {

@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/demo"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/flagtype"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/help"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/proc"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/serve"
@@ -38,10 +39,14 @@ type consoleServer struct {
 func NewServe(out *output.Printer) *cobra.Command {
 	s := &consoleServer{Command: connect.Command{Out: out}}
 	c := &cobra.Command{
-		Use:                   "serve [flags]",
-		Short:                 "Serve a web console that shows the locks",
-		Long:                  serveHelp,
-		Example:               serveExamples,
+		Use:     "serve [flags]",
+		Short:   "Serve a web console that shows the locks",
+		Long:    serveHelp,
+		Example: serveExamples,
+		Annotations: map[string]string{
+			help.Notes:   serveNotes,
+			help.SeeAlso: "stores console",
+		},
 		DisableFlagsInUseLine: true,
 		Args:                  cmdline.RejectArgs,
 		ValidArgsFunction:     cobra.NoFileCompletions,

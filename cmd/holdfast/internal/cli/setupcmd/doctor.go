@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/connect"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/help"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 )
 
@@ -21,10 +22,14 @@ type doctor struct{ connect.Command }
 func NewDoctor(out *output.Printer) *cobra.Command {
 	d := &doctor{connect.Command{Out: out}}
 	c := &cobra.Command{
-		Use:                   "doctor [flags]",
-		Short:                 "Check a store for problems that could lose locks",
-		Long:                  doctorHelp,
-		Example:               doctorExamples,
+		Use:     "doctor [flags]",
+		Short:   "Check a store for problems that could lose locks",
+		Long:    doctorHelp,
+		Example: doctorExamples,
+		Annotations: map[string]string{
+			help.Notes:   doctorNotes,
+			help.SeeAlso: "stores",
+		},
 		DisableFlagsInUseLine: true,
 		ValidArgsFunction:     cobra.NoFileCompletions,
 		RunE: func(c *cobra.Command, args []string) error {

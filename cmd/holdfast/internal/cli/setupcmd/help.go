@@ -1,10 +1,16 @@
 package setupcmd
 
+import "github.com/holdfast-go/holdfast/cmd/holdfast/internal/help"
+
 const doctorHelp = `Doctor checks a store's settings and state for problems that could lose or
 refuse locks. It explains each risk and prints the setting to change. Its only
-write is to acquire, renew and release a few locks named holdfast:doctor*.
+write is to acquire, renew and release a few locks named holdfast:doctor*.`
 
-Severities:
+const doctorExamples = `  holdfast doctor --store redis://redis.example
+  holdfast doctor --quiet           # for cron: no output if all checks pass
+  holdfast doctor --json | jq -r 'select(.severity == "critical").found'`
+
+const doctorNotes = `Severities:
   CRITICAL   locks can be lost or refused in the current state
   WARNING    a fault, such as a restart, would lose or refuse locks
   unchecked  this user lacks the permission to run the check
@@ -21,29 +27,31 @@ Exit codes (0 to 3 follow the convention of monitoring plugins):
    69  the store is unreachable
    77  the store refused the request`
 
-const doctorExamples = `  holdfast doctor --store redis://redis.example
-  holdfast doctor --quiet           # for cron: no output if all checks pass
-  holdfast doctor --json | jq -r 'select(.severity == "critical").found'`
-
 const initHelp = `Init prepares a store and checks that it can grant locks. It is safe to repeat,
-to interrupt, and to run while locks are held.
+to interrupt, and to run while locks are held.`
 
-It creates the files, tables or nodes that the first lock would create. If your
-PostgreSQL or MySQL user may not create tables, --print writes the statements
-and grants for an administrator. It does not connect to the server. MySQL's
-grants are for USER@'%'; replace the % if the account has another host.
+const initExamples = `  holdfast init --store redis://redis.example
+  holdfast init --print --store postgres://app@db.example/shop >holdfast.sql
+  holdfast init --new-quorum --store redlock://r1.example,r2.example,r3.example`
 
-The servers of a new quorum (redlock://) look like servers that lost their data,
-so they start in quarantine. Init waits until that ends, 5m30s by default.
---new-quorum skips the wait. Use it only if you know that no lock is held. It
-fails if a server does not reply or has been in use.
-
-Exit codes:
+const initNotes = `Exit codes:
   0   the store is ready
   64  usage error
   69  the store is unreachable
   77  the store refused, or the quorum is not new`
 
-const initExamples = `  holdfast init --store redis://redis.example
-  holdfast init --print --store postgres://app@db.example/shop >holdfast.sql
-  holdfast init --new-quorum --store redlock://r1.example,r2.example,r3.example`
+// Topics are the help topics that this package explains.
+var Topics = []help.Topic{
+	{Name: "setup", Short: "Preparing a database or a new quorum", Text: setupTopic},
+}
+
+const setupTopic = `Holdfast init creates the files, tables or nodes that the first lock would
+create. If your PostgreSQL or MySQL user may not create tables, --print writes
+the statements and grants for an administrator. It does not connect to the
+server. MySQL's grants are for USER@'%'; replace the % if the account has
+another host.
+
+The servers of a new quorum (redlock://) look like servers that lost their data,
+so they start in quarantine. Init waits until that ends, 5m30s by default.
+--new-quorum skips the wait. Use it only if you know that no lock is held. It
+fails if a server does not reply or has been in use.`

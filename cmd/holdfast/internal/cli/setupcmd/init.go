@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/connect"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/help"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
 	"github.com/holdfast-go/holdfast/store/quorum"
@@ -29,10 +30,14 @@ type initializer struct {
 func NewInit(out *output.Printer) *cobra.Command {
 	in := &initializer{Command: connect.Command{Out: out}}
 	c := &cobra.Command{
-		Use:                   "init [flags]",
-		Short:                 "Prepare a store for its first lock",
-		Long:                  initHelp,
-		Example:               initExamples,
+		Use:     "init [flags]",
+		Short:   "Prepare a store for its first lock",
+		Long:    initHelp,
+		Example: initExamples,
+		Annotations: map[string]string{
+			help.Notes:   initNotes,
+			help.SeeAlso: "stores setup",
+		},
 		DisableFlagsInUseLine: true,
 		ValidArgsFunction:     cobra.NoFileCompletions,
 		RunE: func(c *cobra.Command, args []string) error {

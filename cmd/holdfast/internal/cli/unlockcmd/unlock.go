@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cmdline"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/flagtype"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/help"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/lookup"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/internal/lockjson"
@@ -40,12 +41,16 @@ type unlocker struct {
 func NewUnlock(out *output.Printer) *cobra.Command {
 	u := &unlocker{Command: lookup.New(out)}
 	c := &cobra.Command{
-		Use:                   "unlock [flags] NAME",
-		Short:                 "Revoke a lock, open a latch, or forget a last run",
-		SuggestFor:            []string{"free"},
-		Long:                  unlockHelp,
-		Example:               unlockExamples,
-		Annotations:           map[string]string{cmdline.Operands: cmdline.LockName},
+		Use:        "unlock [flags] NAME",
+		Short:      "Revoke a lock, open a latch, or forget a last run",
+		SuggestFor: []string{"free"},
+		Long:       unlockHelp,
+		Example:    unlockExamples,
+		Annotations: map[string]string{
+			cmdline.Operands: cmdline.LockName,
+			help.Notes:       unlockNotes,
+			help.SeeAlso:     "stores revoking",
+		},
 		DisableFlagsInUseLine: true,
 		ValidArgsFunction:     u.Complete,
 		RunE: func(c *cobra.Command, args []string) error {

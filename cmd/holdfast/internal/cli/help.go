@@ -1,0 +1,91 @@
+package cli
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/argtext"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cli/handlecmd"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cli/inspectcmd"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cli/latchcmd"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cli/runcmd"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cli/servecmd"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cli/setupcmd"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cli/unlockcmd"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/connect"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/help"
+)
+
+const rootHelp = `Holdfast runs a command while holding a lock, so that only one process runs it
+at a time. It also lists held locks, revokes stuck ones, and checks a store for
+problems that could lose locks.`
+
+const rootExamples = `  holdfast run backup -- ./backup.sh               wait for the lock, then run
+  holdfast run --no-wait backup -- ./backup.sh     run only if the lock is free
+  holdfast run --limit 4 builds -- make            run at most four at a time
+  holdfast run --every 1h report -- ./report       run at most once an hour
+  holdfast elect scheduler -- ./scheduler          run while elected leader
+  holdfast run --store redis://HOST job -- ./job   lock across machines
+  holdfast acquire --ttl 10m deploy                hold a lock until release
+  holdfast latch wait shards                       wait for other processes
+  holdfast ls                                      list held locks
+  holdfast unlock backup                           revoke a stuck lock
+  holdfast serve                                   see the locks in a browser
+  holdfast doctor                                  check the store
+  holdfast help run                                flags, exit codes, examples`
+
+// Topics returns all help topics.
+func Topics() []help.Topic {
+	return slices.Concat(connect.Topics, runcmd.Topics, handlecmd.Topics, latchcmd.Topics, inspectcmd.Topics,
+		unlockcmd.Topics, setupcmd.Topics, servecmd.Topics)
+}
+
+func newHelpCmd() *cobra.Command {
+	return &cobra.Command{
+		Use:                   "help [COMMAND | TOPIC]",
+		Short:                 "Show help for a command or a topic",
+		DisableFlagsInUseLine: true,
+		ValidArgsFunction:     completeHelp,
+		RunE: func(c *cobra.Command, args []string) error {
+			command, rest, _ := c.Root().Find(args)
+			if len(rest) == 0 {
+				return command.Help()
+			}
+			for _, t := range Topics() {
+				if t.Name != rest[0] {
+					continue
+				}
+				if len(rest) > 1 {
+					return exit.Usagef("expected one help topic, got %d", len(rest))
+				}
+				c.Printf("%s\n\n%s\n", t.Short, t.Text)
+				return nil
+			}
+			return exit.Usagef("unknown help topic %s; see holdfast help for a list", argtext.Quote(rest[0]))
+		},
+	}
+}
+
+func completeHelp(c *cobra.Command, args []string, prefix string) (words []cobra.Completion, _ cobra.ShellCompDirective) {
+	offer := func(name, short string) {
+		if strings.HasPrefix(name, prefix) {
+			words = append(words, cobra.CompletionWithDesc(name, short))
+		}
+	}
+	if command, rest, _ := c.Root().Find(args); len(rest) == 0 {
+		for _, sub := range command.Commands() {
+			if sub.IsAvailableCommand() {
+				offer(sub.Name(), sub.Short)
+			}
+		}
+	}
+	if len(args) == 0 {
+		for _, t := range Topics() {
+			offer(t.Name, t.Short)
+		}
+	}
+	return words, cobra.ShellCompDirectiveNoFileComp
+}

@@ -1,0 +1,69 @@
+package cli
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/help"
+)
+
+// allCommands returns c and its subcommands, except for cobra's own.
+func allCommands(c *cobra.Command) []*cobra.Command {
+	all := []*cobra.Command{c}
+	for _, sub := range c.Commands() {
+		if sub.Name() != "completion" {
+			all = append(all, allCommands(sub)...)
+		}
+	}
+	return all
+}
+
+func allHelp() map[string]string {
+	texts := map[string]string{}
+	for _, c := range allCommands(Commands()) {
+		texts[c.CommandPath()] = help.Text(c, Topics())
+	}
+	for _, t := range Topics() {
+		texts[t.Name] = t.Text
+	}
+	return texts
+}
+
+func TestHelpFits80Columns(t *testing.T) {
+	for name, text := range allHelp() {
+		for line := range strings.SplitSeq(text, "\n") {
+			if len(line) > 80 {
+				t.Errorf("%s: %q is too long", name, line)
+			}
+		}
+	}
+}
+
+func TestSummariesAreShort(t *testing.T) {
+	for _, c := range allCommands(Commands()) {
+		if n := strings.Count(c.Long, "\n") + 1; n > 4 {
+			t.Errorf("%s has %d lines before its examples; move some to a topic", c.CommandPath(), n)
+		}
+	}
+}
+
+func TestCommandsListExactlyTheTopics(t *testing.T) {
+	var listed, names []string
+	for _, c := range allCommands(Commands()) {
+		listed = append(listed, strings.Fields(c.Annotations[help.SeeAlso])...)
+	}
+	for _, topic := range Topics() {
+		names = append(names, topic.Name)
+		if c, _, _ := Commands().Find([]string{topic.Name}); c.HasParent() {
+			t.Errorf("a subcommand hides the topic %s", topic.Name)
+		}
+	}
+	slices.Sort(listed)
+	slices.Sort(names)
+	if listed = slices.Compact(listed); !slices.Equal(listed, names) {
+		t.Errorf("the commands list %v, want %v", listed, names)
+	}
+}

@@ -1,0 +1,60 @@
+package inspectcmd
+
+import "github.com/holdfast-go/holdfast/cmd/holdfast/internal/help"
+
+// Topics are the help topics that this package explains.
+var Topics = []help.Topic{
+	{Name: "listing", Short: "The columns and states that ls and show print", Text: listingTopic},
+	{Name: "json", Short: "The objects that ls and show print with --json", Text: jsonTopic},
+}
+
+const listingTopic = `Each row of holdfast ls shows the holder's host, pid and label or program, the
+time of the acquire, the remaining TTL, the number of waiting clients, the kind
+(mutex, read, write or permit) and the fencing token. The readers of a lock
+share one row, which gives their number. A semaphore has one row, which gives
+the permits in use and the limit.
+
+The column NOTE appears if a lock is detached (see holdfast help handles), or is
+that of a leader or of run --every. With --all, ls also lists what is not held:
+each closed latch with its count, and the last run of each run --every. For a
+run, STATE is its outcome and LEFT is the time until the next one is due.
+
+NOTE says "deadlock" if the holder waits for a lock whose holder in turn waits
+for this one. A warning then names all processes in the cycle.
+
+On Redis, a lock is listed one second after it is acquired, and only if its
+holder uses Holdfast. A PATTERN without * and ? finds any lock. If a server of a
+cluster is down, ls lists the locks on the others and exits with 69.
+
+States:
+  held     the lock is in use
+  revoked  the lock was revoked, but the holder has not released it yet
+  resting  the lock was released, but is reserved until --at-least has passed
+
+Show does not list waiters that have no place in the store's queue. A lock that
+nobody holds can be reserved for a waiter that is stopped or has just died. Show
+then names that waiter, lists the queue and exits with 66. For a semaphore, it
+prints the limit and the permits of each holder and waiter.
+
+For run --every, show prints the outcome of the last run and when the next is
+due. A latch or a finished run is not a held lock, so the exit code is then 66.`
+
+const jsonTopic = `With --json, ls prints each hold as one line on standard output: an object with
+name, kind, state, token, holder (see holdfast help events), fingerprint, until,
+left (in seconds), waiters, key, foreign, session (on ZooKeeper) and, in a
+quorum, votes and unsure. Unknown or unlimited fields are omitted.
+
+A semaphore's holds also have permits, permits_in_use and limit.
+A leader's hold has leader {value, token, host, pid}, and that of run --every
+has last_run {outcome, details, started, took, period, due, token, host, pid}.
+A hold in a deadlock has deadlock, a list of {host, pid, program, label, owner,
+holds, waits_for, kind, since, nested_pid}.
+The holder of a detached lock has detached. The lines that --all adds have name,
+kind (latch, once or election), state, and count, last_run or leader.
+
+Show --json prints the same objects as ls, with two more fields: store (the
+kind of store) and scope (its URL, or an embedded store's user and directory).
+If there are waiters, the first object has queue, a list of {kind, client,
+foreign, permits}, where client is like holder. For a reserved lock, the error
+event on standard error has that list. It also has the last_run or the count of
+a name that is not held.`

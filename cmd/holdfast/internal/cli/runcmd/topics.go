@@ -1,0 +1,134 @@
+package runcmd
+
+import "github.com/holdfast-go/holdfast/cmd/holdfast/internal/help"
+
+// Topics are the help topics that this package explains.
+var Topics = []help.Topic{
+	{Name: "kinds", Short: "Readers, semaphores, several locks at once, and fair order", Text: kindsTopic},
+	{Name: "every", Short: "Running a job once per period", Text: everyTopic},
+	{Name: "signals", Short: "How the command is started, signaled and stopped", Text: signalsTopic},
+	{Name: "lost-lock", Short: "What happens to the command when its lock is lost", Text: lostLockTopic},
+	{Name: "environment", Short: "The fencing token and the other variables of the command", Text: environmentTopic},
+	{Name: "nesting", Short: "Runs inside other runs, and deadlocks between them", Text: nestingTopic},
+	{Name: "events", Short: "The events that --json prints to standard error", Text: eventsTopic},
+	{Name: "flock", Short: "Using run in place of flock(1)", Text: flockTopic},
+	{Name: "elections", Short: "How a leader is stopped and replaced", Text: electionsTopic},
+}
+
+const kindsTopic = `Runs with --shared are readers: they hold the lock together, while any other run
+holds it alone. A run that waits for readers holds back the readers that arrive
+after it. --write is like a plain run, but also excludes the read-write locks of
+Redisson and Curator. Both flags imply --fair, and neither works with
+--at-least, on a redlock:// store or in Redis's string layout.
+
+With --limit N, the lock is a semaphore: up to N runs hold it at once, and the
+rest wait in order of arrival. A run with --permits K counts as K of them. All
+runs of the NAME must give the same N. --limit does not work with --shared,
+--write or --at-least, or on a redlock:// store.
+
+With --also, run holds up to 100 locks together, and starts COMMAND only when it
+has all. It acquires them in byte order, so such runs cannot deadlock each
+other, and holds the earlier ones while it waits. The loss of any one counts as
+a lost lock. --also does not work with --shared, --write, --limit or --at-least.
+
+Runs with --fair get the lock in their order of arrival. Use it for all runs of
+a NAME, because others may pass them. A redlock:// store does not support it.
+
+Examples:
+  # Build in parallel, but never while the cache is being cleaned.
+  holdfast run --shared cache -- ./build
+  holdfast run cache -- ./clean-cache
+
+  # Run at most four encoders at once. A large file counts as two.
+  holdfast run --limit 4 encoders -- ./encode small.mov
+  holdfast run --limit 4 --permits 2 encoders -- ./encode large.mov
+
+  # Hold two locks together.
+  holdfast run db:orders --also db:archive -- ./move-old-orders
+
+  # Deploy in the order in which the runs began to wait.
+  holdfast run --fair deploy -- ./deploy`
+
+const everyTopic = `A lock alone does not make a job run only once: a short job started on three
+machines runs three times in turn. With --every, run skips COMMAND and exits
+with 0 if a run of NAME started within that period, less a tenth (at most 1m).
+It says so only on a terminal or with --json. A run counts even if it fails.
+holdfast show NAME prints the last run. --every does not work with --shared,
+--write, --limit, --also, --at-least or --fair, or on a redlock:// store.
+
+Examples:
+  # Run a job from only one of several hourly crontabs.
+  holdfast run --every 1h report -- ./report
+
+  # The same on a redlock:// store, which does not support --every.
+  holdfast run --no-wait --at-least 1m --held-exit 0 --quiet report -- ./report`
+
+const signalsTopic = `COMMAND is started directly, without a shell. It gets the standard streams, the
+terminal and all signals. A second Ctrl-C kills it, unless it is an interactive
+program such as an editor, a shell or psql; these handle Ctrl-C themselves.
+Processes that COMMAND leaves behind when it exits continue without the lock.
+
+Signals go to the process group of COMMAND, or with --no-group-signals to
+COMMAND alone. If COMMAND ends after a signal, its other processes get
+--kill-grace to exit and are then killed, before the lock is released. If run
+itself is killed, a watchdog process kills them at once. Daemons are spared.`
+
+const lostLockTopic = `If the lock is lost, COMMAND and its descendants get SIGTERM and then SIGKILL.
+When renewals fail, that happens before the lock expires. When the store itself
+loses the lock, as in a failover, another holder may start first. With
+--on-lost warn, COMMAND keeps running and its exit code is used, but --max-hold
+still applies. A suspended run loses its lock after the TTL.
+
+Except with --on-lost warn, a run whose lock was lost exits with 76. So does a
+run that reaches --max-hold.`
+
+const environmentTopic = `Environment of COMMAND:
+  HOLDFAST_NAME    The lock name.
+  HOLDFAST_TOKEN   The fencing token of NAME. Send it with each read and write,
+                   so that the resource can reject tokens below the highest it
+                   has seen.
+  HOLDFAST_TOKENS  The tokens of NAME and of each --also, in the order given and
+                   separated by spaces. In a script: set -- $HOLDFAST_TOKENS
+  HOLDFAST_HELD    All enclosing locks; see holdfast help nesting.`
+
+const nestingTopic = `HOLDFAST_HELD tells a nested run which locks enclose it. A nested run of the
+same NAME uses the outer lock and ignores lock flags such as --max-hold. The
+lock lasts until all such runs end. They do not take turns.
+
+Inside a run with --shared, they must use --shared too. With --limit, each
+nested run acquires its own permits. With --also, outer runs must hold all of
+its names or none.
+
+Nested runs that wait for each other's locks are in a deadlock. After about ten
+seconds, they and holdfast ls report it. Of the waiting runs that have
+--break-deadlock, the last to arrive then exits with 71. The flag has no effect
+on an outer run, which does not wait.`
+
+const eventsTopic = `With --json, each message on standard error is an object with time, event and,
+where they apply, name, token, holder {host, pid, program, label, owner, since,
+resting}, pid, signal, code, waited and held (both in seconds), kind, readers,
+writer_waiting, reserved, permits, permits_in_use, limit, holders,
+waiters_ahead, due, deadlock (see holdfast help json) and message. The events
+are waiting, acquire_failed, deadlocked, acquired, nested, started, signal,
+renewed_late, renewal_failed, subscription_down, subscription_up, given_back,
+lost, exited, released, held, skipped, warning and error. With --also, each lock
+has its own acquired, nested and released events.`
+
+const flockTopic = `As in flock(1), the -- is optional if the line is unambiguous, and -n, -w, -E,
+-c, -s and -x work. NAME is not a file, and does not exclude flock itself.`
+
+const electionsTopic = `If the leader loses its lock, COMMAND and its descendants get SIGTERM and then
+SIGKILL, as in holdfast run. A second later elect campaigns again, and it starts
+COMMAND anew when it is elected. holdfast unlock NAME has the same effect, so it
+passes the lead to a waiting candidate.
+
+When COMMAND exits by itself, elect resigns and exits with its code. Signals go
+to COMMAND; one that arrives during a campaign ends elect. After SIGTERM, SIGINT
+or SIGQUIT, elect does not campaign again.
+
+The store must be reachable at the start. After that, elect outlasts any outage.
+
+COMMAND gets the terminal and the environment as in holdfast run; see holdfast
+help signals and holdfast help environment. HOLDFAST_TOKEN is greater in each
+term. With --json, elect prints the events of run, and the event campaigning
+before each further campaign.`

@@ -1,0 +1,26 @@
+package connect
+
+import "github.com/holdfast-go/holdfast/cmd/holdfast/internal/help"
+
+// Topics are the help topics that this package explains.
+var Topics = []help.Topic{
+	{Name: "stores", Short: "Choosing the store that keeps the locks", Text: storesTopic},
+}
+
+const storesTopic = `A lock excludes only the processes that use the same store. Select the store
+with --store URL, or set the URL in HOLDFAST_STORE. To lock across machines, use
+a redis://, postgres://, mysql://, zookeeper:// or etcd:// URL.
+
+The default store is embedded and local to this user and machine. In a container
+it prints a warning; pass --store sqlite: to use it without the warning.
+
+--wait also waits for a store that is unreachable or full. Without it, run fails
+immediately if the store is in that state at the start.
+
+Examples:
+  # Lock across machines.
+  holdfast run --store redis://redis.example import -- ./import
+
+  # Share a lock among all users of this machine, or choose its directory.
+  holdfast run --system disk -- fsck /dev/sdb1
+  holdfast run --store sqlite:/srv/app/locks import -- ./import`

@@ -1,0 +1,92 @@
+// Package help lays out the help of a command. The texts are in the subcommands' packages, and
+// the man pages are made from them too. They must fit 80 columns.
+package help
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+)
+
+// Keys of a command's annotations. Its Long is a short summary.
+const (
+	// Notes is the text that follows the flags, such as the exit codes.
+	Notes = "help notes"
+	// SeeAlso has the names of the related topics, separated by spaces.
+	SeeAlso = "help topics"
+	// FlagGroups has one line for each group of flags: a title, a colon and the flags' names.
+	FlagGroups = "help flag groups"
+)
+
+const width = 80
+
+// A Topic is a long explanation, which "holdfast help NAME" prints.
+type Topic struct {
+	Name  string // unlike that of any subcommand
+	Short string // for lists of topics
+	Text  string
+}
+
+// Related returns the topics that the help of c lists. For the root, these are all.
+func Related(c *cobra.Command, all []Topic) []Topic {
+	if !c.HasParent() {
+		return all
+	}
+	names := strings.Fields(c.Annotations[SeeAlso])
+	return slices.DeleteFunc(slices.Clone(all), func(t Topic) bool { return !slices.Contains(names, t.Name) })
+}
+
+// Text returns the help of c. What most readers look for comes first.
+func Text(c *cobra.Command, topics []Topic) string {
+	usage := c.UseLine()
+	if c.HasSubCommands() {
+		usage = c.CommandPath() + " COMMAND [flags]"
+	}
+	parts := []string{"Usage:\n  " + usage, strings.TrimSpace(cmp.Or(c.Long, c.Short+"."))}
+	if c.Example != "" {
+		parts = append(parts, "Examples:\n"+c.Example)
+	}
+	var commands, related []row
+	for _, sub := range c.Commands() {
+		if !sub.Hidden {
+			commands = append(commands, row{sub.Name(), sub.Short})
+		}
+	}
+	parts = append(parts, table("Commands", commands))
+	for _, g := range Flags(c) {
+		parts = append(parts, table(g.Title, g.rows()))
+	}
+	for _, t := range Related(c, topics) {
+		related = append(related, row{t.Name, t.Short})
+	}
+	parts = append(parts, c.Annotations[Notes], table("More in holdfast help TOPIC", related))
+	return strings.Join(slices.DeleteFunc(parts, func(p string) bool { return p == "" }), "\n\n") + "\n"
+}
+
+type row struct{ term, description string }
+
+// table aligns and wraps the descriptions. It returns "" if there are no rows.
+func table(title string, rows []row) string {
+	if len(rows) == 0 {
+		return ""
+	}
+	indent := 0
+	for _, r := range rows {
+		indent = max(indent, len("  "+r.term+" "))
+	}
+	lines := []string{title + ":"}
+	for _, r := range rows {
+		line := fmt.Sprintf("%-*s", indent, "  "+r.term)
+		for word := range strings.FieldsSeq(r.description) {
+			if len(line+" "+word) > width {
+				lines, line = append(lines, line), strings.Repeat(" ", indent)
+			}
+			line += " " + word
+		}
+		lines = append(lines, line)
+	}
+	return strings.Join(lines, "\n")
+}
