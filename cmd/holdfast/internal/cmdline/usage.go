@@ -49,6 +49,8 @@ func (l *commandLine) unknownFlag() error {
 		return exit.Usagef("flock's %s is not supported%s", word, unsupportedFlockFlag(word))
 	case run && named:
 		return exit.Usagef("unknown flag: %s; if it belongs to the command, use holdfast run NAME -- COMMAND", word)
+	case l.cmd.Name() == "unlock" && (word == "--force" || word == "-f"):
+		return exit.Usagef("unknown flag: %s; use --yes to skip the confirmation, or --now to free the lock immediately", word)
 	case !named && (l.cmd.Name() == "show" || l.cmd.Name() == "unlock"):
 		return exit.Usagef("unknown flag: %s; if it is a lock name, put it after --", word)
 	}

@@ -61,7 +61,7 @@ func NewUnlock(out *output.Printer) *cobra.Command {
 	u.RegisterJSON(c)
 	f := c.Flags()
 	f.BoolVar(&u.now, "now", false, "free the lock immediately, even if the holder is still running")
-	f.BoolVar(&u.yes, "yes", false, "do not ask for confirmation")
+	f.BoolVarP(&u.yes, "yes", "y", false, "do not ask for confirmation")
 	f.BoolVar(&u.unrecognized, "unrecognized", false, "also overwrite or delete what may be other data than a lock")
 	f.BoolVar(&u.reset, "reset", false, "forget the last run of run --every, so that the next one is due")
 	f.Var(flagtype.String(&u.owner, "FINGERPRINT"), "owner", "revoke only this owner's hold, as printed by show (implies --yes)")
