@@ -88,7 +88,7 @@ func expiryTimer(r driver.Request, b *driver.Busy) (<-chan time.Time, func()) {
 	if poll := min(r.TTL/3, maxTicketPoll); b.Position > 0 && (d < 0 || d > poll) {
 		d = poll
 	}
-	t := time.NewTimer(d)
+	t := time.NewTimer(max(d, 1)) // see backoff.Sleep
 	return t.C, func() { t.Stop() }
 }
 

@@ -17,6 +17,11 @@ func Delay(n int) time.Duration {
 
 // Sleep waits until d has passed or ctx is done.
 func Sleep(ctx context.Context, d time.Duration) {
+	if d <= 0 {
+		// In testing/synctest, a select runs a timer that is already due, and two of those
+		// at once can crash the race detector (golang/go#78156).
+		return
+	}
 	t := time.NewTimer(d)
 	defer t.Stop()
 	select {

@@ -62,6 +62,9 @@ func (d *Detector) pause(ctx context.Context, calls []*call) {
 	for _, c := range calls {
 		next = min(next, time.Until(c.due))
 	}
+	if next <= 0 {
+		return
+	}
 	timer := time.NewTimer(next)
 	defer timer.Stop()
 	select {
