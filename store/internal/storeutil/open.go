@@ -3,6 +3,7 @@
 package storeutil
 
 import (
+	"cmp"
 	"context"
 	"errors"
 
@@ -24,7 +25,7 @@ func Open(ctx context.Context, s driver.Store, o *holdfast.Options) (*holdfast.C
 	if err := c.Ping(context.WithValue(ctx, openingKey{}, true)); err != nil {
 		_ = c.Close(ctx)
 		// Drop the name of the operation, so that holdfast.Open adds its own and the URL.
-		return nil, errors.Unwrap(err)
+		return nil, cmp.Or(errors.Unwrap(err), err)
 	}
 	return c, nil
 }
