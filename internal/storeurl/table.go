@@ -18,7 +18,7 @@ type Info struct {
 	plainUser    bool // neither a user without a password nor the path can be a password
 
 	InProcess     bool   // the locks do not exclude other processes
-	Embedded      bool   // the locks are in a local directory, which the URL's path names
+	Embedded      bool   // SQLite: the locks are in a local directory, which the URL's path names
 	Quorum        bool   // the hosts are independent servers, which keep no queue
 	PartialList   bool   // a listing misses recent holds and those of other libraries
 	NamesResource bool   // jobs use such a URL as a lock name, for the database or service that they change

@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 )
 
-// Timeout limits a request that is made in the background.
+// Timeout limits a background request of a store that has no limit of its own.
 const Timeout = 3 * time.Second
 
 // A Group is the set of goroutines and calls that end when a store is closed. Its methods
