@@ -12,7 +12,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cli"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/machine"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
@@ -48,7 +48,7 @@ func (t testRunner) Run() int {
 
 // holdfastMain runs main with a fake root directory for container detection.
 func holdfastMain() {
-	cli.HostRoot = os.DirFS(os.Getenv("TEST_ROOT"))
+	machine.Root = os.DirFS(os.Getenv("TEST_ROOT"))
 	main()
 }
 

@@ -22,7 +22,6 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cmdline"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/help"
-	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/machine"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/proc"
 )
@@ -38,17 +37,12 @@ var subcommands = []func(*output.Printer) *cobra.Command{
 	servecmd.NewServe,
 }
 
-// HostRoot is the file system that Main gives to package [machine]. The command's tests
-// replace it.
-var HostRoot = machine.Root
-
 // Main runs holdfast and returns its exit code. As in os.Args, argv starts with the
 // program name.
 func Main(argv []string) int {
 	if proc.RunAsRelay(argv) {
 		return 0
 	}
-	machine.Root = HostRoot
 	logging.Disable() // go-redis would log failures that it also returns as errors.
 	out := output.NewStderrPrinter()
 	defer out.Flush()

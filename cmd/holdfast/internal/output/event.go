@@ -10,7 +10,7 @@ import (
 // omitted.
 type Event struct {
 	Time   time.Time `json:"time"`
-	Event  string    `json:"event"`            // listed in "holdfast help run"
+	Event  string    `json:"event"`            // listed in "holdfast help events"
 	Name   string    `json:"name,omitempty"`   // the lock name
 	Token  int64     `json:"token,omitempty"`  // the fencing token
 	Holder *Holder   `json:"holder,omitempty"` // the current holder
