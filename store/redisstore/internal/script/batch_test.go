@@ -144,17 +144,22 @@ func TestBlocksDoNotOverlap(t *testing.T) {
 
 func TestTokensGrowAfterCounterExpires(t *testing.T) {
 	inBothLayouts(t, func(e *batchEnv) {
-		last := e.cycle("k", 1000)
-		e.checkCounterTTL("k", 90*time.Second)
-		e.Skew(-time.Hour)
-		for range 2 {
-			e.Do("DEL", "k:token")
-			token := e.cycle("k", 5)
-			if token <= last || token%2 == 0 {
-				e.Errorf("token %d follows %d; want a greater one, and no block while they are ahead of the clock", token, last)
+		// A step back over midnight also lowers the epoch, which counts as another hour.
+		for _, c := range []struct{ timeOfDay, lead time.Duration }{{12 * time.Hour, time.Hour}, {30 * time.Minute, 2 * time.Hour}} {
+			now := e.rdb.Time(e.Context()).Val()
+			e.Skew(now.Truncate(24 * time.Hour).Add(48*time.Hour + c.timeOfDay).Sub(now))
+			last := e.cycle("k", 1000)
+			e.checkCounterTTL("k", 90*time.Second)
+			e.Skew(-time.Hour)
+			for range 2 {
+				e.Do("DEL", "k:token")
+				token := e.cycle("k", 5)
+				if token <= last || token%2 == 0 {
+					e.Errorf("token %d follows %d; want a greater one, and no block while they are ahead of the clock", token, last)
+				}
+				last = token
+				e.checkCounterTTL("k", c.lead+time.Minute) // for clients that do not read the mark
 			}
-			last = token
-			e.checkCounterTTL("k", time.Hour+time.Minute) // for clients that do not read the mark
 		}
 	})
 }
