@@ -4,7 +4,6 @@ package main
 
 import (
 	"flag"
-	"net"
 	"os"
 	"os/signal"
 	"syscall"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/clitest"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/machine"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 )
@@ -75,8 +75,8 @@ func scriptParams(dir string) testscript.Params {
 			e.Setenv("HOME", e.WorkDir+"/home")
 			e.Setenv("XDG_STATE_HOME", e.WorkDir+"/state")
 			e.Setenv("TEST_ROOT", e.WorkDir+"/root")
-			e.Setenv("CLOSED", closedAddr(tb))
-			e.Setenv("CLOSED2", closedAddr(tb))
+			e.Setenv("CLOSED", clitest.ClosedAddr(tb))
+			e.Setenv("CLOSED2", clitest.ClosedAddr(tb))
 			return os.MkdirAll(e.WorkDir+"/root", 0o755)
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
@@ -89,26 +89,4 @@ func scriptParams(dir string) testscript.Params {
 			"server":   scriptServer,
 		},
 	}
-}
-
-// closedAddr returns an address that refuses connections. An established
-// connection reserves the port until the test ends.
-func closedAddr(tb testing.TB) string {
-	tb.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		tb.Fatal(err)
-	}
-	defer l.Close()
-	client, err := net.Dial("tcp", l.Addr().String())
-	if err != nil {
-		tb.Fatal(err)
-	}
-	tb.Cleanup(func() { client.Close() })
-	server, err := l.Accept()
-	if err != nil {
-		tb.Fatal(err)
-	}
-	tb.Cleanup(func() { server.Close() })
-	return l.Addr().String()
 }

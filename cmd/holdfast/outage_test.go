@@ -7,6 +7,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/clitest"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
@@ -27,7 +28,7 @@ func TestWaitCoversAStoreThatStartsLate(t *testing.T) {
 
 func TestWaitExpiresWithOneWarning(t *testing.T) {
 	t.Parallel()
-	r := newTestEnv(t).holdfast("--store", "redis://:secret@"+closedAddr(t), "--wait", "5s", "--held-exit", "0", "job", "--", "true").start()
+	r := newTestEnv(t).holdfast("--store", "redis://:secret@"+clitest.ClosedAddr(t), "--wait", "5s", "--held-exit", "0", "job", "--", "true").start()
 	r.wantExit(exit.Unavailable)
 	for _, text := range []string{"(retrying)", "process list"} {
 		if strings.Count(r.err.String(), text) != 1 {

@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/clitest"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
@@ -146,7 +147,7 @@ func TestServeWithoutItsStoreShowsNoSecret(t *testing.T) {
 	for _, scheme := range []string{"redis", "postgres", "mysql", "zookeeper", "etcd"} {
 		t.Run(scheme, func(t *testing.T) {
 			t.Parallel()
-			addr := closedAddr(t)
+			addr := clitest.ClosedAddr(t)
 			store := scheme + "://app:" + password + "@" + addr + map[string]string{"postgres": "/db", "mysql": "/db", "zookeeper": "/locks"}[scheme]
 			s := newTestEnv(t).serve([]string{"HOLDFAST_STORE=" + store, "HOLDFAST_CONSOLE_TOKEN=" + token + "\n"})
 			s.bearer = token

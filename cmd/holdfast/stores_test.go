@@ -7,6 +7,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/clitest"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 	"github.com/holdfast-go/holdfast/internal/testutil/stores"
@@ -44,7 +45,7 @@ func scriptFiles(files ...string) testscript.Params {
 // which server replies first.
 func majorityURL(tb testing.TB) string {
 	a, b := redistest.Start(tb, redistest.Spec{}), redistest.Start(tb, redistest.Spec{})
-	return "redlock://" + a.Addr() + "," + b.Addr() + "," + closedAddr(tb) + "?quarantine=off"
+	return "redlock://" + a.Addr() + "," + b.Addr() + "," + clitest.ClosedAddr(tb) + "?quarantine=off"
 }
 
 // runOnStore runs each script on an empty store. The store's name is in $STORE, and is also

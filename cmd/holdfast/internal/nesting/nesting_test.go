@@ -5,11 +5,11 @@ package nesting
 import (
 	"context"
 	"errors"
-	"net"
 	"strings"
 	"testing"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/clitest"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 	_ "github.com/holdfast-go/holdfast/store/redisstore"
 )
@@ -29,7 +29,7 @@ func TestOuterLockNeedsQuorum(t *testing.T) {
 		t.Cleanup(func() { _ = c.Close(context.Background()) })
 		return c
 	}
-	all, one := open(addrs...), open(addrs[0], closedAddr(t), closedAddr(t))
+	all, one := open(addrs...), open(addrs[0], clitest.ClosedAddr(t), clitest.ClosedAddr(t))
 	l, err := all.Mutex("job", nil).Lock(t.Context())
 	if err != nil {
 		t.Fatal(err)
@@ -44,26 +44,4 @@ func TestOuterLockNeedsQuorum(t *testing.T) {
 	if err := l.Unlock(); err != nil {
 		t.Error(err)
 	}
-}
-
-// closedAddr returns an address that refuses connections. An established
-// connection reserves the port until the test ends.
-func closedAddr(tb testing.TB) string {
-	tb.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		tb.Fatal(err)
-	}
-	defer l.Close()
-	client, err := net.Dial("tcp", l.Addr().String())
-	if err != nil {
-		tb.Fatal(err)
-	}
-	tb.Cleanup(func() { client.Close() })
-	server, err := l.Accept()
-	if err != nil {
-		tb.Fatal(err)
-	}
-	tb.Cleanup(func() { server.Close() })
-	return l.Addr().String()
 }
