@@ -242,7 +242,7 @@ func (e *Election) read(ctx context.Context) (record.Record, time.Duration, erro
 // confirmLeader removes the leader from r unless it still holds the lock, because a leader that
 // has crashed leaves its record behind.
 func (c *Client) confirmLeader(ctx context.Context, r record.Record) (record.Record, time.Duration, error) {
-	h, held, err := c.holdOf(ctx, r)
+	h, held, err := c.holdOf(ctx, r, 0)
 	if !held || h.Revoked {
 		r = record.Record{Name: r.Name, Version: r.Version, Kind: r.Kind}
 	}

@@ -16,7 +16,7 @@ import (
 // Errors that this package returns. Match them with [errors.Is]. Every error matches at
 // least one of them, unless it reports that the caller's context is done. An error matches
 // context.Canceled or context.DeadlineExceeded only in that case, or if MutexOptions.Wait
-// has passed.
+// or the time of a stand-by has passed.
 var (
 	// ErrHeld means that another owner holds the lock. See [HeldError].
 	ErrHeld = lockerr.ErrHeld
@@ -38,6 +38,9 @@ var (
 	ErrDeadlock = errors.New("deadlock")
 	// ErrNotDue means that a Once skipped a run. See [NotDueError].
 	ErrNotDue = errors.New("not due")
+	// ErrExhausted means that a Once has used up its attempts without a success. See
+	// [ExhaustedError].
+	ErrExhausted = errors.New("no attempt left")
 	// ErrKind means that the value stored under the name is not a lock of this kind, or
 	// is a semaphore with another limit. See [LimitError].
 	ErrKind = driver.ErrKind
@@ -66,8 +69,8 @@ var (
 
 // sentinels lists the errors above.
 var sentinels = []error{
-	ErrHeld, ErrTooManyWaiters, ErrLost, ErrMaxHold, ErrRevoked, ErrNotHeld, ErrDeadlock, ErrNotDue, ErrKind,
-	ErrUnavailable, ErrRefused, ErrNoQuorum, ErrNotReplicated, ErrUnknown, ErrCorrupt, ErrInvalid, ErrClosed,
+	ErrHeld, ErrTooManyWaiters, ErrLost, ErrMaxHold, ErrRevoked, ErrNotHeld, ErrDeadlock, ErrNotDue, ErrExhausted,
+	ErrKind, ErrUnavailable, ErrRefused, ErrNoQuorum, ErrNotReplicated, ErrUnknown, ErrCorrupt, ErrInvalid, ErrClosed,
 }
 
 // A HeldError describes the holder of a lock that could not be acquired; [Client.Holder]
@@ -86,11 +89,14 @@ type HeldError struct {
 	// reader, had to queue behind a writer.
 	WriterWaiting bool
 
+	// StandByEnded means that a Once stood by until the next tick or the end of the period.
+	StandByEnded bool
+
 	// Deadlock is the cycle that this call was made to break, or nil.
 	Deadlock *Deadlock
 
 	cause  error
-	reason string // why the call would wait for its own context, if it would
+	reason string // replaces the description of the holder, as when the call would wait for its own context
 	limit  string // the setting that ended the wait, if any
 }
 

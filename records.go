@@ -20,6 +20,39 @@ type Record struct {
 	Leader  Leader  // for an election
 	LastRun RunInfo // for a Once
 	Count   int     // for a latch
+
+	// LastSuccess is when the latest successful run of a Once ended, on the clock of its
+	// machine. It is zero if there is none on record.
+	LastSuccess time.Time
+
+	// Overdue means that no run has started for the tick after that of LastRun, although it is
+	// five minutes old, or as old as the time between the two. A run per period is never overdue.
+	Overdue bool
+
+	earlier *[]record.EarlierRun // a pointer keeps Record comparable
+}
+
+// maxLateness is how late the run of a tick may be before its job is overdue.
+const maxLateness = 5 * time.Minute
+
+// Runs returns up to 20 runs of a [Once], beginning with LastRun. The earlier ones lack PID,
+// Period, Due and Schedule. Their Details are cut to 200 bytes, and their Started is on the
+// clock of their own machine.
+func (r Record) Runs() []RunInfo {
+	if r.Kind != string(record.Once) {
+		return nil
+	}
+	runs := []RunInfo{r.LastRun}
+	if r.earlier == nil {
+		return runs
+	}
+	for _, e := range *r.earlier {
+		runs = append(runs, RunInfo{
+			Token: e.Token, Host: e.Host, Started: e.Started, Outcome: Outcome(e.Outcome), Took: e.Ran, Details: e.Text,
+			Tick: e.Tick, Attempt: e.Retries + 1,
+		})
+	}
+	return runs[:min(len(runs), record.MaxRuns)]
 }
 
 // Record returns the record with the given name, or [ErrNotHeld] if there is none. A latch that
@@ -76,12 +109,12 @@ func (c *Client) describeRecord(ctx context.Context, r record.Record) (Record, e
 		r, _, err = c.confirmLeader(ctx, r)
 		found.Leader = newLeader(r)
 	case record.Once:
-		found.LastRun = newRunInfo(r)
-		if r.Outcome == "" {
-			var held bool
-			if _, held, err = c.holdOf(ctx, r); !held {
-				found.LastRun.Outcome = RunInterrupted
-			}
+		r, err = c.markInterrupted(ctx, r, 0)
+		now := time.Now()
+		found.LastRun, found.LastSuccess = newRunInfo(r), r.LastSuccess(now)
+		found.Overdue = !r.Next.IsZero() && now.Sub(r.Next) > min(r.Next.Sub(r.Tick), maxLateness)
+		if len(r.Earlier) > 0 {
+			found.earlier = &r.Earlier
 		}
 	}
 	if err != nil || r.Token == 0 && r.Count == 0 {
@@ -90,15 +123,32 @@ func (c *Client) describeRecord(ctx context.Context, r record.Record) (Record, e
 	return found, nil
 }
 
+// markInterrupted returns r or its successor. It sets the outcome of a run that has reported
+// none and no longer holds the lock.
+func (c *Client) markInterrupted(ctx context.Context, r record.Record, patience time.Duration) (record.Record, error) {
+	if r.Token == 0 || r.Outcome != "" {
+		return r, nil
+	}
+	if _, held, err := c.holdOf(ctx, r, patience); held || err != nil {
+		return r, err
+	}
+	// The run may have ended in order since r was read.
+	latest, err := c.records.Get(ctx, r.Name, patience)
+	if err == nil && latest.Version == r.Version {
+		latest.Outcome = record.Interrupted
+	}
+	return latest, err
+}
+
 // holdOf returns the hold of the leader or the run in r, if it still exists.
-func (c *Client) holdOf(ctx context.Context, r record.Record) (h driver.Holding, held bool, err error) {
+func (c *Client) holdOf(ctx context.Context, r record.Record, patience time.Duration) (h driver.Holding, held bool, err error) {
 	if r.Token == 0 {
 		return h, false, nil
 	}
 	if _, ok := c.store.(driver.Inspector); !ok {
 		return h, false, errNoInspector
 	}
-	holds, err := c.holdsOf(ctx, r.Name, 0)
+	holds, err := c.holdsOf(ctx, r.Name, patience)
 	for _, h := range holds {
 		if h.Token == r.Token {
 			return h, true, nil

@@ -57,7 +57,7 @@ func TestEveryFailsIfItsStartIsUnconfirmed(t *testing.T) {
 	link.DropReplies(`"period_ns"`)
 	run := e.holdfast("--store", url, "--every", "1h", "--ttl", "2s", "--wait", "1m", "job", "--", "echo", "ran").start()
 	run.wantExit(exit.Unavailable)
-	if out, text := run.out.String(), run.err.String(); out != "" || !strings.Contains(text, "may count for this period") {
+	if out, text := run.out.String(), run.err.String(); out != "" || !strings.Contains(text, "may count for this tick or period") {
 		t.Errorf("the run printed %q and %q", out, text)
 	}
 }

@@ -25,7 +25,7 @@ var ErrNoConnection = errors.New("no connection is left")
 
 // ErrMayCount marks the failure of a periodic run whose record may be stored. Another attempt
 // would find that record, and report that no run is due.
-var ErrMayCount = errors.New("the run did not start, but may count for this period, so reset it if it must not be skipped")
+var ErrMayCount = errors.New("the run did not start, but may count for this tick or period, so reset it if it must not be skipped")
 
 // Invalid returns an error that matches ErrInvalid.
 func Invalid(format string, args ...any) error {

@@ -21,7 +21,7 @@ func TestStoredFormat(t *testing.T) {
 			},
 			`{"kind":"once","token":4,"text":"exit 3","host":"h","pid":9,"period_ns":3600000000000,"outcome":"failed","took_ns":1000000000}`: {
 				Kind: "once", LastRun: holdfast.RunInfo{
-					Token: 4, Host: "h", PID: 9, Period: time.Hour, Outcome: holdfast.RunFailed, Took: time.Second, Details: "exit 3",
+					Token: 4, Host: "h", PID: 9, Period: time.Hour, Outcome: holdfast.RunFailed, Took: time.Second, Details: "exit 3", Attempt: 1,
 					Started: now.Add(-time.Second), Due: now.Add(59*time.Minute - time.Second),
 				},
 			},

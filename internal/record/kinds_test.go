@@ -13,9 +13,9 @@ import (
 
 func TestKindsDoNotMix(t *testing.T) {
 	uses := map[string]func(*env, *client) error{
-		"an election":      func(e *env, c *client) error { return c.Election("k", nil).Do(e.Context(), "", noop) },
-		"a run per period": func(e *env, c *client) error { return errorOf(c.hourly().Do(e.Context(), noop)) },
-		"a latch":          func(e *env, c *client) error { return errorOf(c.Latch("k", nil).Set(e.Context(), 1)) },
+		"an election":                         func(e *env, c *client) error { return c.Election("k", nil).Do(e.Context(), "", noop) },
+		"a scheduled job or a run per period": func(e *env, c *client) error { return errorOf(c.hourly().Do(e.Context(), noop)) },
+		"a latch":                             func(e *env, c *client) error { return errorOf(c.Latch("k", nil).Set(e.Context(), 1)) },
 	}
 	check := func(e *env, err error, first, second string) {
 		e.Helper()

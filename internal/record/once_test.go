@@ -217,7 +217,7 @@ func TestCanceledStartSaysThatItMayCount(t *testing.T) {
 		start := e.start(func(ctx context.Context) error { return errorOf(c.hourly().Start(ctx)) })
 		settle()
 		start.cancel()
-		if err := start.wait(); !errors.Is(err, context.Canceled) || !strings.Contains(err.Error(), "may count for this period") {
+		if err := start.wait(); !errors.Is(err, context.Canceled) || !strings.Contains(err.Error(), "may count for this tick or period") {
 			e.Errorf("error = %v", err)
 		}
 	})
@@ -233,9 +233,10 @@ func TestRunDoesNotStartAfterItsLeaseHasEnded(t *testing.T) {
 			return nil
 		})
 		for _, err := range []error{err, errorOf(once.Start(e.Context()))} {
-			if ran || !errors.Is(err, holdfast.ErrLost) || !strings.Contains(err.Error(), "may count for this period") {
+			if ran || !errors.Is(err, holdfast.ErrLost) {
 				e.Errorf("ran = %v, error = %v", ran, err)
 			}
 		}
+		e.wantErr(errorOf(c.Record(e.Context(), "k")), holdfast.ErrNotHeld) // neither has used up its period
 	})
 }

@@ -41,6 +41,17 @@ type Record struct {
 	Outcome string        `json:"outcome,omitempty"` // empty until it has finished
 	Took    time.Duration `json:"took_ns,omitempty"` // from its first record to this one
 
+	// Runs only. Earlier releases drop these fields when they write.
+	Schedule string        `json:"schedule,omitempty"`
+	Tick     time.Time     `json:"tick,omitzero"`
+	Next     time.Time     `json:"next,omitzero"`      // the tick after Tick
+	Retries  int           `json:"retries,omitempty"`  // the earlier attempts of this tick or period
+	Delay    time.Duration `json:"delay_ns,omitempty"` // from the start of the first of them to that of this one
+	Started  time.Time     `json:"started,omitzero"`   // on the clock of Host
+	Ran      time.Duration `json:"ran_ns,omitempty"`   // from its start to its end
+	Success  time.Time     `json:"success,omitzero"`   // the end of the latest success before the last run
+	Earlier  []EarlierRun  `json:"earlier,omitempty"`  // the latest first
+
 	// A latch only.
 	Count   int64  `json:"count,omitempty"`
 	Round   int64  `json:"round,omitempty"`
@@ -59,7 +70,7 @@ func decode(v driver.Value) (Record, error) {
 	if v.Version == 0 {
 		return r, nil
 	}
-	if err := json.Unmarshal(v.Data, &r); err != nil || r.Kind == "" || r.Count < 0 {
+	if err := json.Unmarshal(v.Data, &r); err != nil || r.Kind == "" || r.Count < 0 || r.Retries < 0 {
 		return r, fmt.Errorf("%w: the value of %q is not a Holdfast record; delete it from the store", driver.ErrCorrupt, v.Name)
 	}
 	return r, nil
@@ -97,7 +108,7 @@ func (k Kind) String() string {
 	case Election:
 		return "an election"
 	case Once:
-		return "a run per period"
+		return "a scheduled job or a run per period"
 	case Latch:
 		return "a latch"
 	}

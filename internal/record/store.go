@@ -17,6 +17,7 @@ type Store struct {
 	engine  *engine.Engine
 	values  driver.ValueStore // nil if the store has none
 	atomic  bool              // the values are driver.AtomicValues
+	clock   driver.TimeSource // nil if the store has none
 	latcher driver.Latcher    // nil unless the store has latches of its own
 
 	watches watchSet
@@ -26,6 +27,7 @@ type Store struct {
 // NewStore returns a Store for the client that has the given engine. It sends no request.
 func NewStore(e *engine.Engine, s driver.Store) *Store {
 	r := &Store{engine: e}
+	r.clock, _ = s.(driver.TimeSource)
 	p := s.Profile()
 	if p.Values != driver.NoValues {
 		r.values, _ = s.(driver.ValueStore)
@@ -63,7 +65,7 @@ type Result struct {
 
 // Put writes r unless the stored version is above ifAtMost.
 func (s *Store) Put(ctx context.Context, r Record, ifAtMost int64, ttl, patience time.Duration) (res Result, err error) {
-	p := driver.Put{Name: r.Name, IfAtMost: ifAtMost, Version: r.Version, Data: r.encode(), TTL: ttl}
+	p := driver.Put{Name: r.Name, IfAtMost: ifAtMost, Version: r.Version, Data: r.encodeRuns(), TTL: ttl}
 	v, unconfirmed, err := engine.Send(ctx, s.engine, patience, func(ctx context.Context) (driver.Value, error) {
 		return s.values.Put(ctx, p)
 	})
@@ -75,6 +77,28 @@ func (s *Store) Put(ctx context.Context, r Record, ifAtMost int64, ttl, patience
 	res.Written = v.Version == p.Version && bytes.Equal(v.Data, p.Data)
 	res.Stored, err = decode(v)
 	return res, err
+}
+
+// ReplaceRun writes next unless the store has a later record than own. The last run of next
+// began at the given time.
+func (s *Store) ReplaceRun(ctx context.Context, own, next Record, started time.Time, patience time.Duration) error {
+	next.Version = own.NextVersion()
+	_, _, err := engine.Send(ctx, s.engine, patience, func(ctx context.Context) (driver.Value, error) {
+		// The store restarts the record's age, so each request must say how long ago the run began.
+		r := next
+		r.Took = time.Since(started)
+		return s.values.Put(ctx, driver.Put{Name: own.Name, IfAtMost: own.Version, Version: r.Version, Data: r.encodeRuns(), TTL: r.RunTTL()})
+	})
+	return err
+}
+
+// Now returns the time on the clock of the server that has the name, or the zero time if the
+// store cannot tell.
+func (s *Store) Now(ctx context.Context, name string, patience time.Duration) (time.Time, error) {
+	if s.clock == nil {
+		return time.Time{}, nil
+	}
+	return engine.Read(ctx, s.engine, patience, func(ctx context.Context) (time.Time, error) { return s.clock.Now(ctx, name) })
 }
 
 // Find returns the name's record of any kind, with one attempt for each request.

@@ -1,0 +1,136 @@
+package record
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/holdfast-go/holdfast/driver"
+)
+
+// MaxRuns is the number of runs that a record has, with the last one.
+const MaxRuns = 20
+
+// The outcomes of a run. Only an earlier run is stored as Interrupted.
+const (
+	Succeeded   = "succeeded"
+	Failed      = "failed"
+	Interrupted = "interrupted"
+)
+
+const (
+	// retention is how long after its period the record of a run is kept for operators.
+	retention = 7 * 24 * time.Hour
+
+	// maxEarlierText limits the texts of earlier runs, because every start reads the record.
+	maxEarlierText = 200
+)
+
+// An EarlierRun is a run before the last one. Its fields are those of a Record.
+type EarlierRun struct {
+	Token   int64         `json:"token"`
+	Tick    time.Time     `json:"tick,omitzero"`
+	Retries int           `json:"retries,omitempty"`
+	Host    string        `json:"host,omitempty"`
+	Started time.Time     `json:"started"`
+	Ran     time.Duration `json:"ran_ns,omitempty"`
+	Outcome string        `json:"outcome"`
+	Text    string        `json:"text,omitempty"`
+}
+
+// Tolerance returns how early a start may be, given the time between two starts.
+func Tolerance(gap time.Duration) time.Duration { return min(gap/10, time.Minute) }
+
+// SinceStart returns the time since the last run started, on the store's clock.
+func (r Record) SinceStart() time.Duration { return r.Age + r.Took }
+
+// SinceFirstAttempt is like SinceStart, but counts from the first attempt of its tick or period.
+func (r Record) SinceFirstAttempt() time.Duration { return r.SinceStart() + r.Delay }
+
+// Duration returns how long the last run took, or 0 if it has reported no outcome.
+func (r Record) Duration() time.Duration {
+	if r.Outcome != Succeeded && r.Outcome != Failed {
+		return 0
+	}
+	return cmp.Or(r.Ran, r.Took) // earlier releases write only Took
+}
+
+// StartTime returns when the last run started on the clock of its machine or, if the record
+// lacks that, on the clock that shows now.
+func (r Record) StartTime(now time.Time) time.Time {
+	if r.Started.IsZero() {
+		return Stamp(now.Add(-r.SinceStart()))
+	}
+	return r.Started
+}
+
+// LastSuccess returns when the latest successful run ended, or the zero time.
+func (r Record) LastSuccess(now time.Time) time.Time {
+	if r.Outcome == Succeeded {
+		return Stamp(r.StartTime(now).Add(r.Duration()))
+	}
+	return r.Success
+}
+
+// Stamp returns t as it is stored.
+func Stamp(t time.Time) time.Time { return t.UTC().Truncate(time.Millisecond) }
+
+// Successor returns the record that replaces r. It has no last run, and that of r has become an
+// earlier one.
+func (r Record) Successor(now time.Time) Record {
+	next := Record{Name: r.Name, Version: r.NextVersion(), Kind: Once, Success: r.LastSuccess(now), Earlier: r.Earlier}
+	if r.Token != 0 {
+		last := EarlierRun{
+			Token: r.Token, Tick: r.Tick, Retries: r.Retries, Host: Cut(r.Host, maxEarlierText), Started: r.StartTime(now),
+			Ran: r.Duration(), Outcome: cmp.Or(r.Outcome, Interrupted), Text: Cut(r.Text, maxEarlierText),
+		}
+		next.Earlier = slices.Concat([]EarlierRun{last}, r.Earlier[:min(len(r.Earlier), MaxRuns-2)])
+	}
+	return next
+}
+
+// RunTTL returns how long the store must keep the record of a run.
+func (r Record) RunTTL() time.Duration {
+	gap := max(r.Period, r.Next.Sub(r.Tick))
+	switch {
+	case r.Token == 0:
+		return IdleTTL
+	case gap > driver.MaxValueTTL-retention: // as for the 29th of February
+		return 0
+	}
+	return gap + retention
+}
+
+// encodeRuns is like encode, but drops the oldest runs and then shortens the text until the
+// record fits a value. JSON needs up to six bytes for one byte of text.
+func (r Record) encodeRuns() []byte {
+	for {
+		data := r.encode()
+		switch {
+		case len(data) <= driver.MaxValueBytes || len(r.Earlier) == 0 && r.Text == "":
+			return data
+		case len(r.Earlier) > 0:
+			r.Earlier = r.Earlier[:len(r.Earlier)-1]
+		default:
+			r.Text = Cut(r.Text, len(r.Text)/2)
+		}
+	}
+}
+
+// Cut returns s as valid UTF-8 of at most limit bytes. It marks a cut with three dots.
+func Cut(s string, limit int) string {
+	const mark = "..."
+	if s = strings.ToValidUTF8(s, "\uFFFD"); len(s) <= limit {
+		return s
+	}
+	if limit < len(mark) {
+		return ""
+	}
+	end := limit - len(mark)
+	for !utf8.RuneStart(s[end]) {
+		end--
+	}
+	return s[:end] + mark
+}

@@ -1,0 +1,236 @@
+package holdfast
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/holdfast-go/holdfast/internal/backoff"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/internal/record"
+)
+
+const (
+	// startWindow is how long a call that does not wait gives the lock's holder to record its
+	// run. Callers that start together then skip the run instead of finding the lock held.
+	// The holder's write competes with their requests, so it gets the time of any request.
+	startWindow = defaultTimeout
+
+	// giveWay is how long a call whose tick has passed leaves the lock to a later tick.
+	giveWay = time.Second
+)
+
+// A starter is one call that starts a run.
+type starter struct {
+	*Once
+	mutex   Mutex // Once.lock with the limits of this call
+	records *record.Store
+	begin   time.Time
+
+	waiting context.Context // ends once the call no longer needs the lock; the cause is its result
+	endWait context.CancelCauseFunc
+
+	mu      sync.Mutex  // guards standBy, because the record is followed in another goroutine
+	standBy *time.Timer // ends the stand-by; nil unless the call has found an attempt running
+}
+
+func (o *Once) start(ctx context.Context, wait bool) (*Run, error) {
+	if err := o.check(ctx); err != nil {
+		return nil, err
+	}
+	s := &starter{Once: o, mutex: o.lock, records: o.lock.client.records, begin: time.Now()}
+	s.waiting, s.endWait = context.WithCancelCause(ctx)
+	defer s.stop()
+
+	opts := &s.mutex.opts
+	patience, setting := cmp.Or(opts.Patience, opts.Wait, opts.effectiveTTL()), lockerr.PatienceSetting
+	if opts.Wait > 0 && (patience < 0 || patience >= opts.Wait) {
+		patience, setting = opts.Wait, lockerr.WaitSetting
+	}
+	if !wait {
+		opts.Wait, s.mutex.waitSetting, patience = startWindow, "the fixed limit for a run that does not wait", 0
+	}
+	if err := s.checkBeforeLock(ctx, patience); err != nil {
+		return nil, lockerr.Attribute(err, setting)
+	}
+	l, err := s.lockWhileDue(ctx)
+	if err != nil {
+		return nil, err
+	}
+	run, err := s.recordStart(ctx, l)
+	if err != nil {
+		_ = l.unlock() // a failed release continues in the background
+	}
+	return run, err
+}
+
+func (s *starter) stop() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.endWait(nil)
+	if s.standBy != nil {
+		s.standBy.Stop()
+	}
+}
+
+// checkBeforeLock lets a call that skips or is refused end without a write.
+func (s *starter) checkBeforeLock(ctx context.Context, patience time.Duration) error {
+	last, err := s.records.Get(ctx, s.Name(), patience)
+	if err == nil && s.reportsExhaustion() && s.attempts <= 1 && s.compare(last) == 0 {
+		// This call will not get the lock, which would show that the run was interrupted.
+		if last, err = s.lock.client.markInterrupted(ctx, last, patience); errors.Is(err, errNoInspector) {
+			err = nil
+		}
+	}
+	if err == nil {
+		err = s.decide(last)
+	}
+	if err != nil || s.tick == nil {
+		return err
+	}
+	return s.tick.checkStoreClock(ctx, s.records, s.Name(), patience)
+}
+
+// decide returns the call's result, or nil if r leaves it a run to start or to stand by for.
+func (s *starter) decide(r record.Record) error {
+	standBy, err := s.checkDue(r)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if skip, ok := err.(*NotDueError); ok && skip.Overtaken && s.standBy != nil {
+		return s.standByEnded()
+	}
+	if standBy && s.standBy == nil && s.waiting.Err() == nil {
+		// Even a late call gets the time to find that the lock is free.
+		s.standBy = time.AfterFunc(max(s.untilNext(r), giveWay), func() { s.endWait(s.standByEnded()) })
+	}
+	return err
+}
+
+func (s *starter) standByEnded() *HeldError {
+	waited, end := time.Since(s.begin), "the end of the period"
+	if s.tick != nil {
+		end = "the next tick"
+	}
+	return &HeldError{
+		Name: s.Name(), Waited: waited, StandByEnded: true, cause: context.DeadlineExceeded,
+		reason: fmt.Sprintf("stood by for %v, and no attempt succeeded before %s", waited.Round(time.Millisecond), end),
+	}
+}
+
+// lockWhileDue acquires the lock, but stops waiting as soon as the record decides the call.
+func (s *starter) lockWhileDue(ctx context.Context) (*Lease, error) {
+	src := record.Source{Kind: record.Once, Name: s.Name(), Wait: s.records.WaitValue}
+	src.Read = func(ctx context.Context) (record.Record, time.Duration, error) {
+		r, err := s.records.Get(ctx, src.Name, 0)
+		return r, 0, err
+	}
+	s.lock.client.engine.Go(func() {
+		for r, err := range s.records.Follow(s.waiting, src, -1) {
+			if err != nil { // Lock reports a failing store
+				return
+			}
+			if err := s.decide(r); isDecision(err) {
+				s.endWait(err)
+				return
+			}
+		}
+	})
+	l, err := s.lockInTurn()
+	if err == nil || ctx.Err() != nil {
+		return l, err
+	}
+	if s.waiting.Err() != nil {
+		if err = context.Cause(s.waiting); !errors.Is(err, ErrHeld) {
+			return nil, err
+		}
+	}
+	if errors.Is(err, ErrHeld) || errors.Is(err, ErrUnavailable) {
+		// On a busy machine the wait can end before this client has seen the holder's run.
+		if r, readErr := s.records.Get(ctx, s.Name(), 0); readErr == nil {
+			err = cmp.Or(s.decide(r), err)
+		}
+	}
+	return nil, err
+}
+
+func isDecision(err error) bool {
+	switch err.(type) {
+	case *NotDueError, *ExhaustedError, *HeldError:
+		return true
+	}
+	return false
+}
+
+// lockInTurn acquires the lock. A call that has waited beyond its next tick first gives way to
+// the call for that one. Otherwise the calls for a job that is slower than its schedule would
+// pile up without end.
+func (s *starter) lockInTurn() (*Lease, error) {
+	begin, opts := time.Now(), &s.mutex.opts
+	l, err := s.mutex.Lock(s.waiting)
+	waited := time.Since(begin)
+	if err != nil || s.tick == nil || s.now().Before(s.tick.Next) || waited < giveWay || opts.Wait > 0 && opts.Wait <= waited+startWindow {
+		return l, err
+	}
+	_ = l.unlock() // a failed release continues in the background
+	backoff.Sleep(s.waiting, giveWay)
+	if opts.Wait > 0 {
+		opts.Wait = max(opts.Wait-time.Since(begin), 1)
+	}
+	return s.mutex.Lock(s.waiting)
+}
+
+// recordStart writes the record of a new run. The compare-and-set, not the lock, is what limits
+// the runs, so that also holds for a caller that has lost its lock.
+func (s *starter) recordStart(ctx context.Context, l *Lease) (*Run, error) {
+	patience := func() time.Duration { return max(time.Until(l.Deadline()), 0) }
+	last, err := s.records.Get(ctx, s.Name(), patience())
+	for err == nil {
+		run := &Run{Lease: l, previous: last, read: time.Now()}
+		// A run with a smaller token no longer has the lock. One with a larger token has taken it.
+		if last.Outcome == "" && last.Token < l.Token() && s.reportsExhaustion() {
+			last.Outcome = record.Interrupted
+		}
+		if err := cmp.Or(s.decide(last), l.handle.Err()); err != nil {
+			return nil, err
+		}
+		if last.Outcome == "" && s.compare(last) == 0 {
+			return nil, fmt.Errorf("%w: host %q has started an attempt with a later token", ErrLost, last.Host)
+		}
+		run.record = s.newRecord(last, l)
+		var res record.Result
+		if res, err = s.records.Put(ctx, run.record, last.Version, run.record.RunTTL(), patience()); res.Written {
+			l.inseparable, run.started = true, time.Now()
+			if err := l.handle.Err(); err != nil { // the next run may have started by now
+				return nil, run.undoAfter(err)
+			}
+			return run, nil
+		}
+		if err != nil && res.Unconfirmed {
+			return nil, mayCount(lockerr.Attribute(err, lockerr.DeadlineSetting))
+		}
+		last = res.Stored
+	}
+	return nil, lockerr.Attribute(err, lockerr.DeadlineSetting)
+}
+
+func (s *starter) newRecord(last record.Record, l *Lease) record.Record {
+	now := s.now()
+	r := last.Successor(now)
+	r.Token, r.Period, r.Started = l.Token(), s.period, record.Stamp(now)
+	r.Host, r.PID = l.client.hostAndPID()
+	if s.compare(last) == 0 {
+		r.Retries, r.Delay = last.Retries+1, last.SinceFirstAttempt()
+	}
+	if t := s.tick; t != nil {
+		r.Tick, r.Next, r.Schedule = t.Time.UTC(), t.Next.UTC(), t.Schedule
+	}
+	return r
+}
+
+// mayCount returns the error of a run that did not start although its record may be stored.
+func mayCount(err error) error {
+	return fmt.Errorf("%w; %w", err, lockerr.ErrMayCount)
+}

@@ -1,0 +1,181 @@
+package holdfast
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/internal/record"
+)
+
+// A Run is one run of a [Once]. Call [Run.Report] when the work is done, or [Run.Undo] if it
+// could not begin, and then Unlock. [Run.Do] does all of that.
+type Run struct {
+	*Lease
+	record  record.Record
+	started time.Time // when the store confirmed the record
+
+	previous record.Record // the one that record replaced
+	read     time.Time     // when previous had its Age
+
+	mu       sync.Mutex // guards reported
+	reported bool
+}
+
+// An Outcome says how a run ended.
+type Outcome string
+
+// Outcomes of a run.
+const (
+	RunSucceeded   Outcome = record.Succeeded
+	RunFailed      Outcome = record.Failed
+	RunInProgress  Outcome = "running"          // it has reported nothing yet
+	RunInterrupted Outcome = record.Interrupted // it reported nothing, and no longer holds the lock
+)
+
+// RunInfo describes a run of a [Once]. Anyone who can write to the store controls its strings.
+type RunInfo struct {
+	Token    int64
+	Host     string
+	PID      int
+	Period   time.Duration // the period that the run was started with, or the time to its next tick
+	Started  time.Time     // on this machine's clock
+	Due      time.Time     // when the next run with that period may start, or the next tick
+	Outcome  Outcome
+	Took     time.Duration // 0 unless the run has reported its outcome
+	Details  string        // see Run.Report
+	Tick     time.Time     // zero for a run per period
+	Schedule string        // see Tick.Schedule
+	Attempt  int           // 1 for the first run of its tick or period
+}
+
+func newRunInfo(r record.Record) RunInfo {
+	now := time.Now()
+	info := RunInfo{
+		Token: r.Token, Host: r.Host, PID: r.PID, Period: r.Period, Started: now.Add(-r.SinceStart()), Due: r.Next,
+		Outcome: Outcome(r.Outcome), Took: r.Duration(), Details: r.Text, Tick: r.Tick, Schedule: r.Schedule, Attempt: r.Retries + 1,
+	}
+	if r.Next.IsZero() {
+		info.Due = now.Add(minInterval(r.Period) - r.SinceFirstAttempt())
+	}
+	if info.Outcome == "" {
+		info.Outcome = RunInProgress
+	}
+	return info
+}
+
+// Attempt returns 1 for the first run of a tick or period, 2 for the second, and so on.
+func (r *Run) Attempt() int {
+	if r == nil {
+		return 0
+	}
+	return r.record.Retries + 1
+}
+
+// Previous returns the run before this one, or the zero RunInfo if there is none on record.
+func (r *Run) Previous() RunInfo {
+	if r == nil || r.previous.Token == 0 {
+		return RunInfo{}
+	}
+	last := r.previous
+	if last.Age += time.Since(r.read); last.Outcome == "" {
+		last.Outcome = record.Interrupted
+	}
+	return newRunInfo(last)
+}
+
+// Do is the part of [Once.Do] that follows [Once.Start]: it runs fn unless the lease has ended,
+// reports the outcome and unlocks.
+func (r *Run) Do(ctx context.Context, fn func(ctx context.Context, lease *Lease) error) (ran bool, err error) {
+	if r == nil || !r.acquired() {
+		return false, wrap("hold", "", errNeverAcquired)
+	}
+	err = r.do(ctx, func(ctx context.Context, l *Lease) error {
+		ran = true
+		outcome, details := RunFailed, "the job panicked"
+		// An error about the report might make the caller repeat finished work.
+		defer func() { _ = r.report(outcome, details) }()
+		err := fn(ctx, l)
+		if err == nil {
+			outcome, details = RunSucceeded, ""
+		} else {
+			details = record.Cut(err.Error(), MaxValueBytes)
+		}
+		return err
+	})
+	if !ran {
+		err = r.undoAfter(err)
+	}
+	return ran, err
+}
+
+// Report records the run's outcome, which is [RunSucceeded] or [RunFailed]. The details are
+// UTF-8 text of at most [MaxValueBytes] for operators, such as an exit code. Call it before
+// Unlock, because a run without an outcome counts as interrupted, and another attempt may
+// follow it. For that reason Report retries until the lease ends.
+//
+// Report does nothing if it or Undo was called before, or if a later run has started.
+func (r *Run) Report(outcome Outcome, details string) error {
+	if r == nil || !r.acquired() {
+		return wrap("report the outcome of", "", errNeverAcquired)
+	}
+	return wrap("report the outcome of", r.Name(), r.report(outcome, details))
+}
+
+func (r *Run) report(outcome Outcome, details string) error {
+	if outcome != RunSucceeded && outcome != RunFailed {
+		return lockerr.Invalid("outcome %q cannot be reported; use RunSucceeded or RunFailed", outcome)
+	}
+	if err := checkText("text of the details", details); err != nil {
+		return err
+	}
+	next := r.record
+	next.Outcome, next.Text, next.Ran = string(outcome), details, time.Since(r.started)
+	return r.replace(next, r.started)
+}
+
+// Undo restores the record from before this run, so that it uses up neither its tick or period
+// nor an attempt. Call it instead of [Run.Report] if none of the work was done. It retries as
+// Report does.
+func (r *Run) Undo() error {
+	if r == nil || !r.acquired() {
+		return wrap("undo the run of", "", errNeverAcquired)
+	}
+	return wrap("undo the run of", r.Name(), r.undo())
+}
+
+func (r *Run) undo() error {
+	last := r.previous
+	last.Kind = record.Once
+	if last.Outcome != "" {
+		last.Ran = max(last.Duration(), 1) // Took is about to grow
+	}
+	return r.replace(last, r.read.Add(-last.SinceStart()))
+}
+
+// undoAfter undoes a run that cause has kept from starting, and returns the error for the caller.
+func (r *Run) undoAfter(cause error) error {
+	if r.undo() != nil {
+		return mayCount(cause)
+	}
+	return cause
+}
+
+// replace writes next in place of the run's own record. Its last run began at the given time.
+func (r *Run) replace(next record.Record, started time.Time) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.reported {
+		return nil
+	}
+	r.reported = true
+	records := r.client.records
+	err := records.ReplaceRun(context.Background(), r.record, next, started, 0)
+	if ctx := r.Context(); err != nil && ctx.Err() == nil {
+		if retryErr := records.ReplaceRun(ctx, r.record, next, started, -1); retryErr == nil || ctx.Err() == nil {
+			return retryErr
+		}
+	}
+	return err
+}
