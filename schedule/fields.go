@@ -1,0 +1,43 @@
+package schedule
+
+import "time"
+
+// A set has a bit for each value of a field.
+type set uint64
+
+func (s set) has(n int) bool { return s&(1<<n) != 0 }
+
+// fields says which wall-clock times match an expression.
+type fields struct {
+	second, minute, hour, day, month, weekday set
+
+	eitherDay bool // neither day field starts with a star
+	fixedTime bool // neither the minute nor the hour starts with a star
+}
+
+func (f fields) matchesDay(t time.Time) bool {
+	day, weekday := f.day.has(t.Day()), f.weekday.has(int(t.Weekday()))
+	return day && weekday || f.eitherDay && (day || weekday)
+}
+
+// nextMatch returns the first matching time from t on, if there is one before limit. Both
+// t and the result are wall-clock times in UTC.
+func (f fields) nextMatch(t, limit time.Time) (time.Time, bool) {
+	for t.Before(limit) {
+		switch year, month, day := t.Date(); {
+		case !f.month.has(int(month)):
+			t = time.Date(year, month+1, 1, 0, 0, 0, 0, time.UTC)
+		case !f.matchesDay(t):
+			t = time.Date(year, month, day+1, 0, 0, 0, 0, time.UTC)
+		case !f.hour.has(t.Hour()):
+			t = t.Truncate(time.Hour).Add(time.Hour)
+		case !f.minute.has(t.Minute()):
+			t = t.Truncate(time.Minute).Add(time.Minute)
+		case !f.second.has(t.Second()):
+			t = t.Add(time.Second)
+		default:
+			return t, true
+		}
+	}
+	return time.Time{}, false
+}
