@@ -34,37 +34,62 @@ func RecordState(r holdfast.Record) string {
 
 // Stored is the content of a [holdfast.Record].
 type Stored struct {
-	Leader  *Leader `json:"leader,omitempty"`
-	LastRun *Run    `json:"last_run,omitempty"`
-	Count   int     `json:"count,omitempty"` // of a closed latch
+	Leader *Leader `json:"leader,omitempty"`
+	Count  int     `json:"count,omitempty"` // of a closed latch
+
+	// A job only.
+	LastRun     *Run      `json:"last_run,omitempty"`
+	Schedule    string    `json:"schedule,omitempty"`
+	Overdue     bool      `json:"overdue,omitempty"`
+	LastSuccess time.Time `json:"last_success,omitzero"`
+	Runs        []Run     `json:"runs,omitempty"` // the latest first; only where one job is shown
 }
 
-// NewStored converts r, which may be zero.
+// NewStored converts r, which may be zero. It leaves out the runs, which would swell a list.
 func NewStored(r holdfast.Record) Stored {
 	s := Stored{Leader: NewLeader(r.Leader), Count: r.Count}
-	if run := r.LastRun; r.Kind == "once" {
-		s.LastRun = &Run{
-			Outcome: run.Outcome, Details: run.Details, Started: Time(run.Started), Period: Seconds(run.Period),
-			Due: Time(run.Due), Token: run.Token, Host: run.Host, PID: run.PID,
-		}
-		if run.Took > 0 {
-			s.LastRun.Took = Seconds(run.Took)
-		}
+	if r.Kind == "once" {
+		s.LastRun, s.Schedule, s.Overdue, s.LastSuccess = new(NewRun(r.LastRun)), r.LastRun.Schedule, r.Overdue, Time(r.LastSuccess)
 	}
 	return s
 }
 
-// A Run is the last run of a period.
+// A Run is one run of a job.
 type Run struct {
 	Outcome holdfast.Outcome `json:"outcome"`
 	Details string           `json:"details,omitempty"`
+	Tick    time.Time        `json:"tick,omitzero"`
+	Attempt int              `json:"attempt"`
 	Started time.Time        `json:"started"`
-	Took    *float64         `json:"took,omitempty"` // seconds
-	Period  *float64         `json:"period"`         // seconds
-	Due     time.Time        `json:"due"`
+	Took    *float64         `json:"took,omitempty"`   // seconds
+	Period  *float64         `json:"period,omitempty"` // seconds; the last run only
+	Due     time.Time        `json:"due,omitzero"`     // the last run only
 	Token   int64            `json:"token"`
 	Host    string           `json:"host,omitempty"`
 	PID     int              `json:"pid,omitempty"`
+}
+
+// NewRun converts r.
+func NewRun(r holdfast.RunInfo) Run {
+	run := Run{
+		Outcome: r.Outcome, Details: r.Details, Tick: Time(r.Tick), Attempt: r.Attempt, Started: Time(r.Started),
+		Due: Time(r.Due), Token: r.Token, Host: r.Host, PID: r.PID,
+	}
+	if r.Took > 0 {
+		run.Took = Seconds(r.Took)
+	}
+	if !r.Due.IsZero() {
+		run.Period = Seconds(r.Period)
+	}
+	return run
+}
+
+// NewRuns converts the runs of r.
+func NewRuns(r holdfast.Record) (runs []Run) {
+	for _, run := range r.Runs() {
+		runs = append(runs, NewRun(run))
+	}
+	return runs
 }
 
 // A Leader is the leader of an election.
