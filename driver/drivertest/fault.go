@@ -29,6 +29,9 @@ const (
 	WaitValue Method = "WaitValue"
 	Values    Method = "Values"
 
+	// The method of [driver.TimeSource].
+	Now Method = "Now"
+
 	// Methods of [driver.Latcher].
 	UpdateLatch Method = "UpdateLatch"
 	Latch       Method = "Latch"

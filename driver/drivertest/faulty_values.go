@@ -36,6 +36,16 @@ func (f *Faulty) WaitValue(ctx context.Context, name string, version int64) erro
 	})
 }
 
+// Now implements [driver.TimeSource]. It returns the zero time if the wrapped store does not.
+func (f *Faulty) Now(ctx context.Context, name string) (time.Time, error) {
+	s, ok := f.inner.(driver.TimeSource)
+	if !ok {
+		return time.Time{}, nil
+	}
+	c := Call{N: f.nextSeq(), Method: Now, Name: name}
+	return roundTrip(ctx, f, f.record(c), func(ctx context.Context) (time.Time, error) { return s.Now(ctx, name) })
+}
+
 // UpdateLatch implements [driver.Latcher].
 func (f *Faulty) UpdateLatch(ctx context.Context, u driver.LatchUpdate) (int64, error) {
 	return forward(ctx, f, Call{Method: UpdateLatch, Name: u.Name}, func(ctx context.Context, s driver.Latcher) (int64, error) {

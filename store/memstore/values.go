@@ -135,3 +135,10 @@ func (c *store) Values(ctx context.Context) ([]driver.Value, error) {
 	}
 	return all, nil
 }
+
+func (c *store) Now(ctx context.Context, _ string) (time.Time, error) {
+	if err := c.ready(ctx); err != nil {
+		return time.Time{}, err
+	}
+	return time.Now().Round(0), nil
+}
