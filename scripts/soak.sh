@@ -64,7 +64,7 @@ run_area() {
     console)
       try_install "${STORE_SERVERS[@]}" chromium promtool && gotest "${flags[@]}" ./console/... && (cd test/browser && gotest "${flags[@]}" ./...)
       ;;
-    schedulers) try_install "${STORE_SERVERS[@]}" && gotest "${flags[@]}" ./scheduler/... ;;
+    schedulers) try_install "${STORE_SERVERS[@]}" && gotest "${flags[@]}" ./schedule ./internal/record ./scheduler/... ;;
     docs) try_install "${GATE_TOOLS[@]}" systemd-analyze && gotest "${flags[@]}" ./docs/... ;;
     packages) try_install git make dpkg rpm man && gotest "${flags[@]}" ./test/packages ;;
     cases) try_install_servers && gotest "${flags[@]}" ./test/cases/... ;;

@@ -16,6 +16,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"runtime"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -93,7 +94,10 @@ const testTimeout = 2 * time.Minute
 func (m mutant) packages() []string {
 	all := []string{engine, redisScripts, sqlite}
 	if len(m.edits) == 0 {
-		return append(all, redisTests)
+		return append(all, redisTests, records)
+	}
+	if slices.Contains(onceFiles, m.edits[0].file) {
+		return []string{records}
 	}
 	if strings.HasPrefix(m.name, "the Redis ") { // these tests need both client and scripts
 		return []string{redisTests}

@@ -17,7 +17,11 @@ const (
 	transport    = "store/redisstore/internal/transport/"
 	redisTests   = "store/redisstore/integration/"
 	sqlite       = "store/sqlitestore/"
+	records      = "internal/record/"
 )
+
+// onceFiles are in the root package, but have their tests in records.
+var onceFiles = []string{"once_due.go", "once_start.go", "run.go", "tick.go"}
 
 var mutants = []mutant{
 	{"the deadline counts from the reply", []edit{
@@ -373,5 +377,26 @@ var mutants = []mutant{
 	}},
 	{"the Redis transport loads the pinned script for a release", []edit{
 		{transport + "op.go", "batch.PinnedTo(\"any server\")", "batch"},
+	}},
+	{"a tick runs again after a later one", []edit{
+		{"once_due.go", "case order < 0:", "case order != 0:"},
+	}},
+	{"a tick has one attempt too many", []edit{
+		{"once_due.go", "r.Retries+1 < o.attempts", "r.Retries < o.attempts"},
+	}},
+	{"a success is repeated", []edit{
+		{"once_due.go", `r.Outcome == "" || r.Outcome == record.Succeeded`, `r.Outcome == ""`},
+	}},
+	{"a tick ahead of the store is recorded", []edit{
+		{"tick.go", "!now.IsZero() && lead > maxTickLead", "now.IsZero() && lead > maxTickLead"},
+	}},
+	{"an outcome is sent only once", []edit{
+		{"run.go", "err != nil && ctx.Err() == nil {", "err != nil && ctx.Err() == nil && false {"},
+	}},
+	{"an outdated tick does not give way", []edit{
+		{"once_start.go", "|| waited < giveWay ", "|| waited > 0 "},
+	}},
+	{"a live attempt counts as interrupted", []edit{
+		{"once_start.go", "last.Token < l.Token() && ", ""},
 	}},
 }
