@@ -43,8 +43,8 @@
 // any goroutine, and check its error: a deferred Unlock discards the report of a loss.
 //
 // A lock does not make a job run only once. A short job that starts on three machines
-// runs three times in a row. [Once] prevents that for a period. For a lasting guarantee,
-// record under the lock that the job is done.
+// runs three times in a row. [Once] prevents that for a tick of a schedule, or for a period.
+// For a lasting guarantee, record under the lock that the job is done.
 //
 // # Kinds of locks
 //
@@ -52,8 +52,8 @@
 // [Semaphore] has holders up to a limit. Each holder has a lease of its own. A [Multi] locks
 // several names together.
 //
-// An [Election] chooses a leader and publishes its address. A [Once] runs a job at most once
-// per period. A [Latch] waits for a number of events. [Lease.Detach] and [Client.Adopt] hand
+// An [Election] chooses a leader and publishes its address. A [Once] runs a job once per
+// [Tick] or period. A [Latch] waits for a number of events. [Lease.Detach] and [Client.Adopt] hand
 // a mutex to another process. docs/guides/kinds.md lists the kinds that each store supports.
 //
 // # Losing a lock

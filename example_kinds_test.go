@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/schedule"
 	"github.com/holdfast-go/holdfast/store/memstore"
 )
 
@@ -192,6 +193,30 @@ func ExampleElection_Observe() {
 }
 
 // Every server calls Do from its own scheduler, and one of them sends the report.
+func ExampleClient_OnceAt() {
+	ctx := context.Background()
+	locks, err := memstore.New(nil, nil)
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer locks.Close(ctx)
+	sendReport := func(context.Context) error { return nil }
+
+	hourly := schedule.MustParse("CRON_TZ=UTC 0 * * * *")
+	report := locks.OnceAt("report", hourly.Tick(time.Now()), nil)
+	ran, err := report.Do(ctx, func(ctx context.Context, lease *holdfast.Lease) error {
+		return sendReport(ctx)
+	})
+	fmt.Println(ran, err)
+
+	_, err = report.Start(ctx) // as another server would
+	fmt.Println(errors.Is(err, holdfast.ErrNotDue))
+	// Output:
+	// true <nil>
+	// true
+}
+
+// Any request may ask for a report, but one is sent at most once an hour.
 func ExampleOnce() {
 	ctx := context.Background()
 	locks, err := memstore.New(nil, nil)

@@ -20,6 +20,7 @@ type manifest struct {
 	Metadata   struct{ Name string }
 	Spec       struct {
 		Schedule    string
+		TimeZone    string `yaml:"timeZone"`
 		JobTemplate struct {
 			Spec struct {
 				BackoffLimit int `yaml:"backoffLimit"`
@@ -71,6 +72,7 @@ func TestContainersGuide(t *testing.T) {
 	p := openPage(t, "guides/containers.md")
 	p.replace("redis.example:6379", redistest.Start(t, redistest.Spec{Password: password}).Addr())
 	p.replace("/app/", "./")
+	p.freezeSchedule("0 * * * *", "%s")
 	p.file("redis-password", password+"\n")
 	p.program("kubectl", fakeKubectl)
 	p.program("./report", blockingJob)

@@ -3,7 +3,9 @@
 package commands
 
 import (
+	"fmt"
 	"os"
+	"time"
 
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 )
@@ -71,6 +73,11 @@ func (p *page) checkScheduledJob(text string) {
 	p.t.Helper()
 	p.wantOutput(text, "ran\n")
 	p.wantOutput(text, "")
+}
+
+// freezeSchedule replaces a schedule by one whose tick cannot change during the test.
+func (p *page) freezeSchedule(shown, form string) {
+	p.replace(shown, fmt.Sprintf(form, fmt.Sprintf("0 0 1 %d *", (time.Now().Month()+9)%12+1)))
 }
 
 // checkElectedService checks that a command with blockingJob leads an election until it

@@ -13,7 +13,8 @@ func TestKindsGuide(t *testing.T) {
 	for _, job := range []string{"report.sh", "import-shard", "build-index"} {
 		p.program("./"+job, "echo "+job+" $1 >>jobs")
 	}
-	const report = "holdfast run --every 1h report -- ./report.sh"
+	p.freezeSchedule("0 * * * *", "%s")
+	const report = "holdfast run --schedule '0 * * * *' report -- ./report.sh"
 	wantJobs := func(want ...string) {
 		t.Helper()
 		if got := p.sh("cat jobs"); got != strings.Join(want, "\n")+"\n" {

@@ -35,6 +35,7 @@ func TestSystemdGuide(t *testing.T) {
 	p.replace("redis.example:6379", redistest.Start(t, redistest.Spec{Password: password}).Addr())
 	p.replace("/usr/bin/holdfast", "holdfast")
 	p.replace("/srv/app/", "./")
+	p.freezeSchedule("@hourly", "'%s'")
 	p.program("./report", blockingJob)
 	p.program("./scheduler", blockingJob)
 	units := p.units()
