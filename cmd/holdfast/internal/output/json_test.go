@@ -15,6 +15,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/console"
+	"github.com/holdfast-go/holdfast/schedule"
 	"github.com/holdfast-go/holdfast/store/memstore"
 )
 
@@ -51,6 +52,8 @@ func holdEveryKind(t *testing.T) *holdfast.Client {
 		time.Sleep(5 * time.Second)
 		return nil
 	}))
+	check(c.OnceAt("sync", schedule.MustParse("CRON_TZ=UTC */10 * * * * *").Tick(time.Now()), nil).Do(ctx,
+		func(context.Context, *holdfast.Lease) error { return nil }))
 	a, b := keep(left.Mutex("left", nil).Lock(ctx)), keep(right.Mutex("right", nil).Lock(ctx))
 	go left.Mutex("right", nil).Lock(a.Bind(ctx))
 	time.Sleep(time.Second)
