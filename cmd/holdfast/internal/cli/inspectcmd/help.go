@@ -2,7 +2,8 @@ package inspectcmd
 
 const lsHelp = `Ls lists the held locks in a store, sorted by name. In PATTERN, * matches any
 text and ? matches one character. Rows are truncated to fit the terminal;
-holdfast show NAME prints all fields and all holders.`
+holdfast show NAME prints all fields and all holders. With --all, ls also lists
+the jobs that are not running, and marks those that are overdue or have failed.`
 
 const lsExamples = `  holdfast ls
   holdfast ls 'invoice:*'
@@ -17,8 +18,9 @@ const lsNotes = `Exit codes:
    77  the store refused the request`
 
 const showHelp = `Show prints the state of the lock NAME, its holders, and then the first 1,000
-waiters in order. It also prints a leader's value, the count of a closed latch,
-and the last run of run --every.`
+waiters in order. It also prints a leader's value and the count of a closed
+latch. For a job of run --schedule or run --every, it prints when the job is
+next due, its last success and its last 20 runs.`
 
 const showExamples = `  holdfast show backup
   holdfast show --system disk
@@ -28,7 +30,7 @@ const showExamples = `  holdfast show backup
 const showNotes = `Exit codes:
     0  the lock is held
    64  invalid flag, value or lock name
-   66  the lock is not held
+   66  the lock is not held, as between the runs of a job
    69  the store is unreachable
    77  the store refused the request`
 

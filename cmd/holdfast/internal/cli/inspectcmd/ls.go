@@ -45,7 +45,7 @@ func NewLs(out *output.Printer) *cobra.Command {
 	}
 	in.Register(c)
 	in.RegisterJSON(c)
-	c.Flags().BoolVarP(&in.all, "all", "a", false, "also list closed latches and the last runs of run --every")
+	c.Flags().BoolVarP(&in.all, "all", "a", false, "also list closed latches and the last run of each job")
 	return c
 }
 
@@ -69,7 +69,7 @@ func (in *lister) list(c *cobra.Command, args []string) error {
 		case err != nil && in.all:
 			list.Failures = append(list.Failures, err)
 		case err != nil && len(list.Failures) == 0:
-			in.Out.Warnf("leaders, runs per period and latches are not shown: %v", err)
+			in.Out.Warnf("leaders, jobs and latches are not shown: %v", err)
 		}
 		var deadlocks output.Deadlocks
 		if err == nil { // They are read in the same way as the records.
@@ -162,7 +162,18 @@ func (in *lister) printList(list holdfast.Listing, records []holdfast.Record, de
 		in.Out.Infof("empty", "no lock is held%s", in.Store.LocationSuffix())
 		return nil
 	}
+	defer in.explainOverdueRuns(entries)
 	return output.Write(output.List(entries, output.StdoutWidth()))
+}
+
+// explainOverdueRuns names the jobs whose run is in the way of a later tick. Their rows look
+// like those of any held lock if the terminal is too narrow for NOTE.
+func (in *lister) explainOverdueRuns(entries []output.Entry) {
+	for _, e := range entries {
+		if len(e.Holds) > 0 && e.Record.Overdue {
+			in.Out.Warnf("%s", output.DescribeOverdueRun(e.Record))
+		}
+	}
 }
 
 // nameMatcher compiles the optional PATTERN argument, in which * matches any text

@@ -73,7 +73,11 @@ func (in *inspector) showText(hs []holdfast.Holder, r holdfast.Record, ws []hold
 	store := in.Store.Client.Store() + ": " + in.Store.Location()
 	var parts []string
 	for _, e := range output.NewEntries(hs, recordList(r)) {
-		parts = append(parts, output.Details(e, store, in.Out.Sanitize))
+		if e.Record.Kind == output.KindOnce {
+			parts = append(parts, output.JobDetails(e, store, in.Out.Sanitize, output.StdoutWidth()))
+		} else {
+			parts = append(parts, output.Details(e, store, in.Out.Sanitize))
+		}
 	}
 	if len(ws) > 0 {
 		parts = append(parts, output.QueueTable(ws))
@@ -88,8 +92,14 @@ func (in *inspector) showJSON(hs []holdfast.Holder, r holdfast.Record, ws []hold
 		records[i].Store, records[i].Scope = in.Store.Client.Store(), in.Store.Location()
 		deadlocks.Annotate(&records[i])
 	}
-	records[0].Queue, records[0].Stored = lockjson.NewQueue(ws), lockjson.NewStored(r)
+	records[0].Queue, records[0].Stored = lockjson.NewQueue(ws), storedWithRuns(r)
 	return output.WriteRecords(records...)
+}
+
+func storedWithRuns(r holdfast.Record) lockjson.Stored {
+	s := lockjson.NewStored(r)
+	s.Runs = lockjson.NewRuns(r)
+	return s
 }
 
 // showNotHeld prints the record and the waiters of a lock without holders. In JSON they are
@@ -104,7 +114,7 @@ func (in *inspector) showNotHeld(name string, r holdfast.Record, ws []holdfast.W
 		return notHeld
 	case in.JSON:
 		in.Out.Emit(output.Event{
-			Event: "error", Code: new(exit.NotHeld), Reserved: len(ws) > 0, Queue: lockjson.NewQueue(ws), Stored: lockjson.NewStored(r),
+			Event: "error", Code: new(exit.NotHeld), Reserved: len(ws) > 0, Queue: lockjson.NewQueue(ws), Stored: storedWithRuns(r),
 			Message: notHeld.Error(),
 		})
 		return exit.Silent(exit.NotHeld)

@@ -26,9 +26,15 @@ func newTestInspector(t *testing.T, s driver.Store) (*inspector, *strings.Builde
 	return in, stderr
 }
 
-// runShow returns the standard output and the error of "holdfast show k". It replaces
-// os.Stdout, so the test must not be parallel.
+// runShow returns the standard output and the error of "holdfast show k".
 func runShow(t *testing.T, in *inspector) (string, error) {
+	t.Helper()
+	return captureStdout(t, func() error { return in.showLock(t.Context(), "k") })
+}
+
+// captureStdout returns the standard output and the error of fn. It replaces os.Stdout, so the
+// test must not be parallel.
+func captureStdout(t *testing.T, fn func() error) (string, error) {
 	t.Helper()
 	f, err := os.Create(filepath.Join(t.TempDir(), "stdout"))
 	if err != nil {
@@ -37,12 +43,12 @@ func runShow(t *testing.T, in *inspector) (string, error) {
 	defer f.Close()
 	defer func(old *os.File) { os.Stdout = old }(os.Stdout)
 	os.Stdout = f
-	showErr := in.showLock(t.Context(), "k")
+	fnErr := fn()
 	stdout, err := os.ReadFile(f.Name())
 	if err != nil {
 		t.Fatal(err)
 	}
-	return string(stdout), showErr
+	return string(stdout), fnErr
 }
 
 func TestShowNamesTheWaiterOfAReservedLock(t *testing.T) {

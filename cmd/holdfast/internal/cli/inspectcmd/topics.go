@@ -15,9 +15,14 @@ share one row, which gives their number. A semaphore has one row, which gives
 the permits in use and the limit.
 
 The column NOTE appears if a lock is detached (see holdfast help handles), or is
-that of a leader or of run --every. With --all, ls also lists what is not held:
-each closed latch with its count, and the last run of each run --every. For a
-run, STATE is its outcome and LEFT is the time until the next one is due.
+that of a leader or of a job (run --schedule or run --every). With --all, ls
+also lists what is not held: each closed latch with its count, and the last run
+of each job. For a run, STATE is its outcome, WHAT is the schedule or the
+period, and LEFT is the time until the next one is due.
+
+A scheduled job is overdue if no run has started for a tick that has passed.
+STATE then says "overdue", or for example "failed,overdue". If the last run
+still holds the lock, NOTE says "overdue", and a warning names the job.
 
 NOTE says "deadlock" if the holder waits for a lock whose holder in turn waits
 for this one. A warning then names all processes in the cycle.
@@ -36,8 +41,11 @@ nobody holds can be reserved for a waiter that is stopped or has just died. Show
 then names that waiter, lists the queue and exits with 66. For a semaphore, it
 prints the limit and the permits of each holder and waiter.
 
-For run --every, show prints the outcome of the last run and when the next is
-due. A latch or a finished run is not a held lock, so the exit code is then 66.`
+For a job, show prints the last run, the end of the last success, when the next
+run is due, and a table of the last 20 runs. A row "missed" gives the first tick
+and the length of a gap without runs, by the schedule of the last run. A time in
+parentheses is the start of a run that had no tick. Ticks are in the schedule's
+zone. A latch or a finished run is not a held lock, so the exit code is then 66.`
 
 const jsonTopic = `With --json, ls prints each hold as one line on standard output: an object with
 name, kind, state, token, holder (see holdfast help events), fingerprint, until,
@@ -45,16 +53,17 @@ left (in seconds), waiters, key, foreign, session (on ZooKeeper) and, in a
 quorum, votes and unsure. Unknown or unlimited fields are omitted.
 
 A semaphore's holds also have permits, permits_in_use and limit.
-A leader's hold has leader {value, token, host, pid}, and that of run --every
-has last_run {outcome, details, started, took, period, due, token, host, pid}.
+A leader's hold has leader {value, token, host, pid}. A job has last_run
+{outcome, details, tick, attempt, started, took, period, due, token, host, pid}
+and, where they apply, schedule, overdue and last_success.
 A hold in a deadlock has deadlock, a list of {host, pid, program, label, owner,
 holds, waits_for, kind, since, nested_pid}.
 The holder of a detached lock has detached. The lines that --all adds have name,
-kind (latch, once or election), state, and count, last_run or leader.
+kind (latch, once or election), state, and count, leader or a job's fields.
 
 Show --json prints the same objects as ls, with two more fields: store (the
 kind of store) and scope (its URL, or an embedded store's user and directory).
 If there are waiters, the first object has queue, a list of {kind, client,
-foreign, permits}, where client is like holder. For a reserved lock, the error
-event on standard error has that list. It also has the last_run or the count of
-a name that is not held.`
+foreign, permits}, where client is like holder. A job has runs, a list of up to
+20 objects like last_run, the latest first. If the name is not held, the error
+event on standard error has the queue, a job's fields or a latch's count.`

@@ -1,0 +1,178 @@
+package output
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/record"
+	"github.com/holdfast-go/holdfast/schedule"
+)
+
+// Limits of a record's texts, in bytes. JSON has them in full.
+const (
+	maxCell  = 200
+	maxField = 1024
+)
+
+// A job is the record of a [holdfast.Once], with what is needed to print its times.
+type job struct {
+	holdfast.Record
+	schedule *schedule.Schedule // nil if it is unknown
+	zone     *time.Location     // that of the schedule, or else the machine's
+	now      time.Time
+}
+
+func newJob(r holdfast.Record) job {
+	j, run := job{Record: r, zone: time.Local, now: time.Now()}, r.LastRun
+	// A program may describe its ticks in any way, and a zone may mean something else here.
+	if s, err := schedule.Parse(run.Schedule); err == nil && isTick(s, run.Tick) && s.Next(run.Tick).Equal(run.Due) {
+		j.schedule, j.zone = s, s.Next(run.Tick).Location()
+	}
+	return j
+}
+
+func isTick(s *schedule.Schedule, t time.Time) bool { return !t.IsZero() && s.Next(t.Add(-1)).Equal(t) }
+
+// JobDetails is like [Details] for an entry with the record of a job, and adds the table of its
+// runs. A positive width limits the length of the lines.
+func JobDetails(e Entry, store string, sanitize func(string) string, width int) string {
+	return foldFields(Details(e, store, sanitize), width) + "\n" + table(newJob(e.Record).runRows(sanitize), width)
+}
+
+// processFields returns the fields that a hold would have.
+func (j job) processFields() [][2]string {
+	run := j.LastRun
+	return [][2]string{
+		{"run by", NewHolder(holdfast.Holder{Host: record.Cut(run.Host, maxCell), PID: run.PID}).Identity()},
+		{"started", j.describeTime(run.Started)},
+		{"token", strconv.FormatInt(run.Token, 10)},
+	}
+}
+
+// fields returns the fields that a hold lacks.
+func (j job) fields() [][2]string {
+	run, success := j.LastRun, "none on record"
+	if !j.LastSuccess.IsZero() {
+		success = j.describeTime(j.LastSuccess)
+	}
+	if run.Tick.IsZero() {
+		return [][2]string{{"outcome", describeOutcome(run)}, {"success", success}, {"every", run.Period.String()}, {"due", j.describeDue()}}
+	}
+	return [][2]string{
+		{"tick", j.describeTime(run.Tick)},
+		{"outcome", describeOutcome(run)},
+		{"success", success},
+		{"schedule", record.Cut(run.Schedule, maxField)},
+		{"next", j.describeNextTick()},
+		{"overdue", j.describeOverdue()},
+	}
+}
+
+func describeOutcome(run holdfast.RunInfo) string {
+	text := quoteCell(string(run.Outcome))
+	if run.Outcome == holdfast.RunInterrupted {
+		return text + ": the run ended without recording an outcome"
+	}
+	if run.Took > 0 {
+		text += " after " + formatSpan(run.Took)
+	}
+	if run.Details != "" {
+		text += " (" + record.Cut(run.Details, maxField) + ")"
+	}
+	return text
+}
+
+func (j job) describeDue() string {
+	if !j.LastRun.Due.After(j.now) {
+		return "now"
+	}
+	return j.describeTime(j.LastRun.Due)
+}
+
+// describeNextTick returns "" if the job is overdue and its later ticks are unknown.
+func (j job) describeNextTick() string {
+	switch {
+	case !j.Overdue:
+		return j.describeTime(j.LastRun.Due)
+	case j.schedule != nil:
+		return j.describeTime(j.schedule.Next(j.now))
+	}
+	return ""
+}
+
+func (j job) describeOverdue() string {
+	if !j.Overdue {
+		return "no"
+	}
+	return "yes: no run has started for " + j.describeTime(j.LastRun.Due)
+}
+
+// DescribeOverdueRun returns a sentence about a job that is overdue while its last run holds the lock.
+func DescribeOverdueRun(r holdfast.Record) string {
+	return fmt.Sprintf("job %q is overdue: its last run started %s ago and still holds the lock",
+		r.Name, formatSpan(max(time.Since(r.LastRun.Started), 0)))
+}
+
+// describeLastRun returns a sentence that identifies the last run.
+func (j job) describeLastRun() string {
+	run, tick := j.LastRun, ""
+	if !run.Tick.IsZero() {
+		tick = "tick " + j.formatTime(run.Tick) + ", "
+	}
+	return fmt.Sprintf("the last run of %q (%s%s, token %d) started at %s on %s",
+		j.Name, tick, quoteCell(string(run.Outcome)), run.Token, j.formatTime(run.Started), quoteCell(run.Host))
+}
+
+// describeTime returns t and its distance from now.
+func (j job) describeTime(t time.Time) string {
+	if t.After(j.now) {
+		return fmt.Sprintf("%s (in %s)", j.formatTime(t), formatSpan(t.Sub(j.now)))
+	}
+	return fmt.Sprintf("%s (%s ago)", j.formatTime(t), formatSpan(j.now.Sub(t)))
+}
+
+func (j job) formatTime(t time.Time) string { return t.In(j.zone).Format(time.DateTime + " MST") }
+
+// formatSpan rounds d for display. It uses days, because a job may run once a year.
+func formatSpan(d time.Duration) string {
+	const day = 24 * time.Hour
+	switch {
+	case d > 100*365*day: // a Duration ends at 292 years
+		return ">100y"
+	case d >= 2*day:
+		d = d.Round(time.Hour)
+		return fmt.Sprintf("%dd%dh", d/day, d%day/time.Hour)
+	}
+	return RoundDuration(d).String()
+}
+
+// jobState fills the column STATE of a job without a hold.
+func jobState(r holdfast.Record) string {
+	switch outcome := r.LastRun.Outcome; {
+	case !r.Overdue:
+		return quoteCell(string(outcome))
+	case outcome == holdfast.RunSucceeded:
+		return "overdue"
+	default:
+		return quoteCell(string(outcome) + ",overdue")
+	}
+}
+
+// jobTiming returns a job's period, or its schedule without the zone, as one field.
+func jobTiming(run holdfast.RunInfo) string {
+	switch zone, expression, _ := strings.Cut(run.Schedule, " "); {
+	case run.Tick.IsZero():
+		return "every:" + run.Period.String()
+	case run.Schedule == "":
+		return "scheduled"
+	case strings.HasPrefix(zone, "CRON_TZ="):
+		return quoteCell(expression)
+	}
+	return quoteCell(run.Schedule)
+}
+
+// quoteCell is like quoteField, but cuts a text that would widen all rows of a table.
+func quoteCell(s string) string { return quoteField(record.Cut(s, maxCell)) }
