@@ -11,7 +11,7 @@ const unlockExamples = `  holdfast unlock backup
   holdfast unlock --yes backup
   holdfast unlock --owner 9f86d081884c7d65 --token 1764543210 backup
   holdfast unlock --now backup      # the holder's machine is known to be down
-  holdfast unlock --reset report    # let run --every run again in this period`
+  holdfast unlock --reset report    # let the job run again for this tick`
 
 const unlockNotes = `With --now, the lock is freed immediately. Another process may acquire it while
 the old holder is still running, so use --now only if that holder has stopped.
@@ -45,8 +45,13 @@ Unlock changes nothing that has the format of no known lock library, such as an
 application's string in Redis. If it is a lock, add --unrecognized.
 
 If NAME is a closed latch, unlock opens it, and its waiters proceed. With
---reset, it forgets the last run of run --every, so that the next one is due,
-and revokes nothing. Both need confirmation; --token can select the run.
+--reset, it forgets the last run of a job, and revokes nothing. Both need
+confirmation; --token can select the run.
+
+After --reset, the next start of run --schedule or run --every runs the job,
+even if its tick or period has had a run. Use it also when a machine with a
+wrong clock has recorded a tick in the future. The earlier runs are forgotten
+too, unless the job runs within an hour.
 
 With --json, each revoked hold is printed to standard output as by ls. Its state
 is "revoked" while the hold lasts, and "free" otherwise. For a reader, the field

@@ -52,15 +52,19 @@ func (u *unlocker) forgetRun(ctx context.Context, name string) error {
 		return recordChangedError(r)
 	}
 	flags := fmt.Sprintf("--yes, or --token %d for this run only", r.LastRun.Token)
-	if err := u.confirmRecord(ctx, r, flags, "forget it, so that the job may run again in this period?"); err != nil {
+	question, effect := "forget it, so that the job may run again in this period?", "the next one is due"
+	if !r.LastRun.Tick.IsZero() {
+		question, effect = "forget it, so that its tick or an earlier one may run again?", "any tick may run"
+	}
+	if err := u.confirmRecord(ctx, r, flags, question); err != nil {
 		return err
 	}
 	if err := u.Store.Client.Once(name, holdfast.MinPeriod, nil).Reset(ctx); err != nil {
 		return err
 	}
-	text := fmt.Sprintf("the last run of %q was forgotten, so the next one is due", name)
+	text := fmt.Sprintf("the last run of %q was forgotten, so %s", name, effect)
 	if r.LastRun.Outcome == holdfast.RunInProgress {
-		text += " when it has ended"
+		text += " when that run has ended"
 	}
 	return u.reportRecord(r, "forgotten", text)
 }

@@ -1,0 +1,52 @@
+package unlockcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/clitest"
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/schedule"
+	"github.com/holdfast-go/holdfast/store/memstore"
+)
+
+func TestResetForgetsATickInTheFuture(t *testing.T) {
+	for _, year := range []int{2001, 9999} {
+		synctest.Test(t, func(t *testing.T) {
+			s := memstore.NewServer().Store()
+			u, stderr := newTestUnlocker(t, s)
+			data := fmt.Appendf(nil, `{"kind":"once","token":7,"outcome":"succeeded","schedule":"CRON_TZ=UTC @daily",`+
+				`"tick":"%d-01-01T00:00:00Z","next":"%[1]d-01-02T00:00:00Z","started":"%[1]d-01-01T00:00:00Z"}`, year)
+			if _, err := s.(driver.ValueStore).Put(t.Context(), driver.Put{Name: "k", Version: 1, Data: data}); err != nil {
+				t.Fatal(err)
+			}
+			runTick := func() (bool, error) {
+				tick := schedule.MustParse("CRON_TZ=UTC @daily").Tick(time.Now())
+				return u.Store.Client.OnceAt("k", tick, nil).Do(t.Context(), func(context.Context, *holdfast.Lease) error { return nil })
+			}
+			if _, err := runTick(); !errors.Is(err, holdfast.ErrRefused) {
+				t.Fatalf("before the reset, Do = %v, want ErrRefused", err)
+			}
+
+			u.reset = true
+			u.token.given, u.token.value = true, 8
+			want := fmt.Sprintf("(tick %d-01-01 00:00:00 UTC, succeeded, token 7)", year)
+			if text := clitest.ErrorText(u.unlock(t.Context(), "k")); !strings.Contains(text, want) {
+				t.Errorf("with another token, unlock = %q, want %q", text, want)
+			}
+			u.token.value = 7
+			if err := u.unlock(t.Context(), "k"); err != nil || !strings.Contains(stderr.String(), "so any tick may run") {
+				t.Errorf("unlock = %v with %q, want a message about ticks", err, stderr)
+			}
+			if ran, err := runTick(); !ran || err != nil {
+				t.Errorf("after the reset, Do = %v, %v", ran, err)
+			}
+		})
+	}
+}
