@@ -45,12 +45,17 @@ func (w worker) lockTogether(m *holdfast.Multi) {
 	}
 }
 
-// runOnce updates the counters whenever a run is due.
+// runOnce updates the counters whenever a run is due. It undoes some runs instead, and the
+// history omits those: an Undo that arrives late must not erase the record of a later run.
 func (w worker) runOnce(o *holdfast.Once) {
 	for round := 0; ; round++ {
 		g := w.newCall(o.Name(), "o", round)
 		g.Indirect = true
 		switch run, err := o.Start(context.Background()); {
+		case err == nil && rand.N(3) == 0:
+			logFault(run.Undo())
+			_ = run.Unlock() // the observer logs a failure
+			continue
 		case err == nil:
 			g = w.use(run.Lease, g.granted(run.Lease), false)
 			logFault(run.Report(holdfast.RunSucceeded, ""))
