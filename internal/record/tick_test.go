@@ -98,13 +98,14 @@ func TestOvertakenTickDoesNotRun(t *testing.T) {
 func TestJobThatIsSlowerThanItsScheduleHasNoBacklog(t *testing.T) {
 	inBubble(t, func(e *env) {
 		minutes := schedule.MustParse("CRON_TZ=UTC * * * * *")
+		stop := time.Now().Add(30 * time.Minute) // after that, no start overtakes the waiting ones
 		var calls []*call
 		for range 30 {
 			tick := minutes.Tick(time.Now())
 			job := e.open().OnceAt("k", tick, nil)
 			calls = append(calls, e.start(func(ctx context.Context) error {
 				return errorOf(job.Do(ctx, func(context.Context, *holdfast.Lease) error {
-					if late := time.Since(tick.Time); late > time.Minute && tick.Time.Minute() < 29 {
+					if late := time.Since(tick.Time); late > time.Minute && time.Now().Before(stop) {
 						e.Errorf("tick %v starts %v late", tick.Time, late)
 					}
 					time.Sleep(200 * time.Second)
