@@ -6,10 +6,11 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/record"
 )
 
 // Time converts t for a JSON field.
-func Time(t time.Time) time.Time { return t.UTC().Round(time.Millisecond) }
+func Time(t time.Time) time.Time { return record.Stamp(t.Round(time.Millisecond)) }
 
 // Seconds converts d for a JSON field, with millisecond precision.
 func Seconds(d time.Duration) *float64 { return new(float64(d.Milliseconds()) / 1000) }

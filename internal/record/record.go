@@ -5,6 +5,7 @@ package record
 import (
 	"encoding/json"
 	"fmt"
+	"math"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
@@ -70,7 +71,7 @@ func decode(v driver.Value) (Record, error) {
 	if v.Version == 0 {
 		return r, nil
 	}
-	if err := json.Unmarshal(v.Data, &r); err != nil || r.Kind == "" || r.Count < 0 || r.Retries < 0 {
+	if err := json.Unmarshal(v.Data, &r); err != nil || r.Kind == "" || r.Count < 0 || r.Retries < 0 || r.Retries > math.MaxInt16 {
 		return r, fmt.Errorf("%w: the value of %q is not a Holdfast record; delete it from the store", driver.ErrCorrupt, v.Name)
 	}
 	return r, nil

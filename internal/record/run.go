@@ -74,8 +74,17 @@ func (r Record) LastSuccess(now time.Time) time.Time {
 	return r.Success
 }
 
-// Stamp returns t as it is stored.
-func Stamp(t time.Time) time.Time { return t.UTC().Truncate(time.Millisecond) }
+// Stamp returns t as it is stored. A damaged record can give any time, but JSON has only the
+// years 0 to 9999.
+func Stamp(t time.Time) time.Time {
+	switch t = t.UTC(); {
+	case t.Year() < 0:
+		return time.Time{}
+	case t.Year() > 9999:
+		return time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC)
+	}
+	return t.Truncate(time.Millisecond)
+}
 
 // Successor returns the record that replaces r. It has no last run, and that of r has become an
 // earlier one.

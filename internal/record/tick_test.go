@@ -2,6 +2,7 @@ package record_test
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
+	"github.com/holdfast-go/holdfast/internal/lockjson"
 	"github.com/holdfast-go/holdfast/schedule"
 )
 
@@ -157,6 +159,17 @@ func TestRecordedTickAheadOfTheCallerIsAnError(t *testing.T) {
 		e.wantText(err, `host "fast"`, "unlock --reset")
 		e.must(job.Reset(e.Context()))
 		e.wantRun(job, true)
+	})
+}
+
+func TestRecordWithAbsurdTimesCanBeListedAndReset(t *testing.T) {
+	inBubble(t, func(e *env) {
+		c := e.open()
+		data := `{"kind":"once","token":4,"tick":"9999-12-31T23:00:00-10:00","outcome":"succeeded","started":"9999-12-31T23:59:59Z","ran_ns":5000000000}`
+		e.must(errorOf(c.net.Put(e.Context(), driver.Put{Name: "k", Version: 1, Data: []byte(data)})))
+		e.must(errorOf(json.Marshal(lockjson.NewUnheld(e.record()))))
+		e.must(c.hourly().Reset(e.Context()))
+		e.wantRun(c.tick(holdfast.OnceOptions{}), true)
 	})
 }
 
