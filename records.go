@@ -26,7 +26,8 @@ type Record struct {
 	LastSuccess time.Time
 
 	// Overdue means that no run has started for the tick after that of LastRun, although it is
-	// five minutes old, or as old as the time between the two. A run per period is never overdue.
+	// five minutes old, or as old as the time between the two. It is also set if the tick of
+	// LastRun is so far in the future that it stops the job. A run per period is never overdue.
 	Overdue bool
 
 	earlier *[]record.EarlierRun // a pointer keeps Record comparable
@@ -112,7 +113,7 @@ func (c *Client) describeRecord(ctx context.Context, r record.Record) (Record, e
 		r, err = c.markInterrupted(ctx, r, 0)
 		now := time.Now()
 		found.LastRun, found.LastSuccess = newRunInfo(r), r.LastSuccess(now)
-		found.Overdue = !r.Next.IsZero() && now.Sub(r.Next) > min(r.Next.Sub(r.Tick), maxLateness)
+		found.Overdue = !r.Next.IsZero() && now.Sub(r.Next) > min(r.Next.Sub(r.Tick), maxLateness) || r.Tick.Sub(now) > maxTickLead
 		if len(r.Earlier) > 0 {
 			found.earlier = &r.Earlier
 		}

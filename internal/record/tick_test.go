@@ -157,6 +157,9 @@ func TestRecordedTickAheadOfTheCallerIsAnError(t *testing.T) {
 		_, err := job.Do(e.Context(), noop)
 		e.wantErr(err, holdfast.ErrRefused)
 		e.wantText(err, `host "fast"`, "unlock --reset")
+		if !e.record().Overdue {
+			e.Error("the job looks healthy")
+		}
 		e.must(job.Reset(e.Context()))
 		e.wantRun(job, true)
 	})
