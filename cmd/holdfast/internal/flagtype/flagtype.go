@@ -118,3 +118,30 @@ func (c *countValue) Set(s string) error {
 	*c.value = n
 	return nil
 }
+
+// ExitCode is a flag for an exit code.
+type ExitCode struct {
+	Code  int
+	Given bool
+}
+
+// Type implements [pflag.Value].
+func (c *ExitCode) Type() string { return "N" }
+
+// String implements [pflag.Value].
+func (c *ExitCode) String() string {
+	if !c.Given {
+		return ""
+	}
+	return strconv.Itoa(c.Code)
+}
+
+// Set implements [pflag.Value].
+func (c *ExitCode) Set(s string) error {
+	n, err := strconv.Atoi(s)
+	if err != nil || n < 0 || n > 255 {
+		return errors.New("expected a number from 0 to 255")
+	}
+	c.Code, c.Given = n, true
+	return nil
+}

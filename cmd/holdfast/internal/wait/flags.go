@@ -1,9 +1,6 @@
 package wait
 
 import (
-	"errors"
-	"strconv"
-
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
@@ -44,34 +41,10 @@ func (w *Waiter) Resolve(c *cobra.Command) error {
 
 // HeldCode returns the exit code for a held lock or a closed latch.
 func (w *Waiter) HeldCode(defaultCode int) int {
-	if w.heldExit.given {
-		return w.heldExit.code
+	if w.heldExit.Given {
+		return w.heldExit.Code
 	}
 	return defaultCode
-}
-
-// exitCodeValue is a flag for an exit code.
-type exitCodeValue struct {
-	code  int
-	given bool
-}
-
-func (c *exitCodeValue) Type() string { return "N" }
-
-func (c *exitCodeValue) String() string {
-	if !c.given {
-		return ""
-	}
-	return strconv.Itoa(c.code)
-}
-
-func (c *exitCodeValue) Set(s string) error {
-	n, err := strconv.Atoi(s)
-	if err != nil || n < 0 || n > 255 {
-		return errors.New("expected a number from 0 to 255")
-	}
-	c.code, c.given = n, true
-	return nil
 }
 
 // flockAlias maps the long flags of flock(1) to their equivalents in "holdfast run".

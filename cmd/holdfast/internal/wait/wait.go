@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/connect"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/flagtype"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/nesting"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/driver"
@@ -33,7 +34,7 @@ type Waiter struct {
 	StoreFlags connect.Flags
 	Wait       time.Duration // --wait; 0 without the flag
 	NoWait     bool
-	heldExit   exitCodeValue
+	heldExit   flagtype.ExitCode
 
 	Out   *output.Printer
 	Store *connect.Store // nil until Open succeeds
