@@ -53,3 +53,21 @@ var passwordForms = regexp.MustCompile(`(?is)` + strings.Join([]string{
 // HasPassword reports whether a lock name, a pattern or the name of a command appears
 // to contain a password. These can be any text, so messages otherwise repeat them.
 func HasPassword(s string) bool { return passwordForms.MatchString(s) }
+
+var plainWord = regexp.MustCompile(`^[\w./:@-]+$`)
+
+// NameOperand returns a lock name as it is typed at the end of a command line in a shell. A name
+// that appears to contain a password is replaced.
+func NameOperand(name string) string {
+	if HasPassword(name) {
+		return "NAME"
+	}
+	word := name
+	if !plainWord.MatchString(name) {
+		word = "'" + strings.ReplaceAll(name, "'", `'\''`) + "'"
+	}
+	if strings.HasPrefix(name, "-") {
+		return "-- " + word
+	}
+	return word
+}

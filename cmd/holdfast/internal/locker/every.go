@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/argtext"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/internal/lockjson"
@@ -31,10 +32,10 @@ func (f *Flags) checkEvery(c *cobra.Command) error {
 // startFunc adapts a method of [holdfast.Once].
 func (l *Locker) startFunc(start func(context.Context) (*holdfast.Run, error)) lockFunc {
 	return single(func(ctx context.Context) (_ *holdfast.Lease, err error) {
-		if l.Periodic, err = start(ctx); err != nil {
+		if l.Run, err = start(ctx); err != nil {
 			return nil, err
 		}
-		return l.Periodic.Lease, nil
+		return l.Run.Lease, nil
 	})
 }
 
@@ -48,3 +49,6 @@ func (l *Locker) reportSkipped(skip *holdfast.NotDueError) error {
 	}
 	return exit.Silent(0)
 }
+
+// ResetCommand returns the command line that forgets the job's last run.
+func (l *Locker) ResetCommand() string { return "holdfast unlock --reset " + argtext.NameOperand(l.Name) }

@@ -23,7 +23,7 @@ type Locker struct {
 	Name    string // the first; see Names
 	Command string // the program that will run under the locks, or ""
 
-	Periodic *holdfast.Run // with --every, once the run has started
+	Run *holdfast.Run // with --every, once the run has started
 
 	cursor cursor
 	brake  wait.Brake

@@ -1,12 +1,16 @@
 package proc
 
 import (
+	"errors"
 	"os"
 	"syscall"
 	"time"
 
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 )
+
+// ErrMayHaveRun marks an error of [Start] after which the command may have run for a moment.
+var ErrMayHaveRun = errors.New("the command may have run")
 
 // Spec describes a command. The command inherits the descriptors that this process
 // inherited.

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/proc/tree"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/proc/watchdog"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
 const killedCode = exit.SignalBase + int(syscall.SIGKILL)
@@ -88,9 +89,9 @@ func (c *Child) failStart(s Spec, err error) error {
 	switch {
 	case errors.Is(err, watchdog.ErrExpired):
 		return exit.Errorf(exit.Lost, "the lock was lost; %s did not run", s.Args[0])
-	case errors.Is(err, watchdog.ErrDied): // The command may have started.
+	case errors.Is(err, watchdog.ErrDied):
 		tree.Tree{Unrelated: c.preexisting}.Kill()
-		return exit.Errorf(killedCode, "%v while it started %s", err, s.Args[0])
+		return lockerr.Matching(exit.Errorf(killedCode, "%v while it started %s", err, s.Args[0]), ErrMayHaveRun)
 	}
 	return startError(s, err)
 }

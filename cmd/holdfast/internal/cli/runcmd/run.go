@@ -22,6 +22,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/wait"
 	"github.com/holdfast-go/holdfast/internal/backoff"
 	"github.com/holdfast-go/holdfast/internal/clock"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/store/sqlitestore"
 )
 
@@ -62,6 +63,9 @@ func (r *runner) lockAndRun(delay time.Duration) error {
 	stop()
 	if sig, ok := proc.CanceledBy(ctx); ok {
 		r.releaseUnused(g.Leases)
+		if errors.Is(err, lockerr.ErrMayCount) {
+			return &exit.Error{Code: exit.SignalBase + int(sig), Err: err}
+		}
 		return exit.Silent(exit.SignalBase + int(sig))
 	}
 	switch {
@@ -130,7 +134,7 @@ func (r *runner) runCommand(g locker.Grant) error {
 	var fingerprints []string
 	for _, l := range g.Leases {
 		if err := l.Check(); err != nil {
-			r.recordOutcome(nil)
+			r.undoRun()
 			locker.UnlockAll(g.Leases)
 			return r.lostBeforeStart(l.Name(), err)
 		}
@@ -147,15 +151,18 @@ func (r *runner) runCommand(g locker.Grant) error {
 		j.maxHold = time.After(r.Flags.MaxHold)
 	}
 	if err := j.run(spec); err != nil {
+		if errors.Is(err, proc.ErrMayHaveRun) {
+			r.recordOutcome(holdfast.RunFailed, "the watchdog process died")
+		}
 		r.releaseUnused(g.Leases)
 		return err
 	}
 	r.job = j
-	r.recordOutcome(j)
+	expired := r.recordOutcome(outcomeOf(j))
 	if j.unkillable {
 		return exit.Silent(exit.Lost)
 	}
-	return r.finish(g.Leases, j.exitCode(), j.terminated)
+	return r.finish(g.Leases, j.exitCode(), j.terminated || expired)
 }
 
 // lostBeforeStart returns the error for a lease that ended before the command started.
@@ -166,7 +173,7 @@ func (r *runner) lostBeforeStart(name string, cause error) error {
 // releaseUnused releases locks whose command never started. It also cancels the
 // minimum hold (--at-least), which would block other runs from doing the work.
 func (r *runner) releaseUnused(leases []*holdfast.Lease) {
-	r.recordOutcome(nil)
+	r.undoRun()
 	if errs := locker.UnlockAll(leases); len(errs) == 0 || errs[0] != nil || r.Flags.AtLeast == 0 {
 		return
 	}
@@ -210,14 +217,15 @@ func (r *runner) release(leases []*holdfast.Lease) []error {
 
 // finish releases the locks and determines the exit code. If a lock was lost before
 // the command exited, the command ran unprotected. That takes precedence over its
-// own exit code, except with --on-lost warn.
-func (r *runner) finish(leases []*holdfast.Lease, code int, terminated bool) error {
+// own exit code, except with --on-lost warn. If lossKnown is set, code already accounts for
+// the end of the lease.
+func (r *runner) finish(leases []*holdfast.Lease, code int, lossKnown bool) error {
 	result := exit.Silent(code)
 	for i, err := range r.release(leases) {
 		switch l := leases[i]; {
 		case err == nil:
 			r.Out.Emit(output.Event{Event: "released", Name: l.Name(), Token: l.Token()})
-		case terminated || r.onLost == "warn" && errors.Is(err, holdfast.ErrLost):
+		case lossKnown || r.onLost == "warn" && errors.Is(err, holdfast.ErrLost):
 		case errors.Is(err, holdfast.ErrLost):
 			result = exit.Errorf(exit.Lost, "lock %q was lost before %s exited with code %d; another process may have held the lock meanwhile%s",
 				l.Name(), r.argv[0], code, lossReason(err))

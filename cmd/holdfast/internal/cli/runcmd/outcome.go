@@ -1,0 +1,87 @@
+package runcmd
+
+import (
+	"errors"
+	"fmt"
+	"syscall"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/connect"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/proc"
+	"github.com/holdfast-go/holdfast/driver"
+)
+
+// recordOutcome stores how a run with --schedule or --every ended. Call it before the release,
+// or the run would count as interrupted. It reports whether the lease expired meanwhile, which
+// says nothing against the finished job.
+func (r *runner) recordOutcome(outcome holdfast.Outcome, details string) (expired bool) {
+	if r.Run == nil {
+		return false
+	}
+	held := r.Run.Check() == nil
+	if err := r.awaitRecord(func() error { return r.Run.Report(outcome, details) }); err != nil {
+		r.Out.WarnOnce(fmt.Sprintf("%s ended (%s), but that may not be on record, so the run may count as interrupted and another attempt may repeat it: %v",
+			r.argv[0], details, err))
+	}
+	cause := r.Run.Check()
+	return held && errors.Is(cause, holdfast.ErrLost) && !errors.Is(cause, driver.ErrGone)
+}
+
+// undoRun keeps a command that never started from using up its tick, period or attempt.
+func (r *runner) undoRun() {
+	if r.Run == nil {
+		return
+	}
+	if err := r.awaitRecord(r.Run.Undo); err != nil {
+		r.Out.WarnOnce(fmt.Sprintf("%s did not start, but may still count as a run: %v; to run it again, first use %s",
+			r.argv[0], err, r.ResetCommand()))
+	}
+}
+
+// awaitRecord calls write, which retries until the lease ends. A signal ends the wait, and the
+// release then ends write. The first request is spared, because a signal that was meant for
+// the job must not discard its outcome.
+func (r *runner) awaitRecord(write func() error) error {
+	result := make(chan error, 1)
+	go func() { result <- write() }()
+	select {
+	case err := <-result:
+		return err
+	case <-time.After(connect.CloseTimeout):
+	}
+	if !r.Out.JSON && r.Out.ShowsProgress() {
+		r.Out.SetStatus(fmt.Sprintf("waiting for the store to record the run of %q", r.Name))
+		defer r.Out.ClearStatus()
+	}
+	ctx, stop := proc.CancelOnSignal(r.sigs)
+	defer stop()
+	select {
+	case err := <-result:
+		return err
+	case <-ctx.Done():
+		sig, _ := proc.CanceledBy(ctx)
+		return fmt.Errorf("%s ended the wait for the store", proc.SignalName(sig))
+	}
+}
+
+func outcomeOf(j *job) (_ holdfast.Outcome, details string) {
+	details = fmt.Sprintf("exit code %d", j.code)
+	if !j.exited {
+		details = "the command survived SIGKILL"
+	} else if proc.Signaled(j.code) {
+		details += fmt.Sprintf(" (%s)", proc.SignalName(syscall.Signal(j.code-exit.SignalBase)))
+	}
+	switch cause := j.leases[0].Check(); {
+	case errors.Is(cause, holdfast.ErrMaxHold), j.terminated && j.warnOnly:
+		return holdfast.RunFailed, details + " after --max-hold"
+	case errors.Is(cause, holdfast.ErrRevoked) && !j.warnOnly:
+		return holdfast.RunFailed, details + " after the lock was revoked"
+	case j.terminated, cause != nil && !j.warnOnly:
+		return holdfast.RunFailed, details + " after the lock was lost"
+	case j.code != 0:
+		return holdfast.RunFailed, details
+	}
+	return holdfast.RunSucceeded, details
+}
