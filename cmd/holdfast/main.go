@@ -7,6 +7,7 @@ package main
 
 import (
 	"os"
+	_ "time/tzdata" // for --schedule in a container without zone files
 
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cli"
 )

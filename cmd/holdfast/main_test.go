@@ -4,10 +4,12 @@ package main
 
 import (
 	"flag"
+	"fmt"
 	"os"
 	"os/signal"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/rogpeppe/go-internal/testscript"
 
@@ -64,6 +66,16 @@ func TestScripts(t *testing.T) {
 	}
 }
 
+// pastTick returns a full hour in Tokyo, which has no daylight saving time.
+func pastTick(hoursAgo time.Duration) time.Time {
+	return time.Now().Add(-hoursAgo * time.Hour).Truncate(time.Hour).In(time.FixedZone("Asia/Tokyo", 9*60*60))
+}
+
+// dailyAt returns a schedule with the given result of pastTick, and no tick during a test.
+func dailyAt(tick time.Time) string {
+	return fmt.Sprintf("CRON_TZ=%s 0 %d * * *", tick.Location(), tick.Hour())
+}
+
 func scriptParams(dir string) testscript.Params {
 	return testscript.Params{
 		Dir:                 dir,
@@ -77,6 +89,11 @@ func scriptParams(dir string) testscript.Params {
 			e.Setenv("TEST_ROOT", e.WorkDir+"/root")
 			e.Setenv("CLOSED", clitest.ClosedAddr(tb))
 			e.Setenv("CLOSED2", clitest.ClosedAddr(tb))
+			tick := pastTick(11)
+			e.Setenv("SCHEDULE", dailyAt(tick))
+			e.Setenv("TICK", tick.Format(time.RFC3339))
+			e.Setenv("TICK_UTC", tick.UTC().Format(time.RFC3339))
+			e.Setenv("EARLIER_SCHEDULE", dailyAt(pastTick(13)))
 			return os.MkdirAll(e.WorkDir+"/root", 0o755)
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){

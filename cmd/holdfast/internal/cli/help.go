@@ -26,7 +26,7 @@ problems that could lose locks.`
 const rootExamples = `  holdfast run backup -- ./backup.sh               wait for the lock, then run
   holdfast run --no-wait backup -- ./backup.sh     run only if the lock is free
   holdfast run --limit 4 builds -- make            run at most four at a time
-  holdfast run --every 1h report -- ./report       run at most once an hour
+  holdfast run --schedule @daily job -- ./job      from cron, on one machine
   holdfast elect scheduler -- ./scheduler          run while elected leader
   holdfast run --store redis://HOST job -- ./job   lock across machines
   holdfast acquire --ttl 10m deploy                hold a lock until release

@@ -98,6 +98,11 @@ func (l *commandLine) readFlags() error {
 				return exit.Usagef("--also needs a lock name; if the name starts with a hyphen, use --also=NAME")
 			}
 		}
+		if flags[0].Name == "schedule" {
+			if err := checkWholeSchedule(strings.TrimPrefix(l.rest[n-1], "--schedule=")); err != nil {
+				return err
+			}
+		}
 		for _, f := range flags {
 			l.names = append(l.names, f.Name)
 		}

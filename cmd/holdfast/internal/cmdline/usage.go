@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/argtext"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
+	"github.com/holdfast-go/holdfast/internal/duration"
 )
 
 // unknownCommand returns the error for a word that is not a subcommand of c.
@@ -100,6 +101,18 @@ func suggestFlag(c *cobra.Command, word string) string {
 		return ""
 	}
 	return f.Name
+}
+
+// checkWholeSchedule rejects the first word of a schedule that the shell has split. The other
+// words, or the files that their stars matched, would be taken for the name and the command.
+func checkWholeSchedule(spec string) error {
+	if words := strings.Fields(spec); len(words) != 1 || words[0][0] == '@' {
+		return nil
+	}
+	if _, err := duration.Parse(spec); err == nil && strings.Trim(spec, "0123456789") != "" {
+		return exit.Usagef("invalid --schedule %s: expected a cron expression, not a period; use --every for a period", argtext.QuoteValue(spec))
+	}
+	return exit.Usagef("--schedule got only the word %s; put the whole cron expression in quotes, as in --schedule '0 * * * *'", argtext.QuoteValue(spec))
 }
 
 func missingValue(f *pflag.Flag) error {

@@ -19,7 +19,8 @@ const (
 	Unavailable   = 69  // the store is unreachable
 	Unknown       = 70  // latch set, latch down, release: the outcome is unknown
 	Deadlock      = 71  // --break-deadlock ended the wait
-	Timeout       = 74  // --wait expired while the lock was held
+	Exhausted     = 73  // the attempts of the tick or period are used up without a success
+	Timeout       = 74  // --wait expired while the lock was held, or a stand-by ended
 	Held          = 75  // held with --no-wait; unlock: holder changed or user declined; latch set: closed
 	Lost          = 76  // the lock was lost, was revoked or reached --max-hold
 	Refused       = 77  // the store refused the request

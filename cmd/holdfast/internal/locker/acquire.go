@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/nesting"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/wait"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/lockjson"
 	"github.com/holdfast-go/holdfast/store/sqlitestore"
 )
@@ -52,13 +53,11 @@ func (l *Locker) lock(ctx context.Context) ([]*holdfast.Lease, error) {
 	for _, lease := range leases {
 		l.Out.Emit(output.Event{
 			Event: "acquired", Name: lease.Name(), Token: lease.Token(), Kind: lease.Kind(), Waited: lockjson.Seconds(time.Since(l.Start)),
-			Permits: lease.Permits(), Usage: lockjson.Usage{Limit: l.Flags.Limit},
+			Permits: lease.Permits(), Usage: lockjson.Usage{Limit: l.Flags.Limit}, Tick: l.Flags.Tick.Time.UTC(), Attempt: l.Run.Attempt(),
 		})
 	}
-	if skip, ok := errors.AsType[*holdfast.NotDueError](err); ok {
-		return nil, l.reportSkipped(skip)
-	}
 	switch held, _ := errors.AsType[*holdfast.HeldError](err); {
+	case errors.Is(err, lockerr.ErrMayCount): // Its message must stay whole.
 	case held != nil && l.NoWait && held.Owner == ShortID(l.Store.Client):
 		// An earlier attempt met a busy database, and is still giving this name back.
 		return nil, fmt.Errorf("lock %q: %w: %w", held.Name, holdfast.ErrUnavailable, sqlitestore.ErrBusy)
@@ -103,11 +102,10 @@ func (l *Locker) lockFuncs() (lock, try lockFunc) {
 		e := l.Store.Client.Election(l.Name, &holdfast.ElectionOptions{TTL: f.TTL, Margin: f.KillGrace})
 		return single(func(ctx context.Context) (*holdfast.Lease, error) { return e.Campaign(ctx, f.Value) }), nil // no --no-wait
 	}
-	if f.Every > 0 {
-		o := l.Store.Client.Once(l.Name, f.Every, &holdfast.OnceOptions{
-			TTL: f.TTL, MaxHold: f.MaxHold, Margin: f.KillGrace, Wait: maxWait, Patience: patience,
+	if f.runsOnce() {
+		return l.onceFuncs(&holdfast.OnceOptions{
+			TTL: f.TTL, MaxHold: f.MaxHold, Margin: f.KillGrace, Wait: maxWait, Patience: patience, Attempts: f.Attempts,
 		})
-		return l.startFunc(o.Start), l.startFunc(o.TryStart)
 	}
 	if len(f.Also) > 0 {
 		m := l.Store.Client.Multi(l.names(), &holdfast.MultiOptions{
@@ -147,7 +145,10 @@ func (l *Locker) tryOrWait(ctx context.Context) (leases []*holdfast.Lease, err e
 		})
 		return leases, err
 	}
-	p := &progress{out: l.Out, client: l.Store.Client, current: l.cursor.name, kind: l.Flags.Kind(), scope: l.Store.Scope, start: time.Now()}
+	p := &progress{
+		out: l.Out, client: l.Store.Client, current: l.cursor.name, standsBy: l.standsBy,
+		kind: l.Flags.Kind(), scope: l.Store.Scope, start: time.Now(),
+	}
 	stop := l.ShowProgress(ctx, p.run)
 	defer stop()
 	return l.brake.Wait(ctx, lock)
@@ -163,8 +164,14 @@ func (l *Locker) reportHeld(ctx context.Context, err error, waited time.Duration
 	b := l.currentBlockers(ctx, held)
 	e := b.Event("held", held.Name)
 	e.Waited, e.Code = lockjson.Seconds(waited), &code
+	e.Tick, e.StandingBy = l.Flags.Tick.Time.UTC(), !l.NoWait && (held.StandByEnded || l.standsBy(ctx))
 	l.Out.Emit(e)
-	if !l.Out.JSON {
+	switch {
+	case l.Out.JSON:
+	case e.StandingBy:
+		l.Out.Infof("held", "stopped standing by for %q, because %s before an attempt succeeded%s (%s)",
+			held.Name, l.describeStandByEnd(held), l.notRun(), l.Describe(waited))
+	default:
 		l.Out.Infof("held", "lock %q %s %s%s (%s)", held.Name, b.Verb(), b.ForWaiter(), l.notRun(), l.Describe(waited))
 	}
 	return exit.Silent(code)

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/flagtype"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
+	"github.com/holdfast-go/holdfast/schedule"
 )
 
 const (
@@ -27,10 +28,16 @@ const (
 type Flags struct {
 	Shared, Write  bool
 	Limit, Permits int // of a semaphore
-	Every          time.Duration
 	Also           []string
 	Elect          bool   // set by "holdfast elect"
 	Value          string // what a leader publishes
+
+	Schedule *schedule.Schedule
+	Tick     holdfast.Tick // of Schedule, for the start of this process
+	Every    time.Duration
+	Attempts int
+	SkipExit flagtype.ExitCode
+	spec     string // the text of Schedule
 
 	TTL, MaxHold, AtLeast, KillGrace time.Duration
 	Fair, BreakDeadlock              bool
@@ -44,7 +51,10 @@ func (f *Flags) Register(s *pflag.FlagSet) {
 	s.BoolVar(&f.Write, "write", false, "hold the lock for writing, which also excludes other libraries' read-write locks")
 	s.Var(flagtype.Count(&f.Limit, holdfast.MaxLimit, "N"), "limit", "let up to N runs hold the lock at once, as a semaphore with N permits")
 	s.Var(flagtype.Count(&f.Permits, holdfast.MaxPermits, "K"), "permits", "count this run as K of the --limit (default 1)")
-	s.Var(flagtype.Period(&f.Every), "every", "run at most once per this period, and otherwise exit with 0")
+	s.Var(flagtype.String(&f.spec, "SPEC"), "schedule", "run once per tick of this cron expression, and otherwise skip")
+	s.Var(flagtype.Period(&f.Every), "every", "skip if the last run started less than this long ago")
+	s.Var(flagtype.Count(&f.Attempts, holdfast.MaxAttempts, "N"), "attempts", "allow N runs per tick or period, until one succeeds (default 1)")
+	s.Var(&f.SkipExit, "skip-exit", "exit code of a skipped run (default 0)")
 	s.BoolVar(&f.Fair, "fair", false, "acquire the lock strictly in order of arrival")
 	s.BoolVar(&f.BreakDeadlock, "break-deadlock", false, "in a nested run, exit with 71 if waiting for the lock is a deadlock")
 	s.Var(flagtype.Duration(&f.TTL), "ttl", "time until the lock expires if renewals stop (default 30s)")
@@ -83,8 +93,8 @@ func (e exclusiveValue) Set(s string) error {
 func (l *Locker) Resolve(c *cobra.Command) error {
 	f := &l.Flags
 	l.StoreFlags.SessionTimeout = f.TTL
-	return cmp.Or(l.Waiter.Resolve(c), f.checkLabel(), f.checkGrace(), f.checkEvery(c), f.checkAlso(),
-		f.resolveKind(c.Flags().Changed("exclusive")), f.checkFair(l.StoreFlags.URL()))
+	return cmp.Or(l.Waiter.Resolve(c), f.checkLabel(), f.checkGrace(), f.resolveSchedule(c), f.checkOnce(c, l.StoreFlags.URL()),
+		f.checkAlso(), f.resolveKind(c.Flags().Changed("exclusive")), f.checkFair(l.StoreFlags.URL()))
 }
 
 // checkFair reports what the library would report only once the quorum has replied.

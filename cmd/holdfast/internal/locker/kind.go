@@ -20,14 +20,14 @@ func (f *Flags) kindFlag() string {
 		return "--write"
 	case f.Limit > 0:
 		return "--limit"
-	case f.Every > 0:
-		return "--every"
+	case f.runsOnce():
+		return f.onceFlag()
 	}
 	return ""
 }
 
 // hasRecord reports whether the store keeps a last run or a leader beside the lock.
-func (f *Flags) hasRecord() bool { return f.Every > 0 || f.Elect }
+func (f *Flags) hasRecord() bool { return f.runsOnce() || f.Elect }
 
 // Kind returns the kind of lock as nested runs see it.
 func (f *Flags) Kind() nesting.Kind {
@@ -71,7 +71,7 @@ func (f *Flags) usageError(err error) error {
 	flag := f.kindFlag()
 	kinds := strings.NewReplacer(
 		"has no read-write locks", "does not support "+flag, "has no semaphores", "does not support "+flag,
-		"has no runs per period", "does not support "+flag, "use a mutex or ", "remove "+flag+" or use ",
+		"use a mutex or ", "remove "+flag+" or use ",
 	)
 	return exit.Usagef("%s", kinds.Replace(optionFlags.Replace(err.Error())))
 }

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/connect"
@@ -23,10 +24,11 @@ type Locker struct {
 	Name    string // the first; see Names
 	Command string // the program that will run under the locks, or ""
 
-	Run *holdfast.Run // with --every, once the run has started
+	Run *holdfast.Run // with --schedule or --every, once the run has started
 
-	cursor cursor
-	brake  wait.Brake
+	cursor     cursor
+	brake      wait.Brake
+	standByEnd time.Time // see startOrResume
 }
 
 // New returns a Locker that prints its messages to out.

@@ -30,6 +30,9 @@ type progress struct {
 	start   time.Time
 	last    output.Blockers // in the latest event
 	detail  string          // the latest poll's part of the status line
+
+	standsBy   func(context.Context) bool // see [Locker.standsBy]; may be nil
+	standingBy bool                       // its latest result
 }
 
 // run updates the status line on each tick. It polls less and less often, because
@@ -69,6 +72,9 @@ func (p *progress) poll(ctx context.Context) bool {
 		p.show(nil, "")
 	case slices.ContainsFunc(hs, p.isOwn): // This run has just acquired the lock.
 	default:
+		if standingBy := p.standsBy != nil && p.standsBy(pollCtx); standingBy != p.standingBy && pollCtx.Err() == nil {
+			p.standingBy, p.last = standingBy, output.Blockers{}
+		}
 		if b := blockersOf(pollCtx, p.client, hs, p.kind); ctx.Err() == nil {
 			p.show(&b, ", "+b.ForWaiter())
 		}
@@ -86,7 +92,11 @@ func (p *progress) show(b *output.Blockers, detail string) {
 		p.emit(b, waited)
 		return
 	}
-	text := fmt.Sprintf("waiting %s for %q%s", output.RoundDuration(waited), p.name, detail)
+	verb := "waiting"
+	if p.standingBy {
+		verb = "standing by"
+	}
+	text := fmt.Sprintf("%s %s for %q%s", verb, output.RoundDuration(waited), p.name, detail)
 	if p.scope != "" {
 		text += " [" + p.scope + "]"
 	}
@@ -100,6 +110,6 @@ func (p *progress) emit(b *output.Blockers, waited time.Duration) {
 	}
 	p.last = *b
 	e := b.Event("waiting", p.name)
-	e.Waited, e.Message = lockjson.Seconds(waited), p.scope
+	e.Waited, e.StandingBy, e.Message = lockjson.Seconds(waited), p.standingBy, p.scope
 	p.out.Emit(e)
 }

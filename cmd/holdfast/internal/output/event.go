@@ -32,7 +32,12 @@ type Event struct {
 	Holders      int  `json:"holders,omitempty"`
 	WaitersAhead bool `json:"waiters_ahead,omitempty"`
 
-	Due *time.Time `json:"due,omitempty"` // when the next run with --every may start
+	// These fields are for --schedule and --every.
+	Due        *time.Time `json:"due,omitempty"` // when the next run may start
+	Tick       time.Time  `json:"tick,omitzero"`
+	Attempt    int        `json:"attempt,omitempty"`     // of this run, from 1
+	Overtaken  bool       `json:"overtaken,omitempty"`   // Tick was missed, because a later one has started
+	StandingBy bool       `json:"standing_by,omitempty"` // the run waits or has waited for another attempt
 
 	lockjson.Stored // the last run or the latch of a name that is not held
 

@@ -34,7 +34,7 @@ func NewRun(out *output.Printer) *cobra.Command {
 			cmdline.Operands: cmdline.NameAndCommand,
 			help.FlagGroups:  runFlagGroups,
 			help.Notes:       runNotes,
-			help.SeeAlso:     "stores kinds every signals lost-lock environment nesting events flock",
+			help.SeeAlso:     "stores kinds schedule attempts every signals lost-lock environment nesting events flock",
 		},
 		DisableFlagsInUseLine: true,
 		ValidArgsFunction:     completeRun,
@@ -55,10 +55,11 @@ func NewRun(out *output.Printer) *cobra.Command {
 	registerJSON(f)
 	f.VarP(flagtype.String(&r.script, "STRING"), "command", "c", "run STRING with $SHELL, or /bin/sh, instead of COMMAND")
 	c.RegisterFlagCompletionFunc("on-lost", cobra.FixedCompletions([]string{"kill", "warn"}, cobra.ShellCompDirectiveNoFileComp))
-	c.RegisterFlagCompletionFunc("also", cobra.NoFileCompletions)
-	c.RegisterFlagCompletionFunc("every", cobra.NoFileCompletions)
-	c.RegisterFlagCompletionFunc("limit", cobra.NoFileCompletions)
-	c.RegisterFlagCompletionFunc("permits", cobra.NoFileCompletions)
+	shorthands := []string{"@hourly", "@daily", "@weekly", "@monthly", "@yearly"}
+	c.RegisterFlagCompletionFunc("schedule", cobra.FixedCompletions(shorthands, cobra.ShellCompDirectiveNoFileComp))
+	for _, name := range []string{"also", "every", "attempts", "skip-exit", "limit", "permits"} {
+		c.RegisterFlagCompletionFunc(name, cobra.NoFileCompletions)
+	}
 	return c
 }
 

@@ -8,7 +8,7 @@ const runExamples = `  # Run one backup at a time; a second run waits for the fi
   holdfast run backup -- ./backup.sh
 
   # Run a job from only one of several hourly crontabs.
-  holdfast run --every 1h report -- ./report
+  holdfast run --schedule '0 * * * *' report -- ./report
 
   # Wait up to ten minutes, and terminate a hung import after an hour.
   holdfast run --wait 10m --max-hold 1h import -- ./import.sh
@@ -20,18 +20,21 @@ const runNotes = `Run exits with the code of COMMAND (128+n if signal n killed i
    64  invalid flag, value or lock name, or a nested run could deadlock
    69  the store is unreachable
    71  --break-deadlock ended the wait; COMMAND did not start
-   74  the lock is held and --wait expired
+   73  all attempts of this tick or period have failed; COMMAND did not start
+   74  the lock is held and --wait expired, or a stand-by ended
    75  the lock is held and --no-wait was given
    76  the lock was lost or --max-hold expired; COMMAND may be incomplete
-   77  the store refused the request, or NAME has another kind or --limit
+   77  the store refused, a clock is wrong, or NAME has another kind or --limit
   126  COMMAND cannot be executed
   127  COMMAND was not found
 128+n  signal n canceled the wait; COMMAND did not start
---held-exit replaces 74 and 75. Use --held-exit 0 to treat them as success.`
+--held-exit replaces 74 and 75. Use --held-exit 0 to treat them as success.
+A run that --schedule or --every skips exits with 0, or with --skip-exit.`
 
 const runFlagGroups = `Store: store system
 Waiting: wait no-wait timeout held-exit fair break-deadlock
-Kind of lock: shared write exclusive limit permits also every
+Kind of lock: shared write exclusive limit permits also
+Scheduled jobs: schedule every attempts skip-exit
 Holding the lock: ttl max-hold at-least label
 Running the command: command on-lost kill-grace no-group-signals`
 

@@ -110,7 +110,13 @@ func (r *runner) runNested(borrowed []nesting.Loan) error {
 }
 
 func (r *runner) spec(held, own []nesting.Lock) proc.Spec {
-	return proc.Spec{Path: r.path, Args: r.argv, Env: nesting.CommandEnv(held, own, r.Names()), NoGroupSignals: r.signalCommand}
+	env := nesting.CommandEnv(held, own, r.Names())
+	if r.Flags.Schedule != nil {
+		const prefix = "HOLDFAST_TICK="
+		env = slices.DeleteFunc(env, func(kv string) bool { return strings.HasPrefix(kv, prefix) })
+		env = append(env, prefix+r.Flags.Tick.Time.Format(time.RFC3339))
+	}
+	return proc.Spec{Path: r.path, Args: r.argv, Env: env, NoGroupSignals: r.signalCommand}
 }
 
 // exec replaces this process with the command, which the outer run supervises.

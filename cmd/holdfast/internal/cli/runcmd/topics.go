@@ -5,7 +5,9 @@ import "github.com/holdfast-go/holdfast/cmd/holdfast/internal/help"
 // Topics are the help topics that this package explains.
 var Topics = []help.Topic{
 	{Name: "kinds", Short: "Readers, semaphores, several locks at once, and fair order", Text: kindsTopic},
-	{Name: "every", Short: "Running a job once per period", Text: everyTopic},
+	{Name: "schedule", Short: "Running a cron job on one of several machines", Text: scheduleTopic},
+	{Name: "attempts", Short: "Repeating a scheduled job that failed or crashed", Text: attemptsTopic},
+	{Name: "every", Short: "Keeping a minimum gap between the starts of a job", Text: everyTopic},
 	{Name: "signals", Short: "How the command is started, signaled and stopped", Text: signalsTopic},
 	{Name: "lost-lock", Short: "What happens to the command when its lock is lost", Text: lostLockTopic},
 	{Name: "environment", Short: "The fencing token and the other variables of the command", Text: environmentTopic},
@@ -49,19 +51,63 @@ Examples:
   # Deploy in the order in which the runs began to wait.
   holdfast run --fair deploy -- ./deploy`
 
-const everyTopic = `A lock alone does not make a job run only once: a short job started on three
-machines runs three times in turn. With --every, run skips COMMAND and exits
-with 0 if a run of NAME started within that period, less a tenth (at most 1m).
-It says so only on a terminal or with --json. A run counts even if it fails.
-holdfast show NAME prints the last run. --every does not work with --shared,
---write, --limit, --also, --at-least or --fair, or on a redlock:// store.
+const scheduleTopic = `A lock alone does not make a job run only once: a short job started on three
+machines runs three times in turn. With --schedule, COMMAND runs once per tick,
+the instant for which it was scheduled. Cron, a systemd timer or a Kubernetes
+CronJob still starts the run on each machine; give all the same schedule.
+
+SPEC is a cron expression in quotes: five fields, six with the second first, or
+@hourly, @daily, @weekly, @monthly or @yearly. Its time zone is the machine's,
+unless it starts with CRON_TZ=ZONE. A start belongs to the latest tick, or to
+the next one if it is early by at most a tenth of the gap and a minute.
+
+If the tick has succeeded or is running, run skips COMMAND and exits with 0, or
+with --skip-exit. It says so only on a terminal or with --json. If the tick has
+failed, run exits with 73; see holdfast help attempts. It warns, even with
+--quiet, if a later tick has overtaken its own or if the last run had another
+schedule. A tick that shows a clock to be wrong makes it exit with 77.
+
+holdfast show NAME prints the last runs. --schedule does not work with --every,
+--shared, --write, --limit, --also, --at-least or --fair, or on redlock://.
 
 Examples:
   # Run a job from only one of several hourly crontabs.
-  holdfast run --every 1h report -- ./report
+  holdfast run --schedule '0 * * * *' report -- ./report
 
-  # The same on a redlock:// store, which does not support --every.
+  # Machines in several zones start a job at 02:30 in Berlin.
+  holdfast run --schedule 'CRON_TZ=Europe/Berlin 30 2 * * *' backup -- ./backup
+
+  # On a redlock:// store, use a minimum hold instead.
   holdfast run --no-wait --at-least 1m --held-exit 0 --quiet report -- ./report`
+
+const attemptsTopic = `With --attempts N, all machines together run COMMAND up to N times per tick or
+period, until it exits with 0. Each run makes at most one attempt, so the next
+needs another machine or another start. COMMAND must be safe to repeat.
+
+A run that finds an attempt running stands by. It takes over if that attempt
+fails or its machine dies, and skips if it succeeds. If --wait, the next tick or
+the end of the period comes first, it exits with 74. With --no-wait, it exits
+with 75 instead of standing by.
+
+A run that finds the attempts used up exits with 73. A COMMAND that could not be
+started uses no attempt. holdfast unlock --reset NAME makes the job due again.
+
+Examples:
+  # If the first machine fails, let a second one finish the job.
+  holdfast run --schedule @daily --attempts 2 backup -- ./backup.sh`
+
+const everyTopic = `With --every, run skips COMMAND if a run of NAME started within that period,
+less a tenth (at most 1m). One late start thus delays the next, so use
+--schedule for a job that cron or a timer starts.
+
+A skipped run exits with 0, or with --skip-exit, and says so only on a terminal
+or with --json. Without --attempts, it does so even if the last run failed.
+holdfast show NAME prints the last runs. --every does not work with --schedule,
+--shared, --write, --limit, --also, --at-least or --fair, or on redlock://.
+
+Examples:
+  # Refresh an index before a build, but at most once an hour.
+  holdfast run --every 1h index -- ./refresh-index`
 
 const signalsTopic = `COMMAND is started directly, without a shell. It gets the standard streams, the
 terminal and all signals. A second Ctrl-C kills it, unless it is an interactive
@@ -89,6 +135,8 @@ const environmentTopic = `Environment of COMMAND:
                    has seen.
   HOLDFAST_TOKENS  The tokens of NAME and of each --also, in the order given and
                    separated by spaces. In a script: set -- $HOLDFAST_TOKENS
+  HOLDFAST_TICK    With --schedule, the tick, in RFC 3339 and in the schedule's
+                   zone, such as 2027-03-01T02:30:00+01:00.
   HOLDFAST_HELD    All enclosing locks; see holdfast help nesting.`
 
 const nestingTopic = `HOLDFAST_HELD tells a nested run which locks enclose it. A nested run of the
@@ -108,11 +156,12 @@ const eventsTopic = `With --json, each message on standard error is an object wi
 where they apply, name, token, holder {host, pid, program, label, owner, since,
 resting}, pid, signal, code, waited and held (both in seconds), kind, readers,
 writer_waiting, reserved, permits, permits_in_use, limit, holders,
-waiters_ahead, due, deadlock (see holdfast help json) and message. The events
-are waiting, acquire_failed, deadlocked, acquired, nested, started, signal,
-renewed_late, renewal_failed, subscription_down, subscription_up, given_back,
-lost, exited, released, held, skipped, warning and error. With --also, each lock
-has its own acquired, nested and released events.`
+waiters_ahead, due, tick, attempt, overtaken, standing_by, deadlock (see
+holdfast help json) and message. The events are waiting, acquire_failed,
+deadlocked, acquired, nested, started, signal, renewed_late, renewal_failed,
+subscription_down, subscription_up, given_back, lost, exited, released, held,
+skipped, warning and error. With --also, each lock has its own acquired, nested
+and released events.`
 
 const flockTopic = `As in flock(1), the -- is optional if the line is unambiguous, and -n, -w, -E,
 -c, -s and -x work. NAME is not a file, and does not exclude flock itself.`

@@ -1,0 +1,84 @@
+package locker
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/argtext"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/internal/lockjson"
+)
+
+// resetCommand ends the library's error about a recorded tick that lies in the future.
+const resetCommand = "holdfast unlock --reset"
+
+// ResetCommand returns the command line that forgets the job's last run.
+func (l *Locker) ResetCommand() string { return resetCommand + " " + argtext.NameOperand(l.Name) }
+
+// onceFuncs returns the calls that start a run with --schedule or --every.
+func (l *Locker) onceFuncs(opts *holdfast.OnceOptions) (lock, try lockFunc) {
+	var o *holdfast.Once
+	if l.Flags.Schedule != nil {
+		o = l.Store.Client.OnceAt(l.Name, l.Flags.Tick, opts)
+	} else {
+		o = l.Store.Client.Once(l.Name, l.Flags.Every, opts)
+	}
+	return l.startFunc(o.Start), l.startFunc(o.TryStart)
+}
+
+// startFunc adapts a method of [holdfast.Once].
+func (l *Locker) startFunc(start startFunc) lockFunc {
+	return single(func(ctx context.Context) (_ *holdfast.Lease, err error) {
+		if l.Run, err = l.startOrResume(ctx, start); err != nil {
+			return nil, l.explainStart(err)
+		}
+		l.warnAboutSchedule(l.Run.Previous())
+		return l.Run.Lease, nil
+	})
+}
+
+// explainStart reports the results that only a [holdfast.Once] has, and returns other errors as
+// they are.
+func (l *Locker) explainStart(err error) error {
+	if skip, ok := errors.AsType[*holdfast.NotDueError](err); ok {
+		l.warnAboutSchedule(skip.Last)
+		return l.reportSkipped(skip)
+	}
+	if exhausted, ok := errors.AsType[*holdfast.ExhaustedError](err); ok {
+		l.warnAboutSchedule(exhausted.Last)
+		return exit.Errorf(exit.Exhausted, "%w%s", err, l.notRun())
+	}
+	if cause, ok := strings.CutSuffix(err.Error(), resetCommand); ok && errors.Is(err, holdfast.ErrRefused) {
+		return exit.Errorf(exit.Refused, "%s%s", cause, l.ResetCommand())
+	}
+	return err
+}
+
+// warnAboutSchedule warns if the last run had another schedule, which can skip or repeat ticks.
+func (l *Locker) warnAboutSchedule(last holdfast.RunInfo) {
+	if l.Flags.Schedule == nil {
+		return
+	}
+	if text := l.Flags.Schedule.Disagreement(last); text != "" {
+		l.Out.WarnOnce(text)
+	}
+}
+
+// reportSkipped ends a run that is not due. An ordinary skip prints text only to a terminal,
+// because cron mails any output. An overtaken tick has been missed, so even --quiet reports it.
+func (l *Locker) reportSkipped(skip *holdfast.NotDueError) error {
+	text := fmt.Sprintf("%v%s", skip, l.notRun())
+	l.Out.Emit(output.Event{
+		Event: "skipped", Name: l.Name, Due: new(lockjson.Time(skip.Due)), Tick: skip.Tick.UTC(), Overtaken: skip.Overtaken, Message: text,
+	})
+	if skip.Overtaken {
+		l.Out.WarnOnce(text)
+	} else if !l.Out.JSON && l.Out.ShowsProgress() {
+		l.Out.Printf("skipped", "%s", text)
+	}
+	return exit.Silent(l.Flags.SkipExit.Code)
+}
