@@ -4,6 +4,7 @@ package main
 
 import (
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
@@ -57,6 +58,25 @@ func TestEveryFailsIfItsStartIsUnconfirmed(t *testing.T) {
 	link.DropReplies(`"period_ns"`)
 	run := e.holdfast("--store", url, "--every", "1h", "--ttl", "2s", "--wait", "1m", "job", "--", "echo", "ran").start()
 	run.wantExit(exit.Unavailable)
+	if out, text := run.out.String(), run.err.String(); out != "" || !strings.Contains(text, "may count for this tick or period") {
+		t.Errorf("the run printed %q and %q", out, text)
+	}
+}
+
+func TestSignalDuringAnUnconfirmedStartIsReported(t *testing.T) {
+	t.Parallel()
+	server := redistest.Start(t, redistest.Spec{})
+	link := redistest.NewLink(t, server.Addr())
+	e, url := newTestEnv(t), "redis://"+link.Addr()
+	e.holdfast("--store", url, "--every", "1h", "loads-scripts", "--", "true").start().wantExit(0)
+	link.DropReplies(`"period_ns"`)
+	run := e.holdfast("--store", url, "--every", "1h", "--ttl", "10m", "job", "--", "echo", "ran").start()
+	testutil.Eventually(t, "the run is on record", func() bool {
+		show := e.command("holdfast", "show", "--store", server.URL(), "--json", "job").start()
+		return show.awaitExit() == 0 && strings.Contains(show.out.String(), `"last_run"`)
+	})
+	run.signal(syscall.SIGTERM)
+	run.wantExit(exit.SignalBase + int(syscall.SIGTERM))
 	if out, text := run.out.String(), run.err.String(); out != "" || !strings.Contains(text, "may count for this tick or period") {
 		t.Errorf("the run printed %q and %q", out, text)
 	}
