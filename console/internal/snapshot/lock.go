@@ -12,6 +12,7 @@ type Lock struct {
 	Name       string
 	Holds      []holdfast.Holder
 	Record     *holdfast.Record // nil unless the name has a leader, a last run or a closed latch
+	Job        *Job             // nil unless Record is that of a job
 	ReadAt     time.Time
 	Deadlocked bool
 

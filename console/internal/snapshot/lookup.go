@@ -37,7 +37,9 @@ func (r *Reader) Lock(ctx context.Context, s *Snapshot, name string) (*Lock, err
 		}
 		return l, found.Err
 	}
-	return newLock(name, found.Value, l.Record, found.ReadAt), nil
+	fresh := newLock(name, found.Value, l.Record, found.ReadAt)
+	fresh.Job = l.Job
+	return fresh, nil
 }
 
 // A Detail is all that is known about one lock.

@@ -166,6 +166,7 @@ func (r *Reader) read(ctx context.Context) *Snapshot {
 	records, s.RecordsErr = r.client.Records(ctx)
 	s.Deadlocks, s.DeadlocksErr = r.client.Deadlocks(ctx)
 	s.index(list.Holders, records)
+	s.indexJobs(r.latest.Load())
 	r.history.update(list.Holders, s.ReadAt)
 	return s
 }

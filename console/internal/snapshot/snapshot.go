@@ -16,6 +16,7 @@ type Snapshot struct {
 	Err    error     // if not nil, the other fields are those of the last successful read
 
 	Locks     []*Lock // sorted by name
+	Jobs      []*Job  // the overdue ones, then the failed ones, then the others, each by name
 	Omitted   int     // as in holdfast.Listing
 	Failures  []error // as in holdfast.Listing
 	Deadlocks []holdfast.Deadlock
@@ -25,12 +26,14 @@ type Snapshot struct {
 	DeadlocksErr error // why Deadlocks is missing
 }
 
-// Totals summarize the held locks.
+// Totals summarize the held locks and the jobs.
 type Totals struct {
 	Held    int
 	ByKind  map[string]int // by holdfast.Holder.Kind
 	Waiters int
 	Oldest  *Lock // the lock that has been held longest, apart from leaders and minimum holds; may be nil
+
+	Attention int // the jobs that need attention
 }
 
 // Find returns the lock with the given name, or nil if it is not listed.

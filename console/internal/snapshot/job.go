@@ -1,0 +1,82 @@
+package snapshot
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/schedule"
+)
+
+// A Job is the record of a [holdfast.Once].
+type Job struct {
+	*holdfast.Record
+	ReadAt time.Time
+
+	// Failed means that the latest run that has ended failed or was interrupted. It does not
+	// change when the next run starts, so that an alert lasts until a run succeeds.
+	Failed bool
+
+	parse func() (*schedule.Schedule, error) // shared by the jobs with the same schedule
+}
+
+// indexJobs builds Jobs and Totals.Attention from Locks. The snapshot before is the preceding one.
+func (s *Snapshot) indexJobs(before *Snapshot) {
+	parsers := make(map[string]func() (*schedule.Schedule, error))
+	for _, l := range s.Locks {
+		if l.Record == nil || l.Record.Kind != "once" {
+			continue
+		}
+		text := l.Record.LastRun.Schedule
+		if parsers[text] == nil {
+			parsers[text] = sync.OnceValues(func() (*schedule.Schedule, error) { return schedule.ParseIn(text, time.UTC) })
+		}
+		l.Job = &Job{Record: l.Record, ReadAt: s.ReadAt, Failed: lastRunFailed(l.Record, before), parse: parsers[text]}
+		if s.Jobs = append(s.Jobs, l.Job); l.Job.NeedsAttention() {
+			s.Totals.Attention++
+		}
+	}
+	slices.SortFunc(s.Jobs, func(a, b *Job) int {
+		return cmp.Or(cmp.Compare(b.urgency(), a.urgency()), strings.Compare(a.Name, b.Name))
+	})
+}
+
+func lastRunFailed(r *holdfast.Record, before *Snapshot) bool {
+	ended := r.LastRun
+	if ended.Outcome == holdfast.RunInProgress {
+		runs := r.Runs()
+		if len(runs) == 1 { // clients of v0.2.0 erase the earlier runs
+			l := before.Find(r.Name)
+			return l != nil && l.Job != nil && l.Job.Failed
+		}
+		ended = runs[1]
+	}
+	return ended.Outcome == holdfast.RunFailed || ended.Outcome == holdfast.RunInterrupted
+}
+
+// NeedsAttention reports whether the job is overdue or has failed.
+func (j *Job) NeedsAttention() bool { return j.urgency() > 0 }
+
+func (j *Job) urgency() int {
+	switch {
+	case j.Overdue:
+		return 2
+	case j.Failed:
+		return 1
+	}
+	return 0
+}
+
+// SearchJobs returns the jobs whose names contain text, ignoring case.
+func (s *Snapshot) SearchJobs(text string) (found []*Job) {
+	text = strings.ToLower(strings.TrimSpace(text))
+	for _, j := range s.Jobs {
+		if strings.Contains(strings.ToLower(j.Name), text) {
+			found = append(found, j)
+		}
+	}
+	return found
+}
