@@ -15,7 +15,8 @@ import (
 
 // routes has each route that shows data of the lock "payroll".
 var routes = []string{
-	"/", "/lock?name=payroll", "/deadlocks", "/doctor", "/api/v1/locks", "/api/v1/lock?name=payroll", "/api/v1/doctor", "/metrics",
+	"/", "/lock?name=payroll", "/deadlocks", "/jobs", "/doctor",
+	"/api/v1/locks", "/api/v1/lock?name=payroll", "/api/v1/jobs", "/api/v1/doctor", "/metrics",
 }
 
 func (e *env) signIn() *http.Cookie {

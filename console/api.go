@@ -22,12 +22,34 @@ func (x *exchange) listJSON() {
 		return
 	}
 	found, err := x.reader.Search(x.r.Context(), s, q)
-	page := found[min(offset, len(found)):]
-	if limit > 0 {
-		page = page[:min(limit, len(page))]
-	}
 	x.w.Header().Set("Content-Type", jsonType)
-	_ = api.WriteLocks(x.w, s, page, len(found), err) // the client notices that the JSON is incomplete
+	_ = api.WriteLocks(x.w, s, window(found, offset, limit), len(found), err) // the client notices that the JSON is incomplete
+}
+
+func (x *exchange) jobsJSON() {
+	offset, offsetErr := x.number("offset")
+	limit, limitErr := x.number("limit")
+	if err := cmp.Or(offsetErr, limitErr); err != nil {
+		x.refuse(http.StatusBadRequest, err)
+		return
+	}
+	s := x.reader.Visit(x.r.Context())
+	if s.ReadAt.IsZero() || s.RecordsErr != nil { // an empty list would say that there are no jobs
+		x.refuse(http.StatusServiceUnavailable, cmp.Or(s.Err, s.RecordsErr))
+		return
+	}
+	found := s.SearchJobs(x.r.Form.Get("q"))
+	x.w.Header().Set("Content-Type", jsonType)
+	_ = api.WriteJobs(x.w, s, window(found, offset, limit), len(found)) // the client notices that the JSON is incomplete
+}
+
+// window returns up to limit items from offset on. A limit of 0 means all.
+func window[T any](all []T, offset, limit int) []T {
+	rest := all[min(offset, len(all)):]
+	if limit > 0 {
+		return rest[:min(limit, len(rest))]
+	}
+	return rest
 }
 
 func (x *exchange) lockJSON() {

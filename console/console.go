@@ -1,5 +1,6 @@
 // Package console serves a web console for the locks in a store: who holds them, who waits,
-// deadlocks and the doctor's findings. It has the same data as JSON and as Prometheus metrics.
+// the runs of jobs, deadlocks and the doctor's findings. It has the same data as JSON and as
+// Prometheus metrics.
 //
 // A [Console] is an [http.Handler]. To mount it below the root, wrap it in [http.StripPrefix].
 // Its routes are:
@@ -7,8 +8,9 @@
 //	/               the list of locks, with links to the other pages
 //	/api/v1/locks   the list as JSON
 //	/api/v1/lock    the holders, the queue and the timeline of the lock ?name=NAME
+//	/api/v1/jobs    the jobs with their latest runs
 //	/api/v1/doctor  the findings of holdfast.Client.Diagnose
-//	/metrics        gauges for the whole store
+//	/metrics        gauges for the whole store and for each job
 //	/healthz        "ok" while the console runs
 //
 // Every route but /healthz and the login needs Options.Token, as a bearer token or through a

@@ -32,6 +32,16 @@ func (x *exchange) listPage() {
 	x.sendLive(s, view.Page{Template: "list", Title: "Locks", Content: view.NewList(q, found, err, page)})
 }
 
+func (x *exchange) jobsPage() {
+	page, err := x.number("page")
+	if err != nil {
+		x.refuse(http.StatusBadRequest, err)
+		return
+	}
+	s, search := x.reader.Visit(x.r.Context()), x.r.Form.Get("q")
+	x.sendLive(s, view.Page{Template: "jobs", Title: "Jobs", Content: view.NewJobs(search, s.SearchJobs(search), page)})
+}
+
 var errNoName = errors.New("no lock is named; add ?name=NAME")
 
 // detail returns the lock that the request names. If there can be none, it replies and returns nil.

@@ -49,7 +49,7 @@ func TestEveryKind(t *testing.T) {
 		e.get("/lock?name=encoders").shows("4 of 5 permits in use", "2 permits")
 		e.get("/lock?name=scheduler").shows("Value app-2:8080")
 		e.get("/lock?name=migrations").shows("Count 3")
-		e.get("/lock?name=report").shows("succeeded after 5s", "Nobody holds this lock")
+		e.get("/lock?name=report").shows("State succeeded Period 1h 00m", "00:00:01 UTC 5s", "Nobody holds this lock")
 		e.get("/doctor").shows("fine probe a lock was acquired")
 		e.get("/metrics").shows(
 			"\nholdfast_store_up 1\n", "\nholdfast_store_waiters 2\n", "\nholdfast_store_deadlocks 0\n",
@@ -151,10 +151,11 @@ func TestUnreachableStore(t *testing.T) {
 				lease := e.hold("payroll", "")
 				e.network.Partition(err)
 				e.start(console.Options{AllowRevoke: true})
-				for _, target := range routes[:3] {
-					e.get(target).status(503).shows("The store is unreachable").omits("No locks", "Nobody", "No deadlocks")
+				for _, target := range routes[:4] {
+					e.get(target).status(503).shows("The store is unreachable").omits("No locks", "Nobody", "No deadlocks", "No job")
 				}
 				e.get("/api/v1/locks").status(503)
+				e.get("/api/v1/jobs").status(503)
 				e.get("/metrics").status(200).shows("holdfast_store_up 0\n", "timestamp_seconds 0\n")
 				e.get("/healthz").status(200)
 
@@ -164,7 +165,7 @@ func TestUnreachableStore(t *testing.T) {
 
 				e.network.Partition(err)
 				e.pass(10 * time.Second)
-				for _, target := range routes[:3] {
+				for _, target := range routes[:4] {
 					e.get(target).status(200).shows("The store is unreachable", "This page is stale: it shows")
 				}
 				e.get("/api/v1/locks").lists("payroll").shows(`"stale":true`, "unreachable")

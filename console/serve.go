@@ -37,6 +37,8 @@ func findRoute(path string) route {
 		return route{get: (*exchange).listPage}
 	case "lock":
 		return route{get: (*exchange).lockPage}
+	case "jobs":
+		return route{get: (*exchange).jobsPage}
 	case "deadlocks":
 		return route{get: (*exchange).deadlocksPage}
 	case "doctor":
@@ -51,6 +53,8 @@ func findRoute(path string) route {
 		return route{get: (*exchange).listJSON}
 	case "api/v1/lock":
 		return route{get: (*exchange).lockJSON}
+	case "api/v1/jobs":
+		return route{get: (*exchange).jobsJSON}
 	case "api/v1/doctor":
 		return route{get: (*exchange).doctorJSON}
 	case "metrics":

@@ -35,9 +35,9 @@ func newFreshness(readAt time.Time, err error) freshness {
 }
 
 // WriteLocks writes the reply of /api/v1/locks: a page of the total results of a search in s,
-// which may have failed. It encodes one lock at a time, because a page may have all of them.
+// which may have failed.
 func WriteLocks(w io.Writer, s *snapshot.Snapshot, page []*snapshot.Lock, total int, searchErr error) error {
-	head, err := json.Marshal(struct {
+	head := struct {
 		freshness
 		Total     int        `json:"total"` // the names that match, on all pages
 		Omitted   int        `json:"omitted"`
@@ -46,16 +46,24 @@ func WriteLocks(w io.Writer, s *snapshot.Snapshot, page []*snapshot.Lock, total 
 	}{
 		newFreshness(s.ReadAt, s.Err), total, s.Omitted,
 		messages(append([]error{s.RecordsErr, s.DeadlocksErr, searchErr}, s.Failures...)...), newDeadlocks(s.Deadlocks),
-	})
+	}
+	cycles := indexDeadlocks(s.Deadlocks)
+	return writeList(w, head, "locks", page, func(l *snapshot.Lock) []any { return newEntries(l, cycles, lockjson.NewStored) })
+}
+
+// writeList writes the object head with one more field, an array of the entries of all items. It
+// encodes one item at a time, because a page may have all that the store has.
+func writeList[T any](w io.Writer, head any, field string, items []T, entries func(T) []any) error {
+	text, err := json.Marshal(head)
 	if err != nil {
 		return err
 	}
 	out := bufio.NewWriterSize(w, 32<<10) // it keeps the first error
-	out.Write(bytes.TrimSuffix(head, []byte("}")))
-	out.WriteString(`,"locks":[`)
-	encoder, cycles, separator := json.NewEncoder(out), indexDeadlocks(s.Deadlocks), ""
-	for _, l := range page {
-		for _, e := range newEntries(l, cycles) {
+	out.Write(bytes.TrimSuffix(text, []byte("}")))
+	out.WriteString(`,"` + field + `":[`)
+	encoder, separator := json.NewEncoder(out), ""
+	for _, item := range items {
+		for _, e := range entries(item) {
 			out.WriteString(separator)
 			if err := encoder.Encode(e); err != nil {
 				return err
@@ -92,7 +100,7 @@ type span struct {
 func NewLock(d *snapshot.Detail) Lock {
 	reply := Lock{
 		freshness: newFreshness(d.ReadAt, d.Err), Name: d.Name, Failures: messages(d.QueueErr),
-		Locks: newEntries(d.Lock, indexDeadlocks(d.Deadlocks)), Timeline: []span{}, Deadlocks: newDeadlocks(d.Deadlocks),
+		Locks: newEntries(d.Lock, indexDeadlocks(d.Deadlocks), storedWithRuns), Timeline: []span{}, Deadlocks: newDeadlocks(d.Deadlocks),
 	}
 	if len(d.Queue) > 0 || !d.NoQueue && d.QueueErr == nil {
 		reply.Queue = lockjson.NewQueue(d.Queue)

@@ -8,20 +8,28 @@ import (
 
 // newEntries returns the objects that "holdfast ls --json" has for l: one for each hold, and
 // one for a record without a hold.
-func newEntries(l *snapshot.Lock, cycles map[string][]lockjson.DeadlockMember) []any {
+func newEntries(l *snapshot.Lock, cycles map[string][]lockjson.DeadlockMember, stored func(holdfast.Record) lockjson.Stored) []any {
 	entries := make([]any, 0, len(l.Holds))
 	for _, h := range l.Holds {
 		hold := lockjson.NewHold(h, l.ReadAt)
 		hold.Usage, hold.Deadlock = lockjson.Usage{InUse: l.InUse, Limit: l.Limit}, cycles[h.Fingerprint]
 		if l.HeldForRecord() {
-			hold.Stored = lockjson.NewStored(*l.Record)
+			hold.Stored = stored(*l.Record)
 		}
 		entries = append(entries, hold)
 	}
 	if l.Record != nil && !l.HeldForRecord() {
-		entries = append(entries, lockjson.NewUnheld(*l.Record))
+		unheld := lockjson.NewUnheld(*l.Record)
+		unheld.Stored = stored(*l.Record)
+		entries = append(entries, unheld)
 	}
 	return entries
+}
+
+func storedWithRuns(r holdfast.Record) lockjson.Stored {
+	s := lockjson.NewStored(r)
+	s.Runs = lockjson.NewRuns(r)
+	return s
 }
 
 type deadlock struct {

@@ -1,44 +1,23 @@
 package view
 
 import (
-	"strconv"
-
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/console/internal/snapshot"
 )
-
-// PageSize is the number of locks on a page of the list.
-const PageSize = 50
 
 // A List is the content of the template "list".
 type List struct {
 	Query     snapshot.Query
 	SearchErr error
 	Locks     []*snapshot.Lock // those on this page
-	Total     int
-	Page      int // from 1
-	Pages     int
+	Pager     Pager
 }
 
 // NewList returns the given page of the results of a search, or else the last page.
 func NewList(q snapshot.Query, found []*snapshot.Lock, searchErr error, page int) List {
-	l := List{Query: q, SearchErr: searchErr, Total: len(found), Pages: max((len(found)+PageSize-1)/PageSize, 1)}
-	l.Page = min(max(page, 1), l.Pages)
-	l.Locks = found[(l.Page-1)*PageSize : min(l.Page*PageSize, len(found))]
+	l := List{Query: q, SearchErr: searchErr}
+	l.Locks, l.Pager = paginate(found, page, "lock", q.Values())
 	return l
-}
-
-// First returns the position of the page's first lock, from 1.
-func (l List) First() int { return (l.Page-1)*PageSize + 1 }
-
-// Last returns the position of the page's last lock.
-func (l List) Last() int { return l.First() + len(l.Locks) - 1 }
-
-// PageURL returns the link to the page that is step pages after this one.
-func (l List) PageURL(step int) string {
-	v := l.Query.Values()
-	v.Set("page", strconv.Itoa(l.Page+step))
-	return "?" + v.Encode()
 }
 
 // A Column is a heading of the list, with the link that sorts by it.

@@ -27,6 +27,21 @@ func Text(s string) string {
 	return b.String()
 }
 
+// brief is like Text, but cuts s to about the given width.
+func brief(s string, width int) string { return Text(shorten(s, width)) }
+
+// A scheduleText is a recorded schedule in two lines.
+type scheduleText struct{ Expression, Zone string }
+
+func splitSchedule(s string) scheduleText {
+	if rest, ok := strings.CutPrefix(s, "CRON_TZ="); ok {
+		if zone, expression, ok := strings.Cut(rest, " "); ok {
+			return scheduleText{brief(expression, 80), brief(zone, 40)}
+		}
+	}
+	return scheduleText{Expression: brief(s, 80)}
+}
+
 // sentence formats an error for a paragraph.
 func sentence(err error) string {
 	s := Text(err.Error())

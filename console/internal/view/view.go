@@ -31,6 +31,12 @@ type Page struct {
 	Refresh  time.Duration      // 0 for a page that does not update itself
 }
 
+// AboutJobs reports whether p is the list of jobs or the page of one.
+func (p Page) AboutJobs() bool {
+	l, isLock := p.Content.(Lock)
+	return p.Template == "jobs" || isLock && l.Job != nil
+}
+
 // Render returns the HTML of p.
 func Render(p Page) ([]byte, error) {
 	var b bytes.Buffer
@@ -70,14 +76,15 @@ var templates = sync.OnceValue(func() map[string]*template.Template {
 		"style":  func() template.CSS { return template.CSS(style()) },
 		"script": func() template.JS { return template.JS(script()) },
 
-		"text": Text, "number": number, "count": count, "duration": duration, "age": age, "left": left,
+		"text": Text, "brief": brief, "number": number, "count": count, "duration": duration, "age": age, "left": left,
 		"clock": clock, "sentence": sentence, "unreachable": unreachable, "refused": refused,
 		"who": who, "kind": snapshot.KindName, "holdState": lockjson.HoldState, "recordState": lockjson.RecordState,
 		"diagram": newDiagram, "bars": newBars, "inc": func(i int) int { return i + 1 },
-	}).ParseFS(files, "templates/layout.html", "templates/parts.html"))
+		"runs": newRunRows, "mark": markOf, "legend": func() []mark { return legend }, "schedule": splitSchedule,
+	}).ParseFS(files, "templates/layout.html", "templates/parts.html", "templates/job.html"))
 
 	all := make(map[string]*template.Template)
-	for _, name := range []string{"list", "lock", "revoke", "deadlocks", "doctor", "login", "message"} {
+	for _, name := range []string{"list", "lock", "jobs", "revoke", "deadlocks", "doctor", "login", "message"} {
 		all[name] = template.Must(template.Must(layout.Clone()).ParseFS(files, "templates/"+name+".html"))
 	}
 	return all

@@ -30,7 +30,8 @@
       return;
     }
     for (const name of node.getAttributeNames()) {
-      if (!fresh.hasAttribute(name)) node.removeAttribute(name);
+      // It is the visitor who opens a <details>.
+      if (!fresh.hasAttribute(name) && name !== "open") node.removeAttribute(name);
     }
     for (const { name, value } of fresh.attributes) {
       if (node.getAttribute(name) !== value) node.setAttribute(name, value);
@@ -106,7 +107,7 @@
   function search(delay) {
     const params = new URLSearchParams(new FormData(form));
     if (!params.get("q")) params.delete("q");
-    history.replaceState(null, "", "./" + (params.size ? "?" + params : ""));
+    history.replaceState(null, "", form.action + (params.size ? "?" + params : ""));
     latest?.abort();
     latest = null;
     schedule(delay);

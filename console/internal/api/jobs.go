@@ -1,0 +1,28 @@
+package api
+
+import (
+	"io"
+	"time"
+
+	"github.com/holdfast-go/holdfast/console/internal/snapshot"
+	"github.com/holdfast-go/holdfast/internal/lockjson"
+)
+
+type job struct {
+	lockjson.Unheld
+	Failed   bool      `json:"failed,omitempty"`
+	NextTick time.Time `json:"next_tick,omitzero"`
+}
+
+// WriteJobs writes the reply of /api/v1/jobs: a page of the total results of a search in s.
+func WriteJobs(w io.Writer, s *snapshot.Snapshot, page []*snapshot.Job, total int) error {
+	head := struct {
+		freshness
+		Total int `json:"total"`
+	}{newFreshness(s.ReadAt, s.Err), total}
+	return writeList(w, head, "jobs", page, func(j *snapshot.Job) []any {
+		entry := job{lockjson.NewUnheld(*j.Record), j.Failed, lockjson.Time(j.NextTick())}
+		entry.Runs = lockjson.NewRuns(*j.Record)
+		return []any{entry}
+	})
+}
