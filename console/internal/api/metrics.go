@@ -3,6 +3,8 @@ package api
 import (
 	"fmt"
 	"strconv"
+	"strings"
+	"time"
 
 	"github.com/holdfast-go/holdfast/console/internal/snapshot"
 	"github.com/holdfast-go/holdfast/internal/lockjson"
@@ -11,40 +13,88 @@ import (
 // MetricsType is the content type of the result of Metrics.
 const MetricsType = "text/plain; version=0.0.4; charset=utf-8"
 
+// maxJobs limits the jobs that have series of their own.
+const maxJobs = 1000
+
 // Metrics returns the gauges of s in Prometheus's text format. It leaves out those whose values
 // are stale. They are so few that a client library would only add to a service's binary.
-func Metrics(s *snapshot.Snapshot) (text []byte) {
-	header := func(name, help string) {
-		text = fmt.Appendf(text, "# HELP holdfast_store_%[1]s %[2]s\n# TYPE holdfast_store_%[1]s gauge\n", name, help)
-	}
-	sample := func(series string, value float64) {
-		text = fmt.Appendf(text, "holdfast_store_%s %s\n", series, strconv.FormatFloat(value, 'f', -1, 64))
-	}
-	gauge := func(name, help string, value float64) {
-		header(name, help)
-		sample(name, value)
-	}
-
-	var up, readAt float64
-	if s.Err == nil && len(s.Failures) == 0 {
-		up = 1
-	}
-	if !s.ReadAt.IsZero() {
-		readAt = float64(s.ReadAt.UnixMilli()) / 1000
-	}
-	gauge("up", "1 if the last read of the store returned the locks of all its servers.", up)
-	gauge("last_read_timestamp_seconds", "Time of the last successful read, or 0.", readAt)
+func Metrics(s *snapshot.Snapshot) []byte {
+	var m metrics
+	m.gauge("up", "1 if the last read of the store returned the locks of all its servers.", oneIf(s.Err == nil && len(s.Failures) == 0))
+	m.gauge("last_read_timestamp_seconds", "Time of the last successful read, or 0.", timestamp(s.ReadAt))
 	if s.Err != nil {
-		return text
+		return m.text
 	}
-	header("locks", "Held locks.")
+	m.header("locks", "Held locks.")
 	for _, kind := range []string{"mutex", "read", "write", "permit"} {
-		sample(`locks{kind="`+kind+`"}`, float64(s.Totals.ByKind[kind]))
+		m.sample("locks"+label("kind", kind), float64(s.Totals.ByKind[kind]))
 	}
-	gauge("waiters", "Clients that wait for a held lock, as far as the store knows them.", float64(s.Totals.Waiters))
-	gauge("oldest_hold_seconds", "Age of the oldest hold, apart from leaders and minimum holds.", *lockjson.Seconds(s.OldestHold()))
+	m.gauge("waiters", "Clients that wait for a held lock, as far as the store knows them.", float64(s.Totals.Waiters))
+	m.gauge("oldest_hold_seconds", "Age of the oldest hold, apart from leaders and minimum holds.", *lockjson.Seconds(s.OldestHold()))
 	if s.DeadlocksErr == nil {
-		gauge("deadlocks", "Cycles of calls that wait for each other's locks.", float64(len(s.Deadlocks)))
+		m.gauge("deadlocks", "Cycles of calls that wait for each other's locks.", float64(len(s.Deadlocks)))
 	}
-	return text
+	m.gauge("jobs_up", "1 if the last read of the store returned its jobs.", oneIf(s.RecordsErr == nil))
+	if s.RecordsErr == nil {
+		m.jobs(s)
+	}
+	return m.text
+}
+
+type metrics struct{ text []byte }
+
+// jobs relies on the order of s.Jobs to leave out healthy jobs first.
+func (m *metrics) jobs(s *snapshot.Snapshot) {
+	shown := s.Jobs[:min(len(s.Jobs), maxJobs)]
+	unhealthy := max(s.Totals.Attention-len(shown), 0)
+	m.header("jobs_omitted", fmt.Sprintf("Jobs that have no series, because there are more than %d.", maxJobs))
+	m.sample("jobs_omitted"+label("healthy", "true"), float64(len(s.Jobs)-len(shown)-unhealthy))
+	m.sample("jobs_omitted"+label("healthy", "false"), float64(unhealthy))
+
+	perJob := func(name, help string, value func(*snapshot.Job) float64) {
+		m.header(name, help)
+		for _, j := range shown {
+			m.sample(name+label("name", j.Name), value(j)) // Prometheus has its own label "job"
+		}
+	}
+	perJob("job_last_success_timestamp_seconds", "End of the latest successful run, or 0 if none is on record.",
+		func(j *snapshot.Job) float64 { return timestamp(j.LastSuccess) })
+	perJob("job_overdue", "1 if no run has started for a tick that is due.",
+		func(j *snapshot.Job) float64 { return oneIf(j.Overdue) })
+	perJob("job_failed", "1 if the latest run that has ended failed or was interrupted.",
+		func(j *snapshot.Job) float64 { return oneIf(j.Failed) })
+}
+
+func (m *metrics) gauge(name, help string, value float64) {
+	m.header(name, help)
+	m.sample(name, value)
+}
+
+func (m *metrics) header(name, help string) {
+	m.text = fmt.Appendf(m.text, "# HELP holdfast_store_%[1]s %[2]s\n# TYPE holdfast_store_%[1]s gauge\n", name, help)
+}
+
+func (m *metrics) sample(series string, value float64) {
+	m.text = fmt.Appendf(m.text, "holdfast_store_%s %s\n", series, strconv.FormatFloat(value, 'f', -1, 64))
+}
+
+var labelEscaper = strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`)
+
+// label returns a set of one label. Invalid UTF-8 would make Prometheus reject the whole scrape.
+func label(name, value string) string {
+	return "{" + name + `="` + labelEscaper.Replace(strings.ToValidUTF8(value, "\uFFFD")) + `"}`
+}
+
+func oneIf(b bool) float64 {
+	if b {
+		return 1
+	}
+	return 0
+}
+
+func timestamp(t time.Time) float64 {
+	if t.IsZero() {
+		return 0
+	}
+	return float64(t.UnixMilli()) / 1000
 }
