@@ -82,3 +82,39 @@ groups:
           severity: warning
         annotations:
           summary: "The console on {{ $labels.instance }} shows waiters and a hold older than an hour; check whether its holder hangs."
+
+      # In the next three rules, last_over_time keeps an alert firing while a few scrapes or
+      # reads of the store fail.
+      - alert: HoldfastJobOverdue
+        expr: last_over_time(holdfast_store_job_overdue[5m]) == 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The job {{ $labels.name }} has not started for a tick; check its scheduler, and whether its last run hangs."
+
+      # The gauge stays 1 during the next attempt or run, until one succeeds.
+      - alert: HoldfastJobFailed
+        expr: last_over_time(holdfast_store_job_failed[5m]) == 1
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The last run of the job {{ $labels.name }} failed or was interrupted; holdfast show has the details."
+
+      # Healthy jobs are omitted first, and get their series when they fail or become overdue.
+      - alert: HoldfastJobsOmitted
+        expr: last_over_time(holdfast_store_jobs_omitted{healthy="false"}[5m]) > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} overdue or failed jobs have no alert of their own; see the Jobs page on {{ $labels.instance }}."
+
+      - alert: HoldfastJobsUnreadable
+        expr: holdfast_store_jobs_up == 0
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The console on {{ $labels.instance }} cannot read the jobs, so their alerts cannot fire; its Jobs page has the error."

@@ -88,3 +88,35 @@ tests:
           - {labels: '{alertname="HoldfastStoreDown", instance="down"}', value: 1}
           - {labels: '{alertname="HoldfastStoreDeadlock", instance="deadlocked"}', value: 1}
           - {labels: '{alertname="HoldfastLongHold", instance="hung"}', value: 1}
+
+  - name: jobs alert until they recover
+    interval: 1m
+    input_series:
+      - {series: 'holdfast_store_job_overdue{name="stopped"}', values: 1x8 0}
+      - {series: 'holdfast_store_job_overdue{name="failing"}', values: 0x9}
+      - {series: 'holdfast_store_job_failed{name="failing"}', values: 1x8 0}
+      - {series: 'holdfast_store_job_failed{name="retried"}', values: 0 0 1 0x6}
+      - {series: 'holdfast_store_jobs_omitted{healthy="true"}', values: 500x9}
+      - {series: 'holdfast_store_jobs_omitted{healthy="false"}', values: 3x8 0}
+      - {series: 'holdfast_store_jobs_up{instance="fine"}', values: 1 1 0 1x6}
+      - {series: 'holdfast_store_jobs_up{instance="blind"}', values: 0x8 1}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 0m}
+      - expr: *firing
+        eval_time: 2m
+        exp_samples:
+          - {labels: '{alertname="HoldfastJobOverdue", name="stopped"}', value: 1}
+          - {labels: '{alertname="HoldfastJobFailed", name="failing"}', value: 1}
+          - {labels: '{alertname="HoldfastJobsOmitted", healthy="false"}', value: 1}
+          - {labels: '{alertname="HoldfastJobsUnreadable", instance="blind"}', value: 1}
+      - {expr: *firing, eval_time: 9m}
+
+  - name: alerts of jobs outlast a short outage, but not the job
+    interval: 1m
+    input_series:
+      - {series: 'holdfast_store_job_overdue{name="a"}', values: 1 1 stale _ _ 1 stale}
+      - {series: 'holdfast_store_job_failed{name="a"}', values: 1 1 stale _ _ 1 stale}
+      - {series: 'holdfast_store_jobs_omitted{healthy="false"}', values: 1 1 stale _ _ 1 stale}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 4m, exp_samples: [{labels: '{}', value: 3}]}
+      - {expr: *firing, eval_time: 11m}
