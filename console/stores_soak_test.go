@@ -55,6 +55,8 @@ func TestEveryStore(t *testing.T) {
 				e.check(err)
 				e.await("/", "migrations closed")
 				e.get("/lock?name=migrations").status(200).shows("Count 2").omits("could not")
+				e.endRun(e.startRun(holder, `"report\`, tickOf("@yearly")), errDiskFull)
+				e.await("/jobs", `"report\ failed the disk is full`)
 			}
 			for _, target := range append(routes, page) {
 				e.get(target).status(200).omits(password, holder.ID(), "could not", "are missing")
