@@ -1,6 +1,7 @@
 package demo
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -47,8 +48,8 @@ func watch(t *testing.T, c *holdfast.Client) (seen []string) {
 }
 
 var allLocks = []string{
-	"mutex db:backup", "mutex invoices:numbering", "mutex ledger:main", "mutex order:1042", "mutex scheduler",
-	"mutex stock:blue-mug", "permit video:encoders", "read catalog", "write catalog",
+	"mutex db:backup", "mutex invoices:numbering", "mutex ledger:main", "mutex order:1042", "mutex orders:export",
+	"mutex prices:refresh", "mutex scheduler", "mutex stock:blue-mug", "permit video:encoders", "read catalog", "write catalog",
 }
 
 func TestQueuesAndLeader(t *testing.T) {
@@ -61,6 +62,22 @@ func TestQueuesAndLeader(t *testing.T) {
 		}
 		if r, err := c.Record(t.Context(), "scheduler"); r.Kind != "election" {
 			t.Errorf("the record of scheduler = %+v, %v; want an election", r, err)
+		}
+	})
+}
+
+func TestHealthyFailingAndOverdueJobs(t *testing.T) {
+	run(t, func(t *testing.T, c *holdfast.Client) {
+		for _, wait := range []time.Duration{13 * time.Second, time.Minute} {
+			time.Sleep(wait)
+			for name, want := range map[string]string{
+				"prices:refresh": "succeeded, overdue: false", "orders:export": "failed, overdue: false", "carts:expire": "succeeded, overdue: true",
+			} {
+				r, err := c.Record(t.Context(), name)
+				if got := fmt.Sprintf("%s, overdue: %t", r.LastRun.Outcome, r.Overdue); got != want {
+					t.Errorf("%s: %s (%v), want %s", name, got, err, want)
+				}
+			}
 		}
 	})
 }

@@ -30,6 +30,11 @@ var teams = []team{
 	{workers: replicas("encoder", 5, permit("video:encoders", 3, 15*time.Second)), pause: 2 * time.Second},
 	{workers: []worker{{"scheduler-1", lead("scheduler", "scheduler-1.example:8080")}, {"scheduler-2", lead("scheduler", "scheduler-2.example:8080")}}, pause: 5 * time.Second},
 
+	// A healthy, a failing and an overdue job.
+	{workers: replicas("cron", 2, scheduled("prices:refresh", "*/10 * * * * *", work(2*time.Second))), pause: 100 * time.Millisecond},
+	{workers: []worker{{"cron-3", scheduled("orders:export", "*/15 * * * * *", failing(2*time.Second, "the warehouse refused the upload"))}}, pause: 100 * time.Millisecond},
+	{workers: []worker{{"cron-4", abandoned(scheduled("carts:expire", "*/5 * * * * *", work(100*time.Millisecond)))}}, pause: time.Second},
+
 	// These deadlock. When one is revoked, the others finish, and all start again after the pause.
 	{workers: []worker{
 		{"checkout", nested("order:1042", "stock:blue-mug")},

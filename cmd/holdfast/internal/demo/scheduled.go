@@ -1,0 +1,46 @@
+package demo
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/schedule"
+)
+
+// scheduled runs the current tick of spec, and then waits for the next.
+func scheduled(name, spec string, fn func(context.Context, *holdfast.Lease) error) job {
+	return func(ctx context.Context, c *holdfast.Client) error {
+		s, err := schedule.ParseIn(spec, time.UTC)
+		if err != nil {
+			return err
+		}
+		tick := s.Tick(time.Now())
+		_, err = c.OnceAt(name, tick, nil).Do(ctx, fn)
+		select {
+		case <-time.After(time.Until(tick.Next)):
+		case <-ctx.Done():
+		}
+		return err
+	}
+}
+
+// failing is like work, but the function ends with an error.
+func failing(d time.Duration, reason string) func(context.Context, *holdfast.Lease) error {
+	return func(ctx context.Context, _ *holdfast.Lease) error {
+		if err := spend(ctx, d); err != nil {
+			return err
+		}
+		return errors.New(reason)
+	}
+}
+
+// abandoned runs j once, as if its machine had then been switched off.
+func abandoned(j job) job {
+	return func(ctx context.Context, c *holdfast.Client) error {
+		err := j(ctx, c)
+		<-ctx.Done()
+		return err
+	}
+}
