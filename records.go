@@ -37,8 +37,8 @@ type Record struct {
 const maxLateness = 5 * time.Minute
 
 // Runs returns up to 20 runs of a [Once], beginning with LastRun. The earlier ones lack PID,
-// Period, Due and Schedule. Their Details are cut to 200 bytes, and their Started is on the
-// clock of their own machine.
+// Period and Schedule, and have a Due only with a Tick. Their Details are cut to 200 bytes, and
+// their Started is on the clock of their own machine.
 func (r Record) Runs() []RunInfo {
 	if r.Kind != string(record.Once) {
 		return nil
@@ -50,7 +50,7 @@ func (r Record) Runs() []RunInfo {
 	for _, e := range *r.earlier {
 		runs = append(runs, RunInfo{
 			Token: e.Token, Host: e.Host, Started: e.Started, Outcome: Outcome(e.Outcome), Took: e.Ran, Details: e.Text,
-			Tick: e.Tick, Attempt: e.Retries + 1,
+			Tick: e.Tick, Due: e.Next, Attempt: e.Retries + 1,
 		})
 	}
 	return runs[:min(len(runs), record.MaxRuns)]

@@ -63,7 +63,7 @@ type Run struct {
 	Started time.Time        `json:"started"`
 	Took    *float64         `json:"took,omitempty"`   // seconds
 	Period  *float64         `json:"period,omitempty"` // seconds; the last run only
-	Due     time.Time        `json:"due,omitzero"`     // the last run only
+	Due     time.Time        `json:"due,omitzero"`
 	Token   int64            `json:"token"`
 	Host    string           `json:"host,omitempty"`
 	PID     int              `json:"pid,omitempty"`
@@ -78,7 +78,7 @@ func NewRun(r holdfast.RunInfo) Run {
 	if r.Took > 0 {
 		run.Took = Seconds(r.Took)
 	}
-	if !r.Due.IsZero() {
+	if r.Period > 0 {
 		run.Period = Seconds(r.Period)
 	}
 	return run

@@ -32,6 +32,7 @@ const (
 type EarlierRun struct {
 	Token   int64         `json:"token"`
 	Tick    time.Time     `json:"tick,omitzero"`
+	Next    time.Time     `json:"next,omitzero"`
 	Retries int           `json:"retries,omitempty"`
 	Host    string        `json:"host,omitempty"`
 	Started time.Time     `json:"started"`
@@ -92,7 +93,7 @@ func (r Record) Successor(now time.Time) Record {
 	next := Record{Name: r.Name, Version: r.NextVersion(), Kind: Once, Success: r.LastSuccess(now), Earlier: r.Earlier}
 	if r.Token != 0 {
 		last := EarlierRun{
-			Token: r.Token, Tick: r.Tick, Retries: r.Retries, Host: Cut(r.Host, maxEarlierText), Started: r.StartTime(now),
+			Token: r.Token, Tick: r.Tick, Next: r.Next, Retries: r.Retries, Host: Cut(r.Host, maxEarlierText), Started: r.StartTime(now),
 			Ran: r.Duration(), Outcome: cmp.Or(r.Outcome, Interrupted), Text: Cut(r.Text, maxEarlierText),
 		}
 		next.Earlier = slices.Concat([]EarlierRun{last}, r.Earlier[:min(len(r.Earlier), MaxRuns-2)])

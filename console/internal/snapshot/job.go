@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/timeline"
 	"github.com/holdfast-go/holdfast/schedule"
 )
 
@@ -56,6 +57,17 @@ func lastRunFailed(r *holdfast.Record, before *Snapshot) bool {
 	}
 	return ended.Outcome == holdfast.RunFailed || ended.Outcome == holdfast.RunInterrupted
 }
+
+func (j *Job) timeline() timeline.Timeline {
+	s, _ := j.parse() // a program may describe its ticks in any way
+	return timeline.New(*j.Record, s, j.ReadAt)
+}
+
+// NextTick is [timeline.Timeline.NextTick].
+func (j *Job) NextTick() time.Time { return j.timeline().NextTick() }
+
+// Events is [timeline.Timeline.Events].
+func (j *Job) Events() []timeline.Event { return j.timeline().Events() }
 
 // NeedsAttention reports whether the job is overdue or has failed.
 func (j *Job) NeedsAttention() bool { return j.urgency() > 0 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/console/internal/snapshot"
+	"github.com/holdfast-go/holdfast/internal/timeline"
 )
 
 // Jobs is the content of the template "jobs".
@@ -53,7 +54,7 @@ func markOf(o holdfast.Outcome) mark {
 
 // A runRow is a run or a gap as it is shown. Its texts are ready for the page.
 type runRow struct {
-	snapshot.Event
+	timeline.Event
 	Mark                mark
 	Host, Took, Details string
 }
@@ -90,7 +91,7 @@ func (rows runRows) Strip() runRows {
 // Summary counts the runs by their outcome, and the ticks that had no run.
 func (rows runRows) Summary() string {
 	var parts []string
-	var missed snapshot.Gap
+	var missed timeline.Gap
 	counts := make(map[string]int)
 	for _, r := range rows {
 		if r.Gap != nil {
@@ -108,7 +109,7 @@ func (rows runRows) Summary() string {
 	return strings.Join(parts, ", ")
 }
 
-func describeGap(g snapshot.Gap) string {
+func describeGap(g timeline.Gap) string {
 	if g.More {
 		return number(g.Ticks) + " or more ticks had no run"
 	}

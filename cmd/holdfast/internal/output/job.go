@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/record"
+	"github.com/holdfast-go/holdfast/internal/timeline"
 	"github.com/holdfast-go/holdfast/schedule"
 )
 
@@ -20,21 +21,18 @@ const (
 // A job is the record of a [holdfast.Once], with what is needed to print its times.
 type job struct {
 	holdfast.Record
-	schedule *schedule.Schedule // nil if it is unknown
-	zone     *time.Location     // that of the schedule, or else the machine's
-	now      time.Time
+	timeline timeline.Timeline
+	zone     *time.Location // that of the schedule, or else the machine's
 }
 
 func newJob(r holdfast.Record) job {
-	j, run := job{Record: r, zone: time.Local, now: time.Now()}, r.LastRun
-	// A program may describe its ticks in any way, and a zone may mean something else here.
-	if s, err := schedule.Parse(run.Schedule); err == nil && isTick(s, run.Tick) && s.Next(run.Tick).Equal(run.Due) {
-		j.schedule, j.zone = s, s.Next(run.Tick).Location()
+	s, _ := schedule.Parse(r.LastRun.Schedule) // a program may describe its ticks in any way
+	j := job{Record: r, timeline: timeline.New(r, s, time.Now()), zone: time.Local}
+	if j.timeline.Schedule != nil {
+		j.zone = s.Next(r.LastRun.Tick).Location()
 	}
 	return j
 }
-
-func isTick(s *schedule.Schedule, t time.Time) bool { return !t.IsZero() && s.Next(t.Add(-1)).Equal(t) }
 
 // JobDetails is like [Details] for an entry with the record of a job, and adds the table of its
 // runs. A positive width limits the length of the lines.
@@ -86,7 +84,7 @@ func describeOutcome(run holdfast.RunInfo) string {
 }
 
 func (j job) describeDue() string {
-	if !j.LastRun.Due.After(j.now) {
+	if !j.LastRun.Due.After(j.timeline.Now) {
 		return "now"
 	}
 	return j.describeTime(j.LastRun.Due)
@@ -94,18 +92,21 @@ func (j job) describeDue() string {
 
 // describeNextTick returns "" if the job is overdue and its later ticks are unknown.
 func (j job) describeNextTick() string {
-	switch {
-	case !j.Overdue:
+	if !j.Overdue {
 		return j.describeTime(j.LastRun.Due)
-	case j.schedule != nil:
-		return j.describeTime(j.schedule.Next(j.now))
+	}
+	if next := j.timeline.NextTick(); !next.IsZero() {
+		return j.describeTime(next)
 	}
 	return ""
 }
 
 func (j job) describeOverdue() string {
-	if !j.Overdue {
+	switch {
+	case !j.Overdue:
 		return "no"
+	case j.LastRun.Tick.After(j.timeline.Now):
+		return "yes: the last tick is in the future, which stops the job; check the clocks, and use unlock --reset"
 	}
 	return "yes: no run has started for " + j.describeTime(j.LastRun.Due)
 }
@@ -128,10 +129,10 @@ func (j job) describeLastRun() string {
 
 // describeTime returns t and its distance from now.
 func (j job) describeTime(t time.Time) string {
-	if t.After(j.now) {
-		return fmt.Sprintf("%s (in %s)", j.formatTime(t), formatSpan(t.Sub(j.now)))
+	if t.After(j.timeline.Now) {
+		return fmt.Sprintf("%s (in %s)", j.formatTime(t), formatSpan(t.Sub(j.timeline.Now)))
 	}
-	return fmt.Sprintf("%s (%s ago)", j.formatTime(t), formatSpan(j.now.Sub(t)))
+	return fmt.Sprintf("%s (%s ago)", j.formatTime(t), formatSpan(j.timeline.Now.Sub(t)))
 }
 
 func (j job) formatTime(t time.Time) string { return t.In(j.zone).Format(time.DateTime + " MST") }

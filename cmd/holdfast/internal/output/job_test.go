@@ -48,9 +48,10 @@ func TestRunTableShowsGaps(t *testing.T) {
 		{"none", hourly, "0h -1h -1h -2h", nil},
 		{"between runs", hourly, "0h -2h -6h", []string{"1999-12-31 23:00:00 UTC: 1 tick", "1999-12-31 19:00:00 UTC: 3 ticks"}},
 		{"since the last run", hourly, "-3h", []string{"1999-12-31 22:00:00 UTC: 2 ticks"}},
-		{"too long to count", hourly, "0h -2400h", []string{"1999-09-23 01:00:00 UTC: over 1000 ticks"}},
+		{"too long to count", hourly, "0h -2400h", []string{"1999-09-23 01:00:00 UTC: 100 ticks or more"}},
 		{"beside a run per period", hourly, "0h - -2h", nil},
 		{"after another schedule", hourly, "0h -330m", nil},
+		{"after a schedule with fewer ticks", hourly, "0h -24h/daily -48h/daily", nil},
 		{"before a tick in the future", hourly, "100h -1h", nil},
 		{"around a forgotten tick", hourly, "-1h 100h -2h", nil},
 		{"in an unknown schedule", "each hour", "0h -5h", nil},
@@ -60,8 +61,12 @@ func TestRunTableShowsGaps(t *testing.T) {
 			var runs []record.EarlierRun
 			for text := range strings.FieldsSeq(tt.ticks) {
 				run := record.EarlierRun{Outcome: record.Succeeded, Started: time.Now()}
+				text, daily := strings.CutSuffix(text, "/daily")
 				if d, err := time.ParseDuration(text); err == nil {
-					run.Tick = time.Now().Add(d)
+					run.Tick, run.Next = time.Now().Add(d), time.Now().Add(d+time.Hour)
+				}
+				if daily {
+					run.Next = run.Tick.AddDate(0, 0, 1)
 				}
 				runs = append(runs, run)
 			}
@@ -84,10 +89,10 @@ func TestRunTableShowsGaps(t *testing.T) {
 func TestGapOfRareTicksIsNotCountedToItsEnd(t *testing.T) {
 	sunday := func(year int) time.Time { return time.Date(year, 2, 29, 0, 0, 0, 0, time.UTC) }
 	r := storedJob(t, record.Record{
-		Schedule: "CRON_TZ=UTC 0 0 29 2 */7", Tick: sunday(2004), Next: sunday(2032), Earlier: []record.EarlierRun{{Tick: sunday(4)}},
+		Schedule: "CRON_TZ=UTC 0 0 29 2 */7", Tick: sunday(2004), Next: sunday(2032), Earlier: []record.EarlierRun{{Tick: sunday(4), Next: sunday(32)}},
 	})
-	if rows := newJob(r).runRows(strings.Clone); rows[len(rows)-2][5] != "over 1 tick" {
-		t.Errorf("got %q, want a gap of over 1 tick", rows)
+	if rows := newJob(r).runRows(strings.Clone); rows[len(rows)-2][5] != "1 tick or more" {
+		t.Errorf("got %q, want a gap of 1 tick or more", rows)
 	}
 }
 
