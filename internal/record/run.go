@@ -21,8 +21,10 @@ const (
 )
 
 const (
-	// retention is how long after its period the record of a run is kept for operators.
-	retention = 7 * 24 * time.Hour
+	// How long after its period or its next tick the record of a run is kept for operators. A
+	// scheduled job stays longer, because it is overdue only while it has a record.
+	periodRetention = 7 * 24 * time.Hour
+	tickRetention   = 90 * 24 * time.Hour
 
 	// maxEarlierText limits the texts of earlier runs, because every start reads the record.
 	maxEarlierText = 200
@@ -103,14 +105,15 @@ func (r Record) Successor(now time.Time) Record {
 
 // RunTTL returns how long the store must keep the record of a run.
 func (r Record) RunTTL() time.Duration {
-	gap := max(r.Period, r.Next.Sub(r.Tick))
-	switch {
+	switch gap := r.Next.Sub(r.Tick); {
 	case r.Token == 0:
 		return IdleTTL
-	case gap > driver.MaxValueTTL-retention: // as for the 29th of February
-		return 0
+	case gap <= 0:
+		return min(max(r.Period, 0), driver.MaxValueTTL-periodRetention) + periodRetention
+	case gap <= driver.MaxValueTTL-tickRetention:
+		return gap + tickRetention
 	}
-	return gap + retention
+	return 0 // as for the 29th of February
 }
 
 // encodeRuns is like encode, but drops the oldest runs and then shortens the text until the

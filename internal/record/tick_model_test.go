@@ -190,9 +190,6 @@ func (f *fleet) work(p *process) error {
 		return errJob
 	}
 	log := f.ticks[p.tick.Unix()]
-	if time.Since(f.schedule.Next(p.tick)) > 7*24*time.Hour-2*time.Minute {
-		*log = tickLog{} // the store has dropped the record, a week after the next tick
-	}
 	p.ran, log.jobs = true, log.jobs+1
 	if log.jobs > f.attempts || log.successes > log.lostSuccesses {
 		f.Errorf("tick %v runs again with %+v and a limit of %d", p.tick, *log, f.attempts)

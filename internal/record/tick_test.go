@@ -274,6 +274,9 @@ func TestOverdue(t *testing.T) {
 			if time.Sleep(time.Second); early || !e.record().Overdue {
 				e.Errorf("%q does not become overdue after %v", spec, after)
 			}
+			if time.Sleep(89 * 24 * time.Hour); !e.record().Overdue {
+				e.Errorf("%q does not stay overdue", spec)
+			}
 		})
 	}
 }
