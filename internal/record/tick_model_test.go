@@ -89,6 +89,7 @@ func (f *fleet) runYear(rng *rand.Rand) {
 	var all sync.WaitGroup
 	start := time.Now().AddDate(27, 0, 0)
 	time.Sleep(time.Until(start.AddDate(0, 0, -30)))
+	f.mu.Lock()
 	for tick := f.schedule.Next(start); tick.Before(start.AddDate(1, 0, 0)); tick = f.schedule.Next(tick) {
 		f.ticks[tick.Unix()] = new(tickLog)
 		gap := f.schedule.Next(tick).Sub(tick)
@@ -109,6 +110,7 @@ func (f *fleet) runYear(rng *rand.Rand) {
 			}
 		}
 	}
+	f.mu.Unlock()
 	all.Wait()
 }
 
