@@ -27,6 +27,11 @@ func TestKindsGuide(t *testing.T) {
 		p.sh(report) // not due
 		wantJobs("report.sh")
 	})
+	p.instead("holdfast show report", func(text string) {
+		if output, status := p.try(text); status != 66 || !strings.Contains(output, "succeeded") {
+			t.Errorf("show exited with %d, want 66 and a run that succeeded: %s", status, output)
+		}
+	})
 	p.after("unlock --reset", func() {
 		p.sh(report)
 		wantJobs("report.sh")
