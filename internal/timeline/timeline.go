@@ -67,7 +67,7 @@ func (t Timeline) Events() (events []Event) {
 	for i, run := range runs {
 		overdue := i == 0 && t.Record.Overdue
 		switch {
-		case !run.Due.Before(end):
+		case !run.Due.Before(end) || !run.Due.After(run.Tick):
 		case hasTickOf(t.Schedule, run) && (overdue || i > 0 && !runs[i-1].Tick.IsZero()):
 			events = append(events, Event{Gap: t.gap(run.Due, end)})
 		case overdue:
