@@ -18,6 +18,9 @@ type Event struct {
 	Waited time.Duration // the time since the call, for Acquired, Waited and Deadlocked
 	Held   time.Duration // the time since the grant
 
+	// Until is the next tick or the end of the period, for StandingBy.
+	Until time.Time
+
 	// LockKind is the way in which the lock is held or wanted, as in Lease.Kind. All events
 	// of one hold have the same, even after a downgrade.
 	LockKind string
@@ -60,11 +63,13 @@ const (
 	SubscriptionDown                      // notifications from the store failed; waiters poll
 	Deadlocked                            // a waiting call is a member of a deadlock
 	Requested                             // for monitors only: a call began; one Acquired or Waited follows
+	StandingBy                            // a call of a Once has begun to wait for another client's attempt
 )
 
 var eventNames = [...]string{
 	"unknown", "acquired", "acquire failed", "waited", "released", "renewed late", "renewal failed",
 	"lost", "given back", "leaked", "stood back", "subscription up", "subscription down", "deadlocked", "requested",
+	"standing by",
 }
 
 // String returns the event's name in lower case.

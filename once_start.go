@@ -97,16 +97,29 @@ func (s *starter) checkBeforeLock(ctx context.Context, patience time.Duration) e
 // decide returns the call's result, or nil if r leaves it a run to start or to stand by for.
 func (s *starter) decide(r record.Record) error {
 	standBy, err := s.checkDue(r)
+	if standBy {
+		// Even a late call gets the time to find that the lock is free.
+		if left := max(s.untilNext(r), giveWay); s.beginStandBy(left) {
+			s.lock.client.emit(s.waiting, Event{Kind: StandingBy, Name: s.Name(), LockKind: s.lock.kind.String(), Until: time.Now().Add(left)})
+		}
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if skip, ok := err.(*NotDueError); ok && skip.Overtaken && s.standBy != nil {
 		return s.standByEnded()
 	}
-	if standBy && s.standBy == nil && s.waiting.Err() == nil {
-		// Even a late call gets the time to find that the lock is free.
-		s.standBy = time.AfterFunc(max(s.untilNext(r), giveWay), func() { s.endWait(s.standByEnded()) })
-	}
 	return err
+}
+
+// beginStandBy limits the wait to d, and reports whether the call was not standing by already.
+func (s *starter) beginStandBy(d time.Duration) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.standBy != nil || s.waiting.Err() != nil {
+		return false
+	}
+	s.standBy = time.AfterFunc(d, func() { s.endWait(s.standByEnded()) })
+	return true
 }
 
 func (s *starter) standByEnded() *HeldError {

@@ -18,7 +18,13 @@ import (
 // Open returns an open store whose driver is s. It is closed when the test ends.
 func Open(t *testing.T, s driver.Store) *connect.Store {
 	t.Helper()
-	c, err := holdfast.New(s, nil)
+	return OpenWith(t, s, nil)
+}
+
+// OpenWith is like Open, but sets the client's options.
+func OpenWith(t *testing.T, s driver.Store, o *holdfast.Options) *connect.Store {
+	t.Helper()
+	c, err := holdfast.New(s, o)
 	if err != nil {
 		t.Fatal(err)
 	}

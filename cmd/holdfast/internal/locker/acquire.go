@@ -164,7 +164,7 @@ func (l *Locker) reportHeld(ctx context.Context, err error, waited time.Duration
 	b := l.currentBlockers(ctx, held)
 	e := b.Event("held", held.Name)
 	e.Waited, e.Code = lockjson.Seconds(waited), &code
-	e.Tick, e.StandingBy = l.Flags.Tick.Time.UTC(), !l.NoWait && (held.StandByEnded || l.standsBy(ctx))
+	e.Tick, e.StandingBy = l.Flags.Tick.Time.UTC(), !l.NoWait && l.standsBy()
 	l.Out.Emit(e)
 	switch {
 	case l.Out.JSON:

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/holdfast-go/holdfast"
@@ -28,7 +29,7 @@ type Locker struct {
 
 	cursor     cursor
 	brake      wait.Brake
-	standByEnd time.Time // see startOrResume
+	standByEnd atomic.Pointer[time.Time] // see startOrResume
 }
 
 // New returns a Locker that prints its messages to out.
@@ -49,6 +50,7 @@ func (l *Locker) Prepare() {
 	o := holdfast.Options{Label: l.label(), Observer: func(ctx context.Context, e holdfast.Event) {
 		l.cursor.observe(e)
 		l.brake.Observe(e)
+		l.observeStandBy(e)
 		report(ctx, e)
 	}}
 	if l.Flags.BreakDeadlock {

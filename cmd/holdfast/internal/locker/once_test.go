@@ -26,7 +26,9 @@ const everyMinute = "--schedule=CRON_TZ=UTC * * * * *"
 // newParsedLocker is like newTestLocker, but applies flags.
 func newParsedLocker(t *testing.T, s driver.Store, flags ...string) (*Locker, *strings.Builder) {
 	t.Helper()
-	l, stderr := newTestLocker(t, s)
+	out, stderr := clitest.NewPrinter()
+	l := New(out)
+	l.Name, l.Command = "k", "job"
 	c := new(cobra.Command)
 	l.StoreFlags.Register(c)
 	l.RegisterWait(c)
@@ -38,6 +40,7 @@ func newParsedLocker(t *testing.T, s driver.Store, flags ...string) (*Locker, *s
 		t.Fatal(err)
 	}
 	l.Prepare()
+	l.Store = clitest.OpenWith(t, s, &holdfast.Options{Observer: func(_ context.Context, e holdfast.Event) { l.observeStandBy(e) }})
 	return l, stderr
 }
 
@@ -77,7 +80,8 @@ func TestRetriesKeepTheTick(t *testing.T) {
 		l, _ := newParsedLocker(t, clitest.NewBusyStore(5*time.Minute, 0), everyMinute)
 		g, err := l.Acquire(t.Context())
 		defer UnlockAll(g.Leases)
-		if tick := l.lastRun(t.Context()).Tick; err != nil || !tick.Equal(start) {
+		r, _ := l.Store.Client.Record(t.Context(), l.Name)
+		if tick := r.LastRun.Tick; err != nil || !tick.Equal(start) {
 			t.Errorf("Acquire = %v with tick %v, want %v", err, tick, start)
 		}
 	})
@@ -167,7 +171,8 @@ func TestProgressTellsAStandByFromAWait(t *testing.T) {
 			server := memstore.NewServer()
 			startRun(t, server.Store(), everyMinute)
 			time.Sleep(pause)
-			l, stderr := newParsedLocker(t, server.Store(), everyMinute, "--attempts=2")
+			l, stderr := newParsedLocker(t, server.Store(), everyMinute, "--attempts=2", "--wait=1s")
+			l.Acquire(t.Context())
 			(&progress{out: l.Out, client: l.Store.Client, name: "k", standsBy: l.standsBy, start: time.Now()}).poll(t.Context())
 			if !strings.Contains(stderr.String(), want) {
 				t.Errorf("after %v: got %q, want %q", pause, stderr, want)

@@ -31,8 +31,8 @@ type progress struct {
 	last    output.Blockers // in the latest event
 	detail  string          // the latest poll's part of the status line
 
-	standsBy   func(context.Context) bool // see [Locker.standsBy]; may be nil
-	standingBy bool                       // its latest result
+	standsBy   func() bool // see [Locker.standsBy]; may be nil
+	standingBy bool        // its latest result
 }
 
 // run updates the status line on each tick. It polls less and less often, because
@@ -72,8 +72,8 @@ func (p *progress) poll(ctx context.Context) bool {
 		p.show(nil, "")
 	case slices.ContainsFunc(hs, p.isOwn): // This run has just acquired the lock.
 	default:
-		if standingBy := p.standsBy != nil && p.standsBy(pollCtx); standingBy != p.standingBy && pollCtx.Err() == nil {
-			p.standingBy, p.last = standingBy, output.Blockers{}
+		if !p.standingBy && p.standsBy != nil && p.standsBy() {
+			p.standingBy, p.last = true, output.Blockers{}
 		}
 		if b := blockersOf(pollCtx, p.client, hs, p.kind); ctx.Err() == nil {
 			p.show(&b, ", "+b.ForWaiter())
