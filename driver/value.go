@@ -37,7 +37,8 @@ type Value struct {
 	Data    []byte // opaque to the store
 
 	// Age is the time since the value was written, on the store's clock. It may be too low,
-	// but never too high, and may be 0 if the value has no TTL.
+	// but never too high, and may be 0 if the value has no TTL. A store whose clock has
+	// restarted may continue on the wall clocks of its clients.
 	Age time.Duration
 }
 

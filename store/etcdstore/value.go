@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
@@ -39,44 +40,45 @@ func parseValue(name string, kv *mvccpb.KeyValue) (driver.Value, error) {
 	return driver.Value{Name: name, Version: version, Data: data}, nil
 }
 
-// readValue returns the value of name without its age, and its key, which may be nil.
-func (s *Store) readValue(ctx context.Context, name string) (driver.Value, *mvccpb.KeyValue, error) {
-	kvs, _, err := s.etcd.Read(ctx, [][]byte{s.valueKey(name)})
+// readValue returns the value of name and the current Raft term.
+func (s *Store) readValue(ctx context.Context, name string) (v storedValue, term uint64, err error) {
+	key := s.valueKey(name)
+	stamp := stampKey(key)
+	reply, err := s.etcd.Range(ctx, &pb.RangeRequest{Key: key, RangeEnd: append(stamp, 0)})
 	if err != nil {
-		return driver.Value{}, nil, err
+		return v, 0, err
 	}
-	v, err := parseValue(name, kvs[0])
-	return v, kvs[0], err
-}
-
-// withAge takes the age of v from its lease, because etcd has no clock that clients can read.
-func (s *Store) withAge(ctx context.Context, v driver.Value, lease int64) (_ driver.Value, err error) {
-	if lease != 0 {
-		v.Age, err = s.etcd.Elapsed(ctx, lease)
+	for _, kv := range reply.Kvs {
+		if bytes.Equal(kv.Key, key) {
+			v.kv = kv
+		} else if bytes.Equal(kv.Key, stamp) {
+			v.stamp = kv
+		}
 	}
-	return v, err
+	v.Value, err = parseValue(name, v.kv)
+	return v, reply.Header.GetRaftTerm(), err
 }
 
 // Get implements driver.ValueStore.
 func (s *Store) Get(ctx context.Context, name string) (driver.Value, error) {
-	v, kv, err := s.readValue(ctx, name)
+	v, _, err := s.readValue(ctx, name)
 	if err != nil {
-		return v, err
+		return driver.Value{}, err
 	}
-	return s.withAge(ctx, v, kv.GetLease())
+	return s.withAge(ctx, v)
 }
 
 // Put implements driver.ValueStore.
 func (s *Store) Put(ctx context.Context, p driver.Put) (driver.Value, error) {
 	for { // repeats only if the key changed after it was read
-		v, old, err := s.readValue(ctx, p.Name)
+		old, term, err := s.readValue(ctx, p.Name)
 		if err != nil {
-			return v, err
+			return driver.Value{}, err
 		}
-		if v.Version > p.IfAtMost {
-			return s.withAge(ctx, v, old.Lease)
+		if old.Version > p.IfAtMost {
+			return s.withAge(ctx, old)
 		}
-		if written, err := s.replaceValue(ctx, p, old); err != nil {
+		if written, err := s.replaceValue(ctx, p, old.kv, term); err != nil {
 			return driver.Value{}, err
 		} else if written {
 			return driver.Value{Name: p.Name, Version: p.Version, Data: bytes.Clone(p.Data)}, nil
@@ -89,7 +91,7 @@ func (s *Store) Put(ctx context.Context, p driver.Put) (driver.Value, error) {
 //
 // Each write has a new lease. If the old one were restarted instead, a lease checkpoint from
 // before the write could give the value its predecessor's age.
-func (s *Store) replaceValue(ctx context.Context, p driver.Put, old *mvccpb.KeyValue) (written bool, err error) {
+func (s *Store) replaceValue(ctx context.Context, p driver.Put, old *mvccpb.KeyValue, term uint64) (written bool, err error) {
 	var l lease
 	if p.TTL > 0 {
 		if l, err = s.grant(ctx, p.TTL); err != nil {
@@ -100,6 +102,9 @@ func (s *Store) replaceValue(ctx context.Context, p driver.Put, old *mvccpb.KeyV
 	txn := rpc.If(rpc.Put(key, fmt.Appendf(nil, "%d %s", p.Version, p.Data), l.id), rpc.Absent(key, nil))
 	if old != nil {
 		txn.Compare = rpc.Unchanged(old)
+	}
+	if l.id != 0 {
+		txn.Success = append(txn.Success, rpc.Put(stampKey(key), encodeStamp(term, time.Now()), l.id))
 	}
 	txn.Failure = []*pb.RequestOp{rpc.Get(&pb.RangeRequest{Key: key})}
 	reply, err := s.etcd.Txn(ctx, txn)
@@ -146,8 +151,7 @@ func (s *Store) WaitValue(ctx context.Context, name string, version int64) error
 
 // Values implements driver.ValueStore. It omits the keys that it cannot parse.
 func (s *Store) Values(ctx context.Context) ([]driver.Value, error) {
-	var values []driver.Value
-	var leases []int64
+	var stored []storedValue
 	request := prefixRange(s.prefix + valueMark)
 	request.Limit = valuePageSize
 	for more := true; more; {
@@ -158,14 +162,17 @@ func (s *Store) Values(ctx context.Context) ([]driver.Value, error) {
 		for _, kv := range page.Kvs {
 			name, _ := url.PathUnescape(string(kv.Key[len(s.prefix+valueMark):]))
 			if v, err := parseValue(name, kv); err == nil && bytes.Equal(kv.Key, s.valueKey(name)) {
-				values, leases = append(values, v), append(leases, kv.Lease)
+				stored = append(stored, storedValue{Value: v, kv: kv})
+			} else if last := len(stored) - 1; last >= 0 && bytes.Equal(kv.Key, stampKey(stored[last].kv.Key)) {
+				stored[last].stamp = kv
 			}
 			request.Key = append(kv.Key, 0)
 		}
 		more = page.More && len(page.Kvs) > 0
 	}
+	values := make([]driver.Value, len(stored))
 	err := forEach(ctx, len(values), s.timeout, func(ctx context.Context, i int) (err error) {
-		values[i], err = s.withAge(ctx, values[i], leases[i])
+		values[i], err = s.withAge(ctx, stored[i])
 		return err
 	})
 	if err != nil {

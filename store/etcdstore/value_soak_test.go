@@ -7,27 +7,25 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/etcdtest"
 )
 
 func TestAgeAfterElection(t *testing.T) {
-	for name, c := range map[string]struct {
-		fail   func(*etcdtest.Ensemble)
-		resets bool
-	}{
-		"follower killed": {func(e *etcdtest.Ensemble) { e.Follower().Kill() }, false},
-		"leader killed":   {func(e *etcdtest.Ensemble) { e.Leader().Kill() }, true},
-		"leader isolated": {func(e *etcdtest.Ensemble) { e.Isolate(e.Leader()) }, true},
-		"all restarted": {func(e *etcdtest.Ensemble) {
+	for name, fail := range map[string]func(*etcdtest.Ensemble){
+		"follower killed": func(e *etcdtest.Ensemble) { e.Follower().Kill() },
+		"leader killed":   func(e *etcdtest.Ensemble) { e.Leader().Kill() },
+		"leader isolated": func(e *etcdtest.Ensemble) { e.Isolate(e.Leader()) },
+		"all restarted": func(e *etcdtest.Ensemble) {
 			for _, s := range e.Servers {
 				s.Kill()
 			}
 			for _, s := range e.Servers {
 				s.Restart()
 			}
-		}, true},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -35,23 +33,41 @@ func TestAgeAfterElection(t *testing.T) {
 			s, written := openStore(t, startingAt(e, e.Leader())), time.Now()
 			must(s.Put(t.Context(), put("a", 0, 1)))(t)
 			// Every reply is checked, including those during the election.
-			ageWhen := func(what string, done func(time.Duration) bool) (age time.Duration) {
-				testutil.Eventually(t, what, func() bool {
+			awaitAge := func(least, want time.Duration) {
+				testutil.Eventually(t, "the value has aged", func() bool {
 					ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 					defer cancel()
 					v, err := s.Get(ctx, "a")
-					if age = v.Age; err == nil && (v.Version != 1 || age > time.Since(written)) {
-						t.Fatalf("got version %d with the age %v after %v", v.Version, age, time.Since(written))
+					if err == nil && (v.Version != 1 || v.Age < least || v.Age > time.Since(written)) {
+						t.Fatalf("got version %d with the age %v after %v", v.Version, v.Age, time.Since(written))
 					}
-					return err == nil && done(age)
+					return err == nil && v.Age >= want
 				})
-				return age
 			}
-			before := ageWhen("the value has aged", func(age time.Duration) bool { return age >= 5*time.Second })
-			c.fail(e)
-			after := ageWhen("the election is over", func(age time.Duration) bool { return (age < before) == c.resets })
-			ageWhen("the value ages again", func(age time.Duration) bool { return age > after })
+			awaitAge(0, 5*time.Second)
+			fail(e)
+			awaitAge(4*time.Second, time.Since(written)+5*time.Second)
 		})
+	}
+}
+
+func TestRestartsCostNoRunPerPeriod(t *testing.T) {
+	t.Parallel()
+	const period = 10 * time.Second
+	server := etcdtest.Start(t, etcdtest.Options{})
+	job := newClient(t, openStore(t, server.URL(t))).Once("job", period, nil)
+	runs := func() bool {
+		return must(job.Do(t.Context(), func(context.Context, *holdfast.Lease) error { return nil }))(t)
+	}
+	wantEqual(t, "the first start runs", runs(), true)
+	for range 2 {
+		due := time.Now().Add(period)
+		time.Sleep(period / 4)
+		server.Kill()
+		server.Restart()
+		wantEqual(t, "a start within the period runs", runs(), false)
+		time.Sleep(time.Until(due))
+		wantEqual(t, "a start after the period runs", runs(), true)
 	}
 }
 

@@ -2,6 +2,7 @@ package etcdstore
 
 import (
 	"errors"
+	"fmt"
 	"testing"
 	"time"
 
@@ -20,9 +21,22 @@ func put(name string, ifAtMost, version int64) driver.Put {
 
 func (f *fixture) value(name string) *mvccpb.KeyValue {
 	f.t.Helper()
-	_, kv, err := f.other.readValue(f.t.Context(), name)
+	v, _, err := f.other.readValue(f.t.Context(), name)
 	check(f.t, err)
-	return kv
+	return v.kv
+}
+
+// shiftStamp rewrites a value as if the clock of its writer had been ahead by d.
+func (f *fixture) shiftStamp(name string, d time.Duration) {
+	f.t.Helper()
+	v, _, err := f.other.readValue(f.t.Context(), name)
+	check(f.t, err)
+	term, written, ok := v.parseStamp()
+	wantEqual(f.t, "has a stamp", ok, true)
+	must(f.raw.Txn(f.t.Context()).Then(
+		clientv3.OpPut(string(v.kv.Key), string(v.kv.Value), clientv3.WithIgnoreLease()),
+		clientv3.OpPut(string(v.kv.Key)+" written", fmt.Sprint(term, written.Add(d).UnixMilli()), clientv3.WithIgnoreLease()),
+	).Commit())(f.t)
 }
 
 func (f *fixture) leases() int { return len(must(f.raw.Leases(f.t.Context()))(f.t).Leases) }
@@ -91,6 +105,7 @@ func TestAgeIsRoundedDown(t *testing.T) {
 	})
 	must(f.s.Put(t.Context(), put("a", 0, 1)))(t)
 	wantEqual(t, "keep-alives after the write", f.count("LeaseKeepAlive"), 1)
+	f.shiftStamp("a", time.Hour) // so that only the lease counts
 	for _, c := range []struct {
 		granted, left int64
 		want          time.Duration
@@ -108,6 +123,40 @@ func TestAgeIsRoundedDown(t *testing.T) {
 		}
 		wantEqual(t, "age", must(f.s.Get(t.Context(), "a"))(t).Age, c.want)
 	}
+}
+
+func TestAgeFollowsTheWallClockAfterARestart(t *testing.T) {
+	t.Parallel()
+	server := etcdtest.Start(t, etcdtest.Options{})
+	f, ctx := fixtureOn(t, server), t.Context()
+	for _, name := range []string{"a", "a written", "rewritten"} {
+		must(f.s.Put(ctx, put(name, 0, 1)))(t)
+	}
+	f.shiftStamp("a", -24*time.Hour)
+	f.shiftStamp("rewritten", -24*time.Hour)
+	must(f.raw.Put(ctx, string(f.s.valueKey("rewritten")), "2 by v0.2.0", clientv3.WithIgnoreLease()))(t)
+	wantAge := func(what string, v driver.Value, want time.Duration) {
+		t.Helper()
+		wantEqual(t, what, v.Age.Round(time.Hour), want)
+	}
+	wantAge("age under the same leader", must(f.s.Get(ctx, "a"))(t), 0)
+
+	server.Kill()
+	server.Restart()
+	testutil.Eventually(t, "the client has reconnected", func() bool { return errorOf(f.s.Get(ctx, "a")) == nil })
+	// For a moment, a new leader reports more than the granted TTL.
+	f.onUnary = func(reply any) {
+		if r, ok := reply.(*pb.LeaseTimeToLiveResponse); ok {
+			r.TTL = r.GrantedTTL - 1
+		}
+	}
+	wantAge("age", must(f.s.Get(ctx, "a"))(t), 24*time.Hour)
+	wantAge("age for a refused write", must(f.s.Put(ctx, put("a", 0, 1)))(t), 24*time.Hour)
+	values := must(f.s.Values(ctx))(t)
+	wantEqual(t, "listed values", len(values), 3)
+	wantAge("listed age", values[0], 24*time.Hour)
+	wantAge("age of a similar name", values[1], 0)
+	wantAge("age with the stamp of an earlier write", values[2], 0)
 }
 
 func TestWaitValueAfterFailedRead(t *testing.T) {

@@ -29,14 +29,16 @@ func (c *Client) readLease(ctx context.Context, id int64) (*pb.LeaseTimeToLiveRe
 }
 
 // Elapsed returns a lower bound of the time since a lease was granted or restarted, or 0 if
-// it does not exist. A new leader restarts all leases, or resumes them from a checkpoint.
-func (c *Client) Elapsed(ctx context.Context, id int64) (time.Duration, error) {
+// it does not exist. It is complete if the leader of the given Raft term still counts it. A new
+// leader restarts all leases, or resumes them from a checkpoint.
+func (c *Client) Elapsed(ctx context.Context, id int64, term uint64) (elapsed time.Duration, complete bool, err error) {
 	reply, err := c.readLease(ctx, id)
-	if err != nil || reply.GrantedTTL == 0 {
-		return 0, err
+	// During and after an election, the remaining time can exceed the granted TTL.
+	if err != nil || reply.GrantedTTL == 0 || reply.TTL > reply.GrantedTTL {
+		return 0, false, err
 	}
-	// etcd rounds the remaining time down, and a new leader may raise it above the granted TTL.
-	return time.Duration(max(reply.GrantedTTL-reply.TTL-1, 0)) * time.Second, nil
+	// etcd rounds the remaining time down.
+	return time.Duration(max(reply.GrantedTTL-reply.TTL-1, 0)) * time.Second, reply.Header.GetRaftTerm() == term, nil
 }
 
 // TimeToLive returns the remaining time of a lease, to within half a second.
