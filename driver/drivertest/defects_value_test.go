@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
@@ -34,6 +35,10 @@ var valueDefects = map[string]defect{
 			_, _ = s.Release(context.Background(), driver.Hold{Name: p.Name, Owner: s.holding(context.Background(), p.Name).Owner})
 		})
 	}},
+	"Now is in the wrong zone": {"values/clock", func(s *hookedStore) {
+		s.now = func() time.Time { return time.Now().Add(time.Hour) }
+	}},
+	"Now is read only once": {"values/clock", func(s *hookedStore) { s.now = sync.OnceValue(time.Now) }},
 	"WaitValue misses changes": {"values/wait values/wait-ends", func(s *hookedStore) {
 		s.waitValue = func(ctx context.Context) error {
 			<-ctx.Done()

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"sync/atomic"
+	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
 )
@@ -20,6 +21,7 @@ type fullStore interface {
 	driver.Downgrader
 	driver.QueueInspector
 	driver.ValueStore
+	driver.TimeSource
 	driver.Transferer
 }
 
@@ -39,6 +41,7 @@ type hookedStore struct {
 	tickets       func(ctx context.Context, name string) ([]driver.Ticket, error)
 	downgrade     func(ctx context.Context, h driver.Hold) error
 	put           func(ctx context.Context, p driver.Put) (driver.Value, error)
+	now           func() time.Time
 	waitValue     func(ctx context.Context) error
 	transfer      func(ctx context.Context, t driver.Transfer) (driver.Grant, error)
 	alterUpdate   func(u *driver.LatchUpdate)
@@ -126,6 +129,13 @@ func (s *hookedStore) Put(ctx context.Context, p driver.Put) (driver.Value, erro
 		return s.put(ctx, p)
 	}
 	return s.fullStore.Put(ctx, p)
+}
+
+func (s *hookedStore) Now(ctx context.Context, name string) (time.Time, error) {
+	if s.now != nil {
+		return s.now(), nil
+	}
+	return s.fullStore.Now(ctx, name)
 }
 
 func (s *hookedStore) WaitValue(ctx context.Context, name string, version int64) error {

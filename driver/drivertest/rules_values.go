@@ -19,6 +19,7 @@ var values = promise{"values", []rule{
 	{"condition", "Put writes only if the stored version is at most IfAtMost, so a late Put changes nothing", valuesCondition},
 	{"race", "of concurrent Puts with one IfAtMost, exactly one returns its own value", valuesRace},
 	{"age", "Age counts from the latest write, and is never too high", valuesAge},
+	{"clock", "Now returns the zero time, or a wall clock that advances", valuesClock},
 	{"holds", "values and holds of one name do not affect each other", valuesAndHolds},
 	{"wait", "WaitValue returns once the version differs, however many calls wait", valuesWait},
 	{"wait-ends", "WaitValue returns ctx's error when that is done, and ErrClosed after Close", valuesWaitEnds},
@@ -159,6 +160,26 @@ func valuesAge(e *env) {
 	}
 	p = newPut(name, 1, 2, "b")
 	age(timed(func() { e.first.checkPut(p, p) }))
+}
+
+func valuesClock(e *env) {
+	s, ok := e.first.values().(driver.TimeSource)
+	if !ok {
+		e.Skip("not applicable: the store is no TimeSource")
+	}
+	name := e.newName()
+	now := func() time.Time {
+		t, err := s.Now(e.ctx, name)
+		if err != nil || !t.IsZero() && time.Since(t).Abs() > 10*time.Minute {
+			e.fatalf("Now returned %v, %v at %v", t, err, time.Now())
+		}
+		return t
+	}
+	first := now()
+	e.sleep(e.unit / 4)
+	if second := now(); !second.IsZero() && second.Sub(first) < e.unit/4-e.tolerance() {
+		e.errorf("Now returned %v, and %v later %v", first, e.unit/4, second)
+	}
 }
 
 func valuesAndHolds(e *env) {

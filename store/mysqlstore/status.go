@@ -73,3 +73,11 @@ func (b *backend) Ping(ctx context.Context) error {
 		return err
 	})
 }
+
+func (b *backend) Now(ctx context.Context) (time.Time, error) {
+	s, err := b.status(ctx)
+	if err != nil {
+		return time.Time{}, err
+	}
+	return time.UnixMicro(s.now), nil
+}

@@ -2,6 +2,7 @@ package postgresstore
 
 import (
 	"context"
+	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
@@ -51,4 +52,12 @@ func (b *backend) PollValues(ctx context.Context, names []string) (map[string]in
 		versions[names[r.index()]] = r.int(1)
 	}
 	return versions, err
+}
+
+func (b *backend) Now(ctx context.Context) (time.Time, error) {
+	status, err := b.query(ctx, load("status"))
+	if err != nil {
+		return time.Time{}, err
+	}
+	return time.UnixMicro(status[0].int(0)), nil
 }

@@ -15,7 +15,10 @@ import (
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
 )
 
-var _ driver.ValueStore = (*Store)(nil)
+var (
+	_ driver.ValueStore = (*Store)(nil)
+	_ driver.TimeSource = (*Store)(nil)
+)
 
 // Get implements driver.ValueStore.
 func (s *Store) Get(ctx context.Context, name string) (driver.Value, error) {
@@ -73,6 +76,18 @@ func (s *Store) Values(ctx context.Context) ([]driver.Value, error) {
 	}
 	slices.SortFunc(values, func(a, b driver.Value) int { return cmp.Compare(a.Name, b.Name) })
 	return values, nil
+}
+
+// Now implements driver.TimeSource. It returns the zero time if scripts may not call TIME.
+func (s *Store) Now(ctx context.Context, name string) (time.Time, error) {
+	reply, err := s.read(ctx, transport.Call{Script: script.Clock, Keys: []string{s.keys.Value(name)}, Args: []any{""}})
+	if err != nil {
+		return time.Time{}, err
+	}
+	if micros, err := strconv.ParseInt(reply.Text(0), 10, 64); err == nil {
+		return time.UnixMicro(micros), nil
+	}
+	return time.Time{}, reply.Err()
 }
 
 func (s *Store) getCall(name string) transport.Call {

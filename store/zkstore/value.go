@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	"github.com/go-zookeeper/zk"
 
@@ -11,7 +12,10 @@ import (
 	"github.com/holdfast-go/holdfast/internal/backoff"
 )
 
-var _ driver.ValueStore = (*Store)(nil)
+var (
+	_ driver.ValueStore = (*Store)(nil)
+	_ driver.TimeSource = (*Store)(nil)
+)
 
 // Get implements [driver.ValueStore].
 func (s *Store) Get(ctx context.Context, name string) (driver.Value, error) {
@@ -59,7 +63,7 @@ func (s *Store) writeValue(c *conn, p driver.Put, data []byte) error {
 	}
 	generation, err := s.readGeneration(c)
 	if err == zk.ErrNoNode {
-		err = s.createGeneration(c, acl)
+		err = s.createGeneration(c)
 	}
 	if err != nil {
 		return err
@@ -130,5 +134,21 @@ func (s *Store) Values(ctx context.Context) ([]driver.Value, error) {
 			}
 		}
 		return values, nil
+	})
+}
+
+// Now implements [driver.TimeSource]. It needs the right to write.
+func (s *Store) Now(ctx context.Context, _ string) (time.Time, error) {
+	return call(ctx, s, func(c *conn) (time.Time, error) {
+		now, err := s.touchValues(c)
+		if err == zk.ErrNoNode {
+			if err = s.createGeneration(c); err == nil {
+				now, err = s.touchValues(c)
+			}
+		}
+		if err != nil {
+			return time.Time{}, err
+		}
+		return time.UnixMilli(now), nil
 	})
 }

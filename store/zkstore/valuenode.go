@@ -70,16 +70,21 @@ func (n valueNode) at(now int64) driver.Value {
 
 func (n valueNode) expired(now int64) bool { return n.ttl > 0 && n.at(now).Age > n.ttl }
 
-// readClock returns a time that the leader's clock has reached, in Unix milliseconds, or 0 if
-// there are no values. Only a write reveals that time, so it writes valuesNode, which is also
-// a barrier. A client that may only read gets the time of another client's last call.
-func (s *Store) readClock(c *conn) (int64, error) {
+// touchValues returns the leader's time in Unix milliseconds. Only a write reveals that time, so
+// it writes valuesNode, which is also a barrier.
+func (s *Store) touchValues(c *conn) (int64, error) {
 	results, err := c.multi(&zk.SetDataRequest{Path: s.valuesPath(), Data: []byte{}, Version: -1})
-	if err == nil {
-		return results[0].Stat.Mtime, nil
+	if err != nil {
+		return 0, err
 	}
-	if err != zk.ErrNoAuth {
-		return 0, ignore(err, zk.ErrNoNode)
+	return results[0].Stat.Mtime, nil
+}
+
+// readClock is like touchValues, but returns 0 if there are no values. A client that may only
+// read gets the time of another client's last call.
+func (s *Store) readClock(c *conn) (int64, error) {
+	if now, err := s.touchValues(c); err != zk.ErrNoAuth {
+		return now, ignore(err, zk.ErrNoNode)
 	}
 	if err := c.barrier(); err != nil {
 		return 0, err
@@ -101,8 +106,11 @@ func (s *Store) readGeneration(c *conn) (int32, error) {
 }
 
 // createGeneration creates generationNode and its missing ancestors.
-func (s *Store) createGeneration(c *conn, acl []zk.ACL) error {
-	err := s.createRoot(c)
+func (s *Store) createGeneration(c *conn) error {
+	acl, err := s.nodeACL(c)
+	if err == nil {
+		err = s.createRoot(c)
+	}
 	for _, node := range []string{s.valuesPath(), s.generationPath()} {
 		if err == nil {
 			_, err = c.multi(&zk.CreateRequest{Path: node, Data: []byte{}, Acl: acl})

@@ -67,6 +67,7 @@ var (
 	_ driver.Downgrader     = (*Store)(nil)
 	_ driver.QueueInspector = (*Store)(nil)
 	_ driver.ValueStore     = (*Store)(nil)
+	_ driver.TimeSource     = (*Store)(nil)
 	_ driver.Transferer     = (*Store)(nil)
 )
 

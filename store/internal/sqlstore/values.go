@@ -6,6 +6,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
 )
@@ -34,6 +35,9 @@ type ValueTable interface {
 
 	// ListValues returns all values.
 	ListValues(ctx context.Context) ([]driver.Value, error)
+
+	// Now returns the time on the server's clock. It needs no table.
+	Now(ctx context.Context) (time.Time, error)
 }
 
 // Get implements driver.ValueStore.
@@ -135,4 +139,13 @@ func (s *Store) Values(ctx context.Context) (values []driver.Value, err error) {
 	}
 	slices.SortFunc(values, func(a, b driver.Value) int { return strings.Compare(a.Name, b.Name) })
 	return values, nil
+}
+
+// Now implements driver.TimeSource.
+func (s *Store) Now(ctx context.Context, _ string) (now time.Time, err error) {
+	err = s.requestPatiently(ctx, maxRefusals, func(ctx context.Context) (err error) {
+		now, err = s.backend.Now(ctx)
+		return err
+	})
+	return now, err
 }
