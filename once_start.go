@@ -212,7 +212,9 @@ func (s *starter) recordStart(ctx context.Context, l *Lease) (*Run, error) {
 		if last.Outcome == "" && s.compare(last) == 0 {
 			return nil, fmt.Errorf("%w: host %q has started an attempt with a later token", ErrLost, last.Host)
 		}
-		run.record = s.newRecord(last, l)
+		if run.record = s.newRecord(last, l); s.tick != nil {
+			run.tick = s.tick.Time
+		}
 		var res record.Result
 		if res, err = s.records.Put(ctx, run.record, last.Version, run.record.RunTTL(), patience()); res.Written {
 			l.inseparable, run.started = true, time.Now()

@@ -180,7 +180,7 @@ func (c *Client) checkRecordCall(name string, kind record.Kind) error {
 	case kind == record.Election:
 		return c.unsupported("elections")
 	case kind == record.Once:
-		return c.unsupported("runs per period")
+		return c.unsupported("scheduled jobs or runs per period")
 	}
 	return c.unsupported("latches")
 }

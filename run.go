@@ -14,6 +14,7 @@ import (
 type Run struct {
 	*Lease
 	record  record.Record
+	tick    time.Time // in the caller's zone
 	started time.Time // when the store confirmed the record
 
 	previous record.Record // the one that record replaced
@@ -71,6 +72,14 @@ func (r *Run) Attempt() int {
 		return 0
 	}
 	return r.record.Retries + 1
+}
+
+// Tick returns the instant for which the run was scheduled, or the zero time for a run per period.
+func (r *Run) Tick() time.Time {
+	if r == nil {
+		return time.Time{}
+	}
+	return r.tick
 }
 
 // Previous returns the run before this one, or the zero RunInfo if there is none on record.

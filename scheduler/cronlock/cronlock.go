@@ -1,9 +1,9 @@
-// Package cronlock wraps jobs of github.com/robfig/cron/v3, so that each tick runs on one of
-// several machines and a job does not overlap itself. It works on every store.
+// Package cronlock runs jobs of github.com/robfig/cron/v3 so that each tick runs on one of
+// several machines and a job does not overlap itself.
 //
-// The machines need the same cron expression, and clocks within 30 seconds of each other. An
-// "@every" schedule counts from the start of each process, so it needs [Options.AtLeast].
-// docs/guides/schedulers.md has the details.
+// Use [Jobs] for jobs with a cron expression. [Func] and [Wrap] also work on a quorum, but do not
+// know the schedule. They need punctual starts and clocks within 30 seconds of each other, or
+// else [Options.AtLeast], as "@every" does. docs/guides/schedulers.md has the details.
 package cronlock
 
 import (
@@ -14,10 +14,10 @@ import (
 	"github.com/robfig/cron/v3"
 
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/scheduler/internal/tick"
+	"github.com/holdfast-go/holdfast/scheduler/internal/claim"
 )
 
-// Options configures a job. A nil *Options selects the defaults.
+// Options configures [Func] and [Wrap]. A nil *Options selects the defaults.
 type Options struct {
 	// TTL is how long the job stays locked after its machine has crashed. The default is 30 s.
 	TTL time.Duration
@@ -55,23 +55,19 @@ func Func(locks *holdfast.Client, name string, o *Options, fn func(ctx context.C
 	if o == nil {
 		o = new(Options)
 	}
-	j := &job{name: name, fn: fn, log: o.Logger, guard: tick.Guard{
+	return &claimingJob{name: name, fn: fn, log: orDefault(o.Logger), guard: claim.Guard{
 		Locks: locks, Now: time.Now, Options: holdfast.MutexOptions{TTL: o.TTL, MaxHold: o.MaxHold, AtLeast: o.AtLeast},
 	}}
-	if j.log == nil {
-		j.log = cron.DefaultLogger
-	}
-	return j
 }
 
-type job struct {
+type claimingJob struct {
 	name  string
 	fn    func(context.Context, *holdfast.Lease) error
 	log   cron.Logger
-	guard tick.Guard
+	guard claim.Guard
 }
 
-func (j *job) Run() {
+func (j *claimingJob) Run() {
 	lease, err := j.guard.Acquire(context.Background(), j.name)
 	if errors.Is(err, holdfast.ErrHeld) {
 		j.log.Info("tick skipped", "job", j.name, "reason", err)

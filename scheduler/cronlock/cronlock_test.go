@@ -74,9 +74,7 @@ func (s *site) job(o cronlock.Options, d time.Duration) (cron.Job, *holdfasttest
 	c := s.lab.Client(nil)
 	o.Logger = s
 	return cronlock.Func(c.Client, "report", &o, func(ctx context.Context, lease *holdfast.Lease) error {
-		s.update(func() {
-			s.starts, s.tokens = append(s.starts, int(time.Since(s.began).Seconds())), append(s.tokens, lease.Token())
-		})
+		s.recordStart(lease)
 		ctx, cancel := context.WithTimeout(ctx, d)
 		defer cancel()
 		if <-ctx.Done(); ctx.Err() == context.Canceled {
@@ -84,6 +82,12 @@ func (s *site) job(o cronlock.Options, d time.Duration) (cron.Job, *holdfasttest
 		}
 		return nil
 	}), c
+}
+
+func (s *site) recordStart(lease *holdfast.Lease) {
+	s.update(func() {
+		s.starts, s.tokens = append(s.starts, int(time.Since(s.began).Seconds())), append(s.tokens, lease.Token())
+	})
 }
 
 // expect checks all that has happened until the given second.

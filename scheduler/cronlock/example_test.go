@@ -23,6 +23,26 @@ func Example() {
 		log.Fatal(err)
 	}
 	defer locks.Close(context.Background())
+
+	c := cron.New(cron.WithChain(cron.Recover(cron.DefaultLogger)))
+	jobs := cronlock.NewJobs(c, locks)
+	_, err = jobs.Add("invoices", "@daily", &cronlock.JobOptions{Attempts: 2}, func(ctx context.Context, run *holdfast.Run) error {
+		fmt.Println("sending the invoices of", run.Tick())
+		return ctx.Err()
+	})
+	if err != nil {
+		log.Fatal(err)
+	}
+	c.Start()
+	defer jobs.Stop()
+}
+
+func ExampleFunc() {
+	locks, err := memstore.New(nil, nil) // several machines need a store that they share
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer locks.Close(context.Background())
 	cleanUp := func() { fmt.Println("cleaning up") }
 
 	c := cron.New(cron.WithChain(cron.Recover(cron.DefaultLogger)))

@@ -17,21 +17,21 @@ import (
 // This runs the Go block of docs/guides/schedulers.md on three machines for a day.
 func TestGuideRunsEachTickOnce(t *testing.T) {
 	onSite(t, func(t *testing.T, s *site) {
-		var reports, cleanUps atomic.Int32
-		sendReport := func(context.Context, *holdfast.Lease) error { reports.Add(1); return nil }
-		cleanUp := func() { cleanUps.Add(1) }
+		var attempts atomic.Int32
+		sendInvoices := func(context.Context, time.Time) error { attempts.Add(1); return nil }
 		machine := func() {
 			locks := s.lab.Client(nil).Client
 
 			c := cron.New(cron.WithChain(cron.Recover(cron.DefaultLogger)))
-			if _, err := c.AddJob("0 * * * *", cronlock.Func(locks, "report", nil, sendReport)); err != nil {
-				log.Fatal(err)
-			}
-			if _, err := c.AddJob("@daily", cronlock.Wrap(locks, "clean-up", nil, cron.FuncJob(cleanUp))); err != nil {
+			jobs := cronlock.NewJobs(c, locks)
+			_, err := jobs.Add("invoices", "@daily", &cronlock.JobOptions{Attempts: 2}, func(ctx context.Context, run *holdfast.Run) error {
+				return sendInvoices(ctx, run.Tick())
+			})
+			if err != nil {
 				log.Fatal(err)
 			}
 			c.Start()
-			defer func() { <-c.Stop().Done() }()
+			defer jobs.Stop()
 
 			time.Sleep(24*time.Hour + time.Minute)
 		}
@@ -41,8 +41,8 @@ func TestGuideRunsEachTickOnce(t *testing.T) {
 			machines.Go(machine)
 		}
 		machines.Wait()
-		if reports.Load() != 24 || cleanUps.Load() != 1 {
-			t.Errorf("%d reports and %d clean-ups ran, want 24 and 1", reports.Load(), cleanUps.Load())
+		if n := attempts.Load(); n != 1 {
+			t.Errorf("the invoices were sent %d times, want once", n)
 		}
 	})
 }

@@ -12,6 +12,28 @@ import (
 	"github.com/holdfast-go/holdfast/store/memstore"
 )
 
+func Example() {
+	locks, err := memstore.New(nil, nil) // several machines need a store that they share
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer locks.Close(context.Background())
+
+	s, err := gocron.NewScheduler()
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer s.Shutdown()
+	jobs := gocronlock.NewJobs(s, locks)
+	_, err = jobs.Add("report", "0 * * * *", nil, func(ctx context.Context, run *holdfast.Run) error {
+		return sendReport(ctx, run.Token()) // ctx is canceled if the lock is lost
+	})
+	if err != nil {
+		log.Fatal(err)
+	}
+	s.Start()
+}
+
 func ExampleLocker() {
 	locks, err := memstore.New(nil, nil) // several machines need a store that they share
 	if err != nil {

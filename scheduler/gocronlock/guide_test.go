@@ -25,21 +25,21 @@ func (f *fleet) onThreeMachines(machine func(*holdfast.Client)) {
 	machines.Wait()
 }
 
-func TestGuideLockerRunsEachTickOnce(t *testing.T) {
+func TestGuideRunsEachTickOnce(t *testing.T) {
 	withFleet(t, func(f *fleet) {
 		var reports atomic.Int32
 		sendReport := func(context.Context, int64) error { reports.Add(1); return nil }
 		f.onThreeMachines(func(locks *holdfast.Client) {
-			locker := gocronlock.NewLocker(locks, nil)
-			s, err := gocron.NewScheduler(gocron.WithDistributedLocker(locker))
+			s, err := gocron.NewScheduler()
 			if err != nil {
 				log.Fatal(err)
 			}
 			defer s.Shutdown()
-			task := locker.Task("report", func(ctx context.Context, lease *holdfast.Lease) error {
-				return sendReport(ctx, lease.Token()) // ctx is canceled if the lock is lost
+			jobs := gocronlock.NewJobs(s, locks)
+			_, err = jobs.Add("report", "0 * * * *", nil, func(ctx context.Context, run *holdfast.Run) error {
+				return sendReport(ctx, run.Token()) // ctx is canceled if the lock is lost
 			})
-			if _, err := s.NewJob(gocron.CronJob("0 * * * *", false), task, gocron.WithName("report")); err != nil {
+			if err != nil {
 				log.Fatal(err)
 			}
 			s.Start()

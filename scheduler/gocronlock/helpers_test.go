@@ -43,16 +43,22 @@ func withFleet(t *testing.T, test func(*fleet)) {
 	})
 }
 
-// schedule starts a scheduler with the job "report".
-func (f *fleet) schedule(o gocron.SchedulerOption, when gocron.JobDefinition, task gocron.Task, more ...gocron.JobOption) gocron.Scheduler {
-	s, err := gocron.NewScheduler(o)
-	f.check(err)
-	f.Cleanup(func() { _ = s.Shutdown() })
-	_, err = s.NewJob(when, task, append([]gocron.JobOption{gocron.WithName("report"), gocron.WithEventListeners(
+// newScheduler returns a scheduler in UTC that reports its errors to f.
+func (f *fleet) newScheduler(options ...gocron.SchedulerOption) gocron.Scheduler {
+	s, err := gocron.NewScheduler(append([]gocron.SchedulerOption{gocron.WithLocation(time.UTC), gocron.WithGlobalJobOptions(gocron.WithEventListeners(
 		gocron.AfterLockError(func(_ uuid.UUID, _ string, err error) { f.lockErrors.add(err) }),
 		gocron.AfterJobRunsWithError(func(_ uuid.UUID, _ string, err error) { f.jobErrors.add(err) }),
 		gocron.AfterJobRunsWithPanic(func(uuid.UUID, string, any) {}),
-	)}, more...)...)
+	))}, options...)...)
+	f.check(err)
+	f.Cleanup(func() { _ = s.Shutdown() })
+	return s
+}
+
+// schedule starts a scheduler with the job "report".
+func (f *fleet) schedule(o gocron.SchedulerOption, when gocron.JobDefinition, task gocron.Task, more ...gocron.JobOption) gocron.Scheduler {
+	s := f.newScheduler(o)
+	_, err := s.NewJob(when, task, append([]gocron.JobOption{gocron.WithName("report")}, more...)...)
 	f.check(err)
 	s.Start()
 	return s

@@ -1,8 +1,8 @@
 // Package gocronlock lets several machines run the same schedule with github.com/go-co-op/gocron/v2.
-// It works on every store.
 //
-// With a [Locker], the machines compete for each tick of each job. With an [Elector], one machine
-// runs all jobs until it stops or fails. docs/guides/schedulers.md compares them.
+// Use [Jobs] for jobs with a cron expression. With an [Elector], one machine runs all jobs until it
+// stops or fails, whatever their schedules. A [Locker] does not know the schedule, and needs
+// punctual starts. docs/guides/schedulers.md compares them.
 package gocronlock
 
 import (
@@ -16,7 +16,7 @@ import (
 	"github.com/go-co-op/gocron/v2"
 
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/scheduler/internal/tick"
+	"github.com/holdfast-go/holdfast/scheduler/internal/claim"
 )
 
 // LockerOptions configures a [Locker]. A nil *LockerOptions selects the defaults.
@@ -49,7 +49,7 @@ type LockerOptions struct {
 type Locker struct {
 	prefix string
 	log    *slog.Logger
-	guard  tick.Guard
+	guard  claim.Guard
 }
 
 // NewLocker returns a Locker for gocron.WithDistributedLocker or WithDistributedJobLocker. It
@@ -58,7 +58,7 @@ func NewLocker(locks *holdfast.Client, o *LockerOptions) *Locker {
 	if o == nil {
 		o = new(LockerOptions)
 	}
-	return &Locker{prefix: o.Prefix, log: cmp.Or(o.Logger, slog.Default()), guard: tick.Guard{
+	return &Locker{prefix: o.Prefix, log: cmp.Or(o.Logger, slog.Default()), guard: claim.Guard{
 		Locks: locks, Now: time.Now, Options: holdfast.MutexOptions{TTL: o.TTL, MaxHold: o.MaxHold, AtLeast: o.AtLeast},
 	}}
 }

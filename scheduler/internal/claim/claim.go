@@ -1,10 +1,10 @@
-// Package tick decides which machine runs a tick of a scheduled job.
+// Package claim decides which machine runs a tick of a job whose schedule is unknown.
 //
 // A job's mutex alone does not do that, because a short job releases it before a machine with a
 // slower clock tries. No fixed minimum hold suits every schedule either. But each machine starts
 // a tick when its own clock shows the scheduled time, so all of them derive the same name from
 // their clocks, however those differ. The first to lock that name has claimed the tick.
-package tick
+package claim
 
 import (
 	"cmp"
