@@ -31,8 +31,9 @@ type Options struct {
 	// ticks are told apart by the second in which they start.
 	AtLeast time.Duration
 
-	// Logger receives a skipped tick as Info. It receives a failure of the store, a lost lock
-	// and the job's error as Error. The default is cron.DefaultLogger, which prints only errors.
+	// Logger receives a skipped tick as Info. It receives a failure of the store, a lost lock,
+	// a late start, a step of the clock and the job's error as Error. The default is
+	// cron.DefaultLogger, which prints only errors.
 	Logger cron.Logger
 }
 
@@ -55,16 +56,17 @@ func Func(locks *holdfast.Client, name string, o *Options, fn func(ctx context.C
 	if o == nil {
 		o = new(Options)
 	}
-	return &claimingJob{name: name, fn: fn, log: orDefault(o.Logger), guard: claim.Guard{
-		Locks: locks, Now: time.Now, Options: holdfast.MutexOptions{TTL: o.TTL, MaxHold: o.MaxHold, AtLeast: o.AtLeast},
-	}}
+	log := orDefault(o.Logger)
+	guard := claim.NewGuard(locks, holdfast.MutexOptions{TTL: o.TTL, MaxHold: o.MaxHold, AtLeast: o.AtLeast},
+		func(msg, name string, cause error) { log.Error(cause, msg, "job", name) })
+	return &claimingJob{name: name, fn: fn, log: log, guard: guard}
 }
 
 type claimingJob struct {
 	name  string
 	fn    func(context.Context, *holdfast.Lease) error
 	log   cron.Logger
-	guard claim.Guard
+	guard *claim.Guard
 }
 
 func (j *claimingJob) Run() {

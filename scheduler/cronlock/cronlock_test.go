@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -211,5 +212,15 @@ func TestJobDoesNotStartWithAnEndedLease(t *testing.T) {
 		c.Delay(time.Second)
 		job.Run()
 		s.expect(10, nil, holdfast.ErrMaxHold)
+	})
+}
+
+func TestLateStartIsLogged(t *testing.T) {
+	onSite(t, func(t *testing.T, s *site) {
+		job, _ := s.job(cronlock.Options{}, 0)
+		time.Sleep(1500 * time.Millisecond)
+		if job.Run(); len(s.starts) != 1 || len(s.errs) != 1 || !strings.Contains(s.errs[0].Error(), "late") {
+			t.Errorf("runs at %v with errors %q, want one run and a warning", s.starts, s.errs)
+		}
 	})
 }

@@ -8,5 +8,5 @@ import (
 
 // SetSkew makes the clock of a job from Func or Wrap run ahead by d.
 func SetSkew(j cron.Job, d time.Duration) {
-	j.(*claimingJob).guard.Now = func() time.Time { return time.Now().Add(d) }
+	j.(*claimingJob).guard.SetClock(func() time.Time { return time.Now().Add(d) })
 }

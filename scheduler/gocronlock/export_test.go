@@ -4,5 +4,8 @@ import "time"
 
 // SetSkew makes the clock of l run ahead by d.
 func SetSkew(l *Locker, d time.Duration) {
-	l.guard.Now = func() time.Time { return time.Now().Add(d) }
+	l.guard.SetClock(func() time.Time { return time.Now().Add(d) })
 }
+
+// SetClock replaces the clock of l.
+func SetClock(l *Locker, now func() time.Time) { l.guard.SetClock(now) }

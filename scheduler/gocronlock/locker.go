@@ -36,20 +36,21 @@ type LockerOptions struct {
 	// By default, ticks are told apart by the second in which they start.
 	AtLeast time.Duration
 
-	// Logger receives a skipped tick at level Debug, and a failure of the store or a lost lock at
-	// level Error. The default is slog.Default().
+	// Logger receives a skipped tick at level Debug, a late start or a step of the clock at level
+	// Warn, and a failure of the store or a lost lock at level Error. The default is slog.Default().
 	Logger *slog.Logger
 }
 
 // A Locker is a [gocron.Locker] that runs each tick on one machine, and keeps a job from
 // overlapping itself. It is safe for concurrent use.
 //
-// The machines need the same schedule, and clocks within 30 seconds of each other. Give each job
-// a name of its own with gocron.WithName, because the default is the name of its function.
+// The machines need the same schedule, clocks within 30 seconds of each other, and starts that are
+// less than a second late, so prefer [Jobs]. Give each job a name of its own with gocron.WithName,
+// because the default is the name of its function.
 type Locker struct {
 	prefix string
 	log    *slog.Logger
-	guard  claim.Guard
+	guard  *claim.Guard
 }
 
 // NewLocker returns a Locker for gocron.WithDistributedLocker or WithDistributedJobLocker. It
@@ -58,9 +59,10 @@ func NewLocker(locks *holdfast.Client, o *LockerOptions) *Locker {
 	if o == nil {
 		o = new(LockerOptions)
 	}
-	return &Locker{prefix: o.Prefix, log: cmp.Or(o.Logger, slog.Default()), guard: claim.Guard{
-		Locks: locks, Now: time.Now, Options: holdfast.MutexOptions{TTL: o.TTL, MaxHold: o.MaxHold, AtLeast: o.AtLeast},
-	}}
+	log := cmp.Or(o.Logger, slog.Default())
+	guard := claim.NewGuard(locks, holdfast.MutexOptions{TTL: o.TTL, MaxHold: o.MaxHold, AtLeast: o.AtLeast},
+		func(msg, name string, cause error) { log.Warn(msg, "job", name, "reason", cause) })
+	return &Locker{prefix: o.Prefix, log: log, guard: guard}
 }
 
 // Lock implements [gocron.Locker]. It does not wait for a holder. Its error, which gocron passes to

@@ -31,14 +31,30 @@ const (
 
 // A Guard acquires the locks of one scheduler's jobs. It is safe for concurrent use.
 type Guard struct {
-	Locks   *holdfast.Client
-	Options holdfast.MutexOptions // for the jobs' locks; AtLeast replaces the claims
-	Now     func() time.Time      // the scheduler's clock
+	locks   *holdfast.Client
+	options holdfast.MutexOptions
+	warn    func(msg, name string, cause error)
+	now     func() time.Time // the scheduler's clock
 
 	mu      sync.Mutex
 	running map[string]*holdfast.Lease // nil while Acquire is in progress
 	second  int64                      // the Unix time that ticks refers to
 	ticks   map[string]count
+	starts  punctuality
+}
+
+// NewGuard returns a Guard. The options are those of the jobs' locks, and their AtLeast replaces
+// the claims. It calls warn if a tick may have another claim on other machines.
+func NewGuard(locks *holdfast.Client, o holdfast.MutexOptions, warn func(msg, name string, cause error)) *Guard {
+	g := &Guard{locks: locks, options: o, warn: warn, running: map[string]*holdfast.Lease{}}
+	g.SetClock(time.Now)
+	return g
+}
+
+// SetClock sets the scheduler's clock. It must precede the first tick.
+func (g *Guard) SetClock(now func() time.Time) {
+	g.now = now
+	g.starts.readClock(now())
 }
 
 // A count is the number of a job's ticks in one second.
@@ -51,14 +67,15 @@ type count struct {
 // matches [holdfast.ErrHeld] if the tick is skipped because of another run.
 func (g *Guard) Acquire(ctx context.Context, name string) (*holdfast.Lease, error) {
 	g.mu.Lock()
-	claim := g.claimName(name)
+	now := g.now()
+	claim := g.claimName(name, now)
+	if cause := g.starts.tickStarted(now, g.ticks[name].n == 1); cause != nil && g.options.AtLeast == 0 {
+		defer g.warn("the tick may run on several machines", name, cause) // once g.mu is free
+	}
 	// The store would admit a second run here if the first has lost its lock.
 	if _, ok := g.running[name]; ok {
 		g.mu.Unlock()
 		return nil, fmt.Errorf("this process is already running the job: %w", &holdfast.HeldError{Name: name})
-	}
-	if g.running == nil {
-		g.running = map[string]*holdfast.Lease{}
 	}
 	g.running[name] = nil
 	g.mu.Unlock()
@@ -83,8 +100,8 @@ func (g *Guard) Acquire(ctx context.Context, name string) (*holdfast.Lease, erro
 
 // claimName names the current tick by its second of the minute, and numbers any further ticks in
 // that second. The caller holds g.mu.
-func (g *Guard) claimName(name string) string {
-	now := g.Now().Add(early)
+func (g *Guard) claimName(name string, now time.Time) string {
+	now = now.Add(early)
 	if g.ticks == nil || g.second != now.Unix() {
 		g.second, g.ticks = now.Unix(), map[string]count{}
 	}
@@ -102,9 +119,9 @@ func (g *Guard) claimName(name string) string {
 // lock claims the tick first. In the other order, a machine that is late for one tick could hold
 // the job's lock just when another needs it for the next.
 func (g *Guard) lock(ctx context.Context, name, claim string) (*holdfast.Lease, error) {
-	if g.Options.AtLeast == 0 {
-		d := min(cmp.Or(g.Options.TTL, claimTime), claimTime) // a quorum may allow no more than the TTL
-		claimed, err := g.Locks.Mutex(claim, &holdfast.MutexOptions{TTL: d, AtLeast: d}).TryLock(ctx)
+	if g.options.AtLeast == 0 {
+		d := min(cmp.Or(g.options.TTL, claimTime), claimTime) // a quorum may allow no more than the TTL
+		claimed, err := g.locks.Mutex(claim, &holdfast.MutexOptions{TTL: d, AtLeast: d}).TryLock(ctx)
 		if errors.Is(err, holdfast.ErrHeld) {
 			return nil, fmt.Errorf("the tick is already claimed: %w", err)
 		}
@@ -113,7 +130,7 @@ func (g *Guard) lock(ctx context.Context, name, claim string) (*holdfast.Lease, 
 		}
 		defer claimed.Unlock() // if this fails, the claim expires at the same time
 	}
-	return g.Locks.Mutex(name, &g.Options).TryLock(ctx)
+	return g.locks.Mutex(name, &g.options).TryLock(ctx)
 }
 
 // Lease returns the lease of the named job between Acquire and Release, and otherwise nil.
@@ -129,6 +146,7 @@ func (g *Guard) Release(lease *holdfast.Lease) error {
 	err := cmp.Or(lease.Check(), lease.Unlock())
 	g.mu.Lock()
 	defer g.mu.Unlock()
+	g.starts.runEnded()
 	if g.running[lease.Name()] == lease {
 		delete(g.running, lease.Name())
 	}
