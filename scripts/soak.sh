@@ -60,7 +60,7 @@ run_area() {
     etcd) try_install gcc etcd etcdctl && test_store etcd HOLDFAST_ETCD_SERVER ./internal/testutil/etcdtest ./store/etcdstore/... ;;
     fence) try_install "${GATE_TOOLS[@]}" pgbouncer && gotest_race "${flags[@]}" ./fence/... && gotest "${flags[@]}" ./examples/... ;;
     chaos) try_install "${STORE_SERVERS[@]}" && gotest "${flags[@]}" ./test/chaos/... ./test/stall ;;
-    cli) try_install_servers && try_install "${STORE_SERVERS[@]}" && gotest "${flags[@]}" ./cmd/... ./test/pause/... ;;
+    cli) try_install_servers && try_install "${STORE_SERVERS[@]}" cron && gotest "${flags[@]}" ./cmd/... ./test/pause/... ;;
     console)
       try_install "${STORE_SERVERS[@]}" chromium promtool && gotest "${flags[@]}" ./console/... && (cd test/browser && gotest "${flags[@]}" ./...)
       ;;
