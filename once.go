@@ -125,7 +125,8 @@ func (o *Once) now() time.Time {
 
 // Do runs fn if a run is due, records its outcome and the text of its error, and reports
 // whether it ran. Skipping is not an error. If the run of an earlier tick or period is still
-// going, Do waits for it to end. The errors are those of [Mutex.Do], and [*ExhaustedError].
+// going, Do waits for it to end. A run has failed if its lease ends before fn returns, whatever
+// fn returns. The errors are those of [Mutex.Do], and [*ExhaustedError].
 func (o *Once) Do(ctx context.Context, fn func(ctx context.Context, lease *Lease) error) (ran bool, err error) {
 	return doRun(ctx, o.Start, fn)
 }

@@ -2,6 +2,7 @@ package holdfast
 
 import (
 	"context"
+	"errors"
 	"sync"
 	"time"
 
@@ -106,10 +107,13 @@ func (r *Run) Do(ctx context.Context, fn func(ctx context.Context, lease *Lease)
 		// An error about the report might make the caller repeat finished work.
 		defer func() { _ = r.report(outcome, details) }()
 		err := fn(ctx, l)
-		if err == nil {
-			outcome, details = RunSucceeded, ""
-		} else {
+		switch ended := l.handle.Err(); {
+		case ended != nil && !errors.Is(ended, ErrNotHeld): // fn may have stopped early without an error
+			details = record.Cut(lockerr.Join(ended, withoutCanceled(err)).Error(), MaxValueBytes)
+		case err != nil:
 			details = record.Cut(err.Error(), MaxValueBytes)
+		default:
+			outcome, details = RunSucceeded, ""
 		}
 		return err
 	})

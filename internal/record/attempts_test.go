@@ -195,3 +195,17 @@ func TestCallerWithoutTheLockStartsNoAttempt(t *testing.T) {
 		e.wantText(late.err, "a later token")
 	})
 }
+
+func TestRunThatIsCutOffIsNoSuccess(t *testing.T) {
+	forTicksAndPeriods(t, func(e *env, job jobFunc) {
+		_, err := job(e.open(), holdfast.OnceOptions{MaxHold: time.Minute}).Do(e.Context(), func(ctx context.Context, _ *holdfast.Lease) error {
+			<-ctx.Done()
+			return nil
+		})
+		e.wantErr(err, holdfast.ErrMaxHold)
+		if last := e.record().LastRun; last.Outcome != holdfast.RunFailed || last.Details == "" {
+			e.Errorf("the last run is %+v, want a failure with its cause", last)
+		}
+		e.wantRun(job(e.open(), twice), true)
+	})
+}

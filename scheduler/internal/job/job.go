@@ -144,9 +144,16 @@ func (j *Job) compareSchedules(ctx context.Context, last holdfast.RunInfo) {
 
 // Do calls the job's function as [holdfast.Run.Do] does, and logs the error.
 func (j *Job) Do(ctx context.Context, run *holdfast.Run) error {
-	_, err := run.Do(ctx, func(ctx context.Context, _ *holdfast.Lease) error { return j.Func(ctx, run) })
+	msg := "the job's lock ended abnormally"
+	_, err := run.Do(ctx, func(ctx context.Context, _ *holdfast.Lease) error {
+		err := j.Func(ctx, run)
+		if err != nil {
+			msg = "job failed"
+		}
+		return err
+	})
 	if err != nil {
-		j.Log(ctx, slog.LevelError, "job failed", err)
+		j.Log(ctx, slog.LevelError, msg, err)
 	}
 	return err
 }
