@@ -52,7 +52,8 @@ type OnceOptions struct {
 	// Wait limits how long a call waits for a run to end.
 	Wait time.Duration
 
-	// Patience is how long a call keeps retrying while the store is unavailable.
+	// Patience is how long a call keeps retrying while the store is unavailable. With several
+	// Attempts and no Wait, the default is the period or the gap between ticks.
 	Patience time.Duration
 
 	// Attempts is how many runs all clients together may start for one tick or period, until one

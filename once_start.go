@@ -46,6 +46,10 @@ func (o *Once) start(ctx context.Context, wait bool) (*Run, error) {
 	defer s.stop()
 
 	opts := &s.mutex.opts
+	if o.attempts > 1 && opts.Patience == 0 && opts.Wait == 0 {
+		// An outage of one TTL ends the running attempt, which is when its stand-by is needed.
+		opts.Patience = max(o.period, opts.effectiveTTL())
+	}
 	patience, setting := cmp.Or(opts.Patience, opts.Wait, opts.effectiveTTL()), lockerr.PatienceSetting
 	if opts.Wait > 0 && (patience < 0 || patience >= opts.Wait) {
 		patience, setting = opts.Wait, lockerr.WaitSetting

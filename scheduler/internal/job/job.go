@@ -14,6 +14,9 @@ import (
 	"github.com/holdfast-go/holdfast/schedule"
 )
 
+// quietOutage is how long a tick waits for the store before it logs a warning.
+const quietOutage = 30 * time.Second
+
 // Config describes a job.
 type Config struct {
 	Locks   *holdfast.Client
@@ -82,6 +85,9 @@ func (j *Job) startInTurn(ctx context.Context, tick holdfast.Tick) (*holdfast.Ru
 		return nil, fmt.Errorf("this process is still busy with the job: %w", &holdfast.HeldError{Name: j.Name})
 	}
 	opts := j.Options
+	if opts.Wait == 0 {
+		opts.Patience = quietOutage
+	}
 	run, err := j.Locks.OnceAt(j.Name, tick, &opts).Start(ctx)
 	if errors.Is(err, holdfast.ErrUnavailable) && !errors.Is(err, lockerr.ErrMayCount) && opts.Wait == 0 && ctx.Err() == nil {
 		j.Log(ctx, slog.LevelWarn, "cannot start the job; retrying until its next tick", err)

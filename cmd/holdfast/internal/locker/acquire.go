@@ -73,6 +73,8 @@ func (l *Locker) lock(ctx context.Context) ([]*holdfast.Lease, error) {
 		return nil, l.Flags.usageError(err)
 	case errors.Is(err, holdfast.ErrKind):
 		return nil, l.kindError(l.cursor.name(), err)
+	case l.Flags.Attempts > 1:
+		return leases, wait.WithFlagLimits(err, "the gap between runs, or one --ttl")
 	}
 	return leases, wait.WithFlagLimits(err, "one --ttl")
 }
@@ -97,6 +99,8 @@ func (l *Locker) lockFuncs() (lock, try lockFunc) {
 	maxWait, patience := time.Duration(0), f.EffectiveTTL()
 	if l.Wait > 0 {
 		maxWait, patience = max(l.Left(), 1), -1 // The first request always completes.
+	} else if f.Attempts > 1 {
+		patience = 0 // The default lets a stand-by outlast an outage.
 	}
 	if f.Elect {
 		e := l.Store.Client.Election(l.Name, &holdfast.ElectionOptions{TTL: f.TTL, Margin: f.KillGrace})

@@ -198,3 +198,18 @@ func TestFutureTickNamesTheResetCommand(t *testing.T) {
 		})
 	}
 }
+
+func TestStandByOutlastsTheOutageThatEndsAnAttempt(t *testing.T) {
+	for _, flag := range []string{"--schedule=CRON_TZ=UTC @hourly", "--every=1h"} {
+		synctest.Test(t, func(t *testing.T) {
+			server := memstore.NewServer()
+			first, second := drivertest.NewFaulty(server.Store()), drivertest.NewFaulty(server.Store())
+			startRun(t, first, flag)
+			time.AfterFunc(time.Minute, func() { first.Partition(driver.ErrUnavailable); second.Partition(driver.ErrUnavailable) })
+			time.AfterFunc(10*time.Minute, second.Heal)
+			if run := startRun(t, second, flag, "--attempts=2"); run.Attempt() != 2 {
+				t.Errorf("%s: the stand-by made attempt %d, want 2", flag, run.Attempt())
+			}
+		})
+	}
+}
