@@ -1,5 +1,5 @@
-// Package timeline finds the missed ticks and the next tick of a job, for the command and the
-// console.
+// Package timeline finds the missed ticks and the next tick of a job, for the command, the
+// console and the schedulers' adapters.
 package timeline
 
 import (

@@ -3,6 +3,7 @@ package cronlock_test
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -89,7 +90,12 @@ func TestRunThatIgnoresItsLeaseDoesNotOverlapInItsProcess(t *testing.T) {
 	onSite(t, func(t *testing.T, s *site) {
 		s.host("* * * * *", cronlock.JobOptions{MaxHold: time.Minute}, sleeps(150*time.Second))
 		s.expect(200, []int{60}, holdfast.ErrHeld)
-		s.expect(220, []int{60, 210}, holdfast.ErrHeld, holdfast.ErrMaxHold)
+		time.Sleep(20 * time.Second)
+		s.update(func() {
+			if !slices.Equal(s.starts, []int{60, 210}) || len(s.errs) != 3 || !errors.Is(s.errs[1], holdfast.ErrMaxHold) {
+				t.Errorf("runs at %v with errors %q, want a second run at 210, after the end of the lease and a missed tick", s.starts, s.errs)
+			}
+		})
 	})
 }
 

@@ -264,3 +264,16 @@ func TestAddRejectsAJobThatCouldNeverRun(t *testing.T) {
 		}
 	})
 }
+
+func TestTickThatTheConcurrencyLimitCostsIsLogged(t *testing.T) {
+	withFleet(t, func(f *fleet) {
+		h := f.host(gocronlock.JobOptions{}, gocron.WithLimitConcurrentJobs(1, gocron.LimitModeWait))
+		h.add("report", "*/10 * * * * *", f.takes(0))
+		h.add("slow", "15 * * * * *", f.takes(20*time.Second))
+		f.runUntil(45 * time.Second)
+		f.wantStarts(10, 15, 35, 40)
+		if got := f.logged.all(); len(got) != 1 || !strings.Contains(got[0].Error(), "no run for tick 2000-01-01T00:00:20Z") {
+			f.Errorf("got the log %q, want the missed tick", got)
+		}
+	})
+}

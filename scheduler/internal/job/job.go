@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/record"
+	"github.com/holdfast-go/holdfast/internal/timeline"
 	"github.com/holdfast-go/holdfast/schedule"
 )
 
@@ -77,6 +78,9 @@ func (j *Job) Start(ctx context.Context) (*holdfast.Run, error) {
 		return nil, j.reportNoRun(ctx, tick, err)
 	}
 	j.compareSchedules(ctx, run.Previous())
+	if text := timeline.MissedBefore(run, tick); text != "" {
+		j.Log(ctx, slog.LevelWarn, "ticks were missed", errors.New(text))
+	}
 	return run, nil
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/internal/lockjson"
+	"github.com/holdfast-go/holdfast/internal/timeline"
 )
 
 // resetCommand ends the library's error about a recorded tick that lies in the future.
@@ -37,6 +38,9 @@ func (l *Locker) startFunc(start startFunc) lockFunc {
 			return nil, l.explainStart(err)
 		}
 		l.warnAboutSchedule(l.Run.Previous())
+		if text := timeline.MissedBefore(l.Run, l.Flags.Tick); text != "" {
+			l.Out.WarnOnce(text)
+		}
 		return l.Run.Lease, nil
 	})
 }

@@ -213,3 +213,24 @@ func TestStandByOutlastsTheOutageThatEndsAnAttempt(t *testing.T) {
 		})
 	}
 }
+
+func TestRunAfterMissedTicksWarns(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		server := memstore.NewServer()
+		for _, pause := range []time.Duration{0, time.Minute, 3 * time.Minute, time.Minute} {
+			time.Sleep(pause)
+			l, stderr := newParsedLocker(t, server.Store(), everyMinute)
+			if _, err := l.Acquire(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+			endRun(t, l.Run, holdfast.RunSucceeded)
+			want := ""
+			if pause > time.Minute {
+				want = "holdfast: \"k\" had no run for the ticks from 2000-01-01T00:02:00Z to 2000-01-01T00:03:00Z\n"
+			}
+			if stderr.String() != want {
+				t.Errorf("after %v: got %q, want %q", pause, stderr, want)
+			}
+		}
+	})
+}

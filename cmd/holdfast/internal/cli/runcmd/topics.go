@@ -64,7 +64,7 @@ the next one if it is early by at most a tenth of the gap and a minute.
 If the tick has succeeded or is running, run skips COMMAND and exits with 0, or
 with --skip-exit. It says so only on a terminal or with --json. If the tick has
 failed, run exits with 73; see holdfast help attempts. It warns, even with
---quiet, if a later tick has overtaken its own or if the last run had another
+--quiet, if a tick was missed or overtaken, or if the last run had another
 schedule. A tick that shows a clock to be wrong makes it exit with 77.
 
 holdfast show NAME prints the last runs. --schedule does not work with --every,
