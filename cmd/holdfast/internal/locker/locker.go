@@ -46,6 +46,11 @@ type Grant struct {
 // Prepare reads the enclosing locks and chooses the client's options.
 func (l *Locker) Prepare() {
 	l.cursor.names = slices.Sorted(slices.Values(l.names()))
+	if l.Flags.Schedule != nil {
+		if text := l.Flags.checkZone(time.Now(), cronZones()...); text != "" {
+			l.Out.WarnOnce(text)
+		}
+	}
 	report := connect.NewObserver(l.Out)
 	o := holdfast.Options{Label: l.label(), Observer: func(ctx context.Context, e holdfast.Event) {
 		l.cursor.observe(e)

@@ -57,9 +57,10 @@ the instant for which it was scheduled. Cron, a systemd timer or a Kubernetes
 CronJob still starts the run on each machine; give all the same schedule.
 
 SPEC is a cron expression in quotes: five fields, six with the second first, or
-@hourly, @daily, @weekly, @monthly or @yearly. Its time zone is the machine's,
-unless it starts with CRON_TZ=ZONE. A start belongs to the latest tick, or to
-the next one if it is early by at most a tenth of the gap and a minute.
+@hourly, @daily, @weekly, @monthly or @yearly. Its time zone is the machine's or
+that of TZ, unless it starts with CRON_TZ=ZONE, and must be the scheduler's.
+A start belongs to the latest tick, or to the next one if it is early by at most
+a tenth of the gap and a minute.
 
 If the tick has succeeded or is running, run skips COMMAND and exits with 0, or
 with --skip-exit. It says so only on a terminal or with --json. If the tick has
