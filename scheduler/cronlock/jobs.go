@@ -40,6 +40,7 @@ type JobOptions struct {
 type Jobs struct {
 	cron  *cron.Cron
 	locks *holdfast.Client
+	names job.Names[cron.EntryID]
 
 	mu       sync.Mutex
 	waiting  context.Context // limits the wait of each tick
@@ -58,7 +59,7 @@ func NewJobs(c *cron.Cron, locks *holdfast.Client) *Jobs {
 // so that [cron.Recover] can handle it. Package [github.com/holdfast-go/holdfast/schedule]
 // describes spec, whose default zone is the scheduler's.
 //
-// Add sends no request, and reports an invalid argument as [holdfast.ErrInvalid].
+// Add sends no request, and reports an invalid argument or a repeated name as [holdfast.ErrInvalid].
 func (js *Jobs) Add(name, spec string, o *JobOptions, fn func(ctx context.Context, run *holdfast.Run) error) (cron.EntryID, error) {
 	o = cmp.Or(o, new(JobOptions))
 	log := orDefault(o.Logger)
@@ -76,8 +77,12 @@ func (js *Jobs) Add(name, spec string, o *JobOptions, fn func(ctx context.Contex
 	if err != nil {
 		return 0, err
 	}
-	return js.cron.Schedule(j.Schedule, cron.FuncJob(func() { js.run(j) })), nil
+	return js.names.Add(name, js.isScheduled, func() (cron.EntryID, error) {
+		return js.cron.Schedule(j.Schedule, cron.FuncJob(func() { js.run(j) })), nil
+	})
 }
+
+func (js *Jobs) isScheduled(id cron.EntryID) bool { return js.cron.Entry(id).Valid() }
 
 // run has no result, because j logs its errors.
 func (js *Jobs) run(j *job.Job) {

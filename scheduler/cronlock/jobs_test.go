@@ -126,3 +126,16 @@ func TestOtherZoneIsLogged(t *testing.T) {
 		}
 	})
 }
+
+func TestNameIsRefusedUntilItsJobIsRemoved(t *testing.T) {
+	onSite(t, func(t *testing.T, s *site) {
+		h, fn := s.host("@daily", cronlock.JobOptions{}, sleeps(0)), func(context.Context, *holdfast.Run) error { return nil }
+		if _, err := h.Add("report", "@daily", nil, fn); !errors.Is(err, holdfast.ErrInvalid) {
+			t.Errorf("the second Add = %v, want ErrInvalid", err)
+		}
+		h.cron.Remove(h.cron.Entries()[0].ID)
+		if _, err := h.Add("report", "@hourly", nil, fn); err != nil {
+			t.Error(err)
+		}
+	})
+}

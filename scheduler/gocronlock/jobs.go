@@ -46,11 +46,12 @@ type JobOptions struct {
 type Jobs struct {
 	scheduler gocron.Scheduler
 	locks     *holdfast.Client
+	names     job.Names[gocron.Job]
 }
 
 // NewJobs returns a Jobs for s, which needs no locker.
 func NewJobs(s gocron.Scheduler, locks *holdfast.Client) *Jobs {
-	return &Jobs{s, locks}
+	return &Jobs{scheduler: s, locks: locks}
 }
 
 // Add adds a job that calls fn and records its outcome. The context is canceled if the run's
@@ -58,8 +59,9 @@ func NewJobs(s gocron.Scheduler, locks *holdfast.Client) *Jobs {
 // spec, whose default zone is the scheduler's. The options cannot change the job's name, locker
 // or cron implementation.
 //
-// Add sends no request, and reports an invalid argument as [holdfast.ErrInvalid]. For a tick that
-// does not run here, an AfterLockError listener gets the error of [holdfast.Once.Start].
+// Add sends no request, and reports an invalid argument or a repeated name as [holdfast.ErrInvalid].
+// For a tick that does not run here, an AfterLockError listener gets the error of
+// [holdfast.Once.Start].
 func (js *Jobs) Add(name, spec string, o *JobOptions, fn func(ctx context.Context, run *holdfast.Run) error, options ...gocron.JobOption) (gocron.Job, error) {
 	o = cmp.Or(o, new(JobOptions))
 	log := cmp.Or(o.Logger, slog.Default())
@@ -74,10 +76,18 @@ func (js *Jobs) Add(name, spec string, o *JobOptions, fn func(ctx context.Contex
 		return nil, err
 	}
 	j := &scheduledJob{job: checked}
-	return js.scheduler.NewJob(gocron.CronJob(spec, true), gocron.NewTask(j.task), slices.Concat(options, []gocron.JobOption{
+	options = slices.Concat(options, []gocron.JobOption{
 		gocron.WithName(name), gocron.WithCronImplementation(j),
 		gocron.WithDistributedJobLocker(j), gocron.WithDisabledDistributedJobLocker(false),
-	})...)
+	})
+	return js.names.Add(name, js.isScheduled, func() (gocron.Job, error) {
+		return js.scheduler.NewJob(gocron.CronJob(spec, true), gocron.NewTask(j.task), options...)
+	})
+}
+
+func (js *Jobs) isScheduled(j gocron.Job) bool {
+	_, err := j.NextRun()
+	return !errors.Is(err, gocron.ErrJobNotFound)
 }
 
 // A scheduledJob is the [gocron.Cron] of its job, so that gocron starts exactly the ticks that

@@ -277,3 +277,18 @@ func TestTickThatTheConcurrencyLimitCostsIsLogged(t *testing.T) {
 		}
 	})
 }
+
+func TestNameIsRefusedUntilItsJobIsRemoved(t *testing.T) {
+	withFleet(t, func(f *fleet) {
+		s := f.newScheduler()
+		jobs := gocronlock.NewJobs(s, f.lab.Client(nil).Client)
+		first, err := jobs.Add("report", "@daily", nil, f.takes(0))
+		f.check(err)
+		if _, err := jobs.Add("report", "@daily", nil, f.takes(0)); !errors.Is(err, holdfast.ErrInvalid) {
+			f.Errorf("the second Add = %v, want ErrInvalid", err)
+		}
+		f.check(s.RemoveJob(first.ID()))
+		_, err = jobs.Add("report", "@hourly", nil, f.takes(0))
+		f.check(err)
+	})
+}
