@@ -67,7 +67,7 @@ var schedule = regexp.MustCompile(`(?i)[@*:]|^\s*[a-z]+ly\s*$|^\s*[\d,/-]+(\s+[\
 
 func (p periodValue) Set(s string) error {
 	if schedule.MatchString(s) {
-		return errors.New("expected a period such as 1h or 1d, not a schedule")
+		return errors.New("expected a period such as 1h or 1d, not a schedule; use --schedule for a cron expression")
 	}
 	return p.durationValue.Set(s)
 }
