@@ -88,7 +88,7 @@ needs another machine or another start. COMMAND must be safe to repeat.
 A run that finds an attempt running stands by. It takes over if that attempt
 fails or its machine dies, and skips if it succeeds. If --wait, the next tick or
 the end of the period comes first, it exits with 74. With --no-wait, it exits
-with 75 instead of standing by.
+with 75 after three seconds.
 
 A run that finds the attempts used up exits with 73. A COMMAND that could not be
 started uses no attempt. holdfast unlock --reset NAME makes the job due again.
