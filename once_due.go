@@ -49,9 +49,11 @@ func (o *Once) checkDue(r record.Record) (standBy bool, err error) {
 		if err := checkRecordedTick(r, o.now()); err != nil {
 			return false, err
 		}
+		return false, o.notDue(r)
 	case r.Outcome == "" && o.attempts > 1:
 		return true, nil
 	case r.Outcome == "" || r.Outcome == record.Succeeded:
+		return false, o.notDue(r)
 	case r.Retries+1 < o.attempts:
 		return false, nil
 	case o.reportsExhaustion():

@@ -188,7 +188,9 @@ func (s *starter) lockInTurn() (*Lease, error) {
 	begin, opts := time.Now(), &s.mutex.opts
 	l, err := s.mutex.Lock(s.waiting)
 	waited := time.Since(begin)
-	if err != nil || s.tick == nil || s.now().Before(s.tick.Next) || waited < giveWay || opts.Wait > 0 && opts.Wait <= waited+startWindow {
+	outdated := s.tick != nil && waited >= giveWay && !s.now().Before(s.tick.Next)
+	hasTime := opts.Wait <= 0 || opts.Wait > waited+startWindow
+	if err != nil || !outdated || !hasTime {
 		return l, err
 	}
 	_ = l.unlock() // a failed release continues in the background
@@ -216,7 +218,8 @@ func (s *starter) recordStart(ctx context.Context, l *Lease) (*Run, error) {
 		if last.Outcome == "" && s.compare(last) == 0 {
 			return nil, fmt.Errorf("%w: host %q has started an attempt with a later token", ErrLost, last.Host)
 		}
-		if run.record = s.newRecord(last, l); s.tick != nil {
+		run.record = s.newRecord(last, l)
+		if s.tick != nil {
 			run.tick = s.tick.Time
 		}
 		var res record.Result

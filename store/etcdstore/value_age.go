@@ -41,7 +41,8 @@ func (s *Store) withAge(ctx context.Context, v storedValue) (driver.Value, error
 	}
 	term, written, stamped := v.parseStamp()
 	age, complete, err := s.etcd.Elapsed(ctx, v.kv.Lease, term)
-	if v.Age = age; stamped && !complete {
+	v.Age = age
+	if stamped && !complete {
 		// The margin is half the tolerance of a period. It allows for a difference between the
 		// two clocks, and leaves the other half for a start that is early.
 		since := time.Since(written)

@@ -394,7 +394,7 @@ var mutants = []mutant{
 		{"run.go", "err != nil && ctx.Err() == nil {", "err != nil && ctx.Err() == nil && false {"},
 	}},
 	{"an outdated tick does not give way", []edit{
-		{"once_start.go", "|| waited < giveWay ", "|| waited > 0 "},
+		{"once_start.go", "waited >= giveWay", "waited < 0"},
 	}},
 	{"a live attempt counts as interrupted", []edit{
 		{"once_start.go", "last.Token < l.Token() && ", ""},
