@@ -126,9 +126,11 @@ func (f *fleet) run(p *process) {
 
 	c := f.open()
 	defer c.Close(f.Context())
-	c.net.Plan(f.faultsOf(p, c))
+	ctx, exit := context.WithCancel(f.Context())
+	defer exit()
+	c.net.Plan(f.faultsOf(p, c, exit))
 	job := c.OnceAt("k", tick, &holdfast.OnceOptions{Attempts: f.attempts, Clock: clock, TTL: 2 * time.Minute})
-	run, err := job.Start(f.Context())
+	run, err := job.Start(ctx)
 	if err == nil {
 		_, err = run.Do(f.Context(), func(context.Context, *holdfast.Lease) error { return f.work(p) })
 	}
@@ -141,7 +143,7 @@ func (f *fleet) run(p *process) {
 	}
 }
 
-func (f *fleet) faultsOf(p *process, c *client) func(drivertest.Call) drivertest.Fault {
+func (f *fleet) faultsOf(p *process, c *client, exit func()) func(drivertest.Call) drivertest.Fault {
 	var requests atomic.Int32
 	return func(call drivertest.Call) drivertest.Fault {
 		f.mu.Lock()
@@ -154,7 +156,7 @@ func (f *fleet) faultsOf(p *process, c *client) func(drivertest.Call) drivertest
 		}
 		if n == p.dieAt {
 			f.kill(p)
-			time.AfterFunc(time.Millisecond, func() { c.net.Partition(driver.ErrUnavailable) })
+			time.AfterFunc(time.Millisecond, func() { c.net.Partition(driver.ErrUnavailable); exit() })
 			return drivertest.Fault{LoseReply: true}
 		}
 		if p.dead {
