@@ -23,9 +23,9 @@ var errVanished = errors.New("the lock tables were dropped or emptied, as by a m
 const (
 	// rowLife is how long a lock's row must still exist after it was seen.
 	rowLife = Retention - 10*time.Second
-	// RecentCheck is how long a waiter may rely on a row or a release that it has seen. It
-	// saves a read in each hand-off.
-	RecentCheck = 50 * time.Millisecond
+	// recentRelease is how long a waiter may rely on a release that it has seen. It saves a read
+	// in each hand-off.
+	recentRelease = 50 * time.Millisecond
 	// expirySlack allows for a server's clock that is being adjusted.
 	expirySlack = 100 * time.Millisecond
 )
@@ -45,6 +45,7 @@ type sighting struct {
 	holder   driver.Busy   // the latest
 	ttl      time.Duration // at least that of any holder so far
 	checked  time.Time     // when the client last saw the lock's row or its release
+	released bool          // it saw a release then, and has not been refused since
 	until    time.Time     // the end of holding off; zero while nothing has vanished
 }
 
@@ -114,7 +115,7 @@ func (ss *sightings) watch(name string, b *driver.Busy) (stop func(woken bool)) 
 	case behindTicket:
 		g.raise(seen.token)
 	}
-	g.watchers, g.holder = g.watchers+1, *b
+	g.watchers, g.holder, g.released = g.watchers+1, *b, false
 	g.recordLeft(b.Left)
 	return func(woken bool) {
 		ss.mu.Lock()
@@ -151,7 +152,7 @@ func (ss *sightings) update(name string, f func(g *sighting, now time.Time)) {
 
 // confirm records a release, which only an intact row can have.
 func (ss *sightings) confirm(name string) {
-	ss.update(name, func(g *sighting, now time.Time) { g.checked = now })
+	ss.update(name, func(g *sighting, now time.Time) { g.checked, g.released = now, true })
 }
 
 // beforeRead returns a function that compares the rows of names with their present marks. A
@@ -184,7 +185,7 @@ func (g *sighting) compare(before mark, row Row, sent, now time.Time) {
 			g.expiry = sent.Add(row.Left)
 		}
 	}
-	g.checked = now
+	g.checked, g.released = now, !row.live()
 }
 
 // holdOffAll is called when the tables are missing.
@@ -197,6 +198,14 @@ func (ss *sightings) holdOffAll() {
 			g.holdOff(now.Add(g.ttl))
 		}
 	}
+}
+
+// beforeTry records a request, and reports whether it must first look at the lock's row.
+func (ss *sightings) beforeTry(name string) (look bool) {
+	ss.update(name, func(g *sighting, now time.Time) {
+		g.used, look = now, g.until.IsZero() && (!g.released || now.Sub(g.checked) > recentRelease)
+	})
+	return look
 }
 
 // refusal returns the reply to a request while the client holds off, and otherwise nil.
@@ -226,11 +235,7 @@ func (s *Store) lookBatch(ctx context.Context, ops []*Op) error {
 
 // tryUnlessVanished calls try, unless a hold that the client has waited for may have vanished.
 func (s *Store) tryUnlessVanished(ctx context.Context, r driver.Request, try func() (driver.Grant, error)) (driver.Grant, error) {
-	unsure := false
-	s.sightings.update(r.Name, func(g *sighting, now time.Time) {
-		g.used, unsure = now, g.until.IsZero() && now.Sub(g.checked) > RecentCheck
-	})
-	if unsure {
+	if s.sightings.beforeTry(r.Name) {
 		if err := s.looks.do(ctx, &call{Op: Op{Name: r.Name}}); err != nil {
 			return driver.Grant{}, beforeRequest(err)
 		}

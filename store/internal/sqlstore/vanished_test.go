@@ -48,3 +48,31 @@ func TestHoldingOff(t *testing.T) {
 		})
 	}
 }
+
+// A row that was live a moment ago may have vanished since, which is then why its waiter woke.
+func TestOnlyARecentReleaseSavesTheLook(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ss := &sightings{byName: make(map[string]*sighting)}
+		wait := func() { ss.watch("k", &driver.Busy{Left: time.Hour, Seen: behindTicket{token: 5}})(true) }
+		poll := func(state State, left time.Duration) func() {
+			return func() { ss.beforeRead([]string{"k"})(map[string]Row{"k": {State: state, Token: 5, Left: left}}) }
+		}
+		for _, step := range []struct {
+			name string
+			do   func()
+			look bool
+		}{
+			{"a refusal", wait, true},
+			{"a notification", func() { ss.confirm("k") }, false},
+			{"a live row", poll(Held, time.Hour), true},
+			{"a free row", poll(Free, 0), false},
+			{"another refusal", wait, true},
+			{"an old notification", func() { ss.confirm("k"); time.Sleep(time.Second) }, true},
+		} {
+			step.do()
+			if got := ss.beforeTry("k"); got != step.look {
+				t.Errorf("after %s, beforeTry = %v", step.name, got)
+			}
+		}
+	})
+}

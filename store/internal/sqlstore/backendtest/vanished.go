@@ -11,7 +11,6 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil"
-	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
 )
 
 // VanishedTables checks the holders and waiters of each kind when reset removes their rows. Open
@@ -43,8 +42,7 @@ func VanishedTables(t *testing.T, open func() driver.Store, reset func()) {
 	wait(PermitRequest("permit", 1, 1))
 	_ = TryFair(t, holder, "queue") // The waiter is second.
 	wait(FairRequest("queue"))
-	// A table has no identity before the first poll. A request polls if no other poll is recent.
-	time.Sleep(2 * sqlstore.RecentCheck)
+	// A table has no identity before the first poll, which a waiter's request makes.
 	for _, r := range waits {
 		_, _ = waiter.Try(ctx, Request(driver.Mutex, r.Name, time.Second))
 	}
