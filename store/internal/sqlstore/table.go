@@ -2,7 +2,7 @@ package sqlstore
 
 import (
 	"fmt"
-	"regexp"
+	"strings"
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
@@ -22,9 +22,6 @@ const (
 	ValuesSuffix = "_values"
 )
 
-// Servers disagree on the meaning of upper case, and suffixes need room within 63 bytes.
-var tableName = regexp.MustCompile(`^[a-z_][a-z0-9_]{0,47}$`)
-
 // NewSchemaError refuses to create a schema, or a database, beside another that has lock tables.
 func NewSchemaError(word, missing, other string) error {
 	return fmt.Errorf("%w: the %s %q does not exist, and %q already has lock tables; clients of different tables do not exclude each other, so correct the name, or run holdfast init to start separate locks",
@@ -33,7 +30,9 @@ func NewSchemaError(word, missing, other string) error {
 
 // CheckTable returns an error unless name is a valid, unqualified name for the lock table.
 func CheckTable(name string) error {
-	if !tableName.MatchString(name) {
+	// Servers disagree on the meaning of upper case, and suffixes need room within 63 bytes.
+	const letters, digits = "abcdefghijklmnopqrstuvwxyz_", "0123456789"
+	if name == "" || len(name) > 48 || strings.Trim(name, letters+digits) != "" || strings.Contains(digits, name[:1]) {
 		return fmt.Errorf("%w: the table name is not valid; use 1 to 48 lowercase letters, digits and underscores, and do not start with a digit", lockerr.ErrInvalid)
 	}
 	return nil
