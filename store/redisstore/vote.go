@@ -89,7 +89,7 @@ func (s *Store) pinPropose(ctx context.Context, conn dial.Commander, standing *s
 		return
 	}
 	pinned = &pinnedPropose{run, s.scripts.Propose.PinnedTo(run)}
-	if conn.Eval(ctx, pinned.propose.Text, []string{s.keys.NodeRecord()}).Err() == nil {
+	if conn.Eval(ctx, pinned.propose.Text(), []string{s.keys.NodeRecord()}).Err() == nil {
 		s.pinned.Store(pinned)
 	}
 }

@@ -42,7 +42,7 @@ func sentCommands(m *redistest.Monitor) (commands []string) {
 
 // isRefresh reports whether c is the request with which a client keeps its tickets each second.
 func isRefresh(c redistest.Command) bool {
-	return len(c.Args) > 1 && (c.Args[1] == script.Refresh.SHA || c.Args[1] == script.Refresh.Text)
+	return len(c.Args) > 1 && (c.Args[1] == script.Refresh.SHA() || c.Args[1] == script.Refresh.Text())
 }
 
 // TestCommandsPerLock checks that Lock and Unlock send one command each. On a server that

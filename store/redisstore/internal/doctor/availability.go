@@ -99,7 +99,7 @@ func (s *snapshot) isLockScript(entry redis.SlowLog) bool {
 	}
 	prefix, _, _ := strings.Cut(entry.Args[1], "... (")
 	return slices.ContainsFunc(s.scripts, func(sc script.Script) bool {
-		return entry.Args[1] == sc.SHA || len(prefix) > 40 && strings.HasPrefix(sc.Text, prefix)
+		return entry.Args[1] == sc.SHA() || len(prefix) > 40 && strings.HasPrefix(sc.Text(), prefix)
 	})
 }
 

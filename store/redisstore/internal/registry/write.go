@@ -234,5 +234,5 @@ func (r *Registry) Unregister(ctx context.Context) {
 		return
 	}
 	// On failure, the record expires.
-	_ = n.Client().Eval(ctx, script.Unregister.Text, []string{keys.Client(r.client.ID), keys.ClientIndex()}, r.client.ID)
+	_ = n.Client().Eval(ctx, script.Unregister.Text(), []string{keys.Client(r.client.ID), keys.ClientIndex()}, r.client.ID)
 }

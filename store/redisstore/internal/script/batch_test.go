@@ -50,7 +50,7 @@ func (e *batchEnv) call(ops ...operation) *redis.Cmd {
 		name := op[0].(string)
 		keys, args = append(keys, name, name+":token", name+":queue"), append(args, op[1:]...)
 	}
-	return e.rdb.Eval(e.Context(), e.set.Batch.Text, append(keys, e.mark...), args...)
+	return e.rdb.Eval(e.Context(), e.set.Batch.Text(), append(keys, e.mark...), args...)
 }
 
 // run returns one result for each operation. That of a single grant may be the time.

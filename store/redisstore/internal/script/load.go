@@ -15,11 +15,13 @@ func load(files ...string) Script { return Config{}.load(files...) }
 // load concatenates Lua files. The name "layout" stands for the file of the layout, and
 // "config" for the constants that describe c.
 func (c Config) load(files ...string) Script {
-	var pieces []piece
-	for _, file := range files {
-		pieces = c.appendFile(pieces, file)
-	}
-	return Script{}.withText(link(pieces))
+	return Script{}.withText(func() string {
+		var pieces []piece
+		for _, file := range files {
+			pieces = c.appendFile(pieces, file)
+		}
+		return link(pieces)
+	})
 }
 
 // A piece is a local function at the top level of a file, or the code between two.

@@ -22,9 +22,10 @@ import (
 	"time"
 )
 
-// A Script is a Lua script and the rules for sending it.
+// A Script is a Lua script and the rules for sending it. Its text is assembled on first use,
+// because that takes milliseconds for all scripts and most programs need only a few.
 type Script struct {
-	Text, SHA string
+	assemble  func() (text, sha string)
 	SecondKey KeyUse
 	// Pinned scripts are loaded into one server in advance and then sent only by SHA.
 	// NOSCRIPT therefore signals that another server may be at the address.
@@ -32,6 +33,18 @@ type Script struct {
 	// Grants is set if the script creates or extends holds, or changes a value or a latch.
 	// Its result must wait for replicas if the store requires any.
 	Grants bool
+}
+
+// Text returns the Lua code.
+func (s Script) Text() string {
+	text, _ := s.assemble()
+	return text
+}
+
+// SHA returns the name under which servers cache the script.
+func (s Script) SHA() string {
+	_, sha := s.assemble()
+	return sha
 }
 
 // KeyUse says how a script uses its second key. It determines whether the script can
@@ -106,24 +119,24 @@ var (
 // TokenLimit is the exclusive upper bound of tokens, as in lua/lib/counter.lua.
 const TokenLimit int64 = 9007199254739000
 
-// sets caches a Set for each Config, because assembling one takes milliseconds.
+// sets caches a Set for each Config, so that stores share the assembled scripts.
 var sets sync.Map
 
 // NewSet returns the lock operations.
 func NewSet(c Config) Set {
 	set, ok := sets.Load(c)
 	if !ok {
-		set, _ = sets.LoadOrStore(c, c.assemble())
+		set, _ = sets.LoadOrStore(c, c.newSet())
 	}
 	return set.(Set)
 }
 
-func (c Config) assemble() Set {
+func (c Config) newSet() Set {
 	batch := c.load("config", "batch").withSecondKey(Written)
 	batch.Pinned, batch.Grants = true, true
 	latch := func(operation string) Script {
 		s := c.load("config", "lib/time", "lib/probe", "lib/publish", "layout", "latch/read", operation)
-		return s.withText(fmt.Sprintf("local ownLatches = %t\n", c.OwnLatches) + s.Text)
+		return s.withText(func() string { return fmt.Sprintf("local ownLatches = %t\n", c.OwnLatches) + s.Text() })
 	}
 	return Set{
 		Batch:    batch,
@@ -152,26 +165,29 @@ func (c Config) loadShared(dir string, files ...string) Shared {
 // PinnedTo returns a pinned copy of s whose SHA is specific to a server ID.
 func (s Script) PinnedTo(id string) Script {
 	s.Pinned = true
-	return s.withText(s.Text + "-- for " + id + "\n")
+	return s.withText(func() string { return s.Text() + "-- for " + id + "\n" })
 }
 
 // GuardedBy returns a copy of s that fails with NOSCRIPT unless the server has the
 // given replication ID.
 func (s Script) GuardedBy(replID string) Script {
-	return s.withText("local master = '" + replID + "'\n" + guard.Text + s.Text)
+	return s.withText(func() string { return "local master = '" + replID + "'\n" + guard.Text() + s.Text() })
 }
 
 // WithoutGuard undoes GuardedBy.
 func (s Script) WithoutGuard() Script {
-	if _, text, ok := strings.Cut(s.Text, guard.Text); ok {
-		return s.withText(text)
+	if _, text, ok := strings.Cut(s.Text(), guard.Text()); ok {
+		return s.withText(func() string { return text })
 	}
 	return s
 }
 
-func (s Script) withText(text string) Script {
-	sum := sha1.Sum([]byte(text))
-	s.Text, s.SHA = text, hex.EncodeToString(sum[:])
+func (s Script) withText(build func() string) Script {
+	s.assemble = sync.OnceValues(func() (string, string) {
+		text := build()
+		sum := sha1.Sum([]byte(text))
+		return text, hex.EncodeToString(sum[:])
+	})
 	return s
 }
 

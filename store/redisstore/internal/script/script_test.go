@@ -1,6 +1,7 @@
 package script
 
 import (
+	"reflect"
 	"testing"
 	"time"
 
@@ -26,10 +27,10 @@ func TestGuard(t *testing.T) {
 	}
 	sc := NewSet(Config{}).Batch.GuardedBy(serverinfo.Parse(info)["master_replid"])
 	acquire := func(rdb *redis.Client) (int64, error) {
-		if err := rdb.ScriptLoad(t.Context(), sc.Text).Err(); err != nil { // caches the script, as replication would
+		if err := rdb.ScriptLoad(t.Context(), sc.Text()).Err(); err != nil { // caches the script, as replication would
 			t.Fatal(err)
 		}
-		return rdb.EvalSha(t.Context(), sc.SHA, []string{"guarded", "guarded:token", "guarded:queue"},
+		return rdb.EvalSha(t.Context(), sc.SHA(), []string{"guarded", "guarded:token", "guarded:queue"},
 			0, "", "PUBLISH", 1, "00000000-0000-0000-0000-000000000000:1", 1000, int64(1)<<53, 0, "").Int64()
 	}
 	if reply, err := acquire(master); err != nil || reply <= 0 {
@@ -37,5 +38,28 @@ func TestGuard(t *testing.T) {
 	}
 	if reply, err := acquire(other); !redis.HasErrorPrefix(err, "NOSCRIPT") {
 		t.Errorf("on another server: got %v, %v; want NOSCRIPT", reply, err)
+	}
+}
+
+// Scripts are assembled on first use, so a mistake in a rare one would otherwise go unnoticed.
+func TestEveryScriptCompiles(t *testing.T) {
+	rdb := newClient(t, redistest.Shared(t))
+	scripts := []Script{Record, KeepRecord, Unregister, RunID, Refresh, Epoch, Status, Role, Clock, Standing, Admit, Index, GetValue, PutValue}
+	var collect func(reflect.Value)
+	collect = func(v reflect.Value) {
+		if s, ok := v.Interface().(Script); ok {
+			scripts = append(scripts, s)
+			return
+		}
+		for _, field := range v.Fields() {
+			collect(field)
+		}
+	}
+	collect(reflect.ValueOf(NewSet(Config{})))
+	collect(reflect.ValueOf(NewSet(Config{StringLayout: true})))
+	for i, s := range scripts {
+		if sha, err := rdb.ScriptLoad(t.Context(), s.Text()).Result(); err != nil || sha != s.SHA() {
+			t.Errorf("script %d: got %q, %v; want %q", i, sha, err, s.SHA())
+		}
 	}
 }

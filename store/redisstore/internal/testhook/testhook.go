@@ -42,7 +42,7 @@ func ScriptSHAs(l redisstore.Layout) (batch, renew string) {
 	if l == redisstore.StringLayout {
 		set = script.NewSet(script.Config{StringLayout: true})
 	}
-	return set.Batch.SHA, set.Renew.SHA
+	return set.Batch.SHA(), set.Renew.SHA()
 }
 
 // QueuedCalls returns the number of calls that wait for a permit.

@@ -47,10 +47,10 @@ func (c Call) result(cmd *redis.Cmd, connErr error) Result {
 }
 
 func (c Call) evalSHA(ctx context.Context) *redis.Cmd {
-	return c.command(ctx, "evalsha", c.Script.SHA)
+	return c.command(ctx, "evalsha", c.Script.SHA())
 }
 
-func (c Call) eval(ctx context.Context) *redis.Cmd { return c.command(ctx, "eval", c.Script.Text) }
+func (c Call) eval(ctx context.Context) *redis.Cmd { return c.command(ctx, "eval", c.Script.Text()) }
 
 func (c Call) command(ctx context.Context, name, textOrSHA any) *redis.Cmd {
 	args, keyCount := c.arguments()

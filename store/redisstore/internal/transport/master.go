@@ -82,7 +82,7 @@ func (t *Transport) initMaster(ctx context.Context, conn dial.Commander, n *Node
 		if m.promoted {
 			promoted = "promoted" // see epoch.lua
 		}
-		epoch = pipe.Eval(ctx, script.Epoch.Text, []string{t.config.EpochKey}, m.replID, daysSinceOrigin(m.micros), promoted)
+		epoch = pipe.Eval(ctx, script.Epoch.Text(), []string{t.config.EpochKey}, m.replID, daysSinceOrigin(m.micros), promoted)
 	}
 	if t.config.Replicas > 0 {
 		wait = pipe.Do(ctx, "wait", 0, 1)

@@ -105,7 +105,7 @@ func (t *Transport) opCall(op *opState, lastArgs ...any) Call {
 	if m := op.master; m != nil {
 		c.Script, epoch = m.batch, &m.epochText
 	} else {
-		c.Script = t.unpinned()
+		c.Script = t.unpinned
 	}
 	c.Keys = append(op.keys[:0], op.Lock, op.Counter)
 	c.Args = append(append(op.args[:0], &op.now, epoch, &op.Publish, &op.Code, &op.Owner, &op.Millis), lastArgs...)
@@ -135,7 +135,7 @@ func (t *Transport) runOp(ctx context.Context, n *Node, c Call, piggyback *Call)
 // calls unchanged.
 func (t *Transport) withoutGrant(c Call) Call {
 	if c.op != nil && !c.Script.Grants {
-		c.Script = t.unpinned()
+		c.Script = t.unpinned
 		c.Args = append([]any(nil), c.Args...)
 		c.Args[epochArg] = unknownEpoch
 	}

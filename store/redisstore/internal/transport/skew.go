@@ -119,7 +119,7 @@ func (t *Transport) sampleMasterClock(ctx context.Context, rdb redis.UniversalCl
 		return t.sampleClock(ctx, rdb)
 	}
 	sent := time.Now()
-	micros, err := rdb.Eval(ctx, script.Clock.Text, []string{t.config.EpochKey}).Int64()
+	micros, err := rdb.Eval(ctx, script.Clock.Text(), []string{t.config.EpochKey}).Int64()
 	if err != nil {
 		return t.sampleClock(ctx, rdb)
 	}

@@ -70,7 +70,7 @@ func (t *Transport) queryStatus(ctx context.Context, conn dial.Commander, key st
 		s.writeErr = err
 	}
 	if keyRefused(err) {
-		value, err = conn.Eval(ctx, script.Status.Text, nil, t.config.MarkKey).Result()
+		value, err = conn.Eval(ctx, script.Status.Text(), nil, t.config.MarkKey).Result()
 	}
 	if err != nil {
 		return s, err

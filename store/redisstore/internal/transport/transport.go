@@ -18,7 +18,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -60,7 +59,7 @@ type Transport struct {
 	honorsDeadline bool // calls on rdb return at their context's deadline
 	hidesServers   bool // see HidesServers
 
-	unpinned func() script.Script // see unpinnedCopy
+	unpinned script.Script // see unpinnedCopy
 
 	single  *Node          // nil for a cluster
 	cluster *clusterRouter // nil for a single server
@@ -72,8 +71,7 @@ type Transport struct {
 
 // New returns a Transport that uses rdb until tasks is stopped. It sends no request.
 func New(rdb redis.UniversalClient, tasks *task.Group, config Config) *Transport {
-	t := &Transport{config: config, rdb: rdb, tasks: tasks}
-	t.unpinned = sync.OnceValue(func() script.Script { return unpinnedCopy(config.Batch) })
+	t := &Transport{config: config, rdb: rdb, tasks: tasks, unpinned: unpinnedCopy(config.Batch)}
 	if c, ok := rdb.(clusterClient); ok {
 		t.cluster = newClusterRouter(c, t.newNode)
 	} else {
