@@ -26,6 +26,8 @@ type request struct {
 	First, N int
 	At       int64 // Unix time in nanoseconds, which all processes of a machine share
 	Duration time.Duration
+	// Pause is the mean of the random time that a goroutine of opCycle sleeps before each cycle.
+	Pause time.Duration
 	// Shared makes opCycle use one name. It is a file in whose first word the holders of
 	// all processes count themselves.
 	Shared string

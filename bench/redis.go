@@ -1,6 +1,8 @@
 package main
 
 import (
+	"fmt"
+	"os"
 	"os/exec"
 	"strings"
 	"testing"
@@ -8,12 +10,15 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/holdfast-go/holdfast/bench/internal/delay"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 )
 
 // Each trial has its own Redis servers.
 var (
 	redisStore = redisServers("redis", "Redis", func(tb testing.TB) string { return "redis://" + startRedis(tb).addr })
+	redisNear  = delayedRedis(250 * time.Microsecond)
+	redisFar   = delayedRedis(time.Millisecond)
 
 	redlockStore  = quorum("redlock", "Redlock, five servers", 0, nil)
 	redlockKilled = quorum("redlock-killed", "Redlock, two of five killed", 2, func(_ testing.TB, s *redisServer) { s.Kill() })
@@ -33,6 +38,22 @@ func redisServers(name, title string, url func(testing.TB) string) store {
 		servertest.Check(tb, err)
 		return deployment{url: url, version: "Redis " + versionIn(string(out))}
 	}}
+}
+
+// delayedRedis is a server behind a proxy that delays each direction by d.
+func delayedRedis(d time.Duration) store {
+	s := redisServers(fmt.Sprintf("redis-%gms", millis(d)), fmt.Sprintf("Redis, %g ms of delay each way", millis(d)), func(tb testing.TB) string {
+		addr, stop, err := delay.Proxy(startRedis(tb).addr, d)
+		servertest.Check(tb, err)
+		tb.Cleanup(func() {
+			if err := stop(); err != nil {
+				fmt.Fprintln(os.Stderr, "bench: proxy:", err) // its trial has failed with a timeout
+			}
+		})
+		return "redis://" + addr
+	})
+	s.delay = d
+	return s
 }
 
 // quorum is a store of five servers, the last of which have a fault.

@@ -69,7 +69,7 @@ func (s *session) handle(r request) (result reply) {
 		time.Sleep(r.Duration)
 		result.At = time.Now().UnixNano()
 		err = s.unlocks[r.First]()
-		time.Sleep(2 * time.Millisecond) // the reply would compete with the waiter for a CPU
+		time.Sleep(3 * time.Millisecond) // the reply would compete with the waiter for a CPU
 	case opPrepare:
 		s.prepare(r.N)
 	case opAwait:

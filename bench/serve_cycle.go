@@ -2,12 +2,15 @@ package main
 
 import (
 	"context"
+	"math/rand/v2"
 	"os"
 	"runtime"
 	"sync/atomic"
 	"syscall"
 	"time"
 	"unsafe"
+
+	"github.com/holdfast-go/holdfast/bench/internal/delay"
 )
 
 // A loop is one goroutine of opCycle.
@@ -15,6 +18,7 @@ type loop struct {
 	name                    string
 	holders                 *atomic.Int32 // nil unless the name is shared
 	onlyLock                bool          // samples do not include the unlock
+	pause                   time.Duration // the mean before each cycle
 	samples                 []time.Duration
 	grants, overlaps, stuck int
 }
@@ -22,7 +26,7 @@ type loop struct {
 func (s *session) cycle(r request) (result reply, err error) {
 	loops := make([]loop, r.N)
 	for i := range loops {
-		loops[i].name, loops[i].onlyLock = r.name(i), r.oneName()
+		loops[i].name, loops[i].onlyLock, loops[i].pause = r.name(i), r.oneName(), r.Pause
 	}
 	if r.Shared != "" {
 		word, err := mapWord(r.Shared)
@@ -65,7 +69,18 @@ func (l *loop) run(ctx context.Context, library locker, end time.Time) error {
 	if l.holders != nil { // rueidislock sometimes misses a release and waits forever
 		defer time.AfterFunc(time.Until(end)+2*time.Second, cancel).Stop()
 	}
+	sleeper, err := delay.NewSleeper() // Go's timers would wake the callers in groups
+	if err != nil {
+		return err
+	}
+	defer sleeper.Close()
 	for began := time.Now(); began.Before(end) || len(l.samples) == 0; began = time.Now() {
+		if l.pause > 0 {
+			if err := sleeper.Sleep(time.Duration(rand.ExpFloat64() * float64(l.pause))); err != nil {
+				return err
+			}
+			began = time.Now()
+		}
 		unlock, err := library.Lock(ctx, l.name)
 		if err != nil && ctx.Err() != nil {
 			l.samples, l.stuck = append(l.samples, time.Since(began)), 1

@@ -3,6 +3,7 @@ package main
 import (
 	"regexp"
 	"testing"
+	"time"
 
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 )
@@ -12,6 +13,7 @@ type store struct {
 	name, title string
 	start       func(testing.TB) deployment // called for each benchmark
 	jit         bool                        // the server is slow until it has compiled its code
+	delay       time.Duration               // of the network, each way
 }
 
 // A deployment is what the trials of a benchmark share.

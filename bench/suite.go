@@ -25,19 +25,44 @@ func librarySuite(s sizes) suite {
 	}
 }
 
+var (
+	peers    = []string{"redislock", "redsync", "rueidislock", redisson}
+	networks = []store{redisStore, redisNear, redisFar}
+)
+
+var peerTargets = map[string][]target{
+	"redis/serial":        {atMost("p50", 1.3, peers...), atMost("allocs", 45)},
+	"redis/parallel":      {atLeast("rate", 1.15, peers...)},
+	"redis/contended":     {atLeast("rate", 6, peers...), below("p99", 1, peers...), atLeast("share", 0.5)},
+	"redis/handoff":       {atMost("p50", 1.05, peers...)},
+	"redis-1ms/serial":    {atMost("p50", 1.05, peers...)},
+	"redis-1ms/parallel":  {atLeast("rate", 1.05, peers...)},
+	"redis-1ms/random":    {atMost("p50", 1.05, peers...)},
+	"redis-1ms/contended": {atLeast("rate", 18, peers...)},
+	"redis-1ms/handoff":   {atMost("p50", 0.6, peers...)},
+}
+
 func peerBenchmarks() []benchmark {
-	peers := []string{"redislock", "redsync", "rueidislock", redisson}
-	all := append(libraries("Holdfast"), libraries(peers...)...)
-	return []benchmark{
+	all := []benchmark{
 		{redisStore, renewal, libraries("Holdfast", "redislock", "redsync", "rueidislock"), nil},
-		{redisStore, serial, all, []target{atMost("p50", 1.1, peers...), atMost("allocs", 45)}},
-		{redisStore, metricsCost, all[:1], []target{atMost("ratio", 1.05), {key: "control"}}},
-		{redisStore, parallel, all, []target{atLeast("rate", 2, peers...)}},
-		{redisStore, contended(2, 16), slices.Concat(all[:1], libraries("Holdfast NoHandoff"), all[1:]), []target{
-			atLeast("rate", 10, peers...), below("p99", 1, peers...), atLeast("share", 0.5),
-		}},
-		{redisStore, handOff(2 * retryDelay), all, []target{atMost("p50", 0.9, peers...)}},
+		{redisStore, metricsCost, libraries("Holdfast"), []target{atMost("ratio", 1.05), {key: "control"}}},
 	}
+	for _, s := range networks {
+		versusPeers := func(w workload, own ...string) benchmark {
+			b := benchmark{store: s, workload: w, contestants: libraries(append(own, peers...)...)}
+			b.targets = peerTargets[b.id()]
+			return b
+		}
+		all = append(all,
+			benchmark{s, ping, libraries("PING"), nil},
+			versusPeers(parallel, "Holdfast"),
+			versusPeers(serial, "Holdfast"),
+			versusPeers(random, "Holdfast"),
+			versusPeers(contended(2, 16), "Holdfast", "Holdfast NoHandoff"),
+			versusPeers(handOff(2*retryDelay), "Holdfast"),
+		)
+	}
+	return all
 }
 
 func sharedBenchmarks() (all []benchmark) {

@@ -10,8 +10,9 @@ import (
 )
 
 var (
-	serial   = uncontended("serial", "1 goroutine", 1)
-	parallel = uncontended("parallel", "64 goroutines, distinct names", 64)
+	serial   = uncontended("serial", "1 goroutine", request{N: 1})
+	parallel = uncontended("parallel", "64 goroutines, distinct names", request{N: 64})
+	random   = uncontended("random", "16 callers at random times", request{N: 16, Pause: 5 * time.Millisecond})
 )
 
 var costColumns = []column{
@@ -19,13 +20,13 @@ var costColumns = []column{
 }
 
 // uncontended locks and unlocks with one name for each goroutine.
-func uncontended(name, title string, goroutines int) workload {
+func uncontended(name, title string, r request) workload {
 	return workload{
 		name: name, title: title,
 		columns: append([]column{{"rate", "cycles/s"}, {"p50", "median cycle, µs"}, {"p99", "p99 cycle, µs"}}, costColumns...),
-		warmUp:  func(t *trial) { t.warmUp(1, request{N: goroutines}) },
+		warmUp:  func(t *trial) { t.warmUp(1, r) },
 		measure: func(t *trial) values {
-			total, v := t.cycle(request{N: goroutines}, t.duration)
+			total, v := t.cycle(r, t.duration)
 			v["p50"], v["p99"] = micros(quantile(total.Samples, 0.5)), micros(quantile(total.Samples, 0.99))
 			return v
 		},

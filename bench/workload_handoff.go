@@ -15,9 +15,10 @@ func handOff(jitter time.Duration) workload {
 		warmUp: func(t *trial) { t.warmUp(2, t.oneName(1)) },
 		measure: func(t *trial) values {
 			h := handOffs{holder: t.workers[0], waiter: t.workers[1]}
+			queueing := 5*time.Millisecond + 8*t.benchmark.store.delay // a waiter may need four round trips
 			for end := time.Now().Add(t.duration); len(h.samples) == 0 || time.Now().Before(end); {
 				h.queue(1)
-				h.pass(0, 5*time.Millisecond+rand.N(jitter))
+				h.pass(0, queueing+rand.N(jitter))
 			}
 			return h.values()
 		},

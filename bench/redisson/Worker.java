@@ -17,7 +17,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.redisson.Redisson;
 import org.redisson.api.RLock;
 import org.redisson.api.RPermitExpirableSemaphore;
@@ -28,7 +30,7 @@ import org.redisson.config.Config;
 public final class Worker {
     record Settings(String URL, long TTL, String Kind) {}
 
-    record Request(String Op, int N, long At, long Duration, String Shared, boolean OneName) {}
+    record Request(String Op, int N, long At, long Duration, long Pause, String Shared, boolean OneName) {}
 
     static final class Reply {
         String Error;
@@ -109,7 +111,7 @@ public final class Worker {
                 TimeUnit.NANOSECONDS.sleep(request.Duration);
                 reply.At = now();
                 first.unlock();
-                Thread.sleep(2); // the reply would compete with the waiter for a CPU
+                Thread.sleep(3); // the reply would compete with the waiter for a CPU
             }
             case "prepare" -> {} // the pool has a thread
             case "await" -> granted = threads.submit(() -> {
@@ -146,6 +148,9 @@ public final class Worker {
         long end = System.nanoTime() + request.At + request.Duration - now();
         int grants = 0;
         do {
+            if (request.Pause > 0) { // Thread.sleep would round to milliseconds
+                LockSupport.parkNanos((long) (ThreadLocalRandom.current().nextExponential() * request.Pause));
+            }
             long began = System.nanoTime();
             Runnable release = acquire(name);
             long locked = System.nanoTime();
