@@ -328,7 +328,16 @@ var mutants = []mutant{
 		{redisScripts + "lua/inline/grant.lua", " and previous < base", ""},
 	}},
 	{"a script ignores the deadline", []edit{
-		{redisScripts + "lua/batch.lua", " and now <= ARGV[a + 3] + 0", ""},
+		{redisScripts + "lua/inline/usual.lua", " and now <= deadline", ""},
+	}},
+	{"a script trusts its survey for a repeated lock", []edit{
+		{redisScripts + "lua/batch.lua", "seen and not seen[counter]", "seen"},
+	}},
+	{"a script overwrites a counter of another type", []edit{
+		{redisScripts + "lua/inline/grant.lua", "keep, 'NX')", "keep)"},
+	}},
+	{"a script's survey overlooks the last queue", []edit{
+		{redisScripts + "lua/inline/survey.lua", "3 * count - 1", "3 * count - 2"},
 	}},
 	{"a script reserves one token of a block", []edit{
 		{redisScripts + "lua/lib/grant.lua", "base - 1)) + block", "base - 1)) + 1"},

@@ -17,11 +17,11 @@ type Call struct {
 	Keys   []string
 	Args   []any
 
-	op     *opState       // set if the call runs one operation of batch.lua
-	merged []*pendingCall // set if it runs several; Keys is then empty, and Args has only the header
-	hooked bool           // a user's hooks may read the arguments, so they must not be pointers
-	sends  *sendCounter   // replaces Args[0] if the client may retry
-	asking bool           // send ASKING first, because the node may be importing the slot
+	op     *opState     // set if the call runs one operation of batch.lua
+	merged []series     // set if it runs several; Keys is then empty, and Args has only the header
+	hooked bool         // a user's hooks may read the arguments, so they must not be pointers
+	sends  *sendCounter // replaces Args[0] if the client may retry
+	asking bool         // send ASKING first, because the node may be importing the slot
 }
 
 // A Result is the outcome of a Call.
@@ -43,7 +43,7 @@ func (c Call) result(cmd *redis.Cmd, connErr error) Result {
 	if now, bare := res.Value.(int64); bare && res.Err == nil && c.Script.Grants { // see batch.lua
 		res.time, res.Value = now, now+c.op.master.epoch.lead(now)
 	}
-	return res.operation(0, 1)
+	return res.series(0, 1).operation(0, 1)
 }
 
 func (c Call) evalSHA(ctx context.Context) *redis.Cmd {

@@ -40,10 +40,13 @@ func deliver(group []*pendingCall, c Call, res Result) bool {
 	if refused {
 		c.sends.undo()
 	}
-	for i, p := range group {
-		p.call.sends.add(c.sends.count())
-		if !refused {
-			p.done <- res.operation(i, len(group)).checkReplicated(p.call)
+	for i, s := range c.merged {
+		res := res.series(i, len(c.merged))
+		for j, p := range s.calls {
+			p.call.sends.add(c.sends.count())
+			if !refused {
+				p.done <- res.operation(j, len(s.calls)).checkReplicated(p.call)
+			}
 		}
 	}
 	return !refused
@@ -98,7 +101,7 @@ func merge(group []*pendingCall) Call {
 	if len(group) == 1 {
 		return last
 	}
-	merged := Call{Script: last.Script, Args: last.Args[:headerArgs], merged: group, hooked: last.hooked}
+	merged := Call{Script: last.Script, Args: last.Args[:headerArgs], merged: divide(group), hooked: last.hooked}
 	merged.Script.Grants = slices.ContainsFunc(group, func(p *pendingCall) bool { return p.call.Script.Grants })
 	if last.sends != nil {
 		merged.sends = &sendCounter{value: last.sends.value}
@@ -109,28 +112,20 @@ func merge(group []*pendingCall) Call {
 // mergedArguments is like arguments, for a result of merge.
 func (c Call) mergedArguments() (args []any, keyCount int) {
 	size := firstKey + 1 + headerArgs
-	for _, p := range c.merged {
-		size += opKeys + len(p.call.operationArgs())
+	for i := range c.merged {
+		size += c.merged[i].words()
 	}
 	args = make([]any, firstKey, size)
-	for _, p := range c.merged {
-		args = append(args, &p.call.op.Lock, &p.call.op.Counter, &p.call.op.Queue)
+	for i := range c.merged {
+		args = c.merged[i].appendKeys(args)
 	}
-	if first := &c.merged[0].call; first.op.mark {
+	if first := &c.merged[0].calls[0].call; first.op.mark {
 		args = append(args, &first.Keys[opKeys])
 	}
 	keyCount = len(args) - firstKey
 	args = append(args, c.Args...)
-	for _, p := range c.merged {
-		args = append(args, p.call.operationArgs()...)
+	for i := range c.merged {
+		args = c.merged[i].appendArgs(args)
 	}
 	return args, keyCount
-}
-
-// operationArgs returns the arguments of the one operation that c runs.
-func (c *Call) operationArgs() []any {
-	if c.Script.Grants {
-		return c.Args[headerArgs:][:acquireArgs]
-	}
-	return c.Args[headerArgs:][:releaseArgs]
 }

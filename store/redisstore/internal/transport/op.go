@@ -149,24 +149,3 @@ func unpinnedCopy(batch script.Script) script.Script {
 	s.Pinned, s.Grants, s.SecondKey = false, false, script.Read
 	return s
 }
-
-// operation returns the result of operation i, given that of a call with n operations.
-func (res Result) operation(i, n int) Result {
-	if _, bare := res.Value.(int64); res.Err != nil || bare && n == 1 {
-		return res
-	}
-	fields, _ := res.Value.([]any)
-	ok := len(fields) == n+1
-	if ok {
-		res.time, ok = fields[0].(int64)
-	}
-	if !ok {
-		return Result{Err: script.NewReply(res.Value).Unexpected()}
-	}
-	res.Value = fields[i+1]
-	if table, _ := res.Value.([]any); len(table) == 2 && table[0] == "error" {
-		text, _ := table[1].(string)
-		return Result{Err: replyError(text)}
-	}
-	return res
-}

@@ -1,13 +1,16 @@
--- Runs acquires and releases in order.
+-- Runs acquires and releases in order. They come in series, whose operations differ only in
+-- their locks and owners.
 --
--- KEYS   For each operation, the lock, its token counter and its queue. Then, optionally,
---        the token mark (see lib/grant.lua). A call of one operation may move the queue,
---        and then the counter, to the end of ARGV.
+-- KEYS   For each series, its locks, then their token counters, then their queues. Then,
+--        optionally, the token mark (see lib/grant.lua). A call of one operation may move the
+--        queue, and then the counter, to the end of ARGV.
 -- ARGV   1  the client's estimate of the server time in µs
 --        2  "MIN OFFSET" of the epoch (see inline/clock.lua), "" if both are 0, or "?" if
 --           they are unknown, in which case nothing is granted
 --        3  publish mode
---        Then, for an acquire:
+--        Then, for each series: "*" and its length, unless that is 1; the arguments of its
+--        first operation; and for each further one the owner ID, with the channel if it is a
+--        release. The arguments are, for an acquire:
 --           number of tokens, owner ID, TTL in ms, deadline of the request in server µs,
 --           floor that the tokens must exceed, ticket (see lib/queue.lua) or ""
 --        and for a release:
@@ -17,7 +20,9 @@
 --        its queue. Its first argument is "R" or "W" to acquire for reading or writing, "U"
 --        to release, or "D" to downgrade, which has the arguments of a release. So does an operation
 --        on a semaphore, with "PN/LIMIT" to acquire N permits and "V" to release them.
--- Reply  {time or 0, result...}. A table is slow to build, so a single release returns an
+-- Reply  {time or 0, result of each series...}. That of a longer series is a table of its
+--        operations' results, or one integer if they all have that result.
+--        A table is slow to build, so a single release returns an
 --        integer result by itself, and a single grant may return only the time if its last
 --        token follows from that and the epoch.
 --        The result of an acquire is
@@ -61,82 +66,88 @@ local mark, base -- see inline/mark.lua
 local maxBlockLead = 50000 -- in µs; see mint in lib/grant.lua
 local known -- see rw/usual.lua
 local semaphores -- see sem/operations.lua
-local baseText, runOperation
-local reply, n, a = nil, 1, 4
+local mayCount -- see inline/survey.lua
+local baseText, lowCounter -- see inline/grant.lua
+local runOperation, reply
+local k, a = 1, 4 -- the indexes of the series in KEYS and ARGV
+local number, replyLength = 0, 1 -- number counts the operations
 
-for k = 1, keyCount, 3 do
-  local lock, counter = KEYS[k], KEYS[k + 1] or ARGV[#ARGV]
-  local queue = KEYS[k + 2] or ARGV[#ARGV + keyCount - 2]
+while k <= keyCount do
+  local count = 1
+  if ARGV[a] == '*' then
+    count, a = ARGV[a + 1] + 0, a + 2
+  end
   local code, owner, ttl = ARGV[a], ARGV[a + 1], ARGV[a + 2]
   local shared = code ~= '1' and code ~= 'r' and string.find(code, '^[RWUDPV]')
   local releases = code == 'r' or code == 't' or shared and (code == 'U' or code == 'V' or code == 'D')
-  local queueTTL, result, freed = not shared and try('PTTL', queue), nil, false
-
-  if shared then
-    if code == 'R' or code == 'U' then
-      --include rw/usual
-    elseif code ~= 'W' and code ~= 'D' then
-      local s = semaphores and semaphores[lock]
-      if s then
-        --include sem/repeated
-      else
-        --include sem/usual
-      end
-    end
-  elseif releases then
-    if code == 'r' and (ttl == '0' or ttl == '-1') and publishMode ~= 'SPUBLISH PUBLISH' then
-      if queueTTL ~= -2 then
-        if not counterTTL then
-          --include inline/handoff
-        end
-      elseif hashLayout and try('HDEL', lock, owner) == 1 or not hashLayout and try('GET', lock) == owner and try('DEL', lock) == 1 then
-        result = tonumber(try(publishMode, ARGV[a + 3], '0')) or -1
-      end
-    end
-  elseif queueTTL == -2 and not plusOne then
-    local lockTTL = try('PTTL', lock)
-    if lockTTL == -2 then
-      --include inline/clock
-      if clockToken and now <= ARGV[a + 3] + 0 then
-        local block, floor = code, ARGV[a + 4]
-        --include inline/grant
-        if single and result == clockToken and not nodeEpoch then
-          return now
-        end
-      end
-    elseif keyCount > 1 and (tonumber(lockTTL) or 0) > 0 and string.find(ARGV[a + 5], '^[sf]g') then
-      --include inline/enqueue
-    end
+  local channel, deadline, floor, nextArg
+  if releases then
+    channel, nextArg = ARGV[a + 3], a + 4
+  else
+    deadline, floor, nextArg = ARGV[a + 3] + 0, ARGV[a + 4] + 0, a + 6
+  end
+  local seen, noQueues, noLocks, counters
+  if count > 1 and not shared then
+    --include inline/survey
   end
 
-  if not result then
-    if not runOperation then
-      --include lib/probe
-      --include lib/publish
-      --include lib/counter
-      --include layout
-      --include lib/grant
-      --include lib/ticket
-      --include lib/queue
-      --include lib/operation
+  local firstResult, results -- results is unset while all are the same integer
+  for i = 1, count do
+    local at = k + i - 1
+    local lock, counter = KEYS[at], KEYS[at + count] or ARGV[#ARGV]
+    local queue = KEYS[at + 2 * count] or ARGV[#ARGV + keyCount - 2]
+    if i > 1 then
+      owner, channel, nextArg = ARGV[nextArg], releases and ARGV[nextArg + 1], nextArg + (releases and 2 or 1)
     end
-    local fatal
-    result, fatal = runOperation(releases, shared, a, lock, counter, queue, queueTTL, freed)
-    if fatal then
-      return fatal
+    -- The survey is out of date for a lock that occurs again.
+    local surveyed = seen and not seen[counter]
+    if surveyed then
+      seen[counter] = true
+    end
+    local queueTTL, result, freed = not shared and (surveyed and noQueues and -2 or try('PTTL', queue)), nil, false
+    number = number + 1
+
+    --include inline/usual
+
+    if not result then
+      if not runOperation then
+        --include lib/probe
+        --include lib/publish
+        --include lib/counter
+        --include layout
+        --include lib/grant
+        --include lib/ticket
+        --include lib/queue
+        --include lib/operation
+      end
+      local fatal
+      result, fatal = runOperation(releases, shared, a, owner, channel, lock, counter, queue, queueTTL, freed)
+      if fatal then
+        return fatal
+      end
+    end
+    if releases and (result == 0 or type(result) == 'number') then
+      if result > 0 then
+        local members = try('PUBSUB', publishMode == 'PUBLISH' and 'NUMSUB' or 'SHARDNUMSUB', queue)[2]
+        result = { result, result - (members or 0) }
+      elseif single then
+        return result
+      end
+    end
+
+    if i == 1 then
+      firstResult, results = result, count > 1 and type(result) ~= 'number' and { result }
+    elseif results or result ~= firstResult then
+      results = results or {}
+      for j = #results + 1, i - 1 do
+        results[j] = firstResult
+      end
+      results[i] = result
     end
   end
-  if releases and type(result) == 'number' then
-    if result > 0 then
-      local members = try('PUBSUB', publishMode == 'PUBLISH' and 'NUMSUB' or 'SHARDNUMSUB', queue)[2]
-      result = { result, result - (members or 0) }
-    elseif single then
-      return result
-    end
-  end
-  n, a = n + 1, a + (releases and 4 or 6)
+  k, a, replyLength = k + 3 * count, nextArg, replyLength + 1
   reply = reply or { 0, 0 }
-  reply[n] = result
+  reply[replyLength] = results or firstResult
 end
 if semaphores then
   for _, s in pairs(semaphores) do

@@ -5,7 +5,7 @@ if type(holder) == 'string' and holder ~= owner and #holder < 60 and string.find
   --include inline/clock
   local life = ttl + 0 < 5000 and ttl or '5000'
   local text = ((now - now % 1000) / 1000 + math.max(life, 3000)) .. ' ' .. life .. ' ' .. code .. ' ' .. ARGV[a + 4] .. ' ' .. owner .. ' ' .. ARGV[a + 5]
-  if now <= ARGV[a + 3] + 0 and try('ZADD', queue, '0', text, '1', owner) == 2 then
+  if now <= deadline and try('ZADD', queue, '0', text, '1', owner) == 2 then
     try('PEXPIRE', queue, '30000')
     result = { 'busy', holder, lockTTL, 0, 1 }
   end

@@ -81,19 +81,19 @@ end
 
 local readWriteOperations, semaphoreOperation
 
--- runOperation runs the operation whose arguments start at ARGV[i]. It returns the result,
+-- runOperation runs an operation of the series that starts at ARGV[i]. It returns the result,
 -- and an error reply if the whole call must fail.
-function runOperation(releases, shared, i, lock, counter, queue, queueTTL, freed)
+function runOperation(releases, shared, i, owner, channel, lock, counter, queue, queueTTL, freed)
   local stem = shared and queue
   if shared then
     queue = stem .. 'queue'
     queueTTL = queueTTL or try('PTTL', queue)
   end
   local queueErr = type(queueTTL) ~= 'number'
-  local op = { lock = lock, counter = counter, queue = queue, owner = ARGV[i + 1], queued = not queueErr and queueTTL ~= -2, freed = freed }
+  local op = { lock = lock, counter = counter, queue = queue, owner = owner, queued = not queueErr and queueTTL ~= -2, freed = freed }
   local run, argument
   if releases then
-    op.rest, op.channel = tonumber(ARGV[i + 2]), ARGV[i + 3]
+    op.rest, op.channel = tonumber(ARGV[i + 2]), channel
     if op.rest < 0 then
       op.rest, op.headStart = 0, -op.rest
     end

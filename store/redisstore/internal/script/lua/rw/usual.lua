@@ -4,10 +4,10 @@
 -- deleted the reader's field.
 --
 -- Its inputs are the variables of batch.lua's loop: lock, counter, queue (here the stem), owner,
--- ttl and releases, and the indexes k and a of the operation's first key and argument.
+-- ttl, releases, deadline, floor and number.
 --
 -- Consecutive operations on one lock share the table known. It has the number of readers,
--- and if the index is valid, its last member and that one's expiry. known.next is the k of
+-- and if the index is valid, its last member and that one's expiry. known.next is the number of
 -- the only operation that may rely on it.
 local stem = queue
 local index, record = stem .. 'holds', stem .. 'hold:' .. owner
@@ -23,7 +23,7 @@ if not known then
 end
 
 -- Count the readers. The count stays nil if this is not a usual case.
-local again, readers = known.next == k and known.lock == lock, nil
+local again, readers = known.next == number and known.lock == lock, nil
 if again then
   readers = known.readers
 elseif known.usable and try('PTTL', stem .. 'queue') == -2 then
@@ -67,13 +67,13 @@ if releases then
 elseif readers == 0 or readers and known.last then
   --include inline/clock
   local granted
-  if clockToken and now <= ARGV[a + 3] + 0 then
+  if clockToken and now <= deadline then
     if again and base then -- the counter may be at base already
       base, baseText = base + 1, nil
     end
     -- The record has the token, so the counter need not outlast the hold.
     -- These are the inputs and the result of inline/grant.lua.
-    local block, floor, ttl, result = '1', ARGV[a + 4], '30000', nil
+    local block, ttl, result = '1', '30000', nil
     --include inline/grant
     granted = result
   end
@@ -94,5 +94,5 @@ elseif readers == 0 or readers and known.last then
   end
 end
 if result then
-  known.next, known.lock, known.readers = k + 3, lock, readers + (releases and -1 or 1)
+  known.next, known.lock, known.readers = number + 1, lock, readers + (releases and -1 or 1)
 end

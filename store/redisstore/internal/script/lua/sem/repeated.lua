@@ -12,7 +12,7 @@ if s.unqueued and s.permits then
       s.used, s.overcounted = s.used - s.permits, true
       result = try('DEL', record) == 1 and -2
     end
-  elseif code == s.code and s.token < s.lastToken and s.token >= ARGV[a + 4] + 0 and now <= ARGV[a + 3] + 0 then
+  elseif code == s.code and s.token < s.lastToken and s.token >= floor and now <= deadline then
     local used, expiry, token = s.used + s.permits, s.now + ttl, string.format('%d', s.token + 1)
     if #token ~= 16 then -- as in inline/grant.lua
       token = string.format('%.0f', s.token + 1)

@@ -11,8 +11,8 @@ if queueTTL == -2 and releases then
 elseif queueTTL == -2 and not plusOne and not next(try('ZRANGE', lock, '0', '0')) then -- a release will need ZRANGE
   --include inline/clock
   local granted
-  if clockToken and now <= ARGV[a + 3] + 0 then
-    local block, floor, ttl, result = '1', ARGV[a + 4], '30000', nil -- as in rw/usual.lua
+  if clockToken and now <= deadline then
+    local block, ttl, result = '1', '30000', nil -- as in rw/usual.lua
     --include inline/grant
     granted = result
   end
