@@ -25,6 +25,7 @@ type acquisition struct {
 
 	caller       context.Context // non-nil while the loop runs inline
 	callerWaiter *waiter
+	delivered    *hold // the latest grant that a waiter took
 }
 
 func (a *acquisition) run(ctx context.Context) {
@@ -37,21 +38,25 @@ func (a *acquisition) run(ctx context.Context) {
 	}
 }
 
-// runInline runs the loop in the caller's goroutine until it has to wait or to serve
-// another waiter.
-func (a *acquisition) runInline(caller context.Context) {
-	a.engine.tasks.runAcquisition(func(context.Context) {
+// runInline runs an acquisition in the goroutine of w's caller until it has to wait or to serve
+// another waiter. It returns the hold that it has delivered, if any.
+func (e *Engine) runInline(caller context.Context, w *waiter) (granted *hold) {
+	e.tasks.runAcquisition(func(context.Context) {
+		a := acquisition{engine: e, queue: w.queue, caller: caller, callerWaiter: w}
 		var p pause
 		done := false
-		a.caller = caller
 		for p == (pause{}) && !done && a.caller != nil && caller.Err() == nil {
 			p, done = a.step()
 		}
+		if granted = a.delivered; done {
+			return
+		}
 		a.caller, a.callerWaiter = nil, nil
-		if !done && !a.watch(p) {
-			a.continueInBackground(p)
+		if rest := new(a); !rest.watch(p) { // the copy keeps an uncontended call's a off the heap
+			rest.continueInBackground(p)
 		}
 	})
+	return granted
 }
 
 func (a *acquisition) continueInBackground(p pause) {
@@ -104,7 +109,9 @@ func (a *acquisition) request(w *waiter) pause {
 	case err == nil:
 		a.requester.recycle()
 		a.failures, a.requester, a.behindReaders = 0, nil, false
-		if !queues.deliver(q, h) {
+		if queues.deliver(q, h) {
+			a.delivered = h
+		} else {
 			h.discard()
 		}
 	case isBusy:

@@ -49,6 +49,7 @@ type Engine struct {
 	waitWatcher WaitWatcher // may be nil
 
 	requesters sync.Pool
+	waiters    sync.Pool
 	lastConfig atomic.Pointer[HoldConfig]
 
 	contacted  atomic.Bool  // the store has replied at least once

@@ -78,7 +78,7 @@ func (s *queueSet) advanceFairLocked(q *queue) {
 			next.recordOutcomeLocked() // the reply to q counts as its first attempt
 			s.maybeRemoveLocked(next)
 		}
-		if next.waiters.Len() > 0 {
+		if next.waiters.len > 0 {
 			g.sending, next.sending, next.backlogOf = g.sending+1, true, nil
 			s.maybeAcquireLocked(next)
 		}

@@ -59,8 +59,7 @@ func (s *queueSet) planBlock(q *queue, cfg HoldConfig) (size int, lastWaiter uin
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for e := q.waiters.Front(); e != nil && size < int(q.blockLimit); e = e.Next() {
-		w := e.Value.(*waiter)
+	for w := q.waiters.first; w != nil && size < int(q.blockLimit); w = w.next {
 		if w.cfg != cfg {
 			break
 		}
@@ -86,10 +85,10 @@ func (s *queueSet) hasSuccessor(h *hold) bool {
 }
 
 func (q *queue) successorLocked(h *hold) *waiter {
-	if q.held != h || q.waiters.Len() == 0 {
+	if q.held != h || q.waiters.len == 0 {
 		return nil
 	}
-	if w := q.waiters.Front().Value.(*waiter); w.number <= h.lastWaiter {
+	if w := q.waiters.first; w.number <= h.lastWaiter {
 		return w
 	}
 	return nil

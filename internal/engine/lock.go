@@ -63,18 +63,22 @@ func (e *Engine) acquire(ctx context.Context, key Key, cfg HoldConfig, limits Wa
 	// time out first.
 	timeout := cfg.requestTimeout(e.timeout)
 	inline := e.canSendInline(ctx) && (limits.Patience < 0 || limits.Patience > timeout)
-	w, acq, err := e.queues.enqueue(ctx, key, cfg, limits, inline)
+	w, mustRun, err := e.queues.enqueue(ctx, key, cfg, limits, inline)
 	if err != nil {
 		return nil, err
 	}
 	if cfg.Fair {
 		defer e.queues.endFairCall(w.queue)
 	}
-	if acq != nil {
-		acq.runInline(ctx)
+	if mustRun {
+		granted := e.runInline(ctx, w)
 		select {
 		case <-w.ready:
-			return w.result.hold, w.result.err
+			r := w.result
+			if granted != nil && granted == r.hold {
+				e.recycleWaiter(w)
+			}
+			return r.hold, r.err
 		default:
 		}
 	}

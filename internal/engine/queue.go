@@ -1,7 +1,6 @@
 package engine
 
 import (
-	"container/list"
 	"sync"
 	"time"
 
@@ -32,7 +31,7 @@ type queueKey struct {
 // because any waiter may be canceled at any time.
 type queue struct {
 	key        queueKey
-	waiters    list.List  // of *waiter
+	waiters    waiterList
 	held       *hold      // while it is set, no request is sent
 	cancelWait func()     // interrupts the acquisition's wait; may be nil
 	fairness   *fairness  // nil until the lock is contended
@@ -53,7 +52,7 @@ func newQueueSet(e *Engine) *queueSet {
 }
 
 func (q *queue) needsAcquisitionLocked() bool {
-	return q.waiters.Len() > 0 && q.held == nil && !q.acquiring && q.backlogOf == nil
+	return q.waiters.len > 0 && q.held == nil && !q.acquiring && q.backlogOf == nil
 }
 
 // maybeAcquireLocked starts an acquisition if q needs one.
@@ -67,7 +66,7 @@ func (s *queueSet) maybeAcquireLocked(q *queue) {
 
 // stopIfEmptyLocked interrupts an acquisition that no waiter needs.
 func (q *queue) stopIfEmptyLocked() {
-	if q.waiters.Len() == 0 && q.cancelWait != nil {
+	if q.waiters.len == 0 && q.cancelWait != nil {
 		q.status.current = false
 		q.cancelWait()
 	}
@@ -78,13 +77,13 @@ func (q *queue) stopIfEmptyLocked() {
 func (s *queueSet) next(q *queue) *waiter {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if q.waiters.Len() == 0 || q.held != nil {
+	if q.waiters.len == 0 || q.held != nil {
 		q.acquiring, q.cancelWait = false, nil
 		q.status = storeStatus{} // it would be stale for the next waiter
 		s.maybeRemoveLocked(q)
 		return nil
 	}
-	return q.waiters.Front().Value.(*waiter)
+	return q.waiters.first
 }
 
 // deliver wakes the first waiter whose configuration matches h and gives it h. It
@@ -93,8 +92,7 @@ func (s *queueSet) deliver(q *queue, h *hold) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	q.status = storeStatus{}
-	for e := q.waiters.Front(); e != nil; e = e.Next() {
-		w := e.Value.(*waiter)
+	for w := q.waiters.first; w != nil; w = w.next {
 		if w.cfg != *h.cfg {
 			continue
 		}
@@ -134,7 +132,7 @@ func (s *queueSet) clearHeld(h *hold, r driver.Released, last turn) {
 	if q.held == h {
 		q.held, q.blockLimit = nil, nextBlockLimit(q.blockLimit, last)
 		yielded = q.recordHoldLocked(h, r)
-		if q.waiters.Len() > 0 {
+		if q.waiters.len > 0 {
 			// A waiter that gives up before the next reply reports h as the holder.
 			q.status.busy = &driver.Busy{Owner: h.record.Owner, Kind: h.record.Kind, Left: -1}
 		}
@@ -162,10 +160,10 @@ func (q *queue) failLocked(err error) {
 
 // forEachLocked calls f for each waiter. f may dequeue that waiter.
 func (q *queue) forEachLocked(f func(*waiter)) {
-	for e := q.waiters.Front(); e != nil; {
-		w := e.Value.(*waiter)
-		e = e.Next()
+	for w := q.waiters.first; w != nil; {
+		next := w.next
 		f(w)
+		w = next
 	}
 }
 
@@ -211,5 +209,5 @@ func (s *queueSet) sweepLocked() {
 }
 
 func (q *queue) idleLocked() bool {
-	return q.waiters.Len() == 0 && q.held == nil && !q.acquiring
+	return q.waiters.len == 0 && q.held == nil && !q.acquiring
 }

@@ -95,7 +95,7 @@ func (s *queueSet) expire(w *waiter) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch err := w.obstacleLocked(context.DeadlineExceeded); {
-	case w.elem == nil: // it has its result
+	case !w.queued: // it has its result
 	case err != nil && (w.queue.outcomes >= w.firstOutcome || w.queue.backlogOf != nil):
 		w.failLocked(err)
 		s.maybeRemoveLocked(w.queue)

@@ -1,7 +1,6 @@
 package engine
 
 import (
-	"container/list"
 	"context"
 	"time"
 
@@ -16,9 +15,11 @@ type waiter struct {
 	cfg    HoldConfig
 	values context.Context // the caller's context without its cancellation
 	since  time.Time
-	elem   *list.Element // nil once dequeued
-	ready  chan struct{} // closed when result is set
+	ready  chan struct{} // receives one value when result is set
 	result result
+
+	prev, next *waiter
+	queued     bool
 
 	failIfFull   bool   // see WaitLimits
 	firstOutcome uint64 // the value of queue.outcomes once its first attempt is complete
@@ -30,16 +31,33 @@ type result struct {
 	err  error
 }
 
+func (e *Engine) newWaiter(ctx context.Context, cfg HoldConfig, limits WaitLimits) *waiter {
+	w, _ := e.waiters.Get().(*waiter)
+	if w == nil {
+		w = &waiter{ready: make(chan struct{}, 1)}
+	}
+	w.cfg, w.values, w.since, w.failIfFull = cfg, valuesOf(ctx), time.Now(), limits.FailIfFull
+	return w
+}
+
+// recycleWaiter makes w available for another call. Its caller must have received a hold from
+// its own request, because an acquisition in another goroutine may still be reading w.
+func (e *Engine) recycleWaiter(w *waiter) {
+	*w = waiter{ready: w.ready}
+	e.waiters.Put(w)
+}
+
 // enqueue adds a waiter. If inline is set and the queue needs an acquisition, enqueue
-// returns one, which the caller must run.
-func (s *queueSet) enqueue(ctx context.Context, key Key, cfg HoldConfig, limits WaitLimits, inline bool) (*waiter, *acquisition, error) {
+// reports that the caller must run it.
+func (s *queueSet) enqueue(ctx context.Context, key Key, cfg HoldConfig, limits WaitLimits, inline bool) (w *waiter, mustRun bool, err error) {
+	w = s.engine.newWaiter(ctx, cfg, limits)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.closed {
-		return nil, nil, driver.ErrClosed
+		return nil, false, driver.ErrClosed
 	}
 	if limits.MaxWaiters > 0 && s.countWaitersLocked(key) >= limits.MaxWaiters {
-		return nil, nil, &HeldError{Cause: lockerr.ErrTooManyWaiters}
+		return nil, false, &HeldError{Cause: lockerr.ErrTooManyWaiters}
 	}
 	var q *queue
 	if cfg.Fair {
@@ -48,17 +66,14 @@ func (s *queueSet) enqueue(ctx context.Context, key Key, cfg HoldConfig, limits 
 		q = s.getLocked(queueKey{Key: key})
 	}
 	q.arrivals++
-	w := &waiter{
-		queue: q, number: q.arrivals, cfg: cfg, values: valuesOf(ctx), since: time.Now(), ready: make(chan struct{}),
-		failIfFull: limits.FailIfFull, firstOutcome: q.firstOutcomeLocked(),
-	}
-	w.elem = q.waiters.PushBack(w)
+	w.queue, w.number, w.firstOutcome = q, q.arrivals, q.firstOutcomeLocked()
+	q.waiters.push(w)
 	if inline && q.needsAcquisitionLocked() {
 		q.acquiring = true
-		return w, &acquisition{engine: s.engine, queue: q, callerWaiter: w}, nil
+		return w, true, nil
 	}
 	s.maybeAcquireLocked(q)
-	return w, nil, nil
+	return w, false, nil
 }
 
 func (s *queueSet) countWaitersLocked(key Key) int {
@@ -67,7 +82,7 @@ func (s *queueSet) countWaitersLocked(key Key) int {
 		n = g.calls
 	}
 	if q := s.byKey[queueKey{Key: key}]; q != nil {
-		n += q.waiters.Len()
+		n += q.waiters.len
 	}
 	return n
 }
@@ -97,9 +112,8 @@ func (s *queueSet) dequeue(w *waiter) {
 }
 
 func (w *waiter) dequeueLocked() {
-	if w.elem != nil {
-		w.queue.waiters.Remove(w.elem)
-		w.elem = nil
+	if w.queued {
+		w.queue.waiters.remove(w)
 	}
 }
 
@@ -113,5 +127,5 @@ func (w *waiter) failLocked(err error) {
 // wake gives a dequeued waiter its result.
 func (w *waiter) wake(r result) {
 	w.result = r
-	close(w.ready)
+	w.ready <- struct{}{}
 }
