@@ -20,10 +20,11 @@ type StartFunc func(f func(context.Context)) bool
 // Queue passes the values of its entries to a function when they are due. Its
 // goroutine starts with the first entry.
 type Queue[T any] struct {
-	clock clock.Clock
-	onDue func([]T)
-	start StartFunc
-	wake  chan struct{} // capacity 1
+	clock  clock.Clock
+	origin time.Time
+	onDue  func([]T)
+	start  StartFunc
+	wake   chan struct{} // capacity 1
 
 	mu       sync.Mutex // guards the fields below and the entries
 	entries  entryHeap[T]
@@ -36,14 +37,14 @@ type Queue[T any] struct {
 type Entry[T any] struct {
 	Value T
 
-	at    time.Time
-	index int // position in the heap plus one; 0 if not queued
+	at    time.Duration // since Queue.origin; cheaper to store and compare than a time.Time
+	index int           // position in the heap plus one; 0 if not queued
 }
 
 // New returns a Queue whose times are on c. The queue's goroutine calls onDue, which
 // must not block.
 func New[T any](c clock.Clock, start StartFunc, onDue func([]T)) *Queue[T] {
-	return &Queue[T]{clock: c, onDue: onDue, start: start, wake: make(chan struct{}, 1)}
+	return &Queue[T]{clock: c, origin: time.Now(), onDue: onDue, start: start, wake: make(chan struct{}, 1)}
 }
 
 // Set schedules or reschedules e. Runtime timers stop during a suspend, so if poll is
@@ -51,7 +52,7 @@ func New[T any](c clock.Clock, start StartFunc, onDue func([]T)) *Queue[T] {
 func (q *Queue[T]) Set(e *Entry[T], at time.Time, poll time.Duration) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	e.at = at
+	e.at = at.Sub(q.origin)
 	if e.index == 0 {
 		heap.Push(&q.entries, e)
 	} else {
@@ -93,7 +94,7 @@ func (q *Queue[T]) PopUntil(t time.Time) []T {
 }
 
 func (q *Queue[T]) popUntilLocked(t time.Time) (values []T) {
-	for len(q.entries) > 0 && !q.entries[0].at.After(t) {
+	for until := t.Sub(q.origin); len(q.entries) > 0 && q.entries[0].at <= until; {
 		values = append(values, heap.Pop(&q.entries).(*Entry[T]).Value)
 	}
 	return values
@@ -134,7 +135,7 @@ func (q *Queue[T]) next() ([]T, time.Duration) {
 		q.nextWake, q.poll = now.Add(1<<62), 0
 		return nil, Never
 	}
-	sleep := q.entries[0].at.Sub(now)
+	sleep := q.origin.Add(q.entries[0].at).Sub(now)
 	if q.poll > 0 {
 		sleep = min(sleep, q.poll)
 	}
@@ -146,7 +147,7 @@ func (q *Queue[T]) next() ([]T, time.Duration) {
 type entryHeap[T any] []*Entry[T]
 
 func (h entryHeap[T]) Len() int           { return len(h) }
-func (h entryHeap[T]) Less(i, j int) bool { return h[i].at.Before(h[j].at) }
+func (h entryHeap[T]) Less(i, j int) bool { return h[i].at < h[j].at }
 
 func (h entryHeap[T]) Swap(i, j int) {
 	h[i], h[j] = h[j], h[i]
