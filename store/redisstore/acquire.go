@@ -28,7 +28,7 @@ func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 }
 
 // A sendFunc sends one acquire or proposal to a node.
-type sendFunc func(context.Context, *transport.Node, keyspace.LockKeys, driver.Request) (*script.Reply, error)
+type sendFunc func(context.Context, *transport.Node, keyspace.LockKeys, driver.Request) (script.Reply, error)
 
 // maxRouteAttempts limits how often an acquire follows a failover or a slot move.
 const maxRouteAttempts = 5
@@ -108,7 +108,7 @@ func (s *Store) acquireOn(ctx context.Context, n *transport.Node, keys keyspace.
 				continue
 			}
 		}
-		return driver.Grant{}, s.refusal(r, sent, reply, cursor)
+		return driver.Grant{}, s.refusal(r, sent, &reply, cursor)
 	}
 }
 
@@ -134,7 +134,7 @@ func (s *Store) refusal(r driver.Request, sent time.Time, reply *script.Reply, c
 	return reply.Unexpected()
 }
 
-func (s *Store) sendAcquire(ctx context.Context, n *transport.Node, keys keyspace.LockKeys, r driver.Request) (*script.Reply, error) {
+func (s *Store) sendAcquire(ctx context.Context, n *transport.Node, keys keyspace.LockKeys, r driver.Request) (script.Reply, error) {
 	op := transport.Op{LockKeys: keys, Owner: r.Owner, Publish: string(s.publishMode())}
 	op.Code, op.Millis, op.NotAfter, op.Floor = strconv.Itoa(s.blockSize(r)), script.Millis(r.TTL), notAfter(n, r.NotAfter), r.Floor
 	if op.Shared = r.Kind != driver.Mutex; op.Shared {

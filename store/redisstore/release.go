@@ -90,14 +90,14 @@ func (s *Store) release(ctx context.Context, keys keyspace.LockKeys, h driver.Ho
 
 // sendRelease retries op while the cluster is unstable, until ctx ends. Unlock makes only
 // one attempt, which should not fail because a slot is moving.
-func (s *Store) sendRelease(ctx context.Context, n *transport.Node, op transport.Op) (*script.Reply, error) {
+func (s *Store) sendRelease(ctx context.Context, n *transport.Node, op transport.Op) (script.Reply, error) {
 	for delay := 10 * time.Millisecond; ; delay = min(2*delay, 200*time.Millisecond) {
 		reply, err := s.transport.Release(ctx, n, op)
 		if !transport.IsClusterUnstable(err) {
 			return reply, err
 		}
 		if s.tasks.Sleep(ctx, task.Jitter(delay)) != nil {
-			return nil, err
+			return script.Reply{}, err
 		}
 	}
 }

@@ -32,7 +32,7 @@ func (s *Store) Propose(ctx context.Context, p driver.Proposal) (driver.Grant, e
 		mode = "repair"
 	}
 	p.Block = 1 // the quorum has chosen the token
-	return s.acquire(ctx, p.Request, func(ctx context.Context, n *transport.Node, keys keyspace.LockKeys, r driver.Request) (*script.Reply, error) {
+	return s.acquire(ctx, p.Request, func(ctx context.Context, n *transport.Node, keys keyspace.LockKeys, r driver.Request) (script.Reply, error) {
 		pinned := s.pinned.Load()
 		if pinned != nil && n.Clock.RecentlyVerified() { // otherwise the server may have been a replica since
 			reply, err := s.runPropose(ctx, n, keys, r, pinned.propose, p.Token, mode, pinned.run)
@@ -50,24 +50,24 @@ func (s *Store) Propose(ctx context.Context, p driver.Proposal) (driver.Grant, e
 }
 
 // runPropose runs propose.lua.
-func (s *Store) runPropose(ctx context.Context, n *transport.Node, keys keyspace.LockKeys, r driver.Request, sc script.Script, token int64, extraArgs ...any) (*script.Reply, error) {
+func (s *Store) runPropose(ctx context.Context, n *transport.Node, keys keyspace.LockKeys, r driver.Request, sc script.Script, token int64, extraArgs ...any) (script.Reply, error) {
 	reply, err := s.transport.RunBatched(ctx, n, transport.Call{
 		Script: sc,
 		Keys:   []string{keys.Lock, keys.Counter, s.keys.NodeRecord(), s.keys.GroupMarks()},
 		Args:   append([]any{r.Owner, script.Millis(r.TTL), notAfter(n, r.NotAfter), token, keyspace.Group(r.Name), n.Clock.Now()}, extraArgs...),
 	}, s.registry.Piggyback(n))
 	if err != nil {
-		return nil, err
+		return script.Reply{}, err
 	}
 	reply.Split()
 	reply.TakeTime(1)
 	if reply.Resent && reply.Text(0) != "ok" { // Propose must not take it for a quarantine
-		return nil, errResent
+		return script.Reply{}, errResent
 	}
 	return reply, nil
 }
 
-func inQuarantine(reply *script.Reply, err error) bool {
+func inQuarantine(reply script.Reply, err error) bool {
 	return err == nil && reply.Text(0) == "quarantine"
 }
 

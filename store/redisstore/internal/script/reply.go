@@ -14,7 +14,8 @@ import (
 // has the wrong type returns the zero value and makes Err fail.
 type Reply struct {
 	fields    []any
-	scalar    [1]any // storage for a single field
+	scalar    any // replaces fields if isScalar is set
+	isScalar  bool
 	malformed bool
 
 	Time      int64 // the server's time in microseconds for an acquire or a proposal
@@ -24,12 +25,20 @@ type Reply struct {
 
 // NewReply wraps a script's result. A scalar result becomes a single field.
 func NewReply(result any) *Reply {
-	fields, ok := result.([]any)
-	r := &Reply{fields: fields}
-	if !ok {
-		r.fields = append(r.scalar[:0], result)
+	r := new(Reply)
+	var isTable bool
+	if r.fields, isTable = result.([]any); !isTable {
+		r.scalar, r.isScalar = result, true
 	}
 	return r
+}
+
+// all returns the fields. A Reply has no pointer into itself, so that it can stay on the stack.
+func (r *Reply) all() []any {
+	if r.isScalar {
+		return []any{r.scalar}
+	}
+	return r.fields
 }
 
 // Split expands a reply whose fields are in one space-separated string.
@@ -38,7 +47,7 @@ func (r *Reply) Split() {
 	if !strings.Contains(text, " ") {
 		return
 	}
-	r.fields = make([]any, 0, 4)
+	r.fields, r.isScalar = make([]any, 0, 4), false
 	for field := range strings.SplitSeq(text, " ") {
 		if field != "" && field[0] <= '9' { // ParseInt would allocate an error for a word
 			if n, err := strconv.ParseInt(field, 10, 64); err == nil {
@@ -53,23 +62,23 @@ func (r *Reply) Split() {
 // TakeTime moves field i to r.Time.
 func (r *Reply) TakeTime(i int) {
 	if r.Time = r.Int(i); !r.malformed {
-		r.fields = slices.Delete(r.fields, i, i+1)
+		r.fields, r.isScalar = slices.Delete(r.all(), i, i+1), false
 	}
 }
 
 // Len returns the number of fields.
-func (r *Reply) Len() int { return len(r.fields) }
+func (r *Reply) Len() int { return len(r.all()) }
 
 // From returns the fields from index i on. Errors in them do not affect r.
-func (r *Reply) From(i int) Reply { return Reply{fields: r.fields[min(i, len(r.fields)):]} }
+func (r *Reply) From(i int) Reply { return Reply{fields: r.all()[min(i, r.Len()):]} }
 
 // Field returns field i.
 func (r *Reply) Field(i int) any {
-	if i >= len(r.fields) {
+	if i >= r.Len() {
 		r.malformed = true
 		return nil
 	}
-	return r.fields[i]
+	return r.all()[i]
 }
 
 // Text returns field i, which must be a string.
@@ -88,7 +97,7 @@ func (r *Reply) Int(i int) int64 {
 
 // OptionalInt is like Int, but accepts a missing field.
 func (r *Reply) OptionalInt(i int) int64 {
-	if i >= len(r.fields) {
+	if i >= r.Len() {
 		return 0
 	}
 	return r.Int(i)
@@ -105,7 +114,7 @@ func (r *Reply) Err() error {
 // Unexpected returns the error for a reply that the script cannot have produced.
 // The outcome of such a request is unknown.
 func (r *Reply) Unexpected() error {
-	return fmt.Errorf("%w: unexpected reply from the server: %v", driver.ErrUnknown, r.fields)
+	return fmt.Errorf("%w: unexpected reply from the server: %v", driver.ErrUnknown, r.all())
 }
 
 // Millis converts d to milliseconds, rounding up.

@@ -56,13 +56,13 @@ const (
 
 // Acquire runs an acquire as RunBatched does. It requires NeedHandshake. The reply has the
 // result of op alone.
-func (t *Transport) Acquire(ctx context.Context, n *Node, op Op, piggyback *Call) (*script.Reply, error) {
+func (t *Transport) Acquire(ctx context.Context, n *Node, op Op, piggyback *Call) (script.Reply, error) {
 	m := n.master.Load()
 	switch {
 	case m == nil: // another goroutine has just found that the master has changed
-		return nil, ErrMasterChanged
+		return script.Reply{}, ErrMasterChanged
 	case m.epochErr != nil:
-		return nil, t.handleError(m.epochErr)
+		return script.Reply{}, t.handleError(m.epochErr)
 	}
 	s := newOpState(n, m, &op)
 	return t.runOp(ctx, n, t.opCall(s, &s.NotAfter, &s.Floor, &s.Ticket), piggyback)
@@ -70,7 +70,7 @@ func (t *Transport) Acquire(ctx context.Context, n *Node, op Op, piggyback *Call
 
 // Release is like Acquire, but needs no handshake. Without one the token epoch is unknown,
 // so the script cannot grant the lock to a waiter.
-func (t *Transport) Release(ctx context.Context, n *Node, op Op) (*script.Reply, error) {
+func (t *Transport) Release(ctx context.Context, n *Node, op Op) (script.Reply, error) {
 	m := t.validMaster(n)
 	c := t.countSends(t.releaseCall(newOpState(n, m, &op)))
 	reply, err := t.runOp(ctx, n, c, nil)
@@ -120,13 +120,13 @@ func (t *Transport) opCall(op *opState, lastArgs ...any) Call {
 	return c
 }
 
-func (t *Transport) runOp(ctx context.Context, n *Node, c Call, piggyback *Call) (*script.Reply, error) {
+func (t *Transport) runOp(ctx context.Context, n *Node, c Call, piggyback *Call) (script.Reply, error) {
 	reply, err := t.RunBatched(ctx, n, c, piggyback)
 	if err == nil {
 		opStates.Put(c.op)
 	} else if c.op.mark && rediserr.IsCrossSlot(err) { // the data has moved behind a proxy
 		n.MarkSharded()
-		return nil, ErrMasterChanged
+		return script.Reply{}, ErrMasterChanged
 	}
 	return reply, err
 }

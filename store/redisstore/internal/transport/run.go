@@ -25,9 +25,10 @@ func (t *Transport) Run(ctx context.Context, c Call) (*script.Reply, error) {
 	}
 	defer b.release()
 	c = t.countSends(c)
-	return t.newReply(ctx, n, c, t.detach(ctx, func() Result {
+	reply, err := t.newReply(ctx, n, c, t.detach(ctx, func() Result {
 		return t.follow(ctx, n, c, func() Result { return execAll(ctx, n.rdb, []Call{c}, b.replication)[0] })
 	}))
+	return &reply, err
 }
 
 // RunBatched runs c on n, in one request with concurrent calls if n is busy. It returns
@@ -35,7 +36,7 @@ func (t *Transport) Run(ctx context.Context, c Call) (*script.Reply, error) {
 //
 // If piggyback is not nil, it is sent in the same round trip and its result is ignored.
 // That requires CanPiggyback.
-func (t *Transport) RunBatched(ctx context.Context, n *Node, c Call, piggyback *Call) (*script.Reply, error) {
+func (t *Transport) RunBatched(ctx context.Context, n *Node, c Call, piggyback *Call) (script.Reply, error) {
 	c = t.countSends(c)
 	var res Result
 	switch {
@@ -114,14 +115,14 @@ func (t *Transport) follow(ctx context.Context, n *Node, c Call, send func() Res
 }
 
 // newReply decodes a result whose error is already converted, and detects retries by go-redis.
-func (t *Transport) newReply(ctx context.Context, n *Node, c Call, res Result) (*script.Reply, error) {
+func (t *Transport) newReply(ctx context.Context, n *Node, c Call, res Result) (script.Reply, error) {
 	sends := c.sends.count()
 	if res.Err != nil {
-		return nil, unknownIfSent(n.observe(ctx, res.Err), sends)
+		return script.Reply{}, unknownIfSent(n.observe(ctx, res.Err), sends)
 	}
 	reply := script.NewReply(res.Value)
 	reply.Time, reply.Importing, reply.Resent = res.time, res.importing, sends > 1
-	return reply, nil
+	return *reply, nil
 }
 
 // RunPipeline runs calls on n in one round trip. It returns when ctx ends. The calls
