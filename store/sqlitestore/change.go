@@ -10,24 +10,6 @@ import (
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/pipe"
 )
 
-// lockRecord is the stored state of one lock name.
-type lockRecord struct {
-	counter   int64 // the latest token if an older client took it, and otherwise 0
-	floor     int64 // no name without a counter has had a greater token
-	oldestUse int64 // the least value of names.used; far in the future if there is none
-	queued    bool  // there are tickets
-	unqueued  bool  // there are waiters without tickets
-	sem       semaphore
-	hold      hold
-}
-
-func lookup(q *database.Queries, name string) (lockRecord, error) {
-	var n lockRecord
-	dest := append([]any{&n.counter, &n.floor, &n.oldestUse, &n.queued, &n.unqueued, &n.sem.capacity, &n.sem.used}, n.hold.columns()...)
-	_, err := q.Row("lookup", []any{name}, dest...)
-	return n, err
-}
-
 // A change is a write transaction on one lock. It collects the notifications that are
 // due after the commit.
 type change struct {
@@ -163,6 +145,9 @@ func (c *change) deleteHold() error {
 	c.odb.store.otherBoot.forget(c.name)
 	if h.isDetached() {
 		return c.q.Exec("delete_client", h.client) // cascades to the hold
+	}
+	if h.kind == driver.Mutex && !h.isCover() {
+		return c.q.Exec("delete_mutex", c.name, h.owner)
 	}
 	if err := c.q.Exec("delete_hold", c.name); err != nil || !h.isCover() {
 		return err

@@ -29,5 +29,5 @@ func (odb *openDB) testWrite(q *database.Queries) error {
 	if err := q.Exec("insert_hold", pingName, "", driver.Mutex, 0, odb.liveness.ID, "", 0, 0, 0); err != nil {
 		return err
 	}
-	return q.Exec("delete_hold", pingName)
+	return q.Exec("delete_mutex", pingName, "")
 }
