@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/pipe"
 )
 
-// A change is a write transaction on one lock. It collects the notifications that are
+// A change is an atomic write to one lock. It collects the notifications that are
 // due after the commit.
 type change struct {
 	lockRecord
@@ -20,6 +20,7 @@ type change struct {
 	now  int64
 
 	dequeued bool     // a ticket has left the queue
+	deleted  bool     // a hold was deleted
 	dead     []string // clients whose rows were deleted
 	notices  []notice
 	touch    bool // touch the lock's wake file
@@ -31,10 +32,12 @@ type notice struct {
 	message pipe.Message
 }
 
-// change runs fn in a transaction on the named lock.
+// change runs fn in a transaction on the named lock. It may run fn twice, as
+// [database.DB.WriteGrouped] describes.
 func (odb *openDB) change(ctx context.Context, p database.Priority, name string, fn func(*change) error) error {
-	c := &change{odb: odb, name: name}
-	err := odb.db.WriteAs(ctx, p, func(q *database.Queries) error {
+	c := new(change)
+	err := odb.db.WriteGrouped(ctx, p, func(q *database.Queries) error {
+		*c = change{odb: odb, name: name}
 		if err := c.load(q); err != nil {
 			return err
 		}
@@ -42,6 +45,9 @@ func (odb *openDB) change(ctx context.Context, p database.Priority, name string,
 	})
 	if err != nil {
 		return err
+	}
+	if c.deleted {
+		odb.store.otherBoot.forget(name)
 	}
 	for _, n := range c.notices {
 		if n.client == odb.liveness.ID {
@@ -108,6 +114,7 @@ func (c *change) holdOf(owner string) (hold, error) {
 
 // grant creates a hold for t, replacing any expired hold.
 func (c *change) grant(t ticket, ttl time.Duration) error {
+	c.pace(t.block)
 	token, err := c.nextToken(t.floor, t.block)
 	if err != nil {
 		return err
@@ -142,7 +149,7 @@ func (c *change) deleteHold() error {
 		return nil
 	}
 	c.hold, c.sem = hold{}, semaphore{}
-	c.odb.store.otherBoot.forget(c.name)
+	c.deleted = true
 	if h.isDetached() {
 		return c.q.Exec("delete_client", h.client) // cascades to the hold
 	}

@@ -47,6 +47,35 @@ func TestCostOfHandoff(t *testing.T) {
 	}
 }
 
+func TestCostOfCycle(t *testing.T) {
+	const cycles, maxAllocs, maxBytes = 100, 150, 7600
+	s := quietStore(t, privateDir(t))
+	r := newRequest("n", time.Hour)
+	cycle := func() {
+		g, err := s.Try(t.Context(), r)
+		if err != nil {
+			t.Fatal(err)
+		}
+		mustRelease(t, s, g.Hold)
+	}
+	cycle()                           // prepares the statements
+	s.current.Load().notifier.Close() // a slow cycle would start it, with a request of its own
+	first := requests(s)
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	for range cycles {
+		cycle()
+	}
+	runtime.ReadMemStats(&after)
+	if n := requests(s) - first; n != 2*cycles {
+		t.Errorf("%d cycles took %d transactions, want 2 each", cycles, n)
+	}
+	allocs, bytes := (after.Mallocs-before.Mallocs)/cycles, (after.TotalAlloc-before.TotalAlloc)/cycles
+	if allocs > maxAllocs || bytes > maxBytes {
+		t.Errorf("a cycle made %d allocations of %d bytes, want at most %d and %d", allocs, bytes, maxAllocs, maxBytes)
+	}
+}
+
 func liveHeap() int {
 	var m runtime.MemStats
 	runtime.GC()

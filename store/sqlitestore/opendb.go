@@ -24,6 +24,8 @@ type openDB struct {
 	waits    *waitSet
 	touches  filewatch.Signals
 	store    *Store
+
+	nextGrant int64 // see change.pace; used only in transactions
 }
 
 // lockCurrent serializes changes to s.current.

@@ -157,7 +157,7 @@ func (c *change) deleteShare(owner string) (freed bool, err error) {
 		return false, err
 	}
 	if freed = before.isCover() && !c.hold.isCover(); freed {
-		c.odb.store.otherBoot.forget(c.name)
+		c.deleted = true
 	}
 	// Waiters without tickets must watch the cover's new client, or may fit now.
 	c.touch = c.touch || c.unqueued && (c.hold.client != before.client || c.sem.exists())

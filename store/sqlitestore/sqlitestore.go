@@ -24,8 +24,9 @@
 //
 // # Limitations
 //
-// A write to the database takes a fraction of a millisecond. A process that is stopped
-// (SIGSTOP) during a write blocks all other writers until it resumes or dies.
+// A write to the database takes a fraction of a millisecond, or about one if concurrent
+// calls share it. A process that is stopped (SIGSTOP) during a write blocks all other
+// writers until it resumes or dies.
 //
 // On macOS and FreeBSD, a program that uses the store must not open the directory's
 // files, for example to back them up. Closing them drops SQLite's file locks.

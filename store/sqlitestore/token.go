@@ -19,10 +19,21 @@ const maxToken = 1<<53 - 1
 // idleRetention is how long older clients keep the counter of a free name.
 const idleRetention = 24 * time.Hour
 
-// maxBlock keeps tokens from running ahead of the clock, on which they rely after a loss of
-// data. The transactions of a grant and its release take more than this many microseconds,
-// and all names share one writer.
+// maxBlock keeps tokens from running ahead of the clock when clients take turns. The
+// transactions of a grant and its release take more than this many microseconds, and all
+// names share one writer.
 const maxBlock = 64
+
+// pace delays a grant until a microsecond has passed for each token of this client's previous
+// one. Otherwise the grants of a group would bring tokens ahead of the clock, on which they
+// rely after a loss of data.
+func (c *change) pace(block int64) {
+	now := c.now
+	for now < c.odb.nextGrant { // too short for a sleep
+		now = c.odb.clock.Now()
+	}
+	c.odb.nextGrant = now + block*int64(time.Microsecond)
+}
 
 // blockSize returns the number of tokens to reserve for r.
 func blockSize(r driver.Request) int64 { return int64(min(max(r.Block, 1), maxBlock)) }

@@ -65,8 +65,13 @@ type DB struct {
 	sem     chan struct{}   // semaphore that guards conn
 	closed  chan struct{}   // closed by Close
 	done    <-chan struct{} // closed when the Store is closed
-	q       Queries
-	uses    int // number of reads and transactions, for tests; guarded by sem
+	pending memberQueue
+
+	// sem also guards these fields.
+	q         Queries
+	groupTime time.Duration // the constant, except in tests
+	pauseEnd  time.Time     // the next group starts no earlier
+	uses      int           // number of reads and transactions, for tests
 }
 
 // fileSuffixes identifies the files of an open database: the main file, the
@@ -85,7 +90,7 @@ func Open(ctx context.Context, dir statedir.Dir, done <-chan struct{}) (*DB, err
 	if !before.Mode().IsRegular() {
 		return nil, fmt.Errorf("%w: %s is not a regular file; remove it", driver.ErrRefused, path)
 	}
-	d := &DB{path: path, sem: make(chan struct{}, 1), closed: make(chan struct{}), done: done}
+	d := &DB{path: path, sem: make(chan struct{}, 1), closed: make(chan struct{}), done: done, groupTime: groupTime}
 	d.writers.dir = dir.Path
 	if d.guard, err = acquireGuard(path, before); err != nil {
 		return nil, err
@@ -141,24 +146,30 @@ func (d *DB) connect(ctx context.Context) error {
 // Write runs fn in a transaction that holds the write lock from the start. It returns
 // driver.ErrClosed if the store is closed while it waits.
 func (d *DB) Write(ctx context.Context, fn func(*Queries) error) error {
-	return d.transact(ctx, d.done, Routine, fn)
+	return d.writeAlone(ctx, d.done, Routine, fn)
 }
 
 // WriteAs is like Write, with the given priority.
 func (d *DB) WriteAs(ctx context.Context, p Priority, fn func(*Queries) error) error {
-	return d.transact(ctx, d.done, p, fn)
+	return d.writeAlone(ctx, d.done, p, fn)
 }
 
 // WriteCleanup is like Write, but also works after the store is closed.
 func (d *DB) WriteCleanup(ctx context.Context, fn func(*Queries) error) error {
-	return d.transact(ctx, nil, Routine, fn)
+	return d.writeAlone(ctx, nil, Routine, fn)
 }
 
-func (d *DB) transact(ctx context.Context, done <-chan struct{}, p Priority, fn func(*Queries) error) error {
-	if err := d.lockConn(ctx, done); err != nil {
+func (d *DB) writeAlone(ctx context.Context, done <-chan struct{}, p Priority, fn func(*Queries) error) error {
+	if err := d.lockConn(ctx, done, nil); err != nil {
 		return err
 	}
 	defer d.unlockConn()
+	return d.transact(ctx, done, p, fn)
+}
+
+// transact runs fn in a write transaction. The caller must have the connection.
+func (d *DB) transact(ctx context.Context, done <-chan struct{}, p Priority, fn func(*Queries) error) error {
+	d.uses++
 	defer d.writers.leave()
 	if err := d.retry(ctx, done, p, d.begin); err != nil {
 		return err
@@ -217,10 +228,11 @@ func (d *DB) Read(ctx context.Context, fn func(*Queries) error) error {
 
 // ReadUntil is like Read, but stops waiting when done is closed, not the store.
 func (d *DB) ReadUntil(ctx context.Context, done <-chan struct{}, fn func(*Queries) error) error {
-	if err := d.lockConn(ctx, done); err != nil {
+	if err := d.lockConn(ctx, done, nil); err != nil {
 		return err
 	}
 	defer d.unlockConn()
+	d.uses++
 	if d.Replaced() {
 		return ErrReplaced
 	}
@@ -276,14 +288,16 @@ func (d *DB) retry(ctx context.Context, done <-chan struct{}, p Priority, fn fun
 	return wrapSQLiteError(d.path, err)
 }
 
-func (d *DB) lockConn(ctx context.Context, done <-chan struct{}) error {
+// lockConn waits for the connection. It returns errJoined if joined is closed first.
+func (d *DB) lockConn(ctx context.Context, done, joined <-chan struct{}) error {
 	if err := ctx.Err(); err != nil {
 		return Interrupted(d.path, "waiting for the database", err)
 	}
 	select {
 	case d.sem <- struct{}{}:
-		d.uses++
 		return nil
+	case <-joined:
+		return errJoined
 	case <-done:
 		return driver.ErrClosed
 	case <-d.closed:
