@@ -48,6 +48,29 @@ func TestBenchmarks(t *testing.T) {
 	}
 }
 
+func TestOneJVMServesAllNetworks(t *testing.T) {
+	testutil.NeedCommand(t, "mvn")
+	pids, w := map[int]bool{}, serial
+	w.measure = func(t *trial) values {
+		pids[t.workers[0].cmd.Process.Pid] = true
+		return serial.measure(t)
+	}
+	p := plan{sizes: testSizes, progress: t.Output()}
+	for _, s := range networks {
+		p.selected = append(p.selected, benchmark{s, w, libraries(redisson), nil})
+	}
+	r := p.run(t.Context())
+	servertest.Check(t, r.failure())
+	if len(pids) != 1 {
+		t.Errorf("%d JVMs ran, want 1", len(pids))
+	}
+	for i, s := range networks {
+		if got := r.Rows[i].Values["p50"]; got < micros(4*s.delay) {
+			t.Errorf("%s: a cycle took %v µs, which is less than two round trips", s.name, got)
+		}
+	}
+}
+
 func TestMissingExclusionIsReported(t *testing.T) {
 	for want, w := range map[string]workload{"two holders": contended(2, 1), "live holder": takeOver} {
 		err := runAlone(t, benchmark{store: sqliteStore, workload: w}, libraries("no lock")[0]).failure()

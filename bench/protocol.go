@@ -19,10 +19,15 @@ const (
 	opUnlockAll = "unlockAll" // unlock all names from N goroutines
 	opUse       = "use"       // lock and unlock each of N names once
 	opMemory    = "memory"    // collect garbage and reply with the memory in use
+
+	// Only the Java worker has these. A Go worker has one client from start to exit.
+	opOpen  = "open"  // create a client with Settings
+	opClose = "close" // shut it down
 )
 
 type request struct {
 	Op       string
+	Settings *settings `json:",omitempty"`
 	First, N int
 	At       int64 // Unix time in nanoseconds, which all processes of a machine share
 	Duration time.Duration

@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
-	"time"
 )
 
 // redisson is the library whose worker is written in Java.
@@ -50,18 +49,6 @@ func buildRedisson(dir string) error {
 		return err
 	}
 	return write("built", "")
-}
-
-// awaitCompilers waits a while for the trial's JVMs to become idle, because they go on
-// compiling in the background and would slow the next round.
-func (t *trial) awaitCompilers() {
-	const period = 40 * time.Millisecond
-	end := time.Now().Add(2 * t.duration)
-	for _, w := range t.workers {
-		for busy := t.contestant.library == redisson; busy && time.Now().Before(end); {
-			busy = w.call(request{Op: opIdle, Duration: period}).CPU > period/4
-		}
-	}
 }
 
 func redissonVersion() string {

@@ -24,6 +24,7 @@ type plan struct {
 // A runner executes a plan.
 type runner struct {
 	plan
+	jvms   jvmPool
 	idling sync.WaitGroup // the trials that wait for workload.afterIdle
 
 	mu      sync.Mutex // guards results.Rows and progress
@@ -34,6 +35,7 @@ type runner struct {
 // and the run continues.
 func (p plan) run(ctx context.Context) *results {
 	r := &runner{plan: p}
+	defer r.jvms.close()
 	for _, b := range slices.SortedStableFunc(slices.Values(p.selected), func(a, b benchmark) int { return a.phase() - b.phase() }) {
 		if ctx.Err() == nil {
 			r.runBenchmark(ctx, b)
@@ -71,7 +73,7 @@ func (r *runner) runBenchmark(ctx context.Context, b benchmark) {
 		for turn := 0; turn < len(trials) && ctx.Err() == nil; turn++ {
 			i := (round + turn) % len(trials)
 			if trials[i] == nil {
-				trials[i] = &trial{ctx: ctx, plan: r.plan, benchmark: b, contestant: b.contestants[i], servers: servers}
+				trials[i] = &trial{ctx: ctx, plan: r.plan, benchmark: b, contestant: b.contestants[i], servers: servers, jvms: &r.jvms}
 			}
 			if !r.runRound(trials[i], round+1) {
 				trials[i] = nil

@@ -21,7 +21,9 @@ type trial struct {
 	servers    deployment
 	url        string
 	workers    []*worker
+	jvms       *jvmPool
 	cleanups   []func()
+	failed     bool
 }
 
 // patience is the time after which a call that is overdue counts as stuck.
@@ -34,6 +36,7 @@ func (t *trial) step(f func()) error {
 		f()
 	})
 	t.cleanups = append(t.cleanups, cleanup)
+	t.failed = t.failed || err != nil
 	return err
 }
 

@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// workerVariable passes the settings to a worker.
+// workerVariable passes the settings to a Go worker.
 const workerVariable = "HOLDFAST_BENCH_WORKER"
 
 // A worker controls a worker process.
@@ -22,33 +22,38 @@ type worker struct {
 	in      io.WriteCloser
 	out     *json.Decoder
 	pending request
+	warmed  map[string]bool // the workloads that a JVM has run
 }
 
 // startWorker starts a worker for the trial's library, and waits until it has a client.
-func (t *trial) startWorker(ttl time.Duration) *worker {
+func (t *trial) startWorker(ttl time.Duration) (w *worker) {
 	s := settings{Library: t.contestant.library, URL: t.url, TTL: ttl, Kind: t.benchmark.kind}
 	if t.profiles != "" {
 		name := fmt.Sprint(t.benchmark.id(), "-", t.contestant.name, "-", len(t.workers)+1)
 		s.Profile = filepath.Join(t.profiles, strings.NewReplacer("/", "-", " ", "-").Replace(name))
 	}
-	config, err := json.Marshal(s)
-	t.check(err)
-	argv := []string{t.executable()}
 	if s.Library == redisson {
-		argv, err = redissonCommand()
+		w = t.jvms.take(t)
+		w.send(request{Op: opOpen, Settings: &s})
+	} else {
+		config, err := json.Marshal(s)
 		t.check(err)
+		w = t.spawn(string(config), t.executable())
+		t.Cleanup(w.stop)
 	}
-	w := &worker{t: t, cmd: child(t.ctx, workerVariable+"="+string(config), argv...), pending: request{Op: "start"}}
-	w.in, err = w.cmd.StdinPipe()
-	t.check(err)
-	out, err := w.cmd.StdoutPipe()
-	t.check(err)
-	w.out = json.NewDecoder(out)
-	t.check(w.cmd.Start())
-	t.Cleanup(w.stop)
 	t.workers = append(t.workers, w)
 	w.receive()
 	return w
+}
+
+func (t *trial) spawn(config string, argv ...string) *worker {
+	cmd := child(t.ctx, workerVariable+"="+config, argv...)
+	in, err := cmd.StdinPipe()
+	t.check(err)
+	out, err := cmd.StdoutPipe()
+	t.check(err)
+	t.check(cmd.Start())
+	return &worker{t: t, cmd: cmd, in: in, out: json.NewDecoder(out), pending: request{Op: "start"}}
 }
 
 func (t *trial) executable() string {

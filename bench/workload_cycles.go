@@ -74,7 +74,7 @@ func (t *trial) warmUp(workers int, r request) {
 	d := t.duration / 2
 	switch {
 	case t.contestant.library == redisson:
-		d = t.jit * time.Duration(workers) // their compilers share the CPUs
+		d = t.jvmWarmUp()
 	case t.benchmark.store.jit:
 		d = t.jit / 5
 	}

@@ -30,7 +30,7 @@ import org.redisson.config.Config;
 public final class Worker {
     record Settings(String URL, long TTL, String Kind) {}
 
-    record Request(String Op, int N, long At, long Duration, long Pause, String Shared, boolean OneName) {}
+    record Request(String Op, Settings Settings, int N, long At, long Duration, long Pause, String Shared, boolean OneName) {}
 
     static final class Reply {
         String Error;
@@ -86,14 +86,18 @@ public final class Worker {
 
     public static void main(String[] args) throws Exception {
         var json = new Gson();
-        var worker = new Worker(json.fromJson(System.getenv("HOLDFAST_BENCH_WORKER"), Settings.class));
+        Worker worker = null;
         var in = new BufferedReader(new InputStreamReader(System.in));
-        System.out.println("{}");
         for (String line; (line = in.readLine()) != null; ) {
             var reply = new Reply();
             long before = OS.getProcessCpuTime();
             try {
-                worker.handle(json.fromJson(line, Request.class), reply);
+                var request = json.fromJson(line, Request.class);
+                if (request.Op.equals("open")) {
+                    worker = new Worker(request.Settings);
+                } else {
+                    worker.handle(request, reply);
+                }
             } catch (Exception e) {
                 reply.Error = e.toString();
             }
@@ -122,6 +126,10 @@ public final class Worker {
             });
             case "granted" -> reply.At = granted.get();
             case "idle" -> TimeUnit.NANOSECONDS.sleep(request.Duration);
+            case "close" -> {
+                threads.shutdown();
+                client.shutdown();
+            }
             default -> throw new IllegalArgumentException("unknown operation " + request.Op);
         }
     }
