@@ -30,6 +30,9 @@ func TestBenchmarks(t *testing.T) {
 				if c.library == "rueidislock" && b.name == "handoff" {
 					t.Skip("not applicable: rueidislock sometimes misses a release")
 				}
+				if b.onRequest {
+					t.Skip("not applicable: it takes minutes")
+				}
 				if c.library == redisson {
 					testutil.NeedCommand(t, "mvn")
 				}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -117,6 +118,24 @@ func TestPublishMergedResults(t *testing.T) {
 	}
 	if chart, err := os.ReadFile(filepath.Join(dir, performanceChart)); err != nil || string(chart) != page.Chart(table) {
 		t.Errorf("the chart was not drawn from the table: %v", err)
+	}
+}
+
+func TestColdBuildRunsOnlyOnRequest(t *testing.T) {
+	for run, want := range map[string]bool{"": false, "sqlite": false, "go/build": true} {
+		p, err := newPlan(options{run: run})
+		servertest.Check(t, err)
+		if got := slices.ContainsFunc(p.selected, func(b benchmark) bool { return b.name == coldBuild.name }); got != want {
+			t.Errorf("-run %q selects the build: %v, want %v", run, got, want)
+		}
+	}
+}
+
+func TestEachPeerTargetHasABenchmark(t *testing.T) {
+	for id := range peerTargets {
+		if !slices.ContainsFunc(peerBenchmarks(), func(b benchmark) bool { return b.id() == id && len(b.targets) > 0 }) {
+			t.Errorf("no benchmark has the targets of %s", id)
+		}
 	}
 }
 

@@ -7,11 +7,13 @@ import (
 	"time"
 )
 
-// A contestant is a library, or Holdfast at one size of a workload.
+// A contestant is a library, or Holdfast at another size, version or store.
 type contestant struct {
 	name    string
 	library string // a key of adapters, or redisson
 	size    int    // the number of names or processes
+	commit  string // of a release, or "" for the working tree
+	store   *store // if it is not the benchmark's
 }
 
 func libraries(names ...string) (all []contestant) {
@@ -23,7 +25,7 @@ func libraries(names ...string) (all []contestant) {
 
 func holdfastAt(unit string, sizes ...int) (all []contestant) {
 	for _, n := range sizes {
-		all = append(all, contestant{fmt.Sprint(n, " ", unit), "Holdfast", n})
+		all = append(all, contestant{name: fmt.Sprint(n, " ", unit), library: "Holdfast", size: n})
 	}
 	return all
 }

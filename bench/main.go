@@ -3,7 +3,7 @@
 // README.md describes the workloads.
 //
 //	go run . -quick
-//	go run . -quick -run redis/serial -without Redisson -profile p
+//	go run . -quick -run redis-1ms/serial -without Redisson -profile p
 //	go run . -stores -run postgres
 package main
 
@@ -57,7 +57,7 @@ func parseOptions(args []string) (o options, err error) {
 	flags := flag.NewFlagSet("bench", flag.ExitOnError)
 	flags.BoolVar(&o.stores, "stores", false, "compare Holdfast's stores instead of libraries")
 	flags.BoolVar(&o.quick, "quick", false, "measure briefly, with fewer names, and by default only what has a target")
-	flags.StringVar(&o.run, "run", "", "comma-separated `benchmarks`, each as STORE/WORKLOAD, STORE or WORKLOAD (default all)")
+	flags.StringVar(&o.run, "run", "", "comma-separated `benchmarks`, each as STORE/WORKLOAD, STORE or WORKLOAD (default all but go/build)")
 	flags.StringVar(&o.without, "without", "", "comma-separated `contestants` to leave out, such as Redisson")
 	flags.StringVar(&o.profiles, "profile", "", "write the Go workers' CPU and memory profiles to this `directory`")
 	flags.StringVar(&o.json, "json", "", "write all measurements to this `file`")
@@ -144,7 +144,7 @@ func newPlan(o options) (plan, error) {
 	var benchmarks, contestants []string
 	for _, b := range p.suite.benchmarks {
 		benchmarks = append(benchmarks, b.id())
-		if slices.ContainsFunc(run, b.matches) || len(run) == 0 && (!o.quick || len(b.targets) > 0) {
+		if slices.ContainsFunc(run, b.matches) || len(run) == 0 && !b.onRequest && (!o.quick || len(b.targets) > 0) {
 			contestants = append(contestants, namesOf(b.contestants)...)
 			b.contestants = slices.DeleteFunc(slices.Clone(b.contestants), func(c contestant) bool { return slices.Contains(without, c.name) })
 			p.selected = append(p.selected, b)

@@ -138,8 +138,11 @@ func quorumSection(r *results, _ []benchmark) string {
 func yardsticksSection(r *results, benchmarks []benchmark) string {
 	t := table{{"Store", "Workload", "Yardstick", "Holdfast's rate ÷ its rate"}}
 	for _, b := range benchmarks {
-		for _, yardstick := range namesOf(b.contestants[1:]) {
-			ratio := noValue
+		for _, c := range b.contestants[1:] {
+			if c.store != nil {
+				continue
+			}
+			yardstick, ratio := c.name, noValue
 			if all := r.rounds(b.id(), "Holdfast").ratios(r.rounds(b.id(), yardstick), "rate"); len(all) > 0 {
 				ratio = formatNumber(median(all))
 			}

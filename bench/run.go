@@ -102,6 +102,10 @@ func (r *runner) runRound(t *trial, round int) bool {
 	b, result := t.benchmark, row{Contestant: t.contestant.name, Round: round}
 	err := t.step(func() {
 		if t.url == "" {
+			if s := t.contestant.store; s != nil {
+				t.servers = s.start(t)
+				r.results.addVersion(t.servers.version)
+			}
 			t.url = t.servers.url(t)
 			if b.warmUp != nil {
 				b.warmUp(t)

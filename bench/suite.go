@@ -11,10 +11,11 @@ type suite struct {
 	sections   []section
 }
 
-// librarySuite compares Holdfast with other Redis libraries, and with itself at other sizes.
+// librarySuite compares Holdfast with other Redis libraries, and with itself at other sizes
+// and versions.
 func librarySuite(s sizes) suite {
 	return suite{
-		slices.Concat(peerBenchmarks(), sharedBenchmarks(), growthBenchmarks(s), quorumBenchmarks()),
+		slices.Concat(peerBenchmarks(), sharedBenchmarks(), growthBenchmarks(s), quorumBenchmarks(), releaseBenchmarks()),
 		[]section{
 			{page: performancePage, name: "libraries", render: librariesSection, chart: performanceChart},
 			{page: performancePage, name: "shared", render: sharedSection},
@@ -113,6 +114,16 @@ func quorumBenchmarks() []benchmark {
 	}
 }
 
+func releaseBenchmarks() []benchmark {
+	both := append(libraries("Holdfast"), release)
+	return []benchmark{
+		{sqliteStore, parallel, both, []target{atLeast("rate", 3, release.name)}},
+		{sqliteStore, idleRun, both, []target{atMost("p50", 0.8, release.name), {key: "p50"}}},
+		{sqliteStore, busyRun, both, []target{atMost("p50", 2, release.name), atMost("mean", 2, release.name)}},
+		{toolchain, coldBuild, both, []target{atMost("cpu", 0.9, release.name), {key: "time"}}},
+	}
+}
+
 // storeSuite compares the stores with each other, and each with the usual way to lock on
 // its server.
 func storeSuite() suite {
@@ -141,7 +152,12 @@ func storeSuite() suite {
 	)
 	for _, s := range comparedStores {
 		// Waiters on some stores poll, so all stores get the same wide range of waits.
-		all = append(all, benchmark{s, handOff(250 * time.Millisecond), alone, nil}, benchmark{s, takeOver, alone, nil})
+		b := benchmark{s, handOff(250 * time.Millisecond), alone, nil}
+		if s.name == mysqlStore.name {
+			b.contestants = append(libraries("Holdfast"), contestant{name: "PostgreSQL", library: "Holdfast", store: &postgresStore})
+			b.targets = []target{atMost("p50", 2, "PostgreSQL")}
+		}
+		all = append(all, b, benchmark{s, takeOver, alone, nil})
 	}
 	return suite{all, []section{
 		{page: performancePage, name: "yardsticks", render: yardsticksSection},

@@ -20,6 +20,7 @@ type trial struct {
 	contestant contestant
 	servers    deployment
 	url        string
+	command    string // the path of holdfast, for the workloads that build it
 	workers    []*worker
 	jvms       *jvmPool
 	cleanups   []func()

@@ -56,7 +56,11 @@ func (t *trial) spawn(config string, argv ...string) *worker {
 	return &worker{t: t, cmd: cmd, in: in, out: json.NewDecoder(out), pending: request{Op: "start"}}
 }
 
+// executable returns the Go worker. A release has its own, which knows the same operations.
 func (t *trial) executable() string {
+	if t.contestant.commit != "" {
+		return t.build("bench")
+	}
 	path, err := os.Executable()
 	t.check(err)
 	return path

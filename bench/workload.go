@@ -31,6 +31,7 @@ type workload struct {
 	// afterIdle measures again after sizes.idle. Later benchmarks run in the meantime.
 	afterIdle func(*trial, values) values
 	once      bool // there is only one round
+	onRequest bool // it runs only if -run selects it
 	kind      kind
 }
 

@@ -99,7 +99,7 @@ func runJobs(t *trial, url, transactions string) values {
 	for _, job := range jobs {
 		if job.Wait() == nil {
 			done++
-			cpu += job.ProcessState.UserTime() + job.ProcessState.SystemTime()
+			cpu += cpuOf(job.ProcessState)
 		}
 	}
 	text, err := os.ReadFile(counter)
