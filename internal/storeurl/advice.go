@@ -3,8 +3,8 @@ package storeurl
 import (
 	"regexp"
 	"strings"
-	"sync"
 
+	"github.com/holdfast-go/holdfast/internal/lazyregexp"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
@@ -31,12 +31,12 @@ func (s store) advice() string {
 
 // A clue is a pattern, without regard to case, and the stores that it suggests.
 type clue struct {
-	pattern func() *regexp.Regexp // compiled late, because only an error needs it
+	pattern func() *regexp.Regexp
 	stores  []store
 }
 
 func suggests(pattern string, stores ...store) clue {
-	return clue{sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?i)` + pattern) }), stores}
+	return clue{lazyregexp.New(`(?i)` + pattern), stores}
 }
 
 // guess returns the stores of the first clue that s matches.
@@ -124,35 +124,35 @@ func errNoScheme(address string) error {
 }
 
 var (
-	mysqlDSN    = regexp.MustCompile(`(^|@|//)(tcp|unix)\(`)
-	settingList = regexp.MustCompile(`^["']?\w[\w ]*=`)
-	assignment  = regexp.MustCompile(`^(export )?[\w.-]*=["']?(jdbc:)?[A-Za-z+]+:(/|$)`)
-	bareAddress = regexp.MustCompile(`^(\S*@)?(localhost|\d+(\.\d+){3}|\[[\w:.%]+\]|[\w.-]+:\d+)([:/?,]|$)`)
+	mysqlDSN    = lazyregexp.New(`(^|@|//)(tcp|unix)\(`)
+	settingList = lazyregexp.New(`^["']?\w[\w ]*=`)
+	assignment  = lazyregexp.New(`^(export )?[\w.-]*=["']?(jdbc:)?[A-Za-z+]+:(/|$)`)
+	bareAddress = lazyregexp.New(`^(\S*@)?(localhost|\d+(\.\d+){3}|\[[\w:.%]+\]|[\w.-]+:\d+)([:/?,]|$)`)
 )
 
 // CheckScheme returns an error that says what raw looks like, unless it has a scheme.
 func CheckScheme(raw string) error {
 	scheme, s := cutScheme(raw)
 	switch {
-	case (scheme == "" || Package(scheme) == "mysqlstore") && mysqlDSN.MatchString(s):
+	case (scheme == "" || Package(scheme) == "mysqlstore") && mysqlDSN().MatchString(s):
 		return errForm("a go-sql-driver DSN is not a store URL", []store{mysql})
 	case scheme != "":
 		return nil
 	case s == "":
 		return lockerr.Invalid("the store URL is empty; use a form such as redis://HOST:PORT or sqlite:/DIRECTORY")
-	case strings.IndexAny(s, quotes) == 0 && !settingList.MatchString(s):
+	case strings.IndexAny(s, quotes) == 0 && !settingList().MatchString(s):
 		return lockerr.Invalid("the store URL is in quotes; remove them")
-	case strings.IndexAny(s, "$%{") == 0 && variable.MatchString(s):
+	case strings.IndexAny(s, "$%{") == 0 && variable().MatchString(s):
 		return errVariable("the store URL")
-	case assignment.MatchString(s):
+	case assignment().MatchString(s):
 		return lockerr.Invalid("the store URL starts with an assignment; remove the text before the scheme")
 	}
 	switch stores := guess(s, addressClues); {
 	case strings.HasPrefix(s, "jdbc:"):
 		return errForm("this JDBC URL is not a store URL", stores)
-	case settingList.MatchString(s), hasSetting(s), stores != nil && setting.MatchString(s):
+	case settingList().MatchString(s), hasSetting(s), stores != nil && setting().MatchString(s):
 		return errForm("a list of settings is not a store URL", stores)
-	case bareAddress.MatchString(s):
+	case bareAddress().MatchString(s):
 		return errNoScheme(s)
 	case stores != nil:
 		return errForm("not a store URL", stores)

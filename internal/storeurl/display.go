@@ -2,14 +2,15 @@ package storeurl
 
 import (
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/holdfast-go/holdfast/internal/lazyregexp"
 )
 
 const mask = "xxxxx"
 
-var plainPath = regexp.MustCompile(`^[\pL\pN_./-]*$`)
+var plainPath = lazyregexp.New(`^[\pL\pN_./-]*$`)
 
 // Redact returns the name of a store for an error message: the scheme, user, hosts and
 // path. It takes any text, and puts "…" in place of what it does not understand.
@@ -68,7 +69,7 @@ func (u *URL) describeLocation() string {
 	for _, h := range u.Hosts {
 		hosts = append(hosts, h.String())
 	}
-	if !plainPath.MatchString(u.Path) && !row(u.Scheme).plainUser {
+	if !plainPath().MatchString(u.Path) && !row(u.Scheme).plainUser {
 		return strings.Join(hosts, ",") + "/…"
 	}
 	return strings.Join(hosts, ",") + u.RawPath
@@ -88,7 +89,7 @@ func isPublicParam(name string) bool {
 		slices.ContainsFunc(table, func(info *Info) bool { return slices.Contains(info.publicParams, name) })
 }
 
-var secretName = regexp.MustCompile(`(?i)pass|pwd|secret|token|auth$|key$`)
+var secretName = lazyregexp.New(`(?i)pass|pwd|secret|token|auth$|key$`)
 
 // isSecretParam guesses from the name, so that it covers other clients' parameters too.
-func isSecretParam(name string) bool { return !isPublicParam(name) && secretName.MatchString(name) }
+func isSecretParam(name string) bool { return !isPublicParam(name) && secretName().MatchString(name) }

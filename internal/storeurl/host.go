@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"net"
 	"net/netip"
-	"regexp"
 	"strconv"
 	"strings"
 
+	"github.com/holdfast-go/holdfast/internal/lazyregexp"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/usertext"
 )
@@ -31,7 +31,7 @@ func (h Host) String() string {
 // ErrNoHost reports a missing host. A default of localhost would not exclude other machines.
 var ErrNoHost = lockerr.Invalid("the URL has no host; is a variable unset?")
 
-var hostName = regexp.MustCompile(`^[\w.-]+$`)
+var hostName = lazyregexp.New(`^[\w.-]+$`)
 
 // ParseHosts parses a comma-separated list of hosts with optional ports.
 func ParseHosts(list string) ([]Host, error) {
@@ -74,7 +74,7 @@ func parseHost(s string) (Host, error) {
 		return Host{}, ErrNoHost
 	case strings.Contains(h.Name, ":"):
 		return Host{}, lockerr.Invalid("the host has several colons; put an IPv6 address in brackets")
-	case !hostName.MatchString(h.Name):
+	case !hostName().MatchString(h.Name):
 		return Host{}, lockerr.Invalid("the host has an invalid character; use an ASCII host name or IP address")
 	}
 	return h, nil

@@ -6,19 +6,20 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/holdfast-go/holdfast/internal/lazyregexp"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
 // Text is left after a URL that is copied from a list, a statement or a command line. It
 // becomes a part of the final path or value. These patterns match where such text starts.
 var (
-	leftInKey = regexp.MustCompile(`[,;\\，；、\s\pZ]|[&|]/?$`)
+	leftInKey = lazyregexp.New(`[,;\\，；、\s\pZ]|[&|]/?$`)
 
 	// A directory such as "Acme, Inc/My Locks" is ordinary, so a comma or white space counts
 	// only before something that belongs to an address or a command line.
-	leftInDirectory = regexp.MustCompile(`[;\\]|[,，；、&|]/?$|,\s*(/|[^/]*:)|[\s\pZ](--?\pL|[/|&<>]|[^\s/]*([=>]|:/|:\d+(/|$)))`)
+	leftInDirectory = lazyregexp.New(`[;\\]|[,，；、&|]/?$|,\s*(/|[^/]*:)|[\s\pZ](--?\pL|[/|&<>]|[^\s/]*([=>]|:/|:\d+(/|$)))`)
 
-	leftInList = regexp.MustCompile(`([,，；、]|\\[rn]?)$`)
+	leftInList = lazyregexp.New(`([,，；、]|\\[rn]?)$`)
 )
 
 var markNames = map[rune]string{
@@ -27,11 +28,11 @@ var markNames = map[rune]string{
 }
 
 // checkLeftover is like checkLiteral, but also rejects text after the intended end of s.
-func checkLeftover(what, s string, start *regexp.Regexp) error {
+func checkLeftover(what, s string, start func() *regexp.Regexp) error {
 	if err := checkLiteral(what, s); err != nil {
 		return err
 	}
-	if left := start.FindString(s); left != "" {
+	if left := start().FindString(s); left != "" {
 		return ErrLeftover(what, left)
 	}
 	for _, pair := range []string{"()", "[]", "<>"} {
@@ -53,12 +54,12 @@ func ErrLeftover(what, left string) error {
 	return lockerr.Invalid("%s contains %s; remove it and what follows, or write %s if it is intended", what, mark, strings.ReplaceAll(url.QueryEscape(string(c)), "+", "%20"))
 }
 
-var hostAfterPath = regexp.MustCompile(`[,;\s][^/]+(/|:\d+$)`)
+var hostAfterPath = lazyregexp.New(`[,;\s][^/]+(/|:\d+$)`)
 
 // checkServerPath checks a path that follows a list of hosts.
 func checkServerPath(path string) error {
 	err := checkLeftover("the path", path, leftInKey)
-	if err != nil && hostAfterPath.MatchString(path) {
+	if err != nil && hostAfterPath().MatchString(path) {
 		return fmt.Errorf("%w; to list servers, put all hosts before the path, as in HOST,HOST/PATH", err)
 	}
 	return err
@@ -67,7 +68,7 @@ func checkServerPath(path string) error {
 // CheckList rejects a slip at the end of a value that selects locks, but in which commas,
 // spaces and pairs of quotes are ordinary, such as a search path.
 func (p Param) CheckList() error {
-	if left := leftInList.FindString(p.rawValue); left != "" {
+	if left := leftInList().FindString(p.rawValue); left != "" {
 		return ErrLeftover(p.label, left)
 	}
 	if last := p.rawValue[max(len(p.rawValue)-1, 0):]; strings.ContainsAny(last, "\"'`") && strings.Count(p.Value, last)%2 == 1 {

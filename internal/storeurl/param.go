@@ -3,13 +3,13 @@ package storeurl
 import (
 	"fmt"
 	"net/url"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/holdfast-go/holdfast/internal/duration"
+	"github.com/holdfast-go/holdfast/internal/lazyregexp"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/usertext"
 )
@@ -23,8 +23,8 @@ type Param struct {
 }
 
 var (
-	plainName   = regexp.MustCompile(`^[a-z_][A-Za-z_-]{0,31}$`)
-	secondQuery = regexp.MustCompile(`\?\w+=`)
+	plainName   = lazyregexp.New(`^[a-z_][A-Za-z_-]{0,31}$`)
+	secondQuery = lazyregexp.New(`\?\w+=`)
 )
 
 func parseQuery(query string) (params []Param, err error) {
@@ -41,13 +41,13 @@ func parseQuery(query string) (params []Param, err error) {
 		if p.Name, err = unescape(p.label, usertext.Clean(name)); err != nil {
 			return nil, err
 		}
-		if isPublicParam(p.Name) || !afterSecret && plainName.MatchString(p.Name) && strings.Trim(value, "=") != "" {
+		if isPublicParam(p.Name) || !afterSecret && plainName().MatchString(p.Name) && strings.Trim(value, "=") != "" {
 			p.label = "parameter " + p.Name
 		}
 		if p.Value, err = unescape(p.label, strings.ReplaceAll(value, "+", " ")); err != nil {
 			return nil, err
 		}
-		if secondQuery.MatchString(field) || hasSetting(value) {
+		if secondQuery().MatchString(field) || hasSetting(value) {
 			return nil, lockerr.Invalid("%s contains another parameter; separate parameters with &", p.label)
 		}
 		afterSecret = afterSecret || isSecretParam(p.Name)

@@ -1,22 +1,22 @@
 package storeurl
 
 import (
-	"regexp"
 	"strings"
 
+	"github.com/holdfast-go/holdfast/internal/lazyregexp"
 	"github.com/holdfast-go/holdfast/internal/usertext"
 )
 
 // withDriver matches SQLAlchemy's DIALECT+DRIVER. A suffix that asks for another way to
 // connect is not a driver.
 var (
-	withDriver = regexp.MustCompile(`^(?:(postgres)(?:ql)?|(mysql|mariadb))\+\w+$`)
-	transport  = regexp.MustCompile(`\+(ssl|tls|ssh|srv|unix|socket)$`)
+	withDriver = lazyregexp.New(`^(?:(postgres)(?:ql)?|(mysql|mariadb))\+\w+$`)
+	transport  = lazyregexp.New(`\+(ssl|tls|ssh|srv|unix|socket)$`)
 )
 
 // resolve returns the registered scheme for an alias, and any other scheme as it is.
 func resolve(scheme string) string {
-	if m := withDriver.FindStringSubmatch(scheme); m != nil && !transport.MatchString(scheme) {
+	if m := withDriver().FindStringSubmatch(scheme); m != nil && !transport().MatchString(scheme) {
 		scheme = m[1] + m[2]
 	}
 	for _, info := range table {
@@ -30,7 +30,7 @@ func resolve(scheme string) string {
 // Package returns the name of this module's package for a scheme, or "".
 func Package(scheme string) string { return row(resolve(scheme)).Package }
 
-var schemeSyntax = regexp.MustCompile(`^[a-z][a-z0-9+.-]*$`)
+var schemeSyntax = lazyregexp.New(`^[a-z][a-z0-9+.-]*$`)
 
 // cutScheme returns the lower-case scheme and the text after its colon. An unknown word
 // counts as a scheme only before "://", because it could be a host, user or password.
@@ -41,7 +41,7 @@ func cutScheme(raw string) (scheme, rest string) {
 	if inner, after, _ := strings.Cut(rest, ":"); (scheme == "jdbc" || scheme == "r2dbc") && row(resolve(strings.ToLower(inner))).jdbc {
 		return strings.ToLower(inner), after
 	}
-	if !found || Package(scheme) == "" && !(schemeSyntax.MatchString(scheme) && strings.HasPrefix(rest, "//")) {
+	if !found || Package(scheme) == "" && !(schemeSyntax().MatchString(scheme) && strings.HasPrefix(rest, "//")) {
 		return "", raw
 	}
 	return scheme, rest

@@ -10,9 +10,9 @@ package storeurl
 
 import (
 	"net/url"
-	"regexp"
 	"strings"
 
+	"github.com/holdfast-go/holdfast/internal/lazyregexp"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
@@ -120,18 +120,18 @@ var (
 	errFragment = lockerr.Invalid("the URL contains #, but cannot have a fragment or comment; write %%23 for a # in a password, path or value")
 
 	// innerScheme matches the second scheme in a list of URLs.
-	innerScheme = regexp.MustCompile(`(^|[,;\s])[A-Za-z+]+:$`)
+	innerScheme = lazyregexp.New(`(^|[,;\s])[A-Za-z+]+:$`)
 )
 
 // checkDelimiters rejects a URL in which a piece of the password could be taken for
 // another part. A dial error would show that piece.
 func (p parts) checkDelimiters() error {
 	switch {
-	case !p.slashes && bareAddress.MatchString(p.scheme+":"+p.path): // a host named redis
+	case !p.slashes && bareAddress().MatchString(p.scheme+":"+p.path): // a host named redis
 		return errNoScheme(p.scheme + ":" + p.path)
 	case !p.slashes:
 		return lockerr.Invalid("the URL has no // after its scheme; use the form %s", p.form())
-	case strings.HasPrefix(p.path, "//") && innerScheme.MatchString(p.hosts):
+	case strings.HasPrefix(p.path, "//") && innerScheme().MatchString(p.hosts):
 		return lockerr.Invalid("the URL has a scheme before a host; leave out the inner schemes")
 	case hasSetting(p.userinfo), strings.Contains(p.hosts, "=") && !strings.Contains(p.path+p.query, "@"), hasSetting(p.hosts + p.path):
 		return lockerr.Invalid("the URL has settings outside its parameters; use the form %s?NAME=VALUE&NAME=VALUE", p.form())
@@ -170,7 +170,7 @@ func (u *URL) parsePathAndQuery(p parts) (err error) {
 
 func unescape(what, s string) (string, error) {
 	decoded, err := url.PathUnescape(s)
-	if err != nil && variable.FindString(s) == s {
+	if err != nil && variable().FindString(s) == s {
 		return "", errVariable(what)
 	}
 	if err != nil {

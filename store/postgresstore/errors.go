@@ -6,13 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lazyregexp"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/store/internal/hosts"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
@@ -41,7 +41,7 @@ var (
 )
 
 // otherProtocol matches the errors of pgx for a greeting such as MySQL's.
-var otherProtocol = regexp.MustCompile(`received unexpected message|unknown message type|invalid (body|message) length|body (must have length|is invalid)`)
+var otherProtocol = lazyregexp.New(`received unexpected message|unknown message type|invalid (body|message) length|body (must have length|is invalid)`)
 
 func refused(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", driver.ErrRefused, fmt.Sprintf(format, args...))
@@ -141,7 +141,7 @@ func classify(err error, sent bool) error {
 		remedy = "check the host name, and set sslrootcert to the server's CA certificate"
 	case code == "" && !sent && strings.HasSuffix(err.Error(), "server refused TLS connection"):
 		remedy = "enable TLS on the server, or change sslmode"
-	case code == "" && !sent && otherProtocol.MatchString(err.Error()):
+	case code == "" && !sent && otherProtocol().MatchString(err.Error()):
 		return fmt.Errorf("%w: the server's reply is not PostgreSQL's protocol; check the port and the URL's scheme", driver.ErrUnavailable)
 	case code == "" && !sent && (hosts.IsClosed(err) || errors.Is(err, io.ErrUnexpectedEOF)):
 		kind, remedy = driver.ErrUnavailable, "the connection was closed during the login; "+hosts.ProxyHint

@@ -1,10 +1,10 @@
 package postgresstore
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/holdfast-go/holdfast/internal/lazyregexp"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
 )
@@ -19,7 +19,7 @@ var equivalents = map[string]string{
 // javaName matches the parameters of JDBC and R2DBC. The server ignores case, but only
 // serverWords among its settings have two words and no underscore.
 var (
-	javaName    = regexp.MustCompile(`^[a-z]+[A-Z][A-Za-z]*$`)
+	javaName    = lazyregexp.New(`^[a-z]+[A-Z][A-Za-z]*$`)
 	serverWords = []string{"timezone", "datestyle", "intervalstyle"}
 	translated  = []string{"connectTimeout", "currentSchema"}
 )
@@ -37,7 +37,7 @@ func checkParam(p storeurl.Param) error {
 		return lockerr.Invalid("parameter ssl is neither true nor false nor a mode; use sslmode")
 	case equivalents[name] != "":
 		return lockerr.Invalid("parameter %s is not supported; use %s", name, equivalents[name])
-	case javaName.MatchString(name) && !slices.Contains(slices.Concat(tuningParams, translated), name) && !slices.Contains(serverWords, strings.ToLower(name)):
+	case javaName().MatchString(name) && !slices.Contains(slices.Concat(tuningParams, translated), name) && !slices.Contains(serverWords, strings.ToLower(name)):
 		return p.Unknown("sslmode", "sslrootcert", "sslcert", "sslkey", "application_name", "search_path", "dbname")
 	}
 	return nil

@@ -5,7 +5,6 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
-	"regexp"
 	"runtime"
 	"slices"
 	"strings"
@@ -13,6 +12,7 @@ import (
 	"github.com/jackc/pgservicefile"
 	"github.com/jackc/pgx/v5/pgxpool"
 
+	"github.com/holdfast-go/holdfast/internal/lazyregexp"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
 	"github.com/holdfast-go/holdfast/internal/urlfile"
@@ -101,11 +101,11 @@ func escape(s string) string { return strings.ReplaceAll(url.QueryEscape(s), "+"
 
 // addressParts splits //USER:PASSWORD@HOST:PORT/DATABASE. A list of hosts has a list of
 // ports, even if they are all empty.
-var addressParts = regexp.MustCompile(`(?s)^//(?:([^:@/]*):?([^@/]*)@)?(\[[^\]]*\]|[^:,/]*)([^/]*)/?(.*)`)
+var addressParts = lazyregexp.New(`(?s)^//(?:([^:@/]*):?([^@/]*)@)?(\[[^\]]*\]|[^:,/]*)([^/]*)/?(.*)`)
 
 // dropThoseIn removes the settings that an address has.
 func (s settings) dropThoseIn(address string) {
-	parts := addressParts.FindStringSubmatch(address)
+	parts := addressParts().FindStringSubmatch(address)
 	for i, keywords := range [][]string{{"user"}, {"password"}, {"host"}, {"port"}, {"dbname", "database"}} {
 		for _, keyword := range keywords {
 			if parts[i+1] != "" {

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"os"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -14,6 +13,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
 
+	"github.com/holdfast-go/holdfast/internal/lazyregexp"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
 	"github.com/holdfast-go/holdfast/internal/urlfile"
@@ -36,10 +36,10 @@ var tuningParams = []string{
 
 // libpqOnly matches what libpq accepts and package storeurl does not: a socket directory
 // or only a port in place of the host, and an @ in the parameter user.
-var libpqOnly = regexp.MustCompile(`^(\w+://(?:[^@/?]*@)?)(?:%2[Ff][^@/?]*|:\d+)([/?]|$)|([?&]user=[^&@]*)@`)
+var libpqOnly = lazyregexp.New(`^(\w+://(?:[^@/?]*@)?)(?:%2[Ff][^@/?]*|:\d+)([/?]|$)|([?&]user=[^&@]*)@`)
 
 // fileParam matches a file parameter. Its path may have spaces, which pgx rejects.
-var fileParam = regexp.MustCompile(`[?&](password_file|tls_ca|tls_cert|tls_key|passfile|servicefile|sslrootcert|sslcert|sslkey)=[^&]*`)
+var fileParam = lazyregexp.New(`[?&](password_file|tls_ca|tls_cert|tls_key|passfile|servicefile|sslrootcert|sslcert|sslkey)=[^&]*`)
 
 // urlConfig holds the settings of a URL.
 type urlConfig struct {
@@ -58,7 +58,7 @@ func parseURL(raw string) (*urlConfig, table, error) {
 	if scheme != "" {
 		raw = scheme + ":" + rest
 	}
-	u, err := storeurl.ParseServer(libpqOnly.ReplaceAllString(raw, "$1$2$3"))
+	u, err := storeurl.ParseServer(libpqOnly().ReplaceAllString(raw, "$1$2$3"))
 	if err != nil {
 		return nil, table{}, err
 	}
@@ -71,7 +71,7 @@ func parseURL(raw string) (*urlConfig, table, error) {
 	if rest, err = appendEquivalents(rest, u); err != nil {
 		return nil, table{}, err
 	}
-	rest = fileParam.ReplaceAllStringFunc(rest, strings.NewReplacer(" ", "%20").Replace)
+	rest = fileParam().ReplaceAllStringFunc(rest, strings.NewReplacer(" ", "%20").Replace)
 	config, libpq, err := parseConfig(rest, u)
 	if err != nil {
 		return nil, table{}, err

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -13,6 +12,7 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lazyregexp"
 )
 
 // A ticket is two ephemeral sequential children of the lock's node, which are created
@@ -168,7 +168,7 @@ func kindOf(node string) driver.Kind {
 
 // lockNode matches the names of the nodes of known lock libraries. Other sequential nodes,
 // such as the members of a group, block the lock but may have data.
-var lockNode = regexp.MustCompile(`(?:(?:^|[/-])(?:lock|lease)-|__(?:r?lock|READ|WRIT)__)[0-9]{10}$`)
+var lockNode = lazyregexp.New(`(?:(?:^|[/-])(?:lock|lease)-|__(?:r?lock|READ|WRIT)__)[0-9]{10}$`)
 
 // A ticket is one place in a lock's queue. The type also describes a semaphore node, which
 // is either such a place or one permit in use.

@@ -219,7 +219,7 @@ func (c *conn) describeHolder(l lockState, t ticket) (driver.Holding, error) {
 		Name: l.name, Key: l.dir, Kind: t.kind(), Owner: t.owner, Left: -1, Session: stat.EphemeralOwner != 0,
 		Foreign: t.foreign(), Waiters: len(l.waiters), Permits: t.permits, Capacity: t.capacity,
 	}
-	h.Unrecognized = h.Foreign && h.Session && !lockNode.MatchString(t.node) // Break refuses a persistent node
+	h.Unrecognized = h.Foreign && h.Session && !lockNode().MatchString(t.node) // Break refuses a persistent node
 	data, h.Revoked = bytes.CutPrefix(data, []byte(revokeMessage))
 	switch {
 	case t.twin != "":

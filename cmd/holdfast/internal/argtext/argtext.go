@@ -3,11 +3,11 @@
 package argtext
 
 import (
-	"regexp"
 	"strings"
 	"unicode"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/lazyregexp"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
 	"github.com/holdfast-go/holdfast/internal/usertext"
 )
@@ -34,6 +34,6 @@ func IsStoreURL(s string) bool {
 func IsHandle(s string) bool { return holdfast.Handle(s).Name() != "" }
 
 // HasHandle reports whether s contains a handle, which may be damaged.
-func HasHandle(s string) bool { return handleForm.MatchString(s) }
+func HasHandle(s string) bool { return handleForm().MatchString(s) }
 
-var handleForm = regexp.MustCompile(`hf1_[\w-]{16}`)
+var handleForm = lazyregexp.New(`hf1_[\w-]{16}`)

@@ -2,7 +2,6 @@ package cmdline
 
 import (
 	"errors"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -12,6 +11,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/argtext"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/internal/duration"
+	"github.com/holdfast-go/holdfast/internal/lazyregexp"
 )
 
 // unknownCommand returns the error for a word that is not a subcommand of c.
@@ -76,13 +76,13 @@ func unknownLetter(c *cobra.Command, word string) string {
 // dashedNameExample returns the corrected command line for a name that starts with
 // a hyphen, unless the line has flags or arguments, which may be secret.
 func (l *commandLine) dashedNameExample() string {
-	if len(l.flags) > 0 || len(l.rest) != 3 || slices.ContainsFunc(l.rest, needsQuotes) {
+	if len(l.flags) > 0 || len(l.rest) != 3 || slices.ContainsFunc(l.rest, needsQuotes().MatchString) {
 		return ""
 	}
 	return ": holdfast run -- " + strings.Join(l.rest, " ")
 }
 
-var needsQuotes = regexp.MustCompile(`^$|[^\w./-]`).MatchString
+var needsQuotes = lazyregexp.New(`^$|[^\w./-]`)
 
 // suggestFlag returns the long flag that differs from word only in case, hyphens or
 // underscores, or "" if there is none.

@@ -4,7 +4,6 @@ package flagtype
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -12,6 +11,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/holdfast-go/holdfast/internal/duration"
+	"github.com/holdfast-go/holdfast/internal/lazyregexp"
 )
 
 // String returns a string flag whose value the help shows as placeholder.
@@ -63,10 +63,10 @@ func Period(p *time.Duration) pflag.Value { return periodValue{(*durationValue)(
 type periodValue struct{ *durationValue }
 
 // schedule matches the schedules of cron and systemd, and a time of day.
-var schedule = regexp.MustCompile(`(?i)[@*:]|^\s*[a-z]+ly\s*$|^\s*[\d,/-]+(\s+[\d,/-]+){2}`)
+var schedule = lazyregexp.New(`(?i)[@*:]|^\s*[a-z]+ly\s*$|^\s*[\d,/-]+(\s+[\d,/-]+){2}`)
 
 func (p periodValue) Set(s string) error {
-	if schedule.MatchString(s) {
+	if schedule().MatchString(s) {
 		return errors.New("expected a period such as 1h or 1d, not a schedule; use --schedule for a cron expression")
 	}
 	return p.durationValue.Set(s)

@@ -10,12 +10,12 @@ import (
 	"net/http"
 	"net/url"
 	"os"
-	"regexp"
 	"strconv"
 	"syscall"
 	"time"
 
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
+	"github.com/holdfast-go/holdfast/internal/lazyregexp"
 )
 
 const (
@@ -46,7 +46,7 @@ type Server struct {
 // invalid value, which may be a misplaced secret.
 func Listen(c Config) (*Server, error) {
 	host, port, err := net.SplitHostPort(c.Addr)
-	if err != nil || !isHost(host) || !isPort(port) {
+	if err != nil || !hostForm().MatchString(host) || !isPort(port) {
 		return nil, exit.Usagef("invalid --listen address; use HOST:PORT, such as 127.0.0.1:7420")
 	}
 	s := &Server{host: host}
@@ -59,8 +59,8 @@ func Listen(c Config) (*Server, error) {
 	return s, nil
 }
 
-// isHost matches a host name, an IP address, or the empty text that means all addresses.
-var isHost = regexp.MustCompile(`^[\w.:%-]*$`).MatchString
+// hostForm matches a host name, an IP address, or the empty text that means all addresses.
+var hostForm = lazyregexp.New(`^[\w.:%-]*$`)
 
 func isPort(s string) bool {
 	_, err := strconv.ParseUint(s, 10, 16)
