@@ -26,9 +26,7 @@ var (
 		servertest.Check(tb, s.Freeze())
 	})
 	redlockDistant = quorum("redlock-distant", "Redlock, 1 ms of delay each way", 5, func(tb testing.TB, s *redisServer) {
-		link := servertest.NewLink(tb, s.addr)
-		link.Delay(time.Millisecond)
-		s.addr = link.Addr()
+		s.addr = startProxy(tb, s.addr, time.Millisecond)
 	})
 )
 
@@ -43,17 +41,21 @@ func redisServers(name, title string, url func(testing.TB) string) store {
 // delayedRedis is a server behind a proxy that delays each direction by d.
 func delayedRedis(d time.Duration) store {
 	s := redisServers(fmt.Sprintf("redis-%gms", millis(d)), fmt.Sprintf("Redis, %g ms of delay each way", millis(d)), func(tb testing.TB) string {
-		addr, stop, err := delay.Proxy(startRedis(tb).addr, d)
-		servertest.Check(tb, err)
-		tb.Cleanup(func() {
-			if err := stop(); err != nil {
-				fmt.Fprintln(os.Stderr, "bench: proxy:", err) // its trial has failed with a timeout
-			}
-		})
-		return "redis://" + addr
+		return "redis://" + startProxy(tb, startRedis(tb).addr, d)
 	})
 	s.delay = d
 	return s
+}
+
+func startProxy(tb testing.TB, target string, d time.Duration) string {
+	addr, stop, err := delay.Proxy(target, d)
+	servertest.Check(tb, err)
+	tb.Cleanup(func() {
+		if err := stop(); err != nil {
+			fmt.Fprintln(os.Stderr, "bench: proxy:", err) // its trial has failed with a timeout
+		}
+	})
+	return addr
 }
 
 // quorum is a store of five servers, the last of which have a fault.

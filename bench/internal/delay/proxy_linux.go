@@ -77,6 +77,8 @@ func (p *proxy) watch(fd int, flags uint32) error {
 
 // run forwards data until the listener is shut down.
 func (p *proxy) run() error {
+	addProcessors(1)
+	defer addProcessors(-1)
 	for events := make([]unix.EpollEvent, 256); ; {
 		ready, err := await(p.epoll, events)
 		for _, e := range ready {

@@ -1,6 +1,8 @@
 package delay
 
 import (
+	"runtime"
+	"sync"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
@@ -8,6 +10,16 @@ import (
 
 // The proxy's frequent system calls bypass Go's scheduler. Otherwise the runtime's monitor
 // thread would wake thousands of times a second, on the cores that are being measured.
+
+var processorsMu sync.Mutex
+
+// addProcessors changes GOMAXPROCS by n. A proxy needs one processor for itself, because it
+// keeps it while it waits.
+func addProcessors(n int) {
+	processorsMu.Lock()
+	defer processorsMu.Unlock()
+	runtime.GOMAXPROCS(runtime.GOMAXPROCS(0) + n)
+}
 
 // await waits for events. It gives its processor back to the scheduler once traffic pauses.
 func await(epoll int, events []unix.EpollEvent) ([]unix.EpollEvent, error) {
