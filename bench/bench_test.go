@@ -101,10 +101,11 @@ func TestYardsticksCompareTheSameRound(t *testing.T) {
 func TestPublishMergedResults(t *testing.T) {
 	dir := copyPages(t)
 	var first, loaded, second results
-	first.add("redis/serial", "Holdfast", "p50", 200)
-	first.add("redis/serial", "redsync", "p50", 111)
-	first.add("redis/contended", "redsync", "rate", 22_222)
-	second.add("redis/contended", "Holdfast", "rate", 33_333)
+	first.add("redis-0.25ms/serial", "Holdfast", "p50", 200)
+	first.add("redis-0.25ms/serial", "redsync", "p50", 111)
+	first.add("redis-0.25ms/contended", "redsync", "rate", 22_222)
+	second.add("redis-0.25ms/ping", "PING", "p50", 612)
+	second.add("redis-0.25ms/contended", "Holdfast", "rate", 33_333)
 	servertest.Check(t, first.save(filepath.Join(dir, "first")))
 	servertest.Check(t, loaded.load(filepath.Join(dir, "first")))
 	second.merge(loaded)
@@ -113,8 +114,11 @@ func TestPublishMergedResults(t *testing.T) {
 
 	table, err := page.Section(filepath.Join(dir, performancePage), "libraries")
 	servertest.Check(t, err)
-	if !strings.Contains(table, "| 0.56 |") || !strings.Contains(table, "33,333") || strings.Contains(table, "22,222") {
+	if !strings.Contains(table, "| 0.555 |") || !strings.Contains(table, "33,333") || strings.Contains(table, "22,222") {
 		t.Errorf("want the first run of serial and only the second of contended:%s", table)
+	}
+	if want := "0.25 ms of delay each way (round trip: 0.61 ms)"; !strings.Contains(table, want) {
+		t.Errorf("no %q in:%s", want, table)
 	}
 	if chart, err := os.ReadFile(filepath.Join(dir, performanceChart)); err != nil || string(chart) != page.Chart(table) {
 		t.Errorf("the chart was not drawn from the table: %v", err)

@@ -70,31 +70,58 @@ func withID(benchmarks []benchmark, id string) benchmark {
 	return benchmarks[slices.IndexFunc(benchmarks, func(b benchmark) bool { return b.id() == id })]
 }
 
-func librariesSection(r *results, benchmarks []benchmark) string {
-	names := namesOf(withID(benchmarks, "redis/contended").contestants)
-	t := table{append([]string{""}, names...)}
-	for _, l := range []struct {
-		title, benchmark, key string
-		relative              bool
-	}{
-		{"Lock and unlock, 1 goroutine (relative time)", "redis/serial", "p50", true},
-		{"64 goroutines, distinct names (relative cycles/s)", "redis/parallel", "rate", true},
-		{"Hand-off to another process (relative time)", "redis/handoff", "p50", true},
-		{"One name, 2 × 16 goroutines (grants/s)", "redis/contended", "rate", false},
-		{"One name, p99 wait (ms)", "redis/contended", "p99", false},
-		{"One name, longest wait (ms)", "redis/contended", "longest", false},
-	} {
-		line := []string{l.title}
-		for _, name := range names {
-			if l.relative {
-				line = append(line, r.ratioCell(l.benchmark, name, "Holdfast", l.key))
-			} else {
-				line = append(line, r.cell(l.benchmark, name, l.key, 1))
-			}
-		}
-		t = append(t, line)
+// pairedCell formats the median ratio of two contestants' figures in the same round.
+func (r *results) pairedCell(benchmark, contestant, yardstick, key string) string {
+	if all := r.rounds(benchmark, contestant).ratios(r.rounds(benchmark, yardstick), key); len(all) > 0 {
+		return formatNumber(median(all))
 	}
-	return t.markdown()
+	return noValue
+}
+
+// libraryRows are the same on every network, whichever library wins them.
+var libraryRows = []struct {
+	title, workload, key string
+	relative             bool
+}{
+	{"Lock and unlock, 1 goroutine (relative time)", "serial", "p50", true},
+	{"64 goroutines, distinct names (relative cycles/s)", "parallel", "rate", true},
+	{"16 callers at random times, median (relative time)", "random", "p50", true},
+	{"16 callers at random times, p99 (relative time)", "random", "p99", true},
+	{"Hand-off to another process (relative time)", "handoff", "p50", true},
+	{"One name, 2 × 16 goroutines (grants/s)", "contended", "rate", false},
+	{"One name, p99 wait (ms)", "contended", "p99", false},
+	{"One name, longest wait (ms)", "contended", "longest", false},
+}
+
+func librariesSection(s store) func(*results, []benchmark) string {
+	return func(r *results, benchmarks []benchmark) string {
+		names := namesOf(withID(benchmarks, s.name+"/contended").contestants)
+		t := table{append([]string{r.network(s)}, names...)}
+		for _, l := range libraryRows {
+			line, id := []string{l.title}, s.name+"/"+l.workload
+			for _, name := range names {
+				if l.relative {
+					line = append(line, r.pairedCell(id, name, "Holdfast", l.key))
+				} else {
+					line = append(line, r.cell(id, name, l.key, 1))
+				}
+			}
+			t = append(t, line)
+		}
+		return t.markdown()
+	}
+}
+
+// network describes the way to a Redis server, with its measured round trip.
+func (r *results) network(s store) string {
+	text := s.title
+	if s.delay == 0 {
+		text += " on loopback"
+	}
+	if all := r.rounds(s.name+"/ping", "PING").values("p50"); len(all) > 0 {
+		text += fmt.Sprintf(" (round trip: %.2f ms)", median(all)/1e3)
+	}
+	return text
 }
 
 func targetsSection(r *results, benchmarks []benchmark) string {
@@ -139,14 +166,9 @@ func yardsticksSection(r *results, benchmarks []benchmark) string {
 	t := table{{"Store", "Workload", "Yardstick", "Holdfast's rate ÷ its rate"}}
 	for _, b := range benchmarks {
 		for _, c := range b.contestants[1:] {
-			if c.store != nil {
-				continue
+			if c.store == nil {
+				t = append(t, []string{b.store.title, b.title, c.name, r.pairedCell(b.id(), "Holdfast", c.name, "rate")})
 			}
-			yardstick, ratio := c.name, noValue
-			if all := r.rounds(b.id(), "Holdfast").ratios(r.rounds(b.id(), yardstick), "rate"); len(all) > 0 {
-				ratio = formatNumber(median(all))
-			}
-			t = append(t, []string{b.store.title, b.title, yardstick, ratio})
 		}
 	}
 	return t.markdown()

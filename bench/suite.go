@@ -17,7 +17,9 @@ func librarySuite(s sizes) suite {
 	return suite{
 		slices.Concat(peerBenchmarks(), sharedBenchmarks(), growthBenchmarks(s), quorumBenchmarks(), releaseBenchmarks()),
 		[]section{
-			{page: performancePage, name: "libraries", render: librariesSection, chart: performanceChart},
+			{page: performancePage, name: "libraries", render: librariesSection(redisNear), chart: performanceChart},
+			{page: performancePage, name: "distant", render: librariesSection(redisFar)},
+			{page: performancePage, name: "loopback", render: librariesSection(redisStore)},
 			{page: performancePage, name: "shared", render: sharedSection},
 			{page: performancePage, name: "renewal", render: renewalSection},
 			{page: performancePage, name: "quorum", render: quorumSection},

@@ -20,6 +20,7 @@ const (
 // The chart has its own background, because a page's theme can differ from the system's.
 const style = `<style>
 text { font: 13px system-ui, "Segoe UI", Helvetica, Arial, sans-serif; fill: #1f2328 }
+.caption { font-size: 17px; font-weight: 600 }
 .title { font-size: 14px; font-weight: 600 }
 .unit { font-size: 12px; fill: #59636e }
 .page { fill: #fff } .own { fill: #0969da } .peer { fill: #8c959f }
@@ -30,15 +31,19 @@ text { font: 13px system-ui, "Segoe UI", Helvetica, Arial, sans-serif; fill: #1f
 </style>
 `
 
-// Chart draws a Markdown table as SVG, with a panel of bars for each line. The header names
-// the libraries, and a line begins with "title (unit)". A cell without a number has no bar.
+// Chart draws a Markdown table as SVG, with a panel of bars for each line. The header has the
+// caption and the libraries, and a line begins with "title (unit)". A cell without a number
+// has no bar.
 func Chart(table string) string {
 	var lines [][]string
 	for line := range strings.Lines(strings.TrimSpace(table)) {
 		lines = append(lines, strings.Split(strings.Trim(line, "|\r\n"), "|"))
 	}
 	var body strings.Builder
-	top, bottom := margin, margin
+	if len(lines) > 0 {
+		fmt.Fprintf(&body, `<text class="caption" x="%d" y="%d">%s</text>`+"\n", margin, margin+16, text(lines[0][0]))
+	}
+	top, bottom := 0, margin+headHeight
 	for i, line := range lines[min(2, len(lines)):] {
 		if i%2 == 0 {
 			top = bottom

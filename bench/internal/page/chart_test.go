@@ -28,8 +28,8 @@ func TestChartMatchesTable(t *testing.T) {
 }
 
 func TestChartBars(t *testing.T) {
-	chart := Chart("|  | Holdfast | absent | a<b |\n| --- | --- | --- | --- |\n| Rate (locks/s) | 1,000 | – | 200 |\n")
-	for _, want := range []string{"locks/s, higher is better", `width="205"`, `width="41"`, ">1,000<", "a&lt;b"} {
+	chart := Chart("| Far away | Holdfast | absent | a<b |\n| --- | --- | --- | --- |\n| Rate (locks/s) | 1,000 | – | 200 |\n")
+	for _, want := range []string{">Far away<", "locks/s, higher is better", `width="205"`, `width="41"`, ">1,000<", "a&lt;b"} {
 		if !strings.Contains(chart, want) {
 			t.Errorf("no %s in:\n%s", want, chart)
 		}
