@@ -8,13 +8,13 @@ import (
 
 // ping measures the real round trip to Redis, without a client library.
 var ping = workload{
-	name: "ping", title: "round trip", once: true,
+	name: "ping", title: "round trip",
 	columns: []column{{"p50", "median round trip, µs"}, {"p99", "p99 round trip, µs"}},
 	measure: func(t *trial) values {
 		conn, err := net.Dial("tcp", hosts(t.url)[0])
 		t.check(err)
 		defer conn.Close()
-		end := time.Now().Add(2 * t.duration)
+		end := time.Now().Add(t.duration)
 		t.check(conn.SetDeadline(end.Add(patience)))
 		var samples []time.Duration
 		for began := time.Now(); len(samples) == 0 || began.Before(end); began = time.Now() {
