@@ -5,13 +5,15 @@ import (
 	"os"
 	"strconv"
 	"sync"
-
-	"golang.org/x/sys/unix"
+	"syscall"
 )
 
 // AdoptOrphans reparents orphaned descendants to this process instead of init, so
 // that they remain its descendants. The caller must reap them.
-func AdoptOrphans() { unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) }
+func AdoptOrphans() {
+	const setChildSubreaper = 36
+	syscall.RawSyscall(syscall.SYS_PRCTL, setChildSubreaper, 1, 0)
+}
 
 // Children returns the children of this process's main thread.
 func Children() (pids []int) {

@@ -3,14 +3,11 @@
 package watchdog
 
 import (
-	"encoding/binary"
+	"bytes"
 	"io"
 	"slices"
-	"strings"
 	"syscall"
 	"time"
-
-	"golang.org/x/sys/unix"
 )
 
 // processName is the watchdog's argv[0]. Its arguments are the descriptors of the
@@ -39,41 +36,74 @@ const (
 )
 
 // send ignores errors, because each side detects the other's exit when it reads.
-func send(w io.Writer, k kind, value int64) { binary.Write(w, binary.LittleEndian, message{k, value}) }
+func send(w io.Writer, k kind, value int64) { w.Write(appendNumbers(nil, int64(k), value)) }
 
 func receive(r io.Reader) (m message, err error) {
-	err = binary.Read(r, binary.LittleEndian, &m)
+	err = readNumbers(r, (*int64)(&m.Kind), &m.Value)
 	return m, err
 }
 
-// header starts the first message. The path, the arguments and the environment
-// follow, separated by NUL bytes.
-type header struct {
-	Options
-	Deadline   int64
-	Args, Size int64
-}
-
+// sendCommand writes the first message: a byte for each option, the deadline, the number of
+// arguments and the size of a text. That text has the path, the arguments and the
+// environment, separated by NUL bytes.
 func sendCommand(w io.Writer, c Command) {
-	text := strings.Join(slices.Concat([]string{c.Path}, c.Args, c.Env), "\x00")
-	binary.Write(w, binary.LittleEndian, header{c.Options, toMonotonic(c.Deadline), int64(len(c.Args)), int64(len(text))})
-	io.WriteString(w, text)
+	text := []byte(c.Path)
+	for _, word := range slices.Concat(c.Args, c.Env) {
+		text = append(append(text, 0), word...)
+	}
+	var options [3]byte
+	for i, set := range []bool{c.OwnGroup, c.Foreground, c.SignalGroup} {
+		if set {
+			options[i] = 1
+		}
+	}
+	header := appendNumbers(options[:], toMonotonic(c.Deadline), int64(len(c.Args)), int64(len(text)))
+	w.Write(append(header, text...))
 }
 
 func receiveCommand(r io.Reader) (Command, error) {
-	var h header
-	if err := binary.Read(r, binary.LittleEndian, &h); err != nil {
+	var options [3]byte
+	if _, err := io.ReadFull(r, options[:]); err != nil {
 		return Command{}, err
 	}
-	text := make([]byte, h.Size)
+	var deadline, args, size int64
+	if err := readNumbers(r, &deadline, &args, &size); err != nil {
+		return Command{}, err
+	}
+	text := make([]byte, size)
 	if _, err := io.ReadFull(r, text); err != nil {
 		return Command{}, err
 	}
-	words := strings.Split(string(text), "\x00")
+	var words []string
+	for word := range bytes.SplitSeq(text, []byte{0}) {
+		words = append(words, string(word))
+	}
 	return Command{
-		Path: words[0], Args: words[1 : 1+h.Args], Env: words[1+h.Args:],
-		Options: h.Options, Deadline: fromMonotonic(h.Deadline),
+		Path: words[0], Args: words[1 : 1+args], Env: words[1+args:], Deadline: fromMonotonic(deadline),
+		Options: Options{OwnGroup: options[0] != 0, Foreground: options[1] != 0, SignalGroup: options[2] != 0},
 	}, nil
+}
+
+// appendNumbers encodes each number in eight bytes, the lowest first.
+func appendNumbers(b []byte, numbers ...int64) []byte {
+	for _, n := range numbers {
+		for i := range 8 {
+			b = append(b, byte(n>>(8*i)))
+		}
+	}
+	return b
+}
+
+// readNumbers decodes into variables that are zero.
+func readNumbers(r io.Reader, numbers ...*int64) error {
+	b := make([]byte, 8*len(numbers))
+	if _, err := io.ReadFull(r, b); err != nil {
+		return err
+	}
+	for i, digit := range b {
+		*numbers[i/8] |= int64(digit) << (8 * (i % 8))
+	}
+	return nil
 }
 
 // toMonotonic converts t to a clock that both processes share. Unlike a duration, the
@@ -90,12 +120,6 @@ func fromMonotonic(n int64) time.Time {
 		return time.Time{}
 	}
 	return time.Now().Add(time.Duration(n - monotonic()))
-}
-
-func monotonic() int64 {
-	var ts unix.Timespec
-	unix.ClockGettime(unix.CLOCK_MONOTONIC, &ts)
-	return ts.Nano()
 }
 
 // standardStreams leaves all other inherited descriptors at their numbers.

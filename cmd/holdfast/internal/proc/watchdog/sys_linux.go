@@ -3,9 +3,23 @@ package watchdog
 import (
 	"os"
 	"syscall"
-
-	"golang.org/x/sys/unix"
+	"unsafe"
 )
+
+func monotonic() int64 {
+	const clockMonotonic = 1
+	var ts syscall.Timespec
+	syscall.RawSyscall(syscall.SYS_CLOCK_GETTIME, clockMonotonic, uintptr(unsafe.Pointer(&ts)), 0)
+	return ts.Nano()
+}
+
+func fcntl(fd uintptr, cmd, arg int) (int, error) {
+	n, _, errno := syscall.Syscall(syscall.SYS_FCNTL, fd, uintptr(cmd), uintptr(arg))
+	if errno != 0 {
+		return 0, errno
+	}
+	return int(n), nil
+}
 
 // setName sets the name that ps shows and pkill matches.
 func setName(name string) { os.WriteFile("/proc/self/comm", []byte(name), 0) }
@@ -18,16 +32,16 @@ func setParentDeathSignal(attr *syscall.SysProcAttr) { attr.Pdeathsig = syscall.
 // sends the I/O signal of the other end, and Linux lets that signal be SIGKILL.
 func killGroupOnExit(group int) (cancel func()) {
 	var pipe [2]int
-	if unix.Pipe2(pipe[:], unix.O_CLOEXEC) != nil {
+	if syscall.Pipe2(pipe[:], syscall.O_CLOEXEC) != nil {
 		return func() {}
 	}
 	set := func(cmd, arg int) {
 		for _, fd := range pipe {
-			unix.FcntlInt(uintptr(fd), cmd, arg)
+			fcntl(uintptr(fd), cmd, arg)
 		}
 	}
-	set(unix.F_SETOWN, -group)
-	set(unix.F_SETSIG, int(unix.SIGKILL))
-	set(unix.F_SETFL, unix.O_ASYNC)
-	return func() { set(unix.F_SETFL, 0) }
+	set(syscall.F_SETOWN, -group)
+	set(syscall.F_SETSIG, int(syscall.SIGKILL))
+	set(syscall.F_SETFL, syscall.O_ASYNC)
+	return func() { set(syscall.F_SETFL, 0) }
 }

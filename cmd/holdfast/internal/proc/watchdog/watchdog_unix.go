@@ -4,13 +4,10 @@ package watchdog
 
 import (
 	"errors"
-	"fmt"
 	"os"
 	"strconv"
 	"syscall"
 	"time"
-
-	"golang.org/x/sys/unix"
 )
 
 // Errors of Start and Next.
@@ -49,7 +46,7 @@ func Start(self string, c Command) (*Watchdog, error) {
 	w := &Watchdog{}
 	if err := w.spawn(self, c); err != nil {
 		w.close()
-		return nil, fmt.Errorf("cannot start the watchdog process: %v", err)
+		return nil, errors.New("cannot start the watchdog process: " + err.Error())
 	}
 	sendCommand(w.requests, c)
 	pid, err := w.next()
@@ -91,10 +88,10 @@ func (w *Watchdog) spawn(self string, c Command) (err error) {
 // inheritable duplicates f to a free descriptor that stays open across exec. It avoids
 // low numbers, which scripts redirect and make may take for its jobserver.
 func inheritable(f *os.File) (int, error) {
-	if fd, err := unix.FcntlInt(f.Fd(), unix.F_DUPFD, 40); err == nil {
+	if fd, err := fcntl(f.Fd(), syscall.F_DUPFD, 40); err == nil {
 		return fd, nil
 	}
-	return unix.Dup(int(f.Fd()))
+	return syscall.Dup(int(f.Fd()))
 }
 
 // Next waits until the command stops or exits. It returns ErrExpired when the watchdog
