@@ -235,8 +235,12 @@ func (c *Child) Close(restore bool) {
 	c.watchdog.Dismiss()
 	for range c.statuses {
 	}
-	awaitExit(c.watchdog.PID) // Adds the command's CPU time to that of this process.
+	c.Reap() // Continues a stopped watchdog.
 }
+
+// Wait waits until the watchdog has exited after Close, which adds the command's CPU time
+// to that of this process. Call it before the next Start.
+func (c *Child) Wait() { awaitExit(c.watchdog.PID) }
 
 // Exec replaces this process with the command. It returns only on failure.
 func Exec(s Spec) error {

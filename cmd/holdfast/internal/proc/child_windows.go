@@ -165,5 +165,8 @@ func (c *Child) Close(bool) {
 	}
 }
 
+// Wait does nothing, because Windows needs no watchdog.
+func (c *Child) Wait() {}
+
 // Exec fails, because Windows cannot replace a process.
 func Exec(s Spec) error { return startError(s, errors.ErrUnsupported) }

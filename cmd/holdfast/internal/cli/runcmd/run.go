@@ -46,12 +46,21 @@ func (r *runner) run() error {
 	r.Prepare()
 	err := r.lockAndRun(0)
 	for r.Flags.Elect && r.campaignsAgain(err) {
+		r.awaitWatchdog()
 		err = r.lockAndRun(campaignPause)
 	}
 	if r.Store != nil {
 		r.Store.Close()
 	}
+	r.awaitWatchdog()
 	return err
+}
+
+// awaitWatchdog comes last, so that the watchdog's exit does not delay the release.
+func (r *runner) awaitWatchdog() {
+	if r.job != nil {
+		r.job.child.Wait()
+	}
 }
 
 // lockAndRun acquires the locks after a delay, runs the command and releases the locks.
@@ -106,6 +115,7 @@ func (r *runner) runNested(borrowed []nesting.Loan) error {
 	if err := j.run(spec); err != nil {
 		return err
 	}
+	j.child.Wait()
 	return exit.Silent(j.exitCode())
 }
 
