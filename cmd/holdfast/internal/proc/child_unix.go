@@ -250,6 +250,7 @@ func Exec(s Spec) error {
 // execute calls start for the command. Like execvp, it passes a script without a #!
 // line to the shell.
 func execute(s Spec, start func(path string, args []string) error) error {
+	catching.Wait() // The command must get every signal that is sent while it runs.
 	err := start(s.Path, s.Args)
 	if errors.Is(err, syscall.ENOEXEC) && readFirstLine(s.Path).isShellScript() {
 		return start("/bin/sh", append([]string{"sh", "--", s.Path}, s.Args[1:]...))

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"os/signal"
+	"sync"
 	"syscall"
 )
 
@@ -13,13 +14,22 @@ import (
 // ignored in both processes. The Go runtime does not reveal that for other signals.
 func CatchSignals() chan os.Signal {
 	sigs := make(chan os.Signal, 16)
-	for _, s := range append(terminatingSignals(), forwardOnlySignals()...) {
+	catch(sigs, append(terminatingSignals(), forwardOnlySignals()...))
+	catchSIGPIPE()
+	catching.Go(func() { catch(sigs, realTimeSignals()) })
+	return sigs
+}
+
+// catching is done once the real-time signals are caught too. That takes a millisecond, so it
+// overlaps with opening the store. Until then, the Go runtime ignores them.
+var catching sync.WaitGroup
+
+func catch(sigs chan<- os.Signal, list []os.Signal) {
+	for _, s := range list {
 		if !signal.Ignored(s) {
 			signal.Notify(sigs, s)
 		}
 	}
-	catchSIGPIPE()
-	return sigs
 }
 
 // CancelOnSignal returns a context that the first terminating signal cancels. After

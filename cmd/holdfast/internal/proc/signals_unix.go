@@ -14,12 +14,13 @@ import (
 // SigCont is the signal that continues a stopped process.
 const SigCont = syscall.SIGCONT
 
-// terminatingSignals returns the caught signals that normally terminate a process.
+// terminatingSignals returns the standard signals that are caught and normally terminate a
+// process.
 func terminatingSignals() []os.Signal {
-	return append([]os.Signal{
+	return []os.Signal{
 		syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGQUIT, syscall.SIGUSR1, syscall.SIGUSR2,
 		syscall.SIGABRT, syscall.SIGALRM, syscall.SIGVTALRM, syscall.SIGXCPU,
-	}, realTimeSignals()...)
+	}
 }
 
 // forwardOnlySignals returns the caught signals that do not cancel a wait.

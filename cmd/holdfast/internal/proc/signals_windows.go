@@ -10,6 +10,8 @@ const SigCont = syscall.Signal(-1)
 
 func terminatingSignals() []os.Signal { return []os.Signal{os.Interrupt, syscall.SIGTERM} }
 
+func realTimeSignals() []os.Signal { return nil }
+
 func forwardOnlySignals() []os.Signal { return nil }
 
 // Terminating reports whether s, received from CatchSignals, cancels a wait.
