@@ -4,6 +4,7 @@ package mysqlstore
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"sync"
@@ -90,6 +91,12 @@ func TestGaleraReadsAreCurrent(t *testing.T) {
 	if err := pool.QueryRow("SELECT @@wsrep_sync_wait").Scan(&setting); setting != 0 || err != nil {
 		t.Errorf("the application's wsrep_sync_wait is %d, %v", setting, err)
 	}
+}
+
+func TestGaleraGetsNoSignals(t *testing.T) {
+	first, _ := startGalera(t)
+	_, err := open(t, first.URL(t)).init().backend.OpenSignals(t.Context())
+	wantError(t, err, errors.ErrUnsupported, "")
 }
 
 func TestGaleraNodesExcludeEachOther(t *testing.T) {

@@ -34,11 +34,14 @@ type observation struct {
 
 type waiter struct {
 	name    string
+	holder  string
 	seen    observation
 	wake    func()
 	removed bool
 	expiry  *time.Timer
 	watched int // the value of poller.listener when a poll found the row Watched
+
+	noSignal bool // the holder's signal has ended, or will not come
 }
 
 func signal(c chan<- struct{}) {
@@ -52,8 +55,9 @@ func signal(c chan<- struct{}) {
 // notifications. A waiter relies on those only after a poll that began while it and the
 // listener were both registered, so it cannot miss a release.
 type poller struct {
-	store *Store
-	added chan struct{} // there are new names to poll
+	store    *Store
+	added    chan struct{} // there is a reason to poll at once
+	receiver signalReceiver
 
 	mu        sync.Mutex // guards the fields below and each waiter
 	waiters   map[string][]*waiter
@@ -67,7 +71,7 @@ type poller struct {
 
 func (p *poller) watch(name string, b *driver.Busy, wake func()) (stop func()) {
 	seen, _ := b.Seen.(observation)
-	w := &waiter{name: name, seen: seen, wake: wake, expiry: time.AfterFunc(b.Left-time.Since(seen.at), wake)}
+	w := &waiter{name: name, holder: b.Owner, seen: seen, wake: wake, expiry: time.AfterFunc(b.Left-time.Since(seen.at), wake)}
 	p.add(w)
 	return func() { p.remove(w) }
 }
@@ -192,6 +196,7 @@ func (p *poller) poll(all bool) int {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	blocked := due[:0]
 	for _, w := range due {
 		if w.removed {
 			continue
@@ -202,6 +207,7 @@ func (p *poller) poll(all bool) int {
 			w.wake()
 			continue
 		}
+		blocked = append(blocked, w)
 		if !semaphore { // Its waiter needs the first expiry, and a cover has the last.
 			w.expiry.Reset(row.Left)
 		}
@@ -209,6 +215,7 @@ func (p *poller) poll(all bool) int {
 			w.watched = listener
 		}
 	}
+	p.chooseSignal(blocked)
 	return len(names)
 }
 

@@ -156,6 +156,8 @@ func (s *Store) breakShared(ctx context.Context, h driver.Hold, now bool) (found
 
 // Downgrade implements driver.Downgrader.
 func (s *Store) Downgrade(ctx context.Context, h driver.Hold) error {
+	lower := s.signals.remove(h.Name, h.Owner)
+	defer lower(true)
 	op := sharedOp(h)
 	err := s.requestRows(ctx, func(ctx context.Context) error {
 		return s.withQueue(ctx, func() error { return s.downgrade(ctx, &op) })

@@ -33,7 +33,11 @@ func Tightest(limits ...Connections) (tightest Connections) {
 func (c Connections) Crowded() bool { return 2*c.Used > c.Limit }
 
 // scarce reports whether a waiter should also do without its other connections.
-func (c Connections) scarce() bool { return c.Crowded() && c.Limit-c.Used < max(20, c.Limit/10) }
+func (c Connections) scarce() bool { return c.Crowded() && c.Limit-c.Used < max(reserve, c.Limit/10) }
+
+// ample reports whether a client may open connections for signals. That is stricter than for a
+// listener, because holders open them too.
+func (c Connections) ample() bool { return 4*c.Used <= c.Limit && c.Limit-c.Used >= reserve }
 
 // A Pool has the connections of a backend.
 type Pool interface {
@@ -49,6 +53,9 @@ type Pool interface {
 }
 
 const (
+	// reserve is the number of connections that are left to holders and to the application.
+	reserve = 20
+
 	// firstCount is the time for which a client waits before it counts connections. Most waits
 	// for a contended lock are shorter.
 	firstCount    = 150 * time.Millisecond
@@ -79,6 +86,9 @@ type scarcity struct {
 	origin   time.Time // of the ticks, which differs between clients
 	skipped  int       // ticks between two polls; doubled by a refusal, and halved by any other result
 	idle     *time.Timer
+
+	room      bool      // connections are ample
+	roomUntil time.Time // when that must be counted again
 }
 
 // wait counts connections now and then until stop is called.
@@ -117,12 +127,45 @@ func (c *scarcity) count() {
 		n, err := c.store.backend.Connections(ctx)
 		if err == nil {
 			c.crowded.Store(n.Crowded())
+			c.recordRoom(n.ample())
 		}
 		if n.scarce() {
 			c.declare()
 		}
 		return err
 	})
+}
+
+// hasRoom reports whether connections are ample. Its own count declares no scarcity, which would
+// slow down a wait that is shorter than firstCount.
+func (c *scarcity) hasRoom() bool {
+	if c.isScarce() {
+		return false
+	}
+	c.mu.Lock()
+	room, known := c.room, time.Now().Before(c.roomUntil)
+	c.mu.Unlock()
+	if known {
+		return room
+	}
+	var n Connections
+	err := c.store.background(func(ctx context.Context) (err error) {
+		n, err = c.store.backend.Connections(ctx)
+		return err
+	})
+	return c.recordRoom(err == nil && n.ample())
+}
+
+// recordRoom notes a count, and returns whether there is room. A lack lasts for minScarcity.
+func (c *scarcity) recordRoom(ample bool) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if now := time.Now(); !ample {
+		c.room, c.roomUntil = false, now.Add(minScarcity)
+	} else if c.room || !now.Before(c.roomUntil) {
+		c.room, c.roomUntil = true, now.Add(maxSignalAge)
+	}
+	return c.room
 }
 
 func (c *scarcity) declare() {

@@ -29,6 +29,7 @@ type Store struct {
 	// cannot always tell which operations of a mixed batch did.
 	abandons batcher
 	poller   poller
+	signals  signalSender
 	sweeper  sweeper
 
 	holds     holdSet
@@ -81,6 +82,10 @@ func New(b Backend, p driver.Profile) *Store {
 	s.releases = batcher{store: s, statement: s.update(b.Release)}
 	s.abandons = batcher{store: s, statement: s.update(b.Release)}
 	s.poller = poller{store: s, waiters: make(map[string][]*waiter), values: make(map[string][]*valueWaiter), added: make(chan struct{}, 1)}
+	s.poller.receiver.next = make(chan *waiter, 1)
+	s.poller.receiver.line.init(s)
+	s.signals = signalSender{holds: make(map[holdKey]holdSignal), changed: make(chan struct{}, 1), urgent: make(chan struct{}, 1)}
+	s.signals.line.init(s)
 	s.sweeper.store, s.scarcity.store = s, s
 	s.holds.expiries, s.sightings.byName = make(map[holdKey]time.Time), make(map[string]*sighting)
 	s.looks = batcher{store: s, statement: statement{run: s.lookBatch, sharedNames: true}}
@@ -204,6 +209,9 @@ func (s *Store) try(ctx context.Context, r driver.Request, sent time.Time) (driv
 			return driver.Grant{}, err
 		}
 		if c.Applied {
+			if !isShared(r.Kind) {
+				s.signals.add(r.Name, r.Owner)
+			}
 			return s.granted(r, c.Row, spare, sent), nil
 		}
 		if row := s.holder(ctx, r.Name, c.Row); row.live() {
@@ -307,7 +315,9 @@ func (op *Op) loss() error {
 func (s *Store) Release(ctx context.Context, h driver.Hold) (released driver.Released, err error) {
 	queued := s.tickets.used.Load() && s.tickets.retire(ticketID(h.Name, h.Owner))
 	if !isShared(h.Kind) {
+		lower := s.signals.remove(h.Name, h.Owner)
 		released, err = s.releaseExclusive(ctx, h)
+		lower(released.Waiters != 0)
 	}
 	// A writer can become a reader at any time, but not the reverse, so this order finds it.
 	if isShared(h.Kind) || h.Kind == driver.Write && err == nil && !released.Freed {

@@ -18,6 +18,8 @@ func (s *Store) Transfer(ctx context.Context, t driver.Transfer) (driver.Grant, 
 	if t.From.Kind != driver.Mutex {
 		return driver.Grant{}, fmt.Errorf("%w: a %v lock cannot change its owner", driver.ErrRefused, t.From.Kind)
 	}
+	lower := s.signals.remove(t.From.Name, t.From.Owner)
+	defer lower(false)
 	client := s.client
 	if t.Detached {
 		client = detachedPrefix + client
