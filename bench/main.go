@@ -63,7 +63,7 @@ func parseOptions(args []string) (o options, err error) {
 	flags.StringVar(&o.json, "json", "", "write all measurements to this `file`")
 	flags.StringVar(&o.merge, "merge", "", "take the benchmarks that -run leaves out from this `file` of -json")
 	flags.StringVar(&o.into, "into", "", "rewrite the tables and the chart in the repository at this `directory`")
-	flags.DurationVar(&o.duration, "for", 0, "duration of a round (default 400ms; 700ms with -stores, 300ms with -quick)")
+	flags.DurationVar(&o.duration, "for", 0, "duration of a round (default 350ms; 700ms with -stores, 300ms with -quick)")
 	flags.IntVar(&o.rounds, "rounds", 0, "number of rounds (default depends on the workload)")
 	flags.Parse(args)
 	flags.Visit(func(f *flag.Flag) {
@@ -133,7 +133,7 @@ func newPlan(o options) (plan, error) {
 	if o.quick {
 		p.sizes = quickSizes
 	} else if o.stores {
-		p.duration = 700 * time.Millisecond // for several hand-offs in each round
+		p.rounds, p.duration = 9, 700*time.Millisecond // a hand-off can take 250 ms
 	}
 	p.duration = cmp.Or(o.duration, p.duration)
 	p.rounds, p.coldRounds = cmp.Or(o.rounds, p.rounds), cmp.Or(o.rounds, p.coldRounds)

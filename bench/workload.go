@@ -54,7 +54,7 @@ type sizes struct {
 
 var (
 	fullSizes = sizes{
-		rounds: 9, coldRounds: 3, duration: 400 * time.Millisecond, jit: 25 * time.Second, idle: 2 * time.Minute,
+		rounds: 7, coldRounds: 3, duration: 350 * time.Millisecond, jit: 25 * time.Second, idle: 2 * time.Minute,
 		queueing: 3 * time.Second, processes: 200, live: 10_000, many: 100_000,
 	}
 	quickSizes = sizes{
