@@ -3,10 +3,10 @@ package redisstore
 import (
 	"context"
 	"fmt"
-	"regexp"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lazyregexp"
 	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/queue"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
@@ -60,10 +60,10 @@ func (s *Store) queued(r driver.Request, sent time.Time, err error, redisson boo
 
 // temporaryReason matches a script's errors in a moving slot or on a server that refuses
 // writes for now.
-var temporaryReason = regexp.MustCompile(`TRYAGAIN|non local key|migrat|OOM|NOREPLICAS|MISCONF`)
+var temporaryReason = lazyregexp.New(`TRYAGAIN|non local key|migrat|OOM|NOREPLICAS|MISCONF`)
 
 func (s *Store) noTicketError(name, reason string) error {
-	if temporaryReason.MatchString(reason) {
+	if temporaryReason().MatchString(reason) {
 		return storeutil.Temporary("cannot join the queue: %s", reason)
 	}
 	return fmt.Errorf("%w: cannot join the queue: %s; a fair lock, read-write lock or semaphore needs ZADD, ZRANGE and ZREMRANGEBYSCORE on %q", driver.ErrRefused, reason, s.keys.Queue(name))

@@ -1,9 +1,10 @@
 package keyspace
 
 import (
-	"regexp"
 	"strconv"
 	"strings"
+
+	"github.com/holdfast-go/holdfast/internal/lazyregexp"
 )
 
 // Prefixes of the owner ID in a lock's value.
@@ -20,7 +21,7 @@ type LockValue struct {
 
 // ParseLockValue parses the string value or hash field of a lock.
 func ParseLockValue(stored string) LockValue {
-	if owner, ok := strings.CutPrefix(stored, restingPrefix); ok && ownerPattern.MatchString(owner) {
+	if owner, ok := strings.CutPrefix(stored, restingPrefix); ok && ownerPattern().MatchString(owner) {
 		return LockValue{Owner: owner, Resting: true}
 	}
 	if owner, ok := strings.CutPrefix(stored, revokedPrefix); ok {
@@ -31,13 +32,13 @@ func ParseLockValue(stored string) LockValue {
 
 // ownerPattern matches the owner IDs of Holdfast and Redisson: a client UUID and a
 // number.
-var ownerPattern = regexp.MustCompile(`^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}:-?[0-9]{1,19}$`)
+var ownerPattern = lazyregexp.New(`^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}:-?[0-9]{1,19}$`)
 
 // ClientID returns the client ID in a Holdfast owner ID, or "" if another library
 // created the owner ID. Redisson uses the same format, but its number is a small thread
 // ID, whereas Holdfast's has 63 random bits.
 func ClientID(owner string) string {
-	if !ownerPattern.MatchString(owner) {
+	if !ownerPattern().MatchString(owner) {
 		return ""
 	}
 	id, number, _ := strings.Cut(owner, ":")

@@ -1,13 +1,13 @@
 package redisurl
 
 import (
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/holdfast-go/holdfast/internal/lazyregexp"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
 	"github.com/holdfast-go/holdfast/internal/urlfile"
 	"github.com/holdfast-go/holdfast/internal/usertext"
@@ -74,7 +74,7 @@ func (p *parser) addHosts(hosts []storeurl.Host) {
 	}
 }
 
-var masterName = regexp.MustCompile(`^[\w.-]+$`)
+var masterName = lazyregexp.New(`^[\w.-]+$`)
 
 // parsePath parses /DATABASE, /MASTER/DATABASE or the path of a socket.
 func (p *parser) parsePath() error {
@@ -92,7 +92,7 @@ func (p *parser) parsePath() error {
 		} else if strings.Trim(rest, "0123456789/") != "" {
 			return rediserr.Invalid("the URL names a master in both the path and master_name; remove it from the path")
 		}
-		if !masterName.MatchString(p.Master) {
+		if !masterName().MatchString(p.Master) {
 			return rediserr.Invalid("the URL has no valid master name; use %s://HOST,HOST,HOST/MASTER, with the name that follows \"sentinel monitor\" in the sentinels' configuration", p.scheme.name)
 		}
 	}
