@@ -2,6 +2,7 @@ package clock
 
 import (
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 	"unsafe"
@@ -16,27 +17,35 @@ const (
 	minSuspend = time.Millisecond
 )
 
-var cache struct {
-	sync.Mutex
-	readAt    time.Time
+// A reading is the suspended time at one moment.
+type reading struct {
+	at        time.Time
 	suspended time.Duration
 }
+
+var (
+	cache   atomic.Pointer[reading] // nil before the first reading
+	cacheMu sync.Mutex              // keeps an older reading from replacing a newer one
+)
 
 // systemSuspended returns the difference between the boot clock and the monotonic
 // clock. Every lease check calls it and the system calls take microseconds, so the
 // result is cached while the wall clock, which is cheap to read, shows no suspend.
 func systemSuspended(now time.Time) time.Duration {
-	cache.Lock()
-	defer cache.Unlock()
-	mono, wall := now.Sub(cache.readAt), now.Round(0).Sub(cache.readAt.Round(0))
-	if !cache.readAt.IsZero() && !cacheStale(mono, wall) {
-		return cache.suspended
+	if r := cache.Load(); r != nil && !cacheStale(now.Sub(r.at), now.Round(0).Sub(r.at.Round(0))) {
+		return r.suspended
 	}
-	cache.readAt = now
-	if d := readSuspended(); (d - cache.suspended).Abs() >= minSuspend {
-		cache.suspended = d
+	cacheMu.Lock()
+	defer cacheMu.Unlock()
+	r := &reading{at: now}
+	if last := cache.Load(); last != nil {
+		r.suspended = last.suspended
 	}
-	return cache.suspended
+	if d := readSuspended(); (d - r.suspended).Abs() >= minSuspend {
+		r.suspended = d
+	}
+	cache.Store(r)
+	return r.suspended
 }
 
 // cacheStale reports whether to read the kernel's clocks again, given the age of the

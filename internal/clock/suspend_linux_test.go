@@ -36,9 +36,7 @@ func TestCacheMatchesKernel(t *testing.T) {
 func TestSuspendedIgnoresNoise(t *testing.T) {
 	first := systemSuspended(time.Now())
 	for range 100 {
-		cache.Lock()
-		cache.readAt = time.Time{}
-		cache.Unlock()
+		cache.Store(nil)
 		if next := systemSuspended(time.Now()); next != first && (next-first).Abs() < minSuspend {
 			t.Fatalf("systemSuspended() changed from %v to %v", first, next)
 		}
