@@ -89,7 +89,15 @@ func New(s driver.Store, cfg Config) *Engine {
 
 // MarkContacted records that the store has replied. Until then Lock fails at the first
 // error, because a wrong address is more likely than an outage.
-func (e *Engine) MarkContacted() { e.contacted.Store(true) }
+func (e *Engine) MarkContacted() { update(&e.contacted, true) }
+
+// update sets a flag that rarely changes. A needless write would take it, and its neighbors, out
+// of the other processors' caches.
+func update(flag *atomic.Bool, value bool) {
+	if flag.Load() != value {
+		flag.Store(value)
+	}
+}
 
 // Go runs f in a goroutine that Close waits for. It does nothing once the store is closed.
 func (e *Engine) Go(f func()) { e.tasks.start(func(context.Context) { f() }) }

@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"sync"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/ownerid"
+	"github.com/holdfast-go/holdfast/internal/timerq"
 )
 
 // requester sends acquire requests under one owner ID, until one is granted or the ID
@@ -31,7 +31,7 @@ type requester struct {
 	suspended  time.Duration // the clock's suspended time before the latest request
 	latency    time.Duration // of the latest request
 
-	aborting sync.WaitGroup // counts a call of Leave that may still come
+	caller timerq.Caller // aborts an inline request
 
 	// strayUntil is the time until which a stray request, one that was duplicated or
 	// got no reply, can still acquire the lock. It is zero if there is none.
@@ -41,7 +41,9 @@ type requester struct {
 func (e *Engine) newRequester(key Key, cfg HoldConfig) *requester {
 	r, _ := e.requesters.Get().(*requester)
 	if r == nil {
-		r = new(requester)
+		fresh := new(requester)
+		fresh.caller.OnCancel = func() { e.leaver.Leave(fresh.owner) }
+		r = fresh
 	}
 	r.engine, r.key, r.cfg, r.block, r.owner = e, key, cfg, 1, ownerid.New(e.clientID)
 	r.fair = cfg.Fair
@@ -51,7 +53,7 @@ func (e *Engine) newRequester(key Key, cfg HoldConfig) *requester {
 // recycle makes r available for another owner ID.
 func (r *requester) recycle() {
 	e := r.engine
-	*r = requester{}
+	*r = requester{caller: timerq.Caller{OnCancel: r.caller.OnCancel}}
 	e.requesters.Put(r)
 }
 
@@ -81,27 +83,13 @@ func (r *requester) gotFirstTerm(v driver.Validity) bool {
 func (r *requester) try(values, caller context.Context, handoff bool) (driver.Grant, error) {
 	e := r.engine
 	timeout := r.cfg.requestTimeout(e.timeout)
-	ctx := e.timers.WithTimeout(values, timeout)
-	defer ctx.Stop()
-	if caller != nil && caller.Done() != nil {
-		r.aborting.Add(1)
-		stop := context.AfterFunc(caller, func() {
-			ctx.Cancel()
-			e.leaver.Leave(r.owner)
-			r.aborting.Done()
-		})
-		defer func() {
-			if stop() {
-				r.aborting.Done()
-			}
-			r.aborting.Wait() // otherwise Leave could abort this owner's next request
-		}()
-	}
 	sent := r.prepare(values, timeout, handoff)
+	ctx := r.newContext(caller)
+	defer ctx.Stop() // it waits for Leave, which could otherwise abort this owner's next request
 	g, err := e.store.Try(ctx, r.last)
 	r.latency = time.Since(sent)
 	if !r.last.Handoff { // otherwise there may have been no request
-		e.fast.Store(ctx.Err() == nil && r.latency < fastReply)
+		update(&e.fast, ctx.Err() == nil && r.latency < fastReply)
 	}
 	if err != nil {
 		return driver.Grant{}, r.recordError(e.explainTimeout(ctx, timeout, err))
@@ -112,6 +100,24 @@ func (r *requester) try(values, caller context.Context, handoff bool) (driver.Gr
 	}
 	return g, nil
 }
+
+// newContext returns the context for r.last, which ends with caller unless that is nil.
+func (r *requester) newContext(caller context.Context) *timerq.Context {
+	e := r.engine
+	if caller == nil || caller.Done() == nil {
+		return e.timers.WithDeadline(r.values, r.last.NotAfter, nil)
+	}
+	r.caller.Context = caller
+	ctx := e.timers.WithDeadline(r.values, r.last.NotAfter, &r.caller)
+	if _, ok := e.leaver.(armingLeaver); !ok {
+		ctx.Arm()
+	}
+	return ctx
+}
+
+// An armingLeaver calls Done on the context of Try before it depends on Leave. The driver's
+// contract does not require that, so the engine arms the contexts of other stores itself.
+type armingLeaver interface{ ArmsContexts() }
 
 // prepare sets r.last to the next request, and returns the time. It is separate from try to
 // keep that frame small: a few more bytes double the stack of every waiting caller.

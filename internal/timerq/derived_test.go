@@ -9,7 +9,7 @@ import (
 
 func TestDerivedContext(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		timers := NewTimers(func(f func(context.Context)) bool { go f(t.Context()); return true })
+		timers := newTestTimers(t)
 		parent := timers.WithTimeout(context.Background(), time.Second)
 		child, cancel := context.WithCancel(parent)
 		defer cancel()

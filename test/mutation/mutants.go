@@ -232,7 +232,7 @@ var mutants = []mutant{
 		{"options.go", "driver.CheckName(name)", `driver.CheckName("k")`},
 	}},
 	{"an inline request ignores cancellation", []edit{
-		{engine + "requester.go", "ctx.Cancel()", ""},
+		{engine + "requester.go", "r.last.NotAfter, &r.caller)", "r.last.NotAfter, nil)"},
 	}},
 	{"an inline request ignores Patience", []edit{
 		{engine + "lock.go", "(limits.Patience < 0 || limits.Patience > timeout)", "timeout > 0"},
