@@ -87,7 +87,7 @@ while k <= keyCount do
     deadline, floor, nextArg = ARGV[a + 3] + 0, ARGV[a + 4] + 0, a + 6
   end
   local seen, noQueues, noLocks, counters
-  if count > 1 and not shared then
+  if count > 2 and not shared then -- a survey has a fixed cost
     --include inline/survey
   end
 
