@@ -97,6 +97,9 @@ type interruptibleStore struct{ *Store }
 // Leave implements driver.Leaver.
 func (s interruptibleStore) Leave(string) { s.transport.Interrupt() }
 
+// ArmsContexts tells the engine that Try calls Done on its context before it depends on Leave.
+func (interruptibleStore) ArmsContexts() {}
+
 // openQuorum opens a redlock URL, with one Store per server.
 func openQuorum(ctx context.Context, config redisurl.Config, o Options) (*holdfast.Client, error) {
 	stores := make([]driver.Store, len(config.Addrs))

@@ -26,7 +26,7 @@ func (s *Store) Downgrade(ctx context.Context, h driver.Hold) error {
 	if err != nil {
 		return err
 	}
-	reply, err := s.sendRelease(ctx, n, transport.Op{LockKeys: keys, Shared: true, Code: "D", Owner: h.Owner, Publish: string(s.publishMode())})
+	reply, err := s.sendRelease(ctx, n, &transport.Op{LockKeys: keys, Shared: true, Code: "D", Owner: h.Owner, Publish: string(s.publishMode())})
 	if err != nil {
 		return err
 	}

@@ -50,7 +50,7 @@ func (s *Store) release(ctx context.Context, keys keyspace.LockKeys, h driver.Ho
 	} else if h.TTL > script.LongTTL || time.Until(expires) > script.LongTTL { // Extend does not change h.TTL
 		op.Code = "t"
 	}
-	reply, err := s.sendRelease(ctx, n, op)
+	reply, err := s.sendRelease(ctx, n, &op)
 	if err != nil {
 		return driver.Released{}, err
 	}
@@ -90,7 +90,7 @@ func (s *Store) release(ctx context.Context, keys keyspace.LockKeys, h driver.Ho
 
 // sendRelease retries op while the cluster is unstable, until ctx ends. Unlock makes only
 // one attempt, which should not fail because a slot is moving.
-func (s *Store) sendRelease(ctx context.Context, n *transport.Node, op transport.Op) (script.Reply, error) {
+func (s *Store) sendRelease(ctx context.Context, n *transport.Node, op *transport.Op) (script.Reply, error) {
 	for delay := 10 * time.Millisecond; ; delay = min(2*delay, 200*time.Millisecond) {
 		reply, err := s.transport.Release(ctx, n, op)
 		if !transport.IsClusterUnstable(err) {

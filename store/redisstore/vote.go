@@ -51,7 +51,7 @@ func (s *Store) Propose(ctx context.Context, p driver.Proposal) (driver.Grant, e
 
 // runPropose runs propose.lua.
 func (s *Store) runPropose(ctx context.Context, n *transport.Node, keys keyspace.LockKeys, r driver.Request, sc script.Script, token int64, extraArgs ...any) (script.Reply, error) {
-	reply, err := s.transport.RunBatched(ctx, n, transport.Call{
+	reply, err := s.transport.RunBatched(ctx, n, &transport.Call{
 		Script: sc,
 		Keys:   []string{keys.Lock, keys.Counter, s.keys.NodeRecord(), s.keys.GroupMarks()},
 		Args:   append([]any{r.Owner, script.Millis(r.TTL), notAfter(n, r.NotAfter), token, keyspace.Group(r.Name), n.Clock.Now()}, extraArgs...),

@@ -37,7 +37,7 @@ func TestBatching(t *testing.T) {
 			}
 		})
 	}
-	for i := range testhook.MaxInFlight {
+	for i := range testhook.MinInFlight {
 		name := fmt.Sprint("first:", i)
 		lock(name, holdfast.MutexOptions{})
 		e.link.WaitRequest(t, e.prefix+name)
@@ -61,11 +61,11 @@ func TestBatching(t *testing.T) {
 	trips.n.Store(0)
 	e.link.Heal()
 	calls.Wait()
-	if n := trips.n.Load(); n > testhook.MaxInFlight {
-		t.Errorf("%d round trips for %d locks, want at most %d", n, more, testhook.MaxInFlight)
+	if n := trips.n.Load(); n > testhook.MinInFlight {
+		t.Errorf("%d round trips for %d locks, want at most %d", n, more, testhook.MinInFlight)
 	}
-	if n := e.link.Connections(); n > testhook.MaxInFlight+1 { // plus the pub/sub connection
-		t.Errorf("%d connections for %d locks at once, want at most %d", n, more, testhook.MaxInFlight+1)
+	if n := e.link.Connections(); n > testhook.MinInFlight+1 { // plus the pub/sub connection
+		t.Errorf("%d connections for %d locks at once, want at most %d", n, more, testhook.MinInFlight+1)
 	}
 }
 
@@ -79,7 +79,7 @@ func TestBatchResults(t *testing.T) {
 	e.noError(e.other.Mutex("held", nil).Lock(t.Context()))
 	e.link.HoldReplies(e.acquireSHA)
 	var calls sync.WaitGroup
-	for i := range testhook.MaxInFlight {
+	for i := range testhook.MinInFlight {
 		name := fmt.Sprint("first:", i)
 		calls.Go(func() { e.noError(e.client.Mutex(name, nil).Lock(t.Context())) })
 		e.link.WaitRequest(t, e.prefix+name)
@@ -105,7 +105,7 @@ func TestBatchDeadlines(t *testing.T) {
 	e.warmUp()
 	e.link.HoldReplies(e.acquireSHA)
 	var first, shortCalls sync.WaitGroup
-	for i := range testhook.MaxInFlight {
+	for i := range testhook.MinInFlight {
 		name := fmt.Sprint("first:", i)
 		first.Go(func() { e.noError(e.client.Mutex(name, nil).Lock(t.Context())) })
 		e.link.WaitRequest(t, e.prefix+name)
@@ -138,7 +138,7 @@ func TestRenewalBypassesQueue(t *testing.T) {
 	held := e.acquire("held", waitTimeout/2) // the request timeout is a third of the TTL
 	e.link.HoldReplies(e.acquireSHA)
 	var stuck sync.WaitGroup
-	for i := range testhook.MaxInFlight {
+	for i := range testhook.MinInFlight {
 		name := fmt.Sprint("stuck:", i)
 		stuck.Go(func() { e.noError(e.client.Mutex(name, longTTL).Lock(t.Context())) })
 		e.link.WaitRequest(t, e.prefix+name)

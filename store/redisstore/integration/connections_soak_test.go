@@ -20,9 +20,10 @@ import (
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/testhook"
 )
 
-// TestConnectionLimit checks that a client opens at most five connections per server
-// under concurrent load, four more than for sequential use.
+// TestConnectionLimit checks that a client opens a bounded number of connections per server
+// under concurrent load. A slow machine counts as a distant server.
 func TestConnectionLimit(t *testing.T) { // not parallel: it loads the machine
+	const most = testhook.MaxInFlight + 3
 	opts := holdfast.Options{Timeout: waitTimeout} // timeouts would cause extra connections
 	open := func(t *testing.T, url string) *holdfast.Client {
 		c, err := redisstore.Open(t.Context(), url, &opts)
@@ -49,23 +50,29 @@ func TestConnectionLimit(t *testing.T) { // not parallel: it loads the machine
 	withSentinel := func(parameters string) func(*testing.T) {
 		return func(t *testing.T) {
 			g := redistest.StartGroup(t, redistest.Spec{})
-			checkConnections(t, open(t, g.URL()+parameters), 5, g.Master())
+			checkConnections(t, open(t, g.URL()+parameters), most, g.Master())
 		}
 	}
 	concurrently(t, map[string]func(*testing.T){
 		"one server": func(t *testing.T) {
 			s := redistest.Start(t, redistest.Spec{})
+			checkConnections(t, open(t, s.URL()), most, s)
+		},
+		"few connections": func(t *testing.T) {
+			s := redistest.Start(t, redistest.Spec{})
+			s.Do("CONFIG", "SET", "maxclients", "100")
 			checkConnections(t, open(t, s.URL()), 5, s)
 		},
+		"small pool": withUserClient(redis.Options{PoolSize: 5, PipelinePoolSize: -1}, 5),
 		"cluster": func(t *testing.T) {
 			c := redistest.StartCluster(t, redistest.Spec{})
-			checkConnections(t, open(t, "redis+cluster://"+c.Nodes[0].Addr()), 5, c.Nodes...)
+			checkConnections(t, open(t, "redis+cluster://"+c.Nodes[0].Addr()), most, c.Nodes...)
 		},
 		"sentinels":   withSentinel(""),
 		"replicas":    withSentinel("?replicas=1&replicas_timeout=20s"),
-		"user client": withUserClient(redis.Options{PipelinePoolSize: -1}, 5),
+		"user client": withUserClient(redis.Options{PipelinePoolSize: -1}, most),
 		// By default go-redis has a separate pool for pipelines.
-		"user client by default": withUserClient(redis.Options{}, 5+testhook.MaxInFlight),
+		"user client by default": withUserClient(redis.Options{}, most+testhook.MaxInFlight),
 	})
 }
 

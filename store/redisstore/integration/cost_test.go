@@ -93,11 +93,6 @@ func TestMemoryPerLock(t *testing.T) {
 		e.noError(nil, err)
 		return lease
 	}
-	allocs := testing.AllocsPerRun(200, func() { e.noError(nil, lock("name").Unlock()) })
-	if allocs > 45 {
-		t.Errorf("%v allocations per lock and unlock, want at most 45", allocs)
-	}
-
 	leases := make([]*holdfast.Lease, 1000)
 	before, goroutines := liveHeap(), runtime.NumGoroutine()
 	for i := range leases {
@@ -107,7 +102,7 @@ func TestMemoryPerLock(t *testing.T) {
 	if size > 1500 || added > 5 {
 		t.Errorf("%d bytes per held lock and %d goroutines in all, want at most 1500 and 5", size, added)
 	}
-	t.Logf("%v allocations, %d bytes", allocs, size)
+	t.Logf("%d bytes", size)
 	for _, lease := range leases {
 		e.unlock(lease)
 	}

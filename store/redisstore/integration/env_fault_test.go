@@ -31,6 +31,8 @@ type faultConfig struct {
 	// registry enables background updates of the client registry. Without them, the link
 	// sees only the requests that the test causes.
 	registry bool
+	// adaptive lets the number of requests in flight follow the round-trip time.
+	adaptive bool
 
 	observer func(context.Context, holdfast.Event)
 }
@@ -86,6 +88,9 @@ func newFaultEnv(t *testing.T, cfg faultConfig) *faultEnv {
 		e.must(err)
 	}
 	t.Cleanup(func() { _ = e.client.Close(canceledContext()) })
+	if !cfg.adaptive {
+		testhook.FixPermits(e.store)
+	}
 	if !cfg.registry {
 		testhook.PauseRegistry(e.store)
 	}

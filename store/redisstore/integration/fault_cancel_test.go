@@ -294,11 +294,11 @@ func TestCancelInlineRequest(t *testing.T) {
 			delay(e, s)
 			ctx, cancel := context.WithCancel(t.Context())
 			var calls []<-chan error
-			for i := range testhook.MaxInFlight {
+			for i := range testhook.MinInFlight {
 				m := c.Mutex(fmt.Sprint(i), &holdfast.MutexOptions{TTL: 24 * time.Hour})
 				calls = append(calls, async(func() error { _, err := m.Lock(ctx); return err }))
 			}
-			testutil.Eventually(e, "all requests are in flight", func() bool { return e.link.Connections() >= testhook.MaxInFlight })
+			testutil.Eventually(e, "all requests are in flight", func() bool { return e.link.Connections() >= testhook.MinInFlight })
 			cancel()
 			for _, call := range calls {
 				if err := testutil.Receive(e, "Lock", call); !errors.Is(err, context.Canceled) {

@@ -124,8 +124,8 @@ func TestInspectDoesNotStarveAcquire(t *testing.T) {
 	}
 	stop()
 	wg.Wait()
-	if n := e.link.Connections(); n > testhook.MaxInFlight+1 {
-		t.Errorf("%d connections for %d inspecting goroutines, want at most %d", n, inspectors, testhook.MaxInFlight+1)
+	if n := e.link.Connections(); n > testhook.MinInFlight+1 {
+		t.Errorf("%d connections for %d inspecting goroutines, want at most %d", n, inspectors, testhook.MinInFlight+1)
 	}
 }
 

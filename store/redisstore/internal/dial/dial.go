@@ -21,6 +21,9 @@ const DefaultTimeout = 3 * time.Second
 // The client's own timeouts allow for it, because go-redis applies the earlier limit.
 const DeadlineSlack = time.Millisecond
 
+// poolSize is enough for the most permits of the transport, which uses half of a pool.
+const poolSize = 32
+
 // clusterReloadInterval is how often an active client reloads the slot map. By default
 // go-redis does so once a minute, even if a node is down.
 const clusterReloadInterval = time.Second
@@ -56,7 +59,7 @@ func NewFailoverClient(s Sentinels, o *redis.Options, timeout time.Duration) *re
 		CredentialsProvider: o.CredentialsProvider,
 		ConnMaxIdleTime:     o.ConnMaxIdleTime, ConnMaxLifetime: o.ConnMaxLifetime, ConnMaxLifetimeJitter: o.ConnMaxLifetimeJitter,
 		MaxRetries: o.MaxRetries, DialerRetries: o.DialerRetries, ContextTimeoutEnabled: o.ContextTimeoutEnabled,
-		Protocol: o.Protocol, PipelinePoolSize: o.PipelinePoolSize, DisableIdentity: o.DisableIdentity,
+		Protocol: o.Protocol, PoolSize: o.PoolSize, PipelinePoolSize: o.PipelinePoolSize, DisableIdentity: o.DisableIdentity,
 		DialTimeout: o.DialTimeout, PoolTimeout: o.PoolTimeout, WriteTimeout: o.WriteTimeout,
 		// go-redis tries an unresponsive sentinel twice before the next one. All attempts
 		// must fit in half of the timeout, or several requests in a row would fail.
@@ -96,7 +99,7 @@ func NewClusterClient(addrs []string, o *redis.Options, timeout time.Duration) *
 		CredentialsProvider: o.CredentialsProvider,
 		ConnMaxIdleTime:     o.ConnMaxIdleTime, ConnMaxLifetime: o.ConnMaxLifetime, ConnMaxLifetimeJitter: o.ConnMaxLifetimeJitter,
 		MaxRetries: o.MaxRetries, DialerRetries: o.DialerRetries, ContextTimeoutEnabled: o.ContextTimeoutEnabled,
-		Protocol: o.Protocol, PipelinePoolSize: o.PipelinePoolSize, DisableIdentity: o.DisableIdentity,
+		Protocol: o.Protocol, PoolSize: o.PoolSize, PipelinePoolSize: o.PipelinePoolSize, DisableIdentity: o.DisableIdentity,
 		DialTimeout: o.DialTimeout, PoolTimeout: o.PoolTimeout, ReadTimeout: o.ReadTimeout, WriteTimeout: o.WriteTimeout,
 		MaintNotificationsConfig:   o.MaintNotificationsConfig,
 		ClusterStateReloadInterval: clusterReloadInterval,
@@ -109,12 +112,13 @@ func NewClusterClient(addrs []string, o *redis.Options, timeout time.Duration) *
 // ApplyDefaults overrides the go-redis defaults that do not suit locks. The timeout
 // limits one request; 0 means DefaultTimeout.
 func ApplyDefaults(o *redis.Options, timeout time.Duration) {
-	o.MaxRetries = -1              // a retry can repeat a request that ran, and can outlast its deadline
-	o.DialerRetries = 1            // the default dials a closed port five times, 100 ms apart
-	o.ContextTimeoutEnabled = true // otherwise reads ignore the context's deadline
-	o.Protocol = 2                 // RESP3 checks for pushes on every reply and lets servers extend timeouts
-	o.PipelinePoolSize = -1        // the default keeps separate connections for pipelines
-	o.DisableIdentity = true       // strict ACLs and servers before 7.2 reject CLIENT SETINFO
+	o.MaxRetries = -1                         // a retry can repeat a request that ran, and can outlast its deadline
+	o.DialerRetries = 1                       // the default dials a closed port five times, 100 ms apart
+	o.ContextTimeoutEnabled = true            // otherwise reads ignore the context's deadline
+	o.Protocol = 2                            // RESP3 checks for pushes on every reply and lets servers extend timeouts
+	o.PoolSize = cmp.Or(o.PoolSize, poolSize) // the default depends on the number of CPUs
+	o.PipelinePoolSize = -1                   // the default keeps separate connections for pipelines
+	o.DisableIdentity = true                  // strict ACLs and servers before 7.2 reject CLIENT SETINFO
 
 	// These notifications need RESP3. Unless they are disabled, creating a client blocks
 	// on a DNS query that no context limits.

@@ -7,9 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
-	"github.com/holdfast-go/holdfast/internal/stack"
 	"github.com/holdfast-go/holdfast/internal/task"
-	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
 )
 
 // A batcher limits the requests in flight to one server. Each request needs a permit.
@@ -21,37 +19,25 @@ import (
 // sends batches until the queue is empty. If the client ignores deadlines, such a goroutine
 // sends single calls too.
 //
-// Renewals need permits too, so the permits also limit the number of connections.
+// Renewals need permits too, so the permits also limit the number of connections. Their
+// number follows the round-trip time; see inFlightLimit.
 type batcher struct {
 	transport   *Transport
 	node        *Node
 	replication replication
+	limit       inFlightLimit
 
 	mu           sync.Mutex      // guards the fields below
-	free         int             // unused permits
+	free         int             // unused permits; negative after the limit has fallen
 	reservations []chan struct{} // blocked calls of reserve; each has capacity 1
 	queue        []*pendingCall
-	lastSize     int  // of the latest batch
-	queueSkipped bool // the last permit went to a reservation although calls were queued
+	gathering    int            // see gather
+	toWake       []*pendingCall // see wakeSoonLocked; most have ended
+	lastSize     int            // of the latest batch
+	queueSkipped bool           // the last permit went to a reservation although calls were queued
 }
-
-// A pendingCall is a call that is waiting for a permit or for the reply to its batch.
-type pendingCall struct {
-	call Call
-	ctx  context.Context
-	done chan Result // capacity 1
-
-	// resumed is set, under batcher.mu, when the call joins a batch. It counts the callers
-	// of that batch that are still blocked.
-	resumed *sync.WaitGroup
-}
-
-var pendingCalls = sync.Pool{New: func() any { return &pendingCall{done: make(chan Result, 1)} }}
 
 const (
-	// MaxInFlight is the number of permits of a batcher. The server runs one batch while the
-	// client prepares the other. More permits would only make the batches smaller.
-	MaxInFlight = 2
 	// maxBatchSize keeps a batch from blocking the server for much more than a millisecond.
 	maxBatchSize = 128
 	// minSplitSize is the size up to which a batch is not worth dividing.
@@ -59,13 +45,16 @@ const (
 )
 
 func newBatcher(t *Transport, n *Node, r replication) *batcher {
-	return &batcher{transport: t, node: n, replication: r, free: MaxInFlight}
+	b := &batcher{transport: t, node: n, replication: r, free: MinInFlight}
+	b.limit.permits, b.limit.ceiling = MinInFlight, ceilingFor(n.options(), 1+min(t.config.Replicas, 1))
+	return b
 }
 
 // run runs c, as part of a batch if no permit is free. It returns by the deadline of ctx.
-func (b *batcher) run(ctx context.Context, c Call) Result {
+func (b *batcher) run(ctx context.Context, c *Call) Result {
+	brief := mayWaitBriefly(ctx)
 	b.mu.Lock()
-	permitted := b.free > 0
+	permitted := b.free > 0 && b.gathering == 0
 	if permitted {
 		b.free--
 	}
@@ -75,42 +64,31 @@ func (b *batcher) run(ctx context.Context, c Call) Result {
 		return b.execSingle(ctx, c)
 	}
 	p := pendingCalls.Get().(*pendingCall)
-	p.ctx, p.call = ctx, c
+	p.ctx, p.call = ctx, *c
 	b.queue = append(b.queue, p)
+	if brief != nil {
+		b.wakeSoonLocked(p)
+	}
 	b.mu.Unlock()
 	if permitted {
 		b.release() // starts a goroutine for p
 	}
-	var closed <-chan struct{}
-	if !b.transport.honorsDeadline {
-		closed = b.transport.tasks.Context().Done()
-	}
-	select {
-	case result := <-p.done:
-		p.resumed.Done()
-		p.ctx, p.call, p.resumed = nil, Call{}, nil
-		pendingCalls.Put(p)
-		return result
-	case <-ctx.Done():
-		if b.withdraw(p) {
-			return Result{Err: rediserr.Queued(ctx.Err())}
-		}
-		return Result{Err: ctx.Err()}
-	case <-closed:
-		b.withdraw(p)
-		return Result{Err: driver.ErrClosed}
-	}
+	return b.await(p, brief)
 }
 
 // execSingle runs c. The connection is not shared with other calls, so it can be interrupted.
-func (b *batcher) execSingle(ctx context.Context, c Call) Result {
+func (b *batcher) execSingle(ctx context.Context, c *Call) (res Result) {
 	conns := b.transport.conns
 	ctx = conns.track(ctx, c)
 	defer conns.untrack(ctx)
+	sent := time.Now()
 	if b.replication.replicas == 0 {
-		return c.Exec(ctx, b.node.rdb)
+		res = c.Exec(ctx, b.node.rdb)
+	} else {
+		res = execAll(ctx, b.node.rdb, []Call{*c}, b.replication)[0]
 	}
-	return execAll(ctx, b.node.rdb, []Call{c}, b.replication)[0]
+	b.adapt(sent, res.Err)
+	return res
 }
 
 // reserve obtains a permit for an unbatched request, which must then call release. It
@@ -169,7 +147,8 @@ func (b *batcher) release() {
 
 func failClosed(batch []*pendingCall) {
 	for _, p := range batch {
-		p.done <- Result{Err: driver.ErrClosed}
+		p.result = Result{Err: driver.ErrClosed}
+		p.finish()
 	}
 }
 
@@ -178,6 +157,10 @@ func failClosed(batch []*pendingCall) {
 func (b *batcher) passPermit() (batch []*pendingCall) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	if b.free < 0 {
+		b.free++
+		return nil
+	}
 	n := min(len(b.queue), maxBatchSize)
 	if len(b.reservations) > 0 && (n == 0 || !b.queueSkipped) {
 		b.reservations[0] <- struct{}{}
@@ -214,44 +197,4 @@ func (b *batcher) withdraw(p *pendingCall) bool {
 	i := slices.Index(b.queue, p)
 	b.queue = slices.Delete(b.queue, i, i+1)
 	return true
-}
-
-// drain sends batch, and further batches for as long as it keeps the permit.
-func (b *batcher) drain(batch []*pendingCall) {
-	stack.Grow()
-	for ; batch != nil; batch = b.passPermit() {
-		if b.transport.tasks.Stopped() {
-			failClosed(batch)
-		} else {
-			b.flush(batch)
-		}
-	}
-}
-
-// flush sends a batch. Several calls use the context with the latest deadline, but ignore
-// its cancellation.
-func (b *batcher) flush(batch []*pendingCall) {
-	ctx := batch[0].ctx
-	if len(batch) == 1 {
-		batch[0].done <- b.execSingle(ctx, batch[0].call)
-		return
-	}
-	b.node.concurrent.Store(true)
-	deadline, limited := ctx.Deadline()
-	for _, p := range batch {
-		if d, ok := p.ctx.Deadline(); limited && (!ok || d.After(deadline)) {
-			ctx, deadline, limited = p.ctx, d, ok
-		}
-	}
-	ctx = context.WithoutCancel(ctx)
-	if limited {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithDeadline(ctx, deadline)
-		defer cancel()
-	}
-	resumed := batch[0].resumed
-	b.execBatch(ctx, batch)
-	// Callers often send their next request at once. It should join the next batch instead
-	// of taking this permit for itself.
-	resumed.Wait()
 }

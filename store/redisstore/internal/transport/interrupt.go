@@ -65,11 +65,12 @@ func trackConns(rdb redis.UniversalClient) *connTracker {
 
 // track returns the context in which to send an unbatched acquire, so that it can be
 // interrupted until untrack is called. It returns ctx for other calls or if ct is nil.
-func (ct *connTracker) track(ctx context.Context, c Call) context.Context {
+func (ct *connTracker) track(ctx context.Context, c *Call) context.Context {
 	deadline, ok := ctx.Deadline()
 	if ct == nil || !c.Script.Grants || !ok {
 		return ctx
 	}
+	ctx.Done() // the engine calls Interrupt only for an armed context
 	// On a coarse clock, concurrent requests would otherwise have equal deadlines.
 	r := &trackedRequest{Context: ctx, deadline: deadline.Add(1 + rand.N(dial.DeadlineSlack))}
 	ct.mu.Lock()

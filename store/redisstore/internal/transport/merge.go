@@ -3,6 +3,7 @@ package transport
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/redis/go-redis/v9"
 
@@ -11,7 +12,7 @@ import (
 )
 
 // execBatch sends a batch in one round trip, with as few script calls as possible, and
-// delivers the results.
+// sets the results.
 func (b *batcher) execBatch(ctx context.Context, batch []*pendingCall) {
 	groups := groupCalls(batch, b.node.Standalone())
 	for len(groups) > 0 {
@@ -19,8 +20,11 @@ func (b *batcher) execBatch(ctx context.Context, batch []*pendingCall) {
 		for i, group := range groups {
 			calls[i] = merge(group)
 		}
+		sent := time.Now()
+		results := execAll(ctx, b.node.rdb, calls, b.replication)
+		b.adapt(sent, results[0].Err)
 		var refused []*pendingCall
-		for i, res := range execAll(ctx, b.node.rdb, calls, b.replication) {
+		for i, res := range results {
 			if !deliver(groups[i], calls[i], res) {
 				refused = append(refused, groups[i]...)
 			}
@@ -33,7 +37,7 @@ func (b *batcher) execBatch(ctx context.Context, batch []*pendingCall) {
 // they must be sent individually, because one key may have made the server refuse c.
 func deliver(group []*pendingCall, c Call, res Result) bool {
 	if c.merged == nil {
-		group[0].done <- res
+		group[0].result = res
 		return true
 	}
 	refused := isReply(res.Err) && (rediserr.IsRedirect(res.Err) || rediserr.IsCrossSlot(res.Err) || redis.HasErrorPrefix(res.Err, "NOPERM "))
@@ -45,7 +49,7 @@ func deliver(group []*pendingCall, c Call, res Result) bool {
 		for j, p := range s.calls {
 			p.call.sends.add(c.sends.count())
 			if !refused {
-				p.done <- res.operation(j, len(s.calls)).checkReplicated(p.call)
+				p.result = res.operation(j, len(s.calls)).checkReplicated(p.call)
 			}
 		}
 	}

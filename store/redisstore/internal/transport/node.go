@@ -65,8 +65,15 @@ func (n *Node) options() *redis.Options {
 	return nil
 }
 
-func (n *Node) batcherFor(calls ...Call) *batcher {
-	if n.waitBatcher != nil && n.waitBatcher.replication.appliesTo(calls) {
+func (n *Node) batchers() []*batcher {
+	if n.waitBatcher == nil {
+		return []*batcher{n.batcher}
+	}
+	return []*batcher{n.batcher, n.waitBatcher}
+}
+
+func (n *Node) batcherFor(grants bool) *batcher {
+	if n.waitBatcher != nil && grants {
 		return n.waitBatcher
 	}
 	return n.batcher

@@ -36,6 +36,7 @@ type opState struct {
 
 	// Storage for the call. The arguments are pointers to the fields above, because putting a
 	// value into an interface allocates.
+	call Call
 	keys [opKeys + 1]string
 	args [headerArgs + acquireArgs + 1]any
 }
@@ -56,7 +57,7 @@ const (
 
 // Acquire runs an acquire as RunBatched does. It requires NeedHandshake. The reply has the
 // result of op alone.
-func (t *Transport) Acquire(ctx context.Context, n *Node, op Op, piggyback *Call) (script.Reply, error) {
+func (t *Transport) Acquire(ctx context.Context, n *Node, op *Op, piggyback *Call) (script.Reply, error) {
 	m := n.master.Load()
 	switch {
 	case m == nil: // another goroutine has just found that the master has changed
@@ -64,21 +65,21 @@ func (t *Transport) Acquire(ctx context.Context, n *Node, op Op, piggyback *Call
 	case m.epochErr != nil:
 		return script.Reply{}, t.handleError(m.epochErr)
 	}
-	s := newOpState(n, m, &op)
+	s := newOpState(n, m, op)
 	return t.runOp(ctx, n, t.opCall(s, &s.NotAfter, &s.Floor, &s.Ticket), piggyback)
 }
 
 // Release is like Acquire, but needs no handshake. Without one the token epoch is unknown,
 // so the script cannot grant the lock to a waiter.
-func (t *Transport) Release(ctx context.Context, n *Node, op Op) (script.Reply, error) {
+func (t *Transport) Release(ctx context.Context, n *Node, op *Op) (script.Reply, error) {
 	m := t.validMaster(n)
-	c := t.countSends(t.releaseCall(newOpState(n, m, &op)))
+	c := t.releaseCall(newOpState(n, m, op))
 	reply, err := t.runOp(ctx, n, c, nil)
 	if err == nil || !errors.Is(err, ErrMasterChanged) {
 		return reply, err
 	}
 	n.master.CompareAndSwap(m, nil)
-	retry := t.releaseCall(newOpState(n, nil, &op))
+	retry := t.releaseCall(newOpState(n, nil, op))
 	retry.sends = c.sends
 	return t.runOp(ctx, n, retry, nil)
 }
@@ -92,15 +93,16 @@ func newOpState(n *Node, m *masterState, op *Op) *opState {
 	return s
 }
 
-func (t *Transport) releaseCall(op *opState) Call {
+func (t *Transport) releaseCall(op *opState) *Call {
 	c := t.opCall(op, &op.Channel)
 	c.Script.Grants, c.Script.SecondKey = false, script.Read
 	return c
 }
 
 // opCall returns the call that runs op alone.
-func (t *Transport) opCall(op *opState, lastArgs ...any) Call {
-	c := Call{op: op, hooked: t.config.Source == rediserr.FromClient}
+func (t *Transport) opCall(op *opState, lastArgs ...any) *Call {
+	c := &op.call
+	*c = Call{op: op, hooked: t.config.Source == rediserr.FromClient}
 	var epoch any = unknownEpoch
 	if m := op.master; m != nil {
 		c.Script, epoch = m.batch, &m.epochText
@@ -120,7 +122,7 @@ func (t *Transport) opCall(op *opState, lastArgs ...any) Call {
 	return c
 }
 
-func (t *Transport) runOp(ctx context.Context, n *Node, c Call, piggyback *Call) (script.Reply, error) {
+func (t *Transport) runOp(ctx context.Context, n *Node, c *Call, piggyback *Call) (script.Reply, error) {
 	reply, err := t.RunBatched(ctx, n, c, piggyback)
 	if err == nil {
 		opStates.Put(c.op)

@@ -43,11 +43,10 @@ func (c *sendCounter) add(copies int32) {
 }
 
 // countSends gives c a counter if it has none and the client may retry.
-func (t *Transport) countSends(c Call) Call {
+func (t *Transport) countSends(c *Call) {
 	if c.sends == nil && (t.config.Source == rediserr.FromClient || t.cluster != nil) {
 		c.sends = &sendCounter{value: indirect(c.Args[0])}
 	}
-	return c
 }
 
 // unknownIfSent turns ErrUnavailable, which promises that nothing was sent, into

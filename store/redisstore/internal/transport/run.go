@@ -19,14 +19,14 @@ func (t *Transport) Run(ctx context.Context, c Call) (*script.Reply, error) {
 	if err != nil {
 		return nil, err
 	}
-	b := n.batcherFor(c)
+	b := n.batcherFor(c.Script.Grants)
 	if !b.reserve(ctx) {
 		return nil, rediserr.Queued(ctx.Err())
 	}
 	defer b.release()
-	c = t.countSends(c)
-	reply, err := t.newReply(ctx, n, c, t.detach(ctx, func() Result {
-		return t.follow(ctx, n, c, func() Result { return execAll(ctx, n.rdb, []Call{c}, b.replication)[0] })
+	t.countSends(&c)
+	reply, err := t.newReply(ctx, n, &c, t.detach(ctx, func() Result {
+		return t.follow(ctx, n, &c, func() Result { return execAll(ctx, n.rdb, []Call{c}, b.replication)[0] })
 	}))
 	return &reply, err
 }
@@ -36,8 +36,8 @@ func (t *Transport) Run(ctx context.Context, c Call) (*script.Reply, error) {
 //
 // If piggyback is not nil, it is sent in the same round trip and its result is ignored.
 // That requires CanPiggyback.
-func (t *Transport) RunBatched(ctx context.Context, n *Node, c Call, piggyback *Call) (script.Reply, error) {
-	c = t.countSends(c)
+func (t *Transport) RunBatched(ctx context.Context, n *Node, c *Call, piggyback *Call) (script.Reply, error) {
+	t.countSends(c)
 	var res Result
 	switch {
 	case t.tasks.Stopped():
@@ -48,17 +48,17 @@ func (t *Transport) RunBatched(ctx context.Context, n *Node, c Call, piggyback *
 		res = t.sendBatched(ctx, n, c, piggyback)
 		res.Err = t.handleError(res.Err)
 	default:
-		escaping := c // keeps c off the heap in the other cases
-		res = t.detach(ctx, func() Result { return t.sendBatched(ctx, n, escaping, piggyback) })
+		escaping := *c // keeps c off the heap in the other cases
+		res = t.detach(ctx, func() Result { return t.sendBatched(ctx, n, &escaping, piggyback) })
 	}
 	return t.newReply(ctx, n, c, res)
 }
 
-func (t *Transport) sendBatched(ctx context.Context, n *Node, c Call, piggyback *Call) Result {
+func (t *Transport) sendBatched(ctx context.Context, n *Node, c *Call, piggyback *Call) Result {
 	return t.follow(ctx, n, c, func() Result {
 		switch {
 		case piggyback == nil:
-			return n.batcherFor(c).run(ctx, c)
+			return n.batcherFor(c.Script.Grants).run(ctx, c)
 		case !n.batcher.reserve(ctx):
 			return Result{Err: rediserr.Queued(ctx.Err())}
 		}
@@ -86,7 +86,7 @@ func (t *Transport) detach(ctx context.Context, send func() Result) Result {
 }
 
 // follow calls send, which sends c, and follows a failover or a redirect.
-func (t *Transport) follow(ctx context.Context, n *Node, c Call, send func() Result) (res Result) {
+func (t *Transport) follow(ctx context.Context, n *Node, c *Call, send func() Result) (res Result) {
 	t.onMaster(ctx, n, c.Keys[0], func() bool {
 		if res = send(); !fromReplica(res.Err) {
 			return false
@@ -108,14 +108,14 @@ func (t *Transport) follow(ctx context.Context, n *Node, c Call, send func() Res
 		ctx := t.conns.track(ctx, c)
 		defer t.conns.untrack(ctx)
 		results := []Result{res}
-		t.followRedirects(ctx, []Call{c}, results)
+		t.followRedirects(ctx, []Call{*c}, results)
 		return results[0]
 	}
 	return res
 }
 
 // newReply decodes a result whose error is already converted, and detects retries by go-redis.
-func (t *Transport) newReply(ctx context.Context, n *Node, c Call, res Result) (script.Reply, error) {
+func (t *Transport) newReply(ctx context.Context, n *Node, c *Call, res Result) (script.Reply, error) {
 	sends := c.sends.count()
 	if res.Err != nil {
 		return script.Reply{}, unknownIfSent(n.observe(ctx, res.Err), sends)
@@ -128,7 +128,7 @@ func (t *Transport) newReply(ctx context.Context, n *Node, c Call, res Result) (
 // RunPipeline runs calls on n in one round trip. It returns when ctx ends. The calls
 // must be safe to repeat, because all are sent again if one reaches a replica.
 func (t *Transport) RunPipeline(ctx context.Context, n *Node, calls []Call) []Result {
-	b := n.batcherFor(calls...)
+	b := n.batcherFor(t.replication().appliesTo(calls))
 	defer b.reserveOrBypass(ctx)() // released when ctx ends, even if the client is still blocked
 	value, err := t.Do(ctx, func(ctx context.Context) (any, error) {
 		var results []Result

@@ -19,9 +19,7 @@ func (h TestHooks) batchers() (all []*batcher) {
 		nodes = r.nodes
 	}
 	for _, n := range nodes {
-		if all = append(all, n.batcher); n.waitBatcher != nil {
-			all = append(all, n.waitBatcher)
-		}
+		all = append(all, n.batchers()...)
 	}
 	return all
 }
@@ -35,8 +33,25 @@ func (h TestHooks) QueuedCalls() (n int) {
 	return n
 }
 
+func (h TestHooks) Permits() int {
+	l := &h.T.single.batcher.limit
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.permits
+}
+
+func (h TestHooks) FixPermits() {
+	for _, b := range h.batchers() {
+		b.limit.mu.Lock()
+		b.limit.ceiling = MinInFlight
+		b.limit.mu.Unlock()
+		b.addPermits(b.limit.restart(0))
+	}
+}
+
 func (h TestHooks) TakePermits() (release func()) {
-	taken := slices.Repeat(h.batchers(), MaxInFlight)
+	h.FixPermits()
+	taken := slices.Repeat(h.batchers(), MinInFlight)
 	for _, b := range taken {
 		b.reserve(context.Background())
 	}

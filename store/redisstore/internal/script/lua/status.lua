@@ -4,7 +4,8 @@
 -- KEYS   1  any key; optional
 -- ARGV   1  key of the token mark, or ""; it is not declared, because it may be in another slot
 -- Reply  {time in µs, INFO server, INFO replication, error of a write, "exists" or
---        "missing" for the mark}, with "" for anything that is not available, or a READONLY error
+--        "missing" for the mark, INFO clients}, with "" for anything that is not available,
+--        or a READONLY error
 
 local function info(section)
   local text = redis.pcall('INFO', section)
@@ -22,4 +23,4 @@ if ARGV[1] ~= '' and not string.find(server, '_mode:cluster', 1, true) then
   local ttl = redis.pcall('PTTL', ARGV[1])
   mark = ttl == -2 and 'missing' or type(ttl) == 'number' and 'exists' or ''
 end
-return { now, server, replication, writeError, mark }
+return { now, server, replication, writeError, mark, info('clients') }

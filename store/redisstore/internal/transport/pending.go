@@ -1,0 +1,108 @@
+package transport
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/timerq"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
+)
+
+// A pendingCall is a call that is waiting for a permit or for the reply to its batch.
+type pendingCall struct {
+	call Call
+	ctx  context.Context
+
+	result   Result
+	finished atomic.Bool   // result is set
+	wakeup   chan struct{} // capacity 1; a value may also be left from an earlier use
+
+	// resumed is set, under batcher.mu, when the call joins a batch. It counts the callers
+	// of that batch that are still blocked.
+	resumed *sync.WaitGroup
+}
+
+var pendingCalls = sync.Pool{New: func() any { return &pendingCall{wakeup: make(chan struct{}, 1)} }}
+
+// finish gives the result to the caller, who may then reuse p.
+func (p *pendingCall) finish() {
+	p.finished.Store(true)
+	p.wake()
+}
+
+func (p *pendingCall) wake() {
+	select {
+	case p.wakeup <- struct{}{}:
+	default:
+	}
+}
+
+// briefWait is the longest time for which a pending call ignores its deadline. Most calls end
+// sooner, and so never need the timer and the channel of their context.
+const briefWait = 50 * time.Millisecond
+
+// mayWaitBriefly returns ctx if it is the engine's and its deadline is far off, and otherwise nil.
+func mayWaitBriefly(ctx context.Context) *timerq.Context {
+	if c, ok := ctx.(*timerq.Context); ok {
+		if deadline, _ := c.Deadline(); time.Until(deadline) > 2*briefWait {
+			return c
+		}
+	}
+	return nil
+}
+
+// wakeSoonLocked wakes p within briefWait. One timer serves all calls.
+func (b *batcher) wakeSoonLocked(p *pendingCall) {
+	if b.toWake = append(b.toWake, p); len(b.toWake) > 1 {
+		return
+	}
+	time.AfterFunc(briefWait, func() {
+		b.mu.Lock()
+		calls := b.toWake
+		b.toWake = nil
+		b.mu.Unlock()
+		for _, p := range calls {
+			p.wake()
+		}
+	})
+}
+
+// await returns the result of p. If brief is not nil, the caller has called wakeSoonLocked.
+func (b *batcher) await(p *pendingCall, brief *timerq.Context) Result {
+	switch {
+	case brief == nil:
+	case brief.Canceled() == nil: // a receive is cheaper than a select
+		<-p.wakeup
+	default:
+		select {
+		case <-p.wakeup:
+		case <-brief.Canceled():
+		}
+	}
+	var closed <-chan struct{}
+	if !b.transport.honorsDeadline {
+		closed = b.transport.tasks.Context().Done()
+	}
+	for !p.finished.Load() {
+		select {
+		case <-p.wakeup:
+		case <-p.ctx.Done():
+			if b.withdraw(p) {
+				return Result{Err: rediserr.Queued(p.ctx.Err())}
+			}
+			return Result{Err: p.ctx.Err()}
+		case <-closed:
+			b.withdraw(p)
+			return Result{Err: driver.ErrClosed}
+		}
+	}
+	result := p.result
+	p.resumed.Done()
+	p.ctx, p.call, p.result, p.resumed = nil, Call{}, Result{}, nil
+	p.finished.Store(false)
+	pendingCalls.Put(p)
+	return result
+}
