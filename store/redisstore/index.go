@@ -5,9 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/redis/go-redis/v9"
-
 	"github.com/holdfast-go/holdfast/internal/task"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
 )
@@ -51,7 +50,7 @@ func (s *Store) readIndexed(ctx context.Context, index string, call func(member 
 	if err != nil {
 		return nil, err
 	}
-	members, err := s.transport.Query(ctx, n, func(ctx context.Context, rdb redis.UniversalClient) (any, error) {
+	members, err := s.transport.Query(ctx, n, func(ctx context.Context, rdb dial.Client) (any, error) {
 		return rdb.ZRange(ctx, index, 0, -1).Result()
 	})
 	if err != nil {

@@ -11,6 +11,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/keyspace"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
@@ -68,7 +69,7 @@ func owners(holdings []driver.Holding) []string {
 
 // hasTickets reports whether a lock is known to have a queue.
 func (s *Store) hasTickets(ctx context.Context, n *transport.Node, name string) bool {
-	exists, _ := s.transport.Query(ctx, n, func(ctx context.Context, rdb redis.UniversalClient) (any, error) {
+	exists, _ := s.transport.Query(ctx, n, func(ctx context.Context, rdb dial.Client) (any, error) {
 		ttl, err := rdb.PTTL(ctx, s.keys.Queue(name)).Result()
 		return ttl > 0, err
 	})
@@ -175,8 +176,8 @@ func (s *Store) countWaiters(ctx context.Context, n *transport.Node, channels []
 	for _, c := range channels {
 		counts[c] = -1
 	}
-	count := func(numSub func(redis.UniversalClient, context.Context, ...string) *redis.MapStringIntCmd) {
-		value, err := s.transport.Query(ctx, n, func(ctx context.Context, rdb redis.UniversalClient) (any, error) {
+	count := func(numSub func(dial.Client, context.Context, ...string) *redis.MapStringIntCmd) {
+		value, err := s.transport.Query(ctx, n, func(ctx context.Context, rdb dial.Client) (any, error) {
 			return numSub(rdb, ctx, channels...).Result()
 		})
 		if err != nil || s.peersMayPoll() {
@@ -188,10 +189,10 @@ func (s *Store) countWaiters(ctx context.Context, n *transport.Node, channels []
 	}
 	mode := s.publishMode()
 	if mode.UsesGlobal() {
-		count(redis.UniversalClient.PubSubNumSub)
+		count(dial.Client.PubSubNumSub)
 	}
 	if mode.UsesSharded() {
-		count(redis.UniversalClient.PubSubShardNumSub)
+		count(dial.Client.PubSubShardNumSub)
 	}
 	return counts
 }

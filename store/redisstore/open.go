@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 	"github.com/holdfast-go/holdfast/store/quorum"
-	"github.com/holdfast-go/holdfast/store/redisstore/internal/doctor"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/redisurl"
 )
@@ -73,7 +73,9 @@ func parseURL(url string) (redisurl.Config, Options, error) {
 func newURLStore(config redisurl.Config, o Options) *Store {
 	s := newStore(config.NewClient(o.Client.Timeout), o.withDefaults(), rediserr.FromURL)
 	s.transport.EnableInterrupt()
-	s.sentinels = doctor.Sentinels{Master: config.Master, Options: config.SentinelOptions()}
+	for _, sentinel := range config.SentinelOptions() {
+		s.sentinels = append(s.sentinels, dial.NewSentinel(sentinel, config.Master))
+	}
 	return s
 }
 

@@ -35,7 +35,7 @@ type Store struct {
 	profile    driver.Profile // a copy for Try, because Profile allocates
 	keys       keyspace.Keys
 	scripts    *script.Set
-	sentinels  doctor.Sentinels
+	sentinels  []dial.Sentinel
 	timeDenied bool               // scripts may not call TIME; set by Open
 	notify     func(driver.Event) // set by Attach
 

@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/queue"
-	"github.com/holdfast-go/holdfast/store/redisstore/internal/redisurl"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/registry"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/testhook/bridge"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
@@ -21,9 +21,12 @@ func init() {
 		s := store.(*Store)
 		return s.transport, s.registry, s.queue
 	}
-	bridge.ParseURL = func(url string) (redisurl.Config, any, error) {
+	bridge.Connect = func(url string) (dial.Client, any, error) {
 		config, opts, err := parseURL(url)
-		return config, &opts, err
+		if err != nil {
+			return nil, nil, err
+		}
+		return config.NewClient(config.Params.Timeout), &opts, nil
 	}
 	bridge.Open = func(ctx context.Context, url string, o holdfast.Options) (*holdfast.Client, any, error) {
 		config, opts, err := parseURL(url)

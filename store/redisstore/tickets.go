@@ -3,9 +3,8 @@ package redisstore
 import (
 	"context"
 
-	"github.com/redis/go-redis/v9"
-
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/queue"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
 )
@@ -21,7 +20,7 @@ func (s *Store) Tickets(ctx context.Context, name string) ([]driver.Ticket, erro
 	if err != nil {
 		return nil, err
 	}
-	members, err := s.transport.Query(ctx, n, func(ctx context.Context, rdb redis.UniversalClient) (any, error) {
+	members, err := s.transport.Query(ctx, n, func(ctx context.Context, rdb dial.Client) (any, error) {
 		return rdb.ZRange(ctx, s.keys.Queue(name), 0, maxQueueMembers-1).Result()
 	})
 	if err != nil {

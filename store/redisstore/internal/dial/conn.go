@@ -15,11 +15,11 @@ type Commander interface {
 
 // WithConn calls f with one connection from the pool of rdb. If rdb has several servers,
 // f gets rdb itself and single is false.
-func WithConn(ctx context.Context, rdb redis.UniversalClient, f func(conn Commander, single bool)) {
+func WithConn(ctx context.Context, rdb Client, f func(conn Commander, single bool)) {
 	// Without keys, Watch sends nothing. Unlike Client.Conn, it is part of the interface,
 	// and so works on a wrapped client.
 	called := false
-	_ = rdb.Watch(ctx, func(tx *redis.Tx) error {
+	_ = rdb.(redis.UniversalClient).Watch(ctx, func(tx *redis.Tx) error {
 		called = true
 		f(tx, true)
 		return nil

@@ -9,6 +9,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/pubsub"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
@@ -75,15 +76,7 @@ func (d *Doctor) checkPermissions(ctx context.Context, s *snapshot) []driver.Fin
 }
 
 // user returns the client's ACL user name, or a placeholder if a wrapper hides it.
-func (d *Doctor) user() string {
-	switch rdb := d.Client.(type) {
-	case *redis.Client:
-		return cmp.Or(rdb.Options().Username, "default")
-	case *redis.ClusterClient:
-		return cmp.Or(rdb.Options().Username, "default")
-	}
-	return "USER"
-}
+func (d *Doctor) user() string { return cmp.Or(dial.UserOf(d.Client), "USER") }
 
 // runProbes runs the probes of g and adds to missing.
 func (d *Doctor) runProbes(ctx context.Context, g probeGroup, missing *gaps) error {
@@ -131,7 +124,7 @@ func (d *Doctor) probeChannel(ctx context.Context, channel, patternRule string, 
 		return err
 	}
 	replies, err := request(ctx, d, func(ctx context.Context) (replies map[string]error, failure error) {
-		conn := node.Client().Subscribe(ctx)
+		conn := dial.NewPubSub(ctx, node.Client())
 		defer conn.Close()
 		replies = map[string]error{}
 		try := func(commandRule string, err error) {

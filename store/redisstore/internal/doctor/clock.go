@@ -7,9 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/redis/go-redis/v9"
-
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
 )
 
@@ -19,7 +18,7 @@ const maxSkew = time.Second
 
 // measureClock compares a shard's clock with the local clock, using the fastest of
 // several replies. If the server does not tell its time, the result's Err says why.
-func measureClock(ctx context.Context, rdb redis.UniversalClient, sh shard) (best transport.Skew, err error) {
+func measureClock(ctx context.Context, rdb dial.Client, sh shard) (best transport.Skew, err error) {
 	for i := range 5 {
 		sent := time.Now()
 		reply, err := sh.time(ctx, rdb).StringSlice()

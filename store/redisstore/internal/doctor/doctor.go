@@ -10,9 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/redis/go-redis/v9"
-
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/keyspace"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/pubsub"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
@@ -21,7 +20,7 @@ import (
 
 // A Doctor diagnoses the deployment of one store.
 type Doctor struct {
-	Client    redis.UniversalClient
+	Client    dial.Client
 	Transport *transport.Transport
 	Timeout   time.Duration // for each request
 
@@ -30,7 +29,7 @@ type Doctor struct {
 	HashLayout  bool
 	Replicas    int                // number of replicas that must acknowledge a grant
 	PublishMode func() pubsub.Mode // valid after a handshake
-	Sentinels   Sentinels
+	Sentinels   []dial.Sentinel    // those in the URL
 
 	ShortCounters bool // no option sets the TTL of token counters
 }

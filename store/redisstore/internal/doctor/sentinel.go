@@ -1,37 +1,24 @@
 package doctor
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"strings"
 
-	"github.com/redis/go-redis/v9"
-
 	"github.com/holdfast-go/holdfast/driver"
 )
-
-// Sentinels lists the sentinels in a store's URL. It is empty for other stores.
-type Sentinels struct {
-	Master  string           // the master's name
-	Options []*redis.Options // one per sentinel
-}
 
 // checkSentinels asks each sentinel whether enough sentinels are available for a
 // failover.
 func (d *Doctor) checkSentinels(ctx context.Context) []driver.Finding {
-	if len(d.Sentinels.Options) == 0 {
+	if len(d.Sentinels) == 0 {
 		return nil
 	}
 	const noFailoverRisk = "If the master fails, no replica is promoted, and no lock can be acquired until it recovers."
 	var findings []driver.Finding
-	for _, o := range d.Sentinels.Options {
-		f := driver.Finding{Check: "sentinels", Severity: driver.Warning, Node: o.Addr, Risk: noFailoverRisk}
-		value, err := request(ctx, d, func(ctx context.Context) (string, error) {
-			rdb := redis.NewSentinelClient(o)
-			defer rdb.Close()
-			return rdb.CkQuorum(ctx, d.Sentinels.Master).Result()
-		})
+	for _, sentinel := range d.Sentinels {
+		f := driver.Finding{Check: "sentinels", Severity: driver.Warning, Node: sentinel.Addr, Risk: noFailoverRisk}
+		value, err := request(ctx, d, sentinel.CheckQuorum)
 		var usable int64
 		if err == nil {
 			_, _ = fmt.Sscanf(value, "OK %d usable", &usable)
@@ -49,7 +36,7 @@ func (d *Doctor) checkSentinels(ctx context.Context) []driver.Finding {
 		case strings.Contains(err.Error(), "NOPERM"):
 			f.Severity, f.Risk = driver.Unchecked, ""
 			f.Found = "cannot check the sentinel quorum: SENTINEL CKQUORUM is refused"
-			f.Remedy, f.Settings = "Grant the permission:", aclGrant(cmp.Or(o.Username, "default"), []string{"+sentinel|ckquorum"})
+			f.Remedy, f.Settings = "Grant the permission:", aclGrant(sentinel.User, []string{"+sentinel|ckquorum"})
 		default:
 			f.Found = "the sentinel does not respond: " + err.Error()
 			f.Risk = "If too few sentinels remain, a failed master is not replaced."

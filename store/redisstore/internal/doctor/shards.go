@@ -8,6 +8,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/serverinfo"
 )
 
@@ -29,7 +30,7 @@ type shard struct {
 
 // findShards returns the distinct servers behind one address. It also reports whether
 // the address refused a key as a cluster node does.
-func (d *Doctor) findShards(ctx context.Context, rdb redis.UniversalClient) (shards []shard, redirects bool, err error) {
+func (d *Doctor) findShards(ctx context.Context, rdb dial.Client) (shards []shard, redirects bool, err error) {
 	pipe := rdb.Pipeline()
 	keys, cmds := make([]string, shardProbes), make([]*redis.Cmd, shardProbes)
 	for i := range keys {
@@ -62,7 +63,7 @@ func behindProxy(info serverinfo.Fields, shards []shard) bool {
 }
 
 // info returns the shard's own INFO.
-func (s shard) info(ctx context.Context, rdb redis.UniversalClient) (serverinfo.Fields, error) {
+func (s shard) info(ctx context.Context, rdb dial.Client) (serverinfo.Fields, error) {
 	reply, err := rdb.Eval(ctx, statusScript, []string{s.key}, "default", "commandstats").StringSlice()
 	if len(reply) != 3 {
 		return nil, err
@@ -71,7 +72,7 @@ func (s shard) info(ctx context.Context, rdb redis.UniversalClient) (serverinfo.
 }
 
 // time asks for the shard's time. It uses a plain TIME if a script cannot tell it.
-func (s shard) time(ctx context.Context, rdb redis.UniversalClient) *redis.Cmd {
+func (s shard) time(ctx context.Context, rdb dial.Client) *redis.Cmd {
 	if s.key == "" || s.timeDenied {
 		return rdb.Do(ctx, "time")
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/serverinfo"
@@ -85,7 +86,7 @@ func (d *Doctor) takeSnapshots(ctx context.Context, m transport.Master) ([]*snap
 }
 
 // examineShard completes s with the state that differs between shards.
-func (d *Doctor) examineShard(ctx context.Context, rdb redis.UniversalClient, sh shard, s *snapshot) (err error) {
+func (d *Doctor) examineShard(ctx context.Context, rdb dial.Client, sh shard, s *snapshot) (err error) {
 	if s.proxied {
 		s.info, err = request(ctx, d, func(ctx context.Context) (serverinfo.Fields, error) { return sh.info(ctx, rdb) })
 		if err != nil {
@@ -104,7 +105,7 @@ func (d *Doctor) examineShard(ctx context.Context, rdb redis.UniversalClient, sh
 
 // queryServer reads a server's state in one round trip. It needs an authenticated
 // connection, but tolerates the refusal of any single command.
-func queryServer(ctx context.Context, rdb redis.UniversalClient) (*snapshot, error) {
+func queryServer(ctx context.Context, rdb dial.Client) (*snapshot, error) {
 	pipe := rdb.Pipeline()
 	info, stats, cluster := pipe.Info(ctx), pipe.Info(ctx, "commandstats"), pipe.ClusterInfo(ctx)
 	var config []*redis.MapStringStringCmd

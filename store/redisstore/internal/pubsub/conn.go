@@ -1,8 +1,7 @@
 package pubsub
 
 import (
-	"github.com/redis/go-redis/v9"
-
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
 )
 
@@ -10,7 +9,7 @@ import (
 // topics are routed again.
 type conn struct {
 	sub    *Subscriber
-	pubsub *redis.PubSub
+	pubsub dial.PubSub
 
 	updates  []*update // not sent yet
 	flushing bool      // a goroutine is sending the updates
@@ -21,7 +20,7 @@ type conn struct {
 func (s *Subscriber) connFor(n *transport.Node) *conn {
 	c := s.conns[n]
 	if c == nil {
-		c = &conn{sub: s, pubsub: n.Client().Subscribe(s.tasks.Context())}
+		c = &conn{sub: s, pubsub: dial.NewPubSub(s.tasks.Context(), n.Client())}
 		s.conns[n] = c
 		s.tasks.Go(c.readLoop)
 	}

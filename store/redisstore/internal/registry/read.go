@@ -5,9 +5,8 @@ import (
 	"encoding/json"
 	"slices"
 
-	"github.com/redis/go-redis/v9"
-
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/keyspace"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
 )
@@ -27,7 +26,7 @@ func (r *Registry) ReadAll(ctx context.Context) (Records, error) {
 	}
 	// Selecting by score needs Redis 6.2 or another permission. Each write removes the
 	// expired IDs, so there are few of them, and read skips them.
-	ids, err := r.config.Transport.Query(ctx, n, func(ctx context.Context, rdb redis.UniversalClient) (any, error) {
+	ids, err := r.config.Transport.Query(ctx, n, func(ctx context.Context, rdb dial.Client) (any, error) {
 		return rdb.ZRange(ctx, index, 0, -1).Result()
 	})
 	if err != nil {
@@ -62,7 +61,7 @@ func (r *Registry) read(ctx context.Context, n *transport.Node, ids []string) (R
 		for i, id := range chunk {
 			keys[i] = r.config.Keys.Client(id)
 		}
-		values, err := r.config.Transport.Query(ctx, n, func(ctx context.Context, rdb redis.UniversalClient) (any, error) {
+		values, err := r.config.Transport.Query(ctx, n, func(ctx context.Context, rdb dial.Client) (any, error) {
 			return rdb.MGet(ctx, keys...).Result()
 		})
 		if err != nil {

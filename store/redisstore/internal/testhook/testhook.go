@@ -28,11 +28,11 @@ func FixPermits(s *redisstore.Store) { transportHooks(s).FixPermits() }
 
 // Connect returns the client and options that Open would create for url.
 func Connect(url string) (redis.UniversalClient, *redisstore.Options, error) {
-	config, options, err := bridge.ParseURL(url)
+	rdb, options, err := bridge.Connect(url)
 	if err != nil {
 		return nil, nil, err
 	}
-	return config.NewClient(config.Params.Timeout), options.(*redisstore.Options), nil
+	return rdb.(redis.UniversalClient), options.(*redisstore.Options), nil
 }
 
 // OpenStore is like redisstore.Open, but also returns the store.

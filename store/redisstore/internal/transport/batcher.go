@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/task"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
 )
 
 // A batcher limits the requests in flight to one server. Each request needs a permit.
@@ -46,7 +47,7 @@ const (
 
 func newBatcher(t *Transport, n *Node, r replication) *batcher {
 	b := &batcher{transport: t, node: n, replication: r, free: MinInFlight}
-	b.limit.permits, b.limit.ceiling = MinInFlight, ceilingFor(n.options(), 1+min(t.config.Replicas, 1))
+	b.limit.permits, b.limit.ceiling = MinInFlight, ceilingFor(dial.OptionsOf(n.rdb), 1+min(t.config.Replicas, 1))
 	return b
 }
 

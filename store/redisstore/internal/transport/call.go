@@ -129,7 +129,7 @@ func (c Call) process(ctx context.Context, conn dial.Commander, cmd *redis.Cmd) 
 }
 
 // execWith is like Exec, but sends piggyback first in the same round trip.
-func (c Call) execWith(ctx context.Context, rdb redis.UniversalClient, piggyback *Call) Result {
+func (c Call) execWith(ctx context.Context, rdb dial.Client, piggyback *Call) Result {
 	pipe := rdb.Pipeline()
 	cmd := c.evalSHA(ctx)
 	_ = pipe.BatchProcess(ctx, piggyback.eval(ctx), cmd) // only queues the commands
@@ -151,7 +151,7 @@ func (c Call) needsEval(err error) bool {
 
 // execAll runs calls in one round trip, plus one for scripts that the server has not
 // cached. Grants wait for replicas as r requires.
-func execAll(ctx context.Context, rdb redis.UniversalClient, calls []Call, r replication) []Result {
+func execAll(ctx context.Context, rdb dial.Client, calls []Call, r replication) []Result {
 	if len(calls) == 1 && !r.appliesTo(calls) {
 		return []Result{calls[0].Exec(ctx, rdb)}
 	}
@@ -173,7 +173,7 @@ func execAll(ctx context.Context, rdb redis.UniversalClient, calls []Call, r rep
 	return results
 }
 
-func execPipeline(ctx context.Context, rdb redis.UniversalClient, calls []Call, r replication, command func(Call, context.Context) *redis.Cmd) []Result {
+func execPipeline(ctx context.Context, rdb dial.Client, calls []Call, r replication, command func(Call, context.Context) *redis.Cmd) []Result {
 	pipe := rdb.Pipeline()
 	cmds := make([]*redis.Cmd, len(calls))
 	for i, c := range calls {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/keyspace"
 )
 
@@ -23,8 +24,8 @@ type clusterClient interface {
 
 // A clusterRouter keeps the nodes of a Redis Cluster.
 type clusterRouter struct {
-	client    clusterClient
-	newNode   func(redis.UniversalClient) *Node
+	client    dial.Client // a clusterClient, whose type must not be reachable; see package dial
+	newNode   func(dial.Client) *Node
 	mapLoaded atomic.Bool // client has a slot map, so MasterForKey does not block
 
 	mu    sync.Mutex       // guards the fields below
@@ -45,15 +46,15 @@ const (
 	maxNodes = 2000
 )
 
-func newClusterRouter(client clusterClient, newNode func(redis.UniversalClient) *Node) *clusterRouter {
+func newClusterRouter(client dial.Client, newNode func(dial.Client) *Node) *clusterRouter {
 	return &clusterRouter{client: client, newNode: newNode, nodes: make(map[string]*Node), hints: make(map[uint16]slotHint)}
 }
 
 // nodeFor returns the node of rdb, creating it if necessary.
-func (r *clusterRouter) nodeFor(rdb *redis.Client) *Node {
+func (r *clusterRouter) nodeFor(rdb dial.Client) *Node {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	addr := rdb.Options().Addr
+	addr := dial.OptionsOf(rdb).Addr
 	n := r.nodes[addr]
 	if n == nil || n.rdb != rdb { // go-redis creates a new client for a node that rejoins
 		if len(r.nodes) > maxNodes {
@@ -69,7 +70,7 @@ func (r *clusterRouter) nodeFor(rdb *redis.Client) *Node {
 // not know it. go-redis can only look up a node by key, so nodeAt tries many keys.
 func (r *clusterRouter) nodeAt(addr string) *Node {
 	for i := range maxNodes {
-		rdb, err := r.client.MasterForKey(context.Background(), strconv.Itoa(i)) // the slot map is loaded
+		rdb, err := r.client.(clusterClient).MasterForKey(context.Background(), strconv.Itoa(i)) // the slot map is loaded
 		if err != nil {
 			return nil
 		}

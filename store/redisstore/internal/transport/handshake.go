@@ -36,8 +36,8 @@ func (t *Transport) Ping(ctx context.Context, key string, listTimeout time.Durat
 		return Health{}, err
 	}
 	masters, _ := t.clusterMasters(ctx, listTimeout)
-	for _, rdb := range masters {
-		if m, err := t.handshake(ctx, t.cluster.nodeFor(rdb), key); err == nil {
+	for _, master := range masters {
+		if m, err := t.handshake(ctx, t.cluster.nodeFor(master.Client), key); err == nil {
 			return t.health(m), nil
 		}
 	}

@@ -52,7 +52,7 @@ type trackedConn struct {
 }
 
 // trackConns installs a connTracker on a new client.
-func trackConns(rdb redis.UniversalClient) *connTracker {
+func trackConns(rdb dial.Client) *connTracker {
 	ct := &connTracker{open: make(map[*trackedConn]struct{})}
 	switch c := rdb.(type) {
 	case *redis.Client:

@@ -3,7 +3,7 @@ package transport
 import (
 	"sync/atomic"
 
-	"github.com/redis/go-redis/v9"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
 )
 
 // A Node is a server that stores locks: one master of a cluster, or whatever is behind
@@ -13,7 +13,7 @@ type Node struct {
 	// Clock estimates the server's time. Callers update it from script replies.
 	Clock ServerClock
 
-	rdb         redis.UniversalClient
+	rdb         dial.Client
 	batcher     *batcher
 	waitBatcher *batcher    // for grants that wait for replicas; nil if none are required
 	sharded     atomic.Bool // see Sharded
@@ -38,7 +38,7 @@ type Node struct {
 	skewCheckedAt atomic.Int64           // local time in Unix nanoseconds
 }
 
-func (t *Transport) newNode(rdb redis.UniversalClient) *Node {
+func (t *Transport) newNode(rdb dial.Client) *Node {
 	n := &Node{rdb: rdb, handshaking: make(chan struct{}, 1), purging: make(chan struct{}, 1)}
 	n.batcher = newBatcher(t, n, replication{})
 	if t.config.Replicas > 0 {
@@ -48,7 +48,7 @@ func (t *Transport) newNode(rdb redis.UniversalClient) *Node {
 }
 
 // Client returns a client that connects only to n.
-func (n *Node) Client() redis.UniversalClient { return n.rdb }
+func (n *Node) Client() dial.Client { return n.rdb }
 
 // Sharded reports whether n is known to consist of several servers, behind a proxy or a
 // wrapped cluster client. A script must then cover only one lock.
@@ -56,14 +56,6 @@ func (n *Node) Sharded() bool { return n.sharded.Load() }
 
 // MarkSharded records that n consists of several servers.
 func (n *Node) MarkSharded() { n.sharded.Store(true) }
-
-// options returns nil if the user's client does not reveal its options.
-func (n *Node) options() *redis.Options {
-	if c, ok := n.rdb.(interface{ Options() *redis.Options }); ok {
-		return c.Options()
-	}
-	return nil
-}
 
 func (n *Node) batchers() []*batcher {
 	if n.waitBatcher == nil {

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/store/internal/hosts"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
 )
 
@@ -63,7 +64,7 @@ func (t *Transport) locate(ctx context.Context, key string) (*Node, error) {
 		return n, nil
 	}
 	lookup := func(ctx context.Context) (any, error) {
-		rdb, err := t.cluster.client.MasterForKey(ctx, key)
+		rdb, err := t.cluster.client.(clusterClient).MasterForKey(ctx, key)
 		if errors.Is(err, redis.ErrClosed) { // the cluster client itself, not that of a removed node
 			err = driver.ErrClosed
 		}
@@ -121,45 +122,41 @@ func (t *Transport) hedged(load Request) Request {
 // A Master is a server as the doctor addresses it.
 type Master struct {
 	Addr   string // empty if the client does not reveal it
-	Client redis.UniversalClient
+	Client dial.Client
 }
 
 // Masters returns the masters, sorted by address. A wrapped client counts as one.
-func (t *Transport) Masters(ctx context.Context, timeout time.Duration) (masters []Master, err error) {
+func (t *Transport) Masters(ctx context.Context, timeout time.Duration) ([]Master, error) {
 	if t.cluster == nil {
 		t.purgeForRead(ctx, t.single)
 		m := Master{Client: t.rdb}
-		if o := t.single.options(); o != nil {
+		if o := dial.OptionsOf(t.single.rdb); o != nil {
 			m.Addr = o.Addr
 		}
 		return []Master{m}, nil
 	}
-	clients, err := t.clusterMasters(ctx, timeout)
-	for _, c := range clients {
-		masters = append(masters, Master{c.Options().Addr, c})
-	}
-	return masters, err
+	return t.clusterMasters(ctx, timeout)
 }
 
-func (t *Transport) clusterMasters(ctx context.Context, timeout time.Duration) ([]*redis.Client, error) {
+func (t *Transport) clusterMasters(ctx context.Context, timeout time.Duration) ([]Master, error) {
 	var value any
 	err := lockerr.Request(timeout).Do(ctx, func(ctx context.Context) (err error) {
-		value, err = t.Do(ctx, t.hedged(func(ctx context.Context) (any, error) { return listMasters(ctx, t.cluster.client) }))
+		value, err = t.Do(ctx, t.hedged(func(ctx context.Context) (any, error) { return listMasters(ctx, t.cluster.client.(clusterClient)) }))
 		return err
 	})
-	masters, _ := value.([]*redis.Client)
+	masters, _ := value.([]Master)
 	return masters, err
 }
 
-func listMasters(ctx context.Context, rdb clusterClient) ([]*redis.Client, error) {
+func listMasters(ctx context.Context, rdb clusterClient) ([]Master, error) {
 	var mu sync.Mutex // guards masters
-	var masters []*redis.Client
+	var masters []Master
 	err := rdb.ForEachMaster(ctx, func(_ context.Context, m *redis.Client) error {
 		mu.Lock()
 		defer mu.Unlock()
-		masters = append(masters, m)
+		masters = append(masters, Master{m.Options().Addr, m})
 		return nil
 	})
-	slices.SortFunc(masters, func(a, b *redis.Client) int { return cmp.Compare(a.Options().Addr, b.Options().Addr) })
+	slices.SortFunc(masters, func(a, b Master) int { return cmp.Compare(a.Addr, b.Addr) })
 	return masters, err
 }

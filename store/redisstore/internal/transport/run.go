@@ -9,6 +9,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
 )
@@ -155,7 +156,7 @@ func (t *Transport) RunPipeline(ctx context.Context, n *Node, calls []Call) []Re
 
 // Query sends a plain command to n and follows a redirect. Unlike Do, it counts toward
 // the node's limit of requests in flight.
-func (t *Transport) Query(ctx context.Context, n *Node, f func(context.Context, redis.UniversalClient) (any, error)) (any, error) {
+func (t *Transport) Query(ctx context.Context, n *Node, f func(context.Context, dial.Client) (any, error)) (any, error) {
 	defer n.batcher.reserveOrBypass(ctx)()
 	value, err := t.Do(ctx, func(ctx context.Context) (any, error) {
 		t.purgeForRead(ctx, n)

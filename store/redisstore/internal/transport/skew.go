@@ -32,7 +32,7 @@ type Skew struct {
 // expires keys by the current master's wall clock, and a replica's clock may be ahead.
 // The value is measured in the background and is zero until then.
 func (t *Transport) EarlyExpiry(n *Node) time.Duration {
-	if m := n.master.Load(); m != nil && m.replicated && n.options() != nil {
+	if m := n.master.Load(); m != nil && m.replicated && dial.OptionsOf(n.rdb) != nil {
 		now, last := time.Now().UnixNano(), n.skewCheckedAt.Load()
 		if now-last > int64(skewCheckInterval) && n.skewCheckedAt.CompareAndSwap(last, now) {
 			t.tasks.Go(func() { t.refreshSkews(n, m) })
@@ -60,7 +60,7 @@ func (t *Transport) refreshSkews(n *Node, m *masterState) {
 
 // MeasureSkews compares the clocks of replicas with that of their master. It is for use
 // inside Do, and bypasses the queues.
-func (t *Transport) MeasureSkews(ctx context.Context, master redis.UniversalClient, replicaAddrs []string) []Skew {
+func (t *Transport) MeasureSkews(ctx context.Context, master dial.Client, replicaAddrs []string) []Skew {
 	return t.replicaSkews(ctx, t.newNode(master), replicaAddrs)
 }
 
@@ -70,12 +70,12 @@ func (t *Transport) replicaSkews(ctx context.Context, master *Node, addrs []stri
 	skews := make([]Skew, len(addrs))
 	var wg sync.WaitGroup
 	for i, addr := range addrs {
-		if master.options() == nil {
+		if dial.OptionsOf(master.rdb) == nil {
 			skews[i] = Skew{Addr: addr, Err: errNoOptions}
 			continue
 		}
 		wg.Go(func() {
-			o := dial.CloneOptions(master.options())
+			o := dial.CloneOptions(dial.OptionsOf(master.rdb))
 			o.Addr, o.Dialer = addr, nil // a failover client's dialer always connects to the master
 			replica := redis.NewClient(o)
 			defer replica.Close()
@@ -88,7 +88,7 @@ func (t *Transport) replicaSkews(ctx context.Context, master *Node, addrs []stri
 }
 
 // replicaSkew samples both clocks several times and uses the fastest pair of replies.
-func (t *Transport) replicaSkew(ctx context.Context, master *Node, replica *redis.Client) (best Skew) {
+func (t *Transport) replicaSkew(ctx context.Context, master *Node, replica dial.Client) (best Skew) {
 	sampleMaster := func() (Skew, error) {
 		if !master.batcher.reserve(ctx) {
 			return Skew{}, ctx.Err()
@@ -114,7 +114,7 @@ func (t *Transport) replicaSkew(ctx context.Context, master *Node, replica *redi
 
 // sampleMasterClock is like sampleClock, but prefers a script, because a proxy may answer
 // TIME itself.
-func (t *Transport) sampleMasterClock(ctx context.Context, rdb redis.UniversalClient) (Skew, error) {
+func (t *Transport) sampleMasterClock(ctx context.Context, rdb dial.Client) (Skew, error) {
 	if t.cluster != nil {
 		return t.sampleClock(ctx, rdb)
 	}
@@ -127,7 +127,7 @@ func (t *Transport) sampleMasterClock(ctx context.Context, rdb redis.UniversalCl
 }
 
 // sampleClock compares a server's clock with the local clock once.
-func (t *Transport) sampleClock(ctx context.Context, rdb redis.UniversalClient) (Skew, error) {
+func (t *Transport) sampleClock(ctx context.Context, rdb dial.Client) (Skew, error) {
 	sent := time.Now()
 	at, err := rdb.Time(ctx).Result()
 	return newSkew(sent, at), rediserr.Classify(err, t.config.Source)

@@ -54,7 +54,7 @@ type Config struct {
 // A Transport sends the requests of one store. It is safe for concurrent use.
 type Transport struct {
 	config         Config
-	rdb            redis.UniversalClient
+	rdb            dial.Client
 	tasks          *task.Group
 	honorsDeadline bool // calls on rdb return at their context's deadline
 	hidesServers   bool // see HidesServers
@@ -72,8 +72,8 @@ type Transport struct {
 // New returns a Transport that uses rdb until tasks is stopped. It sends no request.
 func New(rdb redis.UniversalClient, tasks *task.Group, config Config) *Transport {
 	t := &Transport{config: config, rdb: rdb, tasks: tasks, unpinned: unpinnedCopy(config.Batch)}
-	if c, ok := rdb.(clusterClient); ok {
-		t.cluster = newClusterRouter(c, t.newNode)
+	if _, ok := rdb.(clusterClient); ok {
+		t.cluster = newClusterRouter(rdb, t.newNode)
 	} else {
 		t.single, t.hidesServers = t.newNode(rdb), dial.HasSeveralServers(rdb)
 	}
@@ -106,7 +106,7 @@ func (t *Transport) Invalidate() {
 	t.generation.Add(1)
 	if t.cluster != nil {
 		t.cluster.clearHints()
-		t.cluster.client.ReloadState(t.tasks.Context())
+		t.cluster.client.(clusterClient).ReloadState(t.tasks.Context())
 		t.config.OnClusterChange()
 	}
 }

@@ -6,8 +6,8 @@ import (
 	"context"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/queue"
-	"github.com/holdfast-go/holdfast/store/redisstore/internal/redisurl"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/registry"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
 )
@@ -17,8 +17,8 @@ var (
 	Subscribe func(store any, name string)
 	// Parts returns the components of a *redisstore.Store.
 	Parts func(store any) (*transport.Transport, *registry.Registry, *queue.Client)
-	// ParseURL returns a parsed URL and its *redisstore.Options.
-	ParseURL func(url string) (redisurl.Config, any, error)
+	// Connect returns the client and the *redisstore.Options for a URL.
+	Connect func(url string) (dial.Client, any, error)
 	// Open returns a connected client and its *redisstore.Store.
 	Open func(ctx context.Context, url string, o holdfast.Options) (*holdfast.Client, any, error)
 )

@@ -1,0 +1,75 @@
+package dial
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+)
+
+// A package takes seconds longer to compile if it can reach a client, a subscription or the
+// options of go-redis, even through an unexported field or an inlined function. The compiler
+// then generates thousands of method wrappers for it. These interfaces hide those types.
+
+// A Client is a redis.UniversalClient.
+type Client interface {
+	redis.Cmdable
+	Do(ctx context.Context, args ...any) *redis.Cmd
+	Process(ctx context.Context, cmd redis.Cmder) error
+	PoolStats() *redis.PoolStats
+}
+
+// A PubSub is a *redis.PubSub.
+type PubSub interface {
+	Subscribe(ctx context.Context, channels ...string) error
+	SSubscribe(ctx context.Context, channels ...string) error
+	Unsubscribe(ctx context.Context, channels ...string) error
+	SUnsubscribe(ctx context.Context, channels ...string) error
+	Ping(ctx context.Context, payload ...string) error
+	Receive(ctx context.Context) (any, error)
+	ReceiveTimeout(ctx context.Context, timeout time.Duration) (any, error)
+	Close() error
+}
+
+// NewPubSub returns a subscription of c without channels. It sends no request.
+//
+//go:noinline
+func NewPubSub(ctx context.Context, c Client) PubSub { return c.(redis.UniversalClient).Subscribe(ctx) }
+
+// OptionsOf returns nil if c has several servers, or if a wrapper hides its options.
+func OptionsOf(c Client) *redis.Options {
+	if c, ok := c.(interface{ Options() *redis.Options }); ok {
+		return c.Options()
+	}
+	return nil
+}
+
+// UserOf returns the ACL user of c, or "" if a wrapper hides it.
+//
+//go:noinline
+func UserOf(c Client) string {
+	switch c := c.(type) {
+	case *redis.Client:
+		return cmp.Or(c.Options().Username, "default")
+	case *redis.ClusterClient:
+		return cmp.Or(c.Options().Username, "default")
+	}
+	return ""
+}
+
+// A Sentinel is one sentinel of a URL.
+type Sentinel struct {
+	Addr, User string
+	// CheckQuorum sends SENTINEL CKQUORUM on a new connection.
+	CheckQuorum func(context.Context) (string, error)
+}
+
+// NewSentinel returns the sentinel that o describes, for the named master.
+func NewSentinel(o *redis.Options, master string) Sentinel {
+	return Sentinel{o.Addr, cmp.Or(o.Username, "default"), func(ctx context.Context) (string, error) {
+		rdb := redis.NewSentinelClient(o)
+		defer rdb.Close()
+		return rdb.CkQuorum(ctx, master).Result()
+	}}
+}
