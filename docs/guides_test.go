@@ -23,7 +23,7 @@ func withOwnClient(addr string) (*holdfast.Client, error) {
 	rdb := redis.NewClient(&redis.Options{
 		Addr:                  addr,
 		ContextTimeoutEnabled: true, // saves a goroutine per request
-		PipelinePoolSize:      -1,   // saves up to three extra connections
+		PipelinePoolSize:      -1,   // saves the connections of a second pool
 	})
 	return redisstore.New(rdb, &redisstore.Options{Prefix: "app:"})
 }
