@@ -133,7 +133,7 @@ func (c *Context) Err() error {
 	switch {
 	case !isClosed(c.timer.fired):
 		return nil
-	case time.Now().Before(c.timer.at):
+	case c.timer.early:
 		return context.Canceled
 	}
 	return context.DeadlineExceeded

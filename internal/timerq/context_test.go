@@ -35,6 +35,10 @@ func TestUnarmedContextReportsItsEnd(t *testing.T) {
 				t.Errorf("got %v, want %v and a closed channel", err, want)
 			}
 		}
+		time.Sleep(time.Hour)
+		if err := canceled.Err(); err != context.Canceled {
+			t.Errorf("after the deadline, the error has changed to %v", err)
+		}
 	})
 }
 

@@ -32,6 +32,7 @@ type Timer struct {
 
 	mu      sync.Mutex // guards the fields below, and the closing of fired
 	stopped bool       // its Context was stopped before it was armed
+	early   bool       // it has fired before its time; constant once fired is closed
 	after   []*func()
 }
 
@@ -41,6 +42,7 @@ func (t *Timer) fire() {
 	if t.stopped || isClosed(t.fired) {
 		return
 	}
+	t.early = time.Now().Before(t.at)
 	close(t.fired)
 	for _, f := range t.after {
 		go (*f)()
