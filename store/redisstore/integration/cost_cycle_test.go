@@ -42,6 +42,10 @@ func TestScriptCommandsPerCycle(t *testing.T) {
 	}
 	s.Do("ACL", "SETUSER", "default", "-exists")
 	check("a batch without EXISTS", 16, 16*8+4)
+	if redistest.AtLeast(7, 0) {
+		s.Do("ACL", "SETUSER", "default", "-mget")
+		check("a batch without MGET", 16, 16*9+3)
+	}
 	if log := s.Do("ACL", "LOG").([]any); len(log) > 0 {
 		t.Errorf("the server has logged refusals: %v", log)
 	}

@@ -66,7 +66,7 @@ local mark, base -- see inline/mark.lua
 local maxBlockLead = 50000 -- in µs; see mint in lib/grant.lua
 local known -- see rw/usual.lua
 local semaphores -- see sem/operations.lua
-local mayCount -- see inline/survey.lua
+local existsAllowed, mgetAllowed -- see inline/survey.lua
 local baseText, lowCounter -- see inline/grant.lua
 local runOperation, reply
 local k, a = 1, 4 -- the indexes of the series in KEYS and ARGV

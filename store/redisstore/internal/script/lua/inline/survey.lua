@@ -5,12 +5,13 @@
 --   counters  to the values of the counters, with false for one that is missing or no string
 -- Whatever stays unset is read for each operation.
 seen = {}
-if mayCount == nil then
+if existsAllowed == nil then
   -- The ACL of earlier releases lacks EXISTS, and only Redis 7 can tell without logging a refusal.
-  mayCount = select(2, pcall(redis.acl_check_cmd, 'EXISTS', KEYS[k])) == true
+  existsAllowed = select(2, pcall(redis.acl_check_cmd, 'EXISTS', KEYS[k])) == true
+  mgetAllowed = select(2, pcall(redis.acl_check_cmd, 'MGET', KEYS[k])) ~= false
 end
-noQueues = mayCount and try('EXISTS', unpack(KEYS, k + 2 * count, k + 3 * count - 1)) == 0
+noQueues = existsAllowed and try('EXISTS', unpack(KEYS, k + 2 * count, k + 3 * count - 1)) == 0
 if not releases and not plusOne then
-  noLocks = mayCount and try('EXISTS', unpack(KEYS, k, k + count - 1)) == 0
-  counters = try('MGET', unpack(KEYS, k + count, k + 2 * count - 1))
+  noLocks = existsAllowed and try('EXISTS', unpack(KEYS, k, k + count - 1)) == 0
+  counters = mgetAllowed and try('MGET', unpack(KEYS, k + count, k + 2 * count - 1))
 end
