@@ -115,7 +115,7 @@ func (r *requester) newContext(caller context.Context) *timerq.Context {
 	return ctx
 }
 
-// An armingLeaver calls Done on the context of Try before it depends on Leave. The driver's
+// An armingLeaver arms the context of Try before it depends on Leave. The driver's
 // contract does not require that, so the engine arms the contexts of other stores itself.
 type armingLeaver interface{ ArmsContexts() }
 

@@ -99,7 +99,7 @@ type interruptibleStore struct{ *Store }
 // Leave implements driver.Leaver.
 func (s interruptibleStore) Leave(string) { s.transport.Interrupt() }
 
-// ArmsContexts tells the engine that Try calls Done on its context before it depends on Leave.
+// ArmsContexts tells the engine that Try arms its context before it depends on Leave.
 func (interruptibleStore) ArmsContexts() {}
 
 // openQuorum opens a redlock URL, with one Store per server.

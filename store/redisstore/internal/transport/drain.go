@@ -20,8 +20,8 @@ func (b *batcher) drain(batch []*pendingCall) {
 	}
 }
 
-// flush sends a batch. Several calls use the context with the latest deadline, but ignore
-// its cancellation.
+// flush sends a batch. A batch of several calls uses the context with the latest deadline,
+// but ignores its cancellation.
 func (b *batcher) flush(batch []*pendingCall) {
 	ctx := batch[0].ctx
 	if len(batch) == 1 {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/holdfast-go/holdfast/internal/timerq"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
 )
 
@@ -70,7 +71,9 @@ func (ct *connTracker) track(ctx context.Context, c *Call) context.Context {
 	if ct == nil || !c.Script.Grants || !ok {
 		return ctx
 	}
-	ctx.Done() // the engine calls Interrupt only for an armed context
+	if lazy, ok := ctx.(*timerq.Context); ok {
+		lazy.Arm() // otherwise the engine would not call Interrupt
+	}
 	// On a coarse clock, concurrent requests would otherwise have equal deadlines.
 	r := &trackedRequest{Context: ctx, deadline: deadline.Add(1 + rand.N(dial.DeadlineSlack))}
 	ct.mu.Lock()

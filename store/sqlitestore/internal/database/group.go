@@ -24,7 +24,7 @@ const (
 // errJoined ends the wait of a write that has run in another caller's transaction.
 var errJoined = errors.New("the write has joined a group")
 
-// A member is a write that waits for the connection, or for its owner to run the write.
+// A member is a write that waits for the connection, or for the caller that has it to run the write.
 type member struct {
 	ctx   context.Context
 	fn    func(*Queries) error
