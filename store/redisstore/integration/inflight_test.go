@@ -18,6 +18,9 @@ import (
 
 // newDistantEnv returns a client that has measured a round trip of milliseconds.
 func newDistantEnv(t *testing.T, userClient *redis.Options) *faultEnv {
+	if !redistest.AtLeast(7, 0) {
+		t.Skip("INFO may not report maxclients")
+	}
 	e := newFaultEnv(t, faultConfig{userClient: userClient, adaptive: true})
 	e.link.Delay(2 * time.Millisecond)
 	for range 5 {
@@ -54,30 +57,31 @@ func TestDistantServerGetsMoreRequestsInFlight(t *testing.T) {
 	newDistantEnv(t, &redis.Options{PoolSize: 8, ReadTimeout: waitTimeout}).checkInFlight(4)
 }
 
-func TestHandshakeFindsServerShortOfConnections(t *testing.T) {
+func TestExtraRequestsNeedSpareConnections(t *testing.T) {
 	t.Parallel()
-	if !redistest.AtLeast(7, 0) {
-		t.Skip("INFO may not report maxclients")
+	for _, command := range [][]any{{"CONFIG", "SET", "maxclients", "100"}, {"ACL", "SETUSER", "default", "-info"}} {
+		e := newDistantEnv(t, nil)
+		e.Do(command...)
+		e.must(e.store.Ping(t.Context())) // a handshake
+		e.checkInFlight(testhook.MinInFlight)
 	}
-	e := newDistantEnv(t, nil)
-	e.Do("CONFIG", "SET", "maxclients", "100")
-	e.must(e.store.Ping(t.Context()))
-	e.checkInFlight(testhook.MinInFlight)
 }
 
-func TestRefusedConnectionLowersRequestsInFlight(t *testing.T) {
+func TestCallWaitsForOpenConnectionIfServerIsFull(t *testing.T) {
 	t.Parallel()
 	e := newDistantEnv(t, nil)
+	m := mergeEnv{t, waitContext(t), e.store}
 	e.link.HoldReplies(e.acquireSHA)
-	ctx, cancel := context.WithCancel(t.Context())
 	var calls sync.WaitGroup
-	calls.Go(func() { _ = e.client.Do(ctx, "first", noop) }) // it occupies the only connection
-	e.link.WaitRequest(t, e.key("first"))
+	defer calls.Wait()
+	defer e.link.Resume()
+	for _, r := range m.requests("open", testhook.MinInFlight) {
+		calls.Go(m.try(r, nil))
+		e.link.WaitRequest(t, e.key(r.Name))
+	}
 	e.Do("CONFIG", "SET", "maxclients", "1")
-	calls.Go(func() { _ = e.client.Do(ctx, "second", noop) })
-	testutil.Eventually(e, "the limit has fallen", func() bool { return testhook.Permits(e.store) == testhook.MinInFlight })
-	cancel()
-	calls.Wait()
+	calls.Go(m.try(m.request("refused"), nil))
+	testutil.Eventually(e, "the call is queued", func() bool { return testhook.QueuedCalls(e.store) == 1 })
 }
 
 // A queued call watches only its caller at first, and then its deadline too.

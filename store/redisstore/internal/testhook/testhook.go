@@ -20,9 +20,6 @@ import (
 // The range of the number of concurrent requests per server. Further calls are queued.
 const MinInFlight, MaxInFlight = transport.MinInFlight, transport.MaxInFlight
 
-// Permits returns how many requests may be in flight to the store's only server.
-func Permits(s *redisstore.Store) int { return transportHooks(s).Permits() }
-
 // FixPermits keeps the known servers at MinInFlight, however slow the machine is.
 func FixPermits(s *redisstore.Store) { transportHooks(s).FixPermits() }
 

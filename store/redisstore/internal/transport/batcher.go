@@ -6,6 +6,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/redis/go-redis/v9"
+
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/task"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
@@ -53,6 +55,15 @@ func newBatcher(t *Transport, n *Node, r replication) *batcher {
 
 // run runs c, as part of a batch if no permit is free. It returns by the deadline of ctx.
 func (b *batcher) run(ctx context.Context, c *Call) Result {
+	res := b.runOnce(ctx, c)
+	if res.Err != nil && redis.IsMaxClientsError(res.Err) {
+		// The call has not run, and adapt has lowered the limit, so it can wait for an open connection.
+		return b.runOnce(ctx, c)
+	}
+	return res
+}
+
+func (b *batcher) runOnce(ctx context.Context, c *Call) Result {
 	brief := mayWaitBriefly(ctx)
 	b.mu.Lock()
 	permitted := b.free > 0 && b.gathering == 0

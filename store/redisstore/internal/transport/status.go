@@ -28,7 +28,7 @@ type serverStatus struct {
 	timeDenied bool  // scripts may not call TIME
 	infoDenied bool  // scripts may not call INFO
 	writeErr   error // the reply with which the server refuses writes
-	spareConns int   // how many more connections it accepts; math.MaxInt if not reported
+	spareConns int   // how many more connections it accepts; 0 if not reported
 
 	replID       string // changes whenever a server becomes master
 	promoted     bool   // the server has taken over from another master
@@ -99,10 +99,7 @@ func (t *Transport) queryStatus(ctx context.Context, conn dial.Commander, key st
 	info := serverinfo.Parse(infoText)
 	s.version, s.runID, s.replID = info["redis_version"], info["run_id"], info["master_replid"]
 	s.promoted, s.replicaAddrs = info.Promoted(), info.ReplicaAddrs()
-	s.spareConns = math.MaxInt
-	if limit := info.Int("maxclients"); limit > 0 {
-		s.spareConns = int(min(limit-info.Int("connected_clients"), math.MaxInt32))
-	}
+	s.spareConns = int(min(max(info.Int("maxclients")-info.Int("connected_clients"), 0), math.MaxInt32))
 	s.configEpoch = serverinfo.Parse(clusterCmd.Val()).Int("cluster_my_epoch")
 	// A cluster client can also be used for a standalone master and its replicas.
 	s.cluster = routesByKey && info.Mode() != "standalone" && !redis.HasErrorPrefix(clusterCmd.Err(), "This instance has cluster support disabled")

@@ -33,13 +33,6 @@ func (h TestHooks) QueuedCalls() (n int) {
 	return n
 }
 
-func (h TestHooks) Permits() int {
-	l := &h.T.single.batcher.limit
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.permits
-}
-
 func (h TestHooks) FixPermits() {
 	for _, b := range h.batchers() {
 		b.limit.mu.Lock()
