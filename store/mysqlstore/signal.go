@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"net"
 	"strings"
+	"time"
 
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
 )
@@ -18,7 +19,12 @@ type signalSession struct {
 	conn       sqldriver.Conn
 	id         int64 // from the greeting
 	statements map[string]string
+	connector  *connector
+	grace      time.Duration // interruptGrace, except in tests
 }
+
+// interruptGrace is how long a canceled wait may take to end without losing its connection.
+const interruptGrace = 100 * time.Millisecond
 
 var _ sqlstore.Signaler = (*backend)(nil)
 
@@ -42,7 +48,7 @@ func (b *backend) OpenSignals(ctx context.Context) (sqlstore.SignalSession, erro
 	if err != nil {
 		return nil, err
 	}
-	s := &signalSession{conn, greeted.sessionID(), b.statements}
+	s := &signalSession{conn, greeted.sessionID(), b.statements, b.connector, interruptGrace}
 	// A pooler may pin a session as soon as a statement mentions GET_LOCK.
 	if _, err := s.evaluate(ctx, "0"); err != nil {
 		s.Close()
@@ -66,9 +72,39 @@ func (s *signalSession) Set(ctx context.Context, raise, lower []int64) error {
 	return err
 }
 
+// Await does not leave cancellation to the driver, which would cut the connection. The server
+// would log that for every client that gives up and exits.
 func (s *signalSession) Await(ctx context.Context, id int64) (sqlstore.SignalState, error) {
-	state, err := s.evaluate(ctx, macros{"signal": signalName(id)}.expand(s.statements["signal_await"]))
+	if err := ctx.Err(); err != nil {
+		return 0, err
+	}
+	running, cut := context.WithCancel(context.WithoutCancel(ctx))
+	defer cut()
+	interrupted := make(chan struct{})
+	stop := context.AfterFunc(ctx, func() {
+		defer close(interrupted)
+		time.AfterFunc(s.grace, cut)
+		s.interrupt(running, id)
+	})
+	state, err := s.evaluate(running, macros{"signal": signalName(id)}.expand(s.statements["signal_await"]))
+	if !stop() {
+		<-interrupted
+	}
 	return sqlstore.SignalState(state), err
+}
+
+// interrupt ends the session's wait for a signal from a new connection. That may lead to another
+// server, where the session's ID belongs to somebody else, so it looks for the wait first.
+func (s *signalSession) interrupt(ctx context.Context, id int64) {
+	conn, err := s.connector.Connect(ctx)
+	if err != nil {
+		return
+	}
+	defer conn.Close()
+	find := interpolate(macros{"signal": signalName(id)}.expand(s.statements["signal_find"]), []any{s.id})
+	if waits, _ := queryValue(ctx, conn, find); waits == int64(1) {
+		_, _ = conn.(sqldriver.ExecerContext).ExecContext(ctx, fmt.Sprint("KILL QUERY ", s.id), nil) // if it fails, the connection is cut
+	}
 }
 
 func (s *signalSession) Close() { s.conn.Close() }
@@ -76,15 +112,11 @@ func (s *signalSession) Close() { s.conn.Close() }
 // evaluate returns the value of an integer expression that is not negative.
 func (s *signalSession) evaluate(ctx context.Context, expression string) (int64, error) {
 	text := interpolate(macros{"expression": expression}.expand(s.statements["signal"]), []any{s.id})
-	rows, err := s.conn.(sqldriver.QueryerContext).QueryContext(ctx, text, nil)
+	value, err := queryValue(ctx, s.conn, text)
 	if err != nil {
 		return 0, err
 	}
-	row := make([]sqldriver.Value, 1)
-	if err := errors.Join(rows.Next(row), rows.Close()); err != nil {
-		return 0, err
-	}
-	switch n, ok := row[0].(int64); {
+	switch n, ok := value.(int64); {
 	case !ok:
 		return 0, errReadOnly
 	case n < 0:
@@ -92,6 +124,17 @@ func (s *signalSession) evaluate(ctx context.Context, expression string) (int64,
 	default:
 		return n, nil
 	}
+}
+
+// queryValue runs a query for one row with one column.
+func queryValue(ctx context.Context, conn sqldriver.Conn, text string) (sqldriver.Value, error) {
+	rows, err := conn.(sqldriver.QueryerContext).QueryContext(ctx, text, nil)
+	if err != nil {
+		return nil, err
+	}
+	row := make([]sqldriver.Value, 1)
+	err = errors.Join(rows.Next(row), rows.Close())
+	return row[0], err
 }
 
 // A greetedConn keeps the start of the server's greeting, which comes before any TLS. The driver

@@ -8,6 +8,7 @@ import (
 	"net"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil"
@@ -59,6 +60,23 @@ func TestSignalStates(t *testing.T) {
 	if isRaised(t, url, name) || !isRaised(t, url, signalName(ids[0])) {
 		t.Error("the waiter has kept the lock, or the holder has lowered both")
 	}
+}
+
+// The server logs a connection that is closed during a statement, and operators alert on that.
+func TestCanceledWaitKeepsItsConnection(t *testing.T) {
+	t.Parallel()
+	url, id := newURL(t), rand.Int64()
+	f := open(t, url)
+	f.backend.statements["signal_await"] = strings.Replace(f.backend.statements["signal_await"], ", 1)", ", 600)", 1)
+	holder, waiter := f.openSignals(), f.openSignals()
+	waiter.(*signalSession).grace = time.Minute // the machine may be slow
+	check(t, holder.Set(t.Context(), []int64{id}, nil))
+	ctx, cancel := context.WithCancel(t.Context())
+	result := background(t, func() error { _, err := waiter.Await(ctx, id); return err })
+	testutil.Eventually(t, "a wait for the signal", func() bool { return awaitedSignal(t, url) != "" })
+	cancel()
+	_ = result() // only MySQL reports the interruption
+	check(t, waiter.Set(t.Context(), nil, []int64{id}))
 }
 
 // This is not parallel, because other tests could use too many of the server's connections.
