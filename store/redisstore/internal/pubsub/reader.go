@@ -79,8 +79,10 @@ func (c *conn) dispatch(m any) {
 		switch m.Kind {
 		case "subscribe", "ssubscribe":
 			c.handleSubscribed(m.Channel)
-		case "sunsubscribe": // if the topic still exists, the server has ended the subscription
-			if subscribed, _ := c.sub.MayBeSubscribed(m.Channel); subscribed {
+		case "sunsubscribe":
+			// Replies keep their order, so one that precedes the topic's confirmation is about an
+			// earlier subscription. Otherwise the server has ended this one.
+			if c.sub.Cursor(m.Channel) != nil {
 				c.handleMoved(func(t *Topic) bool { return t.channel == m.Channel })
 			}
 		}
