@@ -83,6 +83,7 @@ func (c *Context) Stop() {
 			caller.canceling.Done()
 		}
 		caller.canceling.Wait()
+		caller.stop = nil // it would keep c in memory while the caller waits for the lock
 	}
 	c.timer.Stop()
 }
