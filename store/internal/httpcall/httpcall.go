@@ -1,0 +1,125 @@
+// Package httpcall sends the requests of the stores that speak HTTP, and gives each failure
+// one of the errors of package driver.
+package httpcall
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptrace"
+	"net/url"
+	"sync/atomic"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+)
+
+// silence is how long a request must have waited before its connection counts as dead. It is
+// less than the time limit of a renewal at the shortest TTL.
+const silence = 250 * time.Millisecond
+
+// A Doer sends requests, as *http.Client does.
+type Doer interface {
+	Do(*http.Request) (*http.Response, error)
+}
+
+// A Client sends requests to one server. It is safe for concurrent use.
+type Client struct {
+	doer     Doer
+	settings Settings
+	replies  atomic.Uint64
+}
+
+// New returns a client that sends through d. If that is an *http.Client, it uses a copy that
+// follows no redirects, because they can turn a write into a read that succeeds.
+func New(d Doer, s Settings) *Client {
+	if original, ok := d.(*http.Client); ok {
+		c := *original
+		c.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
+		d = &c
+	}
+	return &Client{doer: d, settings: s}
+}
+
+// Do is [Client.Stream] followed by [Read].
+func (c *Client) Do(req *http.Request, limit int64) (*Reply, error) {
+	resp, err := c.Stream(req)
+	if err != nil {
+		return nil, err
+	}
+	return Read(resp, limit)
+}
+
+// Stream sends a request and returns the response, whatever its status. The caller closes the
+// body. An error wraps driver.ErrUnavailable if the server cannot have seen the request, and
+// otherwise driver.ErrUnknown. It also wraps the error of a context that is done.
+func (c *Client) Stream(req *http.Request) (*http.Response, error) {
+	ctx := req.Context()
+	if err := ctx.Err(); err != nil {
+		return nil, fmt.Errorf("%w: %w", driver.ErrUnavailable, err)
+	}
+	var dialed atomic.Bool // stays false with a transport that reports nothing
+	var conn atomic.Pointer[httptrace.GotConnInfo]
+	start, replies := time.Now(), c.replies.Load()
+	resp, err := c.doer.Do(req.WithContext(httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
+		GetConn: func(string) { dialed.Store(true) },
+		GotConn: func(info httptrace.GotConnInfo) { conn.Store(&info) },
+	})))
+	if err == nil {
+		c.replies.Add(1)
+		return resp, nil
+	}
+	if withURL, ok := errors.AsType[*url.Error](err); ok {
+		err = withURL.Err
+	}
+	if remedy := c.settings.tlsRemedy(err); remedy != "" {
+		return nil, fmt.Errorf("%w: %w; %s", driver.ErrUnavailable, err, remedy)
+	}
+	if ctx.Err() != nil {
+		err = ctx.Err() // net/http returns the context's cause instead
+	}
+	used := conn.Load()
+	if used == nil && dialed.Load() {
+		return nil, fmt.Errorf("%w: %w", driver.ErrUnavailable, err)
+	}
+	if long := time.Since(start) >= silence; used != nil && (long || errors.Is(err, context.DeadlineExceeded)) {
+		// Whatever dropped this connection has probably dropped the idle ones too.
+		c.CloseIdle()
+		// HTTP/2 keeps the connection. Other requests share it, so it stays if any got a reply.
+		if t, ok := used.Conn.(*tls.Conn); ok && long && c.replies.Load() == replies && t.ConnectionState().NegotiatedProtocol == "h2" {
+			t.NetConn().Close()
+		}
+	}
+	return nil, fmt.Errorf("%w: %w", driver.ErrUnknown, err)
+}
+
+// CloseIdle closes the connections that are not in use.
+func (c *Client) CloseIdle() {
+	if d, ok := c.doer.(interface{ CloseIdleConnections() }); ok {
+		d.CloseIdleConnections()
+	}
+}
+
+// ErrTooLarge is wrapped, with driver.ErrUnknown, if a successful reply exceeds its limit.
+var ErrTooLarge = errors.New("the reply is too large")
+
+// Read reads up to limit bytes of a response, and closes it. The body of a failure may be
+// incomplete, because its status says enough.
+func Read(resp *http.Response, limit int64) (*Reply, error) {
+	defer resp.Body.Close()
+	body, err := io.ReadAll(io.LimitReader(resp.Body, limit+1))
+	if int64(len(body)) > limit {
+		body, err = body[:limit], ErrTooLarge
+	} else if err != nil && resp.Request != nil && resp.Request.Context().Err() != nil {
+		err = resp.Request.Context().Err()
+	}
+	r := &Reply{Status: resp.StatusCode, Header: resp.Header, Body: body}
+	if err != nil && r.OK() {
+		return nil, fmt.Errorf("%w: %w", driver.ErrUnknown, err)
+	}
+	r.Date, _ = http.ParseTime(resp.Header.Get("Date"))
+	return r, nil
+}

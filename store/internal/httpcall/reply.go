@@ -1,0 +1,60 @@
+package httpcall
+
+import (
+	"bytes"
+	"fmt"
+	"net/http"
+	"strings"
+	"time"
+	"unicode"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/internal/storeutil"
+)
+
+// A Reply is a response that has been read.
+type Reply struct {
+	Status int
+	Header http.Header
+	Body   []byte
+	Date   time.Time // the server's clock in whole seconds; zero without a valid Date header
+}
+
+// OK reports whether the status is one of success.
+func (r *Reply) OK() bool { return r.Status/100 == 2 }
+
+// Err returns the error for a status to which the store gives no meaning of its own. The
+// message is the server's explanation, if any.
+func (r *Reply) Err(message string) error {
+	cause := strings.TrimSpace(fmt.Sprintf("HTTP %d %s", r.Status, http.StatusText(r.Status)))
+	if message = Text(message); message != "" {
+		cause += ": " + message
+	}
+	switch {
+	case r.Status == http.StatusTooManyRequests:
+		return storeutil.Temporary("%s; use longer TTLs or fewer waiters, or raise the server's rate limit", cause)
+	case r.Status == http.StatusRequestTimeout:
+		return storeutil.Temporary("%s", cause)
+	case r.Status == http.StatusProxyAuthRequired:
+		cause += "; put the proxy's user and password in HTTP_PROXY, or add the server to NO_PROXY"
+	case r.Status == http.StatusBadRequest && bytes.Contains(r.Body, []byte("HTTP request")) && bytes.Contains(r.Body, []byte("HTTPS")):
+		cause += "; the port serves TLS, so use https://"
+	case r.Status/100 == 3:
+		cause += "; redirects are not followed, so use the server's own address"
+	case r.Status/100 != 4:
+		// A gateway can give up on a write that the server still applies.
+		return fmt.Errorf("%w: %s", driver.ErrUnknown, cause)
+	}
+	return fmt.Errorf("%w: %s", driver.ErrRefused, cause)
+}
+
+// Text makes a server's text fit for an error: one short, printable line without a final period.
+func Text(s string) string {
+	const most = 400
+	words := strings.FieldsFunc(s, func(r rune) bool { return r == ' ' || !unicode.IsPrint(r) })
+	runes := []rune(strings.TrimSuffix(strings.Join(words, " "), "."))
+	if len(runes) > most {
+		runes = append(runes[:most], '…')
+	}
+	return string(runes)
+}
