@@ -19,6 +19,10 @@ var (
 	mysql       = store{"MySQL", "mysql://USER:PASSWORD@HOST:PORT/DATABASE", "?tls=true"}
 	zookeeper   = store{"ZooKeeper", "zookeeper://HOST:PORT,HOST:PORT/PATH", "?tls=true"}
 	etcd        = store{"etcd", "etcd://HOST:PORT,HOST:PORT", "?tls=true"}
+	kubernetes  = store{"Kubernetes", "kubernetes://NAMESPACE", ""}
+	s3          = store{"S3", "s3://BUCKET/PREFIX", ""}
+	s3Server    = store{"a server that is compatible with S3", "s3://BUCKET/PREFIX?endpoint=https://HOST:PORT", ""}
+	mongodb     = store{"MongoDB", "mongodb://USER:PASSWORD@HOST:PORT/DATABASE", "?tls=true"}
 	sqlite      = store{"SQLite", "sqlite:/DIRECTORY", ""}
 )
 
@@ -57,15 +61,21 @@ var schemeClues = []clue{
 	suggests(`postgres|^pg|psql`, postgres),
 	suggests(`mysql|maria`, mysql),
 	suggests(`^zoo|^zk`, zookeeper),
-	suggests(`etcd|^https?$`, etcd),
+	suggests(`etcd`, etcd),
+	suggests(`^kube|^k[38]s`, kubernetes),
+	suggests(`minio|seaweed|^s3\+http`, s3Server),
+	suggests(`^s3|^aws`, s3),
+	suggests(`mongo`, mongodb),
+	suggests(`^https?$`, etcd, s3, kubernetes),
 }
 
-// Advice returns the form of the store that an unknown scheme suggests, or "".
+// Advice returns the forms of the stores that an unknown scheme suggests, or "".
 func Advice(scheme string) string {
-	if stores := guess(scheme, schemeClues); stores != nil {
-		return "for " + stores[0].name + ", use " + stores[0].advice()
+	var forms []string
+	for _, s := range guess(scheme, schemeClues) {
+		forms = append(forms, "for "+s.name+", use "+s.advice())
 	}
-	return ""
+	return strings.Join(forms, "; ")
 }
 
 func port(numbers string) string { return `(port\s*=\s*|[\w\]]:)(` + numbers + `)([\s,;/?"']|$)` }
@@ -79,6 +89,9 @@ var addressClues = []clue{
 	suggests(`^(redis|valkey)-cli\s`, redis),
 	suggests(`^zkCli(\.sh)?\s`, zookeeper),
 	suggests(`^etcdctl\s`, etcd),
+	suggests(`^kubectl\s|^[^=]*(\.kube[/\\]config|kubeconfig)$`, kubernetes),
+	suggests(`^aws\s+s3|^arn:aws[\w-]*:s3:|(^|\.)s3[\w.-]*\.amazonaws\.com`, s3),
+	suggests(`^mongo(sh)?\s|^jdbc:mongodb|\.mongodb\.net\b`, mongodb),
 	suggests(`^(jdbc:sqlite:|file:|\.{0,2}/[^=]*$)|data source\s*=[^;]*\.(db|sqlite3?)(;|$)`, sqlite),
 
 	suggests(port(`26379`)+`|`+key(`serviceName`), sentinel),
@@ -87,6 +100,8 @@ var addressClues = []clue{
 	suggests(port(`3306`), mysql),
 	suggests(port(`2181|2281`), zookeeper),
 	suggests(port(`2379`), etcd),
+	suggests(port(`6443`), kubernetes),
+	suggests(port(`2701[789]`), mongodb),
 
 	suggests(`^[^=;\s]+,\s*\w+\s*=`, redis), // StackExchange.Redis
 	suggests(key(`uid|pwd`), mysql),
@@ -101,7 +116,7 @@ func errForm(problem string, stores []store) error {
 		return lockerr.Invalid("%s; use the form %s", problem, stores[0].advice())
 	}
 	if stores == nil {
-		stores = []store{redis, postgres, mysql, zookeeper, etcd}
+		stores = []store{redis, postgres, mysql, zookeeper, etcd, mongodb}
 	}
 	var forms []string
 	for _, s := range stores {
@@ -115,7 +130,7 @@ func errNoScheme(address string) error {
 	const problem = "the store URL is missing its scheme"
 	switch stores := guess(address, addressClues); {
 	case len(stores) != 1:
-		return lockerr.Invalid(problem + "; for Redis, put redis:// before the address, and for another store postgres://, mysql://, zookeeper:// or etcd://")
+		return lockerr.Invalid(problem + "; for Redis, put redis:// before the address, and for another store postgres://, mysql://, mongodb://, zookeeper:// or etcd://")
 	case stores[0] == redis:
 		return lockerr.Invalid(problem + "; for Redis, put redis:// before the address")
 	default:

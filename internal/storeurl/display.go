@@ -25,7 +25,7 @@ func Display(raw string) string {
 	s, params := describe(raw)
 	query := make(url.Values)
 	for _, p := range params {
-		if isPublicParam(p.Name) {
+		if isPublicParam(p.Name) || slices.Contains(Lookup(raw).ownParams, p.Name) && !mayHideSecret(p.Value) {
 			query.Add(p.Name, p.Value)
 		}
 	}
@@ -33,6 +33,11 @@ func Display(raw string) string {
 		return s
 	}
 	return s + "?" + query.Encode()
+}
+
+// mayHideSecret reports whether a value could be a URL with a user or a query of its own.
+func mayHideSecret(value string) bool {
+	return strings.Contains(value, "?") || strings.Contains(value, "@") && strings.Contains(value, ":")
 }
 
 func describe(raw string) (string, []Param) {

@@ -14,14 +14,18 @@ type Info struct {
 	// publicParams are the parameters whose values messages may show. A name that one store
 	// lists is shown for all, so it must not be a secret in any of them.
 	publicParams []string
-	jdbc         bool // the URL may have the prefix jdbc: or r2dbc:
-	plainUser    bool // neither a user without a password nor the path can be a password
+	// ownParams are public only in this store's URLs. Their names are common in the values
+	// and passwords of other stores, as in application_name=api,region=eu.
+	ownParams []string
+	jdbc      bool // the URL may have the prefix jdbc: or r2dbc:
+	plainUser bool // neither a user without a password nor the path can be a password
 
 	InProcess     bool   // the locks do not exclude other processes
 	Embedded      bool   // SQLite: the locks are in a local directory, which the URL's path names
 	Quorum        bool   // the hosts are independent servers, which keep no queue
 	PartialList   bool   // a listing misses recent holds and those of other libraries
 	NamesResource bool   // jobs use such a URL as a lock name, for the database or service that they change
+	OrdinaryName  bool   // such a lock name is so usual that it needs neither "--" after it nor a warning
 	SessionParam  string // the parameter that sets how long a dead client's locks last, if the TTL does not
 }
 
@@ -96,13 +100,35 @@ var table = []*Info{
 		plainUser:     true,
 		NamesResource: true,
 	},
+	{
+		Package:       "k8sstore",
+		schemes:       []string{"k8s", "kubernetes"},
+		ownParams:     []string{"context", "expiry", "kubeconfig", "server"},
+		NamesResource: true,
+		OrdinaryName:  true,
+	},
+	{
+		Package:       "s3store",
+		schemes:       []string{"s3"},
+		ownParams:     []string{"endpoint", "expiry", "path_style", "profile", "region"},
+		NamesResource: true,
+		OrdinaryName:  true,
+	},
+	{
+		Package:       "mongostore",
+		schemes:       []string{"mongodb", "mongodb+srv"},
+		ownParams:     []string{"authSource", "collection", "directConnection", "replicaSet"},
+		plainUser:     true,
+		NamesResource: true,
+		OrdinaryName:  true,
+	},
 }
 
 // connectionParams are the public parameters that the stores with servers share.
 var connectionParams = []string{"password_file", "timeout", "tls", "tls_ca", "tls_cert", "tls_insecure", "tls_key", "tls_server_name"}
 
-// PostgreSQL and MySQL are the rows of the stores whose tables an administrator can create.
-var PostgreSQL, MySQL = row("postgres"), row("mysql")
+// PostgreSQL, MySQL and Kubernetes are the rows of the stores that an administrator can prepare.
+var PostgreSQL, MySQL, Kubernetes = row("postgres"), row("mysql"), row("kubernetes")
 
 // Lookup returns the row for the scheme of a URL. The caller must not change it.
 func Lookup(raw string) *Info { return row(Scheme(raw)) }

@@ -133,7 +133,7 @@ func (p parts) checkDelimiters() error {
 		return lockerr.Invalid("the URL has no // after its scheme; use the form %s", p.form())
 	case strings.HasPrefix(p.path, "//") && innerScheme().MatchString(p.hosts):
 		return lockerr.Invalid("the URL has a scheme before a host; leave out the inner schemes")
-	case hasSetting(p.userinfo), strings.Contains(p.hosts, "=") && !strings.Contains(p.path+p.query, "@"), hasSetting(p.hosts + p.path):
+	case hasSetting(p.userinfo), strings.Contains(p.hosts, "=") && !strings.Contains(p.path+p.query, "@"), hasSetting(p.hosts+p.path, row(p.scheme).ownParams...):
 		return lockerr.Invalid("the URL has settings outside its parameters; use the form %s?NAME=VALUE&NAME=VALUE", p.form())
 	case strings.Contains(p.userinfo, "@") && strings.Count(p.userinfo, "@") == strings.Count(p.userinfo, ",") && strings.Count(p.userinfo, ":") > 1:
 		return lockerr.Invalid("the URL has several @ signs; give one percent-encoded USER:PASSWORD@ for all hosts")
@@ -152,6 +152,12 @@ func (p parts) form() string {
 		return postgres.form
 	case "mysqlstore":
 		return mysql.form
+	case "k8sstore":
+		return kubernetes.form
+	case "s3store":
+		return s3.form
+	case "mongostore":
+		return mongodb.form
 	}
 	return p.scheme + "://USER:PASSWORD@HOST:PORT"
 }

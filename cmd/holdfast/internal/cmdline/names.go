@@ -82,7 +82,7 @@ func screenName(c *cobra.Command, what, name string, out *output.Printer) error 
 	const warning = "%s %q %s with the invisible character %U, which selects a different lock; remove it"
 	switch slip, remedy := storeurl.NameSlip(name); {
 	case !valid && what != Pattern: // The subcommand reports it.
-	case isResourceURL(name):
+	case isResourceURL(name) && (what == Pattern || !storeurl.Lookup(name).OrdinaryName):
 		out.Warnf("the URL is used as a %s; use --store URL to select the store", what)
 	case argtext.IsInvisible(first):
 		out.Warnf(warning, what, name, "starts", first)

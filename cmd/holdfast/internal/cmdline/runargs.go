@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/argtext"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
+	"github.com/holdfast-go/holdfast/internal/storeurl"
 )
 
 // readRun reads the arguments of a subcommand that runs a command. They have one of these
@@ -32,7 +33,7 @@ func (l *commandLine) readRun() error {
 		return errWordsAfterString
 	case dashes && !l.has("command") && (len(l.rest) < 2 || !strings.HasPrefix(l.rest[0], "-") || l.rest[1] != "--"):
 		return exit.Usagef("missing lock name; put one before --")
-	case argtext.IsStoreURL(l.rest[0]) && !(isResourceURL(l.rest[0]) && endsName(l.rest[1:])):
+	case argtext.IsStoreURL(l.rest[0]) && !(isResourceURL(l.rest[0]) && endsName(l.rest[0], l.rest[1:])):
 		return MisplacedURL("lock name")
 	}
 	l.takeOperands(1)
@@ -88,5 +89,7 @@ func isProgram(name string) bool {
 }
 
 // endsName reports whether the words after a lock name start with "--" or a flag, and so
-// not with a second name.
-func endsName(words []string) bool { return len(words) > 0 && strings.HasPrefix(words[0], "-") }
+// not with a second name. After a URL that is an ordinary name, the command may follow at once.
+func endsName(url string, words []string) bool {
+	return len(words) > 0 && strings.HasPrefix(words[0], "-") || storeurl.Lookup(url).OrdinaryName && !slices.Contains(words, "--")
+}
