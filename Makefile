@@ -1,7 +1,7 @@
 # Holdfast. `make` alone lists the targets.
 
 .DEFAULT_GOAL := help
-.PHONY: help build test soak chaos lint fuzz cover bench bench-peers bench-stores servers release clean
+.PHONY: help build test soak chaos lint fuzz cover bench bench-peers bench-stores release clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | awk -F ':.*## ' '{printf "  %-14s %s\n", $$1, $$2}'
@@ -15,11 +15,11 @@ test: ## run the gate: the deterministic tests, real servers included
 soak: ## run the slow and real-time tests; AREA=redis runs one area
 	@scripts/soak.sh $(AREA)
 
-chaos: servers ## run faults and print a table; STORE= and FAULT= select a part; SEED=random DURATION=10m overlaps them
+chaos: ## run faults and print a table; STORE= and FAULT= select a part; SEED=random DURATION=10m overlaps them
 ifeq ($(SEED)$(DURATION),)
-	cd test/chaos && go test -tags soak -count 1 -timeout 30m -run '^TestChaos$$'
+	scripts/with-servers.sh test/chaos go test -tags soak -count 1 -timeout 30m -run '^TestChaos$$'
 else
-	cd test/chaos && go test -tags soak -count 1 -timeout 0 -run '^TestSeededChaos$$'
+	scripts/with-servers.sh test/chaos go test -tags soak -count 1 -timeout 0 -run '^TestSeededChaos$$'
 endif
 
 lint: ## run gofumpt, vet, staticcheck, shellcheck and apidiff
@@ -38,12 +38,8 @@ bench-peers: ## compare with other Redis lock libraries
 	-@scripts/install.sh redis-server javac mvn >&2
 	cd bench && go run .
 
-bench-stores: servers ## compare the stores
-	cd bench && go run . -stores
-
-# A failure is ignored, because a run may need only some of the servers.
-servers:
-	-@bash -c 'source scripts/common.sh && scripts/install.sh "$${STORE_SERVERS[@]}"' >&2
+bench-stores: ## compare the stores
+	scripts/with-servers.sh bench go run . -stores
 
 release: ## build archives and packages into build/release; SYSTEMS=linux/amd64 selects systems
 	@scripts/release.sh

@@ -14,9 +14,25 @@ GOFLAGS=$(go env GOFLAGS 2>/dev/null || true)
 [[ $GOFLAGS == *-trimpath* ]] || GOFLAGS+=' -trimpath'
 export GOFLAGS
 
-# The servers of all stores, as scripts/install.sh names them.
+# The stores' servers that Debian has, as scripts/install.sh names them.
 STORE_SERVERS=(redis-server postgres mariadbd zookeeper etcd)
 GATE_TOOLS=(gcc curl psql promtool "${STORE_SERVERS[@]}")
+
+# The other stores' servers, as scripts/install-server.sh names them. The gate does not use them.
+KUBERNETES_SERVER=kubernetes-1.34.3
+S3_SERVERS=(seaweedfs-4.18 minio-2025.01.20)
+MONGODB_SERVER=mongodb-8.0
+SOAK_SERVERS=("$KUBERNETES_SERVER" "${S3_SERVERS[@]}" "$MONGODB_SERVER")
+
+# use_servers SERVER... installs servers and adds them to the PATH. They come last, because
+# their folders also have programs such as openssl.
+use_servers() {
+  local server program status=0
+  for server in "$@"; do
+    if program=$(scripts/install-server.sh "$server"); then PATH+=:${program%/*}; else status=1; fi
+  done
+  return $status
+}
 
 # installed TOOL reports whether a tool is usable.
 installed() {

@@ -6,7 +6,7 @@
 set -euo pipefail
 source "$(dirname "$0")/common.sh"
 
-areas=(core sqlite redis servers quorum postgres mysql zookeeper etcd fence chaos cli console schedulers docs packages cases network compat interop bench mutants model platforms)
+areas=(core sqlite redis servers quorum postgres mysql zookeeper etcd kubernetes s3 mongodb fence chaos cli console schedulers docs packages cases network compat interop bench mutants model platforms)
 [ $# -gt 0 ] || set -- "${areas[@]}"
 for area in "$@"; do
   [[ " ${areas[*]} " == *" $area "* ]] || die "unknown area \"$area\": expected one of ${areas[*]}"
@@ -32,10 +32,20 @@ try_install_servers() {
   [ "$(uname -s)" != Linux ] || try_install unshare ip
 }
 
+# try_use_servers SERVER... is like try_install, for the servers that Debian lacks.
+try_use_servers() {
+  use_servers "$@" || [ -z "${CI:-}" ]
+}
+
+# try_install_stores TOOL... installs the servers of all stores, and the tools.
+try_install_stores() {
+  try_install "${STORE_SERVERS[@]}" "$@" && try_use_servers "${SOAK_SERVERS[@]}"
+}
+
 # run_area AREA chains its steps with &&, because set -e has no effect in a condition.
 run_area() {
   case $1 in
-    core) try_install gcc && gotest_race "${flags[@]}" . ./internal/{engine,task,deadlock,clock,lockerr,storeurl} ./driver/... ./holdfasttest/... ./store/memstore/... ;;
+    core) try_install gcc && gotest_race "${flags[@]}" . ./internal/{engine,task,deadlock,clock,lockerr,storeurl} ./driver/... ./holdfasttest/... ./store/{memstore,kvstore}/... ;;
     sqlite)
       # Under the race detector, SQLite is too slow for so many locks and waiters.
       try_install gcc unshare && gotest_race "${flags[@]}" -skip "$many_names_tests" ./store/sqlitestore/... &&
@@ -58,20 +68,29 @@ run_area() {
       ;;
     zookeeper) try_install gcc zookeeper && gotest_race "${flags[@]}" ./internal/testutil/zktest ./store/zkstore/... ;;
     etcd) try_install gcc etcd etcdctl && test_store etcd HOLDFAST_ETCD_SERVER ./internal/testutil/etcdtest ./store/etcdstore/... ;;
-    fence) try_install "${GATE_TOOLS[@]}" pgbouncer && gotest_race "${flags[@]}" ./fence/... && gotest "${flags[@]}" ./examples/... ;;
-    chaos) try_install "${STORE_SERVERS[@]}" && gotest "${flags[@]}" ./test/chaos/... ./test/stall ;;
-    cli) try_install_servers && try_install "${STORE_SERVERS[@]}" cron && gotest "${flags[@]}" ./cmd/... ./test/pause/... ;;
-    console)
-      try_install "${STORE_SERVERS[@]}" chromium promtool && gotest "${flags[@]}" ./console/... && (cd test/browser && gotest "${flags[@]}" ./...)
+    kubernetes)
+      try_install gcc etcd && try_use_servers "$KUBERNETES_SERVER" &&
+        test_backend kubernetes ./internal/testutil/k8stest ./store/k8sstore/...
       ;;
-    schedulers) try_install "${STORE_SERVERS[@]}" && gotest "${flags[@]}" ./schedule ./internal/record ./scheduler/... ;;
-    docs) try_install "${GATE_TOOLS[@]}" systemd-analyze && gotest "${flags[@]}" ./docs/... ;;
+    s3) try_install gcc && try_use_servers "${S3_SERVERS[@]}" && test_backend s3 ./internal/testutil/s3test ./store/{internal/httpcall,s3store}/... ;;
+    mongodb) try_install gcc && try_use_servers "$MONGODB_SERVER" && test_backend mongodb ./internal/testutil/mongotest ./store/mongostore/... ;;
+    fence) try_install_stores "${GATE_TOOLS[@]}" pgbouncer && gotest_race "${flags[@]}" ./fence/... && gotest "${flags[@]}" ./examples/... ;;
+    chaos) try_install_stores && gotest "${flags[@]}" ./test/chaos/... ./test/stall ;;
+    cli) try_install_servers && try_install_stores cron && gotest "${flags[@]}" ./cmd/... ./test/pause/... ;;
+    console)
+      try_install_stores chromium promtool && gotest "${flags[@]}" ./console/... && (cd test/browser && gotest "${flags[@]}" ./...)
+      ;;
+    schedulers) try_install_stores && gotest "${flags[@]}" ./schedule ./internal/record ./scheduler/... ;;
+    docs) try_install_stores "${GATE_TOOLS[@]}" systemd-analyze && gotest "${flags[@]}" ./docs/... ;;
     packages) try_install git make dpkg rpm man && gotest "${flags[@]}" ./test/packages ;;
-    cases) try_install_servers && gotest "${flags[@]}" ./test/cases/... ;;
-    network) try_install "${STORE_SERVERS[@]}" && gotest "${flags[@]}" ./test/network ./test/connect ;;
+    cases) try_install_servers && try_install_stores && gotest "${flags[@]}" ./test/cases/... ;;
+    network) try_install_stores && gotest "${flags[@]}" ./test/network ./test/connect ;;
     compat) try_install git "${STORE_SERVERS[@]}" && gotest "${flags[@]}" -parallel 8 ./test/compat/... ;;
-    interop) try_install redis-server zookeeper etcd etcdctl python3 node npm javac mvn faketime && (cd interop && gotest "${flags[@]}" -parallel 8 ./...) ;;
-    bench) try_install "${STORE_SERVERS[@]}" javac mvn && (cd bench && gotest "${flags[@]}" ./...) ;;
+    interop)
+      try_install redis-server zookeeper etcd etcdctl python3 node npm javac mvn faketime && try_use_servers "$KUBERNETES_SERVER" &&
+        (cd interop && gotest "${flags[@]}" -parallel 8 ./...)
+      ;;
+    bench) try_install_stores javac mvn && (cd bench && gotest "${flags[@]}" ./...) ;;
     mutants) RAPID_SEED=1 RAPID_NOFAILFILE=1 go run ./test/mutation ;;
     model) scripts/model.sh ;;
     platforms) vet_platforms ;;
@@ -90,6 +109,15 @@ test_store() {
     program=$(scripts/install-server.sh "$server") &&
       (export "$variable=$program" && gotest "${flags[@]}" "$@") || status=1
   done
+  return $status
+}
+
+# test_backend STORE PACKAGE... tests the packages of a store over conditional writes, and then
+# many processes that contend on it.
+test_backend() {
+  local status=0
+  gotest_race "${flags[@]}" "${@:2}" || status=1
+  gotest "${flags[@]}" ./test/contention -run "/^$1" || status=1
   return $status
 }
 
