@@ -130,7 +130,7 @@ func errNoScheme(address string) error {
 	const problem = "the store URL is missing its scheme"
 	switch stores := guess(address, addressClues); {
 	case len(stores) != 1:
-		return lockerr.Invalid(problem + "; for Redis, put redis:// before the address, and for another store postgres://, mysql://, mongodb://, zookeeper:// or etcd://")
+		return lockerr.Invalid(problem + "; for Redis, put redis:// before the address, and for another store postgres://, mysql://, zookeeper://, etcd:// or mongodb://")
 	case stores[0] == redis:
 		return lockerr.Invalid(problem + "; for Redis, put redis:// before the address")
 	default:

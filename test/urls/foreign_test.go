@@ -9,7 +9,7 @@ import (
 )
 
 func TestAdviceNamesTheRightStore(t *testing.T) {
-	schemes := regexp.MustCompile(`\b(redis(\+\w+)?|postgres|mysql|zookeeper|etcd|sqlite):/`)
+	schemes := regexp.MustCompile(`\b(redis(\+\w+)?|postgres|mysql|zookeeper|etcd|sqlite|kubernetes|s3|mongodb):/`)
 	for want, addresses := range map[string][]string{
 		"postgres": {
 			"Host=h;Port=1;Database=shop;Username=app;Password=s3cr3t", "Server=h;Port=5432;Uid=app;Pwd=s3cr3t",
@@ -25,11 +25,16 @@ func TestAdviceNamesTheRightStore(t *testing.T) {
 		"redis+sentinel": {"a,b,serviceName=m", "a:26379,b:26379", "redis-sentinel://a/0", "sentinel://a"},
 		"redis+unix":     {"redis+socket:///s"},
 		"zookeeper":      {"a:2181,b:2181/locks", "zkCli.sh -server a", "zookeeper:2181"},
-		"etcd":           {"a:2379,b:2379", "http://a:2379,http://b:2379", "etcdctl --endpoints=a:1", "etcd3://a"},
+		"etcd":           {"a:2379,b:2379", "etcdctl --endpoints=a:1", "etcd3://a"},
 		"sqlite":         {"Data Source=app.db;Version=3", "jdbc:sqlite:/a.db", "sqlite+aiosqlite:///a.db", "sqlite3:///a.db", "file:///a", "/var/locks"},
+		"kubernetes":     {"kubectl -n jobs", "~/.kube/config", "/etc/app/kubeconfig", "kube://jobs", "a:6443"},
+		"s3":             {"aws s3 ls", "arn:aws:s3:::bucket/locks", "bucket.s3.eu-west-1.amazonaws.com", "s3a://bucket", "minio://id:s3cr3t@h/bucket"},
+		"mongodb":        {"mongosh --host h", "app:s3cr3t@a:27017,b:27017/shop", "mongodb:27017", "mongo://h/shop", "jdbc:mongodb://h/shop"},
 		"postgres mysql": {"Server=h;Database=shop;User Id=app;Password=s3cr3t"},
 
-		"redis postgres mysql zookeeper etcd": {"localhost", "h:1", "jdbc:sqlserver://h;databaseName=shop", "address=h;password=s3cr3t"},
+		"etcd s3 kubernetes": {"http://a:2379,http://b:2379", "https://h/bucket"},
+
+		"redis postgres mysql zookeeper etcd mongodb": {"localhost", "h:1", "jdbc:sqlserver://h;databaseName=shop", "address=h;password=s3cr3t"},
 	} {
 		for _, address := range addresses {
 			err := check(holdfast.Open, address)
