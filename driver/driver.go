@@ -4,9 +4,9 @@
 // # Responsibilities
 //
 // A store performs single atomic operations and notifies waiters of changes. Its Try
-// never waits for a holder. It never renews a hold on its own, and never retries a
-// request that may have run. It does not deal with leases, the application's contexts or
-// safety margins.
+// never waits for a holder. It never renews a hold on its own, and retries a request that
+// may have run only if it can tell whether it did. It does not deal with leases, the
+// application's contexts or safety margins.
 //
 // The engine, which implements package holdfast, does the rest. It waits, retries,
 // tracks validity, renews, releases abandoned holds in the background, and adds
@@ -71,10 +71,11 @@
 //
 // Other libraries and older clients may take no tickets. A store may give them turns
 // between tickets. If it cannot keep a ticket, it returns Busy without a Position, or
-// ErrRefused if Request.Fair is set.
+// ErrRefused if the request is for a Mutex and sets Fair. For other kinds it may do either.
 //
 // A store that sets only Profile.Fair gets Request.Queue only together with Request.Fair.
-// Other requests may pass its tickets.
+// Other requests may pass its tickets. With Profile.LooseQueue, every caller that will wait sets
+// Request.Queue, but the rules for tickets still apply only to those that set Request.Fair.
 //
 // # Read-write locks
 //
@@ -322,7 +323,7 @@ type Released struct {
 	Turns   int   // number of other clients' holds that ended since this client's latest release; 0 if none or unknown
 
 	// Unqueued is the number of waiting clients that have no ticket, or -1 if there may be
-	// any. If Profile.Queue is set, the engine pauses only for them.
+	// any. With Profile.Queue or LooseQueue, the engine pauses only for them.
 	Unqueued int
 
 	// Cause says why the hold had already ended, if Freed is false and the store knows.

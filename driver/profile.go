@@ -47,6 +47,10 @@ type Profile struct {
 	Blocks         bool // may reserve token blocks
 	Weak           []Weakness
 
+	// LooseQueue means that a store with Fair also wants Request.Queue without Request.Fair.
+	// It need not keep the order of such requests, or give them tickets at all.
+	LooseQueue bool
+
 	// FirstTerm is the longest validity of a grant that Try takes from a notification, or 0
 	// if the store sets no such limit. The engine accepts a first term that is shorter than the
 	// TTL only if it expects a brief hold, and renews it early.

@@ -162,7 +162,7 @@ var errBusyLoop = fmt.Errorf("wait returned %d times although nothing changed", 
 // await acquires name as the engine does, by alternating Try and Wait.
 func (c *client) await(ctx context.Context, name string, ttl time.Duration) (*grant, error) {
 	r := c.newRequest(name, ttl)
-	r.Queue = c.e.profile.Queue
+	r.Queue = c.e.profile.Queue || c.e.profile.LooseQueue
 	return c.awaitRequest(ctx, r)
 }
 

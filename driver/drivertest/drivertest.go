@@ -61,6 +61,10 @@ type Harness struct {
 	// is set, and otherwise to 20 units or 20s, whichever is longer.
 	Slack time.Duration
 
+	// ClockError is added to Profile.Unit when two times are compared. It is for a store that
+	// computes expiry in the client, from an inexact reading of the server's clock.
+	ClockError time.Duration
+
 	// Direct declares that requests reach the store by a function call that returns
 	// when its context is done, so no request can arrive late. Such a store may
 	// ignore Request.NotAfter, and the cases that check it are skipped.

@@ -54,9 +54,9 @@ func (e *env) newName() string {
 // drift between machines.
 func (e *env) tolerance() time.Duration {
 	if e.harness.Virtual {
-		return e.profile.Unit
+		return e.profile.Unit + e.harness.ClockError
 	}
-	return e.profile.Unit + 20*time.Millisecond
+	return e.profile.Unit + e.harness.ClockError + 20*time.Millisecond
 }
 
 // sleep waits for d and stops the case if it times out meanwhile.

@@ -155,7 +155,7 @@ func inspectBreak(e *env) {
 func inspectWaiters(e *env) {
 	name, other := e.newName(), e.newClient()
 	g := e.first.mustAcquire(name, e.longTTL)
-	if e.profile.Queue { // such a store counts tickets
+	if e.profile.Queue || e.profile.LooseQueue { // such a store counts tickets
 		e.enqueue(g, e.longTTL)
 		if n := other.inspectOne(name).Waiters; n != 1 && n != -1 {
 			e.errorf("Waiters is %d with one ticket, want 1 or -1", n)

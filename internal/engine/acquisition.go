@@ -97,7 +97,7 @@ func (a *acquisition) request(w *waiter) pause {
 	if a.requester == nil {
 		a.requester = a.engine.newRequester(q.key.Key, w.cfg)
 		a.requester.fair = a.requester.fair || a.behindReaders
-		a.requester.queue = a.engine.profile.Queue || a.requester.fair
+		a.requester.queue = a.engine.queuesAll() || a.requester.fair
 		a.requester.block, a.requester.lastWaiter = queues.planBlock(q, w.cfg)
 	}
 	// A grant from a notification answers the previous request, which w must precede.
@@ -135,6 +135,9 @@ func (a *acquisition) request(w *waiter) pause {
 	}
 	return pause{}
 }
+
+// queuesAll reports whether callers without Fair join the store's queue too.
+func (e *Engine) queuesAll() bool { return e.profile.Queue || e.profile.LooseQueue }
 
 // isPermanent reports whether a retry cannot help.
 func isPermanent(err error) bool {

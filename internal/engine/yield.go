@@ -141,7 +141,7 @@ func (q *queue) recordHoldLocked(h *hold, r driver.Released) bool {
 	if q.key.fairCall != 0 || q.key.Kind != driver.Mutex { // the store keeps their order
 		return false
 	}
-	if h.engine.profile.Queue { // waiters with tickets get their turns from the store
+	if h.engine.queuesAll() { // waiters with tickets get their turns from the store
 		r.Waiters = r.Unqueued
 	}
 	if q.fairness == nil {
@@ -184,7 +184,7 @@ func (s *queueSet) recordWake(q *queue) {
 // recordDetach makes the client race at random until its next grant. It cannot track its lead,
 // because it does not learn how long a detached hold lasts.
 func (s *queueSet) recordDetach(key Key) {
-	if s.engine.profile.Queue {
+	if s.engine.queuesAll() {
 		return
 	}
 	s.mu.Lock()
