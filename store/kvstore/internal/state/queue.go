@@ -1,0 +1,86 @@
+package state
+
+import (
+	"slices"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+)
+
+// A fair ticket lasts for its request's TTL, within these bounds. A loose one gets the
+// longest, because it does not keep a free lock for that long.
+const (
+	minTicketTTL = 3 * time.Second
+	maxTicketTTL = 30 * time.Second
+)
+
+// HasRoom reports whether the queue can take another ticket like that of r.
+func (tx *Tx) HasRoom(r driver.Request) bool {
+	loose := 0
+	for _, t := range tx.Tickets {
+		if t.Loose > 0 {
+			loose++
+		}
+	}
+	return len(tx.Tickets) < MaxTickets && (r.Fair || loose < MaxLoose)
+}
+
+// needsTicket reports whether r, which must wait, should take a ticket or refresh its own.
+func (tx *Tx) needsTicket(r Request) bool {
+	if i := index(tx.Tickets, r.Owner); i >= 0 {
+		return tx.UntilRefresh(tx.Tickets[i]) <= 0
+	}
+	return r.Queue && tx.HasRoom(r.Request)
+}
+
+// UntilRefresh returns the time until a ticket should be refreshed.
+func (tx *Tx) UntilRefresh(t Entry) time.Duration { return tx.Left(t.Term) - t.TTL*2/3 }
+
+// enqueue adds or refreshes the ticket of r, and returns its position.
+func (tx *Tx) enqueue(r Request) int {
+	if i := index(tx.Tickets, r.Owner); i >= 0 {
+		tx.Tickets[i].Term, tx.admitted = tx.newTerm(tx.Tickets[i].TTL), true
+		return i + 1
+	}
+	ttl, loose := maxTicketTTL, r.Turn
+	if r.Fair {
+		ttl, loose = min(max(r.TTL, minTicketTTL), maxTicketTTL), 0
+	}
+	t := tx.newEntry(r, ttl)
+	t.Loose = loose
+	tx.Tickets = append(tx.Tickets, t)
+	return len(tx.Tickets)
+}
+
+// Refresh refreshes the tickets of the owners that wait, so that one write serves all of them.
+func (tx *Tx) Refresh(waits func(owner string) bool) {
+	for i, t := range tx.Tickets {
+		if waits(t.Owner) {
+			tx.Tickets[i].Term = tx.newTerm(t.TTL)
+		}
+	}
+}
+
+// dequeue removes an owner's ticket, and reports whether there was one.
+func (tx *Tx) dequeue(owner string) bool {
+	i := index(tx.Tickets, owner)
+	if i < 0 {
+		return false
+	}
+	if i == 0 {
+		tx.Turn = Term{}
+	}
+	tx.Tickets = slices.Delete(tx.Tickets, i, i+1)
+	tx.Changes++
+	return true
+}
+
+// updateTurn starts the time in which a loose ticket must take the free lock.
+func (tx *Tx) updateTurn() {
+	switch {
+	case len(tx.AllHolds()) > 0, len(tx.Tickets) == 0, tx.Tickets[0].Loose == 0:
+		tx.Turn = Term{}
+	case !tx.Turn.exists():
+		tx.Turn = tx.newTerm(tx.Tickets[0].Loose)
+	}
+}

@@ -1,0 +1,126 @@
+package kvstore
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/kvstore/internal/state"
+)
+
+// A listCache has the items that the last listing of each space had to read one by one. A
+// console then reads only the records that have changed.
+type listCache struct {
+	mu    sync.Mutex
+	items map[Space]map[string]Item // by key; the inner maps never change
+}
+
+func (c *listCache) get(space Space) map[string]Item {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.items[space]
+}
+
+func (c *listCache) set(space Space, items map[string]Item) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.items == nil {
+		c.items = map[Space]map[string]Item{}
+	}
+	c.items[space] = items
+}
+
+// list returns the records that have holds or a value, sorted by name, and an error for each
+// damaged one. The timeout limits each request, unless it is 0.
+func (s *Store) list(ctx context.Context, space Space, timeout time.Duration) (records []*state.Tx, damaged []error, err error) {
+	known, read := s.listed.get(space), map[string]Item{}
+	_, err = whileOpen(ctx, s, func(ctx context.Context) (any, error) {
+		return nil, s.eachPage(ctx, space, timeout, func(p Page, now state.Now) error {
+			if err := s.complete(ctx, p, known, timeout); err != nil {
+				return err
+			}
+			for _, item := range p.Items {
+				if p.Partial {
+					read[item.Key] = item
+				}
+				r, err := decode(item)
+				if errors.Is(err, driver.ErrCorrupt) {
+					damaged = append(damaged, err)
+				}
+				if err != nil || item.Data == nil || s.backend.Key(space, r.Name) != item.Key {
+					continue
+				}
+				tx := state.Begin(r, state.Deadlines{}.Observe(&r, now), now, "")
+				if len(tx.AllHolds()) > 0 || tx.Value.Version != 0 {
+					records = append(records, tx)
+				}
+			}
+			return nil
+		})
+	})
+	if err != nil {
+		return nil, nil, err
+	}
+	s.listed.set(space, read)
+	slices.SortFunc(records, func(a, b *state.Tx) int { return strings.Compare(a.Name, b.Name) })
+	return records, damaged, nil
+}
+
+// eachPage calls f for the pages of a space until it fails.
+func (s *Store) eachPage(ctx context.Context, space Space, timeout time.Duration, f func(Page, state.Now) error) error {
+	for cursor := ""; ; {
+		sent := s.clock.Now()
+		request, cancel := limit(ctx, timeout)
+		p, err := s.backend.List(request, space, cursor)
+		cancel()
+		switch {
+		case err != nil:
+			return unsent(err)
+		case p.Now.IsZero() && len(p.Items) > 0:
+			return errNoClock
+		}
+		if err := f(p, s.now(reading{state.TimeOf(p.Now), sent, s.clock.Now()})); err != nil || p.Next == "" {
+			return err
+		}
+		cursor = p.Next
+	}
+}
+
+// complete reads the items of a partial page, except those whose version is known.
+func (s *Store) complete(ctx context.Context, p Page, known map[string]Item, timeout time.Duration) error {
+	if !p.Partial {
+		return nil
+	}
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(maxRequests)
+	for i, listed := range p.Items {
+		if item, ok := known[listed.Key]; ok && item.Version == listed.Version {
+			p.Items[i] = item
+			continue
+		}
+		group.Go(func() error {
+			ctx, cancel := limit(ctx, timeout)
+			defer cancel()
+			item, err := s.get(ctx, listed.Key)
+			if errors.Is(err, driver.ErrKind) {
+				return nil
+			}
+			p.Items[i] = item
+			return err
+		})
+	}
+	return group.Wait()
+}
+
+func limit(ctx context.Context, timeout time.Duration) (context.Context, context.CancelFunc) {
+	if timeout == 0 {
+		return ctx, func() {}
+	}
+	return context.WithTimeout(ctx, timeout)
+}

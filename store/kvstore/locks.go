@@ -1,0 +1,120 @@
+package kvstore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/internal/storeutil"
+	"github.com/holdfast-go/holdfast/store/kvstore/internal/state"
+)
+
+// Try implements driver.Store.
+func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error) {
+	sent := time.Now()
+	if err := storeutil.CheckRequest(&s.profile, r); err != nil {
+		return driver.Grant{}, err
+	}
+	// A call that keeps losing races stops early enough to end with a definite result.
+	giveUp := sent.Add(timeLeft(ctx) / 2)
+	op := operation[state.Grant]{
+		apply: func(tx *state.Tx, h history) (state.Grant, error) {
+			late := len(h.writes) >= immediateRetries && tx.Now.Local.After(giveUp)
+			return tx.Try(state.Request{Request: r, Turn: s.turn(), ReadOnly: late})
+		},
+		yields: func(g state.Grant) bool { return !g.Queued },
+	}
+	for {
+		g, err := update(ctx, s, Locks, r.Name, op)
+		deferred, ok := errors.AsType[*state.Deferred](err)
+		switch {
+		case err == nil:
+			return grant(driver.Hold{Name: r.Name, TTL: r.TTL, NotAfter: r.NotAfter}, g, sent), nil
+		case !ok:
+			return driver.Grant{}, err
+		case deferred.Pause > 0 && deferred.Pause < time.Until(giveUp):
+			_ = s.tasks.Sleep(ctx, deferred.Pause) // update reports an interruption
+		case deferred.Busy != nil:
+			return driver.Grant{}, deferred.Busy
+		default:
+			return driver.Grant{}, storeutil.Temporary("%v; try again, or use a store that takes more writes", deferred)
+		}
+	}
+}
+
+func grant(h driver.Hold, g state.Grant, sent time.Time) driver.Grant {
+	h.Kind, h.Owner, h.Token = g.Kind, g.Owner, g.Token
+	return driver.Grant{Hold: h, First: g.Token, Last: g.Token, Validity: driver.Validity{Sent: sent, TTL: g.Valid}}
+}
+
+// Renew implements driver.Store. Each name needs a request of its own.
+func (s *Store) Renew(ctx context.Context, hs []driver.Hold, done func(int, driver.Validity, error)) {
+	sent := time.Now()
+	var group errgroup.Group
+	group.SetLimit(maxRequests)
+	for i, h := range hs {
+		group.Go(func() error {
+			g, err := update(ctx, s, Locks, h.Name, operation[state.Grant]{
+				apply:   func(tx *state.Tx, _ history) (state.Grant, error) { return tx.Renew(h.Owner, h.TTL) },
+				renewal: h.TTL,
+			})
+			done(i, driver.Validity{Sent: sent, TTL: g.Valid}, err)
+			return nil
+		})
+	}
+	_ = group.Wait()
+}
+
+// Release implements driver.Store.
+func (s *Store) Release(ctx context.Context, h driver.Hold) (driver.Released, error) {
+	apply := func(tx *state.Tx, past history) (driver.Released, error) {
+		r := driver.Released{Token: tx.Token, Waiters: -1}
+		// Without a token, the earlier write may have removed only a ticket.
+		r.Freed = tx.Release(h.Owner, h.Rest) || h.Token != 0 && past.applied(tx)
+		if !r.Freed && h.Token != 0 && past.lost > 0 {
+			return r, fmt.Errorf("%w: the reply to the release was lost, and the lock has changed since", driver.ErrUnknown)
+		}
+		if len(tx.Tickets) == 0 {
+			r.Unqueued = -1 // a client that writes without a break keeps slower ones from taking a ticket
+		}
+		return r, nil
+	}
+	return update(ctx, s, Locks, h.Name, operation[driver.Released]{apply: apply})
+}
+
+// Transfer implements driver.Transferer.
+func (s *Store) Transfer(ctx context.Context, t driver.Transfer) (driver.Grant, error) {
+	sent := time.Now()
+	g, err := update(ctx, s, Locks, t.From.Name, operation[state.Grant]{
+		apply: func(tx *state.Tx, _ history) (state.Grant, error) { return tx.Transfer(t) },
+	})
+	if err != nil {
+		return driver.Grant{}, err
+	}
+	return grant(driver.Hold{Name: t.From.Name, TTL: t.TTL}, g, sent), nil
+}
+
+// Downgrade implements driver.Downgrader.
+func (s *Store) Downgrade(ctx context.Context, h driver.Hold) error {
+	return s.change(ctx, h.Name, func(tx *state.Tx) error { return tx.Downgrade(h.Owner) })
+}
+
+// Break implements driver.Breaker. The holder finds out at its next renewal.
+func (s *Store) Break(ctx context.Context, name, owner string, token int64, now bool) error {
+	return s.change(ctx, name, func(tx *state.Tx) error { return tx.Break(owner, token, now) })
+}
+
+// change applies f to a lock once.
+func (s *Store) change(ctx context.Context, name string, f func(*state.Tx) error) error {
+	_, err := update(ctx, s, Locks, name, operation[any]{apply: func(tx *state.Tx, past history) (any, error) {
+		if past.applied(tx) {
+			return nil, nil
+		}
+		return nil, f(tx)
+	}})
+	return err
+}

@@ -1,0 +1,145 @@
+package kvstore
+
+import (
+	"context"
+	"errors"
+	"math/rand/v2"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/task"
+	"github.com/holdfast-go/holdfast/store/kvstore/internal/state"
+)
+
+const (
+	minPoll      = 10 * time.Millisecond
+	maxPoll      = 1500 * time.Millisecond
+	watchPoll    = 5 * time.Second // in case a watch has failed silently
+	overflowPoll = 2 * time.Second // on average, for a waiter that the queue has no room for
+)
+
+// turn returns the time for which this client's loose tickets keep a free lock.
+func (s *Store) turn() time.Duration {
+	if s.watcher() != nil {
+		return time.Second
+	}
+	return maxPoll + 500*time.Millisecond
+}
+
+// An outlook is what a record means to a waiter.
+type outlook struct {
+	ready   bool
+	recheck time.Duration // the time after which the same record may mean something else
+	ahead   int           // the number of waiters that will be served first
+}
+
+// Wait implements driver.Store.
+func (s *Store) Wait(ctx context.Context, r driver.Request, b *driver.Busy) error {
+	_, err := withCell(ctx, s, Locks, r.Name, func(ctx context.Context, c *cell) (any, error) {
+		if tx, _ := c.peek(); r.Queue && b.Position == 0 && tx != nil && !tx.HasRoom(r) {
+			return nil, c.waitForRoom(ctx, r)
+		}
+		return nil, c.follow(ctx, r.Owner, func(tx *state.Tx) outlook { return lookAhead(tx, r, b) })
+	})
+	return err
+}
+
+// lookAhead runs Try on a copy of the record, to find out whether a real one is due.
+func lookAhead(tx *state.Tx, r driver.Request, last *driver.Busy) outlook {
+	_, err := tx.Try(state.Request{Request: r})
+	o := outlook{recheck: tx.NextExpiry()}
+	if _, paused := errors.AsType[*state.Deferred](err); paused {
+		return o
+	}
+	busy, ok := errors.AsType[*driver.Busy](err)
+	switch {
+	case !ok, tx.Changes > 0:
+		o.ready = true
+	case busy.Position == 0:
+		o.ready = busy.Seen != last.Seen
+	default:
+		o.ahead = busy.Position - 1
+		o.recheck = min(o.recheck, tx.UntilRefresh(tx.Tickets[o.ahead]))
+	}
+	return o
+}
+
+// peek returns the latest known state, or nil, and a channel that is closed when there is news.
+func (c *cell) peek() (*state.Tx, <-chan struct{}) {
+	c.mu.Lock()
+	snap, changed := c.latest, c.changed
+	c.mu.Unlock()
+	if snap == nil {
+		return nil, changed
+	}
+	return c.begin(snap, ""), changed
+}
+
+// follow waits until the outlook is ready or a poll fails. All waiters of a record share one
+// watch and each other's polls.
+func (c *cell) follow(ctx context.Context, owner string, look func(*state.Tx) outlook) error {
+	defer c.addWaiter(owner)()
+	jitter := 1 - rand.Float64()/4
+	for ctx.Err() == nil {
+		tx, changed := c.peek()
+		o := outlook{recheck: maxPoll}
+		if tx != nil {
+			o = look(tx)
+		}
+		if o.ready {
+			return nil
+		}
+		if wait := c.claimPoll(o.ahead, jitter); wait > 0 {
+			_, _ = c.store.tasks.SleepOrWake(ctx, min(wait, o.recheck), changed)
+		} else if c.poll(ctx) != nil {
+			return c.store.tasks.Sleep(ctx, 10*minPoll) // the caller's next request reports the cause
+		}
+	}
+	return ctx.Err()
+}
+
+// claimPoll returns the time until a waiter should poll. If that is now, no other waiter will.
+// Polls are rarer far back in the queue, and the longer the lock has not changed hands.
+func (c *cell) claimPoll(ahead int, jitter float64) time.Duration {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	interval := watchPoll
+	if !c.watch.live {
+		interval = min(max(minPoll, c.latency)*time.Duration(1+ahead)+max(0, c.polled.Sub(c.moved))/4, maxPoll)
+	}
+	wait := time.Until(c.polled.Add(time.Duration(float64(interval) * jitter)))
+	if wait <= 0 {
+		c.polled = time.Now()
+	}
+	return wait
+}
+
+func (c *cell) poll(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, task.Timeout)
+	defer cancel()
+	_, err := c.read(ctx)
+	return err
+}
+
+// waitForRoom waits until it is worth asking for a ticket again. A full queue keeps the lock
+// in use, so there is no hurry. A client's waiters ask one at a time, which keeps the cost
+// the same for any number of them.
+func (c *cell) waitForRoom(ctx context.Context, r driver.Request) error {
+	select {
+	case c.overflow <- struct{}{}:
+		defer func() { <-c.overflow }()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	end := time.Now().Add(task.Jitter(overflowPoll))
+	for {
+		tx, changed := c.peek()
+		if tx.HasRoom(r) {
+			// Without a delay, all waiters would rush for the same place.
+			return c.store.tasks.Sleep(ctx, time.Millisecond)
+		}
+		if elapsed, err := c.store.tasks.SleepOrWake(ctx, time.Until(end), changed); elapsed || err != nil {
+			return err
+		}
+	}
+}
