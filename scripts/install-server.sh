@@ -58,7 +58,7 @@ case $1 in
   postgres-*) install=(from_conda "postgresql=$version") program=$dir/bin/postgres ;;
   mysql-*) install=(from_conda "mysql-server=$version") program=$dir/bin/mysqld ;;
   etcd-*) install=(from_go_module go.etcd.io/etcd/server/v3) program=$dir/bin/etcd ;;
-  kubernetes-*) install=(from_conda kubernetes-{server,client}="$version") program=$dir/bin/kube-apiserver ;;
+  kubernetes-*) install=(from_conda "kubernetes-server=$version" "kubernetes-client=$version") program=$dir/bin/kube-apiserver ;;
   seaweedfs-*) install=(from_conda "seaweedfs=$version") program=$dir/bin/weed ;;
   minio-*) install=(from_conda "minio-server=$version") program=$dir/bin/minio ;;
   mongodb-*) install=(from_conda "mongodb=$version") program=$dir/bin/mongod ;;
