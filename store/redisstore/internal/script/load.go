@@ -1,7 +1,8 @@
 package script
 
 import (
-	"embed"
+	"bytes"
+"embed"
 	"slices"
 	"strings"
 )
@@ -33,7 +34,7 @@ type piece struct {
 // appendFile appends the pieces of a file. It replaces each line "--include FILE" with that
 // file, and strips comment lines and indentation to keep requests small.
 func (c Config) appendFile(pieces []piece, file string) []piece {
-	var text strings.Builder
+	var text bytes.Buffer // Unlike a strings.Builder, it keeps its memory after Reset.
 	function := ""
 	startPiece := func(next string) {
 		pieces = append(pieces, piece{function, text.String()})
@@ -88,9 +89,8 @@ func link(pieces []piece) string {
 	for _, p := range slices.Backward(pieces) {
 		mentions := func(text string) bool { return strings.Contains(text, p.function) }
 		if p.function == "" || slices.ContainsFunc(kept, mentions) {
-			kept = append(kept, p.text)
+			kept = slices.Insert(kept, 0, p.text) // The next piece is the likeliest caller.
 		}
 	}
-	slices.Reverse(kept)
 	return strings.Join(kept, "")
 }
