@@ -4,13 +4,17 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"unicode"
 
 	"github.com/holdfast-go/holdfast/internal/lazyregexp"
 )
 
 const mask = "xxxxx"
 
-var plainPath = lazyregexp.New(`^[\pL\pN_./-]*$`)
+// isUnusualInPath is not a pattern, because one with all letters is slow to compile.
+func isUnusualInPath(c rune) bool {
+	return !unicode.IsLetter(c) && !unicode.IsNumber(c) && !strings.ContainsRune("_./-", c)
+}
 
 // Redact returns the name of a store for an error message: the scheme, user, hosts and
 // path. It takes any text, and puts "…" in place of what it does not understand.
@@ -74,7 +78,7 @@ func (u *URL) describeLocation() string {
 	for _, h := range u.Hosts {
 		hosts = append(hosts, h.String())
 	}
-	if !plainPath().MatchString(u.Path) && !row(u.Scheme).plainUser {
+	if strings.ContainsFunc(u.Path, isUnusualInPath) && !row(u.Scheme).plainUser {
 		return strings.Join(hosts, ",") + "/…"
 	}
 	return strings.Join(hosts, ",") + u.RawPath

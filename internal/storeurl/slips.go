@@ -51,6 +51,9 @@ func errVariable(what string) error {
 // hasSetting reports whether a parameter or password follows other text in s, as in the
 // connection strings of .NET and libpq or in a command line. The names in own count as parameters too.
 func hasSetting(s string, own ...string) bool {
+	if !strings.ContainsAny(s, "=-") { // Most runs then compile neither pattern.
+		return false
+	}
 	for _, m := range setting().FindAllStringSubmatch(s, -1) {
 		if isPublicParam(m[1]) || isSecretParam(m[1]) || slices.Contains(own, m[1]) {
 			return true

@@ -53,7 +53,10 @@ var passwordForms = lazyregexp.New(`(?is)` + strings.Join([]string{
 
 // HasPassword reports whether a lock name, a pattern or the name of a command appears
 // to contain a password. These can be any text, so messages otherwise repeat them.
-func HasPassword(s string) bool { return passwordForms().MatchString(s) }
+func HasPassword(s string) bool {
+	// Each form has one of these characters, so a plain name does not compile the pattern.
+	return strings.ContainsAny(s, "@= \t\n\f\r") && passwordForms().MatchString(s)
+}
 
 var plainWord = lazyregexp.New(`^[\w./:@-]+$`)
 
