@@ -15,8 +15,17 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/help"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
+	"github.com/holdfast-go/holdfast/store/mysqlstore"
+	"github.com/holdfast-go/holdfast/store/postgresstore"
 	"github.com/holdfast-go/holdfast/store/quorum"
 )
+
+// schemas has the function behind --print for each store that an administrator can prepare.
+// The table of package storeurl cannot refer to them, because the stores import it.
+var schemas = map[*storeurl.Info]func(url string) (string, error){
+	storeurl.MySQL:      mysqlstore.Schema,
+	storeurl.PostgreSQL: postgresstore.Schema,
+}
 
 // initializer runs "holdfast init".
 type initializer struct {
@@ -81,7 +90,7 @@ func (in *initializer) printSchema() error {
 	if err := storeurl.CheckScheme(in.URL()); err != nil {
 		return err
 	}
-	schema := connect.SchemaFunc(in.URL())
+	schema := schemas[storeurl.Lookup(in.URL())]
 	switch {
 	case in.JSON || in.newQuorum:
 		return exit.Usagef("--print cannot be used with --json or --new-quorum")
