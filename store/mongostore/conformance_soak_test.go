@@ -1,0 +1,24 @@
+//go:build soak
+
+package mongostore
+
+import (
+	"testing"
+
+	"github.com/holdfast-go/holdfast/internal/testutil/mongotest"
+	"github.com/holdfast-go/holdfast/store/kvstore"
+	"github.com/holdfast-go/holdfast/store/kvstore/kvtest"
+)
+
+func conform(t *testing.T, s *mongotest.Server) {
+	kvtest.Run(t, kvtest.Harness{Place: func(tb testing.TB) func() kvstore.Backend {
+		url := s.URL(tb)
+		return func() kvstore.Backend { return openBackend(tb, url) }
+	}})
+}
+
+func TestConformanceOnAReplicaSet(t *testing.T) { conform(t, mongotest.Start(t, mongotest.Options{})) }
+
+func TestConformanceOnAStandaloneServer(t *testing.T) {
+	conform(t, mongotest.Start(t, mongotest.Options{Standalone: true}))
+}

@@ -1,0 +1,55 @@
+package mongostore
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"testing"
+
+	"go.uber.org/goleak"
+
+	"github.com/holdfast-go/holdfast/driver"
+	_ "github.com/holdfast-go/holdfast/internal/testutil/dnstest" // keeps lookups in the process
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
+	"github.com/holdfast-go/holdfast/store/kvstore"
+	"github.com/holdfast-go/holdfast/store/mongostore/internal/conn"
+	"github.com/holdfast-go/holdfast/store/mongostore/internal/mongourl"
+)
+
+func TestMain(m *testing.M) {
+	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction(servertest.ProcessGoroutine))
+}
+
+func openBackend(tb testing.TB, url string) *backend {
+	tb.Helper()
+	config, err := mongourl.Parse(url, func(string) string { return "" })
+	servertest.Check(tb, err)
+	b := newBackend(conn.Open(config))
+	tb.Cleanup(func() { b.Close(context.Background()) })
+	return b
+}
+
+func errorOf[T any](_ T, err error) error { return err }
+
+func create(ctx context.Context, b *backend, key string) (kvstore.Item, error) {
+	return b.Put(ctx, kvstore.Write{Old: kvstore.Item{Key: key}, Space: kvstore.Locks, Name: "$name", Data: []byte("{}")})
+}
+
+func wantError(t *testing.T, err, class error, text string) {
+	t.Helper()
+	if !errors.Is(err, class) || !strings.Contains(err.Error(), text) || strings.Contains(err.Error(), "secret") {
+		t.Errorf("got %v; want %q with %q", err, class, text)
+	}
+}
+
+func wantFinding(t *testing.T, b *backend, check string, severity driver.Severity, text string) {
+	t.Helper()
+	all, err := b.Diagnose(t.Context())
+	servertest.Check(t, err)
+	for _, f := range all {
+		if f.Check == check && f.Severity == severity && strings.Contains(f.Found, text) {
+			return
+		}
+	}
+	t.Errorf("the findings lack %s (%v) with %q: %+v", check, severity, text, all)
+}

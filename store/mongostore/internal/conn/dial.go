@@ -1,0 +1,95 @@
+package conn
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"encoding/binary"
+	"io"
+	"net"
+	"sync"
+	"time"
+
+	"github.com/holdfast-go/holdfast/internal/urlfile"
+	"github.com/holdfast-go/holdfast/store/internal/hosts"
+)
+
+// A dialer replaces the driver's, which reads TLS files only once, and stays with a silent
+// address of a name.
+type dialer struct{ tls *urlfile.TLS }
+
+func (d dialer) DialContext(ctx context.Context, _, host string) (net.Conn, error) {
+	servers, err := hosts.Lookup(ctx, host)
+	switch {
+	case err != nil:
+		return nil, err
+	case len(servers) == 1:
+		return d.dial(ctx, servers[0])
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	var wg sync.WaitGroup
+	conns, errs := make([]net.Conn, len(servers)), make([]error, len(servers))
+	for i, s := range servers {
+		done := make(chan struct{})
+		wg.Go(func() {
+			defer close(done)
+			if conns[i], errs[i] = d.dialAndPing(ctx, s); errs[i] == nil {
+				cancel()
+			}
+		})
+		select {
+		case <-done:
+		case <-time.After(hosts.Stagger):
+		}
+	}
+	wg.Wait()
+	first := cmp.Or(conns...)
+	if first == nil {
+		return nil, errs[0]
+	}
+	for _, c := range conns {
+		if c != nil && c != first {
+			c.Close()
+		}
+	}
+	return first, nil
+}
+
+func (d dialer) dial(ctx context.Context, s hosts.Server) (net.Conn, error) {
+	if d.tls == nil {
+		return new(net.Dialer).DialContext(ctx, "tcp", s.Addr)
+	}
+	config := d.tls.Config()
+	config.ServerName = cmp.Or(config.ServerName, s.Name())
+	return (&tls.Dialer{Config: config}).DialContext(ctx, "tcp", s.Addr)
+}
+
+func (d dialer) dialAndPing(ctx context.Context, s hosts.Server) (net.Conn, error) {
+	c, err := d.dial(ctx, s)
+	if err != nil {
+		return nil, err
+	}
+	stop := context.AfterFunc(ctx, func() { c.Close() })
+	if err = ping(c); !stop() || err != nil {
+		c.Close()
+		return nil, cmp.Or(ctx.Err(), err)
+	}
+	return c, nil
+}
+
+// ping sends {ping: 1, $db: "admin"}, and accepts any reply.
+func ping(c net.Conn) error {
+	const message = "\x33\x00\x00\x00" + "\x00\x00\x00\x00\x00\x00\x00\x00" + "\xdd\x07\x00\x00" + // length, IDs, OP_MSG
+		"\x00\x00\x00\x00\x00" + // flags, kind of section
+		"\x1e\x00\x00\x00" + "\x10ping\x00\x01\x00\x00\x00" + "\x02$db\x00\x06\x00\x00\x00admin\x00" + "\x00"
+	if _, err := io.WriteString(c, message); err != nil {
+		return err
+	}
+	var length uint32
+	if err := binary.Read(c, binary.LittleEndian, &length); err != nil {
+		return err
+	}
+	_, err := io.CopyN(io.Discard, c, int64(length)-4)
+	return err
+}

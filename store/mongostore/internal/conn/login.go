@@ -1,0 +1,104 @@
+package conn
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"go.mongodb.org/mongo-driver/v2/mongo"
+	"go.mongodb.org/mongo-driver/v2/mongo/options"
+)
+
+const (
+	// selectionRound is how long the driver looks for a primary before send decides whether
+	// to go on. The driver checks each server twice in that time.
+	selectionRound = time.Second
+
+	// farewell limits a request that only lets the server free something earlier.
+	farewell = 200 * time.Millisecond
+)
+
+// A login is a client of the driver. Its password is fixed, so another needs a new login.
+type login struct {
+	password string
+	retire   context.CancelFunc
+
+	ready chan struct{} // closed once db or err is set
+	db    *mongo.Database
+	err   error
+}
+
+// connect returns the current login, and starts one if there is none.
+func (c *Client) connect(ctx context.Context) (*login, error) {
+	c.mu.Lock()
+	if c.login == nil {
+		password := ""
+		if c.Config.Password != nil {
+			password = c.Config.Password.Candidates()[0]
+		}
+		c.start(password)
+	}
+	l := c.login
+	c.mu.Unlock()
+	select {
+	case <-l.ready:
+		return l, l.err
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+}
+
+// replace retires old, unless another request has done so.
+func (c *Client) replace(old *login, password string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.login == old {
+		old.retire()
+		c.start(password)
+	}
+}
+
+// start needs c.mu.
+func (c *Client) start(password string) {
+	ctx, retire := context.WithCancel(c.Tasks.Context())
+	l := &login{password: password, retire: retire, ready: make(chan struct{})}
+	c.login = l
+	c.Tasks.Go(func() {
+		defer retire()
+		client, err := c.newDriver(ctx, password)
+		if l.err = err; err != nil {
+			c.mu.Lock()
+			c.login = nil
+			c.mu.Unlock()
+			close(l.ready)
+			return
+		}
+		l.db = c.database(client)
+		close(l.ready)
+		<-ctx.Done()
+		_ = c.Tasks.Sleep(context.Background(), c.Config.Timeout) // for its last requests; Close skips this
+		ctx, cancel := context.WithTimeout(context.Background(), farewell)
+		defer cancel()
+		_ = client.Disconnect(ctx)
+	})
+}
+
+func (c *Client) newDriver(ctx context.Context, password string) (*mongo.Client, error) {
+	o := options.Client().SetAppName("holdfast").SetConnectTimeout(max(c.Config.Timeout, selectionRound)).
+		SetServerSelectionTimeout(selectionRound).SetDialer(dialer{c.Config.TLS})
+	resolved := make(chan error, 1)
+	go func() { resolved <- o.ApplyURI(c.Config.URI).Validate() }() // Its SRV lookup takes no context.
+	select {
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	case err := <-resolved:
+		if err != nil {
+			return nil, fmt.Errorf("%w; check the name and its SRV and TXT records, or list the servers after mongodb://", err)
+		}
+	}
+	o.TLSConfig = nil // see dialer
+	if password != "" {
+		o.Auth.Password = password
+	}
+	return mongo.Connect(o)
+}
