@@ -1,0 +1,31 @@
+//go:build soak
+
+package k8sstore
+
+import (
+	"context"
+	"testing"
+
+	"github.com/holdfast-go/holdfast/internal/testutil/k8stest"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
+	"github.com/holdfast-go/holdfast/store/kvstore"
+	"github.com/holdfast-go/holdfast/store/kvstore/kvtest"
+)
+
+func TestConformance(t *testing.T) {
+	s := k8stest.Shared(t)
+	kvtest.Run(t, kvtest.Harness{Place: func(tb testing.TB) func() kvstore.Backend {
+		url := s.URL(tb)
+		return func() kvstore.Backend { return openBackend(tb, url) }
+	}})
+}
+
+func openBackend(tb testing.TB, url string) *backend {
+	tb.Helper()
+	c, err := parseURL(url + "&timeout=1m")
+	servertest.Check(tb, err)
+	b, err := c.open(context.Background())
+	servertest.Check(tb, err)
+	tb.Cleanup(b.api.Close)
+	return b
+}

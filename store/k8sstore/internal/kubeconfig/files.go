@@ -1,0 +1,81 @@
+package kubeconfig
+
+import (
+	"encoding/base64"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/internal/storeurl"
+	"github.com/holdfast-go/holdfast/internal/urlfile"
+	"github.com/holdfast-go/holdfast/internal/usertext"
+)
+
+// files has the content of pipes and descriptors, which can be read only once.
+type files map[string]string
+
+// read returns the decoded text of the file that a setting names.
+func (f files) read(setting, path string) (string, error) {
+	if text, ok := f[path]; ok {
+		return text, nil
+	}
+	text, err := urlfile.ReadText(storeurl.Param{Name: setting, Value: path})
+	if err != nil {
+		if len(path) > 200 || setting == "tokenFile" { // The value may be the secret itself.
+			text.Name = setting
+		}
+		return "", lockerr.Invalid("%s: %w; specify the path of a readable file", text.Name, err)
+	}
+	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() ||
+		path == "/dev/stdin" || strings.HasPrefix(path, "/dev/fd/") || strings.HasPrefix(path, "/proc/self/fd/") {
+		f[path] = text.Decoded
+	}
+	return text.Decoded, nil
+}
+
+// pem returns the text of a setting that is either a file or, with the suffix -data, base64.
+func (f files) pem(setting, path, data string) (string, error) {
+	switch {
+	case data != "":
+		b, err := base64.StdEncoding.DecodeString(strings.Join(strings.Fields(data), ""))
+		if err != nil {
+			return "", lockerr.Invalid("%s-data in the kubeconfig is not base64; export the file with kubectl config view --raw", setting)
+		}
+		return usertext.Decode(string(b)), nil
+	case path == "":
+		return "", nil
+	}
+	text, err := f.read(setting, path)
+	if err == nil && strings.TrimSpace(text) == "" {
+		err = lockerr.Invalid("%s %q is empty; specify a file in PEM format", setting, path)
+	}
+	return text, err
+}
+
+// exists includes files that cannot be read, so that they cause an error.
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return !errors.Is(err, fs.ErrNotExist)
+}
+
+// absolute keeps a path valid if the program changes its directory, and expands a leading ~.
+func absolute(path, home string) string {
+	if rest, ok := strings.CutPrefix(filepath.ToSlash(path), "~/"); ok && home != "" {
+		return filepath.Join(home, rest)
+	}
+	dir, _ := os.Getwd()
+	resolve(dir, &path)
+	return path
+}
+
+// resolve puts dir before each relative path.
+func resolve(dir string, paths ...*string) {
+	for _, p := range paths {
+		if *p != "" && !filepath.IsAbs(*p) {
+			*p = filepath.Join(dir, *p)
+		}
+	}
+}

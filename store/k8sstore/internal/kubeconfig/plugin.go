@@ -1,0 +1,133 @@
+package kubeconfig
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"strings"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/internal/usertext"
+	"github.com/holdfast-go/holdfast/store/internal/httpcall"
+)
+
+const (
+	pluginGroup = "client.authentication.k8s.io/"
+	pluginLimit = time.Minute // of one run
+)
+
+// A plugin is a program that prints credentials.
+type plugin struct {
+	Command     string
+	Args        []string
+	Env         []struct{ Name, Value string }
+	APIVersion  string `yaml:"apiVersion"`
+	InstallHint string `yaml:"installHint"`
+	ClusterInfo bool   `yaml:"provideClusterInfo"`
+	Interactive string `yaml:"interactiveMode"`
+}
+
+// run adds the plugin's credentials to cr. The plugin gets no standard input, which belongs
+// to the user's program.
+func (p *plugin) run(ctx context.Context, cl cluster, cr *credentials) error {
+	info, err := p.info(cl, cr.ca)
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, pluginLimit)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, p.Command, p.Args...)
+	cmd.Env = append(os.Environ(), "KUBERNETES_EXEC_INFO="+info)
+	for _, v := range p.Env {
+		cmd.Env = append(cmd.Env, v.Name+"="+v.Value)
+	}
+	var stdout, stderr output
+	cmd.Stdout, cmd.Stderr = &stdout, &stderr
+	cmd.WaitDelay = time.Second // A child, such as a browser, can keep the pipes open.
+	if err := cmd.Start(); err != nil {
+		return lockerr.Invalid("the kubeconfig's exec plugin cannot start: %w; %s", err, cmp.Or(httpcall.Text(p.InstallHint), "install it, or correct its command"))
+	}
+	failed := func(cause string) error {
+		return fmt.Errorf("%w: the exec plugin %q %s; log in, and check that kubectl works", driver.ErrRefused, p.Command, cause)
+	}
+	if err := cmd.Wait(); err != nil && !errors.Is(err, exec.ErrWaitDelay) {
+		if ctx.Err() != nil {
+			return failed("did not finish within a minute")
+		}
+		return failed(strings.TrimSuffix(fmt.Sprintf("failed with %v: %s", err, p.complaint(stderr)), ": "))
+	}
+	var reply struct {
+		Status struct {
+			Token, ClientCertificateData, ClientKeyData string
+			ExpirationTimestamp                         time.Time
+		}
+	}
+	s := &reply.Status
+	if json.Unmarshal([]byte(usertext.Decode(string(stdout))), &reply) != nil || s.Token == "" && s.ClientCertificateData == "" {
+		return failed("printed no ExecCredential with a token or certificate")
+	}
+	cr.token, cr.cert, cr.key, cr.expires = s.Token, s.ClientCertificateData, s.ClientKeyData, s.ExpirationTimestamp
+	return nil
+}
+
+// info returns the value of KUBERNETES_EXEC_INFO.
+func (p *plugin) info(cl cluster, ca string) (string, error) {
+	switch {
+	case p.APIVersion != pluginGroup+"v1" && p.APIVersion != pluginGroup+"v1beta1":
+		return "", lockerr.Invalid("the exec plugin's apiVersion is not supported; use %sv1 or v1beta1", pluginGroup)
+	case p.Interactive == "Always":
+		return "", lockerr.Invalid("the exec plugin has interactiveMode: Always, but gets no terminal; log in with kubectl, and use IfAvailable")
+	}
+	spec := map[string]any{"interactive": false}
+	if p.ClusterInfo {
+		details := map[string]any{
+			"server": cl.Server, "tls-server-name": cl.ServerName, "insecure-skip-tls-verify": cl.Insecure,
+			"certificate-authority-data": []byte(ca), "proxy-url": cl.Proxy,
+		}
+		for _, e := range cl.Extensions {
+			if e.Name == pluginGroup+"exec" {
+				details["config"] = e.Extension
+			}
+		}
+		spec["cluster"] = details
+	}
+	b, err := json.Marshal(map[string]any{"apiVersion": p.APIVersion, "kind": "ExecCredential", "spec": spec})
+	if err != nil {
+		return "", lockerr.Invalid("the cluster's extension %sexec cannot be written as JSON; correct the kubeconfig", pluginGroup)
+	}
+	return string(b), nil
+}
+
+// complaint returns the last line of standard error. It hides the plugin's own settings, among
+// which there is often a client secret.
+func (p *plugin) complaint(stderr output) string {
+	text := strings.TrimSpace(usertext.Decode(string(stderr)))
+	hide := func(value string) {
+		if len(value) >= 8 && value[0] != '-' {
+			text = strings.ReplaceAll(text, value, "…")
+		}
+	}
+	for _, v := range p.Env {
+		hide(v.Value)
+	}
+	for _, arg := range p.Args {
+		_, value, _ := strings.Cut(arg, "=")
+		hide(arg)
+		hide(value)
+	}
+	return httpcall.Text(text[strings.LastIndexByte(text, '\n')+1:])
+}
+
+// output keeps the first mebibyte that is written to it.
+type output []byte
+
+func (o *output) Write(b []byte) (int, error) {
+	*o = append(*o, b[:min(len(b), 1<<20-len(*o))]...)
+	return len(b), nil
+}
