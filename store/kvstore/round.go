@@ -50,10 +50,19 @@ func (c *cell) cachedLocked(a *attempt) *snapshot {
 	if now.Sub(c.reading.sent) > maxReadingAge {
 		return nil
 	}
-	r := &c.latest.record
-	ours := len(r.Writes) > 0 && r.Writes[0] == c.lastID
-	justRead := !ours && now.Sub(c.latest.received) <= c.latency
-	if c.watch.live || justRead || ours && !(a.yields && c.shared) {
+	r, age := &c.latest.record, now.Sub(c.latest.received)
+	var current bool
+	switch {
+	case c.watch.live:
+		current = true
+	case len(r.Writes) == 0 || r.Writes[0] != c.lastID: // a poll may have just read it
+		current = age <= c.latency
+	case len(r.Clients) > 1 || r.Foreign.Stamp != "": // others write it every few seconds
+		current = !a.yields && age < time.Second
+	default:
+		current = !a.yields || !c.shared
+	}
+	if current {
 		return c.latest
 	}
 	return nil
