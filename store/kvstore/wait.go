@@ -138,7 +138,7 @@ func (c *cell) waitForRoom(ctx context.Context, r driver.Request) error {
 			// Without a delay, all waiters would rush for the same place.
 			return c.store.tasks.Sleep(ctx, time.Millisecond)
 		}
-		if elapsed, err := c.store.tasks.SleepOrWake(ctx, time.Until(end), changed); elapsed || err != nil {
+		if elapsed, err := c.store.tasks.SleepOrWake(ctx, min(time.Until(end), tx.NextExpiry()), changed); elapsed || err != nil {
 			return err
 		}
 	}

@@ -14,6 +14,13 @@ const (
 	maxTicketTTL = 30 * time.Second
 )
 
+// ticketTerm needs no allowance for skew, because tickets are refreshed long before their end.
+func (tx *Tx) ticketTerm(ttl time.Duration) Term {
+	t := tx.newTerm(ttl)
+	t.End = tx.Now.Latest.Add(ttl)
+	return t
+}
+
 // HasRoom reports whether the queue can take another ticket like that of r.
 func (tx *Tx) HasRoom(r driver.Request) bool {
 	loose := 0
@@ -39,14 +46,14 @@ func (tx *Tx) UntilRefresh(t Entry) time.Duration { return tx.Left(t.Term) - t.T
 // enqueue adds or refreshes the ticket of r, and returns its position.
 func (tx *Tx) enqueue(r Request) int {
 	if i := index(tx.Tickets, r.Owner); i >= 0 {
-		tx.Tickets[i].Term, tx.admitted = tx.newTerm(tx.Tickets[i].TTL), true
+		tx.Tickets[i].Term, tx.admitted = tx.ticketTerm(tx.Tickets[i].TTL), true
 		return i + 1
 	}
 	ttl, loose := maxTicketTTL, r.Turn
 	if r.Fair {
 		ttl, loose = min(max(r.TTL, minTicketTTL), maxTicketTTL), 0
 	}
-	t := tx.newEntry(r, ttl)
+	t := tx.newEntry(r, tx.ticketTerm(ttl))
 	t.Loose = loose
 	tx.Tickets = append(tx.Tickets, t)
 	return len(tx.Tickets)
@@ -56,7 +63,7 @@ func (tx *Tx) enqueue(r Request) int {
 func (tx *Tx) Refresh(waits func(owner string) bool) {
 	for i, t := range tx.Tickets {
 		if waits(t.Owner) {
-			tx.Tickets[i].Term = tx.newTerm(t.TTL)
+			tx.Tickets[i].Term = tx.ticketTerm(t.TTL)
 		}
 	}
 }
@@ -81,6 +88,6 @@ func (tx *Tx) updateTurn() {
 	case len(tx.AllHolds()) > 0, len(tx.Tickets) == 0, tx.Tickets[0].Loose == 0:
 		tx.Turn = Term{}
 	case !tx.Turn.exists():
-		tx.Turn = tx.newTerm(tx.Tickets[0].Loose)
+		tx.Turn = tx.roughTerm(tx.Tickets[0].Loose)
 	}
 }

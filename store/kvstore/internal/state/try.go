@@ -122,15 +122,15 @@ func (tx *Tx) grant(r Request) (Grant, error) {
 		return Grant{}, fmt.Errorf("%w: the token has reached the limit of %d", driver.ErrRefused, last)
 	}
 	tx.Token = max(last+1, int64(tx.Now.roughEarliest()))
-	h := tx.newEntry(r, r.TTL)
+	h := tx.newEntry(r, tx.newTerm(r.TTL))
 	h.Token = tx.Token
 	tx.Holds, tx.Turn = append(tx.Holds, h), Term{}
 	return Grant{Entry: h, Valid: r.TTL, Queued: tx.dequeue(r.Owner)}, nil
 }
 
-func (tx *Tx) newEntry(r Request, ttl time.Duration) Entry {
+func (tx *Tx) newEntry(r Request, t Term) Entry {
 	tx.admitted = true
-	return Entry{Owner: r.Owner, Kind: r.Kind, Since: tx.Now.roughLatest(), Term: tx.newTerm(ttl), Permits: r.Permits, Capacity: r.Capacity}
+	return Entry{Owner: r.Owner, Kind: r.Kind, Since: tx.Now.roughLatest(), Term: t, Permits: r.Permits, Capacity: r.Capacity}
 }
 
 func index(entries []Entry, owner string) int {
