@@ -1,8 +1,6 @@
 package kvstore_test
 
 import (
-	"context"
-	"io"
 	"testing"
 
 	"github.com/holdfast-go/holdfast/store/kvstore"
@@ -10,26 +8,12 @@ import (
 )
 
 func TestConformance(t *testing.T) {
-	for _, name := range []string{"polled", "exact"} {
+	for name, start := range servers {
 		t.Run(name, func(t *testing.T) {
 			kvtest.Run(t, kvtest.Harness{Virtual: true, Place: func(testing.TB) func() kvstore.Backend {
-				s := servers[name]()
+				s := start()
 				return func() kvstore.Backend { return s.link(0).backend() }
 			}})
 		})
 	}
 }
-
-func loseRequest(context.Context, func() error) error { return io.ErrUnexpectedEOF }
-
-func loseReply(_ context.Context, put func() error) error {
-	_ = put()
-	return io.ErrUnexpectedEOF
-}
-
-func sendTwice(_ context.Context, put func() error) error {
-	_ = put()
-	return put()
-}
-
-func deliver(_ context.Context, put func() error) error { return put() }

@@ -92,7 +92,7 @@ const testTimeout = 2 * time.Minute
 
 // packages returns the packages whose tests must catch m, or all of them if m has no edits.
 func (m mutant) packages() []string {
-	all := []string{engine, redisScripts, sqlite}
+	all := []string{engine, redisScripts, sqlite, kv}
 	if len(m.edits) == 0 {
 		return append(all, redisTests, records)
 	}

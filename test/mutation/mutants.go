@@ -17,6 +17,7 @@ const (
 	transport    = "store/redisstore/internal/transport/"
 	redisTests   = "store/redisstore/integration/"
 	sqlite       = "store/sqlitestore/"
+	kv           = "store/kvstore/"
 	records      = "internal/record/"
 )
 
@@ -407,5 +408,56 @@ var mutants = []mutant{
 	}},
 	{"a live attempt counts as interrupted", []edit{
 		{"once_start.go", "last.Token < l.Token() && ", ""},
+	}},
+	{"a hold's end ignores the skew between servers", []edit{
+		{kv + "internal/state/tx.go", "Add(Skew + ttl)", "Add(ttl)"},
+	}},
+	{"a hold's end ignores the clock's resolution", []edit{
+		{kv + "clock.go", "s.resolution + elapsed", "elapsed"},
+	}},
+	{"a write without a read ignores the time since the last reply", []edit{
+		{kv + "clock.go", "elapsed + elapsed/driftDivisor", "elapsed/driftDivisor"},
+	}},
+	{"a write without a read ignores a suspend", []edit{
+		{kv + "kvstore.go", "clock.SuspendAware()", "clock.Clock{}"},
+	}},
+	{"a waiter's writes keep a dead holder alive", []edit{
+		{kv + "internal/state/tx.go", "clock.Earlier(deadline, known)", "clock.Later(deadline, known)"},
+	}},
+	{"a renewal shortens the observed term", []edit{
+		{kv + "internal/state/tx.go", "max(ttl, tx.Left(*t))", "ttl"},
+	}},
+	{"a renewal keeps its stamp", []edit{
+		{kv + "internal/state/tx.go", "*t = next", "t.TTL, t.End = next.TTL, next.End"},
+	}},
+	{"any wall clock is trusted", []edit{
+		{kv + "clock.go", " && wall <= n.Latest", ""},
+	}},
+	{"a release leaves a delayed write possible", []edit{
+		{kv + "round.go", " || c.threatened(snap)", ""},
+	}},
+	{"a release does not recognize its own write", []edit{
+		{kv + "locks.go", " || h.Token != 0 && past.applied(tx)", ""},
+	}},
+	{"a refusal hides an earlier lost write", []edit{
+		{kv + "update.go", "case len(h.writes) == 0:", "case noEffect(err):"},
+	}},
+	{"waiters never pause for a renewal", []edit{
+		{kv + "internal/state/try.go", " && !tx.Pause.exists()", ""},
+	}},
+	{"a renewal waits for a hung round", []edit{
+		{kv + "update.go", "\t\t\tc.abort()\n", ""},
+	}},
+	{"a loose ticket keeps a free lock", []edit{
+		{kv + "internal/state/tx.go", " || turnMissed && t.Loose > 0", ""},
+	}},
+	{"a foreign holder's time is trusted", []edit{
+		{kv + "snapshot.go", "Stamp: stamp,", "Stamp: stamp, End: state.TimeOf(f.Renewed.Add(f.TTL)),"},
+	}},
+	{"a foreign holder does not end our lease", []edit{
+		{kv + "internal/state/hold.go", ", tx.Foreign.exists():", ":"},
+	}},
+	{"a record whose token is ahead is deleted", []edit{
+		{kv + "internal/state/record.go", "max(r.Written, Time(r.Token))", "r.Written"},
 	}},
 }

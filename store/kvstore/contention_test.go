@@ -1,0 +1,132 @@
+package kvstore_test
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/store/kvstore/internal/state"
+)
+
+func TestFastWritersDoNotCostSlowHolderItsLease(t *testing.T) {
+	on(t, polled, func(t *testing.T, s *server) {
+		lease := lock(t, s.link(100*ms).client(t), &holdfast.MutexOptions{TTL: 6 * time.Second})
+		store := s.link(20 * ms).store(t)
+		for start := time.Now(); time.Since(start) < 15*time.Second; {
+			r := request(time.Minute)
+			r.Queue, r.Fair = true, true
+			_, _ = store.Try(t.Context(), r)
+			_, _ = store.Release(t.Context(), driver.Hold{Name: "x", Owner: r.Owner})
+		}
+		must(t, lease.Check())
+	})
+}
+
+func TestEveryContenderGetsItsShare(t *testing.T) {
+	onServers(t, func(t *testing.T, s *server) {
+		grants := make([]int, testutil.Rounds(t, 8, 32))
+		ctx, cancel := context.WithTimeout(t.Context(), time.Duration(len(grants))*3*time.Second)
+		defer cancel()
+		var wg sync.WaitGroup
+		for i := range grants {
+			m := s.link(time.Duration(2+i%4*20)*ms).client(t).Mutex("x", nil)
+			wg.Go(func() {
+				for m.Do(ctx, func(context.Context, *holdfast.Lease) error { time.Sleep(300 * ms); return nil }) == nil {
+					grants[i]++
+				}
+			})
+		}
+		wg.Wait()
+		if slices.Min(grants) < 4 {
+			t.Errorf("the grants of each client are %v", grants)
+		}
+	})
+}
+
+func TestTightLoopLetsSlowerClientIn(t *testing.T) {
+	on(t, polled, func(t *testing.T, s *server) {
+		m := s.link(10*ms).client(t).Mutex("x", nil)
+		go func() {
+			for m.Do(t.Context(), nothing) == nil {
+			}
+		}()
+		lock(t, s.link(30*ms).client(t), nil)
+	})
+}
+
+func TestDeadWaitersDelayOthersWithinBounds(t *testing.T) {
+	for name, c := range map[string]struct {
+		fair      bool
+		ttl, most time.Duration
+	}{
+		"plain":     {false, time.Hour, 2 * time.Second},
+		"fair":      {true, 5 * time.Second, 7 * time.Second},
+		"fair long": {true, time.Hour, 32 * time.Second},
+	} {
+		t.Run(name, func(t *testing.T) {
+			onServers(t, func(t *testing.T, s *server) {
+				dead := s.link(0).store(t)
+				h := acquire(t, dead, time.Hour)
+				for range state.MaxLoose + 1 {
+					r := request(c.ttl)
+					r.Queue, r.Fair = true, c.fair
+					_, _ = dead.Try(t.Context(), r)
+				}
+				_, err := dead.Release(t.Context(), h)
+				must(t, err)
+				if !free(t, s.link(0)) {
+					t.Error("a ticket kept TryLock out")
+				}
+				takes(t, time.Second, c.most, func() { lock(t, s.link(0).client(t), nil) })
+			})
+		})
+	}
+}
+
+func TestFullQueueRefusesOnlyFairMutex(t *testing.T) {
+	on(t, exact, func(t *testing.T, s *server) {
+		holder := lock(t, s.link(ms).client(t), nil)
+		l := s.link(10 * ms)
+		c := l.client(t)
+		var inside, most atomic.Int32
+		var wg sync.WaitGroup
+		for range state.MaxTickets + 20 {
+			wg.Go(func() {
+				if err := c.RWMutex("x", nil).RDo(t.Context(), func(context.Context, *holdfast.Lease) error {
+					if n := inside.Add(1); n >= state.MaxHolders {
+						most.Store(max(n, most.Load()))
+					}
+					time.Sleep(5 * time.Second)
+					inside.Add(-1)
+					return nil
+				}); err != nil {
+					t.Error(err)
+				}
+			})
+		}
+		time.Sleep(time.Second)
+		l.requests()
+		time.Sleep(12 * time.Second)
+		if n := l.requests(); n > 20 {
+			t.Errorf("one client's waiters sent %d requests", n)
+		}
+		other := s.link(ms).client(t)
+		_, err := other.Mutex("x", &holdfast.MutexOptions{Fair: true, Wait: time.Second}).Lock(t.Context())
+		if !errors.Is(err, holdfast.ErrRefused) || !strings.Contains(err.Error(), "128 waiters") {
+			t.Errorf("a fair call returned %v", err)
+		}
+		time.AfterFunc(time.Second, func() { _ = holder.Unlock() })
+		must(t, lock(t, other, nil).Unlock())
+		if wg.Wait(); most.Load() != state.MaxHolders {
+			t.Errorf("%d readers held the lock at once", most.Load())
+		}
+	})
+}

@@ -1,0 +1,228 @@
+package kvstore_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/backoff"
+	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/store/kvstore"
+)
+
+func loseRequest(context.Context, func() error) error { return io.ErrUnexpectedEOF }
+
+func loseReply(_ context.Context, put func() error) error {
+	_ = put()
+	return io.ErrUnexpectedEOF
+}
+
+func sendTwice(_ context.Context, put func() error) error {
+	_ = put()
+	return put()
+}
+
+func hang(ctx context.Context, _ func() error) error {
+	<-ctx.Done()
+	return ctx.Err()
+}
+
+func throttle(context.Context, func() error) error {
+	return fmt.Errorf("%w %w: slow down", driver.ErrRefused, driver.ErrTemporary)
+}
+
+func TestOneFaultyWriteIsInvisibleToCallers(t *testing.T) {
+	for name, f := range map[string]fault{"lost request": loseRequest, "lost reply": loseReply, "sent twice": sendTwice} {
+		t.Run(name, func(t *testing.T) {
+			on(t, polled, func(t *testing.T, s *server) {
+				l := s.link(ms)
+				c := l.client(t)
+				l.failNext(f)
+				lease, err := c.Mutex("x", nil).TryLock(t.Context())
+				must(t, err)
+				l.failNext(f)
+				must(t, lease.Unlock())
+
+				h := acquire(t, s.link(0).store(t), time.Hour)
+				l.failNext(f)
+				must(t, l.store(t).Break(t.Context(), "x", h.Owner, h.Token, true))
+
+				_, err = c.Latch("x", nil).Set(t.Context(), 3)
+				must(t, err)
+				l.failNext(f)
+				if n, err := c.Latch("x", nil).CountDown(t.Context()); n != 2 || err != nil {
+					t.Errorf("CountDown returned %d, %v", n, err)
+				}
+			})
+		})
+	}
+}
+
+func TestReleaseStopsDelayedGrant(t *testing.T) {
+	on(t, polled, func(t *testing.T, s *server) {
+		l := s.link(ms)
+		store, r := l.store(t), request(time.Hour)
+		var late func() error
+		l.failNext(func(ctx context.Context, put func() error) error {
+			late = put
+			return hang(ctx, put)
+		})
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		if _, err := store.Try(ctx, r); !errors.Is(err, driver.ErrUnknown) {
+			t.Fatalf("Try returned %v", err)
+		}
+		_, err := store.Release(t.Context(), driver.Hold{Name: "x", Owner: r.Owner})
+		must(t, err)
+		if late() == nil || !free(t, s.link(0)) {
+			t.Error("the delayed write took the lock")
+		}
+	})
+}
+
+func TestErrorSaysWhetherAnythingMayBeWritten(t *testing.T) {
+	classes := []error{driver.ErrUnavailable, driver.ErrRefused, driver.ErrUnknown}
+	for i, prepare := range []func(*link){
+		func(l *link) { l.cut.Store(true) },
+		func(l *link) { l.failNext(throttle) },
+		func(l *link) {
+			l.failNext(func(ctx context.Context, put func() error) error {
+				l.failNext(throttle)
+				return loseReply(ctx, put)
+			})
+		},
+	} {
+		on(t, polled, func(t *testing.T, s *server) {
+			l := s.link(ms)
+			prepare(l)
+			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+			defer cancel()
+			_, err := l.store(t).Try(ctx, request(time.Hour))
+			for j, class := range classes {
+				if errors.Is(err, class) != (i == j) {
+					t.Errorf("Try returned %v, want only %v", err, classes[i])
+				}
+			}
+		})
+	}
+}
+
+func TestHungWriteOfWaiterDoesNotHoldUpRenewal(t *testing.T) {
+	on(t, polled, func(t *testing.T, s *server) {
+		l := s.link(ms)
+		c := l.client(t)
+		lease, err := c.RWMutex("x", &holdfast.RWMutexOptions{TTL: 2 * time.Second}).RLock(t.Context())
+		must(t, err)
+		l.failNext(hang)
+		_, _ = c.RWMutex("x", &holdfast.RWMutexOptions{Wait: 5 * time.Second}).Lock(t.Context())
+		must(t, lease.Unlock())
+	})
+}
+
+func TestOtherDataIsRefusedAndKept(t *testing.T) {
+	for data, want := range map[string]error{
+		"":                          driver.ErrKind,
+		"secret":                    driver.ErrKind,
+		`{"secret":1}`:              driver.ErrKind,
+		`{"holdfast":1,"name":"y"}`: driver.ErrKind,
+		`{"holdfast":2,"name":"x"}`: driver.ErrCorrupt,
+		`{"holdfast":1,"name":"x","token":"secret"}`:             driver.ErrCorrupt,
+		`{"holdfast":1,"name":"x","holds":[{"owner":"secret"}]}`: driver.ErrCorrupt,
+	} {
+		on(t, polled, func(t *testing.T, s *server) {
+			s.edit(lockKey, func(item *kvstore.Item) { item.Data = []byte(data) })
+			store := s.link(0).store(t)
+			_, err := store.Try(t.Context(), request(time.Hour))
+			if !errors.Is(err, want) || strings.Contains(err.Error(), "secret") || !strings.Contains(err.Error(), lockKey) {
+				t.Errorf("%s: Try returned %v, want %v", data, err, want)
+			}
+			if l, err := store.List(t.Context(), 0); err != nil || (len(l.Failures) == 1) != (want == driver.ErrCorrupt) {
+				t.Errorf("%s: List returned %v, %v", data, l, err)
+			}
+			causeSweep(t, s)
+			if got := s.item(lockKey); got.Version != "1" {
+				t.Errorf("%s became %s", data, got.Data)
+			}
+		})
+	}
+}
+
+// Clients with different front ends share a semaphore through a network that loses, repeats and
+// delays writes, and cuts them off.
+func TestLimitHoldsUnderRandomFaults(t *testing.T) {
+	for seed := range uint64(testutil.Rounds(t, 2, 200)) {
+		onServers(t, func(t *testing.T, s *server) {
+			limit := 1 + int(seed%2)
+			var mu sync.Mutex
+			random := rand.New(rand.NewPCG(seed, 0))
+			draw := func(n int) int {
+				mu.Lock()
+				defer mu.Unlock()
+				return random.IntN(n)
+			}
+			var leases []*holdfast.Lease
+			var wg sync.WaitGroup
+			ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+			defer cancel()
+			for range 5 {
+				l := s.link(time.Duration(1+draw(60)) * ms)
+				l.skew = time.Duration(draw(500)) * ms
+				delay := func(ctx context.Context, put func() error) error {
+					time.AfterFunc(time.Duration(draw(5000))*ms, func() { _ = put() })
+					return hang(ctx, put)
+				}
+				cut := func(_ context.Context, put func() error) error {
+					time.AfterFunc(l.latency, func() { l.cut.Store(true) })
+					time.AfterFunc(6*time.Second, func() { l.cut.Store(false) })
+					return put()
+				}
+				l.fault.Store(new(fault(func(ctx context.Context, put func() error) error {
+					if i := draw(40); i < 6 {
+						return []fault{loseRequest, loseReply, sendTwice, throttle, delay, cut}[i](ctx, put)
+					}
+					return put()
+				})))
+				sem := l.client(t).Semaphore("x", limit, &holdfast.SemaphoreOptions{TTL: 3 * time.Second, Margin: ms})
+				wg.Go(func() {
+					for ctx.Err() == nil {
+						_ = sem.Do(ctx, 1, func(ctx context.Context, lease *holdfast.Lease) error {
+							mu.Lock()
+							leases = append(leases, lease)
+							checkLatest(t, leases, limit)
+							mu.Unlock()
+							backoff.Sleep(ctx, time.Duration(draw(4000))*ms)
+							return nil
+						})
+					}
+				})
+			}
+			wg.Wait()
+			if len(leases) < 10 {
+				t.Errorf("only %d grants", len(leases))
+			}
+		})
+	}
+}
+
+func checkLatest(t *testing.T, leases []*holdfast.Lease, limit int) {
+	latest, valid := leases[len(leases)-1], 1
+	for _, l := range leases[:len(leases)-1] {
+		if l.Check() == nil {
+			valid++
+		}
+		if l.Token() == latest.Token() || limit == 1 && l.Token() > latest.Token() {
+			t.Errorf("token %d came after %d", latest.Token(), l.Token())
+		}
+	}
+	if valid > limit {
+		t.Errorf("%d leases are valid, and the limit is %d", valid, limit)
+	}
+}
