@@ -81,19 +81,24 @@ func (m *Mutex) lock(ctx context.Context, acquire acquireFunc) (*Lease, error) {
 		return l, wrapContext(ctx, "lock", m.name, err)
 	}
 	start := time.Now()
-	kind := m.kind.String()
-	m.client.emit(ctx, Event{Kind: Requested, Name: m.name, LockKind: kind})
+	m.emitRequested(ctx)
 	l, nested, err := m.acquireOrReenter(ctx, acquire)
-	if err != nil {
-		err = wrapContext(ctx, "lock", m.name, err)
-		m.client.emit(ctx, Event{Kind: Waited, Name: m.name, LockKind: kind, Err: err, Waited: time.Since(start)})
-		return nil, err
+	err = wrapContext(ctx, "lock", m.name, err)
+	m.emitOutcome(ctx, l, nested, err, time.Since(start))
+	return l, err
+}
+
+// emitRequested and emitOutcome keep their large events off the stack of a waiting caller.
+func (m *Mutex) emitRequested(ctx context.Context) {
+	m.client.emit(ctx, Event{Kind: Requested, Name: m.name, LockKind: m.kind.String()})
+}
+
+func (m *Mutex) emitOutcome(ctx context.Context, l *Lease, nested bool, err error, waited time.Duration) {
+	e := Event{Kind: Waited, Name: m.name, LockKind: m.kind.String(), Err: err, Waited: waited}
+	if err == nil {
+		e.Kind, e.Owner, e.Token, e.Nested = Acquired, l.handle.Record().Owner, l.Token(), nested
 	}
-	m.client.emit(ctx, Event{
-		Kind: Acquired, Name: m.name, Owner: l.handle.Record().Owner, Token: l.Token(), Waited: time.Since(start),
-		LockKind: kind, Nested: nested,
-	})
-	return l, nil
+	m.client.emit(ctx, e)
 }
 
 func (m *Mutex) acquireOrReenter(ctx context.Context, acquire acquireFunc) (_ *Lease, nested bool, err error) {

@@ -40,6 +40,11 @@ func (a *acquisition) run(ctx context.Context) {
 
 // runInline runs an acquisition in the goroutine of w's caller until it has to wait or to serve
 // another waiter. It returns the hold that it has delivered, if any.
+//
+// A request grows the caller's stack, and the runtime shrinks it again only if a waiting caller
+// uses less than a quarter. Inlining would add this frame to those that remain during the wait.
+//
+//go:noinline
 func (e *Engine) runInline(caller context.Context, w *waiter) (granted *hold) {
 	e.tasks.runAcquisition(func(context.Context) {
 		a := acquisition{engine: e, queue: w.queue, caller: caller, callerWaiter: w}
