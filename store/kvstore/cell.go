@@ -16,6 +16,7 @@ type cell struct {
 	lastUsed time.Time
 
 	writing  chan struct{} // a semaphore, held during a round
+	trying   chan struct{} // a semaphore; see submit
 	overflow chan struct{} // a semaphore; see waitForRoom
 
 	mu       sync.Mutex // guards the fields below
@@ -70,8 +71,8 @@ func (t *cellTable) acquire(s *Store, id cellID) *cell {
 		}
 		c = &cell{
 			store: s, cellID: id, key: s.backend.Key(id.space, id.name),
-			writing: make(chan struct{}, 1), overflow: make(chan struct{}, 1), changed: make(chan struct{}),
-			waiting: map[string]int{},
+			writing: make(chan struct{}, 1), trying: make(chan struct{}, 1), overflow: make(chan struct{}, 1),
+			changed: make(chan struct{}), waiting: map[string]int{},
 		}
 		t.cells[id] = c
 	}

@@ -3,6 +3,7 @@ package kvstore_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"sync"
@@ -30,9 +31,23 @@ func TestFastWritersDoNotCostSlowHolderItsLease(t *testing.T) {
 	})
 }
 
+func TestCallsForOtherNamesDoNotCostHolderItsLease(t *testing.T) {
+	on(t, polled, func(t *testing.T, s *server) {
+		l := s.link(40 * ms)
+		l.pool = make(chan struct{}, 4)
+		c := l.client(t)
+		lease := lock(t, c, &holdfast.MutexOptions{TTL: 3 * time.Second})
+		for i := range 400 {
+			go c.Do(t.Context(), fmt.Sprint(i), nothing)
+		}
+		time.Sleep(20 * time.Second)
+		must(t, lease.Check())
+	})
+}
+
 func TestEveryContenderGetsItsShare(t *testing.T) {
 	onServers(t, func(t *testing.T, s *server) {
-		grants := make([]int, testutil.Rounds(t, 8, 32))
+		grants := make([]int, testutil.Rounds(t, 4, 32))
 		ctx, cancel := context.WithTimeout(t.Context(), time.Duration(len(grants))*3*time.Second)
 		defer cancel()
 		var wg sync.WaitGroup

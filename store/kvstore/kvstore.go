@@ -24,7 +24,7 @@ const MaxRecordBytes = state.MaxBytes
 
 const (
 	minTTL      = 100 * time.Millisecond
-	maxRequests = 32 // in flight for one call of Renew or List
+	maxRequests = 32 // in flight for one call of Renew or List, and for all of Try and Wait
 )
 
 // Options configure a Store.
@@ -47,6 +47,10 @@ type Store struct {
 	cells      cellTable
 	sweeper    sweeper
 	listed     listCache
+
+	// slots limits the requests of Try and Wait. Renewals would otherwise queue behind
+	// thousands of them, in a connection pool or in the server.
+	slots chan struct{}
 
 	watchRefused atomic.Pointer[time.Time]
 }
@@ -75,7 +79,7 @@ func New(b Backend, o *Options) *Store {
 	_, watches := b.(Watcher)
 	return &Store{
 		backend: b, options: *cmp.Or(o, new(Options)), resolution: resolution,
-		clock: clock.SuspendAware(), tasks: task.NewGroup(),
+		clock: clock.SuspendAware(), tasks: task.NewGroup(), slots: make(chan struct{}, maxRequests),
 		profile: driver.Profile{
 			Name: info.Name, MinTTL: max(resolution, minTTL), Unit: resolution, Weak: slices.Compact(weak),
 			Signals: watches, Fair: true, LooseQueue: true,

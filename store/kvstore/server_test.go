@@ -100,6 +100,7 @@ type link struct {
 	*server
 	latency    time.Duration // of a round trip
 	skew       time.Duration // of its front end's clock
+	pool       chan struct{} // if set, limits the messages on the way
 	watchError error
 	cut        atomic.Bool
 	fault      atomic.Pointer[fault]
@@ -144,6 +145,10 @@ func (l *link) now() time.Time {
 
 // travel waits for half a round trip.
 func (l *link) travel(ctx context.Context) error {
+	if l.pool != nil {
+		l.pool <- struct{}{}
+		defer func() { <-l.pool }()
+	}
 	if l.cut.Load() {
 		<-ctx.Done()
 	} else if l.latency > 0 {

@@ -132,10 +132,21 @@ func (c *cell) submit(ctx context.Context, a *attempt, delay time.Duration) bool
 	c.mu.Lock()
 	c.pending = append(c.pending, a)
 	c.mu.Unlock()
-	lead := c.writing
+	// The semaphores that a leader needs. A Try waits for a slot before it keeps the cell's
+	// renewals out, and only one for each cell does, so that a hung name cannot take all slots.
+	gates, passed := []chan struct{}{c.writing}, 0
+	if a.yields {
+		gates = []chan struct{}{c.trying, c.store.slots, c.writing}
+	}
+	defer func() {
+		for _, g := range gates[:passed] {
+			<-g
+		}
+	}()
+	next := gates[0]
 	var ready, impatient <-chan time.Time
 	if delay > 0 {
-		lead, ready = nil, time.After(delay)
+		next, ready = nil, time.After(delay)
 	}
 	if a.renewal { // another call's request may hang for longer than the hold lasts
 		impatient = time.After(timeLeft(ctx) / 2)
@@ -143,13 +154,15 @@ func (c *cell) submit(ctx context.Context, a *attempt, delay time.Duration) bool
 	for {
 		select {
 		case <-ready:
-			lead = c.writing
+			next = gates[0]
 		case <-impatient:
 			c.abort()
-		case lead <- struct{}{}:
-			c.lead(ctx, a)
-			<-c.writing
-			return true
+		case next <- struct{}{}:
+			if passed++; passed == len(gates) {
+				c.lead(ctx, a)
+				return true
+			}
+			next = gates[passed]
 		case <-a.done:
 			return true
 		case <-ctx.Done():

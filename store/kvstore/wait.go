@@ -115,6 +115,12 @@ func (c *cell) claimPoll(ahead int, jitter float64) time.Duration {
 }
 
 func (c *cell) poll(ctx context.Context) error {
+	select {
+	case c.store.slots <- struct{}{}:
+		defer func() { <-c.store.slots }()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
 	ctx, cancel := context.WithTimeout(ctx, task.Timeout)
 	defer cancel()
 	_, err := c.read(ctx)
