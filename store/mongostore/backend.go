@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"sync/atomic"
 	"time"
@@ -30,6 +31,7 @@ type backend struct {
 	client     *conn.Client
 	collection string
 	standalone atomic.Bool
+	lostReply  atomic.Pointer[time.Time] // when a write last had an unknown outcome
 	streams    streamSet
 }
 
@@ -106,11 +108,26 @@ func (b *backend) aggregate(ctx context.Context, pipeline bson.A) (bson.Raw, err
 		b.standalone.Store(true)
 	}
 	reply, err := read("local")
-	if err != nil || reply.Lookup("operationTime").IsZero() {
-		return reply, err
+	if err != nil {
+		return nil, err
+	}
+	if reply.Lookup("operationTime").IsZero() {
+		return reply, b.awaitJournal(ctx)
 	}
 	b.standalone.Store(false) // The server has joined a replica set.
 	return read("linearizable")
+}
+
+// awaitJournal keeps a read from confirming a write of ours that a crash can still undo. A
+// standalone server shows a write before it is on disk, and only another write waits for that.
+func (b *backend) awaitJournal(ctx context.Context) error {
+	if at := b.lostReply.Load(); at == nil || time.Since(*at) > time.Minute+b.client.Config.Timeout {
+		return nil
+	}
+	if err := b.Delete(ctx, kvstore.Item{Version: rand.Text()}); !errors.Is(err, kvstore.ErrConflict) {
+		return err
+	}
+	return nil
 }
 
 // Put uses update operators, because a pipeline would read a name like "$a" as a field.
@@ -139,6 +156,9 @@ func (b *backend) Delete(ctx context.Context, old kvstore.Item) error {
 func (b *backend) modify(ctx context.Context, key, version string, change bson.M) (bson.Raw, error) {
 	change["query"], change["fields"] = bson.M{"_id": key, "version": version}, bson.M{"modified": 1}
 	reply, err := b.client.Write(ctx, b.command("findAndModify", change))
+	if errors.Is(err, driver.ErrUnknown) {
+		b.lostReply.Store(new(time.Now()))
+	}
 	if err != nil {
 		return nil, err
 	}
