@@ -30,7 +30,7 @@ const pageSize = min(200, 15<<20/kvstore.MaxRecordBytes)
 type backend struct {
 	client     *conn.Client
 	collection string
-	standalone atomic.Bool
+	deployment atomic.Pointer[deployment]
 	lostReply  atomic.Pointer[time.Time] // when a write last had an unknown outcome
 	streams    streamSet
 }
@@ -93,41 +93,6 @@ func (b *backend) find(ctx context.Context, stages ...any) ([]bson.Raw, time.Tim
 		return nil, h.LocalTime, err
 	}
 	return batch[0].Docs, batch[0].Now, nil
-}
-
-// aggregate reads linearizably. A "local" read can show a write that a failover will undo, and
-// a "majority" read from a deposed primary misses its successor's writes.
-func (b *backend) aggregate(ctx context.Context, pipeline bson.A) (bson.Raw, error) {
-	read := func(level string) (bson.Raw, error) {
-		return b.client.Read(ctx, b.command("aggregate", bson.M{"pipeline": pipeline, "cursor": bson.M{}, "readConcern": bson.M{"level": level}}))
-	}
-	if !b.standalone.Load() {
-		if reply, err := read("linearizable"); conn.Code(err) != conn.NotAReplicaSet {
-			return reply, err
-		}
-		b.standalone.Store(true)
-	}
-	reply, err := read("local")
-	if err != nil {
-		return nil, err
-	}
-	if reply.Lookup("operationTime").IsZero() {
-		return reply, b.awaitJournal(ctx)
-	}
-	b.standalone.Store(false) // The server has joined a replica set.
-	return read("linearizable")
-}
-
-// awaitJournal keeps a read from confirming a write of ours that a crash can still undo. A
-// standalone server shows a write before it is on disk, and only another write waits for that.
-func (b *backend) awaitJournal(ctx context.Context) error {
-	if at := b.lostReply.Load(); at == nil || time.Since(*at) > time.Minute+b.client.Config.Timeout {
-		return nil
-	}
-	if err := b.Delete(ctx, kvstore.Item{Version: rand.Text()}); !errors.Is(err, kvstore.ErrConflict) {
-		return err
-	}
-	return nil
 }
 
 // Put uses update operators, because a pipeline would read a name like "$a" as a field.

@@ -4,28 +4,12 @@ import (
 	"context"
 	"fmt"
 	"strings"
-	"time"
 
 	"go.mongodb.org/mongo-driver/v2/bson"
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/mongostore/internal/conn"
 )
-
-// hello is a server's description of itself.
-type hello struct {
-	LocalTime                 time.Time `bson:"localTime"`
-	Msg                       string
-	Hosts, Passives, Arbiters []string
-}
-
-func (b *backend) hello(ctx context.Context) (h hello, err error) {
-	reply, err := b.client.Read(ctx, bson.D{{Key: "hello", Value: 1}})
-	if err == nil {
-		err = bson.Unmarshal(reply, &h)
-	}
-	return h, err
-}
 
 func (b *backend) Diagnose(ctx context.Context) ([]driver.Finding, error) {
 	h, err := b.hello(ctx)
@@ -48,10 +32,10 @@ func checkConsistency(weaker []string) driver.Finding {
 }
 
 func checkMembers(h hello, direct bool) driver.Finding {
-	members := len(h.Hosts) + len(h.Passives)
+	members := h.members()
 	f := driver.Finding{Check: "members", Severity: driver.Fine, Found: fmt.Sprintf("the replica set has %d members with data", members)}
 	switch {
-	case h.Msg == "isdbgrid":
+	case h.isRouter():
 		f.Severity, f.Found = driver.Unchecked, "a router does not show the members of its shards"
 	case members < 2:
 		f.Found = "there is one server, so no failover"
