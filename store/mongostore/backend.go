@@ -33,10 +33,11 @@ type backend struct {
 	deployment atomic.Pointer[deployment]
 	lostReply  atomic.Pointer[time.Time] // when a write last had an unknown outcome
 	streams    streamSet
+	firstReads chan struct{} // limits those of new watches, so that renewals need not queue behind them
 }
 
 func newBackend(client *conn.Client) *backend {
-	return &backend{client: client, collection: client.Config.Collection}
+	return &backend{client: client, collection: client.Config.Collection, firstReads: make(chan struct{}, 4)}
 }
 
 func (b *backend) Info() kvstore.Info { return kvstore.Info{Name: "mongodb"} }

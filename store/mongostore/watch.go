@@ -56,7 +56,13 @@ func (b *backend) Watch(ctx context.Context, key string, changed func(kvstore.It
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
+	select {
+	case b.firstReads <- struct{}{}:
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
 	first, err := b.Get(ctx, key)
+	<-b.firstReads
 	if err != nil {
 		return err
 	}
