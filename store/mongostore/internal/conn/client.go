@@ -27,8 +27,8 @@ type Client struct {
 	Config mongourl.Config // of a borrowed client, only the place and Timeout
 	Tasks  *task.Group     // ended by Close
 
-	flushing atomic.Bool
-	mu       sync.Mutex // guards login
+	flushing atomic.Pointer[context.Context] // done when the flush is
+	mu       sync.Mutex                      // guards login
 	login    *login
 }
 
@@ -111,6 +111,13 @@ func (c *Client) do(ctx context.Context, writes bool, r request) error {
 
 // send repeats r only while it has not left this process.
 func (c *Client) send(ctx context.Context, r request) error {
+	if flush := c.flushing.Load(); flush != nil {
+		select {
+		case <-(*flush).Done():
+		case <-ctx.Done():
+			return notSent{ctx.Err()}
+		}
+	}
 	var refused []string // passwords
 	for {
 		l, err := c.connect(ctx)
@@ -150,12 +157,13 @@ func expired(ctx context.Context) bool {
 // driver cannot clear its pool, so pings take one connection after another until one works.
 func (c *Client) flush(db *mongo.Database) {
 	const poolSize, interval = 100, 10 * time.Millisecond
-	if !c.flushing.CompareAndSwap(false, true) {
+	ctx, cancel := context.WithCancel(c.Tasks.Context()) // closes the connections of unanswered pings
+	if !c.flushing.CompareAndSwap(nil, &ctx) {
+		cancel()
 		return
 	}
 	c.Tasks.Go(func() {
-		defer c.flushing.Store(false)
-		ctx, cancel := context.WithCancel(c.Tasks.Context()) // closes the connections of unanswered pings
+		defer c.flushing.Store(nil)
 		defer cancel()
 		for range poolSize {
 			c.Tasks.Go(func() {
