@@ -100,13 +100,17 @@ func (c *Client) do(ctx context.Context, writes bool, r request) error {
 		return err
 	}
 	defer leave()
-	return lockerr.Request(c.Config.Timeout).Do(ctx, func(ctx context.Context) error {
+	attempt := func(ctx context.Context) error {
 		err := c.send(ctx, r)
 		if !writes && !expired(ctx) && (mongo.IsNetworkError(err) || isFailover(Code(err))) {
 			err = c.send(ctx, r)
 		}
 		return c.classify(ctx, err, writes)
-	})
+	}
+	if deadline, ok := ctx.Deadline(); ok && time.Until(deadline) <= c.Config.Timeout {
+		return attempt(ctx) // Only the caller can name that limit.
+	}
+	return lockerr.Request(c.Config.Timeout).Do(ctx, attempt)
 }
 
 // send repeats r only while it has not left this process.
