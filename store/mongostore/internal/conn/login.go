@@ -2,7 +2,7 @@ package conn
 
 import (
 	"context"
-	"fmt"
+	"errors"
 	"time"
 
 	"go.mongodb.org/mongo-driver/v2/mongo"
@@ -65,7 +65,7 @@ func (c *Client) start(password string) {
 	c.login = l
 	c.Tasks.Go(func() {
 		defer retire()
-		client, err := c.newDriver(ctx, password)
+		client, err := c.awaitDriver(ctx, password)
 		if l.err = err; err != nil {
 			c.mu.Lock()
 			c.login = nil
@@ -77,28 +77,49 @@ func (c *Client) start(password string) {
 		close(l.ready)
 		<-ctx.Done()
 		_ = c.Tasks.Sleep(context.Background(), c.Config.Timeout) // for its last requests; Close skips this
-		ctx, cancel := context.WithTimeout(context.Background(), farewell)
-		defer cancel()
-		_ = client.Disconnect(ctx)
+		disconnect(client)
 	})
 }
 
-func (c *Client) newDriver(ctx context.Context, password string) (*mongo.Client, error) {
-	o := options.Client().SetAppName("holdfast").SetConnectTimeout(max(c.Config.Timeout, selectionRound)).
-		SetServerSelectionTimeout(selectionRound).SetDialer(dialer{c.Config.TLS})
-	resolved := make(chan error, 1)
-	go func() { resolved <- o.ApplyURI(c.Config.URI).Validate() }() // Its SRV lookup takes no context.
+// awaitDriver abandons newDriver when ctx ends, because its SRV lookups take no context.
+func (c *Client) awaitDriver(ctx context.Context, password string) (*mongo.Client, error) {
+	var client *mongo.Client
+	result := make(chan error)
+	go func() {
+		var err error
+		client, err = c.newDriver(password)
+		select {
+		case result <- err:
+		case <-ctx.Done():
+			if err == nil {
+				disconnect(client)
+			}
+		}
+	}()
 	select {
+	case err := <-result:
+		return client, err
 	case <-ctx.Done():
 		return nil, ctx.Err()
-	case err := <-resolved:
-		if err != nil {
-			return nil, fmt.Errorf("%w; check the name and its SRV and TXT records, or list the servers after mongodb://", err)
-		}
 	}
+}
+
+func (c *Client) newDriver(password string) (*mongo.Client, error) {
+	o := options.Client().SetAppName("holdfast").SetConnectTimeout(max(c.Config.Timeout, selectionRound)).
+		SetServerSelectionTimeout(selectionRound).SetDialer(dialer{c.Config.TLS}).ApplyURI(c.Config.URI)
 	o.TLSConfig = nil // see dialer
-	if password != "" {
+	if o.Auth != nil && password != "" {
 		o.Auth.Password = password
 	}
-	return mongo.Connect(o)
+	client, err := mongo.Connect(o)
+	if mentions(err, "error parsing uri") { // The driver hides the cause, but all else has been checked.
+		err = errors.New("the DNS gave no valid SRV and TXT records; check the name, or list the servers after mongodb://")
+	}
+	return client, err
+}
+
+func disconnect(client *mongo.Client) {
+	ctx, cancel := context.WithTimeout(context.Background(), farewell)
+	defer cancel()
+	_ = client.Disconnect(ctx)
 }
