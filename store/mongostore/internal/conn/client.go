@@ -125,10 +125,12 @@ func (c *Client) send(ctx context.Context, r request) error {
 	var refused []string // passwords
 	for {
 		l, err := c.connect(ctx)
-		if err != nil {
+		if err == nil {
+			err = r(ctx, l.db)
+		} else if !isLoginFailure(err) {
 			return notSent{err}
 		}
-		switch err = r(ctx, l.db); {
+		switch {
 		case err == nil && c.Config.Password != nil:
 			c.Config.Password.Accepted(l.password)
 		case expired(ctx):

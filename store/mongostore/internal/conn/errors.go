@@ -77,9 +77,9 @@ func mentions(err error, text string) bool { return err != nil && strings.Contai
 func inHandshake(err error) bool { return mentions(err, "during connection handshake") }
 
 func isLoginFailure(err error) bool {
-	return inHandshake(err) && mentions(err, "auth error") &&
+	return mentions(err, "error SASLprepping") || inHandshake(err) && mentions(err, "auth error") &&
 		(mentions(err, "(AuthenticationFailed)") || mentions(err, "(AtlasError)") || mentions(err, "(UserNotFound)") ||
-			mentions(err, "(MechanismUnavailable)") || mentions(err, "SASLprep"))
+			mentions(err, "(MechanismUnavailable)"))
 }
 
 // stillConnecting reports whether the driver gave up although some server has not failed.

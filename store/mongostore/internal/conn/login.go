@@ -52,7 +52,7 @@ func (c *Client) connect(ctx context.Context) (*login, error) {
 func (c *Client) replace(old *login, password string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.login == old {
+	if c.login == old || c.login == nil {
 		old.retire()
 		c.start(password)
 	}
