@@ -159,6 +159,8 @@ func (c *Client) whyNoPrimary(ctx context.Context, servers []description.Server)
 	} else if i := slices.IndexFunc(servers, func(s description.Server) bool { return s.LastError != nil }); i >= 0 {
 		addr, err := servers[i].Addr.String(), servers[i].LastError
 		why = fmt.Sprintf("%s: %v; %s", addr, err, c.remedy(ctx, addr, err))
+	} else if c.Config.Direct && strings.Contains(c.Config.URI, "replicaset=") {
+		why += ", or it belongs to another set; check replicaSet"
 	}
 	return why
 }

@@ -33,6 +33,11 @@ var (
 	}
 )
 
+var (
+	passwordMechanisms = []string{"SCRAM-SHA-256", "SCRAM-SHA-1", "PLAIN"}
+	otherMechanisms    = []string{"MONGODB-X509", "MONGODB-AWS", "MONGODB-OIDC", "GSSAPI"}
+)
+
 // params holds the parameters of a URL by their use.
 type params struct {
 	shared []storeurl.Param // under the names that all stores use
@@ -119,6 +124,7 @@ func (s *params) pass(p storeurl.Param, name string, srv bool) error {
 		if p.Value = strings.ToUpper(p.Value); p.Value == "DEFAULT" { // from Compass
 			return nil
 		}
+		valid = slices.Contains(passwordMechanisms, p.Value) || slices.Contains(otherMechanisms, p.Value)
 	case "authmechanismproperties": // They depend on the mechanism.
 	case "srvservicename":
 		valid = srv && len(p.Value) < 63

@@ -50,7 +50,7 @@ func Parse(raw string, getenv func(string) string) (c Config, err error) {
 	}
 	shared := *u
 	shared.Params = p.shared
-	if slices.Contains([]string{"MONGODB-X509", "MONGODB-AWS", "MONGODB-OIDC", "GSSAPI"}, p.driver.Get("authmechanism")) {
+	if slices.Contains(otherMechanisms, p.driver.Get("authmechanism")) {
 		if u.Has("password_file") {
 			return c, lockerr.Invalid("password_file has no effect with this authMechanism; remove it")
 		}
@@ -113,7 +113,7 @@ func driverURI(u *storeurl.URL, path string, params url.Values) (string, error) 
 	params.Del("srvservicename")
 	offline.Scheme, offline.RawQuery = "mongodb", params.Encode()
 	if err := options.Client().ApplyURI(offline.String()).Validate(); err != nil {
-		return "", lockerr.Invalid("the MongoDB driver rejects the parameters: %v", err)
+		return "", lockerr.Invalid("the MongoDB driver rejects the parameters: %v; check that the user, the auth parameters, replicaSet and loadBalanced fit together", err)
 	}
 	return uri.String(), nil
 }
