@@ -22,3 +22,5 @@ func TestConformanceOnAReplicaSet(t *testing.T) { conform(t, mongotest.Start(t, 
 func TestConformanceOnAStandaloneServer(t *testing.T) {
 	conform(t, mongotest.Start(t, mongotest.Options{Standalone: true}))
 }
+
+func TestConformanceThroughARouter(t *testing.T) { conform(t, mongotest.StartRouter(t)) }

@@ -8,7 +8,6 @@ import (
 
 	"go.uber.org/goleak"
 
-	"github.com/holdfast-go/holdfast/driver"
 	_ "github.com/holdfast-go/holdfast/internal/testutil/dnstest" // keeps lookups in the process
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 	"github.com/holdfast-go/holdfast/store/kvstore"
@@ -40,16 +39,4 @@ func wantError(t *testing.T, err, class error, text string) {
 	if !errors.Is(err, class) || !strings.Contains(err.Error(), text) || strings.Contains(err.Error(), "secret") {
 		t.Errorf("got %v; want %q with %q", err, class, text)
 	}
-}
-
-func wantFinding(t *testing.T, b *backend, check string, severity driver.Severity, text string) {
-	t.Helper()
-	all, err := b.Diagnose(t.Context())
-	servertest.Check(t, err)
-	for _, f := range all {
-		if f.Check == check && f.Severity == severity && strings.Contains(f.Found, text) {
-			return
-		}
-	}
-	t.Errorf("the findings lack %s (%v) with %q: %+v", check, severity, text, all)
 }
