@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
 // silence is how long a request must have waited before its connection counts as dead. It is
@@ -93,8 +94,15 @@ func (c *Client) Stream(req *http.Request) (*http.Response, error) {
 			t.NetConn().Close()
 		}
 	}
+	if used != nil && used.Reused && ctx.Err() == nil {
+		err = lockerr.Matching(err, ErrReused)
+	}
 	return nil, fmt.Errorf("%w: %w", driver.ErrUnknown, err)
 }
+
+// ErrReused is matched, with driver.ErrUnknown, if a connection failed that had served another
+// request. The server has probably closed it in between.
+var ErrReused = errors.New("the connection was reused")
 
 // CloseIdle closes the connections that are not in use.
 func (c *Client) CloseIdle() {
