@@ -1,0 +1,142 @@
+// Package s3test runs real S3 servers for tests: MinIO and SeaweedFS.
+//
+// The programs are minio and weed, or those that the environment variables
+// HOLDFAST_MINIO_SERVER and HOLDFAST_SEAWEEDFS_SERVER name.
+package s3test
+
+import (
+	"cmp"
+	"context"
+	"crypto/md5"
+	"crypto/sha256"
+	"encoding/base64"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
+
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
+)
+
+// These are the same on every server.
+const (
+	User   = "app"    // an access key with all rights
+	Reader = "reader" // on SeaweedFS, an access key that may only read and list
+	Bucket = "bucket"
+	Region = "us-east-1"
+)
+
+// Options configures a server. The zero value is MinIO, which starts much faster.
+type Options struct {
+	SeaweedFS bool
+	Password  string // the secret key of all users, with at least 8 characters
+}
+
+// A Server is one process, whose data survives Kill.
+type Server struct {
+	servertest.Node
+	addr, password string
+}
+
+// Start starts a server and waits until it accepts writes. It is killed when the test ends.
+func Start(tb testing.TB, o Options) *Server {
+	tb.Helper()
+	s := &Server{addr: servertest.Addr(tb), password: cmp.Or(o.Password, "dummy-secret")}
+	p := &servertest.Process{Dir: servertest.Dir(tb), Ready: s.ready}
+	p.Env = []string{"HOME=" + p.Dir, "AWS_EC2_METADATA_DISABLED=true"}
+	if o.SeaweedFS {
+		s.seaweedFS(tb, p)
+	} else {
+		s.minIO(tb, p)
+	}
+	s.Node = servertest.StartNode(tb, s.addr, p)
+	return s
+}
+
+var shared = servertest.Once(func(tb testing.TB) *Server { return Start(tb, Options{}) })
+
+// Shared returns a default server that all tests in the process share. Tests must not kill or
+// freeze it.
+func Shared(tb testing.TB) *Server {
+	tb.Helper()
+	return shared(tb)
+}
+
+func (s *Server) minIO(tb testing.TB, p *servertest.Process) {
+	p.Path = servertest.Program(tb, "HOLDFAST_MINIO_SERVER", "minio")
+	p.Args = []string{"server", "--quiet", "--address", s.addr, "data"}
+	p.Env = append(p.Env, "MINIO_UPDATE=off", "MINIO_BROWSER=off", "MINIO_SITE_REGION="+Region,
+		"MINIO_ROOT_USER="+User, "MINIO_ROOT_PASSWORD="+s.password)
+}
+
+func (s *Server) seaweedFS(tb testing.TB, p *servertest.Process) {
+	const identity = `{"name": %[1]q, "credentials": [{"accessKey": %[1]q, "secretKey": %q}], "actions": [%s]}`
+	users := servertest.WriteFile(tb, p.Dir, "users.json", `{"identities": [`,
+		fmt.Sprintf(identity, User, s.password, `"Admin"`), ",", fmt.Sprintf(identity, Reader, s.password, `"Read", "List"`), "]}")
+	p.Path = servertest.Program(tb, "HOLDFAST_SEAWEEDFS_SERVER", "weed")
+	// A new server would block writes for 15 s before it creates its second volume.
+	p.Env = append(p.Env, "WEED_MASTER_VOLUME_GROWTH_COPY_1=1")
+	p.Args = []string{
+		"-logtostderr", "server", "-dir=" + p.Dir, "-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-master.telemetry=false",
+		"-master.volumeSizeLimitMB=64", "-volume.max=100", "-filer.localSocket=" + p.Dir + "/filer.sock",
+		"-s3", "-s3.config=" + users, "-s3.localSocket=" + p.Dir + "/s3.sock", "-s3.port.iceberg=0", "-s3.port=" + servertest.Port(s.addr),
+	}
+	for _, flag := range []string{"s3.port.grpc", "master.port", "master.port.grpc", "volume.port", "volume.port.grpc", "filer.port", "filer.port.grpc"} {
+		p.Args = append(p.Args, "-"+flag+"="+servertest.Port(servertest.Addr(tb)))
+	}
+}
+
+func (s *Server) ready() error {
+	if _, err := s.send(http.MethodPut, Bucket, ""); err != nil && !strings.Contains(err.Error(), "BucketAlready") {
+		return err
+	}
+	_, err := s.send(http.MethodPut, Bucket+"/ready", "yes")
+	return err
+}
+
+// URL returns the URL of a new, empty prefix. It is complete, so the store consults none of the
+// machine's AWS settings.
+func (s *Server) URL(testing.TB) string {
+	return fmt.Sprintf("s3://%s@%s/%s?region=%s&endpoint=http://%s", url.UserPassword(User, s.password), Bucket, servertest.Name(), Region, s.addr)
+}
+
+// Do sends a request that must succeed, for a path such as "bucket/key", and returns the reply.
+func (s *Server) Do(tb testing.TB, method, path, body string) string {
+	tb.Helper()
+	reply, err := s.send(method, path, body)
+	servertest.Check(tb, err)
+	return reply
+}
+
+func (s *Server) send(method, path, body string) (string, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
+	defer cancel()
+	req, err := http.NewRequestWithContext(ctx, method, "http://"+s.addr+"/"+path, strings.NewReader(body))
+	if err != nil {
+		return "", err
+	}
+	req.Close = true
+	hash, sum := fmt.Sprintf("%x", sha256.Sum256([]byte(body))), md5.Sum([]byte(body))
+	req.Header.Set("X-Amz-Content-Sha256", hash)
+	req.Header.Set("Content-Md5", base64.StdEncoding.EncodeToString(sum[:]))
+	keys := aws.Credentials{AccessKeyID: User, SecretAccessKey: s.password}
+	if err := v4.NewSigner().SignHTTP(ctx, keys, req, hash, "s3", Region, time.Now()); err != nil {
+		return "", err
+	}
+	resp, err := http.DefaultClient.Do(req)
+	if err != nil {
+		return "", err
+	}
+	defer resp.Body.Close()
+	reply, err := io.ReadAll(resp.Body)
+	if err == nil && resp.StatusCode/100 != 2 {
+		err = fmt.Errorf("%s %s: %s: %s", method, path, resp.Status, reply)
+	}
+	return string(reply), err
+}

@@ -1,0 +1,224 @@
+package s3store
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/kvstore"
+)
+
+func TestRequestsAreThoseInTheDocs(t *testing.T) {
+	f := startFake(t, nil)
+	lease, err := open(t, f.url()).Mutex("held", &holdfast.MutexOptions{TTL: time.Hour}).TryLock(t.Context())
+	must(t, err)
+	defer lease.Unlock()
+	f.wantRequests(t, "GET GET PUT PUT PUT PUT") // the first client also creates the probe's object
+	c := open(t, f.url())
+	f.wantRequests(t, "GET")
+	wantError(t, cycle(t, c, "held"), holdfast.ErrHeld, "")
+	f.wantRequests(t, "GET")
+	for _, step := range [][2]string{{"a", "GET PUT PUT PUT PUT"}, {"b", "GET PUT PUT"}, {"b", "PUT PUT"}} {
+		must(t, cycle(t, c, step[0]))
+		f.wantRequests(t, step[1])
+	}
+}
+
+func TestKeysAreFlatShortAndStable(t *testing.T) {
+	b := backendAt(t, "s3://bucket/app/")
+	if got := b.Key(kvstore.Locks, "abc"); got != "app/locks/abc.ba7816bf8f01cfea414140de5dae2223.json" {
+		t.Errorf("the stored format has changed: %s", got)
+	}
+	seen := map[string]bool{}
+	for _, name := range []string{"a/b", "a_b", "A_b", "..", "/", "锁", strings.Repeat("x", 1023), strings.Repeat("x", 1024)} {
+		file := strings.ToLower(strings.TrimPrefix(b.Key(kvstore.Values, name), "app/values/"))
+		if seen[file] || len(file) > 128 || !recordFile().MatchString(file) {
+			t.Errorf("%q has the key %s", name, file)
+		}
+		seen[file] = true
+	}
+}
+
+func TestServerThatIgnoresAConditionGrantsNothing(t *testing.T) {
+	for _, header := range []string{"If-Match", "If-None-Match"} {
+		f := startFake(t, ignoring(header, "PUT", ""))
+		c := open(t, f.url())
+		for range 2 {
+			wantError(t, cycle(t, c, "a"), holdfast.ErrRefused, "ignores "+header)
+		}
+		f.locked(func() {
+			if len(f.objects) != 1 {
+				t.Errorf("the bucket has %q", f.objects)
+			}
+		})
+	}
+}
+
+func TestConcurrentWritesShareOneCheck(t *testing.T) {
+	f := startFake(t, nil)
+	b := backendAt(t, f.url())
+	var wg sync.WaitGroup
+	for i := range 10 {
+		wg.Go(func() { create(t, b, fmt.Sprint(i)) })
+	}
+	wg.Wait()
+	f.wantRequests(t, "PUT PUT PUT"+strings.Repeat(" PUT", 10))
+}
+
+func TestFailedCheckIsNoVerdict(t *testing.T) {
+	for class, h := range map[error]hook{
+		driver.ErrUnknown:   failing("PUT", "checks", 500, "InternalError"),
+		driver.ErrTemporary: failing("PUT", "checks", 409, "ConditionalRequestConflict"),
+	} {
+		f := startFake(t, h)
+		b := backendAt(t, f.url())
+		_, err := create(t, b, "a")
+		wantError(t, err, class, "")
+		f.locked(func() { f.hook, f.methods = nil, nil })
+		_, err = create(t, b, "a")
+		must(t, err)
+		f.wantRequests(t, "PUT PUT PUT PUT")
+	}
+}
+
+func TestRecordsAreDeletedOnlyWhereThatIsSafe(t *testing.T) {
+	for name, h := range map[string]hook{
+		"safe":            nil,
+		"deletes blindly": ignoring("If-Match", "DELETE", ""),
+		"recreates":       ignoring("If-Match", "PUT", "absent"),
+		"no right":        failing("DELETE", "", 403, "AccessDenied"),
+		"not implemented": failing("DELETE", "", 501, "NotImplemented"),
+	} {
+		f := startFake(t, h)
+		item, err := create(t, backendAt(t, f.url()), "a")
+		must(t, err)
+		for range 3 { // what one client leaves must not mislead the next
+			if err := backendAt(t, f.url()).Delete(t.Context(), item); errors.Is(err, errors.ErrUnsupported) != (h != nil) {
+				t.Errorf("%s: Delete returned %v", name, err)
+			}
+		}
+		f.locked(func() {
+			if _, kept := f.objects["/bucket/"+item.Key]; kept != (h != nil) || len(f.objects) > 3 {
+				t.Errorf("%s: the bucket has %q", name, f.objects)
+			}
+		})
+	}
+}
+
+func TestFailuresAreExplained(t *testing.T) {
+	for _, tt := range []struct {
+		hook  hook
+		class error
+		text  string
+	}{
+		{failing("GET", "", 301, "PermanentRedirect"), driver.ErrRefused, "set region=eu-west-1"},
+		{failing("GET", "", 403, "AccessDenied"), driver.ErrRefused, "s3:ListBucket"},
+		{failing("GET", "", 404, "NoSuchBucket"), driver.ErrRefused, "create it"},
+		{failing("GET", "", 404, ""), driver.ErrRefused, "S3 API"},
+		{failing("GET", "", 400, "ExpiredToken"), driver.ErrRefused, "get new credentials"},
+		{failing("GET", "", 503, "SlowDown"), driver.ErrTemporary, "throttling"},
+		{answering("", "<html>"), driver.ErrRefused, "web page"},
+		{answering("", "{}"), driver.ErrRefused, "ETag"},
+		{failing("PUT", "", 403, "AccessDenied"), driver.ErrRefused, "s3:PutObject and s3:GetObject on bucket/app/*"},
+		{failing("PUT", "", 501, "NotImplemented"), driver.ErrRefused, "conditional writes"},
+		{failing("PUT", "/locks/", 200, "InternalError"), driver.ErrUnknown, "ETag"},
+		{failing("PUT", "/locks/", 409, "ConditionalRequestConflict"), kvstore.ErrConflict, ""},
+		{failing("PUT", "/locks/", 429, "SlowDown"), driver.ErrTemporary, "throttling"},
+		{failing("PUT", "/locks/", 503, "SlowDown"), driver.ErrUnknown, "throttling"},
+		{failing("PUT", "/locks/", 507, "XMinioStorageFull"), driver.ErrFull, "space"},
+	} {
+		b := backendAt(t, startFake(t, tt.hook).url())
+		_, err := b.Get(t.Context(), "key")
+		if err == nil {
+			_, err = create(t, b, "a")
+		}
+		wantError(t, err, tt.class, tt.text)
+	}
+}
+
+func TestWriteIsRepeatedOnAClosedConnection(t *testing.T) {
+	for want, then := range map[error]hook{nil: nil, driver.ErrUnknown: failing("PUT", "", 403, "AccessDenied")} {
+		f := startFake(t, nil)
+		b := backendAt(t, f.url())
+		must(t, b.checkWrites(t.Context()))
+		f.locked(func() {
+			f.hook = func(http.ResponseWriter, *http.Request) bool {
+				f.hook = then
+				panic(http.ErrAbortHandler)
+			}
+		})
+		if _, err := create(t, b, "a"); !errors.Is(err, want) {
+			t.Errorf("got %v, want %v", err, want)
+		}
+	}
+}
+
+func TestOtherObjectsAreNotOverwritten(t *testing.T) {
+	for _, content := range []string{"", "text", `{"some":"thing"}`, strings.Repeat(" ", maxReply+1)} {
+		f := startFake(t, nil)
+		key := backendAt(t, f.url()).Key(kvstore.Locks, "a")
+		f.locked(func() { f.objects["/bucket/"+key] = []byte(content) })
+		if err := cycle(t, open(t, f.url()), "a"); !errors.Is(err, driver.ErrKind) && !errors.Is(err, driver.ErrCorrupt) {
+			t.Errorf("%.20q: got %v", content, err)
+		}
+		f.wantRequests(t, "GET GET")
+	}
+}
+
+func TestSignaturesFollowTheServersClock(t *testing.T) {
+	f := startFake(t, func(w http.ResponseWriter, r *http.Request) bool {
+		now := time.Now().Add(time.Hour)
+		w.Header().Set("Date", now.UTC().Format(http.TimeFormat))
+		return now.Sub(signedAt(r)).Abs() > 15*time.Minute && fail(w, 403, "RequestTimeTooSkewed")
+	})
+	must(t, open(t, f.url()).Ping(t.Context()))
+	f.wantRequests(t, "GET GET GET")
+}
+
+func TestListSkipsOtherObjectsAndCannotLoop(t *testing.T) {
+	const file = "a." + wrongVersion + ".json"
+	b := backendAt(t, startFake(t, answering("prefix=app%2Flocks%2F", `<ListBucketResult xmlns="http://s3.amazonaws.com/doc/2006-03-01/">
+		<IsTruncated>true</IsTruncated><NextContinuationToken>n+/=</NextContinuationToken>
+		<Contents><Key>app/locks/notes.txt</Key></Contents>
+		<Contents><Key>app%2Flocks%2F`+file+`</Key><ETag>&quot;v&quot;</ETag><LastModified>2020-01-02T03:04:05.000Z</LastModified></Contents>
+		</ListBucketResult>`)).url())
+	p, err := b.List(t.Context(), kvstore.Locks, "")
+	if err != nil || len(p.Items) != 1 || p.Items[0].Key != "app/locks/"+file || p.Items[0].Version != "v" || p.Items[0].Modified.Year() != 2020 {
+		t.Fatalf("got %+v, %v", p, err)
+	}
+	_, err = b.List(t.Context(), kvstore.Locks, p.Next)
+	wantError(t, err, driver.ErrRefused, "cannot continue")
+}
+
+func TestDoctorFindsBadServersAndSettings(t *testing.T) {
+	const expire, versioned = "<Expiration><Days>1</Days></Expiration>", "<V><Status>Enabled</Status></V>"
+	rule := func(body string, more ...string) hook {
+		return answering(append(more, "lifecycle", "<L><Rule><Status>Enabled</Status>"+body+"</Rule></L>")...)
+	}
+	for _, tt := range []struct {
+		hook hook
+		want string
+	}{
+		{nil, ""},
+		{ignoring("If-Match", "PUT", ""), "conditions=critical atomicity=unchecked"},
+		{ignoring("If-Match", "PUT", "race"), "atomicity=critical"},
+		{failing("PUT", "race", 412, "PreconditionFailed"), "atomicity=critical"},
+		{failing("PUT", "", 403, "AccessDenied"), "conditions=unchecked atomicity=unchecked cleanup=unchecked"},
+		{failing("GET", "?", 403, "AccessDenied"), "lifecycle=unchecked versioning=unchecked"},
+		{rule(expire), "lifecycle=critical"},
+		{rule(expire + "<Filter><Prefix>app/values/a</Prefix></Filter>"), "lifecycle=critical"},
+		{rule(expire + "<Filter><Prefix>app/logs</Prefix></Filter>"), ""},
+		{rule(expire + "<Filter><And><Tag><Key>k</Key></Tag></And></Filter>"), ""},
+		{rule("<Transition><Days>1</Days></Transition>"), "lifecycle=warning"},
+		{answering("versioning", versioned), "versioning=warning"},
+		{rule("<NoncurrentVersionExpiration/>", "versioning", versioned), ""},
+	} {
+		wantFindings(t, backendAt(t, startFake(t, tt.hook).url()), tt.want)
+	}
+}

@@ -1,0 +1,118 @@
+package s3store
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"net/http"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/store/internal/storeutil"
+)
+
+// Some servers ignore conditions that they do not know. A probe finds that out with a write that
+// must fail. On a good server it changes nothing, so all clients can share its object at once.
+const (
+	probeBody    = `{"holdfast":"Clients use this object to check conditional writes."}` + "\n"
+	wrongVersion = "00000000000000000000000000000000"
+	useAnother   = "upgrade the server to a release with conditional writes, or use another store"
+)
+
+var errUnsafe = errors.New("two clients could hold one lock")
+
+// A check runs a probe, one call at a time, until it passes or returns errors.ErrUnsupported.
+type check func(context.Context) error
+
+func newCheck(probe func(context.Context) error) check {
+	turn, done := make(chan struct{}, 1), make(chan struct{})
+	var result error
+	return func(ctx context.Context) error {
+		select {
+		case <-done:
+			return result
+		case <-ctx.Done():
+			return fmt.Errorf("%w: %w", driver.ErrUnavailable, ctx.Err())
+		case turn <- struct{}{}:
+		}
+		err := probe(ctx)
+		if err == nil || errors.Is(err, errors.ErrUnsupported) {
+			result = err
+			close(done) // the turn stays taken
+		} else {
+			<-turn
+		}
+		return err
+	}
+}
+
+func (b *backend) checkWrites(ctx context.Context) error {
+	if err := b.creates(ctx); err != nil {
+		return err
+	}
+	return b.updates(ctx)
+}
+
+func (b *backend) probeCreate(ctx context.Context) error {
+	return b.probePut(ctx, "If-None-Match", "")
+}
+
+func (b *backend) probeUpdate(ctx context.Context) error {
+	return b.probePut(ctx, "If-Match", wrongVersion)
+}
+
+func (b *backend) probePut(ctx context.Context, header, version string) error {
+	for range 2 { // the first write may create the object
+		if applied, err := b.probe(ctx, http.MethodPut, "write", version); !applied {
+			return err
+		}
+	}
+	return fmt.Errorf("%w: the server ignores %s in a write, so %w; %s", driver.ErrRefused, header, errUnsafe, useAnother)
+}
+
+// probeDelete returns errors.ErrUnsupported unless records can be deleted safely.
+func (b *backend) probeDelete(ctx context.Context) error {
+	unsupported := func(err error) error { return lockerr.Matching(err, errors.ErrUnsupported) }
+	// This object is not that of probePut, which must never be deleted.
+	if _, err := b.probe(ctx, http.MethodPut, "delete", ""); err != nil {
+		return err
+	}
+	switch applied, err := b.probe(ctx, http.MethodDelete, "delete", wrongVersion); {
+	case applied:
+		return unsupported(errors.New("the server ignores If-Match in a deletion"))
+	case errors.Is(err, driver.ErrRefused) && !errors.Is(err, driver.ErrTemporary):
+		return unsupported(err)
+	case err != nil:
+		return err
+	}
+	// A late write must not bring a deleted record back. Only a new key is sure to be absent.
+	absent := "absent-" + rand.Text()
+	if applied, err := b.probe(ctx, http.MethodPut, absent, wrongVersion); !applied {
+		return err
+	}
+	_, _ = b.probe(ctx, http.MethodDelete, absent, "") // the verdict does not depend on it
+	return unsupported(errors.New("the server ignores If-Match if the object has been deleted"))
+}
+
+func (b *backend) probeKey(name string) string { return b.prefix + "holdfast-checks/" + name + ".json" }
+
+// probe sends a write for a scratch object. It returns false and nil if the condition stopped it.
+func (b *backend) probe(ctx context.Context, method, name, version string) (applied bool, err error) {
+	q := request{method: method, key: b.probeKey(name), version: version}
+	if method == http.MethodPut {
+		q.body = []byte(probeBody)
+	}
+	for range 5 {
+		r, err := b.send(ctx, q)
+		switch {
+		case err != nil:
+			return false, err
+		case r.OK() || r.Status == http.StatusPreconditionFailed || r.unmet() && method == http.MethodPut:
+			return r.OK(), nil
+		case !r.raced():
+			return false, b.explain(r)
+		}
+	}
+	return false, storeutil.Temporary("other clients are writing %s", q.key)
+}

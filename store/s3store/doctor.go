@@ -1,0 +1,172 @@
+package s3store
+
+import (
+	"bytes"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"net/url"
+	"strings"
+	"sync"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/kvstore"
+)
+
+// Diagnose implements driver.Doctor. It writes only scratch objects.
+func (b *backend) Diagnose(ctx context.Context) ([]driver.Finding, error) {
+	if _, err := b.Get(ctx, b.probeKey("race")); err != nil {
+		return nil, err
+	}
+	var rules lifecycle
+	_, rules.err = b.readBucket(ctx, url.Values{"lifecycle": {""}}, &rules)
+	return []driver.Finding{
+		b.diagnoseConditions(ctx), b.diagnoseAtomicity(ctx), b.diagnoseCleanup(ctx),
+		b.diagnoseLifecycle(rules), b.diagnoseVersioning(ctx, rules),
+	}, nil
+}
+
+// passed returns the finding of a check that found nothing wrong, or that err prevented.
+func passed(check, found string, err error) driver.Finding {
+	if err != nil {
+		return driver.Finding{Check: check, Severity: driver.Unchecked, Found: err.Error()}
+	}
+	return driver.Finding{Check: check, Severity: driver.Fine, Found: found}
+}
+
+func badServer(check, found, risk string) driver.Finding {
+	return driver.Finding{Check: check, Severity: driver.Critical, Found: found, Risk: risk, Remedy: "Upgrade the server, or use another store."}
+}
+
+func (b *backend) diagnoseConditions(ctx context.Context) driver.Finding {
+	err := b.checkWrites(ctx)
+	if errors.Is(err, errUnsafe) {
+		return badServer("conditions", "the server ignores If-Match or If-None-Match", "Holdfast grants no lock there, because two clients could hold it.")
+	}
+	return passed("conditions", "the server honors If-Match and If-None-Match", err)
+}
+
+// diagnoseAtomicity lets writers race for one version. Another doctor may win a round.
+func (b *backend) diagnoseAtomicity(ctx context.Context) driver.Finding {
+	const check, rounds, writers = "atomicity", 4, 8
+	var last kvstore.Item
+	for round := 0; ; round++ {
+		old, err := b.Get(ctx, b.probeKey("race"))
+		switch {
+		case err == nil && round > 0 && bytes.Equal(old.Data, last.Data):
+			return badServer(check, "an object stayed the same after writes whose condition held", "Locks cannot be renewed or released.")
+		case err != nil || round == rounds:
+			return passed(check, fmt.Sprintf("only one of %d concurrent writers won, in each of %d rounds", writers, rounds), err)
+		}
+		switch winners, err := b.race(ctx, old, writers); {
+		case winners > 1:
+			return badServer(check, fmt.Sprintf("%d concurrent writers replaced the same version", winners), "Two clients can hold one lock, with the same token.")
+		case err != nil:
+			return passed(check, "", err)
+		}
+		last = old
+	}
+}
+
+func (b *backend) race(ctx context.Context, old kvstore.Item, writers int) (winners int, err error) {
+	results := make([]error, writers)
+	var wg sync.WaitGroup
+	for i := range results {
+		wg.Go(func() {
+			_, results[i] = b.Put(ctx, kvstore.Write{Old: old, Data: fmt.Appendf(nil, `{"holdfast":%q}`, rand.Text())})
+		})
+	}
+	wg.Wait()
+	for _, result := range results {
+		if result == nil {
+			winners++
+		} else if !errors.Is(result, kvstore.ErrConflict) {
+			err = result
+		}
+	}
+	return winners, err
+}
+
+func (b *backend) diagnoseCleanup(ctx context.Context) driver.Finding {
+	err := b.deletes(ctx)
+	if errors.Is(err, errors.ErrUnsupported) {
+		return passed("cleanup", "idle records are kept, which is safe: "+err.Error(), nil)
+	}
+	return passed("cleanup", "idle records can be deleted safely", err)
+}
+
+type lifecycle struct {
+	Rules []rule `xml:"Rule"`
+	err   error
+}
+
+type rule struct {
+	Status, Prefix string
+	Filter         struct {
+		filter
+		And filter
+	}
+	Expiration struct {
+		Days int
+		Date string
+	}
+	Transition, NoncurrentVersionExpiration *struct{}
+}
+
+type filter struct {
+	Prefix                string
+	Tag                   struct{ Key string }
+	ObjectSizeGreaterThan int64
+}
+
+// reaches reports whether a rule can apply to a record under prefix.
+func (r rule) reaches(prefix string) bool {
+	f, and := r.Filter.filter, r.Filter.And
+	if r.Status != "Enabled" || f.Tag.Key+and.Tag.Key != "" || f.ObjectSizeGreaterThan+and.ObjectSizeGreaterThan >= kvstore.MaxRecordBytes {
+		return false
+	}
+	own := r.Prefix + f.Prefix + and.Prefix // a rule has at most one
+	overlaps := func(space kvstore.Space) bool {
+		folder := prefix + string(space) + "/"
+		return strings.HasPrefix(folder, own) || strings.HasPrefix(own, folder)
+	}
+	return overlaps(kvstore.Locks) || overlaps(kvstore.Values)
+}
+
+func (b *backend) diagnoseLifecycle(l lifecycle) driver.Finding {
+	f := passed("lifecycle", "no lifecycle rule deletes or moves records", l.err)
+	for _, r := range l.Rules {
+		switch {
+		case !r.reaches(b.prefix):
+			continue
+		case r.Expiration.Days > 0 || r.Expiration.Date != "":
+			f.Severity, f.Found = driver.Critical, "a lifecycle rule deletes records"
+			f.Risk = "A lock with a long TTL can get a second holder, and jobs forget their last run."
+		case r.Transition != nil && f.Severity != driver.Critical:
+			f.Severity, f.Found = driver.Warning, "a lifecycle rule moves records to another storage class"
+			f.Risk = "A name whose record is archived cannot be used."
+		default:
+			continue
+		}
+		f.Remedy = "Limit the rule to other prefixes, or give the locks a bucket of their own."
+	}
+	return f
+}
+
+func (b *backend) diagnoseVersioning(ctx context.Context, l lifecycle) driver.Finding {
+	var versioning struct{ Status string }
+	if _, err := b.readBucket(ctx, url.Values{"versioning": {""}}, &versioning); err != nil || versioning.Status != "Enabled" {
+		return passed("versioning", "the bucket keeps no old versions", err)
+	}
+	for _, r := range l.Rules {
+		if r.reaches(b.prefix) && r.NoncurrentVersionExpiration != nil {
+			return passed("versioning", "a lifecycle rule removes old versions", nil)
+		}
+	}
+	return driver.Finding{
+		Check: "versioning", Severity: driver.Warning, Found: "the bucket keeps old versions",
+		Risk:   "Each renewal adds a version. They cost money, and a server may slow down or refuse writes when an object has very many.",
+		Remedy: "Use a bucket without versioning, or add a lifecycle rule with only NoncurrentVersionExpiration.",
+	}
+}

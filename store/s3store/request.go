@@ -1,0 +1,150 @@
+package s3store
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/xml"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
+	"github.com/aws/smithy-go/encoding/httpbinding"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/store/internal/httpcall"
+)
+
+// maxReply is more than any record or page of a listing.
+const maxReply = 2 << 20
+
+// A request is for an object, or without a key for the bucket.
+type request struct {
+	method, key string
+	query       url.Values
+	version     string // the ETag that the object must have; a PUT without one must create it
+	body        []byte
+}
+
+// send returns the server's reply, whatever its status.
+func (b *backend) send(ctx context.Context, q request) (r *reply, err error) {
+	if deadline, ok := ctx.Deadline(); ok && time.Until(deadline) <= b.timeout {
+		return b.sendOnLiveConnection(ctx, q) // the caller explains its own limit
+	}
+	err = lockerr.Request(b.timeout).Do(ctx, func(ctx context.Context) error {
+		r, err = b.sendOnLiveConnection(ctx, q)
+		return err
+	})
+	if q.method == http.MethodGet {
+		err = lockerr.ForRead(err)
+	}
+	return r, err
+}
+
+// sendOnLiveConnection repeats a request if an old connection fails. MinIO closes one without
+// notice after each write whose condition did not hold.
+func (b *backend) sendOnLiveConnection(ctx context.Context, q request) (*reply, error) {
+	r, first := b.sendWithKeys(ctx, q)
+	err := first
+	for tries := 0; errors.Is(err, httpcall.ErrReused) && tries < 20; tries++ {
+		r, err = b.sendWithKeys(ctx, q)
+	}
+	// A failure of the repetition says nothing about the first write.
+	if first != nil && q.method != http.MethodGet && !errors.Is(err, driver.ErrUnknown) && (err != nil || !r.OK() && !r.unmet()) {
+		return nil, first
+	}
+	return r, err
+}
+
+// sendWithKeys repeats a request whose signature was refused, and which therefore had no effect.
+func (b *backend) sendWithKeys(ctx context.Context, q request) (r *reply, err error) {
+	candidates, err := b.keys.candidates(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, c := range candidates {
+		r, err = b.sendSigned(ctx, q, c)
+		if err == nil && r.Code == "RequestTimeTooSkewed" && !r.Date.IsZero() {
+			b.skew.Store(int64(time.Until(r.Date)))
+			r, err = b.sendSigned(ctx, q, c)
+		}
+		if err != nil {
+			return nil, err
+		}
+		if b.keys.answered(c, r); r.Code != "SignatureDoesNotMatch" {
+			break
+		}
+	}
+	return r, nil
+}
+
+func (b *backend) sendSigned(ctx context.Context, q request, c aws.Credentials) (*reply, error) {
+	u := *b.url
+	if q.key != "" {
+		u.Path += "/" + q.key
+	}
+	u.Path = cmp.Or(u.Path, "/")
+	u.RawPath, u.RawQuery = httpbinding.EscapePath(u.Path, false), q.query.Encode()
+	req, err := http.NewRequestWithContext(ctx, q.method, u.String(), bytes.NewReader(q.body))
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", driver.ErrUnavailable, err)
+	}
+	// The condition is signed, so that a proxy cannot drop it unnoticed.
+	if q.version != "" {
+		req.Header.Set("If-Match", `"`+q.version+`"`)
+	} else if q.method == http.MethodPut {
+		req.Header.Set("If-None-Match", "*")
+	}
+	if q.method == http.MethodPut {
+		req.Header.Set("Content-Type", "application/json")
+	}
+	hash := fmt.Sprintf("%x", sha256.Sum256(q.body))
+	req.Header.Set("X-Amz-Content-Sha256", hash)
+	// A signer caches by access key, so one that is kept would miss a new secret.
+	signer := v4.NewSigner(func(o *v4.SignerOptions) { o.DisableURIPathEscaping = true })
+	if err := signer.SignHTTP(ctx, c, req, hash, "s3", b.region, time.Now().Add(time.Duration(b.skew.Load()))); err != nil {
+		return nil, fmt.Errorf("%w: %w", driver.ErrUnavailable, err)
+	}
+	req.Header.Set("Accept-Encoding", "identity") // a proxy that compresses changes the ETag
+	req.Header.Set("Cache-Control", "no-cache")
+	req.Header.Set("User-Agent", "holdfast")
+	raw, err := b.client.Do(req, maxReply)
+	if err != nil {
+		return nil, err
+	}
+	r := &reply{Reply: raw, request: q, keys: c}
+	if !r.OK() {
+		_ = xml.Unmarshal(r.Body, &r.failure) // a proxy's page leaves it empty
+	}
+	return r, nil
+}
+
+// A reply is the server's answer to a request.
+type reply struct {
+	*httpcall.Reply
+	failure
+	request request
+	keys    aws.Credentials
+}
+
+// A failure is the body of an error.
+type failure struct{ Code, Message, Region string }
+
+// absent is false for the 404 of a missing bucket, or of a server that is not S3.
+func (r *reply) absent() bool { return r.Status == http.StatusNotFound && r.Code == "NoSuchKey" }
+
+// unmet reports whether the server found that a write's condition did not hold.
+func (r *reply) unmet() bool {
+	return r.Status == http.StatusPreconditionFailed || r.absent() && r.request.version != ""
+}
+
+// raced reports whether the server gave up on a write because of a concurrent one.
+func (r *reply) raced() bool {
+	return r.Status == http.StatusConflict && (r.Code == "ConditionalRequestConflict" || r.Code == "OperationAborted" || r.Code == "ConcurrentModification")
+}

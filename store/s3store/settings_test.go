@@ -1,0 +1,195 @@
+package s3store
+
+import (
+	"context"
+	"crypto/tls"
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/config"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
+)
+
+// place returns the URL of a bucket without loading the SDK's settings or creating a client.
+func place(url string, sources ...any) (string, error) {
+	s, err := parseURL(url, os.Getenv)
+	if err != nil {
+		return "", err
+	}
+	u, _, err := s.locate(aws.Config{Region: s.region, ConfigSources: sources})
+	return fmt.Sprint(u), err
+}
+
+func TestURLSelectsTheBucketsAddress(t *testing.T) {
+	for url, want := range map[string]string{
+		"s3://b/p?region=eu-west-1":                  "https://b.s3.eu-west-1.amazonaws.com",
+		"s3://b.c?region=eu-west-1":                  "https://s3.eu-west-1.amazonaws.com/b.c",
+		"s3://b?region=cn-north-1&path_style=true":   "https://s3.cn-north-1.amazonaws.com.cn/b",
+		"s3://b?endpoint=http://[::1]:9000/":         "http://[::1]:9000/b",
+		"s3://b?endpoint=http://[::1]":               "http://[::1]/b",
+		"s3://2024?endpoint=https://h/s3":            "https://h/s3/2024",
+		"s3://b?endpoint=https://h&path_style=false": "https://b.h",
+	} {
+		if got, err := place(url); got != want {
+			t.Errorf("%s: got %s, %v; want %s", url, got, err, want)
+		}
+	}
+	got, err := place("s3://b?region=us-east-2", config.EnvConfig{UseFIPSEndpoint: aws.FIPSEndpointStateEnabled},
+		config.SharedConfig{UseDualStackEndpoint: aws.DualStackEndpointStateEnabled})
+	if got != "https://b.s3-fips.dualstack.us-east-2.amazonaws.com" {
+		t.Errorf("got %s, %v", got, err)
+	}
+}
+
+func TestMistakesInTheURLAreNamed(t *testing.T) {
+	for url, want := range map[string]string{
+		"s3:///p":                            "no bucket",
+		"s3://minio:9000/b":                  "in place of the bucket",
+		"s3://b.s3.amazonaws.com":            "in place of the bucket",
+		"s3://b//p":                          "variable unset",
+		"s3://b/p/..":                        "a part . or ..",
+		"s3://b/" + strings.Repeat("p", 251): "at most 250",
+		"s3://b":                             "no region",
+		"s3://b?region=a.b/":                 "special characters",
+		"s3://b?regoin=a":                    "region",
+		"s3://b?expiry=never":                "clock or observed",
+		"s3://b?tls=false":                   "http://",
+		"s3://key@b":                         passwordEnv,
+		"s3://key:a/" + secret + "@b":        "",
+		"s3://b?endpoint=h:9000":             "https://HOST",
+		"s3://b?endpoint=http://k:" + secret + "%40h":       "https://HOST",
+		"s3://b?endpoint=https://h/b/":                      "ends with the bucket",
+		"s3://b?endpoint=http://h&tls_insecure=true":        "no effect",
+		"s3://b?endpoint=http://127.0.0.1&path_style=false": "IP address",
+	} {
+		_, err := place(url)
+		wantError(t, err, holdfast.ErrInvalid, want)
+	}
+}
+
+func setFile(t *testing.T, variable, content string) {
+	path := filepath.Join(t.TempDir(), "file")
+	must(t, os.WriteFile(path, []byte(content), 0o600))
+	t.Setenv(variable, path)
+}
+
+func wantSigner(t *testing.T, f *fake, url, want string) {
+	t.Helper()
+	open(t, url)
+	var got string
+	if f.locked(func() { got, f.signer = f.signer, "" }); got != want {
+		t.Errorf("%s: the server saw %q, want %q", url, got, want)
+	}
+}
+
+func TestURLComesBeforeVariablesAndThoseBeforeTheProfile(t *testing.T) {
+	a, b := startFake(t, nil), startFake(t, nil)
+	setFile(t, "AWS_CONFIG_FILE", fmt.Sprintf("[profile p]\nregion=r1\naws_access_key_id=file\naws_secret_access_key=%s\n"+
+		"endpoint_url=%s\nservices=s\n[services s]\ns3 =\n  endpoint_url = %s\n", secret, b.URL, a.URL))
+	t.Setenv("AWS_ENDPOINT_URL", "")
+	wantSigner(t, a, "s3://bucket?profile=p", "file r1")
+	t.Setenv("AWS_ENDPOINT_URL", b.URL)
+	t.Setenv("AWS_REGION", "r2\r")
+	wantSigner(t, b, "s3://bucket?profile=p", "file r2")
+	t.Setenv("AWS_ENDPOINT_URL_S3", `"`+a.URL+`"`)
+	t.Setenv("AWS_SECRET_ACCESS_KEY", secret+"\n")
+	wantSigner(t, a, "s3://bucket", "env r2")
+	_, err := tryOpen(t, "s3://bucket?profile=q")
+	wantError(t, err, holdfast.ErrInvalid, "profile does not exist")
+	t.Setenv(passwordEnv, secret)
+	t.Setenv("AWS_PROFILE", "q") // a complete URL does not need it
+	wantSigner(t, b, "s3://url@bucket?region=r3&endpoint="+b.URL, "url r3")
+}
+
+func TestAWSFilesAreReadAsEditorsSaveThem(t *testing.T) {
+	f := startFake(t, nil)
+	for form, text := range testutil.SavedForms("[p]\naws_access_key_id = file\naws_secret_access_key = " + secret + "\n") {
+		t.Run(form, func(t *testing.T) {
+			setFile(t, "AWS_SHARED_CREDENTIALS_FILE", text)
+			setFile(t, "AWS_CONFIG_FILE", testutil.SavedForms("[profile p]\nregion = r1\n")[form])
+			tmp := t.TempDir()
+			t.Setenv("TMPDIR", tmp)
+			wantSigner(t, f, f.url()+"&profile=p", "file r1")
+			if left, _ := os.ReadDir(tmp); len(left) > 0 {
+				t.Errorf("copies are left: %v", left)
+			}
+		})
+	}
+}
+
+func TestMissingCredentialsAreExplainedWithoutSecrets(t *testing.T) {
+	f := startFake(t, nil)
+	setFile(t, "AWS_CONFIG_FILE", "[profile p]\ncredential_process = echo "+secret+"\n")
+	_, err := tryOpen(t, f.url()+"&profile=p")
+	wantError(t, err, holdfast.ErrRefused, "credential_process")
+	f.wantRequests(t, "")
+}
+
+func TestSecretKeyRotatesInItsFile(t *testing.T) {
+	f, dir := startFake(t, nil), t.TempDir()
+	c := open(t, "s3://key@bucket?endpoint="+f.URL+"&password_file="+servertest.WriteFile(t, dir, "secret", secret))
+	servertest.WriteFile(t, dir, "secret", "next")
+	must(t, cycle(t, c, "before the server knows it"))
+	f.locked(func() { f.secret = "next" })
+	must(t, cycle(t, c, "afterwards"))
+}
+
+func TestNewReplacesATokenThatExpiresEarly(t *testing.T) {
+	f := startFake(t, func(w http.ResponseWriter, r *http.Request) bool {
+		return r.Header.Get("X-Amz-Security-Token") != "2" && fail(w, 400, "ExpiredToken")
+	})
+	calls := 0
+	provider := aws.CredentialsProviderFunc(func(context.Context) (aws.Credentials, error) {
+		calls++
+		n := fmt.Sprint(calls)
+		return aws.Credentials{AccessKeyID: n, SecretAccessKey: secret, SessionToken: n, CanExpire: true, Expires: time.Now().Add(time.Hour)}, nil
+	})
+	c, err := New(aws.Config{BaseEndpoint: &f.URL, Credentials: provider, HTTPClient: f.Client()}, "bucket", nil)
+	must(t, err)
+	defer c.Close(t.Context())
+	f.wantRequests(t, "")
+	wantError(t, c.Ping(t.Context()), holdfast.ErrRefused, "expired")
+	must(t, cycle(t, c, "a"))
+}
+
+func TestTimeoutLimitsOpen(t *testing.T) {
+	ctx, cancel := context.WithTimeout(t.Context(), testutil.Timeout)
+	defer cancel()
+	_, err := Open(ctx, "s3://bucket?timeout=20ms&endpoint=http://"+servertest.Silent(t, "127.0.0.1:0"), nil)
+	wantError(t, err, holdfast.ErrUnavailable, "20ms")
+}
+
+func TestTLSFilesAreVerifiedAndRotate(t *testing.T) {
+	certs, other := servertest.NewCertificates(t, t.TempDir()), servertest.NewCertificates(t, t.TempDir())
+	f := newFake(t, func(w http.ResponseWriter, _ *http.Request) bool {
+		w.Header().Set("Connection", "close")
+		return false
+	})
+	f.TLS = &tls.Config{GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
+		c, err := certs.TLSConfig()
+		if err == nil {
+			c.ClientCAs, c.ClientAuth = c.RootCAs, tls.RequireAndVerifyClientCert
+		}
+		return c, err
+	}}
+	f.StartTLS()
+	url := f.url() + "&tls_cert=" + certs.CertFile() + "&tls_key=" + certs.KeyFile()
+	t.Setenv("AWS_CA_BUNDLE", certs.CAFile())
+	open(t, url)
+	for param, want := range map[string]string{"&tls_ca=" + other.CAFile(): "set tls_ca", "&tls_server_name=wrong": "set tls_server_name"} {
+		_, err := tryOpen(t, url+param)
+		wantError(t, err, holdfast.ErrUnavailable, want)
+	}
+	c := open(t, url+"&tls_ca="+certs.CAFile())
+	must(t, certs.Write())
+	must(t, c.Ping(t.Context()))
+}
