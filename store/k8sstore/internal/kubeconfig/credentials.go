@@ -33,7 +33,7 @@ type connection struct {
 // that now describes another server, whose credentials this server must not see.
 func (c *Config) reload() {
 	if c.paths != nil {
-		if e, err := c.selectEntry(); err == nil && e.cluster.Server == c.entry.cluster.Server {
+		if e, err := c.selectEntry(); err == nil && (e.user.static() || e.user.Exec != nil) && e.cluster.Server == c.entry.cluster.Server {
 			c.entry = e
 		}
 	}
@@ -41,7 +41,7 @@ func (c *Config) reload() {
 
 // plugin returns the plugin to run, if any. As in kubectl, other credentials come first.
 func (c *Config) plugin() *plugin {
-	if u := c.entry.user; u.Token+u.TokenFile+u.CertFile+u.CertData == "" {
+	if u := c.entry.user; !u.static() {
 		return u.Exec
 	}
 	return nil

@@ -111,6 +111,9 @@ func (f files) document(path string) (d document, err error) {
 	return d, nil
 }
 
+// static reports whether u has credentials that need no plugin.
+func (u user) static() bool { return cmp.Or(u.Token, u.TokenFile, u.CertFile, u.CertData) != "" }
+
 // check refuses the settings without which requests would come from another identity.
 func (u user) check() error {
 	for _, name := range []string{"auth-provider", "username", "password", "as", "as-uid"} {
