@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"sync/atomic"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
@@ -16,6 +17,7 @@ import (
 type backend struct {
 	api       *api.Client
 	namespace string
+	probed    atomic.Bool // see confirmNamespace
 }
 
 func (b *backend) leases() string {
@@ -34,7 +36,7 @@ func (b *backend) Get(ctx context.Context, key string) (kvstore.Item, error) {
 	case now.IsZero():
 		return kvstore.Item{}, fmt.Errorf("%w: the reply has no Date header, which tokens need; make the proxy pass it on", driver.ErrRefused)
 	case err != nil:
-		return kvstore.Item{Key: key, Now: now}, nil
+		return kvstore.Item{Key: key, Now: now}, b.confirmNamespace(ctx)
 	}
 	return l.item(key, now)
 }
@@ -99,24 +101,10 @@ func (b *backend) List(ctx context.Context, space kvstore.Space, cursor string) 
 			page.Items = append(page.Items, item)
 		}
 	}
-	return page, nil
-}
-
-// Ping creates a Lease as a dry run, because no read reveals a missing namespace. If that is
-// refused, as it is for a user who may only inspect locks, a read will do.
-func (b *backend) Ping(ctx context.Context) error {
-	key := keyPrefix(kvstore.Locks) + "ping"
-	var l lease
-	_, err := b.api.Do(ctx, http.MethodPost, b.leases()+"?dryRun=All", object{"metadata": object{"name": key}}, &l)
-	switch api.Status(err) {
-	case http.StatusBadRequest, http.StatusForbidden, http.StatusConflict, http.StatusUnprocessableEntity:
-		_, err = b.Get(ctx, key)
-	default:
-		if err == nil && l.Metadata.Name != key {
-			return api.ErrNotKubernetes
-		}
+	if len(list.Items) == 0 {
+		err = b.confirmNamespace(ctx)
 	}
-	return err
+	return page, err
 }
 
 func (b *backend) Close(context.Context) error {

@@ -68,7 +68,7 @@ func (c config) open(ctx context.Context) (*backend, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &backend{&api.Client{Credentials: source, Server: cluster.Server, Timeout: c.timeout}, namespace}, nil
+	return &backend{api: &api.Client{Credentials: source, Server: cluster.Server, Timeout: c.timeout}, namespace: namespace}, nil
 }
 
 // New returns a lock client for a namespace of the API server at the URL server. The HTTP client
@@ -92,6 +92,6 @@ func NewStore(client *http.Client, server, namespace string, o *Options) (*kvsto
 		return nil, err
 	}
 	o = cmp.Or(o, &Options{})
-	b := &backend{&api.Client{Credentials: api.Borrow(client), Server: server, Timeout: o.Client.Timeout}, namespace}
+	b := &backend{api: &api.Client{Credentials: api.Borrow(client), Server: server, Timeout: o.Client.Timeout}, namespace: namespace}
 	return kvstore.New(b, &kvstore.Options{ObservedExpiry: o.ObservedExpiry}), nil
 }
