@@ -3,11 +3,9 @@
 package k8sstore
 
 import (
-	"context"
 	"testing"
 
 	"github.com/holdfast-go/holdfast/internal/testutil/k8stest"
-	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 	"github.com/holdfast-go/holdfast/store/kvstore"
 	"github.com/holdfast-go/holdfast/store/kvstore/kvtest"
 )
@@ -18,14 +16,4 @@ func TestConformance(t *testing.T) {
 		url := s.URL(tb)
 		return func() kvstore.Backend { return openBackend(tb, url) }
 	}})
-}
-
-func openBackend(tb testing.TB, url string) *backend {
-	tb.Helper()
-	c, err := parseURL(url + "&timeout=1m")
-	servertest.Check(tb, err)
-	b, err := c.open(context.Background())
-	servertest.Check(tb, err)
-	tb.Cleanup(b.api.Close)
-	return b
 }
