@@ -203,3 +203,10 @@ func javaDriver(module, pkg string) build {
 		return []string{"java", "-Xmx64m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "-cp", path, pkg + ".Driver"}, ""
 	}
 }
+
+// clientGoDriver builds the module drivers/clientgo.
+func clientGoDriver(tb testing.TB) ([]string, string) {
+	tb.Helper()
+	dir := Cached(tb, "drivers/clientgo", []string{"go", "build", "-trimpath", "-buildvcs=false", "-o", "clientgo", "."})
+	return []string{filepath.Join(dir, "clientgo")}, ""
+}
