@@ -54,13 +54,17 @@ func (p *plugin) run(ctx context.Context, cl cluster, cr *credentials) error {
 		return lockerr.Invalid("the kubeconfig's exec plugin cannot start: %w; %s", err, cmp.Or(httpcall.Text(p.InstallHint), "install it, or correct its command"))
 	}
 	failed := func(cause string) error {
+		if line := p.complaint(stderr); line != "" {
+			cause += ": " + line
+		}
 		return fmt.Errorf("%w: the exec plugin %q %s; log in, and check that kubectl works", driver.ErrRefused, p.Command, cause)
 	}
-	if err := cmd.Wait(); err != nil && !errors.Is(err, exec.ErrWaitDelay) {
-		if ctx.Err() != nil {
-			return failed("did not finish within a minute")
-		}
-		return failed(strings.TrimSuffix(fmt.Sprintf("failed with %v: %s", err, p.complaint(stderr)), ": "))
+	// After any other error, the output decides: a program that collects all of its children, as
+	// "holdfast run" does, may have taken the exit status.
+	if err := cmd.Wait(); ctx.Err() != nil {
+		return failed("did not finish within a minute")
+	} else if errors.As(err, new(*exec.ExitError)) {
+		return failed("failed with " + err.Error())
 	}
 	var reply struct {
 		Status struct {

@@ -7,8 +7,10 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/signal"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -113,5 +115,18 @@ func TestOpenEndsAPluginWithItsContext(t *testing.T) {
 	start := time.Now()
 	if _, err := Open(ctx, c); !errors.Is(err, context.DeadlineExceeded) || time.Since(start) >= pluginLimit {
 		t.Errorf("Open: %v after %v", err, time.Since(start))
+	}
+}
+
+// "holdfast run" collects all of its children, as does the kernel while SIGCHLD is ignored.
+func TestPluginCountsWithoutItsExitStatus(t *testing.T) {
+	signal.Ignore(syscall.SIGCHLD)
+	defer signal.Notify(make(chan os.Signal, 1), syscall.SIGCHLD) // Reset does not undo Ignore.
+	dir := t.TempDir()
+	issue(t, dir, "issued")
+	for script, want := range map[string]string{"cat reply": "default issued", "echo session expired >&2; exit 1": "session expired"} {
+		if got := summary(open(t, withPlugin(t, dir, script), nil)); !strings.Contains(got, want) {
+			t.Errorf("%s: %s", script, got)
+		}
 	}
 }
