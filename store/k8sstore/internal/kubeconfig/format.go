@@ -75,7 +75,7 @@ func (c *Config) selectEntry() (e entry, err error) {
 			return list[i]
 		}
 		if name != "" {
-			err = lockerr.Invalid("the kubeconfig has no %s %q; see kubectl config get-%[1]ss", kind, name)
+			err = lockerr.Invalid("the kubeconfig has no %s %q; see kubectl config get-%ss", kind, name, kind)
 		}
 		return named{}
 	}

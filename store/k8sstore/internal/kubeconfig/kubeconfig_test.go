@@ -79,7 +79,7 @@ func TestSourcesApplyInOrder(t *testing.T) {
 		{Query{Server: "http://127.0.0.1:3"}, nil, "http://127.0.0.1:3  "},
 		{Query{PodDir: pod}, inPod("missing"), "none of the files"},
 		{Query{PodDir: home}, env{"KUBERNETES_SERVICE_HOST": "::1"}, "automountServiceAccountToken"},
-		{Query{File: usual, Context: "c"}, nil, `no context "c"`},
+		{Query{File: usual, Context: "c"}, nil, `no context "c"; see kubectl config get-contexts`},
 		{Query{File: servertest.WriteFile(t, home, "empty")}, nil, "no current-context"},
 		{Query{}, nil, "no kubeconfig file"},
 	} {
