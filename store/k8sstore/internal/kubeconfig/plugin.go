@@ -47,6 +47,7 @@ func (p *plugin) run(ctx context.Context, cl cluster, cr *credentials) error {
 	for _, v := range p.Env {
 		cmd.Env = append(cmd.Env, v.Name+"="+v.Value)
 	}
+	isolate(cmd)
 	var stdout, stderr output
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr
 	cmd.WaitDelay = time.Second // A child, such as a browser, can keep the pipes open.

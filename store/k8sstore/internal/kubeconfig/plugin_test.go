@@ -130,3 +130,10 @@ func TestPluginCountsWithoutItsExitStatus(t *testing.T) {
 		}
 	}
 }
+
+func TestPluginLeadsItsOwnGroup(t *testing.T) {
+	dir := t.TempDir()
+	issue(t, dir, "a")
+	_, err := open(t, withPlugin(t, dir, "kill -s 0 -- -$$ && cat reply"), nil)
+	servertest.Check(t, err)
+}
