@@ -80,8 +80,6 @@ func (s *Server) seaweedFS(tb testing.TB, p *servertest.Process) {
 	users := servertest.WriteFile(tb, p.Dir, "users.json", `{"identities": [`,
 		fmt.Sprintf(identity, User, s.password, `"Admin"`), ",", fmt.Sprintf(identity, Reader, s.password, `"Read", "List"`), "]}")
 	p.Path = servertest.Program(tb, "HOLDFAST_SEAWEEDFS_SERVER", "weed")
-	// A new server would block writes for 15 s before it creates its second volume.
-	p.Env = append(p.Env, "WEED_MASTER_VOLUME_GROWTH_COPY_1=1")
 	p.Args = []string{
 		"-logtostderr", "server", "-dir=" + p.Dir, "-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-master.telemetry=false",
 		"-master.volumeSizeLimitMB=64", "-volume.max=100", "-filer.localSocket=" + p.Dir + "/filer.sock",
@@ -96,8 +94,12 @@ func (s *Server) ready() error {
 	if _, err := s.send(http.MethodPut, Bucket, ""); err != nil && !strings.Contains(err.Error(), "BucketAlready") {
 		return err
 	}
-	_, err := s.send(http.MethodPut, Bucket+"/ready", "yes")
-	return err
+	for range 2 { // a new SeaweedFS takes one write, and then blocks for 15 s
+		if _, err := s.send(http.MethodPut, Bucket+"/ready", "yes"); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // URL returns the URL of a new, empty prefix. It is complete, so the store consults none of the
