@@ -1,6 +1,7 @@
 package s3store
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net/http"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/internal/httpcall"
 	"github.com/holdfast-go/holdfast/store/kvstore"
 )
 
@@ -194,6 +196,25 @@ func TestListSkipsOtherObjectsAndCannotLoop(t *testing.T) {
 	}
 	_, err = b.List(t.Context(), kvstore.Locks, p.Next)
 	wantError(t, err, driver.ErrRefused, "cannot continue")
+}
+
+// stallLosers turns the refusals in the doctor's race into timeouts, as SeaweedFS does.
+type stallLosers struct{ *http.Client }
+
+func (s stallLosers) Do(r *http.Request) (*http.Response, error) {
+	resp, err := s.Client.Do(r)
+	if err == nil && resp.StatusCode == 412 && strings.Contains(r.URL.Path, "race") {
+		resp.Body.Close()
+		return nil, context.DeadlineExceeded
+	}
+	return resp, err
+}
+
+func TestDoctorWarnsOfAServerThatStallsLosers(t *testing.T) {
+	f := startFake(t, nil)
+	b := backendAt(t, f.url())
+	b.client = httpcall.New(stallLosers{f.Client()}, httpcall.Settings{})
+	wantFindings(t, b, "atomicity=warning")
 }
 
 func TestDoctorFindsBadServersAndSettings(t *testing.T) {

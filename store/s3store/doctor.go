@@ -49,7 +49,7 @@ func (b *backend) diagnoseConditions(ctx context.Context) driver.Finding {
 
 // diagnoseAtomicity lets writers race for one version. Another doctor may win a round.
 func (b *backend) diagnoseAtomicity(ctx context.Context) driver.Finding {
-	const check, rounds, writers = "atomicity", 4, 8
+	const check, rounds, writers = "atomicity", 3, 6
 	var last kvstore.Item
 	for round := 0; ; round++ {
 		old, err := b.Get(ctx, b.probeKey("race"))
@@ -62,6 +62,12 @@ func (b *backend) diagnoseAtomicity(ctx context.Context) driver.Finding {
 		switch winners, err := b.race(ctx, old, writers); {
 		case winners > 1:
 			return badServer(check, fmt.Sprintf("%d concurrent writers replaced the same version", winners), "Two clients can hold one lock, with the same token.")
+		case winners == 1 && errors.Is(err, context.DeadlineExceeded):
+			return driver.Finding{
+				Check: check, Severity: driver.Warning, Found: "one concurrent writer won, but others got no reply in time",
+				Risk:   "Contended locks are slow, and a holder with a short TTL can miss its renewals.",
+				Remedy: "Keep TTLs at 30 s or more and contenders few, or use another server.",
+			}
 		case err != nil:
 			return passed(check, "", err)
 		}
