@@ -20,6 +20,7 @@ type store struct {
 type deployment struct {
 	url     func(testing.TB) string // returns the URL for one trial
 	admin   string                  // the URL of a SQL server's superuser
+	rig     func(*trial) writeRig   // for a store over conditional writes
 	version string
 }
 

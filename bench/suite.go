@@ -152,6 +152,9 @@ func storeSuite() suite {
 		versus(etcdStore, parallel, "concurrency.Mutex", 1),
 		versus(etcdStore, contended(8, 1), "concurrency.Mutex", 1),
 	)
+	for _, s := range []store{kubernetesStore, s3Store, mongoStore} {
+		all = append(all, benchmark{s, serial, alone, nil}, benchmark{s, parallel, alone, nil}, benchmark{s, conditionalWrites, alone, writeTargets})
+	}
 	for _, s := range comparedStores {
 		// Waiters on some stores poll, so all stores get the same wide range of waits.
 		b := benchmark{s, handOff(250 * time.Millisecond), alone, nil}
@@ -168,4 +171,6 @@ func storeSuite() suite {
 	}}
 }
 
-var comparedStores = []store{sqliteStore, redisStore, redlockStore, postgresStore, mysqlStore, zookeeperStore, etcdStore}
+var comparedStores = []store{
+	sqliteStore, redisStore, redlockStore, postgresStore, mysqlStore, zookeeperStore, etcdStore, kubernetesStore, s3Store, mongoStore,
+}
