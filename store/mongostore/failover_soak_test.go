@@ -21,11 +21,11 @@ import (
 	"github.com/holdfast-go/holdfast/store/kvstore"
 )
 
-// MongoDB's election timeout and the held lock's TTL have their defaults.
+// The set has MongoDB's default timeouts, and the held lock the TTL that the docs advise.
 func TestFailoverKeepsALeaseAndTokensGrow(t *testing.T) {
 	e := mongotest.StartEnsemble(t, mongotest.Options{Election: 10 * time.Second})
 	url := e.URL(t) + "&w=1&readPreference=secondary"
-	held, err := open(t, url).Mutex("held", nil).Lock(t.Context())
+	held, err := open(t, url).Mutex("held", &holdfast.MutexOptions{TTL: 45 * time.Second}).Lock(t.Context())
 	servertest.Check(t, err)
 	var wg sync.WaitGroup
 	defer wg.Wait()

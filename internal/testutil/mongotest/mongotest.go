@@ -120,7 +120,11 @@ func (s *Server) initiate(members ...*Server) {
 	for i, m := range members {
 		list = append(list, bson.M{"_id": i, "host": m.addr})
 	}
-	settings := bson.M{"electionTimeoutMillis": cmp.Or(s.options.Election, 2*time.Second).Milliseconds(), "heartbeatIntervalMillis": 500}
+	election := cmp.Or(s.options.Election, 2*time.Second)
+	settings := bson.M{
+		"electionTimeoutMillis": election.Milliseconds(), "heartbeatIntervalMillis": 500,
+		"heartbeatTimeoutSecs": max(1, int(election.Seconds())), // A new primary waits this long for a silent member.
+	}
 	_, err := s.runAnonymously(command("replSetInitiate", bson.M{"_id": setName, "members": list, "settings": settings}, nil))
 	servertest.Check(s.tb, err)
 }
