@@ -100,6 +100,11 @@ func ParseServer(raw string) (*URL, error) {
 	if u.Password, err = unescape("the password", password); err != nil {
 		return nil, err
 	}
+	if u.Scheme == "s3" { // ParseHosts would ignore white space, which is usual in a list of hosts.
+		if err := checkLiteral("the bucket", p.hosts); err != nil {
+			return nil, err
+		}
+	}
 	if p.hosts != "" {
 		if u.Hosts, err = ParseHosts(p.hosts); err != nil {
 			return nil, err
