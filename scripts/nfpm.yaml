@@ -10,8 +10,8 @@ license: Apache-2.0
 description: |-
   Run commands under a distributed lock
   Holdfast runs a command while it holds a lock in an embedded store, or in
-  Redis, PostgreSQL, MySQL, ZooKeeper or etcd. It also lists and revokes locks,
-  and serves a web console for them.
+  Redis, PostgreSQL, MySQL, MongoDB, ZooKeeper, etcd, Kubernetes or S3. It also
+  lists and revokes locks, and serves a web console for them.
 umask: 0o022
 rpm:
   buildhost: localhost # The default is the name of the machine.

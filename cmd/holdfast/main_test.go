@@ -87,6 +87,7 @@ func scriptParams(dir string) testscript.Params {
 			e.Setenv("HOME", e.WorkDir+"/home")
 			e.Setenv("XDG_STATE_HOME", e.WorkDir+"/state")
 			e.Setenv("TEST_ROOT", e.WorkDir+"/root")
+			e.Setenv("AWS_EC2_METADATA_DISABLED", "true")
 			e.Setenv("CLOSED", clitest.ClosedAddr(tb))
 			e.Setenv("CLOSED2", clitest.ClosedAddr(tb))
 			tick := pastTick(11)

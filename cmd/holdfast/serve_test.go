@@ -144,7 +144,7 @@ func TestServeRevokesOnlyIfAllowed(t *testing.T) {
 
 func TestServeWithoutItsStoreShowsNoSecret(t *testing.T) {
 	const password, token = "hunter2", "hunter2-is-not-long-enough"
-	for _, scheme := range []string{"redis", "postgres", "mysql", "zookeeper", "etcd"} {
+	for _, scheme := range []string{"redis", "postgres", "mysql", "zookeeper", "etcd", "mongodb"} {
 		t.Run(scheme, func(t *testing.T) {
 			t.Parallel()
 			addr := clitest.ClosedAddr(t)

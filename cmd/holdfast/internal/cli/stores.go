@@ -5,10 +5,13 @@ package cli
 // of the packages below do not each link all clients.
 import (
 	_ "github.com/holdfast-go/holdfast/store/etcdstore"
+	_ "github.com/holdfast-go/holdfast/store/k8sstore"
 	_ "github.com/holdfast-go/holdfast/store/memstore"
+	_ "github.com/holdfast-go/holdfast/store/mongostore"
 	_ "github.com/holdfast-go/holdfast/store/mysqlstore"
 	_ "github.com/holdfast-go/holdfast/store/postgresstore"
 	_ "github.com/holdfast-go/holdfast/store/redisstore"
+	_ "github.com/holdfast-go/holdfast/store/s3store"
 	_ "github.com/holdfast-go/holdfast/store/sqlitestore"
 	_ "github.com/holdfast-go/holdfast/store/zkstore"
 )

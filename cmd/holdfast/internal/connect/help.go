@@ -9,7 +9,8 @@ var Topics = []help.Topic{
 
 const storesTopic = `A lock excludes only the processes that use the same store. Select the store
 with --store URL, or set the URL in HOLDFAST_STORE. To lock across machines, use
-a redis://, postgres://, mysql://, zookeeper:// or etcd:// URL.
+a redis://, postgres://, mysql://, mongodb://, zookeeper:// or etcd:// URL,
+kubernetes://NAMESPACE or s3://BUCKET/PREFIX.
 
 The default store is embedded and local to this user and machine. In a container
 it prints a warning; pass --store sqlite: to use it without the warning.
@@ -20,6 +21,9 @@ immediately if the store is in that state at the start.
 Examples:
   # Lock across machines.
   holdfast run --store redis://redis.example import -- ./import
+
+  # In a pod, lock with a Lease in the pod's namespace.
+  holdfast run --store kubernetes:// import -- ./import
 
   # Share a lock among all users of this machine, or choose its directory.
   holdfast run --system disk -- fsck /dev/sdb1

@@ -37,7 +37,11 @@ func (f *Flags) warnings(url string) (list []storeWarning) {
 		list = append(list, storeWarning{always: true, text: name + " has quotes, white space or an invisible character around it, which selects other locks; remove them"})
 	}
 	if f.Given == "" && machine.InContainer(machine.Root) {
-		warn("the embedded store does not exclude processes outside this container; use --store sqlite:/DIR on a shared volume")
+		remedy := "sqlite:/DIR on a shared volume"
+		if machine.InPod() {
+			remedy = "kubernetes:// to lock across the namespace"
+		}
+		warn("the embedded store does not exclude processes outside this container; use --store " + remedy)
 	}
 	info := storeurl.Lookup(url)
 	if info.InProcess {

@@ -21,7 +21,7 @@ func InContainer(root fs.FS) bool {
 	if os.Getenv("container") != "" { // podman, systemd-nspawn, lxc
 		return true
 	}
-	if os.Getenv("KUBERNETES_SERVICE_HOST") != "" { // With cgroup v2, a pod cannot see its group's name.
+	if InPod() { // With cgroup v2, a pod cannot see its group's name.
 		return true
 	}
 	groups, err := fs.ReadFile(root, "proc/self/cgroup")
@@ -35,3 +35,6 @@ func InContainer(root fs.FS) bool {
 	}
 	return false
 }
+
+// InPod reports whether the process runs in a Kubernetes pod.
+func InPod() bool { return os.Getenv("KUBERNETES_SERVICE_HOST") != "" }

@@ -4,7 +4,8 @@ import "github.com/holdfast-go/holdfast/cmd/holdfast/internal/help"
 
 const doctorHelp = `Doctor checks a store's settings and state for problems that could lose or
 refuse locks. It explains each risk and prints the setting to change. Its only
-write is to acquire, renew and release a few locks named holdfast:doctor*.`
+write is to acquire, renew and release a few locks named holdfast:doctor*. On S3
+it also tests conditional writes on a scratch object.`
 
 const doctorExamples = `  holdfast doctor --store redis://redis.example
   holdfast doctor --quiet           # for cron: no output if all checks pass
@@ -32,6 +33,7 @@ to interrupt, and to run while locks are held.`
 
 const initExamples = `  holdfast init --store redis://redis.example
   holdfast init --print --store postgres://app@db.example/shop >holdfast.sql
+  holdfast init --print --store kubernetes://jobs | kubectl apply -f -
   holdfast init --new-quorum --store redlock://r1.example,r2.example,r3.example`
 
 const initNotes = `Exit codes:
@@ -42,7 +44,7 @@ const initNotes = `Exit codes:
 
 // Topics are the help topics that this package explains.
 var Topics = []help.Topic{
-	{Name: "setup", Short: "Preparing a database or a new quorum", Text: setupTopic},
+	{Name: "setup", Short: "Preparing a database, a namespace or a new quorum", Text: setupTopic},
 }
 
 const setupTopic = `Holdfast init creates the files, tables or nodes that the first lock would
@@ -50,6 +52,10 @@ create. If your PostgreSQL or MySQL user may not create tables, --print writes
 the statements and grants for an administrator. It does not connect to the
 server. MySQL's grants are for USER@'%'; replace the % if the account has
 another host.
+
+For Kubernetes, --print writes a Role, and a RoleBinding for the service account
+"default"; replace that name if your pods use another. Init does not create a
+namespace or an S3 bucket. MongoDB needs no preparation.
 
 The servers of a new quorum (redlock://) look like servers that lost their data,
 so they start in quarantine. Init waits until that ends, 5m30s by default.

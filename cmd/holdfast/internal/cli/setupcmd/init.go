@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/help"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
+	"github.com/holdfast-go/holdfast/store/k8sstore"
 	"github.com/holdfast-go/holdfast/store/mysqlstore"
 	"github.com/holdfast-go/holdfast/store/postgresstore"
 	"github.com/holdfast-go/holdfast/store/quorum"
@@ -23,6 +24,7 @@ import (
 // schemas has the function behind --print for each store that an administrator can prepare.
 // The table of package storeurl cannot refer to them, because the stores import it.
 var schemas = map[*storeurl.Info]func(url string) (string, error){
+	storeurl.Kubernetes: k8sstore.Manifest,
 	storeurl.MySQL:      mysqlstore.Schema,
 	storeurl.PostgreSQL: postgresstore.Schema,
 }
@@ -56,7 +58,7 @@ func NewInit(out *output.Printer) *cobra.Command {
 	in.Register(c)
 	in.RegisterJSON(c)
 	c.Flags().BoolVar(&in.newQuorum, "new-quorum", false, "skip the first quarantine; no lock may be held")
-	c.Flags().BoolVar(&in.print, "print", false, "print the SQL that prepares a database, and change nothing")
+	c.Flags().BoolVar(&in.print, "print", false, "print the SQL or Kubernetes Role, and change nothing")
 	return c
 }
 
@@ -95,13 +97,13 @@ func (in *initializer) printSchema() error {
 	case in.JSON || in.newQuorum:
 		return exit.Usagef("--print cannot be used with --json or --new-quorum")
 	case schema == nil:
-		return exit.Usagef("--print applies only to a postgres:// or mysql:// store; select one with --store")
+		return exit.Usagef("--print applies only to a postgres://, mysql:// or kubernetes:// store; select one with --store")
 	}
-	sql, err := schema(in.URL())
+	text, err := schema(in.URL())
 	if err != nil {
 		return err
 	}
-	return output.Write(sql)
+	return output.Write(text)
 }
 
 func (in *initializer) prepare(ctx context.Context) error {
