@@ -32,12 +32,16 @@ func TestStoresLinkOnlyTheirClient(t *testing.T) {
 		"monitor/prommonitor": {"github.com/prometheus/"},
 		"monitor/slogmonitor": nil,
 		"scheduler/cronlock":  {"github.com/robfig/"},
+		"store/kvstore":       nil,
 		"store/memstore":      nil,
 		"store/quorum":        nil,
 		"store/etcdstore":     {"go.etcd.io/", "google.golang.org/grpc"},
+		"store/k8sstore":      {"go.yaml.in/yaml/v3"},
+		"store/mongostore":    {"go.mongodb.org/"},
 		"store/mysqlstore":    {"github.com/go-sql-driver/"},
 		"store/postgresstore": {"github.com/jackc/"},
 		"store/redisstore":    {"github.com/redis/"},
+		"store/s3store":       {"github.com/aws/"},
 		"store/sqlitestore":   {"modernc.org/"},
 		"store/zkstore":       {"github.com/go-zookeeper/"},
 	}
@@ -45,6 +49,11 @@ func TestStoresLinkOnlyTheirClient(t *testing.T) {
 		deps, err := exec.CommandContext(t.Context(), "go", "list", "-deps", "./"+pkg).CombinedOutput()
 		if err != nil {
 			t.Fatalf("go list: %v\n%s", err, deps)
+		}
+		for _, large := range []string{"k8s.io/", "github.com/aws/aws-sdk-go-v2/service/s3"} {
+			if strings.Contains(string(deps), "\n"+large) {
+				t.Errorf("%s links %s, which the stores avoid for its size", pkg, large)
+			}
 		}
 		for owner, prefixes := range clients {
 			for _, prefix := range prefixes {

@@ -14,6 +14,9 @@ GOFLAGS=$(go env GOFLAGS 2>/dev/null || true)
 [[ $GOFLAGS == *-trimpath* ]] || GOFLAGS+=' -trimpath'
 export GOFLAGS
 
+# No test may ask a cloud machine for its credentials.
+export AWS_EC2_METADATA_DISABLED=true
+
 # The stores' servers that Debian has, as scripts/install.sh names them.
 STORE_SERVERS=(redis-server postgres mariadbd zookeeper etcd)
 GATE_TOOLS=(gcc curl psql promtool "${STORE_SERVERS[@]}")

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/stores"
 )
 
@@ -25,9 +26,16 @@ func TestEachSchemeSelectsItsRow(t *testing.T) {
 
 // A store without a test server would be missing from all tests that run on every store.
 func TestEachStoreHasATestServer(t *testing.T) {
+	var names []string
+	for _, s := range stores.All() {
+		names = append(names, s.Name)
+	}
+	if !testutil.Soak {
+		names = append(names, stores.SoakOnly...)
+	}
 	for _, info := range table {
-		serves := func(s stores.Store) bool { return slices.Contains(info.schemes, s.Name) }
-		if !info.InProcess && !slices.ContainsFunc(stores.All(), serves) {
+		serves := func(name string) bool { return slices.Contains(info.schemes, name) }
+		if !info.InProcess && !slices.ContainsFunc(names, serves) {
 			t.Errorf("internal/testutil/stores has no row for %s", info.schemes[0])
 		}
 	}

@@ -75,7 +75,8 @@ func TestEveryStoreHasAFormat(t *testing.T) {
 	for _, k := range storeKinds {
 		names = append(names, cmp.Or(storeOf[k.name], k.name))
 	}
-	stores.CheckCovered(t, names, nil)
+	const unreleased = "no release has its format"
+	stores.CheckCovered(t, names, map[string]string{"kubernetes": unreleased, "s3": unreleased, "mongodb": unreleased})
 }
 
 // kindsOf returns the stores that v has.

@@ -12,14 +12,19 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/testutil/dnstest"
 	"github.com/holdfast-go/holdfast/internal/testutil/etcdtest"
+	"github.com/holdfast-go/holdfast/internal/testutil/mongotest"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 	"github.com/holdfast-go/holdfast/internal/testutil/stores"
+	_ "github.com/holdfast-go/holdfast/internal/testutil/stores/register"
 	"github.com/holdfast-go/holdfast/internal/testutil/zktest"
 )
 
 func init() {
 	plainStores["zookeeper"] = func(tb testing.TB) string { return zktest.Shared(tb).URL(tb) }
+	for _, name := range stores.SoakOnly {
+		plainStores[name] = stores.Named(name).URL
+	}
 }
 
 func TestEveryStoreIsCovered(t *testing.T) {
@@ -33,7 +38,8 @@ func TestEveryStoreIsCovered(t *testing.T) {
 }
 
 var tlsStores = map[string]starter{
-	"etcd": func(tb testing.TB) string { return etcdtest.Start(tb, etcdtest.Options{TLS: true}).URL(tb) },
+	"etcd":    func(tb testing.TB) string { return etcdtest.Start(tb, etcdtest.Options{TLS: true}).URL(tb) },
+	"mongodb": func(tb testing.TB) string { return mongotest.Start(tb, mongotest.Options{TLS: true}).URL(tb) },
 	"redis": func(tb testing.TB) string {
 		s := redistest.Start(tb, redistest.Spec{TLS: true, Password: "secret"})
 		return s.URL() + "?tls_ca=" + s.CAFile() + "&tls_cert=" + s.CertFile() + "&tls_key=" + s.KeyFile()

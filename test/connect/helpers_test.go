@@ -3,6 +3,7 @@
 package connect
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -31,7 +32,7 @@ func TestMain(m *testing.M) {
 // A starter returns the URL of one server.
 type starter func(testing.TB) string
 
-// plainStores gains ZooKeeper, which is slow to start, in the soak.
+// plainStores gains the stores that are slow to start in the soak.
 var plainStores = map[string]starter{
 	"etcd":  func(tb testing.TB) string { return etcdtest.Shared(tb).URL(tb) },
 	"redis": func(tb testing.TB) string { return redistest.Shared(tb).URL() },
@@ -40,7 +41,10 @@ var plainStores = map[string]starter{
 // ensembles returns the plainStores whose URL can list several hosts.
 func ensembles() map[string]starter {
 	stores := maps.Clone(plainStores)
-	delete(stores, "redis")
+	// MongoDB's test URL asks for a direct connection, which allows one host.
+	for _, name := range []string{"redis", "kubernetes", "s3", "mongodb"} {
+		delete(stores, name)
+	}
 	return stores
 }
 
@@ -54,9 +58,13 @@ func each(t *testing.T, stores map[string]starter, test func(t *testing.T, url s
 	}
 }
 
+// addrOf returns the address of the server, which the stores over HTTP have in a parameter.
 func addrOf(t *testing.T, raw string) string {
 	u, err := url.Parse(raw)
 	servertest.Check(t, err)
+	if inner := cmp.Or(u.Query().Get("server"), u.Query().Get("endpoint")); inner != "" {
+		return addrOf(t, inner)
+	}
 	return u.Host
 }
 
@@ -67,7 +75,7 @@ func byName(t *testing.T, url string, n int) (string, []*servertest.Link) {
 		targets = append(targets, addrOf(t, url))
 	}
 	host, links := dnstest.Host(t, targets...)
-	return servertest.WithAddr(t, url, host), links
+	return strings.Replace(url, targets[0], host, 1), links
 }
 
 func withParam(url, param string) string {

@@ -18,7 +18,6 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
-	"github.com/holdfast-go/holdfast/internal/testutil/stores"
 )
 
 // waiterEnv makes the test binary run as a waiter. Its value is "STORE NUMBER URL".
@@ -106,7 +105,7 @@ func run(t *testing.T, s store, fail func(*testing.T, string, []*servertest.Proc
 	}
 	var waiters []*servertest.Process
 	awaitTickets := func(r row, n int) {
-		if s.Has(stores.Polling) && !r.failing.isFair() {
+		if n = s.tickets(r, n); n == 0 {
 			return
 		}
 		testutil.Eventually(t, fmt.Sprintf("%s has %d tickets", r.name(), n), func() bool {
@@ -163,20 +162,20 @@ func run(t *testing.T, s store, fail func(*testing.T, string, []*servertest.Proc
 			if err := held[i].Unlock(); err != nil {
 				t.Errorf("%s: %v", r.name(), err)
 			}
-			released := time.Now()
+			released, bound := time.Now(), s.boundFor(r)
 			if r.arrival != early {
 				arrive(i)
 			}
 			select {
 			case at := <-granted[i]:
 				stall := max(at.Sub(released), 0)
-				if results[i] = fmt.Sprintf("%5.2fs %s", stall.Seconds(), r.name()); stall <= s.bound {
+				if results[i] = fmt.Sprintf("%5.2fs %s", stall.Seconds(), r.name()); stall <= bound {
 					return
 				}
-			case <-time.After(2 * s.bound):
-				results[i] = fmt.Sprintf(" >%v %s", 2*s.bound, r.name())
+			case <-time.After(2 * bound):
+				results[i] = fmt.Sprintf(" >%v %s", 2*bound, r.name())
 			}
-			t.Errorf("%s: the free lock stayed unused for more than %v", r.name(), s.bound)
+			t.Errorf("%s: the free lock stayed unused for more than %v", r.name(), bound)
 		})
 	}
 	measuring.Wait()

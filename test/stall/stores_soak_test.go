@@ -36,9 +36,31 @@ func boundedStores() (list []store) {
 	return append(list, store{Store: stores.Named("redis").Variant("redis-string", "layout=string"), bound: bound, mutexOnly: true})
 }
 
+// boundFor returns the longest delay in a row. Where writes are scarce, a fair ticket lasts
+// for its TTL, which is at least the limit of 30 s in every row.
+func (s store) boundFor(r row) time.Duration {
+	if s.Has(stores.Conditional) && r.failing.isFair() {
+		return 32 * time.Second
+	}
+	return s.bound
+}
+
+// tickets returns how many of n waiters in a row get a ticket.
+func (s store) tickets(r row, n int) int {
+	switch {
+	case r.failing.isFair():
+		return n
+	case s.Has(stores.Polling):
+		return 0
+	case s.Has(stores.Conditional):
+		return min(n, 32)
+	}
+	return n
+}
+
 // waitersPerProcess is more than one where a hundred clients would overload a small machine.
 func (s store) waitersPerProcess() int {
-	if s.Has(stores.Polling) {
+	if s.Has(stores.Polling) || s.Has(stores.Conditional) {
 		return 10
 	}
 	return 1

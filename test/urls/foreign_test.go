@@ -61,6 +61,7 @@ func TestOtherClientsURLsAreAccepted(t *testing.T) {
 		"postgresql+pg8000://h/shop", "postgresql+psycopg_async://h/shop", "pgsql://h/shop", "pgx5://h/shop",
 		"mysql+mysqlconnector://app@h/test", "mysql+aiomysql://app@h/test", "mariadb+pymysql://app@h/test", "trilogy://app@h/test",
 		"postgresql+asyncpg://h/shop?ssl=prefer&prepared_statement_cache_size=0", "postgres://h/shop?ssl=require&tls_insecure=true",
+		"mongodb://app:s3cr3t@a,b/shop?replicaSet=rs&authSource=admin&retryWrites=true&w=majority&appName=shop", "s3://bucket/locks/",
 	} {
 		if err := check(holdfast.Open, url); err != nil {
 			t.Errorf("%s: %v", url, err)
@@ -75,6 +76,9 @@ func TestOneErrorListsAllChanges(t *testing.T) {
 		"redis://h?decode_responses=True&socket_timeout=5&keyPrefix=a":              {"decode_responses", "use timeout", "use prefix"},
 		"zk://h?sessionTimeout=5000&retries=3":                                      {"session_timeout with a unit", "retries"},
 		"etcd://h?namespace=a&cacert=f&user=a":                                      {"use prefix", "use tls_ca", "USER:PASSWORD@"},
+		"k8s://a?namespace=a&contxt=b":                                              {"kubernetes://NAMESPACE", "did you mean context"},
+		"s3://b?regoin=a&acl=private":                                               {"did you mean region", "acl"},
+		"mongodb://h?colection=a&fooBar=1":                                          {"did you mean collection", "fooBar"},
 		"sqlite:/a?mode=rwc&cache=shared":                                           {"mode", "cache"},
 	} {
 		for _, change := range changes {

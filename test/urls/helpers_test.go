@@ -29,7 +29,30 @@ func TestMain(m *testing.M) {
 	for _, name := range []string{"REDIS_USER", "REDIS_PASSWORD", "SENTINEL_USER", "SENTINEL_PASSWORD"} {
 		os.Unsetenv("HOLDFAST_" + name)
 	}
+	dir, err := os.MkdirTemp("", "urls")
+	if err != nil {
+		panic(err)
+	}
+	defer os.RemoveAll(dir)
+	replaceCloudSettings(dir)
 	m.Run()
+}
+
+// replaceCloudSettings keeps the stores from the machine's own cluster and AWS account.
+func replaceCloudSettings(dir string) {
+	for _, variable := range os.Environ() {
+		if name, _, _ := strings.Cut(variable, "="); strings.HasPrefix(name, "AWS_") || strings.HasPrefix(name, "KUBE") {
+			os.Unsetenv(name)
+		}
+	}
+	for name, value := range map[string]string{
+		"HOME": dir, "USERPROFILE": dir, "KUBECONFIG": "testdata/kubeconfig",
+		"AWS_CONFIG_FILE": filepath.Join(dir, "none"), "AWS_SHARED_CREDENTIALS_FILE": filepath.Join(dir, "none"),
+		"AWS_ACCESS_KEY_ID": "dummy", "AWS_SECRET_ACCESS_KEY": "dummy", "AWS_REGION": "us-east-1",
+		"AWS_ENDPOINT_URL": "http://127.0.0.1:1", "AWS_EC2_METADATA_DISABLED": "true",
+	} {
+		os.Setenv(name, value)
+	}
 }
 
 func must(t testing.TB, err error) {

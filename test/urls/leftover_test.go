@@ -33,11 +33,14 @@ func places(t *testing.T) []place {
 		{"postgres://ann@HOST", "", "?dbname=shop"},
 		{"postgres://ann@", "/shop", ""},
 		{"mysql://ann@HOST", "/shop", "?table=locks"},
+		{"mongodb://HOST", "/shop", "?collection=locks"},
+		{"kubernetes://jobs", "", ""},
+		{"s3://bucket", "", ""},
 	}
 	for _, start := range []string{"redis://HOST", "rediss://HOST", "redis+cluster://HOST", "redlock://b,c,HOST"} {
 		list = append(list, place{start, "", ""}, place{start, "/0", ""}, place{start, "", "?prefix=app:"})
 	}
-	for _, start := range []string{"zookeeper://HOST", "etcd://HOST", "postgres://ann@HOST", "mysql://ann@HOST"} {
+	for _, start := range []string{"zookeeper://HOST", "etcd://HOST", "postgres://ann@HOST", "mysql://ann@HOST", "mongodb://HOST", "s3://bucket"} {
 		list = append(list, place{start, "/locks", ""}, place{start, "/locks/", ""})
 	}
 	for _, query := range []string{"?table=locks", "?table=app.locks", "?schema=app"} {
@@ -89,7 +92,7 @@ func TestPathAfterEachHostIsRefused(t *testing.T) {
 
 func TestLeftoverTextIsNamed(t *testing.T) {
 	dir := t.TempDir()
-	for _, url := range []string{"zookeeper://a/locks", "etcd://a/locks", "redis://a?prefix=app:", "sqlite:" + dir + "/locks", "memory:a"} {
+	for _, url := range []string{"zookeeper://a/locks", "etcd://a/locks", "s3://a/locks", "mongodb://a/locks", "redis://a?prefix=app:", "sqlite:" + dir + "/locks", "memory:a"} {
 		rejected(t, "comma", url+",", url+",/", url+","+url[:strings.Index(url, ":")]+":x")
 		rejected(t, "semicolon", url+";")
 		rejected(t, "backslash", url+`\`, url+`\r`)

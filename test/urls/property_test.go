@@ -13,10 +13,13 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
 	_ "github.com/holdfast-go/holdfast/store/etcdstore"
+	_ "github.com/holdfast-go/holdfast/store/k8sstore"
 	"github.com/holdfast-go/holdfast/store/memstore"
+	_ "github.com/holdfast-go/holdfast/store/mongostore"
 	_ "github.com/holdfast-go/holdfast/store/mysqlstore"
 	_ "github.com/holdfast-go/holdfast/store/postgresstore"
 	"github.com/holdfast-go/holdfast/store/redisstore"
+	_ "github.com/holdfast-go/holdfast/store/s3store"
 	"github.com/holdfast-go/holdfast/store/sqlitestore"
 	_ "github.com/holdfast-go/holdfast/store/zkstore"
 )
@@ -25,11 +28,13 @@ var (
 	starts = []string{
 		"", "redis://", "rediss://", "valkey://", "unix://", "redis+cluster://", "redis+sentinel://", "redlock://",
 		"sqlite:", "memory:", "redis:", "other://", `"redis://`, "postgres://", "mysql://", "zk://", "etcd://",
+		"k8s://", "s3://", "mongodb://",
 	}
 	pieces = []string{
 		secret, secret, "h", "1", "6379", "[::1]", ":", "/", "//", "?", "#", "@", ",", ";", "&", "=", "%", "%40", " ", "\r", "'", "$", "{", "é",
 		"?prefix=", "&db=", "?layout=", "?timeout=", "?password=", "?system=", "?addr=", "?master_name=", "?ssl=", "?pool_size=",
 		"?table=", "?sslmode=", "?port=", "?connect_timeout=", "?tls=", "?session_timeout=",
+		"?server=", "?expiry=", "?endpoint=", "?path_style=", "?collection=", "?w=", "?authMechanism=",
 	}
 	// passwordForms are inputs with a password in place of the *.
 	passwordForms = []string{
@@ -37,6 +42,7 @@ var (
 		"redlock://ann:*@a,b,c", "other://ann:*@h/a", "ann:*@h:1", "redis://h:1,password=*,ssl=True", "redis://h/0,password=*",
 		"host=h password=*", "redis-cli -a *", "sqlite://ann:*@h/a", "sqlite:/a;Password=*", "redis://h?pwd=*",
 		"postgres://ann:*@h/a", "postgresql://ann:*@a,b/a?sslmode=disable", "mysql://ann:*@h/a", "ann:*@tcp(h:1)/a", "zk://ann:*@a,b/a", "etcd://ann:*@a,b",
+		"k8s://ann:*@a", "k8s://a?server=https://ann:*@h", "s3://ann:*@b/a", "s3://b?endpoint=http://ann:*@h", "mongodb://ann:*@a,b/a",
 	}
 )
 
@@ -96,6 +102,7 @@ func TestNoPingContactsNoHost(t *testing.T) {
 	for _, url := range []string{
 		"redis://a.invalid", "redis+cluster://a.invalid", "redis+sentinel://a.invalid/m", "redlock://a.invalid,b.invalid,c.invalid",
 		"postgres://a.invalid/a", "mysql://ann@a.invalid/a", "zk://a.invalid/a", "etcd://a.invalid",
+		"k8s://a?server=https://a.invalid", "mongodb://a.invalid/a", "mongodb+srv://a.b.invalid/a",
 	} {
 		if must(t, check(holdfast.Open, url)); dnsQueries.Load() > 0 {
 			t.Fatalf("%s caused a DNS query", url)

@@ -20,6 +20,7 @@ func TestTimeoutThatNoRequestCanMeet(t *testing.T) {
 	for _, url := range []string{
 		"redis://127.0.0.1:1", "redlock://127.0.0.1:1,127.0.0.1:2,127.0.0.1:3", "postgres://u@127.0.0.1:1/db",
 		"mysql://u@127.0.0.1:1/db", "zookeeper://127.0.0.1:1", "etcd://127.0.0.1:1",
+		"kubernetes://jobs", "s3://bucket", "mongodb://127.0.0.1:1",
 	} {
 		check(url+"?timeout=1ns", nil, "parameter timeout")
 		check(url, &holdfast.Options{Timeout: 3 * time.Microsecond}, "Timeout 3µs")

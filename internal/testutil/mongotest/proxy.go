@@ -59,7 +59,9 @@ func (p *peerProxy) forward(ctx context.Context, client net.Conn) {
 	from := slices.IndexFunc(p.all, func(q *peerProxy) bool {
 		return bytes.Contains(first, []byte(":"+servertest.Port(q.target)+"\x00"))
 	})
-	cut := func() bool { return from >= 0 && p.all[from] != p && (p.isolated.Load() || p.all[from].isolated.Load()) }
+	cut := func() bool {
+		return from >= 0 && p.all[from] != p && (p.isolated.Load() || p.all[from].isolated.Load())
+	}
 	var wg sync.WaitGroup
 	wg.Go(func() {
 		_, _ = io.Copy(cutWriter{client, cut}, server)

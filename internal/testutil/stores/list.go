@@ -9,6 +9,10 @@ import (
 	"github.com/holdfast-go/holdfast/internal/testutil/zktest"
 )
 
+// SoakOnly names the stores that are in [All] only under the tag soak. The gate neither
+// installs their servers nor links their clients into every test.
+var SoakOnly = []string{"kubernetes", "s3", "mongodb"}
+
 // all has a row for each store. Package register imports their packages.
 var all = []Store{
 	{

@@ -1,8 +1,8 @@
 // Package stores is the list of stores for tests that run on every store.
 //
 // A test ranges over [All], or selects stores by a [Trait], so a new store joins it with a
-// row in list.go. A test that needs more of each store than a URL, such as its own faults,
-// keeps its own list and calls [CheckCovered].
+// row in list.go or list_soak.go. A test that needs more of each store than a URL, such as
+// its own faults, keeps its own list and calls [CheckCovered].
 package stores
 
 import (
@@ -32,6 +32,8 @@ const (
 	Polling
 	// Quorum means that the store has no queue, and no kinds but mutexes and elections.
 	Quorum
+	// Conditional means that the store is a backend of kvstore, so writes are scarce.
+	Conditional
 )
 
 // A Deployment is an empty store whose servers belong to one test.
