@@ -32,12 +32,14 @@ func TestElectorWaitsForEveryKindOfHold(t *testing.T) {
 	} {
 		t.Run(kind, func(t *testing.T) {
 			s := newSharedLease(t)
-			l, err := acquire(s.client(), t.Context())
+			ctx, cancel := context.WithTimeout(t.Context(), testutil.Timeout)
+			defer cancel()
+			l, err := acquire(s.client(), ctx)
 			s.check(err)
 			e := s.elector(eagerElector)
 			if kind != "mutex" { // The Lease stays held when the oldest holder leaves.
 				first := l
-				l, err = acquire(s.client(), t.Context())
+				l, err = acquire(s.client(), ctx)
 				s.check(errors.Join(err, first.Unlock()))
 			}
 			time.Sleep(2 * leaseTTL)
