@@ -16,13 +16,14 @@ import (
 
 // A deployment is a store that clients reach directly or through links.
 type deployment struct {
+	store          stores.Store
 	direct, linked string // URLs
 	links          []*servertest.Link
 }
 
 func deploy(t *testing.T, s stores.Store) *deployment {
 	started := s.Start(t)
-	d := &deployment{direct: started.URL}
+	d := &deployment{store: s, direct: started.URL}
 	if url, cut := strings.CutSuffix(d.direct, "?quarantine=off"); cut {
 		// The quarantine is on, as in production, so the servers need Init.
 		d.direct = url

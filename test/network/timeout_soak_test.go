@@ -5,6 +5,7 @@ package network
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -29,8 +30,8 @@ func wantLimit(t *testing.T, call string, err error, settings ...string) {
 func TestSlowLinkNamesAThirdOfTheTTL(t *testing.T) {
 	eachStore(t, func(t *testing.T, d *deployment) {
 		c, ttl := open(t, d.linked, nil), 500*time.Millisecond
-		if c.Store() == "etcd" {
-			ttl = time.Second // its minimum
+		if slices.Contains([]string{"etcd", "kubernetes", "s3"}, c.Store()) {
+			ttl = time.Second // their minimum
 		}
 		d.eachLink(func(link *servertest.Link) { link.Delay(ttl / 5) })
 		for i := range 20 {

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
+	"github.com/holdfast-go/holdfast/internal/testutil/stores"
 )
 
 type lockFunc func(context.Context, *holdfast.Client, string) (*holdfast.Lease, error)
@@ -60,6 +61,12 @@ func TestUnlockAfterALostReply(t *testing.T) {
 				first := make(chan error, 1)
 				go func() { first <- l.Unlock() }()
 				time.Sleep(500 * time.Millisecond)
+				if d.store.Has(stores.Conditional) {
+					// On a healed link, the first Unlock would read the outcome and succeed.
+					d.eachLink((*servertest.Link).Refuse)
+					d.eachLink((*servertest.Link).Reset)
+					testutil.Eventually(t, "Unlock returns", func() bool { return len(first) > 0 })
+				}
 				d.eachLink((*servertest.Link).Heal)
 				err = testutil.Receive(t, "Unlock", first)
 				if !errors.Is(err, holdfast.ErrUnavailable) || errors.Is(err, holdfast.ErrUnknown) {
