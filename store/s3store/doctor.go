@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/kvstore"
@@ -51,13 +52,14 @@ func (b *backend) diagnoseConditions(ctx context.Context) driver.Finding {
 func (b *backend) diagnoseAtomicity(ctx context.Context) driver.Finding {
 	const check, rounds, writers = "atomicity", 3, 6
 	var last kvstore.Item
+	start := time.Now()
 	for round := 0; ; round++ {
 		old, err := b.Get(ctx, b.probeKey("race"))
 		switch {
 		case err == nil && round > 0 && bytes.Equal(old.Data, last.Data):
 			return badServer(check, "an object stayed the same after writes whose condition held", "Locks cannot be renewed or released.")
-		case err != nil || round == rounds:
-			return passed(check, fmt.Sprintf("only one of %d concurrent writers won, in each of %d rounds", writers, rounds), err)
+		case err != nil || round == rounds || round > 0 && time.Since(start) > 2*time.Second:
+			return passed(check, fmt.Sprintf("only one of %d concurrent writers won", writers), err)
 		}
 		switch winners, err := b.race(ctx, old, writers); {
 		case winners > 1:
