@@ -2,9 +2,11 @@ package s3store
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"sync/atomic"
+	"syscall"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 
@@ -43,6 +45,10 @@ func (k *keyring) candidates(ctx context.Context) (list []aws.Credentials, err e
 		return list, nil
 	}
 	c, err := k.cache.Retrieve(ctx)
+	// A program that reaps orphans, as the command does, can take a credential_process's exit status.
+	for tries := 0; errors.Is(err, syscall.ECHILD) && tries < 10; tries++ {
+		c, err = k.cache.Retrieve(ctx)
+	}
 	if err != nil {
 		return nil, k.explain(ctx, err)
 	}

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -159,6 +160,16 @@ func TestNewReplacesATokenThatExpiresEarly(t *testing.T) {
 	f.wantRequests(t, "")
 	wantError(t, c.Ping(t.Context()), holdfast.ErrRefused, "expired")
 	must(t, cycle(t, c, "a"))
+}
+
+func TestReapedCredentialProcessRunsAgain(t *testing.T) {
+	failure := error(syscall.ECHILD)
+	k := newKeyring(aws.Config{Credentials: aws.CredentialsProviderFunc(func(context.Context) (c aws.Credentials, err error) {
+		err, failure = failure, nil
+		return c, err
+	})}, &settings{})
+	_, err := k.candidates(t.Context())
+	must(t, err)
 }
 
 func TestTimeoutLimitsOpen(t *testing.T) {
