@@ -24,7 +24,10 @@ func (s *settings) httpClient(cfg aws.Config, host string) (c *httpcall.Client, 
 	case nil:
 	case *awshttp.BuildableClient: // it follows redirects, and cannot drop dead connections
 		from := given.GetTransport()
-		t.TLSClientConfig, t.Proxy, t.DialContext = from.TLSClientConfig, from.Proxy, from.DialContext
+		t.TLSClientConfig = from.TLSClientConfig
+		if !s.fromURL { // the program may have set these
+			t.Proxy, t.DialContext, t.DialTLSContext = from.Proxy, from.DialContext, from.DialTLSContext
+		}
 	default:
 		return httpcall.New(given, names), false
 	}
