@@ -91,6 +91,9 @@ var pauseQueue = fault{name: "pause-queue", ofClients: true, long: true, inject:
 	time.Sleep(releaseDelay)
 	release()
 	time.Sleep(calmTime)
+	if r.kv {
+		time.Sleep(longTTL + 4*time.Second - calmTime) // past the limit for such tickets
+	}
 	thaw()
 	r.begin()
 	r.awaitRenewal()
@@ -205,6 +208,17 @@ var killLeader = fault{name: "kill-leader", inject: func(r *run) {
 }}
 
 var isolateLeader = fault{name: "isolate-leader", inject: func(r *run) { r.isolate(r.ensemble.leader()) }}
+
+// This is isolateLeader for clients that find the leader themselves. The old leader takes their
+// writes until it notices, and later rolls them back.
+var isolatePrimary = fault{name: isolateLeader.name, inject: func(r *run) {
+	r.begin()
+	r.ensemble.isolate(r.ensemble.leader())
+	r.awaitLeader()
+	r.awaitOutcome()
+	r.ensemble.heal()
+	r.awaitServers()
+}}
 
 var isolateFollower = fault{name: "isolate-follower", inject: func(r *run) { r.isolate(r.ensemble.follower()) }}
 

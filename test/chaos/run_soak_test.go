@@ -92,7 +92,11 @@ func execute(t *testing.T, d *deployment, f fault) result {
 		if f.long {
 			locks = append(locks, r.longLocks()...)
 		}
-		r.startClient(worker{Locks: locks})
+		w := worker{Locks: locks}
+		if r.kv {
+			w.Extra = slowTime
+		}
+		r.startClient(w)
 	}
 	r.awaitEveryClient()
 	r.awaitHandoffs()
@@ -119,7 +123,7 @@ func execute(t *testing.T, d *deployment, f fault) result {
 		res.grants += len(h.grants)
 	}
 	res.fenced, res.control = check(histories...), check(r.resource.histories(control, allLocks)...)
-	res.idle, res.fenced.stalls = r.timeline.stalls(r.idleLimit(), histories...)
+	res.idle, res.fenced.stalls = r.stalls(histories)
 	res.handoffs, res.sharedReads, res.full = r.countHandoffs(), r.countSharedReads(), r.countFull()
 	if readerReplaced && slices.Contains(r.clients, r.holder) && len(res.control.staleReads) == 0 {
 		t.Error("the control does not show the former reader's read as stale")
@@ -181,7 +185,18 @@ func (r *run) keepLongLocks(c *client) (release func()) {
 	}
 }
 
-func (r *run) idleLimit() time.Duration { return cmp.Or(r.deployment.idleLimit, defaultIdleLimit) }
+// stalls is like timeline.stalls, with the store's limit for each lock.
+func (r *run) stalls(histories []history) (longest time.Duration, found []string) {
+	for _, h := range histories {
+		limit := cmp.Or(r.idleLimit, defaultIdleLimit)
+		if r.kv && (h.lock == longShared || h.lock == longPool) {
+			limit = longTTL + 2*time.Second
+		}
+		idle, more := r.timeline.stalls(limit, h)
+		longest, found = max(longest, idle), append(found, more...)
+	}
+	return longest, found
+}
 
 // beginOutage records that c is not live until end is called.
 func (r *run) beginOutage(c *client, sends bool) (end func()) {

@@ -227,7 +227,7 @@ func (r *seededRun) recovered() bool {
 func (r *seededRun) judge(counter string, locks ...string) (v verdict, idle time.Duration) {
 	histories := r.resource.histories(counter, locks)
 	v = check(histories...)
-	idle, v.stalls = r.timeline.stalls(r.idleLimit(), histories...)
+	idle, v.stalls = r.stalls(histories)
 	for _, h := range histories {
 		since := r.began
 		if ttlOf(h.lock) == longTTL { // a dead holder keeps such a lock for most of a round

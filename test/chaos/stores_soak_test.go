@@ -16,9 +16,12 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/testutil/etcdtest"
+	"github.com/holdfast-go/holdfast/internal/testutil/k8stest"
+	"github.com/holdfast-go/holdfast/internal/testutil/mongotest"
 	"github.com/holdfast-go/holdfast/internal/testutil/mysqltest"
 	"github.com/holdfast-go/holdfast/internal/testutil/pgtest"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
+	"github.com/holdfast-go/holdfast/internal/testutil/s3test"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 	"github.com/holdfast-go/holdfast/internal/testutil/stores"
 	_ "github.com/holdfast-go/holdfast/internal/testutil/stores/register"
@@ -41,6 +44,10 @@ var faultedStores = []store{
 	{"mysql", startMySQL, networked(failover, splitBrain)},
 	{"zookeeper", startZooKeeper, networked(killLeader, isolateLeader, isolateFollower)},
 	{"etcd", startEtcd, networked(killLeader, isolateLeader, isolateFollower)},
+	{"kubernetes", startKubernetes, networked()},
+	{"s3", startS3, networked()},
+	{"mongodb", startMongoDB, networked()},
+	{"mongodb-set", startReplicaSet, []fault{killLeader, isolatePrimary}},
 }
 
 func TestEveryStoreHasFaults(t *testing.T) { stores.CheckCovered(t, storeNames(), nil) }
@@ -70,6 +77,10 @@ type deployment struct {
 	direct, local bool
 
 	mutexOnly bool // the store has no read-write locks and no semaphores
+
+	// kv marks a store on conditional writes. It grants fewer locks a second, and a failed reader,
+	// writer or caller for permits keeps its place for its TTL.
+	kv bool
 
 	idleLimit time.Duration // replaces defaultIdleLimit
 	session   time.Duration // the timeout of the session that holds end with, if any
@@ -220,7 +231,30 @@ func startEtcd(t *testing.T, _ time.Duration) *deployment {
 	return deployEnsemble(e.URL(t), e.Servers, e)
 }
 
-// An ensembleOf is the ensemble of package zktest or etcdtest.
+func startKubernetes(t *testing.T, _ time.Duration) *deployment {
+	s := k8stest.Start(t, k8stest.Options{})
+	return &deployment{url: s.URL(t), servers: []server{s}, kv: true}
+}
+
+func startS3(t *testing.T, _ time.Duration) *deployment {
+	s := s3test.Start(t, s3test.Options{})
+	return &deployment{url: s.URL(t), servers: []server{s}, kv: true}
+}
+
+func startMongoDB(t *testing.T, _ time.Duration) *deployment {
+	s := mongotest.Start(t, mongotest.Options{})
+	return &deployment{url: s.URL(t), servers: []server{s}, kv: true}
+}
+
+// The clients discover the members of a replica set, so they would bypass any links.
+func startReplicaSet(t *testing.T, _ time.Duration) *deployment {
+	e := mongotest.StartEnsemble(t, mongotest.Options{})
+	d := deployEnsemble[*mongotest.Server](e.URL(t), nil, e)
+	d.kv = true
+	return d
+}
+
+// An ensembleOf is the ensemble of package zktest, etcdtest or mongotest.
 type ensembleOf[S server] interface {
 	Leader() S
 	Follower() S

@@ -43,6 +43,9 @@ const (
 	// termTime lets observers see most leaders, and keeps the load of their reads low.
 	termTime = 40 * time.Millisecond
 
+	// slowTime is added to holds where each step of each waiter is a contended write.
+	slowTime = 150 * time.Millisecond
+
 	// These are the mean times of a paced worker.
 	pacedHoldTime  = 400 * time.Millisecond
 	pacedCheckTime = 200 * time.Millisecond
@@ -67,9 +70,10 @@ type worker struct {
 	Store    string // URL
 	Resource string // URL
 	Locks    []string
-	Once     bool // exit after one update of each counter
-	Paced    bool // hold each lock for longer, which needs less CPU time
-	Buggy    bool // use a buggyStore
+	Once     bool          // exit after one update of each counter
+	Paced    bool          // hold each lock for longer, which needs less CPU time
+	Extra    time.Duration // lengthens the holds of a worker that is not paced
+	Buggy    bool          // use a buggyStore
 }
 
 // paced returns d, or in a paced worker a random time with the given mean.
@@ -176,7 +180,7 @@ func (w worker) contend(name, role string, callers int, methods ...func(context.
 		wg.Wait()
 		switch name {
 		case hotLock:
-			time.Sleep(w.paced(0, 2*time.Second))
+			time.Sleep(w.paced(4*w.Extra, 2*time.Second))
 		case secondLock: // leave most turns to the Multi
 			time.Sleep(w.paced(0, 4*time.Second))
 		}
@@ -248,7 +252,7 @@ func (w worker) use(lease *holdfast.Lease, g grant, downgrade bool) grant {
 		switch {
 		case g.Permits > 0:
 			w.work(lease, g)
-			time.Sleep(permitTime)
+			time.Sleep(permitTime + w.Extra)
 		case g.Lock == leaderLock:
 			w.increment(lease, g)
 			time.Sleep(termTime)
@@ -280,7 +284,7 @@ func (w worker) use(lease *holdfast.Lease, g grant, downgrade bool) grant {
 // work takes the time between a holder's two accesses.
 func (w worker) work(lease *holdfast.Lease, g grant) {
 	w.post(lease, "/work", g, nil)
-	time.Sleep(w.paced(0, pacedHoldTime))
+	time.Sleep(w.paced(w.Extra, pacedHoldTime))
 	if w.Paced && rand.N(25) == 0 { // some leases must be renewed
 		time.Sleep(rand.N(ttl + time.Second))
 	}
