@@ -9,7 +9,8 @@ import (
 )
 
 // A Backend is a server with a consistent read and a conditional write. Its methods must be
-// safe for concurrent use, and must return when their context is done.
+// safe for concurrent use, and must return when their context is done. The contexts from
+// Ping and Diagnose may have no deadline, so a request also needs a time limit of its own.
 //
 // Each error other than [ErrConflict] wraps one of these errors of package driver, and
 // says what the user can do about it:

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/store/kvstore/internal/state"
 )
 
@@ -76,12 +77,13 @@ func (s *Store) list(ctx context.Context, space Space, timeout time.Duration) (r
 func (s *Store) eachPage(ctx context.Context, space Space, timeout time.Duration, f func(Page, state.Now) error) error {
 	for cursor := ""; ; {
 		sent := s.clock.Now()
-		request, cancel := limit(ctx, timeout)
-		p, err := s.backend.List(request, space, cursor)
-		cancel()
+		p, err := within(ctx, timeout, func(ctx context.Context) (Page, error) {
+			p, err := s.backend.List(ctx, space, cursor)
+			return p, unsent(err)
+		})
 		switch {
 		case err != nil:
-			return unsent(err)
+			return err
 		case p.Now.IsZero() && len(p.Items) > 0:
 			return errNoClock
 		}
@@ -105,9 +107,7 @@ func (s *Store) complete(ctx context.Context, p Page, known map[string]Item, tim
 			continue
 		}
 		group.Go(func() error {
-			ctx, cancel := limit(ctx, timeout)
-			defer cancel()
-			item, err := s.get(ctx, listed.Key)
+			item, err := within(ctx, timeout, func(ctx context.Context) (Item, error) { return s.get(ctx, listed.Key) })
 			if errors.Is(err, driver.ErrKind) {
 				return nil
 			}
@@ -118,9 +118,14 @@ func (s *Store) complete(ctx context.Context, p Page, known map[string]Item, tim
 	return group.Wait()
 }
 
-func limit(ctx context.Context, timeout time.Duration) (context.Context, context.CancelFunc) {
+// within runs a request with the client's timeout, unless that is 0.
+func within[T any](ctx context.Context, timeout time.Duration, request func(context.Context) (T, error)) (result T, err error) {
 	if timeout == 0 {
-		return ctx, func() {}
+		return request(ctx)
 	}
-	return context.WithTimeout(ctx, timeout)
+	err = lockerr.Request(timeout).Do(ctx, func(ctx context.Context) error {
+		result, err = request(ctx)
+		return err
+	})
+	return result, err
 }
