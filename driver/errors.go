@@ -28,6 +28,7 @@ var (
 
 	// ErrTemporary is wrapped together with ErrRefused if the condition may clear by
 	// itself, as when a server is still loading. The engine retries such requests.
+	// Together with ErrUnknown, it says that the store has replied to a part of the attempt.
 	ErrTemporary = errors.New("for now")
 
 	// ErrFull takes the place of ErrTemporary, which it matches, if the store is out of

@@ -177,7 +177,7 @@ func (r *requester) recordError(err error) error {
 	case errors.Is(err, driver.ErrUnavailable), errors.Is(err, driver.ErrClosed):
 	case errors.Is(err, driver.ErrKind), errors.Is(err, driver.ErrCorrupt), errors.Is(err, driver.ErrRefused):
 		r.engine.MarkContacted()
-	case errors.Is(err, driver.ErrNotReplicated):
+	case errors.Is(err, driver.ErrNotReplicated), errors.Is(err, driver.ErrTemporary):
 		r.engine.MarkContacted()
 		r.strayUntil = r.last.NotAfter
 	default: // ErrUnknown, or an error that the contract does not allow

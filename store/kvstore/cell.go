@@ -31,6 +31,9 @@ type cell struct {
 	lastID   string        // of our latest write
 	stray    *string       // the version that a write without a reply may still replace
 
+	failedWrites int       // since the last success
+	ticketsFrom  time.Time // see postponeTickets
+
 	pending    []*attempt
 	abortRound context.CancelFunc // nil unless a round without a renewal is running
 

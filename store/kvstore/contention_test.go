@@ -45,6 +45,25 @@ func TestCallsForOtherNamesDoNotCostHolderItsLease(t *testing.T) {
 	})
 }
 
+// The server handles 50 requests a second, so a crowd that does not back off gets only timeouts.
+func TestCrowdOnSlowServerFinishes(t *testing.T) {
+	on(t, polled, func(t *testing.T, s *server) {
+		pool := make(chan struct{}, 1)
+		var wg sync.WaitGroup
+		for range 40 {
+			l := s.link(20 * ms)
+			l.pool = pool
+			m := l.client(t).Mutex("x", &holdfast.MutexOptions{TTL: 6 * time.Second})
+			wg.Go(func() {
+				if err := m.Do(t.Context(), func(context.Context, *holdfast.Lease) error { time.Sleep(time.Second); return nil }); err != nil {
+					t.Error(err)
+				}
+			})
+		}
+		wg.Wait()
+	})
+}
+
 func TestEveryContenderGetsItsShare(t *testing.T) {
 	onServers(t, func(t *testing.T, s *server) {
 		grants := make([]int, testutil.Rounds(t, 4, 32))

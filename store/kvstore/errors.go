@@ -38,7 +38,7 @@ type classError struct{ class, cause error }
 
 func (e *classError) Error() string {
 	text := strings.TrimPrefix(e.cause.Error(), driver.ErrUnknown.Error()+": ")
-	return e.class.Error() + ": " + text
+	return e.class.Error() + ": " + strings.TrimPrefix(text, driver.ErrUnavailable.Error()+": ")
 }
 
 func (e *classError) Is(target error) bool {

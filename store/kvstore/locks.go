@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -23,10 +24,11 @@ func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 	giveUp := sent.Add(timeLeft(ctx) / 2)
 	op := operation[state.Grant]{
 		apply: func(tx *state.Tx, h history) (state.Grant, error) {
-			late := len(h.writes) >= immediateRetries && tx.Now.Local.After(giveUp)
+			late := len(h.writes) > 1 && tx.Now.Local.After(giveUp)
 			return tx.Try(state.Request{Request: r, Turn: s.turn(), ReadOnly: late})
 		},
 		yields: func(g state.Grant) bool { return !g.Queued },
+		waits:  r.Queue,
 	}
 	for {
 		g, err := update(ctx, s, Locks, r.Name, op)
@@ -37,7 +39,7 @@ func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 		case !ok:
 			return driver.Grant{}, err
 		case deferred.Pause > 0 && deferred.Pause < time.Until(giveUp):
-			_ = s.tasks.Sleep(ctx, deferred.Pause) // update reports an interruption
+			_ = s.tasks.Sleep(ctx, deferred.Pause+rand.N(deferred.Pause)/4) // update reports an interruption
 		case deferred.Busy != nil:
 			return driver.Grant{}, deferred.Busy
 		default:

@@ -147,9 +147,10 @@ func (c *cell) recordWrite(old *snapshot, id string, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.outdated = err != nil
+	c.failedWrites++
 	switch {
 	case err == nil:
-		c.lastID, c.stray = id, nil
+		c.lastID, c.stray, c.failedWrites = id, nil, 0
 	case !errors.Is(err, ErrConflict) && !noEffect(err):
 		c.stray = &old.item.Version
 	}

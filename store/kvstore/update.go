@@ -8,6 +8,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/store/kvstore/internal/state"
 )
 
@@ -20,6 +22,7 @@ type operation[T any] struct {
 	// after a conflict. It is nil for an operation on a hold, which never does.
 	yields func(T) bool
 
+	waits   bool          // the caller will try again after *driver.Busy
 	renewal time.Duration // the TTL, if the operation is a renewal
 }
 
@@ -29,6 +32,9 @@ type history struct {
 	// or a client library may have sent it twice.
 	writes []string
 	lost   int // the number that got no reply
+
+	busy    *driver.Busy // the result of the latest write, if that was only for the queue
+	granted bool         // a write with a grant may have been applied, or may still be
 }
 
 // applied reports whether the record shows one of the writes.
@@ -49,7 +55,8 @@ type attempt struct {
 const (
 	maxLostWrites    = 2 // that an operation follows up itself
 	immediateRetries = 3 // for an operation that does not yield
-	maxBackoff       = time.Second
+	maxHoldBackoff   = 250 * time.Millisecond
+	maxTryBackoff    = 5 * time.Second
 )
 
 // update runs op on a record.
@@ -74,48 +81,80 @@ func (op operation[T]) run(ctx context.Context, c *cell) (zero T, _ error) {
 		if a.err == nil {
 			return result, refusal
 		}
-		conflict := errors.Is(a.err, ErrConflict)
-		lost := !conflict && !noEffect(a.err)
-		if a.write != "" && (conflict || lost) {
-			h.writes = append(h.writes, a.write)
+		retry := h.add(a, refusal) && ctx.Err() == nil
+		delay = op.backoff(c, failures, result)
+		limit := timeLeft(ctx) / 4
+		// If only a ticket is missing, the lock is busy all the same. Callers then neither
+		// crowd a slow server nor give up on it.
+		if op.waits && h.busy != nil && !h.granted && (ctx.Err() != nil || retry && delay > limit) {
+			c.postponeTickets(delay)
+			h.busy.Position = 0
+			return zero, h.busy
 		}
-		if a.write != "" && lost {
-			h.lost++
-		}
-		// The next read shows what became of a lost write, and the next write stops it.
-		if ctx.Err() != nil || !conflict && !a.interrupted && (!lost || h.lost > maxLostWrites) {
+		if !retry {
 			return zero, h.explain(a.err)
 		}
-		delay = min(op.backoff(c, failures, result), timeLeft(ctx)/4)
+		delay = min(delay, limit)
 	}
+}
+
+// add records a failed attempt, and reports whether another should follow. After a lost write,
+// the next read shows what became of it, and the next write stops it.
+func (h *history) add(a *attempt, refusal error) (retry bool) {
+	conflict := errors.Is(a.err, ErrConflict)
+	if !conflict && noEffect(a.err) {
+		return a.interrupted
+	}
+	if a.write != "" {
+		h.writes = append(h.writes, a.write)
+		h.busy, _ = errors.AsType[*driver.Busy](refusal)
+		h.granted = h.granted && h.lost > 0 || refusal == nil
+		if !conflict {
+			h.lost++
+		}
+	}
+	return conflict || a.interrupted || h.lost <= maxLostWrites
 }
 
 // explain returns the error of an operation whose last round failed with err.
 func (h history) explain(err error) error {
-	switch conflicts := len(h.writes) - h.lost; {
+	switch {
 	case len(h.writes) == 0:
 		return unsent(err)
-	case conflicts > immediateRetries:
-		return fmt.Errorf("%w, after other clients had changed the record %d times", unknown(err), conflicts)
+	case len(h.writes) > h.lost:
+		return lockerr.Matching(fmt.Errorf("%w, after a conflict with another client's write", unknown(err)), driver.ErrTemporary)
 	}
 	return unknown(err)
 }
 
 // backoff returns the delay after a number of failed attempts.
 func (op operation[T]) backoff(c *cell, failures int, result T) time.Duration {
-	limit := maxBackoff
-	if op.yields == nil || !op.yields(result) {
-		failures, limit = failures-immediateRetries, maxBackoff/4
-	}
-	if op.renewal > 0 {
-		limit = state.PauseFor(op.renewal) / 4 // so that it cannot sleep through a pause
-	}
-	if failures <= 0 {
-		return 0
-	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return rand.N(1 + min(max(c.latency, time.Millisecond)<<min(failures, 10), limit))
+	doublings, limit := failures-immediateRetries, maxHoldBackoff
+	switch {
+	case op.renewal > 0:
+		limit = state.PauseFor(op.renewal) / 4 // so that it cannot sleep through a pause
+	case op.yields != nil && op.yields(result):
+		doublings, limit = c.failedWrites, maxTryBackoff // that count outlasts the call
+	}
+	if doublings <= 0 {
+		return 0
+	}
+	return rand.N(1 + min(max(c.latency, time.Millisecond)<<min(doublings, 12), limit))
+}
+
+// postponeTickets keeps Wait from returning for d, if the next Try would only write a ticket.
+func (c *cell) postponeTickets(d time.Duration) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.ticketsFrom = time.Now().Add(d)
+}
+
+func (c *cell) untilTickets() time.Duration {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return time.Until(c.ticketsFrom)
 }
 
 // timeLeft returns the time until the deadline of ctx, or a minute if that is less.
@@ -124,68 +163,4 @@ func timeLeft(ctx context.Context) time.Duration {
 		return min(time.Until(deadline), time.Minute)
 	}
 	return time.Minute
-}
-
-// submit has a take part in the next round. It leads that round itself unless another call
-// has started one within the delay. It returns false if ctx ends during another call's round.
-func (c *cell) submit(ctx context.Context, a *attempt, delay time.Duration) bool {
-	c.mu.Lock()
-	c.pending = append(c.pending, a)
-	c.mu.Unlock()
-	// The semaphores that a leader needs. A Try waits for a slot before it keeps the cell's
-	// renewals out, and only one for each cell does, so that a hung name cannot take all slots.
-	gates, passed := []chan struct{}{c.writing}, 0
-	if a.yields {
-		gates = []chan struct{}{c.trying, c.store.slots, c.writing}
-	}
-	defer func() {
-		for _, g := range gates[:passed] {
-			<-g
-		}
-	}()
-	next := gates[0]
-	var ready, impatient <-chan time.Time
-	if delay > 0 {
-		next, ready = nil, time.After(delay)
-	}
-	if a.renewal { // another call's request may hang for longer than the hold lasts
-		impatient = time.After(timeLeft(ctx) / 2)
-	}
-	for {
-		select {
-		case <-ready:
-			next = gates[0]
-		case <-impatient:
-			c.abort()
-		case next <- struct{}{}:
-			if passed++; passed == len(gates) {
-				c.lead(ctx, a)
-				return true
-			}
-			next = gates[passed]
-		case <-a.done:
-			return true
-		case <-ctx.Done():
-			return c.withdraw(a, ctx.Err())
-		}
-	}
-}
-
-// withdraw ends a with err, unless a round has taken it.
-func (c *cell) withdraw(a *attempt, err error) bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	i := slices.Index(c.pending, a)
-	if i >= 0 {
-		c.pending, a.err = slices.Delete(c.pending, i, i+1), unsent(err)
-	}
-	return i >= 0
-}
-
-func (c *cell) abort() {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.abortRound != nil {
-		c.abortRound()
-	}
 }

@@ -36,16 +36,16 @@ type outlook struct {
 // Wait implements driver.Store.
 func (s *Store) Wait(ctx context.Context, r driver.Request, b *driver.Busy) error {
 	_, err := withCell(ctx, s, Locks, r.Name, func(ctx context.Context, c *cell) (any, error) {
-		if tx, _ := c.peek(); r.Queue && b.Position == 0 && tx != nil && !tx.HasRoom(r) {
+		if tx, _ := c.peek(); r.Queue && tx != nil && !tx.HasTicket(r.Owner) {
 			return nil, c.waitForRoom(ctx, r)
 		}
-		return nil, c.follow(ctx, r.Owner, func(tx *state.Tx) outlook { return lookAhead(tx, r, b) })
+		return nil, c.follow(ctx, r.Owner, func(tx *state.Tx) outlook { return c.lookAhead(tx, r, b) })
 	})
 	return err
 }
 
 // lookAhead runs Try on a copy of the record, to find out whether a real one is due.
-func lookAhead(tx *state.Tx, r driver.Request, last *driver.Busy) outlook {
+func (c *cell) lookAhead(tx *state.Tx, r driver.Request, last *driver.Busy) outlook {
 	_, err := tx.Try(state.Request{Request: r})
 	o := outlook{recheck: tx.NextExpiry()}
 	if _, paused := errors.AsType[*state.Deferred](err); paused {
@@ -53,8 +53,11 @@ func lookAhead(tx *state.Tx, r driver.Request, last *driver.Busy) outlook {
 	}
 	busy, ok := errors.AsType[*driver.Busy](err)
 	switch {
-	case !ok, tx.Changes > 0:
+	case !ok:
 		o.ready = true
+	case tx.Changes > 0:
+		wait := c.untilTickets()
+		o.ready, o.recheck = wait <= 0, min(o.recheck, wait)
 	case busy.Position == 0:
 		o.ready = busy.Seen != last.Seen
 	default:
@@ -127,8 +130,8 @@ func (c *cell) poll(ctx context.Context) error {
 	return err
 }
 
-// waitForRoom waits until it is worth asking for a ticket again. A full queue keeps the lock
-// in use, so there is no hurry. A client's waiters ask one at a time, which keeps the cost
+// waitForRoom waits until it is worth asking for a ticket again. Others keep the lock in
+// use, so it needs no watch. A client's waiters ask one at a time, which keeps the cost
 // the same for any number of them.
 func (c *cell) waitForRoom(ctx context.Context, r driver.Request) error {
 	select {
@@ -142,7 +145,7 @@ func (c *cell) waitForRoom(ctx context.Context, r driver.Request) error {
 		tx, changed := c.peek()
 		if tx.HasRoom(r) {
 			// Without a delay, all waiters would rush for the same place.
-			return c.store.tasks.Sleep(ctx, time.Millisecond)
+			return c.store.tasks.Sleep(ctx, max(time.Millisecond, c.untilTickets(), tx.Left(tx.Pause)))
 		}
 		if elapsed, err := c.store.tasks.SleepOrWake(ctx, min(time.Until(end), tx.NextExpiry()), changed); elapsed || err != nil {
 			return err

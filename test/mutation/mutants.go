@@ -446,7 +446,7 @@ var mutants = []mutant{
 		{kv + "internal/state/try.go", " && !tx.Pause.exists()", ""},
 	}},
 	{"a renewal waits for a hung round", []edit{
-		{kv + "update.go", "\t\t\tc.abort()\n", ""},
+		{kv + "submit.go", "\t\t\tc.abort()\n", ""},
 	}},
 	{"a loose ticket keeps a free lock", []edit{
 		{kv + "internal/state/tx.go", " || turnMissed && t.Loose > 0", ""},

@@ -32,6 +32,9 @@ func (tx *Tx) HasRoom(r driver.Request) bool {
 	return len(tx.Tickets) < MaxTickets && (r.Fair || loose < MaxLoose)
 }
 
+// HasTicket reports whether an owner is in the queue.
+func (tx *Tx) HasTicket(owner string) bool { return index(tx.Tickets, owner) >= 0 }
+
 // needsTicket reports whether r, which must wait, should take a ticket or refresh its own.
 func (tx *Tx) needsTicket(r Request) bool {
 	if i := index(tx.Tickets, r.Owner); i >= 0 {
