@@ -114,8 +114,8 @@ func (c *Client) CloseIdle() {
 // ErrTooLarge is wrapped, with driver.ErrUnknown, if a successful reply exceeds its limit.
 var ErrTooLarge = errors.New("the reply is too large")
 
-// Read reads up to limit bytes of a response, and closes it. The body of a failure may be
-// incomplete, because its status says enough.
+// Read reads up to limit bytes of a response, and closes it. A failure with a longer body is
+// shortened. One that was cut off is an error, because only its body says what a 404 means.
 func Read(resp *http.Response, limit int64) (*Reply, error) {
 	defer resp.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(resp.Body, limit+1))
@@ -125,7 +125,7 @@ func Read(resp *http.Response, limit int64) (*Reply, error) {
 		err = resp.Request.Context().Err()
 	}
 	r := &Reply{Status: resp.StatusCode, Header: resp.Header, Body: body}
-	if err != nil && r.OK() {
+	if err != nil && (r.OK() || err != ErrTooLarge) {
 		return nil, fmt.Errorf("%w: %w", driver.ErrUnknown, err)
 	}
 	r.Date, _ = http.ParseTime(resp.Header.Get("Date"))

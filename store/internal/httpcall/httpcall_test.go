@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/iotest"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
@@ -116,5 +117,12 @@ func TestOneTimeoutDropsAllDeadConnections(t *testing.T) {
 				t.Fatalf("the next request: %v, %v", r, err)
 			}
 		})
+	}
+}
+
+func TestCutOffFailureIsNoRefusal(t *testing.T) {
+	body := io.MultiReader(strings.NewReader(`{"kind":`), iotest.ErrReader(io.ErrUnexpectedEOF))
+	if r, err := Read(&http.Response{StatusCode: http.StatusNotFound, Body: io.NopCloser(body)}, 100); !errors.Is(err, driver.ErrUnknown) {
+		t.Errorf("Read = %+v, %v; want ErrUnknown", r, err)
 	}
 }
