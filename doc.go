@@ -26,9 +26,13 @@
 //     keep locks in a table. A held lock needs no connection.
 //   - zkstore ("zookeeper://HOST/PATH") can share locks with Curator, kazoo and zk.Lock.
 //   - etcdstore ("etcd://HOST") can share locks with concurrency.Mutex and etcdctl lock.
+//   - k8sstore ("kubernetes://NAMESPACE") can share Leases with client-go's leader election.
+//   - s3store ("s3://BUCKET/PREFIX") and mongostore ("mongodb://HOST/DATABASE") keep locks in a
+//     bucket or a collection.
 //
 // Each store package has New, which takes options, and Open, which takes a URL. [Open]
-// selects an imported store by the URL's scheme. To write a store, see package driver.
+// selects an imported store by the URL's scheme. To write a store, see packages kvstore
+// and driver.
 //
 // # Leases
 //
@@ -139,7 +143,7 @@
 //
 // A client uses three goroutines for timers and a few for requests in flight, however many
 // locks it holds. On ZooKeeper, etcd and a quorum, each awaited lock or fair call adds one,
-// as does each waiting call of an RWMutex on ZooKeeper. So does each election that it leads
-// or observes, and each latch that it awaits. One more looks for deadlocks while nested
-// calls wait. [Client.Close] stops them all.
+// as does each waiting call of an RWMutex on ZooKeeper. On Kubernetes, S3 and MongoDB, each of
+// those adds one or two. So does each election that it leads or observes, and each latch that
+// it awaits. One more looks for deadlocks while nested calls wait. [Client.Close] stops them all.
 package holdfast

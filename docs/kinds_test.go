@@ -15,10 +15,13 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	_ "github.com/holdfast-go/holdfast/store/etcdstore"
+	_ "github.com/holdfast-go/holdfast/store/k8sstore"
 	_ "github.com/holdfast-go/holdfast/store/memstore"
+	_ "github.com/holdfast-go/holdfast/store/mongostore"
 	_ "github.com/holdfast-go/holdfast/store/mysqlstore"
 	_ "github.com/holdfast-go/holdfast/store/postgresstore"
 	_ "github.com/holdfast-go/holdfast/store/redisstore"
+	_ "github.com/holdfast-go/holdfast/store/s3store"
 	_ "github.com/holdfast-go/holdfast/store/sqlitestore"
 	_ "github.com/holdfast-go/holdfast/store/zkstore"
 )
@@ -52,6 +55,10 @@ var kinds = []struct {
 }
 
 func TestTableOfKinds(t *testing.T) {
+	t.Setenv("AWS_EC2_METADATA_DISABLED", "true")
+	t.Setenv("AWS_CONFIG_FILE", os.DevNull)
+	t.Setenv("AWS_SHARED_CREDENTIALS_FILE", os.DevNull)
+	t.Setenv("AWS_PROFILE", "")
 	table := "| Stores |"
 	for _, k := range kinds {
 		table += " " + k.title + " |"
@@ -72,6 +79,9 @@ func TestTableOfKinds(t *testing.T) {
 		{"MySQL", "mysql://user@" + a + "/db"},
 		{"ZooKeeper", "zookeeper://" + a + "/locks"},
 		{"etcd", "etcd://" + a},
+		{"Kubernetes", "kubernetes://locks?kubeconfig=" + kubeconfig(t, a)},
+		{"S3", "s3://key:secret@bucket?region=us-east-1&endpoint=http://" + a},
+		{"MongoDB", "mongodb://" + a + "/db"},
 	} {
 		row := strings.Join(supportedKinds(t, s[1]), " | ")
 		if stores[row] == nil {
@@ -124,4 +134,13 @@ func silentAddr(t *testing.T) string {
 	}
 	t.Cleanup(func() { l.Close() })
 	return l.Addr().String()
+}
+
+func kubeconfig(t *testing.T, addr string) string {
+	name := t.TempDir() + "/config"
+	text := `{current-context: a, contexts: [{name: a, context: {cluster: a}}], clusters: [{name: a, cluster: {server: "http://` + addr + `"}}]}`
+	if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return name
 }

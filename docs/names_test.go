@@ -151,6 +151,10 @@ var storePages = map[string][]string{
 	"store/mysqlstore":        {"mysql"},
 	"store/zkstore":           {"zookeeper"},
 	"store/etcdstore":         {"etcd"},
+	"store/kvstore":           {"kubernetes", "s3", "mongodb"},
+	"store/k8sstore":          {"kubernetes"},
+	"store/s3store":           {"s3"},
+	"store/mongostore":        {"mongodb"},
 }
 
 // TestDoctorChecks checks that the docs list the checks in the code.
