@@ -22,7 +22,11 @@ func TestB039NamesInAnyOrderOnServers(t *testing.T) {
 		}
 		t.Run(s.Name, func(t *testing.T) {
 			e, url := &env{TB: t}, s.Start(t).URL
-			lockInAnyOrder(t, func() *holdfast.Client { return e.openURL(url) })
+			rounds := 1000
+			if s.Has(stores.Conditional) { // A round takes about ten writes, one after another.
+				rounds = 150
+			}
+			lockInAnyOrder(t, rounds, func() *holdfast.Client { return e.openURL(url) })
 		})
 	}
 }

@@ -16,14 +16,13 @@ import (
 
 func TestB039NamesInAnyOrder(t *testing.T) {
 	eachStore(t, func(e *env) {
-		lockInAnyOrder(e, func() *holdfast.Client { return e.client().Client })
+		lockInAnyOrder(e, 1000, func() *holdfast.Client { return e.client().Client })
 	})
 }
 
 // lockInAnyOrder has three clients finish 1,000 rounds each. They cancel a quarter of their
 // calls at a random time, and repeat them.
-func lockInAnyOrder(t testing.TB, open func() *holdfast.Client) {
-	const rounds = 1000
+func lockInAnyOrder(t testing.TB, rounds int, open func() *holdfast.Client) {
 	// A lock that is left behind must not expire before the test notices it.
 	options := &holdfast.MultiOptions{TTL: time.Hour, Wait: 2 * time.Minute}
 	holders := map[string]*atomic.Int32{"a": {}, "b": {}, "c": {}}
