@@ -66,6 +66,36 @@ func TestOneFaultyWriteIsInvisibleToCallers(t *testing.T) {
 	}
 }
 
+func TestWriteThatTheRecordHasForgottenIsUnknown(t *testing.T) {
+	for later, want := range map[int64]error{15: nil, 16: driver.ErrUnknown} {
+		for _, end := range []fault{loseRequest, sendTwice} {
+			on(t, polled, func(t *testing.T, s *server) {
+				l := s.link(0)
+				store, other := l.store(t), s.link(0).store(t)
+				overtake := func(write func(i int64)) {
+					l.failNext(func(ctx context.Context, put func() error) error {
+						must(t, put())
+						for i := range later {
+							write(i)
+						}
+						return end(ctx, put)
+					})
+				}
+				version := func(v int64) driver.Put { return driver.Put{Name: "x", IfAtMost: v - 1, Version: v, Data: []byte("a")} }
+				overtake(func(i int64) { _, _ = other.Put(t.Context(), version(i+2)) })
+				if v, err := store.Put(t.Context(), version(1)); !errors.Is(err, want) || err == nil && v.Version != 1 {
+					t.Errorf("before %d other writes, Put returned version %d and %v", later, v.Version, err)
+				}
+				h, next := acquire(t, store, time.Hour), request(time.Hour)
+				overtake(func(int64) { _, _ = other.Try(t.Context(), next) })
+				if r, err := store.Release(t.Context(), h); !errors.Is(err, want) || err == nil && !r.Freed {
+					t.Errorf("before %d other writes, Release returned %+v and %v", later, r, err)
+				}
+			})
+		}
+	}
+}
+
 func TestReleaseStopsDelayedGrant(t *testing.T) {
 	on(t, polled, func(t *testing.T, s *server) {
 		l := s.link(ms)

@@ -1,9 +1,9 @@
 package kvstore
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"math/rand/v2"
 	"time"
 
@@ -77,8 +77,8 @@ func (s *Store) Release(ctx context.Context, h driver.Hold) (driver.Released, er
 		r := driver.Released{Token: tx.Token, Waiters: -1}
 		// Without a token, the earlier write may have removed only a ticket.
 		r.Freed = tx.Release(h.Owner, h.Rest) || h.Token != 0 && past.applied(tx)
-		if !r.Freed && h.Token != 0 && past.lost > 0 {
-			return r, fmt.Errorf("%w: the reply to the release was lost, and the lock has changed since", driver.ErrUnknown)
+		if !r.Freed && h.Token != 0 {
+			return r, past.check(tx)
 		}
 		if len(tx.Tickets) == 0 {
 			r.Unqueued = -1 // a client that writes without a break keeps slower ones from taking a ticket
@@ -116,7 +116,10 @@ func (s *Store) change(ctx context.Context, name string, f func(*state.Tx) error
 		if past.applied(tx) {
 			return nil, nil
 		}
-		return nil, f(tx)
+		if err := f(tx); err != nil {
+			return nil, cmp.Or(past.check(tx), err)
+		}
+		return nil, nil
 	}})
 	return err
 }

@@ -91,7 +91,7 @@ func (c *cell) apply(snap *snapshot, attempts []*attempt) *state.Tx {
 	for _, a := range attempts {
 		before := tx.Changes
 		if a.apply(tx); tx.Changes > before {
-			a.write = tx.ID
+			a.write, a.base = tx.ID, tx.Serial
 		}
 	}
 	return tx

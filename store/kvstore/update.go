@@ -31,7 +31,8 @@ type history struct {
 	// writes has their IDs. Even one that met a conflict may have been applied, because a proxy
 	// or a client library may have sent it twice.
 	writes []string
-	lost   int // the number that got no reply
+	since  int64 // the serial number of the record that the first one was to replace
+	lost   int   // the number that got no reply
 
 	busy    *driver.Busy // the result of the latest write, if that was only for the queue
 	granted bool         // a write with a grant may have been applied, or may still be
@@ -39,6 +40,14 @@ type history struct {
 
 // applied reports whether the record shows one of the writes.
 func (h history) applied(tx *state.Tx) bool { return slices.ContainsFunc(h.writes, tx.Wrote) }
+
+// check returns an error if one of the writes may have been applied although the record does not show it.
+func (h history) check(tx *state.Tx) error {
+	if len(h.writes) == 0 || tx.Serial-h.since <= int64(len(tx.Writes)) {
+		return nil
+	}
+	return fmt.Errorf("%w: a write was not confirmed, and the record has changed too often since", driver.ErrUnknown)
+}
 
 // An attempt is an operation's part in one round.
 type attempt struct {
@@ -48,6 +57,7 @@ type attempt struct {
 
 	done        chan struct{} // closed when the fields below are set
 	write       string        // the ID of the write that had the attempt's change, if any
+	base        int64         // the serial number of the record that it was to replace
 	err         error         // of the round; the result holds if it is nil
 	interrupted bool          // the round ended with its leader's context
 }
@@ -106,6 +116,9 @@ func (h *history) add(a *attempt, refusal error) (retry bool) {
 		return a.interrupted
 	}
 	if a.write != "" {
+		if len(h.writes) == 0 {
+			h.since = a.base
+		}
 		h.writes = append(h.writes, a.write)
 		h.busy, _ = errors.AsType[*driver.Busy](refusal)
 		h.granted = h.granted && h.lost > 0 || refusal == nil

@@ -25,6 +25,9 @@ func (s *Store) Put(ctx context.Context, p driver.Put) (driver.Value, error) {
 		if past.applied(tx) {
 			return driver.Value{Name: p.Name, Version: p.Version, Data: bytes.Clone(p.Data)}, nil
 		}
+		if tx.Value.Version > p.IfAtMost {
+			return tx.Get(), past.check(tx)
+		}
 		return tx.Put(p), nil
 	}})
 }
