@@ -118,6 +118,20 @@ func TestReleaseStopsDelayedGrant(t *testing.T) {
 	})
 }
 
+func TestFailingWritesAreNotRepeatedForLong(t *testing.T) {
+	on(t, polled, func(t *testing.T, s *server) {
+		l := s.link(ms)
+		l.fault.Store(new(fault(loseRequest)))
+		store, r := l.store(t), request(time.Hour)
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		_, _ = store.Try(ctx, r)
+		if _, err := store.Release(ctx, driver.Hold{Name: "x", Owner: r.Owner}); err == nil || l.puts.Load() != 6 {
+			t.Errorf("Release returned %v after %d writes in all", err, l.puts.Load())
+		}
+	})
+}
+
 func TestErrorSaysWhetherAnythingMayBeWritten(t *testing.T) {
 	classes := []error{driver.ErrUnavailable, driver.ErrRefused, driver.ErrUnknown}
 	for i, prepare := range []func(*link){

@@ -30,12 +30,13 @@ type operation[T any] struct {
 type history struct {
 	// writes has their IDs. Even one that met a conflict may have been applied, because a proxy
 	// or a client library may have sent it twice.
-	writes []string
-	since  int64 // the serial number of the record that the first one was to replace
-	lost   int   // the number that got no reply
+	writes   []string
+	since    int64 // the serial number of the record that the first one was to replace
+	lost     int   // the number of rounds whose write got no reply
+	conflict bool
 
-	busy    *driver.Busy // the result of the latest write, if that was only for the queue
-	granted bool         // a write with a grant may have been applied, or may still be
+	busy      *driver.Busy // the result of the latest write, if that was only for the queue
+	lostGrant bool         // a write with a grant got no reply
 }
 
 // applied reports whether the record shows one of the writes.
@@ -96,7 +97,7 @@ func (op operation[T]) run(ctx context.Context, c *cell) (zero T, _ error) {
 		limit := timeLeft(ctx) / 4
 		// If only a ticket is missing, the lock is busy all the same. Callers then neither
 		// crowd a slow server nor give up on it.
-		if op.waits && h.busy != nil && !h.granted && (ctx.Err() != nil || retry && delay > limit) {
+		if op.waits && h.busy != nil && !h.lostGrant && (ctx.Err() != nil || retry && delay > limit) {
 			c.postponeTickets(delay)
 			h.busy.Position = 0
 			return zero, h.busy
@@ -104,7 +105,7 @@ func (op operation[T]) run(ctx context.Context, c *cell) (zero T, _ error) {
 		if !retry {
 			return zero, h.explain(a.err)
 		}
-		delay = min(delay, limit)
+		delay = min(delay, max(limit, minPoll))
 	}
 }
 
@@ -121,11 +122,12 @@ func (h *history) add(a *attempt, refusal error) (retry bool) {
 		}
 		h.writes = append(h.writes, a.write)
 		h.busy, _ = errors.AsType[*driver.Busy](refusal)
-		h.granted = h.granted && h.lost > 0 || refusal == nil
-		if !conflict {
-			h.lost++
-		}
+		h.lostGrant = h.lostGrant || refusal == nil && !conflict
 	}
+	if !conflict {
+		h.lost++
+	}
+	h.conflict = h.conflict || conflict
 	return conflict || a.interrupted || h.lost <= maxLostWrites
 }
 
@@ -134,7 +136,7 @@ func (h history) explain(err error) error {
 	switch {
 	case len(h.writes) == 0:
 		return unsent(err)
-	case len(h.writes) > h.lost:
+	case h.conflict:
 		return lockerr.Matching(fmt.Errorf("%w, after a conflict with another client's write", unknown(err)), driver.ErrTemporary)
 	}
 	return unknown(err)
