@@ -26,6 +26,7 @@ func (s *Store) now(r reading) state.Now {
 	now := s.clock.Now()
 	elapsed := now.Sub(r.sent)
 	n := state.Now{Local: local, Earliest: r.server, Latest: r.server.Add(s.resolution + elapsed + elapsed/driftDivisor)}
+	n.Distrusted = s.options.ObservedExpiry
 	if wall := state.TimeOf(local); r.server.Add(now.Sub(r.received)) <= wall && wall <= n.Latest {
 		n.Rough = wall
 	}

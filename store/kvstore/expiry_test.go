@@ -141,3 +141,17 @@ func TestWrongWallClockDoesNotShortenPeriod(t *testing.T) {
 		})
 	}
 }
+
+func TestObservedExpiryEndsMinimumHoldButListsDeadHolder(t *testing.T) {
+	on(t, polled, func(t *testing.T, s *server) {
+		process := func() *holdfast.Client { return s.link(0).clientWith(t, &kvstore.Options{ObservedExpiry: true}) }
+		acquire(t, s.link(0).store(t), time.Second)
+		for range 2 {
+			must(t, process().Mutex("job", &holdfast.MutexOptions{AtLeast: time.Minute}).TryDo(t.Context(), nothing))
+			time.Sleep(time.Minute)
+		}
+		if hs, err := process().Holders(t.Context()); len(hs) != 1 {
+			t.Errorf("Holders returned %v, %v", hs, err)
+		}
+	})
+}

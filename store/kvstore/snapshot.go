@@ -93,17 +93,15 @@ func (c *cell) publish(item Item, r state.Record, sent time.Time) *snapshot {
 	if old == nil {
 		old = new(snapshot)
 	}
-	trusted := state.Now{Local: time.Now()}
+	arrival := state.Now{Local: time.Now()}
 	if !sent.IsZero() {
 		c.latency, c.polled = now.Sub(sent), time.Now()
 	}
 	if !sent.IsZero() && !item.Now.IsZero() {
 		c.reading = reading{state.TimeOf(item.Now), sent, now}
-		if !c.store.options.ObservedExpiry {
-			trusted = c.store.now(c.reading)
-		}
+		arrival = c.store.now(c.reading)
 	}
-	snap := &snapshot{item, r, old.deadlines.Observe(&r, trusted), now}
+	snap := &snapshot{item, r, old.deadlines.Observe(&r, arrival), now}
 
 	// Replies and the watch can overtake each other. The serial number orders our own writes, but
 	// neither a foreign write nor a deletion. A mistake delays a waiter until its next poll.

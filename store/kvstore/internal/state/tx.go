@@ -16,7 +16,7 @@ import (
 type Deadlines map[string]time.Time
 
 // Observe returns the deadlines of r, which has just arrived. The server's times in now are
-// from the same reply, or 0 if they are unknown or not trusted.
+// from the same reply, or 0 if they are unknown.
 func (d Deadlines) Observe(r *Record, now Now) Deadlines {
 	next := make(Deadlines, len(d))
 	for t := range r.terms {
@@ -24,7 +24,7 @@ func (d Deadlines) Observe(r *Record, now Now) Deadlines {
 		if t.Rough {
 			server = now.roughEarliest()
 		}
-		if server != 0 && t.End != 0 {
+		if server != 0 && t.End != 0 && (t.Rough || !now.Distrusted) {
 			left = min(left, t.End.Sub(server))
 		}
 		deadline := now.Local.Add(left)
@@ -45,6 +45,8 @@ type Now struct {
 	// in the fraction of a second that a coarse clock lacks. With the bounds alone, periods and
 	// minimum holds would last up to two seconds too long, and jobs would be skipped.
 	Rough Time
+
+	Distrusted bool // the server's clock ends only rough terms
 }
 
 func (n Now) roughEarliest() Time { return cmp.Or(n.Rough, n.Earliest) }
