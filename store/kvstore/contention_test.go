@@ -31,6 +31,22 @@ func TestFastWritersDoNotCostSlowHolderItsLease(t *testing.T) {
 	})
 }
 
+func TestDeadReaderCausesFewPauses(t *testing.T) {
+	on(t, polled, func(t *testing.T, s *server) {
+		r := request(time.Hour)
+		r.Kind = driver.Read
+		_, err := s.link(0).store(t).Try(t.Context(), r)
+		must(t, err)
+		time.Sleep(30 * time.Minute)
+		rw := s.link(0).client(t).RWMutex("x", nil)
+		takes(t, 0, 8*time.Second, func() {
+			for range 200 {
+				must(t, rw.TryRDo(t.Context(), nothing))
+			}
+		})
+	})
+}
+
 func TestCallsForOtherNamesDoNotCostHolderItsLease(t *testing.T) {
 	on(t, polled, func(t *testing.T, s *server) {
 		l := s.link(40 * ms)

@@ -1,14 +1,15 @@
 package state
 
 import (
+	"math/bits"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
 )
 
 const (
-	maxRush  = 8 // writes of Try between two pauses
-	maxPause = time.Second
+	firstPause = 4 // after so many writes of Try, and again whenever their number has doubled
+	maxPause   = time.Second
 )
 
 // PauseFor returns the length of a pause for a hold with the given TTL.
@@ -19,23 +20,30 @@ func PauseFor(ttl time.Duration) time.Duration { return min(ttl/6, maxPause) }
 // A holder that is slower than the other writers loses every race for the record, however
 // often it retries. So after a few writes, Try stays away for a while. Other writes go on, but
 // they run out without new holds and tickets. A pause must end by itself, because the holder may
-// be dead or may never renew.
+// be dead or may never renew. For the same reason, the pauses for one hold get rarer.
 func (tx *Tx) updatePause() {
+	var overdue bool
 	var pause time.Duration
-	for _, h := range tx.AllHolds() {
+	check := func(h *Entry) {
 		// A renewal is due with two thirds of the TTL left.
-		if !h.Resting && !h.Revoked && min(tx.Left(h.Term), tx.leftOnServer(h.Term)) < h.TTL/5*3 {
+		if !h.exists() || h.Resting || h.Revoked || h.Detached || min(tx.Left(h.Term), tx.leftOnServer(h.Term)) >= h.TTL/5*3 {
+			return
+		}
+		if overdue = true; !tx.admitted {
+			return
+		}
+		if h.Passed++; h.Passed >= firstPause && bits.OnesCount(h.Passed) == 1 {
 			pause = max(pause, PauseFor(h.TTL))
 		}
 	}
-	switch {
-	case pause == 0:
-		tx.Pause, tx.Rush = Term{}, 0
-	case !tx.admitted:
-	case tx.Rush+1 < maxRush:
-		tx.Rush++
-	default:
-		tx.Pause, tx.Rush = tx.newTerm(pause), 0
+	check(&tx.Foreign)
+	for i := range tx.Holds {
+		check(&tx.Holds[i])
+	}
+	if pause > 0 {
+		tx.Pause = tx.newTerm(pause)
+	} else if !overdue {
+		tx.Pause = Term{}
 	}
 }
 

@@ -61,7 +61,6 @@ type Record struct {
 
 	Turn  Term `json:"turn,omitzero"`  // see Tx.updateTurn
 	Pause Term `json:"pause,omitzero"` // see Tx.updatePause
-	Rush  int  `json:"rush,omitempty"`
 
 	Value Value `json:"value,omitzero"`
 }
@@ -72,6 +71,8 @@ type Term struct {
 	Stamp string        `json:"stamp"` // new with each renewal
 	TTL   time.Duration `json:"ttl"`
 	End   Time          `json:"end"` // 0 in a sighting that was not written yet
+
+	Passed uint `json:"passed,omitempty"` // the writes of Try since a hold's renewal became overdue
 
 	// Rough means that End is set from Now.Rough and compared with it. No holder may rely on such a term.
 	Rough bool `json:"rough,omitempty"`
