@@ -36,6 +36,18 @@ func TestForeignHoldEndsOnlyAfterItWasSeenUnchanged(t *testing.T) {
 	})
 }
 
+func TestForeignHoldFromTheFutureEndsForNewProcesses(t *testing.T) {
+	on(t, watched, func(t *testing.T, s *server) {
+		s.offset.Store(int64(-2 * time.Hour))
+		renewForeign(s)
+		early := free(t, s.link(0))
+		time.Sleep(2 * foreignTTL)
+		if late := free(t, s.link(0)); early || !late {
+			t.Errorf("the lock was free at once: %v, and later: %v", early, late)
+		}
+	})
+}
+
 func TestForeignHolderEndsOurLease(t *testing.T) {
 	on(t, watched, func(t *testing.T, s *server) {
 		lease := lock(t, s.link(0).client(t), nil)

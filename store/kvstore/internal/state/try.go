@@ -53,10 +53,10 @@ func (tx *Tx) Try(r Request) (Grant, error) {
 	return Grant{}, busy
 }
 
-// recordSighting stores the sighting of a foreign hold that seems dead. Processes that try only
-// once can then take the lock, although none of them watches it for a whole TTL.
+// recordSighting stores the sighting of a foreign hold that seems dead, or has a wrong clock.
+// Processes that try only once can then take the lock, although none watches it for a whole TTL.
 func (tx *Tx) recordSighting() {
-	if f := tx.Foreign; f.exists() && f.End == 0 && f.Since.Add(f.TTL) < tx.Now.Earliest {
+	if f := tx.Foreign; f.exists() && f.End == 0 && f.Since.Sub(tx.Now.Earliest).Abs() > f.TTL {
 		tx.Changes++
 	}
 }
