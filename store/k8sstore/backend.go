@@ -24,7 +24,9 @@ func (b *backend) leases() string {
 	return "/apis/coordination.k8s.io/v1/namespaces/" + b.namespace + "/leases"
 }
 
-func (*backend) Info() kvstore.Info { return kvstore.Info{Name: "kubernetes", Resolution: time.Second} }
+func (*backend) Info() kvstore.Info {
+	return kvstore.Info{Name: "kubernetes", Resolution: time.Second, Weak: []driver.Weakness{driver.ForeignHasNoToken}}
+}
 
 // Get sends no resourceVersion, so the server reads from etcd and not from its cache.
 func (b *backend) Get(ctx context.Context, key string) (kvstore.Item, error) {

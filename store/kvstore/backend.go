@@ -124,7 +124,7 @@ type Page struct {
 
 // Foreign is the hold of another library. It ends when its Stamp has stayed the same for TTL.
 type Foreign struct {
-	Owner   string
+	Owner   string // shown to operators, so it must not be secret
 	Stamp   string // changes with each renewal, and with no write of Holdfast's
 	TTL     time.Duration
 	Renewed time.Time // on the holder's clock, and so only a hint that it may be dead

@@ -68,6 +68,9 @@ func TestRevokedForeignHolderGetsTimeToStop(t *testing.T) {
 		c := s.link(0).client(t)
 		h, err := c.Holder(t.Context(), "x")
 		must(t, err)
+		if !h.Foreign || h.Label != "other" {
+			t.Errorf("the holder is %+v", h)
+		}
 		must(t, c.Revoke(t.Context(), h, nil))
 		if s.item(lockKey).Foreign != nil || s.holder == nil || s.holder.Left != foreignTTL {
 			t.Errorf("the other library is shown %+v", s.holder)

@@ -43,7 +43,9 @@ func (s *Store) holdings(tx *state.Tx) (hs []driver.Holding) {
 			Resting: e.Resting, Revoked: e.Revoked, Detached: e.Detached, Foreign: e.Token == 0,
 			Waiters: waiters, Permits: e.Permits, Capacity: e.Capacity,
 		}
-		if !h.Foreign {
+		if h.Foreign {
+			h.Client.Label = e.Owner
+		} else {
 			h.Client, h.Since = tx.ClientOf(e.Owner), tx.Now.ToLocal(e.Since)
 		}
 		hs = append(hs, h)
