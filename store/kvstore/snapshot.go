@@ -105,9 +105,9 @@ func (c *cell) publish(item Item, r state.Record, sent time.Time) *snapshot {
 
 	// Replies and the watch can overtake each other. The serial number orders our own writes, but
 	// neither a foreign write nor a deletion. A mistake delays a waiter until its next poll.
-	newer := r.Serial > old.record.Serial || !sent.Before(old.received) || item.Version == old.item.Version ||
-		sent.IsZero() && (r.Serial == old.record.Serial || item.Version == "")
-	if newer {
+	askedLater := !sent.Before(old.received)
+	watched := sent.IsZero() && (r.Serial == old.record.Serial || item.Version == "")
+	if r.Serial > old.record.Serial || item.Version == old.item.Version || askedLater || watched {
 		if c.latest == nil || r.Token != old.record.Token || r.Value.Version != old.record.Value.Version {
 			c.moved = time.Now()
 		}
