@@ -52,11 +52,22 @@ func (e *env) renewBatch(c *client, hs []driver.Hold) map[int]error {
 // acquireMany acquires n locks. Renewing the returned holds doubles their TTL.
 func (e *env) acquireMany(n int) []driver.Hold {
 	e.Helper()
-	var hs []driver.Hold
-	for range n {
-		h := e.first.mustAcquire(e.newName(), e.longTTL/2).Hold
-		h.TTL = e.longTTL
-		hs = append(hs, h)
+	hs, errs := make([]driver.Hold, n), make([]error, n)
+	running := make(chan struct{}, maxParallel) // one by one, a distant store could take a whole TTL
+	var wg sync.WaitGroup
+	for i := range n {
+		running <- struct{}{}
+		r := e.first.newRequest(e.newName(), e.longTTL/2)
+		wg.Go(func() {
+			defer func() { <-running }()
+			g, err := e.first.Try(e.ctx, r)
+			hs[i], errs[i] = g.Hold, err
+			hs[i].TTL = e.longTTL
+		})
+	}
+	wg.Wait()
+	if err := cmp.Or(errs...); err != nil {
+		e.fatalf("Try on a free lock failed: %v", err)
 	}
 	return hs
 }
