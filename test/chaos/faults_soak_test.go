@@ -201,8 +201,11 @@ var partition = fault{name: "partition", inject: func(r *run) {
 var killLeader = fault{name: "kill-leader", inject: func(r *run) {
 	r.begin()
 	leader := r.ensemble.leader()
-	r.kill(leader)
+	leader.Kill() // its address may belong to a proxy, which goes on listening
 	r.awaitLeader()
+	if r.ensemble.leader() == leader {
+		r.t.Fatalf("the leader at %s survived", leader.Addr())
+	}
 	r.awaitOutcome()
 	r.restart(leader)
 }}
