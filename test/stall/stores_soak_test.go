@@ -45,15 +45,15 @@ func (s store) boundFor(r row) time.Duration {
 	return s.bound
 }
 
-// tickets returns how many of n waiters in a row get a ticket.
+// tickets returns the least number of tickets that n waiters in a row have.
 func (s store) tickets(r row, n int) int {
 	switch {
 	case r.failing.isFair():
 		return n
 	case s.Has(stores.Polling):
 		return 0
-	case s.Has(stores.Conditional):
-		return min(n, 32)
+	case s.Has(stores.Conditional): // The plain waiters of a process share one.
+		return 1 + (n-1)/s.waitersPerProcess()
 	}
 	return n
 }
