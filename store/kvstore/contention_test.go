@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/store/kvstore"
 	"github.com/holdfast-go/holdfast/store/kvstore/internal/state"
 )
 
@@ -77,6 +78,33 @@ func TestCrowdOnSlowServerFinishes(t *testing.T) {
 			})
 		}
 		wg.Wait()
+	})
+}
+
+// A waiter keeps waiting, but a server that refuses every write is not taken for a busy lock.
+func TestLostRacesForAFreeLockAreNoFailure(t *testing.T) {
+	on(t, polled, func(t *testing.T, s *server) {
+		l, rival := s.link(20*ms), s.link(0).store(t)
+		try := func(f fault) error {
+			l.fault.Store(&f)
+			ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
+			defer cancel()
+			r := request(time.Minute)
+			r.Queue = true
+			_, err := l.store(t).Try(ctx, r)
+			return err
+		}
+		err := try(func(ctx context.Context, put func() error) error {
+			_, err := rival.Release(ctx, acquire(t, rival, time.Minute))
+			must(t, err)
+			return put()
+		})
+		if !errors.As(err, new(*driver.Busy)) {
+			t.Errorf("Try against a faster client returned %v, want Busy", err)
+		}
+		if err := try(func(context.Context, func() error) error { return kvstore.ErrConflict }); !errors.Is(err, driver.ErrTemporary) {
+			t.Errorf("Try without a rival returned %v, want ErrTemporary", err)
+		}
 	})
 }
 

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -22,10 +23,18 @@ func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 	}
 	// A call that keeps losing races stops early enough to end with a definite result.
 	giveUp := sent.Add(timeLeft(ctx) / 2)
+	var firstWrites []string // of the record that the first attempt saw
 	op := operation[state.Grant]{
 		apply: func(tx *state.Tx, h history) (state.Grant, error) {
+			if len(h.writes) == 0 {
+				firstWrites = slices.Clone(tx.Writes)
+			}
 			late := len(h.writes) > 1 && tx.Now.Local.After(giveUp)
-			return tx.Try(state.Request{Request: r, Turn: s.turn(), ReadOnly: late})
+			g, err := tx.Try(state.Request{Request: r, Turn: s.turn(), ReadOnly: late})
+			if d, ok := errors.AsType[*state.Deferred](err); ok && r.Queue && d.Busy == nil && d.Pause == 0 && !slices.Equal(firstWrites, tx.Writes) {
+				d.Busy = &driver.Busy{Kind: r.Kind} // Faster clients are using the lock, which is no failure to a waiter.
+			}
+			return g, err
 		},
 		yields: func(g state.Grant) bool { return !g.Queued },
 		waits:  r.Queue,
