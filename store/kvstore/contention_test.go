@@ -32,14 +32,14 @@ func TestFastWritersDoNotCostSlowHolderItsLease(t *testing.T) {
 	})
 }
 
-func TestDeadReaderCausesFewPauses(t *testing.T) {
+func TestDeadReaderCausesFewPausesAndNoRefusal(t *testing.T) {
 	on(t, polled, func(t *testing.T, s *server) {
 		r := request(time.Hour)
 		r.Kind = driver.Read
 		_, err := s.link(0).store(t).Try(t.Context(), r)
 		must(t, err)
 		time.Sleep(30 * time.Minute)
-		rw := s.link(0).client(t).RWMutex("x", nil)
+		rw := s.link(0).client(t).RWMutex("x", &holdfast.RWMutexOptions{TTL: 3 * time.Second}) // a call has less time than a pause
 		takes(t, 0, 8*time.Second, func() {
 			for range 200 {
 				must(t, rw.TryRDo(t.Context(), nothing))

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
-	"slices"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -21,17 +20,13 @@ func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 	if err := storeutil.CheckRequest(&s.profile, r); err != nil {
 		return driver.Grant{}, err
 	}
-	// A call that keeps losing races stops early enough to end with a definite result.
-	giveUp := sent.Add(timeLeft(ctx) / 2)
-	var firstWrites []string // of the record that the first attempt saw
+	// A call that is kept from writing stops early enough to end with a definite result.
+	patience, giveUp := sent.Add(timeLeft(ctx)*2/5), sent.Add(timeLeft(ctx)*2/3)
 	op := operation[state.Grant]{
 		apply: func(tx *state.Tx, h history) (state.Grant, error) {
-			if len(h.writes) == 0 {
-				firstWrites = slices.Clone(tx.Writes)
-			}
 			late := len(h.writes) > 1 && tx.Now.Local.After(giveUp)
-			g, err := tx.Try(state.Request{Request: r, Turn: s.turn(), ReadOnly: late})
-			if d, ok := errors.AsType[*state.Deferred](err); ok && r.Queue && d.Busy == nil && d.Pause == 0 && !slices.Equal(firstWrites, tx.Writes) {
+			g, err := tx.Try(state.Request{Request: r, Turn: s.turn(), ReadOnly: late, Waited: !tx.Now.Local.Before(patience)})
+			if d, ok := errors.AsType[*state.Deferred](err); ok && late && r.Queue && d.Busy == nil && tx.Serial > h.since {
 				d.Busy = &driver.Busy{Kind: r.Kind} // Faster clients are using the lock, which is no failure to a waiter.
 			}
 			return g, err
@@ -47,8 +42,8 @@ func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 			return grant(driver.Hold{Name: r.Name, TTL: r.TTL, NotAfter: r.NotAfter}, g, sent), nil
 		case !ok:
 			return driver.Grant{}, err
-		case deferred.Pause > 0 && deferred.Pause < time.Until(giveUp):
-			_ = s.tasks.Sleep(ctx, deferred.Pause+rand.N(deferred.Pause)/4) // update reports an interruption
+		case deferred.Pause > 0:
+			_ = s.tasks.Sleep(ctx, min(deferred.Pause+rand.N(deferred.Pause)/4, time.Until(patience))) // update reports an interruption
 		case deferred.Busy != nil:
 			return driver.Grant{}, deferred.Busy
 		default:

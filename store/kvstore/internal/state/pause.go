@@ -25,8 +25,9 @@ func (tx *Tx) updatePause() {
 	var overdue bool
 	var pause time.Duration
 	check := func(h *Entry) {
+		left := min(tx.Left(h.Term), h.End.Sub(tx.Now.roughLatest())-Skew)
 		// A renewal is due with two thirds of the TTL left.
-		if !h.exists() || h.Resting || h.Revoked || h.Detached || min(tx.Left(h.Term), tx.leftOnServer(h.Term)) >= h.TTL/5*3 {
+		if !h.exists() || h.Resting || h.Revoked || h.Detached || left >= h.TTL/5*3 {
 			return
 		}
 		if overdue = true; !tx.admitted {
@@ -50,7 +51,7 @@ func (tx *Tx) updatePause() {
 // Deferred is the error of a Try that would have to write, but may not.
 type Deferred struct {
 	Busy  *driver.Busy  // nil if the request could be granted
-	Pause time.Duration // what is left of the pause, if there is one
+	Pause time.Duration // what is left of the pause, if the call should wait for it
 }
 
 func (*Deferred) Error() string { return "too many clients are changing this lock at once" }

@@ -14,6 +14,7 @@ type Request struct {
 	driver.Request
 	Turn     time.Duration // the time that this client needs to notice a free lock
 	ReadOnly bool          // return *Deferred instead of adding an entry
+	Waited   bool          // the call has no more time for a pause, so a grant ignores it
 }
 
 // A Grant is a hold, and the time for which it lasts.
@@ -33,16 +34,20 @@ func (tx *Tx) Try(r Request) (Grant, error) {
 	}
 	mayWrite := !r.ReadOnly && !tx.Pause.exists()
 	busy := tx.busyFor(r)
+	var pause time.Duration
+	if !r.Waited {
+		pause = tx.Left(tx.Pause)
+	}
 	switch {
-	case busy == nil && mayWrite:
+	case busy == nil && !r.ReadOnly && pause == 0:
 		return tx.grant(r)
 	case busy == nil:
-		return Grant{}, &Deferred{Pause: tx.Left(tx.Pause)}
+		return Grant{}, &Deferred{Pause: pause}
 	case r.Queue && r.Fair && r.Kind == driver.Mutex && busy.Position == 0 && !tx.HasRoom(r.Request):
 		return Grant{}, fmt.Errorf("%w: the queue is full with %d waiters; wait without fair order, or use a store with longer queues",
 			driver.ErrRefused, MaxTickets)
 	case tx.needsTicket(r) && !mayWrite:
-		return Grant{}, &Deferred{Busy: busy, Pause: tx.Left(tx.Pause)}
+		return Grant{}, &Deferred{Busy: busy, Pause: pause}
 	case tx.needsTicket(r):
 		busy.Position = tx.enqueue(r)
 	}

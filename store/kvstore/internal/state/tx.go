@@ -133,11 +133,8 @@ func (tx *Tx) extend(t *Term, ttl time.Duration) time.Duration {
 	next := tx.newTerm(ttl)
 	next.TTL, next.End = max(ttl, tx.Left(*t)), max(next.End, t.End)
 	*t = next
-	return min(t.TTL, tx.leftOnServer(*t))
+	return min(t.TTL, t.End.Sub(tx.Now.Latest)-Skew)
 }
-
-// leftOnServer returns the time before which no server's clock reaches the end of t.
-func (tx *Tx) leftOnServer(t Term) time.Duration { return t.End.Sub(tx.Now.Latest) - Skew }
 
 // Wrote reports whether one of the record's latest writes had the ID.
 func (tx *Tx) Wrote(id string) bool { return slices.Contains(tx.Writes, id) }
