@@ -2,7 +2,7 @@ package script
 
 import (
 	"bytes"
-"embed"
+	"embed"
 	"slices"
 	"strings"
 )
