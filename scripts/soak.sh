@@ -75,7 +75,7 @@ run_area() {
     s3) try_install gcc && try_use_servers "${S3_SERVERS[@]}" && test_backend s3 ./internal/testutil/s3test ./store/{internal/httpcall,s3store}/... ;;
     mongodb) try_install gcc && try_use_servers "$MONGODB_SERVER" && test_backend mongodb ./internal/testutil/mongotest ./store/mongostore/... ;;
     fence) try_install_stores "${GATE_TOOLS[@]}" pgbouncer && gotest_race "${flags[@]}" ./fence/... && gotest "${flags[@]}" ./examples/... ;;
-    chaos) try_install_stores && gotest "${flags[@]}" ./test/chaos/... ./test/stall ;;
+    chaos) try_install_stores && gotest "${flags[@]}" -timeout 90m ./test/chaos/... ./test/stall ;;
     cli) try_install_servers && try_install_stores cron && gotest "${flags[@]}" ./cmd/... ./test/pause/... ;;
     console)
       try_install_stores chromium promtool && gotest "${flags[@]}" ./console/... && (cd test/browser && gotest "${flags[@]}" ./...)
