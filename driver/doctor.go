@@ -9,11 +9,11 @@ import (
 // locks. The engine adds one finding of its own: whether a lock can currently be
 // acquired, renewed and released.
 type Doctor interface {
-	// Diagnose checks the store without modifying it. It returns a finding for every
-	// check, including checks that passed or could not run. A composite store returns
-	// the findings of its nodes with Node set, and reports an unresponsive node as a
-	// finding. An error means that the store as a whole did not reply; the errors are
-	// those of Try.
+	// Diagnose checks the store without changing its locks or settings. It returns a
+	// finding for every check, including checks that passed or could not run. A composite
+	// store returns the findings of its nodes with Node set, and reports an unresponsive
+	// node as a finding. An error means that the store as a whole did not reply; the errors
+	// are those of Try.
 	Diagnose(ctx context.Context) ([]Finding, error)
 }
 

@@ -20,7 +20,7 @@ func TestB039NamesInAnyOrder(t *testing.T) {
 	})
 }
 
-// lockInAnyOrder has three clients finish 1,000 rounds each. They cancel a quarter of their
+// lockInAnyOrder has each of three clients finish the rounds. They cancel a quarter of their
 // calls at a random time, and repeat them.
 func lockInAnyOrder(t testing.TB, rounds int, open func() *holdfast.Client) {
 	// A lock that is left behind must not expire before the test notices it.
