@@ -137,6 +137,11 @@ func (c *Client) send(ctx context.Context, r request) error {
 			if mongo.IsNetworkError(err) && mongo.IsTimeout(err) {
 				c.flush(l.db)
 			}
+		case poolCleared(err) && !inHandshake(err):
+			// Another request found its connection broken, and the driver is about to reconnect.
+			if c.Tasks.Sleep(ctx, time.Millisecond) == nil {
+				continue
+			}
 		case c.Borrowed():
 		case stillConnecting(err), errors.Is(err, mongo.ErrClientDisconnected):
 			continue

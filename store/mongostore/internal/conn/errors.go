@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"go.mongodb.org/mongo-driver/v2/mongo"
+	mongodriver "go.mongodb.org/mongo-driver/v2/x/mongo/driver"
 	"go.mongodb.org/mongo-driver/v2/x/mongo/driver/description"
 	"go.mongodb.org/mongo-driver/v2/x/mongo/driver/topology"
 
@@ -76,6 +77,12 @@ func mentions(err error, text string) bool { return err != nil && strings.Contai
 
 func inHandshake(err error) bool { return mentions(err, "during connection handshake") }
 
+// poolCleared reports whether the driver gave a request no connection because another one had failed.
+func poolCleared(err error) bool {
+	var e mongodriver.RetryablePoolError
+	return errors.As(err, &e) && e.Retryable()
+}
+
 func isLoginFailure(err error) bool {
 	return mentions(err, "error SASLprepping") || inHandshake(err) && mentions(err, "auth error") &&
 		(mentions(err, "(AuthenticationFailed)") || mentions(err, "(AtlasError)") || mentions(err, "(UserNotFound)") ||
@@ -100,7 +107,7 @@ func (c *Client) classify(ctx context.Context, err error, writes bool) error {
 		return fmt.Errorf("%w: MongoDB did not accept the login; check the user, the password and authSource, which is often admin", driver.ErrRefused)
 	case noServer:
 		return fmt.Errorf("%w: %s", driver.ErrUnavailable, c.whyNoPrimary(ctx, selection.Desc.Servers))
-	case is[notSent](err), is[topology.WaitQueueTimeoutError](err), inHandshake(err), errors.Is(err, mongo.ErrClientDisconnected):
+	case is[notSent](err), is[topology.WaitQueueTimeoutError](err), poolCleared(err), inHandshake(err), errors.Is(err, mongo.ErrClientDisconnected):
 		return fmt.Errorf("%w: %w", driver.ErrUnavailable, err)
 	}
 	if refusal := c.refusal(err); refusal != nil {
