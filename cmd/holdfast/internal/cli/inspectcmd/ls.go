@@ -3,9 +3,7 @@ package inspectcmd
 import (
 	"context"
 	"errors"
-	"regexp"
 	"slices"
-	"strings"
 	"unicode/utf8"
 
 	"github.com/spf13/cobra"
@@ -16,6 +14,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/help"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/lookup"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/internal/listing"
 )
 
 // lister implements "holdfast ls".
@@ -114,7 +113,7 @@ func (in *inspector) findRecords(ctx context.Context, args []string) ([]holdfast
 }
 
 // isLiteral reports whether there is a PATTERN argument, and it has no wildcards.
-func isLiteral(args []string) bool { return len(args) == 1 && !strings.ContainsAny(args[0], "*?") }
+func isLiteral(args []string) bool { return len(args) == 1 && !listing.IsPattern(args[0]) }
 
 // reportMissing says what list leaves out. It returns an error if a server failed.
 func (in *inspector) reportMissing(list holdfast.Listing) error {
@@ -176,12 +175,10 @@ func (in *lister) explainOverdueRuns(entries []output.Entry) {
 	}
 }
 
-// nameMatcher compiles the optional PATTERN argument, in which * matches any text
-// and ? matches one character.
+// nameMatcher compiles the optional PATTERN argument.
 func nameMatcher(args []string) func(string) bool {
 	if len(args) == 0 {
 		return func(string) bool { return true }
 	}
-	text := strings.NewReplacer(`\*`, `.*`, `\?`, `.`).Replace(regexp.QuoteMeta(args[0]))
-	return regexp.MustCompile(`(?s)^` + text + `$`).MatchString
+	return listing.Matcher(args[0])
 }
