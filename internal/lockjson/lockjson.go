@@ -61,7 +61,8 @@ type Hold struct {
 
 	Deadlock []DeadlockMember `json:"deadlock,omitempty"`
 
-	Unrecognized bool `json:"unrecognized,omitempty"` // it may be other data than a lock
+	Unrecognized   bool `json:"unrecognized,omitempty"`    // it may be other data than a lock
+	WaitersUnknown bool `json:"waiters_unknown,omitempty"` // the store cannot count them
 }
 
 // NewHold converts h. The time that is left counts from now.
@@ -74,7 +75,7 @@ func NewHold(h holdfast.Holder, now time.Time) Hold {
 	if !h.Until.IsZero() {
 		hold.Left = Seconds(max(h.Until.Sub(now), 0))
 	}
-	if h.Waiters >= 0 {
+	if hold.WaitersUnknown = h.Waiters < 0; !hold.WaitersUnknown {
 		hold.Waiters = new(h.Waiters)
 	}
 	return hold
