@@ -31,7 +31,7 @@ type Holder struct {
 	Revoked     bool      // the lock was revoked, and the holder has not released it yet
 	Foreign     bool      // another library holds it, so it has no token and Revoke cannot notify it
 	Detached    bool      // the lock was detached; Host, PID, Program and Label may describe who did that
-	Waiters     int       // the number of waiting clients; -1 if unknown
+	Waiters     int       // the number of waiters, as in [Client.Waiters]; -1 if unknown
 	Votes       string    // in a quorum, a comma-separated list of the servers that have the lock
 	Unsure      bool      // in a quorum, too few servers replied to tell whether it is still held
 	Permits     int       // in a semaphore, the number of permits held
@@ -177,7 +177,7 @@ func (c *Client) Holders(ctx context.Context) ([]Holder, error) {
 	return list.Holders, err
 }
 
-// A Waiter describes one place in a lock's queue. Host, PID, Program and Label are empty if
+// A Waiter describes one waiter of a lock. Host, PID, Program and Label are empty if
 // the client did not register itself. As with a [Holder], quote them before printing them.
 type Waiter struct {
 	Kind    string // the way in which it wants the lock: "mutex", "read", "write" or "permit"
@@ -191,13 +191,14 @@ type Waiter struct {
 	Permits int       // in a semaphore, the number of permits that it waits for
 }
 
-// Waiters returns the first 1,000 places in the store's queue for the named lock, in the
-// order in which they will be served. It is limited by Options.Timeout. A store without a
-// queue returns [ErrRefused].
+// Waiters returns the first 1,000 waiters of the named lock: those in the store's queue in the
+// order in which they will be served, and then those that race for the lock, oldest first. It is
+// limited by Options.Timeout. A quorum does not know its waiters, and returns [ErrRefused].
 //
-// Each call of an [RWMutex], a [Semaphore] or a fair [Mutex] has its own place. The other
-// goroutines of a client share one. Waiters that poll have none, such as the clients of most
-// other libraries and, on memory and SQL servers, a Mutex without Fair that has not met readers.
+// Each call of an [RWMutex], a [Semaphore] or a fair [Mutex] is one waiter. The other goroutines
+// of a client are one together, and none while that client holds the lock. A waiter may appear
+// only after a second or two. On Redis, Holder.Waiters also counts Redisson's clients, which
+// cannot be listed.
 func (c *Client) Waiters(ctx context.Context, name string) ([]Waiter, error) {
 	ws, err := c.waiters(ctx, name)
 	return ws, wrap("list the waiters of", name, err)

@@ -20,7 +20,7 @@ type Holding struct {
 	Resting bool
 	Revoked bool
 	Foreign bool   // held through another library, which has no token and is never notified
-	Waiters int    // -1 if unknown
+	Waiters int    // the number of waiting owners, with or without tickets; -1 if unknown
 	Votes   string // quorum only: comma-separated nodes that have the hold
 	Unsure  bool   // quorum only: too few nodes replied to determine whether the lock is still held
 
@@ -59,7 +59,16 @@ const MaxTickets = 1000
 type QueueInspector interface {
 	// Tickets returns the first MaxTickets unexpired tickets of the named lock, in order of
 	// arrival. It omits the tickets that Inspect reports as holds, and writes nothing.
+	// The owners that are known to wait without a ticket follow, within the same limit.
 	Tickets(ctx context.Context, name string) ([]Ticket, error)
+}
+
+// WaitTracker is a Store that is told for how long an owner without Request.Fair waits. Such an
+// owner may have no ticket or lose it, and should still appear in Inspect and Tickets.
+type WaitTracker interface {
+	// BeginWait is called after the owner's first Busy. The engine calls end once, when the
+	// owner has the lock or gives up. Neither may block, or affect who gets the lock.
+	BeginWait(name, owner string) (end func())
 }
 
 // Lister is an Inspector whose list of all holds takes several requests, and can

@@ -94,6 +94,16 @@ func (f *Faulty) Attach(info driver.ClientInfo, notify func(driver.Event)) {
 // return when their context is done.
 func (f *Faulty) Leave(string) {}
 
+// BeginWait implements [driver.WaitTracker]. It is no request, so faults do not affect it.
+func (f *Faulty) BeginWait(name, owner string) (end func()) { return beginWait(f.inner, name, owner) }
+
+func beginWait(s driver.Store, name, owner string) (end func()) {
+	if t, ok := s.(driver.WaitTracker); ok {
+		return t.BeginWait(name, owner)
+	}
+	return func() {}
+}
+
 // Profile returns the profile of the wrapped store.
 func (f *Faulty) Profile() driver.Profile { return f.inner.Profile() }
 

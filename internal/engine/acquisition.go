@@ -127,6 +127,7 @@ func (a *acquisition) request(w *waiter) pause {
 			a.requester, a.behindReaders = nil, true
 			return pause{}
 		}
+		a.requester.trackWait()
 		return pause{busy: busy}
 	case a.caller != nil && a.caller.Err() != nil: // aborted; the store is not at fault
 		queues.dequeue(w)

@@ -31,8 +31,9 @@ type Config struct {
 // Engine manages the locks of one client in one store.
 type Engine struct {
 	store    driver.Store
-	leaver   driver.Leaver  // nil unless the store can abort a request
-	watcher  driver.Watcher // nil unless the store can wait without a goroutine
+	leaver   driver.Leaver      // nil unless the store can abort a request
+	watcher  driver.Watcher     // nil unless the store can wait without a goroutine
+	tracker  driver.WaitTracker // may be nil
 	profile  driver.Profile
 	clientID string
 	timeout  time.Duration
@@ -77,6 +78,7 @@ func New(s driver.Store, cfg Config) *Engine {
 	}
 	e.leaver, _ = s.(driver.Leaver)
 	e.watcher, _ = s.(driver.Watcher)
+	e.tracker, _ = s.(driver.WaitTracker)
 	if e.profile.Clock != driver.SharedClock { // a shared clock is suspended with this process
 		e.clock = clock.SuspendAware()
 	}

@@ -31,7 +31,8 @@ type requester struct {
 	suspended  time.Duration // the clock's suspended time before the latest request
 	latency    time.Duration // of the latest request
 
-	caller timerq.Caller // aborts an inline request
+	caller  timerq.Caller // aborts an inline request
+	endWait func()        // see driver.WaitTracker; may be nil
 
 	// strayUntil is the time until which a stray request, one that was duplicated or
 	// got no reply, can still acquire the lock. It is zero if there is none.
@@ -52,9 +53,23 @@ func (e *Engine) newRequester(key Key, cfg HoldConfig) *requester {
 
 // recycle makes r available for another owner ID.
 func (r *requester) recycle() {
+	r.untrackWait()
 	e := r.engine
 	*r = requester{caller: timerq.Caller{OnCancel: r.caller.OnCancel}}
 	e.requesters.Put(r)
+}
+
+// trackWait tells the store, once, that the owner waits.
+func (r *requester) trackWait() {
+	if t := r.engine.tracker; t != nil && !r.fair && r.endWait == nil {
+		r.endWait = t.BeginWait(r.key.Name, r.owner)
+	}
+}
+
+func (r *requester) untrackWait() {
+	if r.endWait != nil {
+		r.endWait()
+	}
 }
 
 func (r *requester) hasTicket() bool { return r != nil && r.ticket }
@@ -189,6 +204,7 @@ func (r *requester) recordError(err error) error {
 // abandon has the reaper release the owner's ticket and anything that a stray request
 // acquires. The owner ID must not be used again.
 func (r *requester) abandon() {
+	r.untrackWait()
 	if r.strayUntil.IsZero() && !r.queued {
 		return
 	}

@@ -31,35 +31,17 @@ func (c *store) Inspect(ctx context.Context, name string) ([]driver.Holding, err
 
 func (l *lock) holdings(name string, now time.Time) []driver.Holding {
 	var hs []driver.Holding
+	waiters := len(l.waiters(now))
 	for _, h := range l.holds.byExpiry {
 		hs = append(hs, driver.Holding{
 			Name: name, Kind: h.kind, Owner: h.owner, Client: h.client.info, Token: h.token,
 			Since: h.since, Left: h.expires.Sub(now),
-			Resting: h.tombstone, Revoked: h.revoked, Detached: h.detached, Waiters: len(l.waiting),
+			Resting: h.tombstone, Revoked: h.revoked, Detached: h.detached, Waiters: waiters,
 			Permits: h.permits, Capacity: h.capacity,
 		})
 	}
 	slices.SortFunc(hs, func(a, b driver.Holding) int { return cmp.Compare(a.Token, b.Token) })
 	return hs
-}
-
-func (c *store) Tickets(ctx context.Context, name string) ([]driver.Ticket, error) {
-	if err := c.ready(ctx); err != nil {
-		return nil, err
-	}
-	s := c.server
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	now := time.Now()
-	var ts []driver.Ticket
-	for _, t := range s.lookup(name, now).queue.tickets {
-		if t.alive(now) && len(ts) < driver.MaxTickets {
-			ts = append(ts, driver.Ticket{
-				Kind: t.request.Kind, Owner: t.request.Owner, Client: t.client.info, Since: t.since, Permits: t.request.Permits,
-			})
-		}
-	}
-	return ts, nil
 }
 
 func (c *store) Break(ctx context.Context, name, owner string, token int64, now bool) error {

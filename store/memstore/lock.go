@@ -17,6 +17,8 @@ type lock struct {
 	unqueued clientCounts // watchers without a ticket
 	waiting  clientCounts // the same, and tickets
 
+	waits map[string]wait // by owner; only for inspection
+
 	queue          queue
 	turnEnds       time.Time // until then, the free lock is kept for waiters without a ticket
 	ticketWatchers int

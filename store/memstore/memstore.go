@@ -44,7 +44,7 @@ func NewServer() *Server {
 
 // Store returns a new connection to s for one client. The result also implements
 // driver.Inspector, QueueInspector, Breaker, Doctor, Downgrader, Host, Leaver, Watcher,
-// Proposer, ValueStore and Transferer.
+// WaitTracker, Proposer, ValueStore and Transferer.
 func (s *Server) Store() driver.Store {
 	c := &store{server: s, closed: make(chan struct{})}
 	c.profile = c.Profile()
@@ -74,6 +74,7 @@ var (
 	_ driver.Host           = (*store)(nil)
 	_ driver.Leaver         = (*store)(nil)
 	_ driver.Watcher        = (*store)(nil)
+	_ driver.WaitTracker    = (*store)(nil)
 	_ driver.Proposer       = (*store)(nil)
 	_ driver.ValueStore     = (*store)(nil)
 	_ driver.Transferer     = (*store)(nil)

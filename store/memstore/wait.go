@@ -28,7 +28,7 @@ func (c *store) Watch(r driver.Request, b *driver.Busy, wake func()) (stop func(
 	defer s.mu.Unlock()
 	now := time.Now()
 	l := s.lookup(r.Name, now)
-	w := &watcher{client: c, lock: l, ticket: l.queue.byOwner[r.Owner], wake: wake}
+	w := &watcher{client: c, lock: l, owner: r.Owner, ticket: l.queue.byOwner[r.Owner], wake: wake}
 	d := w.timeout(b, now)
 	if d <= 0 || c.isClosed() {
 		wake()
@@ -42,6 +42,7 @@ func (c *store) Watch(r driver.Request, b *driver.Busy, wake func()) (stop func(
 type watcher struct {
 	client *store
 	lock   *lock
+	owner  string
 	ticket *ticket // nil if the owner has none
 	wake   func()
 	timer  *time.Timer
