@@ -43,6 +43,11 @@ func (c *Client) Do(ctx context.Context, name string, fn func(ctx context.Contex
 	return c.Mutex(name, nil).Do(ctx, fn)
 }
 
+// TryDo is like [Client.Do], but does not wait. See [Mutex.TryDo].
+func (c *Client) TryDo(ctx context.Context, name string, fn func(ctx context.Context, lease *Lease) error) error {
+	return c.Mutex(name, nil).TryDo(ctx, fn)
+}
+
 func (l *Lease) do(ctx context.Context, fn func(context.Context, *Lease) error) error {
 	return runLocked(ctx, l, func(ctx context.Context) error { return fn(ctx, l) })
 }

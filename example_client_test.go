@@ -163,3 +163,61 @@ func ExampleClient_Deadlocks() {
 	fmt.Println(deadlocks, err)
 	// Output: [] <nil>
 }
+
+func ExampleClient_TryDo() {
+	ctx := context.Background()
+	locks, err := memstore.New(memstore.NewServer(), nil)
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer locks.Close(ctx)
+
+	err = locks.TryDo(ctx, "report", func(context.Context, *holdfast.Lease) error {
+		fmt.Println("the first call runs")
+		return locks.TryDo(ctx, "report", func(context.Context, *holdfast.Lease) error {
+			fmt.Println("the second call runs")
+			return nil
+		})
+	})
+	fmt.Println("held:", errors.Is(err, holdfast.ErrHeld))
+	// Output:
+	// the first call runs
+	// held: true
+}
+
+func lead(ctx context.Context, locks *holdfast.Client, serve func(context.Context) error) (err error) {
+	defer func() {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
+		defer cancel()
+		err = errors.Join(err, locks.Close(ctx))
+	}()
+	lease, err := locks.Election("api", nil).Campaign(ctx, "10.0.0.7:8080")
+	if err != nil {
+		return err
+	}
+	err = serve(lease.Bind(ctx))
+	return errors.Join(err, lease.Unlock())
+}
+
+// A program that is told to stop unlocks its leases, and then closes the client with a context
+// that is not canceled.
+func ExampleClient_Close() {
+	server := memstore.NewServer()
+	for _, name := range []string{"first", "second"} {
+		locks, err := memstore.New(server, nil)
+		if err != nil {
+			log.Fatal(err)
+		}
+		ctx, stop := context.WithTimeout(context.Background(), 20*time.Second)
+		fmt.Println(lead(ctx, locks, func(context.Context) error {
+			fmt.Println(name, "leads")
+			stop() // as a signal does with signal.NotifyContext
+			return nil
+		}))
+	}
+	// Output:
+	// first leads
+	// <nil>
+	// second leads
+	// <nil>
+}

@@ -44,6 +44,9 @@ func (e *Engine) drain(ctx context.Context) error {
 		err = e.holds.size.wait(ctx)
 	}
 	if n := e.holds.size.value(); err != nil && n > 0 {
+		if n == 1 {
+			return fmt.Errorf("%w: 1 lock was not unlocked and will expire", err)
+		}
 		return fmt.Errorf("%w: %d locks were not unlocked and will expire", err, n)
 	}
 	if err == nil {
