@@ -142,7 +142,8 @@ func (c *Client) checkTransfers() error {
 
 // A Handle stands for a lock that was detached with [Lease.Detach]. It is one word of ASCII,
 // so it can be passed in an argument, a file or an environment variable. Anyone who has it and
-// can reach the store can release the lock, so keep it out of logs. It does not name the store.
+// can reach the store can release the lock, so keep it out of logs; see [Handle.LogValue]. It
+// does not name the store.
 type Handle string
 
 // Name returns the lock's name, or "" if h is malformed.
