@@ -1,6 +1,7 @@
 package locker
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -54,6 +55,7 @@ func (l *Locker) lock(ctx context.Context) ([]*holdfast.Lease, error) {
 		l.Out.Emit(output.Event{
 			Event: "acquired", Name: lease.Name(), Token: lease.Token(), Kind: lease.Kind(), Waited: lockjson.Seconds(time.Since(l.Start)),
 			Permits: lease.Permits(), Usage: lockjson.Usage{Limit: l.Flags.Limit}, Tick: l.Flags.Tick.Time.UTC(), Attempt: l.Run.Attempt(),
+			TTL: lockjson.Seconds(cmp.Or(lease.SessionTimeout(), l.Flags.EffectiveTTL())),
 		})
 	}
 	switch held, _ := errors.AsType[*holdfast.HeldError](err); {

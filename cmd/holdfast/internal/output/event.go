@@ -19,6 +19,7 @@ type Event struct {
 	Code   *int      `json:"code,omitempty"`   // the exit code of the command or of holdfast
 	Waited *float64  `json:"waited,omitempty"` // seconds
 	Held   *float64  `json:"held,omitempty"`   // seconds
+	TTL    *float64  `json:"ttl,omitempty"`    // seconds
 
 	// These fields describe Holder, as in Blockers. Without one, Kind is that of the run.
 	Kind          string `json:"kind,omitempty"`

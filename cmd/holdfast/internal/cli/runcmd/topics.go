@@ -155,7 +155,7 @@ on an outer run, which does not wait.`
 
 const eventsTopic = `With --json, each message on standard error is an object with time, event and,
 where they apply, name, token, holder {host, pid, program, label, owner, since,
-resting}, pid, signal, code, waited and held (both in seconds), kind, readers,
+resting}, pid, signal, code, waited, held and ttl (in seconds), kind, readers,
 writer_waiting, reserved, permits, permits_in_use, limit, holders,
 waiters_ahead, due, tick, attempt, overtaken, standing_by, deadlock (see
 holdfast help json) and message. The events are waiting, acquire_failed,
