@@ -56,3 +56,21 @@ func TestWaitCoversAFullStore(t *testing.T) {
 	s.Do("CONFIG", "SET", "maxmemory", "0")
 	r.wantExit(0)
 }
+
+func TestElectionWaitsForAStoreThatStartsLate(t *testing.T) {
+	t.Parallel()
+	e, s := newTestEnv(t), redistest.Start(t, redistest.Spec{})
+	s.Kill()
+	flags := " --wait 10m --store " + s.URL() + " api"
+	candidate := e.command("sh", "-c", "exec holdfast elect --value here"+flags+" -- sleep 600").start()
+	reader := e.command("sh", "-c", "exec holdfast leader"+flags+" >value").start()
+	candidate.awaitStderr("(retrying)")
+	reader.awaitStderr("(retrying)")
+	s.Restart()
+	reader.wantExit(0)
+	if got := strings.TrimSpace(e.read("value")); got != "here" {
+		t.Errorf("leader printed %q, want here", got)
+	}
+	candidate.signal(syscall.SIGTERM)
+	candidate.wantExit(exit.SignalBase + int(syscall.SIGTERM))
+}

@@ -36,6 +36,20 @@ func NewObserver(out *output.Printer) func(context.Context, holdfast.Event) {
 	}
 }
 
+// NewReadObserver is like [NewObserver] for a subcommand that acquires no lock. Its warning is
+// about the named latch or election.
+func NewReadObserver(out *output.Printer, noun, name string) func(context.Context, holdfast.Event) {
+	if out.JSON {
+		return NewObserver(out)
+	}
+	var once sync.Once
+	return func(_ context.Context, e holdfast.Event) {
+		if e.Kind == holdfast.AcquireFailed {
+			once.Do(func() { out.Warnf("%s %q cannot be read (retrying): %v", noun, name, e.Err) })
+		}
+	}
+}
+
 func reportDeadlock(out *output.Printer, e holdfast.Event) {
 	text := output.DescribeDeadlock(*e.Deadlock)
 	out.Emit(output.Event{Event: "deadlocked", Name: e.Name, Deadlock: lockjson.NewDeadlock(*e.Deadlock), Message: text})

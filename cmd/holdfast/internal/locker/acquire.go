@@ -105,7 +105,7 @@ func (l *Locker) lockFuncs() (lock, try lockFunc) {
 		patience = 0 // The default lets a stand-by outlast an outage.
 	}
 	if f.Elect {
-		e := l.Store.Client.Election(l.Name, &holdfast.ElectionOptions{TTL: f.TTL, Margin: f.KillGrace})
+		e := l.Store.Client.Election(l.Name, &holdfast.ElectionOptions{TTL: f.TTL, Margin: f.KillGrace, Wait: maxWait, Patience: -1})
 		return single(func(ctx context.Context) (*holdfast.Lease, error) { return e.Campaign(ctx, f.Value) }), nil // no --no-wait
 	}
 	if f.runsOnce() {

@@ -12,10 +12,15 @@ import (
 func (w *Waiter) RegisterWait(c *cobra.Command) {
 	f := c.Flags()
 	f.SetNormalizeFunc(flockAlias)
-	f.Var(flagtype.Wait(&w.Wait, false), "wait", "maximum time to wait for the lock (default unlimited)")
+	w.RegisterLimit(c, "maximum time to wait for the lock (default unlimited)")
 	f.BoolVarP(&w.NoWait, "no-wait", "n", false, "fail immediately if the lock is held")
 	f.VarP(&w.heldExit, "held-exit", "E", "exit code if the lock is held, instead of 74 and 75")
 	f.VarP(flagtype.Wait(&w.Wait, true), "timeout", "w", "like --wait, but 0 means --no-wait, as in flock")
+}
+
+// RegisterLimit defines only --wait.
+func (w *Waiter) RegisterLimit(c *cobra.Command, usage string) {
+	c.Flags().Var(flagtype.Wait(&w.Wait, false), "wait", usage)
 }
 
 // RegisterOutput defines --quiet and --json for a subcommand that prints a result. They reach

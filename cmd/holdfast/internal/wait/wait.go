@@ -119,11 +119,8 @@ func (w *Waiter) Open(ctx context.Context, timeout time.Duration) error {
 	if w.Store != nil {
 		return nil
 	}
-	if timeout > 0 {
-		var cancel context.CancelFunc
-		ctx, cancel = lockerr.Limit{Duration: timeout, Setting: "the limit for opening the store, which follows from --wait"}.Context(ctx)
-		defer cancel()
-	}
+	ctx, cancel := OpenContext(ctx, timeout)
+	defer cancel()
 	// A nested run may only read, which a store that cannot grant locks still allows.
 	o := w.options
 	o.NoPing = slices.ContainsFunc(w.Outer, func(o nesting.Lock) bool { return slices.Contains(w.names, o.Name) })
@@ -131,6 +128,14 @@ func (w *Waiter) Open(ctx context.Context, timeout time.Duration) error {
 		w.Store, err = connect.Open(ctx, &w.StoreFlags, w.Out, o)
 		return err
 	})
+}
+
+// OpenContext applies the timeout that [Waiter.Retry] gives to an attempt.
+func OpenContext(ctx context.Context, timeout time.Duration) (context.Context, context.CancelFunc) {
+	if timeout == 0 {
+		return ctx, func() {}
+	}
+	return lockerr.Limit{Duration: timeout, Setting: "the limit for opening the store, which follows from --wait"}.Context(ctx)
 }
 
 // WithFlagLimits names the limits in a library error by their flags. patience names the

@@ -39,12 +39,14 @@ holdfast help elect. A value that is empty or has unprintable characters, such
 as a line break, is quoted as a Go string.`
 
 const leaderExamples = `  holdfast leader api
+  holdfast leader --wait 1m api
   holdfast leader --json api | jq .leader.token
   holdfast leader --watch api | while read -r addr; do ./route "$addr"; done`
 
 const leaderNotes = `With --watch, it prints the current value and then one line for each change,
 until it is killed. An empty line means that there is no leader. It may skip a
-leader whose term was brief, and it prints nothing during an outage.
+leader whose term was brief, and it prints nothing during an outage. --wait then
+applies only to reaching the store at the start.
 
 With --json, each line is an object with name and, if there is one, leader:
 {value, token, host, pid}.
@@ -52,6 +54,6 @@ With --json, each line is an object with name and, if there is one, leader:
 Exit codes:
     0  there is a leader
    64  invalid flag, value or name
-   66  there is no leader
+   66  there is no leader, even after --wait
    69  the store is unreachable
    77  the store refused the request, or NAME has another kind`

@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 )
 
-// inspector has the lookups that ls, show and leader share.
+// inspector has the lookups that ls and show share.
 type inspector struct{ lookup.Command }
 
 // recordList returns a list of r, or none for the zero Record.

@@ -3,21 +3,30 @@ package inspectcmd
 import (
 	"context"
 	"errors"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cmdline"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/connect"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/help"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/lookup"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/wait"
 )
+
+// leaderReader implements "holdfast leader".
+type leaderReader struct {
+	lookup.Command
+	waiter wait.Waiter
+	watch  bool
+}
 
 // NewLeader returns the subcommand leader.
 func NewLeader(out *output.Printer) *cobra.Command {
-	in := &inspector{lookup.New(out)}
-	var watch bool
+	in := &leaderReader{Command: lookup.New(out), waiter: wait.Waiter{Out: out}}
 	c := &cobra.Command{
 		Use:        "leader [flags] NAME",
 		Short:      "Print the value of an election's leader",
@@ -32,16 +41,17 @@ func NewLeader(out *output.Printer) *cobra.Command {
 		DisableFlagsInUseLine: true,
 		ValidArgsFunction:     in.Complete,
 		RunE: func(c *cobra.Command, args []string) error {
-			return exit.Wrap(in.leader(c, args, watch))
+			return exit.Wrap(in.leader(c, args))
 		},
 	}
 	in.Register(c)
 	in.RegisterJSON(c)
-	c.Flags().BoolVar(&watch, "watch", false, "keep running, and print a line for each change")
+	in.waiter.RegisterLimit(c, "maximum time to wait for the store and for a leader")
+	c.Flags().BoolVar(&in.watch, "watch", false, "keep running, and print a line for each change")
 	return c
 }
 
-func (in *inspector) leader(c *cobra.Command, args []string, watch bool) error {
+func (in *leaderReader) leader(c *cobra.Command, args []string) error {
 	if err := in.Resolve(c); err != nil {
 		return err
 	}
@@ -49,24 +59,51 @@ func (in *inspector) leader(c *cobra.Command, args []string, watch bool) error {
 	if err != nil {
 		return err
 	}
-	return in.WithStore(c.Context(), func() error {
-		// A watch also starts with one lookup, so that it fails if the store's URL is wrong.
-		e := in.Store.Client.Election(name, nil)
-		l, err := e.Leader(c.Context())
-		switch {
-		case err != nil && !errors.Is(err, holdfast.ErrNotHeld):
-			return err
-		case watch:
-			return in.watchLeader(c.Context(), e)
-		case err != nil:
-			return exit.Errorf(exit.NotHeld, "election %q has no leader%s", name, in.Store.LocationSuffix())
+	ctx := c.Context()
+	attempt := func(timeout time.Duration) error {
+		opening, cancel := wait.OpenContext(ctx, timeout)
+		defer cancel()
+		return in.WithStore(opening, func() error { return in.printLeader(ctx, in.Store.Client.Election(name, nil)) })
+	}
+	if in.waiter.Wait == 0 {
+		return attempt(0)
+	}
+	in.waiter.Prepare(nil, func() string { return name }, holdfast.Options{Observer: connect.NewReadObserver(in.Out, "election", name)})
+	return in.waiter.Retry(ctx, attempt)
+}
+
+func (in *leaderReader) printLeader(ctx context.Context, e *holdfast.Election) error {
+	// A watch also starts with one lookup, so that it fails if the store's URL is wrong.
+	l, err := e.Leader(ctx)
+	if errors.Is(err, holdfast.ErrNotHeld) && !in.watch && in.waiter.Left() > 0 {
+		l, err = in.awaitLeader(ctx, e)
+	}
+	switch {
+	case err != nil && !errors.Is(err, holdfast.ErrNotHeld):
+		return err
+	case in.watch:
+		return in.watchLeader(ctx, e)
+	case err != nil:
+		return exit.Errorf(exit.NotHeld, "election %q has no leader%s", e.Name(), in.Store.LocationSuffix())
+	}
+	return output.Write(output.LeaderLine(e.Name(), l, in.JSON))
+}
+
+// awaitLeader is like [holdfast.Election.Leader], but waits for the rest of --wait.
+func (in *leaderReader) awaitLeader(ctx context.Context, e *holdfast.Election) (holdfast.Leader, error) {
+	waiting, cancel := context.WithTimeout(ctx, in.waiter.Left())
+	defer cancel()
+	for l, err := range e.Observe(waiting) {
+		if l.Token != 0 || err != nil && waiting.Err() == nil {
+			return l, err
 		}
-		return output.Write(output.LeaderLine(name, l, in.JSON))
-	})
+	}
+	// Observe is silent during an outage, which must not pass for an election without a leader.
+	return e.Leader(ctx)
 }
 
 // watchLeader returns only after an error.
-func (in *inspector) watchLeader(ctx context.Context, e *holdfast.Election) error {
+func (in *leaderReader) watchLeader(ctx context.Context, e *holdfast.Election) error {
 	for l, err := range e.Observe(ctx) {
 		if err == nil {
 			err = output.Write(output.LeaderLine(e.Name(), l, in.JSON))

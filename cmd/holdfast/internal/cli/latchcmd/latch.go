@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -117,7 +116,7 @@ func (l *latcher) parse(c *cobra.Command, args []string) (err error) {
 func (l *latcher) run(do func(*latcher, context.Context) error) error {
 	ctx, stop := proc.CancelOnSignal(proc.CatchSignals())
 	defer stop()
-	l.Prepare([]string{l.name}, func() string { return l.name }, holdfast.Options{Observer: l.newObserver()})
+	l.Prepare([]string{l.name}, func() string { return l.name }, holdfast.Options{Observer: connect.NewReadObserver(l.Out, "latch", l.name)})
 	err := l.Retry(ctx, func(timeout time.Duration) error { return l.Open(ctx, timeout) })
 	if err == nil {
 		defer l.Store.Close()
@@ -128,19 +127,6 @@ func (l *latcher) run(do func(*latcher, context.Context) error) error {
 		return exit.Silent(exit.SignalBase + int(sig))
 	}
 	return err
-}
-
-// newObserver is like [connect.NewObserver], whose warning in text mode is about a lock.
-func (l *latcher) newObserver() func(context.Context, holdfast.Event) {
-	if l.Out.JSON {
-		return connect.NewObserver(l.Out)
-	}
-	var once sync.Once
-	return func(_ context.Context, e holdfast.Event) {
-		if e.Kind == holdfast.AcquireFailed {
-			once.Do(func() { l.Out.Warnf("latch %q cannot be read (retrying): %v", l.name, e.Err) })
-		}
-	}
 }
 
 func (l *latcher) set(ctx context.Context) error {

@@ -51,6 +51,7 @@ func NewElect(out *output.Printer) *cobra.Command {
 	f := c.Flags()
 	f.Var(flagtype.String(&r.Flags.Value, "TEXT"), "value", "what the leader publishes, such as its address (default the host name)")
 	r.StoreFlags.Register(c)
+	r.RegisterLimit(c, "maximum time to wait for the store and the first term")
 	r.Flags.RegisterSome(f, "ttl", "label", "kill-grace")
 	r.registerSignals(f)
 	f.Bool("quiet", false, "print only errors")
@@ -83,7 +84,7 @@ func (r *runner) campaignsAgain(err error) bool {
 	switch j := r.job; {
 	case j != nil && j.terminated && !j.unkillable && !j.stopping:
 		// The job was stopped after a loss and is gone, and no signal has asked elect to end.
-	case j == nil && r.Store != nil && (exit.Code(err) == exit.Lost || wait.IsOutage(err)):
+	case j == nil && r.Store != nil && (exit.Code(err) == exit.Lost || wait.IsOutage(err) && r.Wait == 0):
 		text = fmt.Sprintf("%v; campaigning again", err)
 	default:
 		return false

@@ -54,7 +54,8 @@ const electExamples = `  # Run one scheduler among all machines.
 
 const electNotes = `Elect exits with the code of COMMAND (128+n if signal n killed it), or with:
    64  invalid flag, value or name, or an outer run holds NAME
-   69  the store is unreachable at the start
+   69  the store is unreachable at the start, or when --wait expires
+   74  --wait expired while another candidate was the leader
    76  the lock was lost while COMMAND was exiting or being stopped
    77  the store refused the request, or NAME has another kind
   126  COMMAND cannot be executed

@@ -47,6 +47,7 @@ func (r *runner) run() error {
 	err := r.lockAndRun(0)
 	for r.Flags.Elect && r.campaignsAgain(err) {
 		r.awaitWatchdog()
+		r.Wait = 0 // It limits only the first campaign.
 		err = r.lockAndRun(campaignPause)
 	}
 	if r.Store != nil {

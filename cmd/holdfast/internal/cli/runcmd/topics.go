@@ -176,7 +176,10 @@ When COMMAND exits by itself, elect resigns and exits with its code. Signals go
 to COMMAND; one that arrives during a campaign ends elect. After SIGTERM, SIGINT
 or SIGQUIT, elect does not campaign again.
 
-The store must be reachable at the start. After that, elect outlasts any outage.
+Without --wait, the store must be reachable at the start, and elect then
+outlasts any outage. With --wait, elect also waits for a store that is still
+starting, but gives up unless it is elected in that time. Later campaigns have
+no limit. Give a stand-by a long time, such as --wait 520w.
 
 COMMAND gets the terminal and the environment as in holdfast run; see holdfast
 help signals and holdfast help environment. HOLDFAST_TOKEN is greater in each
