@@ -57,9 +57,9 @@ func (l *Latch) Name() string {
 	return l.name
 }
 
-// Set closes the latch with a count of 1 to [MaxCount], and reports whether it did. A latch
-// that is closed already stays as it is. Set returns [ErrKind] if the name is in use as
-// another kind, and otherwise the errors of [Latch.CountDown].
+// Set closes the latch with a count of up to [MaxCount], and reports whether it did. With a count
+// of 0 the latch is set and open at once. A latch that is closed already stays as it is. Set returns
+// [ErrKind] if the name is in use as another kind, and otherwise the errors of [Latch.CountDown].
 func (l *Latch) Set(ctx context.Context, count int) (bool, error) {
 	before, err := l.update(ctx, driver.SetLatch, count)
 	return before == 0 && err == nil, wrapContext(ctx, "set latch", l.Name(), err)
@@ -90,6 +90,16 @@ func (l *Latch) Count(ctx context.Context) (int, error) {
 		r, err = l.client.records.ReadLatch(ctx, l.name, l.patience())
 	}
 	return int(r.Count), wrapContext(ctx, "read latch", l.Name(), err)
+}
+
+// Exists reports whether the latch is closed, or has opened in about the last hour. Before
+// [Latch.Wait], it tells a latch whose events have happened from one that nobody has set, as with
+// a mistyped name. On Redis, a latch that Redisson or Holdfast v0.2.0 has opened does not exist.
+func (l *Latch) Exists(ctx context.Context) (exists bool, err error) {
+	if err = l.check(ctx); err == nil {
+		exists, err = l.client.records.LatchExists(ctx, l.name, l.patience())
+	}
+	return exists, wrapContext(ctx, "read latch", l.Name(), err)
 }
 
 // Wait waits until the latch is open, or has opened and was set again. If the store loses the
@@ -149,8 +159,8 @@ func (l *Latch) update(ctx context.Context, op driver.LatchOp, count int) (befor
 		return 0, err
 	}
 	if op == driver.SetLatch {
-		if count < 1 || count > MaxCount {
-			return 0, lockerr.Invalid("count %d is out of range; use 1 to %d", count, MaxCount)
+		if count < 0 || count > MaxCount {
+			return 0, lockerr.Invalid("count %d is out of range; use 0 to %d", count, MaxCount)
 		}
 		if err := l.checkUnused(ctx); err != nil {
 			return 0, err

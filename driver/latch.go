@@ -22,6 +22,10 @@ type Latch struct {
 	// Round identifies the update that set the latch. It lets a waiter notice that the latch
 	// has opened and was set again. It is 0 if that is unknown, as with another library's latch.
 	Round int64
+
+	// Opened means that the latch is open, and that an update opened it or set it to zero in the
+	// last hour. It only serves a warning, so a store may leave it false.
+	Opened bool
 }
 
 // LatchOp is a change to a latch.
@@ -39,7 +43,7 @@ type LatchUpdate struct {
 	Name     string
 	Op       LatchOp
 	ID       int64     // random and from 1 to 2^53-1; the same in every resend
-	Count    int64     // for SetLatch only; from 1 to MaxLatchCount
+	Count    int64     // for SetLatch only; up to MaxLatchCount, and 0 leaves the latch open
 	NotAfter time.Time // as in Request
 }
 

@@ -69,7 +69,7 @@ func TestInvalidCallsSendNothing(t *testing.T) {
 		plain, err := holdfast.New(struct{ driver.Store }{c.net}, nil) // has the profile, but no values
 		e.must(err)
 		errs := []error{
-			errorOf(c.Latch("k", nil).Set(ctx, 0)), errorOf(c.Latch("k", nil).Set(ctx, holdfast.MaxCount+1)),
+			errorOf(c.Latch("k", nil).Set(ctx, -1)), errorOf(c.Latch("k", nil).Set(ctx, holdfast.MaxCount+1)),
 			c.Latch("", nil).Wait(ctx), c.Latch("k", &holdfast.LatchOptions{Wait: -1}).Wait(ctx),
 			errorOf(c.Once("k", holdfast.MinPeriod-1, nil).Do(ctx, noop)), errorOf(c.Once("k", holdfast.MaxPeriod+1, nil).Do(ctx, noop)),
 			c.Election("k", nil).Do(ctx, strings.Repeat("x", holdfast.MaxValueBytes+1), noop), c.Election("k", nil).Do(ctx, "\xff", noop),

@@ -37,11 +37,25 @@ func (s *Store) ReadLatch(ctx context.Context, name string, patience time.Durati
 		}
 		return r, r.Check(Latch)
 	}
-	l, err := engine.Read(ctx, s.engine, patience, func(ctx context.Context) (driver.Latch, error) {
-		return s.latcher.Latch(ctx, name)
-	})
+	l, err := s.readStoreLatch(ctx, name, patience)
 	l.Name = name
 	return latchRecord(l), err
+}
+
+// LatchExists reports whether a latch is closed, or the store remembers that it has opened.
+func (s *Store) LatchExists(ctx context.Context, name string, patience time.Duration) (bool, error) {
+	if s.latcher == nil {
+		r, err := s.ReadLatch(ctx, name, patience)
+		return err == nil && r.Version != 0, err
+	}
+	l, err := s.readStoreLatch(ctx, name, patience)
+	return l.Count > 0 || l.Opened, err
+}
+
+func (s *Store) readStoreLatch(ctx context.Context, name string, patience time.Duration) (driver.Latch, error) {
+	return engine.Read(ctx, s.engine, patience, func(ctx context.Context) (driver.Latch, error) {
+		return s.latcher.Latch(ctx, name)
+	})
 }
 
 // LatchSource returns the source that follows the named latch.

@@ -25,7 +25,7 @@ func (s *Store) UpdateLatch(ctx context.Context, u driver.LatchUpdate) (int64, e
 	if !ok {
 		return 0, fmt.Errorf("%w: unknown latch operation %d", driver.ErrRefused, u.Op)
 	}
-	keys := []string{s.keys.Lock(u.Name), s.keys.LatchRound(u.Name), s.keys.LatchUpdate(u.Name, u.ID)}
+	keys := []string{s.keys.Lock(u.Name), s.keys.LatchRound(u.Name), s.keys.LatchOpened(u.Name), s.keys.LatchUpdate(u.Name, u.ID)}
 	n, err := s.transport.Route(ctx, keys[0], transport.NeedHandshake)
 	if err != nil {
 		return 0, err
@@ -63,6 +63,7 @@ func (s *Store) Latch(ctx context.Context, name string) (driver.Latch, error) {
 	}
 	l, ended, err := s.decodeLatch(name, reply)
 	s.unlistLatch(ctx, name, ended)
+	l.Opened = err == nil && reply.Int(4) == 1
 	return l, err
 }
 
@@ -100,7 +101,7 @@ func (s *Store) Latches(ctx context.Context) ([]driver.Latch, error) {
 }
 
 func (s *Store) latchCall(name string) transport.Call {
-	return transport.Call{Script: s.scripts.GetLatch, Keys: []string{s.keys.Lock(name), s.keys.LatchRound(name)}, Args: []any{""}}
+	return transport.Call{Script: s.scripts.GetLatch, Keys: []string{s.keys.Lock(name), s.keys.LatchRound(name), s.keys.LatchOpened(name)}, Args: []any{""}}
 }
 
 func (s *Store) latchChannel(name string) string {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
@@ -30,11 +31,16 @@ func (e *testEnv) checkLatch(store *redisstore.Store, want driver.Latch) {
 	}
 }
 
-// checkAllExpire checks that each key of the test expires within the memory of updates.
+// checkAllExpire checks that each key of the test expires within the memory of updates, and
+// the mark of an opened latch within an hour.
 func (e *testEnv) checkAllExpire() {
 	e.Helper()
 	for _, key := range e.Do("KEYS", e.prefix+"*").([]any) {
-		if ttl := e.pttl(key.(string)); !strings.HasSuffix(key.(string), "{hf:epoch}") && (ttl == -1 || ttl > driver.LatchMemory.Milliseconds()) {
+		limit := driver.LatchMemory
+		if strings.HasSuffix(key.(string), ":opened") {
+			limit = time.Hour
+		}
+		if ttl := e.pttl(key.(string)); !strings.HasSuffix(key.(string), "{hf:epoch}") && (ttl == -1 || ttl > limit.Milliseconds()) {
 			e.Errorf("%s remains, with a PTTL of %d", key, ttl)
 		}
 	}

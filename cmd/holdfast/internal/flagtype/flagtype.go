@@ -110,13 +110,18 @@ func (c *countValue) Type() string { return c.placeholder }
 
 func (c *countValue) String() string { return strconv.Itoa(*c.value) }
 
-func (c *countValue) Set(s string) error {
+func (c *countValue) Set(s string) (err error) {
+	*c.value, err = ParseCount(s, 1, c.max)
+	return err
+}
+
+// ParseCount parses a whole number from min to max.
+func ParseCount(s string, min, max int) (int, error) {
 	n, err := strconv.Atoi(strings.TrimSpace(s)) // wc pads its numbers on BSD.
-	if err != nil || n < 1 || n > c.max {
-		return fmt.Errorf("expected a number from 1 to %d", c.max)
+	if err != nil || n < min || n > max {
+		return 0, fmt.Errorf("expected a number from %d to %d", min, max)
 	}
-	*c.value = n
-	return nil
+	return n, nil
 }
 
 // ExitCode is a flag for an exit code.

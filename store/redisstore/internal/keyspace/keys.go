@@ -81,6 +81,9 @@ func (k Keys) ValueIndex() string { return k.Prefix + "{hf:values}" }
 // LatchRound returns the key of a latch's round. The latch itself is at the key of the lock.
 func (k Keys) LatchRound(name string) string { return k.private(name, "round") }
 
+// LatchOpened returns the key that shows that a latch has opened recently.
+func (k Keys) LatchOpened(name string) string { return k.private(name, "opened") }
+
 // LatchUpdate returns the key that records one update of a latch.
 func (k Keys) LatchUpdate(name string, id int64) string {
 	return k.private(name, "update:"+strconv.FormatInt(id, 10))

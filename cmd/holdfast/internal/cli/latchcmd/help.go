@@ -11,7 +11,8 @@ const latchExamples = `  holdfast latch set shards 3
   holdfast latch wait --wait 1h shards && ./build-index`
 
 const setHelp = `Set closes the latch NAME with a COUNT. A latch that was never set is open, so
-set it before any other process starts. Set does not change a closed latch.`
+set it before any other process starts. Set does not change a closed latch.
+A COUNT of 0, as for an empty list of files, leaves the latch open.`
 
 const setExamples = `  holdfast latch set shards 3`
 
@@ -37,7 +38,8 @@ const downNotes = `Exit codes:
    77  the store refused the request, or NAME has another kind
 128+n  signal n canceled the command`
 
-const waitHelp = `Wait returns when the latch NAME is open. A latch that was never set is open.
+const waitHelp = `Wait returns when the latch NAME is open. A latch that was never set is open,
+so wait warns unless the latch is closed or has opened in the last hour.
 A closed latch never expires, so use --wait if an event may never happen.`
 
 const waitExamples = `  holdfast latch wait --wait 1h shards && ./build-index

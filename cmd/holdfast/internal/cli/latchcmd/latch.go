@@ -24,6 +24,9 @@ import (
 	"github.com/holdfast-go/holdfast/internal/lockjson"
 )
 
+// retryLimit names the default of LatchOptions.Patience in errors.
+const retryLimit = "the fixed limit for retries"
+
 // latcher implements the subcommands of "holdfast latch". It opens the store as a run does.
 type latcher struct {
 	wait.Waiter
@@ -101,10 +104,13 @@ func (l *latcher) parse(c *cobra.Command, args []string) (err error) {
 		if len(args) != 2 {
 			return exit.Usagef("expected a name and a count; use holdfast latch set NAME COUNT")
 		}
-		if err := flagtype.Count(&l.count, holdfast.MaxCount, "COUNT").Set(args[1]); err != nil {
+		if l.count, err = flagtype.ParseCount(args[1], 0, holdfast.MaxCount); err != nil {
 			return exit.Usagef("invalid count %s: %w", argtext.QuoteValue(args[1]), err)
 		}
 		args = args[:1]
+	}
+	if c.Name() == "down" && len(args) > 1 {
+		return exit.Usagef("expected only a latch name; latch down takes no count, so call it once for each event")
 	}
 	if l.name, err = cmdline.LockNameArg(c, args); err != nil {
 		return err
@@ -181,6 +187,9 @@ func (l *latcher) wait(ctx context.Context) error {
 
 // awaitOpen returns the count that remains when the wait ends.
 func (l *latcher) awaitOpen(ctx context.Context) (count int, err error) {
+	if exists, err := l.checkExists(ctx); !exists {
+		return 0, err
+	}
 	var o holdfast.LatchOptions
 	if l.Wait > 0 {
 		o.Wait = max(l.Left(), 1) // The first request always completes.
@@ -195,7 +204,22 @@ func (l *latcher) awaitOpen(ctx context.Context) (count int, err error) {
 	if held, ok := errors.AsType[*holdfast.HeldError](err); ok && ctx.Err() == nil {
 		return held.Count, nil
 	}
-	return 0, wait.WithFlagLimits(err, "the fixed limit for retries")
+	return 0, wait.WithFlagLimits(err, retryLimit)
+}
+
+// checkExists warns about a latch that is open only because the store has no trace of it.
+func (l *latcher) checkExists(ctx context.Context) (bool, error) {
+	var o holdfast.LatchOptions
+	limit := retryLimit
+	if l.Wait > 0 {
+		o.Patience, limit = max(l.Left(), 1), "the rest of --wait"
+	}
+	exists, err := l.Store.Client.Latch(l.name, &o).Exists(ctx)
+	if !exists && err == nil {
+		l.Out.Warnf("latch %q counts as open, but the store has no trace of it from the last hour; check the name, and that latch set runs first%s",
+			l.name, l.Store.LocationSuffix())
+	}
+	return exists, wait.WithFlagLimits(err, limit)
 }
 
 // pollCount reports each new count until ctx is done.

@@ -7,6 +7,7 @@
 --
 -- KEYS   1  latch
 --        2  round
+--        3  a mark that the latch has opened in the last hour
 -- Reply  {"ok", count, round, a round that the call has deleted}, where "0" is no round
 --        {"other", content code, "mutex" or "number"}
 
