@@ -61,7 +61,7 @@ func TestUnknownHolder(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 	line, err := jsonLine(lockjson.NewHold(h, time.Now()))
-	want = `{"name":"k","kind":"mutex","state":"held","holder":{"owner":"12345678"},"fingerprint":"0123456789abcdef"}` + "\n"
+	want = `{"name":"k","kind":"mutex","state":"held","holder":{"owner":"12345678"},"fingerprint":"0123456789abcdef","waiters_unknown":true}` + "\n"
 	if err != nil || line != want {
 		t.Errorf("got %s, %v, want %s", line, err, want)
 	}
