@@ -2,8 +2,8 @@
 // the runs of jobs, deadlocks and the doctor's findings. It has the same data as JSON and as
 // Prometheus metrics.
 //
-// A [Console] is an [http.Handler]. To mount it below the root, wrap it in [http.StripPrefix].
-// Its routes are:
+// A [Console] is a [net/http.Handler]. To mount it below the root, wrap it in
+// [net/http.StripPrefix]. Its routes are:
 //
 //	/               the list of locks, with links to the other pages
 //	/api/v1/locks   the list as JSON
@@ -23,7 +23,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"net/http"
 	"net/url"
 	"regexp"
 	"strings"
@@ -49,6 +48,11 @@ type Options struct {
 	// AllowRevoke lets visitors revoke holds. By default the console is read-only.
 	AllowRevoke bool
 
+	// PublicURL is the address of the console in a browser, such as https://ops.example/locks/.
+	// Set it behind a proxy that replaces the Host header or serves the console below a path.
+	// Requests may arrive with or without that path.
+	PublicURL string
+
 	// Store describes the store in the header of each page, and must contain no secret. The
 	// default is the type of the store.
 	Store string
@@ -70,11 +74,11 @@ const (
 
 // A Console is the handler of the web console. It is safe for concurrent use.
 type Console struct {
-	locks   *holdfast.Client
-	opts    Options
-	reader  *snapshot.Reader
-	guard   *access.Guard // nil with NoAuth
-	origins http.CrossOriginProtection
+	locks  *holdfast.Client
+	opts   Options
+	reader *snapshot.Reader
+	guard  *access.Guard // nil with NoAuth
+	site   access.Site
 }
 
 // New returns a console for the store of locks. It reads the store in the background until
@@ -82,11 +86,13 @@ type Console struct {
 // console shows it. Invalid options are reported as [holdfast.ErrInvalid].
 func New(locks *holdfast.Client, o *Options) (*Console, error) {
 	c := &Console{locks: locks, opts: *cmp.Or(o, new(Options))}
-	if err := c.check(); err != nil {
+	var siteErr error
+	c.site, siteErr = access.ParseSite(c.opts.PublicURL)
+	if err := cmp.Or(c.check(), siteErr); err != nil {
 		return nil, fmt.Errorf("console: %w: %w", holdfast.ErrInvalid, err)
 	}
 	if !c.opts.NoAuth {
-		c.guard = access.NewGuard(c.opts.Token)
+		c.guard = access.NewGuard(c.opts.Token, c.site)
 	}
 	c.opts.Store = hidePasswords(cmp.Or(c.opts.Store, locks.Store()))
 	c.opts.Refresh = cmp.Or(c.opts.Refresh, defaultRefresh)

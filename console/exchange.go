@@ -20,6 +20,7 @@ type exchange struct {
 	w        http.ResponseWriter
 	r        *http.Request
 	path     string // below the console's root, without a leading slash
+	noSlash  bool   // the request is for the root, but lacks the final slash
 	admitted bool
 }
 

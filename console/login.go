@@ -18,6 +18,10 @@ func (x *exchange) askForToken(failed bool) {
 		x.refuse(http.StatusUnauthorized, errNoToken)
 		return
 	}
+	if findRoute(x.path) == nil { // the root is unknown, so the form might send the token elsewhere
+		x.explain(http.StatusUnauthorized, http.StatusText(http.StatusNotFound), view.Message{Err: errNoPage})
+		return
+	}
 	x.logRevoke(errNoToken)
 	next := x.path + "?" + x.r.URL.RawQuery
 	if x.path == "login" {

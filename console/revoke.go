@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/url"
 	"strconv"
+	"strings"
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/console/internal/view"
@@ -92,6 +93,9 @@ func (x *exchange) logRevoke(err error) {
 		return
 	}
 	attrs := []slog.Attr{slog.String("remote", x.r.RemoteAddr)}
+	if chain := strings.Join(x.r.Header.Values("X-Forwarded-For"), ", "); chain != "" {
+		attrs = append(attrs, slog.String("forwarded_for", chain[max(len(chain)-200, 0):])) // proxies append to it
+	}
 	if form := x.r.Form; x.admitted && form.Has("name") {
 		attrs = append(attrs, slog.String("lock", form.Get("name")), slog.String("fingerprint", form.Get("fingerprint")), slog.Bool("now", form.Has("now")))
 		if form.Has("unrecognized") {

@@ -25,6 +25,8 @@ const (
 	writeTime   = handlerTime + 5*time.Second
 )
 
+var errNoPage = errors.New("the console has no such page; if it is served below a path, give it that address with --public-url (Options.PublicURL in Go)")
+
 // A route has the handlers of a path, by method.
 type route map[string]func(*exchange)
 
@@ -83,7 +85,11 @@ func (c *Console) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	ctx, cancel := context.WithTimeout(r.Context(), handlerTime)
 	defer cancel()
 
-	x := &exchange{Console: c, w: w, r: r.WithContext(ctx), path: strings.TrimPrefix(r.URL.Path, "/")}
+	local := r.URL.Path
+	if findRoute(strings.TrimPrefix(local, "/")) == nil { // a page may have the name of the public path
+		local = c.site.TrimPath(local)
+	}
+	x := &exchange{Console: c, w: w, r: r.WithContext(ctx), path: strings.TrimPrefix(local, "/"), noSlash: local == ""}
 	x.admitted = c.guard == nil || c.guard.Admits(r)
 	x.serve()
 }
@@ -93,17 +99,17 @@ func (x *exchange) serve() {
 	if method == http.MethodHead {
 		method = http.MethodGet
 	}
-	switch mount := x.mountWithoutSlash(); {
+	switch mount, originErr := x.mountWithoutSlash(), x.site.CheckOrigin(x.r); {
 	case len(x.r.URL.RawQuery) > maxQuery:
 		x.refuse(http.StatusRequestURITooLong, fmt.Errorf("the query has more than %d bytes; shorten it", maxQuery))
 	case mount != "":
 		x.redirect(&url.URL{Path: mount + "/", RawQuery: x.r.URL.RawQuery})
 	case !x.admitted && x.path != "healthz" && x.path != "login":
 		x.askForToken(false)
-	case x.origins.Check(x.r) != nil:
-		x.refuse(http.StatusForbidden, errors.New("the request came from another site; use the console's own pages"))
+	case originErr != nil:
+		x.refuse(http.StatusForbidden, originErr)
 	case route == nil:
-		x.refuse(http.StatusNotFound, errors.New("the console has no such page; below a prefix, it needs http.StripPrefix"))
+		x.refuse(http.StatusNotFound, errNoPage)
 	case route[method] == nil:
 		allowed := strings.Join(slices.Sorted(maps.Keys(route)), ", ")
 		x.w.Header().Set("Allow", allowed)
@@ -118,7 +124,7 @@ func (x *exchange) serve() {
 // mountWithoutSlash returns the last segment of the mount point if the request is for that
 // path without a trailing slash, where relative links would miss the console.
 func (x *exchange) mountWithoutSlash() string {
-	if x.r.URL.Path != "" {
+	if !x.noSlash {
 		return ""
 	}
 	original, err := url.ParseRequestURI(x.r.RequestURI)

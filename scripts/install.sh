@@ -50,7 +50,7 @@ apt=("${as_root[@]}" apt-get -qq -y -o Acquire::Retries=3)
 
 # services prints the servers' systemd units that exist.
 services() {
-  systemctl list-unit-files --no-legend {etcd,haproxy,pgbouncer,pgpool2,postgresql,prometheus,redis-server}.service 2>/dev/null |
+  systemctl list-unit-files --no-legend {etcd,haproxy,nginx,pgbouncer,pgpool2,postgresql,prometheus,redis-server}.service 2>/dev/null |
     cut -d ' ' -f 1 || true
 }
 

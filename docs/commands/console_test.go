@@ -21,6 +21,8 @@ func TestConsoleGuide(t *testing.T) {
 	p.replace("serve --store", "serve --listen "+real+" --store")
 	p.replace("127.0.0.1:7420", real)
 	p.replace("curl -H", "curl >reply.json -H")
+	p.replace("serve --public-url", "serve --listen "+servertest.Addr(t)+" --public-url")
+	p.background("serve --public-url", "http://ops.example:8080/locks/")
 	p.background("serve --demo", "http://"+demo)
 	p.background("serve --store", "http://"+real)
 	// The console reads the store in the background.

@@ -1,4 +1,4 @@
-// Package access checks the token of a console and the sessions of browsers.
+// Package access checks the token of a console, the sessions of browsers and the origin of forms.
 package access
 
 import (
@@ -29,14 +29,15 @@ const (
 type Guard struct {
 	key    [sha256.Size]byte // the hash of the token
 	cookie string
+	site   Site
 
 	mu    sync.Mutex
 	ended []string // the latest sessions that were signed out
 }
 
 // NewGuard returns a guard for the given token.
-func NewGuard(token string) *Guard {
-	g := &Guard{key: sha256.Sum256([]byte(usertext.Unquote(token)))}
+func NewGuard(token string, site Site) *Guard {
+	g := &Guard{key: sha256.Sum256([]byte(usertext.Unquote(token))), site: site}
 	// Browsers share cookies among the ports of a host, so each token needs its own name.
 	g.cookie = "holdfast_" + g.sign("cookie name")[:8]
 	return g
@@ -109,6 +110,6 @@ func (g *Guard) setCookie(w http.ResponseWriter, r *http.Request, value string, 
 	http.SetCookie(w, &http.Cookie{
 		Name: g.cookie, Value: value, MaxAge: maxAge, HttpOnly: true,
 		SameSite: http.SameSiteLaxMode, // a link in an alert must work
-		Secure:   r.TLS != nil || r.Header.Get("X-Forwarded-Proto") == "https",
+		Secure:   g.site.secure(r),
 	})
 }

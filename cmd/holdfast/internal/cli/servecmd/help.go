@@ -8,6 +8,7 @@ store is unreachable, which it logs, and runs until it gets SIGINT or SIGTERM.`
 
 const serveExamples = `  holdfast serve --demo
   holdfast serve --store redis://redis.example --allow-revoke
+  holdfast serve --public-url https://ops.example/locks/
 
   # Serve other machines, with a token that outlasts a restart.
   export HOLDFAST_CONSOLE_TOKEN=$(cat /etc/holdfast/token)
@@ -32,7 +33,9 @@ characters; it is never printed. Programs send it in the header
 The console is read-only unless --allow-revoke is given. Each revoke is logged
 to standard error. By default only this machine can connect. With another
 --listen address, use --tls-cert and --tls-key, or a proxy that provides TLS.
-The two files are read once, at the start.
+
+Behind a proxy, give --public-url the address that browsers use. The proxy may
+keep or strip its path, and need not pass the Host header.
 
 With --demo, serve ignores HOLDFAST_STORE and shows example workers on a memory
 store, three of them in a deadlock. Revoking is allowed, and the workers return.

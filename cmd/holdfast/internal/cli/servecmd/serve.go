@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"os"
 	"os/signal"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -21,6 +22,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/proc"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/serve"
 	"github.com/holdfast-go/holdfast/console"
+	"github.com/holdfast-go/holdfast/internal/usertext"
 )
 
 const defaultListen = "127.0.0.1:7420"
@@ -31,7 +33,7 @@ type consoleServer struct {
 	config            serve.Config
 	allowRevoke, demo bool
 	refresh           time.Duration
-	token             string
+	publicURL, token  string
 	randomToken       bool
 }
 
@@ -55,6 +57,7 @@ func NewServe(out *output.Printer) *cobra.Command {
 	s.Register(c)
 	f := c.Flags()
 	f.StringVar(&s.config.Addr, "listen", defaultListen, "listen on `HOST:PORT`; port 0 selects a free one")
+	f.StringVar(&s.publicURL, "public-url", "", "behind a proxy, the `URL` that browsers use, with its path")
 	f.BoolVar(&s.allowRevoke, "allow-revoke", false, "let users of the console revoke locks")
 	f.Var(flagtype.Duration(&s.refresh), "refresh", "time between two reads of the store (default 2s)")
 	f.StringVar(&s.config.CertFile, "tls-cert", "", "serve HTTPS with the certificate chain in this PEM `FILE`")
@@ -74,6 +77,7 @@ func (s *consoleServer) validate(c *cobra.Command) (err error) {
 	case s.demo && !f.Changed("allow-revoke"):
 		s.allowRevoke = true
 	}
+	s.publicURL = usertext.Value(s.publicURL)
 	if s.token, s.randomToken, err = serve.Token(); err != nil {
 		return err
 	}
@@ -108,7 +112,9 @@ func (s *consoleServer) run(c *cobra.Command) error {
 // serve prints the link and serves the console until ctx is done.
 func (s *consoleServer) serve(ctx context.Context, server *serve.Server, locks *holdfast.Client, location string) error {
 	log := slog.New(slog.NewTextHandler(os.Stderr, nil)) // It escapes unprintable characters.
-	handler, err := console.New(locks, &console.Options{Token: s.token, AllowRevoke: s.allowRevoke, Store: location, Refresh: s.refresh, Logger: log})
+	handler, err := console.New(locks, &console.Options{
+		Token: s.token, AllowRevoke: s.allowRevoke, PublicURL: s.publicURL, Store: location, Refresh: s.refresh, Logger: log,
+	})
 	if err != nil {
 		return &exit.Error{Code: exit.Usage, Err: err}
 	}
@@ -120,6 +126,9 @@ func (s *consoleServer) serve(ctx context.Context, server *serve.Server, locks *
 	mode, link, login := "read-only", server.URL(), "log in with the token in "+serve.EnvToken
 	if s.allowRevoke {
 		mode = "revoking allowed"
+	}
+	if s.publicURL != "" {
+		link = strings.TrimSuffix(s.publicURL, "/") + "/"
 	}
 	if s.randomToken {
 		link, login = link+console.LoginPath(s.token), "open this link to log in"
