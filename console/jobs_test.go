@@ -87,14 +87,14 @@ func TestJobsInEveryState(t *testing.T) {
 
 		page := e.get("/jobs").shows(
 			"Jobs 3 overdue or failed", "5 jobs",
-			"stopped overdue Schedule */10 * * * * UTC Last success 35m 00s ago 00:00:00 UTC Next tick in 5m 00s 00:40:00 UTC",
+			"stopped overdue Schedule */10 * * * * UTC Last success 35m ago 00:00:00 UTC Next tick in 5m 00:40:00 UTC",
 			"no run 00:10:00 UTC 3 ticks had no run", "failing failed the disk is full Schedule @hourly UTC Last success none on record", "the disk is full",
-			"killed interrupted", "busy running", "35m 00s so far", "succeeded 00:00:00 UTC 1 00:00:00 UTC 1m 00s",
+			"killed interrupted", "busy running", "35m so far", "succeeded 00:00:00 UTC 1 00:00:00 UTC 1m",
 		).omits("not-a-job")
 		if got, want := page.strips(), "✓– ✕ ! ✓ ▸"; got != want {
 			e.Errorf("strips = %q, want %q", got, want)
 		}
-		e.get("/").shows("stopped overdue once", "due 25m 00s ago", "failing failed once", "busy once")
+		e.get("/").shows("stopped overdue job", "due 25m ago", "failing failed job", "busy job")
 		e.get("/lock?name=stopped").shows("State overdue", "3 ticks had no run", "Nobody holds")
 		e.get("/lock?name=busy").shows("State running", "Runs 1 running")
 		for _, name := range []string{"busy", "failing"} {
@@ -143,7 +143,7 @@ func TestOverdueJobWithUnknownSchedule(t *testing.T) {
 			tick.Schedule = text
 			e.endRun(e.startRun(e.client(""), "job", tick), nil)
 			e.start(console.Options{Refresh: time.Hour})
-			e.get("/jobs").shows("Next tick in 1h 00m")
+			e.get("/jobs").shows("Next tick in 1h")
 			e.pass(3 * time.Hour)
 			e.get("/jobs").shows("overdue", "Next tick unknown was due 01:00:00 UTC", "1 or more ticks had no run")
 			e.get("/api/v1/jobs").listsJobs("job").omits("next_tick")
@@ -158,7 +158,7 @@ func TestJobStaysFailedUntilARunSucceeds(t *testing.T) {
 		retry := e.startRun(c, "job", tickOf("@hourly"))
 		e.start(console.Options{})
 		e.get("/metrics").shows(`job_failed{name="job"} 1`)
-		e.get("/").shows("job previous run failed once")
+		e.get("/").shows("job previous run failed job")
 		e.check(retry.Unlock())
 
 		e.console.Close()

@@ -42,14 +42,14 @@ func TestEveryKind(t *testing.T) {
 		e.holdEveryKind()
 		e.start(console.Options{})
 		e.get("/").status(200).shows(
-			"Held locks 4 Waiters 2 Oldest hold 1m 30s Deadlocks 0", "payroll mutex monthly", "digest resting", "prices read 2 readers",
-			"encoders semaphore 4 of 5 permits", "scheduler leader", "migrations closed latch Opens after 3", "report succeeded once",
+			"Held locks 4 Waiters 2 Oldest hold 1m30s Deadlocks 0", "payroll mutex monthly", "digest resting", "prices read 2 readers",
+			"encoders semaphore 4 of 5 permits", "scheduler leader", "migrations closed latch Opens after 3", "report succeeded job",
 		)
 		e.get("/lock?name=payroll").shows("monthly", "2 waiting clients", "1 first-in-line", "2 second-in-line")
 		e.get("/lock?name=encoders").shows("4 of 5 permits in use", "2 permits")
 		e.get("/lock?name=scheduler").shows("Value app-2:8080")
 		e.get("/lock?name=migrations").shows("Count 3")
-		e.get("/lock?name=report").shows("State succeeded Period 1h 00m", "00:00:01 UTC 5s", "Nobody holds this lock")
+		e.get("/lock?name=report").shows("State succeeded Period 1h", "00:00:01 UTC 5s", "Nobody holds this lock")
 		e.get("/doctor").shows("fine probe a lock was acquired")
 		e.get("/metrics").shows(
 			"\nholdfast_store_up 1\n", "\nholdfast_store_waiters 2\n", "\nholdfast_store_deadlocks 0\n",
@@ -197,7 +197,7 @@ func TestIncompleteList(t *testing.T) {
 		e.startOn(e.open(partialStore{e.network, func(_ context.Context, all []driver.Holding) driver.Listing {
 			return driver.Listing{Holdings: slices.Delete(all, 0, 1), Omitted: 1234, Failures: []error{errors.New("node 7 is down")}}
 		}}, ""), console.Options{})
-		e.get("/").status(200).shows("The list omits 1,234 locks", "node 7 is down", "Leaders, runs and latches are missing")
+		e.get("/").status(200).shows("The list omits 1,234 locks", "node 7 is down", "Leaders, jobs and latches are missing")
 		if d := e.get("/api/v1/locks").lists("unlisted-sibling").data(); d.Omitted != 1234 || len(d.Failures) != 2 {
 			e.Errorf("omitted = %d, failures = %q", d.Omitted, d.Failures)
 		}

@@ -66,14 +66,3 @@ func (l *Lock) Hold(fingerprint string, token int64) (holdfast.Holder, bool) {
 	}
 	return holdfast.Holder{}, false
 }
-
-// KindName returns the word that pages use for a kind.
-func KindName(kind string) string {
-	switch kind {
-	case "permit":
-		return "semaphore"
-	case "election":
-		return "leader"
-	}
-	return kind
-}

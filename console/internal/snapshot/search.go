@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/listing"
 )
 
 // A Query selects and orders locks.
@@ -23,7 +24,7 @@ type Query struct {
 
 var orders = map[string]func(a, b *Lock) int{
 	"name":    byName,
-	"kind":    func(a, b *Lock) int { return strings.Compare(KindName(a.Kind()), KindName(b.Kind())) },
+	"kind":    func(a, b *Lock) int { return strings.Compare(listing.Kind(a.Kind()), listing.Kind(b.Kind())) },
 	"holder":  func(a, b *Lock) int { return strings.Compare(a.holderName(), b.holderName()) },
 	"age":     func(a, b *Lock) int { return cmp.Compare(a.age(), b.age()) },
 	"left":    func(a, b *Lock) int { return cmp.Compare(a.left(), b.left()) },

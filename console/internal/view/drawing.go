@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/console/internal/snapshot"
+	"github.com/holdfast-go/holdfast/internal/listing"
 )
 
 // A bar is a span on the time axis of a lock. X and Width are percentages.
@@ -79,7 +80,7 @@ func newDiagram(d holdfast.Deadlock) diagram {
 		id := who(m.Host, m.PID, m.Program, m.Label, m.Owner)
 		g.Boxes = append(g.Boxes,
 			box{Title: shorten(id.What, 20), Note: shorten(id.Where, 27)},
-			box{Title: shorten(Text(m.WaitsFor), 20), Note: snapshot.KindName(m.Kind), Lock: m.WaitsFor})
+			box{Title: shorten(Text(m.WaitsFor), 20), Note: listing.Kind(m.Kind), Lock: m.WaitsFor})
 	}
 	for i := range g.Boxes { // clockwise from the top left
 		column, row := 1, i-1

@@ -11,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/duration"
 )
 
 // Text spells out the characters of s that are invisible or would reorder other text, so that
@@ -68,30 +69,11 @@ func count(n int, noun string) string {
 	return number(n) + " " + noun + "s"
 }
 
-// duration formats d with at most two units.
-func duration(d time.Duration) string {
-	s := int64(d / time.Second)
-	pair := func(a int64, aUnit string, b int64, bUnit string) string {
-		return fmt.Sprintf("%d%s %02d%s", a, aUnit, b, bUnit)
-	}
-	switch {
-	case s < 1:
-		return "<1s"
-	case s < 60:
-		return fmt.Sprintf("%ds", s)
-	case s < 3600:
-		return pair(s/60, "m", s%60, "s")
-	case s < 86400:
-		return pair(s/3600, "h", s/60%60, "m")
-	}
-	return pair(s/86400, "d", s/3600%24, "h")
-}
-
 func age(since, now time.Time) string {
 	if since.IsZero() {
 		return "–"
 	}
-	return duration(now.Sub(since))
+	return duration.Brief(now.Sub(since))
 }
 
 // left formats the time until a hold expires.
@@ -102,7 +84,7 @@ func left(until time.Time, session bool, now time.Time) string {
 	case until.IsZero():
 		return "no expiry"
 	}
-	return duration(until.Sub(now))
+	return duration.Brief(until.Sub(now))
 }
 
 // clock formats t in UTC, with the date unless it is today's.
@@ -118,7 +100,7 @@ type identity struct{ What, Where string }
 
 // who describes a holder, a waiter or a member of a deadlock.
 func who(host string, pid int, program, label, owner string) identity {
-	id := identity{What: Text(cmp.Or(label, program, "owner "+owner))}
+	id := identity{What: Text(cmp.Or(label, program, "client "+owner))}
 	var where []string
 	if host != "" {
 		where = append(where, Text(host))

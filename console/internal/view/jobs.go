@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/console/internal/snapshot"
+	"github.com/holdfast-go/holdfast/internal/duration"
 	"github.com/holdfast-go/holdfast/internal/timeline"
 )
 
@@ -74,7 +75,7 @@ func newRunRows(j *snapshot.Job) (rows runRows) {
 		case e.Outcome == holdfast.RunInProgress:
 			row.Took = age(e.Started, j.ReadAt) + " so far"
 		case e.Outcome != holdfast.RunInterrupted:
-			row.Took = duration(e.Took)
+			row.Took = duration.Brief(e.Took)
 		}
 		rows = append(rows, row)
 	}

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/console/internal/snapshot"
+	"github.com/holdfast-go/holdfast/internal/duration"
+	"github.com/holdfast-go/holdfast/internal/listing"
 	"github.com/holdfast-go/holdfast/internal/lockjson"
 )
 
@@ -76,9 +78,9 @@ var templates = sync.OnceValue(func() map[string]*template.Template {
 		"style":  func() template.CSS { return template.CSS(style()) },
 		"script": func() template.JS { return template.JS(script()) },
 
-		"text": Text, "brief": brief, "number": number, "count": count, "duration": duration, "age": age, "left": left,
+		"text": Text, "brief": brief, "number": number, "count": count, "duration": duration.Brief, "period": duration.Format, "age": age, "left": left,
 		"clock": clock, "sentence": sentence, "unreachable": unreachable, "refused": refused,
-		"who": who, "kind": snapshot.KindName, "holdState": lockjson.HoldState, "recordState": lockjson.RecordState,
+		"who": who, "kind": listing.Kind, "holdState": lockjson.HoldState, "recordState": lockjson.RecordState,
 		"diagram": newDiagram, "bars": newBars, "inc": func(i int) int { return i + 1 },
 		"runs": newRunRows, "mark": markOf, "legend": func() []mark { return legend }, "schedule": splitSchedule,
 	}).ParseFS(files, "templates/layout.html", "templates/parts.html", "templates/job.html"))

@@ -2,20 +2,9 @@ package view
 
 import (
 	"testing"
-	"time"
 
 	"github.com/holdfast-go/holdfast"
 )
-
-func TestDuration(t *testing.T) {
-	for d, want := range map[time.Duration]string{
-		-time.Hour: "<1s", 59 * time.Second: "59s", time.Minute: "1m 00s", 3725 * time.Second: "1h 02m", 50 * time.Hour: "2d 02h",
-	} {
-		if got := duration(d); got != want {
-			t.Errorf("duration(%v) = %q, want %q", d, got, want)
-		}
-	}
-}
 
 func TestDiagramIsARing(t *testing.T) {
 	for n := 1; n <= 6; n++ {
