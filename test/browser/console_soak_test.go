@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/chromedp"
@@ -187,5 +188,23 @@ func TestKeyboardWithoutJavaScript(t *testing.T) {
 	press("button.destroy", "")
 	if err := testutil.Receive(t, "the holder's end", stopped); !errors.Is(err, holdfast.ErrRevoked) {
 		t.Errorf("the holder stopped with %v, want ErrRevoked", err)
+	}
+}
+
+func TestTimesAreLocalWithUTCOnHover(t *testing.T) {
+	s := newSite(t)
+	b := newTab(t)
+	_, err := chromedp.Call(b.ctx, emulation.SetTimezoneOverride, emulation.SetTimezoneOverrideParams{TimezoneID: "Asia/Kathmandu"})
+	servertest.Check(t, err)
+	b.open(s.loginLink())
+	const element = `document.querySelector("#status time")`
+	for range 2 { // as loaded, and as updated
+		hover, text, _ := strings.Cut(b.eval("["+element+".title, "+element+".textContent]"), ",")
+		at, err := time.Parse(time.DateTime+" UTC", hover)
+		servertest.Check(t, err)
+		if want := at.Add(5*time.Hour+45*time.Minute).Format(time.TimeOnly) + " GMT+5:45"; !strings.HasSuffix(text, want) {
+			t.Errorf("%s is shown as %s, want %s", hover, text, want)
+		}
+		b.await(fmt.Sprintf("%s.title != %q", element, hover))
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"html/template"
 	"strconv"
 	"strings"
 	"time"
@@ -87,8 +88,14 @@ func left(until time.Time, session bool, now time.Time) string {
 	return duration.Brief(until.Sub(now))
 }
 
-// clock formats t in UTC, with the date unless it is today's.
-func clock(t time.Time) string {
+// clock returns an element that the script changes to the visitor's time zone.
+func clock(t time.Time) template.HTML {
+	t = t.UTC()
+	return template.HTML(`<time datetime="` + t.Format(time.RFC3339) + `" title="` + t.Format(time.DateTime) + ` UTC">` + utc(t) + `</time>`)
+}
+
+// utc formats t in UTC, with the date unless it is today's.
+func utc(t time.Time) string {
 	if t = t.UTC(); t.Format(time.DateOnly) == time.Now().UTC().Format(time.DateOnly) {
 		return t.Format("15:04:05 MST")
 	}

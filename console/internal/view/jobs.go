@@ -120,11 +120,11 @@ func describeGap(g timeline.Gap) string {
 // Title describes the row in one line.
 func (r runRow) Title() string {
 	if r.Gap != nil {
-		return r.Details + ", from " + clock(r.Gap.First)
+		return r.Details + ", from " + utc(r.Gap.First)
 	}
-	when := "started " + clock(r.Started)
+	when := "started " + utc(r.Started)
 	if !r.Tick.IsZero() {
-		when = "tick " + clock(r.Tick)
+		when = "tick " + utc(r.Tick)
 	}
 	parts := []string{r.Mark.Word, when, fmt.Sprint("attempt ", r.Attempt), r.Host, r.Took, r.Details}
 	return strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), " · ")

@@ -79,7 +79,7 @@ var templates = sync.OnceValue(func() map[string]*template.Template {
 		"script": func() template.JS { return template.JS(script()) },
 
 		"text": Text, "brief": brief, "number": number, "count": count, "duration": duration.Brief, "period": duration.Format, "age": age, "left": left,
-		"clock": clock, "sentence": sentence, "unreachable": unreachable, "refused": refused,
+		"clock": clock, "utc": utc, "sentence": sentence, "unreachable": unreachable, "refused": refused,
 		"who": who, "kind": listing.Kind, "holdState": lockjson.HoldState, "recordState": lockjson.RecordState,
 		"diagram": newDiagram, "bars": newBars, "inc": func(i int) int { return i + 1 },
 		"runs": newRunRows, "mark": markOf, "legend": func() []mark { return legend }, "schedule": splitSchedule,

@@ -12,6 +12,23 @@
     history.replaceState(null, "", address);
   }
 
+  const zoneNames = new Intl.DateTimeFormat(undefined, { timeZoneName: "short" });
+  const join = (separator, ...numbers) => numbers.map((n) => String(n).padStart(2, "0")).join(separator);
+  const dayOf = (t) => join("-", t.getFullYear(), t.getMonth() + 1, t.getDate());
+
+  // The server writes times in UTC, because it does not know the visitor's zone.
+  function localize(root) {
+    const today = dayOf(new Date());
+    for (const element of root.querySelectorAll("time")) {
+      const t = new Date(element.dateTime);
+      if (isNaN(t)) continue;
+      const zone = zoneNames.formatToParts(t).find((part) => part.type === "timeZoneName").value;
+      const day = dayOf(t) === today ? "" : dayOf(t) + " ";
+      element.textContent = `${day}${join(":", t.getHours(), t.getMinutes(), t.getSeconds())} ${zone}`;
+    }
+  }
+  localize(document);
+
   const interval = Number(document.body.dataset.refresh);
   if (!interval) return;
   document.body.classList.add("updating");
@@ -82,6 +99,7 @@
       const fresh = new DOMParser().parseFromString(await reply.text(), "text/html");
       if (request !== latest) return;
       if (fresh.body.dataset.page === page) {
+        localize(fresh);
         for (const region of document.querySelectorAll("[data-live]")) update(region, fresh.getElementById(region.id));
       }
       setOffline(fresh.body.dataset.page !== page); // such as the error page of a proxy
