@@ -75,13 +75,14 @@ groups:
         annotations:
           summary: "The console on {{ $labels.instance }} shows a deadlock; stop one member or revoke its lock."
 
+      # On a store that cannot count waiters, every long hold counts.
       - alert: HoldfastLongHold
-        expr: holdfast_store_oldest_hold_seconds > 3600 and holdfast_store_waiters > 0
+        expr: holdfast_store_oldest_blocking_hold_seconds > 3600
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: "The console on {{ $labels.instance }} shows waiters and a hold older than an hour; check whether its holder hangs."
+          summary: "The console on {{ $labels.instance }} shows a hold older than an hour that may keep others waiting; check whether its holder hangs."
 
       # In the next three rules, last_over_time keeps an alert firing while a few scrapes or
       # reads of the store fail.

@@ -102,7 +102,7 @@ func NewLock(d *snapshot.Detail) Lock {
 		freshness: newFreshness(d.ReadAt, d.Err), Name: d.Name, Failures: messages(d.QueueErr),
 		Locks: newEntries(d.Lock, indexDeadlocks(d.Deadlocks), storedWithRuns), Timeline: []span{}, Deadlocks: newDeadlocks(d.Deadlocks),
 	}
-	if len(d.Queue) > 0 || !d.NoQueue && d.QueueErr == nil {
+	if len(d.Queue) > 0 || !d.NoQueue && d.QueueErr == nil && !d.MayHaveWaiters() {
 		reply.Queue = lockjson.NewQueue(d.Queue)
 	}
 	for _, s := range d.Timeline.Spans {

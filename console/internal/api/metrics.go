@@ -2,6 +2,7 @@ package api
 
 import (
 	"fmt"
+	"math"
 	"strconv"
 	"strings"
 	"time"
@@ -29,8 +30,14 @@ func Metrics(s *snapshot.Snapshot) []byte {
 	for _, kind := range []string{"mutex", "read", "write", "permit"} {
 		m.sample("locks"+label("kind", kind), float64(s.Totals.ByKind[kind]))
 	}
-	m.gauge("waiters", "Clients that wait for a held lock, as far as the store knows them.", float64(s.Totals.Waiters))
-	m.gauge("oldest_hold_seconds", "Age of the oldest hold, apart from leaders and minimum holds.", *lockjson.Seconds(s.OldestHold()))
+	waiters := float64(s.Totals.Waiters)
+	if s.WaitersUnknown() {
+		waiters = math.NaN()
+	}
+	m.gauge("waiters", "Clients that are known to wait for a held lock. NaN if it is unknown whether any does.", waiters)
+	m.gauge("waiters_unknown", "1 if the waiters of some locks are unknown.", oneIf(s.WaitersPartial()))
+	m.gauge("oldest_hold_seconds", "Age of the oldest hold, apart from leaders and minimum holds.", age(s.Totals.Oldest))
+	m.gauge("oldest_blocking_hold_seconds", "Age of the oldest hold whose lock has waiters or may have, apart from leaders and minimum holds.", age(s.Totals.OldestBlocking))
 	if s.DeadlocksErr == nil {
 		m.gauge("deadlocks", "Cycles of calls that wait for each other's locks.", float64(len(s.Deadlocks)))
 	}
@@ -83,6 +90,13 @@ var labelEscaper = strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`)
 // label returns a set of one label. Invalid UTF-8 would make Prometheus reject the whole scrape.
 func label(name, value string) string {
 	return "{" + name + `="` + labelEscaper.Replace(strings.ToValidUTF8(value, "\uFFFD")) + `"}`
+}
+
+func age(l *snapshot.Lock) float64 {
+	if l == nil {
+		return 0
+	}
+	return *lockjson.Seconds(max(l.ReadAt.Sub(l.Since), 0))
 }
 
 func oneIf(b bool) float64 {

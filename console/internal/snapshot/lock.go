@@ -57,6 +57,9 @@ func (l *Lock) Kind() string {
 	return ""
 }
 
+// MayHaveWaiters reports whether the lock is held, and is not known to be without waiters.
+func (l *Lock) MayHaveWaiters() bool { return len(l.Holds) > 0 && l.Waiters != 0 }
+
 // Hold returns the hold with the given fingerprint and token.
 func (l *Lock) Hold(fingerprint string, token int64) (holdfast.Holder, bool) {
 	for _, h := range l.Holds {

@@ -28,10 +28,15 @@ type Snapshot struct {
 
 // Totals summarize the held locks and the jobs.
 type Totals struct {
-	Held    int
-	ByKind  map[string]int // by holdfast.Holder.Kind
-	Waiters int
-	Oldest  *Lock // the lock that has been held longest, apart from leaders and minimum holds; may be nil
+	Held   int
+	ByKind map[string]int // by holdfast.Holder.Kind
+
+	Waiters   int // as far as they are known
+	Uncounted int // the locks whose waiters are unknown
+
+	// These leave out leaders and minimum holds, and may be nil.
+	Oldest         *Lock // the lock that has been held longest
+	OldestBlocking *Lock // the same among the locks that have waiters, or may have
 
 	Attention int // the jobs that need attention
 }
@@ -45,13 +50,14 @@ func (s *Snapshot) Find(name string) *Lock {
 	return s.Locks[i]
 }
 
-// OldestHold returns the age of Totals.Oldest when the store was read.
-func (s *Snapshot) OldestHold() time.Duration {
-	if s.Totals.Oldest == nil {
-		return 0
-	}
-	return max(s.ReadAt.Sub(s.Totals.Oldest.Since), 0)
-}
+// Partial reports whether the list is known to lack locks.
+func (s *Snapshot) Partial() bool { return s.Omitted > 0 || len(s.Failures) > 0 }
+
+// WaitersPartial reports whether there may be more waiters than Totals.Waiters.
+func (s *Snapshot) WaitersPartial() bool { return s.Totals.Uncounted > 0 || s.Partial() }
+
+// WaitersUnknown reports whether it is unknown if anybody waits.
+func (s *Snapshot) WaitersUnknown() bool { return s.WaitersPartial() && s.Totals.Waiters == 0 }
 
 // index builds Locks and Totals. The holders are sorted by name.
 func (s *Snapshot) index(holders []holdfast.Holder, records []holdfast.Record) {
@@ -90,7 +96,11 @@ func (t *Totals) add(l *Lock) {
 	if len(l.Holds) == 0 {
 		return
 	}
-	t.Waiters += max(l.Waiters, 0)
+	if l.Waiters < 0 {
+		t.Uncounted++
+	} else {
+		t.Waiters += l.Waiters
+	}
 	if l.Holds[0].Resting { // nobody works under it
 		return
 	}
@@ -99,7 +109,15 @@ func (t *Totals) add(l *Lock) {
 	if l.Since.IsZero() || l.Kind() == "election" {
 		return
 	}
-	if t.Oldest == nil || l.Since.Before(t.Oldest.Since) {
-		t.Oldest = l
+	t.Oldest = older(t.Oldest, l)
+	if l.Waiters != 0 {
+		t.OldestBlocking = older(t.OldestBlocking, l)
 	}
+}
+
+func older(oldest, l *Lock) *Lock {
+	if oldest == nil || l.Since.Before(oldest.Since) {
+		return l
+	}
+	return oldest
 }

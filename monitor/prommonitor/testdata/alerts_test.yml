@@ -74,11 +74,10 @@ tests:
       - {series: 'holdfast_store_up{instance="restarted"}', values: 1 1 1 1 1 0 0 1}
       - {series: 'holdfast_store_deadlocks{instance="deadlocked"}', values: 1x10}
       - {series: 'holdfast_store_deadlocks{instance="busy"}', values: 0x10}
-      - {series: 'holdfast_store_oldest_hold_seconds{instance="hung"}', values: 3601+60x10}
-      - {series: 'holdfast_store_waiters{instance="hung"}', values: 2x10}
-      - {series: 'holdfast_store_oldest_hold_seconds{instance="alone"}', values: 3601+60x10}
-      - {series: 'holdfast_store_waiters{instance="alone"}', values: 0x10}
-      - {series: 'holdfast_store_oldest_hold_seconds{instance="busy"}', values: 60x10}
+      - {series: 'holdfast_store_oldest_blocking_hold_seconds{instance="hung"}', values: 3601+60x10}
+      - {series: 'holdfast_store_waiters{instance="hung"}', values: NaN NaN NaN NaN NaN NaN NaN}
+      - {series: 'holdfast_store_oldest_hold_seconds{instance="busy"}', values: 3601+60x10}
+      - {series: 'holdfast_store_oldest_blocking_hold_seconds{instance="busy"}', values: 60x10}
       - {series: 'holdfast_store_waiters{instance="busy"}', values: 9x10}
     promql_expr_test:
       - {expr: *firing, eval_time: 0m}
