@@ -9,7 +9,7 @@ import (
 )
 
 func (x *exchange) listJSON() {
-	q, queryErr := snapshot.ParseQuery(x.r.Form)
+	q, queryErr := snapshot.ParseQuery(x.r.Form, "name")
 	offset, offsetErr := x.number("offset")
 	limit, limitErr := x.number("limit")
 	if err := cmp.Or(queryErr, offsetErr, limitErr); err != nil {

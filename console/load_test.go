@@ -121,9 +121,10 @@ func TestLookupsAreLimited(t *testing.T) {
 
 func TestSharedLookupOutlastsItsFirstVisitor(t *testing.T) {
 	inBubble(t, func(e *env) {
+		e.start(console.Options{})
+		e.pass(0) // the list lacks the lock, so its page reads the queue
 		e.hold("job", "")
 		e.queue("job", "patient")
-		e.start(console.Options{})
 		e.network.Next(drivertest.Tickets, drivertest.Fault{After: time.Second})
 		ctx, cancel := context.WithTimeout(e.Context(), time.Millisecond)
 		defer cancel()

@@ -21,7 +21,7 @@ func (x *exchange) sendLive(s *snapshot.Snapshot, p view.Page) {
 }
 
 func (x *exchange) listPage() {
-	q, queryErr := snapshot.ParseQuery(x.r.Form)
+	q, queryErr := snapshot.ParseQuery(x.r.Form, snapshot.ByProblem)
 	page, pageErr := x.number("page")
 	if err := cmp.Or(queryErr, pageErr); err != nil {
 		x.refuse(http.StatusBadRequest, err)

@@ -42,7 +42,7 @@ func TestEveryKind(t *testing.T) {
 		e.holdEveryKind()
 		e.start(console.Options{})
 		e.get("/").status(200).shows(
-			"Held locks 4 Waiters 2 Oldest hold 1m30s Deadlocks 0", "payroll mutex monthly", "digest resting", "prices read 2 readers",
+			"Problems 1 Held locks 4 Waiters 2 Oldest hold 1m30s", "payroll long wait: 1m30s mutex monthly", "digest resting", "prices read 2 readers",
 			"encoders semaphore 4 of 5 permits", "scheduler leader", "migrations closed latch Opens after 3", "report succeeded job",
 		)
 		e.get("/lock?name=payroll").shows("monthly", "2 waiting clients", "1 first-in-line", "2 second-in-line")

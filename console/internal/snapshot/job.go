@@ -82,11 +82,11 @@ func (j *Job) urgency() int {
 	return 0
 }
 
-// SearchJobs returns the jobs whose names contain text, ignoring case.
+// SearchJobs returns the jobs that match text, as in [Reader.Search].
 func (s *Snapshot) SearchJobs(text string) (found []*Job) {
-	text = strings.ToLower(strings.TrimSpace(text))
+	m := newMatcher(text)
 	for _, j := range s.Jobs {
-		if strings.Contains(strings.ToLower(j.Name), text) {
+		if m.lock(s.Find(j.Name)) {
 			found = append(found, j)
 		}
 	}

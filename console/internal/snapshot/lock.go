@@ -20,6 +20,10 @@ type Lock struct {
 	Until        time.Time // of the last hold to expire; zero if one has no expiry
 	Waiters      int       // -1 if unknown
 	InUse, Limit int       // the permits of a semaphore
+
+	Queue         []holdfast.Waiter
+	queueRead     bool
+	LongWaitSince time.Time // the start of the longest wait in Queue, if that is a problem
 }
 
 func newLock(name string, holds []holdfast.Holder, record *holdfast.Record, readAt time.Time) *Lock {

@@ -68,6 +68,8 @@ func (r *Reader) Detail(ctx context.Context, s *Snapshot, name string) *Detail {
 	switch {
 	case d.Err != nil:
 		d.QueueErr = d.Err
+	case d.queueRead:
+		d.Queue = d.Lock.Queue
 	case d.Waiters != 0 && d.Kind() != "latch":
 		queue := r.queues.get(ctx, name)
 		if d.NoQueue = errors.Is(queue.Err, holdfast.ErrRefused); !d.NoQueue {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"math"
 	"net/url"
 	"slices"
@@ -17,12 +18,18 @@ import (
 
 // A Query selects and orders locks.
 type Query struct {
-	Text       string // part of a name, or of a holder's host, program, label, owner or fingerprint
+	Text       string
+	Kind       string // one of listing.Kinds, or empty
+	State      string // the name of one of States, or empty
 	Sort       string // a key of orders
 	Descending bool
 }
 
+// ByProblem is the default order of pages.
+const ByProblem = "problem"
+
 var orders = map[string]func(a, b *Lock) int{
+	ByProblem: byProblem,
 	"name":    byName,
 	"kind":    func(a, b *Lock) int { return strings.Compare(listing.Kind(a.Kind()), listing.Kind(b.Kind())) },
 	"holder":  func(a, b *Lock) int { return strings.Compare(a.holderName(), b.holderName()) },
@@ -31,36 +38,46 @@ var orders = map[string]func(a, b *Lock) int{
 	"waiters": func(a, b *Lock) int { return cmp.Compare(a.Waiters, b.Waiters) },
 }
 
-// ParseQuery reads the parameters q and sort.
-func ParseQuery(v url.Values) (Query, error) {
-	q := Query{Text: v.Get("q")}
-	q.Sort, q.Descending = strings.CutPrefix(cmp.Or(v.Get("sort"), "name"), "-")
+// ParseQuery reads the parameters q, kind, state and sort.
+func ParseQuery(v url.Values, defaultSort string) (Query, error) {
+	q := Query{Text: v.Get("q"), Kind: listing.Kind(v.Get("kind")), State: v.Get("state")}
+	q.Sort, q.Descending = strings.CutPrefix(cmp.Or(v.Get("sort"), defaultSort), "-")
 	if orders[q.Sort] == nil {
-		return q, fmt.Errorf("unknown sort order %.40q; use name, kind, holder, age, left or waiters, with a leading - to reverse it", v.Get("sort"))
+		return q, fmt.Errorf("unknown sort order %.40q; use name, kind, holder, age, left, waiters or problem, with a leading - to reverse it", v.Get("sort"))
 	}
-	return q, nil
+	return q, cmp.Or(checkChoice("kind", q.Kind, listing.Kinds), checkChoice("state", q.State, stateNames()))
 }
 
-// Values is the inverse of ParseQuery.
-func (q Query) Values() url.Values {
-	v := make(url.Values)
-	if q.Text != "" {
-		v.Set("q", q.Text)
+func checkChoice(name, value string, choices []string) error {
+	if value == "" || slices.Contains(choices, value) {
+		return nil
 	}
+	return fmt.Errorf("unknown %s %.40q; use one of %s", name, value, strings.Join(choices, ", "))
+}
+
+// Values returns the parameters of the page for q.
+func (q Query) Values() url.Values {
+	v := url.Values{"q": {q.Text}, "kind": {q.Kind}, "state": {q.State}}
+	maps.DeleteFunc(v, func(_ string, values []string) bool { return values[0] == "" })
 	if q.Descending {
 		v.Set("sort", "-"+q.Sort)
-	} else if q.Sort != "name" {
+	} else if q.Sort != ByProblem {
 		v.Set("sort", q.Sort)
 	}
 	return v
 }
 
+// admits applies the filters.
+func (q Query) admits(l *Lock) bool {
+	return (q.Kind == "" || l.hasKind(q.Kind)) && (q.State == "" || l.inState(q.State))
+}
+
 // Search returns the locks that match q. A lock whose name is q.Text comes first, and is found
 // even if s does not list it. The error says why such a lock may be missing.
 func (r *Reader) Search(ctx context.Context, s *Snapshot, q Query) (found []*Lock, err error) {
-	text := strings.ToLower(strings.TrimSpace(q.Text))
+	text := newMatcher(q.Text)
 	for _, l := range s.Locks {
-		if l.Name != q.Text && l.matches(text) {
+		if l.Name != q.Text && q.admits(l) && text.lock(l) {
 			found = append(found, l)
 		}
 	}
@@ -75,7 +92,7 @@ func (r *Reader) Search(ctx context.Context, s *Snapshot, q Query) (found []*Loc
 		return found, nil
 	}
 	exact, err := r.Lock(ctx, s, q.Text)
-	if exact.Kind() != "" {
+	if exact.Kind() != "" && q.admits(exact) {
 		found = slices.Insert(found, 0, exact)
 	}
 	notALock := errors.Is(err, holdfast.ErrInvalid) || errors.Is(err, holdfast.ErrKind)
@@ -83,13 +100,6 @@ func (r *Reader) Search(ctx context.Context, s *Snapshot, q Query) (found []*Loc
 		err = nil
 	}
 	return found, err
-}
-
-func (l *Lock) matches(lower string) bool {
-	has := func(s string) bool { return strings.Contains(strings.ToLower(s), lower) }
-	return lower == "" || has(l.Name) || slices.ContainsFunc(l.Holds, func(h holdfast.Holder) bool {
-		return has(h.Host) || has(h.Program) || has(h.Label) || h.Owner == lower || h.Fingerprint == lower
-	})
 }
 
 func byName(a, b *Lock) int { return strings.Compare(a.Name, b.Name) }

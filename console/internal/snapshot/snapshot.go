@@ -3,6 +3,7 @@
 package snapshot
 
 import (
+	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -22,6 +23,8 @@ type Snapshot struct {
 	Deadlocks []holdfast.Deadlock
 	Totals    Totals
 
+	UnreadQueues int // the locks with waiters whose Queue is missing
+
 	RecordsErr   error // why leaders, runs and latches are missing
 	DeadlocksErr error // why Deadlocks is missing
 }
@@ -38,6 +41,7 @@ type Totals struct {
 	Oldest         *Lock // the lock that has been held longest
 	OldestBlocking *Lock // the same among the locks that have waiters, or may have
 
+	Problems  int // the locks that have one
 	Attention int // the jobs that need attention
 }
 
@@ -50,16 +54,30 @@ func (s *Snapshot) Find(name string) *Lock {
 	return s.Locks[i]
 }
 
-// Partial reports whether the list is known to lack locks.
-func (s *Snapshot) Partial() bool { return s.Omitted > 0 || len(s.Failures) > 0 }
+// A Count is a total that may be incomplete.
+type Count struct {
+	N       int
+	Partial bool // there may be more
+}
 
-// WaitersPartial reports whether there may be more waiters than Totals.Waiters.
-func (s *Snapshot) WaitersPartial() bool { return s.Totals.Uncounted > 0 || s.Partial() }
+// Unknown reports whether c says nothing.
+func (c Count) Unknown() bool { return c.Partial && c.N == 0 }
 
-// WaitersUnknown reports whether it is unknown if anybody waits.
-func (s *Snapshot) WaitersUnknown() bool { return s.WaitersPartial() && s.Totals.Waiters == 0 }
+// Held returns the number of held locks.
+func (s *Snapshot) Held() Count { return Count{s.Totals.Held, s.Omitted > 0 || len(s.Failures) > 0} }
 
-// index builds Locks and Totals. The holders are sorted by name.
+// Waiters returns the number of waiters.
+func (s *Snapshot) Waiters() Count {
+	return Count{s.Totals.Waiters, s.Held().Partial || s.Totals.Uncounted > 0}
+}
+
+// Problems returns the number of locks that have a problem of a kind that the store can show.
+func (s *Snapshot) Problems() Count {
+	deadlocksFailed := s.DeadlocksErr != nil && !errors.Is(s.DeadlocksErr, holdfast.ErrRefused)
+	return Count{s.Totals.Problems, s.Held().Partial || s.UnreadQueues > 0 || s.RecordsErr != nil || deadlocksFailed}
+}
+
+// index builds Locks. The holders are sorted by name.
 func (s *Snapshot) index(holders []holdfast.Holder, records []holdfast.Record) {
 	recordOf := make(map[string]*holdfast.Record, len(records))
 	for i, r := range records {
@@ -86,6 +104,10 @@ func (s *Snapshot) index(holders []holdfast.Holder, records []holdfast.Record) {
 			}
 		}
 	}
+}
+
+// sum builds Totals.
+func (s *Snapshot) sum() {
 	s.Totals.ByKind = make(map[string]int)
 	for _, l := range s.Locks {
 		s.Totals.add(l)
@@ -93,6 +115,9 @@ func (s *Snapshot) index(holders []holdfast.Holder, records []holdfast.Record) {
 }
 
 func (t *Totals) add(l *Lock) {
+	if l.HasProblem() {
+		t.Problems++
+	}
 	if len(l.Holds) == 0 {
 		return
 	}

@@ -3,6 +3,7 @@ package view
 import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/console/internal/snapshot"
+	"github.com/holdfast-go/holdfast/internal/listing"
 )
 
 // A List is the content of the template "list".
@@ -19,6 +20,12 @@ func NewList(q snapshot.Query, found []*snapshot.Lock, searchErr error, page int
 	l.Locks, l.Pager = paginate(found, page, "lock", q.Values())
 	return l
 }
+
+// Kinds returns the choices of the filter by kind.
+func (List) Kinds() []string { return listing.Kinds }
+
+// States returns the choices of the filter by state.
+func (List) States() []snapshot.State { return snapshot.States }
 
 // A Column is a heading of the list, with the link that sorts by it.
 type Column struct {
@@ -39,7 +46,8 @@ func (l List) Columns() []Column {
 	for i := range columns {
 		c := &columns[i]
 		// The oldest and the most contended locks are the interesting ones.
-		next := snapshot.Query{Text: l.Query.Text, Sort: c.Key, Descending: c.Key == "age" || c.Key == "waiters"}
+		next := l.Query
+		next.Sort, next.Descending = c.Key, c.Key == "age" || c.Key == "waiters"
 		if c.Key == l.Query.Sort {
 			next.Descending, c.Order = !l.Query.Descending, "ascending"
 			if l.Query.Descending {

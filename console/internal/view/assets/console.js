@@ -123,8 +123,7 @@
   const form = document.getElementById("search");
   if (!form) return;
   function search(delay) {
-    const params = new URLSearchParams(new FormData(form));
-    if (!params.get("q")) params.delete("q");
+    const params = new URLSearchParams([...new FormData(form)].filter(([, value]) => value));
     history.replaceState(null, "", form.action + (params.size ? "?" + params : ""));
     latest?.abort();
     latest = null;

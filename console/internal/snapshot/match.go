@@ -1,0 +1,55 @@
+package snapshot
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/listing"
+)
+
+// A matcher is the text of a search.
+type matcher struct {
+	lower   string
+	pid     int               // 0 unless the text is a number
+	pattern func(string) bool // nil unless the text has a wildcard
+}
+
+func newMatcher(text string) matcher {
+	text = strings.TrimSpace(text)
+	m := matcher{lower: strings.ToLower(text)}
+	m.pid, _ = strconv.Atoi(strings.TrimPrefix(m.lower, "pid "))
+	if listing.IsPattern(text) {
+		m.pattern = listing.Matcher(text)
+	}
+	return m
+}
+
+func (m matcher) lock(l *Lock) bool {
+	return m.lower == "" || m.in(l.Name) || m.pattern != nil && m.pattern(l.Name) ||
+		l.hasKind(m.lower) || l.inState(strings.ReplaceAll(m.lower, " ", "-")) ||
+		slices.ContainsFunc(l.Holds, m.holder) || slices.ContainsFunc(l.Queue, m.waiter) || l.Record != nil && m.record(l.Record)
+}
+
+func (m matcher) holder(h holdfast.Holder) bool {
+	return m.process(h.Host, h.PID) || m.in(h.Program) || m.in(h.Label) || h.Owner == m.lower || h.Fingerprint == m.lower
+}
+
+func (m matcher) waiter(w holdfast.Waiter) bool {
+	return m.process(w.Host, w.PID) || m.in(w.Program) || m.in(w.Label) || w.Owner == m.lower
+}
+
+func (m matcher) record(r *holdfast.Record) bool {
+	return m.in(r.Leader.Value) || m.process(r.Leader.Host, r.Leader.PID) ||
+		m.process(r.LastRun.Host, r.LastRun.PID) || string(r.LastRun.Outcome) == m.lower
+}
+
+func (m matcher) process(host string, pid int) bool { return m.in(host) || pid != 0 && pid == m.pid }
+
+func (m matcher) in(s string) bool { return strings.Contains(strings.ToLower(s), m.lower) }
+
+// hasKind takes one of listing.Kinds. A job remains one while another client holds its lock.
+func (l *Lock) hasKind(kind string) bool {
+	return listing.Kind(l.Kind()) == kind || l.Record != nil && listing.Kind(l.Record.Kind) == kind
+}

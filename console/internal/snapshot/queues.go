@@ -1,0 +1,66 @@
+package snapshot
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"sync"
+	"time"
+)
+
+// The limits for the queues of one snapshot, each of which takes a request.
+const (
+	maxQueues    = 250
+	queueReaders = 8
+	queueTime    = slowRead / 2
+)
+
+// longWait is the time after which a wait counts as a problem.
+const longWait = time.Minute
+
+// readQueues sets the Queue of the locks that have waiters. The oldest holds come first, because
+// they are the most likely to keep somebody waiting.
+func (r *Reader) readQueues(ctx context.Context, s *Snapshot) {
+	contended := slices.DeleteFunc(slices.Clone(s.Locks), func(l *Lock) bool { return l.Waiters <= 0 })
+	slices.SortStableFunc(contended, func(a, b *Lock) int { return cmp.Compare(b.blockingAge(), a.blockingAge()) })
+
+	ctx, cancel := context.WithTimeout(ctx, queueTime)
+	defer cancel()
+	var readers sync.WaitGroup
+	for first := range min(len(contended), queueReaders) {
+		readers.Go(func() {
+			for i := first; i < min(len(contended), maxQueues) && ctx.Err() == nil; i += queueReaders {
+				l := contended[i]
+				queue, err := r.client.Waiters(ctx, l.Name)
+				l.Queue, l.queueRead = queue, err == nil // the lock's page tries again, and shows the error
+			}
+		})
+	}
+	readers.Wait()
+	for _, l := range contended {
+		if !l.queueRead {
+			s.UnreadQueues++
+		}
+		l.LongWaitSince = l.findLongWait()
+	}
+}
+
+// blockingAge is like age, but 0 for leaders and jobs, whose stand-bys are meant to wait.
+func (l *Lock) blockingAge() time.Duration {
+	if l.HeldForRecord() {
+		return 0
+	}
+	return l.age()
+}
+
+func (l *Lock) findLongWait() (since time.Time) {
+	if l.HeldForRecord() {
+		return since
+	}
+	for _, w := range l.Queue {
+		if !w.Since.IsZero() && l.ReadAt.Sub(w.Since) >= longWait && (since.IsZero() || w.Since.Before(since)) {
+			since = w.Since
+		}
+	}
+	return since
+}
