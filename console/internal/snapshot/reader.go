@@ -123,6 +123,7 @@ func (r *Reader) pause(ctx context.Context, least time.Duration) (request chan s
 // update reads the store, and logs when that begins to fail or works again.
 func (r *Reader) update(ctx context.Context) {
 	s := r.read(ctx)
+	s.Trend = extendTrend(r.latest.Load().Trend, s, time.Now())
 	switch before := r.latest.Swap(s); {
 	case ctx.Err() != nil:
 	case s.Err != nil && before.Err == nil:

@@ -23,7 +23,8 @@ type Snapshot struct {
 	Deadlocks []holdfast.Deadlock
 	Totals    Totals
 
-	UnreadQueues int // the locks with waiters whose Queue is missing
+	Trend        []Sample // the oldest first; it includes the reads that failed
+	UnreadQueues int      // the locks with waiters whose Queue is missing
 
 	RecordsErr   error // why leaders, runs and latches are missing
 	DeadlocksErr error // why Deadlocks is missing
@@ -31,8 +32,9 @@ type Snapshot struct {
 
 // Totals summarize the held locks and the jobs.
 type Totals struct {
-	Held   int
-	ByKind map[string]int // by holdfast.Holder.Kind
+	Held    int
+	Holders int
+	ByKind  map[string]int // by holdfast.Holder.Kind
 
 	Waiters   int // as far as they are known
 	Uncounted int // the locks whose waiters are unknown
@@ -130,6 +132,7 @@ func (t *Totals) add(l *Lock) {
 		return
 	}
 	t.Held++
+	t.Holders += len(l.Holds)
 	t.ByKind[l.Holds[0].Kind]++
 	if l.Since.IsZero() || l.Kind() == "election" {
 		return

@@ -81,7 +81,7 @@ var templates = sync.OnceValue(func() map[string]*template.Template {
 		"text": Text, "brief": brief, "number": number, "count": count, "period": duration.Format, "age": age, "left": left,
 		"clock": clock, "utc": utc, "sentence": sentence, "unreachable": unreachable, "refused": refused,
 		"who": who, "kind": listing.Kind, "holdState": lockjson.HoldState, "recordState": lockjson.RecordState,
-		"diagram": newDiagram, "bars": newBars, "inc": func(i int) int { return i + 1 },
+		"diagram": newDiagram, "bars": newBars, "charts": newCharts, "inc": func(i int) int { return i + 1 },
 		"runs": newRunRows, "mark": markOf, "legend": func() []mark { return legend }, "schedule": splitSchedule,
 	}).ParseFS(files, "templates/layout.html", "templates/parts.html", "templates/job.html"))
 
