@@ -15,7 +15,7 @@ import (
 
 // routes has each route that shows data of the lock "payroll".
 var routes = []string{
-	"/", "/lock?name=payroll", "/deadlocks", "/jobs", "/doctor",
+	"/", "/lock?name=payroll", "/deadlocks", "/jobs", "/doctor", "/client?id=0123abcd",
 	"/api/v1/locks", "/api/v1/lock?name=payroll", "/api/v1/jobs", "/api/v1/doctor", "/metrics",
 }
 

@@ -61,7 +61,7 @@ func (x *exchange) logout() {
 func pageURL(target string) *url.URL {
 	page, rawQuery, _ := strings.Cut(target, "?")
 	switch page {
-	case "", "lock", "deadlocks", "doctor":
+	case "", "lock", "client", "jobs", "deadlocks", "doctor":
 		query, _ := url.ParseQuery(rawQuery) // the valid parameters are enough
 		query.Del("token")
 		return &url.URL{Path: page, RawQuery: query.Encode()}

@@ -2,8 +2,10 @@ package console
 
 import (
 	"cmp"
+	"encoding/hex"
 	"errors"
 	"net/http"
+	"strings"
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/console/internal/snapshot"
@@ -69,6 +71,20 @@ func (x *exchange) lockPage() {
 		content := view.Lock{Detail: d, AllowRevoke: x.opts.AllowRevoke, Revoked: x.r.Form.Has("revoked")}
 		x.sendLive(s, view.Page{Template: "lock", Title: d.Name, Content: content})
 	}
+}
+
+func (x *exchange) clientPage() {
+	id := strings.TrimSpace(x.r.Form.Get("id"))
+	page, err := x.number("page")
+	if _, hexErr := hex.DecodeString(id); hexErr != nil || len(id) != 8 {
+		err = errors.New("id is not a client ID; use its 8 characters, as a lock's page shows them")
+	}
+	if err != nil {
+		x.refuse(http.StatusBadRequest, err)
+		return
+	}
+	s := x.reader.Visit(x.r.Context())
+	x.sendLive(s, view.Page{Template: "client", Title: "Client " + id, Content: view.NewClient(s.Client(strings.ToLower(id)), page, x.opts.AllowRevoke)})
 }
 
 func (x *exchange) deadlocksPage() {

@@ -133,7 +133,7 @@ func TestNamesStayTextAndSecretsStayHidden(t *testing.T) {
 		e.start(console.Options{AllowRevoke: true, Store: "redis://user:hunter@2@host/?sentinel_password=hunter3&db=" + markup})
 
 		escaped := url.QueryEscape(name)
-		for _, target := range []string{"/", "/lock?name=" + escaped, "/?q=x" + escaped, "/revoke?" + revokeForm(lease).Encode()} {
+		for _, target := range []string{"/", "/lock?name=" + escaped, "/?q=x" + escaped, "/client?id=" + owner[:8], "/revoke?" + revokeForm(lease).Encode()} {
 			e.get(target).status(200).shows(markup+`\u202e订单`, "redis://user:***@host").omits("<img", "hunter", owner[:14], token)
 		}
 		e.get("/lock?name=" + escaped).omits("\u202e")

@@ -39,6 +39,8 @@ func findRoute(path string) route {
 		return route{get: (*exchange).listPage}
 	case "lock":
 		return route{get: (*exchange).lockPage}
+	case "client":
+		return route{get: (*exchange).clientPage}
 	case "jobs":
 		return route{get: (*exchange).jobsPage}
 	case "deadlocks":

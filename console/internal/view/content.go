@@ -1,6 +1,8 @@
 package view
 
 import (
+	"net/url"
+
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/console/internal/snapshot"
 	"github.com/holdfast-go/holdfast/internal/listing"
@@ -59,7 +61,7 @@ func (l List) Columns() []Column {
 	return columns
 }
 
-// maxRows limits the tables of a lock's page.
+// maxRows limits the tables that have no pager.
 const maxRows = 200
 
 // A Lock is the content of the template "lock".
@@ -74,6 +76,23 @@ func (l Lock) ShownHolds() []holdfast.Holder { return l.Holds[:min(len(l.Holds),
 
 // ShownQueue returns the waiters that fit on the page.
 func (l Lock) ShownQueue() []holdfast.Waiter { return l.Queue[:min(len(l.Queue), maxRows)] }
+
+// A Client is the content of the template "client".
+type Client struct {
+	*snapshot.Client
+	ShownHolds  []snapshot.ClientHold
+	Pager       Pager
+	AllowRevoke bool
+}
+
+// NewClient returns c with the given page of its holds.
+func NewClient(c *snapshot.Client, page int, allowRevoke bool) Client {
+	holds, pager := paginate(c.Holds, page, "hold", url.Values{"id": {c.Owner}})
+	return Client{c, holds, pager, allowRevoke}
+}
+
+// ShownWaits returns the waits that fit on the page.
+func (c Client) ShownWaits() []snapshot.ClientWait { return c.Waits[:min(len(c.Waits), maxRows)] }
 
 // A Revoke is the content of the template "revoke".
 type Revoke struct {

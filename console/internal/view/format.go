@@ -12,7 +12,9 @@ import (
 	"unicode/utf8"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/console/internal/snapshot"
 	"github.com/holdfast-go/holdfast/internal/duration"
+	"github.com/holdfast-go/holdfast/internal/listing"
 )
 
 // Text spells out the characters of s that are invisible or would reorder other text, so that
@@ -100,6 +102,17 @@ func utc(t time.Time) string {
 		return t.Format("15:04:05 MST")
 	}
 	return t.Format("2006-01-02 15:04:05 MST")
+}
+
+// kindIn describes the way in which a client holds or wants l.
+func kindIn(l *snapshot.Lock, kind string, permits int) string {
+	switch {
+	case permits > 0:
+		return count(permits, "permit")
+	case kind == "mutex" && l.HeldForRecord():
+		kind = l.Kind()
+	}
+	return listing.Kind(kind)
 }
 
 // An identity describes a client in two lines.

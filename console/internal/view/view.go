@@ -80,13 +80,13 @@ var templates = sync.OnceValue(func() map[string]*template.Template {
 
 		"text": Text, "brief": brief, "number": number, "count": count, "period": duration.Format, "age": age, "left": left,
 		"clock": clock, "utc": utc, "sentence": sentence, "unreachable": unreachable, "refused": refused,
-		"who": who, "kind": listing.Kind, "holdState": lockjson.HoldState, "recordState": lockjson.RecordState,
+		"who": who, "kind": listing.Kind, "kindIn": kindIn, "holdState": lockjson.HoldState, "recordState": lockjson.RecordState,
 		"diagram": newDiagram, "bars": newBars, "charts": newCharts, "inc": func(i int) int { return i + 1 },
 		"runs": newRunRows, "mark": markOf, "legend": func() []mark { return legend }, "schedule": splitSchedule,
 	}).ParseFS(files, "templates/layout.html", "templates/parts.html", "templates/job.html"))
 
 	all := make(map[string]*template.Template)
-	for _, name := range []string{"list", "lock", "jobs", "revoke", "deadlocks", "doctor", "login", "message"} {
+	for _, name := range []string{"list", "lock", "client", "jobs", "revoke", "deadlocks", "doctor", "login", "message"} {
 		all[name] = template.Must(template.Must(layout.Clone()).ParseFS(files, "templates/"+name+".html"))
 	}
 	return all
