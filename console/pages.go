@@ -68,7 +68,7 @@ func (x *exchange) detail(s *snapshot.Snapshot) *snapshot.Detail {
 func (x *exchange) lockPage() {
 	s := x.reader.Visit(x.r.Context())
 	if d := x.detail(s); d != nil {
-		content := view.Lock{Detail: d, AllowRevoke: x.opts.AllowRevoke, Revoked: x.r.Form.Has("revoked")}
+		content := view.Lock{Detail: d, AllowRevoke: x.opts.AllowRevoke, Done: x.r.Form.Get("done")}
 		x.sendLive(s, view.Page{Template: "lock", Title: d.Name, Content: content})
 	}
 }

@@ -63,13 +63,14 @@ func (x *exchange) revoke() {
 	// A visitor who leaves must not make the outcome, and so the log, uncertain.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(x.r.Context()), handlerTime)
 	defer cancel()
+	done := x.effectOn(ctx, h)
 	err := x.locks.Revoke(ctx, h, &holdfast.RevokeOptions{Now: x.r.Form.Has("now"), Unrecognized: x.r.Form.Has("unrecognized")})
 	m := view.Message{Err: err, Lock: h.Name}
 	switch {
 	case err == nil:
 		x.logRevoke(nil)
 		x.reader.Refresh(x.r.Context(), h.Name)
-		x.redirect(&url.URL{Path: "lock", RawQuery: url.Values{"name": {h.Name}, "revoked": {"1"}}.Encode()})
+		x.redirect(&url.URL{Path: "lock", RawQuery: url.Values{"name": {h.Name}, "done": {done}}.Encode()})
 	case errors.Is(err, holdfast.ErrNotHeld):
 		x.explain(http.StatusConflict, "That hold has ended, so nothing was revoked", m)
 	case errors.Is(err, holdfast.ErrInvalid):
@@ -85,6 +86,20 @@ func (x *exchange) revoke() {
 		m.Err = fmt.Errorf("%w; it is safe to try again", err)
 		x.explain(http.StatusServiceUnavailable, "The hold may or may not be revoked", m)
 	}
+}
+
+// effectOn returns the notice of the lock's page that describes the revocation of want.
+func (x *exchange) effectOn(ctx context.Context, want holdfast.Holder) string {
+	l, _ := x.reader.Lock(ctx, x.reader.Latest(ctx), want.Name) // a stale one will do
+	switch h, known := l.Hold(want.Fingerprint, want.Token); {
+	case !known, h.Resting:
+		return "revoked"
+	case x.r.Form.Has("now"):
+		return "freed"
+	case h.Detached, h.Foreign:
+		return "unnotified"
+	}
+	return "notified"
 }
 
 // logRevoke records the outcome if the request is an attempt to revoke.

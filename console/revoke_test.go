@@ -184,3 +184,21 @@ func TestRevokingOtherDataNeedsTheCheckbox(t *testing.T) {
 		e.wantRevoked(lease)
 	})
 }
+
+func TestRevokingADetachedLockPromisesNoStop(t *testing.T) {
+	inBubble(t, func(e *env) {
+		_, err := e.hold("deploy", "").Detach(e.Context())
+		e.check(err)
+		e.start(console.Options{AllowRevoke: true})
+		link := e.get("/lock?name=deploy").link("revoke?")
+		e.get(link).shows("nobody is notified", "at most 30s").omits("to stop")
+		e.follow(e.post(link, nil)).shows("Nobody is notified", "Free the lock at once", "revoked detached").omits("to stop")
+		e.follow(e.post(link+"&now=1", nil)).shows("may still be working", "Nobody holds").omits("to stop")
+	})
+}
+
+// follow returns the page that r redirects to.
+func (e *env) follow(r reply) reply {
+	e.Helper()
+	return e.get(r.status(303).Header().Get("Location")[1:]).status(200)
+}

@@ -68,7 +68,7 @@ const maxRows = 200
 type Lock struct {
 	*snapshot.Detail
 	AllowRevoke bool
-	Revoked     bool // the visitor has just revoked a hold
+	Done        string // what the visitor has just done; see the template "done"
 }
 
 // ShownHolds returns the holds that fit on the page.
