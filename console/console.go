@@ -45,7 +45,8 @@ type Options struct {
 	// authentication. Token must then be empty.
 	NoAuth bool
 
-	// AllowRevoke lets visitors revoke holds. By default the console is read-only.
+	// AllowRevoke lets visitors revoke holds, open latches and reset jobs. By default the console
+	// is read-only.
 	AllowRevoke bool
 
 	// PublicURL is the address of the console in a browser, such as https://ops.example/locks/.
@@ -61,7 +62,7 @@ type Options struct {
 	// and the minimum is 100 ms. While no page is open, a store with many locks is read less often.
 	Refresh time.Duration
 
-	// Logger records each attempt to revoke a hold, and when the store fails or recovers. The
+	// Logger records each attempt to change the store, and when the store fails or recovers. The
 	// default is slog.Default().
 	Logger *slog.Logger
 }

@@ -85,7 +85,7 @@ func (x *exchange) refuse(status int, err error) {
 }
 
 func (x *exchange) explain(status int, title string, m view.Message) {
-	x.logRevoke(m.Err)
+	x.logChange(m.Err)
 	if x.forProgram() {
 		x.sendJSON(status, api.Error{Error: m.Err.Error()})
 		return

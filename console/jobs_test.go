@@ -95,7 +95,7 @@ func TestJobsInEveryState(t *testing.T) {
 			e.Errorf("strips = %q, want %q", got, want)
 		}
 		e.get("/").shows("stopped overdue job", "due 25m ago", "failing failed job", "busy job")
-		e.get("/lock?name=stopped").shows("State overdue", "3 ticks had no run", "Nobody holds")
+		e.get("/lock?name=stopped").shows("State overdue", "3 ticks had no run").omits("Nobody holds")
 		e.get("/lock?name=busy").shows("State running", "Runs 1 running")
 		for _, name := range []string{"busy", "failing"} {
 			e.get("/api/v1/lock?name=" + name).shows(`"runs":[{"outcome":`)

@@ -22,7 +22,7 @@ func (x *exchange) askForToken(failed bool) {
 		x.explain(http.StatusUnauthorized, http.StatusText(http.StatusNotFound), view.Message{Err: errNoPage})
 		return
 	}
-	x.logRevoke(errNoToken)
+	x.logChange(errNoToken)
 	next := x.path + "?" + x.r.URL.RawQuery
 	if x.path == "login" {
 		next = x.r.Form.Get("next")

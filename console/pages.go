@@ -88,7 +88,7 @@ func (x *exchange) clientPage() {
 }
 
 func (x *exchange) deadlocksPage() {
-	x.sendLive(x.reader.Visit(x.r.Context()), view.Page{Template: "deadlocks", Title: "Deadlocks"})
+	x.sendLive(x.reader.Visit(x.r.Context()), view.Page{Template: "deadlocks", Title: "Deadlocks", Content: view.Deadlocks{AllowRevoke: x.opts.AllowRevoke}})
 }
 
 func (x *exchange) doctorPage() {

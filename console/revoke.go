@@ -4,11 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"net/http"
-	"net/url"
 	"strconv"
-	"strings"
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/console/internal/view"
@@ -20,9 +17,7 @@ func (x *exchange) holdToRevoke() (h holdfast.Holder, ok bool) {
 	token, err := strconv.ParseInt(form.Get("token"), 10, 64)
 	h = holdfast.Holder{Name: form.Get("name"), Fingerprint: form.Get("fingerprint"), Token: token}
 	switch {
-	case !x.opts.AllowRevoke:
-		err = errors.New("this console is read-only; start it with --allow-revoke or Options.AllowRevoke")
-		x.explain(http.StatusForbidden, "Nothing was revoked", view.Message{Err: err, Lock: h.Name})
+	case !x.mayChange():
 	case h.Name == "" || h.Fingerprint == "" || err != nil:
 		x.refuse(http.StatusBadRequest, errors.New("the hold's name, fingerprint or token is missing; start from the lock's page"))
 	case form.Has("now") && form.Get("now") != "1":
@@ -60,17 +55,14 @@ func (x *exchange) revoke() {
 	if !ok {
 		return
 	}
-	// A visitor who leaves must not make the outcome, and so the log, uncertain.
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(x.r.Context()), handlerTime)
+	ctx, cancel := x.changeContext()
 	defer cancel()
 	done := x.effectOn(ctx, h)
 	err := x.locks.Revoke(ctx, h, &holdfast.RevokeOptions{Now: x.r.Form.Has("now"), Unrecognized: x.r.Form.Has("unrecognized")})
 	m := view.Message{Err: err, Lock: h.Name}
 	switch {
 	case err == nil:
-		x.logRevoke(nil)
-		x.reader.Refresh(x.r.Context(), h.Name)
-		x.redirect(&url.URL{Path: "lock", RawQuery: url.Values{"name": {h.Name}, "done": {done}}.Encode()})
+		x.changed(h.Name, done)
 	case errors.Is(err, holdfast.ErrNotHeld):
 		x.explain(http.StatusConflict, "That hold has ended, so nothing was revoked", m)
 	case errors.Is(err, holdfast.ErrInvalid):
@@ -100,29 +92,4 @@ func (x *exchange) effectOn(ctx context.Context, want holdfast.Holder) string {
 		return "unnotified"
 	}
 	return "notified"
-}
-
-// logRevoke records the outcome if the request is an attempt to revoke.
-func (x *exchange) logRevoke(err error) {
-	if x.path != "revoke" || x.r.Method != http.MethodPost {
-		return
-	}
-	attrs := []slog.Attr{slog.String("remote", x.r.RemoteAddr)}
-	if chain := strings.Join(x.r.Header.Values("X-Forwarded-For"), ", "); chain != "" {
-		attrs = append(attrs, slog.String("forwarded_for", chain[max(len(chain)-200, 0):])) // proxies append to it
-	}
-	if form := x.r.Form; x.admitted && form.Has("name") {
-		attrs = append(attrs, slog.String("lock", form.Get("name")), slog.String("fingerprint", form.Get("fingerprint")), slog.Bool("now", form.Has("now")))
-		if form.Has("unrecognized") {
-			attrs = append(attrs, slog.Bool("unrecognized", true))
-		}
-		if token, err := strconv.ParseInt(form.Get("token"), 10, 64); err == nil { // never the console's token, sent by mistake
-			attrs = append(attrs, slog.Int64("token", token))
-		}
-	}
-	if err != nil {
-		x.opts.Logger.LogAttrs(x.r.Context(), slog.LevelWarn, "revoke failed", append(attrs, slog.Any("error", err))...)
-		return
-	}
-	x.opts.Logger.LogAttrs(x.r.Context(), slog.LevelInfo, "hold revoked", attrs...)
 }

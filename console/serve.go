@@ -49,6 +49,10 @@ func findRoute(path string) route {
 		return route{get: (*exchange).doctorPage}
 	case "revoke":
 		return route{get: (*exchange).revokePage, post: (*exchange).revoke}
+	case "open":
+		return route{get: openLatch.confirm, post: openLatch.run}
+	case "reset":
+		return route{get: resetJob.confirm, post: resetJob.run}
 	case "login":
 		return route{get: (*exchange).login, post: (*exchange).login}
 	case "logout":

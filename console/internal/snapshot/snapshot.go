@@ -56,6 +56,18 @@ func (s *Snapshot) Find(name string) *Lock {
 	return s.Locks[i]
 }
 
+// HoldOf returns the hold with which m is in its deadlock, or nil if that is not listed.
+func (s *Snapshot) HoldOf(m holdfast.DeadlockMember) *holdfast.Holder {
+	if l := s.Find(m.Holds); l != nil {
+		for i, h := range l.Holds {
+			if h.Fingerprint == m.Fingerprint {
+				return &l.Holds[i]
+			}
+		}
+	}
+	return nil
+}
+
 // A Count is a total that may be incomplete.
 type Count struct {
 	N       int

@@ -94,6 +94,9 @@ func NewClient(c *snapshot.Client, page int, allowRevoke bool) Client {
 // ShownWaits returns the waits that fit on the page.
 func (c Client) ShownWaits() []snapshot.ClientWait { return c.Waits[:min(len(c.Waits), maxRows)] }
 
+// Deadlocks is the content of the template "deadlocks".
+type Deadlocks struct{ AllowRevoke bool }
+
 // A Revoke is the content of the template "revoke".
 type Revoke struct {
 	Lock *snapshot.Lock

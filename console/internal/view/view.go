@@ -36,7 +36,7 @@ type Page struct {
 // AboutJobs reports whether p is the list of jobs or the page of one.
 func (p Page) AboutJobs() bool {
 	l, isLock := p.Content.(Lock)
-	return p.Template == "jobs" || isLock && l.Job != nil
+	return p.Template == "jobs" || p.Template == "reset" || isLock && l.Job != nil
 }
 
 // Render returns the HTML of p.
@@ -86,7 +86,7 @@ var templates = sync.OnceValue(func() map[string]*template.Template {
 	}).ParseFS(files, "templates/layout.html", "templates/parts.html", "templates/job.html"))
 
 	all := make(map[string]*template.Template)
-	for _, name := range []string{"list", "lock", "client", "jobs", "revoke", "deadlocks", "doctor", "login", "message"} {
+	for _, name := range []string{"list", "lock", "client", "jobs", "revoke", "open", "reset", "deadlocks", "doctor", "login", "message"} {
 		all[name] = template.Must(template.Must(layout.Clone()).ParseFS(files, "templates/"+name+".html"))
 	}
 	return all

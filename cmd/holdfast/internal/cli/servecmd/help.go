@@ -30,7 +30,7 @@ output. To choose the token, set HOLDFAST_CONSOLE_TOKEN to at least 16
 characters; it is never printed. Programs send it in the header
 "Authorization: Bearer TOKEN".
 
-The console is read-only unless --allow-revoke is given. Each revoke is logged
+The console is read-only unless --allow-revoke is given. Each change is logged
 to standard error. By default only this machine can connect. With another
 --listen address, use --tls-cert and --tls-key, or a proxy that provides TLS.
 

@@ -58,7 +58,7 @@ func NewServe(out *output.Printer) *cobra.Command {
 	f := c.Flags()
 	f.StringVar(&s.config.Addr, "listen", defaultListen, "listen on `HOST:PORT`; port 0 selects a free one")
 	f.StringVar(&s.publicURL, "public-url", "", "behind a proxy, the `URL` that browsers use, with its path")
-	f.BoolVar(&s.allowRevoke, "allow-revoke", false, "let users of the console revoke locks")
+	f.BoolVar(&s.allowRevoke, "allow-revoke", false, "let visitors revoke holds, open latches and reset jobs")
 	f.Var(flagtype.Duration(&s.refresh), "refresh", "time between two reads of the store (default 2s)")
 	f.StringVar(&s.config.CertFile, "tls-cert", "", "serve HTTPS with the certificate chain in this PEM `FILE`")
 	f.StringVar(&s.config.KeyFile, "tls-key", "", "the PEM `FILE` with the certificate's private key")
