@@ -78,7 +78,7 @@ run_area() {
     chaos) try_install_stores && gotest "${flags[@]}" -timeout 90m ./test/chaos/... ./test/stall ;;
     cli) try_install_servers && try_install_stores cron && gotest "${flags[@]}" ./cmd/... ./test/pause/... ;;
     console)
-      try_install_stores chromium promtool && gotest "${flags[@]}" ./console/... && (cd test/browser && gotest "${flags[@]}" ./...)
+      try_install_stores chromium nginx promtool && gotest "${flags[@]}" ./console/... && (cd test/browser && gotest "${flags[@]}" ./...)
       ;;
     schedulers) try_install_stores && gotest "${flags[@]}" ./schedule ./internal/record ./scheduler/... ;;
     docs) try_install_stores "${GATE_TOOLS[@]}" systemd-analyze && gotest "${flags[@]}" ./docs/... ;;

@@ -44,6 +44,13 @@ func (b *tab) shoot(name string) {
 	}
 }
 
+// pause gives the screenshots long waits and charts with a past.
+func pause(d time.Duration) {
+	if *screenshots != "" {
+		time.Sleep(d)
+	}
+}
+
 // The file list-wide-light.png is the source of docs/guides/console.png.
 func TestScreenshots(t *testing.T) {
 	s := newSite(t)
@@ -76,9 +83,11 @@ func TestScreenshots(t *testing.T) {
 		servertest.Check(t, lease.Unlock())
 		b.awaitText("Nobody holds")
 	}
+	pause(20 * time.Second)
 	s.keep(s.client("invoice-run", "worker-3", 4177).Mutex("billing/invoices", fair).Lock(ctx))
 	go s.client("invoice-run", "worker-1", 4120).Mutex("billing/invoices", fair).Lock(ctx)
 	go s.client("refund-job", "worker-2", 5038).Mutex("billing/invoices", fair).Lock(ctx)
+	pause(40 * time.Second)
 	for i, host := range []string{"app-1", "app-2", "app-3"} {
 		s.keep(s.client("storefront", host, 730+i).RWMutex("catalog/prices", nil).RLock(ctx))
 		s.keep(s.client("transcoder", host, 840+i).Semaphore("video/encoders", 4, nil).Acquire(ctx, 1))
@@ -88,7 +97,7 @@ func TestScreenshots(t *testing.T) {
 	servertest.Check(t, err)
 	ledger := s.client("ledger", "worker-1", 6001)
 	accounts := []*holdfast.Client{ledger, s.client("payouts", "worker-2", 6002), s.client("对账服务", "worker-3", 6003)}
-	time.Sleep(2 * time.Second)
+	pause(25 * time.Second)
 	visit("list", "", "deploy/migrations")
 	visit("lock", "lock?name=billing/invoices", "refund-job")
 	b.click("a.danger")
@@ -96,6 +105,10 @@ func TestScreenshots(t *testing.T) {
 	visit("semaphore", "lock?name=video/encoders", "3 of 4 permits")
 	visit("leader", "lock?name=scheduler", "app-2:8080")
 	visit("latch", "lock?name=deploy/migrations", "closed")
+	b.click("a.danger")
+	b.shoot("open")
+	visit("filter-empty", "?kind=write&state=revoked", "these filters")
+	visit("client-empty", "client?id=0123abcd", "holds no listed lock")
 
 	long := strings.Repeat("long-name", 30) + "\u202e"
 	s.keep(s.client(long[:90], long[:60], 1).Mutex(long, nil).Lock(ctx))
@@ -111,10 +124,13 @@ func TestScreenshots(t *testing.T) {
 		go c.Mutex(names[(i+1)%len(names)], nil).Lock(leases[i].Bind(ctx))
 	}
 	visit("deadlocks", "deadlocks", "A cycle of 3")
+	visit("client", "client?id="+ledger.ID()[:8], "accounts/2077")
 	visit("list-deadlock", "", "1 deadlock")
 	visit("lock-deadlock", "lock?name="+url.QueryEscape(chinese), "part of a deadlock")
 	visit("lock-long", "lock?name="+url.QueryEscape(long), `\u202e`)
 	visit("once", "lock?name=reports/daily", "succeeded")
+	b.click("a.danger")
+	b.shoot("reset")
 
 	s.network.Partition(driver.ErrUnavailable)
 	visit("list-stale", "?q=worker", "The store is unreachable")
