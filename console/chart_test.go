@@ -29,7 +29,7 @@ func TestChartsShowTheLastHourWithGapsForOutages(t *testing.T) {
 		e.pass(200 * time.Second)
 		e.network.Heal()
 		e.pass(505 * time.Second)
-		page := e.get("/").shows("Holders peak of 2 at 00:03:20 UTC 00:00:00 UTC now", "Waiters peak of 1")
+		page := e.get("/").shows("Holders peak of 2 near 00:03:20 UTC 00:00:00 UTC now", "Waiters peak of 1")
 		wantLines(page, "M0 50V50H200V0H300M500 50V50H1000", "M0 100V100H200V0H300M500 0V0H1000")
 
 		e.pass(time.Hour)

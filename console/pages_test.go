@@ -48,7 +48,7 @@ func TestEveryKind(t *testing.T) {
 		e.get("/lock?name=payroll").shows("monthly", "2 waiting clients", "1 first-in-line", "2 second-in-line")
 		e.get("/lock?name=encoders").shows("4 of 5 permits in use", "2 permits")
 		e.get("/lock?name=scheduler").shows("Value app-2:8080")
-		e.get("/lock?name=migrations").shows("Count 3")
+		e.get("/lock?name=migrations").shows("Count 3 Waiters unknown")
 		e.get("/lock?name=report").shows("State succeeded Period 1h", "00:00:01 UTC 5s").omits("Nobody")
 		e.get("/doctor").shows("fine probe a lock was acquired")
 		e.get("/metrics").shows(
