@@ -3,8 +3,8 @@ package servecmd
 import "github.com/holdfast-go/holdfast/cmd/holdfast/internal/help"
 
 const serveHelp = `Serve runs a web console for a store. It shows the locks with their holders and
-waiters, deadlocks, and the findings of holdfast doctor. It starts even if the
-store is unreachable, which it logs, and runs until it gets SIGINT or SIGTERM.`
+waiters, jobs, deadlocks, and the findings of holdfast doctor. It starts even if
+the store is unreachable, which it logs, and runs until SIGINT or SIGTERM.`
 
 const serveExamples = `  holdfast serve --demo
   holdfast serve --store redis://redis.example --allow-revoke
