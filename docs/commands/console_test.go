@@ -16,13 +16,15 @@ func TestConsoleGuide(t *testing.T) {
 	p.redis("localhost:6379")
 	p.sh("holdfast acquire --store redis://localhost:6379 --ttl 1h backup")
 
-	demo, real := servertest.Addr(t), servertest.Addr(t)
+	demo, real, proxy := servertest.Addr(t), servertest.Addr(t), servertest.Addr(t)
 	p.replace("serve --demo", "serve --demo --listen "+demo)
 	p.replace("serve --store", "serve --listen "+real+" --store")
 	p.replace("127.0.0.1:7420", real)
 	p.replace("curl -H", "curl >reply.json -H")
 	p.replace("serve --public-url", "serve --listen "+servertest.Addr(t)+" --public-url")
-	p.background("serve --public-url", "http://ops.example:8080/locks/")
+	p.replace("ops.example:8080", proxy)
+	p.blocks("nginx") // test/browser runs it
+	p.background("serve --public-url", "http://"+proxy+"/locks/")
 	p.background("serve --demo", "http://"+demo)
 	p.background("serve --store", "http://"+real)
 	// The console reads the store in the background.
