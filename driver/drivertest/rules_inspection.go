@@ -16,7 +16,7 @@ var inspection = promise{"inspection", []rule{
 	{"live", "Inspect returns only live holds and creates nothing", inspectLive},
 	{"rest", "Inspect reports a tombstone as Resting", inspectRest},
 	{"break", "Inspect reports a revoked hold as Revoked", inspectBreak},
-	{"waiters", "Inspect reports the number of waiting clients, or -1 if it is unknown", inspectWaiters},
+	{"waiters", "Inspect reports the number of waiters, or -1 if it is unknown", inspectWaiters},
 }}
 
 // inspect returns the holds of name. It skips the case if the store is not a
@@ -162,14 +162,17 @@ func inspectWaiters(e *env) {
 		}
 		return
 	}
-	w := other.startWait(e.ctx, other.mustBeBusy(name), name)
-	for pause := e.unit / 20; pause <= 4*e.shortTTL; pause *= 2 {
+	r := other.newRequest(name, e.longTTL)
+	w := other.startWaitFor(e.ctx, other.mustBeBusy(name), r)
+	defer beginWait(other.Store, name, r.Owner)()
+	// A store may record only the waits that last.
+	for pause := e.unit / 20; pause <= max(4*e.shortTTL, 10*time.Second); pause *= 2 {
 		if n := e.first.inspectOne(name).Waiters; n == -1 || n == 1 {
 			return
 		}
 		select {
 		case <-w.done: // Wait returned to poll
-			w = other.startWait(e.ctx, other.mustBeBusy(name), name)
+			w = other.startWaitFor(e.ctx, other.mustBeBusy(name), r)
 		case <-time.After(pause):
 		}
 	}

@@ -93,3 +93,15 @@ func (g *Group) SleepOrWake(ctx context.Context, d time.Duration, wake <-chan st
 
 // Jitter returns a random duration between d/2 and 3d/2.
 func Jitter(d time.Duration) time.Duration { return d/2 + rand.N(d) }
+
+// AwaitBriefly waits until done is closed, but at most for d. It returns at once if done is nil.
+func AwaitBriefly(ctx context.Context, done <-chan struct{}, d time.Duration) {
+	if done == nil {
+		return
+	}
+	select {
+	case <-done:
+	case <-ctx.Done():
+	case <-time.After(d):
+	}
+}

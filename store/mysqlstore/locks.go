@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
@@ -206,7 +207,12 @@ func nameRange(name string) []any {
 }
 
 func (b *backend) Inspect(ctx context.Context, name string) ([]sqlstore.Row, error) {
-	return b.inspect(ctx, "inspect", name)
+	rows, err := b.inspect(ctx, "inspect", name)
+	for i, r := range rows {
+		// A row has nothing about its waiters, so the holder's version stands for theirs.
+		rows[i].HiddenWaiters = !strings.Contains(r.Client, sqlstore.NotesField)
+	}
+	return rows, err
 }
 
 func (b *backend) inspect(ctx context.Context, file, name string) (rows []sqlstore.Row, err error) {

@@ -20,8 +20,8 @@ func (b *backend) CreateQueue(ctx context.Context) error {
 func (b *backend) Enqueue(ctx context.Context, client string, tickets []sqlstore.Ticket) error {
 	rows := make([]string, len(tickets))
 	for i, t := range tickets {
-		rows[i] = fmt.Sprintf("SELECT %d i, X'%x' n, X'%x' o, %d t, '%v' k, %d p, %d c",
-			t.ID, t.Name, t.Owner, t.Left.Microseconds(), t.Kind, t.Permits, t.Capacity)
+		rows[i] = fmt.Sprintf("SELECT %d i, X'%x' n, X'%x' o, %d t, '%v' k, %d p, %d c, %d a",
+			t.ID, t.Name, t.Owner, t.Left.Microseconds(), t.Kind, t.Permits, t.Capacity, t.Age.Microseconds())
 	}
 	_, err := b.write(ctx, plain("queue_insert", macros{"batch": strings.Join(rows, " UNION ALL ")}, toHex(client)))
 	return err

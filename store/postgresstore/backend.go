@@ -34,7 +34,8 @@ type backend struct {
 var _ sqlstore.Listener = (*backend)(nil)
 
 func newStore(db database, t table, timeout time.Duration, fromURL bool) *sqlstore.Store {
-	b := &backend{database: db, table: t, fromURL: fromURL, id: strconv.FormatInt(rand.Int64(), 10)}
+	// A negative ID tells inspect.sql that this client leaves notes while it waits.
+	b := &backend{database: db, table: t, fromURL: fromURL, id: strconv.FormatInt(^rand.Int64(), 10)}
 	b.timeout = cmp.Or(timeout, engine.DefaultTimeout)
 	return sqlstore.New(b, driver.Profile{
 		Name: "postgres", MinTTL: time.Millisecond, Unit: time.Microsecond, Clock: driver.WallClock, Signals: true,
@@ -250,6 +251,7 @@ func (b *backend) inspect(ctx context.Context, file, name string) ([]sqlstore.Ro
 	for i, r := range records {
 		row := r.row()
 		row.Name, row.Owner, row.Age, row.Client, row.Permits = r.fromHex(0), r[4], r.duration(5), r[6], int(r.int(7))
+		row.HiddenWaiters = len(r) > 8 && r.int(8) == 1
 		rows[i] = row
 	}
 	return rows, err

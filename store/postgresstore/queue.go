@@ -27,7 +27,8 @@ func (b *backend) Enqueue(ctx context.Context, client string, tickets []sqlstore
 		array(tickets, func(b []byte, t sqlstore.Ticket) []byte { return append(b, interval(t.Left)...) }),
 		array(tickets, func(b []byte, t sqlstore.Ticket) []byte { return append(b, t.Kind.String()...) }), client,
 		integers(tickets, func(t sqlstore.Ticket) int { return t.Permits }),
-		integers(tickets, func(t sqlstore.Ticket) int { return t.Capacity }))
+		integers(tickets, func(t sqlstore.Ticket) int { return t.Capacity }),
+		array(tickets, func(b []byte, t sqlstore.Ticket) []byte { return append(b, interval(t.Age)...) }))
 	return err
 }
 

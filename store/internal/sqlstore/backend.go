@@ -120,7 +120,7 @@ type Backend interface {
 	Close()
 }
 
-// A Queue runs the statements for the table of tickets, which only fair requests need.
+// A Queue runs the statements for the table of tickets, which only fair requests depend on.
 // Check ignores that table, and these methods return ErrNoTable if it is missing. A slice
 // has 1 to MaxBatch elements. Writes need not be durable.
 type Queue interface {
@@ -163,13 +163,13 @@ type Ticket struct {
 	Owner string
 	Kind  driver.Kind
 	Left  time.Duration // until the expiry, by the server's clock
+	Age   time.Duration // since the owner began to wait
 
 	Permits, Capacity int // 0 unless Kind is Permit
 
 	// Enqueue ignores these.
-	Arrival int64         // positive, and greater than that of earlier tickets
-	Age     time.Duration // since the arrival
-	Client  string        // as passed to Enqueue
+	Arrival int64  // positive, and greater than that of earlier tickets
+	Client  string // as passed to Enqueue
 }
 
 // ParseKind returns the kind of a stored ticket. One of a later release counts as a mutex.
@@ -244,6 +244,10 @@ type Row struct {
 	Watched bool          // the release of this hold will notify listeners
 	Permits int           // of a shared hold, or the count of a semaphore's cover; otherwise meaningless
 	Table   int64         // changes when the table is replaced; 0 if the server cannot tell
+
+	// HiddenWaiters means that clients of v0.2.0, which leave no notes, may be waiting.
+	// Only Inspect sets it.
+	HiddenWaiters bool
 
 	SharedFrom int64 // see Sharing; only for a backend's own use
 

@@ -60,7 +60,7 @@ func (s *Store) diagnoseQueue(ctx context.Context) (driver.Finding, error) {
 	if err == nil {
 		err = s.backend.Dequeue(ctx, []int64{-1})
 	}
-	return tableFinding("queue", "fair locks", "Fair locks, read-write locks and semaphores may be refused. Other locks are not affected.", err)
+	return tableFinding("queue", "fair locks", "Fair locks, read-write locks and semaphores may be refused. Other locks work, but their waiters are not shown.", err)
 }
 
 // diagnoseShared is like diagnoseQueue for the table of shared holds.

@@ -21,7 +21,7 @@ func (s *Store) Attach(info driver.ClientInfo, _ func(driver.Event)) {
 	s.client = url.Values{
 		"host": {info.Host}, "pid": {strconv.Itoa(info.PID)}, "program": {info.Program},
 		"label": {info.Label}, "started": {strconv.FormatInt(info.Started.UnixMilli(), 10)},
-	}.Encode()
+	}.Encode() + NotesField
 }
 
 // clientInfo returns as much of a stored description as is readable.
@@ -67,14 +67,12 @@ func (s *Store) requestPatiently(ctx context.Context, refusals int, f func(conte
 	}
 }
 
-// Inspect implements driver.Inspector. The list of all holds is complete. Only fair
-// waiters can be counted, so the number of waiters is unknown if there is no ticket.
+// Inspect implements driver.Inspector. The list of all holds is complete.
 func (s *Store) Inspect(ctx context.Context, name string) ([]driver.Holding, error) {
 	var holdings []driver.Holding
-	var tickets map[string]int
 	err := s.requestRows(ctx, func(ctx context.Context) (err error) {
 		if holdings, err = s.holdings(ctx, name); len(holdings) > 0 {
-			tickets, _ = s.backend.CountTickets(ctx, name) // The number may stay unknown.
+			s.countWaiters(ctx, name, holdings)
 		}
 		return err
 	})
@@ -84,9 +82,6 @@ func (s *Store) Inspect(ctx context.Context, name string) ([]driver.Holding, err
 	slices.SortFunc(holdings, func(a, b driver.Holding) int {
 		return cmp.Or(strings.Compare(a.Name, b.Name), cmp.Compare(a.Token, b.Token))
 	})
-	for i, h := range holdings {
-		holdings[i].Waiters = cmp.Or(tickets[h.Name], -1)
-	}
 	return holdings, nil
 }
 
@@ -124,39 +119,15 @@ func (s *Store) holdings(ctx context.Context, name string) (holdings []driver.Ho
 }
 
 func (r Row) holding(kind driver.Kind, now time.Time) driver.Holding {
-	return driver.Holding{
+	h := driver.Holding{
 		Name: r.Name, Kind: kind, Owner: r.Owner, Client: clientInfo(r.Owner, r.Client), Token: r.Token,
 		Since: now.Add(-r.Age), Left: r.Left, Resting: r.State == Resting, Revoked: r.State == Revoked,
 		Detached: strings.HasPrefix(r.Client, detachedPrefix),
 	}
-}
-
-// Tickets implements driver.QueueInspector.
-func (s *Store) Tickets(ctx context.Context, name string) ([]driver.Ticket, error) {
-	var queue []Ticket
-	var holdings []driver.Holding
-	err := s.requestRows(ctx, func(ctx context.Context) (err error) {
-		if queue, err = s.backend.ListTickets(ctx, name); err == nil && len(queue) > 0 {
-			holdings, err = s.holdings(ctx, name)
-		}
-		return err
-	})
-	if err != nil {
-		return nil, err
+	if r.HiddenWaiters {
+		h.Waiters = -1
 	}
-	now, granted := time.Now(), make(map[string]bool)
-	for _, h := range holdings { // A ticket is deleted only after its grant.
-		granted[h.Owner] = true
-	}
-	var tickets []driver.Ticket
-	for _, t := range queue {
-		if !granted[t.Owner] {
-			tickets = append(tickets, driver.Ticket{
-				Kind: t.Kind, Owner: t.Owner, Client: clientInfo(t.Owner, t.Client), Since: now.Add(-t.Age), Permits: t.Permits,
-			})
-		}
-	}
-	return tickets, nil
+	return h
 }
 
 // Break implements driver.Breaker. The holder finds out at its next renewal.

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/task"
+	"github.com/holdfast-go/holdfast/store/internal/announce"
 	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 )
 
@@ -31,6 +32,7 @@ type Store struct {
 	poller   poller
 	signals  signalSender
 	sweeper  sweeper
+	waits    *announce.Set
 
 	holds     holdSet
 	sightings sightings
@@ -63,6 +65,7 @@ var (
 	_ driver.Pinger         = (*Store)(nil)
 	_ driver.Doctor         = (*Store)(nil)
 	_ driver.Watcher        = (*Store)(nil)
+	_ driver.WaitTracker    = (*Store)(nil)
 	_ driver.Host           = (*Store)(nil)
 	_ driver.Initializer    = (*Store)(nil)
 	_ driver.Downgrader     = (*Store)(nil)
@@ -78,6 +81,7 @@ func New(b Backend, p driver.Profile) *Store {
 	p.Values, p.Transfers = driver.AtomicValues, true
 	s := &Store{backend: b, profile: p, slots: make(chan struct{}, MaxCalls), checking: make(chan struct{}, 1)}
 	s.tasks = task.NewGroup()
+	s.waits = announce.NewSet(s.tasks, waitNotes{s})
 	s.acquires = batcher{store: s, statement: s.acquire("")}
 	s.releases = batcher{store: s, statement: s.update(b.Release)}
 	s.abandons = batcher{store: s, statement: s.update(b.Release)}
@@ -111,6 +115,7 @@ func (s *Store) Profile() driver.Profile { return s.profile }
 // Close implements driver.Store.
 func (s *Store) Close(ctx context.Context) error {
 	s.sweeper.finish(ctx)
+	s.waits.Finish(ctx)
 	s.tasks.Stop()
 	s.tasks.Wait()
 	s.closeBackend.Do(s.backend.Close)

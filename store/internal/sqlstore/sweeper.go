@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/internal/backoff"
+	"github.com/holdfast-go/holdfast/internal/task"
 )
 
 const (
@@ -74,13 +75,7 @@ func (w *sweeper) finish(ctx context.Context) {
 	w.mu.Lock()
 	first := w.firstPass
 	w.mu.Unlock()
-	if first != nil {
-		select {
-		case <-first:
-		case <-ctx.Done():
-		case <-time.After(sweepGrace):
-		}
-	}
+	task.AwaitBriefly(ctx, first, sweepGrace)
 }
 
 // background sends a request that has no caller.

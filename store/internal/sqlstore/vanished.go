@@ -150,6 +150,12 @@ func (ss *sightings) update(name string, f func(g *sighting, now time.Time)) {
 	}
 }
 
+// holdsOff reports whether the row of name has vanished recently.
+func (ss *sightings) holdsOff(name string) (yes bool) {
+	ss.update(name, func(g *sighting, _ time.Time) { yes = !g.until.IsZero() })
+	return yes
+}
+
 // confirm records a release, which only an intact row can have.
 func (ss *sightings) confirm(name string) {
 	ss.update(name, func(g *sighting, now time.Time) { g.checked, g.released = now, true })

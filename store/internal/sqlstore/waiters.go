@@ -1,0 +1,133 @@
+package sqlstore
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/internal/announce"
+)
+
+// NotesField is in the description of a client whose waiters leave notes.
+const NotesField = "&notes=1"
+
+// notesName returns the name under which the table of tickets has the notes of a lock. No lock
+// can have that name, so the notes hold nobody back, and need no table of their own.
+func notesName(name string) string { return fmt.Sprintf("\x01%x", sha256.Sum256([]byte(name))) }
+
+// BeginWait implements driver.WaitTracker.
+func (s *Store) BeginWait(name, owner string) (end func()) {
+	return s.waits.Begin(announce.Wait{Name: name, Owner: owner, Since: time.Now()})
+}
+
+// waitNotes implements announce.Notes. It never creates a table.
+type waitNotes struct{ store *Store }
+
+func (n waitNotes) Write(first, again []announce.Wait) {
+	n.store.scarcity.pace(false)
+	n.inBatches(first, n.insert)
+	n.inBatches(again, func(ctx context.Context, batch []announce.Wait) error {
+		found, err := n.store.backend.Refresh(ctx, noteIDs(batch), announce.TTL)
+		if err != nil || found == len(batch) {
+			return err
+		}
+		return n.insert(ctx, batch)
+	})
+}
+
+func (n waitNotes) Delete(waits []announce.Wait) {
+	n.inBatches(waits, func(ctx context.Context, batch []announce.Wait) error {
+		return n.store.backend.Dequeue(ctx, noteIDs(batch))
+	})
+}
+
+// inBatches calls f for each batch until it fails.
+func (n waitNotes) inBatches(waits []announce.Wait, f func(context.Context, []announce.Wait) error) {
+	for batch := range slices.Chunk(waits, MaxBatch) {
+		if n.store.background(func(ctx context.Context) error { return ignoreNoTable(f(ctx, batch)) }) != nil {
+			return
+		}
+	}
+}
+
+func (n waitNotes) insert(ctx context.Context, waits []announce.Wait) error {
+	var notes []Ticket
+	for _, w := range waits {
+		if !n.store.sightings.holdsOff(w.Name) { // A migration may still be filling the table.
+			notes = append(notes, Ticket{
+				ID: noteID(w), Name: notesName(w.Name), Owner: w.Owner, Kind: driver.Mutex, Left: announce.TTL, Age: time.Since(w.Since),
+			})
+		}
+	}
+	if len(notes) == 0 {
+		return nil
+	}
+	return n.store.backend.Enqueue(ctx, n.store.client, notes)
+}
+
+func noteID(w announce.Wait) int64 { return ticketID(notesName(w.Name), w.Owner) }
+
+func noteIDs(waits []announce.Wait) []int64 {
+	ids := make([]int64, len(waits))
+	for i, w := range waits {
+		ids[i] = noteID(w)
+	}
+	return ids
+}
+
+// countWaiters sets Waiters in the holdings of name, or of all names if it is empty. The number is
+// unknown if the table of tickets cannot be read.
+func (s *Store) countWaiters(ctx context.Context, name string, holdings []driver.Holding) {
+	counts, err := s.backend.CountTickets(ctx, name)
+	if err == nil && name != "" {
+		var notes map[string]int
+		notes, err = s.backend.CountTickets(ctx, notesName(name))
+		maps.Copy(counts, notes)
+	}
+	for i, h := range holdings {
+		if holdings[i].Waiters = -1; err == nil && h.Waiters == 0 {
+			holdings[i].Waiters = counts[h.Name] + counts[notesName(h.Name)]
+		}
+	}
+}
+
+// Tickets implements driver.QueueInspector.
+func (s *Store) Tickets(ctx context.Context, name string) ([]driver.Ticket, error) {
+	var queue, notes []driver.Ticket
+	var holdings []driver.Holding
+	err := s.requestRows(ctx, func(ctx context.Context) (err error) {
+		if queue, err = s.listTickets(ctx, name); err == nil {
+			notes, err = s.listTickets(ctx, notesName(name))
+		}
+		if err == nil && len(queue)+len(notes) > 0 {
+			holdings, err = s.holdings(ctx, name)
+		}
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	granted := make(map[string]bool)
+	for _, h := range holdings { // A row is deleted only after its grant.
+		granted[h.Owner] = true
+	}
+	slices.SortFunc(notes, func(a, b driver.Ticket) int { return cmp.Or(a.Since.Compare(b.Since), cmp.Compare(a.Owner, b.Owner)) })
+	all := slices.DeleteFunc(append(queue, notes...), func(t driver.Ticket) bool { return granted[t.Owner] })
+	return all[:min(len(all), driver.MaxTickets)], nil
+}
+
+func (s *Store) listTickets(ctx context.Context, name string) (tickets []driver.Ticket, _ error) {
+	rows, err := s.backend.ListTickets(ctx, name)
+	now := time.Now()
+	for _, t := range rows {
+		tickets = append(tickets, driver.Ticket{
+			Kind: t.Kind, Owner: t.Owner, Client: clientInfo(t.Owner, t.Client), Since: now.Add(-t.Age), Permits: t.Permits,
+		})
+	}
+	return tickets, err
+}
