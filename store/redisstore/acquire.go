@@ -108,18 +108,18 @@ func (s *Store) acquireOn(ctx context.Context, n *transport.Node, keys keyspace.
 				continue
 			}
 		}
-		return driver.Grant{}, s.refusal(r, sent, &reply, cursor)
+		return driver.Grant{}, s.refusal(n, r, sent, &reply, cursor)
 	}
 }
 
 // refusal returns the error for a reply that is not a grant.
-func (s *Store) refusal(r driver.Request, sent time.Time, reply *script.Reply, cursor any) error {
+func (s *Store) refusal(n *transport.Node, r driver.Request, sent time.Time, reply *script.Reply, cursor any) error {
 	switch reply.Text(0) {
 	case "busy":
-		return s.queued(r, sent, busyError(reply, cursor), false, reply.From(4))
+		return s.queued(n, r, sent, busyError(reply, cursor), false, reply.From(4))
 	case "other":
 		_, redisson := contentKind(reply.Text(1))
-		return s.queued(r, sent, s.otherContentError(r, reply, cursor), redisson, reply.From(5))
+		return s.queued(n, r, sent, s.otherContentError(r, reply, cursor), redisson, reply.From(5))
 	case "limit":
 		return &driver.LimitError{InUse: int(reply.Int(1)), Wanted: r.Capacity}
 	case "denied":

@@ -8,10 +8,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/redis/go-redis/v9"
-
 	"github.com/holdfast-go/holdfast/driver"
-	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/keyspace"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
@@ -40,11 +37,6 @@ func (s *Store) Inspect(ctx context.Context, name string) ([]driver.Holding, err
 	if err != nil || len(holdings) == 0 {
 		return nil, err
 	}
-	if holdings[0].Waiters == 0 && s.hasTickets(ctx, n, name) {
-		for i := range holdings {
-			holdings[i].Waiters = -1 // their clients may be dead, or not subscribed yet
-		}
-	}
 	// The records are optional: the user may lack permission, or their node may be down.
 	if records, err := s.registry.ReadOwners(ctx, owners(holdings)); err == nil {
 		records.Annotate(holdings)
@@ -65,15 +57,6 @@ func owners(holdings []driver.Holding) []string {
 		ids[i] = h.Owner
 	}
 	return ids
-}
-
-// hasTickets reports whether a lock is known to have a queue.
-func (s *Store) hasTickets(ctx context.Context, n *transport.Node, name string) bool {
-	exists, _ := s.transport.Query(ctx, n, func(ctx context.Context, rdb dial.Client) (any, error) {
-		ttl, err := rdb.PTTL(ctx, s.keys.Queue(name)).Result()
-		return ttl > 0, err
-	})
-	return exists == true
 }
 
 // readLocks reads locks on n in one round trip, and another if some can have several holds.
@@ -117,14 +100,7 @@ func (s *Store) readLocks(ctx context.Context, n *transport.Node, names []string
 		holdings, failure = append(holdings, more...), cmp.Or(failure, err)
 	}
 	if len(holdings) > 0 {
-		channels := make([]string, len(holdings))
-		for i, h := range holdings {
-			channels[i] = s.keys.Channel(h.Name)
-		}
-		counts := s.countWaiters(ctx, n, slices.Compact(slices.Clone(channels)))
-		for i, channel := range channels {
-			holdings[i].Waiters = counts[channel]
-		}
+		s.countWaiters(ctx, n, holdings)
 	}
 	return holdings, failure
 }
@@ -167,34 +143,6 @@ func (s *Store) decodeShared(n *transport.Node, name string, value any) (holding
 		return cmp.Or(cmp.Compare(a.Token, b.Token), cmp.Compare(a.Owner, b.Owner), cmp.Compare(b.Kind, a.Kind))
 	})
 	return holdings, nil
-}
-
-// countWaiters returns the number of subscribers per channel. The count is -1 if the
-// server refuses the command or if peers may wait without subscribing.
-func (s *Store) countWaiters(ctx context.Context, n *transport.Node, channels []string) map[string]int {
-	counts := make(map[string]int, len(channels))
-	for _, c := range channels {
-		counts[c] = -1
-	}
-	count := func(numSub func(dial.Client, context.Context, ...string) *redis.MapStringIntCmd) {
-		value, err := s.transport.Query(ctx, n, func(ctx context.Context, rdb dial.Client) (any, error) {
-			return numSub(rdb, ctx, channels...).Result()
-		})
-		if err != nil || s.peersMayPoll() {
-			return
-		}
-		for c, n := range value.(map[string]int64) {
-			counts[c] = max(counts[c], int(n))
-		}
-	}
-	mode := s.publishMode()
-	if mode.UsesGlobal() {
-		count(dial.Client.PubSubNumSub)
-	}
-	if mode.UsesSharded() {
-		count(dial.Client.PubSubShardNumSub)
-	}
-	return counts
 }
 
 // decodeHolding decodes the entry in a reply of inspect.lua. It returns nil for a free

@@ -220,6 +220,7 @@ func (s *Store) Diagnose(ctx context.Context) ([]driver.Finding, error) {
 // client ignores contexts, some goroutines remain until its calls return.
 func (s *Store) Close(ctx context.Context) error {
 	holdsRemain := s.registry.FlushRemaining(ctx)
+	s.queue.Finish(ctx)
 	s.tasks.Stop()
 	done := make(chan error, 1)
 	go func() {

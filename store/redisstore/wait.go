@@ -42,7 +42,7 @@ func (s *Store) notifiedGrant(ctx context.Context, r driver.Request) (driver.Gra
 }
 
 // queued completes err, if it is a Busy, with the fields that the queue has added to the reply.
-func (s *Store) queued(r driver.Request, sent time.Time, err error, redisson bool, fields script.Reply) error {
+func (s *Store) queued(n *transport.Node, r driver.Request, sent time.Time, err error, redisson bool, fields script.Reply) error {
 	b, ok := err.(*driver.Busy)
 	if !ok || !r.Queue {
 		return err
@@ -54,7 +54,7 @@ func (s *Store) queued(r driver.Request, sent time.Time, err error, redisson boo
 	if fields.Len() > 2 {
 		o.Ticket = script.TTL(max(fields.Int(2), 1))
 	}
-	s.queue.Busy(r, b, o, sent)
+	s.queue.Busy(r, b, o, sent, &n.Clock)
 	return b
 }
 

@@ -38,6 +38,9 @@ func (k Keys) Queue(name string) string {
 // semaphore. No key has that name.
 func (k Keys) Stem(name string) string { return LockKeys{Queue: k.Queue(name)}.Stem() }
 
+// Waiters returns the key with the notes of the owners that wait for a lock without a ticket.
+func (k Keys) Waiters(name string) string { return k.Stem(name) + "waiters" }
+
 // RWChannel returns the channel on which Redisson publishes the releases of a read-write lock.
 func (k Keys) RWChannel(name string) string {
 	return string(k.appendTagged(append(make([]byte, 0, bufferSize), "redisson_rwlock:"...), "", name))

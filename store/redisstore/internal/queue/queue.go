@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 
 	"github.com/holdfast-go/holdfast/internal/task"
+	"github.com/holdfast-go/holdfast/store/internal/announce"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/keyspace"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/pubsub"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
@@ -35,6 +36,7 @@ type Client struct {
 	config    Config
 	inbox     string // the suffix of this client's channels
 	firstText string // the ticket text of an untracked request for a mutex
+	waits     *announce.Set
 
 	peerSeen atomic.Int64 // see recordHolder; in Unix nanoseconds
 
@@ -47,7 +49,8 @@ type Client struct {
 // New returns a Client without tickets.
 func New(config Config) *Client {
 	c := &Client{config: config, inbox: rand.Text()[:16], tickets: make(map[string]*ticket)}
-	c.firstText = c.text("", flags{polling, unset, unset}, 0)
+	c.firstText = c.text("", flags{polling, unset, unset}, 0, 0)
+	c.waits = announce.NewSet(config.Tasks, notes{&c.config})
 	return c
 }
 

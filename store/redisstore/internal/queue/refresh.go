@@ -58,7 +58,7 @@ func (c *Client) collect() (due []refresh) {
 		default:
 			c.number(t, now)
 			t.pending = true
-			due = append(due, refresh{t, t.request, t.life, fmt.Sprintf("%d %d %s %s", t.block, t.floor, t.owner, c.text(t.kindFlag, t.flags, t.request))})
+			due = append(due, refresh{t, t.request, t.life, fmt.Sprintf("%d %d %s %s", t.block, t.floor, t.owner, c.text(t.kindFlag, t.flags, t.request, t.since))})
 		}
 	}
 	if c.scheduled = false; len(c.tickets) > 0 {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/pubsub"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
 )
 
 // These times are repeated in ticket.lua.
@@ -66,6 +67,9 @@ type ticket struct {
 	waited  bool      // a reply was Busy
 	fair    bool      // the request is fair, or has met a read-write lock
 
+	since   int64  // the start of the wait in server milliseconds; 0 before the first reply
+	endNote func() // set while the owner waits without a place in the queue
+
 	obstacle Obstacle      // from the latest reply
 	redisson *pubsub.Topic // the channel of Redisson's read-write lock, once that was the obstacle
 	heard    uint64        // its cursor before the latest request
@@ -107,7 +111,7 @@ func (c *Client) Prepare(r driver.Request, channel string) string {
 		if r.Kind == driver.Mutex {
 			return c.firstText
 		}
-		return c.text(kindFlag(r), flags{polling, unset, unset}, 0)
+		return c.text(kindFlag(r), flags{polling, unset, unset}, 0, 0)
 	}
 	if t.redisson != nil {
 		t.heard = c.config.Subscriber.Status(t.redisson).Cursor
@@ -132,11 +136,12 @@ func (c *Client) Prepare(r driver.Request, channel string) string {
 	if mayBeSkipped {
 		t.flags.returning = returning
 	}
-	return c.text(t.kindFlag, t.flags, t.request)
+	return c.text(t.kindFlag, t.flags, t.request, t.since)
 }
 
-// Busy records that an acquire of r, sent after the given time, returned b.
-func (c *Client) Busy(r driver.Request, b *driver.Busy, o Obstacle, sent time.Time) {
+// Busy records that an acquire of r, sent after the given time, returned b. clock is that
+// of the lock's server.
+func (c *Client) Busy(r driver.Request, b *driver.Busy, o Obstacle, sent time.Time, clock *transport.ServerClock) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	t := c.tickets[r.Owner]
@@ -147,7 +152,11 @@ func (c *Client) Busy(r driver.Request, b *driver.Busy, o Obstacle, sent time.Ti
 		}
 		t = c.add(r, topic, sent)
 	}
+	if !t.waited {
+		t.since = clock.At(sent) / 1000
+	}
 	t.queued, t.waited, t.obstacle = b.Position > 0, true, o
+	c.setNote(t, !t.queued)
 	// Overlapping readers would starve a mutex that races for the lock.
 	t.fair = t.fair || b.Kind != driver.Mutex
 	if o.Redisson && t.redisson == nil {
@@ -200,6 +209,7 @@ func (c *Client) add(r driver.Request, topic *pubsub.Topic, sent time.Time) *tic
 // remove undoes add. The caller must hold c.mu.
 func (c *Client) remove(t *ticket) {
 	delete(c.tickets, t.owner)
+	c.setNote(t, false)
 	c.config.Subscriber.Leave(t.topic)
 	if t.redisson != nil {
 		c.config.Subscriber.Leave(t.redisson)
@@ -214,9 +224,13 @@ func (c *Client) number(t *ticket, sent time.Time) {
 }
 
 // text returns the client's part of a ticket.
-func (c *Client) text(kindFlag string, f flags, request uint64) string {
-	b := append(make([]byte, 0, 48), f.state, f.grantable, f.returning)
+func (c *Client) text(kindFlag string, f flags, request uint64, since int64) string {
+	b := append(make([]byte, 0, 64), f.state, f.grantable, f.returning)
 	b = append(append(b, kindFlag...), ' ')
 	b = append(append(b, c.inbox...), ' ')
-	return string(strconv.AppendUint(b, request, 10))
+	b = strconv.AppendUint(b, request, 10)
+	if since > 0 {
+		b = strconv.AppendInt(append(b, ' '), since, 10)
+	}
+	return string(b)
 }

@@ -102,6 +102,7 @@ var (
 	Unregister = load("unregister")
 	RunID      = load("runid")
 	Refresh    = load("lib/time", "lib/ticket", "refresh")
+	Note       = load("lib/time", "lib/index", "note")
 	Epoch      = load("epoch")
 	Status     = load("lib/time", "lib/probe", "status")
 	Role       = load("lib/probe", "role")

@@ -1,13 +1,13 @@
 -- A lock's queue is a sorted set with two members for each ticket:
 --
---   score N      "EXPIRY LIFE BLOCK FLOOR OWNER FLAGS INBOX REQUEST"
+--   score N      "EXPIRY LIFE BLOCK FLOOR OWNER FLAGS INBOX REQUEST [SINCE]"
 --   score N + 1  the owner ID, by which the ticket is found
 --
 -- N is even and grows in order of arrival. EXPIRY is in server ms. LIFE is the time in ms for
 -- which a release may grant the lock. It must grant exactly that, because the waiter counts on
--- it: clients of v0.2.0 state their whole TTL, up to 30 s. The client supplies the last three
--- fields. It subscribes to the channel "QUEUE:INBOX", and REQUEST numbers its requests. The
--- flags are:
+-- it: clients of v0.2.0 state their whole TTL, up to 30 s. The client supplies the fields from
+-- FLAGS on. It subscribes to the channel "QUEUE:INBOX", and REQUEST numbers its requests. SINCE is
+-- the start of the wait in server ms; a first request and v0.2.0 omit it. The flags are:
 --
 --   1  "s" if the client is subscribed, "f" if it is and the ticket is fair, "p" if it polls
 --   2  "g" if a release may grant it the lock, otherwise "-"
