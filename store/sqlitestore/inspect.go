@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"os"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
@@ -33,10 +32,10 @@ func (s *Store) Inspect(ctx context.Context, name string) ([]driver.Holding, err
 func (s *Store) Tickets(ctx context.Context, name string) ([]driver.Ticket, error) {
 	var all []driver.Ticket
 	err := s.inspect(ctx, func(in inspection) (err error) {
-		all, err = in.tickets(name)
+		all, err = in.waiters(name)
 		return err
 	})
-	return all, err
+	return all[:min(len(all), driver.MaxTickets)], err
 }
 
 // inspect runs fn on a snapshot of the database, if there is one.
@@ -142,19 +141,39 @@ func (in inspection) appendShares(all []driver.Holding, cover driver.Holding) ([
 func (in inspection) scanHolding(row *sql.Rows) (x driver.Holding, h hold, err error) {
 	var since int64
 	var c clientRow
-	var waiters string
-	if err := row.Scan(slices.Concat([]any{&x.Name, &since}, h.columns(), c.columns(), []any{&waiters})...); err != nil {
+	var awaited bool
+	if err := row.Scan(slices.Concat([]any{&x.Name, &since}, h.columns(), c.columns(), []any{&awaited})...); err != nil {
 		return x, h, err
 	}
-	for id := range strings.SplitSeq(waiters, ",") {
-		if id != "" && !in.isDead(id) {
-			x.Waiters++
+	if awaited {
+		waiters, err := in.waiters(x.Name)
+		if err != nil {
+			return x, h, err
 		}
+		x.Waiters = len(waiters)
 	}
 	x.Kind, x.Owner, x.Token = h.kind, h.owner, h.token
 	x.Resting, x.Revoked, x.Detached = h.state == tombstone, h.state == revoked, h.isDetached()
 	x.Client, x.Since = c.info(), in.wallTime(h.boot, since)
 	return x, h, nil
+}
+
+// waiters returns the tickets, and then the owners that wait without one.
+func (in inspection) waiters(name string) ([]driver.Ticket, error) {
+	all, err := in.tickets(name)
+	if err != nil {
+		return nil, err
+	}
+	err = in.q.Each("inspect_waiters", []any{name}, func(row *sql.Rows) error {
+		var owner, client string
+		var c clientRow
+		err := row.Scan(append([]any{&owner, &client}, c.columns()...)...)
+		if err == nil && !in.isDead(client) {
+			all = append(all, driver.Ticket{Kind: driver.Mutex, Owner: owner, Client: c.info()})
+		}
+		return err
+	})
+	return all, err
 }
 
 func (in inspection) tickets(name string) (all []driver.Ticket, err error) {
@@ -166,7 +185,7 @@ func (in inspection) tickets(name string) (all []driver.Ticket, err error) {
 		var since int64
 		var c clientRow
 		err := row.Scan(append([]any{&t.owner, &t.kind, &t.client, &t.boot, &since}, c.columns()...)...)
-		if err != nil || len(all) == driver.MaxTickets || in.isDead(t.client) {
+		if err != nil || in.isDead(t.client) {
 			return err
 		}
 		x := driver.Ticket{Kind: t.kind, Owner: t.owner, Client: c.info(), Since: in.wallTime(t.boot, since)}
