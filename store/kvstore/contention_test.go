@@ -208,3 +208,20 @@ func TestFullQueueRefusesOnlyFairMutex(t *testing.T) {
 		}
 	})
 }
+
+func TestWaiterKeepsItsTimeWhenItsTicketIsDropped(t *testing.T) {
+	on(t, exact, func(t *testing.T, s *server) {
+		store, r := s.link(0).store(t), request(time.Hour)
+		acquire(t, store, time.Hour)
+		r.Queue = true
+		began := time.Now()
+		defer store.BeginWait(r.Name, r.Owner)()
+		for range 2 {
+			_, _ = store.Try(t.Context(), r)
+			if ts, err := store.Tickets(t.Context(), r.Name); len(ts) != 1 || ts[0].Since.Sub(began).Abs() > time.Second {
+				t.Errorf("Tickets returned %+v, %v; want one since %v", ts, err, began)
+			}
+			time.Sleep(time.Minute)
+		}
+	})
+}

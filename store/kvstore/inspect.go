@@ -32,7 +32,7 @@ func (s *Store) List(ctx context.Context, timeout time.Duration) (driver.Listing
 }
 
 func (s *Store) holdings(tx *state.Tx) (hs []driver.Holding) {
-	waiters := tx.WaitingClients()
+	waiters := len(tx.Tickets)
 	if !tx.HasRoom(driver.Request{}) {
 		waiters = -1 // others may wait without a ticket
 	}

@@ -10,6 +10,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -47,6 +48,7 @@ type Store struct {
 	cells      cellTable
 	sweeper    sweeper
 	listed     listCache
+	waits      sync.Map // the time.Time at which each owner without Fair began to wait
 
 	// slots limits the requests of Try and Wait. Renewals would otherwise queue behind
 	// thousands of them, in a connection pool or in the server.
@@ -68,6 +70,7 @@ var _ interface {
 	driver.TimeSource
 	driver.Transferer
 	driver.ValueStore
+	driver.WaitTracker
 } = (*Store)(nil)
 
 // New returns a store that keeps its locks in b. It sends no request. The options may be nil.

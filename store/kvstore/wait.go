@@ -26,6 +26,21 @@ func (s *Store) turn() time.Duration {
 	return maxPoll + 500*time.Millisecond
 }
 
+// BeginWait implements driver.WaitTracker. A loose ticket can come late or be dropped, and the
+// next one should still show the start of the wait.
+func (s *Store) BeginWait(_, owner string) (end func()) {
+	s.waits.Store(owner, time.Now())
+	return func() { s.waits.Delete(owner) }
+}
+
+// waitedFor returns the time since BeginWait, or 0.
+func (s *Store) waitedFor(owner string) time.Duration {
+	if since, ok := s.waits.Load(owner); ok {
+		return time.Since(since.(time.Time))
+	}
+	return 0
+}
+
 // An outlook is what a record means to a waiter.
 type outlook struct {
 	ready   bool

@@ -42,12 +42,3 @@ func (r *Record) updateClients(self driver.ClientInfo) {
 	}
 	r.Clients = clients
 }
-
-// WaitingClients returns the number of clients that have tickets.
-func (r *Record) WaitingClients() int {
-	ids := map[string]bool{}
-	for _, t := range r.Tickets {
-		ids[clientID(t.Owner)] = true
-	}
-	return len(ids)
-}

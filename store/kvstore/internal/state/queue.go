@@ -57,7 +57,7 @@ func (tx *Tx) enqueue(r Request) int {
 		ttl, loose = min(max(r.TTL, minTicketTTL), maxTicketTTL), 0
 	}
 	t := tx.newEntry(r, tx.ticketTerm(ttl))
-	t.Loose = loose
+	t.Loose, t.Since = loose, t.Since.Add(-r.Age)
 	tx.Tickets = append(tx.Tickets, t)
 	return len(tx.Tickets)
 }

@@ -13,6 +13,7 @@ import (
 type Request struct {
 	driver.Request
 	Turn     time.Duration // the time that this client needs to notice a free lock
+	Age      time.Duration // the time for which the owner has waited so far
 	ReadOnly bool          // return *Deferred instead of adding an entry
 	Waited   bool          // the call has no more time for a pause, so a grant ignores it
 }
