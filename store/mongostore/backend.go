@@ -76,6 +76,9 @@ func (b *backend) List(ctx context.Context, space kvstore.Space, cursor string) 
 // find returns the result of a pipeline and the server's time. $facet yields a document to
 // carry the time even if nothing matches.
 func (b *backend) find(ctx context.Context, stages ...any) ([]bson.Raw, time.Time, error) {
+	if err := b.client.CheckCapitals(ctx); err != nil {
+		return nil, time.Time{}, err
+	}
 	reply, err := b.aggregate(ctx, append(stages,
 		bson.M{"$facet": bson.M{"docs": bson.A{bson.M{"$match": bson.M{}}}}},
 		bson.M{"$addFields": bson.M{"now": "$$NOW"}}))

@@ -112,3 +112,13 @@ func TestLeaseSurvivesAPoolOfDeadConnections(t *testing.T) {
 	time.Sleep(ttl + time.Second)
 	servertest.Check(t, lease.Unlock())
 }
+
+func TestDatabaseWithOtherCapitalsCannotBeRead(t *testing.T) {
+	url := "mongodb://" + mongotest.Start(t, mongotest.Options{}).Addr()
+	early := open(t, url+"/Shop")
+	servertest.Check(t, errorOf(create(t.Context(), openBackend(t, url+"/shop"), "k")))
+	wantOpenError(t, url+"/Shop", driver.ErrRefused, "other capitals")
+	wantError(t, errorOf(early.List(t.Context())), driver.ErrRefused, "other capitals")
+	wantError(t, errorOf(early.HoldersOf(t.Context(), "k")), driver.ErrRefused, "other capitals")
+	servertest.Check(t, errorOf(open(t, url+"/shop").List(t.Context())))
+}

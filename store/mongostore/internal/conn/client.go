@@ -27,6 +27,8 @@ type Client struct {
 	Config mongourl.Config // of a borrowed client, only the place and Timeout
 	Tasks  *task.Group     // ended by Close
 
+	nameChecked atomic.Bool // see CheckCapitals
+
 	flushing atomic.Pointer[context.Context] // done when the flush is
 	mu       sync.Mutex                      // guards login
 	login    *login
@@ -43,7 +45,7 @@ func Borrow(db *mongo.Database, collection string, timeout time.Duration) *Clien
 	config := mongourl.Config{Database: db.Name(), Collection: collection}
 	config.Timeout = timeout
 	c := Open(config)
-	c.login = &login{db: c.database(db.Client()), ready: make(chan struct{})}
+	c.login = &login{db: database(db.Client(), db.Name()), ready: make(chan struct{})}
 	close(c.login.ready)
 	return c
 }
@@ -51,8 +53,8 @@ func Borrow(db *mongo.Database, collection string, timeout time.Duration) *Clien
 // Borrowed reports whether the connections are the user's.
 func (c *Client) Borrowed() bool { return c.Config.URI == "" }
 
-func (c *Client) database(client *mongo.Client) *mongo.Database {
-	return client.Database(c.Config.Database, options.Database().
+func database(client *mongo.Client, name string) *mongo.Database {
+	return client.Database(name, options.Database().
 		SetRegistry(bson.NewRegistry()).SetBSONOptions(&options.BSONOptions{}).
 		SetReadPreference(readpref.Primary()).SetReadConcern(readconcern.Majority()))
 }

@@ -143,7 +143,7 @@ func (c *Client) refusal(err error) error {
 	case code == unauthorized, code == atlasError && mentions(err, "not allowed to do action"): // The text repeats the request.
 		return refused("the user lacks a right on %q; grant the role readWrite on that database, or name another", place)
 	case code == databaseDiffersInCase:
-		return refused("the database %q exists with other capitals; write its name exactly", c.Config.Database)
+		return c.otherCapitalsError()
 	case code == notWritablePrimary, code == notPrimaryForRead, code == notPrimaryOrSecondary:
 		return storeutil.Temporary("the server is not the primary; wait for the election, or list all members without directConnection")
 	case code == ingressRateExceeded, code == tooManyRequests:

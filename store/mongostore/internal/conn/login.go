@@ -73,7 +73,7 @@ func (c *Client) start(password string) {
 			close(l.ready)
 			return
 		}
-		l.db = c.database(client)
+		l.db = database(client, c.Config.Database)
 		close(l.ready)
 		<-ctx.Done()
 		_ = c.Tasks.Sleep(context.Background(), c.Config.Timeout) // for its last requests; Close skips this

@@ -1,0 +1,51 @@
+package conn
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+
+	"go.mongodb.org/mongo-driver/v2/bson"
+	"go.mongodb.org/mongo-driver/v2/mongo"
+
+	"github.com/holdfast-go/holdfast/driver"
+)
+
+// CheckCapitals returns an error if the database exists only with other capitals. MongoDB then
+// refuses writes, but answers reads as if the database were empty. Once the name is known to be
+// right, or the server refuses to list its databases, it sends no more requests.
+func (c *Client) CheckCapitals(ctx context.Context) error {
+	if c.nameChecked.Load() {
+		return nil
+	}
+	var names []string
+	err := c.do(ctx, false, func(ctx context.Context, db *mongo.Database) error {
+		reply, err := database(db.Client(), "admin").RunCommand(ctx, bson.D{
+			{Key: "listDatabases", Value: 1},
+			{Key: "nameOnly", Value: true},
+			{Key: "filter", Value: bson.M{"name": bson.Regex{Pattern: "^" + regexp.QuoteMeta(db.Name()) + "$", Options: "i"}}},
+		}).Raw()
+		var list []struct{ Name string }
+		_ = reply.Lookup("databases").Unmarshal(&list) // A reply without the list proves nothing.
+		for _, entry := range list {
+			names = append(names, entry.Name)
+		}
+		return err
+	})
+	switch {
+	case slices.Contains(names, c.Config.Database):
+		c.nameChecked.Store(true)
+	case Code(err) != 0: // Locks must work without this command.
+		c.nameChecked.Store(errors.Is(err, driver.ErrRefused) && !errors.Is(err, driver.ErrTemporary))
+		return nil
+	case len(names) > 0:
+		return c.otherCapitalsError()
+	}
+	return err
+}
+
+func (c *Client) otherCapitalsError() error {
+	return fmt.Errorf("%w: the database %q exists with other capitals; write its name exactly", driver.ErrRefused, c.Config.Database)
+}
