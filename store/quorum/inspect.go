@@ -117,8 +117,8 @@ func mergeHoldings(votes []nodeHolding, majority int) driver.Holding {
 		}
 		h.Revoked = h.Revoked || v.Revoked
 		h.Resting = h.Resting || v.Resting
-		h.Waiters = max(h.Waiters, v.Waiters)
 	}
+	h.Waiters = -1 // they take no tickets, and listen only to the nodes that refused them
 	h.Since = grantTime(votes, h.Token)
 	return h
 }

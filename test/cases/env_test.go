@@ -22,13 +22,14 @@ import (
 // reaches it through its own faulty network.
 type env struct {
 	testing.TB
-	store          string        // one of "memory", "quorum", "sqlite" and "redis"
-	virtual        bool          // time is virtual, so durations are exact
-	slack          time.Duration // allowance for scheduling delays
-	idleGoroutines int           // goroutines that a client may keep until it is closed
-	dir            string        // holds the SQLite store and scratch files
-	url            string        // store URL for other processes
-	redis          *server       // nil unless the store is Redis
+	store          string             // one of "memory", "quorum", "sqlite" and "redis"
+	virtual        bool               // time is virtual, so durations are exact
+	slack          time.Duration      // allowance for scheduling delays
+	idleGoroutines int                // goroutines that a client may keep until it is closed
+	dir            string             // holds the SQLite store and scratch files
+	url            string             // store URL for other processes
+	redis          *server            // nil unless the store is Redis
+	nodes          []*memstore.Server // nil unless the store is a quorum
 	newStore       func() driver.Store
 	direct         driver.Store // bypasses injected faults
 }
@@ -68,10 +69,10 @@ func inQuorum(t *testing.T, f func(e *env)) {
 	inVirtualTime(t, "quorum", func(e *env) {
 		e.slack = 50 * time.Millisecond // quorum waiters add random jitter
 		e.idleGoroutines = 20
-		servers := []*memstore.Server{memstore.NewServer(), memstore.NewServer(), memstore.NewServer()}
+		e.nodes = []*memstore.Server{memstore.NewServer(), memstore.NewServer(), memstore.NewServer()}
 		e.newStore = func() driver.Store {
 			var nodes []driver.Store
-			for _, s := range servers {
+			for _, s := range e.nodes {
 				nodes = append(nodes, s.Store())
 			}
 			s, err := quorum.NewStore(nodes, &quorum.Options{MaxTTL: 10 * 365 * 24 * time.Hour})
@@ -188,7 +189,15 @@ func (e *env) waiters(name string) int {
 	if e.redis != nil {
 		return e.redis.subscribers(name)
 	}
-	return e.holding(name).Waiters
+	n := e.holding(name).Waiters
+	for _, node := range e.nodes { // a quorum itself reports -1
+		ws, err := node.Store().(driver.QueueInspector).Tickets(context.Background(), name)
+		if err != nil {
+			e.Fatal(err)
+		}
+		n = max(n, len(ws))
+	}
+	return n
 }
 
 // waitNoWaiters waits until name has no waiters. On Redis this takes longer, because

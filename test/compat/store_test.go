@@ -45,7 +45,7 @@ func (k storeKind) has(f feature) bool { return !slices.Contains(strings.Fields(
 // which SQLite measures expiry.
 const longTTL = 10 * 365 * 24 * time.Hour
 
-const quorumLacks = "read-write semaphores queues records handles local-handoff"
+const quorumLacks = "read-write semaphores queues records handles local-handoff waiter-count"
 
 var (
 	sqliteKind = storeKind{"sqlite", v010, startSQLite, ""}
