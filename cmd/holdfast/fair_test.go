@@ -19,7 +19,6 @@ import (
 
 // eachFairStore runs a parallel subtest on each store that supports --fair.
 func eachFairStore(t *testing.T, test func(t *testing.T, store, url string)) {
-	// Without peers=none, the number of waiters is unknown.
 	stringLayout := stores.Named("redis").Variant("redis-string", "layout=string&peers=none")
 	for _, s := range append(stores.Without(stores.Quorum), stringLayout) {
 		t.Run(s.Name, func(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 )
 
@@ -81,4 +82,24 @@ func TestMixedGranteeIsCutOff(t *testing.T) {
 		a.run(t, 0, "run "+flags+" job -- sh -c", `! kill -0 "$0"`, job)
 		grantee.event(t, "lost")
 	})
+}
+
+// A plain waiter of a release may leave less in the store, but must not pass for nobody.
+func TestReleasedWaiterIsCountedOrUnknown(t *testing.T) {
+	for _, v := range releases {
+		oldBin, nowBin := v.command(t), currentCommand(t)
+		for _, kind := range kindsOf(v) {
+			t.Run(fmt.Sprintf("%s/%s", v, kind.name), func(t *testing.T) {
+				t.Parallel()
+				url := kind.start(t).url
+				old, now := cli{oldBin, url}, cli{nowBin, url}
+				old.hold(t, "job")
+				old.request(t, "job")
+				testutil.Eventually(t, "the waiter is noticed", func() bool {
+					shown := now.show(t, "job")
+					return shown["waiters"] == 1.0 || !kind.has(waiterCount) && shown["waiters_unknown"] == true
+				})
+			})
+		}
+	}
 }
