@@ -5,12 +5,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/etcdstore/internal/rpc"
+	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 )
 
 // Diagnose implements driver.Doctor.
@@ -30,6 +32,9 @@ func (s *Store) Diagnose(ctx context.Context) ([]driver.Finding, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.timeout)
 	defer cancel()
 	members := s.etcd.Members(ctx)
+	if i := slices.IndexFunc(members, func(m rpc.Member) bool { return m.ClusterSize > 0 }); i >= 0 {
+		found = append(found, storeutil.VotersFinding("members", members[i].ClusterSize))
+	}
 	for _, m := range members {
 		own := []driver.Finding{checkMember(m, now.Header.GetClusterId())}
 		if m.Err == nil {

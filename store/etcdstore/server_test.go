@@ -125,6 +125,7 @@ func TestDoctor(t *testing.T) {
 	t.Parallel()
 	two := "etcd://" + etcdtest.Shared(t).Addr() + "," + etcdtest.Start(t, etcdtest.Options{}).Addr()
 	wantFinding(t, openStore(t, two), "member", driver.Critical)
+	wantFinding(t, openStore(t, etcdtest.Shared(t).URL(t)), "members", driver.Fine)
 	wantEqual(t, "never compacted", checkCompaction(50_000, nil).Severity, driver.Warning)
 	wantEqual(t, "nearly full", checkSpace(&pb.StatusResponse{DbSize: 90, DbSizeQuota: 100}).Severity, driver.Warning)
 	wantEqual(t, "old cluster", checkVersion("3.5.12", 3).Severity, driver.Warning)

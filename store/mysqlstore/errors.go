@@ -20,6 +20,7 @@ import (
 const (
 	erAccessDenied    = 1045
 	erNoDatabase      = 1049
+	erDuplicateColumn = 1060
 	erTooManyPrepared = 1461
 
 	otherTable = "choose another table name, or create the tables as holdfast init --print shows"

@@ -93,21 +93,38 @@ func (b *backend) checkShape(ctx context.Context) error {
 }
 
 func (b *backend) Create(ctx context.Context, explicit bool) error {
-	script := b.statements["schema"] + optionalSchema(b.statements)
-	if b.table.database != "" {
-		var exists bool
-		var other string
-		if err := b.query(ctx, plain("databases", nil), nil, &exists, &other); err != nil {
-			return err
-		}
-		if !exists && other != "" && !explicit {
-			return sqlstore.NewSchemaError("database", b.table.database, other)
-		}
-		if !exists {
-			script = b.table.createDatabase() + ";" + script
-		}
+	first, err := b.databaseScript(ctx, explicit)
+	if err != nil {
+		return err
 	}
-	return b.create(ctx, script)
+	return b.create(ctx, first+b.statements["schema"]+optionalSchema(b.statements))
+}
+
+// databaseScript returns the statement that creates the table's database, if that is missing.
+func (b *backend) databaseScript(ctx context.Context, explicit bool) (string, error) {
+	if b.table.database == "" {
+		return "", nil
+	}
+	var exists bool
+	var other string
+	if err := b.query(ctx, plain("databases", nil), nil, &exists, &other); err != nil || exists {
+		return "", err
+	}
+	if other != "" && !explicit {
+		return "", sqlstore.NewSchemaError("database", b.table.database, other)
+	}
+	return b.table.createDatabase() + ";", nil
+}
+
+func (b *backend) CheckCreate(ctx context.Context) error {
+	if _, err := b.databaseScript(ctx, false); err != nil {
+		return err
+	}
+	err := b.create(ctx, b.statements["may_create"])
+	if n := errorNumber(err); n == erDuplicateColumn || n == erNoDatabase && b.table.database != "" {
+		return nil
+	}
+	return err
 }
 
 func (b *backend) create(ctx context.Context, script string) error {

@@ -59,6 +59,7 @@ func TestReadersCreateNoTables(t *testing.T) {
 	_, err := f.Inspect(t.Context(), "")
 	check(t, errors.Join(err, f.Ping(t.Context())))
 	f.wantFinding("role", driver.Fine)
+	f.wantFinding("probe", driver.Fine)
 	if table := mysqltest.Exec(t, url, "SHOW TABLES"); table != "" {
 		t.Errorf("%s was created", table)
 	}
@@ -72,6 +73,7 @@ func TestUserWithoutDDLRights(t *testing.T) {
 	wantError(t, open(t, url).try("a"), driver.ErrRefused, "grants")
 	s.Exec(t, fmt.Sprintf("GRANT SELECT ON `%s`.* TO %s", db, user))
 	wantError(t, open(t, url).try("a"), driver.ErrRefused, "holdfast init --print")
+	open(t, url).wantFinding("probe", driver.Critical)
 	s.Exec(t, fmt.Sprintf("REVOKE SELECT ON `%s`.* FROM %s", db, user))
 
 	script, err := Schema(url)

@@ -184,13 +184,9 @@ func (b *backend) Create(ctx context.Context, explicit bool) error {
 	if t.qualified {
 		ddl = t.createSchema()
 	}
-	if t.qualified && !explicit {
-		schemas, err := b.query(ctx, load("schemas"), t.schema)
-		if err != nil {
+	if !explicit {
+		if err := b.checkNewSchema(ctx); err != nil {
 			return err
-		}
-		if exists, other := schemas[0].bool(0), schemas[0][1]; !exists && other != "" {
-			return sqlstore.NewSchemaError("schema", t.schema, other)
 		}
 	}
 	if found, _, err := b.locate(ctx); err == nil {
@@ -201,6 +197,33 @@ func (b *backend) Create(ctx context.Context, explicit bool) error {
 		t.schema, t.qualified = found.schema, true
 	}
 	return b.create(ctx, t, "table "+t.name, ddl+t.ddl())
+}
+
+// checkNewSchema refuses a missing schema that may be a slip for one with lock tables.
+func (b *backend) checkNewSchema(ctx context.Context) error {
+	if !b.table.qualified {
+		return nil
+	}
+	schemas, err := b.query(ctx, load("schemas"), b.table.schema)
+	if err != nil {
+		return err
+	}
+	if exists, other := schemas[0].bool(0), schemas[0][1]; !exists && other != "" {
+		return sqlstore.NewSchemaError("schema", b.table.schema, other)
+	}
+	return nil
+}
+
+func (b *backend) CheckCreate(ctx context.Context) error {
+	if err := b.checkNewSchema(ctx); err != nil {
+		return err
+	}
+	t := b.table
+	rights, err := b.query(ctx, load("may_create"), t.schema, strconv.FormatBool(t.qualified), t.locks(), t.meta())
+	if err == nil && !rights[0].bool(0) {
+		return refused("the schema is missing, or the user may not create tables in it; %s", createRemedy(insufficientPrivilege))
+	}
+	return err
 }
 
 // create runs ddl, which creates the named tables for t.

@@ -3,6 +3,7 @@ package zkstore
 import (
 	"context"
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 )
 
 // Diagnose implements [driver.Doctor].
@@ -22,18 +24,29 @@ func (s *Store) Diagnose(ctx context.Context) ([]driver.Finding, error) {
 		acl, _, err := c.GetACL(s.root)
 		access := s.checkACL(acl)
 		if err == zk.ErrNoNode {
-			access = driver.Finding{
-				Check: driver.ProbeCheck, Severity: driver.Unchecked, Found: fmt.Sprintf("the path %q does not exist yet", s.root),
-				Remedy: "Check the path. The first lock or holdfast init creates it.",
-			}
+			access, err = storeutil.NewStoreFinding(fmt.Sprintf("the path %q", s.root), s.checkCreate(c, s.root))
 		}
 		findings = []driver.Finding{s.checkSession(c.timeout), s.checkEnsemble(c), access}
-		return ignore(err, zk.ErrNoNode)
+		return err
 	})
 	if err != nil {
 		return nil, err
 	}
 	return findings, nil
+}
+
+// checkCreate tests the right to create a missing node, in a transaction that always fails.
+func (s *Store) checkCreate(c *conn, node string) error {
+	_, err := c.multi(&zk.CreateRequest{Path: node, Acl: zk.WorldACL(zk.PermAll)}, &zk.CheckVersionRequest{Path: node, Version: 1})
+	switch err {
+	case zk.ErrNoNode:
+		return s.checkCreate(c, path.Dir(node))
+	case zk.ErrBadVersion, zk.ErrNodeExists:
+		return nil
+	case zk.ErrNoAuth, zk.ErrNoChildrenForEphemerals:
+		return s.classify(c, err)
+	}
+	return err
 }
 
 func (s *Store) checkSession(granted time.Duration) driver.Finding {
@@ -57,7 +70,7 @@ func (s *Store) checkSession(granted time.Duration) driver.Finding {
 func (s *Store) checkEnsemble(c *conn) driver.Finding {
 	data, _, err := c.Get("/zookeeper/config")
 	voters := strings.Count(string(data), ":participant")
-	f := driver.Finding{Check: "ensemble", Severity: driver.Fine, Found: fmt.Sprintf("the ensemble has %d voting servers", voters)}
+	f := storeutil.VotersFinding("ensemble", voters)
 	switch {
 	case err != nil:
 		f.Severity, f.Found = driver.Unchecked, "the node /zookeeper/config cannot be read"
@@ -65,12 +78,6 @@ func (s *Store) checkEnsemble(c *conn) driver.Finding {
 		f.Severity, f.Found = driver.Critical, fmt.Sprintf("%s is a standalone server, but the client has %d addresses", c.addr, len(s.servers))
 		f.Risk = "Clients that connect to different servers do not exclude each other."
 		f.Remedy = "List only the servers of one ensemble."
-	case voters < 3:
-		if f.Severity = driver.Warning; voters < 2 {
-			f.Found = "the ensemble has one server"
-		}
-		f.Risk = "While one server is down, no lock can be acquired or renewed."
-		f.Remedy = "Run three or five servers."
 	}
 	return f
 }

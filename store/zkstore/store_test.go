@@ -232,7 +232,8 @@ func TestInspectionCreatesNothing(t *testing.T) {
 	if found, _, err := p.Exists(p.root); found || err != nil {
 		t.Errorf("Exists returned %v, %v", found, err)
 	}
-	wantFinding(t, c.store, "ensemble", driver.Warning)
+	wantFinding(t, c.store, "ensemble", driver.Fine)
+	wantFinding(t, c.store, "probe", driver.Fine)
 }
 
 func TestSequenceNearOverflowIsRefused(t *testing.T) {
@@ -246,6 +247,8 @@ func TestUsersShareTheAncestorsOfTheirPaths(t *testing.T) {
 	p := newPlace(t)
 	grant(t, openStore(t, withUser(p.url, "alice:secret")+"/apps/a"), request("k"))
 	grant(t, openStore(t, withUser(p.url, "bob:secret")+"/apps/b"), request("k"))
+	wantFinding(t, openStore(t, withUser(p.url, "alice:secret")+"/apps/a/x/y"), "probe", driver.Fine)
+	wantFinding(t, openStore(t, withUser(p.url, "bob:secret")+"/apps/a/x/y"), "probe", driver.Critical)
 	wantError(t, p.Delete(p.root+"/apps/a", -1), zk.ErrNoAuth, "")
 	wantError(t, errOf(p.Create(p.root+"/apps/a/x", nil, 0, openACL)), zk.ErrNoAuth, "")
 }

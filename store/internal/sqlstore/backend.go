@@ -55,13 +55,16 @@ type Backend interface {
 	Table() string
 
 	// Check returns the stored schema version, or ErrNoTable. It writes nothing. Only
-	// Create, Ping, Diagnose and Close are called before it has returned Version.
+	// Create, CheckCreate, Ping, Diagnose and Close are called before it has returned Version.
 	Check(ctx context.Context) (version int, err error)
 
 	// Create creates the tables after Check has returned ErrNoTable. Many processes may
 	// call it at once. It also creates a schema that the table's name includes. If another
 	// schema has lock tables, that name may be a slip, so it does that only if explicit is set.
 	Create(ctx context.Context, explicit bool) error
+
+	// CheckCreate returns the refusal that Create would meet without explicit. It creates nothing.
+	CheckCreate(ctx context.Context) error
 
 	// Acquire durably grants each lock that is free or expired, with a token above the
 	// row's, the table's floor and Op.Floor, and not below the server's clock in

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 )
 
 // Diagnose implements driver.Doctor.
@@ -18,7 +19,11 @@ func (s *Store) Diagnose(ctx context.Context) (findings []driver.Finding, err er
 		switch err := s.checkTables(ctx, createNothing); {
 		case errors.Is(err, ErrNoTable):
 			schema.Found = "the tables do not exist yet; the first lock or holdfast init creates them"
-			findings = append(findings, UncheckedFinding(driver.ProbeCheck, "no lock was tested, because that would create the tables"))
+			probe, err := storeutil.NewStoreFinding("the tables", s.backend.CheckCreate(ctx))
+			if err != nil {
+				return err
+			}
+			findings = append(findings, probe)
 		case errors.Is(err, driver.ErrRefused), errors.Is(err, driver.ErrCorrupt):
 			// The engine's probe fails with the same error, and shows it.
 			schema.Severity, schema.Found = driver.Critical, "the tables cannot be used"

@@ -21,7 +21,7 @@ import (
 type Member struct {
 	Addr        string
 	Status      *pb.StatusResponse
-	ClusterSize int // 0 if unknown
+	ClusterSize int // the number of voting members; 0 if unknown
 	Err         error
 }
 
@@ -92,7 +92,7 @@ func (c *Client) member(ctx context.Context, host string, index int) Member {
 func (m *Member) read(ctx context.Context, conn *grpc.ClientConn, _ grpc.CallOption) (err error) {
 	if m.Status, err = pb.NewMaintenanceClient(conn).Status(ctx, &pb.StatusRequest{}); err == nil {
 		list, _ := pb.NewClusterClient(conn).MemberList(ctx, &pb.MemberListRequest{})
-		m.ClusterSize = len(list.GetMembers())
+		m.ClusterSize = len(slices.DeleteFunc(list.GetMembers(), (*pb.Member).GetIsLearner))
 	}
 	return err
 }

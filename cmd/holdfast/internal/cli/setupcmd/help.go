@@ -14,7 +14,7 @@ const doctorExamples = `  holdfast doctor --store redis://redis.example
 const doctorNotes = `Severities:
   CRITICAL   locks can be lost or refused in the current state
   WARNING    a fault, such as a restart, would lose or refuse locks
-  unchecked  this user lacks the permission to run the check
+  unchecked  this user may not run the check, or the server does not tell
 
 With --json, each finding is one line: an object with check, severity, node,
 found, risk, remedy and settings, a list of {where, line}.
