@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/holdfast-go/holdfast/internal/duration"
 	"github.com/holdfast-go/holdfast/internal/record"
 )
 
@@ -89,7 +90,7 @@ func (e *NotDueError) Error() string {
 	switch {
 	case e.Tick.IsZero():
 		return fmt.Sprintf("%q is not due for another %v; its last run started %v ago",
-			e.Name, time.Until(e.Due).Round(time.Second), time.Since(e.Last.Started).Round(time.Second))
+			e.Name, duration.Brief(time.Until(e.Due)), duration.Brief(time.Since(e.Last.Started)))
 	case e.Overtaken:
 		return fmt.Sprintf("tick %s of %q was overtaken by a later one on host %q", formatTick(e.Tick), e.Name, e.Last.Host)
 	case e.Last.Tick.After(e.Tick):

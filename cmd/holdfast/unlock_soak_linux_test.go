@@ -51,7 +51,7 @@ func TestUnlockConfirmation(t *testing.T) {
 			e.awaitOutput(r, `"job" was not revoked`)
 			show := e.command("holdfast", "show", "job").start()
 			show.wantExit(0)
-			if !strings.Contains(show.out.String(), "state    held\n") {
+			if !strings.Contains(show.out.String(), "state        held\n") {
 				t.Errorf("the lock is no longer held:\n%s", show.out.String())
 			}
 			e.write("stop", "now")
@@ -91,7 +91,7 @@ func TestUnlockRevokesOnlyConfirmedHold(t *testing.T) {
 	r.sendKeys("y\n")
 	r.wantExit(exit.Held)
 	e.awaitOutput(r, fmt.Sprintf(`the holder has changed; it is held by pid %d on `, second.Process.Pid))
-	e.awaitOutput(r, `(holdfast the next), owner `)
+	e.awaitOutput(r, `(holdfast the next), fingerprint `)
 	e.write("stop2", "now")
 	second.wantExit(0)
 

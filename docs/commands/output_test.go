@@ -13,7 +13,7 @@ import (
 const (
 	token     = `\b\d{16}\b`
 	timeOfDay = `\d\d:\d\d:\d\d`
-	duration  = `\b(?:[\d.]+(?:ms|h|m|s))+\b`
+	duration  = `<?\b(?:[\d.]+(?:ms|h|m|s))+\b`
 )
 
 // noise matches the lines that depend on where the test runs: bash's notices about jobs,

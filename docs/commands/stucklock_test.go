@@ -20,8 +20,8 @@ func TestStuckLockGuide(t *testing.T) {
 	t.Parallel()
 	p := openStuckLockGuide(t)
 	p.showsThisHost("web-2")
-	p.varies(`\d{4}-\d\d-\d\d `+timeOfDay, duration, processID)
-	p.remember(`\b[0-9a-f]{16}\b`) // the token and the owner
+	p.varies(`\d{4}-\d\d-\d\d `+timeOfDay, duration, processID, `client ID \w{8}`)
+	p.remember(`\b[0-9a-f]{16}\b`) // the token and the fingerprint
 	p.hold("holdfast run backup -- ./backup.sh")
 	p.run()
 	p.wantLoss("wait $!", "was revoked")

@@ -32,6 +32,8 @@ func Brief(d time.Duration) string {
 	switch {
 	case d < time.Second:
 		return "<1s"
+	case d > 100*365*24*time.Hour: // The difference of two times stops at 292 years.
+		return ">100y"
 	case d < time.Hour:
 		return Format(d.Truncate(time.Second))
 	case d < 24*time.Hour:

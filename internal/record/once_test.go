@@ -172,7 +172,7 @@ func TestLastRun(t *testing.T) {
 			e.Errorf("the last run is %+v, want %+v", got, want)
 		}
 		_, err = c.hourly().Start(e.Context())
-		if msg := `"k" is not due for another 57m0s; its last run started 2m0s ago`; err == nil || err.Error() != msg {
+		if msg := `"k" is not due for another 57m; its last run started 2m ago`; err == nil || err.Error() != msg {
 			e.Errorf("error = %v, want %s", err, msg)
 		}
 	})

@@ -42,7 +42,7 @@ func (d *durationValue) String() string {
 	if *d == 0 {
 		return ""
 	}
-	return time.Duration(*d).String()
+	return duration.Format(time.Duration(*d))
 }
 
 func (d *durationValue) Set(s string) error {

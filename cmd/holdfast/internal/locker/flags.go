@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/argtext"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/flagtype"
+	"github.com/holdfast-go/holdfast/internal/duration"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
 	"github.com/holdfast-go/holdfast/schedule"
 )
@@ -119,7 +120,8 @@ func (f *Flags) checkLabel() error {
 // for clock drift, it must not exceed half of the TTL.
 func (f *Flags) checkGrace() error {
 	if limit := f.EffectiveTTL() / 20 * 9; f.KillGrace > limit {
-		return exit.Usagef("--kill-grace %v is too long for a TTL of %v; use at most %v", f.KillGrace, f.EffectiveTTL(), limit)
+		return exit.Usagef("--kill-grace %v is too long for a TTL of %v; use at most %v",
+			duration.Format(f.KillGrace), duration.Format(f.EffectiveTTL()), duration.Format(limit))
 	}
 	return nil
 }

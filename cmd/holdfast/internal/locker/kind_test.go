@@ -36,11 +36,11 @@ func TestRunWaitsForPermits(t *testing.T) {
 
 		second, stderr := newLocker(Flags{})
 		second.Wait = time.Minute
-		if _, err := second.lock(t.Context()); exit.Code(err) != exit.Timeout || !strings.HasSuffix(stderr.String(), "(waited 1m0s)\n") {
+		if _, err := second.lock(t.Context()); exit.Code(err) != exit.Timeout || !strings.HasSuffix(stderr.String(), "(waited 1m)\n") {
 			t.Errorf("exit code %d and %q, want a timeout after a minute", exit.Code(err), stderr)
 		}
 		(&progress{out: second.Out, client: second.Store.Client, name: "k", kind: second.Flags.Kind(), start: time.Now()}).poll(t.Context())
-		if want := `waiting 0s for "k", 2 of 3 permits in use by pid `; !strings.Contains(stderr.String(), want) {
+		if want := `waiting <1s for "k", 2 of 3 permits in use by pid `; !strings.Contains(stderr.String(), want) {
 			t.Errorf("got %q, want %q", stderr, want)
 		}
 

@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/argtext"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
+	"github.com/holdfast-go/holdfast/internal/duration"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
 	"github.com/holdfast-go/holdfast/schedule"
 )
@@ -51,7 +52,7 @@ func (f *Flags) checkOnce(c *cobra.Command, url string) error {
 	}
 	switch {
 	case f.Every > 0 && f.Every < holdfast.MinPeriod, f.Every > holdfast.MaxPeriod:
-		return exit.Usagef("--every %v is out of range; use 1s to 366d", f.Every)
+		return exit.Usagef("--every %v is out of range; use 1s to 366d", duration.Format(f.Every))
 	case storeurl.Lookup(url).Quorum: // The library would say so only once the quorum has replied.
 		return exit.Usagef("a redlock:// store does not support %s; use --at-least or another store", flag)
 	}

@@ -166,7 +166,7 @@ func TestRetryDoesNotRestartAStandBy(t *testing.T) {
 }
 
 func TestProgressTellsAStandByFromAWait(t *testing.T) {
-	for pause, want := range map[time.Duration]string{0: "standing by 0s for", time.Minute: "waiting 0s for"} {
+	for pause, want := range map[time.Duration]string{0: "standing by <1s for", time.Minute: "waiting <1s for"} {
 		synctest.Test(t, func(t *testing.T) {
 			server := memstore.NewServer()
 			startRun(t, server.Store(), everyMinute)

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/nesting"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/wait"
+	"github.com/holdfast-go/holdfast/internal/duration"
 	"github.com/holdfast-go/holdfast/internal/lockjson"
 )
 
@@ -96,7 +97,7 @@ func (p *progress) show(b *output.Blockers, detail string) {
 	if p.standingBy {
 		verb = "standing by"
 	}
-	text := fmt.Sprintf("%s %s for %q%s", verb, output.RoundDuration(waited), p.name, detail)
+	text := fmt.Sprintf("%s %s for %q%s", verb, duration.Brief(waited), p.name, detail)
 	if p.scope != "" {
 		text += " [" + p.scope + "]"
 	}

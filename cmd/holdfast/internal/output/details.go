@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/listing"
 	"github.com/holdfast-go/holdfast/internal/lockjson"
 )
 
@@ -28,14 +29,15 @@ func holdDetails(h holdfast.Holder, r holdfast.Record, store string, sanitize fu
 		{"name", quoteField(h.Name)},
 		{"key", describeKey(h)},
 		{"state", describeState(h)},
-		{"kind", h.Kind},
+		{"kind", shownKind(h, r)},
 		{"holder", NewHolder(h).Identity()},
 		{"since", formatSinceLong(h.Since)},
 		{"ends", describeExpiry(h)},
 		{"waiters", describeWaiters(h)},
 		{"votes", h.Votes},
 		{"token", describeToken(h)},
-		{"owner", h.Fingerprint},
+		{"client ID", h.Owner},
+		{"fingerprint", h.Fingerprint},
 	}
 	return formatFields(sanitize, slices.Concat(fields, recordFields(r), [][2]string{{"store", store}}))
 }
@@ -44,10 +46,10 @@ func holdDetails(h holdfast.Holder, r holdfast.Record, store string, sanitize fu
 func sharedDetails(hs []holdfast.Holder, store string, sanitize func(string) string) string {
 	now, sum := time.Now(), summarize(hs)
 	noun, usage := HolderNoun(sum.Kind), ""
-	rows := [][]string{{strings.ToUpper(noun), "STATE", "HOST", "PID", "WHAT", "SINCE", "LEFT", "TOKEN", "OWNER"}}
+	rows := [][]string{{strings.ToUpper(noun), "STATE", "HOST", "PID", "WHAT", "SINCE", "LEFT", "TOKEN", "FINGERPRINT"}}
 	for i, h := range hs {
 		rows = append(rows, []string{
-			strconv.Itoa(i + 1), lockjson.HoldState(h), quoteField(h.Host), formatInt(h.PID, 0), NewHolder(h).what(),
+			strconv.Itoa(i + 1), lockjson.HoldState(h), quoteField(h.Host), formatInt(h.PID), NewHolder(h).what(),
 			formatSince(h.Since, now), FormatTimeLeft(h), formatToken(h), h.Fingerprint,
 		})
 	}
@@ -59,7 +61,7 @@ func sharedDetails(hs []holdfast.Holder, store string, sanitize func(string) str
 		{"name", quoteField(sum.Name)},
 		{"key", describeKey(sum)},
 		{"state", lockjson.HoldState(sum)},
-		{"kind", sum.Kind},
+		{"kind", listing.Kind(sum.Kind)},
 		{"usage", usage},
 		{noun + "s", strconv.Itoa(len(hs))},
 		{"waiters", describeWaiters(sum)},
@@ -71,16 +73,18 @@ func sharedDetails(hs []holdfast.Holder, store string, sanitize func(string) str
 func insertPermits(rows [][]string, permits func(i int) int) {
 	rows[0] = slices.Insert(rows[0], 2, "PERMITS")
 	for i, row := range rows[1:] {
-		rows[i+1] = slices.Insert(row, 2, formatInt(permits(i), 0))
+		rows[i+1] = slices.Insert(row, 2, formatInt(permits(i)))
 	}
 }
+
+const labelWidth = len("fingerprint  ")
 
 // formatFields omits the fields that have no value.
 func formatFields(sanitize func(string) string, fields [][2]string) string {
 	var b strings.Builder
 	for _, field := range fields {
 		if field[1] != "" {
-			fmt.Fprintf(&b, "%-9s%s\n", field[0], sanitize(field[1]))
+			fmt.Fprintf(&b, "%-*s%s\n", labelWidth, field[0], sanitize(field[1]))
 		}
 	}
 	return b.String()
@@ -95,7 +99,7 @@ func describeKey(h holdfast.Holder) string {
 
 func describeWaiters(h holdfast.Holder) string {
 	if h.Waiters < 0 {
-		return "unknown: this store does not count waiters"
+		return "unknown: the store cannot count them"
 	}
 	return strconv.Itoa(h.Waiters)
 }

@@ -5,8 +5,8 @@ import "strings"
 // foldFields continues the long lines of formatFields under their values. If width is not
 // positive, or leaves no room for that, it returns text as it is.
 func foldFields(text string, width int) string {
-	const indent = "         "
-	if width < 2*len(indent) {
+	indent := strings.Repeat(" ", labelWidth)
+	if width <= labelWidth {
 		return text
 	}
 	var b strings.Builder

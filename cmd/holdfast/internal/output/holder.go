@@ -33,7 +33,7 @@ func (h *Holder) Identity() string { return h.process() + h.programSuffix() }
 func (h *Holder) process() string {
 	text := fmt.Sprintf("pid %d on %s", h.PID, h.Host)
 	if h.Host == "" && h.PID == 0 {
-		text = "owner " + h.Owner
+		text = "client " + h.Owner
 	}
 	if h.Detached {
 		return "a handle from " + text
@@ -44,7 +44,7 @@ func (h *Holder) process() string {
 // what fills the column WHAT. It prefers the label, which the holder chose for display.
 func (h *Holder) what() string {
 	if h.Program == "" && h.Label == "" {
-		return "owner:" + h.Owner
+		return "client:" + h.Owner
 	}
 	return quoteField(cmp.Or(h.Label, h.Program))
 }

@@ -56,7 +56,7 @@ func TestHostileHolder(t *testing.T) {
 // expires.
 func TestUnknownHolder(t *testing.T) {
 	h := holdfast.Holder{Name: "k", Kind: "mutex", Owner: "12345678", Fingerprint: "0123456789abcdef", Waiters: -1}
-	want := "k  held  -  -  owner:12345678  -  forever  -  mutex  -\n"
+	want := "k  held  -  -  client:12345678  -  forever  unknown  mutex  -\n"
 	if got := table(listRows([]Entry{{Holds: []holdfast.Holder{h}}}, time.Now())[1:], 0); got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/duration"
 	"github.com/holdfast-go/holdfast/internal/record"
 	"github.com/holdfast-go/holdfast/internal/timeline"
 	"github.com/holdfast-go/holdfast/schedule"
@@ -57,7 +58,7 @@ func (j job) fields() [][2]string {
 		success = j.describeTime(j.LastSuccess)
 	}
 	if run.Tick.IsZero() {
-		return [][2]string{{"outcome", describeOutcome(run)}, {"success", success}, {"every", run.Period.String()}, {"due", j.describeDue()}}
+		return [][2]string{{"outcome", describeOutcome(run)}, {"success", success}, {"every", duration.Format(run.Period)}, {"due", j.describeDue()}}
 	}
 	return [][2]string{
 		{"tick", j.describeTime(run.Tick)},
@@ -75,7 +76,7 @@ func describeOutcome(run holdfast.RunInfo) string {
 		return text + ": the run ended without recording an outcome"
 	}
 	if run.Took > 0 {
-		text += " after " + formatSpan(run.Took)
+		text += " after " + duration.Brief(run.Took)
 	}
 	if run.Details != "" {
 		text += " (" + record.Cut(run.Details, maxField) + ")"
@@ -114,7 +115,7 @@ func (j job) describeOverdue() string {
 // DescribeOverdueRun returns a sentence about a job that is overdue while its last run holds the lock.
 func DescribeOverdueRun(r holdfast.Record) string {
 	return fmt.Sprintf("job %q is overdue: its last run started %s ago and still holds the lock",
-		r.Name, formatSpan(max(time.Since(r.LastRun.Started), 0)))
+		r.Name, duration.Brief(time.Since(r.LastRun.Started)))
 }
 
 // describeLastRun returns a sentence that identifies the last run.
@@ -130,25 +131,12 @@ func (j job) describeLastRun() string {
 // describeTime returns t and its distance from now.
 func (j job) describeTime(t time.Time) string {
 	if t.After(j.timeline.Now) {
-		return fmt.Sprintf("%s (in %s)", j.formatTime(t), formatSpan(t.Sub(j.timeline.Now)))
+		return fmt.Sprintf("%s (in %s)", j.formatTime(t), duration.Brief(t.Sub(j.timeline.Now)))
 	}
-	return fmt.Sprintf("%s (%s ago)", j.formatTime(t), formatSpan(j.timeline.Now.Sub(t)))
+	return fmt.Sprintf("%s (%s ago)", j.formatTime(t), duration.Brief(j.timeline.Now.Sub(t)))
 }
 
 func (j job) formatTime(t time.Time) string { return t.In(j.zone).Format(time.DateTime + " MST") }
-
-// formatSpan rounds d for display. It uses days, because a job may run once a year.
-func formatSpan(d time.Duration) string {
-	const day = 24 * time.Hour
-	switch {
-	case d > 100*365*day: // a Duration ends at 292 years
-		return ">100y"
-	case d >= 2*day:
-		d = d.Round(time.Hour)
-		return fmt.Sprintf("%dd%dh", d/day, d%day/time.Hour)
-	}
-	return RoundDuration(d).String()
-}
 
 // jobState fills the column STATE of a job without a hold.
 func jobState(r holdfast.Record) string {
@@ -166,7 +154,7 @@ func jobState(r holdfast.Record) string {
 func jobTiming(run holdfast.RunInfo) string {
 	switch zone, expression, _ := strings.Cut(run.Schedule, " "); {
 	case run.Tick.IsZero():
-		return "every:" + run.Period.String()
+		return "every:" + duration.Format(run.Period)
 	case run.Schedule == "":
 		return "scheduled"
 	case strings.HasPrefix(zone, "CRON_TZ="):

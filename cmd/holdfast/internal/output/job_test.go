@@ -139,9 +139,9 @@ func TestJobsTextKeepsTheLayout(t *testing.T) {
 }
 
 func TestFoldFields(t *testing.T) {
-	const text = "outcome  failed (no such file)\nhost     世界世界世界世界\n"
-	const want = "outcome  failed (no\n         such file)\nhost     世界世界世\n         界世界\n"
-	if got := foldFields(text, 20); got != want {
+	const text = "outcome      failed (no such file)\nhost         世界世界世界世界\n"
+	const want = "outcome      failed (no\n             such file)\nhost         世界世界世\n             界世界\n"
+	if got := foldFields(text, 24); got != want {
 		t.Errorf("got\n%swant\n%s", got, want)
 	}
 }

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/duration"
+	"github.com/holdfast-go/holdfast/internal/listing"
 	"github.com/holdfast-go/holdfast/internal/lockjson"
 )
 
@@ -26,6 +28,11 @@ func describes(r holdfast.Record, h holdfast.Holder) bool {
 	return r.Name == h.Name && h.Token != 0 && h.Token == recordToken(r)
 }
 
+// shownKind returns the kind of a hold for people. A mutex with a record is a leader or a job.
+func shownKind(h holdfast.Holder, r holdfast.Record) string {
+	return listing.Kind(cmp.Or(r.Kind, h.Kind))
+}
+
 // recordRow formats a record without a hold as a row of "holdfast ls".
 func recordRow(r holdfast.Record, now time.Time) []string {
 	var process holdfast.Holder
@@ -37,7 +44,7 @@ func recordRow(r holdfast.Record, now time.Time) []string {
 		process = holdfast.Holder{Host: run.Host, PID: run.PID, Since: run.Started}
 		state, what, left = jobState(r), jobTiming(run), "due"
 		if run.Due.After(now) {
-			left = formatSpan(run.Due.Sub(now))
+			left = duration.Brief(run.Due.Sub(now))
 		}
 		if run.Details != "" {
 			note = quoteCell(run.Details)
@@ -47,8 +54,8 @@ func recordRow(r holdfast.Record, now time.Time) []string {
 	}
 	process.Token = recordToken(r)
 	return []string{
-		quoteField(r.Name), state, quoteCell(process.Host), formatInt(process.PID, 0), what,
-		formatSince(process.Since, now), left, "-", quoteField(r.Kind), formatToken(process), note,
+		quoteField(r.Name), state, quoteCell(process.Host), formatInt(process.PID), what,
+		formatSince(process.Since, now), left, "-", quoteField(listing.Kind(r.Kind)), formatToken(process), note,
 	}
 }
 
@@ -71,7 +78,7 @@ func recordNote(r holdfast.Record) string {
 
 // recordDetails formats a record without a hold for "holdfast show".
 func recordDetails(r holdfast.Record, store string, sanitize func(string) string) string {
-	fields := [][2]string{{"name", quoteField(r.Name)}, {"state", quoteCell(lockjson.RecordState(r))}, {"kind", r.Kind}}
+	fields := [][2]string{{"name", quoteField(r.Name)}, {"state", quoteCell(lockjson.RecordState(r))}, {"kind", listing.Kind(r.Kind)}}
 	if r.Kind == KindOnce {
 		fields = append(fields, newJob(r).processFields()...)
 	}

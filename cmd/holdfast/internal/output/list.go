@@ -108,14 +108,21 @@ func holdRow(e Entry, now time.Time) []string {
 		note = "deadlock"
 	}
 	return []string{
-		quoteField(h.Name), lockjson.HoldState(h), quoteField(h.Host), formatInt(h.PID, 0), what, formatSince(h.Since, now),
-		FormatTimeLeft(h), formatInt(h.Waiters, -1), h.Kind, formatToken(h), note,
+		quoteField(h.Name), lockjson.HoldState(h), quoteField(h.Host), formatInt(h.PID), what, formatSince(h.Since, now),
+		FormatTimeLeft(h), formatWaiters(h), shownKind(h, e.Record), formatToken(h), note,
 	}
 }
 
-// formatInt formats n, or a dash if n equals unknown.
-func formatInt(n, unknown int) string {
-	if n == unknown {
+func formatWaiters(h holdfast.Holder) string {
+	if h.Waiters < 0 {
+		return "unknown"
+	}
+	return strconv.Itoa(h.Waiters)
+}
+
+// formatInt formats n, or a dash for 0.
+func formatInt(n int) string {
+	if n == 0 {
 		return "-"
 	}
 	return strconv.Itoa(n)

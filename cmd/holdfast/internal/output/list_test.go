@@ -26,10 +26,10 @@ func TestListGroupsReaders(t *testing.T) {
 			got = append(got, strings.Join(row, " "))
 		}
 		want := []string{
-			"a held web 1 readers:1000 " + hs[600].Since.Format(time.DateOnly) + " 1h0m0s 0 read -",
-			"b held - - readers:2 - 1m0s 0 read -",
-			"c held web - readers:2 - 1m0s 0 read -",
-			"d held web 1 job - 1m0s 0 read 7",
+			"a held web 1 readers:1000 " + hs[600].Since.Format(time.DateOnly) + " 1h 0 read -",
+			"b held - - readers:2 - 1m 0 read -",
+			"c held web - readers:2 - 1m 0 read -",
+			"d held web 1 job - 1m 0 read 7",
 		}
 		if !slices.Equal(got, want) {
 			t.Errorf("got %q, want %q", got, want)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/listing"
 )
 
 // QueueTable formats the waiters for "holdfast show".
@@ -16,7 +17,7 @@ func QueueTable(ws []holdfast.Waiter) string {
 	rows := [][]string{{"WAITER", "KIND", "HOST", "PID", "WHAT", "SINCE"}}
 	for i, w := range ws {
 		rows = append(rows, []string{
-			strconv.Itoa(i + 1), w.Kind, quoteField(w.Host), formatInt(w.PID, 0), newWaiter(w).what(), formatSince(w.Since, now),
+			strconv.Itoa(i + 1), listing.Kind(w.Kind), quoteField(w.Host), formatInt(w.PID), newWaiter(w).what(), formatSince(w.Since, now),
 		})
 	}
 	if slices.ContainsFunc(ws, func(w holdfast.Waiter) bool { return w.Kind == KindPermit }) {

@@ -4,6 +4,7 @@ import (
 	"strconv"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/duration"
 	"github.com/holdfast-go/holdfast/internal/record"
 )
 
@@ -25,7 +26,7 @@ func (j job) runRows(sanitize func(string) string) [][]string {
 		run := e.RunInfo
 		took := "-"
 		if run.Took > 0 {
-			took = formatSpan(run.Took)
+			took = duration.Brief(run.Took)
 		}
 		rows = append(rows, []string{
 			j.runTime(run), strconv.Itoa(run.Attempt), quoteCell(string(run.Outcome)), took, quoteCell(run.Host),

@@ -67,7 +67,7 @@ func DescribeUsage(u lockjson.Usage) string {
 }
 
 // usageRatio returns "2/3".
-func usageRatio(u lockjson.Usage) string { return fmt.Sprintf("%d/%s", u.InUse, formatInt(u.Limit, 0)) }
+func usageRatio(u lockjson.Usage) string { return fmt.Sprintf("%d/%s", u.InUse, formatInt(u.Limit)) }
 
 // HolderNoun returns the word for the owner of a shared hold.
 func HolderNoun(kind string) string {

@@ -5,17 +5,8 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/duration"
 )
-
-// RoundDuration rounds d for display.
-func RoundDuration(d time.Duration) time.Duration {
-	if d < 10*time.Second {
-		return d.Round(100 * time.Millisecond)
-	}
-	return d.Round(time.Second)
-}
-
-func timeLeft(h holdfast.Holder) time.Duration { return max(time.Until(h.Until), 0) }
 
 // LastToExpire returns the hold that lasts longest unless it is renewed.
 func LastToExpire(hs []holdfast.Holder) holdfast.Holder {
@@ -39,7 +30,7 @@ func FormatTimeLeft(h holdfast.Holder) string {
 	case h.Until.IsZero():
 		return "forever"
 	}
-	return RoundDuration(timeLeft(h)).String()
+	return duration.Brief(time.Until(h.Until))
 }
 
 func formatSince(since, now time.Time) string {
@@ -62,5 +53,5 @@ func formatSinceLong(since time.Time) string {
 	if since.IsZero() {
 		return "unknown"
 	}
-	return fmt.Sprintf("%s (%s ago)", since.Local().Format(time.DateTime), RoundDuration(max(time.Since(since), 0)))
+	return fmt.Sprintf("%s (%s ago)", since.Local().Format(time.DateTime), duration.Brief(time.Since(since)))
 }

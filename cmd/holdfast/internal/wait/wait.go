@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/backoff"
+	"github.com/holdfast-go/holdfast/internal/duration"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/store/sqlitestore"
 )
@@ -153,5 +154,5 @@ func (w *Waiter) Describe(waited time.Duration) string {
 	if w.NoWait {
 		return "--no-wait"
 	}
-	return fmt.Sprintf("waited %s", output.RoundDuration(waited))
+	return fmt.Sprintf("waited %s", duration.Brief(waited))
 }

@@ -79,9 +79,9 @@ func TestShowPrintsTheRunsOfAJob(t *testing.T) {
 		wantLines(t, stdout,
 			"tick 2000-01-01 12:00:00 JST (6s ago)",
 			"outcome failed after 2s (exit code 3)",
-			"success 2000-01-01 09:00:04 JST (3h0m2s ago)",
+			"success 2000-01-01 09:00:04 JST (3h ago)",
 			"schedule CRON_TZ=Asia/Tokyo 0 * * * *",
-			"next 2000-01-01 13:00:00 JST (in 59m54s)",
+			"next 2000-01-01 13:00:00 JST (in 59m53s)",
 			"overdue no")
 		wantLines(t, stdout, slices.Concat([]string{header}, past)...)
 
@@ -92,7 +92,7 @@ func TestShowPrintsTheRunsOfAJob(t *testing.T) {
 		must(t, err)
 		wantLines(t, stdout, "state held")
 		wantLines(t, stdout,
-			"next 2000-01-01 14:00:00 JST (in 49m54s)",
+			"next 2000-01-01 14:00:00 JST (in 49m53s)",
 			"overdue yes: no run has started for 2000-01-01 13:00:00 JST (10m6s ago)")
 		wantLines(t, stdout, slices.Concat([]string{
 			header, "2000-01-01 13:00:00 JST - missed - - 1 tick", "2000-01-01 12:00:00 JST 2 running - _",
@@ -145,14 +145,14 @@ func TestListMarksJobsThatNeedAttention(t *testing.T) {
 		stdout, err := captureStdout(t, print)
 		must(t, err)
 		wantLines(t, stdout,
-			`a-stopped overdue _ _ "0 * * * *" _ due - once _ -`,
-			`b-broken failed,overdue _ _ "0 * * * *" _ due - once _ -`,
-			`c-hangs held _ _ _ _ _ 0 mutex _ overdue`,
-			`d-failed failed _ _ "0 * * * *" _ 49m50s - once _ "exit code 3"`,
-			`e-killed interrupted _ _ "0 * * * *" _ 49m50s - once _ -`,
-			`f-healthy succeeded _ _ "0 * * * *" _ 49m50s - once _ -`,
-			`g-running held _ _ _ _ _ 0 mutex _ "0 * * * *"`)
-		if want := "holdfast: job \"c-hangs\" is overdue: its last run started 1h10m6s ago and still holds the lock\n"; stderr.String() != want {
+			`a-stopped overdue _ _ "0 * * * *" _ due - job _ -`,
+			`b-broken failed,overdue _ _ "0 * * * *" _ due - job _ -`,
+			`c-hangs held _ _ _ _ _ 0 job _ overdue`,
+			`d-failed failed _ _ "0 * * * *" _ 49m50s - job _ "exit code 3"`,
+			`e-killed interrupted _ _ "0 * * * *" _ 49m50s - job _ -`,
+			`f-healthy succeeded _ _ "0 * * * *" _ 49m50s - job _ -`,
+			`g-running held _ _ _ _ _ 0 job _ "0 * * * *"`)
+		if want := "holdfast: job \"c-hangs\" is overdue: its last run started 1h10m ago and still holds the lock\n"; stderr.String() != want {
 			t.Errorf("ls warned %q, want %q", stderr, want)
 		}
 

@@ -103,7 +103,7 @@ func TestShowWithoutQueue(t *testing.T) {
 		}
 		in, stderr := newTestInspector(t, s)
 		stdout, err := runShow(t, in)
-		if err != nil || !strings.Contains(stdout, "state    held") || (stderr.Len() > 0) != fails {
+		if err != nil || !strings.Contains(stdout, "state        held") || (stderr.Len() > 0) != fails {
 			t.Errorf("the queue fails: %v; show = %v with\n%s%s", fails, err, stdout, stderr)
 		}
 	}

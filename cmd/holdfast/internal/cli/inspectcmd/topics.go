@@ -9,10 +9,13 @@ var Topics = []help.Topic{
 }
 
 const listingTopic = `Each row of holdfast ls shows the holder's host, pid and label or program, the
-time of the acquire, the remaining TTL, the number of waiting clients, the kind
-(mutex, read, write or permit) and the fencing token. The readers of a lock
-share one row, which gives their number. A semaphore has one row, which gives
-the permits in use and the limit.
+time of the acquire, the remaining TTL, the number of waiting clients (or
+"unknown"), the kind and the fencing token. The kinds are mutex, read, write,
+semaphore, leader, job and latch. The readers of a lock share one row, which
+gives their number. A semaphore's row gives the permits in use and the limit.
+
+Show also prints the client ID, whose 8 characters name the holder's client, and
+the fingerprint, whose 16 name this one hold for unlock --owner.
 
 The column NOTE appears if a lock is detached (see holdfast help handles), or is
 that of a leader or of a job (run --schedule or run --every). With --all, ls
@@ -50,7 +53,12 @@ zone. A latch or a finished run is not a held lock, so the exit code is then 66.
 const jsonTopic = `With --json, ls prints each hold as one line on standard output: an object with
 name, kind, state, token, holder (see holdfast help events), fingerprint, until,
 left (in seconds), waiters, key, foreign, session (on ZooKeeper) and, in a
-quorum, votes and unsure. Unknown or unlimited fields are omitted.
+quorum, votes and unsure. Unknown or unlimited fields are omitted. If the store
+cannot count the waiters, waiters_unknown is true.
+
+JSON has the library's words: owner is the client ID, and the kinds permit,
+election and once are semaphore, leader and job. The hold of a leader or of a
+running job has the kind mutex.
 
 A semaphore's holds also have permits, permits_in_use and limit.
 A leader's hold has leader {value, token, host, pid}. A job has last_run

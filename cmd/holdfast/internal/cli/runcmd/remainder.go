@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/proc"
+	"github.com/holdfast-go/holdfast/internal/duration"
 )
 
 const (
@@ -51,7 +52,7 @@ func (j *job) pollRemainder() (over bool) {
 	switch waited := time.Since(j.rest.since); {
 	case j.child.Gone(proc.ExceptDaemons):
 	case waited >= j.grace:
-		j.out.Warnf("killing the processes that outlived the command by %v; raise --kill-grace to give them longer", j.grace)
+		j.out.Warnf("killing the processes that outlived the command by %v; raise --kill-grace to give them longer", duration.Format(j.grace))
 		j.emitSignal(syscall.SIGKILL)
 		j.kill(proc.ExceptDaemons)
 	case waited >= min(j.grace/2, maxTermDelay) && !j.rest.termed:

@@ -22,6 +22,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/wait"
 	"github.com/holdfast-go/holdfast/internal/backoff"
 	"github.com/holdfast-go/holdfast/internal/clock"
+	"github.com/holdfast-go/holdfast/internal/duration"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/store/sqlitestore"
 )
@@ -257,6 +258,6 @@ func (r *runner) finish(leases []*holdfast.Lease, code int, lossKnown bool) erro
 func (r *runner) warnAboutSession(l *holdfast.Lease) {
 	session, ttl := l.SessionTimeout(), r.Flags.TTL
 	if session > 0 && ttl > 0 && (session-ttl).Abs() >= time.Millisecond {
-		r.Out.Warnf("the ZooKeeper session timeout is %v, so a dead run's lock lasts that long instead of --ttl %v", session, ttl)
+		r.Out.Warnf("the ZooKeeper session timeout is %v, so a dead run's lock lasts that long instead of --ttl %v", duration.Format(session), duration.Format(ttl))
 	}
 }

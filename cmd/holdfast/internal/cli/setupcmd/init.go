@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/help"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/internal/duration"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
 	"github.com/holdfast-go/holdfast/store/k8sstore"
 	"github.com/holdfast-go/holdfast/store/mysqlstore"
@@ -121,7 +122,7 @@ func (in *initializer) prepare(ctx context.Context) error {
 func (in *initializer) showProgress(p holdfast.InitProgress) {
 	left := "time left unknown"
 	if p.Left > 0 {
-		left = fmt.Sprintf("about %s left", output.RoundDuration(p.Left))
+		left = fmt.Sprintf("about %s left", duration.Brief(p.Left))
 	}
 	switch {
 	case p.Warning:

@@ -31,7 +31,7 @@ var Topics = []help.Topic{
 
 const revokingTopic = `Holdfast unlock shows the holder and asks for confirmation. If the holder
 changes in the meantime, nothing is revoked. Without a terminal, use --yes, or
-select the hold with the --owner and --token that show prints.
+select the hold with --owner FINGERPRINT and --token, which show prints.
 
 The holder is asked to stop: holdfast run terminates its command and exits with
 code 76, and a program that uses the library sees its lease end. The lock stays

@@ -64,7 +64,7 @@ func NewUnlock(out *output.Printer) *cobra.Command {
 	f.BoolVarP(&u.yes, "yes", "y", false, "do not ask for confirmation")
 	f.BoolVar(&u.unrecognized, "unrecognized", false, "also overwrite or delete what may be other data than a lock")
 	f.BoolVar(&u.reset, "reset", false, "forget a job's last run, so that its tick or period may run again")
-	f.Var(flagtype.String(&u.owner, "FINGERPRINT"), "owner", "revoke only this owner's hold, as printed by show (implies --yes)")
+	f.Var(flagtype.String(&u.owner, "FINGERPRINT"), "owner", "revoke only the hold with this fingerprint, from show (implies --yes)")
 	f.Var(&u.token, "token", "revoke only the hold with this fencing token (implies --yes)")
 	return c
 }
@@ -184,11 +184,11 @@ func (u *unlocker) selectHolds(ctx context.Context, name string) ([]holdfast.Hol
 	case len(all) == 0:
 		return nil, nil
 	case len(matches) == 0 && i >= 0:
-		return nil, exit.Usagef("--owner %s identifies a client, not its hold of %q; use %s", u.owner, name, flagsFor(all[i]))
+		return nil, exit.Usagef("--owner %s is a client ID, not the fingerprint of its hold of %q; use %s", u.owner, name, flagsFor(all[i]))
 	case len(matches) == 0:
 		return nil, holderChangedError(all)
 	case len(matches) > 1 && (u.selected || !output.AllShared(matches)):
-		return nil, exit.Usagef("lock %q has %d holders; select one from holdfast show with --owner", name, len(matches))
+		return nil, exit.Usagef("lock %q has %d holders; select one with --owner and its fingerprint from holdfast show", name, len(matches))
 	}
 	return matches, nil
 }
@@ -296,7 +296,7 @@ func holderChangedError(hs []holdfast.Holder) error {
 	h, b := hs[0], output.HeldBy(hs...)
 	text := fmt.Sprintf("%s %s", b.Verb(), b)
 	if h.Kind != output.KindPermit { // Otherwise b names several holders.
-		text += ", owner " + h.Fingerprint + tokenSuffix(h)
+		text += ", fingerprint " + h.Fingerprint + tokenSuffix(h)
 	}
 	return exit.Errorf(exit.Held, "lock %q was not revoked: the holder has changed; it %s", h.Name, text)
 }
