@@ -71,7 +71,13 @@ func ListJSON(entries []Entry) (objects []any) {
 }
 
 // List formats the table of "holdfast ls". A positive width limits the length of the lines.
-func List(entries []Entry, width int) string { return table(listRows(entries, time.Now()), width) }
+func List(entries []Entry, width int) string {
+	rows := listRows(entries, time.Now())
+	if width > 0 {
+		rows = fitList(rows, width)
+	}
+	return align(rows, width)
+}
 
 // listRows has the column NOTE only if a row needs it.
 func listRows(entries []Entry, now time.Time) [][]string {

@@ -6,27 +6,39 @@ import (
 	"github.com/mattn/go-runewidth"
 )
 
+const columnGap = 2
+
 // table aligns rows in columns. If width is positive, it truncates long cells and
 // lines to fit, so the most important columns should come first.
 func table(rows [][]string, width int) string {
-	var columns []int
+	if width > 0 {
+		for _, row := range rows {
+			for i, cell := range row {
+				row[i] = truncate(cell, max(width*2/5, 8))
+			}
+		}
+	}
+	return align(rows, width)
+}
+
+func columnWidths(rows [][]string) []int {
+	columns := make([]int, len(rows[0]))
 	for _, row := range rows {
 		for i, cell := range row {
-			if width > 0 {
-				cell = truncate(cell, max(width*2/5, 8))
-				row[i] = cell
-			}
-			if i == len(columns) {
-				columns = append(columns, 0)
-			}
 			columns[i] = max(columns[i], displayWidth(cell))
 		}
 	}
+	return columns
+}
+
+// align is like table, but truncates only lines.
+func align(rows [][]string, width int) string {
+	columns := columnWidths(rows)
 	var b strings.Builder
 	for _, row := range rows {
 		var line strings.Builder
 		for i, cell := range row {
-			line.WriteString(cell + strings.Repeat(" ", columns[i]-displayWidth(cell)+2))
+			line.WriteString(cell + strings.Repeat(" ", columns[i]-displayWidth(cell)+columnGap))
 		}
 		text := strings.TrimRight(line.String(), " ")
 		if width > 0 {

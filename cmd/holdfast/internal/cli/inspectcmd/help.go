@@ -1,7 +1,7 @@
 package inspectcmd
 
 const lsHelp = `Ls lists the held locks in a store, sorted by name. In PATTERN, * matches any
-text and ? matches one character. Rows are truncated to fit the terminal;
+text and ? matches one character. A narrow terminal gets fewer columns;
 holdfast show NAME prints all fields and all holders. With --all, ls also lists
 the jobs that are not running, and marks those that are overdue or have failed.`
 

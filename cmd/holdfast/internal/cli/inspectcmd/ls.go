@@ -165,8 +165,7 @@ func (in *lister) printList(list holdfast.Listing, records []holdfast.Record, de
 	return output.Write(output.List(entries, output.StdoutWidth()))
 }
 
-// explainOverdueRuns names the jobs whose run is in the way of a later tick. Their rows look
-// like those of any held lock if the terminal is too narrow for NOTE.
+// explainOverdueRuns names the jobs whose run is in the way of a later tick.
 func (in *lister) explainOverdueRuns(entries []output.Entry) {
 	for _, e := range entries {
 		if len(e.Holds) > 0 && e.Record.Overdue {

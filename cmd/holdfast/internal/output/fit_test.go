@@ -1,0 +1,50 @@
+package output
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-go/holdfast"
+)
+
+func crowdedList(name string) []Entry {
+	h := holdfast.Holder{
+		Name: name, Kind: "mutex", Host: "worker-7f9c6d5b8-x2x4q.eu-west-1.example", PID: 1234567, Label: "nightly export of invoices",
+		Token: 1773025201079250, Waiters: 12, Fingerprint: "f",
+	}
+	uncounted := h
+	uncounted.Name, uncounted.Waiters = "api", -1
+	return []Entry{
+		{Holds: []holdfast.Holder{h}, Deadlocks: Deadlocks{"f": {}}},
+		{Holds: []holdfast.Holder{uncounted}, Record: holdfast.Record{Kind: KindElection, Leader: holdfast.Leader{Value: "10.0.0.7:8080"}}},
+	}
+}
+
+func TestNarrowListKeepsWaitersAndNote(t *testing.T) {
+	want := regexp.MustCompile(`^NAME .* WAITERS +KIND .*NOTE\n.* held .* 12 +mutex .*deadlock\napi .* unknown +leader .*leader:.*\n$`)
+	for _, name := range []string{"a", "billing:invoices:2027-q01", strings.Repeat("锁", 100)} {
+		for width := 42; width <= 200; width++ {
+			got := List(crowdedList(name), width)
+			for line := range strings.SplitSeq(got, "\n") {
+				if displayWidth(line) > width || !want.MatchString(got) {
+					t.Fatalf("width %d: got\n%s", width, got)
+				}
+			}
+		}
+	}
+}
+
+func TestListOmitsTheLeastUsefulColumns(t *testing.T) {
+	const want = `NAME                       STATE  PID      WAITERS  KIND    NOTE
+billing:invoices:2027-q01  held   1234567  12       mutex   deadlock
+api                        held   1234567  unknown  leader  leader:10.0.0.7:8080
+`
+	entries := crowdedList("billing:invoices:2027-q01")
+	if got := List(entries, 80); got != want {
+		t.Errorf("got\n%swant\n%s", got, want)
+	}
+	if got, want := List(entries, 200), List(entries, 0); got != want {
+		t.Errorf("on a wide terminal: got\n%swant\n%s", got, want)
+	}
+}
