@@ -18,9 +18,18 @@ func Write(text string) error {
 
 // StdoutWidth returns the width of standard output, or 0 if it is not a terminal.
 func StdoutWidth() int {
-	w, _, err := term.GetSize(int(os.Stdout.Fd()))
-	if err != nil {
-		return 0
+	width, _ := screenSize()
+	return width
+}
+
+// screenSize returns the size of standard output. The height is 0 unless it can be redrawn.
+func screenSize() (width, height int) {
+	width, height, err := term.GetSize(int(os.Stdout.Fd()))
+	switch {
+	case err != nil || width == 0:
+		return 0, 0
+	case os.Getenv("TERM") == "dumb":
+		return width, 0
 	}
-	return w
+	return width, height
 }

@@ -8,10 +8,15 @@ the jobs that are not running, and marks those that are overdue or have failed.`
 const lsExamples = `  holdfast ls
   holdfast ls 'invoice:*'
   holdfast ls --all
+  holdfast ls --watch
   holdfast ls --store redis://redis.example
   holdfast ls --json | jq -r 'select(.holder.host == "web-1").name'`
 
-const lsNotes = `Exit codes:
+const lsNotes = `With --watch, ls reads the store about once a second until it is killed. It
+redraws a terminal. Otherwise, and with --json, it prints the list again when
+it has changed. During an outage it shows the error in place of the list.
+
+Exit codes:
     0  success, even if no lock is held
    64  invalid flag or value
    69  the store is unreachable

@@ -34,23 +34,21 @@ func (in *inspector) optionalRecord(ctx context.Context, name string) holdfast.R
 
 // deadlocks returns the store's deadlocks if there are holds that could be in one. A failure
 // must not hide the state of the locks.
-func (in *inspector) deadlocks(ctx context.Context, hs []holdfast.Holder) output.Deadlocks {
+func (in *inspector) deadlocks(ctx context.Context, hs []holdfast.Holder, warnf func(string, ...any)) output.Deadlocks {
 	if len(hs) == 0 {
 		return nil
 	}
 	ds, err := in.Store.Client.Deadlocks(ctx)
 	if err != nil && !errors.Is(err, holdfast.ErrRefused) {
-		in.Out.Warnf("deadlocks are not shown: %v", err)
+		warnf("deadlocks are not shown: %v", err)
 	}
 	return output.NewDeadlocks(ds)
 }
 
 // explainDeadlocks names the members of each deadlock that one of the holds is in. In JSON they
 // are part of the holds.
-func (in *inspector) explainDeadlocks(all output.Deadlocks, hs []holdfast.Holder) {
+func explainDeadlocks(all output.Deadlocks, hs []holdfast.Holder, warnf func(string, ...any)) {
 	for _, d := range all.Of(hs) {
-		if !in.JSON {
-			in.Out.Warnf("%s; stop one of these processes, or revoke one of the locks with holdfast unlock", output.DescribeDeadlock(*d))
-		}
+		warnf("%s; stop one of these processes, or revoke one of the locks with holdfast unlock", output.DescribeDeadlock(*d))
 	}
 }

@@ -12,7 +12,6 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
-	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/internal/lockjson"
 	"github.com/holdfast-go/holdfast/schedule"
 	"github.com/holdfast-go/holdfast/store/memstore"
@@ -136,12 +135,12 @@ func TestListMarksJobsThatNeedAttention(t *testing.T) {
 		runTick(t, in, "f-healthy", holdfast.RunSucceeded, "")
 		defer startTick(t, in, "g-running").Unlock()
 
-		list, err := in.find(t.Context(), nil)
-		must(t, err)
-		records, err := in.findRecords(t.Context(), nil)
-		must(t, err)
 		ls := &lister{inspector: *in, all: true}
-		print := func() error { return ls.printList(list, records, output.Deadlocks{}, nil) }
+		print := func() error {
+			s, err := ls.read(t.Context(), nil)
+			must(t, err)
+			return ls.print(s)
+		}
 		stdout, err := captureStdout(t, print)
 		must(t, err)
 		wantLines(t, stdout,

@@ -58,14 +58,14 @@ func (in *inspector) showLock(ctx context.Context, name string) error {
 		return err
 	}
 	ws, r := in.Waiters(ctx, name), in.optionalRecord(ctx, name)
-	deadlocks := in.deadlocks(ctx, hs)
+	deadlocks := in.deadlocks(ctx, hs, in.Out.Warnf)
 	switch {
 	case len(hs) == 0:
 		return in.showNotHeld(name, r, ws)
 	case in.JSON:
 		return in.showJSON(hs, r, ws, deadlocks)
 	}
-	defer in.explainDeadlocks(deadlocks, hs)
+	defer explainDeadlocks(deadlocks, hs, in.Out.Warnf)
 	return in.showText(hs, r, ws)
 }
 

@@ -69,6 +69,9 @@ holds, waits_for, kind, since, nested_pid}.
 The holder of a detached lock has detached. The lines that --all adds have name,
 kind (latch, once or election), state, and count, leader or a job's fields.
 
+With --watch, each line is a whole list: {time, locks, warnings, error}. If
+there is an error, locks is incomplete or absent.
+
 Show --json prints the same objects as ls, with two more fields: store (the
 kind of store) and scope (its URL, or an embedded store's user and directory).
 If there are waiters, the first object has queue, a list of {kind, client,
