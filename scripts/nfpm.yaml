@@ -23,6 +23,9 @@ contents:
   - {src: completions/_holdfast, dst: /usr/share/zsh/vendor-completions/_holdfast, packager: deb}
   - {src: completions/_holdfast, dst: /usr/share/zsh/site-functions/_holdfast, packager: rpm}
   - {dst: /usr/share/doc/holdfast, type: dir}
-  - {src: README.md, dst: /usr/share/doc/holdfast/README.md}
+  - {src: ./*.md, dst: /usr/share/doc/holdfast/}
+  - {src: docs, dst: /usr/share/doc/holdfast/docs, type: tree}
+  - {src: monitor, dst: /usr/share/doc/holdfast/monitor, type: tree}
+  - {src: LICENSE, dst: /usr/share/doc/holdfast/LICENSE}
   - {src: LICENSE, dst: /usr/share/doc/holdfast/copyright}
   - {src: THIRD_PARTY_LICENSES, dst: /usr/share/doc/holdfast/THIRD_PARTY_LICENSES}

@@ -19,10 +19,12 @@ git_version() {
   echo "$("${tags[@]}" --abbrev=0 2>/dev/null || echo v0.0.0)+$commit$dirty"
 }
 
-# documents writes the files that are the same for all systems.
+# documents writes the files that are the same for all systems. The manual keeps its paths, so
+# that its links work.
 documents() {
   local dir=$work/documents
-  mkdir -p "$dir"/{man,completions} && cp LICENSE README.md "$dir" &&
+  mkdir -p "$dir"/{man,completions} && cp --parents LICENSE {README,README.zh-CN,CHANGELOG,ARCHITECTURE,CONTRIBUTING}.md monitor/prommonitor/alerts.yml "$dir" &&
+    find docs -type f \( -name '*.md' -o -name '*.png' -o -name '*.svg' \) -exec cp --parents -t "$dir" {} + &&
     go run -trimpath ./cmd/holdfast/internal/manpages "$dir/man" "${VERSION%%+*}" && gzip -9n "$dir"/man/*.1 &&
     go build -trimpath -o "$work/holdfast" ./cmd/holdfast &&
     "$work/holdfast" completion bash >"$dir/completions/holdfast.bash" &&

@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"strings"
 	"testing"
@@ -45,6 +46,7 @@ func TestRelease(t *testing.T) {
 			}
 		}
 		checkCommand(t, program, commit)
+		checkManual(t, filepath.Dir(program))
 	})
 	t.Run("deb", func(t *testing.T) {
 		root := installDeb(t, deb)
@@ -54,6 +56,7 @@ func TestRelease(t *testing.T) {
 			t.Errorf("man holdfast serve:\n%s", page)
 		}
 		run(t, share, nil, "bash", "-c", "source bash-completion/completions/holdfast && complete -p holdfast")
+		checkManual(t, filepath.Join(share, "doc/holdfast"))
 		find(t, share, "zsh/vendor-completions/_holdfast")
 		find(t, share, "fish/vendor_completions.d/holdfast.fish")
 	})
@@ -68,6 +71,19 @@ func TestRelease(t *testing.T) {
 			t.Errorf("the rpm has\n%v\nand the deb has\n%v", got, want)
 		}
 	})
+}
+
+// checkManual checks that dir has all pages and pictures, and whatever the README links to.
+func checkManual(t *testing.T, dir string) {
+	names := strings.Fields(run(t, checkout, nil, "git", "ls-files", "docs", ":!*.go", "monitor/prommonitor/alerts.yml"))
+	readme, err := os.ReadFile(filepath.Join(dir, "README.md"))
+	servertest.Check(t, err)
+	for _, link := range regexp.MustCompile(`\]\(([^:#)]+)[#)]`).FindAllSubmatch(readme, -1) {
+		names = append(names, string(link[1]))
+	}
+	for _, name := range names {
+		find(t, dir, name)
+	}
 }
 
 // digests returns the permissions and the digest of each file in lines of the form

@@ -10,7 +10,8 @@ var Topics = []help.Topic{
 const storesTopic = `A lock excludes only the processes that use the same store. Select the store
 with --store URL, or set the URL in HOLDFAST_STORE. To lock across machines, use
 a redis://, postgres://, mysql://, mongodb://, zookeeper:// or etcd:// URL,
-kubernetes://NAMESPACE or s3://BUCKET/PREFIX.
+kubernetes://NAMESPACE or s3://BUCKET/PREFIX. The manual lists each store's
+parameters in docs/stores, which packages install in /usr/share/doc/holdfast.
 
 The default store is embedded and local to this user and machine. In a container
 it prints a warning; pass --store sqlite: to use it without the warning.
