@@ -51,7 +51,7 @@ func (s *Store) renew(ctx context.Context, hs []driver.Hold) []renewResult {
 		odb.notifier.Start() // watch for revocations from now on
 		err = odb.renew(ctx, hs, results)
 	}
-	if errors.Is(err, database.ErrReplaced) {
+	if odb != nil && errors.Is(err, database.ErrReplaced) {
 		s.discardDB(ctx, odb)
 		err = fmt.Errorf("%w: %s: %w", driver.ErrGone, s.dir.DatabasePath(), err)
 	}

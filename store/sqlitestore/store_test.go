@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -176,6 +177,18 @@ func TestDiscardedDatabaseDoesNotBlock(t *testing.T) {
 		t.Errorf("a write in a closed database = %v, want %v", err, database.ErrReplaced)
 	}
 	mustTry(t, s, "n", time.Minute)
+}
+
+func TestRenewWhileDatabaseCannotBeOpened(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "locks")
+	s := testStore(t, dir)
+	g := mustTry(t, s, "n", time.Minute)
+	if err := os.Remove(s.dir.DatabasePath() + "-shm"); err != nil { // s keeps the old index open
+		t.Fatal(err)
+	}
+	if err := testStore(t, dir).renew(t.Context(), []driver.Hold{g.Hold})[0].err; !errors.Is(err, driver.ErrUnavailable) {
+		t.Errorf("Renew = %v, want %v", err, driver.ErrUnavailable)
+	}
 }
 
 // A database that cannot grow refuses new locks temporarily and still releases.
