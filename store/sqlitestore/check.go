@@ -186,7 +186,9 @@ func (s *waitSet) planLocked(w *waiter, from int64, limit time.Duration) {
 		d += min(time.Duration(w.position)*time.Millisecond, time.Second)
 		d = min(d, time.Duration(max(w.position, len(s.byKey)))*t.step)
 	}
-	if w.position <= 1 && w.files == nil || w.hasTicket() && s.pipe == nil {
+	if w.hasTicket() && s.pipe == nil {
+		d = min(d, w.nextPoll())
+	} else if w.position <= 1 && w.files == nil {
 		d = min(d, pollInterval)
 	}
 	if w.exitDelay > 0 && w.exitDelay < d {
@@ -198,4 +200,16 @@ func (s *waitSet) planLocked(w *waiter, from int64, limit time.Duration) {
 		due -= due % int64(t.later/10)
 	}
 	s.checkByLocked(w, due)
+}
+
+// nextPoll returns the delay before the next check of a ticket that gets no messages. It is short
+// while the queue moves, because the lock is idle until the first ticket finds its offer.
+func (w *waiter) nextPoll() time.Duration {
+	if w.polledAt != w.position {
+		w.polledAt, w.pollDelay = w.position, time.Duration(w.position)*minPollInterval
+	} else {
+		w.pollDelay += w.pollDelay / 2
+	}
+	w.pollDelay = min(w.pollDelay, pollInterval)
+	return w.pollDelay
 }

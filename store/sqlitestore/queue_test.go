@@ -232,3 +232,18 @@ func TestSweepRemovesPipes(t *testing.T) {
 	}
 	wantRows(t, s, "tickets", 1)
 }
+
+func TestPollingIsFastOnlyWhileQueueMoves(t *testing.T) {
+	var w waiter
+	for w.position = 2; w.position > 0; w.position-- {
+		if d := w.nextPoll(); d <= 0 || d > pollInterval/10 {
+			t.Errorf("first delay at position %d = %v", w.position, d)
+		}
+		for range 15 {
+			w.nextPoll()
+		}
+		if d := w.nextPoll(); d != pollInterval {
+			t.Errorf("later delay at position %d = %v, want %v", w.position, d, pollInterval)
+		}
+	}
+}

@@ -7,6 +7,8 @@ const (
 	cleanupTimeout = time.Second
 	// pollInterval applies when notifications are unavailable.
 	pollInterval = 250 * time.Millisecond
+	// minPollInterval applies at first to the ticket that has become the next in line.
+	minPollInterval = 2 * time.Millisecond
 	// flockReleaseDelay is the first recheck delay after a holder's liveness file is
 	// closed. The kernel sends the event before it releases the flock. The gap can be
 	// much longer on a busy machine, so the delay doubles with each check.

@@ -30,6 +30,8 @@ type waiter struct {
 	alerted   bool          // it received a pipe.Watch message
 	exiting   string        // the liveness file with the latest event
 	exitDelay time.Duration // see flockReleaseDelay; 0 unless a holder may be exiting
+	pollDelay time.Duration // the last result of nextPoll
+	polledAt  int           // the position at that time
 }
 
 func newWaiter(r driver.Request, b *driver.Busy, wake func()) *waiter {
