@@ -92,7 +92,7 @@ var addressClues = []clue{
 	suggests(`^kubectl\s|^[^=]*(\.kube[/\\]config|kubeconfig)$`, kubernetes),
 	suggests(`^aws\s+s3|^arn:aws[\w-]*:s3:|(^|\.)s3[\w.-]*\.amazonaws\.com`, s3),
 	suggests(`^mongo(sh)?\s|^jdbc:mongodb|\.mongodb\.net\b`, mongodb),
-	suggests(`^(jdbc:sqlite:|file:|\.{0,2}/[^=]*$)|data source\s*=[^;]*\.(db|sqlite3?)(;|$)`, sqlite),
+	suggests(`^(jdbc:sqlite:|file:|[a-z]:\\|\.{0,2}/[^=]*$)|data source\s*=[^;]*\.(db|sqlite3?)(;|$)`, sqlite),
 
 	suggests(port(`26379`)+`|`+key(`serviceName`), sentinel),
 	suggests(port(`6379|6380`), redis),

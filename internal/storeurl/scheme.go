@@ -1,6 +1,7 @@
 package storeurl
 
 import (
+	"runtime"
 	"strings"
 
 	"github.com/holdfast-go/holdfast/internal/lazyregexp"
@@ -64,5 +65,5 @@ func Scheme(raw string) string {
 // unlike a lock name such as "redis:cleanup".
 func IsStoreURL(s string) bool {
 	scheme, rest := cutScheme(strings.TrimLeft(usertext.Clean(s), quotes))
-	return Package(scheme) != "" && strings.HasPrefix(rest, "/")
+	return Package(scheme) != "" && (strings.HasPrefix(rest, "/") || runtime.GOOS == "windows" && drivePath().MatchString(rest))
 }

@@ -10,6 +10,7 @@ package storeurl
 
 import (
 	"net/url"
+	"runtime"
 	"strings"
 
 	"github.com/holdfast-go/holdfast/internal/lazyregexp"
@@ -68,6 +69,9 @@ func ParseLocal(raw, scheme string) (*URL, error) {
 	case IsStoreURL(p.path):
 		return nil, lockerr.Invalid("the URL has two schemes; remove the first")
 	}
+	if runtime.GOOS == "windows" {
+		p.path = windowsPath(p.path)
+	}
 	if err := checkLeftover("the path", p.path, leftInDirectory); err != nil {
 		return nil, err
 	}
@@ -76,6 +80,16 @@ func ParseLocal(raw, scheme string) (*URL, error) {
 		return nil, err
 	}
 	return u, nil
+}
+
+var drivePath = lazyregexp.New(`^/?[A-Za-z](:|%3[Aa])[/\\]`)
+
+// windowsPath turns C:\locks, and /C:/locks as in a file URL, into C:/locks.
+func windowsPath(path string) string {
+	if drivePath().MatchString(path) {
+		path = strings.TrimPrefix(path, "/")
+	}
+	return strings.ReplaceAll(path, `\`, "/")
 }
 
 // ParseServer parses SCHEME://USER:PASSWORD@HOST:PORT,HOST:PORT/PATH?PARAMETERS. All

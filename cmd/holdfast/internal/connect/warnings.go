@@ -3,6 +3,7 @@ package connect
 import (
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/argtext"
@@ -33,7 +34,7 @@ func (f *Flags) warnings(url string) (list []storeWarning) {
 		list = append(list, storeWarning{always: true, text: "processes with a different XDG_STATE_HOME, such as cron jobs, use the store in " +
 			other + " and do not exclude this one; give all of them the same --store sqlite:/DIR"})
 	}
-	if name := damagedDirVariable(); name != "" && url == defaultStore {
+	if name := damagedDirVariable(); name != "" && url == defaultStore && runtime.GOOS != "windows" {
 		list = append(list, storeWarning{always: true, text: name + " has quotes, white space or an invisible character around it, which selects other locks; remove them"})
 	}
 	if f.Given == "" && machine.InContainer(machine.Root) {
@@ -47,10 +48,16 @@ func (f *Flags) warnings(url string) (list []storeWarning) {
 	if info.InProcess {
 		warn("the memory: store does not exclude other processes; use --store sqlite: instead")
 	}
-	if _, dir := storeurl.Cut(url); info.Embedded && dir != "" && !strings.ContainsAny(dir[:1], "/?~") {
+	if info.Embedded && hasRelativePath(url) {
 		warn("the store's path is relative, so it does not exclude runs in other directories; use an absolute path")
 	}
 	return list
+}
+
+// hasRelativePath is also true for a path without a drive on Windows.
+func hasRelativePath(url string) bool {
+	u, err := storeurl.ParseLocal(url, storeurl.Scheme(url))
+	return err == nil && u.Path != "" && !filepath.IsAbs(u.Path)
 }
 
 // damagedDirVariable returns the name of a variable that selects the default directory and
