@@ -106,6 +106,9 @@ func (c *Client) Store() string {
 // Inherit returns files to pass to a child process in exec.Cmd.ExtraFiles. If this
 // process dies, its locks then stay held until the child exits or they expire. Inherit
 // returns nil if the store does not detect process exits. Do not close the files.
+//
+// On Windows, make their handles inheritable with syscall.SetHandleInformation, and pass
+// them in syscall.SysProcAttr.AdditionalInheritedHandles.
 func (c *Client) Inherit() []*os.File {
 	if c == nil {
 		return nil

@@ -15,7 +15,8 @@ import (
 type Options struct {
 	// Dir is the state directory, which is created if necessary. The default is
 	// $XDG_STATE_HOME/holdfast, or else $HOME/.local/state/holdfast. With System, the
-	// default is /var/lib/holdfast.
+	// default is /var/lib/holdfast. On Windows, the defaults are %LOCALAPPDATA%\holdfast
+	// and %ProgramData%\holdfast.
 	Dir string
 	// System shares the directory among the members of its group, or among all users if
 	// its mode allows that. Any of them can revoke every lock in it. Without System, the
@@ -25,6 +26,8 @@ type Options struct {
 	// create it for another group, run:
 	//
 	//	install -d -m 2770 -g GROUP /var/lib/holdfast
+	//
+	// On Windows, the directory's access control list decides who shares it.
 	System bool
 	// Client holds the options that are common to all stores.
 	Client holdfast.Options
@@ -51,6 +54,7 @@ func New(o *Options) (*holdfast.Client, error) {
 //	sqlite:/path/to/dir       the given directory, absolute or relative
 //	sqlite:?system=true       the directory shared by the machine's users
 //	sqlite:/path?system=true  the given directory, shared by its group
+//	sqlite:C:\path\to\dir     the given directory on Windows
 //
 // The path may be percent-encoded; "?", "#" and "%" must be. The client is safe for
 // concurrent use. ctx applies only to opening it.

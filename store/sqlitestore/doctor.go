@@ -27,7 +27,7 @@ func (s *Store) Diagnose(ctx context.Context) (found []driver.Finding, err error
 	})
 	// Another user's directory may work for that user. One that belongs to root was more
 	// likely created by mistake, so it remains an error.
-	if e, ok := errors.AsType[*statedir.OwnerError](err); ok && e.UID != 0 {
+	if e, ok := errors.AsType[*statedir.OwnerError](err); ok && !e.IsRoot {
 		return []driver.Finding{{Check: driver.ProbeCheck, Severity: driver.Unchecked, Found: err.Error()}}, nil
 	}
 	switch {

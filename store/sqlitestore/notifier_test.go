@@ -157,9 +157,6 @@ func TestBreakNotifiesHolder(t *testing.T) {
 		"revoke": {false, true}, "now": {true, true}, "revoke before a renewal": {false, false}, "now before a renewal": {true, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if !filewatch.Supported {
-				t.Skip("not applicable: without inotify, holders detect revocations only when they renew")
-			}
 			dir := filepath.Join(t.TempDir(), "locks")
 			events := make(chan driver.Event, 10)
 			a, b := testStore(t, dir), testStore(t, dir)

@@ -8,7 +8,7 @@
 // # Guarantees
 //
 // Expiry uses the machine's monotonic clock, which is unaffected by wall clock changes
-// and stops during suspend. Each client holds a flock(2) on a file for its lifetime.
+// and stops during suspend. Each client keeps a file locked for its lifetime.
 // When its process dies, including by kill -9 or a reboot, its locks are available
 // immediately. The store does not rely on process IDs, and works across PID and time
 // namespaces.
@@ -17,7 +17,8 @@
 // notifies that waiter through a named pipe. On Linux, the next in line learns of the
 // holder's death through inotify. On other systems, or if inotify fails, it polls four
 // times a second. Readers and writers share that queue, and the readers at its front get
-// the lock together. So do the waiters for a semaphore whose permits fit.
+// the lock together. So do the waiters for a semaphore whose permits fit. On Windows,
+// all waiters poll.
 //
 // Detached locks and the state of elections, runs per period and latches outlive their
 // process and survive a reboot. Across a reboot, their time is measured on the wall clock.

@@ -28,9 +28,9 @@ const maxBlock = 64
 // one. Otherwise the grants of a group would bring tokens ahead of the clock, on which they
 // rely after a loss of data.
 func (c *change) pace(block int64) {
-	now := c.now
+	now := c.odb.clock.Uptime() // Now is too coarse on Windows
 	for now < c.odb.nextGrant { // too short for a sleep
-		now = c.odb.clock.Now()
+		now = c.odb.clock.Uptime()
 	}
 	c.odb.nextGrant = now + block*int64(time.Microsecond)
 }

@@ -83,7 +83,7 @@ var fileSuffixes = [3]string{"", "-wal", "-shm"}
 // The store closes done when it is closed, which ends the waits of most calls.
 func Open(ctx context.Context, dir statedir.Dir, done <-chan struct{}) (*DB, error) {
 	path := dir.DatabasePath()
-	before, err := os.Lstat(path)
+	before, err := statedir.Identify(path)
 	if err != nil {
 		return nil, wrapOpenError(path, err)
 	}
@@ -105,7 +105,7 @@ func Open(ctx context.Context, dir statedir.Dir, done <-chan struct{}) (*DB, err
 	// If the path refers to the same file before and after, SQLite opened that file.
 	d.files[0] = before
 	for i := 1; i < len(fileSuffixes) && err == nil; i++ {
-		d.files[i], err = os.Lstat(path + fileSuffixes[i])
+		d.files[i], err = statedir.Identify(path + fileSuffixes[i])
 	}
 	if err != nil || d.Replaced() {
 		_ = d.Close(ctx)
@@ -125,7 +125,7 @@ func View(ctx context.Context, dir statedir.Dir, done <-chan struct{}, fn func(*
 }
 
 func (d *DB) connect(ctx context.Context) error {
-	dsn := url.URL{Scheme: "file", Path: d.path, RawQuery: "mode=rw"}
+	dsn := url.URL{Scheme: "file", Opaque: url.PathEscape(d.path), RawQuery: "mode=rw"} // in Path, a drive would become a host
 	pool, err := sql.Open("sqlite", dsn.String())
 	if err != nil {
 		return wrapSQLiteError(d.path, err)
@@ -316,7 +316,7 @@ func (d *DB) unlockConn() { <-d.sem }
 // the files, because closing them would drop SQLite's POSIX locks.
 func (d *DB) Replaced() bool {
 	for i, suffix := range fileSuffixes {
-		now, err := os.Lstat(d.path + suffix)
+		now, err := statedir.Identify(d.path + suffix)
 		if err != nil || !os.SameFile(d.files[i], now) {
 			return true
 		}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"runtime"
 
 	"modernc.org/sqlite"
 	codes "modernc.org/sqlite/lib"
@@ -39,7 +40,14 @@ func isFull(err error) bool {
 
 func isBusy(err error) bool {
 	c := resultCode(err)
-	return c == codes.SQLITE_BUSY || c == codes.SQLITE_LOCKED || errors.Is(err, errLocked)
+	return c == codes.SQLITE_BUSY || c == codes.SQLITE_LOCKED || errors.Is(err, errLocked) || isIndexMapped(err)
+}
+
+// isIndexMapped reports whether SQLite may have failed to reset the log's index because a killed
+// process still has it mapped. Windows may release the locks of such a process before its memory.
+func isIndexMapped(err error) bool {
+	e, ok := errors.AsType[*sqlite.Error](err)
+	return runtime.GOOS == "windows" && ok && e.Code() == codes.SQLITE_IOERR_TRUNCATE
 }
 
 // wrapSQLiteError maps a SQLite error from before a commit to an error of package

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io/fs"
 	"os"
+	"runtime"
 	"slices"
 	"sync"
 
@@ -114,6 +115,9 @@ func (g *guard) release(disconnect func() error) error {
 // pin keeps other processes from deleting the log or resetting its index. The caller's
 // connection must have opened the log.
 func (g *guard) pin(path string) error {
+	if runtime.GOOS == "windows" {
+		return nil // SQLite keeps its locks there, and could not delete an index that the guard has open
+	}
 	guardsMu.Lock()
 	defer guardsMu.Unlock()
 	if err := lockRange(g.main, filelock.Shared, mainInUse); err != nil {

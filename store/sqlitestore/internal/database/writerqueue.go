@@ -29,7 +29,7 @@ func (q *writerQueue) join() <-chan struct{} {
 	if q.blocked {
 		return q.first
 	}
-	f, err := os.Open(q.dir)
+	f, err := filelock.OpenDir(q.dir)
 	if err == nil {
 		if ok, err := filelock.TryExclusive(f); !ok && err == nil {
 			q.blocked = true

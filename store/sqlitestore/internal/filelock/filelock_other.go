@@ -1,4 +1,4 @@
-//go:build !linux && !darwin && !freebsd
+//go:build !linux && !darwin && !freebsd && !windows
 
 package filelock
 
@@ -7,6 +7,7 @@ import (
 	"os"
 )
 
+func OpenDir(string) (*os.File, error)    { return nil, errors.ErrUnsupported }
 func TryShared(*os.File) (bool, error)    { return false, errors.ErrUnsupported }
 func TryExclusive(*os.File) (bool, error) { return false, errors.ErrUnsupported }
 func AwaitExclusive(*os.File)             {}

@@ -9,6 +9,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
+// OpenDir opens a directory in order to lock it.
+func OpenDir(dir string) (*os.File, error) { return os.Open(dir) }
+
 // TryShared tries to take a shared lock on all of f. It reports false if f is locked
 // exclusively.
 func TryShared(f *os.File) (bool, error) { return tryFlock(f, unix.LOCK_SH) }

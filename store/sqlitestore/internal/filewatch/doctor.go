@@ -7,7 +7,7 @@ import (
 
 // Diagnose checks that files in d can be watched.
 func Diagnose(d statedir.Dir) driver.Finding {
-	f := driver.Finding{Check: "wake-ups", Severity: driver.Fine, Found: "the first waiter polls four times a second; inotify requires Linux"}
+	f := driver.Finding{Check: "wake-ups", Severity: driver.Fine, Found: "waiters poll at least four times a second when they are next; inotify requires Linux"}
 	if !Supported {
 		return f
 	}

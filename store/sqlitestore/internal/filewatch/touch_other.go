@@ -2,6 +2,9 @@
 
 package filewatch
 
-import "errors"
+import (
+	"os"
+	"time"
+)
 
-func updateTimes(string) error { return errors.ErrUnsupported }
+func updateTimes(path string) error { return os.Chtimes(path, time.Time{}, time.Now()) }

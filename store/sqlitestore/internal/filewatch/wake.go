@@ -27,8 +27,12 @@ func WakeFile(name string) string {
 // out of descriptors. Errors are ignored because notifications are only an
 // optimization.
 func Touch(d statedir.Dir, name string) {
+	isWakeFile := strings.HasPrefix(name, "wake-")
+	if isWakeFile && !Supported {
+		return // nobody watches it
+	}
 	path := d.File(name)
-	if err := updateTimes(path); !errors.Is(err, fs.ErrNotExist) || !strings.HasPrefix(name, "wake-") {
+	if err := updateTimes(path); !errors.Is(err, fs.ErrNotExist) || !isWakeFile {
 		return
 	}
 	f, err := d.Create(name)

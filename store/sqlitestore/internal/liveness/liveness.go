@@ -14,7 +14,6 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/filelock"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/statedir"
 )
 
@@ -42,7 +41,7 @@ func Create(d statedir.Dir) (*File, error) {
 		if err != nil {
 			return nil, err
 		}
-		ok, err := filelock.TryExclusive(f)
+		ok, err := lockNew(f)
 		if err == nil && ok && isLinked(f) {
 			return &File{ID: id, file: f}, nil
 		}
@@ -81,12 +80,11 @@ type DeadClient struct{ file *os.File }
 // because a dead client's rows are always deleted before its file. The caller must
 // call Remove or Unlock on the result.
 func LockIfDead(d statedir.Dir, id string) *DeadClient {
-	f, err := statedir.Open(d.File(FileName(id)), os.O_RDONLY)
-	if err != nil {
+	f := openUnlocked(d.File(FileName(id)))
+	if f == nil {
 		return nil
 	}
-	ok, err := filelock.TryShared(f)
-	if err != nil || !ok || !isLinked(f) {
+	if !isLinked(f) {
 		_ = f.Close()
 		return nil
 	}

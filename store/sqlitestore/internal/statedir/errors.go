@@ -18,8 +18,10 @@ func WrapError(err error) error {
 		return err
 	case errors.Is(err, fs.ErrPermission), errors.Is(err, syscall.EROFS):
 		return fmt.Errorf("%w: %w; choose a directory that this user can write to", driver.ErrRefused, err)
-	case errors.Is(err, syscall.ENOSPC):
+	case isDiskFull(err):
 		return storeutil.Full("%w; free some space", err)
+	case isInUse(err):
+		return fmt.Errorf("%w: %w; exclude the directory from backups and virus scans", driver.ErrUnavailable, err)
 	case errors.Is(err, syscall.EMFILE), errors.Is(err, syscall.ENFILE):
 		return fmt.Errorf("%w: %w; raise the open file limit", driver.ErrUnavailable, err)
 	}
@@ -29,7 +31,7 @@ func WrapError(err error) error {
 // An OwnerError reports a private directory that belongs to another user.
 type OwnerError struct {
 	error
-	UID int // the owner
+	IsRoot bool // the owner is root
 }
 
 func (e *OwnerError) Unwrap() error { return e.error }

@@ -1,7 +1,6 @@
 package statedir
 
 import (
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -12,11 +11,13 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 )
 
+const databaseFile = "locks.db"
+
 // File returns the path of the named file in the directory.
 func (d Dir) File(name string) string { return filepath.Join(d.Path, name) }
 
 // DatabasePath returns the path of the database's main file.
-func (d Dir) DatabasePath() string { return d.File("locks.db") }
+func (d Dir) DatabasePath() string { return d.File(databaseFile) }
 
 // FileMode returns the mode for new files in the directory.
 func (d Dir) FileMode() fs.FileMode {
@@ -30,47 +31,24 @@ func (d Dir) FileMode() fs.FileMode {
 	return 0o600 | info.Mode()&0o066
 }
 
-// CreateDatabase creates an empty database file if there is none. A new file is linked
-// into place, so it appears with its final permissions and after its descriptor is
-// closed. Closing it later would drop SQLite's POSIX locks.
+// CreateDatabase creates an empty database file if there is none.
 func (d Dir) CreateDatabase() error {
-	path := d.DatabasePath()
-	if _, err := os.Lstat(path); !errors.Is(err, fs.ErrNotExist) {
+	if _, err := os.Lstat(d.DatabasePath()); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	f, err := d.Create("new-" + rand.Text())
-	if err != nil {
-		return err
-	}
-	defer os.Remove(f.Name())
-	if err := f.Close(); err != nil {
-		return err
-	}
-	if err := os.Link(f.Name(), path); !errors.Is(err, fs.ErrExist) {
+	if err := d.createEmpty(databaseFile); !errors.Is(err, fs.ErrExist) {
 		return err
 	}
 	return nil
 }
 
-// Create creates a new file in the directory with the mode from FileMode.
+// Create creates a new file for all users of the directory, and opens it for reading and writing.
 func (d Dir) Create(name string) (*os.File, error) {
-	mode := d.FileMode()
-	f, err := os.OpenFile(d.File(name), os.O_RDWR|os.O_CREATE|os.O_EXCL|noFollow, mode)
+	f, err := d.createNew(name)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("%w: the directory was removed while being opened: %w; try again", driver.ErrUnavailable, err)
 	}
-	if err != nil {
-		return nil, err
-	}
-	if d.Shared {
-		err = f.Chmod(mode) // override the umask
-	}
-	if err != nil {
-		_ = f.Close()
-		_ = os.Remove(f.Name())
-		return nil, err
-	}
-	return f, nil
+	return f, err
 }
 
 // ClientIDs lists the clients that have a file whose name is prefix and their ID.
@@ -98,6 +76,6 @@ func IsFileAt(f *os.File, path string) bool {
 	if err != nil {
 		return false
 	}
-	b, err := os.Lstat(path)
+	b, err := Identify(path)
 	return err == nil && os.SameFile(a, b)
 }

@@ -4,6 +4,7 @@
 //	client-ID                              liveness file, locked while the client is alive
 //	pipe-ID                                named pipe for messages to the client's waiters
 //	wake-XX                                wake file, touched for waiters without tickets and for values
+//	writers                                on Windows, the file in whose lock writers queue
 //	other-default                          the path of a second default directory
 //
 // Most errors are those of the file system. WrapError turns them into errors of package driver.
@@ -17,6 +18,7 @@ import (
 	"path/filepath"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
 // A Dir is a state directory, which need not exist yet. It is safe for concurrent use.
@@ -27,11 +29,23 @@ type Dir struct {
 	FromURL   bool   // errors refer to URL parameters instead of Options
 }
 
-// sharedMode is the mode of a newly created shared directory. New files inherit its
-// group, whose members can all read and write the database and so must trust each
-// other. The sticky bit is not set, because it would prevent users from opening each
-// other's files.
-const sharedMode = 0o770 | fs.ModeSetgid
+// Select returns the directory at path. An empty path selects the user's default directory, or
+// the machine's if shared is set. Select does not access the directory.
+func Select(path string, shared bool) (d Dir, err error) {
+	d = Dir{Shared: shared, IsDefault: path == "" && !shared}
+	if d.IsDefault {
+		path, err = userDir()
+	} else if path == "" {
+		path, err = systemDir()
+	}
+	if err != nil {
+		return Dir{}, err
+	}
+	if d.Path, err = filepath.Abs(path); err != nil {
+		return Dir{}, lockerr.Invalid("directory %q: %w; use an absolute path", path, err)
+	}
+	return d, nil
+}
 
 // Prepare creates the directory if necessary and checks that it is safe to use.
 func (d Dir) Prepare() error {
@@ -63,60 +77,11 @@ func (d Dir) Check() error {
 	return d.checkPermissions(info)
 }
 
-func (d Dir) mkdir() error {
-	if !d.Shared {
-		return os.MkdirAll(d.Path, 0o700)
-	}
-	err := os.Mkdir(d.Path, 0o700)
-	switch {
-	case err == nil:
-		return os.Chmod(d.Path, sharedMode) // override the umask
-	case errors.Is(err, fs.ErrExist):
-		return nil
-	}
-	return d.sharedMkdirError(err)
-}
-
-func (d Dir) sharedMkdirError(err error) error {
-	return fmt.Errorf("%w: %w; run as root: install -d -m 2770 -g GROUP %s", driver.ErrRefused, err, d.Path)
-}
-
-func (d Dir) checkPermissions(info fs.FileInfo) error {
-	if d.Shared {
-		return d.checkShared(info)
-	}
-	if uid := ownerOf(info); uid != os.Geteuid() {
-		return &OwnerError{UID: uid, error: fmt.Errorf("%w: %s belongs to user %d, but this process runs as user %d; %s", driver.ErrRefused, d.Path, uid, os.Geteuid(), d.ownerRemedy(info.Mode()))}
-	}
-	if m := info.Mode().Perm(); m&0o022 != 0 {
-		return fmt.Errorf("%w: %s is writable by other users (mode %#o), who could revoke its locks; run chmod go-w on it", driver.ErrRefused, d.Path, m)
-	}
-	return nil
-}
-
-// ownerRemedy returns the remedy for a directory that belongs to another user.
-// If others can write to it, it is probably meant to be shared.
-func (d Dir) ownerRemedy(mode fs.FileMode) string {
-	switch {
-	case mode&0o022 == 0:
-		return "run as the directory's owner"
-	case d.FromURL:
+func (d Dir) shareRemedy() string {
+	if d.FromURL {
 		return "to share it, add ?system=true to the URL"
 	}
 	return "to share it, set Options.System"
-}
-
-// checkShared rejects modes under which one user would create files that another
-// cannot open.
-func (d Dir) checkShared(info fs.FileInfo) error {
-	m := info.Mode()
-	switch {
-	case m&fs.ModeSticky != 0:
-		return fmt.Errorf("%w: %s has the sticky bit, so users cannot open each other's files; run chmod -t on it", driver.ErrRefused, d.Path)
-	case m&0o022 == 0o020 && m&fs.ModeSetgid == 0:
-		return fmt.Errorf("%w: new files in %s would not inherit its group; run chmod g+s on it", driver.ErrRefused, d.Path)
-	}
-	return nil
 }
 
 // checkLocal checks that the directory, or its nearest existing ancestor, is on a

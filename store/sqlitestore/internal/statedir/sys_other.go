@@ -1,4 +1,4 @@
-//go:build !linux && !darwin && !freebsd
+//go:build !linux && !darwin && !freebsd && !windows
 
 package statedir
 
@@ -16,7 +16,7 @@ import (
 const noFollow = 0
 
 func CheckPlatform() error {
-	return fmt.Errorf("%w: the sqlite store supports Linux, macOS and FreeBSD, but not %s; use another store", driver.ErrRefused, runtime.GOOS)
+	return fmt.Errorf("%w: the sqlite store supports Linux, macOS, FreeBSD and Windows, but not %s; use another store", driver.ErrRefused, runtime.GOOS)
 }
 
 func remoteFSType(string) (string, error) { return "", CheckPlatform() }

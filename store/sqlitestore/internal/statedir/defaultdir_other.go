@@ -1,34 +1,16 @@
+//go:build !windows
+
 package statedir
 
 import (
-	"cmp"
 	"os"
 	"path/filepath"
 
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
-// systemDir is the default directory for locks shared between users.
-const systemDir = "/var/lib/holdfast"
-
-// Select returns the directory at path. An empty path selects the user's default directory, or
-// the machine's if shared is set. Select does not access the directory.
-func Select(path string, shared bool) (Dir, error) {
-	d := Dir{Shared: shared, IsDefault: path == "" && !shared}
-	if shared {
-		path = cmp.Or(path, systemDir)
-	}
-	var err error
-	if path == "" {
-		if path, err = userDir(); err != nil {
-			return Dir{}, err
-		}
-	}
-	if d.Path, err = filepath.Abs(path); err != nil {
-		return Dir{}, lockerr.Invalid("directory %q: %w; use an absolute path", path, err)
-	}
-	return d, nil
-}
+// systemDir returns the default directory for locks shared between users.
+func systemDir() (string, error) { return "/var/lib/holdfast", nil }
 
 // userDir returns the user's state directory. It ignores relative paths, as the XDG
 // base directory specification requires.
