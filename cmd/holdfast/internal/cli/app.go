@@ -43,6 +43,9 @@ func Main(argv []string) int {
 	if proc.RunAsRelay(argv) {
 		return 0
 	}
+	if code, ok := proc.RunAsEcho(argv); ok {
+		return code
+	}
 	logging.Disable() // go-redis would log failures that it also returns as errors.
 	out := output.NewStderrPrinter()
 	defer out.Flush()

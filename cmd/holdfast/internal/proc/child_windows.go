@@ -26,7 +26,11 @@ func Start(s Spec, _ chan os.Signal) (*Child, error) {
 	if err != nil {
 		return nil, startError(s, err)
 	}
-	p, err := os.StartProcess(s.Path, s.Args, &os.ProcAttr{
+	start := os.StartProcess
+	if isBatchFile(s.Path) {
+		start = startBatchFile
+	}
+	p, err := start(s.Path, s.Args, &os.ProcAttr{
 		Env: s.Env, Files: []*os.File{os.Stdin, os.Stdout, os.Stderr},
 		Sys: &syscall.SysProcAttr{CreationFlags: windows.CREATE_NEW_PROCESS_GROUP | windows.CREATE_SUSPENDED},
 	})
@@ -34,7 +38,7 @@ func Start(s Spec, _ chan os.Signal) (*Child, error) {
 		return nil, startError(s, err)
 	}
 	c := &Child{pid: p.Pid, statuses: make(chan Status, 1), job: job}
-	if err = c.assignToJob(); err == nil {
+	if err = c.adopt(s.Inherit); err == nil {
 		err = c.resumeThreads()
 	}
 	if err != nil {
@@ -58,18 +62,33 @@ func newJobObject() (windows.Handle, error) {
 	}
 	var info windows.JOBOBJECT_EXTENDED_LIMIT_INFORMATION
 	info.BasicLimitInformation.LimitFlags = windows.JOB_OBJECT_LIMIT_KILL_ON_JOB_CLOSE
+	var pinner runtime.Pinner // The address is passed as an integer.
+	pinner.Pin(&info)
+	defer pinner.Unpin()
 	_, err = windows.SetInformationJobObject(job, windows.JobObjectExtendedLimitInformation,
 		uintptr(unsafe.Pointer(&info)), uint32(unsafe.Sizeof(info)))
 	return job, err
 }
 
-func (c *Child) assignToJob() error {
-	h, err := windows.OpenProcess(windows.PROCESS_SET_QUOTA|windows.PROCESS_TERMINATE, false, uint32(c.pid))
+// adopt assigns the command to the job object and gives it the files. In that order, a command
+// that stays suspended because this process is killed keeps no lock.
+func (c *Child) adopt(files []*os.File) error {
+	h, err := windows.OpenProcess(windows.PROCESS_SET_QUOTA|windows.PROCESS_TERMINATE|windows.PROCESS_DUP_HANDLE, false, uint32(c.pid))
 	if err != nil {
 		return err
 	}
 	defer windows.CloseHandle(h)
-	return windows.AssignProcessToJobObject(c.job, h)
+	if err := windows.AssignProcessToJobObject(c.job, h); err != nil {
+		return err
+	}
+	for _, f := range files {
+		const inheritable = true
+		err := windows.DuplicateHandle(windows.CurrentProcess(), windows.Handle(f.Fd()), h, new(windows.Handle), 0, inheritable, windows.DUPLICATE_SAME_ACCESS)
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // resumeThreads searches for the command's threads, because os.StartProcess closes the

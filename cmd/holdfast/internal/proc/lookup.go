@@ -24,15 +24,19 @@ func LookPath(name string) (string, error) {
 		return "", crlfError(exit.NotFound, name)
 	case err == nil:
 		return path, nil
+	case missing && isOwnEcho(name):
+		return os.Executable()
 	case missing && strings.HasSuffix(name, "\r"):
 		return "", exit.Errorf(exit.NotFound, "command %q ends with a carriage return; convert the calling script's line ends to LF", name)
 	case errors.Is(err, exec.ErrDot), missing && isRegular(name):
 		return "", exit.Errorf(exit.NotFound, "command %q was found only in the current directory; use ./%[1]s", name)
+	case missing && runtime.GOOS == "windows":
+		return "", exit.Errorf(exit.NotFound, "command %q was not found in PATH; for shell syntax or a built-in command, use -- cmd /C COMMAND", name)
 	case missing && (strings.ContainsAny(name, " \t\n|&;<>$`*=") || name == "cd" || name == "source"):
 		return "", exit.Errorf(exit.NotFound, "command %q was not found; for shell syntax, use -- sh -c 'COMMAND'", name)
 	case missing:
 		return "", exit.Errorf(exit.NotFound, "command %q was not found; check its spelling and PATH", name)
-	case errors.Is(err, fs.ErrPermission):
+	case errors.Is(err, fs.ErrPermission) && runtime.GOOS != "windows":
 		return "", exit.Errorf(exit.NotExecutable, "command %q is not executable; use chmod +x", name)
 	}
 	return "", exit.Errorf(exit.NotExecutable, "command %q cannot be executed: %v", name, errors.Unwrap(err))
