@@ -6,8 +6,9 @@ import (
 	"errors"
 	"io"
 	"net"
-	"syscall"
 	"time"
+
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
 // ProxyHint is the advice for a port that closes new connections and does not serve TLS.
@@ -15,7 +16,7 @@ const ProxyHint = "if a proxy or load balancer is at that address, check that it
 
 // IsClosed reports whether err means that the other side has closed the connection.
 func IsClosed(err error) bool {
-	return errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)
+	return errors.Is(err, io.EOF) || lockerr.IsReset(err)
 }
 
 // A DialFunc is like net.Dialer.DialContext.

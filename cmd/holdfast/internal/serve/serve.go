@@ -11,11 +11,11 @@ import (
 	"net/url"
 	"os"
 	"strconv"
-	"syscall"
 	"time"
 
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/internal/lazyregexp"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
 const (
@@ -68,7 +68,7 @@ func isPort(s string) bool {
 }
 
 func listenError(addr string, err error) error {
-	if errors.Is(err, syscall.EADDRINUSE) {
+	if lockerr.IsAddrInUse(err) {
 		return exit.Errorf(exit.Unavailable, "%s is already in use; choose another port with --listen", addr)
 	}
 	if call, ok := errors.AsType[*os.SyscallError](err); ok {
