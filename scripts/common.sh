@@ -45,6 +45,7 @@ installed() {
     postgres) command -v postgres || compgen -G '/usr/lib/postgresql/*/bin/postgres' ;;
     mariadbd) PATH=$PATH:/usr/sbin command -v mariadbd || installed mysqld ;;
     galera-4) [ -f /usr/lib/galera/libgalera_smm.so ] ;;
+    wine64) [ -x /usr/lib/wine/wine64 ] ;;
     zookeeper) command -v java && [[ -n ${HOLDFAST_ZOOKEEPER_CLASSPATH:-} || -f /usr/share/java/zookeeper.jar ]] ;;
     *) PATH=$PATH:/usr/sbin command -v "$1" ;;
   esac >/dev/null 2>&1

@@ -24,8 +24,10 @@ packages_of() {
     promtool) echo prometheus ;;
     psql) echo postgresql-client ;;
     python3) echo python3 python3-venv ;;
+    qemu-aarch64-static) echo qemu-user-static ;;
     systemd-analyze) echo systemd ;;
     unshare) echo util-linux ;;
+    x86_64-w64-mingw32-ld) echo binutils-mingw-w64-x86-64 ;;
     *) echo "$1" ;;
   esac
 }

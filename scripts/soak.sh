@@ -6,7 +6,7 @@
 set -euo pipefail
 source "$(dirname "$0")/common.sh"
 
-areas=(core sqlite redis servers quorum postgres mysql zookeeper etcd kubernetes s3 mongodb fence chaos cli console schedulers docs packages cases network compat interop bench mutants model platforms)
+areas=(core sqlite redis servers quorum postgres mysql zookeeper etcd kubernetes s3 mongodb fence chaos cli console schedulers docs packages emulation cases network compat interop bench mutants model platforms)
 [ $# -gt 0 ] || set -- "${areas[@]}"
 for area in "$@"; do
   [[ " ${areas[*]} " == *" $area "* ]] || die "unknown area \"$area\": expected one of ${areas[*]}"
@@ -83,6 +83,10 @@ run_area() {
     schedulers) try_install_stores && gotest "${flags[@]}" ./schedule ./internal/record ./scheduler/... ;;
     docs) try_install_stores "${GATE_TOOLS[@]}" systemd-analyze && gotest "${flags[@]}" ./docs/... ;;
     packages) try_install git make dpkg rpm man && gotest "${flags[@]}" ./test/packages ;;
+    emulation)
+      try_install git zip unzip unshare ip redis-server qemu-aarch64-static wine64 x86_64-w64-mingw32-ld faketime &&
+        gotest "${flags[@]}" ./test/emulation
+      ;;
     cases) try_install_servers && try_install_stores && gotest "${flags[@]}" ./test/cases/... ;;
     network) try_install_stores && gotest "${flags[@]}" ./test/network ./test/connect ;;
     compat) try_install git "${STORE_SERVERS[@]}" && gotest "${flags[@]}" -parallel 8 ./test/compat/... ;;
