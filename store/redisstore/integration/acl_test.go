@@ -153,7 +153,7 @@ var failuresWithout = map[aclProfile]map[string][]string{
 		"+info":                          {noFailure},
 		"+zadd":                          {failList},
 		"+zremrangebyscore":              {failList},
-		"+zrange":                        {failList},
+		"+zrange":                        {failList, failWaiterCount},
 		"+mget":                          {failList},
 		"+pubsub|numsub":                 {failWaiterCount},
 		"+del":                           {failDeregister},
