@@ -124,7 +124,7 @@ func (b *backend) Delete(ctx context.Context, old kvstore.Item) error {
 // modify changes one version of a document, and returns a document with its time.
 func (b *backend) modify(ctx context.Context, key, version string, change bson.M) (bson.Raw, error) {
 	change["query"], change["fields"] = bson.M{"_id": key, "version": version}, bson.M{"modified": 1}
-	reply, err := b.client.Write(ctx, b.command("findAndModify", change))
+	reply, err := b.write(ctx, b.command("findAndModify", change))
 	if errors.Is(err, driver.ErrUnknown) {
 		b.lostReply.Store(new(time.Now()))
 	}

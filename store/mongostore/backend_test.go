@@ -119,7 +119,7 @@ func TestReadConcernFollowsTheDeployment(t *testing.T) {
 
 func TestStandaloneReadAwaitsTheJournalAfterALostReply(t *testing.T) {
 	t.Parallel()
-	r := startReplay(t, hangUp, "standalone absent", "unmatched")
+	r := startReplay(t, hangUp, "standalone absent", "standalone absent") // To a write, that means no match.
 	r.members.Store(0)
 	b := openBackend(t, r.url())
 	wantError(t, errorOf(create(t.Context(), b, "k")), driver.ErrUnknown, "")
@@ -127,6 +127,17 @@ func TestStandaloneReadAwaitsTheJournalAfterALostReply(t *testing.T) {
 	for _, part := range []string{"upsert", "aggregate", `"j": true`} {
 		r.want(t, part)
 	}
+}
+
+func TestWriteConcernFollowsTheDeployment(t *testing.T) {
+	r := startReplay(t, "created", "created") // by a replica set
+	r.members.Store(0)
+	b := openBackend(t, r.url())
+	wantError(t, errorOf(create(t.Context(), b, "k")), driver.ErrUnknown, "joined a replica set")
+	r.want(t, `"w": {"$numberInt":"1"}`, `"j": true`)
+	r.members.Store(3)
+	servertest.Check(t, errorOf(create(t.Context(), b, "k")))
+	r.want(t, `"w": "majority"`)
 }
 
 func TestWatchSkipsTheEventsThatItsReadIncludes(t *testing.T) {

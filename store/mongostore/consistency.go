@@ -4,10 +4,12 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"fmt"
 	"time"
 
 	"go.mongodb.org/mongo-driver/v2/bson"
 
+	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/kvstore"
 	"github.com/holdfast-go/holdfast/store/mongostore/internal/conn"
 )
@@ -77,6 +79,27 @@ func (b *backend) aggregate(ctx context.Context, pipeline bson.A) (bson.Raw, err
 			return reply, err
 		}
 	}
+}
+
+// write runs a command, and waits until a majority has its effect on disk. A standalone server of
+// MongoDB 8.0 confirms a "majority" write before that, even with j, so it is asked for one member.
+func (b *backend) write(ctx context.Context, cmd bson.D) (reply bson.Raw, err error) {
+	d := b.deployment.Load()
+	if d == nil {
+		if d, err = b.describe(ctx); err != nil {
+			return nil, err
+		}
+	}
+	var w any = "majority"
+	if d.standalone {
+		w = 1
+	}
+	reply, err = b.client.Write(ctx, cmd, w)
+	if err == nil && d.standalone && !reply.Lookup("operationTime").IsZero() {
+		b.deployment.Store(nil)
+		return nil, fmt.Errorf("%w: the server has joined a replica set", driver.ErrUnknown)
+	}
+	return reply, err
 }
 
 // awaitJournal keeps a read from confirming a write of ours that a crash can still undo. A

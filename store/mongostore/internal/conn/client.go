@@ -64,9 +64,9 @@ func (c *Client) Read(ctx context.Context, cmd bson.D) (bson.Raw, error) {
 	return c.run(ctx, false, cmd)
 }
 
-// Write runs a command on the primary, and waits until a majority has its effect on disk.
-func (c *Client) Write(ctx context.Context, cmd bson.D) (bson.Raw, error) {
-	return c.run(ctx, true, append(cmd, bson.E{Key: "writeConcern", Value: bson.M{"w": "majority", "j": true}}))
+// Write runs a command on the primary, and waits until w members have its effect on disk.
+func (c *Client) Write(ctx context.Context, cmd bson.D, w any) (bson.Raw, error) {
+	return c.run(ctx, true, append(cmd, bson.E{Key: "writeConcern", Value: bson.M{"w": w, "j": true}}))
 }
 
 func (c *Client) run(ctx context.Context, writes bool, cmd bson.D) (reply bson.Raw, err error) {
