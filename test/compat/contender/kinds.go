@@ -38,5 +38,8 @@ func readWrite(c *holdfast.Client, ttl time.Duration, goroutine int) (lockFunc, 
 func permits(c *holdfast.Client, ttl time.Duration, goroutine int) (lockFunc, int) {
 	const limit = 3
 	s, n := c.Semaphore("job", limit, &holdfast.SemaphoreOptions{TTL: ttl}), 1+goroutine%limit
-	return func(ctx context.Context) (*holdfast.Lease, error) { return s.Acquire(ctx, n) }, n * exclusive / limit
+	return func(ctx context.Context) (*holdfast.Lease, error) {
+		time.Sleep(rand.N(20 * time.Millisecond)) // as for readers
+		return s.Acquire(ctx, n)
+	}, n * exclusive / limit
 }
