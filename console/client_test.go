@@ -29,9 +29,9 @@ func TestClientPageHasItsHoldsAndWaits(t *testing.T) {
 
 		e.holdOrders(c, 60)
 		e.startWithoutCountOf("payroll")
-		next := e.get(link).shows("Waits for This is unknown", "1–50 of 62 holds").omits("revoke?").link("?id=")
+		next := e.get(link).shows("It may wait for more", "1–50 of 62 holds").omits("revoke?").link("?id=")
 		e.get("/client" + next[1:]).shows("51–62")
-		e.get("/client?id=00000000").status(200).shows("holds no listed lock")
+		e.get("/client?id=00000000").status(200).shows("holds no listed lock", "Waits for This is unknown")
 		e.get("/client?id=batch").status(400).shows("not a client ID")
 	})
 }

@@ -45,7 +45,7 @@ func TestEveryKind(t *testing.T) {
 			"Problems 1 Held locks 4 Waiters 2 Oldest hold 1m30s", "payroll long wait: 1m30s mutex monthly", "digest resting", "prices read 2 readers",
 			"encoders semaphore 4 of 5 permits", "scheduler leader", "migrations closed latch Opens after 3", "report succeeded job",
 		)
-		e.get("/lock?name=payroll").shows("monthly", "2 waiting clients", "1 first-in-line", "2 second-in-line")
+		e.get("/lock?name=payroll").shows("monthly", "2 waiters", "1 first-in-line", "2 second-in-line")
 		e.get("/lock?name=encoders").shows("4 of 5 permits in use", "2 permits")
 		e.get("/lock?name=scheduler").shows("Value app-2:8080")
 		e.get("/lock?name=migrations").shows("Count 3 Waiters unknown")

@@ -46,9 +46,17 @@ func TestEveryStore(t *testing.T) {
 			holder := e.connect(url, "the-holder")
 			lease := e.keep(holder.Mutex(name, nil).Lock(ctx))
 			e.await("/", "the-holder")
-			if !s.Has(stores.Quorum) {
-				go e.connect(url, "the-waiter").Mutex(name, &holdfast.MutexOptions{Fair: true}).Lock(ctx)
-				e.await(page, "1 the-waiter")
+			for range 3 {
+				go e.connect(url, "the-waiter").Mutex(name, nil).Lock(ctx)
+			}
+			if s.Has(stores.Quorum) {
+				e.get("/").shows("Waiters unknown Oldest")
+				e.get("/metrics").shows("\nholdfast_store_waiters NaN\n")
+			} else {
+				e.await(page, "3 the-waiter")
+				e.await("/", "Waiters 3 Oldest")
+				e.await("/metrics", "\nholdfast_store_waiters 3\n")
+				e.get(e.get(page).link("client?")).shows("Label the-holder", name)
 				e.keep(holder.Election("scheduler", nil).Campaign(ctx, "app-2"))
 				e.await("/", "scheduler leader")
 				_, err := holder.Latch("migrations", nil).Set(ctx, 2)
@@ -68,6 +76,11 @@ func TestEveryStore(t *testing.T) {
 				t.Errorf("promtool: %v: %s", err, out)
 			}
 
+			if !s.Has(stores.Quorum) {
+				for path, name := range map[string]string{"/open": "migrations", "/reset": `"report\`} {
+					e.follow(e.post(path, e.get(path+"?name="+name).form())).shows("Nobody holds")
+				}
+			}
 			confirmation, _ := strings.CutPrefix(e.get(page).link("revoke?"), "/revoke")
 			e.get("/revoke" + confirmation).status(200).shows("the-holder")
 			e.post("/revoke"+confirmation, nil).status(303)

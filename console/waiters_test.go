@@ -28,7 +28,7 @@ func TestUnknownWaitersAreNotShownAsZero(t *testing.T) {
 		e.startWithoutCountOf("backup")
 		e.get("/").shows("Waiters unknown Oldest", "s unknown")
 		e.get("/lock?name=backup").shows("The waiters of this lock are unknown").omits("Nobody is in")
-		e.get("/api/v1/lock?name=backup").omits(`"waiters":`, `"queue"`)
+		e.get("/api/v1/lock?name=backup").shows(`"waiters_unknown":true`).omits(`"waiters":`, `"queue"`)
 		e.get("/metrics").shows("\nholdfast_store_waiters NaN\n", "_waiters_unknown 1\n", "_blocking_hold_seconds 60\n")
 
 		e.hold("payroll", "")
@@ -36,6 +36,11 @@ func TestUnknownWaitersAreNotShownAsZero(t *testing.T) {
 		e.pass(refresh)
 		e.get("/").shows("Waiters at least 1 Oldest")
 		e.get("/metrics").shows("\nholdfast_store_waiters 1\n", "_waiters_unknown 1\n")
+
+		e.queue("backup", "listed")
+		e.pass(2 * time.Minute)
+		e.get("/").shows("backup long wait")
+		e.get("/lock?name=backup").shows("more may wait", "1 listed")
 	})
 }
 

@@ -34,7 +34,7 @@ func Metrics(s *snapshot.Snapshot) []byte {
 	if s.Waiters().Unknown() {
 		waiters = math.NaN()
 	}
-	m.gauge("waiters", "Clients that are known to wait for a held lock. NaN if it is unknown whether any does.", waiters)
+	m.gauge("waiters", "Known waiters for held locks. NaN if it is unknown whether there are any.", waiters)
 	m.gauge("waiters_unknown", "1 if the waiters of some locks are unknown.", oneIf(s.Waiters().Partial))
 	m.gauge("oldest_hold_seconds", "Age of the oldest hold, apart from leaders and minimum holds.", age(s.Totals.Oldest))
 	m.gauge("oldest_blocking_hold_seconds", "Age of the oldest hold whose lock has waiters or may have, apart from leaders and minimum holds.", age(s.Totals.OldestBlocking))

@@ -18,11 +18,13 @@ const (
 // longWait is the time after which a wait counts as a problem.
 const longWait = time.Minute
 
-// readQueues sets the Queue of the locks that have waiters. The oldest holds come first, because
-// they are the most likely to keep somebody waiting.
+// readQueues sets the Queue of the locks that may have waiters. The oldest holds that are known to
+// have some come first, because they are the most likely to keep somebody waiting.
 func (r *Reader) readQueues(ctx context.Context, s *Snapshot) {
-	contended := slices.DeleteFunc(slices.Clone(s.Locks), func(l *Lock) bool { return l.Waiters <= 0 })
-	slices.SortStableFunc(contended, func(a, b *Lock) int { return cmp.Compare(b.blockingAge(), a.blockingAge()) })
+	contended := slices.DeleteFunc(slices.Clone(s.Locks), func(l *Lock) bool { return !l.MayHaveWaiters() })
+	slices.SortStableFunc(contended, func(a, b *Lock) int {
+		return cmp.Or(cmp.Compare(min(b.Waiters, 1), min(a.Waiters, 1)), cmp.Compare(b.blockingAge(), a.blockingAge()))
+	})
 
 	ctx, cancel := context.WithTimeout(ctx, queueTime)
 	defer cancel()
@@ -38,7 +40,7 @@ func (r *Reader) readQueues(ctx context.Context, s *Snapshot) {
 	}
 	readers.Wait()
 	for _, l := range contended {
-		if !l.queueRead {
+		if !l.queueRead && l.Waiters > 0 {
 			s.UnreadQueues++
 		}
 		l.LongWaitSince = l.findLongWait()
