@@ -48,7 +48,7 @@ type Hold struct {
 	Until       time.Time `json:"until,omitzero"`    // the expiry time unless renewed
 	Left        *float64  `json:"left,omitempty"`    // seconds
 	Session     bool      `json:"session,omitempty"` // ZooKeeper only: the hold ends with a session
-	Waiters     *int      `json:"waiters,omitempty"` // waiting clients
+	Waiters     *int      `json:"waiters,omitempty"` // absent if unknown
 	Votes       string    `json:"votes,omitempty"`   // quorum only: the servers that have the hold
 	Unsure      bool      `json:"unsure,omitempty"`  // quorum only: too few servers replied
 	Store       string    `json:"store,omitempty"`   // show only: the kind of store

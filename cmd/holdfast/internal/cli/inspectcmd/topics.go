@@ -9,8 +9,8 @@ var Topics = []help.Topic{
 }
 
 const listingTopic = `Each row of holdfast ls shows the holder's host, pid and label or program, the
-time of the acquire, the remaining TTL, the number of waiting clients (or
-"unknown"), the kind and the fencing token. The kinds are mutex, read, write,
+time of the acquire, the remaining TTL, the number of waiters (or "unknown"),
+the kind and the fencing token. The kinds are mutex, read, write,
 semaphore, leader, job and latch. The readers of a lock share one row, which
 gives their number. A semaphore's row gives the permits in use and the limit.
 
