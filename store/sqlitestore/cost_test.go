@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/database"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/pipe"
 )
 
@@ -76,11 +77,18 @@ func TestCostOfCycle(t *testing.T) {
 	}
 }
 
-func liveHeap() int {
+// liveHeap keeps s from checking its waiters meanwhile, because that garbage would count as live.
+func liveHeap(t *testing.T, s *Store) int {
 	var m runtime.MemStats
-	runtime.GC()
-	runtime.GC() // empties the pools
-	runtime.ReadMemStats(&m)
+	err := database.TestHooks{DB: s.current.Load().db}.WhileBlocked(func() error {
+		runtime.GC()
+		runtime.GC() // empties the pools
+		runtime.ReadMemStats(&m)
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
 	return int(m.HeapAlloc)
 }
 
@@ -92,18 +100,18 @@ func TestCostOfManyNames(t *testing.T) {
 	ticket := enqueue(t, b, "first")
 	await := ticket.watch()
 
-	heap := liveHeap()
+	heap := liveHeap(t, b)
 	for i := range n {
 		mustTry(t, a, fmt.Sprint("name", i), time.Hour)
 	}
-	perHold := (liveHeap() - heap) / n
+	perHold := (liveHeap(t, b) - heap) / n
 
-	heap, goroutines := liveHeap(), runtime.NumGoroutine()
+	heap, goroutines := liveHeap(t, b), runtime.NumGoroutine()
 	for i := range n {
 		q := enqueue(t, b, fmt.Sprint("name", i))
 		defer b.Watch(q.r, q.busy, func() { t.Errorf("the waiter for %s was woken", q.r.Name) })()
 	}
-	perWait := (liveHeap() - heap) / n
+	perWait := (liveHeap(t, b) - heap) / n
 	t.Logf("%d bytes per held name, %d per awaited name", perHold, perWait)
 	if perHold > 300 || perWait > 1900 {
 		t.Error("want at most 300 and 1900 bytes")
