@@ -55,7 +55,7 @@ func spans(t *testing.T, f func(*testing.T, env)) (ended []sdktrace.ReadOnlySpan
 func attributeOf(s sdktrace.ReadOnlySpan, key string) string {
 	for _, kv := range s.Attributes() {
 		if string(kv.Key) == key {
-			return kv.Value.String()
+			return fmt.Sprint(kv.Value.AsInterface())
 		}
 	}
 	return ""

@@ -157,7 +157,7 @@ func (s *Store) stillBlocked(g *group, v view) bool {
 		}
 		kvs, _, err := s.etcd.Read(ctx, keys)
 		for i, e := range chunk {
-			if err != nil || kvs[i].GetCreateRevision() != e.CreateRevision {
+			if err != nil || rpc.OrZero(kvs[i]).CreateRevision != e.CreateRevision {
 				return false
 			}
 		}

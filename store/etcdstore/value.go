@@ -119,7 +119,7 @@ func (s *Store) replaceValue(ctx context.Context, p driver.Put, old *mvccpb.KeyV
 	}
 	unused := l.id
 	if written {
-		unused = old.GetLease()
+		unused = rpc.OrZero(old).Lease
 		if l.id != 0 { // The age must not include the time that the write took.
 			_, _ = s.etcd.KeepAlive(ctx, []int64{l.id}, reply.Header.GetRaftTerm())
 		}

@@ -9,6 +9,7 @@ import (
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/etcdstore/internal/rpc"
 )
 
 // etcd has no clock that clients can read, so a value's age is the elapsed time of its lease.
@@ -31,12 +32,12 @@ type storedValue struct {
 // parseStamp reports false for a value of v0.2.0, which leaves no stamp or that of an earlier write.
 func (v storedValue) parseStamp() (term uint64, written time.Time, ok bool) {
 	var millis int64
-	_, err := fmt.Sscanf(string(v.stamp.GetValue()), "%d %d", &term, &millis)
+	_, err := fmt.Sscanf(string(rpc.OrZero(v.stamp).Value), "%d %d", &term, &millis)
 	return term, time.UnixMilli(millis), err == nil && v.stamp.ModRevision == v.kv.ModRevision
 }
 
 func (s *Store) withAge(ctx context.Context, v storedValue) (driver.Value, error) {
-	if v.kv.GetLease() == 0 {
+	if rpc.OrZero(v.kv).Lease == 0 {
 		return v.Value, nil
 	}
 	term, written, stamped := v.parseStamp()

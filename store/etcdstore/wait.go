@@ -186,7 +186,7 @@ func (s *Store) wakeAll(g *group, change *mvccpb.Event) {
 	s.waiters.close(g)
 	for _, w := range s.waiters.members(g) {
 		s.keyStates.update(keyID{w.hold.Name, w.hold.Owner}, func(k *keyState) {
-			k.woken, k.cleared = change != nil, change.GetType() == mvccpb.DELETE
+			k.woken, k.cleared = change != nil, change != nil && change.Type == mvccpb.DELETE
 		})
 		w.wake()
 	}

@@ -62,7 +62,7 @@ func (c *Client) newConn(members resolver.Builder) (*grpc.ClientConn, error) {
 			MinConnectTimeout: c.config.patience(),
 		}),
 		// With fixed windows, gRPC sends no ping after each reply to measure the bandwidth.
-		grpc.WithStaticStreamWindowSize(4<<20), grpc.WithStaticConnWindowSize(4<<20),
+		grpc.WithInitialWindowSize(4<<20), grpc.WithInitialConnWindowSize(4<<20),
 	)
 }
 

@@ -12,12 +12,12 @@ import (
 
 // Grant creates a lease. A lease whose reply is lost has no keys, and expires.
 func (c *Client) Grant(ctx context.Context, seconds int64) (*pb.LeaseGrantResponse, error) {
-	return unary[pb.LeaseGrantResponse](ctx, c, true, pb.Lease_LeaseGrant_FullMethodName, &pb.LeaseGrantRequest{TTL: seconds})
+	return unary[pb.LeaseGrantResponse](ctx, c, true, "/etcdserverpb.Lease/LeaseGrant", &pb.LeaseGrantRequest{TTL: seconds})
 }
 
 // Revoke deletes a lease with its keys, if it exists.
 func (c *Client) Revoke(ctx context.Context, id int64) error {
-	_, err := unary[pb.LeaseRevokeResponse](ctx, c, false, pb.Lease_LeaseRevoke_FullMethodName, &pb.LeaseRevokeRequest{ID: id})
+	_, err := unary[pb.LeaseRevokeResponse](ctx, c, false, "/etcdserverpb.Lease/LeaseRevoke", &pb.LeaseRevokeRequest{ID: id})
 	if errors.Is(err, rpctypes.ErrLeaseNotFound) {
 		return nil
 	}
@@ -25,7 +25,7 @@ func (c *Client) Revoke(ctx context.Context, id int64) error {
 }
 
 func (c *Client) readLease(ctx context.Context, id int64) (*pb.LeaseTimeToLiveResponse, error) {
-	return unary[pb.LeaseTimeToLiveResponse](ctx, c, true, pb.Lease_LeaseTimeToLive_FullMethodName, &pb.LeaseTimeToLiveRequest{ID: id})
+	return unary[pb.LeaseTimeToLiveResponse](ctx, c, true, "/etcdserverpb.Lease/LeaseTimeToLive", &pb.LeaseTimeToLiveRequest{ID: id})
 }
 
 // Elapsed returns a lower bound of the time since a lease was granted or restarted, or 0 if

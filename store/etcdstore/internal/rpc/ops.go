@@ -27,7 +27,17 @@ func NoneBefore(key, end []byte, revision int64) *pb.Compare {
 
 // Same reports whether a and b are one key with one value. Their leases may differ.
 func Same(a, b *mvccpb.KeyValue) bool {
-	return a.GetCreateRevision() == b.GetCreateRevision() && bytes.Equal(a.GetValue(), b.GetValue())
+	a, b = OrZero(a), OrZero(b)
+	return a.CreateRevision == b.CreateRevision && bytes.Equal(a.Value, b.Value)
+}
+
+// OrZero returns kv, or an empty one for a missing key. The getters that do this need etcd's
+// module v3.7, which would raise the version of gRPC in every program that uses Holdfast.
+func OrZero(kv *mvccpb.KeyValue) *mvccpb.KeyValue {
+	if kv == nil {
+		return new(mvccpb.KeyValue)
+	}
+	return kv
 }
 
 // HasValue holds if key exists with that value.

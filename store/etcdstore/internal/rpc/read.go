@@ -51,12 +51,12 @@ func unary[Reply any](ctx context.Context, c *Client, repeatable bool, method st
 
 // Range reads a range of keys.
 func (c *Client) Range(ctx context.Context, r *pb.RangeRequest) (*pb.RangeResponse, error) {
-	return unary[pb.RangeResponse](ctx, c, true, pb.KV_Range_FullMethodName, r)
+	return unary[pb.RangeResponse](ctx, c, true, "/etcdserverpb.KV/Range", r)
 }
 
 // Get runs a transaction that only reads.
 func (c *Client) Get(ctx context.Context, reads []*pb.RequestOp) (*pb.TxnResponse, error) {
-	return unary[pb.TxnResponse](ctx, c, true, pb.KV_Txn_FullMethodName, &pb.TxnRequest{Success: reads})
+	return unary[pb.TxnResponse](ctx, c, true, "/etcdserverpb.KV/Txn", &pb.TxnRequest{Success: reads})
 }
 
 // Read reads up to ChunkSize keys, and returns the Raft term of the reply. Even after an

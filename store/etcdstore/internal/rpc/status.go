@@ -104,7 +104,7 @@ func IsFull(status *pb.StatusResponse) bool {
 
 // CheckSpace returns driver.ErrFull if the cluster is full and lets the user see that.
 func (c *Client) CheckSpace(ctx context.Context) error {
-	status, err := unary[pb.StatusResponse](ctx, c, true, pb.Maintenance_Status_FullMethodName, &pb.StatusRequest{})
+	status, err := unary[pb.StatusResponse](ctx, c, true, "/etcdserverpb.Maintenance/Status", &pb.StatusRequest{})
 	switch {
 	case IsFull(status):
 		return c.classify(rpctypes.ErrNoSpace, false)

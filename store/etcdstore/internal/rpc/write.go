@@ -72,7 +72,7 @@ func (c *Client) Write(ctx context.Context, scope string, txn *pb.TxnRequest) (*
 
 // Txn runs a transaction in a request of its own.
 func (c *Client) Txn(ctx context.Context, txn *pb.TxnRequest) (*pb.TxnResponse, error) {
-	return unary[pb.TxnResponse](ctx, c, false, pb.KV_Txn_FullMethodName, txn)
+	return unary[pb.TxnResponse](ctx, c, false, "/etcdserverpb.KV/Txn", txn)
 }
 
 // next returns a batch to send in place of a finished request, or nil.
