@@ -5,7 +5,7 @@ source "$(dirname "$0")/common.sh"
 
 APIDIFF=golang.org/x/exp/cmd/apidiff@v0.0.0-20261121134650-e1094eeca1b5
 
-module=$(go list -m)
+module=$(go list .)
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 mkdir -p build/apidiff

@@ -57,7 +57,7 @@ build() (
   export GOOS=$1 GOARCH=$2
   cp -R "$work/documents" "$work/$name" && licenses >"$work/$name/THIRD_PARTY_LICENSES" &&
     go build -trimpath -buildvcs=false -o "$work/$name/" \
-      -ldflags "-s -w -X $(go list -m)/cmd/holdfast/internal/cli.releaseVersion=$VERSION" ./cmd/holdfast &&
+      -ldflags "-s -w -X $(go list .)/cmd/holdfast/internal/cli.releaseVersion=$VERSION" ./cmd/holdfast &&
     cd "$work" && chmod -R u=rwX,go=rX "$name" && find "$name" -exec touch -d "@$SOURCE_DATE_EPOCH" {} + || exit
   if [ "$1" = windows ]; then
     find "$name" | sort | TZ=UTC zip -qX "out/$name.zip" -@
@@ -90,7 +90,7 @@ work=$(mktemp -d "${TMPDIR:-/tmp}/holdfast-release.XXXXXX")
 trap 'rm -rf "$work"' EXIT
 mkdir -p "$work/out" "$out"
 
-unset GOOS GOARCH
+unset GOOS GOARCH GOWORK # go.work selects the recent dependencies.
 [[ ${systems[*]} != *linux* || -x $nfpm ]] || GOBIN=${nfpm%/*} stage "install nfpm" go install "$NFPM"
 export CGO_ENABLED=0
 stage "man pages and completions" documents

@@ -18,7 +18,11 @@ func TestLibraryGuide(t *testing.T) {
 	servertest.Check(t, err)
 	p.replace("/path/to/checkout", quote(checkout))
 
-	// The dependencies come from the user's module cache, so the test needs no network.
+	// The dependencies come from the user's module cache, so the page's commands need no network.
+	// Builds in a clone use other versions, so tidy fills the cache with those of go.mod.
+	if out, err := exec.Command("go", "-C", checkout, "mod", "tidy", "-diff").CombinedOutput(); err != nil {
+		t.Fatalf("go mod tidy: %v\n%s", err, out)
+	}
 	p.link("go", filepath.Join(goEnv(t, "GOROOT"), "bin", "go"))
 	p.setenv("GOMODCACHE", goEnv(t, "GOMODCACHE"))
 	p.sh("export GOPROXY=off GOSUMDB=off GOTOOLCHAIN=local && go telemetry off")

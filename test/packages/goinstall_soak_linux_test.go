@@ -25,7 +25,7 @@ func TestGoInstall(t *testing.T) {
 
 	// The user's module cache serves the dependencies to an empty one. So the module does not
 	// stay in a cache, and the installation needs no network.
-	run(t, checkout, nil, "go", "mod", "download")
+	run(t, checkout, []string{"GOWORK=off"}, "go", "mod", "download")
 	proxy := filepath.Join(run(t, checkout, nil, "go", "env", "GOMODCACHE"), "cache", "download")
 	run(t, dir, []string{
 		"GIT_CONFIG_GLOBAL=" + config, "GIT_CONFIG_NOSYSTEM=1", "GIT_ALLOW_PROTOCOL=file",
