@@ -141,7 +141,7 @@ func (s *Store) sendAcquire(ctx context.Context, n *transport.Node, keys keyspac
 		op.Code = acquireCode(r)
 	}
 	op.Ticket = s.queue.Prepare(r, keys.Channel)
-	return s.transport.Acquire(ctx, n, &op, s.registry.Piggyback(n))
+	return s.transport.Acquire(ctx, n, &op, s.registry.Piggyback(n, r.Name))
 }
 
 // blockSize returns the number of tokens to request for r.

@@ -55,7 +55,7 @@ func (s *Store) runPropose(ctx context.Context, n *transport.Node, keys keyspace
 		Script: sc,
 		Keys:   []string{keys.Lock, keys.Counter, s.keys.NodeRecord(), s.keys.GroupMarks()},
 		Args:   append([]any{r.Owner, script.Millis(r.TTL), notAfter(n, r.NotAfter), token, keyspace.Group(r.Name), n.Clock.Now()}, extraArgs...),
-	}, s.registry.Piggyback(n))
+	}, s.registry.Piggyback(n, r.Name))
 	if err != nil {
 		return script.Reply{}, err
 	}

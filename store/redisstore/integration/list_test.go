@@ -37,6 +37,19 @@ func TestListsManyLocks(t *testing.T) {
 	e.waitListed(e.open(), n)
 }
 
+// Like a short hold, that of another library is in no client's record.
+func TestWaiterListsALockThatItsHolderDoesNot(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t, redistest.Start(t, redistest.Spec{}), redisstore.HashLayout)
+	waiter := openURL(t, e.url(e.Addr()))
+	for i, name := range []string{"first", "later"} {
+		e.Do("HSET", e.key(name), "0b0e8f52-7c1d-4c7e-9d55-3a6f1c2e4b90:1", 1)
+		e.Do("PEXPIRE", e.key(name), 3600000)
+		go waiter.Mutex(name, nil).Lock(e.Context())
+		e.waitListed(e.open(), i+1)
+	}
+}
+
 func TestListWithNodeDown(t *testing.T) {
 	t.Parallel()
 	c := redistest.StartCluster(t, redistest.Spec{})

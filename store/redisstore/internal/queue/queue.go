@@ -24,8 +24,8 @@ type Config struct {
 	Subscriber *pubsub.Subscriber
 	Tasks      *task.Group
 	Keys       keyspace.Keys
-	Mode       func() pubsub.Mode // how to subscribe
-	AddWaiters func(delta int)    // counts the active watches
+	Mode       func() pubsub.Mode           // how to subscribe
+	AddWaiters func(name string, delta int) // counts the active watches
 
 	PeersMayPoll bool // other libraries may wait without subscribing and release without publishing
 	Handoff      bool // another client's release may grant a lock to this client

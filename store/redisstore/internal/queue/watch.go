@@ -17,6 +17,7 @@ type watch struct {
 	client  *Client
 	topic   *pubsub.Topic
 	ticket  *ticket // nil if the watch has joined the topic itself
+	name    string
 	element *list.Element
 	wake    func()
 
@@ -68,7 +69,7 @@ func (c *Client) Wait(ctx context.Context, r driver.Request, b *driver.Busy) err
 // startWatch returns nil if the store is closed.
 func (c *Client) startWatch(r driver.Request, b *driver.Busy, wake func()) *watch {
 	now := time.Now()
-	w := &watch{client: c, wake: wake, expiry: now.Add(expiryDelay(b.Left, b.Position))}
+	w := &watch{client: c, name: r.Name, wake: wake, expiry: now.Add(expiryDelay(b.Left, b.Position))}
 	w.seen, _ = b.Seen.(uint64)
 	c.recordHolder(b.Owner, now)
 	c.mu.Lock()
@@ -89,7 +90,7 @@ func (c *Client) startWatch(r driver.Request, b *driver.Busy, wake func()) *watc
 	if d := c.pollInterval(b, c.config.Subscriber.SwapHolder(w.topic, b.Owner)); d > 0 {
 		w.dueIn(task.Jitter(d))
 	}
-	c.config.AddWaiters(1)
+	c.config.AddWaiters(w.name, 1)
 	w.element = c.config.Subscriber.Watch(w.topic, w)
 	if t := w.ticket; t != nil && t.obstacle.Redisson && t.redisson != nil {
 		w.redisson = watchRedisson(w, t.redisson, t.heard)
@@ -103,7 +104,7 @@ func (w *watch) stop() {
 	if w.redisson != nil {
 		c.config.Subscriber.Unwatch(w.redisson.topic, w.redisson.element)
 	}
-	c.config.AddWaiters(-1)
+	c.config.AddWaiters(w.name, -1)
 	if w.ticket == nil {
 		c.config.Subscriber.Leave(w.topic)
 	} else {

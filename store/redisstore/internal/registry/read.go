@@ -80,6 +80,7 @@ func (r *Registry) read(ctx context.Context, n *transport.Node, ids []string) (R
 // Names returns the lock names in the records. It may return duplicates.
 func (rs Records) Names() (names []string) {
 	for _, rec := range rs.byClient {
+		names = append(names, rec.Wanted...)
 		for _, h := range rec.Holds {
 			names = append(names, h.Name)
 		}

@@ -21,6 +21,10 @@ type clientRecord struct {
 	Started time.Time    `json:"started"`
 	Holds   []holdRecord `json:"holds"`
 	More    int          `json:"more,omitempty"` // number of holds that did not fit
+
+	// Wanted has locks that the client has asked for. Without it, a lock whose holds are all
+	// short would not be listed, however long its queue.
+	Wanted []string `json:"wanted,omitempty"`
 }
 
 type holdRecord struct {

@@ -1,6 +1,6 @@
 // Package registry maintains the client registry. Each client stores a record with its
-// identity and its long-lived holds. The records serve inspection only; locking never
-// reads them.
+// identity, its long-lived holds and the locks that it wants. The records serve inspection
+// only; locking never reads them.
 //
 // A record is first written with the client's first acquire. One goroutine then updates
 // it while the client holds or waits for locks, and subscribes to revocations. Holds that
@@ -10,6 +10,8 @@
 package registry
 
 import (
+	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -40,11 +42,12 @@ type Registry struct {
 
 	mu          sync.Mutex       // guards the fields below
 	holds       map[string]*hold // by owner ID
-	waiters     int
-	started     bool // flushLoop is running
-	active      bool // flushLoop runs every flushInterval
-	paused      bool // only in tests: the record never becomes due with time
-	dirty       bool // the listed holds have changed since writtenAt
+	waiters     map[string]int   // the waiting calls, by lock name
+	wanted      map[string]bool  // clientRecord.Wanted as last written
+	started     bool             // flushLoop is running
+	active      bool             // flushLoop runs every flushInterval
+	paused      bool             // only in tests: the record never becomes due with time
+	dirty       bool             // the listed holds have changed since writtenAt
 	writtenAt   time.Time
 	drainedAt   time.Time     // when the writes so far would be complete at writeRate
 	revocations *pubsub.Topic // nil while not needed
@@ -66,6 +69,7 @@ func New(config Config) *Registry {
 		config:  config,
 		wakeup:  make(chan struct{}, 1),
 		writing: make(chan struct{}, 1),
+		waiters: make(map[string]int),
 		holds:   make(map[string]*hold),
 	}
 }
@@ -128,16 +132,6 @@ func (r *Registry) remove(owner string) {
 	}
 }
 
-// AddWaiters adjusts the number of calls that are waiting for a lock.
-func (r *Registry) AddWaiters(delta int) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.waiters += delta
-	if delta > 0 {
-		r.activate()
-	}
-}
-
 // Holds returns the unreleased holds whose lock names match. Their TTL is zero, so
 // renewing them checks them without extending them.
 func (r *Registry) Holds(match func(name string) bool) (holds []driver.Hold) {
@@ -151,12 +145,12 @@ func (r *Registry) Holds(match func(name string) bool) (holds []driver.Hold) {
 	return holds
 }
 
-// Names returns the lock names of all holds of this client.
+// Names returns the lock names of all holds and waits of this client.
 func (r *Registry) Names() (names []string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, h := range r.holds {
 		names = append(names, h.name)
 	}
-	return names
+	return slices.AppendSeq(names, maps.Keys(r.waiters))
 }

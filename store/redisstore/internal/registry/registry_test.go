@@ -29,6 +29,29 @@ func TestShortHoldsAreNotListed(t *testing.T) {
 	})
 }
 
+func TestAnAwaitedLockIsWrittenOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r, n := New(Config{}), new(transport.Node)
+		TestHooks{r}.PauseRegistry()
+		r.snapshot(n)
+		r.AddWaiters("n", 1)
+		if s := r.update(n); s == nil || fmt.Sprint(s.record.Wanted) != "[n]" {
+			t.Fatalf("the record is %+v, want one with the lock n", s)
+		}
+		for _, delta := range []int{-1, 1, -1} {
+			if r.AddWaiters("n", delta); r.update(n) != nil {
+				t.Error("another wait for the lock, or its end, caused a request")
+			}
+		}
+		for i := range 2 * maxWanted {
+			r.AddWaiters(fmt.Sprint(i), 1)
+		}
+		if s := r.update(n); len(s.record.Wanted) != maxWanted || r.update(n) != nil {
+			t.Errorf("the record has %d locks, want %d in one write", len(s.record.Wanted), maxWanted)
+		}
+	})
+}
+
 func TestRecordSizeIsBounded(t *testing.T) {
 	const holds = 3000
 	var rec, stored clientRecord

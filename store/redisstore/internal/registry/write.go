@@ -24,17 +24,19 @@ const (
 	maxPiggybackHolds = 1000
 )
 
-// Piggyback returns a call that writes the record and is sent with an acquire on n.
+// Piggyback returns a call that writes the record and is sent with an acquire of name on n.
 // It returns nil unless the client is new or has been idle for long. If the transport
 // cannot combine the calls, Piggyback writes the record in the background instead.
-func (r *Registry) Piggyback(n *transport.Node) *transport.Call {
+func (r *Registry) Piggyback(n *transport.Node, name string) *transport.Call {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if !r.writtenAt.IsZero() && (time.Since(r.writtenAt) < 2*refreshInterval || r.paused) {
 		return nil
 	}
 	if r.config.Transport.CanPiggyback() && len(r.holds) <= maxPiggybackHolds {
-		c, _ := r.writeCall(n, r.snapshot(n))
+		s := r.snapshot(n)
+		s.record.Wanted, r.wanted[name] = append(s.record.Wanted, name), true // saves a write if the call has to wait
+		c, _ := r.writeCall(n, s)
 		return &c
 	}
 	r.writtenAt = time.Now()
@@ -82,8 +84,8 @@ func (r *Registry) flushLoop() {
 func (r *Registry) deactivateIfIdle(timer *time.Timer) (idle bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.active = len(r.holds) > 0 || r.dirty || r.waiters > 0 && r.config.Transport.MayFailOver()
-	if !r.active && r.waiters > 0 {
+	r.active = len(r.holds) > 0 || r.dirty || r.hasNewWait() || len(r.waiters) > 0 && r.config.Transport.MayFailOver()
+	if !r.active && len(r.waiters) > 0 {
 		timer.Reset(refreshInterval - time.Since(r.writtenAt))
 	}
 	return !r.active
@@ -137,7 +139,8 @@ func (r *Registry) update(n *transport.Node) *snapshot {
 		holding = holding || h.listed && !h.resting
 	}
 	r.watchRevocations(holding)
-	stale := (holding || r.waiters > 0) && now.Sub(r.writtenAt) >= refreshInterval
+	r.dirty = r.dirty || r.hasNewWait()
+	stale := (holding || len(r.waiters) > 0) && now.Sub(r.writtenAt) >= refreshInterval
 	throttled := r.drainedAt.Sub(now) > maxBacklog
 	if !stale && (!r.dirty || throttled) {
 		return nil
@@ -166,7 +169,9 @@ type snapshot struct {
 // hold r.mu.
 func (r *Registry) snapshot(n *transport.Node) *snapshot {
 	r.writtenAt, r.dirty = time.Now(), false
-	return &snapshot{r.record(&n.Clock), r.recordTTL()}
+	s := &snapshot{r.record(&n.Clock), r.recordTTL()}
+	s.record.Wanted = r.takeWanted()
+	return s
 }
 
 // writeCall returns the call that writes s to n, and the size of the record.
