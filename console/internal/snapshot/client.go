@@ -30,9 +30,19 @@ type ClientWait struct {
 	Place int // from 1
 }
 
-// Client returns the holds and waits of the client with the given ID.
+// Client returns the holds and waits of the client with the given ID. The waits of its nested
+// runs are known only in a deadlock.
 func (s *Snapshot) Client(owner string) *Client {
 	c := &Client{Owner: owner}
+	var members []holdfast.DeadlockMember
+	for _, d := range s.Deadlocks {
+		members = append(members, d.Members...)
+	}
+	members = slices.DeleteFunc(members, func(m holdfast.DeadlockMember) bool { return m.Owner != owner })
+	c.Deadlocked = len(members) > 0
+	nested := func(w *holdfast.Waiter) bool {
+		return slices.ContainsFunc(members, func(m holdfast.DeadlockMember) bool { return w.PID != 0 && w.PID == m.NestedPID && w.Host == m.Host })
+	}
 	for _, l := range s.Locks {
 		for i := range l.Holds {
 			if h := &l.Holds[i]; h.Owner == owner {
@@ -44,14 +54,13 @@ func (s *Snapshot) Client(owner string) *Client {
 			if w := &l.Queue[i]; w.Owner == owner {
 				c.Waits = append(c.Waits, ClientWait{w, l, i + 1})
 				c.describe(w.Host, w.PID, w.Program, w.Label)
+			} else if nested(w) {
+				c.Waits = append(c.Waits, ClientWait{w, l, i + 1})
 			}
 		}
 	}
 	slices.SortStableFunc(c.Holds, func(a, b ClientHold) int { return byProblem(a.Lock, b.Lock) })
 	slices.SortStableFunc(c.Waits, func(a, b ClientWait) int { return a.Since.Compare(b.Since) })
-	c.Deadlocked = slices.ContainsFunc(s.Deadlocks, func(d holdfast.Deadlock) bool {
-		return slices.ContainsFunc(d.Members, func(m holdfast.DeadlockMember) bool { return m.Owner == owner })
-	})
 	return c
 }
 
