@@ -93,3 +93,16 @@ func TestOldestQueuesAreReadAndTheRestIsReported(t *testing.T) {
 		e.get("/lock?name=order-99").shows("1 late")
 	})
 }
+
+func TestWaitForAJobIsLongAfterAnHour(t *testing.T) {
+	inBubble(t, func(e *env) {
+		run := e.startRun(e.client(""), "report", tickOf("@yearly"))
+		e.queue("report", "")
+		e.pass(59 * time.Minute)
+		e.start(console.Options{})
+		e.get("/?state=long-wait").rows("")
+		e.pass(time.Minute)
+		e.get("/?state=long-wait").rows("report")
+		e.endRun(run, nil)
+	})
+}

@@ -15,8 +15,11 @@ const (
 	queueTime    = slowRead / 2
 )
 
-// longWait is the time after which a wait counts as a problem.
-const longWait = time.Minute
+// The times after which a wait counts as a problem. A waiter for a job may be a stand-by.
+const (
+	longWait       = time.Minute
+	longWaitForJob = time.Hour
+)
 
 // readQueues sets the Queue of the locks that may have waiters. The oldest holds that are known to
 // have some come first, because they are the most likely to keep somebody waiting.
@@ -56,11 +59,15 @@ func (l *Lock) blockingAge() time.Duration {
 }
 
 func (l *Lock) findLongWait() (since time.Time) {
-	if l.HeldForRecord() {
+	limit := longWait
+	switch l.Kind() {
+	case "election":
 		return since
+	case "once":
+		limit = longWaitForJob
 	}
 	for _, w := range l.Queue {
-		if !w.Since.IsZero() && l.ReadAt.Sub(w.Since) >= longWait && (since.IsZero() || w.Since.Before(since)) {
+		if !w.Since.IsZero() && l.ReadAt.Sub(w.Since) >= limit && (since.IsZero() || w.Since.Before(since)) {
 			since = w.Since
 		}
 	}
