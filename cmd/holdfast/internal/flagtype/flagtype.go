@@ -72,14 +72,16 @@ func (p periodValue) Set(s string) error {
 	return p.durationValue.Set(s)
 }
 
-// Wait returns a flag for the limit of a wait. As in flock(1), a number means seconds.
-func Wait(p *time.Duration, allowZero bool) pflag.Value {
-	return waitValue{(*durationValue)(p), allowZero}
+// Wait returns a flag for the limit of a wait. As in flock(1), a number means seconds. The advice
+// is for a value that is too low.
+func Wait(p *time.Duration, allowZero bool, advice string) pflag.Value {
+	return waitValue{(*durationValue)(p), allowZero, advice}
 }
 
 type waitValue struct {
 	*durationValue
 	allowZero bool // In flock's -w, zero means no wait. Elsewhere it often means no limit.
+	advice    string
 }
 
 func (w waitValue) Set(s string) error {
@@ -91,7 +93,7 @@ func (w waitValue) Set(s string) error {
 		return err
 	}
 	if v < 0 || v == 0 && !w.allowZero {
-		return errors.New("must be positive; use --no-wait to fail immediately")
+		return errors.New("must be positive; " + w.advice)
 	}
 	*w.durationValue = durationValue(v)
 	return nil

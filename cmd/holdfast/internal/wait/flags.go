@@ -12,15 +12,16 @@ import (
 func (w *Waiter) RegisterWait(c *cobra.Command) {
 	f := c.Flags()
 	f.SetNormalizeFunc(flockAlias)
-	w.RegisterLimit(c, "maximum time to wait for the lock (default unlimited)")
+	const advice = "use --no-wait to fail immediately"
+	f.Var(flagtype.Wait(&w.Wait, false, advice), "wait", "maximum time to wait for the lock (default unlimited)")
 	f.BoolVarP(&w.NoWait, "no-wait", "n", false, "fail immediately if the lock is held")
 	f.VarP(&w.heldExit, "held-exit", "E", "exit code if the lock is held, instead of 74 and 75")
-	f.VarP(flagtype.Wait(&w.Wait, true), "timeout", "w", "like --wait, but 0 means --no-wait, as in flock")
+	f.VarP(flagtype.Wait(&w.Wait, true, advice), "timeout", "w", "like --wait, but 0 means --no-wait, as in flock")
 }
 
 // RegisterLimit defines only --wait.
 func (w *Waiter) RegisterLimit(c *cobra.Command, usage string) {
-	c.Flags().Var(flagtype.Wait(&w.Wait, false), "wait", usage)
+	c.Flags().Var(flagtype.Wait(&w.Wait, false, "use a duration such as 30s"), "wait", usage)
 }
 
 // RegisterOutput defines --quiet and --json for a subcommand that prints a result. They reach
