@@ -1,6 +1,9 @@
 package output
 
-import "slices"
+import (
+	"slices"
+	"strings"
+)
 
 // optionalColumns are those that "holdfast ls" omits on a narrow terminal, the most useful first.
 var optionalColumns = []string{"WHAT", "HOST", "PID", "SINCE", "LEFT", "TOKEN"}
@@ -17,12 +20,23 @@ func fitList(rows [][]string, width int) [][]string {
 	fitted := make([][]string, len(rows))
 	for r, row := range rows {
 		for i, cell := range row {
+			if rows[0][i] == "NAME" {
+				cell = cutMiddle(cell, sizes[i])
+			}
 			if sizes[i] > 0 {
 				fitted[r] = append(fitted[r], truncate(cell, sizes[i]))
 			}
 		}
 	}
 	return fitted
+}
+
+// cutMiddle shortens s to at most n columns. Names often differ only at their ends.
+func cutMiddle(s string, n int) string {
+	if displayWidth(s) <= n {
+		return s
+	}
+	return truncate(s, n-n/2) + strings.TrimLeft(widths.TruncateLeft(s, displayWidth(s)-n/2, ""), " ")
 }
 
 // fitColumns returns the width of each column, or 0 to omit it.
@@ -45,13 +59,13 @@ func fitColumns(header []string, full []int, width int) []int {
 	for _, name := range optionalColumns {
 		add(slices.Index(header, name), false)
 	}
-	// The texts take turns to give up what is missing, or to take what is left.
+	// The widest text gives up what is missing, and the texts take turns to take what is left.
 	for before := 0; free != before; {
 		before = free
 		for i, name := range header {
 			switch {
 			case textWidths[name] == 0 || sizes[i] == 0:
-			case free < 0 && sizes[i] > minTextWidth:
+			case free < 0 && sizes[i] > minTextWidth && isWidestText(header, sizes, i):
 				sizes[i], free = sizes[i]-1, free+1
 			case free > 0 && sizes[i] < full[i]:
 				sizes[i], free = sizes[i]+1, free-1
@@ -59,4 +73,13 @@ func fitColumns(header []string, full []int, width int) []int {
 		}
 	}
 	return sizes
+}
+
+func isWidestText(header []string, sizes []int, column int) bool {
+	for i, name := range header {
+		if textWidths[name] > 0 && sizes[i] > sizes[column] {
+			return false
+		}
+	}
+	return true
 }

@@ -48,3 +48,10 @@ api                        held   1234567  unknown  leader  leader:10.0.0.7:8080
 		t.Errorf("on a wide terminal: got\n%swant\n%s", got, want)
 	}
 }
+
+func TestLongNameKeepsItsEndAndYieldsToTheNote(t *testing.T) {
+	got := List(crowdedList("deploy:production:eu-central-1:payments-service:shard-1"), 80)
+	if !regexp.MustCompile(`\ndeploy:\S*…\S*:shard-1 .*\n.* leader:10.0.0.7:8080\n`).MatchString(got) {
+		t.Errorf("got\n%s", got)
+	}
+}
