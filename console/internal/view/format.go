@@ -104,7 +104,7 @@ func utc(t time.Time) string {
 	return t.Format("2006-01-02 15:04:05 MST")
 }
 
-// kindIn describes the way in which a client holds or wants l.
+// kindIn describes the way in which a client holds l.
 func kindIn(l *snapshot.Lock, kind string, permits int) string {
 	switch {
 	case permits > 0:
