@@ -5,7 +5,7 @@
 //	if err != nil {
 //		return err
 //	}
-//	defer locks.Close(ctx)
+//	defer locks.Close(context.WithoutCancel(ctx))
 //
 //	err = locks.Do(ctx, "invoice:42", func(ctx context.Context, lease *holdfast.Lease) error {
 //		return charge(ctx, lease.Token()) // ctx is canceled if the lock is lost

@@ -59,7 +59,7 @@ func (d Dir) mkdirPrivate() error {
 }
 
 func (d Dir) sharedMkdirError(err error) error {
-	return fmt.Errorf(`%w: %w; as an administrator, create it and run: icacls "%s" /grant "GROUP:(OI)(CI)M"`, driver.ErrRefused, err, d.Path)
+	return fmt.Errorf(`%w: %w; in an elevated prompt, create it and run: icacls "%s" /grant "GROUP:(OI)(CI)M"`, driver.ErrRefused, err, d.Path)
 }
 
 func (d Dir) isSystemDir() bool {
@@ -99,7 +99,7 @@ func (d Dir) checkSecurity(security *windows.SECURITY_DESCRIPTOR, user *windows.
 	case owner.IsWellKnown(windows.WinBuiltinAdministratorsSid), owner.IsWellKnown(windows.WinLocalSystemSid):
 		return nil // They own what an elevated process or an installer creates.
 	case d.Shared: // Any user can create a directory in ProgramData.
-		return fmt.Errorf("%w: %s belongs to user %s; as an administrator, remove it and create it again", driver.ErrRefused, d.Path, owner)
+		return fmt.Errorf("%w: %s belongs to user %s; in an elevated prompt, remove it and create it again", driver.ErrRefused, d.Path, owner)
 	}
 	return &OwnerError{error: fmt.Errorf("%w: %s belongs to user %s, but this process runs as user %s; run as the directory's owner", driver.ErrRefused, d.Path, owner, user)}
 }
