@@ -17,7 +17,7 @@ func TestLookupKeepsCommasAndLargeNumbers(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := hold{
-		owner: "a,b", kind: driver.Mutex, state: held, token: maxToken, client: odb.liveness.ID,
+		owner: "a,\x00\xffb", kind: driver.Mutex, state: held, token: maxToken, client: odb.liveness.ID,
 		boot: "\xff,\x00,", expires: math.MaxInt64, ttl: 7,
 	}
 	var got lockRecord
