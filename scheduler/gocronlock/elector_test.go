@@ -21,7 +21,7 @@ func (f *fleet) candidate(fn func(context.Context, *holdfast.Lease) error, more 
 	e, err := gocronlock.NewElector(ctx, c.Client, "jobs", &gocronlock.ElectorOptions{Value: "here", Logger: f.logger()})
 	f.check(err)
 	f.Cleanup(func() { _ = e.Close() })
-	f.schedule(gocron.WithDistributedElector(e), everyMinute, e.Task(fn), more...)
+	f.schedule(gocron.WithDistributedElector(e), everyMinute(), e.Task(fn), more...)
 	return e, c
 }
 

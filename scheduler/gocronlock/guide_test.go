@@ -69,7 +69,7 @@ func TestGuideElectorRunsOneJobAtATime(t *testing.T) {
 				log.Fatal(err)
 			}
 			defer s.Shutdown()
-			if _, err := s.NewJob(everyMinute, elector.Task(f.work(0, 90*time.Second))); err != nil {
+			if _, err := s.NewJob(everyMinute(), elector.Task(f.work(0, 90*time.Second))); err != nil {
 				log.Fatal(err)
 			}
 			s.Start()

@@ -64,7 +64,8 @@ func (f *fleet) schedule(o gocron.SchedulerOption, when gocron.JobDefinition, ta
 	return s
 }
 
-var everyMinute = gocron.CronJob("* * * * *", false)
+// everyMinute returns a new definition, because older versions of gocron write to it.
+func everyMinute() gocron.JobDefinition { return gocron.CronJob("* * * * *", false) }
 
 // work returns a job that records its start, and takes d unless it is canceled.
 func (f *fleet) work(machine int, d time.Duration) func(context.Context, *holdfast.Lease) error {

@@ -23,7 +23,7 @@ func (f *fleet) locker(o gocronlock.LockerOptions) (*gocronlock.Locker, *holdfas
 // machine starts a scheduler that runs fn every minute.
 func (f *fleet) machine(o gocronlock.LockerOptions, fn func(context.Context, *holdfast.Lease) error) (gocron.Scheduler, *holdfasttest.Client) {
 	l, c := f.locker(o)
-	return f.schedule(gocron.WithDistributedLocker(l), everyMinute, l.Task("report", fn)), c
+	return f.schedule(gocron.WithDistributedLocker(l), everyMinute(), l.Task("report", fn)), c
 }
 
 func TestLockerRunsEachTickOnce(t *testing.T) {
@@ -185,7 +185,7 @@ func TestLockerSharedBySchedulers(t *testing.T) {
 func TestLockerReportsMistakes(t *testing.T) {
 	withFleet(t, func(f *fleet) {
 		l, _ := f.locker(gocronlock.LockerOptions{})
-		f.schedule(gocron.WithDistributedLocker(l), everyMinute, l.Task("another name", f.work(0, 0)))
+		f.schedule(gocron.WithDistributedLocker(l), everyMinute(), l.Task("another name", f.work(0, 0)))
 		f.machine(gocronlock.LockerOptions{TTL: -1}, f.work(1, 0))
 		f.runUntil(70 * time.Second)
 		f.wantStarts()
@@ -197,7 +197,7 @@ func TestTaskDoesNotStartWithAnEndedLease(t *testing.T) {
 	withFleet(t, func(f *fleet) {
 		l, _ := f.locker(gocronlock.LockerOptions{MaxHold: time.Second})
 		stall := gocron.BeforeJobRuns(func(uuid.UUID, string) { time.Sleep(2 * time.Second) })
-		f.schedule(gocron.WithDistributedLocker(l), everyMinute, l.Task("report", f.work(0, 0)), gocron.WithEventListeners(stall))
+		f.schedule(gocron.WithDistributedLocker(l), everyMinute(), l.Task("report", f.work(0, 0)), gocron.WithEventListeners(stall))
 		f.runUntil(70 * time.Second)
 		f.wantStarts()
 		f.wantErrors("log", &f.logged, holdfast.ErrMaxHold)

@@ -32,7 +32,7 @@ func TestLockerWarnsOnceOfTicksThatItMayMisname(t *testing.T) {
 			gocronlock.SetClock(l, clock.Now)
 			s := f.newScheduler(gocron.WithDistributedLocker(l), gocron.WithLimitConcurrentJobs(c.limit, gocron.LimitModeWait))
 			for _, name := range []string{"a", "b"} {
-				_, err := s.NewJob(everyMinute, l.Task(name, f.work(0, c.takes)), gocron.WithName(name))
+				_, err := s.NewJob(everyMinute(), l.Task(name, f.work(0, c.takes)), gocron.WithName(name))
 				f.check(err)
 			}
 			s.Start()
