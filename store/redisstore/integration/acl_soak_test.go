@@ -247,7 +247,7 @@ func (r *aclRun) exerciseWait(ctx context.Context, b *driver.Busy, name string) 
 	testutil.Eventually(r, "the subscription succeeds or fails", subscribed)
 	listed := func() bool { // a subscribes to revocations when it registers the hold
 		text, _ := r.server.Do("GET", r.prefix+"{hf:clients}:"+r.id).(string)
-		return strings.Contains(text, name)
+		return strings.Contains(text, `"name":"`+name)
 	}
 	testutil.Eventually(r, "the hold is in the client registry", listed)
 	if r.wantDenied == "ping" { // sent after ten idle seconds

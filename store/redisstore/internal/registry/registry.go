@@ -10,8 +10,6 @@
 package registry
 
 import (
-	"maps"
-	"slices"
 	"sync"
 	"time"
 
@@ -145,12 +143,12 @@ func (r *Registry) Holds(match func(name string) bool) (holds []driver.Hold) {
 	return holds
 }
 
-// Names returns the lock names of all holds and waits of this client.
+// Names returns the lock names of all holds of this client.
 func (r *Registry) Names() (names []string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, h := range r.holds {
 		names = append(names, h.name)
 	}
-	return slices.AppendSeq(names, maps.Keys(r.waiters))
+	return names
 }
