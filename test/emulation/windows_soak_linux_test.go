@@ -16,7 +16,7 @@ import (
 )
 
 func TestWindowsUnderWine(t *testing.T) {
-	programs := isolated(t, "windows/amd64", "true", wineLoader, windowsLinker, "faketime", "zip", "unzip")
+	programs := isolated(t, "windows/amd64", "true", wineLoader, windowsLinker, "setarch", "faketime", "zip", "unzip")
 	if programs == "" {
 		return
 	}

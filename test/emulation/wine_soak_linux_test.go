@@ -35,9 +35,12 @@ func startWine(t *testing.T, programs string) *wine {
 	home := t.TempDir()
 	driveC := home + "/.wine/drive_c"
 	w := &wine{driveC: driveC, clockFile: home + "/clock", system: system{
-		programs: programs, suffix: ".exe", emulator: []string{wineLoader},
+		programs: programs, suffix: ".exe",
+		// A heap at a random address may cover the page of Windows' shared user data.
+		// Wine then exits with 1 before it starts the program.
+		emulator: []string{"setarch", "--addr-no-randomize", wineLoader},
 		env: []string{
-			"HOME=" + home, "TMPDIR=" + home, "LC_ALL=C.UTF-8", "WINEDEBUG=-all",
+			"HOME=" + home, "TMPDIR=" + home, "LC_ALL=C.UTF-8", "WINEDEBUG=-all,err+virtual",
 			"WINEDLLOVERRIDES=mscoree,mshtml,winemenubuilder.exe=", // no downloads and no desktop
 		},
 		path: func(path string) string {
