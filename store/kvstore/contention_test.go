@@ -129,6 +129,27 @@ func TestEveryContenderGetsItsShare(t *testing.T) {
 	})
 }
 
+func TestConflictsDoNotKeepWaiterFromShortQueue(t *testing.T) {
+	onServers(t, func(t *testing.T, s *server) {
+		holder := lock(t, s.link(0).client(t), nil)
+		l := s.link(60 * ms)
+		var writes atomic.Int32
+		unlucky := fault(func(_ context.Context, put func() error) error {
+			if writes.Add(1) <= 15 {
+				return kvstore.ErrConflict
+			}
+			return put()
+		})
+		l.fault.Store(&unlucky)
+		go l.client(t).Do(t.Context(), "x", nothing)
+		time.Sleep(6 * time.Second)
+		if ts, err := s.link(0).store(t).Tickets(t.Context(), "x"); len(ts) != 1 {
+			t.Errorf("after %d writes, Tickets returned %v, %v; want one", writes.Load(), ts, err)
+		}
+		must(t, holder.Unlock())
+	})
+}
+
 func TestTightLoopLetsSlowerClientIn(t *testing.T) {
 	on(t, polled, func(t *testing.T, s *server) {
 		m := s.link(10*ms).client(t).Mutex("x", nil)

@@ -150,7 +150,7 @@ func (c *cell) recordWrite(old *snapshot, id string, err error) {
 	c.failedWrites++
 	switch {
 	case err == nil:
-		c.lastID, c.stray, c.failedWrites = id, nil, 0
+		c.lastID, c.stray, c.failedWrites, c.longestQueue = id, nil, 0, 0
 	case !errors.Is(err, ErrConflict) && !noEffect(err):
 		c.stray = &old.item.Version
 	}

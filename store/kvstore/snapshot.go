@@ -112,6 +112,7 @@ func (c *cell) publish(item Item, r state.Record, sent time.Time) *snapshot {
 			c.moved = time.Now()
 		}
 		c.latest, c.outdated = snap, false
+		c.longestQueue = max(c.longestQueue, len(r.Tickets))
 		c.notifyLocked()
 	}
 	return snap

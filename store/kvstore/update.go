@@ -68,6 +68,7 @@ const (
 	immediateRetries = 3 // for an operation that does not yield
 	maxHoldBackoff   = 250 * time.Millisecond
 	maxTryBackoff    = 5 * time.Second
+	backoffPerTicket = 200 * time.Millisecond
 )
 
 // update runs op on a record.
@@ -93,7 +94,7 @@ func (op operation[T]) run(ctx context.Context, c *cell) (zero T, _ error) {
 			return result, refusal
 		}
 		retry := h.add(a, refusal) && ctx.Err() == nil
-		delay = op.backoff(c, failures, result)
+		delay = op.backoff(c, failures, result, h.busy != nil && errors.Is(a.err, ErrConflict))
 		limit := timeLeft(ctx) / 4
 		// If only a ticket is missing, the lock is busy all the same. Callers then neither
 		// crowd a slow server nor give up on it.
@@ -142,8 +143,9 @@ func (h history) explain(err error) error {
 	return unknown(err)
 }
 
-// backoff returns the delay after a number of failed attempts.
-func (op operation[T]) backoff(c *cell, failures int, result T) time.Duration {
+// backoff returns the delay after a number of failed attempts. If ticketConflict is set, the
+// last one was to write only a ticket, and another client wrote first.
+func (op operation[T]) backoff(c *cell, failures int, result T, ticketConflict bool) time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	doublings, limit := failures-immediateRetries, maxHoldBackoff
@@ -152,6 +154,10 @@ func (op operation[T]) backoff(c *cell, failures int, result T) time.Duration {
 		limit = state.PauseFor(op.renewal) / 4 // so that it cannot sleep through a pause
 	case op.yields != nil && op.yields(result):
 		doublings, limit = c.failedWrites, maxTryBackoff // that count outlasts the call
+		if ticketConflict {
+			// A crowd soon fills the queue. Without one, longer delays would only starve a distant client.
+			limit = min(limit, time.Duration(max(c.longestQueue, 1))*max(backoffPerTicket, 2*c.latency))
+		}
 	}
 	if doublings <= 0 {
 		return 0
