@@ -140,3 +140,15 @@ func (r *clusterRouter) clearHints() {
 	defer r.mu.Unlock()
 	clear(r.hints)
 }
+
+// clientClosed reports whether the cluster client itself is closed. It keeps its slot map then,
+// but an open one closes only the nodes that have left the map.
+func (r *clusterRouter) clientClosed() bool {
+	ctx, cancel := context.WithCancel(context.Background())
+	cancel() // so that nothing is sent
+	master, err := r.client.(clusterClient).MasterForKey(ctx, "any")
+	if err == nil {
+		err = master.Ping(ctx).Err()
+	}
+	return errors.Is(err, redis.ErrClosed)
+}

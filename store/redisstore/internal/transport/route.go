@@ -3,7 +3,6 @@ package transport
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 	"sync"
 	"time"
@@ -64,11 +63,7 @@ func (t *Transport) locate(ctx context.Context, key string) (*Node, error) {
 		return n, nil
 	}
 	lookup := func(ctx context.Context) (any, error) {
-		rdb, err := t.cluster.client.(clusterClient).MasterForKey(ctx, key)
-		if errors.Is(err, redis.ErrClosed) { // the cluster client itself, not that of a removed node
-			err = driver.ErrClosed
-		}
-		return rdb, err
+		return t.cluster.client.(clusterClient).MasterForKey(ctx, key)
 	}
 	var rdb any
 	var err error

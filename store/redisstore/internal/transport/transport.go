@@ -160,7 +160,7 @@ func (t *Transport) handleError(err error) error {
 		t.Invalidate()
 		t.RecordRedirect(err)
 		return newUnstableError(err, t.config.Source)
-	case t.cluster != nil && errors.Is(err, redis.ErrClosed):
+	case t.cluster != nil && errors.Is(err, redis.ErrClosed) && !t.cluster.clientClosed():
 		t.Invalidate()
 		return fmt.Errorf("%w: the node has left the cluster", driver.ErrUnavailable)
 	}

@@ -38,16 +38,23 @@ func newTransport(t *testing.T, rdb redis.UniversalClient) *Transport {
 // cluster. The transport distinguishes the two.
 func TestClosedCluster(t *testing.T) {
 	t.Parallel()
-	rdb := redis.NewClusterClient(&redis.ClusterOptions{Addrs: redistest.SharedCluster(t).Addrs()})
-	tr := newTransport(t, rdb)
-	if err := tr.handleError(redis.ErrClosed); !errors.Is(err, driver.ErrUnavailable) {
-		t.Errorf("a node that has left: %v, want ErrUnavailable", err)
-	}
-	if err := rdb.Close(); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := tr.Ping(t.Context(), "key", time.Minute); !errors.Is(err, driver.ErrClosed) {
-		t.Errorf("a closed client: %v, want ErrClosed", err)
+	for _, used := range []bool{false, true} {
+		rdb := redis.NewClusterClient(&redis.ClusterOptions{Addrs: redistest.SharedCluster(t).Addrs()})
+		tr := newTransport(t, rdb)
+		if used {
+			if _, err := tr.Ping(t.Context(), "key", time.Minute); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if err := tr.handleError(redis.ErrClosed); !errors.Is(err, driver.ErrUnavailable) {
+			t.Errorf("a node that has left (used: %t): %v, want ErrUnavailable", used, err)
+		}
+		if err := rdb.Close(); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := tr.Ping(t.Context(), "key", time.Minute); !errors.Is(err, driver.ErrClosed) {
+			t.Errorf("a closed client (used: %t): %v, want ErrClosed", used, err)
+		}
 	}
 }
 
