@@ -122,3 +122,22 @@ func TestDatabaseWithOtherCapitalsCannotBeRead(t *testing.T) {
 	wantError(t, errorOf(early.HoldersOf(t.Context(), "k")), driver.ErrRefused, "other capitals")
 	servertest.Check(t, errorOf(open(t, url+"/shop").List(t.Context())))
 }
+
+// A reset also hits the connection on which the driver checks the server.
+func TestReadsSurviveResetOfAllConnections(t *testing.T) {
+	s := mongotest.Start(t, mongotest.Options{Password: "secret"})
+	link := servertest.NewLink(t, s.Addr())
+	b := openBackend(t, "mongodb://app:secret@"+link.Addr()+"/?directConnection=true&timeout=20s")
+	for range 40 {
+		link.Reset()
+		var wg sync.WaitGroup
+		for range 8 {
+			wg.Go(func() {
+				if _, err := b.Get(t.Context(), "k"); err != nil {
+					t.Error(err)
+				}
+			})
+		}
+		wg.Wait()
+	}
+}

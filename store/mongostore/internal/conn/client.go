@@ -16,6 +16,7 @@ import (
 	"go.mongodb.org/mongo-driver/v2/mongo/options"
 	"go.mongodb.org/mongo-driver/v2/mongo/readconcern"
 	"go.mongodb.org/mongo-driver/v2/mongo/readpref"
+	"go.mongodb.org/mongo-driver/v2/x/mongo/driver/topology"
 
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/task"
@@ -28,6 +29,7 @@ type Client struct {
 	Tasks  *task.Group     // ended by Close
 
 	nameChecked atomic.Bool // see CheckCapitals
+	reached     atomic.Bool // a request has succeeded since the last one that found no primary
 
 	flushing atomic.Pointer[context.Context] // done when the flush is
 	mu       sync.Mutex                      // guards login
@@ -125,6 +127,7 @@ func (c *Client) send(ctx context.Context, r request) error {
 		}
 	}
 	var refused []string // passwords
+	lookAgain := c.reached.Load()
 	for {
 		l, err := c.connect(ctx)
 		if err == nil {
@@ -133,8 +136,10 @@ func (c *Client) send(ctx context.Context, r request) error {
 			return notSent{err}
 		}
 		switch {
-		case err == nil && c.Config.Password != nil:
-			c.Config.Password.Accepted(l.password)
+		case err == nil:
+			if c.reached.Store(true); c.Config.Password != nil {
+				c.Config.Password.Accepted(l.password)
+			}
 		case expired(ctx):
 			if mongo.IsNetworkError(err) && mongo.IsTimeout(err) {
 				c.flush(l.db)
@@ -154,6 +159,13 @@ func (c *Client) send(ctx context.Context, r request) error {
 				c.replace(l, left[0])
 				continue
 			}
+		case is[topology.ServerSelectionError](err):
+			// After a reset, the driver can spend a whole round's checks on its old connection.
+			if lookAgain {
+				lookAgain = false
+				continue
+			}
+			c.reached.Store(false)
 		}
 		return err
 	}
