@@ -47,27 +47,30 @@ func TestLoginAndRightsAreExplained(t *testing.T) {
 	wantFinding(t, b, "collection", driver.Unchecked, "lacks a right")
 }
 
+// resetAndRead breaks every connection, and checks that concurrent reads succeed.
+func resetAndRead(t *testing.T, link *servertest.Link, b *backend) {
+	t.Helper()
+	link.Reset()
+	var wg sync.WaitGroup
+	for range 8 {
+		wg.Go(func() {
+			if _, err := b.Get(t.Context(), "k"); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+	wg.Wait()
+}
+
 func TestPasswordFileRotates(t *testing.T) {
 	s := mongotest.Start(t, mongotest.Options{Password: "secret "}) // the second reading of the file
 	link, file := servertest.NewLink(t, s.Addr()), servertest.WriteFile(t, t.TempDir(), "password", "secret ")
 	b := openBackend(t, "mongodb://app@"+link.Addr()+"/?directConnection=true&timeout=20s&password_file="+file)
-	reconnect := func() {
-		link.Reset()
-		var wg sync.WaitGroup
-		for range 8 {
-			wg.Go(func() {
-				if _, err := b.Get(t.Context(), "k"); err != nil {
-					t.Error(err)
-				}
-			})
-		}
-		wg.Wait()
-	}
-	reconnect()
+	resetAndRead(t, link, b)
 	servertest.Check(t, os.WriteFile(file, []byte("\ufeffnew\r\n"), 0o600))
-	reconnect()
+	resetAndRead(t, link, b)
 	s.Admin("updateUser", mongotest.User, bson.M{"pwd": "new"})
-	reconnect()
+	resetAndRead(t, link, b)
 }
 
 func TestTLSWorksAndItsMistakesAreExplained(t *testing.T) {
@@ -129,15 +132,6 @@ func TestReadsSurviveResetOfAllConnections(t *testing.T) {
 	link := servertest.NewLink(t, s.Addr())
 	b := openBackend(t, "mongodb://app:secret@"+link.Addr()+"/?directConnection=true&timeout=20s")
 	for range 40 {
-		link.Reset()
-		var wg sync.WaitGroup
-		for range 8 {
-			wg.Go(func() {
-				if _, err := b.Get(t.Context(), "k"); err != nil {
-					t.Error(err)
-				}
-			})
-		}
-		wg.Wait()
+		resetAndRead(t, link, b)
 	}
 }
