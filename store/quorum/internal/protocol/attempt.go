@@ -190,13 +190,12 @@ func (a *Attempt) record(state *nodeState, reply Reply) {
 	}
 }
 
-// validity returns the latest expiry that a majority of the nodes reaches. With
-// thisRoundOnly it uses only nodes that confirmed in this round, which gives a more
-// recent result that never ends later.
-func (a *Attempt) validity(thisRoundOnly bool) driver.Validity {
+// validity returns the latest expiry that a majority of the nodes confirmed in this
+// round. Earlier rounds do not count, because they end sooner than the caller requested.
+func (a *Attempt) validity() driver.Validity {
 	counted := make([]*nodeState, 0, len(a.nodes))
 	for i := range a.nodes {
-		if state := &a.nodes[i]; a.counts(state) && (state.vote == nil || !thisRoundOnly) {
+		if state := &a.nodes[i]; a.counts(state) && state.vote == nil {
 			counted = append(counted, state)
 		}
 	}

@@ -131,3 +131,21 @@ func TestRaiseTokenSkipsPendingNodes(t *testing.T) {
 		t.Errorf("token = %d, results = %+v; want token 8 and one success", a.token, results)
 	}
 }
+
+// The last vote for a grant ends a little later than the others, but it renews nothing.
+func TestRenewalWithoutRepliesFailsAfterLateVote(t *testing.T) {
+	a := NewAttempt(3, "owner", time.Minute, func(above int64) int64 { return above + 1 })
+	var results []Result
+	done := func(v Result) { results = append(results, v) }
+	sent := time.Now()
+	for _, req := range a.Propose(done) {
+		sent = sent.Add(time.Microsecond)
+		a.Handle(Reply{Request: req, Sent: sent, ValidFor: time.Minute})
+	}
+	for _, req := range a.Renew(time.Minute, done) {
+		a.Handle(Reply{Request: req, Err: driver.ErrUnavailable})
+	}
+	if len(results) != 2 || results[0].Err != nil || !errors.As(results[1].Err, new(*NoQuorumError)) {
+		t.Errorf("results = %+v, want a grant and a NoQuorumError", results)
+	}
+}

@@ -67,7 +67,7 @@ func (a *Attempt) handleVote(state *nodeState) []Request {
 	switch {
 	case t.yes >= a.majority:
 		a.phase = holding
-		a.succeed(a.validity(true))
+		a.succeed(a.validity())
 		return nil
 	case t.yes+t.pending >= a.majority:
 		if t.yes+t.outdated+len(t.busy) >= a.majority { // a retry could win without the pending nodes

@@ -54,7 +54,7 @@ func (a *Attempt) handleRenewal(state *nodeState, reply Reply) []Request {
 	yes, pending, alive, revoked := a.tallyRenewal()
 	switch {
 	case yes >= a.majority:
-		a.succeed(a.validity(true))
+		a.succeed(a.validity())
 		return a.repairs()
 	case alive < a.majority:
 		if revoked {
@@ -62,7 +62,7 @@ func (a *Attempt) handleRenewal(state *nodeState, reply Reply) []Request {
 		}
 		a.finish(Result{Err: a.lossErr})
 	case yes+pending < a.majority:
-		a.finishUnconfirmedRenewal()
+		a.finish(Result{Err: &NoQuorumError{a.Votes()}})
 	}
 	return nil
 }
@@ -85,18 +85,6 @@ func (a *Attempt) tallyRenewal() (yes, pending, alive int, revoked bool) {
 		}
 	}
 	return yes, pending, alive, revoked
-}
-
-// finishUnconfirmedRenewal finishes a renewal that too few nodes confirmed. It still
-// succeeds if, together with earlier confirmations, it moved the deadline. The
-// validity must have the full TTL, because an extension must not succeed with less
-// than was requested.
-func (a *Attempt) finishUnconfirmedRenewal() {
-	if v := a.validity(false); v.TTL >= a.ttl && v.Sent.Add(v.TTL).After(a.deadline) {
-		a.succeed(v)
-		return
-	}
-	a.finish(Result{Err: &NoQuorumError{a.Votes()}})
 }
 
 // repairs returns requests that restore the hold on the nodes that lack it. A majority
