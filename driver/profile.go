@@ -56,6 +56,11 @@ type Profile struct {
 	// TTL only if it expects a brief hold, and renews it early.
 	FirstTerm time.Duration
 
+	// MaxPoll is the longest time between the polls of a waiter without a ticket, or 0 if such
+	// waiters do not poll. That time must also be at most half of the wait for the current hold.
+	// A client that has had more than its share leaves the lock free for longer than that.
+	MaxPoll time.Duration
+
 	Kinds    []Kind // the supported kinds other than Mutex
 	KindHint string // what users can do about a missing kind, such as "use the hash layout"; may be empty
 

@@ -52,7 +52,7 @@ const (
 
 // recordHold accounts for a hold that lasted from start to now, and for the holds of
 // other clients before it. It reports whether the client starts to yield.
-func (f *fairness) recordHold(start, now time.Time, r driver.Released) bool {
+func (f *fairness) recordHold(start, now time.Time, r driver.Released, maxPoll time.Duration) bool {
 	switch {
 	case r.Waiters == 0:
 		f.uncontended++
@@ -84,6 +84,10 @@ func (f *fairness) recordHold(start, now time.Time, r driver.Released) bool {
 		f.yielding, f.uncontended = true, 0
 	}
 	f.recordFree(now)
+	// A pause that fits between two polls can go unnoticed every time.
+	if polled := now.Add(min(ours/2, maxPoll) * 3 / 2); (startsYield || f.yielding) && polled.After(f.notBefore) {
+		f.notBefore = polled
+	}
 	return startsYield
 }
 
@@ -151,7 +155,7 @@ func (q *queue) recordHoldLocked(h *hold, r driver.Released) bool {
 		q.fairness = new(fairness)
 	}
 	requested := h.engine.clock.ToSystem(h.granted).Add(-h.latency)
-	return q.fairness.recordHold(requested, time.Now(), r)
+	return q.fairness.recordHold(requested, time.Now(), r, h.engine.profile.MaxPoll)
 }
 
 // lastUpdate returns when the lead was computed, or zero if the lock is uncontended.

@@ -5,7 +5,6 @@ package mysqlstore
 import (
 	"context"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -13,6 +12,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil/mysqltest"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore/backendtest"
 )
 
 func TestConformanceOnApplicationPool(t *testing.T) {
@@ -103,25 +103,5 @@ func TestB011B061B121PartitionedHolder(t *testing.T) {
 // A waiter that polls must get a turn beside a client that locks in a tight loop.
 func TestWaiterIsNotStarved(t *testing.T) {
 	db := mysqltest.Open(t, newURL(t))
-	greedy, waiter := newClient(t, db).Mutex("k", nil), newClient(t, db)
-	var stop atomic.Bool
-	result := background(t, func() (err error) {
-		for err == nil && !stop.Load() {
-			err = greedy.Do(t.Context(), func(context.Context, *holdfast.Lease) error {
-				time.Sleep(400 * time.Millisecond)
-				return nil
-			})
-		}
-		return err
-	})
-	for range 5 {
-		time.Sleep(200 * time.Millisecond)
-		start := time.Now()
-		check(t, lock(t, waiter, time.Hour).Unlock())
-		if waited := time.Since(start); waited > 5*time.Second {
-			t.Errorf("the waiter needed %v", waited)
-		}
-	}
-	stop.Store(true)
-	check(t, result())
+	backendtest.WaiterGetsTurns(t, newClient(t, db), newClient(t, db))
 }

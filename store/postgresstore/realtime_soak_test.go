@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/testutil/pgtest"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore/backendtest"
 )
 
 func TestB003B011B061B121Outage(t *testing.T) {
@@ -90,6 +91,13 @@ func TestNoClientStarves(t *testing.T) {
 			t.Error("the shares are too uneven")
 		}
 	}
+}
+
+// Behind PgBouncer, a waiter gets no notifications.
+func TestPollingWaiterIsNotStarved(t *testing.T) {
+	server := pgtest.Start(t, pgtest.Options{})
+	p := newPlace(t, server).via(server.StartBouncer(t).Addr())
+	backendtest.WaiterGetsTurns(t, p.client(), p.client())
 }
 
 func TestManyHolds(t *testing.T) {

@@ -78,7 +78,7 @@ var (
 // New returns a Store that owns b. It sends no request.
 func New(b Backend, p driver.Profile) *Store {
 	p.Fair, p.Blocks, p.Kinds = true, true, []driver.Kind{driver.Read, driver.Write, driver.Permit}
-	p.Values, p.Transfers = driver.AtomicValues, true
+	p.Values, p.Transfers, p.MaxPoll = driver.AtomicValues, true, maxPoll
 	s := &Store{backend: b, profile: p, slots: make(chan struct{}, MaxCalls), checking: make(chan struct{}, 1)}
 	s.tasks = task.NewGroup()
 	s.waits = announce.NewSet(s.tasks, waitNotes{s})
