@@ -30,6 +30,11 @@ func TestRequestsAreThoseInTheDocs(t *testing.T) {
 		must(t, cycle(t, c, step[0]))
 		f.wantRequests(t, step[1])
 	}
+	f.locked(func() {
+		if f.lists > 2 {
+			t.Errorf("%d listings, want at most one sweep for each client", f.lists)
+		}
+	})
 }
 
 func TestKeysAreFlatShortAndStable(t *testing.T) {

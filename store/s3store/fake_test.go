@@ -28,6 +28,7 @@ type fake struct {
 	secret  string
 	objects map[string][]byte
 	methods []string
+	lists   int    // not in methods, because a new record starts a sweep at random
 	signer  string // the access key and region of the last request
 }
 
@@ -96,7 +97,11 @@ func (f *fake) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	body, _ := io.ReadAll(r.Body)
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.methods = append(f.methods, r.Method)
+	if r.URL.Query().Has("list-type") {
+		f.lists++
+	} else {
+		f.methods = append(f.methods, r.Method)
+	}
 	if !f.verify(r) && fail(w, 403, "SignatureDoesNotMatch") || f.hook != nil && f.hook(w, r) {
 		return
 	}
