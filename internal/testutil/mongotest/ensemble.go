@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"go.mongodb.org/mongo-driver/v2/bson"
+
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 )
@@ -56,7 +58,12 @@ func (e *Ensemble) Wait() {
 	for _, s := range e.reachable() {
 		servertest.Check(e.tb, s.process.Await(func() error { return s.is(primary, secondary) }))
 	}
-	e.Leader()
+	// A former primary reports itself a secondary before it has rolled back and can confirm writes.
+	testutil.Eventually(e.tb, "all members confirm a write", func() bool {
+		concern := bson.M{"w": len(e.reachable()), "j": false, "wtimeout": 1000}
+		_, err := e.Leader().runAnonymously(command("appendOplogNote", 1, bson.M{"data": bson.M{"wait": 1}, "writeConcern": concern}))
+		return err == nil
+	})
 }
 
 // Leader waits until a server that is not isolated is the primary, and returns it.

@@ -7,7 +7,6 @@ import (
 
 	"go.mongodb.org/mongo-driver/v2/bson"
 
-	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 )
 
@@ -34,5 +33,7 @@ func TestIsolatedPrimaryMissesWritesUntilHealed(t *testing.T) {
 		t.Error("the write reached the isolated server")
 	}
 	e.Heal()
-	testutil.Eventually(t, "the write arrives", arrived)
+	if e.Wait(); !arrived() {
+		t.Error("Wait returned before the healed server had the write")
+	}
 }
