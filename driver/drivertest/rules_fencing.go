@@ -43,7 +43,7 @@ func tokenExpiry(e *env) {
 	g := e.first.mustAcquire(name, e.unit)
 	next := other.mustAwait(name, e.unit)
 	last := e.checkTokenAbove(next, g.Last)
-	e.sleepPast(next.at.add(e.unit))
+	e.awaitExpiry(e.first, next)
 	e.checkTokenAbove(e.first.mustAcquire(name, e.longTTL), last)
 }
 
