@@ -191,14 +191,14 @@ func TestDoctorChecks(t *testing.T) {
 }
 
 // TestDependencies checks that dependencies.md lists exactly the direct
-// requirements of go.mod, with their versions.
+// requirements of go.mod.
 func TestDependencies(t *testing.T) {
 	required := map[string]bool{}
-	line := regexp.MustCompile(`(?m)^(?:require|\t) *([\w./-]+) (v\S+)$`)
+	line := regexp.MustCompile(`(?m)^(?:require|\t) *([\w./-]+) v\S+$`)
 	for _, m := range line.FindAllStringSubmatch(read(t, "go.mod"), -1) {
-		required["| "+m[1]+" | "+m[2]+" |"] = true
+		required["| "+m[1]+" |"] = true
 	}
-	row := regexp.MustCompile(`(?m)^\| [\w./-]+\.[\w./-]+ \| v\S+ \|`)
+	row := regexp.MustCompile(`(?m)^\| [\w./-]+\.[\w./-]+ \|`)
 	for _, r := range row.FindAllString(read(t, "docs/reference/dependencies.md"), -1) {
 		if !required[r] {
 			t.Errorf("docs/reference/dependencies.md: go.mod does not require %s directly", r)

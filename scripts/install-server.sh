@@ -47,7 +47,6 @@ from_pypi() {
 from_go_module() {
   mkdir -p "$dir/src"
   cd "$dir/src"
-  export GOWORK=off # The folder may be inside the clone.
   echo "module server" >go.mod
   go get "$1@v$version"
   go build -buildvcs=false -o "$program" "$1"

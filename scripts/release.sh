@@ -90,7 +90,7 @@ work=$(mktemp -d "${TMPDIR:-/tmp}/holdfast-release.XXXXXX")
 trap 'rm -rf "$work"' EXIT
 mkdir -p "$work/out" "$out"
 
-unset GOOS GOARCH GOWORK # go.work selects the recent dependencies.
+unset GOOS GOARCH
 [[ ${systems[*]} != *linux* || -x $nfpm ]] || GOBIN=${nfpm%/*} stage "install nfpm" go install "$NFPM"
 export CGO_ENABLED=0
 stage "man pages and completions" documents

@@ -6,7 +6,7 @@
 set -euo pipefail
 source "$(dirname "$0")/common.sh"
 
-areas=(core sqlite redis servers quorum postgres mysql zookeeper etcd kubernetes s3 mongodb fence chaos cli console schedulers docs packages emulation cases network compat interop bench mutants model oldest platforms)
+areas=(core sqlite redis servers quorum postgres mysql zookeeper etcd kubernetes s3 mongodb fence chaos cli console schedulers docs packages emulation cases network compat interop bench mutants model platforms)
 [ $# -gt 0 ] || set -- "${areas[@]}"
 for area in "$@"; do
   [[ " ${areas[*]} " == *" $area "* ]] || die "unknown area \"$area\": expected one of ${areas[*]}"
@@ -97,7 +97,6 @@ run_area() {
     bench) try_install_stores javac mvn && (cd bench && gotest "${flags[@]}" ./...) ;;
     mutants) RAPID_SEED=1 RAPID_NOFAILFILE=1 go run ./test/mutation ;;
     model) scripts/model.sh ;;
-    oldest) GOWORK=off scripts/test.sh ;;
     platforms) vet_platforms ;;
   esac
 }

@@ -22,7 +22,7 @@ func TestRelease(t *testing.T) {
 		testutil.NeedCommand(t, tool)
 	}
 	dir, commit := t.TempDir(), lastCommit(t)
-	run(t, checkout, []string{"RELEASE_DIR=" + dir, "VERSION=", "GOWORK=off"}, "make", "release", "SYSTEMS=linux/"+runtime.GOARCH)
+	run(t, checkout, []string{"RELEASE_DIR=" + dir, "VERSION="}, "make", "release", "SYSTEMS=linux/"+runtime.GOARCH)
 	if got := run(t, dir, []string{"LC_ALL=C"}, "sha256sum", "--check", "SHA256SUMS"); strings.Count(got, ": OK") != 3 {
 		t.Errorf("checksums:\n%s\nwant those of an archive and two packages", got)
 	}
@@ -36,21 +36,17 @@ func TestRelease(t *testing.T) {
 		}
 		licenses, err := os.ReadFile(find(t, dir, "*/THIRD_PARTY_LICENSES"))
 		servertest.Check(t, err)
-		versions, err := os.ReadFile(filepath.Join(checkout, "scripts/versions/go.mod"))
-		servertest.Check(t, err)
 		program := find(t, dir, "*/holdfast")
 		for line := range strings.Lines(run(t, dir, nil, "go", "version", "-m", program)) {
 			if f := strings.Fields(line); f[0] == "dep" && !strings.Contains(string(licenses), f[1]+"@"+f[2]) {
 				t.Errorf("the license of %s is missing", f[1])
-			}
-			if f := strings.Fields(line); f[0] == "dep" && !strings.Contains(string(versions), f[1]+" "+f[2]) {
-				t.Errorf("the command links %s %s, which scripts/versions does not select", f[1], f[2])
 			}
 			if strings.Contains(line, "md2man") {
 				t.Error("the command links the generator of the man pages")
 			}
 		}
 		checkCommand(t, program, commit)
+		checkVersions(t, program)
 		checkManual(t, filepath.Dir(program))
 	})
 	t.Run("deb", func(t *testing.T) {
