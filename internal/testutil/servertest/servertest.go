@@ -24,8 +24,10 @@ func Check(tb testing.TB, err error) {
 
 // Program returns the path of the first candidate that is installed, or calls
 // [testutil.Missing]. If the environment variable is set, it names the program.
+// Under go test -short, Program skips the test.
 func Program(tb testing.TB, variable string, candidates ...string) string {
 	tb.Helper()
+	testutil.SkipIfShort(tb, candidates[0])
 	if name := os.Getenv(variable); name != "" {
 		path, err := exec.LookPath(name)
 		if err != nil {
