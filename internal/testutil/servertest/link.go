@@ -3,11 +3,9 @@ package servertest
 import (
 	"bufio"
 	"bytes"
-	"errors"
 	"net"
 	"slices"
 	"sync"
-	"syscall"
 	"testing"
 	"time"
 
@@ -108,11 +106,7 @@ func NewLinkAt(tb testing.TB, addr, target string) *Link {
 	tb.Helper()
 	l := &Link{tb: tb, target: target, addr: addr, conns: map[*linkConn]bool{}}
 	l.changed = sync.NewCond(&l.mu)
-	err := l.listen()
-	if errors.Is(err, syscall.EADDRNOTAVAIL) {
-		tb.Skip(err)
-	}
-	Check(tb, err)
+	checkListen(tb, l.listen())
 	tb.Cleanup(l.close)
 	return l
 }

@@ -1,10 +1,12 @@
 package servertest
 
 import (
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net"
 	"net/url"
+	"syscall"
 	"testing"
 
 	"github.com/holdfast-go/holdfast/internal/testutil"
@@ -48,6 +50,16 @@ func Addr(tb testing.TB) string {
 	Check(tb, err)
 	tb.Cleanup(func() { ReleaseAddr(addr) })
 	return addr
+}
+
+// checkListen checks the result of listening on a loopback address. macOS has only 127.0.0.1,
+// so a test that needs another address is skipped there.
+func checkListen(tb testing.TB, err error) {
+	tb.Helper()
+	if errors.Is(err, syscall.EADDRNOTAVAIL) {
+		tb.Skipf("not applicable: the system lacks this loopback address: %v", err)
+	}
+	Check(tb, err)
 }
 
 // Port returns the port of an address.

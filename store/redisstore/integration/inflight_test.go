@@ -19,7 +19,7 @@ import (
 // newDistantEnv returns a client that has measured a round trip of milliseconds.
 func newDistantEnv(t *testing.T, userClient *redis.Options) *faultEnv {
 	if !redistest.AtLeast(7, 0) {
-		t.Skip("INFO may not report maxclients")
+		t.Skip("not applicable: INFO may not report maxclients")
 	}
 	e := newFaultEnv(t, faultConfig{userClient: userClient, adaptive: true})
 	e.link.Delay(2 * time.Millisecond)
