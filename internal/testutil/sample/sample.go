@@ -1,0 +1,71 @@
+// Package sample selects the combinations that one run of the soak tests.
+//
+// Tests are sampled only in a build with the tag soak, and only if SOAK_SEED is set, as it is
+// by scripts/soak.sh. The gate, a plain go test and a soak with FULL=1 select everything.
+//
+// An invalid FULL or SOAK_SEED ends the process with an error.
+package sample
+
+import (
+	"fmt"
+	"hash/crc32"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"strconv"
+)
+
+// Full reports whether every combination runs.
+func Full() bool { return current().full }
+
+// Seed returns the soak's seed, or zero if there is none.
+func Seed() uint64 { return current().seed }
+
+// Pick returns n elements of list in their order, or all of them if [Full] is true. The choice
+// depends only on the seed, the length of the list and the key, such as the name of a test.
+func Pick[T any](key string, n int, list []T) []T { return pick(current(), key, n, list) }
+
+func pick[T any](s settings, key string, n int, list []T) []T {
+	if s.full || n >= len(list) {
+		return slices.Clone(list)
+	}
+	random := rand.New(rand.NewPCG(s.seed, uint64(crc32.ChecksumIEEE([]byte(key)))))
+	indexes := random.Perm(len(list))[:n]
+	slices.Sort(indexes)
+	var picked []T
+	for _, i := range indexes {
+		picked = append(picked, list[i])
+	}
+	return picked
+}
+
+type settings struct {
+	full bool
+	seed uint64
+}
+
+func current() settings {
+	if !soak {
+		return settings{full: true}
+	}
+	s, err := parse(os.Getenv("FULL"), os.Getenv("SOAK_SEED"))
+	if err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(2)
+	}
+	return s
+}
+
+func parse(full, seed string) (settings, error) {
+	if full != "" && full != "0" && full != "1" {
+		return settings{}, fmt.Errorf("invalid FULL %q: expected 0 or 1", full)
+	}
+	if seed == "" {
+		return settings{full: true}, nil
+	}
+	n, err := strconv.ParseUint(seed, 10, 64)
+	if err != nil || len(seed) > 9 {
+		return settings{}, fmt.Errorf("invalid SOAK_SEED %q: expected a number of at most nine digits", seed)
+	}
+	return settings{full: full == "1", seed: n}, nil
+}
