@@ -19,7 +19,7 @@ func TestLibraryGuide(t *testing.T) {
 	p.replace("/path/to/checkout", quote(checkout))
 
 	// The dependencies come from the user's module cache, so the page's commands need no network.
-	// Builds in a clone use other versions, so tidy fills the cache with those of go.mod.
+	// Tidy adds the modules that the dependencies' own tests need.
 	if out, err := exec.Command("go", "-C", checkout, "mod", "tidy", "-diff").CombinedOutput(); err != nil {
 		t.Fatalf("go mod tidy: %v\n%s", err, out)
 	}
