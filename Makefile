@@ -1,47 +1,54 @@
 # Holdfast. `make` alone lists the targets.
 
 .DEFAULT_GOAL := help
-.PHONY: help build test soak chaos lint fuzz cover bench bench-peers bench-stores release clean
+.PHONY: help build test test-all soak chaos lint vuln fuzz cover bench bench-peers bench-stores release clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | awk -F ':.*## ' '{printf "  %-14s %s\n", $$1, $$2}'
+	@echo '(*) installs the system packages that it needs, with apt-get'
 
 build: ## build the command into build/holdfast
 	CGO_ENABLED=0 go build -trimpath -o build/holdfast ./cmd/holdfast
 
-test: ## run the gate: the deterministic tests, real servers included
+test: ## run the short tests, which need only Go
 	@scripts/test.sh
 
-soak: ## run the slow and real-time tests; AREA=redis runs one area
+test-all: ## run the gate: all deterministic tests, with real servers and the race detector (*)
+	@scripts/test-all.sh
+
+soak: ## run the slow and real-time tests; AREA=redis runs one area, FULL=1 every combination (*)
 	@scripts/soak.sh $(AREA)
 
-chaos: ## run faults and print a table; STORE= and FAULT= select a part; SEED=random DURATION=10m overlaps them
+chaos: ## run faults and print a table; STORE= and FAULT= select a part; SEED=random DURATION=10m overlaps them (*)
 ifeq ($(SEED)$(DURATION),)
 	scripts/with-servers.sh test/chaos go test -tags soak -count 1 -timeout 90m -run '^TestChaos$$'
 else
 	scripts/with-servers.sh test/chaos go test -tags soak -count 1 -timeout 0 -run '^TestSeededChaos$$'
 endif
 
-lint: ## run gofumpt, vet, staticcheck, shellcheck and apidiff
+lint: ## run gofumpt, vet, staticcheck, shellcheck and apidiff (*)
 	@scripts/lint.sh
+
+vuln: ## look up the dependencies in the Go vulnerability database
+	go run golang.org/x/vuln/cmd/govulncheck@v1.10.0 ./...
 
 fuzz: ## run each fuzz target for FUZZTIME, 10s unless set
 	@scripts/fuzz.sh
 
-cover: ## show the statement coverage of the gate, and write build/cover.html
+cover: ## show the statement coverage of the gate, and write build/cover.html (*)
 	@scripts/cover.sh
 
 bench: ## run the benchmarks
 	go test -run '^$$' -bench . -benchmem ./...
 
-bench-peers: ## compare with other Redis lock libraries
+bench-peers: ## compare with other Redis lock libraries (*)
 	-@scripts/install.sh redis-server javac mvn >&2
 	cd bench && go run .
 
-bench-stores: ## compare the stores
+bench-stores: ## compare the stores (*)
 	scripts/with-servers.sh bench go run . -stores
 
-release: ## build archives and packages into build/release; SYSTEMS=linux/amd64 selects systems
+release: ## build archives and packages into build/release; SYSTEMS=linux/amd64 selects systems (*)
 	@scripts/release.sh
 
 clean: ## remove build/ and this module's test results

@@ -7,7 +7,6 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.." || exit
 # do not depend on them.
 GOFUMPT=mvdan.cc/gofumpt@v0.12.0
 STATICCHECK=honnef.co/go/tools/cmd/staticcheck@v0.8.2
-GOTESTSUM=gotest.tools/gotestsum@v1.13.0
 
 # Without paths in the results, all clones and the trees of releases share Go's build cache.
 GOFLAGS=$(go env GOFLAGS 2>/dev/null || true)

@@ -9,7 +9,7 @@ try_install "${GATE_TOOLS[@]}"
 
 mkdir -p build
 product=$(go list . ./cmd/... ./driver/... ./fence/... ./holdfasttest ./internal/... ./store/... | grep -v '/test' | paste -sd, -)
-gotest -coverpkg "$product" -coverprofile build/cover.out ./... | sed 's/ (coverage: .*//'
+gotest -coverpkg "$product" -coverprofile build/cover.out ./... | sed 's/coverage: .*//'
 go tool cover -html build/cover.out -o build/cover.html
 
 # Each test binary reports every block, as "FILE:RANGE STATEMENTS COUNT".

@@ -4,7 +4,8 @@
 installed go || die "go not found: install Go $(awk '$1 == "go" { print $2 }' go.mod) or newer"
 
 # One folder holds whatever the tests leave behind.
-TMPDIR=$(mktemp -d "${TMPDIR:-/tmp}/holdfast.XXXXXX")
+TMPDIR=${TMPDIR:-/tmp}
+TMPDIR=$(mktemp -d "${TMPDIR%/}/holdfast.XXXXXX") # On macOS, it ends with a slash.
 # The shared servers of the last test may still be exiting and removing their files.
 remove_tmp() { chmod -R u+w "$TMPDIR" 2>/dev/null || true; rm -rf "$TMPDIR"; }
 trap 'remove_tmp 2>/dev/null || { sleep 2; remove_tmp; }' EXIT
@@ -12,10 +13,8 @@ chmod 755 "$TMPDIR" # for tests that run as another user
 export TMPDIR
 unset HOLDFAST_STORE HOLDFAST_NAME HOLDFAST_TOKEN HOLDFAST_HELD
 
-# go run would need the network each time, so gotestsum is installed once.
-reporter=$PWD/build/${GOTESTSUM##*/}/gotestsum
-[ -x "$reporter" ] || GOBIN=$(dirname "$reporter") go install "$GOTESTSUM"
-go build -o "$TMPDIR/skips" ./scripts/skips
+reporter=$TMPDIR/testreport
+go build -o "$reporter" ./scripts/testreport
 
 # try_install TOOL... installs tools. Outside CI a failure is not an error: the
 # tests that need the tools are skipped and listed.
@@ -25,12 +24,9 @@ try_install() {
 
 # gotest ARGUMENT... runs go test once, uncached. It prints a line for each package,
 # the output of failed tests, and the tests that lacked something. lint.sh runs vet.
+# TEST_EVENTS names a file that collects the JSON events, with each test's time and output.
 gotest() {
-  local events=$TMPDIR/events.json status=0
-  "$reporter" --format pkgname --format-icons text --format-hide-empty-pkg \
-    --hide-summary skipped --jsonfile "$events" -- -count=1 -vet=off "$@" || status=1
-  "$TMPDIR/skips" <"$events" || status=1
-  return $status
+  go test -json -count=1 -vet=off "$@" | tee -a "${TEST_EVENTS:-/dev/null}" | "$reporter"
 }
 
 # gotest_race ARGUMENT... is gotest with the race detector, which needs a C compiler.

@@ -1,29 +1,42 @@
-#!/usr/bin/env bash
-# Runs the gate: every test without the build tag soak. Arguments go to go test.
-set -euo pipefail
-source "$(dirname "$0")/common.sh"
-source scripts/gotest.sh
+#!/bin/sh
+# Runs the short tests, which need only Go. Arguments go to go test.
+#
+# This script does not use common.sh. It needs no bash, and without -trimpath it reuses what
+# "go run ./cmd/holdfast" has compiled.
+set -eu
+cd "$(dirname "$0")/.."
+command -v go >/dev/null || { echo "go not found: install Go 1.26 or newer" >&2; exit 1; }
 
-try_install "${GATE_TOOLS[@]}"
+unset HOLDFAST_STORE HOLDFAST_NAME HOLDFAST_TOKEN HOLDFAST_HELD
+export AWS_EC2_METADATA_DISABLED=true RAPID_SEED="${RAPID_SEED:-1}"
 
-# The gate repeats the same property checks each time. The soak draws new ones.
-export RAPID_SEED=${RAPID_SEED:-1}
-# By default a process built with -race sleeps for a second before it exits.
-export GORACE=${GORACE:-atexit_sleep_ms=0}
+# run ARGUMENT... runs go test. Many tests only wait, so four packages run at once even on two cores.
+run() {
+  # sh has no pipefail, so the status of go test leaves the pipeline through descriptor 3.
+  {
+    failed=$({ { go test -json -vet=off -p 4 -timeout 30m "$@" 3>&- 4>&- || echo yes >&3; } |
+      go run ./scripts/testreport -passed "${PASSED_TESTS:-}" >&4; } 3>&1)
+  } 4>&1
+  [ -z "$failed" ]
+}
 
-# The other packages drive whole processes, check files or, as the quorum's protocol
-# does, start no goroutine. The race detector has little to find there.
-# SQLite's tests take long, so they start first instead of running alone at the end.
-race=$(go list ./store/sqlitestore . ./cmd/holdfast/internal/{cli/runcmd,demo,locker,nesting,output,proc/...,serve} ./console/... ./driver/... ./fence/... ./holdfasttest/... ./internal/... ./scheduler/... ./store/... | grep -v /quorum/internal/protocol)
-plain=$(go list ./... | grep -vxF "$race")
+# The slowest packages come first.
+run -short "$@" ./cmd/holdfast ./store/sqlitestore/... ./test/cases . ./cmd/... ./console/... ./driver/... \
+  ./fence ./holdfasttest ./internal/... ./schedule ./scheduler/... ./store/kvstore/... ./store/memstore ./store/quorum
 
-# The tests of a store spend much of their time waiting for a TTL or a server.
-parallel=(-p "$(($(getconf _NPROCESSORS_ONLN) + 2))")
+if command -v redis-server >/dev/null; then
+  run -run '^TestConformance$' "$@" ./store/redisstore/integration
+  redis="Passed:   the conformance suite on Redis."
+else
+  redis="Left out: the conformance suite on Redis, because redis-server is not installed."
+fi
 
-status=0
-# shellcheck disable=SC2086 # one word for each package
-gotest_race "${parallel[@]}" "$@" $race || status=1
-# shellcheck disable=SC2086
-gotest "${parallel[@]}" "$@" $plain || status=1
-(cd bench && gotest "$@" ./internal/page) || status=1
-exit $status
+cat <<EOF
+
+Passed:   the library, every lock kind, the command and the console, on the memory,
+          SQLite and in-memory kvstore stores.
+$redis
+Left out: other tests that need a server or tool, the race detector, and the checks of
+          monitors, docs and older releases. "make test-all" runs them, and installs
+          servers with apt-get. "make soak" runs the slow and real-time tests.
+EOF

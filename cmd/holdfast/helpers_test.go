@@ -93,7 +93,9 @@ func (e *testEnv) timestamps(name string) (list []int64) {
 // captured.
 func (e *testEnv) command(name string, args ...string) *process {
 	e.t.Helper()
-	testutil.NeedCommand(e.t, name)
+	if name == "bash" || name == "unshare" { // The others are part of POSIX or of the test binary.
+		testutil.NeedCommand(e.t, name)
+	}
 	c := exec.Command(name, args...)
 	c.Dir = e.dir
 	c.Env = append(os.Environ(), "HOLDFAST_STORE=sqlite:"+e.storeDir(), "TEST_ROOT="+e.path("root"), "HOLDFAST_HELD=")
