@@ -45,7 +45,11 @@ func checkFileModes(t *testing.T, dir string, want fs.FileMode) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(es) < 5 { // database, WAL, WAL index, liveness file, wake file
+	files := 4 // database, WAL, WAL index, liveness file
+	if filewatch.Supported {
+		files++ // wake file
+	}
+	if len(es) < files {
 		t.Errorf("%s has only %v", dir, es)
 	}
 	for _, e := range es {
