@@ -23,7 +23,7 @@ git_version() {
 # that its links work.
 documents() {
   local dir=$work/documents
-  mkdir -p "$dir"/{man,completions} && cp --parents LICENSE {README,README.zh-CN,CHANGELOG,ARCHITECTURE,CONTRIBUTING}.md monitor/prommonitor/alerts.yml "$dir" &&
+  mkdir -p "$dir"/{man,completions} && cp --parents LICENSE {README,README.zh-CN,CHANGELOG,ARCHITECTURE,CONTRIBUTING,SECURITY}.md monitor/prommonitor/alerts.yml "$dir" &&
     find docs -type f \( -name '*.md' -o -name '*.png' -o -name '*.svg' \) -exec cp --parents -t "$dir" {} + &&
     go run -trimpath ./cmd/holdfast/internal/manpages "$dir/man" "${VERSION%%+*}" && gzip -9n "$dir"/man/*.1 &&
     go build -trimpath -o "$work/holdfast" ./cmd/holdfast &&

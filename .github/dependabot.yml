@@ -1,0 +1,18 @@
+version: 2
+updates:
+  # Three of the development modules require the root, so all are updated together.
+  - package-ecosystem: gomod
+    directories: [/, /bench, /interop, /interop/drivers/clientgo, /test/browser]
+    schedule:
+      interval: weekly
+    groups:
+      go:
+        patterns: ["*"]
+  - package-ecosystem: github-actions
+    directory: /
+    schedule:
+      interval: monthly
+  - package-ecosystem: docker
+    directory: /
+    schedule:
+      interval: monthly
