@@ -86,10 +86,28 @@ func cancelMidway(e *env) {
 		r := e.first.newRequest(name, e.longTTL)
 		r.NotAfter = time.Now().Add(e.unit / 10)
 		ctx, cancel := context.WithTimeout(e.ctx, time.Duration(rand.Int64N(int64(e.unit/100))))
-		_, _ = e.first.Try(ctx, r) // any result is valid
+		_, err := e.first.Try(ctx, r) // any result is valid
 		cancel()
 		e.sleep(e.unit / 5)
-		e.first.release(driver.Hold{Name: name, Kind: r.Kind, Owner: r.Owner})
-		other.mustBeFree(name)
+		h := driver.Hold{Name: name, Kind: r.Kind, Owner: r.Owner}
+		freed := e.first.release(h).Freed
+		g, b := other.try(other.newRequest(name, e.longTTL))
+		if b != nil {
+			if freed || !errors.Is(err, driver.ErrUnknown) || !e.committedSlowly(r, b) {
+				e.fatalf("Try on a free lock returned Busy: owner %q, Left %v", b.Owner, b.Left)
+			}
+			e.first.mustRelease(h)
+			g = other.mustAcquire(name, e.longTTL)
+		}
+		other.mustRelease(g.Hold)
 	}
+}
+
+// committedSlowly reports whether b shows a hold that r was granted before its NotAfter. A
+// server that stalls before its commit hides such a hold from a Release.
+func (e *env) committedSlowly(r driver.Request, b *busy) bool {
+	if e.harness.Virtual || e.profile.Has(driver.LateDuplicates) || e.hidesExpiry(b) {
+		return false
+	}
+	return b.Owner == r.Owner && !e.before(interval{r.NotAfter, r.NotAfter}, b.expiry().add(-r.TTL))
 }
