@@ -62,7 +62,7 @@ func (c *client) close() {
 		return
 	}
 	c.closed = true
-	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), max(10*time.Second, c.e.slack))
 	defer cancel()
 	if err := c.Close(ctx); err != nil {
 		c.e.Errorf("Close: %v", err)
@@ -103,6 +103,7 @@ func (c *client) try(r driver.Request) (*grant, *busy) {
 	}
 	var b *driver.Busy
 	if !errors.As(err, &b) {
+		c.e.skipIfOutlasted(at, r.TTL, err)
 		c.e.fatalf("Try(%q) failed: %v", r.Name, err)
 	}
 	return nil, &busy{b, at}
@@ -188,6 +189,9 @@ func (c *client) mustAwait(name string, ttl time.Duration) *grant {
 	c.e.Helper()
 	g, err := c.await(c.e.ctx, name, ttl)
 	if err != nil {
+		if g != nil {
+			c.e.skipIfOutlasted(g.at, ttl, err)
+		}
 		c.e.fatalf("waiting for %q failed: %v", name, err)
 	}
 	return g

@@ -18,6 +18,8 @@
 // A case is skipped, with the reason, if the store's [driver.Profile] declares a
 // weakness that exempts it, if the store lacks the optional interface under
 // test, or if the case does not apply to the store's setup (see [Harness]).
+// In real time, a case is also skipped if a request that needs a live hold fails
+// only after that hold's TTL, as it can on a machine that stalls.
 //
 // The package also provides [Faulty], which injects network faults for tests of
 // code that uses a store.
@@ -51,7 +53,7 @@ type Harness struct {
 	// Unit is the TTL of a hold that a case lets expire. It defaults to 1s if
 	// Virtual is set and to 500ms otherwise, and is raised to the store's MinTTL.
 	//
-	// Holds that must stay alive get 3 to 60 units. In real time, each of those
+	// Holds that must stay alive get 3 to 240 units. In real time, each of those
 	// units is at least one second, so a small Unit is safe on a busy machine even
 	// though no case is retried.
 	Unit time.Duration

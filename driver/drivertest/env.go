@@ -3,6 +3,7 @@ package drivertest
 import (
 	"context"
 	"fmt"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -28,6 +29,8 @@ type env struct {
 	longTTL   time.Duration // TTL of a hold that outlives the case
 	slack     time.Duration // how late an expiry or a notification may be observed
 	nameCount int
+
+	needsUntil atomic.Pointer[time.Time] // set during beforeExpiry
 }
 
 // errorf reports a violation of the case's rule.
@@ -40,6 +43,9 @@ func (e *env) errorf(format string, args ...any) {
 // own goroutine.
 func (e *env) fatalf(format string, args ...any) {
 	e.Helper()
+	if end := e.needsUntil.Load(); end != nil {
+		e.skipIfPast(*end, fmt.Sprintf(format, args...))
+	}
 	e.Fatalf("%s: %s; %s", e.id, e.text, fmt.Sprintf(format, args...))
 }
 
@@ -49,6 +55,9 @@ func (e *env) newName() string {
 	return fmt.Sprintf("drivertest/%s/%d", e.id, e.nameCount)
 }
 
+// clockDrift is how far the clocks of two machines may drift apart during a case.
+const clockDrift = 20 * time.Millisecond
+
 // tolerance returns how far two measurements of the same instant may differ. It
 // is the store's time resolution plus, in real time, an allowance for clock
 // drift between machines.
@@ -56,7 +65,7 @@ func (e *env) tolerance() time.Duration {
 	if e.harness.Virtual {
 		return e.profile.Unit + e.harness.ClockError
 	}
-	return e.profile.Unit + e.harness.ClockError + 20*time.Millisecond
+	return e.profile.Unit + e.harness.ClockError + clockDrift
 }
 
 // sleep waits for d and stops the case if it times out meanwhile.

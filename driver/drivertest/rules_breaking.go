@@ -78,7 +78,7 @@ func breakRest(e *env) {
 func breakTTL(e *env) {
 	name, other := e.newName(), e.newClient()
 	g := e.first.mustAcquire(name, e.shortTTL)
-	e.mustBreak(other, g, false)
+	e.beforeExpiry(g.at.add(e.shortTTL), func() { e.mustBreak(other, g, false) })
 	e.checkGrantedAt(other.mustAwait(name, e.longTTL), g.at.add(e.shortTTL))
 }
 

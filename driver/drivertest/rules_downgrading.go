@@ -76,7 +76,7 @@ func downgradeQueue(e *env) {
 func downgradeExpiry(e *env) {
 	name, other := e.newReadWriteName(), e.newClient()
 	g := e.first.mustAcquireAs(driver.Write, name, e.shortTTL)
-	e.first.checkDowngrade(g.Hold, nil)
+	e.beforeExpiry(g.at.add(e.shortTTL), func() { e.first.checkDowngrade(g.Hold, nil) })
 	other.mustRelease(other.mustAcquireAs(driver.Read, name, e.longTTL).Hold)
 	e.checkGrantedAt(other.mustAwait(name, e.longTTL), g.at.add(e.shortTTL))
 }

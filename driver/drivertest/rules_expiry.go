@@ -52,8 +52,12 @@ func expiryLeft(e *env) {
 func expiryValidity(e *env) {
 	name, other := e.newName(), e.newClient()
 	g := e.first.mustAcquire(name, e.shortTTL)
-	e.checkValidity(g.Validity, g.at, e.shortTTL, other.mustBeBusy(name))
-	v, at := e.first.mustRenew(g.Hold, e.longTTL)
+	var v driver.Validity
+	var at interval
+	e.beforeExpiry(g.at.add(e.shortTTL), func() {
+		e.checkValidity(g.Validity, g.at, e.shortTTL, other.mustBeBusy(name))
+		v, at = e.first.mustRenew(g.Hold, e.longTTL)
+	})
 	e.checkValidity(v, at, e.longTTL, other.mustBeBusy(name))
 	v, at = e.first.mustRenew(g.Hold, e.unit)
 	e.checkValidity(v, at, e.unit, other.mustBeBusy(name))
@@ -84,7 +88,7 @@ func (e *env) checkValidity(v driver.Validity, at interval, requested time.Durat
 func expiryRenewed(e *env) {
 	name, other := e.newName(), e.newClient()
 	g := e.first.mustAcquire(name, e.shortTTL)
-	e.first.mustRenew(g.Hold, e.longTTL)
+	e.beforeExpiry(g.at.add(e.shortTTL), func() { e.first.mustRenew(g.Hold, e.longTTL) })
 	e.sleepPast(g.at.add(e.shortTTL + e.unit))
 	other.mustBeHeldBy(name, g.Hold.Owner)
 }

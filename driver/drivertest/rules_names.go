@@ -22,6 +22,7 @@ var confusableNames = []string{
 }
 
 func namesDistinct(e *env) {
+	e.allowManyRequests()
 	other := e.newClient()
 	var gs []*grant
 	for _, name := range confusableNames {

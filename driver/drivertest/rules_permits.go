@@ -120,7 +120,7 @@ func permitExpiry(e *env) {
 func permitLongest(e *env) {
 	s, other := e.newSemaphore(4), e.newClient()
 	long := e.first.mustTake(s, 2, e.shortTTL)
-	e.first.mustRenew(long.Hold, e.longTTL)
+	e.beforeExpiry(long.at.add(e.shortTTL), func() { e.first.mustRenew(long.Hold, e.longTTL) })
 	e.first.mustRenew(long.Hold, e.unit)
 	other.mustRelease(other.mustTake(s, 1, e.longTTL/2).Hold)
 	short := other.mustTake(s, 1, e.unit)

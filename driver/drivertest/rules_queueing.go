@@ -59,6 +59,7 @@ func queueExpiry(e *env) {
 
 func queueKept(e *env) {
 	g := e.holdForQueue()
+	start := time.Now()
 	first := e.enqueue(g, e.shortTTL)
 	granted := make(chan error, 1)
 	go func() {
@@ -66,12 +67,17 @@ func queueKept(e *env) {
 		granted <- err
 	}()
 	second := e.enqueue(g, e.longTTL)
-	e.sleep(e.shortTTL + e.unit)
-	e.first.mustRelease(g.Hold)
-	second.mustBeQueued()
-	if err := <-granted; err != nil {
-		e.errorf("waiting for the lock failed: %v", err)
-	}
+	stalled := time.Since(start)
+	stalled += e.sleepAndProbe(g.Hold.Name, e.shortTTL+e.unit)
+	// A ticket may have only half of its TTL left when a stall begins.
+	now := time.Now()
+	e.beforeExpiry(interval{now, now}.add(e.shortTTL/2-stalled), func() {
+		e.first.mustRelease(g.Hold)
+		second.mustBeQueued()
+		if err := <-granted; err != nil {
+			e.fatalf("waiting for the lock failed: %v", err)
+		}
+	})
 }
 
 func queueOneClient(e *env) {

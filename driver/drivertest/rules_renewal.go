@@ -73,6 +73,7 @@ func (e *env) acquireMany(n int) []driver.Hold {
 }
 
 func renewOnce(e *env) {
+	e.allowManyRequests()
 	for _, n := range []int{1, 2, 200} {
 		for i, err := range e.renewBatch(e.first, e.acquireMany(n)) {
 			if err != nil {

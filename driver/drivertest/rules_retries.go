@@ -206,8 +206,12 @@ func tryTooLateAfterRelease(e *env) {
 	e.skipIfDirect()
 	r := e.first.newRequest(e.newName(), e.longTTL)
 	r.NotAfter = time.Now().Add(e.shortTTL)
-	e.first.mustRelease(e.first.mustGrant(r).Hold)
-	e.sleepPast(interval{r.NotAfter, r.NotAfter})
+	end := interval{r.NotAfter, r.NotAfter}
+	var g *grant
+	// A store that has read the server's clock late refuses early by that delay.
+	e.beforeExpiry(end.add(-e.shortTTL/2), func() { g = e.first.mustGrant(r) })
+	e.first.mustRelease(g.Hold)
+	e.sleepPast(end)
 	e.checkRefusedLate(r)
 	e.newClient().mustBeFree(r.Name)
 }

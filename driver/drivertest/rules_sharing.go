@@ -153,7 +153,7 @@ func shareRenewal(e *env) {
 	var grants []*grant
 	for _, kind := range []driver.Kind{driver.Read, driver.Write} {
 		g := e.first.mustAcquireAs(kind, e.newReadWriteName(), e.shortTTL)
-		e.first.mustRenew(g.Hold, e.longTTL)
+		e.beforeExpiry(g.at.add(e.shortTTL), func() { e.first.mustRenew(g.Hold, e.longTTL) })
 		e.first.mustRenew(g.Hold, e.unit) // must not shorten it
 		grants = append(grants, g)
 	}

@@ -66,7 +66,9 @@ func (e *env) detachNew(ttl time.Duration) *grant {
 	c := e.newClient()
 	c.transferer()
 	defer c.close()
-	return c.mustTransfer(c.newTransfer(c.mustAcquire(e.newName(), ttl).Hold, ttl, true))
+	g := c.mustAcquire(e.newName(), ttl)
+	e.beforeExpiry(g.at.add(ttl), func() { g = c.mustTransfer(c.newTransfer(g.Hold, ttl, true)) })
+	return g
 }
 
 func transferOwner(e *env) {

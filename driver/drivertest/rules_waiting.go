@@ -88,7 +88,8 @@ func waitMissed(e *env) {
 func waitExpiry(e *env) {
 	name, other := e.newName(), e.newClient()
 	g := e.first.mustAcquire(name, e.shortTTL)
-	b := other.mustBeBusy(name)
+	var b *busy
+	e.beforeExpiry(g.at.add(e.shortTTL), func() { b = other.mustBeBusy(name) })
 	e.sleep(e.unit / 2) // Left counts from the Try, not from the Wait
 	e.mustWake(other.startWait(e.ctx, b, name), g.at.add(e.shortTTL))
 	other.mustAwait(name, e.longTTL)
@@ -98,7 +99,9 @@ func waitRest(e *env) {
 	name, other := e.newName(), e.newClient()
 	g := e.first.mustAcquire(name, e.longTTL)
 	end := e.first.releaseWithRest(g.Hold, e.shortTTL)
-	w := other.startWait(e.ctx, other.mustBeBusy(name), name)
+	var b *busy
+	e.beforeExpiry(end, func() { b = other.mustBeBusy(name) })
+	w := other.startWait(e.ctx, b, name)
 	e.mustWake(w, end)
 	other.mustRelease(other.mustAwait(name, e.longTTL).Hold)
 
