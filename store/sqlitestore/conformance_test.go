@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/store/sqlitestore"
 )
 
@@ -21,6 +22,10 @@ func TestConformance(t *testing.T) {
 			return func() driver.Store {
 				s := newStore(tb, dir)
 				s.KeepOffers()
+				if !testutil.Soak {
+					s.KeepTickets()
+					s.AwaitCleanup()
+				}
 				return s
 			}
 		},

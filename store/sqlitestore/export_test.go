@@ -13,7 +13,15 @@ import (
 // DisableRecheck stops periodic checks, so that only a notification wakes a waiter.
 func (s *Store) DisableRecheck() {
 	s.timing.step, s.timing.later, s.timing.ticket = time.Hour, time.Hour, 10*time.Minute
+	s.AwaitCleanup() // A waiter that cannot register in time would poll.
 }
+
+// AwaitCleanup keeps a busy machine from ending the best-effort writes. It leaves Close a
+// part of its own limit.
+func (s *Store) AwaitCleanup() { s.timing.cleanup = database.BusyTimeout * 4 / 5 }
+
+// KeepTickets lets the ticket of a lock with a long TTL outlast a stall.
+func (s *Store) KeepTickets() { s.timing.ticket = 18 * time.Second }
 
 // KeepOffers makes offers last long enough, however busy the machine is.
 func (s *Store) KeepOffers() { s.timing.claim = 30 * time.Second }

@@ -193,7 +193,7 @@ func (odb *openDB) close(ctx context.Context) error {
 	defer odb.touches.Signal("") // WaitValue continues in the next database
 	odb.waits.close()
 	odb.notifier.Close()
-	cleanupCtx, cancel := context.WithTimeout(ctx, cleanupTimeout)
+	cleanupCtx, cancel := context.WithTimeout(ctx, odb.store.timing.cleanup)
 	defer cancel()
 	err := odb.db.WriteCleanup(cleanupCtx, func(q *database.Queries) error {
 		deleted, err := q.ExecCount("delete_client_if_idle", odb.liveness.ID, odb.clock.Boot, odb.clock.Now())

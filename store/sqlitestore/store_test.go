@@ -84,8 +84,10 @@ func execSQL(t testing.TB, s *Store, script string) {
 func TestNoRowsLeak(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "locks")
 	s := testStore(t, dir)
+	s.AwaitCleanup()
 	for range 5 {
 		other := testStore(t, dir)
+		other.AwaitCleanup()
 		g := mustTry(t, other, "n", time.Hour)
 		b := mustBeBusy(t, s, "n")
 		done := make(chan error)

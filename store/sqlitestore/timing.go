@@ -3,8 +3,6 @@ package sqlitestore
 import "time"
 
 const (
-	// cleanupTimeout limits the wait for the database during best-effort cleanup.
-	cleanupTimeout = time.Second
 	// pollInterval applies when notifications are unavailable.
 	pollInterval = 250 * time.Millisecond
 	// minPollInterval applies at first to the ticket that has become the next in line.
@@ -21,6 +19,8 @@ type timing struct {
 	claim  time.Duration // how long an offer lasts
 	yield  time.Duration // how long a ticket leaves a free lock to waiters without tickets
 
+	cleanup time.Duration // how long a best-effort write waits for the database
+
 	// The others set when a waiter checks the lock although no notification has arrived.
 	first time.Duration // after it becomes the next in line; a shorter hold costs no check
 	step  time.Duration // further back, for each position; those ahead may have died
@@ -34,4 +34,6 @@ var defaultTiming = timing{
 	first:  25 * time.Millisecond,
 	step:   500 * time.Millisecond,
 	later:  10 * time.Second,
+
+	cleanup: time.Second,
 }

@@ -66,7 +66,7 @@ func (s *Store) Watch(r driver.Request, b *driver.Busy, wake func()) (stop func(
 // insertWaiter registers a waiter that has no ticket, or returns errChanged. Freeing the
 // lock deletes the row, so no release is missed.
 func (odb *openDB) insertWaiter(w *waiter, last holdVersion) error {
-	ctx, cancel := context.WithTimeout(context.Background(), cleanupTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), odb.store.timing.cleanup)
 	defer cancel()
 	err := odb.change(ctx, database.Routine, w.name, func(c *change) error {
 		if c.hold.version() != last {
@@ -81,7 +81,7 @@ func (odb *openDB) insertWaiter(w *waiter, last holdVersion) error {
 }
 
 func (odb *openDB) deleteWaiter(w *waiter) {
-	ctx, cancel := context.WithTimeout(context.Background(), cleanupTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), odb.store.timing.cleanup)
 	defer cancel()
 	_ = odb.db.WriteCleanup(ctx, func(q *database.Queries) error {
 		return q.Exec("delete_waiter", w.name, w.owner)
