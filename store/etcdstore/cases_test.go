@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/etcdtest"
+	"github.com/holdfast-go/holdfast/store/internal/storetest"
 )
 
 func TestB003ExpiredTicketIsNotGranted(t *testing.T) {
@@ -66,7 +67,7 @@ func TestB073B081B083CanceledWaiterLeavesNoTicket(t *testing.T) {
 	wantError(t, testutil.Receive(t, "Lock", done), context.Canceled, "")
 	testutil.Eventually(t, "the ticket is gone", func() bool { return f.keys() == 1 })
 	release(t, f.other, h)
-	check(t, must(m.TryLock(t.Context()))(t).Unlock())
+	check(t, storetest.Unlock(must(m.TryLock(t.Context()))(t)))
 }
 
 func TestB121B161DeletedKeyEndsTheLease(t *testing.T) {
@@ -77,5 +78,5 @@ func TestB121B161DeletedKeyEndsTheLease(t *testing.T) {
 	wantError(t, l.Extend(t.Context(), time.Hour), holdfast.ErrLost, "")
 	testutil.Receive(t, "the end of the lease", l.Context().Done())
 	wantError(t, l.Unlock(), holdfast.ErrLost, "")
-	check(t, must(m.Lock(t.Context()))(t).Unlock())
+	check(t, storetest.Unlock(must(m.Lock(t.Context()))(t)))
 }

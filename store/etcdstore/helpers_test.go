@@ -67,6 +67,9 @@ func noEnv(string) string { return "" }
 
 func openStore(tb testing.TB, url string) *Store {
 	cfg := must(parseURL(url, noEnv))(tb)
+	if !testutil.Soak { // This also limits the handshake.
+		cfg.RequestTimeout = testutil.Timeout
+	}
 	s := newStore(must(rpc.Dial(cfg.Config))(tb), cfg.prefix, testutil.Timeout)
 	tb.Cleanup(s.etcd.Close)
 	return s

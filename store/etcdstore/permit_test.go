@@ -19,6 +19,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/ownerid"
 	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/store/internal/storetest"
 )
 
 // permits returns a queued request of a new client for n permits of the semaphore "a".
@@ -362,7 +363,7 @@ func TestPermitsStayWithinTheLimit(t *testing.T) {
 					}
 					extended := l.Extend(t.Context(), longTTL)
 					inside.Add(int64(-n))
-					if err := errors.Join(extended, l.Unlock()); err != nil {
+					if err := errors.Join(extended, storetest.Unlock(l)); err != nil {
 						t.Error(err)
 					}
 				}

@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/store/internal/storetest"
 )
 
 // as returns a queued request of the given kind for the lock "a".
@@ -290,7 +291,7 @@ func TestMixedHoldersExcludeEachOther(t *testing.T) {
 						t.Error(err)
 					}
 					inside.Add(-weight)
-					if err := l.Unlock(); err != nil {
+					if err := storetest.Unlock(l); err != nil {
 						t.Error(err)
 					}
 				}

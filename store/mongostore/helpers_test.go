@@ -1,6 +1,7 @@
 package mongostore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"strings"
@@ -8,6 +9,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	_ "github.com/holdfast-go/holdfast/internal/testutil/dnstest" // keeps lookups in the process
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 	"github.com/holdfast-go/holdfast/store/kvstore"
@@ -23,6 +25,9 @@ func openBackend(tb testing.TB, url string) *backend {
 	tb.Helper()
 	config, err := mongourl.Parse(url, func(string) string { return "" })
 	servertest.Check(tb, err)
+	if !testutil.Soak { // The faults of the soak rely on the default.
+		config.Timeout = cmp.Or(config.Timeout, testutil.Timeout)
+	}
 	b := newBackend(conn.Open(config))
 	tb.Cleanup(func() { b.Close(context.Background()) })
 	return b

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/mysqltest"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
+	"github.com/holdfast-go/holdfast/store/internal/storetest"
 )
 
 func lock(t *testing.T, c *holdfast.Client, ttl time.Duration) *holdfast.Lease {
@@ -56,7 +57,7 @@ func TestB047EachStatementOnAnotherConnection(t *testing.T) {
 	db.SetMaxIdleConns(0)
 	clients := []*holdfast.Client{newClient(t, db), newClient(t, db)}
 	for i := range testutil.Rounds(t, 10, 100) {
-		check(t, lock(t, clients[i%2], time.Hour).Unlock())
+		check(t, storetest.Unlock(lock(t, clients[i%2], time.Hour)))
 	}
 }
 
@@ -65,7 +66,7 @@ func TestB085UnlockAfterCancel(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	lease, err := newClient(t, mysqltest.Open(t, url)).Mutex("k", nil).Lock(ctx)
 	cancel()
-	check(t, errors.Join(err, lease.Unlock()))
+	check(t, errors.Join(err, storetest.Unlock(lease)))
 	open(t, url).acquire("k")
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
+	"github.com/holdfast-go/holdfast/store/internal/storetest"
 )
 
 var longTTL = &holdfast.MutexOptions{TTL: time.Hour}
@@ -32,7 +33,7 @@ func TestB085UnlockAfterCancel(t *testing.T) {
 	lease, err := p.client().Mutex("a", longTTL).Lock(ctx)
 	cancel()
 	check(t, err)
-	check(t, lease.Unlock())
+	check(t, storetest.Unlock(lease))
 	p.open().acquire("a")
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
+	"github.com/holdfast-go/holdfast/store/internal/storetest"
 	"github.com/holdfast-go/holdfast/store/kvstore"
 )
 
@@ -71,7 +72,7 @@ func cycle(t *testing.T, c *holdfast.Client, name string) error {
 	if err != nil {
 		return err
 	}
-	return lease.Unlock()
+	return storetest.Unlock(lease)
 }
 
 func create(t *testing.T, b *backend, name string) (kvstore.Item, error) {

@@ -154,7 +154,7 @@ func TestNewReplacesATokenThatExpiresEarly(t *testing.T) {
 		n := fmt.Sprint(calls)
 		return aws.Credentials{AccessKeyID: n, SecretAccessKey: secret, SessionToken: n, CanExpire: true, Expires: time.Now().Add(time.Hour)}, nil
 	})
-	c, err := New(aws.Config{BaseEndpoint: &f.URL, Credentials: provider, HTTPClient: f.Client()}, "bucket", nil)
+	c, err := New(aws.Config{BaseEndpoint: &f.URL, Credentials: provider, HTTPClient: f.Client()}, "bucket", &Options{Client: holdfast.Options{Timeout: testutil.Timeout}})
 	must(t, err)
 	defer c.Close(t.Context())
 	f.wantRequests(t, "")

@@ -10,17 +10,19 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/store/internal/storetest"
 	"github.com/holdfast-go/holdfast/store/sqlitestore"
 )
 
 func TestClients(t *testing.T) {
 	t.Parallel()
 	dir := tempDir(t)
-	a, err := holdfast.Open(t.Context(), "sqlite:"+dir, &holdfast.Options{Label: "nightly"})
+	a, err := holdfast.Open(t.Context(), "sqlite:"+dir, &holdfast.Options{Label: "nightly", Timeout: testutil.Timeout})
 	if err != nil {
 		t.Fatal(err)
 	}
-	b, err := sqlitestore.New(&sqlitestore.Options{Dir: dir})
+	b, err := sqlitestore.New(&sqlitestore.Options{Dir: dir, Client: holdfast.Options{Timeout: testutil.Timeout}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -44,7 +46,7 @@ func TestClients(t *testing.T) {
 	if got := a.Inherit(); len(got) != 1 {
 		t.Errorf("a child can inherit %d files, want 1", len(got))
 	}
-	if err := lease.Unlock(); err != nil {
+	if err := storetest.Unlock(lease); err != nil {
 		t.Error(err)
 	}
 	if err := b.Do(t.Context(), "n", func(context.Context, *holdfast.Lease) error { return nil }); err != nil {

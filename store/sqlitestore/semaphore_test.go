@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/store/internal/storetest"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/filewatch"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/liveness"
 )
@@ -292,7 +293,7 @@ func usePermits(ctx context.Context, sem *holdfast.Semaphore, used *atomic.Int64
 	}
 	time.Sleep(2 * time.Millisecond)
 	used.Add(-int64(n))
-	return errors.Join(err, l.Unlock())
+	return errors.Join(err, storetest.Unlock(l))
 }
 
 func TestSemaphoreKeepsItsLimit(t *testing.T) {

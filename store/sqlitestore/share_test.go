@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/store/internal/storetest"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/filewatch"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/liveness"
 )
@@ -189,6 +190,7 @@ func TestReaderThatCannotCloseStaysAlive(t *testing.T) {
 	if err := s.WhileWriting(func() {
 		var wg sync.WaitGroup
 		for _, other := range ss[1:] {
+			other.timing.cleanup = time.Millisecond // It must run out here.
 			wg.Go(func() { _ = other.Close(t.Context()) })
 		}
 		wg.Wait()
@@ -345,7 +347,7 @@ func (s *section) visit(c *holdfast.Client) error {
 		err = l.Downgrade(s.t.Context())
 		s.read(l)
 	}
-	return errors.Join(err, l.Unlock())
+	return errors.Join(err, storetest.Unlock(l))
 }
 
 func TestReadersAndWriters(t *testing.T) {

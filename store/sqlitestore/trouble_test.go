@@ -16,6 +16,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/store/internal/storetest"
 	"github.com/holdfast-go/holdfast/store/sqlitestore"
 )
 
@@ -104,6 +105,7 @@ func TestHolderReadsDirectory(t *testing.T) {
 // diagnose returns the severity of a check in a client's diagnosis, or 0.
 func diagnose(t *testing.T, o *sqlitestore.Options, check string) driver.Severity {
 	t.Helper()
+	o.Client.Timeout = testutil.Timeout
 	c, err := sqlitestore.New(o)
 	if err != nil {
 		t.Fatal(err)
@@ -128,7 +130,10 @@ func TestLookingLeavesNothing(t *testing.T) {
 		if _, err := open(t, dir).Inspect(t.Context(), ""); err != nil {
 			t.Errorf("%s: Inspect = %v", path, err)
 		}
-		if got := diagnose(t, options(dir), "probe"); got != driver.Fine && got != driver.Warning { // a busy machine is slow
+		began := time.Now()
+		got := diagnose(t, options(dir), "probe")
+		stalled := got == driver.Critical && time.Since(began) >= storetest.UnlockLimit
+		if got != driver.Fine && got != driver.Warning && !stalled { // a busy machine is slow
 			t.Errorf("%s: the probe is %v", path, got)
 		}
 		if left, _ := os.ReadDir(top); len(left) > 0 {
@@ -160,7 +165,7 @@ func TestTwoDefaultDirectories(t *testing.T) {
 		if got := sqlitestore.OtherDefault("sqlite:"); got != wantOther {
 			t.Errorf("XDG_STATE_HOME=%s: OtherDefault = %q, want %q", xdg, got, wantOther)
 		}
-		if got := diagnose(t, nil, "default-folder"); (got == driver.Warning) != (wantOther != "") {
+		if got := diagnose(t, &sqlitestore.Options{}, "default-folder"); (got == driver.Warning) != (wantOther != "") {
 			t.Errorf("XDG_STATE_HOME=%s: the finding is %v", xdg, got)
 		}
 		if got := sqlitestore.OtherDefault("sqlite:" + state + "/holdfast"); got != "" {

@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/store/internal/storetest"
 )
 
 func TestB003WaiterWithDeletedTicketQueuesAgain(t *testing.T) {
@@ -119,7 +120,7 @@ func TestB083TimeoutLeavesNoTicket(t *testing.T) {
 	_, err := b.Mutex("k", &holdfast.MutexOptions{TTL: long, Wait: time.Millisecond}).Lock(t.Context())
 	wantError(t, err, holdfast.ErrHeld, "")
 	p.awaitChildren("k", 2)
-	check(t, lease.Unlock())
+	check(t, storetest.Unlock(lease))
 	b.lock("k")
 }
 
@@ -129,7 +130,7 @@ func TestB085UnlockAfterCancel(t *testing.T) {
 	lease, err := openClient(t, p.url).mutex("k").Lock(ctx)
 	cancel()
 	check(t, err)
-	check(t, lease.Unlock())
+	check(t, storetest.Unlock(lease))
 	grant(t, openStore(t, p.url), request("k"))
 }
 

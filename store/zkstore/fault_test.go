@@ -86,7 +86,7 @@ func TestRestartKeepsHoldsAndQueue(t *testing.T) {
 	busy(t, b, r)
 	before := current(a).session
 	server.Kill()
-	wantError(t, errOf(Open(t.Context(), url, nil)), holdfast.ErrUnavailable, "refused")
+	wantError(t, errOf(Open(t.Context(), url, &holdfast.Options{Timeout: testutil.Timeout})), holdfast.ErrUnavailable, "refused")
 	server.Restart()
 	testutil.Eventually(t, "both reconnect", func() bool { return renew(a, held) == nil && b.Ping(t.Context()) == nil })
 	if current(a).session != before {

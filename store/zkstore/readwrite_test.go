@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/store/internal/storetest"
 )
 
 func requestAs(kind driver.Kind, name string) driver.Request {
@@ -328,7 +329,7 @@ func TestWriterIsNeverBesideAnotherHolder(t *testing.T) {
 		}
 		time.Sleep(rand.N(time.Millisecond))
 		inside.Add(-weight)
-		return errors.Join(err, l.Unlock())
+		return errors.Join(err, storetest.Unlock(l))
 	}
 	var wg sync.WaitGroup
 	rounds := testutil.Rounds(t, 25, 1000)

@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
+	"github.com/holdfast-go/holdfast/store/internal/storetest"
 )
 
 // permitRequest returns a request for permits of the semaphore k.
@@ -351,7 +352,7 @@ func TestPermitsNeverExceedLimit(t *testing.T) {
 		}
 		time.Sleep(rand.N(30 * time.Millisecond))
 		inside.Add(int64(-n))
-		return l.Unlock()
+		return storetest.Unlock(l)
 	}
 	var wg sync.WaitGroup
 	rounds := testutil.Rounds(t, 10, 100)

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
+	"github.com/holdfast-go/holdfast/store/internal/storetest"
 )
 
 // Counting checks what the conformance suite cannot see of semaphores. Each test has its own
@@ -246,12 +247,14 @@ func PermitHolders(t *testing.T, rounds int, clients ...*holdfast.Client) {
 		}
 		err = lease.Extend(t.Context(), time.Duration(2+turn%3)*time.Hour)
 		inside[i].Add(-int64(n))
-		return errors.Join(err, lease.Unlock())
+		return errors.Join(err, storetest.Unlock(lease))
 	}
 	takeTurns(t, rounds, clients, use)
 	ctx, cancel := context.WithTimeout(t.Context(), testutil.Timeout)
 	defer cancel()
 	for i := range inside {
-		check(t, semaphore(clients[0], i).Do(ctx, limit, func(context.Context, *holdfast.Lease) error { return nil }))
+		lease, err := semaphore(clients[0], i).Acquire(ctx, limit)
+		check(t, err)
+		check(t, storetest.Unlock(lease))
 	}
 }

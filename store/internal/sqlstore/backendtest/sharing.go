@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/ownerid"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
+	"github.com/holdfast-go/holdfast/store/internal/storetest"
 )
 
 // A Place is a set of empty tables with the default names.
@@ -285,7 +286,7 @@ func ReadersAndWriters(t *testing.T, rounds int, clients ...*holdfast.Client) {
 		}
 		err = errors.Join(err, lease.Extend(t.Context(), time.Duration(2+turn%3)*time.Hour))
 		l.inside.Add(-weight)
-		return errors.Join(err, lease.Unlock())
+		return errors.Join(err, storetest.Unlock(lease))
 	}
 	takeTurns(t, rounds, clients, use)
 }
