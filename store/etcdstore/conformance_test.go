@@ -5,6 +5,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/etcdtest"
 )
 
@@ -18,7 +19,13 @@ func runConformance(t *testing.T, newURL func(testing.TB) string) {
 		Parallel: true, LazyExpiry: true,
 		Place: func(tb testing.TB) func() driver.Store {
 			url := newURL(tb)
-			return func() driver.Store { return openStore(tb, url) }
+			return func() driver.Store {
+				s := openStore(tb, url)
+				if !testutil.Soak { // A stall must not cost a ticket its place.
+					s.tickets.maxTTL = longTicketTTL
+				}
+				return s
+			}
 		},
 	})
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/testutil/mysqltest"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore/backendtest"
 )
 
 var check = servertest.Check
@@ -40,7 +41,9 @@ func open(tb testing.TB, url string) *fixture {
 	tb.Helper()
 	b, err := openBackend(url, testutil.Timeout)
 	check(tb, err)
-	return newFixture(tb, b)
+	f := newFixture(tb, b)
+	backendtest.AllowStalls(f.Store)
+	return f
 }
 
 // openDSN returns a store on an application's pool, whose DSN has the given parameters.

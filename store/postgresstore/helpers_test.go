@@ -22,6 +22,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/testutil/pgtest"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore/backendtest"
 )
 
 func TestMain(m *testing.M) {
@@ -91,6 +92,7 @@ func (p place) adopt(s driver.Store, err error) store {
 	p.Helper()
 	check(p, err)
 	p.Cleanup(func() { s.Close(context.Background()) })
+	backendtest.AllowStalls(s.(*sqlstore.Store))
 	return store{s.(*sqlstore.Store), p.TB}
 }
 

@@ -21,6 +21,8 @@ type Store struct {
 	profile driver.Profile
 	client  string // set by Attach
 
+	stall time.Duration // zero outside tests; see AllowStalls
+
 	slots    chan struct{} // has one element for each call of the backend
 	checking chan struct{} // held, after a slot, while the schema is checked or created
 	checked  atomic.Bool   // the tables exist and have the right version
@@ -108,6 +110,10 @@ func New(b Backend, p driver.Profile) *Store {
 	s.puts = batcher{store: s, statement: statement{run: s.putBatch, size: b.MaxPuts()}}
 	return s
 }
+
+// AllowStalls lets tickets and background requests last d longer, for tests on a busy machine.
+// The lock's TTL still limits a ticket. It must be called before the first request.
+func (s *Store) AllowStalls(d time.Duration) { s.stall = d }
 
 // Profile implements driver.Store.
 func (s *Store) Profile() driver.Profile { return s.profile }

@@ -62,7 +62,7 @@ func (ts *ticketSet) open(r driver.Request) (_ Ticket, follows bool) {
 		ts.perName[r.Name]++
 	}
 	// Each TTL needs a statement of its own in a refresh, so there are only two.
-	t.ttl, t.end, t.retired = min(max(r.TTL.Truncate(time.Second), minTicketTTL), maxTicketTTL), time.Now().Add(r.TTL), false
+	t.ttl, t.end, t.retired = min(max(r.TTL.Truncate(time.Second), minTicketTTL), maxTicketTTL+ts.store.stall), time.Now().Add(r.TTL), false
 	if !ts.running {
 		ts.running = true
 		ts.store.tasks.Go(ts.run)

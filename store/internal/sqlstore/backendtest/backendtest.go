@@ -9,11 +9,20 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/ownerid"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
 )
 
 var check = servertest.Check
+
+// AllowStalls keeps the tickets and background requests of a new store from running out of time
+// in the gate. The soak has an idle machine, and keeps the real limits.
+func AllowStalls(s *sqlstore.Store) {
+	if !testutil.Soak {
+		s.AllowStalls(testutil.Timeout / 2)
+	}
+}
 
 // FairRequest returns a fair request of a new owner that will wait.
 func FairRequest(name string) driver.Request {
