@@ -63,7 +63,10 @@ func TestLateRequest(t *testing.T) {
 	link.HoldRequests(r.Owner)
 	r.NotAfter = time.Now().Add(3 * time.Second)
 	done := async(func() error { _, err := s.Try(t.Context(), r); return err })
-	link.WaitRequest(t, r.Owner)
+	testutil.Eventually(t, "the request is sent or refused", func() bool { return len(link.Requests(r.Owner))+len(done) > 0 })
+	if len(done) > 0 && time.Now().Before(r.NotAfter) { // After a stall, the client itself refuses it.
+		t.Fatalf("Try returned %v before its deadline", <-done)
+	}
 	time.Sleep(time.Until(r.NotAfter))
 	link.Resume()
 	wantError(t, testutil.Receive(t, "the refusal", done), driver.ErrTemporary, "deadline")
