@@ -9,7 +9,6 @@ import (
 	"net/url"
 	"strings"
 	"testing"
-	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
@@ -47,19 +46,24 @@ func TestProxy(t *testing.T) {
 		{"inside.test:2379", dead, "connection refused"},
 		{"inside.test:2379", silent.Addr(), "no reply"},
 	} {
-		client, err := Dial(Config{Addrs: []string{c.host}, Proxy: func(r *http.Request) (*url.URL, error) {
+		client, err := Dial(Config{Addrs: []string{c.host}, RequestTimeout: testutil.Timeout, Proxy: func(r *http.Request) (*url.URL, error) {
 			if r.URL.Host == exempt {
 				return nil, nil
 			}
 			return url.Parse("http://app:secret@" + c.proxy)
 		}})
 		servertest.Check(t, err)
-		limit := testutil.Timeout
+		ctx, cancel := context.WithCancel(t.Context())
+		done := make(chan error, 1)
+		go func() {
+			_, err := client.Range(ctx, &pb.RangeRequest{Key: []byte("k")})
+			done <- err
+		}()
 		if c.proxy == silent.Addr() {
-			limit = 50 * time.Millisecond
+			silent.WaitRequest(t, "CONNECT")
+			cancel()
 		}
-		ctx, cancel := context.WithTimeout(t.Context(), limit)
-		_, err = client.Range(ctx, &pb.RangeRequest{Key: []byte("k")})
+		err = testutil.Receive(t, "the result of Range", done)
 		cancel()
 		client.Close()
 		if c.want == "" || err == nil {
