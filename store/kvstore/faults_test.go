@@ -202,7 +202,7 @@ func TestOtherDataIsRefusedAndKept(t *testing.T) {
 // Clients with different front ends share a semaphore through a network that loses, repeats and
 // delays writes, and cuts them off.
 func TestLimitHoldsUnderRandomFaults(t *testing.T) {
-	for seed := range uint64(testutil.Rounds(t, 1, 40)) {
+	for seed := range uint64(testutil.Rounds(t, 1, 200)) {
 		onServers(t, func(t *testing.T, s *server) {
 			limit := 1 + int(seed%2)
 			var mu sync.Mutex
@@ -214,7 +214,7 @@ func TestLimitHoldsUnderRandomFaults(t *testing.T) {
 			}
 			var leases []*holdfast.Lease
 			var wg sync.WaitGroup
-			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 			defer cancel()
 			for range 5 {
 				l := s.link(time.Duration(1+draw(60)) * ms)
@@ -249,8 +249,8 @@ func TestLimitHoldsUnderRandomFaults(t *testing.T) {
 				})
 			}
 			wg.Wait()
-			if len(leases) < 3 {
-				t.Errorf("only %d grants", len(leases))
+			if len(leases) < 10 {
+				t.Errorf("seed %d: only %d grants", seed, len(leases))
 			}
 		})
 	}
