@@ -22,7 +22,9 @@ write_baseline() {
   mkdir "$tree"
   git archive "$1" | tar -x -C "$tree"
   # These folders have no public packages. apidiff skips internal ones itself.
-  rm -rf "${tree:?}"/{cmd,docs,examples,scripts,test}
+  rm -rf "${tree:?}"/{cmd,docs,examples,test}
+  # The go.work of v0.3.0 takes its versions from a go.mod in this folder.
+  find "$tree/scripts" -name '*.go' -delete
   apidiff "$tree" -w api "$module"
   mv "$tree/api" "$2"
 }
