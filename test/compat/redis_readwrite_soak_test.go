@@ -15,9 +15,11 @@ import (
 // v0.1.0 takes a read-write lock on Redis for Redisson's. It waits for it, and neither
 // its unlock nor the late requests of its former hold change it.
 func TestRedisReleaseAndReadWriteLocks(t *testing.T) {
+	t.Parallel()
 	releaseBin := v010.command(t)
 	for _, name := range []string{"readers", "revoked-reader", "writer", "downgraded"} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			s := hashKind.start(t)
 			release, server := cli{releaseBin, s.url}, s.servers[0]
 			seedCounter(t, release, s, "job", tokenBase)

@@ -15,9 +15,11 @@ import (
 // v0.1.0 takes a semaphore on Redis for someone's data. Neither its commands nor the late
 // requests of its former hold change it.
 func TestRedisReleaseAndSemaphores(t *testing.T) {
+	t.Parallel()
 	releaseBin := v010.command(t)
 	for _, kind := range []storeKind{hashKind, stringKind} {
 		t.Run(kind.name, func(t *testing.T) {
+			t.Parallel()
 			s := kind.start(t)
 			release, server := cli{releaseBin, s.url}, s.servers[0]
 			seedCounter(t, release, s, "job", tokenBase)

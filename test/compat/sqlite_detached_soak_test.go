@@ -15,6 +15,7 @@ import (
 
 // v0.1.0 knows neither detached holds nor values. Its cleanup must leave both alone.
 func TestSQLiteReleaseAndDetachedHolds(t *testing.T) {
+	t.Parallel()
 	releaseBin, currentBin := v010.command(t), currentCommand(t)
 	for name, test := range map[string]func(sqliteMix){
 		"released":     sqliteMix.detachedAndReleased,
@@ -25,6 +26,7 @@ func TestSQLiteReleaseAndDetachedHolds(t *testing.T) {
 		"values":       sqliteMix.values,
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			s := sqliteKind.start(t)
 			m := sqliteMix{t, s, cli{releaseBin, s.url}, cli{currentBin, s.url}}
 			seedCounter(t, m.release, s, "job", tokenBase)

@@ -25,6 +25,7 @@ type sqliteMix struct {
 // v0.1.0 knows only mutexes. It deletes all of a name's holds if the one that it
 // reads has expired, or if its client has died.
 func TestSQLiteReleaseAndReadWriteLocks(t *testing.T) {
+	t.Parallel()
 	releaseBin, currentBin := v010.command(t), currentCommand(t)
 	for name, test := range map[string]func(sqliteMix){
 		"expired-and-live-reader": sqliteMix.expiredAndLive,
@@ -38,6 +39,7 @@ func TestSQLiteReleaseAndReadWriteLocks(t *testing.T) {
 		"counter":                 sqliteMix.counter,
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			s := sqliteKind.start(t)
 			m := sqliteMix{t, s, cli{releaseBin, s.url}, cli{currentBin, s.url}}
 			seedCounter(t, m.release, s, "job", tokenBase)

@@ -18,6 +18,7 @@ const beforeSemaphores = "10ef599d0367147a42f1d39f8cd0f967af6f4628"
 
 // Both older commands must take a semaphore for one held lock.
 func TestSQLiteOlderClientsAndSemaphores(t *testing.T) {
+	t.Parallel()
 	currentBin := currentCommand(t)
 	for name, bin := range map[string]string{
 		"v0.1.0":            v010.command(t),
@@ -37,6 +38,7 @@ func TestSQLiteOlderClientsAndSemaphores(t *testing.T) {
 		}
 		for testName, test := range tests {
 			t.Run(name+"/"+testName, func(t *testing.T) {
+				t.Parallel()
 				s := sqliteKind.start(t)
 				m := sqliteMix{t, s, cli{bin, s.url}, cli{currentBin, s.url}}
 				seedCounter(t, m.release, s, "job", tokenBase)
