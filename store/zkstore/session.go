@@ -150,10 +150,16 @@ func (s *Store) connectError(n int, server hosts.Server, err error, neverConnect
 	case err != errHandshake:
 	case s.tls != nil:
 		err = fmt.Errorf("%w; check that the port serves TLS, and that the server has a quorum and is below maxClientCnxns; %s", err, hosts.ProxyHint)
-	case neverConnected && hosts.ServesTLS(s.tasks.Context(), new(net.Dialer).DialContext, server):
-		err = errNeedsTLS
 	default:
 		err = fmt.Errorf("%w; check that the server has a quorum and is below maxClientCnxns; %s", err, hosts.ProxyHint)
+		if neverConnected {
+			switch hosts.ServesTLS(s.tasks.Context(), new(net.Dialer).DialContext, server) {
+			case hosts.Yes:
+				err = errNeedsTLS
+			case hosts.Inconclusive:
+				err = fmt.Errorf("%w; if the port serves TLS, set tls=true in the URL, or Options.TLS", err)
+			}
+		}
 	}
 	err = fmt.Errorf("%s: %w", server, err)
 	if n > 1 {

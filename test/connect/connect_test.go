@@ -3,6 +3,11 @@
 package connect
 
 import (
+	"fmt"
+	"io"
+	"net"
+	"strings"
+	"sync"
 	"testing"
 
 	"github.com/holdfast-go/holdfast"
@@ -61,7 +66,7 @@ func TestProxyWithoutAServerIsNamed(t *testing.T) {
 			"etcd://" + host, "zookeeper://" + host, "redis://" + host, "redis+cluster://" + host, "redis+sentinel://" + host + "/m",
 			"etcd://" + host + "?tls=true", "zookeeper://" + host + "?tls=true", "rediss://" + host,
 		} {
-			wantFailure(t, url, "proxy", "needs tls=true", "use rediss", "the server closed")
+			wantFailure(t, url, "proxy", "needs tls=true", "so use rediss", "the server closed")
 		}
 	}
 }
@@ -74,4 +79,38 @@ func TestSilenceNamesTheLimit(t *testing.T) {
 		}
 		wantFailure(t, withParam(url, "timeout=100ms"), "timeout in the URL", "tls=true", "TLS")
 	})
+}
+
+func TestUnansweredTLSProbeNamesBothCauses(t *testing.T) {
+	t.Parallel()
+	addr := slowTLSPort(t)
+	var all sync.WaitGroup
+	for _, url := range []string{"etcd://" + addr, "zookeeper://" + addr, "redis://" + addr, "mongodb://" + addr + "/d"} {
+		all.Go(func() {
+			_, err := holdfast.Open(t.Context(), url, &holdfast.Options{Timeout: testutil.Timeout})
+			if text := fmt.Sprint(err); !strings.Contains(text, "if the port serves TLS") || !strings.Contains(text, "if a proxy") {
+				t.Errorf("%s: got %v, want both TLS and a proxy as possible causes", url, err)
+			}
+		})
+	}
+	all.Wait()
+}
+
+// slowTLSPort returns an address that closes plain connections and never answers a TLS handshake.
+func slowTLSPort(t *testing.T) string {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	servertest.Check(t, err)
+	t.Cleanup(func() { l.Close() })
+	go func() {
+		for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {
+			go func() {
+				defer conn.Close()
+				start := make([]byte, 2)
+				if _, _ = io.ReadFull(conn, start); string(start) == "\x16\x03" {
+					<-t.Context().Done()
+				}
+			}()
+		}
+	}()
+	return l.Addr().String()
 }

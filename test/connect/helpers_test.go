@@ -16,11 +16,13 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/dnstest"
 	"github.com/holdfast-go/holdfast/internal/testutil/etcdtest"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 	_ "github.com/holdfast-go/holdfast/store/etcdstore"
+	_ "github.com/holdfast-go/holdfast/store/mongostore"
 	_ "github.com/holdfast-go/holdfast/store/redisstore"
 	_ "github.com/holdfast-go/holdfast/store/zkstore"
 )
@@ -85,9 +87,18 @@ func withParam(url, param string) string {
 	return url + "?" + param
 }
 
+// defaultOptions gives the gate a timeout that a busy machine meets. The soak checks that the
+// default timeout is enough.
+func defaultOptions(url string) *holdfast.Options {
+	if testutil.Soak || strings.Contains(url, "timeout=") {
+		return nil
+	}
+	return &holdfast.Options{Timeout: testutil.Timeout}
+}
+
 func open(t *testing.T, url string, o *holdfast.Options) *holdfast.Client {
 	t.Helper()
-	c, err := holdfast.Open(t.Context(), url, o)
+	c, err := holdfast.Open(t.Context(), url, cmp.Or(o, defaultOptions(url)))
 	servertest.Check(t, err)
 	t.Cleanup(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
@@ -108,7 +119,7 @@ func lockOnce(t *testing.T, c *holdfast.Client) error {
 // wantFailure checks that Open fails, and that its error has one text and none of the others.
 func wantFailure(t *testing.T, url, want string, unwanted ...string) {
 	t.Helper()
-	_, err := holdfast.Open(t.Context(), url, nil)
+	_, err := holdfast.Open(t.Context(), url, defaultOptions(url))
 	t.Log(err)
 	if err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("got %v, want an error with %q", err, want)

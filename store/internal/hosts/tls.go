@@ -22,20 +22,37 @@ func IsClosed(err error) bool {
 // A DialFunc is like net.Dialer.DialContext.
 type DialFunc = func(ctx context.Context, network, addr string) (net.Conn, error)
 
+// A Verdict is the result of a probe.
+type Verdict int
+
+const (
+	No Verdict = iota
+	Yes
+	Inconclusive // the probe ran out of time or was canceled
+)
+
+// probeLimit is short because the probe delays an error, and a server without TLS may never reply.
+const probeLimit = time.Second
+
 // ServesTLS reports whether s answers the start of a TLS handshake. To a client without
-// TLS, such a port looks like a proxy that has no server: both close the connection.
-// ServesTLS sends no credentials.
-func ServesTLS(ctx context.Context, dial DialFunc, s Server) bool {
-	ctx, cancel := context.WithTimeout(ctx, time.Second)
+// TLS, such a port looks like a proxy that has no server: both close the connection. If the
+// verdict is Inconclusive, the caller must name both causes. ServesTLS sends no credentials.
+func ServesTLS(ctx context.Context, dial DialFunc, s Server) Verdict {
+	ctx, cancel := context.WithTimeout(ctx, probeLimit)
 	defer cancel()
 	conn, err := dial(ctx, "tcp", s.Addr)
-	if err != nil {
-		return false
+	if err == nil {
+		defer conn.Close()
+		err = tls.Client(conn, &tls.Config{ServerName: s.Name()}).HandshakeContext(ctx)
 	}
-	defer conn.Close()
-	err = tls.Client(conn, &tls.Config{ServerName: s.Name()}).HandshakeContext(ctx)
-	_, untrusted := errors.AsType[*tls.CertificateVerificationError](err)
-	return err == nil || untrusted || IsAlert(err)
+	if _, untrusted := errors.AsType[*tls.CertificateVerificationError](err); err == nil || untrusted || IsAlert(err) {
+		return Yes
+	}
+	// A dialer can have a shorter limit, or notice the deadline before ctx does.
+	if e, ok := errors.AsType[net.Error](err); ok && e.Timeout() || ctx.Err() != nil {
+		return Inconclusive
+	}
+	return No
 }
 
 // IsAlert reports whether err is a TLS alert from the other side.

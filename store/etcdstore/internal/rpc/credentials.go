@@ -36,8 +36,9 @@ func (r reloadingTLS) ClientHandshake(ctx context.Context, authority string, con
 }
 
 var (
-	errNeedsTLS = errors.New("the port serves TLS, so the URL needs tls=true")
-	errHungUp   = errors.New("the connection was closed without a reply; " + hosts.ProxyHint)
+	errNeedsTLS   = errors.New("the port serves TLS, so the URL needs tls=true")
+	errHungUp     = errors.New("the connection was closed without a reply; " + hosts.ProxyHint)
+	errMayNeedTLS = errors.New("the connection was closed without a reply; if the port serves TLS, set tls=true; " + hosts.ProxyHint)
 )
 
 // plainText finds out why a connection without TLS was closed before the first reply.
@@ -52,8 +53,11 @@ func (p plainText) ClientHandshake(ctx context.Context, authority string, conn n
 	server := hosts.Server{Host: authority, Addr: conn.RemoteAddr().String()}
 	dial := func(ctx context.Context, _, _ string) (net.Conn, error) { return p.client.dialServer(ctx, server) }
 	return p.TransportCredentials.ClientHandshake(ctx, authority, &plainConn{Conn: conn, cause: sync.OnceValue(func() error {
-		if hosts.ServesTLS(p.client.ctx, dial, server) {
+		switch hosts.ServesTLS(p.client.ctx, dial, server) {
+		case hosts.Yes:
 			return errNeedsTLS
+		case hosts.Inconclusive:
+			return errMayNeedTLS
 		}
 		return errHungUp
 	})})

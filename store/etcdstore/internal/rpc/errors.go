@@ -91,6 +91,8 @@ func (c *Client) explain(err error) string {
 		text += "; check tls_ca and tls_server_name"
 	case has("remote error: tls") && !has("handshake failed"):
 		text += "; check tls_cert and tls_key"
+	case has(errMayNeedTLS.Error()):
+		text = errMayNeedTLS.Error()
 	case has(errHungUp.Error()):
 		text = errHungUp.Error()
 	case has("preface", "handshake failed") && has("use of closed", "i/o timeout", "deadline exceeded"):

@@ -185,9 +185,13 @@ func (c *Client) remedy(ctx context.Context, addr string, err error) string {
 	case !hosts.IsClosed(err):
 	case c.Config.TLS != nil:
 		return "check that the port serves TLS, and tls_cert and tls_key; " + hosts.ProxyHint
-	case hosts.ServesTLS(ctx, new(net.Dialer).DialContext, hosts.Server{Host: addr, Addr: addr}):
-		return "the port needs tls=true"
 	default:
+		switch hosts.ServesTLS(ctx, new(net.Dialer).DialContext, hosts.Server{Host: addr, Addr: addr}) {
+		case hosts.Yes:
+			return "the port needs tls=true"
+		case hosts.Inconclusive:
+			return "if the port serves TLS, set tls=true; " + hosts.ProxyHint
+		}
 		return hosts.ProxyHint
 	}
 	return "check that MongoDB is running at that address"

@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/store/internal/hosts"
 )
 
 // Invalid returns a holdfast.ErrInvalid for a bad URL or option.
@@ -25,8 +26,8 @@ func Invalid(format string, args ...any) error {
 // was sent. It has no Unwrap method because go-redis would strip the wrapper.
 type HelloError struct {
 	Err      error
-	TLS      bool // the connection used TLS
-	NeedsTLS bool // it did not, and the port has been found to serve TLS
+	TLS      bool          // the connection used TLS
+	NeedsTLS hosts.Verdict // whether the port serves TLS although the connection did not use it
 }
 
 func (e *HelloError) Error() string { return e.Err.Error() }

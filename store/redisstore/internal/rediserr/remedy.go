@@ -63,6 +63,7 @@ func dialRemedy(err error, src Source) remedy {
 // closedRemedy is for a connection that was closed during HELLO or, if hello is nil, during
 // the TLS handshake.
 func closedRemedy(hello *HelloError, src Source) remedy {
+	const proxyHint = hosts.ProxyHint + " and accepts HELLO"
 	switch {
 	case hello == nil:
 		return remedy{text: "check that the port serves TLS; " + hosts.ProxyHint}
@@ -71,11 +72,14 @@ func closedRemedy(hello *HelloError, src Source) remedy {
 			"if the server requires a client certificate, set tls_cert and tls_key; " + hosts.ProxyHint,
 			"if the server requires a client certificate, set TLSConfig.Certificates; " + hosts.ProxyHint,
 		}
-	case hello.NeedsTLS:
+	case hello.NeedsTLS == hosts.Inconclusive:
+		_, secure := src.schemes()
+		return remedy{"if the port serves TLS, use " + secure + "; " + proxyHint, "if the port serves TLS, set TLSConfig; " + proxyHint}
+	case hello.NeedsTLS == hosts.Yes:
 		_, secure := src.schemes()
 		return remedy{"the port serves TLS, so use " + secure, "the port serves TLS, so set TLSConfig"}
 	}
-	return remedy{text: hosts.ProxyHint + " and accepts HELLO"}
+	return remedy{text: proxyHint}
 }
 
 // tlsRemedy returns the zero remedy if err is not a known TLS failure.

@@ -8,10 +8,12 @@ import (
 	"testing"
 
 	"github.com/redis/go-redis/v9"
+
+	"github.com/holdfast-go/holdfast/store/internal/hosts"
 )
 
 func TestRemedyDependsOnSource(t *testing.T) {
-	refused, closed := &net.OpError{Op: "dial", Err: syscall.ECONNREFUSED}, &HelloError{Err: io.EOF, NeedsTLS: true}
+	refused, closed := &net.OpError{Op: "dial", Err: syscall.ECONNREFUSED}, &HelloError{Err: io.EOF, NeedsTLS: hosts.Yes}
 	for _, c := range []struct {
 		err  error
 		src  Source
