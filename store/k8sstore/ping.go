@@ -2,8 +2,10 @@ package k8sstore
 
 import (
 	"context"
+	"errors"
 	"net/http"
 
+	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/k8sstore/internal/api"
 )
 
@@ -24,7 +26,9 @@ func (b *backend) Ping(ctx context.Context) error {
 func (b *backend) probe(ctx context.Context) error {
 	var l lease
 	_, err := b.api.Do(ctx, http.MethodPost, b.leases()+"?dryRun=All", object{"metadata": object{"name": pingKey}}, &l)
-	b.probed.Store(api.Status(err) != http.StatusNotFound)
+	if !unanswered(err) {
+		b.probed.Store(api.Status(err) != http.StatusNotFound)
+	}
 	if err == nil && l.Metadata.Name != pingKey {
 		return api.ErrNotKubernetes
 	}
@@ -35,9 +39,16 @@ func (b *backend) probe(ctx context.Context) error {
 // client that has sent no ping one request.
 func (b *backend) confirmNamespace(ctx context.Context) error {
 	if !b.probed.Swap(true) {
-		if err := b.probe(ctx); api.Status(err) == http.StatusNotFound {
+		if err := b.probe(ctx); api.Status(err) == http.StatusNotFound || unanswered(err) {
+			b.probed.Store(false)
 			return err
 		}
 	}
 	return nil
+}
+
+// unanswered reports whether a request got no reply, or timed out in the server or a gateway.
+func unanswered(err error) bool {
+	status := api.Status(err)
+	return status == http.StatusGatewayTimeout || status == 0 && (errors.Is(err, driver.ErrUnknown) || errors.Is(err, driver.ErrUnavailable))
 }
