@@ -2,6 +2,7 @@ package mongostore
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 
@@ -91,6 +92,8 @@ func (b *backend) checkWatch(ctx context.Context) driver.Finding {
 		conn.CloseStream(changes)
 	case conn.Code(err) == conn.NoChangeStreams:
 		f.Found = "waiters poll, because only a replica set has change streams"
+	case errors.Is(err, driver.ErrUnavailable):
+		f.Severity, f.Found = driver.Unchecked, "cannot check whether a change stream can be opened: "+err.Error()
 	default:
 		f.Severity, f.Found = driver.Warning, "no change stream can be opened: "+err.Error()
 		f.Risk = "Waiters poll, so they notice a release later."
