@@ -167,6 +167,9 @@ func (b *backend) diagnoseVersioning(ctx context.Context, l lifecycle) driver.Fi
 	if _, err := b.readBucket(ctx, url.Values{"versioning": {""}}, &versioning); err != nil || versioning.Status != "Enabled" {
 		return passed("versioning", "the bucket keeps no old versions", err)
 	}
+	if errors.Is(l.err, driver.ErrUnavailable) || errors.Is(l.err, driver.ErrUnknown) || errors.Is(l.err, driver.ErrTemporary) {
+		return passed("versioning", "", fmt.Errorf("cannot check whether a lifecycle rule removes the bucket's old versions: %w", l.err))
+	}
 	for _, r := range l.Rules {
 		if r.reaches(b.prefix) && r.NoncurrentVersionExpiration != nil {
 			return passed("versioning", "a lifecycle rule removes old versions", nil)
