@@ -3,7 +3,9 @@ package postgresstore
 import (
 	"context"
 	"errors"
+	"net"
 	"slices"
+	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
@@ -22,12 +24,14 @@ func (fs *findings) check(name string, ok bool, fine string, problem driver.Find
 }
 
 func (b *backend) Diagnose(ctx context.Context) ([]driver.Finding, error) {
+	sent := time.Now()
 	err := b.Ping(ctx)
 	clock := b.clock.Load()
 	if clock == nil || err != nil && !errors.Is(err, errReadOnly) {
 		return nil, err
 	}
-	fs := findings{sqlstore.ClockFinding(clock.server.Sub(clock.local))}
+	// The server read its clock at some time during the request, so a slow reply is no skew.
+	fs := findings{sqlstore.ClockFinding(max(0, sent.Sub(clock.server), clock.server.Sub(clock.local)))}
 	fs.check("role", err == nil, "the server accepts writes", driver.Finding{
 		Severity: driver.Critical, Found: "the server is a replica, or the session is read-only",
 		Risk: "No lock can be acquired.", Remedy: "Connect to the primary.",
@@ -41,16 +45,25 @@ func (b *backend) Diagnose(ctx context.Context) ([]driver.Finding, error) {
 	if err := b.checkTables(ctx, &fs); err != nil && !errors.Is(err, driver.ErrRefused) {
 		return nil, err
 	}
-	waiting := "waiters are notified of releases"
+	return append(fs, b.checkNotifications(ctx)), classify(ctx.Err(), false)
+}
+
+func (b *backend) checkNotifications(ctx context.Context) driver.Finding {
+	f := driver.Finding{Check: "notifications", Severity: driver.Fine, Found: "waiters are notified of releases"}
 	listen, stop := context.WithCancel(ctx)
 	defer stop()
+	var err error
 	if n, _ := b.Connections(ctx); !n.Crowded() {
-		_ = b.Listen(listen, stop, func(string) {}, func(string, int64) {})
+		err = b.Listen(listen, stop, func(string) {}, func(string, int64) {})
 	}
-	if listen.Err() == nil {
-		waiting = "waiters poll, as is usual behind a pooler or when connections are scarce"
+	switch failure, ok := errors.AsType[net.Error](err); {
+	case listen.Err() != nil:
+	case ok && failure.Timeout():
+		f.Severity, f.Found = driver.Unchecked, "cannot check whether waiters are notified: the connection for LISTEN timed out"
+	default:
+		f.Found = "waiters poll, as is usual behind a pooler or when connections are scarce"
 	}
-	return append(fs, driver.Finding{Check: "notifications", Severity: driver.Fine, Found: waiting}), classify(ctx.Err(), false)
+	return f
 }
 
 func (b *backend) checkSettings(ctx context.Context, fs *findings) error {

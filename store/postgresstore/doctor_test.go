@@ -1,0 +1,62 @@
+package postgresstore
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/testutil/pgtest"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
+)
+
+func (s store) wantSeverity(name string, want driver.Severity) {
+	s.tb.Helper()
+	found, err := s.Diagnose(s.tb.Context())
+	check(s.tb, err)
+	if !slices.ContainsFunc(found, func(f driver.Finding) bool { return f.Check == name && f.Severity == want }) {
+		s.tb.Errorf("the check %q is not %v in %+v", name, want, found)
+	}
+}
+
+func TestListenerThatTimesOutIsUnchecked(t *testing.T) {
+	p := shared(t)
+	config, err := pgxpool.ParseConfig(p.base + "&pool_max_conns=1")
+	check(t, err)
+	var pooled atomic.Bool
+	config.BeforeConnect = func(_ context.Context, c *pgx.ConnConfig) error {
+		if pooled.Swap(true) {
+			c.ConnectTimeout = time.Nanosecond
+		}
+		return nil
+	}
+	pool, err := pgxpool.NewWithConfig(t.Context(), config)
+	check(t, err)
+	t.Cleanup(pool.Close)
+	p.adopt(NewStore(pool, p.options())).wantSeverity("notifications", driver.Unchecked)
+}
+
+func TestSlowReplyIsNoClockSkew(t *testing.T) {
+	t.Parallel()
+	server := pgtest.Shared(t)
+	link := servertest.NewLink(t, server.Addr())
+	s := newPlace(t, server).via(link.Addr()).open()
+	s.acquire("k")
+	const status = "transaction_read_only"
+	link.ClearHistory()
+	link.HoldReplies(status)
+	var delay sync.WaitGroup
+	defer delay.Wait()
+	delay.Go(func() {
+		defer link.Resume()
+		link.WaitReply(t, status)
+		time.Sleep(1100 * time.Millisecond) // The doctor tolerates a skew of one second.
+	})
+	s.wantSeverity("clock", driver.Fine)
+}
