@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -23,7 +24,9 @@ func (s *Store) Diagnose(ctx context.Context) ([]driver.Finding, error) {
 	bounded, cancel := context.WithTimeout(ctx, s.nodeLimit().Duration+diagnoseTime)
 	defer cancel()
 	_ = s.monitor.check(bounded, (*node).status) // sets the end of each quarantine; failures show in the findings
-	reports, errs := queryAll(bounded, s, diagnoseNode)
+	// A silent node must leave time for the test lock that follows.
+	grace := min(diagnoseTime, time.Until(s.deadline(bounded))/2)
+	reports, errs := queryWithGrace(bounded, s, grace, diagnoseNode)
 	statuses := make([]protocol.NodeStatus, len(s.nodes))
 	var found []driver.Finding
 	for i, n := range s.nodes {
@@ -81,6 +84,10 @@ func (s *Store) nodeFindings(n *node, x protocol.NodeStatus, found []driver.Find
 	case errors.Is(x.Err, driver.ErrRefused), errors.Is(x.Err, driver.ErrCorrupt), errors.Is(x.Err, driver.ErrKind):
 		f.Severity, f.Found = driver.Warning, "the node cannot vote: "+oneLine(x.Err)
 		f.Risk = "The node does not count toward a majority."
+	case errors.Is(x.Err, protocol.ErrPending), errors.Is(x.Err, context.DeadlineExceeded), errors.Is(x.Err, os.ErrDeadlineExceeded):
+		f.Severity, f.Found = driver.Warning, "the node is slow or unreachable: "+oneLine(x.Err)
+		f.Risk = "A node that does not reply in time does not count toward a majority."
+		f.Remedy = "Check that the node is up and reachable, and that neither its machine nor this one is overloaded."
 	case x.Err != nil:
 		f.Severity, f.Found = driver.Warning, "the node is unreachable: "+oneLine(x.Err)
 		f.Risk = "The node does not count toward a majority."
