@@ -39,10 +39,10 @@ func (s *Store) Inspect(ctx context.Context, name string) ([]driver.Holding, err
 		return nil, err
 	}
 	defer s.endCall()
-	return s.majorityHoldings(s.inspectNodes(ctx, name))
+	return s.majorityHoldings(s.groupHoldings(s.inspectNodes(ctx, name)))
 }
 
-// majorityHoldings converts the result of inspectNodes to that of Inspect.
+// majorityHoldings converts the result of groupHoldings to that of Inspect.
 func (s *Store) majorityHoldings(all map[string][]nodeHolding, unreachable int, err error) ([]driver.Holding, error) {
 	var found []driver.Holding
 	for _, votes := range all {
@@ -59,14 +59,13 @@ func (s *Store) majorityHoldings(all map[string][]nodeHolding, unreachable int, 
 	return found, nil
 }
 
-// inspectNodes returns, by lock name, the holds of the owner with the most nodes. If a
-// majority is unreachable, it returns an error along with the partial result.
-func (s *Store) inspectNodes(ctx context.Context, name string) (all map[string][]nodeHolding, unreachable int, err error) {
-	holdings, errs := queryAll(ctx, s, func(ctx context.Context, n *node) ([]driver.Holding, error) { return n.Inspect(ctx, name) })
-	return s.groupHoldings(holdings, errs)
+// inspectNodes returns each node's holds and error.
+func (s *Store) inspectNodes(ctx context.Context, name string) ([][]driver.Holding, []error) {
+	return queryAll(ctx, s, func(ctx context.Context, n *node) ([]driver.Holding, error) { return n.Inspect(ctx, name) })
 }
 
-// groupHoldings converts the nodes' replies to the result of inspectNodes.
+// groupHoldings returns, by lock name, the holds of the owner with the most nodes. If a
+// majority is unreachable, it returns an error along with the partial result.
 func (s *Store) groupHoldings(holdings [][]driver.Holding, errs []error) (all map[string][]nodeHolding, unreachable int, err error) {
 	owners := map[string]map[string][]nodeHolding{}
 	for i, hs := range holdings {
@@ -152,7 +151,8 @@ func (s *Store) Break(ctx context.Context, name, owner string, token int64, now 
 		return err
 	}
 	defer s.endCall()
-	all, unreachable, err := s.inspectNodes(ctx, name)
+	holdings, readErrs := s.inspectNodes(ctx, name)
+	all, unreachable, err := s.groupHoldings(holdings, readErrs)
 	if err != nil {
 		return err
 	}
@@ -161,6 +161,11 @@ func (s *Store) Break(ctx context.Context, name, owner string, token int64, now 
 		return driver.ErrGone
 	}
 	tokens := map[*node]int64{}
+	for i, err := range readErrs {
+		if err != nil { // A node that did not reply in time may have the hold too.
+			tokens[s.nodes[i]] = token
+		}
+	}
 	for _, v := range votes {
 		tokens[s.nodes[v.node]] = v.Token
 	}

@@ -4,6 +4,9 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/driver/drivertest"
 )
 
 // With a minority down, locks are listed promptly. A hold is certain only if the nodes
@@ -26,4 +29,26 @@ func TestHoldersWithMinorityDown(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestRevokeReachesNodeThatWasSlowToInspect(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		q := newMemQuorum(t, 3)
+		holder, _ := q.client(nil)
+		operator, links := q.client(nil)
+		defer q.lock(holder, "n", nil).Unlock()
+		synctest.Wait() // for the third vote
+		h, err := operator.Holder(t.Context(), "n")
+		if err != nil {
+			t.Fatal(err)
+		}
+		slow := drivertest.Fault{After: time.Second}
+		links[2].Next(drivertest.Inspect, slow, slow)
+		if err := operator.Revoke(t.Context(), h, nil); err != nil {
+			t.Fatal(err)
+		}
+		if hs, err := q.servers[2].Store().(driver.Inspector).Inspect(t.Context(), "n"); len(hs) != 1 || !hs[0].Revoked {
+			t.Errorf("the slow node has %+v, %v; want a revoked hold", hs, err)
+		}
+	})
 }
