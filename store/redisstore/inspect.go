@@ -31,8 +31,10 @@ func (s *Store) Inspect(ctx context.Context, name string) ([]driver.Holding, err
 	holdings, err := s.readLocks(ctx, n, []string{name}, true)
 	// In the string layout, a count looks like another library's lock without a TTL.
 	mayBeLatch := errors.Is(err, driver.ErrKind) || len(holdings) == 1 && holdings[0].Foreign && holdings[0].Left < 0
-	if mayBeLatch && s.isOwnLatch(ctx, name) {
-		return nil, nil
+	if mayBeLatch {
+		if own, err := s.isOwnLatch(ctx, name); own || err != nil {
+			return nil, err
+		}
 	}
 	if err != nil || len(holdings) == 0 {
 		return nil, err
@@ -45,10 +47,13 @@ func (s *Store) Inspect(ctx context.Context, name string) ([]driver.Holding, err
 }
 
 // isOwnLatch reports whether Holdfast has set a latch of that name. Any other number may be
-// the application's data.
-func (s *Store) isOwnLatch(ctx context.Context, name string) bool {
+// the application's data. It fails only if the server does not reply.
+func (s *Store) isOwnLatch(ctx context.Context, name string) (bool, error) {
 	l, err := s.Latch(ctx, name)
-	return err == nil && l.Round != 0
+	if errors.Is(err, driver.ErrUnknown) || errors.Is(err, driver.ErrUnavailable) {
+		return false, err
+	}
+	return err == nil && l.Round != 0, nil
 }
 
 func owners(holdings []driver.Holding) []string {

@@ -1,6 +1,7 @@
 package integration
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -195,4 +196,23 @@ func TestLatchWithoutRedissonChannel(t *testing.T) {
 	if findings, err := c.Diagnose(t.Context()); !strings.Contains(fmt.Sprint(findings), "lacks "+latchChannelRule) {
 		t.Errorf("Diagnose = %v, %v; want the missing rule", findings, err)
 	}
+}
+
+func TestUnreadLatchIsNotTakenForOtherData(t *testing.T) {
+	t.Parallel()
+	forEachFaultEnv(t, func(e *faultEnv) {
+		e.updateLatch(e.store, "k", driver.SetLatch)
+		round := e.slotPrefix("k") + ":hf:round"
+		e.link.ClearHistory()
+		e.link.HoldReplies(round)
+		defer e.link.Resume()
+		ctx, cancel := context.WithCancel(e.Context())
+		defer cancel()
+		inspect := async(func() error { _, err := e.store.Inspect(ctx, "k"); return err })
+		e.link.WaitRequest(e, round)
+		cancel()
+		if err := testutil.Receive(e, "Inspect", inspect); !errors.Is(err, context.Canceled) {
+			e.Errorf("Inspect: %v, want %v", err, context.Canceled)
+		}
+	})
 }
