@@ -96,9 +96,24 @@ func (d *Doctor) examineShard(ctx context.Context, rdb dial.Client, sh shard, s 
 	s.timeDenied, s.scripts = sh.timeDenied, d.lockScripts(s.info)
 	s.skew, err = request(ctx, d, func(ctx context.Context) (transport.Skew, error) { return measureClock(ctx, rdb, sh) })
 	if addrs := s.info.ReplicaAddrs(); err == nil && len(addrs) > 0 && !s.proxied {
-		s.replicaSkews, err = request(ctx, d, func(ctx context.Context) ([]transport.Skew, error) {
-			return d.Transport.MeasureSkews(ctx, rdb, addrs), nil
-		})
+		return d.measureReplicas(ctx, rdb, addrs, s)
+	}
+	return err
+}
+
+// measureReplicas adds the clocks of the replicas to s.
+func (d *Doctor) measureReplicas(ctx context.Context, rdb dial.Client, addrs []string, s *snapshot) (err error) {
+	s.replicaSkews, err = request(ctx, d, func(ctx context.Context) ([]transport.Skew, error) {
+		// A silent replica must not use up the request's time, or the master would get the blame.
+		ctx, cancel := context.WithTimeout(ctx, d.Timeout/2)
+		defer cancel()
+		return d.Transport.MeasureSkews(ctx, rdb, addrs), nil
+	})
+	if rediserr.IsTimeout(err) && ctx.Err() == nil { // On a busy machine, both deadlines can pass.
+		for _, addr := range addrs {
+			s.replicaSkews = append(s.replicaSkews, transport.Skew{Addr: addr, Err: err})
+		}
+		return nil
 	}
 	return err
 }
