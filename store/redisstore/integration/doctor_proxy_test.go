@@ -1,6 +1,9 @@
 package integration
 
 import (
+	"context"
+	"net"
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -10,6 +13,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 	"github.com/holdfast-go/holdfast/store/redisstore"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
 )
 
 // worstFindings returns the most severe finding of each check of the server at url.
@@ -111,4 +115,27 @@ func TestDoctorNamesRenamedCommands(t *testing.T) {
 	found := worstFindings(t, s.URL())
 	checkFinding(t, found, "clock", driver.Unchecked, "TIME")
 	checkFinding(t, found, "rights", driver.Critical, "does not offer HDEL, TIME")
+}
+
+// A lateHandshakeConn times out when it is asked to send a handshake.
+type lateHandshakeConn struct{ net.Conn }
+
+func (c lateHandshakeConn) Write(p []byte) (int, error) {
+	if strings.Contains(string(p), script.Status.Text()) {
+		return 0, os.ErrDeadlineExceeded
+	}
+	return c.Conn.Write(p)
+}
+
+func TestRightsAreUncheckedIfTheHandshakeTimesOut(t *testing.T) {
+	t.Parallel()
+	rdb := redis.NewClient(&redis.Options{
+		Addr: redistest.Shared(t).Addr(), MaxRetries: -1, ReadTimeout: waitTimeout,
+		Dialer: func(ctx context.Context, network, addr string) (net.Conn, error) {
+			conn, err := new(net.Dialer).DialContext(ctx, network, addr)
+			return lateHandshakeConn{conn}, err
+		},
+	})
+	found := worstFindingsOf(t, storeFactory(t, rdb, &redisstore.Options{Client: *longTimeout})())
+	checkFinding(t, found, "rights", driver.Unchecked, "cannot check")
 }

@@ -39,8 +39,14 @@ const enableRemedy = "Enable what is missing, if the server's rename-command set
 
 // checkPermissions checks that the user may run the store's commands on servers like s.
 func (d *Doctor) checkPermissions(ctx context.Context, s *snapshot) []driver.Finding {
-	_, _ = d.Transport.Ping(ctx, d.Keys.ClientIndex(), d.Timeout) // determines the publish mode
 	user := d.user()
+	unchecked := func(err error) driver.Finding {
+		return driver.Finding{Check: "rights", Severity: driver.Unchecked, Found: "cannot check the permissions of user " + user + ": " + err.Error()}
+	}
+	// The handshake determines the publish mode, and so which permissions are needed.
+	if _, err := d.Transport.Ping(ctx, d.Keys.ClientIndex(), d.Timeout); rediserr.IsTimeout(err) {
+		return []driver.Finding{unchecked(err)}
+	}
 	var findings []driver.Finding
 	note := ""
 	for _, g := range d.probeGroups(s) {
@@ -50,7 +56,7 @@ func (d *Doctor) checkPermissions(ctx context.Context, s *snapshot) []driver.Fin
 			err = d.probeSubscriptions(ctx, &missing)
 		}
 		if err != nil {
-			return append(findings, driver.Finding{Check: "rights", Severity: driver.Unchecked, Found: "cannot check the permissions of user " + user + ": " + err.Error()})
+			return append(findings, unchecked(err))
 		}
 		if all := slices.Concat(missing.rules, missing.commands); g.severity == driver.Fine && len(all) > 0 {
 			note = "; for semaphores, latches, holdfast ls and show it lacks " + strings.Join(all, " ")
