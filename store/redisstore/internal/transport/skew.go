@@ -54,6 +54,10 @@ func (t *Transport) refreshSkews(n *Node, m *masterState) {
 	skews := t.replicaSkews(ctx, n, m.replicaAddrs)
 	if previous := n.skews.Load(); previous != nil {
 		keepLastKnown(skews, *previous)
+	} else if slices.ContainsFunc(skews, func(s Skew) bool { return rediserr.IsTimeout(s.Err) }) {
+		// There is no earlier value to keep, so the replica would pass for synchronized
+		// during a whole interval.
+		defer n.skewCheckedAt.Store(0)
 	}
 	n.skews.Store(&skews)
 }

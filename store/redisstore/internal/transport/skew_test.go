@@ -2,6 +2,7 @@ package transport
 
 import (
 	"context"
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -102,3 +103,19 @@ func (failingHook) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.Pro
 }
 
 func (failingHook) DialHook(next redis.DialHook) redis.DialHook { return next }
+
+func TestFirstSkewMeasurementIsRepeatedAfterATimeout(t *testing.T) {
+	rdb := redis.NewClient(&redis.Options{Addr: "127.0.0.1:1"})
+	defer rdb.Close()
+	rdb.AddHook(failingHook{os.ErrDeadlineExceeded})
+	tr := newTransport(t, rdb)
+	n, m := tr.single, &masterState{started: time.Now(), serverStatus: serverStatus{replicaAddrs: []string{"127.0.0.1:2"}}}
+	n.master.Store(m)
+	for i, want := range []bool{true, false} {
+		n.skewCheckedAt.Store(time.Now().UnixNano())
+		tr.refreshSkews(n, m)
+		if due := n.skewCheckedAt.Load() == 0; due != want {
+			t.Errorf("after %d timeouts, another measurement is due = %t, want %t", i+1, due, want)
+		}
+	}
+}
