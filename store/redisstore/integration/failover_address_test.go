@@ -1,6 +1,7 @@
 package integration
 
 import (
+	"context"
 	"errors"
 	"net"
 	"slices"
@@ -12,6 +13,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 	"github.com/holdfast-go/holdfast/store/redisstore"
@@ -63,7 +65,7 @@ func (e *addressEnv) failOver() {
 
 // newClient returns a lock client over a user's client with many pooled connections.
 func (e *addressEnv) newClient(o redis.Options, wrap bool) *holdfast.Client {
-	o.Addr, o.PoolSize = e.address.Addr(), 30
+	o.Addr, o.PoolSize, o.ReadTimeout = e.address.Addr(), 30, waitTimeout
 	rdb := redis.NewClient(&o)
 	var wg sync.WaitGroup
 	for range 12 {
@@ -202,4 +204,32 @@ func TestOldMasterIsSilent(t *testing.T) {
 	testhook.AgeLastReply(store, 3*time.Second)
 	e.unlock(e.tryLock(idle, "k"))
 	e.waitSubscribed(e.channel("held"))
+}
+
+// A returningHook calls release before each pipeline.
+type returningHook struct{ release func() }
+
+func (returningHook) DialHook(next redis.DialHook) redis.DialHook          { return next }
+func (returningHook) ProcessHook(next redis.ProcessHook) redis.ProcessHook { return next }
+
+func (h returningHook) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.ProcessPipelineHook {
+	return func(ctx context.Context, cmds []redis.Cmder) error {
+		h.release()
+		return next(ctx, cmds)
+	}
+}
+
+// A connection that is in use escapes the purge, and still leads to the old master.
+func TestDoctorPassesConnectionThatEscapedThePurge(t *testing.T) {
+	t.Parallel()
+	e := newAddressEnv(t, redisstore.HashLayout)
+	rdb := redis.NewClient(&redis.Options{Addr: e.address.Addr(), PipelinePoolSize: -1, ReadTimeout: waitTimeout})
+	store := storeFactory(t, rdb, &redisstore.Options{Client: *longTimeout})()
+	e.noError(nil, store.(driver.Pinger).Ping(t.Context()))
+	inUse := rdb.Conn()
+	e.noError(inUse.Ping(t.Context()).Result())
+	e.failOver()
+	e.standby.Do("CONFIG", "SET", "maxmemory-policy", "allkeys-lru")
+	rdb.AddHook(returningHook{sync.OnceFunc(func() { _ = inUse.Close() })})
+	checkFinding(t, worstFindingsOf(t, store), "eviction", driver.Fine, "noeviction")
 }

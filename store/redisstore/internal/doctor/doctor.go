@@ -45,6 +45,12 @@ func (d *Doctor) Diagnose(ctx context.Context) ([]driver.Finding, error) {
 	failed := 0
 	for _, m := range masters {
 		snapshots, err := d.takeSnapshots(ctx, m)
+		if err == nil && snapshots[0].info["role"] == "slave" {
+			// Masters purges only idle connections to a former master, so one may have escaped.
+			if _, err = d.Transport.Masters(ctx, d.Timeout); err == nil {
+				snapshots, err = d.takeSnapshots(ctx, m)
+			}
+		}
 		for _, s := range snapshots {
 			findings = append(findings, s.findings()...)
 			sample = s

@@ -102,17 +102,25 @@ func (t *Transport) purgePool(ctx context.Context, n *Node, key string, pipeline
 	size := n.poolStats(pipelined).IdleConns
 	usable := make(chan bool, size)
 	for range size {
-		if n.poolStats(pipelined).IdleConns == 0 || !t.tasks.Go(func() { usable <- t.probe(n, key, pipelined) }) {
+		before := n.poolStats(pipelined)
+		if before.IdleConns == 0 || !t.tasks.Go(func() { usable <- t.probe(n, key, pipelined) }) {
 			return
 		}
-		select {
-		case ok := <-usable:
-			if ok {
+		for taken := false; !taken; {
+			select {
+			case ok := <-usable:
+				if ok {
+					return
+				}
+			case <-time.After(min(probePatience, purgePatience/time.Duration(size))):
+				// On a busy machine, the probe may not have taken its connection yet.
+				if now := n.poolStats(pipelined); now.IdleConns >= before.IdleConns && now.Hits == before.Hits {
+					continue
+				}
+			case <-ctx.Done():
 				return
 			}
-		case <-time.After(min(probePatience, purgePatience/time.Duration(size))):
-		case <-ctx.Done():
-			return
+			taken = true
 		}
 	}
 }
