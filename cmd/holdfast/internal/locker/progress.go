@@ -68,7 +68,7 @@ func (p *progress) poll(ctx context.Context) bool {
 	switch {
 	case ctx.Err() != nil: // The wait is over.
 	case errors.Is(err, holdfast.ErrUnavailable):
-		p.show(nil, ": the store is not responding")
+		p.show(nil, ": the store is slow or unreachable")
 	case len(hs) == 0:
 		p.show(nil, "")
 	case slices.ContainsFunc(hs, p.isOwn): // This run has just acquired the lock.

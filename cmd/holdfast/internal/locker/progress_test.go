@@ -26,7 +26,7 @@ func TestProgressWithUnresponsiveStore(t *testing.T) {
 		buf := new(strings.Builder)
 		out := output.NewPrinter(buf)
 		(&progress{out: out, client: c.Client, name: "k", start: time.Now()}).poll(t.Context())
-		if want := "\rholdfast: waiting 1s for \"k\": the store is not responding\x1b[K"; buf.String() != want {
+		if want := "\rholdfast: waiting 1s for \"k\": the store is slow or unreachable\x1b[K"; buf.String() != want {
 			t.Errorf("got %q, want %q", buf, want)
 		}
 	})
