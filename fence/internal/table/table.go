@@ -6,9 +6,11 @@ package table
 
 import (
 	"cmp"
+	"context"
 	"embed"
 	"errors"
 	"fmt"
+	"os"
 	"regexp"
 	"strings"
 
@@ -116,6 +118,8 @@ func (t *Table) create(exec func(statement string) error) error {
 	switch err := exec(t.probe); {
 	case err == nil:
 		return nil
+	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, os.ErrDeadlineExceeded), errors.Is(err, context.Canceled):
+		return fmt.Errorf("fence: examine table %s: %w", t.name, err)
 	case createErr != nil:
 		return fmt.Errorf("fence: cannot read table %s (%w) or create it (%w); create it from fence.Schema and grant SELECT, INSERT and UPDATE", t.name, err, createErr)
 	default:
