@@ -95,7 +95,9 @@ func (c *Client) runProbe(ctx context.Context) (slowest time.Duration, err error
 		slowest = max(slowest, time.Since(start))
 		return err
 	}
-	ttl := max(probeTTL, c.profile.MinTTL)
+	// A request gets at most a third of the TTL. The probe must not time out sooner than a
+	// lock with the default TTL would.
+	ttl := max(probeTTL, 3*min(c.opts.Timeout, defaultTTL/3), c.profile.MinTTL)
 	if c.profile.MaxTTL > 0 {
 		ttl = min(ttl, c.profile.MaxTTL)
 	}
