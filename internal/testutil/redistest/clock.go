@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"sync"
 	"time"
 )
@@ -37,6 +38,11 @@ func (s *Server) setClock(offset time.Duration) error {
 	return err
 }
 
+func canShim() bool {
+	_, err := exec.LookPath("gcc")
+	return err == nil && runtime.GOOS == "linux"
+}
+
 // installClockShim makes the server load the clock shim through LD_PRELOAD.
 func (s *Server) installClockShim() error {
 	library, err := shim()
@@ -45,6 +51,9 @@ func (s *Server) installClockShim() error {
 	}
 	file := filepath.Join(s.dir, "clock.so")
 	s.env = []string{"LD_PRELOAD=" + file, "REDISTEST_CLOCK=" + s.clockFile()}
+	if s.spec.SlowClock {
+		s.env = append(s.env, fmt.Sprint("REDISTEST_SLOW_SINCE=", time.Now().UnixNano()))
+	}
 	if err := os.WriteFile(file, library, 0o600); err != nil {
 		return err
 	}

@@ -35,6 +35,10 @@ type Spec struct {
 	Password string   // password of the default user
 	ACL      []string // users in ACL SETUSER syntax, such as "app on >pw ~app:* +evalsha"
 	Clock    bool     // enable Skew
+
+	// SlowClock runs the wall clock at a twentieth of its speed, so that expiries of a few
+	// seconds outlast a test on a busy machine. It has no effect without Linux and gcc.
+	SlowClock bool
 }
 
 // Start starts a server and waits until it is ready. The server is killed when

@@ -39,7 +39,7 @@ func (s *Server) prepare() error {
 	if s.spec.TLS {
 		err = errors.Join(err, s.certificates().Write())
 	}
-	if s.spec.Clock {
+	if s.spec.Clock || s.spec.SlowClock && canShim() {
 		err = errors.Join(err, s.installClockShim())
 	}
 	return err

@@ -198,3 +198,14 @@ func TestReplies(t *testing.T) {
 		t.Errorf("an unknown command returned %v, want a redistest.Error", err)
 	}
 }
+
+func TestSlowClockFallsBehind(t *testing.T) {
+	s := redistest.Start(t, redistest.Spec{Clock: true, SlowClock: true})
+	start := time.Now()
+	s.Do("SET", "k", "v", "EX", 3600)
+	time.Sleep(quietPeriod)
+	passed := time.Hour - time.Duration(s.Do("PTTL", "k").(int64))*time.Millisecond
+	if took := time.Since(start); passed <= 0 || passed > took/10 {
+		t.Errorf("%v passed on the server in %v", passed, took)
+	}
+}
