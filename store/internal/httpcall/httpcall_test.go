@@ -66,12 +66,25 @@ func TestFailuresHaveAClassAndARemedy(t *testing.T) {
 	}
 }
 
+// An expiring context reports its cancellation as a timeout, so that the time can start when
+// the request has arrived.
+type expiring struct{ context.Context }
+
+func (c expiring) Err() error {
+	if c.Context.Err() != nil {
+		return context.DeadlineExceeded
+	}
+	return nil
+}
+
 func TestOneTimeoutDropsAllDeadConnections(t *testing.T) {
 	for name, h2 := range map[string]bool{"HTTP1": false, "HTTP2": true} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			ctx, cancel := context.WithTimeout(t.Context(), testutil.Timeout)
 			defer cancel()
+			short, expire := context.WithCancel(ctx)
+			defer expire()
 			var together, done sync.WaitGroup
 			var known, dead sync.Map
 			s := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -85,6 +98,7 @@ func TestOneTimeoutDropsAllDeadConnections(t *testing.T) {
 					w.(http.Flusher).Flush()
 					<-r.Context().Done()
 				case isDead:
+					time.AfterFunc(silence, expire)
 					<-r.Context().Done()
 				}
 			}))
@@ -104,9 +118,7 @@ func TestOneTimeoutDropsAllDeadConnections(t *testing.T) {
 				dead.Store(addr, true)
 			}
 
-			short, stop := context.WithTimeout(ctx, 2*silence)
-			defer stop()
-			if _, err := c.Do(request(short, s.URL), 0); !errors.Is(err, driver.ErrUnknown) || !errors.Is(err, context.DeadlineExceeded) {
+			if _, err := c.Do(request(expiring{short}, s.URL), 0); !errors.Is(err, driver.ErrUnknown) || !errors.Is(err, context.DeadlineExceeded) {
 				t.Fatalf("on a dead connection: %v", err)
 			}
 			// The transport may need a moment to see that the connection is closed.
