@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
+	"github.com/holdfast-go/holdfast/store/internal/storetest"
 	"github.com/holdfast-go/holdfast/store/quorum"
 	"github.com/holdfast-go/holdfast/store/redisstore"
 )
@@ -36,6 +37,9 @@ func newRedisQuorum(t *testing.T, n int, maxTTL time.Duration, spec redistest.Sp
 	q := &redisQuorum{T: t, servers: make([]*redistest.Server, n), maxTTL: maxTTL}
 	for i := range q.servers {
 		q.servers[i] = redistest.Start(t, spec)
+	}
+	if !testutil.Soak { // The soak measures how long a frozen node delays the others.
+		q.options.Client.Timeout = testutil.Timeout
 	}
 	q.admit()
 	return q
@@ -91,7 +95,7 @@ func (q *redisQuorum) store(cfg clientConfig) *quorum.Store {
 		q.must(err)
 		stores = append(stores, s)
 	}
-	s, err := quorum.NewStore(stores, &quorum.Options{MaxTTL: q.maxTTL, NoQuarantine: cfg.noQuarantine})
+	s, err := quorum.NewStore(stores, &quorum.Options{MaxTTL: q.maxTTL, NoQuarantine: cfg.noQuarantine, Client: q.options.Client})
 	q.must(err)
 	quorum.SetClock(s, cfg.clock)
 	return s
@@ -116,13 +120,13 @@ func (q *redisQuorum) lock(c *holdfast.Client, name string, o *holdfast.MutexOpt
 
 func (q *redisQuorum) unlock(l *holdfast.Lease) {
 	q.Helper()
-	q.must(l.Unlock())
+	q.must(storetest.Unlock(l))
 }
 
 // withNode calls use with a store for server i and that server's standing.
 func (q *redisQuorum) withNode(i int, use func(driver.Proposer, driver.Standing)) {
 	q.Helper()
-	rdb := redis.NewClient(&redis.Options{Addr: q.servers[i].Addr()})
+	rdb := redis.NewClient(&redis.Options{Addr: q.servers[i].Addr(), ReadTimeout: testutil.Timeout})
 	defer rdb.Close()
 	s, err := redisstore.NewStore(rdb, &q.options)
 	q.must(err)

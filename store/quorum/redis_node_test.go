@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 	"github.com/holdfast-go/holdfast/store/redisstore"
 )
@@ -57,7 +58,7 @@ func TestInfoRefusedInScripts(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			url := "redlock://" + start(t) + "," + start(t) + "," + start(t)
 			for _, params := range []string{"", "?quarantine=off"} {
-				if _, err := holdfast.Open(t.Context(), url+params, nil); !errors.Is(err, holdfast.ErrRefused) || !strings.Contains(err.Error(), "INFO in scripts") {
+				if _, err := holdfast.Open(t.Context(), url+params, &holdfast.Options{Timeout: testutil.Timeout}); !errors.Is(err, holdfast.ErrRefused) || !strings.Contains(err.Error(), "INFO in scripts") {
 					t.Errorf("Open with %q = %v, want an ErrRefused that names INFO", params, err)
 				}
 			}
@@ -74,7 +75,7 @@ func TestQuorumScriptsNameKeys(t *testing.T) {
 		proxies, addrs = append(proxies, p), append(addrs, p.Addr())
 	}
 	q := &redisQuorum{T: t}
-	c, err := holdfast.Open(t.Context(), "redlock://"+strings.Join(addrs, ","), &holdfast.Options{NoPing: true})
+	c, err := holdfast.Open(t.Context(), "redlock://"+strings.Join(addrs, ","), &holdfast.Options{NoPing: true, Timeout: testutil.Timeout})
 	q.must(err)
 	q.must(c.Init(t.Context(), asNew))
 	q.unlock(q.lock(c, "n", nil))

@@ -208,6 +208,10 @@ func (f *fullRedis) finish(leases ...*holdfast.Lease) {
 		f.check(l.Extend(f.Context(), 2*fullTTL))
 		f.check(l.Unlock())
 	}
+	// A quorum's release reaches the last server after Unlock has returned.
+	if len(f.servers) > 1 {
+		testutil.Poll(func() bool { return len(f.holders()) == 0 })
+	}
 	if hs := f.holders(); len(hs) > 0 {
 		f.Errorf("the lock is still held: %+v", hs)
 	}

@@ -18,7 +18,7 @@ func TestRedisAtMaxmemory(t *testing.T) {
 	server := redistest.Start(t, redistest.Spec{})
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute) // only detects a hang
 	defer cancel()
-	c, err := redisstore.Open(ctx, "redis://"+server.Addr(), nil)
+	c, err := redisstore.Open(ctx, "redis://"+server.Addr(), &holdfast.Options{Timeout: 30 * time.Second})
 	if err != nil {
 		t.Fatal(err)
 	}
