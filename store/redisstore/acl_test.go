@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
+	"github.com/holdfast-go/holdfast/store/internal/storetest"
 )
 
 // The documented ACL is sufficient. ACL LOG records every denial, even one that a script
@@ -78,7 +79,7 @@ func exerciseStore(t *testing.T, s *redistest.Server, a, b *holdfast.Client) {
 	if err := first.Extend(ctx, time.Minute); err != nil { // uses the renew script
 		t.Error(err)
 	}
-	if err := first.Unlock(); err != nil {
+	if err := storetest.Unlock(first); err != nil {
 		t.Error(err)
 	}
 	second := <-locked

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
+	"github.com/holdfast-go/holdfast/store/internal/storetest"
 )
 
 // releaseOne acquires and releases a lock with the given URL parameters.
@@ -27,7 +28,7 @@ func releaseOne(t *testing.T, addr, parameters, name string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := lease.Unlock(); err != nil {
+	if err := storetest.Unlock(lease); err != nil {
 		t.Errorf("Unlock: %v", err)
 	}
 }
@@ -124,12 +125,12 @@ func TestMixedPeersSettings(t *testing.T) {
 		waited := make(chan error, 1)
 		go func() {
 			lease, err := clients[1-i].Mutex(name, nil).Lock(ctx)
-			waited <- errors.Join(err, lease.Unlock())
+			waited <- errors.Join(err, storetest.Unlock(lease))
 		}()
 		testutil.Eventually(t, "the waiter has subscribed", func() bool {
 			return s.Do("PUBSUB", "NUMSUB", "{"+name+"}:hf:free").([]any)[1] != int64(0)
 		})
-		if err := errors.Join(held.Unlock(), <-waited); err != nil {
+		if err := errors.Join(storetest.Unlock(held), <-waited); err != nil {
 			t.Errorf("waiting for client %d: %v", i, err)
 		}
 	}

@@ -38,11 +38,12 @@ func TestNewRejectsUnusableClient(t *testing.T) {
 func TestOnConnect(t *testing.T) {
 	s := redistest.Start(t, redistest.Spec{Password: "right"})
 	rdb := redis.NewClient(&redis.Options{
-		Addr:      s.Addr(),
-		OnConnect: func(ctx context.Context, conn *redis.Conn) error { return conn.Auth(ctx, "right").Err() },
+		Addr:        s.Addr(),
+		ReadTimeout: testutil.Timeout,
+		OnConnect:   func(ctx context.Context, conn *redis.Conn) error { return conn.Auth(ctx, "right").Err() },
 	})
 	defer rdb.Close()
-	c, err := New(rdb, nil)
+	c, err := New(rdb, &Options{Client: holdfast.Options{Timeout: testutil.Timeout}})
 	if err != nil {
 		t.Fatal(err)
 	}

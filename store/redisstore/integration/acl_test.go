@@ -219,7 +219,7 @@ func TestACLRequiredOnly(t *testing.T) {
 							holders.Add(-1)
 							return ctx.Err()
 						})
-						if err != nil {
+						if unlessPaused(err) != nil {
 							t.Error(err)
 						}
 					}

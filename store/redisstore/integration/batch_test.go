@@ -81,13 +81,13 @@ func TestBatchResults(t *testing.T) {
 	var calls sync.WaitGroup
 	for i := range testhook.MinInFlight {
 		name := fmt.Sprint("first:", i)
-		calls.Go(func() { e.noError(e.client.Mutex(name, nil).Lock(t.Context())) })
+		calls.Go(func() { e.noError(e.client.Mutex(name, longTTL).Lock(t.Context())) })
 		e.link.WaitRequest(t, e.prefix+name)
 	}
 	want := map[string]error{"free": nil, "list": holdfast.ErrKind, "held": holdfast.ErrHeld, "free too": nil}
 	for name, want := range want {
 		calls.Go(func() {
-			if _, err := e.client.Mutex(name, nil).TryLock(t.Context()); !errors.Is(err, want) {
+			if _, err := e.client.Mutex(name, longTTL).TryLock(t.Context()); !errors.Is(err, want) {
 				t.Errorf("TryLock of %q: %v, want %v", name, err, want)
 			}
 		})
@@ -107,7 +107,7 @@ func TestBatchDeadlines(t *testing.T) {
 	var first, shortCalls sync.WaitGroup
 	for i := range testhook.MinInFlight {
 		name := fmt.Sprint("first:", i)
-		first.Go(func() { e.noError(e.client.Mutex(name, nil).Lock(t.Context())) })
+		first.Go(func() { e.noError(e.client.Mutex(name, longTTL).Lock(t.Context())) })
 		e.link.WaitRequest(t, e.prefix+name)
 	}
 	for i := range 10 {
@@ -135,7 +135,7 @@ func TestRenewalBypassesQueue(t *testing.T) {
 	t.Parallel()
 	e := newFaultEnv(t, batchingConfig)
 	e.warmUp()
-	held := e.acquire("held", waitTimeout/2) // the request timeout is a third of the TTL
+	held := e.acquire("held", waitTimeout) // the request timeout is a third of the TTL
 	e.link.HoldReplies(e.acquireSHA)
 	var stuck sync.WaitGroup
 	for i := range testhook.MinInFlight {

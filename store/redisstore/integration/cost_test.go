@@ -48,7 +48,7 @@ func isRefresh(c redistest.Command) bool {
 // TestCommandsPerLock checks that Lock and Unlock send one command each. On a server that
 // is in use, a client adds only the handshake and two updates of the registry.
 func TestCommandsPerLock(t *testing.T) {
-	t.Parallel()
+	// The test is not parallel, because Close gives the registry only a second.
 	for _, layout := range []redisstore.Layout{redisstore.HashLayout, redisstore.StringLayout} {
 		t.Run(string(layout), func(t *testing.T) {
 			e, m := newMonitoredEnv(t, layout)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
+	"github.com/holdfast-go/holdfast/store/internal/storetest"
 )
 
 // TestCorruptCounter checks that an invalid token counter prevents a grant, and that the
@@ -134,7 +135,7 @@ func TestScriptCacheFlushed(t *testing.T) {
 		step("inspect", func() error { _, err := c.Holder(e.Context(), "k"); return err })
 		h := e.inspect(store, "k")
 		step("revoke", func() error { return store.Break(e.Context(), h.Name, h.Owner, h.Token, false) })
-		step("release", l.Unlock)
+		step("release", func() error { return storetest.Unlock(l) })
 		step("acquire again", func() (err error) { l, err = c.Mutex("k", nil).TryLock(e.Context()); return err })
 		e.unlock(l)
 	})

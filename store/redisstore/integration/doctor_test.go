@@ -56,7 +56,7 @@ func TestDoctor(t *testing.T) {
 		"snapshots":        {cause: func(e *testEnv) { e.Do("CONFIG", "SET", "save", "3600 1") }, check: "persistence", want: driver.Warning, text: "since the last snapshot"},
 		"no-fsync":         {args: "--appendonly yes --appendfsync no", check: "persistence", want: driver.Warning, text: "appendfsync is no"},
 		"too-few-replicas": {args: "--min-replicas-to-write 1", check: "replicas", want: driver.Critical, text: "min-replicas-to-write is 1, but the master has no healthy replica"},
-		"idle":             {args: "--timeout 5", check: "timeout", want: driver.Warning, text: "idle for 5 s"},
+		"idle":             {args: "--timeout 20", check: "timeout", want: driver.Warning, text: "idle for 20 s"},
 		"connections":      {args: "--maxclients 100", cause: openManyConnections, check: "connections", want: driver.Warning, text: "of 100 connections"},
 		"flushed":          {cause: func(e *testEnv) { e.Do("FLUSHALL") }, check: "flushes", want: driver.Warning, text: "FLUSHALL 1 time", persists: true},
 		"stalled":          {cause: func(e *testEnv) { e.Do("DEBUG", "SLEEP", "1.1") }, check: "slow-log", want: driver.Warning, text: "DEBUG took ", persists: true},
@@ -129,7 +129,7 @@ func openManyConnections(e *testEnv) {
 // requires a password.
 func TestDoctorUnauthenticated(t *testing.T) {
 	t.Parallel()
-	rdb, o, err := testhook.Connect("redis://" + redistest.Start(t, redistest.Spec{Password: "right"}).Addr())
+	rdb, o, err := testhook.Connect("redis://" + redistest.Start(t, redistest.Spec{Password: "right"}).Addr() + "?timeout=20s")
 	if err != nil {
 		t.Fatal(err)
 	}

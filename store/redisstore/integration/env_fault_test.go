@@ -74,7 +74,11 @@ func newFaultEnv(t *testing.T, cfg faultConfig) *faultEnv {
 		return l.Extend(ctx, time.Hour)
 	}))
 	if cfg.userClient == nil {
-		e.client, e.store = openStore(t, e.url(e.link.Addr()), cfg.options())
+		o := cfg.options()
+		o.NoPing = o.Timeout < waitTimeout // A short timeout is for the fault, not for connecting.
+		if e.client, e.store = openStore(t, e.url(e.link.Addr()), o); o.NoPing {
+			e.waitConnected()
+		}
 	} else {
 		o := *cfg.userClient
 		o.Addr = e.link.Addr()
@@ -161,11 +165,15 @@ func (e *faultEnv) checkNoLeftovers() {
 
 // clientConfigs has a client from Open and a user-supplied go-redis client with default
 // options. The latter ignores context deadlines while reading and retries failed
-// requests. The timeouts are long enough for a busy machine.
+// requests.
 var clientConfigs = map[string]faultConfig{
-	"Open": {timeout: 5 * time.Second},
-	"New":  {timeout: 5 * time.Second, userClient: &redis.Options{}},
+	"Open": {},
+	"New":  {userClient: &redis.Options{}},
 }
+
+// faultTTL limits an acquire to five seconds. It is for one whose reply never arrives, because
+// Close waits for the deadline of such a request.
+var faultTTL = &holdfast.MutexOptions{TTL: 15 * time.Second}
 
 // forEachClient runs test for each of clientConfigs.
 func forEachClient(t *testing.T, test func(*testing.T, faultConfig)) {
@@ -216,7 +224,7 @@ func forEachFaultEnv(t *testing.T, f func(*faultEnv)) {
 	for _, layout := range []redisstore.Layout{redisstore.HashLayout, redisstore.StringLayout} {
 		t.Run(string(layout), func(t *testing.T) {
 			t.Parallel()
-			f(newFaultEnv(t, faultConfig{layout: layout, timeout: 4 * time.Second}))
+			f(newFaultEnv(t, faultConfig{layout: layout}))
 		})
 	}
 }
@@ -247,6 +255,12 @@ func (e *faultEnv) firstRequest(sha, name string) string {
 		e.Fatalf("no request for %s", name)
 	}
 	return requests[0]
+}
+
+// waitConnected waits for the handshake of a client with a short timeout.
+func (e *faultEnv) waitConnected() {
+	e.Helper()
+	testutil.Eventually(e, "the client has connected", func() bool { return e.client.Ping(e.Context()) == nil })
 }
 
 // warmUp completes the handshake and the first registry write.

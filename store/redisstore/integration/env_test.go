@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
+	"github.com/holdfast-go/holdfast/store/internal/storetest"
 	"github.com/holdfast-go/holdfast/store/redisstore"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/testhook"
 )
@@ -157,7 +158,7 @@ func (e *testEnv) tryLock(c *holdfast.Client, name string) *holdfast.Lease {
 
 func (e *testEnv) unlock(l *holdfast.Lease) {
 	e.Helper()
-	if err := l.Unlock(); err != nil {
+	if err := storetest.Unlock(l); err != nil {
 		e.Error(err)
 	}
 }

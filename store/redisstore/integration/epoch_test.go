@@ -66,7 +66,7 @@ func TestClusterEpochBump(t *testing.T) {
 	ce.clustered = true
 	k := ce.nameOnNode("k", ce.Server)
 	other, store := ce.otherMaster("k"), ce.newStore()
-	connected, err := holdfast.New(store, nil)
+	connected, err := holdfast.New(store, longTimeout)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,13 +1,16 @@
 package integration
 
 import (
+	"context"
 	"fmt"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/task"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 	"github.com/holdfast-go/holdfast/store/redisstore"
@@ -29,7 +32,7 @@ func (e *testEnv) checkGrantedFor(life time.Duration, after time.Time) {
 func (e *testEnv) setTicket(i int, life, left time.Duration) {
 	old := e.Do("ZRANGE", e.queueKey("k"), 2*i, 2*i, "WITHSCORES").([]any)
 	rest := strings.SplitN(old[0].(string), " ", 3)[2]
-	e.Do("ZADD", e.queueKey("k"), old[1], fmt.Sprint(time.Now().Add(left).UnixMilli(), " ", life.Milliseconds(), " ", rest))
+	e.Do("ZADD", e.queueKey("k"), old[1], fmt.Sprint(e.serverTime().Add(left).UnixMilli(), " ", life.Milliseconds(), " ", rest))
 	e.Do("ZREM", e.queueKey("k"), old[0])
 }
 
@@ -42,15 +45,15 @@ func (e *testEnv) soleWaiter(kind driver.Kind, store *redisstore.Store, ttl time
 }
 
 func TestTicketLastsSecondsWhateverTheTTL(t *testing.T) {
-	onSharedServer(t, func(e *testEnv) {
+	onNewServer(t, slowClock, func(e *testEnv) {
 		e.lock(e.open(), "k", longTTL)
 		store := e.newStore()
 		for i, ttl := range []time.Duration{time.Hour, time.Second, ticketTTL} {
-			before := time.Now().Truncate(time.Millisecond)
+			before := e.serverTime().Truncate(time.Millisecond)
 			e.newWaiter(store, ttl).enqueue()
 			ms, _ := strconv.ParseInt(strings.Fields(e.tickets("k")[i])[0], 10, 64)
-			if expiry := time.UnixMilli(ms); expiry.Sub(before) < 3*time.Second || time.Until(expiry) > firstTerm {
-				e.Errorf("TTL %v: the ticket lasts for %v, want 3 to 5 s", ttl, time.Until(expiry))
+			if expiry := time.UnixMilli(ms); expiry.Sub(before) < 3*time.Second || expiry.Sub(e.serverTime()) > firstTerm {
+				e.Errorf("TTL %v: the ticket lasts for %v, want 3 to 5 s", ttl, expiry.Sub(e.serverTime()))
 			}
 		}
 	})
@@ -58,7 +61,7 @@ func TestTicketLastsSecondsWhateverTheTTL(t *testing.T) {
 
 // A waiter of v0.2.0 states its whole TTL, and counts on it even if it is cut off.
 func TestReleaseGrantsTheStatedLife(t *testing.T) {
-	onSharedServer(t, func(e *testEnv) {
+	onNewServer(t, slowClock, func(e *testEnv) {
 		for _, kind := range []driver.Kind{driver.Mutex, driver.Permit} {
 			// The holder's TTL selects the script's usual or general path.
 			for _, holderTTL := range []time.Duration{ticketTTL, time.Hour} {
@@ -79,7 +82,7 @@ func TestReleaseGrantsTheStatedLife(t *testing.T) {
 
 // If an expiry granted the next ticket a first term, the delays of failed waiters would add up.
 func TestExpiryOnlyReservesPermits(t *testing.T) {
-	onSharedServer(t, func(e *testEnv) {
+	onNewServer(t, slowClock, func(e *testEnv) {
 		store := e.newStore()
 		holder := e.newPermitWaiter(store, 1, 1, time.Minute)
 		holder.acquire()
@@ -100,12 +103,12 @@ func TestRefreshFindsFailedWaiter(t *testing.T) {
 		"reader behind a writer": func(e *testEnv, store *redisstore.Store) *waiter {
 			e.newWaiterAs(driver.Read, store, time.Hour).acquire()
 			e.newWaiterAs(driver.Write, store, time.Hour).enqueue()
-			return e.newWaiterAs(driver.Read, store, time.Hour).enqueue()
+			return e.newWaiterAs(driver.Read, store, time.Hour).enqueueOrAcquire()
 		},
 		"one permit behind two": func(e *testEnv, store *redisstore.Store) *waiter {
 			e.newPermitWaiter(store, 1, 2, time.Hour).acquire()
 			e.newPermitWaiter(store, 2, 2, time.Hour).enqueue()
-			return e.newPermitWaiter(store, 1, 2, time.Hour).enqueue()
+			return e.newPermitWaiter(store, 1, 2, time.Hour).enqueueOrAcquire()
 		},
 		"permit granted beside a long hold": func(e *testEnv, store *redisstore.Store) *waiter {
 			e.newPermitWaiter(store, 1, 2, time.Hour).acquire()
@@ -135,8 +138,8 @@ func TestRefreshFindsFailedWaiter(t *testing.T) {
 // A client's refreshes cost one request per second, whatever it waits for.
 func TestOneRefreshPerSecond(t *testing.T) {
 	t.Parallel()
-	e, m := newMonitoredEnv(t, redisstore.HashLayout)
-	store := e.newStore()
+	e := newEnv(t, redistest.Start(t, slowClock), redisstore.HashLayout)
+	m, store := e.Monitor(), e.newStore()
 	start := time.Now() // Any later moment may have a batch in flight.
 	var waiters []*waiter
 	for i := range 8 {
@@ -149,9 +152,20 @@ func TestOneRefreshPerSecond(t *testing.T) {
 		holder.acquire()
 		waiters = append(waiters, w.enqueue())
 	}
+	var waiting sync.WaitGroup
+	defer waiting.Wait()
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
 	for _, w := range waiters {
 		w.try()
-		defer store.Watch(w.Request, w.busy, func() { t.Errorf("the waiter for a %v was woken", w.Kind) })()
+		waiting.Go(func() {
+			for store.Wait(ctx, w.Request, w.busy) == nil {
+				if time.Since(start) < task.Timeout { // Later, a refresh may have timed out.
+					t.Errorf("the waiter for a %v was woken", w.Kind)
+				}
+				_, _ = store.Try(ctx, w.Request) // The ticket is refreshed again only after a request.
+			}
+		})
 	}
 	batches, complete := 0, 0
 	testutil.Eventually(t, "two requests have refreshed all tickets", func() bool {

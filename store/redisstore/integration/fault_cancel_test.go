@@ -24,7 +24,7 @@ func (e *faultEnv) cancelAcquires(reached func(name string)) {
 	defer cancel()
 	calls := map[string]<-chan error{}
 	for name, acquire := range acquireCalls {
-		calls[name] = async(func() error { return acquire(ctx, e.client.Mutex(name, nil)) })
+		calls[name] = async(func() error { return acquire(ctx, e.client.Mutex(name, faultTTL)) })
 	}
 	for name := range calls {
 		reached(name)
@@ -68,6 +68,7 @@ func TestFaultCancelHandshake(t *testing.T) {
 		e := newFaultEnv(t, cfg)
 		delay.start(e.link, handshake)
 		if cfg.userClient != nil {
+			e.must(e.rdb.Ping(t.Context()).Err()) // Connecting must not count against faultTTL.
 			e.cancelAcquires(func(string) { delay.wait(e.link, t, handshake) })
 		} else {
 			ctx, cancel := context.WithCancel(t.Context())
@@ -167,7 +168,11 @@ func (e *faultEnv) waitUnsubscribed(name string) {
 func TestFaultCancelExtend(t *testing.T) {
 	parallelOrLeakCheck(t)
 	forEachDelay(t, func(t *testing.T, cfg faultConfig, delay delayMode) {
+		if !delay.brief {
+			cfg.timeout = 5 * time.Second // The releases are queued until the renewals time out.
+		}
 		e := newFaultEnv(t, cfg)
+		e.waitConnected()
 		l := e.acquire("Extend", time.Minute)
 		delay.start(e.link, e.renewSHA)
 		ctx, cancel := context.WithCancel(t.Context())

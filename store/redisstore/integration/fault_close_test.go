@@ -21,6 +21,7 @@ func TestFaultClose(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			e := newFaultEnv(t, faultConfig{userClient: &redis.Options{ReadTimeout: time.Hour}, timeout: 3 * time.Second, registry: true})
+			e.waitConnected()
 			mine := e.acquire("mine", time.Hour)
 			theirs := e.lock(e.other, "theirs", nil)
 			if match == "" {

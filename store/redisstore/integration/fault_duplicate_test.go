@@ -6,8 +6,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
 // checkReplay replays a request twice and compares the fields of each reply with want.
@@ -36,12 +34,15 @@ func TestFaultLateAcquire(t *testing.T) {
 		args := decodeRequest(acquire)
 		end, err := strconv.ParseInt(args[argNotAfter].(string), 10, 64)
 		e.must(err)
-		testutil.Eventually(e, "the request's deadline has passed", func() bool {
-			now := e.Do("TIME").([]any)
-			s, _ := strconv.ParseInt(now[0].(string), 10, 64)
-			return s > end/1e6
-		})
-		e.checkReplay(acquire, "late")
+		if left := time.UnixMicro(end).Sub(e.serverTime()); left > waitTimeout {
+			e.Errorf("the request is valid for another %v, want at most its timeout of %v", left, waitTimeout)
+		}
+		args[argNotAfter] = end - waitTimeout.Microseconds() // as if that time had passed
+		for range 2 {
+			if reply := e.Do(args...); replyFields(reply)[0] != "late" {
+				e.Errorf("reply to a late duplicate = %v, want late", reply)
+			}
+		}
 		if e.isHeld("k") {
 			e.Error("a late acquire created an orphaned hold")
 		}

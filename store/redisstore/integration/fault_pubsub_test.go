@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
+	"github.com/holdfast-go/holdfast/store/internal/storetest"
 	"github.com/holdfast-go/holdfast/store/redisstore"
 )
 
@@ -59,7 +60,7 @@ func TestFaultSubscriptionLost(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			events := make(chan holdfast.EventKind, 100)
-			e := newFaultEnv(t, faultConfig{timeout: 5 * time.Second, observer: func(_ context.Context, event holdfast.Event) {
+			e := newFaultEnv(t, faultConfig{observer: func(_ context.Context, event holdfast.Event) {
 				if event.Kind == holdfast.SubscriptionDown || event.Kind == holdfast.SubscriptionUp {
 					events <- event.Kind
 				}
@@ -139,7 +140,7 @@ func TestSubscriptionKilled(t *testing.T) {
 			held = append(held, e.lock(a, name, longTTL))
 			go func() {
 				l, err := b.Mutex(name, nil).Lock(e.Context())
-				granted <- errors.Join(err, l.Unlock())
+				granted <- errors.Join(err, unlessPaused(storetest.Unlock(l)))
 			}()
 		}
 		free := e.prefix + "*:hf:free"
@@ -176,7 +177,7 @@ func TestResubscribeAfterSuspend(t *testing.T) {
 	}}), redisstore.HashLayout)
 	var lastSubscriber atomic.Pointer[resettableConn] // the connection that subscribed last
 	rdb := redis.NewClient(&redis.Options{
-		Addr: e.Addr(), Username: "app", Password: "x",
+		Addr: e.Addr(), Username: "app", Password: "x", ReadTimeout: waitTimeout,
 		Dialer: func(ctx context.Context, network, addr string) (net.Conn, error) {
 			conn, err := new(net.Dialer).DialContext(ctx, network, addr)
 			return &resettableConn{Conn: conn, lastSubscriber: &lastSubscriber}, err
@@ -185,6 +186,7 @@ func TestResubscribeAfterSuspend(t *testing.T) {
 	defer rdb.Close()
 	refused := make(chan error, 10)
 	c, err := redisstore.New(rdb, &redisstore.Options{Prefix: e.prefix, Client: holdfast.Options{
+		Timeout: waitTimeout,
 		Observer: func(_ context.Context, event holdfast.Event) {
 			if event.Kind == holdfast.SubscriptionDown {
 				refused <- event.Err

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
+	"github.com/holdfast-go/holdfast/store/internal/storetest"
 	"github.com/holdfast-go/holdfast/store/redisstore"
 )
 
@@ -23,7 +24,7 @@ func TestFaultReplyLost(t *testing.T) {
 		e.must(e.client.Ping(t.Context()))
 		e.link.DropReplies(e.acquireSHA)
 		var l *holdfast.Lease
-		lock := async(func() (err error) { l, err = e.client.Mutex("k", nil).Lock(t.Context()); return err })
+		lock := async(func() (err error) { l, err = e.client.Mutex("k", faultTTL).Lock(t.Context()); return err })
 		e.link.WaitReply(t, e.requestPattern(e.acquireSHA, "k"))
 		owner, token := e.owner("k"), e.Do("GET", e.counterKey("k"))
 		e.link.Heal()
@@ -60,26 +61,38 @@ func (e *faultEnv) resetAt(step string, delay delayMode) {
 	word := map[string]string{
 		"handshake": "replication", "acquire": e.acquireSHA, "subscribe": subscribeCommand, "renew": e.renewSHA, "release": e.releaseSHA,
 	}[step]
+	if step != "handshake" {
+		e.must(e.client.Ping(e.Context())) // The handshake must not count against faultTTL.
+		e.link.ClearHistory()
+	}
 	delay.start(e.link, word)
 	unblock := func() error { return nil }
 	if step == "subscribe" { // only a waiter subscribes
-		unblock = e.lock(e.other, "k", nil).Unlock
+		held := e.lock(e.other, "k", nil)
+		unblock = func() error { return storetest.Unlock(held) }
 	}
+	done := make(chan struct{})
+	defer func() { <-done }() // A failure after the end of the test would panic.
 	broken := async(func() error {
+		defer close(done)
 		delay.wait(e.link, e, word)
 		e.link.Reset()
 		e.link.Resume()
 		return unblock()
 	})
-	l := e.acquire("k", time.Minute)
+	ttl := time.Minute
+	if step == "acquire" || step == "subscribe" { // The reset may hit an acquire.
+		ttl = faultTTL.TTL
+	}
+	l := e.acquire("k", ttl)
 	err := l.Extend(e.Context(), time.Hour)
 	if step == "renew" && errors.Is(err, holdfast.ErrUnavailable) {
 		err = l.Extend(e.Context(), time.Hour)
 	}
 	e.must(err)
-	err = l.Unlock()
+	err = storetest.Unlock(l)
 	if step == "release" && errors.Is(err, holdfast.ErrUnavailable) {
-		err = l.Unlock()
+		err = storetest.Unlock(l)
 	}
 	if err != nil {
 		e.Errorf("Unlock: %v", err)
@@ -113,6 +126,7 @@ func TestResentReleaseOfAnAdoptedHandle(t *testing.T) {
 func TestFaultRetryRefused(t *testing.T) {
 	t.Parallel()
 	e := newFaultEnv(t, faultConfig{userClient: &redis.Options{}, timeout: 8 * time.Second})
+	e.waitConnected()
 	e.unlock(e.acquire("first", time.Minute)) // also writes the registry record
 	e.link.HoldReplies(e.acquireSHA)
 	try := async(func() error { return acquireCalls["TryLock"](t.Context(), e.client.Mutex("k", nil)) })
@@ -133,7 +147,7 @@ func TestFaultRetryRefused(t *testing.T) {
 func TestFaultRetryLate(t *testing.T) {
 	t.Parallel()
 	e := newFaultEnv(t, faultConfig{userClient: &redis.Options{ReadTimeout: 2500 * time.Millisecond}, timeout: 8 * time.Second})
-	e.must(e.client.Ping(t.Context()))
+	e.waitConnected()
 	const name = "k"
 	e.link.DropRequests(e.acquireSHA)
 	var l *holdfast.Lease
@@ -158,11 +172,14 @@ func TestOpenConnectionReset(t *testing.T) {
 		link.HoldReplies("replication")
 		opened := make(chan error, 1)
 		go func() {
-			_, err := redisstore.Open(e.Context(), e.url(link.Addr(), "timeout=4s"), nil)
+			_, err := redisstore.Open(e.Context(), e.url(link.Addr()), longTimeout)
 			opened <- err
 		}()
-		link.WaitRequest(t, "replication")
-		link.Reset()
+		for range 2 { // Open tries the handshake twice.
+			link.WaitRequest(e, "replication")
+			link.ClearHistory()
+			link.Reset()
+		}
 		if err := <-opened; !errors.Is(err, holdfast.ErrUnavailable) || errors.Is(err, holdfast.ErrUnknown) {
 			e.Errorf("Open: %v, want ErrUnavailable", err)
 		}

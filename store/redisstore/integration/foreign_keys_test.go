@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
+	"github.com/holdfast-go/holdfast/store/internal/storetest"
 	"github.com/holdfast-go/holdfast/store/redisstore"
 )
 
@@ -182,7 +183,7 @@ func (e *testEnv) checkAcquireAfterDelete(c *holdfast.Client, name string) {
 	got := make(chan error, 1)
 	go func() {
 		l, err := c.Mutex(name, nil).Lock(e.Context())
-		got <- errors.Join(err, l.Unlock())
+		got <- errors.Join(err, storetest.Unlock(l))
 	}()
 	testutil.Eventually(e, "the waiter has subscribed to "+name, func() bool { return e.Do("PUBSUB", "NUMSUB", e.channel(name)).([]any)[1] == int64(1) })
 	select {

@@ -24,7 +24,7 @@ func newDistantEnv(t *testing.T, userClient *redis.Options) *faultEnv {
 	e := newFaultEnv(t, faultConfig{userClient: userClient, adaptive: true})
 	e.link.Delay(2 * time.Millisecond)
 	for range 5 {
-		e.must(e.acquire("sample", time.Hour).Unlock())
+		e.unlock(e.acquire("sample", time.Hour))
 	}
 	return e
 }

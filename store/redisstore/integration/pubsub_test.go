@@ -46,7 +46,7 @@ func TestPublishModes(t *testing.T) {
 // subscribe subscribes to a lock's release channel on node.
 func (ce *clusterEnv) subscribe(node *redistest.Server, subscribe func(*redis.Client, context.Context, ...string) *redis.PubSub, name string) *redis.PubSub {
 	ce.Helper()
-	rdb := redis.NewClient(&redis.Options{Addr: node.Addr()})
+	rdb := redis.NewClient(&redis.Options{Addr: node.Addr(), ReadTimeout: waitTimeout})
 	sub := subscribe(rdb, waitContext(ce), ce.channel(name))
 	ce.Cleanup(func() { _, _ = sub.Close(), rdb.Close() })
 	if _, err := sub.Receive(waitContext(ce)); err != nil {

@@ -34,6 +34,15 @@ const (
 	firstTerm = 5 * time.Second  // for which a release grants the lock
 )
 
+// slowClock keeps tickets and first terms from expiring during a test. They last at most five
+// seconds, and nothing refreshes the ticket of a waiter that is not in Wait.
+var slowClock = redistest.Spec{SlowClock: true}
+
+// serverTime reads the server's clock.
+func (e *testEnv) serverTime() time.Time {
+	return time.UnixMicro(e.Do("EVAL", "local t = redis.call('TIME') return t[1] * 1000000 + t[2]", 0).(int64))
+}
+
 func (e *testEnv) newWaiter(store *redisstore.Store, ttl time.Duration) *waiter {
 	owner := fmt.Sprint("00000000-0000-4000-8000-000000000000:", rand.Int64())
 	return &waiter{e: e, store: store, Request: driver.Request{Name: "k", Kind: driver.Mutex, Owner: owner, TTL: ttl, Queue: true}}
@@ -67,7 +76,16 @@ func (w *waiter) wait() {
 // enqueue returns once the server knows that the ticket's client is subscribed.
 func (w *waiter) enqueue() *waiter {
 	w.e.Helper()
-	for w.try(); w.busy.Seen == nil; w.try() {
+	if w.enqueueOrAcquire(); w.busy == nil {
+		w.e.Fatal("the waiter got the lock, want a ticket")
+	}
+	return w
+}
+
+// enqueueOrAcquire is like enqueue for a waiter whose obstacle may have expired already.
+func (w *waiter) enqueueOrAcquire() *waiter {
+	w.e.Helper()
+	for w.try(); w.busy != nil && w.busy.Seen == nil; w.try() {
 		w.wait()
 	}
 	return w
@@ -98,13 +116,14 @@ func (e *testEnv) waitMembers(n int64) {
 // A grant to a queued client costs one request and one message, and the same commands
 // however many clients wait behind it.
 func TestQueueCostPerGrant(t *testing.T) {
-	onNewServer(t, redistest.Spec{}, func(e *testEnv) {
+	onNewServer(t, slowClock, func(e *testEnv) {
 		holder := e.newWaiter(e.newStore(), ticketTTL)
 		testhook.PauseRegistry(holder.store)
 		g := holder.acquire()
 		var waiters []*waiter
 		for range 20 {
 			w := e.newWaiter(e.newStore(), ticketTTL)
+			testhook.PauseRefreshes(w.store)
 			w.Floor = g.Last
 			waiters = append(waiters, w.enqueue())
 		}
@@ -141,10 +160,11 @@ func TestQueueCostPerGrant(t *testing.T) {
 // A waiter gets the lock although none of its requests reach the server any more. It counts on
 // no more than the first term, from its last request.
 func TestHandoffNeedsNoRequest(t *testing.T) {
-	t.Parallel()
-	e := newFaultEnv(t, faultConfig{})
+	// The test is not parallel, because the client trusts a notification only for the first term.
+	e := newFaultEnv(t, faultConfig{spec: slowClock})
+	testhook.PauseRefreshes(e.store)
 	l := e.lock(e.other, "k", longTTL)
-	w := e.newWaiter(e.store, ticketTTL).enqueue()
+	w := e.newWaiter(e.store, time.Hour).enqueue()
 	queued := time.Now()
 	e.link.HoldRequests()
 	e.unlock(l)
@@ -158,7 +178,7 @@ func TestHandoffNeedsNoRequest(t *testing.T) {
 // A notification that arrives after a later request must not count from that request.
 func TestLateGrantNotification(t *testing.T) {
 	t.Parallel()
-	e := newFaultEnv(t, faultConfig{})
+	e := newFaultEnv(t, faultConfig{spec: slowClock})
 	l := e.lock(e.other, "k", longTTL)
 	w := e.newWaiter(e.store, ticketTTL).enqueue()
 	e.holdMessages()
@@ -179,7 +199,7 @@ func TestOldGrantNotification(t *testing.T) {
 	// A holder with a long TTL releases through the script's general path.
 	for _, ttl := range []time.Duration{ticketTTL, time.Hour} {
 		t.Run(ttl.String(), func(t *testing.T) {
-			onNewServer(t, redistest.Spec{Clock: true}, func(e *testEnv) {
+			onNewServer(t, redistest.Spec{Clock: true, SlowClock: true}, func(e *testEnv) {
 				other := e.open("peers=none")
 				l := e.lock(other, "k", &holdfast.MutexOptions{TTL: ttl})
 				w := e.newWaiter(e.newStore(), ticketTTL).enqueue()
@@ -201,7 +221,7 @@ func TestOldGrantNotification(t *testing.T) {
 
 // A short hold can expire before the next refresh, so the next live waiter must hear of it.
 func TestShortHoldIsAnnounced(t *testing.T) {
-	onSharedServer(t, func(e *testEnv) {
+	onNewServer(t, slowClock, func(e *testEnv) {
 		l, dead := e.lock(e.open("peers=none"), "k", nil), e.newStore()
 		e.newWaiter(e.newStore(), time.Second).enqueue()
 		e.newWaiter(dead, ticketTTL).enqueue()
@@ -219,6 +239,7 @@ func TestShortHoldIsAnnounced(t *testing.T) {
 // A release grants a first term, but leaves other cases to the ticket's own request.
 func TestWhichTicketsAreGranted(t *testing.T) {
 	t.Parallel()
+	server := redistest.Start(t, slowClock)
 	for _, c := range []struct {
 		params  string
 		ttl     time.Duration
@@ -230,7 +251,7 @@ func TestWhichTicketsAreGranted(t *testing.T) {
 		{"peers=none&replicas=1", ticketTTL, false},
 		{"peers=none&token_ttl=24h", ticketTTL, false},
 	} {
-		e := newEnv(t, redistest.Shared(t), redisstore.HashLayout)
+		e := newEnv(t, server, redisstore.HashLayout)
 		holder := e.open("peers=none")
 		l := e.lock(holder, "k", nil)
 		_, store := openStore(t, e.url(e.Addr(), c.params), *longTimeout)
@@ -250,12 +271,13 @@ func TestWhichTicketsAreGranted(t *testing.T) {
 
 // A disconnected client's ticket is skipped at once, and returns to the front.
 func TestDisconnectedTicketIsSkipped(t *testing.T) {
-	t.Parallel()
-	e := newFaultEnv(t, faultConfig{})
+	// The test is not parallel, because the client reclaims a place only during its ticket's life.
+	e := newFaultEnv(t, faultConfig{spec: slowClock})
 	l := e.lock(e.other, "k", nil)
 	first, store := e.newWaiter(e.store, ticketTTL).enqueue(), e.newStore()
 	second := e.newWaiter(store, ticketTTL).enqueue()
 	e.newWaiter(store, ticketTTL).enqueue()
+	first.try() // Its life starts again.
 	e.link.HoldRequests(subscribeCommand)
 	e.link.Reset()
 	e.waitMembers(1)
@@ -271,7 +293,7 @@ func TestDisconnectedTicketIsSkipped(t *testing.T) {
 
 // Disconnected fair tickets keep their places, but all within the same few seconds.
 func TestDisconnectedFairTickets(t *testing.T) {
-	onSharedServer(t, func(e *testEnv) {
+	onNewServer(t, slowClock, func(e *testEnv) {
 		l, store := e.lock(e.open(), "k", longTTL), e.newStore()
 		for range 3 {
 			w := e.newWaiter(store, time.Hour)
@@ -282,7 +304,7 @@ func TestDisconnectedFairTickets(t *testing.T) {
 		e.waitMembers(0)
 		e.unlock(l)
 		tickets := e.tickets("k")
-		limit := fmt.Sprint(time.Now().Add(4 * time.Second).UnixMilli())
+		limit := fmt.Sprint(e.serverTime().Add(4 * time.Second).UnixMilli())
 		if len(tickets) != 3 || slices.Max(tickets) > limit {
 			e.Errorf("tickets = %q, want three that expire before %s", tickets, limit)
 		}
@@ -326,7 +348,7 @@ func TestQueueDenied(t *testing.T) {
 // The refresh finds a grant whose notification was lost.
 func TestLostGrantNotification(t *testing.T) {
 	t.Parallel()
-	e := newFaultEnv(t, faultConfig{})
+	e := newFaultEnv(t, faultConfig{spec: slowClock})
 	l := e.lock(e.other, "k", longTTL)
 	w := e.newWaiter(e.store, 5*time.Second).enqueue()
 	e.holdMessages()

@@ -19,9 +19,9 @@ import (
 // newVoter returns a store to use as a quorum node, and a function that builds proposals
 // with distinct owner IDs.
 func newVoter(t *testing.T, s *redistest.Server) (*redisstore.Store, func(token int64) driver.Proposal) {
-	rdb := redis.NewClient(&redis.Options{Addr: s.Addr(), ContextTimeoutEnabled: true})
+	rdb := redis.NewClient(&redis.Options{Addr: s.Addr(), ContextTimeoutEnabled: true, ReadTimeout: waitTimeout})
 	t.Cleanup(func() { _ = rdb.Close() })
-	store, err := redisstore.NewStore(rdb, nil)
+	store, err := redisstore.NewStore(rdb, &redisstore.Options{Client: *longTimeout})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -67,6 +67,7 @@ func TestVoteAfterRestart(t *testing.T) {
 	admit(t, s)
 	monitor := server.Monitor()
 	for token := range int64(5) {
+		testhook.AgeLastReply(s, -time.Hour) // After a pause of seconds, a vote does run INFO.
 		if err := propose(t, s, proposal(token+1)); err != nil {
 			t.Fatal(err)
 		}
@@ -109,8 +110,9 @@ func TestUnfitNodes(t *testing.T) {
 	}
 
 	for _, o := range []redisstore.Options{{Tokens: redisstore.RedissonTokens}, {Replicas: 1}} {
-		rdb := redis.NewClient(&redis.Options{Addr: server.Addr()})
+		rdb := redis.NewClient(&redis.Options{Addr: server.Addr(), ReadTimeout: waitTimeout})
 		defer rdb.Close()
+		o.Client = *longTimeout
 		s, err := redisstore.NewStore(rdb, &o)
 		if err != nil {
 			t.Fatal(err)

@@ -35,12 +35,13 @@ func TestCommandsPerReadWriteLock(t *testing.T) {
 // No operation scans the readers. More than 1,000 must not look like a user's hash either.
 func TestCostAmongReaders(t *testing.T) {
 	t.Parallel()
-	e := newEnv(t, redistest.Start(t, redistest.Spec{}), redisstore.HashLayout)
+	e := newEnv(t, redistest.Start(t, slowClock), redisstore.HashLayout)
 	store := e.newStore()
 	testhook.PauseRegistry(store)
 	for range 1100 {
 		e.newWaiterAs(driver.Read, store, time.Hour).acquire()
 	}
+	e.noError(nil, store.Ping(t.Context())) // Otherwise the periodic handshake may be counted.
 	m := e.Monitor()
 	check := func(what string) {
 		t.Helper()
@@ -74,8 +75,9 @@ func TestCostAmongReaders(t *testing.T) {
 // Each waiting reader is called once, not again for each reader that proceeds before it.
 func TestReadersAreCalledOnce(t *testing.T) {
 	t.Parallel()
-	e := newEnv(t, redistest.Start(t, redistest.Spec{}), redisstore.HashLayout)
+	e := newEnv(t, redistest.Start(t, slowClock), redisstore.HashLayout)
 	store := e.newStore()
+	testhook.PauseRefreshes(store)
 	writer := e.newWaiterAs(driver.Write, store, time.Hour).acquire()
 	var readers []*waiter
 	for range 40 {
@@ -106,8 +108,10 @@ func TestReadersAreCalledOnce(t *testing.T) {
 // Readers that were called together acquire in any order, and none may scan the others.
 func TestCalledReadersDoNotScanTheQueue(t *testing.T) {
 	t.Parallel()
-	e := newEnv(t, redistest.Start(t, redistest.Spec{}), redisstore.HashLayout)
+	e := newEnv(t, redistest.Start(t, slowClock), redisstore.HashLayout)
 	store := e.newStore()
+	testhook.PauseRegistry(store)
+	testhook.PauseRefreshes(store)
 	writer := e.newWaiterAs(driver.Write, store, time.Hour).acquire()
 	var readers []*waiter
 	for range 200 {
@@ -173,6 +177,7 @@ func TestReadersInBatches(t *testing.T) {
 				})
 			}
 		}
+		e.noError(nil, m.store.Ping(t.Context())) // Otherwise the periodic handshake may be counted.
 		sentCommands(monitor)
 		m.together(ops...)
 		if got := sentCommands(monitor); !slices.Equal(got, []string{"evalsha"}) {

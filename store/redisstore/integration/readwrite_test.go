@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
+	"github.com/holdfast-go/holdfast/store/internal/storetest"
 	"github.com/holdfast-go/holdfast/store/redisstore"
 )
 
@@ -71,7 +72,7 @@ func checkMixedUse(t *testing.T, clients ...*holdfast.Client) {
 						}
 					}
 					inside.Add(-weight)
-					if err := l.Unlock(); err != nil {
+					if err := unlessPaused(storetest.Unlock(l)); err != nil {
 						t.Error(err)
 					}
 				}
@@ -200,15 +201,16 @@ func TestReadersPassDeadWriter(t *testing.T) {
 	withRWLocks(t, func(e *testEnv) {
 		c, store := e.open(), e.newStore()
 		e.rlock(c, "k", longRWTTL)
-		e.newWaiterAs(driver.Write, store, time.Hour).enqueue()
+		writer := e.newWaiterAs(driver.Write, store, time.Hour).enqueue()
+		e.setTicket(0, ticketTTL, ticketTTL) // It must last until the readers have queued.
 		var readers []<-chan error
 		for range 3 {
 			readers = append(readers, async(func() error {
-				// The ticket of the writer would last 30 s.
-				return c.RWMutex("k", &holdfast.RWMutexOptions{TTL: 9 * time.Second, Wait: 25 * time.Second}).RDo(e.Context(), noop)
+				return c.RWMutex("k", &holdfast.RWMutexOptions{Wait: 25 * time.Second}).RDo(e.Context(), noop)
 			}))
 		}
 		e.waitForTickets(c, "k", 4)
+		writer.try() // The ticket gets its usual life back.
 		e.noError(nil, store.Close(e.Context()))
 		for _, done := range readers {
 			e.noError(nil, <-done)

@@ -81,15 +81,19 @@ func TestCostAmongPermitHolders(t *testing.T) {
 // A release hands its permits to the tickets that fit. It sends one message for each, and
 // their clients send nothing.
 func TestPermitsAreHandedOn(t *testing.T) {
-	t.Parallel()
-	e := newEnv(t, redistest.Start(t, redistest.Spec{}), redisstore.HashLayout)
+	// The test is not parallel, because the client trusts a notification only for the first term.
+	e := newEnv(t, redistest.Start(t, slowClock), redisstore.HashLayout)
 	store := e.newStore()
+	testhook.PauseRefreshes(store)
 	testhook.PauseRegistry(store)
 	holder := e.newPermitWaiter(store, 3, 3, time.Hour)
 	holder.acquire()
 	var waiters []*waiter
 	for range 40 {
-		waiters = append(waiters, e.newPermitWaiter(store, 1, 3, ticketTTL).enqueue())
+		waiters = append(waiters, e.newPermitWaiter(store, 1, 3, time.Hour).enqueue())
+	}
+	for _, w := range waiters[:3] {
+		w.try() // The first term counts from the latest request.
 	}
 	m := e.Monitor()
 	e.release(holder)
@@ -102,6 +106,7 @@ func TestPermitsAreHandedOn(t *testing.T) {
 		w.wait()
 		w.Handoff = true
 		w.acquire()
+		w.TTL = firstTerm // The release granted no more.
 	}
 	if got := sentCommands(m); slices.Contains(got, "evalsha") {
 		t.Errorf("the waiters sent %q", got)

@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
+	"github.com/holdfast-go/holdfast/store/internal/storetest"
 	"github.com/holdfast-go/holdfast/store/redisstore"
 )
 
@@ -99,7 +100,7 @@ func checkSemaphoreUse(t *testing.T, clients ...*holdfast.Client) {
 				}
 				time.Sleep(rand.N(300 * time.Microsecond))
 				inside.Add(-int64(n))
-				if err := l.Unlock(); err != nil {
+				if err := unlessPaused(storetest.Unlock(l)); err != nil {
 					t.Error(err)
 				}
 			}
@@ -233,7 +234,7 @@ func TestRevokedPermitsAreNotGrantedAgain(t *testing.T) {
 // The first waiter learns of a new hold that may expire before its next refresh.
 func TestWaiterLearnsOfShortPermits(t *testing.T) {
 	t.Parallel()
-	e := newEnv(t, redistest.Start(t, redistest.Spec{}), redisstore.HashLayout)
+	e := newEnv(t, redistest.Start(t, slowClock), redisstore.HashLayout)
 	store := e.newStore()
 	holder := e.newPermitWaiter(store, 1, 1, time.Hour)
 	holder.acquire()
@@ -250,7 +251,7 @@ func TestWaiterLearnsOfShortPermits(t *testing.T) {
 // before it is about to expire.
 func TestWaiterLearnsOfDeadPermitTicket(t *testing.T) {
 	t.Parallel()
-	e := newEnv(t, redistest.Start(t, redistest.Spec{}), redisstore.HashLayout)
+	e := newEnv(t, redistest.Start(t, slowClock), redisstore.HashLayout)
 	store, doomed := e.newStore(), e.newStore()
 	leaving := e.newPermitWaiter(store, 1, 2, time.Hour)
 	leaving.acquire()
@@ -270,7 +271,7 @@ func TestWaiterLearnsOfDeadPermitTicket(t *testing.T) {
 // If a semaphore's holds expire, a client that takes no tickets may lock the name. The next
 // release must not hand that mutex to a ticket for permits.
 func TestMutexIsNotHandedToPermitTicket(t *testing.T) {
-	onSharedServer(t, func(e *testEnv) {
+	onNewServer(t, slowClock, func(e *testEnv) {
 		store := e.newStore()
 		e.newPermitWaiter(store, 1, 1, time.Hour).acquire()
 		w := e.newPermitWaiter(store, 1, 1, ticketTTL).enqueue()
@@ -320,7 +321,7 @@ func TestSemaphoreAcrossLayouts(t *testing.T) {
 
 // A request that finds an expired hold serves the only ticket, and must then start a new queue.
 func TestRequestThatEmptiesTheQueueJoinsIt(t *testing.T) {
-	onSharedServer(t, func(e *testEnv) {
+	onNewServer(t, slowClock, func(e *testEnv) {
 		store := e.newStore()
 		e.newPermitWaiter(store, 1, 2, time.Hour).acquire()
 		holder := e.newPermitWaiter(store, 1, 2, time.Minute)

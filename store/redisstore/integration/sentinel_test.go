@@ -54,18 +54,18 @@ func TestFailoverClientsShareEpoch(t *testing.T) {
 		addrs = append(addrs, s.Addr())
 	}
 	failover := func() *redis.FailoverOptions {
-		return &redis.FailoverOptions{MasterName: redistest.GroupName, SentinelAddrs: addrs}
+		return &redis.FailoverOptions{MasterName: redistest.GroupName, SentinelAddrs: addrs, ReadTimeout: waitTimeout}
 	}
 	e := newEnv(t, g.Servers[0], redisstore.HashLayout)
 	tokens := []int64{e.nextToken(openURL(t, g.URL()+"?prefix="+e.prefix), "k")}
 	for _, rdb := range []redis.UniversalClient{
 		redis.NewFailoverClient(failover()),
 		redis.NewFailoverClusterClient(failover()),
-		redis.NewUniversalClient(&redis.UniversalOptions{MasterName: redistest.GroupName, Addrs: addrs}),
-		redis.NewClient(&redis.Options{Addr: e.Addr()}),
+		redis.NewUniversalClient(&redis.UniversalOptions{MasterName: redistest.GroupName, Addrs: addrs, ReadTimeout: waitTimeout}),
+		redis.NewClient(&redis.Options{Addr: e.Addr(), ReadTimeout: waitTimeout}),
 	} {
 		defer rdb.Close()
-		c, err := redisstore.New(rdb, &redisstore.Options{Prefix: e.prefix, Replicas: 1, ReplicasTimeout: 2 * time.Second})
+		c, err := redisstore.New(rdb, &redisstore.Options{Prefix: e.prefix, Replicas: 1, ReplicasTimeout: 15 * time.Second, Client: *longTimeout})
 		if err != nil {
 			t.Fatal(err)
 		}

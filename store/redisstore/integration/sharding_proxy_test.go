@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
+	"github.com/holdfast-go/holdfast/store/internal/storetest"
 	"github.com/holdfast-go/holdfast/store/redisstore"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/testhook"
 )
@@ -85,7 +86,7 @@ func useTwentyLocks(t *testing.T, url string, ttl time.Duration, whileHeld func(
 		if _, err := b.Mutex(l.Name(), nil).TryLock(t.Context()); !errors.Is(err, holdfast.ErrHeld) {
 			t.Errorf("TryLock of held lock %s: %v, want ErrHeld", l.Name(), err)
 		}
-		if err := errors.Join(l.Check(), l.Unlock()); err != nil {
+		if err := errors.Join(l.Check(), storetest.Unlock(l)); err != nil {
 			t.Error(err)
 		}
 	}
@@ -97,7 +98,7 @@ func useTwentyLocks(t *testing.T, url string, ttl time.Duration, whileHeld func(
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := next.Unlock(); err != nil || next.Token() <= l.Token() {
+		if err := storetest.Unlock(next); err != nil || next.Token() <= l.Token() {
 			t.Errorf("%s: token %d follows %d; Unlock: %v", l.Name(), next.Token(), l.Token(), err)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
+	"github.com/holdfast-go/holdfast/store/internal/storetest"
 )
 
 // Names that were used once leave only the mark, which keeps their tokens growing even if
@@ -26,7 +27,7 @@ func TestIdleNamesLeaveOneKey(t *testing.T) {
 					e.Fatal(err)
 				}
 			}
-			if err := l.Unlock(); err != nil {
+			if err := storetest.Unlock(l); err != nil {
 				e.Fatal(err)
 			}
 			last = l.Token()

@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
+	"github.com/holdfast-go/holdfast/store/internal/storetest"
 	"github.com/holdfast-go/holdfast/store/redisstore"
 )
 
@@ -133,7 +134,7 @@ func TestCounterExpiresWhileHeld(t *testing.T) {
 		if err := kept.Extend(e.Context(), 2*time.Hour); err != nil {
 			e.Error(err)
 		}
-		if err := errors.Join(kept.Unlock(), revoked.Unlock()); err != nil {
+		if err := errors.Join(storetest.Unlock(kept), storetest.Unlock(revoked)); err != nil {
 			e.Error(err)
 		}
 		e.checkIncreasing(max(kept.Token(), revoked.Token()), e.nextToken(b, "kept"))

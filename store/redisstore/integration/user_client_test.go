@@ -44,11 +44,11 @@ func TestWrappedClients(t *testing.T) {
 	setups := map[string]func(*testing.T) (redis.UniversalClient, string){
 		"single": func(t *testing.T) (redis.UniversalClient, string) {
 			s := redistest.Shared(t)
-			return redis.NewClient(&redis.Options{Addr: s.Addr()}), s.URL()
+			return redis.NewClient(&redis.Options{Addr: s.Addr(), ReadTimeout: waitTimeout}), s.URL()
 		},
 		"cluster": func(t *testing.T) (redis.UniversalClient, string) {
 			addrs := redistest.SharedCluster(t).Addrs()
-			return redis.NewClusterClient(&redis.ClusterOptions{Addrs: addrs}), "redis+cluster://" + addrs[0]
+			return redis.NewClusterClient(&redis.ClusterOptions{Addrs: addrs, ReadTimeout: waitTimeout}), "redis+cluster://" + addrs[0]
 		},
 		"sentinel": func(t *testing.T) (redis.UniversalClient, string) {
 			g := redistest.SharedGroup(t)
@@ -128,7 +128,7 @@ func TestWrappedClusterKeepsEpochRecord(t *testing.T) {
 	e := newEnv(t, nil, redisstore.HashLayout)
 	cluster.Do("SET", e.prefix+"{hf:epoch}", "90000 id")
 	floor := time.Now().Add(90000 * time.Hour).UnixMicro()
-	c := e.over(wrappedClient{redis.NewClusterClient(&redis.ClusterOptions{Addrs: cluster.Addrs()})})
+	c := e.over(wrappedClient{redis.NewClusterClient(&redis.ClusterOptions{Addrs: cluster.Addrs(), ReadTimeout: waitTimeout})})
 	e.checkIncreasing(floor, e.nextToken(c, "k"))
 }
 
@@ -140,7 +140,7 @@ func TestUnsafeWrappedClients(t *testing.T) {
 		t.Errorf("New with a wrapped Ring: %v, want ErrInvalid", err)
 	}
 
-	cluster := redis.NewClusterClient(&redis.ClusterOptions{Addrs: redistest.SharedCluster(t).Addrs()})
+	cluster := redis.NewClusterClient(&redis.ClusterOptions{Addrs: redistest.SharedCluster(t).Addrs(), ReadTimeout: waitTimeout})
 	defer cluster.Close()
 	c, err := redisstore.New(wrappedClient{cluster}, &redisstore.Options{Replicas: 1, Client: *longTimeout})
 	if err != nil {
@@ -176,7 +176,7 @@ func TestHandshakeUsesPoolAndHooks(t *testing.T) {
 	e := newEnv(t, redistest.Shared(t), redisstore.HashLayout)
 	closed := redistest.NewLink(t, e.Addr())
 	closed.Refuse()
-	rdb, tunnel := redis.NewClient(&redis.Options{Addr: closed.Addr()}), &tunnelHook{addr: e.Addr()}
+	rdb, tunnel := redis.NewClient(&redis.Options{Addr: closed.Addr(), ReadTimeout: waitTimeout}), &tunnelHook{addr: e.Addr()}
 	rdb.AddHook(tunnel)
 	c := e.over(rdb)
 	for range 20 {

@@ -13,6 +13,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/store/internal/storetest"
 )
 
 // workerEnv makes the test binary run as a worker process. It holds the job, the store
@@ -30,7 +31,7 @@ func TestWorker(t *testing.T) {
 		t.Fatal(err)
 	}
 	locks := mustOpen(t, args[1], nil)
-	w := &worker{T: t, locks: locks, rdb: redis.NewClient(&redis.Options{Addr: args[2]})}
+	w := &worker{T: t, locks: locks, rdb: redis.NewClient(&redis.Options{Addr: args[2], ReadTimeout: waitTimeout})}
 	switch args[0] {
 	case "hold":
 		w.hold(time.Duration(n))
@@ -58,7 +59,7 @@ func (w *worker) hold(ttl time.Duration) {
 	}
 	fmt.Println("holding")
 	_, _ = io.Copy(io.Discard, os.Stdin)
-	if err := lease.Unlock(); err != nil {
+	if err := storetest.Unlock(lease); err != nil {
 		w.Error(err)
 	}
 }
@@ -87,7 +88,7 @@ func (w *worker) underLock(f func()) {
 		w.Fatal(err)
 	}
 	f()
-	if err := lease.Unlock(); err != nil {
+	if err := unlessPaused(storetest.Unlock(lease)); err != nil {
 		w.Error(err)
 	}
 }

@@ -62,7 +62,7 @@ func TestRefusedDial(t *testing.T) {
 		dials.Add(1)
 		return new(net.Dialer).DialContext(ctx, network, addr)
 	}
-	rdb := dial.NewClient(config.Redis, 0)
+	rdb := dial.NewClient(config.Redis, time.Minute)
 	defer rdb.Close()
 	if err := sendAppend(t.Context(), rdb); err == nil {
 		t.Error("a request to a dead server succeeded")

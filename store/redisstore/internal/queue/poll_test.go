@@ -37,3 +37,9 @@ func TestPollsWhilePeersTakeTurns(t *testing.T) {
 		previous = x.holder
 	}
 }
+
+func TestTicketOutlastsSeveralRefreshes(t *testing.T) {
+	if life := min(minLife, FirstTerm); life < 3*refreshInterval {
+		t.Errorf("a ticket or a first term may last %v, but refreshes are %v apart", life, refreshInterval)
+	}
+}

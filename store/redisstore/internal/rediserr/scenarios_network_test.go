@@ -46,7 +46,9 @@ func backlogFull(t *testing.T) []error {
 func stoppedServer(t *testing.T) []error {
 	s := redistest.Start(t, redistest.Spec{})
 	s.Freeze()
-	return requestTo(s.URL() + "?timeout=100ms")(t)
+	rdb := newPlainClient(t, s.URL())
+	rdb.Options().ReadTimeout = 100 * time.Millisecond
+	return []error{classify(appendInScript(t.Context(), rdb))}
 }
 
 // masterDead kills a master that has no replica left to promote.
