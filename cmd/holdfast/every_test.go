@@ -56,7 +56,7 @@ func TestEveryFailsIfItsStartIsUnconfirmed(t *testing.T) {
 	e, url := newTestEnv(t), "redis://"+link.Addr()
 	e.holdfast("--store", url, "--every", "1h", "loads-scripts", "--", "true").start().wantExit(0)
 	link.DropReplies(`"period_ns"`)
-	run := e.holdfast("--store", url, "--every", "1h", "--ttl", "2s", "--wait", "1m", "job", "--", "echo", "ran").start()
+	run := e.holdfast("--store", url, "--every", "1h", "--ttl", "9s", "--wait", "1m", "job", "--", "echo", "ran").start()
 	run.wantExit(exit.Unavailable)
 	if out, text := run.out.String(), run.err.String(); out != "" || !strings.Contains(text, "may count for this tick or period") {
 		t.Errorf("the run printed %q and %q", out, text)

@@ -11,7 +11,7 @@ func TestRealTimeSignalReachesANewCommand(t *testing.T) {
 	t.Parallel()
 	const last = 64 // the run begins to catch it after all others
 	e := newTestEnv(t)
-	r := e.holdfast("job", "--", "sh", "-c", "echo now >up; exec sleep 10").start()
+	r := e.holdfast("job", "--", "sh", "-c", "echo now >up; exec sleep 600").start()
 	e.awaitFile("up")
 	r.signal(syscall.Signal(last))
 	r.wantExit(exit.SignalBase + last)
