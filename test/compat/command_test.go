@@ -32,6 +32,12 @@ var commandTests = map[version]map[string]func(*testing.T, cli){
 		"redis-urls": testOtherClientsURLs, "postgres-urls": testPostgresURLs, "mysql-urls": testMySQLURLs,
 		"zookeeper-urls": testZooKeeperURLs, "etcd-urls": testEtcdURLs,
 	},
+	v030: {
+		"flags": testJobFlags, "tick-events": testTickEvents, "job-json": testJobJSON, "watch-json": testWatchJSON,
+		"unrecognized": testUnrecognizedData, "console-jobs": testConsoleJobs,
+		"postgres-urls": testPostgresDriverURLs, "mysql-urls": testMySQLDriverURLs,
+		"kubernetes-urls": testKubernetesURLs, "s3-urls": testS3URLs, "mongodb-urls": testMongoDBURLs,
+	},
 }
 
 // testCommand runs the tests of all releases up to v, each on a new SQLite store.
@@ -93,7 +99,7 @@ func testExitCodes(t *testing.T, c cli) {
 	server := redistest.Start(t, redistest.Spec{Unix: true, Password: "secret"})
 	for _, line := range []string{"run free -- true", "ls", "show free", "unlock --yes free", "doctor"} {
 		cli{c.bin, "redis+unix://" + server.Socket() + ".missing"}.run(t, 69, line)
-		cli{c.bin, "redis+unix://" + server.Socket()}.run(t, 77, line)
+		cli{c.bin, "redis+unix://" + server.Socket() + "?timeout=1m"}.run(t, 77, line)
 	}
 }
 
@@ -123,7 +129,7 @@ const (
 func testRunJSON(t *testing.T, c cli) {
 	holder := c.hold(t, "job")
 	checkFields(t, c.run(t, 75, "run --json --no-wait job -- true").event(t, "held"), "name=job code=75")
-	waiter := c.start(t, "run --json job -- cat")
+	waiter := c.start(t, "run --json --ttl 1h job -- cat")
 	checkFields(t, waiter.event(t, "waiting")["holder"], holderFields)
 	holder.release(t)
 	checkFields(t, holder.event(t, "exited"), "name=job code=0 held:float64")
@@ -195,7 +201,7 @@ func testDoctor(t *testing.T, c cli) {
 	for severity, url := range map[string]string{
 		"fine":      c.url,
 		"warning":   hashKind.start(t).url,
-		"unchecked": redistest.Start(t, redistest.Spec{AOF: true, ACL: []string{"default on nopass ~* &* +@all -config"}}).URL(),
+		"unchecked": redistest.Start(t, redistest.Spec{AOF: true, ACL: []string{"default on nopass ~* &* +@all -config"}}).URL() + "?timeout=1m",
 	} {
 		checkFields(t, find(doctor(url), "severity", severity), "check:string found:string")
 	}

@@ -62,6 +62,16 @@ func (c console) awaitRead(t *testing.T) {
 	})
 }
 
+func (c console) checkMetrics(t *testing.T, names string) {
+	t.Helper()
+	metrics := c.send(t, consoleToken, "GET /metrics", 200)
+	for name := range strings.FieldsSeq(names) {
+		if !strings.Contains(metrics, "\nholdfast_store_"+name+" ") {
+			t.Errorf("no metric holdfast_store_%s in:\n%s", name, metrics)
+		}
+	}
+}
+
 func testConsoleRoutes(t *testing.T, c cli) {
 	holder := c.hold(t, "job")
 	revoke := fmt.Sprintf("/revoke?name=job&fingerprint=%s&token=%d", c.show(t, "job")["fingerprint"], holder.token(t))
@@ -91,13 +101,8 @@ func testConsoleJSON(t *testing.T, c cli) {
 	list := web.getJSON(t, "/api/v1/locks", 200)
 	checkFields(t, list, "read_at:time stale=false total:float64 omitted=0 failures=[]")
 	checkFields(t, first(t, first(t, list["deadlocks"])["members"]), "host:string pid:float64 holds:string waits_for:string kind=mutex nested_pid:float64")
-	metrics := web.send(t, consoleToken, "GET /metrics", 200)
-	for name := range strings.FieldsSeq(`last_read_timestamp_seconds waiters oldest_hold_seconds deadlocks
-		locks{kind="mutex"} locks{kind="read"} locks{kind="write"} locks{kind="permit"}`) {
-		if !strings.Contains(metrics, "\nholdfast_store_"+name+" ") {
-			t.Errorf("no metric holdfast_store_%s in:\n%s", name, metrics)
-		}
-	}
+	web.checkMetrics(t, `last_read_timestamp_seconds waiters oldest_hold_seconds deadlocks
+		locks{kind="mutex"} locks{kind="read"} locks{kind="write"} locks{kind="permit"}`)
 
 	detail := web.getJSON(t, "/api/v1/lock?name=permit-queue", 200)
 	checkFields(t, detail, "name=permit-queue read_at:time stale=false failures=[] deadlocks=[]")

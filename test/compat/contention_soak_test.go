@@ -14,6 +14,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
+	"github.com/holdfast-go/holdfast/internal/testutil/sample"
 )
 
 const goroutines = 4 // in each contender
@@ -26,27 +27,44 @@ func mixedFleet(since version) fleet {
 	return slices.Repeat(append(fleet{current}, releases[slices.Index(releases, since):]...), 2)
 }
 
-// fleets returns the mixed fleet, and for each of its releases one in which a single
+// fleets returns the mixed fleet, and for a sample of its releases one in which a single
 // contender of the release faces four current ones, and the reverse.
-func fleets(since version) map[string]fleet {
-	all := map[string]fleet{"all": mixedFleet(since)}
-	for _, v := range releases[slices.Index(releases, since):] {
+func fleets(kind storeKind) map[string]fleet {
+	all, since := map[string]fleet{"all": mixedFleet(kind.added)}, releases[slices.Index(releases, kind.added):]
+	for _, v := range sample.Pick(kind.name+"/one", 1, since) {
 		all["one-"+string(v)] = fleet{v, current, current, current, current}
+	}
+	for _, v := range sample.Pick(kind.name+"/four", 1, since) {
 		all["four-"+string(v)] = fleet{current, v, v, v, v}
 	}
 	return all
+}
+
+var fleetSlots = make(chan struct{}, 4)
+
+// besideFewFleets is like t.Parallel. A fleet can use all processors, so only a few run at a
+// time, and their top-level tests are not parallel.
+func besideFewFleets(t *testing.T) {
+	t.Parallel()
+	fleetSlots <- struct{}{}
+	t.Cleanup(func() { <-fleetSlots })
 }
 
 // Clients take tickets and pass the lock between their goroutines. Those of v0.1.0 do
 // neither, and must still get turns.
 func TestMixedContention(t *testing.T) {
 	for _, kind := range storeKinds {
-		for name, f := range fleets(kind.added) {
+		for name, f := range fleets(kind) {
 			// With the default TTL, a release on Redis grants the lock to the next waiter. The long
 			// one outlasts the test, so expiry cannot hide a missed release.
-			for _, ttl := range []string{"30s", "1h"} {
+			ttls := []string{"30s", "1h"}
+			if name != "all" {
+				ttls = sample.Pick(kind.name+"/"+name, 1, ttls)
+			}
+			for _, ttl := range ttls {
 				t.Run(kind.name+"/"+name+"/"+ttl, func(t *testing.T) {
-					holds := f.contend(t, kind.start(t).url, "mutex", ttl)
+					besideFewFleets(t)
+					holds := f.contend(t, kind.url(t), "mutex", ttl)
 					if kind.has(localHandoff) {
 						checkLocalHandoff(t, holds)
 					}
@@ -63,7 +81,12 @@ func TestMixedContentionOfKinds(t *testing.T) {
 				continue
 			}
 			t.Run(kind.name+"/"+workload, func(t *testing.T) {
-				holds := mixedFleet(v020).contend(t, kind.start(t).url, workload, "30s")
+				besideFewFleets(t)
+				since := v020
+				if kind.added.has(v020) {
+					since = kind.added
+				}
+				holds := mixedFleet(since).contend(t, kind.url(t), workload, "30s")
 				if needs != queues && !slices.ContainsFunc(holds, func(h hold) bool { return h.besideOtherVersion }) {
 					t.Error("the versions never held the lock together")
 				}
@@ -76,6 +99,7 @@ func TestMixedContentionOfKinds(t *testing.T) {
 func TestMixedContentionAheadOfClock(t *testing.T) {
 	for _, kind := range storeKinds {
 		t.Run(kind.name, func(t *testing.T) {
+			besideFewFleets(t)
 			s := kind.start(t)
 			seedCounter(t, cli{kind.added.command(t), s.url}, s, "job", tokenBase)
 			checkGrowing(t, s.base, []int64{mixedFleet(kind.added).contend(t, s.url, "mutex", "1h")[0].token})

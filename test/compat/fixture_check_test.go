@@ -17,7 +17,6 @@ import (
 // checkStore checks that c sees what the release saw, is excluded by its holds and tickets,
 // can use its handles and records, can revoke its holds, and continues every token counter.
 func checkStore(t *testing.T, c *holdfast.Client, kind storeKind, s store, f fixture) {
-	// These come first, because waits and tickets expire.
 	checkDeadlock(t, c, f.Deadlock)
 	for name, queue := range f.Queues {
 		checkQueue(t, c, name, queue, f.holdsOf(name))
@@ -25,6 +24,14 @@ func checkStore(t *testing.T, c *holdfast.Client, kind storeKind, s store, f fix
 
 	holders := checkListing(t, c, f)
 	checkRecords(t, c, f.Records)
+	if f.version.has(v030) && kind.has(records) {
+		if exists, err := c.Latch(openedName, nil).Exists(t.Context()); !exists || err != nil {
+			t.Errorf("Exists(%q) = %v, %v; want true", openedName, exists, err)
+		}
+	}
+	for name, job := range f.Jobs {
+		checkJob(t, c, name, job)
+	}
 	for name, token := range f.Tokens {
 		if token < s.base {
 			t.Fatalf("stored token %d of %q is below %d, so it proves nothing", token, name, s.base)
@@ -51,6 +58,11 @@ func checkStore(t *testing.T, c *holdfast.Client, kind storeKind, s store, f fix
 		}
 	}
 	checkGrant(t, c, purgedName, f.Tokens[purgedName])
+	for name, job := range f.Jobs {
+		if job.Schedule != "" {
+			checkTickInUse(t, c, name, job)
+		}
+	}
 	for _, r := range f.Records {
 		checkRecordInUse(t, c, r)
 	}

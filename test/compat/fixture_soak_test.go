@@ -23,15 +23,19 @@ var write = flag.Bool("write", false, "write the latest release's fixtures to te
 // TestWriteFixtures writes fixtures with the latest release's code and checks them.
 // They are kept only with -write.
 func TestWriteFixtures(t *testing.T) {
-	v, dir := releases[len(releases)-1], t.TempDir()
+	t.Parallel()
+	v, dir := latest, t.TempDir()
 	bin, fencer := v.command(t), v.program(t, "./test/compat/fencer")
-	for _, kind := range kindsOf(v) {
-		t.Run("write-"+kind.name, func(t *testing.T) {
-			s := kind.start(t)
-			f := fixture{version: v, path: filepath.Join(dir, kind.name), Tokens: map[string]int64{}}
-			(&fixtureWriter{t, kind, s, cli{bin, s.url}, f, map[string]int{}}).write(fencer)
-		})
-	}
+	t.Run("write", func(t *testing.T) {
+		for _, kind := range kindsOf(v) {
+			t.Run(kind.name, func(t *testing.T) {
+				s := kind.start(t) // Servers would be slow to start beside all other writers.
+				t.Parallel()
+				f := fixture{version: v, path: filepath.Join(dir, kind.name), Tokens: map[string]int64{}}
+				(&fixtureWriter{t, kind, s, cli{bin, s.url}, f, map[string]int{}}).write(fencer)
+			})
+		}
+	})
 	if t.Failed() {
 		return
 	}
@@ -66,6 +70,7 @@ func (w *fixtureWriter) write(fencer string) {
 	}
 	if w.kind.has(records) {
 		w.runsAndLatches()
+		w.jobs()
 	}
 	if w.kind.has(handles) {
 		w.detachedLocks()
@@ -140,7 +145,23 @@ func (w *fixtureWriter) mutexes() {
 	if w.kind.has(queues) {
 		// With this TTL, a release on Redis grants the lock instead of reserving it.
 		w.queue("mutex-queue", "", "--fair", "--fair --ttl 30s")
+		w.plainWaiter()
 	}
+}
+
+// plainWaiter leaves a note on Redis and the SQL servers, and a loose ticket in kvstore.
+func (w *fixtureWriter) plainWaiter() {
+	if len(w.store.servers) == 0 {
+		w.queue("plain-queue", "", "")
+		return
+	}
+	// A client takes no ticket if it may not subscribe.
+	server := w.store.servers[0]
+	server.Do("ACL", "SETUSER", "plain", "on", ">secret", "~*", "resetchannels", "+@all")
+	w.queue("plain-queue", "", "--store "+strings.Replace(w.store.url, "://", "://plain:secret@", 1))
+	testutil.Eventually(w, "the waiter has left a note", func() bool {
+		return server.Do("EXISTS", "app:{app:plain-queue}:hf:waiters") == int64(1)
+	})
 }
 
 func (w *fixtureWriter) leader() {
@@ -172,6 +193,38 @@ func (w *fixtureWriter) runsAndLatches() {
 	w.hold("running-run", "--every 1d")
 	w.cli.run(w.T, 0, "latch set latch 3")
 	w.cli.run(w.T, 0, "latch down latch")
+	w.cli.run(w.T, 0, "latch set", openedName, "1")
+	w.cli.run(w.T, 0, "latch down", openedName)
+}
+
+// jobs leaves records with ticks, attempts and earlier runs.
+func (w *fixtureWriter) jobs() {
+	w.Jobs = map[string]listedJob{}
+	record := func(name string, code int) {
+		var job listedJob
+		decode(w.T, w.cli.run(w.T, code, "show --json", name).withField(w.T, "runs"), &job)
+		w.Jobs[name] = job
+	}
+	earlier, schedule := yearly(11), yearly(10)
+	secondAttempt := func(name, job string) *process {
+		w.seed(name)
+		w.cli.tick(w.T, earlier, "", name, "true").wait(w.T, 0)
+		w.cli.tick(w.T, schedule, "", name, "false").wait(w.T, 1)
+		p := w.cli.tick(w.T, schedule, "--attempts 2", name, job)
+		w.Tokens[name] = p.token(w.T)
+		return p
+	}
+	secondAttempt("succeeded-tick", "true").wait(w.T, 0)
+	record("succeeded-tick", 66)
+	secondAttempt("failed-tick", "false").wait(w.T, 1)
+	record("failed-tick", 66)
+	secondAttempt("running-tick", "cat").event(w.T, "started")
+	w.holds["running-tick held"]++
+	record("running-tick", 0)
+
+	w.finish("retried-run", "--every 1d", "false", 1)
+	w.finish("retried-run", "--every 1d --attempts 2", "true", 0)
+	record("retried-run", 66)
 }
 
 func (w *fixtureWriter) detachedLocks() {
@@ -197,7 +250,7 @@ func (w *fixtureWriter) deadlock() {
 	startDeadlock(w.T, w.cli, "")
 	w.holds["left held"]++
 	w.holds["right held"]++
-	testutil.Eventually(w, "the deadlock is reported", func() bool {
+	pollCommand(w.T, "the deadlock is reported", func() bool {
 		decode(w.T, w.cli.show(w.T, "left")["deadlock"], &w.Deadlock)
 		return len(w.Deadlock) == 2
 	})
@@ -238,7 +291,7 @@ func (w *fixtureWriter) list() {
 	slices.SortFunc(w.Records, func(a, b listedRecord) int { return strings.Compare(a.Name, b.Name) })
 	for name, want := range w.Queues {
 		var queue []listedWaiter
-		testutil.Eventually(w, "the waiters are registered", func() bool {
+		pollCommand(w.T, "the waiters are registered", func() bool {
 			decode(w.T, w.cli.show(w.T, name)["queue"], &queue)
 			return len(queue) == len(want) && !slices.ContainsFunc(queue, func(q listedWaiter) bool { return q.Client.PID == 0 })
 		})

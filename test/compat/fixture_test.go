@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -28,14 +29,16 @@ type fixture struct {
 	Locks    []listedLock
 	Records  []listedRecord             `json:",omitempty"`
 	Queues   map[string][]listedWaiter  `json:",omitempty"`
+	Jobs     map[string]listedJob       `json:",omitempty"`
 	Deadlock []listedMember             `json:",omitempty"`
 	Handles  map[string]holdfast.Handle `json:",omitempty"`
 
 	// The data, unless it is in files beside the fixture.
-	Nodes    []redisNode `json:",omitempty"`
-	Znodes   []znode     `json:",omitempty"`
-	EtcdKeys []etcdKey   `json:",omitempty"`
-	Revision int64       `json:",omitempty"` // of ZooKeeper or etcd
+	Nodes     []redisNode `json:",omitempty"`
+	Znodes    []znode     `json:",omitempty"`
+	EtcdKeys  []etcdKey   `json:",omitempty"`
+	Documents []document  `json:",omitempty"`
+	Revision  int64       `json:",omitempty"` // of ZooKeeper or etcd
 }
 
 func (f fixture) age() time.Duration { return time.Since(f.Written) }
@@ -84,11 +87,31 @@ type listedMember struct {
 const (
 	purgedName  = "idle" // a released lock whose latest token is only in the store's floor or mark
 	adoptedName = "adopted"
+	openedName  = "opened-latch"
+	waitsPrefix = "holdfast:waits:"
 )
 
 // ticketLife is how long the tickets of a loaded fixture last. Its records of waits count for
-// as long.
-const ticketLife = 30 * time.Second
+// as long. It outlasts a test on any machine.
+const ticketLife = time.Hour
+
+// keepFresh calls refresh now, and then each second until the test ends. It is for data that
+// cannot be made to last for ticketLife.
+func keepFresh(t *testing.T, refresh func() error) {
+	must(t, refresh())
+	var wg sync.WaitGroup
+	t.Cleanup(wg.Wait)
+	wg.Go(func() {
+		for {
+			select {
+			case <-t.Context().Done():
+				return
+			case <-time.After(time.Second):
+				_ = refresh() // stale data fails the checks
+			}
+		}
+	})
+}
 
 func TestFixtures(t *testing.T) {
 	t.Parallel()
@@ -129,14 +152,30 @@ func testFixtures(t *testing.T, v version, dir string) {
 		checkGrant(t, c, "unused", slices.Max(slices.Collect(maps.Values(f.Tokens))))
 		checkStore(t, c, quorumKind, s, f)
 	})
+	if !v.has(v030) {
+		return
+	}
+	t.Run("etcd-reelected", func(t *testing.T) {
+		t.Parallel()
+		checkAgeAfterElection(t, readFixture(t, v, dir, etcdKind.name))
+	})
+	t.Run("kvstore", func(t *testing.T) {
+		t.Parallel()
+		checkRecordsWithoutServer(t, readFixture(t, v, dir, "mongodb"))
+	})
+}
+
+func readFixture(t *testing.T, v version, dir, name string) fixture {
+	t.Helper()
+	f := fixture{version: v, path: filepath.Join(dir, name)}
+	must(t, json.Unmarshal([]byte(readFile(t, f.path+".json")), &f))
+	return f
 }
 
 // load copies a fixture into a new store.
 func load(t *testing.T, v version, dir string, kind storeKind) (store, fixture) {
 	t.Helper()
-	f := fixture{version: v, path: filepath.Join(dir, kind.name)}
-	must(t, json.Unmarshal([]byte(readFile(t, f.path+".json")), &f))
-	s := kind.start(t)
+	s, f := kind.start(t), readFixture(t, v, dir, kind.name)
 	s.restore(t, f)
 	return s, f
 }
@@ -148,6 +187,11 @@ func (f fixture) withoutClients() fixture {
 	for i, r := range f.Records {
 		if r.LastRun.Outcome == "running" {
 			f.Records[i].LastRun.Outcome = "interrupted"
+		}
+	}
+	for _, job := range f.Jobs {
+		if job.Runs[0].Outcome == "running" {
+			job.Runs[0].Outcome = "interrupted"
 		}
 	}
 	f.Queues, f.Deadlock = nil, nil

@@ -3,12 +3,15 @@
 package compat
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/testutil/etcdtest"
 )
 
@@ -23,7 +26,7 @@ type etcdKey struct {
 
 func startEtcd(t *testing.T) store {
 	server := etcdtest.Start(t, etcdtest.Options{})
-	return store{format: etcdFormat{server.Client(t)}, url: "etcd://" + server.Addr() + "/app?timeout=1m", base: revisionBase}
+	return store{format: etcdFormat{server.Client(t)}, url: "etcd://" + server.Addr() + "/app?timeout=1m", base: revisionBase, restart: server.Restart}
 }
 
 // step writes one revision and returns it.
@@ -70,10 +73,43 @@ func (c etcdFormat) restore(t *testing.T, f fixture) {
 				must(t, err)
 				granted[key.Lease] = true
 			}
+			if strings.HasSuffix(key.Key, " written") {
+				term, written, _ := strings.Cut(key.Value, " ")
+				key.Value = fmt.Sprint(term, " ", parseInt(t, written)+f.age().Milliseconds())
+			}
 			ops = append(ops, clientv3.OpPut(key.Key, key.Value, clientv3.WithLease(clientv3.LeaseID(key.Lease))))
 		}
 		revision = c.step(t, ops...)
 	}
 }
 
-func (etcdFormat) resume(*testing.T, fixture) {}
+func (c etcdFormat) resume(t *testing.T, f fixture) {
+	for _, key := range f.EtcdKeys {
+		if strings.Contains(key.Key, waitsPrefix) {
+			keepFresh(t, func() error {
+				_, err := c.KeepAliveOnce(t.Context(), clientv3.LeaseID(key.Lease))
+				return err
+			})
+		}
+	}
+}
+
+// checkAgeAfterElection checks that a run's age comes from its lease in the Raft term of its
+// stamp, and from the stamp's clock in a later one.
+func checkAgeAfterElection(t *testing.T, f fixture) {
+	const day = 24 * time.Hour
+	f.Written = f.Written.Add(day) // The stamps are then restored a day older than their leases.
+	s := etcdKind.start(t)
+	s.restore(t, f)
+	checkAge := func(want time.Duration) {
+		t.Helper()
+		r, err := open(t, s.url, holdfast.Options{}).Record(t.Context(), "succeeded-run")
+		must(t, err)
+		if age := time.Since(r.LastRun.Started); age.Round(day) != want {
+			t.Errorf("the run started %v ago, want about %v", age, want)
+		}
+	}
+	checkAge(0)
+	s.restart()
+	checkAge(day)
+}

@@ -3,6 +3,7 @@
 package compat
 
 import (
+	_ "embed"
 	"fmt"
 	"slices"
 	"strconv"
@@ -92,17 +93,20 @@ func (servers redisFormat) dump(t *testing.T, f *fixture) {
 	for _, server := range servers {
 		node := redisNode{runID(server), map[string]redisKey{}}
 		for _, name := range server.Do("KEYS", "*").([]any) {
-			node.Keys[name.(string)] = dumpKey(t, server, name)
+			if key := dumpKey(t, server, name); key.PTTL != -2 { // otherwise it has just expired
+				node.Keys[name.(string)] = key
+			}
 		}
 		f.Nodes = append(f.Nodes, node)
 	}
 }
 
 func dumpKey(t *testing.T, s *redistest.Server, name any) redisKey {
-	key := redisKey{PTTL: s.Do("PTTL", name).(int64), Hash: map[string]string{}, ZSet: map[string]int64{}}
+	key := redisKey{Hash: map[string]string{}, ZSet: map[string]int64{}}
 	switch kind := s.Do("TYPE", name); kind {
+	case "none":
 	case "string":
-		key.String = s.Do("GET", name).(string)
+		key.String, _ = s.Do("GET", name).(string)
 	case "hash":
 		for pair := range slices.Chunk(s.Do("HGETALL", name).([]any), 2) {
 			key.Hash[pair[0].(string)] = pair[1].(string)
@@ -114,33 +118,35 @@ func dumpKey(t *testing.T, s *redistest.Server, name any) redisKey {
 	default:
 		t.Fatalf("key %s has unexpected type %s", name, kind)
 	}
+	key.PTTL = s.Do("PTTL", name).(int64)
 	return key
 }
 
 func (servers redisFormat) restore(t *testing.T, f fixture) {
-	shift := f.age().Milliseconds()
+	shift := (f.age() + ticketLife).Milliseconds()
 	for i, server := range servers {
+		pipe := connect(t, server).Pipeline()
 		for name, key := range f.Nodes[i].Keys {
 			if name == nodeKey {
-				server.Do("SET", name, postponeDue(t, key.String, f.age()))
+				pipe.Do(t.Context(), "SET", name, postponeDue(t, key.String, f.age()))
 			} else if key.String != "" {
-				server.Do("SET", name, key.String)
+				pipe.Do(t.Context(), "SET", name, key.String)
 			}
 			for field, value := range key.Hash {
-				server.Do("HSET", name, field, value)
+				pipe.Do(t.Context(), "HSET", name, field, value)
 			}
 			for member, score := range key.ZSet {
-				if expiry, rest, ok := cutTicket(name, member); ok {
-					member = fmt.Sprint(parseInt(t, expiry)+shift, " ", rest)
-				} else if isIndex(name) {
+				if isIndex(name) {
 					score += shift
 				}
-				server.Do("ZADD", name, score, member)
+				pipe.Do(t.Context(), "ZADD", name, score, member)
 			}
 			if key.PTTL > 0 {
-				server.Do("PEXPIRE", name, key.PTTL)
+				pipe.Do(t.Context(), "PEXPIRE", name, max(key.PTTL, ticketLife.Milliseconds()))
 			}
 		}
+		_, err := pipe.Exec(t.Context())
+		must(t, err)
 	}
 }
 
@@ -156,14 +162,11 @@ func postponeDue(t *testing.T, record string, d time.Duration) string {
 // isIndex reports whether a sorted set is scored by Unix milliseconds. Queues are scored by
 // arrival, and a semaphore has a clock of its own.
 func isIndex(key string) bool {
-	return strings.HasPrefix(key, "app:{hf:") || strings.HasSuffix(key, ":hf:holds")
+	return strings.HasPrefix(key, "app:{hf:") || strings.HasSuffix(key, ":hf:holds") || strings.HasSuffix(key, ":hf:waiters")
 }
 
-// cutTicket splits the expiry from a member that is a ticket.
-func cutTicket(key, member string) (expiry, rest string, ok bool) {
-	expiry, rest, ok = strings.Cut(member, " ")
-	return expiry, rest, ok && strings.HasSuffix(key, ":hf:queue")
-}
+//go:embed refresh_tickets.lua
+var refreshTickets string
 
 func (servers redisFormat) resume(t *testing.T, f fixture) {
 	for i, server := range servers {
@@ -172,18 +175,26 @@ func (servers redisFormat) resume(t *testing.T, f fixture) {
 				server.Do("SET", name, strings.ReplaceAll(server.Do("GET", name).(string), f.Nodes[i].RunID, runID(server)))
 			}
 			for member := range key.ZSet {
-				if _, rest, ok := cutTicket(name, member); ok {
+				if _, rest, ok := strings.Cut(member, " "); ok && strings.HasSuffix(name, ":hf:queue") {
 					subscribe(t, server, name, name+":"+strings.Fields(rest)[5]) // the ticket's inbox
 				}
 			}
 		}
+		keepFresh(t, func() error {
+			_, err := server.TryDo("EVAL", refreshTickets, 0, time.Now().Add(30*time.Second).UnixMilli())
+			return err
+		})
 	}
 }
 
-func subscribe(t *testing.T, s *redistest.Server, channels ...string) {
+func connect(t *testing.T, s *redistest.Server) *redis.Client {
 	rdb := redis.NewClient(&redis.Options{Addr: s.Addr(), ReadTimeout: testutil.Timeout})
 	t.Cleanup(func() { rdb.Close() })
-	sub := rdb.Subscribe(t.Context(), channels...)
+	return rdb
+}
+
+func subscribe(t *testing.T, s *redistest.Server, channels ...string) {
+	sub := connect(t, s).Subscribe(t.Context(), channels...)
 	t.Cleanup(func() { sub.Close() })
 	for range channels {
 		_, err := sub.Receive(t.Context())

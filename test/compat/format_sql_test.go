@@ -123,17 +123,20 @@ func (s sqlFormat) restore(t *testing.T, f fixture) {
 	for _, table := range s.tables(t) {
 		for _, column := range s.columns(t, table) {
 			if strings.HasSuffix(column, "_at") {
-				s.postpone(t, table, column, micros)
+				s.postpone(t, table, column, "TRUE", micros)
 			}
 		}
 	}
 }
 
-// The tickets would expire in four seconds.
+// The tickets would expire in four seconds, and the records of waits in thirty.
 func (s sqlFormat) resume(t *testing.T, _ fixture) {
-	s.postpone(t, "holdfast_locks_queue", "expires_at", ticketLife.Microseconds())
+	s.postpone(t, "holdfast_locks_queue", "expires_at", "TRUE", ticketLife.Microseconds())
+	for _, column := range []string{"written_at", "expires_at"} {
+		s.postpone(t, "holdfast_locks_values", column, "name LIKE '"+waitsPrefix+"%'", ticketLife.Microseconds())
+	}
 }
 
-func (s sqlFormat) postpone(t *testing.T, table, column string, micros int64) {
-	s.exec(t, "UPDATE %s SET %s = %s", table, column, strings.NewReplacer("COLUMN", column, "MICROS", fmt.Sprint(micros)).Replace(s.shift))
+func (s sqlFormat) postpone(t *testing.T, table, column, where string, micros int64) {
+	s.exec(t, "UPDATE %s SET %s = %s WHERE %s", table, column, strings.NewReplacer("COLUMN", column, "MICROS", fmt.Sprint(micros)).Replace(s.shift), where)
 }

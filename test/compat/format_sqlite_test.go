@@ -109,5 +109,6 @@ func (dir sqliteFormat) resume(t *testing.T, f fixture) {
 		uptime, err := strconv.ParseFloat(strings.Fields(readFile(t, "/proc/uptime"))[0], 64)
 		must(t, err)
 		dir.exec(t, "UPDATE name_values SET uptime = ?", int64(uptime*float64(time.Second)))
+		dir.exec(t, "UPDATE name_values SET uptime = uptime + ? WHERE name LIKE ?", int64(ticketLife), waitsPrefix+"%")
 	}
 }

@@ -119,11 +119,13 @@ func (c zooKeeperFormat) multi(t *testing.T, ops []any) {
 	must(t, err)
 }
 
-// resume writes the records of waits again, because restoring is slow on a busy machine.
 func (c zooKeeperFormat) resume(t *testing.T, f fixture) {
 	for _, n := range f.Znodes {
-		if strings.Contains(n.Path, "/holdfast:waits:") {
-			c.multi(t, []any{&zk.SetDataRequest{Path: n.Path, Data: []byte(n.Data), Version: -1}})
+		if strings.Contains(n.Path, waitsPrefix) {
+			keepFresh(t, func() error {
+				_, err := c.Set(n.Path, []byte(n.Data), -1)
+				return err
+			})
 		}
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
@@ -62,7 +63,7 @@ func (c cli) start(t *testing.T, line string, args ...string) *process {
 	must(t, err)
 	defer out.Close()
 	cmd := exec.CommandContext(t.Context(), c.bin, append(strings.Fields(line), args...)...)
-	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + t.TempDir(), "HOLDFAST_STORE=" + c.url}
+	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + t.TempDir(), "HOLDFAST_STORE=" + c.url, "AWS_EC2_METADATA_DISABLED=true"}
 	cmd.Stdout, cmd.Stderr = out, out
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // keep it off the developer's terminal
 	stdin, err := cmd.StdinPipe()
@@ -85,6 +86,19 @@ func (c cli) run(t *testing.T, code int, line string, args ...string) *process {
 	return p
 }
 
+// pollCommand is like testutil.Eventually for a condition that starts a process. It pauses
+// longer, to leave the processors to the commands that it waits for.
+func pollCommand(t *testing.T, what string, cond func() bool) {
+	t.Helper()
+	testutil.Eventually(t, what, func() bool {
+		met := cond()
+		if !met {
+			time.Sleep(200 * time.Millisecond)
+		}
+		return met
+	})
+}
+
 // request starts a run that holds the lock until release, once it has acquired it.
 func (c cli) request(t *testing.T, name string, flags ...string) *process {
 	t.Helper()
@@ -105,7 +119,7 @@ func (c cli) enqueue(t *testing.T, name string, flags ...string) *process {
 	queue := func() []any { q, _ := c.show(t, name)["queue"].([]any); return q }
 	before := len(queue())
 	p := c.request(t, name, flags...)
-	testutil.Eventually(t, "the run has a ticket", func() bool { return len(queue()) > before })
+	pollCommand(t, "the run has a ticket", func() bool { return len(queue()) > before })
 	return p
 }
 
@@ -113,7 +127,7 @@ func (c cli) enqueue(t *testing.T, name string, flags ...string) *process {
 func (c cli) listed(t *testing.T, name string) object {
 	t.Helper()
 	var lines []object
-	testutil.Eventually(t, name+" is listed", func() bool {
+	pollCommand(t, name+" is listed", func() bool {
 		lines = c.run(t, 0, "ls --quiet --json", name).objects(t)
 		return len(lines) == 1
 	})

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil/sample"
 )
 
 // seedCounter lets c create the token counter of a name, and then raises it.
@@ -21,9 +22,12 @@ func seedCounter(t *testing.T, c cli, s store, name string, token int64) {
 }
 
 func TestMixedVersions(t *testing.T) {
+	t.Parallel()
 	for _, v := range releases {
-		for _, kind := range kindsOf(v) {
+		// Any four stores include one with records and handles.
+		for _, kind := range sampleKinds(t, v, storeKinds, mutexes, 4) {
 			t.Run(string(v)+"/"+kind.name, func(t *testing.T) {
+				t.Parallel()
 				s := kind.start(t)
 				old, now := cli{v.command(t), s.url}, cli{currentCommand(t), s.url}
 				seedCounter(t, old, s, "job", tokenBase)
@@ -32,6 +36,9 @@ func TestMixedVersions(t *testing.T) {
 						testHandOver(t, kind, s.base, pair[0], pair[1])
 						if v.has(v020) {
 							testSharedState(t, kind, name, pair[0], pair[1])
+						}
+						if v.has(v030) && kind.has(records) {
+							testSharedTicks(t, name+"-tick", pair[0], pair[1])
 						}
 					})
 				}
@@ -74,6 +81,26 @@ func testSharedState(t *testing.T, kind storeKind, prefix string, a, b cli) {
 	}
 }
 
+// testSharedTicks lets a and b take turns at the ticks and attempts of one job.
+func testSharedTicks(t *testing.T, name string, a, b cli) {
+	earlier, schedule := yearly(6), yearly(3)
+	a.tick(t, earlier, "", name, "true").wait(t, 0)
+	b.tick(t, earlier, "--skip-exit 3", name, "true").wait(t, 3)
+	failing := a.tick(t, schedule, "", name, "sh", "-c", "cat; exit 1")
+	failing.event(t, "started")
+	standBy := b.tick(t, schedule, "--attempts 2", name, "false")
+	standBy.event(t, "waiting")
+	must(t, failing.stdin.Close())
+	failing.wait(t, 1)
+	standBy.wait(t, 1)
+	a.tick(t, schedule, "--attempts 2", name, "true").wait(t, 73)
+	shown := a.run(t, 66, "show --json", name).withField(t, "runs")
+	checkFields(t, shown, jobFields)
+	if runs := shown["runs"].([]any); len(runs) != 3 {
+		t.Errorf("the runs are %v, want three", runs)
+	}
+}
+
 // testHandOver passes a lock from a to b by a release, then by a revocation.
 func testHandOver(t *testing.T, kind storeKind, base int64, a, b cli) {
 	holder := a.hold(t, "job")
@@ -88,7 +115,7 @@ func testHandOver(t *testing.T, kind storeKind, base int64, a, b cli) {
 	waiter := b.start(t, "run --json --wait 20s job -- true")
 	waiter.event(t, "waiting")
 	if kind.has(waiterCount) {
-		testutil.Eventually(t, "the waiter is counted", func() bool { return a.show(t, "job")["waiters"] == 1.0 })
+		pollCommand(t, "the waiter is counted", func() bool { return a.show(t, "job")["waiters"] == 1.0 })
 	}
 	holder.release(t)
 	waiter.wait(t, 0)
@@ -112,6 +139,9 @@ func testCounter(t *testing.T, base int64, workers ...cli) {
 	const increment = `cd "$0" && n=$(cat count) && sleep 0.01 && echo $((n+1)) >count && echo $HOLDFAST_TOKEN >>tokens`
 	dir, rounds := t.TempDir(), testutil.Rounds(t, 0, 25)
 	must(t, os.WriteFile(filepath.Join(dir, "count"), []byte("0"), 0o600))
+	if !sample.Full() {
+		rounds /= 5
+	}
 	for range rounds {
 		var running []*process
 		for _, c := range workers {

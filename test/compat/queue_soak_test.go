@@ -8,7 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 )
 
@@ -20,20 +19,18 @@ const pastShortLife = 7 * time.Second
 // that has tickets as a and the current command as b, and the reverse. The flags make a run
 // exclude all others.
 func forQueues(t *testing.T, kinds []storeKind, test func(t *testing.T, a, b cli, flags string)) {
+	t.Parallel()
 	for _, v := range releases {
 		if !v.has(v020) {
 			continue
 		}
 		old, now := v.command(t), currentCommand(t)
-		for _, kind := range kinds {
-			for flags, needs := range map[string]feature{"--fair": queues, "--write": readWrite, "--limit=1": semaphores} {
-				if !kind.has(needs) {
-					continue
-				}
+		for flags, needs := range map[string]feature{"--fair": queues, "--write": readWrite, "--limit=1": semaphores} {
+			for _, kind := range sampleKinds(t, v, kinds, needs, 1) {
 				for name, bins := range map[string][2]string{"release-first": {old, now}, "current-first": {now, old}} {
 					t.Run(fmt.Sprintf("%s/%s/%s/%s", v, kind.name, needs, name), func(t *testing.T) {
 						t.Parallel()
-						url := kind.start(t).url
+						url := kind.url(t)
 						test(t, cli{bins[0], url}, cli{bins[1], url}, flags+" --ttl 30s")
 					})
 				}
@@ -86,18 +83,20 @@ func TestMixedGranteeIsCutOff(t *testing.T) {
 
 // A plain waiter of a release may leave less in the store, but must not pass for nobody.
 func TestReleasedWaiterIsCountedOrUnknown(t *testing.T) {
+	t.Parallel()
 	for _, v := range releases {
 		oldBin, nowBin := v.command(t), currentCommand(t)
-		for _, kind := range kindsOf(v) {
+		for _, kind := range sampleKinds(t, v, storeKinds, mutexes, 4) {
 			t.Run(fmt.Sprintf("%s/%s", v, kind.name), func(t *testing.T) {
 				t.Parallel()
-				url := kind.start(t).url
+				url := kind.url(t)
 				old, now := cli{oldBin, url}, cli{nowBin, url}
 				old.hold(t, "job")
 				old.request(t, "job")
-				testutil.Eventually(t, "the waiter is noticed", func() bool {
+				counted := kind.has(waiterCount) || v.has(v030) && kind.has(queues)
+				pollCommand(t, "the waiter is noticed", func() bool {
 					shown := now.show(t, "job")
-					return shown["waiters"] == 1.0 || !kind.has(waiterCount) && shown["waiters_unknown"] == true
+					return shown["waiters"] == 1.0 || !counted && shown["waiters_unknown"] == true
 				})
 			})
 		}

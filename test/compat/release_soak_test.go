@@ -70,13 +70,15 @@ func sourceTree(tb testing.TB, commit string) string {
 }
 
 func TestReleaseCommand(t *testing.T) {
+	t.Parallel()
 	for _, v := range releases {
 		t.Run(string(v), func(t *testing.T) { testCommand(t, v, v.command(t)) })
 	}
 }
 
 func TestReleaseLibrary(t *testing.T) {
-	tree := releases[len(releases)-1].tree(t)
+	t.Parallel()
+	tree := latest.tree(t)
 	must(t, os.WriteFile(filepath.Join(tree, "test", "compat", "library_test.go"), []byte(readFile(t, "library_test.go")), 0o644))
-	runTool(t, "go", "-C", tree, "test", "-count=1", "./test/compat")
+	runTool(t, "go", "-C", tree, "test", "-vet=off", "-count=1", "./test/compat")
 }

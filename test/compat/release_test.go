@@ -15,6 +15,7 @@ type version string
 const (
 	v010    version = "v0.1.0"
 	v020    version = "v0.2.0"
+	v030    version = "v0.3.0"
 	current version = "current"
 )
 

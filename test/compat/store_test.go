@@ -36,7 +36,7 @@ const (
 	handles      feature = "handles"
 	localHandoff feature = "local-handoff"
 	revokeNotice feature = "revoke-notice" // without it, a holder learns of a revocation when it renews
-	waiterCount  feature = "waiter-count"  // for a mutex without Fair
+	waiterCount  feature = "waiter-count"  // for a mutex without Fair, before v0.3.0
 )
 
 func (k storeKind) has(f feature) bool { return !slices.Contains(strings.Fields(k.lacks), string(f)) }
@@ -58,6 +58,7 @@ var (
 	etcdKind     = storeKind{"etcd", v020, startEtcd, "local-handoff revoke-notice"}
 	postgresKind = storeKind{"postgres", v020, startPostgres, "waiter-count revoke-notice"}
 
+	// The soak adds the stores on conditional writes.
 	storeKinds = []storeKind{
 		sqliteKind, hashKind, stringKind, quorumKind,
 		// Here counters expire, and the nodes keep marks for groups of names.
@@ -75,8 +76,7 @@ func TestEveryStoreHasAFormat(t *testing.T) {
 	for _, k := range storeKinds {
 		names = append(names, cmp.Or(storeOf[k.name], k.name))
 	}
-	const unreleased = "no release has its format"
-	stores.CheckCovered(t, names, map[string]string{"kubernetes": unreleased, "s3": unreleased, "mongodb": unreleased})
+	stores.CheckCovered(t, names, nil)
 }
 
 // kindsOf returns the stores that v has.
@@ -91,6 +91,7 @@ type store struct {
 	base    int64               // tokenBase, or revisionBase if the server's revisions are the tokens
 	dir     string              // for SQLite
 	servers []*redistest.Server // for Redis
+	restart func()              // for etcd
 	fence   resource            // where package fence keeps tokens; zero if it has no guard for this server
 }
 

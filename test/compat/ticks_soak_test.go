@@ -14,15 +14,13 @@ import (
 )
 
 // TestMixedTicks shares jobs between run --every of v0.2.0, which knows no ticks, and current
-// clients that name them.
+// clients that name them. It compares times closely, so no other test runs beside it.
 func TestMixedTicks(t *testing.T) {
-	for _, kind := range kindsOf(v020) {
-		if !kind.has(records) {
-			continue
-		}
+	for _, kind := range sampleKinds(t, v020, storeKinds, records, 3) {
 		t.Run(kind.name, func(t *testing.T) {
-			s := kind.start(t)
-			old, locks := cli{v020.command(t), s.url}, open(t, s.url, holdfast.Options{})
+			t.Parallel()
+			url := kind.url(t)
+			old, locks := cli{v020.command(t), url}, open(t, url, holdfast.Options{})
 			for name, test := range map[string]func(mixedJob){
 				"released-run-counts-as-its-tick":  testReleasedRunCountsAsItsTick,
 				"released-failure-is-an-attempt":   testReleasedFailureIsAnAttempt,

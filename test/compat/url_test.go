@@ -204,3 +204,69 @@ func testEtcdURLs(t *testing.T, c cli) {
 		"etcd://app:secret@$HOST?timeout=200ms&tls=true&tls_insecure=true",
 	)
 }
+
+func testPostgresDriverURLs(t *testing.T, c cli) {
+	urls := []string{"postgres://$DB?timeout=1m&table=locks.holdfast_locks"}
+	for scheme := range strings.FieldsSeq("jdbc:postgresql r2dbc:postgresql postgresql+pg8000 pgsql pgx pgx5") {
+		urls = append(urls, scheme+"://$DB?timeout=1m&currentSchema=locks")
+	}
+	c.sameLocks(t, serverValues(t, pgtest.Shared(t).DatabaseURL(t)), urls...)
+}
+
+func testMySQLDriverURLs(t *testing.T, c cli) {
+	server := mysqltest.Shared(t)
+	values := serverValues(t, server.URL(t))
+	values["HOST"], values["OTHER"] = server.Addr(), serverValues(t, server.URL(t))["DB"]
+	urls := []string{
+		"mysql://$DB?timeout=1m",
+		"mysql://$OTHER?timeout=1m&table=" + values["PATH"][1:] + ".holdfast_locks",
+		"jdbc:mysql://$HOST$PATH?timeout=1m&user=$USER&useSSL=false",
+	}
+	for scheme := range strings.FieldsSeq("jdbc:mariadb r2dbc:mysql trilogy mysql+aiomysql mariadb+mariadbconnector") {
+		urls = append(urls, scheme+"://$DB?timeout=1m")
+	}
+	c.sameLocks(t, values, urls...)
+	c.acceptURLs(t, offlineValues(t), "jdbc:mysql://$HOST/db?user=app&password=secret&sslMode=VERIFY_IDENTITY")
+}
+
+func testKubernetesURLs(t *testing.T, c cli) {
+	values := offlineValues(t)
+	values["CONFIG"] = filepath.Join(t.TempDir(), "kubeconfig")
+	must(t, os.WriteFile(values["CONFIG"], []byte(expand(`{"current-context": "a",
+  "contexts": [{"name": "a", "context": {"cluster": "a", "user": "a"}}],
+  "clusters": [{"name": "a", "cluster": {"server": "https://$HOST"}}],
+  "users": [{"name": "a", "user": {"token": "secret"}}]}`, values)), 0o600))
+	c.acceptURLs(t, values,
+		"kubernetes://?kubeconfig=$CONFIG&timeout=200ms&expiry=clock",
+		"k8s://jobs?kubeconfig=$CONFIG&timeout=200ms&expiry=observed&context=a&server=https://$HOST",
+	)
+}
+
+// Each URL has its keys and its endpoint, so that the command asks no cloud service.
+func testS3URLs(t *testing.T, c cli) {
+	values := offlineValues(t)
+	c.acceptURLs(t, values,
+		"s3://key:secret@bucket?timeout=200ms&endpoint=http://$HOST&region=eu-west-1&expiry=clock",
+		"s3://key@bucket/a/b?timeout=200ms&endpoint=https://$HOST&password_file=$PASSWORD&path_style=true&expiry=observed&"+tlsParams,
+		"s3://key:secret@bucket/a?timeout=200ms&endpoint=https://$HOST&tls_insecure=true",
+	)
+	keys := filepath.Join(t.TempDir(), "credentials")
+	must(t, os.WriteFile(keys, []byte("[app]\naws_access_key_id=key\naws_secret_access_key=secret\n"), 0o600))
+	url := expand("s3://bucket/a?timeout=200ms&endpoint=http://$HOST&profile=app", values)
+	cli{"env", url}.run(t, 69, "", "AWS_SHARED_CREDENTIALS_FILE="+keys, c.bin, "show", "job")
+}
+
+// mongodb+srv is left out, because it would ask a name server.
+func testMongoDBURLs(t *testing.T, c cli) {
+	values := offlineValues(t)
+	values["PAIR"] = filepath.Join(t.TempDir(), "pair.pem")
+	must(t, os.WriteFile(values["PAIR"], []byte(readFile(t, values["CERT"])+readFile(t, values["KEY"])), 0o600))
+	c.acceptURLs(t, values,
+		"mongodb://app:secret@$HOSTS/db?timeout=200ms&collection=locks&replicaSet=set&authSource=admin&authMechanism=SCRAM-SHA-256",
+		"mongodb://app@$HOST?timeout=200ms&password_file=$PASSWORD&directConnection=true&tls=true&"+tlsParams,
+		"mongodb://$HOST/db?timeout=200ms&ssl=true&tlsCAFile=$CA&tlsCertificateKeyFile=$PAIR&authMechanism=MONGODB-X509",
+		"mongodb://$HOST/?timeout=200ms&tls=true&tlsInsecure=true&appName=app&compressors=zlib&loadBalanced=false",
+		"mongodb://$HOST/?timeout=200ms&tls=true&tlsAllowInvalidCertificates=true&connectTimeoutMS=200&heartbeatFrequencyMS=1000&maxIdleTimeMS=1000",
+		"mongodb://$HOST/?timeout=200ms&w=1&journal=false&readPreference=secondary&readConcernLevel=local&retryWrites=true&maxPoolSize=5",
+	)
+}

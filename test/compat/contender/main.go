@@ -25,6 +25,12 @@ import (
 // exclusive is the weight of a hold that no other may overlap.
 const exclusive = 300
 
+// sharedHolds has the stores on which others need more than a few milliseconds to join a hold.
+// Each grant there is a write that may conflict, and waiters on S3 poll.
+var sharedHolds = map[string]time.Duration{
+	"kubernetes": 50 * time.Millisecond, "mongodb": 50 * time.Millisecond, "s3": 150 * time.Millisecond,
+}
+
 type lockFunc func(context.Context) (*holdfast.Lease, error)
 
 // A workload returns the call with which a goroutine acquires the lock, and the weight of its holds.
@@ -49,6 +55,10 @@ func main() {
 	var wg sync.WaitGroup
 	for i := range goroutines {
 		lock, weight := workloads[os.Args[4]](client, ttl, i)
+		length := 100 * time.Microsecond
+		if weight != exclusive {
+			length = max(5*time.Millisecond, sharedHolds[client.Store()]) // long enough for others to join
+		}
 		wg.Go(func() {
 			for {
 				lease, err := lock(ctx)
@@ -56,7 +66,7 @@ func main() {
 					return
 				}
 				check(err)
-				record(out, fmt.Sprintln(os.Args[2], i, lease.Token(), lease.Fingerprint(), weight, time.Now().UnixNano()), weight)
+				record(out, fmt.Sprintln(os.Args[2], i, lease.Token(), lease.Fingerprint(), weight, time.Now().UnixNano()), length)
 				check(lease.Unlock())
 			}
 		})
@@ -68,14 +78,10 @@ func main() {
 	check(client.Close(context.Background()))
 }
 
-func record(out *os.File, line string, weight int) {
+func record(out *os.File, line string, length time.Duration) {
 	_, err := out.WriteString(line)
 	check(err)
-	if weight == exclusive {
-		time.Sleep(100 * time.Microsecond)
-	} else {
-		time.Sleep(5 * time.Millisecond) // long enough for others to join
-	}
+	time.Sleep(length)
 	_, err = out.WriteString(line)
 	check(err)
 }
