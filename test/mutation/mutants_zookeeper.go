@@ -1,0 +1,28 @@
+package main
+
+var zookeeperMutants = []mutant{
+	{"ZooKeeper grants to the second ticket", test{zookeeper, "TestConformance/exclusion/one-owner"}, []edit{
+		{zookeeper + "try.go", "position < q.front", "position <= q.front"},
+	}},
+	{"ZooKeeper repeats a release on another's ticket", test{zookeeper, "TestB019RepeatedReleaseSparesNextHold"}, []edit{
+		{zookeeper + "release.go", "return t.owner == e.owner", "return true"},
+	}},
+	{"ZooKeeper renews a deleted node", test{zookeeper, "TestB009RenewalDoesNotRestoreDeletedNode"}, []edit{
+		{zookeeper + "renew.go", "e.loss = event.Err", ""},
+	}},
+	{"ZooKeeper renews an expired hold", test{zookeeper, "TestConformance/expiry/late-renew"}, []edit{
+		{zookeeper + "entry.go", " || e.waiting == 0 && !time.Now().Before(e.deadline)", ""},
+	}},
+	{"ZooKeeper counts a heartbeat that the leader may have missed", test{zookeeper, "TestLifetimeCountsOnlyReportedHeartbeats"}, []edit{
+		{zookeeper + "lifetime.go", ">= l.timeout/4", ">= 0"},
+	}},
+	{"ZooKeeper promises more than its session", test{zookeeper, "TestNegotiatedTimeout"}, []edit{
+		{zookeeper + "lifetime.go", "min(left, deadline.Sub(sent))", "deadline.Sub(sent)"},
+	}},
+	{"ZooKeeper takes a token from the parent's creation", test{zookeeper, "TestConformance/fencing/grows"}, []edit{
+		{zookeeper + "try.go", "stat.Mzxid", "stat.Czxid"},
+	}},
+	{"ZooKeeper takes a waiter's token from the clock", test{zookeeper, "TestTokensGrowInGrantOrder"}, []edit{
+		{zookeeper + "try.go", "= stat.Czxid", "= stat.Ctime"},
+	}},
+}
