@@ -6,14 +6,11 @@ import (
 	"database/sql"
 	"os"
 	"path/filepath"
-	"runtime"
-	"strconv"
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
-	"golang.org/x/sys/unix"
+	"github.com/holdfast-go/holdfast"
 )
 
 // sqliteFormat is a state directory. Its fixture is a copy of the files.
@@ -98,17 +95,32 @@ func (dir sqliteFormat) resume(t *testing.T, f fixture) {
 		t.Cleanup(func() { file.Close() })
 		must(t, syscall.Flock(int(file.Fd()), syscall.LOCK_EX))
 	}
-	if runtime.GOOS != "linux" { // elsewhere the file locks alone keep the clients alive
-		return
+	boot, now, uptime := readSQLiteClocks(t)
+	if id, err := os.ReadFile("/proc/sys/kernel/random/boot_id"); err == nil {
+		boot = strings.TrimSpace(string(id)) // The releases use this ID on Linux, so it must not change.
 	}
-	dir.setBoot(t, f, strings.TrimSpace(readFile(t, "/proc/sys/kernel/random/boot_id")))
+	dir.setBoot(t, f, boot)
 	if f.version.has(v020) {
-		var now unix.Timespec
-		must(t, unix.ClockGettime(unix.CLOCK_MONOTONIC, &now))
-		dir.exec(t, "UPDATE tickets SET since = ?1, expires = ?1 + ?2", now.Nano(), int64(ticketLife))
-		uptime, err := strconv.ParseFloat(strings.Fields(readFile(t, "/proc/uptime"))[0], 64)
-		must(t, err)
-		dir.exec(t, "UPDATE name_values SET uptime = ?", int64(uptime*float64(time.Second)))
+		dir.exec(t, "UPDATE tickets SET since = ?1, expires = ?1 + ?2", now, int64(ticketLife))
+		dir.exec(t, "UPDATE name_values SET uptime = ?", uptime)
 		dir.exec(t, "UPDATE name_values SET uptime = uptime + ? WHERE name LIKE ?", int64(ticketLife), waitsPrefix+"%")
 	}
+}
+
+// readSQLiteClocks returns the boot ID and the times that a store records now. Each system has
+// other clocks, so it reads them from a new store.
+func readSQLiteClocks(t *testing.T) (boot string, now, uptime int64) {
+	dir := filepath.Join(t.TempDir(), "state")
+	c, err := holdfast.Open(t.Context(), "sqlite:"+dir, nil)
+	must(t, err)
+	defer c.Close(t.Context())
+	lease, err := c.Election("clocks", nil).Campaign(t.Context(), "here")
+	must(t, err)
+	defer lease.Unlock()
+
+	db, err := sql.Open("sqlite", filepath.Join(dir, "locks.db")+"?_pragma=busy_timeout(60000)")
+	must(t, err)
+	defer db.Close()
+	must(t, db.QueryRow("SELECT holds.boot, since, uptime FROM holds, name_values").Scan(&boot, &now, &uptime))
+	return boot, now, uptime
 }
