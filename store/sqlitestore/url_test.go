@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/user"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -71,12 +72,12 @@ func TestBadURL(t *testing.T) {
 }
 
 func TestDescribe(t *testing.T) {
-	u, err := user.Current()
-	if err != nil {
-		t.Fatal(err)
+	name := strconv.Itoa(os.Geteuid()) // In a container, a user often has no name.
+	if u, err := user.Current(); err == nil {
+		name = u.Username
 	}
 	for url, want := range map[string]string{
-		"sqlite:/a":           "user " + u.Username + ", folder /a",
+		"sqlite:/a":           "user " + name + ", folder /a",
 		"sqlite:?system=true": "this machine, folder /var/lib/holdfast",
 	} {
 		if got, err := Describe(url); err != nil || got != want {
