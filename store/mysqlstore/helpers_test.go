@@ -42,7 +42,9 @@ func open(tb testing.TB, url string) *fixture {
 	b, err := openBackend(url, testutil.Timeout)
 	check(tb, err)
 	f := newFixture(tb, b)
-	backendtest.AllowStalls(f.Store)
+	if !testutil.Soak { // The soak has an idle machine, and keeps the real limits.
+		backendtest.AllowStalls(f.Store)
+	}
 	return f
 }
 

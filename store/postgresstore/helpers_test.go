@@ -92,7 +92,9 @@ func (p place) adopt(s driver.Store, err error) store {
 	p.Helper()
 	check(p, err)
 	p.Cleanup(func() { s.Close(context.Background()) })
-	backendtest.AllowStalls(s.(*sqlstore.Store))
+	if !testutil.Soak { // The soak has an idle machine, and keeps the real limits.
+		backendtest.AllowStalls(s.(*sqlstore.Store))
+	}
 	return store{s.(*sqlstore.Store), p.TB}
 }
 

@@ -17,12 +17,8 @@ import (
 var check = servertest.Check
 
 // AllowStalls keeps the tickets and background requests of a new store from running out of time
-// in the gate. The soak has an idle machine, and keeps the real limits.
-func AllowStalls(s *sqlstore.Store) {
-	if !testutil.Soak {
-		s.AllowStalls(testutil.Timeout / 2)
-	}
-}
+// on a busy machine.
+func AllowStalls(s *sqlstore.Store) { s.AllowStalls(testutil.Timeout / 2) }
 
 // FairRequest returns a fair request of a new owner that will wait.
 func FairRequest(name string) driver.Request {
