@@ -19,7 +19,7 @@ func (e *env) beforeExpiry(end interval, steps func()) {
 func (e *env) skipIfPast(end time.Time, reply string) {
 	e.Helper()
 	if !e.harness.Virtual && e.ctx.Err() == nil && time.Until(end) < clockDrift+e.harness.ClockError {
-		e.Skipf("not applicable: the machine or the store stalled for longer than a TTL allows: %s", reply)
+		e.Skipf("inconclusive: the machine or the store stalled for longer than a TTL allows: %s", reply)
 	}
 }
 

@@ -71,7 +71,7 @@ var (
 	// logLine matches a line that a test logged, and captures its message.
 	logLine = regexp.MustCompile(`^\s+\S+\.go:\d+: (.*)`)
 	// knownReason matches the reasons for which a test may skip.
-	knownReason = regexp.MustCompile(`^(not applicable:|left out:|missing) `)
+	knownReason = regexp.MustCompile(`^(not applicable:|left out:|inconclusive:|missing) `)
 )
 
 // skipReason returns the last message that the test logged. It ignores messages after a known

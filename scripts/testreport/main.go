@@ -9,6 +9,8 @@
 //   - "not applicable: " is for a store, system or user that the test cannot apply
 //     to. It is only counted.
 //   - "left out: " is for a test that go test -short does not run. It is only counted.
+//   - "inconclusive: " is for a test that a stall of the machine kept from a result. It is
+//     listed.
 //   - "missing " is for something that is not installed. It is listed, and is an
 //     error if the environment variable CI is set.
 //   - Any other reason is an error.

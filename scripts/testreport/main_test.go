@@ -40,6 +40,10 @@ func TestReport(t *testing.T) {
 		},
 		"missing":       {events: missing, want: listed},
 		"missing in CI": {events: missing, want: listed, inCI: true, wantErr: true},
+		"inconclusive": {
+			events: inPackage("pass", ran("TestA", "skip", "inconclusive: stalled")),
+			want:   "pass\nSKIP m/p: inconclusive: stalled (TestA)\n0 passed, 0 failed, 1 skipped\n", inCI: true,
+		},
 		"other reason": {
 			events: inPackage("pass", ran("TestA", "skip", "slow")),
 			want:   "pass\nSKIP m/p: slow (TestA)\n0 passed, 0 failed, 1 skipped\n", wantErr: true,

@@ -52,7 +52,7 @@ func (all results) listSkips(w io.Writer, inCI bool) (err error) {
 		}
 		key := r.pkg + ": " + reason
 		tests[key] = append(tests[key], r.test)
-		if inCI || !strings.HasPrefix(reason, "missing ") {
+		if !knownReason.MatchString(reason) || inCI && strings.HasPrefix(reason, "missing ") {
 			err = fmt.Errorf("%s must not be skipped: %s", r.test, reason)
 		}
 	}

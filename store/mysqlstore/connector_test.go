@@ -24,7 +24,7 @@ func TestEveryAddressOfANameIsTried(t *testing.T) {
 	start := time.Now()
 	err = newFixture(t, b).Ping(t.Context())
 	if err != nil && time.Since(start) >= 4*time.Second { // Each address has two seconds.
-		t.Skipf("not applicable: the machine is so busy that the real address has used up its limit too: %v", err)
+		t.Skipf("inconclusive: the machine is so busy that the real address has used up its limit too: %v", err)
 	}
 	check(t, err)
 }

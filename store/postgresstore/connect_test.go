@@ -33,7 +33,7 @@ func TestConnectTimeoutAppliesToEachHost(t *testing.T) {
 	start := time.Now()
 	err = s.Ping(t.Context())
 	if err != nil && time.Since(start) >= 3*limit {
-		t.Skipf("not applicable: the machine is so busy that the real host has used up its limit too: %v", err)
+		t.Skipf("inconclusive: the machine is so busy that the real host has used up its limit too: %v", err)
 	}
 	check(t, err)
 
