@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil/sample"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 )
 
@@ -22,32 +23,40 @@ func runAlone(t *testing.T, b benchmark, c contestant) *results {
 }
 
 // TestBenchmarks checks that a short run yields the figures of all targets.
+// The soak's sample has every store, library and workload.
 func TestBenchmarks(t *testing.T) {
+	type row struct {
+		b benchmark
+		c contestant
+	}
+	var rows []row
 	for _, b := range slices.Concat(librarySuite(testSizes).benchmarks, storeSuite().benchmarks) {
 		for _, c := range b.contestants {
-			t.Run(b.id()+"/"+c.name, func(t *testing.T) {
-				t.Parallel()
-				if c.library == "rueidislock" && b.name == "handoff" {
-					t.Skip("not applicable: rueidislock sometimes misses a release")
-				}
-				if b.onRequest {
-					t.Skip("not applicable: it takes minutes")
-				}
-				if c.library == redisson {
-					testutil.NeedCommand(t, "mvn")
-				}
-				servers := b.store.start(t) // skips the test if a server is missing
-				b := b
-				b.store.start = func(testing.TB) deployment { return servers }
-				r := runAlone(t, b, c)
-				servertest.Check(t, r.failure())
-				for _, target := range append(slices.Clone(b.targets), target{key: b.columns[0].key}) {
-					if len(r.Rows.values(target.key)) != 1 && (c.library != redisson || target.key != "allocs") {
-						t.Errorf("no value for %s", target.key)
-					}
-				}
-			})
+			// Rueidislock sometimes misses a release, and the workloads on request take minutes.
+			if !b.onRequest && (c.library != "rueidislock" || b.name != "handoff") {
+				rows = append(rows, row{b, c})
+			}
 		}
+	}
+	rows = sample.Cover(t.Name(), rows,
+		func(r row) string { return r.b.name }, func(r row) string { return r.c.library }, func(r row) string { return r.b.store.name })
+	for _, r := range rows {
+		b, c := r.b, r.c
+		t.Run(b.id()+"/"+c.name, func(t *testing.T) {
+			t.Parallel()
+			if c.library == redisson {
+				testutil.NeedCommand(t, "mvn")
+			}
+			servers := b.store.start(t) // skips the test if a server is missing
+			b.store.start = func(testing.TB) deployment { return servers }
+			r := runAlone(t, b, c)
+			servertest.Check(t, r.failure())
+			for _, target := range append(slices.Clone(b.targets), target{key: b.columns[0].key}) {
+				if len(r.Rows.values(target.key)) != 1 && (c.library != redisson || target.key != "allocs") {
+					t.Errorf("no value for %s", target.key)
+				}
+			}
+		})
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-go/holdfast/console"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
+	"github.com/holdfast-go/holdfast/internal/testutil/sample"
 	"github.com/holdfast-go/holdfast/internal/testutil/stores"
 	_ "github.com/holdfast-go/holdfast/internal/testutil/stores/register"
 )
@@ -35,7 +36,7 @@ func (e *env) await(target, text string) {
 func TestEveryStore(t *testing.T) {
 	const name = "订单/<b> 1"
 	page := "/lock?name=" + url.QueryEscape(name)
-	for _, s := range stores.All() {
+	for _, s := range sample.Pick(t.Name(), 3, stores.All()) {
 		t.Run(s.Name, func(t *testing.T) {
 			e, ctx := &env{T: t}, t.Context()
 			d := s.StartWithPassword(t, password)

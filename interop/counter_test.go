@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil/sample"
 )
 
 // countResult is the value of a reply to count.
@@ -32,7 +33,7 @@ const stopValue = 1_000_000_000
 // under the lock. No update is lost, no holds overlap and neither side starves. The
 // TTL outlasts the test, so expiry cannot hide a missed release.
 func TestCounter(t *testing.T) {
-	eachPeer(t, func(p pair) {
+	withPeers(t, sample.Pick(t.Name(), 3, peers), func(p pair) {
 		total := 2000
 		if p.peer.Fair {
 			total = 10_000
@@ -56,7 +57,7 @@ func TestCounter(t *testing.T) {
 // TestPeerGetsTurns has one thread of a peer wait for a lock that three Holdfast processes
 // hand to each other, so that their queue is never empty.
 func TestPeerGetsTurns(t *testing.T) {
-	eachPeer(t, func(p pair) {
+	withPeers(t, sample.Pick(t.Name(), 3, peers), func(p pair) {
 		counterMu.Lock()
 		defer counterMu.Unlock()
 		ours := map[*Driver]<-chan Reply{}

@@ -2,17 +2,37 @@
 # Runs the slow and real-time tests of the named areas, or of all areas. These tests
 # need an idle machine, so they run one package at a time.
 #
-#   scripts/soak.sh [AREA]...
+#   [FULL=1] [SOAK_SEED=N] [SHARD=1/4] scripts/soak.sh [AREA]...
+#
+# CONTRIBUTING.md describes the areas and the variables.
 set -euo pipefail
 source "$(dirname "$0")/common.sh"
 
-areas=(core sqlite redis servers quorum postgres mysql zookeeper etcd kubernetes s3 mongodb fence chaos cli console schedulers docs packages emulation cases network compat interop bench mutants model platforms)
+# Each area has a rough duration in seconds, which only serves to balance the shards.
+durations=(
+  core:250 sqlite:150 redis:330 servers:220 quorum:150 postgres:190 mysql:260 zookeeper:170 etcd:260
+  kubernetes:130 s3:200 mongodb:240 fence:70 chaos:560 cli:480 console:170 schedulers:140 docs:55
+  packages:130 emulation:550 cases:190 network:150 compat:300 interop:340 bench:90 mutants:400 model:50
+  platforms:300 macos:150
+)
+areas=("${durations[@]%:*}")
 [ $# -gt 0 ] || set -- "${areas[@]}"
 for area in "$@"; do
-  [[ " ${areas[*]} " == *" $area "* ]] || die "unknown area \"$area\": expected one of ${areas[*]}"
+  [[ $area != *' '* && " ${areas[*]} " == *" $area "* ]] || die "unknown area \"$area\": expected one of ${areas[*]}"
 done
 
-source scripts/gotest.sh
+export FULL=${FULL:-0} SOAK_SEED=${SOAK_SEED:-$((RANDOM * 30000 + RANDOM + 1))}
+[[ $FULL == [01] ]] || die "invalid FULL \"$FULL\": expected 0 or 1"
+[[ $SOAK_SEED =~ ^[0-9]{1,9}$ ]] || die "invalid SOAK_SEED \"$SOAK_SEED\": expected a number of at most nine digits"
+SOAK_SEED=$((10#$SOAK_SEED))
+SHARD=${SHARD:-1/1}
+[[ $SHARD =~ ^[1-9][0-9]?/[1-9][0-9]?$ && ${SHARD%/*} -le ${SHARD#*/} ]] ||
+  die "invalid SHARD \"$SHARD\": expected a part and the number of parts, such as 1/4, with at most 99 parts"
+
+# The property tests would take a seed of zero as a request for a random one.
+export RAPID_SEED=${RAPID_SEED:-$((SOAK_SEED + 1))}
+# By default a process built with -race sleeps for a second before it exits.
+export GORACE=${GORACE:-atexit_sleep_ms=0}
 flags=(-tags soak -p 1 -timeout 30m)
 
 # The versions that are tested in addition to Debian's. Redis 6.2.6 is the last one
@@ -25,6 +45,41 @@ done
 envoy='envoy-1.40.0'
 proxy_tests='^Test(Real|Imitated)Proxy'
 many_names_tests='^Test(ManyAwaitedNames|ManyHeldNames|CostOfManyNames|NamesDoNotStay|PermitsThroughLongQueue)'
+random_fault_test='^TestLimitHoldsUnderRandomFaults$'
+# On other versions of a server, these tests check conformance and the errors that it reports.
+postgres_version_tests='Conformance|RefusedConnections|BlockedRow|UserWithoutDDLRights|OtherTables|TLS|PasswordRotation'
+mysql_version_tests='Conformance|Connect|AnyDSN|ServerFaults|WaitForRowIsBounded|UserWithoutDDLRights|TableOfAnotherShape|TLS'
+etcd_version_tests='Conformance|ServerDown|Authentication|AuthTokenExpires|FullCluster|LowTransactionLimit|TLSErrors'
+
+source scripts/gotest.sh
+go build -o "$TMPDIR/soaktests" ./scripts/soaktests
+
+full() { [ "$FULL" = 1 ]; }
+
+# soak RUNNER [-FLAG=VALUE]... PACKAGE... runs the tests that the tag soak adds or changes, with
+# gotest or gotest_race. With FULL=1 it runs the packages' other tests too.
+soak() {
+  local command=("$1" "${flags[@]}") selection
+  shift
+  while [[ $1 == -* ]]; do command+=("$1") && shift; done
+  if ! full; then
+    selection=$("$TMPDIR/soaktests" "$@") || return
+    # shellcheck disable=SC2086 # one word for each argument
+    set -- $selection
+  fi
+  "${command[@]}" "$@"
+}
+
+# unless_full PATTERN prints a flag that skips the matching tests, except with FULL=1.
+unless_full() {
+  if full; then echo -skip=; else echo "-skip=$1"; fi
+}
+
+# pick WORD... prints the word that the seed selects.
+pick() {
+  shift $((SOAK_SEED % $#))
+  echo "$1"
+}
 
 # try_install_servers installs what the tests on real servers and broken networks need.
 try_install_servers() {
@@ -45,68 +100,92 @@ try_install_stores() {
 # run_area AREA chains its steps with &&, because set -e has no effect in a condition.
 run_area() {
   case $1 in
-    core) try_install gcc && gotest_race "${flags[@]}" . ./internal/{engine,task,deadlock,clock,lockerr,storeurl} ./driver/... ./holdfasttest/... ./store/{memstore,kvstore}/... ;;
+    core)
+      # The race detector would make the many seeds several times slower. The gate uses it for one.
+      try_install gcc &&
+        soak gotest_race -skip="$random_fault_test" . ./internal/{engine,task,deadlock,clock,lockerr,storeurl} ./driver/... ./holdfasttest/... ./store/{memstore,kvstore}/... &&
+        gotest "${flags[@]}" -run "$random_fault_test" ./store/kvstore
+      ;;
     sqlite)
       # Under the race detector, SQLite is too slow for so many locks and waiters.
-      try_install gcc unshare && gotest_race "${flags[@]}" -skip "$many_names_tests" ./store/sqlitestore/... &&
+      try_install gcc unshare && soak gotest_race -skip="$many_names_tests" ./store/sqlitestore/... &&
         gotest "${flags[@]}" -run "$many_names_tests" ./store/sqlitestore/...
       ;;
-    redis) try_install_servers && gotest_race "${flags[@]}" -skip "$proxy_tests|^TestVersionConformance" ./internal/testutil/{server,redis}test ./store/redisstore/... ;;
+    redis) try_install_servers && soak gotest_race -skip="$proxy_tests|^TestVersionConformance" ./internal/testutil/{server,redis}test ./store/redisstore/... ;;
     servers) test_servers ;;
     quorum)
       # The simulation has its full size only without the race detector.
-      try_install_servers && gotest_race "${flags[@]}" ./store/quorum/... &&
-        gotest "${flags[@]}" -run '^TestSimulation' ./store/quorum/...
+      try_install_servers && soak gotest_race -parallel=4 "$(unless_full ^TestSimulation)" ./store/quorum/... &&
+        soak gotest ./store/quorum/internal/protocol
       ;;
     postgres)
       try_install "${GATE_TOOLS[@]}" pgbouncer pgpool &&
-        test_store postgres HOLDFAST_POSTGRES_SERVER ./internal/testutil/pgtest ./store/{internal/sqlstore,postgresstore}/... ./fence/...
+        test_store postgres HOLDFAST_POSTGRES_SERVER "$postgres_version_tests" ./internal/testutil/pgtest ./store/{internal/sqlstore,postgresstore}/...
       ;;
     mysql)
       try_install "${GATE_TOOLS[@]}" pgbouncer galera-4 &&
-        test_store mysql HOLDFAST_MYSQL_SERVER ./internal/testutil/mysqltest ./store/mysqlstore/... ./fence/...
+        test_store mysql HOLDFAST_MYSQL_SERVER "$mysql_version_tests" ./internal/testutil/mysqltest ./store/mysqlstore/...
       ;;
-    zookeeper) try_install gcc zookeeper && gotest_race "${flags[@]}" ./internal/testutil/zktest ./store/zkstore/... ;;
-    etcd) try_install gcc etcd etcdctl && test_store etcd HOLDFAST_ETCD_SERVER ./internal/testutil/etcdtest ./store/etcdstore/... ;;
+    zookeeper) try_install gcc zookeeper && soak gotest_race ./internal/testutil/zktest ./store/zkstore/... ;;
+    etcd) try_install gcc etcd etcdctl && test_store etcd HOLDFAST_ETCD_SERVER "$etcd_version_tests" ./internal/testutil/etcdtest ./store/etcdstore/... ;;
     kubernetes)
       try_install gcc etcd && try_use_servers "$KUBERNETES_SERVER" &&
         test_backend kubernetes ./internal/testutil/k8stest ./store/k8sstore/...
       ;;
     s3) try_install gcc && try_use_servers "${S3_SERVERS[@]}" && test_backend s3 ./internal/testutil/s3test ./store/{internal/httpcall,s3store}/... ;;
     mongodb) try_install gcc && try_use_servers "$MONGODB_SERVER" && test_backend mongodb ./internal/testutil/mongotest ./store/mongostore/... ;;
-    fence) try_install_stores "${GATE_TOOLS[@]}" pgbouncer && gotest_race "${flags[@]}" ./fence/... && gotest "${flags[@]}" ./examples/... ;;
-    chaos) try_install_stores && gotest "${flags[@]}" -timeout 90m ./test/chaos/... ./test/stall ;;
-    cli) try_install_servers && try_install_stores cron && gotest "${flags[@]}" ./cmd/... ./test/pause/... ;;
+    fence) try_install_stores "${GATE_TOOLS[@]}" pgbouncer && soak gotest_race ./fence/... && soak gotest ./examples/... ;;
+    chaos) try_install_stores && soak gotest -timeout=90m ./test/chaos/... ./test/stall ;;
+    cli) try_install_servers && try_install_stores cron && test_command ;;
     console)
-      try_install_stores chromium nginx promtool && gotest "${flags[@]}" ./console/... && (cd test/browser && gotest "${flags[@]}" ./...)
+      try_install_stores chromium nginx promtool && soak gotest ./console/... && (cd test/browser && gotest "${flags[@]}" ./...)
       ;;
-    schedulers) try_install_stores && gotest "${flags[@]}" ./schedule ./internal/record ./scheduler/... ;;
-    docs) try_install_stores "${GATE_TOOLS[@]}" systemd-analyze && gotest "${flags[@]}" ./docs/... ;;
+    schedulers) try_install_stores && soak gotest -parallel=12 ./schedule ./internal/record ./scheduler/... ;;
+    docs) try_install_stores "${GATE_TOOLS[@]}" systemd-analyze && soak gotest ./docs/... ;;
     packages) try_install git make dpkg rpm man && gotest "${flags[@]}" ./test/packages ;;
     emulation)
       try_install git zip unzip unshare ip redis-server qemu-aarch64-static wine64 x86_64-w64-mingw32-ld faketime &&
         gotest "${flags[@]}" ./test/emulation
       ;;
-    cases) try_install_servers && try_install_stores && gotest "${flags[@]}" ./test/cases/... ;;
-    network) try_install_stores && gotest "${flags[@]}" ./test/network ./test/connect ;;
-    compat) try_install git "${STORE_SERVERS[@]}" && gotest "${flags[@]}" -parallel 8 ./test/compat/... ;;
+    cases) try_install_servers && try_install_stores && soak gotest ./test/cases/... ;;
+    network) try_install_stores && soak gotest -parallel=4 ./test/network ./test/connect ;;
+    compat) try_install_stores git && gotest "${flags[@]}" -parallel 8 ./test/compat/... ;;
     interop)
+      # The area servers tests Valkey too.
       try_install redis-server zookeeper etcd etcdctl python3 node npm javac mvn faketime && try_use_servers "$KUBERNETES_SERVER" &&
-        (cd interop && gotest "${flags[@]}" -parallel 8 ./...)
+        (cd interop && gotest "${flags[@]}" -parallel 8 "$(unless_full '^TestValkey$')" ./...)
       ;;
     bench) try_install_stores javac mvn && (cd bench && gotest "${flags[@]}" ./...) ;;
-    mutants) RAPID_SEED=1 RAPID_NOFAILFILE=1 go run ./test/mutation ;;
+    mutants) try_install "${STORE_SERVERS[@]}" && RAPID_SEED=1 RAPID_NOFAILFILE=1 go run ./test/mutation ;;
     model) scripts/model.sh ;;
     platforms) vet_platforms ;;
+    macos) scripts/macos.sh ;;
   esac
 }
 
-# test_store PRODUCT VARIABLE PACKAGE... tests the packages on the installed server, and
-# then with the variable set to each other version of the product.
+# test_command runs the command's slow cases on SQLite, Redis and one other store. A store that
+# is missing from the list always runs. The scripts run on the stores that the gate lacks.
+test_command() {
+  local stores=(cluster postgres mysql zookeeper etcd kubernetes s3 mongodb) store others=''
+  for store in "${stores[@]}"; do
+    [ "$store" = "$(pick "${stores[@]}")" ] || others+=${others:+|}$store
+  done
+  local slow="^Test(Deadlock|EveryRunsOnce|Fair|Schedule|WaitersKeep)/^($others)\$"
+  local in_gate='^TestStoreScripts$/^(sqlite|redis|redlock|postgres|mysql|zookeeper|etcd)$'
+  soak gotest "$(unless_full "$slow|$in_gate")" ./cmd/... ./test/pause/...
+}
+
+# test_store PRODUCT VARIABLE TESTS PACKAGE... tests the packages on the installed server. It then
+# runs TESTS, or everything with FULL=1, with the variable set to each other version of the product.
 test_store() {
-  local product=$1 variable=$2 server program status=0
-  shift 2
-  gotest_race "${flags[@]}" "$@" || status=1
+  local product=$1 variable=$2 tests=$3 server program status=0
+  shift 3
+  soak gotest_race "$@" || status=1
+  if ! full; then
+    set -- -run "^Test($tests)\$" "./store/${product}store"
+  elif [ "$product" != etcd ]; then
+    set -- "$@" ./fence/...
+  fi
   for server in $servers; do
     [[ $server == "$product"-* ]] || continue
     echo "-- $server"
@@ -120,7 +199,7 @@ test_store() {
 # many processes that contend on it.
 test_backend() {
   local status=0
-  gotest_race "${flags[@]}" "${@:2}" || status=1
+  soak gotest_race "${@:2}" || status=1
   gotest "${flags[@]}" ./test/contention -run "/^$1" || status=1
   return $status
 }
@@ -135,6 +214,8 @@ test_servers() {
     program=$(scripts/install-server.sh "$server") &&
       HOLDFAST_REDIS_SERVER=$program gotest "${flags[@]}" -p 2 -run '^(TestVersion|TestConformanceOnRedis$)' \
         ./store/redisstore/integration ./store/quorum ./test/compat || status=1
+    [[ $server != valkey-* ]] ||
+      HOLDFAST_REDIS_SERVER=$program gotest "${flags[@]}" -run '^TestErrorMap$' ./store/redisstore/internal/rediserr || status=1
   done
   echo "-- proxies"
   program=$(scripts/install-server.sh "$envoy") &&
@@ -143,19 +224,51 @@ test_servers() {
   return $status
 }
 
-# vet_platforms checks the code, tests included, for systems that the tests do not run on.
-vet_platforms() {
-  local platform
-  for platform in linux/arm64 linux/386 darwin/arm64 freebsd/amd64 windows/amd64; do
-    GOOS=${platform%/*} GOARCH=${platform#*/} go vet ./... || return
-    GOOS=${platform%/*} GOARCH=${platform#*/} go vet -tags soak ./... || return
+# vet_platforms checks the code, tests included, for systems that the tests do not run on. One of
+# them gets all packages, and the others get those with a file that linux/amd64 does not compile.
+vet_platforms() (
+  local platforms=(linux/arm64 linux/386 darwin/arm64 freebsd/amd64 windows/amd64) platform packages
+  export CGO_ENABLED=0 # as in a release, to share its build cache
+  GOOS=linux GOARCH=amd64 list_files >"$TMPDIR/native" || return
+  for platform in "${platforms[@]}"; do
+    export GOOS=${platform%/*} GOARCH=${platform#*/}
+    packages=./...
+    if full; then
+      go vet ./... || return
+    elif [ "$platform" != "$(pick "${platforms[@]}")" ]; then
+      packages=$(list_files | comm -23 - "$TMPDIR/native" | cut -d ' ' -f 1 | sort -u) || return
+    fi
+    [ -n "$packages" ] || continue
+    # shellcheck disable=SC2086 # one word for each package
+    go vet -tags soak $packages || return
     echo "PASS $platform"
   done
+)
+
+# list_files prints the package and the name of each file that GOOS and GOARCH select.
+list_files() {
+  local each='{{println $.ImportPath .}}{{end}}'
+  go list -find -tags soak -f "{{range .GoFiles}}$each{{range .TestGoFiles}}$each{{range .XTestGoFiles}}$each" ./... | sort
 }
 
+# shard AREA... prints the areas of SHARD. From the longest down, each area goes to the part
+# that has the least work so far.
+shard() {
+  printf '%s\n' "${durations[@]}" | LC_ALL=C sort -t : -k 2,2nr |
+    awk -F : -v areas=" $* " -v part="${SHARD%/*}" -v parts="${SHARD#*/}" 'index(areas, " " $1 " ") {
+      least = 1
+      for (i = 2; i <= parts; i++) if (work[i] + 0 < work[least] + 0) least = i
+      work[least] += $2
+      if (least == part) printf " %s", $1
+    }'
+}
+
+selected=$(shard "$@")
+echo "== SOAK_SEED=$SOAK_SEED FULL=$FULL SHARD=$SHARD:${selected:- no areas}"
 failed=
 for area in "$@"; do
+  [[ "$selected " == *" $area "* ]] || continue
   (stage "$area" run_area "$area") || failed+=" $area"
 done
-[ -z "$failed" ] || die "== soak failed after $SECONDS s:$failed"
+[ -z "$failed" ] || die "== soak failed after $SECONDS s:$failed" "repeat it with: make soak SOAK_SEED=$SOAK_SEED FULL=$FULL AREA='${failed# }'"
 echo "== soak: $SECONDS s"

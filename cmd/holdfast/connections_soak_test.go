@@ -13,6 +13,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/internal/testutil/mysqltest"
 	"github.com/holdfast-go/holdfast/internal/testutil/pgtest"
+	"github.com/holdfast-go/holdfast/internal/testutil/sample"
 )
 
 // limitedStores have URLs that allow ten connections.
@@ -41,7 +42,7 @@ func limitPostgres(tb testing.TB, object string) string {
 }
 
 func TestWaitersLeaveConnectionsToOthers(t *testing.T) {
-	for name, newURL := range limitedStores {
+	for name, newURL := range sample.PickMap(t.Name(), 1, limitedStores) {
 		t.Run(name, func(t *testing.T) {
 			store, e := newURL(t), newTestEnv(t)
 			holder := e.holdfast("--store", store, "--ttl", "6s", "job", "--", "hold", "up", "stop").start()

@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
+	"github.com/holdfast-go/holdfast/internal/testutil/sample"
 	"github.com/holdfast-go/holdfast/internal/testutil/stores"
 )
 
@@ -64,8 +65,8 @@ func (e *testEnv) cpuTime(code int, flags ...string) time.Duration {
 // All of many waiting runs finish. None reports a failed request, except that a thousand
 // starts at once leave the store so little CPU time that a request can time out.
 func TestManyWaitingProcesses(t *testing.T) {
-	for _, s := range stores.With(stores.Handoff) {
-		for _, n := range []int{200, 1000} {
+	for _, n := range []int{200, 1000} {
+		for _, s := range sample.Pick(fmt.Sprint(t.Name(), n), 1, stores.With(stores.Handoff)) {
 			t.Run(fmt.Sprint(s.Name, "/", n), func(t *testing.T) { testManyWaiters(t, s.URL(t), n) })
 		}
 	}

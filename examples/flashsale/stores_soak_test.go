@@ -5,11 +5,12 @@ package main
 import (
 	"testing"
 
+	"github.com/holdfast-go/holdfast/internal/testutil/sample"
 	"github.com/holdfast-go/holdfast/internal/testutil/stores"
 )
 
 func TestFlashSaleOnServers(t *testing.T) {
-	for _, s := range append(stores.Without(stores.Embedded), stores.RedisSentinel, stores.RedisCluster) {
+	for _, s := range sample.Pick(t.Name(), 2, append(stores.Without(stores.Embedded), stores.RedisSentinel, stores.RedisCluster)) {
 		t.Run(s.Name, func(t *testing.T) { testSales(t, s.URL(t)) })
 	}
 }

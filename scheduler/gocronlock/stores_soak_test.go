@@ -12,13 +12,14 @@ import (
 	"github.com/go-co-op/gocron/v2"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/testutil/sample"
 	"github.com/holdfast-go/holdfast/internal/testutil/stores"
 	_ "github.com/holdfast-go/holdfast/internal/testutil/stores/register"
 	"github.com/holdfast-go/holdfast/scheduler/gocronlock"
 )
 
 func TestRealStores(t *testing.T) {
-	for _, s := range stores.All() {
+	for _, s := range sample.Pick(t.Name(), 2, stores.All()) {
 		t.Run(s.Name, func(t *testing.T) {
 			url := s.Start(t).URL
 			checkStore(t, func() (*holdfast.Client, error) { return holdfast.Open(t.Context(), url, nil) })
@@ -30,8 +31,8 @@ func TestConcurrencyLimitOnRealStores(t *testing.T) {
 	const gap = 10 * time.Second
 	for _, store := range stores.Without(stores.Quorum) {
 		t.Run(store.Name, func(t *testing.T) {
-			t.Parallel()
 			f, url := &fleet{T: t}, store.URL(t)
+			t.Parallel() // All servers start first, so that their load delays no tick.
 			var ran list[string]
 			var schedulers []gocron.Scheduler
 			for range 3 {

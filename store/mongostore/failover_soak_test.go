@@ -23,6 +23,7 @@ import (
 
 // The set has MongoDB's default timeouts, and the held lock the TTL that the docs advise.
 func TestFailoverKeepsALeaseAndTokensGrow(t *testing.T) {
+	t.Parallel()
 	e := mongotest.StartEnsemble(t, mongotest.Options{Election: 10 * time.Second})
 	url := e.URL(t) + "&w=1&readPreference=secondary"
 	held, err := open(t, url).Mutex("held", &holdfast.MutexOptions{TTL: 45 * time.Second}).Lock(t.Context())
@@ -73,6 +74,7 @@ func TestFailoverKeepsALeaseAndTokensGrow(t *testing.T) {
 }
 
 func TestDeposedPrimaryAnswersNothing(t *testing.T) {
+	t.Parallel()
 	e := mongotest.StartEnsemble(t, mongotest.Options{Election: 20 * time.Second})
 	former, next := e.Leader(), e.Follower()
 	url := former.URL(t)

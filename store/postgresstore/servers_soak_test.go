@@ -12,12 +12,13 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/pgtest"
+	"github.com/holdfast-go/holdfast/internal/testutil/sample"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore/backendtest"
 )
 
 func TestConformanceOnUserPools(t *testing.T) {
-	for _, name := range []string{"pgxpool", "sql", "opaque"} {
+	for _, name := range sample.Pick(t.Name(), 1, []string{"pgxpool", "sql", "opaque"}) {
 		t.Run(name, func(t *testing.T) { conform(t, shared, openers[name]) })
 	}
 }

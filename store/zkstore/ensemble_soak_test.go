@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil/sample"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 	"github.com/holdfast-go/holdfast/internal/testutil/zktest"
 )
@@ -37,7 +38,7 @@ func TestFollowerCutOffFromLeader(t *testing.T) {
 	const rounds, tick = 20, 500 * time.Millisecond
 	e := zktest.StartEnsemble(t, zktest.Options{Tick: tick})
 	url := e.URL(t)
-	for i := range rounds {
+	for _, i := range sample.PickBelow(t.Name(), 4, rounds) {
 		t.Run(strconv.Itoa(i+1), func(t *testing.T) {
 			e.Wait()
 			follower := e.Follower()

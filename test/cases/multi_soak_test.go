@@ -6,20 +6,22 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
+	"github.com/holdfast-go/holdfast/internal/testutil/sample"
 	"github.com/holdfast-go/holdfast/internal/testutil/stores"
 	_ "github.com/holdfast-go/holdfast/internal/testutil/stores/register"
 )
 
 // The stores take turns, because their load would disturb the cases that measure time.
 func TestB039NamesInAnyOrderOnServers(t *testing.T) {
-	for _, s := range stores.All() {
-		if s.Name == "sqlite" || s.Name == "redis" || s.Has(stores.Quorum) {
-			continue // TestB039NamesInAnyOrder has them
-		}
+	list := slices.DeleteFunc(stores.All(), func(s stores.Store) bool {
+		return s.Name == "sqlite" || s.Name == "redis" || s.Has(stores.Quorum) // TestB039NamesInAnyOrder has them.
+	})
+	for _, s := range sample.Pick(t.Name(), 1, list) {
 		t.Run(s.Name, func(t *testing.T) {
 			e, url := &env{TB: t}, s.Start(t).URL
 			rounds := 1000

@@ -8,12 +8,15 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/holdfast-go/holdfast/internal/testutil/sample"
 )
 
 const tableHeader = `| Store | Fault | Grants | Hand-offs: direct, local | Shared reads, full semaphore | Leaders observed, wrongly | Overlaps | Inversions | Stale writes, reads | Lost updates | Unfenced: stale writes, reads, lost | Holder | Recovery | Free but unused |
 | --- | --- | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: | --- | ---: | ---: |`
 
-// TestChaos runs each fault on each store, and prints the table of README.md.
+// TestChaos runs each fault on each store, and prints the table of README.md. The soak runs a
+// sample of the rows that has every store and every fault.
 func TestChaos(t *testing.T) {
 	chosen := selectedStores(t)
 	var faultNames []string
@@ -24,23 +27,33 @@ func TestChaos(t *testing.T) {
 	}
 	faultNames = selected(t, "FAULT", faultNames)
 
-	fmt.Println(tableHeader)
+	type row struct {
+		store store
+		fault fault
+	}
+	var rows []row
 	for _, s := range chosen {
 		for _, f := range s.faults {
-			if !slices.Contains(faultNames, f.name) {
-				continue
+			if slices.Contains(faultNames, f.name) {
+				rows = append(rows, row{s, f})
 			}
-			t.Run(s.name+"/"+f.name, func(t *testing.T) {
-				cells := "did not finish"
-				defer func() { fmt.Printf("| %s | %s | %s |\n", s.name, f.name, cells) }()
-				d := s.start(t, f.maxTTL())
-				res := execute(t, d, f)
-				cells = res.cells(d)
-				for _, failure := range res.fenced.failures(f.allowed) {
-					t.Error(failure)
-				}
-			})
 		}
+	}
+	rows = sample.Cover(t.Name(), rows, func(r row) string { return r.store.name }, func(r row) string { return r.fault.name })
+
+	fmt.Println(tableHeader)
+	for _, r := range rows {
+		s, f := r.store, r.fault
+		t.Run(s.name+"/"+f.name, func(t *testing.T) {
+			cells := "did not finish"
+			defer func() { fmt.Printf("| %s | %s | %s |\n", s.name, f.name, cells) }()
+			d := s.start(t, f.maxTTL())
+			res := execute(t, d, f)
+			cells = res.cells(d)
+			for _, failure := range res.fenced.failures(f.allowed) {
+				t.Error(failure)
+			}
+		})
 	}
 }
 

@@ -12,6 +12,8 @@ import (
 	"strconv"
 	"testing"
 	"time"
+
+	"github.com/holdfast-go/holdfast/internal/testutil/sample"
 )
 
 const seededHeader = `| Store | Faults | Grants | Leaders observed, wrongly | Runs, early | Latch calls, wrong | Handles claimed, wrongly | Overlaps | Inversions | Stale writes, reads | Lost updates | Unfenced: stale writes, reads, lost | Free but unused |
@@ -20,7 +22,7 @@ const seededHeader = `| Store | Faults | Grants | Leaders observed, wrongly | Ru
 // TestSeededChaos runs all kinds of locks on each store while faults overlap and repeat.
 func TestSeededChaos(t *testing.T) {
 	seed, duration := seededSettings(t)
-	chosen := selectedStores(t)
+	chosen := sample.Pick(t.Name(), 2, selectedStores(t))
 	fmt.Printf("SEED=%d DURATION=%v\n\n%s\n", seed, duration, seededHeader)
 	for _, s := range chosen {
 		t.Run(s.name, func(t *testing.T) {

@@ -73,6 +73,7 @@ func TestLeaseSurvivesAFrozenServerBehindOneName(t *testing.T) {
 		Thaw()
 	}
 	test := func(t *testing.T, url string, servers ...server) {
+		t.Parallel()
 		host, _ := dnstest.Host(t, servers[0].Addr(), servers[1].Addr(), servers[2].Addr())
 		c := open(t, url+host+"/locks", nil)
 		lease, err := c.Mutex("held", &holdfast.MutexOptions{TTL: 15 * time.Second}).Lock(t.Context())

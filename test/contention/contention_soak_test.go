@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/testutil/sample"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 	"github.com/holdfast-go/holdfast/internal/testutil/stores"
 	_ "github.com/holdfast-go/holdfast/internal/testutil/stores/register"
@@ -85,8 +86,9 @@ func (j job) work(_ context.Context, lease *holdfast.Lease) error {
 	return errors.Join(os.WriteFile(tokenFile, fmt.Append(nil, lease.Token()), 0o600), lease.Check())
 }
 
+// onStores samples the stores, because they share the code that orders contenders.
 func onStores(t *testing.T, f func(*testing.T, stores.Store)) {
-	for _, name := range []string{"kubernetes", "s3", "mongodb"} {
+	for _, name := range sample.Pick(t.Name(), 1, []string{"kubernetes", "s3", "mongodb"}) {
 		t.Run(name, func(t *testing.T) { f(t, stores.Named(name)) })
 	}
 }

@@ -16,6 +16,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
+	"github.com/holdfast-go/holdfast/internal/testutil/sample"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 )
 
@@ -77,19 +78,23 @@ func (s system) testStore(t *testing.T, killedTTL string) {
 func (s system) testIncrements(t *testing.T) {
 	file := t.TempDir() + "/counter"
 	servertest.Check(t, os.WriteFile(file, []byte("0 0"), 0o600))
+	rounds, want := 6, "24 " // An emulated process is slow to start.
+	if sample.Full() {
+		rounds, want = 25, "100 "
+	}
 	var workers sync.WaitGroup
 	for range 4 {
 		workers.Go(func() {
 			t.Run("worker", func(t *testing.T) {
-				for range 25 {
+				for range rounds {
 					s.expect(t, 0, "", "run", "counter", "--", s.program("job"), "increment", s.path(file))
 				}
 			})
 		})
 	}
 	workers.Wait()
-	if got, err := os.ReadFile(file); !strings.HasPrefix(string(got), "100 ") {
-		t.Errorf("count and token = %q, %v; want a count of 100", got, err)
+	if got, err := os.ReadFile(file); !strings.HasPrefix(string(got), want) {
+		t.Errorf("count and token = %q, %v; want a count of %s", got, err, want)
 	}
 }
 

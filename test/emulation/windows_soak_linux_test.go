@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil/sample"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 )
 
@@ -114,7 +115,7 @@ func (w *wine) testNoFilesRemain(t *testing.T) {
 
 // Runs die while they open, write or close the database, beside runs that must succeed.
 func (w *wine) testKills(t *testing.T) {
-	for round := range 20 {
+	for _, round := range sample.PickBelow(t.Name(), 5, 20) {
 		s := w.onNewDirectory()
 		var runs []*process
 		for range 8 {

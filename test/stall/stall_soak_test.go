@@ -17,6 +17,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil/sample"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 )
 
@@ -56,7 +57,7 @@ func runWaiter(s store, number int, url string) error {
 // A free lock reaches a live waiter within the store's bound, counted from the release, which
 // follows the last failure.
 func TestFailedWaiters(t *testing.T) {
-	for _, s := range boundedStores() {
+	for _, s := range sample.Pick(t.Name(), 2, boundedStores()) {
 		t.Run(s.Name, func(t *testing.T) {
 			t.Run("frozen", func(t *testing.T) { run(t, s, freeze) })
 			t.Run("killed", func(t *testing.T) { run(t, s, kill) })

@@ -9,6 +9,7 @@ package sample
 import (
 	"fmt"
 	"hash/crc32"
+	"maps"
 	"math/rand/v2"
 	"os"
 	"slices"
@@ -24,6 +25,51 @@ func Seed() uint64 { return current().seed }
 // Pick returns n elements of list in their order, or all of them if [Full] is true. The choice
 // depends only on the seed, the length of the list and the key, such as the name of a test.
 func Pick[T any](key string, n int, list []T) []T { return pick(current(), key, n, list) }
+
+// PickBelow is like [Pick] for the numbers from 0 to limit-1.
+func PickBelow(key string, n, limit int) []int {
+	numbers := make([]int, limit)
+	for i := range numbers {
+		numbers[i] = i
+	}
+	return Pick(key, n, numbers)
+}
+
+// PickMap is like [Pick] for the entries of a map.
+func PickMap[T any](key string, n int, m map[string]T) map[string]T {
+	picked := map[string]T{}
+	for _, name := range Pick(key, n, slices.Sorted(maps.Keys(m))) {
+		picked[name] = m[name]
+	}
+	return picked
+}
+
+// Cover is like [Pick], but selects enough elements to have each value of each property, such as
+// every store and every fault.
+func Cover[T any](key string, list []T, properties ...func(T) string) []T {
+	return cover(current(), key, list, properties...)
+}
+
+func cover[T any](s settings, key string, list []T, properties ...func(T) string) (picked []T) {
+	chosen := make([]bool, len(list))
+	for _, property := range properties {
+		groups := map[string][]int{}
+		for i, element := range list {
+			groups[property(element)] = append(groups[property(element)], i)
+		}
+		for value, group := range groups {
+			if !slices.ContainsFunc(group, func(i int) bool { return chosen[i] }) {
+				chosen[pick(s, key+"/"+value, 1, group)[0]] = true
+			}
+		}
+	}
+	for i, element := range list {
+		if s.full || chosen[i] {
+			picked = append(picked, element)
+		}
+	}
+	return picked
+}
 
 func pick[T any](s settings, key string, n int, list []T) []T {
 	if s.full || n >= len(list) {

@@ -3,6 +3,7 @@ package sample
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -32,6 +33,25 @@ func TestSeedsReachEveryChoice(t *testing.T) {
 	}
 	if len(seen) != 6 {
 		t.Errorf("the seeds selected %v, want all 6 pairs", seen)
+	}
+}
+
+func TestCoverHasEveryValue(t *testing.T) {
+	rows, seen := strings.Fields("a1 a2 a3 b1 b2 b3 c1 c4"), map[string]bool{}
+	letter, digit := func(s string) string { return s[:1] }, func(s string) string { return s[1:] }
+	for seed := range uint64(100) {
+		got := cover(settings{seed: seed}, "key", rows, letter, digit)
+		for _, value := range "abc1234" {
+			if !strings.ContainsRune(fmt.Sprint(got), value) || len(got) > 6 {
+				t.Fatalf("seed %d selected %v, want at most 6 rows and one with %c", seed, got, value)
+			}
+		}
+		for _, row := range got {
+			seen[row] = true
+		}
+	}
+	if full := cover(settings{full: true}, "key", rows, letter); len(seen) != len(rows) || !slices.Equal(full, rows) {
+		t.Errorf("the seeds selected %v and a full run %v, want all rows", seen, full)
 	}
 }
 

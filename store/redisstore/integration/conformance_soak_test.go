@@ -13,6 +13,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
+	"github.com/holdfast-go/holdfast/internal/testutil/sample"
 	"github.com/holdfast-go/holdfast/store/redisstore"
 )
 
@@ -22,7 +23,7 @@ func TestConformanceConfigurations(t *testing.T) {
 	plain, durable := redistest.Shared(t), redistest.Start(t, redistest.Spec{AOF: true})
 	durableSocket, socket := redistest.Start(t, redistest.Spec{Unix: true, AOF: true}), redistest.Start(t, redistest.Spec{Unix: true})
 	restricted, group := redistest.Start(t, redistest.Spec{}), redistest.SharedGroup(t)
-	concurrently(t, map[string]func(*testing.T){
+	concurrently(t, sample.PickMap(t.Name(), 5, map[string]func(*testing.T){
 		"hash-alone":      conformance(urlStores(plain.URL(), "peers=none")),
 		"string-alone":    conformanceWithRestart(durable, urlStores(durable.URL(), "layout=string&peers=none")),
 		"socket":          conformanceWithRestart(durableSocket, urlStores(durableSocket.URL(), "")),
@@ -40,7 +41,7 @@ func TestConformanceConfigurations(t *testing.T) {
 		"cluster-user-client": conformance(userClusterStores),
 		"cluster-hash":        conformance(clusterACLStores(hashProfile)),
 		"cluster-string":      conformance(clusterACLStores(stringProfile)),
-	})
+	}))
 }
 
 func conformance(place func(testing.TB) func() driver.Store) func(*testing.T) {

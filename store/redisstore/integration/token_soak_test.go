@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
+	"github.com/holdfast-go/holdfast/internal/testutil/sample"
 	"github.com/holdfast-go/holdfast/store/redisstore"
 )
 
@@ -38,7 +39,11 @@ func TestTokensGrow(t *testing.T) {
 		return
 	}
 	// Not parallel: the load would starve the tests that use short TTLs.
-	for layout, n := range map[redisstore.Layout]int{redisstore.HashLayout: 100_000, redisstore.StringLayout: 20_000} {
+	grants := map[redisstore.Layout]int{redisstore.HashLayout: 20_000, redisstore.StringLayout: 20_000}
+	if sample.Full() {
+		grants[redisstore.HashLayout] = 100_000
+	}
+	for layout, n := range grants {
 		t.Run(string(layout), func(t *testing.T) {
 			e := newEnv(t, redistest.Start(t, redistest.Spec{}), layout)
 			e.checkTokensUnderFaults(n, e.counterKey, defaultTokenTTL, "tokens=own")
