@@ -149,14 +149,14 @@ run_area() {
       ;;
     cases) try_install_servers && try_install_stores && soak gotest ./test/cases/... ;;
     network) try_install_stores && soak gotest -parallel=4 ./test/network ./test/connect ;;
-    compat) try_install_stores git && gotest "${flags[@]}" -parallel 8 ./test/compat/... ;;
+    compat) try_install_stores git && gotest "${flags[@]}" -parallel 24 ./test/compat/... ;;
     interop)
       # The area servers tests Valkey too.
       try_install redis-server zookeeper etcd etcdctl python3 node npm javac mvn faketime && try_use_servers "$KUBERNETES_SERVER" &&
         (cd interop && gotest "${flags[@]}" -parallel 8 "$(unless_full '^TestValkey$')" ./...)
       ;;
     bench) try_install_stores javac mvn && (cd bench && gotest "${flags[@]}" ./...) ;;
-    mutants) try_install "${STORE_SERVERS[@]}" && RAPID_SEED=1 RAPID_NOFAILFILE=1 go run ./test/mutation ;;
+    mutants) try_install gcc "${STORE_SERVERS[@]}" && go run ./test/mutation ;;
     model) scripts/model.sh ;;
     platforms) vet_platforms ;;
     macos) scripts/macos.sh ;;
