@@ -353,7 +353,13 @@ func TestLostGrantNotification(t *testing.T) {
 	w := e.newWaiter(e.store, 5*time.Second).enqueue()
 	e.holdMessages()
 	e.unlock(l)
+	e.link.ClearHistory()
 	w.wait()
+	// The silent subscription would end the wait too, but only after ten refreshes. A busy
+	// machine sends fewer of them, not more.
+	if n := len(e.link.Requests(w.Owner)); n > 4 {
+		t.Errorf("the owner was woken only after %d refreshes", n)
+	}
 	if e.owner("k") != w.Owner {
 		t.Error("the hold has expired before its owner was woken")
 	}
