@@ -18,7 +18,9 @@ func (e *env) beforeExpiry(end interval, steps func()) {
 // stalls in virtual time, so every reply counts there. A case that hangs also fails.
 func (e *env) skipIfPast(end time.Time, reply string) {
 	e.Helper()
-	if !e.harness.Virtual && e.ctx.Err() == nil && time.Until(end) < clockDrift+e.harness.ClockError {
+	// A coarse clock must leave some time in which a reply counts.
+	slack := clockDrift + min(e.harness.ClockError, e.shortTTL/6)
+	if !e.harness.Virtual && e.ctx.Err() == nil && time.Until(end) < slack {
 		e.Skipf("inconclusive: the machine or the store stalled for longer than a TTL allows: %s", reply)
 	}
 }

@@ -35,7 +35,7 @@ func (o *outcome) Skipf(string, ...any) {
 
 // runWithFaults runs a case with the limits for real time, but on a virtual clock. plan
 // chooses the fault of each call, counted from 1 over all clients.
-func runWithFaults(t *testing.T, id string, plan func(n int64) Fault) (o outcome) {
+func runWithFaults(t *testing.T, id string, clockError time.Duration, plan func(n int64) Fault) (o outcome) {
 	group, name, _ := strings.Cut(id, "/")
 	p := promises[slices.IndexFunc(promises, func(p promise) bool { return p.name == group })]
 	r := p.rules[slices.IndexFunc(p.rules, func(r rule) bool { return r.name == name })]
@@ -51,7 +51,7 @@ func runWithFaults(t *testing.T, id string, plan func(n int64) Fault) (o outcome
 		done := make(chan struct{})
 		go func() {
 			defer close(done)
-			r.check(newEnv(&o, Harness{Place: func(testing.TB) func() driver.Store { return open }}, p, r))
+			r.check(newEnv(&o, Harness{ClockError: clockError, Place: func(testing.TB) func() driver.Store { return open }}, p, r))
 		}()
 		<-done
 	})
@@ -69,7 +69,7 @@ func TestStallFailsNoCorrectStore(t *testing.T) {
 	for _, id := range shortTTLCases {
 		for first := range int64(9) { // 0 is a run without a stall
 			var end atomic.Pointer[time.Time]
-			o := runWithFaults(t, id, func(n int64) Fault {
+			o := runWithFaults(t, id, 0, func(n int64) Fault {
 				if n == first {
 					end.Store(new(time.Now().Add(stall)))
 				}
@@ -86,7 +86,7 @@ func TestStallFailsNoCorrectStore(t *testing.T) {
 }
 
 func TestLossBeforeExpiryFailsDespiteAStall(t *testing.T) {
-	o := runWithFaults(t, "expiry/renewed", func(n int64) Fault {
+	o := runWithFaults(t, "expiry/renewed", 0, func(n int64) Fault {
 		if n == 1 {
 			return Fault{After: 2900 * time.Millisecond}
 		}
@@ -94,5 +94,14 @@ func TestLossBeforeExpiryFailsDespiteAStall(t *testing.T) {
 	})
 	if !strings.Contains(o.failure, "Renew of a live hold failed") {
 		t.Errorf("skipped %v, failure %q; want a failed renewal", o.skipped, o.failure)
+	}
+}
+
+func TestCoarseClockExcusesNoPromptFailure(t *testing.T) {
+	for _, id := range shortTTLCases {
+		o := runWithFaults(t, id, 2*time.Second, func(int64) Fault { return Fault{LoseRequest: true, Err: driver.ErrRefused} })
+		if o.failure == "" {
+			t.Errorf("%s did not fail on a store that refuses everything", id)
+		}
 	}
 }
