@@ -10,7 +10,7 @@
 //     to. It is only counted.
 //   - "left out: " is for a test that go test -short does not run. It is only counted.
 //   - "inconclusive: " is for a test that a stall of the machine kept from a result. It is
-//     listed.
+//     listed, and is an error in the soak, which needs an idle machine and sets SOAK_SEED.
 //   - "missing " is for something that is not installed. It is listed, and is an
 //     error if the environment variable CI is set.
 //   - Any other reason is an error.
@@ -28,7 +28,7 @@ func main() {
 
 	r, err := read(os.Stdout, os.Stdin)
 	if err == nil {
-		err = r.summarize(os.Stdout, os.Getenv("CI") != "")
+		err = r.summarize(os.Stdout, rules{inCI: os.Getenv("CI") != "", idle: os.Getenv("SOAK_SEED") != ""})
 	}
 	if err == nil && *passed != "" {
 		err = r.writePassed(*passed)

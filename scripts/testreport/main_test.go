@@ -31,8 +31,8 @@ func TestReport(t *testing.T) {
 	missing := inPackage("pass", ran("TestA", "skip", "missing gcc", "a later message")+ran("TestB", "skip", "missing gcc"))
 	const listed = "pass\nSKIP m/p: missing gcc (TestA and 1 more)\n0 passed, 0 failed, 2 skipped\n"
 	for name, c := range map[string]struct {
-		events, want  string
-		inCI, wantErr bool
+		events, want        string
+		inCI, idle, wantErr bool
 	}{
 		"allowed skips": {
 			events: inPackage("pass", ran("TestA", "skip", "not applicable: needs root")+ran("TestB", "skip", "left out: needs etcd")),
@@ -43,6 +43,14 @@ func TestReport(t *testing.T) {
 		"inconclusive": {
 			events: inPackage("pass", ran("TestA", "skip", "inconclusive: stalled")),
 			want:   "pass\nSKIP m/p: inconclusive: stalled (TestA)\n0 passed, 0 failed, 1 skipped\n", inCI: true,
+		},
+		"inconclusive on an idle machine": {
+			events: inPackage("pass", ran("TestA", "skip", "inconclusive: stalled")),
+			want:   "pass\nSKIP m/p: inconclusive: stalled (TestA)\n0 passed, 0 failed, 1 skipped\n", idle: true, wantErr: true,
+		},
+		"failure in a package that exits with 0": {
+			events: inPackage("pass", ran("TestA", "pass")+ran("TestB", "fail")),
+			want:   "pass\nFAIL m/p: TestB\n1 passed, 1 failed, 0 skipped\n", wantErr: true,
 		},
 		"other reason": {
 			events: inPackage("pass", ran("TestA", "skip", "slow")),
@@ -68,7 +76,7 @@ func TestReport(t *testing.T) {
 			var out strings.Builder
 			r, err := read(&out, strings.NewReader(c.events))
 			if err == nil {
-				err = r.summarize(&out, c.inCI)
+				err = r.summarize(&out, rules{inCI: c.inCI, idle: c.idle})
 			}
 			if out.String() != c.want || (err != nil) != c.wantErr {
 				t.Errorf("got %q and error %v, want %q and an error: %v", out.String(), err, c.want, c.wantErr)

@@ -9,10 +9,23 @@ import (
 	"strings"
 )
 
+// rules say which further skips are errors.
+type rules struct{ inCI, idle bool }
+
+func (r rules) allow(reason string) bool {
+	switch {
+	case strings.HasPrefix(reason, "missing "):
+		return !r.inCI
+	case strings.HasPrefix(reason, "inconclusive: "):
+		return !r.idle
+	}
+	return knownReason.MatchString(reason)
+}
+
 // summarize lists the failures and the skips, and prints the totals. It returns an error unless
 // the run was a success.
-func (all results) summarize(w io.Writer, inCI bool) error {
-	err := all.listSkips(w, inCI)
+func (all results) summarize(w io.Writer, strict rules) error {
+	err := all.listSkips(w, strict)
 	var passed, failed, skipped int
 	for _, r := range all {
 		switch {
@@ -32,6 +45,9 @@ func (all results) summarize(w io.Writer, inCI bool) error {
 		}
 	}
 	fmt.Fprintf(w, "%d passed, %d failed, %d skipped\n", passed, failed, skipped)
+	if err == nil && failed > 0 {
+		return errors.New("a test failed, although its package passed")
+	}
 	if err == nil && passed+skipped == 0 {
 		return errors.New("no test ran")
 	}
@@ -40,7 +56,7 @@ func (all results) summarize(w io.Writer, inCI bool) error {
 
 // listSkips prints a line for each package and reason, and returns an error if a skip is not
 // allowed.
-func (all results) listSkips(w io.Writer, inCI bool) (err error) {
+func (all results) listSkips(w io.Writer, strict rules) (err error) {
 	tests := map[string][]string{} // by package and reason
 	for _, r := range all {
 		if r.test == "" || r.action != "skip" {
@@ -52,7 +68,7 @@ func (all results) listSkips(w io.Writer, inCI bool) (err error) {
 		}
 		key := r.pkg + ": " + reason
 		tests[key] = append(tests[key], r.test)
-		if !knownReason.MatchString(reason) || inCI && strings.HasPrefix(reason, "missing ") {
+		if !strict.allow(reason) {
 			err = fmt.Errorf("%s must not be skipped: %s", r.test, reason)
 		}
 	}
