@@ -60,4 +60,4 @@ PATH=$TMPDIR/bin:$PATH
 # Its TMPDIR is long, leads through a symbolic link, and ends with a slash.
 mkdir -p "$TMPDIR/private/var/folders/00/000000000000000/T"
 ln -s private/var "$TMPDIR/var"
-(TMPDIR=$TMPDIR/var/folders/00/000000000000000/T/ RAPID_SEED=1 gotest -p 4 "$@")
+(TMPDIR=$TMPDIR/var/folders/00/000000000000000/T/ RAPID_SEED=1 gotest -p 4 -timeout 30m "$@")

@@ -104,7 +104,7 @@ run_area() {
       # The race detector would make the many seeds several times slower. The gate uses it for one.
       try_install gcc &&
         soak gotest_race -skip="$random_fault_test" . ./internal/{engine,task,deadlock,clock,lockerr,storeurl} ./driver/... ./holdfasttest/... ./store/{memstore,kvstore}/... &&
-        gotest "${flags[@]}" -run "$random_fault_test" ./store/kvstore
+        gotest "${flags[@]}" -run "$random_fault_test" ./store/kvstore && gotest "${flags[@]}" ./test/urls
       ;;
     sqlite)
       # Under the race detector, SQLite is too slow for so many locks and waiters.
@@ -264,11 +264,12 @@ shard() {
 }
 
 selected=$(shard "$@")
-echo "== SOAK_SEED=$SOAK_SEED FULL=$FULL SHARD=$SHARD:${selected:- no areas}"
+[ -n "$selected" ] || die "SHARD=$SHARD has none of these areas: $*"
+echo "== SOAK_SEED=$SOAK_SEED FULL=$FULL SHARD=$SHARD:$selected"
 failed=
 for area in "$@"; do
   [[ "$selected " == *" $area "* ]] || continue
   (stage "$area" run_area "$area") || failed+=" $area"
 done
-[ -z "$failed" ] || die "== soak failed after $SECONDS s:$failed" "repeat it with: make soak SOAK_SEED=$SOAK_SEED FULL=$FULL AREA='${failed# }'"
+[ -z "$failed" ] || die "== soak failed after $SECONDS s:$failed" "repeat it with: make soak SOAK_SEED=$SOAK_SEED FULL=$FULL SHARD=1/1 AREA='${failed# }'"
 echo "== soak: $SECONDS s"
