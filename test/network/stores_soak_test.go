@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/internal/testutil/sample"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 	"github.com/holdfast-go/holdfast/internal/testutil/stores"
 	_ "github.com/holdfast-go/holdfast/internal/testutil/stores/register"
@@ -46,8 +45,12 @@ func (d *deployment) eachLink(f func(*servertest.Link)) {
 }
 
 func eachStore(t *testing.T, f func(*testing.T, *deployment)) {
-	for _, s := range sample.Pick(t.Name(), 2, stores.Without(stores.Embedded)) {
-		t.Run(s.Name, func(t *testing.T) { f(t, deploy(t, s)) })
+	for _, s := range stores.Without(stores.Embedded) {
+		t.Run(s.Name, func(t *testing.T) {
+			d := deploy(t, s) // Servers start one at a time, because that keeps a processor busy.
+			t.Parallel()
+			f(t, d)
+		})
 	}
 }
 
