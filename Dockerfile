@@ -6,7 +6,7 @@ COPY . .
 ARG TARGETARCH
 RUN CGO_ENABLED=0 GOARCH=$TARGETARCH go build -trimpath -ldflags='-s -w' -o /holdfast ./cmd/holdfast
 
-# Jobs need a shell, TLS needs root certificates, and schedules need time zones.
+# Jobs need a shell and time zones, and TLS needs root certificates.
 FROM alpine:3
 RUN apk add --no-cache ca-certificates tzdata && adduser -D -u 10001 holdfast
 COPY --from=build /holdfast /usr/local/bin/holdfast

@@ -36,7 +36,9 @@ cat <<EOF
 Passed:   the library, every lock kind, the command and the console, on the memory,
           SQLite and in-memory kvstore stores.
 $redis
-Left out: other tests that need a server or tool, the race detector, and the checks of
-          monitors, docs and older releases. "make test-all" runs them, and installs
-          servers with apt-get. "make soak" runs the slow and real-time tests.
+Left out: the packages of the other stores, other tests that need a server or tool, the
+          race detector, and the checks of URLs, monitors, examples, docs and older releases.
+          "make test-all" runs them, and installs servers with apt-get.
+          "make soak" runs the slow and real-time tests.
 EOF
+[ "$(uname -s)" = Linux ] || echo "Left out: the command's tests of signals, the watchdog and nested runs, which need Linux."
