@@ -12,7 +12,7 @@ func TestConformance(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			kvtest.Run(t, kvtest.Harness{Virtual: true, Place: func(testing.TB) func() kvstore.Backend {
 				s := start()
-				return func() kvstore.Backend { return s.link(0).backend() }
+				return func() kvstore.Backend { return s.Link(0).Backend() }
 			}})
 		})
 	}

@@ -14,14 +14,15 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil/kvmem"
 	"github.com/holdfast-go/holdfast/store/kvstore"
 	"github.com/holdfast-go/holdfast/store/kvstore/internal/state"
 )
 
 func TestFastWritersDoNotCostSlowHolderItsLease(t *testing.T) {
-	on(t, polled, func(t *testing.T, s *server) {
-		lease := lock(t, s.link(100*ms).client(t), &holdfast.MutexOptions{TTL: 6 * time.Second})
-		store := s.link(20 * ms).store(t)
+	on(t, kvmem.Polled, func(t *testing.T, s *kvmem.Server) {
+		lease := lock(t, s.Link(100*ms).Client(t), &holdfast.MutexOptions{TTL: 6 * time.Second})
+		store := s.Link(20 * ms).Store(t)
 		for start := time.Now(); time.Since(start) < 15*time.Second; {
 			r := request(time.Minute)
 			r.Queue, r.Fair = true, true
@@ -33,13 +34,13 @@ func TestFastWritersDoNotCostSlowHolderItsLease(t *testing.T) {
 }
 
 func TestDeadReaderCausesFewPausesAndNoRefusal(t *testing.T) {
-	on(t, polled, func(t *testing.T, s *server) {
+	on(t, kvmem.Polled, func(t *testing.T, s *kvmem.Server) {
 		r := request(time.Hour)
 		r.Kind = driver.Read
-		_, err := s.link(0).store(t).Try(t.Context(), r)
+		_, err := s.Link(0).Store(t).Try(t.Context(), r)
 		must(t, err)
 		time.Sleep(30 * time.Minute)
-		rw := s.link(0).client(t).RWMutex("x", &holdfast.RWMutexOptions{TTL: 3 * time.Second}) // a call has less time than a pause
+		rw := s.Link(0).Client(t).RWMutex("x", &holdfast.RWMutexOptions{TTL: 3 * time.Second}) // a call has less time than a pause
 		takes(t, 0, 8*time.Second, func() {
 			for range 200 {
 				must(t, rw.TryRDo(t.Context(), nothing))
@@ -49,10 +50,10 @@ func TestDeadReaderCausesFewPausesAndNoRefusal(t *testing.T) {
 }
 
 func TestCallsForOtherNamesDoNotCostHolderItsLease(t *testing.T) {
-	on(t, polled, func(t *testing.T, s *server) {
-		l := s.link(40 * ms)
-		l.pool = make(chan struct{}, 4)
-		c := l.client(t)
+	on(t, kvmem.Polled, func(t *testing.T, s *kvmem.Server) {
+		l := s.Link(40 * ms)
+		l.Pool = make(chan struct{}, 4)
+		c := l.Client(t)
 		lease := lock(t, c, &holdfast.MutexOptions{TTL: 3 * time.Second})
 		for i := range 400 {
 			go c.Do(t.Context(), fmt.Sprint(i), nothing)
@@ -64,13 +65,13 @@ func TestCallsForOtherNamesDoNotCostHolderItsLease(t *testing.T) {
 
 // The server handles 50 requests a second, so a crowd that does not back off gets only timeouts.
 func TestCrowdOnSlowServerFinishes(t *testing.T) {
-	on(t, polled, func(t *testing.T, s *server) {
+	on(t, kvmem.Polled, func(t *testing.T, s *kvmem.Server) {
 		pool := make(chan struct{}, 1)
 		var wg sync.WaitGroup
 		for range 40 {
-			l := s.link(20 * ms)
-			l.pool = pool
-			m := l.client(t).Mutex("x", &holdfast.MutexOptions{TTL: 6 * time.Second})
+			l := s.Link(20 * ms)
+			l.Pool = pool
+			m := l.Client(t).Mutex("x", &holdfast.MutexOptions{TTL: 6 * time.Second})
 			wg.Go(func() {
 				if err := m.Do(t.Context(), func(context.Context, *holdfast.Lease) error { time.Sleep(time.Second); return nil }); err != nil {
 					t.Error(err)
@@ -83,15 +84,15 @@ func TestCrowdOnSlowServerFinishes(t *testing.T) {
 
 // A waiter keeps waiting, but a server that refuses every write is not taken for a busy lock.
 func TestLostRacesForAFreeLockAreNoFailure(t *testing.T) {
-	on(t, polled, func(t *testing.T, s *server) {
-		l, rival := s.link(20*ms), s.link(0).store(t)
-		try := func(f fault) error {
-			l.fault.Store(&f)
+	on(t, kvmem.Polled, func(t *testing.T, s *kvmem.Server) {
+		l, rival := s.Link(20*ms), s.Link(0).Store(t)
+		try := func(f kvmem.Fault) error {
+			l.Fault.Store(&f)
 			ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
 			defer cancel()
 			r := request(time.Minute)
 			r.Queue = true
-			_, err := l.store(t).Try(ctx, r)
+			_, err := l.Store(t).Try(ctx, r)
 			return err
 		}
 		err := try(func(ctx context.Context, put func() error) error {
@@ -109,13 +110,13 @@ func TestLostRacesForAFreeLockAreNoFailure(t *testing.T) {
 }
 
 func TestEveryContenderGetsItsShare(t *testing.T) {
-	onServers(t, func(t *testing.T, s *server) {
+	onServers(t, func(t *testing.T, s *kvmem.Server) {
 		grants := make([]int, testutil.Rounds(t, 4, 32))
 		ctx, cancel := context.WithTimeout(t.Context(), time.Duration(len(grants))*3*time.Second)
 		defer cancel()
 		var wg sync.WaitGroup
 		for i := range grants {
-			m := s.link(time.Duration(2+i%4*20)*ms).client(t).Mutex("x", nil)
+			m := s.Link(time.Duration(2+i%4*20)*ms).Client(t).Mutex("x", nil)
 			wg.Go(func() {
 				for m.Do(ctx, func(context.Context, *holdfast.Lease) error { time.Sleep(300 * ms); return nil }) == nil {
 					grants[i]++
@@ -130,20 +131,20 @@ func TestEveryContenderGetsItsShare(t *testing.T) {
 }
 
 func TestConflictsDoNotKeepWaiterFromShortQueue(t *testing.T) {
-	onServers(t, func(t *testing.T, s *server) {
-		holder := lock(t, s.link(0).client(t), nil)
-		l := s.link(60 * ms)
+	onServers(t, func(t *testing.T, s *kvmem.Server) {
+		holder := lock(t, s.Link(0).Client(t), nil)
+		l := s.Link(60 * ms)
 		var writes atomic.Int32
-		unlucky := fault(func(_ context.Context, put func() error) error {
+		unlucky := kvmem.Fault(func(_ context.Context, put func() error) error {
 			if writes.Add(1) <= 15 {
 				return kvstore.ErrConflict
 			}
 			return put()
 		})
-		l.fault.Store(&unlucky)
-		go l.client(t).Do(t.Context(), "x", nothing)
+		l.Fault.Store(&unlucky)
+		go l.Client(t).Do(t.Context(), "x", nothing)
 		time.Sleep(6 * time.Second)
-		if ts, err := s.link(0).store(t).Tickets(t.Context(), "x"); len(ts) != 1 {
+		if ts, err := s.Link(0).Store(t).Tickets(t.Context(), "x"); len(ts) != 1 {
 			t.Errorf("after %d writes, Tickets returned %v, %v; want one", writes.Load(), ts, err)
 		}
 		must(t, holder.Unlock())
@@ -151,13 +152,13 @@ func TestConflictsDoNotKeepWaiterFromShortQueue(t *testing.T) {
 }
 
 func TestTightLoopLetsSlowerClientIn(t *testing.T) {
-	on(t, polled, func(t *testing.T, s *server) {
-		m := s.link(10*ms).client(t).Mutex("x", nil)
+	on(t, kvmem.Polled, func(t *testing.T, s *kvmem.Server) {
+		m := s.Link(10*ms).Client(t).Mutex("x", nil)
 		go func() {
 			for m.Do(t.Context(), nothing) == nil {
 			}
 		}()
-		lock(t, s.link(30*ms).client(t), nil)
+		lock(t, s.Link(30*ms).Client(t), nil)
 	})
 }
 
@@ -171,8 +172,8 @@ func TestDeadWaitersDelayOthersWithinBounds(t *testing.T) {
 		"fair long": {true, time.Hour, 32 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
-			onServers(t, func(t *testing.T, s *server) {
-				dead := s.link(0).store(t)
+			onServers(t, func(t *testing.T, s *kvmem.Server) {
+				dead := s.Link(0).Store(t)
 				h := acquire(t, dead, time.Hour)
 				for range state.MaxLoose + 1 {
 					r := request(c.ttl)
@@ -181,20 +182,20 @@ func TestDeadWaitersDelayOthersWithinBounds(t *testing.T) {
 				}
 				_, err := dead.Release(t.Context(), h)
 				must(t, err)
-				if !free(t, s.link(0)) {
+				if !free(t, s.Link(0)) {
 					t.Error("a ticket kept TryLock out")
 				}
-				takes(t, time.Second, c.most, func() { lock(t, s.link(0).client(t), nil) })
+				takes(t, time.Second, c.most, func() { lock(t, s.Link(0).Client(t), nil) })
 			})
 		})
 	}
 }
 
 func TestFullQueueRefusesOnlyFairMutex(t *testing.T) {
-	on(t, exact, func(t *testing.T, s *server) {
-		holder := lock(t, s.link(ms).client(t), nil)
-		l := s.link(10 * ms)
-		c := l.client(t)
+	on(t, kvmem.Exact, func(t *testing.T, s *kvmem.Server) {
+		holder := lock(t, s.Link(ms).Client(t), nil)
+		l := s.Link(10 * ms)
+		c := l.Client(t)
 		var inside, most atomic.Int32
 		var wg sync.WaitGroup
 		for range state.MaxTickets + 20 {
@@ -212,12 +213,12 @@ func TestFullQueueRefusesOnlyFairMutex(t *testing.T) {
 			})
 		}
 		time.Sleep(time.Second)
-		l.requests()
+		l.Requests()
 		time.Sleep(12 * time.Second)
-		if n := l.requests(); n > 20 {
+		if n := l.Requests(); n > 20 {
 			t.Errorf("one client's waiters sent %d requests", n)
 		}
-		other := s.link(ms).client(t)
+		other := s.Link(ms).Client(t)
 		_, err := other.Mutex("x", &holdfast.MutexOptions{Fair: true, Wait: time.Second}).Lock(t.Context())
 		if !errors.Is(err, holdfast.ErrRefused) || !strings.Contains(err.Error(), "128 waiters") {
 			t.Errorf("a fair call returned %v", err)
@@ -231,8 +232,8 @@ func TestFullQueueRefusesOnlyFairMutex(t *testing.T) {
 }
 
 func TestWaiterKeepsItsTimeWhenItsTicketIsDropped(t *testing.T) {
-	on(t, exact, func(t *testing.T, s *server) {
-		store, r := s.link(0).store(t), request(time.Hour)
+	on(t, kvmem.Exact, func(t *testing.T, s *kvmem.Server) {
+		store, r := s.Link(0).Store(t), request(time.Hour)
 		acquire(t, store, time.Hour)
 		r.Queue = true
 		began := time.Now()

@@ -8,25 +8,26 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/clock"
+	"github.com/holdfast-go/holdfast/internal/testutil/kvmem"
 	"github.com/holdfast-go/holdfast/store/kvstore"
 	"github.com/holdfast-go/holdfast/store/kvstore/internal/state"
 )
 
 func TestNewProcessTakesDeadHoldersLockButNeverEarly(t *testing.T) {
-	onServers(t, func(t *testing.T, s *server) {
-		s.offset.Store(int64(-time.Hour))
+	onServers(t, func(t *testing.T, s *kvmem.Server) {
+		s.Offset.Store(int64(-time.Hour))
 		for i := range 20 {
 			time.Sleep(137 * ms) // varies the fraction of the second
 			ttl := 3*time.Second + time.Duration(i)*210*ms
-			acquire(t, s.link(0).store(t), ttl)
+			acquire(t, s.Link(0).Store(t), ttl)
 			time.Sleep(ttl - ms)
-			ahead := s.link(0)
-			ahead.skew = state.Skew
+			ahead := s.Link(0)
+			ahead.Skew = state.Skew
 			if free(t, ahead) {
 				t.Fatalf("a hold of %v ended early", ttl)
 			}
-			time.Sleep(2*s.resolution + state.Skew + ms)
-			if !free(t, s.link(0)) {
+			time.Sleep(2*s.Resolution + state.Skew + ms)
+			if !free(t, s.Link(0)) {
 				t.Fatalf("a hold of %v has not ended", ttl)
 			}
 		}
@@ -34,17 +35,17 @@ func TestNewProcessTakesDeadHoldersLockButNeverEarly(t *testing.T) {
 }
 
 func TestWaiterTakesDeadHoldersLockAfterExactlyTheTTL(t *testing.T) {
-	onServers(t, func(t *testing.T, s *server) {
-		acquire(t, s.link(0).store(t), 45*time.Second) // the waiter writes the record meanwhile
-		c := s.link(0).clientWith(t, &kvstore.Options{ObservedExpiry: true})
-		s.offset.Store(int64(time.Hour))
+	onServers(t, func(t *testing.T, s *kvmem.Server) {
+		acquire(t, s.Link(0).Store(t), 45*time.Second) // the waiter writes the record meanwhile
+		c := s.Link(0).ClientWith(t, &kvstore.Options{ObservedExpiry: true})
+		s.Offset.Store(int64(time.Hour))
 		takes(t, 45*time.Second, 45*time.Second, func() { lock(t, c, nil) })
 	})
 }
 
 func TestShorterRenewalKeepsTheHoldForBothRules(t *testing.T) {
-	onServers(t, func(t *testing.T, s *server) {
-		store := s.link(0).store(t)
+	onServers(t, func(t *testing.T, s *kvmem.Server) {
+		store := s.Link(0).Store(t)
 		h := acquire(t, store, time.Minute)
 		h.TTL = time.Second
 		store.Renew(t.Context(), []driver.Hold{h}, func(_ int, v driver.Validity, err error) {
@@ -52,7 +53,7 @@ func TestShorterRenewalKeepsTheHoldForBothRules(t *testing.T) {
 				t.Errorf("Renew returned %v, %v", v.TTL, err)
 			}
 		})
-		takes(t, time.Minute, time.Minute, func() { lock(t, s.link(0).client(t), nil) })
+		takes(t, time.Minute, time.Minute, func() { lock(t, s.Link(0).Client(t), nil) })
 	})
 }
 
@@ -71,23 +72,23 @@ func TestGrantWithoutReadCountsTheTimeSinceTheLastReply(t *testing.T) {
 		"paused machine": {unnoticed: gap, requests: 3},
 	} {
 		t.Run(name, func(t *testing.T) {
-			on(t, exact, func(t *testing.T, s *server) {
-				l := s.link(0)
-				store := l.store(t)
+			on(t, kvmem.Exact, func(t *testing.T, s *kvmem.Server) {
+				l := s.Link(0)
+				store := l.Store(t)
 				_, err := store.Release(t.Context(), acquire(t, store, time.Second))
 				must(t, err)
 				time.Sleep(c.slept)
 				suspended.Add(int64(c.suspended))
-				s.offset.Add(int64(c.suspended + c.unnoticed))
-				l.requests()
+				s.Offset.Add(int64(c.suspended + c.unnoticed))
+				l.Requests()
 				acquire(t, store, 5*time.Second)
 				time.Sleep(5*time.Second - ms)
-				ahead := s.link(0)
-				ahead.skew = state.Skew
+				ahead := s.Link(0)
+				ahead.Skew = state.Skew
 				if free(t, ahead) {
 					t.Error("the hold ended early")
 				}
-				if n := l.requests(); n != c.requests {
+				if n := l.Requests(); n != c.requests {
 					t.Errorf("the grant took %d requests, want %d", n, c.requests)
 				}
 			})
@@ -96,12 +97,12 @@ func TestGrantWithoutReadCountsTheTimeSinceTheLastReply(t *testing.T) {
 }
 
 func TestServerClockThatStepsBackEndsNoHold(t *testing.T) {
-	onServers(t, func(t *testing.T, s *server) {
-		lease := lock(t, s.link(ms).client(t), nil)
-		time.AfterFunc(time.Second, func() { s.offset.Store(int64(-time.Hour)) })
+	onServers(t, func(t *testing.T, s *kvmem.Server) {
+		lease := lock(t, s.Link(ms).Client(t), nil)
+		time.AfterFunc(time.Second, func() { s.Offset.Store(int64(-time.Hour)) })
 		time.AfterFunc(2*time.Minute, func() { _ = lease.Unlock() })
 		takes(t, 2*time.Minute, 122*time.Second, func() {
-			if next := lock(t, s.link(ms).client(t), nil); next.Token() <= lease.Token() {
+			if next := lock(t, s.Link(ms).Client(t), nil); next.Token() <= lease.Token() {
 				t.Errorf("token %d came after %d", next.Token(), lease.Token())
 			}
 		})
@@ -109,11 +110,11 @@ func TestServerClockThatStepsBackEndsNoHold(t *testing.T) {
 }
 
 func TestCoarseClockSkipsNoJob(t *testing.T) {
-	on(t, polled, func(t *testing.T, s *server) {
+	on(t, kvmem.Polled, func(t *testing.T, s *kvmem.Server) {
 		for i := range 20 {
-			ran, err := s.link(0).client(t).Once("job", 5*time.Second, nil).TryDo(t.Context(), nothing)
+			ran, err := s.Link(0).Client(t).Once("job", 5*time.Second, nil).TryDo(t.Context(), nothing)
 			must(t, err)
-			rested := s.link(0).client(t).Mutex("x", &holdfast.MutexOptions{AtLeast: 4900 * ms}).TryDo(t.Context(), nothing) == nil
+			rested := s.Link(0).Client(t).Mutex("x", &holdfast.MutexOptions{AtLeast: 4900 * ms}).TryDo(t.Context(), nothing) == nil
 			if want := i%2 == 0; ran != want || rested != want {
 				t.Fatalf("start %d: the period is over: %v, the minimum hold: %v, want %v", i, ran, rested, want)
 			}
@@ -124,10 +125,10 @@ func TestCoarseClockSkipsNoJob(t *testing.T) {
 
 func TestWrongWallClockDoesNotShortenPeriod(t *testing.T) {
 	for _, offset := range []time.Duration{-time.Hour, time.Hour} {
-		on(t, polled, func(t *testing.T, s *server) {
-			s.offset.Store(int64(offset))
+		on(t, kvmem.Polled, func(t *testing.T, s *kvmem.Server) {
+			s.Offset.Store(int64(offset))
 			time.Sleep(999 * ms)
-			store := s.link(0).store(t)
+			store := s.Link(0).Store(t)
 			_, err := store.Put(t.Context(), driver.Put{Name: "x", Version: 1, Data: []byte("a")})
 			must(t, err)
 			time.Sleep(5001 * ms)
@@ -143,9 +144,9 @@ func TestWrongWallClockDoesNotShortenPeriod(t *testing.T) {
 }
 
 func TestObservedExpiryEndsMinimumHoldButListsDeadHolder(t *testing.T) {
-	on(t, polled, func(t *testing.T, s *server) {
-		process := func() *holdfast.Client { return s.link(0).clientWith(t, &kvstore.Options{ObservedExpiry: true}) }
-		acquire(t, s.link(0).store(t), time.Second)
+	on(t, kvmem.Polled, func(t *testing.T, s *kvmem.Server) {
+		process := func() *holdfast.Client { return s.Link(0).ClientWith(t, &kvstore.Options{ObservedExpiry: true}) }
+		acquire(t, s.Link(0).Store(t), time.Second)
 		for range 2 {
 			must(t, process().Mutex("job", &holdfast.MutexOptions{AtLeast: time.Minute}).TryDo(t.Context(), nothing))
 			time.Sleep(time.Minute)

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/backoff"
 	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil/kvmem"
 	"github.com/holdfast-go/holdfast/store/kvstore"
 )
 
@@ -40,24 +41,24 @@ func throttle(context.Context, func() error) error {
 }
 
 func TestOneFaultyWriteIsInvisibleToCallers(t *testing.T) {
-	for name, f := range map[string]fault{"lost request": loseRequest, "lost reply": loseReply, "sent twice": sendTwice} {
+	for name, f := range map[string]kvmem.Fault{"lost request": loseRequest, "lost reply": loseReply, "sent twice": sendTwice} {
 		t.Run(name, func(t *testing.T) {
-			on(t, polled, func(t *testing.T, s *server) {
-				l := s.link(ms)
-				c := l.client(t)
-				l.failNext(f)
+			on(t, kvmem.Polled, func(t *testing.T, s *kvmem.Server) {
+				l := s.Link(ms)
+				c := l.Client(t)
+				l.FailNext(f)
 				lease, err := c.Mutex("x", nil).TryLock(t.Context())
 				must(t, err)
-				l.failNext(f)
+				l.FailNext(f)
 				must(t, lease.Unlock())
 
-				h := acquire(t, s.link(0).store(t), time.Hour)
-				l.failNext(f)
-				must(t, l.store(t).Break(t.Context(), "x", h.Owner, h.Token, true))
+				h := acquire(t, s.Link(0).Store(t), time.Hour)
+				l.FailNext(f)
+				must(t, l.Store(t).Break(t.Context(), "x", h.Owner, h.Token, true))
 
 				_, err = c.Latch("x", nil).Set(t.Context(), 3)
 				must(t, err)
-				l.failNext(f)
+				l.FailNext(f)
 				if n, err := c.Latch("x", nil).CountDown(t.Context()); n != 2 || err != nil {
 					t.Errorf("CountDown returned %d, %v", n, err)
 				}
@@ -68,12 +69,12 @@ func TestOneFaultyWriteIsInvisibleToCallers(t *testing.T) {
 
 func TestWriteThatTheRecordHasForgottenIsUnknown(t *testing.T) {
 	for later, want := range map[int64]error{15: nil, 16: driver.ErrUnknown} {
-		for _, end := range []fault{loseRequest, sendTwice} {
-			on(t, polled, func(t *testing.T, s *server) {
-				l := s.link(0)
-				store, other := l.store(t), s.link(0).store(t)
+		for _, end := range []kvmem.Fault{loseRequest, sendTwice} {
+			on(t, kvmem.Polled, func(t *testing.T, s *kvmem.Server) {
+				l := s.Link(0)
+				store, other := l.Store(t), s.Link(0).Store(t)
 				overtake := func(write func(i int64)) {
-					l.failNext(func(ctx context.Context, put func() error) error {
+					l.FailNext(func(ctx context.Context, put func() error) error {
 						must(t, put())
 						for i := range later {
 							write(i)
@@ -97,11 +98,11 @@ func TestWriteThatTheRecordHasForgottenIsUnknown(t *testing.T) {
 }
 
 func TestReleaseStopsDelayedGrant(t *testing.T) {
-	on(t, polled, func(t *testing.T, s *server) {
-		l := s.link(ms)
-		store, r := l.store(t), request(time.Hour)
+	on(t, kvmem.Polled, func(t *testing.T, s *kvmem.Server) {
+		l := s.Link(ms)
+		store, r := l.Store(t), request(time.Hour)
 		var late func() error
-		l.failNext(func(ctx context.Context, put func() error) error {
+		l.FailNext(func(ctx context.Context, put func() error) error {
 			late = put
 			return hang(ctx, put)
 		})
@@ -112,44 +113,44 @@ func TestReleaseStopsDelayedGrant(t *testing.T) {
 		}
 		_, err := store.Release(t.Context(), driver.Hold{Name: "x", Owner: r.Owner})
 		must(t, err)
-		if late() == nil || !free(t, s.link(0)) {
+		if late() == nil || !free(t, s.Link(0)) {
 			t.Error("the delayed write took the lock")
 		}
 	})
 }
 
 func TestFailingWritesAreNotRepeatedForLong(t *testing.T) {
-	on(t, polled, func(t *testing.T, s *server) {
-		l := s.link(ms)
-		l.fault.Store(new(fault(loseRequest)))
-		store, r := l.store(t), request(time.Hour)
+	on(t, kvmem.Polled, func(t *testing.T, s *kvmem.Server) {
+		l := s.Link(ms)
+		l.Fault.Store(new(kvmem.Fault(loseRequest)))
+		store, r := l.Store(t), request(time.Hour)
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
 		_, _ = store.Try(ctx, r)
-		if _, err := store.Release(ctx, driver.Hold{Name: "x", Owner: r.Owner}); err == nil || l.puts.Load() != 6 {
-			t.Errorf("Release returned %v after %d writes in all", err, l.puts.Load())
+		if _, err := store.Release(ctx, driver.Hold{Name: "x", Owner: r.Owner}); err == nil || l.Puts.Load() != 6 {
+			t.Errorf("Release returned %v after %d writes in all", err, l.Puts.Load())
 		}
 	})
 }
 
 func TestErrorSaysWhetherAnythingMayBeWritten(t *testing.T) {
 	classes := []error{driver.ErrUnavailable, driver.ErrRefused, driver.ErrUnknown}
-	for i, prepare := range []func(*link){
-		func(l *link) { l.cut.Store(true) },
-		func(l *link) { l.failNext(throttle) },
-		func(l *link) {
-			l.failNext(func(ctx context.Context, put func() error) error {
-				l.failNext(throttle)
+	for i, prepare := range []func(*kvmem.Link){
+		func(l *kvmem.Link) { l.Cut.Store(true) },
+		func(l *kvmem.Link) { l.FailNext(throttle) },
+		func(l *kvmem.Link) {
+			l.FailNext(func(ctx context.Context, put func() error) error {
+				l.FailNext(throttle)
 				return loseReply(ctx, put)
 			})
 		},
 	} {
-		on(t, polled, func(t *testing.T, s *server) {
-			l := s.link(ms)
+		on(t, kvmem.Polled, func(t *testing.T, s *kvmem.Server) {
+			l := s.Link(ms)
 			prepare(l)
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 			defer cancel()
-			_, err := l.store(t).Try(ctx, request(time.Hour))
+			_, err := l.Store(t).Try(ctx, request(time.Hour))
 			for j, class := range classes {
 				if errors.Is(err, class) != (i == j) {
 					t.Errorf("Try returned %v, want only %v", err, classes[i])
@@ -160,12 +161,12 @@ func TestErrorSaysWhetherAnythingMayBeWritten(t *testing.T) {
 }
 
 func TestHungWriteOfWaiterDoesNotHoldUpRenewal(t *testing.T) {
-	on(t, polled, func(t *testing.T, s *server) {
-		l := s.link(ms)
-		c := l.client(t)
+	on(t, kvmem.Polled, func(t *testing.T, s *kvmem.Server) {
+		l := s.Link(ms)
+		c := l.Client(t)
 		lease, err := c.RWMutex("x", &holdfast.RWMutexOptions{TTL: 2 * time.Second}).RLock(t.Context())
 		must(t, err)
-		l.failNext(hang)
+		l.FailNext(hang)
 		_, _ = c.RWMutex("x", &holdfast.RWMutexOptions{Wait: 5 * time.Second}).Lock(t.Context())
 		must(t, lease.Unlock())
 	})
@@ -181,9 +182,9 @@ func TestOtherDataIsRefusedAndKept(t *testing.T) {
 		`{"holdfast":1,"name":"x","token":"secret"}`:             driver.ErrCorrupt,
 		`{"holdfast":1,"name":"x","holds":[{"owner":"secret"}]}`: driver.ErrCorrupt,
 	} {
-		on(t, polled, func(t *testing.T, s *server) {
-			s.edit(lockKey, func(item *kvstore.Item) { item.Data = []byte(data) })
-			store := s.link(0).store(t)
+		on(t, kvmem.Polled, func(t *testing.T, s *kvmem.Server) {
+			s.Edit(lockKey, func(item *kvstore.Item) { item.Data = []byte(data) })
+			store := s.Link(0).Store(t)
 			_, err := store.Try(t.Context(), request(time.Hour))
 			if !errors.Is(err, want) || strings.Contains(err.Error(), "secret") || !strings.Contains(err.Error(), lockKey) {
 				t.Errorf("%s: Try returned %v, want %v", data, err, want)
@@ -192,7 +193,7 @@ func TestOtherDataIsRefusedAndKept(t *testing.T) {
 				t.Errorf("%s: List returned %v, %v", data, l, err)
 			}
 			causeSweep(t, s)
-			if got := s.item(lockKey); got.Version != "1" {
+			if got := s.Item(lockKey); got.Version != "1" {
 				t.Errorf("%s became %s", data, got.Data)
 			}
 		})
@@ -203,7 +204,7 @@ func TestOtherDataIsRefusedAndKept(t *testing.T) {
 // delays writes, and cuts them off.
 func TestLimitHoldsUnderRandomFaults(t *testing.T) {
 	for seed := range uint64(testutil.Rounds(t, 1, 200)) {
-		onServers(t, func(t *testing.T, s *server) {
+		onServers(t, func(t *testing.T, s *kvmem.Server) {
 			limit := 1 + int(seed%2)
 			var mu sync.Mutex
 			random := rand.New(rand.NewPCG(seed, 0))
@@ -217,24 +218,24 @@ func TestLimitHoldsUnderRandomFaults(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 			defer cancel()
 			for range 5 {
-				l := s.link(time.Duration(1+draw(60)) * ms)
-				l.skew = time.Duration(draw(500)) * ms
+				l := s.Link(time.Duration(1+draw(60)) * ms)
+				l.Skew = time.Duration(draw(500)) * ms
 				delay := func(ctx context.Context, put func() error) error {
 					time.AfterFunc(time.Duration(draw(5000))*ms, func() { _ = put() })
 					return hang(ctx, put)
 				}
 				cut := func(_ context.Context, put func() error) error {
-					time.AfterFunc(l.latency, func() { l.cut.Store(true) })
-					time.AfterFunc(6*time.Second, func() { l.cut.Store(false) })
+					time.AfterFunc(time.Duration(l.Latency.Load()), func() { l.Cut.Store(true) })
+					time.AfterFunc(6*time.Second, func() { l.Cut.Store(false) })
 					return put()
 				}
-				l.fault.Store(new(fault(func(ctx context.Context, put func() error) error {
+				l.Fault.Store(new(kvmem.Fault(func(ctx context.Context, put func() error) error {
 					if i := draw(40); i < 6 {
-						return []fault{loseRequest, loseReply, sendTwice, throttle, delay, cut}[i](ctx, put)
+						return []kvmem.Fault{loseRequest, loseReply, sendTwice, throttle, delay, cut}[i](ctx, put)
 					}
 					return put()
 				})))
-				sem := l.client(t).Semaphore("x", limit, &holdfast.SemaphoreOptions{TTL: 3 * time.Second, Margin: ms})
+				sem := l.Client(t).Semaphore("x", limit, &holdfast.SemaphoreOptions{TTL: 3 * time.Second, Margin: ms})
 				wg.Go(func() {
 					for ctx.Err() == nil {
 						_ = sem.Do(ctx, 1, func(ctx context.Context, lease *holdfast.Lease) error {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/testutil/kvmem"
 	"github.com/holdfast-go/holdfast/store/kvstore"
 )
 
@@ -19,14 +20,16 @@ const (
 	lockKey = "locks/x"
 )
 
+var servers = map[string]func() *kvmem.Server{"polled": kvmem.Polled, "watched": kvmem.Watched, "exact": kvmem.Exact}
+
 // onServers runs f in virtual time on each kind of server.
-func onServers(t *testing.T, f func(*testing.T, *server)) {
+func onServers(t *testing.T, f func(*testing.T, *kvmem.Server)) {
 	for name, start := range servers {
 		t.Run(name, func(t *testing.T) { on(t, start, f) })
 	}
 }
 
-func on(t *testing.T, start func() *server, f func(*testing.T, *server)) {
+func on(t *testing.T, start func() *kvmem.Server, f func(*testing.T, *kvmem.Server)) {
 	synctest.Test(t, func(t *testing.T) { f(t, start()) })
 }
 
@@ -51,9 +54,9 @@ func lock(t *testing.T, c *holdfast.Client, o *holdfast.MutexOptions) *holdfast.
 func nothing(context.Context, *holdfast.Lease) error { return nil }
 
 // free reports whether a new process gets x with one attempt.
-func free(t *testing.T, l *link) bool {
+func free(t *testing.T, l *kvmem.Link) bool {
 	t.Helper()
-	err := l.client(t).Mutex("x", nil).TryDo(t.Context(), nothing)
+	err := l.Client(t).Mutex("x", nil).TryDo(t.Context(), nothing)
 	if !errors.Is(err, holdfast.ErrHeld) {
 		must(t, err)
 	}
@@ -63,12 +66,6 @@ func free(t *testing.T, l *link) bool {
 // request returns a request for x whose owner never renews or releases anything.
 func request(ttl time.Duration) driver.Request {
 	return driver.Request{Name: "x", Kind: driver.Mutex, Owner: fmt.Sprint("dead:", rand.Int64()), TTL: ttl}
-}
-
-func (l *link) store(t *testing.T) *kvstore.Store {
-	s := kvstore.New(l.backend(), nil)
-	t.Cleanup(func() { _ = s.Close(context.Background()) })
-	return s
 }
 
 func acquire(t *testing.T, s *kvstore.Store, ttl time.Duration) driver.Hold {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/console"
+	"github.com/holdfast-go/holdfast/internal/testutil/kvmem"
 )
 
 // The conformance suite checks the driver's methods. This test checks what is built on them.
@@ -35,8 +36,8 @@ func TestEachKindExcludesAndAppearsInTheConsole(t *testing.T) {
 		},
 	} {
 		t.Run(kind, func(t *testing.T) {
-			onServers(t, func(t *testing.T, s *server) {
-				holder, other := s.link(0).client(t), s.link(0).client(t)
+			onServers(t, func(t *testing.T, s *kvmem.Server) {
+				holder, other := s.Link(0).Client(t), s.Link(0).Client(t)
 				must(t, try(t.Context(), holder, func(context.Context, *holdfast.Lease) error {
 					time.Sleep(time.Minute) // The lock lasts this long only if it is renewed.
 					if err := try(t.Context(), other, nothing); !errors.Is(err, holdfast.ErrHeld) {
