@@ -29,12 +29,8 @@ func deploy(t *testing.T, s stores.Store) *deployment {
 		d.direct = url
 		servertest.Check(t, open(t, url, &holdfast.Options{NoPing: true}).Init(t.Context(), &holdfast.InitOptions{NewQuorum: true}))
 	}
-	var pairs []string
-	for _, server := range started.Servers {
-		link := servertest.NewLink(t, server.Addr())
-		d.links, pairs = append(d.links, link), append(pairs, server.Addr(), link.Addr())
-	}
-	d.linked = strings.NewReplacer(pairs...).Replace(d.direct)
+	started.URL = d.direct
+	d.linked, d.links = started.Link(t)
 	return d
 }
 

@@ -195,6 +195,16 @@ func (l *Link) Heal() {
 	})
 }
 
+// Forget discards all further data of the present connections, as a firewall does that has lost
+// its state. New connections work.
+func (l *Link) Forget() {
+	l.update(func() {
+		for lc := range l.conns {
+			lc.requests.lost, lc.replies.lost = true, true
+		}
+	})
+}
+
 // Reset resets all connections at both ends.
 func (l *Link) Reset() {
 	l.update(func() {

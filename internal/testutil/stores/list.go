@@ -57,5 +57,5 @@ type urlServer interface {
 }
 
 func oneServer(tb testing.TB, s urlServer) Deployment {
-	return Deployment{URL: s.URL(tb), Servers: []Server{s}}
+	return Deployment{URL: s.URL(tb), Servers: []Server{s}, another: s.URL}
 }

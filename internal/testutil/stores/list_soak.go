@@ -31,7 +31,7 @@ var soakRows = []Store{
 	{
 		Name: "mongodb", traits: Conditional,
 		start: func(tb testing.TB, password string) Deployment {
-			return oneServer(tb, mongotest.Start(tb, mongotest.Options{Password: password}))
+			return oneServer(tb, mongotest.Start(tb, mongotest.Options{Password: password, Args: []string{"--setParameter=enableTestCommands=true"}}))
 		},
 		share: func(tb testing.TB) string { return mongotest.Shared(tb).URL(tb) },
 	},

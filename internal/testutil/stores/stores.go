@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 )
 
 // A Store is a kind of store, with the ways to start it.
@@ -40,12 +42,26 @@ const (
 type Deployment struct {
 	URL     string
 	Servers []Server // those that the URL names
+
+	another func(testing.TB) string // nil if the servers have room for only one store
+}
+
+// Link returns a URL that reaches each server through a link of its own.
+func (d Deployment) Link(tb testing.TB) (url string, links []*servertest.Link) {
+	var pairs []string
+	for _, server := range d.Servers {
+		link := servertest.NewLink(tb, server.Addr())
+		links, pairs = append(links, link), append(pairs, server.Addr(), link.Addr())
+	}
+	return strings.NewReplacer(pairs...).Replace(d.URL), links
 }
 
 // A Server is a process of a deployment.
 type Server interface {
 	Addr() string
 	Kill()
+	Freeze()
+	Thaw()
 }
 
 // All returns the stores that processes can share.
@@ -89,6 +105,16 @@ func (s Store) Start(tb testing.TB) Deployment {
 	return s.start(tb, "")
 }
 
+// Beside returns another empty store, on the servers of d if they can keep the two apart.
+func (s Store) Beside(tb testing.TB, d Deployment) Deployment {
+	tb.Helper()
+	if d.another == nil {
+		return s.Start(tb)
+	}
+	d.URL = d.another(tb)
+	return d
+}
+
 // StartWithPassword is like Start, but any servers require the password, and the URL has it.
 func (s Store) StartWithPassword(tb testing.TB, password string) Deployment {
 	tb.Helper()
@@ -107,7 +133,7 @@ func (s Store) Variant(name, params string) Store {
 		Name: name, traits: s.traits,
 		start: func(tb testing.TB, password string) Deployment {
 			d := s.start(tb, password)
-			d.URL = extend(d.URL)
+			d.URL, d.another = extend(d.URL), nil
 			return d
 		},
 		share: func(tb testing.TB) string { return extend(s.URL(tb)) },
