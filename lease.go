@@ -127,11 +127,6 @@ func (l *Lease) Check() error {
 
 // Deadline returns when the lease ends unless it is renewed. Each confirmed renewal
 // moves it forward.
-//
-// On Redis and etcd, a lease that had to wait can start with a first term of one to a few seconds,
-// whatever its TTL, and is then renewed after 100 ms. That happens only if the client's
-// previous hold was briefer than 100 ms and ended within the last few seconds. Call
-// [Lease.Extend] first if a step needs a later deadline.
 func (l *Lease) Deadline() time.Time {
 	if !l.acquired() {
 		return time.Time{}

@@ -52,8 +52,8 @@ type Profile struct {
 	LooseQueue bool
 
 	// FirstTerm is the longest validity of a grant that Try takes from a notification, or 0
-	// if the store sets no such limit. The engine accepts a first term that is shorter than the
-	// TTL only if it expects a brief hold, and renews it early.
+	// if the store sets no such limit. The engine does not set Request.Handoff for a longer TTL, so
+	// that Try confirms the grant.
 	FirstTerm time.Duration
 
 	// MaxPoll is the longest time between the polls of a waiter without a ticket, or 0 if such

@@ -53,9 +53,8 @@ type Engine struct {
 	waiters    sync.Pool
 	lastConfig atomic.Pointer[HoldConfig]
 
-	contacted  atomic.Bool  // the store has replied at least once
-	fast       atomic.Bool  // the last acquire request took less than fastReply
-	briefUntil atomic.Int64 // see expectsBriefHold; in Unix nanoseconds
+	contacted atomic.Bool // the store has replied at least once
+	fast      atomic.Bool // the last acquire request took less than fastReply
 
 	floors tokenFloors
 

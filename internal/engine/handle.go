@@ -42,7 +42,7 @@ func (h *hold) firstHandle() (*Handle, error) {
 		return nil, err
 	}
 	now := h.engine.clock.Now()
-	if left := h.remaining(now); left < h.minUsable() {
+	if left := h.remaining(now); left < h.timing().minUsable() {
 		h.discard()
 		return nil, fmt.Errorf("%w: the grant arrived with only %v of %v left; raise the TTL",
 			driver.ErrUnavailable, max(left, 0).Round(time.Millisecond), h.cfg.TTL)

@@ -71,7 +71,7 @@ func (s *queueSet) planBlock(q *queue, cfg HoldConfig) (size int, lastWaiter uin
 // canPassLocked reports whether h is fit for another caller.
 func (h *hold) canPassLocked(now time.Time) bool {
 	return h.turn.spare > 0 && h.cause == nil && now.Sub(h.granted) < handoffWindow &&
-		h.validity.deadline.Sub(now) >= h.minUsable()
+		h.validity.deadline.Sub(now) >= h.timing().minUsable()
 }
 
 // hasSuccessor reports whether a waiter may receive h.

@@ -29,7 +29,6 @@ type hold struct {
 	strayUntil time.Time     // see requester.strayUntil
 	session    time.Duration // see driver.Validity.Session
 	lastWaiter uint64        // the number of the last waiter that the hold may be passed to, or 0
-	firstTerm  bool          // the grant was shorter than the TTL; see firstterm.go
 
 	timer timerq.Entry[*hold] // in the renewer's queue
 
@@ -174,7 +173,6 @@ func (h *hold) untrack(r driver.Released) {
 	h.engine.renewer.timers.Remove(&h.timer)
 	h.mu.Unlock()
 	if first {
-		h.engine.recordHoldTime(h)
 		h.engine.holds.remove(h)
 		h.engine.queues.clearHeld(h, r, last)
 	}

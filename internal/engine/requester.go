@@ -78,7 +78,7 @@ func (r *requester) hasTicket() bool { return r != nil && r.ticket }
 // If handoff is set, the store may answer with a grant that it was notified of.
 func (r *requester) send(values, caller context.Context, handoff bool) (*hold, error) {
 	g, err := r.try(values, caller, handoff && r.ticket && r.engine.acceptsNotified(r.cfg))
-	if err == nil && r.last.Handoff && r.cfg.needsConfirmation(g.Validity, r.gotFirstTerm(g.Validity)) {
+	if err == nil && r.last.Handoff && r.cfg.needsConfirmation(g.Validity) {
 		g, err = r.try(values, caller, false)
 	}
 	if err != nil {
@@ -89,9 +89,11 @@ func (r *requester) send(values, caller context.Context, handoff bool) (*hold, e
 	return h, nil
 }
 
-// gotFirstTerm reports whether v, the reply to the latest request, is only a first term.
-func (r *requester) gotFirstTerm(v driver.Validity) bool {
-	return r.last.Handoff && v.TTL < r.cfg.TTL && r.engine.hasFirstTerm(r.cfg)
+// acceptsNotified reports whether a request for c may be answered with a notified grant. A first
+// term that is shorter than the TTL only reserves the lock. NoRenew and MinHold need their TTL to
+// count from the latest request.
+func (e *Engine) acceptsNotified(c HoldConfig) bool {
+	return !c.NoRenew && c.MinHold == 0 && (e.profile.FirstTerm == 0 || c.TTL <= e.profile.FirstTerm)
 }
 
 // try calls Store.Try once.
@@ -167,9 +169,6 @@ func (r *requester) newHold(g driver.Grant) *hold {
 		strayUntil: r.strayUntil,
 		validity:   r.cfg.validity(g.Validity, r.suspended),
 		turn:       turn{token: g.First},
-	}
-	if r.gotFirstTerm(g.Validity) {
-		h.startFirstTerm()
 	}
 	if r.block > 1 && g.Last > g.First {
 		h.record.Token = cmp.Or(g.Hold.Token, g.Last)

@@ -70,18 +70,14 @@ func (c HoldConfig) ttlFor(d, skew time.Duration) time.Duration {
 // minUsable returns how much time a new hold must have left to be given to a caller.
 func (c HoldConfig) minUsable() time.Duration { return (c.TTL - c.margin(c.TTL, 0)) / 2 }
 
-// needsConfirmation reports whether a notified grant is too short for the full margin, or
-// too old to be usable when it reaches its caller.
-func (c HoldConfig) needsConfirmation(v driver.Validity, firstTerm bool) bool {
+// needsConfirmation reports whether a notified grant is shorter than the TTL, or already due for
+// renewal, or too old to be usable when it reaches its caller.
+func (c HoldConfig) needsConfirmation(v driver.Validity) bool {
 	if v.Session > 0 { // another request would confirm no more
 		return false
 	}
-	margin := c.margin(c.TTL, v.Early)
-	left := v.TTL - margin - time.Since(v.Sent)
-	if firstTerm {
-		return left < minFirstTerm+briefHold
-	}
-	return v.TTL/2 < margin || left < c.minUsable()+c.TTL/20
+	age := time.Since(v.Sent)
+	return v.TTL < c.TTL-roundingDrift || age > c.TTL/3 || v.TTL-c.margin(c.TTL, v.Early)-age < c.minUsable()+c.TTL/20
 }
 
 // maxRetryDelay returns the longest delay before a renewal is retried.

@@ -117,7 +117,7 @@ func (s *Store) Profile() driver.Profile {
 	return driver.Profile{
 		Name: "etcd", MinTTL: time.Second, Unit: time.Second, Signals: true, Queue: true,
 		Kinds:  []driver.Kind{driver.Read, driver.Write, driver.Permit},
-		Values: driver.AtomicValues, Transfers: true, FirstTerm: s.tickets.maxTTL,
+		Values: driver.AtomicValues, Transfers: true,
 		Weak: []driver.Weakness{driver.LateDuplicates, driver.TokensRestart, driver.ForeignHasNoToken},
 	}
 }

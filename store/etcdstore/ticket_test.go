@@ -96,24 +96,6 @@ func TestTurnTakesOneWrite(t *testing.T) {
 	wantEqual(t, "leases, one for the tickets and one for the holds", f.count("LeaseGrant"), 2)
 }
 
-func TestFirstTermTakesNoWrite(t *testing.T) {
-	f, r := newFixture(t), queued("a")
-	awaitTurn(t, f, r, acquire(t, f.other, request("a")))
-	r.Handoff = true
-	writes := f.count("Txn") + f.count("LeaseGrant")
-	g := must(f.s.Try(t.Context(), r))(t)
-	wantEqual(t, "writes", f.count("Txn")+f.count("LeaseGrant")-writes, 0)
-	if g.Validity.TTL > f.s.Profile().FirstTerm {
-		t.Errorf("the grant is valid for %v, longer than the ticket", g.Validity.TTL)
-	}
-	due, _ := f.s.dueTickets(f.s.clock.Now().Add(longTicketTTL))
-	wantEqual(t, "tickets to refresh", len(due), 0)
-	check(t, renew(t.Context(), f.s, g.Hold))
-	if left := must(f.other.etcd.TimeToLive(t.Context(), f.entries("a")[0].Lease))(t); left < longTTL/2 {
-		t.Errorf("the renewed hold lasts for %v, want %v", left, longTTL)
-	}
-}
-
 func TestTurnIsNotTakenBehindAnOlderKey(t *testing.T) {
 	f, canceled, r := newFixture(t), queued("a"), queued("a")
 	acquire(t, f.other, request("a"))

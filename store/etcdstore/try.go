@@ -40,7 +40,7 @@ func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 		return driver.Grant{}, s.busy(ctx, r, q, true)
 	}
 	term := r
-	if term.TTL = s.grantTTL(r); waits {
+	if waits {
 		s.keepTicket(r)
 		term = s.forTicket(r)
 	}
@@ -54,20 +54,15 @@ func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 	if waits {
 		return driver.Grant{}, s.busy(ctx, r, q, true)
 	}
+	valid := driver.Validity{Sent: sent, TTL: min(n.left, r.TTL)}
+	if r.Handoff { // The lease has the whole TTL, from the request that last prolonged it.
+		valid = driver.Validity{Sent: sent.Add(valid.TTL - r.TTL), TTL: r.TTL}
+	}
 	return driver.Grant{
 		Hold:  driver.Hold{Name: r.Name, Kind: r.Kind, Owner: r.Owner, Token: own.token(), TTL: r.TTL, NotAfter: r.NotAfter},
 		First: own.token(), Last: own.token(),
-		Validity: driver.Validity{Sent: sent, TTL: min(n.left, term.TTL)},
+		Validity: valid,
 	}, nil
-}
-
-// grantTTL returns how long a grant for r lasts. A first term stays on the ticket's lease, which
-// saves a write.
-func (s *Store) grantTTL(r driver.Request) time.Duration {
-	if r.Handoff {
-		return min(r.TTL, s.tickets.maxTTL)
-	}
-	return r.TTL
 }
 
 // keyRemains converts an error that came after the owner's key was written, so that the
@@ -107,7 +102,7 @@ func (s *Store) enter(ctx context.Context, r driver.Request) (queue, error) {
 func (s *Store) takeTurn(ctx context.Context, r driver.Request, k keyState) (q queue, taken bool, err error) {
 	e, ok := parseEntry(&mvccpb.KeyValue{Key: k.key, Value: k.value, CreateRevision: k.created, ModRevision: k.modified, Lease: k.lease.id})
 	id := keyID{r.Name, r.Owner}
-	if !ok || !k.settled() || k.moving || k.lease.seconds == seconds(s.grantTTL(r)) || !s.tickets.has(id) {
+	if !ok || !k.settled() || k.moving || k.lease.seconds == seconds(r.TTL) || !s.tickets.has(id) {
 		return q, false, nil
 	}
 	conditions := rpc.Unchanged(e.KeyValue)
@@ -119,7 +114,7 @@ func (s *Store) takeTurn(ctx context.Context, r driver.Request, k keyState) (q q
 		return q, false, nil
 	}
 	now := s.clock.Now()
-	l, ok := s.keyStates.takeIdle(s.grantTTL(r), now, now)
+	l, ok := s.keyStates.takeIdle(r.TTL, now, now)
 	if !ok {
 		return q, false, nil
 	}

@@ -13,21 +13,23 @@ import (
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 )
 
-// A client with brief holds starts its lease on the first term that v0.2.0 has granted, without
+// A client with a TTL of 5 s starts its lease on the first term that v0.2.0 has granted, without
 // a request. If it is cut off, that lease ends a margin before the next run can start.
 func TestFirstTermFromRelease(t *testing.T) {
+	const ttl = 5 * time.Second
 	for kind, flags := range map[string]string{"mutex": "", "permit": "--limit=1"} {
 		t.Run(kind, func(t *testing.T) {
 			s := hashKind.start(t)
 			old, link := cli{v020.command(t), s.url}, servertest.NewLink(t, s.servers[0].Addr())
 			c := open(t, link.URL(s.url), holdfast.Options{})
 			defer link.Heal()
-			lock := c.Mutex("job", nil).Lock
+			lock := c.Mutex("job", &holdfast.MutexOptions{TTL: ttl}).Lock
 			if kind == "permit" {
-				lock = func(ctx context.Context) (*holdfast.Lease, error) { return c.Semaphore("job", 1, nil).Acquire(ctx, 1) }
+				lock = func(ctx context.Context) (*holdfast.Lease, error) {
+					return c.Semaphore("job", 1, &holdfast.SemaphoreOptions{TTL: ttl}).Acquire(ctx, 1)
+				}
 			}
 			holder := old.hold(t, "job", flags)
-			must(t, c.Do(t.Context(), "brief", func(context.Context, *holdfast.Lease) error { return nil }))
 			leases := make(chan *holdfast.Lease, 1)
 			go func() {
 				l, _ := lock(t.Context()) // a nil lease fails below

@@ -53,7 +53,7 @@ var engineMutants = []mutant{
 		{engine + "acquisition.go", "w.number <= a.arrivals", "true"},
 	}},
 	{"a notified grant is never confirmed", test{engine, "TestNotifiedGrant"}, []edit{
-		{engine + "requester.go", "r.cfg.needsConfirmation(g.Validity, r.gotFirstTerm(g.Validity))", "false"},
+		{engine + "requester.go", "r.cfg.needsConfirmation(g.Validity)", "false"},
 	}},
 	{"a notified grant cuts the margin", test{engine, "TestNotifiedGrant"}, []edit{
 		{engine + "validity.go", "v.TTL/2 < margin || ", ""},
@@ -246,7 +246,7 @@ var engineMutants = []mutant{
 	{"renewals are not batched", test{engine, "TestRenewalsAreBatched"}, []edit{
 		{engine + "validity.go", "return c.BaseTTL / 6", "return 0"},
 	}},
-	{"a first term has a shorter margin", test{engine, "TestFirstTermKeepsTheWholeMargin"}, []edit{
-		{engine + "firstterm.go", "v.expiry.Add(-h.cfg.margin(h.cfg.TTL, v.skew))", "v.deadline"},
+	{"a lease starts on a first term", test{engine, "TestFirstTermOnlyReservesTheLock"}, []edit{
+		{engine + "validity.go", "v.TTL < c.TTL-roundingDrift || ", ""},
 	}},
 }
