@@ -77,6 +77,12 @@ type Info struct {
 	// the Date header of HTTP. It defaults to a millisecond.
 	Resolution time.Duration
 
+	// AbsentLag is how much further Item.Now may be behind if the key is absent.
+	AbsentLag time.Duration
+
+	// RoundsUp means that the server's clock may be ahead of the true time by up to Resolution.
+	RoundsUp bool
+
 	// Weak lists weaknesses other than ClockStep, LateDuplicates and TokenNeedsClock, which
 	// every backend has.
 	Weak []driver.Weakness

@@ -41,7 +41,7 @@ func (s *Store) checkClock(ctx context.Context) (driver.Finding, error) {
 	f := driver.Finding{Check: "clock", Severity: driver.Fine, Found: "the server's clock agrees with this machine's"}
 	sent := time.Now()
 	item, err := s.get(ctx, s.backend.Key(Locks, pingName))
-	off := max(time.Until(item.Now), sent.Sub(item.Now.Add(s.resolution)))
+	off := max(time.Until(item.Now)-s.lead, sent.Sub(item.Now.Add(s.lag(item))))
 	switch {
 	case err != nil:
 		f.Severity, f.Found = driver.Unchecked, "the server's clock could not be read"

@@ -156,3 +156,20 @@ func TestObservedExpiryEndsMinimumHoldButListsDeadHolder(t *testing.T) {
 		}
 	})
 }
+
+func TestRoundedDatesNeitherStretchPeriodsNorAlarmTheDoctor(t *testing.T) {
+	on(t, kvmem.Polled, func(t *testing.T, s *kvmem.Server) {
+		s.Amazon = true
+		c := s.Link(0).Client(t)
+		const period = 5100 * ms
+		for range 10 {
+			if ran, err := c.Once("x", period, nil).TryDo(t.Context(), nothing); !ran {
+				t.Errorf("a punctual start was skipped: %v", err)
+			}
+			if found, err := s.Link(0).Store(t).Diagnose(t.Context()); err != nil || found[0].Severity != driver.Fine {
+				t.Errorf("Diagnose returned %+v, %v", found, err)
+			}
+			time.Sleep(period)
+		}
+	})
+}

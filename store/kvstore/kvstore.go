@@ -41,6 +41,8 @@ type Store struct {
 	backend    Backend
 	options    Options
 	resolution time.Duration
+	absentLag  time.Duration
+	lead       time.Duration // see Info.RoundsUp
 	profile    driver.Profile
 	self       driver.ClientInfo
 	clock      clock.Clock
@@ -79,9 +81,13 @@ func New(b Backend, o *Options) *Store {
 	resolution := cmp.Or(info.Resolution, time.Millisecond)
 	weak := append([]driver.Weakness{driver.ClockStep, driver.LateDuplicates, driver.TokenNeedsClock}, info.Weak...)
 	slices.Sort(weak)
+	var lead time.Duration
+	if info.RoundsUp {
+		lead = resolution
+	}
 	_, watches := b.(Watcher)
 	return &Store{
-		backend: b, options: *cmp.Or(o, new(Options)), resolution: resolution,
+		backend: b, options: *cmp.Or(o, new(Options)), resolution: resolution, absentLag: info.AbsentLag, lead: lead,
 		clock: clock.SuspendAware(), tasks: task.NewGroup(), slots: make(chan struct{}, maxRequests),
 		profile: driver.Profile{
 			Name: info.Name, MinTTL: max(resolution, minTTL), Unit: resolution, Weak: slices.Compact(weak),

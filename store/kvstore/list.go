@@ -87,7 +87,7 @@ func (s *Store) eachPage(ctx context.Context, space Space, timeout time.Duration
 		case p.Now.IsZero() && len(p.Items) > 0:
 			return errNoClock
 		}
-		if err := f(p, s.now(reading{state.TimeOf(p.Now), sent, s.clock.Now()})); err != nil || p.Next == "" {
+		if err := f(p, s.now(reading{state.TimeOf(p.Now), s.resolution, sent, s.clock.Now()})); err != nil || p.Next == "" {
 			return err
 		}
 		cursor = p.Next

@@ -127,9 +127,9 @@ func (c *cell) write(ctx context.Context, old *snapshot, tx *state.Tx, cached bo
 		Old: old.item, Space: c.space, Name: c.name, Data: tx.Encode(),
 		KeepForeign: tx.Foreign.Stamp != "", Holder: holder(tx),
 	})
-	if err == nil && cached && state.TimeOf(item.Now) > s.now(before).Latest.Add(state.Skew) {
-		// More time has passed than our clock has counted, as in a paused virtual machine, so
-		// the new terms end too early. Another round extends them.
+	if err == nil && state.TimeOf(item.Now) > s.now(before).Latest.Add(state.Skew) {
+		// More time has passed than our clock has counted, as in a paused virtual machine, or the
+		// last reply had an old time. The new terms then end too early. Another round extends them.
 		err = ErrConflict
 	}
 	c.recordWrite(old, tx.ID, err)

@@ -98,7 +98,7 @@ func (c *cell) publish(item Item, r state.Record, sent time.Time) *snapshot {
 		c.latency, c.polled = now.Sub(sent), time.Now()
 	}
 	if !sent.IsZero() && !item.Now.IsZero() {
-		c.reading = reading{state.TimeOf(item.Now), sent, now}
+		c.reading = reading{state.TimeOf(item.Now), c.store.lag(item), sent, now}
 		arrival = c.store.now(c.reading)
 	}
 	snap := &snapshot{item, r, old.deadlines.Observe(&r, arrival), now}

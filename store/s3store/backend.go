@@ -50,7 +50,11 @@ func newBackend(cfg aws.Config, s *settings) (*backend, error) {
 	return b, nil
 }
 
-func (b *backend) Info() kvstore.Info { return kvstore.Info{Name: "s3", Resolution: time.Second} }
+// Info allows for Amazon S3, which rounds the date of a success up, and gives an error one that is
+// up to two seconds earlier.
+func (b *backend) Info() kvstore.Info {
+	return kvstore.Info{Name: "s3", Resolution: time.Second, AbsentLag: 2 * time.Second, RoundsUp: true}
+}
 
 var recordFile = lazyregexp.New(`^[\w-]*\.[0-9a-f]{32}\.json$`)
 

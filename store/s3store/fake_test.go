@@ -106,6 +106,13 @@ func (f *fake) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	old, exists := f.objects[r.URL.Path]
+	if _, set := w.Header()["Date"]; !set { // Amazon S3 rounds up, and has an old date for an absent key.
+		shift := time.Second
+		if !exists && r.Method == "GET" {
+			shift = -900 * time.Millisecond
+		}
+		w.Header().Set("Date", time.Now().Add(shift).UTC().Format(http.TimeFormat))
+	}
 	switch match := r.Header.Get("If-Match"); {
 	case r.URL.Query().Has("lifecycle"):
 		fail(w, 404, "NoSuchLifecycleConfiguration")

@@ -216,7 +216,13 @@ func (l *Link) travel(ctx context.Context) error {
 }
 
 // Info implements kvstore.Backend.
-func (l *Link) Info() kvstore.Info { return kvstore.Info{Name: "test", Resolution: l.Resolution} }
+func (l *Link) Info() kvstore.Info {
+	info := kvstore.Info{Name: "test", Resolution: l.Resolution}
+	if l.Amazon {
+		info.AbsentLag, info.RoundsUp = 2*time.Second, true
+	}
+	return info
+}
 
 // Key implements kvstore.Backend.
 func (*Link) Key(space kvstore.Space, name string) string { return string(space) + "/" + name }
