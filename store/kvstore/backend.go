@@ -113,6 +113,10 @@ type Write struct {
 	Name  string
 	Data  []byte // a JSON object of at most MaxRecordBytes
 
+	// Cached means that Old was not read just before. If the server would accept the write although
+	// the key has been deleted since, the backend must read the key first.
+	Cached bool
+
 	// These fields are for a backend that shares its locks with another library. If KeepForeign
 	// is set, it must leave the hold Old.Foreign as it is. Otherwise it must show Holder to that
 	// library in the same write, or a free lock if Holder is nil.

@@ -124,7 +124,7 @@ func (c *cell) write(ctx context.Context, old *snapshot, tx *state.Tx, cached bo
 
 	sent := s.clock.Now()
 	item, err := s.backend.Put(ctx, Write{
-		Old: old.item, Space: c.space, Name: c.name, Data: tx.Encode(),
+		Old: old.item, Space: c.space, Name: c.name, Data: tx.Encode(), Cached: cached,
 		KeepForeign: tx.Foreign.Stamp != "", Holder: holder(tx),
 	})
 	if err == nil && state.TimeOf(item.Now) > s.now(before).Latest.Add(state.Skew) {

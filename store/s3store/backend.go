@@ -33,7 +33,8 @@ type backend struct {
 	timeout        time.Duration // of one request
 	skew           atomic.Int64  // corrects the time in signatures
 
-	creates, updates, deletes check
+	creates, updates, absences, deletes check
+	recreates                           atomic.Bool // set by absences: If-Match may succeed on an absent key
 }
 
 func newBackend(cfg aws.Config, s *settings) (*backend, error) {
@@ -47,6 +48,7 @@ func newBackend(cfg aws.Config, s *settings) (*backend, error) {
 	}
 	b.client, b.ownsClient = s.httpClient(cfg, u.Hostname())
 	b.creates, b.updates, b.deletes = newCheck(b.probeCreate), newCheck(b.probeUpdate), newCheck(b.probeDelete)
+	b.absences = newCheck(b.probeAbsent)
 	return b, nil
 }
 
@@ -103,6 +105,12 @@ func (r *reply) item(data []byte, class error) (kvstore.Item, error) {
 func (b *backend) Put(ctx context.Context, w kvstore.Write) (kvstore.Item, error) {
 	if err := b.checkWrites(ctx); err != nil {
 		return kvstore.Item{}, err
+	}
+	// MinIO would bring a deleted lock back, and its holder would never learn of the gap.
+	if w.Cached && w.Old.Version != "" && b.recreates.Load() {
+		if item, err := b.Get(ctx, w.Old.Key); err != nil || item.Version != w.Old.Version {
+			return kvstore.Item{}, cmp.Or(err, kvstore.ErrConflict)
+		}
 	}
 	r, err := b.change(ctx, http.MethodPut, w.Old, w.Data)
 	if err != nil {

@@ -21,12 +21,12 @@ func TestRequestsAreThoseInTheDocs(t *testing.T) {
 	lease, err := open(t, f.url()).Mutex("held", &holdfast.MutexOptions{TTL: time.Hour}).TryLock(t.Context())
 	must(t, err)
 	defer lease.Unlock()
-	f.wantRequests(t, "GET GET PUT PUT PUT PUT") // the first client also creates the probe's object
+	f.wantRequests(t, "GET GET PUT PUT PUT PUT PUT") // the first client also creates the probe's object
 	c := open(t, f.url())
 	f.wantRequests(t, "GET")
 	wantError(t, cycle(t, c, "held"), holdfast.ErrHeld, "")
 	f.wantRequests(t, "GET")
-	for _, step := range [][2]string{{"a", "GET PUT PUT PUT PUT"}, {"b", "GET PUT PUT"}, {"b", "PUT PUT"}} {
+	for _, step := range [][2]string{{"a", "GET PUT PUT PUT PUT PUT"}, {"b", "GET PUT PUT"}, {"b", "PUT PUT"}} {
 		must(t, cycle(t, c, step[0]))
 		f.wantRequests(t, step[1])
 	}
@@ -75,7 +75,7 @@ func TestConcurrentWritesShareOneCheck(t *testing.T) {
 		wg.Go(func() { create(t, b, fmt.Sprint(i)) })
 	}
 	wg.Wait()
-	f.wantRequests(t, "PUT PUT PUT"+strings.Repeat(" PUT", 10))
+	f.wantRequests(t, "PUT PUT PUT PUT"+strings.Repeat(" PUT", 10))
 }
 
 func TestFailedCheckIsNoVerdict(t *testing.T) {
@@ -90,7 +90,7 @@ func TestFailedCheckIsNoVerdict(t *testing.T) {
 		f.locked(func() { f.hook, f.methods = nil, nil })
 		_, err = create(t, b, "a")
 		must(t, err)
-		f.wantRequests(t, "PUT PUT PUT PUT")
+		f.wantRequests(t, "PUT PUT PUT PUT PUT")
 	}
 }
 
@@ -111,10 +111,27 @@ func TestRecordsAreDeletedOnlyWhereThatIsSafe(t *testing.T) {
 			}
 		}
 		f.locked(func() {
-			if _, kept := f.objects["/bucket/"+item.Key]; kept != (h != nil) || len(f.objects) > 3 {
+			if _, kept := f.objects["/bucket/"+item.Key]; kept != (h != nil) || len(f.objects) > 4 {
 				t.Errorf("%s: the bucket has %q", name, f.objects)
 			}
 		})
+	}
+}
+
+func TestReleaseDoesNotRecreateADeletedLock(t *testing.T) {
+	var f *fake
+	f = startFake(t, func(_ http.ResponseWriter, r *http.Request) bool {
+		if f.objects[r.URL.Path] == nil {
+			r.Header.Del("If-Match")
+		}
+		return false
+	})
+	key := "/bucket/" + backendAt(t, f.url()).Key(kvstore.Locks, "a")
+	for range 2 { // the second client finds the object of the first one's check
+		lease, err := open(t, f.url()).Mutex("a", &holdfast.MutexOptions{TTL: time.Hour}).TryLock(t.Context())
+		must(t, err)
+		f.locked(func() { delete(f.objects, key) })
+		wantError(t, lease.Unlock(), holdfast.ErrLost, "")
 	}
 }
 

@@ -2,7 +2,6 @@ package s3store
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"net/http"
@@ -48,10 +47,12 @@ func newCheck(probe func(context.Context) error) check {
 }
 
 func (b *backend) checkWrites(ctx context.Context) error {
-	if err := b.creates(ctx); err != nil {
-		return err
+	for _, check := range []check{b.creates, b.updates, b.absences} {
+		if err := check(ctx); err != nil {
+			return err
+		}
 	}
-	return b.updates(ctx)
+	return nil
 }
 
 func (b *backend) probeCreate(ctx context.Context) error {
@@ -60,6 +61,24 @@ func (b *backend) probeCreate(ctx context.Context) error {
 
 func (b *backend) probeUpdate(ctx context.Context) error {
 	return b.probePut(ctx, "If-Match", wrongVersion)
+}
+
+// probeAbsent finds out whether If-Match succeeds on an absent key. Only such a server ever
+// creates the object, so its existence has the same meaning.
+func (b *backend) probeAbsent(ctx context.Context) error {
+	key := b.probeKey("absent")
+	r, err := b.send(ctx, request{method: http.MethodPut, key: key, version: wrongVersion, body: []byte(probeBody)})
+	if err == nil && r.Status == http.StatusPreconditionFailed {
+		r, err = b.send(ctx, request{method: http.MethodGet, key: key})
+	}
+	switch {
+	case err != nil:
+		return err
+	case !r.OK() && !r.absent() && !r.raced():
+		return b.explain(r)
+	}
+	b.recreates.Store(!r.absent())
+	return nil
 }
 
 func (b *backend) probePut(ctx context.Context, header, version string) error {
@@ -86,12 +105,10 @@ func (b *backend) probeDelete(ctx context.Context) error {
 	case err != nil:
 		return err
 	}
-	// A late write must not bring a deleted record back. Only a new key is sure to be absent.
-	absent := "absent-" + rand.Text()
-	if applied, err := b.probe(ctx, http.MethodPut, absent, wrongVersion); !applied {
+	// A late write must not bring a deleted record back.
+	if err := b.absences(ctx); err != nil || !b.recreates.Load() {
 		return err
 	}
-	_, _ = b.probe(ctx, http.MethodDelete, absent, "") // the verdict does not depend on it
 	return unsupported(errors.New("the server ignores If-Match if the object has been deleted"))
 }
 

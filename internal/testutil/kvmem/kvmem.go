@@ -2,6 +2,7 @@
 package kvmem
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -242,6 +243,11 @@ func (l *Link) Get(ctx context.Context, key string) (kvstore.Item, error) {
 
 // Put implements kvstore.Backend.
 func (l *Link) Put(ctx context.Context, w kvstore.Write) (kvstore.Item, error) {
+	if l.Recreates && w.Cached {
+		if item, err := l.Get(ctx, w.Old.Key); err != nil || item.Version != w.Old.Version {
+			return kvstore.Item{}, cmp.Or(err, kvstore.ErrConflict)
+		}
+	}
 	l.Puts.Add(1)
 	if err := l.arrive(ctx); err != nil {
 		return kvstore.Item{}, err
