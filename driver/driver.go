@@ -77,6 +77,14 @@
 // Other requests may pass its tickets. With Profile.LooseQueue, every caller that will wait sets
 // Request.Queue, but the rules for tickets still apply only to those that set Request.Fair.
 //
+// # Vanished holds
+//
+// If a store's data is erased or replaced, a holder keeps its lease although the lock looks free.
+// Try may be able to tell that from Request.After. It then grants nothing, and returns a Busy with
+// Vanished set, whose Left is the holder's whole TTL, or -1 if that is unknown. The engine releases
+// the owner, and keeps all of the client's calls out for that time. A release, an expiry and Break
+// must not have this effect.
+//
 // # Read-write locks
 //
 // A store may also support the kinds Read and Write. [Downgrader] gives their rules.
@@ -255,6 +263,7 @@ type Request struct {
 	Block    int       // number of tokens that the engine could use, up to MaxBlock; 0 means 1
 	Fair     bool      // the request must not pass a ticket, even without Queue
 	Handoff  bool      // the store may answer with a grant that it was notified of
+	After    *Busy     // the latest Busy that the owner got, or nil
 
 	// AtLeast is the minimum hold. TTL is never shorter, so only a store whose holds can
 	// end with a session needs it.
@@ -307,8 +316,9 @@ type Busy struct {
 	Kind     Kind          // the mode in which the lock is held
 	Left     time.Duration // time until the hold expires unless renewed; -1 if it has no TTL in the server
 	Resting  bool          // the lock was released, but its minimum hold (AtLeast) has not elapsed
+	Vanished bool          // the store has lost the hold that the owner was waiting for
 	Position int           // position in the queue, where 1 is next; 0 if not queued
-	Token    int64         // the lock's latest token; set only by Propose
+	Token    int64         // the lock's latest token; set only by Propose, or with Vanished
 	Seen     any           // the store's notification state from before the attempt, for Wait
 }
 

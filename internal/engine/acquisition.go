@@ -122,6 +122,11 @@ func (a *acquisition) request(w *waiter) pause {
 	case isBusy:
 		a.failures = 0
 		queues.recordBusy(q, busy)
+		if busy.Vanished {
+			a.requester.abandon()
+			a.requester = nil
+			return pause{delay: busy.Left}
+		}
 		if busy.Kind == driver.Read && !a.requester.queue && a.engine.profile.Supports(driver.Read) {
 			a.requester.abandon()
 			a.requester, a.behindReaders = nil, true

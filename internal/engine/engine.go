@@ -56,7 +56,8 @@ type Engine struct {
 	contacted atomic.Bool // the store has replied at least once
 	fast      atomic.Bool // the last acquire request took less than fastReply
 
-	floors tokenFloors
+	floors   tokenFloors
+	holdOffs holdOffs
 
 	closed   chan struct{} // closed when Close has finished
 	closeErr error         // for later calls of Close

@@ -21,10 +21,11 @@ type requester struct {
 	owner  string
 	values context.Context // the latest caller's context; only its values are used
 	last   driver.Request
-	queue  bool // requests join the store's queue
-	fair   bool // requests pass no ticket
-	queued bool // the store may have a ticket for the owner
-	ticket bool // the latest reply confirmed that ticket
+	after  *driver.Busy // the latest one
+	queue  bool         // requests join the store's queue
+	fair   bool         // requests pass no ticket
+	queued bool         // the store may have a ticket for the owner
+	ticket bool         // the latest reply confirmed that ticket
 
 	block      int           // the number of tokens to request
 	lastWaiter uint64        // see hold.lastWaiter
@@ -77,6 +78,9 @@ func (r *requester) hasTicket() bool { return r != nil && r.ticket }
 // send makes one attempt. If caller is not nil, the attempt is aborted when it is done.
 // If handoff is set, the store may answer with a grant that it was notified of.
 func (r *requester) send(values, caller context.Context, handoff bool) (*hold, error) {
+	if err := r.engine.holdOffs.refusal(r.key.Name); err != nil {
+		return nil, err
+	}
 	g, err := r.try(values, caller, handoff && r.ticket && r.engine.acceptsNotified(r.cfg))
 	if err == nil && r.last.Handoff && r.cfg.needsConfirmation(g.Validity) {
 		g, err = r.try(values, caller, false)
@@ -149,7 +153,7 @@ func (r *requester) prepare(values context.Context, timeout time.Duration, hando
 		Name: r.key.Name, Kind: r.key.Kind, Owner: r.owner, TTL: r.cfg.TTL,
 		NotAfter: sent.Add(timeout), Floor: e.floors.of(r.key.Name).Load(), Block: r.block,
 		Queue: r.queue, Fair: r.fair, Handoff: handoff, AtLeast: r.cfg.MinHold,
-		Permits: r.cfg.Permits, Capacity: r.cfg.Capacity,
+		Permits: r.cfg.Permits, Capacity: r.cfg.Capacity, After: r.after,
 	}
 	return sent
 }
@@ -184,7 +188,10 @@ func (r *requester) recordError(err error) error {
 	busy, isBusy := errors.AsType[*driver.Busy](err)
 	switch {
 	case isBusy:
-		r.queued = r.queue
+		if busy.Vanished {
+			r.holdOff(busy)
+		}
+		r.queued, r.after = r.queue, busy
 		r.ticket = busy.Position > 0
 		r.engine.MarkContacted()
 		return err

@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
@@ -179,4 +180,14 @@ func (s *Store) withHolder(ctx context.Context, name string, q queue) (queue, er
 		q.entries = slices.Concat(oldest.entries, q.entries)
 	}
 	return q, err
+}
+
+// erased reports whether the owner's ticket is gone, with all keys before it, although its lease
+// cannot have ended. A release deletes only the holder's key.
+func (q queue) erased(owner string, k keyState, now time.Time) bool {
+	if q.header.GetRevision() < k.modified { // the cluster was rebuilt or restored
+		return true
+	}
+	older := func(e entry) bool { return e.CreateRevision < k.created }
+	return k.created != 0 && !k.ending && !k.moving && now.Before(k.lease.expiry) && q.index(owner) < 0 && !slices.ContainsFunc(q.entries, older)
 }

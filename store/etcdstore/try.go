@@ -85,6 +85,9 @@ func (s *Store) enter(ctx context.Context, r driver.Request) (queue, error) {
 		if err != nil || q.index(r.Owner) >= 0 && !k.ending && !q.overtaken(r) {
 			return q, err
 		}
+		if r.After != nil && q.erased(r.Owner, k, s.clock.Now()) {
+			return q, storeutil.Vanished()
+		}
 		if err := s.discard(ctx, id); err != nil {
 			return q, err
 		}

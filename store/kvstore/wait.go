@@ -59,22 +59,27 @@ func (s *Store) Wait(ctx context.Context, r driver.Request, b *driver.Busy) erro
 	return err
 }
 
-// lookAhead runs Try on a copy of the record, to find out whether a real one is due.
+// lookAhead runs Try on a copy of the record, to find out whether a real one is due. It
+// updates last.Seen, so that the next Try knows the latest holders.
 func (c *cell) lookAhead(tx *state.Tx, r driver.Request, last *driver.Busy) outlook {
+	r.After = last
 	_, err := tx.Try(state.Request{Request: r})
 	o := outlook{recheck: tx.NextExpiry()}
 	if _, paused := errors.AsType[*state.Deferred](err); paused {
 		return o
 	}
 	busy, ok := errors.AsType[*driver.Busy](err)
+	if !ok || busy.Vanished {
+		return outlook{ready: true}
+	}
+	before, _ := last.Seen.(*state.Seen)
+	last.Seen = busy.Seen
 	switch {
-	case !ok:
-		o.ready = true
 	case tx.Changes > 0:
 		wait := c.untilTickets()
 		o.ready, o.recheck = wait <= 0, min(o.recheck, wait)
 	case busy.Position == 0:
-		o.ready = busy.Seen != last.Seen
+		o.ready = before == nil || before.Token != tx.Token
 	default:
 		o.ahead = busy.Position - 1
 		o.recheck = min(o.recheck, tx.UntilRefresh(tx.Tickets[o.ahead]))

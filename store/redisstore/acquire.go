@@ -120,6 +120,8 @@ func (s *Store) refusal(n *transport.Node, r driver.Request, sent time.Time, rep
 	case "other":
 		_, redisson := contentKind(reply.Text(1))
 		return s.queued(n, r, sent, s.otherContentError(r, reply, cursor), redisson, reply.From(5))
+	case "vanished":
+		return storeutil.Vanished()
 	case "limit":
 		return &driver.LimitError{InUse: int(reply.Int(1)), Wanted: r.Capacity}
 	case "denied":
@@ -141,6 +143,9 @@ func (s *Store) sendAcquire(ctx context.Context, n *transport.Node, keys keyspac
 		op.Code = acquireCode(r)
 	}
 	op.Ticket = s.queue.Prepare(r, keys.Channel)
+	if r.After != nil && s.queue.ExpectsKeys(r, s.options.TokenTTL <= 0) {
+		op.Ticket = "!" + op.Ticket
+	}
 	return s.transport.Acquire(ctx, n, &op, s.registry.Piggyback(n, r.Name))
 }
 

@@ -20,6 +20,9 @@ func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 	var h hold
 	var ttl time.Duration
 	err := s.withDB(ctx, func(odb *openDB) (err error) {
+		if odb.replaces(r.After) {
+			return storeutil.Vanished()
+		}
 		if h, ttl, err = odb.acquire(ctx, r); err == nil {
 			odb.waits.forgetTicket(r.Name, r.Owner)
 			odb.notifier.ScheduleStart(r.Owner)

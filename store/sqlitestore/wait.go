@@ -18,6 +18,15 @@ type seen struct {
 	messages [2]uint32 // see waitSet.messageCounts
 }
 
+// replaces reports whether b, which may be nil, came from a database that was deleted or replaced.
+func (odb *openDB) replaces(b *driver.Busy) bool {
+	if b == nil {
+		return false
+	}
+	last, ok := b.Seen.(*seen)
+	return ok && last.odb != odb
+}
+
 // errChanged means that the lock has changed since the waiter's last Try.
 var errChanged = errors.New("lock state changed")
 

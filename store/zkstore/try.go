@@ -41,6 +41,7 @@ func (s *Store) try(ctx context.Context, r driver.Request, sent time.Time) (driv
 			if err != nil {
 				return g, err
 			}
+			var erased bool
 			err = s.withSem(ctx, e, func() (err error) {
 				// If the caller has given up, its Release may already have run.
 				if err = ctx.Err(); err != nil {
@@ -48,14 +49,34 @@ func (s *Store) try(ctx context.Context, r driver.Request, sent time.Time) (driv
 				}
 				if err = driver.ErrGone; usable {
 					g, err = s.acquire(c, e, r, sent)
+					if erased = s.erased(c, e, r, err); erased {
+						g, err = driver.Grant{}, driver.ErrGone
+					}
 				}
 				return s.settle(c, e, r, err)
 			})
+			if erased {
+				return g, storeutil.Vanished()
+			}
 			if err != driver.ErrGone { // otherwise the owner needs a new ticket
 				return g, err
 			}
 		}
 	})
+}
+
+// erased reports whether the result of a waiter's attempt shows that the lock's nodes were lost. A
+// release deletes only the holder's, and the waiter's own end with its session.
+func (s *Store) erased(c *conn, e *entry, r driver.Request, result error) bool {
+	if r.After == nil {
+		return false
+	}
+	if e.token != 0 && e.token < zxidOf(r.After) { // the ensemble has lost its data
+		return true
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return result == driver.ErrGone && c.alive() && !e.unsure && !e.granted && !e.endedLocked()
 }
 
 // settle deletes the ticket after a failed attempt, unless the owner will come back for
@@ -236,10 +257,10 @@ func (c *conn) checkFront(e *entry, queued bool) error {
 	busy, holders := &driver.Busy{Owner: q.tickets[0].owner, Kind: q.tickets[0].kind(), Left: -1}, q.front
 	if m != nil {
 		busy.Owner, busy.Kind, busy.Resting, busy.Left = m.owner, driver.Mutex, true, m.end.Sub(now)
-		busy.Seen, holders = obstacle{markerPath(e.dir, m.owner), time.Now().Add(busy.Left)}, 0
+		busy.Seen, holders = obstacle{markerPath(e.dir, m.owner), time.Now().Add(busy.Left), e.token}, 0
 	}
 	if !front {
-		busy.Seen = obstacle{path: e.dir + "/" + q.blocker(position).node}
+		busy.Seen = obstacle{path: e.dir + "/" + q.blocker(position).node, zxid: e.token}
 	}
 	if queued {
 		busy.Position, e.waited = position-holders+1, true

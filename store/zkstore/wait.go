@@ -26,6 +26,7 @@ const (
 type obstacle struct {
 	path  string
 	until time.Time // the end of a marker
+	zxid  int64     // of the waiter's ticket
 }
 
 // A shortage is what a semaphore's waiter waits for. The first waiter watches the permits,
@@ -43,6 +44,17 @@ func newShortage(dir string, t ticket, u usage) (s shortage) {
 		}
 	}
 	return append(s, target{path: dir + "/" + permitsNode, pzxid: u.pzxid})
+}
+
+// zxidOf returns a zxid that the ensemble had reached when it replied with b, or 0.
+func zxidOf(b *driver.Busy) int64 {
+	switch seen := b.Seen.(type) {
+	case obstacle:
+		return seen.zxid
+	case shortage:
+		return seen[len(seen)-1].pzxid
+	}
+	return 0
 }
 
 // Wait implements [driver.Store].

@@ -47,6 +47,10 @@ type sighting struct {
 	checked  time.Time     // when the client last saw the lock's row or its release
 	released bool          // it saw a release then, and has not been refused since
 	until    time.Time     // the end of holding off; zero while nothing has vanished
+
+	// A hold whose expiry has moved back, as in a backup or after a step of the server's clock, may
+	// be in use until doubted. The client holds off only if its row reaches earlyEnd without a release.
+	doubted, earlyEnd time.Time
 }
 
 func (g *sighting) raise(token int64) {
@@ -72,12 +76,14 @@ func (g *sighting) ended(now time.Time) bool {
 	return !now.Before(g.until)
 }
 
-// precedes reports whether a row that was read by now is from before m, or from another table.
-func (r Row) precedes(m mark, now time.Time) bool {
+// precedes reports whether a row is from before m, or from another table.
+func (r Row) precedes(m mark) bool { return r.Token < m.token || m.table != 0 && r.Table != m.table }
+
+// endsBefore reports whether a row that was read by now has the hold of m with an earlier expiry.
+func (r Row) endsBefore(m mark, now time.Time) bool {
 	// The wall clock must agree, because the other one stops while this machine is suspended.
 	expiry := now.Add(r.Left).Add(expirySlack)
-	earlier := r.State == Held && expiry.Before(m.expiry) && expiry.Round(0).Before(m.expiry)
-	return r.Token < m.token || r.Token == m.token && earlier || m.table != 0 && r.Table != m.table
+	return r.Token == m.token && r.State == Held && expiry.Before(m.expiry) && expiry.Round(0).Before(m.expiry)
 }
 
 // sightings has a sighting for each name that a caller waits for, also between two waits.
@@ -88,9 +94,6 @@ type sightings struct {
 	byName  map[string]*sighting
 	sweepAt int
 }
-
-// heldOff is the value of driver.Busy.Seen while the client holds off.
-type heldOff struct{}
 
 // watch records a wait behind b. The caller tells stop whether it was woken, and so will try again.
 func (ss *sightings) watch(name string, b *driver.Busy) (stop func(woken bool)) {
@@ -182,16 +185,34 @@ func (g *sighting) compare(before mark, row Row, sent, now time.Time) {
 	case missing && now.Sub(g.checked) > rowLife:
 		// During an outage, the row may have been cleaned up after a release.
 		g.holdOff(clock.Later(before.expiry, now))
-	case missing || row.precedes(before, now):
+	case missing || row.precedes(before):
 		g.holdOff(now.Add(g.ttl))
-	case row.live():
+	default:
+		g.follow(before, row, sent, now)
+	}
+	g.checked, g.released = now, !row.live()
+}
+
+// follow records a row of the same table.
+func (g *sighting) follow(before mark, row Row, sent, now time.Time) {
+	if row.endsBefore(before, now) {
+		g.doubted = now.Add(g.ttl)
+	}
+	switch sameHold := row.Token == before.token && row.State != Free && row.State != Resting; {
+	case sameHold:
+		g.earlyEnd = sent.Add(row.Left)
+	case now.Before(g.earlyEnd):
+		g.doubted = time.Time{}
+	case now.Before(g.doubted):
+		g.holdOff(g.doubted)
+	}
+	if row.State == Held || row.live() {
 		g.raise(row.Token)
 		g.recordLeft(row.Left)
 		if g.table = row.Table; row.State == Held && row.Token == g.token {
 			g.expiry = sent.Add(row.Left)
 		}
 	}
-	g.checked, g.released = now, !row.live()
 }
 
 // holdOffAll is called when the tables are missing.
@@ -217,8 +238,11 @@ func (ss *sightings) beforeTry(name string) (look bool) {
 // refusal returns the reply to a request while the client holds off, and otherwise nil.
 func (ss *sightings) refusal(name string) (err error) {
 	ss.update(name, func(g *sighting, now time.Time) {
+		if now.Before(g.doubted) && !now.Before(g.earlyEnd) {
+			g.holdOff(g.doubted)
+		}
 		if !g.until.IsZero() {
-			err = &driver.Busy{Owner: g.holder.Owner, Kind: g.holder.Kind, Left: g.until.Sub(now), Seen: heldOff{}}
+			err = &driver.Busy{Owner: g.holder.Owner, Kind: g.holder.Kind, Left: g.until.Sub(now), Vanished: true, Token: g.token}
 		}
 	})
 	return err

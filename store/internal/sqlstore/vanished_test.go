@@ -21,7 +21,7 @@ func TestHoldingOff(t *testing.T) {
 		"no row":                        {0, true, nil, true},
 		"an older row":                  {0, true, map[string]Row{"k": {State: Free, Token: 4, Table: 1}}, true},
 		"another table":                 {0, true, map[string]Row{"k": {State: Free, Token: 6, Table: 2}}, true},
-		"an earlier expiry":             {0, true, map[string]Row{"k": {State: Held, Token: 5, Left: time.Second, Table: 1}}, true},
+		"an earlier expiry":             {0, true, map[string]Row{"k": {State: Held, Token: 5, Left: -time.Second, Table: 1}}, true},
 		"another table after an outage": {Retention, true, map[string]Row{"k": {State: Free, Token: 6, Table: 2}}, true},
 		"a renewal":                     {0, true, map[string]Row{"k": {State: Held, Token: 5, Left: time.Hour, Table: 1}}, false},
 		"a release":                     {0, true, map[string]Row{"k": {State: Free, Token: 5, Table: 1}}, false},
@@ -75,4 +75,26 @@ func TestOnlyARecentReleaseSavesTheLook(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestReleaseClearsAnEarlierExpiry(t *testing.T) {
+	for _, next := range []Row{{State: Free, Token: 5}, {State: Held, Token: 6, Left: time.Second}} {
+		for after, holdsOff := range map[time.Duration]bool{2 * time.Second: false, 20 * time.Second: true} {
+			synctest.Test(t, func(t *testing.T) {
+				ss := &sightings{byName: make(map[string]*sighting)}
+				read := func(r Row) { ss.beforeRead([]string{"k"})(map[string]Row{"k": r}) }
+				ss.watch("k", &driver.Busy{Left: 20 * time.Second, Seen: observation{token: 5}})
+				read(Row{State: Held, Token: 5, Left: 20 * time.Second})
+				read(Row{State: Held, Token: 5, Left: 19700 * time.Millisecond})
+				if err := ss.refusal("k"); err != nil {
+					t.Errorf("the client stops asking while the row is still held: %v", err)
+				}
+				time.Sleep(after)
+				read(next)
+				if err := ss.refusal("k"); (err != nil) != holdsOff {
+					t.Errorf("with %+v after %v, the refusal is %v", next, after, err)
+				}
+			})
+		}
+	}
 }

@@ -3,7 +3,6 @@ package sqlstore
 import (
 	"context"
 	"sync/atomic"
-	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
 )
@@ -29,13 +28,6 @@ func (s *Store) Watch(r driver.Request, b *driver.Busy, wake func()) (stop func(
 	if b == nil || s.tasks.Stopped() {
 		wake()
 		return func() {}
-	}
-	if b.Seen == (heldOff{}) {
-		timer, stopClose := time.AfterFunc(b.Left, wake), context.AfterFunc(s.tasks.Context(), wake)
-		return func() {
-			timer.Stop()
-			stopClose()
-		}
 	}
 	stopSighting, stopCounting := s.sightings.watch(r.Name, b), s.scarcity.wait()
 	var woken atomic.Bool

@@ -23,3 +23,7 @@ func Temporary(format string, args ...any) error {
 func Full(format string, args ...any) error {
 	return fmt.Errorf("%w: %w", ErrRefusedAsFull, fmt.Errorf(format, args...))
 }
+
+// Vanished returns the reply to a waiter whose holder's data is lost, for a store that does not
+// know the holder's TTL.
+func Vanished() error { return &driver.Busy{Vanished: true, Left: -1} }

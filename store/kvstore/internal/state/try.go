@@ -30,6 +30,9 @@ func (tx *Tx) Try(r Request) (Grant, error) {
 	if h, err := tx.liveHold(r.Owner); err == nil {
 		return tx.regrant(h, r.TTL), nil
 	}
+	if busy := tx.vanished(r); busy != nil {
+		return Grant{}, busy
+	}
 	if err := tx.checkUse(r); err != nil {
 		return Grant{}, err
 	}
@@ -106,7 +109,7 @@ func (tx *Tx) busyFor(r Request) *driver.Busy {
 		return nil
 	}
 	e := ahead[0]
-	return &driver.Busy{Owner: e.Owner, Kind: e.Kind, Left: tx.Left(e.Term), Resting: e.Resting, Position: place + 1, Seen: tx.Token}
+	return &driver.Busy{Owner: e.Owner, Kind: e.Kind, Left: tx.Left(e.Term), Resting: e.Resting, Position: place + 1, Seen: tx.see(r)}
 }
 
 // fits reports whether r can be held together with all of the entries.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/keyspace"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/pubsub"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
 )
@@ -57,15 +58,16 @@ type ticket struct {
 	topic       *pubsub.Topic
 	watch       *watch // nil unless the owner is waiting
 
-	request uint64    // the number of the latest request
-	sent    time.Time // when that request was sent
-	tried   time.Time // when the latest acquire was sent
-	floor   int64     // as sent with that request
-	flags   flags     // as sent with that request
-	queued  bool      // the latest reply had a position
-	pending bool      // a refresh is in flight
-	waited  bool      // a reply was Busy
-	fair    bool      // the request is fair, or has met a read-write lock
+	request  uint64    // the number of the latest request
+	sent     time.Time // when that request was sent
+	tried    time.Time // when the latest acquire was sent
+	answered time.Time // when the latest request was sent that found the owner still waiting
+	floor    int64     // as sent with that request
+	flags    flags     // as sent with that request
+	queued   bool      // the latest reply had a position
+	pending  bool      // a refresh is in flight
+	waited   bool      // a reply was Busy
+	fair     bool      // the request is fair, or has met a read-write lock
 
 	since   int64  // the start of the wait in server milliseconds; 0 before the first reply
 	endNote func() // set while the owner waits without a place in the queue
@@ -139,6 +141,22 @@ func (c *Client) Prepare(r driver.Request, channel string) string {
 	return c.text(t.kindFlag, t.flags, t.request, t.since)
 }
 
+// counterLife is a time for which a token counter certainly outlasts its hold; see counter.lua.
+const counterLife = 25 * time.Second
+
+// ExpectsKeys reports whether the lock for which r has waited must still have a key, unless the
+// server has lost data. The queue lasts as long as a ticket, and only Holdfast's holds have a counter.
+func (c *Client) ExpectsKeys(r driver.Request, countersLast bool) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	t := c.tickets[r.Owner]
+	if t == nil {
+		return false
+	}
+	age := time.Since(t.answered)
+	return t.queued && age < minLife || countersLast && keyspace.ClientID(r.After.Owner) != "" && age < counterLife+min(r.After.Left, counterLife)
+}
+
 // Busy records that an acquire of r, sent after the given time, returned b. clock is that
 // of the lock's server.
 func (c *Client) Busy(r driver.Request, b *driver.Busy, o Obstacle, sent time.Time, clock *transport.ServerClock) {
@@ -155,7 +173,7 @@ func (c *Client) Busy(r driver.Request, b *driver.Busy, o Obstacle, sent time.Ti
 	if !t.waited {
 		t.since = clock.At(sent) / 1000
 	}
-	t.queued, t.waited, t.obstacle = b.Position > 0, true, o
+	t.queued, t.waited, t.obstacle, t.answered = b.Position > 0, true, o, sent
 	c.setNote(t, !t.queued)
 	// Overlapping readers would starve a mutex that races for the lock.
 	t.fair = t.fair || b.Kind != driver.Mutex

@@ -31,6 +31,7 @@
 --           {"busy", owner ID, PTTL}
 --           {"other", content code, PTTL, owner of a read-write lock or semaphore}
 --           {"limit", limit} if the semaphore is in use with another limit
+--           {"vanished"}; see inline/vanished.lua
 --           {"late"} if the deadline has passed
 --           {"corrupt", value of the counter}
 --           {"denied", key} if a reader may not write the key that Redisson's readers need
@@ -80,11 +81,14 @@ while k <= keyCount do
   local code, owner, ttl = ARGV[a], ARGV[a + 1], ARGV[a + 2]
   local shared = code ~= '1' and code ~= 'r' and string.find(code, '^[RWUDPV]')
   local releases = code == 'r' or code == 't' or shared and (code == 'U' or code == 'V' or code == 'D')
-  local channel, deadline, floor, nextArg
+  local channel, deadline, floor, nextArg, vanished
   if releases then
     channel, nextArg = ARGV[a + 3], a + 4
   else
     deadline, floor, nextArg = ARGV[a + 3] + 0, ARGV[a + 4] + 0, a + 6
+    if string.byte(ARGV[a + 5]) == 33 then -- "!"
+      --include inline/vanished
+    end
   end
   local seen, noQueues, noLocks, counters
   if count > 2 and not shared then -- a survey has a fixed cost
@@ -107,7 +111,11 @@ while k <= keyCount do
     local queueTTL, result, freed = not shared and (surveyed and noQueues and -2 or try('PTTL', queue)), nil, false
     number = number + 1
 
-    --include inline/usual
+    if vanished and vanished[at] then
+      result = vanished[at]
+    else
+      --include inline/usual
+    end
 
     if not result then
       if not runOperation then
