@@ -24,7 +24,8 @@ var all = []Store{
 	{
 		Name: "postgres", traits: Polling,
 		start: func(tb testing.TB, password string) Deployment {
-			return oneServer(tb, pgtest.Start(tb, pgtest.Options{Password: password}))
+			s := pgtest.Start(tb, pgtest.Options{Password: password})
+			return Deployment{URL: s.URL(tb), Servers: []Server{s}, another: s.DatabaseURL}
 		},
 		share: func(tb testing.TB) string { return pgtest.Shared(tb).DatabaseURL(tb) },
 	},
