@@ -183,8 +183,14 @@ const republishInterval = 30 * time.Second
 func keepPublished(records *record.Store, h *engine.Handle, r record.Record) {
 	leading, cancel := context.WithCancelCause(context.Background())
 	h.CancelAtEnd(leading, cancel)
+	written := time.Now()
 	for backoff.Sleep(leading, republishInterval); leading.Err() == nil; backoff.Sleep(leading, republishInterval) {
-		_, _ = records.Put(leading, r, r.Version, record.IdleTTL, republishInterval)
+		if h.RenewsSlowly() && time.Since(written) < record.IdleTTL/2 {
+			continue
+		}
+		if _, err := records.Put(leading, r, r.Version, record.IdleTTL, republishInterval); err == nil {
+			written = time.Now()
+		}
 	}
 	// This only wakes the observers. Without it they notice at their next poll.
 	end := record.Record{Name: r.Name, Version: r.Version + 1, Kind: record.Election}

@@ -200,7 +200,7 @@ type Store interface {
 	// an operator revoked the hold, and otherwise as for Try.
 	//
 	// Calls may run concurrently, but the engine passes a hold to only one call at a
-	// time.
+	// time, unless the store is an Overlapper.
 	Renew(ctx context.Context, hs []Hold, done func(i int, v Validity, err error))
 
 	// Release ends h if its owner still holds the lock, or removes the owner from the

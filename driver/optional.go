@@ -184,3 +184,13 @@ type Sharder interface {
 	// Shard returns a number below Shards. The names of one shard are on the same server.
 	Shard(name string) int
 }
+
+// Overlapper is a Store that can have a hold in several calls of Renew at once.
+//
+// The engine then waits for a renewal's reply until the lease's deadline, and gives that call a
+// context that lasts as long. While the reply is overdue, it makes further calls with the usual
+// timeout. They must not wait for the first, which may be on a dead connection, or make it fail.
+type Overlapper interface {
+	// OverlapsRenewals reports whether calls may overlap. The result never changes.
+	OverlapsRenewals() bool
+}

@@ -11,10 +11,22 @@ import (
 
 // renewalState is the progress of one hold's renewal. It is guarded by hold.mu.
 type renewalState struct {
-	inFlight   bool
-	checkOnly  bool          // the request in flight does not prolong the hold
-	retry      *renewalRetry // nil unless the latest renewal must be repeated
+	inFlight   bool            // a request is in the backlog, or sent and not overdue
+	slow       bool            // the latest patient request became overdue
+	beside     *renewalAttempt // the one in flight beside overdue
+	overdue    *renewalAttempt // a patient one that still has no reply
+	retry      *renewalRetry   // nil unless the latest renewal must be repeated
 	extensions []*extension
+}
+
+// A renewalAttempt is one hold's part of a request. It is guarded by hold.mu.
+type renewalAttempt struct {
+	hold      *hold
+	deadline  time.Time // of the hold, when the request was sent
+	checkOnly bool      // the request does not prolong the hold
+	settled   bool      // it has a reply, or a later one has succeeded
+
+	superseded chan<- struct{} // set once it is overdue
 }
 
 // renewalRetry overrides validity.renewAt.
@@ -45,7 +57,7 @@ func (h *hold) nextRenewalLocked() (time.Time, bool) {
 	switch {
 	case h.cause != nil || h.leaked || h.renewal.inFlight:
 		return time.Time{}, false
-	case len(h.renewal.extensions) > 0:
+	case len(h.renewal.extensions) > 0 && h.renewal.overdue == nil:
 		return time.Time{}, true // immediately
 	case h.cfg.NoRenew && !h.awaitsSessionLocked():
 		return time.Time{}, false
@@ -90,39 +102,47 @@ func (h *hold) onTimer(now time.Time, window time.Duration) bool {
 	return renew
 }
 
-// renewRequest returns the request that renews h and serves its extensions. It returns
-// false if h ended while it was in the backlog.
-func (h *hold) renewRequest() (driver.Hold, bool) {
+// startRenewal returns the request that renews h. That serves its extensions too, unless it is
+// patient or follows one that is overdue. The attempt is nil if h ended while it was in the backlog.
+func (h *hold) startRenewal(plan renewalPlan) (*renewalAttempt, driver.Hold) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.cause != nil {
-		return driver.Hold{}, false
+		return nil, driver.Hold{}
 	}
-	request := h.record
+	request, extensions := h.record, h.renewal.extensions
+	if plan.patient || h.renewal.overdue != nil {
+		extensions = nil
+	}
 	now := h.engine.clock.Now()
-	h.renewal.checkOnly = len(h.renewal.extensions) == 0 && !h.cfg.NoRenew && h.cfg.checkSuffices(h.validity.expiry.Sub(now))
+	a := &renewalAttempt{hold: h, deadline: h.validity.deadline}
+	if h.renewal.overdue != nil {
+		h.renewal.beside = a
+	}
+	a.checkOnly = len(extensions) == 0 && !h.cfg.NoRenew && h.cfg.checkSuffices(h.validity.expiry.Sub(now))
 	switch {
-	case h.renewal.checkOnly:
+	case a.checkOnly:
 		request.TTL = h.cfg.BaseTTL
 	case h.cfg.NoRenew: // see awaitsSessionLocked
 		request.TTL = max(h.ttlEnd().Sub(now), h.engine.profile.MinTTL)
 	}
-	for _, ext := range h.renewal.extensions {
+	for _, ext := range extensions {
 		request.TTL, ext.sent = max(request.TTL, ext.ttl), true
 	}
-	return request, true
+	return a, request
 }
 
 // onRenewReply applies the store's reply to a renewal.
-func (h *hold) onRenewReply(v driver.Validity, suspended time.Duration, err error) {
+func (h *hold) onRenewReply(a *renewalAttempt, v driver.Validity, suspended time.Duration, err error) {
 	h.mu.Lock()
 	now := h.engine.clock.Now()
-	h.renewal.inFlight = false
+	outdated := h.renewal.settle(a, err == nil)
 	var after callbacks
 	switch {
 	case h.cause != nil: // a renewal that races with Unlock must not report a loss
+	case outdated && endCause(err) == nil:
 	case err == nil:
-		after = h.renewedLocked(now, h.cfg.validity(v, suspended))
+		after = h.renewedLocked(now, h.cfg.validity(v, suspended), a.checkOnly)
 	case endCause(err) != nil:
 		after = h.endLocked(endCause(err))
 	default:
@@ -137,8 +157,8 @@ func (h *hold) onRenewReply(v driver.Validity, suspended time.Duration, err erro
 // renewedLocked applies a confirmed renewal. The deadline never moves back, because an
 // earlier extension may reach further. If the process was paused, even the new deadline
 // may have passed.
-func (h *hold) renewedLocked(now time.Time, v validity) callbacks {
-	if h.renewal.checkOnly {
+func (h *hold) renewedLocked(now time.Time, v validity, checkOnly bool) callbacks {
+	if checkOnly {
 		v.deadline, v.expiry = h.validity.deadline, h.validity.expiry
 	}
 	late := now.Sub(h.validity.renewAt) > h.timing().TTL/3

@@ -61,6 +61,7 @@ func (hd *Handle) Unlock() error {
 		h.turn.brief = now.Sub(h.granted)-h.turn.start < handoffWindow
 		h.release.phase, h.release.by = releaseInFlight, hd
 		h.renewal.failExtensions(lockerr.ErrNotHeld)
+		h.renewal.supersedeOverdue()
 	}
 	h.mu.Unlock()
 	after.run()

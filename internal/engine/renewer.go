@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/clock"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/timerq"
 )
 
@@ -14,22 +15,42 @@ import (
 // watches the timers. Each batch runs in its own goroutine, so that a slow request
 // delays neither another batch nor a deadline.
 type renewer struct {
-	store   driver.Store
-	timeout time.Duration
-	tasks   *taskGroup
-	clock   clock.Clock
-	timers  *timerq.Queue[*hold]
+	store    driver.Store
+	overlaps bool // see driver.Overlapper
+	timeout  time.Duration
+	tasks    *taskGroup
+	clock    clock.Clock
+	timers   *timerq.Queue[*hold]
 
 	mu       sync.Mutex // guards the fields below
-	inFlight int
-	backlog  []*hold // due, but not yet sent
+	inFlight int        // batches that are not overdue
+	patient  int
+	backlog  []dueRenewal // due, but not yet sent
 }
 
-// maxRenewRequests limits the batches in flight.
-const maxRenewRequests = 4
+// Limits of the batches in flight. Patient ones must leave a store some connections for the others.
+const (
+	maxRenewRequests   = 4
+	maxPatientRequests = 2
+)
+
+// A renewalPlan says how to send a renewal. Holds with equal plans share a batch.
+type renewalPlan struct {
+	timeout time.Duration
+	limit   time.Duration // of the request, unless it is patient
+	patient bool
+}
+
+type dueRenewal struct {
+	hold *hold
+	plan renewalPlan
+}
 
 func newRenewer(s driver.Store, timeout time.Duration, tasks *taskGroup, c clock.Clock) *renewer {
 	r := &renewer{store: s, timeout: timeout, tasks: tasks, clock: c}
+	if o, ok := s.(driver.Overlapper); ok {
+		r.overlaps = o.OverlapsRenewals()
+	}
 	r.timers = timerq.New(c, tasks.start, r.onDue)
 	return r
 }
@@ -38,18 +59,18 @@ func newRenewer(s driver.Store, timeout time.Duration, tasks *taskGroup, c clock
 // From then on they are due together, so many holds need few requests.
 func (r *renewer) onDue(due []*hold) {
 	now := r.clock.Now()
-	var renew []*hold
+	var renew []dueRenewal
 	var window time.Duration
 	for _, h := range due {
 		if h.onTimer(now, 0) {
-			renew = append(renew, h)
+			renew = append(renew, dueRenewal{h, h.planRenewal(now)})
 			window = max(window, h.timing().batchWindow())
 		}
 	}
 	if window > 0 {
 		for _, h := range r.timers.PopUntil(now.Add(window)) {
 			if h.onTimer(now, h.timing().batchWindow()) {
-				renew = append(renew, h)
+				renew = append(renew, dueRenewal{h, h.planRenewal(now)})
 			}
 		}
 	}
@@ -59,44 +80,78 @@ func (r *renewer) onDue(due []*hold) {
 	r.dispatch()
 }
 
-// dispatch sends the backlog in batches of holds that have the same request timeout.
+// dispatch sends the backlog in batches.
 func (r *renewer) dispatch() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for len(r.backlog) > 0 && r.inFlight < maxRenewRequests {
-		timeout := r.backlog[0].cfg.requestTimeout(r.timeout)
-		var batch, rest []*hold
-		for _, h := range r.backlog {
-			if h.cfg.requestTimeout(r.timeout) == timeout {
-				batch = append(batch, h)
+		plan := r.backlog[0].plan
+		var batch []*hold
+		var rest []dueRenewal
+		for _, due := range r.backlog {
+			if due.plan == plan {
+				batch = append(batch, due.hold)
 			} else {
-				rest = append(rest, h)
+				rest = append(rest, due)
 			}
 		}
 		r.backlog = rest
-		if r.tasks.start(func(ctx context.Context) { r.send(ctx, batch, timeout) }) {
-			r.inFlight++
+		plan.patient = plan.patient && r.patient < maxPatientRequests
+		if !r.tasks.start(func(ctx context.Context) { r.send(ctx, batch, plan) }) {
+			continue
+		}
+		if r.inFlight++; plan.patient {
+			r.patient++
 		}
 	}
 }
 
-// send renews one batch and applies each reply as it arrives.
-func (r *renewer) send(ctx context.Context, batch []*hold, timeout time.Duration) {
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
-	suspended := r.clock.Suspended()
-	var live []*hold
-	var requests []driver.Hold
-	for _, h := range batch {
-		if request, ok := h.renewRequest(); ok {
-			live, requests = append(live, h), append(requests, request)
-		}
-	}
-	r.store.Renew(ctx, requests, func(i int, v driver.Validity, err error) {
-		live[i].onRenewReply(v, suspended, live[i].engine.explainTimeout(ctx, timeout, err))
-	})
+// leave lowers one of the counts of batches.
+func (r *renewer) leave(count *int) {
 	r.mu.Lock()
-	r.inFlight--
+	*count--
 	r.mu.Unlock()
 	r.dispatch()
+}
+
+// send renews one batch and applies each reply as it arrives.
+func (r *renewer) send(ctx context.Context, batch []*hold, plan renewalPlan) {
+	leave := sync.OnceFunc(func() { r.leave(&r.inFlight) })
+	defer leave()
+	end, suspended := time.Now().Add(plan.limit), r.clock.Suspended()
+	var attempts []*renewalAttempt
+	var requests []driver.Hold
+	for _, h := range batch {
+		if a, request := h.startRenewal(plan); a != nil {
+			attempts, requests = append(attempts, a), append(requests, request)
+			if plan.patient {
+				end = clock.Later(end, r.clock.ToSystem(a.deadline))
+			}
+		}
+	}
+	ctx, cancel := context.WithDeadline(ctx, end)
+	defer cancel()
+	replied := make(chan struct{}, 1)
+	if plan.patient {
+		defer r.leave(&r.patient)
+		ctx = lockerr.Patient(ctx)
+		r.tasks.start(func(context.Context) {
+			supervise(ctx, attempts, plan.timeout/2, replied, leave)
+			cancel()
+		})
+	}
+	start := time.Now()
+	r.store.Renew(ctx, requests, func(i int, v driver.Validity, err error) {
+		select {
+		case replied <- struct{}{}:
+		default:
+		}
+		a := attempts[i]
+		if plan.patient {
+			err = lockerr.Explain(context.Background(), start, err) // its own deadline comes too late to matter
+		} else {
+			err = a.hold.engine.explainTimeout(ctx, plan.timeout, err)
+		}
+		a.hold.onRenewReply(a, v, suspended, err)
+	})
 }

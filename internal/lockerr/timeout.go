@@ -51,8 +51,12 @@ type namedDeadline struct {
 	limit Limit
 }
 
-// Context is like context.WithTimeout, but lets LimitOf name the deadline.
+// Context is like context.WithTimeout, but lets LimitOf name the deadline. It does not limit
+// a patient renewal.
 func (l Limit) Context(parent context.Context) (context.Context, context.CancelFunc) {
+	if IsPatient(parent) {
+		return context.WithCancel(parent)
+	}
 	at := time.Now().Add(l.Duration)
 	if earlier, ok := parent.Deadline(); !ok || at.Before(earlier) {
 		parent = context.WithValue(parent, limitKey{}, namedDeadline{at, l})

@@ -45,6 +45,9 @@ type keyState struct {
 	// That lease could end first, so prolonging the present one would promise nothing.
 	moving bool
 
+	// hasMover is set while a call moves the key. Renewals can overlap, but moves must not.
+	hasMover bool
+
 	// ending is set once a request to delete the key or revoke the lease has been sent.
 	// It may still arrive, so neither must be used again.
 	ending bool

@@ -45,6 +45,9 @@ func (s *Store) Renew(ctx context.Context, hs []driver.Hold, done func(int, driv
 	})
 }
 
+// OverlapsRenewals implements driver.Overlapper.
+func (s *Store) OverlapsRenewals() bool { return true }
+
 // readOwn reads the keys of hs, because a keep-alive also succeeds for a deleted key. It
 // returns a renewal for each, those of them that have no error yet, and the Raft term.
 func (s *Store) readOwn(ctx context.Context, hs []driver.Hold) (all []renewal, live []*renewal, term uint64) {
@@ -82,30 +85,45 @@ func (s *Store) readOwn(ctx context.Context, hs []driver.Hold) (all []renewal, l
 func (s *Store) prolong(ctx context.Context, start time.Time, term uint64, all []*renewal) {
 	var due []*renewal
 	for _, n := range all {
-		k, ok := s.keyStates.update(n.id, func(k *keyState) {
-			k.key, k.value, k.created, k.modified = n.entry.Key, n.entry.Value, n.entry.CreateRevision, n.entry.ModRevision
-			k.woken, k.cleared = false, false
-		})
-		n.lease, n.left = k.lease.id, k.lease.expiry.Sub(start)
-		switch {
-		case !ok:
-			n.err = driver.ErrGone
-		case n.ticket && k.lease.seconds > seconds(n.ttl):
-			n.left = 0
-			n.err = s.move(ctx, start, n)
-		case k.moving, n.entry.Lease != k.lease.id, n.left < n.need && k.lease.seconds != seconds(n.ttl):
-			n.err = s.move(ctx, start, n)
-			// A full cluster grants no lease, but restarts the longer one of an extension. That
-			// counts only if the key is on that lease, and no request can still move it.
-			if errors.Is(n.err, driver.ErrFull) && k.lease.seconds > seconds(n.ttl) && !k.moving && n.entry.Lease == k.lease.id {
-				n.err = nil
-			}
-		}
-		if n.err == nil && n.left < n.need {
+		if n.err = s.prepareLease(ctx, start, n); n.err == nil && n.left < n.need {
 			due = append(due, n)
 		}
 	}
 	s.keepAlive(ctx, start, term, due)
+}
+
+// prepareLease is the part of prolong that moves a key if its lease does not suit.
+func (s *Store) prepareLease(ctx context.Context, start time.Time, n *renewal) error {
+	var moves, overlapped bool
+	k, ok := s.keyStates.update(n.id, func(k *keyState) {
+		if overlapped = k.hasMover; overlapped {
+			return
+		}
+		k.key, k.value, k.created, k.modified = n.entry.Key, n.entry.Value, n.entry.CreateRevision, n.entry.ModRevision
+		k.woken, k.cleared = false, false
+		n.lease, n.left = k.lease.id, k.lease.expiry.Sub(start)
+		if n.ticket && k.lease.seconds > seconds(n.ttl) {
+			n.left = 0
+		}
+		moves = k.moving || n.entry.Lease != k.lease.id || n.left < n.need && k.lease.seconds != seconds(n.ttl)
+		k.hasMover = moves
+	})
+	switch {
+	case !ok:
+		return driver.ErrGone
+	case overlapped:
+		return errUnconfirmed
+	case !moves:
+		return nil
+	}
+	defer s.keyStates.update(n.id, func(k *keyState) { k.hasMover = false })
+	err := s.move(ctx, start, n)
+	// A full cluster grants no lease, but restarts the longer one of an extension. That
+	// counts only if the key is on that lease, and no request can still move it.
+	if errors.Is(err, driver.ErrFull) && !n.ticket && k.lease.seconds > seconds(n.ttl) && !k.moving && n.entry.Lease == k.lease.id {
+		return nil
+	}
+	return err
 }
 
 // keepAlive is the part of prolong that restarts leases. It writes no key and shortens
@@ -127,7 +145,9 @@ func (s *Store) keepAlive(ctx context.Context, start time.Time, term uint64, due
 		default:
 			n.left = replies[i]
 			s.keyStates.update(n.id, func(k *keyState) {
-				if k.lease.id == ids[i] {
+				if k.lease.id != ids[i] || k.moving || k.hasMover { // a move has not allowed for this time
+					n.err = errUnconfirmed
+				} else {
 					k.lease.expiry = clock.Later(k.lease.expiry, start.Add(n.left))
 				}
 			})

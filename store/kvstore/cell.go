@@ -26,6 +26,7 @@ type cell struct {
 	latency  time.Duration // of the latest request
 	polled   time.Time     // when a request was last sent or answered
 	moved    time.Time     // when the lock was last seen to change hands, or the value to change
+	replyDue time.Time     // see expectReply
 	outdated bool          // a write has failed since latest arrived
 	shared   bool          // another client wrote the record before our latest grant
 	lastID   string        // of our latest write
@@ -35,8 +36,7 @@ type cell struct {
 	longestQueue int       // the most tickets seen since the last successful write
 	ticketsFrom  time.Time // see postponeTickets
 
-	pending    []*attempt
-	abortRound context.CancelFunc // nil unless a round without a renewal is running
+	pending []*attempt
 
 	waiting map[string]int // the calls in follow, by owner
 	watch   watch
@@ -73,11 +73,7 @@ func (t *cellTable) acquire(s *Store, id cellID) *cell {
 		if len(t.cells) >= t.pruneAt {
 			t.pruneLocked()
 		}
-		c = &cell{
-			store: s, cellID: id, key: s.backend.Key(id.space, id.name),
-			writing: make(chan struct{}, 1), trying: make(chan struct{}, 1), overflow: make(chan struct{}, 1),
-			changed: make(chan struct{}), waiting: map[string]int{},
-		}
+		c = newCell(s, id)
 		t.cells[id] = c
 	}
 	c.users++
@@ -110,4 +106,12 @@ func (c *cell) retention() time.Duration {
 		return maxReadingAge
 	}
 	return time.Second
+}
+
+func newCell(s *Store, id cellID) *cell {
+	return &cell{
+		store: s, cellID: id, key: s.backend.Key(id.space, id.name),
+		writing: make(chan struct{}, 1), trying: make(chan struct{}, 1), overflow: make(chan struct{}, 1),
+		changed: make(chan struct{}), waiting: map[string]int{},
+	}
 }

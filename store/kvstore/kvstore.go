@@ -67,6 +67,7 @@ var _ interface {
 	driver.Host
 	driver.Inspector
 	driver.Lister
+	driver.Overlapper
 	driver.Pinger
 	driver.QueueInspector
 	driver.TimeSource

@@ -77,6 +77,9 @@ func (s *Store) Renew(ctx context.Context, hs []driver.Hold, done func(int, driv
 	_ = group.Wait()
 }
 
+// OverlapsRenewals implements driver.Overlapper.
+func (s *Store) OverlapsRenewals() bool { return true }
+
 // Release implements driver.Store.
 func (s *Store) Release(ctx context.Context, h driver.Hold) (driver.Released, error) {
 	apply := func(tx *state.Tx, past history) (driver.Released, error) {

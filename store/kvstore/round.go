@@ -23,18 +23,38 @@ func (c *cell) lead(ctx context.Context, own *attempt) {
 		return
 	default:
 	}
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
 	c.mu.Lock()
-	attempts := c.pending
-	c.pending, c.abortRound = nil, cancel
-	if slices.ContainsFunc(attempts, func(a *attempt) bool { return a.renewal }) {
-		c.abortRound = nil
-	}
-	cached := c.cachedLocked(own)
+	attempts, cached := c.pending, c.cachedLocked(own)
+	c.pending = nil
 	c.mu.Unlock()
+	finish(ctx, attempts, c.round(ctx, attempts, cached))
+}
 
-	err := c.round(ctx, attempts, cached)
+// overtake runs the pending renewals beside a round that takes too long, as if they came from
+// another client. It reports false if that round has own, or is no slower than the last one.
+func (c *cell) overtake(ctx context.Context, own *attempt) bool {
+	var renewals []*attempt
+	c.mu.Lock()
+	if slices.Contains(c.pending, own) && !time.Now().Before(c.replyDue) {
+		renewals = slices.DeleteFunc(slices.Clone(c.pending), func(a *attempt) bool { return !a.renewal })
+		c.pending = slices.DeleteFunc(c.pending, func(a *attempt) bool { return a.renewal })
+	}
+	c.mu.Unlock()
+	if renewals == nil {
+		return false
+	}
+	finish(ctx, renewals, newCell(c.store, c.cellID).round(ctx, renewals, nil))
+	return true
+}
+
+// expectReply is called after a reply. A request that follows at once will take about as long.
+func (c *cell) expectReply(sent time.Time) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.replyDue = time.Now().Add(c.store.clock.Now().Sub(sent) * 3 / 2)
+}
+
+func finish(ctx context.Context, attempts []*attempt, err error) {
 	for _, a := range attempts {
 		a.err, a.interrupted = err, ctx.Err() != nil
 		close(a.done)
@@ -58,7 +78,7 @@ func (c *cell) cachedLocked(a *attempt) *snapshot {
 	case len(r.Writes) == 0 || r.Writes[0] != c.lastID: // a poll may have just read it
 		current = age <= c.latency
 	case len(r.Clients) > 1 || r.Foreign.Stamp != "": // others write it every few seconds
-		current = !a.yields && age < time.Second
+		current = !a.yields && age+c.latency < time.Second
 	default:
 		current = !a.yields || !c.shared
 	}
@@ -131,6 +151,9 @@ func (c *cell) write(ctx context.Context, old *snapshot, tx *state.Tx, cached bo
 		// More time has passed than our clock has counted, as in a paused virtual machine, or the
 		// last reply had an old time. The new terms then end too early. Another round extends them.
 		err = ErrConflict
+	}
+	if err == nil || errors.Is(err, ErrConflict) {
+		c.expectReply(sent)
 	}
 	c.recordWrite(old, tx.ID, err)
 	if err != nil {

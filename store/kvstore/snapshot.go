@@ -67,6 +67,7 @@ func (c *cell) read(ctx context.Context) (*snapshot, error) {
 	if err != nil {
 		return nil, err
 	}
+	c.expectReply(sent)
 	r, err := c.decode(item)
 	if err != nil {
 		return nil, err

@@ -6,6 +6,9 @@ import (
 	"time"
 )
 
+// maxRenewalDelay is the longest time for which a renewal waits for the end of another round.
+const maxRenewalDelay = 500 * time.Millisecond
+
 // submit has a take part in the next round. It leads that round itself unless another call
 // has started one within the delay. It returns false if ctx ends during another call's round.
 func (c *cell) submit(ctx context.Context, a *attempt, delay time.Duration) bool {
@@ -29,14 +32,16 @@ func (c *cell) submit(ctx context.Context, a *attempt, delay time.Duration) bool
 		next, ready = nil, time.After(delay)
 	}
 	if a.renewal { // another call's request may hang for longer than the hold lasts
-		impatient = time.After(timeLeft(ctx) / 2)
+		impatient = time.After(delay + min(timeLeft(ctx)/4, maxRenewalDelay))
 	}
 	for {
 		select {
 		case <-ready:
 			next = gates[0]
 		case <-impatient:
-			c.abort()
+			if c.overtake(ctx, a) {
+				return true
+			}
 		case next <- struct{}{}:
 			if passed++; passed == len(gates) {
 				c.lead(ctx, a)
@@ -60,12 +65,4 @@ func (c *cell) withdraw(a *attempt, err error) bool {
 		c.pending, a.err = slices.Delete(c.pending, i, i+1), unsent(err)
 	}
 	return i >= 0
-}
-
-func (c *cell) abort() {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.abortRound != nil {
-		c.abortRound()
-	}
 }

@@ -10,6 +10,7 @@ import (
 	"go.mongodb.org/mongo-driver/v2/bson"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/store/kvstore"
 	"github.com/holdfast-go/holdfast/store/mongostore/internal/conn"
 )
@@ -46,6 +47,9 @@ func (b *backend) hello(ctx context.Context) (h hello, err error) {
 func (b *backend) describe(ctx context.Context) (*deployment, error) {
 	if d := b.deployment.Load(); d != nil && (!d.soleMember || time.Since(d.asked).Abs() < soleMemberTrust) {
 		return d, nil
+	}
+	if b.deployment.Load() != nil && lockerr.IsPatient(ctx) {
+		return new(deployment), nil // A slow server leaves a renewal no time to ask, and this is always safe.
 	}
 	d := &deployment{asked: time.Now().Round(0)}
 	h, err := b.hello(ctx)

@@ -116,7 +116,7 @@ func (c *connector) addresses(ctx context.Context) ([]string, error) {
 
 // connect logs in to one address and sets up the session.
 func (c *connector) connect(ctx context.Context, addr string, limit lockerr.Limit) (conn sqldriver.Conn, writable bool, err error) {
-	ctx, cancel := context.WithTimeout(ctx, limit.Duration)
+	ctx, cancel := context.WithTimeout(ctx, lockerr.StepLimit(ctx, limit.Duration))
 	defer cancel()
 	if conn, err = c.loginWithAnyPassword(ctx, addr); err == nil {
 		if writable, err = c.setUp(ctx, conn); err != nil {

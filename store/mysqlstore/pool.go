@@ -7,6 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
 )
 
@@ -120,8 +121,9 @@ func (p *pool) query(ctx context.Context, c call, each func(), dest ...any) erro
 }
 
 func (p *pool) run(ctx context.Context, c call, f func(runner) error) error {
-	// A sql.Stmt cannot tell a wait for a connection from a wait for the reply.
-	if c.prepare && !p.noPrepare.Load() && !p.noAutocommit.Load() && p.syncWaitBefore.Load() == nil && !p.full() {
+	// A sql.Stmt cannot tell a wait for a connection from a wait for the reply. Preparing would
+	// cost a slow renewal another round trip.
+	if c.prepare && !lockerr.IsPatient(ctx) && !p.noPrepare.Load() && !p.noAutocommit.Load() && p.syncWaitBefore.Load() == nil && !p.full() {
 		if err := p.runPrepared(ctx, c, f); errorNumber(err) != erTooManyPrepared {
 			return p.classify(err)
 		}
@@ -188,6 +190,8 @@ func (p *pool) reconnect() {
 		p.CloseIdle(0)
 	}
 }
+
+func (p *pool) PoolSize() int { return p.db.Stats().MaxOpenConnections }
 
 func (p *pool) OwnsPool() bool { return p.owned }
 

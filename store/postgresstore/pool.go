@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"sync/atomic"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -29,6 +30,7 @@ type database interface {
 	// request. It does nothing for the application's pool.
 	connect(ctx context.Context) error
 	OwnsPool() bool
+	PoolSize() int
 	CloseIdle(keep int)
 	// Close closes the pool if the store has created it.
 	Close()
@@ -39,6 +41,7 @@ type poolDatabase struct {
 	connRunner
 	pool       *pgxpool.Pool
 	silent     silentHosts
+	replies    atomic.Uint64
 	disconnect context.CancelFunc // closes all sockets; nil if the pool is the user's
 }
 
@@ -50,6 +53,11 @@ func openPool(config *pgxpool.Config) (*poolDatabase, error) {
 	config.MaxConnIdleTime = min(config.MaxConnIdleTime, time.Minute)
 	config.MaxConnLifetime = 100 * 365 * 24 * time.Hour // A holder might not get another connection.
 	config.PingTimeout = cmp.Or(config.PingTimeout, time.Second)
+	config.ShouldPing = func(ctx context.Context, p pgxpool.ShouldPingParams) bool {
+		// A slow server would fail the ping, and a patient renewal has others beside it for a silent connection.
+		//lint:ignore SA1019 Only CheckConn finds a closed connection without a round trip.
+		return p.IdleDuration > time.Second && (!lockerr.IsPatient(ctx) || p.Conn.PgConn().CheckConn() != nil)
+	}
 
 	open, disconnect := context.WithCancel(context.Background())
 	dial := config.ConnConfig.DialFunc
@@ -65,6 +73,7 @@ func openPool(config *pgxpool.Config) (*poolDatabase, error) {
 	}
 	d, before := &poolDatabase{disconnect: disconnect}, config.BeforeConnect
 	config.BeforeConnect = func(ctx context.Context, c *pgx.ConnConfig) error {
+		c.ConnectTimeout = lockerr.StepLimit(ctx, c.ConnectTimeout)
 		if d.silent.skip(&c.Config); before == nil {
 			return nil
 		}
@@ -88,6 +97,8 @@ func (s socket) Close() error {
 	s.unregister()
 	return s.Conn.Close()
 }
+
+func (d *poolDatabase) PoolSize() int { return int(d.pool.Stat().MaxConns()) }
 
 func (d *poolDatabase) OwnsPool() bool { return d.disconnect != nil }
 
@@ -145,13 +156,20 @@ func (d *poolDatabase) query(ctx context.Context, st statement, args ...string) 
 		return nil, classify(err, false)
 	}
 	defer c.Release()
+	replies := d.replies.Load()
 	records, err := d.queryConn(ctx, c.Conn(), d.OwnsPool(), st, args)
 	if errors.Is(err, errReadOnly) || c.Conn().IsClosed() {
 		// A new connection may reach a new primary. The others probably share this one's fate.
 		c.Conn().Close(ctx)
-		if d.OwnsPool() {
+		switch {
+		case !d.OwnsPool():
+		case errors.Is(err, errReadOnly):
 			d.pool.Reset()
+		case d.replies.Load() == replies: // A renewal keeps its connection, because the server may only be slow.
+			d.CloseIdle(0)
 		}
+	} else {
+		d.replies.Add(1)
 	}
 	return records, err
 }

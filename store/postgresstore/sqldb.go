@@ -16,6 +16,7 @@ type sqlDatabase struct {
 }
 
 func (*sqlDatabase) connect(context.Context) error { return nil }
+func (d *sqlDatabase) PoolSize() int               { return d.db.Stats().MaxOpenConnections }
 func (*sqlDatabase) OwnsPool() bool                { return false }
 func (*sqlDatabase) CloseIdle(int)                 {}
 func (*sqlDatabase) Close()                        {}

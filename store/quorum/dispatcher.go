@@ -19,11 +19,12 @@ type dispatcher struct {
 	name   string
 	owners []string // keys in the holdTable; guarded by holdTable.mu
 
-	mu      sync.Mutex // guards the following
-	attempt *protocol.Attempt
-	values  context.Context // the latest caller's context, used only for its values
-	limit   time.Time       // deadline for replies
-	gone    map[*node]bool  // nodes that reported the end of the hold
+	mu       sync.Mutex // guards the following
+	attempt  *protocol.Attempt
+	values   context.Context // the latest caller's context, used only for its values
+	limit    time.Time       // deadline for replies
+	gone     map[*node]bool  // nodes that reported the end of the hold
+	renewing *renewalRound   // nil unless a renewal has no result yet
 }
 
 // start begins an operation on the attempt and returns its first requests. From now on,
@@ -53,7 +54,7 @@ func (d *dispatcher) send(reqs []protocol.Request) {
 			defer d.s.requests.Done()
 			stack.Grow()
 			if req := &reqs[i]; req.Op == protocol.OpRenew {
-				d.s.nodes[req.Node].renew(ctx, []renewal{{d, *req}})
+				d.s.nodes[req.Node].renew(ctx, []renewal{{dispatcher: d, req: *req}})
 			} else {
 				d.handle(d.roundTrip(ctx, *req))
 			}

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/stack"
@@ -13,7 +15,47 @@ import (
 // renewal is one entry in a batch of renewals for a node.
 type renewal struct {
 	*dispatcher
-	req protocol.Request
+	req    protocol.Request
+	resent bool // the original request may still succeed, so a failure does not count
+}
+
+// A renewalRound is a renewal in progress, which overlapping calls share.
+type renewalRound struct {
+	ctx  context.Context // of the call that has started it
+	reqs []protocol.Request
+	done []func(protocol.Result)
+}
+
+// OverlapsRenewals implements driver.Overlapper.
+func (s *Store) OverlapsRenewals() bool {
+	return !slices.ContainsFunc(s.nodes, func(n *node) bool {
+		o, ok := n.voter.(driver.Overlapper)
+		return !ok || !o.OverlapsRenewals()
+	})
+}
+
+// renew starts a renewal, and returns its requests. If a caller still waits for an earlier one,
+// it returns the same requests again, because a new round would ignore the replies to those.
+func (d *dispatcher) renew(ctx context.Context, limit time.Time, ttl time.Duration, done func(protocol.Result)) (_ []protocol.Request, resent bool) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if r := d.renewing; r != nil && r.ctx.Err() == nil && r.reqs[0].TTL >= ttl {
+		r.done = append(r.done, done)
+		return r.reqs, true
+	}
+	r := &renewalRound{ctx: ctx, done: []func(protocol.Result){done}}
+	d.values, d.limit, d.renewing = ctx, limit, r
+	r.reqs = d.attempt.Renew(ttl, func(v protocol.Result) {
+		if d.renewing == r {
+			d.renewing = nil
+		} else { // A later round has replaced this one, which proves no loss.
+			v.Err = driver.ErrUnknown
+		}
+		for _, done := range r.done {
+			done(v)
+		}
+	})
+	return r.reqs, false
 }
 
 // Renew implements driver.Store.
@@ -39,19 +81,23 @@ func (s *Store) Renew(ctx context.Context, hs []driver.Hold, done func(int, driv
 	limit, batches := s.deadline(ctx), make([][]renewal, len(s.nodes))
 	for i, h := range hs {
 		d := s.dispatcherFor(h)
-		for _, req := range d.start(ctx, limit, func(a *protocol.Attempt) []protocol.Request {
-			return a.Renew(h.TTL, func(v protocol.Result) { outcomes <- outcome{i, v} })
-		}) {
-			batches[req.Node] = append(batches[req.Node], renewal{d, req})
+		reqs, resent := d.renew(ctx, limit, h.TTL, func(v protocol.Result) { outcomes <- outcome{i, v} })
+		for _, req := range reqs {
+			batches[req.Node] = append(batches[req.Node], renewal{d, req, resent})
 		}
 	}
+	// Once the call has returned, a silent node gets no more than the usual time.
+	shared, cancel := s.requestContext(ctx, limit)
+	linger := s.nodeLimit().Duration
+	for _, h := range hs {
+		linger = min(linger, h.TTL/3)
+	}
+	defer time.AfterFunc(linger, cancel)
 	for i, batch := range batches {
 		if len(batch) > 0 {
 			s.requests.Go(func() {
 				stack.Grow()
-				ctx, cancel := s.requestContext(ctx, limit)
-				defer cancel()
-				s.nodes[i].renew(ctx, batch)
+				s.nodes[i].renew(shared, batch)
 			})
 		}
 	}
@@ -86,7 +132,7 @@ func (n *node) renew(ctx context.Context, batch []renewal) {
 		n.Renew(ctx, hs, func(i int, v driver.Validity, err error) {
 			reply := protocol.Reply{Request: batch[i].req}
 			reply.SetOutcome(v, err)
-			batch[i].handle(reply)
+			batch[i].report(reply)
 			if protocol.OutcomeUnknown(err) || errors.Is(err, driver.ErrUnavailable) {
 				worst = err
 			}
@@ -95,7 +141,13 @@ func (n *node) renew(ctx context.Context, batch []renewal) {
 	})
 	if err == errUnresponsive {
 		for _, p := range batch {
-			p.handle(protocol.Reply{Request: p.req, Err: err})
+			p.report(protocol.Reply{Request: p.req, Err: err})
 		}
+	}
+}
+
+func (r renewal) report(reply protocol.Reply) {
+	if !r.resent || reply.Err == nil || errors.Is(reply.Err, driver.ErrGone) || errors.Is(reply.Err, driver.ErrRevoked) {
+		r.handle(reply)
 	}
 }

@@ -6,7 +6,10 @@ import (
 	"slices"
 	"time"
 
+	"github.com/redis/go-redis/v9"
+
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
@@ -47,6 +50,12 @@ func (s *Store) Renew(ctx context.Context, holds []driver.Hold, done func(int, d
 		res := <-results
 		done(res.i, res.v, res.err)
 	}
+}
+
+// OverlapsRenewals implements driver.Overlapper.
+func (s *Store) OverlapsRenewals() bool {
+	c, single := s.rdb.(*redis.Client)
+	return !single || c.Options().PoolSize >= storeutil.MinPoolForOverlap
 }
 
 // A renewal is the state of one call of Renew.

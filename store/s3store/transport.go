@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"crypto/tls"
 	"crypto/x509"
-	"net/http"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
@@ -34,7 +33,7 @@ func (s *settings) httpClient(cfg aws.Config, host string) (c *httpcall.Client, 
 	if s.conn.TLS != nil {
 		t.TLSClientConfig = rotatingTLS(s.conn.TLS, host, t.TLSClientConfig.RootCAs)
 	}
-	return httpcall.New(&http.Client{Transport: t}, names), true
+	return httpcall.Own(t, names), true
 }
 
 // rotatingTLS returns a configuration that reads the files for each handshake. A transport has

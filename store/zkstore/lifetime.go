@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/backoff"
 )
 
-const beatsPerTimeout = 12
+const beatsPerTimeout = 15
 
 // A lifetime computes the earliest time at which the leader can expire a session, from
 // the requests on one connection.
@@ -59,26 +59,34 @@ func (l *lifetime) left(now time.Time) time.Duration {
 // heartbeat sends reads until the connection fails. Grants and renewals supply the
 // writes, so an idle client adds nothing to the servers' logs.
 func (c *conn) heartbeat() {
+	var beats sync.WaitGroup // They overlap, so that slow replies do not make them rarer.
+	defer beats.Wait()
 	for {
-		backoff.Sleep(c.ctx, c.timeout/beatsPerTimeout)
-		sent := c.clock.Now()
-		if _, _, err := c.Exists(c.root); ignore(err, zk.ErrNoAuth) != nil {
-			c.fail(err)
+		if backoff.Sleep(c.ctx, c.timeout/beatsPerTimeout); !c.alive() {
 			return
 		}
-		c.lifetime.add(beat{sent, c.clock.Now()})
+		beats.Go(c.beat)
 	}
 }
 
+func (c *conn) beat() {
+	sent := c.clock.Now()
+	if _, _, err := c.Exists(c.root); ignore(err, zk.ErrNoAuth) != nil {
+		c.fail(err)
+		return
+	}
+	c.lifetime.add(beat{sent, c.clock.Now()})
+}
+
 // validity returns the validity of a hold that the store deletes at the deadline, for a
-// call that began at sent. The rest of the session is measured now but counted from
-// sent, which is safe even if the machine was suspended in between.
+// call that began at sent. The time since then omits a suspend, which is safe.
 func (c *conn) validity(sent, deadline time.Time) (driver.Validity, error) {
+	elapsed := time.Since(sent)
 	left := c.lifetime.left(c.clock.Now())
 	if left < c.timeout/4 {
 		err := errors.New("the session missed its heartbeats")
 		c.fail(err) // a new handshake restores the whole timeout
 		return driver.Validity{}, err
 	}
-	return driver.Validity{Sent: sent, TTL: min(left, deadline.Sub(sent)), Session: c.timeout}, nil
+	return driver.Validity{Sent: sent, TTL: min(elapsed+left, c.timeout, deadline.Sub(sent)), Session: c.timeout}, nil
 }

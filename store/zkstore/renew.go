@@ -29,6 +29,9 @@ func (s *Store) Renew(ctx context.Context, hs []driver.Hold, done func(int, driv
 	wg.Wait()
 }
 
+// OverlapsRenewals implements driver.Overlapper.
+func (s *Store) OverlapsRenewals() bool { return true }
+
 // renew renews the holds with the given indexes.
 func (s *Store) renew(ctx context.Context, sent time.Time, hs []driver.Hold, indexes []int, done func(int, driver.Validity, error)) {
 	entries, errs := make([]*entry, len(indexes)), make([]error, len(indexes))

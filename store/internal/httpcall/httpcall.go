@@ -4,7 +4,6 @@ package httpcall
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -20,7 +19,7 @@ import (
 
 // silence is how long a request must have waited before its connection counts as dead. It is
 // less than the time limit of a renewal at the shortest TTL.
-const silence = 250 * time.Millisecond
+const silence = 150 * time.Millisecond
 
 // A Doer sends requests, as *http.Client does.
 type Doer interface {
@@ -29,20 +28,31 @@ type Doer interface {
 
 // A Client sends requests to one server. It is safe for concurrent use.
 type Client struct {
-	doer     Doer
+	lanes    lanes
 	settings Settings
-	replies  atomic.Uint64
+	patient  atomic.Int64 // the patient renewals in flight
 }
 
 // New returns a client that sends through d. If that is an *http.Client, it uses a copy that
 // follows no redirects, because they can turn a write into a read that succeeds.
 func New(d Doer, s Settings) *Client {
+	return &Client{lanes: lanes{doers: []Doer{withoutRedirects(d)}}, settings: s}
+}
+
+// Own is like [New] for a result of [NewTransport], which nothing else may use.
+func Own(t *http.Transport, s Settings) *Client {
+	c := New(&http.Client{Transport: t}, s)
+	c.lanes.doers = append(c.lanes.doers, withoutRedirects(&http.Client{Transport: t.Clone()}))
+	return c
+}
+
+func withoutRedirects(d Doer) Doer {
 	if original, ok := d.(*http.Client); ok {
 		c := *original
 		c.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
 		d = &c
 	}
-	return &Client{doer: d, settings: s}
+	return d
 }
 
 // Do is [Client.Stream] followed by [Read].
@@ -64,13 +74,18 @@ func (c *Client) Stream(req *http.Request) (*http.Response, error) {
 	}
 	var dialed atomic.Bool // stays false with a transport that reports nothing
 	var conn atomic.Pointer[httptrace.GotConnInfo]
-	start, replies := time.Now(), c.replies.Load()
-	resp, err := c.doer.Do(req.WithContext(httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
+	start, patient := time.Now(), lockerr.IsPatient(ctx)
+	lane, replies := c.lanes.pick(patient)
+	if patient {
+		c.patient.Add(1)
+		defer c.patient.Add(-1)
+	}
+	resp, err := c.lanes.doers[lane].Do(req.WithContext(httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
 		GetConn: func(string) { dialed.Store(true) },
 		GotConn: func(info httptrace.GotConnInfo) { conn.Store(&info) },
 	})))
 	if err == nil {
-		c.replies.Add(1)
+		c.lanes.replied(lane)
 		return resp, nil
 	}
 	if withURL, ok := errors.AsType[*url.Error](err); ok {
@@ -86,13 +101,8 @@ func (c *Client) Stream(req *http.Request) (*http.Response, error) {
 	if used == nil && dialed.Load() {
 		return nil, fmt.Errorf("%w: %w", driver.ErrUnavailable, err)
 	}
-	if long := time.Since(start) >= silence; used != nil && (long || errors.Is(err, context.DeadlineExceeded)) {
-		// Whatever dropped this connection has probably dropped the idle ones too.
-		c.CloseIdle()
-		// HTTP/2 keeps the connection. Other requests share it, so it stays if any got a reply.
-		if t, ok := used.Conn.(*tls.Conn); ok && long && c.replies.Load() == replies && t.ConnectionState().NegotiatedProtocol == "h2" {
-			t.NetConn().Close()
-		}
+	if waited := time.Since(start); used != nil && (waited >= silence || errors.Is(err, context.DeadlineExceeded)) {
+		c.leave(req, used.Conn, lane, replies, waited)
 	}
 	if used != nil && used.Reused && ctx.Err() == nil {
 		err = lockerr.Matching(err, ErrReused)
@@ -106,8 +116,10 @@ var ErrReused = errors.New("the connection was reused")
 
 // CloseIdle closes the connections that are not in use.
 func (c *Client) CloseIdle() {
-	if d, ok := c.doer.(interface{ CloseIdleConnections() }); ok {
-		d.CloseIdleConnections()
+	for _, d := range c.lanes.doers {
+		if d, ok := d.(interface{ CloseIdleConnections() }); ok {
+			d.CloseIdleConnections()
+		}
 	}
 }
 

@@ -19,7 +19,7 @@ func NewTransport(config *tls.Config) *http.Transport {
 		MaxIdleConnsPerHost: 128,              // each name is renewed in a request of its own
 		IdleConnTimeout:     50 * time.Second, // many load balancers forget a connection after a minute
 		ForceAttemptHTTP2:   true,
-		HTTP2:               &http.HTTP2Config{SendPingTimeout: keepAlive, PingTimeout: keepAlive},
+		HTTP2:               &http.HTTP2Config{SendPingTimeout: keepAlive, PingTimeout: 3 * keepAlive},
 	}
 	t.DialTLSContext = func(ctx context.Context, _, host string) (net.Conn, error) {
 		return dialTLS(ctx, host, t.TLSClientConfig)

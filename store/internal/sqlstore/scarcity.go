@@ -48,6 +48,9 @@ type Pool interface {
 	// OwnsPool reports whether the connections are the backend's, and not the application's.
 	OwnsPool() bool
 
+	// PoolSize returns the most connections that the pool may have, or 0 if there is no limit.
+	PoolSize() int
+
 	// CloseIdle closes all but keep of the idle connections of the backend's own pool.
 	CloseIdle(keep int)
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 )
 
+func (f *fake) PoolSize() int      { return 0 }
 func (f *fake) OwnsPool() bool     { return true }
 func (f *fake) CloseIdle(keep int) { f.record("keep", keep) }
 

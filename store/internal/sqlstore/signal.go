@@ -71,6 +71,11 @@ func (l *signalLine) use(ctx context.Context, f func(context.Context, SignalSess
 		l.close()
 		return
 	}
+	l.send(ctx, f)
+}
+
+// send is like use, but does not count the server's connections.
+func (l *signalLine) send(ctx context.Context, f func(context.Context, SignalSession) error) {
 	ctx, cancel := context.WithTimeout(ctx, backgroundTimeout)
 	defer cancel()
 	var err error

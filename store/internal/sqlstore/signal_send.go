@@ -82,9 +82,12 @@ func (ss *signalSender) run() {
 			return
 		}
 		raise, lower, inUse := ss.due()
+		set := func(ctx context.Context, s SignalSession) error { return s.Set(ctx, raise, lower) }
 		switch {
-		case len(raise) > 0 || len(lower) > 0 && ss.line.session != nil:
-			ss.line.use(ctx, func(ctx context.Context, s SignalSession) error { return s.Set(ctx, raise, lower) })
+		case len(raise) > 0:
+			ss.line.use(ctx, set)
+		case len(lower) > 0 && ss.line.session != nil:
+			ss.line.send(ctx, set) // A count could take the connection of the first renewal, which is due now.
 		case inUse:
 			ss.line.used = time.Now()
 		case time.Since(ss.line.used) >= linger:

@@ -92,6 +92,7 @@ func New(b Backend, p driver.Profile) *Store {
 	s.poller.receiver.line.init(s)
 	s.signals = signalSender{holds: make(map[holdKey]holdSignal), changed: make(chan struct{}, 1), urgent: make(chan struct{}, 1)}
 	s.signals.line.init(s)
+	s.sweeper.renewals = make(chan time.Duration)
 	s.sweeper.store, s.scarcity.store = s, s
 	s.holds.expiries, s.sightings.byName = make(map[holdKey]time.Time), make(map[string]*sighting)
 	s.looks = batcher{store: s, statement: statement{run: s.lookBatch, sharedNames: true}}
@@ -270,6 +271,7 @@ func ignoreNoTable(err error) error {
 // Renew implements driver.Store.
 func (s *Store) Renew(ctx context.Context, hs []driver.Hold, done func(int, driver.Validity, error)) {
 	sent := time.Now()
+	defer s.sweeper.recordRenewal(sent)
 	var lost []*call
 	finish := func(c *call, err error) {
 		var v driver.Validity
@@ -312,6 +314,12 @@ func (s *Store) Renew(ctx context.Context, hs []driver.Hold, done func(int, driv
 			done(c.index, driver.Validity{}, err)
 		}
 	}
+}
+
+// OverlapsRenewals implements driver.Overlapper.
+func (s *Store) OverlapsRenewals() bool {
+	size := s.backend.PoolSize()
+	return size == 0 || size >= storeutil.MinPoolForOverlap
 }
 
 // loss returns the error for an operation that found no hold to change.

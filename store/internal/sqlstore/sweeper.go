@@ -23,7 +23,8 @@ const (
 // A sweeper deletes idle rows. It stops while the client is idle, so that a server that
 // scales to zero can do so. While the client holds a lock, its requests keep a connection open.
 type sweeper struct {
-	store *Store
+	store    *Store
+	renewals chan time.Duration // see awaitRenewal
 
 	mu        sync.Mutex    // guards the fields below
 	passes    int           // that remain; 0 if the goroutine is not running
@@ -41,7 +42,9 @@ func (w *sweeper) recordUse() {
 			close(first)
 			for w.more() {
 				backoff.Sleep(w.store.tasks.Context(), SweepInterval)
-				w.pass()
+				if w.awaitRenewal() {
+					w.pass()
+				}
 			}
 		})
 	}
@@ -67,6 +70,29 @@ func (w *sweeper) pass() {
 		if err != nil || after == "" {
 			return
 		}
+	}
+}
+
+// awaitRenewal reports whether a pass may start. One that times out loses its connection, and a slow
+// server may leave a renewal no time to open another. So a holder sweeps after a prompt renewal.
+func (w *sweeper) awaitRenewal() bool {
+	if !w.store.holds.any() {
+		return true
+	}
+	select {
+	case took := <-w.renewals:
+		return took < backgroundTimeout/3
+	case <-time.After(SweepInterval):
+		return true
+	case <-w.store.tasks.Context().Done():
+		return false
+	}
+}
+
+func (w *sweeper) recordRenewal(sent time.Time) {
+	select {
+	case w.renewals <- time.Since(sent):
+	default:
 	}
 }
 

@@ -35,3 +35,7 @@ type openingKey struct{}
 // Opening reports whether ctx is that of the ping that Open sends. A store may then
 // accept a server that cannot grant locks, so that operators can still inspect it.
 func Opening(ctx context.Context) bool { return ctx.Value(openingKey{}) != nil }
+
+// MinPoolForOverlap is the least number of connections with which renewals may overlap. With fewer,
+// the engine's patient renewals could keep the whole pool waiting on dead connections.
+const MinPoolForOverlap = 3

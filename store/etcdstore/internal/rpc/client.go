@@ -19,6 +19,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/backoff"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/task"
 )
 
@@ -107,7 +108,7 @@ func (c *Client) call(ctx context.Context, repeatable bool, send attempt) error 
 	for ctx.Err() == nil {
 		connIndex, authCtx := c.connIndex.Load(), c.authCtx.Load()
 		var limit time.Duration
-		if deadline, ok := ctx.Deadline(); ok && repeatable && failed < c.otherMembers() {
+		if deadline, ok := ctx.Deadline(); ok && repeatable && failed < c.otherMembers() && !lockerr.IsPatient(ctx) {
 			limit = time.Until(deadline) / 3 // leaves time to ask another member
 		}
 		var sent bool

@@ -55,7 +55,7 @@ func (c *Client) newConn(members resolver.Builder) (*grpc.ClientConn, error) {
 		grpc.WithResolvers(members),
 		grpc.WithContextDialer(c.dialMember),
 		grpc.WithTransportCredentials(c.credentials()),
-		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 10 * time.Second, Timeout: c.config.patience()}),
+		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 10 * time.Second, Timeout: max(pingTimeout, c.config.RequestTimeout)}),
 		// The default delay grows to two minutes, in which every lock would be lost.
 		grpc.WithConnectParams(grpc.ConnectParams{
 			Backoff:           backoff.Config{BaseDelay: 50 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: time.Second},
@@ -112,3 +112,7 @@ func (c *Client) logIn(ctx context.Context, refused *context.Context) (err error
 	}
 	return err
 }
+
+// pingTimeout is about the longest round trip that a lease with the default TTL can survive,
+// because a renewal takes two.
+const pingTimeout = 7 * time.Second

@@ -108,7 +108,7 @@ func (s *Source) use(cr credentials) error {
 			return err
 		}
 		closeWith(s.tasks.Context(), t)
-		s.access.HTTP = httpcall.New(&http.Client{Transport: t}, httpcall.Settings{
+		s.access.HTTP = httpcall.Own(t, httpcall.Settings{
 			CA: "the kubeconfig's certificate-authority", ServerName: "the kubeconfig's tls-server-name", Cert: "the kubeconfig's client-certificate",
 		})
 		if old != nil {

@@ -14,6 +14,9 @@ const (
 	maxTicketTTL = 30 * time.Second
 )
 
+// minTicketSpare leaves time for a slow refresh.
+const minTicketSpare = 5 * time.Second
+
 // ticketTerm needs no allowance for skew, because tickets are refreshed long before their end.
 func (tx *Tx) ticketTerm(ttl time.Duration) Term {
 	t := tx.newTerm(ttl)
@@ -44,7 +47,19 @@ func (tx *Tx) needsTicket(r Request) bool {
 }
 
 // UntilRefresh returns the time until a ticket should be refreshed.
-func (tx *Tx) UntilRefresh(t Entry) time.Duration { return tx.Left(t.Term) - t.TTL*2/3 }
+//
+// A slow holder has time for only one read and one write, and a refresh between them would cost it
+// its lease. So if a ticket can afford that, it is refreshed only just after a renewal.
+func (tx *Tx) UntilRefresh(t Entry) time.Duration {
+	spare := t.TTL * 2 / 3
+	mayRenew := func(h Entry) bool {
+		return !h.Resting && !h.Detached && h.TTL <= 2*t.TTL && tx.Left(h.Term) < h.TTL/10*9
+	}
+	if slices.ContainsFunc(tx.Holds, mayRenew) {
+		spare = min(spare, minTicketSpare)
+	}
+	return tx.Left(t.Term) - spare
+}
 
 // enqueue adds or refreshes the ticket of r, and returns its position.
 func (tx *Tx) enqueue(r Request) int {

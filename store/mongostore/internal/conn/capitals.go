@@ -11,13 +11,14 @@ import (
 	"go.mongodb.org/mongo-driver/v2/mongo"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
 // CheckCapitals returns an error if the database exists only with other capitals. MongoDB then
 // refuses writes, but answers reads as if the database were empty. Once the name is known to be
 // right, or the server refuses to list its databases, it sends no more requests.
 func (c *Client) CheckCapitals(ctx context.Context) error {
-	if c.nameChecked.Load() {
+	if c.nameChecked.Load() || lockerr.IsPatient(ctx) {
 		return nil
 	}
 	var names []string

@@ -31,6 +31,7 @@ type Client struct {
 	nameChecked atomic.Bool // see CheckCapitals
 	reached     atomic.Bool // a request has succeeded since the last one that found no primary
 
+	spare    spare
 	flushing atomic.Pointer[context.Context] // done when the flush is
 	mu       sync.Mutex                      // guards login
 	login    *login
@@ -104,6 +105,11 @@ func (c *Client) do(ctx context.Context, writes bool, r request) error {
 		return err
 	}
 	defer leave()
+	if lockerr.IsPatient(ctx) {
+		defer c.trackPatient()()
+	} else {
+		c = c.forShortRequest()
+	}
 	attempt := func(ctx context.Context) error {
 		err := c.send(ctx, r)
 		if !writes && !expired(ctx) && (mongo.IsNetworkError(err) || isFailover(Code(err))) {
@@ -141,7 +147,7 @@ func (c *Client) send(ctx context.Context, r request) error {
 				c.Config.Password.Accepted(l.password)
 			}
 		case expired(ctx):
-			if mongo.IsNetworkError(err) && mongo.IsTimeout(err) {
+			if mongo.IsNetworkError(err) && (mongo.IsTimeout(err) || lockerr.IsPatient(ctx)) {
 				c.flush(l.db)
 			}
 		case poolCleared(err) && !inHandshake(err):

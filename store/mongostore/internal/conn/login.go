@@ -14,6 +14,9 @@ const (
 	// to go on. The driver checks each server twice in that time.
 	selectionRound = time.Second
 
+	// minConnectTimeout also limits the driver's heartbeats. If one fails, so do all requests in flight.
+	minConnectTimeout = 10 * time.Second
+
 	// farewell limits a request that only lets the server free something earlier.
 	farewell = 200 * time.Millisecond
 )
@@ -105,7 +108,7 @@ func (c *Client) awaitDriver(ctx context.Context, password string) (*mongo.Clien
 }
 
 func (c *Client) newDriver(password string) (*mongo.Client, error) {
-	o := options.Client().SetAppName("holdfast").SetConnectTimeout(max(c.Config.Timeout, selectionRound)).
+	o := options.Client().SetAppName("holdfast").SetConnectTimeout(max(c.Config.Timeout, minConnectTimeout)).
 		SetServerSelectionTimeout(selectionRound).SetDialer(dialer{c.Config.TLS}).ApplyURI(c.Config.URI)
 	o.TLSConfig = nil // see dialer
 	if o.Auth != nil && password != "" {

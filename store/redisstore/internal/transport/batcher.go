@@ -9,6 +9,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/task"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
 )
@@ -135,7 +136,7 @@ func (b *batcher) reserve(ctx context.Context) bool {
 // remaining time. Stalled requests therefore cannot block renewals or queries.
 func (b *batcher) reserveOrBypass(ctx context.Context) (release func()) {
 	remaining := task.Timeout
-	if deadline, ok := ctx.Deadline(); ok {
+	if deadline, ok := ctx.Deadline(); ok && !lockerr.IsPatient(ctx) {
 		remaining = time.Until(deadline)
 	}
 	waitCtx, cancel := context.WithTimeout(ctx, remaining/8)

@@ -9,6 +9,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
@@ -134,7 +135,7 @@ func (t *Transport) RunPipeline(ctx context.Context, n *Node, calls []Call) []Re
 	value, err := t.Do(ctx, func(ctx context.Context) (any, error) {
 		var results []Result
 		t.onMaster(ctx, n, calls[0].Keys[0], func() bool {
-			results = execAll(ctx, n.rdb, calls, b.replication)
+			results = execAll(ctx, n.clientFor(ctx), calls, b.replication)
 			return slices.ContainsFunc(results, func(r Result) bool { return fromReplica(r.Err) })
 		})
 		t.followRedirects(ctx, calls, results)
@@ -152,6 +153,14 @@ func (t *Transport) RunPipeline(ctx context.Context, n *Node, calls []Call) []Re
 	}
 	_ = n.observe(ctx, results[0].Err)
 	return results
+}
+
+// clientFor returns the client of n, with a longer ReadTimeout for a patient renewal.
+func (n *Node) clientFor(ctx context.Context) dial.Client {
+	if c, ok := n.rdb.(*redis.Client); ok && lockerr.IsPatient(ctx) && c.Options().ReadTimeout > 0 {
+		return c.WithTimeout(lockerr.StepLimit(ctx, c.Options().ReadTimeout))
+	}
+	return n.rdb
 }
 
 // Query sends a plain command to n and follows a redirect. Unlike Do, it counts toward
