@@ -19,7 +19,11 @@ const (
 
 func dialTCP(ctx context.Context, addr string) (net.Conn, error) {
 	d := net.Dialer{KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: keepAlive, Interval: keepAlive, Count: 3}}
-	return d.DialContext(ctx, "tcp", addr)
+	c, err := d.DialContext(ctx, "tcp", addr)
+	if lifetime, ok := ctx.Value(lifetimeKey{}).(context.Context); ok && err == nil {
+		return &trackedConn{c, context.AfterFunc(lifetime, func() { c.Close() })}, nil
+	}
+	return c, err
 }
 
 // dialTLS connects to the first address of a host that completes a handshake.

@@ -3,8 +3,6 @@ package kubeconfig
 import (
 	"context"
 	"fmt"
-	"net"
-	"net/http"
 	"sync"
 	"time"
 
@@ -107,7 +105,7 @@ func (s *Source) use(cr credentials) error {
 		if err != nil {
 			return err
 		}
-		closeWith(s.tasks.Context(), t)
+		httpcall.CloseWith(s.tasks.Context(), t)
 		s.access.HTTP = httpcall.Own(t, httpcall.Settings{
 			CA: "the kubeconfig's certificate-authority", ServerName: "the kubeconfig's tls-server-name", Cert: "the kubeconfig's client-certificate",
 		})
@@ -144,30 +142,4 @@ func (s *Source) Close() {
 	if s.timer != nil {
 		s.timer.Stop()
 	}
-}
-
-// closeWith closes the connections of t when ctx ends. CloseIdleConnections would miss one
-// whose watch has only just been canceled.
-func closeWith(ctx context.Context, t *http.Transport) {
-	dial := t.DialContext
-	t.DialContext = func(dialCtx context.Context, network, addr string) (net.Conn, error) {
-		dialCtx, cancel := context.WithCancel(dialCtx)
-		defer cancel()
-		defer context.AfterFunc(ctx, cancel)()
-		c, err := dial(dialCtx, network, addr)
-		if err != nil {
-			return nil, err
-		}
-		return &trackedConn{c, context.AfterFunc(ctx, func() { c.Close() })}, nil
-	}
-}
-
-type trackedConn struct {
-	net.Conn
-	forget func() bool
-}
-
-func (c *trackedConn) Close() error {
-	c.forget()
-	return c.Conn.Close()
 }
