@@ -136,7 +136,7 @@ func (c *Client) Ping(ctx context.Context) error {
 		return nil
 	}
 	start := time.Now()
-	if err := s.Ping(ctx); err != nil {
+	if err := c.engine.RequestLimit().RetryAny(ctx, s.Ping); err != nil {
 		return wrap(op, "", requestError(ctx, lockerr.Explain(ctx, start, err)))
 	}
 	c.engine.MarkContacted()

@@ -86,7 +86,7 @@ func (c *Client) inspect(ctx context.Context, name string) ([]driver.Holding, er
 // query runs a request that only reads, within the client's timeout.
 func query[T any](ctx context.Context, c *Client, request func(context.Context) ([]T, error)) ([]T, error) {
 	var found []T
-	err := c.engine.RequestLimit().Do(ctx, func(ctx context.Context) (err error) {
+	err := c.engine.RequestLimit().Retry(ctx, func(ctx context.Context) (err error) {
 		found, err = request(ctx)
 		return err
 	})
@@ -155,7 +155,11 @@ func (c *Client) List(ctx context.Context) (Listing, error) {
 		return Listing{Holders: newHolders(hs)}, wrap(op, "", err)
 	}
 	start := time.Now()
-	found, err := lister.List(ctx, c.opts.Timeout)
+	var found driver.Listing
+	err := c.engine.RequestLimit().RetryAny(ctx, func(ctx context.Context) (err error) {
+		found, err = lister.List(ctx, c.opts.Timeout)
+		return err
+	})
 	if err != nil {
 		return Listing{}, wrap(op, "", requestError(ctx, lockerr.Explain(ctx, start, err)))
 	}

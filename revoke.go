@@ -113,7 +113,7 @@ func (c *Client) checkBreaker() error {
 	return nil
 }
 
-// breakHold sends at most one request. It returns driver.ErrGone itself if h has ended.
+// breakHold returns driver.ErrGone itself if h has ended.
 func (c *Client) breakHold(ctx context.Context, h driver.Holding, o *RevokeOptions) error {
 	switch {
 	case h.Unrecognized && !o.Unrecognized:
@@ -121,7 +121,7 @@ func (c *Client) breakHold(ctx context.Context, h driver.Holding, o *RevokeOptio
 	case h.Revoked && !o.Now:
 		return nil
 	}
-	err := c.engine.RequestLimit().Do(ctx, func(ctx context.Context) error {
+	err := c.engine.RequestLimit().Retry(ctx, func(ctx context.Context) error {
 		return c.store.(driver.Breaker).Break(ctx, h.Name, h.Owner, h.Token, o.Now)
 	})
 	switch {

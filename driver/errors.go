@@ -27,7 +27,8 @@ var (
 	ErrNotReplicated = errors.New("not replicated")
 
 	// ErrTemporary is wrapped together with ErrRefused if the condition may clear by
-	// itself, as when a server is still loading. The engine retries such requests.
+	// itself, as when a server is still loading. The engine retries such requests, even in a call
+	// that does not wait.
 	// Together with ErrUnknown, it says that the store has replied to a part of the attempt.
 	ErrTemporary = errors.New("for now")
 

@@ -5,7 +5,6 @@ import (
 	"errors"
 
 	"github.com/holdfast-go/holdfast/driver"
-	"github.com/holdfast-go/holdfast/internal/backoff"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
@@ -142,7 +141,7 @@ func (a *acquisition) request(w *waiter) pause {
 		a.failures++
 		queues.recordFailure(q, err)
 		a.engine.emit(w.values, Event{Kind: AcquireFailed, Name: q.key.Name, LockKind: q.key.Kind, Err: err})
-		return pause{delay: backoff.Delay(a.failures)}
+		return pause{delay: lockerr.RetryDelay(err, a.failures)}
 	}
 	return pause{}
 }

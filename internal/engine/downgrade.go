@@ -50,7 +50,7 @@ func (h *hold) beginDowngradeLocked() bool {
 	return true
 }
 
-// sendDowngrade sends one request. It ends the hold if the store no longer has it.
+// sendDowngrade ends the hold if the store no longer has it.
 func (h *hold) sendDowngrade(ctx context.Context) error {
 	e := h.engine
 	store, ok := e.store.(driver.Downgrader)
@@ -59,7 +59,7 @@ func (h *hold) sendDowngrade(ctx context.Context) error {
 	}
 	err := driver.ErrClosed
 	e.tasks.run(func() {
-		err = e.holdLimit(h.cfg.requestTimeout(e.timeout)).Do(ctx, func(ctx context.Context) error {
+		err = e.holdLimit(h.cfg.requestTimeout(e.timeout)).Retry(ctx, func(ctx context.Context) error {
 			return store.Downgrade(ctx, h.record)
 		})
 	})

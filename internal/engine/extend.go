@@ -10,10 +10,11 @@ import (
 
 // extension is a call of Extend that waits for a renewal with a longer TTL.
 type extension struct {
-	ttl   time.Duration
-	until time.Time  // the deadline that the caller needs
-	sent  bool       // the renewal in flight includes it
-	reply chan error // capacity 1
+	ttl               time.Duration
+	until             time.Time  // the deadline that the caller needs
+	sent              bool       // the renewal in flight includes it
+	notBefore, giveUp time.Time  // of retries that the store asks for
+	reply             chan error // capacity 1
 }
 
 // Extend makes the hold last at least d from now, up to MaxHold.
@@ -57,7 +58,7 @@ func (h *hold) addExtension(d time.Duration) (*extension, error) {
 		return nil, h.extensionTooLong()
 	}
 	h.turn.spare = 0 // the next caller must not inherit the longer TTL
-	ext := &extension{ttl: ttl, until: now.Add(d), reply: make(chan error, 1)}
+	ext := &extension{ttl: ttl, until: now.Add(d), giveUp: now.Add(h.cfg.requestTimeout(h.engine.timeout)), reply: make(chan error, 1)}
 	h.renewal.extensions = append(h.renewal.extensions, ext)
 	h.scheduleLocked(now)
 	return ext, nil
@@ -91,4 +92,15 @@ func (r *renewalState) failExtensions(err error) {
 		ext.reply <- err
 	}
 	r.extensions = nil
+}
+
+// retryExtensions fails the extensions with err, except those that have time for a retry that it asks for.
+func (r *renewalState) retryExtensions(err error, at time.Time) {
+	r.extensions = slices.DeleteFunc(r.extensions, func(ext *extension) bool {
+		if ext.notBefore, ext.sent = at, false; lockerr.AsksForRetry(err) && at.Before(ext.giveUp) {
+			return false
+		}
+		ext.reply <- err
+		return true
+	})
 }

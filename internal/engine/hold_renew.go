@@ -58,7 +58,7 @@ func (h *hold) nextRenewalLocked() (time.Time, bool) {
 	case h.cause != nil || h.leaked || h.renewal.inFlight:
 		return time.Time{}, false
 	case len(h.renewal.extensions) > 0 && h.renewal.overdue == nil:
-		return time.Time{}, true // immediately
+		return h.renewal.extensions[0].notBefore, true
 	case h.cfg.NoRenew && !h.awaitsSessionLocked():
 		return time.Time{}, false
 	case h.renewal.retry != nil:
@@ -193,7 +193,8 @@ func (h *hold) retryRenewalLocked(now time.Time, err error) callbacks {
 		failures += h.renewal.retry.failures
 	}
 	delay := min(backoff.Delay(failures), h.timing().maxRetryDelay())
+	delay = max(delay, min(lockerr.RetryAfter(err), h.validity.deadline.Sub(now)/2))
 	h.renewal.retry = &renewalRetry{at: now.Add(delay), failures: failures, err: err}
-	h.renewal.failExtensions(err)
+	h.renewal.retryExtensions(err, now.Add(delay))
 	return h.emitLaterLocked(RenewalFailed, err)
 }

@@ -145,7 +145,7 @@ func (e *Engine) await(ctx context.Context, w *waiter, limits WaitLimits) (*hold
 	return nil, err
 }
 
-// TryLock sends one request for the lock, bypassing the local queue.
+// TryLock makes one attempt at the lock, bypassing the local queue.
 func (e *Engine) TryLock(ctx context.Context, key Key, cfg HoldConfig) (*Handle, error) {
 	h, err := e.tryOnce(ctx, e.newRequester(key, cfg))
 	if busy, ok := errors.AsType[*driver.Busy](err); ok {
@@ -157,7 +157,7 @@ func (e *Engine) TryLock(ctx context.Context, key Key, cfg HoldConfig) (*Handle,
 	return h.firstHandle()
 }
 
-// tryOnce sends one request. A grant that arrives after ctx is done is released.
+// tryOnce makes one attempt. A grant that arrives after ctx is done is released.
 func (e *Engine) tryOnce(ctx context.Context, req *requester) (*hold, error) {
 	var decided atomic.Bool // set by the reply or by the cancellation, whichever is first
 	reply := make(chan result, 1)
@@ -167,6 +167,11 @@ func (e *Engine) tryOnce(ctx context.Context, req *requester) (*hold, error) {
 	}
 	started := run(func(context.Context) {
 		h, err := req.send(valuesOf(ctx), caller, false)
+		err = lockerr.RetryUntil(ctx, req.last.NotAfter, err, func(context.Context) (err error) {
+			req.retrying = true
+			h, err = req.send(req.values, caller, false)
+			return err
+		})
 		if err != nil {
 			req.abandon()
 		} else {

@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/backoff"
 	"github.com/holdfast-go/holdfast/internal/clock"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/timerq"
 )
 
@@ -136,7 +137,7 @@ func (r *reaper) send(p *pendingRelease) {
 		r.pending.add(-1)
 	default:
 		p.failures++
-		r.timers.Set(&p.timer, clock.Earlier(now.Add(backoff.Delay(p.failures)), p.expiry), 0)
+		r.timers.Set(&p.timer, clock.Earlier(now.Add(max(backoff.Delay(p.failures), min(lockerr.RetryAfter(err), r.timeout))), p.expiry), 0)
 	}
 }
 

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -99,18 +100,24 @@ func (h *hold) releaseNow(now time.Time) error {
 		limit = lockerr.Limit{Duration: left, Setting: lockerr.DeadlineSetting}
 	}
 	var reply driver.Released
+	var again *rerelease // nil unless the first request has failed
 	err := h.sendRelease(now, limit, func(ctx context.Context, request driver.Hold) (err error) {
-		reply, err = h.engine.store.Release(ctx, request)
-		return err
+		if reply, err = h.engine.store.Release(ctx, request); err == nil {
+			return nil
+		}
+		again = &rerelease{hold: h, mayHaveRun: mayHaveRun(err)}
+		return again.retry(ctx, request, err)
 	})
 	if err != nil {
-		err = h.releaseFailed(err)
+		err = h.releaseFailed(cmp.Or(again, &rerelease{hold: h, mayHaveRun: true}), err)
 	} else {
 		h.setPhase(releaseDone)
 		if mayStray {
 			h.engine.reaper.add(time.Now().Add(minRecheckDelay), h.newPendingRelease(nil))
 		}
-		if !reply.Freed {
+		if again != nil {
+			reply, err = again.reply, again.result()
+		} else if !reply.Freed {
 			err = goneBecause(reply.Cause)
 		}
 	}
@@ -120,20 +127,21 @@ func (h *hold) releaseNow(now time.Time) error {
 }
 
 // releaseFailed passes the hold to the reaper, lets Unlock be called again, and returns its error.
-func (h *hold) releaseFailed(err error) error {
-	again := &rerelease{hold: h, mayHaveRun: mayHaveRun(err)}
+func (h *hold) releaseFailed(again *rerelease, err error) error {
 	h.mu.Lock()
 	h.release.phase, h.release.again = releaseUnconfirmed, again
 	h.mu.Unlock()
 	p := h.newPendingRelease(func(driver.Released) {})
 	p.release = again.send
-	h.engine.reaper.add(time.Now(), p)
+	h.engine.reaper.add(time.Now().Add(min(lockerr.RetryAfter(err), h.engine.timeout)), p)
 	return releaseError(err)
 }
 
 // releaseAgain returns the result of an Unlock that follows a failed one.
 func (h *hold) releaseAgain(now time.Time, again *rerelease) error {
-	err := h.sendRelease(now, unlockLimit, again.confirm)
+	err := h.sendRelease(now, unlockLimit, func(ctx context.Context, request driver.Hold) error {
+		return again.retry(ctx, request, again.confirm(ctx, request))
+	})
 	if replied, _ := again.progress(); replied && err == driver.ErrClosed {
 		err = nil // the reaper got the reply before Close ended
 	}

@@ -15,17 +15,18 @@ import (
 // requester sends acquire requests under one owner ID, until one is granted or the ID
 // is abandoned. Only one goroutine uses it at a time.
 type requester struct {
-	engine *Engine
-	key    Key
-	cfg    HoldConfig
-	owner  string
-	values context.Context // the latest caller's context; only its values are used
-	last   driver.Request
-	after  *driver.Busy // the latest one
-	queue  bool         // requests join the store's queue
-	fair   bool         // requests pass no ticket
-	queued bool         // the store may have a ticket for the owner
-	ticket bool         // the latest reply confirmed that ticket
+	engine   *Engine
+	key      Key
+	cfg      HoldConfig
+	owner    string
+	values   context.Context // the latest caller's context; only its values are used
+	last     driver.Request
+	after    *driver.Busy // the latest one
+	queue    bool         // requests join the store's queue
+	fair     bool         // requests pass no ticket
+	queued   bool         // the store may have a ticket for the owner
+	ticket   bool         // the latest reply confirmed that ticket
+	retrying bool         // requests keep the deadline of the previous one
 
 	block      int           // the number of tokens to request
 	lastWaiter uint64        // see hold.lastWaiter
@@ -149,6 +150,9 @@ func (r *requester) prepare(values context.Context, timeout time.Duration, hando
 	// A notified grant counts from an earlier request, so it would ignore a suspend since then.
 	handoff = handoff && suspended == r.suspended
 	r.suspended, r.ticket = suspended, false
+	if r.retrying {
+		timeout = r.last.NotAfter.Sub(sent)
+	}
 	r.last = driver.Request{
 		Name: r.key.Name, Kind: r.key.Kind, Owner: r.owner, TTL: r.cfg.TTL,
 		NotAfter: sent.Add(timeout), Floor: e.floors.of(r.key.Name).Load(), Block: r.block,
@@ -196,6 +200,9 @@ func (r *requester) recordError(err error) error {
 		r.engine.MarkContacted()
 		return err
 	case errors.Is(err, driver.ErrUnavailable), errors.Is(err, driver.ErrClosed):
+		if lockerr.AsksForRetry(err) {
+			r.engine.MarkContacted()
+		}
 	case errors.Is(err, driver.ErrKind), errors.Is(err, driver.ErrCorrupt), errors.Is(err, driver.ErrRefused):
 		r.engine.MarkContacted()
 	case errors.Is(err, driver.ErrNotReplicated), errors.Is(err, driver.ErrTemporary):

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
 // A failed release is repeated by the reaper, and by Unlock if it is called again. A repeated
@@ -43,6 +44,12 @@ func (r *rerelease) send(ctx context.Context, request driver.Hold) (driver.Relea
 		r.reply, r.repliedAt = reply, e.clock.Now()
 	}
 	return reply, err
+}
+
+// retry calls confirm for as long as the store asks for a retry, as it may have done with err.
+func (r *rerelease) retry(ctx context.Context, request driver.Hold, err error) error {
+	end, _ := ctx.Deadline()
+	return lockerr.RetryUntil(ctx, end, err, func(ctx context.Context) error { return r.confirm(ctx, request) })
 }
 
 // confirm returns nil once there is a reply for result to judge.

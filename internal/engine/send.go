@@ -27,10 +27,15 @@ func Send[T any](ctx context.Context, e *Engine, patience time.Duration, request
 			return reply, unconfirmed, lockerr.FromContext(ctx)
 		}
 		err = lockerr.FromStore(err)
-		if final := e.GiveUp(err, start, patience); final != nil && ctx.Err() == nil {
+		delay := lockerr.RetryDelay(err, failures)
+		asked := lockerr.AsksForRetry(err) && failures <= lockerr.MaxRetries && time.Since(start)+delay < e.timeout
+		if final := e.GiveUp(err, start, patience); final != nil && ctx.Err() == nil && !asked {
 			return reply, unconfirmed, final
 		}
-		backoff.Sleep(ctx, backoff.Delay(failures))
+		if !asked && patience > 0 && lockerr.RetryAfter(err) > patience-time.Since(start) {
+			return reply, unconfirmed, err
+		}
+		backoff.Sleep(ctx, delay)
 	}
 	if err == nil {
 		return reply, false, lockerr.FromContext(ctx)

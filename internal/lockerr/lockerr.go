@@ -54,7 +54,11 @@ func FromStore(err error) error {
 			return &StoreError{err}
 		}
 	}
-	return fmt.Errorf("%w: %v", driver.ErrUnavailable, err)
+	converted := fmt.Errorf("%w: %v", driver.ErrUnavailable, err)
+	if AsksForRetry(err) {
+		return WithRetryAfter(Matching(converted, driver.ErrTemporary), RetryAfter(err))
+	}
+	return converted
 }
 
 // StoreError matches everything that Err matches, except context errors.

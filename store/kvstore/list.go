@@ -123,7 +123,7 @@ func within[T any](ctx context.Context, timeout time.Duration, request func(cont
 	if timeout == 0 {
 		return request(ctx)
 	}
-	err = lockerr.Request(timeout).Do(ctx, func(ctx context.Context) error {
+	err = lockerr.Request(timeout).Retry(ctx, func(ctx context.Context) error {
 		result, err = request(ctx)
 		return err
 	})

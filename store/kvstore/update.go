@@ -129,7 +129,7 @@ func (h *history) add(a *attempt, refusal error) (retry bool) {
 		h.lost++
 	}
 	h.conflict = h.conflict || conflict
-	return conflict || a.interrupted || h.lost <= maxLostWrites
+	return conflict || a.interrupted || h.lost <= maxLostWrites && lockerr.RetryAfter(a.err) == 0
 }
 
 // explain returns the error of an operation whose last round failed with err.

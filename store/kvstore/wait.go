@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/task"
 	"github.com/holdfast-go/holdfast/store/kvstore/internal/state"
 )
@@ -114,8 +115,8 @@ func (c *cell) follow(ctx context.Context, owner string, look func(*state.Tx) ou
 		}
 		if wait := c.claimPoll(o.ahead, jitter); wait > 0 {
 			_, _ = c.store.tasks.SleepOrWake(ctx, min(wait, o.recheck), changed)
-		} else if c.poll(ctx) != nil {
-			return c.store.tasks.Sleep(ctx, 10*minPoll) // the caller's next request reports the cause
+		} else if err := c.poll(ctx); err != nil {
+			return c.store.tasks.Sleep(ctx, max(10*minPoll, lockerr.RetryAfter(err))) // the caller's next request reports the cause
 		}
 	}
 	return ctx.Err()

@@ -54,6 +54,8 @@ func (s *Store) nodesError(text string, needed int, errs []error) *nodesError {
 		e.kinds = append(e.kinds, driver.ErrRefused)
 	case count(errs, func(err error) bool { return errors.Is(err, driver.ErrFull) }) > spare:
 		e.kinds = append(e.kinds, driver.ErrRefused, driver.ErrTemporary, driver.ErrFull)
+	case count(errs, lockerr.AsksForRetry) > 0:
+		e.kinds = append(e.kinds, driver.ErrTemporary)
 	}
 	return e
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/redisurl"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
 )
 
 func init() {
@@ -83,7 +84,11 @@ func newURLStore(config redisurl.Config, o Options) *Store {
 // holdfast.New reads the profile, which depends on the server.
 func (s *Store) connect(ctx context.Context) (*holdfast.Client, error) {
 	start := time.Now()
-	health, err := s.ping(ctx)
+	var health transport.Health
+	err := lockerr.Request(s.options.timeout()).RetryAny(ctx, func(ctx context.Context) (err error) {
+		health, err = s.ping(ctx)
+		return err
+	})
 	if err != nil {
 		err = lockerr.WithContextError(lockerr.Explain(ctx, start, rediserr.NotSent(err)), ctx.Err())
 		_ = s.Close(ctx)

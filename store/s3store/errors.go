@@ -51,7 +51,7 @@ func (b *backend) explain(r *reply) error {
 		if r.request.method != http.MethodGet && r.Status >= 500 {
 			class = driver.ErrUnknown // some servers also say this of a write that reached too few disks
 		}
-		return fmt.Errorf("%w: the server is throttling requests (SlowDown); use longer TTLs or fewer waiters", class)
+		return r.WithRetry(fmt.Errorf("%w: the server is throttling requests (SlowDown); use longer TTLs or fewer waiters", class))
 	case "RequestTimeout", "IncompleteBody":
 		return storeutil.Temporary("%s", said)
 	case "XMinioStorageFull", "XMinioAdminBucketQuotaExceeded", "QuotaExceeded":

@@ -158,7 +158,8 @@ func TestNewReplacesATokenThatExpiresEarly(t *testing.T) {
 	must(t, err)
 	defer c.Close(t.Context())
 	f.wantRequests(t, "")
-	wantError(t, c.Ping(t.Context()), holdfast.ErrRefused, "expired")
+	must(t, c.Ping(t.Context()))
+	f.wantRequests(t, "GET GET")
 	must(t, cycle(t, c, "a"))
 }
 

@@ -2,13 +2,16 @@ package httpcall
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"net/http"
+	"strconv"
 	"strings"
 	"time"
 	"unicode"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 )
 
@@ -25,7 +28,29 @@ func (r *Reply) OK() bool { return r.Status/100 == 2 }
 
 // Err returns the error for a status to which the store gives no meaning of its own. The
 // message is the server's explanation, if any.
-func (r *Reply) Err(message string) error {
+func (r *Reply) Err(message string) error { return r.WithRetry(r.classify(message)) }
+
+// maxRetryAfter keeps a wrong header from stopping a client for long.
+const maxRetryAfter = time.Minute
+
+// WithRetry marks err as temporary if the status of r asks for a retry, and adds its Retry-After.
+func (r *Reply) WithRetry(err error) error {
+	switch r.Status {
+	case http.StatusTooManyRequests, http.StatusInternalServerError, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout:
+	default:
+		return err
+	}
+	var delay time.Duration
+	header := r.Header.Get("Retry-After")
+	if seconds, err := strconv.ParseUint(header, 10, 32); err == nil {
+		delay = time.Duration(seconds) * time.Second
+	} else if at, err := http.ParseTime(header); err == nil {
+		delay = at.Sub(cmp.Or(r.Date, time.Now()))
+	}
+	return lockerr.WithRetryAfter(lockerr.Matching(err, driver.ErrTemporary), min(max(delay, 0), maxRetryAfter))
+}
+
+func (r *Reply) classify(message string) error {
 	cause := strings.TrimSpace(fmt.Sprintf("HTTP %d %s", r.Status, http.StatusText(r.Status)))
 	if message = Text(message); message != "" {
 		cause += ": " + message
