@@ -25,7 +25,7 @@ type cell struct {
 	reading  reading       // the latest one
 	latency  time.Duration // of the latest request
 	polled   time.Time     // when a request was last sent or answered
-	moved    time.Time     // when the lock was last seen to change hands, or the value to change
+	moved    time.Time     // when the lock was last seen to change hands or to await another waiter, or the value to change
 	replyDue time.Time     // see expectReply
 	outdated bool          // a write has failed since latest arrived
 	shared   bool          // another client wrote the record before our latest grant

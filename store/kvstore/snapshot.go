@@ -109,7 +109,7 @@ func (c *cell) publish(item Item, r state.Record, sent time.Time) *snapshot {
 	askedLater := !sent.Before(old.received)
 	watched := sent.IsZero() && (r.Serial == old.record.Serial || item.Version == "")
 	if r.Serial > old.record.Serial || item.Version == old.item.Version || askedLater || watched {
-		if c.latest == nil || r.Token != old.record.Token || r.Value.Version != old.record.Value.Version {
+		if c.latest == nil || r.Token != old.record.Token || r.NextOwner() != old.record.NextOwner() || r.Value.Version != old.record.Value.Version {
 			c.moved = time.Now()
 		}
 		c.latest, c.outdated = snap, false

@@ -38,6 +38,18 @@ func (tx *Tx) HasRoom(r driver.Request) bool {
 // HasTicket reports whether an owner is in the queue.
 func (tx *Tx) HasTicket(owner string) bool { return index(tx.Tickets, owner) >= 0 }
 
+// NextOwner returns the owner of the first ticket, or "" unless it may take the lock.
+func (r *Record) NextOwner() string {
+	if len(r.Tickets) == 0 || r.Foreign.exists() {
+		return ""
+	}
+	t := r.Tickets[0]
+	if !fits(Request{Request: driver.Request{Kind: t.Kind, Permits: t.Permits, Capacity: t.Capacity}}, r.Holds) {
+		return ""
+	}
+	return t.Owner
+}
+
 // needsTicket reports whether r, which must wait, should take a ticket or refresh its own.
 func (tx *Tx) needsTicket(r Request) bool {
 	if i := index(tx.Tickets, r.Owner); i >= 0 {
