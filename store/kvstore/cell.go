@@ -102,7 +102,7 @@ func (t *cellTable) pruneLocked() {
 func (c *cell) retention() time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.stray != nil || c.latest != nil && len(c.latest.deadlines) > 0 {
+	if c.stray != nil || c.latest != nil && c.latest.record.InUse() {
 		return maxReadingAge
 	}
 	return time.Second

@@ -41,7 +41,7 @@ func TestDeadReaderCausesFewPausesAndNoRefusal(t *testing.T) {
 		must(t, err)
 		time.Sleep(30 * time.Minute)
 		rw := s.Link(0).Client(t).RWMutex("x", &holdfast.RWMutexOptions{TTL: 3 * time.Second}) // a call has less time than a pause
-		takes(t, 0, 8*time.Second, func() {
+		takes(t, 0, 8*time.Second+4*state.Gap, func() {
 			for range 200 {
 				must(t, rw.TryRDo(t.Context(), nothing))
 			}

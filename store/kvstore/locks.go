@@ -27,6 +27,7 @@ func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 			late := len(h.writes) > 1 && tx.Now.Local.After(giveUp)
 			g, err := tx.Try(state.Request{
 				Request: r, Turn: s.turn(), Age: s.waitedFor(r.Owner), ReadOnly: late, Waited: !tx.Now.Local.Before(patience),
+				Starving: h.starving,
 			})
 			if d, ok := errors.AsType[*state.Deferred](err); ok && late && r.Queue && d.Busy == nil && tx.Serial > h.since {
 				d.Busy = &driver.Busy{Kind: r.Kind} // Faster clients are using the lock, which is no failure to a waiter.

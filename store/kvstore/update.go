@@ -34,6 +34,7 @@ type history struct {
 	since    int64 // the serial number of the record that the first one was to replace
 	lost     int   // the number of rounds whose write got no reply
 	conflict bool
+	starving bool // see cell.starving
 
 	busy      *driver.Busy // the result of the latest write, if that was only for the queue
 	lostGrant bool         // a write with a grant got no reply
@@ -82,6 +83,7 @@ func (op operation[T]) run(ctx context.Context, c *cell) (zero T, _ error) {
 	for failures := 1; ; failures++ {
 		var result T
 		var refusal error
+		h.starving = c.starving()
 		past := h
 		a := &attempt{
 			apply:   func(tx *state.Tx) { result, refusal = op.apply(tx, past) },
@@ -95,6 +97,7 @@ func (op operation[T]) run(ctx context.Context, c *cell) (zero T, _ error) {
 		}
 		retry := h.add(a, refusal) && ctx.Err() == nil
 		delay = op.backoff(c, failures, result, h.busy != nil && errors.Is(a.err, ErrConflict))
+		delay = c.untilGap(delay)
 		limit := timeLeft(ctx) / 4
 		// If only a ticket is missing, the lock is busy all the same. Callers then neither
 		// crowd a slow server nor give up on it.
@@ -163,6 +166,28 @@ func (op operation[T]) backoff(c *cell, failures int, result T, ticketConflict b
 		return 0
 	}
 	return rand.N(1 + min(max(c.latency, time.Millisecond)<<min(doublings, 12), limit))
+}
+
+// starving reports whether the client has lost several races for the record in a row.
+func (c *cell) starving() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.failedWrites >= immediateRetries
+}
+
+// untilGap shortens a delay that would last into the next gap. A crowd that has overloaded the
+// server gains nothing from a gap, and must keep backing off.
+func (c *cell) untilGap(delay time.Duration) time.Duration {
+	tx, _ := c.peek()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if tx == nil || 2*c.latency > state.Gap {
+		return delay
+	}
+	if until, known := tx.UntilGap(); known {
+		return min(delay, until+rand.N(state.Gap/8))
+	}
+	return delay
 }
 
 // postponeTickets keeps Wait from returning for d, if the next Try would only write a ticket.

@@ -64,7 +64,7 @@ func (s *Store) Wait(ctx context.Context, r driver.Request, b *driver.Busy) erro
 // updates last.Seen, so that the next Try knows the latest holders.
 func (c *cell) lookAhead(tx *state.Tx, r driver.Request, last *driver.Busy) outlook {
 	r.After = last
-	_, err := tx.Try(state.Request{Request: r})
+	_, err := tx.Try(state.Request{Request: r, Starving: c.starving()})
 	o := outlook{recheck: tx.NextExpiry()}
 	if _, paused := errors.AsType[*state.Deferred](err); paused {
 		return o
@@ -166,7 +166,7 @@ func (c *cell) waitForRoom(ctx context.Context, r driver.Request) error {
 		tx, changed := c.peek()
 		if tx.HasRoom(r) {
 			// Without a delay, all waiters would rush for the same place.
-			return c.store.tasks.Sleep(ctx, max(time.Millisecond, c.untilTickets(), tx.Left(tx.Pause)))
+			return c.store.tasks.Sleep(ctx, max(time.Millisecond, c.untilTickets(), tx.PauseLeft(c.starving())))
 		}
 		if elapsed, err := c.store.tasks.SleepOrWake(ctx, min(time.Until(end), tx.NextExpiry()), changed); elapsed || err != nil {
 			return err

@@ -43,7 +43,7 @@ func (tx *Tx) updatePause() {
 	}
 	if pause > 0 {
 		tx.Pause = tx.newTerm(pause)
-	} else if !overdue {
+	} else if !overdue && !tx.inGap() {
 		tx.Pause = Term{}
 	}
 }

@@ -118,6 +118,6 @@ func (tx *Tx) updateTurn() {
 	case len(tx.AllHolds()) > 0, len(tx.Tickets) == 0, tx.Tickets[0].Loose == 0:
 		tx.Turn = Term{}
 	case !tx.Turn.exists():
-		tx.Turn = tx.roughTerm(tx.Tickets[0].Loose)
+		tx.Turn = tx.roughTerm(tx.Tickets[0].Loose + tx.Left(tx.Pause))
 	}
 }

@@ -60,7 +60,8 @@ type Record struct {
 	Clients map[string]Client `json:"clients,omitempty"`
 
 	Turn  Term `json:"turn,omitzero"`  // see Tx.updateTurn
-	Pause Term `json:"pause,omitzero"` // see Tx.updatePause
+	Pause Term `json:"pause,omitzero"` // see Tx.updatePause and Tx.updateRush
+	Rush  Rush `json:"rush,omitzero"`
 
 	Value Value `json:"value,omitzero"`
 }
@@ -155,12 +156,15 @@ func (r *Record) terms(yield func(Term) bool) {
 			}
 		}
 	}
-	for _, t := range []Term{r.Foreign.Term, r.Turn, r.Pause} {
+	for _, t := range []Term{r.Foreign.Term, r.Turn, r.Pause, r.Rush.Term} {
 		if t.exists() && !yield(t) {
 			return
 		}
 	}
 }
+
+// InUse reports whether r has a hold or a ticket.
+func (r *Record) InUse() bool { return len(r.Holds) > 0 || len(r.Tickets) > 0 || r.Foreign.exists() }
 
 // IdleTime is how long an unused record is kept. It must far exceed any delay of a request,
 // and any error of the clock from which the name's tokens then continue.

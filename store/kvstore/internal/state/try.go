@@ -16,6 +16,7 @@ type Request struct {
 	Age      time.Duration // the time for which the owner has waited so far
 	ReadOnly bool          // return *Deferred instead of adding an entry
 	Waited   bool          // the call has no more time for a pause, so a grant ignores it
+	Starving bool          // the client keeps losing the race for the record, so it may use a gap
 }
 
 // A Grant is a hold, and the time for which it lasts.
@@ -36,11 +37,10 @@ func (tx *Tx) Try(r Request) (Grant, error) {
 	if err := tx.checkUse(r); err != nil {
 		return Grant{}, err
 	}
-	mayWrite := !r.ReadOnly && !tx.Pause.exists()
-	busy := tx.busyFor(r)
-	var pause time.Duration
-	if !r.Waited {
-		pause = tx.Left(tx.Pause)
+	pause := tx.PauseLeft(r.Starving)
+	mayWrite, busy := !r.ReadOnly && pause == 0, tx.busyFor(r)
+	if r.Waited {
+		pause = 0
 	}
 	switch {
 	case busy == nil && !r.ReadOnly && pause == 0:

@@ -109,7 +109,9 @@ func (tx *Tx) over(t Term) bool { return tx.Left(t) <= 0 }
 func (tx *Tx) NextExpiry() time.Duration {
 	next := time.Duration(math.MaxInt64)
 	for t := range tx.terms {
-		next = min(next, tx.Left(t))
+		if t != tx.Rush.Term { // It stays in the record, and means nothing to a waiter.
+			next = min(next, tx.Left(t))
+		}
 	}
 	return next
 }
@@ -144,8 +146,9 @@ func (tx *Tx) Finish(self driver.ClientInfo) {
 	if f := &tx.Foreign; f.exists() && f.End == 0 {
 		f.End = tx.Now.Latest.Add(Skew + tx.Left(f.Term))
 	}
-	tx.updateTurn()
 	tx.updatePause()
+	tx.updateRush()
+	tx.updateTurn()
 	tx.updateClients(self)
 	tx.Format, tx.Serial, tx.Written = Format, tx.Serial+1, tx.Now.Latest
 	tx.Writes = append([]string{tx.ID}, tx.Writes[:min(len(tx.Writes), maxWrites-1)]...)
