@@ -3,6 +3,7 @@ package engine
 import (
 	"context"
 	"errors"
+	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
@@ -76,6 +77,7 @@ func (a *acquisition) step() (p pause, done bool) {
 	queues := a.engine.queues
 	w := queues.next(a.queue)
 	if a.requester != nil && (w == nil || w.cfg != a.requester.cfg) {
+		a.requester.recordGivingUp()
 		a.requester.abandon()
 		a.requester = nil
 	}
@@ -101,9 +103,9 @@ func (a *acquisition) request(w *waiter) pause {
 	if a.requester == nil {
 		a.requester = a.engine.newRequester(q.key.Key, w.cfg)
 		a.requester.fair = a.requester.fair || a.behindReaders
-		a.requester.queue = a.engine.queuesAll() || a.requester.fair
 		a.requester.block, a.requester.lastWaiter = queues.planBlock(q, w.cfg)
 	}
+	a.requester.queue = a.requester.queue || !w.brief && (a.engine.queuesAll() || a.requester.fair)
 	// A grant from a notification answers the previous request, which w must precede.
 	handoff := w.number <= a.arrivals
 	a.arrivals = queues.recordSend(q)
@@ -126,10 +128,13 @@ func (a *acquisition) request(w *waiter) pause {
 			a.requester = nil
 			return pause{delay: busy.Left}
 		}
-		if busy.Kind == driver.Read && !a.requester.queue && a.engine.profile.Supports(driver.Read) {
+		if busy.Kind == driver.Read && !a.requester.queue && !w.brief && a.engine.profile.Supports(driver.Read) {
 			a.requester.abandon()
 			a.requester, a.behindReaders = nil, true
 			return pause{}
+		}
+		if w.brief && !a.requester.queue { // Nothing would wake it, or a caller that comes after it.
+			return pause{delay: max(a.requester.latency, time.Millisecond)}
 		}
 		a.requester.trackWait()
 		return pause{busy: busy}

@@ -53,6 +53,7 @@ type Engine struct {
 	waiters    sync.Pool
 	lastConfig atomic.Pointer[HoldConfig]
 
+	brief     atomic.Pointer[briefWaits]
 	contacted atomic.Bool // the store has replied at least once
 	fast      atomic.Bool // the last acquire request took less than fastReply
 

@@ -31,6 +31,7 @@ type requester struct {
 	block      int           // the number of tokens to request
 	lastWaiter uint64        // see hold.lastWaiter
 	suspended  time.Duration // the clock's suspended time before the latest request
+	queuedAt   time.Time     // when queued was set
 	latency    time.Duration // of the latest request
 
 	caller  timerq.Caller // aborts an inline request
@@ -194,6 +195,9 @@ func (r *requester) recordError(err error) error {
 	case isBusy:
 		if busy.Vanished {
 			r.holdOff(busy)
+		}
+		if r.queue && !r.queued {
+			r.queuedAt = time.Now()
 		}
 		r.queued, r.after = r.queue, busy
 		r.ticket = busy.Position > 0

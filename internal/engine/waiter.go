@@ -21,6 +21,7 @@ type waiter struct {
 	prev, next *waiter
 	queued     bool
 
+	brief        bool   // see isBrief
 	failIfFull   bool   // see WaitLimits
 	firstOutcome uint64 // the value of queue.outcomes once its first attempt is complete
 	overdue      bool   // its deadline has passed, so the next outcome ends its wait
@@ -37,6 +38,7 @@ func (e *Engine) newWaiter(ctx context.Context, cfg HoldConfig, limits WaitLimit
 		w = &waiter{ready: make(chan struct{}, 1)}
 	}
 	w.cfg, w.values, w.since, w.failIfFull = cfg, valuesOf(ctx), time.Now(), limits.FailIfFull
+	w.brief = e.isBrief(ctx, limits, w.since)
 	return w
 }
 
