@@ -89,6 +89,9 @@ type HeldError struct {
 	// reader, had to queue behind a writer.
 	WriterWaiting bool
 
+	// Reserved means that nobody holds the lock, but that an earlier waiter, Owner, has its turn.
+	Reserved bool
+
 	// StandByEnded means that a Once stood by until the next tick or the end of the period.
 	StandByEnded bool
 
@@ -119,6 +122,8 @@ func (e *HeldError) Error() string {
 		fmt.Fprintf(&b, "closed with a count of %d", e.Count)
 	case e.Resting:
 		b.WriteString("reserved by the last holder's AtLeast")
+	case e.Reserved:
+		b.WriteString("reserved for an earlier waiter")
 	case e.WriterWaiting:
 		fmt.Fprintf(&b, "a writer is waiting for it, and it is held by reader %s", e.Owner)
 	case e.Kind == driver.Permit.String():
@@ -133,7 +138,7 @@ func (e *HeldError) Error() string {
 		fmt.Fprintf(&b, "held by %s", e.Owner)
 	}
 	// A past expiry may have been renewed, and one holder's permits may not be enough.
-	if left := time.Until(e.Until).Round(time.Millisecond); left > 0 && e.Kind != driver.Permit.String() {
+	if left := time.Until(e.Until).Round(time.Millisecond); left > 0 && !e.Reserved && e.Kind != driver.Permit.String() {
 		fmt.Fprintf(&b, " for up to %v", left)
 		if !e.Resting {
 			b.WriteString(" unless renewed")
@@ -169,7 +174,7 @@ func wrap(op, name string, err error) error {
 	if e, ok := err.(*engine.HeldError); ok {
 		held := &HeldError{
 			Name: name, Kind: e.Kind, Owner: e.Owner, Until: e.Until, Resting: e.Resting, Waited: e.Waited,
-			WriterWaiting: e.WriterWaiting, cause: e.Cause,
+			WriterWaiting: e.WriterWaiting, Reserved: e.Reserved, cause: e.Cause,
 		}
 		if broken, ok := e.Cause.(deadlockError); ok {
 			held.Deadlock, held.cause = broken.cycle, ErrDeadlock

@@ -316,6 +316,7 @@ type Busy struct {
 	Kind     Kind          // the mode in which the lock is held
 	Left     time.Duration // time until the hold expires unless renewed; -1 if it has no TTL in the server
 	Resting  bool          // the lock was released, but its minimum hold (AtLeast) has not elapsed
+	Reserved bool          // nobody holds the lock; Owner is an earlier waiter, if it is known
 	Vanished bool          // the store has lost the hold that the owner was waiting for
 	Position int           // position in the queue, where 1 is next; 0 if not queued
 	Token    int64         // the lock's latest token; set only by Propose, or with Vanished

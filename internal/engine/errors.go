@@ -12,12 +12,13 @@ import (
 // HeldError reports that a lock is held. The engine never wraps it, and the root
 // package converts it to a holdfast.HeldError.
 type HeldError struct {
-	Kind    string    // empty if unknown
-	Owner   string    // the short owner ID; empty if unknown
-	Until   time.Time // zero if unknown or if the lock never expires
-	Resting bool
-	Waited  time.Duration
-	Cause   error // why the caller stopped waiting; may be nil
+	Kind     string    // empty if unknown
+	Owner    string    // the short owner ID; empty if unknown
+	Until    time.Time // zero if unknown or if the lock never expires
+	Resting  bool
+	Reserved bool
+	Waited   time.Duration
+	Cause    error // why the caller stopped waiting; may be nil
 
 	WriterWaiting bool // a reader was refused although readers hold the lock
 }
@@ -27,8 +28,8 @@ func (e *HeldError) Error() string { return lockerr.ErrHeld.Error() }
 // busyError describes the holder in the reply to a request of the wanted kind. The reply
 // arrived at the given time.
 func busyError(wanted driver.Kind, b *driver.Busy, at time.Time, cause error) *HeldError {
-	e := &HeldError{Kind: b.Kind.String(), Owner: ownerid.Short(b.Owner), Resting: b.Resting, Cause: cause}
-	e.WriterWaiting = wanted == driver.Read && b.Kind == driver.Read
+	e := &HeldError{Kind: b.Kind.String(), Owner: ownerid.Short(b.Owner), Resting: b.Resting, Reserved: b.Reserved, Cause: cause}
+	e.WriterWaiting = wanted == driver.Read && b.Kind == driver.Read && !b.Reserved
 	if b.Left >= 0 {
 		e.Until = at.Add(b.Left)
 	}

@@ -247,3 +247,17 @@ func TestWaiterKeepsItsTimeWhenItsTicketIsDropped(t *testing.T) {
 		}
 	})
 }
+
+func TestErrorCallsNoWaiterAHolder(t *testing.T) {
+	on(t, kvmem.Exact, func(t *testing.T, s *kvmem.Server) {
+		dead, r := s.Link(0).Store(t), request(time.Hour)
+		h := acquire(t, dead, time.Hour)
+		r.Queue, r.Fair = true, true
+		_, _ = dead.Try(t.Context(), r)
+		_, _ = dead.Release(t.Context(), h)
+		_, err := s.Link(0).Client(t).RWMutex("x", nil).TryLock(t.Context())
+		if want := `lock "x": reserved for an earlier waiter`; !errors.Is(err, holdfast.ErrHeld) || err.Error() != want {
+			t.Errorf("TryLock returned %v, want %s", err, want)
+		}
+	})
+}

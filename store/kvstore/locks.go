@@ -30,7 +30,7 @@ func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 				Starving: h.starving,
 			})
 			if d, ok := errors.AsType[*state.Deferred](err); ok && late && r.Queue && d.Busy == nil && tx.Serial > h.since {
-				d.Busy = &driver.Busy{Kind: r.Kind} // Faster clients are using the lock, which is no failure to a waiter.
+				d.Busy = &driver.Busy{Kind: r.Kind, Reserved: true} // Faster clients are using the lock, which is no failure to a waiter.
 			}
 			return g, err
 		},

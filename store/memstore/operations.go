@@ -79,7 +79,7 @@ func (l *lock) busyFor(r driver.Request, now time.Time) *driver.Busy {
 	}
 	// A free lock has tickets only during the turn of the waiters that have none.
 	if t != nil && (r.Queue || r.Fair) {
-		return &driver.Busy{Owner: t.request.Owner, Kind: t.request.Kind, Left: l.turnEnds.Sub(now)}
+		return &driver.Busy{Owner: t.request.Owner, Kind: t.request.Kind, Left: l.turnEnds.Sub(now), Reserved: true}
 	}
 	return nil
 }

@@ -3,6 +3,7 @@ package redisstore
 import (
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
@@ -44,6 +45,9 @@ func (s *Store) notifiedGrant(ctx context.Context, r driver.Request) (driver.Gra
 // queued completes err, if it is a Busy, with the fields that the queue has added to the reply.
 func (s *Store) queued(n *transport.Node, r driver.Request, sent time.Time, err error, redisson bool, fields script.Reply) error {
 	b, ok := err.(*driver.Busy)
+	if ok {
+		b.Owner, b.Reserved = strings.CutPrefix(b.Owner, "ticket:") // see ticketResult in queue.lua
+	}
 	if !ok || !r.Queue {
 		return err
 	}

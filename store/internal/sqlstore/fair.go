@@ -89,7 +89,7 @@ func (s *Store) tryIfFirst(ctx context.Context, r driver.Request, sent time.Time
 	if first.Kind == driver.Permit {
 		return driver.Grant{}, nil, &driver.KindError{InUse: driver.Permit, Wanted: r.Kind}
 	}
-	return driver.Grant{}, p.front, &driver.Busy{Owner: first.Owner, Kind: first.Kind, Left: first.Left, Seen: seen}
+	return driver.Grant{}, p.front, &driver.Busy{Owner: first.Owner, Kind: first.Kind, Left: first.Left, Reserved: true, Seen: seen}
 }
 
 // firstExclusive returns the arrival of the first ticket that holds back readers, or 0.

@@ -73,7 +73,7 @@ func (m *semaphore) busy(owner string) *driver.Busy {
 	u := m.usage
 	b := &driver.Busy{Owner: u.First.Owner, Kind: driver.Permit, Left: u.First.Left, Seen: behindTicket{token: u.Token}}
 	if b.Owner == "" {
-		b.Owner, b.Left = m.front[0].Owner, m.front[0].Left
+		b.Owner, b.Left, b.Reserved = m.front[0].Owner, m.front[0].Left, true
 	} else if m.before(owner) == 0 {
 		b.Seen = observation{token: u.Token, state: u.State, permits: u.Permits, at: m.read}
 	}

@@ -109,7 +109,10 @@ func (tx *Tx) busyFor(r Request) *driver.Busy {
 		return nil
 	}
 	e := ahead[0]
-	return &driver.Busy{Owner: e.Owner, Kind: e.Kind, Left: tx.Left(e.Term), Resting: e.Resting, Position: place + 1, Seen: tx.see(r)}
+	return &driver.Busy{
+		Owner: e.Owner, Kind: e.Kind, Left: tx.Left(e.Term), Resting: e.Resting,
+		Reserved: len(ahead) == len(earlier), Position: place + 1, Seen: tx.see(r),
+	}
 }
 
 // fits reports whether r can be held together with all of the entries.

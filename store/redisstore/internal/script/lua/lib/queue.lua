@@ -110,8 +110,8 @@ end
 
 -- ticketResult returns the start of the result if a free lock is reserved for a ticket.
 local function ticketResult(t)
-  local left = math.min(t.left, 1000)
-  return t.kind == 'mutex' and { 'busy', t.owner, left } or { 'other', 'own-' .. t.kind, left, t.owner }
+  local owner, left = 'ticket:' .. t.owner, math.min(t.left, 1000)
+  return t.kind == 'mutex' and { 'busy', owner, left } or { 'other', 'own-' .. t.kind, left, owner }
 end
 
 -- putTicket creates or extends the ticket of an acquire and returns its position.
