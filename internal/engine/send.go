@@ -16,9 +16,16 @@ import (
 //
 // Unconfirmed reports that an attempt failed although it may have run, or may still run.
 func Send[T any](ctx context.Context, e *Engine, patience time.Duration, request func(context.Context) (T, error)) (reply T, unconfirmed bool, err error) {
+	return send(ctx, e, patience, e.RequestLimit().Do, request)
+}
+
+// A limiter runs a function under a time limit.
+type limiter func(context.Context, func(context.Context) error) error
+
+func send[T any](ctx context.Context, e *Engine, patience time.Duration, limit limiter, request func(context.Context) (T, error)) (reply T, unconfirmed bool, err error) {
 	start := time.Now()
 	for failures := 1; ctx.Err() == nil; failures++ {
-		if reply, err = sendOnce(ctx, e, request); err == nil || isHoldReply(err) {
+		if reply, err = sendOnce(ctx, e, limit, request); err == nil || isHoldReply(err) {
 			e.MarkContacted()
 			return reply, unconfirmed, err
 		}
@@ -53,6 +60,14 @@ func Read[T any](ctx context.Context, e *Engine, patience time.Duration, request
 	return reply, err
 }
 
+// List is Read, without patience, for a listing that may take many requests.
+func List[T any](ctx context.Context, e *Engine, list func(context.Context) (T, error)) (T, error) {
+	reply, _, err := send(ctx, e, 0, func(ctx context.Context, read func(context.Context) error) error {
+		return lockerr.ForRead(e.RequestLimit().DoMany(ctx, read))
+	}, list)
+	return reply, err
+}
+
 // GiveUp returns nil if a request that has been failing since start is to be repeated, and
 // otherwise the error for the caller. That names Patience; see lockerr.Attribute.
 func (e *Engine) GiveUp(err error, start time.Time, patience time.Duration) error {
@@ -67,11 +82,11 @@ func (e *Engine) GiveUp(err error, start time.Time, patience time.Duration) erro
 
 // sendOnce makes the request in another goroutine, because a store may be slow to notice that
 // ctx is done. It then returns ctx.Err().
-func sendOnce[T any](ctx context.Context, e *Engine, request func(context.Context) (T, error)) (T, error) {
+func sendOnce[T any](ctx context.Context, e *Engine, limit limiter, request func(context.Context) (T, error)) (T, error) {
 	var reply, zero T
 	done := make(chan error, 1)
 	started := e.tasks.start(func(context.Context) {
-		done <- e.RequestLimit().Do(ctx, func(ctx context.Context) (err error) {
+		done <- limit(ctx, func(ctx context.Context) (err error) {
 			reply, err = request(ctx)
 			return err
 		})

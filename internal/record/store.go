@@ -123,7 +123,7 @@ func (s *Store) List(ctx context.Context) (all []Record, err error) {
 		all, err = s.ListValues(ctx)
 	}
 	if err == nil && s.latcher != nil {
-		latches, err = engine.Read(ctx, s.engine, 0, s.latcher.Latches)
+		latches, err = engine.List(ctx, s.engine, s.latcher.Latches)
 	}
 	if err != nil {
 		return nil, err
@@ -137,7 +137,7 @@ func (s *Store) List(ctx context.Context) (all []Record, err error) {
 
 // ListValues is like List, but omits the latches that a store keeps in its own way.
 func (s *Store) ListValues(ctx context.Context) (all []Record, err error) {
-	values, err := engine.Read(ctx, s.engine, 0, s.values.Values)
+	values, err := engine.List(ctx, s.engine, s.values.Values)
 	if err != nil {
 		return nil, err
 	}

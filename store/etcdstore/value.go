@@ -16,6 +16,7 @@ import (
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/store/etcdstore/internal/rpc"
 )
 
@@ -155,7 +156,9 @@ func (s *Store) Values(ctx context.Context) ([]driver.Value, error) {
 	request := prefixRange(s.prefix + valueMark)
 	request.Limit = valuePageSize
 	for more := true; more; {
-		page, err := s.etcd.Range(ctx, request)
+		limited, cancel := lockerr.Request(s.timeout).Context(ctx) // A deadline lets it leave a silent member.
+		page, err := s.etcd.Range(limited, request)
+		cancel()
 		if err != nil {
 			return nil, err
 		}

@@ -120,11 +120,13 @@ func (s *Store) complete(ctx context.Context, p Page, known map[string]Item, tim
 
 // within runs a request with the client's timeout, unless that is 0.
 func within[T any](ctx context.Context, timeout time.Duration, request func(context.Context) (T, error)) (result T, err error) {
-	if timeout == 0 {
-		return request(ctx)
+	retry := lockerr.Retry
+	if timeout > 0 {
+		retry = lockerr.Request(timeout).Retry
 	}
-	err = lockerr.Request(timeout).Retry(ctx, func(ctx context.Context) error {
+	err = retry(ctx, func(ctx context.Context) error {
 		result, err = request(ctx)
+		lockerr.Progress(ctx)
 		return err
 	})
 	return result, err

@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/backoff"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
 var (
@@ -118,13 +119,17 @@ func (s *Store) Values(ctx context.Context) ([]driver.Value, error) {
 		if err != nil {
 			return nil, err
 		}
+		lockerr.Progress(ctx)
 		names, err := c.readNames(s.valuesPath())
 		if err != nil {
 			return nil, err
 		}
 		slices.Sort(names)
 		nodes, errs := make([]valueNode, len(names)), make([]error, len(names))
-		forEach(len(names), func(i int) { nodes[i], errs[i] = s.readValue(c, names[i]) })
+		forEach(len(names), func(i int) {
+			lockerr.Progress(ctx)
+			nodes[i], errs[i] = s.readValue(c, names[i])
+		})
 		for i, n := range nodes {
 			if errs[i] != nil && !errors.Is(errs[i], driver.ErrCorrupt) {
 				return nil, errs[i]

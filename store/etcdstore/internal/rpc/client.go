@@ -113,6 +113,7 @@ func (c *Client) call(ctx context.Context, repeatable bool, send attempt) error 
 		}
 		var sent bool
 		if sent, err = sendOnce(ctx, *authCtx, limit, c.conn(connIndex), send); err == nil {
+			lockerr.Progress(ctx)
 			return nil
 		}
 		if isMemberFailure(err) && ctx.Err() != context.Canceled {

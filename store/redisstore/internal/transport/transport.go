@@ -24,6 +24,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/stack"
 	"github.com/holdfast-go/holdfast/internal/task"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
@@ -132,6 +133,7 @@ func (t *Transport) Do(ctx context.Context, f Request) (any, error) {
 	}
 	select {
 	case r := <-done:
+		lockerr.Progress(ctx)
 		return r.value, t.handleError(r.err)
 	case <-ctx.Done():
 		t.Invalidate()
