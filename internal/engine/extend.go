@@ -2,9 +2,11 @@ package engine
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
+	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
@@ -78,10 +80,13 @@ func (h *hold) completeExtensionsLocked() {
 		switch {
 		case !ext.sent:
 			rest = append(rest, ext)
-		case h.session > 0 && h.validity.deadline.Before(ext.until):
+		case !h.validity.deadline.Before(ext.until):
+			ext.reply <- nil
+		case h.session > 0:
 			ext.reply <- h.extensionTooLong()
 		default:
-			ext.reply <- nil
+			ext.reply <- fmt.Errorf("%w: the store has confirmed %v less than the extension; try again",
+				driver.ErrUnavailable, lockerr.Round(ext.until.Sub(h.validity.deadline)))
 		}
 	}
 	h.renewal.extensions = rest

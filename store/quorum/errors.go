@@ -67,7 +67,7 @@ func isPermanentRefusal(err error) bool {
 // noMajority returns the ErrNoQuorum "N of M nodes must <verb>". The error is nil for a
 // node that succeeded.
 func (s *Store) noMajority(verb string, errs []error) error {
-	majority := len(s.nodes)/2 + 1
+	majority := s.majority()
 	e := s.nodesError(fmt.Sprintf("%v: %d of %d nodes must %s", holdfast.ErrNoQuorum, majority, len(s.nodes), verb), majority, errs)
 	e.kinds = append(e.kinds, holdfast.ErrNoQuorum)
 	return e

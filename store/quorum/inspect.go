@@ -46,9 +46,9 @@ func (s *Store) Inspect(ctx context.Context, name string) ([]driver.Holding, err
 func (s *Store) majorityHoldings(all map[string][]nodeHolding, unreachable int, err error) ([]driver.Holding, error) {
 	var found []driver.Holding
 	for _, votes := range all {
-		if len(votes)+unreachable > len(s.nodes)/2 {
-			h := mergeHoldings(votes, len(s.nodes)/2+1)
-			h.Votes, h.Unsure = s.nodeNames(votes), len(votes) <= len(s.nodes)/2
+		if len(votes)+unreachable >= s.majority() {
+			h := mergeHoldings(votes, s.majority())
+			h.Votes, h.Unsure = s.nodeNames(votes), len(votes) < s.majority()
 			found = append(found, h)
 		}
 	}
@@ -80,7 +80,7 @@ func (s *Store) groupHoldings(holdings [][]driver.Holding, errs []error) (all ma
 			owners[h.Name][h.Owner] = append(owners[h.Name][h.Owner], nodeHolding{i, h})
 		}
 	}
-	if unreachable > (len(s.nodes)-1)/2 {
+	if !protocol.Confirmed(errs) {
 		err = s.driverError(&protocol.NoQuorumError{Errs: errs})
 	}
 	all = map[string][]nodeHolding{}
@@ -157,36 +157,25 @@ func (s *Store) Break(ctx context.Context, name, owner string, token int64, now 
 		return err
 	}
 	votes := all[name]
-	if len(votes)+unreachable <= len(s.nodes)/2 || len(votes) == 0 || votes[0].Owner != owner || mergeHoldings(votes, len(s.nodes)/2+1).Token != token {
+	if len(votes)+unreachable < s.majority() || len(votes) == 0 || votes[0].Owner != owner || mergeHoldings(votes, s.majority()).Token != token {
 		return driver.ErrGone
 	}
-	tokens := map[*node]int64{}
-	for i, err := range readErrs {
-		if err != nil { // A node that did not reply in time may have the hold too.
-			tokens[s.nodes[i]] = token
-		}
-	}
-	for _, v := range votes {
-		tokens[s.nodes[v.node]] = v.Token
-	}
 	_, errs := queryAll(ctx, s, func(ctx context.Context, n *node) (struct{}, error) {
-		at, ok := tokens[n]
-		if !ok {
-			return struct{}{}, nil
+		i := slices.Index(s.nodes, n)
+		hs, err := holdings[i], readErrs[i]
+		if err != nil { // A node that did not reply in time may have the hold too, even with a later token.
+			if err = n.Break(ctx, name, owner, token, now); errors.Is(err, driver.ErrGone) {
+				hs, err = n.Inspect(ctx, name)
+			}
 		}
-		err := n.Break(ctx, name, owner, at, now)
-		if errors.Is(err, driver.ErrGone) {
-			err = nil // already released or revoked
+		if at := slices.IndexFunc(hs, func(h driver.Holding) bool { return h.Owner == owner }); at >= 0 {
+			if err = n.Break(ctx, name, owner, hs[at].Token, now); errors.Is(err, driver.ErrGone) {
+				err = nil // already released or revoked
+			}
 		}
 		return struct{}{}, err
 	})
-	unreachable = 0
-	for _, err := range errs {
-		if err != nil {
-			unreachable++
-		}
-	}
-	if unreachable > (len(s.nodes)-1)/2 {
+	if !protocol.Confirmed(errs) {
 		return fmt.Errorf("lock may be revoked on only some nodes: %w; try again", s.driverError(&protocol.NoQuorumError{Errs: errs}))
 	}
 	return nil

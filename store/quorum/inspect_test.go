@@ -1,10 +1,12 @@
 package quorum_test
 
 import (
+	"errors"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
 )
@@ -49,6 +51,34 @@ func TestRevokeReachesNodeThatWasSlowToInspect(t *testing.T) {
 		}
 		if hs, err := q.servers[2].Store().(driver.Inspector).Inspect(t.Context(), "n"); len(hs) != 1 || !hs[0].Revoked {
 			t.Errorf("the slow node has %+v, %v; want a revoked hold", hs, err)
+		}
+	})
+}
+
+func TestRevokeNeedsAMajority(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		q := newMemQuorum(t, 3)
+		holder, _ := q.client(nil)
+		operator, links := q.client(nil)
+		defer q.lock(holder, "n", nil).Unlock()
+		synctest.Wait()
+		h, err := operator.Holder(t.Context(), "n")
+		if err != nil {
+			t.Fatal(err)
+		}
+		// A node that was not inspected may have the hold under another token, so ErrGone proves nothing.
+		for _, reply := range []error{driver.ErrUnavailable, driver.ErrGone} {
+			down := drivertest.Fault{LoseRequest: true, Err: driver.ErrUnavailable}
+			links[2].Plan(func(c drivertest.Call) drivertest.Fault {
+				if c.Method == drivertest.Break {
+					return drivertest.Fault{LoseRequest: true, Err: reply}
+				}
+				return down
+			})
+			links[1].Next(drivertest.Break, drivertest.Fault{LoseRequest: true, Err: driver.ErrRefused})
+			if err := operator.Revoke(t.Context(), h, &holdfast.RevokeOptions{Now: true}); !errors.Is(err, holdfast.ErrNoQuorum) {
+				t.Errorf("after %v, Revoke returned %v, want ErrNoQuorum", reply, err)
+			}
 		}
 	})
 }

@@ -74,14 +74,10 @@ func (n *node) call(send func() error) error {
 	return err
 }
 
+func (s *Store) majority() int { return protocol.Majority(len(s.nodes)) }
+
 func (s *Store) majorityResponsive() bool {
-	responsive := 0
-	for _, n := range s.nodes {
-		if !n.unresponsive() {
-			responsive++
-		}
-	}
-	return responsive > len(s.nodes)/2
+	return protocol.Most(s.nodes, func(n *node) bool { return !n.unresponsive() })
 }
 
 // queryGrace is how long queryAll waits for the other nodes once a majority has replied.
@@ -116,13 +112,10 @@ func queryWithGrace[T any](ctx context.Context, s *Store, grace time.Duration, q
 		})
 	}
 	var late <-chan time.Time
-	for good, n := 0, 0; n < len(s.nodes); n++ {
+	for range s.nodes {
 		select {
 		case r := <-replies:
 			values[r.i], errs[r.i] = r.value, r.err
-			if r.err == nil {
-				good++
-			}
 		case <-late:
 			return values, errs
 		case <-ctx.Done():
@@ -130,7 +123,7 @@ func queryWithGrace[T any](ctx context.Context, s *Store, grace time.Duration, q
 		case <-s.closed:
 			return values, errs
 		}
-		if good > len(s.nodes)/2 && late == nil {
+		if protocol.Confirmed(errs) && late == nil {
 			timer := time.NewTimer(grace)
 			defer timer.Stop()
 			late = timer.C

@@ -104,7 +104,7 @@ func (v *splitVote) recheck(ctx context.Context, askSilent bool) bool {
 	}
 	timer := time.NewTimer(queryGrace + 4*v.took) // Inspect may take several round trips
 	defer timer.Stop()
-	majority := len(v.Votes)/2 + 1
+	majority := protocol.Majority(len(v.Votes))
 	for pending > 0 && free < majority && taken < majority {
 		select {
 		case r := <-readings:

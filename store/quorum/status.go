@@ -48,11 +48,11 @@ func inQuarantine(x protocol.NodeStatus) bool { return fault(x) == nil && !x.Vot
 func wasUsed(x protocol.NodeStatus) bool { return x.Err == nil && !x.New && !x.Unused }
 
 func majorityVotes(statuses []protocol.NodeStatus) bool {
-	return count(statuses, protocol.NodeStatus.CanVote) > len(statuses)/2
+	return protocol.Most(statuses, protocol.NodeStatus.CanVote)
 }
 
 func majorityUsable(statuses []protocol.NodeStatus) bool {
-	return count(statuses, func(x protocol.NodeStatus) bool { return fault(x) == nil }) > len(statuses)/2
+	return protocol.Most(statuses, func(x protocol.NodeStatus) bool { return fault(x) == nil })
 }
 
 // looksNew reports whether the nodes may be a new deployment that only needs preparing.

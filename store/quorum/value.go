@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/quorum/internal/protocol"
 )
 
 var _ driver.ValueStore = (*Store)(nil)
@@ -69,7 +70,7 @@ func queryValues[T any](ctx context.Context, s *Store, query func(context.Contex
 		}
 	}
 	switch {
-	case len(good) > len(s.nodes)/2:
+	case protocol.Confirmed(errs):
 		return good, nil
 	case s.isClosed():
 		return nil, driver.ErrClosed

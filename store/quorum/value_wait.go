@@ -50,7 +50,7 @@ func (s *Store) differs(versions map[*node]int64, version int64) bool {
 			below++
 		}
 	}
-	return above > len(s.nodes)/2 || below == len(s.nodes)
+	return above >= s.majority() || below == len(s.nodes)
 }
 
 // followValue reports the node's version each time it may have changed from the given one,

@@ -52,7 +52,7 @@ func (s *Store) Wait(ctx context.Context, r driver.Request, b *driver.Busy) erro
 	}()
 	if n > 0 {
 		var pollTimer <-chan time.Time
-		if n <= len(s.nodes)/2 {
+		if n < s.majority() {
 			timer := time.NewTimer(pollInterval)
 			defer timer.Stop()
 			pollTimer = timer.C

@@ -67,7 +67,7 @@ const (
 // NewAttempt returns an attempt on the given number of nodes. To propose, it needs an owner
 // ID that no request has used.
 func NewAttempt(nodes int, owner string, ttl time.Duration, nextToken func(int64) int64) *Attempt {
-	return &Attempt{majority: nodes/2 + 1, owner: owner, ttl: ttl, nextToken: nextToken, nodes: make([]nodeState, nodes), lossErr: driver.ErrGone}
+	return &Attempt{majority: Majority(nodes), owner: owner, ttl: ttl, nextToken: nextToken, nodes: make([]nodeState, nodes), lossErr: driver.ErrGone}
 }
 
 // Adopt assumes that the owner holds the lock on every node. It allows renewing or
@@ -195,7 +195,7 @@ func (a *Attempt) record(state *nodeState, reply Reply) {
 func (a *Attempt) validity() driver.Validity {
 	counted := make([]*nodeState, 0, len(a.nodes))
 	for i := range a.nodes {
-		if state := &a.nodes[i]; a.counts(state) && state.vote == nil {
+		if state := &a.nodes[i]; a.confirms(*state) {
 			counted = append(counted, state)
 		}
 	}
@@ -206,6 +206,9 @@ func (a *Attempt) validity() driver.Validity {
 	state := counted[a.majority-1]
 	return driver.Validity{Sent: state.sent, TTL: state.expiry.Sub(state.sent)}
 }
+
+// confirms reports whether a node has confirmed this round's proposal or renewal.
+func (a *Attempt) confirms(state nodeState) bool { return a.counts(&state) && state.vote == nil }
 
 // counts reports whether a node counts toward a majority in this round.
 func (a *Attempt) counts(state *nodeState) bool {

@@ -65,7 +65,7 @@ func (a *Attempt) handleVote(state *nodeState) []Request {
 	}
 	t := a.tallyVotes()
 	switch {
-	case t.yes >= a.majority:
+	case Most(a.nodes, a.confirms):
 		a.phase = holding
 		a.succeed(a.validity())
 		return nil

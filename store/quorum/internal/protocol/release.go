@@ -92,7 +92,7 @@ func (a *Attempt) maybeFinishRelease() {
 		}
 	}
 	switch {
-	case freed >= a.majority:
+	case Most(a.nodes, func(s nodeState) bool { return s.freed && s.pendingProposals == 0 }):
 		a.finish(Result{Released: driver.Released{Freed: true, Waiters: waiters}})
 	case freed+pending >= a.majority:
 	case freed+pending+failed >= a.majority:

@@ -53,7 +53,7 @@ func (a *Attempt) handleRenewal(state *nodeState, reply Reply) []Request {
 	}
 	yes, pending, alive, revoked := a.tallyRenewal()
 	switch {
-	case yes >= a.majority:
+	case Most(a.nodes, a.confirms):
 		a.succeed(a.validity())
 		return a.repairs()
 	case alive < a.majority:

@@ -1,0 +1,21 @@
+package protocol
+
+// Majority returns the least number of nodes that is more than half of them.
+func Majority(nodes int) int { return nodes/2 + 1 }
+
+// Confirmed reports whether a majority has confirmed an operation. There is an outcome for each
+// node, and only nil counts: a node that was not asked, or has not replied, has confirmed nothing.
+func Confirmed(outcomes []error) bool {
+	return Most(outcomes, func(err error) bool { return err == nil })
+}
+
+// Most reports whether ok holds for a majority of the nodes.
+func Most[T any](nodes []T, ok func(T) bool) bool {
+	n := 0
+	for _, node := range nodes {
+		if ok(node) {
+			n++
+		}
+	}
+	return n >= Majority(len(nodes))
+}
