@@ -149,3 +149,18 @@ func TestRenewalWithoutRepliesFailsAfterLateVote(t *testing.T) {
 		t.Errorf("results = %+v, want a grant and a NoQuorumError", results)
 	}
 }
+
+// One node never had the hold, and a release in the background has freed another.
+func TestRepeatedReleaseWaitsForTheDecidingReply(t *testing.T) {
+	for _, last := range []driver.Released{{Freed: true}, {Token: 7}} {
+		a := NewAttempt(3, "owner", time.Minute, nil)
+		a.Adopt(7)
+		var result Result
+		for i, req := range a.Release(0, func(v Result) { result = v }) {
+			a.Handle(Reply{Request: req, Released: []driver.Released{{}, {Token: 7}, last}[i]})
+		}
+		if result.Released.Token != 7 {
+			t.Errorf("after %+v, the result is %+v, want the hold's own token", last, result)
+		}
+	}
+}

@@ -73,12 +73,9 @@ func (a *Attempt) maybeFinishRelease() {
 		a.maybeFinishRefusal()
 		return
 	}
-	var freed, pending, failed, latest int
+	var freed, pending, failed int
 	waiters := -1
 	for i := range a.nodes {
-		if a.nodes[i].tokenIsLatest {
-			latest++
-		}
 		switch state := &a.nodes[i]; {
 		case state.pendingProposals > 0:
 			pending++
@@ -97,12 +94,16 @@ func (a *Attempt) maybeFinishRelease() {
 	case freed+pending >= a.majority:
 	case freed+pending+failed >= a.majority:
 		a.finish(Result{Err: &NoQuorumError{a.releaseErrors()}})
-	case latest >= a.majority: // a later grant would have changed the token on one of them
+	case Most(a.nodes, nodeState.noLaterGrant): // a later grant would have needed one of them
 		a.finish(Result{Released: driver.Released{Token: a.token, Waiters: waiters}})
+	case Most(a.nodes, func(s nodeState) bool { return s.noLaterGrant() || s.releaseErr == ErrPending }):
 	default:
 		a.finish(Result{Released: driver.Released{Waiters: waiters}})
 	}
 }
+
+// noLaterGrant reports whether the node has voted for no other owner before the release.
+func (s nodeState) noLaterGrant() bool { return s.tokenIsLatest || s.freed && s.repairRound == 0 }
 
 func (a *Attempt) releaseErrors() (all []error) {
 	for _, state := range a.nodes {
