@@ -21,7 +21,7 @@ soak: ## run the slow and real-time tests; AREA=redis runs one area, FULL=1 ever
 
 chaos: ## run faults and print a table; STORE= and FAULT= select a part; SEED=random DURATION=10m overlaps them (*)
 ifeq ($(SEED)$(DURATION),)
-	scripts/with-servers.sh test/chaos go test -tags soak -count 1 -timeout 90m -run '^TestChaos$$'
+	scripts/with-servers.sh test/chaos go test -tags soak -count 1 -timeout 90m -run '^Test(Chaos$(if $(FAULT),,|BriefPauses))$$'
 else
 	scripts/with-servers.sh test/chaos go test -tags soak -count 1 -timeout 0 -run '^TestSeededChaos$$'
 endif

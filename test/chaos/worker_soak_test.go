@@ -55,6 +55,10 @@ const (
 const workerEnv = "HOLDFAST_CHAOS_WORKER"
 
 func TestMain(m *testing.M) {
+	if url := os.Getenv(pausedEnv); url != "" {
+		fmt.Println(contendBriefly(url))
+		os.Exit(1)
+	}
 	config := os.Getenv(workerEnv)
 	if config == "" {
 		os.Exit(m.Run())
