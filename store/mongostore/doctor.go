@@ -5,10 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	"go.mongodb.org/mongo-driver/v2/bson"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 	"github.com/holdfast-go/holdfast/store/mongostore/internal/conn"
 )
 
@@ -18,7 +20,25 @@ func (b *backend) Diagnose(ctx context.Context) ([]driver.Finding, error) {
 		return nil, err
 	}
 	config := b.client.Config
-	return []driver.Finding{checkConsistency(config.Weaker), checkMembers(h, config.Direct), b.checkCollection(ctx), b.checkWatch(ctx)}, nil
+	findings := []driver.Finding{checkConsistency(config.Weaker), checkMembers(h, config.Direct), b.checkCollection(ctx), b.checkWatch(ctx)}
+	if h.members() > 1 || h.isRouter() {
+		findings = append(findings, b.checkFailover(ctx))
+	}
+	return findings, nil
+}
+
+// checkFailover allows for a silent primary, for which its successor waits once more after the election.
+func (b *backend) checkFailover(ctx context.Context) driver.Finding {
+	settings := struct {
+		Election  int64 `bson:"electionTimeoutMillis"`
+		Heartbeat int64 `bson:"heartbeatTimeoutSecs"`
+	}{10_000, 10}
+	reply, err := b.client.ReadAdmin(ctx, bson.D{{Key: "replSetGetConfig", Value: 1}})
+	if err == nil {
+		err = reply.Lookup("config", "settings").Unmarshal(&settings)
+	}
+	outage := time.Duration(settings.Election)*time.Millisecond*6/5 + time.Duration(settings.Heartbeat)*time.Second
+	return storeutil.FailoverFinding(outage, "electionTimeoutMillis and heartbeatTimeoutSecs", err == nil)
 }
 
 func checkConsistency(weaker []string) driver.Finding {

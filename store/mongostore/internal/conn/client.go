@@ -67,6 +67,15 @@ func (c *Client) Read(ctx context.Context, cmd bson.D) (bson.Raw, error) {
 	return c.run(ctx, false, cmd)
 }
 
+// ReadAdmin is like Read in the database admin.
+func (c *Client) ReadAdmin(ctx context.Context, cmd bson.D) (reply bson.Raw, err error) {
+	err = c.do(ctx, false, func(ctx context.Context, db *mongo.Database) (err error) {
+		reply, err = database(db.Client(), "admin").RunCommand(ctx, cmd).Raw()
+		return err
+	})
+	return reply, err
+}
+
 // Write runs a command on the primary, and waits until w members have its effect on disk.
 func (c *Client) Write(ctx context.Context, cmd bson.D, w any) (bson.Raw, error) {
 	return c.run(ctx, true, append(cmd, bson.E{Key: "writeConcern", Value: bson.M{"w": w, "j": true}}))

@@ -63,6 +63,8 @@ type Sentinel struct {
 	Addr, User string
 	// CheckQuorum sends SENTINEL CKQUORUM on a new connection.
 	CheckQuorum func(context.Context) (string, error)
+	// Settings sends SENTINEL MASTER on a new connection.
+	Settings func(context.Context) (map[string]string, error)
 }
 
 // NewSentinel returns the sentinel that o describes, for the named master.
@@ -71,5 +73,9 @@ func NewSentinel(o *redis.Options, master string) Sentinel {
 		rdb := redis.NewSentinelClient(o)
 		defer rdb.Close()
 		return rdb.CkQuorum(ctx, master).Result()
+	}, func(ctx context.Context) (map[string]string, error) {
+		rdb := redis.NewSentinelClient(o)
+		defer rdb.Close()
+		return rdb.Master(ctx, master).Result()
 	}}
 }

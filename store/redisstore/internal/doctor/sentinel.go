@@ -1,11 +1,16 @@
 package doctor
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"strconv"
 	"strings"
+	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/internal/storeutil"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
 )
 
 // checkSentinels asks each sentinel whether enough sentinels are available for a
@@ -16,11 +21,13 @@ func (d *Doctor) checkSentinels(ctx context.Context) []driver.Finding {
 	}
 	const noFailoverRisk = "If the master fails, no replica is promoted, and no lock can be acquired until it recovers."
 	var findings []driver.Finding
+	var responsive []dial.Sentinel
 	for _, sentinel := range d.Sentinels {
 		f := driver.Finding{Check: "sentinels", Severity: driver.Warning, Node: sentinel.Addr, Risk: noFailoverRisk}
 		value, err := request(ctx, d, sentinel.CheckQuorum)
 		var usable int64
 		if err == nil {
+			responsive = append(responsive, sentinel)
 			_, _ = fmt.Sscanf(value, "OK %d usable", &usable)
 		}
 		switch {
@@ -47,5 +54,17 @@ func (d *Doctor) checkSentinels(ctx context.Context) []driver.Finding {
 	if len(findings) == 0 {
 		findings = append(findings, driver.Finding{Check: "sentinels", Severity: driver.Fine, Found: "all respond, and there are enough for a failover"})
 	}
-	return findings
+	return append(findings, d.checkFailoverTime(ctx, responsive))
+}
+
+// checkFailoverTime takes the longest setting, because a failover may need any of the sentinels.
+func (d *Doctor) checkFailoverTime(ctx context.Context, sentinels []dial.Sentinel) driver.Finding {
+	const setting, usual, election = "down-after-milliseconds", 30 * time.Second, 5 * time.Second
+	var longest time.Duration
+	for _, s := range sentinels {
+		settings, _ := request(ctx, d, s.Settings)
+		ms, _ := strconv.Atoi(settings[setting])
+		longest = max(longest, time.Duration(ms)*time.Millisecond)
+	}
+	return storeutil.FailoverFinding(cmp.Or(longest, usual)+election, setting, longest > 0)
 }
