@@ -9,8 +9,10 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
 
@@ -193,5 +195,38 @@ func TestDistantNestedRunFollowsTheLock(t *testing.T) {
 	inner.awaitStderr("the outer run no longer holds it")
 	if alive(pid) {
 		t.Error("the inner command is alive")
+	}
+}
+
+// Many servers abandon their cleanup at a second SIGTERM.
+func TestJobIsToldToStopOnce(t *testing.T) {
+	t.Parallel()
+	const run = "holdfast run --ttl 1h --kill-grace 20m "
+	for name, job := range map[string]string{
+		"direct":       "exec catch up log",
+		"nested":       "exec " + run + "inner -- catch up log",
+		"nested twice": "exec " + run + "middle -- " + run + "inner -- sh -c 'catch up log; true'",
+	} {
+		for _, first := range []string{"signal", "revocation"} {
+			t.Run(name+" after a "+first, func(t *testing.T) {
+				t.Parallel()
+				e := newTestEnv(t)
+				r := e.holdfast("--ttl", "1h", "--kill-grace", "20m", "outer", "--", "sh", "-c", job).start()
+				pid := e.awaitPID("up")
+				told := func() bool { return e.read("log") != "" }
+				if first == "signal" {
+					r.signal(syscall.SIGTERM)
+					testutil.Eventually(t, "the job gets SIGTERM", told)
+				}
+				e.revoke("outer")
+				testutil.Eventually(t, "the job gets SIGTERM", told)
+				time.Sleep(500 * time.Millisecond) // for any further signals
+				syscall.Kill(pid, syscall.SIGHUP)
+				r.awaitExit()
+				if got, want := e.read("log"), fmt.Sprintf("%v\n%v\n", syscall.SIGTERM, syscall.SIGHUP); got != want {
+					t.Errorf("the job got %q, want %q", got, want)
+				}
+			})
+		}
 	}
 }

@@ -23,7 +23,8 @@ type Child struct {
 	pid         int
 	nested      bool // the command shares this process's group
 	signalGroup bool // Forward signals the command's group
-	groupTermed bool // Forward has sent SIGTERM to that group
+	signalTree  bool // Forward sends SIGTERM to all of a nested command
+	told        tree.Told
 	exited      bool // set by WatchTerminal
 	watchdog    *watchdog.Watchdog
 	statuses    chan Status
@@ -42,6 +43,7 @@ func Start(s Spec, sigs chan os.Signal) (*Child, error) {
 	tree.AdoptOrphans() // The watchdog may die.
 	c := &Child{
 		nested: s.Nested, signalGroup: !s.Nested && !s.NoGroupSignals, sigs: sigs,
+		signalTree: s.Nested && !s.NoGroupSignals, told: tree.Told{},
 		statuses: make(chan Status), changes: make(chan os.Signal, 1), preexisting: tree.Children(),
 	}
 	signal.Notify(c.changes, syscall.SIGCHLD)
@@ -164,46 +166,50 @@ func statusOf(ws syscall.WaitStatus) Status {
 }
 
 // Forward forwards a signal to the command. A nested command shares this process's
-// group, so it has already received any terminal signal. Other signals are sent to
-// its process only. It may then get an outer run's group signal twice, which is
+// group, so it has already received any terminal signal. An outer run leaves SIGTERM to this one.
+// Other signals are sent to its process only. It may then get an outer run's group signal twice, which is
 // better than losing a signal that was sent only to this process.
 func (c *Child) Forward(sig os.Signal) {
 	n, _ := sig.(syscall.Signal)
 	switch {
+	case n == syscall.SIGTERM && c.signalTree:
+		clear(c.told) // The sender has chosen to repeat it.
+		c.tree(ExceptDaemons).Terminate(c.told, false)
 	case c.signalGroup, n == syscall.SIGTSTP: // Renewals stop, so the whole group must.
 		c.forwardToGroup(n)
 	case !c.nested, n != syscall.SIGINT && n != syscall.SIGQUIT && n != syscall.SIGWINCH:
 		syscall.Kill(c.pid, n)
+		c.told[c.pid] = c.told[c.pid] || n == syscall.SIGTERM
 	}
 }
 
 // forwardToGroup signals the command's group. It restarts the relay around a SIGINT,
 // which would otherwise be counted twice.
 func (c *Child) forwardToGroup(sig syscall.Signal) {
-	c.groupTermed = c.groupTermed || sig == syscall.SIGTERM
 	relaying := c.relay.pid != 0
 	if sig == syscall.SIGINT {
 		c.relay.stop()
 	}
-	syscall.Kill(-c.pid, sig)
+	if sig == syscall.SIGTERM {
+		clear(c.told)
+		c.tree(All).Terminate(c.told, true)
+	} else {
+		syscall.Kill(-c.pid, sig)
+	}
 	if relaying {
 		c.relay.ensureRunning()
 	}
 }
 
 // Terminate sends SIGTERM. It also sends SIGCONT, because a stopped process cannot
-// handle a signal. With ExceptDaemons it does not repeat a forwarded SIGTERM, which
+// handle a signal. It does not repeat a forwarded SIGTERM, which
 // many programs take as an order to skip their cleanup.
 func (c *Child) Terminate(s Scope) {
 	t := c.tree(s)
 	if s == All {
 		c.relay.disable()
 	}
-	if s == ExceptDaemons && c.groupTermed {
-		t.SignalOutsideGroup(syscall.SIGTERM)
-	} else {
-		t.Signal(syscall.SIGTERM)
-	}
+	t.Terminate(c.told, false)
 	t.Signal(syscall.SIGCONT)
 }
 

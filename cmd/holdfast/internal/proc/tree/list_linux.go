@@ -58,7 +58,8 @@ func lookUp(pid int) (process, bool) {
 	}
 	return process{
 		pid: pid, parent: number(f[parent]), group: number(f[group]), session: number(f[session]),
-		exited: f[state][0] == 'Z' && number(f[threads]) <= 1, // The state is only the main thread's.
+		exited:   f[state][0] == 'Z' && number(f[threads]) <= 1, // The state is only the main thread's.
+		watchdog: bytes.Contains(stat, []byte(" ("+WatchdogName+") ")),
 	}, true
 }
 

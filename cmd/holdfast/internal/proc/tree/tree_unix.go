@@ -19,7 +19,7 @@ type Tree struct {
 
 type process struct {
 	pid, parent, group, session int
-	exited                      bool
+	exited, watchdog            bool
 }
 
 // CanList reports whether processes can be listed. If not, a Tree is just the command
@@ -31,12 +31,6 @@ func (t Tree) Signal(sig syscall.Signal) {
 	if t.OwnGroup {
 		syscall.Kill(-t.Command, sig)
 	}
-	t.SignalOutsideGroup(sig)
-}
-
-// SignalOutsideGroup sends sig to the processes that are not in a group led by the
-// command.
-func (t Tree) SignalOutsideGroup(sig syscall.Signal) {
 	for _, p := range t.members() {
 		if !t.inGroup(p) {
 			syscall.Kill(p.pid, sig)

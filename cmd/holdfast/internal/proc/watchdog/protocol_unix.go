@@ -8,12 +8,14 @@ import (
 	"slices"
 	"syscall"
 	"time"
+
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/proc/tree"
 )
 
 // processName is the watchdog's argv[0]. Its arguments are the descriptors of the
 // pipes from and to the caller. The protocol must stay compatible, because on systems
 // other than Linux a waiting run may start an upgraded executable.
-const processName = "lock-watchdog"
+const processName = tree.WatchdogName
 
 type message struct {
 	Kind  kind

@@ -1,0 +1,61 @@
+//go:build unix
+
+package tree
+
+import (
+	"slices"
+	"syscall"
+)
+
+// WatchdogName is the name of the process that is the parent of a run's job.
+const WatchdogName = "lock-watchdog"
+
+// Told has the IDs of the processes that have had SIGTERM, and the negated ID of such a group.
+type Told map[int]bool
+
+// Terminate sends SIGTERM to the processes that are not in told, and adds them. It leaves the job
+// of a nested run to that run, which forwards the signal. With onlyGroup, it omits the processes
+// outside the command's group.
+func (t Tree) Terminate(told Told, onlyGroup bool) {
+	members := t.members()
+	nested := nestedJobs(members)
+	spared := func(p process) bool { return told[p.pid] || nested[p.pid] }
+	groupTold := told[-t.Command]
+	// One signal for the whole group also reaches processes that are hidden, or are just starting.
+	if t.OwnGroup && !groupTold && !slices.ContainsFunc(members, func(p process) bool { return t.inGroup(p) && spared(p) }) {
+		syscall.Kill(-t.Command, syscall.SIGTERM)
+		groupTold = true
+	}
+	told[-t.Command] = true
+	for _, p := range members {
+		if spared(p) || t.inGroup(p) && groupTold || onlyGroup && !t.inGroup(p) {
+			continue
+		}
+		syscall.Kill(p.pid, syscall.SIGTERM)
+		told[p.pid] = true
+	}
+}
+
+// nestedJobs returns the watchdogs among members, with their descendants other than daemons.
+func nestedJobs(members []process) map[int]bool {
+	children := map[int][]process{}
+	for _, p := range members {
+		children[p.parent] = append(children[p.parent], p)
+	}
+	found := map[int]bool{}
+	var add func(process)
+	add = func(p process) {
+		found[p.pid] = true
+		for _, child := range children[p.pid] {
+			if !found[child.pid] && child.session == p.session {
+				add(child)
+			}
+		}
+	}
+	for _, p := range members {
+		if p.watchdog {
+			add(p)
+		}
+	}
+	return found
+}
