@@ -263,3 +263,20 @@ func TestExtendInRealTime(t *testing.T) {
 		t.Errorf("the lease lasts %v, want an hour", got)
 	}
 }
+
+func TestExtendFailsIfTheStoreConfirmsLess(t *testing.T) {
+	inBubble(t, func(e *env) {
+		l := e.lock(e.openOn(stingyStore{e.srv.Store()}, nil), "k", nil)
+		e.wantErr(l.Extend(e.Context(), time.Hour), holdfast.ErrUnavailable)
+		e.unlock(l)
+	})
+}
+
+type stingyStore struct{ driver.Store }
+
+func (s stingyStore) Renew(ctx context.Context, hs []driver.Hold, done func(int, driver.Validity, error)) {
+	s.Store.Renew(ctx, hs, func(i int, v driver.Validity, err error) {
+		v.TTL /= 2
+		done(i, v, err)
+	})
+}
