@@ -59,7 +59,7 @@ func (m *Mutex) Lock(ctx context.Context) (*Lease, error) {
 }
 
 // TryLock acquires the lock if it is free. It returns a [*HeldError] if the lock is held,
-// or reserved for a waiter in the store's queue. It sends one request and does not queue
+// or reserved for a waiter in the store's queue. It makes one attempt and does not queue
 // behind other goroutines.
 func (m *Mutex) TryLock(ctx context.Context) (*Lease, error) {
 	return m.lock(ctx, func(key engine.Key, cfg engine.HoldConfig) (*engine.Handle, error) {

@@ -19,6 +19,9 @@ type Options struct {
 	// Timeout limits one request to the store. A third of the TTL is used if that is
 	// shorter. The default is 3 s. Lease.Unlock has its own limit. A Timeout that no
 	// request can meet, below 20 µs or in memory and SQLite 1 µs, is invalid.
+	//
+	// Renewals are the exception: a reply counts until the lease's deadline, and Timeout
+	// only decides how soon another request is sent.
 	Timeout time.Duration
 
 	// Drift is the largest assumed difference between the clock rates of this machine

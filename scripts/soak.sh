@@ -13,7 +13,7 @@ durations=(
   core:250 sqlite:150 redis:330 servers:220 quorum:150 postgres:190 mysql:260 zookeeper:170 etcd:260
   kubernetes:130 s3:200 mongodb:240 fence:70 chaos:560 cli:480 console:170 schedulers:140 docs:55
   packages:130 emulation:550 cases:190 network:150 compat:300 interop:340 bench:90 mutants:400 model:50
-  platforms:300 macos:150
+  platforms:300 macos:150 promises:400
 )
 areas=("${durations[@]%:*}")
 [ $# -gt 0 ] || set -- "${areas[@]}"
@@ -135,6 +135,7 @@ run_area() {
     s3) try_install gcc && try_use_servers "${S3_SERVERS[@]}" && test_backend s3 ./internal/testutil/s3test ./store/{internal/httpcall,s3store}/... ;;
     mongodb) try_install gcc && try_use_servers "$MONGODB_SERVER" && test_backend mongodb ./internal/testutil/mongotest ./store/mongostore/... ;;
     fence) try_install_stores "${GATE_TOOLS[@]}" pgbouncer && soak gotest_race ./fence/... && soak gotest ./examples/... ;;
+    promises) try_install_stores && soak gotest ./test/promises ;;
     chaos) try_install_stores && soak gotest -timeout=90m ./test/chaos/... ./test/stall ;;
     cli) try_install_servers && try_install_stores cron && test_command ;;
     console)
