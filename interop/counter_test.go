@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -152,4 +153,35 @@ func awaitCount(d *Driver, c <-chan Reply) countResult {
 		d.tb.Fatal(err)
 	}
 	return n
+}
+
+// Redisson's waiters race for each release, while only Holdfast's first ticket does.
+func TestRedissonAndHoldfastShareTheTurns(t *testing.T) {
+	eachRedisson(t, func(p pair) {
+		counterMu.Lock()
+		defer counterMu.Unlock()
+		const total = 600
+		var groups [2][]*Driver
+		for range 3 {
+			groups[0], groups[1] = append(groups[0], p.startHoldfast()), append(groups[1], p.peer.Start(p, p.redis.Addr()))
+		}
+		var turns [2]atomic.Int64
+		var wg sync.WaitGroup
+		for i, group := range groups {
+			for _, d := range group {
+				wg.Go(func() {
+					for ; turns[0].Load()+turns[1].Load() < total; turns[i].Add(1) {
+						p.awaitAcquired(d, p.startWaiter(d))
+						time.Sleep(20 * time.Millisecond)
+						p.unlock(d, "waiter")
+					}
+				})
+			}
+		}
+		wg.Wait()
+		ours, theirs := turns[0].Load(), turns[1].Load()
+		if p.Logf("Holdfast had %d turns, and Redisson %d", ours, theirs); min(ours, theirs) < total/3 {
+			p.Error("want at least a third for each")
+		}
+	})
 }

@@ -102,7 +102,7 @@ func (c *Client) HeadStart(h driver.Hold) HeadStart {
 	switch held := time.Since(time.Time(since)) + handoffTime; {
 	case c.config.PeersMayPoll && rand.N(c.pollersPeriod()) < held:
 		return ForPollers
-	case rand.N(subscribersPeriod) < held:
+	case rand.N(subscribersPeriod) < min(held, subscribersPeriod*3/4): // Their releases give none in return.
 		return ForSubscribers
 	}
 	return NoHeadStart
