@@ -17,10 +17,10 @@ var engineMutants = []mutant{
 		{engine + "session.go", "return h.session > 0 &&", "return h.session < 0 &&"},
 	}},
 	{"an extension may fall short", test{engine, "TestSessionRefusesLongExtension"}, []edit{
-		{engine + "extend.go", "h.session > 0 && h.validity.deadline.Before(ext.until)", "false"},
+		{engine + "extend.go", "!h.validity.deadline.Before(ext.until)", "true"},
 	}},
 	{"a canceled waiter leaves its ticket", test{engine, "TestTicketEndsWithTheWait"}, []edit{
-		{engine + "requester.go", "r.queued = r.queue", ""},
+		{engine + "requester.go", "r.queued, r.after = r.queue, busy", "r.after = busy"},
 	}},
 	{"a hold is passed to a later call", test{engine, "TestLaterCallGetsNoReservedToken"}, []edit{
 		{engine + "handoff.go", "w.number <= h.lastWaiter", "true"},
@@ -56,7 +56,7 @@ var engineMutants = []mutant{
 		{engine + "requester.go", "r.cfg.needsConfirmation(g.Validity)", "false"},
 	}},
 	{"a notified grant cuts the margin", test{engine, "TestNotifiedGrant"}, []edit{
-		{engine + "validity.go", "v.TTL/2 < margin || ", ""},
+		{engine + "validity.go", "v.TTL < c.TTL-roundingDrift || ", ""},
 	}},
 	{"fair calls overtake each other", test{engine, "TestSlowFairCallKeepsItsPlace"}, []edit{
 		{engine + "fair.go", "if g.canSend(key.Kind) {", "if true {"},
@@ -138,7 +138,7 @@ var engineMutants = []mutant{
 		{engine + "release.go", "max(0, h.cfg.MinHold-now.Sub(h.granted))", "0"},
 	}},
 	{"a grant with no time left reaches the caller", test{engine, "TestGrantComesLate"}, []edit{
-		{engine + "handle.go", "left < h.minUsable()", "false"},
+		{engine + "handle.go", "left < h.timing().minUsable()", "false"},
 	}},
 	{"a grant for a canceled TryLock is kept", test{engine, "TestCancelAnywhere"}, []edit{
 		{engine + "lock.go", "if !decided.CompareAndSwap(false, true) && h != nil {", "if false {"},
@@ -160,7 +160,7 @@ var engineMutants = []mutant{
 		{engine + "waiter.go", "valuesOf(ctx)", "ctx"},
 	}},
 	{"an unconfirmed release is not retried", test{engine, "TestReleaseInBackground"}, []edit{
-		{engine + "release.go", "p.release = again.send\n\th.engine.reaper.add(time.Now(), p)", "_ = p"},
+		{engine + "release.go", "p.release = again.send\n\th.engine.reaper.add(time.Now().Add(min(lockerr.RetryAfter(err), h.engine.timeout)), p)", "_ = p"},
 	}},
 	{"a repeated Unlock ignores a newer token", test{engine, "TestUnlockAgain"}, []edit{
 		{engine + "rerelease.go", "case reply.Token == h.record.Token:", "case true:"},

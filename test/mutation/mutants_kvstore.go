@@ -5,7 +5,7 @@ var kvstoreMutants = []mutant{
 		{kv + "internal/state/tx.go", "Add(Skew + ttl)", "Add(ttl)"},
 	}},
 	{"a hold's end ignores the clock's resolution", test{kv, "TestNewProcessTakesDeadHoldersLockButNeverEarly"}, []edit{
-		{kv + "clock.go", "s.resolution + elapsed", "elapsed"},
+		{kv + "clock.go", "r.lag + elapsed", "elapsed"},
 	}},
 	{"a write without a read ignores the time since the last reply", test{kv, "TestGrantWithoutReadCountsTheTimeSinceTheLastReply"}, []edit{
 		{kv + "clock.go", "elapsed + elapsed/driftDivisor", "elapsed/driftDivisor"},
@@ -35,10 +35,10 @@ var kvstoreMutants = []mutant{
 		{kv + "update.go", "case len(h.writes) == 0:", "case noEffect(err):"},
 	}},
 	{"waiters never pause for a renewal", test{kv, "TestFastWritersDoNotCostSlowHolderItsLease"}, []edit{
-		{kv + "internal/state/try.go", " && !tx.Pause.exists()", ""},
+		{kv + "internal/state/try.go", "tx.PauseLeft(r.Starving)", "time.Duration(0)"},
 	}},
 	{"a renewal waits for a hung round", test{kv, "TestHungWriteOfWaiterDoesNotHoldUpRenewal"}, []edit{
-		{kv + "submit.go", "\t\t\tc.abort()\n", ""},
+		{kv + "submit.go", "c.overtake(ctx, a)", "false"},
 	}},
 	{"a loose ticket keeps a free lock", test{kv, "TestDeadWaitersDelayOthersWithinBounds"}, []edit{
 		{kv + "internal/state/tx.go", " || turnMissed && t.Loose > 0", ""},

@@ -17,7 +17,7 @@ var zookeeperMutants = []mutant{
 		{zookeeper + "lifetime.go", ">= l.timeout/4", ">= 0"},
 	}},
 	{"ZooKeeper promises more than its session", test{zookeeper, "TestNegotiatedTimeout"}, []edit{
-		{zookeeper + "lifetime.go", "min(left, deadline.Sub(sent))", "deadline.Sub(sent)"},
+		{zookeeper + "lifetime.go", "min(elapsed+left, c.timeout, deadline.Sub(sent))", "max(elapsed, deadline.Sub(sent))"},
 	}},
 	{"ZooKeeper takes a token from the parent's creation", test{zookeeper, "TestConformance/fencing/grows"}, []edit{
 		{zookeeper + "try.go", "stat.Mzxid", "stat.Czxid"},

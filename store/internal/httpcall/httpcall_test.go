@@ -10,11 +10,13 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/iotest"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 )
@@ -136,5 +138,54 @@ func TestCutOffFailureIsNoRefusal(t *testing.T) {
 	body := io.MultiReader(strings.NewReader(`{"kind":`), iotest.ErrReader(io.ErrUnexpectedEOF))
 	if r, err := Read(&http.Response{StatusCode: http.StatusNotFound, Body: io.NopCloser(body)}, 100); !errors.Is(err, driver.ErrUnknown) {
 		t.Errorf("Read = %+v, %v; want ErrUnknown", r, err)
+	}
+}
+
+// The first connection answers only after a request has arrived on another.
+func TestTimeoutLeavesAPatientRequestItsConnection(t *testing.T) {
+	ctx, cancel := context.WithTimeout(t.Context(), testutil.Timeout)
+	defer cancel()
+	short, expire := context.WithCancel(ctx)
+	defer expire()
+	var first atomic.Value
+	arrived, moved := make(chan struct{}), make(chan struct{})
+	move := sync.OnceFunc(func() { close(moved) })
+	s := httptest.NewUnstartedServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		switch {
+		case first.CompareAndSwap(nil, r.RemoteAddr):
+			close(arrived)
+		case first.Load() != r.RemoteAddr:
+			move()
+		default:
+			time.AfterFunc(silence, expire)
+		}
+		select {
+		case <-moved:
+		case <-r.Context().Done():
+		}
+	}))
+	s.EnableHTTP2 = true
+	s.StartTLS()
+	defer s.Close()
+	c, patient := New(s.Client(), Settings{}), make(chan error, 1)
+	go func() {
+		_, err := c.Do(request(lockerr.Patient(ctx), s.URL), 0)
+		patient <- err
+	}()
+	<-arrived
+	c.Do(request(expiring{short}, s.URL), 0)
+	_, err := c.Do(request(ctx, s.URL), 0)
+	servertest.Check(t, errors.Join(err, <-patient))
+}
+
+func TestRetryAfterIsADelayOrADate(t *testing.T) {
+	date := time.Unix(1e9, 0).UTC()
+	for header, want := range map[string]time.Duration{
+		"": 0, "-1": 0, "2": 2 * time.Second, "86400": maxRetryAfter, date.Add(time.Second).Format(http.TimeFormat): time.Second,
+	} {
+		err := (&Reply{Status: 503, Header: http.Header{"Retry-After": {header}}, Date: date}).Err("")
+		if got := lockerr.RetryAfter(err); got != want || !lockerr.AsksForRetry(err) {
+			t.Errorf("%q gives %v and %v, want %v", header, err, got, want)
+		}
 	}
 }

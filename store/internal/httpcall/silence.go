@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"net"
 	"net/http"
+	"net/http/httptrace"
 	"sync"
 	"time"
 )
@@ -71,8 +72,9 @@ func (c *Client) leave(req *http.Request, conn net.Conn, lane int, replies uint6
 // retire makes the user's transport open another connection, without ending the requests on the
 // present one. A request with Close does that as soon as it is sent.
 func (c *Client) retire(failed *http.Request) {
-	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Millisecond)
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
+	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{WroteHeaders: cancel})
 	req := &http.Request{Method: http.MethodHead, URL: failed.URL, Header: http.Header{}, Close: true}
 	if resp, err := c.lanes.doers[0].Do(req.WithContext(ctx)); err == nil {
 		resp.Body.Close()

@@ -1,0 +1,58 @@
+package main
+
+const promises = "test/promises/"
+
+var promiseMutants = []mutant{
+	{"a first hold trusts the date of an absent key", test{promises, "TestInVirtualTime/polled/FirstHoldOutlastsItsLease"}, []edit{
+		{kv + "clock.go", " + s.absentLag", ""},
+		{kv + "round.go", "if err == nil && state.TimeOf", "if err == nil && cached && state.TimeOf"},
+	}},
+	{"rounded dates stretch a period", test{kv, "TestRoundedDatesNeitherStretchPeriodsNorAlarmTheDoctor"}, []edit{
+		{kv + "clock.go", "wall.Add(s.lead)", "wall"},
+	}},
+	{"a release recreates a deleted object", test{"store/s3store/", "TestReleaseDoesNotRecreateADeletedLock"}, []edit{
+		{"store/s3store/backend.go", "b.recreates.Load()", "false"},
+	}},
+	{"a waiter does not hold off", test{promises, "TestInVirtualTime/exact/WaiterStaysOutAfterErasure"}, []edit{
+		{engine + "requester.go", " After: r.after,", ""},
+	}},
+	{"only the call that noticed holds off", test{kv, "TestRecreatedRecordKeepsAllCallsOfAWaiterOut"}, []edit{
+		{engine + "holdoff.go", "!s.used.Load()", "true"},
+	}},
+	{"a restored hold expires early", test{kv, "TestWaiterAfterRestoredBackup"}, []edit{
+		{kv + "internal/state/vanished.go", "s.earlyEnd = end", "_ = end"},
+	}},
+	{"a release does not clear a doubt", test{sqlstore, "TestReleaseClearsAnEarlierExpiry"}, []edit{
+		{sqlstore + "vanished.go", "g.doubted = time.Time{}", "g.holdOff(g.doubted)"},
+	}},
+	{"no renewal is patient", test{engine, "TestLateRenewalCountsFromItsSending"}, []edit{
+		{engine + "patient.go", "plan.patient = true", ""},
+	}},
+	{"a patient renewal stays alone", test{engine, "TestDeadConnectionsCostOneTimeout"}, []edit{
+		{engine + "patient.go", "a.settled || a.superseded != nil", "true"},
+	}},
+	{"renewals overlap on any store", test{engine, "TestRenewalsOverlapOnlyIfTheStoreAgrees"}, []edit{
+		{engine + "renewer.go", "o.OverlapsRenewals()", "o != nil"},
+	}},
+	{"Retry-After outlasts a lease", test{engine, "TestRetryAfterPostponesNoRenewalPastTheDeadline"}, []edit{
+		{engine + "hold_renew.go", ", h.validity.deadline.Sub(now)/2", ""},
+	}},
+	{"calls ignore Retry-After", test{engine, "TestCallsHonorRetryAfterWithinTheirLimits"}, []edit{
+		{"internal/lockerr/retry.go", "return e.delay", "return e.delay * 0"},
+	}},
+	{"a short extension succeeds without a session", test{engine, "TestExtendFailsIfTheStoreConfirmsLess"}, []edit{
+		{engine + "extend.go", "case !h.validity", "case h.session == 0 || !h.validity"},
+	}},
+	{"a busy record leaves no gap", test{promises, "TestInVirtualTime/exact/DistantClientGetsItsTurn"}, []edit{
+		{kv + "internal/state/tx.go", "tx.updateRush()", ""},
+	}},
+	{"an error calls a waiter a holder", test{kv, "TestErrorCallsNoWaiterAHolder"}, []edit{
+		{engine + "errors.go", "Reserved: b.Reserved", "Reserved: false"},
+	}},
+	{"a revocation needs no majority", test{"store/quorum/", "TestRevokeNeedsAMajority"}, []edit{
+		{"store/quorum/inspect.go", "hs, err = n.Inspect(ctx, name)", "err = nil"},
+	}},
+	{"a timeout ends a patient request", test{"store/internal/httpcall/", "TestTimeoutLeavesAPatientRequestItsConnection"}, []edit{
+		{"store/internal/httpcall/silence.go", "c.retire(req)", "t.NetConn().Close()"},
+	}},
+}
