@@ -191,6 +191,7 @@ type Sharder interface {
 // context that lasts as long. While the reply is overdue, it makes further calls with the usual
 // timeout. They must not wait for the first, which may be on a dead connection, or make it fail.
 type Overlapper interface {
-	// OverlapsRenewals reports whether calls may overlap. The result never changes.
-	OverlapsRenewals() bool
+	// PatientRenewals returns how many calls may wait for that long at once, and still leave
+	// connections for others. With 0, no calls overlap. The result never changes.
+	PatientRenewals() int
 }

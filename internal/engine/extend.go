@@ -13,10 +13,11 @@ import (
 // extension is a call of Extend that waits for a renewal with a longer TTL.
 type extension struct {
 	ttl               time.Duration
-	until             time.Time  // the deadline that the caller needs
-	sent              bool       // the renewal in flight includes it
-	notBefore, giveUp time.Time  // of retries that the store asks for
-	reply             chan error // capacity 1
+	skew              time.Duration // that ttl allows for
+	until             time.Time     // the deadline that the caller needs
+	sent              bool          // the renewal in flight includes it
+	notBefore, giveUp time.Time     // of retries that the store asks for
+	reply             chan error    // capacity 1
 }
 
 // Extend makes the hold last at least d from now, up to MaxHold.
@@ -60,7 +61,7 @@ func (h *hold) addExtension(d time.Duration) (*extension, error) {
 		return nil, h.extensionTooLong()
 	}
 	h.turn.spare = 0 // the next caller must not inherit the longer TTL
-	ext := &extension{ttl: ttl, until: now.Add(d), giveUp: now.Add(h.cfg.requestTimeout(h.engine.timeout)), reply: make(chan error, 1)}
+	ext := &extension{ttl: ttl, skew: h.validity.skew, until: now.Add(d), giveUp: now.Add(h.cfg.requestTimeout(h.engine.timeout)), reply: make(chan error, 1)}
 	h.renewal.extensions = append(h.renewal.extensions, ext)
 	h.scheduleLocked(now)
 	return ext, nil
@@ -84,6 +85,9 @@ func (h *hold) completeExtensionsLocked() {
 			ext.reply <- nil
 		case h.session > 0:
 			ext.reply <- h.extensionTooLong()
+		case h.validity.skew > ext.skew: // the margin has grown
+			ext.ttl, ext.skew, ext.sent = ext.ttl+2*(h.validity.skew-ext.skew), h.validity.skew, false
+			rest = append(rest, ext)
 		default:
 			ext.reply <- fmt.Errorf("%w: the store has confirmed %v less than the extension; try again",
 				driver.ErrUnavailable, lockerr.Round(ext.until.Sub(h.validity.deadline)))

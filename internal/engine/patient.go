@@ -10,21 +10,27 @@ import (
 // and requests with the usual timeout follow beside it while its reply is overdue.
 
 // planRenewal returns how to send the renewal that is due.
-func (h *hold) planRenewal(now time.Time) renewalPlan {
+func (h *hold) planRenewal(now time.Time) dueRenewal {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	r, timeout := &h.renewal, h.cfg.requestTimeout(h.engine.timeout)
 	plan := renewalPlan{timeout: timeout, limit: timeout}
+	failed := r.retry != nil && r.retry.failures > 0
+	urgent := failed && !h.cfg.NoRenew && now.After(h.validity.renewAt) // extensions must wait
 	switch {
-	case r.overdue != nil && r.retry != nil && r.retry.failures == 0:
-		plan.limit /= 2 // The store thus replaces a dead connection after one timeout in all.
-	case r.overdue != nil, len(r.extensions) > 0:
-	case h.engine.renewer.overlaps:
+	case r.overdue != nil && !failed:
+		plan.limit /= 4 // A store drops its dead connections only after a timeout.
+	case r.overdue != nil, len(r.extensions) > 0 && !urgent:
+	case h.engine.renewer.maxPatient > 0:
 		plan.patient = true
-	case r.retry != nil && r.retry.failures%2 == 1 && h.validity.deadline.Sub(now) > 4*timeout:
+	case failed && r.retry.failures%2 == 1 && h.validity.deadline.Sub(now) > 4*timeout:
 		plan.limit *= 2 // Without overlap, every other attempt allows for a slow store.
 	}
-	return plan
+	due := dueRenewal{hold: h, plan: plan}
+	if plan.patient && (r.slow || failed) {
+		due.waitsUntil = now.Add(h.validity.deadline.Sub(now) / 3)
+	}
+	return due
 }
 
 // markOverdue lets further requests start beside a, unless that is settled.

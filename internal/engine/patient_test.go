@@ -2,6 +2,7 @@ package engine_test
 
 import (
 	"context"
+	"fmt"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -18,7 +19,7 @@ type slowStore struct {
 	inFlight, most atomic.Int32
 }
 
-func (s *slowStore) OverlapsRenewals() bool { return s.overlaps }
+func (s *slowStore) PatientRenewals() int { return map[bool]int{true: 2}[s.overlaps] }
 
 func (s *slowStore) Renew(ctx context.Context, hs []driver.Hold, done func(int, driver.Validity, error)) {
 	s.most.Store(max(s.inFlight.Add(1), s.most.Load()))
@@ -30,6 +31,11 @@ func (s *slowStore) Renew(ctx context.Context, hs []driver.Hold, done func(int, 
 
 // holdWith returns a lease whose renewals have the faults, the last one for good.
 func (e *env) holdWith(overlaps bool, faults ...drivertest.Fault) (*holdfast.Lease, *slowStore) {
+	c, s := e.openSlow(overlaps, faults...)
+	return e.lock(c, "k", nil), s
+}
+
+func (e *env) openSlow(overlaps bool, faults ...drivertest.Fault) (*client, *slowStore) {
 	s := &slowStore{Faulty: drivertest.NewFaulty(e.srv.Store()), overlaps: overlaps}
 	var renewals atomic.Int32
 	s.Plan(func(c drivertest.Call) drivertest.Fault {
@@ -41,9 +47,7 @@ func (e *env) holdWith(overlaps bool, faults ...drivertest.Fault) (*holdfast.Lea
 	c, err := holdfast.New(s, nil)
 	e.noErr(err)
 	e.Cleanup(func() { _ = c.Close(context.Background()) })
-	l, err := c.Mutex("k", nil).Lock(e.Context())
-	e.noErr(err)
-	return l, s
+	return &client{Client: c}, s
 }
 
 func TestLateRenewalCountsFromItsSending(t *testing.T) {
@@ -69,12 +73,12 @@ func TestRenewalAfterTheDeadlineRevivesNoLease(t *testing.T) {
 	})
 }
 
-func TestDeadConnectionsCostOneTimeout(t *testing.T) {
+func TestDeadConnectionsAreReplacedEarly(t *testing.T) {
 	inBubble(t, func(e *env) {
 		dead := drivertest.Fault{LoseRequest: true}
 		l, s := e.holdWith(true, dead, dead, drivertest.Fault{})
 		first := l.Deadline()
-		time.Sleep(13100 * time.Millisecond)
+		time.Sleep(13900 * time.Millisecond)
 		if !l.Deadline().After(first) || s.inFlight.Load() != 0 {
 			e.Errorf("the deadline has moved by %v, with %d renewals in flight", l.Deadline().Sub(first), s.inFlight.Load())
 		}
@@ -88,6 +92,23 @@ func TestRenewalsOverlapOnlyIfTheStoreAgrees(t *testing.T) {
 		time.Sleep(2 * time.Minute)
 		if e.unlock(l); s.most.Load() != 1 {
 			e.Errorf("%d renewals were in flight at once", s.most.Load())
+		}
+	})
+}
+
+func TestManyHoldsShareFewPatientRenewals(t *testing.T) {
+	inBubble(t, func(e *env) {
+		c, _ := e.openSlow(true, drivertest.Fault{After: 5 * time.Second})
+		var leases []*holdfast.Lease
+		for i := range 40 {
+			leases = append(leases, e.lock(c, fmt.Sprint(i), nil))
+			time.Sleep(300 * time.Millisecond)
+		}
+		for range 40 {
+			_ = leases[0].Extend(e.Context(), time.Minute) // It times out, and must not replace the renewals.
+		}
+		for _, l := range leases {
+			e.unlock(l)
 		}
 	})
 }

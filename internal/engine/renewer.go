@@ -2,6 +2,7 @@ package engine
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -15,12 +16,12 @@ import (
 // watches the timers. Each batch runs in its own goroutine, so that a slow request
 // delays neither another batch nor a deadline.
 type renewer struct {
-	store    driver.Store
-	overlaps bool // see driver.Overlapper
-	timeout  time.Duration
-	tasks    *taskGroup
-	clock    clock.Clock
-	timers   *timerq.Queue[*hold]
+	store      driver.Store
+	maxPatient int // see driver.Overlapper
+	timeout    time.Duration
+	tasks      *taskGroup
+	clock      clock.Clock
+	timers     *timerq.Queue[*hold]
 
 	mu       sync.Mutex // guards the fields below
 	inFlight int        // batches that are not overdue
@@ -28,11 +29,8 @@ type renewer struct {
 	backlog  []dueRenewal // due, but not yet sent
 }
 
-// Limits of the batches in flight. Patient ones must leave a store some connections for the others.
-const (
-	maxRenewRequests   = 4
-	maxPatientRequests = 2
-)
+// maxRenewRequests limits the batches in flight.
+const maxRenewRequests = 4
 
 // A renewalPlan says how to send a renewal. Holds with equal plans share a batch.
 type renewalPlan struct {
@@ -44,12 +42,15 @@ type renewalPlan struct {
 type dueRenewal struct {
 	hold *hold
 	plan renewalPlan
+
+	// Until then, it waits for a patient batch, because an ordinary one would probably fail.
+	waitsUntil time.Time
 }
 
 func newRenewer(s driver.Store, timeout time.Duration, tasks *taskGroup, c clock.Clock) *renewer {
 	r := &renewer{store: s, timeout: timeout, tasks: tasks, clock: c}
 	if o, ok := s.(driver.Overlapper); ok {
-		r.overlaps = o.OverlapsRenewals()
+		r.maxPatient = o.PatientRenewals()
 	}
 	r.timers = timerq.New(c, tasks.start, r.onDue)
 	return r
@@ -63,14 +64,14 @@ func (r *renewer) onDue(due []*hold) {
 	var window time.Duration
 	for _, h := range due {
 		if h.onTimer(now, 0) {
-			renew = append(renew, dueRenewal{h, h.planRenewal(now)})
+			renew = append(renew, h.planRenewal(now))
 			window = max(window, h.timing().batchWindow())
 		}
 	}
 	if window > 0 {
 		for _, h := range r.timers.PopUntil(now.Add(window)) {
 			if h.onTimer(now, h.timing().batchWindow()) {
-				renew = append(renew, dueRenewal{h, h.planRenewal(now)})
+				renew = append(renew, h.planRenewal(now))
 			}
 		}
 	}
@@ -84,19 +85,25 @@ func (r *renewer) onDue(due []*hold) {
 func (r *renewer) dispatch() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for len(r.backlog) > 0 && r.inFlight < maxRenewRequests {
-		plan := r.backlog[0].plan
+	now := r.clock.Now()
+	ready := func(due dueRenewal) bool { return r.patient < r.maxPatient || !now.Before(due.waitsUntil) }
+	for r.inFlight < maxRenewRequests {
+		first := slices.IndexFunc(r.backlog, ready)
+		if first < 0 {
+			return
+		}
+		plan := r.backlog[first].plan
 		var batch []*hold
 		var rest []dueRenewal
 		for _, due := range r.backlog {
-			if due.plan == plan {
+			if due.plan == plan && ready(due) {
 				batch = append(batch, due.hold)
 			} else {
 				rest = append(rest, due)
 			}
 		}
 		r.backlog = rest
-		plan.patient = plan.patient && r.patient < maxPatientRequests
+		plan.patient = plan.patient && r.patient < r.maxPatient
 		if !r.tasks.start(func(ctx context.Context) { r.send(ctx, batch, plan) }) {
 			continue
 		}
@@ -136,7 +143,10 @@ func (r *renewer) send(ctx context.Context, batch []*hold, plan renewalPlan) {
 		defer r.leave(&r.patient)
 		ctx = lockerr.Patient(ctx)
 		r.tasks.start(func(context.Context) {
-			supervise(ctx, attempts, plan.timeout/2, replied, leave)
+			supervise(ctx, attempts, plan.timeout, replied, func() {
+				leave()
+				r.dispatch()
+			})
 			cancel()
 		})
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/clock"
 	"github.com/holdfast-go/holdfast/store/etcdstore/internal/rpc"
+	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 )
 
 // A renewal is a request to prolong one key, and its result.
@@ -45,8 +46,8 @@ func (s *Store) Renew(ctx context.Context, hs []driver.Hold, done func(int, driv
 	})
 }
 
-// OverlapsRenewals implements driver.Overlapper.
-func (s *Store) OverlapsRenewals() bool { return true }
+// PatientRenewals implements driver.Overlapper.
+func (s *Store) PatientRenewals() int { return storeutil.PatientRenewals }
 
 // readOwn reads the keys of hs, because a keep-alive also succeeds for a deleted key. It
 // returns a renewal for each, those of them that have no error yet, and the Raft term.
@@ -117,6 +118,8 @@ func (s *Store) prepareLease(ctx context.Context, start time.Time, n *renewal) e
 		return nil
 	}
 	defer s.keyStates.update(n.id, func(k *keyState) { k.hasMover = false })
+	ctx, cancel := context.WithTimeout(ctx, 2*s.timeout) // No other renewal can succeed meanwhile.
+	defer cancel()
 	err := s.move(ctx, start, n)
 	// A full cluster grants no lease, but restarts the longer one of an extension. That
 	// counts only if the key is on that lease, and no request can still move it.

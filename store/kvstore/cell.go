@@ -3,6 +3,7 @@ package kvstore
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -14,6 +15,8 @@ type cell struct {
 
 	users    int // guarded by cellTable.mu, as is lastUsed
 	lastUsed time.Time
+
+	patient atomic.Int32 // the patient renewals in flight
 
 	writing  chan struct{} // a semaphore, held during a round
 	trying   chan struct{} // a semaphore; see submit

@@ -26,6 +26,8 @@ const MaxRecordBytes = state.MaxBytes
 const (
 	minTTL      = 100 * time.Millisecond
 	maxRequests = 32 // in flight for one call of Renew or List, and for all of Try and Wait
+
+	maxSlowRenewals = 128 // in flight for one call of Renew whose replies are late
 )
 
 // Options configure a Store.

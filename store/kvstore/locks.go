@@ -5,11 +5,13 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
+	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 	"github.com/holdfast-go/holdfast/store/kvstore/internal/state"
 )
@@ -64,9 +66,16 @@ func grant(h driver.Hold, g state.Grant, sent time.Time) driver.Grant {
 func (s *Store) Renew(ctx context.Context, hs []driver.Hold, done func(int, driver.Validity, error)) {
 	sent := time.Now()
 	var group errgroup.Group
-	group.SetLimit(maxRequests)
+	group.SetLimit(maxSlowRenewals)
+	slots := make(chan struct{}, maxRequests)
 	for i, h := range hs {
+		slots <- struct{}{}
 		group.Go(func() error {
+			leave := sync.OnceFunc(func() { <-slots })
+			defer leave()
+			if lockerr.IsPatient(ctx) { // On a slow server, the other names cannot wait for this one.
+				defer time.AfterFunc(maxRenewalDelay, leave).Stop()
+			}
 			g, err := update(ctx, s, Locks, h.Name, operation[state.Grant]{
 				apply:   func(tx *state.Tx, _ history) (state.Grant, error) { return tx.Renew(h.Owner, h.TTL) },
 				renewal: h.TTL,
@@ -78,8 +87,8 @@ func (s *Store) Renew(ctx context.Context, hs []driver.Hold, done func(int, driv
 	_ = group.Wait()
 }
 
-// OverlapsRenewals implements driver.Overlapper.
-func (s *Store) OverlapsRenewals() bool { return true }
+// PatientRenewals implements driver.Overlapper.
+func (s *Store) PatientRenewals() int { return storeutil.PatientRenewals }
 
 // Release implements driver.Store.
 func (s *Store) Release(ctx context.Context, h driver.Hold) (driver.Released, error) {

@@ -78,6 +78,15 @@ func update[T any](ctx context.Context, s *Store, space Space, name string, op o
 }
 
 func (op operation[T]) run(ctx context.Context, c *cell) (zero T, _ error) {
+	switch {
+	case op.renewal == 0:
+	case lockerr.IsPatient(ctx):
+		c.patient.Add(1)
+		defer c.patient.Add(-1)
+	case c.patient.Load() > 0:
+		// It acts as another client, which reads first. On a slow server it then writes nothing.
+		c = newCell(c.store, c.cellID)
+	}
 	var h history
 	var delay time.Duration
 	for failures := 1; ; failures++ {

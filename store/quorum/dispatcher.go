@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/stack"
 	"github.com/holdfast-go/holdfast/store/quorum/internal/protocol"
 )
@@ -45,6 +46,9 @@ func (d *dispatcher) send(reqs []protocol.Request) {
 	d.mu.Lock()
 	values, limit := d.values, d.limit
 	d.mu.Unlock()
+	if lockerr.IsPatient(values) { // Only the renewal itself needs that long.
+		limit = time.Now().Add(min(d.s.nodeLimit().Duration, reqs[0].TTL/3))
+	}
 	ctx, cancel := d.s.requestContext(values, limit)
 	var pending atomic.Int32
 	pending.Store(int32(len(reqs)))

@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
+	"math"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
@@ -26,12 +26,17 @@ type renewalRound struct {
 	done []func(protocol.Result)
 }
 
-// OverlapsRenewals implements driver.Overlapper.
-func (s *Store) OverlapsRenewals() bool {
-	return !slices.ContainsFunc(s.nodes, func(n *node) bool {
+// PatientRenewals implements driver.Overlapper.
+func (s *Store) PatientRenewals() int {
+	least := math.MaxInt
+	for _, n := range s.nodes {
 		o, ok := n.voter.(driver.Overlapper)
-		return !ok || !o.OverlapsRenewals()
-	})
+		if !ok {
+			return 0
+		}
+		least = min(least, o.PatientRenewals())
+	}
+	return least
 }
 
 // renew starts a renewal, and returns its requests. If a caller still waits for an earlier one,

@@ -6,10 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/redis/go-redis/v9"
-
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/internal/storeutil"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
@@ -52,10 +51,12 @@ func (s *Store) Renew(ctx context.Context, holds []driver.Hold, done func(int, d
 	}
 }
 
-// OverlapsRenewals implements driver.Overlapper.
-func (s *Store) OverlapsRenewals() bool {
-	c, single := s.rdb.(*redis.Client)
-	return !single || c.Options().PoolSize >= storeutil.MinPoolForOverlap
+// PatientRenewals implements driver.Overlapper.
+func (s *Store) PatientRenewals() int {
+	if o := dial.OptionsOf(s.rdb); o != nil {
+		return min(o.PoolSize/2, storeutil.PatientRenewals)
+	}
+	return storeutil.PatientRenewals
 }
 
 // A renewal is the state of one call of Renew.

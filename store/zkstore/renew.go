@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/clock"
+	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 )
 
 // Renew implements [driver.Store]. It takes one request per session: each
@@ -29,8 +30,8 @@ func (s *Store) Renew(ctx context.Context, hs []driver.Hold, done func(int, driv
 	wg.Wait()
 }
 
-// OverlapsRenewals implements driver.Overlapper.
-func (s *Store) OverlapsRenewals() bool { return true }
+// PatientRenewals implements driver.Overlapper.
+func (s *Store) PatientRenewals() int { return storeutil.PatientRenewals }
 
 // renew renews the holds with the given indexes.
 func (s *Store) renew(ctx context.Context, sent time.Time, hs []driver.Hold, indexes []int, done func(int, driver.Validity, error)) {

@@ -28,11 +28,11 @@ var promiseMutants = []mutant{
 	{"no renewal is patient", test{engine, "TestLateRenewalCountsFromItsSending"}, []edit{
 		{engine + "patient.go", "plan.patient = true", ""},
 	}},
-	{"a patient renewal stays alone", test{engine, "TestDeadConnectionsCostOneTimeout"}, []edit{
+	{"a patient renewal stays alone", test{engine, "TestDeadConnectionsAreReplacedEarly"}, []edit{
 		{engine + "patient.go", "a.settled || a.superseded != nil", "true"},
 	}},
 	{"renewals overlap on any store", test{engine, "TestRenewalsOverlapOnlyIfTheStoreAgrees"}, []edit{
-		{engine + "renewer.go", "o.OverlapsRenewals()", "o != nil"},
+		{engine + "renewer.go", "o.PatientRenewals()", "o.PatientRenewals() + 1"},
 	}},
 	{"Retry-After outlasts a lease", test{engine, "TestRetryAfterPostponesNoRenewalPastTheDeadline"}, []edit{
 		{engine + "hold_renew.go", ", h.validity.deadline.Sub(now)/2", ""},
@@ -53,6 +53,6 @@ var promiseMutants = []mutant{
 		{"store/quorum/inspect.go", "hs, err = n.Inspect(ctx, name)", "err = nil"},
 	}},
 	{"a timeout ends a patient request", test{"store/internal/httpcall/", "TestTimeoutLeavesAPatientRequestItsConnection"}, []edit{
-		{"store/internal/httpcall/silence.go", "c.retire(req)", "t.NetConn().Close()"},
+		{"store/internal/httpcall/silence.go", "c.retire(lane, req)", "t.NetConn().Close()"},
 	}},
 }

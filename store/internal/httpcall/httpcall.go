@@ -3,10 +3,12 @@
 package httpcall
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/http/httptrace"
 	"net/url"
@@ -19,7 +21,7 @@ import (
 
 // silence is how long a request must have waited before its connection counts as dead. It is
 // less than the time limit of a renewal at the shortest TTL.
-const silence = 150 * time.Millisecond
+const silence = 250 * time.Millisecond
 
 // A Doer sends requests, as *http.Client does.
 type Doer interface {
@@ -30,13 +32,12 @@ type Doer interface {
 type Client struct {
 	lanes    lanes
 	settings Settings
-	patient  atomic.Int64 // the patient renewals in flight
 }
 
 // New returns a client that sends through d. If that is an *http.Client, it uses a copy that
 // follows no redirects, because they can turn a write into a read that succeeds.
 func New(d Doer, s Settings) *Client {
-	return &Client{lanes: lanes{doers: []Doer{withoutRedirects(d)}}, settings: s}
+	return &Client{lanes: lanes{doers: []Doer{withoutRedirects(d)}, patient: map[net.Conn]*patientConn{}}, settings: s}
 }
 
 // Own is like [New] for a result of [NewTransport], which nothing else may use.
@@ -76,16 +77,23 @@ func (c *Client) Stream(req *http.Request) (*http.Response, error) {
 	var conn atomic.Pointer[httptrace.GotConnInfo]
 	start, patient := time.Now(), lockerr.IsPatient(ctx)
 	lane, replies := c.lanes.pick(patient)
-	if patient {
-		c.patient.Add(1)
-		defer c.patient.Add(-1)
+	count := func(info *httptrace.GotConnInfo, n int) {
+		if patient && info != nil {
+			c.lanes.addPatient(info.Conn, n)
+		}
 	}
 	resp, err := c.lanes.doers[lane].Do(req.WithContext(httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
 		GetConn: func(string) { dialed.Store(true) },
-		GotConn: func(info httptrace.GotConnInfo) { conn.Store(&info) },
+		GotConn: func(info httptrace.GotConnInfo) {
+			count(&info, 1)
+			count(conn.Swap(&info), -1)
+		},
 	})))
+	used := conn.Load()
 	if err == nil {
-		c.lanes.replied(lane)
+		c.lanes.replied(lane, cmp.Or(used, new(httptrace.GotConnInfo)).Conn)
+	}
+	if count(used, -1); err == nil {
 		return resp, nil
 	}
 	if withURL, ok := errors.AsType[*url.Error](err); ok {
@@ -97,7 +105,6 @@ func (c *Client) Stream(req *http.Request) (*http.Response, error) {
 	if ctx.Err() != nil {
 		err = ctx.Err() // net/http returns the context's cause instead
 	}
-	used := conn.Load()
 	if used == nil && dialed.Load() {
 		return nil, fmt.Errorf("%w: %w", driver.ErrUnavailable, err)
 	}

@@ -143,19 +143,25 @@ func TestCutOffFailureIsNoRefusal(t *testing.T) {
 
 // The first connection answers only after a request has arrived on another.
 func TestTimeoutLeavesAPatientRequestItsConnection(t *testing.T) {
+	checkPatientRequest(t, func(c *http.Client) *Client { return New(c, Settings{}) })
+	checkPatientRequest(t, func(c *http.Client) *Client {
+		return Own(NewTransport(c.Transport.(*http.Transport).TLSClientConfig), Settings{})
+	})
+}
+
+func checkPatientRequest(t *testing.T, open func(*http.Client) *Client) {
 	ctx, cancel := context.WithTimeout(t.Context(), testutil.Timeout)
 	defer cancel()
 	short, expire := context.WithCancel(ctx)
 	defer expire()
 	var first atomic.Value
 	arrived, moved := make(chan struct{}), make(chan struct{})
-	move := sync.OnceFunc(func() { close(moved) })
 	s := httptest.NewUnstartedServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		switch {
 		case first.CompareAndSwap(nil, r.RemoteAddr):
 			close(arrived)
 		case first.Load() != r.RemoteAddr:
-			move()
+			return
 		default:
 			time.AfterFunc(silence, expire)
 		}
@@ -167,7 +173,7 @@ func TestTimeoutLeavesAPatientRequestItsConnection(t *testing.T) {
 	s.EnableHTTP2 = true
 	s.StartTLS()
 	defer s.Close()
-	c, patient := New(s.Client(), Settings{}), make(chan error, 1)
+	c, patient := open(s.Client()), make(chan error, 1)
 	go func() {
 		_, err := c.Do(request(lockerr.Patient(ctx), s.URL), 0)
 		patient <- err
@@ -175,6 +181,7 @@ func TestTimeoutLeavesAPatientRequestItsConnection(t *testing.T) {
 	<-arrived
 	c.Do(request(expiring{short}, s.URL), 0)
 	_, err := c.Do(request(ctx, s.URL), 0)
+	close(moved)
 	servertest.Check(t, errors.Join(err, <-patient))
 }
 

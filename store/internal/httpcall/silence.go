@@ -1,6 +1,7 @@
 package httpcall
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"net"
@@ -21,6 +22,39 @@ type lanes struct {
 	main    int      // the index of the one that has replied last
 	silent  net.Conn // a connection of that one, if it has had no reply since a timeout
 	replies uint64
+	patient map[net.Conn]*patientConn
+}
+
+// A patientConn carries requests of patient renewals, and is not closed before they end.
+type patientConn struct {
+	requests int
+	unwanted bool
+}
+
+// addPatient counts such a request when it starts or ends.
+func (l *lanes) addPatient(conn net.Conn, n int) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	p := cmp.Or(l.patient[conn], new(patientConn))
+	if p.requests += n; p.requests > 0 {
+		l.patient[conn] = p
+	} else if delete(l.patient, conn); p.unwanted {
+		l.closeLocked(conn)
+	}
+}
+
+func (l *lanes) hasPatient(conn net.Conn) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.patient[conn] != nil
+}
+
+func (l *lanes) closeLocked(conn net.Conn) {
+	if p := l.patient[conn]; p != nil {
+		p.unwanted = true
+	} else {
+		conn.(*tls.Conn).NetConn().Close()
+	}
 }
 
 // pick returns the transport for a request, and the number of replies so far.
@@ -33,11 +67,14 @@ func (l *lanes) pick(patient bool) (lane int, replies uint64) {
 	return l.main, l.replies
 }
 
-func (l *lanes) replied(lane int) {
+func (l *lanes) replied(lane int, conn net.Conn) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	if p := l.patient[conn]; p != nil {
+		p.unwanted = false
+	}
 	if l.silent != nil && lane != l.main {
-		l.silent.Close()
+		l.closeLocked(l.silent)
 	}
 	l.main, l.silent = lane, nil
 	l.replies++
@@ -59,24 +96,24 @@ func (l *lanes) noReply(lane int, conn net.Conn, replies uint64) (dispose bool) 
 func (c *Client) leave(req *http.Request, conn net.Conn, lane int, replies uint64, waited time.Duration) {
 	t, ok := conn.(*tls.Conn)
 	switch {
-	case !ok || t.ConnectionState().NegotiatedProtocol != "h2" || waited < silence:
+	case !ok || t.ConnectionState().NegotiatedProtocol != "h2" || waited < silence && !c.lanes.hasPatient(conn):
 		c.CloseIdle() // Whatever dropped this connection has probably dropped the idle ones too.
-	case !c.lanes.noReply(lane, t.NetConn(), replies):
-	case len(c.lanes.doers) == 1 && c.patient.Load() > 0:
-		c.retire(req)
+	case !c.lanes.noReply(lane, conn, replies):
+	case c.lanes.hasPatient(conn):
+		c.retire(lane, req)
 	default:
 		t.NetConn().Close()
 	}
 }
 
-// retire makes the user's transport open another connection, without ending the requests on the
+// retire makes a transport open another connection, without ending the requests on the
 // present one. A request with Close does that as soon as it is sent.
-func (c *Client) retire(failed *http.Request) {
+func (c *Client) retire(lane int, failed *http.Request) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{WroteHeaders: cancel})
 	req := &http.Request{Method: http.MethodHead, URL: failed.URL, Header: http.Header{}, Close: true}
-	if resp, err := c.lanes.doers[0].Do(req.WithContext(ctx)); err == nil {
+	if resp, err := c.lanes.doers[lane].Do(req.WithContext(ctx)); err == nil {
 		resp.Body.Close()
 	}
 }

@@ -1,6 +1,7 @@
 package sqlstore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -316,10 +317,9 @@ func (s *Store) Renew(ctx context.Context, hs []driver.Hold, done func(int, driv
 	}
 }
 
-// OverlapsRenewals implements driver.Overlapper.
-func (s *Store) OverlapsRenewals() bool {
-	size := s.backend.PoolSize()
-	return size == 0 || size >= storeutil.MinPoolForOverlap
+// PatientRenewals implements driver.Overlapper.
+func (s *Store) PatientRenewals() int {
+	return min(cmp.Or(s.backend.PoolSize(), MaxCalls), MaxCalls) - 1
 }
 
 // loss returns the error for an operation that found no hold to change.

@@ -36,6 +36,5 @@ type openingKey struct{}
 // accept a server that cannot grant locks, so that operators can still inspect it.
 func Opening(ctx context.Context) bool { return ctx.Value(openingKey{}) != nil }
 
-// MinPoolForOverlap is the least number of connections with which renewals may overlap. With fewer,
-// the engine's patient renewals could keep the whole pool waiting on dead connections.
-const MinPoolForOverlap = 3
+// PatientRenewals is the result of driver.Overlapper for a store that has enough connections.
+const PatientRenewals = 16

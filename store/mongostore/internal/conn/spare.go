@@ -23,10 +23,10 @@ func (c *Client) trackPatient() (done func()) {
 		defer c.spare.mu.Unlock()
 		c.spare.overdue += n
 	}
-	timer := time.AfterFunc(c.Config.Timeout/3, func() { add(1) })
+	timer := time.AfterFunc(c.Config.Timeout/2, func() { add(1) })
 	return func() {
 		if !timer.Stop() {
-			time.AfterFunc(c.Config.Timeout/2, func() { add(-1) }) // by then its next step is overdue too
+			time.AfterFunc(c.Config.Timeout, func() { add(-1) }) // by then its next step is overdue too
 		}
 	}
 }

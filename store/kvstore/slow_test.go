@@ -1,0 +1,35 @@
+package kvstore_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/testutil/kvmem"
+)
+
+func TestLeasesSurviveSlowReplies(t *testing.T) {
+	for _, c := range []struct {
+		locks        int
+		ttl, latency time.Duration
+	}{{1, 3 * time.Second, 900 * ms}, {1, 10 * time.Second, 2800 * ms}, {8, 0, 3500 * ms}, {100, 0, 5 * time.Second}} {
+		on(t, kvmem.Exact, func(t *testing.T, s *kvmem.Server) {
+			link := s.Link(ms)
+			client := link.Client(t)
+			var leases []*holdfast.Lease
+			for i := range c.locks {
+				l, err := client.Mutex(fmt.Sprint(i), &holdfast.MutexOptions{TTL: c.ttl}).Lock(t.Context())
+				must(t, err)
+				leases = append(leases, l)
+			}
+			link.Latency.Store(int64(c.latency))
+			time.Sleep(2 * time.Minute)
+			for _, l := range leases {
+				if err := l.Check(); err != nil {
+					t.Fatalf("%+v: %v", c, err)
+				}
+			}
+		})
+	}
+}
