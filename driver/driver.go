@@ -81,7 +81,7 @@
 //
 // If a store's data is erased or replaced, a holder keeps its lease although the lock looks free.
 // Try may be able to tell that from Request.After. It then grants nothing, and returns a Busy with
-// Vanished set, whose Left is the holder's whole TTL, or -1 if that is unknown. The engine releases
+// Vanished set, whose Left is at least the holder's whole TTL. The engine releases
 // the owner, and keeps all of the client's calls out for that time. A release, an expiry and Break
 // must not have this effect.
 //
@@ -319,7 +319,7 @@ type Busy struct {
 	Reserved bool          // nobody holds the lock; Owner is an earlier waiter, if it is known
 	Vanished bool          // the store has lost the hold that the owner was waiting for
 	Position int           // position in the queue, where 1 is next; 0 if not queued
-	Token    int64         // the lock's latest token; set only by Propose, or with Vanished
+	Token    int64         // the lock's latest token; Propose must set it, and Try may
 	Seen     any           // the store's notification state from before the attempt, for Wait
 }
 

@@ -63,11 +63,6 @@ func (s *holdOffs) refusal(name string) error {
 func (r *requester) holdOff(b *driver.Busy) {
 	if last := r.after; last != nil {
 		b.Owner, b.Kind = last.Owner, last.Kind
-		if b.Left < 0 {
-			// A holder renews after a third of its TTL. It may have had only a first term, or have
-			// been replaced since, but the callers of one name usually have the same TTL.
-			b.Left = max(last.Left, last.Left+last.Left/2, r.cfg.BaseTTL)
-		}
 	}
 	r.engine.floors.raise(r.key.Name, b.Token, time.Now())
 	r.engine.holdOffs.start(r.key.Name, b, b.Left)

@@ -121,7 +121,7 @@ func (s *Store) refusal(n *transport.Node, r driver.Request, sent time.Time, rep
 		_, redisson := contentKind(reply.Text(1))
 		return s.queued(n, r, sent, s.otherContentError(r, reply, cursor), redisson, reply.From(5))
 	case "vanished":
-		return storeutil.Vanished()
+		return storeutil.Vanished(r, s.queue.LongestHold(r.Owner))
 	case "limit":
 		return &driver.LimitError{InUse: int(reply.Int(1)), Wanted: r.Capacity}
 	case "denied":
@@ -143,8 +143,8 @@ func (s *Store) sendAcquire(ctx context.Context, n *transport.Node, keys keyspac
 		op.Code = acquireCode(r)
 	}
 	op.Ticket = s.queue.Prepare(r, keys.Channel)
-	if r.After != nil && s.queue.ExpectsKeys(r, s.options.TokenTTL <= 0) {
-		op.Ticket = "!" + op.Ticket
+	if r.After != nil && op.Ticket != "" { // see vanished.lua
+		op.Ticket = fmt.Sprintf("!%d %t %s", r.After.Token, s.queue.ExpectsKeys(r, s.options.TokenTTL <= 0), op.Ticket)
 	}
 	return s.transport.Acquire(ctx, n, &op, s.registry.Piggyback(n, r.Name))
 }
@@ -193,7 +193,7 @@ func (s *Store) grant(n *transport.Node, r driver.Request, token int64, sent tim
 	}
 }
 
-// busyError decodes a "busy" reply. Only replies to proposals include the latest token.
+// busyError decodes a "busy" reply. Replies to proposals and waiters include the latest token.
 func busyError(reply *script.Reply, cursor any) error {
 	stored, pttl := reply.Text(1), reply.Int(2)
 	if err := reply.Err(); err != nil {

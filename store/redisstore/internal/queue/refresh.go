@@ -130,7 +130,7 @@ func (c *Client) refreshed(r refresh, p place) {
 	case p.position == 0 || p.holdLeft < 0:
 		t.call()
 	case t.watch != nil:
-		t.answered = t.sent
+		t.answered, t.longest = t.sent, max(t.longest, p.holdLeft)
 		t.watch.setExpiry(t.delayAt(p))
 	}
 }

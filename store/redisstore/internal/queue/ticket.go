@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
-	"github.com/holdfast-go/holdfast/store/redisstore/internal/keyspace"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/pubsub"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
 )
@@ -72,6 +71,7 @@ type ticket struct {
 	since   int64  // the start of the wait in server milliseconds; 0 before the first reply
 	endNote func() // set while the owner waits without a place in the queue
 
+	longest  time.Duration // the most that a hold had left in any reply
 	obstacle Obstacle      // from the latest reply
 	redisson *pubsub.Topic // the channel of Redisson's read-write lock, once that was the obstacle
 	heard    uint64        // its cursor before the latest request
@@ -141,22 +141,6 @@ func (c *Client) Prepare(r driver.Request, channel string) string {
 	return c.text(t.kindFlag, t.flags, t.request, t.since)
 }
 
-// counterLife is a time for which a token counter certainly outlasts its hold; see counter.lua.
-const counterLife = 25 * time.Second
-
-// ExpectsKeys reports whether the lock for which r has waited must still have a key, unless the
-// server has lost data. The queue lasts as long as a ticket, and only Holdfast's holds have a counter.
-func (c *Client) ExpectsKeys(r driver.Request, countersLast bool) bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	t := c.tickets[r.Owner]
-	if t == nil {
-		return false
-	}
-	age := time.Since(t.answered)
-	return t.queued && age < minLife || countersLast && keyspace.ClientID(r.After.Owner) != "" && age < counterLife+min(r.After.Left, counterLife)
-}
-
 // Busy records that an acquire of r, sent after the given time, returned b. clock is that
 // of the lock's server.
 func (c *Client) Busy(r driver.Request, b *driver.Busy, o Obstacle, sent time.Time, clock *transport.ServerClock) {
@@ -174,6 +158,7 @@ func (c *Client) Busy(r driver.Request, b *driver.Busy, o Obstacle, sent time.Ti
 		t.since = clock.At(sent) / 1000
 	}
 	t.queued, t.waited, t.obstacle, t.answered = b.Position > 0, true, o, sent
+	t.longest = max(t.longest, b.Left)
 	c.setNote(t, !t.queued)
 	// Overlapping readers would starve a mutex that races for the lock.
 	t.fair = t.fair || b.Kind != driver.Mutex

@@ -41,7 +41,7 @@
 --           -2 if only tickets had to be notified
 --           the value of the counter as a string, or "", if there was no hold
 --        The result of a downgrade is "ok", "gone" or "revoked".
---        The queue extends "busy" and "other" by 0, the position, and why there is none. If
+--        The queue extends "busy" and "other" by the latest token or 0, the position, and why there is none. If
 --        only tickets keep a request from a held lock, the first one's remaining ms follow.
 --        One of several operations fails with {"error", text}.
 --
@@ -140,6 +140,12 @@ while k <= keyCount do
         result = { result, result - (members or 0) }
       elseif single then
         return result
+      end
+    elseif not releases and type(result) == 'table' and ARGV[a + 5] ~= '' and keyCount > 1 then
+      local field = result[1] == 'busy' and 4 or result[1] == 'other' and #result > 3 and 5
+      local latest = field and try('GET', counter)
+      if type(latest) == 'string' and #latest <= 16 and string.find(latest, '^%d+$') then
+        result[field] = latest + 0
       end
     end
 
