@@ -203,9 +203,10 @@ func TestJobIsToldToStopOnce(t *testing.T) {
 	t.Parallel()
 	const run = "holdfast run --ttl 1h --kill-grace 20m "
 	for name, job := range map[string]string{
-		"direct":       "exec catch up log",
-		"nested":       "exec " + run + "inner -- catch up log",
-		"nested twice": "exec " + run + "middle -- " + run + "inner -- sh -c 'catch up log; true'",
+		"direct":                       "exec catch up log",
+		"nested":                       "exec " + run + "inner -- catch up log",
+		"nested without group signals": "exec " + run + "--no-group-signals inner -- sh -c 'trap : TERM; catch up log; true'",
+		"nested twice":                 "exec " + run + "middle -- " + run + "inner -- sh -c 'catch up log; true'",
 	} {
 		for _, first := range []string{"signal", "revocation"} {
 			t.Run(name+" after a "+first, func(t *testing.T) {

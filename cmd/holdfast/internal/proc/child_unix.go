@@ -53,7 +53,7 @@ func Start(s Spec, sigs chan os.Signal) (*Child, error) {
 	foreground := c.tty.startsInForeground()
 	err := execute(s, func(path string, args []string) (err error) {
 		c.watchdog, err = watchdog.Start(executable(), watchdog.Command{
-			Path: path, Args: args, Env: s.Env, Inherit: s.Inherit, Deadline: s.Deadline,
+			Path: path, Args: args, Env: s.Env, Inherit: s.Inherit, Deadline: s.Deadline, WholeJob: !s.NoGroupSignals,
 			Options: watchdog.Options{OwnGroup: !s.Nested, Foreground: foreground, SignalGroup: c.signalGroup},
 		})
 		return err

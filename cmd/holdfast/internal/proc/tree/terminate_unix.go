@@ -3,12 +3,19 @@
 package tree
 
 import (
+	"bytes"
+	"os"
 	"slices"
+	"strconv"
 	"syscall"
 )
 
 // WatchdogName is the name of the process that is the parent of a run's job.
 const WatchdogName = "lock-watchdog"
+
+// WholeJobArg ends the arguments of a watchdog whose run forwards SIGTERM to the whole job, and not
+// only to its command.
+const WholeJobArg = "whole-job"
 
 // Told has the IDs of the processes that have had SIGTERM, and the negated ID of such a group.
 type Told map[int]bool
@@ -36,25 +43,30 @@ func (t Tree) Terminate(told Told, onlyGroup bool) {
 	}
 }
 
-// nestedJobs returns the watchdogs among members, with their descendants other than daemons.
+// nestedJobs returns the watchdogs among members, with the processes that their runs will signal.
 func nestedJobs(members []process) map[int]bool {
 	children := map[int][]process{}
 	for _, p := range members {
 		children[p.parent] = append(children[p.parent], p)
 	}
 	found := map[int]bool{}
-	var add func(process)
-	add = func(p process) {
+	var add func(p process, depth int)
+	add = func(p process, depth int) {
 		found[p.pid] = true
 		for _, child := range children[p.pid] {
-			if !found[child.pid] && child.session == p.session {
-				add(child)
+			if depth > 0 && child.session == p.session {
+				add(child, depth-1)
 			}
 		}
 	}
 	for _, p := range members {
-		if p.watchdog {
-			add(p)
+		if !p.watchdog {
+			continue
+		}
+		if args, _ := os.ReadFile("/proc/" + strconv.Itoa(p.pid) + "/cmdline"); bytes.Contains(args, []byte(WholeJobArg)) {
+			add(p, maxDepth)
+		} else {
+			add(p, 1)
 		}
 	}
 	return found

@@ -14,7 +14,7 @@ import (
 
 // init runs on the main thread, to which the command's parent-death signal is tied.
 func init() {
-	if len(os.Args) == 3 && os.Args[0] == processName {
+	if len(os.Args) >= 3 && os.Args[0] == processName {
 		p := process{requests: openPipe(os.Args[1]), reports: openPipe(os.Args[2])}
 		p.run()
 		os.Exit(0)

@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"syscall"
 	"time"
+
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/proc/tree"
 )
 
 // Errors of Start and Next.
@@ -23,6 +25,7 @@ type Command struct {
 	Args, Env []string
 	Inherit   []*os.File // kept open by the watchdog and the command
 	Deadline  time.Time  // see SetDeadline
+	WholeJob  bool       // see tree.WholeJobArg
 	Options
 }
 
@@ -77,7 +80,11 @@ func (w *Watchdog) spawn(self string, c Command) (err error) {
 		defer syscall.Close(fd)
 		fds = append(fds, strconv.Itoa(fd))
 	}
-	w.PID, err = syscall.ForkExec(self, []string{processName, fds[0], fds[1]}, &syscall.ProcAttr{
+	args := []string{processName, fds[0], fds[1]}
+	if c.WholeJob {
+		args = append(args, tree.WholeJobArg)
+	}
+	w.PID, err = syscall.ForkExec(self, args, &syscall.ProcAttr{
 		Env: os.Environ(), Files: standardStreams(),
 		// A group from outside the PID namespace has no ID, so it can only be inherited.
 		Sys: &syscall.SysProcAttr{Setpgid: c.OwnGroup || syscall.Getpgrp() != 0},
