@@ -113,12 +113,16 @@ func (c HoldConfig) validity(v driver.Validity, suspended time.Duration) validit
 	sent := clock.FromSystem(v.Sent, suspended)
 	// The margin must not shrink as a session nears its end.
 	span := max(v.TTL, min(c.TTL, v.Session))
+	interval := min(c.BaseTTL, v.TTL) / 3
+	if v.Session > 0 { // It confirms less than its timeout, and a lease must outlast a failover.
+		interval = min(interval, v.Session/10)
+	}
 	return validity{
 		deadline: sent.Add(v.TTL - c.inSession(v.Session).margin(span, v.Early)),
 		expiry:   sent.Add(v.TTL),
 		// An extended hold is renewed as often as any other, because renewals also
 		// detect that the store has lost it.
-		renewAt:   sent.Add(min(c.BaseTTL, v.TTL) / 3),
+		renewAt:   sent.Add(interval),
 		skew:      v.Early,
 		suspended: suspended,
 	}

@@ -106,6 +106,9 @@ func (s *Store) connect(old *conn) (*conn, error) {
 	var rushed []hosts.Server // silent, but for less than the timeout
 	for len(servers) > 0 {
 		server := servers[0]
+		if old != nil && n > 2 && server.String() == old.addr { // It has just failed, and the others may be electing.
+			limit = s.timeout() / 3
+		}
 		c, err := s.join(server, resume, limit)
 		if err == zk.ErrSessionExpired {
 			s.sessionExpired()
