@@ -36,6 +36,7 @@ type cell struct {
 	stray    *string       // the version that a write without a reply may still replace
 
 	failedWrites int       // since the last success
+	failingSince time.Time // of the first of those
 	longestQueue int       // the most tickets seen since the last successful write
 	ticketsFrom  time.Time // see postponeTickets
 

@@ -170,7 +170,9 @@ func (c *cell) recordWrite(old *snapshot, id string, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.outdated = err != nil
-	c.failedWrites++
+	if c.failedWrites++; c.failedWrites == 1 {
+		c.failingSince = time.Now()
+	}
 	switch {
 	case err == nil:
 		c.lastID, c.stray, c.failedWrites, c.longestQueue = id, nil, 0, 0

@@ -177,11 +177,11 @@ func (op operation[T]) backoff(c *cell, failures int, result T, ticketConflict b
 	return rand.N(1 + min(max(c.latency, time.Millisecond)<<min(doublings, 12), limit))
 }
 
-// starving reports whether the client has lost several races for the record in a row.
+// starving reports whether the client has been losing the races for the record for a while.
 func (c *cell) starving() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.failedWrites >= immediateRetries
+	return c.failedWrites >= immediateRetries && time.Since(c.failingSince) > state.Gap/2
 }
 
 // untilGap shortens a delay that would last into the next gap. A crowd that has overloaded the
@@ -194,7 +194,7 @@ func (c *cell) untilGap(delay time.Duration) time.Duration {
 		return delay
 	}
 	if until, known := tx.UntilGap(); known {
-		return min(delay, until+rand.N(state.Gap/8))
+		return min(delay, until+rand.N(state.Gap/20))
 	}
 	return delay
 }

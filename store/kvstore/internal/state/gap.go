@@ -11,7 +11,7 @@ import (
 
 const (
 	// Gap leaves time for a few round trips across a continent.
-	Gap = 600 * time.Millisecond
+	Gap = 750 * time.Millisecond
 
 	// A rush consists of spans with at least spanWrites writes each.
 	span       = 1500 * time.Millisecond
