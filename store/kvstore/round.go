@@ -9,6 +9,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/holdfast-go/holdfast/internal/backoff"
+	"github.com/holdfast-go/holdfast/internal/clock"
 	"github.com/holdfast-go/holdfast/internal/ownerid"
 	"github.com/holdfast-go/holdfast/store/kvstore/internal/state"
 )
@@ -51,7 +53,16 @@ func (c *cell) overtake(ctx context.Context, own *attempt) bool {
 func (c *cell) expectReply(sent time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.replyDue = time.Now().Add(c.store.clock.Now().Sub(sent) * 3 / 2)
+	c.replyDue = clock.Later(c.replyDue, time.Now().Add(c.store.clock.Now().Sub(sent)*3/2))
+}
+
+// awaitSilence returns when a reply is later than expected, or ctx is done.
+func (c *cell) awaitSilence(ctx context.Context) {
+	for left := time.Duration(1); left > 0 && ctx.Err() == nil; backoff.Sleep(ctx, left) {
+		c.mu.Lock()
+		left = time.Until(c.replyDue)
+		c.mu.Unlock()
+	}
 }
 
 func finish(ctx context.Context, attempts []*attempt, err error) {

@@ -1,6 +1,7 @@
 package kvstore_test
 
 import (
+	"context"
 	"fmt"
 	"testing"
 	"time"
@@ -29,6 +30,31 @@ func TestLeasesSurviveSlowReplies(t *testing.T) {
 				if err := l.Check(); err != nil {
 					t.Fatalf("%+v: %v", c, err)
 				}
+			}
+		})
+	}
+}
+
+// The server has a slow disk: reads are fast, and a write is applied late even if its caller has left.
+func TestAwaitedLeaseSurvivesSlowWrites(t *testing.T) {
+	for delay := 3100 * ms; delay <= 5*time.Second; delay += 100 * ms {
+		on(t, kvmem.Watched, func(t *testing.T, s *kvmem.Server) {
+			link := s.Link(ms)
+			lease := lock(t, link.Client(t), nil)
+			go s.Link(ms).Client(t).Do(t.Context(), "x", nothing)
+			link.Fault.Store(new(kvmem.Fault(func(ctx context.Context, put func() error) error {
+				result := make(chan error, 1)
+				time.AfterFunc(delay, func() { result <- put() })
+				select {
+				case err := <-result:
+					return err
+				case <-ctx.Done():
+					return ctx.Err()
+				}
+			})))
+			time.Sleep(2 * time.Minute)
+			if err := lease.Check(); err != nil {
+				t.Errorf("with a delay of %v: %v", delay, err)
 			}
 		})
 	}

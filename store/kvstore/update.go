@@ -84,7 +84,8 @@ func (op operation[T]) run(ctx context.Context, c *cell) (zero T, _ error) {
 		c.patient.Add(1)
 		defer c.patient.Add(-1)
 	case c.patient.Load() > 0:
-		// It acts as another client, which reads first. On a slow server it then writes nothing.
+		// Its write could defeat theirs, so it waits while they get replies. Then it acts as another client.
+		c.awaitSilence(ctx)
 		c = newCell(c.store, c.cellID)
 	}
 	var h history
