@@ -156,9 +156,11 @@ func (s *Store) Values(ctx context.Context) ([]driver.Value, error) {
 	request := prefixRange(s.prefix + valueMark)
 	request.Limit = valuePageSize
 	for more := true; more; {
-		limited, cancel := lockerr.Request(s.timeout).Context(ctx) // A deadline lets it leave a silent member.
-		page, err := s.etcd.Range(limited, request)
-		cancel()
+		var page *pb.RangeResponse
+		err := lockerr.Request(s.timeout).Do(ctx, func(ctx context.Context) (err error) {
+			page, err = s.etcd.Range(ctx, request)
+			return err
+		})
 		if err != nil {
 			return nil, err
 		}
