@@ -103,22 +103,19 @@ func (h *hold) onTimer(now time.Time, window time.Duration) bool {
 }
 
 // startRenewal returns the request that renews h. That serves its extensions too, unless it is
-// patient or follows one that is overdue. The attempt is nil if h ended while it was in the backlog.
-func (h *hold) startRenewal(plan renewalPlan) (*renewalAttempt, driver.Hold) {
+// patient or follows one that is overdue. It returns false if a became needless in the backlog.
+func (h *hold) startRenewal(a *renewalAttempt, plan renewalPlan) (driver.Hold, bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.cause != nil {
-		return nil, driver.Hold{}
+	if h.cause != nil || a.settled {
+		return driver.Hold{}, false
 	}
 	request, extensions := h.record, h.renewal.extensions
 	if plan.patient || h.renewal.overdue != nil {
 		extensions = nil
 	}
 	now := h.engine.clock.Now()
-	a := &renewalAttempt{hold: h, deadline: h.validity.deadline}
-	if h.renewal.overdue != nil {
-		h.renewal.beside = a
-	}
+	a.deadline = h.validity.deadline
 	a.checkOnly = len(extensions) == 0 && !h.cfg.NoRenew && h.cfg.checkSuffices(h.validity.expiry.Sub(now))
 	switch {
 	case a.checkOnly:
@@ -129,7 +126,7 @@ func (h *hold) startRenewal(plan renewalPlan) (*renewalAttempt, driver.Hold) {
 	for _, ext := range extensions {
 		request.TTL, ext.sent = max(request.TTL, ext.ttl), true
 	}
-	return a, request
+	return request, true
 }
 
 // onRenewReply applies the store's reply to a renewal.

@@ -26,7 +26,10 @@ func (h *hold) planRenewal(now time.Time) dueRenewal {
 	case failed && r.retry.failures%2 == 1 && h.validity.deadline.Sub(now) > 4*timeout:
 		plan.limit *= 2 // Without overlap, every other attempt allows for a slow store.
 	}
-	due := dueRenewal{hold: h, plan: plan}
+	due := dueRenewal{attempt: &renewalAttempt{hold: h}, plan: plan}
+	if r.overdue != nil {
+		r.beside = due.attempt
+	}
 	if plan.patient && (r.slow || failed) {
 		due.waitsUntil = now.Add(h.validity.deadline.Sub(now) / 3)
 	}

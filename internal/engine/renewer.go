@@ -40,8 +40,8 @@ type renewalPlan struct {
 }
 
 type dueRenewal struct {
-	hold *hold
-	plan renewalPlan
+	attempt *renewalAttempt
+	plan    renewalPlan
 
 	// Until then, it waits for a patient batch, because an ordinary one would probably fail.
 	waitsUntil time.Time
@@ -86,18 +86,23 @@ func (r *renewer) dispatch() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	now := r.clock.Now()
-	ready := func(due dueRenewal) bool { return r.patient < r.maxPatient || !now.Before(due.waitsUntil) }
-	for r.inFlight < maxRenewRequests {
+	ready := func(due dueRenewal) bool {
+		if now.Before(due.waitsUntil) {
+			return r.patient < r.maxPatient
+		}
+		return r.inFlight < maxRenewRequests
+	}
+	for {
 		first := slices.IndexFunc(r.backlog, ready)
 		if first < 0 {
 			return
 		}
 		plan := r.backlog[first].plan
-		var batch []*hold
+		var batch []*renewalAttempt
 		var rest []dueRenewal
 		for _, due := range r.backlog {
 			if due.plan == plan && ready(due) {
-				batch = append(batch, due.hold)
+				batch = append(batch, due.attempt)
 			} else {
 				rest = append(rest, due)
 			}
@@ -122,25 +127,30 @@ func (r *renewer) leave(count *int) {
 }
 
 // send renews one batch and applies each reply as it arrives.
-func (r *renewer) send(ctx context.Context, batch []*hold, plan renewalPlan) {
+func (r *renewer) send(ctx context.Context, batch []*renewalAttempt, plan renewalPlan) {
 	leave := sync.OnceFunc(func() { r.leave(&r.inFlight) })
 	defer leave()
 	end, suspended := time.Now().Add(plan.limit), r.clock.Suspended()
 	var attempts []*renewalAttempt
 	var requests []driver.Hold
-	for _, h := range batch {
-		if a, request := h.startRenewal(plan); a != nil {
+	for _, a := range batch {
+		if request, ok := a.hold.startRenewal(a, plan); ok {
 			attempts, requests = append(attempts, a), append(requests, request)
 			if plan.patient {
 				end = clock.Later(end, r.clock.ToSystem(a.deadline))
 			}
 		}
 	}
+	if plan.patient {
+		defer r.leave(&r.patient)
+	}
+	if len(attempts) == 0 {
+		return
+	}
 	ctx, cancel := context.WithDeadline(ctx, end)
 	defer cancel()
 	replied := make(chan struct{}, 1)
 	if plan.patient {
-		defer r.leave(&r.patient)
 		ctx = lockerr.Patient(ctx)
 		r.tasks.start(func(context.Context) {
 			supervise(ctx, attempts, plan.timeout, replied, func() {
