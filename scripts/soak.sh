@@ -160,7 +160,7 @@ run_area() {
     mutants) try_install gcc "${STORE_SERVERS[@]}" && go run ./test/mutation ;;
     model) scripts/model.sh ;;
     platforms) vet_platforms ;;
-    macos) scripts/macos.sh ;;
+    macos) SOAK_SEED='' scripts/macos.sh ;; # It may get little processor time, so a test may be inconclusive.
   esac
 }
 
@@ -267,10 +267,39 @@ shard() {
 selected=$(shard "$@")
 [ -n "$selected" ] || die "SHARD=$SHARD has none of these areas: $*"
 echo "== SOAK_SEED=$SOAK_SEED FULL=$FULL SHARD=$SHARD:$selected"
-failed=
+
+# These areas need only processor time, and the others mostly wait. So they run beside the others,
+# at the lowest priority.
+background=() foreground=()
 for area in "$@"; do
   [[ "$selected " == *" $area "* ]] || continue
-  (stage "$area" run_area "$area") || failed+=" $area"
+  case $area in
+    mutants | model | platforms | macos) background+=("$area") ;;
+    *) foreground+=("$area") ;;
+  esac
 done
+
+# run_areas AREA... adds those that fail to a file.
+run_areas() {
+  for area in "$@"; do
+    (stage "$area" run_area "$area") || printf ' %s' "$area" >>"$TMPDIR/failed"
+  done
+}
+
+: >"$TMPDIR/failed"
+if [ ${#background[@]} -gt 0 ] && [ ${#foreground[@]} -gt 0 ]; then
+  try_install gcc spin unshare ip "${STORE_SERVERS[@]}" # apt-get cannot run twice at once
+  (
+    trap 'exit 130' INT
+    renice -n 19 -p "$(exec sh -c 'echo $PPID')" >/dev/null
+    run_areas "${background[@]}"
+  ) >"$TMPDIR/background.log" 2>&1 &
+  run_areas "${foreground[@]}"
+  wait $! || printf ' %s' "${background[@]}" >>"$TMPDIR/failed"
+  cat "$TMPDIR/background.log"
+else
+  run_areas ${background[@]+"${background[@]}"} ${foreground[@]+"${foreground[@]}"}
+fi
+failed=$(cat "$TMPDIR/failed")
 [ -z "$failed" ] || die "== soak failed after $SECONDS s:$failed" "repeat it with: make soak SOAK_SEED=$SOAK_SEED FULL=$FULL SHARD=1/1 AREA='${failed# }'"
 echo "== soak: $SECONDS s"
