@@ -139,7 +139,7 @@ func TestLockKeyLostWhileWaiting(t *testing.T) {
 			granted <- errors.Join(err, l.Unlock())
 		}()
 		e.waitSubscribed(e.channel("k"))
-		e.Do("FLUSHALL")
+		e.Do("DEL", e.key("k"))
 		select {
 		case err := <-granted:
 			if err != nil {
