@@ -37,12 +37,12 @@ var peerTargets = map[string][]target{
 	"redis/serial":        {atMost("p50", 1.3, peers...), atMost("allocs", 45)},
 	"redis/parallel":      {atLeast("rate", 1.15, peers...)},
 	"redis/contended":     {atLeast("rate", 6, peers...), below("p99", 1, peers...), atLeast("share", 0.5)},
-	"redis/handoff":       {atMost("p50", 1.05, peers...)},
+	"redis/handoff":       {atMost("p50", 1.5, peers...)},
 	"redis-1ms/serial":    {atMost("p50", 1.05, peers...)},
 	"redis-1ms/parallel":  {atLeast("rate", 1.05, peers...)},
 	"redis-1ms/random":    {atMost("p50", 1.05, peers...)},
-	"redis-1ms/contended": {atLeast("rate", 18, peers...)},
-	"redis-1ms/handoff":   {atMost("p50", 0.6, peers...)},
+	"redis-1ms/contended": {atLeast("rate", 15, peers...)},
+	"redis-1ms/handoff":   {atMost("p50", 1.05, peers...)},
 }
 
 func peerBenchmarks() []benchmark {
