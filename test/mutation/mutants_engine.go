@@ -117,7 +117,7 @@ var engineMutants = []mutant{
 	}},
 	{"a hold is renewed after its end", test{engine, "TestRenewalFindsNothing"}, []edit{
 		{engine + "hold_renew.go", "if h.untracked {", "if false {"},
-		{engine + "hold_renew.go", "if h.cause != nil {", "if false {"},
+		{engine + "hold_renew.go", "h.cause != nil || a.settled", "a.settled"},
 		{engine + "hold_renew.go", "h.cause != nil || h.leaked", "h.leaked"},
 		// The mutant stops after one renewal, because it would otherwise spin and hang the test.
 		{engine + "hold_renew.go", "case h.cause != nil: //", "case h.cause != nil: h.leaked = true //"},

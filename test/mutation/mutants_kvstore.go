@@ -39,6 +39,7 @@ var kvstoreMutants = []mutant{
 	}},
 	{"a renewal waits for a hung round", test{kv, "TestHungWriteOfWaiterDoesNotHoldUpRenewal"}, []edit{
 		{kv + "submit.go", "c.overtake(ctx, a)", "false"},
+		{kv + "update.go", "c.patient.Load() > 0", "false"},
 	}},
 	{"a loose ticket keeps a free lock", test{kv, "TestDeadWaitersDelayOthersWithinBounds"}, []edit{
 		{kv + "internal/state/tx.go", " || turnMissed && t.Loose > 0", ""},
