@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
+	"github.com/holdfast-go/holdfast/internal/testutil/sample"
 )
 
 // Of the clients that try a free lock at once on real servers, exactly one gets it.
@@ -27,6 +28,9 @@ func TestRedisSplitVoteHasWinner(t *testing.T) {
 				}
 				for _, s := range q.servers[:size.nodes/2] {
 					takeDown(s)
+				}
+				if !sample.Full() {
+					size.rounds /= 5
 				}
 				var failed int
 				var longest time.Duration
