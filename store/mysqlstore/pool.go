@@ -101,6 +101,22 @@ func (p *pool) exec(ctx context.Context, c call) (affected, id int64, err error)
 
 // query scans each row into dest and then calls each, unless that is nil.
 func (p *pool) query(ctx context.Context, c call, each func(), dest ...any) error {
+	const erDeadlock, maxAttempts = 1213, 5
+	for attempt := 1; ; attempt++ {
+		scanned := false
+		err := p.queryOnce(ctx, c, func() {
+			if scanned = true; each != nil {
+				each()
+			}
+		}, dest...)
+		// Galera can abort even a read for another node's write. It may follow a write whose result it has to tell.
+		if errorNumber(err) != erDeadlock || scanned || attempt == maxAttempts {
+			return err
+		}
+	}
+}
+
+func (p *pool) queryOnce(ctx context.Context, c call, each func(), dest ...any) error {
 	c.read = true
 	return p.run(ctx, c, func(r runner) error {
 		rows, err := r.QueryContext(ctx, c.args...)
@@ -112,9 +128,7 @@ func (p *pool) query(ctx context.Context, c call, each func(), dest ...any) erro
 			if err := rows.Scan(dest...); err != nil {
 				return err
 			}
-			if each != nil {
-				each()
-			}
+			each()
 		}
 		return rows.Err()
 	})
