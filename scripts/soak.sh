@@ -45,7 +45,7 @@ done
 envoy='envoy-1.40.0'
 proxy_tests='^Test(Real|Imitated)Proxy'
 many_names_tests='^Test(ManyAwaitedNames|ManyHeldNames|CostOfManyNames|NamesDoNotStay|PermitsThroughLongQueue)'
-random_fault_test='^TestLimitHoldsUnderRandomFaults$'
+many_seeds_tests='^Test(LimitHoldsUnderRandomFaults|EveryContenderGetsItsShare|Schedules)$'
 # On other versions of a server, these tests check conformance and the errors that it reports.
 postgres_version_tests='Conformance|RefusedConnections|BlockedRow|UserWithoutDDLRights|OtherTables|TLS|PasswordRotation'
 mysql_version_tests='Conformance|Connect|AnyDSN|ServerFaults|WaitForRowIsBounded|UserWithoutDDLRights|TableOfAnotherShape|TLS'
@@ -101,10 +101,10 @@ try_install_stores() {
 run_area() {
   case $1 in
     core)
-      # The race detector would make the many seeds several times slower. The gate uses it for one.
+      # The race detector would make the many seeds several times slower. The gate uses it for a few.
       try_install gcc &&
-        soak gotest_race -skip="$random_fault_test" . ./internal/{engine,task,deadlock,clock,lockerr,storeurl} ./driver/... ./holdfasttest/... ./store/{memstore,kvstore}/... &&
-        gotest "${flags[@]}" -run "$random_fault_test" ./store/kvstore && gotest "${flags[@]}" ./test/urls
+        soak gotest_race -skip="$many_seeds_tests" . ./internal/{engine,task,deadlock,clock,lockerr,storeurl} ./driver/... ./holdfasttest/... ./store/{memstore,kvstore}/... &&
+        gotest "${flags[@]}" -run "$many_seeds_tests" ./store/kvstore ./internal/deadlock && gotest "${flags[@]}" ./test/urls
       ;;
     sqlite)
       # Under the race detector, SQLite is too slow for so many locks and waiters.
