@@ -58,7 +58,7 @@ func TestReadOnlyUserCanInspect(t *testing.T) {
 	wantError(t, cycle(t, reader, "b"), holdfast.ErrRefused, "s3:PutObject")
 }
 
-func TestManyNewClientsLeaveOneScratchObject(t *testing.T) {
+func TestManyNewClientsShareTheScratchObjects(t *testing.T) {
 	onBothServers(t, func(t *testing.T, s *s3test.Server) {
 		url := s.URL(t)
 		errs := make([]error, 200)
@@ -70,7 +70,7 @@ func TestManyNewClientsLeaveOneScratchObject(t *testing.T) {
 		wg.Wait()
 		must(t, cmp.Or(errs...))
 		list := s.Do(t, "GET", s3test.Bucket+"?list-type=2&prefix="+backendAt(t, url).prefix, "")
-		if n := strings.Count(list, "<Key>"); n != len(errs)+1 {
+		if n := strings.Count(list, "<Key>") - strings.Count(list, "/absent.json"); n != len(errs)+1 {
 			t.Errorf("%d records take %d objects", len(errs), n)
 		}
 	})

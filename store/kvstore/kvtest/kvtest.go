@@ -53,7 +53,7 @@ func Run(t *testing.T, h Harness) {
 		},
 		Virtual: h.Virtual, Parallel: !h.Virtual,
 		// The last part is for drift and latency since the reply that had the server's time.
-		ClockError: info.Resolution + state.Skew + 500*time.Millisecond,
+		ClockError: info.Resolution + info.AbsentLag + state.Skew + 500*time.Millisecond,
 	}
 	if h.Virtual {
 		suite.Slack = 1500 * time.Millisecond // the longest time between polls
