@@ -12,7 +12,7 @@ import (
 // An outage in the middle of the wait may last longer than the TTL.
 func TestOutageDuringTheWait(t *testing.T) {
 	t.Parallel()
-	e, s := newTestEnv(t), redistest.Start(t, redistest.Spec{})
+	e, s := newTestEnv(t), redistest.Start(t, redistest.Spec{AOF: true})
 	e.revocable("--store", s.URL(), "job", "--", "hold", "up", "stop").start()
 	e.awaitFile("up")
 	wait := func(limit string) *process {
@@ -24,5 +24,6 @@ func TestOutageDuringTheWait(t *testing.T) {
 	s.Kill()
 	short.wantExit(exit.Unavailable)
 	s.Restart()
+	e.revoke("--store", s.URL(), "job")
 	long.wantExit(0)
 }
