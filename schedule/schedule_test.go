@@ -112,7 +112,7 @@ func TestAgreesWithADaemonAroundClockChanges(t *testing.T) {
 		s := MustParse(fmt.Sprintf("CRON_TZ=%s %s %s * * *", rapid.SampledFrom(zones).Draw(t, "zone"), minute, hour))
 		_, change := time.Unix(rapid.Int64Range(1.6e9, 2.5e9).Draw(t, "now"), 0).In(s.zone).ZoneBounds()
 		matches := func(wall time.Time) bool { return s.minute.has(wall.Minute()) && s.hour.has(wall.Hour()) }
-		start := change.Add(-25 * time.Hour)
+		start := change.Add(-25 * time.Hour).Truncate(time.Minute) // Some zones have a bound at 2³¹-1 seconds.
 		seen, last := wallTime(start), start
 		for now := start.Add(time.Minute); now.Before(change.Add(25 * time.Hour)); now = now.Add(time.Minute) {
 			want := false
