@@ -14,8 +14,9 @@ import (
 const WatchdogName = "lock-watchdog"
 
 // WholeJobArg ends the arguments of a watchdog whose run forwards SIGTERM to the whole job, and not
-// only to its command.
-const WholeJobArg = "whole-job"
+// only to its command. A word could match a pkill for the command, and no descriptor that the
+// watchdog is given has this number.
+const WholeJobArg = "0"
 
 // Told has the IDs of the processes that have had SIGTERM, and the negated ID of such a group.
 type Told map[int]bool
@@ -63,7 +64,7 @@ func nestedJobs(members []process) map[int]bool {
 		if !p.watchdog {
 			continue
 		}
-		if args, _ := os.ReadFile("/proc/" + strconv.Itoa(p.pid) + "/cmdline"); bytes.Contains(args, []byte(WholeJobArg)) {
+		if args, _ := os.ReadFile("/proc/" + strconv.Itoa(p.pid) + "/cmdline"); bytes.HasSuffix(args, []byte("\x00"+WholeJobArg+"\x00")) {
 			add(p, maxDepth)
 		} else {
 			add(p, 1)
