@@ -10,10 +10,10 @@ source "$(dirname "$0")/common.sh"
 
 # Each area has a rough duration in seconds, which only serves to balance the shards.
 durations=(
-  core:250 sqlite:150 redis:330 servers:220 quorum:150 postgres:190 mysql:260 zookeeper:170 etcd:260
-  kubernetes:130 s3:200 mongodb:240 fence:70 chaos:560 cli:480 console:170 schedulers:140 docs:55
-  packages:130 emulation:550 cases:190 network:150 compat:300 interop:340 bench:90 mutants:400 model:50
-  platforms:300 macos:150 promises:400
+  core:300 sqlite:240 redis:600 servers:220 quorum:450 postgres:280 mysql:350 zookeeper:320 etcd:360
+  kubernetes:160 s3:180 mongodb:430 fence:70 chaos:1000 cli:640 console:170 schedulers:190 docs:55
+  packages:130 emulation:550 cases:290 network:210 compat:450 interop:340 bench:90 mutants:400 model:50
+  platforms:300 macos:150 promises:520
 )
 areas=("${durations[@]%:*}")
 [ $# -gt 0 ] || set -- "${areas[@]}"
