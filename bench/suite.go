@@ -153,7 +153,7 @@ func storeSuite() suite {
 		versus(etcdStore, contended(8, 1), "concurrency.Mutex", 1),
 	)
 	for _, s := range []store{kubernetesStore, s3Store, mongoStore} {
-		all = append(all, benchmark{s, serial, alone, nil}, benchmark{s, parallel, alone, nil}, benchmark{s, conditionalWrites, alone, writeTargets})
+		all = append(all, benchmark{s, serial, alone, nil}, benchmark{s, parallel, alone, nil}, benchmark{s, conditionalWrites, alone, writeTargets(s)})
 	}
 	for _, s := range comparedStores {
 		// Waiters on some stores poll, so all stores get the same wide range of waits.

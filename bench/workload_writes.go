@@ -19,7 +19,13 @@ type writeRig struct {
 	requests *atomic.Int64
 }
 
-var writeTargets = []target{atMost("usedRequests", 2), atMost("newRequests", 3), atMost("used", 1.6), atMost("new", 1.6)}
+func writeTargets(s store) []target {
+	used, unused := 2.0, 3.0
+	if s.name == s3Store.name { // MinIO needs a read before each write, or it would restore a deleted lock.
+		used, unused = 4, 4
+	}
+	return []target{atMost("usedRequests", used), atMost("newRequests", unused), atMost("used", 1.6), atMost("new", 1.6)}
+}
 
 // conditionalWrites compares an uncontended cycle with the least that any lock must write.
 var conditionalWrites = workload{
