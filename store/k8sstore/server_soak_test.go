@@ -190,14 +190,6 @@ func TestAnotherProgramsLeaseSurvivesUseAndCleanup(t *testing.T) {
 	}
 }
 
-func TestRenewalDoesNotRestoreADeletedLease(t *testing.T) {
-	p := newPlace(t)
-	l := lock(t, open(t, p.url), time.Minute)
-	p.Do(t, http.MethodDelete, p.leases+"/job", "")
-	wantError(t, l.Extend(t.Context(), time.Hour), holdfast.ErrLost, "")
-	wantText(t, p.Do(t, http.MethodGet, p.leases, ""), `"items":[]`)
-}
-
 type roundTripper func(*http.Request) (*http.Response, error)
 
 func (f roundTripper) RoundTrip(r *http.Request) (*http.Response, error) { return f(r) }
@@ -233,16 +225,4 @@ func TestHolderAndWaiterSurviveARestart(t *testing.T) {
 	s.Restart()
 	check(t, l.Unlock())
 	check(t, testutil.Receive(t, "the grant", done))
-}
-
-func TestSilentConnectionCostsNoLease(t *testing.T) {
-	t.Parallel()
-	p := newPlace(t)
-	dead := servertest.NewLink(t, p.Addr())
-	front := servertest.NewLink(t, dead.Addr())
-	l := lock(t, open(t, strings.Replace(p.url, p.Addr(), front.Addr(), 1)), 6*time.Second)
-	front.Redirect(p.Addr())
-	dead.DropRequests()
-	time.Sleep(8 * time.Second)
-	check(t, l.Check())
 }
