@@ -65,9 +65,9 @@ func (b *backend) front(ctx context.Context, file string, names []string, args .
 	var t sqlstore.Ticket
 	var kind string
 	err = b.query(ctx, c, func() {
-		t.Left, t.Kind = t.Left*time.Microsecond, sqlstore.ParseKind(kind)
+		t.Left, t.Age, t.Kind = t.Left*time.Microsecond, t.Age*time.Microsecond, sqlstore.ParseKind(kind)
 		tickets = append(tickets, t)
-	}, &t.Name, &t.ID, &t.Owner, &t.Left, &kind, &t.Arrival, &t.Permits, &t.Capacity)
+	}, &t.Name, &t.ID, &t.Owner, &t.Left, &kind, &t.Arrival, &t.Permits, &t.Capacity, &t.Age)
 	return byArrival(tickets), err
 }
 

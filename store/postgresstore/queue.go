@@ -60,7 +60,7 @@ func (b *backend) front(ctx context.Context, st statement, names []string, args 
 	for i, r := range records {
 		tickets[i] = sqlstore.Ticket{
 			Name: names[r.index()], ID: r.int(1), Owner: r[2], Left: r.duration(3), Kind: sqlstore.ParseKind(r[4]), Arrival: r.int(5),
-			Permits: int(r.int(6)), Capacity: int(r.int(7)),
+			Permits: int(r.int(6)), Capacity: int(r.int(7)), Age: r.duration(8),
 		}
 	}
 	if len(tickets) > 0 {

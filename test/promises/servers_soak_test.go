@@ -73,7 +73,7 @@ func (r row) site(t *testing.T, d stores.Deployment) *site {
 	at := func(url string) opener {
 		return func() (*holdfast.Client, error) { return holdfast.Open(t.Context(), url, nil) }
 	}
-	s := &site{T: t, open: at(d.URL), mutexOnly: r.mutexOnly, noQueue: r.Has(stores.Quorum), races: r.Has(stores.Polling)}
+	s := &site{T: t, open: at(d.URL), mutexOnly: r.mutexOnly, noQueue: r.Has(stores.Quorum)}
 	s.erase = func() { r.erase(t, d) }
 	if r.refuse != nil {
 		s.refusing = func() (opener, func(time.Duration)) {

@@ -17,7 +17,6 @@ type site struct {
 	*testing.T
 	mutexOnly bool // the store has no read-write locks and no semaphores
 	noQueue   bool // it has no fair calls and no atomic records either
-	races     bool // a mutex without Fair takes no ticket, and may be overtaken without limit
 
 	open   opener
 	linked func() (opener, link)

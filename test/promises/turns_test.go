@@ -64,9 +64,6 @@ func distantClientGetsItsTurn(s *site) {
 	near := []*holdfast.Client{s.client(), s.client(), s.client(), s.client()}
 	ctx := s.within(3 * time.Minute)
 	s.eachKind(func(k kind) error {
-		if s.races && (k.mode == mutex || k.mode == leader) {
-			return nil
-		}
 		var wg sync.WaitGroup
 		defer wg.Wait()
 		ctx, cancel := context.WithCancel(ctx)

@@ -1,5 +1,5 @@
 // Package announce keeps a note in the store for each owner that waits without a ticket, so that
-// operators see it. Locking never reads the notes, and a short wait costs no request.
+// operators see it. Exclusion does not depend on the notes, and a short wait costs no request.
 package announce
 
 import (

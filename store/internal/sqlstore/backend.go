@@ -212,7 +212,7 @@ type Op struct {
 	Row     Row // Name, Age and Client are not needed
 	Waiters int // see driver.Released
 
-	ticket    *Ticket       // to enqueue or dequeue
+	ticket    *Ticket       // to enqueue or dequeue, or from readNotes
 	place     *place        // for readQueues
 	admission *admission    // for admitBatch
 	value     *driver.Value // for getBatch

@@ -29,7 +29,8 @@ type observation struct {
 	token   int64
 	state   State
 	at      time.Time
-	permits int // the count of a semaphore's cover; otherwise 0
+	permits int  // the count of a semaphore's cover; otherwise 0
+	junior  bool // another owner has waited much longer; see giveWay
 }
 
 type waiter struct {

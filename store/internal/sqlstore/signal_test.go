@@ -53,6 +53,8 @@ func (f fakeSession) Await(ctx context.Context, _ int64) (SignalState, error) {
 	}
 }
 
+func (*signaling) Front(context.Context, []string) ([]Ticket, error) { return nil, nil }
+
 func runSignaling(t *testing.T, test func(*testing.T, *Store, *signaling)) {
 	synctest.Test(t, func(t *testing.T) {
 		f := &signaling{fake: &fake{t: t, sizes: make(map[string][]int)}, replies: make(chan SignalState, 1000)}

@@ -42,6 +42,11 @@ type Store struct {
 	looks     batcher // at the rows of sightings
 	scarcity  scarcity
 
+	// These serve mutexes without Fair; see giveWay.
+	contended   contendedSet
+	noteReads   batcher
+	notesPaused atomic.Pointer[time.Time]
+
 	// These serve fair requests.
 	queueReads, enqueues, dequeues batcher
 	tickets                        ticketSet
@@ -97,6 +102,7 @@ func New(b Backend, p driver.Profile) *Store {
 	s.sweeper.store, s.scarcity.store = s, s
 	s.holds.expiries, s.sightings.byName = make(map[holdKey]time.Time), make(map[string]*sighting)
 	s.looks = batcher{store: s, statement: statement{run: s.lookBatch, sharedNames: true}}
+	s.noteReads = batcher{store: s, statement: statement{run: s.readNotes, sharedNames: true}}
 	s.queueReads = batcher{store: s, statement: statement{run: s.readQueues, sharedNames: true}}
 	s.enqueues = batcher{store: s, statement: statement{run: s.enqueueBatch, sharedNames: true}}
 	s.dequeues = batcher{store: s, statement: statement{run: s.dequeueBatch, sharedNames: true}}
@@ -196,6 +202,9 @@ func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 	return s.tryUnlessVanished(ctx, r, func() (driver.Grant, error) {
 		if r.Fair || r.Kind == driver.Permit {
 			return s.tryFair(ctx, r, sent)
+		}
+		if busy := s.giveWay(ctx, r, sent); busy != nil {
+			return driver.Grant{}, busy
 		}
 		return s.try(ctx, r, sent)
 	})
@@ -363,11 +372,15 @@ func (s *Store) releaseExclusive(ctx context.Context, h driver.Hold) (driver.Rel
 	if h.Token == 0 {
 		requests = &s.abandons
 	}
+	sent := time.Now()
 	if err := requests.do(ctx, c); err != nil {
 		return driver.Released{}, err
 	}
 	if c.Applied {
 		c.Row.Token = max(c.Row.Token, h.Token)
+		if c.Waiters != 0 && time.Since(sent) < slowNotes {
+			s.contended.add(h)
+		}
 		s.poller.wake(h.Name)
 		s.sweeper.recordUse()
 	}

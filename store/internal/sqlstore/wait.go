@@ -3,6 +3,7 @@ package sqlstore
 import (
 	"context"
 	"sync/atomic"
+	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
 )
@@ -37,9 +38,13 @@ func (s *Store) Watch(r driver.Request, b *driver.Busy, wake func()) (stop func(
 		wakeCaller()
 	}
 	var stopPolls func()
-	if behind, ok := b.Seen.(behindTicket); ok {
-		stopPolls = s.queuePoller.watch(r.Name, r.Owner, queueWaiter{wake, behind.arrival, r.Permits, r.Capacity})
-	} else {
+	switch seen := b.Seen.(type) {
+	case behindTicket:
+		stopPolls = s.queuePoller.watch(r.Name, r.Owner, queueWaiter{wake, seen.arrival, r.Permits, r.Capacity})
+	case givingWay:
+		timer := time.AfterFunc(giveWayPoll, wake)
+		stopPolls = func() { timer.Stop() }
+	default:
 		stopPolls = s.poller.watch(r.Name, b, wake)
 	}
 	stopTicket := func() {}

@@ -17,7 +17,7 @@ import (
 const NotesField = "&notes=1"
 
 // notesName returns the name under which the table of tickets has the notes of a lock. No lock
-// can have that name, so the notes hold nobody back, and need no table of their own.
+// can have that name, so the notes are not taken for tickets, and need no table of their own.
 func notesName(name string) string { return fmt.Sprintf("\x01%x", sha256.Sum256([]byte(name))) }
 
 // BeginWait implements driver.WaitTracker.

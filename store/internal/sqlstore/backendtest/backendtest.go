@@ -41,13 +41,13 @@ func Tickets(t *testing.T, q sqlstore.Queue) {
 		ids = append(ids, id)
 		tickets = append(tickets, sqlstore.Ticket{ID: id, Name: name, Owner: fmt.Sprint("c:", id), Kind: driver.Write, Left: time.Hour})
 	}
-	tickets[0].Name = "a"
+	tickets[0].Name, tickets[0].Age = "a", 2*time.Hour
 	wantFront := func(want []sqlstore.Ticket, names ...string) {
 		t.Helper()
 		got, err := q.Front(ctx, names)
 		check(t, err)
 		for i := range got {
-			got[i].Left, got[i].Arrival = got[i].Left.Round(10*time.Minute), 0
+			got[i].Left, got[i].Age, got[i].Arrival = got[i].Left.Round(10*time.Minute), got[i].Age.Round(10*time.Minute), 0
 		}
 		if !slices.Equal(got, want) {
 			t.Errorf("the front of %q is %v, want %v", names, got, want)

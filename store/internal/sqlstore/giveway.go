@@ -1,0 +1,144 @@
+package sqlstore
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/internal/announce"
+)
+
+// Mutexes without Fair race for a free lock, and a distant client loses every race. So a client
+// that contends for a lock reads the waiters' notes once a second, and gives way to an owner that
+// has waited much longer than its own.
+
+const (
+	seniority   = 3 * time.Second // how much longer
+	maxGiveWay  = time.Second     // how long a free lock is left to that owner
+	giveWayPoll = 25 * time.Millisecond
+
+	// liveNote is the least time that is left of a note whose client still refreshes it.
+	liveNote = announce.TTL - 5500*time.Millisecond
+
+	// A mutex must work without the table of tickets, and on a link that is too slow for another
+	// statement. So a read of the notes that fails or is slow is the last one for a while.
+	slowNotes  = 500 * time.Millisecond
+	notesPause = 10 * time.Second
+
+	maxContended = 4096
+)
+
+// givingWay is the value of driver.Busy.Seen if a free lock is left to another waiter.
+type givingWay struct {
+	since time.Time
+	token int64 // of the free row
+}
+
+// contendedSet has the names that others wanted when this client released them, each with the
+// NotAfter of that hold.
+type contendedSet struct {
+	mu       sync.Mutex
+	notAfter map[string]time.Time
+}
+
+func (cs *contendedSet) add(h driver.Hold) {
+	cs.mu.Lock()
+	defer cs.mu.Unlock()
+	if cs.notAfter == nil || len(cs.notAfter) >= maxContended {
+		cs.notAfter = make(map[string]time.Time)
+	}
+	cs.notAfter[h.Name] = h.NotAfter
+}
+
+func (cs *contendedSet) take(name string) (notAfter time.Time, ok bool) {
+	cs.mu.Lock()
+	defer cs.mu.Unlock()
+	notAfter, ok = cs.notAfter[name]
+	delete(cs.notAfter, name)
+	return notAfter, ok
+}
+
+// mustReadNotes reports whether r is the first request for a contended lock in this second, or
+// follows one that gave way.
+func (s *Store) mustReadNotes(r driver.Request, now time.Time) bool {
+	if r.After == nil {
+		last, contended := s.contended.take(r.Name)
+		return contended && last.Unix() != r.NotAfter.Unix()
+	}
+	seen, ok := r.After.Seen.(observation)
+	return !ok || seen.junior || seen.at.Unix() != now.Unix()
+}
+
+// giveWay returns the reply to a request that should leave the lock to another waiter, or nil.
+func (s *Store) giveWay(ctx context.Context, r driver.Request, now time.Time) *driver.Busy {
+	if paused := s.notesPaused.Load(); !s.mustReadNotes(r, now) || paused != nil && now.Sub(*paused) < notesPause {
+		return nil
+	}
+	c := &call{Op: Op{Name: r.Name, Owner: r.Owner, NotAfter: r.NotAfter}}
+	if err := s.noteReads.do(ctx, c); err != nil || time.Since(now) > slowNotes {
+		s.notesPaused.Store(new(time.Now()))
+		return nil
+	}
+	if c.ticket == nil {
+		return nil
+	}
+	switch row := c.Row; {
+	case row.Owner == r.Owner, row.Owner == c.ticket.Owner, row.live() && row.State == Shared:
+		return nil // It is a repeated request, the other owner has had its turn, or tickets decide.
+	case row.live():
+		busy, _ := row.refusal(r.Kind, observation{token: row.Token, state: row.State, at: time.Now(), junior: true}).(*driver.Busy)
+		return busy
+	}
+	seen := givingWay{now, c.Row.Token}
+	if r.After != nil {
+		if before, ok := r.After.Seen.(givingWay); ok && before.token == seen.token {
+			seen = before
+		}
+	}
+	if left := maxGiveWay - now.Sub(seen.since); left > 0 {
+		return &driver.Busy{Owner: c.ticket.Owner, Kind: driver.Mutex, Left: left, Reserved: true, Seen: seen}
+	}
+	return nil
+}
+
+// readNotes sets the ticket of each operation to the note to which it should give way, and then
+// also sets its row.
+func (s *Store) readNotes(ctx context.Context, ops []*Op) error {
+	names := distinctNames(ops)
+	for i, name := range names {
+		names[i] = notesName(name)
+	}
+	slices.Sort(names)
+	notes, err := s.fronts(ctx, names)
+	if err != nil {
+		return err
+	}
+	var juniors []*Op
+	for _, op := range ops {
+		if op.ticket = seniorNote(notes[notesName(op.Name)], op.Owner); op.ticket != nil {
+			juniors = append(juniors, op)
+		}
+	}
+	if len(juniors) == 0 {
+		return nil
+	}
+	rows, err := s.pollRows(ctx, distinctNames(juniors))
+	for _, op := range juniors {
+		op.Row = rows[op.Name]
+	}
+	return err
+}
+
+// seniorNote returns the first note of a live owner that has waited much longer than owner, or nil.
+func seniorNote(notes []Ticket, owner string) *Ticket {
+	var waited time.Duration
+	if i := slices.IndexFunc(notes, func(n Ticket) bool { return n.Owner == owner }); i >= 0 {
+		waited = notes[i].Age
+	}
+	if i := slices.IndexFunc(notes, func(n Ticket) bool { return n.Left > liveNote && n.Age > waited+seniority }); i >= 0 {
+		return &notes[i]
+	}
+	return nil
+}

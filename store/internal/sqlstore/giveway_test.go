@@ -1,0 +1,51 @@
+package sqlstore
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/internal/announce"
+)
+
+func TestMutexGivesWayToMuchEarlierWaiter(t *testing.T) {
+	for name, c := range map[string]struct {
+		age, left, ownAge time.Duration
+		failing           string
+		want              time.Duration
+	}{
+		"much earlier":     {age: time.Minute, left: announce.TTL, want: maxGiveWay},
+		"a little earlier": {age: time.Minute, left: announce.TTL, ownAge: 58 * time.Second},
+		"dead":             {age: time.Minute, left: liveNote},
+		"unreadable":       {age: time.Minute, left: announce.TTL, failing: "front"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withHeldLock(t, func(t *testing.T, l *oneLock, holder *Store) {
+				s, r := l.open(), driver.Request{Name: "a", Kind: driver.Mutex, Owner: "near", TTL: time.Hour}
+				refused := func() (busy bool) {
+					_, err := s.Try(t.Context(), r)
+					if r.After, busy = errors.AsType[*driver.Busy](err); err != nil && !busy {
+						t.Fatal(err)
+					}
+					return busy
+				}
+				refused()
+				time.Sleep(time.Second)
+				l.Enqueue(t.Context(), "", []Ticket{
+					{ID: 1, Name: notesName("a"), Owner: "far", Age: c.age, Left: c.left},
+					{ID: 2, Name: notesName("a"), Owner: "near", Age: c.ownAge, Left: announce.TTL},
+				})
+				l.fail(c.failing)
+				l.unlock(holder, "holder")
+				freed := time.Now()
+				for refused() {
+					s.Wait(t.Context(), r, r.After)
+				}
+				if got := time.Since(freed); (got - c.want).Abs() > 2*giveWayPoll {
+					t.Errorf("the lock stayed free for %v, want %v", got, c.want)
+				}
+			})
+		})
+	}
+}
