@@ -11,13 +11,11 @@ func (s set) has(n int) bool { return s&(1<<n) != 0 }
 type fields struct {
 	second, minute, hour, day, month, weekday set
 
+	beforeLast set    // days before the last one of the month
+	nthWeekday [6]set // by the week of the month; see lastWeek
+
 	eitherDay bool // neither day field starts with a star
 	fixedTime bool // neither the minute nor the hour starts with a star
-}
-
-func (f fields) matchesDay(t time.Time) bool {
-	day, weekday := f.day.has(t.Day()), f.weekday.has(int(t.Weekday()))
-	return day && weekday || f.eitherDay && (day || weekday)
 }
 
 // nextMatch returns the first matching time from t on, if there is one before limit. Both

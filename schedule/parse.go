@@ -50,7 +50,7 @@ func ParseIn(spec string, zone *time.Location) (*Schedule, error) {
 }
 
 func parse(words []string, zone *time.Location) (s *Schedule, err error) {
-	if len(words) > 0 && (strings.HasPrefix(words[0], "CRON_TZ=") || strings.HasPrefix(words[0], "TZ=")) {
+	if len(words) > 0 && isZone(words[0]) {
 		_, name, _ := strings.Cut(words[0], "=")
 		words = words[1:]
 		zone, err = loadZone(name)
@@ -58,10 +58,11 @@ func parse(words []string, zone *time.Location) (s *Schedule, err error) {
 	if zone == time.Local {
 		zone, err = machineZone()
 	}
-	if err != nil {
+	if err = cmp.Or(err, checkDialect(words)); err != nil {
 		return nil, err
 	}
-	s = &Schedule{expression: strings.Join(words, " "), zone: zone}
+	// Earlier releases could not read the recorded schedule with its year.
+	s = &Schedule{expression: strings.Join(words[:min(len(words), len(units))], " "), zone: zone}
 	if s.fields, err = parseFields(words); err != nil {
 		return nil, err
 	}
@@ -69,6 +70,10 @@ func parse(words []string, zone *time.Location) (s *Schedule, err error) {
 		return nil, errors.New("it never fires, because no date has that day and time")
 	}
 	return s, nil
+}
+
+func isZone(word string) bool {
+	return strings.HasPrefix(word, "CRON_TZ=") || strings.HasPrefix(word, "TZ=")
 }
 
 func parseFields(words []string) (f fields, err error) {
@@ -82,11 +87,17 @@ func parseFields(words []string) (f fields, err error) {
 	if len(words) == 5 {
 		words = slices.Concat([]string{"0"}, words)
 	}
-	if len(words) != 6 {
+	switch {
+	case len(words) == 7 && words[6] != "*":
+		return f, errors.New("the seventh field is the year, as in Quartz, and a schedule cannot end; write * there")
+	case len(words) != 6 && len(words) != 7:
 		return f, fmt.Errorf("expected five fields (minute, hour, day, month, weekday) or six with the second first, found %d", len(words))
+	case strings.Contains(words[monthField], "?"):
+		return f, errors.New("the month cannot be ?, so a field may be missing; for every month, write *")
 	}
+	special := map[int]func(string) (bool, error){dayField: f.parseLastDay, weekdayField: f.parseNthWeekday}
 	for i, s := range []*set{&f.second, &f.minute, &f.hour, &f.day, &f.month, &f.weekday} {
-		if *s, err = units[i].parseList(words[i]); err != nil {
+		if *s, err = units[i].parseList(words[i], special[i]); err != nil {
 			return f, fmt.Errorf("in the %s, %w", units[i].name, err)
 		}
 	}
@@ -95,7 +106,7 @@ func parseFields(words []string) (f fields, err error) {
 	}
 	isStar := func(word string) bool { return word[0] == '*' || word[0] == '?' }
 	f.fixedTime = !isStar(words[1]) && !isStar(words[2])
-	f.eitherDay = !isStar(words[3]) && !isStar(words[5])
+	f.eitherDay = !isStar(words[dayField]) && !isStar(words[weekdayField])
 	return f, nil
 }
 
@@ -109,6 +120,9 @@ type unit struct {
 	names       []string // from first on
 }
 
+// Indexes in units.
+const dayField, monthField, weekdayField = 3, 4, 5
+
 var units = [...]unit{
 	{"second", 0, 59, nil},
 	{"minute", 0, 59, nil},
@@ -118,8 +132,16 @@ var units = [...]unit{
 	{"day of the week", 0, sunday, strings.Fields("sun mon tue wed thu fri sat")},
 }
 
-func (u unit) parseList(list string) (s set, err error) {
+// parseList offers each item to special first, unless that is nil.
+func (u unit) parseList(list string, special func(item string) (bool, error)) (s set, err error) {
 	for item := range strings.SplitSeq(list, ",") {
+		if special != nil {
+			if taken, err := special(item); err != nil {
+				return 0, err
+			} else if taken {
+				continue
+			}
+		}
 		span, stepText, hasStep := strings.Cut(item, "/")
 		from, to, err := u.parseRange(span, hasStep)
 		if err != nil {

@@ -5,6 +5,10 @@
 // step, as in "1,15", "mon-fri" or "*/10". The expression may also be @yearly, @annually,
 // @monthly, @weekly, @daily, @midnight or @hourly. "CRON_TZ=ZONE " before it sets the time zone.
 //
+// The day of the month may be "L" for the last one, or "L-2" for two days before it. The day of
+// the week may be "FRI#3" for the third Friday, or "FRIL" for the last. A seventh field, the year,
+// must be "*". For the notations of other schedulers, the error gives a replacement.
+//
 // The rules are those of Debian's cron:
 //
 //   - A day must match both day fields if one of them starts with "*", and otherwise either.
