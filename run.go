@@ -109,9 +109,9 @@ func (r *Run) Do(ctx context.Context, fn func(ctx context.Context, lease *Lease)
 		err := fn(ctx, l)
 		switch ended := l.handle.Err(); {
 		case ended != nil && !errors.Is(ended, ErrNotHeld): // fn may have stopped early without an error
-			details = record.Cut(lockerr.Join(ended, withoutCanceled(err)).Error(), MaxValueBytes)
+			details = storedText(lockerr.Join(ended, withoutCanceled(err)).Error())
 		case err != nil:
-			details = record.Cut(err.Error(), MaxValueBytes)
+			details = storedText(err.Error())
 		default:
 			outcome, details = RunSucceeded, ""
 		}
@@ -144,9 +144,12 @@ func (r *Run) report(outcome Outcome, details string) error {
 		return err
 	}
 	next := r.record
-	next.Outcome, next.Text, next.Ran = string(outcome), details, time.Since(r.started)
+	next.Outcome, next.Text, next.Ran = string(outcome), storedText(details), time.Since(r.started)
 	return r.replace(next, r.started)
 }
+
+// storedText masks before it cuts, because the rest of a URL is what shows its password.
+func storedText(s string) string { return record.Cut(record.MaskSecrets(s), MaxValueBytes) }
 
 // Undo restores the record from before this run, so that it uses up neither its tick or period
 // nor an attempt. Call it instead of [Run.Report] if none of the work was done. It retries as

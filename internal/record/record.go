@@ -74,6 +74,12 @@ func decode(v driver.Value) (Record, error) {
 	if err := json.Unmarshal(v.Data, &r); err != nil || r.Kind == "" || r.Count < 0 || r.Retries < 0 || r.Retries > math.MaxInt16 {
 		return r, fmt.Errorf("%w: the value of %q is not a Holdfast record; delete it from the store", driver.ErrCorrupt, v.Name)
 	}
+	if r.Kind == Once { // Earlier releases stored the texts as they were.
+		r.Text = MaskSecrets(r.Text)
+		for i, e := range r.Earlier {
+			r.Earlier[i].Text = MaskSecrets(e.Text)
+		}
+	}
 	return r, nil
 }
 
