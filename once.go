@@ -20,6 +20,8 @@ const (
 // MaxAttempts is the limit of OnceOptions.Attempts.
 const MaxAttempts = 100
 
+const defaultSetup = time.Second
+
 // A Once runs a job at most once among all clients of a store: for one tick of a schedule
 // ([Client.OnceAt]), or per period ([Client.Once]). It starts nothing by itself. It has no state
 // of its own and is safe for concurrent use.
@@ -32,6 +34,7 @@ type Once struct {
 	tick     *Tick // nil for a run per period
 	attempts int   // as in OnceOptions
 	clock    Clock // may be nil
+	setup    time.Duration
 }
 
 // OnceOptions configures a [Once]. A nil *OnceOptions selects the defaults. The fields that
@@ -70,6 +73,11 @@ type OnceOptions struct {
 	// Clock is the clock that ticks are compared with. Set it if the scheduler has its own.
 	// The default is the machine's.
 	Clock Clock
+
+	// Setup is how long after [Once.Start] a run is still starting, unless [Run.Begin] or [Run.Do]
+	// is called. Other calls wait for a starting run, because [Run.Undo] would leave the work to
+	// them. The default is one second.
+	Setup time.Duration
 }
 
 // A Clock tells the time.
@@ -89,7 +97,7 @@ func (c *Client) Once(name string, period time.Duration, o *OnceOptions) *Once {
 	if o == nil {
 		o = new(OnceOptions)
 	}
-	return &Once{period: period, attempts: o.Attempts, clock: o.Clock, lock: Mutex{
+	return &Once{period: period, attempts: o.Attempts, clock: o.Clock, setup: cmp.Or(o.Setup, defaultSetup), lock: Mutex{
 		client: c, name: name, kind: driver.Mutex, neverReentrant: true, opts: MutexOptions{
 			TTL: o.TTL, NoRenew: o.NoRenew, MaxHold: o.MaxHold, Margin: o.Margin, Wait: o.Wait, Patience: o.Patience,
 			NoHandoff: true,
@@ -204,6 +212,8 @@ func (o *Once) check(ctx context.Context) error {
 		return lockerr.Invalid("period %v is out of range; use %v to 366 days", o.period, MinPeriod)
 	case o.attempts < 0 || o.attempts > MaxAttempts:
 		return lockerr.Invalid("Attempts %d is out of range; use 1 to %d", o.attempts, MaxAttempts)
+	case o.setup < 0:
+		return lockerr.Invalid("Setup %v is negative", o.setup)
 	case o.tick != nil:
 		if err := o.tick.check(o.now()); err != nil {
 			return err

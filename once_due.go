@@ -53,6 +53,8 @@ func (o *Once) checkDue(r record.Record) (standBy bool, err error) {
 		return false, o.notDue(r)
 	case r.Outcome == "" && o.attempts > 1:
 		return true, nil
+	case r.Outcome == "" && r.Starting: // A skip would lose the tick if that run is undone.
+		return false, nil
 	case r.Outcome == "" || r.Outcome == record.Succeeded:
 		return false, o.notDue(r)
 	case r.Retries+1 < o.attempts:

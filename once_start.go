@@ -209,8 +209,10 @@ func (s *starter) recordStart(ctx context.Context, l *Lease) (*Run, error) {
 	for err == nil {
 		run := &Run{Lease: l, previous: last, read: time.Now()}
 		// A run with a smaller token no longer has the lock. One with a larger token has taken it.
-		if last.Outcome == "" && last.Token < l.Token() && s.reportsExhaustion() {
-			last.Outcome = record.Interrupted
+		if last.Outcome == "" && last.Token < l.Token() {
+			if last.Starting = false; s.reportsExhaustion() {
+				last.Outcome = record.Interrupted
+			}
 		}
 		if err := cmp.Or(s.decide(last), l.handle.Err()); err != nil {
 			return nil, err
@@ -225,6 +227,8 @@ func (s *starter) recordStart(ctx context.Context, l *Lease) (*Run, error) {
 		var res record.Result
 		if res, err = s.records.Put(ctx, run.record, last.Version, run.record.RunTTL(), patience()); res.Written {
 			l.inseparable, run.started = true, time.Now()
+			run.record.Starting = false
+			run.setup = time.AfterFunc(s.setup, run.recordBeginning)
 			if err := l.handle.Err(); err != nil { // the next run may have started by now
 				return nil, run.undoAfter(err)
 			}
@@ -241,7 +245,7 @@ func (s *starter) recordStart(ctx context.Context, l *Lease) (*Run, error) {
 func (s *starter) newRecord(last record.Record, l *Lease) record.Record {
 	now := s.now()
 	r := last.Successor(now)
-	r.Token, r.Period, r.Started = l.Token(), s.period, record.Stamp(now)
+	r.Token, r.Period, r.Started, r.Starting = l.Token(), s.period, record.Stamp(now), true
 	r.Host, r.PID = l.client.hostAndPID()
 	if s.compare(last) == 0 {
 		r.Retries, r.Delay = last.Retries+1, last.SinceFirstAttempt()

@@ -15,8 +15,9 @@ import (
 type Run struct {
 	*Lease
 	record  record.Record
-	tick    time.Time // in the caller's zone
-	started time.Time // when the store confirmed the record
+	tick    time.Time   // in the caller's zone
+	started time.Time   // when the store confirmed the record
+	setup   *time.Timer // calls recordBeginning
 
 	previous record.Record // the one that record replaced
 	read     time.Time     // when previous had its Age
@@ -50,6 +51,7 @@ type RunInfo struct {
 	Tick     time.Time     // zero for a run per period
 	Schedule string        // see Tick.Schedule
 	Attempt  int           // 1 for the first run of its tick or period
+	Starting bool          // it is in progress, but may still be undone; see OnceOptions.Setup
 }
 
 func newRunInfo(r record.Record) RunInfo {
@@ -62,7 +64,7 @@ func newRunInfo(r record.Record) RunInfo {
 		info.Due = now.Add(minInterval(r.Period) - r.SinceFirstAttempt())
 	}
 	if info.Outcome == "" {
-		info.Outcome = RunInProgress
+		info.Outcome, info.Starting = RunInProgress, r.Starting
 	}
 	return info
 }
@@ -95,6 +97,22 @@ func (r *Run) Previous() RunInfo {
 	return newRunInfo(last)
 }
 
+// beginDelay saves a write if the outcome follows at once.
+const beginDelay = 20 * time.Millisecond
+
+// Begin tells other calls that the work has begun, so that they may skip it. It does not block.
+// See OnceOptions.Setup.
+func (r *Run) Begin() {
+	if r != nil && r.setup != nil && r.setup.Stop() {
+		r.setup.Reset(beginDelay)
+	}
+}
+
+func (r *Run) recordBeginning() {
+	// After a failure, the other calls only wait longer.
+	_ = r.client.records.ReplaceRun(r.Context(), r.record, r.record, r.started, -1)
+}
+
 // Do is the part of [Once.Do] that follows [Once.Start]: it runs fn unless the lease has ended,
 // reports the outcome and unlocks.
 func (r *Run) Do(ctx context.Context, fn func(ctx context.Context, lease *Lease) error) (ran bool, err error) {
@@ -103,6 +121,7 @@ func (r *Run) Do(ctx context.Context, fn func(ctx context.Context, lease *Lease)
 	}
 	err = r.do(ctx, func(ctx context.Context, l *Lease) error {
 		ran = true
+		r.Begin()
 		outcome, details := RunFailed, "the job panicked"
 		// An error about the report might make the caller repeat finished work.
 		defer func() { _ = r.report(outcome, details) }()
@@ -186,6 +205,7 @@ func (r *Run) replace(next record.Record, started time.Time) error {
 		return nil
 	}
 	r.reported = true
+	r.setup.Stop()
 	records := r.client.records
 	err := records.ReplaceRun(context.Background(), r.record, next, started, 0)
 	if ctx := r.Context(); err != nil && ctx.Err() == nil {

@@ -43,6 +43,7 @@ type Record struct {
 	Took    time.Duration `json:"took_ns,omitempty"` // from its first record to this one
 
 	// Runs only. Earlier releases drop these fields when they write.
+	Starting bool          `json:"starting,omitempty"` // the work has not begun, so the run may still be undone
 	Schedule string        `json:"schedule,omitempty"`
 	Tick     time.Time     `json:"tick,omitzero"`
 	Next     time.Time     `json:"next,omitzero"`      // the tick after Tick

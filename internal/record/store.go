@@ -79,17 +79,33 @@ func (s *Store) Put(ctx context.Context, r Record, ifAtMost int64, ttl, patience
 	return res, err
 }
 
-// ReplaceRun writes next unless the store has a later record than own. The last run of next
-// began at the given time.
+// ReplaceRun writes next while the last run on record is that of own and has no outcome. The last
+// run of next began at the given time.
 func (s *Store) ReplaceRun(ctx context.Context, own, next Record, started time.Time, patience time.Duration) error {
-	next.Version = own.NextVersion()
-	_, _, err := engine.Send(ctx, s.engine, patience, func(ctx context.Context) (driver.Value, error) {
-		// The store restarts the record's age, so each request must say how long ago the run began.
-		r := next
-		r.Took = time.Since(started)
-		return s.values.Put(ctx, driver.Put{Name: own.Name, IfAtMost: own.Version, Version: r.Version, Data: r.encodeRuns(), TTL: r.RunTTL()})
-	})
-	return err
+	for {
+		next.Version = own.NextVersion()
+		v, _, err := engine.Send(ctx, s.engine, patience, func(ctx context.Context) (driver.Value, error) {
+			// The store restarts the record's age, so each request must say how long ago the run began.
+			r := next
+			r.Took = time.Since(started)
+			return s.values.Put(ctx, driver.Put{Name: own.Name, IfAtMost: own.Version, Version: r.Version, Data: r.encodeRuns(), TTL: r.RunTTL()})
+		})
+		if err != nil {
+			return err
+		}
+		// The run has a later version once it has begun, or if another run was undone.
+		stored, err := decode(v)
+		written := next.sameState(stored) && !stored.Starting
+		if err != nil || written || !own.sameState(stored) || stored.Version <= own.Version {
+			return err
+		}
+		own.Version = stored.Version
+	}
+}
+
+// sameState reports whether two records have the same last run with the same outcome.
+func (r Record) sameState(other Record) bool {
+	return r.Token == other.Token && r.Started.Equal(other.Started) && r.Outcome == other.Outcome
 }
 
 // Now returns the time on the clock of the server that has the name, or the zero time if the

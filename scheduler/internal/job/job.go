@@ -89,6 +89,7 @@ func (j *Job) startInTurn(ctx context.Context, tick holdfast.Tick) (*holdfast.Ru
 		return nil, fmt.Errorf("this process is still busy with the job: %w", &holdfast.HeldError{Name: j.Name})
 	}
 	opts := j.Options
+	opts.Setup = holdfast.MaxPeriod // Do or Finish ends it.
 	if opts.Wait == 0 {
 		opts.Patience = quietOutage
 	}

@@ -111,6 +111,7 @@ func (l *Locker) lockFuncs() (lock, try lockFunc) {
 	if f.runsOnce() {
 		return l.onceFuncs(&holdfast.OnceOptions{
 			TTL: f.TTL, MaxHold: f.MaxHold, Margin: f.KillGrace, Wait: maxWait, Patience: patience, Attempts: f.Attempts,
+			Setup: holdfast.MaxPeriod, // until the command has started
 		})
 	}
 	if len(f.Also) > 0 {

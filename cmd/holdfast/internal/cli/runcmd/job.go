@@ -34,6 +34,7 @@ type job struct {
 	grace    time.Duration
 	warnOnly bool             // --on-lost warn
 	maxHold  <-chan time.Time // fires at --max-hold; nil without the flag
+	once     *holdfast.Run    // nil without --schedule and --every
 
 	child      *proc.Child
 	statuses   <-chan proc.Status // nil once the watchdog has died
@@ -56,6 +57,7 @@ func (j *job) run(s proc.Spec) (err error) {
 	if j.child, err = proc.Start(s, j.sigs); err != nil {
 		return err
 	}
+	j.once.Begin()
 	j.statuses, j.nested = j.child.Statuses(), s.Nested
 	j.out.Emit(output.Event{Event: "started", Name: j.leases[0].Name(), Token: j.leases[0].Token(), PID: j.child.PID()})
 	start := time.Now()

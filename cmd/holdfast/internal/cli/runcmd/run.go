@@ -147,7 +147,7 @@ func (r *runner) exec(spec proc.Spec) error {
 
 // runCommand runs the command under the leases and reports the result.
 func (r *runner) runCommand(g locker.Grant) error {
-	j := &job{out: r.Out, sigs: r.sigs, grace: g.Leases[0].Margin(), warnOnly: r.onLost == "warn"}
+	j := &job{out: r.Out, sigs: r.sigs, grace: g.Leases[0].Margin(), warnOnly: r.onLost == "warn", once: r.Run}
 	var own []nesting.Lock
 	var fingerprints []string
 	for _, l := range g.Leases {
