@@ -21,6 +21,10 @@ const (
 
 	// giveWay is how long a call whose tick has passed leaves the lock to a later tick.
 	giveWay = time.Second
+
+	// reportGrace is how long the store must have been reachable before a call repeats an attempt
+	// whose lock has expired. That attempt may have succeeded during an outage.
+	reportGrace = 5 * time.Second
 )
 
 // A starter is one call that starts a run.
@@ -33,8 +37,10 @@ type starter struct {
 	waiting context.Context // ends once the call no longer needs the lock; the cause is its result
 	endWait context.CancelCauseFunc
 
-	mu      sync.Mutex  // guards standBy, because the record is followed in another goroutine
-	standBy *time.Timer // ends the stand-by; nil unless the call has found an attempt running
+	mu       sync.Mutex    // guards the fields below, because the record is followed in another goroutine
+	standBy  *time.Timer   // ends the stand-by; nil unless the call has found an attempt running
+	last     record.Record // the latest that decide has seen
+	lastRead time.Time
 }
 
 func (o *Once) start(ctx context.Context, wait bool) (*Run, error) {
@@ -109,6 +115,7 @@ func (s *starter) decide(r record.Record) error {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.last, s.lastRead = r, time.Now()
 	if skip, ok := err.(*NotDueError); ok && skip.Overtaken && s.standBy != nil {
 		return s.standByEnded()
 	}
@@ -181,24 +188,51 @@ func isDecision(err error) bool {
 	return false
 }
 
-// lockInTurn acquires the lock. A call that has waited beyond its next tick first gives way to
-// the call for that one. Otherwise the calls for a job that is slower than its schedule would
-// pile up without end.
+// lockInTurn acquires the lock, but first leaves it to others if they may have a better claim.
 func (s *starter) lockInTurn() (*Lease, error) {
 	begin, opts := time.Now(), &s.mutex.opts
 	l, err := s.mutex.Lock(s.waiting)
+	if err != nil {
+		return nil, err
+	}
 	waited := time.Since(begin)
-	outdated := s.tick != nil && waited >= giveWay && !s.now().Before(s.tick.Next)
-	hasTime := opts.Wait <= 0 || opts.Wait > waited+startWindow
-	if err != nil || !outdated || !hasTime {
-		return l, err
+	pause := max(s.pauseForNextTick(waited), s.pauseForReport(waited))
+	if pause <= 0 {
+		return l, nil
 	}
 	_ = l.unlock() // a failed release continues in the background
-	backoff.Sleep(s.waiting, giveWay)
+	backoff.Sleep(s.waiting, pause)
 	if opts.Wait > 0 {
 		opts.Wait = max(opts.Wait-time.Since(begin), 1)
 	}
 	return s.mutex.Lock(s.waiting)
+}
+
+// pauseForNextTick makes a call that has waited beyond its next tick give way to the call for that
+// one. Otherwise the calls for a job that is slower than its schedule would pile up without end.
+func (s *starter) pauseForNextTick(waited time.Duration) time.Duration {
+	outdated := s.tick != nil && waited >= giveWay && !s.now().Before(s.tick.Next)
+	if wait := s.mutex.opts.Wait; outdated && (wait <= 0 || wait > waited+startWindow) {
+		return giveWay
+	}
+	return 0
+}
+
+// pauseForReport returns the rest of reportGrace, but at most half of the call's remaining time.
+func (s *starter) pauseForReport(waited time.Duration) time.Duration {
+	s.mu.Lock()
+	last := s.last
+	last.Age += time.Since(s.lastRead)
+	s.mu.Unlock()
+	mayHaveExpired := last.SinceStart() >= s.mutex.opts.effectiveTTL()/2
+	if last.Outcome != "" || s.compare(last) != 0 || !mayHaveExpired {
+		return 0
+	}
+	pause := min(reportGrace-min(time.Since(s.begin), s.records.ReachableFor()), s.untilNext(last)/2)
+	if wait := s.mutex.opts.Wait; wait > 0 {
+		pause = min(pause, (wait-waited)/2)
+	}
+	return pause
 }
 
 // recordStart writes the record of a new run. The compare-and-set, not the lock, is what limits
@@ -230,7 +264,7 @@ func (s *starter) recordStart(ctx context.Context, l *Lease) (*Run, error) {
 			run.record.Starting = false
 			run.setup = time.AfterFunc(s.setup, run.recordBeginning)
 			if err := l.handle.Err(); err != nil { // the next run may have started by now
-				return nil, run.undoAfter(err)
+				return nil, run.undoAfter(ctx, err)
 			}
 			return run, nil
 		}

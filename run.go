@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/record"
 )
@@ -114,20 +115,37 @@ func (r *Run) recordBeginning() {
 }
 
 // Do is the part of [Once.Do] that follows [Once.Start]: it runs fn unless the lease has ended,
-// reports the outcome and unlocks.
+// reports the outcome and unlocks. If fn calls Unlock, that ends its lease, but the lock stays held
+// until the outcome is recorded.
 func (r *Run) Do(ctx context.Context, fn func(ctx context.Context, lease *Lease) error) (ran bool, err error) {
 	if r == nil || !r.acquired() {
 		return false, wrap("hold", "", errNeverAcquired)
 	}
+	guard := r.Lease
+	if h, err := r.handle.Reenter(driver.Mutex); err == nil {
+		guard = r.client.newLease(r.values, h)
+	}
+	outcome, details, unlockedEarly := RunFailed, "the job panicked", false
+	defer func() {
+		if ran { // An error about the report might make the caller repeat finished work.
+			_ = r.report(ctx, guard, outcome, details)
+		} else {
+			err = r.undoAfter(ctx, err)
+		}
+		// A lease that has expired during the report says nothing against the finished work.
+		cause := guard.handle.Err()
+		expired := errors.Is(cause, ErrLost) && !errors.Is(cause, driver.ErrGone)
+		if loss := guard.unlock(); errors.Is(loss, ErrLost) && !errors.Is(err, ErrLost) && !expired && !unlockedEarly {
+			err = lockerr.Join(wrap("hold", r.Name(), loss), err)
+		}
+	}()
 	err = r.do(ctx, func(ctx context.Context, l *Lease) error {
 		ran = true
 		r.Begin()
-		outcome, details := RunFailed, "the job panicked"
-		// An error about the report might make the caller repeat finished work.
-		defer func() { _ = r.report(outcome, details) }()
 		err := fn(ctx, l)
-		switch ended := l.handle.Err(); {
-		case ended != nil && !errors.Is(ended, ErrNotHeld): // fn may have stopped early without an error
+		ended := l.handle.Err()
+		switch unlockedEarly = errors.Is(ended, ErrNotHeld); {
+		case ended != nil && !unlockedEarly: // fn may have stopped early without an error
 			details = storedText(lockerr.Join(ended, withoutCanceled(err)).Error())
 		case err != nil:
 			details = storedText(err.Error())
@@ -136,26 +154,24 @@ func (r *Run) Do(ctx context.Context, fn func(ctx context.Context, lease *Lease)
 		}
 		return err
 	})
-	if !ran {
-		err = r.undoAfter(err)
-	}
 	return ran, err
 }
 
 // Report records the run's outcome, which is [RunSucceeded] or [RunFailed]. The details are
 // UTF-8 text of at most [MaxValueBytes] for operators, such as an exit code. Call it before
 // Unlock, because a run without an outcome counts as interrupted, and another attempt may
-// follow it. For that reason Report retries until the lease ends.
+// follow it. For that reason Report retries for up to two TTLs, and for a success even after the
+// lease is lost, unless the client is closed. Passwords in the details' URLs are masked.
 //
 // Report does nothing if it or Undo was called before, or if a later run has started.
 func (r *Run) Report(outcome Outcome, details string) error {
 	if r == nil || !r.acquired() {
 		return wrap("report the outcome of", "", errNeverAcquired)
 	}
-	return wrap("report the outcome of", r.Name(), r.report(outcome, details))
+	return wrap("report the outcome of", r.Name(), r.report(context.Background(), r.Lease, outcome, details))
 }
 
-func (r *Run) report(outcome Outcome, details string) error {
+func (r *Run) report(ctx context.Context, l *Lease, outcome Outcome, details string) error {
 	if outcome != RunSucceeded && outcome != RunFailed {
 		return lockerr.Invalid("outcome %q cannot be reported; use RunSucceeded or RunFailed", outcome)
 	}
@@ -164,7 +180,10 @@ func (r *Run) report(outcome Outcome, details string) error {
 	}
 	next := r.record
 	next.Outcome, next.Text, next.Ran = string(outcome), storedText(details), time.Since(r.started)
-	return r.replace(next, r.started)
+	if outcome != RunSucceeded { // A run without an outcome counts the same, so this need not be late.
+		ctx = l.Context()
+	}
+	return r.replace(ctx, l, next, r.started)
 }
 
 // storedText masks before it cuts, because the rest of a URL is what shows its password.
@@ -177,28 +196,29 @@ func (r *Run) Undo() error {
 	if r == nil || !r.acquired() {
 		return wrap("undo the run of", "", errNeverAcquired)
 	}
-	return wrap("undo the run of", r.Name(), r.undo())
+	return wrap("undo the run of", r.Name(), r.undo(context.Background()))
 }
 
-func (r *Run) undo() error {
+func (r *Run) undo(ctx context.Context) error {
 	last := r.previous
 	last.Kind = record.Once
 	if last.Outcome != "" {
 		last.Ran = max(last.Duration(), 1) // Took is about to grow
 	}
-	return r.replace(last, r.read.Add(-last.SinceStart()))
+	return r.replace(ctx, r.Lease, last, r.read.Add(-last.SinceStart()))
 }
 
 // undoAfter undoes a run that cause has kept from starting, and returns the error for the caller.
-func (r *Run) undoAfter(cause error) error {
-	if r.undo() != nil {
+func (r *Run) undoAfter(ctx context.Context, cause error) error {
+	if r.undo(ctx) != nil {
 		return mayCount(cause)
 	}
 	return cause
 }
 
 // replace writes next in place of the run's own record. Its last run began at the given time.
-func (r *Run) replace(next record.Record, started time.Time) error {
+// It retries for two TTLs, but not once l is unlocked, or both l and ctx have ended.
+func (r *Run) replace(ctx context.Context, l *Lease, next record.Record, started time.Time) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.reported {
@@ -206,9 +226,14 @@ func (r *Run) replace(next record.Record, started time.Time) error {
 	}
 	r.reported = true
 	r.setup.Stop()
-	records := r.client.records
+	records, end := r.client.records, time.Now().Add(2*l.handle.Config().TTL)
 	err := records.ReplaceRun(context.Background(), r.record, next, started, 0)
-	if ctx := r.Context(); err != nil && ctx.Err() == nil {
+	for _, ctx := range []context.Context{l.Context(), ctx} {
+		if err == nil || errors.Is(l.handle.Err(), ErrNotHeld) {
+			break
+		}
+		ctx, cancel := context.WithDeadline(ctx, end)
+		defer cancel()
 		if retryErr := records.ReplaceRun(ctx, r.record, next, started, -1); retryErr == nil || ctx.Err() == nil {
 			return retryErr
 		}
