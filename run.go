@@ -35,7 +35,7 @@ const (
 	RunSucceeded   Outcome = record.Succeeded
 	RunFailed      Outcome = record.Failed
 	RunInProgress  Outcome = "running"          // it has reported nothing yet
-	RunInterrupted Outcome = record.Interrupted // it reported nothing, and no longer holds the lock
+	RunInterrupted Outcome = record.Interrupted // it was told to stop, or lost its lock without a report
 )
 
 // RunInfo describes a run of a [Once]. Anyone who can write to the store controls its strings.
@@ -157,7 +157,8 @@ func (r *Run) Do(ctx context.Context, fn func(ctx context.Context, lease *Lease)
 	return ran, err
 }
 
-// Report records the run's outcome, which is [RunSucceeded] or [RunFailed]. The details are
+// Report records the run's outcome, which is [RunSucceeded], [RunFailed] or, for work that was told
+// to stop, [RunInterrupted]. The details are
 // UTF-8 text of at most [MaxValueBytes] for operators, such as an exit code. Call it before
 // Unlock, because a run without an outcome counts as interrupted, and another attempt may
 // follow it. For that reason Report retries for up to two TTLs, and for a success even after the
@@ -172,8 +173,8 @@ func (r *Run) Report(outcome Outcome, details string) error {
 }
 
 func (r *Run) report(ctx context.Context, l *Lease, outcome Outcome, details string) error {
-	if outcome != RunSucceeded && outcome != RunFailed {
-		return lockerr.Invalid("outcome %q cannot be reported; use RunSucceeded or RunFailed", outcome)
+	if outcome != RunSucceeded && outcome != RunFailed && outcome != RunInterrupted {
+		return lockerr.Invalid("outcome %q cannot be reported; use RunSucceeded, RunFailed or RunInterrupted", outcome)
 	}
 	if err := checkText("text of the details", details); err != nil {
 		return err

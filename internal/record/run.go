@@ -13,7 +13,7 @@ import (
 // MaxRuns is the number of runs that a record has, with the last one.
 const MaxRuns = 20
 
-// The outcomes of a run. Only an earlier run is stored as Interrupted.
+// The outcomes of a run.
 const (
 	Succeeded   = "succeeded"
 	Failed      = "failed"
@@ -55,7 +55,7 @@ func (r Record) SinceFirstAttempt() time.Duration { return r.SinceStart() + r.De
 // Duration returns how long the last run took, or 0 if it has reported no outcome.
 func (r Record) Duration() time.Duration {
 	if r.Outcome != Succeeded && r.Outcome != Failed {
-		return 0
+		return r.Ran
 	}
 	return cmp.Or(r.Ran, r.Took) // earlier releases write only Took
 }

@@ -33,12 +33,13 @@ type Flags struct {
 	Elect          bool   // set by "holdfast elect"
 	Value          string // what a leader publishes
 
-	Schedule *schedule.Schedule
-	Tick     holdfast.Tick // of Schedule, for the start of this process
-	Every    time.Duration
-	Attempts int
-	SkipExit flagtype.ExitCode
-	spec     string // the text of Schedule
+	Schedule       *schedule.Schedule
+	Tick           holdfast.Tick // of Schedule, for the start of this process
+	Every          time.Duration
+	Attempts       int
+	FinishesOnStop bool
+	SkipExit       flagtype.ExitCode
+	spec           string // the text of Schedule
 
 	TTL, MaxHold, AtLeast, KillGrace time.Duration
 	Fair, BreakDeadlock              bool
@@ -55,6 +56,7 @@ func (f *Flags) Register(s *pflag.FlagSet) {
 	s.Var(flagtype.String(&f.spec, "SPEC"), "schedule", "run once per tick of this cron expression, and otherwise skip")
 	s.Var(flagtype.Period(&f.Every), "every", "skip if the last run started less than this long ago")
 	s.Var(flagtype.Count(&f.Attempts, holdfast.MaxAttempts, "N"), "attempts", "allow N runs per tick or period, until one succeeds (default 1)")
+	s.BoolVar(&f.FinishesOnStop, "finishes-on-stop", false, "count exit code 0 as a success even after SIGTERM or SIGINT")
 	s.Var(&f.SkipExit, "skip-exit", "exit code of a skipped run (default 0)")
 	s.BoolVar(&f.Fair, "fair", false, "acquire the lock strictly in order of arrival")
 	s.BoolVar(&f.BreakDeadlock, "break-deadlock", false, "in a nested run, exit with 71 if waiting for the lock is a deadlock")

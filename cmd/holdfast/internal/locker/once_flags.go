@@ -37,7 +37,7 @@ func (f *Flags) resolveSchedule(c *cobra.Command) (err error) {
 // checkOnce validates --schedule, --every and the flags beside them.
 func (f *Flags) checkOnce(c *cobra.Command, url string) error {
 	if !f.runsOnce() {
-		for _, name := range []string{"attempts", "skip-exit"} {
+		for _, name := range []string{"attempts", "finishes-on-stop", "skip-exit"} {
 			if c.Flags().Changed(name) {
 				return exit.Usagef("--%s needs --schedule or --every; add one of them", name)
 			}

@@ -72,7 +72,7 @@ func (j job) fields() [][2]string {
 
 func describeOutcome(run holdfast.RunInfo) string {
 	text := quoteCell(string(run.Outcome))
-	if run.Outcome == holdfast.RunInterrupted {
+	if run.Outcome == holdfast.RunInterrupted && run.Took == 0 && run.Details == "" {
 		return text + ": the run ended without recording an outcome"
 	}
 	if run.Took > 0 {

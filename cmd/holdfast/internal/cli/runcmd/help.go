@@ -34,7 +34,7 @@ A run that --schedule or --every skips exits with 0, or with --skip-exit.`
 const runFlagGroups = `Store: store system
 Waiting: wait no-wait timeout held-exit fair break-deadlock
 Kind of lock: shared write exclusive limit permits also
-Scheduled jobs: schedule every attempts skip-exit
+Scheduled jobs: schedule every attempts finishes-on-stop skip-exit
 Holding the lock: ttl max-hold at-least label
 Running the command: command on-lost kill-grace no-group-signals`
 

@@ -44,10 +44,11 @@ type job struct {
 	rest       remainder
 
 	exited     bool
-	code       int  // the command's exit code, once it has exited
-	terminated bool // the job was ended because a lease ended
-	unkillable bool // a process survived SIGKILL
-	stopping   bool // a signal has asked this process to exit, not to reload
+	code       int       // the command's exit code, once it has exited
+	terminated bool      // the job was ended because a lease ended
+	unkillable bool      // a process survived SIGKILL
+	stopping   bool      // a signal has asked this process to exit, not to reload
+	stopSignal os.Signal // the one that told the job to stop, or nil
 }
 
 // run runs the job to its end. It fails only if the command does not start.
@@ -161,7 +162,10 @@ func (j *job) handleStatus(s proc.Status) (over bool) {
 	for len(j.sigs) > 0 { // A signal may have reached the command first.
 		j.handleSignal(<-j.sigs)
 	}
-	if j.child.Interrupted() || proc.Signaled(s.Code) {
+	if j.child.Interrupted() {
+		j.rest.signaled, j.stopSignal = true, os.Interrupt
+	}
+	if proc.Signaled(s.Code) {
 		j.rest.signaled = true
 	}
 	if j.pollRemainder() {
@@ -186,7 +190,9 @@ func (j *job) handleSignal(s os.Signal) {
 	if _, ok := proc.Terminating(s); ok {
 		j.rest.signaled = true
 	}
-	j.stopping = j.stopping || isStopSignal(s)
+	if isStopSignal(s) {
+		j.stopping, j.stopSignal = true, s
+	}
 	switch {
 	case s == proc.SigCont:
 		j.resume()
@@ -209,7 +215,7 @@ func (j *job) emitSignal(s os.Signal) {
 // countInterrupt kills the command on the second interrupt and reports whether it
 // did.
 func (j *job) countInterrupt() bool {
-	j.rest.signaled, j.stopping = true, true
+	j.rest.signaled, j.stopping, j.stopSignal = true, true, os.Interrupt
 	j.interrupts++
 	if j.interrupts < 2 {
 		return false

@@ -66,6 +66,26 @@ func (r *runner) awaitRecord(write func() error) error {
 	}
 }
 
+// judge is like outcomeOf, but doubts the success of a job that was told to stop. Many programs
+// exit with 0 then, wherever their work was.
+func (r *runner) judge(j *job) (_ holdfast.Outcome, details string) {
+	outcome, details := outcomeOf(j)
+	if r.Run == nil || outcome != holdfast.RunSucceeded || j.stopSignal == nil {
+		return outcome, details
+	}
+	details += " after " + proc.SignalName(j.stopSignal)
+	switch {
+	case r.Flags.FinishesOnStop:
+	case r.Flags.Attempts > 1:
+		outcome = holdfast.RunInterrupted
+		r.Out.WarnOnce(fmt.Sprintf("%s ended with %s, so this attempt counts as interrupted; if it finishes its work first, add --finishes-on-stop", r.argv[0], details))
+	default:
+		r.Out.WarnOnce(fmt.Sprintf("%s ended with %s, which counts as a success although its work may be incomplete; "+
+			"add --attempts 2 to repeat such a run, or --finishes-on-stop if it finishes its work first", r.argv[0], details))
+	}
+	return outcome, details
+}
+
 func outcomeOf(j *job) (_ holdfast.Outcome, details string) {
 	details = fmt.Sprintf("exit code %d", j.code)
 	if !j.exited {

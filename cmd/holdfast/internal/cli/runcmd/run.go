@@ -176,7 +176,7 @@ func (r *runner) runCommand(g locker.Grant) error {
 		return err
 	}
 	r.job = j
-	expired := r.recordOutcome(outcomeOf(j))
+	expired := r.recordOutcome(r.judge(j))
 	if j.unkillable {
 		return exit.Silent(exit.Lost)
 	}
