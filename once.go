@@ -35,6 +35,7 @@ type Once struct {
 	attempts int   // as in OnceOptions
 	clock    Clock // may be nil
 	setup    time.Duration
+	program  string
 }
 
 // OnceOptions configures a [Once]. A nil *OnceOptions selects the defaults. The fields that
@@ -78,6 +79,10 @@ type OnceOptions struct {
 	// is called. Other calls wait for a starting run, because [Run.Undo] would leave the work to
 	// them. The default is one second.
 	Setup time.Duration
+
+	// Program says what runs, so that two jobs with one name can be told apart; see RunInfo.Program.
+	// Its first 200 bytes are stored, so it must not contain a secret. It is optional.
+	Program string
 }
 
 // A Clock tells the time.
@@ -97,12 +102,16 @@ func (c *Client) Once(name string, period time.Duration, o *OnceOptions) *Once {
 	if o == nil {
 		o = new(OnceOptions)
 	}
-	return &Once{period: period, attempts: o.Attempts, clock: o.Clock, setup: cmp.Or(o.Setup, defaultSetup), lock: Mutex{
-		client: c, name: name, kind: driver.Mutex, neverReentrant: true, opts: MutexOptions{
-			TTL: o.TTL, NoRenew: o.NoRenew, MaxHold: o.MaxHold, Margin: o.Margin, Wait: o.Wait, Patience: o.Patience,
-			NoHandoff: true,
+	return &Once{
+		period: period, attempts: o.Attempts, clock: o.Clock, setup: cmp.Or(o.Setup, defaultSetup),
+		program: record.Cut(o.Program, record.MaxProgram),
+		lock: Mutex{
+			client: c, name: name, kind: driver.Mutex, neverReentrant: true, opts: MutexOptions{
+				TTL: o.TTL, NoRenew: o.NoRenew, MaxHold: o.MaxHold, Margin: o.Margin, Wait: o.Wait, Patience: o.Patience,
+				NoHandoff: true,
+			},
 		},
-	}}
+	}
 }
 
 // OnceAt is like [Client.Once], but returns one tick of a scheduled job. Its run is due unless

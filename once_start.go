@@ -280,6 +280,7 @@ func (s *starter) newRecord(last record.Record, l *Lease) record.Record {
 	now := s.now()
 	r := last.Successor(now)
 	r.Token, r.Period, r.Started, r.Starting = l.Token(), s.period, record.Stamp(now), true
+	r.Program = s.program
 	r.Host, r.PID = l.client.hostAndPID()
 	if s.compare(last) == 0 {
 		r.Retries, r.Delay = last.Retries+1, last.SinceFirstAttempt()

@@ -37,8 +37,8 @@ type Record struct {
 const maxLateness = 5 * time.Minute
 
 // Runs returns up to 20 runs of a [Once], beginning with LastRun. The earlier ones lack PID,
-// Period and Schedule, and have a Due only with a Tick. Their Details are cut to 200 bytes, and
-// their Started is on the clock of their own machine.
+// Period, Program and Schedule, and have a Due only with a Tick. Their Details are cut to 200
+// bytes, and their Started is on the clock of their own machine.
 func (r Record) Runs() []RunInfo {
 	if r.Kind != string(record.Once) {
 		return nil

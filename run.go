@@ -53,6 +53,7 @@ type RunInfo struct {
 	Schedule string        // see Tick.Schedule
 	Attempt  int           // 1 for the first run of its tick or period
 	Starting bool          // it is in progress, but may still be undone; see OnceOptions.Setup
+	Program  string        // see OnceOptions.Program
 }
 
 func newRunInfo(r record.Record) RunInfo {
@@ -60,6 +61,7 @@ func newRunInfo(r record.Record) RunInfo {
 	info := RunInfo{
 		Token: r.Token, Host: r.Host, PID: r.PID, Period: r.Period, Started: now.Add(-r.SinceStart()), Due: r.Next,
 		Outcome: Outcome(r.Outcome), Took: r.Duration(), Details: r.Text, Tick: r.Tick, Schedule: r.Schedule, Attempt: r.Retries + 1,
+		Program: r.Program,
 	}
 	if r.Next.IsZero() {
 		info.Due = now.Add(minInterval(r.Period) - r.SinceFirstAttempt())

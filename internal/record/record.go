@@ -44,6 +44,7 @@ type Record struct {
 
 	// Runs only. Earlier releases drop these fields when they write.
 	Starting bool          `json:"starting,omitempty"` // the work has not begun, so the run may still be undone
+	Program  string        `json:"program,omitempty"`
 	Schedule string        `json:"schedule,omitempty"`
 	Tick     time.Time     `json:"tick,omitzero"`
 	Next     time.Time     `json:"next,omitzero"`      // the tick after Tick

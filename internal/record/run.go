@@ -13,6 +13,9 @@ import (
 // MaxRuns is the number of runs that a record has, with the last one.
 const MaxRuns = 20
 
+// MaxProgram is the limit of Record.Program in bytes.
+const MaxProgram = 200
+
 // The outcomes of a run.
 const (
 	Succeeded   = "succeeded"

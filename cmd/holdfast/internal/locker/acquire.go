@@ -108,9 +108,9 @@ func (l *Locker) lockFuncs() (lock, try lockFunc) {
 		e := l.Store.Client.Election(l.Name, &holdfast.ElectionOptions{TTL: f.TTL, Margin: f.KillGrace, Wait: maxWait, Patience: -1})
 		return single(func(ctx context.Context) (*holdfast.Lease, error) { return e.Campaign(ctx, f.Value) }), nil // no --no-wait
 	}
-	if f.runsOnce() {
+	if f.RunsOnce() {
 		return l.onceFuncs(&holdfast.OnceOptions{
-			TTL: f.TTL, MaxHold: f.MaxHold, Margin: f.KillGrace, Wait: maxWait, Patience: patience, Attempts: f.Attempts,
+			TTL: f.TTL, MaxHold: f.MaxHold, Margin: f.KillGrace, Wait: maxWait, Patience: patience, Attempts: f.Attempts, Program: l.Program,
 			Setup: holdfast.MaxPeriod, // until the command has started
 		})
 	}

@@ -39,7 +39,8 @@ type Flags struct {
 	Attempts       int
 	FinishesOnStop bool
 	SkipExit       flagtype.ExitCode
-	spec           string // the text of Schedule
+	spec           string    // the text of Schedule
+	start          time.Time // from which Tick follows
 
 	TTL, MaxHold, AtLeast, KillGrace time.Duration
 	Fair, BreakDeadlock              bool

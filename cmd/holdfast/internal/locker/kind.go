@@ -20,14 +20,14 @@ func (f *Flags) kindFlag() string {
 		return "--write"
 	case f.Limit > 0:
 		return "--limit"
-	case f.runsOnce():
+	case f.RunsOnce():
 		return f.onceFlag()
 	}
 	return ""
 }
 
 // hasRecord reports whether the store keeps a last run or a leader beside the lock.
-func (f *Flags) hasRecord() bool { return f.runsOnce() || f.Elect }
+func (f *Flags) hasRecord() bool { return f.RunsOnce() || f.Elect }
 
 // Kind returns the kind of lock as nested runs see it.
 func (f *Flags) Kind() nesting.Kind {

@@ -24,6 +24,7 @@ type Locker struct {
 	Flags   Flags
 	Name    string // the first; see Names
 	Command string // the program that will run under the locks, or ""
+	Program string // what the record of a run calls it
 
 	Run *holdfast.Run // with --schedule or --every, once the run has started
 
@@ -46,11 +47,6 @@ type Grant struct {
 // Prepare reads the enclosing locks and chooses the client's options.
 func (l *Locker) Prepare() {
 	l.cursor.names = slices.Sorted(slices.Values(l.names()))
-	if l.Flags.Schedule != nil {
-		if text := l.Flags.checkZone(time.Now(), cronZones()...); text != "" {
-			l.Out.WarnOnce(text)
-		}
-	}
 	report := connect.NewObserver(l.Out)
 	o := holdfast.Options{Label: l.label(), Observer: func(ctx context.Context, e holdfast.Event) {
 		l.cursor.observe(e)

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/internal/lockjson"
+	"github.com/holdfast-go/holdfast/internal/record"
 	"github.com/holdfast-go/holdfast/internal/timeline"
 )
 
@@ -38,6 +39,9 @@ func (l *Locker) startFunc(start startFunc) lockFunc {
 			return nil, l.explainStart(err)
 		}
 		l.warnAboutSchedule(l.Run.Previous())
+		if text := l.Flags.explainLateness(false, cronZones()...); text != "" && l.Run.Attempt() == 1 {
+			l.Out.WarnOnce(text)
+		}
 		if text := timeline.MissedBefore(l.Run, l.Flags.Tick); text != "" {
 			l.Out.WarnOnce(text)
 		}
@@ -73,16 +77,29 @@ func (l *Locker) warnAboutSchedule(last holdfast.RunInfo) {
 }
 
 // reportSkipped ends a run that is not due. An ordinary skip prints text only to a terminal,
-// because cron mails any output. An overtaken tick has been missed, so even --quiet reports it.
+// because cron mails any output. Any other may have lost work, so even --quiet reports it.
 func (l *Locker) reportSkipped(skip *holdfast.NotDueError) error {
 	text := fmt.Sprintf("%v%s", skip, l.notRun())
 	l.Out.Emit(output.Event{
 		Event: "skipped", Name: l.Name, Due: new(lockjson.Time(skip.Due)), Tick: skip.Tick.UTC(), Overtaken: skip.Overtaken, Message: text,
 	})
-	if skip.Overtaken {
+	if doubt := l.doubtSkip(skip.Last); doubt != "" && !skip.Overtaken {
+		l.Out.WarnOnce(text + ": " + doubt)
+	} else if skip.Overtaken {
 		l.Out.WarnOnce(text)
 	} else if !l.Out.JSON && l.Out.ShowsProgress() {
 		l.Out.Printf("skipped", "%s", text)
 	}
 	return exit.Silent(l.Flags.SkipExit.Code)
+}
+
+// doubtSkip says why a skipped start is probably not a duplicate of the last run, or returns "".
+func (l *Locker) doubtSkip(last holdfast.RunInfo) string {
+	switch {
+	case last.Program != "" && last.Program != l.Program:
+		return fmt.Sprintf("that run was of another command, %q; give each job its own name", record.Cut(last.Program, record.MaxProgram))
+	case l.Flags.Schedule != nil && l.Flags.Schedule.Disagreement(last) != "":
+		return "that run had another schedule; if it is another job, give each its own name"
+	}
+	return l.Flags.explainLateness(true, cronZones()...)
 }

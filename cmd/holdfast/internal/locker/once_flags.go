@@ -13,8 +13,8 @@ import (
 	"github.com/holdfast-go/holdfast/schedule"
 )
 
-// runsOnce reports whether the command runs once per tick or period.
-func (f *Flags) runsOnce() bool { return f.Schedule != nil || f.Every > 0 }
+// RunsOnce reports whether the command runs once per tick or period.
+func (f *Flags) RunsOnce() bool { return f.Schedule != nil || f.Every > 0 }
 
 // resolveSchedule parses --schedule and fixes the tick, so that a slow store or a retry cannot
 // move the run to a later one.
@@ -30,13 +30,14 @@ func (f *Flags) resolveSchedule(c *cobra.Command) (err error) {
 	if f.Schedule, err = schedule.Parse(f.spec); err != nil {
 		return &exit.Error{Code: exit.Usage, Err: err}
 	}
-	f.Tick = f.Schedule.Tick(time.Now())
+	f.start = time.Now()
+	f.Tick = f.Schedule.Tick(f.start)
 	return nil
 }
 
 // checkOnce validates --schedule, --every and the flags beside them.
 func (f *Flags) checkOnce(c *cobra.Command, url string) error {
-	if !f.runsOnce() {
+	if !f.RunsOnce() {
 		for _, name := range []string{"attempts", "finishes-on-stop", "skip-exit"} {
 			if c.Flags().Changed(name) {
 				return exit.Usagef("--%s needs --schedule or --every; add one of them", name)
@@ -59,7 +60,7 @@ func (f *Flags) checkOnce(c *cobra.Command, url string) error {
 	return nil
 }
 
-// onceFlag returns the flag for which runsOnce is true.
+// onceFlag returns the flag for which RunsOnce is true.
 func (f *Flags) onceFlag() string {
 	if f.Schedule != nil {
 		return "--schedule"
