@@ -25,6 +25,7 @@ type Flags struct {
 	Given          string // the URL in --store or HOLDFAST_STORE, or ""
 	System         bool
 	SessionTimeout time.Duration // for a store with sessions whose URL sets none; 0 for the default
+	ForMachines    bool          // the subcommand chooses one of several machines
 
 	storeFromFlag bool
 }

@@ -28,6 +28,8 @@ func (f *Flags) warnings(url string) (list []storeWarning) {
 			list = append(list, storeWarning{text: envStore + " is empty" + local, always: true})
 		} else if name := otherStoreVariable(); name != "" {
 			warn(name + " does not select a store" + local)
+		} else if f.ForMachines {
+			warn("no store was chosen, so each machine runs the job; set " + envStore + " to a server's URL, or to sqlite: if there is only this machine")
 		}
 	}
 	if other := sqlitestore.OtherDefault(f.URL()); other != "" {

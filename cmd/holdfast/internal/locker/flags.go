@@ -96,7 +96,7 @@ func (e exclusiveValue) Set(s string) error {
 // Resolve applies the environment and validates the combination of flags.
 func (l *Locker) Resolve(c *cobra.Command) error {
 	f := &l.Flags
-	l.StoreFlags.SessionTimeout = f.TTL
+	l.StoreFlags.SessionTimeout, l.StoreFlags.ForMachines = f.TTL, f.Elect || c.Flags().Changed("schedule")
 	return cmp.Or(l.Waiter.Resolve(c), f.checkLabel(), f.checkGrace(), f.resolveSchedule(c), f.checkOnce(c, l.StoreFlags.URL()),
 		f.checkAlso(), f.resolveKind(c.Flags().Changed("exclusive")), f.checkFair(l.StoreFlags.URL()))
 }
