@@ -47,6 +47,16 @@ func (t Timeline) NextTick() time.Time {
 	return time.Time{}
 }
 
+// NextTicks returns up to three ticks from NextTick on, in UTC. They show how the schedule was read.
+func (t Timeline) NextTicks() (ticks []time.Time) {
+	for next := t.NextTick(); !next.IsZero() && next.UTC().Year() <= 9999; next = t.Schedule.Next(next) {
+		if ticks = append(ticks, next.UTC()); len(ticks) == 3 || t.Schedule == nil {
+			break
+		}
+	}
+	return ticks
+}
+
 // An Event is a run or, if Gap is not nil, a gap.
 type Event struct {
 	holdfast.RunInfo

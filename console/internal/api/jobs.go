@@ -10,8 +10,9 @@ import (
 
 type job struct {
 	lockjson.Unheld
-	Failed   bool      `json:"failed,omitempty"`
-	NextTick time.Time `json:"next_tick,omitzero"`
+	Failed    bool        `json:"failed,omitempty"`
+	NextTick  time.Time   `json:"next_tick,omitzero"`
+	NextTicks []time.Time `json:"next_ticks,omitempty"`
 }
 
 // WriteJobs writes the reply of /api/v1/jobs: a page of the total results of a search in s.
@@ -21,7 +22,7 @@ func WriteJobs(w io.Writer, s *snapshot.Snapshot, page []*snapshot.Job, total in
 		Total int `json:"total"`
 	}{newFreshness(s.ReadAt, s.Err), total}
 	return writeList(w, head, "jobs", page, func(j *snapshot.Job) []any {
-		entry := job{lockjson.NewUnheld(*j.Record), j.Failed, lockjson.Time(j.NextTick())}
+		entry := job{lockjson.NewUnheld(*j.Record), j.Failed, lockjson.Time(j.NextTick()), j.NextTicks()}
 		entry.Runs = lockjson.NewRuns(*j.Record)
 		return []any{entry}
 	})

@@ -66,6 +66,9 @@ func (j *Job) timeline() timeline.Timeline {
 // NextTick is [timeline.Timeline.NextTick].
 func (j *Job) NextTick() time.Time { return j.timeline().NextTick() }
 
+// NextTicks is [timeline.Timeline.NextTicks].
+func (j *Job) NextTicks() []time.Time { return j.timeline().NextTicks() }
+
 // Events is [timeline.Timeline.Events].
 func (j *Job) Events() []timeline.Event { return j.timeline().Events() }
 

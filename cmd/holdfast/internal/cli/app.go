@@ -31,7 +31,7 @@ var subcommands = []func(*output.Printer) *cobra.Command{
 	runcmd.NewRun, runcmd.NewElect,
 	handlecmd.NewAcquire, handlecmd.NewRenew, handlecmd.NewRelease,
 	latchcmd.NewLatch,
-	inspectcmd.NewLs, inspectcmd.NewShow, inspectcmd.NewLeader,
+	inspectcmd.NewLs, inspectcmd.NewShow, inspectcmd.NewJobs, inspectcmd.NewLeader,
 	unlockcmd.NewUnlock,
 	setupcmd.NewInit, setupcmd.NewDoctor,
 	servecmd.NewServe,

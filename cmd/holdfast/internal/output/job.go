@@ -66,6 +66,7 @@ func (j job) fields() [][2]string {
 		{"success", success},
 		{"schedule", record.Cut(run.Schedule, maxField)},
 		{"next", j.describeNextTick()},
+		{"then", j.describeLaterTicks()},
 		{"overdue", j.describeOverdue()},
 	}
 }
@@ -98,6 +99,18 @@ func (j job) describeNextTick() string {
 	}
 	if next := j.timeline.NextTick(); !next.IsZero() {
 		return j.describeTime(next)
+	}
+	return ""
+}
+
+// describeLaterTicks returns the two ticks after that of describeNextTick, if they are known.
+func (j job) describeLaterTicks() string {
+	t := j.timeline
+	if !j.Overdue {
+		t.Now = j.LastRun.Tick
+	}
+	if ticks := t.NextTicks(); len(ticks) == 3 {
+		return j.formatTime(ticks[1]) + ", " + j.formatTime(ticks[2])
 	}
 	return ""
 }

@@ -62,3 +62,19 @@ Exit codes:
    66  there is no leader, even after --wait
    69  the store is unreachable
    77  the store refused the request, or NAME has another kind`
+
+const jobsHelp = `Jobs lists the jobs of holdfast cron, --schedule and --every that have run, or
+those that match PATTERN. With NAME, it prints that job's next three ticks and
+its last 20 runs.`
+
+const jobsExamples = `  # List the jobs of one crontab.
+  holdfast jobs 'shop/*'
+
+  # Print a job's runs for a script.
+  holdfast jobs --json shop/report`
+
+const jobsNotes = `Jobs exits with 0 whatever the outcomes of the runs are, or with:
+   64  invalid flag or pattern
+   66  NAME has no run on record
+   69  the store is unreachable
+   77  the store refused the request`

@@ -1,5 +1,5 @@
-// Package inspectcmd implements "holdfast ls", "holdfast show" and "holdfast leader", which
-// only read the store.
+// Package inspectcmd implements the subcommands ls, show, jobs and leader, which only
+// read the store.
 package inspectcmd
 
 import (

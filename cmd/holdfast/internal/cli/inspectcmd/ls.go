@@ -1,6 +1,7 @@
 package inspectcmd
 
 import (
+	"cmp"
 	"unicode/utf8"
 
 	"github.com/spf13/cobra"
@@ -44,15 +45,19 @@ func NewLs(out *output.Printer) *cobra.Command {
 	return c
 }
 
-func (in *lister) list(c *cobra.Command, args []string) error {
-	if err := in.Resolve(c); err != nil {
-		return err
-	}
+func checkPattern(args []string) error {
 	if len(args) > 1 {
 		return exit.Usagef("expected one pattern, got %d; quote a pattern that contains * or ?", len(args))
 	}
 	if len(args) == 1 && !utf8.ValidString(args[0]) {
 		return exit.Usagef("pattern %q is not UTF-8", args[0])
+	}
+	return nil
+}
+
+func (in *lister) list(c *cobra.Command, args []string) error {
+	if err := cmp.Or(in.Resolve(c), checkPattern(args)); err != nil {
+		return err
 	}
 	return in.WithStore(c.Context(), func() error {
 		s, err := in.read(c.Context(), args)
