@@ -53,7 +53,8 @@ type OnceOptions struct {
 	// Margin is how long before the lock expires a run's lease ends if renewals fail.
 	Margin time.Duration
 
-	// Wait limits how long a call waits for a run to end.
+	// Wait limits how long a call waits for a run to end. One that is still starting gets up to
+	// three seconds more.
 	Wait time.Duration
 
 	// Patience is how long a call keeps retrying while the store is unavailable. With several

@@ -8,7 +8,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/holdfast-go/holdfast/internal/backoff"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/record"
 )
@@ -37,9 +36,9 @@ type starter struct {
 	waiting context.Context // ends once the call no longer needs the lock; the cause is its result
 	endWait context.CancelCauseFunc
 
-	mu       sync.Mutex    // guards the fields below, because the record is followed in another goroutine
-	standBy  *time.Timer   // ends the stand-by; nil unless the call has found an attempt running
-	last     record.Record // the latest that decide has seen
+	mu       sync.Mutex  // guards the fields below, because the record is followed in another goroutine
+	standBy  *time.Timer // ends the stand-by; nil unless the call has found an attempt running
+	last     record.Record
 	lastRead time.Time
 }
 
@@ -67,6 +66,10 @@ func (o *Once) start(ctx context.Context, wait bool) (*Run, error) {
 		return nil, lockerr.Attribute(err, setting)
 	}
 	l, err := s.lockWhileDue(ctx)
+	if last := s.lastRecord(); errors.Is(err, ErrHeld) && last.Starting && o.attempts <= 1 && s.compare(last) == 0 && ctx.Err() == nil {
+		opts.Wait = startWindow // That run is about to decide this call, but needs another write.
+		l, err = s.lockWhileDue(ctx)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -122,6 +125,15 @@ func (s *starter) decide(r record.Record) error {
 	return err
 }
 
+// lastRecord returns the latest record that decide has seen, with its present age.
+func (s *starter) lastRecord() record.Record {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	last := s.last
+	last.Age += time.Since(s.lastRead)
+	return last
+}
+
 // beginStandBy limits the wait to d, and reports whether the call was not standing by already.
 func (s *starter) beginStandBy(d time.Duration) bool {
 	s.mu.Lock()
@@ -142,97 +154,6 @@ func (s *starter) standByEnded() *HeldError {
 		Name: s.Name(), Waited: waited, StandByEnded: true, cause: context.DeadlineExceeded,
 		reason: fmt.Sprintf("stood by for %v, and no attempt succeeded before %s", waited.Round(time.Millisecond), end),
 	}
-}
-
-// lockWhileDue acquires the lock, but stops waiting as soon as the record decides the call.
-func (s *starter) lockWhileDue(ctx context.Context) (*Lease, error) {
-	src := record.Source{Kind: record.Once, Name: s.Name(), Wait: s.records.WaitValue}
-	src.Read = func(ctx context.Context) (record.Record, time.Duration, error) {
-		r, err := s.records.Get(ctx, src.Name, 0)
-		return r, 0, err
-	}
-	s.lock.client.engine.Go(func() {
-		for r, err := range s.records.Follow(s.waiting, src, -1) {
-			if err != nil { // Lock reports a failing store
-				return
-			}
-			if err := s.decide(r); isDecision(err) {
-				s.endWait(err)
-				return
-			}
-		}
-	})
-	l, err := s.lockInTurn()
-	if err == nil || ctx.Err() != nil {
-		return l, err
-	}
-	if s.waiting.Err() != nil {
-		if err = context.Cause(s.waiting); !errors.Is(err, ErrHeld) {
-			return nil, err
-		}
-	}
-	if errors.Is(err, ErrHeld) || errors.Is(err, ErrUnavailable) {
-		// On a busy machine the wait can end before this client has seen the holder's run.
-		if r, readErr := s.records.Get(ctx, s.Name(), 0); readErr == nil {
-			err = cmp.Or(s.decide(r), err)
-		}
-	}
-	return nil, err
-}
-
-func isDecision(err error) bool {
-	switch err.(type) {
-	case *NotDueError, *ExhaustedError, *HeldError:
-		return true
-	}
-	return false
-}
-
-// lockInTurn acquires the lock, but first leaves it to others if they may have a better claim.
-func (s *starter) lockInTurn() (*Lease, error) {
-	begin, opts := time.Now(), &s.mutex.opts
-	l, err := s.mutex.Lock(s.waiting)
-	if err != nil {
-		return nil, err
-	}
-	waited := time.Since(begin)
-	pause := max(s.pauseForNextTick(waited), s.pauseForReport(waited))
-	if pause <= 0 {
-		return l, nil
-	}
-	_ = l.unlock() // a failed release continues in the background
-	backoff.Sleep(s.waiting, pause)
-	if opts.Wait > 0 {
-		opts.Wait = max(opts.Wait-time.Since(begin), 1)
-	}
-	return s.mutex.Lock(s.waiting)
-}
-
-// pauseForNextTick makes a call that has waited beyond its next tick give way to the call for that
-// one. Otherwise the calls for a job that is slower than its schedule would pile up without end.
-func (s *starter) pauseForNextTick(waited time.Duration) time.Duration {
-	outdated := s.tick != nil && waited >= giveWay && !s.now().Before(s.tick.Next)
-	if wait := s.mutex.opts.Wait; outdated && (wait <= 0 || wait > waited+startWindow) {
-		return giveWay
-	}
-	return 0
-}
-
-// pauseForReport returns the rest of reportGrace, but at most half of the call's remaining time.
-func (s *starter) pauseForReport(waited time.Duration) time.Duration {
-	s.mu.Lock()
-	last := s.last
-	last.Age += time.Since(s.lastRead)
-	s.mu.Unlock()
-	mayHaveExpired := last.SinceStart() >= s.mutex.opts.effectiveTTL()/2
-	if last.Outcome != "" || s.compare(last) != 0 || !mayHaveExpired {
-		return 0
-	}
-	pause := min(reportGrace-min(time.Since(s.begin), s.records.ReachableFor()), s.untilNext(last)/2)
-	if wait := s.mutex.opts.Wait; wait > 0 {
-		pause = min(pause, (wait-waited)/2)
-	}
-	return pause
 }
 
 // recordStart writes the record of a new run. The compare-and-set, not the lock, is what limits

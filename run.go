@@ -159,12 +159,13 @@ func (r *Run) Do(ctx context.Context, fn func(ctx context.Context, lease *Lease)
 	return ran, err
 }
 
-// Report records the run's outcome, which is [RunSucceeded], [RunFailed] or, for work that was told
-// to stop, [RunInterrupted]. The details are
-// UTF-8 text of at most [MaxValueBytes] for operators, such as an exit code. Call it before
-// Unlock, because a run without an outcome counts as interrupted, and another attempt may
-// follow it. For that reason Report retries for up to two TTLs, and for a success even after the
-// lease is lost, unless the client is closed. Passwords in the details' URLs are masked.
+// Report records the run's outcome: [RunSucceeded], [RunFailed] or, for work that was told to stop,
+// [RunInterrupted]. The details are UTF-8 text of at most [MaxValueBytes] for operators, such as
+// an exit code. Passwords in their URLs are masked.
+//
+// Call Report before Unlock, because a run without an outcome counts as interrupted, and another
+// attempt may follow it. For that reason Report retries while the lease lasts. It retries a success
+// even after the lease is lost, until two TTLs have passed or the client is closed.
 //
 // Report does nothing if it or Undo was called before, or if a later run has started.
 func (r *Run) Report(outcome Outcome, details string) error {
@@ -220,7 +221,7 @@ func (r *Run) undoAfter(ctx context.Context, cause error) error {
 }
 
 // replace writes next in place of the run's own record. Its last run began at the given time.
-// It retries for two TTLs, but not once l is unlocked, or both l and ctx have ended.
+// It retries while l lasts. If l is lost, it goes on until ctx ends or two TTLs have passed in all.
 func (r *Run) replace(ctx context.Context, l *Lease, next record.Record, started time.Time) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -229,14 +230,14 @@ func (r *Run) replace(ctx context.Context, l *Lease, next record.Record, started
 	}
 	r.reported = true
 	r.setup.Stop()
-	records, end := r.client.records, time.Now().Add(2*l.handle.Config().TTL)
+	late, cancel := context.WithTimeout(ctx, 2*l.handle.Config().TTL)
+	defer cancel()
+	records := r.client.records
 	err := records.ReplaceRun(context.Background(), r.record, next, started, 0)
-	for _, ctx := range []context.Context{l.Context(), ctx} {
+	for _, ctx := range []context.Context{l.Context(), late} {
 		if err == nil || errors.Is(l.handle.Err(), ErrNotHeld) {
 			break
 		}
-		ctx, cancel := context.WithDeadline(ctx, end)
-		defer cancel()
 		if retryErr := records.ReplaceRun(ctx, r.record, next, started, -1); retryErr == nil || ctx.Err() == nil {
 			return retryErr
 		}

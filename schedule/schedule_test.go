@@ -136,9 +136,9 @@ func TestInvalidSchedules(t *testing.T) {
 	for spec, want := range map[string]string{
 		"":                         "found 0",
 		"* * * *":                  "found 4",
-		"0 0 0 * * * 2027":         "found 7",
+		"0 0 0 * * * 2027":         "the year",
 		"60 * * * *":               `in the minute, "60" is not a number from 0 to 59`,
-		"0 0 L * *":                `in the day of the month, "L" is not a number`,
+		"0 0 X * *":                `in the day of the month, "X" is not a number`,
 		"0 0 * * monday":           "nor a name such as mon",
 		"0 22-2 * * *":             "runs backwards",
 		"*/0 * * * *":              `the step "0"`,

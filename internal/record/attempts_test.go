@@ -140,13 +140,13 @@ func TestOutcomeIsRecordedBeforeTheRelease(t *testing.T) {
 	})
 }
 
-func TestReportEndsWithTheLease(t *testing.T) {
+func TestReportOfFailureEndsWithTheLease(t *testing.T) {
 	inBubble(t, func(e *env) {
 		c := e.open()
 		run, err := c.tick(twice).Start(e.Context())
 		e.must(err)
 		c.net.Partition(driver.ErrUnavailable)
-		if e.wantErr(run.Report(holdfast.RunSucceeded, ""), holdfast.ErrUnavailable); !time.Now().Equal(run.Deadline()) {
+		if e.wantErr(run.Report(holdfast.RunFailed, ""), holdfast.ErrUnavailable); !time.Now().Equal(run.Deadline()) {
 			e.Errorf("Report returned %v after the deadline", time.Since(run.Deadline()))
 		}
 	})

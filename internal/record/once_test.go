@@ -9,9 +9,10 @@ import (
 	"testing"
 	"time"
 
+	"pgregory.net/rapid"
+
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
-	"pgregory.net/rapid"
 )
 
 func (c *client) hourly() *holdfast.Once { return c.Once("k", time.Hour, nil) }
@@ -164,7 +165,7 @@ func TestLastRun(t *testing.T) {
 		if got := e.lastRun(); got.Outcome != holdfast.RunInterrupted {
 			e.Errorf("a run without a report is %+v", got)
 		}
-		e.wantErr(run.Report(holdfast.RunInterrupted, ""), holdfast.ErrInvalid)
+		e.wantErr(run.Report(holdfast.RunInProgress, ""), holdfast.ErrInvalid)
 		e.must(errors.Join(run.Report(holdfast.RunFailed, "exit 3"), run.Report(holdfast.RunSucceeded, "")))
 		time.Sleep(time.Minute)
 		want.Outcome, want.Details, want.Took = holdfast.RunFailed, "exit 3", time.Minute

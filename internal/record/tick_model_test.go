@@ -36,7 +36,7 @@ func TestYearOfTicks(t *testing.T) {
 		})
 	}
 	t.Log(seen)
-	results := []string{"succeeded", "failed", "crashed", "skipped", "exhausted", "refused"}
+	results := []string{"succeeded", "failed", "crashed", "skipped", "exhausted", "refused", "undone"}
 	if testutil.Soak { // these are too rare for a few seeds
 		results = append(results, "overtaken", "stood by")
 	}
@@ -57,11 +57,13 @@ type fleet struct {
 	latest  time.Time // the latest tick for which a record was sent
 	running int       // jobs of live processes
 	seen    map[string]int
+	upAt    time.Time // the end of the latest outage
 }
 
 // A tickLog is what has happened for one tick.
 type tickLog struct {
 	jobs, successes int
+	skips           int
 	lostStarts      int // processes that died between sending their record and starting the job
 	lostSuccesses   int // processes that died between a success and the reply to their report
 }
@@ -79,6 +81,9 @@ type process struct {
 	fails  bool
 	dieAt  int32 // the request after which it dies; 0 for never
 	faults uint64
+
+	undoes, unlocks bool          // instead of the job, and inside it
+	outage          time.Duration // of the store, from the end of the job
 
 	sent, ran, dead bool // guarded by fleet.mu
 }
@@ -101,6 +106,7 @@ func (f *fleet) runYear(rng *rand.Rand) {
 				tick: tick, ahead: clocks[i], step: pick(0, 0, 0, 20*time.Second, -20*time.Second),
 				late: pick(0, 0, 0, 0, time.Second, -20*time.Second, 2*time.Minute, gap*8/10), pause: pick(0, 0, 0, 6*time.Minute),
 				takes: pick(0, time.Second, time.Second, time.Minute, 7*time.Minute), fails: rng.IntN(3) == 0, faults: rng.Uint64(),
+				undoes: rng.IntN(6) == 0, unlocks: rng.IntN(6) == 0, outage: pick(0, 0, 0, 0, 20*time.Second, 150*time.Second),
 			}
 			if rng.IntN(4) == 0 {
 				p.dieAt = 1 + rng.Int32N(12)
@@ -112,6 +118,11 @@ func (f *fleet) runYear(rng *rand.Rand) {
 	}
 	f.mu.Unlock()
 	all.Wait()
+	for tick, log := range f.ticks {
+		if log.skips > 0 && log.attempts() == 0 {
+			f.Errorf("tick %v was skipped, but never ran", time.Unix(tick, 0))
+		}
+	}
 }
 
 func (f *fleet) run(p *process) {
@@ -129,10 +140,21 @@ func (f *fleet) run(p *process) {
 	ctx, exit := context.WithCancel(f.Context())
 	defer exit()
 	c.net.Plan(f.faultsOf(p, c, exit))
-	job := c.OnceAt("k", tick, &holdfast.OnceOptions{Attempts: f.attempts, Clock: clock, TTL: 2 * time.Minute})
+	job := c.OnceAt("k", tick, &holdfast.OnceOptions{Attempts: f.attempts, Clock: clock, TTL: 2 * time.Minute, Setup: time.Minute, Patience: -1})
 	run, err := job.Start(ctx)
-	if err == nil {
-		_, err = run.Do(f.Context(), func(context.Context, *holdfast.Lease) error { return f.work(p) })
+	if err == nil && p.undoes {
+		time.Sleep(2 * time.Second)
+		err = run.Undo()
+		run.Unlock()
+	} else if err == nil {
+		_, err = run.Do(f.Context(), func(_ context.Context, l *holdfast.Lease) error {
+			err := f.work(p)
+			if p.unlocks {
+				l.Unlock()
+				time.Sleep(20 * time.Millisecond)
+			}
+			return err
+		})
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -161,6 +183,9 @@ func (f *fleet) faultsOf(p *process, c *client, exit func()) func(drivertest.Cal
 		}
 		if p.dead {
 			return drivertest.Fault{LoseRequest: true}
+		}
+		if time.Now().Before(f.upAt) {
+			return drivertest.Fault{LoseRequest: true, Err: driver.ErrUnavailable}
 		}
 		if i := rand.New(rand.NewPCG(p.faults, uint64(n))).IntN(6 * len(networkFaults)); i < len(networkFaults) {
 			return networkFaults[i]
@@ -207,6 +232,7 @@ func (f *fleet) work(p *process) error {
 	if p.dead {
 		return errJob
 	}
+	f.upAt = time.Now().Add(p.outage)
 	if f.running, p.takes = f.running-1, -1; p.fails {
 		return errJob
 	}
@@ -222,6 +248,8 @@ func (f *fleet) judge(p *process, tick holdfast.Tick, err error) (result string,
 	switch {
 	case p.dead:
 		return "crashed", true
+	case err == nil && p.undoes:
+		return "undone", true
 	case err == nil:
 		return "succeeded", p.ran
 	case err == errJob:
@@ -229,6 +257,7 @@ func (f *fleet) judge(p *process, tick holdfast.Tick, err error) (result string,
 	case skip != nil && skip.Overtaken:
 		return "overtaken", f.latest.After(p.tick)
 	case skip != nil: // with one attempt, the job may be about to start
+		log.skips++
 		return "skipped", log.successes > 0 || f.attempts == 1 && skip.Last.Outcome == holdfast.RunInProgress && skip.Last.Tick.Equal(p.tick)
 	case errors.Is(err, holdfast.ErrExhausted):
 		return "exhausted", log.attempts() >= f.attempts && log.successes <= log.lostSuccesses

@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/schedule"
 )
 
 // TestMixedTicks shares jobs between run --every of v0.2.0, which knows no ticks, and current
@@ -214,5 +215,24 @@ func testTicksOutlastErasedFields(j mixedJob) {
 	r, err = j.locks.Record(j.t.Context(), j.name)
 	if runs := r.Runs(); err != nil || len(runs) != 2 || runs[0].Tick.IsZero() || runs[1].Token != token || r.LastSuccess.IsZero() {
 		j.t.Errorf("Record = %+v, %v; want a tick after the release's success", r, err)
+	}
+}
+
+// v0.3.0 knows neither L, nor a starting run, nor a reported interruption.
+func TestReleaseRespectsNewerRuns(t *testing.T) {
+	for _, kind := range sampleKinds(t, v030, storeKinds, records, 2) {
+		url := kind.url(t)
+		old, locks := cli{v030.command(t), url}, open(t, url, holdfast.Options{})
+		// Both schedules have the same tick, which is months from the next.
+		month := []int{1, 7}[(time.Now().Month()+8)%12/6]
+		tick := schedule.MustParse(fmt.Sprintf("CRON_TZ=UTC 0 0 L %d *", month)).Tick(time.Now())
+		spec := fmt.Sprintf("CRON_TZ=UTC 0 0 31 %d *", month)
+		run, err := locks.OnceAt("job", tick, &holdfast.OnceOptions{Setup: time.Hour}).Start(t.Context())
+		must(t, err)
+		old.run(t, 0, "run --json --schedule", spec, "job", "--", "false").event(t, "skipped")
+		must(t, errors.Join(run.Report(holdfast.RunInterrupted, "stopped"), run.Unlock()))
+		old.run(t, 73, "run --json --schedule", spec, "job", "--", "false")
+		checkFields(t, old.run(t, 0, "ls --all --json", "job").withField(t, "last_run"), "state=interrupted")
+		checkFields(t, old.run(t, 0, "run --json --attempts 2 --schedule", spec, "job", "--", "true").event(t, "acquired"), "attempt=2")
 	}
 }

@@ -24,6 +24,7 @@ var scenarios = []scenario{
 	{name: "ShortWaitsGetFreeLock", run: shortWaitsGetFreeLock},
 	{name: "DistantClientGetsItsTurn", run: distantClientGetsItsTurn, alone: true},
 	{name: "LongListingFromADistance", run: longListingFromADistance, alone: true},
+	{name: "TickSucceedsOnce", run: tickSucceedsOnce},
 	{name: "CloseLeavesNoConnection", run: closeLeavesNoConnection},
 }
 

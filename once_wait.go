@@ -1,0 +1,99 @@
+package holdfast
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"time"
+
+	"github.com/holdfast-go/holdfast/internal/backoff"
+	"github.com/holdfast-go/holdfast/internal/record"
+)
+
+// lockWhileDue acquires the lock, but stops waiting as soon as the record decides the call.
+func (s *starter) lockWhileDue(ctx context.Context) (*Lease, error) {
+	src := record.Source{Kind: record.Once, Name: s.Name(), Wait: s.records.WaitValue}
+	src.Read = func(ctx context.Context) (record.Record, time.Duration, error) {
+		r, err := s.records.Get(ctx, src.Name, 0)
+		return r, 0, err
+	}
+	s.lock.client.engine.Go(func() {
+		for r, err := range s.records.Follow(s.waiting, src, -1) {
+			if err != nil { // Lock reports a failing store
+				return
+			}
+			if err := s.decide(r); isDecision(err) {
+				s.endWait(err)
+				return
+			}
+		}
+	})
+	l, err := s.lockInTurn()
+	if err == nil || ctx.Err() != nil {
+		return l, err
+	}
+	if s.waiting.Err() != nil {
+		if err = context.Cause(s.waiting); !errors.Is(err, ErrHeld) {
+			return nil, err
+		}
+	}
+	if errors.Is(err, ErrHeld) || errors.Is(err, ErrUnavailable) {
+		// On a busy machine the wait can end before this client has seen the holder's run.
+		if r, readErr := s.records.Get(ctx, s.Name(), 0); readErr == nil {
+			err = cmp.Or(s.decide(r), err)
+		}
+	}
+	return nil, err
+}
+
+func isDecision(err error) bool {
+	switch err.(type) {
+	case *NotDueError, *ExhaustedError, *HeldError:
+		return true
+	}
+	return false
+}
+
+// lockInTurn acquires the lock, but first leaves it to others if they may have a better claim.
+func (s *starter) lockInTurn() (*Lease, error) {
+	begin, opts := time.Now(), &s.mutex.opts
+	l, err := s.mutex.Lock(s.waiting)
+	if err != nil {
+		return nil, err
+	}
+	waited := time.Since(begin)
+	pause := max(s.pauseForNextTick(waited), s.pauseForReport(waited))
+	if pause <= 0 {
+		return l, nil
+	}
+	_ = l.unlock() // a failed release continues in the background
+	backoff.Sleep(s.waiting, pause)
+	if opts.Wait > 0 {
+		opts.Wait = max(opts.Wait-time.Since(begin), 1)
+	}
+	return s.mutex.Lock(s.waiting)
+}
+
+// pauseForNextTick makes a call that has waited beyond its next tick give way to the call for that
+// one. Otherwise the calls for a job that is slower than its schedule would pile up without end.
+func (s *starter) pauseForNextTick(waited time.Duration) time.Duration {
+	outdated := s.tick != nil && waited >= giveWay && !s.now().Before(s.tick.Next)
+	if wait := s.mutex.opts.Wait; outdated && (wait <= 0 || wait > waited+startWindow) {
+		return giveWay
+	}
+	return 0
+}
+
+// pauseForReport returns the rest of reportGrace, but at most half of the call's remaining time.
+func (s *starter) pauseForReport(waited time.Duration) time.Duration {
+	last := s.lastRecord()
+	mayHaveExpired := last.SinceStart() >= s.mutex.opts.effectiveTTL()/2
+	if last.Outcome != "" || s.compare(last) != 0 || !mayHaveExpired {
+		return 0
+	}
+	pause := min(reportGrace-min(time.Since(s.begin), s.records.ReachableFor()), s.untilNext(last)/2)
+	if wait := s.mutex.opts.Wait; wait > 0 {
+		pause = min(pause, (wait-waited)/2)
+	}
+	return pause
+}
