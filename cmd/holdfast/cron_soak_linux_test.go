@@ -85,14 +85,14 @@ func TestCronStartsTheDocumentedLine(t *testing.T) {
 	}
 }
 
-// documentedCrontab returns the first crontab of the manual, with each key replaced by its value.
+// documentedCrontab returns the manual's crontab for cron, with each key replaced by its value.
 func documentedCrontab(t *testing.T, replacements map[string]string) string {
-	page, err := os.ReadFile(filepath.FromSlash("../../docs/reference/cli.md"))
+	page, err := os.ReadFile(filepath.FromSlash("../../docs/guides/jobs.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, section, _ := strings.Cut(string(page), "\n## Cron jobs\n")
-	_, block, _ := strings.Cut(section, "```\n")
+	_, section, _ := strings.Cut(string(page), "\n## When another scheduler starts the job\n")
+	_, block, _ := strings.Cut(section, "```crontab\n")
 	crontab, _, _ := strings.Cut(block, "```")
 	for from, to := range replacements {
 		if !strings.Contains(crontab, from) {

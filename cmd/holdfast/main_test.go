@@ -66,14 +66,14 @@ func TestScripts(t *testing.T) {
 	}
 }
 
-// pastTick returns a full hour in Tokyo, which has no daylight saving time.
+// pastTick returns a full minute in Tokyo, which has no daylight saving time.
 func pastTick(hoursAgo time.Duration) time.Time {
-	return time.Now().Add(-hoursAgo * time.Hour).Truncate(time.Hour).In(time.FixedZone("Asia/Tokyo", 9*60*60))
+	return time.Now().Add(-hoursAgo * time.Hour).Truncate(time.Minute).In(time.FixedZone("Asia/Tokyo", 9*60*60))
 }
 
 // dailyAt returns a schedule with the given result of pastTick, and no tick during a test.
 func dailyAt(tick time.Time) string {
-	return fmt.Sprintf("CRON_TZ=%s 0 %d * * *", tick.Location(), tick.Hour())
+	return fmt.Sprintf("CRON_TZ=%s %d %d * * *", tick.Location(), tick.Minute(), tick.Hour())
 }
 
 func scriptParams(dir string) testscript.Params {
@@ -90,7 +90,7 @@ func scriptParams(dir string) testscript.Params {
 			e.Setenv("AWS_EC2_METADATA_DISABLED", "true")
 			e.Setenv("CLOSED", clitest.ClosedAddr(tb))
 			e.Setenv("CLOSED2", clitest.ClosedAddr(tb))
-			tick := pastTick(11)
+			tick := pastTick(0)
 			e.Setenv("SCHEDULE", dailyAt(tick))
 			e.Setenv("TICK", tick.Format(time.RFC3339))
 			e.Setenv("TICK_UTC", tick.UTC().Format(time.RFC3339))

@@ -14,12 +14,33 @@ var onceMutants = []mutant{
 		{"tick.go", "!now.IsZero() && lead > maxTickLead", "now.IsZero() && lead > maxTickLead"},
 	}},
 	{"an outcome is sent only once", test{records, "TestOutcomeIsRecordedBeforeTheRelease"}, []edit{
-		{"run.go", "err != nil && ctx.Err() == nil {", "err != nil && ctx.Err() == nil && false {"},
+		{"run.go", "{l.Context(), late}", "{late}"},
 	}},
 	{"an outdated tick does not give way", test{records, "TestOutdatedTickGivesWayToTheCurrentOne"}, []edit{
-		{"once_start.go", "waited >= giveWay", "waited < 0"},
+		{"once_wait.go", "waited >= giveWay", "waited < 0"},
 	}},
 	{"a live attempt counts as interrupted", test{records, "TestCallerWithoutTheLockStartsNoAttempt"}, []edit{
-		{"once_start.go", "last.Token < l.Token() && ", ""},
+		{"once_start.go", " && last.Token < l.Token()", ""},
+	}},
+	{"a starting run is skipped", test{records, "TestYearOfTicks"}, []edit{
+		{"once_due.go", "&& r.Starting:", "&& false:"},
+	}},
+	{"an early Unlock precedes the outcome", test{records, "TestYearOfTicks"}, []edit{
+		{"run.go", "Reenter(driver.Mutex); err == nil {", "Reenter(driver.Mutex); err == nil && h.Unlock() != nil {"},
+	}},
+	{"a report ends with its lease", test{records, "TestSuccessDuringOutageIsNotRepeated"}, []edit{
+		{"run.go", "2*l.handle.Config().TTL", "0"},
+	}},
+	{"a stand-by overtakes a late report", test{records, "TestSuccessDuringOutageIsNotRepeated"}, []edit{
+		{"once_wait.go", "|| !mayHaveExpired", "|| mayHaveExpired"},
+	}},
+	{"an outcome is lost after the beginning", test{records, "TestOutcomeSurvivesFaultsOfTheBeginning"}, []edit{
+		{"internal/record/store.go", "stored.Version <= own.Version", "true"},
+	}},
+	{"a first start catches up", test{"cmd/holdfast/internal/cron/", "TestFirstStartRunsOnlyLaterTicks"}, []edit{
+		{"cmd/holdfast/internal/cron/follower.go", "last.Schedule == \"\" || ", ""},
+	}},
+	{"cron sleeps through a suspend", test{"cmd/holdfast/internal/cron/", "TestSuspendRunsLatestTickAndReportsTheRest"}, []edit{
+		{"cmd/holdfast/internal/cron/daemon.go", "clockInterval = time.Second", "clockInterval = time.Hour"},
 	}},
 }

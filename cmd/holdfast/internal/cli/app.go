@@ -12,6 +12,7 @@ import (
 	"github.com/redis/go-redis/v9/logging"
 	"github.com/spf13/cobra"
 
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cli/croncmd"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cli/handlecmd"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cli/inspectcmd"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cli/latchcmd"
@@ -28,7 +29,7 @@ import (
 
 // subcommands has the constructor of each subcommand that uses a store.
 var subcommands = []func(*output.Printer) *cobra.Command{
-	runcmd.NewRun, runcmd.NewElect,
+	runcmd.NewRun, runcmd.NewElect, croncmd.NewCron,
 	handlecmd.NewAcquire, handlecmd.NewRenew, handlecmd.NewRelease,
 	latchcmd.NewLatch,
 	inspectcmd.NewLs, inspectcmd.NewShow, inspectcmd.NewJobs, inspectcmd.NewLeader,

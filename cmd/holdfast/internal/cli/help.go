@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/argtext"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cli/croncmd"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cli/handlecmd"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cli/inspectcmd"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cli/latchcmd"
@@ -26,7 +27,7 @@ problems that could lose locks.`
 const rootExamples = `  holdfast run backup -- ./backup.sh               wait for the lock, then run
   holdfast run --no-wait backup -- ./backup.sh     run only if the lock is free
   holdfast run --limit 4 builds -- make            run at most four at a time
-  holdfast run --schedule @daily job -- ./job      from cron, on one machine
+  holdfast cron shop crontab                       run each job on one replica
   holdfast elect scheduler -- ./scheduler          run while elected leader
   holdfast run --store redis://HOST job -- ./job   lock across machines
   holdfast acquire --ttl 10m deploy                hold a lock until release
@@ -39,7 +40,7 @@ const rootExamples = `  holdfast run backup -- ./backup.sh               wait fo
 
 // Topics returns all help topics.
 func Topics() []help.Topic {
-	return slices.Concat(connect.Topics, runcmd.Topics, handlecmd.Topics, latchcmd.Topics, inspectcmd.Topics,
+	return slices.Concat(connect.Topics, runcmd.Topics, croncmd.Topics, handlecmd.Topics, latchcmd.Topics, inspectcmd.Topics,
 		unlockcmd.Topics, setupcmd.Topics, servecmd.Topics)
 }
 

@@ -22,6 +22,7 @@ const Operands = "operands"
 const (
 	LockName       = "lock name"
 	LatchName      = "latch name"
+	GroupName      = "group name"
 	Pattern        = "pattern"
 	NameAndCommand = "lock name and command"
 )

@@ -37,7 +37,7 @@ func Flags(c *cobra.Command) []Group {
 		groups, rest.Title = append(groups, g), "Other flags"
 	}
 	c.Flags().VisitAll(func(f *pflag.Flag) {
-		if !grouped[f.Name] {
+		if !grouped[f.Name] && !f.Hidden {
 			rest.Flags = append(rest.Flags, describe(f))
 		}
 	})

@@ -35,7 +35,9 @@ func (l *Locker) Attempt(ctx context.Context, timeout time.Duration) (g Grant, e
 	if err != nil || g.Borrowed != nil {
 		return g, err
 	}
-	l.Store.PrintWarnings(l.Out)
+	if !l.Flags.FromCron() {
+		l.Store.PrintWarnings(l.Out)
+	}
 	g.Leases, err = l.lock(ctx)
 	return g, err
 }

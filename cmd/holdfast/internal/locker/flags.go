@@ -35,6 +35,7 @@ type Flags struct {
 
 	Schedule       *schedule.Schedule
 	Tick           holdfast.Tick // of Schedule, for the start of this process
+	CronTick       int64         // see cronchild.TickFlag
 	Every          time.Duration
 	Attempts       int
 	FinishesOnStop bool
@@ -97,7 +98,7 @@ func (e exclusiveValue) Set(s string) error {
 func (l *Locker) Resolve(c *cobra.Command) error {
 	f := &l.Flags
 	l.StoreFlags.SessionTimeout, l.StoreFlags.ForMachines = f.TTL, f.Elect || c.Flags().Changed("schedule")
-	return cmp.Or(l.Waiter.Resolve(c), f.checkLabel(), f.checkGrace(), f.resolveSchedule(c), f.checkOnce(c, l.StoreFlags.URL()),
+	return cmp.Or(l.Waiter.Resolve(c), f.checkLabel(), f.CheckGrace(), f.resolveSchedule(c), f.checkOnce(c, l.StoreFlags.URL()),
 		f.checkAlso(), f.resolveKind(c.Flags().Changed("exclusive")), f.checkFair(l.StoreFlags.URL()))
 }
 
@@ -119,9 +120,9 @@ func (f *Flags) checkLabel() error {
 	return nil
 }
 
-// checkGrace limits the grace period to 45% of the TTL. Together with the allowance
+// CheckGrace limits the grace period to 45% of the TTL. Together with the allowance
 // for clock drift, it must not exceed half of the TTL.
-func (f *Flags) checkGrace() error {
+func (f *Flags) CheckGrace() error {
 	if limit := f.EffectiveTTL() / 20 * 9; f.KillGrace > limit {
 		return exit.Usagef("--kill-grace %v is too long for a TTL of %v; use at most %v",
 			duration.Format(f.KillGrace), duration.Format(f.EffectiveTTL()), duration.Format(limit))

@@ -66,6 +66,9 @@ func (l *Locker) label() string {
 	if l.Flags.Label != "" || l.Command == "" {
 		return l.Flags.Label
 	}
+	if l.Flags.FromCron() {
+		return l.Program
+	}
 	return filepath.Base(l.Command)
 }
 

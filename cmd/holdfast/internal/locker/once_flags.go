@@ -16,6 +16,9 @@ import (
 // RunsOnce reports whether the command runs once per tick or period.
 func (f *Flags) RunsOnce() bool { return f.Schedule != nil || f.Every > 0 }
 
+// FromCron reports whether "holdfast cron" has started this run.
+func (f *Flags) FromCron() bool { return f.CronTick != 0 }
+
 // resolveSchedule parses --schedule and fixes the tick, so that a slow store or a retry cannot
 // move the run to a later one.
 func (f *Flags) resolveSchedule(c *cobra.Command) (err error) {
@@ -30,7 +33,9 @@ func (f *Flags) resolveSchedule(c *cobra.Command) (err error) {
 	if f.Schedule, err = schedule.Parse(f.spec); err != nil {
 		return &exit.Error{Code: exit.Usage, Err: err}
 	}
-	f.start = time.Now()
+	if f.start = time.Now(); f.FromCron() {
+		f.start = time.Unix(f.CronTick, 0)
+	}
 	f.Tick = f.Schedule.Tick(f.start)
 	return nil
 }

@@ -56,8 +56,9 @@ func checkPages(t *testing.T, c *cobra.Command, dir string) {
 		parts = append(parts, strings.Split(topic.Text, "\n\n")...)
 	}
 	c.Flags().VisitAll(func(f *pflag.Flag) {
-		_, usage := pflag.UnquoteUsage(f)
-		parts = append(parts, "--"+f.Name, usage)
+		if _, usage := pflag.UnquoteUsage(f); usage != "" {
+			parts = append(parts, "--"+f.Name, usage)
+		}
 	})
 	for _, part := range parts {
 		if want := singleSpaced(part); !strings.Contains(page, want) {

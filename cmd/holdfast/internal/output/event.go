@@ -3,6 +3,7 @@ package output
 import (
 	"time"
 
+	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/lockjson"
 )
 
@@ -39,6 +40,11 @@ type Event struct {
 	Attempt    int        `json:"attempt,omitempty"`     // of this run, from 1
 	Overtaken  bool       `json:"overtaken,omitempty"`   // Tick was missed, because a later one has started
 	StandingBy bool       `json:"standing_by,omitempty"` // the run waits or has waited for another attempt
+
+	// These fields are for cron.
+	Outcome  holdfast.Outcome `json:"outcome,omitempty"`
+	LastTick time.Time        `json:"last_tick,omitzero"` // of several that were missed
+	Line     int              `json:"line,omitempty"`     // of the crontab
 
 	lockjson.Stored // the last run or the latch of a name that is not held
 

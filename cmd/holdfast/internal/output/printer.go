@@ -55,6 +55,12 @@ func NewStderrPrinter() *Printer {
 	return p
 }
 
+// Redirect sends later messages to w, and buffers them while it blocks.
+func (p *Printer) Redirect(w io.Writer) {
+	p.Flush()
+	p.w = &asyncWriter{w: w}
+}
+
 // Flush waits until all messages are written. Call it before the process exits.
 func (p *Printer) Flush() {
 	if w, ok := p.w.(*asyncWriter); ok {

@@ -52,7 +52,7 @@ func Start(s Spec, sigs chan os.Signal) (*Child, error) {
 	}
 	foreground := c.tty.startsInForeground()
 	err := execute(s, func(path string, args []string) (err error) {
-		c.watchdog, err = watchdog.Start(executable(), watchdog.Command{
+		c.watchdog, err = watchdog.Start(Executable(), watchdog.Command{
 			Path: path, Args: args, Env: s.Env, Inherit: s.Inherit, Deadline: s.Deadline, WholeJob: !s.NoGroupSignals,
 			Options: watchdog.Options{OwnGroup: !s.Nested, Foreground: foreground, SignalGroup: c.signalGroup},
 		})
@@ -74,9 +74,9 @@ func Start(s Spec, sigs chan os.Signal) (*Child, error) {
 	return c, nil
 }
 
-// executable returns this program's path. It prefers one that still works after the
+// Executable returns this program's path. It prefers one that still works after the
 // file is replaced or removed.
-func executable() string {
+func Executable() string {
 	if self := "/proc/self/exe"; isRegular(self) {
 		return self
 	}

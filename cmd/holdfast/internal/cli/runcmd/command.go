@@ -12,6 +12,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/argtext"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cmdline"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cronchild"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/flagtype"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/help"
@@ -39,6 +40,9 @@ func NewRun(out *output.Printer) *cobra.Command {
 		DisableFlagsInUseLine: true,
 		ValidArgsFunction:     completeRun,
 		RunE: func(c *cobra.Command, args []string) error {
+			if r.Flags.FromCron() {
+				out.Redirect(cronchild.Events())
+			}
 			if err := r.parse(c, args); err != nil {
 				return exit.Wrap(err)
 			}
@@ -49,6 +53,8 @@ func NewRun(out *output.Printer) *cobra.Command {
 	r.RegisterWait(c)
 	f := c.Flags()
 	r.Flags.Register(f)
+	f.Int64Var(&r.Flags.CronTick, cronchild.TickFlag, 0, "")
+	f.Lookup(cronchild.TickFlag).Hidden = true
 	f.Var(&r.onLost, "on-lost", "action when the lock is lost")
 	r.registerSignals(f)
 	f.Bool("quiet", false, "print only errors, and nothing if the lock is held")

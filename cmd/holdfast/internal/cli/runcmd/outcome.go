@@ -40,7 +40,7 @@ func (r *runner) undoRun() {
 	}
 }
 
-// awaitRecord calls write, which retries for up to two TTLs. A signal ends the wait, and closing the
+// awaitRecord calls write, which retries through an outage. A signal ends the wait, and closing the
 // store then ends write. The first request is spared, because a signal that was meant for
 // the job must not discard its outcome.
 func (r *runner) awaitRecord(write func() error) error {

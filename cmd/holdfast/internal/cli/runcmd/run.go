@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/borrow"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/connect"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cronchild"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/locker"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/nesting"
@@ -123,6 +124,9 @@ func (r *runner) runNested(borrowed []nesting.Loan) error {
 
 func (r *runner) spec(held, own []nesting.Lock) proc.Spec {
 	env := nesting.CommandEnv(held, own, r.Names())
+	if r.Flags.FromCron() {
+		env = cronchild.UnwrapEnv(env)
+	}
 	if r.Flags.Schedule != nil {
 		const prefix = "HOLDFAST_TICK="
 		env = slices.DeleteFunc(env, func(kv string) bool { return strings.HasPrefix(kv, prefix) })
@@ -176,7 +180,11 @@ func (r *runner) runCommand(g locker.Grant) error {
 		return err
 	}
 	r.job = j
-	expired := r.recordOutcome(r.judge(j))
+	outcome, details := r.judge(j)
+	if r.Flags.FromCron() {
+		r.Out.Emit(output.Event{Event: "finished", Outcome: outcome, Code: &j.code, Message: details})
+	}
+	expired := r.recordOutcome(outcome, details)
 	if j.unkillable {
 		return exit.Silent(exit.Lost)
 	}

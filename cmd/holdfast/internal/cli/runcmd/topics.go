@@ -55,6 +55,7 @@ const scheduleTopic = `A lock alone does not make a job run only once: a short j
 machines runs three times in turn. With --schedule, COMMAND runs once per tick,
 the instant for which it was scheduled. Cron, a systemd timer or a Kubernetes
 CronJob still starts the run on each machine; give all the same schedule.
+holdfast cron starts the jobs itself, and needs the schedule only once.
 
 SPEC is a cron expression in quotes: five fields, six with the second first, or
 @hourly, @daily, @weekly, @monthly or @yearly. Its time zone is the machine's or
@@ -65,10 +66,11 @@ a tenth of the gap and a minute.
 If the tick has succeeded or is running, run skips COMMAND and exits with 0, or
 with --skip-exit. It says so only on a terminal or with --json. If the tick has
 failed, run exits with 73; see holdfast help attempts. It warns, even with
---quiet, if a tick was missed or overtaken, or if the last run had another
-schedule. A tick that shows a clock to be wrong makes it exit with 77.
+--quiet, if a tick was missed or overtaken, if the start is far from its tick,
+or if the last run had another schedule or program. A tick that shows a clock to
+be wrong makes it exit with 77.
 
-holdfast show NAME prints the last runs. --schedule does not work with --every,
+holdfast jobs NAME prints the last runs. --schedule does not work with --every,
 --shared, --write, --limit, --also, --at-least or --fair, or on redlock://.
 
 Examples:
@@ -89,6 +91,9 @@ A run that finds an attempt running stands by. It takes over if that attempt
 fails or its machine dies, and skips if it succeeds. If --wait, the next tick or
 the end of the period comes first, it exits with 74. With --no-wait, it exits
 with 75 after three seconds.
+
+With more than one attempt, an exit with 0 after a forwarded SIGTERM or SIGINT
+counts as interrupted. Add --finishes-on-stop if COMMAND completes its work.
 
 A run that finds the attempts used up exits with 73. A COMMAND that could not be
 started uses no attempt. holdfast unlock --reset NAME makes the job due again.

@@ -1,0 +1,124 @@
+// Package croncmd implements "holdfast cron". Package [crontab] reads its file, and package cron
+// decides when to start a job.
+package croncmd
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/argtext"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cmdline"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/connect"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/crontab"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/flagtype"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/help"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/internal/storeurl"
+)
+
+type command struct {
+	out        *output.Printer
+	storeFlags connect.Flags
+	config     crontab.Config
+	path       string
+	check      bool
+	listen     string
+	maxJobs    int
+}
+
+// NewCron returns the subcommand cron.
+func NewCron(out *output.Printer) *cobra.Command {
+	cmd := &command{out: out, storeFlags: connect.Flags{ForMachines: true}}
+	c := &cobra.Command{
+		Use:     "cron [flags] GROUP FILE",
+		Short:   "Run a crontab, each job on one of several replicas",
+		Long:    cronHelp,
+		Example: cronExamples,
+		Annotations: map[string]string{
+			cmdline.Operands: cmdline.GroupName,
+			help.FlagGroups:  cronFlagGroups,
+			help.Notes:       cronNotes,
+			help.SeeAlso:     "stores crontab attempts",
+		},
+		DisableFlagsInUseLine: true,
+		RunE:                  func(c *cobra.Command, args []string) error { return exit.Wrap(cmd.run(c, args)) },
+	}
+	cmd.storeFlags.Register(c)
+	f := c.Flags()
+	cmd.config.Defaults.CatchUp = 5 * time.Minute
+	cmd.config.Defaults.Register(f)
+	f.BoolVar(&cmd.check, "check", false, "print each job's name and next ticks, and exit")
+	f.Var(flagtype.Count(&cmd.maxJobs, 10000, "N"), "max-jobs", "run at most N jobs at once on this replica (default unlimited)")
+	f.Var(flagtype.String(&cmd.listen, "HOST:PORT"), "listen", "serve /healthz and /readyz at this address")
+	f.Bool("quiet", false, "log only problems")
+	f.Bool("json", false, "print one JSON object per line")
+	return c
+}
+
+func (cmd *command) run(c *cobra.Command, args []string) error {
+	if len(args) != 2 {
+		return exit.Usagef("expected a name for the group of replicas and a crontab; use holdfast cron GROUP FILE")
+	}
+	cmd.config.Group, cmd.path = args[0], args[1]
+	if err := cmp.Or(crontab.CheckName("the group", args[0]), cmd.config.Defaults.Check(), cmd.storeFlags.Resolve(c)); err != nil {
+		return &exit.Error{Code: exit.Usage, Err: err}
+	}
+	if cmd.check {
+		return cmd.printJobs()
+	}
+	cmd.config.Store = cmd.storeFlags.URL()
+	switch info := storeurl.Lookup(cmd.config.Store); {
+	case info.Quorum:
+		return exit.Usagef("a redlock:// store cannot record the ticks of jobs; use another store")
+	case info.InProcess:
+		return exit.Usagef("the memory: store is not shared with the processes of the jobs; use --store sqlite: instead")
+	case c.Flags().Changed("listen") && cmd.listen == "":
+		return exit.Usagef("--listen is empty; is a variable unset?")
+	}
+	return cmd.serve()
+}
+
+// load reads the crontab and prints its problems. With an error, it returns the valid jobs.
+func (cmd *command) load() ([]*crontab.Job, error) {
+	file, err := crontab.Read(cmd.path, cmd.config)
+	if pathErr, ok := errors.AsType[*fs.PathError](err); ok {
+		err = pathErr.Err
+	}
+	if err != nil {
+		return nil, exit.Usagef("cannot read the crontab %s: %w", argtext.QuoteValue(cmd.path), err)
+	}
+	for _, p := range file.Problems {
+		e := output.Event{Event: "error", Line: p.Line, Message: fmt.Sprintf("%s:%d: %s", cmd.path, p.Line, p.Text)}
+		if p.Warning {
+			e.Event, e.Message = "warning", fmt.Sprintf("%s:%d: warning: %s", cmd.path, p.Line, p.Text)
+		}
+		if cmd.out.Emit(e); !cmd.out.JSON {
+			cmd.out.Printf(e.Event, "%s", e.Message)
+		}
+	}
+	if !file.Valid() {
+		return file.Jobs, exit.Silent(exit.Usage)
+	}
+	if len(file.Jobs) == 0 {
+		cmd.out.Printf("warning", "%s has no jobs", cmd.path)
+	}
+	return file.Jobs, nil
+}
+
+// printJobs implements --check.
+func (cmd *command) printJobs() error {
+	jobs, err := cmd.load()
+	plans, now := make([]output.Plan, len(jobs)), time.Now()
+	for i, job := range jobs {
+		first := job.Schedule.Next(now)
+		second := job.Schedule.Next(first)
+		plans[i] = output.Plan{Name: job.Name, Line: job.Line, Schedule: job.Schedule.String(), NextTicks: []time.Time{first, second, job.Schedule.Next(second)}}
+	}
+	return cmp.Or(output.WritePlans(plans, cmd.out.JSON), err)
+}

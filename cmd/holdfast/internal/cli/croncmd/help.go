@@ -1,0 +1,47 @@
+package croncmd
+
+import "github.com/holdfast-go/holdfast/cmd/holdfast/internal/help"
+
+const cronHelp = `Cron runs the jobs in the crontab FILE. Start it on every replica, with the same
+GROUP and store: each tick of a job then runs on one of them. With --attempts,
+a tick that fails or crashes runs again. The log goes to standard error.`
+
+const cronExamples = `  # See the jobs' names and next ticks, and any mistakes.
+  holdfast cron --check shop crontab
+
+  # Run on every replica, and repeat a failed job once.
+  holdfast cron --store redis://redis.example --attempts 2 shop crontab`
+
+const cronFlagGroups = `Store: store system
+Defaults for the jobs: attempts finishes-on-stop max-hold ttl kill-grace catch-up`
+
+const cronNotes = `SIGHUP and SIGUSR2 reload FILE. SIGTERM and SIGINT stop new starts and wait for
+the running jobs; a second signal is forwarded to them. An outage of the store
+does not end cron. It exits with 0 after a signal, or with:
+   64  invalid flag, store URL or crontab
+   69  the address of --listen cannot be used
+   77  the store refused the first connection`
+
+// Topics are the help topics of cron.
+var Topics = []help.Topic{{Name: "crontab", Short: "The file that holdfast cron reads", Text: crontabTopic}}
+
+const crontabTopic = `Each line is a comment, a variable or a job:
+
+  CRON_TZ=Europe/Berlin
+  */5 * * * *  ./sync.sh
+  # holdfast: --name report --attempts 2 --max-hold 30m
+  0 3 * * *    ./report.sh
+
+A job has five time fields (minute, hour, day, month, weekday), seven with the
+second first and * last, or a name such as @daily. L is the last day of a month,
+FRI#3 its third Friday and FRIL its last. The rest of the line runs with the
+file's SHELL or /bin/sh. A % needs no backslash. There is no user column.
+
+A variable applies to the jobs after it. CRON_TZ sets their schedules' zone.
+
+"# holdfast:" gives the next job a --name, and any of --attempts, --catch-up,
+--finishes-on-stop, --kill-grace, --max-hold and --ttl. The job's full name is
+GROUP/NAME. The default NAME is the program and a hash of the line, so an edited
+line is a new job.
+
+A file may have 4 MiB, 10,000 jobs, 1,000 variables and lines of 32 KiB.`

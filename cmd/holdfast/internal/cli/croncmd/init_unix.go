@@ -1,0 +1,38 @@
+//go:build unix
+
+package croncmd
+
+import (
+	"errors"
+	"os"
+	"syscall"
+
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
+)
+
+// runAsInit starts the daemon as a child, forwards sigs to it and reaps orphans. A reaper inside the
+// daemon would steal the results of its own children, such as a store's credential plugins.
+func runAsInit(sigs <-chan os.Signal) error {
+	daemon := self(os.Args[1:])
+	daemon.Stdin = os.Stdin
+	if err := daemon.Start(); err != nil {
+		return exit.Errorf(exit.NotExecutable, "cannot start the daemon: %w", err)
+	}
+	go func() {
+		for s := range sigs {
+			_ = daemon.Process.Signal(s) // It may have exited.
+		}
+	}()
+	for {
+		var status syscall.WaitStatus
+		switch pid, err := syscall.Wait4(-1, &status, 0, nil); {
+		case err != nil && !errors.Is(err, syscall.EINTR):
+			return err
+		case pid != daemon.Process.Pid:
+		case status.Signaled():
+			return exit.Silent(exit.SignalBase + int(status.Signal()))
+		default:
+			return exit.Silent(status.ExitStatus())
+		}
+	}
+}

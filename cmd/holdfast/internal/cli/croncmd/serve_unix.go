@@ -1,0 +1,128 @@
+//go:build unix
+
+package croncmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/signal"
+	"slices"
+	"syscall"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/crontab"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/proc"
+)
+
+var errStopping = errors.New("this replica is stopping")
+
+// serve runs the daemon until a signal stops it.
+func (cmd *command) serve() error {
+	if os.Getpid() == 1 {
+		return runAsInit(catchSignals())
+	}
+	signal.Notify(make(chan os.Signal, 1), syscall.SIGHUP, syscall.SIGPIPE) // Neither may end the daemon.
+	jobs, err := cmd.load()
+	if err != nil {
+		return err
+	}
+	sigs := catchSignals()
+	ctx, stop := context.WithCancelCause(context.Background())
+	defer stop(nil)
+	store := cmd.openStore(ctx, stop)
+	defer store.close()
+	stopHealth, err := cmd.serveHealth(ctx, store)
+	if err != nil {
+		stop(nil)
+		return err
+	}
+	defer stopHealth()
+
+	children := &children{command: cmd, running: map[*os.Process]bool{}}
+	daemon := cron.New(cron.Config{Group: cmd.config.Group, MaxJobs: cmd.maxJobs, Store: store, Now: time.Now, Log: cmd.log, Attempt: children.attempt})
+	reloads, done := make(chan []*crontab.Job), make(chan struct{})
+	cmd.logLoaded(jobs)
+	go func() {
+		defer close(done)
+		daemon.Run(ctx, jobs, reloads)
+	}()
+	for {
+		select {
+		case <-done:
+			if cause := context.Cause(ctx); cause != errStopping {
+				return cause
+			}
+			return nil
+		case s := <-sigs:
+			switch {
+			case s == syscall.SIGHUP || s == syscall.SIGUSR2:
+				cmd.reload(ctx, reloads)
+			case ctx.Err() == nil:
+				stop(errStopping)
+				cmd.logf("stopping", "%s: waiting for the running jobs; another signal is forwarded to them", proc.SignalName(s))
+			default:
+				children.signal(s)
+			}
+		}
+	}
+}
+
+func catchSignals() <-chan os.Signal {
+	sigs := make(chan os.Signal, 16)
+	signal.Notify(sigs, syscall.SIGTERM, syscall.SIGINT, syscall.SIGQUIT, syscall.SIGHUP, syscall.SIGUSR2)
+	return sigs
+}
+
+func (cmd *command) reload(ctx context.Context, reloads chan<- []*crontab.Job) {
+	const kept = "the previous crontab stays in use"
+	if info, err := os.Stat(cmd.path); err == nil && !info.Mode().IsRegular() { // A pipe would now be empty.
+		cmd.logf("warning", "%s is not a regular file; %s", cmd.path, kept)
+		return
+	}
+	jobs, err := cmd.load()
+	if coded, ok := errors.AsType[*exit.Error](err); ok {
+		cmd.logf("warning", "%v; %s", cmp.Or(coded.Err, errors.New("the file has errors")), kept)
+		return
+	}
+	select {
+	case reloads <- jobs:
+		cmd.logLoaded(jobs)
+	case <-ctx.Done():
+	}
+}
+
+func (cmd *command) logLoaded(jobs []*crontab.Job) {
+	cmd.logf("loaded", "loaded %s from %s", output.Count(len(jobs), "job"), cmd.path)
+}
+
+func (cmd *command) logf(event, format string, args ...any) {
+	cmd.log(output.Event{Event: event, Message: fmt.Sprintf(format, args...)})
+}
+
+// routineEvents are those that --quiet hides, apart from a success.
+var routineEvents = []string{"loaded", "listening", "started", "stopping"}
+
+func (cmd *command) log(e output.Event) {
+	switch {
+	case cmd.out.Quiet && (slices.Contains(routineEvents, e.Event) || e.Outcome == holdfast.RunSucceeded):
+	case cmd.out.JSON:
+		e.Tick = e.Tick.UTC()
+		cmd.out.Emit(e)
+	default:
+		head := time.Now().Format(time.RFC3339)
+		if e.Name != "" {
+			head += fmt.Sprintf(" %q", e.Name)
+		}
+		if !e.Tick.IsZero() {
+			head += " tick " + e.Tick.Format(time.RFC3339)
+		}
+		cmd.out.Printf(e.Event, "%s: %s", head, e.Message)
+	}
+}

@@ -1,0 +1,192 @@
+// Package cron decides when a replica of "holdfast cron" starts an attempt.
+//
+// Replicas do not know each other. Each follows a job's record from a tick until that tick is
+// settled, and starts an attempt if the record allows one. That is only a hint: the attempt itself
+// takes the lock and checks the record again.
+package cron
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/crontab"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+)
+
+const (
+	// clockInterval is the longest sleep. Timers notice neither a step of the clock nor a suspend.
+	clockInterval = time.Second
+
+	// maxStarting limits the attempts that have not started their job yet, so that many jobs with one
+	// tick do not all connect at once.
+	maxStarting = 8
+)
+
+// Store is the part of [holdfast.Client] that a Daemon needs.
+type Store interface {
+	Record(ctx context.Context, name string) (holdfast.Record, error)
+	Records(ctx context.Context) ([]holdfast.Record, error)
+}
+
+// A Result is the end of an attempt.
+type Result struct {
+	Attempt int              // 0 if the job did not start
+	Outcome holdfast.Outcome // if it did
+	Reason  string           // if it did not
+}
+
+// Config connects a Daemon to its surroundings.
+type Config struct {
+	Group   string
+	MaxJobs int // the limit of concurrent attempts; 0 for none
+	Store   Store
+	Now     func() time.Time // the wall clock
+	Log     func(output.Event)
+
+	// Attempt tries to run a job for a tick. It calls started once the job runs.
+	Attempt func(job *crontab.Job, tick time.Time, started func()) Result
+}
+
+// A Daemon is one replica.
+type Daemon struct {
+	Config
+	reader   *reader
+	entries  map[string]*entry // used only by the goroutine of Run
+	latest   time.Time         // the latest reading of the clock, likewise
+	tasks    sync.WaitGroup
+	running  sync.Map  // the names that have an attempt on this replica
+	jobs     semaphore // nil without MaxJobs
+	starting semaphore
+}
+
+// An entry is a job's place in its schedule.
+type entry struct {
+	job  atomic.Pointer[crontab.Job]
+	next time.Time
+	end  context.CancelCauseFunc // ends the work on its latest tick
+}
+
+// Why a replica stops following a tick.
+var (
+	errNextTick = errors.New("the next tick has come")
+	errReloaded = errors.New("a reload has changed or removed the job")
+	errSetBack  = errors.New("the clock was set back")
+)
+
+// New returns a Daemon.
+func New(c Config) *Daemon {
+	d := &Daemon{Config: c, reader: newReader(c.Store, c.Log), starting: make(semaphore, maxStarting)}
+	if c.MaxJobs > 0 {
+		d.jobs = make(semaphore, c.MaxJobs)
+	}
+	return d
+}
+
+// Run starts attempts until ctx is done, and then waits for those that are running. Each list from
+// reloads replaces the jobs.
+func (d *Daemon) Run(ctx context.Context, jobs []*crontab.Job, reloads <-chan []*crontab.Job) {
+	defer d.tasks.Wait()
+	d.latest = d.Now().Round(0)
+	d.load(ctx, jobs)
+	for {
+		select {
+		case <-time.After(d.advance(ctx)):
+		case jobs := <-reloads:
+			d.advance(ctx)
+			d.load(ctx, jobs)
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// load replaces the jobs. One that keeps its name and schedule also keeps its current tick.
+func (d *Daemon) load(ctx context.Context, jobs []*crontab.Job) {
+	old := d.entries
+	d.entries = make(map[string]*entry, len(jobs))
+	var added []*follower
+	for _, job := range jobs {
+		e := old[job.Name]
+		if e != nil && e.job.Load().Schedule.String() == job.Schedule.String() {
+			e.job.Store(job)
+			delete(old, job.Name)
+		} else {
+			e = new(entry)
+			e.job.Store(job)
+			added = append(added, d.newFollower(ctx, e))
+		}
+		d.entries[job.Name] = e
+	}
+	for _, e := range old {
+		e.end(errReloaded)
+	}
+	now := d.latest
+	d.tasks.Go(func() {
+		for _, f := range added { // one at a time, which needs only one connection
+			f.catchUp(now)
+		}
+		d.reportRemoved(ctx, jobs)
+	})
+}
+
+// advance follows the ticks that have come, and returns the time until it must be called again.
+func (d *Daemon) advance(ctx context.Context) time.Duration {
+	now, sleep := d.Now().Round(0), clockInterval
+	setBack := d.latest.Sub(now) > time.Minute // After a smaller step, the jobs just wait.
+	d.latest = now
+	for _, e := range d.entries {
+		switch {
+		case setBack: // The records keep ticks from running twice.
+			if next := e.job.Load().Schedule.Next(now); next.Before(e.next) {
+				e.end(errSetBack)
+				e.next = next
+			}
+		case !now.Before(e.next):
+			e.end(errNextTick)
+			passed := e.next
+			f := d.newFollower(ctx, e)
+			f.passed = passed
+			d.tasks.Go(f.follow)
+		}
+		sleep = min(sleep, e.next.Sub(now))
+	}
+	return sleep
+}
+
+// newFollower moves e to its latest tick.
+func (d *Daemon) newFollower(ctx context.Context, e *entry) *follower {
+	job := e.job.Load()
+	tick := job.Schedule.Tick(d.latest)
+	if tick.Time.After(d.latest) { // Tick allows for a scheduler that is early.
+		tick = job.Schedule.Tick(tick.Previous)
+	}
+	f := &follower{Daemon: d, job: e.job.Load, name: job.Name, tick: tick, daemonCtx: ctx}
+	f.ctx, e.end = context.WithCancelCause(ctx)
+	e.next = tick.Next
+	return f
+}
+
+// A semaphore that is nil has no limit.
+type semaphore chan struct{}
+
+func (s semaphore) acquire(ctx context.Context) bool {
+	if s == nil || ctx.Err() != nil {
+		return ctx.Err() == nil
+	}
+	select {
+	case s <- struct{}{}:
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
+
+func (s semaphore) release() {
+	if s != nil {
+		<-s
+	}
+}

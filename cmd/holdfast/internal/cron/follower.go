@@ -1,0 +1,212 @@
+package cron
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"sync"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/crontab"
+	"github.com/holdfast-go/holdfast/internal/backoff"
+)
+
+const (
+	// spread lets one replica record its attempt before the others look, which saves their processes.
+	spread = 250 * time.Millisecond
+
+	minPoll, maxPoll = 100 * time.Millisecond, 2 * time.Second
+	maxBackoff       = time.Minute
+
+	// reportGrace is the time after an outage in which an attempt that looks interrupted may still
+	// report its success.
+	reportGrace = 5 * time.Second
+)
+
+// A follower sees one tick of a job through.
+type follower struct {
+	*Daemon
+	job    func() *crontab.Job // as last loaded
+	name   string
+	tick   holdfast.Tick
+	passed time.Time // the first tick that this replica has not followed, as in a suspend
+
+	ctx       context.Context // ends with the next tick
+	daemonCtx context.Context // for reads, whose cancellation can cost a connection
+
+	used      int // the attempts that are known to have begun
+	delayed   int // the latest of them that notBefore allows for
+	own       int // the latest of them on this replica
+	refusals  int // attempts on this replica that did not start the job
+	notBefore time.Time
+	obstacle  string           // why the tick has not run
+	last      holdfast.RunInfo // at the latest look
+}
+
+// A verdict says what a record means for a tick.
+type verdict int
+
+const (
+	pending verdict = iota
+	due
+	settled
+)
+
+func (f *follower) follow() {
+	poll := min(max(f.gap()/10, minPoll), maxPoll)
+	for pause := rand.N(spread); ; pause = poll/2 + rand.N(poll/2) {
+		if backoff.Sleep(f.ctx, pause); f.ctx.Err() != nil {
+			f.giveUp()
+			return
+		}
+		v := f.look()
+		if v == due {
+			v = f.attempt()
+		}
+		if v == settled {
+			return
+		}
+	}
+}
+
+func (f *follower) gap() time.Duration { return f.tick.Next.Sub(f.tick.Time) }
+
+func (f *follower) attemptsLeft() bool { return f.used < max(f.job().Run.Attempts, 1) }
+
+// look reads the record and judges it.
+func (f *follower) look() verdict {
+	r, err := f.reader.record(f.daemonCtx, f.name)
+	switch {
+	case f.daemonCtx.Err() != nil:
+		return pending
+	case errors.Is(err, holdfast.ErrUnavailable):
+		f.obstacle = "the store was unreachable from this replica"
+		return pending
+	case err != nil:
+		f.warnAbout(err.Error())
+		return pending
+	}
+	f.reportPassed(r.LastRun)
+	f.last = r.LastRun
+	switch last := r.LastRun; {
+	case last.Tick.After(f.tick.Time):
+		f.reportOvertaken(r)
+		return settled
+	case last.Tick.Equal(f.tick.Time):
+		return f.judgeAttempt(last)
+	case last.Outcome == holdfast.RunInProgress:
+		f.obstacle = fmt.Sprintf("an earlier run was still going on host %q", last.Host)
+		return pending
+	case f.used > 0 && !f.attemptsLeft(): // The record was reset or lost.
+		return settled
+	}
+	return f.dueAfter(f.job().Run.EffectiveTTL()) // An attempt whose record has vanished may still run.
+}
+
+// judgeAttempt judges the latest attempt of the follower's own tick.
+func (f *follower) judgeAttempt(run holdfast.RunInfo) verdict {
+	if !run.Starting {
+		f.used = max(f.used, run.Attempt)
+	}
+	switch changed, _ := f.reader.state(); {
+	case run.Outcome == holdfast.RunSucceeded:
+		f.reportOtherSchedule(run)
+		return settled
+	case run.Outcome == holdfast.RunInProgress:
+		f.obstacle = ""
+		return pending
+	case run.Outcome == holdfast.RunInterrupted && time.Since(changed) < reportGrace:
+		f.obstacle = describeAttempt(run)
+		return pending
+	case !f.attemptsLeft():
+		f.logf("exhausted", "has no attempt left: %s", describeAttempt(run))
+		return settled
+	}
+	f.obstacle = describeAttempt(run)
+	pause := f.backoff(f.used)
+	if f.own == f.used { // The fault may be this machine's, so let another replica go first.
+		pause += min(2*maxPoll, f.gap()/5)
+	}
+	return f.dueAfter(pause)
+}
+
+// dueAfter returns due, unless it was first called for the latest attempt less than pause ago.
+func (f *follower) dueAfter(pause time.Duration) verdict {
+	if f.delayed < f.used {
+		f.delayed, f.notBefore = f.used, time.Now().Add(pause)
+	}
+	if time.Now().Before(f.notBefore) {
+		return pending
+	}
+	return due
+}
+
+// backoff returns the pause after n failures, which leaves room for more before the next tick.
+func (f *follower) backoff(n int) time.Duration {
+	return min(time.Second<<min(n-1, 10), maxBackoff, f.gap()/10)
+}
+
+// attempt makes an attempt once the replica has room for it.
+func (f *follower) attempt() verdict {
+	if _, busy := f.running.LoadOrStore(f.name, true); busy {
+		f.obstacle = "an earlier run was still going on this replica"
+		return pending
+	}
+	defer f.running.Delete(f.name)
+	looked := time.Now()
+	if !f.jobs.acquire(f.ctx) {
+		f.obstacle = "this replica had no room within --max-jobs"
+		return pending
+	}
+	defer f.jobs.release()
+	if !f.starting.acquire(f.ctx) {
+		f.obstacle = "this replica was busy starting other jobs"
+		return pending
+	}
+	started := sync.OnceFunc(f.starting.release)
+	defer started()
+	if time.Since(looked) > minPoll/10 {
+		if v := f.look(); v != due {
+			return v
+		}
+	}
+	if f.ctx.Err() != nil {
+		return pending
+	}
+	switch r := f.Attempt(f.job(), f.tick.Time, func() { started(); f.reportCrash() }); {
+	case r.Outcome == holdfast.RunSucceeded: // Even if that is not on record, this replica knows.
+		return settled
+	case r.Attempt > 0:
+		f.used = max(f.used+1, r.Attempt)
+		f.own = f.used
+	default:
+		f.refusals++
+		f.obstacle, f.notBefore = r.Reason, time.Now().Add(f.backoff(f.refusals))
+	}
+	return pending
+}
+
+// catchUp follows a tick from before the job was loaded, but only if the record shows that the job
+// already had this schedule. Otherwise a first start would run every job.
+func (f *follower) catchUp(loaded time.Time) {
+	r, err := f.reader.record(f.daemonCtx, f.name)
+	for errors.Is(err, holdfast.ErrUnavailable) && f.ctx.Err() == nil {
+		backoff.Sleep(f.ctx, maxPoll)
+		r, err = f.reader.record(f.daemonCtx, f.name)
+	}
+	job, last := f.job(), r.LastRun
+	switch {
+	case f.ctx.Err() != nil:
+	case err != nil:
+		f.warnAbout(err.Error())
+	case last.Schedule == "" || last.Tick.After(f.tick.Time) || job.Schedule.Disagreement(last) != "":
+	case last.Tick.Equal(f.tick.Time) && last.Outcome == holdfast.RunSucceeded:
+	case loaded.Sub(f.tick.Time) < job.CatchUp, last.Tick.Equal(f.tick.Time) && last.Outcome == holdfast.RunInProgress:
+		f.passed = last.Due
+		f.tasks.Go(f.follow)
+	default:
+		f.reportGap(last.Due, f.tick.Time, "no replica ran the job, and --catch-up has passed")
+	}
+}

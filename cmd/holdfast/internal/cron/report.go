@@ -1,0 +1,135 @@
+package cron
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/argtext"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/crontab"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/internal/clock"
+	"github.com/holdfast-go/holdfast/internal/record"
+)
+
+const noSuccess = "has no success on record at the next tick: "
+
+func (f *follower) logf(event, format string, args ...any) {
+	f.Log(output.Event{Event: event, Name: f.name, Tick: f.tick.Time, Message: fmt.Sprintf(format, args...)})
+}
+
+// warnAbout logs an obstacle, unless it is the same as before.
+func (f *follower) warnAbout(obstacle string) {
+	if f.obstacle != obstacle {
+		f.obstacle = obstacle
+		f.logf("warning", "%s", obstacle)
+	}
+}
+
+func describeAttempt(run holdfast.RunInfo) string {
+	ended := "failed"
+	if run.Outcome == holdfast.RunInterrupted {
+		ended = "was interrupted"
+	}
+	text := fmt.Sprintf("attempt %d %s on host %q", run.Attempt, ended, run.Host)
+	if run.Details != "" {
+		text += fmt.Sprintf(" (%s)", record.Cut(run.Details, 200))
+	}
+	return text
+}
+
+// giveUp reports a tick that the follower leaves unsettled.
+func (f *follower) giveUp() {
+	cause := context.Cause(f.ctx)
+	if f.obstacle == "" && f.used == 0 {
+		f.obstacle = "no attempt had started"
+	}
+	// The last look must also work while the daemon stops.
+	var cancel context.CancelFunc
+	f.daemonCtx, cancel = context.WithTimeout(context.WithoutCancel(f.daemonCtx), 2*maxPoll)
+	defer cancel()
+	switch {
+	case f.look() == settled || f.obstacle == "":
+	case !errors.Is(cause, errNextTick):
+		f.logf("warning", "left to other replicas, because %v; %s", cause, f.obstacle)
+	case f.used > 0:
+		f.logf("exhausted", noSuccess+"%s", f.obstacle)
+	default:
+		f.logf("missed", "missed: %s", f.obstacle)
+	}
+}
+
+// reportCrash is called when an attempt has started. If the run before it has crashed, its lock may
+// have outlasted the followers of its tick, so that nobody has reported it.
+func (f *follower) reportCrash() {
+	if run := f.last; run.Outcome == holdfast.RunInterrupted && run.Took == 0 && run.Tick.Before(f.tick.Time) {
+		f.Log(output.Event{Event: "exhausted", Name: f.name, Tick: run.Tick.In(f.tick.Time.Location()), Message: noSuccess + describeAttempt(run)})
+	}
+}
+
+// reportOvertaken reports what became of the tick, given a record with a later one.
+func (f *follower) reportOvertaken(r holdfast.Record) {
+	runs := r.Runs()
+	i := slices.IndexFunc(runs, func(run holdfast.RunInfo) bool { return run.Tick.Equal(f.tick.Time) })
+	switch last := r.LastRun; {
+	case i >= 0 && runs[i].Outcome != holdfast.RunSucceeded:
+		f.logf("exhausted", noSuccess+"%s", describeAttempt(runs[i]))
+	case i >= 0:
+	case last.Tick.Sub(f.Now()) > time.Minute:
+		f.logf("missed", "missed: host %q has recorded tick %s, which is in the future; correct the wrong clock, and if it was that host's, use %s",
+			last.Host, last.Tick.Format(time.RFC3339), resetCommand(f.name))
+	default:
+		f.logf("missed", "missed: %s", cmp.Or(f.obstacle, "a later tick started first"))
+		f.reportOtherSchedule(last)
+	}
+}
+
+func (f *follower) reportOtherSchedule(run holdfast.RunInfo) {
+	if text := f.job().Schedule.Disagreement(run); text != "" {
+		f.logf("warning", "did not run here: %s", text)
+	}
+}
+
+// reportPassed reports, once, the ticks that this replica has passed over and that come after the
+// last run. That run has reported any before it.
+func (f *follower) reportPassed(last holdfast.RunInfo) {
+	if !f.passed.IsZero() {
+		f.reportGap(clock.Later(f.passed, last.Due), f.tick.Previous, "no replica was awake, or the clock was set forward")
+		f.passed = time.Time{}
+	}
+}
+
+func (f *follower) reportGap(first, last time.Time, cause string) {
+	e := output.Event{Event: "missed", Name: f.name, Tick: first.In(last.Location()), Message: "missed: " + cause}
+	if first.Before(last) {
+		e.LastTick, e.Message = last.UTC(), fmt.Sprintf("missed, with all ticks up to %s: %s", last.Format(time.RFC3339), cause)
+	}
+	if !first.After(last) {
+		f.Log(e)
+	}
+}
+
+// reportRemoved names the group's records without a job. It does not reset them, because other
+// replicas may still have the old file.
+func (d *Daemon) reportRemoved(ctx context.Context, jobs []*crontab.Job) {
+	known := make(map[string]bool, len(jobs))
+	for _, job := range jobs {
+		known[job.Name] = true
+	}
+	records, _ := d.Store.Records(ctx) // The jobs do not need the right to list.
+	for _, r := range records {
+		if strings.HasPrefix(r.Name, d.Group+"/") && !r.LastRun.Tick.IsZero() && !known[r.Name] {
+			d.Log(output.Event{
+				Event: "warning", Name: r.Name,
+				Message: "this job is not in the crontab, and so becomes overdue; once no replica has it, use " + resetCommand(r.Name),
+			})
+		}
+	}
+}
+
+func resetCommand(name string) string { return "holdfast unlock --reset " + argtext.NameOperand(name) }

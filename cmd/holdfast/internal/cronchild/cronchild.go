@@ -1,0 +1,58 @@
+// Package cronchild is the link between "holdfast cron" and the "holdfast run" that it starts for
+// each attempt.
+//
+// The child gets its tick from a hidden flag, because a late attempt would otherwise take the next
+// one. It writes its events to a pipe, because standard error belongs to the job.
+package cronchild
+
+import (
+	"io"
+	"os"
+	"slices"
+	"strings"
+)
+
+// TickFlag is the name of the hidden flag. Its value is a Unix time in seconds.
+const TickFlag = "cron-tick"
+
+// eventsFD is the first of exec.Cmd.ExtraFiles.
+const eventsFD = 3
+
+// envPrefix hides a crontab's variables from the child. HOME or PGHOST would select other locks.
+const envPrefix = "HOLDFAST_CRONTAB_"
+
+// WrapEnv returns a crontab's variables in the form for the child.
+func WrapEnv(env []string) (wrapped []string) {
+	for _, variable := range env {
+		wrapped = append(wrapped, envPrefix+variable)
+	}
+	return wrapped
+}
+
+// UnwrapEnv turns the child's environment into that of the job.
+func UnwrapEnv(env []string) []string {
+	replaced := map[string]bool{}
+	name := func(variable string) string { return variable[:strings.IndexByte(variable, '=')+1] }
+	var own []string
+	for _, wrapped := range env {
+		if variable, ok := strings.CutPrefix(wrapped, envPrefix); ok {
+			own, replaced[name(variable)], replaced[name(wrapped)] = append(own, variable), true, true
+		}
+	}
+	return append(slices.DeleteFunc(env, func(variable string) bool { return replaced[name(variable)] }), own...)
+}
+
+// Events returns the child's end of the pipe. Once the daemon is gone, it writes to standard error.
+func Events() io.Writer {
+	closeOnExec(eventsFD)
+	return events{os.NewFile(eventsFD, "events")}
+}
+
+type events struct{ pipe *os.File }
+
+func (e events) Write(b []byte) (int, error) {
+	if n, err := e.pipe.Write(b); err == nil {
+		return n, nil
+	}
+	return os.Stderr.Write(b)
+}

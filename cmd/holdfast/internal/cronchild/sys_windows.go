@@ -1,0 +1,4 @@
+package cronchild
+
+// closeOnExec is not needed, because Windows has no daemon.
+func closeOnExec(int) {}

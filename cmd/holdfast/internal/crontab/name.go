@@ -1,0 +1,47 @@
+package crontab
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"path"
+	"strings"
+
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/argtext"
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lazyregexp"
+)
+
+// maxNameBytes keeps GROUP/NAME within the limit of every store.
+const maxNameBytes = 100
+
+// CheckName validates a group, or the name of a job within it.
+func CheckName(what, name string) error {
+	switch {
+	case argtext.IsBlank(name):
+		return fmt.Errorf("%s is empty", what)
+	case name[0] == '-':
+		return fmt.Errorf("%s starts with a hyphen; choose another", what)
+	case len(name) > maxNameBytes:
+		return fmt.Errorf("%s has %d bytes; use at most %d", what, len(name), maxNameBytes)
+	case argtext.HasPassword(name):
+		return fmt.Errorf("%s appears to contain a password; choose another", what)
+	}
+	return driver.CheckName(name)
+}
+
+// secrets matches the usual forms of a secret in a command.
+var secrets = lazyregexp.New(`(?i)://[^\s/:]*:\S*@|` +
+	`(?:(?:pass\w*|pwd|secret|token|key|auth\w*)["']?[=:]\s*(?:bearer |basic )?|\s--[\w-]*(?:pass\w*|secret|token|key)\s+|` +
+	`\s(?:-u|--user)\s*[^\s:]+:|(?-i:\s-p)|sshpass -p\s+)(?:"[^"]*"|'[^']*'|[^\s&;]+)`)
+
+// defaultName returns the program and a hash of the line. The hash leaves out secrets, because it
+// would confirm a guess. The result must never change: replicas of two releases would each run the job.
+func defaultName(zone string, times []string, command string) string {
+	program := "sh"
+	if words := argtext.CommandWords(command); len(words) > 0 && strings.Trim(path.Base(words[0]), "./") != "" {
+		program = path.Base(words[0])
+	}
+	command = strings.Join(strings.Fields(secrets().ReplaceAllString(command, "*")), " ")
+	hash := sha256.Sum256([]byte(zone + "\n" + strings.Join(times, " ") + "\n" + command))
+	return fmt.Sprintf("%.40s-%x", program, hash[:5])
+}
