@@ -44,7 +44,7 @@ var kinds = []struct {
 		return c.Semaphore("k", 1, nil).TryDo(ctx, 1, nil)
 	}},
 	{"[`Election`](#elections)", func(ctx context.Context, c *holdfast.Client) error { return c.Election("k", nil).TryDo(ctx, "", nil) }},
-	{"[`Once`](#once-per-tick)", func(ctx context.Context, c *holdfast.Client) error { return c.Once("k", time.Hour, nil).Reset(ctx) }},
+	{"[`Once`](jobs.md)", func(ctx context.Context, c *holdfast.Client) error { return c.Once("k", time.Hour, nil).Reset(ctx) }},
 	{"[`Latch`](#latches)", func(ctx context.Context, c *holdfast.Client) error { return c.Latch("k", nil).Wait(ctx) }},
 	{"[`Detach`](#hand-a-lock-to-another-process)", func(ctx context.Context, c *holdfast.Client) error {
 		if !c.CanDetach() {

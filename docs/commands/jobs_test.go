@@ -75,9 +75,10 @@ func (p *page) checkScheduledJob(text string) {
 	p.wantOutput(text, "")
 }
 
-// freezeSchedule replaces a schedule by one whose tick cannot change during the test.
+// freezeSchedule replaces a schedule by one for which starts are punctual, and whose tick
+// cannot change during the test.
 func (p *page) freezeSchedule(shown, form string) {
-	p.replace(shown, fmt.Sprintf(form, fmt.Sprintf("0 0 1 %d *", (time.Now().Month()+9)%12+1)))
+	p.replace(shown, fmt.Sprintf(form, time.Now().UTC().Format("4 15 * * *")))
 }
 
 // checkElectedService checks that a command with blockingJob leads an election until it

@@ -10,11 +10,9 @@ import (
 func TestKindsGuide(t *testing.T) {
 	p := openPage(t, "guides/kinds.md")
 	p.file("jobs", "")
-	for _, job := range []string{"report.sh", "import-shard", "build-index"} {
+	for _, job := range []string{"import-shard", "build-index"} {
 		p.program("./"+job, "echo "+job+" $1 >>jobs")
 	}
-	p.freezeSchedule("0 * * * *", "%s")
-	const report = "holdfast run --schedule '0 * * * *' report -- ./report.sh"
 	wantJobs := func(want ...string) {
 		t.Helper()
 		if got := p.sh("cat jobs"); got != strings.Join(want, "\n")+"\n" {
@@ -23,19 +21,6 @@ func TestKindsGuide(t *testing.T) {
 		p.file("jobs", "")
 	}
 
-	p.after(report, func() {
-		p.sh(report) // not due
-		wantJobs("report.sh")
-	})
-	p.instead("holdfast show report", func(text string) {
-		if output, status := p.try(text); status != 66 || !strings.Contains(output, "succeeded") {
-			t.Errorf("show exited with %d, want 66 and a run that succeeded: %s", status, output)
-		}
-	})
-	p.after("unlock --reset", func() {
-		p.sh(report)
-		wantJobs("report.sh")
-	})
 	p.before("./import-shard 2", func() {
 		if output, status := p.try("holdfast latch wait --no-wait shards"); status != 75 {
 			t.Errorf("a wait before the last worker exited with %d, want 75: %s", status, output)

@@ -90,7 +90,7 @@ func openPage(t *testing.T, name string) *page {
 	p.tools(basicTools...)
 	home := t.TempDir()
 	// PGHOST keeps psql from the default socket.
-	p.shell = startShell(t, p.dir, []string{"PATH=" + p.bin, "HOME=" + home, "TMPDIR=" + home, "PGHOST=" + home})
+	p.shell = startShell(t, p.dir, []string{"PATH=" + p.bin, "HOME=" + home, "TMPDIR=" + home, "PGHOST=" + home, "TZ=UTC"})
 	return p
 }
 

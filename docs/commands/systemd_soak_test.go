@@ -6,12 +6,16 @@ import "testing"
 
 func TestSystemdAcceptsTheUnits(t *testing.T) {
 	t.Parallel()
-	p := openPage(t, "guides/systemd.md")
+	verifyUnits(openPage(t, "guides/systemd.md"))
+	verifyUnits(openPage(t, "guides/jobs.md"))
+}
+
+func verifyUnits(p *page) {
 	p.tools("systemd-analyze")
-	p.replace("/usr/bin/holdfast", holdfastProgram(t)) // verify checks that it exists
+	p.replace("/usr/bin/holdfast", holdfastProgram(p.t)) // verify checks that it exists
 	for name, text := range p.units() {
 		p.file(name, p.rewrite(text))
 	}
 	// An unknown setting causes only a warning, so there must be no output.
-	p.wantOutput("systemd-analyze verify --man=no --recursive-errors=no ./*.service ./*.timer", "")
+	p.wantOutput("systemd-analyze verify --man=no --recursive-errors=no ./*", "")
 }
