@@ -39,6 +39,7 @@ var onceMutants = []mutant{
 	}},
 	{"a first start catches up", test{"cmd/holdfast/internal/cron/", "TestFirstStartRunsOnlyLaterTicks"}, []edit{
 		{"cmd/holdfast/internal/cron/follower.go", "last.Schedule == \"\" || ", ""},
+		{"cmd/holdfast/internal/cron/follower.go", `last.Schedule != ""`, "true"},
 	}},
 	{"cron sleeps through a suspend", test{"cmd/holdfast/internal/cron/", "TestSuspendRunsLatestTickAndReportsTheRest"}, []edit{
 		{"cmd/holdfast/internal/cron/daemon.go", "clockInterval = time.Second", "clockInterval = time.Hour"},

@@ -61,6 +61,7 @@ type Daemon struct {
 	running  sync.Map  // the names that have an attempt on this replica
 	jobs     semaphore // nil without MaxJobs
 	starting semaphore
+	spread   spread
 }
 
 // An entry is a job's place in its schedule.
@@ -149,7 +150,7 @@ func (d *Daemon) advance(ctx context.Context) time.Duration {
 			e.end(errNextTick)
 			passed := e.next
 			f := d.newFollower(ctx, e)
-			f.passed = passed
+			f.tick, f.passed = latestTick(f.job(), now), passed
 			d.tasks.Go(f.follow)
 		}
 		sleep = min(sleep, e.next.Sub(now))
@@ -157,17 +158,21 @@ func (d *Daemon) advance(ctx context.Context) time.Duration {
 	return sleep
 }
 
-// newFollower moves e to its latest tick.
+// newFollower moves e past its latest tick. The caller gives that tick to the follower.
 func (d *Daemon) newFollower(ctx context.Context, e *entry) *follower {
 	job := e.job.Load()
-	tick := job.Schedule.Tick(d.latest)
-	if tick.Time.After(d.latest) { // Tick allows for a scheduler that is early.
-		tick = job.Schedule.Tick(tick.Previous)
-	}
-	f := &follower{Daemon: d, job: e.job.Load, name: job.Name, tick: tick, daemonCtx: ctx}
+	f := &follower{Daemon: d, job: e.job.Load, name: job.Name, daemonCtx: ctx}
 	f.ctx, e.end = context.WithCancelCause(ctx)
-	e.next = tick.Next
+	e.next = job.Schedule.Next(d.latest)
 	return f
+}
+
+func latestTick(job *crontab.Job, now time.Time) holdfast.Tick {
+	tick := job.Schedule.Tick(now)
+	if tick.Time.After(now) { // Tick allows for a scheduler that is early.
+		return job.Schedule.Tick(tick.Previous)
+	}
+	return tick
 }
 
 // A semaphore that is nil has no limit.

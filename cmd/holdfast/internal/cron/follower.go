@@ -14,9 +14,6 @@ import (
 )
 
 const (
-	// spread lets one replica record its attempt before the others look, which saves their processes.
-	spread = 250 * time.Millisecond
-
 	minPoll, maxPoll = 100 * time.Millisecond, 2 * time.Second
 	maxBackoff       = time.Minute
 
@@ -56,7 +53,7 @@ const (
 
 func (f *follower) follow() {
 	poll := min(max(f.gap()/10, minPoll), maxPoll)
-	for pause := rand.N(spread); ; pause = poll/2 + rand.N(poll/2) {
+	for pause := f.spread.delay(f.gap()); ; pause = poll/2 + rand.N(poll/2) {
 		if backoff.Sleep(f.ctx, pause); f.ctx.Err() != nil {
 			f.giveUp()
 			return
@@ -175,7 +172,9 @@ func (f *follower) attempt() verdict {
 	if f.ctx.Err() != nil {
 		return pending
 	}
-	switch r := f.Attempt(f.job(), f.tick.Time, func() { started(); f.reportCrash() }); {
+	r := f.Attempt(f.job(), f.tick.Time, func() { started(); f.reportCrash() })
+	f.spread.record(r.Attempt > 0)
+	switch {
 	case r.Outcome == holdfast.RunSucceeded: // Even if that is not on record, this replica knows.
 		return settled
 	case r.Attempt > 0:
@@ -197,6 +196,9 @@ func (f *follower) catchUp(loaded time.Time) {
 		r, err = f.reader.record(f.daemonCtx, f.name)
 	}
 	job, last := f.job(), r.LastRun
+	if last.Schedule != "" { // The search is slow for a rare schedule.
+		f.tick = latestTick(job, loaded)
+	}
 	switch {
 	case f.ctx.Err() != nil:
 	case err != nil:
