@@ -81,6 +81,7 @@ func TestShowPrintsTheRunsOfAJob(t *testing.T) {
 			"success 2000-01-01 09:00:04 JST (3h ago)",
 			"schedule CRON_TZ=Asia/Tokyo 0 * * * *",
 			"next 2000-01-01 13:00:00 JST (in 59m53s)",
+			"then 2000-01-01 14:00:00 JST, 2000-01-01 15:00:00 JST",
 			"overdue no")
 		wantLines(t, stdout, slices.Concat([]string{header}, past)...)
 
@@ -92,6 +93,7 @@ func TestShowPrintsTheRunsOfAJob(t *testing.T) {
 		wantLines(t, stdout, "state held")
 		wantLines(t, stdout,
 			"next 2000-01-01 14:00:00 JST (in 49m53s)",
+			"then 2000-01-01 15:00:00 JST, 2000-01-01 16:00:00 JST",
 			"overdue yes: no run has started for 2000-01-01 13:00:00 JST (10m6s ago)")
 		wantLines(t, stdout, slices.Concat([]string{
 			header, "2000-01-01 13:00:00 JST - missed - - 1 tick", "2000-01-01 12:00:00 JST 2 running - _",

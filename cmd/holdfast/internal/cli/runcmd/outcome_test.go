@@ -48,7 +48,8 @@ func TestRecordingAnOutcomeDuringAnOutage(t *testing.T) {
 		warning string
 	}{
 		"short":             {outage: 10 * time.Second, within: 15 * time.Second},
-		"beyond the lease":  {outage: time.Hour, within: 30 * time.Second, warning: "job ended (exit code 0), but that may not be on record"},
+		"beyond the lease":  {outage: 45 * time.Second, within: 47 * time.Second},
+		"beyond two TTLs":   {outage: time.Hour, within: time.Minute, warning: "job ended (exit code 0), but that may not be on record"},
 		"ended by a signal": {outage: time.Hour, signal: true, within: 3 * time.Second, warning: "ended the wait for the store"},
 		"early signal":      {outage: time.Second, signal: true, within: 3 * time.Second},
 	} {

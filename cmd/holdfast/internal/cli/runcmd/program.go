@@ -4,6 +4,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/argtext"
@@ -17,7 +18,9 @@ var interpreter = lazyregexp.New(`^((ba|da|a|k|z)?sh|python|node|ruby|perl|php)[
 // files, because even a hash of the arguments would let a reader of the store guess a secret.
 func programName(argv []string) string {
 	name := strings.TrimSuffix(filepath.Base(argv[0]), ".exe")
-	switch {
+	switch dashes := slices.Index(argv, "--"); {
+	case name == "holdfast" && dashes > 0 && dashes+1 < len(argv):
+		return programName(argv[dashes+1:])
 	case len(argv) < 2 || !interpreter().MatchString(name):
 	case len(argv) > 2 && argv[1] == "-c" && strings.HasSuffix(name, "sh"):
 		name = "sh" // $SHELL differs between machines.
