@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"strings"
 
 	"github.com/holdfast-go/holdfast"
@@ -11,7 +12,6 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/internal/lockjson"
-	"github.com/holdfast-go/holdfast/internal/record"
 	"github.com/holdfast-go/holdfast/internal/timeline"
 )
 
@@ -95,11 +95,15 @@ func (l *Locker) reportSkipped(skip *holdfast.NotDueError) error {
 
 // doubtSkip says why a skipped start is probably not a duplicate of the last run, or returns "".
 func (l *Locker) doubtSkip(last holdfast.RunInfo) string {
-	switch {
-	case last.Program != "" && last.Program != l.Program:
-		return fmt.Sprintf("that run was of another command, %q; give each job its own name", record.Cut(last.Program, record.MaxProgram))
-	case l.Flags.Schedule != nil && l.Flags.Schedule.Disagreement(last) != "":
+	if text := OtherProgram(last, l.Program); text != "" || l.Flags.Schedule == nil {
+		return text
+	}
+	if l.Flags.Schedule.Disagreement(last) != "" {
 		return "that run had another schedule; if it is another job, give each its own name"
 	}
-	return l.Flags.explainLateness(true, cronZones()...)
+	text := l.Flags.explainLateness(true, cronZones()...)
+	if host, _ := os.Hostname(); text == "" && host == last.Host && l.Flags.start.Sub(last.Started) > minLateness*3/2 {
+		return "this host ran the tick itself, so the scheduler probably has more times than --schedule"
+	}
+	return text
 }

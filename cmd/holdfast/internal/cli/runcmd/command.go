@@ -114,7 +114,7 @@ func (r *runner) parse(c *cobra.Command, args []string) (err error) {
 	}
 	r.Command = r.argv[0]
 	if r.Flags.RunsOnce() {
-		r.Program = programName(r.argv)
+		r.Program = locker.ProgramName(r.argv)
 	}
 	r.path, err = proc.LookPath(r.argv[0])
 	switch {
