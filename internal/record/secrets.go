@@ -1,26 +1,36 @@
 package record
 
 import (
+	"regexp"
 	"strings"
 
 	"github.com/holdfast-go/holdfast/internal/lazyregexp"
 )
 
-var (
-	// A password may contain any character, so it reaches to the last @ before a space or the next URL.
-	urlPassword = lazyregexp.New(`^([^\s:/]*:)\S*(@)|^[\w.~%-]{20,}(@)`)
-	dsnPassword = lazyregexp.New(`(\w:)\S+(@(?:tcp|unix)\()`)
-	secretValue = lazyregexp.New(`(?i)((?:passw(?:or)?d|pwd|secret|[?&][\w.-]*(?:token|key|sig|signature|credential|pass|auth))=)(?:'[^']*'|[^\s&"]+)`)
-)
+// masks are applied in order. Each keeps its first and second group, and hides what is between them.
+var masks = []func() *regexp.Regexp{
+	// A password may contain any character, so it reaches to the last @ before a space or a quote.
+	lazyregexp.New(`^(//[^\s:/]*:)(?:\S*|[^\d"\n][^"\n]{0,64}?)(@)`),
+	lazyregexp.New(`^(//)[^\s:/@]+(@)`),         // Redis and Git take a lone word for the secret.
+	lazyregexp.New(`(invalid port ":)[^"]*(")`), // as net/url says about a password with a slash
+	lazyregexp.New(`(\w:)\S+(@(?:tcp\(|unix\(|/))`),
+	lazyregexp.New(`(?i)((?:passw(?:or)?d|pwd|secret|(?:account|access|api)_?key|[?&][\w.-]*(?:token|key|sig|signature|credential|pass|auth)) ?= ?)` +
+		`(?:'[^']*'|"[^"]*"|[^\s&"]+)`),
+}
 
-// MaskSecrets hides the passwords of the URLs and connection strings in text.
+// MaskSecrets hides the passwords of the URLs and connection strings in text. In doubt it hides more.
 func MaskSecrets(text string) string {
 	if !strings.ContainsAny(text, "@=") {
 		return text
 	}
-	parts := strings.Split(secretValue().ReplaceAllString(text, "${1}xxxxx"), "://")
-	for i := 1; i < len(parts); i++ {
-		parts[i] = urlPassword().ReplaceAllString(parts[i], "${1}xxxxx$2$3")
+	parts := strings.Split(text, "://")
+	for i := range parts {
+		if i > 0 {
+			parts[i] = "//" + parts[i]
+		}
+		for _, mask := range masks {
+			parts[i] = mask().ReplaceAllString(parts[i], "${1}xxxxx$2")
+		}
 	}
-	return dsnPassword().ReplaceAllString(strings.Join(parts, "://"), "${1}xxxxx$2")
+	return strings.Join(parts, ":")
 }
