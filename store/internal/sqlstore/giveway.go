@@ -19,7 +19,8 @@ const (
 	maxGiveWay  = time.Second     // how long a free lock is left to that owner
 	giveWayPoll = 25 * time.Millisecond
 
-	// liveNote is the least time that is left of a note whose client still refreshes it.
+	// liveNote is the least time that is left of a note whose client still refreshes it, which it
+	// does every four or five seconds.
 	liveNote = announce.TTL - 5500*time.Millisecond
 
 	// A mutex must work without the table of tickets, and on a link that is too slow for another
@@ -37,7 +38,7 @@ type givingWay struct {
 }
 
 // contendedSet has the names that others wanted when this client released them, each with the
-// NotAfter of that hold.
+// NotAfter of that hold, which dates its request.
 type contendedSet struct {
 	mu       sync.Mutex
 	notAfter map[string]time.Time
@@ -78,7 +79,9 @@ func (s *Store) giveWay(ctx context.Context, r driver.Request, now time.Time) *d
 	}
 	c := &call{Op: Op{Name: r.Name, Owner: r.Owner, NotAfter: r.NotAfter}}
 	if err := s.noteReads.do(ctx, c); err != nil || time.Since(now) > slowNotes {
-		s.notesPaused.Store(new(time.Now()))
+		if ctx.Err() == nil || time.Since(now) > slowNotes { // A caller that gives up shows nothing.
+			s.notesPaused.Store(new(time.Now()))
+		}
 		return nil
 	}
 	if c.ticket == nil {
