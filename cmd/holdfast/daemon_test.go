@@ -4,6 +4,7 @@ package main
 
 import (
 	"net/http"
+	"os"
 	"regexp"
 	"syscall"
 	"testing"
@@ -87,4 +88,29 @@ func TestCronOutlastsOutageAndBadReload(t *testing.T) {
 	e.awaitFile("second")
 	r.signal(syscall.SIGTERM)
 	r.wantExit(0)
+}
+
+func TestCronTakesTheOutcomeFromTheProgramAndNotItsShell(t *testing.T) {
+	t.Parallel()
+	for _, command := range []string{"sh job >log 2>&1", "cd . && sh job"} {
+		e := newTestEnv(t)
+		e.write("job", `trap "exit 0" TERM; echo up >up; while :; do sleep 0.1; done`)
+		e.write("crontab", everySecond+command)
+		r := e.cron("--attempts", "2", "--finishes-on-stop").start()
+		e.awaitFile("up")
+		r.signal(syscall.SIGTERM)
+		r.awaitStderr("waiting for the running jobs")
+		r.signal(syscall.SIGTERM)
+		r.wantExit(0)
+		r.awaitStderr("attempt 1 succeeded")
+	}
+}
+
+func TestCronLeavesJobThatCannotStartToOthers(t *testing.T) {
+	t.Parallel()
+	e := newTestEnv(t)
+	servertest.Check(t, os.WriteFile(e.path("job"), []byte("#!/usr/bin/env nosuch\n"), 0o755))
+	e.write("crontab", everySecond+"./job >log")
+	e.cron().start().awaitStderr("missed: the job did not start: the interpreter of ./job")
+	e.command("holdfast", "jobs", "g/job").start().wantExit(66)
 }

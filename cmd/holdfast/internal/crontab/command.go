@@ -30,10 +30,14 @@ func (p *parser) checkCommand(j *Job) error {
 		return errors.New("a job cannot continue on the next line; join the lines")
 	case trailingFlags().MatchString(j.Command):
 		return errors.New(`"# holdfast:" needs a line of its own, before the job`)
+	case strings.ContainsAny(word[:1], ",-"):
+		return errors.New("the command starts like a part of the schedule; remove the spaces within a field")
 	case rest == "" || !userName().MatchString(word) || slices.Contains(shellWords, word) || j.hasProgram(word):
 		return nil
 	}
-	if _, err := user.Lookup(word); err == nil || slices.Contains(commonUsers, word) {
+	next, _ := cutWord(rest)
+	beforeCommand := strings.Contains(next, "/") || slices.Contains(shellWords, next) || j.hasProgram(next)
+	if _, err := user.Lookup(word); err == nil && beforeCommand || slices.Contains(commonUsers, word) {
 		return fmt.Errorf("%q is a user, as in /etc/crontab; remove that column, because jobs run as the user of holdfast cron", word)
 	}
 	p.warnf("the command %q was not found on this machine; if it is a user, remove that column", word)

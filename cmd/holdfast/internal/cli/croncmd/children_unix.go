@@ -3,7 +3,6 @@
 package croncmd
 
 import (
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -57,6 +56,9 @@ func (cs *children) attempt(job *crontab.Job, tick time.Time, started func()) cr
 }
 
 func (cs *children) runChild(job *crontab.Job, tick time.Time, handle func(output.Event)) error {
+	if err := job.CheckProgram(); err != nil {
+		return err
+	}
 	events, childEnd, err := os.Pipe()
 	if err != nil {
 		return err
@@ -64,7 +66,7 @@ func (cs *children) runChild(job *crontab.Job, tick time.Time, handle func(outpu
 	defer events.Close()
 	child := self(slices.Concat(
 		[]string{"run", "--json", "--no-wait", fmt.Sprintf("--%s=%d", cronchild.TickFlag, tick.Unix()), "--schedule", job.Schedule.String()},
-		job.RunArgs(), []string{job.Name, "--", cmp.Or(job.Getenv("SHELL"), "/bin/sh"), "-c", job.Command}))
+		job.RunArgs(), []string{job.Name, "--"}, job.Argv()))
 	child.Env = slices.Concat(os.Environ(), cronchild.WrapEnv(job.Env), []string{"HOLDFAST_STORE=" + cs.config.Store})
 	child.ExtraFiles = []*os.File{childEnd}
 	err = cs.start(child)
