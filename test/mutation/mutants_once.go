@@ -38,8 +38,7 @@ var onceMutants = []mutant{
 		{"internal/record/store.go", "stored.Version <= own.Version", "true"},
 	}},
 	{"a first start catches up", test{"cmd/holdfast/internal/cron/", "TestFirstStartRunsOnlyLaterTicks"}, []edit{
-		{"cmd/holdfast/internal/cron/follower.go", "last.Schedule == \"\" || ", ""},
-		{"cmd/holdfast/internal/cron/follower.go", `last.Schedule != ""`, "true"},
+		{"cmd/holdfast/internal/cron/catchup.go", `last.Schedule != "" && `, ""},
 	}},
 	{"cron sleeps through a suspend", test{"cmd/holdfast/internal/cron/", "TestSuspendRunsLatestTickAndReportsTheRest"}, []edit{
 		{"cmd/holdfast/internal/cron/daemon.go", "clockInterval = time.Second", "clockInterval = time.Hour"},

@@ -14,7 +14,9 @@ func TestFirstStartRunsOnlyLaterTicks(t *testing.T) {
 		for range 3 {
 			f.start("* * * * * ./ok 5s\n@yearly ./ok")
 		}
-		f.after(3*time.Minute, "12:01Z 12:02Z 12:03Z")
+		if f.after(3*time.Minute, "12:01Z 12:02Z 12:03Z"); f.news != 3 {
+			f.Errorf("%d replicas have logged the tick that they left out", f.news)
+		}
 	})
 }
 
@@ -138,5 +140,28 @@ func TestReloadKeepsRunningJobsAndNamesRemovedOnes(t *testing.T) {
 		f.after(time.Minute, "12:01Z 12:01Z")
 		r.reloads <- f.parse("* * * * * ./ok 40s\n1,3 * * * * ./ok")
 		f.after(2*time.Minute, "12:02Z 12:03Z 12:03Z", "warning 00:00 this job is not in the crontab")
+	})
+}
+
+func TestRestartContinuesTheAttemptsOfALongJob(t *testing.T) {
+	const text = "# holdfast: --attempts 3\n1 * * * * ./fail 10m"
+	inFleet(t, noon, func(f *fleet) {
+		for range 2 {
+			r := f.start(text)
+			f.after(time.Minute, "12:01Z")
+			r.stop()
+			f.after(time.Minute, "", "warning 12:01 left to other replicas")
+		}
+		time.Sleep(5 * time.Minute)
+		f.start(text)
+		f.after(time.Minute, "", "exhausted 12:01 is not repeated")
+	})
+}
+
+func TestTickOfAnotherProgramIsReported(t *testing.T) {
+	inFleet(t, noon, func(f *fleet) {
+		f.start("# holdfast: --name a\n* * * * * ./ok")
+		f.start("# holdfast: --name a\n* * * * * ./other")
+		f.after(time.Minute, "12:01Z", "warning 12:01 did not run here")
 	})
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/crontab"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/locker"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
 	"github.com/holdfast-go/holdfast/store/memstore"
@@ -32,6 +33,7 @@ type fleet struct {
 	starts []time.Time
 	hosts  []*replica
 	log    []string
+	news   int
 }
 
 type replica struct {
@@ -77,6 +79,10 @@ func (f *fleet) start(text string) *replica {
 		Log: func(e output.Event) {
 			f.mu.Lock()
 			defer f.mu.Unlock()
+			if e.Event == "new" {
+				f.news++
+				return
+			}
 			f.log = append(f.log, fmt.Sprint(e.Event, " ", e.Tick.Format("15:04"), " ", e.Message))
 		},
 		Attempt: func(job *crontab.Job, tick time.Time, started func()) Result {
@@ -98,7 +104,7 @@ func (f *fleet) start(text string) *replica {
 }
 
 func (f *fleet) attempt(r *replica, c *holdfast.Client, job *crontab.Job, tick time.Time, started func()) Result {
-	run, err := c.OnceAt(job.Name, job.Schedule.Tick(tick), &holdfast.OnceOptions{Attempts: job.Run.Attempts, Clock: f}).TryStart(context.Background())
+	run, err := c.OnceAt(job.Name, job.Schedule.Tick(tick), &holdfast.OnceOptions{Attempts: job.Run.Attempts, Clock: f, Program: locker.ProgramName(job.Argv())}).TryStart(context.Background())
 	if err != nil {
 		return Result{Reason: err.Error()}
 	}

@@ -58,7 +58,7 @@ func (f *follower) follow() {
 			f.giveUp()
 			return
 		}
-		v := f.look()
+		v := f.look(f.daemonCtx)
 		if v == due {
 			v = f.attempt()
 		}
@@ -73,10 +73,10 @@ func (f *follower) gap() time.Duration { return f.tick.Next.Sub(f.tick.Time) }
 func (f *follower) attemptsLeft() bool { return f.used < max(f.job().Run.Attempts, 1) }
 
 // look reads the record and judges it.
-func (f *follower) look() verdict {
-	r, err := f.reader.record(f.daemonCtx, f.name)
+func (f *follower) look(ctx context.Context) verdict {
+	r, err := f.reader.record(ctx, f.name)
 	switch {
-	case f.daemonCtx.Err() != nil:
+	case ctx.Err() != nil:
 		return pending
 	case errors.Is(err, holdfast.ErrUnavailable):
 		f.obstacle = "the store was unreachable from this replica"
@@ -109,10 +109,9 @@ func (f *follower) judgeAttempt(run holdfast.RunInfo) verdict {
 	}
 	switch changed, _ := f.reader.state(); {
 	case run.Outcome == holdfast.RunSucceeded:
-		f.reportOtherSchedule(run)
+		f.reportOtherJob(run)
 		return settled
 	case run.Outcome == holdfast.RunInProgress:
-		f.obstacle = ""
 		return pending
 	case run.Outcome == holdfast.RunInterrupted && time.Since(changed) < reportGrace:
 		f.obstacle = describeAttempt(run)
@@ -165,7 +164,7 @@ func (f *follower) attempt() verdict {
 	started := sync.OnceFunc(f.starting.release)
 	defer started()
 	if time.Since(looked) > minPoll/10 {
-		if v := f.look(); v != due {
+		if v := f.look(f.daemonCtx); v != due {
 			return v
 		}
 	}
@@ -185,30 +184,4 @@ func (f *follower) attempt() verdict {
 		f.obstacle, f.notBefore = r.Reason, time.Now().Add(f.backoff(f.refusals))
 	}
 	return pending
-}
-
-// catchUp follows a tick from before the job was loaded, but only if the record shows that the job
-// already had this schedule. Otherwise a first start would run every job.
-func (f *follower) catchUp(loaded time.Time) {
-	r, err := f.reader.record(f.daemonCtx, f.name)
-	for errors.Is(err, holdfast.ErrUnavailable) && f.ctx.Err() == nil {
-		backoff.Sleep(f.ctx, maxPoll)
-		r, err = f.reader.record(f.daemonCtx, f.name)
-	}
-	job, last := f.job(), r.LastRun
-	if last.Schedule != "" { // The search is slow for a rare schedule.
-		f.tick = latestTick(job, loaded)
-	}
-	switch {
-	case f.ctx.Err() != nil:
-	case err != nil:
-		f.warnAbout(err.Error())
-	case last.Schedule == "" || last.Tick.After(f.tick.Time) || job.Schedule.Disagreement(last) != "":
-	case last.Tick.Equal(f.tick.Time) && last.Outcome == holdfast.RunSucceeded:
-	case loaded.Sub(f.tick.Time) < job.CatchUp, last.Tick.Equal(f.tick.Time) && last.Outcome == holdfast.RunInProgress:
-		f.passed = last.Due
-		f.tasks.Go(f.follow)
-	default:
-		f.reportGap(last.Due, f.tick.Time, "no replica ran the job, and --catch-up has passed")
-	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/argtext"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/crontab"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/locker"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/internal/clock"
 	"github.com/holdfast-go/holdfast/internal/record"
@@ -46,15 +47,14 @@ func describeAttempt(run holdfast.RunInfo) string {
 // giveUp reports a tick that the follower leaves unsettled.
 func (f *follower) giveUp() {
 	cause := context.Cause(f.ctx)
-	if f.obstacle == "" && f.used == 0 {
-		f.obstacle = "no attempt had started"
-	}
 	// The last look must also work while the daemon stops.
-	var cancel context.CancelFunc
-	f.daemonCtx, cancel = context.WithTimeout(context.WithoutCancel(f.daemonCtx), 2*maxPoll)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(f.daemonCtx), 2*maxPoll)
 	defer cancel()
+	if f.look(ctx) == settled || f.last.Tick.Equal(f.tick.Time) && f.last.Outcome == holdfast.RunInProgress && f.own < f.last.Attempt {
+		return // A running attempt reports its own outcome.
+	}
+	f.obstacle = cmp.Or(f.obstacle, "no attempt had started")
 	switch {
-	case f.look() == settled || f.obstacle == "":
 	case !errors.Is(cause, errNextTick):
 		f.logf("warning", "left to other replicas, because %v; %s", cause, f.obstacle)
 	case f.used > 0:
@@ -85,13 +85,14 @@ func (f *follower) reportOvertaken(r holdfast.Record) {
 			last.Host, last.Tick.Format(time.RFC3339), resetCommand(f.name))
 	default:
 		f.logf("missed", "missed: %s", cmp.Or(f.obstacle, "a later tick started first"))
-		f.reportOtherSchedule(last)
+		f.reportOtherJob(last)
 	}
 }
 
-func (f *follower) reportOtherSchedule(run holdfast.RunInfo) {
-	if text := f.job().Schedule.Disagreement(run); text != "" {
-		f.logf("warning", "did not run here: %s", text)
+func (f *follower) reportOtherJob(run holdfast.RunInfo) {
+	job := f.job()
+	if text := cmp.Or(job.Schedule.Disagreement(run), locker.OtherProgram(run, locker.ProgramName(job.Argv()))); text != "" {
+		f.logf("warning", "did not run here, but on host %q: %s", run.Host, text)
 	}
 }
 

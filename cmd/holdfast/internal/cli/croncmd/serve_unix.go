@@ -107,7 +107,7 @@ func (cmd *command) logf(event, format string, args ...any) {
 }
 
 // routineEvents are those that --quiet hides, apart from a success.
-var routineEvents = []string{"loaded", "listening", "started", "stopping"}
+var routineEvents = []string{"loaded", "new", "listening", "started", "stopping"}
 
 func (cmd *command) log(e output.Event) {
 	switch {
