@@ -46,7 +46,11 @@ func (p *parser) checkCommand(j *Job) error {
 
 func (j *Job) hasProgram(name string) bool {
 	return slices.ContainsFunc(filepath.SplitList(cmp.Or(j.Getenv("PATH"), os.Getenv("PATH"))), func(dir string) bool {
-		_, err := exec.LookPath(cmp.Or(dir, ".") + "/" + name)
-		return err == nil
+		return isExecutable(cmp.Or(dir, ".") + "/" + name)
 	})
+}
+
+func isExecutable(program string) bool {
+	_, err := exec.LookPath(program)
+	return err == nil
 }

@@ -133,13 +133,15 @@ func (p *parser) parseLine(line string) error {
 	case len(line) > maxLineBytes:
 		return fmt.Errorf("the line has %d bytes; use at most %d", len(line), maxLineBytes)
 	case line[0] == '#':
-		return p.parseComment(usertext.Clean(line[1:]))
+		return p.parseComment(usertext.Clean(strings.TrimLeft(line, "#")))
 	}
 	if m := variableForm().FindStringSubmatch(line); m != nil {
 		return p.setVariable(m[1], usertext.Clean(m[2]))
 	}
 	return p.parseJob(line)
 }
+
+var reference = lazyregexp.New(`(^|[\s":/])\$[{(A-Z]`)
 
 func (p *parser) setVariable(name, text string) error {
 	value := usertext.Unquote(text)
@@ -159,12 +161,16 @@ func (p *parser) setVariable(name, text string) error {
 		p.warnf("HOLDFAST_STORE does not select the store here; give holdfast cron the same URL")
 	case name == "HOLDFAST_STORE" && value != p.Store:
 		return errors.New("HOLDFAST_STORE differs from the store of holdfast cron; set it in that command's environment instead")
+	case name == "SHELL" && strings.Contains(value, " -"):
+		return errors.New("SHELL cannot have arguments; give only its path")
+	case name == "SHELL" && value != "" && !isExecutable(value):
+		p.warnf("SHELL was not found on this machine")
 	case name == "MAILTO" && value != "":
 		p.warnf("MAILTO has no effect, because the jobs' output goes to that of holdfast cron")
 	case name == "TZ" && p.zone == "":
 		p.warnf("TZ applies only to the commands; set CRON_TZ before it for the zone of the schedules")
-	case strings.Contains(value, "$"+name) || strings.Contains(value, "${"+name):
-		p.warnf("$%s is not expanded in a variable's value; write the value in full", name)
+	case reference().MatchString(text) && text[0] != '\'':
+		p.warnf("variables are not expanded in the value of %s; write it in full", name)
 	case value == text && strings.Contains(text, " #"):
 		p.warnf("the # is part of the value of %s; a comment needs a line of its own", name)
 	}

@@ -66,6 +66,12 @@ func TestEveryProblemHasItsLine(t *testing.T) {
 		{"# holdfast: –attempts 2", "error", "not a flag"},
 		{"#0 3 * * * ./a", "warning", "commented out"},
 		{"0 3 */2 * 1 ./a", "warning", "must match both"},
+		{"*/90 * * * * ./a", "warning", "every hour"},
+		{"0 3 * * 1 - 5 ./a", "error", "spaces within a field"},
+		{"0 3 * * MON, WED ./a", "error", "after its comma"},
+		{"SHELL=/bin/sh -l", "error", "arguments"},
+		{"## holdfast: max-hold 30m", "error", "not a flag"},
+		{"# Holdfast attempts each job once"},
 		{"@daily ./a"},
 		{"@daily   ./a", "error", "already has the job"},
 		{"B=1", "warning", "only to the jobs after"},
@@ -88,8 +94,9 @@ func TestDefaultNamesAreStableAndHideSecrets(t *testing.T) {
 	for command, want := range map[string]string{
 		"cd /app && PGPASSWORD='a SECRET' bin/dump >out":                            "dump-6566f6a90d",
 		"psql postgres://app:SECRET@db/x":                                           "psql-8da712fefa",
-		"mysqldump -pSECRET --password SECRET":                                      "mysqldump-fe66ef7862",
+		"mysqldump -pSECRET --password SECRET":                                      "mysqldump-f82d8c816b",
 		"curl -u a:SECRET -H 'Authorization: Bearer SECRET' http://x/?token=SECRET": "curl-f9018fe179",
+		"redis-cli -h h -a SECRET save; mongodump -p SECRET":                        "redis-cli-ce98c9b0da",
 		"(./a; ./b)": "sh-888f637284",
 	} {
 		for _, secret := range []string{"one", "two"} {

@@ -29,10 +29,15 @@ func CheckName(what, name string) error {
 	return driver.CheckName(name)
 }
 
-// secrets matches the usual forms of a secret in a command.
-var secrets = lazyregexp.New(`(?i)://[^\s/:]*:\S*@|` +
-	`(?:(?:pass\w*|pwd|secret|token|key|auth\w*)["']?[=:]\s*(?:bearer |basic )?|\s--[\w-]*(?:pass\w*|secret|token|key)\s+|` +
-	`\s(?:-u|--user)\s*[^\s:]+:|(?-i:\s-p)|sshpass -p\s+)(?:"[^"]*"|'[^']*'|[^\s&;]+)`)
+const secretValue = `(?:"[^"]*"|'[^']*'|[^\s&;]+)`
+
+// These match the usual forms of a secret in a command. A short flag has one only in some programs.
+var (
+	secrets = lazyregexp.New(`(?i)://[^\s/:]*:\S*@|(?:` +
+		`(?:pass|passw(?:or)?d|passphrase|pwd|secret|token|(?:api|access|secret|[?&])[_-]?key|auth|authorization)["']?[=:]\s*(?:bearer |basic )?|` +
+		`\s--[\w-]*(?:pass|password|passphrase|secret|token|(?:api|access|secret)-?key)\s+|\s(?:-u|--user)\s*[^\s:]+:)` + secretValue)
+	shortSecrets = lazyregexp.New(`\b((?:mysql|mariadb|mongo|sshpass|7z|docker login)[^;&|]*?\s-p|(?:redis|valkey)-cli[^;&|]*?\s-a)\s*` + secretValue)
+)
 
 // defaultName returns the program and a hash of the line. The hash leaves out secrets, because it
 // would confirm a guess. The result must never change: replicas of two releases would each run the job.
@@ -41,6 +46,7 @@ func defaultName(zone string, times []string, command string) string {
 	if words := argtext.CommandWords(command); len(words) > 0 && strings.Trim(path.Base(words[0]), "./") != "" {
 		program = path.Base(words[0])
 	}
+	command = shortSecrets().ReplaceAllString(command, "$1*")
 	command = strings.Join(strings.Fields(secrets().ReplaceAllString(command, "*")), " ")
 	hash := sha256.Sum256([]byte(zone + "\n" + strings.Join(times, " ") + "\n" + command))
 	return fmt.Sprintf("%.40s-%x", program, hash[:5])

@@ -62,21 +62,21 @@ type directive struct {
 }
 
 var (
-	directiveForm = lazyregexp.New(`(?i)^holdfast(?:[\s\pZ]*:|[\s\pZ])[\s\pZ]*(\pP*(?:name|attempts)\b.*|\p{Pd}+\pL.*)$`)
+	directiveForm = lazyregexp.New(`(?i)^holdfast(?:[\s\pZ:]+(\p{Pd}+\pL.*)|\s*:\s*((?:name|catch-up|` + strings.Join(runFlags, "|") + `)\b.*))$`)
 	quotedWord    = lazyregexp.New(`(?:"[^"]*"|'[^']*'|[^\s\pZ])+`)
 )
 
 func (p *parser) parseComment(text string) error {
 	m := directiveForm().FindStringSubmatch(text)
 	if m == nil {
-		if times, _ := splitTimes(usertext.Clean(strings.TrimLeft(text, "#"))); p.directive != nil && isSchedule(times) {
+		if times, _ := splitTimes(text); p.directive != nil && isSchedule(times) {
 			p.directive = nil // Its job is commented out, and the next must not get its name.
 			p.warnf("the flags before this line are ignored, because their job is commented out")
 		}
 		return nil
 	}
 	p.directive = cmp.Or(p.directive, &directive{Options: p.Defaults, line: p.line})
-	flags, _, _ := strings.Cut(m[1], " #")
+	flags, _, _ := strings.Cut(m[1]+m[2], " #")
 	return p.directive.parse(quotedWord().FindAllString(flags, -1))
 }
 

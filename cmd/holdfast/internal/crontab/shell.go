@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
 	"path"
 	"slices"
 	"strings"
@@ -46,14 +45,15 @@ func (j *Job) CheckProgram() error {
 	if !strings.Contains(program, "/") {
 		return nil
 	}
-	if _, err := exec.LookPath(program); err != nil {
+	if !isExecutable(program) {
 		return fmt.Errorf("%s is missing or not executable", program)
 	}
 	words := interpreterOf(program)
 	if len(words) == 0 {
 		return nil
 	}
-	if _, err := exec.LookPath(words[0]); err != nil || len(words) == 2 && path.Base(words[0]) == "env" && !j.hasProgram(words[1]) && !strings.ContainsAny(words[1], "-/=") {
+	viaEnv := len(words) == 2 && path.Base(words[0]) == "env" && !strings.ContainsAny(words[1], "-/=")
+	if !isExecutable(words[0]) || viaEnv && !j.hasProgram(words[1]) {
 		return fmt.Errorf("the interpreter of %s, %q, was not found", program, strings.Join(words, " "))
 	}
 	return nil

@@ -3,6 +3,7 @@ package crontab
 import (
 	"errors"
 	"fmt"
+	"strconv"
 	"strings"
 	"time"
 	"unicode"
@@ -55,12 +56,19 @@ func (p *parser) parseTimes(times []string, command string) (*schedule.Schedule,
 	case n < 5 && command != "":
 		word, _ := cutWord(command)
 		return nil, fmt.Errorf("expected five time fields and a command, but field %d is %s; use numbers, * or names such as MON", n+1, argtext.Quote(word))
+	case strings.Contains(spec, ", "):
+		return nil, errors.New("a list has a space after its comma; remove that")
 	case n < 5 || n > 7:
 		return nil, fmt.Errorf("expected five time fields and a command, found %d fields", n)
+	case n == 6 && (times[3] == "?" || times[5] == "?"):
+		return nil, fmt.Errorf("these six fields are Quartz's; add the year, as in %q, and give weekdays by name", spec+" *")
 	case n == 6 && times[2] != "?" && times[4] != "?": // The parser translates EventBridge's.
 		return nil, fmt.Errorf("six time fields are ambiguous; write %q if the last is the year, or %q if the first is the second",
 			strings.Join(times[:5], " "), spec+" *")
 	case n == 5:
+		if step, _ := strconv.Atoi(strings.TrimPrefix(times[0], "*/")); step > 60 && times[0][0] == '*' {
+			p.warnf("%s means every hour, because a step starts again in each; list the times instead", times[0])
+		}
 		p.checkDays(times[2], times[4])
 	case n == 7:
 		p.checkDays(times[3], times[5])
