@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/holdfast-go/holdfast/internal/backoff"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/record"
 )
@@ -20,10 +21,6 @@ const (
 
 	// giveWay is how long a call whose tick has passed leaves the lock to a later tick.
 	giveWay = time.Second
-
-	// reportGrace is how long the store must have been reachable before a call repeats an attempt
-	// whose lock has expired. That attempt may have succeeded during an outage.
-	reportGrace = 5 * time.Second
 )
 
 // A starter is one call that starts a run.
@@ -94,9 +91,7 @@ func (s *starter) checkBeforeLock(ctx context.Context, patience time.Duration) e
 	last, err := s.records.Get(ctx, s.Name(), patience)
 	if err == nil && s.reportsExhaustion() && s.attempts <= 1 && s.compare(last) == 0 {
 		// This call will not get the lock, which would show that the run was interrupted.
-		if last, err = s.lock.client.markInterrupted(ctx, last, patience); errors.Is(err, errNoInspector) {
-			err = nil
-		}
+		last, err = s.checkInterrupted(ctx, last, patience)
 	}
 	if err == nil {
 		err = s.decide(last)
@@ -105,6 +100,20 @@ func (s *starter) checkBeforeLock(ctx context.Context, patience time.Duration) e
 		return err
 	}
 	return s.tick.checkStoreClock(ctx, s.records, s.Name(), patience)
+}
+
+// checkInterrupted is like markInterrupted, but allows for a late report.
+func (s *starter) checkInterrupted(ctx context.Context, r record.Record, patience time.Duration) (record.Record, error) {
+	marked, err := s.lock.client.markInterrupted(ctx, r, patience)
+	if errors.Is(err, errNoInspector) {
+		return r, nil
+	}
+	r.Age = marked.Age // The inspection may have waited for the store.
+	if pause := s.pauseForReport(r, time.Since(s.begin)); err == nil && marked.Outcome == record.Interrupted && pause > 0 {
+		backoff.Sleep(ctx, pause)
+		return s.lock.client.markInterrupted(ctx, r, patience)
+	}
+	return marked, err
 }
 
 // decide returns the call's result, or nil if r leaves it a run to start or to stand by for.
@@ -143,6 +152,16 @@ func (s *starter) beginStandBy(d time.Duration) bool {
 	}
 	s.standBy = time.AfterFunc(d, func() { s.endWait(s.standByEnded()) })
 	return true
+}
+
+// extendStandBy makes a stand-by last for at least d.
+func (s *starter) extendStandBy(d time.Duration) {
+	left := s.untilNext(s.lastRecord())
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.standBy != nil && left < d {
+		s.standBy.Reset(d)
+	}
 }
 
 func (s *starter) standByEnded() *HeldError {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/internal/backoff"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/record"
 )
 
@@ -28,7 +29,7 @@ func (s *starter) lockWhileDue(ctx context.Context) (*Lease, error) {
 			}
 		}
 	})
-	l, err := s.lockInTurn()
+	l, err := s.lockInTurn(ctx)
 	if err == nil || ctx.Err() != nil {
 		return l, err
 	}
@@ -55,23 +56,36 @@ func isDecision(err error) bool {
 }
 
 // lockInTurn acquires the lock, but first leaves it to others if they may have a better claim.
-func (s *starter) lockInTurn() (*Lease, error) {
-	begin, opts := time.Now(), &s.mutex.opts
-	l, err := s.mutex.Lock(s.waiting)
-	if err != nil {
-		return nil, err
+func (s *starter) lockInTurn(ctx context.Context) (*Lease, error) {
+	for first := true; ; first = false {
+		begin, opts := time.Now(), &s.mutex.opts
+		l, err := s.mutex.Lock(s.waiting)
+		waited := time.Since(begin)
+		if err != nil || !first && waited < giveWay {
+			return l, err
+		}
+		last := s.lastRecord()
+		if time.Since(s.begin) >= giveWay { // An attempt may have started just before an outage.
+			if last, err = s.records.Get(ctx, s.Name(), max(time.Until(l.Deadline()), 0)); err != nil {
+				_ = l.unlock() // as below
+				return nil, lockerr.Attribute(err, lockerr.DeadlineSetting)
+			}
+		}
+		pause := s.pauseForReport(last, waited)
+		if pause > 0 {
+			s.extendStandBy(pause + giveWay)
+		} else if first {
+			pause = s.pauseForNextTick(waited)
+		}
+		if pause <= 0 {
+			return l, nil
+		}
+		_ = l.unlock() // a failed release continues in the background
+		backoff.Sleep(s.waiting, pause)
+		if opts.Wait > 0 {
+			opts.Wait = max(opts.Wait-time.Since(begin), 1)
+		}
 	}
-	waited := time.Since(begin)
-	pause := max(s.pauseForNextTick(waited), s.pauseForReport(waited))
-	if pause <= 0 {
-		return l, nil
-	}
-	_ = l.unlock() // a failed release continues in the background
-	backoff.Sleep(s.waiting, pause)
-	if opts.Wait > 0 {
-		opts.Wait = max(opts.Wait-time.Since(begin), 1)
-	}
-	return s.mutex.Lock(s.waiting)
 }
 
 // pauseForNextTick makes a call that has waited beyond its next tick give way to the call for that
@@ -84,14 +98,13 @@ func (s *starter) pauseForNextTick(waited time.Duration) time.Duration {
 	return 0
 }
 
-// pauseForReport returns the rest of reportGrace, but at most half of the call's remaining time.
-func (s *starter) pauseForReport(waited time.Duration) time.Duration {
-	last := s.lastRecord()
+// pauseForReport returns the rest of record.ReportGrace, but at most half of what is left of Wait.
+func (s *starter) pauseForReport(last record.Record, waited time.Duration) time.Duration {
 	mayHaveExpired := last.SinceStart() >= s.mutex.opts.effectiveTTL()/2
 	if last.Outcome != "" || s.compare(last) != 0 || !mayHaveExpired {
 		return 0
 	}
-	pause := min(reportGrace-min(time.Since(s.begin), s.records.ReachableFor()), s.untilNext(last)/2)
+	pause := record.ReportGrace - min(time.Since(s.begin), s.lock.client.engine.ReachableFor())
 	if wait := s.mutex.opts.Wait; wait > 0 {
 		pause = min(pause, (wait-waited)/2)
 	}

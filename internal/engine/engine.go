@@ -60,6 +60,8 @@ type Engine struct {
 	floors   tokenFloors
 	holdOffs holdOffs
 
+	reachable atomic.Pointer[time.Time] // see ReachableFor; nil while requests fail
+
 	closed   chan struct{} // closed when Close has finished
 	closeErr error         // for later calls of Close
 }

@@ -27,12 +27,14 @@ func send[T any](ctx context.Context, e *Engine, patience time.Duration, limit l
 	for failures := 1; ctx.Err() == nil; failures++ {
 		if reply, err = sendOnce(ctx, e, limit, request); err == nil || isHoldReply(err) {
 			e.MarkContacted()
+			e.reachable.CompareAndSwap(nil, new(time.Now()))
 			return reply, unconfirmed, err
 		}
 		unconfirmed = unconfirmed || mayHaveRun(err)
 		if err == ctx.Err() {
 			return reply, unconfirmed, lockerr.FromContext(ctx)
 		}
+		e.reachable.Store(nil)
 		err = lockerr.FromStore(err)
 		delay := lockerr.RetryDelay(err, failures)
 		asked := lockerr.AsksForRetry(err) && failures <= lockerr.MaxRetries && time.Since(start)+delay < e.timeout
@@ -48,6 +50,14 @@ func send[T any](ctx context.Context, e *Engine, patience time.Duration, limit l
 		return reply, false, lockerr.FromContext(ctx)
 	}
 	return reply, unconfirmed, lockerr.WithContextError(err, ctx.Err())
+}
+
+// ReachableFor returns for how long all requests of Send and Read have succeeded.
+func (e *Engine) ReachableFor() time.Duration {
+	if since := e.reachable.Load(); since != nil {
+		return time.Since(*since)
+	}
+	return 0
 }
 
 // Read is Send for a request that changes nothing, and so has no outcome to be unsure of.

@@ -13,6 +13,10 @@ import (
 // MaxRuns is the number of runs that a record has, with the last one.
 const MaxRuns = 20
 
+// ReportGrace is how long the store must have been reachable before an attempt whose lock has expired
+// counts as interrupted. It may have succeeded during an outage, and its report may need two requests.
+const ReportGrace = 7 * time.Second
+
 // MaxProgram is the limit of Record.Program in bytes.
 const MaxProgram = 200
 

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
@@ -23,8 +22,6 @@ type Store struct {
 
 	watches watchSet
 	turns   turnSet
-
-	reachable atomic.Pointer[time.Time] // since when reads have succeeded; nil while they fail
 }
 
 // NewStore returns a Store for the client that has the given engine. It sends no request.
@@ -50,27 +47,13 @@ func (s *Store) Supports(k Kind) bool {
 // Get returns the record that is stored in the name's value. See engine.Send for patience.
 func (s *Store) Get(ctx context.Context, name string, patience time.Duration) (Record, error) {
 	v, err := engine.Read(ctx, s.engine, patience, func(ctx context.Context) (driver.Value, error) {
-		v, err := s.values.Get(ctx, name)
-		if err == nil {
-			s.reachable.CompareAndSwap(nil, new(time.Now()))
-		} else if !errors.Is(ctx.Err(), context.Canceled) {
-			s.reachable.Store(nil)
-		}
-		return v, err
+		return s.values.Get(ctx, name)
 	})
 	if err != nil {
 		return Record{}, err
 	}
 	v.Name = name
 	return decode(v)
-}
-
-// ReachableFor returns for how long all requests of Get have succeeded.
-func (s *Store) ReachableFor() time.Duration {
-	if since := s.reachable.Load(); since != nil {
-		return time.Since(*since)
-	}
-	return 0
 }
 
 // Result is the outcome of Put.

@@ -86,6 +86,7 @@ type process struct {
 	outage          time.Duration // of the store, from the end of the job
 
 	sent, ran, dead bool // guarded by fleet.mu
+	lateFaults      int  // likewise
 }
 
 func (f *fleet) runYear(rng *rand.Rand) {
@@ -188,6 +189,12 @@ func (f *fleet) faultsOf(p *process, c *client, exit func()) func(drivertest.Cal
 			return drivertest.Fault{LoseRequest: true, Err: driver.ErrUnavailable}
 		}
 		if i := rand.New(rand.NewPCG(p.faults, uint64(n))).IntN(6 * len(networkFaults)); i < len(networkFaults) {
+			// A machine whose late report fails twice more is as silent as a dead one.
+			if call.Method == drivertest.Put && networkFaults[i].Again == nil && p.takes < 0 && !p.fails && p.outage > time.Minute {
+				if p.lateFaults++; p.lateFaults == 2 {
+					f.ticks[p.tick.Unix()].lostSuccesses++
+				}
+			}
 			return networkFaults[i]
 		}
 		return drivertest.Fault{}

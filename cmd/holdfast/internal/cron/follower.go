@@ -11,15 +11,12 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/crontab"
 	"github.com/holdfast-go/holdfast/internal/backoff"
+	"github.com/holdfast-go/holdfast/internal/record"
 )
 
 const (
 	minPoll, maxPoll = 100 * time.Millisecond, 2 * time.Second
 	maxBackoff       = time.Minute
-
-	// reportGrace is the time after an outage in which an attempt that looks interrupted may still
-	// report its success.
-	reportGrace = 5 * time.Second
 )
 
 // A follower sees one tick of a job through.
@@ -113,7 +110,7 @@ func (f *follower) judgeAttempt(run holdfast.RunInfo) verdict {
 		return settled
 	case run.Outcome == holdfast.RunInProgress:
 		return pending
-	case run.Outcome == holdfast.RunInterrupted && time.Since(changed) < reportGrace:
+	case run.Outcome == holdfast.RunInterrupted && time.Since(changed) < record.ReportGrace:
 		f.obstacle = describeAttempt(run)
 		return pending
 	case !f.attemptsLeft():
