@@ -115,13 +115,19 @@ func (w *fixtureWriter) finish(name, flags, job string, code int) {
 // revoke stops a holder first, so that it cannot release its lock.
 func (w *fixtureWriter) revoke(name string, p *process) {
 	w.awaitListing()
-	if servers, ok := w.store.format.(redisFormat); ok && len(servers) == 1 {
-		// A shared hold is listed before its client's record has it. Until then, the record lasts only 30 s.
+	if servers, ok := w.store.format.(redisFormat); ok {
+		// A shared hold, or one on a quorum with a slow server, is listed before its client's record has
+		// it. Until then, the record is missing or lasts only 30 s.
 		token := fmt.Sprint(p.token(w.T))
 		testutil.Eventually(w, "the holder's record has its token", func() bool {
-			return slices.ContainsFunc(servers[0].Do("KEYS", "*{hf:clients}:*").([]any), func(key any) bool {
-				return strings.Contains(fmt.Sprint(servers[0].Do("GET", key)), token)
-			})
+			found := 0
+			for _, s := range servers {
+				hasToken := func(key any) bool { return strings.Contains(fmt.Sprint(s.Do("GET", key)), token) }
+				if slices.ContainsFunc(s.Do("KEYS", "*{hf:clients}:*").([]any), hasToken) {
+					found++
+				}
+			}
+			return found > len(servers)/2
 		})
 	}
 	must(w, p.cmd.Process.Signal(syscall.SIGSTOP))
