@@ -43,6 +43,7 @@ installed() {
     python3) python3 -c 'import ensurepip' ;;          # needed to create a venv
     postgres) command -v postgres || compgen -G '/usr/lib/postgresql/*/bin/postgres' ;;
     mariadbd) PATH=$PATH:/usr/sbin command -v mariadbd || installed mysqld ;;
+    radosgw) command -v radosgw && command -v ceph-mon && command -v ceph-osd ;;
     galera-4) [ -f /usr/lib/galera/libgalera_smm.so ] ;;
     wine64) [ -x /usr/lib/wine/wine64 ] ;;
     zookeeper) command -v java && [[ -n ${HOLDFAST_ZOOKEEPER_CLASSPATH:-} || -f /usr/share/java/zookeeper.jar ]] ;;

@@ -25,6 +25,7 @@ packages_of() {
     psql) echo postgresql-client ;;
     python3) echo python3 python3-venv ;;
     qemu-aarch64-static) echo qemu-user-static ;;
+    radosgw) echo radosgw ceph-mon ceph-osd ;;
     systemd-analyze) echo systemd ;;
     unshare) echo util-linux ;;
     x86_64-w64-mingw32-ld) echo binutils-mingw-w64-x86-64 ;;

@@ -132,7 +132,7 @@ run_area() {
       try_install gcc etcd && try_use_servers "$KUBERNETES_SERVER" &&
         test_backend kubernetes ./internal/testutil/k8stest ./store/k8sstore/...
       ;;
-    s3) try_install gcc && try_use_servers "${S3_SERVERS[@]}" && test_backend s3 ./internal/testutil/s3test ./store/{internal/httpcall,s3store}/... ;;
+    s3) try_install gcc radosgw && try_use_servers "${S3_SERVERS[@]}" && test_backend s3 ./internal/testutil/s3test ./store/{internal/httpcall,s3store}/... ;;
     mongodb) try_install gcc && try_use_servers "$MONGODB_SERVER" && test_backend mongodb ./internal/testutil/mongotest ./store/mongostore/... ;;
     fence) try_install_stores "${GATE_TOOLS[@]}" pgbouncer && soak gotest_race ./fence/... && soak gotest ./examples/... ;;
     cron) try_install_stores unshare && gotest "${flags[@]}" -run '^TestDaemon' ./cmd/holdfast ;;

@@ -7,6 +7,7 @@ import (
 	"encoding/xml"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"net/http"
 	"net/url"
 	"path"
@@ -33,8 +34,11 @@ type backend struct {
 	timeout        time.Duration // of one request
 	skew           atomic.Int64  // corrects the time in signatures
 
-	creates, updates, absences, deletes check
-	recreates                           atomic.Bool // set by absences: If-Match may succeed on an absent key
+	creates, matches, updates, absences, deletes check
+
+	writeObject string      // the scratch object of the first three
+	bareETags   atomic.Bool // set by matches: If-Match must have no quotes
+	recreates   atomic.Bool // set by absences: If-Match may succeed on an absent key
 }
 
 func newBackend(cfg aws.Config, s *settings) (*backend, error) {
@@ -48,7 +52,8 @@ func newBackend(cfg aws.Config, s *settings) (*backend, error) {
 	}
 	b.client, b.ownsClient = s.httpClient(cfg, u.Hostname())
 	b.creates, b.updates, b.deletes = newCheck(b.probeCreate), newCheck(b.probeUpdate), newCheck(b.probeDelete)
-	b.absences = newCheck(b.probeAbsent)
+	b.matches, b.absences = newCheck(b.probeMatch), newCheck(b.probeAbsent)
+	b.writeObject = fmt.Sprint("write-", rand.N(writeObjects))
 	return b, nil
 }
 

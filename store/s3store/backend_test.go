@@ -17,16 +17,18 @@ import (
 )
 
 func TestRequestsAreThoseInTheDocs(t *testing.T) {
+	defer func(n int) { writeObjects = n }(writeObjects)
+	writeObjects = 1
 	f := startFake(t, nil)
 	lease, err := open(t, f.url()).Mutex("held", &holdfast.MutexOptions{TTL: time.Hour}).TryLock(t.Context())
 	must(t, err)
 	defer lease.Unlock()
-	f.wantRequests(t, "GET GET PUT PUT PUT PUT PUT") // the first client also creates the probe's object
+	f.wantRequests(t, "GET GET PUT PUT PUT PUT PUT PUT") // the first client also creates the probe's object
 	c := open(t, f.url())
 	f.wantRequests(t, "GET")
 	wantError(t, cycle(t, c, "held"), holdfast.ErrHeld, "")
 	f.wantRequests(t, "GET")
-	for _, step := range [][2]string{{"a", "GET PUT PUT PUT PUT PUT"}, {"b", "GET PUT PUT"}, {"b", "PUT PUT"}} {
+	for _, step := range [][2]string{{"a", "GET PUT PUT PUT PUT PUT PUT"}, {"b", "GET PUT PUT"}, {"b", "PUT PUT"}} {
 		must(t, cycle(t, c, step[0]))
 		f.wantRequests(t, step[1])
 	}
@@ -67,6 +69,32 @@ func TestServerThatIgnoresAConditionGrantsNothing(t *testing.T) {
 	}
 }
 
+func TestProbeFindsTheFormOfETagThatWorks(t *testing.T) {
+	for bare, want := range map[string]string{"checked": "", "ignored": "ignores If-Match", "refused": "refuses an update"} {
+		f := startFake(t, func(w http.ResponseWriter, r *http.Request) bool {
+			switch match := r.Header.Get("If-Match"); {
+			case match == "":
+			case match[0] == '"' || bare == "refused":
+				return fail(w, 412, "PreconditionFailed")
+			case bare == "ignored":
+				r.Header.Del("If-Match")
+			default:
+				r.Header.Set("If-Match", `"`+match+`"`)
+			}
+			return false
+		})
+		c := open(t, f.url())
+		for range 2 {
+			if want == "" {
+				must(t, cycle(t, c, "a"))
+				continue
+			}
+			_, err := c.Mutex("a", nil).TryLock(t.Context())
+			wantError(t, err, holdfast.ErrRefused, want)
+		}
+	}
+}
+
 func TestConcurrentWritesShareOneCheck(t *testing.T) {
 	f := startFake(t, nil)
 	b := backendAt(t, f.url())
@@ -75,7 +103,7 @@ func TestConcurrentWritesShareOneCheck(t *testing.T) {
 		wg.Go(func() { create(t, b, fmt.Sprint(i)) })
 	}
 	wg.Wait()
-	f.wantRequests(t, "PUT PUT PUT PUT"+strings.Repeat(" PUT", 10))
+	f.wantRequests(t, "PUT PUT PUT PUT PUT"+strings.Repeat(" PUT", 10))
 }
 
 func TestFailedCheckIsNoVerdict(t *testing.T) {
@@ -90,7 +118,7 @@ func TestFailedCheckIsNoVerdict(t *testing.T) {
 		f.locked(func() { f.hook, f.methods = nil, nil })
 		_, err = create(t, b, "a")
 		must(t, err)
-		f.wantRequests(t, "PUT PUT PUT PUT PUT")
+		f.wantRequests(t, "PUT PUT PUT PUT PUT PUT")
 	}
 }
 
@@ -111,7 +139,7 @@ func TestRecordsAreDeletedOnlyWhereThatIsSafe(t *testing.T) {
 			}
 		}
 		f.locked(func() {
-			if _, kept := f.objects["/bucket/"+item.Key]; kept != (h != nil) || len(f.objects) > 4 {
+			if _, kept := f.objects["/bucket/"+item.Key]; kept != (h != nil) || len(f.objects) > 7 {
 				t.Errorf("%s: the bucket has %q", name, f.objects)
 			}
 		})
@@ -249,7 +277,8 @@ func TestDoctorFindsBadServersAndSettings(t *testing.T) {
 		want string
 	}{
 		{nil, ""},
-		{ignoring("If-Match", "PUT", ""), "conditions=critical atomicity=unchecked"},
+		{ignoring("If-Match", "PUT", ""), "conditions=critical atomicity=unchecked cleanup=unchecked"},
+		{failing("PUT", "", 501, "NotImplemented"), "conditions=critical atomicity=unchecked cleanup=unchecked"},
 		{ignoring("If-Match", "PUT", "race"), "atomicity=critical"},
 		{failing("PUT", "race", 412, "PreconditionFailed"), "atomicity=critical"},
 		{failing("PUT", "", 403, "AccessDenied"), "conditions=unchecked atomicity=unchecked cleanup=unchecked"},

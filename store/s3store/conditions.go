@@ -2,6 +2,7 @@ package s3store
 
 import (
 	"context"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"net/http"
@@ -11,15 +12,22 @@ import (
 	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 )
 
-// Some servers ignore conditions that they do not know. A probe finds that out with a write that
-// must fail. On a good server it changes nothing, so all clients can share its object at once.
+// Some servers ignore conditions that they do not know, and some refuse a condition that holds.
+// Probes find that out on scratch objects, whose content never changes.
 const (
 	probeBody    = `{"holdfast":"Clients use this object to check conditional writes."}` + "\n"
 	wrongVersion = "00000000000000000000000000000000"
-	useAnother   = "upgrade the server to a release with conditional writes, or use another store"
 )
 
-var errUnsafe = errors.New("two clients could hold one lock")
+// writeObjects is the number of objects for probes of writes. Each client picks one, because
+// servers stall or throttle concurrent writes to an object.
+var writeObjects = 16
+
+var errNoConditions = errors.New("a service without conditional writes, such as Google Cloud Storage, Backblaze B2, an old MinIO or Ceph 16 with versioning, cannot keep locks")
+
+func unusable(cause string) error {
+	return fmt.Errorf("%w: %s; %w", driver.ErrRefused, cause, errNoConditions)
+}
 
 // A check runs a probe, one call at a time, until it passes or returns errors.ErrUnsupported.
 type check func(context.Context) error
@@ -47,7 +55,7 @@ func newCheck(probe func(context.Context) error) check {
 }
 
 func (b *backend) checkWrites(ctx context.Context) error {
-	for _, check := range []check{b.creates, b.updates, b.absences} {
+	for _, check := range []check{b.creates, b.matches, b.updates, b.absences} {
 		if err := check(ctx); err != nil {
 			return err
 		}
@@ -57,6 +65,29 @@ func (b *backend) checkWrites(ctx context.Context) error {
 
 func (b *backend) probeCreate(ctx context.Context) error {
 	return b.probePut(ctx, "If-None-Match", "")
+}
+
+// probeMatch finds the form of ETag with which an update succeeds: Ceph needs it without quotes.
+// It comes before the other probes of If-Match, so that they test that form.
+func (b *backend) probeMatch(ctx context.Context) error {
+	version := hex.EncodeToString(checksum([]byte(probeBody))) // the usual ETag, which saves a read
+	refusals := 0                                              // of the right ETag
+	for range 10 {
+		b.bareETags.Store(refusals%2 == 1)
+		if applied, err := b.probe(ctx, http.MethodPut, b.writeObject, version); err != nil || applied && version != "" {
+			return err
+		}
+		item, err := b.Get(ctx, b.probeKey(b.writeObject))
+		if err != nil {
+			return err
+		}
+		if item.Version != version { // With a KMS key, each write gives a new ETag.
+			version = item.Version
+		} else if refusals++; refusals == 4 { // Each form gets two tries, in case one met a concurrent write.
+			return unusable("the server refuses an update although its If-Match is right")
+		}
+	}
+	return storeutil.Temporary("other clients are writing %s", b.probeKey(b.writeObject))
 }
 
 func (b *backend) probeUpdate(ctx context.Context) error {
@@ -83,16 +114,19 @@ func (b *backend) probeAbsent(ctx context.Context) error {
 
 func (b *backend) probePut(ctx context.Context, header, version string) error {
 	for range 2 { // the first write may create the object
-		if applied, err := b.probe(ctx, http.MethodPut, "write", version); !applied {
+		if applied, err := b.probe(ctx, http.MethodPut, b.writeObject, version); !applied {
 			return err
 		}
 	}
-	return fmt.Errorf("%w: the server ignores %s in a write, so %w; %s", driver.ErrRefused, header, errUnsafe, useAnother)
+	return unusable("the server ignores " + header + " in a write, so two clients could hold one lock")
 }
 
 // probeDelete returns errors.ErrUnsupported unless records can be deleted safely.
 func (b *backend) probeDelete(ctx context.Context) error {
 	unsupported := func(err error) error { return lockerr.Matching(err, errors.ErrUnsupported) }
+	if err := b.checkWrites(ctx); err != nil {
+		return err
+	}
 	// This object is not that of probePut, which must never be deleted.
 	if _, err := b.probe(ctx, http.MethodPut, "delete", ""); err != nil {
 		return err
@@ -106,8 +140,8 @@ func (b *backend) probeDelete(ctx context.Context) error {
 		return err
 	}
 	// A late write must not bring a deleted record back.
-	if err := b.absences(ctx); err != nil || !b.recreates.Load() {
-		return err
+	if !b.recreates.Load() {
+		return nil
 	}
 	return unsupported(errors.New("the server ignores If-Match if the object has been deleted"))
 }

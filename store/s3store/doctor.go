@@ -37,13 +37,13 @@ func passed(check, found string, err error) driver.Finding {
 }
 
 func badServer(check, found, risk string) driver.Finding {
-	return driver.Finding{Check: check, Severity: driver.Critical, Found: found, Risk: risk, Remedy: "Upgrade the server, or use another store."}
+	return driver.Finding{Check: check, Severity: driver.Critical, Found: found, Risk: risk, Remedy: "Move all clients to a service that has atomic conditional writes, or to another store."}
 }
 
 func (b *backend) diagnoseConditions(ctx context.Context) driver.Finding {
 	err := b.checkWrites(ctx)
-	if errors.Is(err, errUnsafe) {
-		return badServer("conditions", "the server ignores If-Match or If-None-Match", "Holdfast grants no lock there, because two clients could hold it.")
+	if errors.Is(err, errNoConditions) {
+		return badServer("conditions", err.Error(), "Holdfast grants no lock there.")
 	}
 	return passed("conditions", "the server honors If-Match and If-None-Match", err)
 }
@@ -77,19 +77,22 @@ func (b *backend) diagnoseAtomicity(ctx context.Context) driver.Finding {
 	}
 }
 
+// race counts the writers that replaced old. A write that was repeated reports a conflict with
+// itself, so the object's content also counts.
 func (b *backend) race(ctx context.Context, old kvstore.Item, writers int) (winners int, err error) {
-	results := make([]error, writers)
+	data, results := make([][]byte, writers), make([]error, writers)
 	var wg sync.WaitGroup
 	for i := range results {
-		wg.Go(func() {
-			_, results[i] = b.Put(ctx, kvstore.Write{Old: old, Data: fmt.Appendf(nil, `{"holdfast":%q}`, rand.Text())})
-		})
+		data[i] = fmt.Appendf(nil, `{"holdfast":%q}`, rand.Text())
+		wg.Go(func() { _, results[i] = b.Put(ctx, kvstore.Write{Old: old, Data: data[i]}) })
 	}
 	wg.Wait()
-	for _, result := range results {
-		if result == nil {
+	now, err := b.Get(ctx, old.Key)
+	for i, result := range results {
+		switch {
+		case result == nil, bytes.Equal(now.Data, data[i]):
 			winners++
-		} else if !errors.Is(result, kvstore.ErrConflict) {
+		case !errors.Is(result, kvstore.ErrConflict):
 			err = result
 		}
 	}

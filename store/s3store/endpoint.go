@@ -24,6 +24,8 @@ func (s *settings) locate(cfg aws.Config) (*url.URL, string, error) {
 	switch {
 	case strings.ContainsFunc(region, special):
 		return nil, "", lockerr.Invalid("the region has special characters; use a name such as eu-west-1")
+	case endpoint == "" && strings.HasSuffix(s.bucket, "--x-s3"):
+		return nil, "", lockerr.Invalid("a directory bucket has an API of its own, and cannot keep locks; give all clients a general purpose bucket")
 	case endpoint == "" && region == "":
 		return nil, "", lockerr.Invalid("no region is set; set AWS_REGION or the parameter region, or endpoint for a server outside AWS")
 	case endpoint == "":

@@ -58,8 +58,12 @@ func (b *backend) explain(r *reply) error {
 		return storeutil.Full("%s; free some space, or raise the quota", said)
 	}
 	switch {
-	case r.Status == http.StatusNotImplemented:
-		return refused("the server lacks a feature (%s); %s", cmp.Or(said, "HTTP 501"), useAnother)
+	case r.Status == http.StatusNotImplemented || r.Code == "NotImplemented":
+		cause := "the server lacks a feature (" + cmp.Or(said, "HTTP 501") + ")"
+		if r.request.method == http.MethodPut {
+			return unusable(cause)
+		}
+		return refused("%s", cause)
 	case r.Code == "" && r.Status >= http.StatusUnauthorized && r.Status <= http.StatusMethodNotAllowed:
 		return fmt.Errorf("%w; %s", r.Err(""), notS3)
 	}

@@ -4,10 +4,14 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"crypto/fips140"
+	"crypto/md5"
 	"crypto/sha256"
+	"encoding/base64"
 	"encoding/xml"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"net/http"
 	"net/url"
 	"time"
@@ -17,6 +21,7 @@ import (
 	"github.com/aws/smithy-go/encoding/httpbinding"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/backoff"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/store/internal/httpcall"
 )
@@ -35,10 +40,10 @@ type request struct {
 // send returns the server's reply, whatever its status.
 func (b *backend) send(ctx context.Context, q request) (r *reply, err error) {
 	if deadline, ok := ctx.Deadline(); ok && time.Until(deadline) <= b.timeout {
-		return b.sendOnLiveConnection(ctx, q) // the caller explains its own limit
+		return b.sendRepeatedly(ctx, q) // the caller explains its own limit
 	}
 	err = lockerr.Request(b.timeout).Do(ctx, func(ctx context.Context) error {
-		r, err = b.sendOnLiveConnection(ctx, q)
+		r, err = b.sendRepeatedly(ctx, q)
 		return err
 	})
 	if q.method == http.MethodGet {
@@ -47,19 +52,38 @@ func (b *backend) send(ctx context.Context, q request) (r *reply, err error) {
 	return r, err
 }
 
-// sendOnLiveConnection repeats a request if an old connection fails. MinIO closes one without
-// notice after each write whose condition did not hold.
-func (b *backend) sendOnLiveConnection(ctx context.Context, q request) (*reply, error) {
-	r, first := b.sendWithKeys(ctx, q)
-	err := first
-	for tries := 0; errors.Is(err, httpcall.ErrReused) && tries < 20; tries++ {
+// sendRepeatedly repeats a request after a routine failure. MinIO closes the connection without
+// notice after a write whose condition did not hold, Ceph gives the loser of a race a 500, and
+// Amazon S3 expects a few retries after a 500 or 503.
+func (b *backend) sendRepeatedly(ctx context.Context, q request) (*reply, error) {
+	first, firstErr := b.sendWithKeys(ctx, q)
+	r, err := first, firstErr
+	for tries, failures := 0, 0; tries < 20; tries++ {
+		if !errors.Is(err, httpcall.ErrReused) {
+			if failures++; err != nil || !r.awaitRetry(ctx, failures) {
+				break
+			}
+		}
 		r, err = b.sendWithKeys(ctx, q)
 	}
 	// A failure of the repetition says nothing about the first write.
-	if first != nil && q.method != http.MethodGet && !errors.Is(err, driver.ErrUnknown) && (err != nil || !r.OK() && !r.unmet()) {
-		return nil, first
+	if q.method != http.MethodGet && !errors.Is(err, driver.ErrUnknown) && (err != nil || !r.OK() && !r.unmet()) {
+		return first, firstErr
 	}
 	return r, err
+}
+
+// awaitRetry reports whether a quick retry is due, after its delay. Longer waits are the engine's.
+func (r *reply) awaitRetry(ctx context.Context, failures int) bool {
+	const maxRetries, minTimeLeft = 4, 200 * time.Millisecond
+	delay := rand.N(10 * time.Millisecond << failures)
+	deadline, limited := ctx.Deadline()
+	if r.Status != http.StatusInternalServerError && r.Status != http.StatusServiceUnavailable || r.Header.Get("Retry-After") != "" ||
+		failures > maxRetries || limited && time.Until(deadline) < delay+minTimeLeft {
+		return false
+	}
+	backoff.Sleep(ctx, delay)
+	return ctx.Err() == nil
 }
 
 // sendWithKeys repeats a request whose signature was refused, and which therefore had no effect.
@@ -96,13 +120,17 @@ func (b *backend) sendSigned(ctx context.Context, q request, c aws.Credentials) 
 		return nil, fmt.Errorf("%w: %w", driver.ErrUnavailable, err)
 	}
 	// The condition is signed, so that a proxy cannot drop it unnoticed.
-	if q.version != "" {
+	switch {
+	case q.version != "" && b.bareETags.Load():
+		req.Header.Set("If-Match", q.version)
+	case q.version != "":
 		req.Header.Set("If-Match", `"`+q.version+`"`)
-	} else if q.method == http.MethodPut {
+	case q.method == http.MethodPut:
 		req.Header.Set("If-None-Match", "*")
 	}
 	if q.method == http.MethodPut {
 		req.Header.Set("Content-Type", "application/json")
+		req.Header.Set("Content-Md5", base64.StdEncoding.EncodeToString(checksum(q.body))) // Object Lock demands it
 	}
 	hash := fmt.Sprintf("%x", sha256.Sum256(q.body))
 	req.Header.Set("X-Amz-Content-Sha256", hash)
@@ -123,6 +151,13 @@ func (b *backend) sendSigned(ctx context.Context, q request, c aws.Credentials) 
 		_ = xml.Unmarshal(r.Body, &r.failure) // a proxy's page leaves it empty
 	}
 	return r, nil
+}
+
+// checksum returns the MD5 of data. No security depends on it, so a strict FIPS mode need not stop it.
+func checksum(data []byte) []byte {
+	var sum [md5.Size]byte
+	fips140.WithoutEnforcement(func() { sum = md5.Sum(data) })
+	return sum[:]
 }
 
 // A reply is the server's answer to a request.

@@ -20,13 +20,16 @@ import (
 
 var seaweedFS = servertest.Once(func(tb testing.TB) *s3test.Server { return s3test.Start(tb, s3test.Options{SeaweedFS: true}) })
 
-func onBothServers(t *testing.T, test func(*testing.T, *s3test.Server)) {
+var ceph = servertest.Once(func(tb testing.TB) *s3test.Server { return s3test.Start(tb, s3test.Options{Ceph: true}) })
+
+func onEachServer(t *testing.T, test func(*testing.T, *s3test.Server)) {
 	t.Run("MinIO", func(t *testing.T) { test(t, s3test.Shared(t)) })
 	t.Run("SeaweedFS", func(t *testing.T) { test(t, seaweedFS(t)) })
+	t.Run("Ceph", func(t *testing.T) { test(t, ceph(t)) })
 }
 
 func TestConformance(t *testing.T) {
-	onBothServers(t, func(t *testing.T, s *s3test.Server) {
+	onEachServer(t, func(t *testing.T, s *s3test.Server) {
 		kvtest.Run(t, kvtest.Harness{Place: func(tb testing.TB) func() kvstore.Backend {
 			url := s.URL(tb)
 			return func() kvstore.Backend { return backendAt(tb, url) }
@@ -34,12 +37,21 @@ func TestConformance(t *testing.T) {
 	})
 }
 
+func TestConformanceWithAmazonsHabits(t *testing.T) {
+	s := s3test.Shared(t)
+	proxy := s3test.LikeAmazon(t, s.Addr(), 50)
+	kvtest.Run(t, kvtest.Harness{Place: func(tb testing.TB) func() kvstore.Backend {
+		url := strings.Replace(s.URL(tb), s.Addr(), proxy, 1) + "&sse_kms_key_id=" + s3test.KMSKey
+		return func() kvstore.Backend { return backendAt(tb, url) }
+	}})
+}
+
 func TestServersRefusalsAreExplained(t *testing.T) {
 	refuses := func(t *testing.T, s *s3test.Server, old, new, want string) {
 		_, err := tryOpen(t, strings.Replace(s.URL(t), old, new, 1))
 		wantError(t, err, holdfast.ErrRefused, want)
 	}
-	onBothServers(t, func(t *testing.T, s *s3test.Server) {
+	onEachServer(t, func(t *testing.T, s *s3test.Server) {
 		refuses(t, s, "@", "x@", "secret key is wrong")
 		refuses(t, s, s3test.User, "nobody", "does not know the access key")
 		refuses(t, s, s3test.Bucket, "missing", "bucket missing does not exist")
@@ -59,7 +71,7 @@ func TestReadOnlyUserCanInspect(t *testing.T) {
 }
 
 func TestManyNewClientsShareTheScratchObjects(t *testing.T) {
-	onBothServers(t, func(t *testing.T, s *s3test.Server) {
+	onEachServer(t, func(t *testing.T, s *s3test.Server) {
 		url := s.URL(t)
 		errs := make([]error, 200)
 		var wg sync.WaitGroup
@@ -70,14 +82,14 @@ func TestManyNewClientsShareTheScratchObjects(t *testing.T) {
 		wg.Wait()
 		must(t, cmp.Or(errs...))
 		list := s.Do(t, "GET", s3test.Bucket+"?list-type=2&prefix="+backendAt(t, url).prefix, "")
-		if n := strings.Count(list, "<Key>") - strings.Count(list, "/absent.json"); n != len(errs)+1 {
+		if n := strings.Count(list, "<Key>") - strings.Count(list, "/absent.json"); n <= len(errs) || n > len(errs)+writeObjects {
 			t.Errorf("%d records take %d objects", len(errs), n)
 		}
 	})
 }
 
 func TestListPagesUnderAnOddPrefix(t *testing.T) {
-	onBothServers(t, func(t *testing.T, s *s3test.Server) {
+	onEachServer(t, func(t *testing.T, s *s3test.Server) {
 		url := strings.Replace(s.URL(t), "?", "/a%20b+c=%25%3F锁?", 1)
 		b := backendAt(t, url)
 		_, err := create(t, backendAt(t, strings.Replace(url, "?", "/locks?", 1)), "nested")
@@ -117,15 +129,20 @@ func TestRecordsAreDeletedOnSeaweedFSButNotOnMinIO(t *testing.T) {
 }
 
 func TestDoctorReadsTheBucketsSettings(t *testing.T) {
-	onBothServers(t, func(t *testing.T, s *s3test.Server) {
+	onEachServer(t, func(t *testing.T, s *s3test.Server) {
 		bucket := strings.ReplaceAll(servertest.Name(), "_", "-")
 		s.Do(t, "PUT", bucket, "")
-		b := backendAt(t, strings.Replace(s.URL(t), s3test.Bucket, bucket, 1))
+		url := strings.Replace(s.URL(t), s3test.Bucket, bucket, 1)
+		b := backendAt(t, url)
 		wantFindings(t, b, "")
 		s.Do(t, "PUT", bucket+"?versioning", "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>")
 		s.Do(t, "PUT", bucket+"?lifecycle", "<LifecycleConfiguration><Rule><Status>Enabled</Status><Filter><Prefix>"+b.prefix+
 			"</Prefix></Filter><Expiration><Days>1</Days></Expiration></Rule></LifecycleConfiguration>")
-		wantFindings(t, b, "lifecycle=critical versioning=warning")
+		want := "lifecycle=critical versioning=warning"
+		if strings.HasSuffix(t.Name(), "Ceph") { // Version 16 compares conditions with the new, empty version.
+			want = "conditions=critical atomicity=unchecked cleanup=unchecked " + want
+		}
+		wantFindings(t, backendAt(t, url), want)
 	})
 }
 

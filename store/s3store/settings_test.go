@@ -56,6 +56,7 @@ func TestMistakesInTheURLAreNamed(t *testing.T) {
 		"s3:///p":                            "no bucket",
 		"s3://minio:9000/b":                  "in place of the bucket",
 		"s3://b.s3.amazonaws.com":            "in place of the bucket",
+		"s3://b--use1-az4--x-s3":             "directory bucket",
 		"s3://b//p":                          "variable unset",
 		"s3://b/p/..":                        "a part . or ..",
 		"s3://b/" + strings.Repeat("p", 251): "at most 250",

@@ -13,9 +13,9 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/holdfast-go/holdfast/internal/testutil/k8stest"
+	"github.com/holdfast-go/holdfast/internal/testutil/s3test"
 	"github.com/holdfast-go/holdfast/internal/testutil/stores"
 )
 
@@ -41,16 +41,8 @@ func serve(t *testing.T, d stores.Deployment, h http.Handler) string {
 
 // dateLikeAmazon rounds the date of a success up, and gives an error an old one.
 func dateLikeAmazon(t *testing.T, d stores.Deployment) string {
-	p := proxyTo("http", d)
-	p.ModifyResponse = func(r *http.Response) error {
-		shift := time.Second
-		if r.StatusCode >= http.StatusBadRequest {
-			shift = -900 * time.Millisecond
-		}
-		r.Header.Set("Date", time.Now().Add(shift).UTC().Format(http.TimeFormat))
-		return nil
-	}
-	return serve(t, d, p)
+	addr := d.Servers[0].Addr()
+	return strings.Replace(d.URL, addr, s3test.LikeAmazon(t, addr, 0), 1)
 }
 
 func throttle(t *testing.T, d stores.Deployment, pass, refuse http.HandlerFunc) (string, func(bool)) {

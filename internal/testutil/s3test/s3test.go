@@ -1,7 +1,7 @@
-// Package s3test runs real S3 servers for tests: MinIO and SeaweedFS.
+// Package s3test runs real S3 servers for tests: MinIO, SeaweedFS and Ceph.
 //
-// The programs are minio and weed, or those that the environment variables
-// HOLDFAST_MINIO_SERVER and HOLDFAST_SEAWEEDFS_SERVER name.
+// The programs are minio, weed and radosgw, or those that the environment variables
+// HOLDFAST_MINIO_SERVER, HOLDFAST_SEAWEEDFS_SERVER and HOLDFAST_CEPH_SERVER name.
 package s3test
 
 import (
@@ -10,6 +10,7 @@ import (
 	"crypto/md5"
 	"crypto/sha256"
 	"encoding/base64"
+	"encoding/xml"
 	"fmt"
 	"io"
 	"net/http"
@@ -28,20 +29,23 @@ import (
 const (
 	User   = "app"    // an access key with all rights
 	Reader = "reader" // on SeaweedFS, an access key that may only read and list
+	Guest  = "guest"  // on Ceph, a user and access key without any rights
+	KMSKey = "locks"  // on MinIO, the name of a key for encryption
 	Bucket = "bucket"
 	Region = "us-east-1"
 )
 
 // Options configures a server. The zero value is MinIO, which starts much faster.
 type Options struct {
-	SeaweedFS bool
-	Password  string // the secret key of all users, with at least 8 characters
+	SeaweedFS, Ceph bool
+	Password        string // the secret key of all users, with at least 8 characters
 }
 
 // A Server is one process, whose data survives Kill.
 type Server struct {
 	servertest.Node
 	addr, password string
+	process        *servertest.Process
 }
 
 // Start starts a server and waits until it accepts writes. It is killed when the test ends.
@@ -50,12 +54,15 @@ func Start(tb testing.TB, o Options) *Server {
 	s := &Server{addr: servertest.Addr(tb), password: cmp.Or(o.Password, "dummy-secret")}
 	p := &servertest.Process{Dir: servertest.Dir(tb), Ready: s.ready}
 	p.Env = []string{"HOME=" + p.Dir, "AWS_EC2_METADATA_DISABLED=true"}
-	if o.SeaweedFS {
+	switch {
+	case o.SeaweedFS:
 		s.seaweedFS(tb, p)
-	} else {
+	case o.Ceph:
+		s.ceph(tb, p)
+	default:
 		s.minIO(tb, p)
 	}
-	s.Node = servertest.StartNode(tb, s.addr, p)
+	s.Node, s.process = servertest.StartNode(tb, s.addr, p), p
 	return s
 }
 
@@ -72,7 +79,27 @@ func (s *Server) minIO(tb testing.TB, p *servertest.Process) {
 	p.Path = servertest.Program(tb, "HOLDFAST_MINIO_SERVER", "minio")
 	p.Args = []string{"server", "--quiet", "--address", s.addr, "data"}
 	p.Env = append(p.Env, "MINIO_UPDATE=off", "MINIO_BROWSER=off", "MINIO_SITE_REGION="+Region,
-		"MINIO_ROOT_USER="+User, "MINIO_ROOT_PASSWORD="+s.password)
+		"MINIO_ROOT_USER="+User, "MINIO_ROOT_PASSWORD="+s.password,
+		"MINIO_KMS_SECRET_KEY="+KMSKey+":"+base64.StdEncoding.EncodeToString(make([]byte, 32)))
+}
+
+// SetPassword restarts MinIO with another secret key.
+func (s *Server) SetPassword(password string) {
+	s.password, s.process.Env = password, append(s.process.Env, "MINIO_ROOT_PASSWORD="+password)
+	s.Restart()
+}
+
+// KeysFor returns the variables with temporary keys of MinIO that have only the rights in a policy.
+func (s *Server) KeysFor(tb testing.TB, policy string) map[string]string {
+	tb.Helper()
+	form := url.Values{"Action": {"AssumeRole"}, "Version": {"2011-06-15"}, "Policy": {policy}}
+	var reply struct {
+		Keys struct{ AccessKeyId, SecretAccessKey, SessionToken string } `xml:"AssumeRoleResult>Credentials"`
+	}
+	servertest.Check(tb, xml.Unmarshal([]byte(s.Do(tb, http.MethodPost, "", form.Encode())), &reply))
+	return map[string]string{
+		"AWS_ACCESS_KEY_ID": reply.Keys.AccessKeyId, "AWS_SECRET_ACCESS_KEY": reply.Keys.SecretAccessKey, "AWS_SESSION_TOKEN": reply.Keys.SessionToken,
+	}
 }
 
 func (s *Server) seaweedFS(tb testing.TB, p *servertest.Process) {
@@ -127,8 +154,13 @@ func (s *Server) send(method, path, body string) (string, error) {
 	hash, sum := fmt.Sprintf("%x", sha256.Sum256([]byte(body))), md5.Sum([]byte(body))
 	req.Header.Set("X-Amz-Content-Sha256", hash)
 	req.Header.Set("Content-Md5", base64.StdEncoding.EncodeToString(sum[:]))
+	service := "s3"
+	if path == "" {
+		service = "sts"
+		req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+	}
 	keys := aws.Credentials{AccessKeyID: User, SecretAccessKey: s.password}
-	if err := v4.NewSigner().SignHTTP(ctx, keys, req, hash, "s3", Region, time.Now()); err != nil {
+	if err := v4.NewSigner().SignHTTP(ctx, keys, req, hash, service, Region, time.Now()); err != nil {
 		return "", err
 	}
 	resp, err := http.DefaultClient.Do(req)
