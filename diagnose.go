@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/internal/testlock"
 )
 
 // A Finding is the result of one check of a store. It has the name of the Check, a
@@ -59,13 +60,7 @@ func (c *Client) Diagnose(ctx context.Context) ([]Finding, error) {
 	return findings, nil
 }
 
-const (
-	probeName = "holdfast:doctor"
-	probeTTL  = 10 * time.Second
-	// A store with several shards may work for one name and fail for another, or for a
-	// batch. The probe therefore takes this many more locks.
-	extraProbes = 7
-)
+const probeTTL = 10 * time.Second
 
 // probeFinding describes the result of runProbe.
 func (c *Client) probeFinding(slowest time.Duration, err error) Finding {
@@ -101,7 +96,7 @@ func (c *Client) runProbe(ctx context.Context) (slowest time.Duration, err error
 	if c.profile.MaxTTL > 0 {
 		ttl = min(ttl, c.profile.MaxTTL)
 	}
-	m := c.Mutex(probeName, &MutexOptions{TTL: ttl, NoRenew: true, Wait: c.opts.Timeout, Patience: c.opts.Timeout})
+	m := c.Mutex(testlock.Name, &MutexOptions{TTL: ttl, NoRenew: true, Wait: c.opts.Timeout, Patience: c.opts.Timeout})
 	var lease *Lease
 	err = timed(func() (err error) {
 		lease, err = m.TryLock(ctx) // Lock would retry and hide the store's error
@@ -125,9 +120,9 @@ func (c *Client) runProbe(ctx context.Context) (slowest time.Duration, err error
 // lockExtraProbes returns the leases that it got, even if it fails. It skips locks that
 // another probe still holds.
 func (c *Client) lockExtraProbes(ctx context.Context, ttl time.Duration) ([]*Lease, error) {
-	leases := make([]*Lease, extraProbes)
-	err := inParallel(extraProbes, func(i int) (err error) {
-		m := c.Mutex(fmt.Sprint(probeName, ":", i+1), &MutexOptions{TTL: ttl, NoRenew: true})
+	leases := make([]*Lease, len(testlock.Extra))
+	err := inParallel(len(leases), func(i int) (err error) {
+		m := c.Mutex(testlock.Extra[i], &MutexOptions{TTL: ttl, NoRenew: true})
 		if leases[i], err = m.TryLock(ctx); errors.Is(err, ErrHeld) {
 			return nil
 		}

@@ -43,7 +43,7 @@ func open(param storeurl.Param) (*file, error) {
 
 // load sets the path and the content. Its error does not show the path.
 func (f *file) load() (err error) {
-	if f.path, err = absolute(f.param.Value); err != nil {
+	if f.path, err = Absolute(f.param.Value); err != nil {
 		return err
 	}
 	info, err := os.Stat(f.path)
@@ -70,6 +70,7 @@ type Text struct {
 	Name    string // for errors
 	Raw     string
 	Decoded string // UTF-8 with Unix line endings
+	Once    bool   // the file is a pipe or a descriptor, which another reader would find empty
 }
 
 // ReadText reads a file that has a format of its own, once. Its error is only the cause,
@@ -77,7 +78,11 @@ type Text struct {
 func ReadText(param storeurl.Param) (Text, error) {
 	f := &file{param: param}
 	err := f.load()
-	return Text{f.String(), f.content, strings.Join(usertext.Lines(f.content), "\n")}, err
+	return f.text(), err
+}
+
+func (f *file) text() Text {
+	return Text{f.String(), f.content, strings.Join(usertext.Lines(f.content), "\n"), f.once}
 }
 
 // String names the file for an error. It shows the value only if that is evidently a
@@ -103,9 +108,9 @@ func (f *file) reload() bool {
 	return true
 }
 
-// absolute expands a leading ~, which shells leave alone inside a URL. It does not clean
+// Absolute expands a leading ~, which shells leave alone inside a URL. It does not clean
 // the path, because ".." may follow a symbolic link.
-func absolute(path string) (string, error) {
+func Absolute(path string) (string, error) {
 	switch {
 	case len(path) > 1 && path[0] == '~' && os.IsPathSeparator(path[1]):
 		home, err := os.UserHomeDir()

@@ -10,8 +10,8 @@ import (
 	"github.com/holdfast-go/holdfast/internal/usertext"
 )
 
-// toPEM returns the content of a PEM or DER file in the strict form that package pem reads.
-func toPEM(content string) string {
+// ToPEM returns the content of a PEM or DER file in the strict form that package pem reads.
+func ToPEM(content string) string {
 	if kind := derType([]byte(content)); kind != "" {
 		return string(pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: []byte(content)}))
 	}
@@ -41,28 +41,28 @@ func derType(b []byte) string {
 // truncated reports whether a file ends inside a PEM block. Package pem would return the
 // blocks before it without an error.
 func truncated(f *file) bool {
-	text := toPEM(f.content)
+	text := ToPEM(f.content)
 	last, _ := pem.Decode([]byte(text[max(0, strings.LastIndex(text, "-----BEGIN")):]))
 	return last == nil
 }
 
 func parseRoots(ca *file) (*x509.CertPool, error) {
 	pool := x509.NewCertPool()
-	if !pool.AppendCertsFromPEM([]byte(toPEM(ca.content))) {
+	if !pool.AppendCertsFromPEM([]byte(ToPEM(ca.content))) {
 		return nil, lockerr.Invalid("%v contains no PEM or DER certificate; specify the server's CA certificate in PEM format", ca)
 	}
 	return pool, nil
 }
 
 func parseKeyPair(cert, key *file, passphrase string) ([]tls.Certificate, error) {
-	certPEM, keyPEM := toPEM(cert.content), toPEM(key.content)
+	certPEM, keyPEM := ToPEM(cert.content), ToPEM(key.content)
 	if block, _ := pem.Decode([]byte(keyPEM)); block != nil && block.Headers["DEK-Info"] != "" && passphrase != "" {
 		//lint:ignore SA1019 The file is the user's own, and libpq reads this format.
 		der, err := x509.DecryptPEMBlock(block, []byte(passphrase))
 		if err != nil || derType(der) == "" {
 			return nil, lockerr.Invalid("%v cannot be decrypted; check sslpassword", key)
 		}
-		keyPEM = toPEM(string(der))
+		keyPEM = ToPEM(string(der))
 	}
 	pair, err := tls.X509KeyPair([]byte(certPEM), []byte(keyPEM))
 	switch {

@@ -14,7 +14,8 @@ import (
 // maxSize is several times the size of a system's CA bundle.
 const maxSize = 4 << 20
 
-var errTooLarge = fmt.Errorf("larger than %d MiB", maxSize>>20)
+// ErrTooLarge is the error of [ReadAll] for content past the limit.
+var ErrTooLarge = fmt.Errorf("larger than %d MiB", maxSize>>20)
 
 // Clean removes the white space and invisible characters, such as a byte order mark,
 // that files and the clipboard leave around a value.
@@ -44,7 +45,7 @@ func Lines(content string) []string {
 func ReadAll(r io.Reader) (string, error) {
 	b, err := io.ReadAll(io.LimitReader(r, maxSize+1))
 	if len(b) > maxSize {
-		return "", errTooLarge
+		return "", ErrTooLarge
 	}
 	return string(b), err
 }

@@ -83,6 +83,10 @@ type Info struct {
 	// RoundsUp means that the server's clock may be ahead of the true time by up to Resolution.
 	RoundsUp bool
 
+	// PingKey is read to check the connection and the clock. It need not exist, and defaults to
+	// the key of the lock "holdfast-ping".
+	PingKey string
+
 	// Weak lists weaknesses other than ClockStep, LateDuplicates and TokenNeedsClock, which
 	// every backend has.
 	Weak []driver.Weakness

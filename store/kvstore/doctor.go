@@ -1,6 +1,7 @@
 package kvstore
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -9,8 +10,10 @@ import (
 	"github.com/holdfast-go/holdfast/store/kvstore/internal/state"
 )
 
-// pingName is read, but never written.
-const pingName = "holdfast-ping"
+// pingKey is read, but never written.
+func (s *Store) pingKey() string {
+	return cmp.Or(s.backend.Info().PingKey, s.backend.Key(Locks, "holdfast-ping"))
+}
 
 // Ping implements driver.Pinger.
 func (s *Store) Ping(ctx context.Context) error {
@@ -18,7 +21,7 @@ func (s *Store) Ping(ctx context.Context) error {
 		if p, ok := s.backend.(driver.Pinger); ok {
 			return Item{}, unsent(p.Ping(ctx))
 		}
-		return s.get(ctx, s.backend.Key(Locks, pingName))
+		return s.get(ctx, s.pingKey())
 	})
 	return err
 }
@@ -40,7 +43,7 @@ func (s *Store) Diagnose(ctx context.Context) ([]driver.Finding, error) {
 func (s *Store) checkClock(ctx context.Context) (driver.Finding, error) {
 	f := driver.Finding{Check: "clock", Severity: driver.Fine, Found: "the server's clock agrees with this machine's"}
 	sent := time.Now()
-	item, err := s.get(ctx, s.backend.Key(Locks, pingName))
+	item, err := s.get(ctx, s.pingKey())
 	off := max(time.Until(item.Now)-s.lead, sent.Sub(item.Now.Add(s.lag(item))))
 	switch {
 	case err != nil:

@@ -11,12 +11,27 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
 	"github.com/aws/aws-sdk-go-v2/config"
+	"github.com/aws/aws-sdk-go-v2/credentials"
+	"github.com/aws/aws-sdk-go-v2/credentials/endpointcreds"
+	"github.com/aws/aws-sdk-go-v2/credentials/stscreds"
 	"github.com/aws/smithy-go/logging"
 
 	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/internal/storeurl"
+	"github.com/holdfast-go/holdfast/internal/urlfile"
 	"github.com/holdfast-go/holdfast/internal/usertext"
 	"github.com/holdfast-go/holdfast/store/internal/httpcall"
 )
+
+func variable(name string) string { return usertext.Value(os.Getenv(name)) }
+
+// An awsSource loads the AWS variables and files. It gives the SDK only what Holdfast's own
+// reader has checked and decoded.
+type awsSource struct {
+	region, profile string
+	timeout         time.Duration
+	files           sharedFiles
+}
 
 // loadAWS reads the AWS variables and files, unless the URL leaves nothing to them.
 func (s *settings) loadAWS(ctx context.Context) (aws.Config, error) {
@@ -24,48 +39,83 @@ func (s *settings) loadAWS(ctx context.Context) (aws.Config, error) {
 	if s.accessKey != "" && s.region != "" && s.endpoint != "" && s.profile == "" && !needsRoots {
 		return aws.Config{Region: s.region}, nil
 	}
-	files := []string{
-		cmp.Or(usertext.Value(os.Getenv("AWS_CONFIG_FILE")), config.DefaultSharedConfigFilename()),
-		cmp.Or(usertext.Value(os.Getenv("AWS_SHARED_CREDENTIALS_FILE")), config.DefaultSharedCredentialsFilename()),
-	}
-	for i, path := range files {
-		decoded, err := decodedCopy(path)
-		if decoded != "" {
-			defer os.Remove(decoded)
-			files[i] = decoded
-		}
-		if err != nil {
-			return aws.Config{}, lockerr.Invalid("%q cannot be converted: %v; save it as UTF-8 without a byte order mark", path, err)
-		}
-	}
-	cfg, err := config.LoadDefaultConfig(ctx,
-		config.WithSharedConfigFiles(files[:1]), config.WithSharedCredentialsFiles(files[1:]),
-		config.WithRegion(s.region), config.WithSharedConfigProfile(s.profile), config.WithLogger(logging.Nop{}),
+	s.source = &awsSource{
+		region: cmp.Or(s.region, variable("AWS_REGION"), variable("AWS_DEFAULT_REGION")), profile: s.profile, files: findSharedFiles(),
 		// The SDK refreshes credentials without a deadline, and all requests wait for that.
-		config.WithHTTPClient(awshttp.NewBuildableClient().WithTimeout(max(10*time.Second, s.Client.Timeout))))
-	if errors.As(err, new(config.SharedConfigProfileNotExistError)) {
-		return cfg, lockerr.Invalid("the AWS profile does not exist; check the parameter profile, AWS_PROFILE and any source_profile")
-	} else if err != nil {
-		return cfg, lockerr.Invalid("the AWS settings cannot be loaded: %s; check the AWS_ variables and the files in ~/.aws", httpcall.Text(err.Error()))
+		timeout: max(10*time.Second, s.Client.Timeout),
 	}
-	return cfg, nil
+	cfg, bundle, err := s.source.load(ctx)
+	s.bundle = bundle
+	return cfg, err
 }
 
-// decodedCopy returns the path of a private copy in plain UTF-8, or "" if a file needs none. The
-// SDK accepts only paths, and silently skips a profile in UTF-16 or after a byte order mark.
-func decodedCopy(path string) (string, error) {
-	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
-		return "", nil // a pipe can be read only once
-	}
-	raw, err := os.ReadFile(path)
-	text := strings.NewReplacer("\r\n", "\r\n", "\r", "\n").Replace(usertext.Decode(string(raw)))
-	if err != nil || text == string(raw) {
-		return "", nil
-	}
-	f, err := os.CreateTemp("", "holdfast-aws-")
+// load also returns the CA bundle, if one is set.
+func (a *awsSource) load(ctx context.Context) (cfg aws.Config, bundle *urlfile.TLS, err error) {
+	paths, remove, err := a.files.forSDK()
+	defer remove()
 	if err != nil {
-		return "", err
+		return cfg, nil, err
 	}
-	_, err = f.WriteString(text)
-	return f.Name(), lockerr.Join(err, f.Close())
+	o := config.LoadOptions{
+		SharedConfigFiles: paths[:1], SharedCredentialsFiles: paths[1:], Region: a.region, Logger: logging.Nop{},
+		HTTPClient: awshttp.NewBuildableClient().WithTimeout(a.timeout),
+	}
+	readTokenFiles(&o)
+	if bundle, err = readBundle(ctx, &o, a.selectProfile(&o)); err != nil {
+		return cfg, nil, err
+	}
+	cfg, err = config.LoadDefaultConfig(ctx, func(to *config.LoadOptions) error { *to = o; return nil })
+	if errors.As(err, new(config.SharedConfigProfileNotExistError)) {
+		err = lockerr.Invalid("the AWS profile does not exist; %s", cmp.Or(a.files.unreadable(), "check the parameter profile, AWS_PROFILE and any source_profile"))
+	} else if err != nil {
+		err = lockerr.Invalid("the AWS settings cannot be loaded: %s; check the AWS_ variables and the files in ~/.aws", httpcall.Text(err.Error()))
+	}
+	return cfg, bundle, err
+}
+
+// selectProfile returns the name of the profile that applies.
+func (a *awsSource) selectProfile(o *config.LoadOptions) string {
+	written := cmp.Or(os.Getenv("AWS_PROFILE"), os.Getenv("AWS_DEFAULT_PROFILE"))
+	name := cmp.Or(a.profile, usertext.Value(written), "default")
+	if o.SharedConfigProfile = a.profile; a.profile == "" && written != usertext.Value(written) {
+		// Unlike the variable, this option would put the profile before the keys in other variables.
+		o.SharedConfigProfile = name
+		if env, _ := config.NewEnvConfig(); env.Credentials.HasKeys() {
+			o.Credentials = credentials.StaticCredentialsProvider{Value: env.Credentials}
+		}
+	}
+	return name
+}
+
+func readBundle(ctx context.Context, o *config.LoadOptions, profile string) (*urlfile.TLS, error) {
+	file := storeurl.Param{Name: "AWS_CA_BUNDLE", Value: variable("AWS_CA_BUNDLE")}
+	if file.Value == "" {
+		shared, _ := config.LoadSharedConfigProfile(ctx, profile, func(to *config.LoadSharedConfigOptions) { // load reports the error
+			to.ConfigFiles, to.CredentialsFiles = o.SharedConfigFiles, o.SharedCredentialsFiles
+		})
+		if file = (storeurl.Param{Name: "ca_bundle", Value: usertext.Value(shared.CustomCABundle)}); file.Value == "" {
+			return nil, nil
+		}
+	}
+	bundle, err := urlfile.OpenTLS(urlfile.TLSParams{CA: file})
+	if err != nil {
+		return nil, err
+	}
+	text, err := urlfile.ReadText(file)
+	o.CustomCABundle = strings.NewReader(urlfile.ToPEM(text.Raw))
+	return bundle, err
+}
+
+// readTokenFiles replaces the SDK's readers for the tokens of a pod.
+func readTokenFiles(o *config.LoadOptions) {
+	o.WebIdentityRoleCredentialOptions = func(w *stscreds.WebIdentityRoleOptions) {
+		if path, ok := w.TokenRetriever.(stscreds.IdentityTokenFile); ok {
+			w.TokenRetriever = tokenFile{Name: "the web identity token file", Value: usertext.Value(string(path))}
+		}
+		w.RoleARN, w.RoleSessionName = usertext.Value(w.RoleARN), usertext.Value(w.RoleSessionName)
+	}
+	const name = "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE"
+	if path := variable(name); path != "" {
+		o.EndpointCredentialOptions = func(e *endpointcreds.Options) { e.AuthorizationTokenProvider = tokenFile{Name: name, Value: path} }
+	}
 }

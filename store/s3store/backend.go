@@ -30,6 +30,8 @@ type backend struct {
 	keys           *keyring
 	url            *url.URL
 	bucket, region string
+	object         ObjectOptions
+	requesterPays  bool
 	prefix         string        // empty, or with a final slash
 	timeout        time.Duration // of one request
 	skew           atomic.Int64  // corrects the time in signatures
@@ -48,7 +50,7 @@ func newBackend(cfg aws.Config, s *settings) (*backend, error) {
 	}
 	b := &backend{
 		keys: newKeyring(cfg, s), url: u, bucket: s.bucket, region: region,
-		prefix: strings.TrimLeft(strings.Trim(s.Prefix, "/")+"/", "/"), timeout: cmp.Or(s.Client.Timeout, 3*time.Second),
+		prefix: s.folder(), object: s.Object, requesterPays: s.RequesterPays, timeout: cmp.Or(s.Client.Timeout, 3*time.Second),
 	}
 	b.client, b.ownsClient = s.httpClient(cfg, u.Hostname())
 	b.creates, b.updates, b.deletes = newCheck(b.probeCreate), newCheck(b.probeUpdate), newCheck(b.probeDelete)
@@ -60,14 +62,21 @@ func newBackend(cfg aws.Config, s *settings) (*backend, error) {
 // Info allows for Amazon S3, which rounds the date of a success up, and gives an error one that is
 // up to two seconds earlier.
 func (b *backend) Info() kvstore.Info {
-	return kvstore.Info{Name: "s3", Resolution: time.Second, AbsentLag: 2 * time.Second, RoundsUp: true}
+	return kvstore.Info{
+		Name: "s3", Resolution: time.Second, AbsentLag: 2 * time.Second, RoundsUp: true,
+		PingKey: b.probeKey("ping"),
+	}
 }
 
 var recordFile = lazyregexp.New(`^[\w-]*\.[0-9a-f]{32}\.json$`)
 
-// Key shows the start of the name to people, and tells names apart by a hash. Servers on a file
-// system limit a key's length, may ignore its case, and cannot have both "a" and "a/b".
 func (b *backend) Key(space kvstore.Space, name string) string {
+	return b.prefix + relativeKey(space, name)
+}
+
+// relativeKey shows the start of the name to people, and tells names apart by a hash. Servers on a
+// file system limit a key's length, may ignore its case, and cannot have both "a" and "a/b".
+func relativeKey(space kvstore.Space, name string) string {
 	readable := strings.Map(func(r rune) rune {
 		if special(r) {
 			return '_'
@@ -75,24 +84,26 @@ func (b *backend) Key(space kvstore.Space, name string) string {
 		return r
 	}, name)
 	sum := sha256.Sum256([]byte(name))
-	return fmt.Sprintf("%s%s/%.64s.%x.json", b.prefix, space, readable, sum[:16])
+	return fmt.Sprintf("%s/%.64s.%x.json", space, readable, sum[:16])
 }
 
 func (b *backend) Get(ctx context.Context, key string) (kvstore.Item, error) {
 	r, err := b.send(ctx, request{method: http.MethodGet, key: key})
 	switch {
 	case errors.Is(err, httpcall.ErrTooLarge):
-		return kvstore.Item{}, fmt.Errorf("%w: the object %s is too large for a record; move it, or use another prefix", driver.ErrKind, key)
+		return kvstore.Item{}, fmt.Errorf("%w: the object %s is too large for a record; move it", driver.ErrKind, key)
 	case err != nil:
 		return kvstore.Item{}, err
 	case r.absent():
 		return kvstore.Item{Key: key, Now: r.Date}, nil
+	case r.Code == "AccessDenied":
+		return kvstore.Item{}, b.explainDeniedRead(ctx, r)
 	case !r.OK():
 		return kvstore.Item{}, b.explain(r)
 	case strings.HasPrefix(r.Header.Get("Content-Type"), "text/html"):
 		return kvstore.Item{}, refused("the reply is a web page; %s", notS3)
 	case len(r.Body) == 0 && r.Header.Get("ETag") != "":
-		return kvstore.Item{}, fmt.Errorf("%w: the object %s is empty; delete it, or use another prefix", driver.ErrKind, key)
+		return kvstore.Item{}, fmt.Errorf("%w: the object %s is empty; delete it", driver.ErrKind, key)
 	}
 	return r.item(r.Body, driver.ErrRefused)
 }

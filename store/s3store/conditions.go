@@ -16,6 +16,7 @@ import (
 // Probes find that out on scratch objects, whose content never changes.
 const (
 	probeBody    = `{"holdfast":"Clients use this object to check conditional writes."}` + "\n"
+	checksFolder = "holdfast-checks/"
 	wrongVersion = "00000000000000000000000000000000"
 )
 
@@ -146,7 +147,7 @@ func (b *backend) probeDelete(ctx context.Context) error {
 	return unsupported(errors.New("the server ignores If-Match if the object has been deleted"))
 }
 
-func (b *backend) probeKey(name string) string { return b.prefix + "holdfast-checks/" + name + ".json" }
+func (b *backend) probeKey(name string) string { return b.prefix + checksFolder + name + ".json" }
 
 // probe sends a write for a scratch object. It returns false and nil if the condition stopped it.
 func (b *backend) probe(ctx context.Context, method, name, version string) (applied bool, err error) {

@@ -2,6 +2,7 @@ package s3store
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -12,6 +13,8 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/testlock"
+	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 	"github.com/holdfast-go/holdfast/store/kvstore"
 )
 
@@ -22,10 +25,29 @@ func (b *backend) Diagnose(ctx context.Context) ([]driver.Finding, error) {
 	}
 	var rules lifecycle
 	_, rules.err = b.readBucket(ctx, url.Values{"lifecycle": {""}}, &rules)
-	return []driver.Finding{
+	findings := []driver.Finding{
 		b.diagnoseConditions(ctx), b.diagnoseAtomicity(ctx), b.diagnoseCleanup(ctx),
 		b.diagnoseLifecycle(rules), b.diagnoseVersioning(ctx, rules),
-	}, nil
+	}
+	if _, err := b.Get(ctx, b.Key(kvstore.Locks, testlock.Name)); errors.Is(err, errDenied) {
+		findings = append(findings, storeutil.NamedRightsFinding())
+	}
+	return append(findings, b.diagnoseRetention(ctx)...), nil
+}
+
+// diagnoseRetention reports only a rule that it can read, because most servers have no Object Lock.
+func (b *backend) diagnoseRetention(ctx context.Context) []driver.Finding {
+	var lock struct {
+		Mode string `xml:"Rule>DefaultRetention>Mode"`
+	}
+	if _, err := b.readBucket(ctx, url.Values{"object-lock": {""}}, &lock); err != nil || lock.Mode == "" {
+		return nil
+	}
+	return []driver.Finding{{
+		Check: "retention", Severity: driver.Warning, Found: "Object Lock retains every version of an object",
+		Risk:   "Each renewal adds a version that costs money and cannot be deleted until its retention ends.",
+		Remedy: "Use long TTLs, or move all clients to a bucket without a default retention.",
+	}}
 }
 
 // passed returns the finding of a check that found nothing wrong, or that err prevented.
@@ -68,7 +90,7 @@ func (b *backend) diagnoseAtomicity(ctx context.Context) driver.Finding {
 			return driver.Finding{
 				Check: check, Severity: driver.Warning, Found: "one concurrent writer won, but others got no reply in time",
 				Risk:   "Contended locks are slow, and a holder with a short TTL can miss its renewals.",
-				Remedy: "Keep TTLs at 30 s or more and contenders few, or use another server.",
+				Remedy: "Keep TTLs at 30 s or more and contenders few.",
 			}
 		case err != nil:
 			return passed(check, "", err)
@@ -127,14 +149,15 @@ type rule struct {
 
 type filter struct {
 	Prefix                string
-	Tag                   struct{ Key string }
+	Tag                   struct{ Key, Value string }
 	ObjectSizeGreaterThan int64
 }
 
 // reaches reports whether a rule can apply to a record under prefix.
-func (r rule) reaches(prefix string) bool {
+func (r rule) reaches(prefix string, tags url.Values) bool {
+	tag := cmp.Or(r.Filter.Tag, r.Filter.And.Tag)
 	f, and := r.Filter.filter, r.Filter.And
-	if r.Status != "Enabled" || f.Tag.Key+and.Tag.Key != "" || f.ObjectSizeGreaterThan+and.ObjectSizeGreaterThan >= kvstore.MaxRecordBytes {
+	if r.Status != "Enabled" || tag.Key != "" && (!tags.Has(tag.Key) || tags.Get(tag.Key) != tag.Value) || f.ObjectSizeGreaterThan+and.ObjectSizeGreaterThan >= kvstore.MaxRecordBytes {
 		return false
 	}
 	own := r.Prefix + f.Prefix + and.Prefix // a rule has at most one
@@ -149,7 +172,7 @@ func (b *backend) diagnoseLifecycle(l lifecycle) driver.Finding {
 	f := passed("lifecycle", "no lifecycle rule deletes or moves records", l.err)
 	for _, r := range l.Rules {
 		switch {
-		case !r.reaches(b.prefix):
+		case !r.reaches(b.prefix, b.object.tags()):
 			continue
 		case r.Expiration.Days > 0 || r.Expiration.Date != "":
 			f.Severity, f.Found = driver.Critical, "a lifecycle rule deletes records"
@@ -160,7 +183,7 @@ func (b *backend) diagnoseLifecycle(l lifecycle) driver.Finding {
 		default:
 			continue
 		}
-		f.Remedy = "Limit the rule to other prefixes, or give the locks a bucket of their own."
+		f.Remedy = "Limit the rule to other prefixes."
 	}
 	return f
 }
@@ -174,13 +197,13 @@ func (b *backend) diagnoseVersioning(ctx context.Context, l lifecycle) driver.Fi
 		return passed("versioning", "", fmt.Errorf("cannot check whether a lifecycle rule removes the bucket's old versions: %w", l.err))
 	}
 	for _, r := range l.Rules {
-		if r.reaches(b.prefix) && r.NoncurrentVersionExpiration != nil {
+		if r.reaches(b.prefix, b.object.tags()) && r.NoncurrentVersionExpiration != nil {
 			return passed("versioning", "a lifecycle rule removes old versions", nil)
 		}
 	}
 	return driver.Finding{
 		Check: "versioning", Severity: driver.Warning, Found: "the bucket keeps old versions",
 		Risk:   "Each renewal adds a version. They cost money, and a server may slow down or refuse writes when an object has very many.",
-		Remedy: "Use a bucket without versioning, or add a lifecycle rule with only NoncurrentVersionExpiration.",
+		Remedy: "Add a lifecycle rule with only NoncurrentVersionExpiration.",
 	}
 }

@@ -2,16 +2,30 @@ package s3store
 
 import (
 	"cmp"
+	"context"
+	"errors"
 	"fmt"
 	"net/http"
+	"net/url"
 	"strings"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lazyregexp"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/store/internal/httpcall"
 	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 )
 
 const notS3 = "check that the endpoint is the server's S3 API, and not its web console or a proxy's own page"
+
+const checkHeaders = "the parameters sse, sse_kms_key_id, acl, storage_class and tagging must have the values that the bucket demands"
+
+var (
+	errDenied = errors.New("access denied")
+
+	aboutHeaders = lazyregexp.New(`(?i)kms|encrypt|\bacls?\b|storage.?class|\btag`)
+	namedAction  = lazyregexp.New(`\b(s3|kms):[A-Z]\w+`) // Amazon S3 names it to callers in the same organization
+)
 
 func refused(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", driver.ErrRefused, fmt.Sprintf(format, args...))
@@ -25,6 +39,10 @@ func (b *backend) explain(r *reply) error {
 	}
 	said = httpcall.Text(said)
 	region := httpcall.Text(cmp.Or(r.Header.Get("X-Amz-Bucket-Region"), r.Region))
+	badKeys := refused
+	if b.keys.accepted.Load() { // New ones may be on their way.
+		badKeys = storeutil.Temporary
+	}
 	switch r.Code {
 	case "PermanentRedirect", "TemporaryRedirect", "AuthorizationHeaderMalformed", "IllegalLocationConstraintException", "InvalidRegion":
 		if region != "" && region != b.region {
@@ -32,20 +50,20 @@ func (b *backend) explain(r *reply) error {
 		}
 		return refused("%s; check the region, which is %s, the endpoint and the access key", said, b.region)
 	case "NoSuchBucket", "InvalidBucketName":
-		return refused("the bucket %s does not exist at %s; create it, or check its name", b.bucket, b.url.Host)
+		return refused("the bucket %s does not exist at %s; check its name and the endpoint, or create it if no client uses it yet", b.bucket, b.url.Host)
 	case "InvalidAccessKeyId":
-		return refused("%s does not know the access key; check the credentials and the endpoint", b.url.Host)
+		return badKeys("%s does not know the access key; check the credentials and the endpoint", b.url.Host)
 	case "SignatureDoesNotMatch":
-		return refused("the secret key is wrong; check the credentials, and that no proxy changes the request's host or headers")
+		return badKeys("the secret key is wrong; check the credentials, and that no proxy changes the request's host or headers")
 	case "ExpiredToken", "InvalidToken", "InvalidTokenId":
 		if r.keys.CanExpire && r.Code == "ExpiredToken" {
 			return storeutil.Temporary("the session token has expired; check the source of the credentials")
 		}
-		return refused("the session token is wrong or has expired; get new credentials")
+		return badKeys("the session token is wrong or has expired; get new credentials")
 	case "RequestTimeTooSkewed":
 		return refused("this machine's clock is far from the server's; set both clocks")
 	case "AccessDenied":
-		return refused("%s; allow %s", said, b.rightFor(r.request))
+		return lockerr.Matching(refused("%s; allow %s", said, b.rightFor(r)), errDenied)
 	case "SlowDown":
 		class := storeutil.ErrRefusedForNow
 		if r.request.method != http.MethodGet && r.Status >= 500 {
@@ -58,6 +76,8 @@ func (b *backend) explain(r *reply) error {
 		return storeutil.Full("%s; free some space, or raise the quota", said)
 	}
 	switch {
+	case r.request.method == http.MethodPut && (r.Status == http.StatusBadRequest || r.Status == http.StatusNotImplemented) && aboutHeaders().MatchString(said):
+		return refused("%s; %s", said, checkHeaders)
 	case r.Status == http.StatusNotImplemented || r.Code == "NotImplemented":
 		cause := "the server lacks a feature (" + cmp.Or(said, "HTTP 501") + ")"
 		if r.request.method == http.MethodPut {
@@ -70,19 +90,37 @@ func (b *backend) explain(r *reply) error {
 	return r.Err(said)
 }
 
-func (b *backend) rightFor(q request) string {
-	objects := b.bucket + "/" + b.prefix + "*"
+// explainDeniedRead finds out which of two rights is missing.
+func (b *backend) explainDeniedRead(ctx context.Context, r *reply) error {
+	if !namedAction().MatchString(r.Message) {
+		list, err := b.send(ctx, request{method: http.MethodGet, query: url.Values{"list-type": {"2"}, "max-keys": {"1"}}})
+		if err == nil && list.Code == "AccessDenied" {
+			return b.explain(list)
+		}
+	}
+	return b.explain(r)
+}
+
+func (b *backend) rightFor(r *reply) string {
+	q, named := r.request, namedAction().FindString(r.Message)
+	on := " on " + b.bucket + "/" + q.key
+	if strings.HasPrefix(q.key, b.prefix+checksFolder) {
+		on = " on " + b.bucket + "/" + b.prefix + checksFolder + "*"
+	}
+	on += ", as in the policy from holdfast init --print"
 	switch {
+	case strings.HasPrefix(named, "kms:"):
+		return named + " on the KMS key, for which locks need both kms:GenerateDataKey and kms:Decrypt"
 	case q.query.Has("versioning"):
 		return "s3:GetBucketVersioning on " + b.bucket
 	case q.query.Has("lifecycle"):
 		return "s3:GetLifecycleConfiguration on " + b.bucket
-	case q.key == "":
-		return "s3:ListBucket on " + b.bucket
+	case q.key == "", named == "s3:ListBucket":
+		return "s3:ListBucket on " + b.bucket + ", without which S3 also denies the read of a key that does not exist yet"
 	case q.method == http.MethodPut:
-		return "s3:PutObject and s3:GetObject on " + objects
+		return cmp.Or(named, strings.Join(b.object.writeActions(), " and ")) + on + "; if that is allowed, " + checkHeaders
 	case q.method == http.MethodDelete:
-		return "s3:DeleteObject on " + objects
+		return "s3:DeleteObject" + on
 	}
-	return "s3:GetObject on " + objects + ", and s3:ListBucket on the bucket, without which S3 denies the read of a key that does not exist yet"
+	return "s3:GetObject" + on
 }

@@ -150,6 +150,16 @@ func failing(method, part string, status int, code string) hook {
 	}
 }
 
+// saying refuses all writes with a message.
+func saying(status int, code, message string) hook {
+	return func(w http.ResponseWriter, r *http.Request) bool {
+		if r.Method == "PUT" {
+			http.Error(w, "<Error><Code>"+code+"</Code><Message>"+message+"</Message></Error>", status)
+		}
+		return r.Method == "PUT"
+	}
+}
+
 // answering takes pairs of a part of a URL and the body of its reply.
 func answering(pairs ...string) hook {
 	return func(w http.ResponseWriter, r *http.Request) bool {

@@ -14,6 +14,7 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"net/url"
+	"slices"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -28,6 +29,9 @@ import (
 
 // maxReply is more than any record or page of a listing.
 const maxReply = 2 << 20
+
+// maxCandidates is more than the readings of one secret, and those that worked before.
+const maxCandidates = 8
 
 // A request is for an object, or without a key for the bucket.
 type request struct {
@@ -87,22 +91,29 @@ func (r *reply) awaitRetry(ctx context.Context, failures int) bool {
 }
 
 // sendWithKeys repeats a request whose signature was refused, and which therefore had no effect.
-func (b *backend) sendWithKeys(ctx context.Context, q request) (r *reply, err error) {
-	candidates, err := b.keys.candidates(ctx)
-	if err != nil {
-		return nil, err
-	}
-	for _, c := range candidates {
+func (b *backend) sendWithKeys(ctx context.Context, q request) (r *reply, _ error) {
+	var tried []aws.Credentials
+	for range maxCandidates {
+		candidates, err := b.keys.candidates(ctx)
+		if err != nil {
+			return nil, err
+		}
+		i := slices.IndexFunc(candidates, func(c aws.Credentials) bool { return !slices.Contains(tried, c) })
+		if i < 0 {
+			break
+		}
+		c, previous := candidates[i], r
+		tried = append(tried, c)
 		r, err = b.sendSigned(ctx, q, c)
 		if err == nil && r.Code == "RequestTimeTooSkewed" && !r.Date.IsZero() {
 			b.skew.Store(int64(time.Until(r.Date)))
 			r, err = b.sendSigned(ctx, q, c)
 		}
-		if err != nil {
-			return nil, err
+		if err != nil || !b.keys.answered(ctx, r) {
+			return r, err
 		}
-		if b.keys.answered(c, r); r.Code != "SignatureDoesNotMatch" {
-			break
+		if previous != nil && r.Code == "SignatureDoesNotMatch" {
+			r = previous // A wrong reading of the secret says less than the reply to the right one.
 		}
 	}
 	return r, nil
@@ -131,6 +142,10 @@ func (b *backend) sendSigned(ctx context.Context, q request, c aws.Credentials) 
 	if q.method == http.MethodPut {
 		req.Header.Set("Content-Type", "application/json")
 		req.Header.Set("Content-Md5", base64.StdEncoding.EncodeToString(checksum(q.body))) // Object Lock demands it
+		b.object.addTo(req.Header)
+	}
+	if b.requesterPays {
+		req.Header.Set("X-Amz-Request-Payer", "requester")
 	}
 	hash := fmt.Sprintf("%x", sha256.Sum256(q.body))
 	req.Header.Set("X-Amz-Content-Sha256", hash)
@@ -173,6 +188,12 @@ type failure struct{ Code, Message, Region string }
 
 // absent is false for the 404 of a missing bucket, or of a server that is not S3.
 func (r *reply) absent() bool { return r.Status == http.StatusNotFound && r.Code == "NoSuchKey" }
+
+// refusedKeys reports whether the server did not accept the credentials.
+func (r *reply) refusedKeys() bool {
+	return slices.Contains([]string{"InvalidAccessKeyId", "SignatureDoesNotMatch", "ExpiredToken", "InvalidToken", "InvalidTokenId", "TokenRefreshRequired"}, r.Code) ||
+		r.Status == http.StatusUnauthorized && r.Code != ""
+}
 
 // unmet reports whether the server found that a write's condition did not hold.
 func (r *reply) unmet() bool {

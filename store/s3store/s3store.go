@@ -3,9 +3,8 @@
 //
 //	s3://[ACCESS_KEY[:SECRET_KEY]@]BUCKET[/PREFIX][?PARAMETERS]
 //
-// The parameters are endpoint, region, profile, path_style, expiry, timeout, password_file, tls,
-// tls_ca, tls_cert, tls_key, tls_server_name and tls_insecure. What the URL leaves out comes from
-// the usual AWS variables, files and roles. See docs/stores/s3.md.
+// docs/stores/s3.md lists the parameters. What the URL leaves out comes from the usual AWS
+// variables, files and roles.
 package s3store
 
 import (
@@ -31,6 +30,12 @@ type Options struct {
 	// PathStyle puts the bucket in the path of requests instead of the host name. If it is nil,
 	// that is done for a custom endpoint, and for a bucket with a dot in its name.
 	PathStyle *bool
+
+	// Object has the encryption and other settings of each write.
+	Object ObjectOptions
+
+	// RequesterPays accepts the charges of a bucket whose owner passes them on.
+	RequesterPays bool
 
 	// ObservedExpiry turns off expiry by the server's clock, as in [kvstore.Options].
 	ObservedExpiry bool
@@ -75,7 +80,7 @@ func NewStore(cfg aws.Config, bucket string, o *Options) (*kvstore.Store, error)
 		return nil, lockerr.Invalid("the AWS configuration has no credentials; create it with config.LoadDefaultConfig")
 	}
 	s := &settings{Options: *cmp.Or(o, &Options{}), bucket: bucket}
-	if err := s.checkPlace(); err != nil {
+	if err := cmp.Or(s.checkPlace(), s.Object.check()); err != nil {
 		return nil, err
 	}
 	return newStore(cfg, s)

@@ -53,21 +53,25 @@ func TestURLSelectsTheBucketsAddress(t *testing.T) {
 
 func TestMistakesInTheURLAreNamed(t *testing.T) {
 	for url, want := range map[string]string{
-		"s3:///p":                            "no bucket",
-		"s3://minio:9000/b":                  "in place of the bucket",
-		"s3://b.s3.amazonaws.com":            "in place of the bucket",
-		"s3://b--use1-az4--x-s3":             "directory bucket",
-		"s3://b//p":                          "variable unset",
-		"s3://b/p/..":                        "a part . or ..",
-		"s3://b/" + strings.Repeat("p", 251): "at most 250",
-		"s3://b":                             "no region",
-		"s3://b?region=a.b/":                 "special characters",
-		"s3://b?regoin=a":                    "region",
-		"s3://b?expiry=never":                "clock or observed",
-		"s3://b?tls=false":                   "http://",
-		"s3://key@b":                         passwordEnv,
-		"s3://key:a/" + secret + "@b":        "",
-		"s3://b?endpoint=h:9000":             "https://HOST",
+		"s3:///p":                                           "no bucket",
+		"s3://minio:9000/b":                                 "in place of the bucket",
+		"s3://b.s3.amazonaws.com":                           "in place of the bucket",
+		"s3://b--use1-az4--x-s3":                            "directory bucket",
+		"s3://b?sse=true":                                   "AES256",
+		"s3://b?sse=AES256&sse_kms_key_id=k":                "aws:kms",
+		"s3://b?storage_class=GLACIER":                      "archived",
+		"s3://b?acl=a%0Ab":                                  "control character",
+		"s3://b//p":                                         "variable unset",
+		"s3://b/p/..":                                       "a part . or ..",
+		"s3://b/" + strings.Repeat("p", 251):                "at most 250",
+		"s3://b":                                            "no region",
+		"s3://b?region=a.b/":                                "special characters",
+		"s3://b?regoin=a":                                   "region",
+		"s3://b?expiry=never":                               "clock or observed",
+		"s3://b?tls=false":                                  "http://",
+		"s3://key@b":                                        passwordEnv,
+		"s3://key:a/" + secret + "@b":                       "",
+		"s3://b?endpoint=h:9000":                            "https://HOST",
 		"s3://b?endpoint=http://k:" + secret + "%40h":       "https://HOST",
 		"s3://b?endpoint=https://h/b/":                      "ends with the bucket",
 		"s3://b?endpoint=http://h&tls_insecure=true":        "no effect",
@@ -172,6 +176,24 @@ func TestReapedCredentialProcessRunsAgain(t *testing.T) {
 	})}, &settings{})
 	_, err := k.candidates(t.Context())
 	must(t, err)
+}
+
+func TestWritesHaveTheHeadersThatAPolicyDemands(t *testing.T) {
+	for _, tt := range [][3]string{
+		{"sse=AES256", "Server-Side-Encryption", "AES256"},
+		{"sse_kms_key_id=alias/k", "Server-Side-Encryption", "aws:kms"},
+		{"sse_kms_key_id=arn:aws:kms:r:1:key/k", "Server-Side-Encryption-Aws-Kms-Key-Id", "arn:aws:kms:r:1:key/k"},
+		{"acl=bucket-owner-full-control", "Acl", "bucket-owner-full-control"},
+		{"storage_class=ONEZONE_IA", "Storage-Class", "ONEZONE_IA"},
+		{"tagging=a=b%26c=d", "Tagging", "a=b&c=d"},
+		{"request_payer=requester", "Request-Payer", "requester"},
+	} {
+		f := startFake(t, func(w http.ResponseWriter, r *http.Request) bool {
+			return r.Method == "PUT" && (r.Header.Get("X-Amz-"+tt[1]) != tt[2] || r.Header.Get("Content-Md5") == "") && fail(w, 403, "AccessDenied")
+		})
+		wantError(t, cycle(t, open(t, f.url()), "a"), holdfast.ErrRefused, "")
+		must(t, cycle(t, open(t, f.url()+"&"+tt[0]), "a"))
+	}
 }
 
 func TestTimeoutLimitsOpen(t *testing.T) {

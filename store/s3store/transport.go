@@ -30,8 +30,8 @@ func (s *settings) httpClient(cfg aws.Config, host string) (c *httpcall.Client, 
 	default:
 		return httpcall.New(given, names), false
 	}
-	if s.conn.TLS != nil {
-		t.TLSClientConfig = rotatingTLS(s.conn.TLS, host, t.TLSClientConfig.RootCAs)
+	if files := cmp.Or(s.conn.TLS, s.bundle); files != nil {
+		t.TLSClientConfig = rotatingTLS(files, host, t.TLSClientConfig.RootCAs)
 	}
 	return httpcall.Own(t, names), true
 }

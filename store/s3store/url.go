@@ -1,6 +1,7 @@
 package s3store
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"unicode"
@@ -9,6 +10,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
 	"github.com/holdfast-go/holdfast/internal/urlfile"
+	"github.com/holdfast-go/holdfast/internal/usertext"
 )
 
 const passwordEnv = "HOLDFAST_S3_PASSWORD"
@@ -28,7 +30,14 @@ type settings struct {
 	endpoint, region, profile string
 	accessKey                 string
 	conn                      urlfile.Connection
+
+	// Only loadAWS sets these.
+	source *awsSource
+	bundle *urlfile.TLS
 }
+
+// folder returns the start of all keys: nothing, or the prefix with a final slash.
+func (s *settings) folder() string { return strings.TrimLeft(strings.Trim(s.Prefix, "/")+"/", "/") }
 
 func parseURL(raw string, getenv func(string) string) (*settings, error) {
 	u, err := storeurl.ParseServer(raw)
@@ -46,10 +55,14 @@ func parseURL(raw string, getenv func(string) string) (*settings, error) {
 	if !u.Has("tls") && slices.ContainsFunc(u.Params, func(p storeurl.Param) bool { return strings.HasPrefix(p.Name, "tls_") }) {
 		u.Params = append(u.Params, storeurl.Param{Name: "tls", Value: "true"})
 	}
-	var endpoint, region, profile, pathStyle, expiry storeurl.Param
-	conn, err := urlfile.ParseConnection(u, passwordEnv, getenv, map[string]*storeurl.Param{
-		"endpoint": &endpoint, "region": &region, "profile": &profile, "path_style": &pathStyle, "expiry": &expiry,
-	})
+	var endpoint, region, profile, pathStyle, expiry, payer storeurl.Param
+	own := map[string]*storeurl.Param{
+		"endpoint": &endpoint, "region": &region, "profile": &profile, "path_style": &pathStyle, "expiry": &expiry, "request_payer": &payer,
+	}
+	for name := range new(ObjectOptions).byParam() {
+		own[name] = new(storeurl.Param)
+	}
+	conn, err := urlfile.ParseConnection(u, passwordEnv, getenv, own)
 	switch {
 	case err != nil:
 		return nil, err
@@ -57,9 +70,11 @@ func parseURL(raw string, getenv func(string) string) (*settings, error) {
 		return nil, lockerr.Invalid("parameter tls cannot turn TLS off; remove it, and start the endpoint with http://")
 	case expiry.Value != "" && expiry.Value != "clock" && expiry.Value != "observed":
 		return nil, lockerr.Invalid("parameter expiry must be clock or observed")
+	case payer.Value != "" && payer.Value != "requester":
+		return nil, lockerr.Invalid("parameter request_payer can only be requester")
 	}
 	s := &settings{
-		Options: Options{Prefix: u.Path, ObservedExpiry: expiry.Value == "observed"},
+		Options: Options{Prefix: u.Path, ObservedExpiry: expiry.Value == "observed", RequesterPays: payer.Value != ""},
 		bucket:  u.Hosts[0].Name, fromURL: true, region: region.Value, profile: profile.Value, accessKey: u.User, conn: conn,
 	}
 	if s.endpoint, err = endpoint.Literal(); err != nil {
@@ -72,7 +87,10 @@ func parseURL(raw string, getenv func(string) string) (*settings, error) {
 		}
 		s.PathStyle = &on
 	}
-	return s, s.checkPlace()
+	for name, field := range s.Object.byParam() {
+		*field = usertext.Value(own[name].Value)
+	}
+	return s, cmp.Or(s.checkPlace(), s.Object.check())
 }
 
 // checkPlace checks the bucket and the prefix.
@@ -85,7 +103,7 @@ func (s *settings) checkPlace() error {
 	case strings.Contains(s.Prefix, "//"):
 		return lockerr.Invalid("the prefix contains //; is a variable unset?")
 	case strings.Contains(path, "/./") || strings.Contains(path, "/../") || strings.Contains(path, `\`):
-		return lockerr.Invalid("the prefix has a backslash or a part . or .., which servers treat differently; remove it")
+		return lockerr.Invalid("the prefix has a backslash or a part . or .., which servers treat differently; write the full prefix, with a / between its folders")
 	case len(strings.Trim(path, "/")) > maxPrefix || !utf8.ValidString(path) || strings.ContainsFunc(path, unicode.IsControl):
 		return lockerr.Invalid("the prefix must have at most %d bytes of UTF-8, without control characters", maxPrefix)
 	}

@@ -33,3 +33,20 @@ func NewStoreFinding(missing string, err error) (driver.Finding, error) {
 	f.Risk = "No lock can be acquired."
 	return f, nil
 }
+
+// NamedRightsFinding replaces the test lock for a user who has rights only on certain names.
+func NamedRightsFinding() driver.Finding {
+	return driver.Finding{Check: driver.ProbeCheck, Severity: driver.Unchecked, Found: "this user's rights do not cover the test locks"}
+}
+
+// NoMajorityFindings describe a cluster that replies, but cannot commit a write. They replace the
+// test lock, which would only time out.
+func NoMajorityFindings(check, found string) []driver.Finding {
+	return []driver.Finding{
+		{
+			Check: check, Severity: driver.Critical, Found: found,
+			Risk: "No lock can be acquired or renewed.", Remedy: "Start the missing members, or repair the network between them.",
+		},
+		{Check: driver.ProbeCheck, Severity: driver.Unchecked, Found: "the test lock needs a majority"},
+	}
+}

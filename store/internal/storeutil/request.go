@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
 // CheckRequest returns driver.ErrRefused unless a store with the profile p can serve the
@@ -47,4 +48,14 @@ func unsupported(p *driver.Profile, k driver.Kind) error {
 		locks += "; " + p.KindHint
 	}
 	return fmt.Errorf("%w: the %s store has no %s", driver.ErrRefused, p.Name, locks)
+}
+
+// CheckNames returns holdfast.ErrInvalid unless all are valid names of locks.
+func CheckNames(names []string) error {
+	for _, name := range names {
+		if err := driver.CheckName(name); err != nil {
+			return lockerr.Invalid("lock %w", err)
+		}
+	}
+	return nil
 }
