@@ -1,6 +1,7 @@
 package kubeconfig
 
 import (
+	"cmp"
 	"encoding/base64"
 	"errors"
 	"io/fs"
@@ -11,14 +12,18 @@ import (
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
 	"github.com/holdfast-go/holdfast/internal/urlfile"
-	"github.com/holdfast-go/holdfast/internal/usertext"
 )
 
 // files has the content of pipes and descriptors, which can be read only once.
-type files map[string]string
+type files map[string]urlfile.Text
 
 // read returns the decoded text of the file that a setting names.
 func (f files) read(setting, path string) (string, error) {
+	text, err := f.load(setting, path)
+	return text.Decoded, err
+}
+
+func (f files) load(setting, path string) (urlfile.Text, error) {
 	if text, ok := f[path]; ok {
 		return text, nil
 	}
@@ -27,32 +32,39 @@ func (f files) read(setting, path string) (string, error) {
 		if len(path) > 200 || setting == "tokenFile" { // The value may be the secret itself.
 			text.Name = setting
 		}
-		return "", lockerr.Invalid("%s: %w; specify the path of a readable file", text.Name, err)
+		return urlfile.Text{}, lockerr.Invalid("%s: %w; specify the path of a readable file", text.Name, err)
 	}
-	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() ||
-		path == "/dev/stdin" || strings.HasPrefix(path, "/dev/fd/") || strings.HasPrefix(path, "/proc/self/fd/") {
-		f[path] = text.Decoded
+	if text.Once {
+		f[path] = text
 	}
-	return text.Decoded, nil
+	return text, nil
 }
 
-// pem returns the text of a setting that is either a file or, with the suffix -data, base64.
+// pem returns, as PEM, a setting that is either a file or, with the suffix -data, base64.
 func (f files) pem(setting, path, data string) (string, error) {
 	switch {
+	case isRedacted(data):
+		return "", errRedacted
 	case data != "":
-		b, err := base64.StdEncoding.DecodeString(strings.Join(strings.Fields(data), ""))
+		content, err := decodeBase64(data)
 		if err != nil {
 			return "", lockerr.Invalid("%s-data in the kubeconfig is not base64; export the file with kubectl config view --raw", setting)
 		}
-		return usertext.Decode(string(b)), nil
+		return cmp.Or(urlfile.ToPEM(content), content), nil
 	case path == "":
 		return "", nil
 	}
-	text, err := f.read(setting, path)
-	if err == nil && strings.TrimSpace(text) == "" {
+	text, err := f.load(setting, path)
+	pem := urlfile.ToPEM(text.Raw)
+	if err == nil && pem == "" {
 		err = lockerr.Invalid("%s %q is empty; specify a file in PEM format", setting, path)
 	}
-	return text, err
+	return pem, err
+}
+
+func decodeBase64(s string) (string, error) {
+	b, err := base64.StdEncoding.DecodeString(strings.Join(strings.Fields(s), ""))
+	return string(b), err
 }
 
 // exists includes files that cannot be read, so that they cause an error.

@@ -47,7 +47,13 @@ type user struct {
 	KeyFile   string `yaml:"client-key"`
 	KeyData   string `yaml:"client-key-data"`
 	Exec      *plugin
-	Other     map[string]any `yaml:",inline"`
+	Provider  struct {
+		Name   string
+		Config struct {
+			Token string `yaml:"id-token"`
+		}
+	} `yaml:"auth-provider"`
+	Other map[string]any `yaml:",inline"`
 }
 
 // An entry is a context with its cluster and user.
@@ -83,6 +89,7 @@ func (c *Config) selectEntry() (e entry, err error) {
 	e.namespace = cmp.Or(context.Namespace, "default")
 	e.cluster = find("cluster", all.Clusters, context.Cluster).Cluster
 	e.user = find("user", all.Users, context.User).User
+	e.user.Token = cmp.Or(e.user.Token, e.user.Provider.Config.Token)
 	return e, cmp.Or(err, e.user.check())
 }
 
@@ -94,6 +101,9 @@ func (f files) document(path string) (d document, err error) {
 		return d, err
 	}
 	if err := yaml.Unmarshal([]byte(text), &d); err != nil { // The parser's message can quote a secret.
+		if inner, err := decodeBase64(text); err == nil && strings.Contains(inner, "clusters") {
+			return d, lockerr.Invalid("kubeconfig %q is still in base64; decode it with base64 -d", path)
+		}
 		line := cmp.Or(yamlLine().FindString(err.Error()), "an unknown line")
 		return d, lockerr.Invalid("kubeconfig %q is malformed at %s; check it with kubectl config view", path, line)
 	}
@@ -111,12 +121,24 @@ func (f files) document(path string) (d document, err error) {
 	return d, nil
 }
 
+var errRedacted = lockerr.Invalid("the kubeconfig has REDACTED or DATA+OMITTED in place of its secrets; export it with kubectl config view --raw")
+
+func isRedacted(s string) bool { return s == "REDACTED" || s == "DATA+OMITTED" }
+
 // static reports whether u has credentials that need no plugin.
 func (u user) static() bool { return cmp.Or(u.Token, u.TokenFile, u.CertFile, u.CertData) != "" }
 
 // check refuses the settings without which requests would come from another identity.
 func (u user) check() error {
-	for _, name := range []string{"auth-provider", "username", "password", "as", "as-uid"} {
+	switch {
+	case slices.ContainsFunc([]string{u.Token, u.CertData, u.KeyData}, isRedacted):
+		return errRedacted
+	case u.Provider.Name == "oidc" && u.Token == "":
+		return lockerr.Invalid("the kubeconfig's auth-provider has no id-token; run kubectl to get one")
+	case u.Provider.Name != "oidc" && u.Provider.Name != "":
+		return lockerr.Invalid("the kubeconfig's auth-provider is not oidc, and kubectl has dropped the others too; use the provider's exec plugin")
+	}
+	for _, name := range []string{"username", "password", "as", "as-uid"} {
 		if v := u.Other[name]; v != nil && v != "" {
 			return lockerr.Invalid("the kubeconfig's user has the setting %s, which is not supported; use a token, a client certificate or an exec plugin", name)
 		}

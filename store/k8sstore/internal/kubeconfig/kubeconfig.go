@@ -60,7 +60,7 @@ func Load(q Query) (c *Config, err error) {
 			}
 		}
 		if c.paths = slices.DeleteFunc(c.paths, func(p string) bool { return !exists(p) }); len(c.paths) == 0 {
-			return nil, lockerr.Invalid("none of the files in KUBECONFIG exists; correct the variable, or unset it")
+			return nil, lockerr.Invalid("none of the files in KUBECONFIG exists; correct the variable")
 		}
 	case inPod && exists(token):
 		namespace, _ := c.files.read("namespace", filepath.Join(q.PodDir, "namespace")) // the URL may have one

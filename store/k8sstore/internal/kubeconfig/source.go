@@ -18,9 +18,11 @@ const (
 
 // Access is what a request needs.
 type Access struct {
-	HTTP     *httpcall.Client
-	Token    string // empty if there is none
-	Insecure bool   // the server's certificate is not verified
+	HTTP      *httpcall.Client
+	Token     string // empty if there is none
+	Insecure  bool   // the server's certificate is not verified
+	FromFiles bool   // reading them again runs no plugin
+	OIDC      bool   // only kubectl can renew the token
 }
 
 // A Source keeps credentials current. It fetches them in the background and ahead of their
@@ -114,6 +116,7 @@ func (s *Source) use(cr credentials) error {
 		}
 	}
 	s.good, s.access.Token, s.access.Insecure = cr, cr.token, cr.insecure
+	s.access.FromFiles, s.access.OIDC = s.config.plugin() == nil, s.config.entry.user.Provider.Name == "oidc"
 	return nil
 }
 
