@@ -110,7 +110,7 @@ var table = []*Info{
 	{
 		Package:       "s3store",
 		schemes:       []string{"s3"},
-		ownParams:     []string{"endpoint", "expiry", "path_style", "profile", "region"},
+		ownParams:     []string{"acl", "endpoint", "expiry", "path_style", "profile", "region", "request_payer", "sse", "sse_kms_key_id", "storage_class", "tagging"},
 		NamesResource: true,
 		OrdinaryName:  true,
 	},
@@ -127,8 +127,8 @@ var table = []*Info{
 // connectionParams are the public parameters that the stores with servers share.
 var connectionParams = []string{"password_file", "timeout", "tls", "tls_ca", "tls_cert", "tls_insecure", "tls_key", "tls_server_name"}
 
-// PostgreSQL, MySQL and Kubernetes are the rows of the stores that an administrator can prepare.
-var PostgreSQL, MySQL, Kubernetes = row("postgres"), row("mysql"), row("kubernetes")
+// PostgreSQL, MySQL, Kubernetes and S3 are the rows of the stores that an administrator can prepare.
+var PostgreSQL, MySQL, Kubernetes, S3 = row("postgres"), row("mysql"), row("kubernetes"), row("s3")
 
 // Lookup returns the row for the scheme of a URL. The caller must not change it.
 func Lookup(raw string) *Info { return row(Scheme(raw)) }

@@ -25,7 +25,10 @@ func (b *backend) leases() string {
 }
 
 func (*backend) Info() kvstore.Info {
-	return kvstore.Info{Name: "kubernetes", Resolution: time.Second, Weak: []driver.Weakness{driver.ForeignHasNoToken}}
+	return kvstore.Info{
+		Name: "kubernetes", Resolution: time.Second, Weak: []driver.Weakness{driver.ForeignHasNoToken},
+		PingKey: pingKey,
+	}
 }
 
 // Get sends no resourceVersion, so the server reads from etcd and not from its cache.
@@ -33,6 +36,8 @@ func (b *backend) Get(ctx context.Context, key string) (kvstore.Item, error) {
 	var l lease
 	now, err := b.api.Do(ctx, http.MethodGet, b.leases()+"/"+key, nil, &l)
 	switch {
+	case key == pingKey && api.Status(err) == http.StatusForbidden && b.namedLeases(ctx, "get") != nil:
+		return kvstore.Item{Key: key, Now: now}, nil // A Role for named locks need not cover this key.
 	case err != nil && !api.NoLease(err):
 		return kvstore.Item{}, err
 	case now.IsZero():

@@ -6,10 +6,14 @@ import (
 	"net/http"
 	"net/netip"
 	"net/url"
+	"slices"
 	"strings"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/testlock"
+	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 	"github.com/holdfast-go/holdfast/store/k8sstore/internal/api"
+	"github.com/holdfast-go/holdfast/store/kvstore"
 )
 
 // rights lists the verbs that the store applies to Leases, and the risk of lacking each.
@@ -23,42 +27,51 @@ var rights = [...]struct{ verb, risk string }{
 }
 
 func (b *backend) Diagnose(ctx context.Context) ([]driver.Finding, error) {
-	permissions, err := b.checkPermissions(ctx)
+	permissions, named, err := b.checkPermissions(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return []driver.Finding{permissions, b.checkNamespace(), b.checkTLS()}, nil
+	findings := []driver.Finding{permissions, b.checkNamespace(), b.checkTLS()}
+	if named != nil && !slices.Contains(named, b.Key(kvstore.Locks, testlock.Name)) {
+		findings = append(findings, storeutil.NamedRightsFinding())
+	}
+	return findings, nil
 }
 
-// checkPermissions only warns, because a Role may grant the verbs for single names.
-func (b *backend) checkPermissions(ctx context.Context) (driver.Finding, error) {
-	f := driver.Finding{Check: "permissions", Severity: driver.Fine, Found: "this user has all the rights on Leases that Holdfast uses"}
+// checkPermissions also returns the Leases that the user is limited to, if any.
+func (b *backend) checkPermissions(ctx context.Context) (f driver.Finding, named []string, _ error) {
+	f = driver.Finding{Check: "permissions", Severity: driver.Fine, Found: "this user has all the rights on Leases that Holdfast uses"}
 	var missing, risks []string
 	for _, r := range rights {
-		action := object{"namespace": b.namespace, "verb": r.verb, "group": "coordination.k8s.io", "resource": "leases"}
-		var review struct{ Status struct{ Allowed bool } }
-		_, err := b.api.Do(ctx, http.MethodPost, "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews", object{"spec": object{"resourceAttributes": action}}, &review)
+		allowed, err := b.allowed(ctx, r.verb, "")
 		switch {
 		case errors.Is(err, driver.ErrRefused) && api.Status(err) != http.StatusUnauthorized:
 			f.Severity, f.Found = driver.Unchecked, "the server does not report this user's rights"
-			return f, nil
+			return f, nil, nil
 		case err != nil:
-			return f, err
-		case !review.Status.Allowed:
+			return f, nil, err
+		case !allowed:
 			missing, risks = append(missing, r.verb), append(risks, r.risk)
 		}
 	}
+	if slices.Contains(missing, "update") {
+		named = b.namedLeases(ctx, "update")
+	}
+	if named != nil {
+		f.Found = "this user's rights are limited to named Leases"
+		return f, named, nil
+	}
 	if missing != nil {
 		f.Severity, f.Found = driver.Warning, "this user lacks these rights on the namespace's Leases: "+strings.Join(missing, ", ")
-		f.Risk, f.Remedy = strings.Join(risks, " "), "Apply the Role that holdfast init --print shows, and bind it to this user."
+		f.Risk, f.Remedy = strings.Join(risks, " "), "Apply the output of holdfast init --print, with --account for this user."
 	}
-	return f, nil
+	return f, nil, nil
 }
 
 func (b *backend) checkNamespace() driver.Finding {
 	f := driver.Finding{Check: "namespace", Severity: driver.Fine, Found: "the locks are in the namespace " + b.namespace}
 	if b.namespace == "kube-system" || b.namespace == "kube-node-lease" {
-		f.Severity, f.Remedy = driver.Warning, "Use a namespace of your own."
+		f.Severity, f.Remedy = driver.Warning, "Move all clients to a namespace of your own."
 		f.Risk = "The cluster keeps its own Leases there. A lock with the name of a controller or node can stop it."
 	}
 	return f

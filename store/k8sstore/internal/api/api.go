@@ -102,12 +102,14 @@ func (c *Client) Stream(ctx context.Context, path string) (io.ReadCloser, error)
 func (c *Client) open(ctx context.Context, method, path string, body []byte) (*http.Response, error) {
 	access := c.Current()
 	resp, err := c.send(ctx, access, method, path, body)
-	if Status(err) != http.StatusUnauthorized && !failedHandshake(err) {
+	forbidden := Status(err) == http.StatusForbidden && access.FromFiles // they may now have another account
+	if Status(err) != http.StatusUnauthorized && !forbidden && !failedHandshake(err) {
 		return resp, err
 	}
 	switch next, cause := c.Replace(ctx, access); {
 	case next != access:
 		return c.send(ctx, next, method, path, body)
+	case forbidden:
 	case cause != nil && ctx.Err() != nil:
 		return nil, cause
 	case cause != nil: // The plugin or file has worked before, and may do so again.
@@ -145,5 +147,5 @@ func (c *Client) send(ctx context.Context, access kubeconfig.Access, method, pat
 	if err != nil {
 		return nil, err
 	}
-	return nil, c.explain(reply, access.Token)
+	return nil, c.explain(reply, access)
 }

@@ -9,9 +9,11 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lazyregexp"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/store/internal/httpcall"
 	"github.com/holdfast-go/holdfast/store/internal/storeutil"
+	"github.com/holdfast-go/holdfast/store/k8sstore/internal/kubeconfig"
 )
 
 // ErrNotKubernetes is the error of a reply that no API server gives.
@@ -44,14 +46,31 @@ func NoLease(err error) bool {
 	return ok && f.status == http.StatusNotFound && f.kind == "leases"
 }
 
-func (c *Client) explain(r *httpcall.Reply, token string) error {
+var deniedUser = lazyregexp.New(`User "(system:serviceaccount:([\w-]+):)?([\w.@:/#-]+)" cannot `)
+
+// grantAdvice follows the server's message, which names the verb and the Lease.
+func grantAdvice(message string) string {
+	account := "ACCOUNT"
+	switch m := deniedUser().FindStringSubmatch(message); {
+	case m == nil:
+	case m[1] == "":
+		account = "user:" + m[3]
+	case strings.Contains(message, `namespace "`+m[2]+`"`):
+		account = m[3]
+	default:
+		account = m[2] + "/" + m[3]
+	}
+	return "if the namespace is right, grant that with holdfast init --print --account " + account + ", adding --lock NAME to limit it to your locks"
+}
+
+func (c *Client) explain(r *httpcall.Reply, access kubeconfig.Access) error {
 	var status struct {
 		Message string
 		Details struct{ Kind string }
 	}
 	_ = json.Unmarshal(r.Body, &status) // A proxy's page has no message.
-	if len(token) >= 8 {
-		status.Message = strings.ReplaceAll(status.Message, token, "…")
+	if len(access.Token) >= 8 {
+		status.Message = strings.ReplaceAll(status.Message, access.Token, "…")
 	}
 	message := httpcall.Text(status.Message)
 	f := &Failure{r.Err(message), r.Status, status.Details.Kind, r.Date}
@@ -67,17 +86,21 @@ func (c *Client) explain(r *httpcall.Reply, token string) error {
 		if c.accepted.Load() { // New credentials may be on their way, or the server's authenticator is down.
 			refused = storeutil.ErrRefusedForNow
 		}
-		f.error = fmt.Errorf("%w: the server does not accept the credentials; log in again, or replace the token or client certificate", refused)
+		remedy := "log in again, or replace the token or client certificate"
+		if access.OIDC {
+			remedy = "the id-token has probably expired, so run kubectl to renew it"
+		}
+		f.error = fmt.Errorf("%w: the server does not accept the credentials; %s", refused, remedy)
 	case forbidden(`"system:anonymous"`):
 		f.error = fmt.Errorf("%w: the server got no credentials; give the kubeconfig's user a token, a client certificate or an exec plugin", driver.ErrRefused)
 	case forbidden(" cannot "):
-		f.error = fmt.Errorf("%w: %s; check the namespace, and apply the Role and RoleBinding from holdfast init --print", refused, message)
+		f.error = fmt.Errorf("%w: %s; %s", refused, message, grantAdvice(message))
 	case forbidden("exceeded quota"):
 		f.error = storeutil.Full("%s; raise the ResourceQuota, or use fewer names", message)
 	case forbidden("not yet ready"), r.Status == http.StatusGone: // The second is a listing that took too long.
 		f.error = storeutil.Temporary("%s", message)
 	case r.Status == http.StatusNotFound && f.kind == "namespaces":
-		f.error = fmt.Errorf("%w: %s; correct the URL, or run kubectl create namespace", driver.ErrRefused, message)
+		f.error = fmt.Errorf("%w: %s; correct the URL, or if no client uses the store yet, run kubectl create namespace", driver.ErrRefused, message)
 	case r.Status == http.StatusNotFound && f.kind != "leases":
 		f.error = fmt.Errorf("%w; the server has no Lease API, so check its address", f.error)
 	}

@@ -54,8 +54,10 @@ server. MySQL's grants are for USER@'%'; replace the % if the account has
 another host.
 
 For Kubernetes, --print writes a Role, and a RoleBinding for the service account
-"default"; replace that name if your pods use another. Init does not create a
-namespace or an S3 bucket. MongoDB needs no preparation.
+in --account, or else for "default". For S3, it writes a policy for a user or
+role, or with --account ARN a bucket policy. On both, each --lock NAME names a
+lock, election, job or latch, and the account may then change no others. Init
+does not create a namespace or a bucket. MongoDB needs no preparation.
 
 The servers of a new quorum (redlock://) look like servers that lost their data,
 so they start in quarantine. Init waits until that ends, 5m30s by default.

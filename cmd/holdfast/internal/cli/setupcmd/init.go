@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/connect"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/flagtype"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/help"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/internal/duration"
@@ -20,21 +21,16 @@ import (
 	"github.com/holdfast-go/holdfast/store/mysqlstore"
 	"github.com/holdfast-go/holdfast/store/postgresstore"
 	"github.com/holdfast-go/holdfast/store/quorum"
+	"github.com/holdfast-go/holdfast/store/s3store"
 )
-
-// schemas has the function behind --print for each store that an administrator can prepare.
-// The table of package storeurl cannot refer to them, because the stores import it.
-var schemas = map[*storeurl.Info]func(url string) (string, error){
-	storeurl.Kubernetes: k8sstore.Manifest,
-	storeurl.MySQL:      mysqlstore.Schema,
-	storeurl.PostgreSQL: postgresstore.Schema,
-}
 
 // initializer runs "holdfast init".
 type initializer struct {
 	connect.Command
 	newQuorum bool
 	print     bool
+	account   string
+	locks     []string
 	announced string // the wait that was last printed
 }
 
@@ -59,7 +55,9 @@ func NewInit(out *output.Printer) *cobra.Command {
 	in.Register(c)
 	in.RegisterJSON(c)
 	c.Flags().BoolVar(&in.newQuorum, "new-quorum", false, "skip the first quarantine; no lock may be held")
-	c.Flags().BoolVar(&in.print, "print", false, "print the SQL or Kubernetes Role, and change nothing")
+	c.Flags().BoolVar(&in.print, "print", false, "print the SQL, Role or policy, and change nothing")
+	c.Flags().Var(flagtype.String(&in.account, "NAME"), "account", "with --print: who gets the rights")
+	c.Flags().StringArrayVar(&in.locks, "lock", nil, "with --print: limit the rights to this `NAME` (repeatable)")
 	return c
 }
 
@@ -70,7 +68,12 @@ func (in *initializer) run(c *cobra.Command, args []string) error {
 	if len(args) > 0 {
 		return exit.Usagef("init takes no arguments; select the store with --store")
 	}
-	if in.print {
+	switch store := storeurl.Lookup(in.URL()); {
+	case c.Flags().Changed("account") && in.account == "":
+		return exit.Usagef("--account is empty; is a variable unset?")
+	case (in.account != "" || in.locks != nil) && (!in.print || store != storeurl.Kubernetes && store != storeurl.S3):
+		return exit.Usagef("--account and --lock apply only to --print with a kubernetes:// or s3:// store")
+	case in.print:
 		return in.printSchema()
 	}
 	return in.WithStore(c.Context(), func() error {
@@ -93,18 +96,28 @@ func (in *initializer) printSchema() error {
 	if err := storeurl.CheckScheme(in.URL()); err != nil {
 		return err
 	}
-	schema := schemas[storeurl.Lookup(in.URL())]
-	switch {
-	case in.JSON || in.newQuorum:
+	if in.JSON || in.newQuorum {
 		return exit.Usagef("--print cannot be used with --json or --new-quorum")
-	case schema == nil:
-		return exit.Usagef("--print applies only to a postgres://, mysql:// or kubernetes:// store; select one with --store")
 	}
-	text, err := schema(in.URL())
+	text, err := in.schema(in.URL())
 	if err != nil {
 		return err
 	}
 	return output.Write(text)
+}
+
+func (in *initializer) schema(url string) (string, error) {
+	switch storeurl.Lookup(url) {
+	case storeurl.Kubernetes:
+		return k8sstore.ManifestFor(url, &k8sstore.ManifestOptions{Account: in.account, Locks: in.locks})
+	case storeurl.S3:
+		return s3store.Policy(url, &s3store.PolicyOptions{Account: in.account, Locks: in.locks})
+	case storeurl.MySQL:
+		return mysqlstore.Schema(url)
+	case storeurl.PostgreSQL:
+		return postgresstore.Schema(url)
+	}
+	return "", exit.Usagef("--print applies only to a postgres://, mysql://, kubernetes:// or s3:// store; select one with --store")
 }
 
 func (in *initializer) prepare(ctx context.Context) error {
