@@ -103,6 +103,14 @@ func (c *Client) Store() string {
 	return c.profile.Name
 }
 
+// Epoch returns the fencing epoch from Options.Epoch or the store's URL.
+func (c *Client) Epoch() uint8 {
+	if c == nil {
+		return 0
+	}
+	return c.opts.Epoch
+}
+
 // Inherit returns files to pass to a child process in exec.Cmd.ExtraFiles. If this
 // process dies, its locks then stay held until the child exits or they expire. Inherit
 // returns nil if the store does not detect process exits. Do not close the files.

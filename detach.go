@@ -39,7 +39,7 @@ func (l *Lease) Detach(ctx context.Context) (Handle, error) {
 		return "", wrapContext(ctx, "detach", l.Name(), err)
 	}
 	l.cleanup.Stop()
-	return newHandle(hold, l.Token()), nil
+	return newHandle(hold, l.handle.Token()), nil
 }
 
 // AdoptOptions configures [Client.Adopt]. A nil *AdoptOptions selects the defaults. The fields
@@ -152,7 +152,8 @@ func (h Handle) Name() string {
 	return d.hold.Name
 }
 
-// Token returns the lock's fencing token, or 0 if h is malformed.
+// Token returns the lock's token without Options.Epoch, or 0 if h is malformed. To fence with
+// it, pass h and [Client.Epoch] to fence.WithEpoch.
 func (h Handle) Token() int64 {
 	d, _ := h.parse()
 	return d.token

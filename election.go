@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/backoff"
 	"github.com/holdfast-go/holdfast/internal/engine"
+	"github.com/holdfast-go/holdfast/internal/epoch"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/record"
 )
@@ -149,10 +150,10 @@ func (e *Election) campaign(ctx context.Context, value string, wait bool) (*Leas
 // an earlier leader can replace the record.
 func (e *Election) publish(ctx context.Context, l *Lease, value string) error {
 	c, h := e.lock.client, l.handle
-	if l.Token() >= math.MaxInt64/2 {
-		return fmt.Errorf("%w: token %d is too large for an election", ErrRefused, l.Token())
+	if h.Token() >= math.MaxInt64/2 {
+		return fmt.Errorf("%w: token %d is too large for an election", ErrRefused, h.Token())
 	}
-	r := record.Record{Name: e.lock.name, Version: 2 * l.Token(), Kind: record.Election, Token: l.Token(), Text: value}
+	r := record.Record{Name: e.lock.name, Version: 2 * h.Token(), Kind: record.Election, Token: h.Token(), Text: value}
 	r.Host, r.PID = c.hostAndPID()
 	patience := func() time.Duration { return max(time.Until(l.Deadline()), 0) }
 	old, err := c.records.Get(ctx, r.Name, patience())
@@ -208,7 +209,7 @@ func (e *Election) Leader(ctx context.Context) (Leader, error) {
 	if err == nil && r.Token == 0 {
 		err = notHeldError("there is no leader")
 	}
-	return newLeader(r), wrapContext(ctx, "look up the leader of", e.Name(), err)
+	return e.lock.client.newLeader(r), wrapContext(ctx, "look up the leader of", e.Name(), err)
 }
 
 // Observe yields the current leader and then each change, with the zero Leader while there is
@@ -229,7 +230,7 @@ func (e *Election) Observe(ctx context.Context) iter.Seq2[Leader, error] {
 			if err == nil && r.Token == last {
 				continue
 			}
-			if last = r.Token; !yield(newLeader(r), wrapContext(ctx, "observe", e.Name(), err)) {
+			if last = r.Token; !yield(e.lock.client.newLeader(r), wrapContext(ctx, "observe", e.Name(), err)) {
 				return
 			}
 		}
@@ -255,8 +256,8 @@ func (c *Client) confirmLeader(ctx context.Context, r record.Record) (record.Rec
 	return r, h.Left, err
 }
 
-func newLeader(r record.Record) Leader {
-	return Leader{Value: r.Text, Token: r.Token, Host: r.Host, PID: r.PID}
+func (c *Client) newLeader(r record.Record) Leader {
+	return Leader{Value: r.Text, Token: epoch.Add(r.Token, c.opts.Epoch), Host: r.Host, PID: r.PID}
 }
 
 func (e *Election) check(ctx context.Context) error {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/internal/engine"
+	"github.com/holdfast-go/holdfast/internal/epoch"
 	"github.com/holdfast-go/holdfast/internal/ownerid"
 )
 
@@ -66,13 +67,13 @@ func (l *Lease) Kind() string {
 // Token returns the fencing token. It is greater than the token of every acquisition of
 // this lock that returned before this one started. Pass it with each read and write to
 // the protected resource, which should reject smaller tokens. Readers of an [RWMutex] are
-// compared only with writers; see package fence.
+// compared only with writers; see package fence. The token includes Options.Epoch.
 // docs/reference/guarantees.md lists the faults that each store's tokens survive.
 func (l *Lease) Token() int64 {
 	if !l.acquired() {
 		return 0
 	}
-	return l.handle.Token()
+	return epoch.Add(l.handle.Token(), l.client.opts.Epoch)
 }
 
 // Fingerprint identifies this acquisition without revealing its owner ID. It equals

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/internal/engine"
+	"github.com/holdfast-go/holdfast/internal/epoch"
 	"github.com/holdfast-go/holdfast/internal/ownerid"
 )
 
@@ -111,7 +112,7 @@ var engineEventKinds = [...]EventKind{
 }
 
 func (c *Client) emitEngineEvent(ctx context.Context, e engine.Event) {
-	event := Event{Kind: engineEventKinds[e.Kind], Name: e.Name, Owner: e.Owner, Token: e.Token, Err: e.Err, Held: e.Held, Ends: e.Ends}
+	event := Event{Kind: engineEventKinds[e.Kind], Name: e.Name, Owner: e.Owner, Token: epoch.Add(e.Token, c.opts.Epoch), Err: e.Err, Held: e.Held, Ends: e.Ends}
 	if e.Name != "" {
 		event.LockKind = e.LockKind.String()
 	}

@@ -183,7 +183,7 @@ func (s *starter) recordStart(ctx context.Context, l *Lease) (*Run, error) {
 	for err == nil {
 		run := &Run{Lease: l, previous: last, read: time.Now()}
 		// A run with a smaller token no longer has the lock. One with a larger token has taken it.
-		if last.Outcome == "" && last.Token < l.Token() {
+		if last.Outcome == "" && last.Token < l.handle.Token() {
 			if last.Starting = false; s.reportsExhaustion() {
 				last.Outcome = record.Interrupted
 			}
@@ -219,7 +219,7 @@ func (s *starter) recordStart(ctx context.Context, l *Lease) (*Run, error) {
 func (s *starter) newRecord(last record.Record, l *Lease) record.Record {
 	now := s.now()
 	r := last.Successor(now)
-	r.Token, r.Period, r.Started, r.Starting = l.Token(), s.period, record.Stamp(now), true
+	r.Token, r.Period, r.Started, r.Starting = l.handle.Token(), s.period, record.Stamp(now), true
 	r.Program = s.program
 	r.Host, r.PID = l.client.hostAndPID()
 	if s.compare(last) == 0 {

@@ -43,6 +43,14 @@ type Options struct {
 	// Deadlocks says what the client does about calls that wait for each other's locks. The
 	// default is ReportDeadlocks.
 	Deadlocks DeadlockPolicy
+
+	// Epoch adds Epoch × 2^53 to the tokens of leases, leaders and events, which then exceed every
+	// token of an earlier epoch. Raise it when you move to another store. The parameter epoch of
+	// a URL takes precedence, because it changes together with the store.
+	//
+	// The tokens of a [Holder], a [RunInfo] and a [Handle] are the store's own, without the epoch.
+	// A token with one does not fit a float64, so put it in JSON as a string.
+	Epoch uint8
 }
 
 // MutexOptions configures a [Mutex]. A nil *MutexOptions selects the defaults.

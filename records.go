@@ -108,7 +108,7 @@ func (c *Client) describeRecord(ctx context.Context, r record.Record) (Record, e
 	switch r.Kind {
 	case record.Election:
 		r, _, err = c.confirmLeader(ctx, r)
-		found.Leader = newLeader(r)
+		found.Leader = c.newLeader(r)
 	case record.Once:
 		r, err = c.markInterrupted(ctx, r, 0)
 		now := time.Now()

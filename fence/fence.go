@@ -81,7 +81,8 @@ func FromEnv() (Lease, error) {
 }
 
 // WithEpoch returns lease with epoch × 2^53 added to its token, which then exceeds every
-// token of an earlier epoch. A plain lease has epoch 0.
+// token of an earlier epoch. A lease needs this only if its client sets no epoch;
+// see holdfast.Options.Epoch.
 //
 // Raise the epoch when you move to another lock store, or when a store's tokens have
 // started again. Guards then accept the new holders and reject the remaining old ones.

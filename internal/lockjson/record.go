@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/epoch"
 )
 
 // Unheld is a [holdfast.Record] without a hold. Its kind is never that of a [Hold].
@@ -94,10 +95,11 @@ func NewRuns(r holdfast.Record) (runs []Run) {
 
 // A Leader is the leader of an election.
 type Leader struct {
-	Value string `json:"value"`
-	Token int64  `json:"token"`
-	Host  string `json:"host,omitempty"`
-	PID   int    `json:"pid,omitempty"`
+	Value       string `json:"value"`
+	Token       int64  `json:"token"`
+	TokenString string `json:"token_string,omitempty"`
+	Host        string `json:"host,omitempty"`
+	PID         int    `json:"pid,omitempty"`
 }
 
 // NewLeader converts l. It returns nil if there is no leader.
@@ -105,5 +107,5 @@ func NewLeader(l holdfast.Leader) *Leader {
 	if l.Token == 0 {
 		return nil
 	}
-	return &Leader{Value: l.Value, Token: l.Token, Host: l.Host, PID: l.PID}
+	return &Leader{Value: l.Value, Token: l.Token, TokenString: epoch.Text(l.Token), Host: l.Host, PID: l.PID}
 }

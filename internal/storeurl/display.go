@@ -1,6 +1,7 @@
 package storeurl
 
 import (
+	"fmt"
 	"net/url"
 	"slices"
 	"strings"
@@ -32,6 +33,9 @@ func Display(raw string) string {
 		if isPublicParam(p.Name) || slices.Contains(Lookup(raw).ownParams, p.Name) && !mayHideSecret(p.Value) {
 			query.Add(p.Name, p.Value)
 		}
+	}
+	if epoch := Epoch(raw); epoch != nil && !strings.HasSuffix(s, ":…") {
+		query.Set(EpochParam, fmt.Sprint(*epoch))
 	}
 	if len(query) == 0 {
 		return s
@@ -88,7 +92,7 @@ func (u *URL) describeLocation() string {
 func HasPassword(raw string) bool {
 	p := split(raw)
 	_, password, _ := strings.Cut(p.userinfo, ":")
-	params, _ := parseQuery(p.query) // The store reports a malformed query.
+	params, _ := parseQuery(p) // The store reports a malformed query.
 	return password != "" || slices.ContainsFunc(params, func(p Param) bool { return isSecretParam(p.Name) && p.Value != "" })
 }
 

@@ -18,6 +18,7 @@ import (
 type Param struct {
 	Name, Value string
 
+	scheme   string
 	rawValue string
 	label    string // identifies the parameter if the store may not know its name
 }
@@ -27,7 +28,8 @@ var (
 	secondQuery = lazyregexp.New(`\?\w+=`)
 )
 
-func parseQuery(query string) (params []Param, err error) {
+func parseQuery(u parts) (params []Param, err error) {
+	query := u.query
 	switch {
 	case strings.Contains(query, "&amp;"), strings.Contains(query, `\u0026`), strings.Contains(query, `\&`):
 		return nil, lockerr.Invalid(`the URL has an & that is escaped as &amp;, \u0026 or \&; write a plain &`)
@@ -37,7 +39,7 @@ func parseQuery(query string) (params []Param, err error) {
 	afterSecret := false // What follows a password can be the rest of it.
 	for field := range strings.FieldsFuncSeq(query, func(c rune) bool { return c == '&' }) {
 		name, value, _ := strings.Cut(field, "=")
-		p := Param{rawValue: value, label: fmt.Sprintf("parameter number %d", len(params)+1)}
+		p := Param{scheme: u.scheme, rawValue: value, label: fmt.Sprintf("parameter number %d", len(params)+1)}
 		if p.Name, err = unescape(p.label, usertext.Clean(name)); err != nil {
 			return nil, err
 		}

@@ -182,14 +182,16 @@ func (p parts) form() string {
 }
 
 func (u *URL) parsePathAndQuery(p parts) (err error) {
-	if hasSetting(p.path) || strings.HasPrefix(p.path, "system=") {
+	if hasSetting(p.path) || strings.HasPrefix(p.path, "system=") || strings.HasPrefix(p.path, EpochParam+"=") {
 		return lockerr.Invalid("the path contains a parameter; put ? before the first parameter")
 	}
 	u.RawPath = p.path
 	if u.Path, err = unescape("the path", p.path); err != nil {
 		return err
 	}
-	u.Params, err = parseQuery(p.query)
+	if u.Params, err = parseQuery(p); err == nil {
+		u.Params, _, err = cutEpoch(u.Params)
+	}
 	return err
 }
 

@@ -49,7 +49,7 @@ func Open(ctx context.Context, url string, o *holdfast.Options) (*holdfast.Clien
 	if err != nil {
 		return nil, err
 	}
-	opts := *cmp.Or(o, &holdfast.Options{})
+	opts := storeutil.ClientOptions(url, o)
 	opts.Timeout = cmp.Or(opts.Timeout, cfg.timeout)
 	cfg.RequestTimeout = opts.Timeout
 	etcd, err := rpc.Dial(cfg.Config)

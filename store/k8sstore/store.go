@@ -45,7 +45,7 @@ func Open(ctx context.Context, url string, o *holdfast.Options) (*holdfast.Clien
 	if err != nil {
 		return nil, err
 	}
-	opts := *cmp.Or(o, &holdfast.Options{})
+	opts := storeutil.ClientOptions(url, o)
 	opts.Timeout = cmp.Or(opts.Timeout, c.timeout)
 	c.timeout = opts.Timeout
 	b, err := c.open(ctx)

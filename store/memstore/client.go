@@ -40,6 +40,7 @@ func Open(ctx context.Context, rawURL string, o *holdfast.Options) (*holdfast.Cl
 	if err != nil {
 		return nil, err
 	}
+	o = new(storeutil.ClientOptions(rawURL, o))
 	if name == "" {
 		return storeutil.Open(ctx, NewServer().Store(), o)
 	}
@@ -54,8 +55,8 @@ func parseURL(rawURL string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if _, rest, _ := strings.Cut(rawURL, ":"); strings.HasPrefix(rest, "/") || strings.Contains(rest, "?") {
-		return "", fmt.Errorf("%w: a memory store URL takes only a name, with no path or parameters; use memory:NAME", holdfast.ErrInvalid)
+	if _, rest, _ := strings.Cut(rawURL, ":"); strings.HasPrefix(rest, "/") || len(u.Params) > 0 || strings.HasSuffix(rest, "?") {
+		return "", fmt.Errorf("%w: a memory store URL takes only a name, with no path and no parameters but epoch; use memory:NAME", holdfast.ErrInvalid)
 	}
 	return u.Path, nil
 }

@@ -45,7 +45,7 @@ func Open(ctx context.Context, url string, o *holdfast.Options) (*holdfast.Clien
 	if err != nil {
 		return nil, err
 	}
-	opts := *cmp.Or(o, &holdfast.Options{})
+	opts := storeutil.ClientOptions(url, o)
 	opts.Timeout = cmp.Or(opts.Timeout, config.Timeout)
 	config.Timeout = opts.Timeout
 	return storeutil.Open(ctx, kvstore.New(newBackend(conn.Open(config)), nil), &opts)

@@ -73,7 +73,7 @@ func NewStore(db *sql.DB, o *Options) (driver.Store, error) {
 // is set, it checks that the server responds and accepts writes. The context applies
 // only to that check.
 func Open(ctx context.Context, url string, o *holdfast.Options) (*holdfast.Client, error) {
-	opts := *cmp.Or(o, &holdfast.Options{})
+	opts := storeutil.ClientOptions(url, o)
 	b, err := openBackend(url, opts.Timeout)
 	if err != nil {
 		return nil, err

@@ -81,7 +81,7 @@ func NewStore[DB *pgxpool.Pool | *sql.DB](db DB, o *Options) (driver.Store, erro
 // is set, it checks that the server replies and accepts writes. The context applies only
 // to that check.
 func Open(ctx context.Context, url string, o *holdfast.Options) (*holdfast.Client, error) {
-	opts := *cmp.Or(o, &holdfast.Options{})
+	opts := storeutil.ClientOptions(url, o)
 	s, err := openStore(url, &opts)
 	if err != nil {
 		return nil, err

@@ -77,6 +77,7 @@ func parseURL(raw string) (*urlConfig, table, error) {
 		return nil, table{}, err
 	}
 	conn := config.ConnConfig
+	delete(conn.RuntimeParams, storeurl.EpochParam)
 	var name, schema string
 	var timeout time.Duration
 	var passwordFile storeurl.Param

@@ -31,10 +31,8 @@ func Open(ctx context.Context, url string, o *holdfast.Options) (*holdfast.Clien
 	if err != nil {
 		return nil, err
 	}
-	if o != nil {
-		opts.Client = *o
-		opts.Client.Timeout = cmp.Or(o.Timeout, config.Params.Timeout)
-	}
+	opts.Client = storeutil.ClientOptions(url, o)
+	opts.Client.Timeout = cmp.Or(opts.Client.Timeout, config.Params.Timeout)
 	// holdfast.New checks it too, but only after the first request.
 	if err := lockerr.CheckTimeout("Timeout", opts.Client.Timeout, lockerr.MinTimeout); err != nil {
 		return nil, err

@@ -51,7 +51,7 @@ func Open(ctx context.Context, url string, o *holdfast.Options) (*holdfast.Clien
 	if err != nil {
 		return nil, err
 	}
-	s.Client = *cmp.Or(o, &holdfast.Options{})
+	s.Client = storeutil.ClientOptions(url, o)
 	s.Client.Timeout = cmp.Or(s.Client.Timeout, s.conn.Timeout)
 	cfg, err := s.loadAWS(ctx)
 	if err != nil {

@@ -68,7 +68,7 @@ func Open(ctx context.Context, url string, o *holdfast.Options) (*holdfast.Clien
 		return nil, err
 	}
 	s.dir.FromURL = true
-	return storeutil.Open(ctx, s, o)
+	return storeutil.Open(ctx, s, new(storeutil.ClientOptions(url, o)))
 }
 
 // Describe returns the scope of a URL's locks, such as "user ann, folder

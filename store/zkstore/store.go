@@ -103,7 +103,7 @@ func init() {
 // syntax. Unless o.NoPing is set, Open checks that the ensemble responds. The context
 // applies only to that check.
 func Open(ctx context.Context, url string, o *holdfast.Options) (*holdfast.Client, error) {
-	config, err := parseURL(url, *cmp.Or(o, &holdfast.Options{}))
+	config, err := parseURL(url, storeutil.ClientOptions(url, o))
 	if err != nil {
 		return nil, err
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/epoch"
 )
 
 // A Lock is everything that the store has under one name.
@@ -46,7 +47,7 @@ func (l *Lock) HeldForRecord() bool {
 	if l.Record == nil || len(l.Holds) == 0 {
 		return false
 	}
-	token := cmp.Or(l.Record.Leader.Token, l.Record.LastRun.Token)
+	token := cmp.Or(epoch.Strip(l.Record.Leader.Token), l.Record.LastRun.Token)
 	return token != 0 && token == l.Holds[0].Token
 }
 

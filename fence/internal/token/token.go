@@ -7,11 +7,9 @@ import (
 	"strconv"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/epoch"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
-
-// epochShift is the number of bits in a store's token.
-const epochShift = 53
 
 // ErrStale is fence.ErrStale.
 var ErrStale = errors.New("stale fencing token")
@@ -34,15 +32,15 @@ func (f fixed) Token() int64 { return f.token }
 // New returns a Lease with the given name and token.
 func New(name string, token int64) Lease { return fixed{name: name, token: token} }
 
-// WithEpoch puts epoch in the high bits of the token. If it cannot, the result is invalid.
-func WithEpoch(l Lease, epoch uint8) Lease {
+// WithEpoch puts the epoch n in the high bits of the token. If it cannot, the result is invalid.
+func WithEpoch(l Lease, n uint8) Lease {
 	if err := Validate(l); err != nil {
 		return fixed{err: err}
 	}
-	if l.Token()>>epochShift != 0 {
-		return fixed{err: lockerr.Invalid("fencing token %d already has an epoch; call WithEpoch once", l.Token())}
+	if epoch.Of(l.Token()) != 0 {
+		return fixed{err: lockerr.Invalid("fencing token %d already has an epoch; call WithEpoch once, and not at all if the client or its URL sets the epoch", l.Token())}
 	}
-	return New(l.Name(), int64(epoch)<<epochShift|l.Token())
+	return New(l.Name(), epoch.Add(l.Token(), n))
 }
 
 // Validate checks that l has a lock name and a positive token.
@@ -68,12 +66,18 @@ func Parse(source, text string) (int64, error) {
 	return n, nil
 }
 
+const acquireAgain = "acquire the lock again, or after a change of store, raise the epoch"
+
 // Stale returns the error for l from a guard that has seen newest.
 func Stale(l Lease, newest int64) error {
-	return fmt.Errorf("%w %d for lock %q: the resource has seen %d; acquire the lock again", ErrStale, l.Token(), l.Name(), newest)
+	remedy := acquireAgain
+	if n := epoch.Of(newest); n > epoch.Of(l.Token()) {
+		remedy = fmt.Sprintf("other clients have moved to epoch %d, so use their store's URL", n)
+	}
+	return fmt.Errorf("%w %d for lock %q: the resource has seen %d; %s", ErrStale, l.Token(), l.Name(), newest, remedy)
 }
 
 // Rejected is like Stale for HTTP clients, which are not told the current token.
 func Rejected(l Lease) error {
-	return fmt.Errorf("%w %d for lock %q; acquire the lock again", ErrStale, l.Token(), l.Name())
+	return fmt.Errorf("%w %d for lock %q; %s", ErrStale, l.Token(), l.Name(), acquireAgain)
 }

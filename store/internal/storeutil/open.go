@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/storeurl"
 )
 
 // Open returns a client for s, and pings it unless o.NoPing is set. The options may be
@@ -28,6 +29,15 @@ func Open(ctx context.Context, s driver.Store, o *holdfast.Options) (*holdfast.C
 		return nil, cmp.Or(errors.Unwrap(err), err)
 	}
 	return c, nil
+}
+
+// ClientOptions returns a copy of o, which may be nil, with the epoch of a URL.
+func ClientOptions(url string, o *holdfast.Options) holdfast.Options {
+	opts := *cmp.Or(o, &holdfast.Options{})
+	if epoch := storeurl.Epoch(url); epoch != nil {
+		opts.Epoch = *epoch
+	}
+	return opts
 }
 
 type openingKey struct{}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/backoff"
+	"github.com/holdfast-go/holdfast/internal/epoch"
 )
 
 const (
@@ -21,6 +22,7 @@ const (
 // those of [holdfast.Lease].
 type Lease struct {
 	lock     Lock
+	epoch    uint8
 	grace    time.Duration // the time between the deadline and the lock's expiry
 	ctx      context.Context
 	deadline atomic.Pointer[time.Time]
@@ -29,7 +31,7 @@ type Lease struct {
 // Follow polls the hold of a loan until stop is called.
 func Follow(client *holdfast.Client, loan Loan) (_ *Lease, stop func()) {
 	ctx, end := context.WithCancelCause(context.Background())
-	l := &Lease{lock: loan.Lock, grace: min(time.Until(loan.Until)/10, maxGrace), ctx: ctx}
+	l := &Lease{lock: loan.Lock, epoch: client.Epoch(), grace: min(time.Until(loan.Until)/10, maxGrace), ctx: ctx}
 	l.expireAt(loan.Until)
 	done := make(chan struct{})
 	go func() {
@@ -66,7 +68,7 @@ func (l *Lease) poll(client *holdfast.Client) error {
 func (l *Lease) expireAt(t time.Time) { l.deadline.Store(new(t.Add(-l.grace))) }
 
 func (l *Lease) Name() string             { return l.lock.Name }
-func (l *Lease) Token() int64             { return l.lock.Token }
+func (l *Lease) Token() int64             { return epoch.Add(l.lock.Token, l.epoch) }
 func (l *Lease) Context() context.Context { return l.ctx }
 func (l *Lease) Deadline() time.Time      { return *l.deadline.Load() }
 func (l *Lease) Margin() time.Duration    { return l.grace }

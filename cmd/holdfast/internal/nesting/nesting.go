@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/internal/deadlock"
+	"github.com/holdfast-go/holdfast/internal/epoch"
 	"github.com/holdfast-go/holdfast/internal/usertext"
 )
 
@@ -31,7 +32,7 @@ const (
 // the lock was released, so an entry must be verified with the store.
 type Lock struct {
 	Name  string `json:"name"`
-	Token int64  `json:"token"`
+	Token int64  `json:"token"` // without the epoch
 	Owner string `json:"owner"` // a fingerprint, because the owner ID would allow a release
 }
 
@@ -127,8 +128,8 @@ func (o Lock) verify(ctx context.Context, client *holdfast.Client) (until time.T
 }
 
 // CommandEnv returns this process's environment with the lock variables replaced. names are
-// the lock names on the command line. own has the held lock for each.
-func CommandEnv(held, own []Lock, names []string) []string {
+// the lock names on the command line. own has the held lock for each, and n is the epoch.
+func CommandEnv(held, own []Lock, names []string, n uint8) []string {
 	env := slices.DeleteFunc(os.Environ(), func(kv string) bool {
 		key, _, _ := strings.Cut(kv, "=")
 		return key == envHeld || key == envName || key == envToken || key == envTokens
@@ -140,7 +141,7 @@ func CommandEnv(held, own []Lock, names []string) []string {
 	var tokens []string
 	for _, name := range names {
 		i := slices.IndexFunc(own, func(o Lock) bool { return o.Name == name })
-		tokens = append(tokens, strconv.FormatInt(own[i].Token, 10))
+		tokens = append(tokens, strconv.FormatInt(epoch.Add(own[i].Token, n), 10))
 	}
 	return append(env, envHeld+"="+string(list), envName+"="+names[0], envToken+"="+tokens[0], envTokens+"="+strings.Join(tokens, " "))
 }

@@ -22,6 +22,8 @@ type Event struct {
 	Held   *float64  `json:"held,omitempty"`   // seconds
 	TTL    *float64  `json:"ttl,omitempty"`    // seconds
 
+	TokenString string `json:"token_string,omitempty"` // set by Emit if Token is too large for a JSON number
+
 	// These fields describe Holder, as in Blockers. Without one, Kind is that of the run.
 	Kind          string `json:"kind,omitempty"`
 	Readers       int    `json:"readers,omitempty"`

@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/duration"
+	"github.com/holdfast-go/holdfast/internal/epoch"
 	"github.com/holdfast-go/holdfast/internal/listing"
 	"github.com/holdfast-go/holdfast/internal/lockjson"
 )
@@ -21,7 +22,9 @@ const (
 )
 
 // recordToken returns the token of the leader or the last run, or 0.
-func recordToken(r holdfast.Record) int64 { return cmp.Or(r.Leader.Token, r.LastRun.Token) }
+func recordToken(r holdfast.Record) int64 {
+	return cmp.Or(epoch.Strip(r.Leader.Token), r.LastRun.Token)
+}
 
 // describes reports whether h is the hold of the leader or the run in r.
 func describes(r holdfast.Record, h holdfast.Holder) bool {

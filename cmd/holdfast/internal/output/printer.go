@@ -14,6 +14,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
+	"github.com/holdfast-go/holdfast/internal/epoch"
 )
 
 const prefix = "holdfast: "
@@ -127,7 +128,7 @@ func (p *Printer) Emit(e Event) {
 	if !p.JSON {
 		return
 	}
-	e.Time = time.Now().UTC()
+	e.Time, e.TokenString = time.Now().UTC(), epoch.Text(e.Token)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if short, ok := p.shortNames[e.Name]; ok {

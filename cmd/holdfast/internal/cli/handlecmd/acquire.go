@@ -119,7 +119,9 @@ func (d *detacher) write(ctx context.Context, h holdfast.Handle) error {
 	done := make(chan error, 1)
 	go func() { // If it blocks, it ends with the process.
 		if d.Out.JSON {
-			done <- output.WriteRecords(handleResult{Name: h.Name(), Token: h.Token(), Handle: h})
+			result := newResult(d.Store.Client, h)
+			result.Handle = h
+			done <- output.WriteRecords(result)
 		} else {
 			done <- output.Write(string(h) + "\n")
 		}
@@ -139,5 +141,5 @@ func (d *detacher) releaseUnwritten(h holdfast.Handle) {
 		d.Out.Warnf("lock %q may stay held for up to %s: %v", d.Name, d.Flags.TTL, err)
 		return
 	}
-	d.Out.Emit(output.Event{Event: "released", Name: d.Name, Token: h.Token()})
+	d.Out.Emit(output.Event{Event: "released", Name: d.Name, Token: newResult(d.Store.Client, h).Token})
 }

@@ -17,15 +17,22 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/flagtype"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/help"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/internal/epoch"
 	"github.com/holdfast-go/holdfast/internal/usertext"
 )
 
 // handleResult is the JSON output of acquire, renew and release.
 type handleResult struct {
-	Name   string          `json:"name"`
-	Token  int64           `json:"token"`
-	Handle holdfast.Handle `json:"handle,omitempty"` // acquire only
-	Until  time.Time       `json:"until,omitzero"`   // renew only
+	Name        string          `json:"name"`
+	Token       int64           `json:"token"`
+	TokenString string          `json:"token_string,omitempty"`
+	Handle      holdfast.Handle `json:"handle,omitempty"` // acquire only
+	Until       time.Time       `json:"until,omitzero"`   // renew only
+}
+
+func newResult(c *holdfast.Client, h holdfast.Handle) handleResult {
+	token := epoch.Add(h.Token(), c.Epoch())
+	return handleResult{Name: h.Name(), Token: token, TokenString: epoch.Text(token)}
 }
 
 // NewRenew returns the subcommand renew.
@@ -78,7 +85,9 @@ func newHandleCmd(out *output.Printer, use func(context.Context, *holdfast.Clien
 			case err != nil || !in.JSON:
 				return err
 			}
-			return output.WriteRecords(handleResult{Name: h.Name(), Token: h.Token(), Until: until.UTC().Truncate(time.Millisecond)})
+			result := newResult(in.Store.Client, h)
+			result.Until = until.UTC().Truncate(time.Millisecond)
+			return output.WriteRecords(result)
 		})
 	}
 	c := &cobra.Command{

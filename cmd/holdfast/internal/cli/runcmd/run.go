@@ -24,6 +24,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/backoff"
 	"github.com/holdfast-go/holdfast/internal/clock"
 	"github.com/holdfast-go/holdfast/internal/duration"
+	"github.com/holdfast-go/holdfast/internal/epoch"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/store/sqlitestore"
 )
@@ -94,7 +95,7 @@ func (r *runner) runNested(borrowed []nesting.Loan) error {
 	var own []nesting.Lock
 	for _, n := range borrowed {
 		own = append(own, n.Lock)
-		r.Out.Emit(output.Event{Event: "nested", Name: n.Name, Token: n.Token})
+		r.Out.Emit(output.Event{Event: "nested", Name: n.Name, Token: epoch.Add(n.Token, r.Store.Client.Epoch())})
 	}
 	if len(r.lockFlags) > 0 {
 		r.Out.Warnf("an outer run already holds lock %q; ignoring %s", r.Name, strings.Join(r.lockFlags, ", "))
@@ -123,7 +124,7 @@ func (r *runner) runNested(borrowed []nesting.Loan) error {
 }
 
 func (r *runner) spec(held, own []nesting.Lock) proc.Spec {
-	env := nesting.CommandEnv(held, own, r.Names())
+	env := nesting.CommandEnv(held, own, r.Names(), r.Store.Client.Epoch())
 	if r.Flags.FromCron() {
 		env = cronchild.UnwrapEnv(env)
 	}
@@ -160,7 +161,7 @@ func (r *runner) runCommand(g locker.Grant) error {
 			locker.UnlockAll(g.Leases)
 			return r.lostBeforeStart(l.Name(), err)
 		}
-		own = append(own, nesting.Lock{Name: l.Name(), Token: l.Token(), Owner: l.Fingerprint()}.PassedBy(r.Flags.Kind()))
+		own = append(own, nesting.Lock{Name: l.Name(), Token: epoch.Strip(l.Token()), Owner: l.Fingerprint()}.PassedBy(r.Flags.Kind()))
 		j.leases, fingerprints = append(j.leases, l), append(fingerprints, l.Fingerprint())
 	}
 	r.warnAboutSession(g.Leases[0])

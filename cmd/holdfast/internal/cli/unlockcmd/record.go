@@ -48,7 +48,7 @@ func (u *unlocker) forgetRun(ctx context.Context, name string) error {
 		return err
 	case r.Kind != output.KindOnce:
 		return exit.Errorf(exit.NotHeld, "%q has no last run%s", name, u.Store.LocationSuffix())
-	case u.token.given && u.token.value != r.LastRun.Token:
+	case u.token.given && !u.isToken(r.LastRun.Token):
 		return recordChangedError(r)
 	}
 	flags := fmt.Sprintf("--yes, or --token %d for this run only", r.LastRun.Token)

@@ -21,6 +21,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/help"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/lookup"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/internal/epoch"
 	"github.com/holdfast-go/holdfast/internal/lockjson"
 )
 
@@ -167,6 +168,11 @@ func (u *unlocker) revoke(ctx context.Context, h holdfast.Holder) (holdfast.Hold
 	return h, err
 }
 
+// isToken reports whether --token is a token of the store, with or without the epoch.
+func (u *unlocker) isToken(token int64) bool {
+	return u.token.value == token || u.token.value == epoch.Add(token, u.Store.Client.Epoch())
+}
+
 // selectHolds returns the one hold that matches --owner and --token or, without these
 // flags, all shared holds. It returns none if the lock is free.
 func (u *unlocker) selectHolds(ctx context.Context, name string) ([]holdfast.Holder, error) {
@@ -176,7 +182,7 @@ func (u *unlocker) selectHolds(ctx context.Context, name string) ([]holdfast.Hol
 	}
 	var matches []holdfast.Holder
 	for _, h := range all {
-		if (u.owner == "" || h.Fingerprint == u.owner) && (!u.token.given || h.Token == u.token.value) {
+		if (u.owner == "" || h.Fingerprint == u.owner) && (!u.token.given || u.isToken(h.Token)) {
 			matches = append(matches, h)
 		}
 	}
