@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-go/holdfast/internal/lazyregexp"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
@@ -36,6 +37,12 @@ func Join(errs ...error) error {
 var equivalents = map[string]string{
 	"database": "db", "defaultdatabase": "db", "virtualhost": "db",
 	"keyprefix": "prefix", "namespace": "prefix",
+	"dbname": "db", "dbindex": "db", "tablename": "table", "collectionname": "collection",
+	"endpointurl": "endpoint", "endpointoverride": "endpoint", "regionname": "region", "awsregion": "region", "profilename": "profile", "awsprofile": "profile",
+	"forcepathstyle": "path_style", "s3forcepathstyle": "path_style", "usepathstyle": "path_style",
+	"serversideencryption": "sse", "encryption": "sse", "ssetype": "sse", "kmskey": "sse_kms_key_id", "kmskeyid": "sse_kms_key_id", "ssekmskeyid": "sse_kms_key_id",
+	"kubecontext": "context", "configcontext": "context", "configpath": "kubeconfig", "apiserver": "server",
+
 	"user": "username", "auth": "password", "pass": "password", "pwd": "password",
 	"name": "client_name", "connectionname": "client_name",
 
@@ -54,9 +61,15 @@ var equivalents = map[string]string{
 	"insecure": "tls_insecure", "insecureskipverify": "tls_insecure",
 }
 
-// Unknown returns the error for a parameter that is none of the known ones.
+// places matches the names under which other clients take a part of the locks' place.
+var places = lazyregexp.New(`prefix|^db|database|^ns$|namespace|schema|bucket|folder|dir|path$|root$|host|^port$|endpoint|server$|url$|uri$|addr|cluster|context`)
+
+// Unknown returns the error for a parameter that is none of the known ones. It never advises
+// dropping the parameter, because that may select other locks than the user meant.
 func (p Param) Unknown(known ...string) error {
-	if ours := equivalents[strings.ToLower(strings.NewReplacer("_", "", "-", "").Replace(p.Name))]; slices.Contains(known, ours) {
+	known = append(slices.Clip(known), EpochParam)
+	plain := strings.ToLower(strings.NewReplacer("_", "", "-", "").Replace(p.Name))
+	if ours := equivalents[plain]; slices.Contains(known, ours) {
 		if strings.HasSuffix(ours, "timeout") {
 			ours += " with a unit, as in " + ours + "=5s"
 		}
@@ -67,7 +80,13 @@ func (p Param) Unknown(known ...string) error {
 			return lockerr.Invalid("%s is unknown; did you mean %s?", p.label, name)
 		}
 	}
-	return lockerr.Invalid("%s is unknown; remove it", p.label)
+	own := row(resolve(p.scheme)).ownParams
+	main := slices.DeleteFunc(slices.Sorted(slices.Values(known)), func(name string) bool { return !isPublicParam(name) && !slices.Contains(own, name) })
+	advice := "use"
+	if places().MatchString(plain) {
+		advice = "its value may select the locks, so move it to its place in"
+	}
+	return lockerr.Invalid("%s is unknown; %s the form %s, whose main parameters are %s", p.label, advice, parts{scheme: p.scheme}.form(), strings.Join(main, ", "))
 }
 
 // isTypo reports whether s differs from name in at most two adjacent bytes.

@@ -177,6 +177,12 @@ func (p parts) form() string {
 		return s3.form
 	case "mongostore":
 		return mongodb.form
+	case "zkstore":
+		return zookeeper.form
+	case "etcdstore":
+		return etcd.form + "/PATH"
+	case "sqlitestore":
+		return sqlite.form
 	}
 	return p.scheme + "://USER:PASSWORD@HOST:PORT"
 }

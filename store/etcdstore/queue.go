@@ -118,7 +118,7 @@ func (q queue) kindError() error {
 	if q.other == nil {
 		return nil
 	}
-	return fmt.Errorf("%w: the etcd key %.200q is not a lock; use another name or prefix", driver.ErrKind, q.other.Key)
+	return fmt.Errorf("%w: the etcd key %.200q is not a lock; use another name", driver.ErrKind, q.other.Key)
 }
 
 // parseReads returns the queue that the reads of a transaction have found.

@@ -48,7 +48,7 @@ func parsePrefix(path string, prefix storeurl.Param) (string, error) {
 	case path == "" || path == "/":
 		return prefix.Literal()
 	case prefix.Value != "":
-		return "", lockerr.Invalid("the URL has both a path and the parameter prefix; remove one")
+		return "", lockerr.Invalid("the URL has both a path and the parameter prefix; keep the one that the other clients use")
 	case strings.Contains(path, "//"):
 		return "", lockerr.Invalid("the path contains //; is a variable unset?")
 	}

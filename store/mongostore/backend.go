@@ -151,7 +151,7 @@ func (b *backend) decode(key string, doc bson.Raw) (kvstore.Item, error) {
 	record, _ := doc.Lookup("record").StringValueOK()
 	version, _ := doc.Lookup("version").StringValueOK()
 	if record == "" || version == "" {
-		return kvstore.Item{}, fmt.Errorf("%w: Holdfast did not write the document %q in %q; delete it, or use another collection", driver.ErrKind, key, b.collection)
+		return kvstore.Item{}, fmt.Errorf("%w: Holdfast did not write the document %q in %q; delete it", driver.ErrKind, key, b.collection)
 	}
 	modified, _ := doc.Lookup("modified").TimeOK()
 	return kvstore.Item{Key: key, Data: []byte(record), Version: version, Modified: modified, Private: timestamp(doc.Lookup("tick"))}, nil

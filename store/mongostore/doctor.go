@@ -97,7 +97,7 @@ func (b *backend) checkCollection(ctx context.Context) driver.Finding {
 			if entry.Options.Capped || entry.Expiry != nil {
 				f.Severity, f.Found = driver.Critical, "the collection is capped or has a TTL index"
 				f.Risk = "MongoDB can delete the document of a held lock, which then gets a second holder."
-				f.Remedy = "Drop the index, or use an ordinary collection. Holdfast deletes idle documents itself."
+				f.Remedy = "Drop the index, or move all clients to an ordinary collection. Holdfast deletes idle documents itself."
 				return f
 			}
 		}

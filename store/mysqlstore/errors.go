@@ -23,7 +23,7 @@ const (
 	erDuplicateColumn = 1060
 	erTooManyPrepared = 1461
 
-	otherTable = "choose another table name, or create the tables as holdfast init --print shows"
+	otherTable = "give all clients another table name, or create the tables as holdfast init --print shows"
 )
 
 var (

@@ -144,7 +144,7 @@ func (c *config) setAddress(hosts []storeurl.Host) error {
 		return lockerr.Invalid("the URL has several hosts; give the one address that leads to the primary")
 	case c.driver.Net == "unix":
 		if len(hosts) == 1 && hosts[0].Name != "localhost" {
-			return lockerr.Invalid("the URL has both a host and a socket; remove one")
+			return lockerr.Invalid("the URL has both a host and a socket; keep the one that leads to the other clients' server")
 		}
 	case len(hosts) == 0:
 		return storeurl.ErrNoHost

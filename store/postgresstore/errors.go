@@ -30,7 +30,7 @@ const (
 )
 
 const (
-	shapeRemedy    = "choose another table name"
+	shapeRemedy    = "give all clients another table name"
 	connectSetting = "the limit for connecting to each address (connect_timeout, or else timeout or Options.Timeout)"
 )
 
@@ -120,11 +120,11 @@ func classify(err error, sent bool) error {
 	case is("28"):
 		remedy = "check the user, sslmode and the server's pg_hba.conf"
 	case is("3D000"):
-		remedy = "create the database, or correct its name"
+		remedy = "correct the name, or create the database if no client uses the store yet"
 	case is(insufficientPrivilege) && sent:
 		remedy = "have an administrator run the output of holdfast init --print"
 	case is("42704", "22023") && !sent, is("08P01") && strings.Contains(err.Error(), "startup parameter"):
-		remedy = "correct or remove that parameter"
+		remedy = "correct that parameter; the locks are selected by postgres://HOST:PORT/DATABASE?table=SCHEMA.NAME"
 	case is("42703", "42804", "42P10", "42P07", "23502"): // another column, type, key or table
 		remedy = shapeRemedy
 	case is("22003"):

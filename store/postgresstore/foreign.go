@@ -38,7 +38,7 @@ func checkParam(p storeurl.Param) error {
 	case equivalents[name] != "":
 		return lockerr.Invalid("parameter %s is not supported; use %s", name, equivalents[name])
 	case javaName().MatchString(name) && !slices.Contains(slices.Concat(tuningParams, translated), name) && !slices.Contains(serverWords, strings.ToLower(name)):
-		return p.Unknown("sslmode", "sslrootcert", "sslcert", "sslkey", "application_name", "search_path", "dbname")
+		return p.Unknown("sslmode", "sslrootcert", "sslcert", "sslkey", "application_name", "search_path", "dbname", "schema", "table", "timeout")
 	}
 	return nil
 }

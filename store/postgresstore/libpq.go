@@ -153,7 +153,7 @@ func (s settings) readService() (settings, error) {
 	}
 	text, err := urlfile.ReadText(s["servicefile"])
 	if err != nil {
-		return nil, lockerr.Invalid("%s: %w; specify a readable service file, or unset %s", text.Name, err, name.Name)
+		return nil, lockerr.Invalid("%s: %w; specify a readable service file for %s", text.Name, err, name.Name)
 	}
 	var file *pgservicefile.Servicefile
 	for _, content := range []string{text.Raw, text.Decoded} { // A password need not be text.

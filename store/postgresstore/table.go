@@ -131,9 +131,9 @@ func (b *backend) locate(ctx context.Context) (t table, namesakes int, err error
 	case len(visible) == 1:
 		t.schema = visible[0]
 	case len(visible) > 1:
-		err = refused("the schemas %q and %q both have a table %s; choose one with %s", visible[0], visible[1], t.name, b.tableOption())
+		err = refused("the schemas %q and %q both have a table %s; choose the same one for all clients with %s", visible[0], visible[1], t.name, b.tableOption())
 	case len(all) > 0 && !t.qualified:
-		err = refused("the table %s is in the schema %q, which is not on this connection's search path; share its locks with %s, or name another schema there for separate locks",
+		err = refused("the table %s is in the schema %q, which is not on this connection's search path; share its locks with %s",
 			t.name, all[0][0], b.tableOption())
 	default:
 		err = errNoTable

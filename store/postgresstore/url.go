@@ -139,7 +139,7 @@ func appendEquivalents(raw string, u *storeurl.URL) (string, error) {
 			continue
 		}
 		if slices.ContainsFunc(u.Params, func(q storeurl.Param) bool { return q.Name == name && q.Value != value && q != p }) {
-			return "", lockerr.Invalid("the URL has both %s and %s; remove one", p.Name, name)
+			return "", lockerr.Invalid("the URL has both %s and %s; keep the one that the other clients use", p.Name, name)
 		}
 		raw = strings.TrimSuffix(raw, "&") + "&" + name + "=" + escape(value)
 	}

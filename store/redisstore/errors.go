@@ -13,7 +13,7 @@ var errResent = fmt.Errorf("%w: the Redis client retried the request, and an ear
 
 // wrongKindError reports that a lock's key does not hold a mutex of the store's layout.
 func (s *Store) wrongKindError(name, content string) error {
-	found, remedy := "a "+content+" that is not a lock", "choose another name or prefix"
+	found, remedy := "a "+content+" that is not a lock", "choose another name"
 	switch code, fields, _ := strings.Cut(content, ":"); code {
 	case "no-ttl":
 		found, remedy = "an owner without a TTL", "delete the key if the lock is not in use, or "+remedy
@@ -45,7 +45,7 @@ func (s *Store) notSemaphoreError(name, content string) error {
 	default:
 		return s.wrongKindError(name, content)
 	}
-	return fmt.Errorf("%w: key %q holds %s; choose another name or prefix", driver.ErrKind, s.keys.Lock(name), found)
+	return fmt.Errorf("%w: key %q holds %s; choose another name", driver.ErrKind, s.keys.Lock(name), found)
 }
 
 // notLatchError is like wrongKindError, for a latch.
@@ -59,7 +59,7 @@ func (s *Store) notLatchError(name, content string) error {
 	case strings.HasPrefix(content, "no-"), strings.HasPrefix(content, "fields:"):
 		found = "hash"
 	}
-	return fmt.Errorf("%w: key %q holds a %s, not a latch; choose another name or prefix", driver.ErrKind, s.keys.Lock(name), found)
+	return fmt.Errorf("%w: key %q holds a %s, not a latch; choose another name", driver.ErrKind, s.keys.Lock(name), found)
 }
 
 func (s *Store) corruptCounterError(name string, reply *script.Reply) error {

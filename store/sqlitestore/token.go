@@ -43,7 +43,7 @@ func blockSize(r driver.Request) int64 { return int64(min(max(r.Block, 1), maxBl
 func (n lockRecord) nextToken(floor, block int64) (int64, error) {
 	last := max(n.counter, n.floor, floor, time.Now().UnixMicro()-1)
 	if last > maxToken-block {
-		return 0, fmt.Errorf("%w: token %d has reached the limit of %d; use another directory", driver.ErrCorrupt, last, int64(maxToken))
+		return 0, fmt.Errorf("%w: token %d has reached the limit of %d; move all clients to another directory", driver.ErrCorrupt, last, int64(maxToken))
 	}
 	return last + block, nil
 }

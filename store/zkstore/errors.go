@@ -65,7 +65,7 @@ func (s *Store) classify(c *conn, err error) error {
 	case err.Error() == "unknown error: -124":
 		return fmt.Errorf("%w: the server requires authentication; give a user and a password (SASL is not supported)", driver.ErrRefused)
 	case err == zk.ErrNoChildrenForEphemerals:
-		return fmt.Errorf("%w: its path has an ephemeral node; use another name or path", driver.ErrKind)
+		return fmt.Errorf("%w: its path has an ephemeral node; use another name", driver.ErrKind)
 	case isOverQuota(err):
 		return storeutil.Full("the quota of %q is exceeded; raise it with setquota", s.root)
 	case isUnimplemented(err):

@@ -57,7 +57,7 @@ func (c *Client) classify(err error, mayHaveRun bool) error {
 	case errors.Is(err, rpctypes.ErrUserEmpty):
 		return fmt.Errorf("%w: etcd requires authentication; set a user and a password", driver.ErrRefused)
 	case errors.Is(err, rpctypes.ErrPermissionDenied):
-		return fmt.Errorf("%w: %w; use a path or prefix on which the user has the readwrite permission", driver.ErrRefused, err)
+		return fmt.Errorf("%w: %w; give the user the readwrite permission on the URL's path or prefix", driver.ErrRefused, err)
 	case needsLogin(err), errors.Is(err, rpctypes.ErrLeaseNotFound), strings.HasSuffix(err.Error(), "too many requests"):
 		return storeutil.Temporary("%w", err)
 	case !isMemberFailure(err):

@@ -141,7 +141,7 @@ func (c *Client) refusal(err error) error {
 	case code == unauthorized && mentions(err, "requires authentication"):
 		return refused("MongoDB requires a login; put USER:PASSWORD@ before the hosts")
 	case code == unauthorized, code == atlasError && mentions(err, "not allowed to do action"): // The text repeats the request.
-		return refused("the user lacks a right on %q; grant the role readWrite on that database, or name another", place)
+		return refused("the user lacks %s on %q; grant that, or the role readWrite on the database", missingRight(err), place)
 	case code == databaseDiffersInCase:
 		return c.otherCapitalsError()
 	case code == notWritablePrimary, code == notPrimaryForRead, code == notPrimaryOrSecondary:
@@ -154,6 +154,19 @@ func (c *Client) refusal(err error) error {
 		return refused("the server does not support a request: %w; use an ordinary collection on MongoDB 4.4 or later", quoted{err})
 	}
 	return nil
+}
+
+// missingRight infers an action from the request that the server quotes in its refusal.
+func missingRight(err error) string {
+	for _, r := range [][2]string{
+		{"remove: true", "remove"}, {"upsert: true", "insert or update"}, {"findAndModify:", "update"},
+		{"$changeStream", "changeStream"}, {"aggregate:", "find"},
+	} {
+		if mentions(err, r[0]) {
+			return "the action " + r[1]
+		}
+	}
+	return "a right"
 }
 
 func (c *Client) whyNoPrimary(ctx context.Context, servers []description.Server) string {

@@ -81,7 +81,7 @@ func (s scheme) checkApplies(name string) error {
 		applies, to = s.topology == topologyQuorum, "redlock://"
 	}
 	if !applies {
-		return rediserr.Invalid("parameter %s applies only to %s; remove it", name, to)
+		return rediserr.Invalid("parameter %s applies only to %s; compare the scheme with the other clients' URL", name, to)
 	}
 	return nil
 }

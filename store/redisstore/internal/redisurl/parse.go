@@ -90,7 +90,7 @@ func (p *parser) parsePath() error {
 		if p.Master == "" {
 			p.Master, rest, _ = strings.Cut(rest, "/")
 		} else if strings.Trim(rest, "0123456789/") != "" {
-			return rediserr.Invalid("the URL names a master in both the path and master_name; remove it from the path")
+			return rediserr.Invalid("the URL names a master in both the path and master_name; put the other clients' master in master_name alone")
 		}
 		if !masterName().MatchString(p.Master) {
 			return rediserr.Invalid("the URL has no valid master name; use %s://HOST,HOST,HOST/MASTER, with the name that follows \"sentinel monitor\" in the sentinels' configuration", p.scheme.name)

@@ -67,7 +67,7 @@ func (d *DB) identify() (empty bool, err error) {
 	case app == 0 && version == 0 && tables == 0:
 		return true, nil
 	case app != appID:
-		return false, fmt.Errorf("%w: %s belongs to another program; choose another directory", driver.ErrRefused, d.path)
+		return false, fmt.Errorf("%w: %s belongs to another program; give all clients another directory", driver.ErrRefused, d.path)
 	case version > formatVersion:
 		return false, fmt.Errorf("%w: %s has format %d, but this version supports only format %d; upgrade Holdfast", driver.ErrRefused, d.path, version, formatVersion)
 	case version < formatVersion:

@@ -17,7 +17,7 @@ func WrapError(err error) error {
 	case errors.Is(err, driver.ErrRefused), errors.Is(err, driver.ErrUnavailable):
 		return err
 	case errors.Is(err, fs.ErrPermission), errors.Is(err, syscall.EROFS):
-		return fmt.Errorf("%w: %w; choose a directory that this user can write to", driver.ErrRefused, err)
+		return fmt.Errorf("%w: %w; give all clients one directory that this user can write to", driver.ErrRefused, err)
 	case isDiskFull(err):
 		return storeutil.Full("%w; free some space", err)
 	case isInUse(err):
@@ -25,7 +25,7 @@ func WrapError(err error) error {
 	case errors.Is(err, syscall.EMFILE), errors.Is(err, syscall.ENFILE):
 		return fmt.Errorf("%w: %w; raise the open file limit", driver.ErrUnavailable, err)
 	}
-	return fmt.Errorf("%w: %w; choose another directory", driver.ErrRefused, err)
+	return fmt.Errorf("%w: %w; check the directory", driver.ErrRefused, err)
 }
 
 // An OwnerError reports a private directory that belongs to another user.

@@ -72,7 +72,7 @@ func (d Dir) Check() error {
 		return err
 	}
 	if !info.IsDir() {
-		return fmt.Errorf("%w: %s is not a directory; choose another directory", driver.ErrRefused, d.Path)
+		return fmt.Errorf("%w: %s is not a directory; give the directory that the other clients use", driver.ErrRefused, d.Path)
 	}
 	return d.checkPermissions(info)
 }
