@@ -1,6 +1,7 @@
 package storeurl
 
 import (
+	"cmp"
 	"fmt"
 	"net/url"
 	"regexp"
@@ -62,7 +63,7 @@ func checkServerPath(path string) error {
 	if err != nil && hostAfterPath().MatchString(path) {
 		return fmt.Errorf("%w; to list servers, put all hosts before the path, as in HOST,HOST/PATH", err)
 	}
-	return err
+	return cmp.Or(err, CheckPattern("the path", path))
 }
 
 // CheckList rejects a slip at the end of a value that selects locks, but in which commas,
@@ -74,5 +75,5 @@ func (p Param) CheckList() error {
 	if last := p.rawValue[max(len(p.rawValue)-1, 0):]; strings.ContainsAny(last, "\"'`") && strings.Count(p.Value, last)%2 == 1 {
 		return errQuotes(p.label)
 	}
-	return nil
+	return CheckPattern(p.label, p.rawValue)
 }

@@ -1,6 +1,7 @@
 package storeurl
 
 import (
+	"cmp"
 	"fmt"
 	"net/url"
 	"slices"
@@ -76,9 +77,13 @@ func (u *URL) CheckRepeats(except ...string) error {
 }
 
 // Literal returns a value that selects a set of locks, such as a key prefix. White space,
-// separators, quotes and unexpanded variables are errors unless they are percent-encoded.
+// separators, quotes, patterns and placeholders are errors unless they are percent-encoded.
 func (p Param) Literal() (string, error) {
-	return p.Value, checkLeftover(p.label, p.rawValue, leftInKey)
+	re := pattern
+	if Package(p.scheme) == "redisstore" {
+		re = redisPattern
+	}
+	return p.Value, cmp.Or(checkLeftover(p.label, p.rawValue, leftInKey), checkPattern(p.label, p.rawValue, re))
 }
 
 // CheckPath returns the slip, if any, that explains why the file in the value is missing.

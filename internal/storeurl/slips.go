@@ -1,6 +1,8 @@
 package storeurl
 
 import (
+	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -40,6 +42,30 @@ func checkLiteral(what, s string) error {
 		return errQuotes(what)
 	}
 	return nil
+}
+
+// The words are those of the forms in our own messages. A colon keeps an IPv6 address from matching.
+const patternText = `\*|<[^<>]*>|\[[\w/!^-]+\]|…|(^|/)(\.\.\.|__[A-Z_]+__|PREFIX|PATH|DATABASE|DIRECTORY)(/|$)`
+
+var (
+	pattern      = lazyregexp.New(patternText + `|\{[^{}]*\}`)
+	redisPattern = lazyregexp.New(patternText) // braces are a hash tag
+)
+
+// CheckPattern rejects a pattern or a placeholder in the undecoded name of a place.
+func CheckPattern(what, s string) error { return checkPattern(what, s, pattern) }
+
+func checkPattern(what, s string, pattern func() *regexp.Regexp) error {
+	if !strings.ContainsAny(s, "*<[{…._PD") { // Most runs then compile no pattern.
+		return nil
+	}
+	found := strings.TrimPrefix(pattern().FindString(s), "/")
+	if found == "" {
+		return nil
+	}
+	first := string([]rune(found)[0])
+	escape := "%" + strings.ReplaceAll(fmt.Sprintf("% X", first), " ", "%")
+	return lockerr.Invalid("%s contains a pattern or a placeholder; write the place as the other clients do, with %s for a %s that is intended", what, escape, first)
 }
 
 func errQuotes(what string) error { return lockerr.Invalid("%s contains quotes; remove them", what) }

@@ -10,6 +10,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/config"
 
+	"github.com/holdfast-go/holdfast/internal/lazyregexp"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/usertext"
 )
@@ -35,8 +36,8 @@ func (s *settings) locate(cfg aws.Config) (*url.URL, string, error) {
 	switch {
 	case err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" || strings.ContainsAny(endpoint, "@?#"):
 		return nil, "", lockerr.Invalid("the endpoint must be https://HOST[:PORT] or http://HOST[:PORT]; check the parameter endpoint, AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL and the profile")
-	case u.Path == "/"+s.bucket:
-		return nil, "", lockerr.Invalid("the endpoint ends with the bucket, which would select other locks; remove its path")
+	case s.namesBucket(u):
+		return nil, "", lockerr.Invalid("the endpoint contains the bucket, which would select other locks; move the bucket and any prefix to s3://BUCKET/PREFIX, and give only the server as the endpoint")
 	case s.conn.TLS != nil && u.Scheme == "http":
 		return nil, "", lockerr.Invalid("the tls parameters have no effect without TLS; start the endpoint with https://")
 	case pathStyle:
@@ -47,6 +48,16 @@ func (s *settings) locate(cfg aws.Config) (*url.URL, string, error) {
 		u.Host = s.bucket + "." + u.Host
 	}
 	return u, cmp.Or(region, "us-east-1"), nil
+}
+
+// service matches the hosts that have a name below them for each bucket.
+var service = lazyregexp.New(`^s3[.-]|\.(digitaloceanspaces|r2\.cloudflarestorage|linodeobjects|your-objectstorage)\.com$`)
+
+// namesBucket reports whether an endpoint is the address of the bucket, or of a folder in it. An
+// explicit path style says that the host only happens to start like the bucket.
+func (s *settings) namesBucket(endpoint *url.URL) bool {
+	rest, below := strings.CutPrefix(endpoint.Hostname(), s.bucket+".")
+	return below && service().MatchString(rest) && s.PathStyle == nil || strings.Contains(endpoint.Path+"/", "/"+s.bucket+"/")
 }
 
 // configuredEndpoint follows the order of the SDK's clients: variables come before the profile,
