@@ -138,6 +138,9 @@ func ParseServer(raw string) (*URL, error) {
 var (
 	errFragment = lockerr.Invalid("the URL contains #, but cannot have a fragment or comment; write %%23 for a # in a password, path or value")
 
+	// usualAt matches the values in which Cosmos DB and kubeadm write an @.
+	usualAt = lazyregexp.New(`(^|&)((?i:appName)=@[\w.-]+@|context=[\w.-]+@[\w.@-]+)(&|$)`)
+
 	// innerScheme matches the second scheme in a list of URLs.
 	innerScheme = lazyregexp.New(`(^|[,;\s])[A-Za-z+]+:$`)
 )
@@ -156,7 +159,7 @@ func (p parts) checkDelimiters() error {
 		return lockerr.Invalid("the URL has settings outside its parameters; use the form %s?NAME=VALUE&NAME=VALUE", p.form())
 	case strings.Contains(p.userinfo, "@") && strings.Count(p.userinfo, "@") == strings.Count(p.userinfo, ",") && strings.Count(p.userinfo, ":") > 1:
 		return lockerr.Invalid("the URL has several @ signs; give one percent-encoded USER:PASSWORD@ for all hosts")
-	case strings.Contains(p.userinfo+p.path+p.query, "@"):
+	case strings.Contains(p.userinfo+p.path, "@"), strings.Contains(p.query, "@") && strings.Contains(usualAt().ReplaceAllString(p.query, ""), "@"):
 		return lockerr.Invalid("the URL has an unexpected @; in a password or value, write %%40 for @, %%2F for / and %%3F for ?")
 	}
 	return nil

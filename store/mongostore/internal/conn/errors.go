@@ -48,7 +48,7 @@ func isFailover(code int32) bool {
 
 // isUnsupported matches the codes for an unknown command, option, stage or variable.
 func isUnsupported(code int32) bool {
-	return slices.Contains([]int32{2, 9, 20, 59, 72, 115, 238, 303, 17276, 40324, NotAReplicaSet, NoChangeStreams}, code)
+	return slices.Contains([]int32{2, 9, 20, 59, 72, 115, 238, 303, 304, 17276, 40324, NotAReplicaSet, NoChangeStreams}, code)
 }
 
 // Code returns the code with which the server failed a command, or 0.
@@ -150,8 +150,8 @@ func (c *Client) refusal(err error) error {
 		return storeutil.Temporary("MongoDB is throttling requests; lower the load or raise the limit")
 	case code == outOfDiskSpace, code == atlasError && mentions(err, "space quota"):
 		return storeutil.Full("MongoDB is out of space; delete data or add storage")
-	case isUnsupported(code), code == 0 && mentions(err, "wire version"):
-		return refused("the server does not support a request: %w; use an ordinary collection on MongoDB 4.4 or later", quoted{err})
+	case isUnsupported(code), code != 0 && mentions(err, "not supported"), code == 0 && mentions(err, "wire version"):
+		return refused("the server does not support a request: %w; locks need an ordinary collection on MongoDB 4.4 or later, and cannot work on Amazon DocumentDB", quoted{err})
 	}
 	return nil
 }
