@@ -18,6 +18,9 @@ import (
 // Diagnose implements driver.Doctor.
 func (s *Store) Diagnose(ctx context.Context) ([]driver.Finding, error) {
 	now, err := s.probe(ctx, 0)
+	if errors.Is(err, rpctypes.ErrNoLeader) {
+		return storeutil.NoMajorityFindings("members", "a member answers, but has no leader, because a majority of the members is missing"), nil
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -69,11 +69,11 @@ func (b *backend) aggregate(ctx context.Context, pipeline bson.A) (bson.Raw, err
 		if err != nil {
 			return nil, err
 		}
-		level := "linearizable"
+		level, read := "linearizable", b.client.ReadConfirmed
 		if d.standalone || d.soleMember {
-			level = "majority"
+			level, read = "majority", b.client.Read
 		}
-		reply, err := b.client.Read(ctx, b.command("aggregate", bson.M{"pipeline": pipeline, "cursor": bson.M{}, "readConcern": bson.M{"level": level}}))
+		reply, err := read(ctx, b.command("aggregate", bson.M{"pipeline": pipeline, "cursor": bson.M{}, "readConcern": bson.M{"level": level}}))
 		switch {
 		case again && (conn.Code(err) == conn.NotAReplicaSet || d.standalone && !reply.Lookup("operationTime").IsZero()):
 			b.deployment.Store(nil) // The server has left or joined a replica set.

@@ -10,7 +10,9 @@ import (
 	"go.mongodb.org/mongo-driver/v2/bson"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/testlock"
 	"github.com/holdfast-go/holdfast/store/internal/storeutil"
+	"github.com/holdfast-go/holdfast/store/kvstore"
 	"github.com/holdfast-go/holdfast/store/mongostore/internal/conn"
 )
 
@@ -18,6 +20,9 @@ func (b *backend) Diagnose(ctx context.Context) ([]driver.Finding, error) {
 	h, err := b.hello(ctx)
 	if err != nil {
 		return nil, err
+	}
+	if _, err := b.Get(ctx, b.Key(kvstore.Locks, testlock.Name)); errors.Is(err, conn.ErrNoMajority) {
+		return storeutil.NoMajorityFindings("members", "the primary answers, but a majority of the members with data is missing or too slow"), nil
 	}
 	config := b.client.Config
 	findings := []driver.Finding{checkConsistency(config.Weaker), checkMembers(h, config.Direct), b.checkCollection(ctx), b.checkWatch(ctx)}

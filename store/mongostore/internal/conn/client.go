@@ -67,6 +67,21 @@ func (c *Client) Read(ctx context.Context, cmd bson.D) (bson.Raw, error) {
 	return c.run(ctx, false, cmd)
 }
 
+// ReadConfirmed is like Read for a command that waits for a majority. The primary gives up shortly
+// before the client would, so that its silence is not taken for an outage.
+func (c *Client) ReadConfirmed(ctx context.Context, cmd bson.D) (reply bson.Raw, err error) {
+	err = c.do(ctx, false, func(ctx context.Context, db *mongo.Database) (err error) {
+		limited := slices.Clip(cmd)
+		// With less time, a healthy set could look broken. The driver adds its own limit for a client with a Timeout.
+		if deadline, _ := ctx.Deadline(); time.Until(deadline) > 500*time.Millisecond && !c.Borrowed() {
+			limited = append(limited, bson.E{Key: "maxTimeMS", Value: min(time.Until(deadline), time.Hour).Milliseconds() * 9 / 10})
+		}
+		reply, err = db.RunCommand(ctx, limited).Raw()
+		return err
+	})
+	return reply, err
+}
+
 // ReadAdmin is like Read in the database admin.
 func (c *Client) ReadAdmin(ctx context.Context, cmd bson.D) (reply bson.Raw, err error) {
 	err = c.do(ctx, false, func(ctx context.Context, db *mongo.Database) (err error) {

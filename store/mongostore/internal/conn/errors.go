@@ -13,7 +13,9 @@ import (
 	"go.mongodb.org/mongo-driver/v2/x/mongo/driver/description"
 	"go.mongodb.org/mongo-driver/v2/x/mongo/driver/topology"
 
+	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/store/internal/hosts"
 	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 	"github.com/holdfast-go/holdfast/store/kvstore"
@@ -40,6 +42,10 @@ const (
 	outOfDiskSpace        = 14031
 	tooManyRequests       = 16500
 )
+
+// ErrNoMajority is the error of [Client.ReadConfirmed] if the primary gave up waiting.
+var ErrNoMajority = lockerr.Matching(fmt.Errorf("%w: the primary answers, but a majority of the members with data is missing or too slow; "+
+	"start the members that are down, because an arbiter cannot confirm a lock", holdfast.ErrNoQuorum), driver.ErrUnavailable)
 
 // isFailover matches the codes of a server that shuts down, or is no longer the primary.
 func isFailover(code int32) bool {
@@ -118,6 +124,8 @@ func (c *Client) classify(ctx context.Context, err error, writes bool) error {
 		class = driver.ErrUnknown
 	}
 	switch {
+	case Code(err) == maxTimeExpired && !writes:
+		return ErrNoMajority
 	case is[mongo.WriteException](err), Code(err) == maxTimeExpired:
 		return fmt.Errorf("%w: %w; check that a majority of the members is running and has caught up", class, quoted{err})
 	case Code(err) != 0:
