@@ -14,10 +14,11 @@ import (
 // a trailing space belongs to a password, or whether a file was read half written, so a
 // Password offers a few candidates. It is safe for concurrent use.
 type Password struct {
-	mu       sync.Mutex // guards the fields below
-	file     *file      // nil if the password is fixed
-	readings []string   // of the current text, most likely first
-	accepted [2]string  // newest first; the servers of one store do not all change at once
+	mu       sync.Mutex          // guards the fields below
+	file     *file               // nil if the password is fixed
+	parse    func(Text) []string // finds the readings in the file
+	readings []string            // of the current text, most likely first
+	accepted [2]string           // newest first; the servers of one store do not all change at once
 }
 
 // ExactPassword returns the Password that is one of the given strings, most likely
@@ -49,7 +50,20 @@ func OpenPassword(param storeurl.Param) (*Password, error) {
 	if r == nil {
 		return nil, lockerr.Invalid("%v is empty or blank; put the password in it", f)
 	}
-	return &Password{file: f, readings: r}, nil
+	return &Password{file: f, readings: r, parse: func(t Text) []string { return readings(t.Raw) }}, nil
+}
+
+// PasswordIn returns the Password that find extracts from a file with a format of its own, or nil
+// if there is none. The other results are those of [ReadText].
+func PasswordIn(param storeurl.Param, find func(content string) string) (*Password, Text, error) {
+	parse := func(t Text) []string { return []string{find(t.Decoded), find(t.Raw)} } // A password need not be text.
+	f := &file{param: param}
+	err := f.load()
+	p := ExactPassword(parse(f.text())...)
+	if p != nil {
+		p.file, p.parse = f, parse
+	}
+	return p, f.text(), err
 }
 
 // readings returns the passwords that content can stand for, or nil if it is blank.
@@ -69,7 +83,7 @@ func (p *Password) Candidates() []string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.file != nil && p.file.reload() {
-		if r := readings(p.file.content); r != nil {
+		if r := p.parse(p.file.text()); strings.Join(r, "") != "" {
 			p.readings = r
 		}
 	}

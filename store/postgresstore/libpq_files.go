@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/jackc/pgpassfile"
+	"github.com/jackc/pgservicefile"
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
@@ -74,13 +75,13 @@ func isSocket(host string) bool {
 	return network == "unix"
 }
 
-// password returns the password from PGPASSWORD or the password file, or nil if c has it
-// already or there is none. The server may need none, so only its refusal says where the
+// password returns the password from the service file, PGPASSWORD or the password file, or nil
+// if there is none. The server may need none, so only its refusal says where the
 // password was looked for.
 func (s settings) password(c *pgx.ConnConfig) *urlfile.Password {
 	switch _, set := s["password"]; {
 	case c.Password != "" && set:
-		return nil
+		return s.servicePassword()
 	case c.Password != "":
 		return urlfile.EnvPassword(os.Getenv("PGPASSWORD"))
 	}
@@ -92,8 +93,8 @@ func (s settings) password(c *pgx.ConnConfig) *urlfile.Password {
 		file, _ := pgpassfile.ParsePassfile(strings.NewReader(content)) // It returns the lines before an overlong one.
 		return file.FindPassword(host, strconv.Itoa(int(c.Port)), c.Database, c.User)
 	}
-	text, err := urlfile.ReadText(s["passfile"])
-	if password := urlfile.ExactPassword(find(text.Decoded), find(text.Raw)); password != nil {
+	password, text, err := urlfile.PasswordIn(s["passfile"], find)
+	if password != nil {
 		c.Password = password.Candidates()[0]
 		return password
 	}
@@ -109,4 +110,16 @@ func (s settings) password(c *pgx.ConnConfig) *urlfile.Password {
 		return onError(conn, e)
 	}
 	return nil
+}
+
+func (s settings) servicePassword() *urlfile.Password {
+	password, _, _ := urlfile.PasswordIn(s["servicefile"], func(content string) string {
+		if file, err := pgservicefile.ParseServicefile(strings.NewReader(content)); err == nil {
+			if service, err := file.GetService(s["service"].Value); err == nil {
+				return service.Settings["password"]
+			}
+		}
+		return ""
+	})
+	return password
 }

@@ -213,7 +213,7 @@ func usePassword(config *pgxpool.Config, u *storeurl.URL, file storeurl.Param, l
 	case !inURL:
 		password = urlfile.EnvPassword(os.Getenv(passwordEnv))
 	}
-	if password == nil && err == nil && u.Password == "" {
+	if password == nil && err == nil && u.Password == "" && (!u.Has("password") || config.ConnConfig.Password == "") {
 		password = libpq.password(config.ConnConfig)
 	}
 	if password == nil {

@@ -44,6 +44,8 @@ type conn struct {
 	ctx   context.Context // done once the connection has failed
 	fail  context.CancelCauseFunc
 
+	latestPassword string // what the password file had at the login
+
 	// The handshake sets these fields.
 	session session
 	timeout time.Duration // the negotiated session timeout

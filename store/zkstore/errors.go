@@ -17,6 +17,7 @@ import (
 
 var (
 	errSessionExpired = fmt.Errorf("%w: its ZooKeeper session expired", driver.ErrGone)
+	errNewPassword    = errors.New("the password has changed")
 	errNoReply        = errors.New("no reply")
 	errHandshake      = errors.New("the connection was closed without a reply")
 	errNeedsTLS       = errors.New("the port serves TLS, so the client needs tls=true in the URL, or Options.TLS")
@@ -60,6 +61,9 @@ func (s *Store) classify(c *conn, err error) error {
 		return driver.ErrClosed
 	case err == zk.ErrNoAuth && s.user == "":
 		return fmt.Errorf("%w: an ACL denies this client access to the locks in %q; give a user and a password with the rights cdrwa", driver.ErrRefused, s.root)
+	case err == zk.ErrNoAuth && c.latestPassword != "" && c.latestPassword != s.password.Candidates()[0]:
+		c.fail(errNewPassword) // The next connection resumes the session, and reads the new ACL.
+		return storeutil.Temporary("%w", errNewPassword)
 	case err == zk.ErrNoAuth, err == zk.ErrAuthFailed:
 		return fmt.Errorf("%w: an ACL denies user %q access to the locks in %q; check the password, and that the user has the rights cdrwa", driver.ErrRefused, s.user, s.root)
 	case err.Error() == "unknown error: -124":

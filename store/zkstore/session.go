@@ -217,6 +217,7 @@ func (s *Store) login(c *conn) (err error) {
 		}
 		if err == nil {
 			s.password.Accepted(password)
+			c.latestPassword = s.password.Candidates()[0]
 		}
 		if err != zk.ErrNoAuth {
 			break
