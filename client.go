@@ -103,6 +103,15 @@ func (c *Client) Store() string {
 	return c.profile.Name
 }
 
+// Place describes the parts of the store's address that can have a default, as in "namespace jobs
+// at https://10.0.0.1". The text is for people, has no secrets, and may be empty.
+func (c *Client) Place() string {
+	if c == nil {
+		return ""
+	}
+	return c.profile.Place
+}
+
 // Epoch returns the fencing epoch from Options.Epoch or the store's URL.
 func (c *Client) Epoch() uint8 {
 	if c == nil {

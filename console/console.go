@@ -95,7 +95,7 @@ func New(locks *holdfast.Client, o *Options) (*Console, error) {
 	if !c.opts.NoAuth {
 		c.guard = access.NewGuard(c.opts.Token, c.site)
 	}
-	c.opts.Store = hidePasswords(cmp.Or(c.opts.Store, locks.Store()))
+	c.opts.Store = hidePasswords(cmp.Or(c.opts.Store, strings.TrimSuffix(locks.Store()+", "+locks.Place(), ", ")))
 	c.opts.Refresh = cmp.Or(c.opts.Refresh, defaultRefresh)
 	c.opts.Logger = cmp.Or(c.opts.Logger, slog.Default())
 	c.reader = snapshot.NewReader(locks, c.opts.Refresh, c.opts.Logger)

@@ -47,6 +47,10 @@ type Profile struct {
 	Blocks         bool // may reserve token blocks
 	Weak           []Weakness
 
+	// Place tells people where the locks are once all defaults have been applied, as in
+	// "database 0". It has no secrets, and may be empty.
+	Place string
+
 	// LooseQueue means that a store with Fair also wants Request.Queue without Request.Fair.
 	// It need not keep the order of such requests, or give them tickets at all.
 	LooseQueue bool

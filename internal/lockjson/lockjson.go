@@ -53,6 +53,7 @@ type Hold struct {
 	Unsure      bool      `json:"unsure,omitempty"`  // quorum only: too few servers replied
 	Store       string    `json:"store,omitempty"`   // show only: the kind of store
 	Scope       string    `json:"scope,omitempty"`   // show only: the user and directory, or the URL
+	Place       string    `json:"place,omitempty"`   // show only: what the defaults resolved to
 	Queue       []Waiter  `json:"queue,omitempty"`   // show only, in the first hold: the waiters in order
 	Readers     int       `json:"readers,omitempty"` // unlock only: the readers that still hold the lock
 	Permits     int       `json:"permits,omitempty"` // the permits of this hold

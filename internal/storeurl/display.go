@@ -3,6 +3,7 @@ package storeurl
 import (
 	"fmt"
 	"net/url"
+	"os"
 	"slices"
 	"strings"
 	"unicode"
@@ -41,6 +42,24 @@ func Display(raw string) string {
 		return s
 	}
 	return s + "?" + query.Encode()
+}
+
+// NamesPlace reports whether a URL leaves neither its server nor its database or path to a default.
+func NamesPlace(raw string) bool {
+	u, err := ParseServer(raw)
+	if err != nil || len(u.Hosts) == 0 {
+		return false
+	}
+	path := strings.Trim(u.Path, "/")
+	switch Package(u.Scheme) {
+	case "s3store":
+		return u.Has("endpoint")
+	case "postgresstore":
+		return path != "" && (u.Hosts[0].Port != "" || os.Getenv("PGPORT") == "")
+	case "mongostore":
+		return path != "" && path != "admin"
+	}
+	return path != "" || u.Has("db") || u.Has("prefix")
 }
 
 // mayHideSecret reports whether a value could be a URL with a user or a query of its own.

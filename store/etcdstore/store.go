@@ -15,6 +15,7 @@ package etcdstore
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"os"
 	"reflect"
 	"time"
@@ -115,7 +116,7 @@ func newStore(etcd *rpc.Client, prefix string, timeout time.Duration) *Store {
 // Profile implements driver.Store.
 func (s *Store) Profile() driver.Profile {
 	return driver.Profile{
-		Name: "etcd", MinTTL: time.Second, Unit: time.Second, Signals: true, Queue: true,
+		Name: "etcd", Place: fmt.Sprintf("prefix %q", s.prefix), MinTTL: time.Second, Unit: time.Second, Signals: true, Queue: true,
 		Kinds:  []driver.Kind{driver.Read, driver.Write, driver.Permit},
 		Values: driver.AtomicValues, Transfers: true,
 		Weak: []driver.Weakness{driver.LateDuplicates, driver.TokensRestart, driver.ForeignHasNoToken},

@@ -24,10 +24,10 @@ func (b *backend) leases() string {
 	return "/apis/coordination.k8s.io/v1/namespaces/" + b.namespace + "/leases"
 }
 
-func (*backend) Info() kvstore.Info {
+func (b *backend) Info() kvstore.Info {
 	return kvstore.Info{
 		Name: "kubernetes", Resolution: time.Second, Weak: []driver.Weakness{driver.ForeignHasNoToken},
-		PingKey: pingKey,
+		PingKey: pingKey, Place: "namespace " + b.namespace + " at " + b.api.Server,
 	}
 }
 

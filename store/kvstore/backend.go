@@ -71,7 +71,8 @@ const (
 
 // Info describes a backend.
 type Info struct {
-	Name string // used in messages, such as "s3"
+	Name  string // used in messages, such as "s3"
+	Place string // as in driver.Profile
 
 	// Resolution is the most by which Item.Now is behind the server's clock: a second for
 	// the Date header of HTTP. It defaults to a millisecond.

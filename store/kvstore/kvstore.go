@@ -93,7 +93,7 @@ func New(b Backend, o *Options) *Store {
 		backend: b, options: *cmp.Or(o, new(Options)), resolution: resolution, absentLag: info.AbsentLag, lead: lead,
 		clock: clock.SuspendAware(), tasks: task.NewGroup(), slots: make(chan struct{}, maxRequests),
 		profile: driver.Profile{
-			Name: info.Name, MinTTL: max(resolution, minTTL), Unit: resolution, Weak: slices.Compact(weak),
+			Name: info.Name, Place: info.Place, MinTTL: max(resolution, minTTL), Unit: resolution, Weak: slices.Compact(weak),
 			Signals: watches, Fair: true, LooseQueue: true,
 			Kinds:  []driver.Kind{driver.Read, driver.Write, driver.Permit},
 			Values: driver.AtomicValues, Transfers: true,

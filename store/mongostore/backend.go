@@ -40,7 +40,9 @@ func newBackend(client *conn.Client) *backend {
 	return &backend{client: client, collection: client.Config.Collection, firstReads: make(chan struct{}, 4)}
 }
 
-func (b *backend) Info() kvstore.Info { return kvstore.Info{Name: "mongodb"} }
+func (b *backend) Info() kvstore.Info {
+	return kvstore.Info{Name: "mongodb", Place: "database " + b.client.Config.Database + ", collection " + b.collection}
+}
 
 // Key hashes the name, because the collation of a collection can make different names equal.
 func (b *backend) Key(space kvstore.Space, name string) string {

@@ -3,7 +3,9 @@ package postgresstore
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"math/rand/v2"
+	"net"
 	"slices"
 	"strconv"
 	"strings"
@@ -37,8 +39,13 @@ func newStore(db database, t table, timeout time.Duration, fromURL bool) *sqlsto
 	// A negative ID tells inspect.sql that this client leaves notes while it waits.
 	b := &backend{database: db, table: t, fromURL: fromURL, id: strconv.FormatInt(^rand.Int64(), 10)}
 	b.timeout = cmp.Or(timeout, engine.DefaultTimeout)
+	var place string
+	if db, ok := db.(*poolDatabase); ok {
+		c := db.pool.Config().ConnConfig
+		place = fmt.Sprintf("database %s at %s", cmp.Or(c.Database, c.User), net.JoinHostPort(c.Host, fmt.Sprint(c.Port)))
+	}
 	return sqlstore.New(b, driver.Profile{
-		Name: "postgres", MinTTL: time.Millisecond, Unit: time.Microsecond, Clock: driver.WallClock, Signals: true,
+		Name: "postgres", Place: place, MinTTL: time.Millisecond, Unit: time.Microsecond, Clock: driver.WallClock, Signals: true,
 		Weak: []driver.Weakness{driver.LosesOnFailover, driver.ClockStep, driver.TokenNeedsClock},
 	})
 }

@@ -186,7 +186,7 @@ func (s *Store) Profile() driver.Profile { return s.profile }
 // strictest limits and the weaknesses that a healthy majority does not mask.
 func (s *Store) combineProfiles() driver.Profile {
 	p := driver.Profile{
-		Name: "quorum", MaxTTL: s.options.MaxTTL, Unit: time.Microsecond, Clock: driver.SharedClock,
+		Name: "quorum", Place: s.nodes[0].Profile().Place, MaxTTL: s.options.MaxTTL, Unit: time.Microsecond, Clock: driver.SharedClock,
 		Values: driver.OrderedValues, KindHint: "use another store, such as a single Redis server",
 	}
 	weak := map[driver.Weakness]bool{driver.TokenNeedsClock: true, driver.LosesOnRestart: s.options.NoQuarantine}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"reflect"
+	"strconv"
 	"sync/atomic"
 	"time"
 
@@ -169,6 +170,9 @@ func (s *Store) Profile() driver.Profile {
 			driver.LosesOnRestart, driver.LosesOnFailover, driver.LosesOnEviction,
 			driver.ClockStep, driver.ForeignHasNoToken,
 		},
+	}
+	if c, ok := s.rdb.(interface{ Options() *redis.Options }); ok {
+		p.Place = "database " + strconv.Itoa(c.Options().DB)
 	}
 	if s.options.Tokens == RedissonTokens {
 		p.Weak = append(p.Weak, driver.TokensRestart)

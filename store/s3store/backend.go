@@ -64,7 +64,7 @@ func newBackend(cfg aws.Config, s *settings) (*backend, error) {
 func (b *backend) Info() kvstore.Info {
 	return kvstore.Info{
 		Name: "s3", Resolution: time.Second, AbsentLag: 2 * time.Second, RoundsUp: true,
-		PingKey: b.probeKey("ping"),
+		PingKey: b.probeKey("ping"), Place: "objects under " + b.url.String() + "/" + b.prefix,
 	}
 }
 

@@ -125,7 +125,7 @@ func (s *Store) Attach(info driver.ClientInfo, notify func(driver.Event)) {
 // Profile implements [driver.Store].
 func (s *Store) Profile() driver.Profile {
 	return driver.Profile{
-		Name: "zookeeper", MinTTL: 100 * time.Millisecond, Unit: time.Millisecond,
+		Name: "zookeeper", Place: "path " + s.root, MinTTL: 100 * time.Millisecond, Unit: time.Millisecond,
 		Clock: driver.SessionClock, Signals: true, Queue: true, Kinds: []driver.Kind{driver.Read, driver.Write, driver.Permit},
 		Values: driver.AtomicValues,
 		Weak:   []driver.Weakness{driver.SessionTTL, driver.LateDuplicates, driver.TokensRestart, driver.ForeignHasNoToken},

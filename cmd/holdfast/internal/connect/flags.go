@@ -73,5 +73,5 @@ func (f *Flags) warnAboutPassword(out *output.Printer) {
 	}
 }
 
-// Location is like [Store.Location], but does not need the store to be open.
-func (f *Flags) Location() string { return cmp.Or(embeddedScope(f.URL()), storeurl.Display(f.URL())) }
+// Address is like [Store.Address], but does not need the store to be open.
+func (f *Flags) Address() string { return cmp.Or(embeddedScope(f.URL()), storeurl.Display(f.URL())) }

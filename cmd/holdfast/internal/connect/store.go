@@ -23,6 +23,7 @@ type Store struct {
 	Scope  string // the user and directory of an embedded store, or ""
 
 	displayURL string // without secrets
+	namesPlace bool   // the URL leaves nothing to defaults
 	warnings   []storeWarning
 }
 
@@ -31,7 +32,7 @@ type Store struct {
 // each store ends its Ping as the URL says.
 func Open(ctx context.Context, f *Flags, out *output.Printer, o holdfast.Options) (*Store, error) {
 	url := f.URL()
-	s := &Store{displayURL: storeurl.Display(url)}
+	s := &Store{displayURL: storeurl.Display(url), namesPlace: storeurl.NamesPlace(url)}
 	s.warnings = f.warnings(s.displayURL)
 	if storeurl.HasPassword(url) {
 		f.warnAboutPassword(out)
@@ -83,7 +84,15 @@ func (s *Store) Close() {
 }
 
 // Location identifies the store in output.
-func (s *Store) Location() string { return cmp.Or(s.Scope, s.displayURL) }
+func (s *Store) Location() string {
+	if place := s.Client.Place(); place != "" && !s.namesPlace {
+		return s.Address() + ", " + place
+	}
+	return s.Address()
+}
+
+// Address is like Location without what the defaults resolved to, for which JSON has its own field.
+func (s *Store) Address() string { return cmp.Or(s.Scope, s.displayURL) }
 
 // LocationSuffix formats the location for the end of a message.
 func (s *Store) LocationSuffix() string { return " [" + s.Location() + "]" }

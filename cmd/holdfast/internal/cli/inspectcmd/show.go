@@ -89,7 +89,7 @@ func (in *inspector) showText(hs []holdfast.Holder, r holdfast.Record, ws []hold
 func (in *inspector) showJSON(hs []holdfast.Holder, r holdfast.Record, ws []holdfast.Waiter, deadlocks output.Deadlocks) error {
 	records := output.NewHolds(hs)
 	for i := range records {
-		records[i].Store, records[i].Scope = in.Store.Client.Store(), in.Store.Location()
+		records[i].Store, records[i].Scope, records[i].Place = in.Store.Client.Store(), in.Store.Address(), in.Store.Client.Place()
 		deadlocks.Annotate(&records[i])
 	}
 	records[0].Queue, records[0].Stored = lockjson.NewQueue(ws), storedWithRuns(r)

@@ -66,7 +66,11 @@ func (d *doctor) diagnose(c *cobra.Command, args []string) error {
 }
 
 func (d *doctor) printFindings(findings []holdfast.Finding) error {
-	summary := fmt.Sprintf("%s [%s]\n", output.Summary(findings), d.Out.Sanitize(d.Flags.Location()))
+	location := d.Flags.Address()
+	if d.Store != nil {
+		location = d.Store.Location()
+	}
+	summary := fmt.Sprintf("%s [%s]\n", output.Summary(findings), d.Out.Sanitize(location))
 	if d.Quiet {
 		findings = slices.DeleteFunc(findings, func(f holdfast.Finding) bool { return f.Severity == holdfast.Fine })
 	}

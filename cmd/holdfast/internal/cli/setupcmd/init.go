@@ -86,7 +86,7 @@ func (in *initializer) run(c *cobra.Command, args []string) error {
 
 func (in *initializer) reportReady() error {
 	if in.JSON {
-		return output.Write(output.ReadyJSON(in.Store.Client.Store(), in.Out.Sanitize(in.Store.Location())))
+		return output.Write(output.ReadyJSON(in.Store.Client.Store(), in.Out.Sanitize(in.Store.Address()), in.Store.Client.Place()))
 	}
 	in.Out.Infof("ready", "the store is ready%s", in.Store.LocationSuffix())
 	return nil
