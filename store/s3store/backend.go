@@ -7,7 +7,6 @@ import (
 	"encoding/xml"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"net/http"
 	"net/url"
 	"path"
@@ -36,11 +35,9 @@ type backend struct {
 	timeout        time.Duration // of one request
 	skew           atomic.Int64  // corrects the time in signatures
 
-	creates, matches, updates, absences, deletes check
-
-	writeObject string      // the scratch object of the first three
-	bareETags   atomic.Bool // set by matches: If-Match must have no quotes
-	recreates   atomic.Bool // set by absences: If-Match may succeed on an absent key
+	creates, matches check
+	form             atomic.Pointer[etagForm]
+	updated          atomic.Bool // an update in that form has succeeded
 }
 
 func newBackend(cfg aws.Config, s *settings) (*backend, error) {
@@ -53,9 +50,10 @@ func newBackend(cfg aws.Config, s *settings) (*backend, error) {
 		prefix: s.folder(), object: s.Object, requesterPays: s.RequesterPays, timeout: cmp.Or(s.Client.Timeout, 3*time.Second),
 	}
 	b.client, b.ownsClient = s.httpClient(cfg, u.Hostname())
-	b.creates, b.updates, b.deletes = newCheck(b.probeCreate), newCheck(b.probeUpdate), newCheck(b.probeDelete)
-	b.matches, b.absences = newCheck(b.probeMatch), newCheck(b.probeAbsent)
-	b.writeObject = fmt.Sprint("write-", rand.N(writeObjects))
+	quoted, bare := newForm(b, `"`), newForm(b, "")
+	quoted.other, bare.other, b.creates = bare, quoted, newCheck(quoted.probeCreate)
+	b.matches = newCheck(b.probeMatch)
+	b.form.Store(quoted)
 	return b, nil
 }
 
@@ -116,48 +114,6 @@ func (r *reply) item(data []byte, class error) (kvstore.Item, error) {
 	}
 	modified, _ := http.ParseTime(r.Header.Get("Last-Modified"))
 	return kvstore.Item{Key: r.request.key, Data: data, Version: version, Now: r.Date, Modified: modified}, nil
-}
-
-func (b *backend) Put(ctx context.Context, w kvstore.Write) (kvstore.Item, error) {
-	if err := b.checkWrites(ctx); err != nil {
-		return kvstore.Item{}, err
-	}
-	// MinIO would bring a deleted lock back, and its holder would never learn of the gap.
-	if w.Cached && w.Old.Version != "" && b.recreates.Load() {
-		if item, err := b.Get(ctx, w.Old.Key); err != nil || item.Version != w.Old.Version {
-			return kvstore.Item{}, cmp.Or(err, kvstore.ErrConflict)
-		}
-	}
-	r, err := b.change(ctx, http.MethodPut, w.Old, w.Data)
-	if err != nil {
-		return kvstore.Item{}, err
-	}
-	return r.item(w.Data, driver.ErrUnknown)
-}
-
-func (b *backend) Delete(ctx context.Context, old kvstore.Item) error {
-	if err := b.deletes(ctx); err != nil {
-		return err
-	}
-	if old.Version == "" {
-		return kvstore.ErrConflict // the request would have no condition
-	}
-	_, err := b.change(ctx, http.MethodDelete, old, nil)
-	return err
-}
-
-// change sends a conditional write, and returns its reply if it succeeded.
-func (b *backend) change(ctx context.Context, method string, old kvstore.Item, data []byte) (*reply, error) {
-	r, err := b.send(ctx, request{method: method, key: old.Key, version: old.Version, body: data})
-	switch {
-	case err != nil:
-		return nil, err
-	case r.unmet() || r.raced():
-		return nil, kvstore.ErrConflict
-	case !r.OK():
-		return nil, b.explain(r)
-	}
-	return r, nil
 }
 
 func (b *backend) List(ctx context.Context, space kvstore.Space, cursor string) (kvstore.Page, error) {

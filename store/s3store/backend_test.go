@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"strings"
 	"sync"
@@ -17,21 +18,24 @@ import (
 )
 
 func TestRequestsAreThoseInTheDocs(t *testing.T) {
-	defer func(n int) { writeObjects = n }(writeObjects)
-	writeObjects = 1
 	f := startFake(t, nil)
 	lease, err := open(t, f.url()).Mutex("held", &holdfast.MutexOptions{TTL: time.Hour}).TryLock(t.Context())
 	must(t, err)
 	defer lease.Unlock()
-	f.wantRequests(t, "GET GET PUT PUT PUT PUT PUT PUT") // the first client also creates the probe's object
+	f.wantRequests(t, "GET GET PUT PUT PUT PUT PUT PUT PUT") // the first client also creates the probe's object
+	f.locked(func() {
+		maps.DeleteFunc(f.objects, func(key string, _ []byte) bool { return strings.Contains(key, "update-") })
+	}) // a second use costs a read
 	c := open(t, f.url())
 	f.wantRequests(t, "GET")
 	wantError(t, cycle(t, c, "held"), holdfast.ErrHeld, "")
 	f.wantRequests(t, "GET")
-	for _, step := range [][2]string{{"a", "GET PUT PUT PUT PUT PUT PUT"}, {"b", "GET PUT PUT"}, {"b", "PUT PUT"}} {
+	for _, step := range [][2]string{{"a", "GET PUT PUT PUT PUT PUT PUT PUT"}, {"b", "GET PUT PUT"}, {"b", "PUT PUT"}} {
 		must(t, cycle(t, c, step[0]))
 		f.wantRequests(t, step[1])
 	}
+	must(t, cycle(t, open(t, f.url()), "a")) // the grant of a known name is itself an update
+	f.wantRequests(t, "GET GET PUT PUT PUT PUT PUT")
 	f.locked(func() {
 		if f.lists > 2 {
 			t.Errorf("%d listings, want at most one sweep for each client", f.lists)
@@ -103,7 +107,7 @@ func TestConcurrentWritesShareOneCheck(t *testing.T) {
 		wg.Go(func() { create(t, b, fmt.Sprint(i)) })
 	}
 	wg.Wait()
-	f.wantRequests(t, "PUT PUT PUT PUT PUT"+strings.Repeat(" PUT", 10))
+	f.wantRequests(t, "PUT PUT PUT PUT PUT PUT"+strings.Repeat(" PUT", 10))
 }
 
 func TestFailedCheckIsNoVerdict(t *testing.T) {
@@ -118,7 +122,7 @@ func TestFailedCheckIsNoVerdict(t *testing.T) {
 		f.locked(func() { f.hook, f.methods = nil, nil })
 		_, err = create(t, b, "a")
 		must(t, err)
-		f.wantRequests(t, "PUT PUT PUT PUT PUT PUT")
+		f.wantRequests(t, "PUT PUT PUT PUT PUT PUT PUT")
 	}
 }
 
@@ -139,7 +143,7 @@ func TestRecordsAreDeletedOnlyWhereThatIsSafe(t *testing.T) {
 			}
 		}
 		f.locked(func() {
-			if _, kept := f.objects["/bucket/"+item.Key]; kept != (h != nil) || len(f.objects) > 7 {
+			if _, kept := f.objects["/bucket/"+item.Key]; kept != (h != nil) || len(f.objects) > 5 {
 				t.Errorf("%s: the bucket has %q", name, f.objects)
 			}
 		})
@@ -203,7 +207,7 @@ func TestWriteIsRepeatedOnAClosedConnection(t *testing.T) {
 	for want, then := range map[error]hook{nil: nil, driver.ErrUnknown: failing("PUT", "", 403, "AccessDenied")} {
 		f := startFake(t, nil)
 		b := backendAt(t, f.url())
-		must(t, b.checkWrites(t.Context()))
+		must(t, b.matches(t.Context()))
 		f.locked(func() {
 			f.hook = func(http.ResponseWriter, *http.Request) bool {
 				f.hook = then
@@ -282,7 +286,7 @@ func TestDoctorFindsBadServersAndSettings(t *testing.T) {
 		want string
 	}{
 		{nil, ""},
-		{ignoring("If-Match", "PUT", ""), "conditions=critical atomicity=unchecked cleanup=unchecked"},
+		{ignoring("If-Match", "PUT", ""), "conditions=critical atomicity=unchecked"},
 		{failing("PUT", "", 501, "NotImplemented"), "conditions=critical atomicity=unchecked cleanup=unchecked"},
 		{ignoring("If-Match", "PUT", "race"), "atomicity=critical"},
 		{failing("PUT", "race", 412, "PreconditionFailed"), "atomicity=critical"},

@@ -2,27 +2,23 @@ package s3store
 
 import (
 	"context"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"net/http"
+	"sync/atomic"
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 )
 
-// Some servers ignore conditions that they do not know, and some refuse a condition that holds.
-// Probes find that out on scratch objects, whose content never changes.
+// Some servers ignore conditions that they do not know. A probe finds that out with a write that
+// must fail. On a good server it changes nothing, so all clients can share its object at once.
 const (
 	probeBody    = `{"holdfast":"Clients use this object to check conditional writes."}` + "\n"
 	checksFolder = "holdfast-checks/"
 	wrongVersion = "00000000000000000000000000000000"
 )
-
-// writeObjects is the number of objects for probes of writes. Each client picks one, because
-// servers stall or throttle concurrent writes to an object.
-var writeObjects = 16
 
 var errNoConditions = errors.New("a service without conditional writes, such as Google Cloud Storage, Backblaze B2, an old MinIO or Ceph 16 with versioning, cannot keep locks")
 
@@ -55,8 +51,25 @@ func newCheck(probe func(context.Context) error) check {
 	}
 }
 
-func (b *backend) checkWrites(ctx context.Context) error {
-	for _, check := range []check{b.creates, b.matches, b.updates, b.absences} {
+// An etagForm writes with or without quotes in If-Match; Ceph accepts only the second. Each has
+// its own probes, because a server may ignore the form that it does not understand.
+type etagForm struct {
+	*backend
+	quote string
+	other *etagForm
+
+	updates, absences, deletes check
+	recreates                  atomic.Bool // set by absences: If-Match may succeed on an absent key
+}
+
+func newForm(b *backend, quote string) *etagForm {
+	f := &etagForm{backend: b, quote: quote}
+	f.updates, f.absences, f.deletes = newCheck(f.probeUpdate), newCheck(f.probeAbsent), newCheck(f.probeDelete)
+	return f
+}
+
+func (f *etagForm) checkWrites(ctx context.Context) error {
+	for _, check := range []check{f.creates, f.updates, f.absences} {
 		if err := check(ctx); err != nil {
 			return err
 		}
@@ -64,58 +77,35 @@ func (b *backend) checkWrites(ctx context.Context) error {
 	return nil
 }
 
-func (b *backend) probeCreate(ctx context.Context) error {
-	return b.probePut(ctx, "If-None-Match", "")
+func (f *etagForm) probeCreate(ctx context.Context) error {
+	return f.probePut(ctx, "If-None-Match", "")
 }
 
-// probeMatch finds the form of ETag with which an update succeeds: Ceph needs it without quotes.
-// It comes before the other probes of If-Match, so that they test that form.
-func (b *backend) probeMatch(ctx context.Context) error {
-	version := hex.EncodeToString(checksum([]byte(probeBody))) // the usual ETag, which saves a read
-	refusals := 0                                              // of the right ETag
-	for range 10 {
-		b.bareETags.Store(refusals%2 == 1)
-		if applied, err := b.probe(ctx, http.MethodPut, b.writeObject, version); err != nil || applied && version != "" {
-			return err
-		}
-		item, err := b.Get(ctx, b.probeKey(b.writeObject))
-		if err != nil {
-			return err
-		}
-		if item.Version != version { // With a KMS key, each write gives a new ETag.
-			version = item.Version
-		} else if refusals++; refusals == 4 { // Each form gets two tries, in case one met a concurrent write.
-			return unusable("the server refuses an update although its If-Match is right")
-		}
-	}
-	return storeutil.Temporary("other clients are writing %s", b.probeKey(b.writeObject))
-}
-
-func (b *backend) probeUpdate(ctx context.Context) error {
-	return b.probePut(ctx, "If-Match", wrongVersion)
+func (f *etagForm) probeUpdate(ctx context.Context) error {
+	return f.probePut(ctx, "If-Match", wrongVersion)
 }
 
 // probeAbsent finds out whether If-Match succeeds on an absent key. Only such a server ever
 // creates the object, so its existence has the same meaning.
-func (b *backend) probeAbsent(ctx context.Context) error {
-	key := b.probeKey("absent")
-	r, err := b.send(ctx, request{method: http.MethodPut, key: key, version: wrongVersion, body: []byte(probeBody)})
+func (f *etagForm) probeAbsent(ctx context.Context) error {
+	key := f.probeKey("absent")
+	r, err := f.send(ctx, request{method: http.MethodPut, key: key, version: wrongVersion, quote: f.quote, body: []byte(probeBody)})
 	if err == nil && r.Status == http.StatusPreconditionFailed {
-		r, err = b.send(ctx, request{method: http.MethodGet, key: key})
+		r, err = f.send(ctx, request{method: http.MethodGet, key: key})
 	}
 	switch {
 	case err != nil:
 		return err
 	case !r.OK() && !r.absent() && !r.raced():
-		return b.explain(r)
+		return f.explain(r)
 	}
-	b.recreates.Store(!r.absent())
+	f.recreates.Store(!r.absent())
 	return nil
 }
 
-func (b *backend) probePut(ctx context.Context, header, version string) error {
+func (f *etagForm) probePut(ctx context.Context, header, version string) error {
 	for range 2 { // the first write may create the object
-		if applied, err := b.probe(ctx, http.MethodPut, b.writeObject, version); !applied {
+		if applied, err := f.probe(ctx, http.MethodPut, "write", version); !applied {
 			return err
 		}
 	}
@@ -123,16 +113,13 @@ func (b *backend) probePut(ctx context.Context, header, version string) error {
 }
 
 // probeDelete returns errors.ErrUnsupported unless records can be deleted safely.
-func (b *backend) probeDelete(ctx context.Context) error {
+func (f *etagForm) probeDelete(ctx context.Context) error {
 	unsupported := func(err error) error { return lockerr.Matching(err, errors.ErrUnsupported) }
-	if err := b.checkWrites(ctx); err != nil {
-		return err
-	}
 	// This object is not that of probePut, which must never be deleted.
-	if _, err := b.probe(ctx, http.MethodPut, "delete", ""); err != nil {
+	if _, err := f.probe(ctx, http.MethodPut, "delete", ""); err != nil {
 		return err
 	}
-	switch applied, err := b.probe(ctx, http.MethodDelete, "delete", wrongVersion); {
+	switch applied, err := f.probe(ctx, http.MethodDelete, "delete", wrongVersion); {
 	case applied:
 		return unsupported(errors.New("the server ignores If-Match in a deletion"))
 	case errors.Is(err, driver.ErrRefused) && !errors.Is(err, driver.ErrTemporary):
@@ -141,8 +128,8 @@ func (b *backend) probeDelete(ctx context.Context) error {
 		return err
 	}
 	// A late write must not bring a deleted record back.
-	if !b.recreates.Load() {
-		return nil
+	if err := f.absences(ctx); err != nil || !f.recreates.Load() {
+		return err
 	}
 	return unsupported(errors.New("the server ignores If-Match if the object has been deleted"))
 }
@@ -150,20 +137,20 @@ func (b *backend) probeDelete(ctx context.Context) error {
 func (b *backend) probeKey(name string) string { return b.prefix + checksFolder + name + ".json" }
 
 // probe sends a write for a scratch object. It returns false and nil if the condition stopped it.
-func (b *backend) probe(ctx context.Context, method, name, version string) (applied bool, err error) {
-	q := request{method: method, key: b.probeKey(name), version: version}
+func (f *etagForm) probe(ctx context.Context, method, name, version string) (applied bool, err error) {
+	q := request{method: method, key: f.probeKey(name), version: version, quote: f.quote}
 	if method == http.MethodPut {
 		q.body = []byte(probeBody)
 	}
 	for range 5 {
-		r, err := b.send(ctx, q)
+		r, err := f.send(ctx, q)
 		switch {
 		case err != nil:
 			return false, err
 		case r.OK() || r.Status == http.StatusPreconditionFailed || r.unmet() && method == http.MethodPut:
 			return r.OK(), nil
 		case !r.raced():
-			return false, b.explain(r)
+			return false, f.explain(r)
 		}
 	}
 	return false, storeutil.Temporary("other clients are writing %s", q.key)

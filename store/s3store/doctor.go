@@ -63,7 +63,7 @@ func badServer(check, found, risk string) driver.Finding {
 }
 
 func (b *backend) diagnoseConditions(ctx context.Context) driver.Finding {
-	err := b.checkWrites(ctx)
+	err := b.matches(ctx)
 	if errors.Is(err, errNoConditions) {
 		return badServer("conditions", err.Error(), "Holdfast grants no lock there.")
 	}
@@ -122,7 +122,7 @@ func (b *backend) race(ctx context.Context, old kvstore.Item, writers int) (winn
 }
 
 func (b *backend) diagnoseCleanup(ctx context.Context) driver.Finding {
-	err := b.deletes(ctx)
+	err := b.form.Load().deletes(ctx)
 	if errors.Is(err, errors.ErrUnsupported) {
 		return passed("cleanup", "idle records are kept, which is safe: "+err.Error(), nil)
 	}

@@ -38,6 +38,7 @@ type request struct {
 	method, key string
 	query       url.Values
 	version     string // the ETag that the object must have; a PUT without one must create it
+	quote       string // stands around the version
 	body        []byte
 }
 
@@ -131,12 +132,9 @@ func (b *backend) sendSigned(ctx context.Context, q request, c aws.Credentials) 
 		return nil, fmt.Errorf("%w: %w", driver.ErrUnavailable, err)
 	}
 	// The condition is signed, so that a proxy cannot drop it unnoticed.
-	switch {
-	case q.version != "" && b.bareETags.Load():
-		req.Header.Set("If-Match", q.version)
-	case q.version != "":
-		req.Header.Set("If-Match", `"`+q.version+`"`)
-	case q.method == http.MethodPut:
+	if q.version != "" {
+		req.Header.Set("If-Match", q.quote+q.version+q.quote)
+	} else if q.method == http.MethodPut {
 		req.Header.Set("If-None-Match", "*")
 	}
 	if q.method == http.MethodPut {

@@ -82,7 +82,7 @@ func TestManyNewClientsShareTheScratchObjects(t *testing.T) {
 		wg.Wait()
 		must(t, cmp.Or(errs...))
 		list := s.Do(t, "GET", s3test.Bucket+"?list-type=2&prefix="+backendAt(t, url).prefix, "")
-		if n := strings.Count(list, "<Key>") - strings.Count(list, "/absent.json"); n <= len(errs) || n > len(errs)+writeObjects {
+		if n := strings.Count(list, "<Key>") - strings.Count(list, "/absent.json") - strings.Count(list, "/update-"); n != len(errs)+1 {
 			t.Errorf("%d records take %d objects", len(errs), n)
 		}
 	})
@@ -140,7 +140,7 @@ func TestDoctorReadsTheBucketsSettings(t *testing.T) {
 			"</Prefix></Filter><Expiration><Days>1</Days></Expiration></Rule></LifecycleConfiguration>")
 		want := "lifecycle=critical versioning=warning"
 		if strings.HasSuffix(t.Name(), "Ceph") { // Version 16 compares conditions with the new, empty version.
-			want = "conditions=critical atomicity=unchecked cleanup=unchecked " + want
+			want = "conditions=critical atomicity=unchecked " + want
 		}
 		wantFindings(t, backendAt(t, url), want)
 	})

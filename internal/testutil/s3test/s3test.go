@@ -92,7 +92,7 @@ func (s *Server) SetPassword(password string) {
 // KeysFor returns the variables with temporary keys of MinIO that have only the rights in a policy.
 func (s *Server) KeysFor(tb testing.TB, policy string) map[string]string {
 	tb.Helper()
-	form := url.Values{"Action": {"AssumeRole"}, "Version": {"2011-06-15"}, "Policy": {policy}}
+	form := url.Values{"Action": {"AssumeRole"}, "Version": {"2011-06-15"}, "Policy": {strings.Join(strings.Fields(policy), "")}} // at most 2 KiB
 	var reply struct {
 		Keys struct{ AccessKeyId, SecretAccessKey, SessionToken string } `xml:"AssumeRoleResult>Credentials"`
 	}
