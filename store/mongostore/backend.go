@@ -32,6 +32,7 @@ type backend struct {
 	collection string
 	deployment atomic.Pointer[deployment]
 	lostReply  atomic.Pointer[time.Time] // when a write last had an unknown outcome
+	majority   majorityCheck
 	streams    streamSet
 	firstReads chan struct{} // limits those of new watches, so that renewals need not queue behind them
 }

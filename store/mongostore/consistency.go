@@ -31,6 +31,11 @@ type hello struct {
 	Writable                  bool      `bson:"isWritablePrimary"`
 	Msg                       string
 	Hosts, Passives, Arbiters []string
+	LastWrite                 struct {
+		Own          struct{ TS bson.Timestamp } `bson:"opTime"`
+		Majority     struct{ TS bson.Timestamp } `bson:"majorityOpTime"`
+		MajorityDate time.Time                   `bson:"majorityWriteDate"` // in whole seconds
+	} `bson:"lastWrite"`
 }
 
 func (h hello) isRouter() bool { return h.Msg == "isdbgrid" }
@@ -69,12 +74,13 @@ func (b *backend) aggregate(ctx context.Context, pipeline bson.A) (bson.Raw, err
 		if err != nil {
 			return nil, err
 		}
-		level, read := "linearizable", b.client.ReadConfirmed
+		level := "linearizable"
 		if d.standalone || d.soleMember {
-			level, read = "majority", b.client.Read
+			level = "majority"
 		}
-		reply, err := read(ctx, b.command("aggregate", bson.M{"pipeline": pipeline, "cursor": bson.M{}, "readConcern": bson.M{"level": level}}))
-		switch {
+		explain := b.watchMajority(ctx)
+		reply, err := b.client.Read(ctx, b.command("aggregate", bson.M{"pipeline": pipeline, "cursor": bson.M{}, "readConcern": bson.M{"level": level}}))
+		switch err = explain(err); {
 		case again && (conn.Code(err) == conn.NotAReplicaSet || d.standalone && !reply.Lookup("operationTime").IsZero()):
 			b.deployment.Store(nil) // The server has left or joined a replica set.
 		case err == nil && d.standalone:

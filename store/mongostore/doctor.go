@@ -21,8 +21,8 @@ func (b *backend) Diagnose(ctx context.Context) ([]driver.Finding, error) {
 	if err != nil {
 		return nil, err
 	}
-	if _, err := b.Get(ctx, b.Key(kvstore.Locks, testlock.Name)); errors.Is(err, conn.ErrNoMajority) {
-		return storeutil.NoMajorityFindings("members", "the primary answers, but a majority of the members with data is missing or too slow"), nil
+	if _, err := b.Get(ctx, b.Key(kvstore.Locks, testlock.Name)); errors.Is(err, errNoMajority) {
+		return storeutil.NoMajorityFindings("members", noMajority), nil
 	}
 	config := b.client.Config
 	findings := []driver.Finding{checkConsistency(config.Weaker), checkMembers(h, config.Direct), b.checkCollection(ctx), b.checkWatch(ctx)}

@@ -37,6 +37,9 @@ func StartEnsemble(tb testing.TB, o Options) *Ensemble {
 		s.Restart()
 	}
 	e.Servers[0].initiate(e.Servers...)
+	if o.Arbiter {
+		e.Servers = e.Servers[:ensembleSize-1]
+	}
 	e.Wait()
 	return e
 }

@@ -25,6 +25,7 @@ type Options struct {
 	Standalone bool          // no replica set, and so no change streams
 	TLS        bool          // require TLS and a client certificate; not for an ensemble
 	Password   string        // of root and of User, who may read and write all databases; not for an ensemble
+	Arbiter    bool          // the last server of an ensemble has no data
 	Election   time.Duration // the election timeout; the default is 2 s, and MongoDB's own is 10 s
 	Args       []string      // extra arguments
 }
@@ -118,7 +119,7 @@ func newServer(tb testing.TB, o Options) *Server {
 func (s *Server) initiate(members ...*Server) {
 	var list bson.A
 	for i, m := range members {
-		list = append(list, bson.M{"_id": i, "host": m.addr})
+		list = append(list, bson.M{"_id": i, "host": m.addr, "arbiterOnly": s.options.Arbiter && i == ensembleSize-1})
 	}
 	election := cmp.Or(s.options.Election, 2*time.Second)
 	settings := bson.M{

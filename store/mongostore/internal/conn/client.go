@@ -67,21 +67,6 @@ func (c *Client) Read(ctx context.Context, cmd bson.D) (bson.Raw, error) {
 	return c.run(ctx, false, cmd)
 }
 
-// ReadConfirmed is like Read for a command that waits for a majority. The primary gives up shortly
-// before the client would, so that its silence is not taken for an outage.
-func (c *Client) ReadConfirmed(ctx context.Context, cmd bson.D) (reply bson.Raw, err error) {
-	err = c.do(ctx, false, func(ctx context.Context, db *mongo.Database) (err error) {
-		limited := slices.Clip(cmd)
-		// With less time, a healthy set could look broken. The driver adds its own limit for a client with a Timeout.
-		if deadline, _ := ctx.Deadline(); time.Until(deadline) > 500*time.Millisecond && !c.Borrowed() {
-			limited = append(limited, bson.E{Key: "maxTimeMS", Value: min(time.Until(deadline), time.Hour).Milliseconds() * 9 / 10})
-		}
-		reply, err = db.RunCommand(ctx, limited).Raw()
-		return err
-	})
-	return reply, err
-}
-
 // ReadAdmin is like Read in the database admin.
 func (c *Client) ReadAdmin(ctx context.Context, cmd bson.D) (reply bson.Raw, err error) {
 	err = c.do(ctx, false, func(ctx context.Context, db *mongo.Database) (err error) {
@@ -147,7 +132,7 @@ func (c *Client) do(ctx context.Context, writes bool, r request) error {
 	return lockerr.Request(c.Config.Timeout).Do(ctx, attempt)
 }
 
-// send repeats r only while it has not left this process.
+// send repeats r only while it has had no effect.
 func (c *Client) send(ctx context.Context, r request) error {
 	if flush := c.flushing.Load(); flush != nil {
 		select {
@@ -157,7 +142,7 @@ func (c *Client) send(ctx context.Context, r request) error {
 		}
 	}
 	var refused []string // passwords
-	lookAgain := c.reached.Load()
+	lookAgain, logInAgain := c.reached.Load(), c.Config.Password != nil
 	for {
 		l, err := c.connect(ctx)
 		if err == nil {
@@ -181,6 +166,10 @@ func (c *Client) send(ctx context.Context, r request) error {
 			}
 		case c.Borrowed():
 		case stillConnecting(err), errors.Is(err, mongo.ErrClientDisconnected):
+			continue
+		case isLoggedOut(err) && logInAgain: // The user was dropped, and may have been created again.
+			logInAgain = false
+			c.replace(l, c.Config.Password.Candidates()[0])
 			continue
 		case isLoginFailure(err) && c.Config.Password != nil:
 			refused = append(refused, l.password)

@@ -13,9 +13,7 @@ import (
 	"go.mongodb.org/mongo-driver/v2/x/mongo/driver/description"
 	"go.mongodb.org/mongo-driver/v2/x/mongo/driver/topology"
 
-	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
-	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/store/internal/hosts"
 	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 	"github.com/holdfast-go/holdfast/store/kvstore"
@@ -42,10 +40,6 @@ const (
 	outOfDiskSpace        = 14031
 	tooManyRequests       = 16500
 )
-
-// ErrNoMajority is the error of [Client.ReadConfirmed] if the primary gave up waiting.
-var ErrNoMajority = lockerr.Matching(fmt.Errorf("%w: the primary answers, but a majority of the members with data is missing or too slow; "+
-	"start the members that are down, because an arbiter cannot confirm a lock", holdfast.ErrNoQuorum), driver.ErrUnavailable)
 
 // isFailover matches the codes of a server that shuts down, or is no longer the primary.
 func isFailover(code int32) bool {
@@ -95,6 +89,10 @@ func isLoginFailure(err error) bool {
 			mentions(err, "(MechanismUnavailable)"))
 }
 
+func isLoggedOut(err error) bool {
+	return Code(err) == unauthorized && mentions(err, "requires authentication")
+}
+
 // stillConnecting reports whether the driver gave up although some server has not failed.
 func stillConnecting(err error) bool {
 	e, _ := errors.AsType[topology.ServerSelectionError](err)
@@ -124,8 +122,6 @@ func (c *Client) classify(ctx context.Context, err error, writes bool) error {
 		class = driver.ErrUnknown
 	}
 	switch {
-	case Code(err) == maxTimeExpired && !writes:
-		return ErrNoMajority
 	case is[mongo.WriteException](err), Code(err) == maxTimeExpired:
 		return fmt.Errorf("%w: %w; check that a majority of the members is running and has caught up", class, quoted{err})
 	case Code(err) != 0:
@@ -146,7 +142,7 @@ func (c *Client) refusal(err error) error {
 		return kvstore.ErrConflict
 	case code == duplicateKey, code == validationFailed, code == notSupportedOnView:
 		return refused("%q is a view, or has a unique index or a validator that rejects locks; give them a collection of their own", place)
-	case code == unauthorized && mentions(err, "requires authentication"):
+	case isLoggedOut(err):
 		return refused("MongoDB requires a login; put USER:PASSWORD@ before the hosts")
 	case code == unauthorized, code == atlasError && mentions(err, "not allowed to do action"): // The text repeats the request.
 		return refused("the user lacks %s on %q; grant that, or the role readWrite on the database", missingRight(err), place)
@@ -167,8 +163,11 @@ func (c *Client) refusal(err error) error {
 // missingRight infers an action from the request that the server quotes in its refusal.
 func missingRight(err error) string {
 	for _, r := range [][2]string{
-		{"remove: true", "remove"}, {"upsert: true", "insert or update"}, {"findAndModify:", "update"},
-		{"$changeStream", "changeStream"}, {"aggregate:", "find"},
+		{"remove: true", "remove"},
+		{"upsert: true", "insert or update"},
+		{"findAndModify:", "update"},
+		{"$changeStream", "changeStream"},
+		{"aggregate:", "find"},
 	} {
 		if mentions(err, r[0]) {
 			return "the action " + r[1]
