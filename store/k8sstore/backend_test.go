@@ -165,7 +165,7 @@ func TestReaderCanOpenTheStore(t *testing.T) {
 
 func TestDoctorWarns(t *testing.T) {
 	yes, no := reply{201, `{"status":{"allowed":true}}`}, reply{201, `{"status":{}}`}
-	b, _ := replayBackend(t, yes, yes, no, yes, yes, no)
+	b, _ := replayBackend(t, yes, yes, no, yes, yes, no, noLease, noLease)
 	b.namespace = "kube-system"
 	found, err := b.Diagnose(t.Context())
 	check(t, err)

@@ -32,6 +32,12 @@ func (b *backend) Diagnose(ctx context.Context) ([]driver.Finding, error) {
 		return nil, err
 	}
 	findings := []driver.Finding{permissions, b.checkNamespace(), b.checkTLS()}
+	if _, err := b.Get(ctx, pingKey); errors.Is(err, driver.ErrUnknown) && ctx.Err() == nil {
+		findings = append(findings, driver.Finding{
+			Check: "storage", Severity: driver.Critical, Found: "the API server answers, but cannot read Leases",
+			Risk: "No lock can be acquired or renewed.", Remedy: "Check the cluster's etcd with kubectl get --raw '/readyz?verbose'.",
+		})
+	}
 	if named != nil && !slices.Contains(named, b.Key(kvstore.Locks, testlock.Name)) {
 		findings = append(findings, storeutil.NamedRightsFinding())
 	}

@@ -136,6 +136,9 @@ func (v variables) semiSynchronous(prefix, replica string) driver.Finding {
 		Remedy: "Check fencing tokens at the protected resource, or make commits wait for a replica without a limit:",
 	}
 	timeout, waitAlone := prefix+"timeout", prefix+"wait_no_"+replica
+	if v[prefix+"status"] == "ON" && v[prefix+"clients"] == "0" && v[waitAlone] != "OFF" {
+		return sqlstore.NoReplicaFinding()
+	}
 	if ms, _ := strconv.ParseFloat(v[timeout], 64); ms < endlessTimeout {
 		f.Found = "semi-synchronous replication becomes asynchronous after " + v[timeout] + " ms without a reply (" + timeout + ")"
 		f.Settings = settings(timeout, "4294967295")

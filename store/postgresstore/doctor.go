@@ -85,10 +85,14 @@ func (b *backend) checkSettings(ctx context.Context, fs *findings) error {
 	if synchronous {
 		replication = "grants and renewals wait for a synchronous replica"
 	}
-	fs.check("replication", synchronous || replicas == 0, replication, driver.Finding{
-		Found: "replication is asynchronous", Risk: "After a failover, a held lock can be granted again.",
-		Remedy: "Check fencing tokens at the resource, or set synchronous_standby_names with synchronous_commit = on.",
-	})
+	if synchronous && replicas == 0 {
+		*fs = append(*fs, sqlstore.NoReplicaFinding())
+	} else {
+		fs.check("replication", synchronous || replicas == 0, replication, driver.Finding{
+			Found: "replication is asynchronous", Risk: "After a failover, a held lock can be granted again.",
+			Remedy: "Check fencing tokens at the resource, or set synchronous_standby_names with synchronous_commit = on.",
+		})
+	}
 	fs.check("notify-queue", !r.bool(4), "the server's queue of notifications has room", driver.Finding{
 		Found: "the server's queue of notifications is at least half full", Risk: "Once it is full, waiters find out about a release only when they poll.",
 		Remedy: "End the transaction of the session that has run LISTEN and stays in it; the server's log names that session.",

@@ -147,3 +147,11 @@ func WritersFinding(others, exposed []string, remedy string) driver.Finding {
 	}
 	return f
 }
+
+// NoReplicaFinding describes a server whose commits wait for a replica that is gone.
+func NoReplicaFinding() driver.Finding {
+	return driver.Finding{
+		Check: "replication", Severity: driver.Critical, Found: "commits wait for a replica, but none is connected",
+		Risk: "Grants and renewals time out.", Remedy: "Start the replica, or repair its connection.",
+	}
+}

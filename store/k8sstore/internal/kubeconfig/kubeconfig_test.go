@@ -2,6 +2,7 @@ package kubeconfig
 
 import (
 	"encoding/base64"
+	"encoding/pem"
 	"errors"
 	"fmt"
 	"os"
@@ -105,11 +106,29 @@ func TestFilesAreReadAsEditorsSaveThem(t *testing.T) {
 	}
 }
 
+func TestOtherEncodingsWorkOrAreNamed(t *testing.T) {
+	dir := t.TempDir()
+	ca, err := os.ReadFile(servertest.NewCertificates(t, dir).CAFile())
+	servertest.Check(t, err)
+	der, _ := pem.Decode(ca)
+	servertest.Check(t, os.WriteFile(filepath.Join(dir, "der"), der.Bytes, 0o600))
+	for path, want := range map[string]string{
+		k8stest.WriteKubeconfig(t, dir, local+", certificate-authority: der", "auth-provider: {name: oidc, config: {id-token: of-oidc}}"): "of-oidc",
+		servertest.WriteFile(t, dir, "encoded", base64.StdEncoding.EncodeToString([]byte(twoContexts))):                                   "still in base64",
+	} {
+		if got := summary(open(t, Query{File: path}, nil)); !strings.Contains(got, want) {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}
+
 func TestBadSettingIsNamedWithoutItsSecret(t *testing.T) {
 	const exec = "exec: {apiVersion: " + pluginGroup + "v1, "
 	for _, c := range []struct{ cluster, user, want string }{
 		{"", "", "address is missing"},
-		{local, "auth-provider: {name: oidc}", "auth-provider"},
+		{local, "auth-provider: {name: oidc}", "run kubectl"},
+		{local, "auth-provider: {name: gcp}", "exec plugin"},
+		{local, "token: REDACTED", "view --raw"},
 		{local, "username: a, password: hunter2", "username"},
 		{local, "token: hunter2, as: admin", "setting as"},
 		{local, "exec: hunter2", "line 6"},
