@@ -13,7 +13,7 @@ durations=(
   core:300 sqlite:240 redis:600 servers:220 quorum:450 postgres:280 mysql:350 zookeeper:320 etcd:360
   kubernetes:160 s3:180 mongodb:430 fence:70 chaos:1000 cli:640 console:170 schedulers:190 docs:55
   packages:130 emulation:550 cases:290 network:210 compat:450 interop:340 bench:90 mutants:400 model:50
-  platforms:300 macos:150 promises:520 cron:450
+  platforms:300 macos:150 promises:520 cron:450 settings:200
 )
 areas=("${durations[@]%:*}")
 [ $# -gt 0 ] || set -- "${areas[@]}"
@@ -136,6 +136,7 @@ run_area() {
     mongodb) try_install gcc && try_use_servers "$MONGODB_SERVER" && test_backend mongodb ./internal/testutil/mongotest ./store/mongostore/... ;;
     fence) try_install_stores "${GATE_TOOLS[@]}" pgbouncer && soak gotest_race ./fence/... && soak gotest ./examples/... ;;
     cron) try_install_stores unshare && gotest "${flags[@]}" -run '^TestDaemon' ./cmd/holdfast ;;
+    settings) try_install_stores radosgw && gotest "${flags[@]}" ./test/settings && gotest "${flags[@]}" -run "^TestPrinted" ./cmd/holdfast ;;
     promises) try_install_stores && soak gotest ./test/promises ;;
     chaos) try_install_stores && soak gotest -timeout=90m ./test/chaos/... ./test/stall ;;
     cli) try_install_servers && try_install_stores cron && test_command ;;
@@ -174,7 +175,7 @@ test_command() {
   done
   local slow="^Test(Deadlock|EveryRunsOnce|Fair|Schedule|WaitersKeep)/^($others)\$"
   local in_gate='^TestStoreScripts$/^(sqlite|redis|redlock|postgres|mysql|zookeeper|etcd)$'
-  local skip='^TestDaemon' # the area cron
+  local skip='^TestDaemon|^TestPrinted' # the areas cron and settings
   full || skip+="|$slow|$in_gate"
   soak gotest -skip="$skip" ./cmd/... ./test/pause/...
 }

@@ -18,7 +18,7 @@ import (
 // other than the mutex. Those for --also, elect and latch also run on a quorum and, in the
 // soak, on a cluster, which is slow to start.
 func TestStoreScripts(t *testing.T) {
-	common := []string{"testdata/stores/also.txt", "testdata/stores/elect_every.txt", "testdata/stores/latch_handle.txt"}
+	common := []string{"testdata/stores/also.txt", "testdata/stores/elect_every.txt", "testdata/stores/epoch.txt", "testdata/stores/latch_handle.txt"}
 	kinds := append([]string{"testdata/stores/readwrite.txt", "testdata/stores/semaphore.txt"}, common...)
 	for _, s := range stores.All() {
 		switch {

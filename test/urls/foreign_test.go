@@ -77,7 +77,7 @@ func TestOneErrorListsAllChanges(t *testing.T) {
 		"zk://h?sessionTimeout=5000&retries=3":                                      {"session_timeout with a unit", "retries"},
 		"etcd://h?namespace=a&cacert=f&user=a":                                      {"use prefix", "use tls_ca", "USER:PASSWORD@"},
 		"k8s://a?namespace=a&contxt=b":                                              {"kubernetes://NAMESPACE", "did you mean context"},
-		"s3://b?regoin=a&acl=private":                                               {"did you mean region", "acl"},
+		"s3://b?regoin=a&tenant=private":                                            {"did you mean region", "tenant"},
 		"mongodb://h?colection=a&fooBar=1":                                          {"did you mean collection", "fooBar"},
 		"sqlite:/a?mode=rwc&cache=shared":                                           {"mode", "cache"},
 	} {

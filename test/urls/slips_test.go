@@ -106,7 +106,7 @@ func TestApplicationURLs(t *testing.T) {
 	rejected(t, "use rediss://", "redis://h?ssl=true", "redis://h?skip_verify=true")
 	rejected(t, "mean the same", "rediss://h?tls_insecure=false&skip_verify=true")
 	rejected(t, "use prefix", "redis://h?keyPrefix=a")
-	rejected(t, "decode_responses is unknown; remove it", "redis://h?decode_responses=True")
+	rejected(t, "decode_responses is unknown; use the form", "redis://h?decode_responses=True")
 	rejected(t, "put redis:// before", "127.0.0.1:6379/0", "[::1]:6379", "cache.example:6379", "localhost", "redis:6379")
 	rejected(t, "inner schemes", "redlock://redis://a:1,redis://b:1,redis://c:1", "redis://a:1,redis://b:1")
 	rejected(t, "for all hosts", "redlock://:s3cr3t@a,:s3cr3t@b,:s3cr3t@c")
