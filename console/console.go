@@ -55,7 +55,7 @@ type Options struct {
 	PublicURL string
 
 	// Store describes the store in the header of each page, and must contain no secret. The
-	// default is the type of the store.
+	// default is the type of the store and Client.Place.
 	Store string
 
 	// Refresh is how often the store is read and open pages are updated. The default is 2 s,

@@ -22,9 +22,8 @@ func runChangeStoreGuide(t *testing.T) (p *page, steps []string) {
 	t.Helper()
 	p = openPage(t, "guides/change-store.md")
 	p.redis("redis.example:6379")
-	p.replace("postgres://app@db.example/app", quote(pgtest.Shared(t).DatabaseURL(t)))
+	p.replace("postgres://app@db.example/app?", pgtest.Shared(t).DatabaseURL(t)+"&")
 	p.program("./backup.sh", blockingJob)
-	p.before("token=", func() { p.sh("HOLDFAST_TOKEN=7") })
 	p.run()
 	for _, line := range strings.Split(strings.Join(p.blocks("sh"), ""), "\n") {
 		if strings.HasSuffix(line, "./backup.sh") {
@@ -81,17 +80,12 @@ func TestChangeStoreGuide(t *testing.T) {
 	p.wantExit(`holdfast release --store "$NEW" "$handle"`, 76)
 	p.sh(`holdfast release --store "$OLD" "$handle"`)
 
-	p.wantOutput(`[ "$token" = 9007199254740999 ]`, "")
-	if got := fence.WithEpoch(fence.Token("a", 7), 1).Token(); got != 9007199254740999 {
-		t.Errorf("WithEpoch gives %d, which differs from the script's token", got)
-	}
+	p.wantOutput(`holdfast run --store "$NEW" a -- sh -c '[ $((HOLDFAST_TOKEN >> 53)) = 1 ]'`, "")
 }
 
-func doOnBoth(ctx context.Context, from, to *holdfast.Client, name string, work func(context.Context, fence.Lease) error) error {
+func doOnBoth(ctx context.Context, from, to *holdfast.Client, name string, work func(context.Context, *holdfast.Lease) error) error {
 	return from.Do(ctx, name, func(ctx context.Context, _ *holdfast.Lease) error {
-		return to.Do(ctx, name, func(ctx context.Context, lease *holdfast.Lease) error {
-			return work(ctx, fence.WithEpoch(lease, 1))
-		})
+		return to.Do(ctx, name, work)
 	})
 }
 
@@ -114,7 +108,7 @@ func TestDoOnBothExcludesOldAndNewClients(t *testing.T) {
 	}
 
 	servertest.Check(t, writeAsOldClient())
-	servertest.Check(t, doOnBoth(t.Context(), open(from), open(to), "job", func(ctx context.Context, lease fence.Lease) error {
+	servertest.Check(t, doOnBoth(t.Context(), open(from), open(to+"&epoch=1"), "job", func(ctx context.Context, lease *holdfast.Lease) error {
 		for _, rival := range []*holdfast.Client{oldClient, newClient} {
 			if _, err := rival.Mutex("job", nil).TryLock(t.Context()); !errors.Is(err, holdfast.ErrHeld) {
 				t.Errorf("TryLock returned %v, want ErrHeld", err)
