@@ -257,7 +257,7 @@ func (c *Client) confirmLeader(ctx context.Context, r record.Record) (record.Rec
 }
 
 func (c *Client) newLeader(r record.Record) Leader {
-	return Leader{Value: r.Text, Token: epoch.Add(r.Token, c.opts.Epoch), Host: r.Host, PID: r.PID}
+	return Leader{Value: r.Text, Token: epoch.Add(r.Token, c.Epoch()), Host: r.Host, PID: r.PID}
 }
 
 func (e *Election) check(ctx context.Context) error {

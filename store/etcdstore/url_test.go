@@ -25,7 +25,7 @@ func TestInvalidURL(t *testing.T) {
 		"redis://h":                         "etcd://",
 		"etcd:///locks":                     "no host",
 		"etcd://h/a//b":                     "contains //",
-		"etcd://h/a?prefix=b":               "remove one",
+		"etcd://h/a?prefix=b":               "keep the one",
 		"etcd://h?prefix=":                  "is empty",
 		"etcd://h?prefx=secret":             "did you mean prefix",
 		"etcd://h?tls=true&tls=true":        "repeated",

@@ -43,7 +43,7 @@ func TestLoginAndRightsAreExplained(t *testing.T) {
 	item, err := create(t.Context(), b, "k")
 	servertest.Check(t, err)
 	servertest.Check(t, b.Delete(t.Context(), item))
-	wantFinding(t, b, "watch", driver.Warning, "lacks a right")
+	wantFinding(t, b, "watch", driver.Warning, "lacks the action changeStream")
 	wantFinding(t, b, "collection", driver.Unchecked, "lacks a right")
 }
 

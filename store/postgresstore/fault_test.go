@@ -109,7 +109,7 @@ func TestRefusedConnections(t *testing.T) {
 	for url, want := range map[string]string{
 		strings.Replace(p.url(), secret, secret+"x", 1): "check the user and the password",
 		p.url() + "&dbname=missing":                     "create the database",
-		p.url() + "&tabel=x":                            `"tabel"; correct or remove`,
+		p.url() + "&tabel=x":                            `"tabel"; correct that`,
 		p.url() + "&sslmode=require":                    "change sslmode",
 		p.url() + "&default_transaction_read_only=on":   "connect to the primary",
 	} {

@@ -90,7 +90,7 @@ func TestUnusableDirectory(t *testing.T) {
 				}
 				writeFile(t, dir, "")
 			},
-			driver.ErrRefused, "not a directory; choose another directory",
+			driver.ErrRefused, "not a directory; give the directory",
 		},
 		"writable by all": {
 			func(t *testing.T, dir, _ string) { chmod(t, dir, 0o777) },
@@ -184,14 +184,14 @@ func TestReadOnly(t *testing.T) {
 		restrict func(t *testing.T, dir string)
 		wantText string
 	}{
-		"directory": {func(t *testing.T, dir string) { chmod(t, dir, 0o500) }, "permission denied; choose a directory that this user can write to"},
+		"directory": {func(t *testing.T, dir string) { chmod(t, dir, 0o500) }, "permission denied; give all clients one directory that this user can write to"},
 		"file":      {func(t *testing.T, dir string) { chmod(t, filepath.Join(dir, "locks.db"), 0o400) }, "is not writable: permission denied; give this user write permission"},
 		"parent": {func(t *testing.T, dir string) {
 			chmod(t, filepath.Dir(dir), 0o500)
 			if err := os.RemoveAll(dir); err != nil && os.Geteuid() == 0 {
 				t.Fatal(err)
 			}
-		}, "permission denied; choose a directory that this user can write to"},
+		}, "permission denied; give all clients one directory that this user can write to"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			top := t.TempDir()

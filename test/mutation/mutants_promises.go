@@ -11,7 +11,7 @@ var promiseMutants = []mutant{
 		{kv + "clock.go", "wall.Add(s.lead)", "wall"},
 	}},
 	{"a release recreates a deleted object", test{"store/s3store/", "TestReleaseDoesNotRecreateADeletedLock"}, []edit{
-		{"store/s3store/backend.go", "b.recreates.Load()", "false"},
+		{"store/s3store/write.go", "f.recreates.Load()", "false"},
 	}},
 	{"a waiter does not hold off", test{promises, "TestInVirtualTime/exact/WaiterStaysOutAfterErasure"}, []edit{
 		{engine + "requester.go", " After: r.after,", ""},

@@ -118,7 +118,7 @@ func (e *testEnv) checkRejected(v foreignValue, c *holdfast.Client, store *redis
 		if strings.HasPrefix(call, "Break") { // store comes from NewStore, not from a URL
 			setLayout = "set Options.Layout=%q"
 		}
-		parts := []string{e.key(v.name), "holds " + v.description, "choose another name or prefix"}
+		parts := []string{e.key(v.name), "holds " + v.description, "choose another name"}
 		switch v.description {
 		case "an owner without a TTL":
 			parts = append(parts, "delete the key if the lock is not in use")

@@ -143,7 +143,7 @@ func (s *params) pass(p storeurl.Param, name string, srv bool) error {
 	case p.Value == "":
 		return lockerr.Invalid("parameter %s is empty; is a variable unset?", p.Name)
 	case !valid:
-		return lockerr.Invalid("the MongoDB driver does not accept parameter %s as it is; correct or remove it", p.Name)
+		return lockerr.Invalid("the MongoDB driver does not accept parameter %s as it is; correct its value", p.Name)
 	case s.driver.Has(name) && s.driver.Get(name) != p.Value:
 		return errContradiction(p.Name)
 	}

@@ -50,7 +50,7 @@ var knownReplies = []knownReply{
 	{"ERR eval/evalsha command keys must", driver.ErrRefused, slotRemedy},
 	{"ERR bad lua script for redis cluster", driver.ErrRefused, remedy{text: "set the instance's parameter script_check_enable=0"}},
 
-	{"WRONGTYPE ", driver.ErrKind, remedy{text: "choose another name or prefix"}},
+	{"WRONGTYPE ", driver.ErrKind, remedy{text: "choose another name"}},
 }
 
 // uncertainReplies lists the errors after which a request may have had an effect.
