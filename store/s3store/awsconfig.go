@@ -51,20 +51,21 @@ func (s *settings) loadAWS(ctx context.Context) (aws.Config, error) {
 
 // load also returns the CA bundle, if one is set.
 func (a *awsSource) load(ctx context.Context) (cfg aws.Config, bundle *urlfile.TLS, err error) {
-	paths, remove, err := a.files.forSDK()
-	defer remove()
-	if err != nil {
-		return cfg, nil, err
-	}
 	o := config.LoadOptions{
-		SharedConfigFiles: paths[:1], SharedCredentialsFiles: paths[1:], Region: a.region, Logger: logging.Nop{},
+		Region: a.region, Logger: logging.Nop{},
 		HTTPClient: awshttp.NewBuildableClient().WithTimeout(a.timeout),
 	}
 	readTokenFiles(&o)
-	if bundle, err = readBundle(ctx, &o, a.selectProfile(&o)); err != nil {
+	if bundle, err = a.readBundle(ctx, &o, a.selectProfile(&o)); err != nil {
 		return cfg, nil, err
 	}
-	cfg, err = config.LoadDefaultConfig(ctx, func(to *config.LoadOptions) error { *to = o; return nil })
+	fileErr := a.files.lend(func(settings, keys []string) {
+		o.SharedConfigFiles, o.SharedCredentialsFiles = settings, keys
+		cfg, err = config.LoadDefaultConfig(ctx, func(to *config.LoadOptions) error { *to = o; return nil })
+	})
+	if fileErr != nil {
+		return cfg, nil, fileErr
+	}
 	if errors.As(err, new(config.SharedConfigProfileNotExistError)) {
 		err = lockerr.Invalid("the AWS profile does not exist; %s", cmp.Or(a.files.unreadable(), "check the parameter profile, AWS_PROFILE and any source_profile"))
 	} else if err != nil {
@@ -87,11 +88,14 @@ func (a *awsSource) selectProfile(o *config.LoadOptions) string {
 	return name
 }
 
-func readBundle(ctx context.Context, o *config.LoadOptions, profile string) (*urlfile.TLS, error) {
+func (a *awsSource) readBundle(ctx context.Context, o *config.LoadOptions, profile string) (*urlfile.TLS, error) {
 	file := storeurl.Param{Name: "AWS_CA_BUNDLE", Value: variable("AWS_CA_BUNDLE")}
 	if file.Value == "" {
-		shared, _ := config.LoadSharedConfigProfile(ctx, profile, func(to *config.LoadSharedConfigOptions) { // load reports the error
-			to.ConfigFiles, to.CredentialsFiles = o.SharedConfigFiles, o.SharedCredentialsFiles
+		var shared config.SharedConfig
+		_ = a.files.lend(func(settings, keys []string) { // load reports the errors
+			shared, _ = config.LoadSharedConfigProfile(ctx, profile, func(to *config.LoadSharedConfigOptions) {
+				to.ConfigFiles, to.CredentialsFiles = settings, keys
+			})
 		})
 		if file = (storeurl.Param{Name: "ca_bundle", Value: usertext.Value(shared.CustomCABundle)}); file.Value == "" {
 			return nil, nil

@@ -78,3 +78,12 @@ func TestCredentialsFileIsFoundAtHomeOrNamed(t *testing.T) {
 	servertest.WriteFile(t, home, "keys", "[default]", "aws_access_key_id = file", "aws_secret_access_key = "+secret)
 	wantSigner(t, f, f.url(), "file us-east-1")
 }
+
+func TestContentInPlaceOfAPathIsNotShown(t *testing.T) {
+	t.Setenv("AWS_ACCESS_KEY_ID", "")
+	for _, name := range []string{"AWS_CONFIG_FILE", "AWS_SHARED_CREDENTIALS_FILE"} {
+		t.Setenv(name, "[default]\naws_secret_access_key = "+secret)
+		_, err := tryOpen(t, "s3://bucket")
+		wantError(t, err, holdfast.ErrRefused, name)
+	}
+}
