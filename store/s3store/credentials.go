@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -155,8 +154,13 @@ func (k *keyring) nextCache(ctx context.Context) *aws.CredentialsCache {
 		return old
 	}
 	// While a file is being rewritten, the SDK would fall back to the machine's role.
-	if cfg, _, err := k.source.load(ctx); err == nil && slices.Equal(cacheOf(cfg).ProviderSources(), old.ProviderSources()) {
+	if cfg, _, err := k.source.load(ctx); err == nil && (!isMachineRole(cacheOf(cfg)) || isMachineRole(old)) {
 		k.next = cacheOf(cfg)
 	}
 	return k.next
+}
+
+func isMachineRole(c *aws.CredentialsCache) bool {
+	sources := c.ProviderSources()
+	return len(sources) == 1 && (sources[0] == aws.CredentialSourceIMDS || sources[0] == aws.CredentialSourceHTTP)
 }
