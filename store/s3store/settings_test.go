@@ -74,7 +74,7 @@ func TestMistakesInTheURLAreNamed(t *testing.T) {
 		"s3://b?endpoint=h:9000":                            "https://HOST",
 		"s3://b?endpoint=http://k:" + secret + "%40h":       "https://HOST",
 		"s3://b?endpoint=https://h/b/":                      "contains the bucket",
-		"s3://b/p?endpoint=https://h/b/p":                   "contains the bucket",
+		"s3://b/p?endpoint=https://h/b/p":                   "s3://b/p/b/p",
 		"s3://b?endpoint=https://b.s3.amazonaws.com":        "contains the bucket",
 		"s3://b?endpoint=http://h&tls_insecure=true":        "no effect",
 		"s3://b?endpoint=http://127.0.0.1&path_style=false": "IP address",
