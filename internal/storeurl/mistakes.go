@@ -62,7 +62,7 @@ var equivalents = map[string]string{
 }
 
 // places matches the names under which other clients take a part of the locks' place.
-var places = lazyregexp.New(`prefix|^db|database|^ns$|namespace|schema|bucket|folder|dir|path$|root$|host|^port$|endpoint|server$|url$|uri$|addr|cluster|context`)
+var places = lazyregexp.New(`prefix|^db|database|^ns$|namespace|schema|bucket|folder|dir|path$|root$|host|^port$|endpoint|server$|url$|uri$|addr|cluster|context|^coll|index`)
 
 // Unknown returns the error for a parameter that is none of the known ones. It never advises
 // dropping the parameter, because that may select other locks than the user meant.
@@ -84,7 +84,7 @@ func (p Param) Unknown(known ...string) error {
 	main := slices.DeleteFunc(slices.Sorted(slices.Values(known)), func(name string) bool { return !isPublicParam(name) && !slices.Contains(own, name) })
 	advice := "use"
 	if places().MatchString(plain) {
-		advice = "its value may select the locks, so move it to its place in"
+		advice = "its value may select the locks, so give the other clients' place in"
 	}
 	return lockerr.Invalid("%s is unknown; %s the form %s, whose main parameters are %s", p.label, advice, parts{scheme: p.scheme}.form(), strings.Join(main, ", "))
 }

@@ -45,7 +45,7 @@ func checkLiteral(what, s string) error {
 }
 
 // The words are those of the forms in our own messages. A colon keeps an IPv6 address from matching.
-const patternText = `\*|<[^<>]*>|\[[\w/!^-]+\]|…|(^|/)(\.\.\.|__[A-Z_]+__|PREFIX|PATH|DATABASE|DIRECTORY)(/|$)`
+const patternText = `\*|<[^<>]*>|\[[\w./!^-]+\]|\(\(.*\)\)|…|(^|/)(\.\.\.|__[A-Z_]+__|YOUR[_-][A-Z_-]+|PREFIX|PATH|DATABASE|DIRECTORY|SCHEMA|COLLECTION)([/:]|$)`
 
 var (
 	pattern      = lazyregexp.New(patternText + `|\{[^{}]*\}`)
@@ -56,7 +56,7 @@ var (
 func CheckPattern(what, s string) error { return checkPattern(what, s, pattern) }
 
 func checkPattern(what, s string, pattern func() *regexp.Regexp) error {
-	if !strings.ContainsAny(s, "*<[{…._PD") { // Most runs then compile no pattern.
+	if !strings.ContainsAny(s, "*<[{…._(CDPY") { // Most runs then compile no pattern.
 		return nil
 	}
 	found := strings.TrimPrefix(pattern().FindString(s), "/")

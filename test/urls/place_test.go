@@ -15,7 +15,7 @@ func TestPatternOrPlaceholderIsNoPlace(t *testing.T) {
 		"memory:", "sqlite:" + t.TempDir() + "/", "redis://h?prefix=", "redlock://a,b,c?prefix=", "postgres://u@h/", "postgres://u@h/d?schema=",
 		"mysql://u@h/", "zk://h/", "etcd://h/", "etcd://h?prefix=", "s3://b/holdfast/", "mongodb://h/", "mongodb://h/d?collection=",
 	} {
-		rejected(t, "a pattern or a placeholder", start+"*", start+"<name>", start+"[name]", start+"PREFIX")
+		rejected(t, "a pattern or a placeholder", start+"*", start+"<name>", start+"[name]", start+"PREFIX", start+"((env))", start+"YOUR_APP", start+"__APP__:")
 		must(t, check(holdfast.Open, start+"%7Bname}"))
 		if strings.HasPrefix(start, "red") {
 			must(t, check(holdfast.Open, start+"{tag}"))
