@@ -70,13 +70,17 @@ func (b *backend) explain(r *reply) error {
 			class = driver.ErrUnknown // some servers also say this of a write that reached too few disks
 		}
 		return r.WithRetry(fmt.Errorf("%w: the server is throttling requests (SlowDown); use longer TTLs or fewer waiters", class))
+	case "NoSuchKey":
+		if r.request.key == "" {
+			return refused("the server takes the bucket for an object; if the endpoint has the real bucket, move it to s3://BUCKET/%s/%s", b.bucket, b.prefix)
+		}
 	case "RequestTimeout", "IncompleteBody":
 		return storeutil.Temporary("%s", said)
 	case "XMinioStorageFull", "XMinioAdminBucketQuotaExceeded", "QuotaExceeded":
 		return storeutil.Full("%s; free some space, or raise the quota", said)
 	}
 	switch {
-	case r.request.method == http.MethodPut && (r.Status == http.StatusBadRequest || r.Status == http.StatusNotImplemented) && aboutHeaders().MatchString(said):
+	case r.request.method == http.MethodPut && (r.Status == http.StatusBadRequest || r.Status == http.StatusNotFound || r.Status == http.StatusNotImplemented) && aboutHeaders().MatchString(said):
 		return refused("%s; %s", said, checkHeaders)
 	case r.Status == http.StatusNotImplemented || r.Code == "NotImplemented":
 		cause := "the server lacks a feature (" + cmp.Or(said, "HTTP 501") + ")"

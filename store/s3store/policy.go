@@ -42,6 +42,9 @@ func Policy(url string, o *PolicyOptions) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	if principal["AWS"] != o.Account && cmp.Or(s.endpoint, variable("AWS_ENDPOINT_URL_S3"), variable("AWS_ENDPOINT_URL")) == "" {
+		return "", lockerr.Invalid("on Amazon S3, the account must be an ARN or an ID of 12 digits; for a user of Ceph, put the endpoint in the URL")
+	}
 	list := s.bucketStatements(arn+":s3:::"+s.bucket, o.Locks)
 	if s.Object.KMSKeyID != "" && principal == nil { // A bucket policy cannot grant rights on a key.
 		list = append(list, keyStatement(arn, s.Object.KMSKeyID))

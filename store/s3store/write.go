@@ -35,9 +35,9 @@ func (b *backend) Put(ctx context.Context, w kvstore.Write) (kvstore.Item, error
 
 // probeMatch updates a scratch object, unless an update has already succeeded.
 func (b *backend) probeMatch(ctx context.Context) (err error) {
-	for range 5 {
-		if b.updated.Load() {
-			return nil
+	for tries := 0; !b.updated.Load(); tries++ {
+		if tries == 5 {
+			return storeutil.Temporary("other clients are writing the objects in %s", b.prefix+checksFolder)
 		}
 		key := b.probeKey(fmt.Sprint("update-", rand.N(updateObjects)))
 		w := kvstore.Write{Old: kvstore.Item{Key: key}, Data: []byte(probeBody)}
@@ -51,7 +51,7 @@ func (b *backend) probeMatch(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	return storeutil.Temporary("other clients are writing the objects in %s", b.prefix+checksFolder)
+	return nil
 }
 
 // update replaces an object. Until that has worked once, it checks whether a conflict is real.

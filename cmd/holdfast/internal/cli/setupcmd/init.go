@@ -6,6 +6,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -102,6 +104,9 @@ func (in *initializer) printSchema() error {
 	text, err := in.schema(in.URL())
 	if err != nil {
 		return err
+	}
+	if slices.ContainsFunc(in.locks, func(name string) bool { return strings.ContainsAny(name, "*,") }) {
+		in.Out.Warnf("--lock takes one exact name, and no pattern or list; repeat it for each lock")
 	}
 	return output.Write(text)
 }
