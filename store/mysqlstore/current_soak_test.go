@@ -55,7 +55,11 @@ func TestSemiSynchronousTimeout(t *testing.T) {
 		t.Skip("not applicable: MySQL needs a plugin; TestReplicationThatCanFallBack has its variables")
 	}
 	f := open(t, s.URL(t))
+	replica := s.StartReplica(t)
 	s.Exec(t, "SET GLOBAL rpl_semi_sync_master_enabled = ON")
+	f.wantFinding("replication", driver.Critical) // the replica does not confirm commits yet
+	replica.Exec(t, "STOP SLAVE; SET GLOBAL rpl_semi_sync_slave_enabled = ON; START SLAVE")
+	s.Exec(t, "CREATE DATABASE confirmed") // it waits for the replica
 	f.wantFinding("replication", driver.Warning)
 	s.Exec(t, "SET GLOBAL rpl_semi_sync_master_timeout = 4294967295")
 	f.wantFinding("replication", driver.Fine)
