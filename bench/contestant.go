@@ -11,7 +11,7 @@ import (
 type contestant struct {
 	name    string
 	library string // a key of adapters, or redisson
-	size    int    // the number of names or processes
+	size    int    // the number of names, goroutines or processes
 	commit  string // of a release, or "" for the working tree
 	store   *store // if it is not the benchmark's
 }
@@ -40,6 +40,7 @@ func namesOf(contestants []contestant) (names []string) {
 // adapters has the libraries that a Go worker can use.
 var adapters = map[string]func(context.Context, settings) (locker, error){
 	"Holdfast":           openHoldfast,
+	"Holdfast 5 s":       openHoldfastShortTTL,
 	"Holdfast NoHandoff": openHoldfastNoHandoff,
 	"redislock":          openRedislock,
 	"redsync":            openRedsync,
@@ -47,6 +48,7 @@ var adapters = map[string]func(context.Context, settings) (locker, error){
 	"bare PostgreSQL":    openBarePostgres,
 	"pg_advisory_lock":   openAdvisory,
 	"bare MySQL":         openBareMySQL,
+	"bare MongoDB":       openBareMongo,
 	"zk.Lock":            openZKLock,
 	"concurrency.Mutex":  openEtcdMutex,
 }

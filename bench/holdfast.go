@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"strings"
+	"time"
 
 	"github.com/holdfast-go/holdfast"
 	_ "github.com/holdfast-go/holdfast/store/etcdstore"
@@ -25,6 +26,12 @@ func openHoldfast(ctx context.Context, s settings) (locker, error) {
 	}
 	c, err := holdfast.Open(ctx, s.URL, nil)
 	return &holdfastLocker{c, holdfast.MutexOptions{TTL: s.TTL}, s.Kind}, err
+}
+
+// openHoldfastShortTTL uses the longest TTL with which a hand-off needs no confirmation.
+func openHoldfastShortTTL(ctx context.Context, s settings) (locker, error) {
+	s.TTL = 5 * time.Second
+	return openHoldfast(ctx, s)
 }
 
 func openHoldfastNoHandoff(ctx context.Context, s settings) (locker, error) {

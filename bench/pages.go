@@ -85,6 +85,7 @@ var libraryRows = []struct {
 }{
 	{"Lock and unlock, 1 goroutine (relative time)", "serial", "p50", true},
 	{"64 goroutines, distinct names (relative cycles/s)", "parallel", "rate", true},
+	{"512 goroutines, distinct names (relative cycles/s)", "crowd", "rate", true},
 	{"16 callers at random times, median (relative time)", "random", "p50", true},
 	{"16 callers at random times, p99 (relative time)", "random", "p99", true},
 	{"Hand-off to another process (relative time)", "handoff", "p50", true},

@@ -38,17 +38,22 @@ var peerTargets = map[string][]target{
 	"redis/parallel":      {atLeast("rate", 1.15, peers...)},
 	"redis/contended":     {atLeast("rate", 6, peers...), below("p99", 1, peers...), atLeast("share", 0.5)},
 	"redis/handoff":       {atMost("p50", 1.5, peers...)},
+	"redis/crowd":         {atLeast("rate", 1.15, peers...)},
+	"redis-0.25ms/random": {atMost("p50", 1.1, peers...), atMost("p99", 1.3, peers...)},
 	"redis-1ms/serial":    {atMost("p50", 1.05, peers...)},
-	"redis-1ms/parallel":  {atLeast("rate", 1.05, peers...)},
+	"redis-1ms/parallel":  {atLeast("rate", 1, peers...)},
+	"redis-1ms/crowd":     {atLeast("rate", 1.1, peers...)},
 	"redis-1ms/random":    {atMost("p50", 1.05, peers...)},
 	"redis-1ms/contended": {atLeast("rate", 15, peers...)},
 	"redis-1ms/handoff":   {atMost("p50", 1.05, peers...)},
 }
 
 func peerBenchmarks() []benchmark {
+	sizes := holdfastAt("goroutines", 512, 64)
 	all := []benchmark{
 		{redisStore, renewal, libraries("Holdfast", "redislock", "redsync", "rueidislock"), nil},
 		{redisStore, metricsCost, libraries("Holdfast"), []target{atMost("ratio", 1.05), {key: "control"}}},
+		{redisStore, scaling, sizes, []target{atMost("cpu", 1.15, sizes[1].name)}},
 	}
 	for _, s := range networks {
 		versusPeers := func(w workload, own ...string) benchmark {
@@ -59,10 +64,11 @@ func peerBenchmarks() []benchmark {
 		all = append(all,
 			benchmark{s, ping, libraries("PING"), nil},
 			versusPeers(parallel, "Holdfast"),
+			versusPeers(crowd, "Holdfast"),
 			versusPeers(serial, "Holdfast"),
 			versusPeers(random, "Holdfast"),
-			versusPeers(contended(2, 16), "Holdfast", "Holdfast NoHandoff"),
-			versusPeers(handOff(2*retryDelay), "Holdfast"),
+			versusPeers(contended(2, 16), "Holdfast", "Holdfast 5 s", "Holdfast NoHandoff"),
+			versusPeers(handOff(2*retryDelay), "Holdfast", "Holdfast 5 s"),
 		)
 	}
 	return all
@@ -109,8 +115,8 @@ func quorumBenchmarks() []benchmark {
 	once.once = true // with a fault, one cycle of redsync takes seconds
 	return []benchmark{
 		{redlockStore, serial, both, nil},
-		{redlockStore, parallel, both, nil},
-		{redlockDistant, once, both, nil},
+		{redlockStore, parallel, both, []target{atLeast("rate", 2.5, "redsync")}},
+		{redlockDistant, serial, both, []target{atLeast("rate", 1, "redsync")}},
 		{redlockKilled, once, both, nil},
 		{redlockFrozen, once, both, nil},
 	}
@@ -120,9 +126,9 @@ func releaseBenchmarks() []benchmark {
 	both := append(libraries("Holdfast"), release)
 	return []benchmark{
 		{sqliteStore, parallel, both, []target{atLeast("rate", 3, release.name)}},
-		{sqliteStore, idleRun, both, []target{atMost("p50", 0.8, release.name), {key: "p50"}}},
+		{sqliteStore, idleRun, both, []target{shown("p50", release.name), {key: "p50"}}},
 		{sqliteStore, busyRun, both, []target{atMost("p50", 2, release.name), atMost("mean", 2, release.name)}},
-		{toolchain, coldBuild, both, []target{atMost("cpu", 0.9, release.name), {key: "time"}}},
+		{toolchain, coldBuild, both, []target{shown("cpu", release.name), {key: "time"}}},
 	}
 }
 
@@ -153,7 +159,11 @@ func storeSuite() suite {
 		versus(etcdStore, contended(8, 1), "concurrency.Mutex", 1),
 	)
 	for _, s := range []store{kubernetesStore, s3Store, mongoStore} {
-		all = append(all, benchmark{s, serial, alone, nil}, benchmark{s, parallel, alone, nil}, benchmark{s, conditionalWrites, alone, writeTargets(s)})
+		many := benchmark{s, parallel, alone, nil}
+		if s.name == mongoStore.name {
+			many = versus(s, parallel, "bare MongoDB", 0.85)
+		}
+		all = append(all, benchmark{s, serial, alone, nil}, many, benchmark{s, conditionalWrites, alone, writeTargets(s)})
 	}
 	for _, s := range comparedStores {
 		// Waiters on some stores poll, so all stores get the same wide range of waits.

@@ -26,6 +26,9 @@ func atLeast(key string, bound float64, yardsticks ...string) target {
 	return target{key: key, relation: "≥", bound: bound, yardsticks: yardsticks}
 }
 
+// shown reports a ratio without judging it.
+func shown(key string, yardsticks ...string) target { return target{key: key, yardsticks: yardsticks} }
+
 func (t target) of(subject int) target {
 	t.subject = subject
 	return t

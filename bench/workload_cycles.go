@@ -12,6 +12,7 @@ import (
 var (
 	serial   = uncontended("serial", "1 goroutine", request{N: 1})
 	parallel = uncontended("parallel", "64 goroutines, distinct names", request{N: 64})
+	crowd    = uncontended("crowd", "512 goroutines, distinct names", request{N: 512})
 	random   = uncontended("random", "16 callers at random times", request{N: 16, Pause: 5 * time.Millisecond})
 )
 
@@ -31,6 +32,16 @@ func uncontended(name, title string, r request) workload {
 			return v
 		},
 	}
+}
+
+// scaling is like parallel, with as many goroutines as the contestant's size.
+var scaling = workload{
+	name: "scaling", title: "more goroutines, distinct names", columns: costColumns,
+	warmUp: func(t *trial) { t.warmUp(1, request{N: t.contestant.size}) },
+	measure: func(t *trial) values {
+		_, v := t.cycle(request{N: t.contestant.size}, t.duration)
+		return v
+	},
 }
 
 // contended locks and unlocks one name from several processes.
