@@ -152,6 +152,16 @@ type Inheritor interface {
 	Inherit() []*os.File
 }
 
+// Refiller is a Store with Profile.Blocks that can reserve further tokens for a held mutex. The
+// engine then passes the hold to more of its callers before it releases it.
+type Refiller interface {
+	// Refill reserves between 1 and r.Block consecutive tokens, which exceed r.Floor and all
+	// earlier tokens of the name. The last one becomes the hold's token. In the same atomic
+	// step it checks that r.Owner holds the lock and is not revoked, and otherwise returns
+	// ErrGone. It never creates or prolongs a hold, so a repeated request only wastes tokens.
+	Refill(ctx context.Context, r Request) (first, last int64, err error)
+}
+
 // Leaver is a Store whose Try can be interrupted immediately. As long as such a store
 // replies quickly, the engine calls Try in the caller's own goroutine.
 type Leaver interface {

@@ -1,6 +1,10 @@
 package drivertest
 
-import "github.com/holdfast-go/holdfast/driver"
+import (
+	"errors"
+
+	"github.com/holdfast-go/holdfast/driver"
+)
 
 var blocks = promise{"blocks", []rule{
 	{"resend", "a repeated Try returns the same block", blockResend},
@@ -9,6 +13,8 @@ var blocks = promise{"blocks", []rule{
 	{"break", "Break matches the hold's token for a block", blockBreak},
 	{"released", "Released.Token is the last token of the block", blockReleased},
 	{"ticket", "a block that is granted to a ticket is reserved like any other", blockTicket},
+	{"refill", "Refill reserves tokens between those of the hold and those of the next grant", blockRefill},
+	{"refill-ended", "Refill gives no tokens and no hold to an owner whose hold has ended", blockRefillEnded},
 }}
 
 // withBlock makes r ask for the largest block. It skips the case if the store has no
@@ -95,4 +101,47 @@ func blockTicket(e *env) {
 	}
 	e.first.mustRelease(g.Hold)
 	e.checkTokenAbove(e.newClient().mustBeFree(name), g.Last)
+}
+
+// refill calls Refill. It skips the case if the store has no such method.
+func (e *env) refill(r driver.Request) (first, last int64, err error) {
+	refiller, ok := e.first.Store.(driver.Refiller)
+	if !ok {
+		e.Skipf("not applicable: %T does not implement driver.Refiller", e.first.Store)
+	}
+	return refiller.Refill(e.Context(), r)
+}
+
+func blockRefill(e *env) {
+	r := e.newBlockRequest()
+	g := e.first.mustGrant(r)
+	for _, lead := range []int64{0, 0, 1e6} {
+		if lead > 0 {
+			r.Floor = g.Last + lead
+		}
+		first, last, err := e.refill(r)
+		if above := max(g.Last, r.Floor); err != nil || first <= above || last < first || last-first >= int64(r.Block) {
+			e.errorf("Refill returned %d to %d and %v, want up to %d tokens above %d", first, last, err, r.Block, above)
+		}
+		g.Hold.Token, g.Last = last, last
+	}
+	e.first.mustRenew(g.Hold, e.longTTL)
+	e.first.mustRelease(g.Hold)
+	e.checkTokenAbove(e.newClient().mustBeFree(r.Name), g.Last)
+}
+
+func blockRefillEnded(e *env) {
+	r, other := e.newBlockRequest(), e.newClient()
+	checkGone := func(state string) {
+		if _, _, err := e.refill(r); !errors.Is(err, driver.ErrGone) {
+			e.errorf("Refill of a lock that is %s returned %v, want ErrGone", state, err)
+		}
+	}
+	e.first.mustRelease(e.first.mustGrant(r).Hold)
+	checkGone("free")
+	other.mustAcquire(r.Name, e.longTTL)
+	checkGone("held by another owner")
+	r = e.newBlockRequest()
+	e.mustBreak(other, e.first.mustGrant(r), false)
+	checkGone("revoked")
 }

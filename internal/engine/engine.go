@@ -34,6 +34,7 @@ type Engine struct {
 	leaver   driver.Leaver      // nil unless the store can abort a request
 	watcher  driver.Watcher     // nil unless the store can wait without a goroutine
 	tracker  driver.WaitTracker // may be nil
+	refiller driver.Refiller    // may be nil
 	profile  driver.Profile
 	clientID string
 	timeout  time.Duration
@@ -81,6 +82,7 @@ func New(s driver.Store, cfg Config) *Engine {
 	}
 	e.leaver, _ = s.(driver.Leaver)
 	e.watcher, _ = s.(driver.Watcher)
+	e.refiller, _ = s.(driver.Refiller)
 	e.tracker, _ = s.(driver.WaitTracker)
 	if e.profile.Clock != driver.SharedClock { // a shared clock is suspended with this process
 		e.clock = clock.SuspendAware()

@@ -60,7 +60,7 @@ func (h *hold) addExtension(d time.Duration) (*extension, error) {
 	if h.session > 0 && d >= h.session {
 		return nil, h.extensionTooLong()
 	}
-	h.turn.spare = 0 // the next caller must not inherit the longer TTL
+	h.turn.spare, h.turn.refills = 0, 0 // the next caller must not inherit the longer TTL
 	ext := &extension{ttl: ttl, skew: h.validity.skew, until: now.Add(d), giveUp: now.Add(h.cfg.requestTimeout(h.engine.timeout)), reply: make(chan error, 1)}
 	h.renewal.extensions = append(h.renewal.extensions, ext)
 	h.scheduleLocked(now)

@@ -9,7 +9,7 @@ import (
 // Local hand-off passes a hold from one caller to the next without a request. Each caller
 // gets the next token of a block that the grant reserved.
 //
-// Only calls that were waiting when the grant was requested can receive the hold. A later
+// Only calls that were waiting when the block was requested can receive the hold. A later
 // call needs a token above that of every grant before it, and the store may have lost this
 // hold and granted the lock again in the meantime.
 
@@ -20,8 +20,10 @@ const handoffWindow = 10 * time.Millisecond
 // turn is the current caller's use of a hold. It is guarded by hold.mu.
 type turn struct {
 	token   int64
+	next    int64         // the first spare token
 	start   time.Duration // since the grant
-	spare   int32         // tokens left for later callers
+	spare   int16         // tokens left for later callers
+	refills int8          // how many more blocks the hold may request
 	limited bool          // see Handle.StartMaxHold
 	brief   bool          // the caller unlocked within handoffWindow
 
@@ -68,15 +70,19 @@ func (s *queueSet) planBlock(q *queue, cfg HoldConfig) (size int, lastWaiter uin
 	return max(size, 1), lastWaiter
 }
 
-// canPassLocked reports whether h is fit for another caller.
+// canPassLocked reports whether h has a token and time for another caller.
 func (h *hold) canPassLocked(now time.Time) bool {
-	return h.turn.spare > 0 && h.cause == nil && now.Sub(h.granted) < handoffWindow &&
+	return h.turn.spare > 0 && h.fitsAnotherTurnLocked(now)
+}
+
+func (h *hold) fitsAnotherTurnLocked(now time.Time) bool {
+	return h.cause == nil && now.Sub(h.granted) < handoffWindow &&
 		h.validity.deadline.Sub(now) >= h.timing().minUsable()
 }
 
 // hasSuccessor reports whether a waiter may receive h.
 func (s *queueSet) hasSuccessor(h *hold) bool {
-	if h.lastWaiter == 0 {
+	if h.lastWaiter.Load() == 0 {
 		return false
 	}
 	s.mu.Lock()
@@ -88,7 +94,7 @@ func (q *queue) successorLocked(h *hold) *waiter {
 	if q.held != h || q.waiters.len == 0 {
 		return nil
 	}
-	if w := q.waiters.first; w.number <= h.lastWaiter {
+	if w := q.waiters.first; w.number <= h.lastWaiter.Load() {
 		return w
 	}
 	return nil
@@ -104,10 +110,18 @@ func (s *queueSet) pass(h *hold, now time.Time) bool {
 		return false
 	}
 	h.mu.Lock()
-	h.turn = turn{token: h.turn.token + 1, start: now.Sub(h.granted), spare: h.turn.spare - 1}
+	h.turn = turn{token: h.turn.next, next: h.turn.next + 1, start: now.Sub(h.granted), spare: h.turn.spare - 1, refills: h.turn.refills}
 	h.values = w.values
 	h.mu.Unlock()
 	w.dequeueLocked()
 	w.wake(result{hold: h})
 	return true
+}
+
+// passOn ends the turn of a caller that has unlocked h.
+func (h *hold) passOn(now time.Time) {
+	h.emit(Released, nil)
+	if !h.engine.queues.pass(h, now) {
+		h.discard()
+	}
 }

@@ -3,6 +3,7 @@ package engine
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
@@ -19,7 +20,8 @@ import (
 // working. Without Unlock the lock expires. Unlock may instead pass a hold that has not
 // ended to another caller; see handoff.go.
 type hold struct {
-	// These fields do not change once another goroutine can see the hold.
+	// These fields do not change once another goroutine can see the hold, except that
+	// a refill sets record.Token, under mu and while the hold has no handles.
 	engine     *Engine
 	cfg        *HoldConfig   // see sharedConfig
 	record     driver.Hold   // identifies the hold to the store
@@ -28,7 +30,8 @@ type hold struct {
 	latency    time.Duration // of the request
 	strayUntil time.Time     // see requester.strayUntil
 	session    time.Duration // see driver.Validity.Session
-	lastWaiter uint64        // the number of the last waiter that the hold may be passed to, or 0
+
+	lastWaiter atomic.Uint64 // the number of the last waiter that the hold may be passed to, or 0
 
 	timer timerq.Entry[*hold] // in the renewer's queue
 

@@ -55,23 +55,17 @@ func (hd *Handle) Unlock() error {
 	last := len(h.handles) == 0
 	downgrade := hd.kind != driver.Read && h.beginDowngradeLocked()
 	pass := last && hasSuccessor && h.canPassLocked(now)
-	if last && !pass {
-		if h.cause == nil {
-			h.cause = lockerr.ErrNotHeld
-		}
-		h.turn.brief = now.Sub(h.granted)-h.turn.start < handoffWindow
-		h.release.phase, h.release.by = releaseInFlight, hd
-		h.renewal.failExtensions(lockerr.ErrNotHeld)
-		h.renewal.supersedeOverdue()
+	refill := last && !pass && h.canRefillLocked(now)
+	if last && !pass && !refill {
+		h.beginReleaseLocked(hd, now)
 	}
 	h.mu.Unlock()
 	after.run()
 	switch {
 	case pass:
-		h.emit(Released, nil)
-		if !h.engine.queues.pass(h, now) {
-			h.discard()
-		}
+		h.passOn(now)
+	case refill:
+		return h.refillOrRelease(hd, now)
 	case last && loss != nil:
 		h.releaseLost(loss)
 	case last:
@@ -80,6 +74,16 @@ func (hd *Handle) Unlock() error {
 		return h.downgradeOnUnlock()
 	}
 	return loss
+}
+
+func (h *hold) beginReleaseLocked(by *Handle, now time.Time) {
+	if h.cause == nil {
+		h.cause = lockerr.ErrNotHeld
+	}
+	h.turn.brief = now.Sub(h.granted)-h.turn.start < handoffWindow
+	h.release.phase, h.release.by = releaseInFlight, by
+	h.renewal.failExtensions(lockerr.ErrNotHeld)
+	h.renewal.supersedeOverdue()
 }
 
 func (h *hold) removeHandleLocked(hd *Handle) callbacks {
@@ -157,12 +161,13 @@ func (h *hold) releaseAgain(now time.Time, again *rerelease) error {
 }
 
 // sendRelease calls send with a release request, even if the caller's context is done.
+// The limit counts from now, the start of Unlock.
 func (h *hold) sendRelease(now time.Time, limit lockerr.Limit, send func(context.Context, driver.Hold) error) error {
 	request := h.record
 	request.Rest = max(0, h.cfg.MinHold-now.Sub(h.granted))
 	err := driver.ErrClosed
 	h.engine.tasks.run(func() {
-		ctx := h.engine.timers.WithTimeout(h.values, limit.Duration)
+		ctx := h.engine.timers.WithDeadline(h.values, h.engine.clock.ToSystem(now.Add(limit.Duration)), nil)
 		defer ctx.Stop()
 		err = limit.Explain(ctx, send(ctx, request))
 	})

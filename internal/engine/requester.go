@@ -181,7 +181,12 @@ func (r *requester) newHold(g driver.Grant) *hold {
 	}
 	if r.block > 1 && g.Last > g.First {
 		h.record.Token = cmp.Or(g.Hold.Token, g.Last)
-		h.turn.spare, h.lastWaiter = int32(min(g.Last-g.First, driver.MaxBlock)), r.lastWaiter
+		h.turn.next, h.turn.spare = g.First+1, int16(min(g.Last-g.First, driver.MaxBlock))
+		h.lastWaiter.Store(r.lastWaiter)
+		// A notified grant takes one round trip, like a refill, and does not show the latency.
+		if r.engine.refiller != nil && !r.last.Handoff {
+			h.turn.refills = maxRefills
+		}
 	}
 	h.timer.Value, h.handles = h, h.handleBuf[:0]
 	return h

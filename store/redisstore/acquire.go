@@ -181,16 +181,20 @@ func (s *Store) confirmGrant(ctx context.Context, r driver.Request) (err error) 
 // grant adds a hold to the client registry and returns it. token is the last of its block.
 func (s *Store) grant(n *transport.Node, r driver.Request, token int64, sent time.Time, ttl time.Duration) driver.Grant {
 	s.registry.Acquired(r, token, sent.Add(ttl))
-	first := token
-	if token%2 == 0 { // an odd token stands alone; see mint in grant.lua
-		first -= int64(s.blockSize(r)) - 1
-	}
 	return driver.Grant{
 		Hold:     driver.Hold{Name: r.Name, Kind: r.Kind, Owner: r.Owner, Token: token, TTL: r.TTL, NotAfter: r.NotAfter, Proof: s.queue.Acquired(r.Owner)},
-		First:    first,
+		First:    s.firstToken(r, token),
 		Last:     token,
 		Validity: driver.Validity{Sent: sent, TTL: ttl, Early: s.transport.EarlyExpiry(n)},
 	}
+}
+
+// firstToken returns the start of the block that ends with last.
+func (s *Store) firstToken(r driver.Request, last int64) int64 {
+	if last%2 != 0 { // an odd token stands alone; see mint in grant.lua
+		return last
+	}
+	return last - int64(s.blockSize(r)) + 1
 }
 
 // busyError decodes a "busy" reply. Replies to proposals and waiters include the latest token.

@@ -51,6 +51,7 @@ type Store struct {
 
 var (
 	_ driver.Store     = (*Store)(nil)
+	_ driver.Refiller  = (*Store)(nil)
 	_ driver.Watcher   = (*Store)(nil)
 	_ driver.Host      = (*Store)(nil)
 	_ driver.Pinger    = (*Store)(nil)

@@ -87,6 +87,15 @@ func (r *Registry) Acquired(req driver.Request, token int64, expires time.Time) 
 	r.activate()
 }
 
+// Refilled records the new token of a hold.
+func (r *Registry) Refilled(owner string, token int64) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if h := r.holds[owner]; h != nil {
+		h.token, r.dirty = token, r.dirty || h.listed
+	}
+}
+
 // Renewed records a renewal. It returns the remaining TTL, capped at the latest expiry
 // ever requested. A server whose clock was set back reports more, but that extra time
 // disappears when the clock is corrected.

@@ -12,7 +12,8 @@
 --        first operation; and for each further one the owner ID, with the channel if it is a
 --        release. The arguments are, for an acquire:
 --           number of tokens, owner ID, TTL in ms, deadline of the request in server µs,
---           floor that the tokens must exceed, ticket (see lib/queue.lua) or ""
+--           floor that the tokens must exceed, ticket (see lib/queue.lua) or "", or "+" for a
+--           refill, which only gives further tokens to the holder
 --        and for a release:
 --           "r", or "t" to also shorten the counter's TTL; owner ID, remaining minimum
 --           hold in ms or the negated head start (see lib/queue.lua), channel of the lock
@@ -32,6 +33,7 @@
 --           {"other", content code, PTTL, owner of a read-write lock or semaphore}
 --           {"limit", limit} if the semaphore is in use with another limit
 --           {"vanished"}; see inline/vanished.lua
+--           {"gone"} if the owner of a refill does not hold the lock
 --           {"late"} if the deadline has passed
 --           {"corrupt", value of the counter}
 --           {"denied", key} if a reader may not write the key that Redisson's readers need

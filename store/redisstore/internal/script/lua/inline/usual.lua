@@ -21,7 +21,7 @@ elseif releases then
       result = tonumber(try(publishMode, channel, '0')) or -1
     end
   end
-elseif queueTTL == -2 and not plusOne then
+elseif queueTTL == -2 and not plusOne and ARGV[a + 5] ~= '+' then
   local lockTTL = surveyed and noLocks and -2 or try('PTTL', lock)
   if lockTTL == -2 then
     --include inline/clock

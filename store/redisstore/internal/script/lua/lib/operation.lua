@@ -33,6 +33,17 @@ local function acquire(op, deadline)
   return token and { 'ok', token, extendHold(lock, counter, op.ttl) } or { 'corrupt', reason }
 end
 
+-- A refill gives the holder further tokens. It needs no deadline, because it creates no hold.
+local function refill(op)
+  if not isHeldBy(op.lock, op.owner) then
+    checkRole(op.lock)
+    return { 'gone' }
+  end
+  -- A late copy may follow an Extend, and the counter must outlast the hold.
+  local token, reason = mint(op.counter, math.max(op.ttl, redis.call('PTTL', op.lock)), op.block, op.floor, 'shrink')
+  return token or { 'corrupt', reason }
+end
+
 -- endHold ends the hold that is stored as value, and reports whether it existed. If a
 -- minimum hold remains, a tombstone keeps the lock unavailable for that long.
 local function endHold(op, value)
@@ -100,7 +111,7 @@ function runOperation(releases, shared, i, owner, channel, lock, counter, queue,
     run, argument = release, ARGV[i] == 't'
   else
     op.block, op.ttl, op.floor, op.ticket = tonumber(ARGV[i]), tonumber(ARGV[i + 2]), tonumber(ARGV[i + 4]), ARGV[i + 5]
-    run, argument = acquire, tonumber(ARGV[i + 3])
+    run, argument = op.ticket == '+' and refill or acquire, tonumber(ARGV[i + 3])
   end
   if shared then
     if queueErr and not releases then -- it must not pass tickets that it cannot see
