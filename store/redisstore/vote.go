@@ -41,7 +41,7 @@ func (s *Store) Propose(ctx context.Context, p driver.Proposal) (driver.Grant, e
 			}
 			s.pinned.CompareAndSwap(pinned, nil) // the run ID has changed, and nothing was written
 		}
-		reply, err := s.runPropose(ctx, n, keys, r, s.scripts.Propose, p.Token, mode)
+		reply, err := s.runPropose(ctx, n, keys, r, s.scripts.Propose, p.Token, mode, "")
 		if inQuarantine(reply, err) {
 			s.pinned.CompareAndSwap(pinned, nil)
 		}
@@ -50,25 +50,20 @@ func (s *Store) Propose(ctx context.Context, p driver.Proposal) (driver.Grant, e
 }
 
 // runPropose runs propose.lua.
-func (s *Store) runPropose(ctx context.Context, n *transport.Node, keys keyspace.LockKeys, r driver.Request, sc script.Script, token int64, extraArgs ...any) (script.Reply, error) {
-	reply, err := s.transport.RunBatched(ctx, n, &transport.Call{
-		Script: sc,
-		Keys:   []string{keys.Lock, keys.Counter, s.keys.NodeRecord(), s.keys.GroupMarks()},
-		Args:   append([]any{r.Owner, script.Millis(r.TTL), notAfter(n, r.NotAfter), token, keyspace.Group(r.Name), n.Clock.Now()}, extraArgs...),
+func (s *Store) runPropose(ctx context.Context, n *transport.Node, keys keyspace.LockKeys, r driver.Request, sc script.Script, token int64, mode, run string) (script.Reply, error) {
+	reply, err := s.transport.Propose(ctx, n, sc, &transport.Proposal{
+		NodeRecord: s.keys.NodeRecord(), GroupMarks: s.keys.GroupMarks(), Run: run,
+		Lock: keys.Lock, Counter: keys.Counter, Owner: r.Owner, Mode: mode,
+		Millis: script.Millis(r.TTL), NotAfter: notAfter(n, r.NotAfter), Token: token, Group: int64(keyspace.Group(r.Name)),
 	}, s.registry.Piggyback(n, r.Name))
-	if err != nil {
-		return script.Reply{}, err
-	}
-	reply.Split()
-	reply.TakeTime(1)
-	if reply.Resent && reply.Text(0) != "ok" { // Propose must not take it for a quarantine
+	if reply.Resent && inQuarantine(reply, err) { // an earlier copy may have been granted
 		return script.Reply{}, errResent
 	}
-	return reply, nil
+	return reply, err
 }
 
 func inQuarantine(reply script.Reply, err error) bool {
-	return err == nil && reply.Text(0) == "quarantine"
+	return err == nil && reply.Field(0) == "quarantine"
 }
 
 // A pinnedPropose is the propose script, pinned to one run ID. A restart clears the

@@ -3,8 +3,6 @@ package script
 import (
 	"fmt"
 	"slices"
-	"strconv"
-	"strings"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
@@ -39,24 +37,6 @@ func (r *Reply) all() []any {
 		return []any{r.scalar}
 	}
 	return r.fields
-}
-
-// Split expands a reply whose fields are in one space-separated string.
-func (r *Reply) Split() {
-	text, _ := r.Field(0).(string)
-	if !strings.Contains(text, " ") {
-		return
-	}
-	r.fields, r.isScalar = make([]any, 0, 4), false
-	for field := range strings.SplitSeq(text, " ") {
-		if field != "" && field[0] <= '9' { // ParseInt would allocate an error for a word
-			if n, err := strconv.ParseInt(field, 10, 64); err == nil {
-				r.fields = append(r.fields, n)
-				continue
-			}
-		}
-		r.fields = append(r.fields, field)
-	}
 }
 
 // TakeTime moves field i to r.Time.

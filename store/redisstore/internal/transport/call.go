@@ -17,11 +17,12 @@ type Call struct {
 	Keys   []string
 	Args   []any
 
-	op     *opState     // set if the call runs one operation of batch.lua
-	merged []series     // set if it runs several; Keys is then empty, and Args has only the header
-	hooked bool         // a user's hooks may read the arguments, so they must not be pointers
-	sends  *sendCounter // replaces Args[0] if the client may retry
-	asking bool         // send ASKING first, because the node may be importing the slot
+	op       *opState       // set if the call runs one operation of batch.lua
+	merged   []series       // set if it runs several; Keys is then empty, and Args has only the header
+	proposal *proposalState // set if the call runs one operation of propose.lua
+	hooked   bool           // a user's hooks may read the arguments, so they must not be pointers
+	sends    *sendCounter   // replaces Args[0] if the client may retry
+	asking   bool           // send ASKING first, because the node may be importing the slot
 }
 
 // A Result is the outcome of a Call.
@@ -37,6 +38,9 @@ type Result struct {
 // result returns the outcome of the command that has sent c.
 func (c Call) result(cmd *redis.Cmd, connErr error) Result {
 	res := Result{Value: cmd.Val(), Err: cmp.Or(connErr, cmd.Err())}
+	if c.proposal != nil {
+		return res.vote(&c.proposal.Proposal, 0, 1)
+	}
 	if c.op == nil {
 		return res
 	}
@@ -80,7 +84,7 @@ func (c Call) arguments() (args []any, keyCount int) {
 	}
 	args = make([]any, firstKey, firstKey+len(c.Keys)+len(c.Args))
 	for i := range c.Keys {
-		if c.op != nil {
+		if c.op != nil || c.proposal != nil {
 			args = append(args, &c.Keys[i])
 		} else {
 			args = append(args, c.Keys[i])

@@ -25,35 +25,39 @@ func (b *batcher) execBatch(ctx context.Context, batch []*pendingCall) {
 		b.adapt(sent, results[0].Err)
 		var refused []*pendingCall
 		for i, res := range results {
-			if !deliver(groups[i], calls[i], res) {
-				refused = append(refused, groups[i]...)
-			}
+			refused = append(refused, deliver(groups[i], calls[i], res)...)
 		}
 		groups = slices.Collect(slices.Chunk(refused, 1))
 	}
 }
 
-// deliver passes the result of c to the calls that it was merged from. It returns false if
-// they must be sent individually, because one key may have made the server refuse c.
-func deliver(group []*pendingCall, c Call, res Result) bool {
-	if c.merged == nil {
+// deliver passes the result of c to the calls that it was merged from. It returns those that
+// must be sent individually, because one key may have made the server refuse c.
+func deliver(group []*pendingCall, c Call, res Result) (again []*pendingCall) {
+	if len(group) == 1 {
 		group[0].result = res
-		return true
+		return nil
 	}
 	refused := isReply(res.Err) && (rediserr.IsRedirect(res.Err) || rediserr.IsCrossSlot(res.Err) || redis.HasErrorPrefix(res.Err, "NOPERM "))
 	if refused {
 		c.sends.undo()
 	}
+	for _, p := range group {
+		p.call.sends.add(c.sends.count())
+	}
+	if refused {
+		return group
+	}
+	if group[0].call.proposal != nil {
+		return deliverProposals(group, res)
+	}
 	for i, s := range c.merged {
 		res := res.series(i, len(c.merged))
 		for j, p := range s.calls {
-			p.call.sends.add(c.sends.count())
-			if !refused {
-				p.result = res.operation(j, len(s.calls)).checkReplicated(p.call)
-			}
+			p.result = res.operation(j, len(s.calls)).checkReplicated(p.call)
 		}
 	}
-	return !refused
+	return nil
 }
 
 // groupCalls divides a batch into groups that can share a script call.
@@ -83,11 +87,15 @@ type groupKey struct {
 	master       *masterState
 	mark         bool
 	publish, tag string
+	run          string // of proposals, which have no master
 }
 
 // groupOf returns the key of p. Unless there is only one server, locks must have the same
 // hash tag. The same slot is not enough, because a proxy may use another hash function.
 func groupOf(p *pendingCall, standalone bool) groupKey {
+	if p.call.proposal != nil && standalone {
+		return groupKey{run: p.call.proposal.Run}
+	}
 	op := p.call.op
 	if op == nil || op.master == nil {
 		return groupKey{alone: p}
@@ -105,8 +113,14 @@ func merge(group []*pendingCall) Call {
 	if len(group) == 1 {
 		return last
 	}
-	merged := Call{Script: last.Script, Args: last.Args[:headerArgs], merged: divide(group), hooked: last.hooked}
-	merged.Script.Grants = slices.ContainsFunc(group, func(p *pendingCall) bool { return p.call.Script.Grants })
+	var merged Call
+	if last.proposal != nil {
+		merged = mergeProposals(group)
+	} else {
+		merged = Call{Script: last.Script, Args: last.Args[:headerArgs], merged: divide(group)}
+		merged.Script.Grants = slices.ContainsFunc(group, func(p *pendingCall) bool { return p.call.Script.Grants })
+	}
+	merged.hooked = last.hooked
 	if last.sends != nil {
 		merged.sends = &sendCounter{value: last.sends.value}
 	}

@@ -1,27 +1,24 @@
--- Acquires a lock on a quorum node with a token that the client has chosen. The node must
--- be voting and must not have granted an equal or greater token.
+-- Acquires locks on a quorum node with tokens that the client has chosen. The node must
+-- be voting and must not have granted an equal or greater token for the lock.
 --
--- KEYS   1  lock
---        2  token counter
---        3  node record
---        4  group marks
--- ARGV   1  owner ID
---        2  TTL in ms
---        3  deadline of the request, in server µs
---        4  token
---        5  group of the lock
---        6  the client's estimate of the server time in µs
---        7  "repair" if other nodes have already granted the lock, otherwise ""
---        8  run ID, only if this copy of the script is pinned to it
--- Reply  "ok TIME TOKEN TTL"
---        {"busy", time, owner ID, PTTL, latest token}
---        {"other", time, content code, PTTL, owner of a read-write lock, latest token}
---        {"late", time} if the deadline has passed
---        {"quarantine", time} if the node does not vote
---        {"outdated", time, latest token}
---        {"corrupt", time, value of the counter}
---        {"corrupt-record", time, value of the node record}
---        Only "ok" writes.
+-- KEYS   For each proposal, its lock and its token counter. Then the node record and the
+--        group marks.
+-- ARGV   1  the client's estimate of the server time in µs
+--        2  run ID if this copy of the script is pinned to it, otherwise ""
+--        Then, for each proposal: owner ID, TTL in ms, deadline of the request in server µs,
+--        token, group of the lock, and "repair" if other nodes have already granted the lock,
+--        otherwise "".
+-- Reply  The time if every proposal has created a hold, otherwise {time, result of each...}:
+--        the token, for a new hold
+--        {"ok", token, PTTL} if the owner already holds the lock
+--        {"busy", owner ID, PTTL, latest token}
+--        {"other", content code, PTTL, owner of a read-write lock, latest token}
+--        {"late"} if the deadline has passed
+--        {"quarantine"} if the node does not vote
+--        {"outdated", latest token}
+--        {"corrupt", value of the counter}
+--        {"corrupt-record", value of the node record}
+--        "failed" if a command has failed for one of several proposals, which then has no new hold
 --
 -- A repeated request finds its own hold and token, and extends the hold if needed. A copy
 -- that arrives after the release or after a greater token is outdated. A delayed repair is
@@ -35,70 +32,94 @@
 if #ARGV == 0 then
   return 'loaded'
 end
-local now, nowText = serverTime(ARGV[6])
-if now > tonumber(ARGV[3]) then
-  return { 'late', now }
-end
-local lock, counter, owner, ttl, token = KEYS[1], KEYS[2], ARGV[1], ARGV[2], tonumber(ARGV[4])
+local KEYS, ARGV, tonumber, max = KEYS, ARGV, tonumber, math.max
+local now, recordKey, marksKey = serverTime(ARGV[1]), KEYS[#KEYS - 1], KEYS[#KEYS]
+local serverRun = ARGV[2] ~= '' and ARGV[2]
+local run, storedFloor, mark, quarantinedRun, storedDue, unused -- the node record; run is nil until it is read
+local lifetimeTexts = {} -- formatting a number is as slow as a command
 
-local current, content, rwOwner = readLock(lock)
-if current == false and not rwOwner then
-  return { 'other', now, content, redis.call('PTTL', lock), '', 0 }
-end
-local run, floor, mark, quarantinedRun, due = readNodeRecord(KEYS[3])
-if not run then
-  return { 'corrupt-record', now, floor }
-elseif run ~= (ARGV[8] or currentRun()) then
-  return { 'quarantine', now }
-end
-local last, badValue = readCounter(counter)
-if last == false then
-  return { 'corrupt', now, badValue }
-end
-due = tonumber(due)
-local unused = isUnused(run, floor, mark)
-if unused then
-  floor = mark
-end
-if not last and now >= due then
-  -- The counter may have expired.
-  floor, due = mark, tokenLimit
-end
-local groupMark = tonumber(redis.pcall('HGET', KEYS[4], ARGV[5]) or 0)
-groupMark = groupMark and groupMark < tokenLimit and groupMark
-last = math.max(last or groupMark or 0, tonumber(floor))
-if current == false then
-  return { 'other', now, content, redis.call('PTTL', lock), rwOwner, last }
-elseif current and current ~= owner then
-  return { 'busy', now, string.sub(current, 1, 600), redis.call('PTTL', lock), last }
-elseif ARGV[7] ~= 'repair' and (token < last or token == last and not current) then
-  return { 'outdated', now, last }
-end
-
-local text = last > token and formatToken(last) or ARGV[4]
-local lifetime, farAhead = counterTTL or '86400000', math.max(now, tonumber(floor)) + 86400000000
-if groupMark and tonumber(mark) <= farAhead then
-  if math.max(last, token) > farAhead then
-    -- Account for the short-lived counters now, so that their expiry does not make this
-    -- token the floor of all locks.
-    floor, due = mark, tokenLimit
-  elseif not counterTTL and (math.max(last, token) <= groupMark or tonumber(redis.pcall('HSET', KEYS[4], ARGV[5], text))) then
-    lifetime = ttl + 60000
+-- propose runs the proposal whose arguments start at ARGV[a].
+local function propose(lock, counter, a)
+  local owner, ttl, token, group = ARGV[a], ARGV[a + 1], ARGV[a + 3] + 0, ARGV[a + 4]
+  if now > ARGV[a + 2] + 0 then
+    return { 'late' }
   end
-end
-if current and not counterTTL then
-  lifetime = math.max(tonumber(lifetime), redis.call('PTTL', counter)) -- the hold may have been extended
-end
-writeCounter(counter, text, lifetime)
--- The counter's expiry, with a margin of one second.
-local expiry = lifetime == '0' and tokenLimit or now + 1000 * lifetime - 1000000
-if unused or token > tonumber(mark) or expiry < due then
-  -- Set the mark one second ahead, so that most votes do not need to write it.
-  writeNodeRecord(KEYS[3], run, floor, math.max(token + 1000000, tonumber(mark)), quarantinedRun, math.min(due, expiry))
-end
-if current then
-  ttl = extendTTL(lock, tonumber(ttl))
-else
+  local current, content, rwOwner = readLock(lock)
+  if current == false and not rwOwner then
+    return { 'other', content, redis.call('PTTL', lock), '', 0 }
+  end
+  if not run then
+    run, storedFloor, mark, quarantinedRun, storedDue = readNodeRecord(recordKey)
+    if not run then
+      return { 'corrupt-record', storedFloor }
+    end
+    storedFloor, mark, storedDue = storedFloor + 0, mark + 0, storedDue + 0
+    unused = isUnused(run, storedFloor, mark)
+  end
+  serverRun = serverRun or currentRun()
+  if run ~= serverRun then
+    return { 'quarantine' }
+  end
+  local last, badValue = readCounter(counter)
+  if last == false then
+    return { 'corrupt', badValue }
+  end
+  local floor, due = unused and mark or storedFloor, storedDue
+  if not last and now >= due then
+    -- The counter may have expired.
+    floor, due = mark, tokenLimit
+  end
+  local groupMark = tonumber(redis.pcall('HGET', marksKey, group) or 0)
+  groupMark = groupMark and groupMark < tokenLimit and groupMark
+  last = max(last or groupMark or 0, floor)
+  if current == false then
+    return { 'other', content, redis.call('PTTL', lock), rwOwner, last }
+  elseif current and current ~= owner then
+    return { 'busy', string.sub(current, 1, 600), redis.call('PTTL', lock), last }
+  elseif ARGV[a + 5] ~= 'repair' and (token < last or token == last and not current) then
+    return { 'outdated', last }
+  end
+
+  local highest, text = token, ARGV[a + 3]
+  if last > token then
+    highest, text = last, formatToken(last)
+  end
+  local lifetime, farAhead = (counterTTL or 86400000) + 0, max(now, floor) + 86400000000
+  if groupMark and mark <= farAhead then
+    if highest > farAhead then
+      -- Account for the short-lived counters now, so that their expiry does not make this
+      -- token the floor of all locks.
+      floor, due = mark, tokenLimit
+    elseif not counterTTL and (highest <= groupMark or tonumber(redis.pcall('HSET', marksKey, group, text))) then
+      lifetime = ttl + 60000
+    end
+  end
+  if current and not counterTTL then
+    lifetime = max(lifetime, redis.call('PTTL', counter)) -- the hold may have been extended
+  end
+  lifetimeTexts[lifetime] = lifetimeTexts[lifetime] or formatToken(lifetime)
+  writeCounter(counter, text, lifetimeTexts[lifetime])
+  -- The counter's expiry, with a margin of one second.
+  local expiry = lifetime == 0 and tokenLimit or now + 1000 * lifetime - 1000000
+  if unused or token > mark or expiry < due then
+    -- Set the mark one second ahead, so that most votes do not need to write it.
+    writeNodeRecord(recordKey, run, floor, max(token + 1000000, mark), quarantinedRun, math.min(due, expiry))
+    run = nil
+  end
+  if current then
+    return { 'ok', token, extendTTL(lock, ttl + 0) }
+  end
   createLock(lock, owner, ttl)
+  return token
 end
-return 'ok ' .. nowText .. ' ' .. ARGV[4] .. ' ' .. ttl
+
+if #KEYS == 4 then
+  local result = propose(KEYS[1], KEYS[2], 3)
+  return type(result) == 'number' and now or { now, result }
+end
+local reply, allNew = { now }, true
+for i = 1, #KEYS / 2 - 1 do
+  local ok, result = pcall(propose, KEYS[2 * i - 1], KEYS[2 * i], 6 * i - 3)
+  reply[i + 1], allNew = ok and result or 'failed', allNew and ok and type(result) == 'number'
+end
+return allNew and now or reply
