@@ -18,6 +18,12 @@ var blockDefects = map[string]defect{
 			}
 		})
 	}},
+	"a refill is a repeated Try": {"blocks/refill blocks/refill-ended", func(s *hookedStore) {
+		s.refill = func(ctx context.Context, r driver.Request) (first, last int64, err error) {
+			g, err := s.Try(ctx, r)
+			return g.First, g.Last, err
+		}
+	}},
 	"reserves only one token of a block": {"blocks/next blocks/inspect blocks/break blocks/released blocks/ticket", func(s *hookedStore) {
 		s.try = func(ctx context.Context, r driver.Request) (driver.Grant, error) {
 			extra := int64(max(r.Block-1, 0))

@@ -31,6 +31,7 @@ type hookedStore struct {
 	fullStore
 	counter       *atomic.Int64 // shared by all clients of a backend
 	try           func(ctx context.Context, r driver.Request) (driver.Grant, error)
+	refill        func(ctx context.Context, r driver.Request) (first, last int64, err error)
 	wait          func(ctx context.Context, r driver.Request, b *driver.Busy) error
 	watch         func(r driver.Request, b *driver.Busy, wake func()) func()
 	renew         func(ctx context.Context, h driver.Hold) (driver.Validity, error)
@@ -59,6 +60,21 @@ func (s *hookedStore) Try(ctx context.Context, r driver.Request) (driver.Grant, 
 		return s.try(ctx, r)
 	}
 	return s.fullStore.Try(ctx, r)
+}
+
+// Refill imitates the method, which the memory store lacks, for a lock without waiters.
+func (s *hookedStore) Refill(ctx context.Context, r driver.Request) (first, last int64, err error) {
+	if s.refill != nil {
+		return s.refill(ctx, r)
+	}
+	hold := driver.Hold{Name: r.Name, Kind: r.Kind, Owner: r.Owner, TTL: r.TTL}
+	s.Renew(ctx, []driver.Hold{hold}, func(_ int, _ driver.Validity, cause error) { err = cause })
+	if err != nil {
+		return 0, 0, driver.ErrGone
+	}
+	_, _ = s.Release(ctx, hold)
+	g, err := s.Try(ctx, r)
+	return g.First, g.Last, err
 }
 
 func (s *hookedStore) Wait(ctx context.Context, r driver.Request, b *driver.Busy) error {

@@ -26,7 +26,22 @@ var engineMutants = []mutant{
 		{engine + "handoff.go", "w.number <= h.lastWaiter", "true"},
 	}},
 	{"a hold is passed with the same token", test{engine, "TestLocalHandoff"}, []edit{
-		{engine + "handoff.go", "h.turn.token + 1", "h.turn.token"},
+		{engine + "handoff.go", "token: h.turn.next,", "token: h.turn.token,"},
+	}},
+	{"a refill serves calls that began after it", test{engine, "TestCallDuringARefillGetsNoneOfItsTokens"}, []edit{
+		{engine + "refill.go", "Store(lastWaiter)", "Store(lastWaiter + 1)"},
+	}},
+	{"a refill continues the previous block", test{engine, "TestHoldIsRefilledThreeTimes"}, []edit{
+		{engine + "refill.go", "h.turn.next, h.turn.spare =", "_, h.turn.spare ="},
+	}},
+	{"a late refill passes the hold on", test{engine, "TestHoldIsReleasedIfARefillCannotHelp"}, []edit{
+		{engine + "refill.go", "return h.canPassLocked(now)", "return true"},
+	}},
+	{"a refill hides a loss", test{engine, "TestUnlockReportsALossThatARefillFinds"}, []edit{
+		{engine + "refill.go", "return h.releaseNow(now)", "_ = h.releaseNow(now)\nreturn nil"},
+	}},
+	{"a refill prolongs Unlock", test{engine, "TestRefillCountsTowardTheLimitOfUnlock"}, []edit{
+		{engine + "refill.go", "h.releaseNow(now)", "h.releaseNow(h.engine.clock.Now())"},
 	}},
 	{"a hold is passed beyond its block", test{engine, "TestLocalHandoffStaysInItsBlock"}, []edit{
 		{engine + "handoff.go", "h.turn.spare > 0 && ", ""},
@@ -41,7 +56,7 @@ var engineMutants = []mutant{
 		{engine + "handoff.go", "!cfg.allowsLocalHandoff()", "false"},
 	}},
 	{"a hold whose successor left is kept", test{engine, "TestSuccessorLeavesDuringHandoff"}, []edit{
-		{engine + "release.go", "\t\t\th.discard()\n", ""},
+		{engine + "handoff.go", "\t\th.discard()\n", ""},
 	}},
 	{"a former caller reenters a passed hold", test{engine, "TestPassedLeasesAreIndependent"}, []edit{
 		{engine + "handle.go", "outer != nil &&", "false &&"},
@@ -241,7 +256,7 @@ var engineMutants = []mutant{
 		{"internal/timerq/timer.go", "t.fire()\n", "_ = t\n"},
 	}},
 	{"Unlock does not time out", test{engine, "TestUnlockIsBounded"}, []edit{
-		{engine + "release.go", "WithTimeout(h.values, limit.Duration)", "WithTimeout(h.values, limit.Duration+time.Hour)"},
+		{engine + "release.go", "now.Add(limit.Duration)", "now.Add(limit.Duration+time.Hour)"},
 	}},
 	{"renewals are not batched", test{engine, "TestRenewalsAreBatched"}, []edit{
 		{engine + "validity.go", "return c.BaseTTL / 6", "return 0"},

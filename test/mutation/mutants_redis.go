@@ -38,7 +38,7 @@ var redisMutants = []mutant{
 		{redisScripts + "lua/batch.lua", "maxBlockLead = 50000", "maxBlockLead = 1e12"},
 	}},
 	{"the Redis store counts a shrunk token block as whole", test{redisTests, "TestNoBlocksAheadOfTheClock"}, []edit{
-		{"store/redisstore/acquire.go", "token%2 == 0", "true"},
+		{"store/redisstore/acquire.go", "last%2 != 0", "false"},
 	}},
 	{"a script ignores the token mark", test{redisScripts, "TestTokensGrowAfterCounterExpires"}, []edit{
 		{redisScripts + "lua/inline/mark.lua", "mark >= clockToken and mark + 1", "false"},
