@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
+	"github.com/holdfast-go/holdfast/internal/timerq"
 )
 
 // networks maps names to fault generators. Delays are multiples of 20 ms, so
@@ -432,4 +433,40 @@ func TestBackgroundReleasesAreBounded(t *testing.T) {
 		}
 		a.net.Heal()
 	})
+}
+
+// batchingStore replies slowly, and records whether each request came from its caller's goroutine.
+type batchingStore struct {
+	driver.Store
+	batches bool
+	inline  []bool
+}
+
+func (*batchingStore) Leave(string)  {}
+func (*batchingStore) ArmsContexts() {}
+
+func (s *batchingStore) Try(ctx context.Context, r driver.Request) (driver.Grant, error) {
+	request := ctx.(*timerq.Context)
+	if s.inline = append(s.inline, request.Canceled() != nil); !s.batches {
+		request.Arm()
+	}
+	time.Sleep(20 * time.Millisecond)
+	return s.Store.Try(context.Background(), r)
+}
+
+func TestSlowRequestsStayInlineOnlyInBatches(t *testing.T) {
+	for _, batches := range []bool{true, false} {
+		inBubble(t, func(e *env) {
+			s := &batchingStore{Store: e.srv.Store(), batches: batches}
+			c, err := holdfast.New(s, nil)
+			e.noErr(err)
+			defer c.Close(e.Context())
+			for range 2 {
+				e.unlock(e.must(c.Mutex("k", nil).Lock(e.Context())))
+			}
+			if s.inline[1] != batches {
+				t.Errorf("batches = %t, but inline = %v", batches, s.inline)
+			}
+		})
+	}
 }

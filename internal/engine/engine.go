@@ -56,7 +56,7 @@ type Engine struct {
 
 	brief     atomic.Pointer[briefWaits]
 	contacted atomic.Bool // the store has replied at least once
-	fast      atomic.Bool // the last acquire request took less than fastReply
+	fast      atomic.Bool // the last acquire request took less than fastReply, or needed no Leave
 
 	floors   tokenFloors
 	holdOffs holdOffs

@@ -216,7 +216,8 @@ const fastReply = 5 * time.Millisecond
 //
 // A canceled caller must return at once, so the store must be able to abort the request.
 // An abort costs a connection and leaves the outcome unknown. It is risked only while
-// replies are fast, which makes it rare.
+// replies are fast, which makes it rare, or while requests travel in batches, which a caller
+// can leave without an abort.
 func (e *Engine) canSendInline(ctx context.Context) bool {
 	return ctx.Done() == nil || e.leaver != nil && e.fast.Load()
 }

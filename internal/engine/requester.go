@@ -112,7 +112,7 @@ func (r *requester) try(values, caller context.Context, handoff bool) (driver.Gr
 	g, err := e.store.Try(ctx, r.last)
 	r.latency = time.Since(sent)
 	if !r.last.Handoff { // otherwise there may have been no request
-		update(&e.fast, ctx.Err() == nil && r.latency < fastReply)
+		update(&e.fast, ctx.Err() == nil && (r.latency < fastReply || e.neededNoLeave(ctx)))
 	}
 	if err != nil {
 		return driver.Grant{}, r.recordError(e.explainTimeout(ctx, timeout, err))
@@ -141,6 +141,12 @@ func (r *requester) newContext(caller context.Context) *timerq.Context {
 // An armingLeaver arms the context of Try before it depends on Leave. The driver's
 // contract does not require that, so the engine arms the contexts of other stores itself.
 type armingLeaver interface{ ArmsContexts() }
+
+// neededNoLeave reports whether a request could have been canceled without Leave, as in a batch.
+func (e *Engine) neededNoLeave(ctx *timerq.Context) bool {
+	_, arms := e.leaver.(armingLeaver)
+	return arms && !ctx.Armed()
+}
 
 // prepare sets r.last to the next request, and returns the time. It is separate from try to
 // keep that frame small: a few more bytes double the stack of every waiting caller.

@@ -69,6 +69,9 @@ func (c *Context) Arm() {
 	}
 }
 
+// Armed reports whether Arm has been called.
+func (c *Context) Armed() bool { return c.armed.Load() }
+
 // Stop frees the resources of c without canceling it. It must be called only once.
 func (c *Context) Stop() {
 	c.timer.mu.Lock()

@@ -24,7 +24,7 @@ import (
 // sends single calls too.
 //
 // Renewals need permits too, so the permits also limit the number of connections. Their
-// number follows the round-trip time; see inFlightLimit.
+// number follows the round-trip time and the load; see inFlightLimit.
 type batcher struct {
 	transport   *Transport
 	node        *Node
@@ -35,10 +35,10 @@ type batcher struct {
 	free         int             // unused permits; negative after the limit has fallen
 	reservations []chan struct{} // blocked calls of reserve; each has capacity 1
 	queue        []*pendingCall
-	gathering    int            // see gather
-	toWake       []*pendingCall // see wakeSoonLocked; most have ended
-	lastSize     int            // of the latest batch
-	queueSkipped bool           // the last permit went to a reservation although calls were queued
+	gathering    int     // see gather
+	alarms       []alarm // see wakeSoonLocked
+	lastSize     int     // of the latest batch
+	queueSkipped bool    // the last permit went to a reservation although calls were queued
 }
 
 const (

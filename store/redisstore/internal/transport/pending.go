@@ -18,6 +18,7 @@ type pendingCall struct {
 
 	result   Result
 	finished atomic.Bool   // result is set
+	uses     atomic.Uint32 // counts the calls that have ended
 	wakeup   chan struct{} // capacity 1; a value may also be left from an earlier use
 
 	// resumed is set, under batcher.mu, when the call joins a batch. It counts the callers
@@ -42,7 +43,7 @@ func (p *pendingCall) wake() {
 
 // briefWait is the longest time for which a pending call ignores its deadline. Most calls end
 // sooner, and so never need the timer and the channel of their context.
-const briefWait = 50 * time.Millisecond
+const briefWait = 100 * time.Millisecond
 
 // mayWaitBriefly returns ctx if it is the engine's and its deadline is far off, and otherwise nil.
 func mayWaitBriefly(ctx context.Context) *timerq.Context {
@@ -54,19 +55,30 @@ func mayWaitBriefly(ctx context.Context) *timerq.Context {
 	return nil
 }
 
-// wakeSoonLocked wakes p within briefWait. One timer serves all calls.
+// An alarm wakes a call unless that has ended, and its pendingCall may serve another.
+type alarm struct {
+	call *pendingCall
+	use  uint32
+}
+
+// wakeSoonLocked wakes p after half of briefWait at least, and briefWait at most. The calls of
+// that half share their timers.
 func (b *batcher) wakeSoonLocked(p *pendingCall) {
-	if b.toWake = append(b.toWake, p); len(b.toWake) > 1 {
+	if b.alarms = append(b.alarms, alarm{p, p.uses.Load()}); len(b.alarms) > 1 {
 		return
 	}
-	time.AfterFunc(briefWait, func() {
+	time.AfterFunc(briefWait/2, func() {
 		b.mu.Lock()
-		calls := b.toWake
-		b.toWake = nil
+		alarms := b.alarms
+		b.alarms = nil
 		b.mu.Unlock()
-		for _, p := range calls {
-			p.wake()
-		}
+		time.AfterFunc(briefWait/2, func() {
+			for _, a := range alarms {
+				if a.call.uses.Load() == a.use {
+					a.call.wake()
+				}
+			}
+		})
 	})
 }
 
@@ -103,6 +115,7 @@ func (b *batcher) await(p *pendingCall, brief *timerq.Context) Result {
 	p.resumed.Done()
 	p.ctx, p.call, p.result, p.resumed = nil, Call{}, Result{}, nil
 	p.finished.Store(false)
+	p.uses.Add(1)
 	pendingCalls.Put(p)
 	return result
 }

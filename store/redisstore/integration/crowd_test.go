@@ -1,0 +1,65 @@
+package integration
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/testhook"
+)
+
+const crowdSize = 512
+
+// lockOrGiveUp makes a call that is canceled at a random time, and unlocks what it gets.
+func (e *faultEnv) lockOrGiveUp(name string, random *rand.Rand) {
+	ctx, cancel := context.WithCancel(e.Context())
+	defer cancel()
+	defer time.AfterFunc(time.Microsecond<<random.IntN(19), cancel).Stop()
+	l, err := e.client.Mutex(name, nil).Lock(ctx)
+	if err == nil {
+		err = l.Unlock()
+	}
+	if err != nil && !errors.Is(err, context.Canceled) {
+		e.Errorf("%s: %v", name, err)
+	}
+}
+
+func TestCrowdThatIsCanceledAtRandomLeavesNothing(t *testing.T) {
+	parallelOrLeakCheck(t)
+	forEachClient(t, func(t *testing.T, cfg faultConfig) {
+		cfg.adaptive = true
+		e := newFaultEnv(t, cfg)
+		e.enableInlineRequests()
+		runCrowd := func(calls int) {
+			var crowd sync.WaitGroup
+			for i := range crowdSize {
+				random := rand.New(rand.NewPCG(uint64(calls), uint64(i)))
+				crowd.Go(func() {
+					for call := range calls {
+						e.lockOrGiveUp(fmt.Sprint(calls, "-", i, "-", call), random)
+					}
+				})
+			}
+			crowd.Wait()
+		}
+		runCrowd(4)
+
+		// Without replies, a call can return only by its cancellation or its timeout of 10 s.
+		e.link.HoldReplies(e.batchSHA)
+		start := time.Now()
+		runCrowd(1)
+		if took := time.Since(start); took > 5*time.Second {
+			t.Errorf("the canceled calls returned after %v", took)
+		}
+		e.link.Resume()
+		testutil.Eventually(t, "no lock is held", func() bool { return len(e.Do("KEYS", e.key("[0-9]*")).([]any)) == 0 })
+		testutil.Eventually(t, "only the usual connections are open", func() bool { return e.Clients() <= testhook.MaxInFlight+4 })
+		e.closeClient()
+		e.checkNoLeftovers()
+	})
+}
