@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -30,6 +31,7 @@ type batcher struct {
 	node        *Node
 	replication replication
 	limit       inFlightLimit
+	calls       atomic.Int32 // those that are queued or in flight
 
 	mu           sync.Mutex      // guards the fields below
 	free         int             // unused permits; negative after the limit has fallen
@@ -56,6 +58,8 @@ func newBatcher(t *Transport, n *Node, r replication) *batcher {
 
 // run runs c, as part of a batch if no permit is free. It returns by the deadline of ctx.
 func (b *batcher) run(ctx context.Context, c *Call) Result {
+	b.calls.Add(1)
+	defer b.calls.Add(-1)
 	res := b.runOnce(ctx, c)
 	if res.Err != nil && redis.IsMaxClientsError(res.Err) {
 		// The call has not run, and adapt has lowered the limit, so it can wait for an open connection.

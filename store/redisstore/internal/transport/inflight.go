@@ -13,9 +13,14 @@ const (
 	MinInFlight = 2
 	// MaxInFlight is the number of permits for a distant server.
 	MaxInFlight = 12
-	// permitInterval is the part of the round-trip time that one permit covers, and so about
-	// the longest time for which a call should wait for one.
-	permitInterval = 100 * time.Microsecond
+	// distant is the round-trip time from which waiting for a permit costs more than a batch saves.
+	distant = 300 * time.Microsecond
+	// fewCalls is the number of concurrent calls up to which they may use all permits. More
+	// calls are faster in fewer and larger batches.
+	fewCalls = 2 * MaxInFlight
+	// permitInterval is the part of the round-trip time that one permit then covers, and so
+	// about the longest time for which a call waits for one.
+	permitInterval = 400 * time.Microsecond
 	// minSamples keeps a slow first request, which may have had to connect, from deciding.
 	minSamples = 8
 	// sparePerPermit is how many free connections the server must have for each permit above
@@ -23,8 +28,8 @@ const (
 	sparePerPermit = 200
 )
 
-// An inFlightLimit derives a batcher's number of permits from the round-trip time. That is the
-// time of the fastest request since the last handshake, because load only adds to it.
+// An inFlightLimit derives a batcher's number of permits from the load and the round-trip time.
+// That is the time of the fastest request since the last handshake, because load only adds to it.
 type inFlightLimit struct {
 	mu      sync.Mutex // guards the fields below
 	permits int
@@ -49,8 +54,9 @@ func ceilingFor(o *redis.Options, batchers int) int {
 	return max(MinInFlight, min(MaxInFlight, pool/2)/batchers)
 }
 
-// observe records the duration of a successful request, and returns the change in permits.
-func (l *inFlightLimit) observe(d time.Duration) (change int) {
+// observe records the duration of a successful request and the number of concurrent calls.
+// It returns the change in permits.
+func (l *inFlightLimit) observe(d time.Duration, calls int) (change int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.samples == 0 || d < l.fastest {
@@ -58,6 +64,9 @@ func (l *inFlightLimit) observe(d time.Duration) (change int) {
 	}
 	if l.samples = min(l.samples+1, minSamples); l.samples < minSamples {
 		return 0
+	}
+	if calls <= fewCalls && l.fastest >= distant {
+		return l.setLocked(MaxInFlight)
 	}
 	return l.setLocked(int(min(l.fastest, time.Second) / permitInterval))
 }
@@ -80,7 +89,7 @@ func (l *inFlightLimit) setLocked(wanted int) (change int) {
 // adapt adjusts the permits after a request that was sent at the given time.
 func (b *batcher) adapt(sent time.Time, err error) {
 	if err == nil {
-		b.addPermits(b.limit.observe(time.Since(sent)))
+		b.addPermits(b.limit.observe(time.Since(sent), int(b.calls.Load())))
 	} else if redis.IsMaxClientsError(err) {
 		b.addPermits(b.limit.restart(0))
 	}

@@ -19,21 +19,34 @@ func TestPermitsFollowFastestRequest(t *testing.T) {
 		want      int
 	}{
 		{"too few samples", true, minSamples - 1, time.Second, MinInFlight},
-		{"a distant server", false, 1, 2 * time.Millisecond, MaxInFlight},
-		{"a faster request", false, 1, 500 * time.Microsecond, 5},
+		{"a distant server", false, 1, 8 * time.Millisecond, MaxInFlight},
+		{"a faster request", false, 1, 2 * time.Millisecond, 5},
 		{"load", false, 100, time.Second, 5},
 		{"just after a handshake", true, 1, time.Second, 5},
-		{"a new master that is farther", false, minSamples, time.Millisecond, 10},
+		{"a new master that is farther", false, minSamples, 4 * time.Millisecond, 10},
 		{"a new master on this machine", true, minSamples, 50 * time.Microsecond, MinInFlight},
 	} {
 		if step.handshake {
 			permits += l.restart(math.MaxInt)
 		}
 		for range step.requests {
-			permits += l.observe(step.took)
+			permits += l.observe(step.took, fewCalls+1)
 		}
 		if permits != step.want {
 			t.Errorf("%s: %d permits, want %d", step.name, permits, step.want)
+		}
+	}
+}
+
+func TestFewCallsToDistantServerGetAllPermits(t *testing.T) {
+	for took, want := range map[time.Duration]int{distant - 1: MinInFlight, distant: MaxInFlight} {
+		l := inFlightLimit{permits: MinInFlight, allowed: MaxInFlight}
+		for range minSamples {
+			l.observe(took, fewCalls)
+		}
+		few := l.permits
+		if l.observe(took, 64); few != want || l.permits != MinInFlight {
+			t.Errorf("at %v: %d permits, and %d under load; want %d and %d", took, few, l.permits, want, MinInFlight)
 		}
 	}
 }
