@@ -109,10 +109,9 @@ type MutexOptions struct {
 	Fair bool
 
 	// NoHandoff makes every Unlock release the lock in the store. By default, for 10 ms
-	// after a grant, Unlock may pass the lock to a goroutine of the same client that was
-	// already waiting. That goroutine gets a greater token. No request is sent, so such an
-	// Unlock cannot notice that the store has just lost the lock. Fair, NoRenew, MaxHold and
-	// AtLeast imply NoHandoff.
+	// after a grant, Unlock may pass the lock to a waiting goroutine of the same client,
+	// which gets a greater token. Such an Unlock usually sends no request, so it cannot notice
+	// that the store has just lost the lock. Fair, NoRenew, MaxHold and AtLeast imply NoHandoff.
 	NoHandoff bool
 }
 

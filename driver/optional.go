@@ -159,6 +159,7 @@ type Refiller interface {
 	// earlier tokens of the name. The last one becomes the hold's token. In the same atomic
 	// step it checks that r.Owner holds the lock and is not revoked, and otherwise returns
 	// ErrGone. It never creates or prolongs a hold, so a repeated request only wastes tokens.
+	// The hold's token is then unknown, so Released.Token cannot confirm a repeated release.
 	Refill(ctx context.Context, r Request) (first, last int64, err error)
 }
 

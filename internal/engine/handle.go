@@ -94,7 +94,8 @@ func (hd *Handle) Kind() driver.Kind {
 // Token returns the caller's fencing token.
 func (hd *Handle) Token() int64 { return hd.token }
 
-// Record returns what identifies the hold to the store. Callers must not modify it.
+// Record returns what identifies the hold to the store. Callers must not modify it. They must not
+// read its Token after Unlock, because a refill may change that.
 func (hd *Handle) Record() *driver.Hold { return &hd.hold.record }
 
 // Config returns the configuration that the hold was acquired with.

@@ -87,7 +87,7 @@ type groupKey struct {
 	master       *masterState
 	mark         bool
 	publish, tag string
-	run          string // of proposals, which have no master
+	run          string // of proposals, the only calls with neither alone nor master
 }
 
 // groupOf returns the key of p. Unless there is only one server, locks must have the same

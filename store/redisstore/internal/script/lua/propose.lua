@@ -104,6 +104,7 @@ local function propose(lock, counter, a)
   if unused or token > mark or expiry < due then
     -- Set the mark one second ahead, so that most votes do not need to write it.
     writeNodeRecord(recordKey, run, floor, max(token + 1000000, mark), quarantinedRun, math.min(due, expiry))
+    -- The next proposal must read the new record.
     run = nil
   end
   if current then
