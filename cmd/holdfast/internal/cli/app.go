@@ -12,6 +12,7 @@ import (
 	"github.com/redis/go-redis/v9/logging"
 	"github.com/spf13/cobra"
 
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cli/agentcmd"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cli/croncmd"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cli/handlecmd"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cli/inspectcmd"
@@ -35,7 +36,7 @@ var subcommands = []func(*output.Printer) *cobra.Command{
 	inspectcmd.NewLs, inspectcmd.NewShow, inspectcmd.NewJobs, inspectcmd.NewLeader,
 	unlockcmd.NewUnlock,
 	setupcmd.NewInit, setupcmd.NewDoctor,
-	servecmd.NewServe,
+	servecmd.NewServe, agentcmd.NewAgent,
 }
 
 // Main runs holdfast and returns its exit code. As in os.Args, argv starts with the

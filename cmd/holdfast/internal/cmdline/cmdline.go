@@ -34,7 +34,7 @@ func Arrange(root *cobra.Command, args []string) (arranged []string, json bool, 
 	path := strings.Fields(l.cmd.CommandPath())[1:]
 	// After an error, some flags may be unread.
 	unread := l.rest[:max(slices.Index(l.rest, "--"), 0)]
-	if l.cmd != root && !runsCommand(l.cmd) && !slices.Contains(l.rest, "--") {
+	if l.cmd != root && !runsCommand(l.cmd) && l.cmd.Annotations[Operands] != CommandOnly && !slices.Contains(l.rest, "--") {
 		unread = l.rest
 	}
 	json = slices.Contains(l.flags, "--json") || slices.Contains(unread, "--json")
@@ -52,7 +52,7 @@ func (l *commandLine) read() error {
 		if err := l.readFlags(); err != nil {
 			return err
 		}
-		if l.skipDashes() || len(l.rest) == 0 {
+		if l.skipDashes() || len(l.rest) == 0 || l.cmd.Annotations[Operands] == CommandOnly {
 			l.takeOperands(len(l.rest))
 			return nil
 		}

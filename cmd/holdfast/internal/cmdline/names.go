@@ -25,6 +25,7 @@ const (
 	GroupName      = "group name"
 	Pattern        = "pattern"
 	NameAndCommand = "lock name and command"
+	CommandOnly    = "command"
 )
 
 // runsCommand reports whether the subcommand takes a command after the lock name.
@@ -38,7 +39,10 @@ func ScreenNames(c *cobra.Command, args []string, out *output.Printer) error {
 	if runsCommand(c) {
 		what = LockName
 	}
-	if what == "" || len(args) == 0 {
+	if what == CommandOnly && len(args) > 0 && argtext.IsStoreURL(args[0]) {
+		return MisplacedURL(what)
+	}
+	if what == "" || what == CommandOnly || len(args) == 0 {
 		return nil
 	}
 	out.Quiet, _ = c.Flags().GetBool("quiet")

@@ -1,4 +1,4 @@
-// Package serve is the HTTP server of "holdfast serve".
+// Package serve is the HTTP server of "holdfast serve" and "holdfast agent".
 package serve
 
 import (

@@ -4,10 +4,26 @@ import (
 	"crypto/tls"
 	"strings"
 
+	"github.com/spf13/pflag"
+
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
 	"github.com/holdfast-go/holdfast/internal/urlfile"
 )
+
+// RegisterTLS defines --tls-cert and --tls-key.
+func (c *Config) RegisterTLS(f *pflag.FlagSet) {
+	f.StringVar(&c.CertFile, "tls-cert", "", "serve HTTPS with the certificate chain in this PEM `FILE`")
+	f.StringVar(&c.KeyFile, "tls-key", "", "the PEM `FILE` with the certificate's private key")
+}
+
+// CheckTLS refuses empty values, because an unset variable must not turn TLS off.
+func (c *Config) CheckTLS(f *pflag.FlagSet) error {
+	if f.Changed("tls-cert") && c.CertFile == "" || f.Changed("tls-key") && c.KeyFile == "" {
+		return exit.Usagef("--tls-cert or --tls-key is empty; give the path of a PEM file")
+	}
+	return nil
+}
 
 // loadTLS returns the configuration for a certificate and its key, or nil if neither is given.
 func loadTLS(certFile, keyFile string) (*tls.Config, error) {

@@ -60,8 +60,7 @@ func NewServe(out *output.Printer) *cobra.Command {
 	f.StringVar(&s.publicURL, "public-url", "", "behind a proxy, the `URL` that browsers use, with its path")
 	f.BoolVar(&s.allowRevoke, "allow-revoke", false, "let visitors revoke holds, open latches and reset jobs")
 	f.Var(flagtype.Duration(&s.refresh), "refresh", "time between two reads of the store (default 2s)")
-	f.StringVar(&s.config.CertFile, "tls-cert", "", "serve HTTPS with the certificate chain in this PEM `FILE`")
-	f.StringVar(&s.config.KeyFile, "tls-key", "", "the PEM `FILE` with the certificate's private key")
+	s.config.RegisterTLS(f)
 	f.BoolVar(&s.demo, "demo", false, "show example workers on a memory store")
 	return c
 }
@@ -71,11 +70,11 @@ func (s *consoleServer) validate(c *cobra.Command) (err error) {
 	switch {
 	case s.demo && (f.Changed("store") || s.System):
 		return exit.Usagef("--demo has its own store; remove --store and --system")
-	case f.Changed("tls-cert") && s.config.CertFile == "", f.Changed("tls-key") && s.config.KeyFile == "":
-		// An unset variable must not turn TLS off.
-		return exit.Usagef("--tls-cert or --tls-key is empty; give the path of a PEM file")
 	case s.demo && !f.Changed("allow-revoke"):
 		s.allowRevoke = true
+	}
+	if err := s.config.CheckTLS(f); err != nil {
+		return err
 	}
 	s.publicURL = usertext.Value(s.publicURL)
 	if s.token, s.randomToken, err = serve.Token(); err != nil {

@@ -1,0 +1,140 @@
+openapi: 3.1.0
+info:
+  title: Holdfast agent
+  version: "1"
+  description: >-
+    Leases on distributed locks. Durations are seconds, and bodies are at most 16 KiB. Every request
+    is safe to repeat. A client must follow the rules in README.md.
+servers:
+  - url: http://127.0.0.1:7421
+security:
+  - token: []
+paths:
+  /v1/leases/{id}:
+    parameters:
+      - $ref: "#/components/parameters/id"
+    put:
+      operationId: acquire
+      summary: Acquire a lease, or go on waiting for it
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: "#/components/schemas/Spec" }
+      responses:
+        "200": { $ref: "#/components/responses/Grant" }
+        "202": { description: Repeat the request within 3 s. The call keeps its place. }
+        default: { $ref: "#/components/responses/Problem" }
+    delete:
+      operationId: release
+      summary: Release a lease, or stop waiting for it
+      requestBody:
+        content:
+          application/json:
+            schema: { $ref: "#/components/schemas/Report" }
+      responses:
+        "204": { description: The lease was valid until now. The agent retries a release that the store has not confirmed. }
+        default: { $ref: "#/components/responses/Problem" }
+  /v1/leases/{id}/renew:
+    parameters:
+      - $ref: "#/components/parameters/id"
+    post:
+      operationId: renew
+      summary: Get a new deadline for a lease
+      responses:
+        "200": { $ref: "#/components/responses/Grant" }
+        default: { $ref: "#/components/responses/Problem" }
+  /v1/leader:
+    get:
+      operationId: leader
+      summary: Look up the leader of an election
+      parameters:
+        - { name: name, in: query, required: true, schema: { type: string } }
+        - { name: token, in: query, schema: { type: string }, description: Wait up to 20 s while this is the leader's token. }
+      responses:
+        "200":
+          description: The leader
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/Leader" }
+        default: { $ref: "#/components/responses/Problem" }
+components:
+  securitySchemes:
+    token: { type: http, scheme: bearer, description: The value of HOLDFAST_AGENT_TOKEN }
+  parameters:
+    id:
+      name: id
+      in: path
+      required: true
+      description: A random ID that the caller draws for each acquisition
+      schema: { type: string, pattern: '^[\w-]{16,64}$' }
+  responses:
+    Grant:
+      description: The caller holds the lease.
+      content:
+        application/json:
+          schema: { $ref: "#/components/schemas/Grant" }
+    Problem:
+      description: |
+        | Status | Meaning | Codes |
+        | --- | --- | --- |
+        | 400 | The request is wrong, and has changed nothing. | `invalid` |
+        | 401 | The token is missing or wrong. | `unauthorized` |
+        | 404 | There is no such method and path. | `not_found` |
+        | 409 | The lease cannot be granted. | `held`, `not_due`, `exhausted` (no attempt is left), `kind` (the name is in use as another kind or with another limit), `corrupt` |
+        | 410 | The lease or the wait has ended. | `lost`, `revoked`, `max_hold`, `expired`, `abandoned`, `released`, `unknown`, or the code with which its PUT failed |
+        | 413 | The body is too large. | `too_large` |
+        | 503 | The store or the agent cannot serve the request. | `unavailable`, `refused`, `stopping`, `full` |
+
+        After a PUT has failed, another attempt needs a new ID.
+      content:
+        application/json:
+          schema: { $ref: "#/components/schemas/Problem" }
+  schemas:
+    Spec:
+      type: object
+      required: [name]
+      additionalProperties: false
+      properties:
+        name: { type: string }
+        kind: { type: string, enum: [mutex, read, write, permit, election, once], default: mutex }
+        ttl: { type: number, exclusiveMinimum: 0, maximum: 3600, default: 30 }
+        wait: { type: number, minimum: 0, description: 0 tries once. The default is no limit. }
+        max_hold: { type: number, minimum: 0.1, description: The lease ends this long after the grant. }
+        fair: { type: boolean, description: Serves the callers of a mutex in order of arrival. }
+        limit: { type: integer, minimum: 1, description: The limit of a semaphore. The kind permit requires it. }
+        permits: { type: integer, minimum: 1, default: 1 }
+        value: { type: string, description: What the leader of an election publishes }
+        schedule: { type: string, description: A cron expression. The kind once requires it and takes its current tick. }
+        attempts: { type: integer, minimum: 1, maximum: 100, default: 1 }
+    Grant:
+      type: object
+      required: [token, valid]
+      properties:
+        token: { type: string, description: The fencing token. It is a 64-bit integer that can exceed 2^53. }
+        valid: { type: number, description: How long after the request was sent the lease is valid }
+        tick: { type: string, format: date-time }
+        attempt: { type: integer }
+    Report:
+      type: object
+      description: How the run of a tick has ended. Other kinds ignore it.
+      additionalProperties: false
+      properties:
+        outcome:
+          type: string
+          enum: [succeeded, failed, interrupted, not_started]
+          default: interrupted
+          description: not_started uses up no attempt.
+        details: { type: string, description: Up to 4096 bytes for operators }
+    Leader:
+      type: object
+      required: [token, value]
+      properties:
+        token: { type: string, description: It is "0" if there is no leader. }
+        value: { type: string }
+    Problem:
+      type: object
+      required: [code, error]
+      properties:
+        code: { type: string }
+        error: { type: string, description: A message for people }

@@ -1,0 +1,123 @@
+// Package agent keeps leases for programs in other languages, and serves them over HTTP. It uses
+// only the public API of package holdfast. clients/README.md explains the rules that keep a
+// second holder out, and clients/openapi.yaml describes the requests.
+package agent
+
+import (
+	"context"
+	"log/slog"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+)
+
+const (
+	maxLive       = 10_000
+	maxRemembered = 100_000
+	rememberFor   = 2 * time.Minute
+)
+
+// An Agent has the calls of all its callers, by the IDs that they have drawn.
+type Agent struct {
+	locks *holdfast.Client
+	log   *slog.Logger
+
+	accepting context.Context // ended by Stop
+	stop      context.CancelFunc
+
+	mu     sync.Mutex // guards the fields below; never held together with call.mu
+	live   map[string]*call
+	ended  map[string]*problem // why each lease ended or was refused
+	oldest []endedID           // the keys of ended, in order
+}
+
+type endedID struct {
+	id string
+	at time.Time
+}
+
+// New returns an agent that keeps its leases in locks. Closing locks ends them all, so that must
+// wait until [Agent.Leases] reports none.
+func New(locks *holdfast.Client, log *slog.Logger) *Agent {
+	a := &Agent{locks: locks, log: log, live: make(map[string]*call), ended: make(map[string]*problem)}
+	a.accepting, a.stop = context.WithCancel(context.Background())
+	return a
+}
+
+// Stop refuses new leases and ends all waits. The leases that were granted go on.
+func (a *Agent) Stop() { a.stop() }
+
+// Leases returns the number of calls that have not ended, and of those that a caller may rely on.
+func (a *Agent) Leases() (live, promised int) {
+	a.mu.Lock()
+	calls := slices.Collect(maps.Values(a.live))
+	a.mu.Unlock()
+	for _, c := range calls {
+		if c.isPromised() {
+			promised++
+		}
+	}
+	return len(calls), promised
+}
+
+// join returns the call with the given ID, and starts it if the ID is new.
+func (a *Agent) join(id string, s spec) (*call, *problem) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	switch c := a.live[id]; {
+	case c != nil && c.spec != s:
+		return nil, invalid("the ID is in use with another body; draw a new ID for each acquisition")
+	case c != nil:
+		return c, nil
+	case a.ended[id] != nil:
+		return nil, a.ended[id]
+	case a.accepting.Err() != nil:
+		return nil, errStopping
+	case len(a.live) >= maxLive:
+		return nil, errFull
+	}
+	c := a.startCall(strings.Clone(id), s) // The ID would keep its request in memory.
+	a.live[c.id] = c
+	return c, nil
+}
+
+// find returns the call with the given ID, or why there is none. With block set, an unknown ID
+// cannot start a call later, as it would if a DELETE overtook its PUT.
+func (a *Agent) find(id string, block bool) (*call, *problem) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if c := a.live[id]; c != nil {
+		return c, nil
+	}
+	if p := a.ended[id]; p != nil {
+		return nil, p
+	}
+	if block {
+		a.rememberLocked(strings.Clone(id), errUnknown)
+	}
+	return nil, errUnknown
+}
+
+// retire replaces a call by the reason for its end.
+func (a *Agent) retire(id string, reason *problem) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	delete(a.live, id)
+	if reason.Code != codeInvalid { // A bad request changes nothing.
+		a.rememberLocked(id, reason)
+	}
+}
+
+// rememberLocked forgets IDs early rather than limit the rate. A very late copy of a PUT can then
+// take a lock that nobody uses, until its promise ends.
+func (a *Agent) rememberLocked(id string, reason *problem) {
+	for len(a.oldest) >= maxRemembered || len(a.oldest) > 0 && time.Since(a.oldest[0].at) > rememberFor {
+		delete(a.ended, a.oldest[0].id)
+		a.oldest = a.oldest[1:]
+	}
+	a.ended[id], a.oldest = reason, append(a.oldest, endedID{id, time.Now()})
+}

@@ -1,0 +1,214 @@
+package agent
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net/http"
+	"sync"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+)
+
+const (
+	pollLimit    = 20 * time.Second       // how long a request waits at most
+	freshLimit   = 100 * time.Millisecond // a request that has waited longer carries no grant
+	abandonAfter = 3 * time.Second        // without an open request, if nothing was promised
+	drift        = 0.01                   // how much slower a caller's clock may run
+)
+
+// A call is one acquisition, from its first PUT until its lock is released:
+//
+//	waiting ──► granted ──► promised ──► ending ──► retired
+//
+// It can begin to end in each state. It is promised once a reply has told the caller how long the
+// lease is valid. From then on, only a DELETE or the end of that time unlocks it. In particular,
+// the end of the lease does not, because the caller may not have heard of that.
+type call struct {
+	agent  *Agent
+	id     string
+	spec   spec
+	cancel context.CancelFunc
+
+	decided chan struct{} // closed when the wait is over, and the next three fields are set
+	lease   *holdfast.Lease
+	run     *holdfast.Run // for a tick
+	refusal *problem      // if there is no lease
+
+	retired chan struct{} // closed when result is set
+	result  *problem
+
+	mu       sync.Mutex // guards the fields below, so that no promise follows the decision to unlock
+	polls    int        // the open requests
+	promised bool
+	endsAt   time.Time // if promised, or without an open request
+	timer    *time.Timer
+	ending   *problem
+}
+
+// A grant is the reply that promises a lease.
+type grant struct {
+	Token   int64     `json:"token,string"`
+	Valid   float64   `json:"valid"`
+	Tick    time.Time `json:"tick,omitzero"`
+	Attempt int       `json:"attempt,omitzero"`
+}
+
+// startCall waits for the lock outside any request, so that it keeps its place between polls.
+func (a *Agent) startCall(id string, s spec) *call {
+	ctx, cancel := context.WithCancel(a.accepting)
+	c := &call{agent: a, id: id, spec: s, cancel: cancel, decided: make(chan struct{}), retired: make(chan struct{})}
+	c.timer = time.AfterFunc(abandonAfter, c.expire)
+	go func() {
+		defer cancel()
+		var err error
+		if c.lease, c.run, err = s.acquire(ctx, a.locks); err != nil {
+			if c.refusal = problemOf(err); ctx.Err() != nil {
+				c.refusal = errStopping // unless the call is ending for another reason
+			}
+			defer c.end(c.refusal, report{})
+		}
+		close(c.decided)
+	}()
+	return c
+}
+
+// poll serves a PUT. It returns neither a grant nor a problem if the request must be repeated.
+func (c *call) poll(ctx context.Context) (*grant, *problem) {
+	start := time.Now()
+	c.addPolls(1)
+	defer c.addPolls(-1)
+	switch {
+	case !await(ctx, c.decided):
+		return nil, nil
+	case c.refusal != nil:
+		<-c.retired
+		return nil, c.result
+	case time.Since(start) > freshLimit: // The caller counts its deadline from the request.
+		return nil, nil
+	}
+	return c.promise(true)
+}
+
+// await reports whether done is closed within pollLimit, and while the caller is connected.
+func await(ctx context.Context, done <-chan struct{}) bool {
+	limit := time.NewTimer(pollLimit)
+	defer limit.Stop()
+	select {
+	case <-done:
+		return ctx.Err() == nil
+	case <-ctx.Done():
+	case <-limit.C:
+	}
+	return false
+}
+
+func (c *call) addPolls(n int) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.polls += n; c.polls == 0 && !c.promised && c.ending == nil {
+		c.endAtLocked(time.Now().Add(abandonAfter))
+	}
+}
+
+func (c *call) endAtLocked(t time.Time) {
+	c.endsAt = t
+	c.timer.Reset(time.Until(t))
+}
+
+// promise tells the caller how long the lease is valid. Only a PUT may make the first promise.
+func (c *call) promise(mayBeFirst bool) (*grant, *problem) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	switch {
+	case c.ending != nil:
+		return nil, c.ending
+	case !c.promised && !mayBeFirst:
+		return nil, invalid("the lease was not granted yet; repeat the PUT until it returns 200")
+	}
+	deadline := c.lease.Deadline()
+	valid := time.Duration(float64(time.Until(deadline)) * (1 - drift))
+	if err := c.lease.Check(); err != nil {
+		return nil, problemOf(err)
+	}
+	if !c.promised {
+		c.promised = true
+		c.run.Begin()
+	}
+	c.endAtLocked(deadline.Add(c.lease.Margin()))
+	return &grant{c.lease.Token(), float64(valid.Milliseconds()) / 1000, c.run.Tick(), c.run.Attempt()}, nil
+}
+
+func (c *call) isPromised() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.promised && c.ending == nil
+}
+
+// expire ends a call whose caller has fallen silent. The timer may have been reset since it fired.
+func (c *call) expire() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	switch {
+	case time.Now().Before(c.endsAt):
+		c.timer.Reset(time.Until(c.endsAt))
+	case c.promised:
+		c.endLocked(errExpired, report{Details: "the caller stopped renewing"})
+	case c.polls == 0:
+		c.endLocked(errAbandoned, report{})
+	}
+}
+
+// release serves a DELETE. Its result is errReleased if the lease was valid to the end.
+func (c *call) release(ctx context.Context, r report) *problem {
+	if c.end(errReleased, r); !await(ctx, c.retired) {
+		return &problem{http.StatusServiceUnavailable, codeUnavailable, "the store has not confirmed the end of the lease yet; the agent keeps trying"}
+	}
+	return c.result
+}
+
+func (c *call) end(reason *problem, r report) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.endLocked(reason, r)
+}
+
+func (c *call) endLocked(reason *problem, r report) {
+	if c.ending != nil {
+		return
+	}
+	if c.ending = reason; !c.promised {
+		r.Outcome = notStarted
+	}
+	c.timer.Stop()
+	c.cancel()
+	go func() {
+		<-c.decided
+		c.result = reason
+		if c.lease != nil {
+			c.result = cmp.Or(c.unlock(r), reason)
+		}
+		c.agent.retire(c.id, c.result)
+		close(c.retired)
+	}()
+}
+
+// unlock returns why the lease had ended before, if it had. As in Mutex.Do, an unconfirmed release
+// or outcome is not an error, which might make the caller repeat finished work.
+func (c *call) unlock(r report) *problem {
+	loss := c.lease.Check()
+	if c.run != nil {
+		if err := r.record(c.run, loss); err != nil {
+			c.agent.log.Warn("the outcome of a run was not recorded", "error", err)
+		}
+	}
+	expiredDuringReport := c.run != nil && !time.Now().Before(c.lease.Deadline())
+	if err := c.lease.Unlock(); errors.Is(err, holdfast.ErrLost) && !expiredDuringReport {
+		loss = cmp.Or(loss, err)
+	}
+	if loss == nil {
+		return nil
+	}
+	return problemOf(loss)
+}

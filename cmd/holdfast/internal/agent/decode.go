@@ -1,0 +1,73 @@
+package agent
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"io"
+	"net/http"
+	"reflect"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/holdfast-go/holdfast/internal/lazyregexp"
+)
+
+const maxBodyBytes = 16 << 10
+
+// idForm demands a length that suggests a random ID. Two callers with one ID would share a lease.
+var idForm = lazyregexp.New(`^[\w-]{16,64}$`)
+
+// A requestBody is a pointer to the fields of a request.
+type requestBody interface{ check() *problem }
+
+type noFields struct{}
+
+func (noFields) check() *problem { return nil }
+
+// readRequest decodes and checks a request for a lease. An empty body has no fields.
+func readRequest(r *http.Request, body requestBody) (id string, p *problem) {
+	text, err := io.ReadAll(r.Body)
+	_, tooLarge := errors.AsType[*http.MaxBytesError](err)
+	switch id = r.PathValue("id"); {
+	case tooLarge:
+		return "", errTooLarge
+	case err != nil:
+		return "", invalid("the body is incomplete")
+	case !idForm().MatchString(id):
+		return "", invalid("the ID must be 16 to 64 random letters, digits, - or _, such as a UUID")
+	case r.URL.RawQuery != "":
+		return "", invalid("this request has no query parameters; put the fields into a JSON body")
+	case !utf8.Valid(text): // The decoder would replace such bytes, and so change a name.
+		return "", invalid("the body is not UTF-8")
+	}
+	if p := decode(bytes.TrimSpace(bytes.TrimPrefix(text, []byte("\ufeff"))), body); p != nil {
+		return "", p
+	}
+	return id, body.check()
+}
+
+var typeNames = map[reflect.Kind]string{
+	reflect.String: "a string", reflect.Bool: "true or false", reflect.Int: "a whole number", reflect.Float64: "a number of seconds",
+}
+
+func decode(text []byte, body any) *problem {
+	if len(text) == 0 {
+		return nil
+	}
+	if text[0] != '{' {
+		return invalid("the body is not a JSON object")
+	}
+	d := json.NewDecoder(bytes.NewReader(text))
+	d.DisallowUnknownFields()
+	err := d.Decode(body)
+	switch wrong, isType := errors.AsType[*json.UnmarshalTypeError](err); {
+	case isType:
+		return invalid("%s must be %s", wrong.Field, typeNames[wrong.Type.Kind()])
+	case err != nil:
+		return invalid("invalid JSON body: %.100s", strings.TrimPrefix(err.Error(), "json: "))
+	case d.InputOffset() < int64(len(text)):
+		return invalid("the body has text after its JSON object")
+	}
+	return nil
+}

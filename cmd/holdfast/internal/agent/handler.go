@@ -1,0 +1,148 @@
+package agent
+
+import (
+	"context"
+	"crypto/subtle"
+	"encoding/json"
+	"errors"
+	"net/http"
+	"strconv"
+	"strings"
+
+	"github.com/holdfast-go/holdfast"
+)
+
+// An endpoint returns the status and the body of its reply, or else a problem.
+type endpoint func(*Agent, *http.Request) (status int, body any, p *problem)
+
+var routes = map[string]endpoint{
+	"PUT /v1/leases/{id}":        (*Agent).acquire,
+	"POST /v1/leases/{id}/renew": (*Agent).renew,
+	"DELETE /v1/leases/{id}":     (*Agent).release,
+	"GET /v1/leader":             (*Agent).leader,
+}
+
+// Handler returns the HTTP API, which requires the given bearer token.
+func (a *Agent) Handler(token string) http.Handler {
+	mux := http.NewServeMux()
+	for pattern, serve := range routes {
+		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
+			status, body, p := serve(a, r)
+			if p != nil {
+				status, body = p.status, p
+			}
+			reply(w, status, body)
+		})
+	}
+	mux.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) { reply(w, errNoRoute.status, errNoRoute) })
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		scheme, given, _ := strings.Cut(r.Header.Get("Authorization"), " ")
+		if !strings.EqualFold(scheme, "Bearer") || subtle.ConstantTimeCompare([]byte(given), []byte(token)) != 1 {
+			w.Header().Set("WWW-Authenticate", "Bearer")
+			reply(w, errToken.status, errToken)
+			return
+		}
+		r.Body = http.MaxBytesReader(w, r.Body, maxBodyBytes)
+		mux.ServeHTTP(w, r)
+	})
+}
+
+func reply(w http.ResponseWriter, status int, body any) {
+	if body == nil {
+		w.WriteHeader(status)
+		return
+	}
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(status)
+	_ = json.NewEncoder(w).Encode(body) // The caller repeats a request whose reply is lost.
+}
+
+func (a *Agent) acquire(r *http.Request) (int, any, *problem) {
+	s := defaultSpec
+	id, p := readRequest(r, &s)
+	if p != nil {
+		return 0, nil, p
+	}
+	c, p := a.join(id, s)
+	if p != nil {
+		return 0, nil, p
+	}
+	g, p := c.poll(r.Context())
+	if g == nil {
+		return http.StatusAccepted, nil, p
+	}
+	return http.StatusOK, g, nil
+}
+
+func (a *Agent) renew(r *http.Request) (int, any, *problem) {
+	id, p := readRequest(r, &noFields{})
+	if p != nil {
+		return 0, nil, p
+	}
+	c, p := a.find(id, false)
+	if p != nil {
+		return 0, nil, asGone(p)
+	}
+	g, p := c.promise(false)
+	return http.StatusOK, g, p
+}
+
+func (a *Agent) release(r *http.Request) (int, any, *problem) {
+	var outcome report
+	id, p := readRequest(r, &outcome)
+	if p != nil {
+		return 0, nil, p
+	}
+	c, p := a.find(id, true)
+	if c != nil {
+		p = c.release(r.Context(), outcome)
+	} else {
+		p = asGone(p)
+	}
+	if p == errReleased {
+		return http.StatusNoContent, nil, nil
+	}
+	return 0, nil, p
+}
+
+// asGone returns the reply for an ID that has ended, which includes one whose PUT was refused.
+func asGone(p *problem) *problem {
+	if p.status == http.StatusGone {
+		return p
+	}
+	return &problem{http.StatusGone, p.Code, p.Message}
+}
+
+// A leaderReply has the token 0 if there is no leader.
+type leaderReply struct {
+	Token int64  `json:"token,string"`
+	Value string `json:"value"`
+}
+
+func (a *Agent) leader(r *http.Request) (int, any, *problem) {
+	query := r.URL.Query()
+	election := a.locks.Election(query.Get("name"), nil)
+	if query.Has("token") {
+		known, err := strconv.ParseInt(query.Get("token"), 10, 64)
+		if err != nil {
+			return 0, nil, invalid("token is not a number; use the token of the last reply")
+		}
+		ctx, cancel := context.WithTimeout(r.Context(), pollLimit)
+		defer cancel()
+		defer context.AfterFunc(a.accepting, cancel)()
+		for l, err := range election.Observe(ctx) {
+			if err == nil && l.Token != known {
+				return http.StatusOK, leaderReply{l.Token, l.Value}, nil
+			}
+		}
+		if a.accepting.Err() != nil {
+			return 0, nil, errStopping
+		}
+	}
+	// After a wait, this read tells an unchanged leader from an outage.
+	l, err := election.Leader(r.Context())
+	if err != nil && !errors.Is(err, holdfast.ErrNotHeld) {
+		return 0, nil, problemOf(err)
+	}
+	return http.StatusOK, leaderReply{l.Token, l.Value}, nil
+}

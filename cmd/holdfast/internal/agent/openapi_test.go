@@ -1,0 +1,70 @@
+package agent
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"os"
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"go.yaml.in/yaml/v3"
+)
+
+var openAPI = sync.OnceValues(func() ([]byte, error) { return os.ReadFile("../../../../clients/openapi.yaml") })
+
+func checkDocumented(t *testing.T, status int, code string) {
+	if text, _ := openAPI(); !regexp.MustCompile(fmt.Sprintf(`\| %d .*\W%s\W`, status, code)).Match(text) {
+		t.Errorf("the OpenAPI file lacks the status %d with the code %q", status, code)
+	}
+}
+
+func TestOpenAPIFileMatchesHandler(t *testing.T) {
+	var file struct {
+		Paths      map[string]map[string]any
+		Components struct {
+			Schemas map[string]struct {
+				Properties map[string]struct{ Type string }
+			}
+		}
+	}
+	text, err := openAPI()
+	if err == nil {
+		err = yaml.Unmarshal(text, &file)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	var documented []string
+	for path, methods := range file.Paths {
+		delete(methods, "parameters")
+		for method := range methods {
+			documented = append(documented, strings.ToUpper(method)+" "+path)
+		}
+	}
+	for name, schema := range file.Components.Schemas {
+		for field, property := range schema.Properties {
+			documented = append(documented, name+"."+field+" "+property.Type)
+		}
+	}
+	served := slices.Collect(maps.Keys(routes))
+	types := map[reflect.Kind]string{reflect.Bool: "boolean", reflect.Int: "integer", reflect.Float64: "number"}
+	for name, body := range map[string]any{"Spec": spec{}, "Grant": grant{}, "Report": report{}, "Leader": leaderReply{}, "Problem": problem{}} {
+		for f := range reflect.TypeOf(body).Fields() {
+			if field, _, _ := strings.Cut(f.Tag.Get("json"), ","); field != "" {
+				served = append(served, name+"."+field+" "+cmp.Or(types[f.Type.Kind()], "string"))
+			}
+		}
+	}
+	slices.Sort(documented)
+	if slices.Sort(served); !slices.Equal(documented, served) {
+		t.Errorf("the file has\n%q\nand the handler\n%q", documented, served)
+	}
+	for _, known := range libraryErrors {
+		checkDocumented(t, known.status, known.code)
+	}
+}

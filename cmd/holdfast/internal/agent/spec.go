@@ -1,0 +1,155 @@
+package agent
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/schedule"
+)
+
+// The kinds of leases have the names that --json uses.
+const (
+	kindMutex    = "mutex"
+	kindRead     = "read"
+	kindWrite    = "write"
+	kindPermit   = "permit"
+	kindElection = "election"
+	kindOnce     = "once"
+)
+
+// seconds is a duration in a request.
+type seconds float64
+
+const (
+	maxTTL     seconds = 3600
+	maxSeconds seconds = 1e9
+	unlimited  seconds = maxSeconds // the default of wait
+)
+
+func (s seconds) duration() time.Duration {
+	if s > 0 { // Zero would select a default.
+		return max(time.Duration(s*1e9), time.Millisecond)
+	}
+	return 0
+}
+
+// A spec is the body of a PUT.
+type spec struct {
+	Name     string  `json:"name"`
+	Kind     string  `json:"kind"`
+	TTL      seconds `json:"ttl"`
+	Wait     seconds `json:"wait"`
+	MaxHold  seconds `json:"max_hold"`
+	Fair     bool    `json:"fair"`
+	Limit    int     `json:"limit"`
+	Permits  int     `json:"permits"`
+	Value    string  `json:"value"`
+	Schedule string  `json:"schedule"`
+	Attempts int     `json:"attempts"`
+}
+
+var defaultSpec = spec{Kind: kindMutex, TTL: 30, Wait: unlimited, Permits: 1}
+
+// check finds the mistakes that the library cannot see.
+func (s spec) check() *problem {
+	switch s.Kind {
+	case kindMutex, kindRead, kindWrite, kindPermit, kindElection, kindOnce:
+	default:
+		return invalid("unknown kind %.40q; use mutex, read, write, permit, election or once", s.Kind)
+	}
+	switch {
+	case s.TTL <= 0 || s.TTL > maxTTL:
+		return invalid("ttl %v is out of range; give it in seconds, above 0 and up to %v", s.TTL, maxTTL)
+	case s.Wait < 0 || s.Wait > maxSeconds:
+		return invalid("wait %v is out of range; give it in seconds, or leave it out for no limit", s.Wait)
+	case s.MaxHold != 0 && (s.MaxHold < 0.1 || s.MaxHold > maxSeconds):
+		return invalid("max_hold %v is out of range; give at least 0.1 seconds, or leave it out for no limit", s.MaxHold)
+	case s.Fair && s.Kind != kindMutex:
+		return invalid("fair needs the kind mutex")
+	case (s.Limit != 0 || s.Permits != 1) && s.Kind != kindPermit:
+		return invalid("limit and permits need the kind permit")
+	case s.Value != "" && s.Kind != kindElection:
+		return invalid("value needs the kind election")
+	case (s.Schedule != "" || s.Attempts != 0) && s.Kind != kindOnce:
+		return invalid("schedule and attempts need the kind once")
+	}
+	return nil
+}
+
+// acquire returns the lease, and its run if it is for a tick.
+func (s spec) acquire(ctx context.Context, locks *holdfast.Client) (lease *holdfast.Lease, run *holdfast.Run, err error) {
+	ttl, wait, maxHold := s.TTL.duration(), s.Wait.duration(), s.MaxHold.duration()
+	if s.Wait == unlimited {
+		wait = 0
+	}
+	rw := locks.RWMutex(s.Name, &holdfast.RWMutexOptions{TTL: ttl, Wait: wait, MaxHold: maxHold})
+	switch s.Kind {
+	case kindMutex:
+		m := locks.Mutex(s.Name, &holdfast.MutexOptions{TTL: ttl, Wait: wait, MaxHold: maxHold, Fair: s.Fair})
+		lease, err = waitOrTry(s, m.Lock, m.TryLock)(ctx)
+	case kindRead:
+		lease, err = waitOrTry(s, rw.RLock, rw.TryRLock)(ctx)
+	case kindWrite:
+		lease, err = waitOrTry(s, rw.Lock, rw.TryLock)(ctx)
+	case kindPermit:
+		sem := locks.Semaphore(s.Name, s.Limit, &holdfast.SemaphoreOptions{TTL: ttl, Wait: wait, MaxHold: maxHold})
+		lease, err = waitOrTry(s, sem.Acquire, sem.TryAcquire)(ctx, s.Permits)
+	case kindElection:
+		e := locks.Election(s.Name, &holdfast.ElectionOptions{TTL: ttl, Wait: wait, MaxHold: maxHold})
+		lease, err = waitOrTry(s, e.Campaign, e.TryCampaign)(ctx, s.Value)
+	case kindOnce:
+		var ticks *schedule.Schedule
+		if ticks, err = schedule.Parse(s.Schedule); err != nil {
+			return nil, nil, err
+		}
+		// Other callers must not skip a run that is undone because nobody collects it.
+		o := locks.OnceAt(s.Name, ticks.Tick(time.Now()), &holdfast.OnceOptions{
+			TTL: ttl, Wait: wait, MaxHold: maxHold, Attempts: s.Attempts, Setup: 2 * abandonAfter,
+		})
+		if run, err = waitOrTry(s, o.Start, o.TryStart)(ctx); err == nil {
+			lease = run.Lease
+		}
+	}
+	return lease, run, err
+}
+
+func waitOrTry[F any](s spec, wait, try F) F {
+	if s.Wait == 0 {
+		return try
+	}
+	return wait
+}
+
+// A report is the body of a DELETE. It matters only for a tick.
+type report struct {
+	Outcome holdfast.Outcome `json:"outcome"`
+	Details string           `json:"details"`
+}
+
+// notStarted is the outcome that leaves the tick to another caller.
+const notStarted holdfast.Outcome = "not_started"
+
+func (r report) check() *problem {
+	switch r.Outcome {
+	case "", holdfast.RunSucceeded, holdfast.RunFailed, holdfast.RunInterrupted, notStarted:
+	default:
+		return invalid("unknown outcome %.40q; use succeeded, failed, interrupted or not_started", r.Outcome)
+	}
+	if len(r.Details) > holdfast.MaxValueBytes {
+		return invalid("details has %d bytes; use at most %d", len(r.Details), holdfast.MaxValueBytes)
+	}
+	return nil
+}
+
+// record stores the outcome. As in Run.Do, a run whose lease has ended is no success.
+func (r report) record(run *holdfast.Run, loss error) error {
+	switch {
+	case r.Outcome == notStarted:
+		return run.Undo()
+	case r.Outcome == holdfast.RunSucceeded && loss != nil:
+		return run.Report(holdfast.RunFailed, "the lease ended before the work")
+	}
+	return run.Report(cmp.Or(r.Outcome, holdfast.RunInterrupted), r.Details)
+}

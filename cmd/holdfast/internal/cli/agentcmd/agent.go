@@ -1,0 +1,173 @@
+// Package agentcmd implements "holdfast agent". Package [agent] is its HTTP API.
+package agentcmd
+
+import (
+	"context"
+	"crypto/rand"
+	"log/slog"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/agent"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cmdline"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/connect"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/help"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/proc"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/serve"
+	"github.com/holdfast-go/holdfast/internal/storeurl"
+	"github.com/holdfast-go/holdfast/internal/usertext"
+)
+
+const (
+	envAgent, envToken = "HOLDFAST_AGENT", "HOLDFAST_AGENT_TOKEN"
+
+	minTokenLength = 16
+	drainPoll      = 50 * time.Millisecond
+)
+
+// agentServer implements "holdfast agent".
+type agentServer struct {
+	connect.Command
+	config         serve.Config
+	allowPlaintext bool
+	token          string
+	program        proc.Spec // without Args for --listen
+
+	agent *agent.Agent
+	sigs  chan os.Signal
+}
+
+// NewAgent returns the subcommand agent.
+func NewAgent(out *output.Printer) *cobra.Command {
+	s := &agentServer{Command: connect.Command{Out: out}}
+	c := &cobra.Command{
+		Use:     "agent [flags] [-- COMMAND [ARG...]]",
+		Short:   "Keep locks for programs in Python, Node and other languages",
+		Long:    agentHelp,
+		Example: agentExamples,
+		Annotations: map[string]string{
+			cmdline.Operands: cmdline.CommandOnly,
+			help.Notes:       agentNotes,
+			help.SeeAlso:     "stores",
+		},
+		DisableFlagsInUseLine: true,
+		RunE: func(c *cobra.Command, args []string) error {
+			if err := s.validate(c, args); err != nil {
+				return exit.Wrap(err)
+			}
+			return exit.Wrap(s.run())
+		},
+	}
+	s.Register(c)
+	f := c.Flags()
+	f.StringVar(&s.config.Addr, "listen", "", "listen on `HOST:PORT` instead of running a command")
+	s.config.RegisterTLS(f)
+	f.BoolVar(&s.allowPlaintext, "allow-plaintext", false, "allow an address beyond loopback without TLS")
+	return c
+}
+
+func (s *agentServer) validate(c *cobra.Command, args []string) (err error) {
+	if err := s.Resolve(c); err != nil {
+		return err
+	}
+	f := c.Flags()
+	if len(args) > 0 {
+		for _, name := range []string{"listen", "tls-cert", "tls-key", "allow-plaintext"} {
+			if f.Changed(name) {
+				return exit.Usagef("--%s cannot be used with a command, which gets a free loopback port; remove one of them", name)
+			}
+		}
+		s.config.Addr, s.token, s.program.Args = "127.0.0.1:0", rand.Text(), args
+		s.program.Path, err = proc.LookPath(args[0])
+		return err
+	}
+	s.token = usertext.Clean(os.Getenv(envToken))
+	switch store := storeurl.Lookup(s.URL()); {
+	case !f.Changed("listen"):
+		return exit.Usagef("missing command; use holdfast agent -- COMMAND, or --listen HOST:PORT")
+	case store.Embedded || store.InProcess:
+		return exit.Usagef("--listen needs a store with a server, because this one frees a killed agent's locks while its callers still work; " +
+			"use --store URL, or holdfast agent -- COMMAND")
+	case len(s.token) < minTokenLength || strings.ContainsFunc(s.token, func(r rune) bool { return r <= ' ' || r > '~' }):
+		return exit.Usagef("--listen needs %s; set it to at least %d random ASCII characters without spaces, here and for the callers", envToken, minTokenLength)
+	}
+	return s.config.CheckTLS(f)
+}
+
+func (s *agentServer) run() (err error) {
+	server, err := serve.Listen(s.config)
+	if err != nil {
+		return err
+	}
+	defer server.Close()
+	if server.Exposed() && !s.allowPlaintext {
+		return exit.Usagef("other machines could connect without encryption; listen on 127.0.0.1, or add --tls-cert and --tls-key, or --allow-plaintext")
+	}
+	if s.Store, err = connect.Open(context.Background(), &s.Flags, s.Out, holdfast.Options{}); err != nil {
+		return err
+	}
+	s.Store.PrintWarnings(s.Out)
+	log := slog.New(slog.NewTextHandler(os.Stderr, nil)) // It escapes unprintable characters.
+	s.agent, s.sigs = agent.New(s.Store.Client, log), proc.CatchSignals()
+	defer s.closeStore()
+
+	serving, stop := context.WithCancel(context.Background())
+	served := make(chan error, 1)
+	go func() {
+		defer close(served)
+		served <- server.Serve(serving, s.agent.Handler(s.token), log)
+	}()
+	defer func() { s.agent.Stop(); stop(); <-served }()
+	url := strings.TrimSuffix(server.URL(), "/")
+	if s.program.Args != nil {
+		return s.runProgram(url)
+	}
+	s.Out.Infof("serving", "listening on %s%s", url, s.Store.LocationSuffix())
+	return s.awaitStop(served)
+}
+
+// awaitStop returns when a signal has come and all leases have ended, or at a second signal.
+func (s *agentServer) awaitStop(served <-chan error) error {
+	var poll <-chan time.Time
+	for {
+		select {
+		case err := <-served:
+			return err
+		case sig := <-s.sigs:
+			if _, ok := proc.Terminating(sig); !ok {
+				continue
+			}
+			if poll != nil {
+				return nil
+			}
+			poll = s.beginDrain()
+		case <-poll:
+			if live, _ := s.agent.Leases(); live == 0 {
+				return nil
+			}
+		}
+	}
+}
+
+// beginDrain refuses new leases, and returns the times at which to look for remaining ones.
+func (s *agentServer) beginDrain() <-chan time.Time {
+	s.agent.Stop()
+	if _, promised := s.agent.Leases(); promised > 0 {
+		s.Out.Infof("stopping", "stopping; leases still held: %d", promised)
+	}
+	return time.Tick(drainPoll)
+}
+
+// closeStore leaves remaining leases as a killed agent would. Closing a session could free them
+// while their callers work.
+func (s *agentServer) closeStore() {
+	if live, _ := s.agent.Leases(); live == 0 {
+		s.Store.Close()
+	}
+}

@@ -1,0 +1,34 @@
+package main
+
+const agent, shard = "cmd/holdfast/internal/agent/", "shard/"
+
+// These features are built on the public API.
+var agentAndShardMutants = []mutant{
+	{"the agent unlocks when a lease is revoked", test{agent, "TestLockOutlastsThePromise"}, []edit{
+		{agent + "call.go", "\t\treturn nil, problemOf(err)", "c.endLocked(problemOf(err), report{})\nreturn nil, problemOf(err)"},
+	}},
+	{"the agent leaves no margin after a promise", test{agent, "TestLockOutlastsThePromise"}, []edit{
+		{agent + "call.go", "deadline.Add(c.lease.Margin())", "deadline"},
+	}},
+	{"the agent promises the TTL", test{agent, "TestValidityIsWhatTheStoreHasConfirmed"}, []edit{
+		{agent + "call.go", "time.Until(deadline)", "c.spec.TTL.duration()"},
+	}},
+	{"an old request carries a grant", test{agent, "TestLongWaitsKeepTheirOrderAndGetFreshGrants"}, []edit{
+		{agent + "call.go", "> freshLimit", "> pollLimit"},
+	}},
+	{"a PUT acquires after its DELETE", test{agent, "TestRequestsCanBeRepeatedAndReordered"}, []edit{
+		{agent + "handler.go", "a.find(id, true)", "a.find(id, false)"},
+	}},
+	{"a tick that nobody has collected counts", test{agent, "TestUncollectedTickIsUndone"}, []edit{
+		{agent + "call.go", "r.Outcome = notStarted", ""},
+	}},
+	{"a shard is unlocked while its function runs", test{shard, "TestShardMovesOnlyAfterItsFunctionHasReturned"}, []edit{
+		{shard + "tasks.go", "t.stop()", "_ = t.lease.Unlock()"},
+	}},
+	{"a revoked worker joins again", test{shard, "TestRunEndsAndFreesItsShards"}, []edit{
+		{shard + "worker.go", "!errors.Is(err, holdfast.ErrLost)", "err == nil"},
+	}},
+	{"the newest workers get the larger shares", test{"test/shards/", "TestGroupInVirtualTime"}, []edit{
+		{shard + "worker.go", "a.Token, b.Token", "b.Token, a.Token"},
+	}},
+}
