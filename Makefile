@@ -1,7 +1,7 @@
 # Holdfast. `make` alone lists the targets.
 
 .DEFAULT_GOAL := help
-.PHONY: help build test test-all soak chaos lint vuln fuzz cover bench bench-peers bench-stores release clean
+.PHONY: help build test test-all soak chaos lint vuln fuzz cover bench bench-peers bench-stores release clients clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | awk -F ':.*## ' '{printf "  %-14s %s\n", $$1, $$2}'
@@ -26,7 +26,7 @@ else
 	scripts/with-servers.sh test/chaos go test -tags soak -count 1 -timeout 0 -run '^TestSeededChaos$$'
 endif
 
-lint: ## run gofumpt, vet, staticcheck, shellcheck and apidiff (*)
+lint: ## run gofumpt, vet, staticcheck, apidiff, shellcheck, ruff, mypy, tsc and ESLint (*)
 	@scripts/lint.sh
 
 vuln: ## look up the dependencies in the Go vulnerability database
@@ -50,6 +50,9 @@ bench-stores: ## compare the stores (*)
 
 release: ## build archives and packages into build/release; SYSTEMS=linux/amd64 selects systems (*)
 	@scripts/release.sh
+
+clients: ## build the Python wheel and the Node tarball into build/clients
+	@scripts/clients.sh pack
 
 clean: ## remove build/ and this module's test results
 	rm -rf build

@@ -33,7 +33,7 @@ func files(t *testing.T, patterns ...string) []string {
 	var found []string
 	err := fs.WalkDir(module, ".", func(name string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
-			if name == ".git" || name == "build" {
+			if name == ".git" || name == "build" || path.Base(name) == "node_modules" {
 				return fs.SkipDir
 			}
 			return err

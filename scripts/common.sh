@@ -18,7 +18,7 @@ export AWS_EC2_METADATA_DISABLED=true
 
 # The stores' servers that Debian has, as scripts/install.sh names them.
 STORE_SERVERS=(redis-server postgres mariadbd zookeeper etcd)
-GATE_TOOLS=(gcc curl psql promtool "${STORE_SERVERS[@]}")
+GATE_TOOLS=(gcc curl psql promtool python3 node npm "${STORE_SERVERS[@]}")
 
 # The other stores' servers, as scripts/install-server.sh names them. The gate does not use them.
 KUBERNETES_SERVER=kubernetes-1.34.3

@@ -13,7 +13,7 @@ durations=(
   core:300 sqlite:240 redis:600 servers:220 quorum:450 postgres:280 mysql:350 zookeeper:320 etcd:360
   kubernetes:160 s3:180 mongodb:430 fence:70 chaos:1000 cli:640 console:170 schedulers:190 docs:55
   packages:130 emulation:550 cases:290 network:210 compat:450 interop:340 bench:90 mutants:400 model:50
-  platforms:300 macos:150 promises:520 cron:450 settings:200
+  platforms:300 macos:150 promises:520 cron:450 settings:200 shards:260 clients:240
 )
 areas=("${durations[@]%:*}")
 [ $# -gt 0 ] || set -- "${areas[@]}"
@@ -137,6 +137,8 @@ run_area() {
     fence) try_install_stores "${GATE_TOOLS[@]}" pgbouncer && soak gotest_race ./fence/... && soak gotest ./examples/... ;;
     cron) try_install_stores unshare && gotest "${flags[@]}" -run '^TestDaemon' ./cmd/holdfast ;;
     settings) try_install_stores radosgw && gotest "${flags[@]}" ./test/settings && gotest "${flags[@]}" -run "^TestPrinted" ./cmd/holdfast ;;
+    shards) try_install_stores && soak gotest ./test/shards ;;
+    clients) try_install_stores git python3 node npm && gotest "${flags[@]}" -parallel 6 ./test/clients ;;
     promises) try_install_stores && soak gotest ./test/promises ;;
     chaos) try_install_stores && soak gotest -timeout=90m ./test/chaos/... ./test/stall ;;
     cli) try_install_servers && try_install_stores cron && test_command ;;

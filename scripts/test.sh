@@ -22,7 +22,7 @@ run() {
 
 # The slowest packages come first.
 run -short "$@" ./cmd/holdfast ./store/sqlitestore/... ./test/cases . ./cmd/... ./console/... ./driver/... \
-  ./fence ./holdfasttest ./internal/... ./schedule ./scheduler/... ./store/kvstore/... ./store/memstore ./store/quorum
+  ./fence ./holdfasttest ./internal/... ./schedule ./scheduler/... ./shard ./store/kvstore/... ./store/memstore ./store/quorum
 
 if command -v redis-server >/dev/null; then
   run -run '^TestConformance$' "$@" ./store/redisstore/integration
@@ -37,7 +37,7 @@ Passed:   the library, every lock kind, the command and the console, on the memo
           SQLite and in-memory kvstore stores.
 $redis
 Left out: the packages of the other stores, other tests that need a server or tool, the
-          race detector, and the checks of URLs, monitors, examples, docs and older releases.
+          race detector, and the checks of URLs, monitors, clients, examples, docs and older releases.
           "make test-all" runs them, and installs servers with apt-get.
           "make soak" runs the slow and real-time tests.
 EOF

@@ -23,7 +23,9 @@ class Lock:
 
     def acquire(self, ttl, wait):
         # The library rejects a timeout longer than the TTL.
-        return self._acquire(self._new_lock(ttl), timeout=None if wait < 0 else min(seconds(wait), seconds(ttl)))
+        return self._acquire(
+            self._new_lock(ttl), timeout=None if wait < 0 else min(seconds(wait), seconds(ttl))
+        )
 
     def _acquire(self, lock, **kwargs):
         if not lock.acquire(**kwargs):

@@ -18,7 +18,9 @@ class Lock:
         return self._acquire(self._new_lock(ttl), blocking=False)
 
     def acquire(self, ttl, wait):
-        return self._acquire(self._new_lock(ttl), blocking=True, blocking_timeout=None if wait < 0 else wait / 1000)
+        return self._acquire(
+            self._new_lock(ttl), blocking=True, blocking_timeout=None if wait < 0 else wait / 1000
+        )
 
     def _acquire(self, lock, **kwargs):
         if not lock.acquire(**kwargs):

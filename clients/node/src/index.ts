@@ -1,0 +1,64 @@
+// Distributed locks with renewal and fencing tokens. Start the program with:
+//
+//   holdfast agent -- node app.js
+
+import { Agent, pollTimeout } from "./agent";
+import { type Options, run, type Work } from "./run";
+
+export { HeldError, HoldfastError, LostError, NotDueError, UnavailableError } from "./errors";
+export type { Lease } from "./lease";
+export type { Options, Work };
+
+/**
+ * Runs work under a mutex, and returns its result. If the lease is lost first, `lease.signal` is aborted,
+ * and this throws LostError once work has ended. With `fair`, callers are served in order of arrival.
+ */
+export function withLock<T>(name: string, work: Work<T>, options?: Options & { fair?: boolean }): Promise<T> {
+  return run({ name, kind: "mutex" }, work, options);
+}
+
+/** Like withLock, but beside other readers. */
+export function withReadLock<T>(name: string, work: Work<T>, options?: Options): Promise<T> {
+  return run({ name, kind: "read" }, work, options);
+}
+
+/** Like withLock, for a name that also has readers. */
+export function withWriteLock<T>(name: string, work: Work<T>, options?: Options): Promise<T> {
+  return run({ name, kind: "write" }, work, options);
+}
+
+/** Like withLock, but holds one or more of `limit` permits. All callers must give the same limit. */
+export function withSemaphore<T>(name: string, limit: number, work: Work<T>, options?: Options & { permits?: number }): Promise<T> {
+  return run({ name, kind: "permit", limit }, work, options);
+}
+
+/** Like withLock, but as the leader of an election, who publishes `value`. */
+export function withElection<T>(name: string, value: string, work: Work<T>, options?: Options): Promise<T> {
+  return run({ name, kind: "election", value }, work, options);
+}
+
+/**
+ * Like withLock, but for one caller in each tick of a cron expression. The others get NotDueError.
+ * Work that throws counts as a failed attempt.
+ */
+export function withTick<T>(name: string, schedule: string, work: Work<T>, options?: Options & { attempts?: number }): Promise<T> {
+  return run({ name, kind: "once", schedule }, work, options);
+}
+
+/** The leader of an election. */
+export interface Leader {
+  value: string;
+  token: bigint;
+}
+
+/**
+ * Returns the leader of an election, if there is one. With `after`, which is a leader's token or 0n
+ * for none, it waits up to 20 seconds for a change.
+ */
+export async function leader(name: string, options: { after?: bigint; signal?: AbortSignal } = {}): Promise<Leader | undefined> {
+  const query = new URLSearchParams({ name });
+  if (options.after !== undefined) query.set("token", String(options.after));
+  const request = { method: "GET", path: `/v1/leader?${query.toString()}`, timeout: pollTimeout, signal: options.signal };
+  const reply = await new Agent().persist<{ token: string; value: string }>(request);
+  return reply && reply.token !== "0" ? { value: reply.value, token: BigInt(reply.token) } : undefined;
+}

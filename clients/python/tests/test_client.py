@@ -1,0 +1,132 @@
+"""These tests need an agent, and the command on the PATH. test/clients runs them."""
+
+import asyncio
+import contextvars
+import os
+import subprocess
+import threading
+import unittest
+from unittest import mock
+
+import holdfast
+
+YEARLY = "CRON_TZ=UTC 0 0 1 1 *"
+
+
+def revoke(name):
+    subprocess.run(["holdfast", "unlock", "--yes", name], check=True, capture_output=True)
+
+
+def elsewhere(lock):
+    """Use a lock as an unrelated caller, and return its token or the code of its error."""
+    try:
+        return contextvars.Context().run(lock(lambda: holdfast.current_lease().token))
+    except holdfast.Error as error:
+        return error.code
+
+
+class Blocks(unittest.TestCase):
+    def test_block_excludes_others_until_it_ends(self):
+        with self.assertRaises(KeyError), holdfast.lock("a/ä") as lease:
+            self.assertEqual(elsewhere(holdfast.lock("a/ä", wait=0)), "held")
+            raise KeyError
+        self.assertGreater(elsewhere(holdfast.lock("a/ä", wait=0)), lease.token)
+        self.assertRaises(holdfast.LostError, lease.check)
+
+    def test_threads_share_a_decorated_function(self):
+        tokens = []
+        add = holdfast.lock("shared")(lambda: tokens.append(holdfast.current_lease().token))
+        threads = [threading.Thread(target=add) for _ in range(20)]
+        for step in (threading.Thread.start, threading.Thread.join):
+            for thread in threads:
+                step(thread)
+        self.assertEqual((len(tokens), tokens), (20, sorted(set(tokens))))
+
+    def test_nested_call_is_refused(self):
+        with holdfast.lock("nested"), self.assertRaisesRegex(holdfast.Error, "wait for itself"):
+            holdfast.lock("nested", wait=0).__enter__()
+
+    def test_block_can_end_in_another_context(self):
+        lock = holdfast.lock("contexts", wait=0)
+        lease = contextvars.Context().run(lock.__enter__)
+        lock.__exit__(None, None, None)
+        self.assertGreater(elsewhere(lock), lease.token)
+
+    def test_block_that_ends_after_a_loss_raises(self):
+        for ending in (lambda: None, lambda: exit(0), lambda: 1 / 0):
+            with self.assertRaises(holdfast.LostError), holdfast.lock("late") as lease:
+                with mock.patch("holdfast._lease.now", return_value=holdfast._http.now() + 30):
+                    self.assertEqual(lease.remaining(), 0)
+                lease._renew(10)  # A later reply does not revive it.
+                ending()
+
+    def test_forked_child_leaves_the_lease_to_its_parent(self):
+        lock = holdfast.lock("forked", wait=0)
+        with lock as lease:
+            if (child := os.fork()) == 0:
+                try:
+                    lock.__exit__(None, SystemExit(), None)
+                    os._exit(lease.remaining() > 0 or elsewhere(lock) != "held")
+                finally:
+                    os._exit(2)
+            self.assertEqual(os.waitpid(child, 0)[1], 0)
+
+    def test_readers_and_permits_are_shared(self):
+        with holdfast.read_lock("rw"), holdfast.semaphore("sem", 3, permits=2):
+            self.assertIsInstance(elsewhere(holdfast.read_lock("rw", wait=0)), int)
+            self.assertEqual(elsewhere(holdfast.write_lock("rw", wait=0)), "held")
+            self.assertIsInstance(elsewhere(holdfast.semaphore("sem", 3, wait=0)), int)
+            self.assertEqual(elsewhere(holdfast.semaphore("sem", 3, permits=2, wait=0)), "held")
+
+    def test_leader_is_published(self):
+        with holdfast.elect("a&b", "here") as lease:
+            self.assertEqual(holdfast.leader("a&b"), holdfast.Leader("here", lease.token))
+        self.assertIsNone(holdfast.leader("a&b", after=lease.token))
+
+    def test_tick_is_repeated_only_after_a_failure(self):
+        tick = holdfast.tick("job", YEARLY, attempts=3)
+        self.assertRaises(ZeroDivisionError, tick(lambda: 1 / 0))
+        with tick as lease:
+            self.assertEqual((lease.attempt, lease.tick.month), (2, 1))
+        self.assertRaises(holdfast.NotDueError, tick.__enter__)
+
+    def test_mistakes_are_named(self):
+        for variable, value, message in [
+            ("HOLDFAST_AGENT", "", "holdfast agent -- python3"),
+            ("HOLDFAST_AGENT", "redis://127.0.0.1", "not an address"),
+            ("HOLDFAST_AGENT_TOKEN", "wrong", "token is missing or wrong"),
+        ]:
+            with mock.patch.dict(os.environ, {variable: value}):
+                self.assertRaisesRegex(holdfast.Error, message, holdfast.lock("k").__enter__)
+        self.assertRaisesRegex(holdfast.Error, "timeout", holdfast.lock("k", timeout=1).__enter__)
+        self.assertRaises(TypeError, holdfast.lock("k"), lambda: (yield))
+        self.assertRaises(TypeError, holdfast.lock("k")(lambda: asyncio.sleep(0)))
+
+
+class AsyncBlocks(unittest.IsolatedAsyncioTestCase):
+    async def test_loss_cancels_the_block(self):
+        with self.assertRaises(holdfast.LostError):
+            async with holdfast.lock("canceled", ttl=6):
+                await asyncio.to_thread(revoke, "canceled")
+                await asyncio.sleep(60)
+                raise KeyboardInterrupt("the block was not canceled")
+        self.assertEqual(asyncio.current_task().cancelling(), 0)
+
+    async def test_canceled_wait_leaves_nothing(self):
+        lock = holdfast.lock("left")
+        async with lock:
+            waiter = asyncio.create_task(lock.__aenter__(), context=contextvars.Context())
+            with self.assertRaises(TimeoutError):
+                await asyncio.wait_for(waiter, 0.2)
+        self.assertIsInstance(elsewhere(holdfast.lock("left", wait=15)), int)
+
+    async def test_more_tasks_than_executor_threads_take_turns(self):
+        count = 0
+
+        @holdfast.lock("tasks")
+        async def add():
+            nonlocal count
+            count = await asyncio.sleep(0.001, count + 1)
+
+        await asyncio.gather(*(add() for _ in range(50)))
+        self.assertEqual(count, 50)

@@ -1,0 +1,48 @@
+#!/usr/bin/env bash
+# Works on the Python and Node clients. Their tools go into build/venv and clients/node/node_modules.
+#
+#   scripts/clients.sh python   installs the Python tools
+#   scripts/clients.sh node     installs the Node tools, and compiles the client
+#   scripts/clients.sh lint     checks all Python, JavaScript and TypeScript
+#   scripts/clients.sh pack     builds a wheel and a tarball into build/clients
+set -euo pipefail
+source "$(dirname "$0")/common.sh"
+
+python_tools() {
+  cmp -s {clients/python,build/venv}/tools.txt && return
+  python3 -m venv build/venv
+  build/venv/bin/pip install --quiet --disable-pip-version-check -r clients/python/tools.txt
+  cp clients/python/tools.txt build/venv
+}
+
+node_tools() (
+  cd clients/node
+  [ node_modules/.package-lock.json -nt package-lock.json ] || npm ci --ignore-scripts --loglevel=error
+)
+
+lint() {
+  python_tools
+  node_tools
+  PATH=$PWD/build/venv/bin:$PWD/clients/node/node_modules/.bin:$PATH
+  git ls-files -z '*.py' | xargs -0 ruff check --no-cache
+  git ls-files -z '*.py' | xargs -0 ruff format --no-cache --check
+  mypy --strict --cache-dir build/mypy clients/python/src bench/agent/*.py
+  tsc --noEmit --project clients/node
+  git ls-files -z '*.[jt]s' '*.[cm]js' | xargs -0 eslint --config clients/node/eslint.config.mjs
+}
+
+pack() {
+  node_tools
+  python3 -m venv build/venv
+  build/venv/bin/pip wheel --quiet --disable-pip-version-check --wheel-dir build/clients ./clients/python
+  (cd clients/node && npm pack --silent --pack-destination ../../build/clients >/dev/null)
+  ls build/clients/*
+}
+
+case ${1:-} in
+  python) python_tools ;;
+  node) node_tools && npm --prefix clients/node run --silent prepare ;;
+  lint) lint ;;
+  pack) pack ;;
+  *) die "usage: $0 python|node|lint|pack" ;;
+esac

@@ -1,0 +1,134 @@
+//go:build soak && unix
+
+package clients
+
+import (
+	"io"
+	"net/http"
+	"os"
+	"os/exec"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
+)
+
+func (s *site) start(command string) *exec.Cmd {
+	cmd := s.command("exec " + command)
+	servertest.Check(s, cmd.Start())
+	s.Cleanup(func() { _ = cmd.Wait() })
+	return cmd
+}
+
+func (s *site) startServer(addr, command string) *exec.Cmd {
+	cmd := s.start(command)
+	testutil.Eventually(s, "the server listens", func() bool { return servertest.Listening(addr) == nil })
+	return cmd
+}
+
+func (s *site) awaitFile(name string) {
+	testutil.Eventually(s, name+" exists", func() bool { _, err := os.Stat(s.dir + "/" + name); return err == nil })
+}
+
+const sidecarToken = "HOLDFAST_AGENT_TOKEN=dummy-token-for-tests"
+
+func TestGunicornWorkersTakeTurnsAndFinishAfterSIGTERM(t *testing.T) {
+	s, addr := newSite(t, "sqlite"), servertest.Addr(t)
+	s.run(`"$ROOT/scripts/clients.sh" python`)
+	agent := s.startServer(addr, `holdfast agent -- "$ROOT/build/venv/bin/gunicorn" --preload --workers 4 --pythonpath "$ROOT/test/clients/testdata" worker:app --bind `+addr)
+	var pids sync.Map
+	get := func(path string) {
+		reply, err := http.Get("http://" + addr + path)
+		if err != nil || reply.StatusCode != http.StatusOK {
+			t.Errorf("got %v, %v", reply, err)
+			return
+		}
+		defer reply.Body.Close()
+		pid, _ := io.ReadAll(reply.Body)
+		pids.Store(string(pid), true)
+	}
+	var requests sync.WaitGroup
+	for range 8 {
+		requests.Go(func() {
+			for range 50 {
+				get("/")
+			}
+		})
+	}
+	requests.Wait()
+	requests.Go(func() { get("/slow") })
+	s.awaitFile("started")
+	servertest.Check(t, agent.Process.Signal(syscall.SIGTERM))
+	requests.Wait()
+	servertest.Check(t, agent.Wait())
+	s.checkCounter(8*50 + 1)
+	served := 0
+	for range pids.Range {
+		served++
+	}
+	if served < 2 {
+		t.Errorf("only %d workers served requests", served)
+	}
+}
+
+func TestSidecarServesItsLeasesAfterSIGTERM(t *testing.T) {
+	s, addr := newSite(t, "redis"), servertest.Addr(t)
+	certs := servertest.NewCertificates(t, s.dir)
+	s.env = append(s.env, sidecarToken, "HOLDFAST_AGENT=https://"+addr, "SSL_CERT_FILE="+certs.CAFile(), "NODE_EXTRA_CA_CERTS="+certs.CAFile())
+	agent := s.startServer(addr, "holdfast agent --listen "+addr+" --tls-cert "+certs.CertFile()+" --tls-key "+certs.KeyFile())
+	s.run(workers["node"] + " add 1")
+	caller := s.start(`python3 -c 'import holdfast, os; holdfast.lock("k", ttl=3)(os.system)("touch started; sleep 8")'`)
+	s.awaitFile("started")
+	servertest.Check(t, agent.Process.Signal(syscall.SIGTERM))
+	for _, want := range []string{"the agent is stopping", "holdfast agent -- "} {
+		for name, worker := range workers {
+			if out := s.run("! " + worker + " add 1"); !strings.Contains(out, want) {
+				t.Errorf("%s: want %q in:\n%s", name, want, out)
+			}
+		}
+		if agent.ProcessState == nil {
+			servertest.Check(t, caller.Wait())
+			servertest.Check(t, agent.Wait())
+		}
+	}
+}
+
+func TestKilledAgentsLockOutlastsItsCommand(t *testing.T) {
+	s := newSite(t, "sqlite")
+	agent := s.start(`holdfast agent -- python3 -c 'import holdfast
+with holdfast.lock("k"), open("started", "wb", 0) as file:
+    while True: file.write(b".")'`)
+	s.awaitFile("started")
+	size := func() int { text, _ := os.ReadFile(s.dir + "/started"); return len(text) }
+	locks := s.client()
+	time.AfterFunc(200*time.Millisecond, func() { _ = agent.Process.Kill() })
+	lease, err := locks.Mutex("k", nil).Lock(t.Context())
+	servertest.Check(t, err)
+	defer lease.Unlock()
+	before := size()
+	if time.Sleep(time.Second); size() != before {
+		t.Error("the command still works beside the next holder")
+	}
+}
+
+func TestAgentDoesNotWaitForTheLeasesOfACrashedCommand(t *testing.T) {
+	newSite(t, "sqlite").run(`holdfast agent -- python3 -c 'import holdfast, os; holdfast.lock("k", ttl=3600)(os._exit)(3)' || test $? = 3
+		holdfast run --wait 30s k -- true`)
+}
+
+func TestClientsInstallFromAPathAndFromAPackage(t *testing.T) {
+	s := newSite(t, "sqlite")
+	servertest.WriteFile(t, s.dir, "app.py", s.guideBlocks("python")...)
+	servertest.WriteFile(t, s.dir, "app.mjs", s.guideBlocks("js")...)
+	s.run(`unset PYTHONPATH; mkdir clone; echo {} >package.json
+		git -C "$ROOT" ls-files -co --exclude-standard clients scripts Makefile LICENSE | tar -C "$ROOT" -cT - | tar -C clone -x
+		python3 -m venv venv; . venv/bin/activate
+		try() { holdfast agent -- python3 app.py; holdfast agent -- node app.mjs; }
+		pip install ./clone/clients/python; npm install ./clone/clients/node; try
+		make -C clone clients; mv clone/build/clients/* .; pip uninstall -y holdfast; npm uninstall holdfast; rm -r clone
+		pip install --no-index ./*.whl; npm install --offline ./*.tgz; try`)
+}

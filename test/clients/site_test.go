@@ -1,0 +1,120 @@
+//go:build unix
+
+package clients
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
+	"github.com/holdfast-go/holdfast/internal/testutil/stores"
+	_ "github.com/holdfast-go/holdfast/internal/testutil/stores/register"
+)
+
+var (
+	root, _ = filepath.Abs("../..")
+	workers = map[string]string{
+		"python": `python3 "$ROOT/test/clients/testdata/worker.py"`,
+		"node":   `node "$ROOT/test/clients/testdata/worker.cjs"`,
+	}
+)
+
+// binDir builds the command and the Node client.
+var binDir = servertest.Once(func(tb testing.TB) string {
+	dir := servertest.Dir(tb)
+	cmd := exec.Command("sh", "-c", `go build -ldflags="-s -w" -o "$0" ./cmd/holdfast && scripts/clients.sh node`, dir)
+	cmd.Dir = root
+	if out, err := cmd.CombinedOutput(); err != nil {
+		tb.Fatalf("%v\n%s", err, out)
+	}
+	return dir
+})
+
+// A site is a working directory and an empty store.
+type site struct {
+	*testing.T
+	dir, url string
+	env      []string
+}
+
+func newSite(t *testing.T, store string) *site {
+	testutil.NeedCommand(t, "python3")
+	testutil.NeedCommand(t, "npm")
+	t.Parallel()
+	s := &site{T: t, dir: t.TempDir(), url: stores.Named(store).URL(t)}
+	s.env = append(os.Environ(), "ROOT="+root, "PATH="+binDir(t)+":"+os.Getenv("PATH"), "HOLDFAST_STORE="+s.url,
+		"PYTHONPATH="+root+"/clients/python/src", "PYTHONDONTWRITEBYTECODE=1")
+	servertest.WriteFile(t, s.dir, "counter", "0")
+	return s
+}
+
+// command returns a shell command, which is killed when the test ends.
+func (s *site) command(script string) *exec.Cmd {
+	cmd := exec.CommandContext(s.Context(), "sh", "-ec", script)
+	cmd.Dir, cmd.Env, cmd.WaitDelay = s.dir, s.env, 10*time.Second
+	return cmd
+}
+
+func (s *site) run(script string) string {
+	s.Helper()
+	out, err := s.command(script).CombinedOutput()
+	if err != nil {
+		s.Errorf("%s: %v\n%s", script, err, out)
+	}
+	return string(out)
+}
+
+func (s *site) client() *holdfast.Client {
+	locks, err := holdfast.Open(s.Context(), s.url, nil)
+	servertest.Check(s, err)
+	s.Cleanup(func() { _ = locks.Close(s.Context()) })
+	return locks
+}
+
+// readCounter returns the count, followed by the token of each addition.
+func (s *site) readCounter() (numbers []int64) {
+	text, _ := os.ReadFile(s.dir + "/counter")
+	for word := range strings.FieldsSeq(string(text)) {
+		n, _ := strconv.ParseInt(word, 10, 64)
+		numbers = append(numbers, n)
+	}
+	return numbers
+}
+
+func (s *site) add(lease *holdfast.Lease) error {
+	numbers := append(s.readCounter(), lease.Token())
+	numbers[0]++
+	time.Sleep(2 * time.Millisecond)
+	return os.WriteFile(s.dir+"/counter", []byte(strings.Trim(fmt.Sprint(numbers), "[]")), 0o600)
+}
+
+func (s *site) checkCounter(want int) {
+	numbers := s.readCounter()
+	if len(numbers) != want+1 || numbers[0] != int64(want) {
+		s.Fatalf("got %v, want the count %d and as many tokens", numbers, want)
+	}
+	for i := 2; i < len(numbers); i++ {
+		if numbers[i] <= numbers[i-1] {
+			s.Errorf("token %d follows %d", numbers[i], numbers[i-1])
+		}
+	}
+}
+
+// guideBlocks returns the guide's examples in one language.
+func (s *site) guideBlocks(language string) (blocks []string) {
+	text, err := os.ReadFile(root + "/docs/guides/agent.md")
+	servertest.Check(s, err)
+	for _, rest := range strings.Split(string(text), "```"+language+"\n")[1:] {
+		block, _, _ := strings.Cut(rest, "```")
+		blocks = append(blocks, block)
+	}
+	return blocks
+}

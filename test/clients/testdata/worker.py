@@ -1,0 +1,52 @@
+"""A caller for the tests. worker.cjs does the same."""
+
+import contextlib
+import os
+import pathlib
+import sys
+import time
+
+import holdfast
+
+
+def add(lease):
+    counter = pathlib.Path("counter")
+    count, *tokens = counter.read_text().split()
+    time.sleep(0.002)
+    counter.write_text(" ".join([str(int(count) + 1), *tokens, str(lease.token)]))
+
+
+def claim(lease, seconds):
+    """Print the token, the time and the local deadline until the work ends."""
+    start, deadline = time.time(), 0
+    while (now := time.time()) < start + seconds and (left := lease.remaining()):
+        deadline = now + left
+        print(lease.token, now, deadline, flush=True)
+        time.sleep(0.02)
+    if deadline:
+        print(lease.token, now, min(now, deadline), flush=True)
+
+
+def app(environ, start_response):
+    """A WSGI application that adds to the counter."""
+    with holdfast.lock("k") as lease:
+        if environ["PATH_INFO"] == "/slow":
+            pathlib.Path("started").touch()
+            time.sleep(2)
+        add(lease)
+    start_response("200 OK", [])
+    return [str(os.getpid()).encode()]
+
+
+if __name__ != "__main__":
+    with holdfast.lock("k"):  # With --preload, the workers inherit this connection.
+        pass
+elif sys.argv[1] == "add":
+    for _ in range(int(sys.argv[2])):
+        with holdfast.lock("k") as lease:
+            add(lease)
+else:
+    while True:
+        with contextlib.suppress(holdfast.Error), holdfast.lock("k", ttl=3) as lease:
+            claim(lease, float(sys.argv[2]))
+        time.sleep(0.05)
