@@ -1,6 +1,7 @@
 """These tests need an agent, and the command on the PATH. test/clients runs them."""
 
 import asyncio
+import contextlib
 import contextvars
 import os
 import subprocess
@@ -51,6 +52,13 @@ class Blocks(unittest.TestCase):
         lease = contextvars.Context().run(lock.__enter__)
         lock.__exit__(None, None, None)
         self.assertGreater(elsewhere(lock), lease.token)
+        self.assertRaisesRegex(holdfast.Error, "serves one block", lock.__enter__)
+
+    def test_interrupt_at_the_start_of_a_block_leaves_nothing(self):
+        lock = holdfast.lock("interrupted", wait=0)
+        with mock.patch("threading.Thread.start", side_effect=KeyboardInterrupt):
+            self.assertRaises(KeyboardInterrupt, lock.__enter__)
+        self.assertIsInstance(elsewhere(holdfast.lock("interrupted", wait=15)), int)
 
     def test_block_that_ends_after_a_loss_raises(self):
         for ending in (lambda: None, lambda: exit(0), lambda: 1 / 0):
@@ -88,7 +96,7 @@ class Blocks(unittest.TestCase):
         self.assertRaises(ZeroDivisionError, tick(lambda: 1 / 0))
         with tick as lease:
             self.assertEqual((lease.attempt, lease.tick.month), (2, 1))
-        self.assertRaises(holdfast.NotDueError, tick.__enter__)
+        self.assertRaises(holdfast.NotDueError, tick(print))
 
     def test_mistakes_are_named(self):
         for variable, value, message in [
@@ -98,8 +106,8 @@ class Blocks(unittest.TestCase):
         ]:
             with mock.patch.dict(os.environ, {variable: value}):
                 self.assertRaisesRegex(holdfast.Error, message, holdfast.lock("k").__enter__)
-        self.assertRaisesRegex(holdfast.Error, "timeout", holdfast.lock("k", timeout=1).__enter__)
-        self.assertRaises(TypeError, holdfast.lock("k"), lambda: (yield))
+        self.assertRaisesRegex(TypeError, "timeout", holdfast.lock, "k", timeout=1)
+        self.assertRaises(TypeError, holdfast.lock("k"), contextlib.contextmanager(lambda: (yield)))
         self.assertRaises(TypeError, holdfast.lock("k")(lambda: asyncio.sleep(0)))
 
 
@@ -113,9 +121,9 @@ class AsyncBlocks(unittest.IsolatedAsyncioTestCase):
         self.assertEqual(asyncio.current_task().cancelling(), 0)
 
     async def test_canceled_wait_leaves_nothing(self):
-        lock = holdfast.lock("left")
-        async with lock:
-            waiter = asyncio.create_task(lock.__aenter__(), context=contextvars.Context())
+        async with holdfast.lock("left"):
+            self.assertEqual(elsewhere(holdfast.lock("left", wait=0)), "deadlock")
+            waiter = asyncio.create_task(holdfast.lock("left").__aenter__(), context=contextvars.Context())
             with self.assertRaises(TimeoutError):
                 await asyncio.wait_for(waiter, 0.2)
         self.assertIsInstance(elsewhere(holdfast.lock("left", wait=15)), int)

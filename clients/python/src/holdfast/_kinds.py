@@ -25,35 +25,36 @@ def lock(name: str, *, fair: bool = False, **options: Unpack[Options]) -> Lock:
     wait: how long to wait before HeldError is raised. The default is no limit, and 0 tries once.
     max_hold: when the lease ends even if it is renewed. The default is never.
     """
-    return Lock({**options, "name": name, "kind": "mutex", "fair": fair})
+    return Lock({"name": name, "kind": "mutex", "fair": fair}, options)
 
 
 def read_lock(name: str, **options: Unpack[Options]) -> Lock:
     """Return a lock that readers share, and that excludes writers and the mutex of this name."""
-    return Lock({**options, "name": name, "kind": "read"})
+    return Lock({"name": name, "kind": "read"}, options)
 
 
 def write_lock(name: str, **options: Unpack[Options]) -> Lock:
     """Return a lock that excludes readers and other writers."""
-    return Lock({**options, "name": name, "kind": "write"})
+    return Lock({"name": name, "kind": "write"}, options)
 
 
 def semaphore(name: str, limit: int, *, permits: int = 1, **options: Unpack[Options]) -> Lock:
     """Return a lock on some of ``limit`` permits. All callers must give the same limit."""
-    return Lock({**options, "name": name, "kind": "permit", "limit": limit, "permits": permits})
+    return Lock({"name": name, "kind": "permit", "limit": limit, "permits": permits}, options)
 
 
 def elect(name: str, value: str = "", **options: Unpack[Options]) -> Lock:
     """Return a lock whose holder is the leader, and publishes ``value``."""
-    return Lock({**options, "name": name, "kind": "election", "value": value})
+    return Lock({"name": name, "kind": "election", "value": value}, options)
 
 
 def tick(name: str, schedule: str, *, attempts: int = 1, **options: Unpack[Options]) -> Lock:
     """Return a lock that one caller gets for each tick of a cron expression. The others get NotDueError.
 
-    A block that raises an exception counts as a failed attempt.
+    A block that raises an exception counts as a failed attempt. After the last one, callers get an
+    Error with the code "exhausted".
     """
-    return Lock({**options, "name": name, "kind": "once", "schedule": schedule, "attempts": attempts})
+    return Lock({"name": name, "kind": "once", "schedule": schedule, "attempts": attempts}, options)
 
 
 @dataclasses.dataclass(frozen=True)

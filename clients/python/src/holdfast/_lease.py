@@ -106,7 +106,7 @@ class Lease:
             outcome = "failed" if isinstance(cause, Exception) else "interrupted"
             report = {"outcome": outcome, "details": type(cause).__name__}
         try:
-            self._agent.persist("DELETE", self._path, json.dumps(report).encode(), PATIENCE + 1)
+            self._agent.persist("DELETE", self._path, json.dumps(report).encode(), PATIENCE + 2)
         except Error as failure:
             if failure.code in ("lost", "revoked", "max_hold"):
                 return LostError(f"the lease on {self.name!r} has ended: {failure}", failure.code)
