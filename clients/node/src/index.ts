@@ -56,7 +56,7 @@ export interface Leader {
  * for none, it waits up to 20 seconds for a change.
  */
 export async function leader(name: string, options: { after?: bigint; signal?: AbortSignal } = {}): Promise<Leader | undefined> {
-  const query = new URLSearchParams({ name });
+  const query = new URLSearchParams({ name: name ?? "" }); // The agent refuses an empty name.
   if (options.after !== undefined) query.set("token", String(options.after));
   const request = { method: "GET", path: `/v1/leader?${query.toString()}`, timeout: pollTimeout, signal: options.signal };
   const reply = await new Agent().persist<{ token: string; value: string }>(request);

@@ -65,7 +65,7 @@ export class RenewedLease implements Lease {
     this.#finish("it was released", "released");
     const body = { outcome: succeeded && !loss ? "succeeded" : "failed" };
     try {
-      await this.#agent.persist({ method: "DELETE", path: this.#path, body, timeout: patience + 1 });
+      await this.#agent.persist({ method: "DELETE", path: this.#path, body, timeout: patience + 2 });
     } catch (error) {
       if (error instanceof LostError && hasCode(error, "lost", "revoked", "max_hold")) {
         return this.#lostError(error.message, error.code);

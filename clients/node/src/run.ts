@@ -27,12 +27,14 @@ type Spec = { name: string; wait?: number } & Record<string, unknown>;
 
 const entered = new AsyncLocalStorage<Lease[]>();
 
-export async function run<T>(spec: Spec, work: Work<T>, { maxHold, signal, ...options }: Options = {}): Promise<T> {
-  if (typeof work !== "function" || types.isGeneratorFunction(work)) {
-    throw new TypeError("pass an ordinary or async function, and any options after it");
+export async function run<T>(spec: Spec, work: Work<T>, given: Options = {}): Promise<T> {
+  if (typeof work !== "function" || types.isGeneratorFunction(work) || typeof given !== "object") {
+    throw new TypeError("pass an ordinary or async function, and any options after it, as in { wait: 10 }");
   }
-  for (const [key, value] of Object.entries({ ...options, maxHold })) {
-    if (Number.isNaN(value)) throw new TypeError(`${key} is NaN`); // JSON would make it the default.
+  const { maxHold, signal, ...options } = given;
+  for (const [key, value] of Object.entries(given)) {
+    // JSON would turn such a number into null, which selects the default.
+    if (typeof value === "number" && !Number.isFinite(value)) throw new TypeError(`${key} is ${value}; leave it out for the default`);
   }
   const outer = (entered.getStore() ?? []).filter((lease) => lease.remaining() > 0);
   if (outer.some((lease) => lease.name === spec.name)) {

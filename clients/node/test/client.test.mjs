@@ -81,6 +81,8 @@ test("mistakes are named", async () => {
   await assert.rejects(holdfast.withLock("k", token, { ttl: 30_000 }), /in seconds/);
   await assert.rejects(holdfast.withLock("k", token, { timeout: 1 }), /timeout/);
   await assert.rejects(holdfast.withLock("k", noWait, token), /options after it/);
+  await assert.rejects(holdfast.withLock("k", token, 10), TypeError);
+  await assert.rejects(holdfast.withLock("k", token, { ttl: Infinity }), TypeError);
   delete process.env.HOLDFAST_AGENT;
   await assert.rejects(holdfast.withLock("k", token), /holdfast agent -- node/);
 });
