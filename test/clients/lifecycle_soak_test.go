@@ -115,6 +115,16 @@ with holdfast.lock("k"), open("started", "wb", 0) as file:
 	}
 }
 
+func TestSIGTERMReachesAProgramBehindAWrapper(t *testing.T) {
+	s := newSite(t, "redis")
+	servertest.WriteFile(t, s.dir, "app.py", "import holdfast, signal, sys", "signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))",
+		`with holdfast.lock("k", ttl=600) as lease: open("started", "w"); lease.ended.wait()`)
+	agent := s.start(`holdfast agent -- sh -c 'python3 app.py; true'`)
+	s.awaitFile("started")
+	servertest.Check(t, agent.Process.Signal(syscall.SIGTERM))
+	s.run("holdfast run --wait 30s k -- true")
+}
+
 func TestAgentDoesNotWaitForTheLeasesOfACrashedCommand(t *testing.T) {
 	newSite(t, "sqlite").run(`holdfast agent -- python3 -c 'import holdfast, os; holdfast.lock("k", ttl=3600)(os._exit)(3)' || test $? = 3
 		holdfast run --wait 30s k -- true`)

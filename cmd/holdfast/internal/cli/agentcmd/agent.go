@@ -159,7 +159,7 @@ func (s *agentServer) awaitStop(served <-chan error) error {
 func (s *agentServer) beginDrain() <-chan time.Time {
 	s.agent.Stop()
 	if _, promised := s.agent.Leases(); promised > 0 {
-		s.Out.Infof("stopping", "stopping; leases still held: %d", promised)
+		s.Out.Infof("stopping", "stopping; leases that stay until their release or their TTL: %d", promised)
 	}
 	return time.Tick(drainPoll)
 }

@@ -4,6 +4,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
@@ -37,6 +38,7 @@ func (s *agentServer) runProgram(url string) error {
 // supervise returns when the command has exited, and none of its descendants can have a lease.
 func (s *agentServer) supervise(child *proc.Child) (code int) {
 	var drain <-chan time.Time // set once the command has exited
+	terminated := false        // the command has got SIGTERM
 	statuses := child.Statuses()
 	for drain == nil || !s.drained(child) {
 		select {
@@ -50,12 +52,16 @@ func (s *agentServer) supervise(child *proc.Child) (code int) {
 				child.HandleStop(status.StopSignal)
 			} else if status.Exited && drain == nil {
 				code, drain = status.Code, s.beginDrain()
+				if terminated { // A wrapper such as sh does not pass the signal on.
+					child.Terminate(proc.ExceptDaemons)
+				}
 			}
 		case sig := <-s.sigs:
 			switch _, terminating := proc.Terminating(sig); {
 			case sig == proc.SigCont:
 				child.Resume()
 			case drain == nil:
+				terminated = terminated || sig == syscall.SIGTERM
 				child.Forward(sig)
 			case terminating:
 				child.Terminate(proc.All)
