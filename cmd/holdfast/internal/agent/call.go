@@ -13,6 +13,7 @@ import (
 
 const (
 	pollLimit    = 20 * time.Second       // how long a request waits at most
+	releaseLimit = 4 * time.Second        // the same for a DELETE; Unlock takes up to 3 s
 	freshLimit   = 100 * time.Millisecond // a request that has waited longer carries no grant
 	abandonAfter = 3 * time.Second        // without an open request, if nothing was promised
 	drift        = 0.01                   // how much slower a caller's clock may run
@@ -64,7 +65,8 @@ func (a *Agent) startCall(id string, s spec) *call {
 		defer cancel()
 		var err error
 		if c.lease, c.run, err = s.acquire(ctx, a.locks); err != nil {
-			if c.refusal = problemOf(err); ctx.Err() != nil {
+			c.refusal = problemOf(err)
+			if ctx.Err() != nil {
 				c.refusal = errStopping // unless the call is ending for another reason
 			}
 			defer c.end(c.refusal, report{})
@@ -80,7 +82,7 @@ func (c *call) poll(ctx context.Context) (*grant, *problem) {
 	c.addPolls(1)
 	defer c.addPolls(-1)
 	switch {
-	case !await(ctx, c.decided):
+	case !await(ctx, c.decided, pollLimit):
 		return nil, nil
 	case c.refusal != nil:
 		<-c.retired
@@ -91,9 +93,9 @@ func (c *call) poll(ctx context.Context) (*grant, *problem) {
 	return c.promise(true)
 }
 
-// await reports whether done is closed within pollLimit, and while the caller is connected.
-func await(ctx context.Context, done <-chan struct{}) bool {
-	limit := time.NewTimer(pollLimit)
+// await reports whether done is closed within d, and while the caller is connected.
+func await(ctx context.Context, done <-chan struct{}, d time.Duration) bool {
+	limit := time.NewTimer(d)
 	defer limit.Stop()
 	select {
 	case <-done:
@@ -107,7 +109,8 @@ func await(ctx context.Context, done <-chan struct{}) bool {
 func (c *call) addPolls(n int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.polls += n; c.polls == 0 && !c.promised && c.ending == nil {
+	c.polls += n
+	if c.polls == 0 && !c.promised && c.ending == nil {
 		c.endAtLocked(time.Now().Add(abandonAfter))
 	}
 }
@@ -162,7 +165,8 @@ func (c *call) expire() {
 
 // release serves a DELETE. Its result is errReleased if the lease was valid to the end.
 func (c *call) release(ctx context.Context, r report) *problem {
-	if c.end(errReleased, r); !await(ctx, c.retired) {
+	c.end(errReleased, r)
+	if !await(ctx, c.retired, releaseLimit) {
 		return &problem{http.StatusServiceUnavailable, codeUnavailable, "the store has not confirmed the end of the lease yet; the agent keeps trying"}
 	}
 	return c.result
@@ -178,7 +182,8 @@ func (c *call) endLocked(reason *problem, r report) {
 	if c.ending != nil {
 		return
 	}
-	if c.ending = reason; !c.promised {
+	c.ending = reason
+	if !c.promised {
 		r.Outcome = notStarted
 	}
 	c.timer.Stop()

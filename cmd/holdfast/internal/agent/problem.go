@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"strings"
 
 	"github.com/holdfast-go/holdfast"
 )
@@ -54,7 +55,7 @@ var libraryErrors = []struct {
 func problemOf(err error) *problem {
 	for _, known := range libraryErrors {
 		if errors.Is(err, known.err) {
-			return &problem{known.status, known.code, err.Error()}
+			return &problem{known.status, known.code, strings.Replace(err.Error(), "; raise MaxHold", "; raise max_hold", 1)}
 		}
 	}
 	return &problem{http.StatusServiceUnavailable, codeUnavailable, err.Error()}
