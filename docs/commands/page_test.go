@@ -225,6 +225,9 @@ func TestEveryPageHasATest(t *testing.T) {
 	servertest.Check(t, err)
 	for _, name := range append(guides, "tutorial.md", "mistakes.md") {
 		name = strings.TrimPrefix(name, "../")
+		if name == "guides/agent.md" { // test/clients runs its examples.
+			continue
+		}
 		call := fmt.Sprintf("openPage(t, %q)", name)
 		if slices.ContainsFunc(parseBlocks(readPage(t, name)), block.needsTest) && !strings.Contains(source, call) {
 			t.Errorf("no test runs the blocks of %s; add one that calls %s", name, call)
