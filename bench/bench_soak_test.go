@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-go/holdfast/internal/testutil"
-	"github.com/holdfast-go/holdfast/internal/testutil/sample"
-	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
+	"github.com/holdfast-go/holdfast/test/testutil"
+	"github.com/holdfast-go/holdfast/test/testutil/sample"
+	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
 
 var testSizes = sizes{rounds: 1, coldRounds: 1, duration: 100 * time.Millisecond, jit: time.Second, processes: 8, live: 500, many: 100}

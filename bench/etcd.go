@@ -11,8 +11,8 @@ import (
 	"go.etcd.io/etcd/client/v3/concurrency"
 	"go.uber.org/zap"
 
-	"github.com/holdfast-go/holdfast/internal/testutil/etcdtest"
-	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
+	"github.com/holdfast-go/holdfast/test/testutil/etcdtest"
+	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
 
 var etcdStore = store{name: "etcd", title: "etcd", start: startEtcd}

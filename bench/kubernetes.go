@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/holdfast-go/holdfast/internal/testutil/k8stest"
 	"github.com/holdfast-go/holdfast/store/k8sstore"
+	"github.com/holdfast-go/holdfast/test/testutil/k8stest"
 )
 
 var kubernetesStore = store{name: "kubernetes", title: "Kubernetes", start: func(tb testing.TB) deployment {

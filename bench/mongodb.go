@@ -12,9 +12,9 @@ import (
 	mongooptions "go.mongodb.org/mongo-driver/v2/mongo/options"
 	"go.mongodb.org/mongo-driver/v2/mongo/writeconcern"
 
-	"github.com/holdfast-go/holdfast/internal/testutil/mongotest"
-	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 	"github.com/holdfast-go/holdfast/store/mongostore"
+	"github.com/holdfast-go/holdfast/test/testutil/mongotest"
+	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
 
 var mongoStore = store{name: "mongodb", title: "MongoDB", start: func(tb testing.TB) deployment {

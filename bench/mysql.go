@@ -12,7 +12,7 @@ import (
 
 	_ "github.com/go-sql-driver/mysql"
 
-	"github.com/holdfast-go/holdfast/internal/testutil/mysqltest"
+	"github.com/holdfast-go/holdfast/test/testutil/mysqltest"
 )
 
 var (

@@ -14,7 +14,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 	_ "github.com/jackc/pgx/v5/stdlib"
 
-	"github.com/holdfast-go/holdfast/internal/testutil/pgtest"
+	"github.com/holdfast-go/holdfast/test/testutil/pgtest"
 )
 
 var (

@@ -10,7 +10,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
-	"github.com/holdfast-go/holdfast/internal/testutil/zktest"
+	"github.com/holdfast-go/holdfast/test/testutil/zktest"
 )
 
 var zookeeperStore = store{name: "zookeeper", title: "ZooKeeper", start: startZooKeeper, jit: true}

@@ -13,9 +13,9 @@ import (
 
 	"github.com/holdfast-go/holdfast/console"
 	"github.com/holdfast-go/holdfast/driver"
-	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 	"github.com/holdfast-go/holdfast/store/memstore"
 	"github.com/holdfast-go/holdfast/store/redisstore"
+	"github.com/holdfast-go/holdfast/test/testutil/redistest"
 )
 
 func heapInUse() int64 {

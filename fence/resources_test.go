@@ -23,9 +23,9 @@ import (
 	"github.com/holdfast-go/holdfast/fence"
 	"github.com/holdfast-go/holdfast/fence/pgxfence"
 	"github.com/holdfast-go/holdfast/fence/redisfence"
-	"github.com/holdfast-go/holdfast/internal/testutil/mysqltest"
-	"github.com/holdfast-go/holdfast/internal/testutil/pgtest"
-	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
+	"github.com/holdfast-go/holdfast/test/testutil/mysqltest"
+	"github.com/holdfast-go/holdfast/test/testutil/pgtest"
+	"github.com/holdfast-go/holdfast/test/testutil/redistest"
 )
 
 // A resource is a number behind a guard. It starts at 0.

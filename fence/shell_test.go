@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-go/holdfast/fence"
-	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/test/testutil"
 )
 
 func TestShellReader(t *testing.T) {

@@ -111,7 +111,7 @@ run_area() {
       try_install gcc unshare && soak gotest_race -skip="$many_names_tests" ./store/sqlitestore/... &&
         gotest "${flags[@]}" -run "$many_names_tests" ./store/sqlitestore/...
       ;;
-    redis) try_install_servers && soak gotest_race -skip="$proxy_tests|^TestVersionConformance" ./internal/testutil/{server,redis}test ./store/redisstore/... ;;
+    redis) try_install_servers && soak gotest_race -skip="$proxy_tests|^TestVersionConformance" ./test/testutil/{server,redis}test ./store/redisstore/... ;;
     servers) test_servers ;;
     quorum)
       # The simulation has its full size only without the race detector.
@@ -120,20 +120,20 @@ run_area() {
       ;;
     postgres)
       try_install "${GATE_TOOLS[@]}" pgbouncer pgpool &&
-        test_store postgres HOLDFAST_POSTGRES_SERVER "$postgres_version_tests" ./internal/testutil/pgtest ./store/{internal/sqlstore,postgresstore}/...
+        test_store postgres HOLDFAST_POSTGRES_SERVER "$postgres_version_tests" ./test/testutil/pgtest ./store/{internal/sqlstore,postgresstore}/...
       ;;
     mysql)
       try_install "${GATE_TOOLS[@]}" pgbouncer galera-4 &&
-        test_store mysql HOLDFAST_MYSQL_SERVER "$mysql_version_tests" ./internal/testutil/mysqltest ./store/mysqlstore/...
+        test_store mysql HOLDFAST_MYSQL_SERVER "$mysql_version_tests" ./test/testutil/mysqltest ./store/mysqlstore/...
       ;;
-    zookeeper) try_install gcc zookeeper && soak gotest_race ./internal/testutil/zktest ./store/zkstore/... ;;
-    etcd) try_install gcc etcd etcdctl && test_store etcd HOLDFAST_ETCD_SERVER "$etcd_version_tests" ./internal/testutil/etcdtest ./store/etcdstore/... ;;
+    zookeeper) try_install gcc zookeeper && soak gotest_race ./test/testutil/zktest ./store/zkstore/... ;;
+    etcd) try_install gcc etcd etcdctl && test_store etcd HOLDFAST_ETCD_SERVER "$etcd_version_tests" ./test/testutil/etcdtest ./store/etcdstore/... ;;
     kubernetes)
       try_install gcc etcd && try_use_servers "$KUBERNETES_SERVER" &&
-        test_backend kubernetes ./internal/testutil/k8stest ./store/k8sstore/...
+        test_backend kubernetes ./test/testutil/k8stest ./store/k8sstore/...
       ;;
-    s3) try_install gcc radosgw && try_use_servers "${S3_SERVERS[@]}" && test_backend s3 ./internal/testutil/s3test ./store/{internal/httpcall,s3store}/... ;;
-    mongodb) try_install gcc && try_use_servers "$MONGODB_SERVER" && test_backend mongodb ./internal/testutil/mongotest ./store/mongostore/... ;;
+    s3) try_install gcc radosgw && try_use_servers "${S3_SERVERS[@]}" && test_backend s3 ./test/testutil/s3test ./store/{internal/httpcall,s3store}/... ;;
+    mongodb) try_install gcc && try_use_servers "$MONGODB_SERVER" && test_backend mongodb ./test/testutil/mongotest ./store/mongostore/... ;;
     fence) try_install_stores "${GATE_TOOLS[@]}" pgbouncer && soak gotest_race ./fence/... && soak gotest ./examples/... ;;
     cron) try_install_stores unshare && gotest "${flags[@]}" -run '^TestDaemon' ./cmd/holdfast ;;
     settings) try_install_stores radosgw && gotest "${flags[@]}" ./test/settings && gotest "${flags[@]}" -run "^TestPrinted" ./cmd/holdfast ;;
@@ -227,7 +227,7 @@ test_servers() {
   echo "-- proxies"
   program=$(scripts/install-server.sh "$envoy") &&
     PATH=$(dirname "$program"):$PATH:/usr/sbin gotest "${flags[@]}" -run "$proxy_tests" \
-      ./internal/testutil/redistest ./store/redisstore/integration || status=1
+      ./test/testutil/redistest ./store/redisstore/integration || status=1
   return $status
 }
 

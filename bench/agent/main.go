@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/bench/internal/delay"
-	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
-	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
+	"github.com/holdfast-go/holdfast/test/testutil/redistest"
+	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
 
 const script = `make -s build

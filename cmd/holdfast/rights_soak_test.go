@@ -10,9 +10,9 @@ import (
 	"testing"
 
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
-	"github.com/holdfast-go/holdfast/internal/testutil/k8stest"
-	"github.com/holdfast-go/holdfast/internal/testutil/s3test"
-	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
+	"github.com/holdfast-go/holdfast/test/testutil/k8stest"
+	"github.com/holdfast-go/holdfast/test/testutil/s3test"
+	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
 
 // An account has exactly the rights that init --print gave. It is the environment of its processes.

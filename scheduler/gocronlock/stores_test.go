@@ -10,10 +10,10 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
-	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/scheduler/gocronlock"
 	"github.com/holdfast-go/holdfast/store/memstore"
 	"github.com/holdfast-go/holdfast/store/quorum"
+	"github.com/holdfast-go/holdfast/test/testutil"
 )
 
 func TestQuorum(t *testing.T) {

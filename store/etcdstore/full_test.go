@@ -8,7 +8,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/holdfast-go/holdfast/driver"
-	"github.com/holdfast-go/holdfast/internal/testutil/etcdtest"
+	"github.com/holdfast-go/holdfast/test/testutil/etcdtest"
 )
 
 func TestEveryKindOnAFullCluster(t *testing.T) {

@@ -17,8 +17,8 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
-	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/store/internal/storetest"
+	"github.com/holdfast-go/holdfast/test/testutil"
 )
 
 // as returns a queued request of the given kind for the lock "a".

@@ -5,9 +5,9 @@ package mongostore
 import (
 	"testing"
 
-	"github.com/holdfast-go/holdfast/internal/testutil/mongotest"
 	"github.com/holdfast-go/holdfast/store/kvstore"
 	"github.com/holdfast-go/holdfast/store/kvstore/kvtest"
+	"github.com/holdfast-go/holdfast/test/testutil/mongotest"
 )
 
 func conform(t *testing.T, s *mongotest.Server) {

@@ -5,8 +5,8 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
-	"github.com/holdfast-go/holdfast/internal/testutil/mysqltest"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore/backendtest"
+	"github.com/holdfast-go/holdfast/test/testutil/mysqltest"
 )
 
 func TestConformance(t *testing.T) {

@@ -7,9 +7,9 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
-	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
 	"github.com/holdfast-go/holdfast/store/internal/storetest"
+	"github.com/holdfast-go/holdfast/test/testutil"
 )
 
 var longTTL = &holdfast.MutexOptions{TTL: time.Hour}

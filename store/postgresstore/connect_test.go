@@ -10,8 +10,8 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
-	"github.com/holdfast-go/holdfast/internal/testutil/pgtest"
-	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
+	"github.com/holdfast-go/holdfast/test/testutil/pgtest"
+	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
 
 func TestConnectTimeoutAppliesToEachHost(t *testing.T) {

@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"github.com/holdfast-go/holdfast/driver"
-	"github.com/holdfast-go/holdfast/internal/testutil/pgtest"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore/backendtest"
+	"github.com/holdfast-go/holdfast/test/testutil/pgtest"
 )
 
 func TestFullNotifyQueueStopsNothing(t *testing.T) {

@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/internal/testutil/pgtest"
-	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore/backendtest"
+	"github.com/holdfast-go/holdfast/test/testutil/pgtest"
+	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
 
 func TestB003B011B061B121Outage(t *testing.T) {

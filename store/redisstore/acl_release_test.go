@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
+	"github.com/holdfast-go/holdfast/test/testutil/redistest"
 )
 
 // Users have copied the ACL rules that v0.1.0 documents, so they must remain

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/store/sqlitestore"
+	"github.com/holdfast-go/holdfast/test/testutil"
 )
 
 func newClient(t *testing.T, dir string) *holdfast.Client {

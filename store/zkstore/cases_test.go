@@ -7,8 +7,8 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
-	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/store/internal/storetest"
+	"github.com/holdfast-go/holdfast/test/testutil"
 )
 
 func TestB003WaiterWithDeletedTicketQueuesAgain(t *testing.T) {

@@ -16,8 +16,8 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
-	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/store/internal/storetest"
+	"github.com/holdfast-go/holdfast/test/testutil"
 )
 
 func requestAs(kind driver.Kind, name string) driver.Request {

@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
+	"github.com/holdfast-go/holdfast/test/testutil/redistest"
 )
 
 // With default flags, a crashed host blocks the job on other hosts for at most the

@@ -13,8 +13,8 @@ import (
 	"testing"
 
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 	"github.com/holdfast-go/holdfast/store/redisstore"
+	"github.com/holdfast-go/holdfast/test/testutil/redistest"
 )
 
 // checkBasicOperations exercises the operations that must work on every supported

@@ -7,7 +7,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/test/testutil"
 )
 
 // namespacedProcess starts a helper process as PID 1 of a new PID namespace.

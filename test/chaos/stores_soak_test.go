@@ -15,17 +15,17 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/internal/testutil/etcdtest"
-	"github.com/holdfast-go/holdfast/internal/testutil/k8stest"
-	"github.com/holdfast-go/holdfast/internal/testutil/mongotest"
-	"github.com/holdfast-go/holdfast/internal/testutil/mysqltest"
-	"github.com/holdfast-go/holdfast/internal/testutil/pgtest"
-	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
-	"github.com/holdfast-go/holdfast/internal/testutil/s3test"
-	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
-	"github.com/holdfast-go/holdfast/internal/testutil/stores"
-	_ "github.com/holdfast-go/holdfast/internal/testutil/stores/register"
-	"github.com/holdfast-go/holdfast/internal/testutil/zktest"
+	"github.com/holdfast-go/holdfast/test/testutil/etcdtest"
+	"github.com/holdfast-go/holdfast/test/testutil/k8stest"
+	"github.com/holdfast-go/holdfast/test/testutil/mongotest"
+	"github.com/holdfast-go/holdfast/test/testutil/mysqltest"
+	"github.com/holdfast-go/holdfast/test/testutil/pgtest"
+	"github.com/holdfast-go/holdfast/test/testutil/redistest"
+	"github.com/holdfast-go/holdfast/test/testutil/s3test"
+	"github.com/holdfast-go/holdfast/test/testutil/servertest"
+	"github.com/holdfast-go/holdfast/test/testutil/stores"
+	_ "github.com/holdfast-go/holdfast/test/testutil/stores/register"
+	"github.com/holdfast-go/holdfast/test/testutil/zktest"
 )
 
 // A store is a kind of deployment with the faults that apply to it.

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/test/testutil"
 )
 
 var write = flag.Bool("write", false, "write the latest release's fixtures to testdata")

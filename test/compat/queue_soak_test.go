@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
+	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
 
 // pastShortLife is longer than a ticket or a first term of a few seconds, and shorter than

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
-	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/store/sqlitestore"
+	"github.com/holdfast-go/holdfast/test/testutil"
 )
 
 // v0.1.0 knows neither detached holds nor values. Its cleanup must leave both alone.

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
-	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/store/sqlitestore"
+	"github.com/holdfast-go/holdfast/test/testutil"
 )
 
 // sqliteMix is a SQLite directory that v0.1.0 created, with both commands.

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
-	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/store/sqlitestore"
+	"github.com/holdfast-go/holdfast/test/testutil"
 )
 
 // beforeSemaphores is a commit that has read-write locks but no semaphores. It was not

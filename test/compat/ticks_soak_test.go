@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/schedule"
+	"github.com/holdfast-go/holdfast/test/testutil"
 )
 
 // TestMixedTicks shares jobs between run --every of v0.2.0, which knows no ticks, and current

@@ -10,14 +10,14 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/internal/testutil/dnstest"
-	"github.com/holdfast-go/holdfast/internal/testutil/etcdtest"
-	"github.com/holdfast-go/holdfast/internal/testutil/mongotest"
-	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
-	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
-	"github.com/holdfast-go/holdfast/internal/testutil/stores"
-	_ "github.com/holdfast-go/holdfast/internal/testutil/stores/register"
-	"github.com/holdfast-go/holdfast/internal/testutil/zktest"
+	"github.com/holdfast-go/holdfast/test/testutil/dnstest"
+	"github.com/holdfast-go/holdfast/test/testutil/etcdtest"
+	"github.com/holdfast-go/holdfast/test/testutil/mongotest"
+	"github.com/holdfast-go/holdfast/test/testutil/redistest"
+	"github.com/holdfast-go/holdfast/test/testutil/servertest"
+	"github.com/holdfast-go/holdfast/test/testutil/stores"
+	_ "github.com/holdfast-go/holdfast/test/testutil/stores/register"
+	"github.com/holdfast-go/holdfast/test/testutil/zktest"
 )
 
 func init() {

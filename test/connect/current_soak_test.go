@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/internal/testutil/etcdtest"
-	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
-	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
-	"github.com/holdfast-go/holdfast/internal/testutil/zktest"
+	"github.com/holdfast-go/holdfast/test/testutil/etcdtest"
+	"github.com/holdfast-go/holdfast/test/testutil/redistest"
+	"github.com/holdfast-go/holdfast/test/testutil/servertest"
+	"github.com/holdfast-go/holdfast/test/testutil/zktest"
 )
 
 // testStaleServer checks that a server which has missed writes answers no question about them.

@@ -16,15 +16,15 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/internal/testutil"
-	"github.com/holdfast-go/holdfast/internal/testutil/dnstest"
-	"github.com/holdfast-go/holdfast/internal/testutil/etcdtest"
-	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
-	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 	_ "github.com/holdfast-go/holdfast/store/etcdstore"
 	_ "github.com/holdfast-go/holdfast/store/mongostore"
 	_ "github.com/holdfast-go/holdfast/store/redisstore"
 	_ "github.com/holdfast-go/holdfast/store/zkstore"
+	"github.com/holdfast-go/holdfast/test/testutil"
+	"github.com/holdfast-go/holdfast/test/testutil/dnstest"
+	"github.com/holdfast-go/holdfast/test/testutil/etcdtest"
+	"github.com/holdfast-go/holdfast/test/testutil/redistest"
+	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
 
 func TestMain(m *testing.M) {

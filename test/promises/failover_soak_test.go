@@ -12,12 +12,12 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/internal/testutil/etcdtest"
-	"github.com/holdfast-go/holdfast/internal/testutil/mongotest"
-	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
-	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
-	"github.com/holdfast-go/holdfast/internal/testutil/stores"
-	"github.com/holdfast-go/holdfast/internal/testutil/zktest"
+	"github.com/holdfast-go/holdfast/test/testutil/etcdtest"
+	"github.com/holdfast-go/holdfast/test/testutil/mongotest"
+	"github.com/holdfast-go/holdfast/test/testutil/redistest"
+	"github.com/holdfast-go/holdfast/test/testutil/servertest"
+	"github.com/holdfast-go/holdfast/test/testutil/stores"
+	"github.com/holdfast-go/holdfast/test/testutil/zktest"
 )
 
 // An ensemble has the timeouts that its servers have by default.

@@ -14,9 +14,9 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/holdfast-go/holdfast/internal/testutil/k8stest"
-	"github.com/holdfast-go/holdfast/internal/testutil/s3test"
-	"github.com/holdfast-go/holdfast/internal/testutil/stores"
+	"github.com/holdfast-go/holdfast/test/testutil/k8stest"
+	"github.com/holdfast-go/holdfast/test/testutil/s3test"
+	"github.com/holdfast-go/holdfast/test/testutil/stores"
 )
 
 // These proxies add a rule of a hosted or overloaded service to a real server.

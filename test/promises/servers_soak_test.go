@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
-	"github.com/holdfast-go/holdfast/internal/testutil/stores"
-	_ "github.com/holdfast-go/holdfast/internal/testutil/stores/register"
+	"github.com/holdfast-go/holdfast/test/testutil/servertest"
+	"github.com/holdfast-go/holdfast/test/testutil/stores"
+	_ "github.com/holdfast-go/holdfast/test/testutil/stores/register"
 )
 
 // Scenarios mostly wait, so those of all stores run at once. A server that starts, and a scenario

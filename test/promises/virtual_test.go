@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/internal/testutil/kvmem"
 	"github.com/holdfast-go/holdfast/store/kvstore"
 	"github.com/holdfast-go/holdfast/store/memstore"
+	"github.com/holdfast-go/holdfast/test/testutil/kvmem"
 )
 
 func TestInVirtualTime(t *testing.T) {

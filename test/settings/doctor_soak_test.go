@@ -11,14 +11,14 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/internal/testutil/etcdtest"
-	"github.com/holdfast-go/holdfast/internal/testutil/k8stest"
-	"github.com/holdfast-go/holdfast/internal/testutil/mongotest"
-	"github.com/holdfast-go/holdfast/internal/testutil/mysqltest"
-	"github.com/holdfast-go/holdfast/internal/testutil/pgtest"
-	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
-	"github.com/holdfast-go/holdfast/internal/testutil/stores"
-	"github.com/holdfast-go/holdfast/internal/testutil/zktest"
+	"github.com/holdfast-go/holdfast/test/testutil/etcdtest"
+	"github.com/holdfast-go/holdfast/test/testutil/k8stest"
+	"github.com/holdfast-go/holdfast/test/testutil/mongotest"
+	"github.com/holdfast-go/holdfast/test/testutil/mysqltest"
+	"github.com/holdfast-go/holdfast/test/testutil/pgtest"
+	"github.com/holdfast-go/holdfast/test/testutil/redistest"
+	"github.com/holdfast-go/holdfast/test/testutil/stores"
+	"github.com/holdfast-go/holdfast/test/testutil/zktest"
 )
 
 // Each function returns a store whose server answers, but lacks the peers that a write needs.

@@ -5,9 +5,9 @@ import (
 	"testing"
 
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
-	"github.com/holdfast-go/holdfast/internal/testutil/stores"
-	_ "github.com/holdfast-go/holdfast/internal/testutil/stores/register"
+	"github.com/holdfast-go/holdfast/test/testutil/servertest"
+	"github.com/holdfast-go/holdfast/test/testutil/stores"
+	_ "github.com/holdfast-go/holdfast/test/testutil/stores/register"
 )
 
 var must = servertest.Check

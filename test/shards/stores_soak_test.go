@@ -19,9 +19,9 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
-	"github.com/holdfast-go/holdfast/internal/testutil/stores"
-	_ "github.com/holdfast-go/holdfast/internal/testutil/stores/register"
+	"github.com/holdfast-go/holdfast/test/testutil/servertest"
+	"github.com/holdfast-go/holdfast/test/testutil/stores"
+	_ "github.com/holdfast-go/holdfast/test/testutil/stores/register"
 )
 
 // workerEnv makes the test binary run as a worker, until its standard input ends.

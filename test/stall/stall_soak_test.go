@@ -16,9 +16,9 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/internal/testutil"
-	"github.com/holdfast-go/holdfast/internal/testutil/sample"
-	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
+	"github.com/holdfast-go/holdfast/test/testutil"
+	"github.com/holdfast-go/holdfast/test/testutil/sample"
+	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
 
 // waiterEnv makes the test binary run as a waiter. Its value is "STORE NUMBER URL".

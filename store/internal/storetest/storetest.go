@@ -3,6 +3,6 @@
 // also serves the gate.
 package storetest
 
-import "github.com/holdfast-go/holdfast/internal/testutil/servertest"
+import "github.com/holdfast-go/holdfast/test/testutil/servertest"
 
 var check = servertest.Check

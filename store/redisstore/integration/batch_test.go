@@ -14,8 +14,8 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/testhook"
+	"github.com/holdfast-go/holdfast/test/testutil"
 )
 
 // TestBatching checks that calls are queued while the maximum number of requests is in

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/testhook"
+	"github.com/holdfast-go/holdfast/test/testutil"
 )
 
 const crowdSize = 512

@@ -1,0 +1,112 @@
+// Package etcdtest runs real etcd servers for tests and injects faults into them.
+//
+// The server program is etcd, or the one that the environment variable
+// HOLDFAST_ETCD_SERVER names.
+package etcdtest
+
+import (
+	"cmp"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/holdfast-go/holdfast/test/testutil/servertest"
+)
+
+// User is the unprivileged user of a server with a password.
+const User = "app"
+
+// Options configures a server. The zero value is a server that starts quickly. It
+// allows leases of one second, and its data survives Kill.
+type Options struct {
+	// Tick is the heartbeat interval, and a tenth of the election timeout. The default
+	// is 10 ms, or 50 ms in an ensemble. With etcd's own default of 100 ms, the shortest
+	// lease is two seconds.
+	Tick     time.Duration
+	Durable  bool     // sync each write to disk
+	TLS      bool     // require TLS and a client certificate
+	Password string   // of root and of User, who has access only to the paths that URL returns
+	Args     []string // extra arguments, such as "--max-txn-ops=16"
+}
+
+// A Server is one etcd process.
+type Server struct {
+	servertest.Certificates // set if Options.TLS is
+
+	tb          testing.TB
+	options     Options
+	addr        string
+	metricsAddr string
+	process     *servertest.Process
+}
+
+// Start starts a server and waits until it is ready. It is killed when the test ends.
+func Start(tb testing.TB, o Options) *Server {
+	tb.Helper()
+	o.Tick = cmp.Or(o.Tick, 10*time.Millisecond)
+	peer := "http://" + servertest.Addr(tb)
+	s := newServer(tb, o, certificates(tb, o),
+		"--name=only", "--listen-peer-urls="+peer, "--initial-advertise-peer-urls="+peer, "--initial-cluster=only="+peer)
+	s.process.Ready = s.serving
+	s.Restart()
+	s.enableAuth()
+	return s
+}
+
+var shared = servertest.Once(func(tb testing.TB) *Server { return Start(tb, Options{}) })
+
+// Shared returns a default server that all tests in the process share. Tests must not
+// kill, freeze or compact it.
+func Shared(tb testing.TB) *Server {
+	tb.Helper()
+	s := *shared(tb)
+	s.tb = tb
+	return &s
+}
+
+// newServer configures a server without starting it.
+func newServer(tb testing.TB, o Options, certs servertest.Certificates, args ...string) *Server {
+	tb.Helper()
+	program := servertest.Program(tb, "HOLDFAST_ETCD_SERVER", "etcd")
+	s := &Server{Certificates: certs, tb: tb, options: o, addr: servertest.Addr(tb), metricsAddr: servertest.Addr(tb)}
+	endpoint := "http://" + s.addr
+	if o.TLS {
+		endpoint = "https://" + s.addr
+		args = append(args, "--client-cert-auth", "--trusted-ca-file="+s.CAFile(), "--cert-file="+s.CertFile(), "--key-file="+s.KeyFile())
+	}
+	if !o.Durable {
+		args = append(args, "--unsafe-no-fsync")
+	}
+	args = append(args, "--data-dir=data", "--logger=zap", "--log-level=warn", "--bcrypt-cost=4",
+		"--listen-client-urls="+endpoint, "--advertise-client-urls="+endpoint, "--listen-metrics-urls=http://"+s.metricsAddr,
+		fmt.Sprint("--heartbeat-interval=", o.Tick.Milliseconds()), fmt.Sprint("--election-timeout=", 10*o.Tick.Milliseconds()))
+	s.process = &servertest.Process{Path: program, Args: append(args, o.Args...), Dir: servertest.Dir(tb)}
+	tb.Cleanup(s.Kill)
+	return s
+}
+
+func certificates(tb testing.TB, o Options) servertest.Certificates {
+	if !o.TLS {
+		return servertest.Certificates{}
+	}
+	return servertest.NewCertificates(tb, servertest.Dir(tb))
+}
+
+// Addr returns the address for clients.
+func (s *Server) Addr() string { return s.addr }
+
+// Log returns the server's output since its last start.
+func (s *Server) Log() string { return s.process.Log() }
+
+// Kill simulates a crash and waits for the process to exit.
+func (s *Server) Kill() { s.process.Kill() }
+
+// Restart kills the server if it is running, and starts it with the same address and
+// data. For a member of an ensemble it does not wait for a quorum; see [Ensemble.Wait].
+func (s *Server) Restart() { servertest.Check(s.tb, s.process.Start()) }
+
+// Freeze suspends the process. The kernel still accepts connections for it.
+func (s *Server) Freeze() { servertest.Check(s.tb, s.process.Freeze()) }
+
+// Thaw resumes the process after Freeze.
+func (s *Server) Thaw() { servertest.Check(s.tb, s.process.Thaw()) }

@@ -1,0 +1,68 @@
+package stores
+
+import (
+	"fmt"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-go/holdfast/internal/storeurl"
+	"github.com/holdfast-go/holdfast/test/testutil"
+)
+
+type errorLog struct {
+	testing.TB
+	text string
+}
+
+func (l *errorLog) Errorf(format string, args ...any) { l.text += fmt.Sprintf(format, args...) }
+
+func TestCheckCovered(t *testing.T) {
+	var names []string
+	for _, s := range All() {
+		names = append(names, s.Name)
+	}
+	first := names[0]
+	for _, c := range []struct {
+		names  []string
+		reason string
+		want   string
+	}{
+		{names, "", ""},
+		{names[1:], "it has no server", ""},
+		{names[1:], "", "these tests do not run on " + first},
+		{names, "it has no server", "these tests run on " + first},
+	} {
+		log := &errorLog{TB: t}
+		CheckCovered(log, c.names, map[string]string{first: c.reason})
+		if got, _, _ := strings.Cut(log.text, ";"); got != c.want {
+			t.Errorf("CheckCovered(%q) with the reason %q reported %q, want %q", c.names, c.reason, log.text, c.want)
+		}
+	}
+}
+
+// A store without a test server would be missing from all tests that run on every store.
+func TestEachStoreHasATestServer(t *testing.T) {
+	var schemes []string
+	for _, s := range All() {
+		schemes = append(schemes, s.Name)
+	}
+	if !testutil.Soak {
+		schemes = append(schemes, SoakOnly...)
+	}
+	covered := []string{"kvstore", "memstore"} // Processes cannot share these.
+	for _, scheme := range schemes {
+		covered = append(covered, path.Base(storeurl.Package(scheme)))
+	}
+	dirs, err := filepath.Glob("../../../store/*store")
+	if len(dirs) == 0 {
+		t.Fatalf("found no stores: %v", err)
+	}
+	for _, dir := range dirs {
+		if name := filepath.Base(dir); !slices.Contains(covered, name) {
+			t.Errorf("the list of stores has no row for %s", name)
+		}
+	}
+}
