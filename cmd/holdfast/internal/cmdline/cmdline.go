@@ -1,4 +1,5 @@
 // Package cmdline reads the command line before cobra does, and explains the mistakes in it.
+// It also has the types of flag values that several subcommands use.
 package cmdline
 
 import (

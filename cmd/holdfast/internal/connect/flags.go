@@ -8,8 +8,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/argtext"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cmdline"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
-	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/flagtype"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
 )
@@ -34,7 +34,7 @@ type Flags struct {
 func (f *Flags) Register(c *cobra.Command) {
 	flags := c.Flags()
 	flags.SortFlags = false
-	flags.Var(flagtype.String(&f.Given, "URL"), "store", "store URL (default $HOLDFAST_STORE, or this user's embedded store)")
+	flags.Var(cmdline.String(&f.Given, "URL"), "store", "store URL (default $HOLDFAST_STORE, or this user's embedded store)")
 	flags.BoolVar(&f.System, "system", false, "use the embedded store shared by all users of this machine")
 }
 

@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/argtext"
-	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/flagtype"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cmdline"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/locker"
 	"github.com/holdfast-go/holdfast/internal/lazyregexp"
 	"github.com/holdfast-go/holdfast/internal/usertext"
@@ -31,7 +31,7 @@ func (o *Options) Register(s *pflag.FlagSet) {
 	defaults := *o
 	o.Run.RegisterSome(s, runFlags...)
 	*o = defaults
-	s.Var(flagtype.Wait(&o.CatchUp, true, "use 0 for none"), "catch-up", "at the start, run a known job's missed tick if it is at most this old")
+	s.Var(cmdline.Wait(&o.CatchUp, true, "use 0 for none"), "catch-up", "at the start, run a known job's missed tick if it is at most this old")
 }
 
 // Check validates the combination of flags.

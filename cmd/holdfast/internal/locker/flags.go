@@ -12,8 +12,8 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/argtext"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cmdline"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
-	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/flagtype"
 	"github.com/holdfast-go/holdfast/internal/duration"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
 	"github.com/holdfast-go/holdfast/schedule"
@@ -39,7 +39,7 @@ type Flags struct {
 	Every          time.Duration
 	Attempts       int
 	FinishesOnStop bool
-	SkipExit       flagtype.ExitCode
+	SkipExit       cmdline.ExitCode
 	spec           string    // the text of Schedule
 	start          time.Time // from which Tick follows
 
@@ -53,20 +53,20 @@ func (f *Flags) Register(s *pflag.FlagSet) {
 	s.StringArrayVar(&f.Also, "also", nil, "hold the lock `NAME` too; repeat the flag for more names")
 	s.BoolVarP(&f.Shared, "shared", "s", false, "hold the lock for reading, together with other shared runs")
 	s.BoolVar(&f.Write, "write", false, "hold the lock for writing, which also excludes other libraries' read-write locks")
-	s.Var(flagtype.Count(&f.Limit, holdfast.MaxLimit, "N"), "limit", "let up to N runs hold the lock at once, as a semaphore with N permits")
-	s.Var(flagtype.Count(&f.Permits, holdfast.MaxPermits, "K"), "permits", "count this run as K of the --limit (default 1)")
-	s.Var(flagtype.String(&f.spec, "SPEC"), "schedule", "run once per tick of this cron expression, and otherwise skip")
-	s.Var(flagtype.Period(&f.Every), "every", "skip if the last run started less than this long ago")
-	s.Var(flagtype.Count(&f.Attempts, holdfast.MaxAttempts, "N"), "attempts", "allow N runs per tick or period, until one succeeds (default 1)")
+	s.Var(cmdline.Count(&f.Limit, holdfast.MaxLimit, "N"), "limit", "let up to N runs hold the lock at once, as a semaphore with N permits")
+	s.Var(cmdline.Count(&f.Permits, holdfast.MaxPermits, "K"), "permits", "count this run as K of the --limit (default 1)")
+	s.Var(cmdline.String(&f.spec, "SPEC"), "schedule", "run once per tick of this cron expression, and otherwise skip")
+	s.Var(cmdline.Period(&f.Every), "every", "skip if the last run started less than this long ago")
+	s.Var(cmdline.Count(&f.Attempts, holdfast.MaxAttempts, "N"), "attempts", "allow N runs per tick or period, until one succeeds (default 1)")
 	s.BoolVar(&f.FinishesOnStop, "finishes-on-stop", false, "count exit code 0 as a success even after SIGTERM or SIGINT")
 	s.Var(&f.SkipExit, "skip-exit", "exit code of a skipped run (default 0)")
 	s.BoolVar(&f.Fair, "fair", false, "acquire the lock strictly in order of arrival")
 	s.BoolVar(&f.BreakDeadlock, "break-deadlock", false, "in a nested run, exit with 71 if waiting for the lock is a deadlock")
-	s.Var(flagtype.Duration(&f.TTL), "ttl", "time until the lock expires if renewals stop (default 30s)")
-	s.Var(flagtype.Duration(&f.MaxHold), "max-hold", "terminate the command after this long")
-	s.Var(flagtype.Duration(&f.AtLeast), "at-least", "keep the lock at least this long, even if the command exits sooner")
-	s.Var(flagtype.String(&f.Label, "TEXT"), "label", "description shown to other clients (default the command's name)")
-	s.Var(flagtype.Duration(&f.KillGrace), "kill-grace", "time for processes to exit before they are killed (default TTL/10)")
+	s.Var(cmdline.Duration(&f.TTL), "ttl", "time until the lock expires if renewals stop (default 30s)")
+	s.Var(cmdline.Duration(&f.MaxHold), "max-hold", "terminate the command after this long")
+	s.Var(cmdline.Duration(&f.AtLeast), "at-least", "keep the lock at least this long, even if the command exits sooner")
+	s.Var(cmdline.String(&f.Label, "TEXT"), "label", "description shown to other clients (default the command's name)")
+	s.Var(cmdline.Duration(&f.KillGrace), "kill-grace", "time for processes to exit before they are killed (default TTL/10)")
 	s.VarPF(exclusiveValue{&f.Shared}, "exclusive", "x", "cancel an earlier --shared, as in flock").NoOptDefVal = "true"
 }
 

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/borrow"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/driver"
@@ -69,7 +68,7 @@ func resolveNesting(ctx context.Context, client *holdfast.Client, held []Lock, n
 		// This is not exit.Held, which --held-exit and --quiet would hide.
 		return nesting{}, exit.Usagef("an outer run holds lock %q with --shared, which cannot be upgraded; add --shared to this run or remove it from the outer one", name)
 	}
-	if n.same.Lent = borrow.Ask(ctx, n.same.fingerprint()); n.same.Lent {
+	if n.same.Lent = askOuter(ctx, n.same.fingerprint()); n.same.Lent {
 		return n, nil
 	}
 	return verifyNesting(ctx, client, held, name) // The outer run may have just released the lock.

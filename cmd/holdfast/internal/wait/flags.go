@@ -4,8 +4,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cmdline"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
-	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/flagtype"
 )
 
 // RegisterWait defines the flags that limit a wait, with their spellings from flock(1).
@@ -13,15 +13,15 @@ func (w *Waiter) RegisterWait(c *cobra.Command) {
 	f := c.Flags()
 	f.SetNormalizeFunc(flockAlias)
 	const advice = "use --no-wait to fail immediately"
-	f.Var(flagtype.Wait(&w.Wait, false, advice), "wait", "maximum time to wait for the lock (default unlimited)")
+	f.Var(cmdline.Wait(&w.Wait, false, advice), "wait", "maximum time to wait for the lock (default unlimited)")
 	f.BoolVarP(&w.NoWait, "no-wait", "n", false, "fail immediately if the lock is held")
 	f.VarP(&w.heldExit, "held-exit", "E", "exit code if the lock is held, instead of 74 and 75")
-	f.VarP(flagtype.Wait(&w.Wait, true, advice), "timeout", "w", "like --wait, but 0 means --no-wait, as in flock")
+	f.VarP(cmdline.Wait(&w.Wait, true, advice), "timeout", "w", "like --wait, but 0 means --no-wait, as in flock")
 }
 
 // RegisterLimit defines only --wait.
 func (w *Waiter) RegisterLimit(c *cobra.Command, usage string) {
-	c.Flags().Var(flagtype.Wait(&w.Wait, false, "use a duration such as 30s"), "wait", usage)
+	c.Flags().Var(cmdline.Wait(&w.Wait, false, "use a duration such as 30s"), "wait", usage)
 }
 
 // RegisterOutput defines --quiet and --json for a subcommand that prints a result. They reach

@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cmdline"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/connect"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
-	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/flagtype"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/nesting"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/driver"
@@ -35,7 +35,7 @@ type Waiter struct {
 	StoreFlags connect.Flags
 	Wait       time.Duration // --wait; 0 without the flag
 	NoWait     bool
-	heldExit   flagtype.ExitCode
+	heldExit   cmdline.ExitCode
 
 	Out   *output.Printer
 	Store *connect.Store // nil until Open succeeds

@@ -16,7 +16,6 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/connect"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/crontab"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
-	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/flagtype"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/help"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
@@ -54,8 +53,8 @@ func NewCron(out *output.Printer) *cobra.Command {
 	cmd.config.Defaults.CatchUp = 5 * time.Minute
 	cmd.config.Defaults.Register(f)
 	f.BoolVar(&cmd.check, "check", false, "print each job's name and next ticks, and exit")
-	f.Var(flagtype.Count(&cmd.maxJobs, 10000, "N"), "max-jobs", "run at most N jobs at once on this replica (default unlimited)")
-	f.Var(flagtype.String(&cmd.listen, "HOST:PORT"), "listen", "serve /healthz and /readyz at this address")
+	f.Var(cmdline.Count(&cmd.maxJobs, 10000, "N"), "max-jobs", "run at most N jobs at once on this replica (default unlimited)")
+	f.Var(cmdline.String(&cmd.listen, "HOST:PORT"), "listen", "serve /healthz and /readyz at this address")
 	f.Bool("quiet", false, "log only problems")
 	f.Bool("json", false, "print one JSON object per line")
 	return c

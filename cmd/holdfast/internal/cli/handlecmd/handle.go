@@ -12,9 +12,9 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/argtext"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cmdline"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/connect"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
-	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/flagtype"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/help"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/internal/epoch"
@@ -45,7 +45,7 @@ func NewRenew(out *output.Printer) *cobra.Command {
 	c.Example = renewExamples
 	c.Annotations = map[string]string{help.Notes: renewNotes, help.SeeAlso: "stores handles"}
 	c.SuggestFor = []string{"extend", "refresh"}
-	c.Flags().Var(flagtype.Duration(&ttl), "ttl", "keep the lock at least this long from now (default the --ttl of acquire)")
+	c.Flags().Var(cmdline.Duration(&ttl), "ttl", "keep the lock at least this long from now (default the --ttl of acquire)")
 	return c
 }
 

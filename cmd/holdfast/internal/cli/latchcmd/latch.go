@@ -14,7 +14,6 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cmdline"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/connect"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
-	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/flagtype"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/help"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/lookup"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
@@ -104,7 +103,7 @@ func (l *latcher) parse(c *cobra.Command, args []string) (err error) {
 		if len(args) != 2 {
 			return exit.Usagef("expected a name and a count; use holdfast latch set NAME COUNT")
 		}
-		if l.count, err = flagtype.ParseCount(args[1], 0, holdfast.MaxCount); err != nil {
+		if l.count, err = cmdline.ParseCount(args[1], 0, holdfast.MaxCount); err != nil {
 			return exit.Usagef("invalid count %s: %w", argtext.QuoteValue(args[1]), err)
 		}
 		args = args[:1]

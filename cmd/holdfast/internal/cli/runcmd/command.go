@@ -14,7 +14,6 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cmdline"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cronchild"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
-	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/flagtype"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/help"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/locker"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
@@ -59,7 +58,7 @@ func NewRun(out *output.Printer) *cobra.Command {
 	r.registerSignals(f)
 	f.Bool("quiet", false, "print only errors, and nothing if the lock is held")
 	registerJSON(f)
-	f.VarP(flagtype.String(&r.script, "STRING"), "command", "c", "run STRING with $SHELL, or /bin/sh, instead of COMMAND")
+	f.VarP(cmdline.String(&r.script, "STRING"), "command", "c", "run STRING with $SHELL, or /bin/sh, instead of COMMAND")
 	c.RegisterFlagCompletionFunc("on-lost", cobra.FixedCompletions([]string{"kill", "warn"}, cobra.ShellCompDirectiveNoFileComp))
 	shorthands := []string{"@hourly", "@daily", "@weekly", "@monthly", "@yearly"}
 	c.RegisterFlagCompletionFunc("schedule", cobra.FixedCompletions(shorthands, cobra.ShellCompDirectiveNoFileComp))

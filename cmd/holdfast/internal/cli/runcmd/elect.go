@@ -13,7 +13,6 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/argtext"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cmdline"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
-	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/flagtype"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/help"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/locker"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
@@ -49,7 +48,7 @@ func NewElect(out *output.Printer) *cobra.Command {
 		},
 	}
 	f := c.Flags()
-	f.Var(flagtype.String(&r.Flags.Value, "TEXT"), "value", "what the leader publishes, such as its address (default the host name)")
+	f.Var(cmdline.String(&r.Flags.Value, "TEXT"), "value", "what the leader publishes, such as its address (default the host name)")
 	r.StoreFlags.Register(c)
 	r.RegisterLimit(c, "maximum time to wait for the store and the first term")
 	r.Flags.RegisterSome(f, "ttl", "label", "kill-grace")

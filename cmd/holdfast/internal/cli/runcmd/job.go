@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/borrow"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/nesting"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/proc"
 	"github.com/holdfast-go/holdfast/internal/lockjson"
@@ -30,7 +30,7 @@ type job struct {
 	out      *output.Printer
 	leases   []lease // the first one names the job in events
 	sigs     chan os.Signal
-	borrows  <-chan borrow.Request
+	borrows  <-chan nesting.Request
 	grace    time.Duration
 	warnOnly bool             // --on-lost warn
 	maxHold  <-chan time.Time // fires at --max-hold; nil without the flag

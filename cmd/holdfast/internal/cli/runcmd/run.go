@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/borrow"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/connect"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cronchild"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
@@ -167,7 +166,7 @@ func (r *runner) runCommand(g locker.Grant) error {
 	r.warnAboutSession(g.Leases[0])
 	spec := r.spec(append(r.Outer, own...), own)
 	spec.Inherit, spec.Nested = r.Store.Client.Inherit(), g.Inside
-	borrows, stop := borrow.Listen(fingerprints...)
+	borrows, stop := nesting.Listen(fingerprints...)
 	defer stop()
 	j.borrows = borrows
 	if r.Flags.MaxHold > 0 {

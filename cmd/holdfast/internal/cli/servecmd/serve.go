@@ -16,7 +16,6 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/connect"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/demo"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
-	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/flagtype"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/help"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/proc"
@@ -59,7 +58,7 @@ func NewServe(out *output.Printer) *cobra.Command {
 	f.StringVar(&s.config.Addr, "listen", defaultListen, "listen on `HOST:PORT`; port 0 selects a free one")
 	f.StringVar(&s.publicURL, "public-url", "", "behind a proxy, the `URL` that browsers use, with its path")
 	f.BoolVar(&s.allowRevoke, "allow-revoke", false, "let visitors revoke holds, open latches and reset jobs")
-	f.Var(flagtype.Duration(&s.refresh), "refresh", "time between two reads of the store (default 2s)")
+	f.Var(cmdline.Duration(&s.refresh), "refresh", "time between two reads of the store (default 2s)")
 	s.config.RegisterTLS(f)
 	f.BoolVar(&s.demo, "demo", false, "show example workers on a memory store")
 	return c

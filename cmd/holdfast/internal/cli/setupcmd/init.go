@@ -12,9 +12,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cmdline"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/connect"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
-	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/flagtype"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/help"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/internal/duration"
@@ -58,7 +58,7 @@ func NewInit(out *output.Printer) *cobra.Command {
 	in.RegisterJSON(c)
 	c.Flags().BoolVar(&in.newQuorum, "new-quorum", false, "skip the first quarantine; no lock may be held")
 	c.Flags().BoolVar(&in.print, "print", false, "print the SQL, Role or policy, and change nothing")
-	c.Flags().Var(flagtype.String(&in.account, "NAME"), "account", "with --print: who gets the rights")
+	c.Flags().Var(cmdline.String(&in.account, "NAME"), "account", "with --print: who gets the rights")
 	c.Flags().StringArrayVar(&in.locks, "lock", nil, "with --print: limit the rights to this `NAME` (repeatable)")
 	return c
 }

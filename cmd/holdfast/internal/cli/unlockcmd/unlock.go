@@ -17,7 +17,6 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cmdline"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
-	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/flagtype"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/help"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/lookup"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
@@ -65,7 +64,7 @@ func NewUnlock(out *output.Printer) *cobra.Command {
 	f.BoolVarP(&u.yes, "yes", "y", false, "do not ask for confirmation")
 	f.BoolVar(&u.unrecognized, "unrecognized", false, "also overwrite or delete what may be other data than a lock")
 	f.BoolVar(&u.reset, "reset", false, "forget a job's last run, so that its tick or period may run again")
-	f.Var(flagtype.String(&u.owner, "FINGERPRINT"), "owner", "revoke only the hold with this fingerprint, from show (implies --yes)")
+	f.Var(cmdline.String(&u.owner, "FINGERPRINT"), "owner", "revoke only the hold with this fingerprint, from show (implies --yes)")
 	f.Var(&u.token, "token", "revoke only the hold with this fencing token (implies --yes)")
 	return c
 }

@@ -1,9 +1,4 @@
-// Package borrow lets a nested run ask the outer run to keep a lock until the nested
-// run's process exits.
-//
-// They meet at a Unix socket whose name is derived from the hold's fingerprint. An
-// inherited descriptor would not do, because many programs close unknown descriptors.
-package borrow
+package nesting
 
 import (
 	"context"
@@ -17,8 +12,12 @@ import (
 	"time"
 )
 
-// timeout limits an exchange, because the other process may be stopped.
-const timeout = 5 * time.Second
+// A nested run asks the outer run to keep a lock until the nested run's process exits. They
+// meet at a Unix socket whose name is derived from the hold's fingerprint. An inherited
+// descriptor would not do, because many programs close unknown descriptors.
+
+// exchangeTimeout limits an exchange, because the other process may be stopped.
+const exchangeTimeout = 5 * time.Second
 
 // address hides the fingerprint, because other users can list the sockets.
 func address(fingerprint string) string {
@@ -29,10 +28,10 @@ func address(fingerprint string) string {
 	return "/tmp/" + name // TMPDIR may differ between the runs.
 }
 
-// Ask reports whether the run that has the hold will keep it until this process exits.
-// If that run is about to release the lock, Ask waits for it and returns false.
-func Ask(ctx context.Context, fingerprint string) bool {
-	ctx, cancel := context.WithTimeout(ctx, timeout)
+// askOuter reports whether the run that has the hold will keep it until this process exits.
+// If that run is about to release the lock, askOuter waits for it and returns false.
+func askOuter(ctx context.Context, fingerprint string) bool {
+	ctx, cancel := context.WithTimeout(ctx, exchangeTimeout)
 	defer cancel()
 	conn, err := new(net.Dialer).DialContext(ctx, "unix", address(fingerprint))
 	if err != nil {
@@ -45,14 +44,14 @@ func Ask(ctx context.Context, fingerprint string) bool {
 	return err == nil && granted
 }
 
-// Request is a call of Ask. The receiver must send one reply, which does not block.
+// Request is a call of askOuter. The receiver must send one reply, which does not block.
 type Request struct {
 	PID   int
 	Reply chan<- bool
 }
 
 // Listen delivers the requests for some holds until stop is called, which must be after the
-// release. If a hold's socket cannot be created, it has no requests and Ask returns false.
+// release. If a hold's socket cannot be created, it has no requests and askOuter returns false.
 func Listen(fingerprints ...string) (_ <-chan Request, stop func()) {
 	if runtime.GOOS == "windows" {
 		return nil, func() {}
@@ -88,7 +87,7 @@ func Listen(fingerprints ...string) (_ <-chan Request, stop func()) {
 }
 
 func serve(ctx context.Context, conn net.Conn, fingerprint string, requests chan<- Request) {
-	ctx, cancel := context.WithTimeout(ctx, timeout)
+	ctx, cancel := context.WithTimeout(ctx, exchangeTimeout)
 	defer cancel()
 	context.AfterFunc(ctx, func() { conn.Close() })
 	var given string

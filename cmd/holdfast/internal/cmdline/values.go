@@ -1,5 +1,4 @@
-// Package flagtype has the types of flag values that several subcommands use.
-package flagtype
+package cmdline
 
 import (
 	"errors"
