@@ -102,7 +102,7 @@ func TestAllocationsPerCycle(t *testing.T) {
 // startTogether starts n calls. Several are sent in batches, however the machine schedules them.
 func startTogether(t *testing.T, store *redisstore.Store, start chan<- bool, n int) {
 	if n > 1 {
-		defer testhook.TakePermits(store)()
+		defer testhook.TakeLanes(store)()
 		defer testutil.Eventually(t, "all calls are queued", func() bool { return testhook.QueuedCalls(store) == n })
 	}
 	for range n {

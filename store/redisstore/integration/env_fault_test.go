@@ -93,7 +93,7 @@ func newFaultEnv(t *testing.T, cfg faultConfig) *faultEnv {
 	}
 	t.Cleanup(func() { _ = e.client.Close(canceledContext()) })
 	if !cfg.adaptive {
-		testhook.FixPermits(e.store)
+		testhook.FixLanes(e.store)
 	}
 	if !cfg.registry {
 		testhook.PauseRegistry(e.store)

@@ -44,7 +44,7 @@ func TestFaultCancelAcquire(t *testing.T) {
 	forEachDelay(t, func(t *testing.T, cfg faultConfig, delay delayMode) {
 		e := newFaultEnv(t, cfg)
 		e.enableInlineRequests()
-		testhook.AddPermit(e.store) // one for each of acquireCalls
+		testhook.AddLane(e.store) // one for each of acquireCalls
 		delay.start(e.link, e.acquireSHA)
 		e.cancelAcquires(func(name string) { delay.wait(e.link, t, e.requestPattern(e.acquireSHA, name)) })
 		if delay.brief {
@@ -321,7 +321,7 @@ func TestCancelDuringHello(t *testing.T) {
 	e := newFaultEnv(t, faultConfig{timeout: waitTimeout})
 	e.enableInlineRequests()
 	e.link.ClearHistory()
-	testhook.AddPermit(e.store)
+	testhook.AddLane(e.store)
 	e.link.HoldReplies("hello", e.key("first"))
 	try := func(ctx context.Context, name string) <-chan error {
 		return async(func() error { _, err := e.client.Mutex(name, longTTL).TryLock(ctx); return err })

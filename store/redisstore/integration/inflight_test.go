@@ -88,7 +88,7 @@ func TestCallWaitsForOpenConnectionIfServerIsFull(t *testing.T) {
 func TestQueuedCallEndsWithItsContext(t *testing.T) {
 	t.Parallel()
 	m := newMergeEnv(t, redistest.Start(t, redistest.Spec{}).URL())
-	defer testhook.TakePermits(m.store)()
+	defer testhook.TakeLanes(m.store)()
 	timers := timerq.NewTimers(func(f func(context.Context)) bool { go f(t.Context()); return true })
 	for want, timeout := range map[error]time.Duration{context.Canceled: time.Hour, context.DeadlineExceeded: 200 * time.Millisecond} {
 		caller, cancel := context.WithCancel(t.Context())

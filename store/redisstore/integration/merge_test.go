@@ -59,7 +59,7 @@ func (m mergeEnv) together(ops ...func()) {
 	m.Helper()
 	var wg sync.WaitGroup
 	defer wg.Wait()
-	defer testhook.TakePermits(m.store)()
+	defer testhook.TakeLanes(m.store)()
 	for i, op := range ops {
 		wg.Go(op)
 		testutil.Eventually(m, "the operation is queued", func() bool { return testhook.QueuedCalls(m.store) > i })
@@ -201,7 +201,7 @@ func TestResentBatch(t *testing.T) {
 	<-reset
 }
 
-// A caller that leaves a batch in flight affects neither the other calls nor the permit.
+// A caller that leaves a batch in flight affects neither the other calls nor the lane.
 func TestCancelInBatch(t *testing.T) {
 	t.Parallel()
 	e := newFaultEnv(t, faultConfig{})
@@ -216,7 +216,7 @@ func TestCancelInBatch(t *testing.T) {
 		mergeEnv{t, ctx, e.store}.try(m.request("canceled"), driver.ErrUnknown)()
 		e.link.Resume()
 	}, m.try(m.request("other"), nil))
-	e.must(testutil.Receive(t, "all permits", async(func() error { testhook.TakePermits(e.store)(); return nil })))
+	e.must(testutil.Receive(t, "all lanes", async(func() error { testhook.TakeLanes(e.store)(); return nil })))
 }
 
 // A release cannot rely on the epoch of a server that has lost the pinned script. It must not

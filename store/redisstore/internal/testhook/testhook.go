@@ -20,8 +20,8 @@ import (
 // The range of the number of concurrent requests per server. Further calls are queued.
 const MinInFlight, MaxInFlight = transport.MinInFlight, transport.MaxInFlight
 
-// FixPermits keeps the known servers at MinInFlight, however slow the machine is.
-func FixPermits(s *redisstore.Store) { transportHooks(s).FixPermits() }
+// FixLanes keeps the known servers at MinInFlight, however slow the machine is.
+func FixLanes(s *redisstore.Store) { transportHooks(s).FixLanes() }
 
 // Connect returns the client and options that Open would create for url.
 func Connect(url string) (redis.UniversalClient, *redisstore.Options, error) {
@@ -48,14 +48,14 @@ func ScriptSHAs(l redisstore.Layout) (batch, renew string) {
 	return set.Batch.SHA(), set.Renew.SHA()
 }
 
-// QueuedCalls returns the number of calls that wait for a permit.
+// QueuedCalls returns the number of calls that wait for a lane.
 func QueuedCalls(s *redisstore.Store) int { return transportHooks(s).QueuedCalls() }
 
-// TakePermits makes calls to the known servers queue until release is called.
-func TakePermits(s *redisstore.Store) (release func()) { return transportHooks(s).TakePermits() }
+// TakeLanes makes calls to the known servers queue until release is called.
+func TakeLanes(s *redisstore.Store) (release func()) { return transportHooks(s).TakeLanes() }
 
-// AddPermit allows one more request in flight to the store's only server.
-func AddPermit(s *redisstore.Store) { transportHooks(s).AddPermit() }
+// AddLane allows one more request in flight to the store's only server.
+func AddLane(s *redisstore.Store) { transportHooks(s).AddLane() }
 
 // AgeMasterState makes the handshakes with all cluster nodes seem d older.
 func AgeMasterState(s *redisstore.Store, d time.Duration) { transportHooks(s).AgeMasterState(d) }

@@ -15,16 +15,16 @@ import (
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
 )
 
-// A batcher limits the requests in flight to one server. Each request needs a permit.
-// A call that gets a permit is sent at once, from its caller's goroutine. Calls that arrive
-// while all permits are in use are queued and then sent together, like a group commit. A
+// A batcher limits the requests in flight to one server. Each request needs a lane.
+// A call that gets a lane is sent at once, from its caller's goroutine. Calls that arrive
+// while all lanes are in use are queued and then sent together, like a group commit. A
 // busy program thus shares round trips and script calls, and an idle one never waits.
 //
-// A request that ends while calls are queued passes its permit to a new goroutine, which
+// A request that ends while calls are queued passes its lane to a new goroutine, which
 // sends batches until the queue is empty. If the client ignores deadlines, such a goroutine
 // sends single calls too.
 //
-// Renewals need permits too, so the permits also limit the number of connections. Their
+// Renewals need lanes too, so the lanes also limit the number of connections. Their
 // number follows the round-trip time and the load; see inFlightLimit.
 type batcher struct {
 	transport   *Transport
@@ -34,13 +34,13 @@ type batcher struct {
 	calls       atomic.Int32 // those that are queued or in flight
 
 	mu           sync.Mutex      // guards the fields below
-	free         int             // unused permits; negative after the limit has fallen
+	free         int             // unused lanes; negative after the limit has fallen
 	reservations []chan struct{} // blocked calls of reserve; each has capacity 1
 	queue        []*pendingCall
 	gathering    int     // see gather
 	alarms       []alarm // see wakeSoonLocked
 	lastSize     int     // of the latest batch
-	queueSkipped bool    // the last permit went to a reservation although calls were queued
+	queueSkipped bool    // the last lane went to a reservation although calls were queued
 }
 
 const (
@@ -52,11 +52,11 @@ const (
 
 func newBatcher(t *Transport, n *Node, r replication) *batcher {
 	b := &batcher{transport: t, node: n, replication: r, free: MinInFlight}
-	b.limit.permits, b.limit.ceiling = MinInFlight, ceilingFor(dial.OptionsOf(n.rdb), 1+min(t.config.Replicas, 1))
+	b.limit.lanes, b.limit.ceiling = MinInFlight, ceilingFor(dial.OptionsOf(n.rdb), 1+min(t.config.Replicas, 1))
 	return b
 }
 
-// run runs c, as part of a batch if no permit is free. It returns by the deadline of ctx.
+// run runs c, as part of a batch if no lane is free. It returns by the deadline of ctx.
 func (b *batcher) run(ctx context.Context, c *Call) Result {
 	b.calls.Add(1)
 	defer b.calls.Add(-1)
@@ -71,11 +71,11 @@ func (b *batcher) run(ctx context.Context, c *Call) Result {
 func (b *batcher) runOnce(ctx context.Context, c *Call) Result {
 	brief := mayWaitBriefly(ctx)
 	b.mu.Lock()
-	permitted := b.free > 0 && b.gathering == 0
-	if permitted {
+	hasLane := b.free > 0 && b.gathering == 0
+	if hasLane {
 		b.free--
 	}
-	if permitted && b.transport.honorsDeadline {
+	if hasLane && b.transport.honorsDeadline {
 		b.mu.Unlock()
 		defer b.release()
 		return b.execSingle(ctx, c)
@@ -87,7 +87,7 @@ func (b *batcher) runOnce(ctx context.Context, c *Call) Result {
 		b.wakeSoonLocked(p)
 	}
 	b.mu.Unlock()
-	if permitted {
+	if hasLane {
 		b.release() // starts a goroutine for p
 	}
 	return b.await(p, brief)
@@ -108,7 +108,7 @@ func (b *batcher) execSingle(ctx context.Context, c *Call) (res Result) {
 	return res
 }
 
-// reserve obtains a permit for an unbatched request, which must then call release. It
+// reserve obtains a lane for an unbatched request, which must then call release. It
 // returns false if ctx ends first. Reservations go ahead of queued calls, because they
 // are usually rare and take no longer than a full batch. If both kinds keep waiting,
 // they alternate.
@@ -133,10 +133,10 @@ func (b *batcher) reserve(ctx context.Context) bool {
 	if i >= 0 {
 		b.reservations = slices.Delete(b.reservations, i, i+1)
 	}
-	return i < 0 // the permit arrived just as ctx ended
+	return i < 0 // the lane arrived just as ctx ended
 }
 
-// reserveOrBypass is like reserve, but proceeds without a permit after an eighth of the
+// reserveOrBypass is like reserve, but proceeds without a lane after an eighth of the
 // remaining time. Stalled requests therefore cannot block renewals or queries.
 func (b *batcher) reserveOrBypass(ctx context.Context) (release func()) {
 	remaining := task.Timeout
@@ -151,10 +151,10 @@ func (b *batcher) reserveOrBypass(ctx context.Context) (release func()) {
 	return func() {}
 }
 
-// release returns a permit.
+// release returns a lane.
 func (b *batcher) release() {
 	for {
-		batch := b.passPermit()
+		batch := b.passLane()
 		if batch == nil || b.transport.tasks.Go(func() { b.drain(batch) }) {
 			return
 		}
@@ -169,9 +169,9 @@ func failClosed(batch []*pendingCall) {
 	}
 }
 
-// passPermit gives the caller's permit to a reservation or frees it, unless it returns a
-// batch, which the caller must then send with that permit.
-func (b *batcher) passPermit() (batch []*pendingCall) {
+// passLane gives the caller's lane to a reservation or frees it, unless it returns a
+// batch, which the caller must then send with that lane.
+func (b *batcher) passLane() (batch []*pendingCall) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.free < 0 {

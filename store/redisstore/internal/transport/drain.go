@@ -6,12 +6,12 @@ import (
 	"github.com/holdfast-go/holdfast/internal/stack"
 )
 
-// drain sends batch, and further batches for as long as it keeps the permit.
+// drain sends batch, and further batches for as long as it keeps the lane.
 func (b *batcher) drain(batch []*pendingCall) {
 	stack.Grow()
-	defer b.useIdlePermit() // the permit may have gone to a reservation
-	for ; batch != nil; batch = b.passPermit() {
-		b.useIdlePermit()
+	defer b.useIdleLane() // the lane may have gone to a reservation
+	for ; batch != nil; batch = b.passLane() {
+		b.useIdleLane()
 		if b.transport.tasks.Stopped() {
 			failClosed(batch)
 		} else {
@@ -48,7 +48,7 @@ func (b *batcher) flush(batch []*pendingCall) {
 
 // gather gives the callers of a batch their results, and waits until they run. They often
 // send their next requests at once. Those are queued meanwhile and so form the next batch. If each
-// took a permit, there would be none left for most of them until a round trip later.
+// took a lane, there would be none left for most of them until a round trip later.
 func (b *batcher) gather(batch []*pendingCall) {
 	b.mu.Lock()
 	b.gathering++
@@ -63,8 +63,8 @@ func (b *batcher) gather(batch []*pendingCall) {
 	b.mu.Unlock()
 }
 
-// useIdlePermit starts another batch if calls are still queued although a permit is free.
-func (b *batcher) useIdlePermit() {
+// useIdleLane starts another batch if calls are still queued although a lane is free.
+func (b *batcher) useIdleLane() {
 	b.mu.Lock()
 	idle := b.free > 0 && b.gathering == 0 && len(b.queue) > 0
 	if idle {

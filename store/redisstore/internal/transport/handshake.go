@@ -157,7 +157,7 @@ func (t *Transport) setMaster(n *Node, m *masterState) {
 	n.mayFailOver.Store(!m.cluster && (m.replicated || m.replID == ""))
 	n.handshakeTime.Store(int64(time.Since(m.started)))
 	for _, b := range n.batchers() {
-		b.addPermits(b.limit.restart(m.spareConns))
+		b.addLanes(b.limit.restart(m.spareConns))
 	}
 	m.epochText = m.epoch.text()
 	n.master.Store(m)

@@ -8,9 +8,9 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-func TestPermitsFollowFastestRequest(t *testing.T) {
-	l := inFlightLimit{permits: MinInFlight, ceiling: MaxInFlight}
-	permits := MinInFlight
+func TestLanesFollowFastestRequest(t *testing.T) {
+	l := inFlightLimit{lanes: MinInFlight, ceiling: MaxInFlight}
+	lanes := MinInFlight
 	for _, step := range []struct {
 		name      string
 		handshake bool
@@ -27,31 +27,31 @@ func TestPermitsFollowFastestRequest(t *testing.T) {
 		{"a new master on this machine", true, minSamples, 50 * time.Microsecond, MinInFlight},
 	} {
 		if step.handshake {
-			permits += l.restart(math.MaxInt)
+			lanes += l.restart(math.MaxInt)
 		}
 		for range step.requests {
-			permits += l.observe(step.took, fewCalls+1)
+			lanes += l.observe(step.took, fewCalls+1)
 		}
-		if permits != step.want {
-			t.Errorf("%s: %d permits, want %d", step.name, permits, step.want)
+		if lanes != step.want {
+			t.Errorf("%s: %d lanes, want %d", step.name, lanes, step.want)
 		}
 	}
 }
 
-func TestFewCallsToDistantServerGetAllPermits(t *testing.T) {
+func TestFewCallsToDistantServerGetAllLanes(t *testing.T) {
 	for took, want := range map[time.Duration]int{distant - 1: MinInFlight, distant: MaxInFlight} {
-		l := inFlightLimit{permits: MinInFlight, allowed: MaxInFlight}
+		l := inFlightLimit{lanes: MinInFlight, allowed: MaxInFlight}
 		for range minSamples {
 			l.observe(took, fewCalls)
 		}
-		few := l.permits
-		if l.observe(took, 64); few != want || l.permits != MinInFlight {
-			t.Errorf("at %v: %d permits, and %d under load; want %d and %d", took, few, l.permits, want, MinInFlight)
+		few := l.lanes
+		if l.observe(took, 64); few != want || l.lanes != MinInFlight {
+			t.Errorf("at %v: %d lanes, and %d under load; want %d and %d", took, few, l.lanes, want, MinInFlight)
 		}
 	}
 }
 
-func TestPermitsLeaveHalfOfPool(t *testing.T) {
+func TestLanesLeaveHalfOfPool(t *testing.T) {
 	for i, c := range []struct {
 		options        *redis.Options
 		batchers, want int

@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
 )
 
-// A pendingCall is a call that is waiting for a permit or for the reply to its batch.
+// A pendingCall is a call that is waiting for a lane or for the reply to its batch.
 type pendingCall struct {
 	call Call
 	ctx  context.Context

@@ -33,17 +33,17 @@ func (h TestHooks) QueuedCalls() (n int) {
 	return n
 }
 
-func (h TestHooks) FixPermits() {
+func (h TestHooks) FixLanes() {
 	for _, b := range h.batchers() {
 		b.limit.mu.Lock()
 		b.limit.ceiling = MinInFlight
 		b.limit.mu.Unlock()
-		b.addPermits(b.limit.restart(0))
+		b.addLanes(b.limit.restart(0))
 	}
 }
 
-func (h TestHooks) TakePermits() (release func()) {
-	h.FixPermits()
+func (h TestHooks) TakeLanes() (release func()) {
+	h.FixLanes()
 	taken := slices.Repeat(h.batchers(), MinInFlight)
 	for _, b := range taken {
 		b.reserve(context.Background())
@@ -55,7 +55,7 @@ func (h TestHooks) TakePermits() (release func()) {
 	}
 }
 
-func (h TestHooks) AddPermit() { h.T.single.batcher.release() }
+func (h TestHooks) AddLane() { h.T.single.batcher.release() }
 
 func (h TestHooks) AgeMasterState(d time.Duration) {
 	r := h.T.cluster
