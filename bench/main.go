@@ -19,20 +19,17 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/holdfast-go/holdfast/bench/internal/contestants"
+	"github.com/holdfast-go/holdfast/bench/internal/reports"
+	"github.com/holdfast-go/holdfast/bench/internal/workloads"
 )
 
 func main() {
-	runIfChild()
+	contestants.ServeIfWorker()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	exit(bench(ctx, os.Args[1:]))
-}
-
-// runIfChild does not return in a process that the benchmark has started.
-func runIfChild() {
-	if config := os.Getenv(workerVariable); config != "" {
-		exit(serve(config, os.Stdin, os.Stdout))
-	}
 }
 
 func exit(err error) {
@@ -89,78 +86,78 @@ func bench(ctx context.Context, args []string) error {
 	if err != nil {
 		return err
 	}
-	p, err := newPlan(o)
+	p, s, err := newPlan(o)
 	if err != nil {
 		return err
 	}
-	earlier, err := prepareFiles(o, p.suite)
+	earlier, err := prepareFiles(o, s)
 	if err != nil {
 		return err
 	}
 	began := time.Now()
-	r := p.run(ctx)
-	r.Runs = []string{describeRun(began, o.method)}
-	r.merge(earlier)
-	r.print(os.Stdout, p.suite.benchmarks)
+	r := reports.Report{Results: p.Run(ctx)}
+	r.Runs = []string{reports.DescribeRun(began, o.method)}
+	r.Merge(earlier)
+	r.Print(os.Stdout, s.Benchmarks)
 	if o.json != "" {
-		err = r.save(o.json)
+		err = r.Save(o.json)
 	}
 	if o.into != "" && ctx.Err() == nil {
-		err = errors.Join(err, p.suite.publish(o.into, r))
+		err = errors.Join(err, s.Publish(o.into, r))
 	}
-	return errors.Join(err, r.failure(), ctx.Err())
+	return errors.Join(err, r.Failure(), ctx.Err())
 }
 
 // prepareFiles finds bad paths before the run, and returns the results to merge.
-func prepareFiles(o options, s suite) (earlier results, err error) {
-	if o.stores && inMemory(os.TempDir()) {
+func prepareFiles(o options, s reports.Suite) (earlier workloads.Results, err error) {
+	if o.stores && reports.InMemory(os.TempDir()) {
 		return earlier, fmt.Errorf("%s is in memory, where commits are not durable; set TMPDIR to a directory on a disk", os.TempDir())
 	}
 	if o.into != "" {
-		err = s.checkPages(o.into)
+		err = s.CheckPages(o.into)
 	}
 	if err == nil && o.profiles != "" {
 		err = os.MkdirAll(o.profiles, 0o777)
 	}
 	if err == nil && o.merge != "" {
-		err = earlier.load(o.merge)
+		err = earlier.Load(o.merge)
 	}
 	return earlier, err
 }
 
-func newPlan(o options) (plan, error) {
-	p := plan{sizes: fullSizes, profiles: o.profiles, progress: os.Stderr}
+func newPlan(o options) (p workloads.Plan, s reports.Suite, err error) {
+	p = workloads.Plan{Sizes: workloads.FullSizes, Profiles: o.profiles, Progress: os.Stderr}
 	if o.quick {
-		p.sizes = quickSizes
+		p.Sizes = workloads.QuickSizes
 	} else if o.stores {
-		p.rounds, p.duration = 9, 700*time.Millisecond // a hand-off can take 250 ms
+		p.Rounds, p.Duration = 9, 700*time.Millisecond // a hand-off can take 250 ms
 	}
-	p.duration = cmp.Or(o.duration, p.duration)
-	p.rounds, p.coldRounds = cmp.Or(o.rounds, p.rounds), cmp.Or(o.rounds, p.coldRounds)
-	if p.suite = librarySuite(p.sizes); o.stores {
-		p.suite = storeSuite()
+	p.Duration = cmp.Or(o.duration, p.Duration)
+	p.Rounds, p.ColdRounds = cmp.Or(o.rounds, p.Rounds), cmp.Or(o.rounds, p.ColdRounds)
+	if s = reports.LibrarySuite(p.Sizes); o.stores {
+		s = reports.StoreSuite()
 	}
 	run, without := splitList(o.run), splitList(o.without)
-	var benchmarks, contestants []string
-	for _, b := range p.suite.benchmarks {
-		benchmarks = append(benchmarks, b.id())
-		if slices.ContainsFunc(run, b.matches) || len(run) == 0 && !b.onRequest && (!o.quick || len(b.targets) > 0) {
-			contestants = append(contestants, namesOf(b.contestants)...)
-			b.contestants = slices.DeleteFunc(slices.Clone(b.contestants), func(c contestant) bool { return slices.Contains(without, c.name) })
-			p.selected = append(p.selected, b)
+	var benchmarks, names []string
+	for _, b := range s.Benchmarks {
+		benchmarks = append(benchmarks, b.ID())
+		if slices.ContainsFunc(run, b.Matches) || len(run) == 0 && !b.OnRequest && (!o.quick || len(b.Targets) > 0) {
+			names = append(names, contestants.NamesOf(b.Contestants)...)
+			b.Contestants = slices.DeleteFunc(slices.Clone(b.Contestants), func(c contestants.Contestant) bool { return slices.Contains(without, c.Name) })
+			p.Selected = append(p.Selected, b)
 		}
 	}
 	for _, name := range run {
-		if !slices.ContainsFunc(p.selected, func(b benchmark) bool { return b.matches(name) }) {
-			return p, unknown("benchmark", name, benchmarks)
+		if !slices.ContainsFunc(p.Selected, func(b workloads.Benchmark) bool { return b.Matches(name) }) {
+			return p, s, unknown("benchmark", name, benchmarks)
 		}
 	}
 	for _, name := range without {
-		if !slices.Contains(contestants, name) {
-			return p, unknown("contestant", name, contestants)
+		if !slices.Contains(names, name) {
+			return p, s, unknown("contestant", name, names)
 		}
 	}
-	return p, nil
+	return p, s, nil
 }
 
 func splitList(list string) []string {

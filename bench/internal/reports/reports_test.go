@@ -1,0 +1,95 @@
+package reports
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-go/holdfast/bench/internal/contestants"
+	"github.com/holdfast-go/holdfast/bench/internal/page"
+	"github.com/holdfast-go/holdfast/bench/internal/workloads"
+	"github.com/holdfast-go/holdfast/test/testutil/servertest"
+)
+
+func (r Report) add(benchmark, contestant, key string, rounds ...float64) {
+	for i, v := range rounds {
+		r.Rows = append(r.Rows, workloads.Row{Benchmark: benchmark, Contestant: contestant, Round: i + 1, Values: workloads.Values{key: v}})
+	}
+}
+
+func TestVerdicts(t *testing.T) {
+	b := workloads.Benchmark{Store: workloads.RedisStore, Workload: workloads.Serial, Contestants: contestants.Libraries("own", "broken", "absent")}
+	r := Report{new(workloads.Results)}
+	r.add(b.ID(), "own", "p50", 10, 40, 30)
+	r.add(b.ID(), "low", "p50", 20, 20, 30)
+	r.add(b.ID(), "high", "p50", 5, 80, 60)
+	r.add(b.ID(), "broken", "p50", 1)
+	r.Rows = append(r.Rows, workloads.Row{Benchmark: b.ID(), Contestant: "broken", Round: 2, Problem: "stuck"})
+	for want, target := range map[string]workloads.Target{
+		"median cycle ÷ low|1 [0.5–2]|≤ 1|yes":                 workloads.AtMost("p50", 1, "high", "low"),
+		"median cycle ÷ low|1 [0.5–2]|< 1|**no**":              workloads.Below("p50", 1, "low", "high"),
+		"median cycle ÷ high|0.5 [0.5–2]|≥ 1|**no**":           workloads.AtLeast("p50", 1, "high", "low"),
+		"median cycle ÷ low|1 [0.5–2]|≤ 1|yes, without absent": workloads.AtMost("p50", 1, "low", "absent"),
+		"median cycle ÷ absent|–|≤ 1|not measured":             workloads.AtMost("p50", 1, "absent"),
+		"median cycle, µs|30 [10–40]|≤ 1,500|yes":              workloads.AtMost("p50", 1500),
+		"median cycle, µs|1|≤ 2|**failed**":                    workloads.AtMost("p50", 2).Of(1),
+		"median cycle, µs|30 [10–40]|–|–":                      {Key: "p50"},
+	} {
+		if got := strings.Join(r.judge(b, target)[1:], "|"); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}
+
+// copyPages returns a directory with copies of the pages that -into rewrites.
+func copyPages(t *testing.T) string {
+	dir := t.TempDir()
+	for _, name := range []string{performancePage, storesPage, benchPage} {
+		text, err := os.ReadFile(filepath.Join("../../..", name))
+		servertest.Check(t, err)
+		servertest.Check(t, os.MkdirAll(filepath.Join(dir, filepath.Dir(name)), 0o755))
+		servertest.Check(t, os.WriteFile(filepath.Join(dir, name), text, 0o644))
+	}
+	return dir
+}
+
+func TestYardsticksCompareTheSameRound(t *testing.T) {
+	r := Report{new(workloads.Results)}
+	r.add("etcd/serial", "Holdfast", "rate", 10, 40, 30)
+	r.add("etcd/serial", "concurrency.Mutex", "rate", 20, 50, 10)
+	table := yardsticksSection(r, StoreSuite().Benchmarks)
+	for _, want := range []string{"| etcd | 1 goroutine | concurrency.Mutex | 0.8 |", "| MySQL | 1 goroutine | bare MySQL | – |"} {
+		if !strings.Contains(table, want) {
+			t.Errorf("no row %s in:\n%s", want, table)
+		}
+	}
+}
+
+func TestPublishMergedResults(t *testing.T) {
+	dir := copyPages(t)
+	var loaded workloads.Results
+	first, second := Report{new(workloads.Results)}, Report{new(workloads.Results)}
+	first.add("redis-0.25ms/serial", "Holdfast", "p50", 200)
+	first.add("redis-0.25ms/serial", "redsync", "p50", 111)
+	first.add("redis-0.25ms/contended", "redsync", "rate", 22_222)
+	second.add("redis-0.25ms/ping", "PING", "p50", 612)
+	second.add("redis-0.25ms/contended", "Holdfast", "rate", 33_333)
+	servertest.Check(t, first.Save(filepath.Join(dir, "first")))
+	servertest.Check(t, loaded.Load(filepath.Join(dir, "first")))
+	second.Merge(loaded)
+	servertest.Check(t, StoreSuite().Publish(dir, second))
+	servertest.Check(t, LibrarySuite(workloads.FullSizes).Publish(dir, second))
+
+	table, err := page.Section(filepath.Join(dir, performancePage), "libraries")
+	servertest.Check(t, err)
+	if !strings.Contains(table, "| 0.555 |") || !strings.Contains(table, "33,333") || strings.Contains(table, "22,222") {
+		t.Errorf("want the first run of serial and only the second of contended:%s", table)
+	}
+	if want := "0.25 ms of delay each way (round trip: 0.61 ms)"; !strings.Contains(table, want) {
+		t.Errorf("no %q in:%s", want, table)
+	}
+	if chart, err := os.ReadFile(filepath.Join(dir, performanceChart)); err != nil || string(chart) != page.Chart(table) {
+		t.Errorf("the chart was not drawn from the table: %v", err)
+	}
+}

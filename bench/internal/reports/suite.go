@@ -1,0 +1,35 @@
+// Package reports turns measurements into tables and verdicts, and writes them into the docs.
+package reports
+
+import "github.com/holdfast-go/holdfast/bench/internal/workloads"
+
+// A Suite is the benchmarks of one run, and the sections of the docs that show them.
+type Suite struct {
+	Benchmarks []workloads.Benchmark
+	sections   []section
+}
+
+// LibrarySuite returns the suite of a plain run.
+func LibrarySuite(s workloads.Sizes) Suite {
+	return Suite{
+		workloads.LibraryBenchmarks(s),
+		[]section{
+			{page: performancePage, name: "libraries", render: librariesSection(workloads.RedisNear), chart: performanceChart},
+			{page: performancePage, name: "distant", render: librariesSection(workloads.RedisFar)},
+			{page: performancePage, name: "loopback", render: librariesSection(workloads.RedisStore)},
+			{page: performancePage, name: "shared", render: sharedSection},
+			{page: performancePage, name: "renewal", render: renewalSection},
+			{page: performancePage, name: "quorum", render: quorumSection},
+			{page: benchPage, name: "targets", render: targetsSection},
+		},
+	}
+}
+
+// StoreSuite returns the suite of -stores.
+func StoreSuite() Suite {
+	return Suite{workloads.StoreBenchmarks(), []section{
+		{page: performancePage, name: "yardsticks", render: yardsticksSection},
+		{page: benchPage, name: "store targets", render: targetsSection},
+		{page: storesPage, name: "comparison", render: storesSection},
+	}}
+}

@@ -1,0 +1,39 @@
+package workloads
+
+import (
+	"database/sql"
+	"testing"
+
+	"github.com/jackc/pgx/v5"
+	_ "github.com/jackc/pgx/v5/stdlib"
+
+	"github.com/holdfast-go/holdfast/bench/internal/contestants"
+	"github.com/holdfast-go/holdfast/test/testutil/pgtest"
+)
+
+var postgresStore = Store{Name: "postgres", Title: "PostgreSQL", start: startPostgres}
+
+func startPostgres(tb testing.TB) deployment {
+	s := pgtest.Start(tb, pgtest.Options{
+		Durable: true, Settings: []string{"shared_preload_libraries=pg_stat_statements", "pg_stat_statements.track=none"},
+	})
+	s.Exec(tb, "CREATE EXTENSION pg_stat_statements")
+	url := s.URL(tb)
+	return deployment{url: func(testing.TB) string { return url }, admin: s.AdminURL(), version: "PostgreSQL " + contestants.VersionIn(s.Exec(tb, "SHOW server_version"))}
+}
+
+// openPostgresMeter turns on the counting of statements for this trial only, because it
+// slows the server.
+func openPostgresMeter(t *trial) sqlMeter {
+	config, err := pgx.ParseConfig(t.url)
+	t.check(err)
+	db, err := sql.Open("pgx", t.servers.admin)
+	t.check(err)
+	t.Cleanup(func() { db.Close() })
+	_, err = db.ExecContext(t.ctx, "ALTER ROLE "+pgx.Identifier{config.User}.Sanitize()+" SET pg_stat_statements.track = 'top'")
+	t.check(err)
+	return func() (u sqlUsage) {
+		t.check(db.QueryRowContext(t.ctx, contestants.PostgresUsage).Scan(&u.statements, &u.connections))
+		return u
+	}
+}

@@ -1,6 +1,0 @@
-package main
-
-import "syscall"
-
-// childAttributes make the kernel kill a child when this process dies.
-func childAttributes() *syscall.SysProcAttr { return &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL} }
