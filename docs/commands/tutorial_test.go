@@ -3,6 +3,7 @@
 package commands
 
 import (
+	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -13,7 +14,45 @@ import (
 	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
 
-// saveProgram is the tutorial's Go block. TestGoBlocks keeps the two equal.
+// workerProgram is the tutorial's first Go block. TestGoBlocks keeps the two equal.
+const workerProgram = `
+package main
+
+import (
+	"context"
+	"fmt"
+	"log"
+	"os"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+	_ "github.com/holdfast-go/holdfast/store/redisstore" // registers redis://
+)
+
+func main() {
+	ctx := context.Background()
+	locks, err := holdfast.Open(ctx, os.Getenv("HOLDFAST_STORE"), nil)
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer locks.Close(ctx)
+
+	err = locks.Do(ctx, "report", func(ctx context.Context, lease *holdfast.Lease) error {
+		fmt.Println("working with token", lease.Token())
+		select {
+		case <-time.After(10 * time.Minute): // stands for the real work
+			return nil
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	})
+	if err != nil {
+		log.Print(err)
+	}
+}
+`
+
+// saveProgram is the tutorial's second Go block.
 const saveProgram = `
 package main
 
@@ -45,7 +84,7 @@ func TestTutorial(t *testing.T) {
 	t.Parallel()
 	p := openPage(t, "tutorial.md")
 	server := p.redis("localhost:6379")
-	p.goInClone("save/main.go", p.rewrite(saveProgram))
+	p.goInClone(map[string]string{"worker/main.go": workerProgram, "save/main.go": p.rewrite(saveProgram)})
 	p.showsThisHost("laptop")
 	p.varies(timeOfDay, duration, processID)
 	p.remember(token)
@@ -53,6 +92,7 @@ func TestTutorial(t *testing.T) {
 	// A reader types slowly enough for these.
 	p.before("--no-wait", func() { p.await("holdfast show report") })
 	p.after("kill $!", func() { p.try("wait $!") })
+	p.before("cat worker.log", func() { p.sh("wait $!") })
 	p.before("holdfast ls", func() { p.await("holdfast ls | grep report") })
 
 	if !testutil.Soak {
@@ -70,13 +110,19 @@ func TestTutorial(t *testing.T) {
 	p.run()
 }
 
-// goInClone adds a go command that works in the repository, with one more file that only it
+// goInClone adds a go command that works in the repository, with further files that only it
 // sees. It installs programs on the page's PATH.
-func (p *page) goInClone(name, content string) {
+func (p *page) goInClone(files map[string]string) {
 	p.t.Helper()
 	root, err := filepath.Abs("../..")
 	servertest.Check(p.t, err)
-	overlay := p.file("overlay.json", fmt.Sprintf(`{"Replace": {%q: %q}}`, filepath.Join(root, name), p.file(name, content)))
+	replace := map[string]string{}
+	for name, content := range files {
+		replace[filepath.Join(root, name)] = p.file(name, content)
+	}
+	text, err := json.Marshal(map[string]any{"Replace": replace})
+	servertest.Check(p.t, err)
+	overlay := p.file("overlay.json", string(text))
 	// With the test's own settings and flags, go finds the packages and the command up to date.
 	var env []string
 	for _, v := range os.Environ() {

@@ -1,0 +1,165 @@
+//go:build unix
+
+package docs
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/http"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/fence"
+	"github.com/holdfast-go/holdfast/fence/redisfence"
+	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
+	"github.com/holdfast-go/holdfast/monitor/slogmonitor"
+	_ "github.com/holdfast-go/holdfast/store/redisstore"
+)
+
+// This file runs the service of guides/library.md on Redis.
+
+func sell(ctx context.Context, locks *holdfast.Client, rdb *redis.Client, item string) (sold bool, err error) {
+	mutex := locks.Mutex("item:"+item, &holdfast.MutexOptions{Wait: 5 * time.Second, MaxHold: time.Minute})
+	err = mutex.Do(ctx, func(ctx context.Context, lease *holdfast.Lease) error {
+		stock, err := redisfence.Do(ctx, rdb, lease, "GET", "stock:"+item).Int()
+		if err != nil && !errors.Is(err, redis.Nil) { // a missing key counts as 0
+			return err
+		}
+		if stock <= 0 {
+			return nil
+		}
+		err = redisfence.Do(ctx, rdb, lease, "SET", "stock:"+item, stock-1).Err()
+		sold = err == nil
+		return err
+	})
+	return sold, err
+}
+
+func sellHandler(locks *holdfast.Client, rdb *redis.Client) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		sold, err := sell(r.Context(), locks, rdb, r.PathValue("item"))
+		switch {
+		case sold: // the guard accepted the write, so it stands even after ErrLost
+			fmt.Fprintln(w, "sold")
+		case err == nil:
+			http.Error(w, "sold out", http.StatusConflict)
+		case errors.Is(err, holdfast.ErrHeld):
+			http.Error(w, "busy, try again", http.StatusServiceUnavailable)
+		default:
+			slog.Error("sell", "error", err)
+			http.Error(w, "the sale was not confirmed", http.StatusInternalServerError)
+		}
+	}
+}
+
+func serve(ctx context.Context, listener net.Listener, storeURL string, rdb *redis.Client) error {
+	locks, err := holdfast.Open(ctx, storeURL, &holdfast.Options{
+		Monitors: []holdfast.Monitor{slogmonitor.New(nil)}, // logs failed renewals and lost locks
+	})
+	if err != nil {
+		return err
+	}
+	mux := http.NewServeMux()
+	mux.Handle("POST /sell/{item}", sellHandler(locks, rdb))
+	server := &http.Server{Handler: mux, ReadHeaderTimeout: 10 * time.Second}
+
+	failed := make(chan error, 1)
+	go func() { failed <- server.Serve(listener) }()
+	select {
+	case err = <-failed:
+	case <-ctx.Done():
+	}
+
+	// Let the requests finish and release their locks, and then close the client.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 20*time.Second)
+	defer cancel()
+	return errors.Join(err, server.Shutdown(ctx), locks.Close(ctx))
+}
+
+func dataClient(t *testing.T, addr string) *redis.Client {
+	rdb := redis.NewClient(&redis.Options{Addr: addr, ReadTimeout: testutil.Timeout})
+	t.Cleanup(func() { rdb.Close() })
+	return rdb
+}
+
+func TestServiceSellsItsStockAndStops(t *testing.T) {
+	server := redistest.Start(t, redistest.Spec{})
+	server.Do("SET", "stock:hat", 1)
+	rdb := dataClient(t, server.Addr())
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	servertest.Check(t, err)
+	ctx, stop := context.WithCancel(t.Context())
+	defer stop()
+	done := make(chan error, 1)
+	go func() {
+		defer listener.Close()
+		done <- serve(ctx, listener, "redis://"+server.Addr(), rdb)
+	}()
+
+	for _, c := range []struct {
+		item string
+		want int
+	}{{"hat", http.StatusOK}, {"hat", http.StatusConflict}, {"unknown", http.StatusConflict}} {
+		reply, err := http.Post("http://"+listener.Addr().String()+"/sell/"+c.item, "", nil)
+		servertest.Check(t, err)
+		reply.Body.Close()
+		if reply.StatusCode != c.want {
+			t.Errorf("%s: status %d, want %d", c.item, reply.StatusCode, c.want)
+		}
+	}
+	stop()
+	servertest.Check(t, testutil.Receive(t, "the end of serve", done))
+}
+
+func TestServiceRejectsAPausedHolder(t *testing.T) {
+	server := redistest.Start(t, redistest.Spec{})
+	server.Do("SET", "stock:hat", 1)
+	replica := func() (*holdfast.Client, *redis.Client) {
+		locks, err := holdfast.Open(t.Context(), "redis://"+server.Addr(), nil)
+		servertest.Check(t, err)
+		t.Cleanup(func() { locks.Close(context.Background()) })
+		return locks, dataClient(t, server.Addr())
+	}
+	locksA, dataA := replica()
+	locksB, dataB := replica()
+	dataA.AddHook(beforeWrite(sync.OnceFunc(func() {
+		server.Do("PEXPIRE", "item:hat", 0)
+		if sold, err := sell(t.Context(), locksB, dataB, "hat"); !sold || err != nil {
+			t.Errorf("the next holder got %v, %v, want a sale", sold, err)
+		}
+	})))
+
+	sold, err := sell(t.Context(), locksA, dataA, "hat")
+
+	if sold || !errors.Is(err, fence.ErrStale) || !errors.Is(err, holdfast.ErrLost) {
+		t.Errorf("the paused holder got %v, %v, want no sale, ErrStale and ErrLost", sold, err)
+	}
+}
+
+// beforeWrite is a hook of go-redis that runs when a fenced SET can no longer be canceled.
+type beforeWrite func()
+
+func (f beforeWrite) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
+	return func(ctx context.Context, cmd redis.Cmder) error {
+		if slices.Contains(cmd.Args(), any("SET")) {
+			f()
+		}
+		return next(context.WithoutCancel(ctx), cmd)
+	}
+}
+
+func (beforeWrite) DialHook(next redis.DialHook) redis.DialHook { return next }
+
+func (beforeWrite) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.ProcessPipelineHook {
+	return next
+}
