@@ -190,8 +190,8 @@ func TestDoctorChecks(t *testing.T) {
 	}
 }
 
-// TestDependencies checks that dependencies.md lists exactly the direct
-// requirements of go.mod.
+// TestDependencies checks that dependencies.md and test/README.md together list
+// exactly the direct requirements of go.mod.
 func TestDependencies(t *testing.T) {
 	required := map[string]bool{}
 	line := regexp.MustCompile(`(?m)^(?:require|\t) *([\w./-]+) v\S+$`)
@@ -199,13 +199,14 @@ func TestDependencies(t *testing.T) {
 		required["| "+m[1]+" |"] = true
 	}
 	row := regexp.MustCompile(`(?m)^\| [\w./-]+\.[\w./-]+ \|`)
-	for _, r := range row.FindAllString(read(t, "docs/reference/dependencies.md"), -1) {
+	_, ofTests, _ := strings.Cut(read(t, "test/README.md"), "## Dependencies of the tests")
+	for _, r := range row.FindAllString(read(t, "docs/reference/dependencies.md")+ofTests, -1) {
 		if !required[r] {
-			t.Errorf("docs/reference/dependencies.md: go.mod does not require %s directly", r)
+			t.Errorf("%s is listed as a dependency, but go.mod does not require it directly", r)
 		}
 		delete(required, r)
 	}
 	for r := range required {
-		t.Errorf("docs/reference/dependencies.md has no row that starts with %s", r)
+		t.Errorf("neither docs/reference/dependencies.md nor test/README.md has a row that starts with %s", r)
 	}
 }
