@@ -16,12 +16,12 @@ import (
 type Mutex struct {
 	client *Client
 	name   string
-	kind   driver.Kind // other than Mutex inside an RWMutex or a Semaphore
+	kind   driver.Kind // RWMutex and Semaphore wrap a Mutex with another kind
 	opts   MutexOptions
 
-	permits, limit int    // for driver.Permit only
-	neverReentrant bool   // the caller's options have no Reentrant
-	waitSetting    string // what opts.Wait comes from, unless the caller has set it
+	permits, limit int    // the permits to acquire and the limit, if this is a semaphore
+	neverReentrant bool   // set for elections and jobs, whose errors must not suggest Reentrant
+	waitSetting    string // names opts.Wait in errors if the caller has not chosen that limit
 }
 
 // Mutex returns the mutex with the given name. Nil options select the defaults. It sends

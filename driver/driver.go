@@ -262,8 +262,8 @@ type Request struct {
 	Floor    int64     // the granted token must be greater than Floor
 	Block    int       // number of tokens that the engine could use, up to MaxBlock; 0 means 1
 	Fair     bool      // the request must not pass a ticket, even without Queue
-	Handoff  bool      // the store may answer with a grant that it was notified of
-	After    *Busy     // the latest Busy that the owner got, or nil
+	Handoff  bool      // a notified grant to the owner's ticket may be returned without a request
+	After    *Busy     // the owner's latest Busy, or nil; the store can use it to detect lost data
 
 	// AtLeast is the minimum hold. TTL is never shorter, so only a store whose holds can
 	// end with a session needs it.

@@ -55,7 +55,7 @@ func (e *entry) check(lease Lease, reader bool) error {
 	case lease.Token() < newest:
 		return token.Stale(lease, newest)
 	case lease.Token() < e.floor:
-		return fmt.Errorf("fence: token %d of lock %q is below one that the guard has forgotten; raise MaxNames", lease.Token(), lease.Name())
+		return fmt.Errorf("fence: cannot verify token %d of lock %q, because the guard was full and evicted a higher token; raise MaxNames", lease.Token(), lease.Name())
 	}
 	return nil
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-go/holdfast/test/testutil/redistest"
 )
 
-// Example needs a server, so this test runs it. It is also in docs/guides/fencing.md.
+// Example needs a server, so this test runs it.
 func TestExampleFencesTheBalance(t *testing.T) {
 	server, lab := redistest.Start(t, redistest.Spec{}), holdfasttest.New()
 	defer lab.Close()

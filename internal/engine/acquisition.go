@@ -16,14 +16,14 @@ type acquisition struct {
 	engine    *Engine
 	queue     *queue
 	requester *requester
-	failures  int    // consecutive
+	failures  int    // the number of consecutive requests that have failed
 	arrivals  uint64 // the value of queue.arrivals at the latest request
 
 	// behindReaders is set once a mutex without a ticket has met readers. It then takes one,
 	// because readers that overlap would otherwise keep it out forever.
 	behindReaders bool
 
-	caller       context.Context // non-nil while the loop runs inline
+	caller       context.Context // the caller's context, while the loop runs in the caller's goroutine
 	callerWaiter *waiter
 	delivered    *hold // the latest grant that a waiter took
 }
@@ -57,7 +57,7 @@ func (e *Engine) runInline(caller context.Context, w *waiter) (granted *hold) {
 			return
 		}
 		a.caller, a.callerWaiter = nil, nil
-		if rest := new(a); !rest.watch(p) { // the copy keeps an uncontended call's a off the heap
+		if rest := new(a); !rest.watch(p) { // Only this copy escapes, so an uncontended call does not allocate one.
 			rest.continueInBackground(p)
 		}
 	})
@@ -106,7 +106,8 @@ func (a *acquisition) request(w *waiter) pause {
 		a.requester.block, a.requester.lastWaiter = queues.planBlock(q, w.cfg)
 	}
 	a.requester.queue = a.requester.queue || !w.brief && (a.engine.queuesAll() || a.requester.fair)
-	// A grant from a notification answers the previous request, which w must precede.
+	// A grant that arrives as a notification answers the previous request. Its token may be too
+	// old for a caller that arrived after that request.
 	handoff := w.number <= a.arrivals
 	a.arrivals = queues.recordSend(q)
 	h, err := a.requester.send(w.values, a.caller, handoff)
@@ -133,12 +134,13 @@ func (a *acquisition) request(w *waiter) pause {
 			a.requester, a.behindReaders = nil, true
 			return pause{}
 		}
-		if w.brief && !a.requester.queue { // Nothing would wake it, or a caller that comes after it.
+		if w.brief && !a.requester.queue {
+			// A brief wait takes no ticket, so no release would wake this loop. It polls instead.
 			return pause{delay: max(a.requester.latency, time.Millisecond)}
 		}
 		a.requester.trackWait()
 		return pause{busy: busy}
-	case a.caller != nil && a.caller.Err() != nil: // aborted; the store is not at fault
+	case a.caller != nil && a.caller.Err() != nil: // The caller has aborted the request, so the store is not at fault.
 		queues.dequeue(w)
 	case isPermanent(err), !a.engine.contacted.Load():
 		queues.fail(q, err)

@@ -23,30 +23,30 @@ type hold struct {
 	// These fields do not change once another goroutine can see the hold, except that
 	// a refill sets record.Token, under mu and while the hold has no handles.
 	engine     *Engine
-	cfg        *HoldConfig   // see sharedConfig
+	cfg        *HoldConfig   // read-only, because holds with equal options share it
 	record     driver.Hold   // identifies the hold to the store
 	queue      *queue        // nil if no waiter took the hold
 	granted    time.Time     // when the reply arrived, on the engine's clock
-	latency    time.Duration // of the request
-	strayUntil time.Time     // see requester.strayUntil
-	session    time.Duration // see driver.Validity.Session
+	latency    time.Duration // how long the granted request took
+	strayUntil time.Time     // until then, a late copy of the request can acquire the lock again
+	session    time.Duration // the timeout of the store's session, or 0 if it has none
 
 	lastWaiter atomic.Uint64 // the number of the last waiter that the hold may be passed to, or 0
 
-	timer timerq.Entry[*hold] // in the renewer's queue
+	timer timerq.Entry[*hold] // fires at the next renewal or at the end of the hold
 
 	mu             sync.Mutex      // guards the fields below
 	values         context.Context // the current caller's context without its cancellation
 	turn           turn
 	validity       validity
 	cause          error      // why the hold ended; nil while it is held
-	handles        []*Handle  // those that are not unlocked
+	handles        []*Handle  // the handles that are not unlocked yet
 	handleBuf      [1]*Handle // saves an allocation for handles
 	leaked         bool       // every handle's lease was garbage collected
-	lossUnreported bool       // a Lost event is due
-	untracked      bool
+	lossUnreported bool       // the Lost event has yet to be emitted
+	untracked      bool       // the engine no longer renews the hold or waits for it
 	downgrade      downgradePhase
-	lag            timerLag // since the last confirmed request
+	lag            timerLag // how late the timer has fired since the last confirmed request
 	renewal        renewalState
 	release        releaseState
 }

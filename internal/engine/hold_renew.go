@@ -10,11 +10,15 @@ import (
 )
 
 // renewalState is the progress of one hold's renewal. It is guarded by hold.mu.
+//
+// A slow store and a dead connection look alike. A patient request therefore waits for its reply
+// until the hold's deadline. It is overdue once the usual timeout has passed, and ordinary
+// requests are then sent beside it; see patient.go.
 type renewalState struct {
-	inFlight   bool            // a request is in the backlog, or sent and not overdue
+	inFlight   bool            // a request is waiting to be sent, or was sent and is not overdue
 	slow       bool            // the latest patient request became overdue
-	beside     *renewalAttempt // the one in flight beside overdue
-	overdue    *renewalAttempt // a patient one that still has no reply
+	beside     *renewalAttempt // the ordinary attempt that is in flight beside the overdue one
+	overdue    *renewalAttempt // the patient attempt that still has no reply, or nil
 	retry      *renewalRetry   // nil unless the latest renewal must be repeated
 	extensions []*extension
 }
@@ -22,18 +26,18 @@ type renewalState struct {
 // A renewalAttempt is one hold's part of a request. It is guarded by hold.mu.
 type renewalAttempt struct {
 	hold      *hold
-	deadline  time.Time // of the hold, when the request was sent
+	deadline  time.Time // the hold's deadline when the request was sent
 	checkOnly bool      // the request does not prolong the hold
-	settled   bool      // it has a reply, or a later one has succeeded
+	settled   bool      // this attempt has its reply, or a later attempt has succeeded
 
-	superseded chan<- struct{} // set once it is overdue
+	superseded chan<- struct{} // tells an overdue attempt that its reply is no longer needed
 }
 
-// renewalRetry overrides validity.renewAt.
+// A renewalRetry is the plan to repeat a renewal. Its time replaces validity.renewAt.
 type renewalRetry struct {
 	at       time.Time
-	failures int   // consecutive
-	err      error // of the latest of those failures
+	failures int   // the number of consecutive renewals that have failed
+	err      error // the error of the latest failure
 }
 
 // scheduleLocked sets the hold's timer to its next renewal or its end.
@@ -102,8 +106,9 @@ func (h *hold) onTimer(now time.Time, window time.Duration) bool {
 	return renew
 }
 
-// startRenewal returns the request that renews h. That serves its extensions too, unless it is
-// patient or follows one that is overdue. It returns false if a became needless in the backlog.
+// startRenewal returns the request that renews h. The request also serves pending calls of
+// Extend, unless it is patient or follows an overdue one. startRenewal returns false if the hold
+// has ended or was renewed while the attempt waited to be sent.
 func (h *hold) startRenewal(a *renewalAttempt, plan renewalPlan) (driver.Hold, bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

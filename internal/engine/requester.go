@@ -95,8 +95,8 @@ func (r *requester) send(values, caller context.Context, handoff bool) (*hold, e
 	return h, nil
 }
 
-// acceptsNotified reports whether a request for c may be answered with a notified grant. A first
-// term that is shorter than the TTL only reserves the lock. NoRenew and MinHold need their TTL to
+// acceptsNotified reports whether a request for c may be answered with a notified grant. A
+// grant that is shorter than the TTL only reserves the lock. NoRenew and MinHold need their TTL to
 // count from the latest request.
 func (e *Engine) acceptsNotified(c HoldConfig) bool {
 	return !c.NoRenew && c.MinHold == 0 && (e.profile.FirstTerm == 0 || c.TTL <= e.profile.FirstTerm)

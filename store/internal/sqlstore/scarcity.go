@@ -16,7 +16,7 @@ import (
 // the database or the account.
 type Connections struct {
 	Used, Limit int    // both 0 if unknown, as behind a pooler
-	Setting     string // that has the limit
+	Setting     string // names the server setting that imposes the limit
 }
 
 // Tightest returns the limit that has the fewest connections left. It ignores those below 1.

@@ -30,8 +30,9 @@ const (
 	expirySlack = 100 * time.Millisecond
 )
 
-// A mark is what a lock's row has reached. None of it goes back in one table.
-type mark struct {
+// A peak is the highest token and expiry seen in a lock's row. Lower values later mean that
+// the table was emptied or replaced.
+type peak struct {
 	token  int64
 	table  int64     // Row.Table
 	expiry time.Time // at the earliest; zero unless the row was Held
@@ -39,7 +40,7 @@ type mark struct {
 
 // A sighting is what the client knows about a lock for which it waits.
 type sighting struct {
-	mark
+	peak
 	watchers int
 	used     time.Time     // the latest request or end of a wait
 	holder   driver.Busy   // the latest
@@ -77,10 +78,10 @@ func (g *sighting) ended(now time.Time) bool {
 }
 
 // precedes reports whether a row is from before m, or from another table.
-func (r Row) precedes(m mark) bool { return r.Token < m.token || m.table != 0 && r.Table != m.table }
+func (r Row) precedes(m peak) bool { return r.Token < m.token || m.table != 0 && r.Table != m.table }
 
 // endsBefore reports whether a row that was read by now has the hold of m with an earlier expiry.
-func (r Row) endsBefore(m mark, now time.Time) bool {
+func (r Row) endsBefore(m peak, now time.Time) bool {
 	// The wall clock must agree, because the other one stops while this machine is suspended.
 	expiry := now.Add(r.Left).Add(expirySlack)
 	return r.Token == m.token && r.State == Held && expiry.Before(m.expiry) && expiry.Round(0).Before(m.expiry)
@@ -164,21 +165,21 @@ func (ss *sightings) confirm(name string) {
 	ss.update(name, func(g *sighting, now time.Time) { g.checked, g.released = now, true })
 }
 
-// beforeRead returns a function that compares the rows of names with their present marks. A
+// beforeRead returns a function that compares the rows of names with their present peaks. A
 // concurrent read may raise those further.
 func (ss *sightings) beforeRead(names []string) (compare func(map[string]Row)) {
-	sent, marks := time.Now(), make(map[string]mark)
+	sent, peaks := time.Now(), make(map[string]peak)
 	for _, name := range names {
-		ss.update(name, func(g *sighting, _ time.Time) { marks[name] = g.mark })
+		ss.update(name, func(g *sighting, _ time.Time) { peaks[name] = g.peak })
 	}
 	return func(rows map[string]Row) {
-		for name, before := range marks {
+		for name, before := range peaks {
 			ss.update(name, func(g *sighting, now time.Time) { g.compare(before, rows[name], sent, now) })
 		}
 	}
 }
 
-func (g *sighting) compare(before mark, row Row, sent, now time.Time) {
+func (g *sighting) compare(before peak, row Row, sent, now time.Time) {
 	missing := row.State == ""
 	switch {
 	case missing && before.token == 0:
@@ -194,7 +195,7 @@ func (g *sighting) compare(before mark, row Row, sent, now time.Time) {
 }
 
 // follow records a row of the same table.
-func (g *sighting) follow(before mark, row Row, sent, now time.Time) {
+func (g *sighting) follow(before peak, row Row, sent, now time.Time) {
 	if row.endsBefore(before, now) {
 		g.doubted = now.Add(g.ttl)
 	}

@@ -28,7 +28,7 @@ func Full(format string, args ...any) error {
 // Vanished returns the reply to a waiter whose holder's data is lost, for a store that does not
 // know the holder's TTL. Left is the longest remaining time that it has seen since r.After, or 0.
 //
-// A holder renews after a third of its TTL. It may have had only a first term, or have been
+// A holder renews after a third of its TTL. It may have had only a reservation, or have been
 // replaced since, but the callers of one name usually have the same TTL.
 func Vanished(r driver.Request, left time.Duration) error {
 	left = max(left, r.After.Left)

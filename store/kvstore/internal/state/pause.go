@@ -18,7 +18,8 @@ func PauseFor(ttl time.Duration) time.Duration { return min(ttl/6, maxPause) }
 // updatePause makes room for a renewal that is overdue.
 //
 // A holder that is slower than the other writers loses every race for the record, however
-// often it retries. So after a few writes, Try stays away for a while. Other writes go on, but
+// often it retries. After four acquire requests have overtaken an overdue renewal, Try
+// therefore stops writing for up to a second. Other writes go on, but
 // they run out without new holds and tickets. A pause must end by itself, because the holder may
 // be dead or may never renew. For the same reason, the pauses for one hold get rarer.
 func (tx *Tx) updatePause() {
