@@ -24,7 +24,7 @@ import (
 	"github.com/holdfast-go/holdfast/test/testutil/redistest"
 )
 
-// scenarios maps the first cell of each row in docs/stores/redis-errors.md to one
+// scenarios maps the first cell of each row in README.md to one
 // scenario per quoted message.
 var scenarios = map[string][]scenario{
 	"`LOADING`":    {serverCase{prepare: keepLoading}.run},
@@ -137,11 +137,11 @@ var wantKinds = map[string][]error{
 	"Missing replies":       {driver.ErrUnknown},
 }
 
-// Every message in docs/stores/redis-errors.md can be produced, by a real failure where
+// Every message in README.md can be produced, by a real failure where
 // the server is available, and is classified as documented.
 func TestErrorMap(t *testing.T) {
 	t.Parallel()
-	doc, err := os.ReadFile("../../../../docs/stores/redis-errors.md")
+	doc, err := os.ReadFile("README.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -166,7 +166,7 @@ func TestErrorMap(t *testing.T) {
 	}
 	for row := range scenarios {
 		if !rows[row] {
-			t.Errorf("docs/stores/redis-errors.md has no row %s", row)
+			t.Errorf("README.md has no row %s", row)
 		}
 	}
 }

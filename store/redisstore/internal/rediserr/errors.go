@@ -1,5 +1,5 @@
 // Package rediserr converts go-redis errors to the errors of package driver and adds
-// remedies. The errors are listed in docs/stores/redis-errors.md.
+// remedies. The errors are listed in README.md.
 package rediserr
 
 import (

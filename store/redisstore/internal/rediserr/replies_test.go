@@ -65,13 +65,13 @@ func TestIsCrossSlot(t *testing.T) {
 }
 
 func TestRepliesAreDocumented(t *testing.T) {
-	doc, err := os.ReadFile("../../../../docs/stores/redis-errors.md")
+	doc, err := os.ReadFile("README.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, r := range slices.Concat(knownReplies, uncertainReplies) {
 		if !strings.Contains(string(doc), "`"+strings.TrimSpace(r.prefix)) {
-			t.Errorf("docs/stores/redis-errors.md has no row for %q", r.prefix)
+			t.Errorf("README.md has no row for %q", r.prefix)
 		}
 	}
 }
