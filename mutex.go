@@ -49,7 +49,7 @@ func (m *Mutex) Name() string {
 //     context.DeadlineExceeded if MutexOptions.Wait has passed;
 //   - [ErrDeadlock], at once, if ctx already holds the lock;
 //   - the store's last error, such as [ErrUnavailable] or [ErrRefused], if it keeps
-//     failing; see MutexOptions.Patience.
+//     failing or has never replied; see MutexOptions.Patience.
 //
 // After an error the caller holds nothing. A late grant is released in the background.
 func (m *Mutex) Lock(ctx context.Context) (*Lease, error) {
@@ -152,7 +152,7 @@ func (m *Mutex) holdConfig() (cfg engine.HoldConfig, err error) {
 
 // outerLease returns the lease in ctx that a call must share or fail on, or nil.
 func (m *Mutex) outerLease(ctx context.Context) *Lease {
-	// The store reports a mix of a semaphore and another kind.
+	// A semaphore's lease is ignored, so the request reaches the store, which returns a KindError.
 	if outer := m.client.leaseFrom(ctx, m.name); outer != nil && outer.Permits() == 0 {
 		return outer
 	}

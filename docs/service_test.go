@@ -53,7 +53,7 @@ func sellHandler(locks *holdfast.Client, rdb *redis.Client) http.HandlerFunc {
 			fmt.Fprintln(w, "sold")
 		case err == nil:
 			http.Error(w, "sold out", http.StatusConflict)
-		case errors.Is(err, holdfast.ErrHeld):
+		case errors.Is(err, holdfast.ErrHeld), errors.Is(err, holdfast.ErrUnavailable): // nothing has run
 			http.Error(w, "busy, try again", http.StatusServiceUnavailable)
 		default:
 			slog.Error("sell", "error", err)

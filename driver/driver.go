@@ -66,8 +66,8 @@
 // order of arrival. The engine alternates Wait and Try with the same owner ID, and calls
 // Release if it gives up. Without Try or Wait, a ticket expires after at most one TTL or three
 // seconds, whichever is longer. It should last only a few seconds however long the TTL is,
-// because its client may have failed. A request without Queue leaves no ticket and passes
-// none. A client may have many tickets for one lock.
+// because its client may have failed. A request without Queue leaves no ticket and is not
+// granted ahead of an existing one. A client may have many tickets for one lock.
 //
 // Other libraries and older clients may take no tickets. A store may give them turns
 // between tickets. If it cannot keep a ticket, it returns Busy without a Position, or
@@ -108,8 +108,9 @@
 // The store keeps the capacity for as long as the name has holds or tickets, and no longer.
 // A request with another capacity gets a [*LimitError]. A Permit request gets a [*KindError]
 // while the name has a hold of another kind, and a request of another kind gets one while
-// the name has a Permit hold. Tickets alone may have the same effect. After either error
-// the owner has no hold, and any ticket that it has waits for the engine's Release.
+// the name has a Permit hold. A store may also return these errors if the name has tickets
+// but no holds. After either error the owner has no hold, and any ticket that it has
+// waits for the engine's Release.
 //
 // # Values, latches and transfers
 //
@@ -319,7 +320,7 @@ type Busy struct {
 	Reserved bool          // nobody holds the lock; Owner is an earlier waiter, if it is known
 	Vanished bool          // the store has lost the hold that the owner was waiting for
 	Position int           // position in the queue, where 1 is next; 0 if not queued
-	Token    int64         // the lock's latest token; Propose must set it, and Try may
+	Token    int64         // the lock's latest token; optional for Try, but required for Proposer.Propose
 	Seen     any           // the store's notification state from before the attempt, for Wait
 }
 

@@ -142,7 +142,7 @@ func (a *acquisition) request(w *waiter) pause {
 		return pause{busy: busy}
 	case a.caller != nil && a.caller.Err() != nil: // The caller has aborted the request, so the store is not at fault.
 		queues.dequeue(w)
-	case isPermanent(err), !a.engine.contacted.Load():
+	case isPermanent(err), !a.engine.contacted.Load(): // If the store has never replied, its address may be wrong.
 		queues.fail(q, err)
 	default:
 		a.failures++

@@ -113,7 +113,7 @@ func (h *hold) end(cause error) {
 	after.run()
 }
 
-// endLocked records the cause and ends the hold's extensions and handles.
+// endLocked records the cause, fails pending calls of Extend and ends every lease on the hold.
 func (h *hold) endLocked(cause error) callbacks {
 	h.cause = cause
 	h.renewal.failExtensions(cause)

@@ -91,7 +91,7 @@ func (h *hold) onTimer(now time.Time, window time.Duration) bool {
 	pastDeadline := !now.Before(h.validity.deadline)
 	due, ok := h.nextRenewalLocked()
 	if h.renewal.retry != nil {
-		window = 0 // a retry keeps its delay
+		window = 0 // A retry is not sent early to join a batch.
 	}
 	renew := ok && !pastDeadline && !due.After(now.Add(window))
 	h.renewal.inFlight = h.renewal.inFlight || renew
@@ -125,7 +125,7 @@ func (h *hold) startRenewal(a *renewalAttempt, plan renewalPlan) (driver.Hold, b
 	switch {
 	case a.checkOnly:
 		request.TTL = h.cfg.BaseTTL
-	case h.cfg.NoRenew: // see awaitsSessionLocked
+	case h.cfg.NoRenew: // The session has confirmed only a part of the TTL, so ask for the rest.
 		request.TTL = max(h.ttlEnd().Sub(now), h.engine.profile.MinTTL)
 	}
 	for _, ext := range extensions {
@@ -142,7 +142,7 @@ func (h *hold) onRenewReply(a *renewalAttempt, v driver.Validity, suspended time
 	var after callbacks
 	switch {
 	case h.cause != nil: // a renewal that races with Unlock must not report a loss
-	case outdated && endCause(err) == nil:
+	case outdated && endCause(err) == nil: // another attempt has succeeded meanwhile
 	case err == nil:
 		after = h.renewedLocked(now, h.cfg.validity(v, suspended), a.checkOnly)
 	case endCause(err) != nil:
@@ -175,7 +175,7 @@ func (h *hold) renewedLocked(now time.Time, v validity, checkOnly bool) callback
 		return after
 	}
 	h.renewal.retry, h.lag = nil, timerLag{}
-	if !h.validity.renewAt.After(now) { // a session store has no new heartbeat yet
+	if !h.validity.renewAt.After(now) { // A session without a newer heartbeat would cause a busy loop.
 		h.renewal.retry = &renewalRetry{at: now.Add(h.timing().maxRetryDelay())}
 	}
 	h.completeExtensionsLocked()
@@ -188,7 +188,7 @@ func (h *hold) renewedLocked(now time.Time, v validity, checkOnly bool) callback
 // retryRenewalLocked plans a retry after an error that does not prove a loss.
 func (h *hold) retryRenewalLocked(now time.Time, err error) callbacks {
 	if after := h.endIfDueLocked(now); h.cause != nil {
-		return after // the error came too late to be the cause
+		return after // The hold ended before this error arrived, so the error is not its cause.
 	}
 	failures := 1
 	if h.renewal.retry != nil {
