@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-go/holdfast/store/redisstore/internal/testhook"
 	"github.com/holdfast-go/holdfast/test/testutil"
 )
 
@@ -58,7 +57,9 @@ func TestCrowdThatIsCanceledAtRandomLeavesNothing(t *testing.T) {
 		}
 		e.link.Resume()
 		testutil.Eventually(t, "no lock is held", func() bool { return len(e.Do("KEYS", e.key("[0-9]*")).([]any)) == 0 })
-		testutil.Eventually(t, "only the usual connections are open", func() bool { return e.Clients() <= testhook.MaxInFlight+4 })
+		// go-redis finishes a dial whose caller has left, and keeps that connection in its pool.
+		const poolSize, outsidePool = 32, 4
+		testutil.Eventually(t, "the connections fit into the pool", func() bool { return e.Clients() <= poolSize+outsidePool })
 		e.closeClient()
 		e.checkNoLeftovers()
 	})
