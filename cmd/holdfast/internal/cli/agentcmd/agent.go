@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"log/slog"
 	"os"
+	"runtime/debug"
 	"strings"
 	"time"
 
@@ -111,6 +112,9 @@ func (s *agentServer) run() (err error) {
 	}
 	if s.Store, err = connect.Open(context.Background(), &s.Flags, s.Out, holdfast.Options{}); err != nil {
 		return err
+	}
+	if os.Getenv("GOGC") == "" { // An agent beside each program should be small, and has little garbage to collect.
+		debug.SetGCPercent(50)
 	}
 	s.Store.PrintWarnings(s.Out)
 	log := slog.New(slog.NewTextHandler(os.Stderr, nil)) // It escapes unprintable characters.
