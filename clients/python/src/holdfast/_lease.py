@@ -105,8 +105,9 @@ class Lease:
         else:  # The message may contain secrets.
             outcome = "failed" if isinstance(cause, Exception) else "interrupted"
             report = {"outcome": outcome, "details": type(cause).__name__}
+        body = json.dumps(report).encode() if self.tick else None  # A body takes a second packet.
         try:
-            self._agent.persist("DELETE", self._path, json.dumps(report).encode(), PATIENCE + 2)
+            self._agent.persist("DELETE", self._path, body, PATIENCE + 2)
         except Error as failure:
             if failure.code in ("lost", "revoked", "max_hold"):
                 return LostError(f"the lease on {self.name!r} has ended: {failure}", failure.code)
