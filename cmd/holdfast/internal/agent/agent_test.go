@@ -72,7 +72,7 @@ func (r *rig) sendAs(token, method, path, body string) (got response) {
 }
 
 func (r *rig) put(id int, body string) response { return r.sendAs(secret, "PUT", pathOf(id), body) }
-func (r *rig) renew(id int) response { return r.sendAs(secret, "POST", pathOf(id)+"/renew", "") }
+func (r *rig) renew(id int) response            { return r.sendAs(secret, "POST", pathOf(id)+"/renew", "") }
 
 func (r *rig) delete(id int, body string) response {
 	return r.sendAs(secret, "DELETE", pathOf(id), body)
