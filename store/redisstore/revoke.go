@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/task"
@@ -65,6 +66,10 @@ func (s *Store) verifyAllHolds() {
 	s.verifyHolds(driver.Lost, func(string) bool { return true })
 }
 
+// revocationGrace is how long a missing hold is left to a revocation message, which arrives on
+// another connection and gives the better cause.
+const revocationGrace = 200 * time.Millisecond
+
 // verifyHolds checks the matching holds in the background. It emits Revoked for a
 // revoked hold and ifGone for a missing one.
 func (s *Store) verifyHolds(ifGone driver.EventKind, match func(string) bool) {
@@ -76,12 +81,18 @@ func (s *Store) verifyHolds(ifGone driver.EventKind, match func(string) bool) {
 			e := driver.Event{Kind: driver.Revoked, Name: holds[i].Name, Owner: holds[i].Owner}
 			switch {
 			case errors.Is(err, driver.ErrRevoked):
-			case errors.Is(err, driver.ErrGone):
-				e.Kind = ifGone
+				s.emit(e)
+			case !errors.Is(err, driver.ErrGone):
+			case ifGone == driver.Revoked:
+				s.emit(e)
 			default:
-				return
+				e.Kind = ifGone
+				s.tasks.Go(func() {
+					if s.tasks.Sleep(s.tasks.Context(), revocationGrace) == nil {
+						s.emit(e)
+					}
+				})
 			}
-			s.emit(e)
 		})
 	})
 }

@@ -56,3 +56,21 @@ func TestRevokeWithoutNotification(t *testing.T) {
 		})
 	}
 }
+
+// TestRevocationMessageAfterCheck checks the cause of a loss that the check after a new
+// subscription finds before the revocation message arrives.
+func TestRevocationMessageAfterCheck(t *testing.T) {
+	onSharedServer(t, func(e *testEnv) {
+		link := redistest.NewLink(t, e.Addr())
+		link.HoldRequests(subscribeCommand)
+		l := e.lock(e.openAt(link.Addr()), "k", &holdfast.MutexOptions{TTL: time.Hour, NoRenew: true})
+		owner, channel := e.owner("k"), e.clientChannel("k")
+		link.WaitRequest(e, subscribeCommand)
+		e.Do("DEL", e.key("k"))
+		link.ClearHistory()
+		link.Resume()
+		link.WaitReply(e, owner)
+		e.Do("PUBLISH", channel, "k")
+		e.waitLeaseEnd(l, holdfast.ErrRevoked)
+	})
+}
