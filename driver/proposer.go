@@ -65,6 +65,7 @@ type Proposer interface {
 	//   - ErrQuarantine, if the node is not voting.
 	//   - *Busy with Token set, if another owner holds the lock. This includes
 	//     another library's hold, a tombstone and a revoked hold.
+	//   - *Busy with Token and Reserved set, if an earlier waiter has a Claim.
 	//   - *Outdated, if p.Token is less than the lock's latest token, or is equal
 	//     to it and this owner does not hold the lock.
 	//   - A Grant. The lock's latest token becomes p.Token, the mark is at least
@@ -98,6 +99,27 @@ type Proposal struct {
 	Request
 	Token  int64 // 1 <= Token < 2^53
 	Repair bool  // the owner already holds the lock through other nodes' votes
+	Claim  Claim // zero unless the owner has waited for long
+}
+
+// A Claim asks a node to reserve a lock briefly for a waiter that keeps losing the race for it.
+// A node that is no ClaimKeeper ignores claims, and distant clients can then starve.
+//
+// A node records the claim if it refuses the proposal because the lock is held, has granted a
+// token above Rank, and has no claim of a lower Rank. The claim outlasts the current TTL of that
+// hold by a few seconds. While the lock is free, a proposal without a claim, or with a higher
+// Rank, gets a Busy with Reserved set. The claim ends with the next grant, and at the latest
+// Window after the first such refusal. A proposal with Repair neither obeys nor ends a claim.
+type Claim struct {
+	Rank   int64 // the lock's latest token when the wait began, which orders waiters without a clock
+	Window time.Duration
+}
+
+// ClaimKeeper is a Proposer that obeys Proposal.Claim.
+type ClaimKeeper interface {
+	// Withdraw ends the lock's claim if it has the given rank and an owner of the given client ID.
+	// A duplicate or late request has no effect, because the client's later waits have higher ranks.
+	Withdraw(ctx context.Context, name, client string, rank int64) error
 }
 
 // Standing is the status of a quorum node.

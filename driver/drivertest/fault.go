@@ -43,6 +43,9 @@ const (
 	Standing   Method = "Standing"
 	Quarantine Method = "Quarantine"
 	Admit      Method = "Admit"
+
+	// The method of [driver.ClaimKeeper].
+	Withdraw Method = "Withdraw"
 )
 
 // A Call records one call of a store method. Renew records one Call per hold,

@@ -59,6 +59,16 @@ func (f *Faulty) Admit(ctx context.Context, run string, floor int64) error {
 	})
 }
 
+// Withdraw implements [driver.ClaimKeeper].
+func (f *Faulty) Withdraw(ctx context.Context, name, client string, rank int64) error {
+	return f.callProposer(ctx, Withdraw, func(ctx context.Context, node driver.Proposer) error {
+		if keeper, ok := node.(driver.ClaimKeeper); ok {
+			return keeper.Withdraw(ctx, name, client, rank)
+		}
+		return nil
+	})
+}
+
 func (f *Faulty) callProposer(ctx context.Context, m Method, call func(context.Context, driver.Proposer) error) error {
 	_, err := roundTrip(ctx, f, f.record(Call{N: f.nextSeq(), Method: m}), func(ctx context.Context) (struct{}, error) {
 		node, err := f.proposer()

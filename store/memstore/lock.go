@@ -18,6 +18,7 @@ type lock struct {
 	waiting  clientCounts // the same, and tickets
 
 	waits map[string]wait // by owner; only for inspection
+	claim *claim          // only on a quorum node
 
 	queue          queue
 	turnEnds       time.Time // until then, the free lock is kept for waiters without a ticket

@@ -69,10 +69,18 @@ func (c *store) Propose(ctx context.Context, p driver.Proposal) (driver.Grant, e
 	if b := l.holds.first(); b != nil && (h == nil || h.revoked) {
 		b := busy(l, b, now)
 		b.Token = last
+		l.recordClaim(p, b, now)
 		return driver.Grant{}, b
+	}
+	competes := h == nil && !p.Repair
+	if competes && l.claim.precedes(p, now) {
+		return driver.Grant{}, l.reserve(last, now)
 	}
 	if !p.Repair && (p.Token < last || p.Token == last && h == nil) {
 		return driver.Grant{}, &driver.Outdated{Last: last}
+	}
+	if competes {
+		l.claim = nil
 	}
 	if h == nil {
 		h = &hold{kind: p.Kind, owner: p.Owner, since: now, client: c}

@@ -18,6 +18,7 @@ import (
 type dispatcher struct {
 	s      *Store
 	name   string
+	claim  driver.Claim
 	owners []string // keys in the holdTable; guarded by holdTable.mu
 
 	mu       sync.Mutex // guards the following
@@ -109,6 +110,9 @@ func (d *dispatcher) roundTrip(ctx context.Context, req protocol.Request) protoc
 	p := driver.Proposal{
 		Request: driver.Request{Name: d.name, Kind: driver.Mutex, Owner: owner, TTL: req.TTL, NotAfter: limit},
 		Token:   req.Token, Repair: req.Op == protocol.OpRepair,
+	}
+	if !p.Repair {
+		p.Claim = d.claim
 	}
 	if reason := n.unfit.Load(); reason != nil && *reason != "" {
 		reply.Err = unfitError(*reason)

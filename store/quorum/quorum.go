@@ -69,8 +69,8 @@ type Options struct {
 }
 
 // Store is one client's connection to a quorum. It implements driver.Store, Host,
-// Leaver, Pinger, Inspector, Breaker, Doctor, Initializer and ValueStore. Most programs
-// use [New] instead.
+// Leaver, Pinger, Inspector, Breaker, Doctor, Initializer, ValueStore and WaitTracker.
+// Most programs use [New] instead.
 type Store struct {
 	nodes   []*node
 	options Options
@@ -88,7 +88,8 @@ type Store struct {
 	requests   sync.WaitGroup // method calls and requests to nodes
 	background sync.WaitGroup // the node monitor and release retries
 
-	holds holdTable
+	holds  holdTable
+	claims sync.Map // the latest claim of each waiting owner; see BeginWait
 }
 
 var (

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"strconv"
 	"strings"
@@ -30,7 +31,7 @@ func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 	if err := s.monitor.ensureChecked(ctx); err != nil {
 		return driver.Grant{}, err
 	}
-	return s.acquire(ctx, r)
+	return s.acquireUnreserved(ctx, r)
 }
 
 // checkRequest returns an error if r must be rejected without contacting the nodes.
@@ -75,6 +76,8 @@ func (s *Store) Leave(string) {}
 // waits for the awaited nodes but not for others.
 func (s *Store) attempt(ctx context.Context, r driver.Request, awaited []int) (driver.Grant, error) {
 	d := &dispatcher{s: s, name: r.Name, attempt: protocol.NewAttempt(len(s.nodes), freshOwner(r.Owner), r.TTL, s.tokens.next)}
+	began := time.Now()
+	d.claim = s.claimFor(r)
 	d.attempt.SetFloor(r.Floor)
 	for _, i := range awaited {
 		d.attempt.Await(i)
@@ -85,6 +88,9 @@ func (s *Store) attempt(ctx context.Context, r driver.Request, awaited []int) (d
 	}))
 	select {
 	case v := <-results:
+		if b, ok := errors.AsType[*driver.Busy](v.Err); ok {
+			b.Seen = waitStateOf(r.After).refused(b, time.Since(began))
+		}
 		if v.Err != nil {
 			return driver.Grant{}, s.driverError(v.Err)
 		}

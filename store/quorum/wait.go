@@ -26,14 +26,10 @@ func (s *Store) Wait(ctx context.Context, r driver.Request, b *driver.Busy) erro
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	var seen []*driver.Busy
-	if b != nil {
-		seen, _ = b.Seen.([]*driver.Busy)
-	}
 	waiting, stop := context.WithCancel(ctx)
 	signal, n := make(chan struct{}, len(s.nodes)), 0
 	done := make(chan struct{}, len(s.nodes))
-	for i, b := range seen {
+	for i, b := range waitStateOf(b).votes {
 		if b != nil {
 			n++
 			s.requests.Go(func() {

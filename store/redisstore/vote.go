@@ -30,6 +30,8 @@ func (s *Store) Propose(ctx context.Context, p driver.Proposal) (driver.Grant, e
 	mode := ""
 	if p.Repair {
 		mode = "repair"
+	} else if p.Claim.Window > 0 {
+		mode = fmt.Sprintf("%d %d", p.Claim.Rank, script.Millis(p.Claim.Window))
 	}
 	p.Block = 1 // the quorum has chosen the token
 	return s.acquire(ctx, p.Request, func(ctx context.Context, n *transport.Node, keys keyspace.LockKeys, r driver.Request) (script.Reply, error) {
@@ -60,6 +62,12 @@ func (s *Store) runPropose(ctx context.Context, n *transport.Node, keys keyspace
 		return script.Reply{}, errResent
 	}
 	return reply, err
+}
+
+// Withdraw implements driver.ClaimKeeper.
+func (s *Store) Withdraw(ctx context.Context, name, client string, rank int64) error {
+	_, err := s.transport.Run(ctx, transport.Call{Script: script.Withdraw, Keys: []string{s.keys.Claim(name)}, Args: []any{rank, client}})
+	return err
 }
 
 func inQuarantine(reply script.Reply, err error) bool {

@@ -135,12 +135,12 @@ func (a *Attempt) refusalError(t tally) error {
 	}
 	top, votes := topOwner(t.busy)
 	b := &driver.Busy{
-		Owner: top.Owner, Kind: top.Kind, Resting: top.Resting, Token: a.highestSeen,
+		Owner: top.Owner, Kind: top.Kind, Resting: top.Resting, Reserved: top.Reserved, Token: a.highestSeen,
 		Left: a.busyFor(t, top), Seen: a.busyReplies(),
 	}
 	// Even an owner with a majority may have given up, if it met one of this attempt's votes.
 	hadVotes := t.yes > 0 || slices.ContainsFunc(a.nodes, func(s nodeState) bool { return s.freed })
-	if votes < a.majority || hadVotes {
+	if votes < a.majority || hadVotes && !top.Reserved {
 		return &SplitVoteError{Busy: b, Majority: votes >= a.majority, Votes: a.Votes()}
 	}
 	return b
@@ -157,12 +157,12 @@ func (a *Attempt) busyReplies() []*driver.Busy {
 
 // topOwner returns a reply for the owner that holds the lock on the most nodes. It
 // prefers a reply that shows a minimum hold, because then the owner's release has not
-// yet reached the other nodes.
+// yet reached the other nodes. All reservations count as one owner.
 func topOwner(busy []*driver.Busy) (top *driver.Busy, votes int) {
 	for _, b := range busy {
 		n := 0
 		for _, x := range busy {
-			if x.Owner == b.Owner {
+			if x.Reserved == b.Reserved && (x.Reserved || x.Owner == b.Owner) {
 				n++
 			}
 		}

@@ -41,6 +41,9 @@ func (k Keys) Stem(name string) string { return LockKeys{Queue: k.Queue(name)}.S
 // Waiters returns the key with the notes of the owners that wait for a lock without a ticket.
 func (k Keys) Waiters(name string) string { return k.Stem(name) + "waiters" }
 
+// Claim returns the key of a lock's claim on a quorum node. propose.lua derives it from Counter.
+func (k Keys) Claim(name string) string { return k.Stem(name) + "claim" }
+
 // RWChannel returns the channel on which Redisson publishes the releases of a read-write lock.
 func (k Keys) RWChannel(name string) string {
 	return string(k.appendTagged(append(make([]byte, 0, bufferSize), "redisson_rwlock:"...), "", name))

@@ -109,6 +109,7 @@ var (
 	Clock      = load("lib/time", "clock")
 	Standing   = load("lib/time", "lib/node", "standing")
 	Admit      = load("lib/node", "admit")
+	Withdraw   = load("withdraw")
 
 	Index    = load("lib/time", "lib/index", "index")
 	GetValue = load("lib/probe", "value/read", "value/get")

@@ -44,7 +44,7 @@ func TestGuard(t *testing.T) {
 // Scripts are assembled on first use, so a mistake in a rare one would otherwise go unnoticed.
 func TestEveryScriptCompiles(t *testing.T) {
 	rdb := newClient(t, redistest.Shared(t))
-	scripts := []Script{Record, KeepRecord, Unregister, RunID, Refresh, Epoch, Status, Role, Clock, Standing, Admit, Index, GetValue, PutValue}
+	scripts := []Script{Record, KeepRecord, Unregister, RunID, Refresh, Epoch, Status, Role, Clock, Standing, Admit, Withdraw, Index, GetValue, PutValue}
 	var collect func(reflect.Value)
 	collect = func(v reflect.Value) {
 		if s, ok := v.Interface().(Script); ok {

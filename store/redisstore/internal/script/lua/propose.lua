@@ -6,12 +6,12 @@
 -- ARGV   1  the client's estimate of the server time in µs
 --        2  run ID if this copy of the script is pinned to it, otherwise ""
 --        Then, for each proposal: owner ID, TTL in ms, deadline of the request in server µs,
---        token, group of the lock, and "repair" if other nodes have already granted the lock,
---        otherwise "".
+--        token, group of the lock, and a mode: "repair" if other nodes have already granted the
+--        lock, "RANK WINDOW" for a claim (see driver.Claim), otherwise "".
 -- Reply  The time if every proposal has created a hold, otherwise {time, result of each...}:
 --        the token, for a new hold
 --        {"ok", token, PTTL} if the owner already holds the lock
---        {"busy", owner ID, PTTL, latest token}
+--        {"busy", owner ID, PTTL, latest token}, with "ticket:" before the owner ID of a claim
 --        {"other", content code, PTTL, owner of a read-write lock, latest token}
 --        {"late"} if the deadline has passed
 --        {"quarantine"} if the node does not vote
@@ -37,6 +37,20 @@ local now, recordKey, marksKey = serverTime(ARGV[1]), KEYS[#KEYS - 1], KEYS[#KEY
 local serverRun = ARGV[2] ~= '' and ARGV[2]
 local run, storedFloor, mark, quarantinedRun, storedDue, unused -- the node record; run is nil until it is read
 local lifetimeTexts = {} -- formatting a number is as slow as a command
+
+-- readClaim reports whether key has a claim. If that precedes a proposal with the given mode,
+-- it also returns the claim's window and owner.
+local function readClaim(key, mode)
+  local claim = redis.pcall('GET', key)
+  if type(claim) ~= 'string' then
+    return false
+  end
+  local rank, window, owner = string.match(claim, '^(%d+) (%d+) (.+)$')
+  if rank and rank + 0 < (tonumber(string.match(mode, '^%d+')) or tokenLimit) then
+    return true, window + 0, owner
+  end
+  return rank ~= nil
+end
 
 -- propose runs the proposal whose arguments start at ARGV[a].
 local function propose(lock, counter, a)
@@ -74,9 +88,28 @@ local function propose(lock, counter, a)
   last = max(last or groupMark or 0, floor)
   if current == false then
     return { 'other', content, redis.call('PTTL', lock), rwOwner, last }
-  elseif current and current ~= owner then
-    return { 'busy', string.sub(current, 1, 600), redis.call('PTTL', lock), last }
-  elseif ARGV[a + 5] ~= 'repair' and (token < last or token == last and not current) then
+  end
+  local mode, claimKey = ARGV[a + 5], string.sub(counter, 1, -6) .. 'claim' -- in place of "token"
+  if current and current ~= owner then
+    local left, rank = redis.call('PTTL', lock), tonumber(string.match(mode, '^%d+'))
+    if rank and rank < last and not select(2, readClaim(claimKey, mode)) then
+      -- The waiter tries again by the end of the hold. A full server may refuse the write.
+      redis.pcall('SET', claimKey, mode .. ' ' .. owner, 'PX', left + 2000)
+    end
+    return { 'busy', string.sub(current, 1, 600), left, last }
+  end
+  local claimed, window, claimant
+  if not current and mode ~= 'repair' then
+    claimed, window, claimant = readClaim(claimKey, mode)
+  end
+  if window then
+    local left = redis.call('PTTL', claimKey)
+    if left < 0 or left > window then
+      redis.call('PEXPIRE', claimKey, window)
+      left = window
+    end
+    return { 'busy', 'ticket:' .. claimant, left, last }
+  elseif mode ~= 'repair' and (token < last or token == last and not current) then
     return { 'outdated', last }
   end
 
@@ -109,6 +142,9 @@ local function propose(lock, counter, a)
   end
   if current then
     return { 'ok', token, extendTTL(lock, ttl + 0) }
+  end
+  if claimed then
+    redis.call('PEXPIRE', claimKey, 0) -- the hash layout does not require DEL
   end
   createLock(lock, owner, ttl)
   return token
