@@ -11,7 +11,7 @@ import (
 
 const firstTerm = 5 * time.Second
 
-// firstTermStore confirms only a first term for a notified grant, as Redis does.
+// firstTermStore confirms only a reservation for a notified grant, as Redis does.
 type firstTermStore struct{ driver.Store }
 
 func (s firstTermStore) Try(ctx context.Context, r driver.Request) (driver.Grant, error) {

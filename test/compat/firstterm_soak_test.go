@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
 
-// A client with a TTL of 5 s starts its lease on the first term that v0.2.0 has granted, without
+// A client with a TTL of 5 s starts its lease on the reservation that v0.2.0 has granted, without
 // a request. If it is cut off, that lease ends a margin before the next run can start.
 func TestFirstTermFromRelease(t *testing.T) {
 	const ttl = 5 * time.Second

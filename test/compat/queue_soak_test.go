@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
 
-// pastShortLife is longer than a ticket or a first term of a few seconds, and shorter than
+// pastShortLife is longer than a ticket or a reservation of a few seconds, and shorter than
 // the 10 s after which v0.2.0 refreshes a ticket or renews a hold with the default TTL.
 const pastShortLife = 7 * time.Second
 
@@ -39,7 +39,7 @@ func forQueues(t *testing.T, kinds []storeKind, test func(t *testing.T, a, b cli
 	}
 }
 
-// The versions may give their tickets and first terms different lives. Each waiter keeps its
+// The versions may give their tickets and reservations different lives. Each waiter keeps its
 // place through a long wait, and the lock that the other version hands to it.
 func TestMixedQueue(t *testing.T) {
 	forQueues(t, storeKinds, func(t *testing.T, a, b cli, flags string) {

@@ -261,7 +261,7 @@ var engineMutants = []mutant{
 	{"renewals are not batched", test{engine, "TestRenewalsAreBatched"}, []edit{
 		{engine + "validity.go", "return c.BaseTTL / 6", "return 0"},
 	}},
-	{"a lease starts on a first term", test{engine, "TestFirstTermOnlyReservesTheLock"}, []edit{
+	{"a lease starts on a reservation", test{engine, "TestFirstTermOnlyReservesTheLock"}, []edit{
 		{engine + "validity.go", "v.TTL < c.TTL-roundingDrift || ", ""},
 	}},
 }

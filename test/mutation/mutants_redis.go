@@ -10,13 +10,13 @@ var redisMutants = []mutant{
 	{"the Redis queue grants a long TTL", test{redisTests, "TestTicketLastsSecondsWhateverTheTTL"}, []edit{
 		{redisScripts + "lua/lib/queue.lua", "math.min(op.ttl, firstTerm)", "math.min(op.ttl, maxLife)"},
 	}},
-	{"the Redis waiter counts on more than its first term", test{redisTests, "TestHandoffNeedsNoRequest"}, []edit{
+	{"the Redis waiter counts on more than its reservation", test{redisTests, "TestHandoffNeedsNoRequest"}, []edit{
 		{"store/redisstore/wait.go", "notified.Sent, notified.Life)", "notified.Sent, r.TTL)"},
 	}},
 	{"the Redis reader does not look past a failed waiter", test{redisTests, "TestRefreshFindsFailedWaiter"}, []edit{
 		{redisQueue + "poll.go", "left = max(p.ticketLeft, 0)", ""},
 	}},
-	{"the Redis queue grants permits for a first term after an expiry", test{redisTests, "TestExpiryOnlyReservesPermits"}, []edit{
+	{"the Redis queue grants permits for a reservation after an expiry", test{redisTests, "TestExpiryOnlyReservesPermits"}, []edit{
 		{redisScripts + "lua/sem/queue.lua", "op.freed and ", ""},
 	}},
 	{"the Redis queue grants without replicas", test{redisTests, "TestWhichTicketsAreGranted"}, []edit{

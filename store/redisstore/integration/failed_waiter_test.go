@@ -80,7 +80,7 @@ func TestReleaseGrantsTheStatedLife(t *testing.T) {
 	})
 }
 
-// If an expiry granted the next ticket a first term, the delays of failed waiters would add up.
+// If an expiry granted the next ticket a reservation, the delays of failed waiters would add up.
 func TestExpiryOnlyReservesPermits(t *testing.T) {
 	onNewServer(t, slowClock, func(e *testEnv) {
 		store := e.newStore()

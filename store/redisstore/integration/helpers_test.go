@@ -104,7 +104,7 @@ func waitContext(tb testing.TB) context.Context {
 }
 
 // unlessPaused returns err, unless it reports a loss that a pause of this process has caused.
-// A lock that a release hands on lasts only for the first term, whatever its TTL.
+// A lock that a release hands on lasts only for the reservation, whatever its TTL.
 func unlessPaused(err error) error {
 	if errors.Is(err, holdfast.ErrLost) && strings.Contains(err.Error(), "the process was paused or stalled") {
 		return nil

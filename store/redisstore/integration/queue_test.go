@@ -34,7 +34,7 @@ const (
 	firstTerm = 5 * time.Second  // for which a release grants the lock
 )
 
-// slowClock keeps tickets and first terms from expiring during a test. They last at most five
+// slowClock keeps tickets and reservations from expiring during a test. They last at most five
 // seconds, and nothing refreshes the ticket of a waiter that is not in Wait.
 var slowClock = redistest.Spec{SlowClock: true}
 
@@ -158,9 +158,9 @@ func TestQueueCostPerGrant(t *testing.T) {
 }
 
 // A waiter gets the lock although none of its requests reach the server any more. It counts on
-// no more than the first term, from its last request.
+// no more than the reservation, from its last request.
 func TestHandoffNeedsNoRequest(t *testing.T) {
-	// The test is not parallel, because the client trusts a notification only for the first term.
+	// The test is not parallel, because the client trusts a notification only for the reservation.
 	e := newFaultEnv(t, faultConfig{spec: slowClock})
 	testhook.PauseRefreshes(e.store)
 	l := e.lock(e.other, "k", longTTL)
@@ -236,7 +236,7 @@ func TestShortHoldIsAnnounced(t *testing.T) {
 	})
 }
 
-// A release grants a first term, but leaves other cases to the ticket's own request.
+// A release grants a reservation, but leaves other cases to the ticket's own request.
 func TestWhichTicketsAreGranted(t *testing.T) {
 	t.Parallel()
 	server := redistest.Start(t, slowClock)

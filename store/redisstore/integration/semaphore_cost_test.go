@@ -81,7 +81,7 @@ func TestCostAmongPermitHolders(t *testing.T) {
 // A release hands its permits to the tickets that fit. It sends one message for each, and
 // their clients send nothing.
 func TestPermitsAreHandedOn(t *testing.T) {
-	// The test is not parallel, because the client trusts a notification only for the first term.
+	// The test is not parallel, because the client trusts a notification only for the reservation.
 	e := newEnv(t, redistest.Start(t, slowClock), redisstore.HashLayout)
 	store := e.newStore()
 	testhook.PauseRefreshes(store)
@@ -93,7 +93,7 @@ func TestPermitsAreHandedOn(t *testing.T) {
 		waiters = append(waiters, e.newPermitWaiter(store, 1, 3, time.Hour).enqueue())
 	}
 	for _, w := range waiters[:3] {
-		w.try() // The first term counts from the latest request.
+		w.try() // The reservation counts from the latest request.
 	}
 	m := e.Monitor()
 	e.release(holder)

@@ -21,7 +21,7 @@ const DefaultTimeout = 3 * time.Second
 // The client's own timeouts allow for it, because go-redis applies the earlier limit.
 const DeadlineSlack = time.Millisecond
 
-// poolSize is enough for the most permits of the transport, which uses half of a pool.
+// poolSize is enough for the most lanes of the transport, which uses half of a pool.
 const poolSize = 32
 
 // clusterReloadInterval is how often an active client reloads the slot map. By default

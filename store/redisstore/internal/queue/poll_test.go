@@ -40,6 +40,6 @@ func TestPollsWhilePeersTakeTurns(t *testing.T) {
 
 func TestTicketOutlastsSeveralRefreshes(t *testing.T) {
 	if life := min(minLife, FirstTerm); life < 3*refreshInterval {
-		t.Errorf("a ticket or a first term may last %v, but refreshes are %v apart", life, refreshInterval)
+		t.Errorf("a ticket or a reservation may last %v, but refreshes are %v apart", life, refreshInterval)
 	}
 }
