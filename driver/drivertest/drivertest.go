@@ -67,6 +67,10 @@ type Harness struct {
 	// computes expiry in the client, from an inexact reading of the server's clock.
 	ClockError time.Duration
 
+	// Lag is how much too late a reported expiry may be. It is for a store that replies before
+	// all of its servers have executed a request, as a quorum does.
+	Lag time.Duration
+
 	// Direct declares that requests reach the store by a function call that returns
 	// when its context is done, so no request can arrive late. Such a store may
 	// ignore Request.NotAfter, and the cases that check it are skipped.

@@ -136,8 +136,10 @@ func (m interval) add(d time.Duration) interval { return interval{m.from.Add(d),
 // before reports whether m is certainly earlier than x.
 func (e *env) before(m, x interval) bool { return m.to.Add(e.tolerance()).Before(x.from) }
 
-// overlaps reports whether m and x may contain the same instant.
-func (e *env) overlaps(m, x interval) bool { return !e.before(m, x) && !e.before(x, m) }
+// overlaps reports whether a reported expiry m and the expected one x may be the same instant.
+func (e *env) overlaps(m, x interval) bool {
+	return !e.before(m, x) && !e.before(x.add(e.harness.Lag), m)
+}
 
 // formatOffset describes how far m is from the expected interval x.
 func formatOffset(m, x interval) string {

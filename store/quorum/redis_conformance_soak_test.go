@@ -30,7 +30,7 @@ func TestConformanceOnRedis(t *testing.T) {
 		all.Go(func() {
 			t.Run(fmt.Sprint(n), func(t *testing.T) {
 				// A node must reply within half the shortest TTL, so allow for a busy machine.
-				drivertest.Run(t, drivertest.Harness{Place: onRedis(servers[:n], layout), Unit: 2 * time.Second, Parallel: true})
+				drivertest.Run(t, drivertest.Harness{Place: onRedis(servers[:n], layout), Unit: 2 * time.Second, Lag: 500 * time.Millisecond, Parallel: true})
 			})
 		})
 	}
