@@ -23,7 +23,7 @@ var engineMutants = []mutant{
 		{engine + "requester.go", "r.queued, r.after = r.queue, busy", "r.after = busy"},
 	}},
 	{"a hold is passed to a later call", test{engine, "TestLaterCallGetsNoReservedToken"}, []edit{
-		{engine + "handoff.go", "w.number <= h.lastWaiter", "true"},
+		{engine + "handoff.go", "w.number <= h.lastWaiter.Load()", "true"},
 	}},
 	{"a hold is passed with the same token", test{engine, "TestLocalHandoff"}, []edit{
 		{engine + "handoff.go", "token: h.turn.next,", "token: h.turn.token,"},

@@ -92,7 +92,7 @@ var redisMutants = []mutant{
 		{transport + "merge.go", ".checkReplicated(p.call)", ""},
 	}},
 	{"the Redis transport overlooks a resent batch", test{redisTests, "TestResentBatch"}, []edit{
-		{transport + "merge.go", "p.call.sends.add(c.sends.count())", ""},
+		{transport + "merge.go", "p.call.sends.add(c.sends.count())", "_ = p"},
 	}},
 	{"the Redis transport fails a batch for one key", test{redisTests, "TestDeniedOperationFailsAlone"}, []edit{
 		{transport + "merge.go", "refused := isReply(res.Err)", "refused := false"},
