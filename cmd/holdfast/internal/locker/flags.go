@@ -105,7 +105,7 @@ func (l *Locker) Resolve(c *cobra.Command) error {
 // checkFair reports what the library would report only once the quorum has replied.
 func (f *Flags) checkFair(url string) error {
 	if f.Fair && f.kindFlag() == "" && storeurl.Lookup(url).Quorum {
-		return exit.Usagef("--fair does not work on a quorum, which keeps no queue; remove it or use another store")
+		return exit.Usagef("--fair does not work on a redlock:// store, which keeps no queue; remove it or use another store")
 	}
 	return nil
 }

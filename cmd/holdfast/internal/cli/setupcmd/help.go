@@ -44,7 +44,7 @@ const initNotes = `Exit codes:
 
 // Topics are the help topics that this package explains.
 var Topics = []help.Topic{
-	{Name: "setup", Short: "Preparing a database, a namespace or a new quorum", Text: setupTopic},
+	{Name: "setup", Short: "Preparing a database, a namespace or Redlock servers", Text: setupTopic},
 }
 
 const setupTopic = `Holdfast init creates the files, tables or nodes that the first lock would
