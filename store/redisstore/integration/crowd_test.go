@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/test/testutil"
 )
 
@@ -19,7 +20,8 @@ func (e *faultEnv) lockOrGiveUp(name string, random *rand.Rand) {
 	ctx, cancel := context.WithCancel(e.Context())
 	defer cancel()
 	defer time.AfterFunc(time.Microsecond<<random.IntN(19), cancel).Stop()
-	l, err := e.client.Mutex(name, nil).Lock(ctx)
+	// With the default TTL, a leftover lock would expire before the test gives up.
+	l, err := e.client.Mutex(name, &holdfast.MutexOptions{TTL: time.Hour}).Lock(ctx)
 	if err == nil {
 		err = l.Unlock()
 	}
