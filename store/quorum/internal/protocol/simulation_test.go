@@ -57,7 +57,7 @@ func TestSimulationNeedsEachRule(t *testing.T) {
 			cfg := cfg
 			cfg.nodes = n
 			if cfg.noFloor { // few seeds fail, so start with one that does
-				cfg.firstSeed = map[int]uint64{3: 16, 5: 99}[n]
+				cfg.firstSeed = map[int]uint64{3: 53, 5: 114}[n]
 			}
 			if cfg.oldVotes && n == 5 {
 				cfg.firstSeed = 9 // a seed that fails early
