@@ -70,8 +70,13 @@ func fromEventBridge(words []string) (string, bool) {
 	if words = strings.Fields(inner); len(words) != 6 || !wrapped && words[2] != "?" && words[4] != "?" {
 		return "", wrapped
 	}
-	words[4] = nameQuartzDays(words[4])
-	return strings.ReplaceAll(strings.Join(words[:5], " "), "?", "*"), true
+	spec := strings.ReplaceAll(strings.Join(words[:4], " ")+" "+nameQuartzDays(words[4]), "?", "*")
+	if _, err := parseFields(words); wrapped || err != nil {
+		return spec, true
+	}
+	// The words are valid with the second first, so they are EventBridge's only if it accepts them.
+	_, err := parseFields(strings.Fields(spec))
+	return spec, err == nil && words[5][0] == '*' && strings.Count(inner, "?") == 1
 }
 
 // fromQuartz leaves six fields alone, because Spring and robfig/cron number the days as cron does.

@@ -47,7 +47,8 @@ func TestErrorGivesReplacementForOtherDialects(t *testing.T) {
 		"0 0 9 * * ? 2030":            "write * there",
 		"0 0 9 15W * ?":               "nearest weekday",
 		"0 9 * * FRI#6":               "#1 to #5",
-		"0 9 * ? *":                   "write *",
+		"0 0 9 * ? * *":               "write *",
+		"0 12 * * ? 2030":             "EventBridge",
 		"H/15 * * * *":                `Jenkins knows; write "*/15 * * * *"`,
 		"H(5-29)/10 H(2-4) H * THU":   `write "5-29/10 2 1 * THU"`,
 		"*-*-* 02:00:00":              `systemd's notation; write "0 2 * * *"`,
@@ -60,6 +61,21 @@ func TestErrorGivesReplacementForOtherDialects(t *testing.T) {
 	} {
 		if _, err := schedule.Parse(spec); !errors.Is(err, holdfast.ErrInvalid) || !strings.Contains(err.Error(), want) {
 			t.Errorf("Parse(%q) = %v, want %s", spec, err, want)
+		}
+	}
+}
+
+func TestQuestionMarkIsAStarOutsideEventBridgesNotation(t *testing.T) {
+	at := time.Date(2030, 5, 5, 5, 5, 5, 0, time.UTC)
+	for _, spec := range []string{
+		"0 3 * ? *", "0 3 1 ?/3 *", "? ? ? ? ?", "0 0 3 1 ?/3 *",
+		"0 0 3 * ? MON", "0 15 ? * * 1-5", // no year
+		"0 0 3 ? ? *", "0 0 ? * ? *", "0 0 ? * * ?", // several marks
+		"0 30 3 * ? *", "0 0 0 * ? *", "0 0 3 15 ? *", // no such hour, day or month
+	} {
+		want := schedule.MustParse("TZ=UTC " + strings.ReplaceAll(spec, "?", "*")).Next(at)
+		if s, err := schedule.ParseIn(spec, time.UTC); err != nil || !s.Next(at).Equal(want) {
+			t.Errorf("Parse(%q) = %v, %v; want a tick at %v", spec, s, err, want)
 		}
 	}
 }

@@ -92,7 +92,7 @@ func parseFields(words []string) (f fields, err error) {
 		return f, errors.New("the seventh field is the year, as in Quartz, and a schedule cannot end; write * there")
 	case len(words) != 6 && len(words) != 7:
 		return f, fmt.Errorf("expected five fields (minute, hour, day, month, weekday) or six with the second first, found %d", len(words))
-	case strings.Contains(words[monthField], "?"):
+	case len(words) == 7 && strings.Contains(words[monthField], "?"): // Recorded without its year, it could look like EventBridge's.
 		return f, errors.New("the month cannot be ?, so a field may be missing; for every month, write *")
 	}
 	special := map[int]func(string) (bool, error){dayField: f.parseLastDay, weekdayField: f.parseNthWeekday}

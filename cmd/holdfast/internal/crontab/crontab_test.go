@@ -50,6 +50,7 @@ func TestEveryProblemHasItsLine(t *testing.T) {
 		{"HOLDFAST_STORE=redis://:hunter2@other", "error", "differs"},
 		{"0 3 * * * * ./a", "error", `"0 3 * * *" if the last is the year, or "0 3 * * * * *"`},
 		{"0 3 * * ? * ./a", "error", "EventBridge"},
+		{"0 3 * * ? 5 ./a", "error", "ambiguous"},
 		{"0 0 3 * * * 2030 ./a", "error", "year"},
 		{"0 3 * mysql -phunter2", "error", `field 4 is "mysql"`},
 		{"61 3 * * * ./a", "error", "minute"},

@@ -62,7 +62,7 @@ func (p *parser) parseTimes(times []string, command string) (*schedule.Schedule,
 		return nil, fmt.Errorf("expected five time fields and a command, found %d fields", n)
 	case n == 6 && (times[3] == "?" || times[5] == "?"):
 		return nil, fmt.Errorf("these six fields are Quartz's; add the year, as in %q, and give weekdays by name", spec+" *")
-	case n == 6 && times[2] != "?" && times[4] != "?": // The parser translates EventBridge's.
+	case n == 6 && (times[2] != "?" && times[4] != "?" || isSchedule(times)): // The parser translates EventBridge's.
 		return nil, fmt.Errorf("six time fields are ambiguous; write %q if the last is the year, or %q if the first is the second",
 			strings.Join(times[:5], " "), spec+" *")
 	case n == 5:
