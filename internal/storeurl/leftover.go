@@ -36,8 +36,9 @@ func checkLeftover(what, s string, start func() *regexp.Regexp) error {
 	if left := start().FindString(s); left != "" {
 		return ErrLeftover(what, left)
 	}
+	decoded, _ := url.PathUnescape(s) // An encoded bracket opens a pair too. The caller reports a bad escape.
 	for _, pair := range []string{"()", "[]", "<>"} {
-		if strings.Count(s, pair[1:]) > strings.Count(s, pair[:1]) && strings.HasSuffix(s, pair[1:]) {
+		if strings.Count(s, pair[1:]) > strings.Count(cmp.Or(decoded, s), pair[:1]) && strings.HasSuffix(s, pair[1:]) {
 			return ErrLeftover(what, pair[1:])
 		}
 	}
@@ -63,7 +64,7 @@ func checkServerPath(path string) error {
 	if err != nil && hostAfterPath().MatchString(path) {
 		return fmt.Errorf("%w; to list servers, put all hosts before the path, as in HOST,HOST/PATH", err)
 	}
-	return cmp.Or(err, CheckPattern("the path", path))
+	return err
 }
 
 // CheckList rejects a slip at the end of a value that selects locks, but in which commas,
@@ -75,5 +76,5 @@ func (p Param) CheckList() error {
 	if last := p.rawValue[max(len(p.rawValue)-1, 0):]; strings.ContainsAny(last, "\"'`") && strings.Count(p.Value, last)%2 == 1 {
 		return errQuotes(p.label)
 	}
-	return CheckPattern(p.label, p.rawValue)
+	return nil
 }

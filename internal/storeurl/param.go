@@ -1,7 +1,6 @@
 package storeurl
 
 import (
-	"cmp"
 	"fmt"
 	"net/url"
 	"slices"
@@ -77,13 +76,9 @@ func (u *URL) CheckRepeats(except ...string) error {
 }
 
 // Literal returns a value that selects a set of locks, such as a key prefix. White space,
-// separators, quotes, patterns and placeholders are errors unless they are percent-encoded.
+// separators, quotes and unexpanded variables are errors unless they are percent-encoded.
 func (p Param) Literal() (string, error) {
-	re := pattern
-	if Package(p.scheme) == "redisstore" {
-		re = redisPattern
-	}
-	return p.Value, cmp.Or(checkLeftover(p.label, p.rawValue, leftInKey), checkPattern(p.label, p.rawValue, re))
+	return p.Value, checkLeftover(p.label, p.rawValue, leftInKey)
 }
 
 // CheckPath returns the slip, if any, that explains why the file in the value is missing.

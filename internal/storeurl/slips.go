@@ -1,8 +1,6 @@
 package storeurl
 
 import (
-	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -44,30 +42,6 @@ func checkLiteral(what, s string) error {
 	return nil
 }
 
-// The words are those of the forms in our own messages. A colon keeps an IPv6 address from matching.
-const patternText = `\*|<[^<>]*>|\[[\w./!^-]+\]|\(\(.*\)\)|…|(^|/)(\.\.\.|__[A-Z_]+__|YOUR[_-][A-Z_-]+|PREFIX|PATH|DATABASE|DIRECTORY|SCHEMA|COLLECTION)([/:]|$)`
-
-var (
-	pattern      = lazyregexp.New(patternText + `|\{[^{}]*\}`)
-	redisPattern = lazyregexp.New(patternText) // braces are a hash tag
-)
-
-// CheckPattern rejects a pattern or a placeholder in the undecoded name of a place.
-func CheckPattern(what, s string) error { return checkPattern(what, s, pattern) }
-
-func checkPattern(what, s string, pattern func() *regexp.Regexp) error {
-	if !strings.ContainsAny(s, "*<[{…._(CDPY") { // Most runs then compile no pattern.
-		return nil
-	}
-	found := strings.TrimPrefix(pattern().FindString(s), "/")
-	if found == "" {
-		return nil
-	}
-	first := string([]rune(found)[0])
-	escape := "%" + strings.ReplaceAll(fmt.Sprintf("% X", first), " ", "%")
-	return lockerr.Invalid("%s contains a pattern or a placeholder; write the place as the other clients do, with %s for a %s that is intended", what, escape, first)
-}
-
 func errQuotes(what string) error { return lockerr.Invalid("%s contains quotes; remove them", what) }
 
 func errVariable(what string) error {
@@ -81,7 +55,8 @@ func hasSetting(s string, own ...string) bool {
 		return false
 	}
 	for _, m := range setting().FindAllStringSubmatch(s, -1) {
-		if isPublicParam(m[1]) || isSecretParam(m[1]) || slices.Contains(own, m[1]) {
+		// Paths and values could contain "epoch=" before it was a parameter.
+		if isPublicParam(m[1]) && m[1] != EpochParam || isSecretParam(m[1]) || slices.Contains(own, m[1]) {
 			return true
 		}
 	}

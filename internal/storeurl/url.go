@@ -191,7 +191,7 @@ func (p parts) form() string {
 }
 
 func (u *URL) parsePathAndQuery(p parts) (err error) {
-	if hasSetting(p.path) || strings.HasPrefix(p.path, "system=") || strings.HasPrefix(p.path, EpochParam+"=") {
+	if hasSetting(p.path) || strings.HasPrefix(p.path, "system=") || strings.Contains(p.path, "&"+EpochParam+"=") {
 		return lockerr.Invalid("the path contains a parameter; put ? before the first parameter")
 	}
 	u.RawPath = p.path

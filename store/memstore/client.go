@@ -58,7 +58,7 @@ func parseURL(rawURL string) (string, error) {
 	if _, rest, _ := strings.Cut(rawURL, ":"); strings.HasPrefix(rest, "/") || len(u.Params) > 0 || strings.HasSuffix(rest, "?") {
 		return "", fmt.Errorf("%w: a memory store URL takes only a name, with no path and no parameters but epoch; use memory:NAME", holdfast.ErrInvalid)
 	}
-	return u.Path, storeurl.CheckPattern("the name", u.RawPath)
+	return u.Path, nil
 }
 
 var namedServers = struct {

@@ -1,7 +1,6 @@
 package sqlitestore
 
 import (
-	"cmp"
 	"net/url"
 	"os"
 	"strings"
@@ -21,7 +20,7 @@ func parseURL(s string) (*Options, error) {
 	if err := checkURLPath(u.Path); err != nil {
 		return nil, err
 	}
-	if err := cmp.Or(checkLeftover(u.RawPath), checkPattern(u.RawPath)); err != nil {
+	if err := checkLeftover(u.RawPath); err != nil {
 		return nil, err
 	}
 	if err := u.CheckRepeats(); err != nil {
@@ -53,21 +52,6 @@ func checkURLPath(path string) error {
 		return lockerr.Invalid("the path starts with a second scheme or colon; use the form sqlite:/DIRECTORY")
 	case strings.ContainsRune(path, 0):
 		return lockerr.Invalid("the path contains a zero byte; remove it")
-	}
-	return nil
-}
-
-// checkPattern rejects a pattern or a placeholder in a directory that does not exist yet.
-func checkPattern(rawPath string) error {
-	var parent string
-	for element := range strings.SplitAfterSeq(rawPath, "/") {
-		parent += element
-		if slip := storeurl.CheckPattern("the path", element); slip != nil {
-			dir, _ := url.PathUnescape(parent)
-			if _, err := os.Stat(dir); err != nil {
-				return slip
-			}
-		}
 	}
 	return nil
 }

@@ -1,8 +1,7 @@
 package urls
 
 import (
-	"os"
-	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -10,25 +9,33 @@ import (
 	"github.com/holdfast-go/holdfast/internal/storeurl"
 )
 
-func TestPatternOrPlaceholderIsNoPlace(t *testing.T) {
+func TestPlaceMayLookLikeAPlaceholder(t *testing.T) {
 	for _, start := range []string{
-		"memory:", "sqlite:" + t.TempDir() + "/", "redis://h?prefix=", "redlock://a,b,c?prefix=", "postgres://u@h/", "postgres://u@h/d?schema=",
-		"mysql://u@h/", "zk://h/", "etcd://h/", "etcd://h?prefix=", "s3://b/holdfast/", "mongodb://h/", "mongodb://h/d?collection=",
+		"memory:", "sqlite:" + t.TempDir() + "/", "redis://h?prefix=", "redlock://a,b,c?prefix=", "postgres://u@h/", "postgres://u@h?dbname=",
+		"postgres://u@h/d?schema=", "postgres://u@h/d?search_path=", "mysql://u@h/", "zk://h/", "etcd://h/", "etcd://h?prefix=",
+		"s3://b/holdfast/", "mongodb://h/d?collection=",
 	} {
-		rejected(t, "a pattern or a placeholder", start+"*", start+"<name>", start+"[name]", start+"PREFIX", start+"((env))", start+"YOUR_APP", start+"__APP__:")
-		must(t, check(holdfast.Open, start+"%7Bname}"))
-		if strings.HasPrefix(start, "red") {
-			must(t, check(holdfast.Open, start+"{tag}"))
-		} else {
-			rejected(t, "%7B for a {", start+"{name}")
+		for _, forms := range [][]string{
+			{"*", "%2A"},
+			{"<name>", "%3Cname>", "%3Cname%3E"},
+			{"[name]", "%5Bname]", "%5bname]", "[name%5D", "%5Bname%5D"},
+			{"((env))", "%28(env))", "%28(env)%29"},
+			{"{db}", "%7Bdb}"},
+			{"PREFIX", "%50REFIX"},
+			{"YOUR_APP", "%59OUR_APP"},
+			{"__APP__", "%5F_APP__"},
+		} {
+			if runtime.GOOS == "windows" && strings.HasPrefix(start, "sqlite") && strings.ContainsAny(forms[0], "*<") {
+				continue
+			}
+			want := openLater(t, start+forms[0]).Place()
+			for _, form := range forms[1:] {
+				if got := openLater(t, start+form).Place(); got != want {
+					t.Errorf("%s is at %q, want %q", start+form, got, want)
+				}
+			}
 		}
 	}
-}
-
-func TestExistingDirectoryIsNoPlaceholder(t *testing.T) {
-	dir := filepath.Join(t.TempDir(), "{old}")
-	must(t, os.Mkdir(dir, 0o700))
-	must(t, check(holdfast.Open, "sqlite:"+dir+"/locks"))
 }
 
 func TestPlaceShowsWhatDefaultsSelected(t *testing.T) {
@@ -50,4 +57,13 @@ func TestEpochIsOneSmallNumber(t *testing.T) {
 	if got := open(t, "memory:?epoch=255").Epoch(); got != 255 {
 		t.Errorf("the epoch is %d", got)
 	}
+}
+
+func TestEpochIsAnOrdinaryWordInOtherValues(t *testing.T) {
+	for _, url := range []string{
+		"memory:epoch=3", "sqlite:" + t.TempDir() + "/run,epoch=3", "redis://h?client_name=train,epoch=3", "redis://:a&epoch=3@h",
+	} {
+		must(t, check(holdfast.Open, url))
+	}
+	rejected(t, "put ? before", "etcd://h/app&epoch=3", "memory:app&epoch=3")
 }

@@ -42,6 +42,9 @@ func Open(ctx context.Context, f *Flags, out *output.Printer, o holdfast.Options
 	}
 	client, err := holdfast.Open(ctx, withSessionTimeout(url, f.SessionTimeout), &o)
 	if err != nil {
+		if !out.Quiet && !errors.Is(err, holdfast.ErrInvalid) {
+			f.WarnAboutPlace(out) // It may be the cause.
+		}
 		return nil, err
 	}
 	s.Client, s.Scope = client, embeddedScope(url)

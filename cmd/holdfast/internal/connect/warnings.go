@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/argtext"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/machine"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
 	"github.com/holdfast-go/holdfast/internal/usertext"
 	"github.com/holdfast-go/holdfast/store/sqlitestore"
@@ -53,7 +54,17 @@ func (f *Flags) warnings(url string) (list []storeWarning) {
 	if info.Embedded && hasRelativePath(url) {
 		warn("the store's path is relative, so it does not exclude runs in other directories; use an absolute path")
 	}
+	for _, text := range storeurl.Warnings(f.URL()) {
+		warn(text)
+	}
 	return list
+}
+
+// WarnAboutPlace prints the warnings about the URL itself, even with --quiet.
+func (f *Flags) WarnAboutPlace(out *output.Printer) {
+	for _, text := range storeurl.Warnings(f.URL()) {
+		out.WarnOnce(text)
+	}
 }
 
 // hasRelativePath is also true for a path without a drive on Windows.
