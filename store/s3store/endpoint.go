@@ -5,13 +5,11 @@ import (
 	"context"
 	"net"
 	"net/url"
-	"path"
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/config"
 
-	"github.com/holdfast-go/holdfast/internal/lazyregexp"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/usertext"
 )
@@ -37,9 +35,8 @@ func (s *settings) locate(cfg aws.Config) (*url.URL, string, error) {
 	switch {
 	case err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" || strings.ContainsAny(endpoint, "@?#"):
 		return nil, "", lockerr.Invalid("the endpoint must be https://HOST[:PORT] or http://HOST[:PORT]; check the parameter endpoint, AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL and the profile")
-	case s.namesBucket(u):
-		return nil, "", lockerr.Invalid("the endpoint contains the bucket; give only the server there, and the other clients' place as s3://BUCKET/PREFIX; "+
-			"v0.3.0 kept the locks of this URL in s3://%s", s.formerPlace(u))
+	case u.Path == "/"+s.bucket: // v0.3.0 could lock with the bucket elsewhere in the endpoint.
+		return nil, "", lockerr.Invalid("the endpoint ends with the bucket; give only the server there, and the other clients' place as s3://BUCKET/PREFIX")
 	case s.conn.TLS != nil && u.Scheme == "http":
 		return nil, "", lockerr.Invalid("the tls parameters have no effect without TLS; start the endpoint with https://")
 	case pathStyle:
@@ -50,25 +47,6 @@ func (s *settings) locate(cfg aws.Config) (*url.URL, string, error) {
 		u.Host = s.bucket + "." + u.Host
 	}
 	return u, cmp.Or(region, "us-east-1"), nil
-}
-
-// service matches the hosts that have a name below them for each bucket.
-var service = lazyregexp.New(`^s3[.-]|\.(digitaloceanspaces|r2\.cloudflarestorage|linodeobjects|your-objectstorage)\.com$`)
-
-// namesBucket reports whether an endpoint is the address of the bucket, or of a folder in it. An
-// explicit path style says that the host only happens to start like the bucket.
-func (s *settings) namesBucket(endpoint *url.URL) bool {
-	rest, below := strings.CutPrefix(endpoint.Hostname(), s.bucket+".")
-	return below && service().MatchString(rest) && s.PathStyle == nil || strings.Contains(endpoint.Path+"/", "/"+s.bucket+"/")
-}
-
-// formerPlace returns the bucket and prefix that a request with the bucket twice has reached.
-func (s *settings) formerPlace(endpoint *url.URL) string {
-	folder := endpoint.Path + "/"
-	if _, after, ok := strings.Cut(folder, "/"+s.bucket+"/"); ok {
-		folder = after
-	}
-	return (&url.URL{Path: path.Join(s.bucket, folder, s.bucket, s.Prefix)}).EscapedPath()
 }
 
 // configuredEndpoint follows the order of the SDK's clients: variables come before the profile,

@@ -72,7 +72,8 @@ func (b *backend) explain(r *reply) error {
 		return r.WithRetry(fmt.Errorf("%w: the server is throttling requests (SlowDown); use longer TTLs or fewer waiters", class))
 	case "NoSuchKey":
 		if r.request.key == "" {
-			return refused("the server takes the bucket for an object; if the endpoint has the real bucket, move it to s3://BUCKET/%s/%s", b.bucket, b.prefix)
+			return refused("the server takes the bucket for an object; if the endpoint has the real bucket, move it and any folders after it to s3://BUCKET[/FOLDERS]/%s/%s, which keeps the locks",
+				b.bucket, strings.ReplaceAll(url.PathEscape(b.prefix), "%2F", "/"))
 		}
 	case "RequestTimeout", "IncompleteBody":
 		return storeutil.Temporary("%s", said)

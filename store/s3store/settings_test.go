@@ -39,6 +39,8 @@ func TestURLSelectsTheBucketsAddress(t *testing.T) {
 		"s3://b?endpoint=http://[::1]":               "http://[::1]/b",
 		"s3://2024?endpoint=https://h/s3":            "https://h/s3/2024",
 		"s3://b?endpoint=https://h&path_style=false": "https://b.h",
+		"s3://b/p?endpoint=https://h/b/p":            "https://h/b/p/b",
+		"s3://b?endpoint=https://b.s3.amazonaws.com": "https://b.s3.amazonaws.com/b",
 	} {
 		if got, err := place(url); got != want {
 			t.Errorf("%s: got %s, %v; want %s", url, got, err, want)
@@ -73,9 +75,7 @@ func TestMistakesInTheURLAreNamed(t *testing.T) {
 		"s3://key:a/" + secret + "@b":                       "",
 		"s3://b?endpoint=h:9000":                            "https://HOST",
 		"s3://b?endpoint=http://k:" + secret + "%40h":       "https://HOST",
-		"s3://b?endpoint=https://h/b/":                      "contains the bucket",
-		"s3://b/p?endpoint=https://h/b/p":                   "s3://b/p/b/p",
-		"s3://b?endpoint=https://b.s3.amazonaws.com":        "contains the bucket",
+		"s3://b?endpoint=https://h/b/":                      "ends with the bucket",
 		"s3://b?endpoint=http://h&tls_insecure=true":        "no effect",
 		"s3://b?endpoint=http://127.0.0.1&path_style=false": "IP address",
 	} {
