@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	neturl "net/url"
 	"strings"
 	"testing"
 	"time"
@@ -16,6 +17,7 @@ import (
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/testhook"
 	"github.com/holdfast-go/holdfast/test/testutil"
 	"github.com/holdfast-go/holdfast/test/testutil/redistest"
+	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
 
 // subscribeCommand matches SUBSCRIBE and its reply, but not the word in the text of a script.
@@ -26,6 +28,7 @@ type faultConfig struct {
 	layout     redisstore.Layout // defaults to HashLayout
 	userClient *redis.Options    // a user-supplied client for New; nil means Open
 	spec       redistest.Spec
+	tls        bool          // between the client under test and the link
 	timeout    time.Duration // request timeout; defaults to waitTimeout
 
 	// registry enables background updates of the client registry. Without them, the link
@@ -73,18 +76,29 @@ func newFaultEnv(t *testing.T, cfg faultConfig) *faultEnv {
 	e.must(e.other.Do(t.Context(), "warm up", func(ctx context.Context, l *holdfast.Lease) error {
 		return l.Extend(ctx, time.Hour)
 	}))
+	url := e.url(e.link.Addr())
+	var certs servertest.Certificates
+	if cfg.tls {
+		certs = servertest.NewCertificates(t, t.TempDir())
+		e.link.ServeTLS(certs)
+		url = strings.Replace(url, "redis", "rediss", 1) + "&tls_ca=" + neturl.QueryEscape(certs.CAFile())
+	}
 	if cfg.userClient == nil {
 		o := cfg.options()
 		o.NoPing = o.Timeout < waitTimeout // A short timeout is for the fault, not for connecting.
-		if e.client, e.store = openStore(t, e.url(e.link.Addr()), o); o.NoPing {
+		if e.client, e.store = openStore(t, url, o); o.NoPing {
 			e.waitConnected()
 		}
 	} else {
 		o := *cfg.userClient
 		o.Addr = e.link.Addr()
+		var err error
+		if cfg.tls {
+			o.TLSConfig, err = certs.TLSConfig()
+			e.must(err)
+		}
 		e.rdb = redis.NewClient(&o)
 		t.Cleanup(func() { _ = e.rdb.Close() })
-		var err error
 		opts := &redisstore.Options{Layout: cfg.layout, Prefix: e.prefix, Client: cfg.options()}
 		e.store, err = redisstore.NewStore(e.rdb, opts)
 		e.must(err)
@@ -146,7 +160,10 @@ func (e *faultEnv) checkNoLeftovers() {
 	e.Helper()
 	e.must(e.other.Close(context.Background()))
 	if e.rdb != nil {
-		e.must(e.rdb.Close())
+		// go-redis reports that a TLS connection was reset earlier.
+		if err := e.rdb.Close(); e.rdb.Options().TLSConfig == nil {
+			e.must(err)
+		}
 	}
 	testutil.Eventually(e, "all connections are closed", func() bool { return e.Clients() == 0 })
 	if channels := e.Do("PUBSUB", "CHANNELS").([]any); len(channels) > 0 {
@@ -165,10 +182,14 @@ func (e *faultEnv) checkNoLeftovers() {
 
 // clientConfigs has a client from Open and a user-supplied go-redis client with default
 // options. The latter ignores context deadlines while reading and retries failed
-// requests.
-var clientConfigs = map[string]faultConfig{
-	"Open": {},
-	"New":  {userClient: &redis.Options{}},
+// requests. The soak has both with TLS too.
+func clientConfigs() map[string]faultConfig {
+	configs := map[string]faultConfig{"Open": {}, "New": {userClient: &redis.Options{}}}
+	if testutil.Soak {
+		configs["Open with TLS"] = faultConfig{tls: true}
+		configs["New with TLS"] = faultConfig{tls: true, userClient: &redis.Options{}}
+	}
+	return configs
 }
 
 // faultTTL limits an acquire to five seconds. It is for one whose reply never arrives, because
@@ -178,7 +199,7 @@ var faultTTL = &holdfast.MutexOptions{TTL: 15 * time.Second}
 // forEachClient runs test for each of clientConfigs.
 func forEachClient(t *testing.T, test func(*testing.T, faultConfig)) {
 	tests := map[string]func(*testing.T){}
-	for name, cfg := range clientConfigs {
+	for name, cfg := range clientConfigs() {
 		tests[name] = func(t *testing.T) { test(t, cfg) }
 	}
 	concurrently(t, tests)
@@ -211,7 +232,7 @@ var delayModes = map[string]delayMode{
 // forEachDelay runs test for each combination of clientConfigs and delayModes.
 func forEachDelay(t *testing.T, test func(*testing.T, faultConfig, delayMode)) {
 	tests := map[string]func(*testing.T){}
-	for name, cfg := range clientConfigs {
+	for name, cfg := range clientConfigs() {
 		for mode, delay := range delayModes {
 			tests[name+"/"+mode] = func(t *testing.T) { test(t, cfg, delay) }
 		}

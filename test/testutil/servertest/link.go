@@ -3,6 +3,7 @@ package servertest
 import (
 	"bufio"
 	"bytes"
+	"crypto/tls"
 	"net"
 	"slices"
 	"sync"
@@ -34,6 +35,7 @@ type Link struct {
 	mu           sync.Mutex // guards the fields below
 	changed      *sync.Cond // broadcast on every state change
 	target       string
+	tls          *tls.Config // see ServeTLS
 	listener     net.Listener
 	closed       bool // the test has ended
 	delay        time.Duration
@@ -130,6 +132,15 @@ func (l *Link) URL(direct string) string {
 // Redirect sends new connections to another target and leaves the open ones alone, as a
 // changed DNS name does.
 func (l *Link) Redirect(target string) { l.update(func() { l.target = target }) }
+
+// ServeTLS makes the link expect TLS on new connections. It forwards their plain text, so
+// patterns match it.
+func (l *Link) ServeTLS(c Certificates) {
+	l.tb.Helper()
+	config, err := c.TLSConfig()
+	Check(l.tb, err)
+	l.update(func() { l.tls = config })
+}
 
 // DialTarget connects to the target directly.
 func (l *Link) DialTarget() (net.Conn, error) {

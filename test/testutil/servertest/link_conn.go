@@ -2,6 +2,7 @@ package servertest
 
 import (
 	"bufio"
+	"crypto/tls"
 	"net"
 	"sync"
 	"time"
@@ -31,6 +32,11 @@ type chunk struct {
 	arrived time.Time
 }
 
+type halfCloser interface {
+	net.Conn
+	CloseWrite() error
+}
+
 // serve proxies one connection until it is closed.
 func (l *Link) serve(client *net.TCPConn) {
 	nc, err := l.DialTarget()
@@ -43,6 +49,10 @@ func (l *Link) serve(client *net.TCPConn) {
 	l.mu.Lock()
 	lc.requests = stream{fault: &l.requestFault, affected: l.requestFault.matches(nil)}
 	lc.replies = stream{fault: &l.replyFault, affected: l.replyFault.matches(nil)}
+	var front halfCloser = client
+	if l.tls != nil {
+		front = tls.Server(client, l.tls)
+	}
 	l.conns[lc] = true
 	if l.closed {
 		lc.reset()
@@ -50,10 +60,10 @@ func (l *Link) serve(client *net.TCPConn) {
 	l.mu.Unlock()
 
 	var wg sync.WaitGroup
-	wg.Go(func() { lc.readLoop(client, true) })
+	wg.Go(func() { lc.readLoop(front, true) })
 	wg.Go(func() { lc.readLoop(lc.server, false) })
 	wg.Go(func() { lc.writeLoop(&lc.requests, lc.server) })
-	wg.Go(func() { lc.writeLoop(&lc.replies, client) })
+	wg.Go(func() { lc.writeLoop(&lc.replies, front) })
 	wg.Wait()
 }
 
@@ -132,7 +142,7 @@ func (lc *linkConn) end(s *stream) {
 }
 
 // writeLoop forwards the chunks of s as they become due, until EOF or a reset.
-func (lc *linkConn) writeLoop(s *stream, to *net.TCPConn) {
+func (lc *linkConn) writeLoop(s *stream, to halfCloser) {
 	l := lc.link
 	l.mu.Lock()
 	defer l.mu.Unlock()

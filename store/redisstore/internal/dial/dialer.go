@@ -77,7 +77,7 @@ func (d *Dialer) connect(ctx context.Context, network string, s hosts.Server) (n
 		_ = plain.Close()
 		return nil, &rediserr.TLSError{Err: err}
 	}
-	return conn, nil
+	return &tlsConn{Conn: conn}, nil
 }
 
 // choose tries the servers in order, each after a short wait for the one before, and returns

@@ -146,16 +146,16 @@ func (c *trackedConn) Close() error {
 // healthCheckAfter is how long after a write a connection is assumed to be alive.
 const healthCheckAfter = time.Millisecond
 
-// A plainConn is a trackedConn without TLS. Before reusing such a connection, go-redis
-// checks its socket to see whether the server has closed it.
-type plainConn struct {
+// A socketConn is a trackedConn with a socket. Before reusing such a connection, go-redis
+// checks whether the server has closed it.
+type socketConn struct {
 	*trackedConn
 	socket syscall.Conn
 }
 
 // SyscallConn implements syscall.Conn. The socket check adds about 3% to an acquire, so
 // it is skipped for a connection that was just used.
-func (c plainConn) SyscallConn() (syscall.RawConn, error) {
+func (c socketConn) SyscallConn() (syscall.RawConn, error) {
 	c.tracker.mu.Lock()
 	idle := time.Since(c.lastUsed)
 	c.tracker.mu.Unlock()
@@ -182,7 +182,7 @@ func (ct *connTracker) DialHook(next redis.DialHook) redis.DialHook {
 		c := &trackedConn{Conn: conn, tracker: ct}
 		ct.open[c] = struct{}{}
 		if socket, ok := conn.(syscall.Conn); ok {
-			return plainConn{c, socket}, nil
+			return socketConn{c, socket}, nil
 		}
 		return c, nil
 	}

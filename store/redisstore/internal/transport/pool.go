@@ -24,7 +24,7 @@ const (
 	// purgePatience for all probes of a pool.
 	probePatience = 25 * time.Millisecond
 	purgePatience = 250 * time.Millisecond
-	// maxResends limits how often one request is sent again after it has reached a replica.
+	// maxResends limits how often one request is sent again on another connection.
 	maxResends = 8
 )
 
@@ -51,7 +51,7 @@ func (t *Transport) onMaster(ctx context.Context, n *Node, key string, send func
 			return
 		}
 		// go-redis has closed that connection, but the others may lead to the replica too.
-		resends = min(resends-1, int(n.poolStats(false).TotalConns+n.poolStats(true).TotalConns))
+		resends = min(resends-1, n.pooledConns())
 	}
 }
 
@@ -142,6 +142,10 @@ func (t *Transport) probe(n *Node, key string, pipelined bool) bool {
 		return false
 	}
 	return !rediserr.Is(cmd.Err(), driver.ErrUnknown)
+}
+
+func (n *Node) pooledConns() int {
+	return int(n.poolStats(false).TotalConns + n.poolStats(true).TotalConns)
 }
 
 func (n *Node) poolStats(pipelined bool) redis.PoolStats {

@@ -1,11 +1,15 @@
 package transport
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"sync/atomic"
 
+	"github.com/redis/go-redis/v9"
+
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/internal/hosts"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
 )
 
@@ -42,9 +46,9 @@ func (c *sendCounter) add(copies int32) {
 	}
 }
 
-// countSends gives c a counter if it has none and the client may retry.
+// countSends gives c a counter if it has none and may be sent again.
 func (t *Transport) countSends(c *Call) {
-	if c.sends == nil && (t.config.Source == rediserr.FromClient || t.cluster != nil) {
+	if c.sends == nil && (t.uncheckedPool || t.cluster != nil) {
 		c.sends = &sendCounter{value: indirect(c.Args[0])}
 	}
 }
@@ -56,4 +60,29 @@ func unknownIfSent(err error, sends int32) error {
 		return fmt.Errorf("%w: %w", driver.ErrUnknown, rediserr.Opaque(err))
 	}
 	return err
+}
+
+// onOpenConn calls send, and again if the server may have closed the connection while it was
+// idle. go-redis does not check for that on Windows, or with TLS on a user's client. Its own
+// retries may be off, or fewer than the closed connections.
+//
+// The first copy may have run, which a refusal of the second must not hide. If that fails too,
+// onOpenConn therefore returns the first error, unless the request is to follow the master.
+func (t *Transport) onOpenConn(ctx context.Context, n *Node, key string, send func() error) error {
+	first := send()
+	if first == nil || !t.uncheckedPool || !hosts.IsClosed(first) {
+		return first
+	}
+	for resends := maxResends; resends > 0 && ctx.Err() == nil; resends = min(resends-1, n.pooledConns()) {
+		n.stalePool.Store(true)
+		t.purge(ctx, n, key)
+		err := send()
+		if err == nil || fromReplica(err) || rediserr.IsRedirect(err) || redis.HasErrorPrefix(err, "NOSCRIPT") {
+			return err
+		}
+		if !hosts.IsClosed(err) {
+			break
+		}
+	}
+	return first
 }

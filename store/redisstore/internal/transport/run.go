@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/store/internal/hosts"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
@@ -90,7 +91,8 @@ func (t *Transport) detach(ctx context.Context, send func() Result) Result {
 // follow calls send, which sends c, and follows a failover or a redirect.
 func (t *Transport) follow(ctx context.Context, n *Node, c *Call, send func() Result) (res Result) {
 	t.onMaster(ctx, n, c.Keys[0], func() bool {
-		if res = send(); !fromReplica(res.Err) {
+		res.Err = t.onOpenConn(ctx, n, c.Keys[0], func() error { res = send(); return res.Err })
+		if !fromReplica(res.Err) {
 			return false
 		}
 		c.sends.undo()
@@ -135,7 +137,15 @@ func (t *Transport) RunPipeline(ctx context.Context, n *Node, calls []Call) []Re
 	value, err := t.Do(ctx, func(ctx context.Context) (any, error) {
 		var results []Result
 		t.onMaster(ctx, n, calls[0].Keys[0], func() bool {
-			results = execAll(ctx, n.clientFor(ctx), calls, b.replication)
+			err := t.onOpenConn(ctx, n, calls[0].Keys[0], func() error {
+				results = execAll(ctx, n.clientFor(ctx), calls, b.replication)
+				return results[0].Err
+			})
+			for i := range results {
+				if results[i].Err != nil && hosts.IsClosed(err) {
+					results[i].Err = err
+				}
+			}
 			return slices.ContainsFunc(results, func(r Result) bool { return fromReplica(r.Err) })
 		})
 		t.followRedirects(ctx, calls, results)
@@ -163,13 +173,13 @@ func (n *Node) clientFor(ctx context.Context) dial.Client {
 	return n.rdb
 }
 
-// Query sends a plain command to n and follows a redirect. Unlike Do, it counts toward
+// Query sends a plain read to n and follows a redirect. Unlike Do, it counts toward
 // the node's limit of requests in flight.
 func (t *Transport) Query(ctx context.Context, n *Node, f func(context.Context, dial.Client) (any, error)) (any, error) {
 	defer n.batcher.reserveOrBypass(ctx)()
-	value, err := t.Do(ctx, func(ctx context.Context) (any, error) {
+	value, err := t.Do(ctx, func(ctx context.Context) (value any, err error) {
 		t.purgeForRead(ctx, n)
-		value, err := f(ctx, n.rdb)
+		_ = t.onOpenConn(ctx, n, t.config.EpochKey, func() error { value, err = f(ctx, n.rdb); return err })
 		if rediserr.IsRedirect(err) {
 			value, err = f(ctx, t.rdb)
 		}

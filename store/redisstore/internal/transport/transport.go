@@ -18,6 +18,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"runtime"
 	"sync/atomic"
 	"time"
 
@@ -59,6 +60,7 @@ type Transport struct {
 	tasks          *task.Group
 	honorsDeadline bool // calls on rdb return at their context's deadline
 	hidesServers   bool // see HidesServers
+	uncheckedPool  bool // see onOpenConn
 
 	unpinned script.Script // see unpinnedCopy
 
@@ -73,6 +75,7 @@ type Transport struct {
 // New returns a Transport that uses rdb until tasks is stopped. It sends no request.
 func New(rdb redis.UniversalClient, tasks *task.Group, config Config) *Transport {
 	t := &Transport{config: config, rdb: rdb, tasks: tasks, unpinned: unpinnedCopy(config.Batch)}
+	t.uncheckedPool = config.Source == rediserr.FromClient || runtime.GOOS == "windows"
 	if _, ok := rdb.(clusterClient); ok {
 		t.cluster = newClusterRouter(rdb, t.newNode)
 	} else {
