@@ -221,8 +221,8 @@ func (s *Store) Diagnose(ctx context.Context) ([]driver.Finding, error) {
 	return d.Diagnose(ctx)
 }
 
-// Close implements driver.Store. It returns when ctx ends at the latest. If the Redis
-// client ignores contexts, some goroutines remain until its calls return.
+// Close implements driver.Store. It returns when ctx ends at the latest. A request that
+// hangs in a user's Redis client keeps its goroutine until it times out or that client is closed.
 func (s *Store) Close(ctx context.Context) error {
 	holdsRemain := s.registry.FlushRemaining(ctx)
 	s.queue.Finish(ctx)
@@ -233,12 +233,7 @@ func (s *Store) Close(ctx context.Context) error {
 			s.registry.Unregister(ctx)
 		}
 		s.subscriber.Close()
-		var err error
-		if s.source != rediserr.FromClient {
-			err = s.rdb.Close()
-		}
-		s.tasks.Wait()
-		done <- err
+		done <- s.endRequests(ctx)
 	}()
 	select {
 	case err := <-done:
@@ -246,6 +241,25 @@ func (s *Store) Close(ctx context.Context) error {
 	case <-ctx.Done():
 		return ctx.Err()
 	}
+}
+
+// abandonAfter is how long Close waits for requests that it cannot interrupt.
+const abandonAfter = 50 * time.Millisecond
+
+// endRequests waits for the stopped tasks, whose replies nobody needs. Only closing the client
+// interrupts a read, so on a user's client they can take as long as its timeouts allow.
+func (s *Store) endRequests(ctx context.Context) error {
+	if s.source != rediserr.FromClient {
+		defer s.tasks.Wait()
+		return s.rdb.Close()
+	}
+	ended := make(chan struct{})
+	go func() {
+		s.tasks.Wait()
+		close(ended)
+	}()
+	task.AwaitBriefly(ctx, ended, abandonAfter)
+	return nil
 }
 
 func (s *Store) onSubscriptionState(err error) {

@@ -9,6 +9,8 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/test/testutil"
 )
 
@@ -51,4 +53,24 @@ func TestFaultClose(t *testing.T) {
 			testutil.Eventually(e, "all connections are closed", func() bool { return e.link.Connections() == 0 })
 		})
 	}
+}
+
+// Nothing can interrupt a read on a user's client, and a patient renewal reads for long.
+func TestCloseLeavesAbandonedRequestsToTheUsersClient(t *testing.T) {
+	t.Parallel()
+	e := newFaultEnv(t, faultConfig{userClient: &redis.Options{ContextTimeoutEnabled: true, ReadTimeout: time.Hour}})
+	e.waitConnected()
+	e.link.DropRequests(e.renewSHA)
+	ctx, cancel := context.WithCancel(lockerr.Patient(t.Context()))
+	renewal := async(func() (err error) {
+		hold := driver.Hold{Name: "k", Kind: driver.Mutex, Owner: holdfastOwner, TTL: time.Hour}
+		e.store.Renew(ctx, []driver.Hold{hold}, func(_ int, _ driver.Validity, failure error) { err = failure })
+		return err
+	})
+	e.link.WaitRequest(t, e.renewSHA)
+	cancel()
+	if testutil.Receive(e, "Renew", renewal) == nil {
+		t.Error("Renew succeeded without a reply")
+	}
+	e.closeClient()
 }
