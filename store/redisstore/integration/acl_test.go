@@ -219,7 +219,7 @@ func TestACLRequiredOnly(t *testing.T) {
 							holders.Add(-1)
 							return ctx.Err()
 						})
-						if unlessPaused(err) != nil {
+						if err != nil {
 							t.Error(err)
 						}
 					}

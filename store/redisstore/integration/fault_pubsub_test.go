@@ -140,7 +140,7 @@ func TestSubscriptionKilled(t *testing.T) {
 			held = append(held, e.lock(a, name, longTTL))
 			go func() {
 				l, err := b.Mutex(name, nil).Lock(e.Context())
-				granted <- errors.Join(err, unlessPaused(storetest.Unlock(l)))
+				granted <- errors.Join(err, storetest.Unlock(l))
 			}()
 		}
 		free := e.prefix + "*:hf:free"

@@ -102,12 +102,3 @@ func waitContext(tb testing.TB) context.Context {
 	tb.Cleanup(cancel)
 	return ctx
 }
-
-// unlessPaused returns err, unless it reports a loss that a pause of this process has caused.
-// A lock that a release hands on lasts only for the reservation, whatever its TTL.
-func unlessPaused(err error) error {
-	if errors.Is(err, holdfast.ErrLost) && strings.Contains(err.Error(), "the process was paused or stalled") {
-		return nil
-	}
-	return err
-}

@@ -33,7 +33,7 @@ func TestExclusive(t *testing.T) {
 							counter = old + 1
 							return nil
 						})
-						if unlessPaused(err) != nil {
+						if err != nil {
 							e.Error(err)
 						}
 					}

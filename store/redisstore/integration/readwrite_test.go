@@ -72,7 +72,7 @@ func checkMixedUse(t *testing.T, clients ...*holdfast.Client) {
 						}
 					}
 					inside.Add(-weight)
-					if err := unlessPaused(storetest.Unlock(l)); err != nil {
+					if err := storetest.Unlock(l); err != nil {
 						t.Error(err)
 					}
 				}

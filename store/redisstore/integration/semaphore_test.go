@@ -100,7 +100,7 @@ func checkSemaphoreUse(t *testing.T, clients ...*holdfast.Client) {
 				}
 				time.Sleep(rand.N(300 * time.Microsecond))
 				inside.Add(-int64(n))
-				if err := unlessPaused(storetest.Unlock(l)); err != nil {
+				if err := storetest.Unlock(l); err != nil {
 					t.Error(err)
 				}
 			}

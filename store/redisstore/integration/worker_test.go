@@ -88,7 +88,7 @@ func (w *worker) underLock(f func()) {
 		w.Fatal(err)
 	}
 	f()
-	if err := unlessPaused(storetest.Unlock(lease)); err != nil {
+	if err := storetest.Unlock(lease); err != nil {
 		w.Error(err)
 	}
 }
