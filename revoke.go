@@ -121,12 +121,19 @@ func (c *Client) breakHold(ctx context.Context, h driver.Holding, o *RevokeOptio
 	case h.Revoked && !o.Now:
 		return nil
 	}
+	var unconfirmed error
 	err := c.engine.RequestLimit().Retry(ctx, func(ctx context.Context) error {
-		return c.store.(driver.Breaker).Break(ctx, h.Name, h.Owner, h.Token, o.Now)
+		err := c.store.(driver.Breaker).Break(ctx, h.Name, h.Owner, h.Token, o.Now)
+		if errors.Is(err, driver.ErrUnknown) {
+			unconfirmed = err
+		}
+		return err
 	})
 	switch {
 	case err == nil:
 		return nil
+	case unconfirmed != nil && !errors.Is(err, driver.ErrUnknown): // That attempt may have ended the hold.
+		return requestError(ctx, unconfirmed)
 	case errors.Is(err, driver.ErrGone):
 		return driver.ErrGone
 	default:

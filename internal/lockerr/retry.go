@@ -27,13 +27,10 @@ func Retry(ctx context.Context, request func(context.Context) error) error {
 // RetryUntil is like Retry after a first attempt has returned err. It starts no attempt shortly
 // before end, unless that is zero, because a timeout would hide the refusal.
 func RetryUntil(ctx context.Context, end time.Time, err error, request func(context.Context) error) error {
-	for failures := 1; failures <= MaxRetries && AsksForRetry(err); failures++ {
-		delay := RetryDelay(err, failures)
-		if !end.IsZero() {
-			left := time.Until(end)
-			if delay = max(min(delay, left/2), RetryAfter(err)); left-delay < minAttemptTime {
-				break
-			}
+	for failures := 1; AsksForRetry(err); failures++ {
+		delay, ok := NextRetry(err, failures, end)
+		if !ok {
+			break
 		}
 		if backoff.Sleep(ctx, delay); ctx.Err() != nil {
 			break
@@ -41,6 +38,18 @@ func RetryUntil(ctx context.Context, end time.Time, err error, request func(cont
 		err = request(ctx)
 	}
 	return err
+}
+
+// NextRetry returns the delay of RetryUntil after a number of failures, or false if it gives up.
+func NextRetry(err error, failures int, end time.Time) (time.Duration, bool) {
+	delay := RetryDelay(err, failures)
+	if !end.IsZero() {
+		left := time.Until(end)
+		if delay = max(min(delay, left/2), RetryAfter(err)); left-delay < minAttemptTime {
+			return 0, false
+		}
+	}
+	return delay, failures <= MaxRetries
 }
 
 const minAttemptTime = 200 * time.Millisecond

@@ -33,6 +33,7 @@ type history struct {
 	writes   []string
 	since    int64 // the serial number of the record that the first one was to replace
 	lost     int   // the number of rounds whose write got no reply
+	pauses   int   // the number of retries that the server has asked for
 	conflict bool
 	starving bool // see cell.starving
 
@@ -106,6 +107,9 @@ func (op operation[T]) run(ctx context.Context, c *cell) (zero T, _ error) {
 			return result, refusal
 		}
 		retry := h.add(a, refusal) && ctx.Err() == nil
+		if retry && !a.interrupted && lockerr.RetryAfter(a.err) > 0 {
+			retry = c.shows(ctx, a.write) // After that delay, a busy record would have forgotten it.
+		}
 		delay = op.backoff(c, failures, result, h.busy != nil && errors.Is(a.err, ErrConflict))
 		delay = c.untilGap(delay)
 		limit := timeLeft(ctx) / 4
@@ -116,11 +120,33 @@ func (op operation[T]) run(ctx context.Context, c *cell) (zero T, _ error) {
 			h.busy.Position = 0
 			return zero, h.busy
 		}
-		if !retry {
+		if retry {
+			delay = min(delay, max(limit, minPoll))
+		} else if delay, retry = op.pause(ctx, &h, a.err); !retry {
 			return zero, h.explain(a.err)
 		}
-		delay = min(delay, max(limit, minPoll))
 	}
+}
+
+// shows reports whether a read finds that a write was applied.
+func (c *cell) shows(ctx context.Context, write string) bool {
+	if write == "" {
+		return false
+	}
+	snap, err := c.read(ctx)
+	return err == nil && slices.Contains(snap.record.Writes, write)
+}
+
+// pause returns the delay before a retry that the server has asked for, if op must make that
+// retry itself. The caller's would start without the history, and take an applied write for
+// another client's. Acquires and renewals need no history, because their holds name the owner.
+func (op operation[T]) pause(ctx context.Context, h *history, err error) (_ time.Duration, retry bool) {
+	if len(h.writes) == 0 || op.yields != nil || op.renewal > 0 || !lockerr.AsksForRetry(err) || ctx.Err() != nil {
+		return 0, false
+	}
+	h.pauses++
+	end, _ := ctx.Deadline()
+	return lockerr.NextRetry(err, h.pauses, end)
 }
 
 // add records a failed attempt, and reports whether another should follow. After a lost write,
@@ -142,7 +168,7 @@ func (h *history) add(a *attempt, refusal error) (retry bool) {
 		h.lost++
 	}
 	h.conflict = h.conflict || conflict
-	return conflict || a.interrupted || h.lost <= maxLostWrites && lockerr.RetryAfter(a.err) == 0
+	return conflict || a.interrupted || h.lost <= maxLostWrites
 }
 
 // explain returns the error of an operation whose last round failed with err.
