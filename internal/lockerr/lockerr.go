@@ -20,6 +20,9 @@ var (
 	ErrInvalid        = errors.New("invalid")
 )
 
+// ErrOutpaced marks a failure after other clients' writes have come first.
+var ErrOutpaced = errors.New("other clients wrote first")
+
 // ErrNoConnection marks a refusal by a server, or an account, that has no connection left.
 var ErrNoConnection = errors.New("no connection is left")
 
@@ -55,6 +58,9 @@ func FromStore(err error) error {
 		}
 	}
 	converted := fmt.Errorf("%w: %v", driver.ErrUnavailable, err)
+	if errors.Is(err, ErrOutpaced) {
+		converted = Matching(converted, ErrOutpaced)
+	}
 	if AsksForRetry(err) {
 		return WithRetryAfter(Matching(converted, driver.ErrTemporary), RetryAfter(err))
 	}

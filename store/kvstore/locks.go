@@ -52,7 +52,8 @@ func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 		case deferred.Busy != nil:
 			return driver.Grant{}, deferred.Busy
 		default:
-			return driver.Grant{}, storeutil.Temporary("%v; try again, or use a store that takes more writes", deferred)
+			err := storeutil.Temporary("%v; try again, or use a store that takes more writes", deferred)
+			return driver.Grant{}, lockerr.Matching(err, lockerr.ErrOutpaced)
 		}
 	}
 }

@@ -177,7 +177,8 @@ func (h history) explain(err error) error {
 	case len(h.writes) == 0:
 		return unsent(err)
 	case h.conflict:
-		return lockerr.Matching(fmt.Errorf("%w, after a conflict with another client's write", unknown(err)), driver.ErrTemporary)
+		err = fmt.Errorf("%w, after a conflict with another client's write", unknown(err))
+		return lockerr.Matching(err, lockerr.Join(driver.ErrTemporary, lockerr.ErrOutpaced))
 	}
 	return unknown(err)
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/machine"
+	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/backoff"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
@@ -28,10 +29,17 @@ func MarkStarved(request func() error) error {
 	go func() { result <- measureLag(start, done) }()
 	err := request()
 	close(done)
-	if <-result >= max(minLag, time.Since(start)/3) && IsOutage(err) {
+	if <-result >= max(minLag, time.Since(start)/3) && loadMayExplain(err) {
 		return lockerr.Matching(err, errStarved)
 	}
 	return err
+}
+
+// loadMayExplain excludes a store that asks for retries for its own reasons. It has replied, and
+// the time has gone into the library's pauses.
+func loadMayExplain(err error) bool {
+	_, timeout := errors.AsType[*lockerr.NoReplyError](err)
+	return IsOutage(err) && (!errors.Is(err, driver.ErrTemporary) || timeout || isBusy(err) || errors.Is(err, lockerr.ErrOutpaced))
 }
 
 // measureLag returns for how long this process was late or the machine was overloaded,
@@ -57,7 +65,7 @@ func retryDelay(err error, failures int) time.Duration {
 	if errors.Is(err, errStarved) {
 		return 10 * backoff.Delay(failures+3)
 	}
-	return backoff.Delay(failures)
+	return lockerr.RetryDelay(err, failures)
 }
 
 // A Brake ends a wait whose request times out on an overloaded machine, so that the run can
