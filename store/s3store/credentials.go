@@ -27,9 +27,10 @@ type keyring struct {
 	accessKey string
 	secret    *urlfile.Password
 
-	source   *awsSource // nil if the program has supplied the credentials
-	cache    atomic.Pointer[aws.CredentialsCache]
-	accepted atomic.Bool // the server has accepted a request
+	source     *awsSource // nil if the program has supplied the credentials
+	lastResort bool       // see isLastResort
+	cache      atomic.Pointer[aws.CredentialsCache]
+	accepted   atomic.Bool // the server has accepted a request
 
 	mu       sync.Mutex
 	next     *aws.CredentialsCache // replaces cache once it has given keys
@@ -40,7 +41,7 @@ func newKeyring(cfg aws.Config, s *settings) *keyring {
 	if s.accessKey != "" {
 		return &keyring{accessKey: s.accessKey, secret: s.conn.Password}
 	}
-	k := &keyring{source: s.source}
+	k := &keyring{source: s.source, lastResort: isLastResort(cfg)}
 	k.cache.Store(cacheOf(cfg))
 	return k
 }
@@ -99,6 +100,9 @@ func (k *keyring) explain(ctx context.Context, err error) error {
 		cause = "the output of credential_process is not the expected JSON"
 	case strings.Contains(cause, "IMDS"): // that is only the last place in which the SDK looks
 		cause = cmp.Or(files, cause)
+	}
+	if k.sourceIsDown(err) {
+		return fmt.Errorf("%w: no AWS credentials: %s; check the service that issues them", driver.ErrUnavailable, httpcall.Text(cause))
 	}
 	class := driver.ErrRefused
 	if k.accepted.Load() {

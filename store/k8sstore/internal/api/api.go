@@ -110,7 +110,7 @@ func (c *Client) open(ctx context.Context, method, path string, body []byte) (*h
 	case next != access:
 		return c.send(ctx, next, method, path, body)
 	case forbidden:
-	case cause != nil && ctx.Err() != nil:
+	case cause != nil && ctx.Err() != nil, errors.Is(cause, driver.ErrUnavailable):
 		return nil, cause
 	case cause != nil: // The plugin or file has worked before, and may do so again.
 		return nil, fmt.Errorf("%w: the credentials cannot be renewed: %s", driver.ErrUnavailable, strings.TrimPrefix(cause.Error(), driver.ErrRefused.Error()+": "))

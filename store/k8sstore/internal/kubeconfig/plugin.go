@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lazyregexp"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/usertext"
 	"github.com/holdfast-go/holdfast/store/internal/httpcall"
@@ -21,6 +22,11 @@ const (
 	pluginGroup = "client.authentication.k8s.io/"
 	pluginLimit = time.Minute // of one run
 )
+
+// providerOutage matches how programs in Go and Python report a network error or a failing
+// server. A plugin's exit status does not tell those from a refusal.
+var providerOutage = lazyregexp.New(`(?i)dial tcp|connection (refused|reset|aborted)|(i/o|handshake|connect|read) timeout|` +
+	`could not connect|max retries exceeded|too many requests|internal server error|bad gateway|service ?unavailable|gateway timeout`)
 
 // A plugin is a program that prints credentials.
 type plugin struct {
@@ -57,6 +63,9 @@ func (p *plugin) run(ctx context.Context, cl cluster, cr *credentials) error {
 	failed := func(cause string) error {
 		if line := p.complaint(stderr); line != "" {
 			cause += ": " + line
+		}
+		if providerOutage().Match(stderr) {
+			return fmt.Errorf("%w: the exec plugin %q %s; check its identity provider", driver.ErrUnavailable, p.Command, cause)
 		}
 		return fmt.Errorf("%w: the exec plugin %q %s; log in, and check that kubectl works", driver.ErrRefused, p.Command, cause)
 	}

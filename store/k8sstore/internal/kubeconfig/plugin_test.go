@@ -62,6 +62,19 @@ func TestPluginFailureShowsNoSecret(t *testing.T) {
 	}
 }
 
+func TestPluginThatCannotReachItsProviderIsAnOutage(t *testing.T) {
+	for complaint, want := range map[string]error{
+		"oidc discovery: dial tcp 127.0.0.1:1: connect: connection refused": driver.ErrUnavailable,
+		"cannot fetch token: 503 Service Unavailable\nResponse: later":      driver.ErrUnavailable,
+		"Could not connect to the endpoint URL":                             driver.ErrUnavailable,
+		"cannot fetch token: 400 Bad Request":                               driver.ErrRefused,
+	} {
+		if _, err := open(t, withPlugin(t, t.TempDir(), "echo '"+complaint+"' >&2; exit 1"), nil); !errors.Is(err, want) {
+			t.Errorf("got %v, want %v", err, want)
+		}
+	}
+}
+
 func TestPluginRunsAheadOfExpiryAndAgainAfterAFailure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
