@@ -204,7 +204,8 @@ func (p *poller) poll(all bool) int {
 		}
 		row := rows[w.name]
 		semaphore := w.seen.permits > 0
-		if !row.live() || row.Token != w.seen.token || row.State != w.seen.state || semaphore && row.Permits != w.seen.permits {
+		changed := row.Token != w.seen.token || row.State != w.seen.state || semaphore && row.Permits != w.seen.permits
+		if changed || !row.live() || p.store.sightings.holdsOff(w.name) {
 			w.wake()
 			continue
 		}

@@ -152,6 +152,9 @@ func poll[T any](p *queuePoller, names []string, read func(context.Context, []st
 	defer p.mu.Unlock()
 	now := time.Now()
 	for _, name := range names {
+		if p.store.sightings.holdsOff(name) {
+			delete(states, name) // That wakes all its waiters.
+		}
 		if q := p.queues[name]; q != nil {
 			update(q, states[name], now)
 		}

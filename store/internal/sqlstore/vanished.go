@@ -1,6 +1,7 @@
 package sqlstore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -44,7 +45,7 @@ type sighting struct {
 	watchers int
 	used     time.Time     // the latest request or end of a wait
 	holder   driver.Busy   // the latest
-	ttl      time.Duration // at least that of any holder so far
+	ttl      time.Duration // at least that of any holder that may still work
 	checked  time.Time     // when the client last saw the lock's row or its release
 	released bool          // it saw a release then, and has not been refused since
 	until    time.Time     // the end of holding off; zero while nothing has vanished
@@ -62,6 +63,13 @@ func (g *sighting) raise(token int64) {
 
 // recordLeft raises the estimate of the TTL. A holder renews after a third of it.
 func (g *sighting) recordLeft(left time.Duration) { g.ttl = max(g.ttl, left, left+left/2) }
+
+// finish records that all work up to the hold with this token has ended.
+func (g *sighting) finish(token int64) {
+	if token >= g.token {
+		g.token, g.expiry, g.ttl = token, time.Time{}, 0
+	}
+}
 
 func (g *sighting) holdOff(until time.Time) {
 	if g.until.IsZero() {
@@ -113,14 +121,20 @@ func (ss *sightings) watch(name string, b *driver.Busy) (stop func(woken bool)) 
 		g = &sighting{checked: now}
 		ss.byName[name] = g
 	}
+	var token int64
 	switch seen := b.Seen.(type) {
 	case observation:
-		g.raise(seen.token)
+		token = seen.token
 	case behindTicket:
-		g.raise(seen.token)
+		token = seen.token
 	}
 	g.watchers, g.holder, g.released = g.watchers+1, *b, false
-	g.recordLeft(b.Left)
+	if b.Resting {
+		g.finish(token)
+	} else {
+		g.raise(token)
+		g.recordLeft(b.Left)
+	}
 	return func(woken bool) {
 		ss.mu.Lock()
 		defer ss.mu.Unlock()
@@ -207,7 +221,9 @@ func (g *sighting) follow(before peak, row Row, sent, now time.Time) {
 	case now.Before(g.doubted):
 		g.holdOff(g.doubted)
 	}
-	if row.State == Held || row.live() {
+	if row.State == Resting {
+		g.finish(row.Token)
+	} else if row.State == Held || row.live() {
 		g.raise(row.Token)
 		g.recordLeft(row.Left)
 		if g.table = row.Table; row.State == Held && row.Token == g.token {
@@ -276,6 +292,9 @@ func (s *Store) tryUnlessVanished(ctx context.Context, r driver.Request, try fun
 		return driver.Grant{}, err
 	}
 	g, err := try()
+	if _, busy := err.(*driver.Busy); busy {
+		return g, cmp.Or(s.sightings.refusal(r.Name), err)
+	}
 	if err != nil {
 		return g, err
 	}

@@ -2,6 +2,8 @@ package sqlstore
 
 import (
 	"errors"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -97,4 +99,72 @@ func TestReleaseClearsAnEarlierExpiry(t *testing.T) {
 			})
 		}
 	}
+}
+
+// refused returns the reply to a request for a busy lock.
+func refused(t *testing.T, s *Store, r driver.Request) *driver.Busy {
+	t.Helper()
+	_, err := s.Try(t.Context(), r)
+	b, ok := errors.AsType[*driver.Busy](err)
+	if !ok {
+		t.Fatalf("Try returned %v, want Busy", err)
+	}
+	return b
+}
+
+func (l *oneLock) edit(f func()) { _ = l.do("edit", f) }
+
+func TestNobodyStaysOutForAMinimumHold(t *testing.T) {
+	for name, tt := range map[string]struct {
+		first    State
+		then     Row
+		holdsOff bool
+	}{
+		"resting":            {Resting, Row{State: Resting, Token: 5}, false},
+		"held, then resting": {Held, Row{State: Resting, Token: 5}, false},
+		"resting, then held": {Resting, Row{State: Held, Token: 6}, true},
+	} {
+		for _, dropped := range []bool{false, true} {
+			synctest.Test(t, func(t *testing.T) {
+				ss := &sightings{byName: make(map[string]*sighting)}
+				read := func(r Row) { ss.beforeRead([]string{"k"})(map[string]Row{"k": r}) }
+				ss.watch("k", &driver.Busy{Left: time.Hour, Resting: tt.first == Resting, Seen: observation{token: 5}})
+				if tt.then.Left = time.Minute; tt.then.State != tt.first {
+					read(tt.then)
+				}
+				if dropped {
+					ss.holdOffAll()
+				} else {
+					read(Row{})
+				}
+				if b, ok := ss.refusal("k").(*driver.Busy); ok != tt.holdsOff || ok && b.Left != 90*time.Second {
+					t.Errorf("%s: the refusal is %#v", name, b)
+				}
+			})
+		}
+	}
+}
+
+// The new table has the same row and tickets, so nothing else would wake the waiters.
+func TestWaitersLearnThatTheyStayOut(t *testing.T) {
+	withHeldLock(t, func(t *testing.T, l *oneLock, _ *Store) {
+		l.edit(func() { l.row.Table = 1 })
+		var replies []func() *driver.Busy
+		var woken atomic.Int32
+		for owner := range 2 {
+			s, r := l.open(), fair(owner)
+			defer s.Watch(r, refused(t, s, r), sync.OnceFunc(func() { woken.Add(1) }))()
+			replies = append(replies, func() *driver.Busy { return refused(t, s, r) })
+		}
+		time.Sleep(2 * watchedPoll)
+		l.edit(func() { l.row.Table = 2 })
+		if time.Sleep(2 * watchedPoll); woken.Load() != 2 {
+			t.Errorf("%d of 2 waiters were woken", woken.Load())
+		}
+		for _, reply := range replies {
+			if b := reply(); !b.Vanished || b.Owner != "holder" || b.Left < 89*time.Minute || b.Left > 90*time.Minute {
+				t.Errorf("the reply is %#v", b)
+			}
+		}
+	})
 }

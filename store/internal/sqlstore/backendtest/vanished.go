@@ -54,7 +54,7 @@ func VanishedTables(t *testing.T, open func() driver.Store, reset func()) {
 	slices.Reverse(waits) // A waiter further back must find out by itself.
 	for _, r := range waits {
 		_, err := waiter.Try(ctx, r)
-		if b, ok := errors.AsType[*driver.Busy](err); !ok || b.Left < time.Hour {
+		if b, ok := errors.AsType[*driver.Busy](err); !ok || !b.Vanished || b.Left < time.Hour {
 			t.Errorf("after the reset, Try(%q) = %v, want Busy for the holder's TTL", r.Name, err)
 		}
 	}
