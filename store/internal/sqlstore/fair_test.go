@@ -21,6 +21,7 @@ type oneLock struct {
 
 	mu       sync.Mutex
 	row      Row
+	freed    time.Time
 	tickets  []Ticket
 	arrivals int64
 	expiry   map[int64]time.Time
@@ -57,13 +58,17 @@ func (l *oneLock) Acquire(_ context.Context, _ string, ops []*Op) error {
 func (l *oneLock) Release(_ context.Context, ops []*Op) error {
 	return l.do("release", func() {
 		if l.row.live() && l.row.Owner == ops[0].Owner {
-			l.row.State, ops[0].Applied = Free, true
+			l.row.State, l.freed, ops[0].Applied = Free, time.Now(), true
 		}
 	})
 }
 
 func (l *oneLock) Poll(context.Context, []string) (rows []Row, err error) {
-	err = l.do("poll", func() { rows = []Row{l.row} })
+	err = l.do("poll", func() {
+		if rows = []Row{l.row}; l.row.State == Free {
+			rows[0].Left = time.Until(l.freed)
+		}
+	})
 	return rows, err
 }
 

@@ -72,6 +72,22 @@ func (s *Store) mustReadNotes(r driver.Request, now time.Time) bool {
 	return !ok || seen.junior || seen.at.Unix() != now.Unix()
 }
 
+// tryUnfair is Try for a mutex without Fair. An owner's first request outlasts a reservation if it
+// has the time, because it may be the only one, as in TryLock, and the waiter may have failed.
+func (s *Store) tryUnfair(ctx context.Context, r driver.Request, sent time.Time) (driver.Grant, error) {
+	for first := r.After == nil; ; sent = time.Now() {
+		busy := s.giveWay(ctx, r, sent)
+		if busy == nil {
+			return s.try(ctx, r, sent)
+		}
+		hasTime := time.Until(r.NotAfter) > busy.Left+giveWayPoll+3*time.Since(sent)
+		if !first || !busy.Reserved || !hasTime || s.tasks.Sleep(ctx, giveWayPoll) != nil {
+			return driver.Grant{}, busy
+		}
+		r.After = busy
+	}
+}
+
 // giveWay returns the reply to a request that should leave the lock to another waiter, or nil.
 func (s *Store) giveWay(ctx context.Context, r driver.Request, now time.Time) *driver.Busy {
 	if paused := s.notesPaused.Load(); !s.mustReadNotes(r, now) || paused != nil && now.Sub(*paused) < notesPause {
@@ -94,7 +110,7 @@ func (s *Store) giveWay(ctx context.Context, r driver.Request, now time.Time) *d
 		busy, _ := row.refusal(r.Kind, observation{token: row.Token, state: row.State, at: time.Now(), junior: true}).(*driver.Busy)
 		return busy
 	}
-	seen := givingWay{now, c.Row.Token}
+	seen := givingWay{now.Add(min(c.Row.Left, 0)), c.Row.Token} // A release sets the expiry.
 	if r.After != nil {
 		if before, ok := r.After.Seen.(givingWay); ok && before.token == seen.token {
 			seen = before

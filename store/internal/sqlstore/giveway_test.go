@@ -49,3 +49,37 @@ func TestMutexGivesWayToMuchEarlierWaiter(t *testing.T) {
 		})
 	}
 }
+
+// afterSeniorFailed runs test after s has released a lock for which a dead waiter has a note.
+func afterSeniorFailed(t *testing.T, test func(t *testing.T, s *Store, r driver.Request)) {
+	withHeldLock(t, func(t *testing.T, l *oneLock, s *Store) {
+		l.Enqueue(t.Context(), "", []Ticket{{ID: 1, Name: notesName("a"), Owner: "far", Age: time.Minute, Left: announce.TTL}})
+		l.unlock(s, "holder")
+		test(t, s, driver.Request{Name: "a", Kind: driver.Mutex, Owner: "near", TTL: time.Hour})
+	})
+}
+
+func TestSingleRequestGetsALockThatWasLeftToADeadWaiter(t *testing.T) {
+	for idle, want := range map[time.Duration]time.Duration{maxGiveWay / 4: maxGiveWay * 3 / 4, maxGiveWay * 3 / 2: 0} {
+		afterSeniorFailed(t, func(t *testing.T, s *Store, r driver.Request) {
+			s.contended.add(driver.Hold{Name: "a"})
+			time.Sleep(idle)
+			start := time.Now()
+			g, err := s.Try(t.Context(), r)
+			if took := time.Since(start); err != nil || (took-want).Abs() > 2*giveWayPoll || time.Since(g.Validity.Sent) > giveWayPoll {
+				t.Errorf("%v after the release, Try returned %+v, %v and took %v, want %v", idle, g.Validity, err, took, want)
+			}
+		})
+	}
+}
+
+// Such a waiter's next request has no After, and this one has no time to outlast the reservation.
+func TestWaiterBehindAMinimumHoldGivesWay(t *testing.T) {
+	afterSeniorFailed(t, func(t *testing.T, s *Store, r driver.Request) {
+		s.Wait(t.Context(), r, &driver.Busy{Resting: true})
+		r.NotAfter = time.Now().Add(maxGiveWay / 2)
+		if b := refused(t, s, r); !b.Reserved {
+			t.Errorf("the reply is %#v", b)
+		}
+	})
+}

@@ -203,10 +203,7 @@ func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 		if r.Fair || r.Kind == driver.Permit {
 			return s.tryFair(ctx, r, sent)
 		}
-		if busy := s.giveWay(ctx, r, sent); busy != nil {
-			return driver.Grant{}, busy
-		}
-		return s.try(ctx, r, sent)
+		return s.tryUnfair(ctx, r, sent)
 	})
 }
 
