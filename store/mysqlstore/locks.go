@@ -236,6 +236,16 @@ func (b *backend) Break(ctx context.Context, name, owner string, token int64, no
 	return len(rows) == 1 && rows[0].Owner == owner && rows[0].Token == token && rows[0].State != sqlstore.Held, err
 }
 
+func (b *backend) Pin(ctx context.Context, ops []*sqlstore.Op) error {
+	_, err := b.write(ctx, plain("pin", acquireMacros(ops)))
+	return err
+}
+
+func (b *backend) Floor(ctx context.Context) (floor int64, err error) {
+	err = b.query(ctx, plain("floor", nil), nil, &floor)
+	return floor, err
+}
+
 func (b *backend) Sweep(ctx context.Context, after string) (next string, err error) {
 	if after == "" {
 		if claimed, _, err := b.exec(ctx, plain("sweep_claim", nil, sqlstore.SweepInterval.Microseconds())); claimed == 0 {

@@ -31,6 +31,11 @@ func TestWaitersHoldOffWhenTablesVanish(t *testing.T) {
 	}
 }
 
+func TestCleanupLeavesPinnedRows(t *testing.T) {
+	url := newURL(t)
+	backendtest.Pins(t, open(t, url).init().backend, func() { mysqltest.Exec(t, url, "UPDATE holdfast_locks SET expires_at = 1 WHERE token > 0") })
+}
+
 func TestTableInADatabaseOfItsOwn(t *testing.T) {
 	t.Parallel()
 	url, own := newURL(t), servertest.Name()

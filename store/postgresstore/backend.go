@@ -269,6 +269,19 @@ func (b *backend) Break(ctx context.Context, name, owner string, token int64, no
 	return len(found) > 0, err
 }
 
+func (b *backend) Pin(ctx context.Context, ops []*sqlstore.Op) error {
+	_, err := b.query(ctx, b.statements.Load().load("pin"), names(ops), ttls(ops))
+	return err
+}
+
+func (b *backend) Floor(ctx context.Context) (int64, error) {
+	meta, err := b.query(ctx, b.statements.Load().load("floor"))
+	if len(meta) == 0 {
+		return 0, err
+	}
+	return meta[0].int(0), nil
+}
+
 func (b *backend) Sweep(ctx context.Context, after string) (string, error) {
 	t := b.statements.Load().table
 	if after == "" {

@@ -28,6 +28,11 @@ func TestWaitersHoldOffWhenTablesVanish(t *testing.T) {
 	}
 }
 
+func TestCleanupLeavesPinnedRows(t *testing.T) {
+	p := shared(t)
+	backendtest.Pins(t, p.backend(), func() { p.exec("UPDATE holdfast_locks SET expires_at = 'epoch' WHERE token > 0") })
+}
+
 func TestVanishedLatchDoesNotOpen(t *testing.T) {
 	t.Parallel()
 	p := shared(t)

@@ -24,7 +24,7 @@ func TestFullNotifyQueueStopsNothing(t *testing.T) {
 	h := s.acquire("a")
 	r, busy := request("a"), waiter.busy("a")
 	woken := async(func() error { return waiter.Wait(t.Context(), r, busy) })
-	p.await("SELECT waiters IS NOT NULL FROM holdfast_locks")
+	p.await("SELECT waiters IS NOT NULL FROM holdfast_locks WHERE name = 'a'")
 
 	_, err := p.begin("LISTEN app; COMMIT").Exec(t.Context(), "BEGIN")
 	check(t, err)

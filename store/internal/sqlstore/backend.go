@@ -102,14 +102,21 @@ type Backend interface {
 	// otherwise Revoked if it is Held. It reports whether there was such a row.
 	Break(ctx context.Context, name, owner string, token int64, now bool) (found bool, err error)
 
-	// Sweep deletes a limited number of rows that expired at least Retention ago and
-	// whose names sort after the given one, and raises the table's floor to their tokens.
+	// Sweep deletes a limited number of rows that expired at least Retention ago, have no
+	// unexpired pin and sort after the given name, and raises the table's floor to their tokens.
 	// It returns the name to continue after, or "" at the end. Every client starts a
 	// pass after its first grant, so a call with an empty name should do nothing if any
 	// client has started one within SweepInterval. Otherwise that call also deletes the
 	// expired values, and the tickets and shared holds that expired at least Retention ago,
 	// if it can, except for holds that a cover still counts.
 	Sweep(ctx context.Context, after string) (next string, err error)
+
+	// Pin stores a Free row with the token 0 for each Op.Name, which is a PinName, and raises its
+	// remaining time to Op.TTL. The write need not be durable.
+	Pin(ctx context.Context, ops []*Op) error
+
+	// Floor returns the highest token of the rows that Sweep has deleted, or 0.
+	Floor(ctx context.Context) (int64, error)
 
 	// Ping checks that the server replies and accepts writes. It needs no table.
 	Ping(ctx context.Context) error

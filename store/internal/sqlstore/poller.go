@@ -230,7 +230,11 @@ func (s *Store) pollRows(ctx context.Context, names []string) (map[string]Row, e
 		rows[row.Name] = row
 	}
 	if err == nil {
+		err = s.findSwept(ctx, names, rows)
+	}
+	if err == nil {
 		compare(rows)
+		s.pinLongHolds(found)
 	}
 	return rows, err
 }

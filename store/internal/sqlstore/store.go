@@ -40,6 +40,7 @@ type Store struct {
 	holds     holdSet
 	sightings sightings
 	looks     batcher // at the rows of sightings
+	pins      pinSet
 	scarcity  scarcity
 
 	// These serve mutexes without Fair; see giveWay.
@@ -101,6 +102,7 @@ func New(b Backend, p driver.Profile) *Store {
 	s.sweeper.renewals = make(chan time.Duration)
 	s.sweeper.store, s.scarcity.store = s, s
 	s.holds.expiries, s.sightings.byName = make(map[holdKey]time.Time), make(map[string]*sighting)
+	s.pins = pinSet{store: s, pins: make(map[string]pinWrite)}
 	s.looks = batcher{store: s, statement: statement{run: s.lookBatch, sharedNames: true}}
 	s.noteReads = batcher{store: s, statement: statement{run: s.readNotes, sharedNames: true}}
 	s.queueReads = batcher{store: s, statement: statement{run: s.readQueues, sharedNames: true}}

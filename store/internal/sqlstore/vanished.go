@@ -46,8 +46,8 @@ type sighting struct {
 	used     time.Time     // the latest request or end of a wait
 	holder   driver.Busy   // the latest
 	ttl      time.Duration // at least that of any holder that may still work
-	checked  time.Time     // when the client last saw the lock's row or its release
-	released bool          // it saw a release then, and has not been refused since
+	checked  time.Time     // when the latest read of the lock's row was sent
+	released time.Time     // when the client saw a release; zero if it has been refused since
 	until    time.Time     // the end of holding off; zero while nothing has vanished
 
 	// A hold whose expiry has moved back, as in a backup or after a step of the server's clock, may
@@ -76,6 +76,9 @@ func (g *sighting) holdOff(until time.Time) {
 		g.until = until
 	}
 }
+
+// wasAway reports whether the lock's row may have been cleaned up since the client saw it.
+func (g *sighting) wasAway(now time.Time) bool { return now.Sub(g.checked) > rowLife }
 
 // ended reports whether no caller needs the sighting any more.
 func (g *sighting) ended(now time.Time) bool {
@@ -128,7 +131,7 @@ func (ss *sightings) watch(name string, b *driver.Busy) (stop func(woken bool)) 
 	case behindTicket:
 		token = seen.token
 	}
-	g.watchers, g.holder, g.released = g.watchers+1, *b, false
+	g.watchers, g.holder, g.released = g.watchers+1, *b, time.Time{}
 	if b.Resting {
 		g.finish(token)
 	} else {
@@ -176,7 +179,7 @@ func (ss *sightings) holdsOff(name string) (yes bool) {
 
 // confirm records a release, which only an intact row can have.
 func (ss *sightings) confirm(name string) {
-	ss.update(name, func(g *sighting, now time.Time) { g.checked, g.released = now, true })
+	ss.update(name, func(g *sighting, now time.Time) { g.released = now })
 }
 
 // beforeRead returns a function that compares the rows of names with their present peaks. A
@@ -197,15 +200,17 @@ func (g *sighting) compare(before peak, row Row, sent, now time.Time) {
 	missing := row.State == ""
 	switch {
 	case missing && before.token == 0:
-	case missing && now.Sub(g.checked) > rowLife:
-		// During an outage, the row may have been cleaned up after a release.
-		g.holdOff(clock.Later(before.expiry, now))
+	case missing && g.wasAway(now):
+		// A pin has kept the row from the cleanup only until the expiry.
+		g.holdOff(clock.Later(g.expiry, now))
 	case missing || row.precedes(before):
 		g.holdOff(now.Add(g.ttl))
 	default:
 		g.follow(before, row, sent, now)
 	}
-	g.checked, g.released = now, !row.live()
+	if g.checked, g.released = clock.Later(g.checked, sent), now; row.live() {
+		g.released = time.Time{}
+	}
 }
 
 // follow records a row of the same table.
@@ -247,7 +252,7 @@ func (ss *sightings) holdOffAll() {
 // beforeTry records a request, and reports whether it must first look at the lock's row.
 func (ss *sightings) beforeTry(name string) (look bool) {
 	ss.update(name, func(g *sighting, now time.Time) {
-		g.used, look = now, g.until.IsZero() && (!g.released || now.Sub(g.checked) > recentRelease)
+		g.used, look = now, g.until.IsZero() && now.Sub(g.released) > recentRelease
 	})
 	return look
 }

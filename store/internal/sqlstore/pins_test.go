@@ -1,0 +1,116 @@
+package sqlstore
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+)
+
+func (*fake) Pin(context.Context, []*Op) error    { return nil }
+func (*oneLock) Pin(context.Context, []*Op) error { return nil }
+
+// sweptLock is a oneLock with a pin and a floor.
+type sweptLock struct {
+	*oneLock
+	pinned time.Time
+	floor  int64
+}
+
+func (l *sweptLock) Pin(_ context.Context, ops []*Op) error {
+	return l.do("pin", func() { l.pinned = time.Now().Add(ops[0].TTL) })
+}
+
+func (l *sweptLock) Floor(context.Context) (int64, error) { return l.floor, nil }
+
+func (l *sweptLock) Poll(ctx context.Context, names []string) ([]Row, error) {
+	if names[0] == PinName("a") {
+		return []Row{{State: Free, Left: time.Until(l.pinned)}}, nil
+	}
+	return l.oneLock.Poll(ctx, names)
+}
+
+// withIdleWaiter runs test with a waiter that reads the held lock only when test calls look.
+func withIdleWaiter(t *testing.T, test func(t *testing.T, l *sweptLock, s *Store, look func())) {
+	withHeldLock(t, func(t *testing.T, held *oneLock, _ *Store) {
+		l := &sweptLock{oneLock: held}
+		s := New(l, driver.Profile{})
+		defer s.Close(t.Context())
+		s.sightings.watch("a", &driver.Busy{Left: time.Second})
+		test(t, l, s, func() {
+			_ = s.background(s.lookAt([]string{"a"}))
+			time.Sleep(time.Second)
+			synctest.Wait()
+		})
+	})
+}
+
+func TestPausedWaiterTellsCleanupFromLoss(t *testing.T) {
+	sweepRow := func(l *sweptLock) { l.floor, l.row = l.row.Token, Row{} }
+	for name, tt := range map[string]struct {
+		pause     time.Duration
+		meanwhile func(*sweptLock)
+		holdsOff  bool
+	}{
+		"a release and a cleanup": {59 * time.Minute, func(l *sweptLock) {
+			if l.row.State = Free; time.Now().After(l.pinned) {
+				l.floor, l.row = 99, Row{}
+			}
+		}, false},
+		"an older client's cleanup":      {2 * Retention, sweepRow, false},
+		"a deletion":                     {2 * Retention, func(l *sweptLock) { l.row = Row{} }, true},
+		"a deletion and other cleanups":  {2 * Retention, func(l *sweptLock) { l.floor, l.row = 99, Row{} }, true},
+		"a cleanup of a restored row":    {2 * Retention, func(l *sweptLock) { sweepRow(l); l.pinned = time.Now() }, true},
+		"a deletion before any cleanups": {time.Second, sweepRow, true},
+	} {
+		withIdleWaiter(t, func(t *testing.T, l *sweptLock, s *Store, look func()) {
+			look()
+			time.Sleep(tt.pause)
+			l.edit(func() { tt.meanwhile(l) })
+			look()
+			_, err := s.Try(t.Context(), fair("waiter"))
+			if b, _ := errors.AsType[*driver.Busy](err); (err != nil) != tt.holdsOff || err != nil && !b.Vanished {
+				t.Errorf("after %s, Try returned %#v", name, err)
+			}
+		})
+	}
+}
+
+func TestOnlyLongHoldsArePinned(t *testing.T) {
+	for _, tt := range []struct {
+		left    time.Duration
+		failing string
+		want    int
+	}{{Retention, "", 0}, {time.Hour, "", 2}, {time.Hour, "pin", 3}} {
+		withIdleWaiter(t, func(t *testing.T, l *sweptLock, _ *Store, look func()) {
+			l.edit(func() { l.row.Left = tt.left })
+			l.fail(tt.failing)
+			for range 100 {
+				look()
+				l.fail("")
+			}
+			if got := l.calls["pin"]; got != tt.want {
+				t.Errorf("%+v: %d writes in 100 s", tt, got)
+			}
+		})
+	}
+}
+
+// A process that resumes first finds what was sent to it before the cleanup.
+func TestLateMessagesDoNotHideAPause(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ss, names := &sightings{byName: make(map[string]*sighting)}, []string{"k"}
+		ss.watch("k", &driver.Busy{Left: 30 * time.Second})
+		reply := ss.beforeRead(names)
+		time.Sleep(2 * Retention)
+		reply(map[string]Row{"k": {State: Held, Token: 5, Left: 30 * time.Second}})
+		ss.confirm("k")
+		ss.beforeRead(names)(nil)
+		if err := ss.refusal("k"); err != nil {
+			t.Errorf("the refusal is %#v", err)
+		}
+	})
+}

@@ -1,0 +1,1 @@
+SELECT token_floor FROM {meta} WHERE id = 1
