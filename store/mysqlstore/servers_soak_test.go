@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore/backendtest"
+	"github.com/holdfast-go/holdfast/test/testutil"
 	"github.com/holdfast-go/holdfast/test/testutil/mysqltest"
 	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
@@ -104,4 +105,25 @@ func TestB011B061B121PartitionedHolder(t *testing.T) {
 func TestWaiterIsNotStarved(t *testing.T) {
 	db := mysqltest.Open(t, newURL(t))
 	backendtest.WaiterGetsTurns(t, newClient(t, db), newClient(t, db))
+}
+
+func TestClosedConnectionFailsNoLaterCall(t *testing.T) {
+	for _, tls := range []bool{false, true} {
+		s := mysqltest.Start(t, mysqltest.Options{TLS: tls})
+		f, admin := open(t, s.URL(t)), mysqltest.Open(t, s.AdminURL())
+		kill := func() {
+			testutil.Eventually(t, "the sessions end", func() bool {
+				id := s.Exec(t, "SELECT id FROM information_schema.processlist WHERE user = 'app' LIMIT 1")
+				_, _ = admin.Exec("KILL 0" + id) // It may have ended by now.
+				return id == ""
+			})
+		}
+		for _, closeAll := range []func(){kill, kill, s.Restart} {
+			h := f.acquire("a")
+			closeAll()
+			f.release(h)
+			closeAll()
+		}
+		f.acquire("a")
+	}
 }

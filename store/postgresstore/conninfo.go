@@ -79,6 +79,9 @@ func (info *connInfo) query(ctx context.Context, st statement, args []string) ([
 		return nil, err
 	}
 	records, err := exchange(ctx, info.conn, append(executions, e))
+	if closed, ok := err.(closedError); ok && !info.direct { // A pooler may have dropped part of the reply.
+		err = closed.error
+	}
 	if sqlState(err) == noPreparedStatement && info.prepared != nil { // after DISCARD ALL, for example
 		info.prepared, info.setPlanner = nil, true
 		return info.query(ctx, st, args)
@@ -92,7 +95,7 @@ func (info *connInfo) prepare(ctx context.Context, st statement, args []string) 
 	prepared, used := info.prepared[st.name]
 	if used && !prepared {
 		if _, err := info.conn.Prepare(ctx, st.name, st.text, nil); err != nil {
-			return execution{}, err
+			return execution{}, beforeStatement(err)
 		}
 	}
 	if info.prepared != nil {
@@ -109,16 +112,21 @@ type connRunner struct{ latest atomic.Pointer[connInfo] }
 
 // queryConn runs st on c, and returns an error of package driver.
 func (r *connRunner) queryConn(ctx context.Context, c *pgx.Conn, owned bool, st statement, args []string) ([]record, error) {
+	if hasInput(c.PgConn().Conn()) { // It may be only a notice.
+		if err := c.PgConn().Ping(ctx); err != nil {
+			return nil, classify(closedError{err}, false)
+		}
+	}
 	info, err := connInfoOf(ctx, c, owned)
 	if err != nil {
-		return nil, classify(err, false)
+		return nil, classify(beforeStatement(err), false)
 	}
 	r.latest.Store(info)
 	records, err := info.query(ctx, st, args)
 	if !info.direct && errors.Is(err, context.DeadlineExceeded) {
 		err = fmt.Errorf("%w; the pooler at this address may have no free connection to the server", err)
 	}
-	return records, classify(err, true)
+	return records, classify(err, !wasClosed(err))
 }
 
 // listenConfig returns the settings of the latest connection, unless it leads to a pooler.

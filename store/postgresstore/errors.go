@@ -27,6 +27,7 @@ const (
 	insufficientPrivilege = "42501"
 	tooManyConnections    = "53300"
 	limitExceeded         = "54000"
+	adminShutdown         = "57P01"
 )
 
 const (

@@ -58,11 +58,16 @@ func exchange(ctx context.Context, conn *pgconn.PgConn, executions []execution) 
 // receive reads the reply to n statements. Rows arrive before the commit, so they count only if
 // the whole reply has arrived.
 func receive(conn *pgconn.PgConn, n int) (records []record, failure error) {
-	for {
+	for first := true; ; first = false {
 		message, err := conn.ReceiveMessage(context.Background())
 		if err != nil {
 			conn.Close(context.Background())
-			return nil, cmp.Or(errors.Unwrap(err), err)
+			err = cmp.Or(errors.Unwrap(err), err)
+			// The server acknowledges a statement before it runs it, and sends that ahead of an error.
+			if first {
+				err = beforeStatement(err)
+			}
+			return nil, err
 		}
 		switch m := message.(type) {
 		case *pgproto3.DataRow:

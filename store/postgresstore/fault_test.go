@@ -88,6 +88,60 @@ func TestLateReply(t *testing.T) {
 	})
 }
 
+func TestClosedConnectionFailsNoLaterCall(t *testing.T) { testClosedConnections(t, pgtest.Shared(t)) }
+
+func testClosedConnections(t *testing.T, server *pgtest.Server) {
+	for _, name := range []string{"url", "pgxpool", "sql"} {
+		t.Run(name, func(t *testing.T) {
+			link := servertest.NewLink(t, server.Addr())
+			p := newPlace(t, server)
+			for addr, closeAll := range map[string]func(){link.Addr(): link.Reset, server.Addr(): func() { terminate(t, server, p.role) }} {
+				s := openers[name](p.via(addr))
+				for range 3 {
+					h := s.acquire("a")
+					closeAll()
+					s.release(h)
+					closeAll()
+				}
+			}
+		})
+	}
+}
+
+// terminate ends the sessions of a role.
+func terminate(t *testing.T, server *pgtest.Server, role string) {
+	pids := server.Exec(t, "SELECT coalesce(array_agg(pid), '{}') FROM pg_stat_activity WHERE usename = '"+role+"'")
+	testutil.Eventually(t, "the sessions end", func() bool {
+		return server.Exec(t, "SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity WHERE pid = ANY ('"+pids+"')") == "0"
+	})
+}
+
+func TestSessionThatEndsBeforeARequestArrives(t *testing.T) {
+	p, link := linked(t)
+	s, r := p.open(), request("a")
+	check(t, s.Init(t.Context(), driver.InitOptions{}))
+	link.HoldRequests(r.Owner)
+	done := async(func() error { _, err := s.Try(t.Context(), r); return err })
+	link.WaitRequest(t, r.Owner)
+	terminate(t, pgtest.Shared(t), p.role)
+	testutil.Eventually(t, "another request or a result", func() bool { return len(link.Requests(r.Owner))+len(done) > 1 })
+	link.Resume()
+	check(t, testutil.Receive(t, "the result", done))
+}
+
+func TestSessionThatEndsDuringARequestIsNotRepeated(t *testing.T) {
+	p := shared(t)
+	s := p.open()
+	check(t, s.Init(t.Context(), driver.InitOptions{}))
+	p.exec(`CREATE SEQUENCE runs;
+		CREATE FUNCTION quit() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM nextval(''runs''), pg_terminate_backend(pg_backend_pid()), pg_sleep(60); END';
+		CREATE TRIGGER quit AFTER INSERT ON holdfast_locks EXECUTE FUNCTION quit()`)
+	wantError(t, s.try("a"), driver.ErrUnknown, "terminating")
+	if runs := p.exec("SELECT last_value FROM runs"); runs != "1" {
+		t.Errorf("the request ran %s times", runs)
+	}
+}
+
 func TestCrash(t *testing.T) {
 	t.Parallel()
 	server := pgtest.Start(t, pgtest.Options{Settings: []string{"synchronous_commit=off", "wal_writer_delay=10s"}})

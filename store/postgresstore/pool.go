@@ -93,6 +93,8 @@ type socket struct {
 	unregister func() bool
 }
 
+func (s socket) NetConn() net.Conn { return s.Conn }
+
 func (s socket) Close() error {
 	s.unregister()
 	return s.Conn.Close()
@@ -148,6 +150,11 @@ func (d *poolDatabase) CloseIdle(keep int) {
 }
 
 func (d *poolDatabase) query(ctx context.Context, st statement, args ...string) ([]record, error) {
+	open := func() int { return int(d.pool.Stat().TotalConns()) }
+	return skipClosed(ctx, open, func() ([]record, error) { return d.queryOnce(ctx, st, args) })
+}
+
+func (d *poolDatabase) queryOnce(ctx context.Context, st statement, args []string) ([]record, error) {
 	c, err := d.acquire(ctx)
 	if err != nil {
 		if stat := d.pool.Stat(); ctx.Err() != nil && !d.OwnsPool() && stat.AcquiredConns() == stat.MaxConns() {

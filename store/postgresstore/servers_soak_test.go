@@ -114,3 +114,7 @@ func TestPasswordRotation(t *testing.T) {
 		check(t, s.renew(h))
 	}
 }
+
+func TestClosedTLSConnectionFailsNoLaterCall(t *testing.T) {
+	testClosedConnections(t, pgtest.Start(t, pgtest.Options{TLS: true}))
+}

@@ -21,8 +21,13 @@ func (*sqlDatabase) OwnsPool() bool                { return false }
 func (*sqlDatabase) CloseIdle(int)                 {}
 func (*sqlDatabase) Close()                        {}
 
-// query uses a goroutine, because lib/pq outlasts its context if the server is silent.
 func (d *sqlDatabase) query(ctx context.Context, st statement, args ...string) ([]record, error) {
+	open := func() int { return d.db.Stats().OpenConnections }
+	return skipClosed(ctx, open, func() ([]record, error) { return d.queryOnce(ctx, st, args) })
+}
+
+// queryOnce uses a goroutine, because lib/pq outlasts its context if the server is silent.
+func (d *sqlDatabase) queryOnce(ctx context.Context, st statement, args []string) ([]record, error) {
 	var records []record
 	connected, done := make(chan struct{}), make(chan error, 1)
 	go func() {

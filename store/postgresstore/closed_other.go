@@ -1,0 +1,5 @@
+//go:build !unix
+
+package postgresstore
+
+func readable(uintptr) bool { return false }
