@@ -49,11 +49,15 @@ func (c *cell) overtake(ctx context.Context, own *attempt) bool {
 	return true
 }
 
+// maxExpected limits the effect of one reply that spans a stall of the server or the client.
+const maxExpected = 10 * time.Second
+
 // expectReply is called after a reply. A request that follows at once will take about as long.
 func (c *cell) expectReply(sent time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.replyDue = clock.Later(c.replyDue, time.Now().Add(c.store.clock.Now().Sub(sent)*3/2))
+	took := min(c.store.clock.Now().Sub(sent), maxExpected)
+	c.replyDue = clock.Later(c.replyDue, time.Now().Add(took*3/2))
 }
 
 // awaitSilence returns when a reply is later than expected, or ctx is done.

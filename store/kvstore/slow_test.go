@@ -59,3 +59,26 @@ func TestAwaitedLeaseSurvivesSlowWrites(t *testing.T) {
 		})
 	}
 }
+
+// One reply spans a pause of the client. Later, a write gets no reply at all.
+func TestOneSlowReplyDoesNotDelayLaterRenewals(t *testing.T) {
+	on(t, kvmem.Exact, func(t *testing.T, s *kvmem.Server) {
+		link := s.Link(5 * time.Minute)
+		store := link.Store(t)
+		_, err := store.Inspect(t.Context(), "x")
+		must(t, err)
+		link.Latency.Store(int64(ms))
+		client, err := holdfast.New(store, nil)
+		must(t, err)
+		defer client.Close(t.Context())
+		lease := lock(t, client, nil)
+		link.Fault.Store(new(kvmem.Fault(func(ctx context.Context, _ func() error) error {
+			link.Fault.Store(nil)
+			<-ctx.Done()
+			return ctx.Err()
+		})))
+		time.Sleep(time.Minute)
+		must(t, lease.Check())
+		must(t, lease.Unlock())
+	})
+}
