@@ -25,8 +25,7 @@ const (
 
 	// A mutex must work without the table of tickets, and on a link that is too slow for another
 	// statement. So a read of the notes that fails or is slow is the last one for a while.
-	slowNotes  = 500 * time.Millisecond
-	notesPause = 10 * time.Second
+	slowNotes = 500 * time.Millisecond
 
 	maxContended = 4096
 )
@@ -90,17 +89,17 @@ func (s *Store) tryUnfair(ctx context.Context, r driver.Request, sent time.Time)
 
 // giveWay returns the reply to a request that should leave the lock to another waiter, or nil.
 func (s *Store) giveWay(ctx context.Context, r driver.Request, now time.Time) *driver.Busy {
-	if paused := s.notesPaused.Load(); !s.mustReadNotes(r, now) || paused != nil && now.Sub(*paused) < notesPause {
+	if !s.mustReadNotes(r, now) || s.notesPause.active() {
 		return nil
 	}
 	c := &call{Op: Op{Name: r.Name, Owner: r.Owner, NotAfter: r.NotAfter}}
 	if err := s.noteReads.do(ctx, c); err != nil || time.Since(now) > slowNotes {
 		if ctx.Err() == nil || time.Since(now) > slowNotes { // A caller that gives up shows nothing.
-			s.notesPaused.Store(new(time.Now()))
+			s.notesPause.record(true)
 		}
 		return nil
 	}
-	if c.ticket == nil {
+	if s.notesPause.record(false); c.ticket == nil {
 		return nil
 	}
 	switch row := c.Row; {

@@ -83,3 +83,16 @@ func TestWaiterBehindAMinimumHoldGivesWay(t *testing.T) {
 		}
 	})
 }
+
+func TestMutexGivesWayAgainSoonAfterAFailedRead(t *testing.T) {
+	withHeldLock(t, func(t *testing.T, l *oneLock, s *Store) {
+		r := driver.Request{Name: "a", Kind: driver.Mutex, Owner: "near", TTL: time.Hour, After: new(driver.Busy)}
+		l.fail("front")
+		refused(t, s, r)
+		l.fail("")
+		time.Sleep(3 * time.Second)
+		l.Enqueue(t.Context(), "", []Ticket{{ID: 1, Name: notesName("a"), Owner: "far", Age: time.Minute, Left: announce.TTL}})
+		l.unlock(s, "holder")
+		refused(t, s, r)
+	})
+}

@@ -118,11 +118,11 @@ func (p *poller) wake(name string) {
 
 func (p *poller) run() {
 	ctx := p.store.tasks.Context()
-	listening, stopListening := context.WithCancel(ctx)
-	defer stopListening()
-	if l, ok := p.store.backend.(Listener); ok && !p.store.scarcity.isScarce() {
+	setListening := p.listenerSwitch(ctx)
+	defer setListening(false)
+	if !p.store.scarcity.isScarce() {
 		p.store.scarcity.crowded.Store(false) // until the next count
-		p.store.tasks.Go(func() { p.listen(listening, l) })
+		setListening(true)
 	}
 	var polledValues time.Time
 	for polledAll := time.Now(); ; {
@@ -136,9 +136,7 @@ func (p *poller) run() {
 		case <-ctx.Done():
 			return
 		}
-		if p.store.scarcity.crowded.Load() {
-			stopListening()
-		}
+		setListening(!p.store.scarcity.crowded.Load())
 		p.store.scarcity.pace(true)
 		start := time.Now()
 		all := start.Sub(polledAll) >= watchedPoll
@@ -239,12 +237,28 @@ func (s *Store) pollRows(ctx context.Context, names []string) (map[string]Row, e
 	return rows, err
 }
 
+// listenerSwitch returns a function that starts or stops the listener, if the backend has one.
+func (p *poller) listenerSwitch(ctx context.Context) func(on bool) {
+	var stop context.CancelFunc
+	return func(on bool) {
+		if l, ok := p.store.backend.(Listener); ok && on && stop == nil {
+			var listening context.Context
+			listening, stop = context.WithCancel(ctx)
+			p.store.tasks.Go(func() { p.listen(listening, l) })
+		} else if !on && stop != nil {
+			stop()
+			stop = nil
+		}
+	}
+}
+
 // listen keeps a listener connected until ctx is done.
 func (p *poller) listen(ctx context.Context, l Listener) {
 	for failures := 1; ctx.Err() == nil; failures++ {
 		// The application needs the last connections more than a waiter, which can poll.
 		if p.store.scarcity.count(); p.store.scarcity.crowded.Load() {
-			return
+			backoff.Sleep(ctx, countInterval) // The poller ends ctx, unless that passes first.
+			continue
 		}
 		id := 0
 		err := l.Listen(ctx, func() {
@@ -262,6 +276,6 @@ func (p *poller) listen(ctx context.Context, l Listener) {
 		if errors.Is(err, errors.ErrUnsupported) {
 			return
 		}
-		backoff.Sleep(ctx, 10*backoff.Delay(failures)) // Polls cover the gap.
+		backoff.Sleep(ctx, 10*backoff.Delay(min(failures, 3))) // Polls cover the gap.
 	}
 }

@@ -35,6 +35,10 @@ func (c Connections) Crowded() bool { return 2*c.Used > c.Limit }
 // scarce reports whether a waiter should also do without its other connections.
 func (c Connections) scarce() bool { return c.Crowded() && c.Limit-c.Used < max(reserve, c.Limit/10) }
 
+// eased reports whether a waiter may keep its connection again. Those that return raise the count,
+// which keeps the others away.
+func (c Connections) eased() bool { return !c.Crowded() && c.Limit-c.Used >= reserve }
+
 // ample reports whether a client may open connections for signals. That is stricter than for a
 // listener, because holders open them too.
 func (c Connections) ample() bool { return 4*c.Used <= c.Limit && c.Limit-c.Used >= reserve }
@@ -64,8 +68,7 @@ const (
 	firstCount    = 150 * time.Millisecond
 	countInterval = 2 * time.Second
 
-	// minScarcity is how long connections count as scarce. Waiters leave room by disconnecting,
-	// so they would all return if they counted again at once.
+	// minScarcity is how long connections count as scarce, unless a count finds that they have eased.
 	minScarcity = time.Minute
 	// A client without a connection polls at the ticks of scarcePoll, and skips some after refusals.
 	scarcePoll = time.Second
@@ -78,14 +81,18 @@ const (
 // application. It then connects for each poll.
 type scarcity struct {
 	store    *Store
-	declared atomic.Bool // until has been set
-	crowded  atomic.Bool
+	declared atomic.Bool  // until has been set
+	crowded  atomic.Bool  // from a count that is Crowded until one that is ample
 	trying   atomic.Int32 // calls of Try, which may be about to record a hold
+
+	countPause failurePause // for hasRoom
 
 	mu       sync.Mutex // guards the fields below
 	waits    int
 	counting bool // the goroutine is running
 	until    time.Time
+	counted  time.Time // when the latest count ended
+	refused  bool      // the latest request got no connection
 	origin   time.Time // of the ticks, which differs between clients
 	skipped  int       // ticks between two polls; doubled by a refusal, and halved by any other result
 	idle     *time.Timer
@@ -112,7 +119,7 @@ func (c *scarcity) wait() (stop func()) {
 func (c *scarcity) run() {
 	ctx := c.store.tasks.Context()
 	for backoff.Sleep(ctx, firstCount); ctx.Err() == nil && c.keepCounting(); backoff.Sleep(ctx, countInterval) {
-		if !c.isScarce() {
+		if !c.isScarce() || !c.store.backend.OwnsPool() { // Otherwise disconnect counts.
 			c.count()
 		}
 	}
@@ -126,23 +133,33 @@ func (c *scarcity) keepCounting() bool {
 }
 
 func (c *scarcity) count() {
+	defer func() {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.counted = time.Now()
+	}()
 	_ = c.store.background(func(ctx context.Context) error { // A failure leaves all as it is.
 		n, err := c.store.backend.Connections(ctx)
-		if err == nil {
-			c.crowded.Store(n.Crowded())
-			c.recordRoom(n.ample())
+		if err != nil {
+			return err
 		}
 		if n.scarce() {
 			c.declare()
+		} else if n.eased() {
+			c.end()
 		}
-		return err
+		if n.Crowded() || n.ample() {
+			c.crowded.Store(n.Crowded())
+		}
+		c.recordRoom(n.ample())
+		return nil
 	})
 }
 
 // hasRoom reports whether connections are ample. Its own count declares no scarcity, which would
 // slow down a wait that is shorter than firstCount.
 func (c *scarcity) hasRoom() bool {
-	if c.isScarce() {
+	if c.isScarce() || c.countPause.active() {
 		return false
 	}
 	c.mu.Lock()
@@ -156,7 +173,8 @@ func (c *scarcity) hasRoom() bool {
 		n, err = c.store.backend.Connections(ctx)
 		return err
 	})
-	return c.recordRoom(err == nil && n.ample())
+	c.countPause.record(err != nil)
+	return err == nil && c.recordRoom(n.ample())
 }
 
 // recordRoom notes a count, and returns whether there is room. A lack lasts for minScarcity.
@@ -183,6 +201,14 @@ func (c *scarcity) declare() {
 	c.declared.Store(true)
 }
 
+func (c *scarcity) end() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.declared.Swap(false) {
+		c.until, c.roomUntil, c.skipped = time.Time{}, time.Time{}, 0
+	}
+}
+
 func (c *scarcity) isScarce() bool {
 	if !c.declared.Load() {
 		return false
@@ -203,7 +229,7 @@ func (c *scarcity) recordRequest(err error) {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if refused {
+	if c.refused = refused; refused {
 		c.skipped = min(2*c.skipped+1+rand.N(2), maxSkipped)
 	} else {
 		c.skipped /= 2
@@ -224,11 +250,21 @@ func (c *scarcity) disconnect() {
 		c.idle.Reset(idleDelay)
 		return
 	}
+	if c.recountDue() { // It uses the open connection, and starts the timer again.
+		c.count()
+		return
+	}
 	keep := 0
 	if c.store.holds.any() {
 		keep = 1
 	}
 	c.store.backend.CloseIdle(keep)
+}
+
+func (c *scarcity) recountDue() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return !c.refused && time.Since(c.counted) > countInterval-scarcePoll/2 // every other tick
 }
 
 // pace delays a periodic request until the next tick, if it would need a new connection. One
@@ -238,10 +274,10 @@ func (c *scarcity) pace(optional bool) {
 		return
 	}
 	c.mu.Lock()
-	delay := scarcePoll - time.Since(c.origin)%scarcePoll
-	if optional {
-		delay += time.Duration(c.skipped) * scarcePoll
-	}
+	delay, skipped := scarcePoll-time.Since(c.origin)%scarcePoll, c.skipped
 	c.mu.Unlock()
 	backoff.Sleep(c.store.tasks.Context(), delay)
+	for ; optional && skipped > 0 && c.isScarce(); skipped-- {
+		backoff.Sleep(c.store.tasks.Context(), scarcePoll)
+	}
 }

@@ -4,9 +4,11 @@ import (
 	"context"
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
 func (f *fake) PoolSize() int      { return 0 }
@@ -32,7 +34,7 @@ func TestWaiterGivesUpConnectionsAsTheyRunOut(t *testing.T) {
 
 		f.used.Store(81)
 		f.drain("poll", 5*time.Second)
-		f.used.Store(0) // because the waiters have left
+		f.used.Store(51) // because the waiters have left
 		f.drain("keep", 0)
 		if polls := f.drain("poll", 10*time.Second); len(polls) != 10 {
 			t.Errorf("%d polls in 10 s, want 10", len(polls))
@@ -65,4 +67,34 @@ func TestHolderKeepsAConnection(t *testing.T) {
 			t.Errorf("after its release, a waiter has kept %v connections", kept)
 		}
 	})
+}
+
+func TestWaiterRecoversFromAPassingShortage(t *testing.T) {
+	for name, shortage := range map[string]func(*Store, *fake){
+		"crowded": func(_ *Store, f *fake) { f.used.Store(51) },
+		"full":    func(_ *Store, f *fake) { f.used.Store(100) },
+		"refused": func(s *Store, _ *fake) { s.scarcity.recordRequest(lockerr.ErrNoConnection) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			run(t, func(t *testing.T, s *Store, f *fake) {
+				f.notifications = make(chan string)
+				defer watchHeld(s)()
+				for range 50 {
+					time.Sleep(maxPoll)
+					shortage(s, f)
+				}
+				f.used.Store(10)
+				_ = s.background(s.lookAt([]string{"k"})) // the caller's next request
+				time.Sleep(4 * time.Second)
+				synctest.Wait()
+				select {
+				case f.notifications <- "k":
+				default:
+					t.Error("the waiter does not listen")
+				}
+				f.drain("keep", 0)
+				f.want("keep", 10*time.Second)
+			})
+		})
+	}
 }

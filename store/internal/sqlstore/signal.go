@@ -43,8 +43,6 @@ const (
 	// one, and add at most a hundredth to a longer one.
 	minSignalAge = 10 * time.Millisecond
 	maxSignalAge = 100 * maxPoll
-	// signalPause is the time without signals after a failure.
-	signalPause = 10 * time.Second
 )
 
 func signalID(name, owner string) int64 { return ticketID(name, owner) }
@@ -55,8 +53,9 @@ type signalLine struct {
 	supported atomic.Bool
 
 	// These belong to one goroutine at a time.
-	session      SignalSession
-	used, failed time.Time
+	session SignalSession
+	used    time.Time
+	pause   failurePause
 }
 
 func (l *signalLine) init(s *Store) {
@@ -67,7 +66,7 @@ func (l *signalLine) init(s *Store) {
 
 // use calls f if there can be a session. It reports no error, because polls cover for it.
 func (l *signalLine) use(ctx context.Context, f func(context.Context, SignalSession) error) {
-	if !l.supported.Load() || time.Since(l.failed) < signalPause || !l.store.scarcity.hasRoom() {
+	if !l.supported.Load() || l.pause.active() || !l.store.scarcity.hasRoom() {
 		l.close()
 		return
 	}
@@ -85,8 +84,8 @@ func (l *signalLine) send(ctx context.Context, f func(context.Context, SignalSes
 	if err == nil {
 		err = f(ctx, l.session)
 	}
+	l.pause.record(err != nil)
 	if l.used = time.Now(); err != nil {
-		l.failed = l.used
 		l.supported.Store(!errors.Is(err, errors.ErrUnsupported))
 		l.close()
 	}

@@ -133,13 +133,13 @@ func TestSignalsPauseAfterAFailure(t *testing.T) {
 		opens, closes   int
 	}{
 		"unsupported":   {errors.ErrUnsupported, nil, 1, 0},
-		"no connection": {driver.ErrUnavailable, nil, 2, 0},
-		"a lost reply":  {nil, driver.ErrUnknown, 2, 2},
+		"no connection": {driver.ErrUnavailable, nil, 4, 0},
+		"a lost reply":  {nil, driver.ErrUnknown, 4, 4},
 	} {
 		runSignaling(t, func(t *testing.T, s *Store, f *signaling) {
 			f.openErr, f.setErr = tt.openErr, tt.setErr
-			for range 15 {
-				holdFor(t, s, "k", signalPause/10)
+			for range 20 {
+				holdFor(t, s, "k", time.Second)
 			}
 			if opens, closes := len(f.drain("open", 0)), len(f.drain("close", 0)); opens != tt.opens || closes != tt.closes {
 				t.Errorf("%s: %d opens and %d closes, want %d and %d", name, opens, closes, tt.opens, tt.closes)

@@ -44,9 +44,9 @@ type Store struct {
 	scarcity  scarcity
 
 	// These serve mutexes without Fair; see giveWay.
-	contended   contendedSet
-	noteReads   batcher
-	notesPaused atomic.Pointer[time.Time]
+	contended  contendedSet
+	noteReads  batcher
+	notesPause failurePause
 
 	// These serve fair requests.
 	queueReads, enqueues, dequeues batcher
