@@ -92,6 +92,10 @@ type HeldError struct {
 	// Reserved means that nobody holds the lock, but that an earlier waiter, Owner, has its turn.
 	Reserved bool
 
+	// Erased means that the store lost the lock while this client was waiting for it. Owner may
+	// still be working, so the client stays out, at most until Until.
+	Erased bool
+
 	// StandByEnded means that a Once stood by until the next tick or the end of the period.
 	StandByEnded bool
 
@@ -120,6 +124,8 @@ func (e *HeldError) Error() string {
 		return b.String() + "too many waiters; raise MaxWaiters"
 	case e.Count > 0:
 		fmt.Fprintf(&b, "closed with a count of %d", e.Count)
+	case e.Erased:
+		fmt.Fprintf(&b, "the store lost its data, and the last holder may still be working, so this client stays out until %s", e.Until.Format(time.RFC3339))
 	case e.Resting:
 		b.WriteString("reserved by the last holder's AtLeast")
 	case e.Reserved:
@@ -138,7 +144,7 @@ func (e *HeldError) Error() string {
 		fmt.Fprintf(&b, "held by %s", e.Owner)
 	}
 	// A past expiry may have been renewed, and one holder's permits may not be enough.
-	if left := time.Until(e.Until).Round(time.Millisecond); left > 0 && !e.Reserved && e.Kind != driver.Permit.String() {
+	if left := time.Until(e.Until).Round(time.Millisecond); left > 0 && !e.Reserved && !e.Erased && e.Kind != driver.Permit.String() {
 		fmt.Fprintf(&b, " for up to %v", left)
 		if !e.Resting {
 			b.WriteString(" unless renewed")
@@ -174,7 +180,7 @@ func wrap(op, name string, err error) error {
 	if e, ok := err.(*engine.HeldError); ok {
 		held := &HeldError{
 			Name: name, Kind: e.Kind, Owner: e.Owner, Until: e.Until, Resting: e.Resting, Waited: e.Waited,
-			WriterWaiting: e.WriterWaiting, Reserved: e.Reserved, cause: e.Cause,
+			WriterWaiting: e.WriterWaiting, Reserved: e.Reserved, Erased: e.Erased, cause: e.Cause,
 		}
 		if broken, ok := e.Cause.(deadlockError); ok {
 			held.Deadlock, held.cause = broken.cycle, ErrDeadlock

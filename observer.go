@@ -19,7 +19,8 @@ type Event struct {
 	Waited time.Duration // the time since the call, for Acquired, Waited and Deadlocked
 	Held   time.Duration // the time since the grant
 
-	// Until is the next tick or the end of the period, for StandingBy.
+	// Until is the next tick or the end of the period, for StandingBy. For StayingOut, it is the
+	// latest time at which the client returns.
 	Until time.Time
 
 	// LockKind is the way in which the lock is held or wanted, as in Lease.Kind. All events
@@ -65,12 +66,13 @@ const (
 	Deadlocked                            // a waiting call is a member of a deadlock
 	Requested                             // for monitors only: a call began; one Acquired or Waited follows
 	StandingBy                            // a call of a Once has begun to wait for another client's attempt
+	StayingOut                            // the store lost a lock that this client waited for; Err is a HeldError with Erased
 )
 
 var eventNames = [...]string{
 	"unknown", "acquired", "acquire failed", "waited", "released", "renewed late", "renewal failed",
 	"lost", "given back", "leaked", "stood back", "subscription up", "subscription down", "deadlocked", "requested",
-	"standing by",
+	"standing by", "staying out",
 }
 
 // String returns the event's name in lower case.
@@ -109,12 +111,16 @@ var engineEventKinds = [...]EventKind{
 	engine.Yielded:              StoodBack,
 	engine.SubscriptionUp:       SubscriptionUp,
 	engine.SubscriptionDown:     SubscriptionDown,
+	engine.StayingOut:           StayingOut,
 }
 
 func (c *Client) emitEngineEvent(ctx context.Context, e engine.Event) {
 	event := Event{Kind: engineEventKinds[e.Kind], Name: e.Name, Owner: e.Owner, Token: epoch.Add(e.Token, c.opts.Epoch), Err: e.Err, Held: e.Held, Ends: e.Ends}
 	if e.Name != "" {
 		event.LockKind = e.LockKind.String()
+	}
+	if held, ok := e.Err.(*engine.HeldError); ok {
+		event.Err, event.Until = wrap("", e.Name, held), held.Until
 	}
 	c.emit(ctx, event)
 }

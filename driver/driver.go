@@ -83,7 +83,12 @@
 // Try may be able to tell that from Request.After. It then grants nothing, and returns a Busy with
 // Vanished set, whose Left is at least the holder's whole TTL. The engine releases
 // the owner, and keeps all of the client's calls out for that time. A release, an expiry and Break
-// must not have this effect.
+// must not have this effect, and neither must the store's own cleanup.
+//
+// A store that can find evidence that staying out protects nobody also sets Recheck. The engine then
+// sends one of the client's requests for the name at that interval, with that Busy as After. A grant,
+// or a Busy without Vanished, lets all calls in again. A free lock is no such evidence, and a
+// request that has to stay out leaves no ticket.
 //
 // # Read-write locks
 //
@@ -322,6 +327,7 @@ type Busy struct {
 	Position int           // position in the queue, where 1 is next; 0 if not queued
 	Token    int64         // the lock's latest token; optional for Try, but required for Proposer.Propose
 	Seen     any           // the store's notification state from before the attempt, for Wait
+	Recheck  time.Duration // with Vanished, how often to ask whether staying out may end; 0 for never
 }
 
 // Error omits the lock name, which the engine adds.

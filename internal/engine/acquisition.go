@@ -127,7 +127,7 @@ func (a *acquisition) request(w *waiter) pause {
 		if busy.Vanished {
 			a.requester.abandon()
 			a.requester = nil
-			return pause{delay: busy.Left}
+			return holdOffPause(busy)
 		}
 		if busy.Kind == driver.Read && !a.requester.queue && !w.brief && a.engine.profile.Supports(driver.Read) {
 			a.requester.abandon()

@@ -35,6 +35,7 @@ const (
 	Yielded
 	SubscriptionUp
 	SubscriptionDown
+	StayingOut // Err is a *HeldError
 )
 
 // emit calls the observer. The caller must not hold a mutex.

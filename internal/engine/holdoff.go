@@ -7,63 +7,134 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/clock"
 )
 
 // When a store's data is erased or replaced, a held lock looks free, but its holder works on until
-// its deadline. A client that was waiting can tell, and then holds off: it sends no request for
-// the name until that deadline has certainly passed.
+// its deadline. A client that was waiting can tell, and then holds off: all its calls for the name
+// stay out until that deadline has certainly passed, or until the store admits a recheck.
 
 // holdOffs has the names whose holds have vanished.
 type holdOffs struct {
-	used atomic.Bool // saves the mutex in all other clients
+	used atomic.Bool // saves the mutex while there are none
 
 	mu      sync.Mutex
-	byName  map[string]holdOff
+	byName  map[string]*holdOff
 	sweepAt int
 }
 
 type holdOff struct {
-	owner string
-	kind  driver.Kind
-	until time.Time
+	cause     *driver.Busy // the reply with the highest token
+	until     time.Time
+	recheckAt time.Time
 }
 
-// start holds off for d, unless the client already does so for longer.
-func (s *holdOffs) start(name string, holder *driver.Busy, d time.Duration) {
+// start holds off for b.Left, unless the client already does so for longer. It reports whether
+// that is news, which it is not if several calls notice one loss.
+func (s *holdOffs) start(name string, b *driver.Busy) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !s.used.Swap(true) {
-		s.byName = make(map[string]holdOff)
+		s.byName = make(map[string]*holdOff)
 	}
 	now := time.Now()
 	if len(s.byName) >= s.sweepAt {
-		maps.DeleteFunc(s.byName, func(_ string, h holdOff) bool { return h.until.Before(now) })
+		maps.DeleteFunc(s.byName, func(_ string, h *holdOff) bool { return h.until.Before(now) })
 		s.sweepAt = 2 * len(s.byName)
 	}
-	if until := now.Add(d); until.After(s.byName[name].until) {
-		s.byName[name] = holdOff{holder.Owner, holder.Kind, until}
+	h, until := s.byName[name], now.Add(b.Left)
+	if h == nil || !h.until.After(now) {
+		s.byName[name] = &holdOff{b, until, now.Add(b.Recheck)}
+		return true
 	}
+	if b.Token > h.cause.Token {
+		h.cause = b
+	}
+	longer := until.Sub(h.until) > time.Second
+	h.until = clock.Later(h.until, until)
+	return longer
 }
 
-// refusal returns the *driver.Busy that answers a request while the client holds off, or nil.
-func (s *holdOffs) refusal(name string) error {
+// check returns the reply to a request while the client holds off, or else nil. If recheck is set,
+// the request should ask the store instead.
+func (s *holdOffs) check(name string) (refusal *driver.Busy, recheck bool) {
 	if !s.used.Load() {
-		return nil
+		return nil, false
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	h := s.byName[name]
-	if left := time.Until(h.until); left > 0 {
-		return &driver.Busy{Owner: h.owner, Kind: h.kind, Left: left, Vanished: true}
+	h, now := s.byName[name], time.Now()
+	if h == nil || !h.until.After(now) {
+		s.removeLocked(name)
+		return nil, false
+	}
+	refusal = new(*h.cause)
+	refusal.Left = h.until.Sub(now)
+	if refusal.Recheck <= 0 || now.Before(h.recheckAt) {
+		return refusal, false
+	}
+	h.recheckAt = now.Add(refusal.Recheck)
+	return refusal, true
+}
+
+// end stops holding off, unless another call has meanwhile missed a hold after token.
+func (s *holdOffs) end(name string, token int64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if h := s.byName[name]; h != nil && h.cause.Token <= token {
+		s.removeLocked(name)
+	}
+}
+
+func (s *holdOffs) removeLocked(name string) {
+	delete(s.byName, name)
+	update(&s.used, len(s.byName) > 0)
+}
+
+// holdOffPause returns the pause after a reply that has Vanished set.
+func holdOffPause(b *driver.Busy) pause {
+	if b.Recheck > 0 {
+		return pause{delay: min(b.Left, b.Recheck)}
+	}
+	return pause{delay: b.Left}
+}
+
+// checkHoldOff returns the *driver.Busy that replaces the next request, or nil. It may turn that
+// request into a recheck.
+func (r *requester) checkHoldOff() error {
+	refusal, recheck := r.engine.holdOffs.check(r.key.Name)
+	switch {
+	case recheck:
+		r.after = refusal
+	case refusal != nil:
+		return refusal
+	case r.rechecks(): // A recheck has failed, and is no longer needed.
+		r.after = nil
 	}
 	return nil
 }
 
+func (r *requester) rechecks() bool { return r.after != nil && r.after.Vanished }
+
+// recordAdmission is called when the store has granted or queued a request as usual.
+func (r *requester) recordAdmission() {
+	if r.rechecks() {
+		r.engine.holdOffs.end(r.key.Name, r.after.Token)
+	}
+}
+
 // holdOff completes a reply that has Vanished set, and keeps the client's other calls out too.
 func (r *requester) holdOff(b *driver.Busy) {
+	e, now := r.engine, time.Now()
 	if last := r.after; last != nil {
 		b.Owner, b.Kind = last.Owner, last.Kind
 	}
-	r.engine.floors.raise(r.key.Name, b.Token, time.Now())
-	r.engine.holdOffs.start(r.key.Name, b, b.Left)
+	e.floors.raise(r.key.Name, b.Token, now)
+	switch {
+	case r.rechecks():
+		b.Left = max(0, r.after.Left-r.latency)
+	case e.holdOffs.start(r.key.Name, b):
+		held := busyError(r.key.Kind, b, now, nil)
+		e.emit(r.values, Event{Kind: StayingOut, Name: r.key.Name, LockKind: r.key.Kind, Err: held})
+	}
 }

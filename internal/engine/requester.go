@@ -80,7 +80,7 @@ func (r *requester) hasTicket() bool { return r != nil && r.ticket }
 // send makes one attempt. If caller is not nil, the attempt is aborted when it is done.
 // If handoff is set, the store may answer with a grant that it was notified of.
 func (r *requester) send(values, caller context.Context, handoff bool) (*hold, error) {
-	if err := r.engine.holdOffs.refusal(r.key.Name); err != nil {
+	if err := r.checkHoldOff(); err != nil {
 		return nil, err
 	}
 	g, err := r.try(values, caller, handoff && r.ticket && r.engine.acceptsNotified(r.cfg))
@@ -118,6 +118,7 @@ func (r *requester) try(values, caller context.Context, handoff bool) (driver.Gr
 		return driver.Grant{}, r.recordError(e.explainTimeout(ctx, timeout, err))
 	}
 	e.MarkContacted()
+	r.recordAdmission()
 	if g.Copies {
 		r.strayUntil = r.last.NotAfter
 	}
@@ -203,10 +204,13 @@ func (r *requester) newHold(g driver.Grant) *hold {
 func (r *requester) recordError(err error) error {
 	busy, isBusy := errors.AsType[*driver.Busy](err)
 	switch {
+	case isBusy && busy.Vanished:
+		r.queued = r.queued || r.queue && !r.rechecks() // a refused recheck leaves no ticket
+		r.holdOff(busy)
+		r.engine.MarkContacted()
+		return err
 	case isBusy:
-		if busy.Vanished {
-			r.holdOff(busy)
-		}
+		r.recordAdmission()
 		if r.queue && !r.queued {
 			r.queuedAt = time.Now()
 		}

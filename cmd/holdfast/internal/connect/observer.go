@@ -11,7 +11,7 @@ import (
 )
 
 // NewObserver returns an observer that prints a client's events. JSON mode prints each one.
-// Text mode prints only deadlocks, the first failed acquire and the first failed renewal.
+// Text mode prints only deadlocks, staying out, the first failed acquire and the first failed renewal.
 func NewObserver(out *output.Printer) func(context.Context, holdfast.Event) {
 	var acquire, renewal sync.Once
 	warnOnce := func(once *sync.Once, format string, e holdfast.Event) {
@@ -27,6 +27,9 @@ func NewObserver(out *output.Printer) func(context.Context, holdfast.Event) {
 			warnOnce(&renewal, "lock %q cannot be renewed (retrying): %v", e)
 		case holdfast.Deadlocked:
 			reportDeadlock(out, e)
+			return
+		case holdfast.StayingOut:
+			reportStayingOut(out, e)
 			return
 		case holdfast.RenewedLate, holdfast.GivenBack, holdfast.SubscriptionUp, holdfast.SubscriptionDown:
 		default:
@@ -53,6 +56,14 @@ func NewReadObserver(out *output.Printer, noun, name string) func(context.Contex
 func reportDeadlock(out *output.Printer, e holdfast.Event) {
 	text := output.DescribeDeadlock(*e.Deadlock)
 	out.Emit(output.Event{Event: "deadlocked", Name: e.Name, Deadlock: lockjson.NewDeadlock(*e.Deadlock), Message: text})
+	if !out.JSON {
+		out.Warnf("%s", text)
+	}
+}
+
+func reportStayingOut(out *output.Printer, e holdfast.Event) {
+	text := output.DescribeStayingOut(e.Name, e.Until) + "; if that holder has stopped, restart this command"
+	out.Emit(output.Event{Event: "staying_out", Name: e.Name, StaysOutUntil: e.Until.UTC(), Message: text})
 	if !out.JSON {
 		out.Warnf("%s", text)
 	}

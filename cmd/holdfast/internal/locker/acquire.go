@@ -174,9 +174,14 @@ func (l *Locker) reportHeld(ctx context.Context, err error, waited time.Duration
 	e := b.Event("held", held.Name)
 	e.Waited, e.Code = lockjson.Seconds(waited), &code
 	e.Tick, e.StandingBy = l.Flags.Tick.Time.UTC(), !l.NoWait && l.standsBy()
+	if held.Erased {
+		e.StaysOutUntil = held.Until.UTC()
+	}
 	l.Out.Emit(e)
 	switch {
 	case l.Out.JSON:
+	case held.Erased:
+		l.Out.Infof("held", "gave up while %s%s (%s)", output.DescribeStayingOut(held.Name, held.Until), l.notRun(), l.Describe(waited))
 	case e.StandingBy:
 		l.Out.Infof("held", "stopped standing by for %q, because %s before an attempt succeeded%s (%s)",
 			held.Name, l.describeStandByEnd(held), l.notRun(), l.Describe(waited))

@@ -3,6 +3,7 @@ package output
 import (
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/lockjson"
@@ -138,4 +139,9 @@ func (b Blockers) Event(event, name string) Event {
 		e.Readers, e.WriterWaiting = b.Shared, b.Behind
 	}
 	return e
+}
+
+// DescribeStayingOut says why a client does not take a lock that may look free.
+func DescribeStayingOut(name string, until time.Time) string {
+	return fmt.Sprintf("staying out of lock %q until %s, because the store lost its data and the last holder may still be working", name, until.Format(time.RFC3339))
 }

@@ -30,6 +30,8 @@ type Event struct {
 	WriterWaiting bool   `json:"writer_waiting,omitempty"`
 	Reserved      bool   `json:"reserved,omitempty"`
 
+	StaysOutUntil time.Time `json:"stays_out_until,omitzero"` // after the store has lost the lock
+
 	// These fields are for a semaphore.
 	Permits int `json:"permits,omitempty"` // of the run
 	lockjson.Usage

@@ -162,12 +162,12 @@ const eventsTopic = `With --json, each message on standard error is an object wi
 where they apply, name, token, holder {host, pid, program, label, owner, since,
 resting}, pid, signal, code, waited, held and ttl (in seconds), kind, readers,
 writer_waiting, reserved, permits, permits_in_use, limit, holders,
-waiters_ahead, due, tick, attempt, overtaken, standing_by, deadlock (see
-holdfast help json) and message. The events are waiting, acquire_failed,
-deadlocked, acquired, nested, started, signal, renewed_late, renewal_failed,
-subscription_down, subscription_up, given_back, lost, exited, released, held,
-skipped, warning and error. With --also, each lock has its own acquired, nested
-and released events.`
+waiters_ahead, due, tick, attempt, overtaken, standing_by, stays_out_until,
+deadlock (see holdfast help json) and message. The events are waiting,
+staying_out, acquire_failed, deadlocked, acquired, nested, started, signal,
+renewed_late, renewal_failed, subscription_down, subscription_up, given_back,
+lost, exited, released, held, skipped, warning and error. With --also, each lock
+has its own acquired, nested and released events.`
 
 const flockTopic = `As in flock(1), the -- is optional if the line is unambiguous, and -n, -w, -E,
 -c, -s and -x work. NAME is not a file, and does not exclude flock itself.`
