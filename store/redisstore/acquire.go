@@ -121,7 +121,7 @@ func (s *Store) refusal(n *transport.Node, r driver.Request, sent time.Time, rep
 		_, redisson := contentKind(reply.Text(1))
 		return s.queued(n, r, sent, s.otherContentError(r, reply, cursor), redisson, reply.From(5))
 	case "vanished":
-		return storeutil.Vanished(r, s.queue.LongestHold(r.Owner))
+		return s.vanished(r)
 	case "limit":
 		return &driver.LimitError{InUse: int(reply.Int(1)), Wanted: r.Capacity}
 	case "denied":
@@ -143,8 +143,8 @@ func (s *Store) sendAcquire(ctx context.Context, n *transport.Node, keys keyspac
 		op.Code = acquireCode(r)
 	}
 	op.Ticket = s.queue.Prepare(r, keys.Channel)
-	if r.After != nil && op.Ticket != "" { // see vanished.lua
-		op.Ticket = fmt.Sprintf("!%d %t %s", r.After.Token, s.queue.ExpectsKeys(r, s.options.TokenTTL <= 0), op.Ticket)
+	if r.After != nil {
+		s.checkForLoss(&op, r)
 	}
 	return s.transport.Acquire(ctx, n, &op, s.registry.Piggyback(n, r.Name))
 }
@@ -181,8 +181,12 @@ func (s *Store) confirmGrant(ctx context.Context, r driver.Request) (err error) 
 // grant adds a hold to the client registry and returns it. token is the last of its block.
 func (s *Store) grant(n *transport.Node, r driver.Request, token int64, sent time.Time, ttl time.Duration) driver.Grant {
 	s.registry.Acquired(r, token, sent.Add(ttl))
+	proof := s.queue.Acquired(r.Owner)
+	if r.Kind == driver.Write {
+		proof = &writeProof{queue: proof}
+	}
 	return driver.Grant{
-		Hold:     driver.Hold{Name: r.Name, Kind: r.Kind, Owner: r.Owner, Token: token, TTL: r.TTL, NotAfter: r.NotAfter, Proof: s.queue.Acquired(r.Owner)},
+		Hold:     driver.Hold{Name: r.Name, Kind: r.Kind, Owner: r.Owner, Token: token, TTL: r.TTL, NotAfter: r.NotAfter, Proof: proof},
 		First:    s.firstToken(r, token),
 		Last:     token,
 		Validity: driver.Validity{Sent: sent, TTL: ttl, Early: s.transport.EarlyExpiry(n)},

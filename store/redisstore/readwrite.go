@@ -21,6 +21,9 @@ func (s *Store) Downgrade(ctx context.Context, h driver.Hold) error {
 	if err := storeutil.CheckKind(&s.profile, driver.Request{Kind: h.Kind}); err != nil {
 		return err
 	}
+	if writer, ok := h.Proof.(*writeProof); ok {
+		writer.downgraded.Store(true)
+	}
 	keys := s.keys.All(h.Name)
 	n, err := s.transport.Route(ctx, keys.Lock, transport.NeedClock)
 	if err != nil {

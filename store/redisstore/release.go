@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/task"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/keyspace"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/pubsub"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/queue"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
 )
@@ -43,7 +44,7 @@ func (s *Store) release(ctx context.Context, keys keyspace.LockKeys, h driver.Ho
 	}
 	op := transport.Op{LockKeys: keys, Code: "r", Owner: h.Owner, Millis: script.Millis(h.Rest), Publish: string(s.publishMode())}
 	if h.Rest == 0 {
-		op.Millis = -int64(s.queue.HeadStart(h))
+		op.Millis = -int64(s.headStart(h))
 	}
 	if op.Shared = s.sharedScripts(h.Kind) != nil; op.Shared {
 		op.Code = releaseCode(h.Kind)
@@ -76,6 +77,9 @@ func (s *Store) release(ctx context.Context, keys keyspace.LockKeys, h driver.Ho
 		r.Waiters = s.otherWaiters(0, false)
 		r.Token, _ = strconv.ParseInt(token, 10, 64) // 0 if the counter is missing or corrupt
 	}
+	if notFound && r.Token != h.Token || reply.Len() > 2 {
+		s.leaveTrace(ctx, n, h)
+	}
 	if err := reply.Err(); err != nil || r.Freed || !reply.Resent || h.Token == 0 {
 		return r, err
 	}
@@ -86,6 +90,13 @@ func (s *Store) release(ctx context.Context, keys keyspace.LockKeys, h driver.Ho
 		return driver.Released{}, errResent
 	}
 	return driver.Released{Freed: true, Waiters: -1, Unqueued: -1}, nil
+}
+
+func (s *Store) headStart(h driver.Hold) queue.HeadStart {
+	if writer, ok := h.Proof.(*writeProof); ok {
+		h.Proof = writer.queue
+	}
+	return s.queue.HeadStart(h)
 }
 
 // sendRelease retries op while the cluster is unstable, until ctx ends. Unlock makes only

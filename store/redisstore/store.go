@@ -46,7 +46,8 @@ type Store struct {
 	queue      *queue.Client
 	registry   *registry.Registry
 
-	pinned atomic.Pointer[pinnedPropose] // for a quorum node; nil if none is loaded
+	pinned   atomic.Pointer[pinnedPropose] // for a quorum node; nil if none is loaded
+	inQuorum atomic.Bool                   // the store has been used as a quorum node
 }
 
 var (

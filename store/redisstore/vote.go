@@ -18,6 +18,7 @@ import (
 
 // Propose implements driver.Proposer.
 func (s *Store) Propose(ctx context.Context, p driver.Proposal) (driver.Grant, error) {
+	s.inQuorum.Store(true)
 	if p.Token < 1 || p.Token >= script.TokenLimit {
 		return driver.Grant{}, fmt.Errorf("%w: token %d is outside the range [1, %d)", driver.ErrRefused, p.Token, script.TokenLimit)
 	}

@@ -27,10 +27,15 @@ func Full(format string, args ...any) error {
 
 // Vanished returns the reply to a waiter whose holder's data is lost, for a store that does not
 // know the holder's TTL. Left is the longest remaining time that it has seen since r.After, or 0.
+func Vanished(r driver.Request, left time.Duration) error {
+	return &driver.Busy{Vanished: true, Left: StayOutTime(r, left), Token: r.After.Token}
+}
+
+// StayOutTime returns the Left of [Vanished].
 //
 // A holder renews after a third of its TTL. It may have had only a reservation, or have been
 // replaced since, but the callers of one name usually have the same TTL.
-func Vanished(r driver.Request, left time.Duration) error {
+func StayOutTime(r driver.Request, left time.Duration) time.Duration {
 	left = max(left, r.After.Left)
-	return &driver.Busy{Vanished: true, Left: max(left, left+left/2, r.TTL), Token: r.After.Token}
+	return max(left, left+left/2, r.TTL)
 }

@@ -2,6 +2,8 @@ package integration
 
 import (
 	"errors"
+	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -14,32 +16,195 @@ import (
 	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
 
-func TestWaiterNoticesLostData(t *testing.T) {
+// A lossyLock is a name whose keys a test deletes, with a holder and a waiter.
+type lossyLock struct {
+	*testing.T
+	store  *redisstore.Store
+	rdb    redis.UniversalClient
+	name   string
+	owners []string
+	older  driver.Hold // released before the holder came
+	holder driver.Hold
+	waiter driver.Request
+}
+
+func newLossyLock(t *testing.T, rdb redis.UniversalClient, holder, waiter driver.Kind) *lossyLock {
+	s, err := redisstore.NewStore(rdb, nil)
+	servertest.Check(t, err)
+	t.Cleanup(func() { _ = s.Close(t.Context()) })
+	l := &lossyLock{T: t, store: s, rdb: rdb, name: fmt.Sprint(t.Name(), time.Now().UnixNano())}
+	l.older = l.acquire(driver.Mutex)
+	l.release(l.older)
+	l.holder = l.acquire(holder)
+	l.waiter = l.wait(waiter)
+	return l
+}
+
+func (l *lossyLock) request(kind driver.Kind) driver.Request {
+	r := driver.Request{Name: l.name, Kind: kind, TTL: time.Hour, Fair: kind != driver.Mutex}
+	r.Owner = fmt.Sprint("00000000-0000-4000-8000-000000000000:1000000000", len(l.owners))
+	l.owners = append(l.owners, r.Owner)
+	if kind == driver.Permit {
+		r.Permits, r.Capacity = 2, 3
+	}
+	return r
+}
+
+func (l *lossyLock) acquire(kind driver.Kind) driver.Hold {
+	l.Helper()
+	g, err := l.store.Try(l.Context(), l.request(kind))
+	servertest.Check(l, err)
+	return g.Hold
+}
+
+func (l *lossyLock) release(h driver.Hold) {
+	l.Helper()
+	_, err := l.store.Release(l.Context(), h)
+	servertest.Check(l, err)
+}
+
+func (l *lossyLock) wait(kind driver.Kind) driver.Request {
+	l.Helper()
+	r := l.request(kind)
+	r.Queue, r.TTL = true, time.Minute
+	if l.staysOut(&r) || r.After == nil {
+		l.Fatalf("the waiter got %#v", r.After)
+	}
+	return r
+}
+
+// staysOut repeats r, as the engine does.
+func (l *lossyLock) staysOut(r *driver.Request) bool {
+	l.Helper()
+	_, err := l.store.Try(l.Context(), *r)
+	b, busy := errors.AsType[*driver.Busy](err)
+	if err != nil && !busy || busy && b.Vanished && (b.Left < time.Hour || b.Recheck <= 0) {
+		l.Fatalf("Try returned %#v", err)
+	}
+	r.After = b
+	return busy && b.Vanished
+}
+
+func (l *lossyLock) key(suffix string) string { return "{" + l.name + "}:hf:" + suffix }
+
+func (l *lossyLock) do(args ...any) {
+	l.Helper()
+	servertest.Check(l, l.rdb.Do(l.Context(), args...).Err())
+}
+
+func (l *lossyLock) erase() {
+	keys := []any{"DEL", l.name, l.key("token"), l.key("queue"), l.key("holds"), l.key("trace")}
+	for _, owner := range l.owners {
+		keys = append(keys, l.key("hold:"+owner), l.key("permit:"+owner))
+	}
+	l.do(keys...)
+}
+
+func (l *lossyLock) restore() {
+	l.erase()
+	l.do("SET", l.key("token"), l.older.Token, "EX", 90)
+}
+
+// withBothClients runs f on both, because their scripts get different keys.
+func withBothClients(t *testing.T, f func(*testing.T, redis.UniversalClient)) {
 	t.Parallel()
-	for name, c := range map[string]struct {
-		lose     func(*redistest.Server)
-		vanished bool
-	}{
-		"flushed":  {func(s *redistest.Server) { s.Do("FLUSHDB") }, true},
-		"restored": {func(s *redistest.Server) { s.Do("FLUSHDB"); s.Do("SET", "{k}:hf:token", 7) }, true},
-		"released": {func(s *redistest.Server) { s.Do("DEL", "k", "{k}:hf:queue") }, false},
+	for name, rdb := range map[string]redis.UniversalClient{
+		"server":  redis.NewClient(&redis.Options{Addr: redistest.Shared(t).Addr(), ReadTimeout: testutil.Timeout}),
+		"cluster": redis.NewClusterClient(&redis.ClusterOptions{Addrs: redistest.SharedCluster(t).Addrs(), ReadTimeout: testutil.Timeout}),
 	} {
-		server := redistest.Start(t, redistest.Spec{})
-		rdb := redis.NewClient(&redis.Options{Addr: server.Addr(), ReadTimeout: testutil.Timeout})
 		defer rdb.Close()
-		s, err := redisstore.NewStore(rdb, nil)
-		servertest.Check(t, err)
-		defer s.Close(t.Context())
-		const client = "00000000-0000-4000-8000-000000000000:"
-		_, err = s.Try(t.Context(), driver.Request{Name: "k", Kind: driver.Mutex, Owner: client + "10000000001", TTL: time.Hour})
-		servertest.Check(t, err)
-		r := driver.Request{Name: "k", Kind: driver.Mutex, Owner: client + "10000000002", TTL: time.Minute, Queue: true}
-		_, err = s.Try(t.Context(), r)
-		r.After, _ = errors.AsType[*driver.Busy](err)
-		c.lose(server)
-		_, err = s.Try(t.Context(), r)
-		if b, _ := errors.AsType[*driver.Busy](err); c.vanished && (b == nil || !b.Vanished || b.Left < time.Hour) || !c.vanished && err != nil {
-			t.Errorf("%s: Try returned %#v", name, err)
+		t.Run(name, func(t *testing.T) { f(t, rdb) })
+	}
+}
+
+func TestOnlyEvidenceEndsStayingOut(t *testing.T) {
+	const mutex, read, write, permit = driver.Mutex, driver.Read, driver.Write, driver.Permit
+	released := func(l *lossyLock) { l.release(l.holder) }
+	usedBy := func(kinds ...driver.Kind) func(*lossyLock) {
+		return func(l *lossyLock) {
+			for _, kind := range kinds {
+				l.staysOut(&l.waiter)
+				l.release(l.acquire(kind))
+			}
 		}
 	}
+	heldWith := func(l *lossyLock, token int64) {
+		l.do("HSET", l.name, l.older.Owner, 1)
+		l.do("EXPIRE", l.name, 90)
+		l.do("SET", l.key("token"), token, "EX", 90)
+	}
+	cases := map[string]struct {
+		holder, waiter driver.Kind
+		then           func(*lossyLock)
+		ends           bool
+	}{
+		"the lock is free":           {mutex, mutex, func(*lossyLock) {}, false},
+		"the mutex is released":      {mutex, mutex, released, true},
+		"the writer is released":     {write, read, released, true},
+		"a reader is released":       {read, write, released, false},
+		"a permit is released":       {permit, permit, released, false},
+		"an older hold is released":  {mutex, mutex, func(l *lossyLock) { l.release(l.older) }, false},
+		"a mutex has had it":         {mutex, mutex, usedBy(mutex), true},
+		"a writer has had it":        {read, write, usedBy(write), true},
+		"a reader has had it":        {mutex, mutex, usedBy(read), false},
+		"a permit has had it":        {permit, permit, usedBy(permit), false},
+		"a mutex follows a reader":   {mutex, mutex, usedBy(read, mutex), true},
+		"a release follows a reader": {write, write, func(l *lossyLock) { usedBy(read)(l); released(l) }, true},
+		"a reader has it":            {write, read, func(l *lossyLock) { l.acquire(read) }, false},
+		"an older client has it":     {mutex, mutex, func(l *lossyLock) { heldWith(l, l.holder.Token+1) }, true},
+		"an older hold is restored":  {mutex, mutex, func(l *lossyLock) { heldWith(l, l.older.Token) }, false},
+		"it is erased again":         {mutex, mutex, (*lossyLock).erase, false},
+		"a former writer is released": {write, write, func(l *lossyLock) {
+			_ = l.store.Downgrade(l.Context(), l.holder) // The reply does not show whether an earlier copy ran.
+			released(l)
+		}, false},
+	}
+	withBothClients(t, func(t *testing.T, rdb redis.UniversalClient) {
+		for loss, lose := range map[string]func(*lossyLock){"erased": (*lossyLock).erase, "restored": (*lossyLock).restore} {
+			for name, c := range cases {
+				t.Run(loss+"/"+name, func(t *testing.T) {
+					l := newLossyLock(t, rdb, c.holder, c.waiter)
+					second := l.wait(c.waiter)
+					lose(l)
+					if !l.staysOut(&l.waiter) || !l.staysOut(&second) {
+						t.Fatal("a waiter did not notice the loss")
+					}
+					c.then(l)
+					if l.staysOut(&l.waiter) == c.ends || l.staysOut(&second) == c.ends {
+						t.Errorf("the waiters got %#v and %#v", l.waiter.After, second.After)
+					}
+				})
+			}
+		}
+	})
+}
+
+func TestWaiterEntersIfTheHolderEndedFirst(t *testing.T) {
+	withBothClients(t, func(t *testing.T, rdb redis.UniversalClient) {
+		for name, end := range map[string]func(*lossyLock){
+			"deleted": func(l *lossyLock) { l.do("DEL", l.name, l.key("queue")) },
+			"erased":  func(l *lossyLock) { l.erase(); l.release(l.holder) },
+			"only the hold was kept": func(l *lossyLock) {
+				l.subscribe()
+				l.do("DEL", l.key("token"), l.key("queue"))
+				l.release(l.holder)
+			},
+		} {
+			t.Run(name, func(t *testing.T) {
+				l := newLossyLock(t, rdb, driver.Mutex, driver.Mutex)
+				end(l)
+				if l.staysOut(&l.waiter) || l.waiter.After != nil {
+					t.Errorf("the waiter got %#v", l.waiter.After)
+				}
+			})
+		}
+	})
+}
+
+// subscribe returns when the waiter's ticket says that it gets messages.
+func (l *lossyLock) subscribe() {
+	testutil.Eventually(l, "the waiter is subscribed", func() bool {
+		l.staysOut(&l.waiter)
+		return strings.Contains(fmt.Sprint(l.rdb.ZRange(l.Context(), l.key("queue"), 0, 0).Val()), " sg")
+	})
 }

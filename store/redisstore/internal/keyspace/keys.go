@@ -41,6 +41,9 @@ func (k Keys) Stem(name string) string { return LockKeys{Queue: k.Queue(name)}.S
 // Waiters returns the key with the notes of the owners that wait for a lock without a ticket.
 func (k Keys) Waiters(name string) string { return k.Stem(name) + "waiters" }
 
+// Trace returns the key that ends staying out after a loss of data. trace.lua derives it from Queue.
+func (k Keys) Trace(name string) string { return k.Stem(name) + "trace" }
+
 // Claim returns the key of a lock's claim on a quorum node. propose.lua derives it from Counter.
 func (k Keys) Claim(name string) string { return k.Stem(name) + "claim" }
 

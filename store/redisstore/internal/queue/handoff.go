@@ -30,7 +30,7 @@ func (c *Client) receive(message string) {
 			t.token = token
 			t.grantedAt, _ = strconv.ParseInt(timeText, 10, 64)
 		}
-		t.notBefore = time.Time{}
+		t.granted, t.notBefore = true, time.Time{}
 	case "try":
 		if ms, _ := strconv.ParseUint(args, 10, 8); ms > 0 {
 			t.notBefore = time.Now().Add(time.Duration(ms) * time.Millisecond)

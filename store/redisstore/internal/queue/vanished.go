@@ -32,3 +32,11 @@ func (c *Client) LongestHold(owner string) time.Duration {
 	}
 	return 0
 }
+
+// WasGrantedMutex reports whether a release has handed a mutex to the owner since its latest Busy.
+func (c *Client) WasGrantedMutex(owner string) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	t := c.tickets[owner]
+	return t != nil && t.granted && t.kind == driver.Mutex
+}

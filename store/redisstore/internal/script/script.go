@@ -110,6 +110,7 @@ var (
 	Standing   = load("lib/time", "lib/node", "standing")
 	Admit      = load("lib/node", "admit")
 	Withdraw   = load("withdraw")
+	Trace      = load("lib/counter", "lib/trace", "trace")
 
 	Index    = load("lib/time", "lib/index", "index")
 	GetValue = load("lib/probe", "value/read", "value/get")

@@ -39,7 +39,7 @@
 --           {"denied", key} if a reader may not write the key that Redisson's readers need
 --        The result of a release is
 --           0 if nobody received it, or -1 if publishing was refused
---           {receivers, those that take no tickets}
+--           {receivers, those that take no tickets}, and then 1 if the lock has no key left
 --           -2 if only tickets had to be notified
 --           the value of the counter as a string, or "", if there was no hold
 --        The result of a downgrade is "ok", "gone" or "revoked".
@@ -113,9 +113,8 @@ while k <= keyCount do
     local queueTTL, result, freed = not shared and (surveyed and noQueues and -2 or try('PTTL', queue)), nil, false
     number = number + 1
 
-    if vanished and vanished[at] then
-      result = vanished[at]
-    else
+    local loss = vanished and vanished[at]
+    if not loss then
       --include inline/usual
     end
 
@@ -124,6 +123,7 @@ while k <= keyCount do
         --include lib/probe
         --include lib/publish
         --include lib/counter
+        --include lib/trace
         --include layout
         --include lib/grant
         --include lib/ticket
@@ -131,7 +131,7 @@ while k <= keyCount do
         --include lib/operation
       end
       local fatal
-      result, fatal = runOperation(releases, shared, a, owner, channel, lock, counter, queue, queueTTL, freed)
+      result, fatal = runOperation(releases, shared, a, owner, channel, lock, counter, queue, queueTTL, freed, loss)
       if fatal then
         return fatal
       end
@@ -140,6 +140,9 @@ while k <= keyCount do
       if result > 0 then
         local members = try('PUBSUB', publishMode == 'PUBLISH' and 'NUMSUB' or 'SHARDNUMSUB', queue)[2]
         result = { result, result - (members or 0) }
+        if queueTTL == -2 and members ~= 0 and try('PTTL', counter) == -2 then
+          result[3] = 1
+        end
       elseif single then
         return result
       end

@@ -1,13 +1,13 @@
--- A waiter puts "!TOKEN EXPECTS " before its ticket. The data is from the past if the counter is below
--- TOKEN, which the waiter has seen. If EXPECTS is "true", it also knows that the lock, its counter or its
--- queue must still exist. While a slot moves, they may be on different nodes.
-local known, expects, ticket = string.match(ARGV[a + 5], '^!(%d+) (%a+) (.*)')
+-- A waiter puts "!TOKEN STATE MS " before its ticket. The data is from the past if the counter is below
+-- TOKEN, which the waiter has seen. If STATE is "keys", it also knows that the lock, its counter or its
+-- queue must still exist. While a slot moves, they may be on different nodes, and the call has one key.
+-- If STATE is "out", it has noticed a loss before. MS is for how long it would stay out.
+local token, state, ms, ticket = string.match(ARGV[a + 5], '^!(%d+) (%a+) (%d+) (.*)')
 ARGV[a + 5], vanished = ticket, {}
 for at = k, k + count - 1 do
-  local queue = KEYS[at + 2 * count]
-  local latest = queue and try('GET', KEYS[at + count])
-  if latest == false and expects == 'true' and try('PTTL', KEYS[at]) == -2 and try('PTTL', shared and queue .. 'queue' or queue) == -2
-    or type(latest) == 'string' and (tonumber(latest) or math.huge) < known + 0 then
-    vanished[at] = { 'vanished' }
+  local queue, latest = KEYS[at + 2 * count] or ARGV[#ARGV], KEYS[at + count] and try('GET', KEYS[at + count])
+  if state == 'out' or type(latest) == 'string' and (tonumber(latest) or math.huge) < token + 0
+    or latest == false and state == 'keys' and try('PTTL', KEYS[at]) == -2 and try('PTTL', shared and queue .. 'queue' or queue) == -2 then
+    vanished[at] = { token = token + 0, ms = ms + 0 }
   end
 end

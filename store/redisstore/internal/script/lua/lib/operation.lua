@@ -17,6 +17,9 @@ local function acquire(op, deadline)
   end
   if current == nil then
     local token, reason = grant(lock, counter, op.owner, op.ttl, op.block, op.floor, 'shrink')
+    if token then
+      raiseTrace(traceKey(op.queue), token - 1)
+    end
     return token or { 'corrupt', reason }
   end
   checkRole(lock)
@@ -90,11 +93,16 @@ local function loadSemaphore()
   --include sem/operations
 end
 
+-- staysOut reports whether a waiter that has noticed a loss of data must not acquire the lock.
+local function staysOut(op, loss)
+  --include lib/stayout
+end
+
 local readWriteOperations, semaphoreOperation
 
 -- runOperation runs an operation of the series that starts at ARGV[i]. It returns the result,
 -- and an error reply if the whole call must fail.
-function runOperation(releases, shared, i, owner, channel, lock, counter, queue, queueTTL, freed)
+function runOperation(releases, shared, i, owner, channel, lock, counter, queue, queueTTL, freed, loss)
   local stem = shared and queue
   if shared then
     queue = stem .. 'queue'
@@ -112,6 +120,12 @@ function runOperation(releases, shared, i, owner, channel, lock, counter, queue,
   else
     op.block, op.ttl, op.floor, op.ticket = tonumber(ARGV[i]), tonumber(ARGV[i + 2]), tonumber(ARGV[i + 4]), ARGV[i + 5]
     run, argument = op.ticket == '+' and refill or acquire, tonumber(ARGV[i + 3])
+    if loss then
+      local ok, out = pcall(staysOut, op, loss)
+      if out or not ok then
+        return { 'vanished' }, roleError
+      end
+    end
   end
   if shared then
     if queueErr and not releases then -- it must not pass tickets that it cannot see

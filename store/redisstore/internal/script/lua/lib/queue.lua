@@ -235,6 +235,7 @@ local function passOn(op)
   local token = first.grantable and first.kind == 'mutex' and not counterTTL and redis.call('PTTL', op.lock) == -2
     and grant(op.lock, op.counter, first.owner, first.life, first.block, first.floor, 'whole')
   if token then
+    raiseTrace(traceKey(op.queue), token - 1)
     removeTicket(op.queue, first.score)
     notify(first, ' grant ' .. first.request .. ' ' .. formatToken(token) .. ' ' .. math.floor(clock() / 1000))
   else

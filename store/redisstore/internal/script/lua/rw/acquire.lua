@@ -140,6 +140,9 @@ local function acquireReadWrite(op, deadline)
     return blockedResult(op, first)
   end
   local result = createHold(op)
+  if op.kind == 'write' and type(result) == 'number' then
+    raiseTrace(traceKey(op.queue), result - 1)
+  end
   if op.queued and type(result) == 'number' then
     pcall(leaveQueue, op)
   end
