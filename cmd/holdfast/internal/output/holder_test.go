@@ -86,7 +86,7 @@ func TestFormatSince(t *testing.T) {
 
 // A lock that was acquired on an earlier day is shown with its date.
 func TestSinceAnotherDay(t *testing.T) {
-	since := time.Now().AddDate(0, 0, -3)
+	since := time.Now().AddDate(0, 0, -3).Truncate(time.Second)
 	got := HeldBy(holdfast.Holder{Host: "h", PID: 1, Since: since}).String()
 	if want := "held by pid 1 on h since " + since.Format(time.DateTime); got != want {
 		t.Errorf("got %q, want %q", got, want)
