@@ -174,7 +174,7 @@ func (e *faultEnv) checkNoLeftovers() {
 		if key == e.prefix+"{hf:mark}" {
 			continue
 		}
-		if !strings.HasSuffix(key, ":hf:token") && !strings.Contains(key, "{hf:clients}") || e.pttl(key) < 0 {
+		if !strings.HasSuffix(key, ":hf:token") && !strings.Contains(key, "{hf:clients}") || e.pttl(key) == -1 {
 			e.Errorf("leftover key %q with PTTL %d", key, e.pttl(key))
 		}
 	}
