@@ -55,6 +55,10 @@ type Profile struct {
 	// It need not keep the order of such requests, or give them tickets at all.
 	LooseQueue bool
 
+	// Batches means that concurrent releases share their requests and connections. The engine then
+	// has hundreds of background releases in flight instead of a few.
+	Batches bool
+
 	// FirstTerm is the longest validity of a grant that Try takes from a notification, or 0
 	// if the store sets no such limit. The engine does not set Request.Handoff for a longer TTL, so
 	// that Try confirms the grant.

@@ -18,6 +18,7 @@ import (
 type reaper struct {
 	store   driver.Store
 	timeout time.Duration
+	limit   int // of inFlight
 	tasks   *taskGroup
 	emit    func(context.Context, Event)
 	timers  *timerq.Queue[*pendingRelease]
@@ -51,12 +52,17 @@ const (
 	// request has arrived. It quadruples each time, as an arrival becomes less likely.
 	minRecheckDelay = 50 * time.Millisecond
 
-	// maxReaperRequests limits the releases in flight.
-	maxReaperRequests = 8
+	// These limit the releases in flight. Without batches, each takes a connection that callers
+	// and renewals need.
+	maxSingleReleases  = 8
+	maxBatchedReleases = 1024
 )
 
 func newReaper(s driver.Store, timeout time.Duration, tasks *taskGroup, emit func(context.Context, Event)) *reaper {
-	r := &reaper{store: s, timeout: timeout, tasks: tasks, emit: emit}
+	r := &reaper{store: s, timeout: timeout, tasks: tasks, emit: emit, limit: maxSingleReleases}
+	if s.Profile().Batches {
+		r.limit = maxBatchedReleases
+	}
 	r.timers = timerq.New(clock.Clock{}, tasks.start, r.dispatch)
 	return r
 }
@@ -76,7 +82,7 @@ func (r *reaper) dispatch(due []*pendingRelease) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.backlog = append(r.backlog, due...)
-	for len(r.backlog) > 0 && r.inFlight < maxReaperRequests {
+	for len(r.backlog) > 0 && r.inFlight < r.limit {
 		r.startLocked(r.popLocked())
 	}
 	for now := time.Now(); len(r.backlog) > 0 && !now.Before(r.backlog[0].expiry); {

@@ -188,11 +188,12 @@ func (s *Store) Profile() driver.Profile { return s.profile }
 func (s *Store) combineProfiles() driver.Profile {
 	p := driver.Profile{
 		Name: "quorum", Place: s.nodes[0].Profile().Place, MaxTTL: s.options.MaxTTL, Unit: time.Microsecond, Clock: driver.SharedClock,
-		Values: driver.OrderedValues, KindHint: "use another store, such as a single Redis server",
+		Batches: true, Values: driver.OrderedValues, KindHint: "use another store, such as a single Redis server",
 	}
 	weak := map[driver.Weakness]bool{driver.TokenNeedsClock: true, driver.LosesOnRestart: s.options.NoQuarantine}
 	for _, n := range s.nodes {
 		x := n.Profile()
+		p.Batches = p.Batches && x.Batches
 		p.MinTTL, p.Unit = max(p.MinTTL, x.MinTTL), max(p.Unit, x.Unit)
 		if x.MaxName > 0 && (p.MaxName == 0 || x.MaxName < p.MaxName) {
 			p.MaxName = x.MaxName

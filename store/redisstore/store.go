@@ -164,6 +164,7 @@ func (s *Store) Profile() driver.Profile {
 		Queue:     true,
 		FirstTerm: queue.FirstTerm,
 		Signals:   true,
+		Batches:   true,
 		Blocks:    s.options.Tokens != RedissonTokens,
 		Values:    driver.AtomicValues,
 		Latches:   true,

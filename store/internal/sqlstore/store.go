@@ -88,6 +88,7 @@ var (
 func New(b Backend, p driver.Profile) *Store {
 	p.Fair, p.Blocks, p.Kinds = true, true, []driver.Kind{driver.Read, driver.Write, driver.Permit}
 	p.Values, p.Transfers, p.MaxPoll = driver.AtomicValues, true, maxPoll
+	p.Batches = true
 	s := &Store{backend: b, profile: p, slots: make(chan struct{}, MaxCalls), checking: make(chan struct{}, 1)}
 	s.tasks = task.NewGroup()
 	s.waits = announce.NewSet(s.tasks, waitNotes{s})
