@@ -26,6 +26,7 @@ type reaper struct {
 
 	mu           sync.Mutex // guards the fields below
 	closingSince time.Time  // zero until drain is called
+	activeUntil  time.Time  // the latest reply, or the latest strayUntil if that is later
 	inFlight     int
 	backlog      []*pendingRelease // due, but not yet sent
 }
@@ -71,6 +72,7 @@ func newReaper(s driver.Store, timeout time.Duration, tasks *taskGroup, emit fun
 func (r *reaper) add(at time.Time, p *pendingRelease) {
 	if !p.strayUntil.IsZero() {
 		p.expiry = clock.Later(p.expiry, p.strayUntil.Add(p.record.TTL))
+		r.markActive(p.strayUntil)
 	}
 	p.timer.Value = p
 	r.pending.add(1)
@@ -98,8 +100,8 @@ func (r *reaper) popLocked() *pendingRelease {
 }
 
 func (r *reaper) startLocked(p *pendingRelease) {
-	started := r.tasks.start(func(context.Context) {
-		r.send(p)
+	started := r.tasks.start(func(running context.Context) {
+		r.send(running, p)
 		r.mu.Lock()
 		r.inFlight--
 		r.mu.Unlock()
@@ -112,10 +114,11 @@ func (r *reaper) startLocked(p *pendingRelease) {
 	}
 }
 
-// send sends one release and then finishes or reschedules p.
-func (r *reaper) send(p *pendingRelease) {
+// send sends one release and then finishes or reschedules p. The end of running cancels it.
+func (r *reaper) send(running context.Context, p *pendingRelease) {
 	sent := time.Now()
 	ctx, cancel := context.WithTimeout(p.values, min(r.timeout, max(p.record.TTL/3, time.Millisecond)))
+	defer context.AfterFunc(running, cancel)()
 	request := p.record
 	request.Rest = max(0, p.minHoldEnd.Sub(sent))
 	release := p.release
@@ -125,6 +128,9 @@ func (r *reaper) send(p *pendingRelease) {
 	reply, err := release(ctx, request)
 	cancel()
 	now := time.Now()
+	if err == nil {
+		r.markActive(now)
+	}
 	switch {
 	case err == nil && sent.Before(p.strayUntil):
 		next := p.strayUntil
@@ -158,12 +164,33 @@ func (r *reaper) report(p *pendingRelease, reply driver.Released) {
 	}
 }
 
-// drain waits until no release is pending or ctx is done.
-func (r *reaper) drain(ctx context.Context) error {
+// markActive raises activeUntil to t, and returns it.
+func (r *reaper) markActive(t time.Time) time.Time {
 	r.mu.Lock()
-	r.closingSince = time.Now()
+	defer r.mu.Unlock()
+	r.activeUntil = clock.Later(r.activeUntil, t)
+	return r.activeUntil
+}
+
+// drain waits until no release is pending or ctx is done. It lets all of them expire once none
+// has succeeded for a timeout, because each of a long backlog would time out in turn.
+func (r *reaper) drain(ctx context.Context) error {
+	start := time.Now()
+	r.mu.Lock()
+	r.closingSince = start
 	r.mu.Unlock()
-	return r.pending.wait(ctx)
+	for {
+		left := r.timeout - time.Since(r.markActive(start))
+		if left <= 0 {
+			return nil
+		}
+		limited, cancel := context.WithTimeout(ctx, left)
+		err := r.pending.wait(limited)
+		cancel()
+		if err == nil || ctx.Err() != nil {
+			return err
+		}
+	}
 }
 
 // drainTimedOut reports whether a closing client should let p expire. It retries for

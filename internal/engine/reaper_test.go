@@ -51,3 +51,29 @@ func TestOnlyAStoreThatBatchesGetsManyReleasesAtOnce(t *testing.T) {
 		})
 	}
 }
+
+func TestCloseGivesUpOnASilentStore(t *testing.T) {
+	inBubble(t, func(e *env) {
+		c := e.open(nil)
+		c.net.Partition(nil)
+		e.abandonGrants(c, 100, time.Second)
+		start := time.Now()
+		e.noErr(c.Close(context.Background()))
+		if took := time.Since(start); took > 6*time.Second {
+			e.Errorf("Close took %v, more than two timeouts", took)
+		}
+	})
+}
+
+func TestCloseFinishesALongBacklogOnASlowStore(t *testing.T) {
+	inBubble(t, func(e *env) {
+		c := e.open(nil)
+		e.abandonGrants(c, 100, 2*time.Second)
+		e.noErr(c.Close(context.Background()))
+		for i := range 100 {
+			if !e.free(fmt.Sprint(i)) {
+				e.Fatalf("lock %d is still held", i)
+			}
+		}
+	})
+}
