@@ -54,12 +54,12 @@ type Engine struct {
 	waiters    sync.Pool
 	lastConfig atomic.Pointer[HoldConfig]
 
-	brief     atomic.Pointer[briefWaits]
 	contacted atomic.Bool // the store has replied at least once
 	fast      atomic.Bool // the last acquire request took less than fastReply, or needed no Leave
 
 	floors   tokenFloors
 	holdOffs holdOffs
+	brief    briefWaits
 
 	reachable atomic.Pointer[time.Time] // see ReachableFor; nil while requests fail
 

@@ -113,6 +113,9 @@ func (r *requester) try(values, caller context.Context, handoff bool) (driver.Gr
 	r.latency = time.Since(sent)
 	if !r.last.Handoff { // otherwise there may have been no request
 		update(&e.fast, ctx.Err() == nil && (r.latency < fastReply || e.neededNoLeave(ctx)))
+		if _, busy := errors.AsType[*driver.Busy](err); busy || err == nil {
+			e.brief.recordLatency(r.key.Name, sent, r.latency)
+		}
 	}
 	if err != nil {
 		return driver.Grant{}, r.recordError(e.explainTimeout(ctx, timeout, err))

@@ -32,13 +32,13 @@ type result struct {
 	err  error
 }
 
-func (e *Engine) newWaiter(ctx context.Context, cfg HoldConfig, limits WaitLimits) *waiter {
+func (e *Engine) newWaiter(ctx context.Context, name string, cfg HoldConfig, limits WaitLimits) *waiter {
 	w, _ := e.waiters.Get().(*waiter)
 	if w == nil {
 		w = &waiter{ready: make(chan struct{}, 1)}
 	}
 	w.cfg, w.values, w.since, w.failIfFull = cfg, valuesOf(ctx), time.Now(), limits.FailIfFull
-	w.brief = e.isBrief(ctx, limits, w.since)
+	w.brief = e.brief.isBrief(ctx, name, limits, w.since)
 	return w
 }
 
@@ -52,7 +52,7 @@ func (e *Engine) recycleWaiter(w *waiter) {
 // enqueue adds a waiter. If inline is set and the queue needs an acquisition, enqueue
 // reports that the caller must run it.
 func (s *queueSet) enqueue(ctx context.Context, key Key, cfg HoldConfig, limits WaitLimits, inline bool) (w *waiter, mustRun bool, err error) {
-	w = s.engine.newWaiter(ctx, cfg, limits)
+	w = s.engine.newWaiter(ctx, key.Name, cfg, limits)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.closed {
