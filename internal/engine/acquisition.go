@@ -123,7 +123,9 @@ func (a *acquisition) request(w *waiter) pause {
 		}
 	case isBusy:
 		a.failures = 0
-		queues.recordBusy(q, busy)
+		if !busy.Vanished || busy.Left > 0 {
+			queues.recordBusy(q, busy)
+		}
 		if busy.Vanished {
 			a.requester.abandon()
 			a.requester = nil

@@ -123,6 +123,15 @@ func (r *requester) recordAdmission() {
 	}
 }
 
+// recordRest notes whether b describes a minimum hold, which needs no protection. That counts only
+// if the next request comes by about its end, because the lock may otherwise have had a new holder.
+func (r *requester) recordRest(b *driver.Busy) {
+	r.rested, r.restEnd = false, time.Time{}
+	if b.Resting {
+		r.restEnd = time.Now().Add(b.Left).Add(time.Second)
+	}
+}
+
 // holdOff completes a reply that has Vanished set, and keeps the client's other calls out too.
 func (r *requester) holdOff(b *driver.Busy) {
 	e, now := r.engine, time.Now()
@@ -133,6 +142,8 @@ func (r *requester) holdOff(b *driver.Busy) {
 	switch {
 	case r.rechecks():
 		b.Left = max(0, r.after.Left-r.latency)
+	case r.rested:
+		b.Left = 0
 	case e.holdOffs.start(r.key.Name, b):
 		held := busyError(r.key.Kind, b, now, nil)
 		e.emit(r.values, Event{Kind: StayingOut, Name: r.key.Name, LockKind: r.key.Kind, Err: held})

@@ -34,6 +34,9 @@ type requester struct {
 	queuedAt   time.Time     // when queued was set
 	latency    time.Duration // of the latest request
 
+	restEnd time.Time // see recordRest
+	rested  bool      // the latest hold that the owner knows of had ended its work
+
 	caller  timerq.Caller // aborts an inline request
 	endWait func()        // see driver.WaitTracker; may be nil
 
@@ -161,6 +164,7 @@ func (r *requester) prepare(values context.Context, timeout time.Duration, hando
 	// A notified grant counts from an earlier request, so it would ignore a suspend since then.
 	handoff = handoff && suspended == r.suspended
 	r.suspended, r.ticket = suspended, false
+	r.rested = r.rested || sent.Before(r.restEnd)
 	if r.retrying {
 		timeout = r.last.NotAfter.Sub(sent)
 	}
@@ -214,6 +218,7 @@ func (r *requester) recordError(err error) error {
 		return err
 	case isBusy:
 		r.recordAdmission()
+		r.recordRest(busy)
 		if r.queue && !r.queued {
 			r.queuedAt = time.Now()
 		}

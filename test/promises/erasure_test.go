@@ -3,9 +3,11 @@ package promises
 import (
 	"errors"
 	"fmt"
+	"sync"
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
 
 func (s *site) needErase() {
@@ -72,6 +74,36 @@ func waiterStaysOutAfterErasure(s *site) {
 		close(over)
 		return errors.Join(<-results, <-results)
 	})
+}
+
+// The waiters arrive both during the work and after it.
+func erasedMinimumHoldKeepsNobodyOut(s *site) {
+	s.needErase()
+	if s.noQueue {
+		exempt(s.T, "the quarantine keeps all clients out")
+	}
+	ctx, holder := s.within(100*time.Second), s.client()
+	var waiters sync.WaitGroup
+	defer waiters.Wait()
+	wait := func(k kind) {
+		c := s.client()
+		waiters.Go(func() {
+			if err := k.hold(ctx, c, 0); err != nil {
+				s.Errorf("%s: %v", k.name, err)
+			}
+		})
+		time.Sleep(time.Second)
+	}
+	for _, k := range []kind{{name: "mutex", mode: mutex, ttl: time.Hour}, {name: "fair", mode: fair, ttl: time.Hour}} {
+		l, err := holder.Mutex(k.name, &holdfast.MutexOptions{AtLeast: time.Hour}).Lock(ctx)
+		servertest.Check(s, err)
+		wait(k)
+		wait(k)
+		servertest.Check(s, l.Unlock())
+		wait(k)
+	}
+	time.Sleep(5 * time.Second)
+	s.erase()
 }
 
 // An operator's unlock must not be taken for a loss of data.

@@ -17,6 +17,7 @@ var scenarios = []scenario{
 	{name: "FirstHoldOutlastsItsLease", run: firstHoldOutlastsItsLease},
 	{name: "ErasedHoldIsLost", run: erasedHoldIsLost},
 	{name: "WaiterStaysOutAfterErasure", run: waiterStaysOutAfterErasure},
+	{name: "ErasedMinimumHoldKeepsNobodyOut", run: erasedMinimumHoldKeepsNobodyOut},
 	{name: "ForcedUnlockAdmitsWaiter", run: forcedUnlockAdmitsWaiter},
 	{name: "LeaseSurvivesSlowReplies", run: leaseSurvivesSlowReplies},
 	{name: "LeaseSurvivesDeadConnections", run: leaseSurvivesDeadConnections},

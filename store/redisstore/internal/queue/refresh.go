@@ -129,6 +129,8 @@ func (c *Client) refreshed(r refresh, p place) {
 	case t.request != r.request:
 	case p.position == 0 || p.holdLeft < 0:
 		t.call()
+	case p.position < t.resting: // To stay out after a loss of data, the owner must know of a new holder.
+		t.call()
 	case t.watch != nil:
 		t.answered, t.longest = t.sent, max(t.longest, p.holdLeft)
 		t.watch.setExpiry(t.delayAt(p))

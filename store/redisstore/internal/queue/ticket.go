@@ -72,6 +72,7 @@ type ticket struct {
 	endNote func() // set while the owner waits without a place in the queue
 
 	longest  time.Duration // the most that a hold had left in any reply
+	resting  int           // the position behind a minimum hold, or 0 behind any other
 	obstacle Obstacle      // from the latest reply
 	redisson *pubsub.Topic // the channel of Redisson's read-write lock, once that was the obstacle
 	heard    uint64        // its cursor before the latest request
@@ -161,6 +162,10 @@ func (c *Client) Busy(r driver.Request, b *driver.Busy, o Obstacle, sent time.Ti
 	t.queued, t.waited, t.obstacle, t.answered = b.Position > 0, true, o, sent
 	t.longest = max(t.longest, b.Left)
 	t.granted = t.token != 0 // the message may overtake the reply
+	t.resting = 0
+	if b.Resting {
+		t.resting = b.Position
+	}
 	c.setNote(t, !t.queued)
 	// Overlapping readers would starve a mutex that races for the lock.
 	t.fair = t.fair || b.Kind != driver.Mutex
