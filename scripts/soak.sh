@@ -154,7 +154,7 @@ run_area() {
       ;;
     cases) try_install_servers && try_install_stores && soak gotest ./test/cases/... ;;
     network) try_install_stores && soak gotest -parallel=4 ./test/network ./test/connect ;;
-    compat) try_install_stores git && gotest "${flags[@]}" -parallel 24 ./test/compat/... ;;
+    compat) try_install_stores git python3 node npm && gotest "${flags[@]}" -parallel 24 ./test/compat/... ;;
     interop)
       # The area servers tests Valkey too.
       try_install redis-server zookeeper etcd etcdctl python3 node npm javac mvn faketime && try_use_servers "$KUBERNETES_SERVER" &&

@@ -38,6 +38,10 @@ var commandTests = map[version]map[string]func(*testing.T, cli){
 		"postgres-urls": testPostgresDriverURLs, "mysql-urls": testMySQLDriverURLs,
 		"kubernetes-urls": testKubernetesURLs, "s3-urls": testS3URLs, "mongodb-urls": testMongoDBURLs,
 	},
+	v040: {
+		"flags": testServiceFlags, "agent": testAgentAPI, "cron-names": testCronNames, "cron-json": testCronJSON,
+		"epoch": testEpoch, "claims": testClaims, "urls": testEncodedURLs,
+	},
 }
 
 // testCommand runs the tests of all releases up to v, each on a new SQLite store.

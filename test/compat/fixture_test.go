@@ -127,7 +127,12 @@ func TestFixtures(t *testing.T) {
 
 func testFixtures(t *testing.T, v version, dir string) {
 	options := holdfast.Options{Timeout: testutil.Timeout}
-	for _, kind := range kindsOf(v) {
+	kinds := kindsOf(v)
+	brief := v == v040 && !testutil.Soak // That release only added fields to the common records.
+	if brief {
+		kinds = []storeKind{hashKind}
+	}
+	for _, kind := range kinds {
 		t.Run(kind.name, func(t *testing.T) {
 			t.Parallel()
 			s, f := load(t, v, dir, kind)
@@ -138,6 +143,15 @@ func testFixtures(t *testing.T, v version, dir string) {
 				checkFence(t, s.fence)
 			}
 		})
+	}
+	if v.has(v030) {
+		t.Run("kvstore", func(t *testing.T) {
+			t.Parallel()
+			checkRecordsWithoutServer(t, readFixture(t, v, dir, "mongodb"))
+		})
+	}
+	if brief {
+		return
 	}
 	t.Run("sqlite-rebooted", func(t *testing.T) {
 		t.Parallel()
@@ -158,10 +172,6 @@ func testFixtures(t *testing.T, v version, dir string) {
 	t.Run("etcd-reelected", func(t *testing.T) {
 		t.Parallel()
 		checkAgeAfterElection(t, readFixture(t, v, dir, etcdKind.name))
-	})
-	t.Run("kvstore", func(t *testing.T) {
-		t.Parallel()
-		checkRecordsWithoutServer(t, readFixture(t, v, dir, "mongodb"))
 	})
 }
 

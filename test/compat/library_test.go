@@ -5,11 +5,13 @@ package compat
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"github.com/prometheus/client_golang/prometheus"
 	sdkmetric "go.opentelemetry.io/otel/sdk/metric"
@@ -21,6 +23,7 @@ import (
 	"github.com/holdfast-go/holdfast/fence"
 	"github.com/holdfast-go/holdfast/monitor/otelmonitor"
 	"github.com/holdfast-go/holdfast/monitor/prommonitor"
+	"github.com/holdfast-go/holdfast/shard"
 	_ "github.com/holdfast-go/holdfast/store/memstore"
 )
 
@@ -129,5 +132,32 @@ func TestFenceHeaders(t *testing.T) {
 		if w.Code != test.status || w.Header().Get("Holdfast-Stale") != test.stale {
 			t.Errorf("%+v: got status %d and headers %v", test, w.Code, w.Header())
 		}
+	}
+}
+
+func TestShardNames(t *testing.T) { synctest.Test(t, testShardNames) }
+
+func testShardNames(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	c, err := holdfast.Open(ctx, "memory:", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close(t.Context())
+	var names []string
+	_ = shard.New(c, "group", 1, nil).Run(ctx, func(ctx context.Context, _ int, _ *holdfast.Lease) error {
+		defer cancel()
+		for _, name := range []string{"group", "group/0"} {
+			holders, _ := c.HoldersOf(ctx, name) // after any error, a name is missing
+			for _, h := range holders {
+				names = append(names, fmt.Sprint(name, ":", h.Kind))
+			}
+		}
+		return nil
+	})
+	wantNames(t, names, "group:permit group/0:mutex")
+	if got := shard.New(c, "group", 1000, nil).Of("123456789"); got != 262 {
+		t.Errorf("the key is in shard %d", got)
 	}
 }

@@ -16,6 +16,7 @@ const (
 	v010    version = "v0.1.0"
 	v020    version = "v0.2.0"
 	v030    version = "v0.3.0"
+	v040    version = "v0.4.0"
 	current version = "current"
 )
 

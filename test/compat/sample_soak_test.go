@@ -14,6 +14,8 @@ import (
 
 var latest = releases[len(releases)-1]
 
+func releasesSince(v version) []version { return releases[slices.Index(releases, v):] }
+
 // sampleKinds returns the stores on which a test runs with v, out of those that have the
 // feature. The latest release gets all of them, and an earlier one a sample of n.
 func sampleKinds(t *testing.T, v version, kinds []storeKind, needs feature, n int) []storeKind {

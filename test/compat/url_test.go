@@ -270,3 +270,11 @@ func testMongoDBURLs(t *testing.T, c cli) {
 		"mongodb://$HOST/?timeout=200ms&w=1&journal=false&readPreference=secondary&readConcernLevel=local&retryWrites=true&maxPoolSize=5",
 	)
 }
+
+func testEncodedURLs(t *testing.T, c cli) {
+	c.acceptURLs(t, offlineValues(t),
+		"redis://$HOST?prefix=%5Bprod%5D:%2A",
+		"postgres://app@$HOST/%7Bdb}?epoch=1",
+		"mongodb://$HOST/?timeout=200ms&appName=@account@",
+	)
+}

@@ -1,0 +1,34 @@
+//go:build soak && (linux || darwin || freebsd)
+
+package compat
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/holdfast-go/holdfast/test/testutil"
+)
+
+// The clients of each release pass their own tests under the current agent.
+func TestReleaseClients(t *testing.T) {
+	t.Parallel()
+	testutil.NeedCommand(t, "python3")
+	testutil.NeedCommand(t, "npm")
+	for _, v := range releasesSince(v040) {
+		tree, bin := v.tree(t), currentCommand(t)
+		runTool(t, filepath.Join(tree, "scripts", "clients.sh"), "node")
+		for client, command := range map[string][]string{
+			"python": {"python3", "-m", "unittest", "discover", tree + "/clients/python/tests"},
+			"node":   {"node", tree + "/clients/node/test/client.test.mjs"},
+		} {
+			for _, kind := range []storeKind{sqliteKind, hashKind} {
+				t.Run(string(v)+"/"+client+"/"+kind.name, func(t *testing.T) {
+					t.Parallel()
+					agent := []string{"PATH=" + filepath.Dir(bin) + ":" + os.Getenv("PATH"), "PYTHONPATH=" + tree + "/clients/python/src", bin, "agent", "--"}
+					cli{"env", kind.url(t)}.run(t, 0, "", append(agent, command...)...)
+				})
+			}
+		}
+	}
+}
