@@ -1,6 +1,7 @@
 package integration
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"strings"
@@ -206,5 +207,40 @@ func (l *lossyLock) subscribe() {
 	testutil.Eventually(l, "the waiter is subscribed", func() bool {
 		l.staysOut(&l.waiter)
 		return strings.Contains(fmt.Sprint(l.rdb.ZRange(l.Context(), l.key("queue"), 0, 0).Val()), " sg")
+	})
+}
+
+// Only a mutex keeps its counter. The queue ends too if the waiter is paused for a few seconds.
+func TestWaiterKeepsTheCounterOfASharedKind(t *testing.T) {
+	withBothClients(t, func(t *testing.T, rdb redis.UniversalClient) {
+		for holder, waiter := range map[driver.Kind]driver.Kind{driver.Read: driver.Write, driver.Write: driver.Mutex, driver.Permit: driver.Permit} {
+			t.Run(holder.String(), func(t *testing.T) {
+				l := newLossyLock(t, rdb, holder, waiter)
+				l.do("DEL", l.key("token"))
+				l.staysOut(&l.waiter)
+				if seen := l.waiter.After.Token; seen < l.holder.Token || holder == driver.Write && seen != l.holder.Token {
+					t.Errorf("the waiter saw token %d behind a hold with %d", seen, l.holder.Token)
+				}
+				l.do("DEL", l.key("queue"))
+				l.release(l.holder)
+				if l.staysOut(&l.waiter) {
+					t.Error("the waiter took a release for a loss of data")
+				}
+			})
+		}
+	})
+}
+
+func TestRefreshOfATicketKeepsTheCounter(t *testing.T) {
+	withBothClients(t, func(t *testing.T, rdb redis.UniversalClient) {
+		l := newLossyLock(t, rdb, driver.Write, driver.Mutex)
+		testutil.Eventually(t, "the counter is prolonged", func() bool {
+			l.subscribe()
+			l.do("EXPIRE", l.key("token"), 50)
+			ctx, cancel := context.WithTimeout(t.Context(), 1500*time.Millisecond)
+			defer cancel()
+			_ = l.store.Wait(ctx, l.waiter, l.waiter.After)
+			return rdb.TTL(t.Context(), l.key("token")).Val() > 50*time.Second
+		})
 	})
 }

@@ -101,7 +101,7 @@ var (
 	KeepRecord = load("lib/time", "lib/index", "keep_record")
 	Unregister = load("unregister")
 	RunID      = load("runid")
-	Refresh    = load("lib/time", "lib/ticket", "refresh")
+	Refresh    = load("lib/time", "lib/counter", "lib/ticket", "refresh")
 	Note       = load("lib/time", "lib/index", "note")
 	Epoch      = load("epoch")
 	Status     = load("lib/time", "lib/probe", "status")

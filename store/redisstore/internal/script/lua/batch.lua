@@ -149,6 +149,9 @@ while k <= keyCount do
     elseif not releases and type(result) == 'table' and ARGV[a + 5] ~= '' and keyCount > 1 then
       local field = result[1] == 'busy' and 4 or result[1] == 'other' and #result > 3 and 5
       local latest = field and try('GET', counter)
+      if field == 5 and not counterTTL and (tonumber(result[6]) or 0) > 0 then
+        --include inline/witness
+      end
       if type(latest) == 'string' and #latest <= 16 and string.find(latest, '^%d+$') then
         result[field] = latest + 0
       end

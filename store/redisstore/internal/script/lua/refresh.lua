@@ -31,6 +31,7 @@ local function readFront(lock, queue)
   if not expiry then
     return false
   end
+  keepCounter(string.sub(queue, 1, -6) .. 'token', 30000) -- see inline/witness.lua
   local front = { score = first[2] + 0, holdLeft = redis.call('PTTL', lock), ticketLeft = expiry - now }
   if kind == 'p' and front.holdLeft >= 0 then
     front.holdLeft = permitsLeft(lock, first[1], front.holdLeft)
