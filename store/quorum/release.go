@@ -3,9 +3,12 @@ package quorum
 import (
 	"context"
 	"fmt"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/backoff"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/store/quorum/internal/protocol"
 )
@@ -53,19 +56,22 @@ func (s *Store) maybeRetryRelease(n *node, reply protocol.Reply, h driver.Hold) 
 // pendingRelease is a release to repeat in the background. Either the node did not
 // confirm it, or a delayed proposal may arrive until it is due.
 type pendingRelease struct {
-	hold    driver.Hold
-	due     time.Time
-	expiry  time.Time // the hold has expired by then
-	backoff time.Duration
+	hold   driver.Hold
+	due    time.Time
+	expiry time.Time // the hold has expired by then
 }
 
 const (
 	// maxPendingReleases bounds the queue of an unreachable node. Further holds are left
 	// to expire.
-	maxPendingReleases = 1000
-	minReleaseBackoff  = 50 * time.Millisecond
-	maxReleaseBackoff  = 5 * time.Second
-	releaseTimeout     = time.Second
+	maxPendingReleases = 20000
+
+	// These limit the repeated releases in flight to one node; see driver.Profile.Batches.
+	maxSingleReleases  = 8
+	maxBatchedReleases = 1024
+
+	releaseInterval = 50 * time.Millisecond // between two looks for releases that are due
+	releaseTimeout  = time.Second
 )
 
 // queueRelease queues r and starts the node's retry goroutine if needed.
@@ -81,45 +87,71 @@ func (s *Store) queueRelease(n *node, r pendingRelease) {
 	}
 }
 
-// retryReleases sends a node's pending releases one by one until none is left.
+// retryReleases sends a node's pending releases until none is left. While the node fails, it gets
+// one at a time.
 func (s *Store) retryReleases(n *node) {
+	limit, failures := 1, 0
 	for {
-		r, ok := n.nextRelease()
-		if !ok || !s.sleep(s.ctx, time.Until(r.due)) {
+		due, ok := n.dueReleases(limit)
+		var pause time.Duration
+		switch {
+		case !ok:
 			return
+		case len(due) == 0:
+			pause = releaseInterval
+		case !s.sendReleases(n, due):
+			failures++
+			limit, pause = 1, backoff.Delay(failures)
+		case s.profile.Batches:
+			limit, failures = maxBatchedReleases, 0
+		default:
+			limit, failures = maxSingleReleases, 0
 		}
-		if !time.Now().Before(r.expiry) {
-			continue
-		}
-		ctx, cancel := context.WithTimeout(s.ctx, releaseTimeout)
-		_, err := n.Release(ctx, r.hold)
-		cancel()
-		if err != nil {
-			r.backoff = min(max(2*r.backoff, minReleaseBackoff), maxReleaseBackoff)
-			r.due = time.Now().Add(r.backoff)
-			n.mu.Lock()
-			n.releases = append(n.releases, r)
-			n.mu.Unlock()
+		if s.isClosed() || pause > 0 && !s.sleep(s.ctx, pause) {
+			return
 		}
 	}
 }
 
-// nextRelease removes and returns the release that is due first.
-func (n *node) nextRelease() (pendingRelease, bool) {
+// sendReleases sends rs concurrently, queues those that fail again, and reports whether any succeeded.
+func (s *Store) sendReleases(n *node, rs []pendingRelease) bool {
+	ctx, cancel := context.WithTimeout(s.ctx, releaseTimeout)
+	defer cancel()
+	var all sync.WaitGroup
+	var succeeded atomic.Bool
+	for _, r := range rs {
+		all.Go(func() {
+			if _, err := n.Release(ctx, r.hold); err == nil {
+				succeeded.Store(true)
+				return
+			}
+			n.mu.Lock()
+			defer n.mu.Unlock()
+			n.releases = append(n.releases, r)
+		})
+	}
+	all.Wait()
+	return succeeded.Load()
+}
+
+// dueReleases removes and returns up to limit releases that are due, and drops those that have
+// expired. It returns false if the queue is empty, which ends the node's retries.
+func (n *node) dueReleases(limit int) (due []pendingRelease, ok bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if len(n.releases) == 0 {
-		n.retrying = false
-		return pendingRelease{}, false
-	}
-	first := 0
-	for i, r := range n.releases {
-		if r.due.Before(n.releases[first].due) {
-			first = i
+	now, later := time.Now(), n.releases[:0]
+	for _, r := range n.releases {
+		switch {
+		case !now.Before(r.expiry):
+		case len(due) < limit && !now.Before(r.due):
+			due = append(due, r)
+		default:
+			later = append(later, r)
 		}
 	}
-	r, last := n.releases[first], len(n.releases)-1
-	n.releases[first] = n.releases[last]
-	n.releases = n.releases[:last]
-	return r, true
+	n.releases, n.retrying = later, len(due)+len(later) > 0
+	if !n.retrying {
+		n.releases = nil
+	}
+	return due, n.retrying
 }
