@@ -134,13 +134,16 @@ func (a *attempt) handle(e output.Event) {
 		a.log(e)
 	case "held":
 		a.Reason = "another process held the job's lock"
+		if !e.StaysOutUntil.IsZero() {
+			a.Reason = "the store lost its data, and the last holder may still have been working"
+		}
 	case "skipped":
 		a.Reason = e.Message
 	case "error":
 		if a.Reason = e.Message; e.Code == nil || *e.Code != exit.Exhausted { // The daemon reports that.
 			a.log(e)
 		}
-	case "warning", "lost":
+	case "warning", "lost", "staying_out":
 		a.log(e)
 	}
 }
