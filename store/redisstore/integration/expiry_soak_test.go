@@ -127,19 +127,23 @@ func (e *testEnv) evictLock() {
 	})
 }
 
-// TestLockKeyLostWhileWaiting checks that a waiter acquires a lock whose key was lost.
-// There is no notification, so it retries at the expected expiry or at its next poll.
+// TestLockKeyLostWhileWaiting checks that a waiter acquires a lock whose key was lost,
+// once its holder has stopped. It would otherwise stay out for its own TTL.
 func TestLockKeyLostWhileWaiting(t *testing.T) {
 	onNewServer(t, redistest.Spec{}, func(e *testEnv) {
 		a, b := e.open(), e.open()
 		l := e.lock(a, "k", &holdfast.MutexOptions{TTL: 5 * time.Second, NoRenew: true})
 		granted := make(chan error, 1)
 		go func() {
-			l, err := b.Mutex("k", nil).Lock(e.Context())
+			l, err := b.Mutex("k", &holdfast.MutexOptions{TTL: time.Hour}).Lock(e.Context())
 			granted <- errors.Join(err, l.Unlock())
 		}()
 		e.waitSubscribed(e.channel("k"))
-		e.Do("DEL", e.key("k"))
+		e.Do("FLUSHALL")
+		e.waitLeaseEnd(l, holdfast.ErrLost)
+		if err := l.Unlock(); !errors.Is(err, holdfast.ErrLost) {
+			e.Errorf("Unlock returned %v, want ErrLost", err)
+		}
 		select {
 		case err := <-granted:
 			if err != nil {
@@ -148,7 +152,6 @@ func TestLockKeyLostWhileWaiting(t *testing.T) {
 		case <-time.After(waitTimeout):
 			e.Errorf("not granted within %v", waitTimeout)
 		}
-		e.waitLeaseEnd(l, holdfast.ErrLost)
 	})
 }
 

@@ -153,7 +153,7 @@ func runTokenWorker(t *testing.T, args []string) {
 			for range n {
 				name := fmt.Sprint("k", rand.IntN(tokenLockNames))
 				logEvent(t, log, id, "request", name)
-				l, err := c.Mutex(name, &holdfast.MutexOptions{TTL: 6 * time.Second}).Lock(t.Context()) // Waiters hold off after each flush.
+				l, err := c.Mutex(name, nil).Lock(t.Context())
 				if err != nil {
 					t.Error(err)
 					return
