@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
+	"github.com/holdfast-go/holdfast/test/testutil"
 	"github.com/holdfast-go/holdfast/test/testutil/k8stest"
 	"github.com/holdfast-go/holdfast/test/testutil/s3test"
 	"github.com/holdfast-go/holdfast/test/testutil/servertest"
@@ -120,6 +121,44 @@ func (a account) useEveryCommand() {
 	cron.awaitStderr("succeeded")
 	cron.signal(syscall.SIGTERM)
 	cron.wantExit(0)
+}
+
+func TestRunNeedsOnlyGetAndUpdateOnAnExistingLease(t *testing.T) {
+	s := k8stest.Start(t, k8stest.Options{Password: "secret"})
+	namespace := s.Namespace(t)
+	s.Do(t, http.MethodPost, k8stest.Leases(namespace), "metadata: {name: job}")
+	kubectl := func(line string) string { return s.Kubectl(t, "", strings.Fields("-n "+namespace+" "+line)...) }
+	kubectl("create serviceaccount app")
+	kubectl("create role app --verb get,update --resource leases --resource-name job")
+	kubectl("create rolebinding app --role app --serviceaccount " + namespace + ":app")
+	user := "system:serviceaccount:" + namespace + ":app"
+	testutil.Eventually(t, "the Role applies", func() bool { return strings.Contains(kubectl("auth can-i --list --as "+user), "[job]") })
+	a := account{newTestEnv(t), []string{"HOLDFAST_STORE=" + s.URLFor(namespace, s.Kubeconfig(t, strings.TrimSpace(kubectl("create token app"))))}}
+	a.want(3, "doctor", "limited to named Leases")
+	a.useOnlyJob()
+
+	// Now the account cannot find out which Leases it may use.
+	kubectl("delete clusterrolebinding system:basic-user")
+	review := "spec: {user: a, groups: ['system:authenticated'], resourceAttributes: {verb: create, group: authorization.k8s.io, resource: selfsubjectrulesreviews}}"
+	testutil.Eventually(t, "the right has ended", func() bool {
+		return strings.Contains(s.Do(t, http.MethodPost, "/apis/authorization.k8s.io/v1/subjectaccessreviews", review), `"allowed":false`)
+	})
+	a.useOnlyJob()
+}
+
+func (a account) useOnlyJob() {
+	a.run(0, "run job -- true")
+	a.run(0, "run --no-wait job -- holdfast run job -- true")
+	handle := a.run(0, "acquire --ttl 1m job")
+	waiter := a.start("run job -- true")
+	testutil.Eventually(a.t, "the run waits", func() bool {
+		show := a.start("show --json job") // It warns that it may not look for a leader.
+		show.wantExit(0)
+		return strings.Contains(show.out.String(), `"waiters":1`)
+	})
+	a.run(0, "release "+handle)
+	waiter.wantExit(0)
+	a.want(exit.Refused, "run other -- true", `"other" is forbidden`)
 }
 
 func TestPrintedRoleWorksWithOnlyAnElectorsRights(t *testing.T) {

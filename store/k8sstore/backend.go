@@ -36,7 +36,7 @@ func (b *backend) Get(ctx context.Context, key string) (kvstore.Item, error) {
 	var l lease
 	now, err := b.api.Do(ctx, http.MethodGet, b.leases()+"/"+key, nil, &l)
 	switch {
-	case key == pingKey && api.Status(err) == http.StatusForbidden && b.namedLeases(ctx, "get") != nil:
+	case key == pingKey && api.LacksRight(err) && b.mayReadSome(ctx):
 		return kvstore.Item{Key: key, Now: now}, nil // A Role for named locks need not cover this key.
 	case err != nil && !api.NoLease(err):
 		return kvstore.Item{}, err

@@ -61,7 +61,7 @@ func (b *backend) checkPermissions(ctx context.Context) (f driver.Finding, named
 		}
 	}
 	if slices.Contains(missing, "update") {
-		named = b.namedLeases(ctx, "update")
+		named, _ = b.namedLeases(ctx, "update")
 	}
 	if named != nil {
 		f.Found = "this user's rights are limited to named Leases"

@@ -28,6 +28,7 @@ type Failure struct {
 	status int
 	kind   string // the resource that it is about, such as "leases"
 	date   time.Time
+	denied bool // see LacksRight
 }
 
 func (f *Failure) Unwrap() error { return f.error }
@@ -44,6 +45,12 @@ func Status(err error) int {
 func NoLease(err error) bool {
 	f, ok := errors.AsType[*Failure](err)
 	return ok && f.status == http.StatusNotFound && f.kind == "leases"
+}
+
+// LacksRight reports whether the server knows the user, and has denied the request.
+func LacksRight(err error) bool {
+	f, ok := errors.AsType[*Failure](err)
+	return ok && f.denied
 }
 
 var deniedUser = lazyregexp.New(`User "(system:serviceaccount:([\w-]+):)?([\w.@:/#-]+)" cannot `)
@@ -73,7 +80,7 @@ func (c *Client) explain(r *httpcall.Reply, access kubeconfig.Access) error {
 		status.Message = strings.ReplaceAll(status.Message, access.Token, "…")
 	}
 	message := httpcall.Text(status.Message)
-	f := &Failure{r.Err(message), r.Status, status.Details.Kind, r.Date}
+	f := &Failure{error: r.Err(message), status: r.Status, kind: status.Details.Kind, date: r.Date}
 	refused := driver.ErrRefused
 	if at := c.outage.Load(); at != nil && time.Since(*at) < startup && c.accepted.Load() {
 		refused = storeutil.ErrRefusedForNow
@@ -94,6 +101,7 @@ func (c *Client) explain(r *httpcall.Reply, access kubeconfig.Access) error {
 	case forbidden(`"system:anonymous"`):
 		f.error = fmt.Errorf("%w: the server got no credentials; give the kubeconfig's user a token, a client certificate or an exec plugin", driver.ErrRefused)
 	case forbidden(" cannot "):
+		f.denied = true
 		f.error = fmt.Errorf("%w: %s; %s", refused, message, grantAdvice(message))
 	case forbidden("exceeded quota"):
 		f.error = storeutil.Full("%s; raise the ResourceQuota, or use fewer names", message)
