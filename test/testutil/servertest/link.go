@@ -225,6 +225,16 @@ func (l *Link) Reset() {
 	})
 }
 
+// HangUp closes all connections in an orderly way, as a server does with idle ones.
+func (l *Link) HangUp() {
+	l.update(func() {
+		for lc := range l.conns {
+			lc.client.Close()
+			lc.reset()
+		}
+	})
+}
+
 // Refuse closes the listener. Existing connections stay open.
 func (l *Link) Refuse() {
 	l.update(func() {
