@@ -5,7 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	neturl "net/url"
+	"net/url"
 	"strings"
 	"testing"
 	"time"
@@ -48,11 +48,12 @@ func (cfg faultConfig) options() holdfast.Options {
 // link.
 type faultEnv struct {
 	*testEnv
-	link   *redistest.Link
-	rdb    *redis.Client     // the user-supplied client, or nil
-	store  *redisstore.Store // the store of the client under test
-	client *holdfast.Client  // the client under test
-	other  *holdfast.Client  // connects directly to the server
+	link    *redistest.Link
+	linkURL string
+	rdb     *redis.Client     // the user-supplied client, or nil
+	store   *redisstore.Store // the store of the client under test
+	client  *holdfast.Client  // the client under test
+	other   *holdfast.Client  // connects directly to the server
 
 	// Script hashes identify requests on the link. Those for a single acquire or release
 	// start with the number of arguments, because both use the batch script.
@@ -76,17 +77,17 @@ func newFaultEnv(t *testing.T, cfg faultConfig) *faultEnv {
 	e.must(e.other.Do(t.Context(), "warm up", func(ctx context.Context, l *holdfast.Lease) error {
 		return l.Extend(ctx, time.Hour)
 	}))
-	url := e.url(e.link.Addr())
+	e.linkURL = e.url(e.link.Addr())
 	var certs servertest.Certificates
 	if cfg.tls {
 		certs = servertest.NewCertificates(t, t.TempDir())
 		e.link.ServeTLS(certs)
-		url = strings.Replace(url, "redis", "rediss", 1) + "&tls_ca=" + neturl.QueryEscape(certs.CAFile())
+		e.linkURL = strings.Replace(e.linkURL, "redis", "rediss", 1) + "&tls_ca=" + url.QueryEscape(certs.CAFile())
 	}
 	if cfg.userClient == nil {
 		o := cfg.options()
 		o.NoPing = o.Timeout < waitTimeout // A short timeout is for the fault, not for connecting.
-		if e.client, e.store = openStore(t, url, o); o.NoPing {
+		if e.client, e.store = openStore(t, e.linkURL, o); o.NoPing {
 			e.waitConnected()
 		}
 	} else {

@@ -73,7 +73,7 @@ func TestFaultCancelHandshake(t *testing.T) {
 		} else {
 			ctx, cancel := context.WithCancel(t.Context())
 			o := cfg.options()
-			open := async(func() error { _, err := redisstore.Open(ctx, e.url(e.link.Addr()), &o); return err })
+			open := async(func() error { _, err := redisstore.Open(ctx, e.linkURL, &o); return err })
 			delay.wait(e.link, t, handshake)
 			cancel()
 			if err := testutil.Receive(e, "Open", open); !errors.Is(err, context.Canceled) {
