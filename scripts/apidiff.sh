@@ -23,6 +23,8 @@ write_baseline() {
   git archive "$1" | tar -x -C "$tree"
   # These folders have no public packages. apidiff skips internal ones itself.
   rm -rf "${tree:?}"/{cmd,docs,examples,test}
+  # Since v0.4.0, these helpers of tests import packages in test.
+  rm -rf "${tree:?}"/store/{internal/storetest,internal/sqlstore/backendtest,redisstore/internal/testhook/server.go}
   # The go.work of v0.3.0 takes its versions from a go.mod in this folder.
   find "$tree/scripts" -name '*.go' -delete
   apidiff "$tree" -w api "$module"
