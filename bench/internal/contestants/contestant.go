@@ -108,5 +108,8 @@ const semaphoreLimit = 2000
 // Release is the earlier version that the working tree is compared with.
 var Release = Contestant{Name: "v0.2.0", Library: "Holdfast", Commit: "c920afb82664be2417c27947d2340c25b09a7385"}
 
+// LatestRelease is the version whose speed the working tree must keep.
+var LatestRelease = Contestant{Name: "v0.4.0", Library: "Holdfast", Commit: "5f13c779d0b75d7f8f5ee025e4826ad8e31236af"}
+
 // VersionIn returns the first version number in a text.
 func VersionIn(text string) string { return regexp.MustCompile(`\d+(\.\d+)+`).FindString(text) }

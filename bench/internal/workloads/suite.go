@@ -111,7 +111,13 @@ func QuorumBenchmarks() []Benchmark {
 
 func releaseBenchmarks() []Benchmark {
 	both := append(contestants.Libraries("Holdfast"), contestants.Release)
+	paired, latest := RedisStore, append(contestants.Libraries("Holdfast"), contestants.LatestRelease)
+	paired.Name, paired.Title = "redis-paired", "Redis, beside the latest release"
+	asFast := []Target{AtLeast("rate", 0.95, contestants.LatestRelease.Name)}
 	return []Benchmark{
+		{paired, serial, latest, asFast},
+		{paired, parallel, latest, asFast},
+		{paired, contended(2, 16), latest, asFast},
 		{sqliteStore, parallel, both, []Target{AtLeast("rate", 3, contestants.Release.Name)}},
 		{sqliteStore, idleRun, both, []Target{shown("p50", contestants.Release.Name), {Key: "p50"}}},
 		{sqliteStore, busyRun, both, []Target{AtMost("p50", 2, contestants.Release.Name), AtMost("mean", 2, contestants.Release.Name)}},
