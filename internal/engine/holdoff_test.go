@@ -104,3 +104,19 @@ func TestStoreWithoutRechecksKeepsCallsOut(t *testing.T) {
 		}
 	})
 }
+
+func TestMinimumHoldExcusesOnlyAWaiterThatSawItsEnd(t *testing.T) {
+	for late, want := range map[time.Duration]int{0: 0, time.Minute: 1} {
+		inBubble(t, func(e *env) {
+			e.unlock(e.lock(e.open(nil), "k", &holdfast.MutexOptions{AtLeast: time.Second}))
+			s := &lossyStore{Store: e.srv.Store()}
+			s.lost.Store(true)
+			c := e.openOn(s, nil)
+			c.net.Next(drivertest.Wait, drivertest.Fault{After: late})
+			e.unlock(e.lock(c, "k", nil))
+			if n := len(c.events.of(holdfast.StayingOut)); n != want {
+				e.Errorf("a waiter that was %v late stayed out %d times", late, n)
+			}
+		})
+	}
+}

@@ -45,9 +45,10 @@ func (s *Store) stayOutTime(r driver.Request) time.Duration {
 
 // vanished returns the reply to a request that has to stay out.
 func (s *Store) vanished(r driver.Request) error {
-	b := &driver.Busy{Vanished: true, Left: s.stayOutTime(r), Token: r.After.Token, Recheck: recheckInterval}
-	s.queue.Cancel(r.Owner)
-	return b
+	if r.After.Vanished { // No Release follows a recheck.
+		s.queue.Cancel(r.Owner)
+	}
+	return &driver.Busy{Vanished: true, Left: s.stayOutTime(r), Token: r.After.Token, Recheck: recheckInterval}
 }
 
 // A writeProof is the Hold.Proof of a writer, whose Kind stays the same after a downgrade.

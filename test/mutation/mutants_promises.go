@@ -19,6 +19,40 @@ var promiseMutants = []mutant{
 	{"only the call that noticed holds off", test{kv, "TestRecreatedRecordKeepsAllCallsOfAWaiterOut"}, []edit{
 		{engine + "holdoff.go", "!s.used.Load()", "true"},
 	}},
+	{"a recheck admits only its own call", test{engine, "TestOneRecheckAdmitsAllCalls"}, []edit{
+		{engine + "holdoff.go", "h.cause.Token <= token", "false"},
+	}},
+	{"every store gets rechecks", test{engine, "TestStoreWithoutRechecksKeepsCallsOut"}, []edit{
+		{engine + "holdoff.go", "refusal.Recheck <= 0 || ", ""},
+		{engine + "holdoff.go", "pause{delay: b.Left}", "pause{delay: time.Minute}"},
+	}},
+	{"a recheck prolongs the reported time", test{engine, "TestStayingOutSaysWhyAndUntilWhen"}, []edit{
+		{engine + "holdoff.go", "b.Left = max(0, r.after.Left-r.latency)", ""},
+	}},
+	{"a past minimum hold excuses a waiter", test{engine, "TestMinimumHoldExcusesOnlyAWaiterThatSawItsEnd"}, []edit{
+		{engine + "requester.go", "sent.Before(r.restEnd)", "!r.restEnd.IsZero()"},
+	}},
+	{"a reader's release ends staying out", test{"store/redisstore/integration/", "TestOnlyEvidenceEndsStayingOut"}, []edit{
+		{"store/redisstore/vanished.go", "h.Kind == driver.Mutex", "h.Kind != driver.Write"},
+	}},
+	{"a release without other keys leaves no trace", test{"store/redisstore/integration/", "TestWaiterEntersIfTheHolderEndedFirst"}, []edit{
+		{"store/redisstore/release.go", " || reply.Len() > 2", ""},
+	}},
+	{"a stall counts for each request", test{engine, "TestCallsStillQueueAfterOneStall"}, []edit{
+		{engine + "brief.go", "!sent.Before(b.sampledAt)", "true"},
+	}},
+	{"the slowest reply makes waits brief", test{engine, "TestBriefWaitsSkipTheQueueOnlyWhileTheirNameIsSlow"}, []edit{
+		{engine + "brief.go", "b.latencies[0], b.sampledAt = latency,", "b.latencies[0], b.sampledAt = max(latency, b.latencies[0]),"},
+	}},
+	{"every store gets releases in bulk", test{engine, "TestOnlyAStoreThatBatchesGetsManyReleasesAtOnce"}, []edit{
+		{engine + "reaper.go", "s.Profile().Batches", "true"},
+	}},
+	{"Close waits for each release on a silent store", test{engine, "TestCloseGivesUpOnASilentStore"}, []edit{
+		{engine + "reaper.go", "left := r.timeout - ", "left := time.Hour - "},
+	}},
+	{"Close drops the backlog of a slow store", test{engine, "TestCloseFinishesALongBacklogOnASlowStore"}, []edit{
+		{engine + "reaper.go", "r.markActive(now)", "_ = now"},
+	}},
 	{"a restored hold expires early", test{kv, "TestWaiterAfterRestoredBackup"}, []edit{
 		{kv + "internal/state/vanished.go", "s.earlyEnd = end", "_ = end"},
 	}},

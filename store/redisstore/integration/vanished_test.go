@@ -244,3 +244,17 @@ func TestRefreshOfATicketKeepsTheCounter(t *testing.T) {
 		})
 	})
 }
+
+// Nobody else would leave a trace if all clients of a busy name are waiting.
+func TestErasedHandOffAdmitsItsWaiter(t *testing.T) {
+	withBothClients(t, func(t *testing.T, rdb redis.UniversalClient) {
+		l := newLossyLock(t, rdb, driver.Mutex, driver.Mutex)
+		l.subscribe()
+		l.release(l.holder)
+		l.erase()
+		testutil.Eventually(t, "the message has arrived", func() bool {
+			r := l.waiter
+			return !l.staysOut(&r)
+		})
+	})
+}
