@@ -163,7 +163,8 @@ func (c *Client) Ping(ctx context.Context) error {
 // Close shuts the client down. Waiting calls return [ErrClosed]. Leases end with that
 // cause, but their locks stay held so that the holders have time to stop. Close waits
 // until every lease is unlocked or past its deadline, finishes background releases and
-// closes the store.
+// closes the store. If the store confirms none of those releases for Options.Timeout,
+// their locks are left to expire.
 //
 // If ctx is done first, Close closes the store at once. It then returns ctx's error
 // with the number of locks that are left to expire. Later calls wait for the first.
