@@ -42,11 +42,12 @@ func TestClosedIdleConnectionsFailNoCall(t *testing.T) {
 			links, addrs = append(links, link), append(addrs, link.Addr())
 		}
 		c := openURL(t, "redlocks://"+strings.Join(addrs, ",")+"?quarantine=off&tls_ca="+certs.CAFile())
-		checkCallsAfter(t, c, func() {
+		reset := func() {
 			for _, link := range links {
 				link.Reset()
 			}
-		})
+		}
+		checkCallsAfter(t, c, reset)
 	})
 	if !testutil.Soak {
 		return
@@ -116,10 +117,16 @@ func checkCallsAfter(t *testing.T, c *holdfast.Client, disconnect func()) {
 		func(ctx context.Context) error { _, err := c.Holders(ctx); return err },
 		func(context.Context) error { return l.Unlock() },
 		c.Ping,
-		c.Close,
 	} {
 		disconnect()
 		time.Sleep(5 * time.Millisecond) // A connection that was just used is not checked.
 		servertest.Check(t, call(t.Context()))
 	}
+}
+
+func TestCloseSucceedsAfterATLSConnectionWasReset(t *testing.T) {
+	t.Parallel()
+	e := newFaultEnv(t, faultConfig{tls: true})
+	e.link.Reset()
+	e.closeClient()
 }
