@@ -83,7 +83,9 @@
 // Try may be able to tell that from Request.After. It then grants nothing, and returns a Busy with
 // Vanished set, whose Left is at least the holder's whole TTL. The engine releases
 // the owner, and keeps all of the client's calls out for that time. A release, an expiry and Break
-// must not have this effect, and neither must the store's own cleanup.
+// must not have this effect, and neither must the store's own cleanup. If the lost hold was a
+// tombstone, the store may set Resting too. Nobody stays out then, unless the tombstone may have
+// expired before the request.
 //
 // A store that can find evidence that staying out protects nobody also sets Recheck. The engine then
 // sends one of the client's requests for the name at that interval, with that Busy as After. A grant,

@@ -124,11 +124,14 @@ func (r *requester) recordAdmission() {
 }
 
 // recordRest notes whether b describes a minimum hold, which needs no protection. That counts only
-// if the next request comes by about its end, because the lock may otherwise have had a new holder.
+// if the next request comes before the lock can have had a new holder.
 func (r *requester) recordRest(b *driver.Busy) {
 	r.rested, r.restEnd = false, time.Time{}
 	if b.Resting {
-		r.restEnd = time.Now().Add(b.Left).Add(time.Second)
+		r.restEnd = time.Now().Add(b.Left - r.latency)
+		if b.Position == 1 { // Its ticket keeps the lock for it.
+			r.restEnd = r.restEnd.Add(time.Second)
+		}
 	}
 }
 
@@ -138,11 +141,13 @@ func (r *requester) holdOff(b *driver.Busy) {
 	if last := r.after; last != nil {
 		b.Owner, b.Kind = last.Owner, last.Kind
 	}
+	resting := b.Resting
+	b.Resting = false
 	e.floors.raise(r.key.Name, b.Token, now)
 	switch {
 	case r.rechecks():
 		b.Left = max(0, r.after.Left-r.latency)
-	case r.rested:
+	case resting && r.rested:
 		b.Left = 0
 	case e.holdOffs.start(r.key.Name, b):
 		held := busyError(r.key.Kind, b, now, nil)

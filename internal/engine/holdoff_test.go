@@ -23,7 +23,7 @@ type lossyStore struct {
 
 func (s *lossyStore) Try(ctx context.Context, r driver.Request) (driver.Grant, error) {
 	if r.After != nil && s.lost.Load() {
-		return driver.Grant{}, &driver.Busy{Vanished: true, Left: time.Hour, Recheck: s.recheck}
+		return driver.Grant{}, &driver.Busy{Vanished: true, Resting: r.After.Resting, Left: time.Hour, Recheck: s.recheck}
 	}
 	return s.Store.Try(ctx, r)
 }
@@ -119,4 +119,20 @@ func TestMinimumHoldExcusesOnlyAWaiterThatSawItsEnd(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestSecondWaiterStaysOutOnceAMinimumHoldHasEnded(t *testing.T) {
+	inBubble(t, func(e *env) {
+		e.unlock(e.lock(e.open(nil), "k", &holdfast.MutexOptions{AtLeast: time.Second}))
+		first, fair := e.open(nil), &holdfast.MutexOptions{Fair: true}
+		go func() { e.unlock(e.lock(first, "k", fair)) }()
+		time.Sleep(time.Millisecond)
+		s := &lossyStore{Store: e.srv.Store()}
+		s.lost.Store(true)
+		second := e.openOn(s, nil)
+		e.unlock(e.lock(second, "k", fair))
+		if len(second.events.of(holdfast.StayingOut)) == 0 {
+			e.Error("it entered although the first waiter may have been working")
+		}
+	})
 }

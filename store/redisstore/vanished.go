@@ -48,7 +48,7 @@ func (s *Store) vanished(r driver.Request) error {
 	if r.After.Vanished { // No Release follows a recheck.
 		s.queue.Cancel(r.Owner)
 	}
-	return &driver.Busy{Vanished: true, Left: s.stayOutTime(r), Token: r.After.Token, Recheck: recheckInterval}
+	return &driver.Busy{Vanished: true, Resting: r.After.Resting, Left: s.stayOutTime(r), Token: r.After.Token, Recheck: recheckInterval}
 }
 
 // A writeProof is the Hold.Proof of a writer, whose Kind stays the same after a downgrade.

@@ -32,6 +32,9 @@ var promiseMutants = []mutant{
 	{"a past minimum hold excuses a waiter", test{engine, "TestMinimumHoldExcusesOnlyAWaiterThatSawItsEnd"}, []edit{
 		{engine + "requester.go", "sent.Before(r.restEnd)", "!r.restEnd.IsZero()"},
 	}},
+	{"a minimum hold excuses the second waiter too", test{engine, "TestSecondWaiterStaysOutOnceAMinimumHoldHasEnded"}, []edit{
+		{engine + "holdoff.go", "b.Position == 1", "true"},
+	}},
 	{"a reader's release ends staying out", test{"store/redisstore/integration/", "TestOnlyEvidenceEndsStayingOut"}, []edit{
 		{"store/redisstore/vanished.go", "h.Kind == driver.Mutex", "h.Kind != driver.Write"},
 	}},

@@ -28,7 +28,7 @@ func Full(format string, args ...any) error {
 // Vanished returns the reply to a waiter whose holder's data is lost, for a store that does not
 // know the holder's TTL. Left is the longest remaining time that it has seen since r.After, or 0.
 func Vanished(r driver.Request, left time.Duration) error {
-	return &driver.Busy{Vanished: true, Left: StayOutTime(r, left), Token: r.After.Token}
+	return &driver.Busy{Vanished: true, Resting: r.After.Resting, Left: StayOutTime(r, left), Token: r.After.Token}
 }
 
 // StayOutTime returns the Left of [Vanished].

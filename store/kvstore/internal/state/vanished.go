@@ -65,5 +65,5 @@ func (tx *Tx) vanished(r Request) *driver.Busy {
 	if ttl == 0 {
 		return nil
 	}
-	return &driver.Busy{Vanished: true, Left: ttl, Token: last.Token}
+	return &driver.Busy{Vanished: true, Resting: r.After.Resting, Left: ttl, Token: last.Token}
 }
