@@ -28,9 +28,10 @@ func (c *Client) receive(message string) {
 		token, err := strconv.ParseInt(tokenText, 10, 64)
 		if request == t.request && err == nil && t.flags.grantable == grantable {
 			t.token = token
+			t.granted = time.Since(t.sent) < t.life
 			t.grantedAt, _ = strconv.ParseInt(timeText, 10, 64)
 		}
-		t.granted, t.notBefore = true, time.Time{}
+		t.notBefore = time.Time{}
 	case "try":
 		if ms, _ := strconv.ParseUint(args, 10, 8); ms > 0 {
 			t.notBefore = time.Now().Add(time.Duration(ms) * time.Millisecond)

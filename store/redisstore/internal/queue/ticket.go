@@ -79,7 +79,7 @@ type ticket struct {
 
 	called    bool      // a message has arrived since the latest Try
 	token     int64     // of the grant that followed the latest request, or 0
-	granted   bool      // a grant was notified after the latest Busy
+	granted   bool      // since the latest Busy, a grant was notified before it could expire
 	grantedAt int64     // the time of that grant, in server milliseconds
 	notBefore time.Time // the end of a head start for waiters without tickets
 }
@@ -161,7 +161,7 @@ func (c *Client) Busy(r driver.Request, b *driver.Busy, o Obstacle, sent time.Ti
 	}
 	t.queued, t.waited, t.obstacle, t.answered = b.Position > 0, true, o, sent
 	t.longest = max(t.longest, b.Left)
-	t.granted = t.token != 0 // the message may overtake the reply
+	t.granted = t.granted && t.token != 0 // the message may overtake the reply
 	t.resting = 0
 	if b.Resting {
 		t.resting = b.Position
