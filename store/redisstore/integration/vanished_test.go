@@ -258,3 +258,25 @@ func TestErasedHandOffAdmitsItsWaiter(t *testing.T) {
 		})
 	})
 }
+
+func TestAllWaitersLearnOfAMinimumHold(t *testing.T) {
+	withBothClients(t, func(t *testing.T, rdb redis.UniversalClient) {
+		l := newLossyLock(t, rdb, driver.Mutex, driver.Mutex)
+		l.subscribe()
+		second := l.wait(driver.Mutex)
+		l.holder.Rest = time.Hour
+		l.release(l.holder)
+		l.awaitWake(&second, func(b *driver.Busy) bool { return b.Resting })
+	})
+}
+
+// awaitWake repeats r whenever the store wakes it, until its reply is the expected one.
+func (l *lossyLock) awaitWake(r *driver.Request, expected func(*driver.Busy) bool) {
+	l.Helper()
+	ctx, cancel := context.WithTimeout(l.Context(), testutil.Timeout)
+	defer cancel()
+	for !expected(r.After) {
+		servertest.Check(l, l.store.Wait(ctx, *r, r.After))
+		l.staysOut(r)
+	}
+}

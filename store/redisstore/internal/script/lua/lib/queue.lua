@@ -224,7 +224,8 @@ local function passOn(op)
     return false
   elseif op.rest > 0 then
     notify(first, ' try 0')
-    return not hasUnqueued(op)
+    -- The others must learn that the work has ended, or a loss of data would keep them out.
+    return op.rest < 1000 and not hasUnqueued(op)
   elseif op.headStart == 2 or op.headStart == 1 and hasUnqueued(op) then
     callFirst(op.queue, first, op.headStart == 2 and ' try 50' or ' try 25')
     return not hasUnqueued(op)
