@@ -117,7 +117,7 @@ func (h *hold) releaseNow(now time.Time) error {
 	} else {
 		h.setPhase(releaseDone)
 		if mayStray {
-			h.engine.reaper.add(time.Now().Add(minRecheckDelay), h.newPendingRelease(nil))
+			h.engine.reaper.add(time.Now().Add(minRecheckDelay), h.newStrayRelease(nil))
 		}
 		if again != nil {
 			reply, err = again.reply, again.result()
@@ -223,6 +223,14 @@ func (h *hold) newPendingRelease(onReply func(driver.Released)) *pendingRelease 
 		minHoldEnd: h.engine.clock.ToSystem(h.granted.Add(h.cfg.MinHold)),
 		onReply:    onReply,
 	}
+}
+
+// newStrayRelease is for what a stray request acquires after h has ended. It has no token, so that the
+// store does not take it for the end of h, which may have a successor by then.
+func (h *hold) newStrayRelease(onReply func(driver.Released)) *pendingRelease {
+	p := h.newPendingRelease(onReply)
+	p.record.Token = 0
+	return p
 }
 
 // noteReport records that the store has reported a loss or a revocation. The hold's cause

@@ -19,7 +19,7 @@ var (
 	errDetached = lockerr.Matching(errors.New("Detach has ended the lease"), lockerr.ErrNotHeld)
 
 	errStaleHandle = &LostError{errors.New("the handle no longer holds the lock, which has expired or was " +
-		"released or adopted; check that this is the store that it came from")}
+		"released, adopted or erased; check that this is the store that it came from")}
 
 	errReleaseUnknown = fmt.Errorf("%w: a reply was lost, and the handle no longer holds the lock; either this call "+
 		"released it, or it had expired or was released or adopted before", driver.ErrUnknown)
@@ -50,8 +50,10 @@ func (hd *Handle) Detach(ctx context.Context, patience time.Duration) (driver.Ho
 	} else {
 		err = lockerr.Attribute(err, handleSetting)
 	}
-	if err != nil || !h.strayUntil.IsZero() {
+	if err != nil {
 		e.reaper.add(time.Now(), h.newPendingRelease(func(driver.Released) {}))
+	} else if !h.strayUntil.IsZero() {
+		e.reaper.add(time.Now(), h.newStrayRelease(func(driver.Released) {}))
 	}
 	h.emit(Released, err)
 	h.untrack(driver.Released{})

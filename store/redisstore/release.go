@@ -78,7 +78,7 @@ func (s *Store) release(ctx context.Context, keys keyspace.LockKeys, h driver.Ho
 		r.Token, _ = strconv.ParseInt(token, 10, 64) // 0 if the counter is missing or corrupt
 	}
 	if notFound && r.Token != h.Token || reply.Len() > 2 {
-		s.leaveTrace(ctx, n, h)
+		s.leaveTrace(ctx, n, h, detached)
 	}
 	if err := reply.Err(); err != nil || r.Freed || !reply.Resent || h.Token == 0 {
 		return r, err

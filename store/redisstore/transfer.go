@@ -26,7 +26,12 @@ func (s *Store) Transfer(ctx context.Context, t driver.Transfer) (driver.Grant, 
 	if s.renewsCounters(n) {
 		keys = append(keys, s.keys.Counter(from.Name))
 	}
-	reply, err := s.transport.Run(ctx, transport.Call{Script: s.scripts.Transfer, Keys: keys, Args: []any{from.Owner, t.To, script.Millis(t.TTL)}})
+	channel := ""
+	if !t.Detached {
+		channel = s.keys.Channel(from.Name)
+	}
+	args := []any{from.Owner, t.To, script.Millis(t.TTL), channel, string(s.publishMode())}
+	reply, err := s.transport.Run(ctx, transport.Call{Script: s.scripts.Transfer, Keys: keys, Args: args})
 	if err != nil {
 		return driver.Grant{}, err
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/internal/storeutil"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/keyspace"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
 )
@@ -32,7 +33,11 @@ func (s *Store) checkForLoss(op *transport.Op, r driver.Request) {
 	case s.queue.ExpectsKeys(r, s.options.TokenTTL <= 0):
 		state = "keys"
 	}
-	op.Ticket = fmt.Sprintf("!%d %s %d %s", r.After.Token, state, script.Millis(s.stayOutTime(r)), op.Ticket)
+	holder := r.After.Owner
+	if keyspace.ClientID(holder) == "" {
+		holder = ""
+	}
+	op.Ticket = fmt.Sprintf("!%d %s %d %s %s", r.After.Token, state, script.Millis(s.stayOutTime(r)), holder, op.Ticket)
 }
 
 // stayOutTime returns for how long a loss of data keeps r out.
@@ -48,7 +53,7 @@ func (s *Store) vanished(r driver.Request) error {
 	if r.After.Vanished { // No Release follows a recheck.
 		s.queue.Cancel(r.Owner)
 	}
-	return &driver.Busy{Vanished: true, Resting: r.After.Resting, Left: s.stayOutTime(r), Token: r.After.Token, Recheck: recheckInterval}
+	return &driver.Busy{Owner: r.After.Owner, Vanished: true, Resting: r.After.Resting, Left: s.stayOutTime(r), Token: r.After.Token, Recheck: recheckInterval}
 }
 
 // A writeProof is the Hold.Proof of a writer, whose Kind stays the same after a downgrade.
@@ -59,15 +64,19 @@ type writeProof struct {
 
 // leaveTrace tells the waiters of h, whose data may be lost, that its work has ended. If that
 // fails, they only stay out for longer.
-func (s *Store) leaveTrace(ctx context.Context, n *transport.Node, h driver.Hold) {
+func (s *Store) leaveTrace(ctx context.Context, n *transport.Node, h driver.Hold, detached bool) {
 	writer, _ := h.Proof.(*writeProof)
 	exclusive := h.Kind == driver.Mutex || writer != nil && !writer.downgraded.Load()
 	if !exclusive || h.Token == 0 || s.inQuorum.Load() {
 		return
 	}
+	keys := []string{s.keys.Counter(h.Name), s.keys.Trace(h.Name)}
+	if detached {
+		keys = append(keys, keys[1]+":"+h.Owner)
+	}
 	_, _ = s.transport.RunBatched(ctx, n, &transport.Call{
 		Script: script.Trace,
-		Keys:   []string{s.keys.Counter(h.Name), s.keys.Trace(h.Name)},
+		Keys:   keys,
 		Args:   []any{h.Token, script.Millis(max(h.TTL, time.Second))},
 	}, nil)
 }

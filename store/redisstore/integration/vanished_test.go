@@ -280,3 +280,28 @@ func (l *lossyLock) awaitWake(r *driver.Request, expected func(*driver.Busy) boo
 		l.staysOut(r)
 	}
 }
+
+func TestOnlyAHandleThatWasNotAdoptedEndsStayingOut(t *testing.T) {
+	withBothClients(t, func(t *testing.T, rdb redis.UniversalClient) {
+		for _, adopted := range []bool{false, true} {
+			l := newLossyLock(t, rdb, driver.Mutex, driver.Mutex)
+			transfer := func(h driver.Hold, detached bool) driver.Hold {
+				g, err := l.store.Transfer(t.Context(), driver.Transfer{From: h, To: l.request(driver.Mutex).Owner, TTL: time.Hour, Detached: detached})
+				servertest.Check(t, err)
+				return g.Hold
+			}
+			handle := transfer(l.holder, true)
+			l.subscribe()
+			if adopted {
+				adopter := transfer(handle, false)
+				l.awaitWake(&l.waiter, func(b *driver.Busy) bool { return b.Owner == adopter.Owner })
+			}
+			l.erase()
+			l.staysOut(&l.waiter)
+			l.release(handle)
+			if l.staysOut(&l.waiter) != adopted {
+				t.Errorf("adopted is %t, and the waiter got %#v", adopted, l.waiter.After)
+			}
+		}
+	})
+}

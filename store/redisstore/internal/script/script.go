@@ -147,7 +147,7 @@ func (c Config) newSet() Set {
 		Renew:    c.load("lib/time", "lib/counter", "lib/probe", "layout", "renew").replicated(),
 		Revoke:   c.load("lib/publish", "lib/probe", "layout", "revoke").withSecondKey(Read),
 		Inspect:  c.load("lib/time", "lib/probe", "layout", "inspect").withSecondKey(Read),
-		Transfer: c.load("lib/counter", "lib/probe", "layout", "transfer").replicated(),
+		Transfer: c.load("lib/counter", "lib/probe", "lib/publish", "layout", "transfer").replicated(),
 
 		GetLatch:    latch("latch/get"),
 		UpdateLatch: latch("latch/update").replicated(),

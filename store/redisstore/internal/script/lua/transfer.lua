@@ -5,6 +5,8 @@
 -- ARGV   1  old owner ID
 --        2  new owner ID
 --        3  TTL in ms
+--        4  channel of the lock if the hold is adopted, otherwise ""
+--        5  publish mode
 -- Reply  {"ok", remaining TTL in ms}, "gone" or "revoked"
 --
 -- A repeated request finds the new owner. A delayed one finds neither, or only extends the hold.
@@ -20,6 +22,9 @@ local ttl = math.max(redis.call('PTTL', lock), tonumber(ARGV[3]))
 redis.call('PEXPIRE', lock, ttl)
 if first then
   replaceOwner(lock, from, to)
+  if ARGV[4] ~= '' then -- the waiters must know that the handle is spent; see trace.lua
+    publish(ARGV[5], ARGV[4], '0')
+  end
 end
 if KEYS[2] then
   keepCounter(KEYS[2], ttl)

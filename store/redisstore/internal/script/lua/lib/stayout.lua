@@ -11,8 +11,8 @@ local latest = tonumber(try('GET', op.counter) or '')
 -- no evidence. Where either token is 0, the lock has been free since the loss.
 local exclusive = current or content == 'write' or content == 'own-write'
 local later = exclusive and (loss.token == 0 or latest == 0 or (latest or 0) > loss.token)
-local needed = math.max(loss.token, 1)
-if (raiseTrace(traceKey(op.queue), later and needed or 0, loss.ms) or 0) >= needed or later then
+local needed, trace = math.max(loss.token, 1), traceKey(op.queue)
+if (raiseTrace(trace, later and needed or 0, loss.ms) or 0) >= needed or later or raiseTrace(trace .. ':' .. loss.holder, 0) then
   op.floor = math.max(op.floor, loss.token)
   return false
 end
