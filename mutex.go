@@ -60,7 +60,8 @@ func (m *Mutex) Lock(ctx context.Context) (*Lease, error) {
 
 // TryLock acquires the lock if it is free. It returns a [*HeldError] if the lock is held,
 // or reserved for a waiter in the store's queue. It makes one attempt and does not queue
-// behind other goroutines.
+// behind other goroutines. On SQL servers and Redlock, it waits for up to a second if a free
+// lock is being left to a waiter that has been overtaken.
 func (m *Mutex) TryLock(ctx context.Context) (*Lease, error) {
 	return m.lock(ctx, func(key engine.Key, cfg engine.HoldConfig) (*engine.Handle, error) {
 		return m.client.engine.TryLock(ctx, key, cfg)
