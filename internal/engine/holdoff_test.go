@@ -113,7 +113,7 @@ func TestMinimumHoldExcusesOnlyAWaiterThatSawItsEnd(t *testing.T) {
 			s.lost.Store(true)
 			c := e.openOn(s, nil)
 			c.net.Next(drivertest.Wait, drivertest.Fault{After: late})
-			e.unlock(e.lock(c, "k", nil))
+			e.unlock(e.lock(c, "k", &holdfast.MutexOptions{Fair: true})) // Without a ticket, a rival could come first.
 			if n := len(c.events.of(holdfast.StayingOut)); n != want {
 				e.Errorf("a waiter that was %v late stayed out %d times", late, n)
 			}
