@@ -316,12 +316,28 @@ func (s *Store) busy(ctx context.Context, r driver.Request, q queue, queued bool
 	if queued {
 		b.Position = max(q.index(r.Owner)-q.holders(), 0) + 1
 	}
-	if r.Kind == driver.Permit && q.blocks(r) {
+	storeutil.HideShortRest(r, b)
+	if queued && storeutil.RestBegan(r, b) && storeutil.WorthWaking(b.Position+1, b.Left) {
+		s.wakeNext(ctx, r.Name, q.entries[q.index(r.Owner)])
+	}
+	switch {
+	case r.Kind == driver.Permit && q.blocks(r):
 		b.Seen = s.permitPlace(r, q, queued)
-	} else {
+	case b.Resting:
+		b.Seen = seen{holder.KeyValue, q.header.GetRevision()}
+	default:
 		b.Seen = seen{q.awaited(r, queued).KeyValue, q.header.GetRevision()}
 	}
 	return b
+}
+
+// wakeNext writes a ticket again as it is, which wakes the waiters that watch it. If that fails,
+// they only keep an older view of the holder.
+func (s *Store) wakeNext(ctx context.Context, name string, e entry) {
+	reply, _ := s.change(ctx, name, e.Key, rpc.If(rpc.Put(e.Key, e.Value, e.Lease), rpc.Unchanged(e.KeyValue)...))
+	if reply.GetSucceeded() {
+		s.keyStates.update(keyID{name, e.Owner}, func(k *keyState) { k.modified = reply.Header.GetRevision() })
+	}
 }
 
 // awaited returns the one entry whose change may let r proceed.

@@ -113,7 +113,7 @@ func (s *Store) Wait(ctx context.Context, r driver.Request, b *driver.Busy) erro
 }
 
 // Watch implements driver.Watcher. Except for a semaphore, it watches only the nearest
-// earlier key that conflicts with the owner's.
+// earlier key that conflicts with the owner's, or else the tombstone that b describes.
 func (s *Store) Watch(r driver.Request, b *driver.Busy, wake func()) (stop func()) {
 	stopTicket, stopKeys := s.watchTicket(r, wake), s.watchKeys(r, b, wake)
 	return func() {

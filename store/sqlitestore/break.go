@@ -60,6 +60,9 @@ func (c *change) revoke(h hold, now bool) (err error) {
 	if err == nil && now {
 		_, _, err = c.passOn(freed)
 	}
+	if err == nil && now && h.state == tombstone { // The waiters believe that nobody works.
+		err = c.wakeTickets(func(int) bool { return true })
+	}
 	return err
 }
 

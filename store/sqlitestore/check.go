@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/database"
 )
 
@@ -31,6 +32,14 @@ type check struct {
 
 // nearFront reports whether the waiter should notice a death at once.
 func (c *check) nearFront() bool { return c.wantsFiles || c.position <= watchPositions }
+
+// restChanged reports whether the waiter should learn that a tombstone has come or gone.
+func (c *check) restChanged(h hold) bool {
+	if c.resting != "" {
+		return h.version() != holdVersion{c.resting, tombstone}
+	}
+	return h.state == tombstone && storeutil.WorthWaking(c.position, c.left)
+}
 
 // runChecks checks waiters and refreshes tickets as they become due, until ctx is done.
 func (s *waitSet) runChecks(ctx context.Context) {
@@ -101,6 +110,8 @@ func (s *waitSet) query(q *database.Queries, c *check) error {
 	}
 	switch {
 	case err != nil, c.left <= 0:
+	case c.restChanged(h):
+		c.left = 0
 	case c.kind == driver.Read && h.owner == readersOwner:
 		err = s.queryFirstTicket(q, c)
 	case c.kind == driver.Permit:

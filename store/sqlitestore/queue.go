@@ -217,6 +217,22 @@ func (c *change) alert(ts []ticket) {
 	}
 }
 
+// wakeTickets has tickets call Try, from the front as far as they are chosen.
+func (c *change) wakeTickets(chosen func(position int) bool) error {
+	position := 0
+	if !c.queued || !chosen(1) {
+		return nil
+	}
+	return c.q.Each("list_ticket_owners", []any{c.name}, func(row *sql.Rows) error {
+		var t ticket
+		err := row.Scan(&t.owner, &t.client)
+		if position++; chosen(position) {
+			c.notify(t, pipe.Retry)
+		}
+		return err
+	})
+}
+
 // yield leaves the free lock to waiters without tickets for a moment. t is the first
 // ticket.
 func (c *change) yield(t ticket) error {

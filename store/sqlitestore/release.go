@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/database"
 )
 
@@ -64,6 +65,9 @@ func (c *change) release(h driver.Hold) (r driver.Released, err error) {
 func (c *change) free(minHold time.Duration) error {
 	if minHold <= 0 {
 		return c.deleteHold()
+	}
+	if err := c.wakeTickets(func(position int) bool { return storeutil.WorthWaking(position, minHold) }); err != nil {
+		return err
 	}
 	h := &c.hold
 	h.state, h.client, h.expires, h.ttl = tombstone, "", addSaturating(c.now, minHold), int64(minHold)

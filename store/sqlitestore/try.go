@@ -220,6 +220,7 @@ func (c *change) busy(r driver.Request, owner string, kind driver.Kind, left tim
 	case r.Queue:
 		b.Position = 1
 	}
+	storeutil.HideShortRest(r, b)
 	return b, err
 }
 

@@ -18,6 +18,7 @@ type waiter struct {
 	kind        driver.Kind
 	permits     int
 	queued      bool
+	resting     string // the owner of the tombstone that Try reported, if any
 	wake        func()
 
 	// After waitSet.add, only the goroutine that runs the checks uses this field.
@@ -35,10 +36,14 @@ type waiter struct {
 }
 
 func newWaiter(r driver.Request, b *driver.Busy, wake func()) *waiter {
-	return &waiter{
+	w := &waiter{
 		name: r.Name, owner: r.Owner, key: pipe.Key(r.Name, r.Owner), kind: r.Kind, permits: r.Permits,
 		wake: wake, queued: b.Position > 0, position: b.Position,
 	}
+	if b.Resting && !b.Reserved {
+		w.resting = b.Owner
+	}
+	return w
 }
 
 func (w *waiter) hasTicket() bool { return w.queued }

@@ -36,6 +36,7 @@ type entry struct {
 	kindChecked bool          // see checkNoLock
 	position    queuePosition // of a semaphore's ticket
 	restUntil   time.Time
+	announced   string // the owner of the marker that announceRest has last written for
 
 	// Store.mu guards the other fields.
 	timer    *time.Timer

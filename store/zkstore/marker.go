@@ -8,6 +8,7 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 )
 
 // A marker keeps a lock from other owners until its minimum hold has passed.
@@ -43,6 +44,15 @@ func (s *Store) markerWrite(c *conn, e *entry, rest time.Duration) (any, error) 
 	}
 	acl, err := s.nodeACL(c)
 	return &zk.CreateRequest{Path: node, Data: data, Acl: acl}, err
+}
+
+// announceRest wakes the waiters behind the first, which do not watch the holder, by writing the
+// lock's node. If that fails, they only keep an older view of the holder.
+func (c *conn) announceRest(e *entry, q queue, b *driver.Busy) {
+	if n := len(q.tickets); n > q.front && e.announced != b.Owner && q.parent.DataLength == 0 && storeutil.WorthWaking(n, b.Left) {
+		e.announced = b.Owner
+		_, _ = c.write(e.dir, &zk.SetDataRequest{Path: e.dir, Data: []byte{}, Version: q.parent.Version})
+	}
 }
 
 // findMarker returns a marker of one of the owners that lasts beyond now, or nil. If

@@ -240,7 +240,7 @@ func TestSequenceNearOverflowIsRefused(t *testing.T) {
 	s := openStore(t, zktest.Shared(t).URL(t))
 	h := grant(t, s, request("k"))
 	e := &entry{entryKey: entryKey{s.lockPath("k"), h.Owner}, ticket: ticket{twin: "_c_a:1-__lock__2000000001"}}
-	wantError(t, current(s).checkFront(e, false), driver.ErrRefused, "used up")
+	wantError(t, current(s).checkFront(e, driver.Request{}), driver.ErrRefused, "used up")
 }
 
 func TestUsersShareTheAncestorsOfTheirPaths(t *testing.T) {

@@ -136,12 +136,12 @@ func (s *Store) takeLock(c *conn, e *entry, r driver.Request) (err error) {
 		e.kindChecked = alone
 	}
 	if err == nil && !alone {
-		err = c.checkFront(e, r.Queue)
+		err = c.checkFront(e, r)
 	}
 	if _, busy := err.(*driver.Busy); busy && again {
 		// No write preceded that read, so a follower may not have seen a release yet.
 		if err = c.barrier(); err == nil {
-			err = c.checkFront(e, r.Queue)
+			err = c.checkFront(e, r)
 		}
 	}
 	if err == nil && r.AtLeast > 0 {
@@ -223,7 +223,7 @@ func (c *conn) recoverTicket(e *entry) error {
 // checkFront returns nil if nothing before the entry's ticket conflicts with it, and
 // otherwise a *driver.Busy. A stale list is safe: it has the ticket, and so all earlier ones
 // that still exist, or the writers that they were before a downgrade.
-func (c *conn) checkFront(e *entry, queued bool) error {
+func (c *conn) checkFront(e *entry, r driver.Request) error {
 	if err := checkSequence(e.dir, e.ticket.twin); err != nil {
 		return err
 	}
@@ -241,7 +241,7 @@ func (c *conn) checkFront(e *entry, queued bool) error {
 	e.parent.observe(q.parent, 2)
 	e.parent.quiet = e.parent.quiet && !e.waited
 	front := position < q.front
-	if e.token == 0 && (queued || front || len(q.markers) > 0) {
+	if e.token == 0 && (r.Queue || front || len(q.markers) > 0) {
 		if err := c.readToken(e); err != nil {
 			return err
 		}
@@ -257,13 +257,21 @@ func (c *conn) checkFront(e *entry, queued bool) error {
 	busy, holders := &driver.Busy{Owner: q.tickets[0].owner, Kind: q.tickets[0].kind(), Left: -1}, q.front
 	if m != nil {
 		busy.Owner, busy.Kind, busy.Resting, busy.Left = m.owner, driver.Mutex, true, m.end.Sub(now)
-		busy.Seen, holders = obstacle{markerPath(e.dir, m.owner), time.Now().Add(busy.Left), e.token}, 0
+		busy.Seen, holders = obstacle{path: markerPath(e.dir, m.owner), until: time.Now().Add(busy.Left), zxid: e.token}, 0
 	}
-	if !front {
-		busy.Seen = obstacle{path: e.dir + "/" + q.blocker(position).node, zxid: e.token}
-	}
-	if queued {
+	if r.Queue {
 		busy.Position, e.waited = position-holders+1, true
+	}
+	storeutil.HideShortRest(r, busy)
+	if !front && !busy.Resting {
+		o := obstacle{path: e.dir + "/" + q.blocker(position).node, zxid: e.token}
+		if busy.Position > 1 {
+			o.parent = target{path: e.dir, value: true, mzxid: q.parent.Mzxid}
+		}
+		busy.Seen = o
+	}
+	if position == 0 && storeutil.RestBegan(r, busy) {
+		c.announceRest(e, q, busy)
 	}
 	return busy
 }

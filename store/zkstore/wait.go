@@ -19,6 +19,10 @@ const (
 	// passDelay is how long such a waiter leaves it to the ticket before it to react to a
 	// change. That ticket then wakes it anyway.
 	passDelay = 200 * time.Millisecond
+
+	// parentDelay is how long a wait lasts before the lock's node is watched too. Short waits save
+	// that request, and one watch serves all later ones.
+	parentDelay = time.Second
 )
 
 // An obstacle is the node that a waiter waits for: the last conflicting ticket before its
@@ -27,6 +31,8 @@ type obstacle struct {
 	path  string
 	until time.Time // the end of a marker
 	zxid  int64     // of the waiter's ticket
+
+	parent target // the lock's node, if other waiters are ahead; see announceRest
 }
 
 // A shortage is what a semaphore's waiter waits for. The first waiter watches the permits,
@@ -78,15 +84,26 @@ func (s *Store) Wait(ctx context.Context, r driver.Request, b *driver.Busy) erro
 }
 
 func (s *Store) awaitObstacle(ctx context.Context, c *conn, o obstacle) {
-	var elapsed <-chan time.Time
+	var elapsed, long <-chan time.Time
 	if !o.until.IsZero() {
 		elapsed = time.After(time.Until(o.until))
 	}
-	select {
-	case <-s.watch(c, target{path: o.path}).Done():
-	case <-elapsed:
-	case <-c.ctx.Done():
-	case <-ctx.Done():
+	if o.parent.path != "" {
+		long = time.After(parentDelay)
+	}
+	var announced <-chan struct{}
+	for changed := s.watch(c, target{path: o.path}); ; {
+		select {
+		case <-long:
+			announced = s.watch(c, o.parent).Done()
+			continue
+		case <-announced:
+		case <-changed.Done():
+		case <-elapsed:
+		case <-c.ctx.Done():
+		case <-ctx.Done():
+		}
+		return
 	}
 }
 

@@ -14,7 +14,7 @@ type target struct {
 	path  string
 	pzxid int64 // if not 0, watch the node's children, which were last changed at this zxid
 
-	value bool  // the node is a value's, and may not exist yet
+	value bool  // watch for any write since mzxid; the node may not exist yet
 	mzxid int64 // of that node's last write; 0 if it did not exist
 }
 

@@ -1,6 +1,7 @@
 package promises
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"sync"
@@ -82,13 +83,15 @@ func erasedMinimumHoldKeepsNobodyOut(s *site) {
 	if s.noQueue {
 		exempt(s.T, "the quarantine keeps all clients out")
 	}
-	ctx, holder := s.within(100*time.Second), s.client()
+	ctx, abort := context.WithCancel(s.within(100 * time.Second))
 	var waiters sync.WaitGroup
 	defer waiters.Wait()
+	defer abort() // If the setup fails, the locks are never erased.
+	holder := s.client()
 	wait := func(k kind) {
 		c := s.client()
 		waiters.Go(func() {
-			if err := k.hold(ctx, c, 0); err != nil {
+			if err := k.hold(ctx, c, 0); err != nil && ctx.Err() != context.Canceled {
 				s.Errorf("%s: %v", k.name, err)
 			}
 		})
@@ -104,6 +107,46 @@ func erasedMinimumHoldKeepsNobodyOut(s *site) {
 	}
 	time.Sleep(5 * time.Second)
 	s.erase()
+	waiters.Wait()
+}
+
+// A waiter that has seen a minimum hold must notice when another waiter starts to work.
+func holderAfterMinimumHoldIsProtected(s *site) {
+	s.needErase()
+	if s.noQueue {
+		exempt(s.T, "the quarantine keeps all clients out")
+	}
+	ctx, holder := s.within(3*time.Minute), s.client()
+	waiters := []*holdfast.Client{s.client(), s.client(), s.client()}
+	entered := make(chan entry, 4*len(waiters))
+	for _, k := range []kind{{name: "mutex", mode: mutex}, {name: "fair", mode: fair}} {
+		for _, atLeast := range []time.Duration{3 * time.Second, time.Hour} {
+			k := k.other(atLeast.String())
+			l, err := holder.Mutex(k.name, &holdfast.MutexOptions{AtLeast: atLeast}).Lock(ctx)
+			servertest.Check(s, err)
+			servertest.Check(s, l.Unlock())
+			for _, c := range waiters {
+				go func() { entered <- <-k.start(ctx, c) }()
+			}
+			if atLeast == time.Hour {
+				time.Sleep(2 * time.Second)
+				h, err := holder.Holder(ctx, k.name)
+				servertest.Check(s, err)
+				servertest.Check(s, holder.Revoke(ctx, h, &holdfast.RevokeOptions{Now: true}))
+			}
+			working := <-entered
+			servertest.Check(s, working.err)
+			defer working.unlock()
+		}
+	}
+	time.Sleep(3 * time.Second)
+	erased := time.Now()
+	s.erase()
+	select {
+	case e := <-entered:
+		s.Errorf("a wait ended %v after the erasure, with the error %v", e.at.Sub(erased), e.unlock())
+	case <-time.After(time.Until(erased.Add(defaultTTL / 2))):
+	}
 }
 
 // An operator's unlock must not be taken for a loss of data.

@@ -18,6 +18,7 @@ var scenarios = []scenario{
 	{name: "ErasedHoldIsLost", run: erasedHoldIsLost},
 	{name: "WaiterStaysOutAfterErasure", run: waiterStaysOutAfterErasure},
 	{name: "ErasedMinimumHoldKeepsNobodyOut", run: erasedMinimumHoldKeepsNobodyOut},
+	{name: "HolderAfterMinimumHoldIsProtected", run: holderAfterMinimumHoldIsProtected},
 	{name: "ForcedUnlockAdmitsWaiter", run: forcedUnlockAdmitsWaiter},
 	{name: "LeaseSurvivesSlowReplies", run: leaseSurvivesSlowReplies},
 	{name: "LeaseSurvivesDeadConnections", run: leaseSurvivesDeadConnections},

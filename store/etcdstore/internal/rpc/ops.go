@@ -25,10 +25,12 @@ func NoneBefore(key, end []byte, revision int64) *pb.Compare {
 	}
 }
 
-// Same reports whether a and b are one key with one value. Their leases may differ.
+// Same reports whether a and b are one key with one value. Their leases may differ, but a write
+// that keeps the lease too counts as a change, because its only purpose is to wake watchers.
 func Same(a, b *mvccpb.KeyValue) bool {
 	a, b = OrZero(a), OrZero(b)
-	return a.CreateRevision == b.CreateRevision && bytes.Equal(a.Value, b.Value)
+	touched := a.ModRevision != b.ModRevision && a.Lease == b.Lease
+	return a.CreateRevision == b.CreateRevision && bytes.Equal(a.Value, b.Value) && !touched
 }
 
 // OrZero returns kv, or an empty one for a missing key. The getters that do this need etcd's
