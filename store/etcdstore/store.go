@@ -118,7 +118,7 @@ func (s *Store) Profile() driver.Profile {
 	return driver.Profile{
 		Name: "etcd", Place: fmt.Sprintf("prefix %q", s.prefix), MinTTL: time.Second, Unit: time.Second, Signals: true, Queue: true,
 		Kinds:  []driver.Kind{driver.Read, driver.Write, driver.Permit},
-		Values: driver.AtomicValues, Transfers: true,
+		Values: driver.AtomicValues, Transfers: true, Batches: true,
 		Weak: []driver.Weakness{driver.LateDuplicates, driver.TokensRestart, driver.ForeignHasNoToken},
 	}
 }
