@@ -62,6 +62,8 @@ func (d *DB) joinOrLead(ctx context.Context, p Priority, fn func(*Queries) error
 		return m.outcome
 	case err != nil:
 		return outcome{err: err}
+	case ctx.Err() != nil: // lockConn may have found the connection free too
+		return outcome{err: Interrupted(d.path, "waiting for the database", ctx.Err())}
 	}
 	return d.lead(ctx, p, fn)
 }
