@@ -19,10 +19,11 @@ type lossyStore struct {
 	driver.Store
 	recheck time.Duration
 	lost    atomic.Bool
+	once    bool // only one request notices the loss
 }
 
 func (s *lossyStore) Try(ctx context.Context, r driver.Request) (driver.Grant, error) {
-	if r.After != nil && s.lost.Load() {
+	if r.After != nil && s.lost.CompareAndSwap(true, !s.once) {
 		return driver.Grant{}, &driver.Busy{Vanished: true, Resting: r.After.Resting, Left: time.Hour, Recheck: s.recheck}
 	}
 	return s.Store.Try(ctx, r)
@@ -109,7 +110,7 @@ func TestMinimumHoldExcusesOnlyAWaiterThatSawItsEnd(t *testing.T) {
 	for late, want := range map[time.Duration]int{0: 0, time.Minute: 1} {
 		inBubble(t, func(e *env) {
 			e.unlock(e.lock(e.open(nil), "k", &holdfast.MutexOptions{AtLeast: time.Second}))
-			s := &lossyStore{Store: e.srv.Store()}
+			s := &lossyStore{Store: e.srv.Store(), once: true}
 			s.lost.Store(true)
 			c := e.openOn(s, nil)
 			c.net.Next(drivertest.Wait, drivertest.Fault{After: late})
@@ -127,7 +128,7 @@ func TestSecondWaiterStaysOutOnceAMinimumHoldHasEnded(t *testing.T) {
 		first, fair := e.open(nil), &holdfast.MutexOptions{Fair: true}
 		go func() { e.unlock(e.lock(first, "k", fair)) }()
 		time.Sleep(time.Millisecond)
-		s := &lossyStore{Store: e.srv.Store()}
+		s := &lossyStore{Store: e.srv.Store(), once: true}
 		s.lost.Store(true)
 		second := e.openOn(s, nil)
 		e.unlock(e.lock(second, "k", fair))
