@@ -115,7 +115,7 @@ func releaseBenchmarks() []Benchmark {
 	paired.Name, paired.Title = "redis-paired", "Redis, beside the latest release"
 	asFast := []Target{AtLeast("rate", 0.95, contestants.LatestRelease.Name)}
 	return []Benchmark{
-		{paired, serial, latest, asFast},
+		{paired, Serial, latest, asFast},
 		{paired, parallel, latest, asFast},
 		{paired, contended(2, 16), latest, asFast},
 		{sqliteStore, parallel, both, []Target{AtLeast("rate", 3, contestants.Release.Name)}},
