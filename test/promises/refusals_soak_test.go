@@ -21,7 +21,7 @@ import (
 func demandReplica(_ *testing.T, d stores.Deployment) (string, func(bool)) {
 	return d.URL, func(on bool) {
 		for _, s := range d.Servers {
-			s.(*redistest.Server).Do("CONFIG", "SET", "min-replicas-to-write", map[bool]int{true: 1}[on])
+			s.(*redistest.Server).Do("CONFIG", "SET", "min-replicas-to-write", map[bool]int{true: 9}[on])
 		}
 	}
 }

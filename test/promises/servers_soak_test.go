@@ -95,14 +95,16 @@ func (r row) site(t *testing.T, d stores.Deployment) *site {
 		url, links := d.Link(t)
 		return at(url), realLink(links)
 	}
-	s.pause = func(length time.Duration) {
-		for _, server := range d.Servers {
-			server.Freeze()
-			defer server.Thaw()
-		}
-		time.Sleep(length)
-	}
+	s.pause = func(length time.Duration) { freeze(d.Servers, length) }
 	return s
+}
+
+func freeze(servers []stores.Server, length time.Duration) {
+	for _, server := range servers {
+		server.Freeze()
+		defer server.Thaw()
+	}
+	time.Sleep(length)
 }
 
 // A realLink has a proxy for each server.

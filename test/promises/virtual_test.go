@@ -11,17 +11,23 @@ import (
 	"github.com/holdfast-go/holdfast/test/testutil/kvmem"
 )
 
+// backends resemble Kubernetes, MongoDB and S3.
+var backends = map[string]func() *kvmem.Server{
+	"watched": kvmem.Watched,
+	"exact":   kvmem.Exact,
+	"polled": func() *kvmem.Server {
+		server := kvmem.Polled()
+		server.Amazon, server.Recreates = true, true
+		return server
+	},
+}
+
 func TestInVirtualTime(t *testing.T) {
-	for name, prepare := range map[string]func(*site){
-		"memory":  inMemory,
-		"watched": func(s *site) { onBackend(s, kvmem.Watched()) },
-		"exact":   func(s *site) { onBackend(s, kvmem.Exact()) },
-		"polled": func(s *site) {
-			server := kvmem.Polled()
-			server.Amazon, server.Recreates = true, true
-			onBackend(s, server)
-		},
-	} {
+	sites := map[string]func(*site){"memory": inMemory}
+	for name, backend := range backends {
+		sites[name] = func(s *site) { onBackend(s, backend()) }
+	}
+	for name, prepare := range sites {
 		for _, sc := range scenarios {
 			t.Run(name+"/"+sc.name, func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
@@ -48,14 +54,16 @@ func onBackend(s *site, server *kvmem.Server) {
 		return func() (*holdfast.Client, error) { return holdfast.New(kvstore.New(l.Backend(), nil), nil) }, virtualLink{l}
 	}
 	s.open, _ = s.linked()
-	s.erase = func() {
-		for _, key := range server.Keys() {
-			for server.Replace(server.Item(key), nil) != nil {
-			}
-		}
-	}
+	s.erase = func() { eraseBackend(server) }
 	s.pause = func(d time.Duration) { silence(d, all...) }
 	s.refusing = func() (opener, func(time.Duration)) { return s.open, server.Throttle }
+}
+
+func eraseBackend(server *kvmem.Server) {
+	for _, key := range server.Keys() {
+		for server.Replace(server.Item(key), nil) != nil {
+		}
+	}
 }
 
 func silence(d time.Duration, links ...*kvmem.Link) {

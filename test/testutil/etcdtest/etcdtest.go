@@ -7,6 +7,8 @@ package etcdtest
 import (
 	"cmp"
 	"fmt"
+	"os"
+	"path/filepath"
 	"testing"
 	"time"
 
@@ -104,6 +106,12 @@ func (s *Server) Kill() { s.process.Kill() }
 // Restart kills the server if it is running, and starts it with the same address and
 // data. For a member of an ensemble it does not wait for a quorum; see [Ensemble.Wait].
 func (s *Server) Restart() { servertest.Check(s.tb, s.process.Start()) }
+
+// Wipe kills the server and deletes its data, so it is empty after Restart.
+func (s *Server) Wipe() {
+	s.Kill()
+	servertest.Check(s.tb, os.RemoveAll(filepath.Join(s.process.Dir, "data")))
+}
 
 // Freeze suspends the process. The kernel still accepts connections for it.
 func (s *Server) Freeze() { servertest.Check(s.tb, s.process.Freeze()) }

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"io"
 	"maps"
 	"slices"
 	"strconv"
@@ -37,6 +38,8 @@ type Server struct {
 	holder    *kvstore.Holder // of the latest write
 	revision  int
 	throttled time.Time // until then
+	stalled   time.Time // until then
+	down      time.Time // until then
 	changed   chan struct{}
 }
 
@@ -80,6 +83,22 @@ func (s *Server) Throttle(d time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.throttled = time.Now().Add(d)
+}
+
+// Stall holds back all requests and replies, from now on for d.
+func (s *Server) Stall(d time.Duration) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.stalled = time.Now().Add(d)
+}
+
+// Disconnect makes all requests, replies and watches fail, from now on for d.
+func (s *Server) Disconnect(d time.Duration) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.down = time.Now().Add(d)
+	close(s.changed)
+	s.changed = make(chan struct{})
 }
 
 // Keys returns all keys in order.
@@ -213,6 +232,12 @@ func (l *Link) travel(ctx context.Context) error {
 	} else {
 		backoff.Sleep(ctx, time.Duration(l.Latency.Load())/2)
 	}
+	l.mu.Lock()
+	stalled, down := l.stalled, l.down
+	l.mu.Unlock()
+	if backoff.Sleep(ctx, time.Until(stalled)); time.Now().Before(down) {
+		return io.ErrUnexpectedEOF
+	}
 	return ctx.Err()
 }
 
@@ -309,8 +334,11 @@ func (l watchingLink) Watch(ctx context.Context, key string, changed func(kvstor
 	defer l.OpenWatches.Add(-1)
 	for version := ""; l.WatchError == nil; {
 		l.mu.Lock()
-		next := l.changed
+		next, down := l.changed, l.down
 		l.mu.Unlock()
+		if time.Now().Before(down) {
+			return io.ErrUnexpectedEOF
+		}
 		if item := l.Item(key); item.Version != version && l.travel(ctx) == nil {
 			version = item.Version
 			changed(item)

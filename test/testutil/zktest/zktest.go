@@ -147,6 +147,12 @@ func (s *Server) Kill() { s.process.Kill() }
 // data. For a member of an ensemble it does not wait for a quorum; see [Ensemble.Wait].
 func (s *Server) Restart() { servertest.Check(s.tb, s.process.Start()) }
 
+// Wipe kills the server and deletes its data, so it is empty after Restart.
+func (s *Server) Wipe() {
+	s.Kill()
+	servertest.Check(s.tb, os.RemoveAll(filepath.Join(s.process.Dir, "version-2")))
+}
+
 // Freeze suspends the process. The kernel still accepts connections for it.
 func (s *Server) Freeze() { servertest.Check(s.tb, s.process.Freeze()) }
 

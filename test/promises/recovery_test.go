@@ -1,0 +1,152 @@
+package promises
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/test/testutil/servertest"
+)
+
+const (
+	recoveryLimit = 5 * time.Second
+	window        = 5 * time.Second  // the time over which successes are counted
+	watchLimit    = 30 * time.Second // the longest recovery that is measured
+
+	shortOutage = 2500 * time.Millisecond // longer than a Wait, but shorter than a request's timeout
+	longOutage  = 7 * time.Second         // requests time out, and retries reach their longest delay
+)
+
+// The faults of the recovery scenario.
+const (
+	stall        = "stall"
+	longStall    = "long-stall"
+	cut          = "cut"
+	refusal      = "refusal"
+	restart      = "restart"
+	emptyRestart = "empty-restart"
+	planned      = "planned-failover"
+	unplanned    = "unplanned-failover"
+)
+
+// A trial is an empty store with one fault.
+type trial struct {
+	open  func(*holdfast.Options) (*holdfast.Client, error)
+	fault func() // returns when the store is healthy again
+	loses bool   // the fault loses data
+
+	redis  bool // a later exclusive grant or release ends staying out
+	racing bool // mutexes without Fair are not served in order
+	scarce bool // writes are costly, so callers are slower
+}
+
+// A verdict is the result of a trial.
+type verdict struct {
+	slowest time.Duration // among the callers without an excuse
+	excuses []string
+}
+
+func (v verdict) String() string {
+	text := fmt.Sprintf("%.1f", v.slowest.Seconds())
+	if v.slowest >= watchLimit {
+		text = fmt.Sprintf(">%.0f", watchLimit.Seconds())
+	}
+	return strings.Join(append([]string{text}, v.excuses...), " ")
+}
+
+// A recovery is a running trial.
+type recovery struct {
+	*site
+	trial
+	callers        []*caller
+	idle           []*caller // they make no call during the fault
+	began, healthy time.Time // of the fault
+}
+
+// Five seconds after the store is healthy again, every client makes progress as it did before.
+func everyClientRecovers(s *site, t trial) verdict {
+	r := &recovery{site: s, trial: t}
+	r.addCallers(0)
+	r.addCallers(time.Hour)
+	ctx, stop := context.WithCancel(s.Context())
+	var running, waking sync.WaitGroup
+	defer running.Wait()
+	defer stop()
+	for _, c := range slices.Concat(r.callers, r.idle) {
+		servertest.Check(s, c.warmUp(ctx))
+	}
+	for _, c := range r.callers {
+		running.Go(func() { c.run(ctx) })
+	}
+	time.Sleep(window)
+	r.began = time.Now()
+	t.fault()
+	r.healthy = time.Now()
+	audit := newAuditor(r)
+	for _, c := range r.idle {
+		waking.Go(func() {
+			time.Sleep(recoveryLimit)
+			for range 8 { // so that it meets every node of a cluster
+				c.call(ctx)
+			}
+		})
+	}
+	for !r.settled() {
+		audit.look(ctx)
+		time.Sleep(auditInterval)
+	}
+	waking.Wait()
+	return r.judge()
+}
+
+// settled reports whether every caller has kept its pace for a window, or still has an excuse.
+func (r *recovery) settled() bool {
+	passed := time.Since(r.healthy)
+	if passed < recoveryLimit+window {
+		return false
+	}
+	all := true
+	for _, c := range r.callers {
+		if !c.steady {
+			c.back = c.recovered(r.began, r.healthy)
+			c.steady = time.Since(c.back) >= window
+		}
+		all = all && (c.steady || c.excuse.current)
+	}
+	return all || passed > watchLimit
+}
+
+func (r *recovery) judge() (v verdict) {
+	excuses := map[string]bool{}
+	check := func(c *caller, recovered time.Time) {
+		took := recovered.Sub(r.healthy)
+		switch {
+		case took <= recoveryLimit:
+		case recovered.Sub(c.excuse.seen) <= recoveryLimit:
+			excuses[c.excuse.reason] = true
+			r.Logf("%v is excused: %s", c, c.excuse.reason)
+			return
+		default:
+			r.Errorf("%v had not recovered for %v; %s", c, took.Round(time.Millisecond), c.describe(r.began, r.healthy))
+		}
+		v.slowest = max(v.slowest, took)
+	}
+	for _, c := range r.callers {
+		check(c, c.back)
+	}
+	for _, c := range r.idle {
+		for _, call := range c.history() {
+			if call.err != nil {
+				check(c, call.ended.Add(1)) // In virtual time, it can fail at the limit itself.
+				break
+			}
+		}
+	}
+	v.excuses = slices.Sorted(maps.Keys(excuses))
+	return v
+}
