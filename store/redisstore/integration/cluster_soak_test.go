@@ -121,6 +121,32 @@ func (ce *clusterEnv) prepareFailover(locks *holdfast.Client, held, waited, free
 	}
 }
 
+// An idle client still has the old slot map, and a dead master cannot redirect it.
+func TestFirstCallAfterClusterFailover(t *testing.T) {
+	t.Parallel()
+	c := redistest.StartCluster(t, redistest.Spec{})
+	master := c.Nodes[0]
+	e := newEnv(t, c.Nodes[1], redisstore.HashLayout)
+	e.clustered = true
+	ce := &clusterEnv{e, c}
+	held, free := ce.nameOnNode("held", master), ce.nameOnNode("free", master)
+	holder, caller, reader := ce.open(), ce.open(), ce.open()
+	lease := ce.lock(holder, held, longTTL)
+	ce.unlock(ce.lock(caller, free, nil))
+	time.Sleep(2 * time.Second) // until the clients have registered, and the replica has the lock
+	master.Kill()
+	c.Promote(c.Replica(master))
+	if l, err := caller.Mutex(free, nil).TryLock(t.Context()); err != nil {
+		t.Error(err)
+	} else {
+		ce.unlock(l)
+	}
+	_, err := reader.Holder(t.Context(), held)
+	if err := errors.Join(err, lease.Unlock()); err != nil {
+		t.Error(err)
+	}
+}
+
 // TestClusterNodeHangs checks that a frozen node does not delay locks on other nodes,
 // and that calls to it return when their context ends.
 func TestClusterNodeHangs(t *testing.T) {

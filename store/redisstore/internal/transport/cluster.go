@@ -27,6 +27,7 @@ type clusterRouter struct {
 	client    dial.Client // a clusterClient, whose type must not be reachable; see package dial
 	newNode   func(dial.Client) *Node
 	mapLoaded atomic.Bool // client has a slot map, so MasterForKey does not block
+	recent    masterList
 
 	mu    sync.Mutex       // guards the fields below
 	nodes map[string]*Node // by address
@@ -47,7 +48,10 @@ const (
 )
 
 func newClusterRouter(client dial.Client, newNode func(dial.Client) *Node) *clusterRouter {
-	return &clusterRouter{client: client, newNode: newNode, nodes: make(map[string]*Node), hints: make(map[uint16]slotHint)}
+	return &clusterRouter{
+		client: client, newNode: newNode, recent: masterList{loading: make(chan struct{}, 1)},
+		nodes: make(map[string]*Node), hints: make(map[uint16]slotHint),
+	}
 }
 
 // nodeFor returns the node of rdb, creating it if necessary.

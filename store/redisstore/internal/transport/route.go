@@ -49,9 +49,9 @@ func (t *Transport) Prepare(ctx context.Context, n *Node, key string, need Need)
 	}
 	if need == NeedOwnHandshake {
 		_, err := t.handshake(ctx, n, key)
-		return rediserr.NotSent(err)
+		return t.retryIfReplaced(ctx, n, rediserr.NotSent(err))
 	}
-	return t.ensureHandshake(ctx, n, key)
+	return t.retryIfReplaced(ctx, n, t.ensureHandshake(ctx, n, key))
 }
 
 // locate returns the node that serves key according to the client's slot map.

@@ -122,7 +122,7 @@ func (t *Transport) follow(ctx context.Context, n *Node, c *Call, send func() Re
 func (t *Transport) newReply(ctx context.Context, n *Node, c *Call, res Result) (script.Reply, error) {
 	sends := c.sends.count()
 	if res.Err != nil {
-		return script.Reply{}, unknownIfSent(n.observe(ctx, res.Err), sends)
+		return script.Reply{}, t.retryIfReplaced(ctx, n, unknownIfSent(n.observe(ctx, res.Err), sends))
 	}
 	reply := script.NewReply(res.Value)
 	reply.Time, reply.Importing, reply.Resent = res.time, res.importing, sends > 1
@@ -159,7 +159,7 @@ func (t *Transport) RunPipeline(ctx context.Context, n *Node, calls []Call) []Re
 		if len(calls[i].Keys) > 1 && results[i].Err != nil && rediserr.IsCrossSlot(results[i].Err) {
 			n.MarkSharded()
 		}
-		results[i].Err = cmp.Or(err, t.handleError(results[i].Err))
+		results[i].Err = t.retryIfReplaced(ctx, n, cmp.Or(err, t.handleError(results[i].Err)))
 	}
 	_ = n.observe(ctx, results[0].Err)
 	return results
@@ -185,5 +185,5 @@ func (t *Transport) Query(ctx context.Context, n *Node, f func(context.Context, 
 		}
 		return value, err
 	})
-	return value, n.observe(ctx, err)
+	return value, t.retryIfReplaced(ctx, n, n.observe(ctx, err))
 }
