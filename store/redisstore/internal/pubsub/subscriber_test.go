@@ -5,13 +5,16 @@ import (
 	"net"
 	"os"
 	"sync"
+	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/redis/go-redis/v9"
 
 	"github.com/holdfast-go/holdfast/internal/task"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
 	"github.com/holdfast-go/holdfast/test/testutil"
+	"github.com/holdfast-go/holdfast/test/testutil/redistest"
 )
 
 // The subscriber stops dialing an unreachable server after its last user has left.
@@ -41,4 +44,39 @@ func TestStopsReconnectingWithoutUsers(t *testing.T) {
 		defer s.mu.Unlock()
 		return len(s.topics) == 0 && len(s.conns) == 0
 	})
+}
+
+// A demoted master keeps its subscribers, but a release skips the waiters that the new one does not count.
+func TestUnusedSubscriptionFollowsClusterFailover(t *testing.T) {
+	t.Parallel()
+	old, promoted := redistest.Start(t, redistest.Spec{}), redistest.Start(t, redistest.Spec{})
+	var master atomic.Pointer[redistest.Server]
+	master.Store(old)
+	rdb := redis.NewClusterClient(&redis.ClusterOptions{ClusterSlots: func(context.Context) ([]redis.ClusterSlot, error) {
+		return []redis.ClusterSlot{{End: 16383, Nodes: []redis.ClusterNode{{Addr: master.Load().Addr()}}}}, nil
+	}})
+	defer rdb.Close()
+	tasks := task.NewGroup()
+	s := New(transport.New(rdb, tasks, transport.Config{OnClusterChange: func() {}}), tasks, func(error) {})
+	defer s.Close()
+	defer tasks.Stop()
+	await := func(channel string) {
+		testutil.Eventually(t, "the master has the channel "+channel, func() bool {
+			return master.Load().Do("PUBSUB", "NUMSUB", channel).([]any)[1] == int64(1)
+		})
+	}
+	s.Join("used", Global)
+	unused, _ := s.Join("unused", Global)
+	await("used")
+	await("unused")
+	s.Leave(unused)
+
+	master.Store(promoted)
+	if _, err := s.transport.Masters(t.Context(), time.Minute); err != nil { // reloads the slot map
+		t.Fatal(err)
+	}
+	s.Reroute()
+	await("used")
+	s.Join("unused", Global)
+	await("unused")
 }

@@ -77,7 +77,7 @@ func (s *Subscriber) reconcile(ctx context.Context) (hasIdle bool) {
 }
 
 // routeTopics looks up the nodes of the active topics that have no connection, or of all
-// active topics if s.reroute is set. It reports whether any lookup failed.
+// topics if s.reroute is set. It reports whether any lookup failed.
 func (s *Subscriber) routeTopics(ctx context.Context) (nodes map[string]*transport.Node, failed bool) {
 	s.mu.Lock()
 	nodes = make(map[string]*transport.Node)
@@ -85,7 +85,7 @@ func (s *Subscriber) routeTopics(ctx context.Context) (nodes map[string]*transpo
 		maps.Copy(s.unsettled, s.topics)
 	}
 	for channel, t := range s.unsettled {
-		if t.users > 0 && (t.conn == nil || s.reroute) {
+		if t.users > 0 && t.conn == nil || s.reroute {
 			nodes[channel] = nil
 		}
 	}
@@ -112,8 +112,9 @@ func (s *Subscriber) queueUpdates(nodes map[string]*transport.Node) (toFlush []*
 	}
 	for channel, t := range s.unsettled {
 		n := nodes[channel]
+		misplaced := n != nil && (t.conn == nil || t.conn != s.conns[n])
 		switch {
-		case t.users == 0 && !time.Now().Before(t.idleUntil):
+		case t.users == 0 && (misplaced || !time.Now().Before(t.idleUntil)):
 			delete(s.topics, channel)
 			delete(s.unsettled, channel)
 			delete(s.inboxes, t.queue.Inbox)
@@ -124,7 +125,7 @@ func (s *Subscriber) queueUpdates(nodes map[string]*transport.Node) (toFlush []*
 			}
 		case t.users == 0:
 			hasIdle = true
-		case n != nil && (t.conn == nil || t.conn != s.conns[n]):
+		case misplaced:
 			if t.conn != nil {
 				u := updateFor(t.conn)
 				u.remove = append(u.remove, t)
