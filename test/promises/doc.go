@@ -5,4 +5,9 @@
 //	go test -tags soak -v -run 'TestOnServers/etcd/WaiterStaysOut' ./test/promises
 //
 // scenarios_test.go lists the scenarios, and a site is what a store supplies to them.
+//
+// The recovery scenario, in recovery_test.go, needs new servers for each fault. It logs a table of
+// the slowest client's time to recover, and needs an idle machine:
+//
+//	go test -tags soak -v -timeout 30m -run TestRecoveryOnServers ./test/promises
 package promises
