@@ -179,3 +179,25 @@ func TestSubscriberReconnectBackoff(t *testing.T) {
 		})
 	}
 }
+
+// A lock that passes from ticket to ticket sends no message to a waiter without one.
+func TestWaiterQueuesAfterItsTicketWasRefused(t *testing.T) {
+	t.Parallel()
+	s := redistest.Start(t, redistest.Spec{})
+	e := newEnv(t, s, redisstore.HashLayout)
+	l, c := e.lock(e.open(), "k", &holdfast.MutexOptions{TTL: time.Hour}), e.open()
+	e.unlock(e.lock(c, "other", nil))
+	s.Do("CONFIG", "SET", "min-replicas-to-write", 1)
+	got := async(func() error { return c.Do(t.Context(), "k", noop) })
+	time.Sleep(time.Second) // until the waiter has subscribed and tried again
+	s.Do("CONFIG", "SET", "min-replicas-to-write", 0)
+	start := time.Now()
+	testutil.Eventually(t, "the waiter has a ticket", func() bool { return s.Do("EXISTS", e.queueKey("k")) == int64(1) })
+	if waited := time.Since(start); waited > 5*time.Second {
+		t.Errorf("the waiter queued only after %v", waited)
+	}
+	e.unlock(l)
+	if err := <-got; err != nil {
+		t.Error(err)
+	}
+}

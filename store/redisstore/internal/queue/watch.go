@@ -80,6 +80,8 @@ func (c *Client) startWatch(r driver.Request, b *driver.Busy, wake func()) *watc
 			w.due = now
 		} else if t.queued && t.flags.state == polling {
 			w.due = now.Add(task.Jitter(pollUnsubscribed))
+		} else if !t.queued && c.countable() { // The server has refused the ticket, perhaps only for now.
+			w.due = now.Add(task.Jitter(refreshInterval))
 		}
 		if d := t.recheckDelay(b); d > 0 {
 			w.dueIn(d)
