@@ -27,6 +27,7 @@ type cell struct {
 	changed  chan struct{}
 	reading  reading       // the latest one
 	latency  time.Duration // of the latest request
+	usual    time.Duration // the lesser of the latest two, which one stall does not raise
 	polled   time.Time     // when a request was last sent or answered
 	moved    time.Time     // when the lock was last seen to change hands or to await another waiter, or the value to change
 	replyDue time.Time     // see expectReply

@@ -96,6 +96,9 @@ func (c *cell) publish(item Item, r state.Record, sent time.Time) *snapshot {
 	}
 	arrival := state.Now{Local: time.Now()}
 	if !sent.IsZero() {
+		if c.usual = now.Sub(sent); c.latency > 0 {
+			c.usual = min(c.usual, c.latency)
+		}
 		c.latency, c.polled = now.Sub(sent), time.Now()
 	}
 	if !sent.IsZero() && !item.Now.IsZero() {

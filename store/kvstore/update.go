@@ -196,13 +196,13 @@ func (op operation[T]) backoff(c *cell, failures int, result T, ticketConflict b
 		doublings, limit = c.failedWrites, maxTryBackoff // that count outlasts the call
 		if ticketConflict {
 			// A crowd soon fills the queue. Without one, longer delays would only starve a distant client.
-			limit = min(limit, time.Duration(max(c.longestQueue, 1))*max(backoffPerTicket, 2*c.latency))
+			limit = min(limit, time.Duration(max(c.longestQueue, 1))*max(backoffPerTicket, 2*c.usual))
 		}
 	}
 	if doublings <= 0 {
 		return 0
 	}
-	return rand.N(1 + min(max(c.latency, time.Millisecond)<<min(doublings, 12), limit))
+	return rand.N(1 + min(max(c.usual, time.Millisecond)<<min(doublings, 12), limit))
 }
 
 // starving reports whether the client has been losing the races for the record for a while.
