@@ -305,3 +305,22 @@ func TestOnlyAHandleThatWasNotAdoptedEndsStayingOut(t *testing.T) {
 		}
 	})
 }
+
+// The engine repeats only a release that has failed. The ticket would otherwise get the lock.
+func TestRefusedRemovalOfATicketIsAnError(t *testing.T) {
+	t.Parallel()
+	if !redistest.AtLeast(6, 2, 7) {
+		t.Skip("not applicable: scripts ignore min-replicas-to-write")
+	}
+	server := redistest.Start(t, redistest.Spec{})
+	rdb := redis.NewClient(&redis.Options{Addr: server.Addr(), ReadTimeout: testutil.Timeout, MaxRetries: -1})
+	defer rdb.Close()
+	for _, kind := range []driver.Kind{driver.Mutex, driver.Write, driver.Permit} {
+		l := newLossyLock(t, rdb, kind, kind)
+		server.Do("CONFIG", "SET", "min-replicas-to-write", 1)
+		if _, err := l.store.Release(t.Context(), driver.Hold{Name: l.name, Kind: kind, Owner: l.waiter.Owner}); err == nil {
+			t.Errorf("%v: Release returned nil", kind)
+		}
+		server.Do("CONFIG", "SET", "min-replicas-to-write", 0)
+	}
+}

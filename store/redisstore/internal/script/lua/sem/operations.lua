@@ -72,7 +72,9 @@ local function releasePermits(s, op)
   local freed
   if s then
     local token, permits = readRecord(s, op.owner)
-    freed = token and redis.call('DEL', recordKey(s, op.owner)) and removeMember(s, op.owner, permits)
+    -- Without a hold, DEL only reports a server that refuses writes, and so would keep the ticket.
+    redis.call('DEL', recordKey(s, op.owner))
+    freed = token and removeMember(s, op.owner, permits)
     if freed and permits ~= s.permits then -- for repeated.lua
       s.code, s.permits = nil, permits
     end
