@@ -13,7 +13,7 @@ durations=(
   core:300 sqlite:240 redis:600 servers:220 quorum:450 postgres:280 mysql:350 zookeeper:320 etcd:360
   kubernetes:160 s3:180 mongodb:430 fence:70 chaos:1000 cli:640 console:170 schedulers:190 docs:55
   packages:130 emulation:550 cases:290 network:210 compat:450 interop:340 bench:90 mutants:400 model:50
-  platforms:300 macos:150 promises:520 cron:450 settings:200 shards:260 clients:240
+  platforms:300 macos:150 promises:850 cron:450 settings:200 shards:260 clients:240
 )
 areas=("${durations[@]%:*}")
 [ $# -gt 0 ] || set -- "${areas[@]}"
