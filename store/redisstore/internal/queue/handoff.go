@@ -28,8 +28,10 @@ func (c *Client) receive(message string) {
 		token, err := strconv.ParseInt(tokenText, 10, 64)
 		if request == t.request && err == nil && t.flags.grantable == grantable {
 			t.token = token
-			t.granted = time.Since(t.sent) < t.life
 			t.grantedAt, _ = strconv.ParseInt(timeText, 10, 64)
+		}
+		if request >= t.answeredRequest && time.Since(t.answered) < t.life {
+			t.granted = true
 		}
 		t.notBefore = time.Time{}
 	case "try":

@@ -132,7 +132,7 @@ func (c *Client) refreshed(r refresh, p place) {
 	case p.position < t.resting: // To stay out after a loss of data, the owner must know of a new holder.
 		t.call()
 	case t.watch != nil:
-		t.answered, t.longest = t.sent, max(t.longest, p.holdLeft)
+		t.answered, t.answeredRequest, t.longest = t.sent, t.request, max(t.longest, p.holdLeft)
 		t.watch.setExpiry(t.delayAt(p))
 	}
 }

@@ -68,6 +68,8 @@ type ticket struct {
 	waited   bool      // a reply was Busy
 	fair     bool      // the request is fair, or has met a read-write lock
 
+	answeredRequest uint64 // the number of the request that answered describes
+
 	since   int64  // the start of the wait in server milliseconds; 0 before the first reply
 	endNote func() // set while the owner waits without a place in the queue
 
@@ -160,7 +162,7 @@ func (c *Client) Busy(r driver.Request, b *driver.Busy, o Obstacle, sent time.Ti
 		t.since = clock.At(sent) / 1000
 	}
 	t.queued, t.waited, t.obstacle, t.answered = b.Position > 0, true, o, sent
-	t.longest = max(t.longest, b.Left)
+	t.answeredRequest, t.longest = t.request, max(t.longest, b.Left)
 	t.granted = t.granted && t.token != 0 // the message may overtake the reply
 	t.resting = 0
 	if b.Resting {
