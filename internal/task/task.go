@@ -77,7 +77,7 @@ func (g *Group) Sleep(ctx context.Context, d time.Duration) error {
 
 // SleepOrWake is like Sleep, but also returns when wake is closed.
 func (g *Group) SleepOrWake(ctx context.Context, d time.Duration, wake <-chan struct{}) (elapsed bool, err error) {
-	timer := time.NewTimer(d)
+	timer := time.NewTimer(max(d, 1)) // see backoff.Sleep
 	defer timer.Stop()
 	select {
 	case <-timer.C:
@@ -102,6 +102,6 @@ func AwaitBriefly(ctx context.Context, done <-chan struct{}, d time.Duration) {
 	select {
 	case <-done:
 	case <-ctx.Done():
-	case <-time.After(d):
+	case <-time.After(max(d, 1)): // see backoff.Sleep
 	}
 }

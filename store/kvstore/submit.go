@@ -32,7 +32,7 @@ func (c *cell) submit(ctx context.Context, a *attempt, delay time.Duration) bool
 		next, ready = nil, time.After(delay)
 	}
 	if a.renewal { // another call's request may hang for longer than the hold lasts
-		impatient = time.After(delay + min(timeLeft(ctx)/4, maxRenewalDelay))
+		impatient = time.After(max(delay+min(timeLeft(ctx)/4, maxRenewalDelay), 1)) // see backoff.Sleep
 	}
 	for {
 		select {

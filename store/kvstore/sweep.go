@@ -57,7 +57,7 @@ func (w *sweeper) linger(ctx context.Context) {
 	select {
 	case <-done:
 	case <-ctx.Done():
-	case <-time.After(min(time.Until(started.Add(sweepLinger)), timeLeft(ctx)/2)):
+	case <-time.After(max(min(time.Until(started.Add(sweepLinger)), timeLeft(ctx)/2), 1)): // see backoff.Sleep
 	}
 }
 
