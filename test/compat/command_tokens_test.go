@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/holdfast-go/holdfast/test/testutil"
 	"github.com/holdfast-go/holdfast/test/testutil/redistest"
@@ -43,10 +44,11 @@ func testClaims(t *testing.T, c cli) {
 		server.Do("ACL", "SETUSER", "default", "resetchannels") // makes waiters poll
 	}
 	token := c.hold(t, "job").token(t)
+	s.servers[0].Do("DEL", "app:job") // A slow node may lack the hold in any case.
 	c.request(t, "job")
 	form := regexp.MustCompile(`^\d+ \d+ [^:]+:`)
 	pollCommand(t, "the overtaken waiter claims the lock", func() bool {
-		token++
+		token = max(token, time.Now().UnixMicro()) + 1e6 // The waiter may have seen its own vote on the free node.
 		s.raiseCounter(t, "job", token)
 		return slices.ContainsFunc(s.servers, func(server *redistest.Server) bool {
 			return form.MatchString(fmt.Sprint(server.Do("GET", "app:{app:job}:hf:claim")))
