@@ -3,6 +3,7 @@ package engine
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
@@ -23,6 +24,7 @@ type reaper struct {
 	emit    func(context.Context, Event)
 	timers  *timerq.Queue[*pendingRelease]
 	pending counter
+	silent  atomic.Bool // a release has timed out since the latest success
 
 	mu           sync.Mutex // guards the fields below
 	closingSince time.Time  // zero until drain is called
@@ -117,7 +119,8 @@ func (r *reaper) startLocked(p *pendingRelease) {
 // send sends one release and then finishes or reschedules p. The end of running cancels it.
 func (r *reaper) send(running context.Context, p *pendingRelease) {
 	sent := time.Now()
-	ctx, cancel := context.WithTimeout(p.values, min(r.timeout, max(p.record.TTL/3, time.Millisecond)))
+	timeout := min(r.timeout, max(p.record.TTL/3, time.Millisecond))
+	ctx, cancel := context.WithTimeout(p.values, timeout)
 	defer context.AfterFunc(running, cancel)()
 	request := p.record
 	request.Rest = max(0, p.minHoldEnd.Sub(sent))
@@ -130,6 +133,9 @@ func (r *reaper) send(running context.Context, p *pendingRelease) {
 	now := time.Now()
 	if err == nil {
 		r.markActive(now)
+		r.silent.Store(false)
+	} else if now.Sub(sent) >= timeout/2 { // A store may give up somewhat before the deadline.
+		r.silent.Store(true)
 	}
 	switch {
 	case err == nil && sent.Before(p.strayUntil):
@@ -172,8 +178,8 @@ func (r *reaper) markActive(t time.Time) time.Time {
 	return r.activeUntil
 }
 
-// drain waits until no release is pending or ctx is done. It lets all of them expire once none
-// has succeeded for a timeout, because each of a long backlog would time out in turn.
+// drain waits until no release is pending or ctx is done. It lets all of them expire once the
+// store has been silent for a timeout, because each of a long backlog would time out in turn.
 func (r *reaper) drain(ctx context.Context) error {
 	start := time.Now()
 	r.mu.Lock()
@@ -181,10 +187,10 @@ func (r *reaper) drain(ctx context.Context) error {
 	r.mu.Unlock()
 	for {
 		left := r.timeout - time.Since(r.markActive(start))
-		if left <= 0 {
+		if left <= 0 && r.silent.Load() {
 			return nil
 		}
-		limited, cancel := context.WithTimeout(ctx, left)
+		limited, cancel := context.WithTimeout(ctx, max(left, minRecheckDelay))
 		err := r.pending.wait(limited)
 		cancel()
 		if err == nil || ctx.Err() != nil {

@@ -55,6 +55,7 @@ var promiseMutants = []mutant{
 	}},
 	{"Close drops the backlog of a slow store", test{engine, "TestCloseFinishesALongBacklogOnASlowStore"}, []edit{
 		{engine + "reaper.go", "r.markActive(now)", "_ = now"},
+		{engine + "reaper.go", " && r.silent.Load()", ""},
 	}},
 	{"a restored hold expires early", test{kv, "TestWaiterAfterRestoredBackup"}, []edit{
 		{kv + "internal/state/vanished.go", "s.earlyEnd = end", "_ = end"},
