@@ -3,7 +3,7 @@ package api
 import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/console/internal/snapshot"
-	"github.com/holdfast-go/holdfast/internal/lockjson"
+	"github.com/holdfast-go/holdfast/internal/output/lockjson"
 )
 
 // newEntries returns the objects that "holdfast ls --json" has for l: one for each hold, and

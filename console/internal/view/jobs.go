@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/console/internal/snapshot"
 	"github.com/holdfast-go/holdfast/internal/duration"
-	"github.com/holdfast-go/holdfast/internal/timeline"
+	"github.com/holdfast-go/holdfast/internal/output/timeline"
 )
 
 // Jobs is the content of the template "jobs".

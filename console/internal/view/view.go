@@ -13,8 +13,8 @@ import (
 
 	"github.com/holdfast-go/holdfast/console/internal/snapshot"
 	"github.com/holdfast-go/holdfast/internal/duration"
-	"github.com/holdfast-go/holdfast/internal/listing"
-	"github.com/holdfast-go/holdfast/internal/lockjson"
+	"github.com/holdfast-go/holdfast/internal/output/listing"
+	"github.com/holdfast-go/holdfast/internal/output/lockjson"
 )
 
 //go:embed templates assets

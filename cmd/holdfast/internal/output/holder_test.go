@@ -8,7 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/internal/lockjson"
+	"github.com/holdfast-go/holdfast/internal/output/lockjson"
 )
 
 // hostile has control characters in every field that a client can set.

@@ -10,8 +10,8 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/duration"
 	"github.com/holdfast-go/holdfast/internal/epoch"
-	"github.com/holdfast-go/holdfast/internal/listing"
-	"github.com/holdfast-go/holdfast/internal/lockjson"
+	"github.com/holdfast-go/holdfast/internal/output/listing"
+	"github.com/holdfast-go/holdfast/internal/output/lockjson"
 )
 
 // The kinds of a [holdfast.Record].

@@ -7,7 +7,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/internal/lockjson"
+	"github.com/holdfast-go/holdfast/internal/output/lockjson"
 )
 
 // LeaderLine formats a result of "holdfast leader" as one line that is safe to print on a
