@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/quorum/internal/protocol"
@@ -17,18 +18,34 @@ var _ driver.ValueStore = (*Store)(nil)
 // Get implements driver.ValueStore. It returns the latest value of the fastest majority, which
 // shares a node with the majority of every successful Put.
 func (s *Store) Get(ctx context.Context, name string) (driver.Value, error) {
-	values, err := queryValues(ctx, s, func(ctx context.Context, n *node) (driver.Value, error) { return n.values.Get(ctx, name) })
+	get := func(ctx context.Context, n *node) (driver.Value, error) { return n.values.Get(ctx, name) }
+	values, err := queryValues(ctx, s, 0, get)
 	if err != nil {
 		return driver.Value{}, err
 	}
-	return slices.MinFunc(values, latestFirst), nil
+	latest := slices.MinFunc(values, latestFirst)
+	tied := func(v driver.Value) bool { return latestFirst(v, latest) == 0 && !bytes.Equal(v.Data, latest.Data) }
+	if !slices.ContainsFunc(values, tied) {
+		return latest, nil
+	}
+	// The ages cannot order two writes within one instant, but a majority has the later one.
+	if values, err = queryValues(ctx, s, queryGrace, get); err != nil {
+		return driver.Value{}, err
+	}
+	copies := map[string]int{}
+	for _, v := range values {
+		copies[string(v.Data)]++
+	}
+	return slices.MaxFunc(values, func(a, b driver.Value) int {
+		return cmp.Or(cmp.Compare(a.Version, b.Version), cmp.Compare(copies[string(a.Data)], copies[string(b.Data)]))
+	}), nil
 }
 
 // Put implements driver.ValueStore. It succeeds if all nodes of the fastest majority accept
 // the value. Otherwise it returns a value that refused it, and other nodes may have accepted it.
 func (s *Store) Put(ctx context.Context, p driver.Put) (driver.Value, error) {
 	p.Data = bytes.Clone(p.Data) // requests to slow nodes outlast the call
-	values, err := queryValues(ctx, s, func(ctx context.Context, n *node) (driver.Value, error) { return n.values.Put(ctx, p) })
+	values, err := queryValues(ctx, s, 0, func(ctx context.Context, n *node) (driver.Value, error) { return n.values.Put(ctx, p) })
 	if e, ok := err.(*nodesError); ok {
 		e.kinds = append(e.kinds, driver.ErrUnknown) // a minority may have the value
 	}
@@ -42,7 +59,7 @@ func (s *Store) Put(ctx context.Context, p driver.Put) (driver.Value, error) {
 
 // Values implements driver.ValueStore.
 func (s *Store) Values(ctx context.Context) ([]driver.Value, error) {
-	lists, err := queryValues(ctx, s, func(ctx context.Context, n *node) ([]driver.Value, error) { return n.values.Values(ctx) })
+	lists, err := queryValues(ctx, s, 0, func(ctx context.Context, n *node) ([]driver.Value, error) { return n.values.Values(ctx) })
 	values := slices.Concat(lists...)
 	slices.SortFunc(values, func(a, b driver.Value) int { return cmp.Or(strings.Compare(a.Name, b.Name), latestFirst(a, b)) })
 	return slices.CompactFunc(values, func(a, b driver.Value) bool { return a.Name == b.Name }), err
@@ -54,8 +71,9 @@ func latestFirst(a, b driver.Value) int {
 	return cmp.Or(cmp.Compare(b.Version, a.Version), cmp.Compare(a.Age, b.Age))
 }
 
-// queryValues runs query on all nodes, and returns the results of the fastest majority.
-func queryValues[T any](ctx context.Context, s *Store, query func(context.Context, *node) (T, error)) (good []T, _ error) {
+// queryValues runs query on all nodes, and returns the results of the fastest majority and of the
+// nodes that follow it within the grace.
+func queryValues[T any](ctx context.Context, s *Store, grace time.Duration, query func(context.Context, *node) (T, error)) (good []T, _ error) {
 	if err := s.beginValueCall(); err != nil {
 		return nil, err
 	}
@@ -63,7 +81,7 @@ func queryValues[T any](ctx context.Context, s *Store, query func(context.Contex
 	if err := ctx.Err(); err != nil {
 		return nil, fmt.Errorf("%w: %w", driver.ErrUnavailable, err)
 	}
-	results, errs := queryWithGrace(ctx, s, 0, query)
+	results, errs := queryWithGrace(ctx, s, grace, query)
 	for i, err := range errs {
 		if err == nil {
 			good = append(good, results[i])

@@ -72,6 +72,20 @@ func TestValueIsReadFromEveryMajority(t *testing.T) {
 	})
 }
 
+func TestValueRewrittenWithinOneInstantIsRead(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		q := newMemQuorum(t, 3)
+		s, links := q.valueStore()
+		q.putOn(overwrite(1, "old"), 0, 1, 2)
+		q.putOn(overwrite(1, "rewritten"), 1, 2)
+		links[2].Freeze()
+		time.AfterFunc(time.Millisecond, links[2].Thaw)
+		if v, err := s.Get(t.Context(), "k"); err != nil || string(v.Data) != "rewritten" {
+			t.Errorf("Get = %q, %v; want the majority's copy", v.Data, err)
+		}
+	})
+}
+
 func TestPutNeedsMajority(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		q := newMemQuorum(t, 3)
