@@ -6,6 +6,7 @@
 package stores
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"testing"
@@ -17,6 +18,7 @@ import (
 type Store struct {
 	Name string // of subtests; for the stores in All, it is also the scheme of the URL
 
+	base   string // the name by which STORE selects it, if not Name
 	traits Trait
 	start  func(tb testing.TB, password string) Deployment
 	share  func(testing.TB) string // nil if each test needs its own servers
@@ -64,8 +66,10 @@ type Server interface {
 	Thaw()
 }
 
-// All returns the stores that processes can share.
-func All() []Store { return slices.Clone(all) }
+// All returns the [Selected] stores that processes can share.
+func All() []Store {
+	return slices.DeleteFunc(slices.Clone(all), func(s Store) bool { return !Selected(s.Name) })
+}
 
 // With returns the stores that have the trait.
 func With(t Trait) []Store {
@@ -81,6 +85,7 @@ func Without(t Trait) []Store {
 func Named(name string) Store {
 	for _, s := range all {
 		if s.Name == name {
+			s.base = name
 			return s
 		}
 	}
@@ -93,6 +98,7 @@ func (s Store) Has(t Trait) bool { return s.traits&t != 0 }
 // URL returns the URL of an empty store. Its server may be shared with other tests.
 func (s Store) URL(tb testing.TB) string {
 	tb.Helper()
+	SkipUnlessSelected(tb, cmp.Or(s.base, s.Name))
 	if s.share == nil {
 		return s.Start(tb).URL
 	}
@@ -102,7 +108,7 @@ func (s Store) URL(tb testing.TB) string {
 // Start starts servers that the test may kill. They are killed when the test ends.
 func (s Store) Start(tb testing.TB) Deployment {
 	tb.Helper()
-	return s.start(tb, "")
+	return s.StartWithPassword(tb, "")
 }
 
 // Beside returns another empty store, on the servers of d if they can keep the two apart.
@@ -118,6 +124,7 @@ func (s Store) Beside(tb testing.TB, d Deployment) Deployment {
 // StartWithPassword is like Start, but any servers require the password, and the URL has it.
 func (s Store) StartWithPassword(tb testing.TB, password string) Deployment {
 	tb.Helper()
+	SkipUnlessSelected(tb, cmp.Or(s.base, s.Name))
 	return s.start(tb, password)
 }
 
@@ -130,7 +137,7 @@ func (s Store) Variant(name, params string) Store {
 		return url + "?" + params
 	}
 	return Store{
-		Name: name, traits: s.traits,
+		Name: name, base: cmp.Or(s.base, s.Name), traits: s.traits,
 		start: func(tb testing.TB, password string) Deployment {
 			d := s.start(tb, password)
 			d.URL, d.another = extend(d.URL), nil

@@ -21,7 +21,7 @@ func (l *errorLog) Errorf(format string, args ...any) { l.text += fmt.Sprintf(fo
 
 func TestCheckCovered(t *testing.T) {
 	var names []string
-	for _, s := range All() {
+	for _, s := range all {
 		names = append(names, s.Name)
 	}
 	first := names[0]
@@ -46,7 +46,7 @@ func TestCheckCovered(t *testing.T) {
 // A store without a test server would be missing from all tests that run on every store.
 func TestEachStoreHasATestServer(t *testing.T) {
 	var schemes []string
-	for _, s := range All() {
+	for _, s := range all {
 		schemes = append(schemes, s.Name)
 	}
 	if !testutil.Soak {
@@ -63,6 +63,21 @@ func TestEachStoreHasATestServer(t *testing.T) {
 	for _, dir := range dirs {
 		if name := filepath.Base(dir); !slices.Contains(covered, name) {
 			t.Errorf("the list of stores has no row for %s", name)
+		}
+	}
+}
+
+func TestStoreVariableSelectsStoresWithTheirVariants(t *testing.T) {
+	for list, want := range map[string]string{"": "redis sentinel etcd", "etcd": "etcd", "sqlite,redis": "redis sentinel", "sentinel": "sentinel"} {
+		for _, name := range []string{"redis", "sentinel", "etcd"} {
+			if got, err := selects(list, name); err != nil || got != strings.Contains(want, name) {
+				t.Errorf("STORE=%s selects %s: %v, %v", list, name, got, err)
+			}
+		}
+	}
+	for _, list := range []string{"etcd,reddis", "etcd,"} {
+		if _, err := selects(list, "etcd"); !strings.Contains(fmt.Sprint(err), "choose from sqlite, redis") {
+			t.Errorf("STORE=%s: got %v, want the known names", list, err)
 		}
 	}
 }
