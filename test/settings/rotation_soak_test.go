@@ -56,7 +56,7 @@ func TestHolderSurvivesRotationOfItsSecret(t *testing.T) {
 		name, _, _ := strings.Cut(f.param, "=")
 		wg.Go(func() {
 			t.Run(f.store+"/"+name, func(t *testing.T) {
-				d, dir := stores.Named(f.store).StartWithPassword(t, oldSecret), t.TempDir()
+				d, dir := stores.Named(f.store).StartWith(t, stores.Options{Password: oldSecret}), t.TempDir()
 				scheme, rest, _ := strings.Cut(d.URL, "://")
 				user, rest, _ := strings.Cut(rest, ":"+oldSecret+"@")
 				if name == "profile" {

@@ -65,6 +65,21 @@ func Start(tb testing.TB, spec Spec) *Server {
 	return s
 }
 
+// StartSeveral starts n independent servers. With TLS, they have the same certificate.
+func StartSeveral(tb testing.TB, spec Spec, n int) (servers []*Server) {
+	tb.Helper()
+	for range n {
+		servers = append(servers, Start(tb, spec))
+	}
+	if spec.TLS {
+		servertest.Check(tb, shareCertificate(servers))
+		for _, s := range servers[1:] {
+			s.Restart()
+		}
+	}
+	return servers
+}
+
 // Shared returns a default server that all tests in the process share. Tests
 // must use random key names and must not kill, freeze or flush it. Only Linux
 // can kill the server when the process exits, so on other systems each call

@@ -11,10 +11,12 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/xml"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"net/url"
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -38,12 +40,17 @@ const (
 // Options configures a server. The zero value is MinIO, which starts much faster.
 type Options struct {
 	SeaweedFS, Ceph bool
+	TLS             bool   // only for MinIO
 	Password        string // the secret key of all users, with at least 8 characters
 }
 
 // A Server is one process, whose data survives Kill.
 type Server struct {
 	servertest.Node
+	servertest.Certificates // set if Options.TLS is
+
+	endpoint       string
+	client         *http.Client
 	addr, password string
 	process        *servertest.Process
 }
@@ -61,6 +68,10 @@ func Start(tb testing.TB, o Options) *Server {
 		s.ceph(tb, p)
 	default:
 		s.minIO(tb, p)
+	}
+	s.endpoint, s.client = "http://"+s.addr, http.DefaultClient
+	if o.TLS {
+		s.requireTLS(tb, p)
 	}
 	s.Node, s.process = servertest.StartNode(tb, s.addr, p), p
 	return s
@@ -81,6 +92,14 @@ func (s *Server) minIO(tb testing.TB, p *servertest.Process) {
 	p.Env = append(p.Env, "MINIO_UPDATE=off", "MINIO_BROWSER=off", "MINIO_SITE_REGION="+Region,
 		"MINIO_ROOT_USER="+User, "MINIO_ROOT_PASSWORD="+s.password,
 		"MINIO_KMS_SECRET_KEY="+KMSKey+":"+base64.StdEncoding.EncodeToString(make([]byte, 32)))
+}
+
+func (s *Server) requireTLS(tb testing.TB, p *servertest.Process) {
+	s.Certificates = servertest.NewCertificates(tb, servertest.Dir(tb))
+	config, err := s.TLSConfig()
+	servertest.Check(tb, errors.Join(err, os.Link(s.CertFile(), s.Dir+"/public.crt"), os.Link(s.KeyFile(), s.Dir+"/private.key")))
+	p.Args = append(p.Args, "--certs-dir", s.Dir)
+	s.endpoint, s.client = "https://"+s.addr, &http.Client{Transport: &http.Transport{TLSClientConfig: config}}
 }
 
 // SetPassword restarts MinIO with another secret key.
@@ -132,7 +151,11 @@ func (s *Server) ready() error {
 // URL returns the URL of a new, empty prefix. It is complete, so the store consults none of the
 // machine's AWS settings.
 func (s *Server) URL(testing.TB) string {
-	return fmt.Sprintf("s3://%s@%s/%s?region=%s&endpoint=http://%s", url.UserPassword(User, s.password), Bucket, servertest.Name(), Region, s.addr)
+	u := fmt.Sprintf("s3://%s@%s/%s?region=%s&endpoint=%s", url.UserPassword(User, s.password), Bucket, servertest.Name(), Region, s.endpoint)
+	if s.Dir != "" {
+		u += "&tls_ca=" + s.CAFile()
+	}
+	return u
 }
 
 // Do sends a request that must succeed, for a path such as "bucket/key", and returns the reply.
@@ -146,7 +169,7 @@ func (s *Server) Do(tb testing.TB, method, path, body string) string {
 func (s *Server) send(method, path, body string) (string, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
 	defer cancel()
-	req, err := http.NewRequestWithContext(ctx, method, "http://"+s.addr+"/"+path, strings.NewReader(body))
+	req, err := http.NewRequestWithContext(ctx, method, s.endpoint+"/"+path, strings.NewReader(body))
 	if err != nil {
 		return "", err
 	}
@@ -163,7 +186,7 @@ func (s *Server) send(method, path, body string) (string, error) {
 	if err := v4.NewSigner().SignHTTP(ctx, keys, req, hash, service, Region, time.Now()); err != nil {
 		return "", err
 	}
-	resp, err := http.DefaultClient.Do(req)
+	resp, err := s.client.Do(req)
 	if err != nil {
 		return "", err
 	}

@@ -1,53 +1,111 @@
 package stores
 
 import (
+	"fmt"
 	"net/url"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/redis/go-redis/v9"
+
+	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/test/testutil/redistest"
+	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
 
-// These deployments of Redis take seconds to start, so they are not in [All]. A test that
-// needs them adds them to its list.
-var (
-	RedisSentinel = Store{Name: "sentinel", start: startSentinel}
-	RedisCluster  = Store{Name: "cluster", start: startCluster}
-)
+var oneRedis = Store{
+	Name: "redis", traits: Handoff | Volatile,
+	Bounds:         Bounds{DeadWaiter: 6 * time.Second},
+	BadCertificate: holdfast.ErrUnavailable,
+	SecretFiles:    []SecretFile{passwordFile},
 
-func startRedis(tb testing.TB, password string) Deployment {
-	return redisDeployment("redis", password, redistest.Start(tb, redistest.Spec{Password: password}))
+	start: startRedis, erase: flush, refuse: demandReplica, rotate: rotatePassword(changeRedisPassword),
+	faults: redisFaults(single).with(faults{
+		MissingPeers: Trial{Finding: "min-replicas-to-write"}.on(single, func(_ testing.TB, d Deployment) {
+			onEachRedis(d, "CONFIG", "SET", "min-replicas-to-write", 1)
+		}),
+		StaleServer: func(tb testing.TB, s Store) Trial {
+			d, former := s.Start(tb), s.Start(tb)
+			return Trial{Deployment: d, Stale: former.Servers[0], Inject: func() {
+				onEachRedis(former, "REPLICAOF", "127.0.0.1", servertest.Port(servertest.Addr(tb)))
+			}}
+		},
+	}),
+	lacks: because(map[string][]Fault{"a failover needs Sentinel or Cluster": {Planned, Unplanned, KilledLeader, FrozenLeader}}),
 }
 
-// startRedlock turns the quarantine off, because new servers would otherwise grant nothing.
-func startRedlock(tb testing.TB, password string) Deployment {
-	start := func() *redistest.Server { return redistest.Start(tb, redistest.Spec{Password: password}) }
-	d := redisDeployment("redlock", password, start(), start(), start())
-	d.URL += "?quarantine=off"
+var redisString = oneRedis.Variant("redis-string", "layout=string")
+
+func redisSpec(o Options) redistest.Spec {
+	return redistest.Spec{Password: o.Password, TLS: o.TLS, AOF: o.Durable, Args: o.redisArgs}
+}
+
+func startRedis(tb testing.TB, o Options) Deployment {
+	s := redistest.Start(tb, redisSpec(o))
+	d := deployRedis(o, url.URL{Scheme: "redis"}, s)
+	// Redis counts subscribers as waiters, and a client stays subscribed between two waits.
+	d.Tickets = func(name string) int {
+		return strings.Count(fmt.Sprint(s.Do("ZRANGE", "{"+name+"}:hf:queue", 0, -1)), " sg")
+	}
 	return d
 }
 
-func startSentinel(tb testing.TB, password string) Deployment {
-	g := redistest.StartGroup(tb, redistest.Spec{Password: password})
-	d := redisDeployment("redis+sentinel", password, g.Sentinels...)
-	d.URL += "/" + redistest.GroupName
-	return d
-}
-
-func startCluster(tb testing.TB, password string) Deployment {
-	return redisDeployment("redis+cluster", password, redistest.StartCluster(tb, redistest.Spec{Password: password}).Nodes...)
-}
-
-func redisDeployment(scheme, password string, servers ...*redistest.Server) Deployment {
-	var d Deployment
+// deployRedis completes a URL that has only its scheme and path.
+func deployRedis(o Options, u url.URL, servers ...*redistest.Server) Deployment {
 	var addrs []string
 	for _, s := range servers {
-		d.Servers, addrs = append(d.Servers, s), append(addrs, s.Addr())
+		addrs = append(addrs, s.Addr())
 	}
-	u := url.URL{Scheme: scheme, Host: strings.Join(addrs, ",")}
-	if password != "" {
-		u.User = url.UserPassword("", password)
+	u.Host = strings.Join(addrs, ",")
+	if o.Password != "" {
+		u.User = url.UserPassword("", o.Password)
 	}
-	d.URL = u.String()
-	return d
+	first := servers[0]
+	if o.TLS {
+		u.Scheme = strings.NewReplacer("redis", "rediss", "redlock", "redlocks").Replace(u.Scheme)
+		u.RawQuery = url.Values{"tls_ca": {first.CAFile()}, "tls_cert": {first.CertFile()}, "tls_key": {first.KeyFile()}}.Encode()
+	}
+	return Deployment{URL: u.String(), Servers: asServers(servers), CAFile: first.CAFile()}
+}
+
+// redisFaults uses no links, because the clients of Sentinel and Cluster would bypass them.
+func redisFaults(o Options) faults {
+	restartAfter := func(length time.Duration) func(testing.TB, Deployment) {
+		return func(_ testing.TB, d Deployment) {
+			crash(d.Servers, length)
+			if d.group != nil {
+				d.group.WaitReady()
+			}
+		}
+	}
+	logged := o
+	logged.redisArgs = []string{"--appendonly", "yes", "--appendfsync", "no"}
+	return serverFaults(o).with(faults{
+		Cut: on(o, func(_ testing.TB, d Deployment) {
+			repeat(func() { onEachRedis(d, "CLIENT", "KILL", "USER", "default") })
+		}),
+		Restart:      on(logged, restartAfter(longOutage)),
+		EmptyRestart: Trial{Loses: true}.on(o, restartAfter(0)),
+	})
+}
+
+func onEachRedis(d Deployment, command ...any) {
+	for _, s := range d.Servers {
+		s.(*redistest.Server).Do(command...)
+	}
+}
+
+func flush(_ testing.TB, d Deployment) { onEachRedis(d, "FLUSHDB") }
+
+// demandReplica causes NOREPLICAS, as when a replica reconnects.
+func demandReplica(_ testing.TB, d Deployment) (string, func(bool)) {
+	return d.URL, func(on bool) { onEachRedis(d, "CONFIG", "SET", "min-replicas-to-write", map[bool]int{true: 9}[on]) }
+}
+
+func changeRedisPassword(tb testing.TB, s *redistest.Server, _ *url.URL) {
+	s.Do("CONFIG", "SET", "requirepass", newSecret)
+	admin := redis.NewClient(&redis.Options{Addr: s.Addr(), Password: newSecret})
+	defer admin.Close()
+	servertest.Check(tb, admin.Do(tb.Context(), "CLIENT", "KILL", "USER", "default").Err())
 }

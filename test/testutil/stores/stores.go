@@ -1,27 +1,44 @@
-// Package stores is the list of stores for tests that run on every store.
+// Package stores describes each store for the tests that run on every store.
 //
-// A test ranges over [All], or selects stores by a [Trait], so a new store joins it with a
-// row in list.go or list_soak.go. A test that needs more of each store than a URL, such as
-// its own faults, keeps its own list and calls [CheckCovered].
+// A store has one file here. It says how to start the store, which faults it can have, which
+// bounds it keeps, and why any fault or scenario does not apply. A test ranges over [All], or
+// selects stores by a [Trait]. One that opens clients must also import package register.
 package stores
 
 import (
 	"cmp"
-	"slices"
-	"strings"
 	"testing"
-
-	"github.com/holdfast-go/holdfast/test/testutil/servertest"
+	"time"
 )
 
-// A Store is a kind of store, with the ways to start it.
+// A Store is the fixture of a store, or of one of its variants.
 type Store struct {
-	Name string // of subtests; for the stores in All, it is also the scheme of the URL
+	Name   string // of subtests; for the stores in All, it is also the scheme of the URL
+	Bounds Bounds
 
-	base   string // the name by which STORE selects it, if not Name
+	Exempt map[string]string // why a scenario does not apply, by its name; the guarantees give the same reason
+	Only   []string          // the scenarios of a variant that needs no others
+
+	// BadCertificate is the error of Open if it cannot verify the server. The command exits with 77
+	// after ErrRefused. After ErrUnavailable it exits with 69, or retries if it may wait.
+	BadCertificate error
+	SecretFiles    []SecretFile
+
+	base   string // the store that this one varies, if any
 	traits Trait
-	start  func(tb testing.TB, password string) Deployment
+	start  func(testing.TB, Options) Deployment
 	share  func(testing.TB) string // nil if each test needs its own servers
+
+	erase  func(testing.TB, Deployment)
+	refuse func(testing.TB, Deployment) (url string, set func(on bool))
+	rotate func(testing.TB, Store, SecretFile) Trial
+	faults faults
+	lacks  map[Fault]string // why the other faults cannot occur
+}
+
+// Bounds are the limits that scenarios check. The times are those of docs/reference/guarantees.md.
+type Bounds struct {
+	DeadWaiter time.Duration // the longest delay that a failed waiter causes, or 0 if it is the session's timeout
 }
 
 // A Trait is a property by which tests select stores.
@@ -38,125 +55,105 @@ const (
 	Quorum
 	// Conditional means that the store is a backend of kvstore, so writes are scarce.
 	Conditional
+	// InMemory means that the store is one of [Virtual].
+	InMemory
+	// Volatile means that the servers are Redis, which by default forgets its locks in a restart.
+	Volatile
+	// Promoted means that a failover promotes an asynchronous replica.
+	Promoted
+	// Elected means that replicated servers elect a leader.
+	Elected
+	// Discovered means that clients find the servers themselves, and so bypass any links.
+	Discovered
+	// Encrypted marks a variant that always has Options.TLS.
+	Encrypted
 )
 
-// A Deployment is an empty store whose servers belong to one test.
-type Deployment struct {
-	URL     string
-	Servers []Server // those that the URL names
-
-	another func(testing.TB) string // nil if the servers have room for only one store
-}
-
-// Link returns a URL that reaches each server through a link of its own.
-func (d Deployment) Link(tb testing.TB) (url string, links []*servertest.Link) {
-	var pairs []string
-	for _, server := range d.Servers {
-		link := servertest.NewLink(tb, server.Addr())
-		links, pairs = append(links, link), append(pairs, server.Addr(), link.Addr())
-	}
-	return strings.NewReplacer(pairs...).Replace(d.URL), links
-}
-
-// A Server is a process of a deployment.
-type Server interface {
-	Addr() string
-	Kill()
-	Freeze()
-	Thaw()
-}
-
-// All returns the [Selected] stores that processes can share.
-func All() []Store {
-	return slices.DeleteFunc(slices.Clone(all), func(s Store) bool { return !Selected(s.Name) })
-}
-
-// With returns the stores that have the trait.
-func With(t Trait) []Store {
-	return slices.DeleteFunc(All(), func(s Store) bool { return !s.Has(t) })
-}
-
-// Without returns the stores that lack the trait.
-func Without(t Trait) []Store {
-	return slices.DeleteFunc(All(), func(s Store) bool { return s.Has(t) })
-}
-
-// Named returns one of [All]. It panics if the name is unknown.
-func Named(name string) Store {
-	for _, s := range all {
-		if s.Name == name {
-			s.base = name
-			return s
-		}
-	}
-	panic("stores: unknown store " + name)
-}
-
-// Has reports whether the store has the trait.
+// Has reports whether the store has any of the traits.
 func (s Store) Has(t Trait) bool { return s.traits&t != 0 }
+
+// SkipIfExempt ends a scenario that does not apply to the store.
+func (s Store) SkipIfExempt(tb testing.TB, scenario string) {
+	tb.Helper()
+	if reason := s.Exempt[scenario]; reason != "" {
+		tb.Skip("not applicable: " + reason)
+	}
+}
+
+// Options say how to start a store, which ignores those that do not apply to it.
+type Options struct {
+	Password string // the servers require it, and the URL has it
+	TLS      bool
+	Durable  bool // the data survives Kill
+
+	// Replicated starts an ensemble if the store is Elected, and allows a replica if it is Promoted.
+	Replicated bool
+
+	// Defaults keeps the slow settings of production: the timeouts of a failover, and the quarantine
+	// of a quorum, whose servers are then initialized.
+	Defaults bool
+
+	MaxTTL  time.Duration // of a quorum
+	Session time.Duration // the timeout of the session that holds end with
+
+	lenient   bool // a follower notices late that it is cut off
+	arbiter   bool // the last server of an ensemble has no data
+	faulty    bool // a memory store is behind drivertest.Faulty
+	redisArgs []string
+}
 
 // URL returns the URL of an empty store. Its server may be shared with other tests.
 func (s Store) URL(tb testing.TB) string {
 	tb.Helper()
-	SkipUnlessSelected(tb, cmp.Or(s.base, s.Name))
 	if s.share == nil {
 		return s.Start(tb).URL
 	}
+	s.skipUnlessSelected(tb)
 	return s.share(tb)
 }
 
 // Start starts servers that the test may kill. They are killed when the test ends.
 func (s Store) Start(tb testing.TB) Deployment {
 	tb.Helper()
-	return s.StartWithPassword(tb, "")
+	return s.StartWith(tb, Options{})
+}
+
+// StartWith is like Start with options.
+func (s Store) StartWith(tb testing.TB, o Options) Deployment {
+	tb.Helper()
+	s.skipUnlessSelected(tb)
+	o.TLS = o.TLS || s.Has(Encrypted)
+	d := s.start(tb, o)
+	d.Store, d.options = s, o
+	return d
 }
 
 // Beside returns another empty store, on the servers of d if they can keep the two apart.
 func (s Store) Beside(tb testing.TB, d Deployment) Deployment {
 	tb.Helper()
 	if d.another == nil {
-		return s.Start(tb)
+		return s.StartWith(tb, d.options)
 	}
 	d.URL = d.another(tb)
 	return d
 }
 
-// StartWithPassword is like Start, but any servers require the password, and the URL has it.
-func (s Store) StartWithPassword(tb testing.TB, password string) Deployment {
-	tb.Helper()
-	SkipUnlessSelected(tb, cmp.Or(s.base, s.Name))
-	return s.start(tb, password)
-}
-
 // Variant returns the store under another name, with params added to the query of its URLs.
 func (s Store) Variant(name, params string) Store {
-	extend := func(url string) string {
-		if strings.Contains(url, "?") {
-			return url + "&" + params
-		}
-		return url + "?" + params
+	v := s.renamed(name)
+	v.start = func(tb testing.TB, o Options) Deployment { return s.start(tb, o).WithParam(params) }
+	if s.share != nil {
+		v.share = func(tb testing.TB) string { return WithParam(s.share(tb), params) }
 	}
-	return Store{
-		Name: name, base: cmp.Or(s.base, s.Name), traits: s.traits,
-		start: func(tb testing.TB, password string) Deployment {
-			d := s.start(tb, password)
-			d.URL, d.another = extend(d.URL), nil
-			return d
-		},
-		share: func(tb testing.TB) string { return extend(s.URL(tb)) },
-	}
+	return v
 }
 
-// CheckCovered fails the test unless each of [All] is either in a test's own list of names,
-// or has a reason for its absence.
-func CheckCovered(tb testing.TB, names []string, reasons map[string]string) {
-	tb.Helper()
-	for _, s := range all {
-		switch covered, reason := slices.Contains(names, s.Name), reasons[s.Name]; {
-		case !covered && reason == "":
-			tb.Errorf("these tests do not run on %s; add it, or give a reason", s.Name)
-		case covered && reason != "":
-			tb.Errorf("these tests run on %s; remove the reason for its absence", s.Name)
-		}
-	}
+func (s Store) renamed(name string) Store {
+	s.Name, s.base, s.share = name, cmp.Or(s.base, s.Name), nil
+	return s
+}
+
+func (s Store) encrypted() Store {
+	s.traits |= Encrypted
+	return s.renamed(s.Name + "-tls")
 }

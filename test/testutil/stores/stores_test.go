@@ -70,14 +70,38 @@ func TestEachStoreHasATestServer(t *testing.T) {
 func TestStoreVariableSelectsStoresWithTheirVariants(t *testing.T) {
 	for list, want := range map[string]string{"": "redis sentinel etcd", "etcd": "etcd", "sqlite,redis": "redis sentinel", "sentinel": "sentinel"} {
 		for _, name := range []string{"redis", "sentinel", "etcd"} {
-			if got, err := selects(list, name); err != nil || got != strings.Contains(want, name) {
+			names, err := parseNames(list)
+			if got := Named(name).among(names); err != nil || got != strings.Contains(want, name) {
 				t.Errorf("STORE=%s selects %s: %v, %v", list, name, got, err)
 			}
 		}
 	}
 	for _, list := range []string{"etcd,reddis", "etcd,"} {
-		if _, err := selects(list, "etcd"); !strings.Contains(fmt.Sprint(err), "choose from sqlite, redis") {
+		if _, err := parseNames(list); !strings.Contains(fmt.Sprint(err), "choose from sqlite, redis") {
 			t.Errorf("STORE=%s: got %v, want the known names", list, err)
+		}
+	}
+}
+
+func TestEachFaultIsPresentOrHasAReason(t *testing.T) {
+	for _, s := range slices.Concat(all, variants, topologies, Virtual()) {
+		simulated := s.Has(InMemory) && s.Has(Conditional)
+		has := map[Fault]bool{
+			Network:    simulated || !s.Has(InMemory|Embedded|Discovered),
+			Erasure:    s.erase != nil,
+			Throttling: simulated || s.refuse != nil,
+			Rotation:   s.rotate != nil && len(s.SecretFiles) > 0,
+		}
+		for _, f := range append([]Fault{MissingPeers, StaleServer, KilledLeader, FrozenLeader}, Outages...) {
+			has[f] = s.faults[f] != nil
+		}
+		has[Refusal] = has[Refusal] && (s.refuse != nil || s.Has(InMemory))
+		for f, present := range has {
+			if !present && s.Can(f) {
+				t.Errorf("%s lacks the fault %s; add it, or give a reason", s.Name, f)
+			} else if present && !s.Can(f) {
+				t.Errorf("%s has the fault %s; remove the reason for its absence", s.Name, f)
+			}
 		}
 	}
 }

@@ -1,0 +1,50 @@
+package stores
+
+import (
+	"net/url"
+	"testing"
+	"time"
+
+	"github.com/holdfast-go/holdfast/test/testutil"
+	"github.com/holdfast-go/holdfast/test/testutil/redistest"
+)
+
+// RedisCluster takes seconds to start, so it is not in [All].
+var RedisCluster = Store{
+	Name: "cluster", base: "redis", traits: oneRedis.traits | Discovered,
+	Bounds: oneRedis.Bounds,
+
+	start: startCluster, refuse: demandReplica,
+	// Each master is replaced in turn, so that every name is affected.
+	faults: redisFaults(single).with(faults{Planned: on(single, switchMasters), Unplanned: Trial{Loses: true}.on(single, killMasters)}),
+	lacks: because(map[string][]Fault{
+		"the clients would bypass a link":                             {Network},
+		"it is tested on one server":                                  {Erasure, MissingPeers, StaleServer, Rotation},
+		"it is tested with Sentinel, whose default timeout is longer": {KilledLeader, FrozenLeader},
+	}),
+}
+
+func startCluster(tb testing.TB, o Options) Deployment {
+	c := redistest.StartCluster(tb, redisSpec(o))
+	d := deployRedis(o, url.URL{Scheme: "redis+cluster"}, c.Nodes...)
+	d.group = c
+	return d
+}
+
+func switchMasters(tb testing.TB, d Deployment) {
+	c := d.group.(*redistest.Cluster)
+	for _, master := range c.Nodes[:3] {
+		c.Replica(master).Do("CLUSTER", "FAILOVER")
+		testutil.Eventually(tb, "the master is a replica", func() bool { return master.Do("ROLE").([]any)[0] == "slave" })
+		c.WaitReady()
+	}
+}
+
+func killMasters(_ testing.TB, d Deployment) {
+	c := d.group.(*redistest.Cluster)
+	for _, master := range c.Nodes[:3] {
+		master.Kill()
+		time.Sleep(time.Second)
+		c.Promote(c.Replica(master))
+	}
+}

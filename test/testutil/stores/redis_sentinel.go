@@ -1,0 +1,63 @@
+package stores
+
+import (
+	"net/url"
+	"testing"
+
+	"github.com/holdfast-go/holdfast/test/testutil/redistest"
+	"github.com/holdfast-go/holdfast/test/testutil/servertest"
+)
+
+// RedisSentinel takes seconds to start, so it is not in [All].
+var RedisSentinel = Store{
+	Name: "sentinel", base: "redis", traits: oneRedis.traits | Discovered | Promoted,
+	Bounds: oneRedis.Bounds,
+
+	start: startSentinel, refuse: demandReplica,
+	faults: redisFaults(single).with(faults{
+		// Even here, the old master takes writes after its replica has been promoted.
+		Planned: Trial{Loses: true}.on(single, func(_ testing.TB, d Deployment) { d.group.(*redistest.Group).Failover() }),
+		Unplanned: Trial{Loses: true}.on(single, func(_ testing.TB, d Deployment) {
+			g := d.group.(*redistest.Group)
+			g.Servers[0].Kill()
+			g.WaitFailover(g.Servers[0])
+		}),
+		KilledLeader: Trial{TooSlow: true}.on(production, func(_ testing.TB, d Deployment) { d.Servers[0].Kill() }),
+		FrozenLeader: Trial{TooSlow: true}.on(production, func(_ testing.TB, d Deployment) { d.Servers[0].Freeze() }),
+	}),
+	lacks: because(map[string][]Fault{
+		"the clients would bypass a link": {Network},
+		"it is tested on one server":      {Erasure, MissingPeers, StaleServer, Rotation},
+	}),
+}
+
+func startSentinel(tb testing.TB, o Options) Deployment {
+	g := redistest.StartGroup(tb, redisSpec(o))
+	if o.Defaults {
+		for _, s := range g.Sentinels {
+			s.Do("SENTINEL", "SET", redistest.GroupName, "down-after-milliseconds", 30_000)
+		}
+	}
+	d := deployRedis(o, url.URL{Scheme: "redis+sentinel", Path: "/" + redistest.GroupName}, g.Sentinels...)
+	d.Servers, d.group = asServers(g.Servers), g
+	d.Replicate = func() Replication { return sentinelReplication(g) }
+	return d
+}
+
+func sentinelReplication(g *redistest.Group) Replication {
+	g.WaitReady()
+	master := g.Servers[0]
+	held := func(i int, name string) bool { return g.Servers[i].Do("EXISTS", name) == int64(1) }
+	return Replication{
+		Primary:     master,
+		Stop:        func() { g.DisconnectReplicas(master) },
+		LacksHolder: func(name string) bool { return held(0, name) && !held(1, name) && !held(2, name) },
+		Promote: func() Server {
+			if servertest.Listening(master.Addr()) == nil {
+				g.Partition(master)
+			}
+			return g.WaitFailover(master)
+		},
+		StillPrimary: func() bool { return master.Do("ROLE").([]any)[0] == "master" },
+	}
+}

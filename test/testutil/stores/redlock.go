@@ -1,0 +1,40 @@
+package stores
+
+import (
+	"net/url"
+	"testing"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/test/testutil/redistest"
+)
+
+var redlock = Store{
+	Name: "redlock", traits: Quorum | Volatile,
+	Bounds:         Bounds{DeadWaiter: 6 * time.Second},
+	BadCertificate: holdfast.ErrUnavailable,
+	SecretFiles:    []SecretFile{passwordFile},
+
+	start: startRedlock, erase: flush, refuse: demandReplica, rotate: rotatePassword(changeRedisPassword),
+	faults: redisFaults(quarantined).with(faults{
+		// In place of a failover, a quorum has one server that restarts, or that dies.
+		Planned:      on(quarantined, func(_ testing.TB, d Deployment) { crash(d.Servers[:1], time.Second) }),
+		Unplanned:    on(quarantined, func(_ testing.TB, d Deployment) { d.Servers[0].Kill() }),
+		MissingPeers: Trial{Finding: "1 of 3"}.on(single, killMajority),
+	}),
+	lacks: because(map[string][]Fault{"the servers are independent of each other": {StaleServer, KilledLeader, FrozenLeader}}),
+}
+
+var quarantined = Options{Defaults: true, MaxTTL: time.Hour}
+
+func startRedlock(tb testing.TB, o Options) Deployment {
+	d := deployRedis(o, url.URL{Scheme: "redlock"}, redistest.StartSeveral(tb, redisSpec(o), 3)...)
+	if o.MaxTTL > 0 {
+		d = d.WithParam("max_ttl=" + o.MaxTTL.String())
+	}
+	if !o.Defaults {
+		return d.WithParam("quarantine=off") // New servers would otherwise grant nothing.
+	}
+	d.initialize(tb, &holdfast.InitOptions{NewQuorum: true})
+	return d
+}

@@ -1,0 +1,80 @@
+package stores
+
+import (
+	"net/url"
+	"testing"
+	"time"
+
+	"github.com/go-zookeeper/zk"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/test/testutil/servertest"
+	"github.com/holdfast-go/holdfast/test/testutil/zktest"
+)
+
+var zookeeper = Store{
+	Name: "zookeeper", traits: Elected,
+	Bounds:         Bounds{},
+	BadCertificate: holdfast.ErrUnavailable,
+	SecretFiles:    []SecretFile{passwordFile},
+
+	share: func(tb testing.TB) string { return zktest.Shared(tb).URL(tb) },
+	start: startZooKeeper, erase: deleteNodes, rotate: rotatePassword(changeACLs),
+	faults: serverFaults(single).with(faults{
+		Unplanned:    replaceLeader(replicated, killLeader),
+		MissingPeers: Trial{Finding: "quorum"}.on(replicated, killMajority),
+		StaleServer:  isolateFollower,
+		KilledLeader: on(production, killLeader),
+		FrozenLeader: on(production, freezeLeader),
+	}),
+	lacks: because(map[string][]Fault{
+		"the store never asks for a retry":       {Throttling, Refusal},
+		"the leader has no command to step down": {Planned},
+	}),
+}
+
+func startZooKeeper(tb testing.TB, o Options) (d Deployment) {
+	options := zktest.Options{Password: o.Password, TLS: o.TLS}
+	if o.lenient {
+		options.Settings = []string{"syncLimit=100"}
+	} else if o.Replicated && o.Defaults {
+		options.Tick, options.Settings = 2*time.Second, []string{"initLimit=10", "syncLimit=5"}
+	}
+	if o.Replicated {
+		e := zktest.StartEnsemble(tb, options)
+		d = deployEnsemble(tb, e, e.Servers)
+	} else {
+		d = oneServer(tb, zktest.Start(tb, options))
+	}
+	if o.Session > 0 {
+		d = d.WithParam("session_timeout=" + o.Session.String())
+	}
+	return d
+}
+
+// subtree returns the paths of a node and of all below it, the children first.
+func subtree(tb testing.TB, c *zk.Conn, path string) (paths []string) {
+	children, _, err := c.Children(path)
+	servertest.Check(tb, err)
+	for _, child := range children {
+		paths = append(paths, subtree(tb, c, path+"/"+child)...)
+	}
+	return append(paths, path)
+}
+
+// deleteNodes uses one transaction, as the command deleteall does.
+func deleteNodes(tb testing.TB, d Deployment) {
+	c := d.Servers[0].(*zktest.Server).Client(tb)
+	var ops []any
+	for _, path := range subtree(tb, c, parse(tb, d).Path) {
+		ops = append(ops, &zk.DeleteRequest{Path: path, Version: -1})
+	}
+	servertest.Check(tb, errorOf(c.Multi(ops...)))
+}
+
+func changeACLs(tb testing.TB, s *zktest.Server, u *url.URL) {
+	c := s.Client(tb)
+	for _, path := range subtree(tb, c, u.Path) {
+		servertest.Check(tb, errorOf(c.SetACL(path, zk.DigestACL(zk.PermAll, zktest.User, newSecret), -1)))
+	}
+}
